@@ -6,6 +6,7 @@
 #include "check_volumes.h"
 #include "contents.h"
 #include "http/url.h"
+#include "model/project.h"
 #include "model/settings.h"
 #include "witness.h"
 
@@ -14,7 +15,7 @@ enum { STEADY_US = 2 * SECOND, REBALANCE_S = 15 };
 /* A service with the label. */
 struct needy {
 	struct needy *next;
-	const char *id, *name;
+	const char *id, *name, *project;
 	const char *wishes; /* all that the next members were read from */
 	struct strings shared, data, constraints;
 	int has_other_filter; /* such as a device: it may fit no node */
@@ -22,6 +23,7 @@ struct needy {
 	int has_host_key; /* as a single, it needs its host */
 	const struct host *needed; /* NULL: it is not held, or has not run with its need */
 	const struct host *needed_before; /* before it got replicas; or NULL */
+	const struct host *target; /* of its project's move, while that lasts; or NULL */
 	uint64_t freed_us; /* when a user last changed or removed a neighbour in a held party */
 	uint64_t needed_us; /* when `needed` last changed */
 	uint64_t template_us; /* when an update last had to replace its containers */
@@ -379,7 +381,7 @@ void check_affinity_start(struct host *host, const struct container *c)
 	}
 	if (!n || host == n->needed || !state_node(&sim->checks.shadow, host->node_id))
 		return;
-	if (placed_us_of(sim, c->task) <= n->needed_us ||
+	if (placed_us_of(sim, c->task) <= n->needed_us || (n->needed && host == n->target) ||
 	    (n->needed && (find_gathering_hosts(sim, n) & bit_of(host)))) {
 		set_needed(sim, n, NULL);
 	} else if (n->needed) {
@@ -552,6 +554,8 @@ static void note_needy_service(struct sim *sim, const struct change *change)
 		*n = (struct needy){ .next = needs_of(sim)->services,
 				     .id = arena_str(&sim->data, slice_of(change->id)),
 				     .name = arena_str(&sim->data, slice_of(s->spec.name)) };
+		n->project = arena_str(&sim->data,
+				       slice_of(labels_get(&s->spec.labels, VOLUME_STACK_LABEL)));
 		sim->needs->services = n;
 	}
 	if (old && !model_equal(&task_spec_table, &old->spec.task_template, &s->spec.task_template))
@@ -574,12 +578,34 @@ static void note_needy_service(struct sim *sim, const struct change *change)
 		set_parted(sim, n->party, 1);
 }
 
+/* `compose move` shows the target and the result. A move takes the needs along. */
+static void note_project_move(struct sim *sim, const struct project_record *old,
+			      const struct project_record *r)
+{
+	if (!r || !r->move ||
+	    (old && old->move && old->move->at == r->move->at && old->move->state == r->move->state))
+		return;
+	const struct host *to = check_volumes_host(sim, r->move->to);
+
+	for (struct needy *n = first_needy(sim); n; n = n->next) {
+		if (strcmp(n->project, r->name) != 0)
+			continue;
+		n->target = r->move->state == PROJECT_MOVING ? to : NULL;
+		if (r->move->state == PROJECT_MOVED && n->needed_before)
+			n->needed_before = to;
+		if (r->move->state != PROJECT_MOVING && n->needed)
+			set_needed(sim, n, r->move->state == PROJECT_MOVED ? to : n->needed);
+	}
+}
+
 void check_affinity_changed(struct sim *sim, const struct change *change)
 {
 	if (change->kind == OBJECT_SERVICE)
 		note_needy_service(sim, change);
 	if (!sim->needs)
 		return;
+	if (change->kind == OBJECT_PROJECT)
+		note_project_move(sim, change->old, change->object);
 	if (change->kind == OBJECT_NODE) {
 		note_needed_node(sim, change);
 		release_needs(sim);

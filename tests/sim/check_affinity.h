@@ -7,6 +7,7 @@
  * need. Allowed are:
  *   - a service with a constraint, or with data: the judge has the rules of data;
  *   - a task that is placed after `node rm` of that host, or while a drain has lifted the needs;
+ *   - the target of its project's move, which it needs from then on;
  *   - after `service rebalance` of that service, a neighbour's host;
  *   - the return to the host that it needed before it had replicas;
  *   - a task that was placed before the service had run there.

@@ -14,7 +14,7 @@
 
 #define KNOWN_FAULTS "tests/known-faults.txt"
 
-enum { WITNESS_TEXT_MAX = 16 << 20 };
+enum { WITNESS_TEXT_MAX = 16 << 20, WHOLES_LEVEL = 7 };
 
 static_assert((int)JUDGE_MACHINES == (int)HOSTS, "a machine's index is its host's number");
 
@@ -190,6 +190,7 @@ static void show_world(struct sim *sim)
 	const struct host *leader = find_working_leader(sim);
 	struct witness *w = sim->witness;
 
+	w->world.has_wholes = state_level(&sim->checks.shadow) >= WHOLES_LEVEL;
 	w->world.lets_tasks_leave =
 		c && slice_is(slice_of(labels_get(&c->spec.labels, VOLUMES_LABEL)), "leave");
 	for (const struct host *host = sim->hosts; host < sim->hosts + HOSTS; host++)

@@ -139,11 +139,25 @@ static int has_waited_for(const struct judge *j, const struct history *h, const 
 	return j->world->now_us + SECOND_US >= h->lost_us + s->wait_us - s->wait_us / DRIFT_PART;
 }
 
+/* Without a label, the limit is the age at which `health` calls any copy old. */
 static uint64_t oldest_loss_us(const struct history *h, const struct spec *s)
 {
-	const uint64_t age_us = s->age_max_us + s->age_max_us / DRIFT_PART + SECOND_US;
+	const uint64_t limit_us = s->age_max_us ? s->age_max_us : 2 * s->every_us + LATE_US;
+	const uint64_t age_us = limit_us + limit_us / DRIFT_PART + SECOND_US;
 
-	return s->age_max_us && h->lost_us > age_us ? h->lost_us - age_us : 0;
+	return (s->age_max_us || s->every_us) && h->lost_us > age_us ? h->lost_us - age_us : 0;
+}
+
+/* `node rm` ends the wait, but makes no old copy acceptable. */
+static void grant_removal(struct judge *j, struct history *h)
+{
+	uint64_t oldest_us = 0;
+
+	for (const struct spec *s = j->specs; s; s = s->next) {
+		if (s->every_us && specs_need(s, h) && oldest_loss_us(h, s) > oldest_us)
+			oldest_us = oldest_loss_us(h, s);
+	}
+	grant_permit(j, h, PERMIT_FAILOVER, oldest_us);
 }
 
 /* Returns 1 if a task writes on the home, whose daemon has stayed in touch. */
@@ -217,7 +231,7 @@ static uint64_t find_loss_begin_us(const struct judge *j, const struct history *
  * was set back may have lost a mark, although it has all writes. */
 static void watch_holders(struct judge *j, struct history *h)
 {
-	int is_lost = 0, is_unfit = 0;
+	int is_lost = 0, is_unfit = 0, is_removed = 0;
 
 	for (int m = 0; m < JUDGE_MACHINES; m++) {
 		const int has_newest =
@@ -229,11 +243,12 @@ static void watch_holders(struct judge *j, struct history *h)
 		is_lost |= !j->world->machines[m].is_ready || (h->newest && !has_newest) ||
 			   h->is_rewound || (h->lost_us && !judge_is_steady(j, m, NEWS_US));
 		is_unfit |= !specs_admit(j, h, m);
-		if (!j->world->machines[m].is_member)
-			grant_permit(j, h, PERMIT_FAILOVER, 0);
+		is_removed |= !j->world->machines[m].is_member;
 	}
 	if (!is_lost || !h->lost_us)
 		h->lost_us = is_lost ? find_loss_begin_us(j, h) : 0;
+	if (is_removed)
+		grant_removal(j, h);
 	/* After another loss, the home may be any machine. */
 	is_unfit |= consent_is_given(h) && !judge_writer(j, h->home, h);
 	if ((is_lost || is_unfit) && is_wait_limited(j, h))

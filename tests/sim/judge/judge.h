@@ -18,6 +18,7 @@
  *			honours start-first.
  * What they use:
  *	specs.c		what the operator has asked of each service
+ *	wholes.c	which services have one copy, and under which labels
  *	consent.c	which losses the commands and the labels permit
  *	excuses.h	what cannot be known, and the known faults
  *
@@ -50,6 +51,7 @@ struct judge_machine {
 struct judge_world {
 	uint64_t now_us;
 	struct judge_machine machines[JUDGE_MACHINES];
+	int has_wholes; /* `upgrade` shows a level at which a deploy makes a project one set */
 	int lets_tasks_leave; /* `--volumes leave` */
 	uint64_t clock_jump_us; /* when the leader's clock last jumped; 0: never */
 	void *context;

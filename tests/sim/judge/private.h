@@ -10,6 +10,7 @@
 #define SECOND_US UINT64_C(1000000)
 #define NEWS_US	  (3 * SECOND_US) /* without trouble, news passes between node and leader so fast */
 #define ACTION_US (30 * SECOND_US) /* and the swarm acts on it so fast, with all its pauses */
+#define LATE_US	  (60 * SECOND_US) /* a copy may be so much later than due, until `health` warns */
 
 /* Clocks differ in speed by up to a twentieth, so a duration may be off by this part of it. */
 enum { DRIFT_PART = 16 };
@@ -22,6 +23,12 @@ struct use {
 	uint64_t dropped_us; /* when the spec has lost the mount */
 	int is_over; /* since then, the service's tasks have all been replaced */
 	unsigned apart; /* a bit for each machine on which it has had data of its own */
+};
+
+/* The labels swarmbox.copy* of one service. */
+struct copy_labels {
+	uint64_t every_us, wait_us, age_max_us;
+	int has_wait; /* it asks for copies, or names a wait */
 };
 
 /* A service as the operator wants it. */
@@ -42,12 +49,17 @@ struct spec {
 	const char *owners; /* the services with which it runs, between commas */
 	struct use *uses;
 	struct slice slotted; /* how the names of its slots' volumes begin; empty: it has none */
-	int has_neighbours; /* their copies may contain its volumes */
 	int party; /* equal for services that a volume or a group ties together */
 	uint64_t regrouped_us; /* when its volumes, owners or replicas last changed */
-	/* Its labels swarmbox.copy*, and swarmbox.volume.wait: */
-	uint64_t every_us, wait_us, age_max_us;
+	struct copy_labels own;
+	uint64_t every_us, wait_us, age_max_us; /* by those, or by the labels of its project */
 	int is_fenced, gives_up_waiting;
+	const char *project; /* NULL: `compose up` has not made it */
+	int makes_whole; /* it was deployed at the level from which a project is one set */
+	int whole; /* equal for the services of a copied project; 0: its own labels decide */
+	int circle; /* equal for services that may share a copy: by party, project or neighbours */
+	const struct json *mounts;
+	struct slice needs, folders, excluded; /* the labels' values */
 };
 
 struct placement {
@@ -174,7 +186,7 @@ struct use *specs_use(const struct spec *s, const struct history *h);
 int specs_need(const struct spec *s, const struct history *h);
 /* Returns the party of the services that may use the volume; 0: none may. */
 int specs_party(const struct judge *j, const struct history *h);
-/* Returns 1 if both volumes are of one party, or of services with copies and neighbours. */
+/* Returns 1 if both volumes are of one party, or of one circle and copied. */
 int specs_may_share_copy(const struct judge *j, const struct history *a, const struct history *b);
 /* Returns 1 if the service's limits for a failover guard the volume, also while it has no
  * replicas. */
@@ -190,6 +202,14 @@ int specs_admit(const struct judge *j, const struct history *h, int machine);
 int specs_exclude(const struct judge *j, const struct history *h, int machine);
 /* Returns the shortest interval of the services that need the volume; 0: none copies it. */
 uint64_t specs_interval_us(const struct judge *j, const struct history *h);
+
+/* ---- wholes.c ---- */
+
+/* Sets each service's labels, whole and circle. The parties must be current. */
+void wholes_form(struct judge *j);
+int wholes_are_of_one_project(const struct spec *a, const struct spec *b);
+/* Returns 1 if a project's copy omits the volume. */
+int wholes_spare(const struct judge *j, const struct history *h);
 
 /* ---- consent.c ---- */
 

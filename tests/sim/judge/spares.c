@@ -145,8 +145,10 @@ static int may_be_too_old(const struct judge *j, const struct history *h, const 
 			  uint64_t at_us)
 {
 	for (const struct spec *s = j->specs; s; s = s->next) {
-		if (specs_limit(j, s, h) && s->age_max_us &&
-		    p->taken_us + s->age_max_us - s->age_max_us / DRIFT_PART < at_us + NEWS_US)
+		const uint64_t limit_us = s->age_max_us ? s->age_max_us : s->every_us + LATE_US;
+
+		if (specs_limit(j, s, h) && (s->age_max_us || s->every_us) &&
+		    p->taken_us + limit_us - limit_us / DRIFT_PART < at_us + NEWS_US)
 			return 1;
 	}
 	return 0;
@@ -176,8 +178,7 @@ static int may_have_data_in_reach(const struct judge *j, const struct history *h
 static int is_used_on_peer(const struct judge *j, const struct history *h, const struct spare *p)
 {
 	for (struct map_entry *e = map_first(&j->histories); e; e = map_next(e)) {
-		if (specs_party(j, e->value) == specs_party(j, h) &&
-		    judge_writer(j, p->machine, e->value))
+		if (specs_may_share_copy(j, e->value, h) && judge_writer(j, p->machine, e->value))
 			return 1;
 	}
 	return 0;
@@ -228,7 +229,7 @@ static int is_lacking(const struct judge *j, const struct history *h, const stru
 
 	if (find_slot(j, h) && find_slot(j, other) && find_slot(j, h) != find_slot(j, other))
 		return 0;
-	return specs_party(j, other) == specs_party(j, h) &&
+	return specs_may_share_copy(j, other, h) &&
 	       !(own && own->machine == p->machine && own->taken_us == p->taken_us);
 }
 

@@ -4,6 +4,7 @@
 #include "private.h"
 
 #define DEFAULT_WAIT_US	   (120 * SECOND_US)
+#define PROJECT_LABEL	   "com.docker.stack.namespace"
 #define SLOT_TEMPLATE	   "{{.Task.Slot}}"
 #define ANONYMOUS_TEMPLATE "{{if ne .Task.Slot \"1\"}}"
 
@@ -19,15 +20,20 @@ static uint64_t read_label_us(const struct json *labels, const char *key, uint64
 
 static void read_spec_labels(struct spec *s, const struct json *labels)
 {
-	s->every_us = read_label_us(labels, "swarmbox.copy", 0);
-	s->wait_us = read_label_us(labels, "swarmbox.copy.wait", DEFAULT_WAIT_US);
-	s->age_max_us = read_label_us(labels, "swarmbox.copy.max-age", 0);
+	s->own = (struct copy_labels){
+		.every_us = read_label_us(labels, "swarmbox.copy", 0),
+		.wait_us = read_label_us(labels, "swarmbox.copy.wait", DEFAULT_WAIT_US),
+		.age_max_us = read_label_us(labels, "swarmbox.copy.max-age", 0),
+		.has_wait =
+			json_get(labels, "swarmbox.copy") || json_get(labels, "swarmbox.copy.wait"),
+	};
+	s->excluded = json_string(json_get(labels, "swarmbox.copy.exclude"));
+	s->needs = json_string(json_get(labels, "swarmbox.needs"));
 	s->is_fenced = slice_is(json_string(json_get(labels, "swarmbox.copy.fence")), "true");
 	s->together = json_string(json_get(labels, "swarmbox.volume.together"));
-	for (struct slice rest = json_string(json_get(labels, "swarmbox.needs")); rest.len;) {
+	for (struct slice rest = s->needs; rest.len;) {
 		const struct slice need = slice_cut(&rest, '\n');
 
-		s->has_neighbours |= slice_has_prefix(need, "neighbours");
 		s->fits_anywhere &= slice_is(need, "nothing") || slice_has_prefix(need, "engine");
 	}
 	s->gives_up_waiting = json_get(labels, "swarmbox.volume.wait") != NULL;
@@ -173,6 +179,12 @@ static void read_whole_spec(struct judge *j, struct spec *s, const struct json *
 	s->changed_us = j->world->now_us;
 	read_spec_labels(s, json_get(spec, "Labels"));
 	read_spec_mode(s, json_get(spec, "Mode"));
+	s->project = s->needs.len && !json_get(labels, "swarmbox.one-off") ?
+			     json_text(&j->arena, json_get(spec, "Labels"), PROJECT_LABEL) :
+			     NULL;
+	s->makes_whole |= j->world->has_wholes && (!old.name || s->replicas == old.replicas);
+	s->folders = json_string(json_get(labels, "swarmbox.folders"));
+	s->mounts = json_get(container, "Mounts");
 	read_spec_mounts(j, s, json_get(container, "Mounts"));
 	if (s->slotted.len || has_host_port(spec) || wants_spread(task))
 		s->together = SLICE("");
@@ -226,16 +238,17 @@ static void form_parties(struct judge *j)
 				merge_parties(j, other->party, s->party);
 		}
 	}
+	wholes_form(j);
 }
 
 static void note_regrouping(struct judge *j, const struct spec *s)
 {
 	for (struct spec *other = j->specs; other; other = other->next) {
-		if (other->party != s->party)
+		if (other->circle != s->circle && !wholes_are_of_one_project(s, other))
 			continue;
 		for (const struct use *u = other->uses; u; u = u->next) {
 			u->volume->changed_us = j->world->now_us;
-			if (s->regrouped_us == j->world->now_us)
+			if (s->regrouped_us == j->world->now_us || other->party != s->party)
 				u->volume->regrouped_us = j->world->now_us;
 		}
 	}
@@ -330,26 +343,35 @@ int specs_party(const struct judge *j, const struct history *h)
 	return s ? s->party : 0;
 }
 
-static int is_copied_with_neighbours(const struct judge *j, const struct history *h)
+/* Returns the circle of a service that copies the volume; 0: none does. */
+static int find_copying_circle(const struct judge *j, const struct history *h)
 {
 	const struct spec *s = j->specs;
 
-	while (s && !(s->has_neighbours && s->every_us && may_use_volume(s, h)))
+	while (s && !(s->every_us && may_use_volume(s, h)))
 		s = s->next;
-	return s != NULL;
+	return s && !wholes_spare(j, h) ? s->circle : 0;
 }
 
 int specs_may_share_copy(const struct judge *j, const struct history *a, const struct history *b)
 {
 	return specs_party(j, a) == specs_party(j, b) ||
-	       (is_copied_with_neighbours(j, a) && is_copied_with_neighbours(j, b));
+	       (find_copying_circle(j, a) && find_copying_circle(j, a) == find_copying_circle(j, b));
+}
+
+/* Returns 1 if the service must be able to follow the volume's copy. */
+static int is_in_set_of(const struct judge *j, const struct spec *s, const struct history *h)
+{
+	if (s->party == specs_party(j, h))
+		return 1;
+	return s->every_us && s->uses && !json_first(s->constraints) &&
+	       s->circle == find_copying_circle(j, h);
 }
 
 int specs_limit(const struct judge *j, const struct spec *s, const struct history *h)
 {
-	return s->party == specs_party(j, h) ||
-	       (!s->removed_us && s->slotted.len &&
-		!strncmp(h->name, s->slotted.data, s->slotted.len));
+	return is_in_set_of(j, s, h) || (!s->removed_us && s->slotted.len &&
+					 !strncmp(h->name, s->slotted.data, s->slotted.len));
 }
 
 static int has_loose_replicas(const struct spec *s, const struct history *h)
@@ -444,5 +466,5 @@ uint64_t specs_interval_us(const struct judge *j, const struct history *h)
 		if (s->every_us && specs_need(s, h) && (!every_us || s->every_us < every_us))
 			every_us = s->every_us;
 	}
-	return every_us;
+	return every_us && wholes_spare(j, h) ? 0 : every_us;
 }

@@ -1,0 +1,204 @@
+/* Which services have one copy between them, and under which labels. Implements the wholes part of
+ * private.h. docs/reference/placement.md has the rules. */
+#include <string.h>
+#include "private.h"
+
+#define OWN_FOLDERS "/var/lib/swarmbox-projects/"
+
+/* ---- circles ---- */
+
+int wholes_are_of_one_project(const struct spec *a, const struct spec *b)
+{
+	return a->project && b->project && strcmp(a->project, b->project) == 0;
+}
+
+static int is_placed(const struct spec *s)
+{
+	return json_first(s->constraints) != NULL;
+}
+
+static int is_within(struct slice path, struct slice folder)
+{
+	if (path.len < folder.len || memcmp(path.data, folder.data, folder.len) != 0)
+		return 0;
+	return path.len == folder.len || path.data[folder.len] == '/';
+}
+
+/* Cuts the next line off. Returns what it shares with neighbours, or an empty slice. */
+static struct slice cut_shared(struct slice *needs)
+{
+	struct slice line = slice_cut(needs, '\n');
+
+	return slice_is(slice_cut(&line, '\t'), "neighbours") ? slice_cut(&line, '\t') : SLICE("");
+}
+
+static int are_neighbours(const struct spec *a, const struct spec *b)
+{
+	for (struct slice left = a->needs; left.len;) {
+		const struct slice own = cut_shared(&left);
+
+		for (struct slice right = b->needs; own.len && right.len;) {
+			const struct slice other = cut_shared(&right);
+
+			if (other.len && (is_within(own, other) || is_within(other, own)))
+				return 1;
+		}
+	}
+	return 0;
+}
+
+typedef int spec_bond(const struct spec *a, const struct spec *b);
+
+static int share_data(const struct spec *a, const struct spec *b)
+{
+	return wholes_are_of_one_project(a, b) ||
+	       (a->project && b->project && a->party == b->party);
+}
+
+static int may_share_copy(const struct spec *a, const struct spec *b)
+{
+	return a->party == b->party || are_neighbours(a, b) || (a->whole && a->whole == b->whole);
+}
+
+/* Gives the same `circle` to all services that the bond ties together, also through others. */
+static void form_circles(struct judge *j, spec_bond *are_tied)
+{
+	int count = 0;
+
+	for (struct spec *s = j->specs; s; s = s->next)
+		s->circle = s->removed_us ? -1 : ++count;
+	for (const struct spec *a = j->specs; a; a = a->next) {
+		for (const struct spec *b = j->specs; b && (a->project || a->uses || a->owners[1]);
+		     b = b->next) {
+			const int from = b->circle, to = a->circle;
+
+			if (from < 0 || to < 0 || from == to || !are_tied(a, b))
+				continue;
+			for (struct spec *s = j->specs; s; s = s->next)
+				s->circle = s->circle == from ? to : s->circle;
+		}
+	}
+}
+
+/* ---- labels ---- */
+
+static uint64_t shorter_us(uint64_t a, uint64_t b)
+{
+	return a && (!b || a < b) ? a : b;
+}
+
+static int is_project_whole(const struct judge *j, const struct spec *s)
+{
+	const struct spec *o = j->specs;
+
+	while (o && (o->removed_us || !o->makes_whole || !wholes_are_of_one_project(s, o)))
+		o = o->next;
+	return o != NULL;
+}
+
+/* A copied project has the shortest interval, the longest wait and the lowest age. */
+static void inherit_labels(const struct judge *j, struct spec *s)
+{
+	struct copy_labels all = { 0 };
+
+	for (const struct spec *o = j->specs; o; o = o->next) {
+		if (o->circle != s->circle || !is_project_whole(j, o))
+			continue;
+		all.every_us = shorter_us(all.every_us, o->own.every_us);
+		all.age_max_us = shorter_us(all.age_max_us, o->own.age_max_us);
+		if (o->own.has_wait && o->own.wait_us > all.wait_us)
+			all.wait_us = o->own.wait_us;
+	}
+	if (!all.every_us)
+		return;
+	s->whole = s->circle;
+	s->every_us = all.every_us;
+	s->wait_us = all.wait_us;
+	s->age_max_us = all.age_max_us;
+}
+
+static int is_party_placed(const struct judge *j, const struct spec *s)
+{
+	for (const struct spec *o = j->specs; o; o = o->next) {
+		if (o->party == s->party && is_placed(o) &&
+		    (o == s || s->owners[1] || o->owners[1]))
+			return 1;
+	}
+	return 0;
+}
+
+void wholes_form(struct judge *j)
+{
+	form_circles(j, share_data);
+	for (struct spec *s = j->specs; s; s = s->next) {
+		const int spreads = s->replicas > 1 && !s->keeps_folders && !s->together.len;
+
+		s->whole = 0;
+		s->every_us = s->own.every_us;
+		s->wait_us = s->own.wait_us;
+		s->age_max_us = s->own.age_max_us;
+		if (!s->removed_us && !spreads && is_project_whole(j, s) && !is_party_placed(j, s))
+			inherit_labels(j, s);
+	}
+	form_circles(j, may_share_copy);
+}
+
+/* ---- mounts ---- */
+
+static int is_excluded(const struct spec *s, const struct history *h)
+{
+	for (struct slice rest = s->excluded; rest.len;) {
+		const struct slice word = slice_trim(slice_cut(&rest, ','));
+
+		for (const struct json *m = json_first(s->mounts); m; m = json_next(m)) {
+			if (slice_is(json_string(json_get(m, "Source")), h->name) &&
+			    (slice_is(word, h->name) ||
+			     slice_equal(word, json_string(json_get(m, "Target")))))
+				return 1;
+		}
+	}
+	return 0;
+}
+
+/* A line of swarmbox.folders has the folder, and then how the file has named it. */
+static int is_outside(const struct spec *s, const struct history *h)
+{
+	for (struct slice rest = s->folders; rest.len;) {
+		struct slice key = slice_cut(&rest, '\n');
+
+		if (!slice_is(slice_cut(&key, '\t'), h->name))
+			continue;
+		(void)slice_cut(&key, ':'); /* the project */
+		return !slice_has_prefix(key, ".") &&
+		       !slice_has_prefix(slice_of(h->name), OWN_FOLDERS);
+	}
+	return 0;
+}
+
+static int is_device(const struct spec *s, const struct history *h)
+{
+	for (const struct json *m = json_first(s->mounts); m; m = json_next(m)) {
+		const struct json *driver = json_get(json_get(m, "VolumeOptions"), "DriverConfig");
+
+		if (slice_is(json_string(json_get(m, "Source")), h->name))
+			return json_get(json_get(driver, "Options"), "device") != NULL;
+	}
+	return 0;
+}
+
+int wholes_spare(const struct judge *j, const struct history *h)
+{
+	int is_asked_for = 0, is_apart = 0;
+
+	for (const struct spec *s = j->specs; s; s = s->next) {
+		const struct use *u = specs_use(s, h);
+
+		if (!u || u->dropped_us || s->removed_us || !is_project_whole(j, s))
+			continue;
+		if (is_excluded(s, h))
+			return 1;
+		is_asked_for |= s->own.every_us != 0;
+		is_apart |= is_outside(s, h) || is_device(s, h);
+	}
+	return is_apart && !is_asked_for;
+}
