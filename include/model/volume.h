@@ -165,7 +165,7 @@ struct volume {
 	const char *project;
 	struct labels writers;
 	/* The stacks and projects whose tasks have mounted it, the latest last. Only these may take
-	 * or delete it unasked on another host (applets/compose/removal/ownership.h). */
+	 * or delete it unasked on another host (applets/compose/record/ownership.h). */
 	struct strings stacks;
 };
 

@@ -153,6 +153,9 @@ static bool has_had_holder(const struct ownership *o, const struct json *volume,
 	/* The managers do not follow who mounts NFS, or another driver's volume. */
 	if (json_is_true(json_get(holder, "Shared")) && o->is_known)
 		return true;
+	/* Where each node has its own volume, only the tasks tell the hosts apart. */
+	if (has_standing(holder, HOLDER_OWN) && o->tasks.count && !is_blank_holder(holder))
+		return false;
 	if (has_standing(holder, HOLDER_OWN) && !has_any_stack(volume))
 		return o->is_known;
 	if (!ownership_has_mounted(p, volume))

@@ -266,7 +266,7 @@ static void judge_omitted_part(const struct volume_rules *rules, const struct co
 {
 	struct arena *a = rules->turn->arena;
 	const int is_failing = cover_gap(a, rules->turn->state, c) == GAP_FAILING;
-	const int severity = is_failing ? HEALTH_WARNING : HEALTH_NOTICE;
+	const enum health_severity severity = is_failing ? HEALTH_WARNING : HEALTH_NOTICE;
 
 	if (c->service)
 		rules->found(rules->context, severity, "backup-cover",

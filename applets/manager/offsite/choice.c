@@ -745,9 +745,11 @@ int choice_restore(struct arena *a, const struct state *s, const struct choice_q
 
 	err = q->is_dry_run ? 0 : store_wishes(&x, r);
 	if (err == 0)
-		*out = (struct choice){ r, x.notes,
-					x.revived ? runs_find_state(s, x.revived)->id : NULL,
-					x.run, x.wishes, x.named, x.shared, x.risks };
+		*out = (struct choice){
+			r,	  x.notes,  x.revived ? runs_find_state(s, x.revived)->id : NULL,
+			x.run,	  x.wishes, x.named,
+			x.shared, x.risks
+		};
 	return err;
 }
 

@@ -240,9 +240,9 @@ static void ask_for_restore(struct verifier *x, const char *stack, const char *n
 
 		w.part.is_only_checked = w.part.is_dry_run = 1;
 		if (w.part.kind == RESTIC_VOLUME)
-			records_wish(a, x->wishes, &w.part,
-				     &(struct offsite_snapshot){ w.snapshot,
-								 .node_id = w.node_id });
+			records_wish(
+				a, x->wishes, &w.part,
+				&(struct offsite_snapshot){ w.snapshot, .node_id = w.node_id });
 	}
 }
 

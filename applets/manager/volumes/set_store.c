@@ -43,7 +43,7 @@ static int is_kept_apart(struct pass *turn, const struct volume *v)
 	return project_data_is_spared(data, part) && !project_data_is_in_set(data, part);
 }
 
-/* Like add_member, when the set is formed anew. */
+/* Like add_member, when the set is formed again. */
 static void join_member(struct set_store *r, struct volume_set *set, const struct volume *v)
 {
 	if (v && is_kept_apart(r->turn, v) == is_kept_apart(r->turn, set->members[0]))

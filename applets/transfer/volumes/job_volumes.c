@@ -43,8 +43,7 @@ static const char *read_bind_device(struct arena *a, const struct json *about)
 /* A move or a failover must not replace a user's folder that merely has the volume's name. */
 static int unpacks_archive(const struct transfer *x)
 {
-	return x->action == TRANSFER_RESTORE &&
-	       slice_has_prefix(slice_of(x->slot), ARCHIVE_FOLDER);
+	return x->action == TRANSFER_RESTORE && slice_has_prefix(slice_of(x->slot), ARCHIVE_FOLDER);
 }
 
 struct job_volume job_volumes_read(struct job_volumes *volumes, const struct json *about)

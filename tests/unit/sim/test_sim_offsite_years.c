@@ -123,7 +123,7 @@ static void restore_listed_backup(struct years *y, const struct repository *r,
 {
 	const int is_shop = strcmp(r->name, "stack-shop") == 0 || r->plan;
 	struct choice_query q = { is_shop ? "" : n->names.items[0], is_shop ? "shop" : "", "",
-					.at_ns = n->run_at };
+				  .at_ns = n->run_at };
 	struct errmsg msg = { "" };
 	struct choice choice = { 0 };
 

@@ -70,11 +70,11 @@ int data_writers_lies_outside(struct arena *a, const struct state *state, const 
 int data_writers_is_hosts_path(const char *path)
 {
 	static const char *const parts[] = {
-		"/bin",		 "/boot",	     "/etc/fstab", "/etc/group",
-		"/etc/hostname", "/etc/hosts",	     "/etc/passwd", "/etc/resolv.conf",
-		"/etc/shadow",	 "/lib",	     "/lib64",	   "/sbin",
-		"/usr/bin",	 "/usr/lib",	     "/usr/lib64", "/usr/libexec",
-		"/usr/sbin",	 "/var/lib/swarmbox",
+		"/bin",		 "/boot",	 "/etc/fstab",	  "/etc/group",
+		"/etc/hostname", "/etc/hosts",	 "/etc/passwd",	  "/etc/resolv.conf",
+		"/etc/shadow",	 "/etc/gshadow", "/etc/crypttab", "/lib",
+		"/lib64",	 "/sbin",	 "/usr/bin",	  "/usr/lib",
+		"/usr/lib64",	 "/usr/libexec", "/usr/sbin",	  "/var/lib/swarmbox",
 	};
 
 	for (size_t i = 0; i < sizeof(parts) / sizeof(*parts); i++) {
