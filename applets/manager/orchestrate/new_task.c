@@ -38,14 +38,24 @@ static int stays_behind(struct service_pass *sc, const struct slot *slot)
 	return is_behind;
 }
 
+/* Returns 1 if the slot must leave its node, and an older version is what it runs there. */
+static int leaves_with_older_version(struct service_pass *sc, const struct slot *slot)
+{
+	uint32_t i = 0;
+
+	while (i < slot->count && !task_is_working(slot->tasks[i]))
+		i++;
+	return slot_is_leaving(slot) && task_is_dirty(sc, slot->tasks[i < slot->count ? i : 0]);
+}
+
 /* Returns the service as the slot's next task should have it. A task that must leave its node, or
  * that ends while the current spec is only staged, goes on in the version that it had. */
 static const struct service *service_for_slot(struct service_pass *sc, const struct slot *slot,
 					      int is_restart)
 {
-	const int is_unproven = slot->count && task_is_dirty(sc, slot->tasks[0]) &&
-				(slot_is_leaving(slot) ||
-				 (is_restart && slot->staged && !task_is_dirty(sc, slot->staged)));
+	const int is_unproven = leaves_with_older_version(sc, slot) ||
+				(slot->count && task_is_dirty(sc, slot->tasks[0]) && is_restart &&
+				 slot->staged && !task_is_dirty(sc, slot->staged));
 	const struct service *good =
 		sc->service->good_version && (is_unproven || stays_behind(sc, slot)) ?
 			last_good_service(sc) :

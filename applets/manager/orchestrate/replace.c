@@ -335,12 +335,12 @@ static int leaves_by_starting_first(const struct service_pass *sc, const struct 
 	       !bound_volumes(sc->turn->arena, sc->turn->state, t).count;
 }
 
-/* A project's departure first stages all successors. A task without one only waits for that. */
+/* A project's departure first stages all successors. A slot at rest only waits for that. */
 static void begin_leaving(struct service_pass *sc, struct slot *slot, const struct task *t)
 {
 	const struct departure *d = departure_of_service(sc->turn, sc->service);
 
-	if (!task_is_working(t) && departure_takes(d, t))
+	if (!find_working_task(slot) && departure_takes(d, t))
 		return;
 	if (in_place_never_repeats(&t->spec) || !t->slot)
 		return;
@@ -368,7 +368,7 @@ static void switch_leaver(struct service_pass *sc, struct slot *slot, const stru
 		slot->move_to = NULL;
 		return;
 	}
-	switch_tasks(sc, slot, old);
+	switch_tasks(sc, slot, departure_takes(d, old) ? NULL : old);
 }
 
 /* Returns the id of the best node for the task besides its own, or NULL. */
@@ -479,7 +479,7 @@ static void tend_staged_task(struct service_pass *sc, struct slot *slot, enum re
 	} else if (need != REPLACE_OUTDATED &&
 		   (has_waited_enough(sc, old, &t) ||
 		    (task_is_prepared(&t) && is_group_prepared(sc, slot))) &&
-		   !(need == REPLACE_LEAVER && must_run_on(sc, old))) {
+		   !(need == REPLACE_LEAVER && must_run_on(sc, working ? working : old))) {
 		switch_leaver(sc, slot, old);
 	} else if (t.starts_first && (is_in_the_way(old, &t) || may_be_in_the_way(old, &t))) {
 		t.starts_first = 0;

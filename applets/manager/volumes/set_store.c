@@ -162,7 +162,9 @@ static void add_stopped_users(struct pass *turn, struct volume_set *set, int may
 
 		if (!may_wait && !(has_idle_copy && set->task_count))
 			continue;
+		/* A project's label asks for a peer, which must fit some service. */
 		if (!has_idle_copy && bound_is_in_use(turn->state, v) &&
+		    (set->task_count || !set->labelled.count) &&
 		    !bound_is_lost(turn->state, volume_home(v)))
 			continue;
 		const struct list users = users_tasks(turn, v->name);

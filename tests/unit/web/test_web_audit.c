@@ -112,6 +112,7 @@ static const struct visit visits[] = {
 	{ "after 30 s", "POST", "/swarm/stacks/shop/rollback", "", NULL, "stack rollback: shop" },
 	{ NULL, "POST", "/swarm/projects/shop?version=0", "{}", NULL, "project update: shop" },
 	{ NULL, "POST", "/swarm/projects/shop/files?any=1", "{}", NULL, "project upload: shop" },
+	{ NULL, "POST", "/swarm/projects/blog/move", "", NULL, "project move: blog" },
 	{ NULL, "DELETE", "/swarm/projects/shop", "", NULL, "project rm: shop" },
 	{ NULL, "POST", "/swarm/logins", "{\"Name\":\"bob\",\"Hash\":\"" HASH("1") "\"}", NULL,
 	  "login create: bob" },

@@ -424,12 +424,28 @@ static const char *find_destination(struct pass *turn, struct resident *r, const
 										     NULL;
 }
 
+/* The neighbour's place is its target by now, although it may serve here for long. */
+static int is_neighbour_preparing(struct pass *turn, struct resident *r)
+{
+	const struct party *p = neighbours_find(turn, r);
+
+	for (uint32_t i = 0; i < p->count; i++) {
+		const struct departure *d = departure_of_service(turn, p->members[i]->service);
+
+		if (d && d->phase <= DEPARTURE_PREPARING)
+			return 1;
+	}
+	return 0;
+}
+
 const char *affinity_destination(struct pass *turn, const struct task *t, int is_asked)
 {
 	struct resident *r = t->follows_home || is_asked ? resident_of(turn, t) : NULL;
 
 	if (!r || !t->node_id || !r->service->spec.mode.replicated || r->is_one_off ||
 	    r->group.count || mounted_has_any(t) || departure_of_service(turn, r->service))
+		return NULL;
+	if (is_neighbour_preparing(turn, r))
 		return NULL;
 	const char *to = find_destination(turn, r, t, is_asked);
 

@@ -51,7 +51,7 @@ struct set_policy volume_set_policy(const struct state *s, const struct volume_s
 		add_limits(&p, service);
 		if (patience_ns < 0 || (p.patience_ns >= 0 && patience_ns > p.patience_ns))
 			p.patience_ns = patience_ns;
-		if (i == set->task_count && !p.every_ns && (!set->task_count || is_copied(set)))
+		if (i == set->task_count && (!set->task_count || (!p.every_ns && is_copied(set))))
 			p.copier_count = set->user_count;
 		if (i < p.copier_count && set->copying != COPYING_NEVER)
 			add_interval(&p, service);
