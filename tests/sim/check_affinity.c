@@ -19,7 +19,7 @@ struct needy {
 	const char *wishes; /* all that the next members were read from */
 	struct strings shared, data, constraints;
 	int has_other_filter; /* such as a device: it may fit no node */
-	int is_wanted, needs_host, needs_network;
+	int is_wanted, needs_host, needs_network, asks_for_copies;
 	int has_host_key; /* as a single, it needs its host */
 	const struct host *needed; /* NULL: it is not held, or has not run with its need */
 	const struct host *needed_before; /* before it got replicas; or NULL */
@@ -28,7 +28,8 @@ struct needy {
 	uint64_t needed_us; /* when `needed` last changed */
 	uint64_t template_us; /* when an update last had to replace its containers */
 	int party; /* equal for services that share something, also through others */
-	int is_parted, apart_s;
+	int is_parted, apart_s, split_s;
+	int is_whole; /* it was deployed at the level from which a project is a whole */
 	int was_held; /* it or a neighbour has needed its host at some time */
 	int rebalanced_s; /* after `service rebalance`, counts down while the service runs */
 };
@@ -112,6 +113,7 @@ static void read_wishes(struct arena *a, struct needy *n, const struct service_s
 	n->wishes = "";
 	n->shared = n->data = n->constraints = (struct strings){ 0 };
 	n->has_host_key = n->needs_network = 0;
+	n->asks_for_copies = labels_get(&spec->labels, COPY_LABEL) != NULL;
 	n->is_wanted = spec->mode.replicated && replicas;
 	for (struct slice rest = slice_of(labels_get(&spec->labels, NEEDS_LABEL)); rest.len;) {
 		struct slice line = slice_cut(&rest, '\n');
@@ -412,6 +414,29 @@ int check_affinity_is_parted(const struct sim *sim, const char *service_id)
 	return n && n->is_parted;
 }
 
+const char *check_affinity_whole(const struct sim *sim, const char *service_id)
+{
+	const struct needy *n = find_needy(sim, service_id);
+
+	return n && n->is_whole ? n->project : NULL;
+}
+
+int check_affinity_has_strangers(const struct sim *sim, const char *service_id)
+{
+	const struct needy *own = find_needy(sim, service_id), *n = first_needy(sim);
+
+	while (own && n && (n->party != own->party || strcmp(n->project, own->project) == 0))
+		n = n->next;
+	return own && n;
+}
+
+int *check_affinity_split_s(struct sim *sim, const char *service_id)
+{
+	struct needy *n = find_needy(sim, service_id);
+
+	return n ? &n->split_s : NULL;
+}
+
 int check_affinity_was_held(const struct sim *sim, const char *service_id)
 {
 	const struct needy *n = find_needy(sim, service_id);
@@ -424,6 +449,28 @@ int check_affinity_was_freed(const struct sim *sim, const struct task *t)
 	const struct needy *n = find_needy(sim, t->service_id);
 
 	return n && n->freed_us > placed_us_of(sim, t->meta.id);
+}
+
+static int has_copied_data(const struct sim *sim, const struct needy *n)
+{
+	int is_copied = n->asks_for_copies;
+
+	for (const struct needy *o = first_needy(sim); o && !n->constraints.count; o = o->next)
+		is_copied |= o->asks_for_copies && strcmp(o->project, n->project) == 0;
+	return n->data.count && is_copied;
+}
+
+static int has_several_copies(const struct sim *sim, int party)
+{
+	int copies = 0, has_constraint = 0;
+
+	for (const struct needy *n = first_needy(sim); n; n = n->next) {
+		if (n->party != party || !has_copied_data(sim, n))
+			continue;
+		copies++;
+		has_constraint |= n->constraints.count > 0;
+	}
+	return copies > 1 && has_constraint;
 }
 
 static void review_party(struct sim *sim, const struct needy *first)
@@ -442,7 +489,8 @@ static void review_party(struct sim *sim, const struct needy *first)
 		is_parted |= n->is_parted;
 		is_whole &= own || !n->is_wanted;
 	}
-	if (admitted != ~0U && (!(admitted & find_open_hosts(sim)) || (held & ~admitted)))
+	if (has_several_copies(sim, first->party) ||
+	    (admitted != ~0U && (!(admitted & find_open_hosts(sim)) || (held & ~admitted))))
 		is_parted = 1;
 	else if (is_whole && is_one_host(hosts) && (hosts & admitted & find_steady_hosts(sim)))
 		is_parted = 0;
@@ -560,6 +608,8 @@ static void note_needy_service(struct sim *sim, const struct change *change)
 	}
 	if (old && !model_equal(&task_spec_table, &old->spec.task_template, &s->spec.task_template))
 		n->template_us = sim->now_us;
+	if (!old || old->spec_version != s->spec_version)
+		n->is_whole |= state_level(&sim->checks.shadow) >= WITNESS_WHOLES_LEVEL;
 	read_wishes(&sim->data, n, &s->spec);
 	if (strcmp(had, n->wishes) == 0)
 		return;
@@ -582,8 +632,10 @@ static void note_needy_service(struct sim *sim, const struct change *change)
 static void note_project_move(struct sim *sim, const struct project_record *old,
 			      const struct project_record *r)
 {
+	const struct project_move *before = old ? old->move : NULL;
+
 	if (!r || !r->move ||
-	    (old && old->move && old->move->at == r->move->at && old->move->state == r->move->state))
+	    (before && before->at == r->move->at && before->state == r->move->state))
 		return;
 	const struct host *to = check_volumes_host(sim, r->move->to);
 

@@ -18,8 +18,9 @@
  *   - APART_MAX_S seconds beyond that, for a move;
  *   - neighbours that had tasks, data or needed hosts in two places when they became neighbours;
  *   - neighbours whose constraints or devices leave them no common node, or exclude the host that
- *     holds one of them.
- * The last two excuses end when all have run on one host.
+ *     holds one of them;
+ *   - neighbours with copied data, if one of them has a constraint: each keeps its own copy.
+ * The last three excuses end when all have run on one host.
  */
 #ifndef SB_TESTS_SIM_CHECK_AFFINITY_H
 #define SB_TESTS_SIM_CHECK_AFFINITY_H
@@ -33,8 +34,14 @@ void check_affinity_look(struct sim *sim);
 void check_affinity_asked(struct sim *sim, struct slice target);
 void check_affinity_changed(struct sim *sim, const struct change *change);
 void check_affinity_start(struct host *host, const struct container *c);
-/* Returns 1 if one of the last two excuses holds for the service. */
+/* Returns 1 if one of the last three excuses holds for the service. */
 int check_affinity_is_parted(const struct sim *sim, const char *service_id);
+/* Returns the service's project if that is a whole; else NULL. */
+const char *check_affinity_whole(const struct sim *sim, const char *service_id);
+/* Returns 1 if the service has neighbours in another project. */
+int check_affinity_has_strangers(const struct sim *sim, const char *service_id);
+/* Lends check_wholes.c a count that lasts as long as the service; NULL: it has no needs. */
+int *check_affinity_split_s(struct sim *sim, const char *service_id);
 /* Returns 1 if the service or a neighbour has needed its host at some time. */
 int check_affinity_was_held(const struct sim *sim, const char *service_id);
 /* Returns 1 if a user has changed or removed such a neighbour since the task was placed. */

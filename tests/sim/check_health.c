@@ -11,6 +11,7 @@
 #include "engine.h"
 #include "health.h"
 #include "model/settings.h"
+#include "project_users.h"
 #include "volume_users.h"
 #include "witness.h"
 
@@ -355,6 +356,8 @@ static int is_lasting_fact(struct sim *sim, struct arena *a, const struct json *
 		return !is_rolling_out(s) && s->update_status->state != UPDATE_COMPLETED;
 	if (problem_has(p, "rule", "neighbours"))
 		return check_affinity_is_parted(sim, json_text(a, p, "object"));
+	if (problem_has(p, "rule", "project-copy")) /* it follows from the operator's files */
+		return 1;
 	if (problem_has(p, "rule", "quorum"))
 		return sim->checks.config.count == 2;
 	/* The judge demands a copy if any other node meets the constraints. */
@@ -396,6 +399,8 @@ int check_health_is_silent(struct sim *sim, char why[256])
 	    (problem_has(p, "rule", "volume-choice") || problem_has(p, "rule", "copy") ||
 	     problem_has(p, "rule", "volume-left")))
 		volume_users_answer(sim, json_text(&a, p, "text"));
+	if (p && sim->plan.has_projects && problem_has(p, "rule", "project-split"))
+		project_users_answer(sim, json_text(&a, p, "text"));
 	check_explain(why, "all has healed, but health says: %.200s",
 		      p ? json_text(&a, p, "text") : "no leader");
 	const int is_silent = problems && !p;

@@ -10,6 +10,7 @@
 #include "applets/manager/state/mounted.h"
 #include "applets/manager/state/group.h"
 #include "model/interface.h"
+#include "model/project.h"
 #include "model/settings.h"
 #include "shares.h"
 
@@ -220,6 +221,16 @@ static int is_going_home(struct sim *sim, const struct service *s, const struct 
 	return 0;
 }
 
+/* Returns 1 if an operator has moved the task's project since the task began, or has tried to. */
+static int was_project_moved(struct sim *sim, const struct task *t)
+{
+	const char *name = check_affinity_whole(sim, t->service_id);
+	const struct project_record *r = name ? state_project(&sim->checks.shadow, name) : NULL;
+
+	return r && r->move &&
+	       (r->move->state == PROJECT_MOVING || r->move->at > t->meta.created_at);
+}
+
 /* A lost task stays when its node returns. If that node may restart it alone, only a user's change
  * gives it a successor elsewhere. */
 static void check_lost_predecessor(struct sim *sim, const struct service *s, const struct task *t)
@@ -237,10 +248,10 @@ static void check_lost_predecessor(struct sim *sim, const struct service *s, con
 			sim_fail(sim, "task %s is replaced though its node is back", old->meta.id);
 		if (!is_beside && t->slot && old->may_restart_alone &&
 		    old->spec_version == s->spec_version && state_node(state, old->node_id) &&
-		    state_cluster(state)->meta.updated_at < old->meta.created_at &&
-		    host && !host->exited && !has_forgotten_data(sim, old) &&
+		    state_cluster(state)->meta.updated_at < old->meta.created_at && host &&
+		    !host->exited && !has_forgotten_data(sim, old) &&
 		    !was_freed_by_scaling(sim, s, old) && !check_affinity_is_lifted(host) &&
-		    !check_affinity_was_freed(sim, old) &&
+		    !check_affinity_was_freed(sim, old) && !was_project_moved(sim, old) &&
 		    !(s->rebalancing_since && is_going_home(sim, s, old)))
 			sim_fail(sim, "task %s is replaced, and its node may restart it alone",
 				 old->meta.id);
@@ -281,7 +292,8 @@ void check_tasks_change(struct sim *sim, const struct change *change, int state,
 	    t->desired_state == TASK_SHUTDOWN && is_usable_node(sim, t->node_id) &&
 	    t->level <= node_level(state_node(&sim->checks.shadow, t->node_id)) &&
 	    !loses_volume(sim, t) && !group_find(&sim->data, &sim->checks.shadow, s).count &&
-	    !t->owners.count && !is_back_too_late(sim, change->old) && !is_going_home(sim, s, t))
+	    !t->owners.count && !is_back_too_late(sim, change->old) && !is_going_home(sim, s, t) &&
+	    !was_project_moved(sim, t))
 		check_parallelism(sim, s, t);
 	if (t->may_restart_alone && t->job_iteration)
 		sim_fail(sim, "a node may run the job's task %s again", t->meta.id);

@@ -8,6 +8,7 @@
 #include "check_volumes.h"
 #include "contents.h"
 #include "health.h"
+#include "model/project.h"
 #include "model/settings.h"
 #include "projects.h"
 #include "volume_users.h"
@@ -19,6 +20,7 @@ enum {
 	REST_MAX_S = 300,
 	PATIENCE_S = 30, /* of the operator, from one way out to the next */
 	DRILL_S = 40,
+	HOME_WAIT_S = 120, /* of a project with data, but without a copy */
 };
 
 enum { SHOP_APP, SHOP_DB, SHOP_WEB, SHOP_JOB, BLOG_APP, BLOG_DB, WATCH_AGENT, WATCH_UI, MEMBERS };
@@ -26,6 +28,10 @@ enum { SHOP_APP, SHOP_DB, SHOP_WEB, SHOP_JOB, BLOG_APP, BLOG_DB, WATCH_AGENT, WA
 static const char *const member_names[MEMBERS] = {
 	"shop_app", "shop_db", "shop_web",    "shop_job",
 	"blog_app", "blog_db", "watch_agent", "watch_ui"
+};
+
+static const char *const dependencies[MEMBERS] = {
+	[SHOP_APP] = "shop_db", [SHOP_WEB] = "shop_app", [BLOG_APP] = "blog_db"
 };
 
 /* What the operator's files say about a service. */
@@ -36,9 +42,12 @@ static struct shape {
 	const struct host *origin;
 	uint64_t replicas;
 	int has_copy, starts_first, joins_network;
+	int is_outside; /* its folder lies outside the project */
+	int has_dependency;
 } shapes[MEMBERS];
 
 static uint64_t followed_us;
+static int are_plain; /* few services have needs or constraints, so that more moves succeed */
 
 void project_users_plan(struct sim *sim)
 {
@@ -47,6 +56,7 @@ void project_users_plan(struct sim *sim)
 	volume_users_plan(sim);
 	p->has_projects = 1;
 	p->habits = 0;
+	are_plain = rng_chance(&sim->rng, 1, 2);
 	p->workers = p->hosts == 1 ? 3 : 1;
 	p->faults_us = sim_between(sim, 60, p->hosts == 1 ? 180 : 80) * SECOND;
 	/* Hosts that fail all the time would excuse all neighbours. */
@@ -113,10 +123,10 @@ static void draw_needs(struct sim *sim, int member)
 	struct shape *s = &shapes[member];
 
 	s->need = draw_own_need(sim, member);
-	s->shared = is_one_of(sim, 2) ?
+	s->shared = is_one_of(sim, are_plain ? 10 : 2) ?
 			    shared[rng_below(&sim->rng, sizeof(shared) / sizeof(*shared))] :
 			    NULL;
-	s->excluded = is_one_of(sim, 8) ? draw_host(sim)->name : NULL;
+	s->excluded = is_one_of(sim, are_plain ? 30 : 8) ? draw_host(sim)->name : NULL;
 	s->replicas = member == SHOP_WEB || (member == WATCH_UI && is_one_of(sim, 3)) ?
 			      sim_between(sim, 1, 3) :
 			      1;
@@ -129,10 +139,13 @@ static void draw_shape(struct sim *sim, int member, const struct host *origin)
 
 	*s = (struct shape){ .origin = origin };
 	draw_needs(sim, member);
-	if (is_db ? !is_one_of(sim, 4) : member == SHOP_APP && is_one_of(sim, 3))
+	if (is_db ? !is_one_of(sim, 4) :
+		    (member == SHOP_APP || member == BLOG_APP) && is_one_of(sim, 2))
 		s->data = arena_printf(&sim->data, is_one_of(sim, 4) ? "/%s" : "%s.data",
 				       member_names[member]);
-	s->has_copy = s->data && is_one_of(sim, 2);
+	s->is_outside = s->data && *s->data == '/' && is_one_of(sim, 3);
+	s->has_copy = s->data && is_one_of(sim, is_db ? 2 : 4);
+	s->has_dependency = dependencies[member] && is_one_of(sim, 2);
 	s->starts_first = !s->data && is_one_of(sim, 5);
 	s->joins_network = (member == WATCH_AGENT || member == BLOG_APP) && !is_one_of(sim, 3);
 }
@@ -177,7 +190,8 @@ static const char *member_template(struct arena *a, int member, uint64_t mark)
 		mount = arena_printf(a, "{\"Type\":\"%s\",\"Source\":\"%s\",\"Target\":\"/d\"}",
 				     is_folder ? "bind" : "volume", s->data);
 	if (is_folder)
-		folders = arena_printf(a, ",\"" FOLDERS_LABEL "\":\"%s\"", s->data);
+		folders = arena_printf(a, ",\"" FOLDERS_LABEL "\":\"%s%s\"", s->data,
+				       s->is_outside ? "" : "\\tproject:./data");
 	return arena_printf(
 		a,
 		"{\"RestartPolicy\":{\"Delay\":1000000000},\"Placement\":%s,\"Networks\":[%s],"
@@ -214,10 +228,12 @@ static void deploy_member(struct sim *sim, int member, int is_release)
 	json_write_key(&w, "TaskTemplate");
 	json_write_raw(&w, slice_of(member_template(&sim->data, member, mark)));
 	json_close_object(&w);
+	const char *after = shapes[member].has_dependency ? dependencies[member] : "";
+
 	send_order(sim, "POST",
-		   s ? arena_printf(&sim->data, "/services/%s/update?version=%ju", s->meta.id,
-				    s->meta.version) :
-		       "/services/create",
+		   s ? arena_printf(&sim->data, "/services/%s/update?version=%ju&after=%s",
+				    s->meta.id, s->meta.version, after) :
+		       arena_printf(&sim->data, "/services/create?after=%s", after),
 		   buf_str(&b));
 	buf_done(&b);
 }
@@ -308,6 +324,64 @@ static void move_some_data(struct sim *sim)
 	move_member_data(sim, is_one_of(sim, 2) ? SHOP_DB : draw_member(sim), draw_host(sim));
 }
 
+static void order_project_move(struct sim *sim, int member, const char *query)
+{
+	const char *name = member_names[member];
+
+	send_order(sim, "POST",
+		   arena_printf(&sim->data, "/swarm/projects/%.*s/move?%s", (int)strcspn(name, "_"),
+				name, query),
+		   "");
+}
+
+static void cancel_project_move(struct sim *sim, struct happening *h)
+{
+	if (sim->faults)
+		order_project_move(sim, (int)h->id, "cancel=1");
+}
+
+static void free_disk(struct sim *sim, struct happening *h)
+{
+	sim->hosts[h->id].is_full = sim->hosts[h->id].restore_error = 0;
+}
+
+static void spoil_target(struct sim *sim, struct happening *h)
+{
+	struct host *host = &sim->hosts[h->id];
+
+	if (!sim->faults || !host->up || host->engine.away)
+		return;
+	const uint64_t for_us = sim_between(sim, 1, 25) * SECOND;
+
+	if (!nodes_is_manager(host) && is_one_of(sim, 3)) {
+		host_crash_for(host, 1, for_us);
+		host_forget_netmap(host);
+		engine_leave(host, for_us, 1);
+		return;
+	}
+	if (is_one_of(sim, 2))
+		host->is_full = 1;
+	else
+		host->restore_error = ERR_FULL;
+	sim_at(sim, for_us, free_disk, NULL)->id = h->id;
+}
+
+/* Each step of a move is short, so most troubles come early. */
+static void move_some_project(struct sim *sim)
+{
+	const int member = draw_member(sim);
+	const struct host *to = draw_host(sim);
+	const uint64_t in_us = sim_between(sim, 1, is_one_of(sim, 3) ? 6000 : 1500) * MS;
+
+	order_project_move(sim, member,
+			   is_one_of(sim, 4) ? "" :
+					       arena_printf(&sim->data, "node=%s", to->node_id));
+	if (is_one_of(sim, 5))
+		sim_at(sim, in_us, cancel_project_move, NULL)->id = (uint64_t)member;
+	else if (is_one_of(sim, 3))
+		sim_at(sim, in_us, spoil_target, NULL)->id = (uint64_t)to->number;
+}
+
 static void set_drain(struct sim *sim, const struct node *n, int is_drained, int lifts)
 {
 	const char *role = n->spec.role == ROLE_MANAGER ? "manager" : "worker";
@@ -360,6 +434,7 @@ static void project_user_acts(struct sim *sim, struct happening *h)
 		drain_some_node,     drain_some_node,	  end_some_drain,
 		end_some_drain,	     remove_some_node,	  volume_users_strike,
 		volume_users_strike, volume_users_strike, volume_users_strike,
+		move_some_project,   move_some_project,	  move_some_project,
 	};
 
 	(void)h;
@@ -481,6 +556,15 @@ static void drop_constraints(struct sim *sim)
 	}
 }
 
+static void bring_back_dependency(struct sim *sim, int member)
+{
+	for (int other = 0; other < MEMBERS; other++) {
+		if (slice_is(slice_of(dependencies[member]), member_names[other]) &&
+		    shapes[member].has_dependency && !find_member(sim, other))
+			deploy_member(sim, other, 0);
+	}
+}
+
 void project_users_follow(struct sim *sim)
 {
 	if (!sim->plan.has_projects || sim->now_us < followed_us + (uint64_t)PATIENCE_S * SECOND)
@@ -490,9 +574,31 @@ void project_users_follow(struct sim *sim)
 		if (!has_waiting_task(sim, find_member(sim, member), 1))
 			continue;
 		drop_constraints(sim);
+		bring_back_dependency(sim, member);
 		if (clients_quiet(sim) && take_way_out(sim, member))
 			return;
 	}
+}
+
+void project_users_answer(struct sim *sim, const char *warning)
+{
+	static const char command[] = "'swarmbox compose -p ";
+	struct slice rest = slice_of(strstr(warning, command));
+
+	if (!rest.len || !clients_quiet(sim) ||
+	    sim->now_us < followed_us + (uint64_t)PATIENCE_S * SECOND)
+		return;
+	followed_us = sim->now_us;
+	rest = slice_skip(rest, strlen(command));
+	const struct slice project = slice_cut(&rest, ' ');
+
+	(void)slice_cut(&rest, ' '); /* the verb */
+	const struct slice host = slice_cut(&rest, '\'');
+
+	send_order(sim, "POST",
+		   arena_printf(&sim->data, "/swarm/projects/%.*s/move?node=%.*s",
+				SLICE_ARGS(project), SLICE_ARGS(host)),
+		   "");
 }
 
 /* ---- the drill ---- */
@@ -560,6 +666,16 @@ static void gather_projects(struct sim *sim)
 	}
 }
 
+static int is_copied(const struct sim *sim, int member)
+{
+	int has_copy = shapes[member].has_copy;
+
+	for (int other = 0; other < MEMBERS && !shapes[member].is_outside; other++)
+		has_copy |= is_same_project(member, other) && find_member(sim, other) &&
+			    shapes[other].has_copy;
+	return shapes[member].data && has_copy;
+}
+
 /* Returns the members that must go on without that host, as bits. The neighbours of a service with
  * a copy do not count, unless they have a constraint. */
 static unsigned find_survivors(const struct sim *sim, const struct host *host)
@@ -571,11 +687,26 @@ static unsigned find_survivors(const struct sim *sim, const struct host *host)
 		has_any_constraint |=
 			find_member(sim, member) && has_constraint(find_member(sim, member));
 	for (int member = 0; member < MEMBERS; member++) {
-		if (is_free_single(sim, member) ||
-		    (find_member(sim, member) && shapes[member].has_copy && !has_any_constraint))
+		if (!find_member(sim, member) || shapes[member].has_dependency)
+			continue;
+		if (is_free_single(sim, member) || (is_copied(sim, member) && !has_any_constraint))
 			survivors |= (hosts_of_member(sim, member) >> host->number & 1) << member;
 	}
 	return survivors;
+}
+
+/* Returns 1 if the member's project has data, and no label shortens the wait for its home. */
+static int may_await_home(const struct sim *sim, int member)
+{
+	int has_data = 0, has_copy = 0;
+
+	for (int other = 0; other < MEMBERS; other++) {
+		if (!is_same_project(member, other) || !find_member(sim, other))
+			continue;
+		has_data |= shapes[other].data != NULL;
+		has_copy |= shapes[other].has_copy;
+	}
+	return has_data && !has_copy;
 }
 
 static struct host *draw_busy_worker(struct sim *sim)
@@ -603,23 +734,42 @@ static void end_all_drains(struct sim *sim)
 	}
 }
 
+static void check_moves_have_ended(struct sim *sim)
+{
+	for (struct map_entry *e = state_first(&sim->checks.shadow, OBJECT_PROJECT); e;
+	     e = map_next(e)) {
+		const struct project_record *r = state_entry(e);
+
+		if (r->move && r->move->state == PROJECT_MOVING)
+			sim_fail(sim, "all is well, but project %s is still moving", r->name);
+	}
+}
+
 void project_users_drill(struct sim *sim)
 {
 	end_all_drains(sim);
 	sim_trace(sim, "==== the projects are gathered");
 	gather_projects(sim);
+	check_moves_have_ended(sim);
 	struct host *host = sim->failed ? NULL : draw_busy_worker(sim);
 
 	if (!host)
 		return;
 	const unsigned survivors = find_survivors(sim, host);
+	const uint64_t lost_us = sim->now_us;
 
 	sim_trace(sim, "==== %s is lost", host->name);
 	host_crash_for(host, 1, NEVER_US);
 	engine_leave(host, NEVER_US, 1);
 	sim_pass(sim, (uint64_t)DRILL_S * SECOND);
 	for (int member = 0; member < MEMBERS; member++) {
-		if (!(survivors >> member & 1) || hosts_of_member(sim, member))
+		if (!(survivors >> member & 1))
+			continue;
+		while (!hosts_of_member(sim, member) && may_await_home(sim, member) &&
+		       sim->now_us < lost_us + (uint64_t)(DRILL_S + HOME_WAIT_S) * SECOND &&
+		       !sim->failed)
+			sim_pass(sim, SECOND);
+		if (hosts_of_member(sim, member))
 			continue;
 		check_tasks_trace(sim);
 		sim_fail(sim, "%s does not go on without %s", member_names[member], host->name);

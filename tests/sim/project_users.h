@@ -16,6 +16,8 @@ int project_users_is_job(const struct container *c);
 void project_users_rest(struct sim *sim);
 /* Phase 2, each second: takes the way out for a neighbour that cannot follow. */
 void project_users_follow(struct sim *sim);
+/* Phase 2: runs the `compose move` that a warning of `health` names. */
+void project_users_answer(struct sim *sim, const char *warning);
 /* Ends a run in which all is well: checks that the projects can be gathered, and that they go on
  * when a worker is lost for good. */
 void project_users_drill(struct sim *sim);

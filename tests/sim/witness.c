@@ -5,6 +5,7 @@
 #include "check_affinity.h"
 #include "check_tasks.h"
 #include "check_volumes.h"
+#include "check_wholes.h"
 #include "engine.h"
 #include "health.h"
 #include "images.h"
@@ -14,7 +15,7 @@
 
 #define KNOWN_FAULTS "tests/known-faults.txt"
 
-enum { WITNESS_TEXT_MAX = 16 << 20, WHOLES_LEVEL = 7 };
+enum { WITNESS_TEXT_MAX = 16 << 20 };
 
 static_assert((int)JUDGE_MACHINES == (int)HOSTS, "a machine's index is its host's number");
 
@@ -190,7 +191,7 @@ static void show_world(struct sim *sim)
 	const struct host *leader = find_working_leader(sim);
 	struct witness *w = sim->witness;
 
-	w->world.has_wholes = state_level(&sim->checks.shadow) >= WHOLES_LEVEL;
+	w->world.has_wholes = state_level(&sim->checks.shadow) >= WITNESS_WHOLES_LEVEL;
 	w->world.lets_tasks_leave =
 		c && slice_is(slice_of(labels_get(&c->spec.labels, VOLUMES_LABEL)), "leave");
 	for (const struct host *host = sim->hosts; host < sim->hosts + HOSTS; host++)
@@ -248,8 +249,10 @@ static void show_new_copy(struct sim *sim, const struct volume *old, const struc
 
 void witness_changed(struct sim *sim, const struct change *change)
 {
-	if (!sim->witness->is_dismissed)
+	if (!sim->witness->is_dismissed) {
 		check_affinity_changed(sim, change);
+		check_wholes_changed(sim, change);
+	}
 	if (change->kind == OBJECT_TASK) {
 		const struct task *old = change->old, *t = change->object;
 
@@ -302,8 +305,10 @@ static void witness_each_second(struct sim *sim, struct happening *h)
 			contents_write(host, c);
 	}
 	judge_read_health(witness_look(sim));
-	if (!sim->witness->is_dismissed)
+	if (!sim->witness->is_dismissed) {
 		check_affinity_look(sim);
+		check_wholes_look(sim);
+	}
 	sim_at(sim, SECOND, witness_each_second, NULL);
 }
 

@@ -10,6 +10,8 @@
 #include "judge/judge.h"
 #include "sim.h"
 
+enum { WITNESS_WHOLES_LEVEL = 7 }; /* from which a deploy makes a project a whole */
+
 void witness_init(struct sim *sim);
 void witness_done(struct sim *sim);
 /* Ignores the judge in a run whose specs it cannot read. The simulator's own checks stay. */

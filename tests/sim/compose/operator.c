@@ -137,6 +137,26 @@ static int has_flaw_in_folder(const struct shop_release *r)
 	return r->flaw && r->parts[PART_SETTINGS] && strstr(r->parts[PART_SETTINGS], r->flaw);
 }
 
+/* A drain in a release's first seconds leaves it unproven, so a rollback passes over it, and says
+ * so. Returns the release that it has then chosen; else r. */
+static const struct shop_release *find_proven_release(struct operator_run *o,
+						      const struct shop_release *r)
+{
+	static const char words[] = "rollback to ";
+	struct slice rest = slice_of(console_type(o->console, "swarmbox compose -p shop history"));
+	const char *last = "";
+	uint64_t number = 0;
+
+	while (rest.len)
+		last = console_line(o->console, &rest);
+	if (!strstr(last, "superseded before it had proved itself") || !strstr(last, words))
+		return r;
+	rest = slice_of(strstr(last, words) + strlen(words));
+	if (slice_to_u64(slice_cut(&rest, ';'), REVISIONS_MAX - 1, &number) < 0)
+		return r;
+	return o->revisions[number] ? o->revisions[number] : r;
+}
+
 /* output: of a command that was to undo the newest release, or to return to r. */
 static void conclude_rollback(struct operator_run *o, const char *output,
 			      const struct shop_release *r)
@@ -148,7 +168,7 @@ static void conclude_rollback(struct operator_run *o, const char *output,
 	if (!o->has_had_mishap)
 		console_object(o->console, "the rollback to release %d fails without a cause",
 			       r->number);
-	verdicts_is_whole(o->console, o->serving, r);
+	verdicts_is_whole(o->console, o->serving, find_proven_release(o, r));
 	deploy_correction(o);
 }
 

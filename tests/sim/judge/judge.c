@@ -121,6 +121,7 @@ void judge_look(struct judge *j)
 		losses_look(j, e->value);
 		consent_look(j, e->value);
 		spares_look(j, e->value);
+		wholes_look(j, e->value);
 	}
 }
 
@@ -248,6 +249,7 @@ void judge_start(struct judge *j, int machine, const struct container *c)
 		if (volume->is_shared)
 			continue;
 		spares_start(j, judge_history(j, volume->name), machine, c);
+		wholes_start(j, judge_history(j, volume->name), machine, c);
 		losses_start(j, judge_history(j, volume->name), machine, c);
 	}
 }

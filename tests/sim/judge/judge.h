@@ -16,9 +16,9 @@
  *			names a container that does not stop.
  *	switches.c	No update stops a container for an image that no machine has, and a drain
  *			honours start-first.
+ *	wholes.c	A project's data changes its host together, and is of one moment there.
  * What they use:
  *	specs.c		what the operator has asked of each service
- *	wholes.c	which services have one copy, and under which labels
  *	consent.c	which losses the commands and the labels permit
  *	excuses.h	what cannot be known, and the known faults
  *

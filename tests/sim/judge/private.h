@@ -56,6 +56,7 @@ struct spec {
 	int is_fenced, gives_up_waiting;
 	const char *project; /* NULL: `compose up` has not made it */
 	int makes_whole; /* it was deployed at the level from which a project is one set */
+	int stays_home; /* its project is a whole, and it neither spreads nor has a constraint */
 	int whole; /* equal for the services of a copied project; 0: its own labels decide */
 	int circle; /* equal for services that may share a copy: by party, project or neighbours */
 	const struct json *mounts;
@@ -111,6 +112,8 @@ struct history {
 	uint64_t changed_us, regrouped_us; /* when a service of its party last did so */
 	uint64_t filled_us[JUDGE_MACHINES]; /* when it got data there, before any task */
 	unsigned offers; /* a bit for each of these that has had the time to report it */
+	const char *project; /* with whose other data it must stay; or NULL */
+	uint64_t joined_us; /* since when */
 	struct spare *spares; /* the newest first */
 	unsigned admitted; /* a bit for each machine that its services have not always excluded */
 	uint64_t final_us, reopened_us; /* when its copy was last called up to date; until when */
@@ -238,6 +241,9 @@ void spares_start(struct judge *j, const struct history *h, int machine, const s
 const struct spare *spares_best(const struct judge *j, const struct history *h);
 /* Returns 1 if the volume should have a newer copy than it has. */
 int spares_are_stale(const struct judge *j, const struct history *h);
+
+void wholes_look(struct judge *j, struct history *h);
+void wholes_start(struct judge *j, const struct history *h, int machine, const struct container *c);
 
 void switches_look(struct judge *j);
 void switches_asked(struct judge *j, struct slice method, struct slice target);

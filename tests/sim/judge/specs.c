@@ -355,8 +355,10 @@ static int find_copying_circle(const struct judge *j, const struct history *h)
 
 int specs_may_share_copy(const struct judge *j, const struct history *a, const struct history *b)
 {
+	const int circle = find_copying_circle(j, a);
+
 	return specs_party(j, a) == specs_party(j, b) ||
-	       (find_copying_circle(j, a) && find_copying_circle(j, a) == find_copying_circle(j, b));
+	       (circle && circle == find_copying_circle(j, b));
 }
 
 /* Returns 1 if the service must be able to follow the volume's copy. */

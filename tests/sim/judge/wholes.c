@@ -1,5 +1,5 @@
-/* Which services have one copy between them, and under which labels. Implements the wholes part of
- * private.h. docs/reference/placement.md has the rules. */
+/* Which services have one copy, under which labels, and that their data stays together. Implements
+ * the wholes parts of private.h. docs/reference/placement.md has the rules. */
 #include <string.h>
 #include "private.h"
 
@@ -137,7 +137,9 @@ void wholes_form(struct judge *j)
 		s->every_us = s->own.every_us;
 		s->wait_us = s->own.wait_us;
 		s->age_max_us = s->own.age_max_us;
-		if (!s->removed_us && !spreads && is_project_whole(j, s) && !is_party_placed(j, s))
+		s->stays_home = !s->removed_us && !spreads && is_project_whole(j, s) &&
+				!is_party_placed(j, s);
+		if (s->stays_home)
 			inherit_labels(j, s);
 	}
 	form_circles(j, may_share_copy);
@@ -201,4 +203,78 @@ int wholes_spare(const struct judge *j, const struct history *h)
 		is_apart |= is_outside(s, h) || is_device(s, h);
 	}
 	return is_apart && !is_asked_for;
+}
+
+/* ---- one host, one moment ---- */
+
+void wholes_look(struct judge *j, struct history *h)
+{
+	const struct spec *s = j->specs;
+
+	while (s && !(s->stays_home && specs_need(s, h)))
+		s = s->next;
+	const char *project = s && !wholes_spare(j, h) ? s->project : NULL;
+
+	if (!project || !h->project || strcmp(project, h->project) != 0)
+		h->joined_us = j->world->now_us;
+	h->project = project;
+}
+
+/* Returns 1 if the machine has the volume as it was in the copy p, which is of another volume. */
+static int is_of_same_copy(const struct judge *j, const struct history *h, const struct spare *p)
+{
+	const struct spare *own = h->spares;
+
+	while (own && !(own->machine == p->machine && own->taken_us == p->taken_us))
+		own = own->before;
+	return own && own->last == judge_data(j, p->machine, h);
+}
+
+/* Returns 1 if both were the project's data on one host when that copy was made, and no command has
+ * given either up. */
+static int were_together(const struct history *a, const struct history *b, const struct spare *p)
+{
+	const struct history *const both[] = { a, b };
+
+	for (size_t i = 0; i < 2; i++) {
+		const struct history *h = both[i];
+
+		if (!h->is_followed || !h->project || h->joined_us + NEWS_US > p->taken_us ||
+		    h->moved_us + NEWS_US > p->taken_us || h->hushed_us > h->placed_us ||
+		    h->grants[PERMIT_WAITED].at_us || h->grants[PERMIT_AFRESH].at_us)
+			return 0;
+	}
+	return a->home == b->home && strcmp(a->project, b->project) == 0;
+}
+
+/* Several copies may have what the container has found. Returns 1 if none of them has brought the
+ * other volume along. */
+static int is_left_behind(const struct judge *j, const struct history *other,
+			  const struct history *h, int machine)
+{
+	int is_left = 0;
+
+	for (const struct spare *p = h->spares; p; p = p->before) {
+		if (p->machine != machine || !p->last || p->last != judge_data(j, machine, h))
+			continue;
+		if (!were_together(h, other, p) || is_of_same_copy(j, other, p))
+			return 0;
+		is_left = 1;
+	}
+	return is_left;
+}
+
+void wholes_start(struct judge *j, const struct history *h, int machine, const struct container *c)
+{
+	if (!h->project || h->home == machine || judge_placement(j, c).at_us < h->moved_us)
+		return;
+	for (struct map_entry *e = map_first(&j->histories); e; e = map_next(e)) {
+		const struct history *other = e->value;
+
+		if (other != h && other->newest && is_left_behind(j, other, h, machine))
+			judge_rule(j, EXCUSE_NONE,
+				   "%s starts on volume %s of %s, without volume %s of that moment",
+				   specs_of(j, c)->name, h->name, j->world->machines[machine].name,
+				   other->name);
+	}
 }
