@@ -134,10 +134,10 @@ static void print_removed_holder(struct cli *cli, const struct json *v, const st
 	if (json_is_true(json_get(h, "Shared")) || (!is_home && json_is_true(json_get(h, "Empty"))))
 		return;
 	if (is_left && *json_text(a, v, "Host"))
-		then = arena_printf(a, "that data was left behind, and its home is now %s",
+		then = arena_printf(a, "that is old data, and its home is now %s",
 				    json_text(a, v, "Host"));
 	else if (is_left)
-		then = "that data was left behind";
+		then = "that is old data";
 	else if (is_home && json_get(json_get(v, "Copy"), "CopiedAt"))
 		then = arena_printf(a, "%s continues from the copy, unless that is old",
 				    *users ? users : "its next task");

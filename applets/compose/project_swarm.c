@@ -194,8 +194,10 @@ static const char *path_of_tasks(const struct project *p, struct arena *a, enum 
 		[TASKS_NEWEST] = ",\"_up-to-date\":{\"true\":true}",
 		[TASKS_SERVING] = ",\"_up-to-date\":{\"serving\":true}",
 	};
-	const char *filters = arena_printf(a, "{\"label\":{\"" STACK_LABEL "=%s\":true}%s}",
-					   p->name, narrowings[which]);
+	const char *label = p->name ? arena_printf(a, STACK_LABEL "=%s", p->name) :
+				      STACK_PROJECT_LABEL; /* `ls` reads those of all projects */
+	const char *filters =
+		arena_printf(a, "{\"label\":{\"%s\":true}%s}", label, narrowings[which]);
 
 	return cli_path(a, "/tasks?filters=%s", filters);
 }

@@ -88,7 +88,7 @@ static int require_consent(struct cli *cli, const struct json *preview, struct e
 	for (uint32_t i = 0; i < risks.count; i++)
 		cli_printf(cli, CLI_ERR, "warning: %s\n", risks.items[i]);
 	if (!shared.count)
-		return cli_require_consent(cli, "loading that dump", 0, msg);
+		return cli_require_consent(cli, "such a restore", 0, msg);
 	struct errmsg refusal;
 
 	if (cli_require_consent(cli, "setting that data back", 0, &refusal) == 0)

@@ -19,6 +19,7 @@
 #include "applets/transfer/volumes/disks.h"
 #include "applets/transfer/volumes/folders.h"
 #include "applets/transfer/volumes/marks.h"
+#include "applets/transfer/volumes/old_content.h"
 #include "applets/transfer/volumes/probe.h"
 #include "base/bytes.h"
 #include "base/timefmt.h"
@@ -33,8 +34,53 @@
 enum { NICEST = 19 };
 enum { GUEST_LOOK_MS = 100 }; /* a dead mount answers at once, and all starts wait for the list */
 
+/* Returns 1 if the managers count on the node's data of that name. */
+static int is_volume_kept(const struct job *job, const char *name)
+{
+	const struct list *marks = &job->order.what->marks;
+
+	for (uint32_t i = 0; i < marks->count; i++) {
+		if (strcmp(LIST_AT(marks, struct volume_mark, i)->name, name) == 0)
+			return 1;
+	}
+	return 0;
+}
+
+static void add_content(struct job *job, struct list *contents, struct session_content content,
+			uint64_t bytes)
+{
+	if (contents->count == VOLUMES_OF_NODE_MAX)
+		return;
+	content.bytes = bytes;
+	contents->items =
+		arena_grow(&job->arena, contents->items, contents->count, sizeof(content));
+	*LIST_AT(contents, struct session_content, contents->count++) = content;
+}
+
+/* Adds the volume's old contents to the list. Returns the bytes of those that were replaced. */
+static uint64_t measure_contents(struct job_volumes *volumes, const struct job_volume *v,
+				 const struct session_holding *h, struct list *contents)
+{
+	struct job *job = volumes->job;
+	uint64_t sum = 0;
+
+	if (h->bytes && h->generation && !is_volume_kept(job, h->name))
+		add_content(job, contents, old_content_examine(volumes, h->name, v->place, NULL),
+			    *h->bytes);
+	for (uint32_t i = 0; i < h->displaced.count; i++) {
+		const char *path = h->displaced.items[i];
+		const uint64_t bytes = measure_bytes(job, path);
+
+		add_content(job, contents, old_content_examine(volumes, h->name, v->place, path),
+			    bytes);
+		sum += bytes;
+	}
+	return sum;
+}
+
 static struct list measure_stored(struct job_volumes *volumes, const struct job_volume *listed,
-				  const struct session_holding *items, uint32_t count)
+				  const struct session_holding *items, uint32_t count,
+				  struct list *contents)
 {
 	struct job *job = volumes->job;
 	struct list sizes = { 0 };
@@ -46,10 +92,8 @@ static struct list measure_stored(struct job_volumes *volumes, const struct job_
 					 measure_bytes(job, ready_folder(volumes, listed[i].root)) :
 					 0;
 		const uint32_t index = sizes.count;
-		uint64_t former = 0;
+		const uint64_t former = measure_contents(volumes, &listed[i], &items[i], contents);
 
-		for (uint32_t n = 0; n < items[i].displaced.count; n++)
-			former += measure_bytes(job, items[i].displaced.items[n]);
 		measure_add(job, &sizes, items[i].name, bytes + former);
 		if (index < sizes.count)
 			LIST_AT(&sizes, struct session_holding, index)->former_bytes = former;
@@ -153,15 +197,10 @@ static uint64_t digest_of_volume(struct job *job, const struct json *about)
 static int is_volume_listed(struct job_volumes *volumes, const char *name, const struct json *about,
 			    const char *own)
 {
-	const struct list *marks = &volumes->job->order.what->marks;
-
 	if (!volume_name_is_anonymous(name) && strcmp(name, own) != 0)
 		return volume_name_is_valid(name);
-	for (uint32_t i = 0; i < marks->count; i++) {
-		if (strcmp(LIST_AT(marks, struct volume_mark, i)->name, name) == 0)
-			return 1;
-	}
-	return marks_read(volumes, json_text(&volumes->job->arena, about, "Mountpoint")) != 0;
+	return is_volume_kept(volumes->job, name) ||
+	       marks_read(volumes, json_text(&volumes->job->arena, about, "Mountpoint")) != 0;
 }
 
 /* Docker and Podman keep that folder when their last volume is removed. */
@@ -277,14 +316,12 @@ void survey_volumes(struct job_volumes *volumes)
 	rights_survey(volumes, listed, count);
 	for (uint32_t i = 0; i < count; i++)
 		look_at_volume(volumes, &listed[i], &items[i]);
+	struct session_holdings all = { { items, count }, list_copies(volumes), .store = store };
+
+	all.stored = measure_stored(volumes, listed, items, count, &all.contents);
 	buf_init(&text, JSON_TEXT_MAX);
 	json_begin(&writer, &text);
-	model_encode(&writer, &session_holdings_table, MODEL_STORE,
-		     &(struct session_holdings){
-			     .items = { items, count },
-			     .copies = list_copies(volumes),
-			     .store = store,
-			     .stored = measure_stored(volumes, listed, items, count) });
+	model_encode(&writer, &session_holdings_table, MODEL_STORE, &all);
 	buf_printf(&text, "\n%s", unseen);
 	if (text.failed)
 		job_fail(ERR_LIMIT, "there are too many: remove some");

@@ -138,20 +138,16 @@ static void tell_moved(struct cli *cli, const char *name, const char *to, const 
 		cli_printf(cli, CLI_ERR, "%s: is on %s. The old folder remains on %s\n", name, to,
 			   from);
 	else if (strchr(name, '/') && !projects_is_own(node_volumes_ref(cli, cli->arena, name)))
-		cli_printf(cli, CLI_ERR,
-			   "%s: is on %s. The old folder remains on %s. Edits in an old folder "
-			   "do not count: a return renames it to FOLDER.before-NUMBER\n",
-			   name, to, from);
-	else if (strchr(name, '/'))
-		cli_printf(cli, CLI_ERR,
-			   "%s: is on %s. The old folder remains on %s: 'swarmbox volume rm %s "
-			   "--node %s --former' deletes it\n",
-			   name, to, from, volume_argument(cli->arena, name), from);
+		cli_printf(
+			cli, CLI_ERR,
+			"%s: is on %s. Old data remains on %s, and edits there do not count: "
+			"'swarmbox volume prune' deletes it, unless it is edited or a checkout\n",
+			name, to, from);
 	else
 		cli_printf(cli, CLI_ERR,
-			   "%s: is on %s. The old data remains on %s: 'swarmbox volume rm %s "
-			   "--node %s' deletes it\n",
-			   name, to, from, name, from);
+			   "%s: is on %s. Old data remains on %s: 'swarmbox volume prune' deletes "
+			   "it\n",
+			   name, to, from);
 }
 
 /* Follows a move that has begun. services: their placement before it. Returns the exit status. */
@@ -335,7 +331,7 @@ static int remove_volume(struct cli *cli, const char *name)
 	return 0;
 }
 
-/* ---- rm --former ---- */
+/* ---- rm --old-data ---- */
 
 static int collect_output(void *context, struct slice bytes, struct errmsg *msg)
 {

@@ -9,19 +9,14 @@
 #include "model/kept.h"
 
 enum { HOSTS_SHOWN = 3, THOUSAND = 1000 };
-enum { NAME, HOST, SIZE, USERS, COPY, STATE, LEFT, EXTRA, BACKUP, FORMER, COLUMNS };
+/* The table has no column from LEFT on: scripts read those with --format. */
+enum { NAME, HOST, SIZE, USERS, COPY, STATE, OLD, BACKUP, LEFT, EXTRA, FORMER, COLUMNS };
 
 static const struct column columns[COLUMNS] = {
-	{ "NAME", "Name" },
-	{ "HOST", "Host" },
-	{ "SIZE", "Size" },
-	{ "USED BY", "UsedBy" },
-	{ "COPY", "Copy" },
-	{ "STATE", "State" },
-	{ "LEFT BEHIND", "LeftBehind" },
-	{ "EXTRA", "Extra" },
-	{ "BACKUP", "Backup" },
-	{ "FORMER", "Former" },
+	{ "NAME", "Name" },	   { "HOST", "Host" },	   { "SIZE", "Size" },
+	{ "USED BY", "UsedBy" },   { "COPY", "Copy" },	   { "STATE", "State" },
+	{ "OLD DATA", "OldData" }, { "BACKUP", "Backup" }, { "LEFT BEHIND", "LeftBehind" },
+	{ "EXTRA", "Extra" },	   { "FORMER", "Former" },
 };
 
 const char *show_size(struct arena *a, uint64_t bytes)
@@ -187,6 +182,31 @@ static const char *name_former_contents(struct arena *a, const struct json *volu
 	return text;
 }
 
+/* Returns "h1 (12.3MB), h2 (down)". A manager of 0.7 tells only of whole volumes. */
+static const char *name_old_data(struct arena *a, const struct json *volume, const char *left)
+{
+	const struct json *all = json_get(volume, "OldData");
+	struct hosts hosts = { .text = "" };
+
+	for (const struct json *h = json_first(json_get(volume, "Holders")); h; h = json_next(h)) {
+		struct hosts own = { .text = "" };
+		const char *host = name_holder(a, h, 0);
+
+		for (const struct json *e = json_first(all); e; e = json_next(e)) {
+			if (member_is(e, "NodeID", json_text(a, h, "NodeID")))
+				count_host(a, &own, e, 0);
+		}
+		if (!own.count || hosts.count++ >= HOSTS_SHOWN)
+			continue;
+		if (member_is(h, "Standing", "unsorted"))
+			host = name_holder(a, h, 1);
+		else if (own.is_measured && member_is(h, "Host", host))
+			host = arena_printf(a, "%s (%s)", host, show_size(a, own.bytes));
+		hosts.text = join_word(a, hosts.text, host);
+	}
+	return all ? name_hosts(a, &hosts) : left;
+}
+
 static const char *name_users(struct arena *a, const struct json *volume)
 {
 	const char *text = "";
@@ -202,7 +222,7 @@ static const char *name_users(struct arena *a, const struct json *volume)
 	return text;
 }
 
-static const char *describe_copy(struct cli *cli, const struct shown_volume *s)
+const char *show_copy(struct cli *cli, const struct shown_volume *s)
 {
 	const struct volume_copy *copy = s->v.copy;
 	const char *failing = copy && copy->err && *copy->err ? " (failing)" : "";
@@ -244,12 +264,13 @@ static void fill_volume_row(struct cli *cli, const struct shown_volume *s, const
 
 	row[NAME] = s->v.name ? s->v.name : "";
 	row[USERS] = name_users(a, s->json);
-	row[COPY] = describe_copy(cli, s);
+	row[COPY] = show_copy(cli, s);
 	row[BACKUP] = show_backup(cli, json_get(s->json, "Backup"));
 	row[STATE] = json_text(a, s->json, "State");
 	if (s->v.move && member_is(s->json, "State", "moving"))
 		row[STATE] = arena_printf(a, "moving to %s", json_text(a, s->json, "MoveHost"));
 	fill_hosts(a, s, row);
+	row[OLD] = name_old_data(a, s->json, row[LEFT]);
 	row[FORMER] = name_former_contents(a, s->json);
 	row[EXTRA] = json_to_u64(json_get(s->json, "ExtraBytes"), &bytes) == 0 ?
 			     show_size(a, bytes) :
@@ -287,25 +308,17 @@ static void explain_waits(struct cli *cli, const struct shown_volume *all, size_
 	}
 }
 
-/* Prints the table and below it what its words mean, for a person at a terminal. */
-static void explain_volume_table(struct cli *cli, const struct json *array, struct buf *table)
+/* Prints the table and below it how old data goes, for a person at a terminal. */
+static void explain_old_data(struct cli *cli, const struct json *array, struct buf *table)
 {
-	int has_extra = 0, has_displaced = 0;
+	const struct json *e = json_first(array);
 
-	for (const struct json *e = json_first(array); e; e = json_next(e)) {
-		has_extra |= json_get(e, "ExtraBytes") != NULL;
-		for (const struct json *h = json_first(json_get(e, "Holders")); h; h = json_next(h))
-			has_displaced |= json_count(json_get(h, "Displaced")) > 0;
-	}
+	while (e && !json_count(json_get(e, "OldData")))
+		e = json_next(e);
 	cli_write(cli, CLI_OUT, table);
-	if (has_extra)
+	if (e)
 		cli_printf(cli, CLI_ERR,
-			   "EXTRA: the room that copies and displaced data take on all hosts\n");
-	if (has_displaced)
-		cli_printf(cli, CLI_ERR,
-			   "FORMER (displaced): content that a move, restore or release has "
-			   "replaced; 'swarmbox volume inspect --pretty' names its folders, and "
-			   "'swarmbox volume rm --former' deletes them\n");
+			   "'swarmbox volume prune' deletes old data, and names what it spares\n");
 }
 
 static int write_volume_list(struct cli *cli, const struct json *array, enum rows_form form,
@@ -314,17 +327,14 @@ static int write_volume_list(struct cli *cli, const struct json *array, enum row
 	struct shown_volume *all = arena_array(cli->arena, json_count(array) + 1, sizeof(*all));
 	struct rows rows;
 	size_t n = 0;
-	unsigned shown = form == ROWS_TABLE ? EXTRA : BACKUP;
+	unsigned shown = form == ROWS_TABLE ? BACKUP : COLUMNS;
 
 	for (const struct json *e = json_first(array); e; e = json_next(e)) {
 		int err = decode_volume(cli->arena, e, &all[n++], msg);
 
 		if (err < 0)
 			return err;
-		shown = json_get(e, "ExtraBytes") && shown == EXTRA ? BACKUP : shown;
-		shown = json_get(e, "Backup") && shown < FORMER ? FORMER : shown;
-		if (*name_former_contents(cli->arena, e) || form == ROWS_TEMPLATE)
-			shown = COLUMNS;
+		shown = json_get(e, "Backup") && shown < LEFT ? LEFT : shown;
 		if (form == ROWS_QUIET && kept_path(all[n - 1].v.name))
 			n--; /* scripts pass these names to the engine */
 	}
@@ -341,7 +351,7 @@ static int write_volume_list(struct cli *cli, const struct json *array, enum row
 	if (form == ROWS_TABLE)
 		explain_waits(cli, all, n, out);
 	if (form == ROWS_TABLE && cli->out_is_tty)
-		explain_volume_table(cli, array, out);
+		explain_old_data(cli, array, out);
 	return 0;
 }
 
@@ -374,6 +384,36 @@ static void write_fact(struct buf *out, const char *title, const char *text)
 		buf_printf(out, "%-14s%s\n", title, text);
 }
 
+static void write_old_data(struct arena *a, const struct json *volume, struct buf *out)
+{
+	for (const struct json *e = json_first(json_get(volume, "OldData")); e; e = json_next(e)) {
+		const char *text = json_text(a, e, "Host"), *path = json_text(a, e, "Path");
+		const char *spared = json_text(a, e, "Spared");
+		uint64_t bytes = 0;
+
+		if (json_to_u64(json_get(e, "Bytes"), &bytes) == 0)
+			text = arena_printf(a, "%s (%s)", text, show_size(a, bytes));
+		write_fact(out, "Old data:",
+			   arena_printf(a, "%s%s%s: %s", text, *path ? ", in " : "", path,
+					*spared ? spared : "'swarmbox volume prune' deletes it"));
+	}
+}
+
+/* Returns the room that the volume's copies take on all hosts, or "". */
+static const char *measure_copies(struct arena *a, const struct json *volume)
+{
+	uint64_t bytes = 0;
+
+	(void)json_to_u64(json_get(volume, "ExtraBytes"), &bytes); /* absent: none */
+	for (const struct json *h = json_first(json_get(volume, "Holders")); h; h = json_next(h)) {
+		uint64_t former = 0;
+
+		if (json_to_u64(json_get(h, "FormerBytes"), &former) == 0)
+			bytes -= former < bytes ? former : bytes;
+	}
+	return bytes ? arena_printf(a, "%s on all hosts", show_size(a, bytes)) : "";
+}
+
 static int write_volume_summary(struct cli *cli, const struct json *object, struct buf *out,
 				struct errmsg *msg)
 {
@@ -393,22 +433,15 @@ static int write_volume_summary(struct cli *cli, const struct json *object, stru
 	write_fact(out, "State:", row[STATE]);
 	write_fact(out, "Host:", row[HOST]);
 	write_fact(out, "Size:", row[SIZE]);
-	write_fact(out, "Extra:", row[EXTRA]);
 	write_fact(out, "Used by:", row[USERS]);
 	write_fact(out, "Used as:", s.v.key);
 	write_fact(out, "Moves with:", group);
 	write_fact(out, "Backup:", row[BACKUP]);
 	write_fact(out, "Copy:", row[COPY]);
 	write_fact(out, "Copy error:", s.v.copy ? s.v.copy->err : NULL);
-	write_fact(out, "Left behind:", row[LEFT]);
-	write_fact(out, "Former:", row[FORMER]);
-	for (uint32_t i = 0; i < s.v.holders.count; i++) {
-		const struct volume_holder *h = LIST_AT(&s.v.holders, struct volume_holder, i);
-
-		for (uint32_t k = 0; k < h->displaced.count; k++)
-			write_fact(out, "Displaced:",
-				   arena_printf(a, "%s on %s", h->displaced.items[k], h->host));
-	}
+	write_fact(out, "Copies take:", measure_copies(a, object));
+	write_fact(out, "Old data:", json_get(object, "OldData") ? NULL : row[OLD]);
+	write_old_data(a, object, out);
 	write_fact(out, "Question:", json_text(a, object, "Question"));
 	if (!json_get(object, "Question"))
 		write_fact(out, "Waits:", json_text(a, object, "Reason"));

@@ -26,6 +26,8 @@ struct strings show_users_of_set(struct cli *cli, const char *name);
 /* Returns ERR_UNSUPPORTED with msg if the managers lack the routes of volumes, which is another
  * cause of ERR_NOT_FOUND. Else returns 0 and leaves msg as it is. */
 int show_check_version(struct cli *cli, struct errmsg *msg);
+/* Returns the peer and the age of the volume's copy; "" if it is not copied. */
+const char *show_copy(struct cli *cli, const struct shown_volume *s);
 /* Returns the age of a backup as the API has it, or why there is none; "" for NULL. */
 const char *show_backup(struct cli *cli, const struct json *backup);
 /* Returns "12.3MB", as docker writes sizes; in a. */

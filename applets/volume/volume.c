@@ -3,6 +3,7 @@
 #include "applets/cli/inspect.h"
 #include "applets/volume/archive.h"
 #include "applets/volume/change.h"
+#include "applets/volume/pruning.h"
 #include "applets/volume/show.h"
 
 #define CHANGE(name_, letter_, kind_, member, placeholder_, help_) \
@@ -38,9 +39,10 @@ static const struct option move_options[] = {
 static const struct option remove_options[] = {
 	CHANGE("force", 'f', OPTION_FLAG, force, NULL,
 	       "Also on hosts that are down, or that have data of their own"),
-	CHANGE("former", 0, OPTION_FLAG, former, NULL,
-	       "Keep the volume, and delete its former contents; with --node, also a left folder"),
-	CHANGE("node", 0, OPTION_STRING, node, "HOST", "Delete only what was left on this host"),
+	CHANGE("former", 0, OPTION_FLAG, former, NULL, "The same as --old-data"),
+	CHANGE("node", 0, OPTION_STRING, node, "HOST", "Delete only this host's old data"),
+	CHANGE("old-data", 0, OPTION_FLAG, former, NULL,
+	       "Keep the volume, and delete the old data beside it; with --node, all on that host"),
 	{ .name = NULL },
 };
 
@@ -94,7 +96,7 @@ const struct command volume_commands[] = {
 	  .args_min = 1,
 	  .args_max = -1 },
 	{ .name = "ls",
-	  .summary = "List the volumes of all hosts; EXTRA is the room of copies and old data",
+	  .summary = "List the volumes of all hosts, with their copies and old data",
 	  .arguments = "",
 	  .options = list_options,
 	  .size = sizeof(struct rows_options),
@@ -109,6 +111,12 @@ const struct command volume_commands[] = {
 	  .run = change_move,
 	  .args_min = 1,
 	  .args_max = 2 },
+	{ .name = "prune",
+	  .summary = "Delete old data on all hosts, unless it may have writes that a volume lacks",
+	  .arguments = "",
+	  .options = pruning_options,
+	  .size = sizeof(struct pruning_options),
+	  .run = pruning_run },
 	{ .name = "rm",
 	  .summary = "Delete volumes that no service uses, on all hosts",
 	  .arguments = "VOLUME [VOLUME...]",

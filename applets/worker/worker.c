@@ -117,6 +117,7 @@ void worker_free(struct worker *w)
 	data_plane_done(&w->plane);
 	kernel_done(&w->kernel);
 	problems_done(&w->strays.others);
+	old_containers_done(&w->strays.old);
 	problems_done(&w->step.problems);
 	mem_free(w);
 }
@@ -446,6 +447,7 @@ static void engine_reply(struct worker *w, const struct event_engine_reply *ev)
 		break;
 	case CALL_PRUNE: prune_reply(&w->pruner, ev); break;
 	case CALL_STRAYS: strays_reply(&w->strays, &w->tasks, ev); break;
+	case CALL_OLD_CONTAINER: old_containers_reply(&w->strays.old, &w->tasks, ev); break;
 	case CALL_PULL: pulls_reply(&w->pulls, c.owner, ev); break;
 	case CALL_RETAINED: retained_reply(&w->retained, ev, duties_is_fetching(&w->duties)); break;
 	case CALL_ARCHIVE:
@@ -583,6 +585,7 @@ static void continue_work(struct worker *w)
 	commands_pump(&w->commands);
 	log_stream_pump(&w->logs);
 	strays_pump(&w->strays, &w->engine, &w->tasks);
+	old_containers_pump(&w->strays.old, &w->tasks);
 	duties_pump(&w->duties);
 	volume_report_pump(&w->volumes);
 	host_networks_pump(&w->bridges);

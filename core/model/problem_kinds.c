@@ -154,6 +154,11 @@ const struct problem_words problem_kinds[PROBLEM_KINDS] = {
 		"Docker's Compose has stopped a task of service $1, and runs containers of its own",
 		"Run 'docker compose -p $2 down' at that engine, and then 'swarmbox compose up "
 		"-d'. After 'swarmbox docker-socket on', a manager refuses Docker's Compose" },
+	[PROBLEM_OLD_CONTAINER] = { "old-container", PROBLEM_NOTICE, HITS_NOTHING,
+		"its old container $1 has files outside of volumes, which the new container "
+		"lacks ($2)",
+		"On that host, 'docker diff $1' lists them, and 'docker cp $1:PATH .' fetches "
+		"them. The container stays until the project's next 'up'" },
 	[PROBLEM_OOM] = { "oom", PROBLEM_WARNING, HITS_SERVICE,
 		"its kernel has killed a process of service $1 for lack of memory",
 		"Raise the service's limit (mem_limit, or --limit-memory), or free memory on the "

@@ -94,7 +94,25 @@ const struct table session_stored_table = {
 	"StoredCopy", sizeof(struct session_stored), TABLE_NO_EXTRA, stored_fields,
 };
 
+static const char *const content_state_names[] = {
+	"unknown", "unchanged", "changed", "checkout", NULL,
+};
+static const struct field content_fields[] = {
+	ROW(session_content, name, "Name", FIELD_STRING, SINCE(SESSION_CONTENTS_LEVEL)),
+	ROW(session_content, ending, "Ending", FIELD_STRING, SINCE(SESSION_CONTENTS_LEVEL)),
+	ROW(session_content, generation, "Generation", FIELD_U64, SINCE(SESSION_CONTENTS_LEVEL)),
+	ROW(session_content, bytes, "Bytes", FIELD_U64, SINCE(SESSION_CONTENTS_LEVEL)),
+	ROW_ENUM(session_content, state, "State", content_state_names,
+		 SINCE(SESSION_CONTENTS_LEVEL)),
+	{ 0 },
+};
+static const struct table content_table = {
+	"Content", sizeof(struct session_content), TABLE_NO_EXTRA, content_fields,
+};
+
 static const struct field holdings_fields[] = {
+	ROW_TABLE(session_holdings, contents, "Contents", FIELD_LIST, SINCE(SESSION_CONTENTS_LEVEL),
+		  &content_table),
 	ROW_TABLE(session_holdings, copies, "Copies", FIELD_LIST, OMIT, &session_stored_table),
 	ROW_TABLE(session_holdings, items, "Items", FIELD_LIST, OMIT, &session_holding_table),
 	ROW_TABLE(session_holdings, stored, "Stored", FIELD_LIST, OMIT, &session_holding_table),

@@ -120,6 +120,8 @@ static const struct table failures_table = {
 	"NodeFailures", sizeof(struct node_failures), TABLE_NO_EXTRA, failures_fields,
 };
 
+static const char *const retention_names[] = { "none", "kept", "ended", NULL };
+
 static const struct field task_fields[] = {
 	ROW_TABLE(task, meta, NULL, FIELD_FLAT, 0, &meta_table),
 	ROW(task, labels, "Labels", FIELD_LABELS, 0),
@@ -169,6 +171,8 @@ static const struct field task_fields[] = {
 	ROW(task, refused_until, "RefusedUntil", FIELD_TIME,
 	    OMIT | FIELD_INTERNAL),
 	ROW(task, is_relieved, "Relieved", FIELD_BOOL, OMIT | FIELD_INTERNAL),
+	ROW_ENUM(task, retention, "Retention", retention_names,
+		 SINCE(RETENTION_LEVEL) | FIELD_INTERNAL),
 	{ 0 },
 };
 const struct table task_table = { "Task", sizeof(struct task), TABLE_NO_EXTRA, task_fields };

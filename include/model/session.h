@@ -44,7 +44,9 @@ enum transfer_action {
 	 * folder in `volumes`. The versions in `kept` stay. */
 	TRANSFER_RELEASE,
 	/* Like TRANSFER_EXPORT: deletes the volume's former contents, and a folder
-	 * itself if its mark has `generation`. The output is a line for each deleted path. */
+	 * itself if its mark has `generation`. With `sources`, it takes only those paths, and only
+	 * if all are CONTENT_UNCHANGED; the volume's name stands for its own content. The output is
+	 * a line for each deleted path. */
 	TRANSFER_DISCARD,
 	TRANSFER_ACTIONS,
 };
@@ -134,6 +136,25 @@ struct session_holding {
 	const char *device;	/* as in struct volume_holder */
 };
 
+enum { SESSION_CONTENTS_LEVEL = 7 };	/* of session_holdings.contents */
+
+/* What has become of a content since the swarm has last marked it, at a start or a copy. */
+enum content_state {
+	CONTENT_UNKNOWN,	/* it has no mark, or its disk does not tell */
+	CONTENT_UNCHANGED,
+	CONTENT_CHANGED,
+	CONTENT_CHECKOUT,	/* it has a repository of git */
+};
+
+/* Data on a node that no task may need: a volume's own content, or a replaced one beside it. */
+struct session_content {
+	const char *name;	/* of the volume */
+	const char *ending;	/* of a path in `displaced`, as ".before-12"; NULL: its own */
+	uint64_t generation;	/* of that content; 0: not known */
+	uint64_t bytes;
+	int state;		/* enum content_state */
+};
+
 /* The last whole copy in a folder of the node's DATA/copies. */
 struct session_stored {
 	const char *folder;
@@ -153,6 +174,7 @@ struct session_holdings {
 	/* struct session_holding with only `bytes`, if is_measured: of copies, and content beside
 	 * the volume. A name may occur several times. */
 	struct list stored;
+	struct list contents;	/* struct session_content, if is_measured */
 	int more;		/* the next report continues the list */
 	int is_measured;	/* it answers `measure_volumes` */
 	/* The identity (lineage.h) of the engine's folder of volumes; 0: not known. A volume that

@@ -111,6 +111,15 @@ struct node_failures {
 	uint64_t count;
 };
 
+/* What becomes of a project's container that another host has replaced (manager/pass/reap.c). */
+enum task_retention {
+	RETENTION_NONE,
+	RETENTION_KEPT,		/* its node keeps it with its files, whatever the history's limit */
+	RETENTION_ENDED,	/* the project has had an `up` since */
+};
+
+enum { RETENTION_LEVEL = 7 };
+
 struct task {
 	struct meta meta;
 	struct labels labels;
@@ -173,6 +182,7 @@ struct task {
 	/* Internal, for a project's tasks (model/affinity.h). Older tasks have neither. */
 	const char *needed_host;	/* id of the node that its service needs, or NULL */
 	int follows_home;	/* it needs no host, and the managers have placed it by that rule */
+	int retention;		/* internal: enum task_retention */
 	struct list shares;	/* struct share: set by the worker, not encoded */
 };
 

@@ -450,6 +450,14 @@ static int container_stop(struct answer *r, struct container *c)
 	return 204;
 }
 
+/* Each container writes to /run, and those with "diary" in their names also to /diary. */
+static int container_changes(struct answer *r, struct container *c)
+{
+	buf_printf(r->out, "[{\"Path\":\"/run\"},{\"Path\":\"/run/app.pid\"}%s]",
+		   strstr(c->name, "diary") ? ",{\"Path\":\"/diary\"}" : "");
+	return 200;
+}
+
 static int container_delete(struct answer *r, struct container *c)
 {
 	if (sim_fault(r->sim, OPT_ERROR, 5000))
@@ -638,6 +646,7 @@ static const struct route {
 	{ "POST", "/containers/{}/start", NULL, container_start },
 	{ "POST", "/containers/{}/stop", NULL, container_stop },
 	{ "GET", "/containers/{}/logs", NULL, container_logs },
+	{ "GET", "/containers/{}/changes", NULL, container_changes },
 	{ "GET", "/containers/{}/stats", NULL, container_stats },
 	{ "DELETE", "/containers/{}", NULL, container_delete },
 	{ "POST", "/containers/{}/exec", NULL, exec_create },

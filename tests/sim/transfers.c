@@ -247,7 +247,9 @@ static void delivery_ends(struct sim *sim, struct happening *h)
 		return;
 	buf_init(&out, RESULT_MAX);
 	buf_add(&out, "\1\0\0\0\0\0\0", 8);
-	done.transfer_done.err = deliveries_run(h->host, job->what, job->input, &out, &why);
+	done.transfer_done.err = job->what->action == TRANSFER_DISCARD ?
+		volume_jobs_discard(h->host, job->what, &why) :
+		deliveries_run(h->host, job->what, job->input, &out, &why);
 	done.transfer_done.why = slice_of(why.text);
 	sim_trace(sim, "%s: job %ju delivers: %s", h->host->name, h->id, why.text);
 	out.data[6] = (char)((out.len - 8) >> 8);
@@ -292,6 +294,10 @@ void transfers_effect(struct host *host, const struct effect_transfer *x)
 	job->order.request = arena_str(&sim->data, slice_of(x->request));
 	if (x->what->action == TRANSFER_RELEASE)
 		return;		/* transfers_flow brings its input */
+	if (x->what->action == TRANSFER_DISCARD) {
+		sim_at_host(host, 0, time_of_job(sim, 10 * MS), delivery_ends, NULL)->id = x->id;
+		return;
+	}
 	contents_notice(host, x->what);
 	if (x->what->address) {
 		sim_at_host(host, 0, 1 * MS,

@@ -173,6 +173,25 @@ static struct list list_stored(struct arena *a, const struct host *host)
 	return (struct list){ all, count };
 }
 
+/* Only a write that no task has made can be newer than the mark of data that has moved. */
+static struct list list_old_contents(struct arena *a, const struct host *host)
+{
+	struct session_content *all = arena_array(a, host->volumes.count, sizeof(*all));
+	uint32_t count = 0;
+
+	for (struct map_entry *e = map_first(&host->volumes); e; e = map_next(e)) {
+		const struct content *c = e->value;
+		const int is_changed = c->last && c->last->is_outside;
+
+		if (c->mark)
+			all[count++] = (struct session_content){
+				c->name, NULL, c->mark, c->last ? c->last->runs * BYTES_PER_RUN : 0,
+				is_changed ? CONTENT_CHANGED : CONTENT_UNCHANGED
+			};
+	}
+	return (struct list){ all, count };
+}
+
 static void list_contents(const struct host *host, const struct effect_transfer *job,
 			  struct buf *out)
 {
@@ -203,6 +222,8 @@ static void list_contents(const struct host *host, const struct effect_transfer 
 		};
 		deliveries_report(host, &items[all.items.count - 1]);
 	}
+	if (job->measures)
+		all.contents = list_old_contents(&a, host);
 	if (job->what->is_copied)
 		all.copies = list_stored(&a, host);
 	json_begin(&w, out);
@@ -327,6 +348,22 @@ static int change_content(struct host *host, const struct transfer *x)
 		return ERR_NO_COPY;
 	return mark_of_content(host, name) == x->generation ? 0 :
 							      replace_content(host, x, name, copy);
+}
+
+int volume_jobs_discard(struct host *host, const struct transfer *x, struct errmsg *msg)
+{
+	struct content *c = contents_find(host, x->volumes.items[0]);
+
+	if (!c || !x->generation)
+		return 0;
+	if (contents_are_used(host, c->name, 1))
+		return errmsg_set(msg, ERR_IN_USE, "a container uses %s", c->name);
+	if (c->mark != x->generation || (c->last && c->last->is_outside))
+		return errmsg_set(msg, ERR_STALE, "%s has changed meanwhile", c->name);
+	c->last = NULL;
+	c->mark = c->step = c->line = 0;
+	scenario_event(host->sim, "%s is emptied on %s", c->name, host->name);
+	return 0;
 }
 
 static int prepare_move(struct host *host, const struct transfer *x)

@@ -16,4 +16,6 @@ int volume_jobs_receive(struct host *host, const struct effect_transfer *job,
 int volume_jobs_run(struct host *host, const struct effect_transfer *job, struct buf *out);
 /* Returns 1 if the host has no files for a tie that must have some. */
 int volume_jobs_lack_files(const struct host *host, const struct transfer *x);
+/* Runs TRANSFER_DISCARD, but only for a volume's own content. 0, or an error with msg. */
+int volume_jobs_discard(struct host *host, const struct transfer *x, struct errmsg *msg);
 #endif

@@ -314,7 +314,8 @@ static const char *path_of_record(const struct project *p)
 	return cli_path(p->cli->arena, "/swarm/projects/%s", p->name);
 }
 
-static int get_record(const struct project *p, struct project_record *out, struct errmsg *msg)
+static int read_record(const struct project *p, struct project_record *out, int *has_old_containers,
+		       struct errmsg *msg)
 {
 	struct arena *a = p->cli->arena;
 	const struct json *root;
@@ -326,7 +327,13 @@ static int get_record(const struct project *p, struct project_record *out, struc
 		return 0;
 	if (err < 0)
 		return errmsg_set(msg, err, "%s", why.text);
+	*has_old_containers = json_is_true(json_get(root, "HasOldContainers"));
 	return model_decode(a, &project_record_table, MODEL_API, root, out, msg);
+}
+
+static int get_record(const struct project *p, struct project_record *out, struct errmsg *msg)
+{
+	return read_record(p, out, &(int){ 0 }, msg);
 }
 
 int record_has_other_origin(const struct record *r, const char *name)
@@ -360,7 +367,7 @@ int record_read(struct record *r, struct errmsg *msg)
 				  "run this command on %s",
 				  r->host->name);
 	if (cli_get(cli, cli->arena, "/swarm/volumes", &r->project->volumes, msg) < 0 ||
-	    get_record(r->project, &r->stored, msg) < 0)
+	    read_record(r->project, &r->stored, &r->has_old_containers, msg) < 0)
 		return ERR_IO;
 	derive_folders(r);
 	r->next = r->stored;
@@ -580,10 +587,13 @@ int record_save(struct record *r, int is_deployed, struct errmsg *msg)
 	if (is_deployed && !r->is_one_off)
 		note_sources(r, &next);
 	next.meta = r->stored.meta;
-	if (model_equal(&project_record_table, &next, &r->stored))
+	const int frees_containers = is_deployed && !r->is_one_off && r->has_old_containers;
+
+	if (model_equal(&project_record_table, &next, &r->stored) && !frees_containers)
 		return 0;
 	int err = cli_send(p->cli, "POST",
-			   arena_printf(a, "%s?version=%ju", path_of_record(p), next.meta.version),
+			   arena_printf(a, "%s?version=%ju%s", path_of_record(p), next.meta.version,
+					frees_containers ? "&up=1" : ""),
 			   encode_record(a, &next), msg);
 
 	if (err == ERR_STALE && !r->places.count) /* the other command's origin will do */

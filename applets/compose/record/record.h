@@ -68,6 +68,7 @@ struct record {
 	const struct host *host;
 	const struct up_options *options;
 	int is_one_off; /* `run`: what the record has stays as it is */
+	int has_old_containers; /* other hosts keep some, until this `up` saves the record */
 	struct project_record stored; /* without an id if the swarm has none */
 	/* As in `stored`, but also what only the services and volumes tell, and without the folders
 	 * that the swarm has forgotten. */

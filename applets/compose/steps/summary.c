@@ -85,25 +85,47 @@ static const char *address_of_port(struct arena *a, const struct port_config *po
 	return arena_printf(a, "%s:%ju%s", node, port->published_port, protocol);
 }
 
-static void print_service_addresses(const struct project *p, const struct service *s,
-				    const struct json *routes, const char *node)
+void summary_announce_site(struct cli *cli)
+{
+	ahead_announce(cli, ROUTES_PATH);
+	ahead_announce(cli, NODE_PATH);
+}
+
+struct summary_site summary_read_site(struct cli *cli)
+{
+	const struct json *routes = json_get(get_if_told(cli, ROUTES_PATH), "routes");
+	const struct json *swarm = json_get(get_if_told(cli, NODE_PATH), "Swarm");
+
+	return (struct summary_site){ routes, bracket_host(cli->arena, json_text(cli->arena, swarm,
+										 "NodeAddr")) };
+}
+
+struct strings summary_list_addresses(struct arena *a, const struct summary_site *site,
+				      const struct service *s)
 {
 	const struct port_config *ports = s->endpoint.ports.items;
-	struct arena *a = p->cli->arena;
 	struct strings all = { NULL, 0 };
 
-	for (const struct json *r = json_first(routes); r; r = json_next(r)) {
+	for (const struct json *r = json_first(site->routes); r; r = json_next(r)) {
 		if (!slice_is(json_string(json_get(r, "service")), s->spec.name))
 			continue;
-		const char *address = address_of_route(a, s, r, node);
+		const char *address = address_of_route(a, s, r, site->node);
 
-		if (all.count <= ADDRESSES_MAX && !strings_have(&all, address))
+		if (!strings_have(&all, address))
 			all = strings_with(a, &all, address);
 	}
-	for (uint32_t i = 0; i < s->endpoint.ports.count && all.count <= ADDRESSES_MAX; i++)
+	for (uint32_t i = 0; i < s->endpoint.ports.count; i++)
 		if (ports[i].published_port)
-			all = strings_with(a, &all, address_of_port(a, &ports[i], node));
-	for (uint32_t i = 0; i < all.count; i++)
+			all = strings_with(a, &all, address_of_port(a, &ports[i], site->node));
+	return all;
+}
+
+static void print_service_addresses(const struct project *p, const struct service *s,
+				    const struct summary_site *site)
+{
+	const struct strings all = summary_list_addresses(p->cli->arena, site, s);
+
+	for (uint32_t i = 0; i < all.count && i <= ADDRESSES_MAX; i++)
 		cli_printf(p->cli, CLI_ERR, " %s: %s\n", project_key_of(p, s),
 			   i < ADDRESSES_MAX ? all.items[i] : "...");
 }
@@ -144,18 +166,15 @@ void summary_print(struct project *p)
 	uint64_t revision = 0;
 
 	ahead_announce(cli, history);
-	ahead_announce(cli, ROUTES_PATH);
-	ahead_announce(cli, NODE_PATH);
+	summary_announce_site(cli);
 	if (project_read_swarm(p, &ignored) < 0) /* by now, all ports are chosen */
 		return;
 	for (const struct json *r = json_first(get_if_told(cli, history)); r; r = json_next(r))
 		(void)json_to_u64(json_get(r, "Revision"), &revision); /* each has one */
 	if (revision)
 		cli_printf(cli, CLI_ERR, "%s is at revision %ju\n", p->name, revision);
-	const struct json *routes = json_get(get_if_told(cli, ROUTES_PATH), "routes");
-	const struct json *swarm = json_get(get_if_told(cli, NODE_PATH), "Swarm");
-	const char *node = bracket_host(cli->arena, json_text(cli->arena, swarm, "NodeAddr"));
+	const struct summary_site site = summary_read_site(cli);
 
 	for (uint32_t i = 0; i < p->service_count; i++)
-		print_service_addresses(p, &p->services[i], routes, node);
+		print_service_addresses(p, &p->services[i], &site);
 }

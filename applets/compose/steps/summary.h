@@ -1,9 +1,25 @@
-/* summary.h - the last lines of `up`. Pure. */
+/* summary.h - the last lines of `up`, and the addresses that `ls` shows, too. Pure. */
 #ifndef SB_COMPOSE_STEPS_SUMMARY_H
 #define SB_COMPOSE_STEPS_SUMMARY_H
 #include "model/table.h"
 
+struct cli;
 struct project;
+struct service;
+
+/* What the addresses of all services depend on; in the command's arena. */
+struct summary_site {
+	const struct json *routes; /* those that the managers serve; may be NULL */
+	const char *node; /* the address of the manager that answers */
+};
+
+/* Lets the requests of summary_read_site travel with the next one (cli/ahead.h). */
+void summary_announce_site(struct cli *cli);
+/* Omits what the managers do not tell. */
+struct summary_site summary_read_site(struct cli *cli);
+/* Returns the addresses of the service's routes and ports; in a. */
+struct strings summary_list_addresses(struct arena *a, const struct summary_site *site,
+				      const struct service *s);
 
 /* Returns the folders outside the project that the backups save so far. */
 struct strings summary_list_saved(const struct project *p);

@@ -8,6 +8,7 @@
 #include "applets/stack/race.h"
 #include "applets/stack/send.h"
 #include "docker/docker.h"
+#include "docker/own_files.h"
 #include "model/kept.h"
 
 #define SAVED_IMAGE "before-swarmbox"
@@ -213,37 +214,6 @@ int takeover_remove_networks(struct project *p, struct errmsg *msg)
 	return err;
 }
 
-/* Returns the mount point of `init: true`, which the engine omits from "Mounts"; or "". Its folder
- * is wherever the image's /sbin leads. */
-static const char *find_init_path(struct arena *a, const struct json *changes)
-{
-	for (const struct json *e = json_first(changes); e; e = json_next(e)) {
-		const char *path = json_text(a, e, "Path"), *name = strrchr(path, '/');
-
-		if (name && strcmp(name, "/docker-init") == 0)
-			return path;
-	}
-	return "";
-}
-
-/* Returns the longest path that the container has written, apart from mount points; or "". */
-static const char *find_own_file(struct arena *a, const struct json *container,
-				 const struct json *changes)
-{
-	const char *longest = "", *init = find_init_path(a, changes);
-
-	for (const struct json *e = json_first(changes); e; e = json_next(e)) {
-		const struct json *m = json_first(json_get(container, "Mounts"));
-		const char *path = json_text(a, e, "Path");
-
-		while (m && *path && !kept_is_within(json_text(a, m, "Destination"), path))
-			m = json_next(m);
-		if (!m && strlen(path) > strlen(longest) && !kept_is_within(init, path))
-			longest = path;
-	}
-	return longest;
-}
-
 static int save_own_files(struct project *p, const struct member *m, const struct json *container,
 			  struct errmsg *msg)
 {
@@ -258,13 +228,15 @@ static int save_own_files(struct project *p, const struct member *m, const struc
 	const struct json *changes = NULL;
 	struct cli_answer answer;
 	int err = cli_get(p->cli, a, cli_path(a, "/containers/%s/changes", id), &changes, msg);
+	const struct strings mounts = own_files_list_mounts(a, container);
+	const char *file = own_files_find(a, changes, &mounts);
 
-	if (err < 0 || !*find_own_file(a, container, changes))
+	if (err < 0 || !*file)
 		return err;
 	errmsg_set(msg, 0,
 		   "Compose's container of %s has files outside of volumes, such as %.200s: "
 		   "the task starts without them; saving them in the image " SAVED_IMAGE ":%s",
-		   m->details->key, find_own_file(a, container, changes), tag);
+		   m->details->key, file, tag);
 	cli_printf(p->cli, CLI_ERR, "warning: %s\n", msg->text);
 	return cli_call(p->cli, &r, a, &answer, msg);
 }

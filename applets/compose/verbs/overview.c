@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "applets/compose/record/ownership.h"
+#include "applets/compose/verbs/project_facts.h"
 #include "applets/compose/verbs/verbs.h"
 #include "applets/compose/wishes.h"
 #include "model/version.h"
@@ -73,11 +74,61 @@ static int fits_name_filters(struct arena *a, const struct strings *filters, con
 	return !filters->count;
 }
 
+/* Compose has the first three. The table ends before COPY HOST. */
+enum { LS_ADDRESSES = 4, LS_TABLE_COLUMNS = 7, LS_COLUMNS = 10, LS_ADDRESSES_SHOWN = 3 };
+static const struct column ls_columns[LS_COLUMNS] = {
+	{ "NAME", "Name" },
+	{ "STATUS", "Status" },
+	{ "CONFIG FILES", "ConfigFiles" },
+	{ "HOME", "Home" },
+	{ "ADDRESSES", "Addresses" },
+	{ "COPY", "Copy" },
+	{ "LAST BACKUP", "LastBackup" },
+	{ "COPY HOST", "CopyHost" },
+	{ "COPIED AT", "CopiedAt" },
+	{ "LAST BACKUP AT", "LastBackupAt" },
+};
+
+/* Returns the first few for a table, and else all as an array of JSON. */
+static const char *format_addresses(struct arena *a, const struct strings *all, enum rows_form form)
+{
+	struct json_writer w;
+	struct buf out;
+
+	buf_init(&out, CLI_TEXT_MAX);
+	if (form == ROWS_TABLE) {
+		for (uint32_t i = 0; i < all->count && i < LS_ADDRESSES_SHOWN; i++)
+			buf_printf(&out, "%s%s", i ? ", " : "", all->items[i]);
+		if (all->count > LS_ADDRESSES_SHOWN)
+			buf_printf(&out, " and %u more", all->count - LS_ADDRESSES_SHOWN);
+	} else {
+		json_begin(&w, &out);
+		json_open_array(&w);
+		for (uint32_t i = 0; i < all->count; i++)
+			json_write_str(&w, all->items[i]);
+		json_close_array(&w);
+	}
+	const char *text = arena_str(a, buf_slice(&out));
+
+	buf_done(&out);
+	return text;
+}
+
+static void fill_project_facts(const struct project *p, const struct project_facts_source *source,
+			       enum rows_form form, const char **cells)
+{
+	const struct project_facts f = project_facts_find(p, source);
+	const char *all[] = { f.home,	   format_addresses(p->cli->arena, &f.addresses, form),
+			      f.copy,	   f.backup,
+			      f.copy_host, f.copied_at,
+			      f.saved_at };
+
+	memcpy((void *)&cells[LS_ADDRESSES - 1], (const void *)all, sizeof(all));
+}
+
 int overview_projects(struct cli *cli)
 {
-	static const struct column columns[] = { { "NAME", "Name" },
-						 { "STATUS", "Status" },
-						 { "CONFIG FILES", "ConfigFiles" } };
+	struct project_facts_source source = { .site.node = "" };
 	const struct overview_options *o = cli->options;
 	struct project p = { .cli = cli };
 	struct labels files = { NULL, 0 }; /* by the projects' names */
@@ -91,8 +142,15 @@ int overview_projects(struct cli *cli)
 			return cli_usage(cli, "the only filter is name=TEXT");
 	if (rows_form(&o->rows, &form, &msg) < 0)
 		return cli_usage(cli, "%s", msg.text);
-	if (objects_list(cli, cli->arena, "/services", &service_table, &p.state.services, &msg) < 0)
+	project_announce_tasks(&p, TASKS_ALL);
+	if (form != ROWS_QUIET)
+		project_facts_announce(cli);
+	if (objects_list(cli, cli->arena, PROJECT_FACTS_SERVICES, &service_table, &p.state.services,
+			 &msg) < 0 ||
+	    project_tasks(&p, cli->arena, TASKS_ALL, &tasks, &msg) < 0)
 		return cli_failed(cli, &msg);
+	if (form != ROWS_QUIET)
+		source = project_facts_read(cli);
 	OBJECTS_EACH(service, s, &p.state.services) {
 		const char *name = objects_label(&s->spec.labels, STACK_PROJECT_LABEL);
 
@@ -101,17 +159,21 @@ int overview_projects(struct cli *cli)
 			files = labels_with(cli->arena, &files, name,
 					    objects_label(&s->spec.labels, PROJECT_FILES_LABEL));
 	}
-	rows_init(&rows, cli->arena, columns, 3);
+	rows_init(&rows, cli->arena, ls_columns,
+		  form == ROWS_TABLE ? LS_TABLE_COLUMNS : LS_COLUMNS);
+	rows.json_columns = form == ROWS_TABLE ? 0 : 1U << LS_ADDRESSES;
 	for (uint32_t i = 0; i < files.count; i++) {
 		p.name = files.items[i].key;
-		if (project_take_state(&p, &msg) < 0 ||
-		    project_tasks(&p, cli->arena, TASKS_ALL, &tasks, &msg) < 0)
+		if (project_take_state(&p, &msg) < 0)
 			return cli_failed(cli, &msg);
-		const char *cells[] = { p.name, count_project_states(&p, &tasks, o->all > 0),
-					files.items[i].value };
+		const char *cells[LS_COLUMNS] = { p.name,
+						  count_project_states(&p, &tasks, o->all > 0),
+						  files.items[i].value };
 
-		if (*cells[1])
-			memcpy((void *)rows_add(&rows), (const void *)cells, sizeof(cells));
+		if (!*cells[1])
+			continue;
+		fill_project_facts(&p, &source, form, cells);
+		memcpy((void *)rows_add(&rows), (const void *)cells, rows.width * sizeof(*cells));
 	}
 	return overview_print(cli, &rows, form, 1);
 }

@@ -1,8 +1,8 @@
 /* Implements archive.h. Staging may take hours, so the import checks everything again. */
 #include "applets/manager/api/archive.h"
+#include "applets/manager/api/old_data.h"
 #include "applets/manager/api/volume_use.h"
 #include "applets/manager/api/volumes.h"
-#include "applets/manager/offsite/records.h"
 #include "applets/manager/volumes/facts/nested.h"
 #include "model/project.h"
 
@@ -174,16 +174,34 @@ enum api_outcome archive_import(struct call *c)
 	return reply_later(c, 202, NULL);
 }
 
-/* ---- former contents ---- */
+/* ---- old data ---- */
 
-/* A restore that fails returns to the former content. */
-static int is_being_restored(const struct state *s, const struct volume *v)
+/* Deletes the paths in the body, which the user has seen, if all are still safe. */
+static enum api_outcome prune_paths(struct call *c, const struct volume *v,
+				    const struct volume_holder *h)
 {
-	for (struct map_entry *e = state_first(s, OBJECT_REPOSITORY); e; e = map_next(e)) {
-		if (records_find_wish(state_entry(e), RESTIC_VOLUME, v->name))
-			return 1;
+	struct arena *a = c->turn->arena;
+	const struct list all = old_data_list(a, c->turn->state, &c->api->sizes, v);
+	struct transfer x = { .action = TRANSFER_DISCARD };
+	const struct json *root;
+
+	if (read_body(c, &root) < 0)
+		return API_REPLIED;
+	for (const struct json *e = json_first(json_get(root, "Paths")); e; e = json_next(e)) {
+		const char *path = arena_str(a, json_string(e));
+		const struct old_data *old = old_data_find(&all, h, path);
+
+		if (!old || old->verdict != OLD_DATA_SAFE)
+			return fail(c, 409, "%s",
+				    old ? old_data_explain(old) : "it is no longer old data");
+		if (!strings_have(&x.sources, *path ? path : v->name))
+			x.sources = strings_with(a, &x.sources, *path ? path : v->name);
+		if (!*path)
+			x.generation = h->generation;
 	}
-	return 0;
+	if (!x.sources.count)
+		return fail(c, 400, "Paths: name the old data, with \"\" for the volume's own");
+	return begin_archive(c, h->node_id, &x);
 }
 
 enum api_outcome archive_discard(struct call *c)
@@ -202,17 +220,19 @@ enum api_outcome archive_discard(struct call *c)
 		return fail(c, 404, "%s has no volume %s: see 'swarmbox volume ls'", host, c->ref);
 	if (!state_node(s, node_id) || !assignments_session(c->turn->dispatch, node_id).id)
 		return fail(c, 409, "%s is not connected: try again when it is back", host);
-	if (v->move || v->arrival || v->import || is_being_restored(s, v))
+	if (http_query_bool(c->query, "prune"))
+		return prune_paths(c, v, h);
+	if (old_data_is_needed(s, v))
 		return fail(c, 409,
-			    "%s is being moved or restored, and may need its former content: try "
-			    "again afterwards",
+			    "%s is being moved or restored, and may need its old data: try again "
+			    "afterwards",
 			    c->ref);
 	const struct volume *other = nested_overlap(s, v, node_id);
 
 	if (other && volume_is_missing(volume_holder(other, node_id)))
 		return fail(c, 409,
-			    "%s lacks %s, which may lie in a former content of %s: bring that back "
-			    "first, or forget it",
+			    "%s lacks %s, which may lie in old data of %s: bring that back first, "
+			    "or forget it",
 			    host, kept_path(other->name), c->ref);
 	if (!http_query_bool(c->query, "left"))
 		return begin_archive(c, node_id, &x);

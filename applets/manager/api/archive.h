@@ -18,6 +18,8 @@ enum api_outcome archive_stage(struct call *c);
  * that copy. */
 enum api_outcome archive_import(struct call *c);
 /* POST /swarm/volumes/NAME/discard?node=NODE: answers like an export, with TRANSFER_DISCARD. With
- * ?left=1, it also deletes a folder that was left behind there. */
+ * ?left=1, it also deletes a folder that was left behind there. With ?prune=1, it deletes
+ * only the body's "Paths" of old_data.h, and only if that is safe. "" stands for the node's own
+ * content, after which a named volume is empty there. */
 enum api_outcome archive_discard(struct call *c);
 #endif

@@ -427,6 +427,8 @@ static int choose_restore(struct call *c, struct choice_query *q, struct choice 
 
 	if (err < 0)
 		fail_text(c, err == ERR_NOT_FOUND ? 404 : 409, "", &msg);
+	else
+		restore_notes_ask_about_old_data(c->turn->arena, c->turn->state, out);
 	return err < 0 ? -1 : 0;
 }
 

@@ -105,7 +105,7 @@ const char *loose_replicas_left(struct arena *a, const struct state *s, const st
 			return NULL;
 		return arena_printf(
 			a,
-			"volume %s has data on %s that the replicas of %s have left behind: get it "
+			"volume %s has old data on %s that the replicas of %s lack: get it "
 			"with 'swarmbox volume export %s --node %s', then give it up with "
 			"'swarmbox volume forget %s --node %s'; " FOR_A_CACHE,
 			v->name, host, t->service_name, v->name, host, v->name, host);

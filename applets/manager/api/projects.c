@@ -42,6 +42,44 @@ enum api_outcome projects_list(struct call *c)
 	return listing_of(c, OBJECT_PROJECT, &(struct filters){ 0 }, write_listed_record);
 }
 
+/* Returns the project's tasks with RETENTION_KEPT: const struct task *. */
+static struct list list_kept_tasks(struct call *c)
+{
+	const struct state *s = c->turn->state;
+	struct list all = { 0 };
+
+	for (struct map_entry *e = state_first(s, OBJECT_SERVICE); e; e = map_next(e)) {
+		const struct service *service = state_entry(e);
+		struct state_tasks it;
+
+		if (!slice_is(slice_of(labels_get(&service->spec.labels, VOLUME_STACK_LABEL)),
+			      c->ref))
+			continue;
+		for (const struct task *t = state_service_tasks(s, service->meta.id, &it); t;
+		     t = state_tasks_next(&it)) {
+			if (t->retention != RETENTION_KEPT)
+				continue;
+			all.items =
+				arena_grow(c->turn->arena, all.items, all.count, sizeof(void *));
+			*LIST_AT(&all, const struct task *, all.count++) = t;
+		}
+	}
+	return all;
+}
+
+/* What does not fit into the transaction stays until a further `up`. */
+static void end_retention(struct call *c)
+{
+	const struct list all = list_kept_tasks(c);
+
+	for (uint32_t i = 0; i < all.count && txn_has_room(c->turn->txn, 1); i++) {
+		struct task changed = **LIST_AT(&all, const struct task *, i);
+
+		changed.retention = RETENTION_ENDED;
+		txn_put(c->turn->txn, OBJECT_TASK, &changed);
+	}
+}
+
 enum api_outcome projects_inspect(struct call *c)
 {
 	const struct project_record *r = state_project(c->turn->state, c->ref);
@@ -50,7 +88,8 @@ enum api_outcome projects_inspect(struct call *c)
 	if (!r)
 		return fail(c, 404, "project %.80s not found", c->ref);
 	body_begin(&b);
-	body_object(&b, &project_record_table, r, SLICE(""));
+	body_object(&b, &project_record_table, r,
+		    list_kept_tasks(c).count ? SLICE("\"HasOldContainers\":true") : SLICE(""));
 	return body_send(c, 200, &b);
 }
 
@@ -77,6 +116,8 @@ enum api_outcome projects_store(struct call *c)
 	txn_put(c->turn->txn, OBJECT_PROJECT, &r);
 	if (txn_is_full(c->turn->txn))
 		return fail(c, 413, "the record is larger than %d bytes", TXN_TEXT_MAX);
+	if (http_query_bool(c->query, "up"))
+		end_retention(c);
 	return reply_later(c, 200, NULL);
 }
 

@@ -16,7 +16,8 @@
 
 /* GET /swarm/projects: all records, without their files. */
 enum api_outcome projects_list(struct call *c);
-/* GET, POST (with ?version, 0 for a new one) and DELETE of /swarm/projects/NAME. */
+/* GET, POST (with ?version, 0 for a new one) and DELETE of /swarm/projects/NAME. GET adds
+ * "HasOldContainers" while tasks have RETENTION_KEPT, which a POST with ?up=1 ends. */
 enum api_outcome projects_inspect(struct call *c);
 enum api_outcome projects_store(struct call *c);
 enum api_outcome projects_remove(struct call *c);

@@ -5,7 +5,9 @@
 #include "applets/manager/offsite/runs.h"
 #include "applets/manager/pass/settled.h"
 #include "applets/manager/state/mounted.h"
+#include "applets/manager/volumes/facts/bound.h"
 #include "applets/manager/volumes/facts/devices.h"
+#include "applets/manager/volumes/facts/saved.h"
 #include "applets/manager/volumes/facts/saved_secrets.h"
 #include "base/timefmt.h"
 
@@ -230,4 +232,65 @@ struct strings restore_notes_list(struct arena *a, const struct state *state,
 	if (!*query->as)
 		note_secrets(&x, query);
 	return x.lines;
+}
+
+/* ---- old data ---- */
+
+static struct saved_volume find_backup(const struct state *state, const struct offsite_wish *w)
+{
+	for (struct map_entry *e = state_first(state, OBJECT_REPOSITORY); e; e = map_next(e)) {
+		const struct list *all = &((const struct repository *)state_entry(e))->snapshots;
+
+		for (uint32_t i = 0; i < all->count; i++) {
+			const struct offsite_snapshot *n = LIST_AT(all, struct offsite_snapshot, i);
+
+			if (slice_is(slice_of(w->snapshot), n->id))
+				return (struct saved_volume){ NULL, n->run_at, n->node_id };
+		}
+	}
+	return (struct saved_volume){ 0 };
+}
+
+/* Returns the volumes that get other content for the wish. */
+static struct strings list_replaced(struct arena *a, const struct state *state,
+				    const struct offsite_wish *w)
+{
+	if (w->part.kind == RESTIC_VOLUME)
+		return strings_with(a, &(struct strings){ 0 }, w->part.target);
+	const struct service *s = w->part.kind == RESTIC_DUMP && !w->is_spare ?
+					  state_find_name(state, OBJECT_SERVICE, w->part.target) :
+					  NULL;
+
+	return s ? cover_emptied(a, state, s) : (struct strings){ 0 };
+}
+
+/* While the home has its data, a restore replaces just that, which is what the user asks for. */
+void restore_notes_ask_about_old_data(struct arena *a, const struct state *state,
+				      struct choice *chosen)
+{
+	for (uint32_t i = 0; i < chosen->wishes.count; i++) {
+		const struct offsite_wish *w = LIST_AT(&chosen->wishes, struct offsite_wish, i);
+		const struct strings names = list_replaced(a, state, w);
+
+		for (uint32_t n = 0; n < names.count; n++) {
+			const struct volume *v = state_volume(state, names.items[n]);
+
+			if (!v || (volume_home(v) && !bound_is_lost(state, volume_home(v))))
+				continue;
+			const struct volume_holder *h =
+				saved_find_newer(state, v, find_backup(state, w));
+
+			if (!h)
+				continue;
+			const char *text = arena_printf(
+				a,
+				"%s has old data of %s that is newer than the backup: 'swarmbox "
+				"volume forget %s --keep %s' continues with that instead",
+				bound_host(state, h), v->name, volume_argument(a, v->name),
+				bound_host(state, h));
+
+			chosen->risks = strings_with(a, &chosen->risks, text);
+			chosen->notes = strings_with(a, &chosen->notes, text);
+		}
+	}
 }

@@ -14,4 +14,7 @@ struct strings restore_notes_list(struct arena *a, const struct state *state,
  * stack that it names. Each is a const struct service *. */
 struct list restore_notes_services(struct arena *a, const struct state *state,
 				   const struct choice_query *query, const struct choice *chosen);
+/* Adds a risk for each lost volume of which a host has old data that is newer than the backup. */
+void restore_notes_ask_about_old_data(struct arena *a, const struct state *state,
+				      struct choice *chosen);
 #endif

@@ -1,6 +1,7 @@
 /* POST /swarm/volumes/NAME/forget and DELETE /swarm/volumes/NAME, see volumes.h. Both check what
  * needs --force, and submit an event to the volume's set. */
 #include <string.h>
+#include "applets/manager/api/old_data.h"
 #include "applets/manager/api/volume_use.h"
 #include "applets/manager/volumes/facts/nested.h"
 #include "applets/manager/volumes/facts/successor.h"
@@ -135,7 +136,7 @@ static enum api_outcome reply_to_forget(struct call *c, const struct volume *v,
 	}
 	if (older && !volume_source(v))
 		text = arena_printf(a,
-				    "%s\n%s has older data: 'swarmbox volume forget %s --keep %s "
+				    "%s\n%s has old data: 'swarmbox volume forget %s --keep %s "
 				    "--force' uses that instead.",
 				    text, older, volume_argument(a, v->name), older);
 	if (left)
@@ -276,13 +277,15 @@ static const char *refuse_one(struct call *c, const struct volume *v, const stru
 
 	if (h->standing == HOLDER_HOME)
 		return arena_printf(a,
-				    "%s has the data that counts: 'swarmbox volume rm %s' deletes "
-				    "the volume on all hosts",
-				    bound_host(s, h), volume_argument(a, v->name));
+				    "%s has the data that counts: with --old-data, the command "
+				    "deletes only the old data there",
+				    bound_host(s, h));
+	if (http_query_bool(c->query, "prune") && !old_data_may_remove(a, s, &c->api->sizes, v, h))
+		return arena_printf(a, "%s has data that a prune spares", bound_host(s, h));
 	if (!why && has_valid_data(s, h) && !http_query_bool(c->query, "force"))
 		return arena_printf(a,
-				    "the data on %s was not left behind, and may be the newest: "
-				    "--force deletes it nevertheless",
+				    "the data on %s may be the newest: --force deletes it "
+				    "nevertheless",
 				    bound_host(s, h));
 	return why;
 }
@@ -322,7 +325,7 @@ static const char *refuse_all(struct call *c, const struct volume *v, const stru
 	if (users.count)
 		return arena_printf(a,
 				    "%s is used by %s: first remove the service, or its mount. "
-				    "--node deletes only what was left on one host",
+				    "'swarmbox volume prune' deletes only old data",
 				    v->name, volume_use_names(a, &users));
 	if (v->move || v->import)
 		return arena_printf(a, "%s is being %s: try again afterwards", v->name,

@@ -256,7 +256,7 @@ const char *volume_use_advise_removal(struct arena *a, const struct volume *v, c
 		return arena_printf(a, "'rm' on %s, and then 'swarmbox volume rm %s --node %s'",
 				    host, volume_argument(a, v->name), host);
 	return arena_printf(a, "'swarmbox volume rm %s --node %s%s'", volume_argument(a, v->name),
-			    host, *v->name == '/' ? " --former" : "");
+			    host, *v->name == '/' ? " --old-data" : "");
 }
 
 /* Returns where the data is that the loss has left behind, and what ends the warning. */
@@ -271,14 +271,31 @@ static const char *tell_remains(struct arena *a, const struct state *s, const st
 		if (volume_use_is_left(s, h) && bound_has_lost(s, v, h))
 			return arena_printf(
 				a,
-				"The data on %s is still there%s: return to it with "
+				"The old data on %s may have newer writes: return to it with "
 				"'swarmbox volume forget %s --keep %s%s', or delete it with %s",
-				host, v->loss->cause == LOSS_FAILOVER ? ", and has diverged" : "",
-				name_lost_members(a, s, v, h), host, force,
+				host, name_lost_members(a, s, v, h), host, force,
 				volume_use_advise_removal(a, v, host));
 	}
 	return arena_printf(a, "'swarmbox volume forget %s --warnings' ends this warning",
 			    volume_argument(a, v->name));
+}
+
+/* A restore or an import that replaces a lost home is a failover without a copy. */
+static int is_loss_by_import(const struct volume *v)
+{
+	return v->loss->cause == LOSS_FAILOVER && !v->loss->copied_at;
+}
+
+/* The operator has chosen that content, so there is nothing to say until the host is back. */
+static int is_loss_untold(const struct state *s, const struct volume *v)
+{
+	for (uint32_t i = 0; i < v->holders.count; i++) {
+		const struct volume_holder *h = LIST_AT(&v->holders, struct volume_holder, i);
+
+		if (bound_has_lost(s, v, h) && bound_is_up(s, h->node_id))
+			return 0;
+	}
+	return is_loss_by_import(v);
 }
 
 const char *volume_use_loss(struct arena *a, const struct state *s, const struct volume *v)
@@ -289,6 +306,9 @@ const char *volume_use_loss(struct arena *a, const struct state *s, const struct
 		[LOSS_FORGOTTEN] = "was given up",
 		[LOSS_VANISHED] = "no longer has the volume",
 	};
+
+	if (!v->loss || is_loss_untold(s, v))
+		return NULL;
 	const struct list users = volume_use_users(a, s, v->name);
 	const struct volume_holder *home = volume_home(v);
 	const char *cause = arena_printf(a, "%s %s", v->loss->host ? v->loss->host : "its host",
@@ -303,6 +323,8 @@ const char *volume_use_loss(struct arena *a, const struct state *s, const struct
 		cause = "no node has its newest data";
 	if (volume_fixed_kind(v))
 		from = "with what that host has";
+	if (is_loss_by_import(v))
+		from = "with restored data";
 	if (v->loss->copied_at) {
 		time_format(v->loss->copied_at / SECOND_NS * SECOND_NS, when);
 		from = arena_printf(a, "from the copy of %s", when);

@@ -41,7 +41,8 @@ int volume_use_is_left(const struct state *s, const struct volume_holder *h);
  * "unused". */
 const char *volume_use_state(struct arena *a, const struct state *s, const struct volume *v,
 			     const struct list *users);
-/* Returns v->loss as a sentence: who continues from what, and where the newer data is. */
+/* Returns v->loss as a sentence: who continues from what, and where the newer data is. NULL:
+ * there is nothing to tell. */
 const char *volume_use_loss(struct arena *a, const struct state *s, const struct volume *v);
 /* Returns, in quotes, the command that deletes the data which was left behind on that host. */
 const char *volume_use_advise_removal(struct arena *a, const struct volume *v, const char *host);

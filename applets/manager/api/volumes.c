@@ -5,6 +5,7 @@
 #include <string.h>
 #include "applets/manager/api/volume_use.h"
 #include "applets/manager/api/backup_parts.h"
+#include "applets/manager/api/old_data.h"
 #include "applets/manager/state/group.h"
 
 const struct volume *volumes_find(struct call *c)
@@ -118,6 +119,32 @@ static void write_holders(struct call *c, struct json_writer *w, const struct vo
 	json_close_array(w);
 }
 
+static void write_old_data(struct call *c, struct json_writer *w, const struct volume *v)
+{
+	const struct state *s = c->turn->state;
+	const struct list all = old_data_list(c->turn->arena, s, &c->api->sizes, v);
+
+	json_put_array(w, "OldData");
+	for (uint32_t i = 0; i < all.count; i++) {
+		const struct old_data *old = LIST_AT(&all, struct old_data, i);
+		const char *advice = old_data_advise(c->turn->arena, s, v, old);
+
+		json_open_object(w);
+		json_printf(w, "'NodeID':%s,'Host':%s", old->holder->node_id,
+			    bound_host(s, old->holder));
+		if (old->path)
+			json_put_str(w, "Path", old->path);
+		if (old->bytes >= 0)
+			json_put_i64(w, "Bytes", old->bytes);
+		if (old->verdict != OLD_DATA_SAFE)
+			json_put_str(w, "Spared", old_data_explain(old));
+		if (advice)
+			json_put_str(w, "Advice", advice);
+		json_close_object(w);
+	}
+	json_close_array(w);
+}
+
 /* Any node may still have a copy. */
 static void write_stored_bytes(struct call *c, struct json_writer *w, const struct volume *v)
 {
@@ -195,7 +222,7 @@ static void write_volume(struct call *c, struct body *b, const struct volume *v,
 	const struct volume_holder *home = volume_home(v);
 	const char *question = bound_question(a, s, v);
 	const char *reason = users->count ? volume_use_reason(a, s, v) : NULL;
-	const char *by_hand = volume_use_by_hand(a, s, v);
+	const char *by_hand = volume_use_by_hand(a, s, v), *loss = volume_use_loss(a, s, v);
 	struct volume shown = *v;
 	struct body more;
 
@@ -208,6 +235,7 @@ static void write_volume(struct call *c, struct body *b, const struct volume *v,
 	write_group_tasks(c, &more.w, v);
 	write_holders(c, &more.w, v);
 	write_stored_bytes(c, &more.w, v);
+	write_old_data(c, &more.w, v);
 	write_volume_backup(c, &more.w, v);
 	if (v->copy && v->copy->peer)
 		json_put_str(&more.w, "CopyHost", volume_use_host(s, v, v->copy->peer));
@@ -228,8 +256,8 @@ static void write_volume(struct call *c, struct body *b, const struct volume *v,
 	if (v->former)
 		json_put_str(&more.w, "FormerCopyHost",
 			     volume_use_host(s, v, v->former->copy.peer));
-	if (v->loss)
-		json_put_str(&more.w, "LossText", volume_use_loss(a, s, v));
+	if (loss)
+		json_put_str(&more.w, "LossText", loss);
 	shown.holders.count = 0;
 	body_object(b, &volume_table, &shown, slice_skip(buf_slice(&more.text), 1));
 	b->text.failed |= more.text.failed;

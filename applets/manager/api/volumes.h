@@ -8,6 +8,8 @@
  *	NodeID, Host	its home; absent without one
  *	Users		[{ServiceID, Name, Slot, Bound, ScaledDown}], see struct volume_user
  *	Holders[]	NodeState: that of the node, or "removed"; Bytes and FormerBytes
+ *	OldData		[{NodeID, Host, Path, Bytes, Spared, Advice}], see old_data.h. A prune may
+ *			delete those without Spared
  *	File		true: a bind of a single file
  *	Measuring	true: a holder has yet to answer ?measure
  *	CopyHost, FormerCopyHost, MoveHost	the hostnames of Copy, FormerCopy and Move.To
@@ -49,6 +51,7 @@ enum api_outcome volumes_forget(struct call *c);
 /* DELETE /swarm/volumes/NAME, with ?node=HOST only on that host. The holders vanish, or get an Err.
  * ?spare=HOST,HOST: on all but these hosts, none of which may be the home.
  * ?force=1: also on hosts that are down, and data that no other data has superseded.
+ * ?prune=1, with ?node: only if nothing goes with it that a prune spares (old_data.h).
  * 423: a task that uses the data is still stopping, so the client should try again. */
 enum api_outcome volumes_remove(struct call *c);
 

@@ -433,7 +433,8 @@ static uint32_t flags_to_tell(const struct task *t)
 	int is_heard = t->status.run && t->status.run->activity == ACTIVITY_RESTARTING &&
 		       !in_place_is_set(&t->spec);
 
-	return (uint32_t)(t->desired_state << 6 | !t->replaces << 5 | is_heard << 4 |
+	return (uint32_t)(t->retention << 10 | t->desired_state << 6 |
+			  !t->replaces << 5 | is_heard << 4 |
 			  (t->status.state == TASK_ORPHANED) << 3 |
 			  t->is_lost << 2 | t->is_held << 1 | t->may_restart_alone) |
 	       (uint32_t)dependencies_digest(t) << 16;

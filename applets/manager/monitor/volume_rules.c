@@ -411,7 +411,7 @@ void volume_rules_volume(const struct volume_rules *r, const struct volume *v)
 {
 	const struct state *s = r->turn->state;
 	struct arena *a = r->turn->arena;
-	const char *question = bound_question(a, s, v);
+	const char *question = bound_question(a, s, v), *loss = volume_use_loss(a, s, v);
 	const struct volume_holder *home = volume_home(v);
 
 	/* A task that waits has the reason as its error. */
@@ -439,8 +439,8 @@ void volume_rules_volume(const struct volume_rules *r, const struct volume *v)
 		judge_replicas(r, v);
 	if (v->is_released && home && !home->is_empty)
 		judge_released(r, v);
-	if (v->loss)
-		r->found(r->context, HEALTH_WARNING, "volume-loss", volume_use_loss(a, s, v));
+	if (loss)
+		r->found(r->context, HEALTH_WARNING, "volume-loss", loss);
 	if (v->move && v->move->copy.err)
 		r->found(r->context, HEALTH_WARNING, "volume-move",
 			 arena_printf(a, "volume %s cannot be copied to %s%s", v->name,

@@ -3,6 +3,8 @@
 #include "base/mem.h"
 #include "model/kept.h"
 
+enum { ENDING_MAX = 64 }; /* a word, a generation and a counter take less */
+
 struct volume_size {
 	int64_t bytes, stored_bytes;
 	uint64_t former_bytes;
@@ -10,6 +12,7 @@ struct volume_size {
 
 struct node_sizes {
 	struct map known, coming; /* name -> struct volume_size */
+	struct map contents, coming_contents; /* name and ending -> struct session_content */
 	int is_asked;
 	uint64_t asked_ms, rests_until_ms;
 };
@@ -33,6 +36,8 @@ void sizes_forget(struct sizes *s, const char *node_id)
 		return;
 	empty_sizes(&n->known);
 	empty_sizes(&n->coming);
+	empty_sizes(&n->contents);
+	empty_sizes(&n->coming_contents);
 	mem_free(n);
 }
 
@@ -64,11 +69,14 @@ int sizes_ask(struct sizes *s, const char *node_id, uint64_t now_ms)
 		n = mem_new(sizeof(*n));
 		map_init(&n->known);
 		map_init(&n->coming);
+		map_init(&n->contents);
+		map_init(&n->coming_contents);
 		(void)map_set(&s->nodes, slice_of(node_id), n); /* it had none */
 	}
 	if (sizes_is_awaited(s, node_id, now_ms) || now_ms < n->rests_until_ms)
 		return 0;
 	empty_sizes(&n->coming);
+	empty_sizes(&n->coming_contents);
 	n->is_asked = 1;
 	n->asked_ms = now_ms;
 	return 1;
@@ -96,6 +104,31 @@ static void add_sizes(struct map *sizes, const struct list *items, int are_store
 	}
 }
 
+/* No name has a line break. */
+static struct slice key_of_content(struct arena *a, const char *name, const char *ending)
+{
+	return slice_of(arena_printf(a, "%s\n%.*s", name, ENDING_MAX, ending ? ending : ""));
+}
+
+static void add_contents(struct map *contents, const struct list *items)
+{
+	struct arena a;
+
+	arena_init(&a);
+	for (uint32_t i = 0; i < items->count && contents->count < VOLUMES_OF_NODE_MAX; i++) {
+		const struct session_content *in = LIST_AT(items, struct session_content, i);
+
+		if (in->bytes > INT64_MAX || !kept_name_is_valid(in->name))
+			continue;
+		struct session_content *kept = mem_new(sizeof(*kept));
+
+		*kept = *in;
+		kept->name = kept->ending = NULL; /* the key has them */
+		mem_free(map_set(contents, key_of_content(&a, in->name, in->ending), kept));
+	}
+	arena_done(&a);
+}
+
 void sizes_report(struct sizes *s, const char *node_id, const struct session_holdings *in,
 		  uint64_t now_ms)
 {
@@ -105,8 +138,12 @@ void sizes_report(struct sizes *s, const char *node_id, const struct session_hol
 		return;
 	add_sizes(&n->coming, &in->items, 0);
 	add_sizes(&n->coming, &in->stored, 1);
+	add_contents(&n->coming_contents, &in->contents);
 	if (in->more)
 		return;
+	empty_sizes(&n->contents);
+	n->contents = n->coming_contents;
+	map_init(&n->coming_contents);
 	empty_sizes(&n->known);
 	n->known = n->coming;
 	map_init(&n->coming);
@@ -135,4 +172,13 @@ int64_t sizes_find_stored(const struct sizes *s, const char *node_id, const char
 uint64_t sizes_find_former(const struct sizes *s, const char *node_id, const char *name)
 {
 	return find_size(s, node_id, name).former_bytes;
+}
+
+const struct session_content *sizes_find_content(struct arena *a, const struct sizes *s,
+						 const char *node_id, const char *name,
+						 const char *ending)
+{
+	const struct node_sizes *n = map_get(&s->nodes, slice_of(node_id));
+
+	return n ? map_get(&n->contents, key_of_content(a, name, ending)) : NULL;
 }

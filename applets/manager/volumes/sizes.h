@@ -39,4 +39,9 @@ int64_t sizes_find(const struct sizes *s, const char *node_id, const char *name)
 int64_t sizes_find_stored(const struct sizes *s, const char *node_id, const char *name);
 /* Returns the part of those bytes that former contents take. */
 uint64_t sizes_find_former(const struct sizes *s, const char *node_id, const char *name);
+/* Returns what the node has last found out about an old content, without its texts; or NULL. It is
+ * valid until the next report. ending: as in that struct. a: scratch memory. */
+const struct session_content *sizes_find_content(struct arena *a, const struct sizes *s,
+						 const char *node_id, const char *name,
+						 const char *ending);
 #endif

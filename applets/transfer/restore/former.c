@@ -11,6 +11,7 @@
 #include "applets/transfer/rights.h"
 #include "applets/transfer/volumes/disks.h"
 #include "applets/transfer/volumes/marks.h"
+#include "applets/transfer/volumes/old_content.h"
 #include "io/dir.h"
 #include "model/project.h"
 
@@ -89,20 +90,21 @@ void former_bring_back(struct job_volumes *volumes)
 	if (marks_store(volumes, note, inode_of(former), &why) < 0)
 		job_fail(ERR_IO, "%s", why.text);
 	marks_replace_and_delete(volumes, v->place, former);
-	job->note = arena_printf(&job->arena, "volume %s has its former content again", name);
+	job->note = arena_printf(&job->arena, "volume %s has its earlier content again", name);
 }
 
 /* ---- deleting ---- */
 
-static void refuse_busy_path(struct job_volumes *volumes, const char *path)
+/* name: of the volume with that path, or the path itself. */
+static void refuse_busy_path(struct job_volumes *volumes, const char *name, const char *path)
 {
-	const struct json *user = *job_volumes_users(volumes, path, 0);
+	const struct json *user = *job_volumes_users(volumes, name, 0);
 	const char *mount = disks_is_mount_point(volumes->job, path) ?
 				    path :
 				    disks_find_inner_mount(volumes->job, path);
 
 	if (user)
-		job_fail(ERR_IN_USE, "a container uses %s: stop %s", path,
+		job_fail(ERR_IN_USE, "a container uses %s: stop %s", name,
 			 job_volumes_user_name(volumes, user));
 	if (mount)
 		job_fail(ERR_IN_USE, "%s is a mount point: unmount it first", mount);
@@ -133,8 +135,48 @@ static void retire_left_folder(struct job_volumes *volumes, const char *name, co
 	    !marks_covers_content(volumes, place))
 		job_fail(ERR_STALE, "%s is not what the swarm has left there: delete it yourself",
 			 name);
-	refuse_busy_path(volumes, name);
+	refuse_busy_path(volumes, name, name);
 	marks_retire(volumes, place);
+}
+
+/* The engine's volume stays: an ended container, or other old data, may need it. */
+static void empty_left_volume(struct job_volumes *volumes, const char *place)
+{
+	marks_replace_and_delete(volumes, place, chores_make_empty(volumes, place));
+	marks_remove(volumes, place);
+}
+
+static void refuse_busy_volume(struct job_volumes *volumes, const char *name, const char *place)
+{
+	if (marks_read(volumes, place) != volumes->job->order.what->generation)
+		job_fail(ERR_STALE, "%s is not what the swarm has left there", name);
+	refuse_busy_path(volumes, name, place);
+}
+
+static void require_unchanged(struct job_volumes *volumes, const char *place, const char *former)
+{
+	const char *name = volumes->job->order.what->volumes.items[0];
+
+	if (old_content_examine(volumes, name, place, former).state != CONTENT_UNCHANGED)
+		job_fail(ERR_STALE, "%s has changed meanwhile: run the command again",
+			 former ? former : name);
+}
+
+/* Returns the former contents that the order takes. known: all that were there before the job
+ * retired the folder, which it takes, too; or NULL. */
+static struct strings choose_former(struct job_volumes *volumes, const char *place,
+				    const struct strings *known)
+{
+	const struct strings *named = &volumes->job->order.what->sources;
+	const struct strings all = marks_former(volumes, place, DISPLACED_MAX);
+	struct strings chosen = { all.items, 0 };
+
+	for (uint32_t i = 0; i < all.count; i++) {
+		if (!named->count || strings_have(named, all.items[i]) ||
+		    (known && !strings_have(known, all.items[i])))
+			chosen.items[chosen.count++] = all.items[i];
+	}
+	return chosen;
 }
 
 struct strings former_discard(struct job_volumes *volumes)
@@ -148,24 +190,40 @@ struct strings former_discard(struct job_volumes *volumes)
 	job_refuse_unseen(v->unseen);
 	if (!v->place || !marks_settle(volumes, v->place))
 		return (struct strings){ 0 };
-	struct strings all = marks_former(volumes, v->place, DISPLACED_MAX);
+	struct strings all = choose_former(volumes, v->place, NULL);
 	struct strings deleted = all;
+	/* A prune may have deleted a folder together with the folder around it. */
+	const int takes_own = x->generation && (!x->sources.count || inode_of(v->place));
+	const char *name = x->volumes.items[0];
 
-	for (uint32_t i = 0; i < all.count; i++)
-		refuse_busy_path(volumes, all.items[i]);
-	if (x->generation) {
-		retire_left_folder(volumes, x->volumes.items[0], v->place);
-		deleted = strings_with(&volumes->job->arena, &deleted, x->volumes.items[0]);
-		all = marks_former(volumes, v->place, DISPLACED_MAX);
+	for (uint32_t i = 0; i < all.count; i++) {
+		refuse_busy_path(volumes, all.items[i], all.items[i]);
+		if (x->sources.count)
+			require_unchanged(volumes, v->place, all.items[i]);
+	}
+	if (takes_own && x->sources.count)
+		require_unchanged(volumes, v->place, NULL);
+	if (takes_own)
+		deleted = strings_with(&volumes->job->arena, &deleted, name);
+	if (takes_own && *name == '/') {
+		const struct strings known = marks_former(volumes, v->place, DISPLACED_MAX);
+
+		retire_left_folder(volumes, name, v->place);
+		all = choose_former(volumes, v->place, &known);
+	} else if (takes_own) {
+		refuse_busy_volume(volumes, name, v->place);
 	}
 	rights_restore(volumes);
+	if (takes_own && *name != '/')
+		empty_left_volume(volumes, v->place);
 	for (uint32_t i = 0; i < all.count; i++) {
+		marks_forget_history(volumes, v->place, all.items[i]);
 		job_remove_tree(all.items[i]);
 		if (lstat(all.items[i], &st) == 0)
 			job_fail(ERR_IO, "%s cannot be deleted whole: look at it on that host",
 				 all.items[i]);
 	}
-	volumes->job->note = arena_printf(
-		&volumes->job->arena, "volume %s has no former content now", x->volumes.items[0]);
+	volumes->job->note =
+		arena_printf(&volumes->job->arena, "old data of volume %s is deleted", name);
 	return deleted;
 }

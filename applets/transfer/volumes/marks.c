@@ -10,6 +10,7 @@
  *	_data.next		the next mark
  *	_data.old		the last content, during the exchange
  *	_data.before-NUMBER	the last content, after the exchange
+ *	_data.mark.before-NUMBER	that content's generation, and the time of its last mark
  *	_data.edited-NUMBER	the host's files that a release has replaced (model/release.h)
  *	_data.return-NUMBER	which content a failed restore has returned to (../restore/former.c)
  *
@@ -344,9 +345,10 @@ int marks_is_replacing(struct job_volumes *volumes, const char *place)
 	return has_name(exchange_folder(volumes, place, "old"));
 }
 
-/* Gives a folder its lasting name, or removes it if it is empty. kind: a part of that name. */
-static void keep_aside(struct job_volumes *volumes, const char *place, const char *folder,
-		       const char *kind)
+/* Gives a folder its lasting name, and returns that; or removes it if it is empty, and returns
+ * NULL. kind: a part of that name. */
+static const char *keep_aside(struct job_volumes *volumes, const char *place, const char *folder,
+			      const char *kind)
 {
 	struct job *job = volumes->job;
 	const char *first = arena_printf(&job->arena, "%s.%s-%ju", content_folder(volumes, place),
@@ -354,17 +356,61 @@ static void keep_aside(struct job_volumes *volumes, const char *place, const cha
 	const char *aside = first;
 
 	if (rmdir(folder) == 0 || errno == ENOENT)
-		return;
+		return NULL;
 	for (int i = 2; i < ASIDE_TRIES && has_name(aside); i++)
 		aside = arena_printf(&job->arena, "%s.%d", first, i);
 	job_check(rename(folder, aside), aside);
 	job->note = arena_printf(&job->arena, "the volume's earlier content is kept in %s", aside);
+	return aside;
+}
+
+const char *marks_ending(struct job_volumes *volumes, const char *place, const char *former)
+{
+	return former + strlen(content_folder(volumes, place));
+}
+
+static const char *path_of_history(struct job_volumes *volumes, const char *place,
+				   const char *former)
+{
+	return arena_printf(&volumes->job->arena, "%s.mark%s", place,
+			    marks_ending(volumes, place, former));
+}
+
+/* The folder's own time tells of a removed file, and of another folder in its place. Only the
+ * present content can be asked for it: to keep a folder aside changes that time. */
+struct marks_history marks_history(struct job_volumes *volumes, const char *place,
+				   const char *former)
+{
+	struct stat top;
+
+	if (former) {
+		const struct volume_mark noted =
+			marks_load(volumes, path_of_history(volumes, place, former));
+
+		return (struct marks_history){ noted.generation, (int64_t)noted.step };
+	}
+	const int64_t marked_at = marks_written_at(volumes, place);
+	const int is_touched = stat(place, &top) < 0 ||
+			       top.st_ctim.tv_sec * SECOND_NS + top.st_ctim.tv_nsec > marked_at;
+
+	return (struct marks_history){ marks_read(volumes, place), is_touched ? 0 : marked_at };
+}
+
+void marks_forget_history(struct job_volumes *volumes, const char *place, const char *former)
+{
+	(void)unlink(path_of_history(volumes, place, former)); /* it may have none */
 }
 
 void marks_retire(struct job_volumes *volumes, const char *place)
 {
 	keep_aside(volumes, place, content_folder(volumes, place), "before");
 	sync_parent(volumes, content_folder(volumes, place));
+}
+
+void marks_remove(struct job_volumes *volumes, const char *place)
+{
+	job_check(unlink(path_beside(volumes, place, "generation")), place);
+	sync_parent(volumes, place);
 }
 
 int marks_settle(struct job_volumes *volumes, const char *place)
@@ -451,10 +497,19 @@ static const char *exchange_content(struct job_volumes *volumes, const char *pla
 
 void marks_replace(struct job_volumes *volumes, const char *place)
 {
+	const struct marks_history past = marks_history(volumes, place, NULL);
 	const char *old = exchange_content(volumes, place, exchange_folder(volumes, place, "new"));
+	const char *aside = keep_aside(volumes, place, old, "before");
+	char bytes[LINE_AT];
+	struct errmsg ignored; /* without its history, a prune spares the content */
 
-	keep_aside(volumes, place, old, "before");
 	sync_parent(volumes, content_folder(volumes, place));
+	bytes_put(bytes, NUMBER_BYTES, past.generation);
+	bytes_put(bytes + NUMBER_BYTES, NUMBER_BYTES, (uint64_t)past.marked_at);
+	if (aside)
+		(void)file_write(path_of_history(volumes, place, aside),
+				 (struct slice){ bytes, sizeof(bytes) }, 0600, FILE_VOLATILE,
+				 &ignored);
 }
 
 void marks_replace_and_delete(struct job_volumes *volumes, const char *place, const char *former)

@@ -49,11 +49,24 @@ struct strings marks_displaced(struct job_volumes *volumes, const char *place, u
 struct strings marks_former(struct job_volumes *volumes, const char *place, uint32_t max);
 /* Returns the Unix ns of the mark, which each start and each copy writes; 0: there is no mark. */
 int64_t marks_written_at(struct job_volumes *volumes, const char *place);
+struct marks_history {
+	uint64_t generation; /* 0: not known */
+	int64_t marked_at; /* as marks_written_at; 0: the content is known to have changed since */
+};
+/* Returns the last mark of a content. former: a path of marks_former; NULL: the present content. */
+struct marks_history marks_history(struct job_volumes *volumes, const char *place,
+				   const char *former);
+/* Call it before that content is deleted. */
+void marks_forget_history(struct job_volumes *volumes, const char *place, const char *former);
+/* Returns the end of that path after the name of the present content, such as ".before-12". */
+const char *marks_ending(struct job_volumes *volumes, const char *place, const char *former);
 /* Returns 1 if the place has a mark, and its content was not created later. A checkout of git must
  * also be unchanged since. Call it before the job is confined. */
 int marks_covers_content(struct job_volumes *volumes, const char *place);
 /* Makes the content a former content, and leaves nothing in its place. */
 void marks_retire(struct job_volumes *volumes, const char *place);
+/* Removes the mark, as if the swarm had never used the volume. */
+void marks_remove(struct job_volumes *volumes, const char *place);
 /* Returns 1 if a job replaces the volume's content, or was interrupted while it did so. */
 int marks_is_replacing(struct job_volumes *volumes, const char *place);
 /* Locks the volume until the next call, and finishes or undoes what an interrupted job has left.

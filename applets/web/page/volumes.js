@@ -37,7 +37,7 @@ function holderLine(holder, ...more) {
 	);
 }
 
-// Beside a home, all other data is left behind.
+// Beside a home, all other data is old.
 function isLeft(volume, holder) {
 	const followed = volume.Users.length > 0 && volume.Users.every(user => user.Bound);
 	return (
@@ -45,6 +45,18 @@ function isLeft(volume, holder) {
 		(holder.Standing === "own" && Boolean(volume.NodeID) && followed) ||
 		(holder.Standing === "unsorted" && Boolean(volume.NodeID) && !volume.Question)
 	);
+}
+
+function oldDataLine(volume, old) {
+	const holder = volume.Holders.find(other => other.NodeID === old.NodeID);
+	return [
+		holderLine(
+			{...holder, Empty: holder.Empty && !old.Path, Bytes: old.Bytes},
+			holder.Standing === "doomed" && badge("removing")
+		),
+		old.Path && h("small", old.Path),
+		h("small", old.Spared ?? "'swarmbox volume prune' deletes it")
+	];
 }
 
 function copyOf(volume) {
@@ -109,13 +121,7 @@ function volumeTable(volumes) {
 			"Used by": usersOfVolume,
 			Copy: copyOf,
 			...(volumes.every(v => v.Backup) && {Backup: v => backupOf(v.Backup)}),
-			"Left behind": v => [
-				v.Holders.filter(o => isLeft(v, o) && !o.Empty && !o.Shared).map(o =>
-					holderLine(o, o.Standing === "doomed" && badge("removing"))
-				),
-				v.Holders.map(o => o.Displaced?.map(path => h("small", `${o.Host}: ${path}`))),
-				v.ExtraBytes && h("small", `${diskSize(v.ExtraBytes)} in copies and displaced data`)
-			]
+			"Old data": v => v.OldData?.map(old => oldDataLine(v, old))
 		})
 	);
 }

@@ -54,9 +54,9 @@ void attach_end(struct bridges *bridges, struct worker_task *t);
 /* Checks whether a user's container still has the task's address. */
 void attached_inspected(struct bridges *bridges, struct worker_task *t, const struct container *c);
 
-/* ---- prune.c: a client prunes volumes or images ---- */
+/* ---- prune.c: a client prunes volumes, images or containers ---- */
 
-/* Returns 1 for a request that prunes volumes or images. */
+/* Returns 1 for a request that prunes volumes, images or containers. */
 int prune_serves(struct slice method, struct slice target);
 /* Returns 1 for a prune of the builder's cache, with which `docker system prune` ends. */
 int prune_is_of_cache(struct slice method, struct slice target);

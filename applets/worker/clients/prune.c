@@ -43,7 +43,8 @@ static int is_prune_at(struct slice method, struct slice target, const char *pat
 int prune_serves(struct slice method, struct slice target)
 {
 	return is_prune_at(method, target, "/volumes/prune") ||
-	       is_prune_at(method, target, "/images/prune");
+	       is_prune_at(method, target, "/images/prune") ||
+	       is_prune_at(method, target, "/containers/prune");
 }
 
 int prune_is_of_cache(struct slice method, struct slice target)
@@ -97,6 +98,7 @@ void prune_take(struct pruner *pruner, const struct event_request *ev)
 	p->end_ms = pruner->step->now_ms + PRUNE_WAIT_MS;
 	p->is_of_images = slice_is(path_of_prune(&p->arena, ev->method, ev->target, &p->version),
 				   "/images/prune");
+	p->is_of_containers = is_prune_at(ev->method, ev->target, "/containers/prune");
 	(void)http_url_split(ev->target, &url); /* prune_serves has checked it */
 	/* Docker also reads them from a form in the body, and Podman also as "Filters". */
 	if (http_query_find(ev->body, "filters", &p->arena, &filters) != ERR_NOT_FOUND ||
@@ -184,12 +186,15 @@ void prune_pump(struct pruner *pruner)
 	if (!p || p->step != PRUNE_WAIT)
 		return;
 	const int is_ready = pruner->engine->state == ENGINE_UP && pruner->session->settled;
+	const int is_late = pruner->step->now_ms >= p->end_ms;
 
-	if (is_ready && !p->is_of_images)
+	if (p->is_of_containers && (is_ready || (is_late && pruner->engine->state == ENGINE_UP)))
+		container_prune_begin(pruner);
+	else if (is_ready && !p->is_of_images)
 		begin_prune(pruner);
 	else if (is_ready && image_prune_is_informed(pruner))
 		image_prune_begin(pruner);
-	else if (pruner->step->now_ms < p->end_ms)
+	else if (!is_late)
 		worker_retry_at(pruner->step, p->end_ms);
 	else if (pruner->engine->state != ENGINE_UP)
 		prune_request_refuse(pruner, 503, "the engine does not answer");
@@ -305,6 +310,10 @@ void prune_reply(struct pruner *pruner, const struct event_engine_reply *ev)
 
 	if (p->is_of_images) {
 		image_prune_reply(pruner, ev);
+		return;
+	}
+	if (p->is_of_containers && (p->step != PRUNE_LIST || ev->status == 200)) {
+		container_prune_reply(pruner, ev);
 		return;
 	}
 	if (p->step == PRUNE_LIST && ev->status != 200) {

@@ -1,6 +1,7 @@
 /* Implements prune_request.h, and prune_done of clients.h. */
 #include "applets/worker/clients/prune_request.h"
 #include "base/mem.h"
+#include "base/timefmt.h"
 
 void prune_done(struct pruner *pruner)
 {
@@ -89,6 +90,40 @@ const char *prune_request_find_bad_filter(struct pruner *pruner, const char *fla
 			return arena_str(pruner->step->arena, key);
 	}
 	return NULL;
+}
+
+int prune_request_read_until(struct pruner *pruner)
+{
+	const struct json *filter = json_get(pruner->prune->filters, "until");
+	int64_t *ns = &pruner->prune->until_ns;
+
+	*ns = INT64_MAX;
+	if (json_count(filter) != 1)
+		return json_count(filter) ? ERR_INVALID : 0;
+	const struct slice text = prune_request_value(json_first(filter));
+
+	if (slice_to_fixed(text, 9, ns) == 0)
+		return 0;
+	if (duration_parse(text, ns) == 0) {
+		*ns = pruner->step->wall_ns - *ns;
+		return 0;
+	}
+	/* The time may lack its end, and its zone. */
+	static const char *const endings[] = { "", ":00", ":00:00", "T00:00:00" };
+	const size_t day = strlen("2006-01-02");
+	size_t len = text.len < day ? text.len : day;
+
+	while (len < text.len && !strchr("Zz+-", text.data[len]))
+		len++;
+	const struct slice zone = len < text.len ? slice_skip(text, len) : SLICE("Z");
+
+	for (size_t i = 0; i < sizeof(endings) / sizeof(endings[0]); i++) {
+		if (time_parse(slice_of(arena_printf(pruner->step->arena, "%.*s%s%.*s", (int)len,
+						     text.data, endings[i], SLICE_ARGS(zone))),
+			       ns) == 0)
+			return 0;
+	}
+	return ERR_INVALID;
 }
 
 /* Docker spares what has all labels of `label!`, and Podman what has any. */

@@ -1,5 +1,5 @@
-/* prune_request.h - what the prunes of volumes and of images share: filters, calls and answers.
- * Pure.
+/* prune_request.h - what the prunes of volumes, images and containers share: filters, calls and
+ * answers. Pure.
  *
  * A prune spares what services need. So a node refuses a prune of volumes while it is locked, or
  * has not heard from the managers since its start. For a prune of images it asks the leader.
@@ -15,19 +15,19 @@ struct prune {
 	uint64_t client;
 	uint64_t end_ms; /* of the wait; also the id of the question to the leader */
 	int version; /* of the API in the request; 0: none */
-	int is_of_images;
+	int is_of_images, is_of_containers; /* neither: of volumes */
 	const struct json *filters;
 	enum { PRUNE_WAIT, PRUNE_USERS, PRUNE_LIST, PRUNE_MEASURE, PRUNE_REMOVE } step;
 	struct strings chosen; /* names; of an image, all of its names in a row */
-	struct strings removed; /* of volumes */
+	struct strings removed; /* of volumes and containers */
 	uint64_t *bytes; /* of each chosen one */
 	uint32_t next; /* index in `chosen` */
 	uint64_t reclaimed_bytes;
+	int64_t until_ns; /* only older images and containers go */
 	/* Only for images: */
 	uint64_t asked_session; /* in which the leader got the question; 0: none */
 	int is_answered;
 	struct map spared; /* keys of own_tags_of_need, and ids of containers' images */
-	int64_t until_ns; /* only older images go */
 	const struct json **answers; /* the engine's, to the removal of each chosen name */
 };
 
@@ -42,8 +42,16 @@ int prune_request_truth(const struct json *filter);
 /* Returns the name of a filter that the engine would refuse or we lack, or NULL. flag: the name of
  * the boolean filter. */
 const char *prune_request_find_bad_filter(struct pruner *pruner, const char *flag, int has_until);
-/* Returns 1 if the filters `label` and `label!` let the prune take this volume or image. */
+/* Sets until_ns from a duration before now, Unix seconds, a time or a day. 0 or ERR_INVALID. */
+int prune_request_read_until(struct pruner *pruner);
+/* Returns 1 if the filters `label` and `label!` let the prune take this object. */
 int prune_request_matches_labels(struct pruner *pruner, const struct json *object);
+
+/* ---- container_prune.c ---- */
+
+/* Call it once the assignments have come, or the wait for them is over. */
+void container_prune_begin(struct pruner *pruner);
+void container_prune_reply(struct pruner *pruner, const struct event_engine_reply *ev);
 
 /* ---- image_prune.c ---- */
 

@@ -42,6 +42,7 @@ enum call_kind {
 	CALL_INFO,
 	CALL_HOST_NETWORKS,
 	CALL_STRAYS,
+	CALL_OLD_CONTAINER,
 	CALL_ARCHIVE, /* a plain connection: to an archive's job, or of a client to the engine */
 };
 

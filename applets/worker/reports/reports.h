@@ -62,6 +62,22 @@ void usage_traffic(struct usage_meter *meter, struct slice lines);
 void usage_reply(struct usage_meter *meter, const struct worker_task *t,
 		 const struct event_engine_reply *ev);
 
+/* ---- old_containers.c: the files of containers with RETENTION_KEPT ---- */
+
+struct old_containers {
+	struct map judged; /* task id -> the subject of its problem, or "" */
+	uint64_t call, retry_ms;
+	char task_id[WORKER_ID_MAX + 1]; /* of that call */
+	struct arena arena; /* owns `ignored` */
+	struct strings ignored; /* its mount points; none: the call asks for them */
+};
+
+void old_containers_done(struct old_containers *old);
+/* Asks the engine once for the files of each such container, and ends outdated problems. */
+void old_containers_pump(struct old_containers *old, struct worker_tasks *tasks);
+void old_containers_reply(struct old_containers *old, struct worker_tasks *tasks,
+			  const struct event_engine_reply *ev);
+
 /* ---- strays.c: the containers of Docker's Compose on this node ---- */
 
 struct strays {
@@ -69,6 +85,7 @@ struct strays {
 	size_t task_count, stopped_count; /* at the last look; the second: stopped at the engine */
 	uint64_t call;
 	struct problems others; /* of the projects without tasks here, which the swarm may lack */
+	struct old_containers old; /* the other containers that no task runs */
 };
 
 /* Lists the engine's containers after a change. */

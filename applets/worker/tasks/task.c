@@ -116,6 +116,12 @@ void task_observe(struct worker_tasks *tasks, struct worker_task *t, int state)
 		task_problems_ended(tasks, t);
 }
 
+int task_keeps_container(const struct worker_task *t)
+{
+	return t->spec && t->spec->retention == RETENTION_KEPT && !t->removed && t->container[0] &&
+	       task_desired(t) < TASK_REMOVE;
+}
+
 int task_has_failed(const struct worker_task *t)
 {
 	return t->state >= TASK_COMPLETE;

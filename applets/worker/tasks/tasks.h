@@ -226,6 +226,8 @@ void task_deny(struct worker_tasks *tasks, struct worker_task *t, const char *fo
 	__attribute__((format(printf, 3, 4)));
 /* Frees t, which must have no call in progress and no container. */
 void task_forget(struct worker_tasks *tasks, struct worker_task *t);
+/* Returns 1 if the managers keep the task's container for its files (RETENTION_KEPT). */
+int task_keeps_container(const struct worker_task *t);
 int task_has_failed(const struct worker_task *t);
 int task_desired(const struct worker_task *t);
 /* Returns 1 if the task's container must not run. */

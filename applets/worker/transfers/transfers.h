@@ -26,7 +26,7 @@ struct volume_report {
 	enum { SIZES_UNWANTED, SIZES_WANTED, SIZES_KNOWN } sizing;
 	struct arena sizes_arena;
 	struct list sizes; /* struct session_holding, by name */
-	struct list stored; /* likewise, as in struct session_holdings */
+	struct list stored, contents; /* as in struct session_holdings */
 	/* Each maps a volume's name to its struct volume_mark: */
 	struct map known; /* the newest that the managers know */
 	struct map expected; /* likewise, when list_job began */

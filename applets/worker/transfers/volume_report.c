@@ -268,6 +268,23 @@ static void send_stored_sizes(struct volume_report *volumes)
 	}
 }
 
+static void send_contents(struct volume_report *volumes)
+{
+	enum { CONTENTS_MAX = PIECE_ITEMS / 2 }; /* each has more than a name */
+
+	for (uint32_t at = 0; at < volumes->contents.count; at += CONTENTS_MAX) {
+		const uint32_t left = volumes->contents.count - at;
+		struct session_holdings piece = {
+			.contents = { LIST_AT(&volumes->contents, struct session_content, at),
+				      left < CONTENTS_MAX ? left : CONTENTS_MAX },
+			.more = 1,
+			.is_measured = 1,
+		};
+
+		status_usage(volumes->session, &(struct session_report){ .holdings = &piece });
+	}
+}
+
 static void send_holdings(struct volume_report *volumes, const struct session_holdings *found)
 {
 	const struct list *items = &found->items;
@@ -284,8 +301,10 @@ static void send_holdings(struct volume_report *volumes, const struct session_ho
 	/* The node's description and the tasks' states are older than the list. */
 	status_all(volumes->status);
 	send_copies(volumes, &found->copies);
-	if (volumes->sizing == SIZES_KNOWN)
+	if (volumes->sizing == SIZES_KNOWN) {
 		send_stored_sizes(volumes);
+		send_contents(volumes);
+	}
 	do {
 		uint32_t n = 0;
 
@@ -380,6 +399,7 @@ int volume_report_ended(struct volume_report *volumes, const struct event_transf
 	(void)read_holdings(&volumes->sizes_arena, ev, &found, NULL); /* else no size is known */
 	volumes->sizes = found.items;
 	volumes->stored = found.stored;
+	volumes->contents = found.contents;
 	volumes->sizing = SIZES_KNOWN;
 	volumes->due_ms = 0;
 	return 1;

@@ -39,8 +39,8 @@ check "  and the others apart" is "one two" eval '{ on 1 split "ls /v" && on 2 s
 
 check "a drain names the data that they leave" has "replicas of p_split leave their data .* on h2" \
 	sb 1 node update --availability drain --wait h2
-check "  and so does health" eventually 70 has "p_split has data on h2 that the replicas .* left behind" sb 1 health
-check "  up does not hide it" eval 'not has "share the host" up && has "left behind" sb 1 health'
+check "  and so does health" eventually 70 has "p_split has old data on h2 that the replicas .* lack" sb 1 health
+check "  up does not hide it" eval 'not has "share the host" up && has "has old data" sb 1 health'
 check "the node returns" sb 1 node update --availability active h2
 
 unite() {

@@ -163,10 +163,9 @@ TEST(a_move_names_the_needs_of_its_services_and_the_rest_of_their_project)
 
 	run_fake(volume_commands, "move data h3", answers);
 	expect_end(0, "data\n",
-		   LIFTED
-		   "data: is on h3. The old data remains on h2: 'swarmbox volume rm data "
-		   "--node h2' deletes it\nproject shop has its home on h3: 'swarmbox service "
-		   "rebalance shop_a shop_c' brings the rest of it there\n");
+		   LIFTED "data: is on h3. Old data remains on h2: 'swarmbox volume prune' "
+			  "deletes it\nproject shop has its home on h3: 'swarmbox service "
+			  "rebalance shop_a shop_c' brings the rest of it there\n");
 	run_fake(volume_commands, "move -q data h3", answers);
 	expect_end(0, "data\n", LIFTED);
 	run_fake(volume_commands, "move -d data h3", answers);

@@ -98,7 +98,7 @@ TEST(the_list_shows_where_the_data_is_and_what_was_left)
 	run_fake(volume_commands, "ls", ANSWERS(ALWAYS("GET /swarm/volumes", list)));
 	expect_end(0,
 		   "NAME      HOST           SIZE      USED BY   COPY                "
-		   "STATE          LEFT BEHIND\n"
+		   "STATE          OLD DATA\n"
 		   "data      h2             12.3MB    db        h3, 4 seconds ago   "
 		   "moving to h3   h1 (2.0kB)\n"
 		   "v.2       h9 (removed)             etcd.2                        "
@@ -108,24 +108,22 @@ TEST(the_list_shows_where_the_data_is_and_what_was_left)
 		   "");
 }
 
-TEST(the_list_has_the_column_extra_if_one_volume_has_copies_or_displaced_content)
+TEST(a_template_still_has_the_room_of_copies_and_old_data)
 {
 	static const char list[] = "[{'Name':'a','ExtraBytes':2500000},{'Name':'b'}]";
 
-	run_fake(volume_commands, "ls", ANSWERS(ALWAYS("GET /swarm/volumes", list)));
-	CHECK(strstr(buf_str(&f.out), "LEFT BEHIND   EXTRA\na "));
-	CHECK(strstr(buf_str(&f.out), " 2.5MB\nb "));
-	expect_end(0, NULL, "");
 	run_fake(volume_commands, "ls --format {{.Name}}={{.Extra}}",
 		 ANSWERS(ALWAYS("GET /swarm/volumes", list)));
 	expect_end(0, "a=2.5MB\nb=\n", "");
 }
 
-TEST(only_a_terminal_gets_the_meaning_of_extra_and_displaced)
+TEST(the_list_sums_a_hosts_old_data_and_names_the_prune_only_on_a_terminal)
 {
 	static const struct fake_answer answers[] = {
-		ALWAYS("GET /swarm/volumes", "[{\"Name\":\"a\",\"ExtraBytes\":1,\"Holders\":"
-					     "[{\"Host\":\"h1\",\"Displaced\":[\"/old\"]}]}]"),
+		ALWAYS("GET /swarm/volumes",
+		       "[{\"Name\":\"a\",\"OldData\":[{\"NodeID\":\"n1\",\"Bytes\":1000},"
+		       "{\"NodeID\":\"n1\",\"Bytes\":500}],\"Holders\":"
+		       "[{\"NodeID\":\"n1\",\"Host\":\"h1\",\"NodeState\":\"ready\"}]}]"),
 		{ .request = NULL },
 	};
 
@@ -133,9 +131,8 @@ TEST(only_a_terminal_gets_the_meaning_of_extra_and_displaced)
 		cli_fake_init(&f, answers);
 		f.cli.out_is_tty = is_tty;
 		cli_fake_run(&f, volume_commands, "ls");
-		CHECK(strstr(buf_str(&f.out), "h1 (displaced)"));
-		CHECK_INT(strstr(buf_str(&f.err), "EXTRA: the room") != NULL, is_tty);
-		CHECK_INT(strstr(buf_str(&f.err), "\nFORMER (displaced): content") != NULL, is_tty);
+		CHECK(strstr(buf_str(&f.out), "h1 (1.5kB)"));
+		CHECK_INT(strstr(buf_str(&f.err), "volume prune") != NULL, is_tty);
 		cli_fake_done(&f);
 	}
 }
@@ -183,8 +180,8 @@ TEST(a_move_shows_each_step_and_outlasts_an_election)
 			 ALWAYS(READ, "{" HOME(3) "}")));
 	expect_end(0, "data\n",
 		   "data: copying to h3\ndata: stopping its tasks, and copying the last changes\n"
-		   "data: unpacking on h3\ndata: is on h3. The old data remains on h2: "
-		   "'swarmbox volume rm data --node h2' deletes it\n");
+		   "data: unpacking on h3\ndata: is on h3. Old data remains on h2: "
+		   "'swarmbox volume prune' deletes it\n");
 }
 
 TEST(a_move_that_does_not_arrive_fails)

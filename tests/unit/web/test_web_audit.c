@@ -125,7 +125,7 @@ static const struct visit visits[] = {
 	{ NULL, "POST", "/swarm/volumes/shop_rows/export", "", NULL, "volume export: shop_rows" },
 	{ NULL, "POST", "/swarm/volumes/shop_rows/stage", "", NULL, "volume upload: shop_rows" },
 	{ NULL, "POST", "/swarm/volumes/shop_rows/discard", "", NULL,
-	  "volume rm --former: shop_rows" },
+	  "volume rm --old-data: shop_rows" },
 	{ NULL, "POST", "/swarm/offsite",
 	  "{\"Destination\":\"/mnt/backups\",\"Schedule\":\"@yearly\"}", NULL, "offsite enable: " },
 	{ "after 60 s", "GET", "/swarm/offsite/key", "", NULL, "offsite key: " },

@@ -1,5 +1,7 @@
 /* Implements saved.h. */
 #include "applets/manager/volumes/facts/saved.h"
+#include "applets/manager/volumes/facts/bound.h"
+#include "base/timefmt.h"
 #include "model/offsite.h"
 
 /* Returns the service whose dump has last stood for the volume, or NULL. */
@@ -28,8 +30,27 @@ struct saved_volume saved_find(const struct state *s, const struct volume *v)
 
 			if (n->kind == (dump ? RESTIC_DUMP : RESTIC_VOLUME) &&
 			    n->run_at > best.run_at && strings_have(&n->names, name))
-				best = (struct saved_volume){ name, n->run_at };
+				best = (struct saved_volume){ name, n->run_at, n->node_id };
 		}
+	}
+	return best;
+}
+
+/* A generation is the time at which a stay on a home began. So the data is newer if its stay began
+ * after the backup, or if the backup was made during that stay. */
+const struct volume_holder *saved_find_newer(const struct state *s, const struct volume *v,
+					     struct saved_volume backup)
+{
+	const uint64_t saved_ms = (uint64_t)(backup.run_at / MS_NS);
+	const struct volume_holder *all = v->holders.items, *best = NULL;
+
+	for (const struct volume_holder *h = all; h < all + v->holders.count; h++) {
+		if (h->standing != HOLDER_LEFT || !h->generation || h->is_empty || h->is_shared ||
+		    !bound_is_up(s, h->node_id) || (best && best->generation > h->generation))
+			continue;
+		if (h->generation > saved_ms ||
+		    (slice_is(slice_of(backup.node_id), h->node_id) && v->generation > saved_ms))
+			best = h;
 	}
 	return best;
 }

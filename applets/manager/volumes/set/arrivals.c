@@ -72,6 +72,23 @@ static struct progress progress_of(const struct set_step *x, const struct volume
 	return p;
 }
 
+/* Returns the holder with writes that only a lost home has had, unless the operator may have looked
+ * at them before the import; or NULL. */
+static const struct volume_holder *find_lost_writes(const struct set_step *x,
+						    const struct volume *v)
+{
+	const struct volume_holder *all = v->holders.items;
+
+	for (const struct volume_holder *h = all; h < all + v->holders.count; h++) {
+		if (h->standing != HOLDER_LEFT || h->err || !state_node(x->state, h->node_id))
+			continue;
+		if (slice_is(slice_of(v->arrival->from), h->node_id) ||
+		    (bound_has_lost(x->state, v, h) && !bound_is_up(x->state, h->node_id)))
+			return h;
+	}
+	return NULL;
+}
+
 /* A lost home's copy may be newer than the archive. */
 static void end_import(struct set_step *x, struct volume *v)
 {
@@ -80,7 +97,12 @@ static void end_import(struct set_step *x, struct volume *v)
 	if (set->lost_at || v->arrival->from)
 		copies_displace(x, v);
 	v->is_released &= !set->task_count;
-	v->loss = NULL;
+	const struct volume_holder *lost = find_lost_writes(x, v);
+
+	v->loss = lost ? arena_new(x->arena, sizeof(*v->loss)) : NULL;
+	if (lost) /* an import is a failover without a copy: see volume_use_loss */
+		*v->loss = (struct volume_loss){ LOSS_FAILOVER, x->wall_ns,
+						 bound_host(x->state, lost), 0 };
 }
 
 /* Returns 1 for a failover to a copy from before the former home's generation. That node may have

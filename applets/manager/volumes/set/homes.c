@@ -341,7 +341,7 @@ static void check_users(struct set_step *x, struct volume *v)
 }
 
 /* The warning lasts until a task has run without the data, however late it starts, and while the
- * former home is away: it may still be writing. */
+ * former home is away, or has only just returned: it may have the newest writes. */
 static void expire_loss(struct set_step *x, struct volume *v)
 {
 	const struct volume_holder *all = v->holders.items;
@@ -350,10 +350,12 @@ static void expire_loss(struct set_step *x, struct volume *v)
 
 	while (t && t->running_at < v->loss->at)
 		t = state_tasks_next(&it);
-	for (uint32_t i = 0; v->loss->cause == LOSS_FAILOVER && i < v->holders.count; i++) {
+	for (uint32_t i = 0; i < v->holders.count; i++) {
 		const struct node *n = state_node(x->state, all[i].node_id);
 
-		if (n && n->status.state == NODE_DOWN && bound_has_lost(x->state, v, &all[i]))
+		if (n && bound_has_lost(x->state, v, &all[i]) &&
+		    (n->status.state == NODE_DOWN ||
+		     x->wall_ns < time_after(n->meta.updated_at, VOLUME_LOSS_NS / 2)))
 			t = NULL;
 	}
 	if (t || v->is_released)

@@ -53,7 +53,8 @@ static const char *advise_forget(const struct set_step *x, const struct volume *
 			    bound_node_name(x->state, f->copy->peer), names);
 }
 
-/* Returns the ways out so far, followed by the backup if that is newer than the copy. */
+/* Returns the ways out so far, followed by the backup if that is newer than the copy, and by old
+ * data that is newer than the backup. */
 static const char *add_backup_advice(const struct set_step *x, const struct volume *v,
 				     const struct failover *f, const char *ways)
 {
@@ -64,6 +65,14 @@ static const char *add_backup_advice(const struct set_step *x, const struct volu
 	if (!saved.run_at || v->arrival || is_disk ||
 	    (f->copy && !f->lacking && f->copy->copied_at >= saved.run_at))
 		return ways;
+	const struct volume_holder *newer = saved_find_newer(x->state, v, saved);
+
+	if (newer)
+		ways = arena_printf(x->arena,
+				    "%s, use the old data that is newer than its backup with "
+				    "'swarmbox volume forget %s --keep %s'",
+				    ways, volume_argument(x->arena, v->name),
+				    bound_host(x->state, newer));
 	time_format(saved.run_at, time);
 	return arena_printf(
 		x->arena, "%s, bring back its backup of %.19sZ with 'swarmbox offsite restore %s'",

@@ -270,7 +270,7 @@ TEST(forgetting_the_home_notes_the_loss_and_says_what_follows)
 		{ HOME(9), COPIED,
 		  "db will continue on host3, from the copy of 2026-11-24T00:00:00Z.'" },
 		{ HOME(9) LEFT(2), "",
-		  "host2 has older data: 'swarmbox volume forget data --keep "
+		  "host2 has old data: 'swarmbox volume forget data --keep "
 		  "host2 --force' uses that instead.'}" },
 		{ HOME(4) UNSORTED(1), COPIED, "db will use the data on host1." },
 		{ HOME(4) UNSORTED(1) UNSORTED(2), "", "Several hosts still have data" },

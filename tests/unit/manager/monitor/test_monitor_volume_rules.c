@@ -77,8 +77,8 @@ TEST(a_loss_says_who_continues_from_what_and_where_the_rest_is)
 		"", 2);
 	CHECK_STR(problems_at(1),
 		  "warning volume-loss: volume data: host4 was lost, so db continues on host2 "
-		  "from the copy of 2026-11-24T00:00:00Z. The data on host4 is still there, "
-		  "and has diverged: "
+		  "from the copy of 2026-11-24T00:00:00Z. The old data on host4 may have "
+		  "newer writes: "
 		  "return to it with 'swarmbox volume forget data --keep host4 --force', or "
 		  "delete it with 'swarmbox volume rm data --node host4'\n");
 	volume_fake_volume(&f, "data", HOME(2), ",'Loss':{'Cause':'vanished','Host':'host2'}");

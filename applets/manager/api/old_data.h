@@ -1,0 +1,54 @@
+/* old_data.h - lists a volume's old data, and decides what a prune may delete. Pure.
+ *
+ * Old data is what a host has of a volume, although no task will use it: the content of a host that
+ * is no longer the home, and each content that a move, an import or a release has replaced.
+ *
+ * It is safe to delete only if the present data continues all of it. The state tells that of its
+ * generation, and its node tells that nothing has been written there since (struct
+ * session_content). Whatever is in doubt is spared.
+ *
+ * docs/reference/volumes.md has the rules that users see.
+ */
+#ifndef SB_APPLETS_MANAGER_API_OLD_DATA_H
+#define SB_APPLETS_MANAGER_API_OLD_DATA_H
+#include "applets/manager/state/state.h"
+#include "applets/manager/volumes/sizes.h"
+
+enum old_data_verdict {
+	OLD_DATA_SAFE,
+	OLD_DATA_DOOMED, /* its node has the order to delete it */
+	OLD_DATA_AWAY, /* its node is not ready */
+	OLD_DATA_NEEDED, /* a move or a restore may have to return to it */
+	OLD_DATA_IN_USE,
+	OLD_DATA_LAST, /* the present data is out of reach, or empty */
+	OLD_DATA_UNMERGED, /* it may have writes that the present data lacks */
+	OLD_DATA_CHANGED,
+	OLD_DATA_CHECKOUT,
+	OLD_DATA_UNKNOWN,
+};
+
+struct old_data {
+	const struct volume_holder *holder;
+	const char *path; /* one of the holder's `displaced`; NULL: the holder's own content */
+	int64_t bytes; /* -1: not known */
+	enum old_data_verdict verdict;
+};
+
+/* Returns the volume's old data on all nodes of the swarm: struct old_data, in a. */
+struct list old_data_list(struct arena *a, const struct state *s, const struct sizes *sizes,
+			  const struct volume *v);
+/* Returns a holder's entry with that path, or NULL. */
+const struct old_data *old_data_find(const struct list *all, const struct volume_holder *h,
+				     const char *path);
+/* Returns 1 if a prune may remove the holder's volume from its engine. That also takes the content
+ * beside it, and the ended containers that mount it. */
+int old_data_may_remove(struct arena *a, const struct state *s, const struct sizes *sizes,
+			const struct volume *v, const struct volume_holder *h);
+/* Returns why a prune spares the data, as in "it is in use"; NULL for OLD_DATA_SAFE. */
+const char *old_data_explain(const struct old_data *old);
+/* Returns, in quotes, the command that deletes spared data; in a. NULL: none would now. */
+const char *old_data_advise(struct arena *a, const struct state *s, const struct volume *v,
+			    const struct old_data *old);
+/* Returns 1 while a move, an import or a restore may have to return to the volume's old data. */
+int old_data_is_needed(const struct state *s, const struct volume *v);
+#endif

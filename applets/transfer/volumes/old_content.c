@@ -1,0 +1,39 @@
+/* Implements old_content.h. Easy to get wrong: whatever is in doubt must not count as unchanged. */
+#include "applets/transfer/volumes/old_content.h"
+#include <sys/stat.h>
+#include "applets/transfer/job/measure.h"
+#include "applets/transfer/volumes/marks.h"
+#include "io/dir.h"
+#include "model/project.h"
+
+static enum content_state find_state(struct job_volumes *volumes, const char *name,
+				     const char *path, struct marks_history past)
+{
+	const bool is_users = *name == '/' && !projects_is_own(name);
+	struct stat st;
+
+	if (is_users && lstat(arena_printf(&volumes->job->arena, "%s/.git", path), &st) == 0)
+		return CONTENT_CHECKOUT;
+	/* A filesystem without birth times, such as NFS, may even show the live data. */
+	if (!past.generation || (is_users && !dir_birth(path)))
+		return CONTENT_UNKNOWN;
+	if (!past.marked_at || measure_is_newer(path, past.marked_at))
+		return CONTENT_CHANGED;
+	return CONTENT_UNCHANGED;
+}
+
+struct session_content old_content_examine(struct job_volumes *volumes, const char *name,
+					   const char *place, const char *former)
+{
+	const struct marks_history past = marks_history(volumes, place, former);
+	/* To remove such a volume leaves the link's target. */
+	const bool is_link = !former && *name != '/' && marks_link_target(volumes, place);
+
+	return (struct session_content){
+		.name = name,
+		.ending = former ? marks_ending(volumes, place, former) : NULL,
+		.generation = past.generation,
+		.state = is_link ? CONTENT_UNKNOWN :
+				   (int)find_state(volumes, name, former ? former : place, past),
+	};
+}

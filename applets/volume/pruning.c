@@ -1,0 +1,302 @@
+/* Implements pruning.h. Easy to get wrong: a folder may lie within another, and to delete it first
+ * would change that. So the parts are sorted by their volumes' names. */
+#include "applets/volume/pruning.h"
+#include <stdbool.h>
+#include <stdlib.h>
+#include <string.h>
+#include "applets/cli/node_volumes.h"
+#include "applets/cli/waiting.h"
+#include "applets/volume/archive.h"
+#include "applets/volume/show.h"
+
+#define VOLUMES_PATH "/swarm/volumes"
+
+const struct option pruning_options[] = {
+	{ "dry-run", 0, OPTION_FLAG, NULL, NULL, "Only list what would be deleted and spared",
+	  offsetof(struct pruning_options, is_dry), NULL },
+	{ "force", 'f', OPTION_FLAG, NULL, NULL, "Do not ask for confirmation",
+	  offsetof(struct pruning_options, force), NULL },
+	ROWS_FORMAT,
+	{ .name = NULL },
+};
+
+enum outcome { OUTCOME_SAFE, OUTCOME_SPARED, OUTCOME_DELETED, OUTCOME_FAILED };
+
+/* An entry of a volume's "OldData". A text that is absent is "". */
+struct part {
+	const char *volume, *node_id, *host, *path, *reason, *advice;
+	const char *size;
+	uint64_t bytes;
+	enum outcome outcome;
+};
+
+struct pruning {
+	struct cli *cli;
+	struct part *parts;
+	size_t count;
+	const char *query; /* of the next list */
+};
+
+/* ---- the list ---- */
+
+static int look_at_sizes(void *context, struct arena *a, struct errmsg *msg)
+{
+	struct pruning *p = context;
+	const struct json *all = NULL;
+	const int err = cli_get(p->cli, a, arena_printf(a, VOLUMES_PATH "%s", p->query), &all, msg);
+
+	p->query = "";
+	for (const struct json *v = json_first(all); v; v = json_next(v)) {
+		if (json_is_true(json_get(v, "Measuring")))
+			return 0;
+	}
+	return err < 0 ? err : 1;
+}
+
+static void add_part(struct pruning *p, const struct json *volume, const struct json *old)
+{
+	struct arena *a = p->cli->arena;
+	struct part part = { json_text(a, volume, "Name"),
+			     json_text(a, old, "NodeID"),
+			     json_text(a, old, "Host"),
+			     json_text(a, old, "Path"),
+			     json_text(a, old, "Spared"),
+			     json_text(a, old, "Advice"),
+			     .size = "" };
+
+	if (json_to_u64(json_get(old, "Bytes"), &part.bytes) == 0)
+		part.size = show_size(a, part.bytes);
+	part.outcome = *part.reason ? OUTCOME_SPARED : OUTCOME_SAFE;
+	p->parts = arena_grow(a, p->parts, p->count, sizeof(part));
+	p->parts[p->count++] = part;
+}
+
+static int compare_parts(const void *left, const void *right)
+{
+	const struct part *a = left, *b = right;
+	int order = strcmp(a->volume, b->volume);
+
+	order = order ? order : rows_compare_names(a->host, b->host);
+	order = order ? order : strcmp(a->node_id, b->node_id);
+	return order ? order : strcmp(b->path, a->path); /* the volume's own content comes last */
+}
+
+/* The managers spare the data of a node that has not answered in time. */
+static int read_parts(struct pruning *p, struct errmsg *msg)
+{
+	struct cli *cli = p->cli;
+	const struct waiting loop = { cli, look_at_sizes, p, .limit_ms = WAITING_STALL_MS };
+	const struct json *all = NULL;
+	int err = waiting_run(&loop, msg);
+
+	if (err >= 0 && cli->wait(cli, 0))
+		err = errmsg_set(msg, ERR_UNAVAILABLE, "interrupted");
+	if (err >= 0)
+		err = cli_get(cli, cli->arena, VOLUMES_PATH, &all, msg);
+	for (const struct json *v = json_first(all); v; v = json_next(v)) {
+		if (!json_get(v, "OldData"))
+			return errmsg_set(msg, ERR_UNSUPPORTED,
+					  "the managers are too old for this command: run "
+					  "'swarmbox upgrade'");
+		for (const struct json *e = json_first(json_get(v, "OldData")); e; e = json_next(e))
+			add_part(p, v, e);
+	}
+	if (p->count)
+		qsort(p->parts, p->count, sizeof(*p->parts), compare_parts);
+	return err;
+}
+
+/* Returns how many parts have that outcome, and gives their size. */
+static size_t sum_parts(const struct pruning *p, enum outcome outcome, const char **size)
+{
+	uint64_t bytes = 0;
+	size_t count = 0;
+
+	for (const struct part *x = p->parts; x < p->parts + p->count; x++) {
+		if (x->outcome != outcome)
+			continue;
+		bytes = x->bytes > UINT64_MAX - bytes ? UINT64_MAX : bytes + x->bytes;
+		count++;
+	}
+	*size = show_size(p->cli->arena, bytes);
+	return count;
+}
+
+/* form: ROWS_TABLE has only the parts that are safe to delete. */
+static int print_parts(const struct pruning *p, enum rows_form form, int to, struct errmsg *msg)
+{
+	enum { TABLE_COLUMNS = 4, BYTES = 4, COLUMNS = 8 };
+	static const struct column columns[COLUMNS] = {
+		{ "VOLUME", "Volume" }, { "HOST", "Host" },	{ "SIZE", "Size" },
+		{ "PATH", "Path" },	{ "BYTES", "Bytes" },	{ "STATUS", "Status" },
+		{ "REASON", "Reason" }, { "ADVICE", "Advice" },
+	};
+	static const char *const outcomes[] = { "safe", "spared", "deleted", "failed" };
+	struct arena *a = p->cli->arena;
+	struct rows rows;
+	struct buf out;
+
+	rows_init(&rows, a, columns, form == ROWS_TABLE ? TABLE_COLUMNS : COLUMNS);
+	rows.json_columns = 1U << BYTES;
+	for (const struct part *x = p->parts; x < p->parts + p->count; x++) {
+		const char *cells[COLUMNS] = { x->volume,
+					       x->host,
+					       x->size,
+					       x->path,
+					       arena_printf(a, "%ju", x->bytes),
+					       outcomes[x->outcome],
+					       x->reason,
+					       x->advice };
+
+		if (form != ROWS_TABLE || x->outcome == OUTCOME_SAFE)
+			memcpy((void *)rows_add(&rows), (const void *)cells,
+			       rows.width * sizeof(*cells));
+	}
+	buf_init(&out, CLI_TEXT_MAX);
+	rows_write(&rows, form, &out);
+	const int err = form == ROWS_TABLE ? 0 : rows_finish(p->cli->options, a, &out, msg);
+
+	cli_write(p->cli, to, &out);
+	buf_done(&out);
+	return err;
+}
+
+static const char *name_part(struct arena *a, const struct part *x)
+{
+	return arena_printf(a, "old data of %s on %s%s%s", x->volume, x->host,
+			    *x->path ? ", in " : "", x->path);
+}
+
+static void tell_spared(const struct pruning *p)
+{
+	struct arena *a = p->cli->arena;
+
+	for (const struct part *x = p->parts; x < p->parts + p->count; x++) {
+		if (x->outcome == OUTCOME_SPARED)
+			cli_printf(p->cli, CLI_ERR, "Sparing the %s%s: %s%s\n", name_part(a, x),
+				   *x->size ? arena_printf(a, " (%s)", x->size) : "", x->reason,
+				   *x->advice ? arena_printf(a, ". To delete it: %s", x->advice) :
+						"");
+	}
+}
+
+/* ---- deleting ---- */
+
+static int ignore_output(void *context, struct slice bytes, struct errmsg *msg)
+{
+	(void)context, (void)bytes, (void)msg;
+	return 0;
+}
+
+static int discard_part(struct cli *cli, const struct part *x, struct errmsg *msg)
+{
+	struct arena *a = cli->arena;
+	const char *path = cli_path(a, VOLUMES_PATH "/%s", node_volumes_ref(cli, a, x->volume));
+	struct json_writer w;
+	struct buf body;
+
+	buf_init(&body, CLI_TEXT_MAX);
+	json_begin(&w, &body);
+	json_printf(&w, "{'Paths':[%s]}", x->path);
+	struct archive_exchange job = {
+		.title = x->host,
+		.path = arena_printf(a, "%s/discard?node=%s&prune=1", path, x->node_id),
+		.body = buf_slice(&body),
+		.write = ignore_output,
+		.is_quiet = 1,
+	};
+	const int err = archive_exchange(cli, &job, msg);
+
+	buf_done(&body);
+	return err;
+}
+
+struct removal {
+	struct cli *cli;
+	const struct part *part;
+};
+
+static int look_at_removal(void *context, struct arena *a, struct errmsg *msg)
+{
+	const struct removal *r = context;
+	struct shown_volume s;
+	const int err = show_read(r->cli, a, r->part->volume, &s, msg);
+	const struct volume_holder *h = err == 0 ? volume_holder(&s.v, r->part->node_id) : NULL;
+
+	return !h || h->standing != HOLDER_DOOMED;
+}
+
+/* The data is gone, so it is no failure if the managers or the engine keep the empty volume. */
+static void remove_empty_volume(struct cli *cli, const struct part *x)
+{
+	const char *path = cli_path(cli->arena, VOLUMES_PATH "/%s?node=%s&prune=1",
+				    node_volumes_ref(cli, cli->arena, x->volume), x->node_id);
+	struct removal removal = { cli, x };
+	const struct waiting loop = { cli, look_at_removal, &removal,
+				      .limit_ms = WAITING_STALL_MS };
+	struct errmsg ignored = { "" };
+
+	if (cli_send(cli, "DELETE", path, SLICE(""), &ignored) == 0)
+		(void)waiting_run(&loop, &ignored);
+}
+
+/* Returns the exit status. After Ctrl-C, nothing further is deleted. */
+static int delete_parts(struct pruning *p)
+{
+	struct cli *cli = p->cli;
+	int status = 0;
+
+	for (struct part *x = p->parts; x < p->parts + p->count; x++) {
+		struct errmsg msg = { "" };
+
+		if (x->outcome != OUTCOME_SAFE)
+			continue;
+		if (cli->wait(cli, 0))
+			return cli_fail(cli, "interrupted");
+		const int err = discard_part(cli, x, &msg);
+
+		if (err == 0 && !*x->path)
+			remove_empty_volume(cli, x);
+		x->outcome = err < 0 ? OUTCOME_FAILED : OUTCOME_DELETED;
+		if (err == 0)
+			continue;
+		x->reason = arena_str(cli->arena, slice_of(msg.text));
+		status = cli_fail(cli, "the %s remains: %s", name_part(cli->arena, x), msg.text);
+	}
+	return status;
+}
+
+int pruning_run(struct cli *cli)
+{
+	const struct pruning_options *o = cli->options;
+	struct pruning p = { cli, .query = "?measure=1" };
+	struct errmsg msg = { "" };
+	enum rows_form form;
+	const char *size;
+	int status = 0;
+
+	if (rows_form(&o->rows, &form, &msg) < 0)
+		return cli_usage(cli, "%s", msg.text);
+	if (read_parts(&p, &msg) < 0)
+		return cli_failed(cli, &msg);
+	const bool has_safe = sum_parts(&p, OUTCOME_SAFE, &size) > 0;
+	const bool deletes = has_safe && o->is_dry != OPTION_YES;
+	const bool asks = deletes && o->force != OPTION_YES;
+
+	if (has_safe && (form == ROWS_TABLE || asks))
+		(void)print_parts(&p, ROWS_TABLE, form == ROWS_TABLE ? CLI_OUT : CLI_ERR, &msg);
+	if (form == ROWS_TABLE)
+		tell_spared(&p);
+	if (asks &&
+	    !cli->ask(cli, arena_printf(cli->arena, "Delete %s of old data?", size), CLI_ANY_INPUT))
+		return cli_fail(cli, "nothing was deleted: answer y, or add --force");
+	if (deletes)
+		status = delete_parts(&p);
+	if (form != ROWS_TABLE)
+		return print_parts(&p, form, CLI_OUT, &msg) < 0 ? cli_failed(cli, &msg) : status;
+	if (o->is_dry != OPTION_YES)
+		(void)sum_parts(&p, OUTCOME_DELETED, &size); /* only for the size */
+	cli_printf(cli, CLI_OUT, "Total %s space: %s\n",
+		   o->is_dry == OPTION_YES ? "reclaimable" : "reclaimed", size);
+	return status;
+}
