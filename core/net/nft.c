@@ -504,6 +504,18 @@ void nft_ct_write(struct nft_rule *rule, uint32_t key, int original, uint32_t fr
 	add_ct(rule, key, original, NFTA_CT_SREG, from);
 }
 
+void nft_ct_reply_destination(struct nft_rule *rule, uint32_t to)
+{
+	enum { REPLY = 1 };
+	struct expression e = open_expression(rule, "ct");
+
+	netlink_put_be32(rule->out, NFTA_CT_DREG, to);
+	netlink_put_be32(rule->out, NFTA_CT_KEY,
+			 rule->table.family == IP_V4 ? NFT_CT_DST_IP : NFT_CT_DST_IP6);
+	netlink_put_u8(rule->out, NFTA_CT_DIRECTION, REPLY);
+	close_expression(rule, e);
+}
+
 void nft_destination_is_nearby(struct nft_rule *rule, uint32_t to)
 {
 	add_numbers(rule, "fib", (const uint32_t[][2]){

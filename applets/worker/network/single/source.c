@@ -1,6 +1,7 @@
 /* Implements source.h. A chain that translates sees only a connection's first packet, so a second
  * chain gives the later frames their MAC address. That chain must not depend on the tasks' flags,
- * which change while connections are open. */
+ * which change while connections are open. Nor may it take every translated source for ours: the
+ * kernel changes the port of a connection that would otherwise look like another one. */
 #include "applets/worker/network/single/source.h"
 #include <linux/netfilter.h>
 #include <linux/netfilter/nf_conntrack_common.h>
@@ -21,6 +22,8 @@ enum {
 /* Leads from the address of a task here to its chain. */
 static const struct nft_set singles = { "singles", 0, NFT_TYPE_ADDRESS, NFT_TYPE_VERDICT, 4, 4 };
 static const struct nft_set no_way_back = { "no_way_back", 0, NFT_TYPE_ADDRESS, 0, 4, 0 };
+/* The virtual IPs of the services that have a task here. */
+static const struct nft_set own_vips = { "own_vips", 0, NFT_TYPE_ADDRESS, 0, 4, 0 };
 /* Pairs (bridge, same bridge), for each kind of network. */
 static const struct nft_set bridges[NETWORK_KINDS] = {
 	{ "plain_bridges", 0, NFT_TYPE_INTERFACE_PAIR, 0, 2 * NAME_BYTES, 0 },
@@ -33,6 +36,7 @@ void source_add(struct buf *out, struct nft_table table, const char *chain)
 
 	nft_add_set(out, table, &singles);
 	nft_add_set(out, table, &no_way_back);
+	nft_add_set(out, table, &own_vips);
 	for (int kind = 0; kind < NETWORK_KINDS; kind++)
 		nft_add_set(out, table, &bridges[kind]);
 	nft_rule_begin(&rule, out, table, chain);
@@ -71,6 +75,8 @@ static void add_later_frames_chain(struct data_plane *d, struct nft_table table)
 		nft_differs(&rule, NFT_REG_1, &(uint32_t){ 0 }, sizeof(uint32_t));
 		nft_ct(&rule, NFT_CT_DIRECTION, 0, NFT_REG_1);
 		nft_equal(&rule, NFT_REG_1, &(uint8_t){ PLANE_ORIGINAL }, 1);
+		nft_ct_reply_destination(&rule, NFT_REG_1);
+		nft_lookup(&rule, &own_vips, NFT_REG_1, 0);
 		nft_meta(&rule, NFT_META_IIFNAME, NFT_REG_1);
 		nft_meta(&rule, NFT_META_OIFNAME, NFT_REG_2);
 		nft_lookup(&rule, &bridges[kind], NFT_REG_1, 0);
@@ -147,18 +153,23 @@ static void want_service_sources(struct data_plane *d, const struct plane_networ
 				 const struct netmap_service *service, enum ip_family family,
 				 struct buf *out)
 {
+	const struct ip vip = address_in(&n->ipv6, family, service->vip);
+	int has_task_here = 0;
+
 	for (uint32_t i = 0; i < service->task_count; i++) {
 		const struct netmap_task *t = &service->tasks[i];
 
 		if (t->flags & NETMAP_NO_WAY_BACK)
 			want_address(d, &no_way_back, address_in(&n->ipv6, family, t->address),
 				     out);
-		if (!(t->flags & NETMAP_SINGLE) || !service->vip)
+		if (!service->vip || is_elsewhere(d, t->node))
 			continue;
-		if (!is_elsewhere(d, t->node))
-			want_single_task(d, n, t->address,
-					 address_in(&n->ipv6, family, service->vip), out);
+		has_task_here = 1;
+		if (t->flags & NETMAP_SINGLE)
+			want_single_task(d, n, t->address, vip, out);
 	}
+	if (has_task_here)
+		want_address(d, &own_vips, vip, out);
 }
 
 void source_want_tasks(struct data_plane *d, const struct netmap_network *network,
