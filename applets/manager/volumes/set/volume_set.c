@@ -178,6 +178,17 @@ static void check_set(struct set_step *x)
 	}
 }
 
+/* The end of an arrival learns from the loss that it has replaced the content. An operator may end
+ * that warning before. */
+static void take_command(struct set_step *x, struct volume *v)
+{
+	const int had_loss = v->loss != NULL;
+
+	commands_run(x, v);
+	if (had_loss && !v->loss && v->arrival)
+		members_note_replaced(v);
+}
+
 static void take_event(struct set_step *x, struct volume *v)
 {
 	switch (x->event->kind) {
@@ -203,7 +214,7 @@ static void take_event(struct set_step *x, struct volume *v)
 		homes_start(x, v);
 		break;
 	default:
-		commands_run(x, v);
+		take_command(x, v);
 	}
 }
 
