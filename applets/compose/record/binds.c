@@ -7,6 +7,7 @@
 #include "applets/cli/node_volumes.h"
 #include "applets/compose/record/record.h"
 #include "base/path.h"
+#include "base/timefmt.h"
 #include "model/affinity.h"
 #include "model/kept.h"
 #include "model/settings.h"
@@ -235,6 +236,29 @@ static const char *find_changed_file(const struct keeping *t, const char *key, c
 	return files_find_change(r, x, record_path(key));
 }
 
+enum left_file { LEFT_UNKNOWN, LEFT_UNCHANGED, LEFT_EDITED };
+
+/* Says what has become of this host's single file since its content has gone to another host. */
+static enum left_file look_at_left_file(const struct keeping *t, const struct json *v,
+					const char *name, const char *key)
+{
+	const struct project *p = t->project;
+	const struct json *own = node_volumes_holder(v, t->host->node_id);
+	int64_t spare_at = 0;
+	struct tar_entry e;
+
+	if (!t->host->is_here || !slice_is(json_string(json_get(v, "Name")), name) ||
+	    time_parse(json_string(json_get(own, "SpareAt")), &spare_at) < 0 ||
+	    p->edge->look(p->cli->arena, name, 1, &e, NULL) < 0)
+		return LEFT_UNKNOWN;
+	if (e.mtime_s == spare_at / SECOND_NS)
+		return LEFT_UNCHANGED;
+	/* Each new checkout writes a release's file again, so only its content tells. */
+	return record_path(key) && labels_get(&t->record->stored.files, record_path(key)) ?
+		       LEFT_UNKNOWN :
+		       LEFT_EDITED;
+}
+
 /* Returns 1 if this checkout's path takes the place of the known one, on the same host. By the
  * record, that one must have no data: a release has brought it, or it was removed after `down`. */
 static int may_exchange(struct keeping *t, const struct json *v, const char *name, const char *key,
@@ -314,22 +338,30 @@ static int choose_folder(struct keeping *t, const char *name, const char *local,
 		*v = had;
 		return 0;
 	}
-	const char *change = find_changed_file(t, key, local);
+	const enum left_file left = look_at_left_file(t, had, name, key);
+	const char *change = left == LEFT_UNCHANGED ? NULL : find_changed_file(t, key, local);
 	const char *host = json_text(cli->arena, had, "Host");
+	/* A path has one home, so this host's cannot take the place of the same path elsewhere. */
+	const int takes_checkout = o->folders.value == FOLDERS_CHECKOUT && strcmp(known, name) != 0;
 
-	if (o->folders.value == FOLDERS_CHECKOUT && !kept_is_tie(known))
+	if (takes_checkout && !kept_is_tie(known))
 		cli_printf(cli, CLI_ERR,
 			   "warning: %s takes the place of %s on %s, whose data stays there\n",
 			   name, known, host);
-	if (o->folders.value == FOLDERS_CHECKOUT ||
+	if (takes_checkout ||
 	    (is_here &&
 	     (may_exchange(t, had, name, key, change) || follow_moved_folder(t, key, known, name))))
 		return 0;
 	*v = had;
 	if (is_here && check_recorded_folder(t, had, local) < 0)
 		return ERR_EXISTS;
-	if (!change || o->keeps_host_files > 0 || t->record->is_one_off)
+	if ((!change && left != LEFT_EDITED) || o->keeps_host_files > 0 || t->record->is_one_off)
 		return 0;
+	if (!change)
+		return errmsg_set(t->msg, ERR_EXISTS,
+				  "%.150s has changed here since its move to %s, where 'up' does "
+				  "not write: make that change there, and add --keep-host-files",
+				  name, host);
 	return errmsg_set(
 		t->msg, ERR_EXISTS,
 		"%.150s has changed, but the project has it in %.150s on %s, which 'up' does not "
@@ -338,17 +370,19 @@ static int choose_folder(struct keeping *t, const char *name, const char *local,
 		change, kept_path(known), host);
 }
 
+/* own: the name of this checkout's path if that has files, else NULL. */
 static void tell_of_other_folder(const struct keeping *t, const struct member *m,
-				 const struct mount *bind, const struct json *v, int has_own_files)
+				 const struct mount *bind, const struct json *v, const char *own)
 {
 	struct cli *cli = t->project->cli;
-	const char *unused = t->host->is_here ?
+	const char *known = json_text(cli->arena, v, "Name");
+	const char *unused = t->host->is_here && own && strcmp(own, known) != 0 ?
 				     ", and not the files here: --folders=checkout takes these" :
 				     ", and not the files here: see 'swarmbox volume ls'";
 
-	if (has_own_files || !sources_find_stored(m, bind) || !project_has_deployed(t->project, m))
+	if (own || !sources_find_stored(m, bind) || !project_has_deployed(t->project, m))
 		cli_printf(cli, CLI_ERR, "%s uses %s on %s%s\n", m->details->key, bind->source,
-			   json_text(cli->arena, v, "Host"), has_own_files ? unused : "");
+			   json_text(cli->arena, v, "Host"), own ? unused : "");
 }
 
 /* name: the folder's on this host. */
@@ -364,9 +398,10 @@ static int follow_known_folder(struct keeping *t, struct member *m, const struct
 				    bind->source + strlen(kept_path(name)));
 	if (!is_this_host(t, t->home) ||
 	    strcmp(resolve_path(t, kept_path(known)), resolve_path(t, kept_path(name))) != 0)
-		tell_of_other_folder(t, m, bind, v,
-				     b->is_users &&
-					     look_at_source(t, kept_path(name)) == PATH_FILLED);
+		tell_of_other_folder(
+			t, m, bind, v,
+			b->is_users && look_at_source(t, kept_path(name)) == PATH_FILLED ? name :
+											   NULL);
 	else if (!json_count(json_get(v, "Users")) && !is_folder_missed(v))
 		return check_bind_source(t, m, b);
 	return 0;
