@@ -21,6 +21,7 @@
 #include "applets/transfer/volumes/marks.h"
 #include "applets/transfer/volumes/old_content.h"
 #include "applets/transfer/volumes/probe.h"
+#include "applets/transfer/volumes/spare.h"
 #include "base/bytes.h"
 #include "base/timefmt.h"
 #include "io/clock.h"
@@ -116,8 +117,14 @@ static void look_at_volume(struct job_volumes *volumes, const struct job_volume 
 	h->step = mark.step;
 	h->identity = mark.identity;
 	h->line = mark.line;
+	h->is_special = v->is_foreign && kept_path(h->name);
 	if (!v->root)
 		return;
+	if (v->is_file) {
+		h->spare_at = spare_read(volumes, v->root);
+		/* No task has used it, and the swarm has its content. */
+		h->is_empty |= !mark.generation && spare_is_unchanged(volumes, v->root, v->root);
+	}
 	h->is_empty |= !v->is_covered && measure_is_empty(v->root) &&
 		       !marks_is_replacing(volumes, v->root);
 	release_store_report(job, h);

@@ -235,6 +235,13 @@ static void take_present_owner(struct job_volumes *volumes, struct tar_tree_conf
 	config->gid = owners_map(&volumes->job->owners, OWNERS_FROM_HOST, OWNERS_GROUP, st.st_gid);
 }
 
+static enum tar_tree_kind choose_tree_kind(const char *name, const struct job_volume *v)
+{
+	if (v->is_file)
+		return TAR_TREE_FILE;
+	return *name == '/' && !v->exists ? TAR_TREE_EITHER : TAR_TREE_FOLDER;
+}
+
 static void send_remark(struct peer *peer, const char *text)
 {
 	send_tar_frame(peer, FRAME_REMARK, slice_of(text));
@@ -321,6 +328,7 @@ void tar_jobs_stage(struct peer *peer, struct job_volumes *volumes, struct block
 	job_refuse_unseen(*config.volume == '/' ? folders_check_target(volumes, config.volume) :
 						  volumes->items->unseen);
 	take_present_owner(volumes, &config);
+	config.kind = choose_tree_kind(config.volume, volumes->items);
 	(x->sources.count ? rights_copy_source : rights_move_blocks)(job);
 	(void)blocks_open(blocks); /* the folder is new */
 	tar_tree_init(t, &config);

@@ -12,6 +12,7 @@
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -97,7 +98,8 @@ enum {
 	RULE_PATH_BENEATH = 1,
 	MAY_EXECUTE = 1 << 0,
 	MAY_WRITE = 1 << 1,
-	MAY_READ = 1 << 2 | 1 << 3, /* files and folders */
+	MAY_READ_FILE = 1 << 2,
+	MAY_READ = MAY_READ_FILE | 1 << 3, /* also folders */
 	MAY_UNLINK = 1 << 5,
 	MAY_SYMLINK = 1 << 12,
 	/* All of version 2. Version 1 refuses that set, and would allow no link between folders. */
@@ -116,12 +118,18 @@ static int allow_folder(int ruleset, const struct sandbox_folder *folder)
 	struct __attribute__((packed)) {
 		uint64_t allowed;
 		int32_t fd;
-	} rule = { allowed[folder->access], open(folder->path, O_PATH | O_DIRECTORY | O_CLOEXEC) };
+	} rule = { allowed[folder->access], open(folder->path, O_PATH | O_CLOEXEC) };
+	struct stat st = { 0 };
 	long result;
 
 	if (rule.fd < 0)
 		return 1;
-	result = syscall(ADD_RULE, ruleset, RULE_PATH_BENEATH, &rule, 0);
+	(void)fstat(rule.fd, &st); /* else the path gets no rule */
+	if (S_ISREG(st.st_mode))
+		rule.allowed &= MAY_READ_FILE | MAY_WRITE; /* the kernel refuses the others */
+	result = S_ISREG(st.st_mode) || S_ISDIR(st.st_mode) ?
+			 syscall(ADD_RULE, ruleset, RULE_PATH_BENEATH, &rule, 0) :
+			 0;
 	close(rule.fd);
 	return result == 0;
 }

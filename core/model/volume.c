@@ -33,6 +33,8 @@ static const struct field holder_fields[] = {
 	ROW(volume_holder, tracked, "Tracked", FIELD_STRINGS, OMIT | FIELD_INTERNAL),
 	ROW_ENUM(volume_holder, files, "Files", tie_files_names, OMIT | FIELD_INTERNAL),
 	ROW(volume_holder, device, "Device", FIELD_STRING, SINCE(7) | FIELD_INTERNAL),
+	ROW(volume_holder, is_special, "Special", FIELD_BOOL, SINCE(7) | FIELD_INTERNAL),
+	ROW(volume_holder, spare_at, "SpareAt", FIELD_TIME, SINCE(7) | FIELD_INTERNAL),
 	{ 0 },
 };
 const struct table volume_holder_table = { "VolumeHolder", sizeof(struct volume_holder),
@@ -303,11 +305,25 @@ int volume_unpacks_import(const struct volume *v)
 	return v->import && v->arrival && slice_is(slice_of(v->arrival->folder), v->import);
 }
 
+/* Returns the holder which tells that the volume is a single file, or NULL. */
+static const struct volume_holder *find_file_holder(const struct volume *v)
+{
+	const struct volume_holder *h = volume_source(v), *all = v ? v->holders.items : NULL;
+
+	if (!all || *v->name != '/')
+		return NULL;
+	if (h && h->identity)
+		return h->identity == LINEAGE_NO_FOLDER ? h : NULL;
+	for (h = all; h < all + v->holders.count; h++) {
+		if (h->identity == LINEAGE_NO_FOLDER)
+			return h;
+	}
+	return NULL;
+}
+
 int volume_is_file(const struct volume *v)
 {
-	const struct volume_holder *h = volume_source(v);
-
-	return h && kept_path(v->name) && !kept_is_tie(v->name) && h->identity == LINEAGE_NO_FOLDER;
+	return find_file_holder(v) != NULL;
 }
 
 const char *volume_fixed_kind(const struct volume *v)
@@ -316,7 +332,9 @@ const char *volume_fixed_kind(const struct volume *v)
 		return "mounts a device or folder of its host";
 	if (!kept_name_is_valid(v->name))
 		return "has another name on each node";
-	return volume_is_file(v) ? "is a file" : NULL;
+	const struct volume_holder *file = find_file_holder(v);
+
+	return file && file->is_special ? "is a socket, a pipe or a device" : NULL;
 }
 
 const char *volume_argument(struct arena *a, const char *name)

@@ -133,7 +133,9 @@ struct session_holding {
 	struct strings edited;	/* as in struct volume_holder, like the next two */
 	int files;
 	struct strings tracked;
-	const char *device;	/* as in struct volume_holder */
+	const char *device;	/* as in struct volume_holder, like the next two */
+	int is_special;
+	int64_t spare_at;
 };
 
 enum { SESSION_CONTENTS_LEVEL = 7 };	/* of session_holdings.contents */

@@ -28,6 +28,7 @@ enum {
 };
 
 enum { VOLUME_DEVICE_LEVEL = 7 }; /* from which a volume that binds a folder can be restored */
+enum { VOLUME_FILE_LEVEL = 7 }; /* from which a single file is copied, exported and imported */
 
 #define VOLUME_STACK_LABEL "com.docker.stack.namespace"
 
@@ -75,6 +76,10 @@ struct volume_holder {
 	int files; /* enum tie_files */
 	struct strings tracked; /* `versions` of that struct */
 	const char *device; /* the host's folder that the volume binds, or NULL */
+	int is_special; /* its path is a socket, a pipe or a device */
+	/* Of a single file whose content the swarm has had elsewhere: its mtime then, in Unix ns.
+	 * 0 once a task has started on it. */
+	int64_t spare_at;
 };
 
 /* The home must get its content before a task starts. */
@@ -203,9 +208,10 @@ int volume_shares_copy(const struct volume *a, const struct volume *b);
 int volume_find_is_newer(const struct volume_find *a, const struct volume_find *b);
 /* Returns 1 if v's arrival unpacks its import. */
 int volume_unpacks_import(const struct volume *v);
-/* Returns 1 if the volume is a path at which its host has a single file. */
+/* Returns 1 if the volume is a path at which its host has a single file, also a special one. Until
+ * a new home has reported, the other hosts tell. */
 int volume_is_file(const struct volume *v);
-/* Returns why neither a move nor an import can replace the volume, as in "is a file"; or NULL. */
+/* Returns why neither a move nor an import can replace the volume, as in "is a socket"; or NULL. */
 const char *volume_fixed_kind(const struct volume *v);
 /* Returns the name as a word for a shell, in a command that a message names; in a. */
 const char *volume_argument(struct arena *a, const char *name);

@@ -70,6 +70,11 @@ int contents_have_files(const struct host *host, const char *name)
 	return fs && memfs_has_content(fs, contents_root(&host->sim->data, name));
 }
 
+int contents_is_file(const struct host *host, const char *name)
+{
+	return *name == '/' && computers_disk(host) && memfs_read(computers_disk(host), name);
+}
+
 static void notice_folder(struct host *host, const char *name)
 {
 	if (*name == '/' && memfs_find(computers_disk(host), name))

@@ -21,6 +21,8 @@ int contents_are_used(const struct host *host, const char *name, int runs);
 const char *contents_root(struct arena *a, const char *name);
 /* Returns 1 if that path, or a tie's, has files on the host. */
 int contents_have_files(const struct host *host, const char *name);
+/* Returns 1 if the host has a single file at the path that is this name. */
+int contents_is_file(const struct host *host, const char *name);
 /* A job finds the folders that its order names, if the host has them. */
 void contents_notice(struct host *host, const struct transfer *x);
 /* Gives the volume the files of `copied`, which may be NULL. */

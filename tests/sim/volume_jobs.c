@@ -1,6 +1,7 @@
 /* Implements volume_jobs.h. */
 #include "volume_jobs.h"
 #include <string.h>
+#include "compose/computers.h"
 #include "compose/deliveries.h"
 #include "model/kept.h"
 #include "model/tracked.h"
@@ -22,6 +23,8 @@ static struct volume_mark whole_mark(const struct host *host, const char *name)
 
 	if (!c || c->is_shared)
 		return (struct volume_mark){ name, .generation = c ? c->mark : 0 };
+	if (contents_is_file(host, name))
+		return (struct volume_mark){ name, c->mark, c->step, LINEAGE_NO_FOLDER, c->line };
 	return (struct volume_mark){ name, c->mark, c->step, c->mark ? 0 : c->identity, c->line };
 }
 
@@ -247,6 +250,17 @@ static int check_marks(struct host *host, const struct transfer *x)
 	return 0;
 }
 
+/* Returns 1 if the volume is a single file, which then exists. */
+static int keep_single_file(struct host *host, const struct transfer *x, const char *name)
+{
+	const struct volume_mark *known = x->marks.items;
+
+	if (x->marks.count && known->identity == LINEAGE_NO_FOLDER && computers_disk(host) &&
+	    !memfs_find(computers_disk(host), name))
+		memfs_write(computers_disk(host), name, "");
+	return contents_is_file(host, name);
+}
+
 /* copy: NULL for an empty volume. */
 static int replace_content(struct host *host, const struct transfer *x, const char *name,
 			   const struct content_copy *copy)
@@ -257,7 +271,7 @@ static int replace_content(struct host *host, const struct transfer *x, const ch
 	if (contents_are_used(host, name, 1))
 		return ERR_IN_USE;
 	volume = contents_create(host, name);
-	if (kept_is_tie(name)) {
+	if (kept_is_tie(name) || (!copy && keep_single_file(host, x, name))) {
 		volume->mark = x->generation;
 		volume->step = volume->line = 0;
 		return 0;

@@ -98,7 +98,7 @@ static const char *tell_what_follows(struct arena *a, const struct state *s, con
 	if (next.holder)
 		return arena_printf(a, "%s will use the data on %s.", who,
 				    bound_host(s, next.holder));
-	if (!copy && volume_fixed_kind(state_volume(s, v->name)))
+	if (!copy && (volume_is_file(v) || volume_fixed_kind(state_volume(s, v->name))))
 		return arena_printf(a, "%s will use what the next host has.", who);
 	if (!copy)
 		return arena_printf(a, "%s will start with an empty volume.", who);

@@ -321,7 +321,7 @@ const char *volume_use_loss(struct arena *a, const struct state *s, const struct
 
 	if (!v->loss->host && v->loss->cause == LOSS_VANISHED)
 		cause = "no node has its newest data";
-	if (volume_fixed_kind(v))
+	if (volume_is_file(v) || volume_fixed_kind(v))
 		from = "with what that host has";
 	if (is_loss_by_import(v))
 		from = "with restored data";

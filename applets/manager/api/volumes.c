@@ -104,6 +104,12 @@ static void write_holders(struct call *c, struct json_writer *w, const struct vo
 			json_put_i64(w, "Bytes", bytes);
 		if (h->err)
 			json_put_str(w, "Err", h->err);
+		if (h->spare_at) {
+			char time[TIME_TEXT_MAX];
+
+			time_format(h->spare_at, time);
+			json_put_str(w, "SpareAt", time);
+		}
 		if (h->tracked.count) {
 			json_put_strings(w, "Tracked", h->tracked.items, h->tracked.count);
 			json_put_bool(w, "HasChangedFiles", h->edited.count > 0);

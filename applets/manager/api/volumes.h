@@ -10,7 +10,7 @@
  *	Holders[]	NodeState: that of the node, or "removed"; Bytes and FormerBytes
  *	OldData		[{NodeID, Host, Path, Bytes, Spared, Advice}], see old_data.h. A prune may
  *			delete those without Spared
- *	File		true: a bind of a single file
+ *	File		true: a bind of a single file. Its holders may have SpareAt
  *	Measuring	true: a holder has yet to answer ?measure
  *	CopyHost, FormerCopyHost, MoveHost	the hostnames of Copy, FormerCopy and Move.To
  *	Question, LossText	sentences for the operator; absent if there is nothing to say

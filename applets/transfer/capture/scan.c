@@ -38,6 +38,7 @@ struct walk {
 	struct scan *scan;
 	uint32_t volume; /* its entry in the base, or LOOKUP_NONE */
 	dev_t device; /* of its folder */
+	int is_file_in_memory; /* as in struct level, for a volume that is a single file */
 	int pool; /* see shadow_pool */
 	const char *store; /* see source_find_store */
 	uint32_t depth; /* the number of open levels */
@@ -63,13 +64,18 @@ static int matches_stamp(const struct manifest_entry *e, const struct stat *st, 
 	       n[ENTRY_LINKS] == st->st_nlink;
 }
 
+static int is_entry_in_memory(const struct walk *w)
+{
+	return w->depth ? w->levels[w->depth - 1].is_in_memory : w->is_file_in_memory;
+}
+
 /* Returns 1 if the base's entry still describes the file. */
 static int is_entry_current(const struct walk *w, const struct manifest_entry *old,
 			    const struct stat *st)
 {
 	if (!matches_stamp(old, st, w->device))
 		return 0;
-	return !S_ISREG(st->st_mode) || (!w->levels[w->depth - 1].is_in_memory &&
+	return !S_ISREG(st->st_mode) || (!is_entry_in_memory(w) &&
 					 (w->scan->kind != SCAN_FIRST || w->pool >= 0 ||
 					  blocks_have(w->capture->blocks, old->data)));
 }
@@ -189,8 +195,6 @@ static void leave_folder(struct walk *w, const char *root)
 	job_check(dir_close(&l->names), root);
 	if (l->end) /* else the listing has owned the descriptor */
 		close(l->fd);
-	if (!w->depth)
-		ledger_done(&w->firsts);
 }
 
 /* Adds the file at fd, and takes fd. Enters it if it is a folder. */
@@ -201,10 +205,13 @@ static void capture_entry(struct walk *w, int fd, const char *name)
 	struct source_file f = { .fd = fd, .depth = w->depth };
 
 	job_check(fstat(fd, &f.st), name);
-	if (!w->depth)
+	if (!w->depth) {
+		source_check_top(name, &f.st);
 		w->device = f.st.st_dev;
+		w->is_file_in_memory = S_ISREG(f.st.st_mode) && source_is_in_memory(fd);
+	}
 	f.volume_device = w->device;
-	f.is_in_memory = w->depth && w->levels[w->depth - 1].is_in_memory;
+	f.is_in_memory = is_entry_in_memory(w);
 	(void)snprintf(f.name, sizeof(f.name), "%s", name);
 	struct manifest_entry e = source_describe(w->capture->job, &f);
 	uint32_t known = outline_find(s->base, w->volume, e.numbers[ENTRY_INODE], &old);
@@ -355,8 +362,8 @@ static void capture_tree(struct walk *w, const char *name, const char *root)
 	w->volume = outline_volume(w->scan->base, name);
 	if (keep_hidden_tree(w, AT_FDCWD, root, name, w->volume))
 		return;
-	capture_entry(w, job_check(open(root, O_PATH | O_DIRECTORY | O_CLOEXEC), root), name);
-	w->store = source_find_store(w->capture->job, name);
+	capture_entry(w, job_check(open(root, O_PATH | O_CLOEXEC), root), name);
+	w->store = w->depth ? source_find_store(w->capture->job, name) : NULL;
 	if (w->store)
 		capture_entry(w, job_check(open(w->store, O_PATH | O_CLOEXEC), w->store),
 			      TRACKED_IN_COPY);
@@ -370,6 +377,7 @@ static void capture_tree(struct walk *w, const char *name, const char *root)
 		else
 			leave_folder(w, root);
 	}
+	ledger_done(&w->firsts);
 }
 
 void scan_init(struct blocks *blocks, struct scan *s)

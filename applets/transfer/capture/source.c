@@ -43,6 +43,12 @@ const char *source_find_store(struct job *job, const char *volume)
 	return lstat(store, &st) == 0 && S_ISDIR(st.st_mode) ? store : NULL;
 }
 
+void source_check_top(const char *volume, const struct stat *st)
+{
+	if (!S_ISDIR(st->st_mode) && !(S_ISREG(st->st_mode) && *volume == '/'))
+		job_fail(ERR_IO, "%s: %s", volume, strerror(ENOTDIR));
+}
+
 int source_is_in_memory(int fd)
 {
 	struct statfs disk;
@@ -226,7 +232,8 @@ static int visit_source(void *context, const struct dir_entry *e)
 			job_fail(ERR_LIMIT, "%s: the folders are too deep", e->name);
 		v->is_in_memory[e->depth + 1] = source_is_in_memory(e->fd);
 	} else if (!e->depth) {
-		job_fail(ERR_IO, "%s: %s", e->path, strerror(ENOTDIR));
+		source_check_top(v->volume, &e->st);
+		v->is_in_memory[0] = source_is_in_memory(e->fd);
 	}
 	if (!e->depth)
 		f->volume_device = e->st.st_dev;

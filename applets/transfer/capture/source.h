@@ -26,7 +26,9 @@ struct source_file {
  * close the file's descriptor. Omits what containers have mounted. */
 void source_walk(struct job *job, const char *volume, const char *root,
 		 void (*visit)(void *context, const struct source_file *f), void *context);
-/* Returns 1 if the folder is in tmpfs or ramfs. */
+/* Fails unless a manifest can have that as the volume itself. */
+void source_check_top(const char *volume, const struct stat *st);
+/* Returns 1 if the folder or file is in tmpfs or ramfs. */
 int source_is_in_memory(int fd);
 int64_t source_ctime_ns(const struct stat *st);
 /* Returns the file's name and numbers. It has no stamp if it has changed very recently. */

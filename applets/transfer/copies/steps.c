@@ -3,13 +3,22 @@
 #include "applets/transfer/job/stored.h"
 #include "applets/transfer/peer/peer.h"
 #include "applets/transfer/volumes/marks.h"
+#include "applets/transfer/volumes/spare.h"
 #include "base/bytes.h"
+#include "model/volume.h"
 
 void steps_check(struct copy_job *copy)
 {
-	for (uint32_t i = 0; i < copy->job->order.what->volumes.count; i++)
-		marks_require(copy->volumes, copy->job->order.what->volumes.items[i],
-			      &copy->volumes->items[i]);
+	const struct transfer *x = copy->job->order.what;
+
+	for (uint32_t i = 0; i < x->volumes.count; i++) {
+		marks_require(copy->volumes, x->volumes.items[i], &copy->volumes->items[i]);
+		if (copy->volumes->items[i].is_file && x->level < VOLUME_FILE_LEVEL)
+			job_fail(ERR_UNSUPPORTED,
+				 "%s is a single file: first upgrade the managers and the other "
+				 "node",
+				 x->volumes.items[i]);
+	}
 }
 
 void steps_advance(struct copy_job *copy)
@@ -31,6 +40,8 @@ void steps_advance(struct copy_job *copy)
 			copy->step = 0;
 		else if (marks_write(copy->volumes, place, lineage_copy_step(highest), &why) < 0)
 			job_fail(ERR_IO, "%s", why.text);
+		if (x->is_final && copy->volumes->items[i].is_file)
+			spare_note(copy->volumes, place, place);
 	}
 	if (!x->is_move) /* whose source stores no copy */
 		steps_commit(copy);

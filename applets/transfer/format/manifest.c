@@ -104,8 +104,10 @@ static int is_sound_entry(const struct manifest_entry *e)
 	    memchr(e->name.data, 0, e->name.len) || slice_is(e->name, ".") ||
 	    slice_is(e->name, ".."))
 		return 0;
-	if (S_ISDIR(mode) || !e->numbers[ENTRY_DEPTH])
-		return S_ISDIR(mode) && e->numbers[ENTRY_DEPTH] < MANIFEST_DEPTH_MAX;
+	if (S_ISDIR(mode))
+		return e->numbers[ENTRY_DEPTH] < MANIFEST_DEPTH_MAX;
+	if (!e->numbers[ENTRY_DEPTH] && !(S_ISREG(mode) && *e->name.data == '/'))
+		return 0;
 	return S_ISREG(mode) ? e->data.len == blocks * SHA256_LEN : manifest_keeps(mode);
 }
 
@@ -137,6 +139,20 @@ int manifest_next(struct manifest_reader *r, struct manifest_entry *e)
 		return ERR_CORRUPT;
 	mem_passed(before - r->rest.len);
 	return 1;
+}
+
+int manifest_find_volume(struct slice manifest, const char *name, struct manifest_entry *found)
+{
+	struct manifest_reader r = { slice_skip(manifest, MANIFEST_HEAD), 0 };
+	struct manifest_entry e;
+
+	while (manifest_next(&r, &e) > 0) {
+		if (!e.numbers[ENTRY_DEPTH] && slice_is(e.name, name)) {
+			*found = e;
+			return 1;
+		}
+	}
+	return 0;
 }
 
 uint64_t manifest_inode(uint64_t volume_device, uint64_t device, uint64_t inode)

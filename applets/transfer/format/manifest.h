@@ -23,7 +23,7 @@ enum {
 };
 
 enum manifest_number {
-	ENTRY_DEPTH,		/* 0: the entry is a volume */
+	ENTRY_DEPTH,		/* 0: a volume; if its name is a path, it may be a regular file */
 	ENTRY_MODE,		/* st_mode of a folder, file, symbolic link or FIFO */
 	ENTRY_UID, ENTRY_GID, ENTRY_MTIME_S, ENTRY_MTIME_NS, ENTRY_SIZE, ENTRY_LINKS,
 	ENTRY_INODE,		/* see manifest_inode */
@@ -50,6 +50,8 @@ int manifest_next(struct manifest_reader *r, struct manifest_entry *e);
 /* Its two steps, for an entry that comes in parts. Each returns 0 for ERR_CORRUPT. */
 int manifest_cut(struct slice *rest, struct manifest_entry *e);
 int manifest_may_follow(uint64_t *depth_max, const struct manifest_entry *e);
+/* Returns 1 and the volume's own entry, or 0 if the manifest, with its head, lacks that volume. */
+int manifest_find_volume(struct slice manifest, const char *name, struct manifest_entry *found);
 /* Returns 1 for the st_mode of a folder, file, symbolic link or FIFO. */
 int manifest_keeps(uint64_t mode);
 /* Gives the digest of new data: BLAKE2b, with the length of a SHA-256. */

@@ -24,12 +24,16 @@ void offer_done(struct offer_reader *r)
 }
 
 /* Returns 1 if the base has the file as it is, and then completes the entry. */
-static int complete_from_base(const struct offer_reader *r, struct manifest_entry *e)
+static int complete_from_base(struct offer_reader *r, struct manifest_entry *e)
 {
+	uint32_t volume = r->volume;
 	struct manifest_entry old;
 
-	if (!S_ISREG(e->numbers[ENTRY_MODE]) || !e->numbers[ENTRY_STAMP] ||
-	    outline_find(r->base, r->volume, e->numbers[ENTRY_INODE], &old) == LOOKUP_NONE)
+	if (!S_ISREG(e->numbers[ENTRY_MODE]) || !e->numbers[ENTRY_STAMP])
+		return 0;
+	if (!e->numbers[ENTRY_DEPTH]) /* the file is a volume itself */
+		volume = outline_volume(r->base, ledger_copy(&r->firsts, e->name));
+	if (outline_find(r->base, volume, e->numbers[ENTRY_INODE], &old) == LOOKUP_NONE)
 		return 0;
 	old.numbers[ENTRY_DEPTH] = e->numbers[ENTRY_DEPTH];
 	if (memcmp(old.numbers, e->numbers, sizeof(old.numbers)) != 0 ||

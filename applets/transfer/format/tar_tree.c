@@ -382,6 +382,21 @@ static void add_tar_node(struct tar_tree *t, struct slice key, const struct tar_
 		manifest_add(manifest, &e);
 }
 
+/* Returns the archive's file if that becomes the volume, else NULL. The names must be sorted. */
+static const struct tar_node *find_single_file(const struct tar_tree *t)
+{
+	const struct ledger_entry *only = t->names.count == 2 ? &t->names.entries[1] : NULL;
+	const char *slash = strrchr(t->config.volume, '/');
+
+	if (t->config.kind == TAR_TREE_FOLDER || !slash || !only ||
+	    !S_ISREG(((const struct tar_node *)only->value)->mode))
+		return NULL;
+	if (t->config.kind == TAR_TREE_EITHER &&
+	    (t->has_root || !slice_is(name_of_key(only->key), slash + 1)))
+		return NULL;
+	return only->value;
+}
+
 int tar_tree_finish(struct tar_tree *t, struct buf *manifest, struct errmsg *msg)
 {
 	int err = tar_read_end(&t->reader, msg);
@@ -395,9 +410,18 @@ int tar_tree_finish(struct tar_tree *t, struct buf *manifest, struct errmsg *msg
 		return err;
 	close_open_file(t);
 	ledger_sort(&t->names);
+	const struct tar_node *file = find_single_file(t);
+
+	if (!file && t->config.kind == TAR_TREE_FILE)
+		return errmsg_set(msg, ERR_INVALID,
+				  "%.200s is a single file, so the archive must have exactly one "
+				  "file, in no folder",
+				  t->config.volume);
 	buf_add_uint(manifest, MANIFEST_HEAD, t->config.generation);
-	for (struct ledger_entry *x = t->names.entries; x < t->names.entries + t->names.count; x++)
-		add_tar_node(t, x->key, x->value, manifest);
+	if (file)
+		add_tar_node(t, SLICE(""), file, manifest);
+	for (size_t i = 0; i < t->names.count && !file; i++)
+		add_tar_node(t, t->names.entries[i].key, t->names.entries[i].value, manifest);
 	return manifest->failed ? refuse_large_archive(msg) : 0;
 }
 

@@ -18,6 +18,13 @@ enum {
 	TAR_TREE_MEMORY_FACTOR = 4, /* it keeps whole paths, and the manifest only names */
 };
 
+enum tar_tree_kind {
+	TAR_TREE_FOLDER,
+	TAR_TREE_FILE, /* the archive must have one regular file, which becomes the volume */
+	/* A file if the archive has nothing but a file that is named as the volume's path ends. */
+	TAR_TREE_EITHER,
+};
+
 struct tar_tree_config {
 	const char *volume;
 	uint64_t generation; /* of the manifest */
@@ -29,6 +36,7 @@ struct tar_tree_config {
 	struct slice (*store)(void *context, struct slice block);
 	int (*keeps)(const char *attribute);
 	void *context; /* for `store` */
+	enum tar_tree_kind kind; /* of the volume */
 };
 
 struct tar_tree {

@@ -38,6 +38,18 @@ static void choose_tar_kind(struct tar_walk *w, const struct manifest_entry *e,
 	}
 }
 
+/* A volume that is a single file has its own name in the archive, and no folder. */
+static struct slice name_in_archive(const struct manifest_entry *e)
+{
+	struct slice name = e->name;
+
+	if (!e->numbers[ENTRY_DEPTH] && S_ISDIR(e->numbers[ENTRY_MODE]))
+		return SLICE(".");
+	for (struct slice rest = name; rest.len;)
+		name = slice_cut(&rest, '/');
+	return name;
+}
+
 int tar_walk_next(struct tar_walk *w, const struct manifest_entry *e, struct buf *out)
 {
 	const uint64_t *n = e->numbers, depth = n[ENTRY_DEPTH];
@@ -50,7 +62,7 @@ int tar_walk_next(struct tar_walk *w, const struct manifest_entry *e, struct buf
 	struct arena values;
 
 	w->path.len = depth ? w->ends[depth - 1] : 0;
-	buf_add_slice(&w->path, depth ? e->name : SLICE("."));
+	buf_add_slice(&w->path, name_in_archive(e));
 	buf_add(&w->path, "/", S_ISDIR(n[ENTRY_MODE]));
 	w->ends[depth] = w->path.len;
 	to.path = buf_slice(&w->path);

@@ -30,7 +30,7 @@ static int add_entry_bytes(void *context, const struct dir_entry *e)
 
 	if (guests_find(m->job, e->folder_fd, e->name))
 		return DIR_SKIP;
-	if (!e->depth)
+	if (!e->depth && !S_ISREG(st->st_mode))
 		return e->error || !S_ISDIR(st->st_mode);
 	m->bytes += (uint64_t)st->st_blocks * STAT_BLOCK /
 		    (S_ISDIR(st->st_mode) || !st->st_nlink ? 1 : st->st_nlink);
@@ -60,12 +60,8 @@ int measure_is_newer(const char *path, int64_t since_ns)
 uint64_t measure_bytes(struct job *job, const char *path)
 {
 	const uint64_t *bytes = measure_folder(job, path);
-	struct stat st;
 
-	if (bytes)
-		return *bytes;
-	return stat(path, &st) == 0 && S_ISREG(st.st_mode) ? (uint64_t)st.st_blocks * STAT_BLOCK :
-							     0;
+	return bytes ? *bytes : 0;
 }
 
 void measure_add(struct job *job, struct list *sizes, const char *name, uint64_t bytes)

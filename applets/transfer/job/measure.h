@@ -5,7 +5,7 @@
 
 struct job;
 
-/* Returns the bytes on the disk, or NULL. Each name of a file counts its share. */
+/* Returns the bytes of a folder or file on the disk, or NULL. Each name counts its share. */
 uint64_t *measure_folder(struct job *job, const char *path);
 /* Returns 1 if anything in the folder has changed after that time, or cannot be read. */
 int measure_is_newer(const char *path, int64_t since_ns);

@@ -12,9 +12,11 @@
 #include "applets/transfer/release/release_store.h"
 #include "applets/transfer/restore/mirror.h"
 #include "applets/transfer/restore/restore.h"
+#include "applets/transfer/restore/single_file.h"
 #include "applets/transfer/rights.h"
 #include "applets/transfer/volumes/folders.h"
 #include "applets/transfer/volumes/marks.h"
+#include "applets/transfer/volumes/spare.h"
 #include "docker/docker.h"
 #include "model/kept.h"
 #include "model/volume.h"
@@ -126,6 +128,8 @@ void chores_check(struct job_volumes *volumes)
 	for (uint32_t i = 0; i < x->volumes.count; i++) {
 		const char *place = volumes->items[i].place;
 
+		if (place && volumes->items[i].is_file)
+			spare_forget(volumes, place);
 		if (place &&
 		    marks_write(volumes, place,
 				marks_of_volume(volumes, &volumes->items[i]).step + x->step,
@@ -190,10 +194,15 @@ const char *chores_make_empty(struct job_volumes *volumes, const char *root)
 	const char *target = marks_link_target(volumes, root);
 	struct stat model;
 
-	job_check(mkdir(fresh, 0700), fresh);
+	if (volumes->items->is_file)
+		close(job_check(open(fresh, O_WRONLY | O_CREAT | O_EXCL, 0600), fresh));
+	else
+		job_check(mkdir(fresh, 0700), fresh);
 	if (!is_for_dump || stat(target ? target : root, &model) < 0) {
-		job_check(stat(arena_printf(&job->arena, "%s/..", fresh), &model), fresh);
-		model.st_mode = 0755;
+		const int front = (int)(strrchr(fresh, '/') + 1 - fresh);
+
+		job_check(stat(arena_printf(&job->arena, "%.*s", front, fresh), &model), fresh);
+		model.st_mode = volumes->items->is_file ? 0644 : 0755;
 	}
 	mirror_set_owner(job, fresh, model.st_uid, model.st_gid);
 	job_check(chmod(fresh, model.st_mode & 07777), fresh);
@@ -205,15 +214,21 @@ void chores_empty(struct job_volumes *volumes, const char *name, const char *roo
 {
 	(void)chores_make_empty(volumes, root); /* marks_replace knows its name */
 	volumes->job->note = arena_printf(&volumes->job->arena, "volume %s begins empty", name);
-	marks_replace(volumes, root);
+	if (volumes->items->is_file)
+		single_file_replace(volumes, root, NULL);
+	else
+		marks_replace(volumes, root);
 }
 
 void chores_clear(struct job_volumes *volumes)
 {
 	struct job *job = volumes->job;
 	const char *name = check_chore_name(job->order.what->volumes.items[0]);
+	const int is_known_file = folders_is_known_file(volumes, name);
 	struct errmsg why;
 
+	if (is_known_file)
+		folders_expect_file(volumes, name);
 	chores_create(volumes, name, &job->order.what->labels, NULL);
 	job_volumes_find(volumes);
 	rights_restore(volumes);
@@ -222,11 +237,13 @@ void chores_clear(struct job_volumes *volumes)
 
 	if (is_seen)
 		marks_refuse_newer(volumes, v->place);
-	if (is_seen && v->is_foreign) { /* its device is the user's */
+	/* Its device is the user's, and so may be a single file: a program's settings, say. */
+	if (is_seen &&
+	    (v->is_foreign || ((is_known_file || v->is_file) && access(v->place, F_OK) == 0))) {
 		if (marks_write(volumes, v->place, 0, &why) < 0)
 			job_fail(ERR_IO, "%s", why.text);
-		job->note = arena_printf(&job->arena,
-					 "volume %s has a device, so it keeps its content", name);
+		job->note = arena_printf(&job->arena, "volume %s %s, so it keeps its content", name,
+					 *name == '/' ? "is a file" : "has a device");
 	} else if (chores_outdated(volumes, name)) {
 		chores_empty(volumes, name, v->root);
 	}

@@ -118,6 +118,8 @@ static void refuse_users_work(struct job_volumes *volumes, const char *name, con
 
 	if (inode_of(arena_printf(&volumes->job->arena, "%s/.git", name)))
 		why = "is a checkout of git";
+	else if (volumes->items->is_file)
+		why = "is a single file, which may be a checkout's";
 	else if (!dir_birth(place))
 		why = "lies on a filesystem that does not tell its age";
 	else if (measure_is_newer(name, marks_written_at(volumes, place)))

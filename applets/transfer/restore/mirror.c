@@ -268,7 +268,7 @@ static void write_tree_entries(struct mirror *t, struct manifest_reader r)
 	uint64_t open_count = 0;
 	int fd = -1;
 
-	while (blocks_next(&r, &e) && (e.numbers[ENTRY_DEPTH] || !open_count)) {
+	for (int n = 0; blocks_next(&r, &e) && (e.numbers[ENTRY_DEPTH] || !n); n = 1) {
 		while (open_count > e.numbers[ENTRY_DEPTH])
 			finish_tree_folder(t, &t->levels[--open_count]);
 		struct tree_level *l = enter_tree_level(t, &e);
@@ -293,6 +293,8 @@ static void write_tree_entries(struct mirror *t, struct manifest_reader r)
 		finish_tree_folder(t, &t->levels[--open_count]);
 	outline_done(&t->old); /* or the sync would write its memory to the disk */
 	ledger_done(&t->links);
+	if (fd < 0) /* the volume is a single file, and has not changed */
+		fd = job_check(open(t->path, O_RDONLY), t->path);
 	job_check(syncfs(fd), t->path);
 	close(fd);
 }

@@ -16,6 +16,7 @@
 #include "applets/transfer/job/selinux.h"
 #include "applets/transfer/restore/mirror.h"
 #include "applets/transfer/restore/restore.h"
+#include "applets/transfer/restore/single_file.h"
 #include "applets/transfer/rights.h"
 #include "applets/transfer/volumes/folders.h"
 #include "applets/transfer/volumes/marks.h"
@@ -118,7 +119,7 @@ static void prepare_volume(struct job_volumes *volumes, struct blocks *blocks, c
 	close(fd);
 }
 
-static void create_moving_volumes(struct job_volumes *volumes)
+static void create_moving_volumes(struct job_volumes *volumes, struct slice draft)
 {
 	const struct transfer *x = volumes->job->order.what;
 	struct arena *a = &volumes->job->arena;
@@ -126,8 +127,10 @@ static void create_moving_volumes(struct job_volumes *volumes)
 	for (uint32_t i = 0; i < x->members.count; i++) {
 		const struct transfer_member *m = LIST_AT(&x->members, struct transfer_member, i);
 
-		if (!folders_find_outer(volumes, m->name))
-			chores_create(volumes, m->name, &m->labels, NULL);
+		if (folders_find_outer(volumes, m->name))
+			continue;
+		single_file_expect(volumes, m->name, draft);
+		chores_create(volumes, m->name, &m->labels, NULL);
 	}
 	job_volumes_find(volumes);
 	for (uint32_t i = 0; i < x->volumes.count; i++) {
@@ -148,13 +151,13 @@ void ready_prepare(struct job_volumes *volumes, struct blocks *blocks)
 	ready_note_move(job);
 	blocks_enter(blocks);
 	(void)blocks_open(blocks); /* the draft is newer */
-	create_moving_volumes(volumes);
-	rights_restore(volumes);
 	const struct stored draft = stored_read(job, STORED_DRAFT);
 	struct manifest_reader r = blocks_reader(draft.manifest);
 
 	if (bytes_get_u64(draft.manifest.data) != x->generation)
 		job_fail(ERR_IO, "the files that were fetched are gone");
+	create_moving_volumes(volumes, draft.manifest);
+	rights_restore(volumes);
 	for (struct manifest_reader at = r; blocks_next(&r, &e); at = r) {
 		const char *name = unpack_volume_of(job, &e);
 

@@ -44,9 +44,9 @@ void chores_create(struct job_volumes *volumes, const char *name, const struct l
 /* Returns the volume's root if it needs the content of the order's generation; NULL if it has that.
  * Fails if the content cannot be replaced. Call marks_settle first. */
 const char *chores_outdated(struct job_volumes *volumes, const char *name);
-/* Creates the empty folder of marks_fresh, and returns it. */
+/* Creates the empty folder or file of marks_fresh for the order's one volume, and returns it. */
 const char *chores_make_empty(struct job_volumes *volumes, const char *root);
-/* Replaces the content by an empty folder. */
+/* Replaces the content by that. */
 void chores_empty(struct job_volumes *volumes, const char *name, const char *root);
 /* Each carries out the action of its name. */
 void chores_check(struct job_volumes *volumes);

@@ -4,11 +4,45 @@
 #include <sys/sendfile.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include "applets/transfer/job/selinux.h"
 #include "applets/transfer/restore/restore.h"
 #include "applets/transfer/volumes/folders.h"
 #include "applets/transfer/volumes/marks.h"
+#include "applets/transfer/volumes/spare.h"
 #include "model/kept.h"
 #include "model/volume.h"
+
+void single_file_expect(struct job_volumes *volumes, const char *name, struct slice manifest)
+{
+	struct manifest_entry e;
+
+	if (*name == '/' && (manifest_find_volume(manifest, name, &e) ?
+				     S_ISREG(e.numbers[ENTRY_MODE]) :
+				     folders_is_known_file(volumes, name)))
+		folders_expect_file(volumes, name);
+}
+
+/* A failed restore returns to the former content (former.c), so an archive always leaves one. */
+void single_file_replace(struct job_volumes *volumes, const char *place,
+			 const struct manifest_entry *e)
+{
+	const int is_archive =
+		slice_has_prefix(slice_of(volumes->job->order.what->slot), ARCHIVE_FOLDER);
+	const char *fresh = marks_fresh(volumes, place);
+
+	if (access(place, F_OK) < 0) {
+		/* No former content tells marks_settle of this exchange. If it ends before the
+		 * mark, the file must not pass for the user's. */
+		spare_note(volumes, place, fresh);
+		if (!volumes->is_unconfined)
+			(void)selinux_share(fresh); /* else `doctor` names the mount */
+	}
+	if (e && !is_archive && spare_equals(volumes->job, place, e))
+		marks_replace_and_delete(volumes, place, fresh);
+	else
+		marks_replace(volumes, place);
+	spare_forget(volumes, place);
+}
 
 void single_file_copy(struct job *job, const char *from, const char *to)
 {
@@ -43,19 +77,15 @@ int single_file_place(struct job_volumes *volumes, const char *name)
 
 	if (*name != '/' || access(single_file_name(job, name), F_OK) < 0)
 		return 0;
-	if (!folders_find(volumes, name).exists)
-		folders_create(volumes, name); /* the exchange removes an empty folder */
+	folders_expect_file(volumes, name);
 	job_volumes_find(volumes);
-	struct job_volume *v = volumes->items;
+	const struct job_volume *v = volumes->items;
 
-	*v = (struct job_volume){
-		.root = v->place, .place = v->place, .user = v->user, .inner_mount = v->inner_mount
-	};
 	if (v->root && marks_settle(volumes, v->root))
 		marks_refuse_newer(volumes, v->root);
 	if (chores_outdated(volumes, name)) {
 		single_file_copy(job, single_file_name(job, name), marks_fresh(volumes, v->root));
-		marks_replace(volumes, v->root);
+		single_file_replace(volumes, v->root, NULL);
 	}
 	return 1;
 }

@@ -1,4 +1,5 @@
 /* Writes the last whole copy into the volumes. Implements the unpack part of restore.h. */
+#include <sys/stat.h>
 #include "applets/transfer/blocks/blocks.h"
 #include "applets/transfer/release/release_store.h"
 #include "applets/transfer/release/release_versions.h"
@@ -52,12 +53,18 @@ static void restore_volume(struct job_volumes *volumes, struct blocks *blocks,
 {
 	struct job *job = volumes->job;
 	const char *warning = ready_finish(volumes, blocks, root, from);
+	struct manifest_entry top;
 
+	(void)blocks_next(&from, &top); /* the caller has read it */
 	if (projects_is_releases(name))
 		release_versions_carry(job, root, marks_fresh(volumes, root));
-	release_store_arrive(job, name, marks_fresh(volumes, root));
+	if (S_ISDIR(top.numbers[ENTRY_MODE]))
+		release_store_arrive(job, name, marks_fresh(volumes, root));
 	job->note = arena_printf(&job->arena, "volume %s is restored", name);
-	marks_replace(volumes, root);
+	if (S_ISDIR(top.numbers[ENTRY_MODE]))
+		marks_replace(volumes, root);
+	else
+		single_file_replace(volumes, root, &top);
 	if (warning)
 		job->note = arena_printf(&job->arena, "%s; %s", job->note, warning);
 }
@@ -118,6 +125,7 @@ void unpack_volumes(struct job_volumes *volumes, struct blocks *blocks)
 	require_wanted_copy(volumes, manifest);
 	const struct labels options = device_read_options(volumes->job, name);
 
+	single_file_expect(volumes, name, manifest);
 	chores_create(volumes, name, &x->labels, &options);
 	job_volumes_find(volumes);
 	device_create_folder(volumes);

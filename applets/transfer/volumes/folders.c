@@ -19,6 +19,7 @@
 #include "applets/transfer/volumes/disks.h"
 #include "applets/transfer/volumes/marks.h"
 #include "applets/transfer/volumes/probe.h"
+#include "applets/transfer/volumes/spare.h"
 #include "base/bytes.h"
 #include "base/path.h"
 #include "base/timefmt.h"
@@ -90,12 +91,13 @@ struct job_volume folders_find(struct job_volumes *volumes, const char *name)
 {
 	const char *place = path_in_record(volumes, name, "_data");
 	struct job_volume v = { .place = place, .root = place, .exists = 1 };
+	const int is_expected = strings_have(&volumes->expected_files, name);
 	struct stat st;
 
 	v.unseen = kept_is_tie(name) ? NULL : job_check_path(volumes->job, name);
 	if (v.unseen)
 		return find_hidden_folder(volumes, name, v);
-	if (lstat(place, &st) < 0 && (kept_is_tie(name) || stat(name, &st) == 0))
+	if (lstat(place, &st) < 0 && (kept_is_tie(name) || is_expected || stat(name, &st) == 0))
 		(void)write_folder_record(volumes, name, place); /* another job may be faster */
 	marks_follow_link(volumes, place);
 	v.generation = marks_read(volumes, place);
@@ -108,9 +110,13 @@ struct job_volume folders_find(struct job_volumes *volumes, const char *name)
 		return v;
 	}
 	v.identity = kept_is_tie(name) ? 0 : marks_identify(volumes, place);
-	if (stat(place, &st) < 0)
-		return marks_is_replacing(volumes, place) ? v : (struct job_volume){ 0 };
-	v.is_foreign = !S_ISDIR(st.st_mode);
+	if (stat(place, &st) < 0) {
+		v.is_file = is_expected;
+		return is_expected || marks_is_replacing(volumes, place) ? v :
+									   (struct job_volume){ 0 };
+	}
+	v.is_file = S_ISREG(st.st_mode);
+	v.is_foreign = !S_ISDIR(st.st_mode) && !v.is_file;
 	v.root = v.is_foreign ? NULL : place;
 	return v;
 }
@@ -323,8 +329,9 @@ static int is_replaced_folder(struct job_volumes *volumes, const char *name,
 void folders_judge_replacement(struct job_volumes *volumes, const struct job_volume *v,
 			       struct session_holding *h)
 {
-	const char *top = v->root ? arena_printf(&volumes->job->arena, "%s/.", h->name) :
-				    file_resolve(&volumes->job->arena, h->name);
+	struct arena *a = &volumes->job->arena;
+	const char *top = v->root && !v->is_file ? arena_printf(a, "%s/.", h->name) :
+						   file_resolve(a, h->name);
 
 	if (!is_replaced_folder(volumes, h->name, v))
 		return;
@@ -434,6 +441,31 @@ int folders_is_user(struct job_volumes *volumes, const struct json *container, c
 	return m != NULL;
 }
 
+int folders_is_known_file(struct job_volumes *volumes, const char *name)
+{
+	const struct list *marks = &volumes->job->order.what->marks;
+
+	for (uint32_t i = 0; i < marks->count && *name == '/'; i++) {
+		const struct volume_mark *known = LIST_AT(marks, struct volume_mark, i);
+
+		if (slice_is(slice_of(known->name), name))
+			return known->identity == LINEAGE_NO_FOLDER;
+	}
+	return 0;
+}
+
+void folders_expect_file(struct job_volumes *volumes, const char *name)
+{
+	struct job *job = volumes->job;
+	struct errmsg why;
+
+	job_refuse_unseen(job_check_path(job, name));
+	release_paths_make_top(job, name);
+	if (file_mkdirs(path_clean(&job->arena, name, SLICE("..")), 0755, &why) < 0)
+		job_fail(ERR_IO, "%s", why.text);
+	volumes->expected_files = strings_with(&job->arena, &volumes->expected_files, name);
+}
+
 void folders_create(struct job_volumes *volumes, const char *name)
 {
 	const struct job_volume v = folders_find(volumes, name);
@@ -531,11 +563,21 @@ static int has_only_members(struct job_volumes *volumes, const char *path)
 	return inner.count && !probe_has_files(&volumes->job->arena, path, &ours);
 }
 
-/* Returns why the folder cannot come to this node, or NULL. */
+static const char *find_file_obstacle(struct job_volumes *volumes, const char *place,
+				      const char *path)
+{
+	if (!spare_is_in_the_way(volumes, place, path))
+		return NULL;
+	return arena_printf(&volumes->job->arena,
+			    "%s has other content on the target: rename or remove it there", path);
+}
+
+/* Returns why the folder or file cannot come to this node, or NULL. */
 static const char *find_folder_obstacle(struct job_volumes *volumes, const char *name)
 {
 	const char *path = kept_path(name), *place = path_in_record(volumes, name, "_data");
 	const struct transfer *x = volumes->job->order.what;
+	struct stat st;
 
 	if (folders_find_outer(volumes, name) &&
 	    (!session_is_volume_duty(x) || folders_is_carried(volumes, name)))
@@ -551,10 +593,13 @@ static const char *find_folder_obstacle(struct job_volumes *volumes, const char 
 	if (unseen || access(path, F_OK) < 0 || measure_is_empty(path))
 		return unseen;
 	marks_follow_link(volumes, place);
-	/* What the swarm itself has left is renamed when the new content comes. */
-	if (projects_is_own(path) || marks_covers_content(volumes, place) ||
-	    marks_is_replacing(volumes, place) || has_only_members(volumes, path) ||
+	if (projects_is_own(path) || marks_is_replacing(volumes, place) ||
 	    (x->action == TRANSFER_RESTORE && marks_read(volumes, place) == x->generation))
+		return NULL;
+	/* What the swarm itself has left is renamed when the new content comes. */
+	if (stat(path, &st) == 0 && S_ISREG(st.st_mode))
+		return find_file_obstacle(volumes, place, path);
+	if (marks_covers_content(volumes, place) || has_only_members(volumes, path))
 		return NULL;
 	return arena_printf(&volumes->job->arena,
 			    "%s has files on the target: rename or remove it there", path);

@@ -1,8 +1,8 @@
 /* folders.h - gives the jobs a user's folder (model/kept.h) in the shape of a volume. I/O.
  *
  * DATA/folders/ID has the files `name` and `disk`, the mark, and `_data`: a symbolic link to the
- * folder. A tie has an empty directory instead, so that it moves without content. Nothing here
- * deletes a user's file, or writes into the folder. Errors end the job.
+ * folder, or to a single file. A tie has an empty directory instead, so that it moves without
+ * content. Nothing here deletes a user's file, or writes into the folder. Errors end the job.
  *
  * On the disk of its last start, only the user can have replaced a folder. On any other disk, the
  * data may merely be unmounted.
@@ -66,6 +66,11 @@ void folders_judge_replacement(struct job_volumes *volumes, const struct job_vol
 			       struct session_holding *h);
 /* Returns 1 if a container of the engine's list binds the folder, or something below it. */
 int folders_is_user(struct job_volumes *volumes, const struct json *container, const char *name);
+/* Returns 1 if the managers know the path as a single file. */
+int folders_is_known_file(struct job_volumes *volumes, const char *name);
+/* Prepares for a single file at that path. If the path is missing, it stays so: only the folders
+ * above it are created, and the job then finds a volume without content. */
+void folders_expect_file(struct job_volumes *volumes, const char *name);
 /* Creates the folder if it is missing, with the SELinux label for containers. */
 void folders_create(struct job_volumes *volumes, const char *name);
 /* Removes the mark, so that the node no longer reports the folder. */

@@ -247,6 +247,8 @@ const struct job_volume *job_volumes_get(struct job_volumes *volumes, const char
 	while (i < names->count && strcmp(names->items[i], name) != 0)
 		i++;
 	assert(i < names->count);
+	if (volumes->items[i].is_foreign && *name == '/')
+		job_fail(ERR_UNSUPPORTED, "%s is a socket, a pipe or a device", name);
 	if (volumes->items[i].is_foreign)
 		job_fail(ERR_UNSUPPORTED, "volume %s has a device or a driver", name);
 	return &volumes->items[i];

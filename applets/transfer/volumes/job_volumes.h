@@ -11,7 +11,7 @@
 
 /* What the engine says about one of the order's volumes. */
 struct job_volume {
-	const char *root; /* its folder; NULL: it has none that we can copy */
+	const char *root; /* its folder or single file; NULL: it has none that we can copy */
 	/* Where it has its mark: also the folder on which its device is mounted. NULL: its data is
 	 * not on this host. */
 	const char *place;
@@ -24,7 +24,8 @@ struct job_volume {
 	 * for a job that unpacks an archive, such a volume has a root and is not foreign. */
 	const char *device;
 	int exists;
-	int is_foreign; /* it has a device or a driver */
+	int is_foreign; /* it has a device or a driver, or is neither a folder nor a file */
+	int is_file; /* it is a regular file; or it is missing, and about to become one */
 	int is_covered; /* a container's mount hides its folder (job/guests.h) */
 	/* A running container that mounts it; only for TRANSFER_RESTORE and TRANSFER_CLEAR. */
 	const char *user;
@@ -39,6 +40,7 @@ struct job_volumes {
 	int locked_fd; /* see marks_settle; -1: none */
 	const char *records; /* DATA/folders, as an absolute path */
 	const char *obstacle; /* as in struct volume_copy */
+	struct strings expected_files; /* see folders_expect_file */
 };
 
 /* Reads the engine's description of a volume; about may be NULL. */

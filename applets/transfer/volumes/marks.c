@@ -16,7 +16,8 @@
  *
  * If _data is a symbolic link, it stays one: the three folders are then beside its target. That
  * place is the user's, so there the first two end in .swarmbox-new and .swarmbox-old. The same
- * holds for the folder that a volume binds.
+ * holds for the folder that a volume binds. A user's single file is replaced in the same way, but
+ * the exchange never vacates its path: an engine would create a folder there.
  *
  * Easy to get wrong: a job may end at any step, and its duty may never return. Renaming the next
  * mark decides the exchange: marks_settle undoes it before that, and finishes it afterwards.
@@ -345,6 +346,30 @@ int marks_is_replacing(struct job_volumes *volumes, const char *place)
 	return has_name(exchange_folder(volumes, place, "old"));
 }
 
+/* Gives the content another name. A single file keeps its own, too, until the next one takes it. */
+static int vacate_name(const char *content, const char *other)
+{
+	return link(content, other) == 0 ? 0 : rename(content, other);
+}
+
+/* Returns 1 if the path is missing afterwards. */
+static int remove_if_empty(const char *path)
+{
+	struct stat st;
+
+	if (rmdir(path) == 0 || errno == ENOENT)
+		return 1;
+	return lstat(path, &st) == 0 && S_ISREG(st.st_mode) && !st.st_size && unlink(path) == 0;
+}
+
+static int is_same_file(const char *a, const char *b)
+{
+	struct stat first, second;
+
+	return lstat(a, &first) == 0 && lstat(b, &second) == 0 && first.st_dev == second.st_dev &&
+	       first.st_ino == second.st_ino;
+}
+
 /* Gives a folder its lasting name, and returns that; or removes it if it is empty, and returns
  * NULL. kind: a part of that name. */
 static const char *keep_aside(struct job_volumes *volumes, const char *place, const char *folder,
@@ -355,7 +380,7 @@ static const char *keep_aside(struct job_volumes *volumes, const char *place, co
 					 kind, marks_read(volumes, place));
 	const char *aside = first;
 
-	if (rmdir(folder) == 0 || errno == ENOENT)
+	if (remove_if_empty(folder))
 		return NULL;
 	for (int i = 2; i < ASIDE_TRIES && has_name(aside); i++)
 		aside = arena_printf(&job->arena, "%s.%d", first, i);
@@ -421,7 +446,9 @@ int marks_settle(struct job_volumes *volumes, const char *place)
 
 	if (!lock_place(volumes, place))
 		return 0;
-	if (has_name(old) && has_name(next)) {
+	if (is_same_file(old, content)) {
+		job_check(unlink(old), old);
+	} else if (has_name(old) && has_name(next)) {
 		/* Another program's container may have written to the new content since. */
 		keep_aside(volumes, place, content, "undone");
 		job_check(rename(old, content), content);
@@ -459,7 +486,8 @@ const char *marks_fresh(struct job_volumes *volumes, const char *place)
 			 "%s is in the root directory, where no folder is replaced: make the "
 			 "volume's folder a link to a folder below it",
 			 content);
-	if (marks_link_target(volumes, place) && !has_name(content))
+	if (marks_link_target(volumes, place) && !has_name(content) &&
+	    !strings_have(&volumes->expected_files, name_of_place(volumes, place)))
 		job_fail(ERR_IO,
 			 "the volume's folder is a link to %s, which is missing: mount its disk",
 			 content);
@@ -486,7 +514,7 @@ static const char *exchange_content(struct job_volumes *volumes, const char *pla
 	selinux_relabel(content, from);
 	if (marks_store(volumes, next, 0, &why) < 0)
 		job_fail(ERR_IO, "%s", why.text);
-	if (rename(content, old) < 0 && errno != ENOENT)
+	if (vacate_name(content, old) < 0 && errno != ENOENT)
 		job_check(-1, content);
 	job_check(rename(from, content), content);
 	sync_parent(volumes, content);

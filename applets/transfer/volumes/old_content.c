@@ -14,6 +14,8 @@ static enum content_state find_state(struct job_volumes *volumes, const char *na
 
 	if (is_users && lstat(arena_printf(&volumes->job->arena, "%s/.git", path), &st) == 0)
 		return CONTENT_CHECKOUT;
+	if (stat(path, &st) == 0 && S_ISREG(st.st_mode)) /* it may belong to a checkout */
+		return CONTENT_UNKNOWN;
 	/* A filesystem without birth times, such as NFS, may even show the live data. */
 	if (!past.generation || (is_users && !dir_birth(path)))
 		return CONTENT_UNKNOWN;

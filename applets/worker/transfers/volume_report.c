@@ -219,6 +219,7 @@ static int note_holdings(struct volume_report *volumes, const struct session_hol
 			   v->generation, v->is_empty, v->is_shared, v->options, v->step,
 			   v->identity, v->is_behind, v->displaced.count, v->is_off_disk,
 			   v->is_refilled, v->files);
+		buf_printf(&text, "%d %jd\n", v->is_special, v->spare_at);
 		for (uint32_t n = 0; n < v->edited.count; n++)
 			buf_printf(&text, "%s\n", v->edited.items[n]);
 		for (uint32_t n = 0; n < v->tracked.count; n++)

@@ -50,28 +50,17 @@ check "  the ballast goes" sb 1 service rm ballast
 
 # ---- a single file ----
 
-new_project alone <<<'services: {app: {image: lab/box, volumes: ["./state.db:/state.db"]}}'
 new_project beside <<<'services: {app: {image: lab/box, volumes: ["./state.db:/state.db", "./data:/data"]}}'
-for project in alone beside; do
-	file=$PROJECTS/$project/state.db
-	x 1 touch "$file"
-	check "project $project binds a file" compose $project up -d
-	check "  and writes to it" inside ${project}_app 'echo row >/state.db; mkdir -p /data; echo upload >/data/f'
-	check "the drain says that data stays" exits 2 sb 1 node update --availability drain --wait h1
-	drain=$(<"$LAB_TMP/out")
-	check "  and asks for a copy by hand" has "copy $file to another node yourself" echo "$drain"
-	check "  as does health" eventually 10 has "copy $file to another node yourself" sb 1 health
-	check "  with the same commands" is "$(grep -oP "'swarmbox volume [^']*" <<<"$drain" | sort -u)" \
-		eval "sb 1 health | grep -oP \"'swarmbox volume [^']*\" | sort -u"
-	x 1 cat "$file" | x 2 install -D /dev/stdin "$file"
-	check "after that copy, the commands work" follow h2 "$drain"
-	check "  the task runs on the other host" eventually 30 runs_on ${project}_app h2
-	check "  with its file" is row inside ${project}_app 'cat /state.db'
-	[ $project = alone ] || check "  and its folder" is upload inside ${project}_app 'cat /data/f'
-	check "  health names no loss" always 3 not has "without|lost|empty" eval 'sb 1 health; true'
-	check "  down" compose $project down
-	check "  the manager takes tasks again" set_availability active h1
-done
+x 1 touch "$PROJECTS/beside/state.db"
+check "a project binds a file and a folder" compose beside up -d
+check "  and writes to them" inside beside_app 'echo row >/state.db; echo upload >/data/f'
+check "the drain says that data stays" exits 2 sb 1 node update --availability drain --wait h1
+check "the named commands work" follow h2 "$(grep -oP "'swarmbox volume move [^']*'" "$LAB_TMP/out")"
+check "  the task runs on the other host" eventually 30 runs_on beside_app h2
+check "  with both" is $'row\nupload' inside beside_app 'cat /state.db /data/f'
+check "  up does not take the task's writes for an edit" compose beside up -d
+check "  down" compose beside down
+check "  the manager takes tasks again" set_availability active h1
 
 # ---- copies: h2 is the home, h3 the peer ----
 
@@ -153,28 +142,27 @@ for volume in rows orders; do
 		eval "sb 1 volume export -q --node h2 $volume | tar -xO ./rows"
 done
 
-# ---- a single file, with several hosts to choose from ----
+# ---- a pipe, which cannot move ----
 
-file=$PROJECTS/choice/state.db
-new_project choice <<<'services: {app: {image: lab/box, volumes: ["./state.db:/state.db"]}}'
-x 1 install -D /dev/stdin "$file" <<<row
+pipe=$PROJECTS/choice/commands
+new_project choice <<<'services: {app: {image: lab/box, volumes: ["./commands:/commands"]}}'
+make_pipe() { x "$1" sh -c "mkdir -p ${pipe%/*} && mkfifo $pipe"; }
+make_pipe 1
 check "the manager takes tasks again" set_availability active h1
-check "a project binds a file" compose choice up -d
+check "a project binds a pipe" compose choice up -d
+check "a move is refused" eventually 10 fails "is a socket, a pipe or a device, so it cannot move" sb 1 volume move "$pipe" h2
 check "the drain says that data stays" exits 2 sb 1 node update --availability drain --wait h1
 drain=$(<"$LAB_TMP/out")
-x 1 cat "$file" | x 2 install -D /dev/stdin "$file"
-check "after a copy to a busy host, the commands work" follow h2 "$drain"
-check "  the task runs where its file is" eventually 15 runs_on choice_app h2 &&
-	check "  and reads it" is row inside choice_app 'cat /state.db'
-check "a host is named before it has the file" sb 1 volume forget --force "$file" --keep h3
-check "  the task waits" eventually 30 has "h3: that node has no file at that path; copy $file" reason choice_app
-check "  and no folder takes its place" always 3 x 3 test ! -e "$file"
-x 3 install -D /dev/stdin "$file" <<<late
-check "  the task starts when the file is there" eventually 60 runs_on choice_app h3 &&
-	check "  and reads it" is late inside choice_app 'cat /state.db'
-check "a wrong host is named" sb 1 volume forget --force "$file" --keep h4
+make_pipe 2
+check "when a busy host has such a pipe, the commands work" follow h2 "$drain"
+check "  the task runs there" eventually 15 runs_on choice_app h2
+check "a host is named before it has the pipe" sb 1 volume forget --force "$pipe" --keep h3
+check "  the task waits" eventually 30 has "h3: that node has no file at that path; copy $pipe" reason choice_app
+check "  and no folder takes its place" always 3 x 3 test ! -e "$pipe"
+make_pipe 3
+check "  the task starts when the pipe is there" eventually 60 runs_on choice_app h3
+check "a wrong host is named" sb 1 volume forget --force "$pipe" --keep h4
 check "  the task waits" eventually 30 has "h4: that node has no file" reason choice_app
 check "  the named command leads back" follow h3 "$(reason choice_app | sed s/HOST/NODE/)"
-check "  to the file" eventually 30 is late inside choice_app 'cat /state.db'
-check "an export says why it cannot work" has "is a single file" sb 1 volume export "$file" "$PROJECTS/file.tar"
+check "  to the pipe" eventually 30 inside choice_app 'test -p /commands'
 lab_end

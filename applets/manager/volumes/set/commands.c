@@ -43,6 +43,20 @@ static const char *refuse_source(const struct set_step *x, const struct volume *
 	return NULL;
 }
 
+static const char *refuse_old_node(const struct set_step *x, const char *node_id)
+{
+	const struct volume *file = members_too_new(x, node_id);
+
+	if (!file)
+		return NULL;
+	return arena_printf(x->arena,
+			    "%s is a single file, which release 0.7 cannot move: first upgrade %s",
+			    file->name,
+			    state_level(x->state) < VOLUME_FILE_LEVEL ?
+				    "the managers" :
+				    bound_node_name(x->state, node_id));
+}
+
 /* The move replaces what the target has under that name. */
 static const char *refuse_target(const struct set_step *x, const struct volume *v)
 {
@@ -84,6 +98,8 @@ static const char *begin_move(struct set_step *x, struct volume *v)
 		why = refuse_source(x, member);
 		why = why ? why : refuse_target(x, member);
 	}
+	why = why ? why : refuse_old_node(x, volume_source(v)->node_id);
+	why = why ? why : refuse_old_node(x, x->event->node_id);
 	if (why)
 		return why;
 	operation_end_move(x);
@@ -233,6 +249,7 @@ static const char *keep_holder(struct set_step *x, struct volume *v, struct volu
 				    "service %s still runs on the former %s: stop it first",
 				    t->service_name, v->name);
 	const int needs_file = volume_is_file(v) && !kept->is_seen;
+	const int is_special = needs_file && volume_fixed_kind(v);
 
 	for (struct volume_holder *h = all; h < all + v->holders.count; h++) {
 		if (h != kept || (h->err && !is_answer))
@@ -245,6 +262,7 @@ static const char *keep_holder(struct set_step *x, struct volume *v, struct volu
 		kept->standing = HOLDER_UNSORTED;
 	if (needs_file) { /* until the node lists it: an engine would create a folder there */
 		kept->identity = LINEAGE_NO_FOLDER;
+		kept->is_special = is_special;
 		kept->err = MISSING_FILE;
 	}
 	return NULL;

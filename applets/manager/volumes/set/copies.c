@@ -200,11 +200,12 @@ static void keep_peer(struct set_step *x, const struct node *home, uint32_t coun
 	placing_init(&all, x->event->turn);
 	placing_group(&all, &next);
 	for (struct candidate *c = all.nodes; c < all.nodes + all.node_count; c++) {
-		if (job_reports_is_full(x->event->reports, first, c->node->meta.id))
+		if (job_reports_is_full(x->event->reports, first, c->node->meta.id) ||
+		    members_too_new(x, c->node->meta.id))
 			c->filter = FILTER_CLOSED;
 	}
 	peers_choose(&all, home, set->tasks, count, set->copy);
-	if (!set->copy->peer) { /* a full node may get room */
+	if (!set->copy->peer) { /* a full node may get room, and an old one its upgrade */
 		placing_group(&all, &next);
 		peers_choose(&all, home, set->tasks, count, set->copy);
 	}

@@ -113,6 +113,10 @@ static int judge_holding(const struct volume *v, const struct set_event *e, stru
 		take_holding(v, h, in);
 		h->store = e->store;
 		h->device = state_level(turn->state) >= VOLUME_DEVICE_LEVEL ? in->device : NULL;
+		if (state_level(turn->state) >= VOLUME_FILE_LEVEL) {
+			h->is_special = in->is_special;
+			h->spare_at = in->spare_at;
+		}
 		return 1;
 	}
 	/* A task that is on its way creates the volume. */

@@ -368,9 +368,6 @@ static void check_warnings(struct set_step *x, struct volume *v)
 {
 	if (v->loss && x->wall_ns >= time_after(v->loss->at, VOLUME_LOSS_NS))
 		expire_loss(x, v);
-	/* No task creates a single file, so the operator has brought it to the new home. */
-	if (v->loss && v->loss->cause == LOSS_FORGOTTEN && volume_is_file(v))
-		v->loss = NULL;
 	if (v->loss)
 		(void)members_is_due(x,
 				     time_after(v->loss->at, VOLUME_LOSS_NS)); /* for that check */
@@ -430,9 +427,13 @@ void homes_choose_first(struct set_step *x, struct volume *v)
 {
 	const struct node *n = state_node(x->state, x->event->node_id);
 	const struct volume_holder *h = volume_holder(v, n->meta.id);
+	/* If that node lacks a single file, its engine would create a folder in its place. */
+	const int may_lack_file = volume_is_file(v) && !volume_fixed_kind(v) &&
+				  !(h && h->is_seen) &&
+				  bound_level(x->state, n->meta.id) >= VOLUME_FILE_LEVEL;
 
 	SET_ASSERT(x, !volume_home(v));
-	if (h && h->standing >= HOLDER_LEFT && !mounted_may_leave(x->state))
+	if (may_lack_file || (h && h->standing >= HOLDER_LEFT && !mounted_may_leave(x->state)))
 		operation_unpack(x, v, (struct volume_arrival){ .folder = NULL });
 	begin_line_at(x, v, n->meta.id);
 	v->era = x->event->era;

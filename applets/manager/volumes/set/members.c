@@ -29,6 +29,16 @@ int members_fit(const struct set_step *x, const struct node *n)
 	return bound_all_fit(x->state, x->set->tasks, x->set->task_count, n);
 }
 
+const struct volume *members_too_new(const struct set_step *x, const char *node_id)
+{
+	for (uint32_t i = 0; i < x->set->count; i++) {
+		if (volume_is_file(x->set->members[i]) &&
+		    bound_level(x->state, node_id) < VOLUME_FILE_LEVEL)
+			return x->set->members[i];
+	}
+	return NULL;
+}
+
 const struct task *members_writer(const struct set_step *x)
 {
 	const struct task *t = NULL;

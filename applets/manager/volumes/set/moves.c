@@ -137,7 +137,8 @@ void moves_run(struct set_step *x)
 	const char *home = members_home_id(x->set), *err = find_obstacle(x, home);
 	const struct node *wanted = err ? NULL : find_automatic_target(x, members_home(x));
 
-	if (wanted && find_rival(x->set, wanted->meta.id))
+	if (wanted && (find_rival(x->set, wanted->meta.id) || members_too_new(x, home) ||
+		       members_too_new(x, wanted->meta.id)))
 		wanted = NULL;
 	if (op->kind == OPERATION_MOVE &&
 	    (op->move.is_automatic ? !wanted || strcmp(wanted->meta.id, op->move.to) != 0 :

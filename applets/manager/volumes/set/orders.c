@@ -179,6 +179,8 @@ static void order_holder(struct set_step *x, const struct volume *v, const struc
 
 	if (v->arrival)
 		mark.line = 0;
+	if (v->arrival && !mark.identity && volume_is_file(v))
+		mark.identity = LINEAGE_NO_FOLDER; /* so the node creates no folder there */
 	lineage_add(x->arena, &keep->marks, mark);
 	if (h == volume_home(v) && volume_lacks_files(v))
 		keep->filled = keep->volumes;

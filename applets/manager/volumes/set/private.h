@@ -60,6 +60,9 @@ const struct node *members_home(const struct set_step *x);
 int members_are_lost(const struct set_step *x);
 /* Returns 1 if the node meets the constraints of all tasks. n may be NULL. */
 int members_fit(const struct set_step *x, const struct node *n);
+/* Returns a member that is a single file, if the node or the swarm is too old to move or copy that;
+ * else NULL. */
+const struct volume *members_too_new(const struct set_step *x, const char *node_id);
 /* Returns a task on the home that may write to a member, or NULL. */
 const struct task *members_writer(const struct set_step *x);
 /* Returns one of the set's tasks that runs on the home, else such a follower; or NULL. */
@@ -149,7 +152,7 @@ const char *ties_explain(const struct set_step *x, const struct volume *v);
 
 /* ---- the other files, by their names ---- */
 
-/* Returns 1 if the operator has named the holder for a single file that it has yet to list. */
+/* Returns 1 if the operator has named the holder for a socket or pipe that it has yet to list. */
 int holders_lacks_file(const struct volume_holder *h);
 void holders_report(struct set_step *x, struct volume *v);
 /* Follows hosts that have joined again, and drops the holders that have ended. */

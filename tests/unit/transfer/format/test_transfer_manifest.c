@@ -44,6 +44,14 @@ TEST(no_entry_leads_out_of_its_volume)
 	CHECK_INT(read_third_entry(1, S_IFBLK, 0, SLICE("sda"), 0), ERR_CORRUPT);
 }
 
+TEST(only_a_volume_whose_name_is_a_path_may_be_a_file)
+{
+	CHECK_INT(read_third_entry(0, S_IFREG, 0, SLICE("/srv/app.db"), 0), 1);
+	CHECK_INT(read_third_entry(0, S_IFREG, 1, SLICE("/srv/app.db"), 0), ERR_CORRUPT);
+	CHECK_INT(read_third_entry(0, S_IFLNK, 0, SLICE("/srv/app.db"), 0), ERR_CORRUPT);
+	CHECK_INT(read_third_entry(0, S_IFREG, 0, SLICE("data.2"), 0), ERR_CORRUPT);
+}
+
 TEST(a_file_needs_a_hash_for_each_block)
 {
 	CHECK_INT(read_third_entry(1, S_IFREG, 1, SLICE("a"), 0), ERR_CORRUPT);

@@ -109,6 +109,24 @@ TEST(a_file_with_any_other_number_is_not_the_same)
 	}
 }
 
+TEST(an_unchanged_file_that_is_a_volume_is_not_read_again)
+{
+	struct manifest_entry single = idle;
+
+	begin_offers(stored_hash);
+	single.name = SLICE("/srv/app.db");
+	single.numbers[ENTRY_DEPTH] = 0;
+	single.numbers[ENTRY_INODE] = 3;
+	put_record(OFFER_QUESTION, single);
+	put_record(OFFER_SAME, single);
+	single.data = (struct slice){ stored_hash, SHA256_LEN };
+	outline_done(&base);
+	manifest_add(&earlier, &single);
+	CHECK_INT(outline_init(&base, buf_slice(&earlier)), 0);
+	CHECK_INT(read_offer(buf_slice(&offer), OFFER_MAX), 0);
+	CHECK(slice_equal(buf_slice(&reader.answer), SLICE("\0")));
+}
+
 TEST(a_file_whose_block_is_lost_is_read_again)
 {
 	begin_offers(new_hash);

@@ -14,6 +14,7 @@ static struct arena arena;
 static struct map blocks; /* hash -> struct slice */
 static struct errmsg why;
 static uint64_t strip, stored_count;
+static enum tar_tree_kind tree_kind;
 
 static void end_tar_test(void)
 {
@@ -33,6 +34,7 @@ static void begin_tar_test(void)
 	arena_init(&arena);
 	map_init(&blocks);
 	strip = stored_count = 0;
+	tree_kind = TAR_TREE_FOLDER;
 	unit_after_test(end_tar_test);
 }
 
@@ -104,8 +106,10 @@ static void add_records(const char *records)
 /* Feeds the archive's first bytes in two parts. */
 static int import_split(size_t len, size_t split)
 {
+	const char *volume = tree_kind == TAR_TREE_FOLDER ? "v" : "/srv/db";
 	const struct tar_tree_config config = {
-		"v", 1, 32 << 20, strip, 0750, 70, 71, store_in_map, keeps_all_but_labels, NULL
+		volume, 1, 32 << 20, strip, 0750, 70, 71, store_in_map, keeps_all_but_labels,
+		NULL, tree_kind
 	};
 	int err;
 
@@ -492,4 +496,27 @@ TEST(a_size_beyond_the_header_is_a_pax_record)
 	CHECK_STR(archive.data + TAR_BLOCK, "19 size=8589934592\n");
 	CHECK_STR(archive.data + (size_t)2 * TAR_BLOCK + SIZE_AT, "00000000000");
 	CHECK_STR(archive.data + (size_t)2 * TAR_BLOCK + 257, "ustar");
+}
+
+static const char *import_one_file(enum tar_tree_kind kind, const char *name, const char *folder)
+{
+	begin_tar_test();
+	tree_kind = kind;
+	if (folder)
+		add_to_tar(TAR_FOLDER, folder, "");
+	add_to_tar(TAR_FILE, name, "rows");
+	return imported_tree();
+}
+
+TEST(a_single_file_takes_an_archive_with_one_file_of_any_name)
+{
+	CHECK_STR(import_one_file(TAR_TREE_FILE, "other", "./"), "/srv/db=rows");
+	CHECK(strstr(import_one_file(TAR_TREE_FILE, "db", "logs/"), "exactly one file"));
+}
+
+TEST(a_missing_path_becomes_a_file_only_by_an_archive_that_is_like_its_export)
+{
+	CHECK_STR(import_one_file(TAR_TREE_EITHER, "db", NULL), "/srv/db=rows");
+	CHECK_STR(import_one_file(TAR_TREE_EITHER, "./db", "./"), "/srv/db/ 1db=rows");
+	CHECK_STR(import_one_file(TAR_TREE_EITHER, "other", NULL), "/srv/db/ 1other=rows");
 }
