@@ -31,6 +31,9 @@ struct moves {
 	unsigned held;		/* draining: tasks that wait for one of them */
 	unsigned kept;		/* draining: tasks that run on, because such a volume cannot move */
 	struct strings needy;	/* draining: ids of the services that wait for a host, in `look` */
+	/* draining: the managers' forecast for the node, in `look`; NULL: it was not needed */
+	const struct json *forecast;
+	unsigned blocked;	/* draining: tasks whose project cannot leave */
 	const char *runs_on;	/* rebalancing: the node of a task that should run, in `look` */
 	uint64_t copying_ms;	/* draining: when a volume was last on its way */
 	uint64_t slot;		/* starting: the only replica; 0: all */
@@ -200,6 +203,37 @@ static int poll_drained_volumes(struct moves *m, int is_down)
 			    (s->copied && now_ms < m->copying_ms + MOVE_BEGINS_MS));
 }
 
+/* Only a project with a copy leaves as a whole. Without an answer, each task counts by itself. */
+static void read_forecast(struct moves *m, int is_down)
+{
+	const struct cli_request r = { .path = cli_path(&m->look, "/nodes/%s/forecast",
+							m->subject) };
+
+	if (is_down || !(m->volumes.copied || m->volumes.moving) ||
+	    cli_call_shown(m->cli, &r, &m->look, &m->forecast, &(struct errmsg){ "" }) < 0)
+		m->forecast = NULL;
+}
+
+/* Returns the member Drain of a service that leaves only with its project; else NULL. */
+static const struct json *find_departure(const struct json *s)
+{
+	return json_is_true(json_get(s, "WithProject")) ? json_get(s, "Drain") : NULL;
+}
+
+static const struct json *find_departure_of_task(const struct moves *m, const struct task *t)
+{
+	const struct json *s = task_is_active(t) ? json_first(m->forecast) : NULL;
+
+	while (s && !slice_equal(json_string(json_get(s, "ServiceID")), slice_of(t->service_id)))
+		s = json_next(s);
+	return find_departure(s);
+}
+
+static int is_blocked(const struct json *departure)
+{
+	return slice_is(json_string(json_get(departure, "Fate")), "blocked");
+}
+
 static int poll_drain(struct moves *m)
 {
 	int is_down = read_node(m, m->subject).status.state == NODE_DOWN;
@@ -208,7 +242,8 @@ static int poll_drain(struct moves *m)
 	int count = moving < 0 ? moving : read_moving_tasks(m, "node", m->subject, &old);
 	const int is_stuck = !moving && !is_down && (m->volumes.failing || m->volumes.copied);
 
-	m->held = m->kept = 0;
+	read_forecast(m, is_down);
+	m->held = m->kept = m->blocked = 0;
 	m->needy = (struct strings){ 0 };
 	if (count <= 0)
 		return count < 0 ? count : moving;
@@ -222,7 +257,14 @@ static int poll_drain(struct moves *m)
 					      &all);
 		if (n < 0 && n != ERR_NOT_FOUND)
 			return n;
-		if (is_stuck && task_is_active(t) && node_volumes_holds(&m->volumes, t)) {
+		const struct json *departure = find_departure_of_task(m, t);
+
+		if (is_blocked(departure)) {
+			m->blocked++;
+			continue;
+		}
+		if (is_stuck && !departure && task_is_active(t) &&
+		    node_volumes_holds(&m->volumes, t)) {
 			m->kept++;
 			continue;
 		}
@@ -258,20 +300,36 @@ static void print_needy_services(struct moves *m)
 	}
 }
 
+static void print_blocked_projects(struct moves *m)
+{
+	struct strings told = { 0 };
+
+	for (const struct json *s = json_first(m->forecast); s; s = json_next(s)) {
+		const char *why = json_text(&m->look, find_departure(s), "Reason");
+
+		if (!is_blocked(find_departure(s)) || strings_have(&told, why))
+			continue;
+		told = strings_with(&m->look, &told, why);
+		cli_printf(m->cli, CLI_ERR, "%s\n", why);
+	}
+}
+
 /* Names what the drained node still holds. Returns the exit status. */
 static int report_drain(struct moves *m)
 {
-	const int has_data = (m->volumes.count || m->held) && (m->kept || !is_leaving_data(m));
+	const int runs_on = m->kept || m->blocked;
+	const int has_data = (m->volumes.count || m->held) && (runs_on || !is_leaving_data(m));
 
 	if (!has_data && !m->needy.count)
 		return 0;
+	print_blocked_projects(m);
 	if (has_data)
 		node_volumes_print(m->cli, &m->volumes);
 	if (m->needy.count)
 		print_needy_services(m);
 	(void)cli_fail(m->cli, "the node is drained, but services need %s: their tasks %s",
 		       has_data ? "the data on it" : "it",
-		       m->kept ? "run on there until it can move" :
+		       runs_on ? "run on there until it can move" :
 				 "wait until it is active again");
 	return MOVES_DATA_STAYS;
 }
@@ -316,6 +374,24 @@ static int poll_rebalancing(struct moves *m)
 	return service.rebalancing_since != 0;
 }
 
+/* The managers would wait until such a service runs again. */
+static int is_resting(const struct task *all, int n)
+{
+	int rests = 0, runs = 0;
+
+	for (int i = 0; i < n; i++) {
+		rests |= task_is_active(&all[i]) && in_place_is_at_rest(&all[i]);
+		runs |= task_is_active(&all[i]) && !in_place_is_at_rest(&all[i]);
+	}
+	return rests && !runs;
+}
+
+static void tell_of_rest(const struct moves *m)
+{
+	if (!m->quiet)
+		cli_printf(m->cli, CLI_ERR, "%s does not move: it does not run\n", m->subject);
+}
+
 /* "0 tasks moved" does not say why a project's single service stays. */
 static void explain_single(struct moves *m)
 {
@@ -332,9 +408,15 @@ static void explain_single(struct moves *m)
 		cli_printf(m->cli, CLI_ERR, "%s is %s on %s, its project's home: %s\n", m->subject,
 			   m->arrived ? "now" : "already", json_text(&m->look, p, "Home"),
 			   json_text(&m->look, p, "HomeReason"));
-	else if (!m->arrived)
+	else if (!m->arrived && json_get(p, "WayOut"))
 		cli_printf(m->cli, CLI_ERR, "%s does not move: %s\n", m->subject,
 			   placement_notes_hold(&m->look, service));
+	else if (!m->arrived && !json_get(p, "RunsOn"))
+		tell_of_rest(m);
+	else if (!m->arrived)
+		cli_printf(m->cli, CLI_ERR, "%s does not move: %s\n", m->subject,
+			   json_get(p, "Split") ? json_text(&m->look, p, "Split") :
+						  "its project's home cannot take it now");
 }
 
 int moves_rebalance(struct cli *cli, const char *service, int detach, int quiet)
@@ -350,12 +432,17 @@ int moves_rebalance(struct cli *cli, const char *service, int detach, int quiet)
 		if (all[i].meta.created_at > m.since_ns)
 			m.since_ns = all[i].meta.created_at;
 	}
-	if (n < 0 || cli_send(cli, "POST", cli_path(&m.look, "/services/%s/rebalance", service),
-			      SLICE(""), &m.msg) < 0)
+	const int rests = is_resting(all, n);
+
+	if (rests)
+		tell_of_rest(&m);
+	else if (n < 0 || cli_send(cli, "POST",
+				   cli_path(&m.look, "/services/%s/rebalance", service), SLICE(""),
+				   &m.msg) < 0)
 		status = cli_failed(cli, &m.msg);
 	else if (!detach)
 		status = wait_for_moves(&m, poll_rebalancing);
-	if (status == 0 && !detach && !quiet)
+	if (status == 0 && !detach && !quiet && !rests)
 		explain_single(&m);
 	if (m.arrived)
 		placement_notes_warn_left(cli, &before, &(struct strings){ NULL, 0 });

@@ -13,7 +13,7 @@ enum { MOVES_DATA_STAYS = 2 };	/* an exit status */
 /* Waits until the tasks of a drained node have stopped, its copied volumes have moved, and the
  * replacements run. If volumes that services need stay on the node, names them and returns
  * MOVES_DATA_STAYS; unless the swarm's setting is `leave`. Does the same, whatever that setting,
- * for services that wait for a host which they need. */
+ * for services that wait for a host which they need, and for projects that cannot leave whole. */
 int moves_wait_drained(struct cli *cli, const char *node_id);
 /* Starts to rebalance a service, given by name or id, and waits for the end unless detach is set.
  * Also fails if a new task fails. quiet: prints only errors. */

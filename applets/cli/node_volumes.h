@@ -24,13 +24,10 @@ int node_volumes_read(struct cli *cli, struct arena *a, const char *node_id,
 		      struct node_volumes *out, struct errmsg *msg);
 /* Returns 1 if the task needs a volume that is still on the node. */
 int node_volumes_holds(const struct node_volumes *s, const struct task *t);
-/* Prints a line on stderr for each volume of `count`, with the command that moves it. */
+/* Prints a line on stderr for each volume or project of `count`, with the command to move it. */
 void node_volumes_print(struct cli *cli, const struct node_volumes *s);
 /* After `node rm`: prints on stderr what stays on the host. s: from before the removal. */
 void node_volumes_print_removed(struct cli *cli, const struct node_volumes *s);
-/* Moves the volumes whose home the node is, those of one project to one node if it can, and prints
- * what happens. Returns 1 if a volume that tasks use cannot move, else 0 or an error of cli_get. */
-int node_volumes_move(struct cli *cli, const char *node_id, struct errmsg *msg);
 /* Returns what stands for a volume's name among the arguments of cli_path. A relative path, such
  * as "./data", "data/" or "..", begins in the working directory. */
 const char *node_volumes_ref(struct cli *cli, struct arena *a, const char *name);

@@ -1,7 +1,6 @@
 /* Implements placement_notes.h. A need's text comes from a user's file, so the answer is parsed
  * without control characters. */
 #include "applets/cli/placement_notes.h"
-#include "model/volume.h"
 
 static const struct json *placement_of(const struct objects *all, const struct service *s)
 {
@@ -83,41 +82,5 @@ void placement_notes_warn_left(struct cli *cli, const struct objects *all,
 		if (n)
 			warn_of_move(cli, s->spec.name, placement_of(all, s), placement_of(&now, n),
 				     told);
-	}
-}
-
-static void name_away_of_project(struct cli *cli, const struct objects *all, const char *project)
-{
-	struct arena *a = cli->arena;
-	const char *away = "", *home = "";
-
-	OBJECTS_EACH(service, s, all) {
-		if (!json_is_true(json_get(placement_of(all, s), "Away")) ||
-		    !slice_is(slice_of(project),
-			      objects_label(&s->spec.labels, VOLUME_STACK_LABEL)))
-			continue;
-		away = arena_printf(a, "%s %s", away, s->spec.name);
-		home = json_text(a, placement_of(all, s), "Home");
-	}
-	if (*away)
-		cli_printf(cli, CLI_ERR,
-			   "project %s has its home on %s: 'swarmbox service rebalance%s' brings "
-			   "the rest of it there\n",
-			   project, home, away);
-}
-
-void placement_notes_name_away(struct cli *cli, const struct strings *names)
-{
-	const struct objects all = placement_notes_read(cli);
-	struct arena *a = cli->arena;
-	struct strings projects = { 0 };
-
-	OBJECTS_EACH(service, s, &all) {
-		const char *project = objects_label(&s->spec.labels, VOLUME_STACK_LABEL);
-
-		if (!strings_have(names, s->spec.name) || strings_have(&projects, project))
-			continue;
-		projects = strings_with(a, &projects, project);
-		name_away_of_project(cli, &all, project);
 	}
 }

@@ -26,6 +26,4 @@ void placement_notes_warn_lifted(struct cli *cli, const struct objects *all, con
  * could not follow its neighbour. told: the names of the services that have had their warning. */
 void placement_notes_warn_left(struct cli *cli, const struct objects *all,
 			       const struct strings *told);
-/* Names the command that brings the other services of these services' projects home. */
-void placement_notes_name_away(struct cli *cli, const struct strings *names);
 #endif

@@ -190,7 +190,7 @@ static int look_at_members(struct attachment *x, struct arena *a)
 	}
 	if (is_placed && !x->is_placed) {
 		one_host_warn_of_traefik(p, &x->up->host);
-		homes_tell(p, &x->up->host, x->up->is_first);
+		homes_tell(&x->up->record, x->up->is_first);
 	}
 	x->is_placed |= is_placed;
 	if (!x->must_stop)

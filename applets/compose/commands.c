@@ -1,6 +1,7 @@
 /* The tables of `swarmbox compose`. Options have the names and meanings of Docker's Compose. */
 #include "applets/compose/containers/containers.h"
 #include "applets/compose/removal/removal.h"
+#include "applets/compose/verbs/move.h"
 #include "applets/compose/verbs/preview.h"
 #include "applets/compose/verbs/verbs.h"
 #include "applets/stack/history.h"
@@ -110,6 +111,8 @@ static const struct option up_rows[] = {
 	UP('d', "detach", detach, "Return when the containers have started"),
 	ROW_OF(up_options, 0, "exit-code-from", STRING, "service", exit_code_from,
 	       "Stop all services when this one ends, and exit with its status"),
+	ROW_OF(up_options, 0, "home", STRING, "NODE", home,
+	       "The host on which a new project begins"),
 	ROW_OF(up_options, 0, "no-attach", LIST, "service", no_attach,
 	       "Do not show this service's logs"),
 	UP(0, "menu", unused, "No effect: there is no menu"),
@@ -388,6 +391,13 @@ static const struct option ls_rows[] = {
 	{ .name = NULL },
 };
 
+static const struct option move_rows[] = {
+	FLAG_OF(move_options, 0, "cancel", cancel, "End the move: the project stays where it is"),
+	FLAG_OF(move_options, 'd', "detach", detach, "Do not wait until the project has arrived"),
+	FLAG_OF(move_options, 'q', "quiet", quiet, "Do not show the progress"),
+	{ .name = NULL },
+};
+
 static const struct option volumes_rows[] = { ROWS_FORMAT, ONLY_NAMES, { .name = NULL } };
 
 static const struct option version_rows[] = {
@@ -468,6 +478,8 @@ const struct command compose_commands[] = {
 	{ OF_SERVICES(logs, logs_run_compose, "Print the logs of services"), .example = "-f web" },
 	{ VERB(ls, overview, overview_projects, "List the projects", "--all"), .arguments = "",
 	  .shows = 1 },
+	{ VERB(move, move, move_project, "Move the project and its data to another node", "h2"),
+	  .arguments = "NODE", .args_max = 1 },
 	{ PLAIN(pause, signals_pause, "Freeze the containers") },
 	{ VERB(port, containers, facts_port, "Print where a port is published", "web 80"),
 	  .arguments = "SERVICE PORT", .args_min = 2, .args_max = 2 },

@@ -203,7 +203,7 @@ struct up_options {
 	int remove_orphans, renews_volumes, with_logins, quiet_pull, unused;
 	int aborts_on_exit, aborts_on_failure, no_prefix, timestamps, attaches_all, recreates_all;
 	int agrees, rolls_back, keeps_host_files, replaces_host_files;
-	const char *exit_code_from, *message;
+	const char *exit_code_from, *message, *home;
 	struct strings scales, attach, no_attach;
 	struct option_number pull, wait_timeout, timeout, folders;
 	struct build_options build;

@@ -9,6 +9,7 @@
 #include "applets/compose/record/ownership.h"
 #include "applets/compose/removal/removal.h"
 #include "applets/compose/steps/checkups.h"
+#include "applets/compose/steps/copy_news.h"
 #include "applets/compose/steps/fetched.h"
 #include "applets/compose/steps/one_host.h"
 #include "applets/compose/steps/openings.h"
@@ -372,13 +373,15 @@ static int prepare_binds(struct up *u)
 {
 	struct record *r = &u->record;
 
-	if (travel_check(&u->project, r->is_one_off, &u->msg) < 0 || places_choose(r, &u->msg) < 0)
+	if (travel_check(&u->project, r->is_one_off, &u->msg) < 0 ||
+	    homes_read_choice(r, &u->msg) < 0 || places_choose(r, &u->msg) < 0)
 		return ERR_INVALID;
 	replicas_gather(r, &u->before);
 	neighbours_locate(r);
-	if (delivery_check(r, &u->before, &u->msg) < 0)
+	if (delivery_check(r, &u->before, &u->msg) < 0 ||
+	    binds_prepare(r, &u->folders, &u->msg) < 0)
 		return ERR_INVALID;
-	return binds_prepare(r, &u->folders, &u->msg);
+	return homes_check_choice(r, &u->msg);
 }
 
 int up_check(struct up *u, const struct strings *keys)
@@ -617,7 +620,7 @@ static int switch_release(struct up *u, const struct stack_deploy *how)
 		images_flush(p, &u->host);
 	if (delivery_is_visible(&u->record))
 		u->stage = UP_DELIVERING;
-	if (delivery_run(&u->record, &u->msg) < 0)
+	if (homes_store_choice(&u->record, &u->msg) < 0 || delivery_run(&u->record, &u->msg) < 0)
 		return cli_failed(p->cli, &u->msg);
 	u->stage = UP_SWITCHING;
 	if (stop_changed_members(u) < 0)
@@ -725,14 +728,17 @@ static int run_release(struct cli *cli, struct up *u, const struct strings *keys
 		return status;
 	if (o->detach <= 0 && o->wait <= 0 && o->no_start <= 0 && !p->is_dry) {
 		summary_tell_saved(p, &saved);
+		copy_news_tell(p);
 		return u->has_busy_port && rewire_check_ports(p, &u->host, 1) ? CLI_FAILED :
 										attach_project(u);
 	}
 	status = up_wait(u);
 	if (status != 0 && cli->is_cut_off)
 		return status;
-	if (!cli->wait(cli, 0))
-		homes_tell(p, &u->host, u->is_first);
+	if (!cli->wait(cli, 0)) {
+		homes_tell(&u->record, u->is_first);
+		copy_news_tell(p);
+	}
 	summary_tell_saved(p, &saved);
 	if (o->rolls_back > 0)
 		status = history_conclude(cli, p->name, u->revision, status);

@@ -5,6 +5,7 @@
 #include "applets/cli/moves.h"
 #include "applets/cli/placement_notes.h"
 #include "applets/cli/progress.h"
+#include "applets/node/drain.h"
 #include "applets/node/node.h"
 #include "applets/cli/rows.h"
 #include "applets/cli/node_volumes.h"
@@ -238,9 +239,9 @@ static int remove_nodes(struct cli *cli)
 
 struct update_options {
 	struct option_number availability, role;
-	const char *heartbeat;
+	const char *heartbeat, *format;
 	struct strings label_add, label_rm;
-	int autonomous, wait, moves_volumes;
+	int autonomous, wait, moves_volumes, is_dry;
 };
 
 static void apply_node_update(struct arena *a, const struct update_options *o,
@@ -317,63 +318,105 @@ static int change_one_node(struct cli *cli, const char *name, const struct updat
 	return err;
 }
 
-/* The volumes move before the drain, so that the tasks run while their volumes are copied. A move
- * takes its services' needs along, so these are read first. Returns an exit status. */
-static int evacuate_node(struct cli *cli, const struct update_options *o)
+static int refuse_evacuation(struct cli *cli, const char *outcome)
+{
+	(void)cli_fail(cli, "the node is not drained%s, because something on it cannot move: mend "
+		       "that, or omit --move-volumes", outcome);
+	return MOVES_DATA_STAYS;
+}
+
+/* The data moves before the drain, so that the tasks run while it is copied. A move takes its
+ * services' needs along, so these are read first. Returns an exit status. */
+static int evacuate_node(struct cli *cli, const struct update_options *o, const char *node_id)
 {
 	const struct objects services = placement_notes_read(cli);
+	struct strings told = { 0 }, untold = { 0 };
 	struct errmsg msg = { "" };
-	struct node n;
-	int result = get_node(cli, cli->args[0], &n, &msg);
+	int result = drain_try_moves(cli, node_id, &msg);
+
+	if (result != 0)
+		return result < 0 ? cli_failed(cli, &msg) :
+		       refuse_evacuation(cli, ", and nothing has stopped");
 	/* A neighbour that needs this host must not wait until all other volumes have moved. */
-	const int lifts_early = result == 0 && placement_notes_is_needed(&services, n.meta.id);
+	const int lifts_early = placement_notes_is_needed(&services, node_id);
 
 	if (lifts_early)
-		result = change_one_node(cli, cli->args[0],
+		result = change_one_node(cli, node_id,
 					 &(struct update_options){ .moves_volumes = OPTION_YES },
 					 &msg);
 	if (result == 0)
-		result = node_volumes_move(cli, n.meta.id, &msg);
-	if (result == 0)
-		result = change_one_node(cli, cli->args[0], o, &msg);
+		result = drain_move_all(cli, node_id, &told, &msg);
 	if (result == 0) {
-		placement_notes_warn_lifted(cli, &services, n.meta.id, NULL);
+		drain_tell_rest(cli, drain_read_forecast(cli, node_id));
+		result = change_one_node(cli, node_id, o, &msg);
+	}
+	if (result == 0) {
+		OBJECTS_EACH(service, s, &services)
+			if (!strings_have(&told, s->spec.name))
+				untold = strings_with(cli->arena, &untold, s->spec.name);
+		placement_notes_warn_lifted(cli, &services, node_id, &untold);
 		return 0;
 	}
-	placement_notes_warn_left(cli, &services, &(struct strings){ 0 });
+	placement_notes_warn_left(cli, &services, &told);
 	if (lifts_early)	/* else the node's next update ends that */
-		(void)change_one_node(cli, cli->args[0], &(struct update_options){ 0 },
+		(void)change_one_node(cli, node_id, &(struct update_options){ 0 },
 				      &(struct errmsg){ "" });
-	if (result < 0)
+	return result < 0 ? cli_failed(cli, &msg) : refuse_evacuation(cli, "");
+}
+
+/* Returns an exit status. */
+static int drain_plainly(struct cli *cli, const struct update_options *o, const char *node_id)
+{
+	const struct json *forecast = drain_read_forecast(cli, node_id);
+	struct errmsg msg = { "" };
+
+	if (change_one_node(cli, cli->args[0], o, &msg) < 0)
 		return cli_failed(cli, &msg);
-	(void)cli_fail(cli, "the node is not drained, because services need data that cannot "
-		       "move: mend that, or omit --move-volumes");
-	return MOVES_DATA_STAYS;
+	drain_tell(cli, forecast);
+	return 0;
+}
+
+static int drain_node(struct cli *cli, const struct update_options *o)
+{
+	const int moves = o->moves_volumes == OPTION_YES;
+	struct errmsg msg = { "" };
+	struct node n;
+
+	if (get_node(cli, cli->args[0], &n, &msg) < 0)
+		return cli_failed(cli, &msg);
+	if (o->is_dry == OPTION_YES)
+		return moves ? drain_print_moves(cli, n.meta.id, o->format) :
+			       drain_print_forecast(cli, n.meta.id, o->format);
+	const int status = (moves ? evacuate_node : drain_plainly)(cli, o, n.meta.id);
+
+	if (status != 0)
+		return status;
+	cli_printf(cli, CLI_OUT, "%s\n", cli->args[0]);
+	return moves || o->wait == OPTION_YES ? moves_wait_drained(cli, n.meta.id) : 0;
 }
 
 static int update_node(struct cli *cli)
 {
 	const struct update_options *o = cli->options;
 	struct errmsg msg = { "" };
-	struct node n;
 
-	if (o->wait == OPTION_YES && o->availability.value != AVAILABILITY_DRAIN)
+	if (o->format && o->is_dry != OPTION_YES)
+		return cli_usage(cli, "--format needs --dry-run");
+	if (o->availability.value == AVAILABILITY_DRAIN)
+		return drain_node(cli, o);
+	if (o->wait == OPTION_YES)
 		return cli_usage(cli, "--wait needs --availability drain");
-	if (o->moves_volumes == OPTION_YES && o->availability.value != AVAILABILITY_DRAIN)
+	if (o->moves_volumes == OPTION_YES)
 		return cli_usage(cli, "--move-volumes needs --availability drain");
+	if (o->is_dry == OPTION_YES)
+		return cli_usage(cli, "--dry-run needs --availability drain");
 	if (!o->availability.given && !o->role.given && !o->label_add.count && !o->label_rm.count &&
 	    !o->heartbeat && !o->autonomous)
 		return cli_usage(cli, "no change is given: use at least one option");
-	const int status = o->moves_volumes == OPTION_YES ? evacuate_node(cli, o) :
-		change_one_node(cli, cli->args[0], o, &msg) < 0 ? cli_failed(cli, &msg) : 0;
-
-	if (status != 0)
-		return status;
+	if (change_one_node(cli, cli->args[0], o, &msg) < 0)
+		return cli_failed(cli, &msg);
 	cli_printf(cli, CLI_OUT, "%s\n", cli->args[0]);
-	if (o->wait != OPTION_YES && o->moves_volumes != OPTION_YES)
-		return 0;
-	return get_node(cli, cli->args[0], &n, &msg) < 0 ? cli_failed(cli, &msg) :
-	       moves_wait_drained(cli, n.meta.id);
+	return 0;
 }
 
 /* ---- promote, demote --------------------------------------------------------------- */
@@ -435,12 +478,16 @@ static const struct option update_options[] = {
 	    "The node keeps tasks and secrets on its disk, and boots without a manager", NULL),
 	ROW("availability", OPTION_CHOICE, availability, "Whether the node gets tasks",
 	    availabilities),
+	ROW("dry-run", OPTION_FLAG, is_dry,
+	    "With a drain: only say what it would do, and what stops if the host dies", NULL),
+	ROW("format", OPTION_STRING, format,
+	    "With --dry-run: table, json (one object in each line), or a Go template", NULL),
 	ROW("heartbeat", OPTION_STRING, heartbeat,
 	    "How often the idle node speaks: 5s to 1h, or default", NULL),
 	ROW("label-add", OPTION_LIST, label_add, "Add a label (key=value)", NULL),
 	ROW("label-rm", OPTION_LIST, label_rm, "Remove a label by its key", NULL),
 	ROW("move-volumes", OPTION_FLAG, moves_volumes,
-	    "With a drain: move all data and pinned services away, and wait", NULL),
+	    "With a drain: first move all projects and data away, and wait", NULL),
 	ROW("role", OPTION_CHOICE, role, "Role of the node", roles),
 	ROW("wait", OPTION_FLAG, wait, "Wait until a drained node's tasks run elsewhere", NULL),
 	{ .name = NULL },

@@ -8,6 +8,7 @@
 #include "applets/cli/resolve.h"
 #include "applets/service/flag_checks.h"
 #include "applets/service/run_flags.h"
+#include "applets/service/rebalance.h"
 #include "applets/service/service.h"
 #include "applets/service/spec.h"
 #include "applets/spec/environment.h"
@@ -488,17 +489,6 @@ static int scale_services(struct cli *cli)
 	return status;
 }
 
-static int rebalance_services(struct cli *cli)
-{
-	const struct wait_options *o = cli->options;
-	int status = 0;
-
-	for (int i = 0; i < cli->arg_count; i++)
-		status |= moves_rebalance(cli, cli->args[i], o->detach == OPTION_YES,
-					  o->quiet == OPTION_YES);
-	return status;
-}
-
 struct wish_options {
 	int detach;
 	const char *slot, *timeout;
@@ -668,11 +658,10 @@ const struct command service_commands[] = {
 	  .size = sizeof(struct rows_options), .run = list_service_tasks, .shows = 1, .args_min = 1,
 		  .args_max = -1 },
 	{ .name = "rebalance",
-	  .summary = "Spread replicas evenly, or bring a project's single services home",
+	  .summary = "Spread the projects without data evenly, or the replicas of services",
 	  .example = "web",
-	  .arguments = "SERVICE [SERVICE...]", .options = wait_options,
-	  .size = sizeof(struct wait_options), .run = rebalance_services, .args_min = 1,
-	  .args_max = -1 },
+	  .arguments = "[SERVICE...]", .options = rebalance_rows,
+	  .size = sizeof(struct rebalance_options), .run = rebalance_command, .args_max = -1 },
 	{ .name = "restart", .summary = "Restart the containers of services in place",
 	  .example = "web", .arguments = "SERVICE [SERVICE...]", .options = wish_options,
 	  .size = sizeof(struct wish_options), .run = restart_kept_containers, .args_min = 1,

@@ -6,6 +6,7 @@
 #include "applets/cli/placement_notes.h"
 #include "applets/cli/progress.h"
 #include "applets/volume/archive.h"
+#include "applets/volume/relocation.h"
 #include "applets/volume/restarts.h"
 #include "applets/volume/show.h"
 #include "base/timefmt.h"
@@ -168,8 +169,29 @@ static int follow_move(struct watch *w, const char *from, const struct objects *
 		tell_moved(cli, i ? w->others.items[i - 1] : w->name, w->host, from);
 	restarts_await_volume(cli, w->name, is_quiet);
 	placement_notes_warn_left(cli, services, &users);
-	if (!is_quiet)
-		placement_notes_name_away(cli, &users);
+	return 0;
+}
+
+/* Likewise, if the managers have answered with the move of the volume's project. */
+static int follow_project(struct watch *w, const struct json *answer,
+			  const struct objects *services)
+{
+	struct cli *cli = w->cli;
+	const struct change_options *o = cli->options;
+	const struct relocation r = {
+		cli, arena_str(cli->arena, json_string(json_first(json_get(answer, "Projects")))),
+		o->detach == OPTION_YES, o->quiet == OPTION_YES, answer
+	};
+	const struct strings told = relocation_list(&r, "Services");
+
+	if (!json_is_true(json_get(answer, "Unchanged")))
+		tell_step(w,
+			  arena_printf(cli->arena, "belongs to project %s, which moves as a whole",
+				       r.project));
+	if (relocation_follow(&r, &w->msg) < 0)
+		return cli_failed(cli, &w->msg);
+	if (!r.detaches)
+		placement_notes_warn_left(cli, services, &told);
 	return 0;
 }
 
@@ -194,7 +216,9 @@ int change_move(struct cli *cli)
 		return cli_failed(cli, &w.msg);
 	w.node_id = json_text(a, answer, "NodeID");
 	w.host = json_text(a, answer, "Host");
-	if (json_is_true(json_get(answer, "Unchanged")))
+	if (json_get(answer, "Projects"))
+		status = follow_project(&w, answer, &services);
+	else if (json_is_true(json_get(answer, "Unchanged")))
 		tell_step(&w, arena_printf(a, "is already on %s", w.host));
 	else if (*w.node_id)
 		status = follow_move(&w, json_text(a, answer, "From"), &services);

@@ -82,7 +82,7 @@ static int look_at_services(void *context, struct arena *a, struct errmsg *msg)
 	return 0;
 }
 
-static void await_services(struct cli *cli, const struct strings *names, int is_quiet)
+void restarts_await_services(struct cli *cli, const struct strings *names, int is_quiet)
 {
 	const uint64_t now_ms = cli->now_ms(cli);
 	struct restarts r = { cli, .count = names->count, is_quiet, now_ms, now_ms };
@@ -115,5 +115,5 @@ void restarts_await_volume(struct cli *cli, const char *name, int is_quiet)
 {
 	const struct strings names = show_users_of_set(cli, name);
 
-	await_services(cli, &names, is_quiet);
+	restarts_await_services(cli, &names, is_quiet);
 }

@@ -12,6 +12,7 @@
 #define SB_APPLETS_VOLUME_RESTARTS_H
 #include "applets/cli/cli.h"
 
+void restarts_await_services(struct cli *cli, const struct strings *names, int is_quiet);
 /* Waits for the users of the volume, and of the rest of its set. */
 void restarts_await_volume(struct cli *cli, const char *name, int is_quiet);
 #endif

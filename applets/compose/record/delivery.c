@@ -4,7 +4,6 @@
  * lacks, before anything is built or changed; then with those files. */
 #include <string.h>
 #include "applets/cli/stream.h"
-#include "applets/compose/record/homes.h"
 #include "applets/compose/record/record.h"
 #include "applets/compose/wishes.h"
 #include "applets/volume/archive.h"
@@ -428,12 +427,11 @@ static void take_news(struct shipment *s, struct slice lines)
 	}
 }
 
-/* Returns the node for a project's first folder, if that node meets the constraints. */
+/* Returns the node for the first folder of a project that has no home yet. */
 static const char *find_preferred_node(const struct record *r)
 {
-	const char *home = homes_find(r->project, r->host);
+	const char *home = neighbours_find_home(r);
 
-	home = home ? home : neighbours_find_home(r);
 	return home ? home : r->host->node_id;
 }
 
@@ -494,7 +492,9 @@ static const char *find_node_for_new(const struct record *r)
 		if (x->node_id || (x->source && x->member->near_node))
 			return x->node_id ? x->node_id : x->member->near_node;
 	}
-	return binds_find_home(r->project);
+	const char *home = binds_find_home(r->project);
+
+	return home || !r->project->is_dry ? home : r->first_home; /* a dry run asks no manager */
 }
 
 static struct shipment *find_shipment(struct record *r, const char *node_id)

@@ -6,7 +6,9 @@
 #include <string.h>
 #include "applets/cli/placement_notes.h"
 #include "applets/spec/needs.h"
+#include "applets/volume/relocation.h"
 #include "codec/yaml.h"
+#include "model/interface.h"
 #include "model/settings.h"
 
 /* is_final: the member has the settings that its service gets; else that counts as it is. */
@@ -62,6 +64,15 @@ static int had_host_need(struct arena *a, const struct member *m)
 	       (!affinity_is_set(&m->stored->spec) || homes_needs_host(a, &m->stored->spec));
 }
 
+/* A fixed address only chooses a first host, and a new label would make a revision. */
+static int has_origin(struct arena *a, const struct member *m)
+{
+	if (homes_needs_host(a, m->spec))
+		return 1;
+	return interface_is_fixed(&m->spec->task_template) &&
+	       (!m->stored || labels_get(&m->stored->spec.labels, ORIGIN_LABEL));
+}
+
 void homes_label(struct project *p, const struct host *host, const struct member *one_off)
 {
 	struct arena *a = p->cli->arena;
@@ -80,7 +91,7 @@ void homes_label(struct project *p, const struct host *host, const struct member
 		affinity_write(a, m->spec, &needs);
 		if (homes_needs_host(a, m->spec) && !had_host_need(a, m))
 			p->new_needs = strings_with(a, &p->new_needs, m->spec->name);
-		if (homes_needs_host(a, m->spec) && !labels_get(&m->spec->labels, ORIGIN_LABEL))
+		if (has_origin(a, m) && !labels_get(&m->spec->labels, ORIGIN_LABEL))
 			m->spec->labels = labels_with(a, &m->spec->labels, ORIGIN_LABEL,
 						      choose_origin(m, host));
 	}
@@ -118,6 +129,88 @@ const char *homes_find(const struct project *p, const struct host *host)
 	return home ? json_text(p->cli->arena, home, "HomeID") : NULL;
 }
 
+/* ---- the option --home ---- */
+
+/* The request changes nothing, so a dry run sends it, too. */
+static int try_first_home(struct record *r, struct errmsg *msg)
+{
+	const struct project *p = r->project;
+	struct cli real = p->edge->plain;
+	struct relocation trial = { &real, .project = p->name };
+
+	if (relocation_ask(&trial, RELOCATION_TRY, r->options->home, msg) < 0)
+		return errmsg_prefix(msg, ERR_INVALID, "--home");
+	r->first_home = json_text(p->cli->arena, trial.answer, "NodeID");
+	return 0;
+}
+
+int homes_read_choice(struct record *r, struct errmsg *msg)
+{
+	const struct project *p = r->project;
+	struct arena *a = p->cli->arena;
+	const char *name = r->options->home;
+	struct node n;
+
+	if (!name)
+		return 0;
+	if (!*name)
+		return errmsg_set(msg, ERR_INVALID, "--home: the node's name is empty");
+	if (!p->service_count)
+		return try_first_home(r, msg);
+	if (objects_get(p->cli, a, cli_path(a, "/nodes/%s", name), &node_table, &n, msg) < 0)
+		return errmsg_prefix(msg, ERR_INVALID, "--home");
+	const struct json *home = find_homed_placement(list_placed_services(p, r->host));
+
+	if (!home)
+		return r->host->is_alone ? 0 : try_first_home(r, msg);
+	if (slice_is(json_string(json_get(home, "HomeID")), n.meta.id))
+		return 0;
+	return errmsg_set(msg, ERR_EXISTS,
+			  "--home chooses only a first host, and %s lives on %s: omit it, or first "
+			  "run 'swarmbox compose move %s'",
+			  p->name, json_text(a, home, "Home"), name);
+}
+
+/* Returns the id of the node where the member's folders are or would begin, or NULL. */
+static const char *find_folders_node(const struct member *m)
+{
+	return m->is_chosen && (m->is_tied || kept_has_folders(m->container)) ? m->origin : NULL;
+}
+
+int homes_check_choice(const struct record *r, struct errmsg *msg)
+{
+	const struct project *p = r->project;
+
+	for (const struct member *m = p->members; m < p->members + p->count && r->first_home; m++) {
+		const char *node_id = m->data_node ? m->data_node : find_folders_node(m);
+
+		if (!node_id || strcmp(node_id, r->first_home) == 0 || m->details->is_placed ||
+		    m->spec->mode.global || m->spec->mode.global_job)
+			continue;
+		return errmsg_set(
+			msg, ERR_EXISTS,
+			"--home %s: service %s has %s on %s: omit --home, and then run 'swarmbox "
+			"compose move %s'%s",
+			r->options->home, m->details->key, m->data_node ? "its data" : "a folder",
+			strcmp(node_id, r->host->node_id) == 0 ? r->host->name :
+								 neighbours_host(p, node_id),
+			r->options->home,
+			m->data_node || !r->host->is_here || r->options->folders.given ?
+				"" :
+				"; or add --folders=swarm, if the checkout has no data");
+	}
+	return 0;
+}
+
+int homes_store_choice(const struct record *r, struct errmsg *msg)
+{
+	struct relocation choice = { r->project->cli, .project = r->project->name };
+
+	return r->first_home ? relocation_ask(&choice, RELOCATION_BEGIN, r->first_home, msg) : 0;
+}
+
+/* ---- after the deploy ---- */
+
 /* The user has looked at this host, for example for a socket's path. */
 static void tell_of_other_host(const struct project *p, const struct host *host, const char *name,
 			       const struct json *placement)
@@ -133,29 +226,58 @@ static void tell_of_other_host(const struct project *p, const struct host *host,
 			   host->name);
 }
 
-void homes_tell(const struct project *p, const struct host *host, int is_first)
+/* A service that the home has no room for runs elsewhere. */
+static void tell_of_first_home(const struct project *p, const struct objects *all,
+			       const struct json *home)
 {
-	const struct json *services = p->is_dry ? NULL : list_placed_services(p, host);
+	struct arena *a = p->cli->arena;
+	const char *host = json_text(a, home, "Home"), *away = "";
+	const char *why =
+		json_text(a, home, json_get(home, "FirstReason") ? "FirstReason" : "HomeReason");
+	int has_single = 0;
+
+	OBJECTS_EACH(service, s, all) {
+		const struct json *placement = json_get(objects_json(all, s), PLACEMENT_MEMBER);
+		const char *runs_on = json_text(a, placement, "RunsOn");
+
+		has_single |= json_is_true(json_get(placement, "IsSingle"));
+		if (*runs_on && strcmp(runs_on, host) != 0)
+			away = arena_printf(a, "%s%s%s on %s", away, *away ? ", " : "",
+					    s->spec.name, runs_on);
+	}
+	if (*away)
+		cli_printf(p->cli, CLI_ERR,
+			   "%s has its home on %s: %s. That host cannot take all of it, so it runs "
+			   "%s\n",
+			   p->name, host, why, away);
+	else if (has_single)
+		cli_printf(p->cli, CLI_ERR,
+			   "%s lives on %s: %s. To use further hosts, give a service replicas or "
+			   "deploy.placement\n",
+			   p->name, host, why);
+}
+
+void homes_tell(const struct record *r, int is_first)
+{
+	const struct project *p = r->project;
+	const struct json *services = p->is_dry ? NULL : list_placed_services(p, r->host);
 	const struct json *home = find_homed_placement(services);
 	struct arena *a = p->cli->arena;
 	const struct objects all = objects_of(a, &service_table, services);
 	struct strings told = { 0 };
-	int has_single = 0;
 
 	OBJECTS_EACH(service, s, &all) {
 		const struct json *placement = json_get(objects_json(&all, s), PLACEMENT_MEMBER);
-		const char *apart = json_text(a, placement, "Apart");
+		const char *apart =
+			json_text(a, placement, json_get(placement, "Apart") ? "Apart" : "Split");
 
-		tell_of_other_host(p, host, s->spec.name, placement);
-		has_single |= json_is_true(json_get(placement, "IsSingle"));
+		if (!r->first_home)
+			tell_of_other_host(p, r->host, s->spec.name, placement);
 		if (!*apart || strings_have(&told, apart))
 			continue;
 		told = strings_with(a, &told, apart);
 		cli_printf(p->cli, CLI_ERR, "warning: %s\n", apart);
 	}
-	if (is_first && home && has_single && !p->is_quiet)
-		cli_printf(p->cli, CLI_ERR,
-			   "%s lives on %s: %s. To use further hosts, give a service replicas or "
-			   "deploy.placement\n",
-			   p->name, json_text(a, home, "Home"), json_text(a, home, "HomeReason"));
+	if (is_first && home && !p->is_quiet)
+		tell_of_first_home(p, &all, home);
 }

@@ -169,7 +169,7 @@ const char *neighbours_find_home(const struct record *r)
 		if (m->data_node && !m->details->is_placed && !kept_needs_spread(m->spec))
 			return neighbours_takes_tasks(p->cli, m->data_node) ? m->data_node : NULL;
 	}
-	return NULL;
+	return r->first_home;
 }
 
 /* ---- data that a member no longer mounts ---- */

@@ -309,6 +309,17 @@ static int check_application(const struct record *r, struct errmsg *msg)
 	return 0;
 }
 
+/* The managers write that member. A record that has nothing else tells of no earlier `up`. */
+static void drop_move(struct project_record *record)
+{
+	const struct project_record blank = { record->meta, .name = record->name };
+	const int has_move = record->move != NULL;
+
+	record->move = NULL;
+	if (has_move && model_equal(&project_record_table, record, &blank))
+		*record = (struct project_record){ .meta.version = blank.meta.version };
+}
+
 static const char *path_of_record(const struct project *p)
 {
 	return cli_path(p->cli->arena, "/swarm/projects/%s", p->name);
@@ -328,7 +339,10 @@ static int read_record(const struct project *p, struct project_record *out, int 
 	if (err < 0)
 		return errmsg_set(msg, err, "%s", why.text);
 	*has_old_containers = json_is_true(json_get(root, "HasOldContainers"));
-	return model_decode(a, &project_record_table, MODEL_API, root, out, msg);
+	if (model_decode(a, &project_record_table, MODEL_API, root, out, msg) < 0)
+		return ERR_INVALID;
+	drop_move(out);
+	return 0;
 }
 
 static int get_record(const struct project *p, struct project_record *out, struct errmsg *msg)
@@ -558,6 +572,37 @@ static struct slice encode_record(struct arena *a, const struct project_record *
 	return text;
 }
 
+/* Returns 1, and takes the new version, if only a move has changed the stored record. */
+static int follow_move(struct record *r)
+{
+	struct project_record now;
+
+	if (get_record(r->project, &now, &(struct errmsg){ "" }) < 0)
+		return 0;
+	const struct meta meta = now.meta;
+
+	now.meta = r->stored.meta;
+	if (!model_equal(&project_record_table, &now, &r->stored))
+		return 0;
+	r->stored.meta = meta;
+	return 1;
+}
+
+static int send_record(struct record *r, const struct project_record *next, const char *query,
+		       struct errmsg *msg)
+{
+	const struct project *p = r->project;
+	struct arena *a = p->cli->arena;
+	int err = ERR_STALE;
+
+	for (int i = 0; i < CLI_STALE_TRIES && err == ERR_STALE && (!i || follow_move(r)); i++)
+		err = cli_send(p->cli, "POST",
+			       arena_printf(a, "%s?version=%ju%s", path_of_record(p),
+					    r->stored.meta.version, query),
+			       encode_record(a, next), msg);
+	return err;
+}
+
 int record_save(struct record *r, int is_deployed, struct errmsg *msg)
 {
 	const struct project *p = r->project;
@@ -591,10 +636,7 @@ int record_save(struct record *r, int is_deployed, struct errmsg *msg)
 
 	if (model_equal(&project_record_table, &next, &r->stored) && !frees_containers)
 		return 0;
-	int err = cli_send(p->cli, "POST",
-			   arena_printf(a, "%s?version=%ju%s", path_of_record(p), next.meta.version,
-					frees_containers ? "&up=1" : ""),
-			   encode_record(a, &next), msg);
+	const int err = send_record(r, &next, frees_containers ? "&up=1" : "", msg);
 
 	if (err == ERR_STALE && !r->places.count) /* the other command's origin will do */
 		return 0;

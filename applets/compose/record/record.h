@@ -75,6 +75,7 @@ struct record {
 	struct labels folders;
 	struct strings moved; /* the old paths of folders that have come to this checkout */
 	struct project_record next;
+	const char *first_home; /* id of the node that --home chooses (homes.h), or NULL */
 	const char *remote; /* of this checkout, or NULL */
 	uint32_t file_mode; /* of its first compose file, which shows its umask; or 0 */
 	struct list places; /* struct place */
@@ -222,8 +223,8 @@ void neighbours_add_nodes(struct arena *a, const struct json *v, struct strings 
 void neighbours_add_slots(const struct project *p, const struct member *m, struct strings *nodes);
 /* Sets each member's data_node and near_node, after places_choose. */
 void neighbours_locate(const struct record *r);
-/* After that: returns the id of a node with data of a member that lives at the project's home, or
- * NULL. */
+/* After that: returns the id of a node with data of a member that lives at the project's home; else
+ * r->first_home. */
 const char *neighbours_find_home(const struct record *r);
 /* Returns 1 if the node is ready and active. id may be NULL. */
 int neighbours_takes_tasks(struct cli *cli, const char *id);

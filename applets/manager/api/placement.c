@@ -23,12 +23,15 @@ struct slice placement_member(struct call *c, const struct service *s)
 		{ "HomeID", r.home_id },
 		{ "Home", r.home_id ? bound_node_name(c->turn->state, r.home_id) : NULL },
 		{ "HomeReason", r.home_reason },
+		{ "FirstReason", r.first_reason },
+		{ "RunsOn", r.runs_on ? bound_node_name(c->turn->state, r.runs_on) : NULL },
 		{ "Hold", r.hold },
 		{ "WayOut", r.way_out },
 		{ "HostNeed", r.host_need },
 		{ "NeededNodeID", r.needed_id },
 		{ "LeftBehind", r.left_behind },
 		{ "Apart", affinity_report_apart(placement_view(c), s) },
+		{ "Split", affinity_report_split(placement_view(c), s) },
 	};
 
 	body_begin(&b);

@@ -1,87 +1,11 @@
 /* Implements project_move.h. Each refusal comes before anything has changed. */
 #include "applets/manager/api/project_move.h"
+#include "applets/manager/api/move_targets.h"
 #include "applets/manager/api/placement.h"
-#include "applets/manager/api/volumes.h"
 #include "applets/manager/state/revisions.h"
 #include "applets/manager/volumes/affinity/departure.h"
 #include "applets/manager/volumes/facts/bound.h"
 #include "applets/manager/volumes/project_moves.h"
-
-/* Returns the id of the project's home, or NULL. data may be NULL. */
-static const char *find_home(struct call *c, const struct project_data *data)
-{
-	struct affinity_report report;
-
-	return data && affinity_report(placement_view(c), data->services[0], &report) ?
-		       report.home_id :
-		       NULL;
-}
-
-/* Returns why the project cannot go to that node, or NULL. data may be NULL. */
-static const char *refuse_node(struct call *c, const struct project_data *data,
-			       const struct node *to)
-{
-	struct pass *view = placement_view(c);
-	const char *why = volumes_refuse_target(view->arena, to);
-
-	if (why || !data)
-		return why;
-	why = departure_find_obstacle(view, data, to->meta.id);
-	for (uint32_t i = 0; i < data->part_count && !why; i++) {
-		if (departure_takes_part(view, &data->parts[i], to->meta.id))
-			why = volumes_refuse_move(view->arena, view->state, data->parts[i].volume,
-						  to);
-	}
-	return why;
-}
-
-static int is_peer(const struct project_data *data, const struct node *n)
-{
-	for (uint32_t i = 0; data && i < data->part_count; i++) {
-		const struct volume_copy *copy = data->parts[i].volume->copy;
-
-		if (copy && slice_is(slice_of(copy->peer), n->meta.id))
-			return 1;
-	}
-	return 0;
-}
-
-/* The peer has most of the data already. */
-static int is_better_target(const struct state *s, const struct project_data *data,
-			    const struct node *a, const struct node *b)
-{
-	const struct cluster_spec *swarm = &state_cluster(s)->spec;
-
-	if (is_peer(data, a) != is_peer(data, b))
-		return is_peer(data, a);
-	if (node_is_autonomous(a, swarm) != node_is_autonomous(b, swarm))
-		return node_is_autonomous(b, swarm);
-	return state_tasks_of(s, OBJECT_NODE, a->meta.id)->load.active <
-	       state_tasks_of(s, OBJECT_NODE, b->meta.id)->load.active;
-}
-
-/* Returns NULL with *why if no other node can take the project. */
-static const struct node *choose_target(struct call *c, const struct project_data *data,
-					const char **why)
-{
-	const struct state *s = c->turn->state;
-	const struct node *home = state_node(s, find_home(c, data)), *best = NULL;
-
-	*why = "no other node is ready and active";
-	for (struct map_entry *e = state_first(s, OBJECT_NODE); e; e = map_next(e)) {
-		const struct node *n = state_entry(e);
-
-		if (n == home || !bound_is_open(n) || (best && !is_better_target(s, data, n, best)))
-			continue;
-		const char *refusal = refuse_node(c, data, n);
-
-		if (refusal)
-			*why = refusal;
-		else
-			best = n;
-	}
-	return best;
-}
 
 static struct pass writing_turn(struct call *c)
 {
@@ -109,10 +33,48 @@ static enum api_outcome cancel_move(struct call *c, const char *name,
 	return reply_later(c, 200, NULL);
 }
 
+/* Writes the members Services and Needs. Returns the number of services. data may be NULL. */
+static uint32_t write_services(struct pass *view, struct json_writer *w,
+			       const struct project_data *data, const char *to)
+{
+	struct strings names = { 0 };
+
+	json_put_array(w, "Needs");
+	for (uint32_t i = 0; data && i < data->service_count; i++) {
+		const struct service *s = data->services[i];
+		struct affinity_report report;
+
+		if (!departure_takes_service(view, s, to) || !affinity_report(view, s, &report))
+			continue;
+		names = strings_with(view->arena, &names, s->spec.name);
+		if (report.host_need)
+			json_printf(w, "{'Service':%s,'Need':%s}", s->spec.name, report.host_need);
+	}
+	json_close_array(w);
+	json_put_strings(w, "Services", names.items, names.count);
+	return names.count;
+}
+
+/* Likewise for Volumes. */
+static uint32_t write_volumes(struct pass *view, struct json_writer *w,
+			      const struct project_data *data, const char *to)
+{
+	struct strings names = { 0 };
+
+	for (uint32_t i = 0; data && i < data->part_count; i++) {
+		const char *name = data->parts[i].volume->name;
+
+		if (departure_takes_part(view, &data->parts[i], to) && !kept_is_tie(name))
+			names = strings_with(view->arena, &names, name);
+	}
+	json_put_strings(w, "Volumes", names.items, names.count);
+	return names.count;
+}
+
 static enum api_outcome reply_with_target(struct call *c, const char *name,
 					  const struct project_data *data, const struct node *to)
 {
-	const char *from = data && data->move ? NULL : find_home(c, data);
+	const char *from = data && data->move ? NULL : affinity_find_home(placement_view(c), name);
 	struct body b;
 
 	body_begin(&b);
@@ -121,6 +83,11 @@ static enum api_outcome reply_with_target(struct call *c, const char *name,
 			 data ? data->names.count : 1);
 	json_printf(&b.w, "'NodeID':%s,'Host':%s,'From':%s", to->meta.id, monitor_node_name(to),
 		    from ? bound_node_name(c->turn->state, from) : "");
+	const uint32_t services = write_services(placement_view(c), &b.w, data, to->meta.id);
+	const uint32_t volumes = write_volumes(placement_view(c), &b.w, data, to->meta.id);
+
+	json_put_bool(&b.w, "Deployed", data != NULL);
+	json_put_bool(&b.w, "Unchanged", !services && !volumes && !(data && data->move));
 	json_close_object(&b.w);
 	return c->turn->txn->count ? body_later(c, 200, &b) : body_send(c, 200, &b);
 }
@@ -161,11 +128,16 @@ enum api_outcome project_move_answer(struct call *c, const struct project_move_r
 			    "project %s is already moving to %s: first run 'swarmbox compose -p %s "
 			    "move --cancel'",
 			    name, bound_node_name(s, data->move->to), name);
+	const char *home_id = affinity_find_home(placement_view(c), name);
+	const struct move_search search = { data, .avoided = { &home_id, home_id != NULL } };
+
 	if (to)
-		why = refuse_node(c, data, to);
+		why = move_targets_refuse(c, &search, to);
 	else
-		to = choose_target(c, data, &why);
-	if (!to || (request->to && why))
+		to = move_targets_choose(c, &search, &why);
+	if (why && !data)
+		return fail(c, 409, "%s", why);
+	if (!to || why)
 		return fail(c, 409, "project %s cannot move, and nothing has stopped: %s", name,
 			    why);
 	struct pass turn = writing_turn(c);
@@ -190,4 +162,60 @@ enum api_outcome project_move_post(struct call *c)
 	if (*ref && !request.to)
 		return fail_text(c, status, "", &msg);
 	return project_move_answer(c, &request);
+}
+
+/* ---- the progress ---- */
+
+static const char *describe_step(struct pass *view, const struct project_data *data,
+				 const struct departure *d)
+{
+	const char *host = bound_node_name(view->state, d->to);
+
+	for (uint32_t i = 0; i < data->part_count; i++) {
+		const struct volume *v = data->parts[i].volume;
+
+		if (v->arrival)
+			return arena_printf(view->arena, "unpacking its data on %s", host);
+		if (v->move && v->move->copy.err)
+			return arena_printf(view->arena, "a copy has failed, trying again: %s",
+					    v->move->copy.err);
+	}
+	switch (d->phase) {
+	case DEPARTURE_BLOCKED:
+	case DEPARTURE_PREPARING:
+		return arena_printf(view->arena, "preparing its containers on %s%s", host,
+				    d->has_data ? ", and copying its data" : "");
+	case DEPARTURE_SWITCHING:
+		return d->has_data ? "stopping its services, and copying the last changes" :
+				     "replacing its containers";
+	case DEPARTURE_ARRIVED:
+		break;
+	}
+	return "";
+}
+
+enum api_outcome project_move_read(struct call *c)
+{
+	static const char *const states[] = { [PROJECT_MOVING] = "moving",
+					      [PROJECT_MOVED] = "moved",
+					      [PROJECT_NOT_MOVED] = "failed" };
+	const struct project_record *r = state_project(c->turn->state, c->ref);
+	struct pass *view = placement_view(c);
+	struct body b;
+
+	if (!r || !r->move)
+		return fail(c, 404, "project %.80s has no move", c->ref);
+	struct project_data *data = project_data_find(view, c->ref);
+
+	body_begin(&b);
+	json_open_object(&b.w);
+	json_printf(&b.w, "'State':%s,'NodeID':%s,'Host':%s", states[r->move->state], r->move->to,
+		    bound_node_name(view->state, r->move->to));
+	if (data && data->move)
+		json_put_str(&b.w, "Step",
+			     describe_step(view, data, departure_of_project(view, data)));
+	if (r->move->err)
+		json_put_str(&b.w, "Err", r->move->err);
+	json_close_object(&b.w);
+	return body_send(c, 200, &b);
 }

@@ -1,8 +1,8 @@
 /* project_move.h - POST /swarm/projects/NAME/move. Pure. Only for the API.
  *
- * ?node=NODE begins the move (../volumes/project_moves.h), and answers {Projects, NodeID, Host,
- * From}. Without a node, the managers choose another than the home. ?try=1 gives the same answer or
- * refusal, and begins nothing. ?cancel=1 ends a move. The record's member Move has the result.
+ * ?node=NODE begins the move (../volumes/project_moves.h), and answers with what moves. Without a
+ * node, the managers choose another than the home. ?try=1 gives the same answer or refusal, and
+ * begins nothing. ?cancel=1 ends a move. docs/reference/api.md has the members.
  *
  * A project without services only gets its first host.
  */
@@ -20,4 +20,6 @@ struct project_move_request {
 enum api_outcome project_move_post(struct call *c);
 /* The same for a request that has named one of the project's volumes. */
 enum api_outcome project_move_answer(struct call *c, const struct project_move_request *request);
+/* GET of the same path: the step or the result of the last move. */
+enum api_outcome project_move_read(struct call *c);
 #endif

@@ -1,5 +1,6 @@
 /* Implements projects.h. */
 #include "applets/manager/api/projects.h"
+#include "applets/manager/api/placement.h"
 #include "applets/manager/api/volumes.h"
 #include "applets/manager/placement/constraint.h"
 #include "applets/manager/state/kept_specs.h"
@@ -177,6 +178,10 @@ static const struct node *choose_folder_node(struct call *c, const struct placem
 	const struct node *n = state_node(s, query_text(c, "node"));
 
 	if (http_query_bool(c->query, "any")) {
+		const struct node *home =
+			state_node(s, affinity_find_home(placement_view(c), c->ref));
+
+		n = can_take_folder(c, home, placement) ? home : n;
 		for (struct map_entry *e = state_first(s, OBJECT_NODE);
 		     e && !can_take_folder(c, n, placement); e = map_next(e))
 			n = state_entry(e);

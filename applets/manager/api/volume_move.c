@@ -105,20 +105,6 @@ static enum api_outcome reply_to_move(struct call *c, const struct volume *v, co
 	return is_stored ? body_later(c, 200, &b) : body_send(c, 200, &b);
 }
 
-/* Returns the project that moves with the volume, or NULL. */
-static const struct project_data *find_moving_project(struct call *c, const struct volume *v)
-{
-	const struct project_data *data = project_data_of_volume(placement_view(c), v);
-
-	if (!data || data->is_too_large)
-		return NULL;
-	const struct project_part *part = project_data_part(data, v->name);
-
-	if (data->move && project_data_is_in_set(data, part))
-		return data;
-	return project_data_is_placed(placement_view(c), part->user) ? NULL : data;
-}
-
 enum api_outcome volumes_move(struct call *c)
 {
 	const struct volume *v = volumes_find(c);
@@ -131,7 +117,7 @@ enum api_outcome volumes_move(struct call *c)
 
 	if (!v)
 		return API_REPLIED;
-	const struct project_data *data = find_moving_project(c, v);
+	const struct project_data *data = project_data_moving_with(placement_view(c), v);
 	struct project_move_request request = { data ? data->names.items[0] : NULL,
 						.is_trial = *trial != '\0',
 						.cancels = http_query_bool(c->query, "cancel") };

@@ -7,6 +7,7 @@
 #include "applets/manager/api/level_rise.h"
 #include "applets/manager/api/payload_versions.h"
 #include "applets/manager/api/private.h"
+#include "applets/manager/api/evacuation.h"
 #include "applets/manager/api/project_move.h"
 #include "applets/manager/api/projects.h"
 #include "applets/manager/api/volumes.h"
@@ -16,6 +17,7 @@
 #include "applets/manager/migrate/migrate.h"
 #include "applets/manager/monitor/backup_status.h"
 #include "applets/manager/monitor/private.h"
+#include "applets/manager/monitor/projects/project_copy.h"
 #include "applets/manager/router/old_clients.h"
 #include "applets/manager/router/stack_images.h"
 #include "base/mem.h"
@@ -73,6 +75,9 @@ static const struct route routes[] = {
 	{ "GET", "/swarm/projects", projects_list, API_READ, NULL },
 	{ "GET", "/swarm/projects/{}", projects_inspect, API_READ, NULL },
 	{ "GET", "/swarm/projects/{}/files", projects_files, API_READ, NULL },
+	{ "GET", "/swarm/projects/{}/move", project_move_read, API_READ, NULL },
+	{ "GET", "/swarm/projects/{}/copy", project_copy_read, API_READ, NULL },
+	{ "GET", "/swarm/rebalance", evacuation_rebalance, API_READ, NULL },
 	{ "POST", "/swarm/projects/{}", projects_store, API_CHANGE, "project update" },
 	{ "POST", "/swarm/projects/{}/move", project_move_post, API_CHANGE, "project move" },
 	{ "POST", "/swarm/projects/{}/files", projects_deliver, API_AGENTS, "project upload" },
@@ -90,6 +95,8 @@ static const struct route routes[] = {
 	{ "POST", "/swarm/offsite/forget", backups_forget, API_CHANGE, "offsite forget" },
 	{ "GET", "/nodes", node_list, API_READ, NULL },
 	{ "GET", "/nodes/{}", node_inspect, API_READ, NULL },
+	{ "GET", "/nodes/{}/forecast", evacuation_forecast, API_READ, NULL },
+	{ "GET", "/nodes/{}/moves", evacuation_moves, API_READ, NULL },
 	{ "POST", "/nodes/{}/update", node_update, API_CHANGE, "node update" },
 	{ "POST", "/nodes/{}/upgrade", exec_upgrade, API_AGENTS, "node upgrade" },
 	{ "POST", "/nodes/{}/engine", exec_engine, API_AGENTS, NULL },

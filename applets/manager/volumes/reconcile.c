@@ -60,6 +60,7 @@ void reconcile_note(struct volume_control *c, const struct change *change, int h
 		/* In a group, the constraints of a member without volumes count, too. */
 		c->all_due |= (users_have_data(old) || users_have_data(s) || has_groups) &&
 			      (!old || !s || old->spec_version != s->spec_version ||
+			       old->is_confined != s->is_confined || /* see project_data.h */
 			       !model_equal(&service_spec_table, &old->spec, &s->spec));
 	} else if (change->kind == OBJECT_NODE || change->kind == OBJECT_CLUSTER) {
 		c->all_due = 1;

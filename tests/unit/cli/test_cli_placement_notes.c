@@ -24,14 +24,14 @@
 #define HOME_H2	    "'HomeID':'n2','Home':'h2','HomeReason':'it has the data','IsSingle':true,"
 #define HELD	    "'Hold':'it stays for x','WayOut':'lift x'"
 #define NEEDS(node) HOME_H2 HELD ",'HostNeed':'key: a\\nb','NeededNodeID':'" node "'"
-#define AWAY	    "'Home':'h3','Away':true"
 #define APP(node)   SERVICE("shop", "app", NEEDS(node))
 #define OTHER	    SERVICE("blog", "other", NEEDS("n1"))
 #define LIST	    "GET /services?placement=1"
 #define LIFTED \
 	"warning: service shop_app has \"key: a?b\": check that this works on its next host\n"
 #define NODE_H2 \
-	ALWAYS("GET /nodes/n2", "{'ID':'n2','Status':{'State':'ready'}}"), \
+	ALWAYS("GET /nodes/n2/", "[]"), \
+		ALWAYS("GET /nodes/n2", "{'ID':'n2','Status':{'State':'ready'}}"), \
 		ALWAYS("POST /nodes/n2/update", "")
 #define STOPPED \
 	"{'ID':'t1','ServiceID':'app','Slot':1,'NodeID':'n2'," \
@@ -97,30 +97,54 @@ TEST(a_drain_that_moves_volumes_lifts_the_needs_of_its_node_and_outlasts_their_o
 {
 	run_fake(node_commands, DRAIN "--move-volumes n2",
 		 ANSWERS(NODE_H2, ALWAYS("GET /nodes/n3", "{'Description':{'Hostname':'h3'}}"),
-			 ALWAYS("GET /nodes", "[]"), ALWAYS("GET /swarm/volumes", "[]"),
-			 TASKS_OF_NODE, ONCE("GET /tasks", WAITING),
-			 ALWAYS("GET /tasks", RUNS_ON("n3")),
+			 ALWAYS("GET /swarm/volumes", "[]"), TASKS_OF_NODE,
+			 ONCE("GET /tasks", WAITING), ALWAYS("GET /tasks", RUNS_ON("n3")),
 			 ONCE(LIST, "[" APP("n2") "," OTHER "]"),
 			 ALWAYS("GET /services/app", APP("n3")), ALWAYS("GET /services", "[]")));
 	CHECK(strstr(buf_str(&f.log), "POST /nodes/n2/update?version=0&liftNeeds=1\n"));
 	expect_end(0, "n2\n", LIFTED "shop_app.1 runs on h3\n");
 }
 
-#define VOLUME_ON(node, host) \
-	"{'Name':'data','NodeID':'" node "','Host':'" host "','Users':[{'Bound':true}]}"
-#define TARGET "{'ID':'n3','Status':{'State':'ready'},'Spec':{'Availability':'active'}}"
+#define MOVE_OF(kind, name) \
+	ALWAYS("GET /nodes/n2/moves", "[{'Kind':'" kind "','Name':'" name "','NodeID':'n3'}]")
+#define NOTHING_ELSE \
+	ALWAYS("GET /swarm/volumes", "[]"), ALWAYS("GET /tasks", "[]"), \
+		ALWAYS("GET /services", "[]")
 
-TEST(a_drain_follows_a_move_through_an_election)
+TEST(a_drain_follows_a_volumes_move_through_an_election)
 {
 	run_fake(node_commands, DRAIN "--move-volumes n2",
-		 ANSWERS(NODE_H2, ALWAYS("GET /nodes", "[" TARGET "]"),
+		 ANSWERS(MOVE_OF("volume", "data"), NODE_H2,
 			 ALWAYS("POST /swarm/volumes/data/move", "{}"),
 			 { "GET /swarm/volumes/data", 503, "{}", 1, 0 },
-			 ALWAYS("GET /swarm/volumes/data", VOLUME_ON("n3", "h3")),
-			 ONCE("GET /swarm/volumes", "[" VOLUME_ON("n2", "h2") "]"),
-			 ALWAYS("GET /swarm/volumes", "[]"), ALWAYS("GET /tasks", "[]"),
-			 ALWAYS("GET /services", "[]")));
+			 ALWAYS("GET /swarm/volumes/data", "{'NodeID':'n3','Host':'h3'}"),
+			 NOTHING_ELSE));
 	expect_end(0, "n2\n", "data: moving\ndata: is on h3\n");
+}
+
+TEST(a_drain_follows_a_projects_move_through_an_election)
+{
+	run_fake(node_commands, DRAIN "--move-volumes n2",
+		 ANSWERS(MOVE_OF("project", "shop"), NODE_H2,
+			 ALWAYS("POST /swarm/projects/shop/move?node=n3",
+				"{'NodeID':'n3','Host':'h3'}"),
+			 { "GET /swarm/projects/shop/move", 503, "{}", 1, 0 },
+			 ALWAYS("GET /swarm/projects/shop/move", "{'State':'moved','NodeID':'n3'}"),
+			 NOTHING_ELSE));
+	expect_end(0, "n2\n", "shop: is on h3\n");
+}
+
+TEST(a_drain_ends_if_another_command_has_moved_its_project_elsewhere)
+{
+	run_fake(node_commands, DRAIN "--move-volumes n2",
+		 ANSWERS(MOVE_OF("project", "shop"), NODE_H2,
+			 ALWAYS("POST /swarm/projects/shop/move", "{'NodeID':'n3','Host':'h3'}"),
+			 ALWAYS("GET /swarm/projects/shop/move",
+				"{'State':'moved','NodeID':'n4','Host':'h4'}"),
+			 NOTHING_ELSE));
+	CHECK(!strstr(buf_str(&f.log), "POST /nodes/"));
+	expect_end(CLI_FAILED, "",
+		   "swarmbox: test update: another command has sent project shop to h4\n");
 }
 
 TEST(a_drain_that_fails_names_only_the_needs_that_moves_have_left_behind)
@@ -150,11 +174,9 @@ TEST(removing_a_node_names_the_needs_that_it_met)
 #define OF_APP \
 	"{'Name':'data','NodeID':'n3','Users':[{'Name':'shop_app'}],'Holders':[" \
 	"{'NodeID':'n3','Standing':'home'}]}"
-#define LATER \
-	"[" APP("n3") "," SERVICE("shop", "a", AWAY) "," SERVICE("blog", "b", AWAY) "," SERVICE( \
-		"shop", "c", AWAY) "]"
+#define LATER "[" APP("n3") "]"
 
-TEST(a_move_names_the_needs_of_its_services_and_the_rest_of_their_project)
+TEST(a_move_names_the_needs_of_its_services)
 {
 	const struct fake_answer *answers =
 		ANSWERS(ALWAYS("POST", "{'NodeID':'n3','Host':'h3','From':'h2'}"),
@@ -164,8 +186,7 @@ TEST(a_move_names_the_needs_of_its_services_and_the_rest_of_their_project)
 	run_fake(volume_commands, "move data h3", answers);
 	expect_end(0, "data\n",
 		   LIFTED "data: is on h3. Old data remains on h2: 'swarmbox volume prune' "
-			  "deletes it\nproject shop has its home on h3: 'swarmbox service "
-			  "rebalance shop_a shop_c' brings the rest of it there\n");
+			  "deletes it\n");
 	run_fake(volume_commands, "move -q data h3", answers);
 	expect_end(0, "data\n", LIFTED);
 	run_fake(volume_commands, "move -d data h3", answers);

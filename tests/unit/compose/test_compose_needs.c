@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "applets/compose/record/homes.h"
+#include "applets/compose/steps/copy_news.h"
 #include "applets/compose/record/record.h"
 #include "applets/stack/changes.h"
 #include "cli_fake.h"
@@ -423,7 +424,7 @@ static void check_told(int is_alone, int is_first, const char *said)
 		.body = quotes(&d.f.arena, arena_printf(&d.f.arena, "[{},%s,%s]", one, one))
 	};
 	d.host.is_alone = is_alone;
-	homes_tell(&d.p, &d.host, is_first);
+	homes_tell(&(struct record){ &d.p, .host = &d.host }, is_first);
 	CHECK_STR(buf_str(&d.f.err), said);
 	cli_fake_done(&d.f);
 }
@@ -435,6 +436,38 @@ TEST(up_names_the_home_once_and_parted_neighbours_each_time)
 	check_told(0, 1,
 		   "warning: apart\np lives on h2: why. To use further hosts, give a service "
 		   "replicas or deploy.placement\n");
+}
+
+static void check_room_told(const char *free_bytes, const char *said)
+{
+	struct deploying d;
+
+	begin_deploying(&d, A("deploy: {labels: {swarmbox.copy: 10s}}"), "[]");
+	struct arena *a = &d.f.arena;
+	const char *db = arena_printf(a,
+				      "{'Name':'db','Bytes':2000000,'Peer':'h2',"
+				      "'PeerFreeBytes':%s}",
+				      free_bytes);
+	const char *files = "{'Name':'files','Bytes':3000000,'Peer':'h2'}";
+
+	d.answers[0] = (struct fake_answer){
+		"GET /swarm/projects/p/copy", 200,
+		.body = quotes(a, arena_printf(a, "{'HasData':true,'Parts':[%s,%s]}", db, files))
+	};
+	copy_news_tell(&d.p);
+	CHECK_STR(buf_str(&d.f.err), said);
+	cli_fake_done(&d.f);
+}
+
+#define COPYING "Copying to h2 from now on: db (2.0MB), files (3.0MB)\n"
+
+TEST(up_warns_if_all_parts_of_a_copy_together_exceed_the_peers_room)
+{
+	check_room_told("5000000", COPYING);
+	check_room_told("4000000", COPYING
+			"warning: the copy of p needs 5.0MB, "
+			"and h2 has only 4.0MB free: "
+			"make room there, or name a mount in the label swarmbox.copy.exclude\n");
 }
 
 TEST(a_dry_run_does_not_list_the_needs)

@@ -63,6 +63,8 @@ int affinity_has_waited(struct service_pass *sc);
 void affinity_note_assigned(struct pass *turn, struct task *t);
 /* Sets needed_host and follows_home of a new task, or of a running task of the present spec. */
 void affinity_mark(struct pass *turn, struct task *t);
+/* Returns the id of the home of the project with that name, or NULL. */
+const char *affinity_find_home(struct pass *turn, const char *project);
 /* Returns the id of the host that the service needs, and leaves only after a command; or NULL. */
 const char *affinity_held_on(struct pass *turn, const struct service *s);
 /* Returns 1 if that, or a neighbour's such need, holds a service without data on this node. */
@@ -90,6 +92,8 @@ void affinity_wake(struct pass *turn, struct work_queue *queue);
 /* What users read. Each text may be NULL, except `hold`. */
 struct affinity_report {
 	const char *home_id, *home_reason;
+	const char *first_reason; /* what has chosen the home of a project that has just begun */
+	const char *runs_on; /* id of the node where a single service runs */
 	const char *hold; /* what decides the service's node, with the key and its value */
 	const char *way_out;
 	const char *host_need, *needed_id; /* a need that is not data, and the node that meets it */

@@ -88,19 +88,21 @@ static int is_drained(const struct node *n)
 	return n && n->spec.availability == AVAILABILITY_DRAIN && n->status.state == NODE_READY;
 }
 
-/* Returns 1, and fills in the nodes, if a drain sends this part to its peer. */
-static int find_drain(const struct state *s, const struct volume *v, struct departure *d)
+/* Returns 1, and fills in the nodes, if a drain of its home would send this part to its peer. */
+static int find_peer(const struct state *s, const struct volume *v, struct departure *d)
 {
-	const char *home_id = volume_home(v)->node_id;
-
-	if (v->arrival) {
-		*d = (struct departure){ .to = home_id, .from = v->arrival->from };
-		return is_drained(state_node(s, d->from));
-	}
 	if (!v->copy || (v->move && !v->move->is_automatic))
 		return 0;
-	*d = (struct departure){ .to = v->copy->peer, .from = home_id };
-	return is_drained(state_node(s, d->from)) && bound_is_open(state_node(s, d->to));
+	*d = (struct departure){ .to = v->copy->peer, .from = volume_home(v)->node_id };
+	return bound_is_open(state_node(s, d->to));
+}
+
+/* The same if a drain does so. */
+static int find_drain(const struct state *s, const struct volume *v, struct departure *d)
+{
+	if (v->arrival)
+		*d = (struct departure){ .to = volume_home(v)->node_id, .from = v->arrival->from };
+	return (v->arrival || find_peer(s, v, d)) && is_drained(state_node(s, d->from));
 }
 
 /* Returns 1, and fills in the nodes, if the service's group runs away from the home. */
@@ -168,7 +170,7 @@ static void note_failed_successor(struct pass *turn, struct departure *d, const 
 		     from_ns);
 }
 
-/* Returns 1 if t has a successor on the target: a prepared one, or one that starts first. */
+/* Returns 1 if t has a successor on the target: a prepared task, or a task that starts first. */
 static int judge_successors(struct pass *turn, struct departure *d, const struct task *t)
 {
 	struct state_tasks it;
@@ -292,4 +294,29 @@ const struct departure *departure_of_service(struct pass *turn, const struct ser
 	const struct departure *d = departure_of_project(turn, project_data_of_service(turn, s));
 
 	return d && goes_along(turn, d, residents_find(turn, s)) ? d : NULL;
+}
+
+const struct departure *departure_foresee(struct pass *turn, struct project_data *data,
+					  const char *from)
+{
+	const struct departure *present = departure_of_project(turn, data);
+
+	if (!data || (present && !present->is_return))
+		return present;
+	struct departure *d = arena_new(turn->arena, sizeof(*d));
+
+	for (uint32_t i = 0; i < data->part_count; i++) {
+		if (project_data_is_in_set(data, &data->parts[i]) &&
+		    find_peer(turn->state, data->parts[i].volume, d) &&
+		    is_same_node(d->from, from)) {
+			judge_departure(turn, data, d);
+			return d;
+		}
+	}
+	return NULL;
+}
+
+int departure_includes(struct pass *turn, const struct departure *d, const struct service *s)
+{
+	return goes_along(turn, d, residents_find(turn, s));
 }

@@ -62,11 +62,36 @@ const char *departure_explain_wait(struct pass *turn, const struct departure *d,
 				   const struct task *t);
 
 /* For a project that does not move yet: */
-/* Returns why it cannot go to that node, with the way out; or NULL. */
+/* Returns why it cannot go to that node, with the way out; or NULL. emptied: a node that the other
+ * projects are leaving, too; or NULL. */
 const char *departure_find_obstacle(struct pass *turn, const struct project_data *data,
-				    const char *to);
+				    const char *to, const char *emptied);
+/* Returns 1 if a move to that node takes the service along. */
+int departure_takes_service(struct pass *turn, const struct service *s, const char *to);
 /* Returns 1 if a move to that node takes the part along. */
 int departure_takes_part(struct pass *turn, const struct project_part *part, const char *to);
+
+/* For a node that is about to be drained: */
+/* Returns the departure that this would bring, or that is under way; or NULL. data may be NULL. */
+const struct departure *departure_foresee(struct pass *turn, struct project_data *data,
+					  const char *from);
+/* Returns 1 if the service goes along with d. */
+int departure_includes(struct pass *turn, const struct departure *d, const struct service *s);
+
+enum departure_tie {
+	DEPARTURE_UNTIED, /* the project needs no move to leave the node */
+	DEPARTURE_LEADS,
+	DEPARTURE_FOLLOWS, /* another project on the node must get its new host first */
+};
+
+enum departure_tie departure_find_tie(struct pass *turn, const struct project_data *data,
+				      const char *node_id);
+/* Returns the id of the home, or of a move's target, if that takes tasks; else NULL. A part that is
+ * elsewhere belongs there. */
+const char *departure_find_only_target(struct pass *turn, const struct project_data *data);
+/* Returns the id of the node where another project's service with the engine's socket expects the
+ * project; or NULL. */
+const char *departure_find_watcher(struct pass *turn, const struct project_data *data);
 
 /* What a failover of a copied project would leave on its home. */
 struct departure_gap {

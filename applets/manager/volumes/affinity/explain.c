@@ -11,19 +11,38 @@ static const char *hold_of_host(struct pass *turn, const struct resident *r, con
 /* No data can move away from a node that is down. */
 static const char *advise_lifting(struct pass *turn, const char *node_id)
 {
+	const struct node *n = state_node(turn->state, node_id);
 	const char *host = bound_node_name(turn->state, node_id);
 
-	if (!bound_is_up(turn->state, node_id))
-		return arena_printf(turn->arena, "give the node up with 'swarmbox node rm %s'",
-				    host);
-	return arena_printf(turn->arena, "drain %s with --move-volumes", host);
+	if (bound_is_up(turn->state, node_id))
+		return arena_printf(turn->arena, "drain %s with --move-volumes", host);
+	if (n && n->spec.role == ROLE_MANAGER)
+		return arena_printf(turn->arena,
+				    "give the node up with 'swarmbox node demote %s' and 'swarmbox "
+				    "node rm %s'",
+				    host, host);
+	return arena_printf(turn->arena, "give the node up with 'swarmbox node rm %s'", host);
 }
 
-static const char *way_out_of_host(struct pass *turn, const char *node_id)
+static int can_project_move(struct pass *turn, const struct resident *r)
 {
-	return arena_printf(turn->arena,
-			    "if it can run elsewhere, %s, or give it a placement constraint",
-			    advise_lifting(turn, node_id));
+	const struct project_data *data = project_data_find(turn, r->project);
+
+	for (uint32_t i = 0; data && i < data->part_count; i++) {
+		if (bound_is_lost(turn->state, volume_home(data->parts[i].volume)))
+			return 0;
+	}
+	return data && !data->is_too_large;
+}
+
+static const char *way_out_of_host(struct pass *turn, const struct resident *r, const char *node_id)
+{
+	return arena_printf(turn->arena, "if it can run elsewhere, %s, or " EXPLAIN_CONSTRAINT,
+			    can_project_move(turn, r) ?
+				    arena_printf(turn->arena,
+						 "run 'swarmbox compose -p %s move NODE'",
+						 r->project) :
+				    advise_lifting(turn, node_id));
 }
 
 static const char *hold_of_neighbour(struct pass *turn, const struct resident *r,
@@ -48,8 +67,8 @@ static const char *way_out_of_data(struct pass *turn, const struct resident *r, 
 		members[count] = (struct volume *)(uintptr_t)state_volume(s, names.items[i]);
 		count += members[count] != NULL;
 	}
-	return volume_advise_move(turn->arena, members, count,
-				  v ? v : &(struct volume){ .name = name }, to);
+	return project_data_advise_move(turn, members, count,
+					v ? v : &(struct volume){ .name = name }, to);
 }
 
 static const char *way_out_of_neighbour(struct pass *turn, const struct resident *other)
@@ -66,7 +85,7 @@ const char *explain_host(struct pass *turn, const struct resident *r, const char
 			 const char *what)
 {
 	return arena_printf(turn->arena, "%s: %s; %s", hold_of_host(turn, r, node_id), what,
-			    way_out_of_host(turn, node_id));
+			    way_out_of_host(turn, r, node_id));
 }
 
 const char *explain_neighbour(struct pass *turn, const struct resident *r,
@@ -117,17 +136,24 @@ const char *affinity_explain_wait(struct pass *turn, const struct task *t, const
 	return why;
 }
 
+/* Returns the mount as in a compose file, with its key. */
+static const char *quote_mount(struct arena *a, const struct mounted *m)
+{
+	const char *source = kept_path(m->name) ? kept_path(m->name) : m->name;
+
+	return arena_printf(a, "\"volumes: %s%s%s\"", source, m->mount->target ? ":" : "",
+			    m->mount->target ? m->mount->target : "");
+}
+
 static const char *hold_of_data(struct pass *turn, const struct resident *r)
 {
-	const struct mounted *m = r->volumes.items;
 	struct arena *a = turn->arena;
-	const char *line = kept_path(m->name) ? kept_path(m->name) : m->name, *where = "";
+	const char *where = "";
 
-	if (m->mount->target)
-		line = arena_printf(a, "%s:%s", line, m->mount->target);
 	if (r->data_id)
 		where = arena_printf(a, " on %s", bound_node_name(turn->state, r->data_id));
-	return arena_printf(a, "it stays with its data%s for \"volumes: %s\"", where, line);
+	return arena_printf(a, "it stays with its data%s for %s", where,
+			    quote_mount(a, r->volumes.items));
 }
 
 static const char *describe_free(struct pass *turn, const struct resident *r)
@@ -156,7 +182,7 @@ static void report_hold(struct pass *turn, struct resident *r, struct affinity_r
 		out->way_out = way_out_of_data(turn, r, "NODE");
 	} else if (pin) {
 		out->hold = hold_of_host(turn, r, pin);
-		out->way_out = way_out_of_host(turn, pin);
+		out->way_out = way_out_of_host(turn, r, pin);
 	} else if (other) {
 		out->hold = hold_of_neighbour(turn, r, other);
 		out->way_out = way_out_of_neighbour(turn, other);
@@ -164,6 +190,126 @@ static void report_hold(struct pass *turn, struct resident *r, struct affinity_r
 		out->hold = describe_free(turn, r);
 	}
 }
+
+const char *explain_hold(struct pass *turn, const struct resident *r)
+{
+	if (r->volumes.count)
+		return arena_printf(turn->arena, "%s has data in %s", r->service->spec.name,
+				    quote_mount(turn->arena, r->volumes.items));
+	if (r->has_loose_data)
+		return arena_printf(turn->arena, "%s has a volume on its host",
+				    r->service->spec.name);
+	return arena_printf(turn->arena, "%s needs its host for \"%.200s\"", r->service->spec.name,
+			    r->host_need->text);
+}
+
+/* ---- the home ---- */
+
+/* r: a service that speaks for the home by that rule. */
+static const char *describe_rule(struct pass *turn, const struct resident *r, enum home_rule rule)
+{
+	struct arena *a = turn->arena;
+	const char *name = r->service->spec.name;
+
+	switch (rule) {
+	case HOME_MOVE:
+		return "the project is moving there";
+	case HOME_DATA:
+		return arena_printf(a, "%s has its data there, in %s", name,
+				    quote_mount(a, r->volumes.items));
+	case HOME_NEED:
+		return arena_printf(a, "%s needs that host for \"%.200s\"", name,
+				    r->host_need->text);
+	case HOME_CHOICE:
+		return "a command has chosen it";
+	case HOME_ORIGIN:
+		return arena_printf(a,
+				    "you have deployed to it, and %s needs its host for \"%.200s\"",
+				    name, r->host_need->text);
+	case HOME_WATCHER:
+		return arena_printf(
+			a, "%s has the engine's socket there, and shares a network with %s",
+			home_find_watcher(turn, r)->service->spec.name, name);
+	case HOME_ADDRESS:
+		return arena_printf(a, "you have deployed to it, and %s has a fixed address", name);
+	case HOME_SOURCE:
+		return arena_printf(a, "it has the originals of the read-only files of %s", name);
+	case HOME_SITE:
+	case HOME_PEER:
+	case HOME_RULES:
+		break;
+	}
+	return "the project runs there, and needs nothing of a host";
+}
+
+/* Returns a service of r's project that speaks for the home by that rule, or NULL. */
+static const struct resident *find_voter(struct pass *turn, const struct resident *r,
+					 enum home_rule rule)
+{
+	for (const struct resident *o = r->first; o < r->end; o++) {
+		if (is_same_node(home_vote(turn, o, rule), home_find(turn, r)->node_id))
+			return o;
+	}
+	return NULL;
+}
+
+/* Returns the mount of data that had its host before the service: a folder, or an older volume. */
+static const struct mounted *find_earlier_data(const struct state *s, const struct resident *r)
+{
+	for (uint32_t i = 0; i < r->volumes.count; i++) {
+		const struct mounted *m = LIST_AT(&r->volumes, struct mounted, i);
+		const struct volume *v = state_find(s, OBJECT_VOLUME, m->id);
+
+		if (kept_path(m->name) || (v && v->meta.created_at < r->service->meta.created_at))
+			return m;
+	}
+	return NULL;
+}
+
+/* New volumes and running tasks hold a project, but have not chosen its host. */
+static const char *explain_first_home(struct pass *turn, const struct resident *r)
+{
+	static const enum home_rule rules[] = { HOME_ORIGIN, HOME_WATCHER, HOME_ADDRESS,
+						HOME_SOURCE };
+	const char *home_id = home_find(turn, r)->node_id;
+	const struct resident *voter = find_voter(turn, r, HOME_CHOICE);
+
+	if (voter)
+		return describe_rule(turn, voter, HOME_CHOICE);
+	for (const struct resident *o = r->first; o < r->end; o++) {
+		const struct mounted *m = find_earlier_data(turn->state, o);
+
+		if (m && is_same_node(o->data_id, home_id))
+			return arena_printf(turn->arena, "%s has its %s there, for %s",
+					    o->service->spec.name,
+					    kept_path(m->name) ? "folder" : "data",
+					    quote_mount(turn->arena, m));
+	}
+	for (size_t i = 0; i < sizeof(rules) / sizeof(*rules); i++) {
+		voter = find_voter(turn, r, rules[i]);
+		if (voter)
+			return describe_rule(turn, voter, rules[i]);
+	}
+	voter = find_voter(turn, r, HOME_DATA);
+	if (voter && project_data_is_placed(turn, voter->service))
+		return arena_printf(turn->arena, "it meets the constraints of %s, which has data",
+				    voter->service->spec.name);
+	return "no host that fits had fewer tasks";
+}
+
+static void report_home(struct pass *turn, const struct resident *r, struct affinity_report *out)
+{
+	const struct project_home *home = home_find(turn, r);
+	const struct resident *voter = home->node_id ? find_voter(turn, r, home->rule) : NULL;
+
+	out->home_id = home->node_id;
+	if (!voter)
+		return;
+	out->home_reason = describe_rule(turn, voter, home->rule);
+	out->first_reason = explain_first_home(turn, r);
+}
+
+/* ---- the reports ---- */
 
 /* Returns the service's oldest task that runs, or NULL. */
 static const struct task *find_running_task(const struct state *state, const struct service *s)
@@ -207,13 +353,15 @@ int affinity_report(struct pass *turn, const struct service *s, struct affinity_
 	const struct project_home *home = home_find(turn, r);
 	const struct task *t = find_running_task(turn->state, s);
 
-	*out = (struct affinity_report){ home->node_id, home->reason, .is_single = r->is_single };
+	*out = (struct affinity_report){ .is_single = r->is_single };
+	report_home(turn, r, out);
 	report_hold(turn, r, out);
 	out->has_neighbours = neighbours_find(turn, r)->count > 1;
 	if (residents_needs_host(r)) {
 		out->host_need = r->host_need->text;
 		out->needed_id = state_node(turn->state, r->needed_id) ? r->needed_id : NULL;
 	}
+	out->runs_on = t && r->is_single ? t->node_id : NULL;
 	out->is_away = t && is_same_node(affinity_destination(turn, t, 1), home->node_id);
 	out->left_behind = find_left_behind(turn, r);
 	if (out->left_behind) {

@@ -4,9 +4,10 @@
  * must give the same node after such a move, and no two projects may follow each other. */
 #include "applets/manager/pass/service_pass.h"
 #include "applets/manager/volumes/affinity/private.h"
+#include "model/interface.h"
 
 /* Each returns the node that one service speaks for, or NULL. */
-typedef const char *home_vote(struct pass *turn, const struct resident *r);
+typedef const char *vote_function(struct pass *turn, const struct resident *r);
 
 static const char *vote_by_move(struct pass *turn, const struct resident *r)
 {
@@ -45,17 +46,31 @@ static const char *vote_by_choice(struct pass *turn, const struct resident *r)
 	return is_there || !is_elsewhere ? move->to : NULL;
 }
 
-static const char *vote_by_origin(struct pass *turn, const struct resident *r)
+/* Returns the host that the service was first deployed to, if that can take it; else NULL. */
+static const char *find_origin(struct pass *turn, const struct resident *r)
 {
 	const char *origin = settings_of_service(&r->service->spec).origin;
 
-	if (!residents_needs_host(r) || !bound_is_open(state_node(turn->state, origin)))
-		return NULL;
-	return residents_fit(turn, r, origin) ? origin : NULL;
+	return bound_is_open(state_node(turn->state, origin)) && residents_fit(turn, r, origin) ?
+		       origin :
+		       NULL;
+}
+
+static const char *vote_by_origin(struct pass *turn, const struct resident *r)
+{
+	return residents_needs_host(r) ? find_origin(turn, r) : NULL;
+}
+
+/* Programs of that host may use the address, and reach it only there. */
+static const char *vote_by_address(struct pass *turn, const struct resident *r)
+{
+	return r->is_single && interface_is_fixed(&r->service->spec.task_template) ?
+		       find_origin(turn, r) :
+		       NULL;
 }
 
 /* Only an older watcher than the project's own counts. */
-static const char *vote_by_watcher(struct pass *turn, const struct resident *r)
+const struct resident *home_find_watcher(struct pass *turn, const struct resident *r)
 {
 	const struct residents *x = residents_all(turn);
 	const struct resident *found = NULL;
@@ -75,7 +90,14 @@ static const char *vote_by_watcher(struct pass *turn, const struct resident *r)
 		found = w;
 		oldest_ns = w->service->meta.created_at;
 	}
-	return found ? neighbours_place(turn->state, found) : NULL;
+	return found;
+}
+
+static const char *vote_by_watcher(struct pass *turn, const struct resident *r)
+{
+	const struct resident *watcher = home_find_watcher(turn, r);
+
+	return watcher ? neighbours_place(turn->state, watcher) : NULL;
 }
 
 static const char *vote_by_site(struct pass *turn, const struct resident *r)
@@ -103,7 +125,7 @@ static const char *vote_by_peer(struct pass *turn, const struct resident *r)
 
 /* Returns the node with the most votes, an open one first; or NULL. Of equal nodes, that with more
  * of the project's tasks wins. */
-static const char *count_votes(struct pass *turn, const struct resident *r, home_vote *vote)
+static const char *count_votes(struct pass *turn, const struct resident *r, vote_function *vote)
 {
 	const uint32_t count = (uint32_t)(r->end - r->first);
 	const char **votes = arena_array(turn->arena, count, sizeof(*votes));
@@ -131,21 +153,21 @@ static const char *count_votes(struct pass *turn, const struct resident *r, home
 }
 
 static const struct {
-	home_vote *vote;
-	const char *reason; /* NULL: it gives only a refuge */
+	vote_function *vote;
 	int gathers; /* 0: it only chooses a first host */
-} home_rules[] = {
-	{ vote_by_move, "the project is moving there", 1 },
-	{ vote_by_data, "it has the project's data", 1 },
-	{ vote_by_peer, NULL, 0 },
-	{ vote_by_need, "a service needs that host", 1 },
-	{ vote_by_choice, "you have chosen it", 1 },
-	{ vote_by_origin, "a service needs the host that you have deployed to", 0 },
-	{ vote_by_watcher, "a service with the engine's socket shares the project's network there",
-	  1 },
-	{ vote_by_site, "the project runs there, and needs nothing of a host", 1 },
-	{ vote_by_source, "it has the originals of the project's files", 0 },
+} home_rules[HOME_RULES] = {
+	[HOME_MOVE] = { vote_by_move, 1 },	 [HOME_DATA] = { vote_by_data, 1 },
+	[HOME_PEER] = { vote_by_peer, 0 },	 [HOME_NEED] = { vote_by_need, 1 },
+	[HOME_CHOICE] = { vote_by_choice, 1 },	 [HOME_ORIGIN] = { vote_by_origin, 0 },
+	[HOME_WATCHER] = { vote_by_watcher, 1 }, [HOME_SITE] = { vote_by_site, 1 },
+	[HOME_ADDRESS] = { vote_by_address, 0 }, [HOME_SOURCE] = { vote_by_source, 0 },
 };
+
+const char *home_vote(struct pass *turn, const struct resident *r, enum home_rule rule)
+{
+	(void)home_find(turn, r); /* the votes read the study of the whole project */
+	return r->is_one_off ? NULL : home_rules[rule].vote(turn, r);
+}
 
 const struct project_home *home_find(struct pass *turn, const struct resident *r)
 {
@@ -155,14 +177,14 @@ const struct project_home *home_find(struct pass *turn, const struct resident *r
 
 	for (struct resident *one = r->first; one < r->end; one++)
 		(void)residents_study(turn, one); /* the votes read the results */
-	for (size_t i = 0; i < sizeof(home_rules) / sizeof(*home_rules) && !home->refuge_id; i++) {
+	for (enum home_rule i = 0; i < HOME_RULES && !home->refuge_id; i++) {
 		const char *node_id = count_votes(turn, r, home_rules[i].vote);
 
-		if (!home->node_id && node_id && home_rules[i].reason) {
+		if (!home->node_id && node_id && i != HOME_PEER) {
 			home->node_id = node_id;
-			home->reason = home_rules[i].reason;
-			home->is_firm = home_rules[i].vote != vote_by_site;
-			home->has_data = home_rules[i].vote == vote_by_data;
+			home->rule = i;
+			home->is_firm = i != HOME_SITE;
+			home->has_data = i == HOME_DATA;
 			home->gathers =
 				home_rules[i].gathers && project_data_find(turn, r->project);
 		}
@@ -170,6 +192,17 @@ const struct project_home *home_find(struct pass *turn, const struct resident *r
 			home->refuge_id = node_id;
 	}
 	return home;
+}
+
+const char *affinity_find_home(struct pass *turn, const char *project)
+{
+	const struct residents *x = residents_all(turn);
+
+	for (uint32_t i = 0; i < x->count; i++) {
+		if (strcmp(x->all[i].project, project) == 0)
+			return home_find(turn, &x->all[i])->node_id;
+	}
+	return NULL;
 }
 
 /* Other projects follow a watcher, so the oldest watcher must follow none of them. */

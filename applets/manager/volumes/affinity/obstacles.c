@@ -39,28 +39,37 @@ static const char *explain_unfit(struct pass *turn, const struct resident *r, co
 			    bound_node_name(turn->state, to), why);
 }
 
-/* Data of the same rank is one set, and goes along. Any other leading neighbour stays. */
-static const char *find_foreign_lead(struct pass *turn, const struct project_data *data,
-				     struct resident *r, const char *to)
+/* Returns the neighbour in another project whose place r must have, or NULL. Data of the same rank
+ * is one set, and goes along. */
+static const struct resident *find_foreign_lead(struct pass *turn, const struct project_data *data,
+						struct resident *r)
 {
 	struct resident *lead = residents_find(
 		turn, neighbours_lead(turn, r) ? neighbours_lead(turn, r)->service : NULL);
 
-	if (!lead || strings_have(&data->names, lead->project))
+	if (!lead || strings_have(&data->names, lead->project) ||
+	    !neighbours_is_fixed(turn->state, lead))
 		return NULL;
-	if (!neighbours_is_fixed(turn->state, lead) ||
-	    is_same_node(neighbours_place(turn->state, lead), to))
-		return NULL;
-	if (r->volumes.count && ranks_of_data(turn, lead) == ranks_of_data(turn, r))
+	return r->volumes.count && ranks_of_data(turn, lead) == ranks_of_data(turn, r) ? NULL :
+											 lead;
+}
+
+/* lead may be NULL. */
+static const char *explain_lead(struct pass *turn, const struct resident *r,
+				const struct resident *lead, const char *to, const char *emptied)
+{
+	const char *place = lead ? neighbours_place(turn->state, lead) : NULL;
+
+	if (!lead || is_same_node(place, to) || is_same_node(place, emptied))
 		return NULL;
 	return arena_printf(
 		turn->arena, "service %s shares \"%.200s\" with %s on %s: first move project %s",
 		r->service->spec.name, neighbours_reason(r, lead)->text, lead->service->spec.name,
-		bound_node_name(turn->state, neighbours_place(turn->state, lead)), lead->project);
+		bound_node_name(turn->state, place), lead->project);
 }
 
 const char *departure_find_obstacle(struct pass *turn, const struct project_data *data,
-				    const char *to)
+				    const char *to, const char *emptied)
 {
 	const char *why = NULL;
 
@@ -74,7 +83,7 @@ const char *departure_find_obstacle(struct pass *turn, const struct project_data
 		if (!must_leave_with_project(turn, r, find_home_id(turn, data->services[i])))
 			continue;
 		if (residents_fit(turn, r, to))
-			why = find_foreign_lead(turn, data, r, to);
+			why = explain_lead(turn, r, find_foreign_lead(turn, data, r), to, emptied);
 		else if (!is_same_node(neighbours_place(turn->state, r), to))
 			why = arena_printf(turn->arena, "%s; change that, or choose another node",
 					   explain_unfit(turn, r, to));
@@ -102,6 +111,73 @@ int departure_takes_part(struct pass *turn, const struct project_part *part, con
 		return 0;
 	return departure_is_with_home(turn, r) ||
 	       is_same_node(node_id, find_home_id(turn, part->user));
+}
+
+int departure_takes_service(struct pass *turn, const struct service *s, const char *to)
+{
+	const struct resident *r = residents_find(turn, s);
+	struct state_tasks it;
+
+	if (!r || r->is_one_off || !residents_fit(turn, r, to))
+		return 0;
+	const char *place = neighbours_place(turn->state, r);
+
+	if (!departure_is_with_home(turn, r))
+		return r->volumes.count && !is_same_node(place, to) &&
+		       is_same_node(place, find_home_id(turn, s));
+	for (const struct task *t = state_service_tasks(turn->state, s->meta.id, &it); t;
+	     t = state_tasks_next(&it)) {
+		if (task_is_active(t) && !is_same_node(t->node_id, to))
+			return 1;
+	}
+	return place && !is_same_node(place, to);
+}
+
+/* ---- a node that is emptied ---- */
+
+const char *departure_find_watcher(struct pass *turn, const struct project_data *data)
+{
+	const char *node_id = NULL;
+
+	for (uint32_t i = 0; i < data->service_count && !node_id; i++)
+		node_id = home_vote(turn, residents_find(turn, data->services[i]), HOME_WATCHER);
+	return node_id;
+}
+
+enum departure_tie departure_find_tie(struct pass *turn, const struct project_data *data,
+				      const char *node_id)
+{
+	int follows = is_same_node(departure_find_watcher(turn, data), node_id), is_tied = 0;
+
+	for (uint32_t i = 0; i < data->service_count; i++) {
+		struct resident *r = residents_find(turn, data->services[i]);
+
+		if (!must_leave_with_project(turn, r, node_id))
+			continue;
+		const struct resident *lead = find_foreign_lead(turn, data, r);
+
+		follows |= lead && is_same_node(neighbours_place(turn->state, lead), node_id);
+		is_tied |=
+			(departure_is_with_home(turn, r) && neighbours_is_fixed(turn->state, r)) ||
+			is_same_node(home_find(turn, r)->node_id, node_id);
+	}
+	if (!is_tied)
+		return DEPARTURE_UNTIED;
+	if (!follows)
+		return DEPARTURE_LEADS;
+	/* Without data or needs, it follows by itself. */
+	for (uint32_t i = 0; i < data->service_count; i++) {
+		if (neighbours_is_fixed(turn->state, residents_find(turn, data->services[i])))
+			return DEPARTURE_FOLLOWS;
+	}
+	return DEPARTURE_UNTIED;
+}
+
+const char *departure_find_only_target(struct pass *turn, const struct project_data *data)
+{
+	const char *home_id = find_home_id(turn, data->services[0]);
+
+	return bound_is_open(state_node(turn->state, home_id)) ? home_id : NULL;
 }
 
 /* ---- a failover or a drain, which only a copy follows ---- */

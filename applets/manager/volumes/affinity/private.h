@@ -11,9 +11,24 @@
 #include "model/affinity.h"
 #include "model/settings.h"
 
+/* What may choose a project's home. The first that names a node does. */
+enum home_rule {
+	HOME_MOVE,
+	HOME_DATA,
+	HOME_PEER, /* gives only a refuge */
+	HOME_NEED,
+	HOME_CHOICE,
+	HOME_ORIGIN,
+	HOME_WATCHER,
+	HOME_SITE,
+	HOME_ADDRESS,
+	HOME_SOURCE,
+	HOME_RULES,
+};
+
 struct project_home {
 	const char *node_id; /* NULL: the project has none yet. The node may be closed */
-	const char *reason;
+	enum home_rule rule; /* that has chosen it */
 	const char *refuge_id; /* an open node for its services while that is closed; or NULL */
 	int is_firm; /* it does not depend on where the services happen to run */
 	int has_data; /* it is the host of the project's data */
@@ -104,6 +119,10 @@ const char *residents_locate(const struct state *s, const struct list *volumes, 
 /* ---- home.c ---- */
 
 const struct project_home *home_find(struct pass *turn, const struct resident *r);
+/* Returns the id of the node that one service speaks for by that rule, or NULL. */
+const char *home_vote(struct pass *turn, const struct resident *r, enum home_rule rule);
+/* Returns the service with the engine's socket that r follows by HOME_WATCHER, or NULL. */
+const struct resident *home_find_watcher(struct pass *turn, const struct resident *r);
 /* Returns the one home that counts for neighbours of several projects. */
 const struct project_home *home_of_party(struct pass *turn, const struct party *p);
 /* Lets home_find judge the project again. */
@@ -153,10 +172,12 @@ const struct affinity_need *neighbours_reason(const struct resident *r,
 /* ---- explain.c ---- */
 
 /* How a service that does not really need its host gets free of it. */
-#define EXPLAIN_ANY_HOST \
-	"if it can run elsewhere, give it a constraint that all nodes meet, such as " \
-	"node.platform.os==linux"
+#define EXPLAIN_CONSTRAINT \
+	"give it a constraint that all nodes meet, such as node.platform.os==linux"
+#define EXPLAIN_ANY_HOST "if it can run elsewhere, " EXPLAIN_CONSTRAINT
 
+/* Returns a clause with the service's name, and its data or else its need. r has either. */
+const char *explain_hold(struct pass *turn, const struct resident *r);
 /* Return why a task waits for that host, or for that neighbour's. what: the obstacle there. */
 const char *explain_host(struct pass *turn, const struct resident *r, const char *node_id,
 			 const char *what);

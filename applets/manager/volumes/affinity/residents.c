@@ -201,7 +201,7 @@ static int is_of_failed_move(const struct project_move *move, const struct task 
 {
 	if (!move || move->state != PROJECT_NOT_MOVED || t->meta.created_at > move->at)
 		return 0;
-	if (!t->replaces && t->node_id)
+	if (!t->replaces && t->node_id && t->running_at)
 		return 0;
 	return is_same_node(t->node_id, move->to) || is_same_node(t->needed_host, move->to);
 }

@@ -334,3 +334,32 @@ int project_data_is_in_set(const struct project_data *data, const struct project
 		return 1;
 	return data->move && is_part_moving(data, part);
 }
+
+/* ---- a move ---- */
+
+const struct project_data *project_data_moving_with(struct pass *turn, const struct volume *v)
+{
+	const struct project_data *data = project_data_of_volume(turn, v);
+
+	if (!data || data->is_too_large)
+		return NULL;
+	const struct project_part *part = project_data_part(data, v->name);
+
+	if (data->move && project_data_is_in_set(data, part))
+		return data;
+	return project_data_is_placed(turn, part->user) ? NULL : data;
+}
+
+const char *project_data_advise_move(struct pass *turn, struct volume *const *members,
+				     uint32_t count, const struct volume *v, const char *to)
+{
+	const struct project_data *data = project_data_moving_with(turn, v);
+	int is_fixed = volume_fixed_kind(v) != NULL;
+
+	for (uint32_t i = 0; i < count; i++)
+		is_fixed |= volume_fixed_kind(members[i]) != NULL;
+	if (!data || is_fixed)
+		return volume_advise_move(turn->arena, members, count, v, to);
+	return arena_printf(turn->arena, "run 'swarmbox compose -p %s move %s'",
+			    data->names.items[0], to);
+}

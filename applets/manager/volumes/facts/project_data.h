@@ -28,7 +28,7 @@ enum part_kind { PART_COPIED, PART_EXCLUDED, PART_OUTSIDE, PART_FIXED, PART_PLAC
 /* A volume, folder or tie that has a home. */
 struct project_part {
 	const struct volume *volume;
-	const struct service *user; /* one that mounts it; if possible, without a constraint */
+	const struct service *user; /* mounts it; if possible, without a constraint */
 	enum part_kind kind;
 };
 
@@ -40,7 +40,7 @@ struct project_data {
 	uint32_t part_count;
 	int is_copied; /* a service asks for copies */
 	int is_too_large; /* it has more parts than a set can have, so they stay single */
-	const struct project_move *move; /* the one that is under way, or NULL */
+	const struct project_move *move; /* the move under way, or NULL */
 	struct departure *departure; /* private to ../affinity/departure.c */
 	struct project_data *next; /* private */
 };
@@ -59,4 +59,10 @@ int project_data_is_placed(struct pass *turn, const struct service *s);
 int project_data_is_spared(const struct project_data *data, const struct project_part *part);
 /* Returns 1 if the part, which may be NULL, is in the one set of its host now. */
 int project_data_is_in_set(const struct project_data *data, const struct project_part *part);
+
+/* Returns the project that an operator's move of v takes along, or NULL. */
+const struct project_data *project_data_moving_with(struct pass *turn, const struct volume *v);
+/* Like volume_advise_move, but names the project's command if there is such a project. */
+const char *project_data_advise_move(struct pass *turn, struct volume *const *members,
+				     uint32_t count, const struct volume *v, const char *to);
 #endif

@@ -1,5 +1,6 @@
 /* What follows when the home is down, removed, or lacks the newest data. Implements the failover
  * part of private.h. The copies stay as they are meanwhile: they may be all that remains. */
+#include "applets/manager/volumes/set/failover.h"
 #include "applets/manager/state/group.h"
 #include "applets/manager/volumes/facts/users.h"
 #include "applets/manager/volumes/set/private.h"
@@ -40,9 +41,8 @@ static const char *find_peer_obstacle(const struct set_step *x, const struct nod
 	return NULL;
 }
 
-/* Returns why the copy lacks too many writes to be taken unasked, or NULL. */
-static const char *judge_age(const struct set_policy *policy, const struct volume_copy *copy,
-			     int64_t lost_at)
+const char *failover_judge_age(const struct set_policy *policy, const struct volume_copy *copy,
+			       int64_t lost_at)
 {
 	if (copy->is_final)
 		return NULL;
@@ -68,8 +68,8 @@ static const char *find_obstacle(const struct set_step *x, struct failover *f)
 	if (f->lacking)
 		return arena_printf(x->arena, "the copy on %s lacks volume %s", host,
 				    f->lacking->name);
-	if (judge_age(policy, f->copy, lost_at))
-		return judge_age(policy, f->copy, lost_at);
+	if (failover_judge_age(policy, f->copy, lost_at))
+		return failover_judge_age(policy, f->copy, lost_at);
 	if (home && !f->copy->is_final && x->wall_ns < time_after(lost_at, policy->wait_ns)) {
 		f->until_ns = time_after(lost_at, policy->wait_ns);
 		duration_format(f->until_ns - lost_at, wait);

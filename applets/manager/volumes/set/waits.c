@@ -1,5 +1,6 @@
 /* Why a task must wait for a volume, and what the operator can do. Implements the waits part of
  * private.h. A text names only commands that work for that kind of volume. */
+#include "applets/manager/volumes/facts/project_data.h"
 #include "applets/manager/volumes/facts/saved.h"
 #include "applets/manager/volumes/facts/vanished.h"
 #include "applets/manager/volumes/set/private.h"
@@ -150,7 +151,9 @@ static const char *explain_unfit(const struct set_step *x, const struct volume_s
 {
 	struct arena *a = x->arena;
 	const struct node *n = state_node(x->state, h->node_id);
-	const char *move = volume_advise_move(a, set->members, set->count, v, "NODE"), *why;
+	const char *move =
+		project_data_advise_move(x->event->turn, set->members, set->count, v, "NODE");
+	const char *why;
 
 	if (n->spec.availability != AVAILABILITY_ACTIVE)
 		why = arena_printf(
@@ -279,9 +282,9 @@ static const char *explain_apart(const struct set_step *x, const struct set_resu
 				     host, volume_argument(x->arena, found.barred->name), host);
 	return arena_printf(x->arena, MOUNTS_AWAITED "%s, but its volume %s is on %s: %s%s", host,
 			    moves->member->name, bound_host(x->state, moves->target), first,
-			    volume_advise_move(x->arena, moves->next->members, moves->next->count,
-					       moves->member,
-					       found.weight & UNFIT ? "NODE" : host));
+			    project_data_advise_move(x->event->turn, moves->next->members,
+						     moves->next->count, moves->member,
+						     found.weight & UNFIT ? "NODE" : host));
 }
 
 void waits_explain(struct set_step *x, const struct volume *v)

@@ -1,0 +1,87 @@
+/* Implements move.h. For a project without services, the same request would choose a first host. */
+#include "applets/compose/verbs/move.h"
+#include "applets/cli/placement_notes.h"
+#include "applets/compose/private.h"
+#include "applets/volume/relocation.h"
+
+static int cancel_move(const struct project *p)
+{
+	struct cli *cli = p->cli;
+	struct errmsg msg = { "" };
+
+	if (cli_send(cli, "POST", cli_path(cli->arena, "/swarm/projects/%s/move?cancel=1", p->name),
+		     SLICE(""), &msg) < 0)
+		return cli_failed(cli, &msg);
+	project_tell(p, "Project", p->name, "Move cancelled");
+	return 0;
+}
+
+static void print_list(const struct relocation *r, const char *member)
+{
+	const struct strings all = relocation_list(r, member);
+
+	for (uint32_t i = 0; i < all.count; i++)
+		cli_printf(r->cli, CLI_OUT, "%s%s%s",
+			   i ? ", " : arena_printf(r->cli->arena, "  %s: ", member), all.items[i],
+			   i + 1 == all.count ? "\n" : "");
+}
+
+static void print_trial(const struct relocation *r)
+{
+	struct cli *cli = r->cli;
+	const char *host = json_text(cli->arena, r->answer, "Host");
+
+	if (json_is_true(json_get(r->answer, "Unchanged"))) {
+		cli_printf(cli, CLI_OUT, "%s has nothing to move to %s\n", r->project, host);
+		return;
+	}
+	cli_printf(cli, CLI_OUT, "%s would move to %s\n", r->project, host);
+	print_list(r, "Services");
+	print_list(r, "Volumes");
+	relocation_warn(r);
+}
+
+static int move_to_node(const struct project *p, const char *node)
+{
+	struct cli *cli = p->cli;
+	const struct move_options *o = cli->options;
+	struct cli real = p->edge->plain; /* a trial is a POST that changes nothing */
+	struct relocation r = { &real, p->name, o->detach > 0, o->quiet > 0 || p->is_quiet, NULL };
+	struct errmsg msg = { "" };
+
+	if (relocation_ask(&r, RELOCATION_TRY, node, &msg) < 0)
+		return cli_failed(cli, &msg);
+	if (!json_is_true(json_get(r.answer, "Deployed")))
+		return cli_fail(cli,
+				"project %s has no services: see 'swarmbox compose ls'. For a new "
+				"one, run 'up --home %s'",
+				p->name, node);
+	r.cli = cli;
+	if (p->is_dry) {
+		print_trial(&r);
+		return 0;
+	}
+	const struct objects before =
+		r.detaches ? (struct objects){ 0 } : placement_notes_read(cli);
+
+	if (relocation_run(&r, node, &msg) < 0)
+		return cli_failed(cli, &msg);
+	const struct strings told = relocation_list(&r, "Services");
+
+	placement_notes_warn_left(cli, &before, &told);
+	return 0;
+}
+
+int move_project(struct cli *cli)
+{
+	const struct move_options *o = cli->options;
+	struct errmsg msg = { "" };
+	struct project p;
+
+	if (cli->arg_count != (o->cancel > 0 ? 0 : 1))
+		return cli_usage(cli,
+				 o->cancel > 0 ? "--cancel takes no node" : "the node is missing");
+	if (project_load(cli, PROJECT_NAME, &(struct strings){ 0 }, &p, &msg) < 0)
+		return cli_failed(cli, &msg);
+	return o->cancel > 0 ? cancel_move(&p) : move_to_node(&p, cli->args[0]);
+}

@@ -1,0 +1,380 @@
+/* Implements evacuation.h. A project moves as a whole. The volumes of a stack move one set after
+ * the other, so they only prefer a common target. */
+#include "applets/manager/api/evacuation.h"
+#include <stdlib.h>
+#include <string.h>
+#include "applets/manager/api/move_targets.h"
+#include "applets/manager/api/placement.h"
+#include "applets/manager/api/volume_use.h"
+#include "applets/manager/state/revisions.h"
+#include "applets/manager/volumes/affinity/departure.h"
+#include "applets/manager/volumes/affinity/spreading.h"
+#include "applets/manager/volumes/forecast.h"
+
+/* ---- the forecast ---- */
+
+static void write_fate(struct call *c, struct json_writer *w, const char *key, struct fate fate)
+{
+	static const char *const names[] = { [FATE_ELSEWHERE] = "elsewhere",
+					     [FATE_MOVES] = "moves",
+					     [FATE_RUNS_ON] = "blocked",
+					     [FATE_STOPS] = "stops" };
+
+	json_write_key(w, key);
+	json_open_object(w);
+	json_put_str(w, "Fate", names[fate.kind]);
+	if (fate.to)
+		json_put_str(w, "Host", bound_node_name(c->turn->state, fate.to));
+	if (fate.why)
+		json_put_str(w, "Reason", fate.why);
+	json_put_bool(w, "Held", fate.is_held);
+	json_close_object(w);
+}
+
+enum api_outcome evacuation_forecast(struct call *c)
+{
+	const struct node *n = find_object(c, OBJECT_NODE);
+	struct body b;
+
+	if (!n)
+		return API_REPLIED;
+	const struct list all = forecast_node(placement_view(c), n);
+
+	body_begin(&b);
+	json_open_array(&b.w);
+	for (uint32_t i = 0; i < all.count; i++) {
+		const struct forecast *f = LIST_AT(&all, struct forecast, i);
+
+		json_open_object(&b.w);
+		json_printf(&b.w, "'ServiceID':%s,'Name':%s", f->service->meta.id,
+			    f->service->spec.name);
+		write_fate(c, &b.w, "Drain", f->drain);
+		write_fate(c, &b.w, "Outage", f->outage);
+		json_put_bool(&b.w, "WithProject", f->is_with_project);
+		json_close_object(&b.w);
+	}
+	json_close_array(&b.w);
+	return body_send(c, 200, &b);
+}
+
+/* ---- what must leave ---- */
+
+/* The order of the moves. Of a stack's volumes, those go first that a target most likely cannot
+ * take, which shows only during the move. But a tie may have all its files in a folder. */
+enum leaver_rank {
+	LEAVER_PROJECT,
+	LEAVER_TIE,
+	LEAVER_FOLDER,
+	LEAVER_NESTED_TIE,
+	LEAVER_VOLUME,
+	LEAVER_FOLLOWER, /* a project whose target depends on another's */
+};
+
+struct leaver {
+	const char *name;
+	const struct project_data *data; /* NULL: it is a set of volumes */
+	const struct volume *volume; /* else one of them */
+	const char *stack; /* of that set, or "" */
+	enum leaver_rank rank;
+	int is_in_use;
+	const struct node *to; /* NULL: see obstacle */
+	const char *obstacle;
+};
+
+struct evacuation {
+	struct call *c;
+	struct pass *view;
+	const char *node_id;
+	struct move_search search; /* what all searches share */
+	struct leaver *all;
+	uint32_t count;
+};
+
+static struct leaver *add_leaver(struct evacuation *e, struct leaver leaver)
+{
+	e->all = arena_grow(e->view->arena, e->all, e->count, sizeof(leaver));
+	e->all[e->count] = leaver;
+	return &e->all[e->count++];
+}
+
+static int is_project_running(const struct evacuation *e, const struct project_data *data)
+{
+	struct state_tasks it;
+
+	for (const struct task *t = state_node_tasks(e->view->state, e->node_id, &it); t;
+	     t = state_tasks_next(&it)) {
+		const struct service *s = state_service(e->view->state, t->service_id);
+
+		if (task_is_active(t) && !in_place_is_at_rest(t) &&
+		    project_data_of_service(e->view, s) == data)
+			return 1;
+	}
+	return 0;
+}
+
+static void list_projects(struct evacuation *e)
+{
+	const struct state *s = e->view->state;
+	struct strings seen = { 0 };
+
+	for (struct map_entry *m = state_service_from(s, ""); m; m = map_next(m)) {
+		const struct project_data *data = project_data_of_service(e->view, state_entry(m));
+
+		if (!data || data->is_too_large || strings_have(&seen, data->names.items[0]))
+			continue;
+		seen = strings_with(e->view->arena, &seen, data->names.items[0]);
+		const enum departure_tie tie = departure_find_tie(e->view, data, e->node_id);
+
+		if (tie != DEPARTURE_UNTIED)
+			add_leaver(e, (struct leaver){ data->names.items[0], data, .stack = "",
+						       .rank = tie == DEPARTURE_FOLLOWS ?
+								       LEAVER_FOLLOWER :
+								       LEAVER_PROJECT,
+						       .is_in_use = is_project_running(e, data) });
+	}
+}
+
+static int is_at_home_on(const struct volume *v, const char *node_id)
+{
+	return volume_home(v) && volume_home(v) == volume_holder(v, node_id);
+}
+
+static int has_bound_user(const struct list *users)
+{
+	uint32_t i = 0;
+
+	while (i < users->count && !LIST_AT(users, struct volume_user, i)->is_bound)
+		i++;
+	return i < users->count;
+}
+
+/* Returns the stack of the volume's users; without a user, its own; or "". Further slots belong to
+ * none: replicas with data of their own should not gather. */
+static const char *find_stack(const struct evacuation *e, const struct volume *v)
+{
+	const struct list users = volume_use_users(e->view->arena, e->view->state, v->name);
+	const char *own = labels_get(&v->labels, VOLUME_STACK_LABEL);
+	struct slice key = slice_of(v->key);
+
+	for (uint32_t i = 0; i < users.count; i++) {
+		const struct volume_user *u = LIST_AT(&users, struct volume_user, i);
+
+		if (u->slot <= 1 && revisions_stack_of(u->service))
+			return revisions_stack_of(u->service);
+	}
+	if (kept_path(v->name) && key.len)
+		own = arena_str(e->view->arena, slice_cut(&key, ':'));
+	return own && !users.count ? own : "";
+}
+
+static enum leaver_rank rank_volume(const struct evacuation *e, const struct volume *v)
+{
+	const char *path = kept_path(v->name);
+
+	if (!kept_is_tie(v->name))
+		return path ? LEAVER_FOLDER : LEAVER_VOLUME;
+	for (struct map_entry *m = state_first(e->view->state, OBJECT_VOLUME); m; m = map_next(m)) {
+		const struct volume *folder = state_entry(m);
+
+		if (*folder->name == '/' && volume_holder(folder, e->node_id) &&
+		    (kept_is_within(folder->name, path) || kept_is_within(path, folder->name)))
+			return LEAVER_NESTED_TIE;
+	}
+	return LEAVER_TIE;
+}
+
+/* Returns 1 if an unused folder's files leave, or have left, within another folder. To move it by
+ * itself would fork them. */
+static int is_carried_along(const struct evacuation *e, const struct volume *inner)
+{
+	const struct state *s = e->view->state;
+
+	for (struct map_entry *m = state_first(s, OBJECT_VOLUME); m; m = map_next(m)) {
+		const struct volume *v = state_entry(m);
+
+		if (v == inner || *v->name != '/' || !kept_is_within(inner->name, v->name) ||
+		    !volume_holder(v, e->node_id))
+			continue;
+		const struct list users = volume_use_users(e->view->arena, s, v->name);
+
+		if (has_bound_user(&users))
+			return 1;
+	}
+	return 0;
+}
+
+static struct leaver *find_set(const struct evacuation *e, const struct volume *v)
+{
+	for (uint32_t i = 0; i < e->count; i++) {
+		if (e->all[i].volume && strings_have(&e->all[i].volume->set, v->name))
+			return &e->all[i];
+	}
+	return NULL;
+}
+
+static void add_volume(struct evacuation *e, const struct volume *v)
+{
+	struct arena *a = e->view->arena;
+	const struct list users = volume_use_users(a, e->view->state, v->name);
+	const enum leaver_rank rank = rank_volume(e, v);
+	struct leaver *set = find_set(e, v);
+
+	if (!users.count && (kept_is_tie(v->name) || is_carried_along(e, v)))
+		return;
+	if (!set)
+		set = add_leaver(e, (struct leaver){ v->name, NULL, v, "", .rank = rank });
+	if (strcmp(v->name, set->name) < 0) {
+		set->name = v->name;
+		set->volume = v;
+	}
+	set->rank = rank < set->rank ? rank : set->rank;
+	set->stack = *set->stack ? set->stack : find_stack(e, v);
+	set->is_in_use |= has_bound_user(&users) && bound_is_in_use(e->view->state, v);
+}
+
+static int compare_leavers(const void *left, const void *right)
+{
+	const struct leaver *a = left, *b = right;
+
+	if (a->rank != b->rank)
+		return a->rank < b->rank ? -1 : 1;
+	return strcmp(a->stack, b->stack) ? strcmp(a->stack, b->stack) : strcmp(a->name, b->name);
+}
+
+static void list_leavers(struct evacuation *e)
+{
+	list_projects(e);
+	for (struct map_entry *m = state_first(e->view->state, OBJECT_VOLUME); m; m = map_next(m)) {
+		const struct volume *v = state_entry(m);
+
+		if (is_at_home_on(v, e->node_id) && !project_data_moving_with(e->view, v))
+			add_volume(e, v);
+	}
+	if (e->count)
+		qsort(e->all, e->count, sizeof(*e->all), compare_leavers);
+}
+
+/* ---- where to ---- */
+
+static void choose_for_project(struct evacuation *e, struct leaver *p)
+{
+	const struct state *s = e->view->state;
+	const struct node *only = state_node(s, departure_find_only_target(e->view, p->data));
+	struct move_search search = e->search;
+
+	search.data = p->data;
+	search.emptied = e->node_id;
+	search.preferred = departure_find_watcher(e->view, p->data);
+	if (!only || strcmp(only->meta.id, e->node_id) == 0) {
+		p->to = move_targets_choose(e->c, &search, &p->obstacle);
+	} else if (strings_have(&search.avoided, only->meta.id)) {
+		p->obstacle = "its other parts are on a node that has not taken it";
+	} else {
+		p->obstacle = p->data->move ? NULL : move_targets_refuse(e->c, &search, only);
+		p->to = p->obstacle ? NULL : only;
+	}
+}
+
+/* Returns the node that has got, or will get, other data of the set's stack from here; or NULL. */
+static const char *find_stacks_node(const struct evacuation *e, const struct leaver *set)
+{
+	const struct state *s = e->view->state;
+
+	for (const struct leaver *o = e->all; o < set; o++) {
+		if (o->to && strcmp(o->data ? o->name : o->stack, set->stack) == 0)
+			return o->to->meta.id;
+	}
+	for (struct map_entry *m = state_first(s, OBJECT_VOLUME); m; m = map_next(m)) {
+		const struct volume *v = state_entry(m);
+
+		if (volume_holder(v, e->node_id) && volume_home(v) &&
+		    !is_at_home_on(v, e->node_id) && strcmp(find_stack(e, v), set->stack) == 0)
+			return volume_home(v)->node_id;
+	}
+	return NULL;
+}
+
+/* The set goes its own way only if no node takes the rest of its stack, too. */
+static void choose_for_set(struct evacuation *e, struct leaver *set)
+{
+	struct move_search search = e->search;
+
+	search.preferred = *set->stack ? find_stacks_node(e, set) : NULL;
+	for (const struct leaver *o = set; o < e->all + e->count; o++) {
+		if (o == set || (*set->stack && strcmp(o->stack, set->stack) == 0))
+			search.volumes = strings_with(e->view->arena, &search.volumes, o->name);
+	}
+	set->to = move_targets_choose(e->c, &search, &set->obstacle);
+	if (set->to || search.volumes.count == 1)
+		return;
+	search.volumes.count = 1;
+	set->to = move_targets_choose(e->c, &search, &set->obstacle);
+}
+
+static void write_leaver(struct json_writer *w, const struct leaver *x)
+{
+	json_open_object(w);
+	json_printf(w, "'Kind':%s,'Name':%s", x->data ? "project" : "volume", x->name);
+	json_put_bool(w, "InUse", x->is_in_use);
+	if (x->to)
+		json_printf(w, "'NodeID':%s,'Host':%s", x->to->meta.id, monitor_node_name(x->to));
+	else
+		json_put_str(w, "Obstacle", x->obstacle);
+	json_close_object(w);
+}
+
+enum api_outcome evacuation_moves(struct call *c)
+{
+	const struct node *n = find_object(c, OBJECT_NODE);
+	struct arena *a = c->turn->arena;
+	struct body b;
+
+	if (!n)
+		return API_REPLIED;
+	struct evacuation e = { c, placement_view(c), .node_id = n->meta.id };
+	struct move_search *search = &e.search;
+
+	search->avoided = strings_with(a, &search->avoided, n->meta.id);
+	for (struct slice rest = slice_of(query_text(c, "avoid")); rest.len;) {
+		const struct node *avoided =
+			state_node(c->turn->state, arena_str(a, slice_cut(&rest, ',')));
+
+		if (avoided && !strings_have(&search->avoided, avoided->meta.id))
+			search->avoided = strings_with(a, &search->avoided, avoided->meta.id);
+	}
+	list_leavers(&e);
+	body_begin(&b);
+	json_open_array(&b.w);
+	for (struct leaver *x = e.all; x && x < e.all + e.count; x++) {
+		(x->data ? choose_for_project : choose_for_set)(&e, x);
+		for (uint32_t i = 0; x->to && i < (x->data ? x->data->service_count : 1); i++)
+			search->planned = strings_with(a, &search->planned, x->to->meta.id);
+		write_leaver(&b.w, x);
+	}
+	json_close_array(&b.w);
+	return body_send(c, 200, &b);
+}
+
+/* ---- an even spread ---- */
+
+enum api_outcome evacuation_rebalance(struct call *c)
+{
+	const struct state *s = c->turn->state;
+	const struct list all = spreading_plan(placement_view(c));
+	struct body b;
+
+	body_begin(&b);
+	json_open_array(&b.w);
+	for (uint32_t i = 0; i < all.count; i++) {
+		const struct spreading_move *m = LIST_AT(&all, struct spreading_move, i);
+
+		json_open_object(&b.w);
+		json_printf(&b.w, "'Name':%s,'From':%s,'NodeID':%s,'Host':%s", m->project,
+			    bound_node_name(s, m->from), m->to, bound_node_name(s, m->to));
+		if (m->hold)
+			json_put_str(&b.w, "Hold", m->hold);
+		json_close_object(&b.w);
+	}
+	json_close_array(&b.w);
+	return body_send(c, 200, &b);
+}

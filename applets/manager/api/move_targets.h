@@ -1,0 +1,24 @@
+/* move_targets.h - whether a node can take a project or some volumes, and which node is the best.
+ * Pure. Only for the API. Texts are in the call's arena. */
+#ifndef SB_APPLETS_MANAGER_API_MOVE_TARGETS_H
+#define SB_APPLETS_MANAGER_API_MOVE_TARGETS_H
+#include "applets/manager/api/private.h"
+#include "applets/manager/volumes/facts/project_data.h"
+
+/* Each member may be zero. Nodes are given by their ids. */
+struct move_search {
+	const struct project_data *data;
+	struct strings volumes; /* names of further volumes, each with its set */
+	struct strings avoided;
+	const char *preferred;
+	const char *emptied; /* as in departure_find_obstacle */
+	struct strings planned; /* a node for each service that earlier moves will bring there */
+};
+
+/* Returns why that node cannot take all of it, or NULL. */
+const char *move_targets_refuse(struct call *c, const struct move_search *search,
+				const struct node *to);
+/* Returns NULL with *why if no node can take it. */
+const struct node *move_targets_choose(struct call *c, const struct move_search *search,
+				       const char **why);
+#endif

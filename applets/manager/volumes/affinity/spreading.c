@@ -1,0 +1,189 @@
+/* Implements spreading.h. */
+#include "applets/manager/volumes/affinity/spreading.h"
+#include "applets/manager/volumes/affinity/private.h"
+
+/* In the order in which projects move. */
+enum mobility {
+	MOBILITY_FREE,
+	MOBILITY_PREFERS_HOME, /* as for the originals of its files */
+	MOBILITY_HELD,
+	MOBILITY_NONE,
+};
+
+struct spread_node {
+	const struct node *node;
+	uint32_t projects, tasks;
+};
+
+struct spread_project {
+	const char *name, *hold;
+	const struct project_data *data; /* NULL: it is no whole yet */
+	struct spread_node *home;
+	enum mobility mobility;
+	uint32_t tasks;
+};
+
+struct spreading {
+	struct pass *turn;
+	struct spread_node *nodes; /* those that take tasks */
+	struct spread_project *projects;
+	uint32_t node_count, project_count;
+};
+
+static void list_open_nodes(struct spreading *x)
+{
+	const struct state *s = x->turn->state;
+
+	for (struct map_entry *e = state_first(s, OBJECT_NODE); e; e = map_next(e)) {
+		const struct node *n = state_entry(e);
+
+		if (!bound_is_open(n))
+			continue;
+		x->nodes = arena_grow(x->turn->arena, x->nodes, x->node_count, sizeof(*x->nodes));
+		x->nodes[x->node_count++] = (struct spread_node){
+			n, .tasks = state_tasks_of(s, OBJECT_NODE, n->meta.id)->load.active
+		};
+	}
+}
+
+static int has_foreign_neighbour(struct pass *turn, const struct project_data *data,
+				 struct resident *r)
+{
+	const struct party *p = neighbours_find(turn, r);
+	uint32_t i = 0;
+
+	while (i < p->count && strings_have(&data->names, p->members[i]->project))
+		i++;
+	return i < p->count;
+}
+
+static enum mobility judge_mobility(struct pass *turn, const struct project_data *data,
+				    struct resident *r, const char *home_id)
+{
+	static const enum home_rule preferences[] = { HOME_CHOICE, HOME_ADDRESS, HOME_SOURCE };
+
+	if (!data || data->move || residents_is_watcher(r) || home_vote(turn, r, HOME_WATCHER) ||
+	    has_foreign_neighbour(turn, data, r))
+		return MOBILITY_NONE;
+	if (r->volumes.count || r->has_loose_data || residents_pin(turn->state, r))
+		return MOBILITY_HELD;
+	for (size_t i = 0; i < sizeof(preferences) / sizeof(*preferences); i++) {
+		if (is_same_node(home_vote(turn, r, preferences[i]), home_id))
+			return MOBILITY_PREFERS_HOME;
+	}
+	return MOBILITY_FREE;
+}
+
+static uint32_t count_tasks_on(const struct state *s, const struct resident *r, const char *node_id)
+{
+	struct state_tasks it;
+	uint32_t count = 0;
+
+	for (const struct task *t = state_service_tasks(s, r->service->meta.id, &it); t;
+	     t = state_tasks_next(&it))
+		count += task_is_active(t) && !in_place_is_at_rest(t) &&
+			 is_same_node(t->node_id, node_id);
+	return count;
+}
+
+/* Projects that share data move as one, under the name of the first. */
+static void add_project(struct spreading *x, struct resident *first)
+{
+	struct pass *turn = x->turn;
+	const char *home_id = home_find(turn, first)->node_id;
+	struct spread_project p = { first->project, .data = project_data_find(turn, first->project),
+				    x->nodes };
+
+	while (p.home < x->nodes + x->node_count && !is_same_node(p.home->node->meta.id, home_id))
+		p.home++;
+	if (p.home == x->nodes + x->node_count)
+		return;
+	for (struct resident *r = first; r < first->end; r++) {
+		if (r->is_one_off || (!r->volumes.count && !departure_is_with_home(turn, r)))
+			continue;
+		const enum mobility own = judge_mobility(turn, p.data, r, home_id);
+
+		if (own == MOBILITY_HELD && !p.hold)
+			p.hold = explain_hold(turn, r);
+		p.mobility = own > p.mobility ? own : p.mobility;
+		p.tasks += count_tasks_on(turn->state, r, home_id);
+	}
+	for (uint32_t i = 0; i < x->project_count; i++) {
+		if (p.data && x->projects[i].data == p.data)
+			return;
+	}
+	if (!p.tasks)
+		return;
+	p.home->projects++;
+	x->projects = arena_grow(turn->arena, x->projects, x->project_count, sizeof(p));
+	x->projects[x->project_count++] = p;
+}
+
+static int is_emptier(const struct spread_node *a, const struct spread_node *b)
+{
+	return a->projects != b->projects ? a->projects < b->projects : a->tasks < b->tasks;
+}
+
+/* Returns the best node that evens the spread, or NULL. */
+static struct spread_node *choose_node(const struct spreading *x, const struct spread_project *p)
+{
+	const struct cluster_spec *swarm = &state_cluster(x->turn->state)->spec;
+	struct spread_node *best = NULL;
+
+	for (struct spread_node *n = x->nodes; n < x->nodes + x->node_count; n++) {
+		if (n->projects + 2 > p->home->projects || (best && !is_emptier(n, best)) ||
+		    node_is_autonomous(n->node, swarm))
+			continue;
+		if (!departure_find_obstacle(x->turn, p->data, n->node->meta.id, NULL))
+			best = n;
+	}
+	return best;
+}
+
+/* Takes a project from the fullest node. Returns 0 if none can go. */
+static int plan_move(struct spreading *x, enum mobility limit, struct spreading_move *out)
+{
+	struct spread_project *best = NULL;
+	struct spread_node *to = NULL;
+
+	for (struct spread_project *p = x->projects; p < x->projects + x->project_count; p++) {
+		if (p->mobility > limit)
+			continue;
+		if (best && (p->home == best->home ? p->mobility >= best->mobility :
+						     !is_emptier(best->home, p->home)))
+			continue;
+		struct spread_node *n = choose_node(x, p);
+
+		best = n ? p : best;
+		to = n ? n : to;
+	}
+	if (!best)
+		return 0;
+	*out = (struct spreading_move){ best->name, best->home->node->meta.id, to->node->meta.id,
+					best->hold };
+	best->home->projects--;
+	best->home->tasks -= best->tasks;
+	to->projects++;
+	to->tasks += best->tasks;
+	best->mobility = MOBILITY_NONE;
+	return 1;
+}
+
+struct list spreading_plan(struct pass *turn)
+{
+	const struct residents *all = residents_all(turn);
+	struct spreading x = { .turn = turn };
+	struct list moves = { 0 };
+
+	list_open_nodes(&x);
+	for (uint32_t i = 0; i < all->count && x.node_count; i++) {
+		if (all->all[i].first == &all->all[i])
+			add_project(&x, &all->all[i]);
+	}
+	moves.items = arena_array(turn->arena, x.project_count + 1, sizeof(struct spreading_move));
+	for (enum mobility limit = MOBILITY_PREFERS_HOME; limit <= MOBILITY_HELD; limit++) {
+		while (plan_move(&x, limit, LIST_AT(&moves, struct spreading_move, moves.count)))
+			moves.count++; /* each project moves at most once */
+	}
+	return moves;
+}

@@ -1,0 +1,21 @@
+/* spreading.h - the moves that spread the projects evenly over the nodes again. Pure.
+ *
+ * Each project that runs counts once, on its home. A move goes to a node that has at least two
+ * projects fewer. The projects that need nothing of a host go first, so that as little data as
+ * possible has to move. A project that must run beside another one stays.
+ *
+ * docs/reference/placement.md has the rules that users see.
+ */
+#ifndef SB_APPLETS_MANAGER_VOLUMES_AFFINITY_SPREADING_H
+#define SB_APPLETS_MANAGER_VOLUMES_AFFINITY_SPREADING_H
+#include "applets/manager/pass/pass.h"
+
+struct spreading_move {
+	const char *project;
+	const char *from, *to; /* ids of nodes */
+	const char *hold; /* its data or need, for which only an operator may move it; or NULL */
+};
+
+/* Returns struct spreading_move, in the turn's arena. Changes nothing. */
+struct list spreading_plan(struct pass *turn);
+#endif

@@ -1,0 +1,245 @@
+/* Implements forecast.h. */
+#include "applets/manager/volumes/forecast.h"
+#include <stdlib.h>
+#include <string.h>
+#include "applets/manager/pass/service_pass.h"
+#include "applets/manager/placement/placing.h"
+#include "applets/manager/state/group.h"
+#include "applets/manager/volumes/affinity/affinity.h"
+#include "applets/manager/volumes/affinity/departure.h"
+#include "applets/manager/volumes/facts/bound.h"
+#include "applets/manager/volumes/set/failover.h"
+#include "applets/manager/volumes/set_store.h"
+#include "model/settings.h"
+
+/* A drain tries again without end. After so long, a project that still fails counts as staying. */
+#define FAILING_NS (20 * SECOND_NS)
+
+enum mishap { MISHAP_DRAIN, MISHAP_OUTAGE };
+
+static struct fate stop_for(const char *why)
+{
+	return (struct fate){ FATE_STOPS, .why = why };
+}
+
+/* ---- without data ---- */
+
+static int runs_on_other_node(const struct state *s, const struct task *t)
+{
+	struct state_tasks it;
+	const struct task *o = state_service_tasks(s, t->service_id, &it);
+
+	while (o && !(task_is_working(o) && strcmp(o->node_id, t->node_id) != 0))
+		o = state_tasks_next(&it);
+	return o != NULL;
+}
+
+static int fits_group(struct pass *turn, const struct task *t, const struct node *n)
+{
+	const struct state *s = turn->state;
+	const struct group group = group_find(turn->arena, s, state_service(s, t->service_id));
+	uint32_t i = 0;
+
+	while (i < group.count && bound_fits(s, &group.members[i].service->spec.task_template, n))
+		i++;
+	return i == group.count;
+}
+
+static struct fate foresee_replacement(struct pass *turn, const struct task *t)
+{
+	struct placing all;
+	int has_node = 0;
+
+	if (!t->slot)
+		return runs_on_other_node(turn->state, t) ?
+			       (struct fate){ .kind = FATE_ELSEWHERE } :
+			       stop_for("it runs on no other node");
+	placing_init(&all, turn);
+	placing_group(&all, t);
+	for (const struct candidate *c = all.nodes; c < all.nodes + all.node_count; c++)
+		has_node |= c->filter == FILTER_NONE && c != placing_find(&all, t->node_id) &&
+			    fits_group(turn, t, c->node);
+	placing_done(&all);
+	if (has_node)
+		return (struct fate){ .kind = FATE_ELSEWHERE };
+	return stop_for(
+		runs_on_other_node(turn->state, t) ?
+			"no other node can take its replica, but its other replicas run on" :
+			"no other node can take it");
+}
+
+/* ---- with data ---- */
+
+static struct fate foresee_without_copy(struct pass *turn, const struct task *t,
+					const struct volume *v)
+{
+	const struct service *s = state_service(turn->state, t->service_id);
+	const int may_leave =
+		settings_of_service(&s->spec).volume_wait_ns >= 0 ||
+		(mounted_may_leave(turn->state) && !kept_has_folders(t->spec.container_spec));
+
+	if (may_leave && foresee_replacement(turn, t).kind == FATE_ELSEWHERE)
+		return (struct fate){ FATE_ELSEWHERE, .why = "it begins without its data" };
+	return stop_for(arena_printf(turn->arena, "volume %s has no copy", v->name));
+}
+
+static struct fate foresee_copy(struct pass *turn, const struct volume_copy *copy,
+				const struct volume *v)
+{
+	if (bound_is_open(state_node(turn->state, copy->peer)))
+		return (struct fate){ FATE_MOVES, .to = copy->peer };
+	return stop_for(
+		arena_printf(turn->arena, "no node that takes tasks has a copy of %s", v->name));
+}
+
+static struct fate foresee_drained_volume(struct pass *turn, const struct task *t,
+					  const struct volume *v)
+{
+	if (v->move)
+		return (struct fate){ FATE_MOVES, .to = v->move->to };
+	if (!v->copy)
+		return foresee_without_copy(turn, t, v);
+	const struct fate fate = foresee_copy(turn, v->copy, v);
+
+	if (fate.kind != FATE_MOVES || !volume_fixed_kind(v))
+		return fate;
+	return (struct fate){ FATE_RUNS_ON, .why = arena_printf(turn->arena, "%s %s", v->name,
+								volume_fixed_kind(v)) };
+}
+
+static struct fate foresee_lost_volume(struct pass *turn, const struct task *t,
+				       const struct volume *v)
+{
+	const struct volume_copy *copy = bound_whole_copy(turn->state, v, v->copy);
+
+	if (!copy && v->copy && v->copy->peer)
+		return stop_for(arena_printf(turn->arena, "the copy of %s is not whole", v->name));
+	if (!copy)
+		return foresee_without_copy(turn, t, v);
+	const struct volume_set *set =
+		set_store_ask(turn, (struct set_event){ SET_WAIT, .volume = v->name }).next;
+
+	if (set && failover_judge_age(&set->policy, copy, turn->wall_ns))
+		return stop_for(arena_printf(turn->arena, "the copy of %s is too old", v->name));
+	if (copy->obstacle)
+		return stop_for(arena_printf(turn->arena, "the copy of %s is of no use: %s",
+					     v->name, copy->obstacle));
+	return foresee_copy(turn, copy, v);
+}
+
+/* The worst fate among the task's volumes counts. */
+static struct fate foresee_task(struct pass *turn, const struct task *t, enum mishap mishap)
+{
+	const struct state *state = turn->state;
+	const struct service *s = state_service(state, t->service_id);
+	const struct list all = bound_volumes(turn->arena, state, t);
+	struct affinity_report report;
+	struct fate worst = { .kind = FATE_ELSEWHERE };
+	int has_data = 0;
+
+	if (affinity_holds(turn, s, state_node(state, t->node_id)) &&
+	    affinity_report(turn, s, &report))
+		return (struct fate){ FATE_STOPS, .why = report.hold, .is_held = 1 };
+	for (uint32_t i = 0; i < all.count; i++) {
+		const struct volume *v =
+			state_volume(state, LIST_AT(&all, struct mounted, i)->name);
+
+		if (!volume_source(v) || volume_source(v) != volume_holder(v, t->node_id))
+			continue;
+		const struct fate fate = mishap == MISHAP_DRAIN ?
+						 foresee_drained_volume(turn, t, v) :
+						 foresee_lost_volume(turn, t, v);
+
+		worst = !has_data || fate.kind > worst.kind ? fate : worst;
+		has_data = 1;
+	}
+	worst.is_held = worst.why != NULL;
+	return has_data ? worst : foresee_replacement(turn, t);
+}
+
+/* ---- with a project ---- */
+
+/* Returns why a drain that has begun makes no progress with the project, or NULL. */
+static const char *find_lasting_failure(struct pass *turn, const struct project_data *data,
+					const struct departure *d, const struct node *n)
+{
+	const char *why = d->failure;
+
+	if (n->spec.availability != AVAILABILITY_DRAIN || d->phase != DEPARTURE_PREPARING ||
+	    turn->wall_ns < time_after(n->meta.updated_at, FAILING_NS))
+		return NULL;
+	for (uint32_t i = 0; i < data->part_count && !why; i++) {
+		const struct volume *v = data->parts[i].volume;
+
+		why = v->move ? v->move->copy.err : v->err;
+	}
+	return why ? arena_printf(turn->arena, "project %s runs on until it can go to %s: %s",
+				  data->names.items[0], bound_node_name(turn->state, d->to), why) :
+		     NULL;
+}
+
+static struct forecast foresee_service(struct pass *turn, const struct task *t,
+				       const struct node *n)
+{
+	const struct service *s = state_service(turn->state, t->service_id);
+	struct project_data *data = project_data_of_service(turn, s);
+	const struct departure *d = departure_foresee(turn, data, n->meta.id);
+	struct forecast f = { s, .outage = foresee_task(turn, t, MISHAP_OUTAGE) };
+
+	f.is_with_project = n->status.state == NODE_READY && departure_takes(d, t) &&
+			    departure_includes(turn, d, s);
+	if (!f.is_with_project) {
+		f.drain = n->status.state == NODE_DOWN ? f.outage :
+							 foresee_task(turn, t, MISHAP_DRAIN);
+		return f;
+	}
+	const char *why = d->obstacle ? d->obstacle : find_lasting_failure(turn, data, d, n);
+
+	f.drain = why ? (struct fate){ FATE_RUNS_ON, .why = why, .is_held = 1 } :
+			(struct fate){ FATE_MOVES, .to = d->to };
+	return f;
+}
+
+/* ---- the node ---- */
+
+static int compare_tasks(const void *left, const void *right)
+{
+	const struct task *a = *(const struct task *const *)left;
+	const struct task *b = *(const struct task *const *)right;
+	const int order = strcmp(a->service_name, b->service_name);
+
+	return order ? order : (a->slot > b->slot) - (a->slot < b->slot);
+}
+
+static int is_worth_a_forecast(const struct state *s, const struct task *t)
+{
+	return task_is_active(t) && !task_is_dead(t) && !in_place_is_at_rest(t) &&
+	       state_service(s, t->service_id) &&
+	       !settings_of_container(t->spec.container_spec).is_one_off;
+}
+
+struct list forecast_node(struct pass *turn, const struct node *n)
+{
+	const struct task **tasks = NULL;
+	struct list all = { 0 };
+	struct state_tasks it;
+	uint32_t count = 0;
+
+	for (const struct task *t = state_node_tasks(turn->state, n->meta.id, &it); t;
+	     t = state_tasks_next(&it)) {
+		if (!is_worth_a_forecast(turn->state, t))
+			continue;
+		tasks = arena_grow(turn->arena, tasks, count, sizeof(void *));
+		tasks[count++] = t;
+	}
+	if (!count)
+		return all;
+	qsort(tasks, count, sizeof(void *), compare_tasks);
+	all.items = arena_array(turn->arena, count, sizeof(struct forecast));
+	for (uint32_t i = 0; i < count; i++) {
+		if (!i || strcmp(tasks[i]->service_id, tasks[i - 1]->service_id) != 0)
+			*LIST_AT(&all, struct forecast, all.count++) =
+				foresee_service(turn, tasks[i], n);
+	}
+	return all;
+}

@@ -1,0 +1,32 @@
+/* forecast.h - what a drain or the loss of a node would do to its services. Pure.
+ *
+ * The answer asks the rules that will decide (affinity/departure.h, set/failover.h), and adds none.
+ * It assumes that all other nodes stay as they are. Results are in the turn's arena.
+ */
+#ifndef SB_APPLETS_MANAGER_VOLUMES_FORECAST_H
+#define SB_APPLETS_MANAGER_VOLUMES_FORECAST_H
+#include "applets/manager/pass/pass.h"
+
+enum fate_kind {
+	FATE_ELSEWHERE, /* another node gets a new task */
+	FATE_MOVES, /* to the peer, with the data; in an outage, with the copy */
+	FATE_RUNS_ON, /* only in a drain: it should move, and cannot */
+	FATE_STOPS,
+};
+
+struct fate {
+	enum fate_kind kind;
+	const char *to; /* FATE_MOVES: id of the node */
+	const char *why; /* may be NULL, unless the service runs on or stops */
+	int is_held; /* by data or a need that an operator's move would take along */
+};
+
+struct forecast {
+	const struct service *service;
+	struct fate drain, outage;
+	int is_with_project; /* in a drain, it waits until its whole project can leave */
+};
+
+/* Returns a struct forecast for each service that runs on the node, sorted by name. */
+struct list forecast_node(struct pass *turn, const struct node *n);
+#endif

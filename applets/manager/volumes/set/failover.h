@@ -1,0 +1,10 @@
+/* failover.h - the rule of failover.c that a forecast needs, too. Pure. */
+#ifndef SB_APPLETS_MANAGER_VOLUMES_SET_FAILOVER_H
+#define SB_APPLETS_MANAGER_VOLUMES_SET_FAILOVER_H
+#include "applets/manager/volumes/set/volume_set.h"
+
+/* Returns why a whole copy lacks too many writes to be taken unasked, or NULL. lost_at: Unix ns
+ * when the home was lost. */
+const char *failover_judge_age(const struct set_policy *policy, const struct volume_copy *copy,
+			       int64_t lost_at);
+#endif

@@ -1,0 +1,100 @@
+/* Implements rebalance.h. */
+#include "applets/service/rebalance.h"
+#include "applets/cli/moves.h"
+#include "applets/volume/relocation.h"
+
+#define PLAN_PATH "/swarm/rebalance"
+
+const struct option rebalance_rows[] = {
+	{ "detach", 'd', OPTION_FLAG, NULL, NULL, "Do not wait until the tasks have moved",
+	  offsetof(struct rebalance_options, detach), NULL },
+	{ "dry-run", 0, OPTION_FLAG, NULL, NULL, "Only list the moves of the projects",
+	  offsetof(struct rebalance_options, is_dry), NULL },
+	ROWS_FORMAT,
+	ROWS_OPTION('q', "quiet", OPTION_FLAG, quiet, NULL, "Do not show progress"),
+	{ .name = NULL },
+};
+
+static int write_plan(struct cli *cli, const struct json *array, enum rows_form form,
+		      struct buf *out, struct errmsg *msg)
+{
+	enum { COLUMNS = 4 };
+	static const struct column columns[COLUMNS] = { { "PROJECT", "Name" },
+							{ "FROM", "From" },
+							{ "TO", "Host" },
+							{ "ONLY BY HAND, BECAUSE", "Hold" } };
+	struct rows rows;
+
+	(void)msg;
+	rows_init(&rows, cli->arena, columns, COLUMNS);
+	for (const struct json *move = json_first(array); move; move = json_next(move)) {
+		const char **row = rows_add(&rows);
+
+		for (int i = 0; i < COLUMNS; i++)
+			row[i] = json_text(cli->arena, move, columns[i].field);
+	}
+	rows_write(&rows, form, out);
+	return 0;
+}
+
+static void advise_move(struct cli *cli, const struct json *move)
+{
+	struct arena *a = cli->arena;
+	const char *name = json_text(a, move, "Name");
+
+	cli_printf(cli, CLI_ERR,
+		   "%s stays, because %s. For an even spread: swarmbox compose -p %s move %s\n",
+		   name, json_text(a, move, "Hold"), name, json_text(a, move, "Host"));
+}
+
+/* A move that is undone leaves its project as it was, so the others go on. */
+static int spread_projects(struct cli *cli, const struct rebalance_options *o)
+{
+	struct arena *a = cli->arena;
+	struct errmsg msg = { "" };
+	const struct json *plan = NULL;
+	unsigned moved = 0;
+	int status = 0;
+
+	if (cli_call_shown(cli, &(struct cli_request){ .path = PLAN_PATH }, a, &plan, &msg) < 0)
+		return cli_failed(cli, &msg);
+	for (const struct json *move = json_first(plan); move; move = json_next(move)) {
+		struct relocation r = { cli, json_text(a, move, "Name"), o->detach == OPTION_YES,
+					.is_quiet = o->rows.quiet == OPTION_YES };
+
+		if (json_get(move, "Hold")) {
+			advise_move(cli, move);
+			continue;
+		}
+		const int err = relocation_run(&r, json_text(a, move, "NodeID"), &msg);
+
+		moved += err == 0;
+		if (err < 0)
+			status = cli_failed(cli, &msg);
+		if (err < 0 && err != ERR_EXISTS)
+			return status;
+	}
+	cli_printf(cli, CLI_OUT, "%u %s %s\n", moved, moved == 1 ? "project" : "projects",
+		   o->detach == OPTION_YES ? "moving" : "moved");
+	return status;
+}
+
+int rebalance_command(struct cli *cli)
+{
+	const struct rebalance_options *o = cli->options;
+	int status = 0;
+
+	if (o->is_dry == OPTION_YES && cli->arg_count)
+		return cli_usage(cli,
+				 "--dry-run lists the moves of projects, and takes no service");
+	if (o->is_dry != OPTION_YES && o->rows.format)
+		return cli_usage(cli, "--format needs --dry-run");
+	if (o->is_dry == OPTION_YES)
+		return cli_list(cli, PLAN_PATH, NULL, write_plan);
+	if (!cli->arg_count)
+		return spread_projects(cli, o);
+	for (int i = 0; i < cli->arg_count; i++)
+		status |= moves_rebalance(cli, cli->args[i], o->detach == OPTION_YES,
+					  o->rows.quiet == OPTION_YES);
+	return status;
+}

@@ -1,0 +1,18 @@
+/* rebalance.h - `service rebalance`: of the named services, or without names of the projects. Pure.
+ *
+ * The managers choose the projects' moves (applets/manager/volumes/affinity/spreading.h).
+ */
+#ifndef SB_APPLETS_SERVICE_REBALANCE_H
+#define SB_APPLETS_SERVICE_REBALANCE_H
+#include "applets/cli/cli.h"
+
+struct rebalance_options {
+	struct rows_options rows;
+	int detach, is_dry;
+};
+
+extern const struct option rebalance_rows[];
+
+/* Returns the exit status. */
+int rebalance_command(struct cli *cli);
+#endif
