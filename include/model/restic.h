@@ -60,7 +60,7 @@ struct restic_part {
 	const char *probe;
 	const char *alias; /* of an image: a fetch gives it this name, unless another has that */
 	int is_only_checked; /* a fetch makes sure that the part is whole, and discards it */
-	int may_be_live; /* restic reads the folder itself if its node has no room for a capture */
+	int may_be_live; /* may be huge: read live if need be, and fetched to its own disk */
 	int is_dry_run; /* with is_only_checked: a fetch only checks that the target can take it */
 	struct labels options; /* of a fetched volume that binds a folder: for its local driver */
 };

@@ -335,7 +335,7 @@ static int note_present(const struct jobs *j, const char *path)
 static int remove_spent(const struct jobs *j, const char *path)
 {
 	(void)j;
-	job_remove_tree(path);
+	ready_sweep(path, path);	/* it may have a link to a fetched folder */
 	return 0;
 }
 

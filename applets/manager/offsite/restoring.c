@@ -251,6 +251,28 @@ static const char *find_volume_obstacle(const struct offsite_pass *k, const stru
 	return errands_distrust(k, saved ? saved : r, state_volume(k->state, name));
 }
 
+/* Returns true for a folder outside the project, which may be larger than its node's own disk. Not
+ * so within another part: that may be replaced first, with all that lies beside the folder. */
+static bool is_fetched_beside(const struct offsite_pass *k, const struct restic_part *part)
+{
+	const struct covered *c = part->kind == RESTIC_VOLUME && !part->is_only_checked ?
+					  cover_find(&k->covered, part->kind, part->target) :
+					  NULL;
+
+	for (uint32_t i = 0; c && c->is_outside && i < k->covered.count; i++) {
+		const struct covered *other = LIST_AT(&k->covered, struct covered, i);
+
+		if (other->omission || other->part.kind != RESTIC_VOLUME ||
+		    strcmp(other->part.name, part->target) == 0)
+			continue;
+		const char *around = devices_path(k->arena, k->state, NULL, other->part.name);
+
+		if (around && kept_is_within(part->target, around))
+			return false;
+	}
+	return c && c->is_outside;
+}
+
 static void begin_fetch(struct offsite_pass *k, struct repository *r, struct offsite_wish *w)
 {
 	const char *node_id = choose_wish_node(k, w);
@@ -268,6 +290,8 @@ static void begin_fetch(struct offsite_pass *k, struct repository *r, struct off
 		err = find_dump_obstacle(k, w);
 	if (part.kind == RESTIC_OWN_IMAGE && c && !c->earlier)
 		part.alias = c->service->spec.task_template.container_spec->image;
+	part.may_be_live = !err && bound_level(k->state, node_id) >= RESTIC_LIVE_LEVEL &&
+			   is_fetched_beside(k, &part);
 	part.command = NULL; /* a recovery's wish has the dump's own */
 	if (err)
 		fail_restore(k, r, w, err);

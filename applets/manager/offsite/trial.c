@@ -176,6 +176,13 @@ static int may_get_dump(const struct builder *b, const char *source)
 	return b->trial.takes_dump && (!emptied->count || strings_have(emptied, source));
 }
 
+int trial_is_too_large(const struct offsite_pass *k, const struct offsite_run_part *part)
+{
+	const struct covered *c = cover_find(&k->covered, part->kind, part->name);
+
+	return c && c->is_outside && c->part.is_live;
+}
+
 static void copy_bind(struct builder *b, const struct mount *m, const char *source)
 {
 	const struct volume *kept = state_volume(b->k->state, source);
@@ -187,6 +194,12 @@ static void copy_bind(struct builder *b, const struct mount *m, const char *sour
 					 !m->read_only, !m->read_only && may_get_dump(b, source) };
 	const int is_kept_folder = kept && !volume_is_file(kept);
 
+	if (bind.part && strcmp(bind.part->name, source) == 0 && !(kept && volume_is_file(kept)) &&
+	    trial_is_too_large(b->k, bind.part)) {
+		add_scratch_mount(b, m, arena_printf(b->arena, ":%s", m->target));
+		note_lack(b, describe_mount(b, m, "it is read live, and may be huge"));
+		return;
+	}
 	if (is_kept_folder && bind.part && strcmp(bind.part->name, source) == 0) {
 		add_scratch_mount(b, m, source);
 		return;

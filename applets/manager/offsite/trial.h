@@ -38,6 +38,9 @@ const char *trial_node(const struct offsite_pass *k, const struct service *s);
 /* Returns the name under which a restore brings the part to the trial, or NULL. */
 const char *trial_target(const struct trial *t, const struct service *s,
 			 const struct offsite_run_part *part);
+/* Returns 1 for a folder outside the project that is read live. It may be larger than the node's
+ * disk, so a verification does not fetch it. */
+int trial_is_too_large(const struct offsite_pass *k, const struct offsite_run_part *part);
 /* Returns the verification's copy of a bind's source, or NULL. */
 struct offsite_copy *trial_find_copy(const struct offsite_verification *v, const char *source);
 /* Returns a digest of all settings that may decide whether the trial starts. */

@@ -130,6 +130,12 @@ static void wish_data_checked(struct verifier *x)
 		if (p->is_empty && x->v->verdict.empty.count < EMPTY_MAX)
 			x->v->verdict.empty =
 				strings_with(a, &x->v->verdict.empty, cover_title(a, &part, NULL));
+		if (use != PART_RESTORED && trial_is_too_large(x->k, p)) {
+			trying_note(x, arena_printf(a, "%s was not fetched: it is read live, and "
+						       "may be huge",
+						    cover_title(a, &part, NULL)));
+			continue;
+		}
 		if (use != PART_RESTORED)
 			records_wish(a, x->wishes, &part, runs_snapshot(x->source, x->run, p));
 		if (use != PART_UNUSED || (p->kind == RESTIC_VOLUME && !(c && c->service)))

@@ -17,6 +17,7 @@
 #include "applets/transfer/images/image_archive.h"
 #include "applets/transfer/job/measure.h"
 #include "applets/transfer/job/own_mount.h"
+#include "applets/transfer/restore/beside.h"
 #include "applets/transfer/restore/device.h"
 #include "applets/transfer/restore/single_file.h"
 #include "applets/transfer/volumes/folders.h"
@@ -166,6 +167,7 @@ static void fetch_paths(struct repository_client *repository, const struct strin
 {
 	struct job *job = repository->job;
 	struct strings words = job->order.what->backup->snapshots;
+	const char *on_host = repository->beside ? folder : own_mount_path(job, folder);
 
 	for (uint32_t i = 0; i < paths->count; i++)
 		words = strings_with(&job->arena, &words, pattern_of_path(job, paths->items[i]));
@@ -173,8 +175,24 @@ static void fetch_paths(struct repository_client *repository, const struct strin
 		repository,
 		"restore --json --no-lock --sparse --target=/fetched --include-xattr=user.* "
 		"--include-xattr=system.posix* --include-xattr=" CAPTURE_CAPABILITY,
-		words,
-		(struct labels){ &(struct label){ "/fetched", own_mount_path(job, folder) }, 1 });
+		words, (struct labels){ &(struct label){ "/fetched", on_host }, 1 });
+}
+
+/* Returns the folder for restic's files. */
+static const char *choose_fetch_folder(struct capture *capture,
+				       struct repository_client *repository,
+				       const struct transfer *x)
+{
+	const struct restic_part *part = x->backup->parts.items;
+	const char *in_slot = enter_fetch_slot(capture, x->slot);
+
+	if (part->may_be_live && kept_path(part->target) && x->backup->parts.count == 1)
+		repository->beside = beside_begin(capture->volumes, part->target);
+	if (!repository->beside)
+		return in_slot;
+	repository->beside_fd =
+		job_check(open(repository->beside, O_RDONLY | O_CLOEXEC), repository->beside);
+	return repository->beside;
 }
 
 void backup_fetch(struct capture *capture, struct repository_client *repository, struct transfer *x,
@@ -198,7 +216,7 @@ void backup_fetch(struct capture *capture, struct repository_client *repository,
 		is_kept |= !part->is_only_checked;
 	}
 	if (x->slot)
-		folder = enter_fetch_slot(capture, x->slot);
+		folder = choose_fetch_folder(capture, repository, x);
 	fetch_paths(repository, &paths, folder);
 	for (uint32_t i = 0; i < parts->count; i++) {
 		const struct restic_part *part = LIST_AT(parts, struct restic_part, i);
@@ -206,7 +224,9 @@ void backup_fetch(struct capture *capture, struct repository_client *repository,
 		if (part->options.count)
 			device_stage_options(job, part->target, &part->options);
 		roots[x->volumes.count] = find_fetched_part(job, folder, part, &st);
-		if (S_ISDIR(st.st_mode))
+		if (S_ISDIR(st.st_mode) && repository->beside)
+			beside_stage(capture->volumes, part->target, roots[x->volumes.count]);
+		else if (S_ISDIR(st.st_mode))
 			x->volumes = strings_with(a, &x->volumes,
 						  part->target ? part->target : part->name);
 		else

@@ -90,7 +90,10 @@ static void take_restic_line(void *context, enum logmux_stream stream, struct sl
 	const uint64_t now_ms = clock_now_ms();
 
 	restic_output_take(&repository->output, stream == LOGMUX_STDERR, line, now_ms);
-	if (restic_is_restore(repository->job->order.what->backup->verb) &&
+	if (repository->beside && !room_left(repository->job, repository->beside_fd))
+		job_fail(ERR_FULL, "the folder's disk is almost full: make room there for the "
+				   "backup's files, beside the present ones");
+	if (restic_is_restore(repository->job->order.what->backup->verb) && !repository->beside &&
 	    !room_left(repository->job, repository->own_folder_fd))
 		job_fail(ERR_FULL,
 			 "the node's disk is almost full: make room for the data twice "

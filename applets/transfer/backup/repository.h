@@ -21,6 +21,8 @@ struct repository_client {
 	struct labels options; /* for their -o */
 	struct restic_output output; /* of the last run */
 	int own_folder_fd;
+	const char *beside; /* a fetch's folder on another disk (../restore/beside.h), or NULL */
+	int beside_fd; /* of that folder */
 };
 
 /* Waits for this host's other jobs with that repository. Returns an empty folder for the job. */

@@ -3,6 +3,7 @@
 #include "applets/transfer/blocks/blocks.h"
 #include "applets/transfer/release/release_store.h"
 #include "applets/transfer/release/release_versions.h"
+#include "applets/transfer/restore/beside.h"
 #include "applets/transfer/restore/device.h"
 #include "applets/transfer/restore/restore.h"
 #include "applets/transfer/restore/single_file.h"
@@ -120,7 +121,7 @@ void unpack_volumes(struct job_volumes *volumes, struct blocks *blocks)
 		mark_carried_folder(volumes, name);
 		return;
 	}
-	if (single_file_place(volumes, name))
+	if (single_file_place(volumes, name) || beside_place(volumes, name))
 		return;
 	require_wanted_copy(volumes, manifest);
 	const struct labels options = device_read_options(volumes->job, name);

@@ -1,6 +1,7 @@
 #!/bin/bash
 # A backup has a project's folders outside its checkout, but not the host's paths, nor the unused variables
 # of .env. A folder without room for its capture is read live, and fails the run until a label accepts that.
+# Its restore needs room only on its own disk.
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/../lib.sh"
 # shellcheck source=tests/lab/restic.sh
@@ -16,6 +17,7 @@ must() {
 said() { "$@" >"$SAID" 2>&1; }
 in_web() { sb 1 service exec shop_web sh -c "$1"; }
 is_saved() { offsite get "$MEDIA:/$1" - | x 1 cmp - "$MEDIA/$1"; }
+beside_media() { x 1 ls "${MEDIA%/*}" | sed 's/-[0-9]*$//' | xargs; }
 pooled_files() { x 1 find $COPIES -path '*/pool/*' -size +1000k | wc -l; }
 SAID=$LAB_TMP/said MEDIA=/run/media/films LIBRARY=$LAB_TMP/library COPIES=/var/lib/swarmbox/copies
 
@@ -76,10 +78,22 @@ check "  the volume is saved" is two offsite get shop_db:/rows -
 check "  as is the other folder" is book offsite get "$LIBRARY:/book" -
 must "  with room to fetch it" x 1 mount -o remount,size=300m $COPIES
 check "  the folder proves to be saved" is_saved series
-x 1 mount -o remount,size=60m $COPIES
+must "  and the room shrinks again" eventually 30 x 1 mount -o remount,size=60m $COPIES
 
 sed -i 's,exclude: image,&\, swarmbox.backup.live: /media,' compose.yaml
 must "a label accepts that" sb 1 compose up --wait
 check "  and the run is complete" has 'The backup is complete' sb 1 offsite run
 check "  without a warning" not has '^warning .*(backup|saved)' sb 1 health
+
+check "verify tries the service" said sb 1 offsite verify
+check "  without fetching that folder" grep "folder $MEDIA was not fetched" "$SAID"
+must "the folder is damaged" x 1 sh -c "chown 33 $MEDIA && echo cut >$MEDIA/series"
+must "  and restored, although it is larger than that room" offsite restore --stack shop --yes
+check "  with its files" is "70000000" in_web 'wc -c </media/series'
+check "  and its owner" is 0 x 1 stat -c %u $MEDIA
+check "  only the former content lies beside it" is "films films.before" beside_media
+must "its own disk is too small for a second copy" x 1 sh -c "mount --mkdir -t tmpfs -o size=100m disk /run/disk &&
+	cp -a $MEDIA /run/disk && mount --bind /run/disk ${MEDIA%/*}"
+check "  a restore fails" has "$MEDIA was not restored.*folder's disk is almost full" offsite restore $MEDIA
+check "  and leaves nothing there" eventually 30 is films beside_media
 lab_end
