@@ -289,7 +289,7 @@ static void accept_translated(enum ip_family family, const char *chain, struct b
 
 	nft_rule_begin_first(&rule, out, (struct nft_table){ FIREWALL_DOCKER_TABLE, family }, chain,
 			     OUR_COMMENT);
-	nft_ct(&rule, NFT_CT_STATUS, 0, NFT_REG_1);
+	nft_ct(&rule, NFT_CT_STATUS, NFT_BOTH_WAYS, NFT_REG_1);
 	nft_mask(&rule, NFT_REG_1, IPS_DST_NAT);
 	nft_differs(&rule, NFT_REG_1, &(uint32_t){ 0 }, sizeof(uint32_t));
 	nft_verdict(&rule, NF_ACCEPT);

@@ -482,38 +482,26 @@ void nft_payload_write(struct nft_rule *rule, uint32_t base, uint32_t offset, ui
 		{ NFTA_PAYLOAD_CSUM_TYPE, NFT_PAYLOAD_CSUM_NONE }, { 0 } });
 }
 
-static void add_ct(struct nft_rule *rule, uint32_t key, int original, uint32_t where,
+static void add_ct(struct nft_rule *rule, uint32_t key, enum nft_way way, uint32_t where,
 		   uint32_t reg)
 {
 	struct expression e = open_expression(rule, "ct");
 
 	netlink_put_be32(rule->out, where, reg);
 	netlink_put_be32(rule->out, NFTA_CT_KEY, key);
-	if (original)
-		netlink_put_u8(rule->out, NFTA_CT_DIRECTION, 0);
+	if (way != NFT_BOTH_WAYS)
+		netlink_put_u8(rule->out, NFTA_CT_DIRECTION, way == NFT_REPLY);
 	close_expression(rule, e);
 }
 
-void nft_ct(struct nft_rule *rule, uint32_t key, int original, uint32_t to)
+void nft_ct(struct nft_rule *rule, uint32_t key, enum nft_way way, uint32_t to)
 {
-	add_ct(rule, key, original, NFTA_CT_DREG, to);
+	add_ct(rule, key, way, NFTA_CT_DREG, to);
 }
 
-void nft_ct_write(struct nft_rule *rule, uint32_t key, int original, uint32_t from)
+void nft_ct_write(struct nft_rule *rule, uint32_t key, enum nft_way way, uint32_t from)
 {
-	add_ct(rule, key, original, NFTA_CT_SREG, from);
-}
-
-void nft_ct_reply_destination(struct nft_rule *rule, uint32_t to)
-{
-	enum { REPLY = 1 };
-	struct expression e = open_expression(rule, "ct");
-
-	netlink_put_be32(rule->out, NFTA_CT_DREG, to);
-	netlink_put_be32(rule->out, NFTA_CT_KEY,
-			 rule->table.family == IP_V4 ? NFT_CT_DST_IP : NFT_CT_DST_IP6);
-	netlink_put_u8(rule->out, NFTA_CT_DIRECTION, REPLY);
-	close_expression(rule, e);
+	add_ct(rule, key, way, NFTA_CT_SREG, from);
 }
 
 void nft_destination_is_nearby(struct nft_rule *rule, uint32_t to)

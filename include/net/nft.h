@@ -119,11 +119,11 @@ void nft_address(struct nft_rule *rule, enum nft_end end, uint32_t to);
 uint32_t nft_after_address(const struct nft_rule *rule);
 /* Continues with the rule only if that address is in the subnet. Uses NFT_REG_1. */
 void nft_in_subnet(struct nft_rule *rule, enum nft_end end, const struct ip_subnet *subnet);
-/* key: NFT_CT_*. original: 1 for the original direction of the connection. */
-void nft_ct(struct nft_rule *rule, uint32_t key, int original, uint32_t to);
-void nft_ct_write(struct nft_rule *rule, uint32_t key, int original, uint32_t from);
-/* Loads the address to which the connection's answers go: its source, after any translation. */
-void nft_ct_reply_destination(struct nft_rule *rule, uint32_t to);
+/* The direction of a connection whose value is meant. */
+enum nft_way { NFT_BOTH_WAYS, NFT_ORIGINAL, NFT_REPLY };
+/* key: NFT_CT_*. */
+void nft_ct(struct nft_rule *rule, uint32_t key, enum nft_way way, uint32_t to);
+void nft_ct_write(struct nft_rule *rule, uint32_t key, enum nft_way way, uint32_t from);
 /* Loads the type of the destination address: RTN_LOCAL, ... */
 void nft_destination_type(struct nft_rule *rule, uint32_t to);
 /* Loads the type that the destination address has on the interface that the packet came by; or with

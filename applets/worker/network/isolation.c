@@ -43,7 +43,7 @@ static const struct nft_set route_ports = { "route_ports", 0, NFT_TYPE_PROTOCOL_
 
 static void match_ct_bits(struct nft_rule *rule, uint32_t key, uint32_t bits)
 {
-	nft_ct(rule, key, 0, NFT_REG_1);
+	nft_ct(rule, key, NFT_BOTH_WAYS, NFT_REG_1);
 	nft_mask(rule, NFT_REG_1, bits);
 	nft_differs(rule, NFT_REG_1, &(uint32_t){ 0 }, sizeof(uint32_t));
 }
@@ -165,7 +165,8 @@ static void add_ingress_chain(struct buf *out, struct nft_table table)
 	nft_rule_begin(&rule, out, table, INGRESS);
 	match_ct_bits(&rule, NFT_CT_STATUS, IPS_DST_NAT);
 	decide_and_go_on(&rule, NF_ACCEPT, INGRESS);
-	nft_ct(&rule, NFT_CT_ZONE, 1, NFT_REG_1); /* the packet comes from another node's gateway */
+	/* The packet comes from another node's gateway. */
+	nft_ct(&rule, NFT_CT_ZONE, NFT_ORIGINAL, NFT_REG_1);
 	nft_differs(&rule, NFT_REG_1, &(uint16_t){ 0 }, sizeof(uint16_t));
 	decide_and_go_on(&rule, NF_ACCEPT, INGRESS);
 	nft_address(&rule, NFT_SOURCE, NFT_REG_1);
@@ -259,7 +260,7 @@ static void add_entering_rules(const struct data_plane *d, struct nft_table tabl
 	decide_and_go_on(&rule, NF_ACCEPT, ENTERING);
 	/* Older engines translate a neighbour's packet for 127.0.0.1 to a port in host mode. */
 	if (table.family == IP_V4) {
-		nft_ct(&rule, NFT_CT_DST_IP, 1, NFT_REG_1);
+		nft_ct(&rule, NFT_CT_DST_IP, NFT_ORIGINAL, NFT_REG_1);
 		nft_mask(&rule, NFT_REG_1, htobe32(0xff000000));
 		nft_equal(&rule, NFT_REG_1, &(uint32_t){ htobe32(0x7f000000) }, 4);
 		decide_and_go_on(&rule, NF_DROP, ENTERING);

@@ -109,7 +109,7 @@ static void match_tcp_flags(struct nft_rule *rule, uint8_t flags)
 
 static void match_translated(struct nft_rule *rule)
 {
-	nft_ct(rule, NFT_CT_STATUS, 0, NFT_REG_1);
+	nft_ct(rule, NFT_CT_STATUS, NFT_BOTH_WAYS, NFT_REG_1);
 	nft_mask(rule, NFT_REG_1, IPS_DST_NAT);
 	nft_equal(rule, NFT_REG_1, &(uint32_t){ IPS_DST_NAT }, 4);
 }
@@ -125,14 +125,14 @@ static void add_way_back(struct target to)
 	match_ethernet(&rule);
 	nft_payload(&rule, NFT_PAYLOAD_LL_HEADER, MAC_FROM, MAC_BYTES, NFT_REG_1);
 	nft_lookup(&rule, &plane_sets[SET_ZONE_OF], NFT_REG_1, NFT_REG_1);
-	nft_ct_write(&rule, NFT_CT_ZONE, 1, NFT_REG_1);
+	nft_ct_write(&rule, NFT_CT_ZONE, NFT_ORIGINAL, NFT_REG_1);
 	nft_rule_end(&rule);
 	begin_chain(&rule, to, "back", (struct nft_hook){ "filter", NF_INET_PRE_ROUTING, -150 });
 	match_bridge(&rule, NFT_META_IIFNAME);
 	match_ethernet(&rule);
-	nft_ct(&rule, NFT_CT_DIRECTION, 0, NFT_REG_1);
+	nft_ct(&rule, NFT_CT_DIRECTION, NFT_BOTH_WAYS, NFT_REG_1);
 	nft_equal(&rule, NFT_REG_1, &reply, sizeof(reply));
-	nft_ct(&rule, NFT_CT_ZONE, 1, NFT_REG_1);
+	nft_ct(&rule, NFT_CT_ZONE, NFT_ORIGINAL, NFT_REG_1);
 	nft_lookup(&rule, &plane_sets[SET_GATEWAY_OF], NFT_REG_1, NFT_REG_1);
 	nft_payload_write(&rule, NFT_PAYLOAD_LL_HEADER, MAC_TO, MAC_BYTES, NFT_REG_1);
 	nft_rule_end(&rule);
@@ -298,7 +298,7 @@ static void begin_refusal(struct nft_rule *rule, struct target to, const char *c
 	if (hook.hook == NF_INET_FORWARD) {
 		nft_address(rule, NFT_DESTINATION, NFT_REG_1);
 		nft_lookup(rule, &plane_sets[SET_IDLE], NFT_REG_1, 0);
-		nft_ct(rule, NFT_CT_DIRECTION, 0, NFT_REG_1);
+		nft_ct(rule, NFT_CT_DIRECTION, NFT_BOTH_WAYS, NFT_REG_1);
 		nft_equal(rule, NFT_REG_1, &(uint8_t){ PLANE_REPLY }, 1);
 		nft_verdict(rule, NF_ACCEPT);
 		nft_rule_next(rule, chain);

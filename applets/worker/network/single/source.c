@@ -61,6 +61,7 @@ static void set_source_mac(struct nft_rule *rule, const struct mac *mac)
 static void add_later_frames_chain(struct data_plane *d, struct nft_table table)
 {
 	static const struct nft_hook hook = { "filter", NF_INET_FORWARD, 1 };
+	const uint32_t destination = table.family == IP_V4 ? NFT_CT_DST_IP : NFT_CT_DST_IP6;
 	struct buf *make = &d->rules.make;
 	struct nft_rule rule;
 
@@ -70,12 +71,12 @@ static void add_later_frames_chain(struct data_plane *d, struct nft_table table)
 		const struct mac own = gateway_mac(d->own, kind);
 
 		nft_rule_begin(&rule, make, table, LATER_FRAMES);
-		nft_ct(&rule, NFT_CT_STATUS, 0, NFT_REG_1);
+		nft_ct(&rule, NFT_CT_STATUS, NFT_BOTH_WAYS, NFT_REG_1);
 		nft_mask(&rule, NFT_REG_1, IPS_SRC_NAT);
 		nft_differs(&rule, NFT_REG_1, &(uint32_t){ 0 }, sizeof(uint32_t));
-		nft_ct(&rule, NFT_CT_DIRECTION, 0, NFT_REG_1);
+		nft_ct(&rule, NFT_CT_DIRECTION, NFT_BOTH_WAYS, NFT_REG_1);
 		nft_equal(&rule, NFT_REG_1, &(uint8_t){ PLANE_ORIGINAL }, 1);
-		nft_ct_reply_destination(&rule, NFT_REG_1);
+		nft_ct(&rule, destination, NFT_REPLY, NFT_REG_1); /* the translated source */
 		nft_lookup(&rule, &own_vips, NFT_REG_1, 0);
 		nft_meta(&rule, NFT_META_IIFNAME, NFT_REG_1);
 		nft_meta(&rule, NFT_META_OIFNAME, NFT_REG_2);
