@@ -31,7 +31,7 @@ struct slice placement_member(struct call *c, const struct service *s)
 		{ "NeededNodeID", r.needed_id },
 		{ "LeftBehind", r.left_behind },
 		{ "Apart", affinity_report_apart(placement_view(c), s) },
-		{ "Split", affinity_report_split(placement_view(c), s) },
+		{ "Split", affinity_report_split(placement_view(c), s, &(int){ 0 }) },
 	};
 
 	body_begin(&b);

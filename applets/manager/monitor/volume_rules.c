@@ -179,10 +179,12 @@ static void judge_project_copies(const struct volume_rules *r, const struct proj
 void volume_rules_project(const struct volume_rules *r, const struct service *s)
 {
 	const struct project_data *data = project_data_of_service(r->view, s);
-	const char *split = affinity_report_split(r->view, s);
+	int is_held = 0;
+	const char *split = affinity_report_split(r->view, s, &is_held);
 
 	if (split && !affinity_report_apart(r->view, s))
-		r->found(r->context, HEALTH_WARNING, "project-split", split);
+		r->found(r->context, is_held ? HEALTH_NOTICE : HEALTH_WARNING, "project-split",
+			 split);
 	if (!data || !data->is_copied || s != data->services[0])
 		return;
 	judge_project_copies(r, data);

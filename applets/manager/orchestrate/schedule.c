@@ -146,7 +146,13 @@ static struct candidate *choose_node(struct scheduler *p, struct task *t, const 
 		t->move_to = choice.node ? choice.node->node->meta.id : former->node_id;
 	c = choose_any_node(p, t, why, causes);
 	t->move_to = asked;
-	return c;
+	if (!c || !t->replaces || c == choice.node ||
+	    !departure_takes(p->departure, state_task(p->turn->state, t->replaces)))
+		return c;
+	/* The project's departure would drop it there at once, and stage the next. */
+	*why = arena_printf(p->turn->arena, "it stays with a volume on %s",
+			    bound_node_name(p->turn->state, c->node->meta.id));
+	return NULL;
 }
 
 /* The same for a task whose slot may have a volume that only some nodes have. */

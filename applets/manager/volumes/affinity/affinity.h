@@ -109,6 +109,7 @@ const char *affinity_explain_wait(struct pass *turn, const struct task *t, const
 /* Returns a sentence with the command that brings the service to a neighbour from which it runs
  * apart; or NULL. */
 const char *affinity_report_apart(struct pass *turn, const struct service *s);
-/* Likewise for a service that runs apart from its project, and does not return by itself. */
-const char *affinity_report_split(struct pass *turn, const struct service *s);
+/* Likewise for a service that runs apart from its project, and does not return by itself. Sets
+ * *is_held if the user's files ask for that: a neighbour keeps the service away. */
+const char *affinity_report_split(struct pass *turn, const struct service *s, int *is_held);
 #endif

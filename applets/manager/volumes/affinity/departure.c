@@ -40,12 +40,23 @@ static int is_free_group(struct pass *turn, const struct resident *r, const char
 	return residents_fit(turn, r, to);
 }
 
+int departure_is_held_by_stranger(struct pass *turn, const struct resident *r, const char *to)
+{
+	const struct resident *lead = neighbours_lead(turn, residents_find(turn, r->service));
+
+	return lead && lead->first != r->first && !r->volumes.count &&
+	       neighbours_is_fixed(turn->state, lead) &&
+	       !is_same_node(neighbours_place(turn->state, lead), to);
+}
+
 static int goes_along(struct pass *turn, const struct departure *d, const struct resident *r)
 {
 	if (d->is_return)
 		return is_free_group(turn, r, d->to);
 	if (!departure_is_with_home(turn, r))
 		return r && !r->is_one_off && !d->from && has_moving_data(turn->state, r);
+	if (!d->from && departure_is_held_by_stranger(turn, r, d->to))
+		return 0;
 	/* It stays where it can run, unless it blocks the whole project. */
 	return d->phase == DEPARTURE_BLOCKED || residents_fit(turn, r, d->to);
 }

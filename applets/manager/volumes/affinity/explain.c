@@ -383,7 +383,7 @@ static const char *advise_gathering(struct pass *turn, const struct resident *r,
 }
 
 /* A service that returns by itself, or that cannot run on the home, needs no advice. */
-const char *affinity_report_split(struct pass *turn, const struct service *s)
+const char *affinity_report_split(struct pass *turn, const struct service *s, int *is_held)
 {
 	struct resident *r = residents_find(turn, s);
 
@@ -401,10 +401,20 @@ const char *affinity_report_split(struct pass *turn, const struct service *s)
 		return NULL;
 	const struct resident *other = neighbours_beside(turn, r);
 
-	if (other && other->first != r->first && neighbours_is_fixed(turn->state, other))
-		return NULL;
+	if (!other || other->first == r->first || !neighbours_is_fixed(turn->state, other))
+		other = home_find_objector(turn, r, home->node_id);
 	const char *host = bound_node_name(turn->state, home->node_id);
 
+	*is_held = other != NULL;
+	if (other)
+		return arena_printf(
+			turn->arena,
+			"%s runs on %s, apart from its project on %s, because it shares "
+			"\"%.200s\" with %s. So the project fails with either host, until "
+			"you move it to %s",
+			s->spec.name, bound_node_name(turn->state, t->node_id), host,
+			neighbours_reason(r, other)->text, other->service->spec.name,
+			bound_node_name(turn->state, t->node_id));
 	return arena_printf(
 		turn->arena,
 		"%s runs on %s, apart from its project on %s, which so fails with either "

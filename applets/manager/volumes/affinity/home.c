@@ -205,25 +205,57 @@ const char *affinity_find_home(struct pass *turn, const char *project)
 	return NULL;
 }
 
-/* Other projects follow a watcher, so the oldest watcher must follow none of them. */
-static int64_t rate_claim(struct pass *turn, const struct resident *r)
+/* Other projects follow a watcher, so the oldest watcher must follow none of them. chosen: a
+ * resident whose project's home counts as firm, or NULL. */
+static int64_t rate_claim(struct pass *turn, const struct resident *r,
+			  const struct resident *chosen)
 {
 	if (residents_is_watcher(r))
 		return INT64_MAX - r->service->meta.created_at;
-	return r->is_single ? 1 + home_find(turn, r)->is_firm : 0;
+	if (!r->is_single)
+		return 0;
+	return 1 + (home_find(turn, r)->is_firm || (chosen && chosen->first == r->first));
 }
 
-const struct project_home *home_of_party(struct pass *turn, const struct party *p)
+static const struct resident *find_claimant(struct pass *turn, const struct party *p,
+					    const struct resident *chosen)
 {
 	const struct resident *best = p->members[0];
 
 	for (uint32_t i = 1; i < p->count; i++) {
-		const int64_t lead = rate_claim(turn, p->members[i]) - rate_claim(turn, best);
+		const int64_t lead =
+			rate_claim(turn, p->members[i], chosen) - rate_claim(turn, best, chosen);
 
 		if (lead > 0 || (lead == 0 && p->members[i] < best))
 			best = p->members[i];
 	}
-	return home_find(turn, best);
+	return best;
+}
+
+const struct project_home *home_of_party(struct pass *turn, const struct party *p)
+{
+	return home_find(turn, find_claimant(turn, p, NULL));
+}
+
+const struct resident *home_find_objector(struct pass *turn, struct resident *r, const char *to)
+{
+	const struct resident *lead = neighbours_lead(turn, r);
+
+	if (!lead || neighbours_is_fixed(turn->state, lead))
+		return NULL;
+	const struct party *p = r->party;
+	const int fits_here = neighbours_count_fitting(turn, p, r->site_id) == p->count;
+
+	for (uint32_t i = 0; i < p->count && fits_here; i++) {
+		if (!residents_fit(turn, p->members[i], to))
+			return p->members[i];
+	}
+	const struct resident *claimant = find_claimant(turn, p, r);
+	const struct project_home *home = home_find(turn, claimant);
+
+	if (claimant->first == r->first || !home->gathers || is_same_node(home->node_id, to))
+		return NULL;
+	return claimant;
 }
 
 void home_forget(struct resident *r)

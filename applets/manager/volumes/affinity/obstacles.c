@@ -68,6 +68,27 @@ static const char *explain_lead(struct pass *turn, const struct resident *r,
 		bound_node_name(turn->state, place), lead->project);
 }
 
+/* On a node that is emptied, the neighbours cannot stay either. */
+static const char *explain_neighbours(struct pass *turn, const struct project_data *data,
+				      struct resident *r, const char *to, const char *emptied)
+{
+	const struct resident *objector =
+		is_same_node(r->site_id, emptied) ? NULL : home_find_objector(turn, r, to);
+
+	if (!objector)
+		return explain_lead(turn, r, find_foreign_lead(turn, data, r), to, emptied);
+	if (!residents_fit(turn, objector, to))
+		return arena_printf(turn->arena,
+				    "service %s shares \"%.200s\" with %s, and %s; change that, or "
+				    "choose another node",
+				    r->service->spec.name, neighbours_reason(r, objector)->text,
+				    objector->service->spec.name,
+				    explain_unfit(turn, objector, to));
+	return strings_have(&data->names, objector->project) ?
+		       NULL :
+		       explain_lead(turn, r, objector, to, emptied);
+}
+
 const char *departure_find_obstacle(struct pass *turn, const struct project_data *data,
 				    const char *to, const char *emptied)
 {
@@ -83,7 +104,7 @@ const char *departure_find_obstacle(struct pass *turn, const struct project_data
 		if (!must_leave_with_project(turn, r, find_home_id(turn, data->services[i])))
 			continue;
 		if (residents_fit(turn, r, to))
-			why = explain_lead(turn, r, find_foreign_lead(turn, data, r), to, emptied);
+			why = explain_neighbours(turn, data, r, to, emptied);
 		else if (!is_same_node(neighbours_place(turn->state, r), to))
 			why = arena_printf(turn->arena, "%s; change that, or choose another node",
 					   explain_unfit(turn, r, to));
@@ -118,7 +139,8 @@ int departure_takes_service(struct pass *turn, const struct service *s, const ch
 	const struct resident *r = residents_find(turn, s);
 	struct state_tasks it;
 
-	if (!r || r->is_one_off || !residents_fit(turn, r, to))
+	if (!r || r->is_one_off || !residents_fit(turn, r, to) ||
+	    departure_is_held_by_stranger(turn, r, to))
 		return 0;
 	const char *place = neighbours_place(turn->state, r);
 

@@ -125,6 +125,9 @@ const char *home_vote(struct pass *turn, const struct resident *r, enum home_rul
 const struct resident *home_find_watcher(struct pass *turn, const struct resident *r);
 /* Returns the one home that counts for neighbours of several projects. */
 const struct project_home *home_of_party(struct pass *turn, const struct party *p);
+/* Returns the neighbour for whose sake r would leave that node again, although neither has data or
+ * a need of its host: it cannot run there, or its project's home counts. Else NULL. */
+const struct resident *home_find_objector(struct pass *turn, struct resident *r, const char *to);
 /* Lets home_find judge the project again. */
 void home_forget(struct resident *r);
 
@@ -132,6 +135,9 @@ void home_forget(struct resident *r);
 
 /* Returns 1 if the service belongs on its project's home. r may be NULL. */
 int departure_is_with_home(struct pass *turn, const struct resident *r);
+/* Returns 1 if another project's data or need keeps a service without data away from that node. On
+ * the home, that forbids a move; elsewhere the service stays behind. */
+int departure_is_held_by_stranger(struct pass *turn, const struct resident *r, const char *to);
 /* Returns a task of `compose run` that may write to v, or NULL. */
 const struct task *departure_find_one_off(struct pass *turn, const struct volume *v);
 /* Returns `obstacle` for a departure from a drained node. */

@@ -326,13 +326,35 @@ static int is_part_moving(const struct project_data *data, const struct project_
 	return 0;
 }
 
+static int is_plain_part(const struct project_part *part)
+{
+	return part->kind == PART_COPIED || part->kind == PART_OUTSIDE;
+}
+
+/* A neighbour's move takes the volume of one service along. The rest must not stay behind. */
+static int is_part_drawn_along(const struct project_data *data, const struct project_part *part)
+{
+	const struct volume *v = part->volume;
+
+	if (!is_plain_part(part))
+		return 0;
+	for (uint32_t i = 0; i < data->part_count; i++) {
+		const struct volume *other = data->parts[i].volume;
+
+		if (is_plain_part(&data->parts[i]) && other->move && !other->move->is_automatic &&
+		    strcmp(volume_home(other)->node_id, volume_home(v)->node_id) == 0)
+			return 1;
+	}
+	return v->arrival && v->arrival->from;
+}
+
 int project_data_is_in_set(const struct project_data *data, const struct project_part *part)
 {
 	if (!part || data->is_too_large)
 		return 0;
 	if (data->is_copied && part->kind == PART_COPIED)
 		return 1;
-	return data->move && is_part_moving(data, part);
+	return data->move ? is_part_moving(data, part) : is_part_drawn_along(data, part);
 }
 
 /* ---- a move ---- */

@@ -125,11 +125,7 @@ void copies_take_reports(struct set_step *x, struct volume_copy *copy)
 		return;
 	if (!r->causes && !copy->is_final)
 		copy->generation = r->generation;
-	const int64_t known_at = copy->copied_at;
-
 	job_reports_apply(x->arena, r, r->is_final && !is_overtaken && !members_writer(x), copy);
-	if (is_overtaken && known_at > copy->copied_at) /* homes_start has dated it */
-		copy->copied_at = known_at;
 }
 
 /* Counts a first copy whose report the generation of an import has overtaken. */
