@@ -421,11 +421,11 @@ const char *check_affinity_whole(const struct sim *sim, const char *service_id)
 	return n && n->is_whole ? n->project : NULL;
 }
 
-int check_affinity_has_strangers(const struct sim *sim, const char *service_id)
+int check_affinity_has_neighbours(const struct sim *sim, const char *service_id)
 {
 	const struct needy *own = find_needy(sim, service_id), *n = first_needy(sim);
 
-	while (own && n && (n->party != own->party || strcmp(n->project, own->project) == 0))
+	while (own && n && (n->party != own->party || n == own))
 		n = n->next;
 	return own && n;
 }
@@ -671,5 +671,10 @@ void check_affinity_changed(struct sim *sim, const struct change *change)
 		*placed = (struct placed_task){ .next = sim->needs->tasks, .at_us = sim->now_us };
 		memcpy(placed->id, t->meta.id, ID_LEN);
 		sim->needs->tasks = placed;
+		/* The managers cannot know whether it has run there, if the move is undone. */
+		struct needy *n = t->replaces ? NULL : find_needy(sim, t->service_id);
+
+		if (n && n->target && n->target == check_volumes_host(sim, t->node_id))
+			set_needed(sim, n, NULL);
 	}
 }

@@ -38,8 +38,7 @@ void check_affinity_start(struct host *host, const struct container *c);
 int check_affinity_is_parted(const struct sim *sim, const char *service_id);
 /* Returns the service's project if that is a whole; else NULL. */
 const char *check_affinity_whole(const struct sim *sim, const char *service_id);
-/* Returns 1 if the service has neighbours in another project. */
-int check_affinity_has_strangers(const struct sim *sim, const char *service_id);
+int check_affinity_has_neighbours(const struct sim *sim, const char *service_id);
 /* Lends check_wholes.c a count that lasts as long as the service; NULL: it has no needs. */
 int *check_affinity_split_s(struct sim *sim, const char *service_id);
 /* Returns 1 if the service or a neighbour has needed its host at some time. */

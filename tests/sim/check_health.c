@@ -358,6 +358,8 @@ static int is_lasting_fact(struct sim *sim, struct arena *a, const struct json *
 		return check_affinity_is_parted(sim, json_text(a, p, "object"));
 	if (problem_has(p, "rule", "project-copy")) /* it follows from the operator's files */
 		return 1;
+	if (problem_has(p, "rule", "project-split") && problem_has(p, "severity", "notice"))
+		return check_affinity_has_neighbours(sim, json_text(a, p, "object"));
 	if (problem_has(p, "rule", "quorum"))
 		return sim->checks.config.count == 2;
 	/* The judge demands a copy if any other node meets the constraints. */

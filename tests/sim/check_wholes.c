@@ -50,7 +50,7 @@ static int is_project_split(const struct sim *sim, const char *project)
 	     e = map_next(e)) {
 		const struct service *s = state_entry(e);
 
-		if (is_single_of(sim, s, project) && !check_affinity_has_strangers(sim, s->meta.id))
+		if (is_single_of(sim, s, project))
 			hosts |= check_affinity_hosts(sim, s->meta.id);
 	}
 	hosts &= find_working_hosts(sim);

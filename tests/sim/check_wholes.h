@@ -5,7 +5,7 @@
  * the rules of the project's data (judge/wholes.c).
  *
  * No project runs on two working hosts for SPLIT_MAX_S seconds, unless `health` names one of its
- * services. A neighbour in another project may hold a service elsewhere.
+ * services.
  *
  * In a drain or a move, no task is shut down while a container of a dependent runs on its host.
  * Allowed are an update, a host in trouble, a dependent that hangs, and a successor that serves.

@@ -593,12 +593,16 @@ void project_users_answer(struct sim *sim, const char *warning)
 	const struct slice project = slice_cut(&rest, ' ');
 
 	(void)slice_cut(&rest, ' '); /* the verb */
-	const struct slice host = slice_cut(&rest, '\'');
+	const struct slice name = slice_cut(&rest, '\'');
 
-	send_order(sim, "POST",
-		   arena_printf(&sim->data, "/swarm/projects/%.*s/move?node=%.*s",
-				SLICE_ARGS(project), SLICE_ARGS(host)),
-		   "");
+	/* A host that has joined again shares its name with its former node. */
+	for (const struct host *host = sim->hosts; host < sim->hosts + HOSTS; host++) {
+		if (slice_is(name, host->name) && !host->exited)
+			send_order(sim, "POST",
+				   arena_printf(&sim->data, "/swarm/projects/%.*s/move?node=%s",
+						SLICE_ARGS(project), host->node_id),
+				   "");
+	}
 }
 
 /* ---- the drill ---- */
