@@ -12,6 +12,7 @@
 #include "applets/manager/pass/settled.h"
 #include "applets/manager/state/kept_specs.h"
 #include "applets/manager/state/revisions.h"
+#include "applets/manager/volumes/affinity/departure.h"
 #include "applets/manager/volumes/facts/bound.h"
 #include "applets/routes/labelled.h"
 #include "docker/project_labels.h"
@@ -462,6 +463,13 @@ static void tell_ailment(const struct evidence *e, enum ailment ailment)
 			       "its node does not report it", HEALTH_CHECK_HOST);
 }
 
+static const char *describe_stay(const struct evidence *e, const struct task *t,
+				 const struct node *n)
+{
+	return arena_printf(e->look.arena, "%s.%ju still runs on the drained node %s", e->name,
+			    t->slot, monitor_node_name(n));
+}
+
 /* Returns 1 if the slot's task must leave its node, and has no successor. */
 static int judge_leaver(const struct evidence *e, const struct condition *c)
 {
@@ -474,10 +482,15 @@ static int judge_leaver(const struct evidence *e, const struct condition *c)
 	if (!n || !task_is_active(t) ||
 	    !(has_failed || is_overdue_since(e, t->leaves_at - REPLACE_LEAVE_NS)))
 		return 0;
+	const struct departure *departure = departure_of_service(e->out->view, e->service);
+
+	if (departure && departure->obstacle) {
+		e->out->found(e->out->context, HEALTH_WARNING, "leaving",
+			      arena_printf(a, "%s: %s", describe_stay(e, t, n), departure->obstacle));
+		return 1;
+	}
 	if (bound_awaits_target(a, e->look.state, t)) {
-		tell_with_step(e, HEALTH_WARNING, "leaving",
-			       arena_printf(a, "%s.%ju still runs on the drained node %s", e->name,
-					    t->slot, monitor_node_name(n)),
+		tell_with_step(e, HEALTH_WARNING, "leaving", describe_stay(e, t, n),
 			       "no other host is ready for its data", "See 'swarmbox volume ls'");
 		return 1;
 	}
