@@ -519,7 +519,7 @@ static const struct needs_row needs_rows[] = {
 		  "except a read-only `/` and {UNSHARED_PATHS}. `/dev/shm` counts as `ipc: host`."),
 	NEEDS_ROW("volumes", "read_only source type", BY_VALUE, NULL,
 		  "Nothing is needed by a tmpfs, by files that travel, and by {HARMLESS_PATHS}. "
-		  "An engine's socket and {ENGINE_PATHS} follow the project's home. With "
+		  "An engine's socket and {ENGINE_PATHS} move only with their project. With "
 		  "`swarmbox.volume.keep=false`, other mounts need nothing."),
 	NEEDS_ROW("/volumes", "driver driver_opts", BY_VALUE, NULL,
 		  "Plugins and the types {REMOTE_TYPES} need nothing, unless they have an address "
