@@ -231,17 +231,6 @@ static int was_project_moved(struct sim *sim, const struct task *t)
 	       (r->move->state == PROJECT_MOVING || r->move->at > t->meta.created_at);
 }
 
-/* Returns 1 for a task that has never run on the target of a move that was then undone. */
-static int is_of_undone_move(const struct state *state, const struct service *s,
-			     const struct task *t)
-{
-	const char *project = labels_get(&s->spec.labels, VOLUME_STACK_LABEL);
-	const struct project_record *r = project ? state_project(state, project) : NULL;
-
-	return r && r->move && r->move->state == PROJECT_NOT_MOVED && !t->running_at &&
-	       slice_is(slice_of(r->move->to), t->node_id);
-}
-
 /* A lost task stays when its node returns. If that node may restart it alone, only a user's change
  * gives it a successor elsewhere. */
 static void check_lost_predecessor(struct sim *sim, const struct service *s, const struct task *t)
@@ -262,8 +251,7 @@ static void check_lost_predecessor(struct sim *sim, const struct service *s, con
 		    state_cluster(state)->meta.updated_at < old->meta.created_at && host &&
 		    !host->exited && !has_forgotten_data(sim, old) &&
 		    !was_freed_by_scaling(sim, s, old) && !check_affinity_is_lifted(host) &&
-		    !check_affinity_was_freed(sim, old) &&
-		    !is_of_undone_move(state, s, old) && !was_project_moved(sim, old) &&
+		    !check_affinity_was_freed(sim, old) && !was_project_moved(sim, old) &&
 		    !(s->rebalancing_since && is_going_home(sim, s, old)))
 			sim_fail(sim, "task %s is replaced, and its node may restart it alone",
 				 old->meta.id);

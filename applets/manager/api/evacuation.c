@@ -59,9 +59,10 @@ enum api_outcome evacuation_forecast(struct call *c)
 
 /* ---- what must leave ---- */
 
-/* The order of the moves. Of a stack's volumes, those go first that a target most likely cannot
- * take, which shows only during the move. But a tie may have all its files in a folder. */
+/* The order of the moves. What a target most likely cannot take goes first: a tie's files are
+ * missed only during the move. But a tie may have all its files in a folder. */
 enum leaver_rank {
+	LEAVER_PROJECT_WITH_TIE,
 	LEAVER_PROJECT,
 	LEAVER_TIE,
 	LEAVER_FOLDER,
@@ -112,6 +113,34 @@ static int is_project_running(const struct evacuation *e, const struct project_d
 	return 0;
 }
 
+static enum leaver_rank rank_volume(const struct evacuation *e, const struct volume *v)
+{
+	const char *path = kept_path(v->name);
+
+	if (!kept_is_tie(v->name))
+		return path ? LEAVER_FOLDER : LEAVER_VOLUME;
+	for (struct map_entry *m = state_first(e->view->state, OBJECT_VOLUME); m; m = map_next(m)) {
+		const struct volume *folder = state_entry(m);
+
+		if (*folder->name == '/' && volume_holder(folder, e->node_id) &&
+		    (kept_is_within(folder->name, path) || kept_is_within(path, folder->name)))
+			return LEAVER_NESTED_TIE;
+	}
+	return LEAVER_TIE;
+}
+
+static enum leaver_rank rank_project(const struct evacuation *e, const struct project_data *data,
+				     enum departure_tie tie)
+{
+	if (tie == DEPARTURE_FOLLOWS)
+		return LEAVER_FOLLOWER;
+	for (uint32_t i = 0; i < data->part_count; i++) {
+		if (rank_volume(e, data->parts[i].volume) == LEAVER_TIE)
+			return LEAVER_PROJECT_WITH_TIE;
+	}
+	return LEAVER_PROJECT;
+}
+
 static void list_projects(struct evacuation *e)
 {
 	const struct state *s = e->view->state;
@@ -127,9 +156,7 @@ static void list_projects(struct evacuation *e)
 
 		if (tie != DEPARTURE_UNTIED)
 			add_leaver(e, (struct leaver){ data->names.items[0], data, .stack = "",
-						       .rank = tie == DEPARTURE_FOLLOWS ?
-								       LEAVER_FOLLOWER :
-								       LEAVER_PROJECT,
+						       .rank = rank_project(e, data, tie),
 						       .is_in_use = is_project_running(e, data) });
 	}
 }
@@ -165,22 +192,6 @@ static const char *find_stack(const struct evacuation *e, const struct volume *v
 	if (kept_path(v->name) && key.len)
 		own = arena_str(e->view->arena, slice_cut(&key, ':'));
 	return own && !users.count ? own : "";
-}
-
-static enum leaver_rank rank_volume(const struct evacuation *e, const struct volume *v)
-{
-	const char *path = kept_path(v->name);
-
-	if (!kept_is_tie(v->name))
-		return path ? LEAVER_FOLDER : LEAVER_VOLUME;
-	for (struct map_entry *m = state_first(e->view->state, OBJECT_VOLUME); m; m = map_next(m)) {
-		const struct volume *folder = state_entry(m);
-
-		if (*folder->name == '/' && volume_holder(folder, e->node_id) &&
-		    (kept_is_within(folder->name, path) || kept_is_within(path, folder->name)))
-			return LEAVER_NESTED_TIE;
-	}
-	return LEAVER_TIE;
 }
 
 /* Returns 1 if an unused folder's files leave, or have left, within another folder. To move it by
@@ -256,16 +267,43 @@ static void list_leavers(struct evacuation *e)
 
 /* ---- where to ---- */
 
+/* Returns 1 if a move of one project's sets takes data of the other along. */
+static int share_set(const struct project_data *one, const struct project_data *other)
+{
+	for (uint32_t i = 0; i < one->part_count; i++) {
+		const struct strings *set = &one->parts[i].volume->set;
+
+		for (uint32_t n = 0; n < set->count; n++) {
+			if (project_data_part(other, set->items[n]))
+				return 1;
+		}
+	}
+	return 0;
+}
+
+static struct list list_companions(const struct evacuation *e, const struct leaver *p)
+{
+	struct list all = { arena_array(e->view->arena, e->count, sizeof(void *)), 0 };
+
+	for (const struct leaver *o = e->all; o < e->all + e->count; o++) {
+		if (o != p && o->data && share_set(p->data, o->data))
+			*LIST_AT(&all, const struct project_data *, all.count++) = o->data;
+	}
+	return all;
+}
+
 static void choose_for_project(struct evacuation *e, struct leaver *p)
 {
 	const struct state *s = e->view->state;
-	const struct node *only = state_node(s, departure_find_only_target(e->view, p->data));
+	const struct node *only =
+		state_node(s, departure_find_only_target(e->view, p->data, e->node_id));
 	struct move_search search = e->search;
 
 	search.data = p->data;
+	search.companions = list_companions(e, p);
 	search.emptied = e->node_id;
 	search.preferred = departure_find_watcher(e->view, p->data);
-	if (!only || strcmp(only->meta.id, e->node_id) == 0) {
+	if (!only) {
 		p->to = move_targets_choose(e->c, &search, &p->obstacle);
 	} else if (strings_have(&search.avoided, only->meta.id)) {
 		p->obstacle = "its other parts are on a node that has not taken it";

@@ -6,20 +6,31 @@
 #include "applets/manager/volumes/affinity/departure.h"
 #include "applets/manager/volumes/facts/bound.h"
 
-const char *move_targets_refuse(struct call *c, const struct move_search *search,
-				const struct node *to)
+static const char *refuse_project(struct pass *view, const struct project_data *data,
+				  const struct node *to, const char *emptied)
 {
-	struct pass *view = placement_view(c);
-	const struct project_data *data = search->data;
-	const char *why = volumes_refuse_target(view->arena, to);
+	const char *why = departure_find_obstacle(view, data, to->meta.id, emptied);
 
-	if (!why && data)
-		why = departure_find_obstacle(view, data, to->meta.id, search->emptied);
-	for (uint32_t i = 0; data && i < data->part_count && !why; i++) {
+	for (uint32_t i = 0; i < data->part_count && !why; i++) {
 		if (departure_takes_part(view, &data->parts[i], to->meta.id))
 			why = volumes_refuse_move(view->arena, view->state, data->parts[i].volume,
 						  to);
 	}
+	return why;
+}
+
+const char *move_targets_refuse(struct call *c, const struct move_search *search,
+				const struct node *to)
+{
+	struct pass *view = placement_view(c);
+	const char *why = volumes_refuse_target(view->arena, to);
+
+	if (!why && search->data)
+		why = refuse_project(view, search->data, to, search->emptied);
+	for (uint32_t i = 0; i < search->companions.count && !why; i++)
+		why = refuse_project(view,
+				     *LIST_AT(&search->companions, const struct project_data *, i),
+				     to, search->emptied);
 	for (uint32_t i = 0; i < search->volumes.count && !why; i++)
 		why = volumes_refuse_move(view->arena, view->state,
 					  state_volume(view->state, search->volumes.items[i]), to);

@@ -8,6 +8,7 @@
 /* Each member may be zero. Nodes are given by their ids. */
 struct move_search {
 	const struct project_data *data;
+	struct list companions; /* const struct project_data *: these must be able to follow it */
 	struct strings volumes; /* names of further volumes, each with its set */
 	struct strings avoided;
 	const char *preferred;

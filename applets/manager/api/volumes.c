@@ -6,7 +6,9 @@
 #include "applets/manager/api/volume_use.h"
 #include "applets/manager/api/backup_parts.h"
 #include "applets/manager/api/old_data.h"
+#include "applets/manager/api/placement.h"
 #include "applets/manager/state/group.h"
+#include "applets/manager/volumes/facts/project_data.h"
 
 const struct volume *volumes_find(struct call *c)
 {
@@ -202,6 +204,14 @@ static void write_group_tasks(struct call *c, struct json_writer *w, const struc
 	json_close_array(w);
 }
 
+static void write_moving_project(struct call *c, struct json_writer *w, const struct volume *v)
+{
+	const struct project_data *data = project_data_moving_with(placement_view(c), v);
+
+	if (data)
+		json_put_str(w, "MovesWith", data->names.items[0]);
+}
+
 static void write_volume_backup(struct call *c, struct json_writer *w, const struct volume *v)
 {
 	const struct offsite_plan *plan = records_plan(c->turn->state);
@@ -257,6 +267,7 @@ static void write_volume(struct call *c, struct body *b, const struct volume *v,
 		json_put_str(&more.w, "Reason", reason);
 	if (by_hand)
 		json_put_str(&more.w, "MoveByHand", by_hand);
+	write_moving_project(c, &more.w, v);
 	if (volume_is_file(v))
 		json_printf(&more.w, "'File':true");
 	if (v->former)

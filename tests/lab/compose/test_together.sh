@@ -67,22 +67,27 @@ check "the database gets a volume" with_data up -d --wait
 check "  on the project's host" is "5 $home" runs five
 check "  and a row" sb 1 service exec five_db sh -c 'echo tea >/rows/orders'
 check "a drain" saying 2 availability drain --wait "$home"
-check "  names the volume" said "five_rows .*stays on $home"
+check "  names what stops" said "^stops: five_db .*five_rows"
+check "  and the project's way out" said "project five stays on $home: .*compose -p five move"
 check "  the others go on together" has "^4 h[^${home#h}]\$" runs five
 check "the host returns" eval 'availability active $home && eventually 30 serves'
-check "  inspect names the home" has "Project home:\s$home \(it has the project's data" pretty five_app
+check "  inspect names the home" has "Project home:\s$home \(five_db has its data there" pretty five_app
 check "  a rebalance" sb 1 service rebalance -q "${STATELESS[@]}"
 check "  brings all home" eventually 10 is "5 $home" runs five
 
 lost=$(worker_besides "$home")
-check "the data moves to a worker" saying 0 sb 1 volume move five_rows "h$lost"
-read -ra advice < <(grep -oP "'swarmbox \Kservice rebalance[^']*" said)
-check "  and the home follows" said "five has its home on h$lost"
-check "  its advice" sb 1 "${advice[@]}"
-check "  brings the others" eventually 10 is "5 h$lost" runs five
+check "a dry run of its move" has "Volumes: five_rows" with_data move "h$lost" --dry-run
+check "  moves nothing" is "5 $home" runs five
+check "the project moves to a worker" saying 0 sb 1 compose -p five move "h$lost"
+check "  and says so" said "^five: is on h$lost"
+check "  with all services" is "5 h$lost" runs five
 sed -i 's/db: {/&deploy: {labels: {swarmbox.copy: 2s, swarmbox.copy.wait: 3s}}, /' data.yaml
 peer() { sb 1 service ps -f desired-state=running --format '{{.VolumeCopy}}' five_db | grep -oP '^on \Kh.'; }
-check "it gets a copy" eval 'with_data up -d --wait && eventually 30 peer && eventually 10 serves'
+check "it gets a copy" saying 0 with_data up -d --wait
+check "  which up names, with its size" said "^Copying to h. from now on: five_rows \([0-9.]+k?B\)"
+check "  and which becomes whole" eval 'eventually 30 peer && eventually 10 serves'
+check "  on a peer whose room is known" eventually 15 has PeerFreeBytes \
+	x 1 curl -sS --unix-socket /run/swarmbox/docker.sock http://swarm/swarm/projects/five/copy
 home=$(peer)
 "$LAB" crash "$lost"
 check "its host is lost, and the project serves again" eventually 30 serves
@@ -100,13 +105,13 @@ echo '  free: {image: lab/box}' >>dockerhost.yaml
 check "h1 has other work" sb 1 service create -q --name work --constraint node.hostname==h1 lab/box
 check "a project that needs its host" saying 0 ours dockerhost up -d --wait
 check "  lives on the manager" is '2 h1' runs dockerhost
-check "  as up says" said "^dockerhost lives on h1: a service needs"
+check "  as up says" said "^dockerhost lives on h1: you have deployed to it, and dockerhost_app needs its host for .$NEED"
 check "  inspect names the key" has "$NEED" pretty dockerhost_app
 check "the other work ends" sb 1 service rm work
 check "a drain" saying 2 availability drain --wait h1
 check "  names the key" said "dockerhost_app .*$NEED"
 check "  and the way out" said --move-volumes
-check "  so does health" eventually 30 has "dockerhost_app.*$NEED.*--move-volumes" sb 1 health
+check "  so does health" eventually 30 has "dockerhost_app.*$NEED.*compose -p dockerhost move" sb 1 health
 check "  only the other service goes on" has '^1 h[23]$' runs dockerhost
 home=$(hosts_of_project dockerhost)
 check "--move-volumes" saying 0 availability drain --move-volumes h1

@@ -177,8 +177,8 @@ const parts = {
 		await go(`odd${width}`);
 		await see(`note=${shown}`);
 		await see(/it stays on h\d for "key: <img src=x onerror=alert\(1\)>"/);
-		await see(/drain h\d with --move-volumes/);
-		await see(/a service needs that host/);
+		await see(/if it can run elsewhere, /);
+		await see(/odd\d+ needs that host for "key: /);
 		await logs().getByText(`log ${shown}`).waitFor();
 		await role("log", "Last lines").getByText(`log ${shown}`).waitFor();
 		assert.equal(await page.locator("main img").count(), 0);

@@ -86,9 +86,10 @@ enum departure_tie {
 
 enum departure_tie departure_find_tie(struct pass *turn, const struct project_data *data,
 				      const char *node_id);
-/* Returns the id of the home, or of a move's target, if that takes tasks; else NULL. A part that is
- * elsewhere belongs there. */
-const char *departure_find_only_target(struct pass *turn, const struct project_data *data);
+/* Returns the id of another node that takes tasks, and has the home or some data of the project
+ * already; or NULL. The rest belongs there. */
+const char *departure_find_only_target(struct pass *turn, const struct project_data *data,
+				       const char *from);
 /* Returns the id of the node where another project's service with the engine's socket expects the
  * project; or NULL. */
 const char *departure_find_watcher(struct pass *turn, const struct project_data *data);

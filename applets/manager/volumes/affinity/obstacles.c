@@ -195,11 +195,26 @@ enum departure_tie departure_find_tie(struct pass *turn, const struct project_da
 	return DEPARTURE_UNTIED;
 }
 
-const char *departure_find_only_target(struct pass *turn, const struct project_data *data)
+static int is_other_open_node(const struct state *s, const char *node_id, const char *from)
+{
+	return bound_is_open(state_node(s, node_id)) && !is_same_node(node_id, from);
+}
+
+const char *departure_find_only_target(struct pass *turn, const struct project_data *data,
+				       const char *from)
 {
 	const char *home_id = find_home_id(turn, data->services[0]);
 
-	return bound_is_open(state_node(turn->state, home_id)) ? home_id : NULL;
+	if (is_other_open_node(turn->state, home_id, from))
+		return home_id;
+	for (uint32_t i = 0; i < data->service_count; i++) {
+		const struct resident *r = residents_find(turn, data->services[i]);
+
+		if (departure_is_with_home(turn, r) &&
+		    is_other_open_node(turn->state, r->data_id, from))
+			return r->data_id;
+	}
+	return NULL;
 }
 
 /* ---- a failover or a drain, which only a copy follows ---- */
