@@ -606,25 +606,14 @@ static const struct volume *volume_of_advice(struct sim *sim, const char *text, 
 			    arena_str(&sim->data, (struct slice){ name, strcspn(name, " '") }));
 }
 
-#define MOVE_OF_PROJECT "'swarmbox compose -p "
-
-/* The move of a project's volume is that of the project. */
-static void move_as_advised(struct sim *sim, const char *text)
-{
-	const struct volume *v = volume_of_advice(sim, text, ", but its volume ");
-	struct slice host = slice_of(strstr(text, MOUNTS_AWAITED) + strlen(MOUNTS_AWAITED));
-
-	if (v)
-		send_volume_command(sim, v->name,
-				    "/move?node=", arena_str(&sim->data, slice_cut(&host, ',')));
-}
-
 /* The operator gives up data only if it is gone, or if the swarm asks for a choice. */
 static int follow_advice(struct sim *sim, const char *text)
 {
 	const struct volume *forgotten = volume_of_advice(sim, text, "'swarmbox volume forget ");
 	const struct volume *moved = volume_of_advice(sim, text, "'swarmbox volume move ");
 
+	if (strstr(text, "'swarmbox compose -p ")) /* its volume's move is the project's */
+		moved = volume_of_advice(sim, text, ", but its volume ");
 	if (forgotten && strstr(text, " --keep HOST'")) {
 		uint64_t i = rng_below(&sim->rng, forgotten->holders.count);
 		const struct volume_holder *h =
@@ -659,8 +648,6 @@ static int follow_advice(struct sim *sim, const char *text)
 
 		send_volume_command(sim, moved->name,
 				    "/move?node=", arena_str(&sim->data, slice_cut(&host, ',')));
-	} else if (strstr(text, MOVE_OF_PROJECT) && strstr(text, ", but its volume ")) {
-		move_as_advised(sim, text);
 	} else {
 		return 0;
 	}
