@@ -628,6 +628,15 @@ static void note_needy_service(struct sim *sim, const struct change *change)
 		set_parted(sim, n->party, 1);
 }
 
+static int needs_host_with_stranger(const struct sim *sim, const struct needy *n)
+{
+	const struct needy *o = first_needy(sim);
+
+	while (o && !(o->party == n->party && o->needed && strcmp(o->project, n->project) != 0))
+		o = o->next;
+	return o != NULL;
+}
+
 /* `compose move` shows the target and the result. A move takes the needs along. */
 static void note_project_move(struct sim *sim, const struct project_record *old,
 			      const struct project_record *r)
@@ -642,6 +651,8 @@ static void note_project_move(struct sim *sim, const struct project_record *old,
 	for (struct needy *n = first_needy(sim); n; n = n->next) {
 		if (strcmp(n->project, r->name) != 0)
 			continue;
+		if (n->needed && needs_host_with_stranger(sim, n))
+			set_parted(sim, n->party, 1);
 		n->target = r->move->state == PROJECT_MOVING ? to : NULL;
 		if (r->move->state == PROJECT_MOVED && n->needed_before)
 			n->needed_before = to;

@@ -16,7 +16,8 @@
  *   - a container on a host that is cut off, or whose daemon or engine fails;
  *   - a container that has got its signal to stop, or that a user has paused;
  *   - APART_MAX_S seconds beyond that, for a move;
- *   - neighbours that had tasks, data or needed hosts in two places when they became neighbours;
+ *   - neighbours that had tasks, data or needed hosts in two places when they became neighbours,
+ *     or when a move took the need of one along, and left that of another project;
  *   - neighbours whose constraints or devices leave them no common node, or exclude the host that
  *     holds one of them;
  *   - neighbours with copied data, if one of them has a constraint: each keeps its own copy.

@@ -44,8 +44,11 @@ static unsigned find_working_hosts(const struct sim *sim)
 
 static int is_project_split(const struct sim *sim, const char *project)
 {
+	const struct project_record *r = state_project(&sim->checks.shadow, project);
 	unsigned hosts = 0;
 
+	if (r && r->move && r->move->state == PROJECT_MOVING) /* that gathers it */
+		return 0;
 	for (struct map_entry *e = state_first(&sim->checks.shadow, OBJECT_SERVICE); e;
 	     e = map_next(e)) {
 		const struct service *s = state_entry(e);

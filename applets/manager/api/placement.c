@@ -19,6 +19,8 @@ struct slice placement_member(struct call *c, const struct service *s)
 
 	if (!affinity_report(placement_view(c), s, &r))
 		return (struct slice){ NULL, 0 };
+	int is_notice = 0;
+	const char *split = affinity_report_split(placement_view(c), s, &is_notice);
 	const struct label texts[] = {
 		{ "HomeID", r.home_id },
 		{ "Home", r.home_id ? bound_node_name(c->turn->state, r.home_id) : NULL },
@@ -31,7 +33,7 @@ struct slice placement_member(struct call *c, const struct service *s)
 		{ "NeededNodeID", r.needed_id },
 		{ "LeftBehind", r.left_behind },
 		{ "Apart", affinity_report_apart(placement_view(c), s) },
-		{ "Split", affinity_report_split(placement_view(c), s, &(int){ 0 }) },
+		{ "Split", is_notice ? NULL : split },
 	};
 
 	body_begin(&b);

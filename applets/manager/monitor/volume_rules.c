@@ -179,11 +179,11 @@ static void judge_project_copies(const struct volume_rules *r, const struct proj
 void volume_rules_project(const struct volume_rules *r, const struct service *s)
 {
 	const struct project_data *data = project_data_of_service(r->view, s);
-	int is_held = 0;
-	const char *split = affinity_report_split(r->view, s, &is_held);
+	int is_notice = 0;
+	const char *split = affinity_report_split(r->view, s, &is_notice);
 
 	if (split && !affinity_report_apart(r->view, s))
-		r->found(r->context, is_held ? HEALTH_NOTICE : HEALTH_WARNING, "project-split",
+		r->found(r->context, is_notice ? HEALTH_NOTICE : HEALTH_WARNING, "project-split",
 			 split);
 	if (!data || !data->is_copied || s != data->services[0])
 		return;

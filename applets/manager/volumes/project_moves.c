@@ -86,8 +86,15 @@ static int may_begin_departure(const struct change *change)
 	       !slice_equal(slice_of(old->copy->peer), slice_of(v->copy->peer));
 }
 
+static int is_moving(const struct project_record *r)
+{
+	return r && r->move && r->move->state == PROJECT_MOVING;
+}
+
 void project_moves_note(struct project_moves *m, const struct change *change)
 {
+	if (change && change->kind == OBJECT_PROJECT)
+		m->has_ended |= is_moving(change->old) && !is_moving(change->object);
 	m->is_due |= !change || m->has_departures || may_begin_departure(change);
 }
 
@@ -166,7 +173,7 @@ static void tend_project(struct project_moves *m, struct volume_control *c, stru
 static void tend_record(struct project_moves *m, struct volume_control *c, struct pass *turn,
 			const struct project_record *r, struct strings *seen)
 {
-	if (!r->move || r->move->state != PROJECT_MOVING)
+	if (!is_moving(r))
 		return;
 	struct project_data *data = project_data_find(turn, r->name);
 
@@ -176,6 +183,18 @@ static void tend_record(struct project_moves *m, struct volume_control *c, struc
 		store_move(turn, r->name,
 			   (struct project_move){ r->move->to, turn->wall_ns, PROJECT_NOT_MOVED,
 						  "the project was removed" });
+}
+
+/* Nothing else tells a service without data that its successor is no longer wanted. */
+static void wake_moved_projects(struct volume_control *c, struct pass *turn)
+{
+	for (struct map_entry *e = state_first(turn->state, OBJECT_PROJECT); e; e = map_next(e)) {
+		const struct project_record *r = state_entry(e);
+		const struct project_data *data = r->move ? project_data_find(turn, r->name) : NULL;
+
+		if (data)
+			wake_project(c, data);
+	}
 }
 
 /* Returns 1 if a drain may take the volume to its peer. */
@@ -193,6 +212,8 @@ int64_t project_moves_run(struct project_moves *m, struct volume_control *c, str
 
 	if (!m->is_due && !(m->due_ns && turn->wall_ns >= m->due_ns))
 		return m->due_ns;
+	if (m->has_ended)
+		wake_moved_projects(c, turn);
 	*m = (struct project_moves){ .is_due = 0 };
 	for (struct map_entry *e = state_first(s, OBJECT_PROJECT); e; e = map_next(e))
 		tend_record(m, c, turn, state_entry(e), &seen);

@@ -20,8 +20,9 @@ void project_moves_undo(struct pass *turn, const struct project_data *data, cons
 
 /* Zeroed at first. */
 struct project_moves {
-	int is_due; /* private, as are the next two */
+	int is_due; /* private, as are the next three */
 	int has_departures;
+	int has_ended; /* a move, since the last run */
 	int64_t due_ns;
 };
 

@@ -74,7 +74,8 @@ static void check_drain(struct judge *j, int machine, const struct container *c)
 		has_room |= j->world->machines[m].is_active &&
 			    j->inactive_us[m] < j->active_us[machine];
 	}
-	if (has_room && s->updates_first && s->fits_anywhere && !s->is_global && runs_alone(j, s) &&
+	/* A copied project leaves as a whole, and so serves from one host only. */
+	if (has_room && !s->whole && s->updates_first && s->fits_anywhere && !s->is_global && runs_alone(j, s) &&
 	    s->changed_us < judge_placement(j, c).at_us &&
 	    drained_us < LEAVE_US - LEAVE_US / DRIFT_PART && !j->world->clock_jump_us &&
 	    !has_relief(j, c, 1))
@@ -104,7 +105,7 @@ void switches_look(struct judge *j)
 void switches_asked(struct judge *j, struct slice method, struct slice target)
 {
 	static const char *const orders[] = { "/stop", "/restart", "/rebalance", "/swarm/volumes/",
-					      "/leave" };
+					      "/leave", "/move" };
 	const char *path = arena_str(&j->arena, slice_cut(&target, '?'));
 
 	for (size_t i = 0; i < sizeof(orders) / sizeof(*orders) && !slice_is(method, "GET"); i++) {

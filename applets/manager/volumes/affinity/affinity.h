@@ -109,7 +109,7 @@ const char *affinity_explain_wait(struct pass *turn, const struct task *t, const
 /* Returns a sentence with the command that brings the service to a neighbour from which it runs
  * apart; or NULL. */
 const char *affinity_report_apart(struct pass *turn, const struct service *s);
-/* Likewise for a service that runs apart from its project, and does not return by itself. Sets
- * *is_held if the user's files ask for that: a neighbour keeps the service away. */
-const char *affinity_report_split(struct pass *turn, const struct service *s, int *is_held);
+/* Likewise for a service that runs apart from its project. Sets *is_notice if the operator need not
+ * act: it will return by itself, or the user's files tie it to a neighbour. */
+const char *affinity_report_split(struct pass *turn, const struct service *s, int *is_notice);
 #endif

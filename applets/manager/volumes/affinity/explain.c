@@ -383,7 +383,7 @@ static const char *advise_gathering(struct pass *turn, const struct resident *r,
 }
 
 /* A service that returns by itself, or that cannot run on the home, needs no advice. */
-const char *affinity_report_split(struct pass *turn, const struct service *s, int *is_held)
+const char *affinity_report_split(struct pass *turn, const struct service *s, int *is_notice)
 {
 	struct resident *r = residents_find(turn, s);
 
@@ -397,15 +397,20 @@ const char *affinity_report_split(struct pass *turn, const struct service *s, in
 	if (!bound_is_open(state_node(turn->state, home->node_id)) ||
 	    !residents_fit(turn, r, home->node_id))
 		return NULL;
-	if (affinity_destination(turn, t, 0) && !in_place_never_repeats(&t->spec))
-		return NULL;
+	*is_notice = affinity_destination(turn, t, 0) && !in_place_never_repeats(&t->spec);
+	if (*is_notice)
+		return arena_printf(turn->arena,
+				    "%s runs on %s, apart from its project on %s. It returns as "
+				    "soon as it is well, and that host has room for it",
+				    s->spec.name, bound_node_name(turn->state, t->node_id),
+				    bound_node_name(turn->state, home->node_id));
 	const struct resident *other = neighbours_beside(turn, r);
 
 	if (!other || other->first == r->first || !neighbours_is_fixed(turn->state, other))
 		other = home_find_objector(turn, r, home->node_id);
 	const char *host = bound_node_name(turn->state, home->node_id);
 
-	*is_held = other != NULL;
+	*is_notice = other != NULL;
 	if (other)
 		return arena_printf(
 			turn->arena,

@@ -16,13 +16,26 @@ static const char *vote_by_move(struct pass *turn, const struct resident *r)
 	return move && move->state == PROJECT_MOVING ? move->to : NULL;
 }
 
-static const char *vote_by_data(struct pass *turn, const struct resident *r)
+static const char *find_data_node(struct pass *turn, const struct resident *r)
 {
 	const struct volume *v = residents_first_volume(turn->state, r);
 
 	if (v && v->move && v->move->to)
 		return v->move->to;
 	return state_node(turn->state, r->data_id) ? r->data_id : NULL;
+}
+
+/* The data of a service with a constraint stays behind in a failover, and must not call the project
+ * back. */
+static const char *vote_by_data(struct pass *turn, const struct resident *r)
+{
+	if (!find_data_node(turn, r) || !project_data_is_placed(turn, r->service))
+		return find_data_node(turn, r);
+	for (const struct resident *o = r->first; o < r->end; o++) {
+		if (find_data_node(turn, o) && departure_is_with_home(turn, o))
+			return NULL;
+	}
+	return find_data_node(turn, r);
 }
 
 static const char *vote_by_need(struct pass *turn, const struct resident *r)
