@@ -108,7 +108,7 @@ WARN := -Wall -Wextra -Wshadow -Wconversion -Wvla -Wmissing-prototypes $(if $(WE
 # clang means more by these than gcc: each enum that is kept in an int, each { 0 } within a struct.
 WARN_CC := $(WARN) $(if $(findstring clang,$(shell $(CC) --version 2>&1)), \
 	-Wno-conversion -Wno-missing-field-initializers -Wno-string-plus-int)
-BASE := -std=c11 -D_GNU_SOURCE -Iinclude -I. -Itests/unit/support -pipe -fno-common
+BASE := -std=c23 -D_GNU_SOURCE -Iinclude -I. -Itests/unit/support -pipe -fno-common
 SAN := -fsanitize=address,undefined -fno-sanitize-recover=all
 LIBS := -lbearssl -lsodium -ltomcrypt -lcjson -lyaml -lnghttp2 -lz
 # musl has crypt_r itself; glibc, which the tests use, has it in libcrypt.
