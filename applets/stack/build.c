@@ -321,7 +321,7 @@ int build_load_pull_policy(struct loader *l, const struct yaml *value, void *to)
 	/* In the order of enum stack_pull. Compose takes a bare "refresh" for "missing". The last
 	 * two only serve the message. */
 	static const char *const names[] = {
-		"missing", "always", "never", "build", "if_not_present",
+		"missing", "always", "never",  "build", "if_not_present",
 		"refresh", "daily",  "weekly", NULL,
 	};
 	const char *period = find_pull_period(l, value->text);

@@ -611,8 +611,10 @@ int channel_connect(const struct web_config *c, struct buf *out, struct channel 
 		    struct errmsg *msg)
 {
 	static const char *const offers[] = {
-		"", [SITE_HTTP1] = "\10http/1.1", [SITE_HTTP2] = "\2h2",
-		[SITE_HTTP1 | SITE_HTTP2] = "\2h2\10http/1.1"
+		"",
+		[SITE_HTTP1] = "\10http/1.1",
+		[SITE_HTTP2] = "\2h2",
+		[SITE_HTTP1 | SITE_HTTP2] = "\2h2\10http/1.1",
 	};
 	const char *offer = offers[c->protocols];
 	struct ip address;

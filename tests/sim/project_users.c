@@ -31,7 +31,9 @@ static const char *const member_names[MEMBERS] = {
 };
 
 static const char *const dependencies[MEMBERS] = {
-	[SHOP_APP] = "shop_db", [SHOP_WEB] = "shop_app", [BLOG_APP] = "blog_db"
+	[SHOP_APP] = "shop_db",
+	[SHOP_WEB] = "shop_app",
+	[BLOG_APP] = "blog_db",
 };
 
 /* What the operator's files say about a service. */

@@ -348,9 +348,8 @@ static int choose_folder(struct keeping *t, const char *name, const char *local,
 		cli_printf(cli, CLI_ERR,
 			   "warning: %s takes the place of %s on %s, whose data stays there\n",
 			   name, known, host);
-	if (takes_checkout ||
-	    (is_here &&
-	     (may_exchange(t, had, name, key, change) || follow_moved_folder(t, key, known, name))))
+	if (takes_checkout || (is_here && (may_exchange(t, had, name, key, change) ||
+					   follow_moved_folder(t, key, known, name))))
 		return 0;
 	*v = had;
 	if (is_here && check_recorded_folder(t, had, local) < 0)

@@ -485,8 +485,9 @@ static int judge_leaver(const struct evidence *e, const struct condition *c)
 	const struct departure *departure = departure_of_service(e->out->view, e->service);
 
 	if (departure && departure->obstacle) {
-		e->out->found(e->out->context, HEALTH_WARNING, "leaving",
-			      arena_printf(a, "%s: %s", describe_stay(e, t, n), departure->obstacle));
+		e->out->found(
+			e->out->context, HEALTH_WARNING, "leaving",
+			arena_printf(a, "%s: %s", describe_stay(e, t, n), departure->obstacle));
 		return 1;
 	}
 	if (bound_awaits_target(a, e->look.state, t)) {

@@ -131,8 +131,9 @@ static void wish_data_checked(struct verifier *x)
 			x->v->verdict.empty =
 				strings_with(a, &x->v->verdict.empty, cover_title(a, &part, NULL));
 		if (use != PART_RESTORED && trial_is_too_large(x->k, p)) {
-			trying_note(x, arena_printf(a, "%s was not fetched: it is read live, and "
-						       "may be huge",
+			trying_note(x, arena_printf(a,
+						    "%s was not fetched: it is read live, and "
+						    "may be huge",
 						    cover_title(a, &part, NULL)));
 			continue;
 		}

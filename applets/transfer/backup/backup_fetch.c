@@ -171,11 +171,10 @@ static void fetch_paths(struct repository_client *repository, const struct strin
 
 	for (uint32_t i = 0; i < paths->count; i++)
 		words = strings_with(&job->arena, &words, pattern_of_path(job, paths->items[i]));
-	repository_run(
-		repository,
-		"restore --json --no-lock --sparse --target=/fetched --include-xattr=user.* "
-		"--include-xattr=system.posix* --include-xattr=" CAPTURE_CAPABILITY,
-		words, (struct labels){ &(struct label){ "/fetched", on_host }, 1 });
+	repository_run(repository,
+		       "restore --json --no-lock --sparse --target=/fetched --include-xattr=user.* "
+		       "--include-xattr=system.posix* --include-xattr=" CAPTURE_CAPABILITY,
+		       words, (struct labels){ &(struct label){ "/fetched", on_host }, 1 });
 }
 
 /* Returns the folder for restic's files. */

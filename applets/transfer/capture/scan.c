@@ -75,9 +75,9 @@ static int is_entry_current(const struct walk *w, const struct manifest_entry *o
 {
 	if (!matches_stamp(old, st, w->device))
 		return 0;
-	return !S_ISREG(st->st_mode) || (!is_entry_in_memory(w) &&
-					 (w->scan->kind != SCAN_FIRST || w->pool >= 0 ||
-					  blocks_have(w->capture->blocks, old->data)));
+	return !S_ISREG(st->st_mode) ||
+	       (!is_entry_in_memory(w) && (w->scan->kind != SCAN_FIRST || w->pool >= 0 ||
+					   blocks_have(w->capture->blocks, old->data)));
 }
 
 /* ---- a file's content ---- */

@@ -16,9 +16,9 @@ void single_file_expect(struct job_volumes *volumes, const char *name, struct sl
 {
 	struct manifest_entry e;
 
-	if (*name == '/' && (manifest_find_volume(manifest, name, &e) ?
-				     S_ISREG(e.numbers[ENTRY_MODE]) :
-				     folders_is_known_file(volumes, name)))
+	if (*name == '/' &&
+	    (manifest_find_volume(manifest, name, &e) ? S_ISREG(e.numbers[ENTRY_MODE]) :
+							folders_is_known_file(volumes, name)))
 		folders_expect_file(volumes, name);
 }
 

@@ -75,8 +75,8 @@ static void check_drain(struct judge *j, int machine, const struct container *c)
 			    j->inactive_us[m] < j->active_us[machine];
 	}
 	/* A copied project leaves as a whole, and so serves from one host only. */
-	if (has_room && !s->whole && s->updates_first && s->fits_anywhere && !s->is_global && runs_alone(j, s) &&
-	    s->changed_us < judge_placement(j, c).at_us &&
+	if (has_room && !s->whole && s->updates_first && s->fits_anywhere && !s->is_global &&
+	    runs_alone(j, s) && s->changed_us < judge_placement(j, c).at_us &&
 	    drained_us < LEAVE_US - LEAVE_US / DRIFT_PART && !j->world->clock_jump_us &&
 	    !has_relief(j, c, 1))
 		judge_rule(j, EXCUSE_NONE, "a drain stops %s before its successor serves", c->name);
@@ -104,8 +104,8 @@ void switches_look(struct judge *j)
 
 void switches_asked(struct judge *j, struct slice method, struct slice target)
 {
-	static const char *const orders[] = { "/stop", "/restart", "/rebalance", "/swarm/volumes/",
-					      "/leave", "/move" };
+	static const char *const orders[] = { "/stop",		 "/restart", "/rebalance",
+					      "/swarm/volumes/", "/leave",   "/move" };
 	const char *path = arena_str(&j->arena, slice_cut(&target, '?'));
 
 	for (size_t i = 0; i < sizeof(orders) / sizeof(*orders) && !slice_is(method, "GET"); i++) {

@@ -49,12 +49,11 @@ static const char *refuse_old_node(const struct set_step *x, const char *node_id
 
 	if (!file)
 		return NULL;
-	return arena_printf(x->arena,
-			    "%s is a single file, which release 0.7 cannot move: first upgrade %s",
-			    file->name,
-			    state_level(x->state) < VOLUME_FILE_LEVEL ?
-				    "the managers" :
-				    bound_node_name(x->state, node_id));
+	return arena_printf(
+		x->arena, "%s is a single file, which release 0.7 cannot move: first upgrade %s",
+		file->name,
+		state_level(x->state) < VOLUME_FILE_LEVEL ? "the managers" :
+							    bound_node_name(x->state, node_id));
 }
 
 /* The move replaces what the target has under that name. */

@@ -9,7 +9,7 @@ static const char stored_hash[SHA256_LEN] = "stored", new_hash[SHA256_LEN] = "ne
 static const struct manifest_entry root = { { 0, S_IFDIR }, .name = { "data", 4 } };
 static const struct manifest_entry idle = {
 	{ 1, S_IFREG, [ENTRY_SIZE] = 5, [ENTRY_INODE] = 2, [ENTRY_STAMP] = 9 },
-	.name = { "idle", 4 }
+	.name = { "idle", 4 },
 };
 static struct buf offer, earlier;
 static struct outline base;

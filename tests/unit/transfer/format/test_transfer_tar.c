@@ -108,8 +108,8 @@ static int import_split(size_t len, size_t split)
 {
 	const char *volume = tree_kind == TAR_TREE_FOLDER ? "v" : "/srv/db";
 	const struct tar_tree_config config = {
-		volume, 1, 32 << 20, strip, 0750, 70, 71, store_in_map, keeps_all_but_labels,
-		NULL, tree_kind
+		volume, 1,	  32 << 20, strip, 0750, 70, 71, store_in_map, keeps_all_but_labels,
+		NULL,	tree_kind
 	};
 	int err;
 
