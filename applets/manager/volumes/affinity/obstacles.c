@@ -103,9 +103,11 @@ const char *departure_find_obstacle(struct pass *turn, const struct project_data
 
 		if (!must_leave_with_project(turn, r, find_home_id(turn, data->services[i])))
 			continue;
+		if (is_same_node(neighbours_place(turn->state, r), to)) /* the others join it */
+			continue;
 		if (residents_fit(turn, r, to))
 			why = explain_neighbours(turn, data, r, to, emptied);
-		else if (!is_same_node(neighbours_place(turn->state, r), to))
+		else
 			why = arena_printf(turn->arena, "%s; change that, or choose another node",
 					   explain_unfit(turn, r, to));
 	}
