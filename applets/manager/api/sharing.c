@@ -297,6 +297,14 @@ static const char *find_common_volume(struct sharing *sh, const struct service *
 	return NULL;
 }
 
+static int is_project_copied(struct sharing *sh, const struct service *s)
+{
+	struct pass view = { sh->after, .arena = sh->arena };
+	const struct project_data *data = project_data_of_service(&view, s);
+
+	return data && data->is_copied && !project_data_is_placed(&view, s);
+}
+
 static void warn_of_common_host(struct sharing *sh, const struct service *s)
 {
 	const char *name = find_common_volume(sh, s);
@@ -304,9 +312,10 @@ static void warn_of_common_host(struct sharing *sh, const struct service *s)
 	if (!name || kept_has_folders(s->spec.task_template.container_spec) ||
 	    find_common_volume(sh, state_service(sh->before, s->meta.id)))
 		return;
-	const char *drain = settings_of_service(&s->spec).copy_every_ns ?
-				    "all of them while the volume moves" :
-				    "all of them, unless it has --move-volumes";
+	const bool is_copied =
+		settings_of_service(&s->spec).copy_every_ns || is_project_copied(sh, s);
+	const char *drain = is_copied ? "all of them while the volume moves" :
+					"all of them, unless it has --move-volumes";
 
 	sh->warnings = strings_with(
 		sh->arena, &sh->warnings,
@@ -378,14 +387,6 @@ static const char *warn_of_unkept(struct sharing *sh, const struct service *s,
 			    "%s may start on another node, without its data if %s is on a local "
 			    "disk: " KEPT_ADVICE,
 			    s->spec.name, m->source);
-}
-
-static int is_project_copied(struct sharing *sh, const struct service *s)
-{
-	struct pass view = { sh->after, .arena = sh->arena };
-	const struct project_data *data = project_data_of_service(&view, s);
-
-	return data && data->is_copied && !project_data_is_placed(&view, s);
 }
 
 static void warn_of_losses(struct sharing *sh, const struct service *s)

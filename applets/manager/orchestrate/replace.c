@@ -291,8 +291,13 @@ int replace_may_start_first(const struct service *s, const struct group *group)
 		return 0;
 	if (database_find_mount(s))
 		return 0;
-	return !settings_of_service(&s->spec).copy_every_ns && !interface_is_fixed(spec) &&
-	       !(group && group->count && group_tasks_stop_first(group->members));
+	const bool is_grouped = group && group->count;
+
+	/* A project's copy label may be on a service without data. */
+	if (settings_of_service(&s->spec).copy_every_ns &&
+	    (is_grouped || mounted_data(spec) != DATA_NONE))
+		return 0;
+	return !interface_is_fixed(spec) && !(is_grouped && group_tasks_stop_first(group->members));
 }
 
 void replace_begin(struct service_pass *sc, struct slot *slot, int order)
