@@ -7,10 +7,14 @@
 
 struct strings own_files_list_mounts(struct arena *a, const struct json *container)
 {
+	/* "Mounts" lacks those of `--tmpfs`. */
+	const struct json *tmpfs = json_get(json_get(container, "HostConfig"), "Tmpfs");
 	struct strings all = { 0 };
 
 	for (const struct json *m = json_first(json_get(container, "Mounts")); m; m = json_next(m))
 		all = strings_with(a, &all, json_text(a, m, "Destination"));
+	for (const struct json *m = json_first(tmpfs); m; m = json_next(m))
+		all = strings_with(a, &all, arena_str(a, json_key(m)));
 	return all;
 }
 
@@ -41,9 +45,11 @@ static bool is_ignored(const struct strings *ignored, const char *path)
 const char *own_files_find(struct arena *a, const struct json *changes,
 			   const struct strings *ignored)
 {
-	const struct strings all = strings_with(a, ignored, find_init_path(a, changes));
+	struct strings all = strings_with(a, ignored, find_init_path(a, changes));
 	const char *longest = "";
 
+	/* Podman omits the files that it has made in /etc, but lists that folder. */
+	all = strings_with(a, &all, "/etc/hosts");
 	for (const struct json *e = json_first(changes); e; e = json_next(e)) {
 		const char *path = json_text(a, e, "Path");
 

@@ -358,6 +358,8 @@ static int container_inspect(struct answer *r, struct container *c)
 	}
 	json_close_object(&w);
 	put_engine_mounts(r, &w, c);
+	json_write_key(&w, "HostConfig");
+	json_write_raw(&w, SLICE("{\"Tmpfs\":{\"/scratch\":\"\"}}"));
 	json_write_key(&w, "Config");
 	json_open_object(&w);
 	if (bucket_image_volume(r->sim)) {
@@ -450,10 +452,12 @@ static int container_stop(struct answer *r, struct container *c)
 	return 204;
 }
 
-/* Each container writes to /run, and those with "diary" in their names also to /diary. */
+/* Each container writes to /run, and those with "diary" in their names also to /diary. The engine
+ * adds the mount point of a tmpfs, and /etc, where it has made its own files. */
 static int container_changes(struct answer *r, struct container *c)
 {
-	buf_printf(r->out, "[{\"Path\":\"/run\"},{\"Path\":\"/run/app.pid\"}%s]",
+	buf_printf(r->out, "[{\"Path\":\"/run\"},{\"Path\":\"/run/app.pid\"},"
+		   "{\"Path\":\"/etc\"},{\"Path\":\"/scratch\"}%s]",
 		   strstr(c->name, "diary") ? ",{\"Path\":\"/diary\"}" : "");
 	return 200;
 }
