@@ -695,6 +695,7 @@ static const struct {
 	{ "* gets the NFS volume *", volume_steps_add_nfs },
 	{ "volume * of * is pruned", volume_steps_prune },
 	{ "the data disk of * is *", volume_steps_change_disk },
+	{ "* reports * free bytes", volume_steps_report_room },
 	{ "* is behind NAT", volume_steps_hide_host },
 	{ "the judge expects all to work", volume_steps_judge },
 	{ "the machines show their volumes", volume_steps_show },

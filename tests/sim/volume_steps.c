@@ -2,6 +2,7 @@
 #include "volume_steps.h"
 #include <string.h>
 #include "data_disks.h"
+#include "nodes.h"
 #include "stops.h"
 #include "witness.h"
 
@@ -53,6 +54,16 @@ void volume_steps_change_disk(struct scenario *s, char *const *args)
 		data_disks_toggle(host);
 	else
 		errmsg_set(&s->error, 0, "the disk cannot be %s now", args[1]);
+}
+
+void volume_steps_report_room(struct scenario *s, char *const *args)
+{
+	struct host *host = scenario_host(s, args[0]);
+	const char *report = arena_printf(&s->arena, "{\"Load\":{\"Disk\":%s}}", args[1]);
+
+	if (host)
+		agents_send_up(host, &(struct effect_session_send){ { 0, host->session },
+								    slice_of(report) });
 }
 
 void volume_steps_show(struct scenario *s, char *const *args)

@@ -15,6 +15,8 @@ void volume_steps_prune(struct scenario *s, char *const *args);
 void volume_steps_show(struct scenario *s, char *const *args);
 /* "the data disk of HOST is saved", or reverted, unmounted, mounted, full */
 void volume_steps_change_disk(struct scenario *s, char *const *args);
+/* "HOST reports N free bytes". The disk itself stays as it is. */
+void volume_steps_report_room(struct scenario *s, char *const *args);
 /* Transfers can no longer dial that host. */
 void volume_steps_hide_host(struct scenario *s, char *const *args);
 /* Fails unless each service with volumes runs, and has fresh copies. First calls
