@@ -233,7 +233,7 @@ static int must_be_held(struct service_pass *sc, const struct task *t)
 	if (!sc->service->start_after.count)
 		return 0;
 	if (t->status.state < TASK_ASSIGNED)
-		return t->is_held && start_order_holds(sc, t->meta.created_at);
+		return t->is_held && start_order_holds_successor(sc, t);
 	if (run && run->activity == ACTIVITY_HELD)
 		return t->is_held && start_order_holds(sc, t->meta.updated_at);
 	return in_place_is_set(&t->spec);

@@ -70,6 +70,8 @@ int start_order_holds_wish(struct service_pass *sc);
 const char *start_order_again(struct pass *turn, const struct service *service);
 /* Returns 1 if such a task, which has waited since then, must wait longer: two minutes at most. */
 int start_order_holds(struct service_pass *sc, int64_t since_ns);
+/* The same for a task without a node. The minutes follow its project's wait for a failover. */
+int start_order_holds_successor(struct service_pass *sc, const struct task *t);
 
 /* ---- payloads.c ---- */
 

@@ -5,6 +5,7 @@
 #include "applets/manager/orchestrate/keeping.h"
 #include "applets/manager/orchestrate/last_good.h"
 #include "applets/manager/state/revisions.h"
+#include "applets/manager/volumes/affinity/departure.h"
 #include "docker/project_labels.h"
 #include "model/hooks.h"
 
@@ -323,4 +324,17 @@ int start_order_holds(struct service_pass *sc, int64_t since_ns)
 	sc->is_held = 1;
 	service_pass_wake(sc, sc->turn->wall_ns + LOOK_AGAIN_NS);
 	return 1;
+}
+
+int start_order_holds_successor(struct service_pass *sc, const struct task *t)
+{
+	const struct departure *d = departure_of_service(sc->turn, sc->service);
+	const struct project_data *data = project_data_of_service(sc->turn, sc->service);
+
+	/* Dependents stop first, so a dependency may still be up on the old host. */
+	if (d && d->phase == DEPARTURE_SWITCHING) {
+		service_pass_wake(sc, sc->turn->wall_ns + LOOK_AGAIN_NS);
+		return 1;
+	}
+	return start_order_holds(sc, time_after(t->meta.created_at, project_data_wait_ns(data)));
 }

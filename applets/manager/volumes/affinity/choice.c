@@ -117,18 +117,13 @@ static int64_t find_end_of_wait(struct pass *turn, const struct resident *r)
 {
 	const struct project_home *home = home_find(turn, r);
 	const struct node *n = state_node(turn->state, home->node_id);
-	int64_t wait_ns = 0;
 
 	if (!r->is_single || r->is_one_off || !home->has_data || !home->gathers)
 		return 0;
 	if (!n || n->status.state != NODE_DOWN || n->spec.availability == AVAILABILITY_DRAIN)
 		return 0;
-	const struct project_data *data = project_data_find(turn, r->project);
+	const int64_t wait_ns = project_data_wait_ns(project_data_find(turn, r->project));
 
-	for (uint32_t i = 0; i < data->service_count && data->is_copied; i++) {
-		if (bound_wait_ns(data->services[i]) > wait_ns)
-			wait_ns = bound_wait_ns(data->services[i]);
-	}
 	return time_after(n->meta.updated_at, wait_ns ? wait_ns : HOME_WAIT_NS);
 }
 

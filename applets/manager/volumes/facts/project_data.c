@@ -357,6 +357,17 @@ int project_data_is_in_set(const struct project_data *data, const struct project
 	return data->move ? is_part_moving(data, part) : is_part_drawn_along(data, part);
 }
 
+int64_t project_data_wait_ns(const struct project_data *data)
+{
+	int64_t wait_ns = 0;
+
+	for (uint32_t i = 0; data && data->is_copied && i < data->service_count; i++) {
+		if (bound_wait_ns(data->services[i]) > wait_ns)
+			wait_ns = bound_wait_ns(data->services[i]);
+	}
+	return wait_ns;
+}
+
 /* ---- a move ---- */
 
 const struct project_data *project_data_moving_with(struct pass *turn, const struct volume *v)

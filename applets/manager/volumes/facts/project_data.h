@@ -59,6 +59,8 @@ int project_data_is_placed(struct pass *turn, const struct service *s);
 int project_data_is_spared(const struct project_data *data, const struct project_part *part);
 /* Returns 1 if the part, which may be NULL, is in the one set of its host now. */
 int project_data_is_in_set(const struct project_data *data, const struct project_part *part);
+/* Returns the time that a lost home gets before a failover; 0 without a copy. data may be NULL. */
+int64_t project_data_wait_ns(const struct project_data *data);
 
 /* Returns the project that an operator's move of v takes along, or NULL. */
 const struct project_data *project_data_moving_with(struct pass *turn, const struct volume *v);
