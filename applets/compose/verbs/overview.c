@@ -7,12 +7,15 @@
 #include "applets/compose/wishes.h"
 #include "model/version.h"
 
-enum counted_state { CREATED, EXITED, PAUSED, RESTARTING, RUNNING, STATES };
+enum counted_state { CREATED, EXITED, PAUSED, RESTARTING, RUNNING, WAITING, STATES };
 
 static enum counted_state counted_state_of(const struct task *t)
 {
 	const struct task_run *run = t->status.run;
 
+	/* Compose has no such state. Without it, an outage would hide the project. */
+	if (t->status.state == TASK_PENDING && t->status.err && !in_place_is_stopped(t))
+		return WAITING;
 	if (!task_is_dead(t) && !(run ? run->started_at != 0 : task_has_begun(t)))
 		return CREATED;
 	if (wishes_is_resting(t))
@@ -25,8 +28,8 @@ static enum counted_state counted_state_of(const struct task *t)
 /* Returns "exited(1), running(2)", or "". */
 static const char *count_project_states(const struct project *p, const struct list *tasks, int all)
 {
-	static const char *const names[STATES] = { "created", "exited", "paused", "restarting",
-						   "running" };
+	static const char *const names[STATES] = { "created",	   "exited",  "paused",
+						   "restarting", "running", "waiting" };
 	unsigned counts[STATES] = { 0 };
 	const char *text = "";
 

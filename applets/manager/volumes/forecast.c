@@ -178,6 +178,25 @@ static const char *find_lasting_failure(struct pass *turn, const struct project_
 		     NULL;
 }
 
+/* A service without data waits for its project's failover, if there is one. */
+static struct fate foresee_lost_follower(struct pass *turn, const struct task *t,
+					 const struct project_data *data)
+{
+	for (uint32_t i = 0; i < data->part_count; i++) {
+		const struct volume *v = data->parts[i].volume;
+
+		if (!project_data_is_in_set(data, &data->parts[i]) ||
+		    strcmp(volume_home(v)->node_id, t->node_id) != 0)
+			continue;
+		const struct fate fate = foresee_lost_volume(turn, t, v);
+
+		if (fate.kind == FATE_MOVES &&
+		    fits_group(turn, t, state_node(turn->state, fate.to)))
+			return fate;
+	}
+	return (struct fate){ .kind = FATE_ELSEWHERE };
+}
+
 static struct forecast foresee_service(struct pass *turn, const struct task *t,
 				       const struct node *n)
 {
@@ -185,9 +204,11 @@ static struct forecast foresee_service(struct pass *turn, const struct task *t,
 	struct project_data *data = project_data_of_service(turn, s);
 	const struct departure *d = departure_foresee(turn, data, n->meta.id);
 	struct forecast f = { s, .outage = foresee_task(turn, t, MISHAP_OUTAGE) };
+	const bool goes_along = departure_takes(d, t) && departure_includes(turn, d, s);
 
-	f.is_with_project = n->status.state == NODE_READY && departure_takes(d, t) &&
-			    departure_includes(turn, d, s);
+	if (goes_along && f.outage.kind == FATE_ELSEWHERE && !f.outage.why)
+		f.outage = foresee_lost_follower(turn, t, data);
+	f.is_with_project = n->status.state == NODE_READY && goes_along;
 	if (!f.is_with_project) {
 		f.drain = n->status.state == NODE_DOWN ? f.outage :
 							 foresee_task(turn, t, MISHAP_DRAIN);
