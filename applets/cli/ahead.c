@@ -2,6 +2,7 @@
  * has confirmed its state, the state is new enough for all reads until a change or a pause. */
 #include "applets/cli/ahead.h"
 #include <string.h>
+#include "http/url.h"
 
 enum { REQUEST_BYTES = 96 }; /* of a request, beside its path */
 
@@ -43,18 +44,41 @@ static void drop_announcement(struct ahead *h, const char *path)
 	}
 }
 
-int ahead_take(struct ahead *h, const char *path, struct arena *a, struct cli_answer *answer)
+static bool is_plain_read(const struct cli_request *r)
 {
-	drop_announcement(h, path);
+	return (!r->method || strcmp(r->method, "GET") == 0) && !r->piece && !r->headers &&
+	       !r->registry_auth;
+}
+
+bool ahead_take(struct ahead *h, const struct cli_request *r, struct arena *a,
+		struct cli_answer *answer)
+{
+	if (!h || !is_plain_read(r)) {
+		ahead_forget(h);
+		return false;
+	}
+	drop_announcement(h, r->path);
 	for (uint32_t i = 0; i < h->sent.answered; i++) {
-		if (!h->paths.items[i] || strcmp(h->paths.items[i], path) != 0)
+		const struct http_follower *one = &h->sent.items[i];
+
+		if (!one->status || !h->paths.items[i] || strcmp(h->paths.items[i], r->path) != 0)
 			continue;
 		h->paths.items[i] = NULL;
-		answer->status = h->sent.items[i].status;
-		answer->body = arena_copy(a, h->sent.items[i].body);
-		return 1;
+		answer->status = one->status;
+		answer->body = arena_copy(a, one->body);
+		return true;
 	}
-	return 0;
+	return false;
+}
+
+/* Returns true for a read that the manager passes to a node's engine (manager/api/reach.h). */
+static bool is_read_of_node(const char *target)
+{
+	struct slice query = slice_of(target), parts[2];
+	const struct slice path = slice_cut(&query, '?');
+
+	return http_path_match(path, "/containers/{}/{}", parts) ||
+	       http_path_match(path, "/nodes/{}/images/{}/json", parts);
 }
 
 /* Returns 1 if the manager answers from a state that the leader has confirmed. */
@@ -82,18 +106,25 @@ static void add_follower(struct ahead *h, const char *path, int is_confirmed)
 	all->items[all->count++] = (struct http_follower){ .target = slice_of(target) };
 }
 
-struct http_followers *ahead_depart(struct ahead *h, const char *path)
+static bool is_company_full(const struct ahead *h, bool is_parallel, size_t bytes)
 {
-	struct slice rest = buf_slice(&h->announced);
+	return is_parallel ? h->sent.count == AHEAD_PARALLEL_MAX : bytes >= AHEAD_BYTES_MAX;
+}
 
-	if (!rest.len)
-		return NULL;
+struct ahead_company ahead_depart(struct ahead *h, const char *path)
+{
+	const bool is_parallel = is_read_of_node(path);
+	struct slice rest = h ? buf_slice(&h->announced) : SLICE("");
+
+	if (!rest.len || is_read_of_node(rest.data) != is_parallel)
+		return (struct ahead_company){};
 	h->has_read &= h->sent.count && h->sent.answered == h->sent.count;
 	h->has_read |= is_read_of_state(path);
 	arena_reset(&h->arena);
 	h->paths = (struct strings){ NULL, 0 };
 	h->sent = (struct http_followers){ .arena = &h->arena };
-	for (size_t bytes = 0; rest.len && bytes < AHEAD_BYTES_MAX;) {
+	for (size_t bytes = 0; rest.len && is_read_of_node(rest.data) == is_parallel &&
+			       !is_company_full(h, is_parallel, bytes);) {
 		const char *next = arena_str(&h->arena, slice_cut(&rest, '\0'));
 
 		add_follower(h, next, h->has_read && is_read_of_state(next));
@@ -101,5 +132,5 @@ struct http_followers *ahead_depart(struct ahead *h, const char *path)
 		bytes += strlen(next) + REQUEST_BYTES;
 	}
 	buf_consume(&h->announced, h->announced.len - rest.len);
-	return &h->sent;
+	return (struct ahead_company){ &h->sent, is_parallel };
 }

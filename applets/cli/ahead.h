@@ -4,6 +4,9 @@
  * GET, on its connection, and each answer waits for the one request that asks for it. A change, a
  * stream, a pause, a question to the user or a program that may change something, such as
  * `docker build`, drops all of them.
+ *
+ * A read that the manager passes to a container's node ends its connection, and an engine may take
+ * a second for it. So such reads travel beside each other, each on a connection of its own.
  */
 #ifndef SB_APPLETS_CLI_AHEAD_H
 #define SB_APPLETS_CLI_AHEAD_H
@@ -13,6 +16,14 @@
 /* Bytes of requests in one round trip. They must fit into the socket, because the server reads no
  * further request while its answer waits. */
 enum { AHEAD_BYTES_MAX = 48 << 10 };
+/* Further connections at once. A process gets 96 of a node's 128 streams (model/ration.h). */
+enum { AHEAD_PARALLEL_MAX = 63 };
+
+/* The reads that travel with a request, as in struct api_client_exchange. */
+struct ahead_company {
+	struct http_followers *followers; /* NULL: the request travels alone */
+	bool is_parallel;
+};
 
 struct ahead {
 	struct buf announced; /* private, as all fields: paths, each ended by a NUL */
@@ -27,8 +38,10 @@ void ahead_init(struct ahead *h);
 void ahead_forget(struct ahead *h);
 /* Announces that the command will soon send GET path. Each call is good for one request. */
 void ahead_announce(struct cli *cli, const char *path);
-/* Call it for each GET. Returns 1, and a copy of the answer in a, if that has come already. */
-int ahead_take(struct ahead *h, const char *path, struct arena *a, struct cli_answer *answer);
-/* Otherwise returns the requests that follow it, or NULL. They replace the earlier answers. */
-struct http_followers *ahead_depart(struct ahead *h, const char *path);
+/* Call it for each request. Returns true, and a copy of the answer in a, if that has come already.
+ * h may be NULL. */
+bool ahead_take(struct ahead *h, const struct cli_request *r, struct arena *a,
+		struct cli_answer *answer);
+/* Otherwise returns the requests that travel with it. They replace the earlier answers. */
+struct ahead_company ahead_depart(struct ahead *h, const char *path);
 #endif

@@ -168,13 +168,12 @@ static int exchange_request(struct cli *cli, const struct cli_request *r, struct
 
 	if (strpbrk(r->path, " \r\n"))
 		return errmsg_set(msg, ERR_INVALID, "a name has a blank or a line break");
-	if (!cli->ahead || r->piece || r->headers || r->registry_auth ||
-	    !slice_is(request.method, "GET"))
-		ahead_forget(cli->ahead);
-	else if (ahead_take(cli->ahead, r->path, a, answer))
+	if (ahead_take(cli->ahead, r, a, answer))
 		return 0;
-	else
-		x.followers = ahead_depart(cli->ahead, r->path);
+	const struct ahead_company company = ahead_depart(cli->ahead, r->path);
+
+	x.followers = company.followers;
+	x.is_parallel = company.is_parallel;
 	if (x.followers)
 		x.followers->headers = slice_of(header_of_level(a));
 	buf_init(&body, CLIENT_BODY_MAX);

@@ -539,9 +539,17 @@ static void receive_followers(struct api_client *c, uint64_t deadline_ms)
 	}
 }
 
-int api_client_exchange(struct api_client *c, struct api_client_exchange *x, struct errmsg *msg)
+static int send_fetched_request(struct api_client *c, uint64_t deadline_ms, struct errmsg *msg)
 {
-	uint64_t deadline_ms = x->timeout_ms ? clock_now_ms() + x->timeout_ms : 0;
+	const int err = send_all(c, http_fetch_out(&c->fetch), deadline_ms, msg);
+
+	http_fetch_sent(&c->fetch, http_fetch_out(&c->fetch).len);
+	return err;
+}
+
+static int exchange_in_turn(struct api_client *c, struct api_client_exchange *x,
+			    uint64_t deadline_ms, struct errmsg *msg)
+{
 	int err;
 
 	/* The server has closed an idle connection that is readable. */
@@ -549,7 +557,8 @@ int api_client_exchange(struct api_client *c, struct api_client_exchange *x, str
 			   (c->tls && channel_phase(c->tls->channel) != CHANNEL_OPEN)))
 		hang_up(c);
 	/* A retry goes alone (RFC 9112, 9.3.2). */
-	for (struct http_followers *followers = x->followers;; followers = NULL) {
+	for (struct http_followers *followers = x->is_parallel ? NULL : x->followers;;
+	     followers = NULL) {
 		int again = c->fd >= 0;
 
 		err = again ? 0 : dial_api(c, deadline_ms, msg);
@@ -561,8 +570,7 @@ int api_client_exchange(struct api_client *c, struct api_client_exchange *x, str
 			x->piece ? HTTP_FETCH_PIECES : HTTP_FETCH_WHOLE);
 		if (followers)
 			http_fetch_follow(&c->fetch, followers);
-		err = send_all(c, http_fetch_out(&c->fetch), deadline_ms, msg);
-		http_fetch_sent(&c->fetch, http_fetch_out(&c->fetch).len);
+		err = send_fetched_request(c, deadline_ms, msg);
 		if (err == 0 && x->upload)
 			err = send_upload(c, x, deadline_ms, msg);
 		if (err == 0)
@@ -577,4 +585,65 @@ int api_client_exchange(struct api_client *c, struct api_client_exchange *x, str
 	if (err == 0 && x->body && x->body->failed)
 		return errmsg_set(msg, ERR_LIMIT, "%s: the answer is too long", c->host);
 	return err;
+}
+
+/* Leaves the client without a connection if that fails. */
+static void send_parallel_read(struct api_client *c, const struct http_request *request,
+			       uint64_t deadline_ms)
+{
+	struct errmsg ignored = { "" }; /* the caller learns the cause if it asks again */
+
+	if (dial_api(c, deadline_ms, &ignored) < 0)
+		return;
+	http_fetch_start(&c->fetch, request, HTTP_FETCH_WHOLE);
+	if (send_fetched_request(c, deadline_ms, &ignored) < 0)
+		hang_up(c);
+}
+
+/* A server's error may come from the many requests at once, so it counts as no answer. */
+static void receive_parallel_read(struct api_client *c, struct http_follower *one, struct arena *a,
+				  uint64_t deadline_ms)
+{
+	struct errmsg ignored = { "" }; /* as above */
+	struct buf body;
+	struct api_client_exchange x = { .request = &(struct http_request){}, .body = &body };
+
+	buf_init(&body, CLIENT_BODY_MAX);
+	if (c->fd >= 0 && receive_answer(c, &x, deadline_ms, &ignored) == 0 && x.status < 500) {
+		one->status = x.status;
+		one->body = arena_copy(a, buf_slice(&body));
+	}
+	buf_done(&body);
+	hang_up(c);
+}
+
+static int exchange_in_parallel(struct api_client *c, struct api_client_exchange *x,
+				uint64_t deadline_ms, struct errmsg *msg)
+{
+	struct http_followers *all = x->followers;
+	struct api_client *others = arena_array(all->arena, all->count, sizeof(*others));
+
+	for (uint32_t i = 0; i < all->count; i++) {
+		const struct http_request request = {
+			.method = SLICE("GET"), .target = all->items[i].target,
+			.headers = all->headers,
+		};
+
+		api_client_init_web(&others[i], c->host, c->web);
+		send_parallel_read(&others[i], &request, deadline_ms);
+	}
+	const int err = exchange_in_turn(c, x, deadline_ms, msg);
+
+	for (all->answered = 0; all->answered < all->count; all->answered++)
+		receive_parallel_read(&others[all->answered], &all->items[all->answered],
+				      all->arena, deadline_ms);
+	return err;
+}
+
+int api_client_exchange(struct api_client *c, struct api_client_exchange *x, struct errmsg *msg)
+{
+	const uint64_t deadline_ms = x->timeout_ms ? clock_now_ms() + x->timeout_ms : 0;
+
+	return x->is_parallel ? exchange_in_parallel(c, x, deadline_ms, msg) :
+		exchange_in_turn(c, x, deadline_ms, msg);
 }

@@ -42,6 +42,13 @@ struct scenario_call {
 	struct buf body;	/* of a single request's answer */
 };
 
+/* What a command has cost its link. */
+struct scenario_tally {
+	uint64_t round_trips, requests;
+	uint64_t bytes;		/* of the answers */
+	struct buf *log;	/* gets each round trip's requests in a line; or NULL */
+};
+
 struct scenario {
 	struct sim *sim;
 	struct arena arena;		/* emptied at the end of the scenario */
@@ -67,6 +74,7 @@ struct scenario {
 	int hides_events, draws_times;
 	uint64_t last_of_client;	/* the next command gets so many requests through; 0: all */
 	int is_client_killed;		/* then; else it only loses its link */
+	struct scenario_tally *tally;	/* unless NULL, commands send their announced reads ahead */
 	struct scenario_call *calls;
 	uint64_t last_request;
 	int backgrounds;		/* number of calls in the background so far */

@@ -12,6 +12,7 @@
  */
 #include <stdio.h>
 #include <string.h>
+#include "applets/cli/ahead.h"
 #include "applets/cli/applet.h"
 #include "model/version.h"
 #include "applets/cli/cli.h"
@@ -361,6 +362,47 @@ static int exchange_in_sim(struct cli *cli, const struct cli_request *r, struct 
 	return shell->is_cut ? errmsg_set(msg, ERR_IO, "%s: the connection broke", cli->host) : err;
 }
 
+static int exchange_counted(struct cli *cli, const struct cli_request *r, struct arena *a,
+			    struct cli_answer *answer, struct errmsg *msg)
+{
+	struct scenario_tally *tally = ((struct shell *)cli->world)->s->tally;
+	const int err = exchange_in_sim(cli, r, a, answer, msg);
+
+	tally->requests++;
+	tally->bytes += err < 0 ? 0 : answer->body.len;
+	if (tally->log)
+		buf_printf(tally->log, "%s %.*s; ", r->method ? r->method : "GET",
+			   (int)strcspn(r->path, "?"), r->path);
+	return err;
+}
+
+/* As applets/cli/terminal.c does it. */
+static int exchange_with_company(struct cli *cli, const struct cli_request *r, struct arena *a,
+				 struct cli_answer *answer, struct errmsg *msg)
+{
+	struct scenario_tally *tally = ((struct shell *)cli->world)->s->tally;
+
+	if (ahead_take(cli->ahead, r, a, answer))
+		return 0;
+	struct http_followers *all = ahead_depart(cli->ahead, r->path).followers;
+	const int err = exchange_counted(cli, r, a, answer, msg);
+
+	for (; all && all->answered < all->count; all->answered++) {
+		struct http_follower *one = &all->items[all->answered];
+		const struct cli_request next = { .path = one->target.data };
+		struct cli_answer got;
+
+		if (exchange_counted(cli, &next, all->arena, &got, msg) < 0)
+			break;
+		one->status = got.status;
+		one->body = got.body;
+	}
+	tally->round_trips++;
+	if (tally->log)
+		buf_add_char(tally->log, '\n');
+	return err;
+}
+
 static void write_output(struct cli *cli, int to, struct slice text)
 {
 	const struct shell *shell = cli->world;
@@ -384,6 +426,7 @@ static int pass_time(struct cli *cli, uint64_t ms)
 {
 	const struct shell *shell = cli->world;
 
+	ahead_forget(cli->ahead);
 	if (!shell->is_stopped)
 		sim_pass(shell->s->sim, ms * MS);
 	return shell->is_stopped || shell->s->sim->failed;
@@ -486,6 +529,7 @@ static int answer_nothing(struct cli *cli, const char *question, enum cli_answer
 static int run_in_shell(struct shell *shell, struct cli *cli, char **words, int count)
 {
 	struct option_result result;
+	struct ahead ahead;
 
 	if (option_parse(cli->command, cli->arena, count, words, &result, &shell->s->error) < 0)
 		return 0;
@@ -495,10 +539,17 @@ static int run_in_shell(struct shell *shell, struct cli *cli, char **words, int 
 	shell->requests_left = shell->s->last_of_client;
 	shell->s->last_of_client = 0;
 	guard.take = NULL;
+	ahead_init(&ahead);
+	if (shell->s->tally) {
+		cli->ahead = &ahead;
+		cli->exchange = exchange_with_company;
+	}
 	const int status = cli->command->run(cli);
 
 	if (guard.take && !shell->is_killed)
 		guard.take(guard.context, 0);
+	ahead_forget(&ahead);
+	cli->ahead = NULL;
 	return status;
 }
 

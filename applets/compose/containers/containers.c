@@ -2,6 +2,7 @@
 #include "applets/compose/containers/containers.h"
 #include <stdlib.h>
 
+#include "applets/cli/ahead.h"
 #include "codec/yaml.h"
 #include "model/doing.h"
 
@@ -108,4 +109,12 @@ int containers_of_service(struct cli *cli, const char *key, unsigned kinds, stru
 	return errmsg_set(&c->msg, ERR_NOT_FOUND,
 			  "service \"%s\" is not running%s: see 'swarmbox compose ps -a'", key,
 			  index ? arena_printf(cli->arena, " container #%jd", index) : "");
+}
+
+void containers_announce(const struct containers *c, const char *suffix)
+{
+	struct cli *cli = c->project.cli;
+
+	for (const struct chosen *x = c->items; x < c->items + c->count; x++)
+		ahead_announce(cli, arena_printf(cli->arena, "%s/%s", x->path, suffix));
 }

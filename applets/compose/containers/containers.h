@@ -47,6 +47,9 @@ int containers_read(const struct strings *keys, unsigned kinds, struct container
 /* As containers_find, for one service. No container is an error. */
 int containers_of_service(struct cli *cli, const char *key, unsigned kinds, struct containers *c);
 
+/* Announces GET PATH/suffix for each container (applets/cli/ahead.h). */
+void containers_announce(const struct containers *c, const char *suffix);
+
 /* ---- the commands: each returns its exit status ---- */
 
 int enter_run(struct cli *cli);

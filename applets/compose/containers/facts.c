@@ -1,4 +1,5 @@
 /* `compose top`, `port` and `images`. */
+#include "applets/cli/ahead.h"
 #include "applets/compose/containers/containers.h"
 #include "applets/compose/verbs/verbs.h"
 #include "applets/spec/ports.h"
@@ -54,6 +55,7 @@ int facts_top(struct cli *cli)
 	const struct json **tops =
 		(const struct json **)arena_array(a, c.count + 1, sizeof(void *));
 
+	containers_announce(&c, "top");
 	for (uint32_t i = 0; i < c.count; i++) {
 		const struct cli_request r = { .path = arena_printf(a, "%s/top", c.items[i].path) };
 
@@ -126,25 +128,69 @@ static void name_containers_image(struct arena *a, const struct chosen *x, const
 	cells[TAG] = has_tag ? colon + 1 : "<none>";
 }
 
-static int describe_containers_image(struct containers *c, const struct chosen *x, int is_table,
-				     const char **cells)
+/* What `images` has learnt of a container. */
+struct used_image {
+	const char *digits; /* of the image's id; NULL: the container could not be inspected */
+	const char *path; /* inspects the image on the container's node */
+};
+
+/* Inspects all containers, and announces the inspection of each image once. Returns the exit
+ * status. */
+static int find_used_images(struct containers *c, struct used_image *used)
 {
 	struct cli *cli = c->project.cli;
-	const struct json *container, *image = NULL;
+	struct arena *a = cli->arena;
+	struct strings paths = {};
+	int status = 0;
+
+	containers_announce(c, "json");
+	for (uint32_t i = 0; i < c->count; i++) {
+		const struct chosen *x = &c->items[i];
+		const struct json *container;
+
+		if (cli_get(cli, a, arena_printf(a, "%s/json", x->path), &container, &c->msg) < 0) {
+			status = cli_fail(cli, "%s: %s", x->name, c->msg.text);
+			continue;
+		}
+		const char *id = json_text(a, container, "Image");
+
+		used[i].digits = strchr(id, ':') ? strchr(id, ':') + 1 : id;
+		used[i].path =
+			cli_path(a, "/nodes/%s/images/%s/json", x->task->node_id, used[i].digits);
+		if (!strings_have(&paths, used[i].path))
+			paths = strings_with(a, &paths, used[i].path);
+	}
+	for (uint32_t i = 0; i < paths.count; i++)
+		ahead_announce(cli, paths.items[i]);
+	return status;
+}
+
+/* known: path -> the answer. A container may outlive its image: then *image is NULL. */
+static int inspect_used_image(struct containers *c, const struct used_image *used,
+			      struct map *known, const struct json **image)
+{
+	struct cli *cli = c->project.cli;
+
+	*image = map_get(known, slice_of(used->path));
+	if (map_find(known, slice_of(used->path)))
+		return 0;
+	const int err = cli_get(cli, cli->arena, used->path, image, &c->msg);
+
+	if (err < 0 && err != ERR_NOT_FOUND)
+		return err;
+	map_set(known, slice_of(used->path), (void *)*image);
+	return 0;
+}
+
+static void describe_used_image(struct cli *cli, const char *digits, const struct json *image,
+				int is_table, const char **cells)
+{
 	struct arena *a = cli->arena;
 	uint64_t size = 0;
 	int64_t ns;
-
-	if (cli_get(cli, a, arena_printf(a, "%s/json", x->path), &container, &c->msg) < 0)
-		return ERR_IO;
-	const char *id = json_text(a, container, "Image"),
-		   *digits = strchr(id, ':') ? strchr(id, ':') + 1 : id;
-	int err = cli_get(cli, a, cli_path(a, "/nodes/%s/images/%s/json", x->task->node_id, digits),
-			  &image, &c->msg);
 	const char *variant = json_text(a, image, "Variant");
 
-	name_containers_image(a, x, cells);
-	(void)json_to_u64(json_get(image, "Size"), &size); /* a container may outlive its image */
+	(void)json_to_u64(json_get(image, "Size"), &size); /* else it stays 0 */
 	cells[PLATFORM] =
 		arena_printf(a, "%s/%s%s%s", json_text(a, image, "Os"),
 			     json_text(a, image, "Architecture"), *variant ? "/" : "", variant);
@@ -156,7 +202,6 @@ static int describe_containers_image(struct containers *c, const struct chosen *
 					 "N/A" :
 					 rows_ago(a, ns, cli->wall_ns(cli));
 	cells[TAGGED] = json_text(a, json_get(image, "Metadata"), "LastTagTime");
-	return err == ERR_NOT_FOUND ? 0 : err;
 }
 
 int facts_images(struct cli *cli)
@@ -175,23 +220,32 @@ int facts_images(struct cli *cli)
 	struct strings ids = { NULL, 0 };
 	struct containers c = { .count = 0 };
 	enum rows_form form;
+	struct map known = {};
 	struct rows rows;
-	int status = 0;
 
 	if (rows_form(cli->options, &form, &c.msg) < 0)
 		return cli_usage(cli, "%s", c.msg.text);
 	if (containers_find(cli, &keys, WITH_RESTING | WITH_ONE_OFFS | WITH_ORPHANS, &c) < 0)
 		return cli_failed(cli, &c.msg);
 	const unsigned width = form == ROWS_TABLE ? TAGGED : IMAGE_COLUMNS;
+	struct used_image *used = arena_array(cli->arena, c.count + 1, sizeof(*used));
+	int status = find_used_images(&c, used);
 
 	rows_init(&rows, cli->arena, columns, width);
 	rows.json_columns = 1U << SIZE;
-	for (const struct chosen *x = c.items; x < c.items + c.count; x++) {
+	for (uint32_t i = 0; i < c.count; i++) {
 		const char *cells[IMAGE_COLUMNS];
+		const struct json *image;
 
-		if (describe_containers_image(&c, x, form == ROWS_TABLE, cells) < 0) {
-			status = cli_fail(cli, "%s: %s", x->name, c.msg.text);
-		} else if (form != ROWS_QUIET) {
+		if (!used[i].digits)
+			continue;
+		if (inspect_used_image(&c, &used[i], &known, &image) < 0) {
+			status = cli_fail(cli, "%s: %s", c.items[i].name, c.msg.text);
+			continue;
+		}
+		name_containers_image(cli->arena, &c.items[i], cells);
+		describe_used_image(cli, used[i].digits, image, form == ROWS_TABLE, cells);
+		if (form != ROWS_QUIET) {
 			memcpy((void *)rows_add(&rows), (const void *)cells,
 			       width * sizeof(*cells));
 		} else if (!strings_have(&ids, cells[IMAGE_ID])) {
@@ -199,5 +253,6 @@ int facts_images(struct cli *cli)
 			rows_add(&rows)[0] = cells[IMAGE_ID] + strlen("sha256:");
 		}
 	}
+	map_done(&known);
 	return overview_print(cli, &rows, form, 1) || status;
 }

@@ -4,7 +4,11 @@
 #include "applets/compose/verbs/verbs.h"
 #include "applets/volume/show.h"
 
-enum { SAMPLE_MS = 1000 };
+#define ONE_SAMPLE "stats?stream=0&one-shot=1"
+
+/* From the beginning of a round to that of the next. The host's CPU time has steps of 10 ms, so
+ * the first rate is good to 2 %. */
+enum { FIRST_SAMPLE_MS = 500, SAMPLE_MS = 1000 };
 
 struct cpu_sample {
 	uint64_t own_ns, host_ns;
@@ -13,6 +17,7 @@ struct cpu_sample {
 /* The containers at one time. */
 struct round {
 	struct arena arena;
+	uint64_t next_ms; /* when the next round begins */
 	struct containers containers;
 	struct cpu_sample *samples; /* one for each container */
 };
@@ -103,9 +108,9 @@ static int sample_containers(struct round *now, const struct round *before, enum
 
 	rows_init(&rows, a, columns, sizeof(columns) / sizeof(*columns));
 	now->samples = arena_array(a, c->count + 1, sizeof(*now->samples));
+	containers_announce(c, ONE_SAMPLE);
 	for (uint32_t i = 0; i < c->count; i++) {
-		const char *path =
-			arena_printf(a, "%s/stats?stream=0&one-shot=1", c->items[i].path);
+		const char *path = arena_printf(a, "%s/" ONE_SAMPLE, c->items[i].path);
 		const struct json *stats;
 		const int err = cli_get(cli, a, path, &stats, &c->msg);
 
@@ -118,6 +123,14 @@ static int sample_containers(struct round *now, const struct round *before, enum
 	if (prints && status == 0 && cli->out_is_tty && o->no_stream <= 0)
 		cli_printf(cli, CLI_OUT | CLI_RAW, "\033[H\033[J");
 	return prints ? status | overview_print(cli, &rows, form, 0) : status;
+}
+
+/* Returns true after Ctrl-C. */
+static bool await_next_round(struct cli *cli, const struct round *before)
+{
+	const uint64_t now_ms = cli->now_ms(cli);
+
+	return cli->wait(cli, before->next_ms > now_ms ? before->next_ms - now_ms : 0);
 }
 
 int usage_run(struct cli *cli)
@@ -141,13 +154,14 @@ int usage_run(struct cli *cli)
 	for (uint64_t n = 0; n < 2 || o->no_stream <= 0; n++) {
 		struct round *now = &rounds[n % 2];
 
-		if (n && cli->wait(cli, SAMPLE_MS)) {
+		if (n && await_next_round(cli, &rounds[!(n % 2)])) {
 			status = PROJECT_INTERRUPTED;
 			break;
 		}
 		arena_done(&now->arena);
 		arena_init(&now->arena);
 		brief.arena = &now->arena;
+		now->next_ms = cli->now_ms(cli) + (n ? SAMPLE_MS : FIRST_SAMPLE_MS);
 		now->containers = first;
 		now->containers.project.cli = &brief;
 		if (n > 1 && containers_read(&keys, kinds, &now->containers) < 0) {

@@ -23,12 +23,13 @@ static void end_announcing(void)
 /* Returns the targets that follow the path. Each is answered with itself. */
 static const char *depart_with(const char *path)
 {
-	struct http_followers *all = ahead_depart(&ahead, path);
+	struct http_followers *all = ahead_depart(&ahead, path).followers;
 	const char *text = "";
 
 	for (; all && all->answered < all->count; all->answered++) {
 		struct http_follower *one = &all->items[all->answered];
 
+		one->status = 200;
 		one->body = one->target;
 		text = arena_printf(&arena, "%s %.*s", text, SLICE_ARGS(one->target));
 	}
@@ -37,9 +38,10 @@ static const char *depart_with(const char *path)
 
 static const char *answer_for(const char *path)
 {
+	const struct cli_request r = { .path = path };
 	struct cli_answer answer;
 
-	return ahead_take(&ahead, path, &arena, &answer) ? arena_str(&arena, answer.body) : "none";
+	return ahead_take(&ahead, &r, &arena, &answer) ? arena_str(&arena, answer.body) : "none";
 }
 
 TEST(only_reads_behind_a_read_of_the_state_count_as_confirmed)
@@ -81,7 +83,24 @@ TEST(reads_beyond_the_limit_travel_with_the_next_request)
 	begin_announcing("");
 	for (int i = 0; i < 3; i++)
 		ahead_announce(&cli, arena_printf(&arena, "/%0*d", AHEAD_BYTES_MAX / 2, i));
-	CHECK_INT(ahead_depart(&ahead, "/x")->count, 2);
-	CHECK_INT(ahead_depart(&ahead, "/x")->count, 1);
+	CHECK_INT(ahead_depart(&ahead, "/x").followers->count, 2);
+	CHECK_INT(ahead_depart(&ahead, "/x").followers->count, 1);
+	end_announcing();
+}
+
+TEST(reads_of_containers_travel_beside_each_other_and_with_no_other_read)
+{
+	begin_announcing("/containers/a/top /nodes/n/images/i/json /containers/json?all=1 /nodes");
+	CHECK_STR(depart_with("/info"), "");
+	CHECK_STR(depart_with("/containers/b/top"), " /containers/a/top /nodes/n/images/i/json");
+	ahead.sent.items[0].status = 0;
+	CHECK_STR(answer_for("/containers/a/top"), "none");
+	CHECK_STR(depart_with("/containers/a/top"), "");
+	CHECK_STR(answer_for("/nodes/n/images/i/json"), "/nodes/n/images/i/json");
+	CHECK(!ahead_depart(&ahead, "/info").is_parallel);
+	for (int i = 0; i <= AHEAD_PARALLEL_MAX; i++)
+		ahead_announce(&cli, "/containers/a/stats?stream=0");
+	CHECK_INT(ahead_depart(&ahead, "/containers/b/top").followers->count, AHEAD_PARALLEL_MAX);
+	CHECK(ahead_depart(&ahead, "/containers/b/top").is_parallel);
 	end_announcing();
 }

@@ -27,9 +27,9 @@ static int exchange_with_manager(struct cli *from, const struct cli_request *r, 
 				 struct cli_answer *answer, struct errmsg *msg)
 {
 	(void)from, (void)msg;
-	if (!r->method && ahead_take(&ahead, r->path, a, answer))
+	if (ahead_take(&ahead, r, a, answer))
 		return 0;
-	struct http_followers *all = r->method ? NULL : ahead_depart(&ahead, r->path);
+	struct http_followers *all = ahead_depart(&ahead, r->path).followers;
 
 	for (; all && all->answered < all->count; all->answered++) {
 		struct http_follower *one = &all->items[all->answered];

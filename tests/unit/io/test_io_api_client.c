@@ -233,3 +233,56 @@ TEST(an_address_that_leads_nowhere)
 	CHECK_INT(ask_server(&c, &get, &body, &msg), ERR_UNSUPPORTED);
 	buf_done(&body);
 }
+
+/* Answers only when all three requests are there: the first with 503, the others with 200. */
+static void serve_at_once(int listener)
+{
+	char request[4096];
+	int fds[3];
+
+	for (int i = 0; i < 3; i++) {
+		wait_readable(listener);
+		fds[i] = sock_accept(listener);
+		wait_readable(fds[i]);
+		if (read(fds[i], request, sizeof(request)) <= 0)
+			_exit(1);
+	}
+	for (int i = 2; i >= 0; i--)
+		dprintf(fds[i], "HTTP/1.1 %d X\r\nContent-Length: 1\r\n\r\n%d", i ? 200 : 503, i);
+	_exit(0);
+}
+
+TEST(parallel_reads_are_under_way_at_once_and_a_failed_one_has_no_answer)
+{
+	struct http_follower items[] = { { .target = SLICE("/a") }, { .target = SLICE("/b") } };
+	struct errmsg msg = { "" };
+	struct api_server s;
+	struct api_client c;
+	struct arena a;
+	struct buf body;
+	struct http_followers all = { items, 2, .arena = &a };
+	struct api_client_exchange x = { .request = &get, .timeout_ms = 60000, .body = &body,
+					 .followers = &all, .is_parallel = true };
+
+	scratch_make(s.folder);
+	snprintf(s.host, sizeof(s.host), "unix://%s", scratch_file(s.folder, "s"));
+	const int listener = sock_listen_unix(s.host + strlen("unix://"), 0600, &msg);
+
+	s.pid = fork();
+	if (s.pid == 0)
+		serve_at_once(listener);
+	close(listener);
+	arena_init(&a);
+	buf_init(&body, 100);
+	api_client_init(&c, s.host);
+	CHECK_INT(api_client_exchange(&c, &x, &msg), 0);
+	CHECK_STR(buf_str(&body), "2");
+	CHECK_INT(all.answered, 2);
+	CHECK_INT(items[0].status, 0);
+	CHECK_INT(items[1].status, 200);
+	CHECK(slice_is(items[1].body, "1"));
+	api_client_done(&c);
+	buf_done(&body);
+	arena_done(&a);
+	stop_server(&s);
+}
