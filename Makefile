@@ -35,7 +35,7 @@
 #	make image CLIENT=1		the image for laptops without Linux, with ssh and git
 #
 # BUILD and DEPS may be set, so that several builds do not meet; V=1 shows commands.
-# CC (gcc or clang, also a cross compiler), CPPFLAGS, CFLAGS and LDFLAGS make the shipped binary;
+# CC (GCC 16 or clang 22, also a cross compiler), CPPFLAGS, CFLAGS and LDFLAGS make the shipped binary;
 # HOSTCC makes the tests. SYSTEM_LIBS=1 links the system's libc and libraries instead of the pinned
 # ones. WERROR=1 makes warnings errors, as CI does. LTO= turns link-time optimisation off.
 # TLS=openssl gives lb's ports TLS 1.3; build/openssl/swarmbox is always such a binary.
@@ -62,7 +62,7 @@ $(eval $(file <$(BUILD)/obj/settings))
 endif
 CC ?= cc
 HOSTCC ?= gcc
-FUZZCC ?= clang
+FUZZCC ?= clang-22
 ifndef VERSION
 VERSION := $(shell tools/release/version-text)
 dist release: VERSION := $(file <tools/release/VERSION)
@@ -227,7 +227,11 @@ $(BUILD)/obj/flags_%: text = $(filter-out -Werror,$(foreach v,cc flags last,$($v
 	$(shell awk '/^[a-z].*[ -]fast/ { print $$1 }' tools/parts.txt)
 $(BUILD)/obj/flags_link: text = $(LDFLAGS) $(TLS)
 $(BUILD)/obj/flags_deps: text = $(CC) $(CPPFLAGS) $(CFLAGS)
+# Nothing is compiled before these, so they refuse an old compiler: CC first, to say it only once.
+cc_deps = $(CC)
+$(addprefix $(BUILD)/obj/flags_,$(flavours)): | $(BUILD)/obj/flags_deps
 $(addprefix $(BUILD)/obj/,members chosen version $(addprefix flags_,$(flavours) link deps)): FORCE
+	@$(if $(cc_$(@F:flags_%=%)),tools/compiler $(cc_$(@F:flags_%=%)))
 	@mkdir -p $(@D)
 	@text=$(call quote,$(text)); printf '%s\n' "$$text" | cmp -s - $@ || printf '%s\n' "$$text" >$@
 FORCE:
@@ -379,7 +383,7 @@ $(BUILD)/fuzz/%: $(BUILD)/obj/fuzz/tests/fuzz/%.o $(BUILD)/obj/fuzz/libswarmbox.
 	@mkdir -p $(@D)
 	$Q$(FUZZCC) $(SAN) -fsanitize=fuzzer -o $@ $^ $(LIBS)
 
-.PHONY: FORCE all help dev asan unit unit-plain tests-bin objects-bin purity-bin cov fuzz fuzz-bin sim sim-bin \
+.PHONY: FORCE all help dev asan unit unit-plain tests-bin purity-bin cov fuzz fuzz-bin sim sim-bin \
 	scenarios mutate tidy lint purity size quick check check-more check-slow gate hunt weekly \
 	bench-bin lab-bin soak bench deps dist quickstart quickstart-down image man release install uninstall clean
 
@@ -388,7 +392,6 @@ help:
 deps: $(LIBS_READY)
 dev: $(BUILD)/dev/swarmbox
 asan: $(BUILD)/asan/unit $(BUILD)/asan/swarmbox
-objects-bin: $(call obj,host,$(CORE) $(OPENSSL) $(APPLETS) $(sort $(UNIT) $(wildcard tests/*/*.c)))
 tests-bin: $(BUILD)/host/unit $(BUILD)/sim
 fuzz-bin: $(addprefix $(BUILD)/fuzz/,$(FUZZERS))
 sim-bin: $(BUILD)/sim

@@ -28,7 +28,7 @@ jobs:
         - lab:/tmp/swarmbox-lab
         - /lib/modules:/lib/modules:ro
     steps:
-      - run: apt-get -qq update && apt-get -qq install -y git ca-certificates make kmod
+      - run: apt-get -qq update && apt-get -qq install -y git ca-certificates make kmod libatomic1
       # Virtual IPs need this module. The runner has not loaded it, and no kernel loads it on demand.
       - run: modprobe br_netfilter
       # tools/lint and the upgrade test need the history.
@@ -44,6 +44,16 @@ jobs:
           init-shell: none
           generate-run-shell: false
           post-cleanup: none
+      # Debian 12 has no GCC 16. This one has sanitizers that run on its C library.
+      - run: |
+          micromamba create -q -y -p /opt/gcc --override-channels -c conda-forge gcc_impl_linux-64=16
+          printf '#!/bin/sh\nexec /opt/gcc/bin/x86_64-conda-linux-gnu-gcc --sysroot=/ "$@"\n' |
+            install /dev/stdin /usr/local/bin/gcc
+          ln -s gcc /usr/local/bin/cc
+          ln -s /opt/gcc/bin/x86_64-conda-linux-gnu-gcov /usr/local/bin/gcov
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 26
       - run: bash -e -o pipefail -c "$COMMAND"
         env:
           COMMAND: ${{ inputs.command }}

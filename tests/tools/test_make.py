@@ -47,6 +47,17 @@ class Make(unittest.TestCase):
                 self.assertEqual(done.returncode, 0, done.stderr)
                 self.assertIn(" -c core/base/rng.c ", done.stdout)
 
+    def test_an_old_compiler_is_refused_in_one_line_where_one_is_needed(self):
+        old = "gcc -U__GNUC__ -D__GNUC__=15"
+        for settings in [[f"CC={old}", f"HOSTCC={old}", "all", "sim-bin"],
+                         [f"HOSTCC={old}", "LIBS_READY=", "sim-bin"]]:
+            done = make("-j2", *settings)
+            self.assertEqual((done.returncode, done.stdout), (2, ""))
+            self.assertRegex(done.stderr, r"\A.*needs GCC 16 or clang 22.*\n(make: .*\n)+\Z")
+        for goal in "help", "clean":
+            done = make(f"CC={old}", f"HOSTCC={old}", goal)
+            self.assertEqual((done.returncode, done.stderr), (0, ""))
+
     def test_a_misspelled_choice_is_refused_in_one_line(self):
         for setting, why in [("ONLY=base htp", "'htp' is not a layer; .* http "),
                              ("TESTS=rfat", "no test has 'rfat'")]:

@@ -85,5 +85,5 @@ class Packages(Scratch):
         self.assertRegex(done.stdout, r"\A.*will be skipped.*apt-get install .* tini\n\Z")
 
     def test_make_check_needs_no_linter(self):
-        done = self.without_root("clang")
+        done = self.without_root("clang-tidy-22")
         self.assertEqual((done.returncode, done.stdout), (0, ""))

@@ -10,8 +10,11 @@ dist() {
 	make -s -C "$LAB_TREE" dist VERSION=1.2.3 BUILD="$T/dist" && tar -xf "$T"/dist/*.tar.gz -C "$T" &&
 		chmod 755 "$T" && chown -R nobody "$tree"
 }
+# Root's own compiler may lie where no other user finds it.
+compilers() { export PINNED=$T/pinned && programs=$("$LAB_TREE/tools/toolchain"):$("$LAB_TREE/tools/toolchain" arm64); }
 as_user() {
-	unshare -n setpriv --reuid nobody --regid nogroup --clear-groups env -i -C "$tree" PATH=/usr/bin:/bin "$@"
+	unshare -n setpriv --reuid nobody --regid nogroup --clear-groups env -i -C "$tree" \
+		PATH="$programs:/usr/bin:/bin" "$@"
 }
 build() { as_user make -s -j"$(nproc)" WERROR=1 BUILD="$1" DEPS="$1/deps" "${@:2}"; }
 cli() { "$LAB_TREE/tests/cli/run" "$tree/$1/swarmbox"; }
@@ -20,13 +23,14 @@ swarm() { SWARMBOX=$tree/$1/swarmbox LAB_NAME=${LAB_NAME:-labtest}-b bash "$LAB_
 producers() { readelf --debug-dump=info "$tree/$1/swarmbox.debug" | sed -n 's/.*DW_AT_producer.*: //p' | sort -u; }
 
 check "make dist" dist || lab_end
+check "GCC 16" compilers || lab_end
 
 check "gcc builds it" build gcc
 check "with the archive's version" is "swarmbox 1.2.3" "$tree/gcc/swarmbox" --version
 check "as a static program" not has 'INTERP|NEEDED' readelf -ld "$tree/gcc/swarmbox"
 check "whose commands work" cli gcc
 
-check "clang builds it" build clang CC=clang CPPFLAGS=-DFROM_CPPFLAGS CFLAGS=-grecord-command-line \
+check "clang builds it" build clang CC=clang-22 CPPFLAGS=-DFROM_CPPFLAGS CFLAGS=-grecord-command-line \
 	LDFLAGS=-Wl,--defsym=from_ldflags=0
 check "all of it" not has 'GNU C' producers clang
 check "with CPPFLAGS and CFLAGS" has 'FROM_CPPFLAGS.*/raft/' producers clang

@@ -1,5 +1,6 @@
 #!/bin/bash
-# On a bare Debian 13 and 12, `make quickstart` installs its packages and compiles. `make check` runs beside its swarm.
+# On a bare Debian 13 and 12 with GCC 16, `make quickstart` installs its packages and compiles. `make check` runs beside
+# its swarm.
 . "$(dirname "$0")/../lib.sh"
 . "$LAB_TREE/tests/lab/install/quickstart.sh"
 export LAB_INIT=systemd
@@ -19,7 +20,8 @@ bare() {
 		(cd "$LAB_TREE" && tar -C "${DEPS:-build/deps}" -c src) | x 1 tar -C /src/build/deps -x
 }
 # As in a new login, without the variables of the make that runs this test.
-as_root() { x 1 env -i -C /src HOME=/root PATH=/usr/local/bin:/usr/sbin:/usr/bin "$@"; }
+as_root() { x 1 env -i -C /src HOME=/root PATH="$GCC:/usr/local/bin:/usr/sbin:/usr/bin" "$@"; }
+bring_compiler() { tar -cP "${GCC%/bin}" | x 1 tar -xP; }
 quick() { as_root make quickstart; }
 cli() { PATH=${CLI%/*}:$PATH api 1 "$@"; }
 # The distinct answers to twelve requests, with their number: "3 Hello" are three tasks that say Hello.
@@ -40,8 +42,10 @@ make_check() {
 newcomer() {
 	check "$1: a bare system" bare "${@:2}" || return
 	check "$1: without a compiler or an engine" is none as_root sh -c 'command -v gcc || command -v dockerd || echo none'
-	check "$1: without root, make check stops with the command that installs them" \
-		has '^packages: nothing can be tested.* apt-get install .* gcc ' make_check nobody
+	check "$1: without root, make check stops with the command that installs its packages" \
+		has '^packages: nothing can be tested.* apt-get install .* patch ' make_check nobody
+	check "$1: make quickstart asks for a compiler" fails "needs GCC 16" as_root tools/quickstart
+	check "$1: GCC 16" bring_compiler || return
 	check "$1: make quickstart" up "packages +installed.* ${*: -1}" || return
 	check "$1: ten pages, by three tasks" is "10 demo_web.1 demo_web.2 demo_web.3 " pages
 	check "$1: its docker lists the service" has "demo_web .* 3/3" \
@@ -61,6 +65,7 @@ newcomer() {
 }
 
 CLI=$("$LAB_TREE/tools/pinned" docker 2>&1) || { unavailable "CLI 29" "$CLI"; lab_end; }
+GCC=$("$LAB_TREE/tools/toolchain") || { unavailable "GCC 16" "tools/toolchain has failed"; lab_end; }
 check "docker's CLI has version 29" has '^Docker version 29\.' "$CLI" --version || lab_end
 newcomer "Debian 13" trixie docker.io docker-cli
 newcomer "Debian 12" bookworm docker.io

@@ -7,7 +7,7 @@
 # shellcheck source=tests/lab/lib.sh disable=SC2317,SC2016
 . "$(dirname "$0")/../lib.sh"
 [ "$(uname -m)" = x86_64 ] || { skip "a release" "only on amd64"; lab_end; }
-for program in skopeo docker-registry htpasswd mmdebstrap aarch64-linux-gnu-gcc; do
+for program in skopeo docker-registry htpasswd mmdebstrap; do
 	command -v $program >/dev/null || { unavailable "a release" "no $program"; lab_end; }
 done
 lab_begin 1
