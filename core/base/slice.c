@@ -1,5 +1,6 @@
 /* Implements slice.h. */
 #include "base/slice.h"
+#include <stdckdint.h>
 #include <string.h>
 #include "base/ascii.h"
 #include "base/err.h"
@@ -154,9 +155,8 @@ int slice_to_u64(struct slice s, uint64_t max, uint64_t *value)
 	for (size_t i = 0; i < s.len; i++) {
 		unsigned digit = (unsigned)(unsigned char)s.data[i] - '0';
 
-		if (digit > 9 || n > (UINT64_MAX - digit) / 10)
+		if (digit > 9 || ckd_mul(&n, n, 10) || ckd_add(&n, n, digit))
 			return ERR_INVALID;
-		n = n * 10 + digit;
 	}
 	if (n > max)
 		return ERR_INVALID;

@@ -6,6 +6,7 @@
  * an archive that is cut between two entries. Either would replace a volume by less than it had.
  */
 #include <inttypes.h>
+#include <stdckdint.h>
 #include "base/bytes.h"
 #include "tar_private.h"
 
@@ -110,9 +111,8 @@ static int parse_tar_number(const char *field, size_t size, int64_t *value)
 
 	if (p[0] == 0x80 || p[0] == 0xff) {
 		for (size_t i = 1; i < size; i++) {
-			if (n > INT64_MAX / 256 || n < INT64_MIN / 256)
+			if (ckd_mul(&n, n, 256) || ckd_add(&n, n, p[i]))
 				return 0;
-			n = n * 256 + p[i];
 		}
 		digits.len = 0;
 	}
