@@ -114,6 +114,10 @@ enum api_outcome project_move_answer(struct call *c, const struct project_move_r
 		return fail(c, 409,
 			    "to move a project, the swarm needs level %d: see 'swarmbox upgrade'",
 			    PROJECTS_MOVE_LEVEL);
+	if (mounted_may_leave(s) && has_any_service(s, name))
+		return fail(c, 409,
+			    "no project moves as a whole under '--volumes leave': run 'swarmbox "
+			    "swarm update --volumes wait', or use 'swarmbox volume move'");
 	if (!data && has_any_service(s, name))
 		return fail(c, 409,
 			    "%s moves as a whole only after 'swarmbox compose up' of this version: "

@@ -4,6 +4,7 @@
 #include "applets/manager/api/volume_options.h"
 #include "applets/manager/api/warnings.h"
 #include "applets/manager/placement/constraint.h"
+#include "applets/manager/state/mounted.h"
 #include "applets/routes/labelled.h"
 #include "applets/spec/driver_opts.h"
 #include "applets/spec/engine_limits.h"
@@ -398,8 +399,12 @@ static void warn_of_copy_limits(struct call *c, const struct service_spec *spec)
 				     "of the volume or project has " COPY_LABEL,
 				     limits[i]);
 	}
-	if (labels_get(&spec->labels, COPY_LABEL) && affinity_is_set(spec) &&
-	    state_level(c->turn->state) < PROJECTS_MOVE_LEVEL)
+	if (!labels_get(&spec->labels, COPY_LABEL) || !affinity_is_set(spec))
+		return;
+	if (mounted_may_leave(c->turn->state))
+		warnings_add(c, "label " COPY_LABEL " copies only this service's volumes, because "
+			     "the swarm has '--volumes leave'");
+	else if (state_level(c->turn->state) < PROJECTS_MOVE_LEVEL)
 		warnings_add(c,
 			     "label " COPY_LABEL " copies only this service's volumes, until an "
 			     "'up' at level %d",

@@ -93,7 +93,7 @@ static int is_project_whole(const struct judge *j, const struct spec *s)
 
 	while (o && (o->removed_us || !o->makes_whole || !wholes_are_of_one_project(s, o)))
 		o = o->next;
-	return o != NULL;
+	return o && !j->world->lets_tasks_leave;
 }
 
 /* A copied project has the shortest interval, the longest wait and the lowest age. */

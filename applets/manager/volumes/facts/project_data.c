@@ -30,7 +30,8 @@ static const char *project_of(const struct service *s)
 		       NULL;
 }
 
-/* Returns const struct service *; none if the project is no whole yet. */
+/* Returns const struct service *; none if the project is no whole yet. Under `--volumes leave` it
+ * never is: a service would not follow its volume to the project's next host. */
 static struct list list_services(struct pass *turn, const char *project)
 {
 	char *prefix = arena_str(turn->arena, slice_of(arena_printf(turn->arena, "%s_", project)));
@@ -49,7 +50,7 @@ static struct list list_services(struct pass *turn, const char *project)
 		*LIST_AT(&all, const struct service *, all.count++) = s;
 		is_whole |= s->is_confined;
 	}
-	return is_whole ? all : (struct list){ 0 };
+	return is_whole && !mounted_may_leave(turn->state) ? all : (struct list){ 0 };
 }
 
 /* Returns the names of the projects that may have v. */
