@@ -1,131 +1,170 @@
-"""`compose up -d` of ten services in one lab host: compose.py SWARMBOX DOCKER_COMPOSE ROUNDS.
-swarmbox and Docker's Compose take turns on the same engine, which has the image. The time runs from
-the command's start to its end, when all containers run. Then everyday commands on one service,
-and what swarmbox uses of a core beside thirty idle containers."""
+"""Measures and prints the tables of tests/bench/compose, which has made the lab and describes the
+variables: compose.py SWARMBOX DOCKER_COMPOSE DAEMON_PID. Runs on the manager, in $LAB_TMP."""
 
-import contextlib
+import os
+import re
 import statistics
-import subprocess
 import sys
-import tempfile
 import time
-from pathlib import Path
+from collections import defaultdict
+from collections.abc import Iterable, Sequence
 
-from table import row
+from commands import Cycle, Project, Row
+from growth import Growth
+from sides import Failure, Place, Side, finished_ms, our_programs
 
-SWARMBOX, COMPOSE, ROUNDS = sys.argv[1], sys.argv[2], int(sys.argv[3])
-SERVICES = 10
-TITLES = "compose up, 10 services (ms)", "  with depends_on, 5 deep (ms)"
-PROGRAMS = {"ours": [SWARMBOX, "compose"], "theirs": [COMPOSE]}
+SWARMBOX, COMPOSE, DAEMON = sys.argv[1], sys.argv[2], int(sys.argv[3])
+ROWS = os.environ.get("ROWS", "")
+SIZE = float(os.environ.get("SIZE", 1))
+ROUNDS = int(os.environ.get("ROUNDS", 3))
+MANAGER = Place("manager", "h1", "/run/docker.sock", "unix:///run/docker.sock", ("sh", "-c"))
+WORKER = Place("worker", "h2", "worker.sock", "ssh://root@h2", ("ssh", "h2"))
+BEGIN = time.monotonic()
 
-
-def project(in_order):
-    """in_order: each service but the first depends on one with half its number."""
-    lines = ["services:"]
-    for i in range(SERVICES):
-        lines += [f"  s{i}:", "    image: lab/box", "    stop_signal: SIGKILL"]
-        if in_order and i:
-            lines.append(f"    depends_on: [s{i // 2}]")
-    return "\n".join(lines) + "\n"
-
-
-def run(command):
-    begin = time.monotonic()
-    done = subprocess.run(command, check=False, input="", capture_output=True, text=True)
-    if done.returncode:
-        sys.exit(f"{' '.join(command)}: {done.stderr}")
-    return (time.monotonic() - begin) * 1000, done.stdout
+Figures = tuple[float, float]
+# Each title's two figures, or None after a failure.
+Column = dict[str, Figures | None]
 
 
-def up_twice(name, path):
-    command = [*PROGRAMS[name], "-p", name, "-f", path]
-    first, _ = run([*command, "up", "-d"])
-    running = len(run(["docker", "ps", "-q"])[1].split())
-    if running != SERVICES:
-        sys.exit(f"{name}: {running} containers run after `up`")
-    second, _ = run([*command, "up", "-d"])
-    run([*command, "down"])
-    # The node removes its bridge after `down` has returned.
-    while run(["docker", "network", "ls", "-q", "--filter", f"name={name}_default"])[1]:
-        time.sleep(0.05)
-    return first, second
+def tell(text: str) -> None:
+    """Only the tables go to standard output."""
+    print(f"{time.monotonic() - BEGIN:4.0f} s  {text}", file=sys.stderr, flush=True)
 
 
-def medians(path):
-    times = {name: [] for name in PROGRAMS}
-    for turn in range(ROUNDS):
-        for name in sorted(PROGRAMS, reverse=turn % 2 == 1):
-            times[name].append(up_twice(name, path))
-    return [[statistics.median(t[i] for t in times[name]) for name in PROGRAMS] for i in (0, 1)]
+def is_chosen(table: str, titles: Iterable[str], by_default: bool = True) -> bool:
+    if not ROWS:
+        return by_default
+    return any(re.search(ROWS, title) for title in (table, *titles) if title)
 
 
-def everyday(path):
-    commands = {name: [*words, "-p", name, "-f", path] for name, words in PROGRAMS.items()}
-    for command in commands.values():
-        run([*command, "up", "-d", "s0"])
-    for words in "run --rm s0 echo ran", "restart s0", "exec s0 echo ran":
-        times = {name: [] for name in PROGRAMS}
-        for turn in range(2 * ROUNDS):
-            for name in sorted(PROGRAMS, reverse=turn % 2 == 1):
-                took, said = run([*commands[name], *words.split()])
-                if "echo" in words and said != "ran\n":
-                    sys.exit(f"{name}: `{words}` printed {said!r}")
-                times[name].append(took)
-        what = f"compose {words.split(' s0')[0]} (ms)"
-        row(what, *map(statistics.median, times.values()), "goal 1.00", name="docker-compose")
+class Turns:
+    """The same project twice in one place: swarmbox's, and Compose's."""
+
+    def __init__(self, place: Place) -> None:
+        self.project = Project(SIZE, place)
+        self.ours = Side("ours", place, our_programs(SWARMBOX))
+        variables = {"DOCKER_HOST": place.docker_host, "DOCKER_CONFIG": os.path.abspath("docker")}
+        self.theirs = Side("theirs", place, {"compose": [COMPOSE]}, variables)
+        self.ours.write(self.project.file("stacked", {}), "stack.yaml")
+        self.times: dict[tuple[Row, str], list[float]] = defaultdict(list)
+
+    def take(self, rows: Sequence[Row], turn: int = 0) -> None:
+        """Runs each row on both sides. The side that begins changes with the turn."""
+        for row in rows:
+            commands = [(self.ours, row.ours), (self.theirs, row.theirs)]
+            for side, command in reversed(commands) if turn % 2 else commands:
+                if isinstance(command, Row):
+                    continue
+                side.write(self.project.file(side.name, row.change))
+                try:
+                    result = side.run(command, row.stdin)
+                    ms = finished_ms(side, result, row.until) if row.until else result.ms
+                    if row.check:
+                        row.check(side, result)
+                except (Failure, OSError) as why:
+                    raise Failure(f"{side.name}, {command}: {why}") from why
+                self.times[row, side.name].append(ms)
+
+    def medians(self, row: Row) -> Figures:
+        peer = row.theirs if isinstance(row.theirs, Row) else row
+        return (
+            statistics.median(self.times[row, "ours"]),
+            statistics.median(self.times[peer, "theirs"]),
+        )
+
+    def measure(self, cycle: Cycle) -> Column:
+        shown = [row for row in cycle.rows if row.title]
+        self.times.clear()
+        try:
+            self.take(cycle.before)
+            for turn in range(ROUNDS):
+                self.take(cycle.rows, turn)
+        except Failure as why:
+            tell(f"FAIL  {why}")
+            self.take([self.project.clear, self.project.up])
+            return {row.title: None for row in shown}
+        for row in shown:
+            ours, theirs = self.medians(row)
+            tell(f"{self.ours.place.title}: {row.title}: {ours:.0f} ms, the peer {theirs:.0f}")
+        return {row.title: self.medians(row) for row in shown}
 
 
-IDLE_PROJECT = """services:
-  web:
-    image: lab/box
-    labels: {swarmbox.http.host: p%d.test, swarmbox.http.port: 80}
-    volumes: ["./site:/www:ro"]
-  api: {image: lab/box, ports: ["%d:80"], volumes: ["data:/data"]}
-volumes: {data: {}}
-"""
+def measure_commands(place: Place) -> Column:
+    turns = Turns(place)
+    cycles = [
+        cycle for cycle in turns.project.cycles()
+        if is_chosen("commands", (row.title for row in cycle.rows), cycle.is_daily)
+    ]
+    column: Column = {}
+    if cycles:
+        turns.take([turns.project.up])
+        for cycle in cycles:
+            column |= turns.measure(cycle)
+        turns.take([turns.project.clear])
+    return column
 
 
-def own_cpu_s():
-    """Of all of swarmbox's processes, with their children that have ended."""
-    ticks = 0
-    for process in Path("/proc").glob("[0-9]*"):
-        with contextlib.suppress(OSError):
-            if (process / "exe").samefile(SWARMBOX):
-                fields = (process / "stat").read_text().rpartition(")")[2].split()
-                ticks += sum(map(int, fields[11:15]))
-    if not ticks:
-        sys.exit("no process of swarmbox runs")
-    return ticks / 100
+def measure_growth() -> Column:
+    side = Side("grown", MANAGER, our_programs(SWARMBOX))
+    column: Column = {}
+    for part in Growth(side, DAEMON, SIZE, ROUNDS).parts():
+        if is_chosen("growth", part.titles):
+            try:
+                column |= zip(part.titles, part.measure(), strict=True)
+                tell(f"growth: {part.titles[-1]}")
+            except Failure as why:
+                tell(f"FAIL  {why}")
+                column |= dict.fromkeys(part.titles)
+                side.run("compose down -v")
+    return column
 
 
-def idle(folder):
-    """The third minute after the last of 15 projects has started."""
-    for i in range(15):
-        path = Path(folder, f"p{i}", "compose.yaml")
-        (path.parent / "site").mkdir(parents=True)
-        (path.parent / "site/index.html").write_text("idle\n")
-        path.write_text(IDLE_PROJECT % (i, 8000 + i))
-        run([SWARMBOX, "compose", "-f", str(path), "up", "--wait"])
-    time.sleep(120)
-    before = own_cpu_s()
-    time.sleep(60)
-    percent = (own_cpu_s() - before) / 60 * 100
-    row("30 idle containers (% of a core)", percent, None, "goal under 1", "%.2f", "")
+def number(value: float) -> str:
+    return f"{value:,.0f}" if value >= 10 or value == round(value) else f"{value:.1f}"
 
 
-def main():
-    run([SWARMBOX, "init"])
-    with tempfile.TemporaryDirectory() as folder:
-        path = folder + "/compose.yaml"
-        for in_order, what in enumerate(TITLES):
-            with open(path, "w") as file:
-                file.write(project(in_order))
-            first, second = medians(path)
-            row(what, *first, "goal 1.00", name="docker-compose")
-        row("  again, without a change (ms)", *second, "goal 1.00", name="docker-compose")
-        everyday(path)
-        idle(folder)
+def beside_peer(column: Column, title: str) -> list[str]:
+    if title not in column:
+        return ["", ""]
+    figures = column[title]
+    return [f"{figures[0] / figures[1]:.2f}", number(figures[1])] if figures else ["failed", ""]
+
+
+def grown(figures: Figures | None) -> list[str]:
+    if not figures:
+        return ["failed", "", ""]
+    return [*map(number, figures), f"{figures[1] / figures[0]:.1f}"]
+
+
+def print_table(heads: Sequence[str], rows: Sequence[Sequence[str]]) -> None:
+    if rows:
+        for cells in heads, ["---", *["---:"] * (len(heads) - 1)], *rows:
+            print(f"| {' | '.join(cells)} |")
+        print(flush=True)
+
+
+def main() -> int:
+    known = {place.title: place for place in (MANAGER, WORKER)}
+    titles = os.environ.get("PLACES", " ".join(known)).split()
+    if not titles or set(titles) - set(known):
+        sys.exit("PLACES takes manager, worker, or both")
+    columns = [measure_commands(known[title]) for title in titles]
+    rows = dict.fromkeys(row for column in columns for row in column)
+    print_table(
+        ["Command", *(head for title in titles for head in (f"On a {title}", "The peer's ms"))],
+        [[row, *(cell for one in columns for cell in beside_peer(one, row))] for row in rows],
+    )
+    growth = measure_growth()
+    print_table(
+        ["Growth", "Small", "Large", "Ratio"], [[row, *grown(growth[row])] for row in growth]
+    )
+    if not growth and not rows:
+        sys.exit(f"no row matches ROWS={ROWS}")
+    return int(any(None in column.values() for column in (*columns, growth)))
 
 
 if __name__ == "__main__":
-    main()
+    try:
+        sys.exit(main())
+    except Failure as failure:
+        sys.exit(f"FAIL  {failure}")

@@ -12,9 +12,11 @@ import sys
 import tempfile
 import time
 
-from compose import PROGRAMS, ROUNDS, SWARMBOX, run
+from sides import execute
 from table import row
 
+SWARMBOX, COMPOSE, ROUNDS = sys.argv[1], sys.argv[2], int(sys.argv[3])
+PROGRAMS = {"ours": [SWARMBOX, "compose"], "theirs": [COMPOSE]}
 FIRST_PORT = {"ours": 8100, "theirs": 8200}
 TRY_S = 0.02  # a lost SYN must not cost its second
 LIMIT_S = 60
@@ -36,8 +38,9 @@ def await_answer(port):
 
 def crash(command, port):
     await_answer(port)
-    container = run([*command, "ps", "-q", f"s{port}"])[1].strip()
-    process = os.pidfd_open(int(run(["docker", "inspect", "-f", "{{.State.Pid}}", container])[1]))
+    container = execute([*command, "ps", "-q", f"s{port}"]).text.strip()
+    pid = execute(["docker", "inspect", "-f", "{{.State.Pid}}", container]).text
+    process = os.pidfd_open(int(pid))
     begin = time.monotonic()
     signal.pidfd_send_signal(process, signal.SIGKILL)
     select.select([process], [], [])
@@ -54,12 +57,12 @@ def deploy(name, folder):
     with open(f"{folder}/{name}.yaml", "w") as file:
         json.dump({"name": name, "services": services}, file)
     command = [*PROGRAMS[name], "-f", file.name]
-    run([*command, "up", "-d"])
+    execute([*command, "up", "-d"])
     return command
 
 
 def main():
-    run([SWARMBOX, "init"])
+    execute([SWARMBOX, "init"])
     times = {name: [] for name in PROGRAMS}
     with tempfile.TemporaryDirectory() as folder:
         commands = {name: deploy(name, folder) for name in PROGRAMS}

@@ -12,9 +12,10 @@ laptop_connect() {
 	laptop_sshd 1
 }
 
+# laptop_sshd I [OPTION...]
 laptop_sshd() {
 	x "$1" mkdir -p /run/sshd &&
-		x "$1" /usr/sbin/sshd -f /dev/null -h "$LAB_TMP/key" -o StrictModes=no -o "AuthorizedKeysFile=$LAB_TMP/key.pub"
+		x "$1" /usr/sbin/sshd -f /dev/null -h "$LAB_TMP/key" -o StrictModes=no -o "AuthorizedKeysFile=$LAB_TMP/key.pub" "${@:2}"
 }
 
 # laptop I ARG...: `swarmbox compose` on that host, in the working directory.
