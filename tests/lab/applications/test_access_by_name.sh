@@ -6,6 +6,7 @@
 . "$(dirname "$0")/../lib.sh"
 pinned_find theirs docker-compose
 lab_begin 2
+command -v mmdebstrap >/dev/null || { unavailable "real applications" "no mmdebstrap"; lab_end; }
 PROJECT=$LAB_TREE/tests/lab/applications/access
 export SERVERS_HOST APP_HOST RELEASE_NAME=one REPLICAS=1
 

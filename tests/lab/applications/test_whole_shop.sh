@@ -6,6 +6,7 @@
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/../lib.sh"
 lab_begin 3
+command -v mmdebstrap >/dev/null || { unavailable "real applications" "no mmdebstrap"; lab_end; }
 PROJECT=$LAB_TREE/tests/lab/applications/orders
 WAIT_MS=20000
 manager=1
@@ -35,7 +36,9 @@ order() {
 take_orders() {
 	local id=0
 	until [ -e stop ]; do
-		[ "$(jobs -r | wc -l)" -ge 4 ] || order $((id + $1)) &
+		if [ "$(jobs -rp | wc -l)" -lt 4 ]; then
+			order $((id + $1)) &
+		fi
 		((++id))
 		lab_pause 0.1
 	done
