@@ -17,8 +17,10 @@ make_image() {
 	mkdir -p "$cache" && system=$("$PROJECT/../images/system" "$PROJECT/packages" "$cache") &&
 		tar --delete --wildcards '*/libLLVM*' '*/libz3*' <"$system" >"$LAB_TMP/image.tar" &&
 		tar -rf "$LAB_TMP/image.tar" --mode=a+rX -C "$PROJECT/.." orders || return
-	for host in 1 2 3; do
-		image_import "$host" -c 'ENV PATH=/usr/sbin:/usr/bin' - lab/orders <"$LAB_TMP/image.tar" || return
+	image_import 1 -c 'ENV PATH=/usr/sbin:/usr/bin' - lab/orders <"$LAB_TMP/image.tar" &&
+		d 1 save lab/orders >"$LAB_TMP/image.tar" || return
+	for host in 2 3; do
+		d "$host" load -q <"$LAB_TMP/image.tar" || return
 	done
 	rm "$LAB_TMP/image.tar"
 }
