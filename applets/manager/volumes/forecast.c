@@ -101,6 +101,9 @@ static struct fate foresee_drained_volume(struct pass *turn, const struct task *
 		return foresee_without_copy(turn, t, v);
 	const struct fate fate = foresee_copy(turn, v->copy, v);
 
+	if (fate.kind == FATE_MOVES && departure_explain_rival(turn, v, fate.to))
+		return (struct fate){ FATE_RUNS_ON,
+				      .why = departure_explain_rival(turn, v, fate.to) };
 	if (fate.kind != FATE_MOVES || !volume_fixed_kind(v))
 		return fate;
 	return (struct fate){ FATE_RUNS_ON, .why = arena_printf(turn->arena, "%s %s", v->name,
@@ -164,6 +167,7 @@ static const char *find_lasting_failure(struct pass *turn, const struct project_
 					const struct departure *d, const struct node *n)
 {
 	const char *why = d->failure;
+	bool has_begun = false;
 
 	if (n->spec.availability != AVAILABILITY_DRAIN || d->phase != DEPARTURE_PREPARING ||
 	    turn->wall_ns < time_after(n->meta.updated_at, FAILING_NS))
@@ -172,7 +176,10 @@ static const char *find_lasting_failure(struct pass *turn, const struct project_
 		const struct volume *v = data->parts[i].volume;
 
 		why = v->move ? v->move->copy.err : v->err;
+		has_begun |= v->move != NULL;
 	}
+	if (!why && d->is_prepared && !has_begun)
+		why = "its data cannot begin to move; see 'swarmbox health'";
 	return why ? arena_printf(turn->arena, "project %s runs on until it can go to %s: %s",
 				  data->names.items[0], bound_node_name(turn->state, d->to), why) :
 		     NULL;

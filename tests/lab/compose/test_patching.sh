@@ -1,6 +1,6 @@
 #!/bin/bash
 # A copied folder and a database go through two rounds of docs/guides/patching.md while a client writes, and
-# then lose their host. The database also mounts the folder, as docs/guides/host-loss.md advises.
+# then lose their host. Only the database has the label.
 # shellcheck disable=SC2016,SC2034,SC2317 # eval uses the variables, and check calls the functions
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/../lib.sh"
@@ -46,7 +46,7 @@ services:
   db:
     <<: *server
     ports: ["8082:80"]
-    volumes: ["./rows:/w/cgi-bin/rows:ro", "rows:/v", "./data:/uploads:ro"]
+    volumes: ["./rows:/w/cgi-bin/rows:ro", "rows:/v"]
     deploy: {labels: {swarmbox.copy: 10m, swarmbox.copy.wait: 3s}}
 volumes: {rows: {}}
 EOF
@@ -60,7 +60,7 @@ home=$(hosts_of p_app) target=$(peer) before=$(far ps -q)
 check "somebody's files lie in the folder's place on its peer" x "${target#h}" sh -c "mkdir -p $DATA && echo theirs >$DATA/file"
 check "  a drain fails" exits 2 sb 1 node update --availability drain --wait "$home"
 cp "$LAB_TMP/out" said
-check "  says why" has "stays on $home .*has data on .*$target" cat said
+check "  says why" has "runs on.*: $target has other data named $DATA" cat said
 check "  and stops nothing" eval 'takes_writes && is "$before" far ps -q'
 check "  nor touches the files" is theirs x "${target#h}" cat $DATA/file
 check "  they go" eval 'sb 1 node update --availability active $home && x ${target#h} rm -r $DATA'

@@ -94,6 +94,9 @@ const char *departure_find_only_target(struct pass *turn, const struct project_d
  * project; or NULL. */
 const char *departure_find_watcher(struct pass *turn, const struct project_data *data);
 
+/* Returns NULL unless that node has other data under the volume's name. */
+const char *departure_explain_rival(struct pass *turn, const struct volume *v, const char *node_id);
+
 /* What a failover of a copied project would leave on its home. */
 struct departure_gap {
 	const char *text; /* a sentence with the part, and the way out */

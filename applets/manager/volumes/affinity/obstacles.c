@@ -317,6 +317,16 @@ struct list departure_list_gaps(struct pass *turn, const struct project_data *da
 	return all;
 }
 
+const char *departure_explain_rival(struct pass *turn, const struct volume *v, const char *node_id)
+{
+	const struct volume_holder *h = volume_holder(v, node_id);
+
+	if (!h || !volume_is_rival(h))
+		return NULL;
+	return arena_printf(turn->arena, "%s has other data named %s",
+			    bound_node_name(turn->state, node_id), v->name);
+}
+
 /* A service with a constraint drains by its own rules. */
 static const char *find_staying_part(struct pass *turn, const struct project_data *data,
 				     const struct departure *d)
@@ -332,6 +342,8 @@ static const char *find_staying_part(struct pass *turn, const struct project_dat
 			return describe_part(turn->arena, part).text;
 		if (volume_fixed_kind(v))
 			return arena_printf(turn->arena, "%s %s", v->name, volume_fixed_kind(v));
+		if (departure_explain_rival(turn, v, d->to))
+			return departure_explain_rival(turn, v, d->to);
 	}
 	return NULL;
 }
