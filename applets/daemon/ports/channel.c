@@ -4,16 +4,17 @@
  * An accepted connection gets a TLS engine only when its first bytes have arrived and look like
  * TLS. Until then it costs only its struct.
  *
- * A record is encrypted in the engine's buffer and stays there until the socket has accepted it: so
- * bytes are copied once, from `out` into the engine. Received bytes are fed completely: the engine
- * refuses them only while received text is unread (it is read at once), or while its own answer
- * waits to be sent, which always fits into the socket during a handshake and does not happen
- * afterwards.
+ * The engine encrypts one record at a time, and a worker's records have only 4 KB. Each `send` is a
+ * packet, whose way through the kernel's packet rules costs more than its encryption: so records
+ * are gathered. Received bytes are fed completely: the engine refuses them only while received text
+ * is unread (it is read at once), or while its own answer waits to be sent, which always fits into
+ * the socket during a handshake and does not happen afterwards.
  */
 #include "applets/daemon/ports/channel.h"
 #include <assert.h>
 #include <errno.h>
 #include <stdio.h>
+#include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
 #include "base/mem.h"
@@ -45,6 +46,7 @@ void channel_init(struct channel *c, struct loop *l, const struct channel_config
 	c->memory = NULL;
 	buf_init(&c->out, CHANNEL_OUT_MAX);
 	c->out_at = 0;
+	buf_init(&c->unsent, CHANNEL_WRITE_BYTES);
 	c->kept = 0;
 	c->is_silent = 0;
 	c->failed = 0;
@@ -85,6 +87,7 @@ static void release_memory(struct channel *c)
 	c->parked = NULL;
 	frames_done(&c->frames);
 	buf_done(&c->out);
+	buf_done(&c->unsent);
 }
 
 void channel_close(struct channel *c)
@@ -291,7 +294,7 @@ static int explain_end(struct channel *c, int error)
  * its text counts as unread. */
 static void park_channel(struct channel *c)
 {
-	if (!c->memory || c->out.len || !tls_is_idle(&c->secret->tls))
+	if (!c->memory || c->out.len || c->unsent.len || !tls_is_idle(&c->secret->tls))
 		return;
 	if (!c->parked)
 		c->parked = mem_new(sizeof(*c->parked));
@@ -338,27 +341,47 @@ static size_t seal_some(struct channel *c)
 	return n;
 }
 
+/* Returns the next bytes of records, which are valid until the next call. */
+static struct slice gather_records(struct channel *c)
+{
+	static char bytes[CHANNEL_WRITE_BYTES];
+	size_t len = 0;
+
+	while (len < sizeof(bytes)) {
+		const struct slice out = tls_out(&c->secret->tls);
+		const size_t n = out.len < sizeof(bytes) - len ? out.len : sizeof(bytes) - len;
+
+		if (n == 0 && seal_some(c) == 0)
+			break;
+		if (n > 0)
+			memcpy(bytes + len, out.data, n);
+		tls_sent(&c->secret->tls, n);
+		len += n;
+	}
+	return (struct slice){ bytes, len };
+}
+
 /* Writes until the socket is full or everything is written. 0, or an error. */
 static int write_tls_records(struct channel *c)
 {
 	for (;;) {
-		struct slice out = tls_out(&c->secret->tls);
-		ssize_t n;
+		const struct slice out = c->unsent.len ? buf_slice(&c->unsent) : gather_records(c);
 
-		if (out.len == 0 && seal_some(c) == 0)
-			return 0;
 		if (out.len == 0)
-			continue;
-		/* Without MSG_MORE, each record of a long message would be a packet. */
-		n = send(c->watch.fd, out.data, out.len,
-			 MSG_NOSIGNAL | MSG_DONTWAIT | (c->out_at < c->out.len ? MSG_MORE : 0));
-		if (n < 0 && errno == EINTR)
-			continue;
-		if (n < 0 && errno == EAGAIN)
 			return 0;
-		if (n < 0)
+		const ssize_t n = send(c->watch.fd, out.data, out.len, MSG_NOSIGNAL | MSG_DONTWAIT |
+				       (c->out_at < c->out.len ? MSG_MORE : 0));
+		const size_t sent = n < 0 ? 0 : (size_t)n;
+
+		if (n < 0 && errno != EAGAIN && errno != EINTR)
 			return explain_end(c, errno);
-		tls_sent(&c->secret->tls, (size_t)n);
+		if (c->unsent.len)
+			buf_consume(&c->unsent, sent);
+		else
+			buf_add_slice(&c->unsent, slice_skip(out, sent));
+		if (c->unsent.len)
+			return 0;
+		buf_done(&c->unsent);
 	}
 }
 
@@ -371,7 +394,7 @@ static int has_text(const struct channel *c)
 static void wait_for_socket(struct channel *c)
 {
 	/* The kernel does not know about that text, but EPOLLOUT soon causes an event. */
-	int waits = tls_out(&c->secret->tls).len > 0 || has_text(c);
+	int waits = c->unsent.len > 0 || tls_out(&c->secret->tls).len > 0 || has_text(c);
 
 	if (loop_rewatch(c->loop, &c->watch, waits ? EPOLLIN | EPOLLOUT : EPOLLIN) < 0)
 		fail_channel(c, errmsg_set(&c->why, ERR_LIMIT, "the socket cannot be watched"));
@@ -528,8 +551,8 @@ static int read_some(struct channel *c)
 	if (err < 0)
 		in.len = 0;	/* consume everything: if we close a socket with unread bytes, the
 				 * kernel drops our last message */
-	if (peek && in.len < (size_t)n)
-		(void)!recv(c->watch.fd, bytes, (size_t)n - in.len, MSG_DONTWAIT);
+	if (peek && in.len < (size_t)n)	/* MSG_TRUNC: without a second copy, see tcp(7) */
+		(void)!recv(c->watch.fd, bytes, (size_t)n - in.len, MSG_DONTWAIT | MSG_TRUNC);
 	return err == 0 && n < (ssize_t)sizeof(bytes) ? LATER : err;
 }
 

@@ -36,6 +36,7 @@ enum {
 	CHANNEL_OUT_MAX = 32 << 20,	/* queued but not sent: some of the largest messages. Up to
 					 * half of it may have been sent already */
 	CHANNEL_OUT_KEEP = 1 << 20,	/* memory kept for the next messages */
+	CHANNEL_WRITE_BYTES = 64 << 10,	/* records in one write; they wait if the socket is full */
 	CHANNEL_SILENT_MS = 3000,	/* a host that does not answer for so long is dead. Two
 					 * probes fit into it, so one packet may be lost */
 	CHANNEL_RELAXED_MS = 15000,	/* the same after channel_relax, or one period */
@@ -88,6 +89,7 @@ struct channel {
 	struct channel *next, **at;	/* links in the list of `memory` */
 	struct buf out;
 	size_t out_at;
+	struct buf unsent;		/* records that the socket has not accepted yet */
 	int kept;
 	int failed;
 	struct errmsg why;

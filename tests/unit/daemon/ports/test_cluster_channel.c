@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
 #include <unistd.h>
 #include "base/mem.h"
 #include "codec/netmap.h"
@@ -225,6 +226,35 @@ TEST(a_message_over_the_maximum_ends_the_connection)
 	WAIT(h, g->end);
 	CHECK_STR(buf_str(&h->story), "+7 7:8388608 -7 ");
 	mem_free((char *)(uintptr_t)large.data);
+	host_close(h);
+}
+
+TEST(the_small_records_of_a_long_message_share_their_writes)
+{
+	static char bytes[CHANNEL_WRITE_BYTES];
+	struct host *h = host_open();
+	struct channel_config small = h->config;
+	uint8_t hello[HELLO_LEN];
+	int pair[2], writes = 0;
+
+	build_hello(hello, 7);
+	small.small = 1;
+	CHECK_INT(cluster_port_listen(&h->cluster, slice_of(h->address), nullptr), 0);
+	struct guest *g = dial_guest(h, 0, hello, HELLO_LEN);
+
+	g->channel.config = &small;
+	channel_dial(&g->channel, ip_of_v4(loopback_address()), h->port);
+	WAIT(h, g->frames == 2);
+	/* This kind of socket keeps the bounds of each write. */
+	CHECK_INT(socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_NONBLOCK, 0, pair), 0);
+	CHECK(dup2(pair[0], g->channel.watch.fd) >= 0);
+	channel_send(&g->channel, (struct slice){ bytes, sizeof(bytes) });
+	channel_flush(&g->channel);
+	while (recv(pair[1], bytes, sizeof(bytes), 0) > 0)
+		writes++;
+	CHECK_INT(writes, 2);
+	close(pair[0]);
+	close(pair[1]);
 	host_close(h);
 }
 
