@@ -98,6 +98,16 @@ static uint64_t cost_of_text_us(struct slice message, uint64_t kb_us)
 	return message.len / 1024 * (window_is_piece(message) ? AGENTS_PIECE_KB_US : kb_us);
 }
 
+/* A piece causes no pass, so its two costs are only limits: the stricter one counts. */
+static uint64_t cost_of_report_us(struct slice message)
+{
+	const uint64_t text_us = cost_of_text_us(message, AGENTS_KB_US);
+
+	if (!window_is_piece(message))
+		return AGENTS_MESSAGE_US + text_us;
+	return text_us > AGENTS_MESSAGE_US ? text_us : AGENTS_MESSAGE_US;
+}
+
 static int on_agent_frame(struct channel *c, struct slice body)
 {
 	struct agent_session_end *e = c->context;
@@ -114,8 +124,7 @@ static int on_agent_frame(struct channel *c, struct slice body)
 		return errmsg_set(&c->why, ERR_CORRUPT, "it sent an invalid message");
 	}
 	channel_expect(c, (uint64_t)AGENTS_PERIODS * (e->period_ms ? e->period_ms : a->period_ms));
-	loop_charge(a->loop, LANE_SESSIONS,
-		    AGENTS_MESSAGE_US + cost_of_text_us(slice_skip(body, 1), AGENTS_KB_US));
+	loop_charge(a->loop, LANE_SESSIONS, cost_of_report_us(slice_skip(body, 1)));
 	if (kind == 'R')
 		begin_next_session(e);
 	else if (kind == 'M' && !e->restarting)

@@ -307,6 +307,19 @@ TEST(what_an_agent_is_sent_counts_towards_the_sessions_time)
 	nodes_close(s);
 }
 
+TEST(a_piece_of_output_costs_the_sessions_no_more_time_than_a_heartbeat)
+{
+	static const char piece[2 << 10] = "{\"Output\":{}}";
+	struct nodes *s = nodes_with_agent();
+	const size_t story_len = s->managers[0].story.len;
+
+	s->loop.lanes[LANE_SESSIONS].debt_us = 0;
+	agent_client_send(&s->agent, (struct slice){ piece, sizeof(piece) });
+	NODES_WAIT(s, s->managers[0].story.len > story_len);
+	CHECK_INT(s->loop.lanes[LANE_SESSIONS].debt_us, AGENTS_MESSAGE_US);
+	nodes_close(s);
+}
+
 TEST(an_invalid_message_ends_an_agents_connection)
 {
 	char *large = mem_new(SESSION_REPORT_MAX + 2);
