@@ -15,6 +15,9 @@ struct engine_connection {
 	struct engine_connection *next;	/* while idle */
 	struct loop_watch watch;
 	struct loop_timer timer;
+	struct buf gathered;	/* of a streaming call's body: not delivered yet */
+	struct loop_timer gathering;	/* delivers that */
+	uint64_t delivered_ms;	/* of its last piece */
 	struct http_fetch http;
 	uint64_t id;
 	int busy;
@@ -39,6 +42,8 @@ static void free_engine_connection(struct engine_connection *c)
 	if (c->watch.events)
 		loop_close(e->loop, &c->watch);
 	loop_timer_clear(e->loop, &c->timer);
+	loop_timer_clear(e->loop, &c->gathering);
+	buf_done(&c->gathered);
 	http_fetch_done(&c->http);
 	buf_done(&c->error);
 	buf_wipe(&c->input);
@@ -146,36 +151,57 @@ static int take_engine_event(struct engine_connection *c, struct http_fetch_even
 	return 0;
 }
 
-static void gather_piece(struct engine_connection *c, const struct http_fetch_event *ev,
-			 struct buf *gathered)
+static void gather_piece(struct engine_connection *c, const struct http_fetch_event *ev)
 {
 	if (c->frames_chunks && c->status < 300 && !c->is_in_chunk)
-		logmux_add_plain_head(gathered, ev->body,
+		logmux_add_plain_head(&c->gathered, ev->body,
 				      (uint32_t)(ev->body.len + ev->chunk_left));
 	c->is_in_chunk = ev->chunk_left > 0;
-	buf_add_slice(gathered, ev->body);
+	buf_add_slice(&c->gathered, ev->body);
 }
 
-/* Handles the events of one read. A log has a chunk for each line, and each piece costs the worker
- * a step: so the chunks become one piece. */
+/* Returns true if the call is over (and c may be freed). */
+static bool deliver_gathered(struct engine_connection *c)
+{
+	struct buf bytes = c->gathered;
+	struct http_fetch_event piece = { HTTP_FETCH_PIECE, .body = buf_slice(&bytes) };
+
+	if (!bytes.len)
+		return false;
+	buf_init(&c->gathered, bytes.max);
+	loop_timer_clear(c->engine->loop, &c->gathering);
+	c->delivered_ms = loop_now_ms(c->engine->loop);
+	const bool is_over = take_engine_event(c, &piece);
+
+	buf_done(&bytes);
+	return is_over;
+}
+
+static void on_gathering_end(struct loop_timer *t)
+{
+	struct engine_connection *c = t->context;
+
+	if (!c->pauses)
+		(void)deliver_gathered(c);	/* nothing follows */
+}
+
+/* Handles the events of one read. An engine writes each line of a log by itself, and each piece
+ * costs a step of the worker, a packet and a step of the leader: so the lines are gathered. */
 static void take_engine_events(struct engine_connection *c)
 {
-	struct http_fetch_event ev, piece = { .kind = HTTP_FETCH_PIECE };
-	struct buf gathered;
-	int is_over = 0;
+	struct loop *loop = c->engine->loop;
+	struct http_fetch_event ev;
 
-	buf_init(&gathered, ENGINE_BODY_MAX);
-	do {
-		if (http_fetch_next(&c->http, &ev) == HTTP_FETCH_PIECE) {
-			gather_piece(c, &ev, &gathered);
-			continue;
-		}
-		piece.body = buf_slice(&gathered);
-		is_over = (piece.body.len && take_engine_event(c, &piece)) ||
-			  take_engine_event(c, &ev);
-		buf_reset(&gathered);
-	} while (!is_over && ev.kind != HTTP_FETCH_NONE);
-	buf_done(&gathered);
+	while (http_fetch_next(&c->http, &ev) != HTTP_FETCH_NONE) {
+		if (ev.kind == HTTP_FETCH_PIECE)
+			gather_piece(c, &ev);
+		else if (deliver_gathered(c) || take_engine_event(c, &ev))
+			return;
+	}
+	if (c->delivered_ms != loop_now_ms(loop) || c->gathered.len >= ENGINE_GATHERED_BYTES)
+		(void)deliver_gathered(c);	/* nothing follows */
+	else if (c->gathered.len)
+		loop_timer_set(loop, &c->gathering, c->delivered_ms + 1);
 }
 
 static void read_engine(struct engine_connection *c)
@@ -236,6 +262,8 @@ void engine_client_flow(struct engine_client *e, const struct effect_engine_flow
 		c->closes = flow->closes;
 	}
 	c->pauses = flow->pauses;
+	if (c->gathered.len)
+		loop_timer_set(e->loop, &c->gathering, loop_now_ms(e->loop));
 	watch_flow(c);
 }
 
@@ -311,6 +339,8 @@ static struct engine_connection *new_engine_connection(struct engine_client *e, 
 	c->watch.context = c;
 	c->timer.call = on_engine_deadline;
 	c->timer.context = c;
+	c->gathering = (struct loop_timer){ .call = on_gathering_end, .context = c };
+	buf_init(&c->gathered, ENGINE_BODY_MAX);
 	http_fetch_init(&c->http, ENGINE_BODY_MAX);
 	buf_init(&c->error, ENGINE_ERROR_MAX);
 	buf_init(&c->input, ENGINE_BODY_MAX);
@@ -372,6 +402,7 @@ void engine_client_call(struct engine_client *e, const struct engine_client_requ
 	c->hijacks = request->hijacks;
 	c->frames_chunks = request->frames_chunks;
 	c->status = c->is_in_chunk = c->pauses = 0;
+	c->delivered_ms = 0;
 	assert(!map_get(&e->calls, map_id_key(&c->id)));
 	map_set(&e->calls, map_id_key(&c->id), c);
 	if (c->failed.text[0])		/* report it by the timer, not from inside this function */

@@ -240,11 +240,13 @@ TEST(a_stream_comes_in_pieces)
 	struct bench b;
 	int fd;
 
+	io_clock_stop();
 	open_engine_bench(&b);
 	call_fake_engine(&b, 1, "/events", 1, 0);
 	fd = answer_as_engine(&b, -1, "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n2\r\n"
 			      "ab\r\n1");
 	CHECK_STR(b.told, "1+ab;");
+	io_clock_advance(1);
 	answer_as_engine(&b, fd, "\r\nc\r\n");
 	CHECK_STR(b.told, "1+ab;1+c;");
 	answer_as_engine(&b, fd, "0\r\n\r\n");
@@ -470,6 +472,36 @@ TEST(one_read_gives_one_piece_and_a_paused_call_none_even_at_its_end)
 	close_engine_bench(&b);
 }
 
+TEST(the_lines_of_one_millisecond_come_as_one_piece_but_not_during_a_pause)
+{
+	struct bench b;
+
+	io_clock_stop();
+	open_engine_bench(&b);
+	call_fake_engine(&b, 1, "/logs", 1, 0);
+	const int fd = answer_as_engine(&b, -1, CHUNKED "1\r\na\r\n");
+
+	answer_as_engine(&b, fd, "1\r\nb\r\n");
+	answer_as_engine(&b, fd, "1\r\nc\r\n");
+	CHECK_STR(b.told, "1+a;");
+	io_clock_advance(1);
+	turn_engine(&b);
+	CHECK_STR(b.told, "1+a;1+bc;");
+	answer_as_engine(&b, fd, "1\r\nd\r\n");
+	flow_engine(&b, 1);
+	io_clock_advance(1);
+	turn_engine(&b);
+	CHECK_STR(b.told, "1+a;1+bc;");
+	flow_engine(&b, 0);
+	CHECK_STR(b.told, "1+a;1+bc;1+d;");
+	answer_as_engine(&b, fd, "1\r\ne\r\n");
+	answer_as_engine(&b, fd, "0\r\n\r\n");
+	CHECK_STR(b.told, "1+a;1+bc;1+d;1+e;1 200  ;");
+	CHECK_INT(b.loop.timer_count, 0);
+	close(fd);
+	close_engine_bench(&b);
+}
+
 static void tell_bytes(void *context, uint64_t id, struct slice piece)
 {
 	(void)id;
@@ -485,11 +517,13 @@ TEST(a_chunk_becomes_one_frame_also_if_it_takes_two_reads)
 	struct bench b;
 	int fd;
 
+	io_clock_stop();
 	open_engine_bench(&b);
 	b.handler.data = tell_bytes;
 	engine_client_call(&b.engine, &(struct engine_client_request){
 		1, SLICE("GET"), SLICE("/logs"), .pieces = 1, .frames_chunks = 1 });
 	fd = answer_as_engine(&b, -1, CHUNKED "1\r\na\r\n3\r\nb");
+	io_clock_advance(1);
 	close(answer_as_engine(&b, fd, "cd\r\n1\r\ne\r\n"));
 	CHECK_STR(b.told, "10000001a" "10000003bcd" "10000001e");
 	close_engine_bench(&b);
