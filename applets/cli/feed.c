@@ -59,3 +59,46 @@ int feed_run(struct feed *f)
 		return ERR_NOT_FOUND;
 	return err;
 }
+
+void feed_answer_init(struct feed_answer *f)
+{
+	f->raw_left = 0;
+	lines_init(&f->lines);
+}
+
+void feed_answer_done(struct feed_answer *f)
+{
+	lines_done(&f->lines);
+}
+
+/* Returns true if the line announces bytes. */
+static bool take_length_line(struct feed_answer *f, struct slice line)
+{
+	const struct json *root = nullptr;
+	struct arena a;
+
+	arena_init(&a);
+	const bool has_length = json_parse(&a, line, &root, nullptr) == 0 &&
+				json_to_u64(json_get(root, "Length"), &f->raw_left) == 0;
+
+	arena_done(&a);
+	return has_length;
+}
+
+enum feed_part feed_answer_next(struct feed_answer *f, struct slice *bytes, struct slice *part)
+{
+	while (bytes->len) {
+		const uint64_t n = f->raw_left ? f->raw_left : slice_find(*bytes, '\n') + 1;
+
+		*part = (struct slice){ bytes->data, n < bytes->len ? (size_t)n : bytes->len };
+		*bytes = slice_skip(*bytes, part->len);
+		if (f->raw_left) {
+			f->raw_left -= part->len;
+			return FEED_STDOUT;
+		}
+		lines_feed(&f->lines, *part);
+		if (lines_next(&f->lines, part) && !take_length_line(f, *part))
+			return FEED_LINE;
+	}
+	return FEED_HUNGRY;
+}

@@ -1,7 +1,9 @@
-/* feed.h - sends the command's stream to a command in a task, in a single request. Pure. */
+/* feed.h - sends the command's stream to a command in a task, in a single request, and splits that
+ * command's answer. Pure. */
 #ifndef SB_APPLETS_CLI_FEED_H
 #define SB_APPLETS_CLI_FEED_H
 #include "applets/cli/cli.h"
+#include "docker/docker.h"
 
 struct feed {
 	struct cli *cli; /* its stream is open for reading */
@@ -21,4 +23,17 @@ int feed_is_raw(struct arena *a, struct slice line);
 /* Sends all input, and its end. ERR_NOT_FOUND: the command has ended, and its output tells how.
  * Other errors as cli_call, or of the stream; all with f->why. */
 int feed_run(struct feed *f);
+
+/* The answer to a request with `?raw=1`: lines of JSON, and between them the bytes of stdout. */
+struct feed_answer {
+	struct lines lines; /* private, as is the next */
+	uint64_t raw_left; /* bytes that come before the next line */
+};
+
+enum feed_part { FEED_HUNGRY, FEED_LINE, FEED_STDOUT };
+
+void feed_answer_init(struct feed_answer *f);
+void feed_answer_done(struct feed_answer *f);
+/* Takes the next part from the front of *bytes. It is valid until the next call. */
+enum feed_part feed_answer_next(struct feed_answer *f, struct slice *bytes, struct slice *part);
 #endif

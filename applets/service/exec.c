@@ -6,7 +6,6 @@
 #include "applets/service/service.h"
 #include "applets/spec/environment.h"
 #include "codec/base64.h"
-#include "docker/docker.h"
 #include "model/session.h"
 
 #define ROW(letter_, name_, kind_, member, help_) \
@@ -30,7 +29,8 @@ struct exec_run {
 	struct cli_input input;
 	const char *input_path;		/* NULL before the first line of the answer */
 	int may_feed;
-	struct lines lines;
+	bool feeds_raw;			/* see feed_is_raw */
+	struct feed_answer answer;
 	int status;			/* the command's exit status; -1: none */
 	struct errmsg why;
 };
@@ -81,7 +81,8 @@ static int post_exec_input(struct exec_run *x, struct slice bytes, int is_end, s
 static int send_exec_input(void *context, struct slice bytes, int is_end)
 {
 	struct exec_run *x = context;
-	struct feed f = { .cli = x->cli, .path = x->input_path, .first = bytes };
+	struct feed f = { .cli = x->cli, .path = x->input_path, .first = bytes,
+			  .is_raw = x->feeds_raw };
 	const int feeds = x->may_feed && bytes.len >= FEED_BYTES_MIN &&
 		x->cli->stream->open("-", CLI_STREAM_READ, &(uint64_t){ 0 }, NULL) == 0;
 	const int err = feeds ? feed_run(&f) : post_exec_input(x, bytes, is_end, &f.why);
@@ -107,6 +108,7 @@ static int take_exec_line(struct exec_run *x, struct arena *a, struct slice line
 	if (output.id && !x->input_path) {
 		x->input_path = cli_path(x->cli->arena, "/swarm/exec/%s", output.id);
 		x->may_feed = !x->input.is_raw;
+		x->feeds_raw = feed_is_raw(a, line);
 		return x->cli->pass_input(x->cli, &x->input, &x->why);
 	}
 	buf_init(&bytes, CLI_TEXT_MAX);
@@ -120,14 +122,19 @@ static int take_exec_line(struct exec_run *x, struct arena *a, struct slice line
 static int take_exec_piece(void *context, struct slice bytes)
 {
 	struct exec_run *x = context;
-	struct slice line;
+	struct slice part;
 	struct arena a;
 	int err = 0;
 
 	arena_init(&a);
-	lines_feed(&x->lines, bytes);
-	while (err == 0 && lines_next(&x->lines, &line))
-		err = take_exec_line(x, &a, line);
+	while (err == 0 && bytes.len) {
+		const enum feed_part kind = feed_answer_next(&x->answer, &bytes, &part);
+
+		if (kind == FEED_STDOUT)
+			cli_relay(x->cli, 0, x->input.is_raw, part);
+		else if (kind == FEED_LINE)
+			err = take_exec_line(x, &a, part);
+	}
 	arena_done(&a);
 	return err;
 }
@@ -171,10 +178,10 @@ static int send_exec_order(struct cli *cli, const char *path, const struct sessi
 	struct cli_request r = { .path = path, .piece = take_exec_piece, .context = &x };
 
 	x.input = (struct cli_input){ send_exec_input, &x, c->attach_stdin, c->tty };
-	lines_init(&x.lines);
+	feed_answer_init(&x.answer);
 	(void)post_exec(cli, &r, order, &x.why);	/* after an error there is no status */
 	(void)cli->pass_input(cli, NULL, NULL);
-	lines_done(&x.lines);
+	feed_answer_done(&x.answer);
 	return x.status < 0 ? cli_failed(cli, &x.why) : x.status;
 }
 
@@ -188,7 +195,7 @@ static int run_exec(struct cli *cli, const char *path)
 
 int service_exec_run(struct cli *cli)
 {
-	return run_exec(cli, cli_path(cli->arena, "/services/%s/exec", cli->args[0]));
+	return run_exec(cli, cli_path(cli->arena, "/services/%s/exec?raw=1", cli->args[0]));
 }
 
 /* Takes an id, or a name as `service ps` ("web.2") and `docker ps` ("web.2.ID") show it. */
@@ -198,7 +205,7 @@ static int exec_task(struct cli *cli)
 
 	if (dot && dot == strchr(name, '.'))
 		return service_exec_run(cli);
-	return run_exec(cli, cli_path(cli->arena, "/tasks/%s/exec", dot ? dot + 1 : name));
+	return run_exec(cli, cli_path(cli->arena, "/tasks/%s/exec?raw=1", dot ? dot + 1 : name));
 }
 
 const struct command task_commands[] = {

@@ -15,7 +15,6 @@
 #include "base/mem.h"
 #include "codec/base64.h"
 #include "codec/tar.h"
-#include "docker/docker.h"
 #include "model/session.h"
 
 enum {
@@ -59,8 +58,7 @@ struct archive_run {
 	const struct archive_exchange
 		*exchange; /* has the input, in place of the stream; or NULL */
 	const char *id, *node_id, *host; /* from the answer's first line; NULL before it */
-	struct lines lines;
-	uint64_t raw_left; /* bytes of output that come before the next line */
+	struct feed_answer answer;
 	struct buf bytes; /* of one piece, encoded or decoded */
 	struct tar_reader reader; /* of an export */
 	uint64_t done, size; /* bytes; size 0: not known */
@@ -196,12 +194,8 @@ static int take_archive_output(struct archive_run *x, struct slice bytes)
 static int take_archive_line(struct archive_run *x, struct arena *a, struct slice line)
 {
 	struct session_output output = { .id = NULL };
-	const struct json *root = NULL;
-	int err = json_parse(a, line, &root, &x->why);
+	const int err = model_parse(a, &session_output_table, MODEL_STORE, line, &output, &x->why);
 
-	if (err < 0 || json_to_u64(json_get(root, "Length"), &x->raw_left) == 0)
-		return err;
-	err = model_decode(a, &session_output_table, MODEL_STORE, root, &output, &x->why);
 	if (err < 0)
 		return err;
 	if (output.err)
@@ -220,24 +214,18 @@ static int take_archive_line(struct archive_run *x, struct arena *a, struct slic
 static int take_archive_answer(void *context, struct slice bytes)
 {
 	struct archive_run *x = context;
-	struct slice line;
+	struct slice part;
 	struct arena a;
 	int err = 0;
 
 	arena_init(&a);
 	while (err == 0 && bytes.len) {
-		const uint64_t n = x->raw_left ? x->raw_left : slice_find(bytes, '\n') + 1;
-		const struct slice part = { bytes.data, n < bytes.len ? (size_t)n : bytes.len };
+		const enum feed_part kind = feed_answer_next(&x->answer, &bytes, &part);
 
-		bytes = slice_skip(bytes, part.len);
-		if (x->raw_left) {
-			x->raw_left -= part.len;
+		if (kind == FEED_STDOUT)
 			err = take_archive_output(x, part);
-			continue;
-		}
-		lines_feed(&x->lines, part);
-		if (lines_next(&x->lines, &line))
-			err = x->id ? take_archive_line(x, &a, line) : take_first_line(x, line);
+		else if (kind == FEED_LINE)
+			err = x->id ? take_archive_line(x, &a, part) : take_first_line(x, part);
 	}
 	arena_done(&a);
 	return err;
@@ -257,10 +245,10 @@ static int run_archive_job(struct archive_run *x, const char *path)
 	if (x->exchange)
 		r.body = x->exchange->body;
 	mem_recycle();
-	lines_init(&x->lines);
+	feed_answer_init(&x->answer);
 	buf_init(&x->bytes, CLI_TEXT_MAX);
 	(void)cli_call(x->cli, &r, x->cli->arena, &answer, &msg); /* only the last line counts */
-	lines_done(&x->lines);
+	feed_answer_done(&x->answer);
 	buf_done(&x->bytes);
 	erase_progress(x);
 	if (!x->why.text[0] && !x->has_ended)
