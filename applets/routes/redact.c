@@ -47,6 +47,10 @@ static int has_key_words(struct slice key, struct slice words)
 	int is_open = words.data[words.len - 1] == '.';
 
 	words.len -= (size_t)is_open;
+	/* Most keys differ in their end. */
+	if (!is_open && (key.len < words.len ||
+			 ascii_lower(key.data[key.len - 1]) != words.data[words.len - 1]))
+		return 0;
 	for (; key.len >= words.len; (void)slice_cut(&key, '.'))
 		if ((key.len == words.len || (is_open && key.data[words.len] == '.')) &&
 		    slice_same_nocase(key.data, words.data, words.len))

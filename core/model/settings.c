@@ -271,10 +271,14 @@ static int is_own_label(const char *key)
 
 const struct setting *settings_find(const char *key, unsigned places)
 {
+	constexpr size_t first = sizeof(OWN_PREFIX) - 1;
+
 	if (!is_own_label(key))
 		return NULL;
 	for (const struct setting *s = settings_table; s->name; s++) {
-		if ((s->places & places) &&
+		/* No name ends with the prefix, so two letters exist if the first is equal. */
+		if ((s->places & places) && s->name[first] == key[first] &&
+		    s->name[first + 1] == key[first + 1] &&
 		    (s->type >= SETTING_ROUTES ? strncmp(key, s->name, strlen(s->name)) :
 						 strcmp(key, s->name)) == 0)
 			return s;
@@ -401,9 +405,9 @@ static int read_setting(const struct setting *s, const char *value, const struct
 static struct settings read_all_settings(const struct labels *labels, enum setting_place place)
 {
 	struct settings out = { 0 };
+	const bool has_defaults = place == SETTING_OF_SERVICE || place == SETTING_OF_SWARM;
 
-	/* A node's settings have no defaults, and some loops read those of every node. */
-	for (const struct setting *s = settings_table; place != SETTING_OF_NODE && s->name; s++) {
+	for (const struct setting *s = settings_table; has_defaults && s->name; s++) {
 		if (s->usual)
 			memcpy((char *)&out + s->offset, &s->usual, sizeof(s->usual));
 		else if (s->usual_text)
