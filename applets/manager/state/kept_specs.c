@@ -26,18 +26,25 @@ void kept_specs_add(struct arena *a, const struct service *s, struct list *all)
 	add_kept_spec(a, s, s->reserve_spec, all);
 }
 
+void kept_specs_add_object(struct arena *a, enum object_kind kind, const void *object,
+			   struct list *all)
+{
+	const struct revision *r = kind == OBJECT_REVISION ? object : NULL;
+
+	if (object && kind == OBJECT_SERVICE)
+		kept_specs_add(a, object, all);
+	for (uint32_t i = 0; r && i < r->services.count; i++)
+		kept_specs_add(a, LIST_AT(&r->services, struct service, i), all);
+}
+
 struct list kept_specs_all(struct arena *a, const struct state *state)
 {
 	struct list all = { NULL, 0 };
 
 	for (struct map_entry *e = state_first(state, OBJECT_SERVICE); e; e = map_next(e))
 		kept_specs_add(a, state_entry(e), &all);
-	for (struct map_entry *e = state_first(state, OBJECT_REVISION); e; e = map_next(e)) {
-		const struct revision *r = state_entry(e);
-
-		for (uint32_t i = 0; i < r->services.count; i++)
-			kept_specs_add(a, LIST_AT(&r->services, struct service, i), &all);
-	}
+	for (struct map_entry *e = state_first(state, OBJECT_REVISION); e; e = map_next(e))
+		kept_specs_add_object(a, OBJECT_REVISION, state_entry(e), &all);
 	return all;
 }
 

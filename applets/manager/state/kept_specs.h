@@ -21,6 +21,9 @@ struct kept_spec {
 const struct service_spec *kept_specs_fallback(const struct service *s);
 /* Appends the service's current, previous, last good and reserve spec: struct kept_spec. */
 void kept_specs_add(struct arena *a, const struct service *s, struct list *all);
+/* Appends those of a service or a revision. object may be NULL, or of any other kind. */
+void kept_specs_add_object(struct arena *a, enum object_kind kind, const void *object,
+			   struct list *all);
 /* Returns all specs whose configs and images must stay: struct kept_spec, in a. */
 struct list kept_specs_all(struct arena *a, const struct state *state);
 /* Returns 1 if one of the container's secrets only carries a file of a read-only bind

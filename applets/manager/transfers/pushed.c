@@ -362,18 +362,52 @@ static int can_hold_spare(const struct node *n, const struct node *source)
 			   slice_of(source->description.platform.architecture));
 }
 
-/* Nodes that have failed keep trying, and their problem stays open, until two nodes hold the
- * image. */
-static void plan_spare(struct transfer_plan *p, const struct state *s, const char *key,
-		       const struct kept_spec *need, const struct strings *managers)
+/* Returns the node that alone holds the image, if another one could; else NULL. */
+static const struct node *find_sole_holder(const struct transfer_plan *p, const struct state *s,
+					   const char *key)
 {
-	struct transfer x = transfer_of_image(need->service, &need->spec->task_template);
 	uint64_t arrival = 0;
-	const struct node *source = next_holder(p, s, key, &arrival), *best = NULL;
-	int failed = 0, best_rank = 0;
+	const struct node *source = next_holder(p, s, key, &arrival);
 
 	if (!source || next_holder(p, s, key, &arrival))
+		return NULL;
+	for (struct map_entry *e = map_first(&p->pushed->nodes); e; e = map_next(e)) {
+		if (can_hold_spare(state_node(s, e->key.data), source))
+			return source;
+	}
+	return NULL;
+}
+
+/* Maps each pushed id to a struct kept_spec: if possible, one whose service has the digest. */
+static void find_pushed_specs(struct arena *a, const struct state *s, struct map *specs)
+{
+	const struct list all = kept_specs_all(a, s);
+
+	for (uint32_t i = 0; i < all.count; i++) {
+		struct kept_spec *need = LIST_AT(&all, struct kept_spec, i);
+		const char *id = pushed_id_of(need->spec);
+
+		if (id && (!map_find(specs, slice_of(id)) ||
+			   labels_get(&need->service->image_configs, id)))
+			map_set(specs, slice_of(id), need);
+	}
+}
+
+/* Nodes that have failed keep trying, and their problem stays open, until two nodes hold the
+ * image. specs: empty, or from find_pushed_specs. */
+static void plan_spare(struct transfer_plan *p, const struct state *s, const char *key,
+		       struct map *specs, const struct strings *managers)
+{
+	const struct node *source = find_sole_holder(p, s, key), *best = NULL;
+	int failed = 0, best_rank = 0;
+
+	if (!source)
 		return;
+	if (!specs->count)
+		find_pushed_specs(&p->arena, s, specs);
+	const struct kept_spec *need = map_get(specs, slice_of(own_tags_id(&p->arena, key)));
+	struct transfer x = transfer_of_image(need->service, &need->spec->task_template);
+
 	x.task_id = key;
 	x.is_spare = 1;
 	x.is_trusted = strings_have(managers, source->meta.id);
@@ -398,19 +432,17 @@ static void plan_spare(struct transfer_plan *p, const struct state *s, const cha
 }
 
 /* A manager also gets the pushed images that it has not reported: it may know them by their ids. */
-static void plan_kept_images(struct transfer_plan *p, const struct map_entry *node,
-			     const struct map *needs, int is_manager)
+static void plan_kept_images(struct transfer_plan *p, const struct map_entry *node, int is_manager)
 {
 	const struct pushed_node *n = node->value;
 	struct transfer x = { .action = TRANSFER_KEEP, .task_id = "images" };
 
 	for (struct map_entry *e = map_first(&n->holdings); e; e = map_next(e)) {
-		if (map_find(needs, e->key))
+		if (image_needs_has(&p->needs, e->key))
 			add_kept_image(&p->arena, &x.images, arena_str(&p->arena, e->key));
 	}
-	for (struct map_entry *e = is_manager ? map_first(needs) : NULL; e; e = map_next(e)) {
-		if (own_tags_kind(e->key) == OWN_TAG_PUSHED && !map_find(&n->holdings, e->key) &&
-		    x.images.count < KEEP_MAX)
+	for (struct map_entry *e = map_first(&p->needs.pushed); e && is_manager; e = map_next(e)) {
+		if (!map_find(&n->holdings, e->key) && x.images.count < KEEP_MAX)
 			add_kept_image(&p->arena, &x.images, arena_str(&p->arena, e->key));
 	}
 	strings_sort(&x.images);
@@ -430,49 +462,20 @@ static int has_named_holding(const struct pushed *p)
 	return 0;
 }
 
-static void find_image_needs(struct transfer_plan *p, const struct state *s, struct map *needs)
-{
-	const struct list all = kept_specs_all(&p->arena, s);
-	int has_names = has_named_holding(p->pushed);
-
-	for (uint32_t i = 0; i < all.count; i++) {
-		struct kept_spec *need = LIST_AT(&all, struct kept_spec, i);
-		const struct task_spec *task = &need->spec->task_template;
-		const char *key = has_names || pushed_id_of(need->spec) ?
-					  own_tags_of_spec(&p->arena, task->container_spec) :
-					  NULL;
-
-		if (key && (!map_find(needs, slice_of(key)) ||
-			    transfer_of_image(need->service, task).config))
-			map_set(needs, slice_of(key), need);
-		if (!has_names || !task->container_spec || !task->container_spec->image)
-			continue;
-		key = own_tags_of_pull(&p->arena, task->container_spec->image);
-		map_set(needs, slice_of(key), need);
-		if (!need->service->meta.id)
-			continue;
-		key = own_tags_of_loan(&p->arena, need->service->meta.id, task);
-		map_set(needs, slice_of(key), need);
-	}
-	p->has_images = has_names || needs->count;
-}
-
 void pushed_plan_copies(struct transfer_plan *p, const struct state *s,
 			const struct strings *managers)
 {
-	struct map needs;
+	struct map specs = { 0 };
 
-	if (!p->pushed || (!p->has_images && p->has_read))
+	if (!p->pushed)
 		return;
-	map_init(&needs);
-	find_image_needs(p, s, &needs);
-	for (struct map_entry *e = map_first(&needs); e; e = map_next(e)) {
-		if (own_tags_kind(e->key) == OWN_TAG_PUSHED)
-			plan_spare(p, s, e->key.data, e->value, managers);
-	}
-	for (struct map_entry *e = map_first(&p->pushed->nodes); e; e = map_next(e))
-		plan_kept_images(p, e, &needs, strings_have(managers, e->key.data));
-	map_done(&needs);
+	p->has_images = has_named_holding(p->pushed) || p->needs.pushed.count;
+	for (struct map_entry *e = map_first(&p->needs.pushed); e; e = map_next(e))
+		plan_spare(p, s, e->key.data, &specs, managers);
+	map_done(&specs);
+	for (struct map_entry *e = map_first(&p->pushed->nodes); e && p->has_images;
+	     e = map_next(e))
+		plan_kept_images(p, e, strings_have(managers, e->key.data));
 }
 
 int pushed_is_affected(const struct transfer_plan *p, const struct change *change)

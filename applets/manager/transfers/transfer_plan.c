@@ -14,6 +14,7 @@ void transfers_init(struct transfer_plan *p)
 
 void transfers_done(struct transfer_plan *p)
 {
+	image_needs_done(&p->needs);
 	map_done(&p->tasks);
 	map_done(&p->nodes);
 	arena_done(&p->arena);

@@ -8,6 +8,7 @@
 #ifndef SB_APPLETS_MANAGER_TRANSFERS_TRANSFER_PLAN_H
 #define SB_APPLETS_MANAGER_TRANSFERS_TRANSFER_PLAN_H
 #include "applets/manager/state/state.h"
+#include "applets/manager/transfers/image_needs.h"
 
 struct transfer_plan {
 	struct map nodes; /* read: node id -> struct list of struct transfer */
@@ -18,7 +19,8 @@ struct transfer_plan {
 	struct map tasks; /* private, as all below: ids of the tasks that need transfers */
 	const struct state *state; /* during transfers_run */
 	int has_volumes; /* the state has some */
-	int has_read; /* `tasks` covers the whole state */
+	struct image_needs needs;
+	int has_read; /* `tasks` and `needs` cover the whole state */
 	struct arena arena;
 };
 
