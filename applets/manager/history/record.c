@@ -52,8 +52,7 @@ static void describe_transaction(const struct call *c, const struct revision *la
 		if (!old && !now)
 			continue;
 		const char *what = difference_describe(turn->arena, old, now);
-		const struct service *kept =
-			now && !*what ? revisions_service(last, now->spec.name) : NULL;
+		const struct service *kept = now && !*what ? revisions_namesake(last, now) : NULL;
 
 		/* The service has rolled itself back, and the corrected file confirms that. */
 		if (kept && turn->is_batch && difference_is_release(&kept->spec, &now->spec))

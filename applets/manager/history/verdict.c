@@ -7,6 +7,7 @@
  * A success is on trial (orchestrate/last_good.h). Its withdrawal undoes nothing: the client has
  * left, and the new version may have written data. */
 #include "applets/manager/history/history.h"
+#include <stdlib.h>
 #include "applets/manager/api/route_faults.h"
 #include "applets/manager/history/blame.h"
 #include "applets/manager/orchestrate/keeping.h"
@@ -20,12 +21,19 @@
 struct hearing {
 	struct pass *turn;
 	const struct revision *revision;
+	struct list waits; /* struct wait: all of the revision, sorted */
 	int is_hasty; /* tasks need only run, and not keep running */
 	int is_updating; /* the updater still watches a service */
 	int is_working; /* a task is starting, or a one-off service runs */
 	int64_t stall_ns; /* when the roll-out has failed without further progress */
 	const char *failure, *wait; /* NULL: no service has failed, or is unfinished */
 	struct labels culprits; /* name of a service that fails its trial -> the message */
+};
+
+/* One entry of a service's start_after. */
+struct wait {
+	const char *entry;
+	const struct service *service;
 };
 
 /* The slots of one service. */
@@ -41,19 +49,47 @@ static void judge_again_at(struct pass *turn, int64_t at_ns)
 		turn->next_ns = at_ns;
 }
 
+static int compare_waits(const void *left, const void *right)
+{
+	return strcmp(((const struct wait *)left)->entry, ((const struct wait *)right)->entry);
+}
+
+static struct hearing begin_hearing(struct pass *turn, const struct revision *r, int is_hasty)
+{
+	struct wait *all = NULL;
+	uint32_t count = 0;
+
+	for (uint32_t i = 0; i < r->services.count; i++) {
+		const struct service *s = LIST_AT(&r->services, struct service, i);
+
+		for (uint32_t k = 0; k < s->start_after.count; k++) {
+			all = arena_grow(turn->arena, all, count, sizeof(*all));
+			all[count++] = (struct wait){ s->start_after.items[k], s };
+		}
+	}
+	if (count)
+		qsort(all, count, sizeof(*all), compare_waits);
+	return (struct hearing){ turn, r, { all, count }, .is_hasty = is_hasty };
+}
+
 /* Returns 1 if another service of the revision cannot start unless s completes, or else unless it
  * keeps running. */
 static int is_required(const struct hearing *x, const struct service *s, int must_complete)
 {
-	const struct service *all = x->revision->services.items;
+	if (!x->waits.count)
+		return 0;
+	const struct wait *all = x->waits.items;
 	const char *name = s->spec.name;
-	const char *entry =
-		must_complete ? arena_printf(x->turn->arena, "%s:completed", name) : name;
+	const struct wait key = {
+		.entry = must_complete ? arena_printf(x->turn->arena, "%s:completed", name) : name
+	};
+	const struct wait *w = bsearch(&key, all, x->waits.count, sizeof(key), compare_waits);
 
-	for (const struct service *o = all; o < all + x->revision->services.count; o++)
-		if (strings_have(&o->start_after, entry) &&
-		    !project_labels_is_optional(&o->spec, name) &&
-		    (must_complete || start_order_needs_server(o, name)))
+	while (w && w > all && compare_waits(w - 1, &key) == 0)
+		w--;
+	for (; w && w < all + x->waits.count && compare_waits(w, &key) == 0; w++)
+		if (!project_labels_is_optional(&w->service->spec, name) &&
+		    (must_complete || start_order_needs_server(w->service, name)))
 			return 1;
 	return 0;
 }
@@ -255,7 +291,7 @@ static const struct service *find_judged_service(const struct hearing *x,
 						 const struct revision *good,
 						 const struct service *wanted)
 {
-	const struct service *proven = revisions_service(good, wanted->spec.name);
+	const struct service *proven = revisions_namesake(good, wanted);
 	const struct service *s = state_service(x->turn->state, wanted->meta.id);
 
 	if (!s || strings_have(&x->revision->spared, s->spec.name) ||
@@ -516,7 +552,7 @@ static void try_former_success(struct pass *turn, const struct revision *failed)
 	if (!good || !good->is_on_trial ||
 	    turn->wall_ns >= time_after(failed->meta.updated_at, TRIAL_NS))
 		return;
-	struct hearing former = { .turn = turn, .revision = good };
+	struct hearing former = begin_hearing(turn, good, 0);
 
 	for (uint32_t i = 0; i < good->services.count; i++) {
 		const struct service *kept = LIST_AT(&good->services, struct service, i);
@@ -538,7 +574,7 @@ static void try_former_success(struct pass *turn, const struct revision *failed)
 struct revision verdict_close(const struct api_context *turn, const struct revision *r)
 {
 	struct pass pass = { .state = turn->state, .arena = turn->arena, .wall_ns = turn->wall_ns };
-	struct hearing x = { .turn = &pass, .revision = r, .is_hasty = 1 };
+	struct hearing x = begin_hearing(&pass, r, 1);
 	struct revision closed = r->outcome == REVISION_DEPLOYING ? judge_revision(&x) : *r;
 
 	if (r->is_on_trial)
@@ -567,7 +603,7 @@ struct revision verdict_close(const struct api_context *turn, const struct revis
 const char *verdict_wait(const struct api_context *turn, const struct revision *r)
 {
 	struct pass pass = { .state = turn->state, .arena = turn->arena, .wall_ns = turn->wall_ns };
-	struct hearing x = { .turn = &pass, .revision = r };
+	struct hearing x = begin_hearing(&pass, r, 0);
 
 	(void)judge_revision(&x); /* only the leader's pass stores an outcome */
 	return x.wait;
@@ -589,7 +625,7 @@ static int tend_revision(struct pass *turn, const struct revision *r)
 		judge_again_at(turn, due_ns);
 		return turn->wall_ns >= due_ns;
 	}
-	struct hearing x = { .turn = turn, .revision = r };
+	struct hearing x = begin_hearing(turn, r, 0);
 	const struct revision judged = r->is_on_trial ? try_revision(&x) : judge_revision(&x);
 
 	if (judged.is_on_trial || judged.routes.count)

@@ -74,7 +74,7 @@ static int has_stack_changed_more(struct arena *a, const struct state *state, co
 		return 1;
 	for (uint32_t i = 0; i < newest->services.count; i++) {
 		const struct service *now = LIST_AT(&newest->services, struct service, i);
-		const struct service *before = revisions_service(base, now->spec.name);
+		const struct service *before = revisions_namesake(base, now);
 
 		if (!before || !differs_only_in_files(a, &before->spec, &now->spec))
 			return 1;

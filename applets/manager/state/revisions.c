@@ -2,6 +2,7 @@
  * level must get the same result. */
 #include "applets/manager/state/revisions.h"
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include "model/settings.h"
 
@@ -119,6 +120,24 @@ const struct service *revisions_service(const struct revision *r, const char *na
 		if (strcmp(LIST_AT(&r->services, struct service, i)->spec.name, name) == 0)
 			return LIST_AT(&r->services, struct service, i);
 	return NULL;
+}
+
+static int compare_to_service(const void *id, const void *service)
+{
+	return strcmp(id, ((const struct service *)service)->meta.id);
+}
+
+/* Nearly always, the id is the same, too. */
+const struct service *revisions_namesake(const struct revision *r, const struct service *s)
+{
+	if (!r || !r->services.count)
+		return NULL;
+	const struct service *same = bsearch(s->meta.id, r->services.items, r->services.count,
+					     sizeof(*same), compare_to_service);
+
+	return same && strcmp(same->spec.name, s->spec.name) == 0 ?
+		       same :
+		       revisions_service(r, s->spec.name);
 }
 
 int revisions_spare(const struct state *s, const struct service *service)

@@ -68,6 +68,8 @@ const struct revision *revisions_before(const struct state *s, const struct revi
 const struct revision *revisions_stable(const struct state *s, const struct revision *r);
 /* Returns the revision's service with this name, or NULL. r may be NULL. */
 const struct service *revisions_service(const struct revision *r, const char *name);
+/* The same for the name of s, and faster. */
+const struct service *revisions_namesake(const struct revision *r, const struct service *s);
 /* Returns 1 if a rollback has spared this one-off service: then no service waits for it. */
 int revisions_spare(const struct state *s, const struct service *service);
 /* Fills the two lists that a log entry omits, in a. s: the state after that entry. old: the

@@ -116,7 +116,7 @@ static struct labels find_files(struct arena *a, const struct state *s, const ch
 		if (!slice_is(slice_of(revisions_stack_of(now)), project))
 			continue;
 		const struct labels kept = kept_folders(a, now->spec.task_template.container_spec);
-		const struct service *old = revisions_service(newest, now->spec.name);
+		const struct service *old = revisions_namesake(newest, now);
 
 		for (uint32_t i = 0; i < kept.count; i++)
 			*folders = strings_with(a, folders, kept.items[i].key);
