@@ -302,7 +302,7 @@ static void choose_for_project(struct evacuation *e, struct leaver *p)
 	search.data = p->data;
 	search.companions = list_companions(e, p);
 	search.emptied = e->node_id;
-	search.preferred = departure_find_watcher(e->view, p->data);
+	search.preferred = departure_find_preferred(e->view, p->data, e->node_id);
 	if (!only) {
 		p->to = move_targets_choose(e->c, &search, &p->obstacle);
 	} else if (strings_have(&search.avoided, only->meta.id)) {

@@ -91,8 +91,9 @@ enum departure_tie departure_find_tie(struct pass *turn, const struct project_da
 const char *departure_find_only_target(struct pass *turn, const struct project_data *data,
 				       const char *from);
 /* Returns the id of the node where another project's service with the engine's socket expects the
- * project; or NULL. */
-const char *departure_find_watcher(struct pass *turn, const struct project_data *data);
+ * project, or where some services of a project without data have gone on; or NULL. */
+const char *departure_find_preferred(struct pass *turn, const struct project_data *data,
+				     const char *from);
 
 /* Returns NULL unless that node has other data under the volume's name. */
 const char *departure_explain_rival(struct pass *turn, const struct volume *v, const char *node_id);

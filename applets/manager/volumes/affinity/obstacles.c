@@ -159,7 +159,7 @@ int departure_takes_service(struct pass *turn, const struct service *s, const ch
 
 /* ---- a node that is emptied ---- */
 
-const char *departure_find_watcher(struct pass *turn, const struct project_data *data)
+static const char *find_watcher(struct pass *turn, const struct project_data *data)
 {
 	const char *node_id = NULL;
 
@@ -168,10 +168,25 @@ const char *departure_find_watcher(struct pass *turn, const struct project_data 
 	return node_id;
 }
 
+const char *departure_find_preferred(struct pass *turn, const struct project_data *data,
+				     const char *from)
+{
+	if (find_watcher(turn, data) || data->part_count)
+		return find_watcher(turn, data);
+	for (uint32_t i = 0; i < data->service_count; i++) {
+		const char *site =
+			home_vote(turn, residents_find(turn, data->services[i]), HOME_SITE);
+
+		if (site && !is_same_node(site, from))
+			return site;
+	}
+	return NULL;
+}
+
 enum departure_tie departure_find_tie(struct pass *turn, const struct project_data *data,
 				      const char *node_id)
 {
-	int follows = is_same_node(departure_find_watcher(turn, data), node_id), is_tied = 0;
+	int follows = is_same_node(find_watcher(turn, data), node_id), is_tied = 0;
 
 	for (uint32_t i = 0; i < data->service_count; i++) {
 		struct resident *r = residents_find(turn, data->services[i]);
