@@ -9,12 +9,13 @@ manual_labels() {
 }
 
 # pack_programs PROGRAM...: makes $LAB_TMP/root, with busybox's commands, these, and their libraries.
+# The linker's cache finds those that lie outside the usual folders.
 pack_programs() {
 	local root=$LAB_TMP/root libraries
 	rm -rf "$root" && mkdir -p "$root"/{bin,etc,usr/local/bin} && install -d -m 1777 "$root/tmp" &&
 		install -d -o nobody -m 700 "$root/data" || return
 	mapfile -t libraries < <(ldd "$@" 2>/dev/null | grep -o '/[^ ]* ' | tr -d ' ' | sort -u)
-	cp -L --parents "$@" "${libraries[@]}" /etc/passwd /etc/group "$root" &&
+	cp -L --parents "$@" "${libraries[@]}" /etc/passwd /etc/group /etc/ld.so.cache "$root" &&
 		cp "$(command -v busybox)" "$root/bin" && chroot "$root" /bin/busybox --install -s /bin
 }
 

@@ -7,7 +7,7 @@ postgres_image() {
 	local i files libraries programs=("$PG_BIN"/{postgres,initdb,pg_dump,pg_restore,pg_isready} /bin/sh
 		"${PG_BIN%/bin}"/lib/{plpgsql,dict_snowball,amcheck}.so)
 	mapfile -t libraries < <(ldd "${programs[@]}" | grep -o '/[^ ]* ' | tr -d ' ' | sort -u)
-	files=(/etc/passwd /usr/share/postgresql/*/{*.*,extension,timezonesets,tsearch_data}
+	files=(/etc/passwd /etc/ld.so.cache /usr/share/postgresql/*/{*.*,extension,timezonesets,tsearch_data}
 		/usr/share/zoneinfo/UTC)
 	install -d -o nobody -m 700 "$LAB_TMP/data" || return 1
 	for i in "$@"; do
