@@ -8,6 +8,7 @@
 #include "raft/raft.h"
 #include "paths.h"
 #include "scenario.h"
+#include "check_derived.h"
 #include "check_restarts.h"
 #include "check_rollbacks.h"
 #include "check_tasks.h"
@@ -309,6 +310,7 @@ void check_step(struct host *host)
 	if (host->sim->failed)
 		return;
 	check_hash(host, surely);
+	check_derived_step(host, host->sim->checks.committed_count > before);
 	if (host->sim->checks.committed_count > before && host->sim->plan.services)
 		check_services(host->sim, &host->sim->checks.shadow);
 }

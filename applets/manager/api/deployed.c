@@ -24,6 +24,8 @@ const struct traefik_shared *deployed_shared(struct call *c)
 
 const struct claims *deployed_claims(struct call *c)
 {
+	if (!c->claims && !c->before && c->turn->dispatch)
+		c->claims = route_records_claims(&c->turn->dispatch->netmap.routes);
 	if (!c->claims)
 		c->claims = claims_settle(c->turn->arena, c->turn->state, deployed_shared(c), NULL);
 	return c->claims;

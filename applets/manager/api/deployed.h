@@ -32,7 +32,7 @@ int deployed_check_configs(struct call *c, const struct cluster_spec *swarm,
 void deployed_choose_traefik(struct call *c, struct cluster_spec *swarm);
 /* Returns routing_shared of the call's state, which the call keeps. */
 const struct traefik_shared *deployed_shared(struct call *c);
-/* Likewise claims_settle. */
+/* Likewise claims_settle. A leader mostly has them already, for the nodes. */
 const struct claims *deployed_claims(struct call *c);
 /* Gives a request's spec the stored_routers of the stored one, if labels and ports stay. */
 void deployed_keep_routers(const struct service_spec *stored, struct service_spec *spec);

@@ -14,7 +14,7 @@ struct netmap_feed {
 	struct map due;		/* private: ids of services whose record may have changed */
 	int nodes_due, all_due;	/* private: the same for the nodes, and for all services */
 	int has_sparing_node;	/* its engine stays out of the firewall */
-	struct route_records routes;	/* private */
+	struct route_records routes;	/* read */
 	uint64_t version;	/* read: of the newest record */
 	struct map secrets;	/* read: service id -> its routes' secrets, a name in each line */
 	uint64_t keyring_version;	/* read: counts the changes of these names */

@@ -3,6 +3,7 @@
 #include "applets/manager/dispatch/route_records.h"
 #include "applets/manager/state/claims.h"
 #include "applets/routes/defaults.h"
+#include "applets/routes/traefik/labels.h"
 #include "base/timefmt.h"
 #include "codec/netmap.h"
 #include "http/parse.h"
@@ -39,6 +40,8 @@ static int may_change_claims(const struct service *old, const struct service *ne
 	return old->claim_turn != new->claim_turn || old->has_new_nodes != new->has_new_nodes ||
 	       old->has_traefik_routes != new->has_traefik_routes ||
 	       old->is_confined != new->is_confined ||
+	       old->has_joined_labels != new->has_joined_labels ||
+	       !traefik_labels_equal(&old->claims, &new->claims) ||
 	       !model_equal(&service_spec_table, &old->spec, &unscaled);
 }
 
@@ -92,6 +95,11 @@ void route_records_renew(struct route_records *r, const struct state *s, struct 
 		renew_all_claims(r, s, due);
 	r->is_due = r->are_claims_due = 0;
 	arena_done(&old_arena);
+}
+
+const struct claims *route_records_claims(const struct route_records *r)
+{
+	return r->is_due ? NULL : r->claims;
 }
 
 static int is_awaited_route(const struct lb_route *route)

@@ -532,6 +532,8 @@ static void finish_claimant(const struct settling *x, struct claims *all, struct
 		route_free(route);
 	}
 	by->routes.texts = texts;
+	if (by->routes.router_guard) /* it is the key of a label */
+		by->routes.router_guard = arena_str(x->arena, slice_of(by->routes.router_guard));
 }
 
 static void add_claimant(struct arena *a, struct claims *all, const struct service *s)
