@@ -229,28 +229,29 @@ class Project:
 
         pack = f"head -c {size} /dev/urandom >big && tar --remove-files -cf {source} big"
         unpack = there(f"tar -C {folder} -xf - && sync {folder}/big")
+        create = Row("", "true", "docker volume create theirs-archive")
+        load = Row(
+            f"`volume import` of {size / MB:g} MB, beside tar through a pipe, and a sync",
+            f"volume import -q --node {self.place.host} ours-archive {source}",
+            shlex.join(["sh", "-c", f"cat {source} | {unpack}"]),
+            is_stored,
+        )
+        export = Row(
+            "`volume export`, beside tar",
+            "volume export -q ours-archive",
+            there(f"tar -C {folder} -cf - ."),
+            prints_bytes(size, size + 20_000),
+        )
+        remove = Row(
+            "`volume rm`, beside Docker's",
+            "volume rm ours-archive",
+            "docker volume rm theirs-archive",
+            is_gone,
+        )
+        around_export = [create, replace(load, title=""), export, replace(remove, title="")]
         return [
-            Cycle([
-                Row("", "true", "docker volume create theirs-archive"),
-                Row(
-                    f"`volume import` of {size / MB:g} MB, beside tar through a pipe, and a sync",
-                    f"volume import -q --node {self.place.host} ours-archive {source}",
-                    shlex.join(["sh", "-c", f"cat {source} | {unpack}"]),
-                    is_stored,
-                ),
-                Row(
-                    "`volume export`, beside tar",
-                    "volume export -q ours-archive",
-                    there(f"tar -C {folder} -cf - ."),
-                    prints_bytes(size, size + 20_000),
-                ),
-                Row(
-                    "`volume rm`, beside Docker's",
-                    "volume rm ours-archive",
-                    "docker volume rm theirs-archive",
-                    is_gone,
-                ),
-            ], before=[prepare(source, pack)]),
+            Cycle([create, load, remove], before=[prepare(source, pack)]),
+            Cycle(around_export, is_daily=False, before=[prepare(source, pack)]),
         ]
 
     def images(self) -> list[Cycle]:
@@ -293,8 +294,8 @@ class Project:
         scale = both("`scale`", "scale s2=2", starts(1, count + 1))
         shrink = replace(both("", "scale s2=1"), until=leaves(running=count))
         here = f"--constraint node.hostname=={self.place.host}"
+        daily = Cycle([restart, relative(restart, "service restart ours_s1")])
         cycles = [
-            [restart, relative(restart, "service restart ours_s1")],
             [
                 stop,
                 start,
@@ -328,7 +329,7 @@ class Project:
                 replace(shrink, theirs=shrink),
             ],
         ]
-        return [Cycle(rows, is_daily=False) for rows in cycles]
+        return [daily, *(Cycle(rows, is_daily=False) for rows in cycles)]
 
     def of_all(self) -> list[Cycle]:
         count, up, down = self.count, self.up, self.down
@@ -353,7 +354,7 @@ class Project:
                     prints("container unpause"),
                 ),
             ], is_daily=False),
-            Cycle([plain("restart", starts(count, count))]),
+            Cycle([both("`restart` of all", "restart", starts(count, count))], is_daily=False),
             Cycle([plain("stop", leaves(exited=count)), plain("start", starts(count, count))]),
             Cycle([down, up]),
             # This leaves the containers of former tasks, so a `down` must come next.
