@@ -28,7 +28,7 @@ static enum counted_state counted_state_of(const struct task *t)
 /* Returns "exited(1), running(2)", or "". */
 static const char *count_project_states(const struct project *p, const struct list *tasks, int all)
 {
-	static const char *const names[STATES] = { "created",	   "exited",  "paused",
+	static const char *const names[STATES] = { "created",	 "exited",  "paused",
 						   "restarting", "running", "waiting" };
 	unsigned counts[STATES] = { 0 };
 	const char *text = "";
