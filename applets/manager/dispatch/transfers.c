@@ -2,6 +2,7 @@
  * part of assignments.h. */
 #include "applets/manager/dispatch/assignments.h"
 #include "applets/manager/offsite/offsite.h"
+#include "applets/manager/pass/pass.h"
 #include "applets/manager/state/mounted.h"
 #include "applets/manager/transfers/pushed.h"
 #include "applets/manager/volumes/orders.h"
@@ -57,6 +58,7 @@ static int is_planned_for(const struct state *s, const struct task *t, uint32_t 
 static void plan_transfers(struct transfer_plan *p, const struct state *s,
 			   const struct strings *managers)
 {
+	struct pass view = { s, .arena = &p->arena };
 	struct map fetchers;
 
 	for (struct map_entry *e = state_first(s, OBJECT_TASK); e && !p->has_read; e = map_next(e))
@@ -72,7 +74,7 @@ static void plan_transfers(struct transfer_plan *p, const struct state *s,
 		if (t && !is_planned_for(s, t, managers->count))
 			continue;
 		if (t && (t->awaits_check || t->running_at) && t->node_id)
-			orders_of_task(p, s, t);
+			orders_of_task(p, &view, t);
 		if (t && wants_image(t) && fetchers.count < FETCHERS_MAX &&
 		    !map_set(&fetchers, slice_of(t->node_id), p))
 			pushed_plan_fetch(p, s, t, managers);

@@ -5,11 +5,11 @@
 #include "applets/manager/volumes/facts/wanted_files.h"
 #include "applets/manager/volumes/private.h"
 
-static uint64_t find_fence_ms(struct transfer_plan *p, const struct state *s,
-			      const struct volume *v)
+enum { SCRATCH_KEPT_BYTES = 1 << 20 };
+
+static uint64_t find_fence_ms(struct pass *view, const struct volume *v)
 {
-	struct pass turn = { s, .arena = &p->arena };
-	struct set_store r = { .turn = &turn };
+	struct set_store r = { .turn = view };
 	const int64_t ns = set_store_find(&r, &(struct set_event){ SET_ORDERS, .volume = v->name })
 				   ->policy.fence_ns;
 
@@ -17,8 +17,9 @@ static uint64_t find_fence_ms(struct transfer_plan *p, const struct state *s,
 	return (uint64_t)(ns / MS_NS);
 }
 
-void orders_of_task(struct transfer_plan *p, const struct state *s, const struct task *t)
+void orders_of_task(struct transfer_plan *p, struct pass *view, const struct task *t)
 {
+	const struct state *s = view->state;
 	const struct list all = bound_volumes(&p->arena, s, t);
 	struct transfer x = { .action = TRANSFER_CHECK,
 			      .task_id = t->meta.id,
@@ -41,7 +42,7 @@ void orders_of_task(struct transfer_plan *p, const struct state *s, const struct
 		    group_has_volume(&t->group_volumes, v->name))
 			continue;
 		if (v->copy && !x.fence_ms)
-			x.fence_ms = find_fence_ms(p, s, v);
+			x.fence_ms = find_fence_ms(view, v);
 		x.volumes = strings_with(&p->arena, &x.volumes, v->name);
 		if (v->needs_files)
 			x.filled = strings_with(&p->arena, &x.filled, v->name);
@@ -90,6 +91,7 @@ static void add_job(struct transfer_plan *p, const struct state *s, const struct
 void orders_of_volumes(struct transfer_plan *p, const struct state *s)
 {
 	struct arena scratch;
+	struct pass turn = { s, .arena = &scratch };
 	struct map kept = { 0 },
 		   done = { 0 }; /* the second: the other members of sets that are done */
 
@@ -99,7 +101,6 @@ void orders_of_volumes(struct transfer_plan *p, const struct state *s)
 
 		if (map_find(&done, e->key))
 			continue;
-		struct pass turn = { s, .arena = &scratch };
 		const struct set_result r = set_store_ask(
 			&turn, (struct set_event){ SET_ORDERS, .volume = v->name, .era = p->era });
 
@@ -113,7 +114,11 @@ void orders_of_volumes(struct transfer_plan *p, const struct state *s)
 			else
 				add_job(p, s, o);
 		}
-		arena_reset(&scratch);
+		/* The next volume may need the same study of its project. */
+		if (scratch.used > SCRATCH_KEPT_BYTES) {
+			arena_reset(&scratch);
+			turn = (struct pass){ s, .arena = &scratch };
+		}
 	}
 	for (struct map_entry *e = map_first(&kept); e; e = map_next(e))
 		transfers_add(p, e->key.data, e->value);

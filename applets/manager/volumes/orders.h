@@ -3,8 +3,11 @@
 #define SB_APPLETS_MANAGER_VOLUMES_ORDERS_H
 #include "applets/manager/transfers/transfer_plan.h"
 
-/* Lets a task start or restart, once the state is known to have its volumes' newest marks. */
-void orders_of_task(struct transfer_plan *p, const struct state *s, const struct task *t);
+struct pass;
+
+/* Lets a task start or restart, once the state is known to have its volumes' newest marks. view:
+ * has the state; one serves all tasks of a plan. */
+void orders_of_task(struct transfer_plan *p, struct pass *view, const struct task *t);
 /* Adds the jobs that follow from the volumes themselves, such as copies and moves. */
 void orders_of_volumes(struct transfer_plan *p, const struct state *s);
 #endif

@@ -433,9 +433,20 @@ static int is_neighbour_preparing(struct pass *turn, struct resident *r)
 	return 0;
 }
 
+static bool has_other_open_node(const struct state *s, const char *node_id)
+{
+	const struct map_entry *e = state_first(s, OBJECT_NODE);
+
+	while (e && (!bound_is_open(state_entry(e)) || is_same_node(e->key.data, node_id)))
+		e = map_next(e);
+	return e != NULL;
+}
+
 const char *affinity_destination(struct pass *turn, const struct task *t, int is_asked)
 {
-	struct resident *r = t->follows_home || is_asked ? resident_of(turn, t) : NULL;
+	if (!(t->follows_home || is_asked) || !has_other_open_node(turn->state, t->node_id))
+		return NULL;
+	struct resident *r = resident_of(turn, t);
 
 	if (!r || !t->node_id || !r->service->spec.mode.replicated || r->is_one_off ||
 	    r->group.count || mounted_has_any(t) || departure_of_service(turn, r->service))
