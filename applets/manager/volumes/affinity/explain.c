@@ -297,16 +297,26 @@ static const char *explain_first_home(struct pass *turn, const struct resident *
 	return "no host that fits had fewer tasks";
 }
 
+static void explain_home(struct pass *turn, const struct resident *r, struct project_home *home)
+{
+	const struct resident *voter = home->node_id ? find_voter(turn, r, home->rule) : NULL;
+
+	home->is_explained = true;
+	if (!voter)
+		return;
+	home->reason = describe_rule(turn, voter, home->rule);
+	home->first_reason = explain_first_home(turn, r);
+}
+
 static void report_home(struct pass *turn, const struct resident *r, struct affinity_report *out)
 {
 	const struct project_home *home = home_find(turn, r);
-	const struct resident *voter = home->node_id ? find_voter(turn, r, home->rule) : NULL;
 
+	if (!home->is_explained)
+		explain_home(turn, r, r->first->home);
 	out->home_id = home->node_id;
-	if (!voter)
-		return;
-	out->home_reason = describe_rule(turn, voter, home->rule);
-	out->first_reason = explain_first_home(turn, r);
+	out->home_reason = home->reason;
+	out->first_reason = home->first_reason;
 }
 
 /* ---- the reports ---- */

@@ -11,9 +11,8 @@ typedef const char *vote_function(struct pass *turn, const struct resident *r);
 
 static const char *vote_by_move(struct pass *turn, const struct resident *r)
 {
-	const struct project_move *move = residents_move(turn->state, r);
-
-	return move && move->state == PROJECT_MOVING ? move->to : NULL;
+	(void)turn;
+	return r->move && r->move->state == PROJECT_MOVING ? r->move->to : NULL;
 }
 
 static const char *find_data_node(struct pass *turn, const struct resident *r)
@@ -46,7 +45,7 @@ static const char *vote_by_need(struct pass *turn, const struct resident *r)
 /* A project that an outage or a drain has sent elsewhere stays there. */
 static const char *vote_by_choice(struct pass *turn, const struct resident *r)
 {
-	const struct project_move *move = residents_move(turn->state, r);
+	const struct project_move *move = r->move;
 	int is_there = 0, is_elsewhere = 0;
 
 	if (!move || move->state != PROJECT_MOVED ||
@@ -89,9 +88,11 @@ const struct resident *home_find_watcher(struct pass *turn, const struct residen
 	const struct resident *found = NULL;
 	int64_t oldest_ns = INT64_MAX;
 
-	for (const struct resident *own = r->first; own < r->end; own++) {
-		if (residents_is_watcher(own) && own->service->meta.created_at < oldest_ns)
-			oldest_ns = own->service->meta.created_at;
+	for (uint32_t i = 0; i < x->watchers.count; i++) {
+		const struct resident *w = *LIST_AT(&x->watchers, struct resident *, i);
+
+		if (w->first == r->first && w->service->meta.created_at < oldest_ns)
+			oldest_ns = w->service->meta.created_at;
 	}
 	for (uint32_t i = 0; i < x->watchers.count; i++) {
 		struct resident *w = *LIST_AT(&x->watchers, struct resident *, i);

@@ -33,12 +33,15 @@ struct project_home {
 	int is_firm; /* it does not depend on where the services happen to run */
 	int has_data; /* it is the host of the project's data */
 	int gathers; /* the single services go there by themselves, whenever it can take them */
+	bool is_explained; /* private to explain.c, as are the next two */
+	const char *reason, *first_reason;
 };
 
 /* A service with needs, in one pass. */
 struct resident {
 	const struct service *service;
 	const char *project;
+	const struct project_move *move; /* the operator's last choice of its host, or NULL */
 	struct list needs; /* struct affinity_need */
 	/* Its project's residents, which lie side by side. */
 	struct resident *first, *end;
@@ -100,8 +103,6 @@ struct resident *residents_study(struct pass *turn, struct resident *r);
 const struct volume *residents_first_volume(const struct state *s, const struct resident *r);
 /* Returns 1 if a task of the service should run on that node. */
 int residents_has_task_on(const struct state *s, const struct resident *r, const char *node_id);
-/* Returns the operator's last choice of a host for its project, or NULL. */
-const struct project_move *residents_move(const struct state *s, const struct resident *r);
 /* Returns 1 if the service has a need of its host that no constraint has lifted. */
 int residents_needs_host(const struct resident *r);
 /* Returns the node on which that need holds a service without data, or NULL. */

@@ -84,7 +84,11 @@ const struct residents *residents_all(struct pass *turn)
 	for (uint32_t first = 0, end = 0; first < x->count; first = end) {
 		while (end < x->count && strcmp(x->all[end].project, x->all[first].project) == 0)
 			end++;
+		const struct project_record *record =
+			state_project(turn->state, x->all[first].project);
+
 		for (uint32_t i = first; i < end; i++) {
+			x->all[i].move = record ? record->move : NULL;
 			x->all[i].first = &x->all[first];
 			x->all[i].end = &x->all[end];
 			index_needs(turn->arena, x, &x->all[i]);
@@ -189,13 +193,6 @@ static int draws_replicas(const struct resident *r, const struct task *t)
 	       model_equal(&task_spec_table, &wanted, &t->spec);
 }
 
-const struct project_move *residents_move(const struct state *s, const struct resident *r)
-{
-	const struct project_record *record = state_project(s, r->project);
-
-	return record ? record->move : NULL;
-}
-
 /* Returns 1 for a successor that was meant for the target of a move that has failed. */
 static int is_of_failed_move(const struct project_move *move, const struct task *t)
 {
@@ -209,7 +206,7 @@ static int is_of_failed_move(const struct project_move *move, const struct task 
 /* An operator's move takes the need along, also that of a stopped service. told may be NULL. */
 static void follow_move(struct pass *turn, struct resident *r, const struct task *told)
 {
-	const struct project_move *move = residents_move(turn->state, r);
+	const struct project_move *move = r->move;
 
 	if (!r->needed_id || !move || move->state == PROJECT_NOT_MOVED)
 		return;
@@ -221,14 +218,13 @@ static void follow_move(struct pass *turn, struct resident *r, const struct task
 
 static void study_tasks(struct pass *turn, struct resident *r)
 {
-	const struct project_move *move = residents_move(turn->state, r);
 	const struct task *told = NULL, *placed = NULL;
 	struct state_tasks it;
 
 	for (const struct task *t = state_service_tasks(turn->state, r->service->meta.id, &it); t;
 	     t = state_tasks_next(&it)) {
 		r->has_group_volumes |= t->group_volumes.count > 0;
-		if (is_of_failed_move(move, t))
+		if (is_of_failed_move(r->move, t))
 			continue;
 		if (t->desired_state != TASK_REMOVE && tells_of_host(t) &&
 		    knows_host_better(t, told))
