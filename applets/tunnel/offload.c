@@ -100,6 +100,7 @@ static uint16_t add_to_checksum(uint32_t sum, const uint8_t *at, size_t n)
 {
 	uint32_t lanes[4] = { 0 };
 
+	/* NOLINTNEXTLINE(bugprone-sizeof-expression): n counts bytes */
 	for (; n >= sizeof(lanes); at += sizeof(lanes), n -= sizeof(lanes)) {
 		uint32_t words[4];
 

@@ -265,7 +265,7 @@ static int keep_single_file(struct host *host, const struct transfer *x, const c
 static int replace_content(struct host *host, const struct transfer *x, const char *name,
 			   const struct content_copy *copy)
 {
-	const struct content *copied = content_in_copy(copy, name);
+	const struct content *copied = copy ? content_in_copy(copy, name) : NULL;
 	struct content *volume;
 
 	if (contents_are_used(host, name, 1))

@@ -86,10 +86,10 @@ static void add_run_records(struct pass *turn, struct repository *r)
 	for (uint32_t i = r->snapshots.count; i-- > 0 && tending_has_room(r);) {
 		const struct offsite_snapshot *n =
 			LIST_AT(&r->snapshots, struct offsite_snapshot, i);
-		const struct offsite_run *first = r->runs.count ? r->runs.items : NULL;
+		const struct offsite_run *first = r->runs.items;
 
 		if (n->kind == RESTIC_OWN_IMAGE || n->serial ||
-		    (first && n->run_at >= first->run_at))
+		    (r->runs.count && n->run_at >= first->run_at))
 			continue;
 		const bool has_keys =
 			n->run_at < keyed_from && !has_run_failed(turn->state, n->run_at);

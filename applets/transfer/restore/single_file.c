@@ -83,9 +83,11 @@ int single_file_place(struct job_volumes *volumes, const char *name)
 
 	if (v->root && marks_settle(volumes, v->root))
 		marks_refuse_newer(volumes, v->root);
-	if (chores_outdated(volumes, name)) {
-		single_file_copy(job, single_file_name(job, name), marks_fresh(volumes, v->root));
-		single_file_replace(volumes, v->root, NULL);
+	const char *place = chores_outdated(volumes, name);
+
+	if (place) {
+		single_file_copy(job, single_file_name(job, name), marks_fresh(volumes, place));
+		single_file_replace(volumes, place, NULL);
 	}
 	return 1;
 }

@@ -185,9 +185,10 @@ const struct resident *neighbours_apart(struct pass *turn, struct resident *r, c
 {
 	const struct resident *lead = neighbours_lead(turn, r);
 
+	if (!lead)
+		return NULL;
 	if (lead != r)
-		return lead && !is_same_node(neighbours_place(turn->state, lead), node_id) ? lead :
-											     NULL;
+		return is_same_node(neighbours_place(turn->state, lead), node_id) ? NULL : lead;
 	/* The lead's place is that of its newest task: another replica, or a staged successor. */
 	if (!is_same_node(neighbours_place(turn->state, r), node_id) && neighbours_beside(turn, r))
 		return neighbours_beside(turn, r);

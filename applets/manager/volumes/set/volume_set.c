@@ -303,5 +303,6 @@ struct set_result volume_set_step(const struct volume_set *set, const struct set
 		x.result.next = set;
 		x.result.member = set->members[find_member(set, event->volume)];
 	}
+	/* NOLINTNEXTLINE(clang-analyzer-core.StackAddressEscape): only x.set points to `asked` */
 	return x.result;
 }
