@@ -1,6 +1,5 @@
 /* Implements advice.h. `machine env` sets docker's variables, and only with --swarm also ours. */
 #include "applets/cli/advice.h"
-#include <stdbool.h>
 #include <string.h>
 #include "applets/cli/cli.h"
 #include "applets/cli/service_file.h"

@@ -3,7 +3,6 @@
  * Easy to get wrong: the name changes the spec, and so replaces the task. With a new name, the
  * deploy that begins to keep the data would lose it. */
 #include "applets/stack/anonymous.h"
-#include <stdbool.h>
 #include "applets/cli/image_volumes.h"
 #include "applets/cli/objects.h"
 #include "applets/cli/progress.h"

@@ -1,7 +1,6 @@
 /* Implements pruning.h. Easy to get wrong: a folder may lie within another, and to delete it first
  * would change that. So the parts are sorted by their volumes' names. */
 #include "applets/volume/pruning.h"
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 #include "applets/cli/node_volumes.h"

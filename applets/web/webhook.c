@@ -1,6 +1,5 @@
 /* Implements webhook.h. Errors reach `health` and the log, whose readers may not know the URL. */
 #include "applets/web/webhook.h"
-#include <stdbool.h>
 #include "codec/base64.h"
 #include "http/proxy.h"
 #include "http/url.h"

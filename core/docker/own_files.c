@@ -1,7 +1,6 @@
 /* Implements own_files.h. The engine lists each mount point that it has created as a change, and
  * each folder above a change. */
 #include "docker/own_files.h"
-#include <stdbool.h>
 #include <string.h>
 #include "model/kept.h"
 

@@ -1,7 +1,6 @@
 /* Implements project_facts.h. A project is only as safe as its least safe part, so the oldest copy
  * and the oldest backup stand for all. */
 #include "applets/compose/verbs/project_facts.h"
-#include <stdbool.h>
 #include "applets/cli/ahead.h"
 #include "applets/cli/placement_notes.h"
 #include "applets/compose/private.h"

@@ -1,7 +1,6 @@
 /* Implements lookups.h. The manager compares the name with the spec's image, so a match elsewhere
  * in a body does no harm. */
 #include "applets/daemon/api/lookups.h"
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 #include "docker/reference.h"

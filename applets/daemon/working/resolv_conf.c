@@ -1,6 +1,5 @@
 /* Implements resolv_conf.h. */
 #include "applets/daemon/working/resolv_conf.h"
-#include <stdbool.h>
 #include <string.h>
 #include "base/ip.h"
 #include "codec/json.h"

@@ -1,7 +1,6 @@
 /* Implements foreign.h. A stack may be called "port" or "data". Hiding each such word would spoil
  * the text and betray the name, so a plain word counts only where the text uses it as a name. */
 #include "applets/manager/api/foreign.h"
-#include <stdbool.h>
 #include <string.h>
 #include "applets/manager/api/scope.h"
 #include "base/ascii.h"

@@ -1,5 +1,4 @@
 /* The addresses of a swarm's nodes. Machine N has 192.0.2.N and 10.0.0.N, and is node idN. */
-#include <stdbool.h>
 #include <string.h>
 
 #include "applets/machine/driver.h"
