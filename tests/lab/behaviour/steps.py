@@ -58,8 +58,8 @@ SCENES = [
     "fail-check plain-1; pass-check plain-1",
     "restart-engine",
     "reboot",
-    "add once; compose up -d; exit plain-1 3; restart-engine; compose start; exit plain-1 3; reboot;"
-    " compose up -d; compose down once; drop once",
+    "add once; compose up -d; exit plain-1 3; restart-engine; compose start; exit plain-1 3;"
+    " reboot; compose up -d; compose down once; drop once",
     "exit plain-1 3; compose rm plain",
     "compose stop web db; {restart-engine,reboot}; change web; compose up -d",
     "compose stop db; change web; compose up -d",

@@ -18,7 +18,7 @@ said() { "$@" >"$SAID" 2>&1; }
 in_web() { sb 1 service exec shop_web sh -c "$1"; }
 is_saved() { offsite get "$MEDIA:/$1" - | x 1 cmp - "$MEDIA/$1"; }
 beside_media() { x 1 ls "${MEDIA%/*}" | sed 's/-[0-9]*$//' | xargs; }
-pooled_files() { x 1 find $COPIES -path '*/pool/*' -size +1000k | wc -l; }
+pooled_files() { x 1 find "$COPIES" -path '*/pool/*' -size +1000k | wc -l; }
 SAID=$LAB_TMP/said MEDIA=/run/media/films LIBRARY=$LAB_TMP/library COPIES=/var/lib/swarmbox/copies
 
 mkdir -p "$LAB_TMP/shop" "$LIBRARY" && cd "$LAB_TMP/shop" || exit
