@@ -53,7 +53,7 @@ check "export" at 1 volume export -q ./data "$LAB_TMP/data.tar"
 add_row shop_db mistake
 check "import" sb 2 volume import -q "$DATA" "$LAB_TMP/data.tar"
 kept h1
-check "  the displaced folder is listed" eventually 10 has "$DATA.before-.* on h1" sb 2 volume inspect --pretty "$DATA"
+check "  the displaced folder is listed" eventually 10 has "h1 .* in $DATA.before-" sb 2 volume inspect --pretty "$DATA"
 for i in 2 3; do x $i install -D /dev/null "$DATA/mine"; done
 check "a move never replaces files" has "has files on the target" sb 2 volume move "$DATA" h3
 check "  which stay" is mine x 3 ls "$DATA"
@@ -91,9 +91,9 @@ check "the label keeps it" create --name held --container-label swarmbox.volume.
 check "  on the host that has the folder" eventually 40 add_row held monday
 check "  which a drain names" has "/usr/db of held stays on h3" sb 2 node update --availability drain --wait h3
 
-check "a stack with an anonymous volume gets a warning" has "new task of old_web starts without" \
-	at 2 stack deploy -d --resolve-image never -c compose.yml old
+check "a stack with an anonymous volume" at 2 stack deploy -d --resolve-image never -c compose.yml old
 check "  and a row" eventually 30 add_row old_web volume
+check "  keeps that volume" eventually 30 has "^old_web.anonymous" sb 2 volume ls -q
 check "up takes it over" at 2 compose -p old up -d
 check "  with the row" eventually 30 is volume rows old_web
 check "the next up replaces the stack's network" has "has new settings" at 2 compose -p old up -d
