@@ -336,7 +336,7 @@ TEST(a_lane_has_half_of_the_time_and_its_watches_take_turns)
 	struct loop l;
 	struct end *ends[BUSY];
 	uint64_t since_us;
-	int least = INT32_MAX, most = 0, turns = 0;
+	int least = INT32_MAX, most = 0;
 
 	CHECK_INT(loop_init(&l, NULL), 0);
 	for (int i = 0; i < BUSY; i++) {
@@ -351,7 +351,6 @@ TEST(a_lane_has_half_of_the_time_and_its_watches_take_turns)
 
 		CHECK_INT(loop_turn(&l, -1, NULL), 0);
 		CHECK(busy_us - before_us <= LANE_SLICE_US + BUSY_US);
-		turns++;
 	}
 	CHECK(clock_now_us() - since_us >= 2 * busy_us - 4 * LANE_SLICE_US);
 	for (int i = 0; i < BUSY; i++) {

@@ -7,7 +7,9 @@
 
 static const struct peer_message request = {
 	.kind = PEER_REQUEST, .id = 0x0102030405060708, .status = 0x1234, .more = 1,
-	.uid = { "0123456789abcdef" }, .method = { "GET", 3 }, .target = { "/x", 2 },
+	.uid = { { '0', '1', '2', '3', '4', '5', '6', '7',
+		   '8', '9', 'a', 'b', 'c', 'd', 'e', 'f' } },
+	.method = { "GET", 3 }, .target = { "/x", 2 },
 	.type = { "t", 1 }, .headers = { "h: 1", 4 }, .body = { "body", 4 },
 };
 

@@ -8,7 +8,8 @@
 #include "unit.h"
 
 static const struct sealed_kind kind = {
-	.magic = "TESTTEST", .version = 3, .purpose = "test", .length_max = 1 << 20,
+	.magic = { 'T', 'E', 'S', 'T', 'T', 'E', 'S', 'T' },
+	.version = 3, .purpose = "test", .length_max = 1 << 20,
 	.what = "text", .remedy = "; so what",
 };
 static const struct seal_key key = { { 1 } }, other_key = { { 2 } };
