@@ -331,7 +331,8 @@ static int look_at_import(void *context, struct arena *a, struct errmsg *msg)
 static int await_import(struct archive_run *x, struct errmsg *msg)
 {
 	struct cli *cli = x->cli;
-	const struct waiting loop = { cli, look_at_import, x, .outlasts_elections = 1 };
+	const struct waiting loop = { cli, look_at_import, x, .is_eager = 1,
+				      .outlasts_elections = 1 };
 	int got = waiting_run(&loop, &x->why);
 
 	if (got == 0)
