@@ -3,6 +3,13 @@
 #include "applets/manager/private.h"
 #include "applets/manager/state/claims.h"
 
+static uint64_t work_bytes;
+
+uint64_t check_derived_work_bytes(void)
+{
+	return work_bytes;
+}
+
 static bool are_equal_maps(const struct map *a, const struct map *b)
 {
 	for (const struct map_entry *e = map_first(a); e; e = map_next(e)) {
@@ -70,7 +77,7 @@ void check_derived_step(struct host *host, bool has_committed)
 {
 	const struct leadership *lead = host->manager->lead;
 
-	host->sim->checks.work_bytes += host->manager->scratch.used;
+	work_bytes += host->manager->scratch.used;
 	if (!lead || !has_committed)
 		return;
 	check_image_needs(host, &lead->assignments.transfers);

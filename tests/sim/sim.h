@@ -412,7 +412,6 @@ struct checks {
 						 * log */
 	} retired[RETIRED];
 	int retired_count;
-	uint64_t work_bytes;	/* scratch memory of all managers' steps: a measure of their work */
 	uint64_t scaled_to;	/* replicas of SERVICE_SCALED */
 	int has_shrunk;		/* that service, since the faults have ended */
 	int64_t restored_ns;	/* the time of the last backup that was restored; 0: none was */
