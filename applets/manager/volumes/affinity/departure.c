@@ -300,8 +300,32 @@ const struct departure *departure_of_project(struct pass *turn, struct project_d
 	return data->departure->to ? data->departure : NULL;
 }
 
+/* Each way of find_target needs one of these, and mostly the swarm has none. */
+static bool may_any_depart(const struct state *s)
+{
+	for (struct map_entry *e = state_first(s, OBJECT_PROJECT); e; e = map_next(e)) {
+		const struct project_record *r = state_entry(e);
+
+		if (r->move && r->move->state == PROJECT_MOVING)
+			return true;
+	}
+	for (struct map_entry *e = state_first(s, OBJECT_NODE); e; e = map_next(e)) {
+		if (is_drained(state_entry(e)))
+			return true;
+	}
+	return s->guests.count > 0;
+}
+
 const struct departure *departure_of_service(struct pass *turn, const struct service *s)
 {
+	if (!s || !affinity_is_set(&s->spec))
+		return NULL;
+	struct residents *x = residents_of_pass(turn);
+
+	if (x->departures == DEPARTURES_UNKNOWN)
+		x->departures = may_any_depart(turn->state) ? DEPARTURES_POSSIBLE : DEPARTURES_NONE;
+	if (x->departures == DEPARTURES_NONE)
+		return NULL;
 	const struct departure *d = departure_of_project(turn, project_data_of_service(turn, s));
 
 	return d && goes_along(turn, d, residents_find(turn, s)) ? d : NULL;

@@ -84,18 +84,18 @@ static const char *vote_by_address(struct pass *turn, const struct resident *r)
 /* Only an older watcher than the project's own counts. */
 const struct resident *home_find_watcher(struct pass *turn, const struct resident *r)
 {
-	const struct residents *x = residents_all(turn);
+	const struct list *watchers = residents_watchers(turn);
 	const struct resident *found = NULL;
 	int64_t oldest_ns = INT64_MAX;
 
-	for (uint32_t i = 0; i < x->watchers.count; i++) {
-		const struct resident *w = *LIST_AT(&x->watchers, struct resident *, i);
+	for (uint32_t i = 0; i < watchers->count; i++) {
+		const struct resident *w = *LIST_AT(watchers, struct resident *, i);
 
 		if (w->first == r->first && w->service->meta.created_at < oldest_ns)
 			oldest_ns = w->service->meta.created_at;
 	}
-	for (uint32_t i = 0; i < x->watchers.count; i++) {
-		struct resident *w = *LIST_AT(&x->watchers, struct resident *, i);
+	for (uint32_t i = 0; i < watchers->count; i++) {
+		struct resident *w = *LIST_AT(watchers, struct resident *, i);
 
 		if (w->service->meta.created_at >= oldest_ns ||
 		    !service_shares_network(r->service, w->service) ||
@@ -210,13 +210,9 @@ const struct project_home *home_find(struct pass *turn, const struct resident *r
 
 const char *affinity_find_home(struct pass *turn, const char *project)
 {
-	const struct residents *x = residents_all(turn);
+	const struct resident *first = residents_of_project(turn, project);
 
-	for (uint32_t i = 0; i < x->count; i++) {
-		if (strcmp(x->all[i].project, project) == 0)
-			return home_find(turn, &x->all[i])->node_id;
-	}
-	return NULL;
+	return first ? home_find(turn, first)->node_id : NULL;
 }
 
 /* Other projects follow a watcher, so the oldest watcher must follow none of them. chosen: a
@@ -240,7 +236,7 @@ static const struct resident *find_claimant(struct pass *turn, const struct part
 		const int64_t lead =
 			rate_claim(turn, p->members[i], chosen) - rate_claim(turn, best, chosen);
 
-		if (lead > 0 || (lead == 0 && p->members[i] < best))
+		if (lead > 0 || (lead == 0 && residents_precede(p->members[i], best)))
 			best = p->members[i];
 	}
 	return best;

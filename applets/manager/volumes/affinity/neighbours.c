@@ -31,7 +31,7 @@ static void add_neighbour(struct pass *turn, struct party *p, struct resident *r
 static void add_sharers(struct pass *turn, struct party *p, const struct resident *r,
 			struct slice name, int is_prefix)
 {
-	const struct list *sharers = &residents_all(turn)->sharers;
+	const struct list *sharers = residents_sharers(turn);
 	const struct sharer *all = sharers->items;
 	uint32_t first = 0, end = sharers->count;
 
@@ -44,11 +44,11 @@ static void add_sharers(struct pass *turn, struct party *p, const struct residen
 			end = middle;
 	}
 	for (const struct sharer *s = all + first; s < all + sharers->count; s++) {
-		struct resident *o = s->resident;
-
 		if (s->shared.len < name.len || memcmp(s->shared.data, name.data, name.len) != 0 ||
 		    (!is_prefix && s->shared.len > name.len))
 			return;
+		struct resident *o = residents_find(turn, s->service);
+
 		if (o->found_for != p && affinity_find_shared(&r->needs, &o->needs) &&
 		    may_join(turn, o) && !o->is_one_off)
 			add_neighbour(turn, p, o);
@@ -159,7 +159,8 @@ const struct resident *neighbours_lead(struct pass *turn, struct resident *r)
 			continue;
 		if (!o->lead_rating)
 			o->lead_rating = 1 + rate_lead(turn, neighbours_find(turn, o), o);
-		if (o->lead_rating > best_rating || (o->lead_rating == best_rating && o < best)) {
+		if (!best || o->lead_rating > best_rating ||
+		    (o->lead_rating == best_rating && residents_precede(o, best))) {
 			best = o;
 			best_rating = o->lead_rating;
 		}
@@ -298,10 +299,19 @@ static int keep_own_copies(struct pass *turn, struct resident *a, struct residen
 	       !ranks_are_nested(a, b);
 }
 
+/* Needs no study of the project. s may be NULL. */
+static bool may_have_neighbours(struct pass *turn, const struct service *s)
+{
+	const struct list needs = s ? affinity_read(turn->arena, &s->spec) : (struct list){};
+
+	return affinity_find(&needs, AFFINITY_NEIGHBOURS) != NULL;
+}
+
 void affinity_add_volumes(struct pass *turn, const struct task *t, const struct list *before,
 			  struct list *volumes)
 {
-	struct resident *r = residents_find(turn, state_service(turn->state, t->service_id));
+	const struct service *s = state_service(turn->state, t->service_id);
+	struct resident *r = may_have_neighbours(turn, s) ? residents_find(turn, s) : NULL;
 
 	if (!r || !t->slot || r->is_one_off || neighbours_find(turn, r)->count == 1)
 		return;
@@ -369,11 +379,12 @@ static int is_away_from_home(struct pass *turn, const struct resident *r)
 
 void affinity_wake(struct pass *turn, struct work_queue *queue)
 {
-	const struct residents *x = residents_all(turn);
-
-	for (struct resident *r = x->all; r < x->all + x->count; r++) {
-		if (residents_study(turn, r)->has_group_volumes ||
-		    neighbours_find(turn, r)->count > 1 || is_away_from_home(turn, r))
-			work_queue_add(queue, r->service->meta.id);
+	for (struct resident *first = residents_next_project(turn, NULL); first;
+	     first = residents_next_project(turn, first)) {
+		for (struct resident *r = first; r < first->end; r++) {
+			if (residents_study(turn, r)->has_group_volumes ||
+			    neighbours_find(turn, r)->count > 1 || is_away_from_home(turn, r))
+				work_queue_add(queue, r->service->meta.id);
+		}
 	}
 }

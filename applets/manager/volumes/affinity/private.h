@@ -43,7 +43,7 @@ struct resident {
 	const char *project;
 	const struct project_move *move; /* the operator's last choice of its host, or NULL */
 	struct list needs; /* struct affinity_need */
-	/* Its project's residents, which lie side by side. */
+	/* Its project's residents, which lie side by side, sorted by name. */
 	struct resident *first, *end;
 	struct project_home *home; /* of `first`; NULL until home_find */
 	struct party *party; /* NULL until neighbours_find */
@@ -66,17 +66,19 @@ struct resident {
 	int has_group_volumes; /* one of its tasks has */
 };
 
+/* What a pass has found out so far. */
 struct residents {
-	struct resident *all; /* sorted by project and name */
+	struct list *members; /* private to residents.c; NULL: not listed yet */
+	struct resident **projects; /* the first of each that is listed; sorted */
 	uint32_t count;
-	struct list sharers; /* struct sharer, sorted by what they share */
-	struct list watchers; /* struct resident *: see residents_is_watcher */
+	struct list *sharers, *watchers; /* NULL: not listed yet */
+	enum { DEPARTURES_UNKNOWN, DEPARTURES_NONE, DEPARTURES_POSSIBLE } departures;
 };
 
 /* A need of the kind AFFINITY_NEIGHBOURS. */
 struct sharer {
 	struct slice shared;
-	struct resident *resident;
+	const struct service *service;
 };
 
 /* Neighbours, theirs, and so on. */
@@ -92,7 +94,17 @@ static inline bool is_same_node(const char *a, const char *b)
 
 /* ---- residents.c ---- */
 
-const struct residents *residents_all(struct pass *turn);
+struct residents *residents_of_pass(struct pass *turn);
+/* Returns the first resident of that project, or NULL. */
+struct resident *residents_of_project(struct pass *turn, const char *project);
+/* Returns the first resident of the project after r's, or NULL. r NULL: of the first project. */
+struct resident *residents_next_project(struct pass *turn, const struct resident *r);
+/* Returns the swarm's struct sharer, sorted by what they share. */
+const struct list *residents_sharers(struct pass *turn);
+/* Returns the swarm's watchers: struct resident *, sorted. */
+const struct list *residents_watchers(struct pass *turn);
+/* Returns 1 if a comes first, by project and name. */
+bool residents_precede(const struct resident *a, const struct resident *b);
 /* Returns the studied resident, or NULL. s may be NULL. */
 struct resident *residents_find(struct pass *turn, const struct service *s);
 /* Returns 1 for a single container that sees the containers of its host. */

@@ -1,11 +1,18 @@
 /* The services with needs, and where each one is. Implements the residents part of private.h.
  *
- * The state has no index of projects, so the first question of a pass lists them all. */
+ * The state has no index of projects, so the first question of a pass sorts the services. But a
+ * project gets its residents only at the first question about it. */
 #include <stdlib.h>
 #include "applets/manager/placement/needs.h"
 #include "applets/manager/volumes/affinity/private.h"
 #include "applets/manager/volumes/facts/origins.h"
 #include "model/condition.h"
+
+/* A service with needs. */
+struct member {
+	const char *project;
+	const struct service *service;
+};
 
 static const char *project_of(const struct service *s)
 {
@@ -14,12 +21,16 @@ static const char *project_of(const struct service *s)
 	return name ? name : s->meta.id;
 }
 
-static int compare_residents(const void *left, const void *right)
+static int compare_services(const struct service *a, const struct service *b)
 {
-	const struct resident *a = left, *b = right;
-	const int order = strcmp(a->project, b->project);
+	const int order = strcmp(project_of(a), project_of(b));
 
-	return order ? order : strcmp(a->service->spec.name, b->service->spec.name);
+	return order ? order : strcmp(a->spec.name, b->spec.name);
+}
+
+bool residents_precede(const struct resident *a, const struct resident *b)
+{
+	return a->first == b->first ? a < b : strcmp(a->project, b->project) < 0;
 }
 
 static int has_needs(const struct service *s)
@@ -36,78 +47,199 @@ int residents_is_watcher(const struct resident *r)
 	       !labels_get(&spec->task_template.container_spec->labels, ONE_OFF_LABEL);
 }
 
+struct residents *residents_of_pass(struct pass *turn)
+{
+	if (!turn->residents)
+		turn->residents = arena_new(turn->arena, sizeof(*turn->residents));
+	return turn->residents;
+}
+
+static int compare_members(const void *left, const void *right)
+{
+	const struct member *a = left, *b = right;
+	const int order = strcmp(a->project, b->project);
+
+	return order ? order : strcmp(a->service->spec.name, b->service->spec.name);
+}
+
+/* Returns struct member, sorted. */
+static const struct list *list_members(struct pass *turn)
+{
+	if (residents_of_pass(turn)->members)
+		return turn->residents->members;
+	struct list *list = turn->residents->members = arena_new(turn->arena, sizeof(*list));
+	struct member *all = list->items = arena_array(
+		turn->arena, turn->state->objects[OBJECT_SERVICE].count + 1, sizeof(*all));
+
+	for (struct map_entry *e = state_first(turn->state, OBJECT_SERVICE); e; e = map_next(e)) {
+		if (has_needs(state_entry(e)))
+			all[list->count++] =
+				(struct member){ project_of(state_entry(e)), state_entry(e) };
+	}
+	qsort(all, list->count, sizeof(*all), compare_members);
+	return list;
+}
+
+/* Returns the index of the first member whose project is not before this one. */
+static uint32_t find_member(const struct list *members, const char *project)
+{
+	uint32_t first = 0, end = members->count;
+
+	while (first < end) {
+		const uint32_t middle = first + (end - first) / 2;
+
+		if (strcmp(LIST_AT(members, struct member, middle)->project, project) < 0)
+			first = middle + 1;
+		else
+			end = middle;
+	}
+	return first;
+}
+
+/* ---- one project ---- */
+
+static struct resident *list_project(struct pass *turn, const char *project)
+{
+	const struct list *members = list_members(turn);
+	const uint32_t first = find_member(members, project);
+	const struct member *own = LIST_AT(members, struct member, first);
+	uint32_t count = 0;
+
+	while (first + count < members->count && strcmp(own[count].project, project) == 0)
+		count++;
+	if (!count)
+		return NULL;
+	const struct project_record *record = state_project(turn->state, project);
+	struct resident *all = arena_array(turn->arena, count, sizeof(*all));
+
+	for (uint32_t i = 0; i < count; i++)
+		all[i] = (struct resident){ .service = own[i].service,
+					    .project = own[i].project,
+					    .move = record ? record->move : NULL,
+					    .needs = affinity_read(turn->arena,
+								   &own[i].service->spec),
+					    .first = all,
+					    .end = all + count };
+	return all;
+}
+
+struct resident *residents_of_project(struct pass *turn, const char *project)
+{
+	struct residents *x = residents_of_pass(turn);
+	uint32_t first = 0, end = x->count;
+
+	while (first < end) {
+		const uint32_t middle = first + (end - first) / 2;
+		const int order = strcmp(x->projects[middle]->project, project);
+
+		if (order == 0)
+			return x->projects[middle];
+		if (order < 0)
+			first = middle + 1;
+		else
+			end = middle;
+	}
+	struct resident *r = list_project(turn, project);
+
+	if (!r)
+		return NULL;
+	x->projects = arena_grow(turn->arena, x->projects, x->count, sizeof(void *));
+	memmove(x->projects + first + 1, x->projects + first, (x->count - first) * sizeof(void *));
+	x->projects[first] = r;
+	x->count++;
+	return r;
+}
+
+struct resident *residents_next_project(struct pass *turn, const struct resident *r)
+{
+	const struct list *members = list_members(turn);
+	const uint32_t next =
+		r ? find_member(members, r->project) + (uint32_t)(r->end - r->first) : 0;
+
+	if (next == members->count)
+		return NULL;
+	return residents_of_project(turn, LIST_AT(members, struct member, next)->project);
+}
+
+static int compare_to_resident(const void *name, const void *r)
+{
+	return strcmp(name, ((const struct resident *)r)->service->spec.name);
+}
+
+static struct resident *find_unstudied(struct pass *turn, const struct service *s)
+{
+	struct resident *all = has_needs(s) ? residents_of_project(turn, project_of(s)) : NULL;
+
+	if (!all)
+		return NULL;
+	return bsearch(s->spec.name, all, (size_t)(all->end - all), sizeof(*all),
+		       compare_to_resident);
+}
+
+struct resident *residents_find(struct pass *turn, const struct service *s)
+{
+	struct resident *r = find_unstudied(turn, s);
+
+	return r ? residents_study(turn, r) : NULL;
+}
+
+/* ---- those that concern other projects ---- */
+
 static int compare_sharers(const void *left, const void *right)
 {
 	const struct sharer *a = left, *b = right;
 	const int order = slice_compare(a->shared, b->shared);
 
-	return order ? order : compare_residents(a->resident, b->resident);
+	return order ? order : compare_services(a->service, b->service);
 }
 
-static void index_needs(struct arena *a, struct residents *x, struct resident *r)
+static void add_shared_names(struct arena *a, const struct service *s, struct list *all)
 {
-	if (residents_is_watcher(r)) {
-		x->watchers.items =
-			arena_grow(a, x->watchers.items, x->watchers.count, sizeof(void *));
-		*LIST_AT(&x->watchers, struct resident *, x->watchers.count++) = r;
-	}
-	for (uint32_t i = 0; i < r->needs.count; i++) {
-		const struct affinity_need *need = LIST_AT(&r->needs, struct affinity_need, i);
+	const struct list needs = affinity_read(a, &s->spec);
+
+	for (uint32_t i = 0; i < needs.count; i++) {
+		const struct affinity_need *need = LIST_AT(&needs, struct affinity_need, i);
 
 		if (need->kind != AFFINITY_NEIGHBOURS)
 			continue;
-		x->sharers.items =
-			arena_grow(a, x->sharers.items, x->sharers.count, sizeof(struct sharer));
-		*LIST_AT(&x->sharers, struct sharer, x->sharers.count++) =
-			(struct sharer){ slice_of(need->shared), r };
+		all->items = arena_grow(a, all->items, all->count, sizeof(struct sharer));
+		*LIST_AT(all, struct sharer, all->count++) =
+			(struct sharer){ slice_of(need->shared), s };
 	}
 }
 
-const struct residents *residents_all(struct pass *turn)
+const struct list *residents_sharers(struct pass *turn)
 {
-	if (turn->residents)
-		return turn->residents;
-	struct residents *x = turn->residents = arena_new(turn->arena, sizeof(*x));
+	if (residents_of_pass(turn)->sharers)
+		return turn->residents->sharers;
+	struct list *all = turn->residents->sharers = arena_new(turn->arena, sizeof(*all));
 
-	for (struct map_entry *e = state_first(turn->state, OBJECT_SERVICE); e; e = map_next(e)) {
-		const struct service *s = state_entry(e);
+	for (uint32_t i = 0; i < list_members(turn)->count; i++)
+		add_shared_names(turn->arena,
+				 LIST_AT(list_members(turn), struct member, i)->service, all);
+	if (all->count)
+		qsort(all->items, all->count, sizeof(struct sharer), compare_sharers);
+	return all;
+}
 
-		if (!has_needs(s))
+const struct list *residents_watchers(struct pass *turn)
+{
+	if (residents_of_pass(turn)->watchers)
+		return turn->residents->watchers;
+	struct list *all = turn->residents->watchers = arena_new(turn->arena, sizeof(*all));
+
+	for (uint32_t i = 0; i < list_members(turn)->count; i++) {
+		const struct service *s = LIST_AT(list_members(turn), struct member, i)->service;
+		const struct list needs = affinity_read(turn->arena, &s->spec);
+		struct resident *r =
+			affinity_find(&needs, AFFINITY_ENGINE) ? find_unstudied(turn, s) : NULL;
+
+		if (!r || !residents_is_watcher(r))
 			continue;
-		x->all = arena_grow(turn->arena, x->all, x->count, sizeof(*x->all));
-		x->all[x->count++] =
-			(struct resident){ s, project_of(s),
-					   .needs = affinity_read(turn->arena, &s->spec) };
+		all->items = arena_grow(turn->arena, all->items, all->count, sizeof(void *));
+		*LIST_AT(all, struct resident *, all->count++) = r;
 	}
-	if (x->count)
-		qsort(x->all, x->count, sizeof(*x->all), compare_residents);
-	for (uint32_t first = 0, end = 0; first < x->count; first = end) {
-		while (end < x->count && strcmp(x->all[end].project, x->all[first].project) == 0)
-			end++;
-		const struct project_record *record =
-			state_project(turn->state, x->all[first].project);
-
-		for (uint32_t i = first; i < end; i++) {
-			x->all[i].move = record ? record->move : NULL;
-			x->all[i].first = &x->all[first];
-			x->all[i].end = &x->all[end];
-			index_needs(turn->arena, x, &x->all[i]);
-		}
-	}
-	if (x->sharers.count)
-		qsort(x->sharers.items, x->sharers.count, sizeof(struct sharer), compare_sharers);
-	return x;
-}
-
-struct resident *residents_find(struct pass *turn, const struct service *s)
-{
-	if (!has_needs(s) || !residents_all(turn)->count)
-		return NULL;
-	const struct resident key = { .service = s, .project = project_of(s) };
-	struct resident *r = bsearch(&key, turn->residents->all, turn->residents->count,
-				     sizeof(key), compare_residents);
-
-	return r ? residents_study(turn, r) : NULL;
+	return all;
 }
 
 /* ---- one service ---- */

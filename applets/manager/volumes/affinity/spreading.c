@@ -171,15 +171,13 @@ static int plan_move(struct spreading *x, enum mobility limit, struct spreading_
 
 struct list spreading_plan(struct pass *turn)
 {
-	const struct residents *all = residents_all(turn);
 	struct spreading x = { .turn = turn };
 	struct list moves = { 0 };
 
 	list_open_nodes(&x);
-	for (uint32_t i = 0; i < all->count && x.node_count; i++) {
-		if (all->all[i].first == &all->all[i])
-			add_project(&x, &all->all[i]);
-	}
+	for (struct resident *first = residents_next_project(turn, NULL); first && x.node_count;
+	     first = residents_next_project(turn, first))
+		add_project(&x, first);
 	moves.items = arena_array(turn->arena, x.project_count + 1, sizeof(struct spreading_move));
 	for (enum mobility limit = MOBILITY_PREFERS_HOME; limit <= MOBILITY_HELD; limit++) {
 		while (plan_move(&x, limit, LIST_AT(&moves, struct spreading_move, moves.count)))

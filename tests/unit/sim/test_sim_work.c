@@ -1,0 +1,139 @@
+/* A manager's work grows at most like a project, and not with the other projects. The scratch
+ * memory of its steps measures the work: each study of a service or a route allocates some. */
+#include <stdio.h>
+#include <string.h>
+#include "tests/sim/check_derived.h"
+#include "tests/sim/scenario.h"
+#include "unit.h"
+
+enum { FEW = 30, MANY = 300, GROWTH_MAX = 12, OTHERS = 20 };
+
+static struct scenario *begin_measured_swarm(void)
+{
+	struct scenario *s = scenario_new(0);
+
+	scenario_do(s, "a swarm of 1 manager");
+	scenario_do(s, "events are not shown");
+	return s;
+}
+
+static void check_measured_step(const struct scenario *s, const char *output, int status)
+{
+	CHECK_STR(s->error.text, "");
+	CHECK_STR(strstr(output, "exit status") ? output : "", "");
+	CHECK_INT(status, 200);
+}
+
+/* The command must succeed. */
+static uint64_t measure_command(struct scenario *s, const char *command)
+{
+	const uint64_t before = check_derived_work_bytes();
+	const char *output =
+		scenario_do(s, arena_printf(&s->arena, "laptop$ swarmbox %s", command));
+
+	check_measured_step(s, output, 200);
+	return check_derived_work_bytes() - before;
+}
+
+static uint64_t measure_request(struct scenario *s, const char *path)
+{
+	const uint64_t before = check_derived_work_bytes();
+	int status = 0;
+
+	scenario_ask(s, scenario_host(s, "leader"), "GET", path, "", &status);
+	check_measured_step(s, "", status);
+	return check_derived_work_bytes() - before;
+}
+
+/* Writes a project with a copied volume, and enters its folder. Only its first service runs. */
+static void write_measured_project(struct scenario *s, const char *name, int services,
+				   bool has_routes)
+{
+	struct buf step;
+
+	scenario_do(s, arena_printf(&s->arena, "laptop$ cd /home/me/%s", name));
+	buf_init(&step, SCENARIO_TEXT_MAX);
+	buf_add_str(&step, "laptop$ cat > compose.yaml\n> volumes: {data: {}}\n> services:\n"
+			   ">   db:\n>     image: app0\n>     volumes: [data:/data]\n"
+			   ">     deploy: {labels: {swarmbox.copy: 1m}}\n");
+	for (int i = 1; i < services; i++) {
+		buf_printf(&step, ">   s%d:\n>     image: app0\n", i);
+		buf_add_str(&step, ">     deploy: {replicas: 0, endpoint_mode: dnsrr}\n");
+		if (has_routes)
+			buf_printf(&step,
+				   ">     labels: {swarmbox.http.host: s%d.%s.example, "
+				   "swarmbox.http.port: 80}\n",
+				   i, name);
+	}
+	scenario_do(s, arena_str(&s->arena, buf_slice(&step)));
+	buf_done(&step);
+}
+
+static void check_work_limit(const char *what, uint64_t work, uint64_t limit)
+{
+	char excess[128] = "";
+
+	if (work > limit)
+		(void)snprintf(excess, sizeof(excess), "%s: %ju, above %ju", what, work, limit);
+	CHECK_STR(excess, "");
+}
+
+static const char *const measured_commands[] = {
+	"health",
+	"service update -d --env-add A=b shop_s1",
+};
+enum { COMMANDS = sizeof(measured_commands) / sizeof(*measured_commands) };
+
+static void measure_project(int services, uint64_t work[COMMANDS])
+{
+	struct scenario *s = begin_measured_swarm();
+
+	write_measured_project(s, "shop", services, false);
+	measure_command(s, "compose up -d");
+	for (int i = 0; i < COMMANDS; i++)
+		work[i] = measure_command(s, measured_commands[i]);
+	scenario_free(s);
+}
+
+TEST(ten_times_the_services_cost_about_ten_times_the_work)
+{
+	uint64_t few[COMMANDS], many[COMMANDS];
+
+	measure_project(FEW, few);
+	measure_project(MANY, many);
+	for (int i = 0; i < COMMANDS; i++)
+		check_work_limit(measured_commands[i], many[i], GROWTH_MAX * few[i]);
+}
+
+static uint64_t measure_view(int services, bool has_routes)
+{
+	struct scenario *s = begin_measured_swarm();
+
+	write_measured_project(s, "shop", services, has_routes);
+	measure_command(s, "compose up -d");
+	const uint64_t work = measure_request(s, "/swarm/view?tasks=1");
+
+	scenario_free(s);
+	return work;
+}
+
+TEST(a_view_does_not_settle_the_routes_again)
+{
+	check_work_limit("the view", measure_view(FEW, true), 3 * measure_view(FEW, false) / 2);
+}
+
+TEST(a_question_about_one_project_studies_no_other)
+{
+	struct scenario *s = begin_measured_swarm();
+
+	write_measured_project(s, "shop", 3, false);
+	measure_command(s, "compose up -d");
+	const uint64_t alone = measure_request(s, "/services/shop_db");
+
+	for (int i = 0; i < OTHERS; i++) {
+		write_measured_project(s, arena_printf(&s->arena, "other%d", i), 3, false);
+		measure_command(s, "compose up -d");
+	}
+	check_work_limit("inspect", measure_request(s, "/services/shop_db"), alone + alone / 5);
+	scenario_free(s);
+}
