@@ -6,9 +6,14 @@
 
 enum { REQUEST_BYTES = 96 }; /* of a request, beside its path */
 
+struct ahead_read {
+	const char *path;
+	uint32_t uses; /* how many requests its answer may still serve */
+};
+
 void ahead_init(struct ahead *h)
 {
-	*h = (struct ahead){ .paths.count = 0 };
+	*h = (struct ahead){};
 	buf_init(&h->announced, CLI_TEXT_MAX);
 	arena_init(&h->arena);
 }
@@ -61,9 +66,9 @@ bool ahead_take(struct ahead *h, const struct cli_request *r, struct arena *a,
 	for (uint32_t i = 0; i < h->sent.answered; i++) {
 		const struct http_follower *one = &h->sent.items[i];
 
-		if (!one->status || !h->paths.items[i] || strcmp(h->paths.items[i], r->path) != 0)
+		if (!one->status || !h->reads[i].uses || strcmp(h->reads[i].path, r->path) != 0)
 			continue;
-		h->paths.items[i] = NULL;
+		h->reads[i].uses--;
 		answer->status = one->status;
 		answer->body = arena_copy(a, one->body);
 		return true;
@@ -101,9 +106,18 @@ static void add_follower(struct ahead *h, const char *path, int is_confirmed)
 	if (is_confirmed)
 		target = arena_printf(&h->arena, "%s%cconfirmed", path,
 				      strchr(path, '?') ? '&' : '?');
-	h->paths = strings_with(&h->arena, &h->paths, path);
+	h->reads = arena_grow(&h->arena, h->reads, all->count, sizeof(*h->reads));
+	h->reads[all->count] = (struct ahead_read){ path, 1 };
 	all->items = arena_grow(&h->arena, all->items, all->count, sizeof(*all->items));
 	all->items[all->count++] = (struct http_follower){ .target = slice_of(target) };
+}
+
+static struct ahead_read *find_sent_read(const struct ahead *h, const char *path)
+{
+	for (uint32_t i = 0; i < h->sent.count; i++)
+		if (strcmp(h->reads[i].path, path) == 0)
+			return &h->reads[i];
+	return nullptr;
 }
 
 static bool is_company_full(const struct ahead *h, bool is_parallel, size_t bytes)
@@ -121,12 +135,17 @@ struct ahead_company ahead_depart(struct ahead *h, const char *path)
 	h->has_read &= h->sent.count && h->sent.answered == h->sent.count;
 	h->has_read |= is_read_of_state(path);
 	arena_reset(&h->arena);
-	h->paths = (struct strings){ NULL, 0 };
+	h->reads = nullptr;
 	h->sent = (struct http_followers){ .arena = &h->arena };
 	for (size_t bytes = 0; rest.len && is_read_of_node(rest.data) == is_parallel &&
 			       !is_company_full(h, is_parallel, bytes);) {
 		const char *next = arena_str(&h->arena, slice_cut(&rest, '\0'));
+		struct ahead_read *same = find_sent_read(h, next);
 
+		if (same) {
+			same->uses++;
+			continue;
+		}
 		add_follower(h, next, h->has_read && is_read_of_state(next));
 		h->has_read |= is_read_of_state(next);
 		bytes += strlen(next) + REQUEST_BYTES;

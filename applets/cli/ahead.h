@@ -29,14 +29,15 @@ struct ahead {
 	struct buf announced; /* private, as all fields: paths, each ended by a NUL */
 	int has_read; /* a request in `sent`, or an earlier one, confirms the manager's state */
 	struct arena arena; /* owns all below */
-	struct strings paths; /* that were sent; NULL once the answer is taken */
+	struct ahead_read *reads; /* one for each of `sent` */
 	struct http_followers sent; /* read: their requests, and the answers */
 };
 
 void ahead_init(struct ahead *h);
 /* Drops all announcements and answers, and frees their memory. h may be NULL, and stays usable. */
 void ahead_forget(struct ahead *h);
-/* Announces that the command will soon send GET path. Each call is good for one request. */
+/* Announces that the command will soon send GET path. Each call is good for one request,
+ * but a path travels only once in a round trip, at the place of its first announcement. */
 void ahead_announce(struct cli *cli, const char *path);
 /* Call it for each request. Returns true, and a copy of the answer in a, if that has come already.
  * h may be NULL. */

@@ -6,6 +6,7 @@
 #include "applets/cli/advice.h"
 #include "applets/cli/cli.h"
 #include "base/timefmt.h"
+#include "codec/json_list.h"
 #include "http/url.h"
 #include "http/write.h"
 
@@ -284,13 +285,20 @@ int cli_call(struct cli *cli, const struct cli_request *r, struct arena *a,
 {
 	const char *text;
 	enum refusal refusal;
+
+	answer->status = 0;
 	int err = cli->no_leader ? exchange_old(cli, r, a, answer, msg) :
 		cli->exchange(cli, r, a, answer, msg);
 
-	cli->is_cut_off = err < 0;
+	const bool is_too_large = err == ERR_LIMIT && answer->status;
+
+	cli->is_cut_off = err < 0 && !is_too_large;
 	/* With ssh, ERR_NOT_FOUND is about that program. */
 	answer->is_outside = err == ERR_UNAVAILABLE ||
 		(err == ERR_NOT_FOUND && !slice_has_prefix(slice_of(cli->host), "ssh://"));
+	if (is_too_large)
+		return errmsg_set(msg, err, "the answer to %.*s is too large for this command: "
+			"narrow it by a name or a filter", (int)strcspn(r->path, "?"), r->path);
 	if (err < 0)
 		return explain_unreachable(cli, err, msg);
 	if (answer->status / 100 == 2)
@@ -318,14 +326,14 @@ int cli_get(struct cli *cli, struct arena *a, const char *path, const struct jso
 
 	if (err < 0)
 		return err;
-	err = json_parse(a, answer.body, root, msg);
+	err = json_list_parse(a, answer.body, root, msg);
 	return err < 0 ? errmsg_prefix(msg, ERR_IO, "the API's answer") : 0;
 }
 
 int cli_parse_shown(struct arena *a, struct slice body, const struct json **root,
 		    struct errmsg *msg)
 {
-	return json_parse(a, json_shown(a, body, 0), root, msg);
+	return json_list_parse(a, json_shown(a, body, 0), root, msg);
 }
 
 int cli_call_shown(struct cli *cli, const struct cli_request *r, struct arena *a,

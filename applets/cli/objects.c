@@ -106,20 +106,35 @@ int objects_list_exact(struct cli *cli, struct arena *a, const char *path,
 	return err < 0 ? err : objects_check(out, NULL, msg);
 }
 
-int objects_check(const struct objects *all, const void *item, struct errmsg *msg)
-{
-	for (uint32_t i = 0; i < all->count; i++)
-		if (all->sources[i].unread && (!item || item == item_at(all, i)))
-			return errmsg_set(msg, ERR_INVALID, "%s", all->sources[i].unread);
-	return 0;
-}
-
-const struct json *objects_json(const struct objects *all, const void *item)
+static const struct object_source *source_of_item(const struct objects *all, const void *item)
 {
 	const size_t i = (size_t)((const char *)item - (const char *)all->items) / all->table->size;
 
 	assert(i < all->count);
-	return all->sources[i].json;
+	return &all->sources[i];
+}
+
+int objects_check(const struct objects *all, const void *item, struct errmsg *msg)
+{
+	const char *unread = item ? source_of_item(all, item)->unread : NULL;
+
+	for (uint32_t i = 0; i < all->count && !item && !unread; i++)
+		unread = all->sources[i].unread;
+	return unread ? errmsg_set(msg, ERR_INVALID, "%s", unread) : 0;
+}
+
+const struct json *objects_json(const struct objects *all, const void *item)
+{
+	return source_of_item(all, item)->json;
+}
+
+void objects_add(struct arena *a, struct objects *to, const struct objects *from, const void *item)
+{
+	to->table = from->table;
+	to->items = arena_grow(a, to->items, to->count, to->table->size);
+	to->sources = arena_grow(a, to->sources, to->count, sizeof(*to->sources));
+	memcpy(item_at(to, to->count), item, to->table->size);
+	to->sources[to->count++] = *source_of_item(from, item);
 }
 
 const void *objects_find(const struct objects *all, const char *id)

@@ -51,6 +51,8 @@ struct objects objects_of(struct arena *a, const struct table *table, const stru
 int objects_check(const struct objects *all, const void *item, struct errmsg *msg);
 /* Returns an item's JSON, for the members that the API computes and no table has. */
 const struct json *objects_json(const struct objects *all, const void *item);
+/* Adds a shallow copy of an item of `from` to a list in a, which has begun zeroed. */
+void objects_add(struct arena *a, struct objects *to, const struct objects *from, const void *item);
 /* Both return an item, or NULL, also for a key that is NULL. A node's name is its host's. */
 const void *objects_find(const struct objects *all, const char *id);
 const void *objects_find_named(const struct objects *all, const char *name);

@@ -8,12 +8,14 @@
 #include "applets/cli/global_nodes.h"
 #include "applets/cli/last_words.h"
 #include "applets/cli/progress.h"
+#include "applets/cli/stack_look.h"
 #include "applets/cli/wording.h"
 #include "base/timefmt.h"
 
 enum {
 	BOARD_TICK_MS = 100,
 	BOARD_REASON_MS = 10000,	/* then a wait's reason gets a line that stays */
+	SINGLE_LOOKS_MAX = 8,		/* so few services cost less than their whole stack */
 };
 
 /* Compares errors. Ignores numbers, because ports and times differ between attempts. */
@@ -164,6 +166,7 @@ struct waits {
 	struct cli *cli;
 	const struct progress_goal *goal;
 	struct arena look;		/* emptied before each request */
+	const struct stack_look *stack;	/* the answers of this round, or NULL */
 	const struct wait *first;	/* that is still waited for, or NULL */
 	uint64_t begin_ms;
 	struct wait *all;
@@ -177,19 +180,27 @@ struct waits {
 	unsigned lines;			/* of the terminal, that are drawn again after a change */
 };
 
+static int read_one_service(struct waits *w, const struct wait *s, const char *tasks_path,
+			    struct progress_look *look, struct errmsg *msg)
+{
+	if (w->stack && tasks_path == s->tasks_path)
+		return stack_look_find(w->stack, s->service, &look->service, &look->tasks, msg);
+	const int err = objects_get_exact(w->cli, &w->look, s->service_path, &service_table,
+					  &look->service, msg);
+
+	return err < 0 ? err :
+		objects_list_exact(w->cli, &w->look, tasks_path, &task_table, &look->tasks, msg);
+}
+
 static int read_progress(struct waits *w, struct wait *s, const char *tasks_path,
 			 struct progress *now, struct errmsg *msg)
 {
 	struct progress_look look = { 0 };
 	struct global_nodes nodes;
-	int err;
 
 	arena_reset(&w->look);
-	err = objects_get_exact(w->cli, &w->look, s->service_path, &service_table, &look.service,
-				msg);
-	if (err == 0)
-		err = objects_list_exact(w->cli, &w->look, tasks_path, &task_table, &look.tasks,
-					 msg);
+	int err = read_one_service(w, s, tasks_path, &look, msg);
+
 	if (err < 0)
 		return err;
 	s->is_global = look.service.spec.mode.global || look.service.spec.mode.global_job;
@@ -610,24 +621,39 @@ static int poll_service(struct waits *w, struct wait *s, struct errmsg *msg)
 	return 0;
 }
 
-static int poll_services(void *context, struct arena *unused, struct errmsg *msg)
+/* Announces the reads of a round. Returns true if it is about the whole stack. */
+static bool announce_round(const struct waits *w, struct arena *a)
+{
+	uint32_t open = 0;
+
+	for (const struct wait *s = w->all; s < w->all + w->count; s++)
+		open += !s->is_over;
+	const bool is_whole =
+		w->goal->stack && open > 1 && (open == w->count || open > SINGLE_LOOKS_MAX);
+
+	if (is_whole)
+		stack_look_announce(w->cli, a, w->goal->stack);
+	for (const struct wait *s = w->all; s < w->all + w->count; s++) {
+		if (!s->is_over && !is_whole) {
+			ahead_announce(w->cli, s->service_path);
+			ahead_announce(w->cli, s->tasks_path);
+		}
+		if (!s->is_over && s->is_global) {
+			ahead_announce(w->cli, "/nodes");
+			ahead_announce(w->cli, s->all_tasks_path);
+		}
+	}
+	return is_whole;
+}
+
+static int poll_services(void *context, struct arena *a, struct errmsg *msg)
 {
 	struct waits *w = context;
 	const uint64_t timeout_ms = w->goal->timeout_ms;
 	struct wait *first = NULL;
 	int err = 0;
 
-	(void)unused;	/* the answers about all services would be too much for one arena */
-	for (const struct wait *s = w->all; s < w->all + w->count; s++) {
-		if (s->is_over)
-			continue;
-		ahead_announce(w->cli, s->service_path);
-		ahead_announce(w->cli, s->tasks_path);
-		if (!s->is_global)
-			continue;
-		ahead_announce(w->cli, "/nodes");
-		ahead_announce(w->cli, s->all_tasks_path);
-	}
+	w->stack = announce_round(w, a) ? stack_look_read(w->cli, a, w->goal->stack) : NULL;
 	for (struct wait *s = w->all; s < w->all + w->count; s++) {
 		if (!s->is_over && err == 0)
 			err = poll_service(w, s, msg);

@@ -82,6 +82,7 @@ struct progress_goal {
 	int is_judged;		/* the managers undo a failure: allows as many starts as they do */
 	int ends_at_failure;	/* does not wait for the others, nor through a long restart delay */
 	const char *retry;	/* the command that starts failed services again; NULL: an update */
+	const char *stack;	/* that has all the services, which have their names; or NULL */
 	const char *project;	/* that a command of Compose waits for, or NULL */
 	int has_board;		/* a terminal's lines have Compose's words, and stay together */
 	int is_eager;		/* looks more often during the first seconds */

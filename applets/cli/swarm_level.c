@@ -1,6 +1,7 @@
 /* Implements swarm_level.h. */
 #include "applets/cli/swarm_level.h"
 #include "applets/cli/ahead.h"
+#include "applets/cli/objects.h"
 #include "applets/cli/words.h"
 #include "model/level.h"
 #include "model/node.h"
@@ -109,4 +110,12 @@ int swarm_level_exchange(struct swarm_level *known, struct cli *cli, const struc
 	if (!is_open && is_too_old(known))
 		return refuse_request(known, a, answer);
 	return is_sent ? 0 : known->exchange(cli, r, a, answer, msg);
+}
+
+uint64_t swarm_level_read(struct cli *cli)
+{
+	struct cluster swarm;
+
+	(void)objects_get(cli, cli->arena, SWARM_LEVEL_PATH, &cluster_table, &swarm, nullptr);
+	return swarm.level; /* 0 after an error */
 }

@@ -1,6 +1,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "applets/cli/ahead.h"
 #include "applets/cli/task_table.h"
 #include "applets/cli/objects.h"
 #include "base/ascii.h"
@@ -293,6 +294,31 @@ static void task_table_write(struct arena *a, const struct tasklist *list,
 		note_waiting_tasks(lines, n, notes);
 }
 
+/* Returns the path that lists the services of these tasks. The manager compares each service with
+ * each id, so for many ids it lists all. */
+static const char *path_of_tasks_services(struct arena *a, const struct objects *tasks)
+{
+	enum { IDS_MAX = 64 };
+	struct strings filters = {};
+	struct buf out;
+
+	OBJECTS_EACH(task, t, tasks) {
+		const char *filter = arena_printf(a, "id=%s", t->service_id ? t->service_id : "");
+
+		if (!strings_have(&filters, filter))
+			filters = strings_with(a, &filters, filter);
+		if (filters.count > IDS_MAX)
+			return "/services";
+	}
+	buf_init(&out, CLI_TEXT_MAX);
+	buf_add_str(&out, "/services");
+	(void)cli_filters(&out, &filters, NULL, NULL);	/* each has a key */
+	const char *path = arena_str(a, buf_slice(&out));
+
+	buf_done(&out);
+	return path;
+}
+
 int task_table_print(struct cli *cli, const char *path, const struct rows_options *o,
 		     const char *empty)
 {
@@ -307,7 +333,9 @@ int task_table_print(struct cli *cli, const char *path, const struct rows_option
 		return cli_usage(cli, "%s", msg.text);
 	err = objects_list_exact(cli, a, path, &task_table, &list.tasks, &msg);
 	if (err == 0 && o->no_resolve <= 0 && form != ROWS_QUIET && list.tasks.count) {
-		err = objects_list(cli, a, "/services", &service_table, &list.services, &msg);
+		ahead_announce(cli, "/nodes");
+		err = objects_list(cli, a, path_of_tasks_services(a, &list.tasks), &service_table,
+				   &list.services, &msg);
 		if (err == 0)
 			err = objects_list(cli, a, "/nodes", &node_table, &list.nodes, &msg);
 	}

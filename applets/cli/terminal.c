@@ -29,6 +29,7 @@
 #include "model/level.h"
 
 enum { SILENT_S = 3 };		/* without an answer, before the command says that it waits */
+enum { ANSWER_BYTES_MAX = 1 << 30 };	/* 10,000 tasks of 100 KB */
 
 static volatile sig_atomic_t interrupted;
 static const struct applet *suggestions;
@@ -162,7 +163,7 @@ static int exchange_request(struct cli *cli, const struct cli_request *r, struct
 		.timeout_ms = r->piece ? 0 : r->timeout_ms ? r->timeout_ms : CLI_TIMEOUT_MS,
 		.piece = r->piece, .upload = r->upload, .idle_ms = r->idle_ms,
 		.context = r->context,
-		.body = &body, .headers = r->headers,
+		.body = &body, .body_max = ANSWER_BYTES_MAX, .headers = r->headers,
 	};
 	int err;
 
@@ -176,12 +177,14 @@ static int exchange_request(struct cli *cli, const struct cli_request *r, struct
 	x.is_parallel = company.is_parallel;
 	if (x.followers)
 		x.followers->headers = slice_of(header_of_level(a));
-	buf_init(&body, CLIENT_BODY_MAX);
+	buf_init(&body, ANSWER_BYTES_MAX);
 	expect_answer(cli, r->piece ? 0 : SILENT_S);
 	err = send_api_request(cli->world, &x, msg);
 	expect_answer(cli, 0);
 	if (err < 0)
 		name_users_address(cli, msg);
+	if (err == ERR_LIMIT)
+		answer->status = x.status;
 	if (err == 0) {
 		answer->status = r->hijacks && x.status == 101 ? 200 : x.status;
 		answer->body = arena_copy(a, buf_slice(&body));
@@ -247,7 +250,8 @@ static void catch_interrupts(void)
 
 static int wait_ms(struct cli *cli, uint64_t ms)
 {
-	ahead_forget(cli->ahead);
+	if (ms)
+		ahead_forget(cli->ahead);
 	catch_interrupts();
 	if (!interrupted)
 		poll(NULL, 0, (int)ms);

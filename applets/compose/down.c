@@ -8,6 +8,7 @@
 #include "applets/compose/removal/removal.h"
 #include "applets/compose/wishes.h"
 #include "applets/routes/labelled.h"
+#include "applets/stack/reading.h"
 #include "applets/volume/change.h"
 #include "applets/volume/volume.h"
 #include "base/ascii.h"
@@ -69,7 +70,8 @@ static void add_resting_volumes(const struct project *p, const struct strings *k
 	struct errmsg ignored = { "" };
 	const struct json *all = NULL;
 
-	if (!services || cli_get(p->cli, a, "/swarm/volumes", &all, &ignored) < 0)
+	if (!services ||
+	    cli_get(p->cli, a, reading_of_volumes(a, p->name, names), &all, &ignored) < 0)
 		return;
 	for (const struct yaml *s = services->first; s; s = s->next) {
 		const char *key = arena_str(a, s->key);
@@ -114,7 +116,9 @@ static int delete_own_volumes(const struct ownership *owner, const struct string
 
 	if (!names->count)
 		return 0;
-	if (cli_get(cli, cli->arena, "/swarm/volumes", &all, &msg) < 0)
+	const char *path = reading_of_volumes(cli->arena, p->name, names);
+
+	if (cli_get(cli, cli->arena, path, &all, &msg) < 0)
 		return cli_failed(cli, &msg);
 	for (const struct json *e = json_first(all); e; e = json_next(e)) {
 		const char *name = json_text(cli->arena, e, "Name"), *spared = NULL;

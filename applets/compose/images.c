@@ -234,8 +234,35 @@ struct engines {
 	struct strings
 		built; /* names that are not pulled, because a service's build supplies them */
 	struct provenance provenance;
+	/* By an image's name, since the last pull or build: */
+	struct map inspections; /* the engine's answer */
+	struct map surveys; /* the entries of the other managers' engines */
+	struct strings whole; /* no unsynced pull has brought these */
 	enum image_origin origin; /* of the present member's image, as far as it is known */
 };
+
+/* Call it after a pull or a build. */
+static void forget_known_images(struct engines *all)
+{
+	map_done(&all->inspections);
+	map_done(&all->surveys);
+	all->inspections = all->surveys = (struct map){};
+	all->whole = (struct strings){};
+}
+
+/* As images_inspect. */
+static int inspect_image_once(struct project *p, struct member *m, struct engines *all,
+			      struct errmsg *msg)
+{
+	const char *name = m->container->image;
+
+	m->image = map_get(&all->inspections, slice_of(name));
+	const int err = m->image ? 0 : images_inspect(p, m, msg);
+
+	if (m->image && m->container->image == name)
+		map_set(&all->inspections, slice_of(name), (void *)m->image);
+	return err;
+}
 
 static const char *stored_label_of(const struct member *m, const char *key)
 {
@@ -442,12 +469,11 @@ static int has_engine_changed(struct project *p, const struct member *m, const s
 	       strcmp(json_text(a, m->image, "Created"), json_text(a, running, "Created")) >= 0;
 }
 
-/* Returns a new value for IMAGE_ENGINES_LABEL. It lacks a manager that does not answer. */
-static const char *survey_engines(struct project *p, const struct member *m, const char *name,
-				  struct engines *all)
+/* Returns the other managers' entries. It lacks a manager that does not answer. */
+static const char *ask_other_engines(struct project *p, const char *name, struct engines *all)
 {
 	struct arena *a = p->cli->arena;
-	const char *record = entry_of_engine(a, all->self, m->image);
+	const char *record = "";
 
 	OBJECTS_EACH(node, n, &all->nodes) {
 		const char *id = n->meta.id;
@@ -470,7 +496,20 @@ static const char *survey_engines(struct project *p, const struct member *m, con
 		else
 			all->silent = strings_with(a, &all->silent, id);
 	}
-	return arena_printf(a, "%s%s", record,
+	return record;
+}
+
+/* Returns a new value for IMAGE_ENGINES_LABEL. */
+static const char *survey_engines(struct project *p, const struct member *m, const char *name,
+				  struct engines *all)
+{
+	struct arena *a = p->cli->arena;
+	const char *others = map_get(&all->surveys, slice_of(name));
+
+	if (!others)
+		others = ask_other_engines(p, name, all);
+	map_set(&all->surveys, slice_of(name), (void *)others);
+	return arena_printf(a, "%s%s%s", entry_of_engine(a, all->self, m->image), others,
 			    all->origin == IMAGE_FIXED ? IMAGE_ENGINES_BUILT : "");
 }
 
@@ -523,12 +562,18 @@ static int is_open_version_lost(struct project *p, const struct member *m,
 }
 
 /* Returns 1 if the engine lacks the member's image, or has it from a pull that was not synced. */
-static int is_image_lacking(struct project *p, const struct member *m)
+static int is_image_lacking(struct project *p, const struct member *m, struct engines *all)
 {
 	const char *name = m->container->image;
 
-	return !m->image || (json_count(json_get(m->image, "RepoDigests")) &&
-			     strcmp(ask_for_flush(p->cli, IMAGE_FLUSH_LOOK, name), name) == 0);
+	if (!m->image)
+		return 1;
+	if (!json_count(json_get(m->image, "RepoDigests")) || strings_have(&all->whole, name))
+		return 0;
+	if (strcmp(ask_for_flush(p->cli, IMAGE_FLUSH_LOOK, name), name) == 0)
+		return 1;
+	all->whole = strings_with(p->cli->arena, &all->whole, name);
+	return 0;
 }
 
 /* Returns 1 if the period of the member's pull_policy has not passed since the engine has named its
@@ -552,7 +597,7 @@ static int prepare_member_image(struct project *p, struct member *m, const struc
 	int builds = can_build && (o->builds > 0 || policy == PULL_BUILD ||
 				   m->details->build->state == BUILD_DONE);
 	const struct task_spec *had = stored_with_same_image(m);
-	int err = builds ? 0 : images_inspect(p, m, msg);
+	int err = builds ? 0 : inspect_image_once(p, m, all, msg);
 
 	if (err < 0)
 		return err;
@@ -570,9 +615,10 @@ static int prepare_member_image(struct project *p, struct member *m, const struc
 	}
 	if (!builds && m->details->has_own_image &&
 	    !strings_have(&all->built, m->container->image) &&
-	    (policy == PULL_ALWAYS || (policy == PULL_MISSING && is_image_lacking(p, m)))) {
+	    (policy == PULL_ALWAYS || (policy == PULL_MISSING && is_image_lacking(p, m, all)))) {
 		err = (can_build ? pull_before_build : images_pull)(p, m, o->quiet_pull > 0, msg);
 		all->origin = err == 0 ? IMAGE_PULLED : IMAGE_UNSURE;
+		forget_known_images(all);
 	}
 	if (err < 0 && !can_build)
 		return leave_to_nodes(p, m, msg);
@@ -580,6 +626,8 @@ static int prepare_member_image(struct project *p, struct member *m, const struc
 	if (builds || err < 0)
 		all->built = strings_with(p->cli->arena, &all->built, m->container->image);
 	err = builds ? build_member(p, m, &o->build, msg) : 0;
+	if (builds)
+		forget_known_images(all);
 	if (err == 0 && builds)
 		err = images_inspect(p, m, msg);
 	if (!m->image && p->is_dry)
@@ -596,27 +644,40 @@ static int prepare_member_image(struct project *p, struct member *m, const struc
 	return err;
 }
 
-static void announce_images(const struct project *p)
+/* The engine's version tells which builder to use, and how to ask a registry. */
+static bool may_need_version(const struct project *p, const struct up_options *o)
 {
 	for (const struct member *m = p->members; m < p->members + p->count; m++)
-		if (m->is_chosen)
-			ahead_announce(p->cli, path_of_image(p->cli->arena, m->container->image));
+		if (m->is_chosen && stored_with_same_image(m) &&
+		    is_origin_open(p->cli->arena, m, m->stored->spec.task_template.container_spec))
+			return true;
+	return o->builds > 0;
 }
 
-int images_prepare(struct project *p, const struct up_options *o, struct errmsg *msg)
+static void announce_images(const struct project *p)
 {
-	struct engines all = { .provenance.cli = p->cli };
-	const struct stack deployed = project_chosen_stack(p);
+	struct map seen = {};
 
-	ahead_announce(p->cli, "/nodes");
-	if (o->builds > 0)
-		ahead_announce(p->cli, "/version"); /* for the choice of a builder */
+	for (const struct member *m = p->members; m < p->members + p->count; m++) {
+		if (!m->is_chosen || map_find(&seen, slice_of(m->container->image)))
+			continue;
+		map_set(&seen, slice_of(m->container->image), NULL);
+		ahead_announce(p->cli, path_of_image(p->cli->arena, m->container->image));
+	}
+	map_done(&seen);
+}
+
+int images_prepare(struct project *p, const struct host *host, const struct up_options *o,
+		   struct errmsg *msg)
+{
+	struct engines all = { host->node_id, host->nodes, .provenance.cli = p->cli };
+	const struct stack deployed = project_chosen_stack(p);
+	int err = 0;
+
+	if (may_need_version(p, o))
+		ahead_announce(p->cli, "/version");
 	announce_images(p);
 	reading_announce(p->cli, &(struct stack_reading){ p->name, .wanted = &deployed });
-	int err = cli_self(p->cli, &all.self, msg);
-
-	if (err == 0)
-		err = objects_list(p->cli, p->cli->arena, "/nodes", &node_table, &all.nodes, msg);
 	/* Builds come first: another service may use their image. */
 	for (int has_build = 1; has_build >= 0; has_build--) {
 		for (struct member *m = p->members; m < p->members + p->count && err == 0; m++) {
@@ -629,5 +690,6 @@ int images_prepare(struct project *p, const struct up_options *o, struct errmsg 
 				record_engines(p, m, name, &all);
 		}
 	}
+	forget_known_images(&all);
 	return err;
 }

@@ -67,7 +67,7 @@ struct project {
 	const char *new_network; /* after rewire_networks: a replaced network's name, or NULL */
 	struct service *services; /* the stack's, in the swarm */
 	uint32_t service_count;
-	const struct json *volumes; /* after record_read: the swarm's */
+	const struct json *volumes; /* after project_read_volumes */
 	struct strings new_needs; /* after homes_label: the services that begin to need a host */
 	struct list one_offs; /* struct service: those of `run`, which `services` lacks */
 };
@@ -114,6 +114,8 @@ int project_read_swarm(struct project *p, struct errmsg *msg);
 int project_read_for_up(struct project *p, struct errmsg *msg);
 /* The same for p->state as it is. */
 int project_take_state(struct project *p, struct errmsg *msg);
+/* Reads p->volumes: all that may concern the project, with those of its members or these names. */
+int project_read_volumes(struct project *p, const struct strings *names, struct errmsg *msg);
 /* Announces what `up` reads after its tasks run: the history, and the state for its prune. */
 void project_announce_review(const struct project *p, uint64_t revision);
 /* Returns 1 if the member's stored service has come from a checkout at this path. */
@@ -182,6 +184,7 @@ const char *project_task_name(struct arena *a, const char *key, const struct tas
 /* The manager that answers. */
 struct host {
 	const char *node_id, *name, *time;
+	struct objects nodes; /* all of the swarm */
 	int is_here; /* the command runs on it */
 	int is_alone; /* the swarm has no other node */
 	int64_t grown_ns; /* otherwise, when its second node joined */
@@ -210,7 +213,8 @@ struct up_options {
 };
 
 /* Builds or pulls the chosen members' images as necessary, and puts the versions in the specs. */
-int images_prepare(struct project *p, const struct up_options *o, struct errmsg *msg);
+int images_prepare(struct project *p, const struct host *host, const struct up_options *o,
+		   struct errmsg *msg);
 /* Lets the manager sync its images, and the checkout if that is on its host. */
 void images_flush(struct project *p, const struct host *host);
 /* Sets m->image; to NULL if the manager's engine lacks it. */

@@ -21,13 +21,30 @@ int project_read_swarm(struct project *p, struct errmsg *msg)
 	return read_with_namesakes(p, (struct strings){ NULL, 0 }, msg);
 }
 
+static const char *path_of_volumes(const struct project *p, struct strings names)
+{
+	struct arena *a = p->cli->arena;
+
+	for (const struct member *m = p->members; m < p->members + p->count; m++)
+		OBJECTS_EACH(mount, v, &m->container->mounts)
+			if (slice_is(slice_of(v->type), "volume") && v->source &&
+			    !strings_have(&names, v->source))
+				names = strings_with(a, &names, v->source);
+	return reading_of_volumes(a, p->name, &names);
+}
+
+int project_read_volumes(struct project *p, const struct strings *names, struct errmsg *msg)
+{
+	return cli_get(p->cli, p->cli->arena, path_of_volumes(p, *names), &p->volumes, msg);
+}
+
 int project_read_for_up(struct project *p, struct errmsg *msg)
 {
-	static const char *const paths[] = { "/info", "/nodes", "/swarm/volumes" };
 	struct strings keys = { NULL, 0 };
 
-	for (size_t i = 0; i < sizeof(paths) / sizeof(*paths); i++)
-		ahead_announce(p->cli, paths[i]);
+	ahead_announce(p->cli, "/info");
+	ahead_announce(p->cli, "/nodes");
+	ahead_announce(p->cli, path_of_volumes(p, p->stack.volumes));
 	ahead_announce(p->cli, cli_path(p->cli->arena, "/swarm/projects/%s", p->name));
 	project_announce_tasks(p, TASKS_SERVING);
 	keys.items = (const char **)arena_array(p->cli->arena, p->count + 1, sizeof(*keys.items));

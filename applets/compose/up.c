@@ -115,14 +115,14 @@ static int find_manager_host(struct up *u)
 	struct cli *cli = u->project.cli;
 	struct slice address = slice_of(cli->host);
 	const struct json *info;
-	struct objects nodes;
+	struct objects *nodes = &u->host.nodes;
 	struct buf name;
 
 	if (cli_get(cli, cli->arena, "/info", &info, &u->msg) < 0 ||
-	    objects_list(cli, cli->arena, "/nodes", &node_table, &nodes, &u->msg) < 0)
+	    objects_list(cli, cli->arena, "/nodes", &node_table, nodes, &u->msg) < 0)
 		return ERR_IO;
-	u->host.is_alone = nodes.count == 1;
-	u->host.grown_ns = find_second_join(&nodes);
+	u->host.is_alone = nodes->count == 1;
+	u->host.grown_ns = find_second_join(nodes);
 	u->host.node_id = json_text(cli->arena, json_get(info, "Swarm"), "NodeID");
 	u->host.name = json_text(cli->arena, info, "Name");
 	u->host.time = json_text(cli->arena, info, "SystemTime");
@@ -401,10 +401,10 @@ int up_check(struct up *u, const struct strings *keys)
 			labels_with(a, &networks[i].labels, PROJECT_HASH_LABEL,
 				    versions_hash(a, &network_spec_table, &networks[i]));
 	if (project_choose(p, keys, u->o.no_deps <= 0, &u->msg) < 0 ||
-	    project_check(p, 1, &u->msg) < 0 || apply_up_scales(u) < 0 ||
-	    project_read_for_up(p, &u->msg) < 0 || find_manager_host(u) < 0 ||
-	    groups_find_outside(p, &u->msg) < 0 || choose_restarts(u, keys) < 0 ||
-	    choose_stopped_members(u) < 0)
+	    project_check(p, 1, &u->msg) < 0 || send_check_size(&p->stack, &u->msg) < 0 ||
+	    apply_up_scales(u) < 0 || project_read_for_up(p, &u->msg) < 0 ||
+	    find_manager_host(u) < 0 || groups_find_outside(p, &u->msg) < 0 ||
+	    choose_restarts(u, keys) < 0 || choose_stopped_members(u) < 0)
 		return ERR_INVALID;
 	u->record = (struct record){ p, &u->host, &u->o, .is_one_off = u->one_off != NULL };
 	if (fetched_check(p, &u->msg) < 0 || record_read(&u->record, &u->msg) < 0)
@@ -419,7 +419,7 @@ int up_check(struct up *u, const struct strings *keys)
 	/* The advice to stop Docker's Compose comes last: by then all else is in order. */
 	if (externals_check(p->cli, &stack, &u->msg) < 0 ||
 	    plan_deploy(a, &stack, 0, &p->state, &plan, &u->msg) < 0 ||
-	    takeover_find(p, &u->host, &u->containers, &u->msg) < 0)
+	    takeover_find(p, &u->host, &u->containers, &u->composes_networks, &u->msg) < 0)
 		return ERR_INVALID;
 	u->changed_networks = plan.old_networks;
 	p->stack.joined = plan_joined_networks(a, p->name, &p->state);
@@ -448,7 +448,7 @@ static int prepare_project(struct up *u)
 
 	if (rewire_check(p, &u->changed_networks, replaces_networks(u), &u->msg) < 0)
 		return ERR_INVALID;
-	int err = images_prepare(p, &u->o, &u->msg);
+	int err = images_prepare(p, &u->host, &u->o, &u->msg);
 
 	if (err < 0)
 		return err;
@@ -479,7 +479,7 @@ static int prepare_project(struct up *u)
 			return errmsg_prefix(&u->msg, err, "create the folder of a bind yourself");
 	}
 	u->has_busy_port = u->o.no_start <= 0 && rewire_has_busy_port(p, &u->host);
-	return takeover_remove_networks(p, &u->msg);
+	return takeover_remove_networks(p, &u->composes_networks, &u->msg);
 }
 
 int up_preview(struct up *u, const struct strings *keys)
@@ -584,6 +584,7 @@ static int choose_starts(struct up *u)
 
 	if (u->before.count)
 		project_announce_tasks(p, TASKS_NEWEST);
+	up_announce_wait(u);
 	int err = project_read_swarm(p, &u->msg);
 
 	u->starts = (struct wishes){ .project = p, .kind = WISH_START, .is_silent = !p->is_dry };
@@ -664,7 +665,7 @@ int up_deploy(struct up *u)
 	struct stack_deploy how = { .prunes = project_removes_orphans(p, u->o.remove_orphans),
 				    .rolls_back = u->o.rolls_back > 0,
 				    .routes = u->routes,
-				    .folder = p->folder,
+				    .checkout = u->record.checkout,
 				    .message = u->o.message,
 				    .login = u->o.with_logins < 0 ? NULL : images_login };
 	struct stack stack;

@@ -20,6 +20,7 @@ struct up {
 	struct record record;
 	enum up_stage stage;
 	const struct json *containers; /* of Docker's Compose */
+	struct labels composes_networks; /* likewise: name -> id */
 	struct strings folders; /* to create */
 	struct strings changed_networks;
 	struct strings proving; /* services whose start is no success yet */
@@ -40,6 +41,8 @@ int up_check(struct up *u, const struct strings *keys);
 int up_preview(struct up *u, const struct strings *keys);
 /* The next three print their errors, and return an exit status. */
 int up_deploy(struct up *u);
+/* If the deploy has changed nothing, announces all reads of up_wait and of the rest of `up`. */
+void up_announce_wait(const struct up *u);
 /* Starts what rests, and waits for the services. */
 int up_wait(struct up *u);
 /* In place of that, shows the logs until the named services end, or stops them after Ctrl-C. */

@@ -1,4 +1,6 @@
 /* The end of `compose up`: waits for the services, and says what became of each container. */
+#include "applets/cli/stack_look.h"
+#include "applets/compose/record/homes.h"
 #include "applets/compose/steps/one_host.h"
 #include "applets/compose/steps/steps.h"
 #include "applets/compose/up.h"
@@ -150,6 +152,7 @@ struct progress_goal up_goal(const struct project *p, const struct option_number
 		.ends_at_failure = 1,
 		.awaits_ports = 1,
 		.retry = "up",
+		.stack = p->name,
 		.project = p->name,
 		.is_eager = 1,
 		.timeout_ms = timeout->value < INT32_MAX ? (uint64_t)timeout->value * 1000 : 0,
@@ -219,6 +222,29 @@ static int was_running_well(const struct up *u, const struct member *m)
 	return !wishes_all_rest(m->stored, &u->before);
 }
 
+static void announce_conclusion(const struct up *u)
+{
+	project_announce_tasks(&u->project, TASKS_ALL);
+	project_announce_review(&u->project, u->revision);
+	rewire_announce_ports(&u->project);
+	homes_announce(&u->project, &u->host);
+}
+
+/* The tasks for the conclusion come last, so that they are as new as those of the progress. */
+void up_announce_wait(const struct up *u)
+{
+	const struct project *p = &u->project;
+	uint32_t chosen = 0;
+
+	for (const struct member *m = p->members; m < p->members + p->count; m++)
+		chosen += m->is_chosen || m->is_kept;
+	if (u->revision || u->one_off || p->is_dry || chosen < 2 ||
+	    (u->o.detach <= 0 && u->o.wait <= 0))
+		return;
+	stack_look_announce(p->cli, p->cli->arena, p->name);
+	announce_conclusion(u);
+}
+
 int up_wait(struct up *u)
 {
 	struct project *p = &u->project;
@@ -262,7 +288,7 @@ int up_wait(struct up *u)
 	if (p->cli->wait(p->cli, 0))
 		return 0;
 	one_host_warn_of_traefik(p, &u->host);
-	project_announce_review(p, u->revision);
+	announce_conclusion(u);
 	return conclude_members(u) < 0 ? cli_failed(p->cli, &u->msg) :
 					 rewire_check_ports(p, &u->host, u->has_busy_port);
 }

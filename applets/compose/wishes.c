@@ -1,9 +1,11 @@
 /* Implements wishes.h. */
 #include "applets/compose/wishes.h"
 #include <string.h>
+#include "applets/cli/swarm_level.h"
 #include "model/start_outcome.h"
 #include "model/older.h"
 #include "model/settings.h"
+#include "model/wishes.h"
 
 /* With these causes, a task's error says what it waits for. */
 enum {
@@ -15,7 +17,7 @@ enum { NODE_LOOK_MS = 2000 }; /* between two looks at the nodes that a wish wait
 
 struct wish_entry {
 	const struct service *service;
-	enum { ENTRY_WAITS, ENTRY_SENT, ENTRY_DONE } state;
+	enum { ENTRY_WAITS, ENTRY_DUE, ENTRY_SENT, ENTRY_DONE } state; /* DUE: within a step */
 	uint64_t moved_ms; /* when none of its tasks last waited for a node or a volume */
 	uint64_t serial; /* of its wish, which reaches the tasks a moment later */
 	int has_told_wait; /* the user knows that a task waits for its data or a node */
@@ -23,6 +25,53 @@ struct wish_entry {
 	uint32_t met; /* so many of its dependencies have come far enough */
 	struct strings running; /* ids of the tasks that a start has found running */
 };
+
+/* What one step reads: each list at most once, and all but `tasks` only if an entry needs it. */
+struct wish_look {
+	const struct project *project;
+	struct arena arena;
+	struct list tasks, newest; /* struct task */
+	struct objects services, nodes;
+	bool has_newest, has_services, has_asked_nodes, has_nodes;
+};
+
+static int read_newest_tasks(struct wish_look *look, struct errmsg *msg)
+{
+	if (look->has_newest)
+		return 0;
+	const int err =
+		project_tasks(look->project, &look->arena, TASKS_NEWEST, &look->newest, msg);
+
+	look->has_newest = err == 0;
+	return err;
+}
+
+/* Gives the service as it is now, in the look's arena. */
+static int find_present_service(struct wish_look *look, const struct service *s,
+				const struct service **now, struct errmsg *msg)
+{
+	const struct project *p = look->project;
+	const char *path = cli_path(&look->arena, "/services?near=%s", p->name);
+
+	if (!look->has_services &&
+	    objects_list(p->cli, &look->arena, path, &service_table, &look->services, msg) < 0)
+		return ERR_IO;
+	look->has_services = true;
+	*now = objects_find(&look->services, s->meta.id);
+	if (!*now)
+		return errmsg_set(msg, ERR_NOT_FOUND, "service %s not found", s->spec.name);
+	return objects_check(&look->services, *now, msg);
+}
+
+/* Returns NULL if the node was removed, or if look->has_nodes is false afterwards. */
+static const struct node *find_present_node(struct wish_look *look, const char *id)
+{
+	if (!look->has_asked_nodes)
+		look->has_nodes = objects_list(look->project->cli, &look->arena, "/nodes",
+					       &node_table, &look->nodes, NULL) == 0;
+	look->has_asked_nodes = true;
+	return objects_find(&look->nodes, id);
+}
 
 int wishes_depends_on(const struct service *s, const struct service *other)
 {
@@ -90,13 +139,6 @@ int wishes_exit_code(const struct task *t)
 	return t->status.state != TASK_COMPLETE;
 }
 
-static int read_service_again(struct cli *cli, struct arena *a, const struct service *s,
-			      struct service *now, struct errmsg *msg)
-{
-	return objects_get_exact(cli, a, cli_path(a, "/services/%s", s->meta.id), &service_table,
-				 now, msg);
-}
-
 int wishes_scale(struct cli *cli, const struct service *s, uint64_t replicas, struct errmsg *msg)
 {
 	const char *path = cli_path(cli->arena, "/services/%s", s->meta.id);
@@ -105,7 +147,7 @@ int wishes_scale(struct cli *cli, const struct service *s, uint64_t replicas, st
 	for (int i = 0; i < CLI_STALE_TRIES && err == ERR_STALE; i++) {
 		struct service now;
 
-		if (read_service_again(cli, cli->arena, s, &now, msg) < 0)
+		if (objects_get_exact(cli, cli->arena, path, &service_table, &now, msg) < 0)
 			return ERR_IO;
 		now.spec.mode.replicated = &(struct replicated_mode){ &replicas };
 		err = cli_send(cli, "POST",
@@ -224,43 +266,36 @@ static int is_unsettled(const struct wishes *w, const struct wish_entry *e,
 }
 
 /* Returns an error if the dependency's update has paused before it could replace a task. */
-static int check_preparation(const struct project *p, struct arena *a, const struct service *s,
-			     struct errmsg *msg)
+static int check_preparation(struct wish_look *look, const struct service *s, struct errmsg *msg)
 {
-	struct service now;
-	const int err = read_service_again(p->cli, a, s, &now, msg);
-	const struct update_status *update = err < 0 ? NULL : now.update_status;
+	const struct service *now = NULL;
+	const int err = find_present_service(look, s, &now, msg);
+	const struct update_status *update = err < 0 ? NULL : now->update_status;
 
 	if (!update || update->state != UPDATE_PAUSED || !slice_of(update->unprepared).len)
 		return err;
-	return errmsg_set(msg, ERR_IO, "dependency failed to start: %s: %s", project_key_of(p, s),
-			  update->unprepared);
+	return errmsg_set(msg, ERR_IO, "dependency failed to start: %s: %s",
+			  project_key_of(look->project, s), update->unprepared);
 }
 
 /* As check_dependency, but without an old task, which ends when its successor is prepared: neither
  * its success nor its failure counts. */
-static int check_newest_tasks(const struct project *p, const struct service *s, int must_complete,
+static int check_newest_tasks(struct wish_look *look, const struct service *s, int must_complete,
 			      struct errmsg *msg)
 {
-	struct list tasks;
-	struct arena a;
-
-	arena_init(&a);
-	int result = project_tasks(p, &a, TASKS_NEWEST, &tasks, msg);
+	int result = read_newest_tasks(look, msg);
 
 	if (result == 0)
-		result = check_dependency(p, s, must_complete, &tasks, msg);
-	if (result == 0)
-		result = check_preparation(p, &a, s, msg);
-	arena_done(&a);
-	return result;
+		result = check_dependency(look->project, s, must_complete, &look->newest, msg);
+	return result == 0 ? check_preparation(look, s, msg) : result;
 }
 
 /* Returns 1 if the entry's conditions hold, as far as the command is about these services. */
-static int check_conditions(const struct wishes *w, struct wish_entry *e, const struct list *tasks,
+static int check_conditions(const struct wishes *w, struct wish_entry *e, struct wish_look *look,
 			    struct errmsg *msg)
 {
 	const struct project *p = w->project;
+	const struct list *tasks = &look->tasks;
 	const struct wish_entry *all = w->entries.items;
 
 	for (; e->met < e->service->start_after.count; e->met++) {
@@ -278,7 +313,7 @@ static int check_conditions(const struct wishes *w, struct wish_entry *e, const 
 			continue;
 		if (!other && wishes_is_settled(p, s))
 			continue;
-		const int holds = m ? check_newest_tasks(p, s, how.len > 0, msg) :
+		const int holds = m ? check_newest_tasks(look, s, how.len > 0, msg) :
 				      check_dependency(p, s, how.len > 0, tasks, msg);
 
 		if (holds > 0 && !how.len && is_unsettled(w, other, tasks))
@@ -320,41 +355,124 @@ static int has_open_forerunner(const struct wishes *w, const struct wish_entry *
 	return 0;
 }
 
-static int send_entrys_wish(const struct wishes *w, struct wish_entry *e, const struct list *tasks,
-			    struct errmsg *msg)
+/* ---- sending ---- */
+
+static void make_entry_due(const struct wishes *w, struct wish_entry *e, const struct list *tasks)
 {
 	static const char *const events[] = { "Starting", "Stopping", "Restarting" };
-	const struct service *s = e->service;
 	struct cli *cli = w->project->cli;
-	const char *path = cli_path(cli->arena, "/services/%s/%s", s->meta.id, wish_names[w->kind]);
-	struct service now;
 
-	for (const struct task *t = NULL; project_next_task(tasks, s, &t);)
+	for (const struct task *t = NULL; project_next_task(tasks, e->service, &t);)
 		if (w->kind == WISH_START && !wishes_is_resting(t) && !start_outcome_is_refused(t))
-			e->running = strings_with(cli->arena, &e->running,
-						  arena_str(cli->arena, slice_of(t->meta.id)));
-	e->state = ENTRY_SENT;
+			e->running = strings_with(cli->arena, &e->running, t->meta.id);
+	e->state = ENTRY_DUE;
 	e->moved_ms = cli->now_ms(cli);
 	e->looked_ms = e->moved_ms;
 	tell_of_wish(w, e, tasks, events[w->kind]);
-	if (!wishes_apply_to(s))
-		return wishes_scale(cli, s, 0, msg);
-	if (w->timeout.given)
-		path = arena_printf(cli->arena, "%s?t=%lld", path, (long long)w->timeout.value);
-	if (w->is_temporary)
-		path = arena_printf(cli->arena, "%s%ctemporary=1", path,
-				    w->timeout.given ? '&' : '?');
-	const struct member *m = project_find(w->project, s->spec.name);
-	const int is_deployed = w->kind == WISH_START && m && m->details->is_rerun;
+}
 
-	if ((!is_deployed && cli_send(cli, "POST", path, w->renewal, msg) < 0) ||
-	    read_service_again(cli, cli->arena, s, &now, msg) < 0)
+/* Returns the end of a request's path, as "stop?t=5". */
+static const char *name_wish_with_query(const struct wishes *w)
+{
+	struct arena *a = w->project->cli->arena;
+	const char *text = wish_names[w->kind];
+
+	if (w->timeout.given)
+		text = arena_printf(a, "%s?t=%lld", text, (long long)w->timeout.value);
+	if (w->is_temporary)
+		text = arena_printf(a, "%s%ctemporary=1", text, w->timeout.given ? '&' : '?');
+	return text;
+}
+
+/* Sends one request for these services. */
+static int post_wish(const struct wishes *w, struct strings ids, struct errmsg *msg)
+{
+	struct cli *cli = w->project->cli;
+	const char *start =
+		ids.count == 1 ? cli_path(cli->arena, "/services/%s", ids.items[0]) : "/services";
+	struct json_writer json;
+	struct buf body;
+
+	buf_init(&body, CLI_TEXT_MAX);
+	json_begin(&json, &body);
+	json_open_object(&json);
+	if (ids.count > 1)
+		json_put_strings(&json, "Services", ids.items, ids.count);
+	if (w->renewed.count)
+		json_put_strings(&json, "Renew", w->renewed.items, w->renewed.count);
+	json_close_object(&json);
+	const int err = cli_send(
+		cli, "POST", arena_printf(cli->arena, "%s/%s", start, name_wish_with_query(w)),
+		ids.count > 1 || w->renewed.count ? buf_slice(&body) : SLICE(""), msg);
+
+	buf_done(&body);
+	return err;
+}
+
+static int post_wishes(const struct wishes *w, const struct strings *ids, struct errmsg *msg)
+{
+	const uint32_t most = w->at_once ? w->at_once : 1;
+	int err = 0;
+
+	for (uint32_t i = 0; i < ids->count && err == 0; i += most) {
+		const uint32_t left = ids->count - i;
+
+		err = post_wish(w, (struct strings){ ids->items + i, left < most ? left : most },
+				msg);
+	}
+	return err;
+}
+
+/* The deploy has made the wish of a one-off service that runs again. */
+static bool is_wish_deployed(const struct wishes *w, const struct service *s)
+{
+	const struct member *m =
+		w->kind == WISH_START ? project_find(w->project, s->spec.name) : NULL;
+
+	return m && m->details->is_rerun;
+}
+
+static int note_sent_wish(struct wish_entry *e, struct wish_look *look, struct errmsg *msg)
+{
+	const struct service *now;
+
+	e->state = ENTRY_SENT;
+	if (!wishes_apply_to(e->service))
+		return 0;
+	if (find_present_service(look, e->service, &now, msg) < 0)
 		return ERR_IO;
-	e->serial = now.wish ? now.wish->serial : 0;
-	if (now.job_status) /* it may have begun another run */
-		e->service = model_copy(cli->arena, &service_table, &now);
+	e->serial = now->wish ? now->wish->serial : 0;
+	if (now->job_status) /* it may have begun another run */
+		e->service = model_copy(look->project->cli->arena, &service_table, now);
 	return 0;
 }
+
+static int send_due_wishes(struct wishes *w, struct wish_look *look, struct errmsg *msg)
+{
+	struct wish_entry *const all = w->entries.items, *const end = all + w->entries.count;
+	struct strings ids = {
+		(const char **)arena_array(&look->arena, w->entries.count, sizeof(char *)), 0
+	};
+
+	for (const struct wish_entry *e = all; e < end; e++) {
+		if (e->state != ENTRY_DUE)
+			continue;
+		if (!wishes_apply_to(e->service) &&
+		    wishes_scale(w->project->cli, e->service, 0, msg) < 0)
+			return ERR_IO;
+		if (wishes_apply_to(e->service) && !is_wish_deployed(w, e->service))
+			ids.items[ids.count++] = e->service->meta.id;
+	}
+	if (post_wishes(w, &ids, msg) < 0)
+		return ERR_IO;
+	look->has_services = false;
+	for (struct wish_entry *e = all; e < end; e++)
+		if (e->state == ENTRY_DUE && note_sent_wish(e, look, msg) < 0)
+			return ERR_IO;
+	return 0;
+}
+
+/* ---- waiting ---- */
 
 static int has_fulfilled_wish(const struct wish_entry *e, const struct task *t)
 {
@@ -379,37 +497,31 @@ static int is_waiting_for_others(const struct task *t)
 }
 
 /* t has yet to carry out the wish. Only its node's state shows that the node cannot. */
-static void tell_of_absent_node(const struct wishes *w, struct wish_entry *e, const struct task *t)
+static void tell_of_absent_node(struct wish_look *look, struct wish_entry *e, const struct task *t)
 {
-	struct cli *cli = w->project->cli;
-	struct node node;
-	struct arena a;
+	struct cli *cli = look->project->cli;
+	const struct node *n =
+		e->has_told_wait || !t->node_id ? NULL : find_present_node(look, t->node_id);
 
-	if (e->has_told_wait || !t->node_id)
-		return;
-	arena_init(&a);
-	const int err = objects_get(cli, &a, cli_path(&a, "/nodes/%s", t->node_id), &node_table,
-				    &node, NULL);
-
-	if (err == 0 && node_is_refused(&node)) {
+	if (n && node_is_refused(n)) {
 		cli_printf(cli, CLI_ERR, "%s: waiting for node %s: " OLDER_NODE_MESSAGE "\n",
-			   e->service->spec.name, node.description.hostname);
+			   e->service->spec.name, n->description.hostname);
 		e->has_told_wait = 1;
-	} else if (err == 0 && node.status.state != NODE_READY) {
+	} else if (n && n->status.state != NODE_READY) {
 		cli_printf(cli, CLI_ERR, "%s: waiting: %snode %s does not answer\n",
 			   e->service->spec.name,
-			   node.status.state == NODE_DISCONNECTED ? "the engine of " : "",
-			   node.description.hostname);
+			   n->status.state == NODE_DISCONNECTED ? "the engine of " : "",
+			   n->description.hostname);
 		e->has_told_wait = 1;
 	}
-	arena_done(&a);
 }
 
 /* Returns 1 if the entry's wish is carried out, 0 if not yet, or an error. */
-static int check_sent_wish(const struct wishes *w, struct wish_entry *e, const struct list *tasks,
+static int check_sent_wish(const struct wishes *w, struct wish_entry *e, struct wish_look *look,
 			   struct errmsg *msg)
 {
 	const struct service *s = e->service;
+	const struct list *tasks = &look->tasks;
 	const struct task *last = project_last_task(tasks, s), *stuck = NULL;
 	uint64_t now_ms = w->project->cli->now_ms(w->project->cli);
 	const int looks_at_nodes = now_ms >= e->looked_ms + NODE_LOOK_MS;
@@ -425,7 +537,7 @@ static int check_sent_wish(const struct wishes *w, struct wish_entry *e, const s
 				continue;
 			is_done = 0;
 			if (looks_at_nodes)
-				tell_of_absent_node(w, e, t);
+				tell_of_absent_node(look, e, t);
 			if (t->status.causes & CAUSE_STOP_HANGS)
 				stuck = t;
 			continue;
@@ -437,7 +549,7 @@ static int check_sent_wish(const struct wishes *w, struct wish_entry *e, const s
 			continue;
 		is_done = 0;
 		if (looks_at_nodes)
-			tell_of_absent_node(w, e, t);
+			tell_of_absent_node(look, e, t);
 		if (t->status.err || wishes_is_resting(t))
 			stuck = t;
 	}
@@ -455,30 +567,23 @@ static int check_sent_wish(const struct wishes *w, struct wish_entry *e, const s
 }
 
 /* The API shows the task of a node that is down like a task that is about to stop. */
-static int is_node_given_up(struct cli *cli, const struct task *t)
+static int is_node_given_up(struct wish_look *look, const struct task *t)
 {
-	struct node node;
-	struct arena a;
+	const struct node *n = find_present_node(look, t->node_id);
 
-	arena_init(&a);
-	const int err = objects_get(cli, &a, cli_path(&a, "/nodes/%s", t->node_id), &node_table,
-				    &node, NULL);
-	const int is_down = err == 0 ? node.status.state == NODE_DOWN : err == ERR_NOT_FOUND;
-
-	arena_done(&a);
-	return is_down;
+	return n ? n->status.state == NODE_DOWN : look->has_nodes;
 }
 
-static int has_job_stopped(struct cli *cli, const struct service *job, const struct list *tasks)
+static int has_job_stopped(struct wish_look *look, const struct service *job)
 {
-	for (const struct task *t = NULL; project_next_task(tasks, job, &t);)
-		if (task_occupies_node(t) && !is_node_given_up(cli, t))
+	for (const struct task *t = NULL; project_next_task(&look->tasks, job, &t);)
+		if (task_occupies_node(t) && !is_node_given_up(look, t))
 			return 0;
 	return 1;
 }
 
 /* As check_sent_wish. A job has started with the first task of its run. */
-static int check_job_wish(const struct wishes *w, struct wish_entry *e, const struct list *tasks,
+static int check_job_wish(const struct wishes *w, struct wish_entry *e, struct wish_look *look,
 			  struct errmsg *msg)
 {
 	const struct service *job = e->service;
@@ -486,10 +591,10 @@ static int check_job_wish(const struct wishes *w, struct wish_entry *e, const st
 	const struct task *stuck = NULL;
 
 	if (w->kind == WISH_STOP)
-		return has_job_stopped(cli, job, tasks);
+		return has_job_stopped(look, job);
 	if (settings_of_service(&job->spec).schedule.is_set)
 		return 1;
-	for (const struct task *t = NULL; project_next_task(tasks, job, &t);) {
+	for (const struct task *t = NULL; project_next_task(&look->tasks, job, &t);) {
 		if (!task_is_of_run(job, t))
 			continue;
 		if (task_has_begun(t))
@@ -509,8 +614,9 @@ static int check_job_wish(const struct wishes *w, struct wish_entry *e, const st
 			  project_key_of(w->project, job));
 }
 
-static int step_with_tasks(struct wishes *w, const struct list *tasks, struct errmsg *msg)
+static int step_with_tasks(struct wishes *w, struct wish_look *look, struct errmsg *msg)
 {
+	const struct list *tasks = &look->tasks;
 	struct wish_entry *all = w->entries.items, *blocked = NULL;
 	int is_dry = w->project->is_dry, is_busy = 0, result = 0;
 
@@ -520,9 +626,9 @@ static int step_with_tasks(struct wishes *w, const struct list *tasks, struct er
 		if (is_dry)
 			result = 1;
 		else if (all[i].service->job_status)
-			result = check_job_wish(w, &all[i], tasks, msg);
+			result = check_job_wish(w, &all[i], look, msg);
 		else
-			result = check_sent_wish(w, &all[i], tasks, msg);
+			result = check_sent_wish(w, &all[i], look, msg);
 		is_busy |= result == 0;
 		if (result <= 0)
 			continue;
@@ -538,33 +644,43 @@ static int step_with_tasks(struct wishes *w, const struct list *tasks, struct er
 		}
 		is_busy = 1;
 		result = is_dry || w->kind == WISH_STOP ? 1 :
-							  check_conditions(w, &all[i], tasks, msg);
+							  check_conditions(w, &all[i], look, msg);
 		if (result > 0)
-			result = send_entrys_wish(w, &all[i], tasks, msg);
+			make_entry_due(w, &all[i], tasks);
 	}
 	/* Services of different deploys may wait for each other. */
 	if (result >= 0 && blocked && !is_busy)
-		return send_entrys_wish(w, blocked, tasks, msg);
-	return result < 0 ? result : !is_busy;
+		make_entry_due(w, blocked, tasks);
+	/* A failed dependency does not hold back the services that have been told to start. */
+	const int err = send_due_wishes(w, look, result < 0 ? &(struct errmsg){ "" } : msg);
+
+	if (result < 0 || err < 0)
+		return result < 0 ? result : err;
+	return !is_busy && !blocked;
 }
 
 int wishes_step(struct wishes *w, struct errmsg *msg)
 {
-	struct list tasks;
-	struct arena a;
-	int result;
+	struct wish_look look = { .project = w->project };
 
 	if (!w->entries.count)
 		return 1;
-	arena_init(&a);
 	/* After a deploy, a task of an older spec must not stand for its service. */
-	result = project_tasks(w->project, &a,
-			       w->project->count && w->kind == WISH_START ? TASKS_SERVING :
-									    TASKS_ALL,
-			       &tasks, msg);
+	const enum project_which which =
+		w->project->count && w->kind == WISH_START ? TASKS_SERVING : TASKS_ALL;
+
+	if (w->entries.count > 1 && !w->at_once) {
+		project_announce_tasks(w->project, which);
+		w->at_once = swarm_level_read(w->project->cli) >= WISHES_AT_ONCE_LEVEL ?
+				     WISHES_AT_ONCE_MAX :
+				     1;
+	}
+	arena_init(&look.arena);
+	int result = project_tasks(w->project, &look.arena, which, &look.tasks, msg);
+
 	if (result == 0)
-		result = step_with_tasks(w, &tasks, msg);
-	arena_done(&a);
+		result = step_with_tasks(w, &look, msg);
+	arena_done(&look.arena);
 	if (result != 0)
 		w->entries.count = 0;
 	return result;

@@ -1,7 +1,7 @@
 /* wishes.h - stops, starts or restarts services in the order of depends_on. Pure.
  *
  * The managers store each wish (model/in_place.h), so it holds without this command. Services that
- * do not depend on each other go at the same time. Errors are as in private.h.
+ * do not depend on each other go in one request. Errors are as in private.h.
  */
 #ifndef SB_COMPOSE_WISHES_H
 #define SB_COMPOSE_WISHES_H
@@ -16,9 +16,10 @@ struct wishes {
 	int is_silent; /* prints no progress */
 	int is_final; /* does not wait for tasks that have no container yet */
 	int is_temporary; /* a stop that a reboot ends, because the command will not finish then */
-	struct slice renewal; /* JSON: the files that a start or restart renews; or empty */
+	struct strings renewed; /* ids of the secrets and configs that a start or restart renews */
 	struct list entries; /* private, at first zero */
 	uint64_t begin_ms; /* private */
+	uint32_t at_once; /* private: how many services the managers take in one request */
 };
 
 /* Returns 1 if the managers take wishes for the service: it restarts in place, or is a job. */

@@ -175,7 +175,7 @@ static void propose_pass(struct step *s, struct txn *txn)
 	uint64_t index;
 	int err;
 
-	if (txn->count == 0 && !txn->audit)
+	if (txn->count == 0 && txn->audits.count == 0)
 		return;
 	err = txn_finish(txn, &entry);
 	if (err == ERR_UNSUPPORTED)

@@ -129,11 +129,11 @@ static void note_change(void *context, const struct change *change)
 		leadership_note(m->lead, change);
 }
 
-/* Each manager logs the audit log's newest entry, unless it only repeats its log after a start. */
-static void print_audit_entry(struct step *s)
+/* Each manager logs the audit log's new entries, unless it only repeats its log after a start. */
+static void print_audit_entry(struct step *s, uint64_t number)
 {
 	struct manager *m = s->m;
-	const struct audit_entry entry = audit_log_at(&m->state.audit, m->state.audit.last);
+	const struct audit_entry entry = audit_log_at(&m->state.audit, number);
 
 	if (entry.time_ns >= m->started_ns && effects_room(s->fx) > EFFECTS_MAX / 2)
 		audit_print(s->fx, &m->scratch, &entry);
@@ -159,8 +159,8 @@ static void apply_entry(struct step *s, const struct raft_entry *e)
 	if (err == ERR_INVALID)
 		effects_log(s->fx, LOG_ERROR, "log entry %ju is invalid, and has no effect: %s",
 			    e->index, msg.text);
-	if (m->state.audit.last != audited)
-		print_audit_entry(s);
+	for (uint64_t n = audited + 1; n <= m->state.audit.last; n++)
+		print_audit_entry(s, n);
 	if (m->lead)
 		leadership_applied(m, e->index, err);
 	unlock_key_run(s);	/* before the reply: after "autolock is on" this manager must be

@@ -94,7 +94,7 @@ static void await_record(struct step *s, struct request *r, const struct audit_e
 
 	txn_init(&txn, s->ev->wall_ns);
 	txn_limit(&txn, &s->m->state);
-	txn.audit = audit;
+	txn_add_audit(&txn, audit);
 	err = txn_reply(&txn, r->uid, &(struct outcome){ .status = 200 });
 	if (err == 0)
 		err = txn_finish(&txn, &entry);

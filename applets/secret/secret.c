@@ -84,7 +84,8 @@ static int list_noun(struct cli *cli, const struct noun *noun)
 {
 	static const char *const keys[] = { "id", "label", "name", NULL };
 
-	return cli_list(cli, noun->list_path, keys, write_list);
+	return cli_list(cli, arena_printf(cli->arena, "%s?omit-data=1", noun->list_path), keys,
+			write_list);
 }
 
 /* ---- create ---------------------------------------------------------------------- */

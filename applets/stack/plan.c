@@ -19,7 +19,8 @@ struct planner {
 	struct plan *plan;
 	struct errmsg *msg;
 	const char *stack;
-	const struct objects *services;	/* all services of the swarm */
+	const struct objects *services;	/* all services near the stack */
+	struct list strangers;	/* after list_strangers: copies of the specs of other stacks */
 };
 
 /* verb: "Creating"; noun: "network". */
@@ -54,6 +55,18 @@ static int is_ours(const struct planner *p, const struct labels *labels)
 	const char *stack = labels_get(labels, STACK_LABEL);
 
 	return stack && strcmp(stack, p->stack) == 0;
+}
+
+static void list_strangers(struct planner *p)
+{
+	struct list *all = &p->strangers;
+
+	OBJECTS_EACH(service, s, p->services) {
+		if (is_ours(p, &s->spec.labels))
+			continue;
+		all->items = arena_grow(p->arena, all->items, all->count, sizeof(s->spec));
+		*LIST_AT(all, struct service_spec, all->count++) = s->spec;
+	}
 }
 
 static const struct json *find_network(const struct json *networks, const char *name)
@@ -233,8 +246,8 @@ static int check_existing_network(struct planner *p, const struct json *have,
 static int check_network_names(struct planner *p, const struct shared_network *n,
 			       const struct service_spec *spec)
 {
-	OBJECTS_EACH(service, s, p->services) {
-		const char *clash = shared_network_clash(p->arena, n, spec, &s->spec);
+	OBJECTS_EACH(service_spec, other, &p->strangers) {
+		const char *clash = shared_network_clash(p->arena, n, spec, other);
 
 		if (clash)
 			return errmsg_set(p->msg, ERR_EXISTS, "%s", clash);
@@ -270,6 +283,7 @@ static int check_plan(struct planner *p, const struct stack *stack, const struct
 {
 	int err = check_externals(p, stack, networks);
 
+	list_strangers(p);
 	for (uint32_t i = 0; i < stack->networks.count && err == 0; i++) {
 		const struct network_spec *want = LIST_AT(&stack->networks, struct network_spec, i);
 		const struct json *have = find_network(networks, want->name);
@@ -386,11 +400,12 @@ static void warn_of_joining(struct planner *p, const struct json *have, struct n
 int plan_join_local(struct arena *a, struct stack *stack, const struct plan_state *state,
 		    const struct json *have, struct plan *out, struct errmsg *msg)
 {
-	struct planner p = { a, out, msg, stack->name, &state->services };
+	struct planner p = { a, out, msg, stack->name, .services = &state->services };
 	const struct shared_network n = describe_network(&p, have);
 	int err = 0;
 
 	*out = (struct plan){ .query = NULL };
+	list_strangers(&p);
 	OBJECTS_EACH(network_spec, want, &stack->networks) {
 		if (strcmp(want->name, n.name) != 0)
 			continue;

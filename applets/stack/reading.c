@@ -1,6 +1,7 @@
 /* Implements reading.h. A path omits the names with the stack's prefix, so that it is short, and
  * usually the same for a stack and for a part of it: an announcement counts only for its path. */
 #include "applets/stack/reading.h"
+#include <string.h>
 #include "applets/cli/ahead.h"
 #include "http/url.h"
 
@@ -87,6 +88,18 @@ const char *reading_of_networks(struct arena *a, const struct stack_reading *r)
 	add_listed_names(&foreign, &r->wanted->externals);
 	return arena_printf(a, "%s%s", cli_path(a, "near=%s", r->name),
 			    take_name_list(a, &foreign, "names"));
+}
+
+const char *reading_of_volumes(struct arena *a, const char *stack, const struct strings *names)
+{
+	struct name_list foreign = begin_name_list(arena_printf(a, "%s_", stack));
+
+	add_listed_names(&foreign, names);
+	const char *more = take_name_list(a, &foreign, "names");
+
+	if (strstr(more, "%7B")) /* a template may stand for any name */
+		return "/swarm/volumes";
+	return arena_printf(a, "%s%s", cli_path(a, "/swarm/volumes?near=%s", stack), more);
 }
 
 static const char *query_of_payloads(struct arena *a, const struct stack_reading *r,

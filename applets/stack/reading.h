@@ -22,4 +22,7 @@ int reading_get(struct cli *cli, const struct stack_reading *r, struct plan_stat
 void reading_announce(struct cli *cli, const struct stack_reading *r);
 /* Returns the parameters that narrow a list of networks in the same way, in a. */
 const char *reading_of_networks(struct arena *a, const struct stack_reading *r);
+/* Returns the path that lists the swarm's volumes, in a. It omits the named volumes that only other
+ * stacks have had, unless `names` has them. A name may be a template. */
+const char *reading_of_volumes(struct arena *a, const char *stack, const struct strings *names);
 #endif

@@ -1,6 +1,7 @@
 /* Waits until the tasks of removed services are gone. Implements a part of stack.h. */
 #include <string.h>
 
+#include "applets/cli/ahead.h"
 #include "applets/cli/objects.h"
 #include "applets/cli/waiting.h"
 #include "applets/stack/stack.h"
@@ -80,8 +81,10 @@ static int find_remains(struct cli *cli, struct arena *a, const char *stack,
 			const struct strings *services, struct remains *r, struct errmsg *msg)
 {
 	struct objects tasks;
-	int err = objects_list(cli, a, cli_path(a, "/tasks?near=%s", stack), &task_table, &tasks,
-			       msg);
+
+	ahead_announce(cli, "/nodes");
+	const int err = objects_list(cli, a, cli_path(a, "/tasks?near=%s", stack), &task_table,
+				     &tasks, msg);
 
 	*r = (struct remains){ .hosts = "" };
 	if (err < 0)
@@ -127,7 +130,7 @@ int stack_wait_until_gone(struct cli *cli, const char *stack, const struct strin
 {
 	struct wait_for_end w = { cli, stack, services, .begin_ms = cli->now_ms(cli) };
 	const struct waiting loop = { cli, look_at_remains, &w, .outlasts_elections = 1,
-				      .pause_ms = STACK_POLL_MS };
+				      .is_eager = 1 };
 	struct errmsg msg = { "" };
 
 	return waiting_run(&loop, &msg) < 0 ? cli_failed(cli, &msg) : 0;

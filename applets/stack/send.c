@@ -1,6 +1,19 @@
 /* Implements send.h. */
 #include "applets/stack/send.h"
 
+int send_check_size(const struct stack *stack, struct errmsg *msg)
+{
+	size_t bytes = 0;
+
+	for (int kind = 0; kind < PAYLOAD_KINDS; kind++)
+		OBJECTS_EACH(stack_payload, p, &stack->payloads[kind])
+			bytes += slice_of(p->spec.data).len / 4 * 3;	/* it is in base64 */
+	if (bytes <= SEND_PAYLOAD_BYTES_MAX)
+		return 0;
+	return errmsg_set(msg, ERR_LIMIT, "the secrets and configs have %zu bytes (limit: %d): "
+		"put large files into an image or a volume", bytes, SEND_PAYLOAD_BYTES_MAX);
+}
+
 /* Appends the steps as one request's body (applets/manager/router/batch.c). */
 static void write_batch(const struct plan_step *steps, uint32_t n, struct buf *out)
 {

@@ -8,7 +8,11 @@
 #include "applets/stack/plan.h"
 
 enum { SEND_BYTES_MAX = 1500000 };	/* of the steps' bodies; a log entry has at most 2 MiB */
+/* Of a stack's secrets and configs: every manager keeps them in memory, and in each snapshot. */
+enum { SEND_PAYLOAD_BYTES_MAX = 12 << 20 };
 
+/* Sends nothing. Returns ERR_LIMIT with msg if the stack exceeds SEND_PAYLOAD_BYTES_MAX. */
+int send_check_size(const struct stack *stack, struct errmsg *msg);
 /* Makes the changes of all these steps or of none, and prints their lines. */
 int send_steps(struct cli *cli, const struct plan_step *steps, uint32_t n, struct errmsg *msg);
 /* Does the same for a plan, whose secrets and configs may have any size together: the manager keeps

@@ -150,7 +150,7 @@ static int wait_for_services(struct cli *cli, const char *stack, const struct pl
 	const struct deploy_options *o = cli->options;
 	const char **names = arena_array(cli->arena, plan->steps.count + 1, sizeof(*names));
 	struct progress_goal goal = { .quiet = o->quiet == OPTION_YES, .awaits_ports = 1,
-				      .is_judged = o->rolls_back == OPTION_YES };
+				      .is_judged = o->rolls_back == OPTION_YES, .stack = stack };
 	uint32_t n = 0;
 	int creates = 0;
 
@@ -182,7 +182,7 @@ static int load_stack(struct cli *cli, const char *name, struct stack *stack, in
 	else if (history_refuse_message(o->message))
 		*status = cli_usage(cli, "%s", history_refuse_message(o->message));
 	else if (stack_check_name(name, &msg) < 0 ||
-		 load_files(cli, name, stack, &msg) < 0)
+		 load_files(cli, name, stack, &msg) < 0 || send_check_size(stack, &msg) < 0)
 		*status = cli_failed(cli, &msg);
 	else
 		return 0;
@@ -406,12 +406,9 @@ int stack_deploy(struct cli *cli, const struct stack *stack, const struct stack_
 {
 	struct errmsg msg = { { 0 } };
 	struct plan_state state;
-	struct checkout checkout = { .commit = NULL };
+	const struct provenance origin = { how->checkout.commit, how->checkout.is_modified,
+					   how->message };
 	int status, err = ERR_STALE;
-
-	if (how->folder)
-		checkout_read(cli, how->folder, &checkout);
-	const struct provenance origin = { checkout.commit, checkout.is_modified, how->message };
 
 	for (int i = 0; i < CLI_STALE_TRIES && may_succeed_again(plan, err); i++) {
 		if (plan_stack(cli, stack, how, &state, plan, &status) < 0)
@@ -453,7 +450,7 @@ static int deploy_stack(struct cli *cli)
 		return status;
 	if (externals_check(cli, &stack, &msg) < 0)
 		return cli_failed(cli, &msg);
-	how.folder = folder_of_checkout(cli);
+	checkout_read(cli, folder_of_checkout(cli), &how.checkout);
 	status = stack_deploy(cli, &stack, &how, &plan);
 	if (status != 0)
 		return status;

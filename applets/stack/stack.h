@@ -16,6 +16,7 @@
 #ifndef SB_STACK_STACK_H
 #define SB_STACK_STACK_H
 #include "applets/cli/cli.h"
+#include "applets/stack/checkout.h"
 #include "applets/stack/commands.h"
 #include "applets/stack/plan.h"
 
@@ -23,7 +24,6 @@ enum {
 	STACK_GONE_MS = 60000,	/* for `rm`: how long to wait for tasks to end; grace periods are 10
 				 * s */
 	STACK_SILENT_MS = 2000,	/* for `rm`: then it says what it waits for */
-	STACK_POLL_MS = 100,
 };
 
 /* The steps of a deploy and a removal, for `swarmbox compose`. */
@@ -34,7 +34,7 @@ struct stack_deploy {
 	const char *routes;	/* "keep" or "end" the working routes; NULL: only warn */
 	const char *files;	/* versions of writable folders (tracked.h), as lines; or NULL */
 	int is_interim;	/* a step before the real deploy: it makes no revision */
-	const char *folder;	/* whose commit the revision names; or NULL */
+	struct checkout checkout;	/* whose commit the revision names; may be empty */
 	const char *message;	/* --message, or NULL */
 	/* Completes the stack for the swarm's state; may be NULL. It runs again if another client
 	 * changes that state meanwhile. 0, or an error with msg. */

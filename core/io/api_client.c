@@ -42,6 +42,7 @@ void api_client_init_web(struct api_client *c, const char *host, const struct ap
 	c->web = web;
 	c->tls = NULL;
 	c->fd = -1;
+	c->body_max = CLIENT_BODY_MAX;
 }
 
 static void hang_up(struct api_client *c)
@@ -204,7 +205,7 @@ static int dial_api(struct api_client *c, uint64_t deadline_ms, struct errmsg *m
 		return errmsg_prefix(msg, err, "%s", c->host);
 	}
 	c->fd = fd;
-	http_fetch_init(&c->fetch, CLIENT_BODY_MAX);
+	http_fetch_init(&c->fetch, c->body_max);
 	return 0;
 }
 
@@ -644,6 +645,7 @@ int api_client_exchange(struct api_client *c, struct api_client_exchange *x, str
 {
 	const uint64_t deadline_ms = x->timeout_ms ? clock_now_ms() + x->timeout_ms : 0;
 
+	c->body_max = x->body_max ? x->body_max : CLIENT_BODY_MAX;
 	return x->is_parallel ? exchange_in_parallel(c, x, deadline_ms, msg) :
 		exchange_in_turn(c, x, deadline_ms, msg);
 }

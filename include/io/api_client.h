@@ -32,6 +32,7 @@ struct api_client {
 	const struct api_client_web *web;	/* private, as all fields below */
 	struct api_client_tls *tls;
 	int fd;
+	size_t body_max;
 	struct http_fetch fetch;
 };
 
@@ -47,8 +48,8 @@ struct api_client_exchange {
 	uint32_t retry_after_s;	/* out: the answer's Retry-After (RFC 9110, 10.2.3) in seconds; 0:
 				 * absent, or a date */
 	struct buf *headers;	/* out, unless NULL: a line "NAME:VALUE" for each header */
-	struct buf *body;	/* out: the body is appended here, up to CLIENT_BODY_MAX and the
-				 * buf's own maximum */
+	struct buf *body;	/* out: the body is appended here, up to the buf's own maximum */
+	size_t body_max;	/* of each answer on a new connection; 0: CLIENT_BODY_MAX */
 	/* With request->is_chunked: appends the body's next piece to out. Returns 1, 0 at the end,
 	 * or an error with msg. */
 	int (*upload)(void *context, struct buf *out, struct errmsg *msg);

@@ -426,7 +426,8 @@ static int pass_time(struct cli *cli, uint64_t ms)
 {
 	const struct shell *shell = cli->world;
 
-	ahead_forget(cli->ahead);
+	if (ms)
+		ahead_forget(cli->ahead);
 	if (!shell->is_stopped)
 		sim_pass(shell->s->sim, ms * MS);
 	return shell->is_stopped || shell->s->sim->failed;

@@ -38,18 +38,16 @@ struct mount *binds_mount(const struct member *m, uint32_t index)
 
 /* Returns the id of the node to which an earlier `up` has tied the member, or NULL. A node that was
  * removed does not count, nor this host's former node. */
-static const char *find_tied_node(struct cli *cli, const struct member *m, const struct host *host)
+static const char *find_tied_node(const struct member *m, const struct host *host)
 {
 	const char *tie = m->stored ? kept_find_constraint(&m->stored->spec, m->spec) : NULL;
 	const char *id = tie ? tie + strlen(KEPT_CONSTRAINT) : NULL;
-	struct arena *a = cli->arena;
-	struct node n;
+	const struct node *n = objects_find(&host->nodes, id);
 
 	if (!id || strcmp(id, host->node_id) == 0)
 		return id;
-	if (objects_get(cli, a, cli_path(a, "/nodes/%s", id), &node_table, &n, NULL) ==
-		    ERR_NOT_FOUND ||
-	    (strcmp(n.description.hostname, host->name) == 0 && n.status.state == NODE_DOWN))
+	if (!n ||
+	    (strcmp(n->description.hostname, host->name) == 0 && n->status.state == NODE_DOWN))
 		return NULL;
 	return id;
 }
@@ -58,7 +56,7 @@ static const char *find_tied_node(struct cli *cli, const struct member *m, const
 static void tie_member(struct cli *cli, struct member *m, const struct host *host)
 {
 	struct strings *constraints = &m->spec->task_template.placement->constraints;
-	const char *id = find_tied_node(cli, m, host);
+	const char *id = find_tied_node(m, host);
 	const char *tie = arena_printf(cli->arena, KEPT_CONSTRAINT "%s", id ? id : host->node_id);
 
 	m->is_tied = 1;
@@ -659,7 +657,7 @@ static int prepare_member_binds(struct keeping *t, struct member *m)
 	const uint32_t missing_before = t->missing->count;
 	int needs_tie = 0;
 
-	t->tied_to = find_tied_node(cli, m, t->host);
+	t->tied_to = find_tied_node(m, t->host);
 	t->home = m->near_node ? m->near_node : binds_find_home(t->project);
 	if (!t->home && !m->details->is_placed)
 		t->home = neighbours_find_home(t->record);

@@ -708,7 +708,7 @@ static int copy_and_send(struct record *r, struct errmsg *msg)
 		}
 	}
 	if (err == 0 && has_copied) /* the record must not take those imports for a restore */
-		err = cli_get(p->cli, p->cli->arena, "/swarm/volumes", &r->project->volumes, msg);
+		err = project_read_volumes(r->project, &p->stack.volumes, msg);
 	if (err == 0 && has_copied)
 		err = check_places(r, &(struct list){ 0 }, 1, msg);
 	for (uint32_t i = 0; i < r->shipments.count && err == 0; i++) {

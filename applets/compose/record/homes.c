@@ -4,6 +4,7 @@
  * manager that answers, nor on the services that the command names. */
 #include "applets/compose/record/homes.h"
 #include <string.h>
+#include "applets/cli/ahead.h"
 #include "applets/cli/placement_notes.h"
 #include "applets/spec/needs.h"
 #include "applets/volume/relocation.h"
@@ -97,17 +98,28 @@ void homes_label(struct project *p, const struct host *host, const struct member
 	}
 }
 
-/* Returns the project's services with their placement; NULL also if the managers do not answer. */
-static const struct json *list_placed_services(const struct project *p, const struct host *host)
+static const char *path_of_placements(const struct project *p)
 {
 	struct arena *a = p->cli->arena;
 	const char *filters = arena_printf(a, "{\"label\":{\"" STACK_LABEL "=%s\":true}}", p->name);
+
+	return cli_path(a, "/services?placement=1&filters=%s", filters);
+}
+
+void homes_announce(const struct project *p, const struct host *host)
+{
+	if (!host->is_alone)
+		ahead_announce(p->cli, path_of_placements(p));
+}
+
+/* Returns the project's services with their placement; NULL also if the managers do not answer. */
+static const struct json *list_placed_services(const struct project *p, const struct host *host)
+{
 	const struct json *services = NULL;
 	struct errmsg ignored = { "" };
 
 	if (host->is_alone ||
-	    cli_get(p->cli, a, cli_path(a, "/services?placement=1&filters=%s", filters), &services,
-		    &ignored) < 0)
+	    cli_get(p->cli, p->cli->arena, path_of_placements(p), &services, &ignored) < 0)
 		return NULL;
 	return services;
 }

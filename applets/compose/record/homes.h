@@ -22,4 +22,6 @@ int homes_store_choice(const struct record *r, struct errmsg *msg);
 
 /* After the deploy: warns of services that run apart. is_first: also names the home. */
 void homes_tell(const struct record *r, int is_first);
+/* Announces the read of homes_tell (applets/cli/ahead.h). */
+void homes_announce(const struct project *p, const struct host *host);
 #endif

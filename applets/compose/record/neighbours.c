@@ -151,14 +151,11 @@ void neighbours_locate(const struct record *r)
 	map_done(&nodes);
 }
 
-int neighbours_takes_tasks(struct cli *cli, const char *id)
+int neighbours_takes_tasks(const struct host *host, const char *id)
 {
-	struct arena *a = cli->arena;
-	struct node n;
+	const struct node *n = objects_find(&host->nodes, id);
 
-	return slice_of(id).len &&
-	       objects_get(cli, a, cli_path(a, "/nodes/%s", id), &node_table, &n, NULL) == 0 &&
-	       objects_is_usable(&n);
+	return n && objects_is_usable(n);
 }
 
 const char *neighbours_find_home(const struct record *r)
@@ -167,7 +164,7 @@ const char *neighbours_find_home(const struct record *r)
 
 	for (const struct member *m = p->members; m < p->members + p->count; m++) {
 		if (m->data_node && !m->details->is_placed && !kept_needs_spread(m->spec))
-			return neighbours_takes_tasks(p->cli, m->data_node) ? m->data_node : NULL;
+			return neighbours_takes_tasks(r->host, m->data_node) ? m->data_node : NULL;
 	}
 	return r->first_home;
 }

@@ -5,6 +5,7 @@
  * even those. */
 #include "applets/compose/record/ownership.h"
 #include <string.h>
+#include "applets/cli/ahead.h"
 #include "applets/cli/swarm_level.h"
 
 bool ownership_lists_volume(const struct strings *names, const char *name)
@@ -103,19 +104,21 @@ static const char *add_to_list(struct arena *a, const char *list, const char *se
 int ownership_read(const struct project *p, struct ownership *o, struct errmsg *msg)
 {
 	struct arena *a = p->cli->arena;
-	const struct json *info = NULL, *record = NULL;
+	const char *path = cli_path(a, "/swarm/projects/%s", p->name), *node_id;
+	const struct json *record = NULL;
 	struct list tasks = { 0 };
 
-	if (cli_get(p->cli, a, "/info", &info, msg) < 0 ||
+	project_announce_tasks(p, TASKS_WITH_STAGED);
+	ahead_announce(p->cli, path);
+	if (cli_self(p->cli, &node_id, msg) < 0 ||
 	    project_tasks(p, a, TASKS_WITH_STAGED, &tasks, msg) < 0)
 		return ERR_IO;
-	const int err =
-		cli_get(p->cli, a, cli_path(a, "/swarm/projects/%s", p->name), &record, msg);
+	const int err = cli_get(p->cli, a, path, &record, msg);
 
 	if (err < 0 && err != ERR_NOT_FOUND)
 		return err;
 	*o = (struct ownership){ .project = p,
-				 .node_id = json_text(a, json_get(info, "Swarm"), "NodeID"),
+				 .node_id = node_id,
 				 .is_known = err == 0 || p->service_count,
 				 .tasks = tasks };
 	return 0;
@@ -170,13 +173,7 @@ static bool has_had_holder(const struct ownership *o, const struct json *volume,
 /* Older managers would ignore the hosts to spare. */
 static bool can_spare_hosts(struct cli *cli)
 {
-	struct errmsg ignored = { "" }; /* then the volume stays everywhere */
-	const struct json *swarm = NULL;
-	uint64_t level = 0;
-
-	return cli_get(cli, cli->arena, SWARM_LEVEL_PATH, &swarm, &ignored) == 0 &&
-	       json_to_u64(json_get(swarm, "SwarmboxLevel"), &level) == 0 &&
-	       level >= VOLUME_STACKS_LEVEL;
+	return swarm_level_read(cli) >= VOLUME_STACKS_LEVEL;
 }
 
 bool ownership_may_delete(const struct ownership *o, const struct json *volume, const char **spared)

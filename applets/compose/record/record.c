@@ -5,7 +5,6 @@
 #include "applets/compose/record/record.h"
 #include <string.h>
 #include "applets/compose/record/ownership.h"
-#include "applets/stack/checkout.h"
 #include "codec/base64.h"
 #include "codec/yaml.h"
 #include "crypt/sha256.h"
@@ -141,13 +140,12 @@ static void describe_checkout(struct record *r)
 	const struct yaml *services = yaml_get(p->stack.tree, "services");
 	struct cli *cli = p->cli;
 	const char *computer = read_computer_name(cli);
-	struct checkout git;
 
-	checkout_read(cli, p->folder, &git);
+	checkout_read(cli, p->folder, &r->checkout);
 	if (computer)
 		r->next.computer = computer;
 	r->next.checkout = p->folder;
-	r->next.remote = git.remote ? git.remote : r->stored.remote;
+	r->next.remote = r->checkout.remote ? r->checkout.remote : r->stored.remote;
 	r->next.images = (struct strings){ 0 };
 	for (const struct yaml *s = services ? services->first : NULL; s; s = s->next) {
 		const struct yaml *image = yaml_get(s, "image");
@@ -160,7 +158,6 @@ static void describe_checkout(struct record *r)
 		if (!strings_have(&r->next.images, repository))
 			r->next.images = strings_with(cli->arena, &r->next.images, repository);
 	}
-	r->remote = git.remote;
 	struct slice files = slice_of(p->files);
 	struct tar_entry e;
 
@@ -254,9 +251,10 @@ static enum application compare_application(const struct record *r)
 {
 	const struct project *p = r->project;
 	const struct project_record first = r->stored;
-	const int has_remotes = first.remote && r->remote;
+	const char *remote = r->checkout.remote;
+	const int has_remotes = first.remote && remote;
 	const int has_images = first.images.count && r->next.images.count;
-	const int shares_origin = has_remotes && strcmp(first.remote, r->remote) == 0;
+	const int shares_origin = has_remotes && strcmp(first.remote, remote) == 0;
 	const int is_shared = shares_image(p->cli->arena, &first.images, &r->next.images);
 	const int is_same_checkout =
 		slice_is(slice_of(first.checkout), p->folder) &&
@@ -266,7 +264,7 @@ static enum application compare_application(const struct record *r)
 	if (has_remotes ? shares_origin && (is_shared || !has_images || is_same_checkout) :
 			  is_shared || is_same_checkout)
 		return APPLICATION_SAME;
-	if (!is_shared && (has_remotes ? !may_be_one_remote(first.remote, r->remote) : has_images))
+	if (!is_shared && (has_remotes ? !may_be_one_remote(first.remote, remote) : has_images))
 		return APPLICATION_OTHER;
 	return APPLICATION_IN_DOUBT;
 }
@@ -357,7 +355,7 @@ int record_has_other_origin(const struct record *r, const char *name)
 	struct project_record found;
 
 	return get_record(&other, &found, &ignored) == 0 &&
-	       !may_be_one_remote(found.remote, r->remote);
+	       !may_be_one_remote(found.remote, r->checkout.remote);
 }
 
 int record_has_other_computer(const struct project *p)
@@ -372,15 +370,13 @@ int record_has_other_computer(const struct project *p)
 
 int record_read(struct record *r, struct errmsg *msg)
 {
-	struct cli *cli = r->project->cli;
-
 	if (!r->host->is_here && r->options->folders.given &&
 	    r->options->folders.value == FOLDERS_CHECKOUT)
 		return errmsg_set(msg, ERR_INVALID,
 				  "--folders=checkout needs a checkout on the manager: "
 				  "run this command on %s",
 				  r->host->name);
-	if (cli_get(cli, cli->arena, "/swarm/volumes", &r->project->volumes, msg) < 0 ||
+	if (project_read_volumes(r->project, &r->project->stack.volumes, msg) < 0 ||
 	    read_record(r->project, &r->stored, &r->has_old_containers, msg) < 0)
 		return ERR_IO;
 	derive_folders(r);
@@ -397,8 +393,7 @@ int record_check_deletion(struct project *p, const struct strings *volumes, stru
 
 	if (!p->has_files) /* the user has given only the name */
 		return 0;
-	if (cli_get(p->cli, p->cli->arena, "/swarm/volumes", &p->volumes, msg) < 0 ||
-	    get_record(p, &r.stored, msg) < 0)
+	if (project_read_volumes(p, volumes, msg) < 0 || get_record(p, &r.stored, msg) < 0)
 		return ERR_IO;
 	const char *data = find_inherited_volume(&r, volumes);
 
@@ -654,7 +649,7 @@ void record_drop(struct project *p)
 	struct errmsg ignored = { "" }; /* the record merely stays */
 
 	if (get_record(p, &r.stored, &ignored) < 0 || !r.stored.meta.id ||
-	    cli_get(p->cli, p->cli->arena, "/swarm/volumes", &p->volumes, &ignored) < 0)
+	    project_read_volumes(p, &p->stack.volumes, &ignored) < 0)
 		return;
 	p->service_count = 0;
 	derive_folders(&r);

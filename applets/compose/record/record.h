@@ -76,7 +76,7 @@ struct record {
 	struct strings moved; /* the old paths of folders that have come to this checkout */
 	struct project_record next;
 	const char *first_home; /* id of the node that --home chooses (homes.h), or NULL */
-	const char *remote; /* of this checkout, or NULL */
+	struct checkout checkout; /* what git says of this folder */
 	uint32_t file_mode; /* of its first compose file, which shows its umask; or 0 */
 	struct list places; /* struct place */
 	struct list shipments; /* private to delivery.c */
@@ -227,7 +227,7 @@ void neighbours_locate(const struct record *r);
  * r->first_home. */
 const char *neighbours_find_home(const struct record *r);
 /* Returns 1 if the node is ready and active. id may be NULL. */
-int neighbours_takes_tasks(struct cli *cli, const char *id);
+int neighbours_takes_tasks(const struct host *host, const char *id);
 /* Returns the name of a node that has a volume; else its id. */
 const char *neighbours_host(const struct project *p, const char *node_id);
 /* Names the writable files that the chosen members lose, and their data on different hosts. */

@@ -93,7 +93,7 @@ static const char *find_likely_home(const struct record *r, const char *data_nod
 
 	if (home)
 		return home;
-	return r->host->is_alone || neighbours_takes_tasks(r->project->cli, r->host->node_id) ?
+	return r->host->is_alone || neighbours_takes_tasks(r->host, r->host->node_id) ?
 		       r->host->node_id :
 		       "";
 }

@@ -1,6 +1,7 @@
 /* What `up` does about networks whose settings have changed, and about ports of the host. */
 #include <string.h>
 
+#include "applets/cli/ahead.h"
 #include "applets/compose/steps/steps.h"
 #include "applets/stack/network_diff.h"
 #include "applets/compose/wishes.h"
@@ -259,6 +260,12 @@ static int has_chosen_port(const struct project *p, const char *name)
 				return 1;
 	}
 	return 0;
+}
+
+void rewire_announce_ports(const struct project *p)
+{
+	if (has_chosen_port(p, NULL))
+		ahead_announce(p->cli, "/swarm/health");
 }
 
 struct port_report {

@@ -40,9 +40,9 @@ const struct payload_reference *versions_find_file(const struct list *references
 
 /* Gives the containers that Docker's Compose has for the project on the manager. ERR_IN_USE: one of
  * them runs, or another container is in one of its networks. ERR_LIMIT: the swarm has no room for
- * their reservations. */
+ * their reservations. networks: gets Compose's networks that the swarm's must replace. */
 int takeover_find(struct project *p, const struct host *host, const struct json **containers,
-		  struct errmsg *msg);
+		  struct labels *networks, struct errmsg *msg);
 /* Announces the reads of takeover_find (applets/cli/ahead.h). */
 void takeover_announce(const struct project *p);
 /* Asks whether the managers would accept the deploy. */
@@ -50,7 +50,7 @@ int takeover_rehearse(struct project *p, int prunes, struct errmsg *msg);
 /* Remove what Docker's Compose has left: before the deploy its networks, whose names the swarm
  * needs, and after it the chosen members' containers. No volume is removed, and a container's own
  * files stay in an image. */
-int takeover_remove_networks(struct project *p, struct errmsg *msg);
+int takeover_remove_networks(struct project *p, const struct labels *networks, struct errmsg *msg);
 void takeover_remove_containers(struct project *p, const struct json *containers);
 
 struct record;
@@ -79,4 +79,6 @@ int rewire_networks(struct project *p, const struct strings *changed);
 int rewire_has_busy_port(const struct project *p, const struct host *host);
 /* After it: fails if the host does not serve a chosen member's port. Returns an exit status. */
 int rewire_check_ports(const struct project *p, const struct host *host, int was_busy);
+/* Announces its first read (applets/cli/ahead.h). */
+void rewire_announce_ports(const struct project *p);
 #endif

@@ -96,17 +96,16 @@ static int is_tasks_container(const struct json *container)
 }
 
 int takeover_find(struct project *p, const struct host *host, const struct json **containers,
-		  struct errmsg *msg)
+		  struct labels *networks, struct errmsg *msg)
 {
 	const char *path = path_of_containers(p);
-	struct labels networks;
 	int has_any = 0;
 
 	if (cli_get(p->cli, p->cli->arena, path, containers, msg) < 0 ||
-	    list_composes_networks(p, &networks, msg) < 0)
+	    list_composes_networks(p, networks, msg) < 0)
 		return ERR_IO;
-	for (uint32_t i = 0; i < networks.count; i++)
-		if (check_network_guests(p, &networks.items[i], *containers, msg) < 0)
+	for (uint32_t i = 0; i < networks->count; i++)
+		if (check_network_guests(p, &networks->items[i], *containers, msg) < 0)
 			return ERR_IN_USE;
 	for (const struct json *e = json_first(*containers); e; e = json_next(e)) {
 		struct slice state = json_string(json_get(e, "State"));
@@ -200,10 +199,11 @@ int takeover_rehearse(struct project *p, int prunes, struct errmsg *msg)
 	return err == ERR_STALE ? 0 : err; /* the deploy reads the swarm again */
 }
 
-int takeover_remove_networks(struct project *p, struct errmsg *msg)
+int takeover_remove_networks(struct project *p, const struct labels *networks, struct errmsg *msg)
 {
-	struct labels all;
-	int err = list_composes_networks(p, &all, msg);
+	struct labels all = {};
+	/* A build may have taken long, so the ids may be old. */
+	int err = networks->count ? list_composes_networks(p, &all, msg) : 0;
 
 	for (uint32_t i = 0; i < all.count && err == 0; i++) {
 		cli_printf(p->cli, CLI_OUT, "Removing Compose's network %s\n", all.items[i].key);

@@ -208,7 +208,6 @@ int overview_volumes(struct cli *cli)
 	const struct strings keys = project_arguments(cli);
 	struct strings names = { NULL, 0 };
 	struct errmsg msg = { "" };
-	const struct json *all;
 	struct list services;
 	enum rows_form form;
 	struct project p;
@@ -216,16 +215,17 @@ int overview_volumes(struct cli *cli)
 
 	if (rows_form(cli->options, &form, &msg) < 0)
 		return cli_usage(cli, "%s", msg.text);
-	if (project_open(cli, &keys, &p, &services, &msg) < 0 ||
-	    cli_get(cli, cli->arena, "/swarm/volumes", &all, &msg) < 0)
+	if (project_open(cli, &keys, &p, &services, &msg) < 0)
 		return cli_failed(cli, &msg);
 	const unsigned first = form == ROWS_QUIET;
 
 	if (!keys.count)
 		names = p.stack.volumes;
 	down_add_volumes(&p, &services, VOLUMES_NAMED, &names);
+	if (project_read_volumes(&p, &names, &msg) < 0)
+		return cli_failed(cli, &msg);
 	rows_init(&rows, cli->arena, columns + first, 3 - first);
-	for (const struct json *e = json_first(all); e; e = json_next(e)) {
+	for (const struct json *e = json_first(p.volumes); e; e = json_next(e)) {
 		const char *name = json_text(cli->arena, e, "Name");
 		const char *cells[] = { find_volume_driver(&services, name), name,
 					json_text(cli->arena, e, "Host") };

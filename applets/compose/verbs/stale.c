@@ -414,23 +414,7 @@ static void add_outdated_files(const struct stale *x, const struct service *s, i
 	}
 }
 
-static struct slice write_renewal(struct arena *a, const struct strings *ids)
-{
-	struct json_writer w;
-	struct buf body;
-
-	buf_init(&body, CLI_TEXT_MAX);
-	json_begin(&w, &body);
-	json_open_object(&w);
-	json_put_strings(&w, "Renew", ids->items, ids->count);
-	json_close_object(&w);
-	const struct slice text = arena_copy(a, buf_slice(&body));
-
-	buf_done(&body);
-	return text;
-}
-
-int stale_send(struct stale *x, struct slice *renewal, struct errmsg *msg)
+int stale_send(struct stale *x, struct strings *renewed, struct errmsg *msg)
 {
 	const struct service *const *all = x->services->items;
 	struct stack files = { .name = x->project->name };
@@ -453,7 +437,7 @@ int stale_send(struct stale *x, struct slice *renewal, struct errmsg *msg)
 	    send_plan(cli, &plan, msg) < 0)
 		return ERR_IO;
 	x->has_sent = 1;
-	*renewal = write_renewal(cli->arena, &ids);
+	*renewed = ids;
 	return 0;
 }
 

@@ -133,7 +133,7 @@ static int change_states(struct cli *cli, enum wish_kind kind)
 	struct stale *files = kind == WISH_STOP ? NULL : stale_find(&p, &services, kind);
 
 	w.limit_ms = goal.timeout_ms;
-	if ((files && stale_send(files, &w.renewal, &msg) < 0) ||
+	if ((files && stale_send(files, &w.renewed, &msg) < 0) ||
 	    wish_for_services(&w, &services, &names, &msg) < 0 ||
 	    (kind == WISH_STOP && warn_of_unstopped(&p, &services, &msg) < 0))
 		return cli_failed(cli, &msg);

@@ -65,8 +65,8 @@ struct stale;
  * in the command's arena, and borrows both arguments. */
 struct stale *stale_find(const struct project *p, const struct list *services, enum wish_kind kind);
 /* Sends the changed files that Compose would show after a restart, if this checkout has deployed
- * them. Gives the body for the wishes, or an empty slice. 0, or an error with msg. */
-int stale_send(struct stale *x, struct slice *renewal, struct errmsg *msg);
+ * them. Gives the ids that the wishes must renew, if any. 0, or an error with msg. */
+int stale_send(struct stale *x, struct strings *renewed, struct errmsg *msg);
 /* After the wishes, names each service that keeps another version of a file; without the checkout's
  * files, each service with secrets. Returns the exit status: a failure if Compose would have shown
  * the new version. */

@@ -109,7 +109,7 @@ void audit_change(struct call *c)
 	const struct audit_entry *entry = make_entry(c, is_done ? "done" : "accepted");
 
 	if (has_audit_log(turn))
-		turn->txn->audit = entry;
+		txn_add_audit(turn->txn, entry);
 	else
 		audit_print(turn->fx, turn->arena, entry);
 }

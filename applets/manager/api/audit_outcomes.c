@@ -12,6 +12,8 @@
 #define ACCEPTED_WISH "accepted"
 #define FAILED_PREFIX "failed: "
 
+enum { OUTCOMES_AT_ONCE = 64 }; /* they take at most 60 KB of a transaction */
+
 static bool is_start_action(const char *action)
 {
 	return strcmp(action, "service start") == 0 || strcmp(action, "service restart") == 0;
@@ -184,12 +186,16 @@ static const char *judge_forced_update(const struct pass *turn, const struct ser
 
 static void add_outcome_entry(struct pass *turn, struct audit_entry request, const char *result)
 {
-	struct audit_entry *entry = arena_new(turn->arena, sizeof(*entry));
+	request.time_ns = turn->wall_ns;
+	request.texts[AUDIT_RESULT] = result;
+	txn_add_audit(turn->txn, &request);
+}
 
-	*entry = request;
-	entry->time_ns = turn->wall_ns;
-	entry->texts[AUDIT_RESULT] = result;
-	turn->txn->audit = entry;
+static bool has_room_for_outcome(const struct pass *turn)
+{
+	const bool takes_several = state_level(turn->state) >= TXN_AUDITS_LEVEL;
+
+	return turn->txn->audits.count < (takes_several ? OUTCOMES_AT_ONCE : 1);
 }
 
 void audit_outcomes_run(struct audit_outcomes *all, struct pass *turn)
@@ -198,7 +204,8 @@ void audit_outcomes_run(struct audit_outcomes *all, struct pass *turn)
 	struct map_entry *next;
 
 	read_new_entries(all, turn);
-	for (struct map_entry *e = map_first(&all->open); e && !turn->txn->audit; e = next) {
+	for (struct map_entry *e = map_first(&all->open); e && has_room_for_outcome(turn);
+	     e = next) {
 		const uint64_t number = *(const uint64_t *)e->value;
 		const struct service *s = find_requested_service(turn, number);
 

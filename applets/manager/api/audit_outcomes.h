@@ -25,6 +25,6 @@ void audit_outcomes_init(struct audit_outcomes *all);
 void audit_outcomes_done(struct audit_outcomes *all);
 /* Returns true if a deed with this action and detail gets an outcome. detail may be NULL. */
 bool audit_outcomes_follow(const char *action, const char *detail);
-/* Gives the pass's transaction the entry of one request that has ended, if there is any. */
+/* Gives the pass's transaction the entries of some requests that have ended. */
 void audit_outcomes_run(struct audit_outcomes *all, struct pass *turn);
 #endif

@@ -3,6 +3,7 @@
 #include "applets/manager/api/scope.h"
 #include "docker/project_labels.h"
 #include "http/url.h"
+#include "model/kept.h"
 
 struct near {
 	const char *stack, *prefix;
@@ -99,6 +100,15 @@ static bool is_near_task(const struct near *n, const struct state *s, const stru
 	return !service || belongs_to_stack(n, s, OBJECT_SERVICE, service);
 }
 
+/* Another stack's folder may overlap one of this stack, so only named volumes are left out. */
+static bool is_near_volume(const struct near *n, const struct state *s, const struct volume *v)
+{
+	const bool has_stack = v->stacks.count || labels_get(&v->labels, VOLUME_STACK_LABEL);
+
+	return kept_path(v->name) || !has_stack || strings_have(&v->stacks, n->stack) ||
+	       is_own_or_named(n, s, OBJECT_VOLUME, v);
+}
+
 bool near_includes(const struct near *n, const struct state *s, enum object_kind kind,
 		   const void *object)
 {
@@ -106,6 +116,8 @@ bool near_includes(const struct near *n, const struct state *s, enum object_kind
 		return is_near_service(n, s, object);
 	if (kind == OBJECT_TASK)
 		return is_near_task(n, s, object);
+	if (kind == OBJECT_VOLUME)
+		return is_near_volume(n, s, object);
 	if (kind == OBJECT_NETWORK || kind == OBJECT_SECRET || kind == OBJECT_CONFIG)
 		return is_own_or_named(n, s, kind, object);
 	return true;

@@ -19,6 +19,7 @@ struct near *near_read(struct arena *a, struct slice query);
  *	a service in a network of the stack, with that prefix, or among `networks`
  *	a service with mounts whose key in its compose file is among `keys`
  *	a task whose service is the stack's, or was removed
+ *	a folder, a volume that the stack has mounted, and a volume that no stack has mounted
  *	an object of any other kind than these, networks, secrets and configs
  */
 bool near_includes(const struct near *n, const struct state *s, enum object_kind kind,

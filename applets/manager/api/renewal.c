@@ -110,11 +110,11 @@ static void put_renewed_tasks(const struct renewal *r, struct txn *txn)
 static int read_outdated_ids(struct call *c, struct strings *ids)
 {
 	struct arena *a = c->turn->arena;
-	const struct json *root;
+	const struct json *root = c->body;
 
 	if (c->before || !c->request->body.len)
 		return 0;
-	if (read_body(c, &root) < 0)
+	if (!root && read_body(c, &root) < 0)
 		return -1;
 	for (const struct json *e = json_first(json_get(root, "Renew")); e; e = json_next(e))
 		*ids = strings_with(a, ids, arena_str(a, json_string(e)));

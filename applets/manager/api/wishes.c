@@ -1,8 +1,10 @@
 /* Implements wishes.h. A service may have more tasks than a transaction can change, so it stores
  * the wish itself, and orchestrate/keeping.c passes that on. */
 #include "applets/manager/api/wishes.h"
+#include "applets/manager/api/audit.h"
 #include "applets/manager/api/renewal.h"
 #include "applets/manager/pass/current.h"
+#include "model/wishes.h"
 
 static uint64_t next_wish_serial(const struct call *c, const struct service *service)
 {
@@ -176,17 +178,69 @@ static enum api_outcome store_wish(struct call *c, enum wish_kind kind)
 	return reply_later(c, 200, "{}");
 }
 
+/* Returns 0, or -1 after replying with an error. */
+static int check_several_wishes(struct call *c, const struct json *names)
+{
+	if (c->before)
+		fail(c, 400, "a batch cannot contain this request");
+	else if (state_level(c->turn->state) < WISHES_AT_ONCE_LEVEL)
+		fail(c, 409, "below level %d, name one service in the path: upgrade all managers",
+		     WISHES_AT_ONCE_LEVEL);
+	else if (json_type(names) != JSON_ARRAY || !json_count(names) ||
+		 json_count(names) > WISHES_AT_ONCE_MAX)
+		fail(c, 400, INVALID_ARGUMENT "Services: give 1 to %d names", WISHES_AT_ONCE_MAX);
+	else if (*query_text(c, "slot") || *query_text(c, "node"))
+		fail(c, 400, INVALID_ARGUMENT "for one replica, name its service in the path");
+	else
+		return 0;
+	return -1;
+}
+
+static enum api_outcome store_one_of_several(struct call *c, enum wish_kind kind)
+{
+	const struct service *s = find_object(c, OBJECT_SERVICE);
+
+	if (!s)
+		return API_REPLIED;
+	if (txn_touches(c->turn->txn, OBJECT_SERVICE, s->meta.id))
+		return fail(c, 400, INVALID_ARGUMENT "Services: %s occurs twice", s->spec.name);
+	return store_wish(c, kind);
+}
+
+/* Each service gets the entry in the audit log that it would get alone. */
+static enum api_outcome store_wishes(struct call *c, enum wish_kind kind)
+{
+	const struct deed blank = c->deed;
+	const struct json *root;
+
+	static_assert((int)WISHES_AT_ONCE_LEVEL >= (int)TXN_AUDITS_LEVEL);
+	if (c->ref)
+		return store_wish(c, kind);
+	if (read_body(c, &root) < 0 || check_several_wishes(c, json_get(root, "Services")) < 0)
+		return API_REPLIED;
+	c->body = root;
+	for (const struct json *e = json_first(json_get(root, "Services")); e; e = json_next(e)) {
+		c->deed = blank;
+		c->ref = arena_str(c->turn->arena, json_string(e));
+		if (store_one_of_several(c, kind) != API_PROPOSED)
+			return API_REPLIED;
+		if (json_next(e)) /* the router adds the last */
+			audit_change(c);
+	}
+	return API_PROPOSED;
+}
+
 enum api_outcome wishes_stop(struct call *c)
 {
-	return store_wish(c, WISH_STOP);
+	return store_wishes(c, WISH_STOP);
 }
 
 enum api_outcome wishes_start(struct call *c)
 {
-	return store_wish(c, WISH_START);
+	return store_wishes(c, WISH_START);
 }
 
 enum api_outcome wishes_restart(struct call *c)
 {
-	return store_wish(c, WISH_RESTART);
+	return store_wishes(c, WISH_RESTART);
 }

@@ -10,7 +10,8 @@
  * an error: the timeout is invalid, or the service does not restart in place. */
 int wishes_read(struct call *c, enum wish_kind kind, struct service *service);
 
-/* POST /services/ID/stop, start and restart. ?slot=N or ?node=ID selects one replica. */
+/* POST /services/ID/stop, start and restart. ?slot=N or ?node=ID selects one replica.
+ * Without the ID: for all of the body's "Services" in one change, or for none. */
 enum api_outcome wishes_stop(struct call *c);
 enum api_outcome wishes_start(struct call *c);
 enum api_outcome wishes_restart(struct call *c);

@@ -205,10 +205,11 @@ struct txn {
 	uint32_t count;		/* read: number of changes */
 	const struct state *checked;	/* private: see txn_limit */
 	struct level_need need;	/* read: the highest level above the swarm's that a change needs */
-	const struct audit_entry *audit;	/* set: borrowed, or NULL */
+	struct list audits;	/* read: struct audit_entry */
 };
 
 enum {
+	TXN_AUDITS_LEVEL = 7,			/* from which an entry has several audit records */
 	TXN_CHANGES_MAX = 1000,			/* so that applying one entry takes only some ms */
 	/* Fits into one Raft entry (raft/record.h). */
 	TXN_TEXT_MAX = 2 * 1024 * 1024 - ENTRY_OVERHEAD_MAX,
@@ -232,6 +233,9 @@ void txn_limit(struct txn *t, const struct state *s);
 void txn_put(struct txn *t, enum object_kind kind, const void *object);
 /* Removes an object at that version. */
 void txn_remove(struct txn *t, enum object_kind kind, const char *id, uint64_t version);
+/* Adds an entry for the audit log, and borrows its texts. Below TXN_AUDITS_LEVEL, a transaction has
+ * at most one. */
+void txn_add_audit(struct txn *t, const struct audit_entry *entry);
 int txn_touches(const struct txn *t, enum object_kind kind, const char *id);
 /* Returns 1 if there is room for n more changes. */
 int txn_has_room(const struct txn *t, uint32_t n);

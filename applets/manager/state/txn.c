@@ -4,7 +4,8 @@
  *	{"Time":<wall ns>,"Changes":[{"Kind":"task","Put":{...}},
  *				     {"Kind":"task","Remove":"<id>","Version":7}]}
  *
- * A member "Audit" (audit_log.h) may follow the changes.
+ * A member "Audit" (audit_log.h) may follow the changes, and from level 7 on "MoreAudits", an array
+ * of further ones.
  *
  * txn_apply expects exactly this text around the changes. A new member needs a new level, or else
  * managers of this version would refuse an entry that their leader applies.
@@ -173,13 +174,34 @@ int txn_reply(struct txn *t, struct request_id id, const struct outcome *outcome
 	return 0;
 }
 
+void txn_add_audit(struct txn *t, const struct audit_entry *entry)
+{
+	struct list *all = &t->audits;
+
+	assert(!all->count || t->entry.level >= TXN_AUDITS_LEVEL);
+	all->items = arena_grow(&t->arena, all->items, all->count, sizeof(*entry));
+	*LIST_AT(all, struct audit_entry, all->count++) = *entry;
+}
+
+static void write_txn_audits(struct txn *t)
+{
+	const struct audit_entry *all = t->audits.items;
+
+	json_write_key(&t->writer, "Audit");
+	audit_log_build(&t->writer, all);
+	if (t->audits.count == 1)
+		return;
+	json_put_array(&t->writer, "MoreAudits");
+	for (uint32_t i = 1; i < t->audits.count; i++)
+		audit_log_build(&t->writer, &all[i]);
+	json_close_array(&t->writer);
+}
+
 int txn_finish(struct txn *t, struct slice *entry)
 {
 	json_close_array(&t->writer);
-	if (t->audit) {
-		json_write_key(&t->writer, "Audit");
-		audit_log_build(&t->writer, t->audit);
-	}
+	if (t->audits.count)
+		write_txn_audits(t);
 	json_close_object(&t->writer);
 	if (txn_is_full(t))
 		return ERR_LIMIT;
@@ -372,26 +394,36 @@ static int parse_steps(struct state *s, struct arena *a, struct slice *rest, str
 	return err;
 }
 
-/* Parses what follows the changes. Sets *audit to the entry for the audit log, if there is one. */
-static int parse_txn_end(struct arena *a, struct slice rest, struct audit_entry **audit,
+static int parse_txn_audit(struct arena *a, const struct json *node, struct list *audits)
+{
+	audits->items = arena_grow(a, audits->items, audits->count, sizeof(struct audit_entry));
+	return audit_log_parse(a, node, LIST_AT(audits, struct audit_entry, audits->count++));
+}
+
+/* Parses what follows the changes. audits: gets the entries for the audit log. */
+static int parse_txn_end(struct arena *a, struct slice rest, struct list *audits,
 			 struct errmsg *msg)
 {
-	const struct json *node;
+	const struct json *first = NULL, *more = NULL;
+	int err = 0;
 
-	if (take_txn_word(&rest, ",\"Audit\":")) {
-		*audit = arena_new(a, sizeof(**audit));
-		if (json_parse_first(a, rest, &node, &rest, NULL) < 0 ||
-		    audit_log_parse(a, node, *audit) < 0)
-			return errmsg_set(msg, ERR_INVALID, "entry with an invalid audit record");
-	}
+	if (take_txn_word(&rest, ",\"Audit\":"))
+		err = json_parse_first(a, rest, &first, &rest, NULL);
+	if (first && take_txn_word(&rest, ",\"MoreAudits\":"))
+		err = json_parse_first(a, rest, &more, &rest, NULL);
+	if (first && err == 0)
+		err = parse_txn_audit(a, first, audits);
+	for (const struct json *e = json_first(more); e && err == 0; e = json_next(e))
+		err = audits->count < TXN_CHANGES_MAX ? parse_txn_audit(a, e, audits) : ERR_LIMIT;
+	if (err < 0)
+		return errmsg_set(msg, ERR_INVALID, "entry with an invalid audit record");
 	return slice_is(rest, "}") ? 0 : errmsg_set(msg, ERR_INVALID, "entry without an end");
 }
 
 int txn_apply(struct state *s, uint64_t index, struct slice payload, state_watch *watch,
 	      void *context, struct errmsg *msg)
 {
-	struct audit_entry *audit = NULL;
-	struct list parsed = { 0 };
+	struct list parsed = { 0 }, audits = { 0 };
 	struct arena scratch;
 	struct step *steps;
 	int64_t time_ns;
@@ -409,11 +441,11 @@ int txn_apply(struct state *s, uint64_t index, struct slice payload, state_watch
 	steps = parsed.items;
 	n = parsed.count;
 	if (err == 0)
-		err = parse_txn_end(&scratch, payload, &audit, msg);
+		err = parse_txn_end(&scratch, payload, &audits, msg);
 	if (err == 0)
 		err = check_names(s, steps, n, msg);
-	if (err == 0 && audit)
-		audit_log_add(&s->audit, audit);
+	for (uint32_t i = 0; i < audits.count && err == 0; i++)
+		audit_log_add(&s->audit, LIST_AT(&audits, struct audit_entry, i));
 	for (size_t i = 0; i < n && err == 0; i++)
 		carry_out_change(s, &steps[i], index, time_ns);
 	for (size_t i = 0; i < n && err == 0; i++)

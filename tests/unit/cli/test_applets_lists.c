@@ -747,7 +747,7 @@ TEST(without_a_leader_a_list_shows_what_the_manager_knows)
 {
 	static const struct fake_answer answers[] = {
 		{ "GET /services/web?stale", 200, SERVICE_OF("s1", "web", "'Mode':{}}}"), 0, 0 },
-		{ "GET /services?stale", 200, "[" SERVICE_OF("s1", "web", "'Mode':{}}}]"), 0, 0 },
+		{ "GET /services?filters", 200, "[" SERVICE_OF("s1", "web", "'Mode':{}}}]"), 0, 0 },
 		{ "GET /tasks?filters=%7B%22service%22%3A%7B%22s1%22%3Atrue%7D%7D&stale", 200,
 		  "[" TASK_OF("t1", "1", "running", "") "]", 0, 0 },
 		{ "GET /nodes?stale", 200, "[]", 0, 0 },

@@ -66,7 +66,7 @@ TEST(only_reads_behind_a_read_of_the_state_count_as_confirmed)
 TEST(an_answer_serves_one_request_and_none_after_it_is_forgotten)
 {
 	begin_announcing("/a /b /a /c");
-	(void)depart_with("/x");
+	CHECK_STR(depart_with("/x"), " /a /b /c");
 	CHECK_STR(answer_for("/a"), "/a");
 	ahead_announce(&cli, "/a");
 	CHECK_STR(answer_for("/a"), "/a");
@@ -99,7 +99,7 @@ TEST(reads_of_containers_travel_beside_each_other_and_with_no_other_read)
 	CHECK_STR(answer_for("/nodes/n/images/i/json"), "/nodes/n/images/i/json");
 	CHECK(!ahead_depart(&ahead, "/info").is_parallel);
 	for (int i = 0; i <= AHEAD_PARALLEL_MAX; i++)
-		ahead_announce(&cli, "/containers/a/stats?stream=0");
+		ahead_announce(&cli, arena_printf(&arena, "/containers/%d/stats?stream=0", i));
 	CHECK_INT(ahead_depart(&ahead, "/containers/b/top").followers->count, AHEAD_PARALLEL_MAX);
 	CHECK(ahead_depart(&ahead, "/containers/b/top").is_parallel);
 	end_announcing();

@@ -50,6 +50,16 @@ static const char *lack_variable(void *context, const char *name)
 	return NULL;
 }
 
+static struct objects list_ready_nodes(struct arena *a)
+{
+	const char *text = quotes(a, "[{'ID':'n1','Status':{'State':'ready'}},"
+				     "{'ID':'n2','Status':{'State':'ready'}}]");
+	const struct json *nodes = nullptr;
+
+	(void)json_parse(a, slice_of(text), &nodes, nullptr); /* it is valid */
+	return objects_of(a, &node_table, nodes);
+}
+
 /* Loads the project "p" for the manager "n1". volumes: the swarm's. */
 static void begin_deploying(struct deploying *d, const char *file, const char *volumes)
 {
@@ -67,17 +77,14 @@ static void begin_deploying(struct deploying *d, const char *file, const char *v
 	d->f.answers = d->answers;
 	d->answers[0] =
 		(struct fake_answer){ "GET /swarm/volumes", 200, .body = quotes(a, volumes) };
-	d->answers[1] = (struct fake_answer){
-		"GET /nodes/", 200,
-		.body = quotes(a, "{'Status':{'State':'ready'},'Spec':{'Availability':'active'}}")
-	};
-	d->answers[2] = (struct fake_answer){ "GET /nodes", 200, .body = "[]" };
-	d->answers[3] = (struct fake_answer){
+	d->host.nodes = list_ready_nodes(a);
+	d->answers[1] = (struct fake_answer){ "GET /nodes", 200, .body = "[]" };
+	d->answers[2] = (struct fake_answer){
 		"GET /networks", 200,
 		.body = quotes(
 			a, "[{'Name':'br','Driver':'bridge'},{'Name':'lan','Driver':'macvlan'}]")
 	};
-	d->answers[4] = (struct fake_answer){ "GET /swarm/projects/", 404, .body = "{}" };
+	d->answers[3] = (struct fake_answer){ "GET /swarm/projects/", 404, .body = "{}" };
 	d->f.cli.command = &up;
 	*p = (struct project){ &d->f.cli, &edge, "p", .folder = "/shop" };
 	(void)stack_load(a, "p", &source, &p->stack, &d->msg); /* the message tells */
@@ -326,9 +333,9 @@ TEST(a_manager_without_the_local_bridge_keeps_the_need)
 
 	begin_deploying(&d, A("network_mode: br"), "[]");
 	d.p.members->stored = store_from_other_manager(&d.f.arena, A("network_mode: br"));
-	d.answers[2].body =
+	d.answers[1].body =
 		quotes(&d.f.arena, "[{'Description':{'SwarmboxNetworks':{'br':'bridge'}}}]");
-	d.answers[3].body = "[]";
+	d.answers[2].body = "[]";
 	label_project(&d);
 	CHECK_STR(label_of_first(&d, NEEDS_LABEL), "network\t\tnetworks: br");
 	cli_fake_done(&d.f);

@@ -43,7 +43,8 @@ static void check_pull_case(const char *image, const char *torn, int pull_status
 		{ "DELETE /images/", 200, .body = "[]" },
 		{ .request = NULL },
 	};
-	const int err = images_prepare(&p, &(struct up_options){ 0 }, &(struct errmsg){ "" });
+	const struct host host = { .node_id = "n1" };
+	const int err = images_prepare(&p, &host, &(struct up_options){}, &(struct errmsg){ "" });
 
 	for (struct slice rest = buf_slice(&f.log); rest.len;) {
 		struct slice line = slice_cut(&rest, '\n');

@@ -293,7 +293,7 @@ static void rebuild_transaction(const struct entry *e, struct slice *bytes)
 		add_change(&t, c);
 	if (json_get(root, "Audit")) {
 		CHECK_INT(audit_log_parse(&arena, json_get(root, "Audit"), &audit), 0);
-		t.audit = &audit;
+		txn_add_audit(&t, &audit);
 	}
 	CHECK_INT(txn_reply(&t, e->id, &e->outcome), 0);
 	CHECK_INT(txn_finish(&t, bytes), 0);

@@ -1,30 +1,37 @@
 /* What the daily commands cost their link: no more with many services than with few, and no more
  * beside other projects than alone. */
+#include <stdio.h>
 #include <string.h>
 #include "tests/sim/scenario.h"
 #include "unit.h"
 
-enum { FEW = 3, LOG_MAX = 1 << 20 };
+enum { FEW = 3, MANY = 300, LOG_MAX = 1 << 20 };
 
-static struct scenario *begin_counted_swarm(void)
+static struct scenario *begin_counted_swarm(const char *nodes)
 {
 	struct scenario *s = scenario_new(0);
 
-	scenario_do(s, "a swarm of 1 manager");
+	scenario_do(s, arena_printf(&s->arena, "a swarm of %s", nodes));
 	scenario_do(s, "events are not shown");
 	return s;
 }
 
-/* Writes a project with a volume, and enters its folder. Only the first services get a task. */
+/* Writes a project with a volume, and enters its folder. Only the first services get a task. The
+ * keys have its name, since `up` also reads other services with mounts and the same key. */
 static void write_counted_project(struct scenario *s, const char *name, int services, int running)
 {
 	struct buf step;
 
 	scenario_do(s, arena_printf(&s->arena, "laptop$ cd /home/me/%s", name));
 	buf_init(&step, SCENARIO_TEXT_MAX);
-	buf_add_str(&step, "laptop$ cat > compose.yaml\n> volumes: {data: {}}\n> services:\n");
+	buf_add_str(&step, "laptop$ cat > compose.yaml\n> volumes: {data: {}}\n");
+	if (services == MANY)
+		buf_add_str(&step,
+			    "> networks: {default: {ipam: {config: [{subnet: 10.9.0.0/16}]}}}\n");
+	buf_add_str(&step, "> services:\n");
 	for (int i = 0; i < services; i++)
-		buf_printf(&step, ">   s%d: {image: app0, deploy: {replicas: %d}, volumes: [%s]}\n",
+		buf_printf(&step,
+			   ">   %s%d: {image: app0, deploy: {replicas: %d}, volumes: [%s]}\n", name,
 			   i, i < running, i ? "" : "data:/data");
 	scenario_do(s, arena_str(&s->arena, buf_slice(&step)));
 	buf_done(&step);
@@ -60,10 +67,115 @@ static struct cost count_command(struct scenario *s, const char *command)
 
 TEST(top_asks_for_all_containers_at_once)
 {
-	struct scenario *s = begin_counted_swarm();
+	struct scenario *s = begin_counted_swarm("1 manager");
 
 	write_counted_project(s, "shop", 2 * FEW, 2 * FEW);
 	count_command(s, "compose up -d");
 	CHECK_INT(count_command(s, "compose top").tally.round_trips, 2);
+	scenario_free(s);
+}
+
+static uint32_t count_in_text(const char *text, const char *part)
+{
+	uint32_t n = 0;
+
+	for (const char *at = strstr(text, part); at; at = strstr(at + 1, part))
+		n++;
+	return n;
+}
+
+/* How often a command looks at the tasks depends on the time that they take. */
+static uint64_t count_other_requests(struct cost cost)
+{
+	return cost.tally.requests - count_in_text(cost.trips, "GET /tasks;");
+}
+
+static void check_wishes_of(int services)
+{
+	struct scenario *s = begin_counted_swarm("1 manager");
+
+	write_counted_project(s, "shop", services, FEW);
+	count_command(s, "compose up -d");
+	CHECK_INT(count_other_requests(count_command(s, "compose stop")), 7);
+	CHECK_INT(count_other_requests(count_command(s, "compose start")), 7);
+	CHECK_INT(count_other_requests(count_command(s, "compose restart")), 7);
+	const struct cost down = count_command(s, "compose down");
+
+	CHECK_INT(count_in_text(down.trips, "POST "), 3); /* stop, the services, the network */
+	CHECK_INT(count_in_text(down.trips, "GET /services"), 4);
+	scenario_free(s);
+}
+
+TEST(stop_start_restart_and_down_need_as_many_requests_for_many_services_as_for_few)
+{
+	check_wishes_of(FEW);
+	check_wishes_of(MANY);
+}
+
+static struct cost count_unchanged_up(struct scenario *s, int services)
+{
+	write_counted_project(s, "shop", services, FEW);
+	count_command(s, "compose up -d");
+	scenario_do(s, "after 1 s");
+	return count_command(s, "compose up -d");
+}
+
+TEST(an_unchanged_up_needs_as_many_requests_for_many_services_as_for_few)
+{
+	static const char *const swarms[] = { "1 manager", "3 managers and 1 worker" };
+
+	for (size_t i = 0; i < sizeof(swarms) / sizeof(*swarms); i++) {
+		struct scenario *small = begin_counted_swarm(swarms[i]);
+		const struct cost few = count_unchanged_up(small, FEW);
+		char trips[4096];
+
+		snprintf(trips, sizeof(trips), "%s", few.trips);
+		scenario_free(small);
+		struct scenario *large = begin_counted_swarm(swarms[i]);
+
+		CHECK_STR(count_unchanged_up(large, MANY).trips, trips);
+		CHECK_INT(few.tally.round_trips, 4);
+		scenario_free(large);
+	}
+}
+
+TEST(a_first_up_and_a_deploy_ask_for_no_single_service)
+{
+	struct scenario *s = begin_counted_swarm("3 managers");
+
+	write_counted_project(s, "shop", 10 * FEW, 0);
+	const struct cost up = count_command(s, "compose up -d");
+	const struct cost deploy = count_command(s, "stack deploy -c compose.yaml other");
+
+	CHECK_STR(up.tally.requests < 10 * FEW + 10 ? "" : up.trips, "");
+	CHECK_INT(count_in_text(up.trips, "GET /services/"), 0);
+	CHECK_INT(count_in_text(deploy.trips, "GET /services/"), 0);
+	CHECK_INT(count_in_text(deploy.trips, "GET /images/"), 1);
+	scenario_free(s);
+}
+
+TEST(other_projects_add_no_request_and_hardly_a_byte)
+{
+	static const char *const commands[] = { "compose up -d", "compose ps", "compose volumes",
+						"stack ps shop" };
+	enum { COMMANDS = sizeof(commands) / sizeof(*commands), OTHERS = 20 };
+	struct scenario *s = begin_counted_swarm("1 manager");
+	struct cost alone[COMMANDS];
+
+	count_unchanged_up(s, FEW);
+	for (int i = 0; i < COMMANDS; i++)
+		alone[i] = count_command(s, commands[i]);
+	for (int i = 0; i < OTHERS; i++) {
+		write_counted_project(s, arena_printf(&s->arena, "other%d", i), 5, 1);
+		count_command(s, "compose up -d");
+	}
+	scenario_do(s, "laptop$ cd /home/me/shop");
+	for (int i = 0; i < COMMANDS; i++) {
+		const struct cost beside = count_command(s, commands[i]);
+
+		CHECK_STR(beside.trips, alone[i].trips);
+		CHECK_STR(beside.tally.bytes * 100 <= alone[i].tally.bytes * 102 ? "" : commands[i],
+			  "");
+	}
 	scenario_free(s);
 }

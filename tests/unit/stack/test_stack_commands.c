@@ -423,7 +423,7 @@ TEST(remove_does_not_wait_forever)
 
 	run_stack(answers, NULL, "rm s");
 	CHECK_INT(fake.status, CLI_FAILED);
-	CHECK_INT(fake.now_ms, STACK_GONE_MS);
+	CHECK(fake.now_ms >= STACK_GONE_MS && fake.now_ms < STACK_GONE_MS + WAITING_PAUSE_MAX_MS);
 	CHECK_STR(take_run_text(&fake.err), "waiting for tasks to end on h3\n"
 		  "swarmbox: test rm: s: its tasks have not ended after 60 s on h3\n");
 	cli_fake_done(&fake);
@@ -504,9 +504,10 @@ TEST(a_login_is_read_from_dockers_config)
 #define ONE_OF(name, policy) "{\"ID\":\"" name "\",\"Spec\":{\"Name\":\"" name "\"," \
 	"\"TaskTemplate\":{\"RestartPolicy\":{\"Condition\":\"" policy "\"}}," \
 	"\"Mode\":{\"Replicated\":{\"Replicas\":1}}}}"
-#define TASK_IN(state, desired) "[{\"ID\":\"t\",\"Slot\":1,\"DesiredState\":\"" desired "\"," \
-	"\"Spec\":{\"RestartPolicy\":{\"Condition\":\"on-failure\"}}," \
-	"\"Status\":{\"State\":\"" state "\"}}]"
+#define TASK_OF(service, state, desired) "{\"ID\":\"t\",\"ServiceID\":\"" service "\",\"Slot\":1," \
+	"\"DesiredState\":\"" desired "\",\"Status\":{\"State\":\"" state "\"}," \
+	"\"Spec\":{\"RestartPolicy\":{\"Condition\":\"on-failure\"}}}"
+#define TASK_IN(state, desired) TASK_OF("s_once", state, desired)
 #define TASKS_FOR(name) "GET /tasks?filters=%7B%22service%22%3A%7B%22" name
 
 /* Deploys web, which needs a migration that is seen running first, and in the given state later. */
@@ -514,13 +515,19 @@ static void deploy_after_migration(const char *service, const char *later)
 {
 	static const char text[] = "services:\n  once: {image: i}\n  web:\n    image: i\n"
 		"    depends_on: {once: {condition: service_completed_successfully}}\n";
+	static char services[1024], both[1024], one[512];
+
+	snprintf(services, sizeof(services), "[%s," ONE_OF("s_web", "any") "]", service);
+	snprintf(both, sizeof(both), "[%s," TASK_OF("s_web", "running", "running") "]", later);
+	snprintf(one, sizeof(one), "[%s]", later);
 	const struct fake_answer answers[] = {
+		{ "GET /services?near=s", 200, "[]", 1, 0 },
+		{ "GET /services?near=s", 200, services, 0, 0 },
 		{ "GET /services/s_once", 200, service, 0, 0 },
-		{ "GET /services/s_web", 200, ONE_OF("s_web", "any"), 0, 0 },
-		{ TASKS_FOR("s_once"), 200, TASK_IN("running", "running"), 1, 0 },
-		{ TASKS_FOR("s_once"), 200, later, 0, 0 },
-		{ TASKS_FOR("s_web"), 200, TASK_IN("pending", "running"), 1, 0 },
-		{ TASKS_FOR("s_web"), 200, TASK_IN("running", "running"), 0, 0 },
+		{ TASKS_FOR("s_once"), 200, one, 0, 0 },
+		{ "GET /tasks?", 200, "[" TASK_IN("running", "running") ","
+		  TASK_OF("s_web", "pending", "running") "]", 1, 0 },
+		{ "GET /tasks?", 200, both, 0, 0 },
 		{ "GET /", 200, "[]", 0, 0 },
 		{ "POST /swarm/batch", 200, "{}", 0, 0 },
 		{ .request = NULL },

@@ -151,6 +151,12 @@ static const struct visit visits[] = {
 	{ "host5 is killed", "DELETE", "/nodes/host5?force=1", "", NULL, "node rm: host5" },
 	{ NULL, "POST", "/swarm/volumes/shop_rows/forget", "", NULL, "volume forget: shop_rows" },
 	{ NULL, "POST", "/swarm/enrol", "TOKEN", NULL, "node join: " },
+	{ NULL, "POST", "/services/create", "{\"Name\":\"two\"," IN_PLACE "}", NULL,
+	  "service create: two" },
+	{ NULL, "POST", "/services/stop", "{\"Services\":[\"two\"]}", NULL, "service stop: two" },
+	{ NULL, "POST", "/services/start", "{\"Services\":[\"two\"]}", NULL, "service start: two" },
+	{ NULL, "POST", "/services/restart", "{\"Services\":[\"two\"]}", NULL,
+	  "service restart: two" },
 };
 
 /* The other routes that are no GET. */

@@ -1,0 +1,17 @@
+/* stack_look.h - reads all services of a stack, and the tasks of their newest specs, in two
+ * requests. Pure. */
+#ifndef SB_APPLETS_CLI_STACK_LOOK_H
+#define SB_APPLETS_CLI_STACK_LOOK_H
+#include "applets/cli/objects.h"
+
+struct stack_look;
+
+/* Announces these requests (ahead.h). a: scratch memory. */
+void stack_look_announce(struct cli *cli, struct arena *a, const char *stack);
+/* Returns the answers in a. If a request has failed, stack_look_find returns its error. */
+const struct stack_look *stack_look_read(struct cli *cli, struct arena *a, const char *stack);
+/* Gives the service of this name and its tasks, which borrow from the look. Errors as
+ * objects_get_exact. */
+int stack_look_find(const struct stack_look *look, const char *name, struct service *service,
+		    struct objects *tasks, struct errmsg *msg);
+#endif

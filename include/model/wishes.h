@@ -1,0 +1,9 @@
+/* wishes.h - the limits of one request that stops, starts or restarts several services. Pure. */
+#ifndef SB_MODEL_WISHES_H
+#define SB_MODEL_WISHES_H
+
+enum {
+	WISHES_AT_ONCE_LEVEL = 7,
+	WISHES_AT_ONCE_MAX = 400, /* leaves a transaction room for their tasks and audit records */
+};
+#endif
