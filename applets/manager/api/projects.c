@@ -47,15 +47,13 @@ enum api_outcome projects_list(struct call *c)
 static struct list list_kept_tasks(struct call *c)
 {
 	const struct state *s = c->turn->state;
+	struct stacks_cursor members;
 	struct list all = { 0 };
 
-	for (struct map_entry *e = state_first(s, OBJECT_SERVICE); e; e = map_next(e)) {
-		const struct service *service = state_entry(e);
+	for (const struct service *service = stacks_first(&s->stacks, c->ref, &members); service;
+	     service = stacks_next(&members)) {
 		struct state_tasks it;
 
-		if (!slice_is(slice_of(labels_get(&service->spec.labels, VOLUME_STACK_LABEL)),
-			      c->ref))
-			continue;
 		for (const struct task *t = state_service_tasks(s, service->meta.id, &it); t;
 		     t = state_tasks_next(&it)) {
 			if (t->retention != RETENTION_KEPT)

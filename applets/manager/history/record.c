@@ -23,11 +23,14 @@ static int is_in_stack(const struct service *s, const char *stack)
 /* Returns 1 if the stack has a service after the transaction. */
 static int has_services_left(const struct api_context *turn, const char *stack)
 {
+	struct stacks_cursor it;
+
 	for (struct map_entry *e = map_first(&turn->txn->services); e; e = map_next(e))
 		if (is_in_stack(e->value, stack))
 			return 1;
-	for (struct map_entry *e = state_first(turn->state, OBJECT_SERVICE); e; e = map_next(e))
-		if (is_in_stack(state_entry(e), stack) && !map_find(&turn->txn->services, e->key))
+	for (const struct service *s = stacks_first(&turn->state->stacks, stack, &it); s;
+	     s = stacks_next(&it))
+		if (is_in_stack(s, stack) && !map_find(&turn->txn->services, slice_of(s->meta.id)))
 			return 1;
 	return 0;
 }

@@ -29,6 +29,9 @@ void draft_begin(struct draft *d, const struct state *base)
 	copy_map(&d->state.ports, &base->ports);
 	copy_map(&d->state.guests, &base->guests);
 	copy_map(&d->state.routed, &base->routed);
+	copy_map(&d->state.stacks.members, &base->stacks.members);
+	copy_map(&d->state.stacks.sharers, &base->stacks.sharers);
+	copy_map(&d->state.stacks.watchers, &base->stacks.watchers);
 	for (int kind = 0; kind < OBJECT_KINDS; kind++) {
 		if (!draft_has(kind))
 			continue;
@@ -48,6 +51,7 @@ void draft_done(struct draft *d)
 	map_done(&d->state.ports);
 	map_done(&d->state.guests);
 	map_done(&d->state.routed);
+	stacks_done(&d->state.stacks);
 	map_done(&d->changed);
 	arena_done(&d->arena);
 }

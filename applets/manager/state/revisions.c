@@ -154,10 +154,11 @@ static void capture_stack(struct arena *a, const struct state *s, struct revisio
 	struct service *services = NULL;
 	struct network *networks = NULL;
 	struct strings ids = { 0 };
+	struct stacks_cursor it;
 	uint32_t count = 0;
 
-	for (struct map_entry *e = state_first(s, OBJECT_SERVICE); e; e = map_next(e)) {
-		const struct service *service = state_entry(e);
+	for (const struct service *service = stacks_first(&s->stacks, r->stack, &it); service;
+	     service = stacks_next(&it)) {
 		const struct list *targets = &service->spec.task_template.networks;
 
 		if (!slice_equal(slice_of(revisions_stack_of(service)), slice_of(r->stack)))

@@ -208,6 +208,7 @@ void state_done(struct state *s)
 	map_done(&s->ports);
 	map_done(&s->guests);
 	map_done(&s->routed);
+	stacks_done(&s->stacks);
 	free_task_groups(&s->service_tasks);
 	free_task_groups(&s->volume_tasks);
 	free_task_groups(&s->node_tasks);
@@ -455,6 +456,7 @@ static void index_object(struct state *s, struct object *o, int add)
 		index_ports(s, o, add);
 		index_guest(s, o, add);
 		index_routed(s, o, add);
+		(add ? stacks_add : stacks_remove)(&s->stacks, (void *)o->data);
 	}
 	if (o->kind == OBJECT_TASK) {
 		const struct task *t = (void *)o->data;

@@ -11,6 +11,7 @@
 #include "applets/manager/state/kv.h"
 #include "applets/manager/state/recent.h"
 #include "applets/manager/state/released/released_ips.h"
+#include "applets/manager/state/stacks/stacks.h"
 #include "base/map.h"
 #include "base/sink.h"
 #include "step/step.h"
@@ -79,6 +80,7 @@ struct state {
 	struct map ports;	/* private: published port and service id -> service object */
 	struct map guests;	/* read only its count: see state_guests */
 	struct map routed;	/* private: see state_first_routed */
+	struct stacks stacks;	/* read */
 	struct map service_tasks;	/* read: service id -> struct task_group */
 	struct map node_tasks;		/* read: node id -> struct task_group */
 	struct map volume_tasks;	/* read: volume id -> struct task_group (mounted.h) */

@@ -6,7 +6,7 @@
 #include "tests/sim/scenario.h"
 #include "unit.h"
 
-enum { FEW = 30, MANY = 300, GROWTH_MAX = 12, OTHERS = 20 };
+enum { FEW = 30, MANY = 300, GROWTH_MAX = 12, OTHERS = 10 };
 
 static struct scenario *begin_measured_swarm(void)
 {
@@ -79,8 +79,8 @@ static void check_work_limit(const char *what, uint64_t work, uint64_t limit)
 }
 
 static const char *const measured_commands[] = {
-	"health",
-	"service update -d --env-add A=b shop_s1",
+	"compose up -d", "compose up -d", "health",	  "service update -d --env-add A=b shop_s1",
+	"compose stop",	 "compose start", "compose down",
 };
 enum { COMMANDS = sizeof(measured_commands) / sizeof(*measured_commands) };
 
@@ -89,7 +89,6 @@ static void measure_project(int services, uint64_t work[COMMANDS])
 	struct scenario *s = begin_measured_swarm();
 
 	write_measured_project(s, "shop", services, false);
-	measure_command(s, "compose up -d");
 	for (int i = 0; i < COMMANDS; i++)
 		work[i] = measure_command(s, measured_commands[i]);
 	scenario_free(s);
@@ -134,6 +133,6 @@ TEST(a_question_about_one_project_studies_no_other)
 		write_measured_project(s, arena_printf(&s->arena, "other%d", i), 3, false);
 		measure_command(s, "compose up -d");
 	}
-	check_work_limit("inspect", measure_request(s, "/services/shop_db"), alone + alone / 5);
+	check_work_limit("inspect", measure_request(s, "/services/shop_db"), alone + alone / 100);
 	scenario_free(s);
 }

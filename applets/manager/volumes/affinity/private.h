@@ -68,7 +68,6 @@ struct resident {
 
 /* What a pass has found out so far. */
 struct residents {
-	struct list *members; /* private to residents.c; NULL: not listed yet */
 	struct resident **projects; /* the first of each that is listed; sorted */
 	uint32_t count;
 	struct list *sharers, *watchers; /* NULL: not listed yet */

@@ -1,29 +1,15 @@
 /* The services with needs, and where each one is. Implements the residents part of private.h.
  *
- * The state has no index of projects, so the first question of a pass sorts the services. But a
- * project gets its residents only at the first question about it. */
+ * A pass lists a project at the first question about it. */
 #include <stdlib.h>
 #include "applets/manager/placement/needs.h"
 #include "applets/manager/volumes/affinity/private.h"
 #include "applets/manager/volumes/facts/origins.h"
 #include "model/condition.h"
 
-/* A service with needs. */
-struct member {
-	const char *project;
-	const struct service *service;
-};
-
-static const char *project_of(const struct service *s)
-{
-	const char *name = labels_get(&s->spec.labels, VOLUME_STACK_LABEL);
-
-	return name ? name : s->meta.id;
-}
-
 static int compare_services(const struct service *a, const struct service *b)
 {
-	const int order = strcmp(project_of(a), project_of(b));
+	const int order = strcmp(stacks_name_of(a), stacks_name_of(b));
 
 	return order ? order : strcmp(a->spec.name, b->spec.name);
 }
@@ -54,70 +40,40 @@ struct residents *residents_of_pass(struct pass *turn)
 	return turn->residents;
 }
 
-static int compare_members(const void *left, const void *right)
-{
-	const struct member *a = left, *b = right;
-	const int order = strcmp(a->project, b->project);
-
-	return order ? order : strcmp(a->service->spec.name, b->service->spec.name);
-}
-
-/* Returns struct member, sorted. */
-static const struct list *list_members(struct pass *turn)
-{
-	if (residents_of_pass(turn)->members)
-		return turn->residents->members;
-	struct list *list = turn->residents->members = arena_new(turn->arena, sizeof(*list));
-	struct member *all = list->items = arena_array(
-		turn->arena, turn->state->objects[OBJECT_SERVICE].count + 1, sizeof(*all));
-
-	for (struct map_entry *e = state_first(turn->state, OBJECT_SERVICE); e; e = map_next(e)) {
-		if (has_needs(state_entry(e)))
-			all[list->count++] =
-				(struct member){ project_of(state_entry(e)), state_entry(e) };
-	}
-	qsort(all, list->count, sizeof(*all), compare_members);
-	return list;
-}
-
-/* Returns the index of the first member whose project is not before this one. */
-static uint32_t find_member(const struct list *members, const char *project)
-{
-	uint32_t first = 0, end = members->count;
-
-	while (first < end) {
-		const uint32_t middle = first + (end - first) / 2;
-
-		if (strcmp(LIST_AT(members, struct member, middle)->project, project) < 0)
-			first = middle + 1;
-		else
-			end = middle;
-	}
-	return first;
-}
-
 /* ---- one project ---- */
+
+static int compare_names(const void *left, const void *right)
+{
+	const struct service *const *a = left, *const *b = right;
+
+	return strcmp((*a)->spec.name, (*b)->spec.name);
+}
 
 static struct resident *list_project(struct pass *turn, const char *project)
 {
-	const struct list *members = list_members(turn);
-	const uint32_t first = find_member(members, project);
-	const struct member *own = LIST_AT(members, struct member, first);
+	const struct service **services = NULL;
+	struct stacks_cursor it;
 	uint32_t count = 0;
 
-	while (first + count < members->count && strcmp(own[count].project, project) == 0)
-		count++;
+	for (const struct service *s = stacks_first(&turn->state->stacks, project, &it); s;
+	     s = stacks_next(&it)) {
+		if (!has_needs(s))
+			continue;
+		services = arena_grow(turn->arena, services, count, sizeof(void *));
+		services[count++] = s;
+	}
 	if (!count)
 		return NULL;
 	const struct project_record *record = state_project(turn->state, project);
 	struct resident *all = arena_array(turn->arena, count, sizeof(*all));
+	const char *name = stacks_name_of(services[0]); /* the argument may not last */
 
+	qsort(services, count, sizeof(void *), compare_names);
 	for (uint32_t i = 0; i < count; i++)
-		all[i] = (struct resident){ .service = own[i].service,
-					    .project = own[i].project,
+		all[i] = (struct resident){ .service = services[i],
+					    .project = name,
 					    .move = record ? record->move : NULL,
-					    .needs = affinity_read(turn->arena,
-								   &own[i].service->spec),
+					    .needs = affinity_read(turn->arena, &services[i]->spec),
 					    .first = all,
 					    .end = all + count };
 	return all;
@@ -152,13 +108,16 @@ struct resident *residents_of_project(struct pass *turn, const char *project)
 
 struct resident *residents_next_project(struct pass *turn, const struct resident *r)
 {
-	const struct list *members = list_members(turn);
-	const uint32_t next =
-		r ? find_member(members, r->project) + (uint32_t)(r->end - r->first) : 0;
+	const struct stacks *stacks = &turn->state->stacks;
 
-	if (next == members->count)
-		return NULL;
-	return residents_of_project(turn, LIST_AT(members, struct member, next)->project);
+	for (const char *name = stacks_after(stacks, r ? r->project : NULL); name;
+	     name = stacks_after(stacks, name)) {
+		struct resident *first = residents_of_project(turn, name);
+
+		if (first)
+			return first;
+	}
+	return NULL;
 }
 
 static int compare_to_resident(const void *name, const void *r)
@@ -168,7 +127,7 @@ static int compare_to_resident(const void *name, const void *r)
 
 static struct resident *find_unstudied(struct pass *turn, const struct service *s)
 {
-	struct resident *all = has_needs(s) ? residents_of_project(turn, project_of(s)) : NULL;
+	struct resident *all = has_needs(s) ? residents_of_project(turn, stacks_name_of(s)) : NULL;
 
 	if (!all)
 		return NULL;
@@ -197,7 +156,7 @@ static void add_shared_names(struct arena *a, const struct service *s, struct li
 {
 	const struct list needs = affinity_read(a, &s->spec);
 
-	for (uint32_t i = 0; i < needs.count; i++) {
+	for (uint32_t i = 0; i < needs.count && has_needs(s); i++) {
 		const struct affinity_need *need = LIST_AT(&needs, struct affinity_need, i);
 
 		if (need->kind != AFFINITY_NEIGHBOURS)
@@ -214,12 +173,18 @@ const struct list *residents_sharers(struct pass *turn)
 		return turn->residents->sharers;
 	struct list *all = turn->residents->sharers = arena_new(turn->arena, sizeof(*all));
 
-	for (uint32_t i = 0; i < list_members(turn)->count; i++)
-		add_shared_names(turn->arena,
-				 LIST_AT(list_members(turn), struct member, i)->service, all);
+	for (struct map_entry *e = map_first(&turn->state->stacks.sharers); e; e = map_next(e))
+		add_shared_names(turn->arena, e->value, all);
 	if (all->count)
 		qsort(all->items, all->count, sizeof(struct sharer), compare_sharers);
 	return all;
+}
+
+static int compare_watchers(const void *left, const void *right)
+{
+	const struct resident *const *a = left, *const *b = right;
+
+	return compare_services((*a)->service, (*b)->service);
 }
 
 const struct list *residents_watchers(struct pass *turn)
@@ -228,17 +193,16 @@ const struct list *residents_watchers(struct pass *turn)
 		return turn->residents->watchers;
 	struct list *all = turn->residents->watchers = arena_new(turn->arena, sizeof(*all));
 
-	for (uint32_t i = 0; i < list_members(turn)->count; i++) {
-		const struct service *s = LIST_AT(list_members(turn), struct member, i)->service;
-		const struct list needs = affinity_read(turn->arena, &s->spec);
-		struct resident *r =
-			affinity_find(&needs, AFFINITY_ENGINE) ? find_unstudied(turn, s) : NULL;
+	for (struct map_entry *e = map_first(&turn->state->stacks.watchers); e; e = map_next(e)) {
+		struct resident *r = find_unstudied(turn, e->value);
 
 		if (!r || !residents_is_watcher(r))
 			continue;
 		all->items = arena_grow(turn->arena, all->items, all->count, sizeof(void *));
 		*LIST_AT(all, struct resident *, all->count++) = r;
 	}
+	if (all->count)
+		qsort(all->items, all->count, sizeof(void *), compare_watchers);
 	return all;
 }
 

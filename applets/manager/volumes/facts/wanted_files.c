@@ -109,10 +109,10 @@ static struct labels find_files(struct arena *a, const struct state *s, const ch
 	const struct revision *newest = revisions_newest(s, project);
 	struct labels files = newest ? newest->files : (struct labels){ 0 };
 	struct strings gained = { 0 };
+	struct stacks_cursor it;
 
-	for (struct map_entry *e = state_first(s, OBJECT_SERVICE); e; e = map_next(e)) {
-		const struct service *now = state_entry(e);
-
+	for (const struct service *now = stacks_first(&s->stacks, project, &it); now;
+	     now = stacks_next(&it)) {
 		if (!slice_is(slice_of(revisions_stack_of(now)), project))
 			continue;
 		const struct labels kept = kept_folders(a, now->spec.task_template.container_spec);

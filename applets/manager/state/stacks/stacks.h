@@ -1,0 +1,38 @@
+/* stacks.h - finds the services of one stack or project without reading the others. Pure.
+ *
+ * The index follows from the stored services alone, and borrows them. A service without the label
+ * VOLUME_STACK_LABEL is a stack of its own, whose name is the service's id.
+ *
+ *	for (s = stacks_first(&state->stacks, name, &it); s; s = stacks_next(&it))
+ */
+#ifndef SB_APPLETS_MANAGER_STATE_STACKS_STACKS_H
+#define SB_APPLETS_MANAGER_STATE_STACKS_STACKS_H
+#include "base/map.h"
+
+struct service;
+
+/* Zeroed at first. Each value is a const struct service *. */
+struct stacks {
+	struct map members; /* private: the stack's name, a NUL, and the service's id */
+	/* read, by id: the services that may draw other projects to their host */
+	struct map sharers; /* with a need of the kind AFFINITY_NEIGHBOURS (model/affinity.h) */
+	struct map watchers; /* with AFFINITY_ENGINE */
+};
+
+struct stacks_cursor {
+	const struct map_entry *entry; /* private */
+};
+
+void stacks_done(struct stacks *x);
+void stacks_add(struct stacks *x, const struct service *s);
+void stacks_remove(struct stacks *x, const struct service *s);
+
+const char *stacks_name_of(const struct service *s);
+/* Visit the services of a stack, sorted by id. name may be NULL. */
+const struct service *stacks_first(const struct stacks *x, const char *name,
+				   struct stacks_cursor *it);
+const struct service *stacks_next(struct stacks_cursor *it);
+/* Returns the name of the stack that follows in the order of strcmp, or NULL. name NULL: the
+ * first. */
+const char *stacks_after(const struct stacks *x, const char *name);
+#endif
