@@ -111,6 +111,7 @@ check "pull" has 'built:1 Pulled' eval 'd 1 rmi 127.0.0.1:5000/built:1 && c pull
 check "  skips by policy" has 'already present' c pull --policy missing built
 check "  fails for a missing image" fails 'absent' c pull -q absent
 check "  unless that is forgiven" c pull --ignore-pull-failures absent
+rm .env # an internal network would publish nothing
 check "up fails if a program has the port" has 'compose up: .*port 5000/tcp' c up -d busy
 check "down" c down
 

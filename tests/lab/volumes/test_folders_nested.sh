@@ -61,6 +61,9 @@ check "  and gets no folder on the host of its deploy" not x 1 test -e /usr/srv/
 inside wiki_write 'touch /wiki/page'
 check "the outer folder gets a copy" sb 1 service update -d --copy-every 1s shop_write
 check "  with the inner ones" eventually 30 has "/usr/srv/wiki +h3 .* h2, $FRESH" sb 1 volume ls
+check "  but a path that is only read cannot follow" has "shop_write +runs on .*/usr/books" \
+	sb 1 node update --availability drain --dry-run h3
+check "  until its service is gone" sb 1 service rm shop_read
 check "  so a plain drain" sb 1 node update --availability drain h3
 check "  takes their services along" eventually 60 is ./page eval 'is h2 host_of wiki_write && files wiki_write /wiki'
 inside wiki_write 'touch /wiki/later'
