@@ -513,7 +513,7 @@ const struct command compose_commands[] = {
 	  ANY_SERVICES },
 	{ PLAIN(top, facts_top, "List the processes of the containers") },
 	{ PLAIN(unpause, signals_unpause, "Let frozen containers continue") },
-	{ OF_SERVICES(up, up_run, "Build, create, update and start services"),
+	{ OF_SERVICES(up, states_up, "Build, create, update and start services"),
 	  .example = "-d --build" },
 	{ VERB(version, overview, overview_version,
 	       "Print the version of Compose that this follows", "--short"),

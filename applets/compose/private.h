@@ -294,7 +294,6 @@ struct config_options {
 	struct option_number format;
 };
 
-int up_run(struct cli *cli);
 int down_run(struct cli *cli);
 int ps_run(struct cli *cli);
 int logs_run_compose(struct cli *cli);

@@ -774,10 +774,3 @@ int up_services(struct cli *cli, const struct up_options *o, const struct string
 				   "run 'up' again to finish it");
 	return status;
 }
-
-int up_run(struct cli *cli)
-{
-	const struct strings keys = project_arguments(cli);
-
-	return up_services(cli, cli->options, &keys);
-}

@@ -463,3 +463,12 @@ int stale_report(struct stale *x)
 	}
 	return status;
 }
+
+void stale_warn(const struct project *p, const struct list *services)
+{
+	const struct service *const *all = services->items;
+	const struct stale *x = stale_find(p, services, WISH_START);
+
+	for (uint32_t i = 0; i < services->count && x->state == CHECKOUT_COMPARED; i++)
+		(void)report_service_copy(x, all[i], 0);
+}

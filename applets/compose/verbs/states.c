@@ -145,6 +145,21 @@ static int change_states(struct cli *cli, enum wish_kind kind)
 					  progress_wait_for(cli, names.items, names.count, &goal);
 }
 
+int states_up(struct cli *cli)
+{
+	const struct up_options *o = cli->options;
+	const struct strings keys = project_arguments(cli);
+	const int status = up_services(cli, o, &keys);
+	struct errmsg ignored = { "" }; /* `up` has succeeded */
+	struct list services;
+	struct project p;
+
+	if (status == 0 && o->no_recreate > 0 &&
+	    project_open(cli, &keys, &p, &services, &ignored) == 0)
+		stale_warn(&p, &services);
+	return status;
+}
+
 int states_stop(struct cli *cli)
 {
 	return change_states(cli, WISH_STOP);

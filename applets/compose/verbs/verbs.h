@@ -19,6 +19,8 @@ struct states_options {
 	struct option_number timeout, wait_timeout;
 };
 
+/* Runs `up`, and then names the changed files that --no-recreate has held back. */
+int states_up(struct cli *cli);
 int states_stop(struct cli *cli);
 int states_start(struct cli *cli);
 int states_restart(struct cli *cli);
@@ -64,6 +66,8 @@ struct stale;
 /* Compares the files of these services (const struct service *) with the checkout's. The result is
  * in the command's arena, and borrows both arguments. */
 struct stale *stale_find(const struct project *p, const struct list *services, enum wish_kind kind);
+/* Only warns of each service that keeps a changed file. */
+void stale_warn(const struct project *p, const struct list *services);
 /* Sends the changed files that Compose would show after a restart, if this checkout has deployed
  * them. Gives the ids that the wishes must renew, if any. 0, or an error with msg. */
 int stale_send(struct stale *x, struct strings *renewed, struct errmsg *msg);
