@@ -55,8 +55,8 @@ static int check_archive_node(struct call *c, const struct volume *v, const char
 		fail(c, 400, "volume %s has a device or a driver: use the tools of that storage",
 		     c->ref);
 	else if (!n || !assignments_session(c->turn->dispatch, node_id).id)
-		fail(c, 409, "%s, the host for volume %s, is not connected: %s", host, c->ref,
-		     way_out);
+		fail(c, n && n->status.state != NODE_DOWN ? 503 : 409, /* as after an election */
+		     "%s, the host for volume %s, is not connected: %s", host, c->ref, way_out);
 	else if (h && h->standing == HOLDER_DOOMED)
 		fail(c, 409, "volume %s is being removed from %s", c->ref, host);
 	else
@@ -219,7 +219,7 @@ enum api_outcome archive_discard(struct call *c)
 	if (!h)
 		return fail(c, 404, "%s has no volume %s: see 'swarmbox volume ls'", host, c->ref);
 	if (!state_node(s, node_id) || !assignments_session(c->turn->dispatch, node_id).id)
-		return fail(c, 409, "%s is not connected: try again when it is back", host);
+		return fail(c, 503, "%s is not connected: try again when it is back", host);
 	if (http_query_bool(c->query, "prune"))
 		return prune_paths(c, v, h);
 	if (old_data_is_needed(s, v))
