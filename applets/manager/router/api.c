@@ -76,7 +76,7 @@ static const struct route routes[] = {
 	{ "GET", "/swarm/projects/{}", projects_inspect, API_READ, NULL },
 	{ "GET", "/swarm/projects/{}/files", projects_files, API_READ, NULL },
 	{ "GET", "/swarm/projects/{}/move", project_move_read, API_READ, NULL },
-	{ "GET", "/swarm/projects/{}/copy", project_copy_read, API_READ, NULL },
+	{ "GET", "/swarm/projects/{}/copy", project_copy_read, API_AGENTS, NULL },
 	{ "GET", "/swarm/rebalance", evacuation_rebalance, API_READ, NULL },
 	{ "POST", "/swarm/projects/{}", projects_store, API_CHANGE, "project update" },
 	{ "POST", "/swarm/projects/{}/move", project_move_post, API_CHANGE, "project move" },
