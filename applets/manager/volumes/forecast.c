@@ -185,6 +185,21 @@ static const char *find_lasting_failure(struct pass *turn, const struct project_
 		     NULL;
 }
 
+/* Before a drain, the peer's last copy shows what the move would meet. Returns that, or NULL. */
+static const char *find_known_obstacle(struct pass *turn, const struct project_data *data,
+				       const struct departure *d, const struct node *n)
+{
+	for (uint32_t i = 0; i < data->part_count; i++) {
+		const struct volume_copy *copy = data->parts[i].volume->copy;
+
+		if (n->spec.availability != AVAILABILITY_DRAIN && d->from && copy && copy->obstacle)
+			return arena_printf(turn->arena, "project %s cannot go to %s: %s",
+					    data->names.items[0],
+					    bound_node_name(turn->state, d->to), copy->obstacle);
+	}
+	return NULL;
+}
+
 /* A service without data waits for its project's failover, if there is one. */
 static struct fate foresee_lost_follower(struct pass *turn, const struct task *t,
 					 const struct project_data *data)
@@ -223,6 +238,7 @@ static struct forecast foresee_service(struct pass *turn, const struct task *t,
 	}
 	const char *why = d->obstacle ? d->obstacle : find_lasting_failure(turn, data, d, n);
 
+	why = why ? why : find_known_obstacle(turn, data, d, n);
 	f.drain = why ? (struct fate){ FATE_RUNS_ON, .why = why, .is_held = 1 } :
 			(struct fate){ FATE_MOVES, .to = d->to };
 	return f;
