@@ -385,7 +385,8 @@ static const char *name_wish_with_query(const struct wishes *w)
 }
 
 /* Sends one request for these services. */
-static int post_wish(const struct wishes *w, struct strings ids, struct errmsg *msg)
+static int post_wish(const struct wishes *w, struct strings ids, struct cli_answer *answer,
+		     struct errmsg *msg)
 {
 	struct cli *cli = w->project->cli;
 	const char *start =
@@ -401,26 +402,35 @@ static int post_wish(const struct wishes *w, struct strings ids, struct errmsg *
 	if (w->renewed.count)
 		json_put_strings(&json, "Renew", w->renewed.items, w->renewed.count);
 	json_close_object(&json);
-	const int err = cli_send(
-		cli, "POST", arena_printf(cli->arena, "%s/%s", start, name_wish_with_query(w)),
-		ids.count > 1 || w->renewed.count ? buf_slice(&body) : SLICE(""), msg);
+	const struct cli_request r = {
+		.method = "POST",
+		.path = arena_printf(cli->arena, "%s/%s", start, name_wish_with_query(w)),
+		.body = ids.count > 1 || w->renewed.count ? buf_slice(&body) : SLICE(""),
+	};
+	const int err = cli_call(cli, &r, cli->arena, answer, msg);
 
 	buf_done(&body);
 	return err;
 }
 
-static int post_wishes(const struct wishes *w, const struct strings *ids, struct errmsg *msg)
+/* Only the managers know how much they store of a service. */
+static int post_wishes(const struct wishes *w, struct strings rest, struct errmsg *msg)
 {
-	const uint32_t most = w->at_once ? w->at_once : 1;
-	int err = 0;
+	uint32_t most = w->at_once ? w->at_once : 1;
 
-	for (uint32_t i = 0; i < ids->count && err == 0; i += most) {
-		const uint32_t left = ids->count - i;
+	while (rest.count) {
+		const struct strings part = { rest.items, rest.count < most ? rest.count : most };
+		struct cli_answer answer;
+		const int err = post_wish(w, part, &answer, msg);
 
-		err = post_wish(w, (struct strings){ ids->items + i, left < most ? left : most },
-				msg);
+		if (err == 0)
+			rest = (struct strings){ rest.items + part.count, rest.count - part.count };
+		else if (answer.status == WISHES_TOO_LARGE && part.count > 1)
+			most = (part.count + 1) / 2;
+		else
+			return err;
 	}
-	return err;
+	return 0;
 }
 
 /* The deploy has made the wish of a one-off service that runs again. */
@@ -463,7 +473,7 @@ static int send_due_wishes(struct wishes *w, struct wish_look *look, struct errm
 		if (wishes_apply_to(e->service) && !is_wish_deployed(w, e->service))
 			ids.items[ids.count++] = e->service->meta.id;
 	}
-	if (post_wishes(w, &ids, msg) < 0)
+	if (post_wishes(w, ids, msg) < 0)
 		return ERR_IO;
 	look->has_services = false;
 	for (struct wish_entry *e = all; e < end; e++)

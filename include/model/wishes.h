@@ -4,6 +4,7 @@
 
 enum {
 	WISHES_AT_ONCE_LEVEL = 7,
-	WISHES_AT_ONCE_MAX = 400, /* leaves a transaction room for their tasks and audit records */
+	WISHES_AT_ONCE_MAX = 400, /* leaves a transaction room for their audit records */
+	WISHES_TOO_LARGE = 413, /* the status if these services do not fit into a transaction */
 };
 #endif

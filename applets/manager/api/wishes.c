@@ -4,6 +4,7 @@
 #include "applets/manager/api/audit.h"
 #include "applets/manager/api/renewal.h"
 #include "applets/manager/pass/current.h"
+#include "applets/manager/state/revisions.h"
 #include "model/wishes.h"
 
 static uint64_t next_wish_serial(const struct call *c, const struct service *service)
@@ -196,6 +197,20 @@ static int check_several_wishes(struct call *c, const struct json *names)
 	return -1;
 }
 
+/* Returns true if the wish for s may have lacked room, or leaves none for the audit records and a
+ * revision. Without room, a renewal and a job's timeout would skip the tasks. */
+static bool is_change_crowded(const struct call *c, const struct service *s)
+{
+	const bool changes_tasks = s->job_status || json_get(c->body, "Renew");
+	uint32_t changes = REVISIONS_KEPT + 2;
+	struct state_tasks it;
+
+	for (const struct task *t = state_service_tasks(c->turn->state, s->meta.id, &it);
+	     t && changes_tasks; t = state_tasks_next(&it))
+		changes++;
+	return !txn_has_room(c->turn->txn, changes);
+}
+
 static enum api_outcome store_one_of_several(struct call *c, enum wish_kind kind)
 {
 	const struct service *s = find_object(c, OBJECT_SERVICE);
@@ -204,7 +219,13 @@ static enum api_outcome store_one_of_several(struct call *c, enum wish_kind kind
 		return API_REPLIED;
 	if (txn_touches(c->turn->txn, OBJECT_SERVICE, s->meta.id))
 		return fail(c, 400, INVALID_ARGUMENT "Services: %s occurs twice", s->spec.name);
-	return store_wish(c, kind);
+	if (store_wish(c, kind) != API_PROPOSED)
+		return API_REPLIED;
+	if (is_change_crowded(c, s))
+		return fail(c, WISHES_TOO_LARGE,
+			    "these services are too large for one change: name fewer, or one in "
+			    "the path");
+	return API_PROPOSED;
 }
 
 /* Each service gets the entry in the audit log that it would get alone. */

@@ -179,3 +179,61 @@ TEST(other_projects_add_no_request_and_hardly_a_byte)
 	}
 	scenario_free(s);
 }
+
+static void deploy_large_services(struct scenario *s, int release)
+{
+	enum { MEMBERS = 80, VALUE_BYTES = 14000 };
+	struct buf step;
+
+	buf_init(&step, SCENARIO_TEXT_MAX);
+	buf_printf(&step, "laptop$ cat > compose.yaml\n> x-env: &env {A: a%0*d}\n> services:\n",
+		   VALUE_BYTES, release);
+	for (int i = 0; i < MEMBERS; i++)
+		buf_printf(&step, ">   s%d: {image: app0, scale: %d, environment: *env}\n", i,
+			   i < FEW);
+	scenario_do(s, arena_str(&s->arena, buf_slice(&step)));
+	buf_done(&step);
+	count_command(s, "compose up -d");
+}
+
+/* A service is stored with its previous spec, so a stop needs more room than the deploy. */
+TEST(services_that_exceed_one_change_stop_and_start_in_parts)
+{
+	struct scenario *s = begin_counted_swarm("1 manager");
+
+	scenario_do(s, "laptop$ cd /home/me/shop");
+	deploy_large_services(s, 1);
+	deploy_large_services(s, 2);
+	const struct cost stop = count_command(s, "compose stop");
+
+	CHECK_STR(count_in_text(stop.trips, "POST ") < 10 ? "" : stop.trips, "");
+	const char *stops = scenario_do(s, "laptop$ swarmbox audit --filter action=stop");
+
+	CHECK_INT(count_in_text(stops, "shop_s"), 80);
+	count_command(s, "compose start");
+	count_command(s, "compose down");
+	scenario_free(s);
+}
+
+TEST(a_restart_of_many_services_renews_the_config_of_each)
+{
+	enum { MEMBERS = 40, VALUE_BYTES = 14000 };
+	struct scenario *s = begin_counted_swarm("1 manager");
+	struct buf step;
+
+	scenario_do(s, "laptop$ cd /home/me/shop");
+	scenario_do(s, "laptop$ cat > app.conf\n> one\n");
+	buf_init(&step, SCENARIO_TEXT_MAX);
+	buf_printf(&step,
+		   "laptop$ cat > compose.yaml\n> x-env: &env {A: a%0*d}\n"
+		   "> configs: {app: {file: app.conf}}\n> services:\n",
+		   VALUE_BYTES, 0);
+	for (int i = 0; i < MEMBERS; i++)
+		buf_printf(&step, ">   s%d: {image: app0, configs: [app], environment: *env}\n", i);
+	scenario_do(s, arena_str(&s->arena, buf_slice(&step)));
+	buf_done(&step);
+	count_command(s, "compose up -d");
+	scenario_do(s, "laptop$ cat > app.conf\n> two\n");
+	count_command(s, "compose restart");
+	scenario_free(s);
+}
