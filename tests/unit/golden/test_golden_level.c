@@ -119,3 +119,42 @@ TEST(a_folder_has_the_marker_of_its_level_until_its_log_is_removed)
 	datadir_close(&node.dir);
 	place_end(&node);
 }
+
+static const struct audit_entry stops[] = {
+	{ 1000, { "user", "ann@h1", "", "service stop", "shop_a", "shop", "done" } },
+	{ 1001, { "user", "ann@h1", "", "service stop", "shop_b", "shop", "done" } },
+	{ 1002, { "user", "ann@h1", "bob", "service stop", "c", "", "done" } },
+};
+enum { STOPS = sizeof(stops) / sizeof(*stops) };
+
+static void check_audited_stops(const struct audit_log *log)
+{
+	CHECK_INT(log->count, STOPS);
+	for (uint32_t i = 0; i < STOPS; i++) {
+		const struct audit_entry got = audit_log_at(log, i + 1);
+
+		CHECK_INT(got.time_ns, stops[i].time_ns);
+		for (int k = 0; k < AUDIT_TEXTS; k++)
+			CHECK_STR(got.texts[k], stops[i].texts[k]);
+	}
+}
+
+TEST(an_entry_of_the_seventh_level_has_several_audit_records)
+{
+	struct slice entry;
+	struct state s;
+	struct txn t;
+
+	txn_init(&t, 2000);
+	t.entry.level = TXN_AUDITS_LEVEL;
+	for (uint32_t i = 0; i < STOPS; i++)
+		txn_add_audit(&t, &stops[i]);
+	CHECK_INT(txn_finish(&t, &entry), 0);
+	const struct slice golden = golden_check("level-7/entry-audits", entry);
+
+	txn_done(&t);
+	state_init(&s);
+	CHECK_INT(state_apply(&s, 1, golden, pass_over_change, nullptr, nullptr), 0);
+	check_audited_stops(&s.audit);
+	state_done(&s);
+}
