@@ -83,9 +83,9 @@ int container_usage_read(struct arena *a, struct slice body, struct session_usag
 			&usage->cpu_ns) < 0)
 		return ERR_INVALID;
 	memory = json_get(root, "memory_stats");
-	cache = json_get(json_get(memory, "stats"), "inactive_file");	/* cgroup v2 */
+	cache = json_get(json_get(memory, "stats"), "total_inactive_file");	/* cgroup v1 */
 	if (!cache)
-		cache = json_get(json_get(memory, "stats"), "total_inactive_file");
+		cache = json_get(json_get(memory, "stats"), "inactive_file");
 	if (json_to_i64(json_get(memory, "usage"), &usage->memory_bytes) < 0)
 		usage->memory_bytes = 0;	/* the kernel does not count memory */
 	if (json_to_i64(cache, &cached) == 0 && cached > 0 && cached < usage->memory_bytes)

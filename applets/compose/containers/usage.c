@@ -3,15 +3,17 @@
 #include "applets/compose/containers/containers.h"
 #include "applets/compose/verbs/verbs.h"
 #include "applets/volume/show.h"
+#include "base/timefmt.h"
 
 #define ONE_SAMPLE "stats?stream=0&one-shot=1"
 
-/* From the beginning of a round to that of the next. The host's CPU time has steps of 10 ms, so
- * the first rate is good to 2 %. */
+/* From the beginning of a round to that of the next. A running process's CPU time has steps of up
+ * to 10 ms, so the first rate is good to 2 %. */
 enum { FIRST_SAMPLE_MS = 500, SAMPLE_MS = 1000 };
 
 struct cpu_sample {
-	uint64_t own_ns, host_ns;
+	uint64_t own_ns;
+	int64_t read_ns; /* by the engine's clock; 0: no sample */
 };
 
 /* The containers at one time. */
@@ -49,25 +51,48 @@ static const char *percent_text(struct arena *a, uint64_t part, uint64_t whole)
 	return arena_printf(a, "%ju.%02ju%%", hundredths / 100, hundredths % 100);
 }
 
+static struct cpu_sample read_cpu_sample(const struct json *stats)
+{
+	const struct json *usage = json_get(json_get(stats, "cpu_stats"), "cpu_usage");
+	struct cpu_sample now = { .own_ns = read_counter(usage, "total_usage") };
+
+	return time_parse(json_string(json_get(stats, "read")), &now.read_ns) == 0 ?
+		       now :
+		       (struct cpu_sample){};
+}
+
+/* Docker's CLI takes the time from system_cpu_usage, but Podman's lacks the host's idle time. */
+static const char *cpu_percent_text(struct arena *a, struct cpu_sample last, struct cpu_sample now)
+{
+	if (last.read_ns <= 0 || now.read_ns <= last.read_ns || now.own_ns < last.own_ns)
+		return percent_text(a, 0, 0);
+	return percent_text(a, now.own_ns - last.own_ns, (uint64_t)(now.read_ns - last.read_ns));
+}
+
+/* cgroup v1 has both keys, and only the total includes subgroups. */
+static uint64_t read_inactive_cache(const struct json *memory)
+{
+	const struct json *all = json_get(memory, "stats");
+	const uint64_t total = read_counter(all, "total_inactive_file");
+
+	return total ? total : read_counter(all, "inactive_file");
+}
+
 static void add_usage_row(struct rows *rows, struct arena *a, const struct chosen *x,
 			  const struct json *stats, struct cpu_sample *last)
 {
-	const struct json *cpu = json_get(stats, "cpu_stats"), *net = json_get(stats, "networks");
+	const struct json *net = json_get(stats, "networks");
 	const struct json *memory = json_get(stats, "memory_stats");
 	const struct json *disks =
 		json_get(json_get(stats, "blkio_stats"), "io_service_bytes_recursive");
-	const struct cpu_sample now = { read_counter(json_get(cpu, "cpu_usage"), "total_usage"),
-					read_counter(cpu, "system_cpu_usage") };
-	const uint64_t busy_ns =
-		last->host_ns && now.own_ns > last->own_ns ? now.own_ns - last->own_ns : 0;
-	const uint64_t cache = read_counter(json_get(memory, "stats"), "inactive_file");
+	const struct cpu_sample now = read_cpu_sample(stats);
+	const uint64_t cache = read_inactive_cache(memory);
 	const uint64_t all = read_counter(memory, "usage"), limit = read_counter(memory, "limit");
 	const uint64_t used = all > cache ? all - cache : all;
 	const char *cells[] = {
 		rows_id(a, x->task->status.container_status->container_id, 0),
 		x->name,
-		percent_text(a, busy_ns * read_counter(cpu, "online_cpus"),
-			     now.host_ns - last->host_ns),
+		cpu_percent_text(a, *last, now),
 		arena_printf(a, "%s / %s", show_size(a, used), show_size(a, limit)),
 		percent_text(a, used, limit),
 		arena_printf(a, "%s / %s", sum_counters(a, net, "", "rx_bytes"),

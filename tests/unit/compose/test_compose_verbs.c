@@ -3,6 +3,8 @@
 
 #include "applets/compose/compose.h"
 #include "cli_fake.h"
+#include "docker/container.h"
+#include "model/session.h"
 #include "quotes.h"
 #include "unit.h"
 
@@ -106,4 +108,55 @@ TEST(a_dry_run_sends_no_change)
 	VERB("restart", BOTH, TASKS(DONE, DONE), 1, 0, "",
 	     "DRY-RUN MODE - Container p-web-1 Started");
 	VERB("down", BOTH, TASKS(DONE, DONE), 1, 0, "", "DRY-RUN MODE - Container p-db-1 Removed");
+}
+
+#define SAMPLE(seconds, own_ns, host_ns) \
+	"{'read':'2026-01-01T08:00:0" seconds "+08:00','cpu_stats':{'online_cpus':4," \
+	"'cpu_usage':{'total_usage':" own_ns "},'system_cpu_usage':" host_ns "}," MEMORY "}"
+/* In cgroup v1, only the total includes the container's own subgroups. */
+#define MEMORY \
+	"'memory_stats':{'usage':900,'limit':1000," \
+	"'stats':{'inactive_file':100,'total_inactive_file':400}}"
+
+static void check_stats_of(const char *first, const char *second)
+{
+	struct compose_edge edge = { .globals.name = "p" };
+	struct cli_fake f;
+
+	cli_fake_init(&f, nullptr);
+	const char *tasks = "[{'ID':'t','ServiceID':'db','Slot':1,'DesiredState':'running',"
+			    "'Spec':" KEPT ","
+			    "'Status':{'State':'running','ContainerStatus':{'ContainerID':'c'}}}]";
+
+	f.answers = (struct fake_answer[]){
+		{ "GET /services", 200, .body = quotes(&f.arena, BOTH) },
+		{ "GET /tasks", 200, .body = quotes(&f.arena, tasks) },
+		{ "GET /networks", 200, .body = "[]" },
+		{ "GET /containers/c/stats", 200, quotes(&f.arena, first), .once = 1 },
+		{ "GET /containers/c/stats", 200, .body = quotes(&f.arena, second) },
+		{},
+	};
+	f.cli.edge = &edge;
+	cli_fake_run(&f, compose_commands, "stats --no-stream --format {{.CPUPerc}},{{.MemPerc}}");
+	CHECK_STR(buf_str(&f.err), "");
+	CHECK_STR(buf_str(&f.out), "10.00%,50.00%\n");
+	cli_fake_done(&f);
+}
+
+TEST(stats_shows_the_same_usage_on_docker_and_on_podman)
+{
+	check_stats_of(SAMPLE("1", "0", "1"), SAMPLE("1.5", "50000000", "2000000001"));
+	/* Podman's system_cpu_usage lacks the idle time. */
+	check_stats_of(SAMPLE("1", "0", "1"), SAMPLE("1.5", "50000000", "60000001"));
+}
+
+TEST(a_tasks_memory_lacks_the_cache_of_its_subgroups_as_in_stats)
+{
+	struct session_usage usage = {};
+	struct arena a;
+
+	arena_init(&a);
+	CHECK_INT(container_usage_read(&a, slice_of(quotes(&a, SAMPLE("1", "0", "1"))), &usage), 0);
+	CHECK_INT(usage.memory_bytes, 500);
+	arena_done(&a);
 }
