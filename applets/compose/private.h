@@ -188,6 +188,7 @@ struct host {
 	int is_here; /* the command runs on it */
 	int is_alone; /* the swarm has no other node */
 	int64_t grown_ns; /* otherwise, when its second node joined */
+	uint64_t subnet_bits; /* the prefix length of a new network without a subnet; 0: unknown */
 	/* Its engine's addresses for ports without one: in new networks, and in "bridge"; or "". */
 	const char *network_binding, *bridge_binding;
 };

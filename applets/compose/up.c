@@ -127,7 +127,9 @@ static int find_manager_host(struct up *u)
 	u->host.name = json_text(cli->arena, info, "Name");
 	u->host.time = json_text(cli->arena, info, "SystemTime");
 	const struct json *ours = json_get(info, "Swarmbox");
+	const struct json *cluster = json_get(json_get(info, "Swarm"), "Cluster");
 
+	(void)json_to_u64(json_get(cluster, "SubnetSize"), &u->host.subnet_bits); /* or unknown */
 	u->host.network_binding = json_text(cli->arena, ours, "NetworkBinding");
 	u->host.bridge_binding = json_text(cli->arena, ours, "BridgeBinding");
 	buf_init(&name, ERRMSG_MAX);
@@ -446,7 +448,8 @@ static int prepare_project(struct up *u)
 {
 	struct project *p = &u->project;
 
-	if (rewire_check(p, &u->changed_networks, replaces_networks(u), &u->msg) < 0)
+	if (rewire_check(p, &u->changed_networks, replaces_networks(u), &u->msg) < 0 ||
+	    rewire_check_room(p, &u->host, &u->changed_networks, &u->msg) < 0)
 		return ERR_INVALID;
 	int err = images_prepare(p, &u->host, &u->o, &u->msg);
 

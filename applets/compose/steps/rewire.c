@@ -1,4 +1,5 @@
-/* What `up` does about networks whose settings have changed, and about ports of the host. */
+/* What `up` does about networks that are too small or have new settings, and about the host's
+ * ports. */
 #include <string.h>
 
 #include "applets/cli/ahead.h"
@@ -6,6 +7,7 @@
 #include "applets/stack/network_diff.h"
 #include "applets/compose/wishes.h"
 #include "applets/spec/ports.h"
+#include "base/ip.h"
 #include "model/interface.h"
 #include "model/session.h"
 #include "model/settings.h"
@@ -69,15 +71,21 @@ static int lacks_wanted_label(const struct network_spec *want, const struct json
 	return 0;
 }
 
+static const struct json *find_stored_network(const struct project *p, const char *name)
+{
+	const struct json *have = json_first(p->state.networks);
+
+	while (have && !slice_is(json_string(json_get(have, "Name")), name))
+		have = json_next(have);
+	return have;
+}
+
 /* Returns the swarm's network that `want` should replace, or NULL. */
 static const struct json *find_outdated_network(const struct project *p,
 						const struct strings *changed,
 						const struct network_spec *want)
 {
-	const struct json *have = json_first(p->state.networks);
-
-	while (have && !slice_is(json_string(json_get(have, "Name")), want->name))
-		have = json_next(have);
+	const struct json *have = find_stored_network(p, want->name);
 	const struct json *labels = json_get(have, "Labels");
 
 	/* The manager may store a setting in another form than the file has. */
@@ -139,6 +147,83 @@ int rewire_check(struct project *p, const struct strings *changed, int replaces,
 			return errmsg_prefix(msg, err,
 					     "network %s would stay without %s, which restricts",
 					     want->name, lack);
+	}
+	return 0;
+}
+
+/* Counts only what holds an address for good, so a job's tasks are left out. */
+static uint64_t count_needed_addresses(const struct project *p, const struct network_spec *network)
+{
+	const struct slice id = json_string(json_get(find_stored_network(p, network->name), "Id"));
+	const bool has_virtual_ips = !interface_is_direct_driver(network->driver);
+	uint64_t count = 0;
+
+	for (const struct member *m = p->members; m < p->members + p->count; m++) {
+		if (!m->is_chosen && !m->stored)
+			continue;
+		const struct service_spec *spec = m->is_chosen ? m->spec : &m->stored->spec;
+		const struct slice target = m->is_chosen ? slice_of(network->name) : id;
+		const struct endpoint_spec *endpoint = spec->endpoint_spec;
+		const bool is_vip = !endpoint || endpoint->mode == ENDPOINT_VIP;
+
+		OBJECTS_EACH(network_target, n, &spec->task_template.networks) {
+			if (!slice_equal(slice_of(n->target), target))
+				continue;
+			count += has_virtual_ips && is_vip && !interface_address(n);
+			count += in_place_is_set(&spec->task_template) ? project_replicas(spec) : 0;
+		}
+	}
+	return count;
+}
+
+/* Leaves out the subnet's first and last address, and the gateway. 0: the size is unknown. */
+static uint64_t room_of_prefix(uint64_t bits)
+{
+	return bits && bits <= 30 ? (UINT64_C(1) << (32 - bits)) - 3 : 0;
+}
+
+static uint64_t room_of_subnet(struct slice subnet)
+{
+	uint32_t first;
+	uint8_t bits;
+
+	return ipv4_parse_subnet(subnet, &first, &bits) == 0 ? room_of_prefix(bits) : 0;
+}
+
+/* An outdated network may stay or be replaced, so the larger one counts. */
+static uint64_t find_network_room(const struct project *p, const struct host *host,
+				  const struct strings *changed, const struct network_spec *want)
+{
+	const struct json *have = find_stored_network(p, want->name);
+	const struct json *its = json_first(json_get(json_get(have, "IPAM"), "Config"));
+	const uint64_t stored = room_of_subnet(json_string(json_get(its, "Subnet")));
+	uint64_t wanted = room_of_prefix(host->subnet_bits);
+
+	if (have && !find_outdated_network(p, changed, want))
+		return stored;
+	OBJECTS_EACH(ipam_config, c, &want->ipam.config)
+		if (room_of_subnet(slice_of(c->subnet)))
+			wanted = room_of_subnet(slice_of(c->subnet));
+	return wanted && stored > wanted ? stored : wanted;
+}
+
+int rewire_check_room(const struct project *p, const struct host *host,
+		      const struct strings *changed, struct errmsg *msg)
+{
+	OBJECTS_EACH(network_spec, want, &p->stack.networks) {
+		const uint64_t room = find_network_room(p, host, changed, want);
+		const uint64_t needed = count_needed_addresses(p, want);
+		unsigned bits = 24;
+
+		if (!room || needed <= room)
+			continue;
+		while (bits > 16 && room_of_prefix(bits) < 2 * needed) /* updates need more */
+			bits--;
+		return errmsg_set(msg, ERR_LIMIT,
+				  "network %s has %ju addresses, but its services and replicas "
+				  "need %ju: give it a larger subnet under \"networks\", as with "
+				  "\"ipam: {config: [{subnet: 10.99.0.0/%u}]}\"",
+				  want->name, room, needed, bits);
 	}
 	return 0;
 }

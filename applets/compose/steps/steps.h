@@ -72,6 +72,9 @@ int rewire_prepare(struct project *p, const struct strings *changed, struct errm
  * command replaces networks at all. 0, or an error with msg. */
 int rewire_check(struct project *p, const struct strings *changed, int replaces,
 		 struct errmsg *msg);
+/* ERR_LIMIT: one of the files' networks surely has too few addresses for the members. */
+int rewire_check_room(const struct project *p, const struct host *host,
+		      const struct strings *changed, struct errmsg *msg);
 /* Removes these networks with their services, for the deploy to create again; but none with a
  * service that is not chosen. Prints its errors, and returns an exit status. */
 int rewire_networks(struct project *p, const struct strings *changed);
