@@ -114,6 +114,8 @@ static int run_file_case(void (*run)(void))
 	if (pid == 0)
 		play_case(folder, run);
 	(void)waitpid(pid, &status, 0);
+	if (status != 0)
+		(void)putchar('\n'); /* a job's reason has no line's end */
 	scratch_remove(folder);
 	return WIFEXITED(status) ? -WEXITSTATUS(status) : 1;
 }
