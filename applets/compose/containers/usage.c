@@ -100,9 +100,10 @@ static void add_usage_row(struct rows *rows, struct arena *a, const struct chose
 		arena_printf(a, "%s / %s", sum_counters(a, disks, "read", "value"),
 			     sum_counters(a, disks, "write", "value")),
 		arena_printf(a, "%ju", read_counter(json_get(stats, "pids_stats"), "current")),
+		x->task->status.container_status->container_id,
 	};
 
-	memcpy((void *)rows_add(rows), (const void *)cells, sizeof(cells));
+	memcpy((void *)rows_add(rows), (const void *)cells, rows->width * sizeof(*cells));
 	*last = now;
 }
 
@@ -119,10 +120,11 @@ static int sample_containers(struct round *now, const struct round *before, enum
 			     int prints)
 {
 	static const struct column columns[] = {
-		{ "CONTAINER ID", "ID" },   { "NAME", "Name" },
-		{ "CPU %", "CPUPerc" },	    { "MEM USAGE / LIMIT", "MemUsage" },
-		{ "MEM %", "MemPerc" },	    { "NET I/O", "NetIO" },
-		{ "BLOCK I/O", "BlockIO" }, { "PIDS", "PIDs" },
+		{ "CONTAINER ID", "ID" },     { "NAME", "Name" },
+		{ "CPU %", "CPUPerc" },	      { "MEM USAGE / LIMIT", "MemUsage" },
+		{ "MEM %", "MemPerc" },	      { "NET I/O", "NetIO" },
+		{ "BLOCK I/O", "BlockIO" },   { "PIDS", "PIDs" },
+		{ "CONTAINER", "Container" }, /* not in the table */
 	};
 	struct containers *c = &now->containers;
 	struct cli *cli = c->project.cli;
@@ -131,7 +133,7 @@ static int sample_containers(struct round *now, const struct round *before, enum
 	struct rows rows;
 	int status = 0;
 
-	rows_init(&rows, a, columns, sizeof(columns) / sizeof(*columns));
+	rows_init(&rows, a, columns, sizeof(columns) / sizeof(*columns) - (form == ROWS_TABLE));
 	now->samples = arena_array(a, c->count + 1, sizeof(*now->samples));
 	containers_announce(c, ONE_SAMPLE);
 	for (uint32_t i = 0; i < c->count; i++) {

@@ -137,9 +137,10 @@ static void check_stats_of(const char *first, const char *second)
 		{},
 	};
 	f.cli.edge = &edge;
-	cli_fake_run(&f, compose_commands, "stats --no-stream --format {{.CPUPerc}},{{.MemPerc}}");
+	cli_fake_run(&f, compose_commands,
+		     "stats --no-stream --format {{.Container}},{{.CPUPerc}},{{.MemPerc}}");
 	CHECK_STR(buf_str(&f.err), "");
-	CHECK_STR(buf_str(&f.out), "10.00%,50.00%\n");
+	CHECK_STR(buf_str(&f.out), "c,10.00%,50.00%\n");
 	cli_fake_done(&f);
 }
 
