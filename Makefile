@@ -213,8 +213,11 @@ $(BUILD)/obj/$(1)/libchosen.a: $(call obj,$(1),$(CHOSEN_PARTS)) $(BUILD)/obj/cho
 $(BUILD)/obj/$(1)/libswarmbox.a $(BUILD)/obj/$(1)/libchosen.a $(BUILD)/obj/$(1)/liball.a:
 	$$(call say,AR,$(1))
 	@mkdir -p $$(@D)
-	$$Qrm -f $$@ && $$$$($$(cc_$(1)) -print-prog-name=ar) qcs $$@ $$(filter %.o,$$^)
+	$$Qrm -f $$@ && $$(call archiver,$$(cc_$(1))) qcs $$@ $$(filter %.o,$$^)
 endef
+# archiver CC: its ar. Only with that compiler's own plugin can it index what LTO has compiled.
+archiver = $(shell $(1) -print-prog-name=ar) \
+	$(addprefix --plugin=,$(wildcard $(shell $(1) -print-prog-name=liblto_plugin.so)))
 flavours := release dev asan cov host fuzz
 $(foreach f,$(flavours),$(eval $(call flavour,$f)))
 

@@ -13,10 +13,10 @@ set_availability() { for host in "${@:2}"; do sb 1 node update --availability "$
 new_project() { x 1 install -D /dev/stdin "$PROJECTS/$1/compose.yml"; }
 compose() { x 1 timeout $((20 + PATIENCE_S)) "$SWARMBOX" compose -f "$PROJECTS/$1/compose.yml" "${@:2}"; }
 
-# follow NODE TEXT: runs the commands on volumes that TEXT names, each once, in their order.
+# follow NODE TEXT: runs the commands on volumes and projects that TEXT names, each once, in their order.
 follow() {
 	local words named
-	named=$(grep -oP "'swarmbox \Kvolume [^']*" <<<"${2//NODE/$1}" | awk '!seen[$0]++')
+	named=$(grep -oP "'swarmbox \K(volume|compose -p \S+ move) [^']*" <<<"${2//NODE/$1}" | awk '!seen[$0]++')
 	[ -n "$named" ] || { echo "no command in: $2" && return 1; }
 	while read -ra words; do
 		echo "swarmbox ${words[*]}"
@@ -55,7 +55,7 @@ x 1 touch "$PROJECTS/beside/state.db"
 check "a project binds a file and a folder" compose beside up -d
 check "  and writes to them" inside beside_app 'echo row >/state.db; echo upload >/data/f'
 check "the drain says that data stays" exits 2 sb 1 node update --availability drain --wait h1
-check "the named commands work" follow h2 "$(grep -oP "'swarmbox volume move [^']*'" "$LAB_TMP/out")"
+check "the named commands work" follow h2 "$(grep -oP "'swarmbox compose [^']*'" "$LAB_TMP/out")"
 check "  the task runs on the other host" eventually 30 runs_on beside_app h2
 check "  with both" is $'row\nupload' inside beside_app 'cat /state.db /data/f'
 check "  up does not take the task's writes for an edit" compose beside up -d
