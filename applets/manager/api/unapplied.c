@@ -403,7 +403,7 @@ static void warn_of_copy_limits(struct call *c, const struct service_spec *spec)
 		return;
 	if (mounted_may_leave(c->turn->state))
 		warnings_add(c, "label " COPY_LABEL " copies only this service's volumes, because "
-			     "the swarm has '--volumes leave'");
+				"the swarm has '--volumes leave'");
 	else if (state_level(c->turn->state) < PROJECTS_MOVE_LEVEL)
 		warnings_add(c,
 			     "label " COPY_LABEL " copies only this service's volumes, until an "
