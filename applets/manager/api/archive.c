@@ -219,7 +219,7 @@ enum api_outcome archive_discard(struct call *c)
 	if (!h)
 		return fail(c, 404, "%s has no volume %s: see 'swarmbox volume ls'", host, c->ref);
 	if (!state_node(s, node_id) || !assignments_session(c->turn->dispatch, node_id).id)
-		return fail(c, 503, "%s is not connected: try again when it is back", host);
+		return fail(c, 409, "%s is not connected: try again when it is back", host);
 	if (http_query_bool(c->query, "prune"))
 		return prune_paths(c, v, h);
 	if (old_data_is_needed(s, v))

@@ -189,10 +189,13 @@ static const char *find_lasting_failure(struct pass *turn, const struct project_
 static const char *find_known_obstacle(struct pass *turn, const struct project_data *data,
 				       const struct departure *d, const struct node *n)
 {
+	/* Once a drain or a move has begun, its own copies tell. */
+	if (n->spec.availability == AVAILABILITY_DRAIN || !d->from)
+		return NULL;
 	for (uint32_t i = 0; i < data->part_count; i++) {
 		const struct volume_copy *copy = data->parts[i].volume->copy;
 
-		if (n->spec.availability != AVAILABILITY_DRAIN && d->from && copy && copy->obstacle)
+		if (copy && copy->obstacle)
 			return arena_printf(turn->arena, "project %s cannot go to %s: %s",
 					    data->names.items[0],
 					    bound_node_name(turn->state, d->to), copy->obstacle);

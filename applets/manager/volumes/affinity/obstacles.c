@@ -171,8 +171,11 @@ static const char *find_watcher(struct pass *turn, const struct project_data *da
 const char *departure_find_preferred(struct pass *turn, const struct project_data *data,
 				     const char *from)
 {
-	if (find_watcher(turn, data) || data->part_count)
-		return find_watcher(turn, data);
+	const char *watcher_id = find_watcher(turn, data);
+
+	/* Where a service without data happens to run must not decide where data goes. */
+	if (watcher_id || data->part_count)
+		return watcher_id;
 	for (uint32_t i = 0; i < data->service_count; i++) {
 		const char *site =
 			home_vote(turn, residents_find(turn, data->services[i]), HOME_SITE);
