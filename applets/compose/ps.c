@@ -1,9 +1,11 @@
 /* `compose ps`. A slot counts as Compose's container: its current task is listed. --all adds
- * the successor. */
+ * the successor. A job with a schedule is listed between its runs, too; for scripts, which expect
+ * only what runs, that needs --all. */
 #include <stdlib.h>
 #include <string.h>
 
 #include "applets/cli/ahead.h"
+#include "applets/cli/job_cells.h"
 #include "applets/cli/objects.h"
 #include "applets/cli/registry_auth.h"
 #include "applets/cli/task_table.h"
@@ -14,11 +16,12 @@
 #include "model/doing.h"
 #include "model/node.h"
 #include "model/run.h"
+#include "model/settings.h"
 
 /* clang-format off */
 enum {
 	ID, NAME, IMAGE, SERVICE, NODE, CREATED, STATUS, PORTS, STATE, HEALTH, PROJECT, NAMES,
-	EXIT_CODE, RESTARTS, PUBLISHERS, COLUMNS
+	LAST_RUN, EXIT_CODE = LAST_RUN + JOB_CELLS, RESTARTS, PUBLISHERS, COLUMNS
 };
 /* clang-format on */
 
@@ -35,6 +38,7 @@ static const struct column ps_columns[COLUMNS] = {
 	{ "HEALTH", "Health" },
 	{ "PROJECT", "Project" },
 	{ "NAMES", "Names" },
+	JOB_COLUMNS,
 	{ "EXIT CODE", "ExitCode" },
 	{ "RESTARTS", "Restarts" },
 	{ "PUBLISHERS", "Publishers" },
@@ -52,6 +56,7 @@ struct listed {
 	const struct node *node; /* NULL: none */
 	enum ps_state state;
 	int is_current;
+	int is_placeholder; /* stands for a scheduled job that has no task */
 };
 
 static enum ps_state listed_state_of(const struct listed *l)
@@ -94,6 +99,8 @@ static const char *status_text_of(struct cli *cli, const struct listed *l, int64
 	const char *ago = rows_ago(cli->arena, doing_since(t), cli->wall_ns(cli));
 	const char *why = t->status.err && *t->status.err ? t->status.err : NULL;
 
+	if (l->is_placeholder)
+		return "Scheduled";
 	if (l->state == PS_DEAD)
 		return "Dead: its node is down";
 	if (task_is_dead(t) && why && !task_has_begun(t))
@@ -228,13 +235,45 @@ static int compare_listed(const void *a, const void *b)
 	return order ? order : strcmp(x->task->meta.id, y->task->meta.id);
 }
 
+static int has_job_schedule(const struct service *s)
+{
+	return s->job_status && settings_of_service(&s->spec).schedule.is_set;
+}
+
+static int is_plain_table(const struct ps_options *o)
+{
+	enum rows_form form;
+
+	return o->services <= 0 && rows_form(&o->rows, &form, NULL) == 0 && form == ROWS_TABLE;
+}
+
+static int is_listed_resting(const struct listed *l)
+{
+	if (l->state == PS_EXITED || l->is_placeholder)
+		return 1;
+	return l->state == PS_CREATED && in_place_is_stopped(l->task);
+}
+
 static int is_state_selected(const struct ps_options *o, const struct listed *l)
 {
-	const int rests =
-		l->state == PS_EXITED || (l->state == PS_CREATED && in_place_is_stopped(l->task));
+	if (o->states.count)
+		return strings_have(&o->states, ps_states[l->state]);
+	if (o->all > 0 || !is_listed_resting(l))
+		return 1;
+	return has_job_schedule(l->service) && is_plain_table(o);
+}
 
-	return o->states.count ? strings_have(&o->states, ps_states[l->state]) :
-				 o->all > 0 || !rests;
+static struct listed make_placeholder(const struct project *p, const struct service *s)
+{
+	struct task *t = arena_new(p->cli->arena, sizeof(*t));
+
+	*t = (struct task){ .meta = s->meta, .spec = s->spec.task_template, .slot = 1 };
+	return (struct listed){ .task = t,
+				.service = s,
+				.name = project_container_name(p, s, t),
+				.state = PS_CREATED,
+				.is_current = 1,
+				.is_placeholder = 1 };
 }
 
 /* Returns struct listed for the tasks that the options select. */
@@ -242,12 +281,18 @@ static struct list select_listed(const struct project *p, const struct list *ser
 				 const struct list *tasks, const struct objects *nodes)
 {
 	const struct ps_options *o = p->cli->options;
-	struct listed *all = arena_array(p->cli->arena, tasks->count + 1, sizeof(*all));
+	struct listed *all =
+		arena_array(p->cli->arena, tasks->count + services->count + 1, sizeof(*all));
 	uint32_t n = 0;
 
 	for (uint32_t i = 0; i < services->count; i++) {
 		const struct service *s = *LIST_AT(services, const struct service *, i);
 
+		if (has_job_schedule(s) && !project_last_task(tasks, s)) {
+			all[n] = make_placeholder(p, s);
+			if (is_state_selected(o, &all[n]))
+				n++;
+		}
 		for (const struct task *t = NULL; project_next_task(tasks, s, &t);) {
 			const struct condition c = project_slot(tasks, t);
 			/* A replica that scaling has dropped is listed until it has stopped. */
@@ -285,22 +330,73 @@ static int has_other_version(struct arena *a, const struct listed *l)
 	return is_mixed;
 }
 
-static void write_listed(const struct project *p, const struct list *all, enum rows_form form,
-			 struct buf *out)
+/* Gives the managers' reports on the project's jobs, if it has any. */
+static int read_job_reports(const struct project *p, struct objects *jobs, struct errmsg *msg)
+{
+	struct arena *a = p->cli->arena;
+	const char *filters = arena_printf(a,
+					   "{\"label\":[\"" STACK_LABEL "=%s\"],"
+					   "\"mode\":[\"replicated-job\",\"global-job\"]}",
+					   p->name);
+
+	*jobs = (struct objects){};
+	for (uint32_t i = 0; i < p->service_count; i++) {
+		if (p->services[i].job_status)
+			return objects_list(
+				p->cli, a, cli_path(a, "/services?status=true&filters=%s", filters),
+				&service_table, jobs, msg);
+	}
+	return 0;
+}
+
+static struct job_cells describe_job(struct cli *cli, const struct objects *jobs,
+				     const struct service *s)
+{
+	const struct service *job = objects_find(jobs, s->meta.id);
+
+	return job_cells_of(cli->arena, job ? objects_json(jobs, job) : NULL, cli->wall_ns(cli));
+}
+
+/* Gives the indexes of the columns to print, and returns their number. */
+static unsigned choose_ps_columns(const struct list *all, enum rows_form form, unsigned *chosen)
+{
+	const unsigned end = form == ROWS_TABLE ? STATE : COLUMNS;
+	unsigned n = 0;
+	int lists_schedule = 0;
+
+	for (unsigned i = form == ROWS_TABLE ? NAME : ID; i < end; i++)
+		chosen[n++] = i;
+	for (uint32_t i = 0; i < all->count; i++)
+		lists_schedule |= has_job_schedule(LIST_AT(all, struct listed, i)->service);
+	if (form == ROWS_TABLE && lists_schedule) {
+		chosen[n++] = LAST_RUN + JOB_CELL_LAST_RUN;
+		chosen[n++] = LAST_RUN + JOB_CELL_NEXT_RUN;
+	}
+	return n;
+}
+
+static void write_listed(const struct project *p, const struct list *all,
+			 const struct objects *jobs, enum rows_form form, struct buf *out)
 {
 	const struct ps_options *o = p->cli->options;
-	unsigned first = form == ROWS_TABLE ? NAME : ID, end = form == ROWS_TABLE ? STATE : COLUMNS;
+	unsigned chosen[COLUMNS];
+	const unsigned width = choose_ps_columns(all, form, chosen);
+	struct column columns[COLUMNS];
 	const char *previous = "";
 	struct rows rows;
 
-	rows_init(&rows, p->cli->arena, ps_columns + first, end - first);
+	for (unsigned k = 0; k < width; k++)
+		columns[k] = ps_columns[chosen[k]];
+	rows_init(&rows, p->cli->arena, columns, width);
 	rows.json_columns = ~0U << EXIT_CODE;
 	for (uint32_t i = 0; i < all->count; i++) {
 		const char *cells[COLUMNS];
 		const struct listed *l = LIST_AT(all, struct listed, i);
 		const struct slice version = image_version_short(l->task->spec.container_spec);
+		const struct job_cells job = describe_job(p->cli, jobs, l->service);
 
 		describe_listed(p, l, cells);
+		memcpy((void *)(cells + LAST_RUN), (const void *)job.cells, sizeof(job.cells));
 		if (form == ROWS_TABLE && version.len && !strchr(cells[IMAGE], '@') &&
 		    has_other_version(p->cli->arena, l))
 			cells[IMAGE] = arena_printf(p->cli->arena, "%s@%.*s", cells[IMAGE],
@@ -308,9 +404,12 @@ static void write_listed(const struct project *p, const struct list *all, enum r
 		if (o->services > 0 && strcmp(previous, cells[SERVICE]) != 0)
 			buf_printf(out, "%s\n", cells[SERVICE]);
 		previous = cells[SERVICE];
-		if (form != ROWS_QUIET || *cells[ID])
-			memcpy((void *)rows_add(&rows), (const void *)(cells + first),
-			       (end - first) * sizeof(*cells));
+		if (form == ROWS_QUIET && !*cells[ID])
+			continue;
+		const char **row = rows_add(&rows);
+
+		for (unsigned k = 0; k < width; k++)
+			row[k] = cells[chosen[k]];
 	}
 	if (o->services <= 0)
 		rows_write(&rows, form, out);
@@ -377,7 +476,7 @@ int ps_run(struct cli *cli)
 	struct strings keys = project_arguments(cli);
 	struct list services, tasks, listed;
 	struct errmsg msg = { "" };
-	struct objects nodes;
+	struct objects nodes, jobs;
 	enum rows_form form;
 	struct project p;
 	struct buf out;
@@ -390,13 +489,14 @@ int ps_run(struct cli *cli)
 	ahead_announce(cli, "/nodes");
 	if (project_open_lazily(cli, &keys, &p, &services, &msg) < 0 ||
 	    project_tasks(&p, cli->arena, TASKS_WITH_STAGED, &tasks, &msg) < 0 ||
-	    objects_list(cli, cli->arena, "/nodes", &node_table, &nodes, &msg) < 0)
+	    objects_list(cli, cli->arena, "/nodes", &node_table, &nodes, &msg) < 0 ||
+	    read_job_reports(&p, &jobs, &msg) < 0)
 		return cli_failed(cli, &msg);
 	if (o->all > 0)
 		add_one_offs(&p, &keys, &services);
 	listed = select_listed(&p, &services, &tasks, &nodes);
 	buf_init(&out, CLI_TEXT_MAX);
-	write_listed(&p, &listed, form, &out);
+	write_listed(&p, &listed, &jobs, form, &out);
 	err = o->services > 0 ? 0 : rows_finish(&o->rows, cli->arena, &out, &msg);
 	cli_write(cli, CLI_OUT, &out);
 	buf_done(&out);

@@ -2,11 +2,11 @@
 #include <string.h>
 
 #include "applets/cli/inspect.h"
+#include "applets/cli/job_cells.h"
 #include "applets/cli/placement_notes.h"
 #include "applets/service/run_flags.h"
 #include "applets/service/service.h"
 #include "applets/spec/ports.h"
-#include "base/cron.h"
 #include "base/timefmt.h"
 #include "model/service.h"
 #include "model/settings.h"
@@ -215,15 +215,15 @@ static void mend_shown_schedule(struct arena *a, struct labels *labels)
 	*labels = labels_with(a, labels, SCHEDULE_LABEL, text);
 }
 
-static void put_next_run(struct buf *out, const struct service_spec *spec, int64_t now_ns)
+static void put_job_runs(struct cli *cli, struct buf *out, const struct json *service)
 {
-	const struct schedule schedule = settings_of_service(spec).schedule;
-	char text[TIME_TEXT_MAX];
+	const struct job_cells job = job_cells_of(cli->arena, service, cli->wall_ns(cli));
+	const char *next = job.cells[JOB_CELL_NEXT_AT];
 
-	if (!schedule.is_set)
-		return;
-	time_format(cron_next(&schedule.cron, now_ns), text);
-	buf_printf(out, " Next run:\t%s\n", text);
+	if (job.has_report)
+		buf_printf(out, " Last run:\t%s\n", job.cells[JOB_CELL_LAST_RUN]);
+	if (*job.cells[JOB_CELL_NEXT_RUN])
+		buf_printf(out, " Next run:\t%s\n", *next ? next : job.cells[JOB_CELL_NEXT_RUN]);
 }
 
 static void put_affinity(struct arena *a, struct buf *out, const struct json *placement)
@@ -263,7 +263,7 @@ static int print_service(struct cli *cli, const struct json *object, struct buf 
 	put_setting(out, "Rebalance", &s, REBALANCE_LABEL, " a minute");
 	mend_shown_schedule(cli->arena, &s.spec.labels);
 	put_setting(out, "Schedule", &s, SCHEDULE_LABEL, "");
-	put_next_run(out, &s.spec, cli->wall_ns(cli));
+	put_job_runs(cli, out, object);
 	put_update_status(cli, out, s.update_status);
 	buf_add_str(out, "Placement:\n");
 	if (t->placement)

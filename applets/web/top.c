@@ -94,7 +94,7 @@ static void describe_service(struct arena *a, const struct json *o, const char *
 	row->look = running + number_in(json_get(o, "stopped")) >= due ? PLAIN :
 		    running ? YELLOW : RED;
 	row->text = arena_printf(a, "%s\t%jd/%jd%s\t%s\t%s\t%s\t%s\t%s", json_text(a, o, "name"),
-				 running, desired, done ? arena_printf(a, ", %jd done", done) : "",
+				 running, due, done ? arena_printf(a, ", %jd done", done) : "",
 				 json_text(a, o, "mode"),
 				 json_text(a, o, "image"), ports, ago, json_text(a, o, "update"));
 }

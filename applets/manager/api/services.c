@@ -2,6 +2,7 @@
 #include <string.h>
 #include "applets/manager/api/deployed.h"
 #include "applets/manager/api/guards.h"
+#include "applets/manager/api/job_outcome.h"
 #include "applets/manager/api/legacy.h"
 #include "applets/manager/api/private.h"
 #include "applets/manager/api/audit.h"
@@ -168,7 +169,8 @@ static void write_with_status(struct call *c, struct body *b, const void *object
 			      const struct filters *f)
 {
 	if (is_service_listed(object, f))
-		put_service(c, b, object, status_member(c, object));
+		put_service(c, b, object, join_members(c, status_member(c, object),
+						       job_outcome_member(c->turn, object)));
 }
 
 static void write_with_placement(struct call *c, struct body *b, const void *object,
@@ -204,7 +206,8 @@ enum api_outcome service_inspect(struct call *c)
 	if (http_query_bool(c->query, "insertDefaults"))
 		service_spec_show_defaults(c->turn->arena, &shown->spec);
 	body_begin(&b);
-	put_service(c, &b, shown, placement_member(c, s));
+	put_service(c, &b, shown,
+		    join_members(c, placement_member(c, s), job_outcome_member(c->turn, s)));
 	return body_send(c, 200, &b);
 }
 

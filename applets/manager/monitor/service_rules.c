@@ -1,6 +1,7 @@
 /* Implements service_rules.h. */
 #include "applets/manager/monitor/service_rules.h"
 #include "applets/manager/api/autonomous.h"
+#include "applets/manager/api/job_outcome.h"
 #include "applets/manager/api/volume_use.h"
 #include "applets/manager/history/rollback_plan.h"
 #include "applets/manager/monitor/crashes.h"
@@ -637,46 +638,18 @@ static int judge_replicas(const struct evidence *e)
 
 /* ---- jobs ---- */
 
-/* Returns 1 if the task's end is a result of the job. While a scheduled job runs again, the run
- * before counts, too: that one has also failed if the schedule had to replace it. */
-static int is_job_result(const struct evidence *e, const struct task *t)
-{
-	const struct service *s = e->service;
-
-	if (task_is_of_run(s, t))
-		return task_ended_by_itself(t);
-	return e->settings.schedule.is_set && e->n.active && t->spec_version == s->spec_version &&
-	       t->job_iteration && *t->job_iteration + 1 == s->job_status->iteration;
-}
-
-/* Returns 1 if the last result of a slot or node is a failure. */
+/* Returns 1 if the last run has failed. So has a run that the schedule had to replace. */
 static int judge_job(const struct evidence *e)
 {
-	const struct task *failed = NULL;
-	struct state_tasks it;
-	struct map last; /* slot or node -> task */
+	const struct job_outcome r = job_outcome_of(e->out->turn, e->service);
+	const int is_replaced = r.result == JOB_RESULT_STOPPED && r.state != JOB_STATE_IDLE;
 
-	map_init(&last);
-	for (const struct task *t = state_service_tasks(e->look.state, e->service->meta.id, &it); t;
-	     t = state_tasks_next(&it)) {
-		const struct slice place = t->slot ? map_id_key(&t->slot) : slice_of(t->node_id);
-		const struct task *other = map_get(&last, place);
-
-		if (is_job_result(e, t) && condition_is_newer(t, other))
-			map_set(&last, place, (void *)(uintptr_t)t);
-	}
-	for (struct map_entry *entry = map_first(&last); entry; entry = map_next(entry)) {
-		if (!task_has_succeeded(entry->value))
-			failed = entry->value;
-	}
-	map_done(&last);
-	if (failed)
-		tell_finding(e, HEALTH_WARNING, "job",
-			     arena_printf(e->look.arena, "job %s has failed", e->name),
-			     task_ended_by_itself(failed) ?
-				     failed->status.err :
-				     "its last run was stopped before its end");
-	return failed != NULL;
+	if (r.result != JOB_RESULT_FAILED && !is_replaced)
+		return 0;
+	tell_finding(e, HEALTH_WARNING, "job",
+		     arena_printf(e->look.arena, "job %s has failed", e->name),
+		     is_replaced ? "its last run was stopped before its end" : r.task->status.err);
+	return 1;
 }
 
 /* An operator who lets the swarm skip missed runs gets no alert for them. */

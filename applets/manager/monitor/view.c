@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include "applets/manager/state/mounted.h"
 #include "applets/manager/api/deployed.h"
+#include "applets/manager/api/job_outcome.h"
 #include "applets/manager/api/placement.h"
 #include "applets/manager/api/scope.h"
 #include "applets/manager/state/claims.h"
@@ -173,6 +174,7 @@ static void put_service_row(struct call *c, struct json_writer *w, const struct 
 	model_write_labels(w, "labels", &labels);
 	put_routes(c, w, s);
 	put_successors(c, w, s);
+	job_outcome_put_row(c->turn, s, w);
 	if (mounted_data(t) != DATA_NONE)
 		json_put_bool(w, "volumes", 1);
 	if (u)

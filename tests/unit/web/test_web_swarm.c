@@ -82,6 +82,26 @@ TEST(a_brief_view_has_one_whole_task_for_each_service)
 	scenario_free(s);
 }
 
+TEST(a_view_and_the_api_have_the_last_and_next_run_of_a_job)
+{
+	const char *view;
+
+	begin_watched_swarm();
+	scenario_do(s, "host1$ swarmbox service create -d --name tick --schedule @hourly app1");
+	view = ask_host("host2", "GET", "/swarm/view", "");
+	CHECK(strstr(view, "\"job\":{\"state\":\"idle\",\"next\":1767229200000}"));
+	CHECK(!strstr(strstr(view, "\"job\":") + 1, "\"job\":"));
+	scenario_do(s, "host1$ swarmbox service update -d --force tick");
+	scenario_do(s, "after 5 s");
+	CHECK(strstr(ask_host("host2", "GET", "/services/tick", ""),
+		     "\"SwarmboxJob\":{\"State\":\"running\",\"Slots\":1,\"Completed\":0,"
+		     "\"NextRunAt\":\"2026-01-01T01:00:00Z\"}"));
+	scenario_do(s, "host1$ swarmbox service stop tick");
+	CHECK(strstr(ask_host("host2", "GET", "/swarm/view", ""),
+		     "\"job\":{\"state\":\"suspended\",\"result\":\"stopped\",\"ended\":17672"));
+	scenario_free(s);
+}
+
 TEST(a_view_hides_the_credentials_of_routes)
 {
 	const char *view;

@@ -1,0 +1,42 @@
+/* job_outcome.h - how a job or a one-off service has last ended, and when it runs next. Pure.
+ *
+ * The lists of services, `compose ps`, `health` and the page all ask here. The report follows from
+ * the service and its tasks, so nothing of it is stored.
+ */
+#ifndef SB_APPLETS_MANAGER_API_JOB_OUTCOME_H
+#define SB_APPLETS_MANAGER_API_JOB_OUTCOME_H
+#include "applets/manager/api/api.h"
+
+enum job_state {
+	JOB_STATE_NONE, /* the service is no job, and has not finished: there is no report */
+	JOB_STATE_IDLE,
+	JOB_STATE_PENDING, /* a run has begun, but none of its containers runs */
+	JOB_STATE_RUNNING,
+	JOB_STATE_SUSPENDED, /* a user has stopped the job, and so its schedule */
+};
+
+enum job_result {
+	JOB_RESULT_NONE,
+	JOB_RESULT_COMPLETED,
+	JOB_RESULT_STOPPED, /* before its end: by a user, an outage, or the next run */
+	JOB_RESULT_FAILED, /* a task has failed, and no retry has completed */
+};
+
+struct job_outcome {
+	enum job_state state;
+	/* During a run: that run's failure, or else the result of the schedule's run before. */
+	enum job_result result;
+	const struct task *task; /* has ended last with that result, or NULL; borrowed */
+	uint64_t slots,
+		completed; /* of the present run: all so far, and those that have completed */
+	int64_t next_ns; /* the schedule's next time by the host's clock, in Unix ns; 0: none */
+};
+
+struct job_outcome job_outcome_of(const struct api_context *turn, const struct service *s);
+/* Returns the member "SwarmboxJob" of the API as JSON text, in the turn's arena; or the empty slice
+ * for a service without a report. */
+struct slice job_outcome_member(const struct api_context *turn, const struct service *s);
+/* Writes the member "job" of the page's view, unless the service has no report. */
+void job_outcome_put_row(const struct api_context *turn, const struct service *s,
+			 struct json_writer *w);
+#endif
