@@ -15,9 +15,8 @@ struct engine_connection {
 	struct engine_connection *next;	/* while idle */
 	struct loop_watch watch;
 	struct loop_timer timer;
-	struct buf gathered;	/* of a streaming call's body: not delivered yet */
-	struct loop_timer gathering;	/* delivers that */
-	uint64_t delivered_ms;	/* of its last piece */
+	struct loop_timer rest;	/* ends is_resting */
+	bool is_resting;	/* a streaming call is not read, so that its socket gathers lines */
 	struct http_fetch http;
 	uint64_t id;
 	int busy;
@@ -42,8 +41,7 @@ static void free_engine_connection(struct engine_connection *c)
 	if (c->watch.events)
 		loop_close(e->loop, &c->watch);
 	loop_timer_clear(e->loop, &c->timer);
-	loop_timer_clear(e->loop, &c->gathering);
-	buf_done(&c->gathered);
+	loop_timer_clear(e->loop, &c->rest);
 	http_fetch_done(&c->http);
 	buf_done(&c->error);
 	buf_wipe(&c->input);
@@ -67,6 +65,7 @@ static void keep_idle(struct engine_connection *c)
 	struct http_fetch_event ev;
 
 	loop_timer_clear(e->loop, &c->timer);
+	loop_timer_clear(e->loop, &c->rest);
 	(void)http_fetch_next(&c->http, &ev);	/* returns no event, but frees the answer */
 	buf_done(&c->error);
 	c->busy = 0;
@@ -151,57 +150,73 @@ static int take_engine_event(struct engine_connection *c, struct http_fetch_even
 	return 0;
 }
 
-static void gather_piece(struct engine_connection *c, const struct http_fetch_event *ev)
+/* epoll always reports a hang-up: while nothing is read, it must do so only once. */
+static void watch_flow(struct engine_connection *c)
 {
-	if (c->frames_chunks && c->status < 300 && !c->is_in_chunk)
-		logmux_add_plain_head(&c->gathered, ev->body,
-				      (uint32_t)(ev->body.len + ev->chunk_left));
-	c->is_in_chunk = ev->chunk_left > 0;
-	buf_add_slice(&c->gathered, ev->body);
+	const bool reads = !c->pauses && !c->is_resting;
+
+	if (c->closes && !c->input.len)
+		shutdown(c->watch.fd, SHUT_WR);
+	(void)loop_rewatch(c->engine->loop, &c->watch, (reads ? EPOLLIN : (uint32_t)EPOLLET) |
+			   (c->input.len ? EPOLLOUT : 0));
 }
 
-/* Returns true if the call is over (and c may be freed). */
-static bool deliver_gathered(struct engine_connection *c)
+/* An engine writes each line of a log by itself. To wake this process for each line would slow the
+ * engine by a third, and cost a step of the worker, a packet and a step of the leader. */
+static void begin_rest(struct engine_connection *c)
 {
-	struct buf bytes = c->gathered;
-	struct http_fetch_event piece = { HTTP_FETCH_PIECE, .body = buf_slice(&bytes) };
+	struct loop *loop = c->engine->loop;
 
-	if (!bytes.len)
-		return false;
-	buf_init(&c->gathered, bytes.max);
-	loop_timer_clear(c->engine->loop, &c->gathering);
-	c->delivered_ms = loop_now_ms(c->engine->loop);
-	const bool is_over = take_engine_event(c, &piece);
-
-	buf_done(&bytes);
-	return is_over;
+	c->is_resting = true;
+	loop_timer_set(loop, &c->rest, loop_now_ms(loop) + ENGINE_REST_MS);
+	watch_flow(c);
 }
 
-static void on_gathering_end(struct loop_timer *t)
+static void on_rest_end(struct loop_timer *t)
 {
 	struct engine_connection *c = t->context;
 
-	if (!c->pauses)
-		(void)deliver_gathered(c);	/* nothing follows */
+	c->is_resting = false;
+	watch_flow(c);
 }
 
-/* Handles the events of one read. An engine writes each line of a log by itself, and each piece
- * costs a step of the worker, a packet and a step of the leader: so the lines are gathered. */
+static void gather_piece(struct engine_connection *c, const struct http_fetch_event *ev,
+			 struct buf *gathered)
+{
+	if (c->frames_chunks && c->status < 300 && !c->is_in_chunk)
+		logmux_add_plain_head(gathered, ev->body,
+				      (uint32_t)(ev->body.len + ev->chunk_left));
+	c->is_in_chunk = ev->chunk_left > 0;
+	buf_add_slice(gathered, ev->body);
+}
+
+/* Empties `gathered`. Returns true if the call is over (and c may be freed). */
+static bool deliver_gathered(struct engine_connection *c, struct buf *gathered)
+{
+	struct http_fetch_event piece = { HTTP_FETCH_PIECE, .body = buf_slice(gathered) };
+	const bool is_over = gathered->len && take_engine_event(c, &piece);
+
+	buf_done(gathered);
+	buf_init(gathered, ENGINE_BODY_MAX);
+	return is_over;
+}
+
+/* Handles the events of one read. Its pieces go to the handler as one. */
 static void take_engine_events(struct engine_connection *c)
 {
-	struct loop *loop = c->engine->loop;
 	struct http_fetch_event ev;
+	struct buf gathered;
 
+	buf_init(&gathered, ENGINE_BODY_MAX);
 	while (http_fetch_next(&c->http, &ev) != HTTP_FETCH_NONE) {
 		if (ev.kind == HTTP_FETCH_PIECE)
-			gather_piece(c, &ev);
-		else if (deliver_gathered(c) || take_engine_event(c, &ev))
+			gather_piece(c, &ev, &gathered);
+		else if (deliver_gathered(c, &gathered) || take_engine_event(c, &ev))
 			return;
 	}
-	if (c->delivered_ms != loop_now_ms(loop) || c->gathered.len >= ENGINE_GATHERED_BYTES)
-		(void)deliver_gathered(c);	/* nothing follows */
-	else if (c->gathered.len)
-		loop_timer_set(loop, &c->gathering, c->delivered_ms + 1);
+	if (c->status < 300 && gathered.len && gathered.len < ENGINE_SMALL_BYTES)
+		begin_rest(c);
+	(void)deliver_gathered(c, &gathered);	/* nothing follows */
 }
 
 static void read_engine(struct engine_connection *c)
@@ -223,15 +238,6 @@ static void read_engine(struct engine_connection *c)
 	else
 		http_fetch_eof(&c->http);
 	take_engine_events(c);
-}
-
-/* epoll always reports a hang-up: during a pause it must do so only once. */
-static void watch_flow(struct engine_connection *c)
-{
-	if (c->closes && !c->input.len)
-		shutdown(c->watch.fd, SHUT_WR);
-	(void)loop_rewatch(c->engine->loop, &c->watch, (c->pauses ? (uint32_t)EPOLLET : EPOLLIN) |
-			   (c->input.len ? EPOLLOUT : 0));
 }
 
 /* Discards input that the engine does not want. May free c. */
@@ -262,8 +268,6 @@ void engine_client_flow(struct engine_client *e, const struct effect_engine_flow
 		c->closes = flow->closes;
 	}
 	c->pauses = flow->pauses;
-	if (c->gathered.len)
-		loop_timer_set(e->loop, &c->gathering, loop_now_ms(e->loop));
 	watch_flow(c);
 }
 
@@ -339,8 +343,7 @@ static struct engine_connection *new_engine_connection(struct engine_client *e, 
 	c->watch.context = c;
 	c->timer.call = on_engine_deadline;
 	c->timer.context = c;
-	c->gathering = (struct loop_timer){ .call = on_gathering_end, .context = c };
-	buf_init(&c->gathered, ENGINE_BODY_MAX);
+	c->rest = (struct loop_timer){ .call = on_rest_end, .context = c };
 	http_fetch_init(&c->http, ENGINE_BODY_MAX);
 	buf_init(&c->error, ENGINE_ERROR_MAX);
 	buf_init(&c->input, ENGINE_BODY_MAX);
@@ -402,7 +405,7 @@ void engine_client_call(struct engine_client *e, const struct engine_client_requ
 	c->hijacks = request->hijacks;
 	c->frames_chunks = request->frames_chunks;
 	c->status = c->is_in_chunk = c->pauses = 0;
-	c->delivered_ms = 0;
+	c->is_resting = false;
 	assert(!map_get(&e->calls, map_id_key(&c->id)));
 	map_set(&e->calls, map_id_key(&c->id), c);
 	if (c->failed.text[0])		/* report it by the timer, not from inside this function */

@@ -13,7 +13,8 @@
 enum {
 	ENGINE_BODY_MAX = 16 * 1024 * 1024,	/* fits a list of some thousand containers */
 	ENGINE_ERROR_MAX = 64 * 1024,		/* for the body of a streaming call that failed */
-	ENGINE_GATHERED_BYTES = 16 * 1024,	/* a piece of this size does not wait for more */
+	ENGINE_SMALL_BYTES = 16 * 1024,		/* after a smaller piece, the next one waits */
+	ENGINE_REST_MS = 1,			/* so long */
 	ENGINE_IDLE_MAX = 8,			/* kept connections */
 	/* A connection that has been idle for longer is not reused: the engine might close it just
 	 * as the request arrives. Podman does so after twice its --time, by default after 10 s. */
@@ -27,8 +28,8 @@ struct engine_client_handler {
 	/* Reports the end of a call. status 0: the engine could not be reached, or the connection
 	 * broke (why). body: for a streaming call only if status >= 300. Valid during the call. */
 	void (*reply)(void *context, uint64_t id, int status, struct slice body, const char *why);
-	/* Delivers a piece of a streaming call's body. Unless the call is hijacked, the small
-	 * pieces of one millisecond come as one, after the first. */
+	/* Delivers a piece of a streaming call's body. Unless the call is hijacked, all that
+	 * arrives within ENGINE_REST_MS after a small piece comes as one. */
 	void (*data)(void *context, uint64_t id, struct slice piece);
 };
 

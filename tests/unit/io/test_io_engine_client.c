@@ -249,6 +249,7 @@ TEST(a_stream_comes_in_pieces)
 	io_clock_advance(1);
 	answer_as_engine(&b, fd, "\r\nc\r\n");
 	CHECK_STR(b.told, "1+ab;1+c;");
+	io_clock_advance(1);
 	answer_as_engine(&b, fd, "0\r\n\r\n");
 	CHECK_STR(b.told, "1+ab;1+c;1 200  ;");
 	CHECK_INT(b.engine.idle_count, 1);
@@ -459,11 +460,13 @@ TEST(one_read_gives_one_piece_and_a_paused_call_none_even_at_its_end)
 	struct bench b;
 	int fd;
 
+	io_clock_stop();
 	open_engine_bench(&b);
 	call_fake_engine(&b, 1, "/logs", 1, 0);
 	fd = answer_as_engine(&b, -1, CHUNKED "1\r\na\r\n1\r\nb\r\n");
 	CHECK_STR(b.told, "1+ab;");
 	flow_engine(&b, 1);
+	io_clock_advance(1);
 	close(answer_as_engine(&b, fd, "1\r\nc\r\n0\r\n\r\n"));
 	turn_engine(&b);
 	CHECK_STR(b.told, "1+ab;");
@@ -496,6 +499,8 @@ TEST(the_lines_of_one_millisecond_come_as_one_piece_but_not_during_a_pause)
 	CHECK_STR(b.told, "1+a;1+bc;1+d;");
 	answer_as_engine(&b, fd, "1\r\ne\r\n");
 	answer_as_engine(&b, fd, "0\r\n\r\n");
+	io_clock_advance(1);
+	turn_engine(&b);
 	CHECK_STR(b.told, "1+a;1+bc;1+d;1+e;1 200  ;");
 	CHECK_INT(b.loop.timer_count, 0);
 	close(fd);
