@@ -29,8 +29,8 @@ static int ask_git(struct cli *cli, const char *folder, const char *script, stru
 	return status;
 }
 
-/* Looks for a .git in the folder and above it. Reading a folder fails with another error. */
-static int has_repository(struct cli *cli, const char *folder)
+/* Reading a folder fails with another error than ERR_NOT_FOUND. */
+int checkout_has_repository(struct cli *cli, const char *folder)
 {
 	char *path = arena_printf(cli->arena, "%s/", folder);
 	struct errmsg ignored = { "" };
@@ -57,7 +57,7 @@ static int explain_failure(struct cli *cli, const char *folder, int status, stru
 		return errmsg_set(
 			msg, ERR_LIMIT,
 			"git tracks too many files in %s: give the project its own folder", folder);
-	if (!has_repository(cli, folder))
+	if (!checkout_has_repository(cli, folder))
 		return 0;
 	if (status == NO_PROGRAM || status == ERR_NOT_FOUND)
 		return errmsg_set(msg, ERR_UNAVAILABLE,

@@ -14,6 +14,9 @@ struct checkout {
 	const char *remote; /* checkout_name_remote of `origin`; or NULL */
 };
 
+/* Returns 1 if the folder, or one above it in this path, has a .git. It starts no program. Git
+ * follows links first, so 0 rules a repository out only for a path without links. */
+int checkout_has_repository(struct cli *cli, const char *folder);
 /* Describes the folder's repository. All is empty unless checkout_list_tracked returns 1. */
 void checkout_read(struct cli *cli, const char *folder, struct checkout *out);
 /*

@@ -141,7 +141,9 @@ static void describe_checkout(struct record *r)
 	struct cli *cli = p->cli;
 	const char *computer = read_computer_name(cli);
 
-	checkout_read(cli, p->folder, &r->checkout);
+	/* To start git takes a fifth of an unchanged `up`. */
+	if (checkout_has_repository(cli, p->edge->resolve(cli->arena, p->folder)))
+		checkout_read(cli, p->folder, &r->checkout);
 	if (computer)
 		r->next.computer = computer;
 	r->next.checkout = p->folder;

@@ -44,6 +44,10 @@ second=$(git rev-parse HEAD)
 cd "$LAB_TMP/untracked" || exit 1
 check "a stack" x 1 env V=1 "$SWARMBOX" stack deploy -d --resolve-image never --message Stack -c ../repository/p/compose.yaml s
 check "  has the commit of its file's folder" is "1 [$second] false [Stack]" newest s
+ln -s "$LAB_TMP/repository/p" "$LAB_TMP/link"
+check "a project whose folder is a link into the repository" \
+	x 1 env V=1 "$SWARMBOX" compose -p linked --project-directory "$LAB_TMP/link" up -d
+check "  has its commit" is "1 [$second] false []" newest linked
 cd "$LAB_TMP/repository/p" || exit 1
 check "a deploy without git" is_silent x 1 env V=4 PATH=/none "$SWARMBOX" compose up -d
 check "  has no commit" is "4 [] false []" newest
