@@ -19,6 +19,7 @@
 #include "applets/cli/terminal_program.h"
 #include "applets/cli/terminal_ssh.h"
 #include "applets/cli/terminal_stream.h"
+#include "base/mem.h"
 #include "http/url.h"
 #include "io/api_client.h"
 #include "io/clock.h"
@@ -445,6 +446,7 @@ static int run_command(const struct applet *applet, const struct command *comman
 	};
 	int status;
 
+	mem_recycle();
 	arena_init(&arena);
 	cli.path = arena_printf(&arena, "swarmbox %s%s%s", applet->name, *command->name ? " " : "",
 		command->name);

@@ -12,7 +12,6 @@
 #include "applets/cli/waiting.h"
 #include "applets/volume/restarts.h"
 #include "applets/volume/show.h"
-#include "base/mem.h"
 #include "codec/base64.h"
 #include "codec/tar.h"
 #include "model/session.h"
@@ -244,7 +243,6 @@ static int run_archive_job(struct archive_run *x, const char *path)
 
 	if (x->exchange)
 		r.body = x->exchange->body;
-	mem_recycle();
 	feed_answer_init(&x->answer);
 	buf_init(&x->bytes, CLI_TEXT_MAX);
 	(void)cli_call(x->cli, &r, x->cli->arena, &answer, &msg); /* only the last line counts */
