@@ -73,12 +73,10 @@ TEST(services_are_listed_as_docker_lists_them)
 	CHECK_STR(buf_str(&f.out), "abcdefghijkl\ns10\n");
 	cli_fake_done(&f);
 	run_words(&f, service_commands, "ls --no-trunc --format json", services);
-	CHECK(strstr(buf_str(&f.out), "{\"ID\":\"abcdefghijklmnop\","
-		"\"Image\":\"busybox:1@sha256:1\","
-		"\"LastResult\":\"\",\"LastRun\":\"\",\"LastRunAt\":\"\","
-		"\"Mode\":\"replicated\",\"Name\":\"web9\",\"NextRun\":\"\",\"NextRunAt\":\"\","
-		"\"Ports\":\"*:8080-8082->80-82/tcp, "
-		"*:8083-8084->80/tcp, *:8081->9/udp\","
+	CHECK(strstr(buf_str(&f.out), "{\"ID\":\"abcdefghijklmnop\",\"Image\":\"busybox:1@sha256:1"
+		"\",\"LastResult\":\"\",\"LastRun\":\"\",\"LastRunAt\":\"\",\"Mode\":\"replicated\""
+		",\"Name\":\"web9\",\"NextRun\":\"\",\"NextRunAt\":\"\",\"Ports\":\""
+		"*:8080-8082->80-82/tcp, *:8083-8084->80/tcp, *:8081->9/udp\","
 		"\"Replicas\":\"2/2\"}\n"));
 	cli_fake_done(&f);
 	run_words(&f, service_commands, "ls --format {{.Name}}:{{.Replicas}}", services);
