@@ -1,18 +1,34 @@
 /* Implements webhook.h. Errors reach `health` and the log, whose readers may not know the URL. */
 #include "applets/web/webhook.h"
+#include "applets/web/chat_text.h"
 #include "codec/base64.h"
+#include "http/parse.h"
 #include "http/proxy.h"
 #include "http/url.h"
-#include "model/settings.h"
 
-#define AZURE_FLOW "/triggers/manual/paths/invoke"
+#define AZURE_FLOW   "/triggers/manual/paths/invoke"
+#define TELEGRAM_URL "https://api.telegram.org/botTOKEN/sendMessage?chat_id=ID"
 
 enum {
-	CHAT_TEXT_MAX = 1900, /* bytes; Discord takes 2000 characters, the others more */
-	FLOW_JSON_MAX = 20000, /* with the card, that is within the 28 KB of Teams */
+	SHARED_JSON_MAX = 20000, /* with the card, that is within the 28 KB of Teams */
 	REASON_MAX = 160,
 	SECRET_MIN = 4, /* shorter words of a URL are not hidden */
+	GOTIFY_SOUNDS = 5, /* priorities, by what its app for Android does */
+	GOTIFY_VIBRATES = 8,
 };
+
+/* One message on its way. */
+struct hook_post {
+	struct arena *arena;
+	const struct hook_message *message;
+	enum notify_format format; /* never NOTIFY_AUTO */
+	const char *host, *path;
+	struct slice query;
+	struct slice chat_id; /* of Telegram */
+	struct remote_request request;
+};
+
+/* ---- the URL ---- */
 
 /* Moves the URL's login into a header. */
 static void split_hook_login(struct arena *a, struct remote_request *r)
@@ -36,158 +52,283 @@ static void split_hook_login(struct arena *a, struct remote_request *r)
 	buf_done(&coded);
 }
 
-/* Paths count rather than hosts, of which each service has several. Discord's .../slack and ntfy's
- * templates read our JSON. */
-static enum notify_format guess_hook_format(const char *host, const char *target)
+static bool has_hook_parameter(const struct hook_post *p, const char *name)
 {
-	const char *webhooks = strstr(target, "/webhooks/");
-	struct slice rest = slice_of(webhooks ? webhooks + strlen("/webhooks/") : "");
+	return http_query_find(p->query, name, p->arena, &(struct slice){}) == 0;
+}
 
-	if (slice_has_prefix(slice_of(target), "/api/") &&
-	    slice_to_u64(slice_cut(&rest, '/'), UINT64_MAX, &(uint64_t){ 0 }) == 0 && rest.len)
-		return strstr(rest.data, "/slack") ? NOTIFY_SLACK : NOTIFY_DISCORD;
-	if (strcmp(host, "hooks.slack.com") == 0 ||
-	    slice_has_prefix(slice_of(target), "/services/T"))
+static bool has_path_ending(const struct hook_post *p, const char *ending)
+{
+	const char *last = strrchr(p->path, '/');
+
+	return last && slice_is_nocase(slice_of(last), ending);
+}
+
+static bool is_number_text(struct slice text)
+{
+	return slice_to_u64(text, UINT64_MAX, &(uint64_t){}) == 0;
+}
+
+/* Such as /api/v10/webhooks/ID/TOKEN. */
+static bool is_discord_hook(const struct hook_post *p)
+{
+	struct slice rest = slice_after(slice_of(strstr(p->path, "/webhooks/")), "/webhooks/");
+
+	return slice_has_prefix(slice_of(p->path), "/api/") &&
+	       is_number_text(slice_cut(&rest, '/')) && rest.len;
+}
+
+/* Such as /botID:KEY/sendMessage. */
+static bool is_telegram_hook(const struct hook_post *p)
+{
+	if (strcmp(p->host, "api.telegram.org") == 0)
+		return true;
+	return slice_has_prefix(slice_of(p->path), "/bot") && has_path_ending(p, "/sendMessage");
+}
+
+/* Paths count rather than hosts, of which each service has several. */
+static enum notify_format guess_hook_format(const struct hook_post *p)
+{
+	const struct slice path = slice_of(p->path);
+
+	if (is_discord_hook(p))
+		return NOTIFY_DISCORD;
+	if (strcmp(p->host, "hooks.slack.com") == 0 || slice_has_prefix(path, "/services/T"))
 		return NOTIFY_SLACK;
-	if (strstr(target, AZURE_FLOW) || strstr(target, "/webhookb2/"))
+	if (strstr(p->path, AZURE_FLOW))
 		return NOTIFY_TEAMS;
-	if (strstr(host, "ntfy") && !strstr(target, "tpl=") && !strstr(target, "template="))
+	if (slice_has_prefix(path, "/v1/spaces/") && has_path_ending(p, "/messages"))
+		return NOTIFY_GOOGLE_CHAT;
+	if (is_telegram_hook(p))
+		return NOTIFY_TELEGRAM;
+	/* ntfy's templates read our JSON. */
+	if (strstr(p->host, "ntfy") && !has_hook_parameter(p, "tpl") &&
+	    !has_hook_parameter(p, "template") && !has_hook_parameter(p, "x-template"))
 		return NOTIFY_NTFY;
+	if (has_path_ending(p, "/message") && has_hook_parameter(p, "token"))
+		return NOTIFY_GOTIFY;
 	return NOTIFY_JSON;
 }
 
-/* Escapes the markup of the chat. Discord leaves an underscore within a word alone. */
-static struct slice escape_chat_text(struct arena *a, enum notify_format format, struct slice text)
+/* Returns the scheme, host and path. */
+static const char *cut_hook_query(const struct hook_post *p)
 {
-	struct buf out;
-
-	buf_init(&out, CLI_TEXT_MAX);
-	for (size_t i = 0; i < text.len; i++) {
-		const char c = text.data[i];
-
-		if (format == NOTIFY_SLACK && strchr("&<>", c))
-			buf_add_str(&out, c == '&' ? "&amp;" : c == '<' ? "&lt;" : "&gt;");
-		else if (format == NOTIFY_DISCORD && strchr("\\*~|`", c))
-			buf_printf(&out, "\\%c", c);
-		else
-			buf_add_char(&out, c);
-	}
-	text = arena_copy(a, buf_slice(&out));
-	buf_done(&out);
-	return text;
+	return arena_str(p->arena, (struct slice){ p->request.url, strcspn(p->request.url, "?") });
 }
 
-/* Cuts after a line; only the first line may be cut between two characters. */
-static const char *fit_chat_text(struct arena *a, struct slice text)
+/* Discord's endpoint for Slack's body cannot forbid mentions, so its own takes the message. Without
+ * wait=true, Discord answers before it knows whether the message is saved. */
+static const char *build_discord_url(const struct hook_post *p)
 {
-	size_t len = CHAT_TEXT_MAX, more = 0;
+	struct slice base = slice_of(cut_hook_query(p));
+	const char *wait = p->query.len ? "&wait=true" : "wait=true";
 
-	if (text.len <= len)
-		return arena_str(a, text);
-	const bool has_line = slice_find(text, '\n') <= len;
-
-	while (len && (has_line ? text.data[len] != '\n' : (text.data[len] & 0xc0) == 0x80))
-		len--;
-	for (size_t i = len; i < text.len; i++)
-		more += text.data[i] == '\n';
-	if (!more)
-		return arena_printf(a, "%.*s...", (int)len, text.data);
-	return arena_printf(a, "%.*s\nand %zu more: see 'swarmbox health'", (int)len, text.data,
-			    more);
+	if (has_path_ending(p, "/slack"))
+		base.len -= strlen("/slack");
+	return arena_printf(p->arena, "%.*s?%.*s%s", SLICE_ARGS(base), SLICE_ARGS(p->query),
+			    has_hook_parameter(p, "wait") ? "" : wait);
 }
 
-/* Completes an open object. A text block of Teams ignores single line breaks. */
-static void write_teams_card(struct buf *body, struct arena *a, struct slice text)
+/* Completes a post that has its message. */
+static int read_hook_url(struct hook_post *p, struct errmsg *msg)
 {
-	struct json_writer w;
+	const enum notify_format chosen = (enum notify_format)p->message->format;
+	struct proxy_url to;
 
-	buf_add_str(body,
-		    "\"type\":\"message\",\"attachments\":[{\"contentUrl\":null,"
-		    "\"contentType\":\"application/vnd.microsoft.card.adaptive\",\"content\":{"
-		    "\"$schema\":\"http://adaptivecards.io/schemas/adaptive-card.json\","
-		    "\"type\":\"AdaptiveCard\",\"version\":\"1.2\",\"body\":");
-	json_begin(&w, body);
-	json_open_array(&w);
+	p->request =
+		(struct remote_request){ .method = "POST", .url = p->message->url, .headers = "" };
+	split_hook_login(p->arena, &p->request);
+	if (proxy_split_url(p->arena, p->request.url, &to, nullptr) < 0)
+		return errmsg_set(
+			msg, ERR_INVALID,
+			"its URL is not like https://HOST/PATH, in ASCII and without blanks");
+	p->host = to.name;
+	p->query = to.target;
+	p->path = arena_str(p->arena, slice_cut(&p->query, '?'));
+	if (chosen == NOTIFY_AUTO && slice_has_prefix(slice_of(p->path), "/webhookb2/"))
+		return errmsg_set(msg, ERR_INVALID,
+				  "Microsoft has retired such connectors: create a web hook with "
+				  "the app Workflows in Teams, and use its URL");
+	p->format = chosen == NOTIFY_AUTO ? guess_hook_format(p) : chosen;
+	if (p->format == NOTIFY_DISCORD)
+		p->request.url = build_discord_url(p);
+	if (p->format != NOTIFY_TELEGRAM)
+		return 0;
+	(void)http_query_find(p->query, "chat_id", p->arena, &p->chat_id); /* or it stays empty */
+	if (!p->chat_id.len || !has_path_ending(p, "/sendMessage"))
+		return errmsg_set(msg, ERR_INVALID, "for Telegram, its URL must be " TELEGRAM_URL);
+	p->request.url = cut_hook_query(p);
+	return 0;
+}
+
+/* ---- the body ---- */
+
+/* A user's own flow or server may have such a URL, too, and reads the members for programs. */
+static void open_shared_object(struct json_writer *w, const struct hook_message *m)
+{
+	json_open_object(w);
+	if (m->format == NOTIFY_AUTO && m->json.len <= SHARED_JSON_MAX)
+		json_write_members(w, (struct slice){ m->json.data + 1, m->json.len - 2 });
+}
+
+/* Unlike a TextBlock, a TextRun has no Markdown. */
+static void write_teams_card(struct json_writer *w, const struct hook_post *p, struct slice text)
+{
+	open_shared_object(w, p->message);
+	json_printf(w, "'type':'message'");
+	json_put_array(w, "attachments");
+	json_open_object(w);
+	json_printf(w, "'contentUrl':null,'contentType':'application/vnd.microsoft.card.adaptive'");
+	json_put_object(w, "content");
+	json_printf(w, "'$schema':'http://adaptivecards.io/schemas/adaptive-card.json',"
+		       "'type':'AdaptiveCard','version':'1.2'");
+	json_put_array(w, "body");
 	while (text.len)
-		json_printf(&w, "{'type':'TextBlock','wrap':true,'text':%s}",
-			    arena_str(a, slice_cut(&text, '\n')));
-	json_close_array(&w);
-	buf_add_str(body, "}}]}");
+		json_printf(w, "{'type':'RichTextBlock','inlines':[{'type':'TextRun','text':%s}]}",
+			    arena_str(p->arena, slice_cut(&text, '\n')));
+	json_close_array(w);
+	json_close_object(w);
+	json_close_object(w);
+	json_close_array(w);
+	json_close_object(w);
 }
 
-/* names: a parameter's spellings, with blanks. */
-static bool has_url_parameter(struct arena *a, const char *url, struct slice names)
+/* Without a priority, the message would have its application's default of 0, which is silent. */
+static void write_gotify_message(struct json_writer *w, const struct hook_post *p, const char *text)
 {
-	while (names.len) {
-		const char *name = arena_str(a, slice_cut(&names, ' '));
+	open_shared_object(w, p->message);
+	json_printf(w, "'message':%s,'priority':%d", text,
+		    p->message->is_critical ? GOTIFY_VIBRATES : GOTIFY_SOUNDS);
+	json_close_object(w);
+}
 
-		if (strstr(url, arena_printf(a, "?%s=", name)) ||
-		    strstr(url, arena_printf(a, "&%s=", name)))
+/* The URL's parameters move into the body, because in the URL they would override ours. */
+static void write_telegram_message(struct json_writer *w, const struct hook_post *p,
+				   const char *text)
+{
+	struct slice rest = p->query, name, value;
+
+	json_open_object(w);
+	json_printf(w, "'chat_id':%s,'text':%s,'parse_mode':'HTML'",
+		    arena_str(p->arena, p->chat_id), text);
+	while (http_query_next(&rest, p->arena, &name, &value) > 0) {
+		if (!http_list_has(SLICE("chat_id,text,parse_mode,entities"), name.data))
+			json_printf(w, "%s:%s", name.data, arena_str(p->arena, value));
+	}
+	json_close_object(w);
+}
+
+/* spellings: separated by blanks. */
+static bool has_ntfy_parameter(const struct hook_post *p, struct slice spellings)
+{
+	while (spellings.len) {
+		if (has_hook_parameter(p, arena_str(p->arena, slice_cut(&spellings, ' '))))
 			return true;
 	}
 	return false;
 }
 
-static void fill_hook_request(struct arena *a, enum notify_format format,
-			      const struct hook_message *m, struct remote_request *r)
+/* A header would override the user's own parameter. */
+static void add_ntfy_headers(struct hook_post *p)
 {
-	const char *text = fit_chat_text(a, escape_chat_text(a, format, m->text));
+	struct remote_request *r = &p->request;
+
+	r->content_type = "text/plain; charset=utf-8";
+	if (!has_ntfy_parameter(p, SLICE("x-title title t")))
+		r->headers = arena_printf(p->arena, "%sX-Title: swarmbox\r\n", r->headers);
+	if (p->message->is_critical && !has_ntfy_parameter(p, SLICE("x-priority priority prio p")))
+		r->headers = arena_printf(p->arena, "%sX-Priority: high\r\n", r->headers);
+}
+
+static void fill_hook_body(struct hook_post *p)
+{
+	const char *text = chat_text_build(p->arena, p->format, p->message->text);
 	struct json_writer w;
 	struct buf body;
 
 	buf_init(&body, CLI_TEXT_MAX);
 	json_begin(&w, &body);
-	switch (format) {
+	switch (p->format) {
 	case NOTIFY_AUTO:
 	case NOTIFY_JSON:
-		buf_add_slice(&body, m->json);
+		buf_add_slice(&body, p->message->json);
 		break;
 	case NOTIFY_SLACK:
 		json_printf(&w, "{'text':%s,'mrkdwn':false}", text);
 		break;
 	case NOTIFY_DISCORD:
 		json_printf(&w, "{'content':%s,'allowed_mentions':{'parse':[]}}", text);
-		/* Otherwise Discord answers before it knows whether the message is saved. */
-		if (!strstr(r->url, "wait="))
-			r->url = arena_printf(a, "%s%cwait=true", r->url,
-					      strchr(r->url, '?') ? '&' : '?');
 		break;
 	case NOTIFY_TEAMS:
-		/* The user's own flow has such a URL, too, and reads the members for programs. */
-		if (m->format == NOTIFY_AUTO && strstr(r->url, AZURE_FLOW) &&
-		    m->json.len <= FLOW_JSON_MAX)
-			buf_printf(&body, "%.*s,", (int)m->json.len - 1, m->json.data);
-		else
-			buf_add_char(&body, '{');
-		write_teams_card(&body, a, slice_of(text));
+		write_teams_card(&w, p, slice_of(text));
 		break;
 	case NOTIFY_NTFY:
 		buf_add_str(&body, text);
-		r->content_type = "text/plain; charset=utf-8";
-		/* A header would override the user's own parameter. */
-		if (!has_url_parameter(a, r->url, SLICE("x-title title t")))
-			r->headers = arena_printf(a, "%sX-Title: swarmbox\r\n", r->headers);
-		if (m->is_critical &&
-		    !has_url_parameter(a, r->url, SLICE("x-priority priority prio p")))
-			r->headers = arena_printf(a, "%sX-Priority: high\r\n", r->headers);
+		add_ntfy_headers(p);
+		break;
+	case NOTIFY_GOOGLE_CHAT:
+		json_printf(&w, "{'text':%s}", text); /* it refuses every unknown member */
+		break;
+	case NOTIFY_GOTIFY:
+		write_gotify_message(&w, p, text);
+		break;
+	case NOTIFY_TELEGRAM:
+		write_telegram_message(&w, p, text);
 		break;
 	}
-	r->body = arena_copy(a, buf_slice(&body));
+	p->request.body = arena_copy(p->arena, buf_slice(&body));
 	buf_done(&body);
 }
 
-/* Returns a refusal's start in one line. Servers quote the target, whose words are secret. */
-static const char *show_hook_reason(struct arena *a, struct slice body, const char *target)
-{
-	char *reason = arena_str(a, slice_trim(body));
+/* ---- the answer ---- */
 
-	for (size_t n; *target; target += n ? n : 1) {
-		n = strcspn(target, "/?&=%");
-		const char *word = arena_str(a, (struct slice){ target, n });
+/* Replaces each word of this part of the URL by stars. */
+static void hide_url_words(struct arena *a, char *reason, const char *part)
+{
+	for (size_t n; *part; part += n ? n : 1) {
+		n = strcspn(part, "/=%:");
+		const char *word = arena_str(a, (struct slice){ part, n });
 
 		for (char *at = strstr(reason, word); at && n >= SECRET_MIN;
 		     at = strstr(at + n, word))
 			memset(at, '*', n);
+	}
+}
+
+/* Returns the sentence in an error of Google, Gotify or Telegram; or else the whole body. */
+static struct slice find_hook_reason(struct arena *a, struct slice body)
+{
+	const struct json *root;
+
+	if (json_parse(a, body, &root, nullptr) < 0)
+		return body;
+	const struct slice sentences[] = {
+		json_string(json_get(json_get(root, "error"), "message")),
+		json_string(json_get(root, "errorDescription")),
+		json_string(json_get(root, "description")),
+	};
+
+	for (size_t i = 0; i < sizeof(sentences) / sizeof(*sentences); i++) {
+		if (sentences[i].len)
+			return sentences[i];
+	}
+	return body;
+}
+
+/* Returns a refusal's start in one line. Servers quote the path and the parameters' values, which
+ * are secret. */
+static const char *show_hook_reason(const struct hook_post *p, struct slice body)
+{
+	struct arena *a = p->arena;
+	char *reason = arena_str(a, slice_trim(find_hook_reason(a, body)));
+
+	hide_url_words(a, reason, p->path);
+	for (struct slice rest = p->query; rest.len;) {
+		struct slice value = slice_cut(&rest, '&');
+		const struct slice name = slice_cut(&value, '=');
+		const bool is_bare = !value.len || *value.data == '='; /* base64 may end so */
+
+		hide_url_words(a, reason, arena_str(a, is_bare ? name : value));
 	}
 	for (char *at = reason; *at; at++) {
 		if (*at < ' ' || *at > '~')
@@ -196,29 +337,45 @@ static const char *show_hook_reason(struct arena *a, struct slice body, const ch
 	return arena_printf(a, "%s%.*s", *reason ? ": " : "", REASON_MAX, reason);
 }
 
+/* A group of Telegram gets another id when it becomes a supergroup. Returns true if the answer
+ * names that id, which p then has. */
+static bool follow_telegram_group(struct hook_post *p, const struct remote_answer *answer)
+{
+	const struct json *root;
+	int64_t id;
+
+	if (p->format != NOTIFY_TELEGRAM)
+		return false;
+	if (json_parse(p->arena, answer->body, &root, nullptr) < 0)
+		return false;
+	if (json_to_i64(json_get(json_get(root, "parameters"), "migrate_to_chat_id"), &id) < 0)
+		return false;
+	p->chat_id = slice_of(arena_printf(p->arena, "%jd", (intmax_t)id));
+	return true;
+}
+
+static int send_hook_post(const struct web_edge *edge, struct hook_post *p,
+			  struct remote_answer *answer, struct errmsg *msg)
+{
+	fill_hook_body(p);
+	return edge->exchange(&p->request, p->arena, answer, msg);
+}
+
 int webhook_post(const struct web_edge *edge, struct arena *a, struct hook_message *m,
 		 struct errmsg *msg)
 {
-	struct remote_request request = { .method = "POST", .url = m->url, .headers = "" };
+	struct hook_post post = { .arena = a, .message = m };
 	struct remote_answer answer;
-	struct proxy_url to;
+	int err = read_hook_url(&post, msg);
 
-	split_hook_login(a, &request);
-	if (proxy_split_url(a, request.url, &to, NULL) < 0)
-		return errmsg_set(msg, ERR_INVALID,
-				  "the web hook: its URL is not like "
-				  "https://HOST/PATH, in ASCII and without blanks");
-	const char *target = arena_str(a, to.target);
-
-	fill_hook_request(
-		a, m->format ? (enum notify_format)m->format : guess_hook_format(to.name, target),
-		m, &request);
-	int err = edge->exchange(&request, a, &answer, msg);
-
+	if (err == 0)
+		err = send_hook_post(edge, &post, &answer, msg);
+	if (err == 0 && follow_telegram_group(&post, &answer))
+		err = send_hook_post(edge, &post, &answer, msg);
 	if (err == 0 && answer.status / 100 != 2) {
 		m->retry_after_s = answer.retry_after_s;
 		err = errmsg_set(msg, ERR_IO, "status %d%s", answer.status,
-				 show_hook_reason(a, answer.body, target));
+				 show_hook_reason(&post, answer.body));
 	}
 	return err < 0 ? errmsg_prefix(msg, err, "the web hook") : 0;
 }

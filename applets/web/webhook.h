@@ -1,7 +1,8 @@
 /* webhook.h - posts a message to a web hook, in the body that its service asks for. Pure.
  *
  * The services' manuals: Slack's incoming webhooks, Discord's "Execute Webhook", Teams' "When a
- * Teams webhook request is received", and ntfy's "Publishing".
+ * Teams webhook request is received", ntfy's "Publishing", Google Chat's "Format messages",
+ * Gotify's CreateMessage, and Telegram's sendMessage.
  *
  * docs/reference/monitoring.md has the formats, the URLs that choose them, and their bodies.
  */

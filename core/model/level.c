@@ -36,7 +36,8 @@ static void walk_labels(const struct labels *labels, struct level_need *need)
 		const struct setting *s = settings_find(labels->items[i].key, ~0U);
 
 		if (s)
-			raise_need(need, s->level, labels->items[i].key);
+			raise_need(need, settings_level(s, labels->items[i].value),
+				   labels->items[i].key);
 	}
 }
 

@@ -20,8 +20,16 @@ enum {
 };
 
 const char *const settings_notify_formats[] = {
-	"auto", "json", "slack", "discord", "teams", "ntfy", NULL,
+	"auto", "json",	       "slack",	 "discord",  "teams",
+	"ntfy", "google-chat", "gotify", "telegram", NULL,
 };
+static const uint8_t notify_format_levels[] = {
+	[NOTIFY_GOOGLE_CHAT] = 7,
+	[NOTIFY_GOTIFY] = 7,
+	[NOTIFY_TELEGRAM] = 7,
+};
+static_assert(sizeof(notify_format_levels) + 1 ==
+	      sizeof(settings_notify_formats) / sizeof(*settings_notify_formats));
 static const char *const backup_names[] = { "capture", "live", "off", NULL };
 static const char *const encryption_names[] = { "undecided", "true", "false", NULL };
 static const char *const probes_names[] = { "on", "off", NULL };
@@ -217,8 +225,9 @@ const struct setting settings_table[] = {
 	  .refusal = "--notify: must begin with https:// or http://",
 	  .help = "The web hook for alerts" },
 	{ SETTING(NOTIFY_FORMAT_LABEL, SWARM, CHOICE, notify_format),
-	  .choices = settings_notify_formats,
-	  .refusal = "--notify-format: must be auto, json, slack, discord, teams or ntfy",
+	  .choices = settings_notify_formats, .choice_levels = notify_format_levels,
+	  .refusal = "--notify-format: must be auto, json, slack, discord, teams, ntfy, "
+		     "google-chat, gotify or telegram",
 	  .help = "The body that this hook wants; auto: its URL tells" },
 	{ SETTING(OPEN_INGRESS_LABEL, SWARM, BOOL, is_ingress_open),
 	  .refusal = OPEN_INGRESS_LABEL ": must be true or false",
@@ -349,6 +358,15 @@ static int read_schedule(struct slice text, const struct labels *all, struct sch
 		return out->is_set;
 	errmsg_set(why, 0, "no year has that day");
 	return 0;
+}
+
+uint8_t settings_level(const struct setting *s, const char *value)
+{
+	int choice;
+
+	if (!s->choice_levels || !read_choice(s->choices, slice_of(value), &choice))
+		return s->level;
+	return s->choice_levels[choice] ? s->choice_levels[choice] : s->level;
 }
 
 static int is_text_type(enum setting_type type)

@@ -122,6 +122,9 @@ enum notify_format {
 	NOTIFY_DISCORD,
 	NOTIFY_TEAMS,
 	NOTIFY_NTFY,
+	NOTIFY_GOOGLE_CHAT,
+	NOTIFY_GOTIFY,
+	NOTIFY_TELEGRAM,
 };
 extern const char *const settings_notify_formats[];
 enum short_names { SHORT_NAMES_INSIDE, SHORT_NAMES_FORWARD };
@@ -235,6 +238,7 @@ struct setting {
 	const char *usual_text; /* the default of a text; may be NULL */
 	int64_t min, max; /* of a number; max 0: no limit */
 	const char *const *choices; /* the first is the default; ends with NULL */
+	const uint8_t *choice_levels; /* that have added the choices; NULL or 0: as the setting */
 	const char *needs; /* the label without which this one has no effect, or NULL */
 	/* The API's answer to a wrong value, for which "$" stands. NULL: a release accepted any
 	 * value, so only settings_find_ignored names a wrong one. */
@@ -265,6 +269,8 @@ uint32_t settings_heartbeat_ms(const struct cluster *cluster, const struct node 
 
 /* Returns the row of a label at one of these places, or NULL. */
 const struct setting *settings_find(const char *key, unsigned places);
+/* Returns the level that a label with this value needs; 0: LEVEL_OLDEST has it. */
+uint8_t settings_level(const struct setting *s, const char *value);
 /* Returns 1 if the text is that word, in any case and with at most two wrong letters. */
 int settings_resembles(struct slice typed, const char *word);
 

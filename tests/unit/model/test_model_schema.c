@@ -117,7 +117,7 @@ static void add_labels(struct schema *s)
 					       run_options[i].name));
 		for (int i = 0; l->choices && l->choices[i]; i++)
 			list_line(
-				s, l->level,
+				s, settings_level(l, l->choices[i]),
 				arena_printf(&s->arena, "value %s \"%s\"", l->name, l->choices[i]));
 	}
 	for (int i = 0; route_options[i].name; i++) {

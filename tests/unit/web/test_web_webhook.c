@@ -1,5 +1,8 @@
 /* The requests to web hooks. tests/cli/alerts.tests sends them to mocks. */
 #include "applets/web/webhook.h"
+#include "model/node.h"
+#include "model/level.h"
+#include "model/settings.h"
 #include "unit.h"
 
 #define FOR_PROGRAMS "{\"leader\":\"n1\"}"
@@ -41,6 +44,9 @@ TEST(other_hooks_keep_the_body_for_programs)
 	CHECK_STR(body_for("https://chat.example.org/hooks/1234", "a"), FOR_PROGRAMS);
 	CHECK_STR(body_for("https://example.org/api/webhooks/swarm/1", "a"), FOR_PROGRAMS);
 	CHECK_STR(body_for("https://example.org/api/webhooks/12", "a"), FOR_PROGRAMS);
+	CHECK_STR(body_for("https://example.org/message", "a"), FOR_PROGRAMS);
+	CHECK_STR(body_for("https://example.org/bots/1?token=x", "a"), FOR_PROGRAMS);
+	CHECK_STR(body_for("https://example.org/v1/spaces/a", "a"), FOR_PROGRAMS);
 	CHECK_STR(body_for("https://ntfy.sh/topic?tpl=yes&m={{.text}}", "a"), FOR_PROGRAMS);
 	arena_done(&arena);
 }
@@ -78,8 +84,7 @@ TEST(a_flow_at_azure_gets_the_card_and_the_members_for_programs)
 	CHECK_INT(json_parse(&arena, slice_of(body), &root, NULL), 0);
 	CHECK_STR(json_text(&arena, root, "leader"), "n1");
 	CHECK(json_first(json_get(root, "attachments")));
-	CHECK(slice_has_prefix(slice_of(body_for("https://a.example/webhookb2/x", "a")),
-			       "{\"type\":\"message\","));
+	CHECK(strstr(body, "{\"type\":\"TextRun\",\"text\":\"a\"}"));
 	struct hook_message large = { .url = "https://a.example/triggers/manual/paths/invoke",
 				      .json = slice_of(
 					      arena_printf(&arena, "{\"text\":\"%028000d\"}", 1)),
@@ -90,4 +95,80 @@ TEST(a_flow_at_azure_gets_the_card_and_the_members_for_programs)
 		0);
 	CHECK(sent.body.len < 28000);
 	arena_done(&arena);
+}
+
+#define ZERO_WIDTH "\u200b"
+#define GOOGLE	   "https://chat.googleapis.com/v1/spaces/AAQA/messages?key=k&token=t%3D"
+#define TELEGRAM   "https://api.telegram.org/bot1:k/sendMessage"
+
+TEST(discord_gets_no_hidden_link_and_no_emphasis_also_at_its_url_for_slack)
+{
+	CHECK_STR(body_for("https://discord.com/api/webhooks/1/x/slack?thread_id=7",
+			   "[a](b) _c_ <@1>"),
+		  "{\"content\":\"\\\\[a](b) \\\\_c_ \\\\<@1>\","
+		  "\"allowed_mentions\":{\"parse\":[]}}");
+	CHECK_STR(sent.url, "https://discord.com/api/webhooks/1/x?thread_id=7&wait=true");
+	arena_done(&arena);
+}
+
+TEST(slacks_body_mentions_nobody_and_leaves_a_digest_alone)
+{
+	CHECK_STR(body_for("https://hooks.slack.com/services/T1/B1/x", "<!here> @all a@sha256"),
+		  "{\"text\":\"&lt;!here&gt; @" ZERO_WIDTH "all a@sha256\",\"mrkdwn\":false}");
+	arena_done(&arena);
+}
+
+TEST(google_chat_gets_only_a_block_of_code_that_the_text_cannot_end)
+{
+	CHECK_STR(body_for(GOOGLE, "*.a``<users/all>"),
+		  "{\"text\":\"```\\n*.a`" ZERO_WIDTH "`" ZERO_WIDTH "<" ZERO_WIDTH
+		  "users/all>\\n```\"}");
+	CHECK_STR(sent.url, GOOGLE);
+	CHECK(strstr(body_for(GOOGLE, arena_printf(&arena, "%03000d\nb", 1)), "health'\\n```\"}"));
+	arena_done(&arena);
+}
+
+TEST(gotify_gets_a_priority_by_the_severity)
+{
+	struct hook_message warning = {
+		"https://a.example/", NOTIFY_GOTIFY, SLICE(FOR_PROGRAMS), SLICE("a"), 0, 0
+	};
+
+	CHECK_STR(body_for("https://a.example/push/message?token=t", "*a*"),
+		  "{\"leader\":\"n1\",\"message\":\"*a*\",\"priority\":8}");
+	CHECK_INT(webhook_post(&(struct web_edge){ .exchange = keep_request }, &arena, &warning,
+			       nullptr),
+		  0);
+	CHECK_STR(arena_str(&arena, sent.body), "{\"message\":\"a\",\"priority\":5}");
+	arena_done(&arena);
+}
+
+TEST(telegram_gets_a_block_of_code_and_the_parameters_that_leave_the_text_alone)
+{
+	CHECK_STR(body_for(TELEGRAM "?parse_mode=Markdown&chat_id=%40ops&text=&message_thread_id=7",
+			   "@ann </pre> &"),
+		  "{\"chat_id\":\"@ops\",\"text\":\"<pre>@ann &lt;/pre&gt; &amp;</pre>\","
+		  "\"parse_mode\":\"HTML\",\"message_thread_id\":\"7\"}");
+	CHECK_STR(sent.url, TELEGRAM);
+	CHECK(strstr(body_for(TELEGRAM "?chat_id=1", arena_printf(&arena, "%03000d", 1)),
+		     "...</pre>"));
+	CHECK_STR(body_for(TELEGRAM "?chat_id=", "a"), "");
+	CHECK_STR(body_for("https://api.telegram.org/bot1:k?chat_id=1", "a"), "");
+	arena_done(&arena);
+}
+
+static uint32_t level_of_format(const char *format)
+{
+	const struct cluster_spec spec = {
+		.labels = { &(struct label){ NOTIFY_FORMAT_LABEL, format }, 1 }
+	};
+
+	return level_needed(&cluster_spec_table, &spec).level;
+}
+
+TEST(a_format_is_stored_only_when_every_manager_knows_it)
+{
+	CHECK_INT(level_of_format("ntfy"), LEVEL_OLDEST);
+	CHECK_INT(level_of_format(""), LEVEL_OLDEST);
+	CHECK_INT(level_of_format("telegram"), 7);
 }
