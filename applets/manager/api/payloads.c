@@ -388,7 +388,8 @@ static int is_secret_of_route(struct call *c, const struct service *s, const str
 	return keyring_is_used(&routes.texts, p->spec.name);
 }
 
-/* Returns the names of the services that use the payload, or "", and their number in *count. */
+/* Returns the names of the services that use the payload, or "", and their number in *count. As in
+ * Docker, only their current specs count. */
 static const char *list_users(struct call *c, const struct payload *p, int *count)
 {
 	const struct state *state = c->turn->state;
@@ -398,7 +399,7 @@ static const char *list_users(struct call *c, const struct payload *p, int *coun
 	for (struct map_entry *e = state_first(state, OBJECT_SERVICE); e; e = map_next(e)) {
 		const struct service *s = state_entry(e);
 
-		if (!payload_in_service(s, c->kind, p->meta.id) &&
+		if (!payload_in_spec(&s->spec.task_template, c->kind, p->meta.id) &&
 		    (c->kind != OBJECT_SECRET || p->replaced || !is_secret_of_route(c, s, p)))
 			continue;
 		if (++*count <= PAYLOAD_USERS_SHOWN)
@@ -424,6 +425,16 @@ static int may_be_of_revision(struct call *c, const struct payload *p)
 	return is_kept;
 }
 
+/* Returns true if an unfinished update has old tasks with the payload, or may return to it. */
+static bool is_left_to_update(struct call *c, const struct payload *p)
+{
+	struct map_entry *e = state_first(c->turn->state, OBJECT_SERVICE);
+
+	while (e && !payload_in_service(state_entry(e), c->kind, p->meta.id))
+		e = map_next(e);
+	return e != NULL;
+}
+
 enum api_outcome payload_remove(struct call *c)
 {
 	const struct offsite_plan *plan = records_plan(c->turn->state);
@@ -446,7 +457,8 @@ enum api_outcome payload_remove(struct call *c)
 		return fail(c, 400, INVALID_ARGUMENT "%s '%s' is in use by the following "
 			    "service%s: %s", object_kind_names[c->kind], p->spec.name,
 			    count > 1 ? "s" : "", users);
-	if (may_be_of_revision(c, p)) {	/* then it only loses its name, until payloads_run */
+	if (may_be_of_revision(c, p) || is_left_to_update(c, p)) {
+		/* It only loses its name, until payloads_run removes it. */
 		struct payload unnamed = *p;
 
 		unnamed.replaced = 1;

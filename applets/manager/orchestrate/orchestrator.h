@@ -72,6 +72,8 @@ int rebalance_check(const struct service_spec *spec, struct errmsg *msg);
 /* Returns the spec's references to secrets or to configs: struct payload_reference. An empty list
  * may be shared: do not add to it. */
 struct list *payload_references(const struct task_spec *spec, enum object_kind kind);
+/* Returns 1 if the spec names this secret or config. */
+int payload_in_spec(const struct task_spec *spec, enum object_kind kind, const char *id);
 /* Returns 1 if the service names this secret or config, now or in the spec to which its update may
  * return. */
 int payload_in_service(const struct service *s, enum object_kind kind, const char *id);

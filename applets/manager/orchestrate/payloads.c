@@ -6,6 +6,7 @@
 #include <string.h>
 #include "base/timefmt.h"
 #include "model/payload.h"
+#include "model/sent.h"
 
 struct list *payload_references(const struct task_spec *spec, enum object_kind kind)
 {
@@ -17,7 +18,7 @@ struct list *payload_references(const struct task_spec *spec, enum object_kind k
 				       &spec->container_spec->configs;
 }
 
-static int payload_in_spec(const struct task_spec *spec, enum object_kind kind, const char *id)
+int payload_in_spec(const struct task_spec *spec, enum object_kind kind, const char *id)
 {
 	const struct list *all = payload_references(spec, kind);
 
@@ -109,20 +110,37 @@ int payloads_run(struct pass *turn)
 	return is_cut;
 }
 
+static bool has_payload_named(const struct task_spec *spec, enum object_kind kind, const char *name)
+{
+	const struct list *all = payload_references(spec, kind);
+
+	for (uint32_t i = 0; i < all->count; i++) {
+		if (strcmp(LIST_AT(all, struct payload_reference, i)->name, name) == 0)
+			return true;
+	}
+	return false;
+}
+
+/* A payload that a user has removed during the update has no name either, but also no successor. */
 int payload_is_rotating(const struct state *s, const struct service *service)
 {
 	static const enum object_kind kinds[] = { OBJECT_SECRET, OBJECT_CONFIG };
+	const struct task_spec *now = &service->spec.task_template;
 
 	for (size_t i = 0; i < 2 && service->previous_spec; i++) {
 		const struct list *before =
 			payload_references(&kept_specs_fallback(service)->task_template, kinds[i]);
 
 		for (uint32_t k = 0; k < before->count; k++) {
-			const char *id = LIST_AT(before, struct payload_reference, k)->id;
-			const struct payload *p = state_find(s, kinds[i], id);
+			const struct payload_reference *r =
+				LIST_AT(before, struct payload_reference, k);
+			const struct payload *p = state_find(s, kinds[i], r->id);
 
-			if (p && p->replaced &&
-			    !payload_in_spec(&service->spec.task_template, kinds[i], id))
+			if (!p || !p->replaced || payload_in_spec(now, kinds[i], r->id))
+				continue;
+			if (has_payload_named(now, kinds[i], r->name))
+				return 1;
+			if (labels_get(&p->spec.labels, SENT_LABEL))
 				return 1;
 		}
 	}
