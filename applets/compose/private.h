@@ -158,7 +158,10 @@ enum project_which {
 /* Gives the stack's tasks (struct task) in a. */
 int project_tasks(const struct project *p, struct arena *a, enum project_which which,
 		  struct list *to, struct errmsg *msg);
-/* Announces that request (applets/cli/ahead.h). */
+/* The same, but it may omit the tasks of other services than s, which may be NULL. */
+int project_tasks_of(const struct project *p, const struct service *s, struct arena *a,
+		     enum project_which which, struct list *to, struct errmsg *msg);
+/* Announces the request of project_tasks (applets/cli/ahead.h). */
 void project_announce_tasks(const struct project *p, enum project_which which);
 /* Moves *t, at first NULL, to the service's next task among these. Returns 0 at the end. */
 int project_next_task(const struct list *tasks, const struct service *s, const struct task **t);

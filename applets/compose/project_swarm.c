@@ -4,6 +4,7 @@
 #include "applets/cli/ahead.h"
 #include "applets/compose/private.h"
 #include "applets/stack/reading.h"
+#include "base/id.h"
 #include "base/typos.h"
 #include "codec/yaml.h"
 
@@ -203,7 +204,8 @@ void project_tell(const struct project *p, const char *kind, const char *name, c
 			   kind, name, event);
 }
 
-static const char *path_of_tasks(const struct project *p, struct arena *a, enum project_which which)
+static const char *path_of_tasks(const struct project *p, const struct service *s, struct arena *a,
+				 enum project_which which)
 {
 	static const char *const narrowings[] = {
 		[TASKS_ALL] = "",
@@ -213,22 +215,32 @@ static const char *path_of_tasks(const struct project *p, struct arena *a, enum 
 	};
 	const char *label = p->name ? arena_printf(a, STACK_LABEL "=%s", p->name) :
 				      STACK_PROJECT_LABEL; /* `ls` reads those of all projects */
+	const char *key = s ? labels_get(&s->spec.labels, STACK_SERVICE_LABEL) : NULL;
+	const char *own = name_is_valid(slice_of(key)) ?
+				  arena_printf(a, ",\"" STACK_SERVICE_LABEL "=%s\":true", key) :
+				  "";
 	const char *filters =
-		arena_printf(a, "{\"label\":{\"%s\":true}%s}", label, narrowings[which]);
+		arena_printf(a, "{\"label\":{\"%s\":true%s}%s}", label, own, narrowings[which]);
 
 	return cli_path(a, "/tasks?filters=%s", filters);
 }
 
 void project_announce_tasks(const struct project *p, enum project_which which)
 {
-	ahead_announce(p->cli, path_of_tasks(p, p->cli->arena, which));
+	ahead_announce(p->cli, path_of_tasks(p, NULL, p->cli->arena, which));
 }
 
 int project_tasks(const struct project *p, struct arena *a, enum project_which which,
 		  struct list *to, struct errmsg *msg)
 {
+	return project_tasks_of(p, NULL, a, which, to, msg);
+}
+
+int project_tasks_of(const struct project *p, const struct service *s, struct arena *a,
+		     enum project_which which, struct list *to, struct errmsg *msg)
+{
 	const struct json *all = NULL;
-	int err = cli_get(p->cli, a, path_of_tasks(p, a, which), &all, msg);
+	int err = cli_get(p->cli, a, path_of_tasks(p, s, a, which), &all, msg);
 
 	*to = (struct list){ arena_array(a, json_count(all) + 1, sizeof(struct task)), 0 };
 	for (const struct json *e = json_first(all); e && err == 0; e = json_next(e)) {

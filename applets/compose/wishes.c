@@ -2,6 +2,7 @@
 #include "applets/compose/wishes.h"
 #include <string.h>
 #include "applets/cli/swarm_level.h"
+#include "applets/compose/sending/wish_request.h"
 #include "model/start_outcome.h"
 #include "model/older.h"
 #include "model/settings.h"
@@ -15,9 +16,19 @@ enum {
 
 enum { NODE_LOOK_MS = 2000 }; /* between two looks at the nodes that a wish waits for */
 
+enum entry_state {
+	ENTRY_WAITS,
+	ENTRY_DUE, /* only within a step */
+	ENTRY_SENT,
+	ENTRY_DONE,
+	ENTRY_FAILED, /* the last two only with goes_on */
+	ENTRY_PASSED_OVER,
+};
+
 struct wish_entry {
 	const struct service *service;
-	enum { ENTRY_WAITS, ENTRY_DUE, ENTRY_SENT, ENTRY_DONE } state; /* DUE: within a step */
+	enum entry_state state;
+	const struct service *obstacle; /* for whose sake it was passed over, or NULL */
 	uint64_t moved_ms; /* when none of its tasks last waited for a node or a volume */
 	uint64_t serial; /* of its wish, which reaches the tasks a moment later */
 	int has_told_wait; /* the user knows that a task waits for its data or a node */
@@ -82,6 +93,15 @@ int wishes_depends_on(const struct service *s, const struct service *other)
 			return 1;
 	}
 	return 0;
+}
+
+bool wishes_restarts_with(const struct service *s, const struct service *other)
+{
+	for (struct slice rest = slice_of(labels_get(&s->spec.labels, PROJECT_RESTARTS_LABEL));
+	     rest.len;)
+		if (slice_is(slice_cut(&rest, ','), other->spec.name))
+			return true;
+	return false;
 }
 
 int wishes_apply_to(const struct service *s)
@@ -290,8 +310,33 @@ static int check_newest_tasks(struct wish_look *look, const struct service *s, i
 	return result == 0 ? check_preparation(look, s, msg) : result;
 }
 
+static bool has_entry_failed(const struct wish_entry *e)
+{
+	return e->state == ENTRY_FAILED || e->state == ENTRY_PASSED_OVER;
+}
+
+static void put_off_failure(struct wishes *w, const struct errmsg *msg)
+{
+	struct arena *a = w->project->cli->arena;
+
+	if (!strings_have(&w->failures, msg->text))
+		w->failures = strings_with(a, &w->failures, arena_str(a, slice_of(msg->text)));
+}
+
+/* Returns true if s gets its wish even after its forerunner has failed. Under Compose, only
+ * `restart: true` makes a restart depend on another. */
+static bool can_do_without(const struct wishes *w, const struct service *s,
+			   const struct service *forerunner)
+{
+	if (w->kind == WISH_STOP)
+		return false;
+	if (project_labels_is_optional(&s->spec, forerunner->spec.name))
+		return true;
+	return w->kind == WISH_RESTART && !wishes_restarts_with(s, forerunner);
+}
+
 /* Returns 1 if the entry's conditions hold, as far as the command is about these services. */
-static int check_conditions(const struct wishes *w, struct wish_entry *e, struct wish_look *look,
+static int check_conditions(struct wishes *w, struct wish_entry *e, struct wish_look *look,
 			    struct errmsg *msg)
 {
 	const struct project *p = w->project;
@@ -311,7 +356,7 @@ static int check_conditions(const struct wishes *w, struct wish_entry *e, struct
 		s = other ? other->service : s;
 		if (!s || strings_have(&e->service->start_only, s->spec.name))
 			continue;
-		if (!other && wishes_is_settled(p, s))
+		if (other ? has_entry_failed(other) : wishes_is_settled(p, s))
 			continue;
 		const int holds = m ? check_newest_tasks(look, s, how.len > 0, msg) :
 				      check_dependency(p, s, how.len > 0, tasks, msg);
@@ -323,6 +368,8 @@ static int check_conditions(const struct wishes *w, struct wish_entry *e, struct
 				     how.len ? "Exited" : "Healthy");
 		if (holds < 0 && project_labels_is_optional(&e->service->spec, s->spec.name))
 			cli_printf(p->cli, CLI_ERR, "warning: optional %s\n", msg->text);
+		else if (holds < 0 && w->goes_on && can_do_without(w, e->service, s))
+			put_off_failure(w, msg);
 		else if (holds <= 0)
 			return holds;
 	}
@@ -343,16 +390,26 @@ int wishes_is_hopeless(const struct project *p, const struct service *s, const c
 	return check_dependency(p, m->stored, strchr(entry, ':') != NULL, tasks, msg) < 0;
 }
 
-static int has_open_forerunner(const struct wishes *w, const struct wish_entry *e)
+static bool is_forerunner(const struct wishes *w, const struct wish_entry *first,
+			  const struct wish_entry *second)
+{
+	return w->kind == WISH_STOP ? wishes_depends_on(first->service, second->service) :
+				      wishes_depends_on(second->service, first->service);
+}
+
+/* Returns an entry that holds e back, for now or for good; or NULL. */
+static const struct wish_entry *find_open_forerunner(const struct wishes *w,
+						     const struct wish_entry *e)
 {
 	const struct wish_entry *all = w->entries.items;
 
-	for (uint32_t i = 0; i < w->entries.count; i++)
-		if (all[i].state != ENTRY_DONE &&
-		    (w->kind == WISH_STOP ? wishes_depends_on(all[i].service, e->service) :
-					    wishes_depends_on(e->service, all[i].service)))
-			return 1;
-	return 0;
+	for (const struct wish_entry *o = all; o < all + w->entries.count; o++) {
+		if (o->state == ENTRY_DONE || !is_forerunner(w, o, e))
+			continue;
+		if (!has_entry_failed(o) || !can_do_without(w, e->service, o->service))
+			return o;
+	}
+	return NULL;
 }
 
 /* ---- sending ---- */
@@ -369,68 +426,6 @@ static void make_entry_due(const struct wishes *w, struct wish_entry *e, const s
 	e->moved_ms = cli->now_ms(cli);
 	e->looked_ms = e->moved_ms;
 	tell_of_wish(w, e, tasks, events[w->kind]);
-}
-
-/* Returns the end of a request's path, as "stop?t=5". */
-static const char *name_wish_with_query(const struct wishes *w)
-{
-	struct arena *a = w->project->cli->arena;
-	const char *text = wish_names[w->kind];
-
-	if (w->timeout.given)
-		text = arena_printf(a, "%s?t=%lld", text, (long long)w->timeout.value);
-	if (w->is_temporary)
-		text = arena_printf(a, "%s%ctemporary=1", text, w->timeout.given ? '&' : '?');
-	return text;
-}
-
-/* Sends one request for these services. */
-static int post_wish(const struct wishes *w, struct strings ids, struct cli_answer *answer,
-		     struct errmsg *msg)
-{
-	struct cli *cli = w->project->cli;
-	const char *start =
-		ids.count == 1 ? cli_path(cli->arena, "/services/%s", ids.items[0]) : "/services";
-	struct json_writer json;
-	struct buf body;
-
-	buf_init(&body, CLI_TEXT_MAX);
-	json_begin(&json, &body);
-	json_open_object(&json);
-	if (ids.count > 1)
-		json_put_strings(&json, "Services", ids.items, ids.count);
-	if (w->renewed.count)
-		json_put_strings(&json, "Renew", w->renewed.items, w->renewed.count);
-	json_close_object(&json);
-	const struct cli_request r = {
-		.method = "POST",
-		.path = arena_printf(cli->arena, "%s/%s", start, name_wish_with_query(w)),
-		.body = ids.count > 1 || w->renewed.count ? buf_slice(&body) : SLICE(""),
-	};
-	const int err = cli_call(cli, &r, cli->arena, answer, msg);
-
-	buf_done(&body);
-	return err;
-}
-
-/* Only the managers know how much they store of a service. */
-static int post_wishes(const struct wishes *w, struct strings rest, struct errmsg *msg)
-{
-	uint32_t most = w->at_once ? w->at_once : 1;
-
-	while (rest.count) {
-		const struct strings part = { rest.items, rest.count < most ? rest.count : most };
-		struct cli_answer answer;
-		const int err = post_wish(w, part, &answer, msg);
-
-		if (err == 0)
-			rest = (struct strings){ rest.items + part.count, rest.count - part.count };
-		else if (answer.status == WISHES_TOO_LARGE && part.count > 1)
-			most = (part.count + 1) / 2;
-		else
-			return err;
-	}
-	return 0;
 }
 
 /* The deploy has made the wish of a one-off service that runs again. */
@@ -473,7 +468,10 @@ static int send_due_wishes(struct wishes *w, struct wish_look *look, struct errm
 		if (wishes_apply_to(e->service) && !is_wish_deployed(w, e->service))
 			ids.items[ids.count++] = e->service->meta.id;
 	}
-	if (post_wishes(w, ids, msg) < 0)
+	const struct wish_request request = { w->project->cli, w->kind,	   w->timeout,
+					      w->is_temporary, w->renewed, w->at_once };
+
+	if (wish_request_send(&request, ids, msg) < 0)
 		return ERR_IO;
 	look->has_services = false;
 	for (struct wish_entry *e = all; e < end; e++)
@@ -624,49 +622,109 @@ static int check_job_wish(const struct wishes *w, struct wish_entry *e, struct w
 			  project_key_of(w->project, job));
 }
 
-static int step_with_tasks(struct wishes *w, struct wish_look *look, struct errmsg *msg)
+/* Returns 1 if a sent wish is still open, else 0 or an error. */
+static int review_sent_entries(struct wishes *w, struct wish_look *look, struct errmsg *msg)
 {
-	const struct list *tasks = &look->tasks;
-	struct wish_entry *all = w->entries.items, *blocked = NULL;
-	int is_dry = w->project->is_dry, is_busy = 0, result = 0;
+	struct wish_entry *const all = w->entries.items;
+	int is_busy = 0;
 
-	for (uint32_t i = 0; i < w->entries.count && result >= 0; i++) {
-		if (all[i].state != ENTRY_SENT)
+	for (struct wish_entry *e = all; e < all + w->entries.count; e++) {
+		int result = 1;
+
+		if (e->state != ENTRY_SENT)
 			continue;
-		if (is_dry)
-			result = 1;
-		else if (all[i].service->job_status)
-			result = check_job_wish(w, &all[i], look, msg);
-		else
-			result = check_sent_wish(w, &all[i], look, msg);
+		if (!w->project->is_dry)
+			result = e->service->job_status ? check_job_wish(w, e, look, msg) :
+							  check_sent_wish(w, e, look, msg);
+		if (result < 0 && !w->goes_on)
+			return result;
+		if (result < 0) {
+			e->state = ENTRY_FAILED;
+			put_off_failure(w, msg);
+		} else if (result > 0) {
+			e->state = ENTRY_DONE;
+			tell_of_wish(w, e, &look->tasks,
+				     w->kind == WISH_STOP ? "Stopped" : "Started");
+		}
 		is_busy |= result == 0;
-		if (result <= 0)
-			continue;
-		all[i].state = ENTRY_DONE;
-		tell_of_wish(w, &all[i], tasks, w->kind == WISH_STOP ? "Stopped" : "Started");
 	}
-	for (uint32_t i = 0; i < w->entries.count && result >= 0; i++) {
-		if (all[i].state != ENTRY_WAITS)
+	return is_busy;
+}
+
+/* Makes the entries due whose turn has come. is_busy: a sent wish is still open. Returns 1 if the
+ * command needs another step, else 0 or an error. */
+static int review_waiting_entries(struct wishes *w, struct wish_look *look, bool is_busy,
+				  struct errmsg *msg)
+{
+	struct wish_entry *const all = w->entries.items, *blocked = NULL;
+
+	for (struct wish_entry *e = all; e < all + w->entries.count; e++) {
+		if (e->state != ENTRY_WAITS)
 			continue;
-		if (has_open_forerunner(w, &all[i])) {
-			blocked = &all[i];
+		const struct wish_entry *forerunner = find_open_forerunner(w, e);
+
+		if (forerunner && !has_entry_failed(forerunner)) {
+			blocked = e;
 			continue;
 		}
-		is_busy = 1;
-		result = is_dry || w->kind == WISH_STOP ? 1 :
-							  check_conditions(w, &all[i], look, msg);
-		if (result > 0)
-			make_entry_due(w, &all[i], tasks);
+		is_busy = true;
+		if (forerunner) {
+			e->state = ENTRY_PASSED_OVER;
+			e->obstacle = forerunner->service;
+			continue;
+		}
+		const bool has_conditions = !w->project->is_dry && w->kind != WISH_STOP;
+		const int result = has_conditions ? check_conditions(w, e, look, msg) : 1;
+
+		if (result < 0 && !w->goes_on)
+			return result;
+		if (result < 0) {
+			e->state = ENTRY_PASSED_OVER;
+			put_off_failure(w, msg);
+		} else if (result > 0) {
+			make_entry_due(w, e, &look->tasks);
+		}
 	}
 	/* Services of different deploys may wait for each other. */
-	if (result >= 0 && blocked && !is_busy)
-		make_entry_due(w, blocked, tasks);
+	if (blocked && !is_busy)
+		make_entry_due(w, blocked, &look->tasks);
+	return is_busy || blocked;
+}
+
+static int step_with_tasks(struct wishes *w, struct wish_look *look, struct errmsg *msg)
+{
+	int result = review_sent_entries(w, look, msg);
+
+	if (result >= 0)
+		result = review_waiting_entries(w, look, result > 0, msg);
 	/* A failed dependency does not hold back the services that have been told to start. */
 	const int err = send_due_wishes(w, look, result < 0 ? &(struct errmsg){ "" } : msg);
 
 	if (result < 0 || err < 0)
 		return result < 0 ? result : err;
-	return !is_busy && !blocked;
+	return !result;
+}
+
+/* Names the services that have got no wish, and empties the list. */
+static void end_wishes(struct wishes *w)
+{
+	static const char *const participles[] = { "started", "stopped", "restarted" };
+	const struct wish_entry *all = w->entries.items;
+	const struct project *p = w->project;
+
+	for (uint32_t i = 0; i < w->entries.count && w->goes_on; i++) {
+		const struct wish_entry *e = &all[i];
+
+		if (e->state != ENTRY_WAITS && e->state != ENTRY_PASSED_OVER)
+			continue;
+		cli_printf(p->cli, CLI_ERR, "warning: %s was not %s", project_key_of(p, e->service),
+			   participles[w->kind]);
+		if (e->obstacle)
+			cli_printf(p->cli, CLI_ERR, ", because %s must be %s first",
+				   project_key_of(p, e->obstacle), participles[w->kind]);
+		cli_printf(p->cli, CLI_ERR, "\n");
+	}
+	w->entries.count = 0;
 }
 
 int wishes_step(struct wishes *w, struct errmsg *msg)
@@ -685,14 +743,19 @@ int wishes_step(struct wishes *w, struct errmsg *msg)
 				     WISHES_AT_ONCE_MAX :
 				     1;
 	}
+	/* Only a deploy's wishes depend on services that get none. */
+	const struct wish_entry *first = w->entries.items;
+	const struct service *only =
+		w->entries.count == 1 && !w->project->count ? first->service : NULL;
+
 	arena_init(&look.arena);
-	int result = project_tasks(w->project, &look.arena, which, &look.tasks, msg);
+	int result = project_tasks_of(w->project, only, &look.arena, which, &look.tasks, msg);
 
 	if (result == 0)
 		result = step_with_tasks(w, &look, msg);
 	arena_done(&look.arena);
 	if (result != 0)
-		w->entries.count = 0;
+		end_wishes(w);
 	return result;
 }
 
@@ -715,6 +778,13 @@ int wishes_finish(struct wishes *w, struct errmsg *msg)
 	w->begin_ms = loop.cli->now_ms(loop.cli);
 	const int result = waiting_run(&loop, msg);
 
+	if (w->goes_on) /* also after Ctrl-C or the limit */
+		end_wishes(w);
+	for (uint32_t i = 0; i < w->failures.count; i++) {
+		if (result > 0 && i + 1 == w->failures.count)
+			return errmsg_set(msg, ERR_IO, "%s", w->failures.items[i]);
+		(void)cli_fail(loop.cli, "%s", w->failures.items[i]); /* an error follows */
+	}
 	if (result == 0)
 		return errmsg_set(msg, ERR_UNAVAILABLE,
 				  "interrupted: run the command again to finish it");

@@ -16,8 +16,12 @@ struct wishes {
 	int is_silent; /* prints no progress */
 	int is_final; /* does not wait for tasks that have no container yet */
 	int is_temporary; /* a stop that a reboot ends, because the command will not finish then */
+	/* After a service has failed, wishes_finish goes on with those that do not need it. It
+	 * prints the others' names and the earlier errors, and returns the last error. */
+	bool goes_on;
 	struct strings renewed; /* ids of the secrets and configs that a start or restart renews */
 	struct list entries; /* private, at first zero */
+	struct strings failures; /* private: the errors that goes_on has put off */
 	uint64_t begin_ms; /* private */
 	uint32_t at_once; /* private: how many services the managers take in one request */
 };
@@ -35,6 +39,8 @@ int wishes_step(struct wishes *w, struct errmsg *msg);
 int wishes_finish(struct wishes *w, struct errmsg *msg);
 /* Returns 1 if the first service starts after the second. */
 int wishes_depends_on(const struct service *s, const struct service *other);
+/* Returns true if the first service asks for a restart whenever the second gets one. */
+bool wishes_restarts_with(const struct service *s, const struct service *other);
 /* Returns 1 if a wish has stopped the service. s may be NULL. */
 int wishes_is_stopped(const struct service *s);
 /* Returns 1 if a one-off service has not completed, and a rollback has ended the wait for it. */

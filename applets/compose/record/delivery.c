@@ -644,6 +644,7 @@ static int wish_for_adopters(const struct record *r, enum wish_kind kind, struct
 	struct wishes w = { .project = p, .kind = kind, .is_final = kind == WISH_STOP };
 
 	w.is_temporary = r->options->no_start <= 0;
+	w.goes_on = kind == WISH_START;
 	for (const struct service *s = p->services; s < p->services + p->service_count; s++)
 		if (uses_adopted_data(r, s) && !wishes_is_stopped(s))
 			wishes_add(&w, s);

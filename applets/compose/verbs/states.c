@@ -9,15 +9,6 @@
 #include "model/doing.h"
 #include "model/settings.h"
 
-static int restarts_with_other(const struct service *s, const struct service *other)
-{
-	for (struct slice rest = slice_of(labels_get(&s->spec.labels, PROJECT_RESTARTS_LABEL));
-	     rest.len;)
-		if (slice_is(slice_cut(&rest, ','), other->spec.name))
-			return 1;
-	return 0;
-}
-
 /* A start takes its dependencies along, and a restart the dependents that ask for it. The list has
  * room for all services. */
 static void add_related_services(const struct project *p, enum wish_kind kind,
@@ -28,7 +19,7 @@ static void add_related_services(const struct project *p, enum wish_kind kind,
 	for (uint32_t i = 0; i < services->count; i++)
 		for (const struct service *s = p->services; s < p->services + p->service_count; s++)
 			if ((kind == WISH_START ? wishes_depends_on(all[i], s) :
-						  restarts_with_other(s, all[i])) &&
+						  wishes_restarts_with(s, all[i])) &&
 			    !project_lists_service(services, s))
 				all[services->count++] = s;
 }
@@ -59,6 +50,7 @@ static int wish_for_services(struct wishes *w, const struct list *services, stru
 {
 	const struct project *p = w->project;
 
+	w->goes_on = true;
 	for (uint32_t i = 0; i < services->count; i++) {
 		const struct service *s = *LIST_AT(services, const struct service *, i);
 

@@ -1,0 +1,65 @@
+/* Implements wish_request.h. */
+#include "applets/compose/sending/wish_request.h"
+#include "model/wishes.h"
+
+/* Returns the end of a request's path, as "stop?t=5". */
+static const char *name_wish_with_query(const struct wish_request *w)
+{
+	struct arena *a = w->cli->arena;
+	const char *text = wish_names[w->kind];
+
+	if (w->timeout.given)
+		text = arena_printf(a, "%s?t=%lld", text, (long long)w->timeout.value);
+	if (w->is_temporary)
+		text = arena_printf(a, "%s%ctemporary=1", text, w->timeout.given ? '&' : '?');
+	return text;
+}
+
+/* Sends one request for these services. */
+static int post_wish(const struct wish_request *w, struct strings ids, struct cli_answer *answer,
+		     struct errmsg *msg)
+{
+	struct cli *cli = w->cli;
+	const char *start =
+		ids.count == 1 ? cli_path(cli->arena, "/services/%s", ids.items[0]) : "/services";
+	struct json_writer json;
+	struct buf body;
+
+	buf_init(&body, CLI_TEXT_MAX);
+	json_begin(&json, &body);
+	json_open_object(&json);
+	if (ids.count > 1)
+		json_put_strings(&json, "Services", ids.items, ids.count);
+	if (w->renewed.count)
+		json_put_strings(&json, "Renew", w->renewed.items, w->renewed.count);
+	json_close_object(&json);
+	const struct cli_request r = {
+		.method = "POST",
+		.path = arena_printf(cli->arena, "%s/%s", start, name_wish_with_query(w)),
+		.body = ids.count > 1 || w->renewed.count ? buf_slice(&body) : SLICE(""),
+	};
+	const int err = cli_call(cli, &r, cli->arena, answer, msg);
+
+	buf_done(&body);
+	return err;
+}
+
+/* Only the managers know how much they store of a service. */
+int wish_request_send(const struct wish_request *w, struct strings rest, struct errmsg *msg)
+{
+	uint32_t most = w->at_once ? w->at_once : 1;
+
+	while (rest.count) {
+		const struct strings part = { rest.items, rest.count < most ? rest.count : most };
+		struct cli_answer answer;
+		const int err = post_wish(w, part, &answer, msg);
+
+		if (err == 0)
+			rest = (struct strings){ rest.items + part.count, rest.count - part.count };
+		else if (answer.status == WISHES_TOO_LARGE && part.count > 1)
+			most = (part.count + 1) / 2;
+		else
+			return err;
+	}
+	return 0;
+}

@@ -1,0 +1,19 @@
+/* wish_request.h - asks the managers to stop, start or restart services. Pure. */
+#ifndef SB_COMPOSE_SENDING_WISH_REQUEST_H
+#define SB_COMPOSE_SENDING_WISH_REQUEST_H
+#include "applets/cli/cli.h"
+#include "model/task.h"
+
+struct wish_request {
+	struct cli *cli;
+	enum wish_kind kind;
+	struct option_number timeout; /* seconds until the kill */
+	bool is_temporary; /* a stop that a reboot ends */
+	struct strings renewed; /* ids of the secrets and configs that a start or restart renews */
+	uint32_t at_once; /* how many services the managers take in one request; 0: one */
+};
+
+/* Sends the wish for the services with the ids in `rest`, in as few requests as the managers take.
+ * Returns 0, or the error of cli_call with msg; earlier requests have then had their effect. */
+int wish_request_send(const struct wish_request *w, struct strings rest, struct errmsg *msg);
+#endif
