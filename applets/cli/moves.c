@@ -21,6 +21,7 @@ struct moves {
 	struct cli *cli;
 	const char *subject;	/* the node or service */
 	int quiet;
+	int is_eager;		/* as in struct waiting */
 	int (*poll)(struct moves *m);	/* returns 1 while tasks move, then 0; or an error */
 	struct arena look;	/* emptied before each poll */
 	struct map shown;	/* "id state" of the tasks that the user has seen */
@@ -116,8 +117,8 @@ static int wait_for_moves(struct moves *m, int (*poll)(struct moves *m))
 	m->poll = poll;
 	m->moved_ms = m->cli->now_ms(m->cli);
 	map_init(&m->shown);
-	const int result = waiting_run(&(struct waiting){ m->cli, look_at_moves, .context = m },
-				       &m->msg);
+	const struct waiting loop = { m->cli, look_at_moves, m, .is_eager = m->is_eager };
+	const int result = waiting_run(&loop, &m->msg);
 
 	map_done(&m->shown);
 	if (result == 0)
@@ -534,7 +535,7 @@ static int poll_start(struct moves *m)
 
 int moves_wait_wish(struct cli *cli, const char *service, enum wish_kind kind, uint64_t slot)
 {
-	struct moves m = { .cli = cli, .subject = service, .slot = slot };
+	struct moves m = { .cli = cli, .subject = service, .is_eager = 1, .slot = slot };
 	int status;
 
 	arena_init(&m.look);

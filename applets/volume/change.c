@@ -57,7 +57,8 @@ static int look_at_volume(void *context, struct arena *a, struct errmsg *msg)
 
 static int watch_volume(struct watch *w)
 {
-	const struct waiting loop = { w->cli, look_at_volume, w, .outlasts_elections = 1 };
+	const struct waiting loop = { w->cli, look_at_volume, w, .is_eager = w->removal != NULL,
+				      .outlasts_elections = 1 };
 
 	w->begin_ms = w->cli->now_ms(w->cli);
 	const int result = waiting_run(&loop, &w->msg);
