@@ -83,6 +83,7 @@ static bool is_read_of_node(const char *target)
 	const struct slice path = slice_cut(&query, '?');
 
 	return http_path_match(path, "/containers/{}/{}", parts) ||
+	       http_path_match(path, "/nodes/{}/containers/json", parts) ||
 	       http_path_match(path, "/nodes/{}/images/{}/json", parts);
 }
 

@@ -258,9 +258,11 @@ static int remove_service_wave(struct project *p, const struct list *wave,
 {
 	const struct service *const *all = wave->items;
 	const struct stack rest = stack_without(p, wave);
-	struct wishes stop = {
-		.project = p, .kind = WISH_STOP, .timeout = o->timeout, .is_final = 1
-	};
+	struct wishes stop = { .project = p,
+			       .kind = WISH_STOP,
+			       .timeout = o->timeout,
+			       .is_final = 1,
+			       .goes_on = true };
 	struct errmsg msg = { "" };
 	struct list tasks;
 	struct plan plan;
@@ -282,8 +284,12 @@ static int remove_service_wave(struct project *p, const struct list *wave,
 	status = stack_deploy(p->cli, &rest,
 			      &(struct stack_deploy){ .prunes = 1, .is_interim = o->is_interim },
 			      &plan);
-	if (status == 0 && plan.services.count && !p->is_dry)
-		status = stack_wait_until_gone(p->cli, p->name, &plan.services);
+	if (status == 0 && plan.services.count && !p->is_dry) {
+		const struct stack_removal gone =
+			stack_removal_of(p->cli->arena, p->name, plan.services, &tasks);
+
+		status = stack_wait_until_gone(p->cli, &gone);
+	}
 	for (uint32_t i = 0; i < wave->count && status == 0; i++)
 		for (const struct task *t = NULL; project_next_current(&tasks, all[i], &t);)
 			if (task_is_active(t))

@@ -107,12 +107,26 @@ static int conclude_task(struct up *u, const struct member *m, const struct task
 struct conclusion {
 	struct up *up;
 	uint64_t end_ms; /* of the wait for the replicas that scaling drops */
+	struct stack_removal dropped; /* those replicas */
 };
+
+/* The history may also have lost the task that an update has replaced, but not its slot. */
+static void note_dropped_replicas(struct conclusion *x, const struct list *tasks)
+{
+	const struct project *p = &x->up->project;
+
+	for (const struct member *m = p->members; m < p->members + p->count; m++)
+		for (const struct task *was = NULL;
+		     m->is_chosen && project_next_task(&x->up->before, m->stored, &was);)
+			if (!project_find_task(tasks, was->meta.id) &&
+			    !project_slot(tasks, was).current)
+				stack_removal_add(p->cli->arena, &x->dropped, was);
+}
 
 /* When those have gone, says what became of the others. */
 static int look_at_members(void *context, struct arena *a, struct errmsg *msg)
 {
-	const struct conclusion *x = context;
+	struct conclusion *x = context;
 	struct up *u = x->up;
 	const struct project *p = &u->project;
 	struct list tasks;
@@ -127,6 +141,8 @@ static int look_at_members(void *context, struct arena *a, struct errmsg *msg)
 		if (was && task_is_active(was))
 			return 0;
 	}
+	if (err == 0)
+		note_dropped_replicas(x, &tasks);
 	for (const struct member *m = p->members; m < p->members + p->count; m++)
 		for (const struct task *t = NULL;
 		     m->is_chosen && project_next_task(&tasks, m->stored, &t);)
@@ -135,14 +151,17 @@ static int look_at_members(void *context, struct arena *a, struct errmsg *msg)
 	return err < 0 ? err : 1;
 }
 
+/* Returns an exit status. */
 static int conclude_members(struct up *u)
 {
 	struct cli *cli = u->project.cli;
-	struct conclusion x = { u, cli->now_ms(cli) + STACK_GONE_MS };
+	struct conclusion x = { u, cli->now_ms(cli) + STACK_GONE_MS, { .stack = u->project.name } };
 	const int result =
 		waiting_run(&(struct waiting){ cli, look_at_members, &x, .is_eager = 1 }, &u->msg);
 
-	return result < 0 ? result : 0;
+	if (result < 0)
+		return cli_failed(cli, &u->msg);
+	return x.dropped.tasks.count ? stack_wait_until_gone(cli, &x.dropped) : 0;
 }
 
 struct progress_goal up_goal(const struct project *p, const struct option_number *timeout)
@@ -289,6 +308,7 @@ int up_wait(struct up *u)
 		return 0;
 	one_host_warn_of_traefik(p, &u->host);
 	announce_conclusion(u);
-	return conclude_members(u) < 0 ? cli_failed(p->cli, &u->msg) :
-					 rewire_check_ports(p, &u->host, u->has_busy_port);
+	if (conclude_members(u) != 0)
+		return CLI_FAILED;
+	return rewire_check_ports(p, &u->host, u->has_busy_port);
 }

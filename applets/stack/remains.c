@@ -1,137 +1,255 @@
-/* Waits until the tasks of removed services are gone. Implements a part of stack.h. */
+/* Waits until removed tasks and their containers are gone. Implements a part of stack.h.
+ *
+ * Easy to get wrong: the managers forget a task when it has ended, and its node removes the
+ * container only then. So the nodes' engines have the last word. */
 #include <string.h>
 
 #include "applets/cli/ahead.h"
 #include "applets/cli/objects.h"
 #include "applets/cli/waiting.h"
 #include "applets/stack/stack.h"
+#include "base/map.h"
 #include "docker/docker.h"
 
-static size_t count_tasks(const struct objects *tasks, const struct strings *services,
-			  const char *node_id)
-{
-	size_t n = 0;
+enum { ENGINE_ANSWER_MS = 10000 }; /* then an engine counts as silent */
 
-	OBJECTS_EACH(task, t, tasks)
-		n += t->service_id && strings_have(services, t->service_id) &&
-		     (!node_id || slice_is(slice_of(t->node_id), node_id));
-	return n;
-}
+enum engine_news {
+	ENGINE_BUSY, /* it has one of the containers, or was not asked yet */
+	ENGINE_CLEAR,
+	ENGINE_SILENT,
+};
 
-/* Returns the number of the services' containers on this host, including ended ones; 0 if the
- * engine does not answer. */
-static size_t count_containers(struct cli *cli, struct arena *a, const char *stack,
-			       const struct strings *services)
-{
-	const char *filters = arena_printf(a, "{\"label\":[\"" STACK_LABEL "=%s\"]}", stack);
-	const struct json *list = NULL;
-	struct errmsg ignored = { { 0 } };
-	size_t n = 0;
-
-	if (cli_get(cli, a, cli_path(a, "/containers/json?all=1&filters=%s", filters), &list,
-		    &ignored) < 0)
-		return 0;
-	for (const struct json *e = json_first(list); e; e = json_next(e)) {
-		const struct json *labels = json_get(e, "Labels");
-		const char *id = json_text(a, labels, LABEL_SERVICE_ID);
-
-		/* A manager also lists a project's tasks on other hosts, without that id. */
-		if (!*id && json_get(labels, LABEL_TASK_ID))
-			continue;
-		n += !*id || strings_have(services, id);
-	}
-	return n;
-}
-
-/* What `rm` waits for. */
-struct remains {
-	size_t tasks, containers; /* containers: on this host */
-	size_t lost; /* tasks on hosts that are down */
-	const char *hosts; /* "h1, h3 (down)"; "" without an answer */
+/* A node that has had one of the tasks. */
+struct former_host {
+	const char *node_id;
+	enum engine_news news;
 };
 
 struct wait_for_end {
 	struct cli *cli;
-	const char *stack;
-	const struct strings *services;
+	const struct stack_removal *removal;
+	struct map tasks; /* keys: the ids of all tasks that were seen */
+	struct list hosts; /* struct former_host */
+	bool are_tasks_gone; /* from all hosts */
 	uint64_t begin_ms;
 	struct errmsg told; /* the hosts named last */
 };
 
-static void find_hosts(struct cli *cli, struct arena *a, const struct objects *tasks,
-		       const struct strings *services, struct remains *r)
+/* What one look finds. Each is a list of hosts, such as "h1, h3 (down)", or "". */
+struct remains {
+	const char *busy; /* they have tasks or containers, and work on them */
+	const char *lost; /* they have tasks, and are down */
+	const char *silent; /* they may have containers, and are down or do not answer */
+};
+
+void stack_removal_add(struct arena *a, struct stack_removal *r, const struct task *t)
 {
-	struct objects nodes;
-
-	if (objects_list(cli, a, "/nodes", &node_table, &nodes, NULL) < 0)
-		return;
-	OBJECTS_EACH(node, n, &nodes) {
-		size_t count = count_tasks(tasks, services, n->meta.id);
-		int is_down = n->status.state == NODE_DOWN;
-
-		if (!count)
-			continue;
-		r->lost += is_down ? count : 0;
-		r->hosts = arena_printf(a, "%s%s%s%s", r->hosts, *r->hosts ? ", " : "",
-					n->description.hostname, is_down ? " (down)" : "");
-	}
+	r->tasks.items = arena_grow(a, r->tasks.items, r->tasks.count, sizeof(*t));
+	*LIST_AT(&r->tasks, struct task, r->tasks.count++) = *t;
 }
 
-static int find_remains(struct cli *cli, struct arena *a, const char *stack,
-			const struct strings *services, struct remains *r, struct errmsg *msg)
+static bool is_of_removed_service(const struct stack_removal *r, const struct task *t)
 {
+	return t->service_id && strings_have(&r->services, t->service_id);
+}
+
+struct stack_removal stack_removal_of(struct arena *a, const char *stack, struct strings services,
+				      const struct list *tasks)
+{
+	struct stack_removal r = { .stack = stack, .services = services };
+
+	OBJECTS_EACH(task, t, tasks)
+		if (is_of_removed_service(&r, t))
+			stack_removal_add(a, &r, t);
+	return r;
+}
+
+struct list stack_removal_read_tasks(struct cli *cli, const char *stack)
+{
+	const char *path = cli_path(cli->arena, "/tasks?near=%s", stack);
 	struct objects tasks;
 
-	ahead_announce(cli, "/nodes");
-	const int err = objects_list(cli, a, cli_path(a, "/tasks?near=%s", stack), &task_table,
-				     &tasks, msg);
+	(void)objects_list(cli, cli->arena, path, &task_table, &tasks, NULL); /* else it is empty */
+	return (struct list){ tasks.items, tasks.count };
+}
 
-	*r = (struct remains){ .hosts = "" };
+static void note_removed_task(struct wait_for_end *w, const struct task *t)
+{
+	struct arena *a = w->cli->arena;
+
+	if (!t->node_id || map_set(&w->tasks, slice_of(t->meta.id), w))
+		return;
+	OBJECTS_EACH(former_host, h, &w->hosts)
+		if (strcmp(h->node_id, t->node_id) == 0)
+			return;
+	w->hosts.items = arena_grow(a, w->hosts.items, w->hosts.count, sizeof(struct former_host));
+	*LIST_AT(&w->hosts, struct former_host, w->hosts.count++) =
+		(struct former_host){ .node_id = arena_str(a, slice_of(t->node_id)) };
+}
+
+/* Gives the nodes on which the managers still know one of the tasks. */
+static int read_remaining_tasks(struct wait_for_end *w, struct arena *a, struct strings *nodes,
+				struct errmsg *msg)
+{
+	struct objects tasks;
+	int count = 0;
+
+	if (w->are_tasks_gone)
+		return 0;
+	const int err = objects_list(w->cli, a, cli_path(a, "/tasks?near=%s", w->removal->stack),
+				     &task_table, &tasks, msg);
+
+	OBJECTS_EACH(task, t, &tasks) {
+		if (!is_of_removed_service(w->removal, t) &&
+		    !map_find(&w->tasks, slice_of(t->meta.id)))
+			continue;
+		count++;
+		note_removed_task(w, t);
+		if (t->node_id && !strings_have(nodes, t->node_id))
+			*nodes = strings_with(a, nodes, t->node_id);
+	}
+	w->are_tasks_gone = err == 0 && count == 0;
+	return err;
+}
+
+static const char *path_of_containers(const struct wait_for_end *w, struct arena *a,
+				      const struct former_host *h)
+{
+	return cli_path(a, "/nodes/%s/containers/json?stack=%s", h->node_id, w->removal->stack);
+}
+
+static enum engine_news ask_for_containers(const struct wait_for_end *w, struct arena *a,
+					   const struct former_host *h)
+{
+	struct cli_request r = { .path = path_of_containers(w, a, h),
+				 .timeout_ms = ENGINE_ANSWER_MS };
+	struct errmsg ignored = { "" };
+	struct cli_answer answer;
+	const struct json *list;
+	int err = cli_call(w->cli, &r, a, &answer, &ignored);
+
+	if (err == ERR_NOT_FOUND) { /* a manager of 0.7 asks only its own engine */
+		r.path = cli_path(
+			a, "/containers/json?all=1&filters=%s",
+			arena_printf(a, "{\"label\":[\"" STACK_LABEL "=%s\"]}", w->removal->stack));
+		err = cli_call(w->cli, &r, a, &answer, &ignored);
+	}
+	if (err < 0 || json_parse(a, answer.body, &list, NULL) < 0)
+		return ENGINE_SILENT;
+	for (const struct json *e = json_first(list); e; e = json_next(e))
+		if (map_find(&w->tasks,
+			     json_string(json_get(json_get(e, "Labels"), LABEL_TASK_ID))))
+			return ENGINE_BUSY;
+	return ENGINE_CLEAR;
+}
+
+static const char *with_host(struct arena *a, const char *list, const struct node *n)
+{
+	return arena_printf(a, "%s%s%s%s", list, *list ? ", " : "", n->description.hostname,
+			    n->status.state == NODE_DOWN ? " (down)" : "");
+}
+
+/* An engine is asked only when its node has no task left. n may be NULL. */
+static bool must_ask_engine(const struct former_host *h, const struct node *n,
+			    const struct strings *with_tasks)
+{
+	return h->news == ENGINE_BUSY && n && n->status.state == NODE_READY &&
+	       !strings_have(with_tasks, h->node_id);
+}
+
+/* Returns the member of r that names the host, or NULL if nothing remains there. */
+static const char **choose_list(struct remains *r, const struct former_host *h,
+				const struct node *n, const struct strings *with_tasks)
+{
+	if (strings_have(with_tasks, h->node_id))
+		return n->status.state == NODE_DOWN ? &r->lost : &r->busy;
+	if (h->news == ENGINE_CLEAR)
+		return NULL;
+	return h->news == ENGINE_BUSY && n->status.state == NODE_READY ? &r->busy : &r->silent;
+}
+
+static int find_remains(struct wait_for_end *w, struct arena *a, struct remains *r,
+			struct errmsg *msg)
+{
+	struct strings with_tasks = { NULL, 0 };
+	struct objects nodes = {};
+
+	*r = (struct remains){ "", "", "" };
+	if (!w->are_tasks_gone)
+		ahead_announce(w->cli, "/nodes");
+	int err = read_remaining_tasks(w, a, &with_tasks, msg);
+
+	if (err == 0)
+		err = objects_list(w->cli, a, "/nodes", &node_table, &nodes, msg);
 	if (err < 0)
 		return err;
-	r->tasks = count_tasks(&tasks, services, NULL);
-	if (r->tasks)
-		find_hosts(cli, a, &tasks, services, r);
-	else
-		r->containers = count_containers(cli, a, stack, services);
+	OBJECTS_EACH(former_host, h, &w->hosts)
+		if (must_ask_engine(h, objects_find(&nodes, h->node_id), &with_tasks))
+			ahead_announce(w->cli, path_of_containers(w, a, h));
+	for (uint32_t i = 0; i < w->hosts.count; i++) {
+		struct former_host *h = LIST_AT(&w->hosts, struct former_host, i);
+		const struct node *n = objects_find(&nodes, h->node_id);
+
+		if (must_ask_engine(h, n, &with_tasks))
+			h->news = ask_for_containers(w, a, h);
+		const char **list = n ? choose_list(r, h, n, &with_tasks) : NULL;
+
+		if (list)
+			*list = with_host(a, *list, n);
+	}
 	return 0;
+}
+
+static void tell_of_absent_hosts(struct cli *cli, const struct remains *r)
+{
+	if (*r->lost)
+		cli_printf(cli, CLI_ERR,
+			   "Tasks remain on %s: they end when the host returns, or "
+			   "after 'swarmbox node rm'\n",
+			   r->lost);
+	if (*r->silent)
+		cli_printf(cli, CLI_ERR,
+			   "Stopped containers may remain on %s: the host removes them when it "
+			   "answers again\n",
+			   r->silent);
 }
 
 static int look_at_remains(void *context, struct arena *a, struct errmsg *msg)
 {
 	struct wait_for_end *w = context;
 	struct cli *cli = w->cli;
-	uint64_t waited_ms = cli->now_ms(cli) - w->begin_ms;
+	const uint64_t waited_ms = cli->now_ms(cli) - w->begin_ms;
 	struct remains r;
-	const int err = find_remains(cli, a, w->stack, w->services, &r, msg);
+	const int err = find_remains(w, a, &r, msg);
 
 	if (err < 0)
 		return err;
-	if (r.tasks + r.containers == 0)
-		return 1;
-	if (r.tasks && r.tasks == r.lost) {
-		cli_printf(cli, CLI_ERR,
-			   "Tasks remain on %s: they end when the host returns, or "
-			   "after 'swarmbox node rm'\n",
-			   r.hosts);
+	if (!*r.busy && (w->are_tasks_gone || *r.lost)) {
+		tell_of_absent_hosts(cli, &r);
 		return 1;
 	}
-	if (waited_ms >= STACK_SILENT_MS && strcmp(w->told.text, r.hosts) != 0) {
-		errmsg_set(&w->told, 0, "%s", r.hosts);
-		cli_printf(cli, CLI_ERR, "waiting for tasks to end on %s\n", r.hosts);
+	if (waited_ms >= STACK_SILENT_MS && strcmp(w->told.text, r.busy) != 0) {
+		errmsg_set(&w->told, 0, "%s", r.busy);
+		cli_printf(cli, CLI_ERR, "waiting for tasks to end on %s\n", r.busy);
 	}
 	if (waited_ms < STACK_GONE_MS)
 		return 0;
-	return errmsg_set(msg, ERR_TIMEOUT, "%s: its tasks have not ended after %d s%s%s", w->stack,
-			  STACK_GONE_MS / 1000, *r.hosts ? " on " : "", r.hosts);
+	return errmsg_set(msg, ERR_TIMEOUT, "%s: its tasks have not ended after %d s%s%s",
+			  w->removal->stack, STACK_GONE_MS / 1000, *r.busy ? " on " : "", r.busy);
 }
 
-int stack_wait_until_gone(struct cli *cli, const char *stack, const struct strings *services)
+int stack_wait_until_gone(struct cli *cli, const struct stack_removal *r)
 {
-	struct wait_for_end w = { cli, stack, services, .begin_ms = cli->now_ms(cli) };
+	struct wait_for_end w = { cli, r, .begin_ms = cli->now_ms(cli) };
 	const struct waiting loop = { cli, look_at_remains, &w, .outlasts_elections = 1,
 				      .is_eager = 1 };
 	struct errmsg msg = { "" };
 
-	return waiting_run(&loop, &msg) < 0 ? cli_failed(cli, &msg) : 0;
+	map_init(&w.tasks);
+	OBJECTS_EACH(task, t, &r->tasks)
+		note_removed_task(&w, t);
+	const int result = waiting_run(&loop, &msg);
+
+	map_done(&w.tasks);
+	return result < 0 ? cli_failed(cli, &msg) : 0;
 }

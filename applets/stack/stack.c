@@ -543,20 +543,22 @@ static int remove_stack(struct cli *cli, const char *name, struct plan *plan, st
 static int remove_stacks(struct cli *cli)
 {
 	const struct remove_options *o = cli->options;
-	struct plan *plans = arena_array(cli->arena, (size_t)cli->arg_count, sizeof(*plans));
+	struct stack_removal *gone = arena_array(cli->arena, (size_t)cli->arg_count, sizeof(*gone));
 	int status = 0;
 
 	for (int i = 0; i < cli->arg_count; i++) {
+		const struct list tasks = stack_removal_read_tasks(cli, cli->args[i]);
 		struct errmsg msg = { { 0 } };
+		struct plan plan = { 0 };
 
 		if (stack_check_name(cli->args[i], &msg) < 0)
 			status = cli_failed(cli, &msg);
-		else if (remove_stack(cli, cli->args[i], &plans[i], &msg) != 0)
+		else if (remove_stack(cli, cli->args[i], &plan, &msg) != 0)
 			status = CLI_FAILED;
+		gone[i] = stack_removal_of(cli->arena, cli->args[i], plan.services, &tasks);
 	}
 	for (int i = 0; i < cli->arg_count && o->detach != OPTION_YES; i++)
-		if (plans[i].services.count &&
-		    stack_wait_until_gone(cli, cli->args[i], &plans[i].services) != 0)
+		if (gone[i].services.count && stack_wait_until_gone(cli, &gone[i]) != 0)
 			status = CLI_FAILED;
 	return status;
 }

@@ -49,7 +49,23 @@ int stack_deploy(struct cli *cli, const struct stack *stack, const struct stack_
 /* Removes the networks, secrets and configs that only earlier files of the stack had. What is still
  * in use remains. */
 int stack_prune(struct cli *cli, const struct stack *stack);
-/* Waits until the tasks of these services (ids) are gone, except on hosts that are down. Ctrl-C
- * ends only the waiting. */
-int stack_wait_until_gone(struct cli *cli, const char *stack, const struct strings *services);
+
+/* What a command has removed. */
+struct stack_removal {
+	const char *stack;
+	struct strings services;	/* ids */
+	/* struct task, read before the removal: those of the services, and of dropped replicas. The
+	 * managers forget a task before its node has removed the container. */
+	struct list tasks;
+};
+/* Returns the stack's tasks (struct task), or none after an error, which must stop no removal. */
+struct list stack_removal_read_tasks(struct cli *cli, const char *stack);
+/* Returns the removal of these services, with those of these tasks that are theirs. */
+struct stack_removal stack_removal_of(struct arena *a, const char *stack, struct strings services,
+				      const struct list *tasks);
+/* Adds a copy of the task, which borrows its members. */
+void stack_removal_add(struct arena *a, struct stack_removal *r, const struct task *t);
+/* Waits until the tasks and their containers are gone. It names the hosts that are down or silent,
+ * and does not wait for them. Ctrl-C ends only the waiting. Returns an exit status. */
+int stack_wait_until_gone(struct cli *cli, const struct stack_removal *r);
 #endif

@@ -91,7 +91,7 @@ class Project:
             "compose up -d",
             starts(self.count, self.count),
         )
-        self.down = replace(plain("down -v", removes_all), until=leaves())
+        self.down = plain("down -v", removes_all)
         self.clear = both("", "down -v --remove-orphans", removes_all)
 
     def file(self, name: str, change: Json) -> Json:
@@ -165,7 +165,7 @@ class Project:
                 both("`attach`", "attach job", stdin=line),
                 until=leaves(running=self.count, exited=1),
             ),
-            replace(both("", "rm -fs job"), until=leaves(running=self.count)),
+            both("", "rm -fs job", leaves(running=self.count)),
         ]
         return [
             Cycle(
@@ -292,7 +292,7 @@ class Project:
         stop = both("`stop` of one", "stop s1", one_exits)
         start = both("`start` of one", "start s1", one_starts)
         scale = both("`scale`", "scale s2=2", starts(1, count + 1))
-        shrink = replace(both("", "scale s2=1"), until=leaves(running=count))
+        shrink = both("", "scale s2=1", leaves(running=count))
         here = f"--constraint node.hostname=={self.place.host}"
         daily = Cycle([restart, relative(restart, "service restart ours_s1")])
         cycles = [
@@ -304,7 +304,7 @@ class Project:
             ],
             [
                 both("`kill` of one", "kill s1", one_exits),
-                replace(both("`rm` of one", "rm -f s1"), until=leaves(running=count - 1)),
+                both("`rm` of one", "rm -f s1", leaves(running=count - 1)),
                 both("`create` of one", "create s1", leaves(running=count - 1, created=1)),
                 replace(start, title=""),
             ],
@@ -374,7 +374,7 @@ class Project:
                 Row("`stack diff`, beside that `up`", "stack diff -c stack.yaml stacked", again,
                     prints_bytes(0, 0)),
                 Row("`stack rm`, beside `down -v`", "stack rm stacked", hidden_down,
-                    for_stack(removes_all), until=for_stack(leaves())),
+                    for_stack(removes_all)),
                 Row("", "volume rm stacked_data", again),
             ], is_daily=False),
             Cycle([

@@ -216,7 +216,7 @@ def finished_ms(side: Side, result: Result, check: Check) -> float:
 
 def removes_all(side: Side, result: Result) -> None:
     """Also waits for the network, whose bridge a node removes after the command has returned."""
-    finished_ms(side, result, leaves())
+    leaves()(side, result)
     wait_until(
         f"the network of {side.name} is gone",
         lambda: not any(side.name in one["Name"] for one in side.place.get("/networks")),

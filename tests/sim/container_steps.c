@@ -144,6 +144,16 @@ void container_steps_show(struct scenario *s, char *const *args)
 	}
 }
 
+void container_steps_count(struct scenario *s, char *const *args)
+{
+	const struct host *host = scenario_host(s, args[0]);
+	int count = 0;
+
+	for (const struct container *c = host ? host->engine.containers : NULL; c; c = c->next)
+		count++;
+	buf_printf(&s->output, "%d\n", count);
+}
+
 static void add_socket_table(const struct host *host, const struct container *c, struct buf *out)
 {
 	const uint64_t age_s = (host->sim->now_us - c->started_us) / SECOND;

@@ -17,6 +17,8 @@ void container_steps_starve(struct scenario *s, char *const *args);
 void container_steps_starve_unnoticed(struct scenario *s, char *const *args);
 /* Shows each container that the engines have, and what the managers know of its run. */
 void container_steps_show(struct scenario *s, char *const *args);
+/* Prints how many containers a host's engine has at this moment. */
+void container_steps_count(struct scenario *s, char *const *args);
 /* Answers EFFECT_SOCKETS. A container with the variable LISTEN=0.0.0.0:80/90/200 listens there from
  * 90 to 200 seconds after its start; both times are optional. Of the others, nothing is known. */
 void container_steps_sockets(struct host *host, struct slice lines);

@@ -741,6 +741,7 @@ static const struct {
 	{ "* is * by hand", container_steps_act },
 	{ "* turns *", container_steps_act },
 	{ "the machines show their containers", container_steps_show },
+	{ "* counts its containers", container_steps_count },
 	{ "* prunes its containers", ended_are_pruned },
 	{ "the machines show their namespaces", show_dead_namespaces },
 	{ "containers of * never get healthy", containers_stay_ill },

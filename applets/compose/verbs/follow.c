@@ -255,8 +255,15 @@ static void remove_one_off(struct follower *f)
 	const int err = cli_send(f->cli, "DELETE", f->path, SLICE(""), &f->msg);
 
 	f->is_left = err < 0 && err != ERR_NOT_FOUND;
-	if (err == 0 && *container_of_one_off(f))
-		(void)cli_call(f->cli, &r, &f->look, &answer, &f->msg); /* it may be gone */
+	if (err < 0 || !*container_of_one_off(f))
+		return;
+	/* Managers that have forgotten the task no longer find its container by the id. */
+	if (cli_call(f->cli, &r, &f->look, &answer, &f->msg) != ERR_NOT_FOUND)
+		return;
+	struct stack_removal gone = { .stack = f->project->name };
+
+	stack_removal_add(&f->look, &gone, &f->task);
+	(void)stack_wait_until_gone(f->cli, &gone); /* the exit status is the container's */
 }
 
 static int follow_created_service(struct follower *f)

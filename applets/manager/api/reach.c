@@ -377,6 +377,22 @@ static struct slice ask_for_task_events(struct arena *a, struct slice query)
 				     docker_escape(a, "{\"label\":[\"" LABEL_TASK_ID "\"]}")));
 }
 
+/* Likewise. */
+static struct slice ask_for_task_containers(struct arena *a, struct slice query)
+{
+	struct body b;
+
+	body_begin(&b);
+	json_open_object(&b.w);
+	json_printf(&b.w, "'label':[%s,%s]", LABEL_TASK_ID,
+		    arena_printf(a, VOLUME_STACK_LABEL "=%s", copy_parameter(a, query, "stack")));
+	json_close_object(&b.w);
+	const char *filters = docker_escape(a, arena_str(a, buf_slice(&b.text)));
+
+	buf_done(&b.text);
+	return slice_of(arena_printf(a, "all=1&filters=%s", filters));
+}
+
 /* Returns NAME of "NAME/json", or else an empty slice. */
 static struct slice name_before_json(struct slice text)
 {
@@ -434,10 +450,13 @@ struct reach reach_find(struct arena *a, struct reach_origin o, const struct htt
 		r = (struct reach){ .exec = arena_str(a, parts[0]), .target = arena_str(a, path) };
 	else if (slice_is(head->method, "GET") &&
 		 (http_path_match(path, "/nodes/{}/events", parts) ||
+		  http_path_match(path, "/nodes/{}/containers/json", parts) ||
 		  inspects_nodes_image(a, o.state, path)))
 		r = reach_for_node(a, slice_after(path, "/nodes/"));
 	if (http_path_match(path, "/nodes/{}/events", parts))
 		url.query = ask_for_task_events(a, url.query);
+	if (http_path_match(path, "/nodes/{}/containers/json", parts))
+		url.query = ask_for_task_containers(a, url.query);
 	if (r.target)
 		r.target = arena_printf(a, "%.*s%s%s%.*s", (int)(whole.len - path.len), whole.data,
 					r.target, url.query.len ? "?" : "", SLICE_ARGS(url.query));

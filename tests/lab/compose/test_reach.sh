@@ -262,6 +262,18 @@ check "at the engine, it starts a container" x 3 "$theirs" -f other.yaml up -d
 check "  which health names" eventually 10 has "Compose runs p-second-1" sb 1 health
 check "  until it is gone" eval 'd 3 rm -f p-second-1 && eventually 10 not has p-second-1 eval "sb 1 health || true"'
 
+cat >gone.yaml <<'Y'
+services:
+  many:
+    image: lab/box
+    stop_grace_period: 0s
+    deploy: {replicas: 3, placement: {constraints: [node.hostname==h3]}}
+Y
+left() { d 3 ps -aq --filter label=com.docker.compose.project=gone | wc -l; }
+check "a second project on the worker" c -p gone -f gone.yaml up --wait
+check "  scaling down returns when a container is gone" eval 'c -p gone -f gone.yaml scale many=2 && is 2 left'
+check "  and so does down" eval 'c -p gone -f gone.yaml down && is 0 left'
+
 api 2 exec shop_db sh -c 'echo begun; sleep 999' >output 2>&1 &
 client=$!
 check "a node dies during a command" eval 'eventually 10 has begun cat output && sb_kill 3'

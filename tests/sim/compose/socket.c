@@ -172,7 +172,9 @@ static struct reach find_call_reach(const struct socket_call *x)
 {
 	const struct manager *m = x->host->manager;
 
-	if (!m || !computers_disk(x->host))
+	if (!m)
+		return (struct reach){ 0 };
+	if (!computers_disk(x->host) && !slice_has_prefix(x->seen.target, "/nodes/"))
 		return (struct reach){ 0 };
 	return reach_find(
 		x->arena,

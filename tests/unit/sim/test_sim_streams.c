@@ -284,6 +284,20 @@ static const char *reach_image(const char *host, const char *rest)
 	return reach_find(&s->arena, origin_at("host1"), &head).target;
 }
 
+TEST(a_nodes_list_of_containers_has_only_the_tasks_of_one_stack)
+{
+	s = scenario_new(0);
+	scenario_do(s, "a swarm of 1 manager and 1 worker");
+	const struct http_head head = { SLICE("GET"), .target = slice_of(arena_printf(&s->arena,
+		"/nodes/%s/containers/json?stack=a%%22&filters=%%7B%%7D",
+		scenario_host(s, "host2")->node_id)) };
+
+	CHECK_STR(reach_find(&s->arena, origin_at("host1"), &head).target,
+		  "/containers/json?all=1&filters=%7B%22label%22%3A%5B%22com.docker.swarm.task.id"
+		  "%22%2C%22com.docker.stack.namespace%3Da%5C%22%22%5D%7D");
+	scenario_free(s);
+}
+
 TEST(only_a_managers_image_is_inspected_by_its_name)
 {
 	s = scenario_new(0);

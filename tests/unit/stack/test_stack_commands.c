@@ -349,6 +349,11 @@ TEST(large_configs_are_staged_for_the_change_that_uses_them)
 	cli_fake_done(&fake);
 }
 
+#define TASK_ON_N3 "[{\"ID\":\"t\",\"ServiceID\":\"id1\",\"NodeID\":\"n3\"}]"
+#define READY_N3 "[{\"ID\":\"n3\",\"Description\":{\"Hostname\":\"h3\"}," \
+	"\"Status\":{\"State\":\"ready\"}}]"
+#define CONTAINER_OF(task) "[{\"Labels\":{\"com.docker.swarm.task.id\":\"" task "\"}}]"
+
 TEST(remove_waits_until_all_is_gone)
 {
 	static const struct fake_answer answers[] = {
@@ -357,12 +362,15 @@ TEST(remove_waits_until_all_is_gone)
 		{ .request = "POST /swarm/batch", .status = 404, .once = 1,
 		  .body = "{\"message\":\"network s_default: gone\"}" },
 		{ .request = "POST /swarm/batch", .status = 200, .body = "{}" },
-		{ .request = "GET /tasks", .status = 200, .once = 1,
-		  .body = "[{\"ID\":\"t\",\"ServiceID\":\"id1\"}]" },
+		{ .request = "GET /tasks", .status = 200, .once = 1, .body = TASK_ON_N3 },
+		{ .request = "GET /tasks", .status = 200, .once = 1, .body = TASK_ON_N3 },
 		{ .request = "GET /tasks", .status = 200, .body =
 		  "[{\"ID\":\"u\",\"ServiceID\":\"another\"}]" },
-		{ .request = "GET /containers/json", .status = 200, .once = 1, .body = "[{}]" },
-		{ .request = "GET /containers/json", .status = 200, .body = "[]" },
+		{ .request = "GET /nodes/n3/containers/json?stack=s", .status = 200, .once = 1,
+		  .body = CONTAINER_OF("t") },
+		{ .request = "GET /nodes/n3/containers/json?stack=s", .status = 200,
+		  .body = CONTAINER_OF("u") },
+		{ .request = "GET /nodes", .status = 200, .body = READY_N3 },
 		{ .request = NULL },
 	};
 
@@ -402,9 +410,51 @@ TEST(remove_does_not_wait_for_a_host_that_is_down)
 	cli_fake_done(&fake);
 }
 
+/* The managers have forgotten the task at once, and answer so for its node's containers. */
+#define TASK_IS_FORGOTTEN(answer) \
+	{ .request = "GET /services", .status = 200, .body = "[" WEB "]" }, \
+	{ .request = "GET /networks", .status = 200, .body = "[]" }, \
+	{ .request = "POST /swarm/batch", .status = 200, .body = "{}" }, \
+	{ .request = "GET /tasks", .status = 200, .body = TASK_ON_N3, .once = 1 }, \
+	{ .request = "GET /tasks", .status = 200, .body = "[]" }, \
+	{ .request = "GET /nodes/n3/containers", .status = (answer), .body = "{}" }, \
+	{ .request = "GET /nodes", .status = 200, .body = READY_N3 }
+
+TEST(remove_names_a_host_that_does_not_answer)
+{
+	static const struct fake_answer answers[] = {
+		TASK_IS_FORGOTTEN(503),
+		{ .request = NULL },
+	};
+
+	run_stack(answers, NULL, "rm s");
+	CHECK_INT(fake.status, 0);
+	CHECK_INT(fake.waits, 0);
+	CHECK_STR(take_run_text(&fake.err), "Stopped containers may remain on h3: the host removes "
+		  "them when it answers again\n");
+	cli_fake_done(&fake);
+}
+
+TEST(remove_waits_for_the_own_engine_of_an_older_manager)
+{
+	static const struct fake_answer answers[] = {
+		TASK_IS_FORGOTTEN(404),
+		{ .request = "GET /containers/json", .status = 200, .body = CONTAINER_OF("t"),
+		  .once = 1 },
+		{ .request = "GET /containers/json", .status = 200, .body = "[]" },
+		{ .request = NULL },
+	};
+
+	run_stack(answers, NULL, "rm s");
+	CHECK_INT(fake.status, 0);
+	CHECK_INT(fake.waits, 1);
+	cli_fake_done(&fake);
+}
+
 TEST(remove_waits_through_an_election)
 {
 	static const struct fake_answer answers[] = {
+		{ .request = "GET /tasks", .status = 200, .body = TASK_ON_N3, .once = 1 },
 		{ .request = "GET /tasks", .status = 503, .body = "{}", .once = 1 },
 		TASK_REMAINS("down"),
 	};
