@@ -88,7 +88,8 @@ struct cli {
 	void *edge;		/* for an applet that needs more functions (cli_main_edge), or
 				 * NULL */
 	const char *warning;	/* set by a command: printed at the end if it succeeds */
-	struct labels logins;	/* private to registry_auth.c: registry -> its answer */
+	struct labels logins;	/* private to registry_auth.c: files and helpers' answers */
+	uint32_t uid;		/* of the user who runs the command */
 	int is_quiet;		/* set by a command: no warning about what is usual */
 	int no_leader;		/* the command shows what this manager knows (command.shows) */
 	int forgives;		/* set by a command: cli_delete skips what does not exist */

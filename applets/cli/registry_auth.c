@@ -1,9 +1,12 @@
 /* Implements registry_auth.h. The format is docker's AuthConfig (X-Registry-Auth). */
 #include "applets/cli/registry_auth.h"
 #include <string.h>
+#include "applets/cli/auth_file.h"
 #include "applets/cli/docker_context.h"
 #include "base/mem.h"
 #include "codec/base64.h"
+#include "docker/reference.h"
+#include "model/service.h"
 
 /* The protocol of docker-credential-helpers has no codes, but these two texts. */
 #define HELPER_HAS_NONE "credentials not found in native keychain"
@@ -14,18 +17,6 @@ struct registry_login {
 	struct slice user, password;	/* or its parts */
 	struct slice token;
 };
-
-/* Returns the registry's name in config.json. */
-static const char *registry_of(struct arena *a, const char *image)
-{
-	struct slice rest = slice_of(image), first = slice_cut(&rest, '/');
-
-	if (!rest.data || slice_is(first, "docker.io") || slice_is(first, "index.docker.io") ||
-	    !(slice_is(first, "localhost") || memchr(first.data, '.', first.len) ||
-	      memchr(first.data, ':', first.len)))
-		return "https://index.docker.io/v1/";
-	return arena_str(a, first);
-}
 
 /* "USER:PASSWORD" in base64 -> its parts. */
 static int put_login(struct json_writer *w, struct slice auth)
@@ -129,43 +120,67 @@ static int ask_credential_helper(struct cli *cli, const char *helper, const char
 	return err < 0 && status >= 0 ? errmsg_prefix(msg, err, "%s", argv[0]) : err;
 }
 
-static const struct json *find_stored_login(const struct json *auths, const char *registry)
+/* Asks a helper once for each registry. name: the registry as the helper knows it. */
+static int login_from_helper(struct cli *cli, const char *helper, const char *name,
+			     const struct auth_subject *s, const char **query, struct errmsg *msg)
 {
-	const struct json *login = json_get(auths, registry);
+	const char *key = arena_printf(cli->arena, "helper %s %s", helper, s->address);
+	struct registry_login login = { .auth = SLICE("") };
 
-	/* Older clients write a URL. */
-	for (const struct json *e = json_first(auths); e && !login; e = json_next(e)) {
-		struct slice rest = slice_of(strstr(json_key(e).data, "//"));
+	if (!labels_get(&cli->logins, key)) {
+		const int err = ask_credential_helper(cli, helper, name, &login, msg);
 
-		rest = rest.len ? slice_skip(rest, 2) : rest;
-		login = slice_is(slice_cut(&rest, '/'), registry) ? e : NULL;
+		if (err < 0)
+			return err;
+		cli->logins = labels_with(cli->arena, &cli->logins, key,
+			login.user.len || login.token.len ?
+			encode_login(cli->arena, &login, s->address) : "");
 	}
-	return login;
+	*query = labels_get(&cli->logins, key);
+	return 0;
 }
 
-/* As in docker, an empty entry of credHelpers chooses the file instead of credsStore. */
-static int read_registry_login(struct cli *cli, const struct json *root, const char *registry,
-			       const char **query, struct errmsg *msg)
+/* An entry without credentials is no login: docker writes such entries for a helper's logins. */
+static int login_from_entry(struct arena *a, const struct json *entry,
+			    const struct auth_subject *s, const char **query, struct errmsg *msg)
 {
-	const struct json *own = json_get(json_get(root, "credHelpers"), registry);
-	const struct json *stored = find_stored_login(json_get(root, "auths"), registry);
-	const char *helper =
-		arena_str(cli->arena, json_string(own ? own : json_get(root, "credsStore")));
-	struct registry_login login = { .auth = SLICE("") };
-	int err = *helper ? ask_credential_helper(cli, helper, registry, &login, msg) : 0;
+	struct registry_login login = {
+		.auth = json_string(json_get(entry, "auth")),
+		.token = json_string(json_get(entry, "identitytoken")),
+	};
 
-	if (!*helper) {
-		login.auth = json_string(json_get(stored, "auth"));
-		login.token = json_string(json_get(stored, "identitytoken"));
+	if (!login.auth.len) {
+		login.user = json_string(json_get(entry, "username"));
+		login.password = json_string(json_get(entry, "password"));
 	}
-	if (err < 0 || (*helper ? !login.user.len && !login.token.len : !stored))
-		return err;
-	*query = encode_login(cli->arena, &login, registry);
-	return *query ? 0 : errmsg_set(msg, ERR_INVALID, "the entry of %s is not valid", registry);
+	if (!login.auth.len && !login.user.len && !login.token.len)
+		return 0;
+	const char *encoded = encode_login(a, &login, s->address);
+
+	if (!encoded)
+		return errmsg_set(msg, ERR_INVALID, "the entry of %.*s is not valid: log in again",
+				  SLICE_ARGS(json_key(entry)));
+	*query = encoded;
+	return 0;
+}
+
+/* store: the helper for all other registries, or "". As in docker, an empty entry of credHelpers
+ * chooses the file instead. */
+static int read_registry_login(struct cli *cli, const struct json *root, const char *store,
+			       const struct auth_subject *s, const char **query, struct errmsg *msg)
+{
+	const struct json *own = auth_file_find_entry(json_get(root, "credHelpers"), s);
+	const char *helper = own ? arena_str(cli->arena, json_string(own)) : store;
+
+	if (*helper)
+		return login_from_helper(cli, helper,
+			own ? arena_str(cli->arena, json_key(own)) : s->address, s, query, msg);
+	return login_from_entry(cli->arena, auth_file_find_entry(json_get(root, "auths"), s), s,
+				query, msg);
 }
 
 /* Returns the parameter, or NULL. Like docker, goes on without a value that is not valid. */
-static const char *login_from_environment(struct cli *cli, const char *registry)
+static const char *login_from_environment(struct cli *cli, const struct auth_subject *s)
 {
 	struct slice text = slice_of(cli->env(cli, "DOCKER_AUTH_CONFIG"));
 	struct registry_login login = { .auth = SLICE("") };
@@ -175,11 +190,11 @@ static const char *login_from_environment(struct cli *cli, const char *registry)
 	if (!text.len)
 		return NULL;
 	if (json_parse(cli->arena, text, &root, NULL) == 0 && json_type(root) == JSON_OBJECT) {
-		stored = find_stored_login(json_get(root, "auths"), registry);
+		stored = auth_file_find_entry(json_get(root, "auths"), s);
 		if (!stored)
 			return NULL;
 		login.auth = json_string(json_get(stored, "auth"));
-		query = login.auth.len ? encode_login(cli->arena, &login, registry) : NULL;
+		query = login.auth.len ? encode_login(cli->arena, &login, s->address) : NULL;
 	}
 	if (!query)
 		cli->warning = "$DOCKER_AUTH_CONFIG is ignored: it must be "
@@ -187,43 +202,136 @@ static const char *login_from_environment(struct cli *cli, const char *registry)
 	return query;
 }
 
+/* Reads the file once, because it may be a pipe. A blank file has no settings. */
+static int read_auth_file(struct cli *cli, const char *path, const struct json **root,
+			  struct errmsg *msg)
+{
+	const char *key = arena_printf(cli->arena, "file %s", path);
+
+	if (!labels_get(&cli->logins, key)) {
+		struct buf file;
+
+		buf_init(&file, CLI_FILE_MAX);
+		const int err = cli->read_file(cli, path, CLI_FILE_MAX, &file, msg);
+		const struct slice text = slice_trim_pasted(buf_slice(&file));
+
+		if (err == 0)
+			cli->logins = labels_with(cli->arena, &cli->logins, key,
+						  text.len ? arena_str(cli->arena, text) : "{}");
+		buf_wipe(&file);
+		if (err < 0)
+			return err;
+	}
+	return json_parse(cli->arena, slice_of(labels_get(&cli->logins, key)), root, msg);
+}
+
 int docker_config_read(struct cli *cli, const struct json **root, const char **path,
 		       struct errmsg *msg)
 {
-	struct buf text;
-	int err;
-
 	*path = arena_printf(cli->arena, "%s/config.json",
 			     docker_context_config(cli->arena, cli->env(cli, "DOCKER_CONFIG"),
 						   cli->env(cli, "HOME")));
-	buf_init(&text, CLI_FILE_MAX);
-	err = cli->read_file(cli, *path, CLI_FILE_MAX, &text, msg);
+	return read_auth_file(cli, *path, root, msg);
+}
+
+static int login_from_podman(struct cli *cli, const char *path, const struct auth_subject *s,
+			     const char **query, struct errmsg *msg)
+{
+	const bool is_named = slice_is(slice_of(cli->env(cli, "REGISTRY_AUTH_FILE")), path);
+	const struct json *root = NULL;
+	int err = read_auth_file(cli, path, &root, msg);
+
+	/* Only root may look into /run/containers, and `su` keeps another user's variables. */
+	if (err == ERR_NOT_FOUND || (err == ERR_DENIED && !is_named))
+		return 0;
 	if (err == 0)
-		err = json_parse(cli->arena, buf_slice(&text), root, msg);
-	buf_done(&text);
-	return err;
+		err = read_registry_login(cli, root, "", s, query, msg);
+	return err < 0 ? errmsg_prefix(msg, err, "%s", path) : 0;
+}
+
+static int login_from_docker(struct cli *cli, const struct auth_subject *s, const char **query,
+			     struct errmsg *msg)
+{
+	const struct json *root = NULL;
+	const char *path;
+	int err = docker_config_read(cli, &root, &path, msg);
+
+	if (err == ERR_NOT_FOUND)
+		return 0;
+	if (err == 0)
+		err = read_registry_login(cli, root, json_text(cli->arena, root, "credsStore"), s,
+					  query, msg);
+	return err < 0 ? errmsg_prefix(msg, err, "%s", path) : 0;
 }
 
 int registry_auth_query(struct cli *cli, const char *image, const char **query,
 			struct errmsg *msg)
 {
-	const char *registry = registry_of(cli->arena, image), *path;
-	const struct json *root = NULL;
-	int err;
+	const struct auth_subject s = auth_file_subject(cli->arena, image);
+	const struct strings paths = auth_file_podman_paths(cli);
 
-	*query = labels_get(&cli->logins, registry);
-	if (!*query)
-		*query = login_from_environment(cli, registry);
+	*query = login_from_environment(cli, &s);
 	if (*query)
 		return 0;
 	*query = "";
-	err = docker_config_read(cli, &root, &path, msg);
-	if (err == ERR_NOT_FOUND)
-		return 0;
-	if (err == 0)
-		err = read_registry_login(cli, root, registry, query, msg);
-	if (err < 0)
-		return errmsg_prefix(msg, err, "%s", path);
-	cli->logins = labels_with(cli->arena, &cli->logins, registry, *query);
-	return 0;
+	for (uint32_t i = 0; i < paths.count; i++) {
+		const int err = login_from_podman(cli, paths.items[i], &s, query, msg);
+
+		if (err < 0 || **query)
+			return err;
+	}
+	return login_from_docker(cli, &s, query, msg);
+}
+
+/* ---- the warning ---- */
+
+static void warn_of_missing_login(struct cli *cli, const char *image)
+{
+	const char *host = auth_file_subject(cli->arena, image).host;
+
+	cli_printf(cli, CLI_ERR, "warning: --with-registry-auth has found no login for %.*s: if "
+		   "that image is private, run 'docker login %s' or 'podman login %s' as this "
+		   "user, and deploy again\n", SLICE_ARGS(reference_repository(image)), host, host);
+}
+
+void registry_auth_warn(struct cli *cli, struct strings images)
+{
+	struct strings lacking = { NULL, 0 }, hosts = { NULL, 0 };
+	bool has_any_login = false;
+
+	for (uint32_t i = 0; i < images.count; i++) {
+		struct errmsg msg = { "" };
+		const char *query;
+
+		if (registry_auth_query(cli, images.items[i], &query, &msg) < 0) {
+			cli_printf(cli, CLI_ERR, "warning: --with-registry-auth: %s\n", msg.text);
+			return;
+		}
+		if (*query)
+			has_any_login = true;
+		else
+			lacking = strings_with(cli->arena, &lacking, images.items[i]);
+	}
+	for (uint32_t i = 0; i < lacking.count; i++) {
+		const struct auth_subject s = auth_file_subject(cli->arena, lacking.items[i]);
+		const bool is_official = strcmp(s.host, REFERENCE_HUB) == 0 &&
+					 slice_has_prefix(slice_of(s.path), "library/");
+
+		if ((is_official && has_any_login) || strings_have(&hosts, s.host))
+			continue;
+		hosts = strings_with(cli->arena, &hosts, s.host);
+		warn_of_missing_login(cli, lacking.items[i]);
+	}
+}
+
+void registry_auth_warn_of_services(struct cli *cli, const struct list *specs)
+{
+	struct strings images = { NULL, 0 };
+
+	for (uint32_t i = 0; i < specs->count; i++) {
+		const struct service_spec *s = LIST_AT(specs, struct service_spec, i);
+
+		images = strings_with(cli->arena, &images, s->task_template.container_spec->image);
+	}
+	registry_auth_warn(cli, images);
 }

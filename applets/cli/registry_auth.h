@@ -5,13 +5,18 @@
 
 /*
  * Sets *query to "registryAuth=...", a parameter for a request that creates or updates a service
- * with this image; "" if the user has not logged in there. Reads what `docker login` has written:
- * config.json in $DOCKER_CONFIG or ~/.docker, or the program that its credHelpers or credsStore
- * names, which is asked once for each registry. A login in $DOCKER_AUTH_CONFIG comes first.
+ * with this image; "" if the user has not logged in there. Takes the first login that it finds: in
+ * $DOCKER_AUTH_CONFIG, in Podman's files (auth_file.h), or in config.json in $DOCKER_CONFIG or
+ * ~/.docker. A file may name a credential helper, which is asked once for each registry.
  * 0, or an error with msg.
  */
 int registry_auth_query(struct cli *cli, const char *image, const char **query,
 			struct errmsg *msg);
+/* Prints a warning for each registry of these images that has no login, for --with-registry-auth.
+ * Docker Hub's official images are public: they count only if no image has a login. */
+void registry_auth_warn(struct cli *cli, struct strings images);
+/* The same for a list of struct service_spec. */
+void registry_auth_warn_of_services(struct cli *cli, const struct list *specs);
 /* Parses that config.json into the command's arena. *path is set in any case. 0, ERR_NOT_FOUND, or
  * another error with msg. */
 int docker_config_read(struct cli *cli, const struct json **root, const char **path,

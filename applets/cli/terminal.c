@@ -432,7 +432,7 @@ static int run_command(const struct applet *applet, const struct command *comman
 {
 	struct arena arena;
 	struct cli cli = {
-		.command = command, .arena = &arena, .edge = edge,
+		.command = command, .arena = &arena, .edge = edge, .uid = getuid(),
 		.out_is_tty = isatty(CLI_OUT), .err_is_tty = isatty(CLI_ERR),
 		.exchange = exchange_if_level_fits, .write = write_terminal, .now_ms = now_ms,
 			.wall_ns = wall_ns,

@@ -2,6 +2,7 @@
  * and containers change only just before the deploy. */
 #include <string.h>
 
+#include "applets/cli/registry_auth.h"
 #include "applets/cli/resolve.h"
 #include "applets/compose/groups.h"
 #include "applets/compose/record/homes.h"
@@ -694,6 +695,8 @@ int up_deploy(struct up *u)
 		return CLI_FAILED;
 	}
 	u->stage = UP_SWITCHED;
+	if (u->o.with_logins > 0)
+		registry_auth_warn_of_services(p->cli, &stack.services);
 	travel_tell(p, &u->host);
 	takeover_remove_containers(p, u->containers);
 	if (record_save(&u->record, 1, &u->msg) < 0 || choose_starts(u) < 0)

@@ -29,7 +29,7 @@ static void pass_host_variable(struct arena *a, const char *name, struct strings
 struct strings outside_policy_environment(struct arena *a)
 {
 	static const char *const others[] = { "SSL_CERT_FILE", "SSL_CERT_DIR", "DOCKER_CONFIG",
-					      "DOCKER_AUTH_CONFIG" };
+					      "DOCKER_AUTH_CONFIG", "REGISTRY_AUTH_FILE" };
 	struct strings all = { 0 };
 
 	for (size_t i = 0; i < sizeof(proxy_variables) / sizeof(*proxy_variables); i++) {
@@ -82,18 +82,24 @@ void outside_policy_apply(struct arena *a, struct outside_program *p)
 
 /* ---- the login: registry_auth.h needs three functions of a command ---- */
 
-/* A service has no $HOME, and sudo may keep another user's. */
+/* A service lacks the variables of root's folders, and sudo may keep another user's. */
 static const char *get_login_variable(struct cli *cli, const char *name)
 {
 	if (strcmp(name, "HOME") == 0)
 		return arena_printf(cli->arena, "%s/root", host_root_path());
+	if (strcmp(name, "XDG_RUNTIME_DIR") == 0)
+		return arena_printf(cli->arena, "%s/run/user/0", host_root_path());
+	if (strcmp(name, "XDG_CONFIG_HOME") == 0)
+		return nullptr;
 	return getenv(name);
 }
 
 static int read_login_file(struct cli *cli, const char *path, size_t max, struct buf *out,
 			   struct errmsg *msg)
 {
-	(void)cli;
+	/* No variable names this folder of Podman, which is the host's, too. */
+	if (slice_has_prefix(slice_of(path), "/run/containers/"))
+		path = arena_printf(cli->arena, "%s%s", host_root_path(), path);
 	return file_read(path, max, out, msg);
 }
 

@@ -1,12 +1,11 @@
 /* outside_policy.h - what restic and lego get from their host. I/O.
  *
  * Both reach the world as the daemon does: through its proxy, and with its trusted authorities.
- * Their images are pulled with the login of the host's root, if `docker login` has stored one.
+ * Their images are pulled with the login of the host's root, if there is one.
  *
  * A node pulls the image when it first needs it; other nodes do not lend it. It uses the login that
- * `docker login` has stored on that host, in `/root/.docker/config.json`, `$DOCKER_CONFIG` or
- * `$DOCKER_AUTH_CONFIG`, and asks no credential helper. If that pull fails, it tries once without
- * the login.
+ * root's `docker login` or `podman login` has stored on that host (registry_auth.h), and asks no
+ * credential helper. If that pull fails, it tries once without the login.
  */
 #ifndef SB_APPLETS_RUNNER_OUTSIDE_POLICY_H
 #define SB_APPLETS_RUNNER_OUTSIDE_POLICY_H

@@ -214,6 +214,8 @@ static int create_service(struct cli *cli)
 	if (f.with_registry_auth == OPTION_YES &&
 	    registry_auth_query(cli, f.image, &auth, &msg) < 0)
 		return cli_failed(cli, &msg);
+	if (f.with_registry_auth == OPTION_YES)
+		registry_auth_warn(cli, (struct strings){ &f.image, 1 });
 	if (post_service(cli, arena_printf(cli->arena, "/services/create%s%s", *auth ? "?" : "",
 					   auth),
 			 encode_service(cli->arena, &spec), &answer, &msg) < 0)
@@ -331,6 +333,8 @@ static int add_credentials(struct cli *cli, const struct service_flags *f, struc
 		image = s.spec.task_template.container_spec->image;
 	if (err == 0)
 		err = registry_auth_query(cli, image, &auth, msg);
+	if (err == 0)
+		registry_auth_warn(cli, (struct strings){ &image, 1 });
 	if (err == 0 && *auth)
 		change->query = arena_printf(cli->arena, "%s&%s", change->query, auth);
 	return err;

@@ -454,6 +454,8 @@ static int deploy_stack(struct cli *cli)
 	status = stack_deploy(cli, &stack, &how, &plan);
 	if (status != 0)
 		return status;
+	if (o->with_registry_auth == OPTION_YES)
+		registry_auth_warn_of_services(cli, &stack.services);
 	status = o->detach == OPTION_YES ? 0 : wait_for_services(cli, stack.name, &plan);
 	/* An update that still runs may return to the earlier secrets and networks. */
 	return status == 0 && o->prune == OPTION_YES && o->detach != OPTION_YES ?

@@ -58,7 +58,12 @@ cat >"$LAB_TMP/shop.yml" <<Y
 services: {web: {image: $image, deploy: {placement: {constraints: ["$here"]}}}}
 Y
 x 2 docker rmi -f "$image" >/dev/null 2>&1
-check "a stack gives the login" with_login "$SWARMBOX" stack deploy --with-registry-auth -c "$LAB_TMP/shop.yml" shop
+check "a stack without a login gets a warning" has "has found no login for $image: " \
+	sb 1 stack deploy -d --with-registry-auth -c "$LAB_TMP/shop.yml" bare
+check "  and goes" sb 1 stack rm bare
+install -D "$login/config.json" "$LAB_TMP/session/containers/auth.json"
+check "a stack gives the login, also Podman's" x 1 env -u DOCKER_CONFIG XDG_RUNTIME_DIR="$LAB_TMP/session" \
+	"$SWARMBOX" stack deploy --with-registry-auth -c "$LAB_TMP/shop.yml" shop
 # push_other TEXT: another image with the same tag.
 push_other() {
 	x 1 sh -c "c=\$(docker create lab/box); echo $1 >/run/$1; docker cp /run/$1 \$c:/version; rm /run/$1
