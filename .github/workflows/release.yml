@@ -1,5 +1,5 @@
 # A tag such as 0.6 makes a release: docs/contributing/publishing.md. The job that has the key cannot write, and the job
-# that can write does not have the key.
+# that can write does not have the key. The key is a secret of the environment "release", which admits only tags.
 name: release
 on:
   push:
@@ -15,6 +15,7 @@ jobs:
       command: .ci/run
       minutes: 90
   build:
+    environment: release
     runs-on: ubuntu-24.04
     timeout-minutes: 180
     container: debian:12
