@@ -45,6 +45,14 @@ static int tries_for(const struct call *c, int err)
 	return 1;
 }
 
+bool call_is_sold_out(const char *code, const char *message)
+{
+	/* Only its text tells this refusal from a wrong name or image. */
+	if (strcmp(code, "invalid_input") == 0)
+		return strcmp(message, "unsupported location for server type") == 0;
+	return strcmp(code, "resource_unavailable") == 0 || strcmp(code, "placement_error") == 0;
+}
+
 /* Converts a provider's error to one of ours, with the provider's own text: "message", or
  * "error.message". */
 static int status_error(struct machine *m, struct call *c, struct slice body, struct errmsg *msg)
@@ -57,7 +65,6 @@ static int status_error(struct machine *m, struct call *c, struct slice body, st
 		{ 401, ERR_DENIED, NULL }, { 403, ERR_DENIED, NULL }, { 404, ERR_NOT_FOUND, NULL },
 		{ 409, ERR_EXISTS, NULL }, { 410, ERR_NOT_FOUND, NULL }, { 429, ERR_LIMIT, NULL },
 		{ 0, ERR_LOCKED, "conflict" }, { 0, ERR_LOCKED, "locked" },
-		{ 0, ERR_FULL, "resource_unavailable" }, { 0, ERR_FULL, "placement_error" },
 		{ 0, ERR_INVALID, "resource_limit_exceeded" },
 		{ 0, ERR_INVALID, "deprecated_api_endpoint" },
 	};
@@ -73,6 +80,8 @@ static int status_error(struct machine *m, struct call *c, struct slice body, st
 		if (errors[i].code ? strcmp(errors[i].code, c->code) == 0 :
 				     errors[i].status == c->status)
 			err = errors[i].err;
+	if (call_is_sold_out(c->code, text))
+		err = ERR_FULL;
 	if (err == ERR_NOT_FOUND && !*text)
 		return errmsg_set(msg, ERR_INVALID, "another server has answered (HTTP status %d): "
 			"check the address of the API", c->status);

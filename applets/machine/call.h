@@ -65,6 +65,10 @@ int call_provider(struct machine *m, struct call *c, struct tree **answer, struc
  * above, and those of c->explain. */
 int call_form(struct machine *m, struct call *c, struct errmsg *msg);
 
+/* Returns true if this error code of Hetzner, with its message, says that it cannot sell that type
+ * in that location now. */
+bool call_is_sold_out(const char *code, const char *message);
+
 /* Returns text encoded as a path segment or query value, in the machine's arena. */
 const char *call_encode(struct machine *m, const char *text);
 #endif

@@ -113,9 +113,7 @@ static int accept_absence(struct machine *m, struct errmsg *msg)
 								      0;
 }
 
-/* Learns the result of a request without an answer. Afterwards the object has an id, or has not
- * been created. */
-static int settle_pending(struct machine *m, const struct cloud_object *o, struct errmsg *msg)
+int cloud_settle(struct machine *m, const struct cloud_object *o, struct errmsg *msg)
 {
 	if (!is_object_pending(m, o))
 		return 0;
@@ -163,7 +161,7 @@ static int request_object(struct machine *m, const struct cloud_object *o, struc
 int cloud_create(struct machine *m, const struct cloud_object *o, struct errmsg *msg)
 {
 	struct errmsg why = { { 0 } };
-	int err = settle_pending(m, o, msg), failure = 0;
+	int err = cloud_settle(m, o, msg), failure = 0;
 
 	for (int i = 0; err == 0 && !cloud_has_id(m, o); i++) {
 		if (i == REQUEST_TRIES)
@@ -176,7 +174,7 @@ int cloud_create(struct machine *m, const struct cloud_object *o, struct errmsg 
 		if (failure < 0)
 			machine_say(m, "%s. The %s may exist nevertheless: searching for it",
 				    why.text, o->noun);
-		err = settle_pending(m, o, msg);
+		err = cloud_settle(m, o, msg);
 	}
 	return err < 0 ? err : machine_save(m, msg);
 }
@@ -190,13 +188,13 @@ int cloud_wait(struct machine *m, driver_look look, struct errmsg *msg)
 	return err;
 }
 
-static int remove_object(struct machine *m, const struct cloud_object *o, struct errmsg *msg)
+int cloud_delete(struct machine *m, const struct cloud_object *o, struct errmsg *msg)
 {
 	const char *mark;
 
 	if (!cloud_may_exist(m, o))
 		return 0;
-	int err = settle_pending(m, o, msg);
+	int err = cloud_settle(m, o, msg);
 
 	if (err < 0 || !cloud_has_id(m, o))
 		return err;
@@ -215,9 +213,9 @@ static int remove_object(struct machine *m, const struct cloud_object *o, struct
 
 int cloud_remove(struct machine *m, struct errmsg *msg)
 {
-	int err = remove_object(m, &m->driver->cloud->server, msg);
+	int err = cloud_delete(m, &m->driver->cloud->server, msg);
 
-	return err < 0 ? err : remove_object(m, &m->driver->cloud->key, msg);
+	return err < 0 ? err : cloud_delete(m, &m->driver->cloud->key, msg);
 }
 
 /* Decides for an account that has neither the server nor the key, and another secret. A config of

@@ -55,6 +55,9 @@ struct cloud {
 	/* Finds the secret that requests use now. ERR_DENIED: there is no secret. */
 	int (*secret)(struct machine *m, const char **value, struct errmsg *msg);
 	struct rate_limit rate_limit;
+	/* Only an order shows where a server can be. So a swarm's first server is ordered alone,
+	 * and is the `neighbour` of the others (machine.h). */
+	bool is_placed_by_order;
 	/* For rest.h: "/v2"; the member of a page that announces another; the largest page. */
 	const char *prefix, *next_page;
 	int page_size;
@@ -78,11 +81,16 @@ int cloud_is_same_key(const char *a, const char *b);
 
 /* Repeats the step while it returns ERR_NOT_FOUND and the machine's objects are new. */
 int cloud_insist(struct machine *m, cloud_step step, struct errmsg *msg);
+/* Learns the result of a request without an answer. Afterwards the object has an id, or has not
+ * been created. Errors of its search. */
+int cloud_settle(struct machine *m, const struct cloud_object *o, struct errmsg *msg);
 /* Makes sure that the object exists once, and saves its id. Errors of its steps. */
 int cloud_create(struct machine *m, const struct cloud_object *o, struct errmsg *msg);
 /* Waits until the new server runs. look: reads its state, like the driver's `state`. Errors of
  * driver_wait. */
 int cloud_wait(struct machine *m, driver_look look, struct errmsg *msg);
+/* Deletes the object if it may exist, and forgets its id. Errors of its steps. */
+int cloud_delete(struct machine *m, const struct cloud_object *o, struct errmsg *msg);
 /* Deletes the server, then the key: a driver's `remove`. */
 int cloud_remove(struct machine *m, struct errmsg *msg);
 

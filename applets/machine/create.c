@@ -100,7 +100,23 @@ static void say_how_to_connect(struct cli *cli, struct machine *m)
 		o->swarm ? "--swarm " : "", m->name);
 }
 
-static int create_one(struct cli *cli, struct machine *m, int is_chosen)
+/* Prints the error, and removes what was created. */
+static int give_up_machine(struct cli *cli, struct machine *m, const struct errmsg *msg)
+{
+	const struct create_options *o = cli->options;
+
+	cli_fail(cli, "%s: Error creating machine: %s", m->name, msg->text);
+	/* A machine that existed before may be in use. */
+	if (o->keep <= 0 && o->resume <= 0)
+		take_back(cli, m);
+	else if (m->driver->cloud)
+		cli_printf(cli, CLI_ERR, "%s is kept, and may cost money: repeat the command with "
+			"--resume, or run '%s rm %s'\n", m->name, m->world->program, m->name);
+	return CLI_FAILED;
+}
+
+/* The first half of `create`: afterwards the machine's host runs. */
+static int create_host(struct cli *cli, struct machine *m, int is_chosen)
 {
 	const struct create_options *o = cli->options;
 	struct errmsg msg = { { 0 } };
@@ -125,24 +141,26 @@ static int create_one(struct cli *cli, struct machine *m, int is_chosen)
 	}
 	if (err == 0)
 		err = machine_save(m, &msg);
-	if (err == 0 && m->driver->engine_only)
+	return err < 0 ? give_up_machine(cli, m, &msg) : 0;
+}
+
+static int set_up_host(struct cli *cli, struct machine *m)
+{
+	const struct create_options *o = cli->options;
+	struct errmsg msg = { { 0 } };
+	int err;
+
+	if (m->driver->engine_only)
 		err = write_adopted_context(m, &msg);
-	else if (err == 0)
+	else
 		err = provision_run(m, m->driver->existing ? 0 : PROVISION_NEW, &msg);
 	if (err == 0 && o->swarm)
 		err = swarm_prepare(m, o->swarm, o->binaries, &msg);
-	if (err == 0 && !m->driver->engine_only && !o->swarm)
+	if (err < 0)
+		return give_up_machine(cli, m, &msg);
+	if (!m->driver->engine_only && !o->swarm)
 		say_how_to_connect(cli, m);
-	if (err == 0)
-		return 0;
-	cli_fail(cli, "%s: Error creating machine: %s", m->name, msg.text);
-	/* A machine that existed before may be in use. */
-	if (o->keep <= 0 && o->resume <= 0)
-		take_back(cli, m);
-	else if (m->driver->cloud)
-		cli_printf(cli, CLI_ERR, "%s is kept, and may cost money: repeat the command with "
-			"--resume, or run '%s rm %s'\n", m->name, m->world->program, m->name);
-	return CLI_FAILED;
+	return 0;
 }
 
 static int refuse_taken_name(struct cli *cli, const struct machine *m, const struct driver *driver)
@@ -185,6 +203,8 @@ struct creation {
 	struct cli *cli;
 	const struct driver *driver;
 	const struct machine *model;	/* has the cloud's choices for all machines; or NULL */
+	const struct machine *neighbour;	/* as in struct machine */
+	struct machine *first;		/* the first name's, if its host runs already; or NULL */
 };
 
 /* Asks the provider once for all names, so that a wrong flag gives one line. */
@@ -200,6 +220,7 @@ static int choose_for_all(struct cli *cli, struct creation *c)
 	machine_new(commands_world(cli), cli->arena, commands_store(cli), cli->args[0], c->driver,
 		m);
 	create_flags_take(cli, m);
+	m->neighbour = c->neighbour;
 	c->model = m;
 	if (c->driver->cloud->choose(m, &msg) == 0)
 		return 0;
@@ -216,22 +237,33 @@ static void copy_choices(const struct machine *model, struct machine *m)
 	m->secrets = model->secrets;
 }
 
+static int create_nth_host(const struct creation *c, uint32_t i, struct machine *m)
+{
+	int status = begin_machine(c->cli, c->driver, c->cli->args[i], m);
+
+	if (status == 0)
+		status = create_flags_check_fixed(c->cli, m);
+	if (status)
+		return status;
+	create_flags_take(c->cli, m);
+	if (c->model)
+		copy_choices(c->model, m);
+	(void)create_flags_take_own(c->cli, m, i, NULL);	/* check_several has tried it */
+	m->neighbour = c->neighbour;
+	return create_host(c->cli, m, c->model != NULL);
+}
+
 static int create_job(void *context, uint32_t i, struct buf *out)
 {
 	const struct creation *c = context;
 	struct machine m;
-	int status = begin_machine(c->cli, c->driver, c->cli->args[i], &m);
 
 	(void)out;
-	if (status == 0)
-		status = create_flags_check_fixed(c->cli, &m);
-	if (status)
-		return status;
-	create_flags_take(c->cli, &m);
-	if (c->model)
-		copy_choices(c->model, &m);
-	(void)create_flags_take_own(c->cli, &m, i, NULL);	/* check_several has tried it */
-	return create_one(c->cli, &m, c->model != NULL);
+	if (i == 0 && c->first)
+		return set_up_host(c->cli, c->first);
+	const int status = create_nth_host(c, i, &m);
+
+	return status ? status : set_up_host(c->cli, &m);
 }
 
 /* Refuses names whose jobs would work on one machine or one host at the same time. */
@@ -265,7 +297,9 @@ int create_adopt(struct cli *cli)
 		return status;
 	driver_set_text(&m, "URL", cli->args[1]);
 	driver_set_text(&m, "TLSCerts", o->tls_certs ? o->tls_certs : "");
-	status = create_one(cli, &m, 0);
+	status = create_host(cli, &m, 0);
+	if (status == 0)
+		status = set_up_host(cli, &m);
 	if (status)
 		return status;
 	if (certificates_read(&m, &c, &msg) == 0 && certificates_ask(&m, &c, &version, &msg) == 0) {
@@ -318,6 +352,53 @@ static struct members find_members(struct cli *cli, const char *name, int others
 		}
 	}
 	return found;
+}
+
+/* Returns a machine with a server of this driver that is in the swarm, a manager if possible; or
+ * else a machine from an earlier run of this command. NULL: there is no such machine. */
+static const struct machine *find_neighbour(struct cli *cli, const struct driver *driver)
+{
+	const struct create_options *o = cli->options;
+	const struct machine *member = NULL, *begun = NULL;
+	struct world *w = commands_world(cli);
+	struct strings names = { NULL, 0 };
+
+	/* Without a store there are no machines. */
+	(void)machine_names(w, cli->arena, commands_store(cli), &names, NULL);
+	for (uint32_t i = 0; i < names.count; i++) {
+		struct machine *m = arena_new(cli->arena, sizeof(*m));
+
+		if (machine_load(w, cli->arena, commands_store(cli), names.items[i], m, NULL) < 0)
+			continue;
+		if (m->driver != driver || !cloud_may_exist(m, &driver->cloud->server))
+			continue;
+		const bool is_member = strcmp(swarm_name(m), o->swarm) == 0;
+
+		if (is_member && swarm_is_manager(m))
+			return m;
+		if (is_member && !member)
+			member = m;
+		if (is_argument(cli, m->name) && !begun)
+			begun = m;
+	}
+	return member ? member : begun;
+}
+
+/* Decides what the command's jobs have in common. It may create the first machine's host. */
+static int prepare_jobs(struct cli *cli, struct creation *c)
+{
+	const struct create_options *o = cli->options;
+
+	if (!o->swarm || !c->driver->cloud || !c->driver->cloud->is_placed_by_order)
+		return choose_for_all(cli, c);
+	c->neighbour = find_neighbour(cli, c->driver);
+	if (c->neighbour)
+		return choose_for_all(cli, c);
+	c->first = arena_new(cli->arena, sizeof(*c->first));
+	const int status = create_nth_host(c, 0, c->first);
+
+	c->neighbour = c->first;
+	return status;
 }
 
 /* Returns why the driver's machines cannot be nodes, or NULL. */
@@ -503,7 +584,8 @@ int create_run(struct cli *cli)
 {
 	const struct create_options *o = cli->options;
 	const char *name = o->driver ? o->driver : cli->env(cli, "MACHINE_DRIVER");
-	struct creation c = { cli, driver_find(name && *name ? name : "virtualbox"), NULL };
+	struct creation c = { .cli = cli,
+			      .driver = driver_find(name && *name ? name : "virtualbox") };
 	struct errmsg msg = { { 0 } };
 	int status;
 
@@ -516,7 +598,7 @@ int create_run(struct cli *cli)
 	if (status == 0)
 		status = check_swarm(cli, &c);
 	if (status == 0)
-		status = choose_for_all(cli, &c);
+		status = prepare_jobs(cli, &c);
 	if (status)
 		return status;
 	status = commands_parallel(cli, (uint32_t)cli->arg_count, create_job, &c);

@@ -96,6 +96,18 @@ static size_t offset_of(size_t i)
 	return (first + align - 1) / align * align + i * sizeof(union value);
 }
 
+static const char *describe_setting(struct arena *a, const struct setting *s)
+{
+	const char *text = s->help;
+
+	for (struct slice rest = slice_of(s->variable); rest.len;) {
+		const struct slice name = slice_word(&rest);
+
+		text = arena_printf(a, "%s [$%.*s]", text, SLICE_ARGS(name));
+	}
+	return text;
+}
+
 const struct command *create_command(struct arena *a, const struct driver *driver)
 {
 	static const enum option_kind kinds[] = {
@@ -122,7 +134,7 @@ const struct command *create_command(struct arena *a, const struct driver *drive
 						    kinds[s->kind],
 			NULL,
 			s->preset,
-			s->variable ? arena_printf(a, "%s [$%s]", s->help, s->variable) : s->help,
+			describe_setting(a, s),
 			offset_of(i),
 			NULL,
 		};
@@ -151,7 +163,11 @@ static const char *variable_for(struct cli *cli, const struct machine *m, const 
 		    strcmp(value_at(cli, i)->text, other) != 0)
 			return NULL;
 	}
-	return s->variable ? m->world->env(m->world, s->variable) : NULL;
+	const char *value = NULL;
+
+	for (struct slice rest = slice_of(s->variable); rest.len && !slice_of(value).len;)
+		value = m->world->env(m->world, arena_str(m->arena, slice_word(&rest)));
+	return value;
 }
 
 static int saves_secrets(const struct cli *cli)

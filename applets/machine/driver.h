@@ -45,7 +45,9 @@ enum { SETTING_EACH = 64 };	/* a text or a number that may be given once for eac
 /* One flag of `create`, and its place in the config. */
 struct setting {
 	const char *flag;	/* "digitalocean-region" */
-	const char *variable;	/* "DIGITALOCEAN_REGION": environment variable, or NULL */
+	const char *variable;	/* "DIGITALOCEAN_REGION": environment variable, or NULL. A flag of
+				 * `create` may have several, between blanks: the first that is
+				 * set counts */
 	const char *key;	/* "Region": member of "Driver" in config.json, with
 				 * docker-machine's name, if it has one */
 	enum setting_kind kind;

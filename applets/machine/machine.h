@@ -40,6 +40,8 @@ struct machine {
 	int is_saved_secret_refused;	/* 1: prefer any other secret to the saved one */
 	int is_account_unproven;	/* 1: cloud_check_account has failed */
 	int skips_rate_limit;		/* 1: requests skip the queue of rate_limit.h */
+	const struct machine *neighbour;	/* for `create`: a machine of the same swarm and
+						 * provider that has a server; or NULL */
 };
 
 /* Members of "Driver" that all drivers share, for driver_text and driver_number. */

@@ -20,7 +20,8 @@ int rest_send(struct machine *m, struct call c, struct tree **answer, struct err
 	if (err < 0)
 		return err;
 	c.provider = cloud->name;
-	c.rate_limit = &cloud->rate_limit;
+	if (!c.rate_limit)
+		c.rate_limit = &cloud->rate_limit;
 	c.url = arena_printf(m->arena, "%s%s%s", driver_text_or_default(m, "APIURL"), cloud->prefix,
 			     c.url);
 	err = call_provider(m, &c, answer, msg);
@@ -76,6 +77,12 @@ int rest_request_key(struct machine *m, const char *target, const char *id_key,
 int rest_list(struct machine *m, const char *target, const char *member, const struct tree **first,
 	      struct errmsg *msg)
 {
+	return rest_list_paced(m, target, member, &m->driver->cloud->rate_limit, first, msg);
+}
+
+int rest_list_paced(struct machine *m, const char *target, const char *member,
+		    const struct rate_limit *limit, const struct tree **first, struct errmsg *msg)
+{
 	const struct cloud *cloud = m->driver->cloud;
 	struct tree *all = NULL, **end = &all;
 
@@ -84,7 +91,8 @@ int rest_list(struct machine *m, const char *target, const char *member, const s
 		const char *url =
 			arena_printf(m->arena, "%s%cper_page=%d&page=%d", target,
 				     strchr(target, '?') ? '&' : '?', cloud->page_size, page);
-		int err = rest_get(m, url, &answer, msg);
+		int err = rest_send(m, (struct call){ .url = url, .rate_limit = limit }, &answer,
+				    msg);
 
 		if (err < 0)
 			return err == ERR_NOT_FOUND ? ERR_INVALID : err;

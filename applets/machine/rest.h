@@ -36,6 +36,9 @@ int rest_request_key(struct machine *m, const char *target, const char *id_key,
  * page. Never ERR_NOT_FOUND, so that a missing list does not look like a missing element. */
 int rest_list(struct machine *m, const char *target, const char *member, const struct tree **first,
 	      struct errmsg *msg);
+/* The same for a list with a rate limit of its own, which replaces the cloud's. */
+int rest_list_paced(struct machine *m, const char *target, const char *member,
+		    const struct rate_limit *limit, const struct tree **first, struct errmsg *msg);
 /* Returns the first element from `first` on whose member `key` has this text, or NULL. key "": the
  * element itself is the text. */
 const struct tree *rest_find(const struct tree *first, const char *key, const char *text);

@@ -38,6 +38,8 @@ def query_name(name, shape):
 
 
 def check_parameters(action, form):
+    if action == "StopInstances" and form.get("SkipOsShutdown") == "true":  # newer than Debian's botocore
+        form = {key: value for key, value in form.items() if key != "SkipOsShutdown"}
     whole = MODEL.operation_model(action).input_shape
     for name in whole.required_members:
         if query_name(name, whole.members[name]) not in [key.split(".")[0] for key in form]:

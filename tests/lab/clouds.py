@@ -213,7 +213,7 @@ class DigitalOcean(Provider):
         "POST /v2/droplets/{droplet_id}/actions": lambda p, w, q, b: p.act(w[0], b["type"]),
     }
 
-    def refusal(self, text):
+    def refusal(self, status, text):
         return {"id": "refused", "message": text}
 
 
@@ -224,6 +224,20 @@ class Hetzner(Provider):
         return {"id": server["id"], "name": server["name"], "public_net": {"ipv4": {"ip": server["address"]}},
                 "labels": server["labels"],
                 "status": {"new": "initializing", "on": "running", "off": "off"}[server["state"]]}
+
+    def server_type(self, name, price, available):
+        places = ("fsn1", "nbg1")
+        return {"name": name, "architecture": "x86",
+                "locations": [{"name": place, "available": available} for place in places],
+                "prices": [{"location": place, "price_monthly": {"net": price}} for place in places]}
+
+    def order(self, body):
+        """cx23 is sold out, and fsn1 is closed, which only an order shows."""
+        if body["location"] == "fsn1":
+            raise Refusal(412, "server location disabled")
+        if body["server_type"] != "cpx12":
+            raise Refusal(412, "error during placement")
+        return self.add_server(body)
 
     def named(self, query, member, values):
         return 200, {member: [v for v in values if v["name"] == query["name"]]}
@@ -237,11 +251,11 @@ class Hetzner(Provider):
 
     routes = {
         "GET /v1/server_types": lambda p, w, q, b: (200, {"server_types": [
-            {"name": "cx23", "architecture": "x86", "locations": [{"name": "fsn1", "available": True}]}]}),
+            p.server_type("cx23", "3.4900000000", False), p.server_type("cpx12", "5.9900000000", True)]}),
         "GET /v1/images": lambda p, w, q, b: (200, {"images": [{"name": name} for name in p.images]}),
         "GET /v1/actions/{id}": lambda p, w, q, b: (200, p.action("success")),
         "GET /v1/servers": lambda p, w, q, b: p.named(q, "servers", [p.shown(s) for s in p.servers.values()]),
-        "POST /v1/servers": lambda p, w, q, b: (201, dict(p.action("running"), server=p.shown(p.add_server(b)))),
+        "POST /v1/servers": lambda p, w, q, b: (201, dict(p.action("running"), server=p.shown(p.order(b)))),
         "GET /v1/servers/{id}": lambda p, w, q, b: (200, {"server": p.shown(p.ask(w[0]))}),
         "DELETE /v1/servers/{id}": lambda p, w, q, b: (200, p.delete_server(w[0]) or p.action("running")),
         "POST /v1/servers/{id}/actions/poweron": lambda p, w, q, b: p.act(w[0], "on"),
@@ -254,8 +268,10 @@ class Hetzner(Provider):
         "DELETE /v1/ssh_keys/{id}": lambda p, w, q, b: (204, p.keys.pop(p.key(w[0])["id"]) and None),
     }
 
-    def refusal(self, text):
-        return {"error": {"code": "refused", "message": text}}
+    def refusal(self, status, text):
+        codes = {401: "unauthorized", 404: "not_found", 412: "resource_unavailable", 422: "invalid_input",
+                 429: "rate_limit_exceeded", 500: "server_error"}
+        return {"error": {"code": codes[status], "message": text}}
 
 
 providers = {"/v2/": DigitalOcean("digitalocean"), "/v1/": Hetzner("hetzner"), "/": Provider()}
@@ -314,7 +330,7 @@ class Handler(BaseHTTPRequestHandler):
             else:
                 self.send(*self.serve(provider, url.path, dict(parse_qsl(url.query)), json.loads(body or "{}")))
         except Refusal as why:
-            self.send(why.args[0], provider.refusal(why.args[1]), *why.args[2:])
+            self.send(why.args[0], provider.refusal(*why.args[:2]), *why.args[2:])
         except ConnectionError:
             self.close_connection = True
 

@@ -5,6 +5,7 @@
 
 #include "applets/machine/call.h"
 #include "applets/machine/drivers/amazon_keys.h"
+#include "applets/machine/drivers/amazon_partition.h"
 #include "applets/machine/sigv4.h"
 
 enum { RETRIES_MAX = 100 };
@@ -92,45 +93,19 @@ static int explain_patiently(struct machine *m, struct call *c, struct slice bod
 	return err;
 }
 
-struct partition {
-	const char *prefix; /* of its regions' names */
-	const char *domain;
-	const char *dual_stack_domain; /* or NULL */
-};
-
-/* Returns the region's partition, after botocore's data/partitions.json. */
-static const struct partition *find_partition(const char *region)
-{
-	static const struct partition partitions[] = {
-		{ "cn-", "amazonaws.com.cn", NULL },
-		{ "eusc-", "amazonaws.eu", "api.amazonwebservices.eu" },
-		{ "eu-isoe-", "cloud.adc-e.uk", "api.cloud-aws.adc-e.uk" },
-		{ "us-iso-", "c2s.ic.gov", "api.aws.ic.gov" },
-		{ "us-isob-", "sc2s.sgov.gov", "api.aws.scloud" },
-		{ "us-isof-", "csp.hci.ic.gov", "api.aws.hci.ic.gov" },
-		{ "", "amazonaws.com", "api.aws" }, /* all others, with GovCloud */
-	};
-	const struct partition *p = partitions;
-
-	while (!slice_has_prefix(slice_of(region), p->prefix))
-		p++;
-	return p;
-}
-
 static int find_amazon_url(struct machine *m, const char **url, struct errmsg *msg)
 {
 	const char *region = driver_text(m, "Region"), *endpoint = driver_text(m, "Endpoint");
 	const char *scheme = driver_flag(m, "DisableSSL") ? "http://" : "https://";
 
-	/* The region is a part of a host's name, and of a header. */
-	if (!*region || region[strspn(region, "abcdefghijklmnopqrstuvwxyz0123456789-")])
+	if (!amazon_partition_find(region))
 		return driver_refuse(m, "Region", msg, "not a region, such as eu-west-3");
 	if (*endpoint)
 		*url = arena_printf(m->arena, "%s%s", strstr(endpoint, "://") ? "" : scheme,
 				    endpoint);
 	else
 		*url = arena_printf(m->arena, "https://ec2.%s.%s", region,
-				    find_partition(region)->domain);
+				    amazon_partition_find(region)->domain);
 	return 0;
 }
 
@@ -196,7 +171,7 @@ static int send_signed_call(struct machine *m, struct call *c, struct errmsg *ms
 static int send_to_either_endpoint(struct machine *m, struct call *c, struct errmsg *msg)
 {
 	const char *usual = c->url, *region = driver_text(m, "Region");
-	const char *domain = find_partition(region)->dual_stack_domain;
+	const char *domain = amazon_partition_find(region)->dual_stack_domain;
 
 	if (domain && driver_flag(m, AMAZON_BY_IPV6) && !*driver_text(m, "Endpoint")) {
 		c->url = arena_printf(m->arena, "https://ec2.%s.%s", region, domain);

@@ -4,6 +4,9 @@
 #include <string.h>
 
 #include "applets/machine/driver.h"
+#include "applets/machine/drivers/amazon_sts.h"
+#include "base/ip.h"
+#include "http/url.h"
 
 enum {
 	FILE_MAX = 1 << 20,
@@ -65,7 +68,19 @@ static int take_environment_keys(struct machine *m, struct amazon_keys *keys, st
 	return take_given_keys(m, given, keys, msg);
 }
 
-/* Reads the JSON of a program, or of the metadata service, which calls the token "Token". */
+/* The metadata services call the session token "Token". */
+static int take_tree_keys(const struct tree *t, struct amazon_keys *keys, struct errmsg *msg)
+{
+	keys->id = tree_text(t, "AccessKeyId");
+	keys->secret = tree_text(t, "SecretAccessKey");
+	keys->token = tree_text(t, tree_find(t, "Token") ? "Token" : "SessionToken");
+	if (*keys->id && *keys->secret)
+		return 0;
+	return errmsg_set(msg, ERR_DENIED, "%s gives no AccessKeyId and SecretAccessKey",
+			  keys->source);
+}
+
+/* Reads the JSON of a program, or of a metadata service. */
 static int take_json_keys(struct machine *m, struct slice text, struct amazon_keys *keys,
 			  struct errmsg *msg)
 {
@@ -78,13 +93,7 @@ static int take_json_keys(struct machine *m, struct slice text, struct amazon_ke
 	const struct tree *t =
 		end ? tree_parse(m->arena, slice_skip(text, slice_find(text, '{')), NULL) : NULL;
 
-	keys->id = tree_text(t, "AccessKeyId");
-	keys->secret = tree_text(t, "SecretAccessKey");
-	keys->token = tree_text(t, tree_find(t, "Token") ? "Token" : "SessionToken");
-	if (*keys->id && *keys->secret)
-		return 0;
-	return errmsg_set(msg, ERR_DENIED, "%s gives no AccessKeyId and SecretAccessKey",
-			  keys->source);
+	return take_tree_keys(t, keys, msg);
 }
 
 /* ---- profiles ---------------------------------------------------------------------------- */
@@ -113,8 +122,8 @@ static int is_section_named(struct slice line, struct slice name)
 	return !line.len && !name.len;
 }
 
-/* Returns a key without the quotes, the comment or the no-break space that people write or copy
- * around it. No key contains such characters. */
+/* Returns a key or a region without the quotes, the comment or the no-break space that people write
+ * or copy around it. Neither contains such characters. */
 static struct slice clean_key_value(struct slice value)
 {
 	value = slice_trim(slice_cut(&value, '#'));
@@ -134,7 +143,7 @@ static void take_profile_line(struct arena *a, struct tree *section, struct slic
 
 	for (char *c = name; *c; c++)
 		*c = *c >= 'A' && *c <= 'Z' ? (char)(*c - 'A' + 'a') : *c;
-	if (strncmp(name, "aws_", 4) == 0)
+	if (strncmp(name, "aws_", 4) == 0 || strcmp(name, "region") == 0)
 		line = clean_key_value(line);
 	if (*name && !strchr(name, '.'))
 		tree_set_text(a, section, name, arena_str(a, slice_trim(line)));
@@ -251,30 +260,63 @@ static int use_aws_profile(struct machine *m, const struct tree *own, const stru
 	return *keys->id ? 0 : ERR_NOT_FOUND;
 }
 
-/* is_named: the user has asked for this profile, so it must exist. */
-static int take_profile_keys(struct machine *m, const char *name, int is_named,
-			     struct amazon_keys *keys, struct errmsg *msg)
+/* A profile's sections in ~/.aws/credentials and ~/.aws/config; either may be NULL. */
+struct profile {
+	struct tree *own, *config;
+};
+
+/* name "": the default profile, which need not exist. */
+static int read_aws_profile(struct machine *m, const char *name, struct profile *p,
+			    struct errmsg *msg)
 {
 	static const char *const credentials[] = { "AWS_SHARED_CREDENTIALS_FILE", "credentials" };
 	static const char *const configs[] = { "AWS_CONFIG_FILE", "config" };
-	struct tree *own = NULL, *config = NULL;
-	int err = read_aws_section(m, credentials, name, &own, msg);
+	const char *section = *name ? name : "default";
+	int err = read_aws_section(m, credentials, section, &p->own, msg);
 
 	if (err == 0)
-		err = read_aws_section(m, configs, arena_printf(m->arena, "profile %s", name),
-				       &config, msg);
-	if (err == 0 && !config && strcmp(name, "default") == 0)
-		err = read_aws_section(m, configs, name, &config, msg);
-	if (err < 0)
+		err = read_aws_section(m, configs, arena_printf(m->arena, "profile %s", section),
+				       &p->config, msg);
+	if (err == 0 && !p->config && strcmp(section, "default") == 0)
+		err = read_aws_section(m, configs, section, &p->config, msg);
+	if (err < 0 || !*name || p->own || p->config)
 		return err;
-	if (is_named && !own && !config)
-		return errmsg_set(msg, ERR_DENIED,
-				  "$AWS_PROFILE: neither ~/.aws/credentials nor ~/.aws/config has "
-				  "the profile \"%s\"",
-				  name);
+	return errmsg_set(msg, ERR_DENIED,
+			  "neither ~/.aws/credentials nor ~/.aws/config has the profile \"%s\"",
+			  name);
+}
+
+/* Reads the profile $AWS_PROFILE, or the default one. */
+static int read_current_profile(struct machine *m, struct profile *p, struct errmsg *msg)
+{
+	const char *name = read_aws_variable(m, "AWS_PROFILE");
+	const int err = read_aws_profile(m, name, p, msg);
+
+	return err < 0 && *name ? errmsg_prefix(msg, err, "$AWS_PROFILE") : err;
+}
+
+static const char *profile_setting(const struct profile *p, const char *name)
+{
+	return tree_text(tree_find(p->own, name) ? p->own : p->config, name);
+}
+
+int amazon_keys_profile_setting(struct machine *m, const char *name, const char **value,
+				struct errmsg *msg)
+{
+	struct profile p = {};
+	const int err = read_current_profile(m, &p, msg);
+
+	if (err == 0)
+		*value = profile_setting(&p, name);
+	return err;
+}
+
+static int take_profile_keys(struct machine *m, const char *name, const struct profile *p,
+			     struct amazon_keys *keys, struct errmsg *msg)
+{
 	keys->profile = name;
 	keys->source = arena_printf(m->arena, "the profile \"%s\"", name);
-	return use_aws_profile(m, own, config, keys, msg);
+	return use_aws_profile(m, p->own, p->config, keys, msg);
 }
 
 /* ---- roles ------------------------------------------------------------------------------- */
@@ -357,31 +399,149 @@ static const char *ask_instance_role(struct machine *m)
 	return ask_metadata(m, "GET", arena_printf(m->arena, "%s%s", url, role), header);
 }
 
-static int take_role_keys(struct machine *m, struct amazon_keys *keys, struct errmsg *msg)
+static int take_instance_keys(struct machine *m, struct amazon_keys *keys, struct errmsg *msg)
 {
-	const char *path = read_aws_variable(m, "AWS_CONTAINER_CREDENTIALS_RELATIVE_URI");
-	const char *url = arena_printf(m->arena, "http://169.254.170.2%s", path);
-	const char *text = *path == '/' ? ask_metadata(m, "GET", url, NULL) : ask_instance_role(m);
+	const char *text = ask_instance_role(m);
 
 	keys->profile = "";
-	keys->source = *path == '/' ? "this container's role" : "this instance's role";
+	keys->source = "this instance's role";
 	return text ? take_json_keys(m, slice_of(text), keys, msg) : ERR_NOT_FOUND;
+}
+
+/* Reads the token in the file that a variable names. Its issuer replaces it from time to time. */
+static int read_token_file(struct machine *m, const char *variable, const char **token,
+			   struct errmsg *msg)
+{
+	const char *file = arena_printf(m->arena, "@%s", read_aws_variable(m, variable));
+
+	if (driver_read_secret(m, file, token, msg) < 0)
+		return errmsg_prefix(msg, ERR_DENIED, "$%s", variable);
+	return 0;
+}
+
+static int take_web_identity_keys(struct machine *m, struct amazon_keys *keys, struct errmsg *msg)
+{
+	struct amazon_web_identity identity = {
+		.role = read_aws_variable(m, "AWS_ROLE_ARN"),
+		.session = read_aws_variable(m, "AWS_ROLE_SESSION_NAME"),
+		.endpoint = read_aws_variable(m, "AWS_ENDPOINT_URL_STS"),
+	};
+	const struct tree *credentials = nullptr;
+
+	if (!*identity.role)
+		return errmsg_set(msg, ERR_DENIED,
+				  "$AWS_WEB_IDENTITY_TOKEN_FILE needs $AWS_ROLE_ARN");
+	if (!*identity.session)
+		identity.session = "swarmbox";
+	if (read_token_file(m, "AWS_WEB_IDENTITY_TOKEN_FILE", &identity.token, msg) < 0)
+		return ERR_DENIED;
+	keys->profile = "";
+	keys->source = "the role in $AWS_ROLE_ARN";
+	if (amazon_sts_assume_role(m, &identity, &credentials, msg) < 0)
+		return errmsg_prefix(msg, ERR_DENIED, "$AWS_WEB_IDENTITY_TOKEN_FILE");
+	return take_tree_keys(credentials, keys, msg);
+}
+
+/* Without TLS, keys and tokens may travel only within this host, or to the agents of ECS and EKS.
+ * The list is botocore's. */
+static bool is_safe_container_url(const char *url)
+{
+	static const char *const agents[] = { "localhost", "169.254.170.2", "169.254.170.23",
+					      "fd00:ec2::23" };
+	struct http_address address;
+	struct ip ip;
+
+	if (slice_has_prefix(slice_of(url), "https://"))
+		return true;
+	if (!slice_has_prefix(slice_of(url), "http://"))
+		return false;
+	const struct slice origin = { url,
+				      strlen("http://") + strcspn(url + strlen("http://"), "/") };
+
+	if (http_address_parse(origin, &address, nullptr) < 0)
+		return false;
+	for (size_t i = 0; i < sizeof(agents) / sizeof(*agents); i++)
+		if (slice_is_nocase(address.host, agents[i]))
+			return true;
+	return ip_parse(address.host, &ip) == 0 && ip_is_loopback(ip);
+}
+
+/* Sets *header to the line with the container's token, or to NULL without one. */
+static int find_container_header(struct machine *m, const char **header, struct errmsg *msg)
+{
+	const char *token = read_aws_variable(m, "AWS_CONTAINER_AUTHORIZATION_TOKEN");
+
+	if (*read_aws_variable(m, "AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE") &&
+	    read_token_file(m, "AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE", &token, msg) < 0)
+		return ERR_DENIED;
+	if (strpbrk(token, "\r\n"))
+		return errmsg_set(msg, ERR_DENIED,
+				  "$AWS_CONTAINER_AUTHORIZATION_TOKEN, or its file, has more than "
+				  "one line");
+	*header = *token ? arena_printf(m->arena, "Authorization: %s\r\n", token) : nullptr;
+	return 0;
+}
+
+/* A container that has a role never takes its instance's, which may have more rights. */
+static int take_container_keys(struct machine *m, struct amazon_keys *keys, struct errmsg *msg)
+{
+	const char *path = read_aws_variable(m, "AWS_CONTAINER_CREDENTIALS_RELATIVE_URI");
+	const char *url = read_aws_variable(m, "AWS_CONTAINER_CREDENTIALS_FULL_URI");
+	const char *header = nullptr;
+
+	if (*path == '/')
+		url = arena_printf(m->arena, "http://169.254.170.2%s", path);
+	if (!*url)
+		return ERR_NOT_FOUND;
+	if (!is_safe_container_url(url))
+		return errmsg_set(msg, ERR_DENIED,
+				  "$AWS_CONTAINER_CREDENTIALS_FULL_URI needs https://, a loopback "
+				  "address, or the address of the agent of ECS or EKS");
+	if (find_container_header(m, &header, msg) < 0)
+		return ERR_DENIED;
+	const char *text = ask_metadata(m, "GET", url, header);
+
+	keys->profile = "";
+	keys->source = "this container's role";
+	if (!text)
+		return errmsg_set(msg, ERR_DENIED,
+				  "$AWS_CONTAINER_CREDENTIALS_%s_URI gives no credentials: check "
+				  "that address, and the container's authorization token",
+				  *path == '/' ? "RELATIVE" : "FULL");
+	return take_json_keys(m, slice_of(text), keys, msg);
 }
 
 /* ---- the search -------------------------------------------------------------------------- */
 
 static int take_saved_keys(struct machine *m, struct amazon_keys *keys, struct errmsg *msg)
 {
+	const char *name = driver_text(m, "Profile");
+	struct profile p = {};
 	int err = take_own_keys(m, tree_find(m->config, "Driver"), keys, msg);
 
-	if (err == ERR_NOT_FOUND && *driver_text(m, "Profile"))
-		err = take_profile_keys(m, driver_text(m, "Profile"), 0, keys, msg);
-	return err;
+	if (err != ERR_NOT_FOUND || !*name)
+		return err;
+	err = read_aws_profile(m, name, &p, msg);
+	return err < 0 ? err : take_profile_keys(m, name, &p, keys, msg);
+}
+
+/* As in Amazon's own tools, a web identity comes after a profile's role, and before its keys. */
+static int take_profile_or_identity(struct machine *m, struct amazon_keys *keys, struct errmsg *msg)
+{
+	const char *name = read_aws_variable(m, "AWS_PROFILE");
+	struct profile p = {};
+	const int err = read_current_profile(m, &p, msg);
+
+	if (err < 0)
+		return err;
+	if (*read_aws_variable(m, "AWS_WEB_IDENTITY_TOKEN_FILE") &&
+	    !*profile_setting(&p, "role_arn"))
+		return take_web_identity_keys(m, keys, msg);
+	return take_profile_keys(m, *name ? name : "default", &p, keys, msg);
 }
 
 static int search_keys(struct machine *m, struct amazon_keys *keys, struct errmsg *msg)
 {
-	const char *profile = read_aws_variable(m, "AWS_PROFILE");
 	int err = take_own_keys(m, m->secrets, keys, msg);
 
 	if (err == ERR_NOT_FOUND && !m->is_saved_secret_refused &&
@@ -390,10 +550,11 @@ static int search_keys(struct machine *m, struct amazon_keys *keys, struct errms
 	if (err == ERR_NOT_FOUND)
 		err = take_environment_keys(m, keys, msg);
 	if (err == ERR_NOT_FOUND)
-		err = take_profile_keys(m, *profile ? profile : "default", *profile != 0, keys,
-					msg);
+		err = take_profile_or_identity(m, keys, msg);
 	if (err == ERR_NOT_FOUND)
-		err = take_role_keys(m, keys, msg);
+		err = take_container_keys(m, keys, msg);
+	if (err == ERR_NOT_FOUND)
+		err = take_instance_keys(m, keys, msg);
 	/* With no other source: the saved one's error, or its new keys. */
 	return err == ERR_NOT_FOUND ? take_saved_keys(m, keys, msg) : err;
 }

@@ -5,8 +5,9 @@
  * 1. the flags of this `create`, completed from the environment if that has no other key;
  * 2. what the machine has saved, a key or the name of a profile, until Amazon refuses it;
  * 3. the environment;
- * 4. the profile $AWS_PROFILE, or "default", of ~/.aws/credentials and ~/.aws/config;
- * 5. the role of this container or instance. The metadata service is asked only on a host of EC2,
+ * 4. the web identity in $AWS_WEB_IDENTITY_TOKEN_FILE, unless the profile has a role;
+ * 5. the profile $AWS_PROFILE, or "default", of ~/.aws/credentials and ~/.aws/config;
+ * 6. the role of this container or instance. The metadata service is asked only on a host of EC2,
  *    or at $AWS_EC2_METADATA_SERVICE_ENDPOINT, and never with AWS_EC2_METADATA_DISABLED=true.
  *
  * docs/reference/machines.md has the rules that users see.
@@ -29,6 +30,11 @@ int amazon_keys_find(struct machine *m, struct amazon_keys *keys, struct errmsg 
 /* Forgets credentials that Amazon has refused. Returns 1 if a new search finds others: temporary
  * keys expire, and saved ones are revoked. */
 int amazon_keys_renew(struct machine *m, const struct amazon_keys *refused);
+
+/* Finds a setting such as "region" in the profile $AWS_PROFILE, or "default"; "" if it is not set.
+ * ERR_DENIED with msg: a file cannot be read, or the named profile does not exist. */
+int amazon_keys_profile_setting(struct machine *m, const char *name, const char **value,
+				struct errmsg *msg);
 
 /* Returns the settings of the section [name] in the text of such a file, in a; NULL without the
  * section. A name with blanks is compared word by word. */

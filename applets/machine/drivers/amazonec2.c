@@ -44,8 +44,8 @@ static const struct setting settings[] = {
 	  "Port to open to all in the first security group: 80, 53/udp, 8000-8010" },
 	{ "amazonec2-private-address-only", NULL, "PrivateIPOnly", SETTING_FLAG, 0, NULL,
 	  "Give the machine no public address" },
-	{ "amazonec2-region", "AWS_DEFAULT_REGION", "Region", SETTING_TEXT, SETTING_FIXED,
-	  "us-east-1", "AWS region" },
+	{ "amazonec2-region", "AWS_REGION AWS_DEFAULT_REGION", "Region", SETTING_TEXT,
+	  SETTING_FIXED, NULL, "AWS region (default: that of $AWS_PROFILE, or us-east-1)" },
 	{ "amazonec2-request-spot-instance", NULL, "RequestSpotInstance", SETTING_FLAG, 0, NULL,
 	  "Create a spot instance, which Amazon may end at any time" },
 	{ "amazonec2-retries", NULL, "RetryCount", SETTING_NUMBER, SETTING_SIGNED, "5",
@@ -60,8 +60,8 @@ static const struct setting settings[] = {
 	  "SecurityGroupReadOnly", SETTING_FLAG, 0, NULL, "Create and change no security group" },
 	{ "amazonec2-session-token", "AWS_SESSION_TOKEN", "SessionToken", SETTING_TEXT,
 	  SETTING_SECRET, NULL, "AWS session token" },
-	{ "amazonec2-spot-price", NULL, "SpotPrice", SETTING_TEXT, 0, "0.50",
-	  "Highest price of a spot instance, in dollars an hour; empty: the price on demand" },
+	{ "amazonec2-spot-price", NULL, "SpotPrice", SETTING_TEXT, 0, NULL,
+	  "Highest price of a spot instance, in dollars an hour (default: the price on demand)" },
 	{ "amazonec2-ssh-keypath", "AWS_SSH_KEYPATH", "SSHPrivateKeyPath", SETTING_TEXT, 0, NULL,
 	  "SSH private key for the machine (default: a new key)" },
 	{ "amazonec2-ssh-port", "AWS_SSH_PORT", MACHINE_SSH_PORT, SETTING_NUMBER, 0, "22",
@@ -502,6 +502,16 @@ static int check_amazon_flags(struct machine *m, struct errmsg *msg)
 		read_public_half(m, path, &text, msg);
 }
 
+static int choose_amazon_region(struct machine *m, struct errmsg *msg)
+{
+	const char *region = driver_text(m, "Region");
+	const int err = *region ? 0 : amazon_keys_profile_setting(m, "region", &region, msg);
+
+	if (err == 0)
+		driver_set_text(m, "Region", *region ? region : "us-east-1");
+	return err;
+}
+
 /* Finds the credentials of `create`, and records their profile for later commands. */
 static int choose_credentials(struct machine *m, struct errmsg *msg)
 {
@@ -524,6 +534,8 @@ static int choose_amazonec2(struct machine *m, struct errmsg *msg)
 	const struct tree *pair = NULL;
 	int err = check_amazon_flags(m, msg);
 
+	if (err == 0)
+		err = choose_amazon_region(m, msg);
 	if (err == 0)
 		err = choose_credentials(m, msg);
 	if (err == 0)
@@ -570,7 +582,8 @@ static int create_amazonec2(struct machine *m, struct errmsg *msg)
 		err = cloud_create(m, &cloud->server, msg);
 	if (err < 0)
 		return err;
-	machine_say(m, "Instance %s is starting...", driver_text(m, "InstanceId"));
+	machine_say(m, "Instance %s is starting in %s...", driver_text(m, "InstanceId"),
+		driver_text(m, "Region"));
 	return cloud_wait(m, look_at_new_instance, msg);
 }
 
@@ -581,7 +594,9 @@ static int act_on_instance(struct machine *m, enum driver_act act, struct errmsg
 		[DRIVER_KILL] = "StopInstances", [DRIVER_RESTART] = "RebootInstances",
 	};
 
-	return send_instance_action(m, actions[act], act == DRIVER_KILL ? "&Force=true" : "", msg);
+	/* Force alone tries a clean shutdown first. */
+	return send_instance_action(m, actions[act],
+		act == DRIVER_KILL ? "&Force=true&SkipOsShutdown=true" : "", msg);
 }
 
 static const struct cloud amazonec2 = {

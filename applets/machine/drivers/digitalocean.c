@@ -167,12 +167,14 @@ static int request_account_key(struct machine *m, struct errmsg *msg)
 
 static int search_account_key(struct machine *m, struct errmsg *msg)
 {
+	/* DigitalOcean answers 10 requests for this list in a minute. */
+	static const struct rate_limit limit = { "digitalocean-keys", 3, 10000 };
 	const struct tree *keys;
 	const char *text;
 	int err = cloud_public_key(m, &text, msg);
 
 	if (err == 0)
-		err = rest_list(m, "/account/keys", "ssh_keys", &keys, msg);
+		err = rest_list_paced(m, "/account/keys", "ssh_keys", &limit, &keys, msg);
 	if (err < 0)
 		return err;
 	for (; keys; keys = keys->next)

@@ -6,8 +6,8 @@
  */
 #include <string.h>
 
+#include "applets/machine/drivers/hetzner_choice.h"
 #include "applets/machine/rest.h"
-#include "base/timefmt.h"
 #include "base/ip.h"
 
 enum { ACTION_MS = 600000, ACTION_PAUSE_MS = 2000 };
@@ -28,8 +28,9 @@ static const struct setting settings[] = {
 	{ "hetzner-image", "HETZNER_IMAGE", "Image", SETTING_TEXT, 0, NULL,
 	  "Image (default: the newest Debian)" },
 	{ "hetzner-server-location", "HETZNER_LOCATION", "Location", SETTING_TEXT, 0, NULL,
-	  "Location (default: one with the type on sale)" },
-	{ "hetzner-server-type", "HETZNER_TYPE", "Type", SETTING_TEXT, 0, "cx23", "Server type" },
+	  "Location (default: the swarm's, or where the type is cheapest)" },
+	{ "hetzner-server-type", "HETZNER_TYPE", "Type", SETTING_TEXT, 0, NULL,
+	  "Server type (default: the cheapest x86 type on sale)" },
 	{ "hetzner-ssh-port", "HETZNER_SSH_PORT", MACHINE_SSH_PORT, SETTING_NUMBER, 0, "22",
 	  "SSH port" },
 	{ "hetzner-ssh-user", "HETZNER_SSH_USER", MACHINE_SSH_USER, SETTING_TEXT, 0, "root",
@@ -38,144 +39,6 @@ static const struct setting settings[] = {
 	  "File with user data for cloud-init" },
 	{ .flag = NULL },
 };
-
-/* ---- type, location and image -------------------------------------------------------------- */
-
-/* Returns 1 if a type can be ordered in this element of its "locations". */
-static int is_on_sale(struct machine *m, const struct tree *place)
-{
-	const char *end = tree_text(place, "deprecation.unavailable_after");
-	int64_t end_ns;
-
-	if (time_parse(slice_of(end), &end_ns) == 0 && end_ns <= m->world->wall_ns(m->world))
-		return 0;
-	return place && (!tree_find(place, "available") || tree_is_true(place, "available"));
-}
-
-static int64_t price_in(const struct tree *type, const struct tree *place)
-{
-	return rest_hundredths(rest_find(tree_items(type, "prices"), "location",
-		tree_text(place, "name")), "price_monthly.net");
-}
-
-/* Returns the cheapest location that sells the type, or NULL. only: the user's location, or "". */
-static const struct tree *find_cheapest_place(struct machine *m, const struct tree *type,
-					      const char *only)
-{
-	const struct tree *best = NULL;
-
-	for (const struct tree *p = tree_items(type, "locations"); p; p = p->next)
-		if (is_on_sale(m, p) && (!*only || strcmp(tree_text(p, "name"), only) == 0) &&
-		    (!best || price_in(type, p) < price_in(type, best)))
-			best = p;
-	return best;
-}
-
-/* Refuses the type, and names what is on sale: other types, and the type's other locations. */
-static int refuse_server_type(struct machine *m, const struct tree *types, struct errmsg *msg)
-{
-	const struct tree *wanted = rest_find(types, "name", driver_text(m, "Type"));
-	const char *location = driver_text(m, "Location");
-	struct rest_offers others = { .count = 0 }, places = { .count = 0 };
-
-	for (const struct tree *t = types; t; t = t->next) {
-		const struct tree *place = find_cheapest_place(m, t, location);
-
-		if (place && t != wanted &&
-		    2 * (uint64_t)rest_hundredths(t, "memory") >=
-		    (uint64_t)rest_hundredths(wanted, "memory"))
-			rest_offer(&others, tree_text(t, "name"), price_in(t, place));
-	}
-	for (const struct tree *p = tree_items(wanted, "locations"); p; p = p->next)
-		if (is_on_sale(m, p) && strcmp(tree_text(p, "name"), location) != 0)
-			rest_offer(&places, tree_text(p, "name"), price_in(wanted, p));
-	return driver_refuse(m, "Type", msg, "%s%s%s. On sale, without tax: %s%s%s",
-		wanted ? "sold out" : "Hetzner has no such type", *location ? " in " : "", location,
-		rest_offers_text(m, &others),
-		places.count ? ". --hetzner-server-location finds it in " : "",
-		places.count ? rest_offers_text(m, &places) : "");
-}
-
-/* The API accepts a location's id, too: then Location becomes the name. */
-static int check_hetzner_location(struct machine *m, const struct tree *types, struct errmsg *msg)
-{
-	const char *names = " ";
-	int64_t id = 0;
-
-	(void)slice_to_i64(slice_of(driver_text(m, "Location")), &id);	/* or a name */
-	for (const struct tree *t = types; t; t = t->next)
-		for (const struct tree *p = tree_items(t, "locations"); p; p = p->next) {
-			const char *word = arena_printf(m->arena, " %s ", tree_text(p, "name"));
-
-			if (id > 0 && tree_number(p, "id") == id)
-				driver_set_text(m, "Location", tree_text(p, "name"));
-			if (strcmp(tree_text(p, "name"), driver_text(m, "Location")) == 0)
-				return 0;
-			if (!strstr(names, word) && strlen(names) < ERRMSG_MAX)
-				names = arena_printf(m->arena, "%s%s", names, word + 1);
-		}
-	return driver_refuse(m, "Location", msg, "Hetzner has no such location. Its locations "
-		"are:%.*s", (int)strlen(names) - 1, names);
-}
-
-/* Checks the type and the location. If the user has left the location open and the type is sold out
- * in some, sets ChosenLocation, but not to one with a higher price than the type's lowest. */
-static int choose_type_and_place(struct machine *m, const struct tree **type, struct errmsg *msg)
-{
-	const struct tree *types, *place;
-	const char *location;
-	int err = rest_list(m, "/server_types", "server_types", &types, msg);
-
-	if (err == 0 && *driver_text(m, "Location"))
-		err = check_hetzner_location(m, types, msg);
-	if (err < 0)
-		return err;
-	location = driver_text(m, "Location");
-	*type = rest_find(types, "name", driver_text(m, "Type"));
-	place = find_cheapest_place(m, *type, location);
-	if (!place)
-		return refuse_server_type(m, types, msg);
-	driver_set_text(m, "ChosenLocation", "");
-	for (const struct tree *p = tree_items(*type, "locations"); p && !*location; p = p->next) {
-		if (price_in(*type, p) && price_in(*type, p) < price_in(*type, place))
-			return refuse_server_type(m, types, msg);
-		if (!is_on_sale(m, p))
-			driver_set_text(m, "ChosenLocation", tree_text(place, "name"));
-	}
-	return 0;
-}
-
-/* Checks the image for this processor, or chooses the newest Debian. */
-static int choose_hetzner_image(struct machine *m, const char *processor, struct errmsg *msg)
-{
-	const char *image = driver_text(m, "Image"), *debian = "";
-	const struct tree *images;
-	struct tree *answer = NULL;
-	int64_t id;
-	int err;
-
-	if (slice_to_i64(slice_of(image), &id) == 0) {
-		err = rest_get(m, arena_printf(m->arena, "/images/%s", image), &answer, msg);
-		if (err == 0 && strcmp(tree_text(answer, "image.architecture"), processor) == 0)
-			return 0;
-		if (err < 0 && err != ERR_NOT_FOUND)
-			return err;
-	}
-	err = rest_list(m, arena_printf(m->arena, "/images?type=system&type=app&architecture=%s"
-		"&include_deprecated=true", call_encode(m, processor)), "images", &images, msg);
-	if (err < 0 || (*image && rest_find(images, "name", image)))
-		return err;
-	for (const struct tree *t = images; t; t = t->next)
-		if (!*tree_text(t, "deprecated") && !*tree_text(t, "deprecation.announced") &&
-		    rest_debian_version(tree_text(t, "name"), "") > rest_debian_version(debian, ""))
-			debian = tree_text(t, "name");
-	if (*image)
-		return driver_refuse(m, "Image", msg, "Hetzner has no such image for %s%s%s",
-			processor, *debian ? ". Its newest Debian is " : "", debian);
-	driver_set_text(m, "Image", debian);
-	return *debian ? 0 : errmsg_set(msg, ERR_INVALID, "Hetzner lists no Debian: name an image "
-		"with --hetzner-image");
-}
 
 static int find_hetzner_key(struct machine *m, struct errmsg *msg)
 {
@@ -187,13 +50,10 @@ static int find_hetzner_key(struct machine *m, struct errmsg *msg)
 
 static int choose_hetzner(struct machine *m, struct errmsg *msg)
 {
-	const struct tree *type = NULL;
 	int err = driver_check_files(m, "SSHKey", msg);
 
 	if (err == 0)
-		err = choose_type_and_place(m, &type, msg);
-	if (err == 0)
-		err = choose_hetzner_image(m, tree_text(type, "architecture"), msg);
+		err = hetzner_choice_check(m, msg);
 	if (err < 0 || !driver_number(m, "KeyID"))
 		return err;
 	err = find_hetzner_key(m, msg);
@@ -217,7 +77,8 @@ static int find_named_object(struct machine *m, const char *list, const struct t
 	return err;
 }
 
-/* Waits for the end of the action in an answer. ERR_INVALID: the action has failed. */
+/* Waits for the end of the action in an answer. ERR_FULL: it has failed for lack of capacity;
+ * ERR_INVALID: for another reason. */
 static int wait_for_action(struct machine *m, const struct tree *answer, struct errmsg *msg)
 {
 	uint64_t until_ms = m->world->now_ms(m->world) + ACTION_MS;
@@ -240,9 +101,11 @@ static int wait_for_action(struct machine *m, const struct tree *answer, struct 
 	}
 	if (strcmp(tree_text(answer, "action.status"), "error") != 0)
 		return 0;
-	return errmsg_set(msg, ERR_INVALID, "Hetzner: %s has failed: %s (%s)",
-		tree_text(answer, "action.command"), tree_text(answer, "action.error.message"),
-		tree_text(answer, "action.error.code"));
+	const char *code = tree_text(answer, "action.error.code");
+	const char *text = tree_text(answer, "action.error.message");
+
+	return errmsg_set(msg, call_is_sold_out(code, text) ? ERR_FULL : ERR_INVALID,
+		"Hetzner: %s has failed: %s (%s)", tree_text(answer, "action.command"), text, code);
 }
 
 static int request_hetzner_key(struct machine *m, struct errmsg *msg)
@@ -273,17 +136,15 @@ static int delete_hetzner_key(struct machine *m, struct errmsg *msg)
 
 static int write_hetzner_server(struct machine *m, struct tree *body, struct errmsg *msg)
 {
-	const char *location = driver_text(m, *driver_text(m, "Location") ? "Location" :
-		"ChosenLocation"), *data;
+	const char *data;
 	int err = driver_user_data(m, &data, msg);
 
 	if (err < 0)
 		return err;
 	tree_set_text(m->arena, body, "name", m->name);
-	tree_set_text(m->arena, body, "server_type", driver_text(m, "Type"));
+	tree_set_text(m->arena, body, "server_type", driver_text(m, HETZNER_CHOSEN_TYPE));
 	tree_set_text(m->arena, body, "image", driver_text(m, "Image"));
-	if (*location)
-		tree_set_text(m->arena, body, "location", location);
+	tree_set_text(m->arena, body, "location", driver_text(m, HETZNER_CHOSEN_LOCATION));
 	tree_set_only(m->arena, body, "ssh_keys", tree_find(m->config, driver_number(m, "KeyID") ?
 		"Driver.KeyID" : "Driver.OwnKeyID"));
 	if (driver_flag(m, "DisablePublic4")) {
@@ -298,7 +159,6 @@ static int write_hetzner_server(struct machine *m, struct tree *body, struct err
 static int request_hetzner_server(struct machine *m, struct errmsg *msg)
 {
 	struct tree *body = tree_new(m->arena), *answer = NULL;
-	const struct tree *types;
 	int err = write_hetzner_server(m, body, msg);
 
 	if (err < 0)
@@ -308,8 +168,6 @@ static int request_hetzner_server(struct machine *m, struct errmsg *msg)
 	rest_take_id(m, "ServerID", tree_find(answer, "server"));
 	if (tree_number(answer, "action.id") > 0)
 		driver_set_number(m, "ActionID", tree_number(answer, "action.id"));
-	if (err == ERR_FULL && rest_list(m, "/server_types", "server_types", &types, NULL) == 0)
-		return refuse_server_type(m, types, msg);
 	return driver_name_settings(m, (const char *const[]){ "Image", "Type", "Location", NULL },
 		err, msg);
 }
@@ -370,6 +228,47 @@ static int wait_for_creation(struct machine *m, struct errmsg *msg)
 		err, msg);
 }
 
+/* Orders the best offer that is not refused, unless an earlier command's order has made a server.
+ * ERR_FULL: Hetzner refuses that offer, too. */
+static int order_best_offer(struct machine *m, const struct hetzner_refusals *refusals,
+			    struct errmsg *msg)
+{
+	const struct cloud_object *server = &m->driver->cloud->server;
+	int err = cloud_settle(m, server, msg);
+
+	if (err == 0 && !cloud_has_id(m, server))
+		err = hetzner_choice_next(m, refusals, msg);
+	if (err == 0)
+		err = cloud_create(m, server, msg);
+	if (err < 0)
+		return err;
+	machine_say(m, "Server %lld is starting...", (long long)driver_number(m, "ServerID"));
+	return wait_for_creation(m, msg);
+}
+
+/* hetzner_choice_next ends the loop when nothing is left, or the refusals are full. */
+static int order_until_accepted(struct machine *m, struct errmsg *msg)
+{
+	struct hetzner_refusals refusals = {};
+
+	for (;;) {
+		int err = order_best_offer(m, &refusals, msg);
+
+		if (err != ERR_FULL || refusals.count == HETZNER_REFUSALS_MAX)
+			return err;
+		machine_say(m, "%s", msg->text);
+		refusals.items[refusals.count++] = (struct hetzner_refusal){
+			.type = driver_text(m, HETZNER_CHOSEN_TYPE),
+			.location = driver_text(m, HETZNER_CHOSEN_LOCATION),
+			.reason = arena_str(m->arena, slice_of(msg->text)),
+		};
+		/* An action that fails may leave a server, which has the name. */
+		err = cloud_delete(m, &m->driver->cloud->server, msg);
+		if (err < 0)
+			return err;
+	}
+}
+
 static int create_hetzner(struct machine *m, struct errmsg *msg)
 {
 	const struct cloud *cloud = m->driver->cloud;
@@ -380,12 +279,13 @@ static int create_hetzner(struct machine *m, struct errmsg *msg)
 	if (err == 0 && !driver_number(m, "KeyID") && !cloud_has_id(m, &cloud->server))
 		err = cloud_insist(m, find_hetzner_key, msg);
 	if (err == 0)
-		err = cloud_create(m, &cloud->server, msg);
+		err = order_until_accepted(m, msg);
 	if (err < 0)
 		return err;
-	machine_say(m, "Server %lld is starting...", (long long)driver_number(m, "ServerID"));
-	err = wait_for_creation(m, msg);
-	return err < 0 ? err : cloud_wait(m, m->driver->state, msg);
+	/* Scripts read the server's type with `inspect`. */
+	if (*driver_text(m, HETZNER_CHOSEN_TYPE))
+		driver_set_text(m, "Type", driver_text(m, HETZNER_CHOSEN_TYPE));
+	return cloud_wait(m, m->driver->state, msg);
 }
 
 static int act_on_hetzner(struct machine *m, enum driver_act act, struct errmsg *msg)
@@ -448,7 +348,7 @@ static const struct cloud hetzner = {
 		 delete_hetzner_key, NULL, NULL },
 	.choose = choose_hetzner, .find_key = find_hetzner_key, .secret = rest_secret,
 	/* A project has 3,600 requests, and regains one each second. Others may need some. */
-	.rate_limit = { "hetzner", 600, 1000 },
+	.rate_limit = { "hetzner", 600, 1000 }, .is_placed_by_order = true,
 	.prefix = "/v1", .next_page = "meta.pagination.next_page", .page_size = 50,
 };
 

@@ -109,6 +109,8 @@ check "a wrong token of Hetzner" fails "Unable to authenticate you" \
 	swarmbox-machine create -d hetzner --hetzner-api-token bad shop-1
 # shellcheck disable=SC2086 # several names
 check "$count machines become a swarm" swarmbox-machine create -d hetzner --swarm shop $names
+check "  of a type on sale, in a place that is open" is "cpx12 nbg1" \
+	swarmbox-machine inspect -f '{{.Driver.Type}} {{.Driver.ChosenLocation}}' "shop-$count"
 check "its managers: $managers" is $managers sh -c "'$LAB' x 0 '$SWARMBOX' machine \
 	ssh shop-1 swarmbox node ls --format '{{.ManagerStatus}}' | grep -cE 'Leader|Reachable'"
 check "ls shows the swarm" has "^shop-1 .* shop \(manager\) " swarmbox-machine ls

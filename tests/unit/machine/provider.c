@@ -178,6 +178,8 @@ static int run_simulated(struct world *w, const struct world_program *program, i
 					      (unsigned long long)rng_next(&p->rng), word[7]));
 	} else if (strcmp(word[0], "ssh") == 0) {
 		let_time_pass(p, PROVISION_MS);
+		if (p->ssh_output && program->piece)
+			program->piece(program->context, slice_of(p->ssh_output));
 	} else if (p->program_output) {
 		for (; *word; word++)
 			buf_printf(&p->fake.cli.log, "%s%s", *word, word[1] ? " " : "\n");
@@ -222,7 +224,7 @@ static int deliver_request(struct provider *p, struct provider_call *c, struct e
 	enum trouble trouble = rng_chance(&p->rng, p->weather.trouble_percent, 100) ?
 				       (enum trouble)(1 + rng_below(&p->rng, TROUBLES - 1)) :
 				       NO_TROUBLE;
-	int servers = provider_count(p, PROVIDER_SERVER);
+	int servers = provider_count(p, PROVIDER_SERVER), keys = provider_count(p, PROVIDER_KEY);
 
 	if (trouble == NO_CONNECTION)
 		return errmsg_set(msg, ERR_UNAVAILABLE, "connection refused");
@@ -230,6 +232,10 @@ static int deliver_request(struct provider *p, struct provider_call *c, struct e
 		ask_provider(p, c, trouble == TOO_FAST ? 429 : trouble == SERVER_ERROR ? 500 : 0);
 	if (p->weather.lost_creations && provider_count(p, PROVIDER_SERVER) > servers) {
 		p->weather.lost_creations--;
+		trouble = GATEWAY_TIMEOUT;
+	}
+	if (p->weather.lost_keys && provider_count(p, PROVIDER_KEY) > keys) {
+		p->weather.lost_keys--;
 		trouble = GATEWAY_TIMEOUT;
 	}
 	if (trouble == GATEWAY_TIMEOUT)
@@ -274,8 +280,12 @@ static int exchange_simulated(struct world *w, const struct remote_request *r, s
 		provider_answer(&c, 200, "{\"Version\":\"27\"}");
 		return 0;
 	}
-	if (strncmp(host, "metadata/", 9) == 0 || strncmp(host, "169.254.", 8) == 0) {
+	if (r->is_direct) { /* only the metadata services are asked so */
 		provider_amazon_metadata(p, &c);
+		return 0;
+	}
+	if (strcmp(host, "sts.us-east-1.amazonaws.com") == 0 || strcmp(host, "sts.example") == 0) {
+		provider_amazon_sts(p, &c);
 		return 0;
 	}
 	if (!is_provider_host(p, (struct slice){ host, (size_t)(path - host) }))
@@ -466,6 +476,8 @@ struct provider_object *provider_named(struct provider *p, enum provider_kind ki
 
 int provider_is_sold_out(const struct provider *p, const char *type, const char *place)
 {
+	if (provider_count(p, PROVIDER_SERVER) < p->weather.stock)
+		return 0;
 	for (struct slice rest = slice_of(p->weather.sold_out); rest.len;) {
 		struct slice where = slice_cut(&rest, ' ');
 

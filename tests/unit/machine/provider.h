@@ -11,6 +11,7 @@
 #include "machine_fake.h"
 
 enum { PROVIDER_OBJECTS_MAX = 128, PROVIDER_RECENT_MAX = 5000, PROVIDER_ENV_MAX = 16 };
+enum { PROVIDER_KEY_LISTS = 10 }; /* that DigitalOcean allows in a minute */
 
 enum provider_kind { PROVIDER_SERVER, PROVIDER_KEY, PROVIDER_GROUP };
 
@@ -23,6 +24,17 @@ struct provider_object {
 	uint64_t known_ms, listed_ms; /* before these times, it is not found by id, or in lists */
 	uint64_t busy_ms; /* until then it starts, stops or is deleted */
 	int is_foreign, is_off, is_deleted, has_started, is_doomed, has_ipv6;
+	int lacks_capacity; /* that is why it is doomed */
+	int has_lost_power; /* it has stopped without a shutdown */
+	const char *type; /* of a server at Hetzner */
+};
+
+/* How Hetzner refuses a type that is sold out. */
+enum provider_shortage {
+	PROVIDER_PLACEMENT_FAILS, /* 412, resource_unavailable */
+	PROVIDER_PLACE_UNSUPPORTED, /* 422, invalid_input */
+	PROVIDER_ACTION_FAILS, /* the order is accepted, and its action fails */
+	PROVIDER_SHORTAGES,
 };
 
 /* What goes wrong. Zero: nothing. */
@@ -36,6 +48,10 @@ struct provider_weather {
 	int newest_debian; /* 0: 13 */
 	const char *sold_out; /* "cx23": everywhere; "cx23@fsn1 cx23@nbg1": in those places */
 	int is_stock_hidden; /* 1: only the order shows what is sold out */
+	int stock; /* `sold_out` begins when we have this many servers */
+	enum provider_shortage shortage;
+	int fsn1_refusals; /* Hetzner's fsn1 is disabled for this many orders */
+	uint32_t lost_keys; /* this many SSH keys are created behind a 504 */
 	int is_read_only; /* 1: the token "good" may only ask DigitalOcean and Hetzner */
 	int has_narrow_policy; /* 1: Amazon's key may not ask for types and images */
 	int lacks_dual_stack; /* 1: Amazon's region has only the endpoint for IPv4 */
@@ -74,6 +90,9 @@ struct provider {
 	const char *last_request; /* method and URL */
 	const char *complaint; /* about a request that no client should send; or NULL */
 	const char *program_output; /* of `sh` and `aws`; NULL: they are not installed */
+	const char *ssh_output; /* of each script on a host; or NULL */
+	uint64_t key_lists_ms[PROVIDER_KEY_LISTS]; /* when DigitalOcean has last listed its keys */
+	uint32_t key_lists;
 	uint64_t recent_ms[PROVIDER_RECENT_MAX];
 	uint32_t accepted;
 	struct provider_bucket buckets[3];
@@ -140,4 +159,6 @@ void provider_digitalocean(struct provider *p, struct provider_call *c, int trou
 void provider_hetzner(struct provider *p, struct provider_call *c, int trouble);
 void provider_amazon(struct provider *p, struct provider_call *c, int trouble);
 void provider_amazon_metadata(struct provider *p, struct provider_call *c);
+/* Gives the role "arn:ci" for the web identity "jwt". */
+void provider_amazon_sts(struct provider *p, struct provider_call *c);
 #endif

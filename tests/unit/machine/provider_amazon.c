@@ -471,6 +471,7 @@ static void change_instance(struct provider *p, struct provider_call *c)
 	}
 	o->is_deleted |= strcmp(action, "TerminateInstances") == 0;
 	o->is_off = strcmp(action, "StopInstances") == 0;
+	o->has_lost_power = strcmp(provider_parameter(c, "SkipOsShutdown"), "true") == 0;
 	o->busy_ms = p->now_ms + TRANSITION_MS;
 	answer_action(c, "<return>true</return>");
 }
@@ -483,6 +484,51 @@ static const char *current_role_id(struct provider *p, struct arena *a)
 			    p->weather.role_ms ? (int)(p->now_ms / p->weather.role_ms) : 0);
 }
 
+/* The agent of ECS needs no token; that of EKS needs the pod's. */
+static bool may_read_metadata(const struct provider_call *c, const char *headers)
+{
+	if (slice_is(c->path, "/v2/credentials/task"))
+		return true;
+	if (slice_is(c->path, "/v1/credentials"))
+		return strcmp(headers, "Authorization: pod token\r\n") == 0;
+	return strstr(headers, "X-aws-ec2-metadata-token: ticket\r\n") != nullptr;
+}
+
+static void refuse_at_sts(struct provider_call *c, int status, const char *code)
+{
+	provider_answer(c, status,
+			"<ErrorResponse xmlns=\"https://sts.amazonaws.com/doc/2011-06-15/\"><Error>"
+			"<Type>Sender</Type><Code>%s</Code><Message>no</Message></Error>"
+			"<RequestId>1</RequestId></ErrorResponse>",
+			code);
+}
+
+void provider_amazon_sts(struct provider *p, struct provider_call *c)
+{
+	const char *id = current_role_id(p, c->arena);
+
+	c->query = c->request->body;
+	if (strcmp(provider_parameter(c, "Action"), "AssumeRoleWithWebIdentity") != 0 ||
+	    strcmp(provider_parameter(c, "Version"), "2011-06-15") != 0)
+		refuse_at_sts(c, 400, "InvalidAction");
+	else if (strlen(provider_parameter(c, "RoleSessionName")) < 2)
+		refuse_at_sts(c, 400, "ValidationError");
+	else if (strcmp(provider_parameter(c, "WebIdentityToken"), "jwt") != 0)
+		refuse_at_sts(c, 400, "InvalidIdentityToken");
+	else if (strcmp(provider_parameter(c, "RoleArn"), "arn:ci") != 0)
+		refuse_at_sts(c, 403, "AccessDenied");
+	else
+		provider_answer(c, 200,
+				"<AssumeRoleWithWebIdentityResponse>\n"
+				"<AssumeRoleWithWebIdentityResult><Credentials>\n"
+				"<AccessKeyId>%s</AccessKeyId>\n"
+				"<SecretAccessKey>%s-secret</SecretAccessKey>\n"
+				"<SessionToken>%s-token</SessionToken>\n"
+				"</Credentials></AssumeRoleWithWebIdentityResult>\n"
+				"</AssumeRoleWithWebIdentityResponse>\n",
+				id, id, id);
+}
+
 void provider_amazon_metadata(struct provider *p, struct provider_call *c)
 {
 	const char *word, *headers = c->request->headers ? c->request->headers : "";
@@ -491,8 +537,7 @@ void provider_amazon_metadata(struct provider *p, struct provider_call *c)
 	p->metadata_requests++;
 	if (provider_is(c, "PUT", "/latest/api/token", &word) && strstr(headers, "-ttl-seconds: "))
 		provider_answer(c, 200, "ticket");
-	else if (!strstr(headers, "X-aws-ec2-metadata-token: ticket\r\n") &&
-		 !slice_is(c->path, "/v2/credentials/task"))
+	else if (!may_read_metadata(c, headers))
 		provider_answer(c, 401, "%s", "");
 	else if (slice_is(c->path, "/latest/meta-data/iam/security-credentials/"))
 		provider_answer(c, 200, "runner");

@@ -213,6 +213,21 @@ static void serve_ocean_object(struct provider *p, struct provider_call *c, enum
 	}
 }
 
+/* This list has a rate limit of its own. */
+static void list_ocean_keys(struct provider *p, struct provider_call *c)
+{
+	uint64_t *oldest_ms = &p->key_lists_ms[p->key_lists % PROVIDER_KEY_LISTS];
+
+	if (p->key_lists >= PROVIDER_KEY_LISTS && *oldest_ms + MINUTE_MS > p->now_ms) {
+		p->throttled++;
+		refuse_at_ocean(c, 429, "Too many requests");
+		return;
+	}
+	*oldest_ms = p->now_ms;
+	p->key_lists++;
+	list_ocean_objects(p, c, PROVIDER_KEY);
+}
+
 static void route_ocean_request(struct provider *p, struct provider_call *c)
 {
 	const struct tree *body = tree_parse(c->arena, c->request->body, NULL);
@@ -227,7 +242,7 @@ static void route_ocean_request(struct provider *p, struct provider_call *c)
 	else if (provider_is(c, "GET", "/v2/images/{}", &word) && find_ocean_image(p, c, word))
 		provider_answer(c, 200, "{\"image\":%s}", find_ocean_image(p, c, word));
 	else if (provider_is(c, "GET", "/v2/account/keys", &word))
-		list_ocean_objects(p, c, PROVIDER_KEY);
+		list_ocean_keys(p, c);
 	else if (provider_is(c, "GET", "/v2/droplets", &word))
 		list_ocean_objects(p, c, PROVIDER_SERVER);
 	else if (provider_is(c, "POST", "/v2/account/keys", &word))

@@ -9,12 +9,20 @@ enum { REQUESTS_MAX = 3600, REFILL_MS = 1000, ACTION_MS = 5000 };
 
 static const struct {
 	const char *name, *processor;
-	int memory, cents;
+	int memory, disk, cents;
+	const char *deprecation; /* in each location; or NULL */
 } server_types[] = {
-	{ "cpx22", "x86", 4, 799 },
-	{ "cx23", "x86", 4, 349 },
-	{ "cax11", "arm", 4, 399 },
-	{ "cpx12", "x86", 2, 599 },
+	{ "cpx22", "x86", 4, 80, 799, nullptr },
+	{ "cx23", "x86", 4, 40, 349, nullptr },
+	{ "cax11", "arm", 4, 40, 399, nullptr },
+	{ "cpx12", "x86", 2, 40, 599, nullptr },
+	{ "ccx23", "x86", 16, 160, 3149, nullptr },
+	{ "cx22", "x86", 4, 40, 329,
+	  "{\"announced\":\"2026-10-01T00:00:00Z\","
+	  "\"unavailable_after\":\"2027-01-01T00:00:00Z\"}" },
+	{ "cx21", "x86", 4, 40, 299,
+	  "{\"announced\":\"2024-06-06T00:00:00Z\","
+	  "\"unavailable_after\":\"2024-09-06T00:00:00Z\"}" },
 };
 
 /* The last one costs twice as much. */
@@ -22,9 +30,16 @@ static const char *const locations[] = { "fsn1", "nbg1", "sin" };
 
 enum { LOCATIONS = sizeof(locations) / sizeof(*locations) };
 
+static void refuse_with_reason(struct provider_call *c, int status, const char *code,
+			       const char *reason)
+{
+	provider_answer(c, status, "{\"error\":{\"code\":\"%s\",\"message\":\"%s\"}}", code,
+			reason);
+}
+
 static void refuse_at_hetzner(struct provider_call *c, int status, const char *code)
 {
-	provider_answer(c, status, "{\"error\":{\"code\":\"%s\",\"message\":\"%s\"}}", code, code);
+	refuse_with_reason(c, status, code, code);
 }
 
 static void answer_hetzner_page(struct provider *p, struct provider_call *c, const char *member,
@@ -44,7 +59,7 @@ static void list_server_types(struct provider *p, struct provider_call *c)
 	struct strings list = { NULL, 0 };
 
 	for (size_t i = 0; i < sizeof(server_types) / sizeof(*server_types); i++) {
-		const char *places = "", *prices = "";
+		const char *places = "", *prices = "", *deprecation = server_types[i].deprecation;
 
 		for (int k = 0; k < LOCATIONS; k++) {
 			int cents = server_types[i].cents * (k == LOCATIONS - 1 ? 2 : 1);
@@ -53,9 +68,10 @@ static void list_server_types(struct provider *p, struct provider_call *c)
 
 			places = arena_printf(c->arena,
 					      "%s%s{\"id\":%d,\"name\":\"%s\",\"available\":%s,"
-					      "\"deprecation\":null}",
+					      "\"recommended\":false,\"deprecation\":%s}",
 					      places, k ? "," : "", k + 1, locations[k],
-					      is_out ? "false" : "true");
+					      is_out ? "false" : "true",
+					      deprecation ? deprecation : "null");
 			prices = arena_printf(c->arena,
 					      "%s%s{\"location\":\"%s\",\"price_monthly\":{\"net\":"
 					      "\"%d.%02d00000000\"}}",
@@ -66,9 +82,9 @@ static void list_server_types(struct provider *p, struct provider_call *c)
 			c, &list,
 			arena_printf(c->arena,
 				     "{\"name\":\"%s\",\"architecture\":\"%s\",\"memory\":%d.0,"
-				     "\"locations\":[%s],\"prices\":[%s]}",
+				     "\"disk\":%d,\"locations\":[%s],\"prices\":[%s]}",
 				     server_types[i].name, server_types[i].processor,
-				     server_types[i].memory, places, prices));
+				     server_types[i].memory, server_types[i].disk, places, prices));
 	}
 	answer_hetzner_page(p, c, "server_types", list);
 }
@@ -105,8 +121,9 @@ static const char *write_hetzner_object(struct provider *p, struct provider_call
 				    o->id, o->name, o->text);
 	return arena_printf(c->arena,
 			    "{\"id\":%d,\"name\":\"%s\",\"status\":\"%s\",\"labels\":{%s},"
+			    "\"location\":{\"name\":\"%s\"},"
 			    "\"public_net\":{\"ipv4\":{\"ip\":\"192.0.2.%d\"}}}",
-			    o->id, o->name, status, o->is_foreign ? "" : o->text, o->id);
+			    o->id, o->name, status, o->is_foreign ? "" : o->text, o->place, o->id);
 }
 
 static const char *write_hetzner_action(struct provider *p, struct provider_call *c,
@@ -117,6 +134,9 @@ static const char *write_hetzner_action(struct provider *p, struct provider_call
 	if (o->is_doomed && !o->has_started && o->busy_ms <= p->now_ms) {
 		status = "error";
 		error = "{\"code\":\"action_failed\",\"message\":\"no disk\"}";
+		if (o->lacks_capacity)
+			error = "{\"code\":\"resource_unavailable\","
+				"\"message\":\"error during placement\"}";
 	}
 	return arena_printf(c->arena,
 			    "{\"id\":%d,\"command\":\"%s\",\"status\":\"%s\",\"error\":%s}", o->id,
@@ -136,14 +156,44 @@ static void list_hetzner_objects(struct provider *p, struct provider_call *c,
 	answer_hetzner_page(p, c, kind == PROVIDER_KEY ? "ssh_keys" : "servers", list);
 }
 
+static void place_hetzner_server(struct provider *p, struct provider_call *c,
+				 const struct tree *body)
+{
+	const char *type = tree_text(body, "server_type"), *place = tree_text(body, "location");
+	const struct tree *label = tree_items(body, "labels");
+	const bool is_sold_out = provider_is_sold_out(p, type, place);
+
+	if (!*place)
+		p->complaint = "an order leaves the location to Hetzner";
+	if (strcmp(place, "fsn1") == 0 && p->weather.fsn1_refusals) {
+		p->weather.fsn1_refusals--;
+		refuse_with_reason(c, 412, "resource_unavailable", "server location disabled");
+	} else if (is_sold_out && p->weather.shortage == PROVIDER_PLACEMENT_FAILS) {
+		refuse_with_reason(c, 412, "resource_unavailable", "error during placement");
+	} else if (is_sold_out && p->weather.shortage == PROVIDER_PLACE_UNSUPPORTED) {
+		refuse_with_reason(c, 422, "invalid_input", "unsupported location for server type");
+	} else {
+		struct provider_object *o =
+			provider_add(p, PROVIDER_SERVER, tree_text(body, "name"), "");
+
+		if (label)
+			o->text = arena_printf(c->arena, "\"%s\":\"%s\"", label->key, label->text);
+		o->place = place;
+		o->type = type;
+		o->lacks_capacity = is_sold_out;
+		o->is_doomed |= is_sold_out;
+		provider_answer(c, 201, "{\"server\":%s,\"action\":%s}",
+				write_hetzner_object(p, c, o), write_hetzner_action(p, c, o));
+	}
+}
+
 static void create_hetzner_object(struct provider *p, struct provider_call *c,
 				  enum provider_kind kind)
 {
 	const struct tree *body = tree_parse(c->arena, c->request->body, NULL);
-	const struct tree *keys = tree_find(body, "ssh_keys"), *label = tree_find(body, "labels");
-	const char *name = tree_text(body, "name"), *place = tree_text(body, "location");
+	const struct tree *keys = tree_find(body, "ssh_keys");
+	const char *name = tree_text(body, "name");
 
-	place = *place ? place : locations[0];
 	p->order = kind == PROVIDER_SERVER ? arena_str(c->arena, c->request->body) : p->order;
 	if (provider_named(p, kind, name)) {
 		refuse_at_hetzner(c, 409, "uniqueness_error");
@@ -154,17 +204,8 @@ static void create_hetzner_object(struct provider *p, struct provider_call *c,
 		provider_answer(c, 201, "{\"ssh_key\":%s}", write_hetzner_object(p, c, o));
 	} else if (!keys || !provider_find(p, c, PROVIDER_KEY, tree_number(keys->first, ""))) {
 		refuse_at_hetzner(c, 422, "invalid_input");
-	} else if (provider_is_sold_out(p, tree_text(body, "server_type"), place)) {
-		refuse_at_hetzner(c, 412, "resource_unavailable");
 	} else {
-		struct provider_object *o = provider_add(p, kind, name, "");
-
-		if (label && label->first)
-			o->text = arena_printf(c->arena, "\"%s\":\"%s\"", label->first->key,
-					       label->first->text);
-		o->place = place;
-		provider_answer(c, 201, "{\"server\":%s,\"action\":%s}",
-				write_hetzner_object(p, c, o), write_hetzner_action(p, c, o));
+		place_hetzner_server(p, c, body);
 	}
 }
 
@@ -204,7 +245,13 @@ static void route_hetzner_request(struct provider *p, struct provider_call *c)
 	else if (provider_is(c, "GET", "/v1/images", &word))
 		list_hetzner_images(p, c);
 	else if (provider_is(c, "GET", "/v1/images/555", &word))
-		provider_answer(c, 200, "{\"image\":{\"id\":555,\"architecture\":\"x86\"}}");
+		provider_answer(
+			c, 200,
+			"{\"image\":{\"id\":555,\"architecture\":\"x86\",\"disk_size\":80}}");
+	else if (provider_is(c, "GET", "/v1/images/557", &word))
+		provider_answer(
+			c, 200,
+			"{\"image\":{\"id\":557,\"architecture\":\"arm\",\"disk_size\":40}}");
 	else if (provider_is(c, "GET", "/v1/ssh_keys", &word))
 		list_hetzner_objects(p, c, PROVIDER_KEY);
 	else if (provider_is(c, "GET", "/v1/servers", &word))

@@ -81,8 +81,9 @@ TEST(each_flag_of_docker_machine_reaches_the_request)
 		  "DeviceName=d&BlockDeviceMapping.1.Ebs.VolumeSize=30&" },
 		{ "--amazonec2-ami ami-our-own",
 		  "%2Fsda1&BlockDeviceMapping.1.Ebs.DeleteOnTermination=true" },
-		{ "--amazonec2-request-spot-instance", "one-time&InstanceMarketOptions.SpotOptions."
-						       "MaxPrice=0.50&" },
+		{ "--amazonec2-request-spot-instance", "one-time&UserData=" },
+		{ "--amazonec2-request-spot-instance --amazonec2-spot-price 0.05",
+		  "one-time&InstanceMarketOptions.SpotOptions.MaxPrice=0.05&" },
 		{ "--amazonec2-request-spot-instance=true --amazonec2-spot-price=",
 		  "one-time&UserData=" },
 		{ "--amazonec2-metadata-token required "
@@ -528,6 +529,137 @@ TEST(an_instances_role_serves_also_when_its_keys_expire_during_create)
 	provider_set(amazon, "AWS_EC2_METADATA_SERVICE_ENDPOINT");
 	provider_set(amazon, "AWS_CONTAINER_CREDENTIALS_RELATIVE_URI=/v2/credentials/task");
 	expect_created("");
+}
+
+TEST(the_region_is_found_as_by_amazons_own_tools)
+{
+	/* Each step adds a source that beats the earlier ones. */
+	static const struct {
+		const char *path, *text, *flags, *region;
+	} steps[] = {
+		{ "/home/u/.aws/config",
+		  "[default]\nregion = eu-west-1 # Ireland\r\n"
+		  "[profile work]\nregion=eu-west-2\n",
+		  "", "eu-west-1" },
+		{ nullptr, "AWS_PROFILE=work", "", "eu-west-2" },
+		{ "/home/u/.aws/credentials", "[work]\nregion = eu-west-3\n", "", "eu-west-3" },
+		{ nullptr, "AWS_DEFAULT_REGION=eu-north-1", "", "eu-north-1" },
+		{ nullptr, "AWS_REGION=", "", "eu-north-1" },
+		{ nullptr, "AWS_REGION=eu-central-1", "", "eu-central-1" },
+		{ nullptr, "AWS_REGION=eu-central-1", "--amazonec2-region eu-south-1",
+		  "eu-south-1" },
+	};
+
+	begin_amazon("good");
+	provider_set(amazon, "AWS_PROFILE=work");
+	expect_refused("", "has the profile \"work\"");
+	provider_set(amazon, "AWS_PROFILE");
+	for (size_t i = 0; i < sizeof(steps) / sizeof(*steps); i++) {
+		if (steps[i].path)
+			machine_fake_put(&amazon->fake, steps[i].path, steps[i].text);
+		else
+			provider_set(amazon, steps[i].text);
+		/* Only us-east-1 is simulated. */
+		expect_refused(steps[i].flags,
+			       arena_printf(&amazon->fake.cli.arena, "ec2.%s.amazonaws.com",
+					    steps[i].region));
+	}
+}
+
+TEST(a_machine_keeps_its_region_when_the_environment_changes)
+{
+	begin_amazon("good");
+	expect_created("");
+	expect_part(provider_out(amazon), " is starting in us-east-1...\n");
+	provider_set(amazon, "AWS_REGION=eu-central-1");
+	expect_removed();
+}
+
+TEST(only_kill_skips_the_shutdown_of_an_instance)
+{
+	begin_amazon("good");
+	expect_created("");
+	CHECK_INT(provider_run(amazon, "stop m"), 0);
+	CHECK(!provider_named(amazon, PROVIDER_SERVER, "m")->has_lost_power);
+	CHECK_INT(provider_run(amazon, "start m"), 0);
+	CHECK_INT(provider_run(amazon, "kill m"), 0);
+	CHECK(provider_named(amazon, PROVIDER_SERVER, "m")->has_lost_power);
+}
+
+TEST(a_web_identity_gives_a_role_before_a_profiles_keys)
+{
+	begin_amazon(NULL);
+	amazon->weather.role_ms = 7000;
+	amazon->weather.boot_ms = 60000;
+	machine_fake_put(&amazon->fake, "/home/u/.aws/credentials", "[default]\n" OTHER_KEYS);
+	provider_set(amazon, "AWS_WEB_IDENTITY_TOKEN_FILE=/token");
+	expect_refused("", "needs $AWS_ROLE_ARN");
+	provider_set(amazon, "AWS_ROLE_ARN=arn:ci");
+	expect_refused("", "$AWS_WEB_IDENTITY_TOKEN_FILE: /token");
+	machine_fake_put(&amazon->fake, "/token", "stale");
+	expect_refused("", "Amazon's STS: InvalidIdentityToken: no (HTTP status 400)\n");
+	CHECK(!strstr(provider_err(amazon), "stale"));
+	machine_fake_put(&amazon->fake, "/token", "jwt\n");
+	expect_created("");
+	CHECK(!strstr(machine_fake_file(&amazon->fake, "/s/machines/m/config.json"), "ROLE"));
+	provider_set(amazon, "AWS_ENDPOINT_URL_STS=https://nowhere");
+	CHECK_INT(provider_run(amazon, "rm -y m"), 1);
+	provider_set(amazon, "AWS_ENDPOINT_URL_STS=https://sts.example");
+	expect_removed();
+	machine_fake_put(&amazon->fake, "/home/u/.aws/config", "[default]\nrole_arn = arn:x\n");
+	expect_refused("", "has a role or a login");
+}
+
+TEST(a_pods_agent_gives_a_role_for_the_token_in_a_variable_or_its_file)
+{
+	begin_amazon(NULL);
+	provider_set(amazon, "AWS_EC2_METADATA_SERVICE_ENDPOINT=http://metadata/");
+	provider_set(amazon, "AWS_CONTAINER_CREDENTIALS_FULL_URI=http://localhost/v1/credentials");
+	expect_refused("", "$AWS_CONTAINER_CREDENTIALS_FULL_URI gives no credentials");
+	provider_set(amazon, "AWS_CONTAINER_AUTHORIZATION_TOKEN=pod token");
+	expect_created("");
+	expect_removed();
+	provider_set(amazon, "AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE=/token");
+	expect_refused("", "$AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE: /token");
+	machine_fake_put(&amazon->fake, "/token", "pod\r\nX: token");
+	expect_refused("", "more than one line");
+	provider_set(amazon, "AWS_CONTAINER_AUTHORIZATION_TOKEN=stale");
+	machine_fake_put(&amazon->fake, "/token", "pod token\n");
+	expect_created("");
+}
+
+TEST(a_containers_token_travels_without_tls_only_to_this_host_or_an_agent)
+{
+	static const struct {
+		const char *origin;
+		bool is_asked;
+	} cases[] = {
+		{ "http://169.254.170.23", true },
+		{ "http://169.254.170.2:80", true },
+		{ "http://[fd00:ec2::23]", true },
+		{ "http://127.0.0.2:9911", true },
+		{ "http://[::1]:9911", true },
+		{ "https://agent.example", true },
+		{ "http://agent.example", false },
+		{ "http://169.254.170.230", false },
+		{ "http://localhost.example", false },
+		{ "http://localhost:80@agent.example", false },
+		{ "127.0.0.1", false },
+	};
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
+		begin_amazon(NULL);
+		provider_set(amazon, "AWS_CONTAINER_AUTHORIZATION_TOKEN=pod token");
+		provider_set(amazon,
+			     arena_printf(&amazon->fake.cli.arena,
+					  "AWS_CONTAINER_CREDENTIALS_FULL_URI=%s/v1/credentials",
+					  cases[i].origin));
+		if (cases[i].is_asked)
+			expect_created("");
+		else
+			expect_refused("", "needs https://");
+		CHECK_INT(amazon->metadata_requests > 0, cases[i].is_asked);
+	}
 }
 
 TEST(the_metadata_service_is_asked_only_on_ec2_and_if_allowed)

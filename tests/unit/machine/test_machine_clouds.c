@@ -168,6 +168,15 @@ TEST(create_succeeds_at_a_provider_that_lags_and_loses_its_answer)
 	}
 }
 
+TEST(the_searches_for_lost_keys_stay_within_digitaloceans_limit_for_that_list)
+{
+	begin_cloud("digitalocean", (struct provider_weather){ .lag_ms = 60000, .lost_keys = 5 });
+	CHECK_INT(create_with("a b c d e"), 0);
+	expect_left(5, 5);
+	CHECK(cloud->key_lists >= 5);
+	CHECK_INT(cloud->throttled, 0);
+}
+
 TEST(a_droplet_with_a_gpu_is_found_after_a_lost_answer)
 {
 	begin_cloud("digitalocean", (struct provider_weather){ .lost_creations = 1 });
@@ -209,15 +218,14 @@ TEST(a_sold_out_type_names_those_on_sale_and_buys_no_other)
 		  "On sale "
 		  "in nyc3, in dollars: s-1vcpu-2gb (12.00 a month), s-2vcpu-4gb (24.00)\n" },
 		{ "hetzner", "cx23",
-		  "--hetzner-server-type cx23: sold out. On sale, without tax: "
-		  "cax11 (3.99 a month), "
-		  "cpx12 (5.99), cpx22 (7.99)" },
+		  ". On sale, without tax: cax11 (3.99 a month), cpx12 (5.99), cpx22 (7.99)" },
 		{ "amazonec2", "t3.micro", "The region also offers: t2.micro t4g.micro\n" },
 	};
 
 	for (size_t i = 0; i < 2 * sizeof(cases) / sizeof(*cases); i++) {
 		begin_cloud(cases[i / 2][0], (struct provider_weather){ .sold_out = cases[i / 2][1],
 									.is_stock_hidden = i % 2 });
+		provider_set(cloud, "HETZNER_TYPE=cx23");
 		CHECK(create_with("m") != 0);
 		expect_in(provider_err(cloud), cases[i / 2][2]);
 		expect_left(0, 0);
@@ -232,6 +240,7 @@ TEST(hetzner_takes_another_location_only_at_the_same_price)
 	CHECK_INT(create_with("m"), 0);
 	CHECK_STR(provider_named(cloud, PROVIDER_SERVER, "m")->place, "nbg1");
 	begin_cloud("hetzner", (struct provider_weather){ .sold_out = "cx23@fsn1 cx23@nbg1" });
+	provider_set(cloud, "HETZNER_TYPE=cx23");
 	create_with("m");
 	expect_one_line("--hetzner-server-location finds it in sin (6.98 a month)\n");
 	CHECK_INT(create_with("m --hetzner-server-location sin"), 0);
@@ -421,6 +430,9 @@ TEST(resume_cannot_move_a_machine_and_needs_no_type_on_sale)
 {
 	begin_cloud("amazonec2", CALM);
 	CHECK_INT(create_with("m"), 0);
+	provider_set(cloud, "AWS_REGION=eu-west-3");
+	CHECK_INT(create_with("m --resume"), 1);
+	provider_set(cloud, "AWS_REGION=");
 	provider_set(cloud, "AWS_DEFAULT_REGION=eu-west-3");
 	CHECK_INT(create_with("m --resume"), 1);
 	expect_in(provider_err(cloud), "begun with --amazonec2-region \"us-east-1\"");

@@ -9,7 +9,8 @@
 	"\",\"public_net\":{\"ipv4\":{\"ip\":\"" ip "\"}}}}", 0, 0 }
 #define BEGIN \
 	{ "GET " API "server_types?", 200, "{\"server_types\":[{\"name\":\"cx23\"," \
-	  "\"locations\":[{\"name\":\"fsn1\"}]}]}", 0, 0 }, \
+	  "\"architecture\":\"x86\",\"locations\":[{\"name\":\"fsn1\",\"available\":true}]," \
+	  "\"prices\":[{\"location\":\"fsn1\",\"price_monthly\":{\"net\":\"3.49\"}}]}]}", 0, 0 }, \
 		{ "GET " API "images?", 200, "{\"images\":[{\"name\":\"debian-13\"}]}", 0, 0 }, \
 		{ "GET " API "ssh_keys/5", 200, "{}", 0, 0 }, \
 		{ "GET " API "servers?name=m", 200, "{\"servers\":[]}", 1, 0 }, \

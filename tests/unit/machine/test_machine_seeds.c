@@ -97,6 +97,8 @@ static struct provider_weather draw_weather(struct life *l)
 	w.newest_debian = 13 + (int)rng_below(&l->rng, 2);
 	w.sold_out = rng_chance(&l->rng, 1, 10) ? l->cloud->partly_sold_out : NULL;
 	w.is_stock_hidden = rng_chance(&l->rng, 1, 2);
+	w.shortage = (enum provider_shortage)rng_below(&l->rng, PROVIDER_SHORTAGES);
+	w.fsn1_refusals = rng_chance(&l->rng, 1, 5);
 	return w;
 }
 

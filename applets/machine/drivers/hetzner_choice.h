@@ -1,0 +1,36 @@
+/* hetzner_choice.h - chooses a server's type, location and image at Hetzner. Pure.
+ *
+ * The settings "Type" and "Location" are the user's, and are never overridden. What is ordered has
+ * members of its own, so that --resume can tell a choice from a wish.
+ *
+ * docs/reference/machines.md has the rules that users see.
+ */
+#ifndef SB_MACHINE_HETZNER_CHOICE_H
+#define SB_MACHINE_HETZNER_CHOICE_H
+#include "applets/machine/machine.h"
+
+/* Members of "Driver": what the last order has named. */
+#define HETZNER_CHOSEN_TYPE	"ChosenType"
+#define HETZNER_CHOSEN_LOCATION "ChosenLocation"
+
+enum { HETZNER_REFUSALS_MAX = 32 }; /* more than the small types in all locations */
+
+/* An order that Hetzner could not fulfil, although its list had the type on sale. */
+struct hetzner_refusal {
+	const char *type, *location, *reason;
+};
+
+/* Zero it first. */
+struct hetzner_refusals {
+	struct hetzner_refusal items[HETZNER_REFUSALS_MAX];
+	uint32_t count;
+};
+
+/* Checks that something can be ordered with the user's type, location and image, and fills in the
+ * image. ERR_INVALID: msg names the flag, and what is on sale. Errors of rest_list. */
+int hetzner_choice_check(struct machine *m, struct errmsg *msg);
+/* Chooses the best type and location that are on sale now and not refused, sets the two members
+ * above, and prints them with their price. Errors as above; msg has the refusals' reasons. */
+int hetzner_choice_next(struct machine *m, const struct hetzner_refusals *refusals,
+			struct errmsg *msg);
+#endif
