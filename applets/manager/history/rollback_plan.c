@@ -7,6 +7,7 @@
 #include "applets/manager/history/rollback_mounts.h"
 #include "applets/manager/migrate/old_projects.h"
 #include "applets/manager/state/draft.h"
+#include "applets/manager/state/group.h"
 #include "applets/manager/state/kept_specs.h"
 #include "applets/manager/transfers/pushed.h"
 #include "docker/dropped.h"
@@ -596,9 +597,14 @@ static void write_previewed_change(struct arena *a, struct json_writer *w,
 
 	if (!*what)
 		what = "its paused roll-out starts again";
-	json_printf(w, "{'Service':%s,'What':%s,'Image':%s,'NewImage':%s}", named->spec.name, what,
+	json_open_object(w);
+	json_printf(w, "'Service':%s,'What':%s,'Image':%s,'NewImage':%s", named->spec.name, what,
 		    one->now ? difference_image(one->now) : "",
 		    one->wanted ? difference_image(one->wanted) : "");
+	if (one->now && one->wanted && group_replicas(one->now) != group_replicas(one->wanted))
+		json_printf(w, "'Replicas':%ju,'NewReplicas':%ju", group_replicas(one->now),
+			    group_replicas(one->wanted));
+	json_close_object(w);
 }
 
 static void reply_with_preview(const struct rollback *x)

@@ -11,6 +11,7 @@
  *	 "To": the target, "Changes": [{"Service", "What", "Image", "NewImage"}], "Warnings"}
  *
  * "What" names settings, never their values. A service that is absent has the image "".
+ * A change also has "Replicas" and "NewReplicas", if these differ.
  */
 #ifndef SB_APPLETS_MANAGER_HISTORY_ROLLBACK_PLAN_H
 #define SB_APPLETS_MANAGER_HISTORY_ROLLBACK_PLAN_H

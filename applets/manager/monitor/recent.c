@@ -4,17 +4,24 @@
  * Easy to get wrong: looking at a service must not change how it scales. The autoscaler takes each
  * report, so a service that scales by usage gets no further measurements. */
 #include "applets/manager/monitor/private.h"
+#include <string.h>
 #include "base/mem.h"
+#include "model/doing.h"
 #include "model/settings.h"
 
 enum {
 	USAGE_PAUSE_MS = 2000, /* between two measurements of a task, however many pages ask */
+	USAGE_LIST_PAUSE_MS =
+		8000, /* the same for a list of services, which may stay open all day */
 	USAGE_OLD_MS = 40000, /* the autoscaler measures more often */
 	USAGE_TASKS_MAX = 200, /* of one service; each needs an order and an engine's call */
+	USAGE_SERVICES_MAX = 100, /* of one request: the rows of two screens */
+	USAGE_ALL_TASKS_MAX = 1000, /* of one request: their orders fit into one step */
 };
 
 struct watched_task {
 	uint64_t asked_ms, at_ms; /* at_ms: of the last report; 0: none yet */
+	int64_t started_at; /* of its container, if that restarts in place */
 	int64_t cpu_ns, memory_bytes;
 	int64_t cpu_thousandths; /* of one CPU, between the last two reports; -1: not known */
 };
@@ -35,12 +42,23 @@ void monitor_usage(struct monitor *m, const struct session_usage *usage, uint64_
 	u->memory_bytes = usage->memory_bytes;
 }
 
-static void ask_for_usage(struct call *c, const struct task *t, struct watched_task *u)
+/* The answer to one request. */
+struct usage_answer {
+	struct body body;
+	uint64_t pause_ms;
+	uint32_t task_count;
+};
+
+/* The share of a CPU needs two measurements, so the second one comes soon. */
+static void ask_for_usage(struct call *c, const struct task *t, struct watched_task *u,
+			  uint64_t pause_ms)
 {
 	const struct api_context *turn = c->turn;
 	const char *id = t->meta.id;
 
-	if (!turn->dispatch || (u->asked_ms && turn->now_ms - u->asked_ms < USAGE_PAUSE_MS))
+	if (u->cpu_thousandths < 0)
+		pause_ms = USAGE_PAUSE_MS;
+	if (!turn->dispatch || (u->asked_ms && turn->now_ms - u->asked_ms < pause_ms))
 		return;
 	struct address session = assignments_session(turn->dispatch, t->node_id);
 
@@ -49,17 +67,25 @@ static void ask_for_usage(struct call *c, const struct task *t, struct watched_t
 		order_node(turn->fx, session, &(struct session_order){ .measure = { &id, 1 } });
 }
 
-static void write_usage(struct call *c, struct json_writer *w, const struct task *t, int may_ask)
+static void write_usage(struct call *c, struct usage_answer *answer, const struct task *t,
+			bool may_ask)
 {
 	struct map *usages = &c->api->monitor->usages;
 	struct watched_task *u = map_get(usages, slice_of(t->meta.id));
+	const int64_t started_at = t->status.run ? t->status.run->started_at : 0;
+	struct json_writer *w = &answer->body.w;
 
 	if (!u) {
 		u = mem_new(sizeof(*u));
 		map_set(usages, slice_of(t->meta.id), u);
 	}
+	/* A container that restarts in place keeps its task, but not its figures. */
+	if (!u->at_ms || u->started_at != started_at)
+		*u = (struct watched_task){ .asked_ms = u->asked_ms,
+					    .started_at = started_at,
+					    .cpu_thousandths = -1 };
 	if (may_ask)
-		ask_for_usage(c, t, u);
+		ask_for_usage(c, t, u, answer->pause_ms);
 	if (!u->at_ms || c->turn->now_ms - u->at_ms >= USAGE_OLD_MS)
 		return;
 	json_put_object(w, t->meta.id);
@@ -69,29 +95,63 @@ static void write_usage(struct call *c, struct json_writer *w, const struct task
 	json_close_object(w);
 }
 
+static bool has_program(const struct task *t)
+{
+	if (!task_is_active(t))
+		return false;
+	return t->status.run ? doing_is_up(t) : t->status.state == TASK_RUNNING;
+}
+
+static void write_service_usage(struct call *c, struct usage_answer *answer,
+				const struct service *s)
+{
+	const struct scale_range range = settings_of_service(&s->spec).autoscale;
+	const bool is_measured =
+		range.max && (range.target[METRIC_CPU] || range.target[METRIC_MEMORY]);
+	const uint32_t end = answer->task_count + USAGE_TASKS_MAX;
+	struct state_tasks it;
+
+	for (const struct task *t = state_service_tasks(c->turn->state, s->meta.id, &it); t;
+	     t = state_tasks_next(&it)) {
+		if (answer->task_count == end || answer->task_count == USAGE_ALL_TASKS_MAX)
+			return;
+		if (!has_program(t))
+			continue;
+		write_usage(c, answer, t, !is_measured);
+		answer->task_count++;
+	}
+}
+
+static bool is_service_gone(const struct state *state, const char *ref)
+{
+	return !state_service(state, ref) && !state_find_name(state, OBJECT_SERVICE, ref);
+}
+
 enum api_outcome recent_usage(struct call *c)
 {
-	const struct service *s = find_object(c, OBJECT_SERVICE);
-	struct state_tasks it;
-	struct body b;
-	int count = 0;
+	const bool is_list = strchr(c->ref, ',') != nullptr;
+	const struct service *services[USAGE_SERVICES_MAX];
+	struct usage_answer answer = { .pause_ms = is_list ? USAGE_LIST_PAUSE_MS : USAGE_PAUSE_MS };
+	struct slice rest = slice_of(c->ref);
+	uint32_t count = 0;
 
-	if (!s)
-		return API_REPLIED;
-	const struct scale_range range = settings_of_service(&s->spec).autoscale;
-	int is_measured = range.max && (range.target[METRIC_CPU] || range.target[METRIC_MEMORY]);
-
-	body_begin(&b);
-	json_open_object(&b.w);
-	for (const struct task *t = state_service_tasks(c->turn->state, s->meta.id, &it);
-	     t && count < USAGE_TASKS_MAX; t = state_tasks_next(&it)) {
-		if (t->status.state != TASK_RUNNING || !task_is_active(t))
-			continue;
-		write_usage(c, &b.w, t, !is_measured);
+	for (uint32_t asked = 0; rest.len; asked++) {
+		if (asked == USAGE_SERVICES_MAX)
+			return fail(c, 400, "ask for at most %d services", USAGE_SERVICES_MAX);
+		c->ref = arena_str(c->turn->arena, slice_cut(&rest, ','));
+		if (is_list && is_service_gone(c->turn->state, c->ref))
+			continue; /* its removal must not cost the others their figures */
+		services[count] = find_object(c, OBJECT_SERVICE);
+		if (!services[count])
+			return API_REPLIED;
 		count++;
 	}
-	json_close_object(&b.w);
-	return body_send(c, 200, &b);
+	body_begin(&answer.body);
+	json_open_object(&answer.body.w);
+	for (uint32_t i = 0; i < count; i++)
+		write_service_usage(c, &answer, services[i]);
+	json_close_object(&answer.body.w);
+	return body_send(c, 200, &answer.body);
 }
 
 enum api_outcome recent_changes(struct call *c)

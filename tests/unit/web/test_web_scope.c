@@ -102,6 +102,7 @@ TEST(a_login_for_one_stack_gets_no_action_shell_log_or_config_of_another)
 		{ "GET", "/services/%s_web/logs?stdout=1" },
 		{ "GET", "/configs/%s_conf" },
 		{ "GET", "/swarm/usage/%s_web" },
+		{ "GET", "/swarm/usage/shop_ill,%s_web" },
 		{ "GET", "/swarm/view?placement=%s_web" },
 		{ "GET", "/swarm/stacks/%s/history" },
 		{ "GET", "/swarm/stacks/%s/history?only-stacks=other" },
