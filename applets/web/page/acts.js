@@ -1,7 +1,7 @@
 // What operators can do to nodes, services and stacks. A project's buttons run `swarmbox compose`.
 
 /* global h, confirmed, count, dated, isJob, login, post, shortImage, stackOf, tasksOf */
-/* global authorOfRevision, request, sleep */
+/* global authorOfRevision, dueOf, request, sleep */
 
 function isOneOff(service) {
 	return service.labels["com.docker.compose.oneoff"] === "True";
@@ -64,12 +64,13 @@ function projectButtons(members, only) {
 	];
 }
 
-function changeLine({Service, What, Image, NewImage}) {
+function changeLine({Service, What, Image, NewImage, Replicas, NewReplicas}) {
+	const what = Replicas === NewReplicas ? What : What.replace(/^replicas/, `$& ${Replicas} → ${NewReplicas}`);
 	const images = [Image, NewImage].filter(Boolean).map(shortImage);
 	return h(
 		"li",
 		h("b", Service),
-		`: ${What}`,
+		`: ${what}`,
 		Image !== NewImage && h("", h("code", images.join(" → ")))
 	);
 }
@@ -113,11 +114,15 @@ function rollbackButton(revisions, to) {
 
 function scaleButton(s) {
 	const field = {name: "replicas", type: "number", min: 0, max: 10000, required: true};
+	const effect =
+		s.stopped > 0 && !dueOf(s)
+			? "It is stopped, and stays so: new replicas run only after its next start."
+			: "Tasks start or are removed to reach the new number.";
 	return actButton(
 		s,
 		"Scale",
 		"scale",
-		`The service has ${count(s.desired, "replica")}. Tasks start or are removed to reach the new number.`,
+		`The service has ${count(s.desired, "replica")}. ${effect}`,
 		h("label", "Replicas", h("input", {...field, value: s.desired}))
 	);
 }

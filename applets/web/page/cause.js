@@ -1,7 +1,7 @@
 // Why a service fails: a failed task with its last lines, the last change, and the health's findings.
 
 /* global h, ago, health, link, lookOfLine, plainText, polled, readLogLines, LOG_QUERY, serviceTone */
-/* global authorOfRevision, stackLink, stateOf, taskTone */
+/* global authorOfRevision, count, predecessorOf, stackLink, stateOf, taskTone */
 
 // Between two crashes, a container runs for a moment.
 function isFailingTask(task) {
@@ -10,39 +10,46 @@ function isFailingTask(task) {
 
 const isErrorLine = line => lookOfLine(line) === "span.c1";
 
-// Each run of a container that keeps crashing prints the same lines. A long trace must not displace its error.
+const LAST_LINES = 40;
+
+// A long trace must not displace its error.
 async function readLastLines(answer) {
 	const lines = [];
 	await readLogLines(answer, line => lines.push(plainText(line.text)));
-	const distinct = lines.filter((line, i) => line && lines.lastIndexOf(line) === i);
-	const last = distinct.slice(-40),
-		error = distinct.findLast(isErrorLine);
-	return !error || last.includes(error) ? last : [error, "…", ...last];
+	while (lines.at(-1) === "") lines.pop();
+	const first = Math.max(0, lines.length - LAST_LINES),
+		error = lines.findLastIndex(isErrorLine);
+	if (error < 0 || error >= first) return lines.slice(first);
+	const between = first - error - 1;
+	return [lines[error], ...(between ? [`… (${count(between, "line")})`] : []), ...lines.slice(first)];
 }
 
 // A trace may follow the error, so the box scrolls to the first one, or else to the end.
 function scrolledLines(lines) {
-	const first = lines.find(isErrorLine) ?? lines.at(-1);
+	const error = lines.findIndex(isErrorLine),
+		first = error < 0 ? lines.length - 1 : error;
 	const mount = mark =>
 		queueMicrotask(() => {
 			const box = mark.closest("pre");
 			box.scrollTop += mark.getBoundingClientRect().top - box.getBoundingClientRect().top - 2 * box.clientTop;
 		});
-	return lines.map(line => h("", line === first && h("span", {key: line, mount}), h(lookOfLine(line), line)));
+	return lines.map((line, i) => h("", i === first && h("span", {key: line, mount}), h(lookOfLine(line), line)));
 }
 
 // A problem's text may already quote the task's error.
 function failureOfTask(task, problems) {
 	const hasLog = task.started > 0 || task.restarts >= 0 || task.state === "failed";
-	const {poller, value: lines = []} = hasLog
+	const {poller, value: lines = [], error} = hasLog
 		? polled(`tasks/${task.id}/logs?${LOG_QUERY}&tail=300`, undefined, readLastLines)
 		: {};
 	const hasExited = task.exit > 0 && (!task.error || task.error.startsWith("task: non-zero exit"));
 	const isTold = !task.error || problems.some(p => p.text.includes(task.error));
 	const end = hasExited ? ` exited with status ${task.exit}` : `: ${isTold ? stateOf(task) : task.error}`;
+	const old = predecessorOf(task);
 	return [
 		poller,
-		h("p", h("b", link(task), end)),
+		h("p", h("b", link(task), end), old && taskTone(old) === "ok" && [" · The old ", link(old), " still runs."]),
+		error && !lines.length && h("p", `Its last lines cannot be read: ${error}`),
 		lines.length > 0 &&
 			h(
 				"pre.screen",

@@ -61,10 +61,22 @@ const usedBy = service =>
 	service.uses.flatMap(
 		id => swarm.network.get(id) ?? swarm.secret.get(id) ?? swarm.config.get(id) ?? []
 	);
-const nameOf = object =>
-	object.name ??
-	`${serviceOf(object)?.name ?? object.id.slice(0, 12)}${object.slot ? `.${object.slot}` : ""}`;
-const isSuccessor = task => Boolean(serviceOf(task)?.successors?.includes(task.id));
+const slotOf = task => `${task.service} ${task.slot || task.node}`;
+const slotNameOf = task =>
+	`${serviceOf(task)?.name ?? task.id.slice(0, 12)}${task.slot ? `.${task.slot}` : ""}`;
+
+// The active tasks by slotOf(); each drawing finds them once, if it needs them.
+let activeTasks;
+function predecessorOf(task) {
+	activeTasks ??= groups(all("task").filter(t => t.active), slotOf);
+	return activeTasks.get(slotOf(task))?.find(t => t.created < task.created);
+}
+
+// The managers name the living successors. One that has failed has left the older task in its slot.
+const isSuccessor = task =>
+	task.active ? Boolean(serviceOf(task)?.successors?.includes(task.id)) : Boolean(predecessorOf(task));
+const successorMark = task => (isSuccessor(task) ? " (new)" : "");
+const nameOf = object => object.name ?? slotNameOf(object) + successorMark(object);
 const taskMatches = task =>
 	!filter || matches(nameOf(task), stateOf(task), task.image, task.error, nodeOf(task)?.name);
 
@@ -89,13 +101,15 @@ const dueOf = s =>
 const serviceTone = s =>
 	health.problems.some(p => p.object === s.id && ["job", "unhealthy", "restarts"].includes(p.rule))
 		? "bad"
-		: !dueOf(s)
-			? "idle"
-			: s.ready >= dueOf(s)
-				? "ok"
-				: s.running
-					? "busy"
-					: "bad";
+		: s.job
+			? toneOfJob(s.job)
+			: !dueOf(s)
+				? "idle"
+				: s.ready >= dueOf(s)
+					? "ok"
+					: s.running
+						? "busy"
+						: "bad";
 
 const hrefOf = object => `#/${object.type}s/${object.id}`;
 const link = object => object && h("a", {href: hrefOf(object)}, nameOf(object));
@@ -106,13 +120,17 @@ const badge = (text, tone = tones[text] ?? "busy") =>
 const section = (title, ...content) => h("section", h("h2", title), content);
 const empty = () => h("p.empty", filter ? "Nothing matches the filter." : "Nothing here yet.");
 function progressOf(s) {
+	if (s.job) return progressOfJob(s);
 	if (isJob(s) && serviceTone(s) === "bad" && !s.desired) return "failed";
 	if (s.stopped && !dueOf(s)) return "stopped";
 	if (s.completed && !dueOf(s)) return `${s.completed} completed`;
 	if (isJob(s) && !s.desired) return "not run yet";
 	return `${s.running} / ${dueOf(s)}`;
 }
-const replicas = s => badge(progressOf(s), serviceTone(s));
+// Such a service has all its replicas, and still fails its users.
+const hasRouteErrors = s =>
+	health.problems.some(p => p.object === s.id && p.rule === "route_errors" && p.severity !== "notice");
+const replicas = s => [badge(progressOf(s), serviceTone(s)), hasRouteErrors(s) && badge("5xx errors", "bad")];
 
 // Compose gives each service many labels, so these are folded.
 function labelsOf(object) {
@@ -128,22 +146,19 @@ function labelsOf(object) {
 	];
 }
 
-function ago(ms) {
-	const s = (now() - ms) / 1000;
+function duration(ms) {
+	const s = ms / 1000;
 	const [length, unit] = [
 		[86400, "d"],
 		[3600, "h"],
 		[60, "min"]
 	].find(([length]) => s >= length) ?? [1, "s"];
-	return (
-		ms > 0 &&
-		h(
-			"time",
-			{title: `${new Date(ms)}`},
-			s < 5 ? "just now" : `${(s / length) | 0} ${unit} ago`
-		)
-	);
+	return `${(s / length) | 0} ${unit}`;
 }
+
+const ago = ms =>
+	ms > 0 &&
+	h("time", {title: `${new Date(ms)}`}, now() - ms < 5000 ? "just now" : `${duration(now() - ms)} ago`);
 
 function showRows(n) {
 	rowsMax = Math.max(rowsMax, n);
@@ -279,16 +294,22 @@ const routeTable = () =>
 		}
 	);
 
-const serviceTable = services =>
-	table(
-		services.filter(s => matches(s.name, s.image, s.mode, s.update, ...routesOf(s))),
-		{
+function serviceTable(services) {
+	const found = services.filter(s => matches(s.name, s.image, s.mode, s.update, ...routesOf(s)));
+	const {poller, loads} = pollLoads(found.slice(0, rowsMax));
+	return h(
+		"",
+		poller,
+		table(found, {
 			Service: link,
 			Replicas: s => [
 				replicas(s),
 				!/completed/.test(s.update) && badge(s.update),
-				s.mode !== "replicated" && h("small", isJob(s) ? "job" : "global")
+				s.mode !== "replicated" && h("small", isJob(s) ? "job" : "global"),
+				s.job && h("small.runs", runsOf(s))
 			],
+			CPU: s => loads.get(s.id)?.CPU,
+			Memory: s => loads.get(s.id)?.Memory,
 			Image: s => h("code.cut", imageOf(s)),
 			Addresses: s => [
 				routesOf(s).slice(0, 3).map(routeLink),
@@ -296,11 +317,9 @@ const serviceTable = services =>
 				ports(s)
 			],
 			Changed: s => ago(s.changed)
-		}
+		})
 	);
-
-// cpu: in thousandths of a CPU.
-const cpuShare = cpu => cpu >= 0 && `${+(cpu / 10).toFixed(cpu < 100 ? 1 : 0)}%`;
+}
 
 // usage: the answer to /swarm/usage, if the table has those columns.
 const taskTable = (tasks, usage) =>
@@ -314,12 +333,12 @@ const taskTable = (tasks, usage) =>
 					b.created - a.created
 			),
 		{
-			Task: t => [link(t), isSuccessor(t) && " (new)"],
+			Task: link,
 			State: t => badge(stateOf(t)),
 			Node: t => link(nodeOf(t)),
 			...(usage && {
-				CPU: t => cpuShare(usage[t.id]?.cpu),
-				Memory: t => usage[t.id]?.memory > 0 && size(usage[t.id].memory)
+				CPU: t => loadOf([t], usage).CPU,
+				Memory: t => loadOf([t], usage).Memory
 			}),
 			Image: t => h("code.cut", imageOf(t)),
 			...(tasks.some(restartsOf) && {Restarts: restartsOf}),
@@ -357,11 +376,13 @@ const loadLines = node =>
 
 // On a crowded node, one tile stands for all tasks of a service in one state. Problems come first.
 function taskTiles(node, tasks) {
-	const tiles = [...groups(tasks, t => (tasks.length > 16 ? t.service + t.state : t.id)).values()]
+	const keyOf = t => (tasks.length > 16 ? t.service + t.state + isSuccessor(t) : t.id);
+	const nameOfAll = task => (serviceOf(task)?.name ?? slotNameOf(task)) + successorMark(task);
+	const tiles = [...groups(tasks, keyOf).values()]
 		.map(same => [
 			same[0],
 			same.length,
-			nameOf((same.length > 1 && serviceOf(same[0])) || same[0]),
+			same.length > 1 ? nameOfAll(same[0]) : nameOf(same[0]),
 			taskTone(same[0])
 		])
 		.sort((a, b) => (a[3] === "ok") - (b[3] === "ok") || collator.compare(a[2], b[2]));
@@ -429,7 +450,7 @@ function nodeCards(max) {
 	];
 }
 
-// One lane for each slot. A dotted line leads from a task's creation to its start.
+// One lane for each slot, and one for its successors. A dotted line leads from a task's creation to its start.
 function timeLine(service, tasks) {
 	const begin = service.started || tasks.reduce((first, t) => Math.min(first, t.created), now());
 	const last =
@@ -448,9 +469,9 @@ function timeLine(service, tasks) {
 	const lanes = [
 		...groups(
 			tasks.filter(t => endOf(t) > from && t.created < to),
-			t => t.slot || t.node
+			t => slotOf(t) + isSuccessor(t)
 		)
-	].sort((a, b) => a[0] - b[0]);
+	].sort(([, [a]], [, [b]]) => a.slot - b.slot || collator.compare(slotOf(a), slotOf(b)) || isSuccessor(a) - isSuccessor(b));
 	return h(
 		".card.stack",
 		service.update &&
@@ -463,7 +484,7 @@ function timeLine(service, tasks) {
 		lanes.slice(0, rowsMax).map(([, same]) =>
 			h(
 				".lane",
-				h("small.cut", same[0].slot ? nameOf(same[0]) : nodeOf(same[0])?.name),
+				h("small.cut", same[0].slot ? slotNameOf(same[0]) : nodeOf(same[0])?.name, successorMark(same[0])),
 				h(
 					"",
 					same.map(t => h("i", {style: span(t.created, t.started || endOf(t))})),
@@ -492,10 +513,38 @@ function timeLine(service, tasks) {
 	);
 }
 
+// A narrower screen would cut the graph off, or shrink its text.
+const narrowScreen = matchMedia("(max-width: 759px)");
+
+// What the graph shows, with one row for each service.
+const graphAsList = services =>
+	h(
+		"ul.card.flush.uses",
+		{"aria-label": "What talks to what"},
+		services.map(s =>
+			h(
+				"li.row.tasks",
+				h(`a.task.mark.${serviceTone(s)}`, {href: hrefOf(s)}, `${s.name} · ${progressOf(s)}`),
+				s.ports.map(p => h("span.badge.info", `port ${p.PublishedPort}`)),
+				h(
+					".row.tasks",
+					usedBy(s).map(object =>
+						h(
+							`a.task.${object.type === "network" ? "info" : "idle"}`,
+							{href: hrefOf(object)},
+							`${object.type} ${object.name}`
+						)
+					)
+				)
+			)
+		)
+	);
+
 // Three columns: published ports, services, and what they use. Services that share a network can
 // talk to each other.
 function graph(services) {
 	services.sort((a, b) => !a.ports.length - !b.ports.length || b.uses.length - a.uses.length);
+	if (narrowScreen.matches) return graphAsList(services);
 	const used = [...new Set(services.flatMap(usedBy))];
 	const middle = object => {
 		const rows = services.flatMap((s, i) => (s.uses.includes(object.id) ? i : []));

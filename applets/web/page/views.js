@@ -23,9 +23,11 @@ const payloadView = (object, ...content) => [
 function healthBanner() {
 	const rank = p => ["critical", "warning", "notice"].indexOf(p.severity);
 	const alerts = health.problems.filter(p => rank(p) < 2).length;
-	const stopped = all("service").filter(s => s.stopped && !dueOf(s)).length;
-	const calm = stopped ? count(stopped, "stopped service") : "All is well";
-	const tone = !alerts && (health.problems.length || stopped) ? "notice" : health.status;
+	const stopped = sorted("service").filter(s => s.stopped && !dueOf(s));
+	const calm = stopped.length
+		? h("a", {href: stopped.length > 1 ? "#/services" : hrefOf(stopped[0])}, count(stopped.length, "stopped service"))
+		: "All is well";
+	const tone = !alerts && (health.problems.length || stopped.length) ? "notice" : health.status;
 	return h(
 		`.card.banner.${tone}`,
 		h(
@@ -63,6 +65,12 @@ function healthBanner() {
 						h("a", {href: object ? hrefOf(object) : list}, p.text)
 					);
 				}),
+			stopped.length > 0 &&
+				h(
+					"li",
+					badge("stopped"),
+					h(".row", stopped.slice(0, rowsMax / 5).map(link), stopped.length > rowsMax / 5 && "…")
+				),
 			health.problems.length > rowsMax / 10 &&
 				h("li", h("button", {onclick: showMore}, "Show more"))
 		)
@@ -111,9 +119,7 @@ const details = {
 	service(s) {
 		const tasks = tasksOf(s);
 		const history = pollHistory(stackOf(s));
-		const {poller, value: usage = {}} = polled(`swarm/usage/${s.id}`);
-		const total = key => Object.values(usage).reduce((sum, task) => sum + task[key], 0);
-		const isWhole = s.running > 0 && Object.keys(usage).length >= s.running;
+		const {poller, usage} = pollUsage(s.id);
 		const placement = s.labels["swarmbox.needs"] ? polled(`swarm/view?placement=${s.id}`) : {};
 		const {Home, HomeID, HomeReason, Hold, WayOut, Apart} = placement.value?.SwarmboxPlacement ?? {};
 		return [
@@ -127,6 +133,8 @@ const details = {
 				Image: h("code", imageOf(s)),
 				Stack: stackLink(stackOf(s)),
 				Mode: s.mode,
+				"Last run": s.job && lastRunOf(s.job),
+				"Next run": s.job && nextRunOf(s.job),
 				Constraints: s.constraints.map(text => h("pre", text)),
 				"Project home": Home && [link(swarm.node.get(HomeID)) ?? Home, ` (${HomeReason})`],
 				Affinity: Hold,
@@ -137,8 +145,7 @@ const details = {
 				Uses: usedBy(s).map(link),
 				Changed: ago(s.changed),
 				Labels: labelsOf(s),
-				CPU: isWhole && cpuShare(total("cpu")),
-				Memory: isWhole && total("memory") > 0 && size(total("memory"))
+				...loadOf(tasks, usage)
 			}),
 			section("Roll-out", timeLine(s, tasks)),
 			section("Tasks", taskTable(tasks, usage)),
@@ -333,6 +340,8 @@ function page() {
 
 function draw() {
 	isRenderDue = false;
+	activeTasks = undefined;
+	if (!login) $("dialog").close();
 	patch($("#app"), [page()]);
 	unmountRemoved();
 	$(".reader")?.draw?.();
@@ -354,6 +363,7 @@ function showLocation() {
 const hasModifier = event => event.ctrlKey || event.metaKey || event.altKey;
 
 onhashchange = showLocation;
+narrowScreen.onchange = render;
 
 // A link shows its view at once: a busy browser delivers the next keys before `hashchange`.
 onclick = event => {

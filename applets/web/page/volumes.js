@@ -1,6 +1,6 @@
 // The swarm's volumes (GET /swarm/volumes), in the list of all and on a service's page.
 
-/* global h, ago, badge, collator, link, matches, polled, section, swarm, table */
+/* global h, ago, all, badge, collator, link, matches, polled, section, swarm, table */
 
 const VOLUME_TONES = {
 	"in use": "ok",
@@ -54,8 +54,8 @@ function oldDataLine(volume, old) {
 			{...holder, Empty: holder.Empty && !old.Path, Bytes: old.Bytes},
 			holder.Standing === "doomed" && badge("removing")
 		),
-		old.Path && h("small", old.Path),
-		h("small", old.Spared ?? "'swarmbox volume prune' deletes it")
+		old.Path && h("small.remark", old.Path),
+		h("small.remark", `'swarmbox volume prune' ${old.Spared ? `keeps it: ${old.Spared}` : "deletes it"}`)
 	];
 }
 
@@ -96,11 +96,12 @@ function usersOfVolume(volume) {
 	);
 }
 
-// What the operator must decide or know comes before the table. A question names its volume.
+// What the operator must decide or know comes before the table. A question and a loss name their volume.
 function remarksOf(volume) {
-	const notes = [volume.LossText, volume.Err, ...volume.Holders.map(holder => holder.Err)];
+	const notes = [volume.Err, ...volume.Holders.map(holder => holder.Err)];
 	return [
 		volume.Question && h("p.card.banner.bad", volume.Question),
+		volume.LossText && h("p.card.banner.busy", volume.LossText),
 		notes.map(text => text && h("p.card.banner.busy", h("b", `${volume.Name}: `), text))
 	];
 }
@@ -120,16 +121,31 @@ function volumeTable(volumes) {
 			"Host and size": v => v.Holders.filter(o => !isLeft(v, o)).map(o => holderLine(o)),
 			"Used by": usersOfVolume,
 			Copy: copyOf,
-			...(volumes.every(v => v.Backup) && {Backup: v => backupOf(v.Backup)}),
+			Backup: v => (v.Backup ? backupOf(v.Backup) : h("a", {href: "#/backups"}, badge("off"))),
 			"Old data": v => v.OldData?.map(old => oldDataLine(v, old))
 		})
 	);
 }
 
-// Measuring reads all of a volume's folders, so only each hundredth request asks for it.
+// Changes when data has arrived somewhere, a host is back, or a new leader lacks the sizes.
+function placesOf(volumes) {
+	const holders = volumes.flatMap(v => v.Holders.map(o => [v.Name, o.NodeID, o.NodeState, o.Standing]));
+	const leader = all("node").find(node => node.role === "leader");
+	return JSON.stringify([holders, volumes.map(v => v.State === "moving" || v.State === "restoring"), leader?.id]);
+}
+
+// Measuring reads all of a volume's folders. So only each hundredth request asks for it, and the
+// request after a change.
 function pollVolumes(filters) {
+	let places, hasChanged;
+	async function read(answer) {
+		const volumes = await answer.json();
+		hasChanged = places !== undefined && places !== placesOf(volumes);
+		places = placesOf(volumes);
+		return volumes;
+	}
 	const query = `filters=${encodeURIComponent(JSON.stringify(filters))}`;
-	return polled(`swarm/volumes?${query}`, round => (round % 100 ? "" : "&measure=1"));
+	return polled(`swarm/volumes?${query}`, round => (hasChanged || round % 100 === 0 ? "&measure=1" : ""), read);
 }
 
 // eslint-disable-next-line no-unused-vars -- views.js is in the same script
