@@ -78,7 +78,7 @@ const parts = {
 			"--stop-signal", "KILL", "--label", "swarmbox.backup.exclude=image",
 			"lab/box", "sh", "-c", "mkdir '/data/<b>' && sleep 1000");
 		sb("offsite", "run");
-		sb("offsite", "verify", "once");
+		assert.throws(() => sb("offsite", "verify", "once"), {status: 2});
 		await page.getByRole("row", {name: /^volume once/}).getByText("no (not tried)").waitFor();
 		await see(/once was not tried.*SYS_NICE/);
 		await see(/<b>.*File exists/);
@@ -222,6 +222,11 @@ const parts = {
 		lab("cut", 3);
 		await see("the swarm accepts no changes");
 		await look("no-quorum");
+		await go("shop_api");
+		await see(/^The log cannot be read now.*leader/);
+		assert(!(await page.locator(".logs").isVisible()));
+		await look("no-quorum-log");
+		await go("Overview");
 		await heard("critical: only 1 of 3");
 		lab("heal", 1);
 		lab("heal", 3);
@@ -229,7 +234,11 @@ const parts = {
 		await heard("resolved: node h1");
 		lab("x", 2, "kill", "-9", daemon(2));
 		await see("The manager does not answer");
+		await go("shop_api");
+		await see(/^The log cannot be read now.*The manager does not answer/);
 		sb("manager", "--foreground=false");
+		await role("log", "Logs").waitFor();
+		await go("Overview");
 		sb("service", "scale", "-d", "shop_db=0");
 		await see("0 / 0");
 		excuse(/status of 503|net::ERR/);

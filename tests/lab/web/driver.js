@@ -36,6 +36,10 @@ async function look(name) {
 	assert(await page.evaluate("document.documentElement.scrollWidth <= innerWidth"), `${name} is too wide`);
 }
 
+async function until(what, holds) {
+	for (const end = Date.now() + 90000; !(await holds()); await sleep(300)) assert(Date.now() < end, `never true: ${what}`);
+}
+
 // Errors that the part has caused on purpose.
 const excuse = pattern => errors.splice(0, Infinity, ...errors.filter(text => !pattern.test(text)));
 
@@ -52,4 +56,4 @@ async function run(test) {
 	process.exit(errors.length ? 1 : 0);
 }
 
-module.exports = {excuse, go, lab, look, openTab, part, role, run, sb, see, site, sleep, swarmbox};
+module.exports = {excuse, go, lab, look, openTab, part, role, run, sb, see, site, sleep, swarmbox, until};

@@ -1,6 +1,6 @@
 // incident.js LAB SWARMBOX SCREENSHOTS PART-WIDTH PROJECT: one part of test_incident.sh.
 const assert = require("assert"), fs = require("fs");
-const {excuse, go, lab, look, openTab, part, role, run, sb, see, sleep, swarmbox} = require("./driver.js");
+const {excuse, go, lab, look, openTab, part, role, run, sb, see, sleep, swarmbox, until} = require("./driver.js");
 const [name, width] = part.split("-"), project = process.argv[6];
 const viewport = {width: +width, height: width < 600 ? 740 : 860};
 let page;
@@ -19,10 +19,6 @@ function answer() {
 	} catch {
 		return "";
 	}
-}
-
-async function eventually(what, holds) {
-	for (const end = Date.now() + 90000; !holds(); await sleep(300)) assert(Date.now() < end, `never true: ${what}`);
 }
 
 // Presses a button, and returns the items that its confirmation lists.
@@ -48,7 +44,7 @@ const parts = {
 		assert.equal(answer(), "the store is open");
 		// On a slow machine, the release may crash only after `up` has succeeded.
 		lab("x", 2, "sh", "-c", `SCHEMA=2 ${swarmbox} compose -p store -f ${project} up -d --message Totals; true`);
-		await eventually("the store is closed", () => !answer());
+		await until("the store is closed", () => !answer());
 		await see(/store_web.* keeps failing/);
 		await see(/exited with status 3 on h1 \(\d+ restarts\)/);
 		assert.equal(await page.getByText("payroll").count(), 0);
@@ -74,7 +70,7 @@ const parts = {
 		await picture("rollback");
 		assert.equal(answer(), "");
 		await confirm("Roll back", ": accepted");
-		await eventually("the store is open", () => answer() === "the store is open");
+		await until("the store is open", () => answer() === "the store is open");
 		await cause.waitFor({state: "hidden"});
 		await role("button", "Roll back").waitFor({state: "detached"});
 
@@ -118,7 +114,7 @@ const parts = {
 		assert.deepEqual(await ask("Start"), ["store-db-1", "store-web-1"]);
 		await confirm("Start", ": done");
 		assert(timeOf("db", "StartedAt") + 1000 <= timeOf("web", "StartedAt"), "web has not waited for db's health");
-		await eventually("the store is open", () => answer() === "the store is open");
+		await until("the store is open", () => answer() === "the store is open");
 		assert(hasFiles());
 
 		const before = timeOf("web", "StartedAt");
@@ -126,7 +122,7 @@ const parts = {
 		assert.deepEqual(await ask("Restart"), ["store-db-1", "store-web-1"]);
 		await confirm("Restart", ": done");
 		assert(before < timeOf("db", "StartedAt") && timeOf("db", "StartedAt") < timeOf("web", "StartedAt"));
-		await eventually("the store is open", () => answer() === "the store is open");
+		await until("the store is open", () => answer() === "the store is open");
 		assert(hasFiles());
 		await go("Events");
 		await see("store_web.1 started again on h1");
@@ -145,7 +141,7 @@ const parts = {
 		await page.locator(".banner.bad pre").getByText(reason).waitFor();
 		excuse(/status of 409/);
 		await role("button", "Dismiss").click();
-		await eventually("the audit log has the reason", () => /^failed: .*executable file not found/.test(lastResult("store_web")));
+		await until("the audit log has the reason", () => /^failed: .*executable file not found/.test(lastResult("store_web")));
 		for (const verb of ["start", "restart"]) {
 			failsWithReason("compose", "-p", "store", verb, "web");
 			failsWithReason("service", verb, "store_web");
@@ -179,8 +175,7 @@ const parts = {
 		await see(/it stays on h\d for "key: <img src=x onerror=alert\(1\)>"/);
 		await see(/if it can run elsewhere, /);
 		await see(/odd\d+ needs that host for "key: /);
-		await logs().getByText(`log ${shown}`).waitFor();
-		await role("log", "Last lines").getByText(`log ${shown}`).waitFor();
+		for (const log of [logs(), role("log", "Last lines")]) await log.getByText(`log ${markup}\\u202e!`).waitFor();
 		assert.equal(await page.locator("main img").count(), 0);
 		await picture("texts");
 		await go("Audit");
@@ -208,7 +203,7 @@ const parts = {
 		await role("button", "Dismiss").click();
 		await role("button", "Dismiss").waitFor({state: "detached"});
 
-		await eventually("the other stack has the problem", () => /payroll_deaf refuse/.test(lab("x", 2, "sh", "-c", `${swarmbox} health; true`)));
+		await until("the other stack has the problem", () => /payroll_deaf refuse/.test(lab("x", 2, "sh", "-c", `${swarmbox} health; true`)));
 		await go("Overview");
 		await see("2 problems"); // the other is that the swarm has two managers
 		assert.equal(await page.getByText("payroll").count(), 0);
@@ -253,7 +248,7 @@ const parts = {
 		await see("/ #");
 		const input = page.waitForRequest(/swarm\/exec\//);
 		await page.keyboard.type(`touch /before${width}\n`);
-		await eventually("the shell runs the command", () => hasFile("before"));
+		await until("the shell runs the command", () => hasFile("before"));
 		const cut = page.waitForEvent("requestfailed", request => request.url().endsWith("/exec"));
 		sb("web", "revoke", "bob");
 		assert.notEqual((await cut).failure().errorText, "net::ERR_ABORTED", "only the page has closed the shell");

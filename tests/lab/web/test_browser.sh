@@ -10,9 +10,13 @@ back_up() { restic_image 1 2 3 && folder_start && offsite_enable && eventually 1
 check "a global service" sb 1 service create -q --name agent --mode global lab/box
 check "a job" sb 1 service create -d --name backup --schedule @yearly lab/box true
 check "a one-off service" sb 1 service create -q --name migrate --restart-condition none lab/box true
-for part in ${PARTS:-views backups keyboard acts shell attacks failures crowd large}; do
+# A part is in browser.js, unless it names its script.
+for part in ${PARTS:-views $(echo reading/{busy,flood,hits,codes} states/{load,successor,rollback,revoked,graph,jobs,https}) \
+	backups keyboard acts shell attacks failures states/copies crowd large}; do
+	script=browser
+	[[ $part != */* ]] || script=${part%/*}
 	[ "$part" != backups ] || check "a backup" back_up
-	check "$part" browse browser.js "$part" "$LAB_TMP/hook" && sed 's/^/      /' "$LAB_TMP/out"
+	check "$part" browse "$script.js" "${part#*/}" "$LAB_TMP/hook" && sed 's/^/      /' "$LAB_TMP/out"
 	[ "$part" = failures ] || continue
 	check "  the hook heard of the end" eventually 30 grep -q 'resolved: node h1' "$LAB_TMP/hook"
 	check "  and of the lost quorum" grep -q 'critical: only 1 of 3' "$LAB_TMP/hook"
