@@ -1,4 +1,4 @@
-"""pages.py PAGE FOLDER: splits a page of the manual into the steps that test_manual.sh takes.
+"""pages.py PAGE FOLDER: splits a page of the manual into the steps that steps.sh takes.
 
 Each step is a file FOLDER/NNN.KIND:
 

@@ -18,6 +18,7 @@ pinned_find COMPOSE docker-compose
 export LAB_INIT=systemd LAB_NET=192.0.2
 lab_begin 4
 . "$LAB_TREE/tests/lab/team.sh"
+. "$LAB_TREE/tests/lab/manual/steps.sh"
 cd "$LAB_TMP" || exit 1
 SWARMBOX=$(version_new 0.8)
 pages=(docs/start.md docs/guides/remote.md docs/guides/password.md docs/guides/release.md
@@ -30,15 +31,6 @@ join_token='' recovery_key='' cookie=''
 # These hosts have their own files.
 sb() { x "$1" /usr/local/bin/swarmbox "${@:2}"; }
 put() { x "$1" install -D -m 755 /dev/stdin "$2"; }
-
-# run_on I SCRIPT: in a shell that has the folder and the variables of that host's earlier commands.
-run_on() {
-	local home=/root
-	[ "$1" != 0 ] || home=$LAB_TMP/laptop
-	x "$1" env -i HOME="$home" PATH="$home/bin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin" \
-		bash -e -o pipefail -c 'cd; [ ! -e .shell ] || . ./.shell; eval "$0"
-			{ export -p; echo "cd $PWD"; } >~/.shell' "$2"
-}
 
 postgres_images() {
 	local version
@@ -134,74 +126,6 @@ start_dockers_swarm() {
 filled() {
 	sed "s|SWMTKN-1-\.\.\.|$join_token|; s|SWMKEY-1-\.\.\.|$recovery_key|; s|s3:s3.example.org/backups|$DESTINATION|
 		s/YOUR_KEY_ID/lab/; s/YOUR_SECRET_KEY/s3-s3same/; 1d" "$1"
-}
-
-# Hides what differs from run to run: ids, keys, times, sizes, numbers of revisions and slots,
-# the choice among the managers, and widths.
-masked() {
-	sed -E '
-		s/\b(SWM(TKN|KEY)-1-)[^ ]*/\1/; s/\b([a-f0-9]{32}|[a-z0-9]{25}|[a-z0-9]{12})\b/ID/g
-		s/ [0-9]+\.[0-9]+\.[0-9]+([+-][^ ]*)?$/ VERSION/; s/[0-9]{4}-[0-9-]{5}[T ][0-9:]+Z?/DATE/g
-		s/([0-9]+|[Aa]bout an?|[Ll]ess than a) (second|minute|hour)s?/TIME/g; s/\b[0-9.]+ ?[kMG]?B\b/SIZE/g
-		s/(revision|restores) [0-9]+/\1 N/g; s/^[0-9]+ +TIME/N TIME/; s/\b(shop_web)\.[0-9]/\1.N/
-		s/\bh[1-3]\b/hN/g; s/Leader|Reachable/MANAGER/; s/\s+/ /g; s/ $//' "$@"
-}
-
-# is_shown PRINTED SHOWN: each shown line was printed. A line that ends with "..." is only the beginning.
-is_shown() {
-	awk 'FILENAME == ARGV[1] { all = all "\n" $0; next }
-		!index(all "\n", "\n" (sub(/ \.\.\.$/, "") ? $0 : $0 "\n")) { print; missing = 1 }
-		END { exit missing }' <(masked "$1") <(masked "$2")
-}
-
-# run STEP: status 1 if the output differs, and 2 if the command fails.
-run() {
-	local host command wanted status
-	host=$(sed -n '1{s/^h//; s/laptop/0/; p}' "$1") command=$(filled "$1")
-	wanted=$(sed -n 's/.*# exits with //p' "$1")
-	[ "$command" != reboot ] ||
-		command='touch /run/before-reboot; systemd-run --on-active=0.1 --timer-property=AccuracySec=0.1 reboot'
-	run_on "$host" "$command" >printed 2>&1
-	status=$?
-	cat printed
-	[ "$status" = "${wanted:-0}" ] || { echo "status $status"; return 2; }
-	join_token=$(grep -om1 'SWMTKN-1-[^ ]*' printed || echo "$join_token")
-	echo "--- missing:"
-	is_shown printed "${1%.run}.shown"
-}
-
-# change STEP: edits a file on host 1.
-change() {
-	run_on 1 "cat $(head -n 1 "$1")" | python3 "$LAB_TREE/tests/lab/manual/pages.py" "$1" >changed &&
-		run_on 1 "cat >$(head -n 1 "$1")" <changed
-}
-
-# take STEP: fails if the rest of the page cannot work. A wrong output fails only its check.
-take() {
-	local name
-	case $1 in
-	*.lab) check "  $(cat "$1")" eval "$(cat "$1")" ;;
-	*.file) filled "$1" | run_on 1 "cat >$(head -n 1 "$1")" ;;
-	*.change) check "  $(head -n 1 "$1") changes" change "$1" ;;
-	*.run)
-		name=$(sed -n 2p "$1")
-		case $1/$name in
-		# The commands of this page wait for the database.
-		restore.md/*) check "  $name" run "$1" ;;
-		# These only look, at a state that the nodes may reach a moment after the last command.
-		*.run/curl* | *" ls" | *" ps" | *" history" | *" health"* | *'"select '*) check "  $name" eventually 30 run "$1" ;;
-		*) check "  $name" run "$1" ;;
-		esac
-		{ echo "\$ $name" && cat printed; } >>"${PRINTED:-/dev/null}"
-		! grep -q '^status [0-9]*$' out ;;
-	esac
-}
-
-take_page() {
-	local step folder=${1##*/}
-	check "$1" python3 "$LAB_TREE/tests/lab/manual/pages.py" "$LAB_TREE/$1" "$folder" || return
-	for step in "$folder"/*.{run,file,change,lab}; do [ ! -e "$step" ] || echo "$step"; done | sort >steps
-	while read -r -u 4 step; do take "$step" || return; done 4<steps
 }
 
 check "PostgreSQL's images" postgres_images || lab_end
