@@ -641,7 +641,7 @@ static void wire_node_parts(struct daemon *d)
 		.loop = &d->loop, .config = d->config, .queue = &d->queue, .node = &d->node,
 		.ports = &d->ports, .working = &d->working, .managing = &d->managing.machine,
 		.disk = &d->managing.disk, .page = &d->managing.page, .helpers = &d->helpers,
-		.own_problems = &d->own_problems };
+		.network = &d->network, .own_problems = &d->own_problems };
 }
 
 static void wire_managing_parts(struct daemon *d)

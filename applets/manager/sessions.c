@@ -126,8 +126,7 @@ static void serve_session(struct step *s, struct agent_session *r)
 	r->to = assignments_up(&lead->assignments, r->at, r->node_id);
 	if (needs_proof(s->m, r))
 		assignments_doubt(r->to);
-	node_problems_forget(&s->m->api.monitor->problems, r->node_id);
-	monitor_absent(s->m->api.monitor, r->node_id, 0);
+	monitor_new_session(s->m->api.monitor, r->node_id);
 	(void)map_remove(&lead->returning, slice_of(r->node_id));
 	reports_session_begins(&lead->reports, r->node_id, r->address);
 	lead->pass_due = 1;
@@ -150,17 +149,14 @@ static void tell_needed_images(struct step *s, const struct recipient *to, uint6
 	recipient_send(to, &(struct session_order){ .needed = &needed }, s->fx);
 }
 
-/* A load comes with each heartbeat, so the node's problems age with it. */
 static void take_node_condition(struct step *s, const char *node_id,
 				const struct session_report *report)
 {
-	struct monitor *monitor = s->m->api.monitor;
+	struct manager *m = s->m;
+	const struct pass turn = { .state = &m->state, .arena = &m->scratch, .fx = s->fx,
+				   .sessions = &m->lead->assignments, .wall_ns = s->ev->wall_ns };
 
-	if (report->load)
-		monitor_load(monitor, node_id, report->load);
-	else
-		node_problems_take(&monitor->problems, node_id, report->problems);
-	node_problems_age(&monitor->problems, &s->m->state, node_id, s->ev->wall_ns);
+	monitor_condition(m->api.monitor, &turn, node_id, report);
 }
 
 static void stop_serving(struct step *s, struct agent_session *r)
@@ -428,7 +424,7 @@ static void take_session_report(struct step *s, struct agent_session *r, struct 
 	}
 	if (take_older_report(s, r, &report) || take_rivals_report(s, r, &report))
 		return;
-	if (report.load || report.problems) {
+	if (report.load || report.problems || report.answers.count) {
 		if (state_node(&m->state, r->node_id))
 			take_node_condition(s, r->node_id, &report);
 		return;

@@ -282,7 +282,8 @@ static void judge_request(struct arena *a, const struct gate_request *r, struct 
 	} else if (slice_is(path, "/metrics")) {
 		v->target = path;
 	} else if (slice_is(path, "/metrics/targets")) {
-		v->target = slice_of(arena_printf(a, "/metrics/targets?stale&address=%s", host));
+		v->target = slice_of(arena_printf(a, "/metrics/targets?stale&address=%s%s", host,
+						  slice_is(query, "shard") ? "&shard=1" : ""));
 	}
 }
 

@@ -43,7 +43,7 @@ static void connect_parts(struct worker *w)
 		.bridges = &w->bridges };
 	w->meter = (struct usage_meter){
 		.step = &w->step, .engine = &w->engine, .session = &w->session,
-		.tasks = &w->tasks };
+		.tasks = &w->tasks, .answers = { .step = &w->step, .session = &w->session } };
 	w->volumes = (struct volume_report){
 		.step = &w->step, .engine = &w->engine, .session = &w->session,
 		.status = &w->status };
@@ -111,6 +111,7 @@ void worker_free(struct worker *w)
 	volume_report_done(&w->volumes);
 	prune_done(&w->pruner);
 	arena_done(&w->meter.arena);
+	answers_done(&w->meter.answers);
 	port_errors_done(&w->ports);
 	attach_done(&w->attach);
 	engine_state_done(&w->engine);
@@ -143,6 +144,7 @@ static void session_up(struct worker *w, const struct event_session_up *ev)
 	w->session.news = 1;
 	w->session.older.by_node = w->session.older.by_transfers = false;
 	status_new_session(&w->status);
+	answers_new_session(&w->meter.answers);
 	volume_report_want(&w->volumes, 0);
 }
 
@@ -365,7 +367,9 @@ static void session_message(struct worker *w, const struct event_session_message
 	if (order.upgrade)
 		binary_order(&w->upgrade, order.upgrade);
 	if (order.count_requests)
-		effects_add(w->step.fx, EFFECT_TRAFFIC);
+		usage_order_traffic(&w->meter);
+	if (order.watch)
+		answers_watch(&w->meter.answers, &order.watch->service_ids);
 	if (order.measure.count)
 		usage_order(&w->meter, &order.measure);
 	if (order.measure_volumes)
@@ -600,6 +604,7 @@ static void continue_work(struct worker *w)
 	kernel_run(&w->kernel, bridge_expected(&w->bridges));
 	status_flush(&w->status);
 	problems_report(&w->status);
+	answers_report(&w->meter.answers);
 	set_worker_timer(w);
 }
 

@@ -317,6 +317,14 @@ static const struct table needed_table = {
 	"Needed", sizeof(struct session_needed), TABLE_NO_EXTRA, needed_fields,
 };
 
+static const struct field watch_fields[] = {
+	ROW(session_watch, service_ids, "ServiceIDs", FIELD_STRINGS, SINCE(7)),
+	{ 0 },
+};
+static const struct table watch_table = {
+	"SessionWatch", sizeof(struct session_watch), TABLE_NO_EXTRA, watch_fields,
+};
+
 static const struct field order_fields[] = {
 	ROW_TABLE(session_order, assign, "Assign", FIELD_POINTER, OMIT, &assign_table),
 	ROW_TABLE(session_order, node, "Node", FIELD_POINTER, OMIT, &session_node_table),
@@ -327,6 +335,7 @@ static const struct field order_fields[] = {
 	ROW_TABLE(session_order, payload, "Payload", FIELD_POINTER, OMIT, &payload_table),
 	ROW(session_order, measure, "Measure", FIELD_STRINGS, OMIT),
 	ROW(session_order, count_requests, "CountRequests", FIELD_BOOL, OMIT),
+	ROW_TABLE(session_order, watch, "Watch", FIELD_POINTER, SINCE(7), &watch_table),
 	ROW(session_order, measure_volumes, "MeasureVolumes", FIELD_BOOL, OMIT),
 	ROW_TABLE(session_order, needed, "Needed", FIELD_POINTER, OMIT, &needed_table),
 	ROW(session_order, is_clone, "Clone", FIELD_BOOL, OMIT),
@@ -380,6 +389,21 @@ static const struct table traffic_table = {
 	"SessionTraffic", sizeof(struct session_traffic), TABLE_NO_EXTRA, traffic_fields,
 };
 
+static const struct field answers_fields[] = {
+	ROW(session_answers, service_id, "ServiceID", FIELD_STRING, SINCE(7)),
+	ROW(session_answers, route, "Route", FIELD_STRING, SINCE(7)),
+	ROW(session_answers, answers, "Answers", FIELD_U64, SINCE(7)),
+	ROW(session_answers, errors, "Errors", FIELD_U64, SINCE(7)),
+	ROW(session_answers, first_ms, "First", FIELD_U64, SINCE(7)),
+	ROW(session_answers, last_ms, "Last", FIELD_U64, SINCE(7)),
+	ROW(session_answers, is_past, "Past", FIELD_BOOL, SINCE(7)),
+	ROW(session_answers, good_ms, "Good", FIELD_U64, SINCE(7)),
+	{ 0 },
+};
+static const struct table answers_table = {
+	"SessionAnswers", sizeof(struct session_answers), TABLE_NO_EXTRA, answers_fields,
+};
+
 static const struct field load_fields[] = {
 	ROW(session_load, cpu_percent, "CPU", FIELD_U64, OMIT),
 	ROW(session_load, memory_used, "MemoryUsed", FIELD_U64, OMIT),
@@ -429,6 +453,7 @@ static const struct field report_fields[] = {
 	ROW_TABLE(session_report, images, "Images", FIELD_POINTER, OMIT, &session_images_table),
 	ROW(session_report, asks_images, "AsksImages", FIELD_U64, OMIT),
 	ROW_TABLE(session_report, traffic, "Traffic", FIELD_LIST, OMIT, &traffic_table),
+	ROW_TABLE(session_report, answers, "Answers", FIELD_LIST, SINCE(7), &answers_table),
 	ROW_TABLE(session_report, load, "Load", FIELD_POINTER, OMIT, &load_table),
 	ROW_TABLE(session_report, problems, "Problems", FIELD_POINTER, OMIT, &problems_table),
 	ROW_TABLE(session_report, attach, "Attach", FIELD_LIST, OMIT, &task_table),

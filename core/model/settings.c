@@ -52,7 +52,7 @@ static const char *const metric_names[] = { "cpu", "memory", "requests" };
 const struct setting settings_table[] = {
 	{ SETTING(ALERT_AFTER_LABEL, SERVICE, DURATION, alert_after_ns), .usual = 120 * SECOND_NS,
 	  .refusal = ALERT_AFTER_LABEL ": must be as in 10m",
-	  .help = "How long the service may lack replicas, or be late, without an alert" },
+	  .help = "How long the service may lack replicas, be late or fail, without an alert" },
 	{ SETTING(AUTOSCALE_LABEL, SERVICE, SCALE, autoscale), .min = 1, .max = REPLICAS_MAX,
 	  .refusal = "autoscale: \"$\" is not MIN-MAX:TARGET, such as \"2-10:cpu=60\" (1 to 10000 "
 		     "replicas; cpu=PERCENT, memory=PERCENT or requests=PER_SECOND)",

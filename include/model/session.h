@@ -377,6 +377,24 @@ struct session_traffic {
 	uint64_t requests;	/* HTTP requests that this node's lb has received since its start */
 };
 
+enum { SESSION_ANSWERS_LEVEL = 7 };	/* of the next two structs */
+
+/* What a node's lb has answered for a route that fails there, or that the leader watches. Times are
+ * ages, because the clocks differ. */
+struct session_answers {
+	const char *service_id, *route;
+	uint64_t answers, errors;	/* since the last report; the errors are 5xx */
+	uint64_t first_ms, last_ms;	/* that period */
+	/* The first report: it has the node's error streak (error_streak.h), which may be empty. */
+	int is_past;
+	uint64_t good_ms;	/* with is_past: when the route last worked; 0: not known */
+};
+
+/* Until the next such order or session, the node reports `answers` for these services' routes. */
+struct session_watch {
+	struct strings service_ids;
+};
+
 /* In answer to `asks_images`: what services need, now or for a rollback. */
 struct session_needed {
 	uint64_t id;		/* of the question */
@@ -393,6 +411,7 @@ struct session_order {
 	struct session_payload *payload;
 	struct strings measure;	/* ids of this node's tasks whose usage the manager wants */
 	int count_requests;	/* the manager wants `traffic` */
+	struct session_watch *watch;
 	int measure_volumes;	/* the manager wants `holdings` with their sizes */
 	struct session_needed *needed;
 	int is_clone;		/* another host runs this node: stop acting as it */
@@ -450,6 +469,7 @@ struct session_report {
 	struct session_log *log;		/* likewise */
 	struct session_problems *problems;	/* likewise */
 	struct session_output *output;		/* likewise */
+	struct list answers;			/* likewise; struct session_answers */
 	struct session_usage *usage;
 	struct session_copied *copied;
 	struct restic_report *backup;

@@ -3,8 +3,9 @@
 #define SB_STEP_PUBLISHED_H
 #include "base/slice.h"
 
+/* Comes at the start, after EFFECT_TRAFFIC, and within SESSION_LOAD_MS after each change. */
 struct event_traffic {
-	struct slice lines;	/* JSON for each HTTP route: {"service":ID,"requests":N,...} */
+	struct slice lines;	/* lb's counters, as from report_stats (lb/report/report.h) */
 };
 
 struct event_ports_status {

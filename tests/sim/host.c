@@ -8,6 +8,7 @@
 #include "base/mem.h"
 #include "base/timefmt.h"
 #include "codec/netmap.h"
+#include "traffic/balancer.h"
 #include "raft/record.h"
 #include "autonomous.h"
 #include "check_restarts.h"
@@ -617,6 +618,8 @@ static void publish_host_netmap(struct host *host, const struct effect_publish *
 static void carry_out_host_effect(struct host *host, enum who who, const struct effect *x)
 {
 	trace_effect(host, who, x);
+	if (x->kind == EFFECT_SESSION_SEND)
+		balancer_note_message(host, x->session_send.body);
 	switch (x->kind) {
 	case EFFECT_TIMER: set_host_timer(host, who, x->timer.deadline_ms); break;
 	case EFFECT_LOG: break;
@@ -643,7 +646,7 @@ static void carry_out_host_effect(struct host *host, enum who who, const struct 
 	case EFFECT_ENGINE_CANCEL: engine_cancel_sim(host, x->engine_cancel.id); break;
 	case EFFECT_ENGINE_FLOW: pass_flow_on(host, &x->engine_flow); break;
 	case EFFECT_ENGINE_VERSIONS: break;
-	case EFFECT_TRAFFIC: scenario_traffic(host); break;
+	case EFFECT_TRAFFIC: balancer_tell_requests(host); break;
 	case EFFECT_PROCESSES: engine_processes(host, x->processes.lines); break;
 	case EFFECT_TASK_FILES: finish_task_files(host, &x->task_files); break;
 	case EFFECT_PUBLISH: publish_host_netmap(host, &x->publish); break;
@@ -685,7 +688,7 @@ static void start_due(struct sim *sim, struct happening *h)
 		.node_id = host->node_id, .hostname = host->name, .program = &host->program,
 		.files_dir = "/run/tasks", .tunnel_key = host->tunnel_key, .transfer_port = 2377,
 		.devices = &host->devices, .oom_kill_ms = &host->oom_kill_ms,
-		.encryption_obstacle = &host->encryption_obstacle,
+		.encryption_obstacle = &host->encryption_obstacle, .load = &host->load,
 		.fences = slice_of(host->fences), .stored = host->identity.stored,
 		.engine_since_ns = host->engine.away ? host_wall_ns(host) :
 						       (int64_t)host->engine.since_ns,

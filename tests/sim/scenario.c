@@ -6,6 +6,7 @@
 #include "base/mem.h"
 #include "compose/computers.h"
 #include "io/file.h"
+#include "traffic/balancer.h"
 
 /* ---- words ---- */
 
@@ -177,6 +178,7 @@ void scenario_free(struct scenario *s)
 	sim_done(s->sim);
 	scenario_calls_done(s);
 	computers_done(s);
+	balancer_done(s);
 	mem_free(s->sim);
 	map_done(&s->seen);
 	map_done(&s->members);

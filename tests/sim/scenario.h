@@ -68,6 +68,7 @@ struct scenario {
 	uint64_t load;			/* percent of a CPU that they need together */
 	const char *asked_service;	/* its name: each host receives requests for it */
 	uint64_t request_rate;		/* a second, at each host */
+	struct balancers *balancers;	/* traffic/balancer.h; NULL at first */
 	struct bucket *bucket;		/* of bucket.c; NULL at first */
 	struct computers *computers;	/* compose/computers.h; NULL at first */
 	struct slice input;		/* of the current step's command */
@@ -143,8 +144,6 @@ const char *scenario_readable(struct scenario *s, const char *text);
 int64_t scenario_used(const struct sim *sim, const char *image, uint64_t us);
 /* Observes the secrets that the host's lb gets. */
 void scenario_keyring(struct host *host, const struct effect_node *x);
-/* Handles EFFECT_TRAFFIC. */
-void scenario_traffic(struct host *host);
 /* Returns how containers of this image end, or NULL if they run until they are stopped. */
 const struct scenario_image *scenario_end_of(const struct sim *sim, const char *image);
 #endif

@@ -326,23 +326,3 @@ const struct scenario_image *scenario_end_of(const struct sim *sim, const char *
 	}
 	return NULL;
 }
-
-void scenario_traffic(struct host *host)
-{
-	struct sim *sim = host->sim;
-	struct scenario *s = sim->scenario;
-	const struct service *service =
-		s ? state_find_name(&sim->checks.shadow, OBJECT_SERVICE, s->asked_service) : NULL;
-	struct event ev = { .kind = EVENT_TRAFFIC };
-
-	if (service) {
-		const char *route;
-
-		host->requests += (sim->now_us - host->counted_us) * s->request_rate / SECOND;
-		route = arena_printf(&s->arena, "{\"service\":\"%s\",\"requests\":%llu}\n",
-				     service->meta.id, (unsigned long long)host->requests / 2);
-		ev.traffic.lines = slice_of(arena_printf(&s->arena, "%s{}\n%s", route, route));
-	}
-	host->counted_us = sim->now_us;
-	host_deliver(host, 0, WORKER, &ev);
-}

@@ -14,6 +14,7 @@
 #include "paths.h"
 #include "run_steps.h"
 #include "scenario.h"
+#include "traffic/balancer.h"
 #include "traffic/calls.h"
 #include "transfers.h"
 #include "versions.h"
@@ -508,12 +509,6 @@ static void show_dead_namespaces(struct scenario *s, char *const *args)
 	scenario_event(s->sim, "%s", shares_have_settled(s->sim, why) ? "none is dead" : why);
 }
 
-static void hosts_get_requests(struct scenario *s, char *const *args)
-{
-	s->request_rate = number_of(s, args[0]);
-	s->asked_service = arena_str(&s->arena, slice_of(args[1]));
-}
-
 static void host_cannot_restore(struct scenario *s, char *const *args)
 {
 	struct host *host = scenario_host(s, args[0]);
@@ -686,7 +681,10 @@ static const struct {
 	{ "the engine of * shows its networks", engine_steps_show_networks },
 	{ "the engine of * switches its store", engine_steps_switch_store },
 	{ "the hidden containers of * end", engine_steps_kill_hidden },
-	{ "each host gets * requests a second for *", hosts_get_requests },
+	{ "each host gets * requests a second for *", balancer_set_load },
+	{ "* gets * requests a minute for * with * percent errors", balancer_send_requests },
+	{ "the lb of * restarts", balancer_restart },
+	{ "the messages about answers are counted", balancer_show_messages },
 	{ "* * restore volumes", host_cannot_restore },
 	{ "* loses power when it restores a volume", host_dies_restoring },
 	{ "* loses its copies", host_loses_copies },

@@ -227,6 +227,7 @@ struct host {
 	int is_worker;		/* since its last start */
 	struct strings devices, runtimes;	/* that a scenario has given it */
 	uint64_t oom_kill_ms;			/* for its worker */
+	struct session_load load;		/* likewise; see traffic/balancer.h */
 	/* the process: */
 	unsigned life;		/* counts starts, from 1 */
 	int used;		/* this run uses the host */
@@ -262,7 +263,6 @@ struct host {
 	const char *encryption_obstacle;	/* likewise */
 	bool has_closed_path[2];	/* its firewall drops plain VXLAN; the tunnel */
 	struct map netmap;	/* as the worker published it: id of a record -> its text */
-	uint64_t requests, counted_us;	/* lb's counter, and when it was last read */
 	int flush_due;		/* EVENT_FLUSH is requested */
 	int turn_due;		/* the end of the turn is scheduled */
 	/* its clocks: */

@@ -12,6 +12,7 @@
 #include "applets/daemon/managing/page.h"
 #include "applets/daemon/metrics/exporter.h"
 #include "applets/daemon/metrics/own_problems.h"
+#include "applets/daemon/network/network.h"
 #include "applets/daemon/node/own_node.h"
 #include "applets/daemon/ports/ports.h"
 #include "applets/daemon/processes/processes.h"
@@ -173,6 +174,7 @@ static void measure_load(struct loop_timer *t)
 			  x->own_problems->problems);
 	ports_retry_twins(x->ports);
 	own_problems_gather(x->own_problems, x->config->node.lost_ms != 0);
+	network_follow_traffic(x->network);
 	loop_timer_set(x->loop, t, loop_now_ms(x->loop) + SESSION_LOAD_MS);
 	daemon_deliver(x->queue, WORKER, &(struct event){ .kind = EVENT_TIMER });
 }

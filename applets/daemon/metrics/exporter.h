@@ -18,6 +18,7 @@ struct exporter {
 	struct manager_disk *disk;
 	struct page *page;
 	struct helpers *helpers;
+	struct daemon_network *network;
 	struct own_problems *own_problems;
 	struct session_load load;		/* for worker_config */
 	struct strings devices;			/* likewise; in devices_arena */
@@ -32,7 +33,7 @@ struct exporter {
 };
 
 /* Measures the load and lists the devices, now and every SESSION_LOAD_MS, and calls page_follow
- * each time. */
+ * and network_follow_traffic each time. */
 void exporter_start(struct exporter *x);
 void exporter_done(struct exporter *x);
 /* Times the commits of log entries, one at a time. Call it in each iteration of the loop. */

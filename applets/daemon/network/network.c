@@ -4,6 +4,7 @@
 #include <netpacket/packet.h>
 #include <stdio.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <unistd.h>
 #include "applets/daemon/events/events.h"
 #include "applets/daemon/host/adverts.h"
@@ -19,6 +20,7 @@
 #include "applets/daemon/working/dns_settings.h"
 #include "applets/daemon/working/task_files.h"
 #include "applets/routes/redact.h"
+#include "base/timefmt.h"
 #include "io/file.h"
 #include "io/helper.h"
 #include "io/host_root.h"
@@ -298,19 +300,40 @@ void network_publish(struct daemon_network *n, const struct effect_publish *x)
 	daemon_deliver(n->queue, WORKER, &ev);
 }
 
+enum { COUNTERS_PATH_MAX = sizeof((struct helper_process){ 0 }.netmap) + sizeof(".stats") };
+
+static void name_counters_file(const struct daemon_network *n, char path[COUNTERS_PATH_MAX])
+{
+	snprintf(path, COUNTERS_PATH_MAX, "%s.stats", n->helpers->lb.netmap);
+}
+
 void network_traffic(struct daemon_network *n)
 {
 	struct event ev = { .kind = EVENT_TRAFFIC };
-	char path[sizeof(n->helpers->lb.netmap) + sizeof(".stats")];
+	char path[COUNTERS_PATH_MAX];
 	struct buf text;
 
-	snprintf(path, sizeof(path), "%s.stats", n->helpers->lb.netmap);
+	name_counters_file(n, path);
 	buf_init(&text, JSON_TEXT_MAX);
 	/* lb writes the file only after the first request. */
 	if (file_read(path, JSON_TEXT_MAX, &text, NULL) == 0)
 		ev.traffic.lines = buf_slice(&text);
 	daemon_deliver(n->queue, WORKER, &ev);
 	buf_done(&text);
+}
+
+void network_follow_traffic(struct daemon_network *n)
+{
+	char path[COUNTERS_PATH_MAX];
+	struct stat file;
+	int64_t written_ns = -1;
+
+	name_counters_file(n, path);
+	if (stat(path, &file) == 0)
+		written_ns = file.st_mtim.tv_sec * SECOND_NS + file.st_mtim.tv_nsec;
+	if (written_ns != n->counters_ns)
+		network_traffic(n);
+	n->counters_ns = written_ns;
 }
 
 static void on_silent_peers(void *context, struct slice silent)

@@ -38,6 +38,7 @@ struct daemon_network {
 	struct loop_child check; /* of the network (doctor.c) */
 	uint64_t check_id; /* of EFFECT_CHECK; 0: no check is running */
 	int check_output; /* descriptor of a file in memory */
+	int64_t counters_ns; /* when lb had written the counters that the worker has; -1: never */
 	bool keeps_routes; /* adverts_keep has run */
 };
 
@@ -67,6 +68,8 @@ void network_publish(struct daemon_network *n, const struct effect_publish *x);
 /* Carry out EFFECT_PROBE and EFFECT_TRAFFIC. */
 void network_probe(struct daemon_network *n, const struct effect_probe *x);
 void network_traffic(struct daemon_network *n);
+/* Gives the worker lb's counters at the first call, and whenever lb has written them again. */
+void network_follow_traffic(struct daemon_network *n);
 /* Closes the sockets; the helpers go on. */
 void network_done(struct daemon_network *n);
 

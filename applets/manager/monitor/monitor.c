@@ -5,6 +5,7 @@
 #include "applets/manager/monitor/private.h"
 #include "applets/manager/monitor/backup_status.h"
 #include "applets/manager/monitor/shortfalls.h"
+#include "applets/manager/pass/pass.h"
 #include "applets/manager/volumes/facts/bound.h"
 #include "base/mem.h"
 #include "codec/metrics.h"
@@ -34,6 +35,7 @@ void monitor_reset(struct monitor *m)
 	while (m->absences.count)
 		mem_free(map_remove(&m->absences, map_first(&m->absences)->key));
 	node_problems_done(&m->problems);
+	failing_routes_done(&m->failing);
 	m->catalog_index = 0;
 	view_lose_all(m);
 }
@@ -165,6 +167,25 @@ void monitor_load(struct monitor *m, const char *node_id, const struct session_l
 	percents[LOAD_CPU] = (uint8_t)load->cpu_percent;
 	percents[LOAD_MEMORY] = percent_of(load->memory_used, load->memory_bytes);
 	percents[LOAD_DISK] = percent_of(load->disk_used, load->disk_bytes);
+}
+
+void monitor_new_session(struct monitor *m, const char *node_id)
+{
+	node_problems_forget(&m->problems, node_id);
+	failing_routes_forget_node(&m->failing, node_id);
+	monitor_absent(m, node_id, 0);
+}
+
+/* A load comes with each heartbeat, so the problems and the error streaks age with it. */
+void monitor_condition(struct monitor *m, const struct pass *turn, const char *node_id,
+		       const struct session_report *report)
+{
+	if (report->load)
+		monitor_load(m, node_id, report->load);
+	else if (report->problems)
+		node_problems_take(&m->problems, node_id, report->problems);
+	node_problems_age(&m->problems, turn->state, node_id, turn->wall_ns);
+	failing_routes_take(&m->failing, turn, node_id, &report->answers);
 }
 
 const struct load_history *monitor_load_of(const struct monitor *m, const struct node *n)
@@ -304,10 +325,27 @@ void monitor_metrics(const struct monitor *m, const struct state *state, struct 
 	node_problems_metrics(&m->problems, state, out);
 }
 
-/* This manager's own metrics need no leader. */
+/* Each node is in the shard of one manager. The leader has the sessions, so it takes all nodes that
+ * cannot answer themselves. */
+static bool is_in_own_shard(const struct call *c, const struct node *n)
+{
+	const char *own_id = c->api->config->node_id;
+	const struct api_manager *leader = monitor_leader(c->turn);
+	const struct api_manager *manager = api_manager_find(c->turn, n->meta.id);
+
+	if (strcmp(n->meta.id, own_id) == 0)
+		return true;
+	if (!leader || !slice_is(slice_of(leader->node_id), own_id))
+		return false;
+	return !manager || !manager->reachable;
+}
+
+/* This manager's own metrics need no leader. Prometheus keeps the last targets of a lost manager,
+ * and the label `via` keeps their `up` apart from that of their successors. */
 enum api_outcome monitor_targets(struct call *c)
 {
 	const char *address = query_text(c, "address");
+	const bool is_shard = *query_text(c, "shard") != '\0';
 	struct body b;
 
 	body_begin(&b);
@@ -315,10 +353,18 @@ enum api_outcome monitor_targets(struct call *c)
 	for (struct map_entry *e = state_first(c->turn->state, OBJECT_NODE); e; e = map_next(e)) {
 		const struct node *n = state_entry(e);
 
-		json_printf(&b.w, "{'targets':[%s],'labels':{'instance':%s,'__metrics_path__':%s}}",
-			    address, monitor_node_name(n),
+		if (is_shard && !is_in_own_shard(c, n))
+			continue;
+		json_open_object(&b.w);
+		json_printf(&b.w, "'targets':[%s]", address);
+		json_put_object(&b.w, "labels");
+		json_printf(&b.w, "'instance':%s,'__metrics_path__':%s", monitor_node_name(n),
 			    strcmp(n->meta.id, c->api->config->node_id) == 0 ? "/metrics" :
 			    arena_printf(c->turn->arena, "/nodes/%s/metrics", n->meta.id));
+		if (is_shard)
+			json_put_str(&b.w, "via", c->api->config->hostname);
+		json_close_object(&b.w);
+		json_close_object(&b.w);
 	}
 	json_close_array(&b.w);
 	return body_send(c, 200, &b);

@@ -3,6 +3,7 @@
  *	monitor.c	keeps what the state lacks: the nodes' load, counts of restarts; metrics
  *	view.c		GET /swarm/view: a summary of everything, then the differences
  *	health.c	GET /swarm/health: what is wrong now; with service_rules.c, volume_rules.c
+ *	errors/		routes that answer nearly only with errors
  *	recent.c	the tasks' usage and the last changes, for the web page
  *	catalog.c	GET /v1/catalog/, /v1/health/: services and tasks, like Consul's
  *	acts.c		POST /swarm/act/: the few changes that the web page may make
@@ -31,6 +32,7 @@
  */
 #ifndef SB_APPLETS_MANAGER_MONITOR_H
 #define SB_APPLETS_MANAGER_MONITOR_H
+#include "applets/manager/monitor/errors/failing_routes.h"
 #include "applets/manager/monitor/node_problems.h"
 #include "applets/manager/state/state.h"
 #include "model/session.h"
@@ -40,6 +42,7 @@ struct api_context;
 struct metrics;
 
 struct monitor {
+	struct failing_routes failing;
 	struct node_problems problems;	/* all below is private */
 	struct map loads;	/* node id -> struct load_history */
 	struct map restarts;	/* service id -> number */
@@ -67,6 +70,11 @@ void monitor_restart(struct monitor *m, const struct state *state);
 void monitor_absent(struct monitor *m, const char *node_id, int64_t since_ns);
 /* Stores a report of a node that the state has. Ignores impossible numbers. */
 void monitor_load(struct monitor *m, const char *node_id, const struct session_load *load);
+/* Forgets what a node has reported in its last session. */
+void monitor_new_session(struct monitor *m, const char *node_id);
+/* Takes a report with a load, problems or answers, of a node that the state has. */
+void monitor_condition(struct monitor *m, const struct pass *turn, const char *node_id,
+		       const struct session_report *report);
 /* Replaces the list of this node's tasks whose containers do not run, while there is no leader.
  * Leaves out the services that run: after a power cut, the state may lack their newest tasks. */
 void monitor_stopped(struct monitor *m, const struct state *state,

@@ -20,7 +20,8 @@ const struct load_history *monitor_load_of(const struct monitor *m, const struct
 const char *monitor_stack(const struct labels *labels);
 /* Returns the leader among the managers, or NULL. */
 const struct api_manager *monitor_leader(const struct api_context *turn);
-/* GET /metrics/targets: all nodes, for Prometheus' http_sd_configs. */
+/* GET /metrics/targets: all nodes, for Prometheus' http_sd_configs. With ?shard=1, only this
+ * manager's part of them. */
 enum api_outcome monitor_targets(struct call *c);
 
 /*

@@ -2,6 +2,7 @@
 #include "applets/manager/monitor/route_rules.h"
 #include "applets/manager/api/deployed.h"
 #include "applets/manager/api/route_faults.h"
+#include "applets/manager/monitor/errors/error_rule.h"
 #include "applets/manager/network/allocate.h"
 #include "applets/routes/defaults.h"
 #include "applets/routes/traefik/labels.h"
@@ -284,6 +285,19 @@ static void judge_clear_text(struct call *c, const struct volume_rules *r)
 		 "--encryption', or '--encryption=false' if you trust that network");
 }
 
+static void judge_route_errors(struct call *c, const struct volume_rules *r, const char **object)
+{
+	const struct list found = error_rule_find(c, &c->api->monitor->failing);
+
+	for (uint32_t i = 0; i < found.count; i++) {
+		const struct error_finding *f = LIST_AT(&found, struct error_finding, i);
+
+		*object = f->service_id;
+		r->found(r->context, f->is_late ? HEALTH_WARNING : HEALTH_NOTICE, "route_errors",
+			 f->text);
+	}
+}
+
 void route_rules_judge(struct call *c, const struct volume_rules *r, const char **object)
 {
 	const struct state *state = c->turn->state;
@@ -309,6 +323,7 @@ void route_rules_judge(struct call *c, const struct volume_rules *r, const char 
 		if (advice)
 			r->found(r->context, HEALTH_NOTICE, "traefik", advice);
 	}
+	judge_route_errors(c, r, object);
 	*object = state_cluster(state)->meta.id;
 	judge_clear_text(c, r);
 }

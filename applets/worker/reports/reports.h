@@ -6,6 +6,7 @@
 #ifndef SB_APPLETS_WORKER_REPORTS_H
 #define SB_APPLETS_WORKER_REPORTS_H
 #include "applets/worker/bridges/bridges.h"
+#include "applets/worker/reports/answers.h"
 
 struct status_reports {
 	struct step_context *step;
@@ -34,6 +35,8 @@ struct usage_meter {
 	struct arena arena; /* owns to_measure */
 	struct strings to_measure; /* ids of tasks whose usage the manager wants */
 	uint32_t measured; /* how many of them have been measured, or are */
+	bool is_traffic_due; /* the manager has asked for the requests of each service */
+	struct route_answers answers;
 };
 
 /* ---- status.c: statuses and the description ---- */
@@ -57,7 +60,9 @@ void problems_report(struct status_reports *status);
 
 /* Measures what these tasks use, and reports each. Tasks of earlier orders come first. */
 void usage_order(struct usage_meter *meter, const struct strings *task_ids);
-/* Handles EVENT_TRAFFIC: reports the requests of each service. */
+/* Asks for lb's counters, and then reports the requests of each service. */
+void usage_order_traffic(struct usage_meter *meter);
+/* Handles EVENT_TRAFFIC. */
 void usage_traffic(struct usage_meter *meter, struct slice lines);
 void usage_reply(struct usage_meter *meter, const struct worker_task *t,
 		 const struct event_engine_reply *ev);

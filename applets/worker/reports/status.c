@@ -129,7 +129,9 @@ static void report_load(struct status_reports *status)
 	struct session_report report = { .load = status->step->config.load };
 	const uint32_t every = status->session->heartbeat_ms / SESSION_LOAD_MS;
 
-	if (!report.load || !status->session->is_up || !status->session->synced ||
+	if (!report.load || !report.load->number)
+		return; /* nothing has been measured */
+	if (!status->session->is_up || !status->session->synced ||
 	    (report.load->number - status->load_number < (every ? every : 1) &&
 	     status->session->id == status->load_session))
 		return;

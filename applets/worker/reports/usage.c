@@ -59,7 +59,7 @@ void usage_reply(struct usage_meter *meter, const struct worker_task *t,
 	measure_next(meter);
 }
 
-void usage_traffic(struct usage_meter *meter, struct slice lines)
+static void report_requests(const struct usage_meter *meter, struct slice lines)
 {
 	struct arena *a = meter->step->arena;
 	struct session_traffic *all = NULL;
@@ -86,4 +86,18 @@ void usage_traffic(struct usage_meter *meter, struct slice lines)
 	}
 	if (count)
 		status_usage(meter->session, &(struct session_report){ .traffic = { all, count } });
+}
+
+void usage_order_traffic(struct usage_meter *meter)
+{
+	meter->is_traffic_due = true;
+	effects_add(meter->step->fx, EFFECT_TRAFFIC);
+}
+
+void usage_traffic(struct usage_meter *meter, struct slice lines)
+{
+	if (meter->is_traffic_due)
+		report_requests(meter, lines);
+	meter->is_traffic_due = false;
+	answers_count(&meter->answers, lines);
 }

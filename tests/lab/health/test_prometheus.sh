@@ -3,6 +3,7 @@
 # dashboards of swarmprom.
 . "$(dirname "$0")/../lib.sh"
 command -v promtool >/dev/null || { unavailable "Prometheus" "not installed"; lab_end; }
+export LAB_NET=192.0.2
 . "$LAB_TREE/tests/lab/web/swarm.sh"
 cd "$LAB_TMP" || exit
 
@@ -15,7 +16,7 @@ sb 1 swarm ca >swarm.pem
 sb 1 web token prometheus >token
 {
 	echo "global: {scrape_interval: 2s}"
-	sed -n '/^    scrape_configs:/,/^$/s/^    //p' "$LAB_TREE/docs/reference/monitoring.md" | sed 's/192.0.2.1/127.0.0.1/'
+	sed -n '/^    scrape_configs:/,/^$/s/^    //p' "$LAB_TREE/docs/reference/monitoring.md"
 	cat <<-END
 		- job_name: swarm_sd
 		  dockerswarm_sd_configs: [{host: "unix:///run/swarmbox/docker.sock", role: tasks}]

@@ -161,6 +161,11 @@ int programs_cannot_start(const struct container *c)
 	return c->program && is_program_told(c->program, "NOEXEC");
 }
 
+int programs_is_buggy(const struct container *c)
+{
+	return c->program && is_program_told(c->program, "BUGGY");
+}
+
 int programs_start(struct host *host, struct container *c)
 {
 	struct program *p = c->program;
@@ -355,6 +360,8 @@ static const char *ask_program_for(const struct container *c, struct slice path)
 		return "502 Bad Gateway";
 	if (c->is_paused)
 		return "504 Gateway Timeout";
+	if (programs_is_buggy(c))
+		return "500 Internal Server Error";
 	const char *file = tools_locate(&p->view, arena_str(&p->view.fs->sim->data, path));
 	const char *text =
 		path.len ? memfs_read(p->view.fs, file) : labels_get(&p->view.variables, "RELEASE");

@@ -3,6 +3,7 @@
  * A command of tools.h runs and exits. Any other program is a server at port 80. At each start it
  * reads its variables and its mounted files, and obeys these words in them:
  *
+ *	BUGGY	it runs and is healthy, but answers each request with 500
  *	CRASH	it exits with 1 after 100 ms
  *	DEAF	it runs and is healthy, but does not listen
  *	ILL	its health check fails
@@ -23,6 +24,8 @@ void programs_take_files(struct host *host, const struct effect_task_files *x);
 const char *programs_create(struct host *host, struct container *c, const struct json *body);
 /* Returns 1 if the engine must refuse the start. */
 int programs_cannot_start(const struct container *c);
+/* Returns 1 if the program answers with 500. */
+int programs_is_buggy(const struct container *c);
 /* The container has started. Returns 1 if its health check will fail. */
 int programs_start(struct host *host, struct container *c);
 /* Appends what the container's command has printed, as the engine's stream. */

@@ -135,6 +135,8 @@ static void check_stream_orders(void)
 		.tail = "all" });
 	ORDER("logs-details", .logs = &(struct session_logs){
 		.id = 2, .stdout_too = 1, .stderr_too = 1, .details = 1 });
+	ORDER("watch", .watch = &(struct session_watch){
+		.service_ids = { (const char *[]){ "service1" }, 1 } });
 	ORDER("logs-flow", .logs = &(struct session_logs){ .id = 2, .flow = 1, .credit = 4 });
 	ORDER("logs-cancel", .logs = &(struct session_logs){ .id = 3, .cancel = 1 });
 	ORDER("check", .logs = &(struct session_logs){ .id = 4, .check = 1 });
@@ -302,6 +304,9 @@ TEST(each_report_has_its_golden_bytes)
 		.task_id = "task1", .generation = 7, .age_ms = 250, .is_final = 1, .err = "why" });
 	REPORT("traffic", .traffic = { &(struct session_traffic){
 		.service_id = "service1", .requests = 12 }, 1 });
+	REPORT("answers", .answers = { &(struct session_answers){
+		.service_id = "service1", .route = "web", .answers = 21, .errors = 20,
+		.first_ms = 9000, .last_ms = 1, .is_past = 1, .good_ms = 14000 }, 1 });
 	REPORT("load", .load = &(struct session_load){
 		.cpu_percent = 1, .memory_used = 2, .memory_bytes = 3, .disk_used = 4,
 		.disk_bytes = 5, .cert_left_s = 6 });

@@ -1,0 +1,21 @@
+/* error_rule.h - the rule `route_errors` of `health`: a route answers nearly only with 5xx. Pure.
+ *
+ * It looks only at the routes of failing_routes.h, so it costs nothing while all routes work.
+ * docs/reference/health.md has the rules that users see.
+ */
+#ifndef SB_APPLETS_MANAGER_MONITOR_ERRORS_ERROR_RULE_H
+#define SB_APPLETS_MANAGER_MONITOR_ERRORS_ERROR_RULE_H
+#include "applets/manager/monitor/errors/failing_routes.h"
+
+struct call;
+
+struct error_finding {
+	const char *service_id;
+	bool is_late; /* it has lasted for the service's alert-after */
+	const char *text;
+};
+
+/* Returns at most one struct error_finding for each service that the call's author may see; in the
+ * turn's arena. */
+struct list error_rule_find(struct call *c, const struct failing_routes *all);
+#endif

@@ -1,0 +1,238 @@
+/* Implements answers.h. lb's counters begin again at 0 when lb restarts. */
+#include "applets/worker/reports/answers.h"
+#include "applets/routes/route.h"
+#include "base/id.h"
+#include "base/mem.h"
+#include "base/timefmt.h"
+#include "codec/json.h"
+#include "model/error_streak.h"
+
+enum {
+	REPORTED_ERRORS = 2, /* a single error is everyday life */
+	ROUTES_IN_REPORT = 500, /* so many fit into SESSION_REPORT_MAX */
+	ERROR_CLASS = 5, /* 5xx: the last of a route's "responses" */
+};
+
+struct lb_counters {
+	uint64_t good, errors;
+};
+
+struct route_record {
+	struct lb_counters counters; /* at the last reading */
+	uint64_t reading; /* the number of the last reading that had this route */
+	bool was_explained; /* at that reading */
+	struct error_streak streak;
+	struct error_count unsent;
+	uint64_t good_ms; /* the start of the last period that was no part of a streak; 0: none */
+	bool is_known; /* the leader has got the route's past, and gets each further period */
+};
+
+void answers_done(struct route_answers *all)
+{
+	map_done_with_values(&all->routes);
+	map_done(&all->watched);
+}
+
+/* ---- lb's counters ---- */
+
+static struct lb_counters read_lb_counters(const struct json *route)
+{
+	struct lb_counters counters = {};
+	int class = 1;
+
+	for (const struct json *e = json_first(json_get(route, "responses")); e; e = json_next(e)) {
+		uint64_t count = 0;
+
+		(void)json_to_u64(e, &count); /* else 0 */
+		if (class == ERROR_CLASS)
+			counters.errors = count;
+		else
+			counters.good += count;
+		class += 1;
+	}
+	return counters;
+}
+
+/* Returns true if lb refuses the route's requests itself, for a cause that `health` names or that a
+ * user wants: the service has no task for them, or the route lacks its protection. */
+static bool is_route_explained(const struct route_answers *all, const struct json *route)
+{
+	const struct problems *problems = all->step->config.problems;
+	const char *name = json_text(all->step->arena, route, "route");
+
+	if (!json_first(json_get(route, "backends")))
+		return true;
+	return problems && problems_find(problems, PROBLEM_PROTECTION, name);
+}
+
+/* The driver delivers only changed counters, so an older reading says that lb was idle. */
+static uint64_t start_of_period_ms(const struct route_answers *all)
+{
+	const uint64_t now_ms = all->step->now_ms;
+
+	return now_ms - all->read_ms > SESSION_LOAD_MS ? now_ms - SESSION_LOAD_MS : all->read_ms;
+}
+
+static void add_route_period(const struct route_answers *all, struct route_record *r,
+			     struct lb_counters now)
+{
+	const bool has_restarted = now.good < r->counters.good || now.errors < r->counters.errors;
+	const struct lb_counters before = has_restarted ? (struct lb_counters){} : r->counters;
+	const uint64_t start_ms = start_of_period_ms(all);
+	const struct error_count period = {
+		.answers = now.good - before.good + now.errors - before.errors,
+		.errors = now.errors - before.errors,
+		.first_ns = (int64_t)start_ms * MS_NS,
+		.last_ns = (int64_t)all->step->now_ms * MS_NS,
+	};
+
+	if (!period.answers)
+		return;
+	error_streak_add(&r->streak, &period);
+	error_streak_review(&r->streak, period.last_ns);
+	if (!r->streak.count.errors)
+		r->good_ms = start_ms;
+	r->unsent = period;
+}
+
+static void count_route_answers(struct route_answers *all, const struct json *route)
+{
+	const struct slice service = json_string(json_get(route, "service"));
+	const struct slice name = json_string(json_get(route, "route"));
+
+	if (service.len != ID_LEN || !name.len || name.len > ROUTE_NAME_MAX)
+		return;
+	const struct slice key = slice_of(
+		arena_printf(all->step->arena, "%.*s %.*s", SLICE_ARGS(service), SLICE_ARGS(name)));
+	const struct lb_counters now = read_lb_counters(route);
+	const bool is_explained = is_route_explained(all, route);
+	const bool is_baseline = all->readings == 1;
+	struct route_record *r = map_get(&all->routes, key);
+
+	if (!r) {
+		r = mem_new(sizeof(*r));
+		map_set(&all->routes, key, r);
+	}
+	if (!is_baseline && !is_explained && !r->was_explained)
+		add_route_period(all, r, now);
+	r->counters = now;
+	r->was_explained = is_explained;
+	r->reading = all->readings;
+}
+
+static void forget_removed_routes(struct route_answers *all)
+{
+	for (struct map_entry *e = map_first(&all->routes), *next; e; e = next) {
+		const struct route_record *r = e->value;
+
+		next = map_next(e);
+		if (r->reading != all->readings)
+			mem_free(map_remove(&all->routes, e->key));
+	}
+}
+
+void answers_count(struct route_answers *all, struct slice lines)
+{
+	const bool has_file = lines.len > 0;
+	struct arena scratch;
+
+	all->readings++;
+	arena_init(&scratch);
+	while (lines.len) {
+		const struct json *route;
+
+		if (json_parse(&scratch, slice_cut(&lines, '\n'), &route, NULL) == 0)
+			count_route_answers(all, route);
+		arena_reset(&scratch);
+	}
+	arena_done(&scratch);
+	if (has_file)
+		forget_removed_routes(all);
+	all->read_ms = all->step->now_ms;
+	all->has_news = true;
+}
+
+/* ---- the reports ---- */
+
+void answers_watch(struct route_answers *all, const struct strings *service_ids)
+{
+	map_done(&all->watched);
+	for (uint32_t i = 0; i < service_ids->count; i++)
+		map_set(&all->watched, slice_of(service_ids->items[i]), nullptr);
+	all->has_news = true;
+}
+
+void answers_new_session(struct route_answers *all)
+{
+	answers_watch(all, &(struct strings){});
+	for (struct map_entry *e = map_first(&all->routes); e; e = map_next(e))
+		((struct route_record *)e->value)->is_known = false;
+}
+
+static struct slice service_of_key(struct slice key)
+{
+	return (struct slice){ key.data, ID_LEN };
+}
+
+static uint64_t age_of_answer_ms(const struct route_answers *all, int64_t time_ns)
+{
+	return all->step->now_ms - (uint64_t)(time_ns / MS_NS);
+}
+
+/* Returns true with *out if the leader needs a report of this route, and notes it as sent. */
+static bool take_due_answers(const struct route_answers *all, const struct map_entry *e,
+			     struct session_answers *out)
+{
+	struct route_record *r = e->value;
+
+	error_streak_review(&r->streak, (int64_t)all->step->now_ms * MS_NS);
+	const bool is_past = !r->is_known;
+	const struct error_count count = is_past ? r->streak.count : r->unsent;
+	const bool has_good_past = is_past && r->good_ms;
+
+	r->unsent = (struct error_count){};
+	r->is_known = r->streak.count.errors >= REPORTED_ERRORS ||
+		      map_find(&all->watched, service_of_key(e->key));
+	if (!r->is_known)
+		return false;
+	if (!count.answers && !has_good_past)
+		return false;
+	*out = (struct session_answers){
+		.service_id = arena_str(all->step->arena, service_of_key(e->key)),
+		.route = e->key.data + ID_LEN + 1,
+		.answers = count.answers,
+		.errors = count.errors,
+		.first_ms = count.answers ? age_of_answer_ms(all, count.first_ns) : 0,
+		.last_ms = count.answers ? age_of_answer_ms(all, count.last_ns) : 0,
+		.is_past = is_past,
+		.good_ms = has_good_past ? all->step->now_ms - r->good_ms : 0,
+	};
+	return true;
+}
+
+static void send_route_answers(const struct route_answers *all, struct list *due)
+{
+	if (due->count)
+		status_usage(all->session, &(struct session_report){ .answers = *due });
+	*due = (struct list){};
+}
+
+void answers_report(struct route_answers *all)
+{
+	struct list due = {};
+
+	if (!all->has_news || !all->session->is_up || !all->session->synced)
+		return;
+	all->has_news = false;
+	for (struct map_entry *e = map_first(&all->routes); e; e = map_next(e)) {
+		struct session_answers answers;
+
+		if (!take_due_answers(all, e, &answers))
+			continue;
+		due.items = arena_grow(all->step->arena, due.items, due.count, sizeof(answers));
+		*LIST_AT(&due, struct session_answers, due.count++) = answers;
+		if (due.count == ROUTES_IN_REPORT)
+			send_route_answers(all, &due);
+	}
+	send_route_answers(all, &due);
+}

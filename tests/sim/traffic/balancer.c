@@ -1,0 +1,250 @@
+/* Implements balancer.h. The counters have the form of report_stats (applets/lb/report). */
+#include "balancer.h"
+#include <string.h>
+#include "../compose/programs.h"
+#include "../scenario.h"
+#include "applets/routes/route.h"
+#include "base/mem.h"
+#include "codec/netmap.h"
+
+enum { PERIODS_A_MINUTE = 60000 / SESSION_LOAD_MS, PERIOD_US = SESSION_LOAD_MS * MS };
+
+struct route_clients {
+	uint64_t rate, percent; /* requests a minute; the share that fails anyway */
+};
+
+struct route_counters {
+	uint64_t good, errors;
+	uint64_t due; /* the rest of a request, times PERIODS_A_MINUTE */
+};
+
+struct host_balancer {
+	struct map clients; /* a name -> struct route_clients */
+	struct map counters; /* a route's name -> struct route_counters */
+	uint64_t requests, counted_us; /* of balancer_set_load, and when they were last read */
+};
+
+struct balancers {
+	struct host_balancer hosts[HOSTS];
+	struct rng rng;
+	uint64_t reports, orders;
+	bool are_read; /* regularly */
+};
+
+static struct strings list_backend_tasks(struct arena *a, const struct netmap *record)
+{
+	struct strings ids = {};
+
+	for (uint32_t i = 0; i < record->network_count; i++) {
+		const struct netmap_network *n = &record->networks[i];
+
+		for (uint32_t k = 0; n->ingress && k < n->services->task_count; k++) {
+			const struct netmap_task *t = &n->services->tasks[k];
+
+			if (!t->closed && !t->refused_ports)
+				ids = strings_with(a, &ids, t->id);
+		}
+	}
+	return ids;
+}
+
+static bool is_backend_failing(const struct sim *sim, const char *task_id)
+{
+	for (const struct host *host = sim->hosts; host < sim->hosts + HOSTS; host++) {
+		for (const struct container *c = host->engine.containers; c; c = c->next) {
+			if (strcmp(c->task, task_id) == 0)
+				return c->state != RUNNING || programs_is_buggy(c);
+		}
+	}
+	return true;
+}
+
+static void serve_one_period(struct scenario *s, const struct route_clients *clients,
+			     const struct strings *backends, struct route_counters *c)
+{
+	for (c->due += clients->rate; c->due >= PERIODS_A_MINUTE; c->due -= PERIODS_A_MINUTE) {
+		const uint64_t turn = c->good + c->errors;
+		const bool is_unlucky = rng_below(&s->balancers->rng, 100) < clients->percent;
+
+		if (is_unlucky || !backends->count ||
+		    is_backend_failing(s->sim, backends->items[turn % backends->count]))
+			c->errors++;
+		else
+			c->good++;
+	}
+}
+
+static const struct route_counters *serve_route(struct host *host, const char *name,
+						const struct strings *backends)
+{
+	struct scenario *s = host->sim->scenario;
+	struct host_balancer *lb = &s->balancers->hosts[host->number];
+	struct route_counters *c = map_get(&lb->counters, slice_of(name));
+
+	if (!c) {
+		c = mem_new(sizeof(*c));
+		map_set(&lb->counters, slice_of(name), c);
+	}
+	for (struct map_entry *e = map_first(&lb->clients); e; e = map_next(e)) {
+		if (slice_has_prefix(slice_of(name), e->key.data))
+			serve_one_period(s, e->value, backends, c);
+	}
+	return c;
+}
+
+static void serve_service_routes(struct host *host, const char *text, struct buf *lines)
+{
+	struct netmap record = {};
+	struct arena a;
+
+	arena_init(&a);
+	(void)netmap_parse(&a, slice_of(text), &record, nullptr); /* host.c has checked it */
+	const struct strings backends = list_backend_tasks(&a, &record);
+
+	for (uint32_t i = 0; i < record.route_count; i++) {
+		struct lb_route *route;
+
+		if (route_parse(record.routes[i], &route, nullptr) < 0)
+			continue;
+		const struct route_counters *c = serve_route(host, route->set.name, &backends);
+
+		buf_printf(lines,
+			   "{\"service\":\"%s\",\"route\":\"%s\",\"requests\":%ju,"
+			   "\"responses\":[0,%ju,0,0,%ju],\"backends\":[%s]}\n",
+			   record.id, route->set.name, c->good + c->errors, c->good, c->errors,
+			   backends.count ? "{}" : "");
+		route_free(route);
+	}
+	arena_done(&a);
+}
+
+static void read_host_counters(struct sim *sim, struct happening *h)
+{
+	struct host *host = &sim->hosts[h->id];
+	struct event ev = { .kind = EVENT_TRAFFIC };
+	struct buf lines;
+
+	sim_at(sim, PERIOD_US, read_host_counters, nullptr)->id = h->id;
+	if (!host->up || !host->worker)
+		return;
+	buf_init(&lines, JSON_TEXT_MAX);
+	buf_add_str(&lines, "{\"connections\":0}\n");
+	for (struct map_entry *e = map_first(&host->netmap); e; e = map_next(e))
+		serve_service_routes(host, e->value, &lines);
+	ev.traffic.lines = buf_slice(&lines);
+	host->load.number++;
+	host_deliver(host, 0, WORKER, &ev);
+	buf_done(&lines);
+}
+
+static struct balancers *find_balancers(struct scenario *s)
+{
+	if (!s->balancers)
+		s->balancers = mem_new(sizeof(*s->balancers));
+	return s->balancers;
+}
+
+/* The hosts read their counters at different moments. */
+static void start_balancers(struct scenario *s)
+{
+	if (find_balancers(s)->are_read)
+		return;
+	s->balancers->are_read = true;
+	rng_init(&s->balancers->rng, 1);
+	for (uint64_t i = 0; i < HOSTS; i++)
+		sim_at(s->sim, i * 1700 * MS % PERIOD_US, read_host_counters, nullptr)->id = i;
+}
+
+void balancer_send_requests(struct scenario *s, char *const *args)
+{
+	const struct host *host = scenario_host(s, args[0]);
+	struct route_clients clients;
+
+	if (!host)
+		return;
+	if (slice_to_u64(slice_of(args[1]), UINT32_MAX, &clients.rate) < 0 ||
+	    slice_to_u64(slice_of(args[3]), 100, &clients.percent) < 0) {
+		errmsg_set(&s->error, 0, "the requests and the percent must be numbers");
+		return;
+	}
+	start_balancers(s);
+	mem_free(map_set(&s->balancers->hosts[host->number].clients, slice_of(args[2]),
+			 memcpy(mem_new(sizeof(clients)), &clients, sizeof(clients))));
+}
+
+void balancer_set_load(struct scenario *s, char *const *args)
+{
+	if (slice_to_u64(slice_of(args[0]), UINT32_MAX, &s->request_rate) < 0)
+		errmsg_set(&s->error, 0, "the requests must be a number");
+	s->asked_service = arena_str(&s->arena, slice_of(args[1]));
+}
+
+/* The service has two routes, and each gets half of the requests. */
+static struct slice count_service_requests(struct scenario *s, const struct host *host)
+{
+	const struct service *service =
+		state_find_name(&s->sim->checks.shadow, OBJECT_SERVICE, s->asked_service);
+	struct host_balancer *lb = &find_balancers(s)->hosts[host->number];
+	const uint64_t elapsed_us = s->sim->now_us - lb->counted_us;
+
+	lb->counted_us = s->sim->now_us;
+	if (!service)
+		return (struct slice){};
+	lb->requests += elapsed_us * s->request_rate / SECOND;
+	const char *route = arena_printf(&s->arena, "{\"service\":\"%s\",\"requests\":%ju}\n",
+					 service->meta.id, lb->requests / 2);
+
+	return slice_of(arena_printf(&s->arena, "%s{}\n%s", route, route));
+}
+
+void balancer_tell_requests(struct host *host)
+{
+	struct event ev = { .kind = EVENT_TRAFFIC };
+
+	if (host->sim->scenario)
+		ev.traffic.lines = count_service_requests(host->sim->scenario, host);
+	host_deliver(host, 0, WORKER, &ev);
+}
+
+void balancer_restart(struct scenario *s, char *const *args)
+{
+	const struct host *host = scenario_host(s, args[0]);
+
+	start_balancers(s);
+	if (host)
+		map_done_with_values(&s->balancers->hosts[host->number].counters);
+}
+
+void balancer_show_messages(struct scenario *s, char *const *args)
+{
+	(void)args;
+	start_balancers(s);
+	buf_printf(&s->output, "%ju reports, %ju orders\n", s->balancers->reports,
+		   s->balancers->orders);
+	s->balancers->reports = s->balancers->orders = 0;
+}
+
+void balancer_note_message(struct host *host, struct slice message)
+{
+	const struct scenario *s = host->sim->scenario;
+	const struct json *root;
+	struct arena a;
+
+	if (!s || !s->balancers)
+		return;
+	arena_init(&a);
+	if (json_parse(&a, message, &root, nullptr) == 0) {
+		s->balancers->reports += json_get(root, "Answers") != nullptr;
+		s->balancers->orders += json_get(root, "Watch") != nullptr;
+	}
+	arena_done(&a);
+}
+
+void balancer_done(struct scenario *s)
+{
+	for (int i = 0; s->balancers && i < HOSTS; i++) {
+		map_done_with_values(&s->balancers->hosts[i].clients);
+		map_done_with_values(&s->balancers->hosts[i].counters);
+	}
+	mem_free(s->balancers);
+}

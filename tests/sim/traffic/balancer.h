@@ -1,0 +1,28 @@
+/* balancer.h - the clients of routes, and the counters that each host's lb has of them. Pure.
+ *
+ * A request goes to the open tasks in the host's own netmap, in turn. It gets a 5xx if there is no
+ * such task, if the task's program is BUGGY (compose/programs.h), or by the step's share. As the
+ * daemon does, a host gives its worker the counters and a load every SESSION_LOAD_MS.
+ */
+#ifndef SB_TESTS_SIM_TRAFFIC_BALANCER_H
+#define SB_TESTS_SIM_TRAFFIC_BALANCER_H
+#include "base/slice.h"
+
+struct host;
+struct scenario;
+
+/* The step "HOST gets N requests a minute for ROUTE with P percent errors". It replaces that host's
+ * last step for this name. A name stands for all routes that begin with it. */
+void balancer_send_requests(struct scenario *s, char *const *args);
+/* The step "each host gets N requests a second for SERVICE", for autoscaling. */
+void balancer_set_load(struct scenario *s, char *const *args);
+/* Answers EFFECT_TRAFFIC with the requests of that step. */
+void balancer_tell_requests(struct host *host);
+/* The step "the lb of HOST restarts": its counters begin at 0. */
+void balancer_restart(struct scenario *s, char *const *args);
+/* The step "the messages about answers are counted": shows those since the last such step. */
+void balancer_show_messages(struct scenario *s, char *const *args);
+/* Observes a message of a session. */
+void balancer_note_message(struct host *host, struct slice message);
+void balancer_done(struct scenario *s);
+#endif
