@@ -1,6 +1,7 @@
 /* Implements acme.h. After the first error all further requests do nothing, so the steps of RFC
  * 8555 7.1 stand in a row, and the end checks once. */
 #include "applets/lb/acme/acme.h"
+#include "base/ip.h"
 #include "base/mem.h"
 #include "base/timefmt.h"
 #include "codec/base64.h"
@@ -306,16 +307,25 @@ static const char *name_old_certificate(struct acme *a)
 			    encode_for_jws(a, serial.data, serial.len));
 }
 
+static int has_acme_profile(const struct acme *a, const char *name)
+{
+	return json_get(json_get(json_get(a->directory, "meta"), "profiles"), name) != NULL;
+}
+
 /* Returns the order's address; the last answer is the order. */
 static const char *place_acme_order(struct acme *a, const char *host)
 {
 	const char *url = json_text(a->arena, a->directory, "newOrder"),
 		   *old = name_old_certificate(a);
+	const int is_address = ip_parse(slice_of(host), &(struct ip){ { 0 } }) == 0; /* RFC 8738 */
 	const char *start = arena_printf(a->arena,
-		"{\"identifiers\":[{\"type\":\"dns\",\"value\":\"%s\"}]", host);
+		"{\"identifiers\":[{\"type\":\"%s\",\"value\":\"%s\"}]",
+		is_address ? "ip" : "dns", host);
 
-	if (a->profile && !a->why.text[0] &&
-	    !json_get(json_get(json_get(a->directory, "meta"), "profiles"), a->profile))
+	/* Let's Encrypt certifies an address only with this profile. */
+	if (is_address && !a->profile && has_acme_profile(a, "shortlived"))
+		a->profile = "shortlived";
+	if (a->profile && !a->why.text[0] && !has_acme_profile(a, a->profile))
 		errmsg_set(&a->why, 0, "acme-profile: this authority has no profile \"%s\": remove "
 			   "the setting, or take a name from its directory", a->profile);
 	if (a->why.text[0])

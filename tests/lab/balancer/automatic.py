@@ -91,6 +91,13 @@ class Automatic(Stage):
                          [(None, "shortlived"), (self.authority.issued[0], "shortlived")])
 
     @slow
+    def test_an_address_gets_the_profile_that_lets_encrypt_demands(self):
+        self.restart("--host 127.0.0.1")
+        eventually(lambda: "GET /" in sh("curl -s --cacert authority.crt https://127.0.0.1"))
+        self.assertEqual([(o["identifiers"], o["profile"]) for o in self.authority.orders],
+                         [([{"type": "ip", "value": "127.0.0.1"}], "shortlived")])
+
+    @slow
     def test_an_unknown_profile_is_named(self):
         self.restart("--host shop.test --acme-profile tiny")
         eventually(lambda: 'this authority has no profile "tiny"' in sh("cat log"))

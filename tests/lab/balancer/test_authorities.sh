@@ -44,6 +44,12 @@ check "a router with a resolver" sb 1 service create -d --name routed --no-resol
 check "gets its certificate there" eventually 30 has '^HTTP/2 ' secure r.test
 check "and keeps the account's secret" fails 'in use.*routed' sb 1 secret rm account
 
+ip=$("$LAB" ip 1)
+check "a route whose host is an IP address" sb 1 service create -d --name bare --replicas 0 --no-resolve-image \
+	--label=swarmbox.http.{host="$ip",port=80,certificate=acme,acme-url=https://127.0.0.1:14000/dir} lab/box
+check "gets a certificate for that address" eventually 30 has '^HTTP/2 ' secure "$ip"
+check "which does not displace the other" has '^HTTP/2 ' secure r.test
+
 check "a server that never answers" start_silent_server
 check "is a route's authority" sb 1 service create -d --name web --no-resolve-image \
 	--label swarmbox.http.host=shop.test --label swarmbox.http.port=80 --label swarmbox.http.certificate=acme \
