@@ -10,7 +10,7 @@
 #include "applets/routes/route.h"
 
 /* For acme-dns, unless its secret has the variable LEGO_IMAGE. */
-#define LEGO_IMAGE "docker.io/goacme/lego:v4.35.2"
+#define LEGO_IMAGE "docker.io/goacme/lego:v5.10.3"
 
 /* For route.c: sets r->subjects. ERR_INVALID: msg begins with the wrong setting's name. */
 int subjects_complete(struct lb_route *r, struct errmsg *msg);

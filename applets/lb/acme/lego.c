@@ -1,32 +1,37 @@
 /* Implements lego.h. Providers' errors quote requests and answers, and so their tokens. */
 #include "applets/lb/acme/lego.h"
+#include <stdckdint.h>
 #include <stdio.h>
-#include "applets/cli/words.h"
-#include "base/ascii.h"
 #include "base/timefmt.h"
+#include "codec/json.h"
 #include "http/parse.h"
-#include "model/restic.h"
 
 enum { PART_MIN = 10 }; /* shorter parts of a value, such as "https://", are common text */
 
 enum { SLEEP_MAX_S = 60 }; /* without a Retry-After, lego sleeps for 30 s at most */
 
-/* lego 4 has no other output than its log. Only the type of the error is a code (RFC 8555, 6.7). */
-#define LOG_TIME    "0000/00/00 00:00:00 "
-#define LOG_REFUSAL "[WARN] retry: "
-#define LOG_REQUEST "[DEBUG] "
-#define LOG_SLEEP   ": retrying in "
-#define LOG_CNAME   "[INFO] Found CNAME entry for "
-#define LOG_LIMITED " :: urn:ietf:params:acme:error:rateLimited :: "
+enum { STATUS_TOO_OLD = 64 }; /* of the script below */
 
-/* The maker's image has /lego. As the account exists, --email only names its folder, and --eab only
- * satisfies lego's own check. */
+/* The entries of lego's log have no codes, so "msg" tells their kind. */
+#define LOG_POST_WAITS "Retry."
+#define LOG_GET_WAITS  "retrying request"
+#define LOG_CNAME      "dns01: Found CNAME entry."
+#define LOG_END	       "Error"
+/* Parts of an error. Only the type of the authority's error is a code (RFC 8555, 6.7). */
+#define ERROR_LIMITED " :: urn:ietf:params:acme:error:rateLimited :: "
+#define ERROR_CAUSES  "one or more domains had a problem: "
+
+/* The maker's image has /lego. Its help tells its age, because a build may lack a version. */
 static const char lego_script[] =
-	"set -e; PATH=$PATH:/; cd /tmp; folder=accounts/$1/swarmbox; shift\n"
-	"mkdir -p \"$folder/keys\"\n"
+	"set -e; PATH=$PATH:/; cd /tmp; help=$(lego --help)\n"
+	"case $help in *--log.format*) ;; *) exit 64 ;; esac\n"
+	"[ $# -gt 0 ] || exit 0\n"
+	"folder=accounts/$1/swarmbox; shift\n"
+	"mkdir -p \"$folder\"\n"
 	"cat account.json >\"$folder/account.json\"\n"
-	"cat account.key >\"$folder/keys/swarmbox.key\"\n"
-	"lego --path /tmp --email swarmbox --eab --pem \"$@\" >&2\n"
+	"cat account.key >\"$folder/swarmbox.key\"\n"
+	"lego --log.format json --log.level debug run --path /tmp --account-id swarmbox --pem "
+	"\"$@\" >&2\n"
 	"cat certificates/*.pem\n";
 
 /* Returns lego's folder for the accounts at an authority. */
@@ -40,25 +45,25 @@ static const char *name_authority_folder(const struct acme *a)
 	return name;
 }
 
-static struct strings write_lego_command(const struct acme *a, const struct lego_order *order,
-					 const struct strings *options)
+static struct strings write_lego_command(const struct acme *a, const char *name,
+					 const struct lego_secret *secret)
 {
 	const char *first[] = {
 		"sh",
 		"/tmp/lego.sh",
 		name_authority_folder(a),
 		arena_printf(a->arena, "--server=%s", a->url),
-		arena_printf(a->arena, "--dns=%.*s", (int)strcspn(order->dns, ":"), order->dns),
-		arena_printf(a->arena, "--domains=%s", order->name),
+		arena_printf(a->arena, "--dns=%s", secret->provider),
 	};
 	struct strings all = { first, sizeof(first) / sizeof(*first) };
 
-	for (uint32_t i = 0; i < options->count; i++)
-		all = strings_with(a->arena, &all, options->items[i]);
-	all = strings_with(a->arena, &all, "run");
-	if (!a->profile)
-		return all;
-	return strings_with(a->arena, &all, arena_printf(a->arena, "--profile=%s", a->profile));
+	all = strings_with(a->arena, &all, arena_printf(a->arena, "--domains=%s", name));
+	if (a->profile)
+		all = strings_with(a->arena, &all,
+				   arena_printf(a->arena, "--profile=%s", a->profile));
+	for (uint32_t i = 0; i < secret->options.count; i++)
+		all = strings_with(a->arena, &all, secret->options.items[i]);
+	return all;
 }
 
 /* Each variable is a file, too: some providers take only a path. */
@@ -74,10 +79,10 @@ static struct labels write_lego_files(const struct acme *a, const struct restic_
 		{ "key", c->ssh_key },
 		{ "account.key", arena_str(a->arena, buf_slice(&key)) },
 		{ "account.json",
-		  arena_printf(
-			  a->arena,
-			  "{\"registration\":{\"body\":{\"status\":\"valid\"},\"uri\":\"%s\"}}",
-			  a->account) },
+		  arena_printf(a->arena,
+			       "{\"id\":\"swarmbox\",\"keyType\":\"EC256\","
+			       "\"registration\":{\"status\":\"valid\",\"accountURL\":\"%s\"}}",
+			       a->account) },
 	};
 
 	buf_wipe(&key);
@@ -86,54 +91,45 @@ static struct labels write_lego_files(const struct acme *a, const struct restic_
 	return all;
 }
 
-static int read_lego_secret(struct arena *a, struct slice secret, struct restic_credentials *c,
-			    struct strings *options, struct errmsg *msg)
-{
-	if (restic_read_lines(a, secret, c, msg) < 0)
-		return ERR_INVALID;
-	if (*c->known_hosts)
-		return errmsg_set(msg, ERR_INVALID,
-				  "the secret must have lines NAME=VALUE: see 'lego dnshelp'");
-	if (words_split(a, slice_of(labels_get(&c->variables, "LEGO_OPTIONS")), options, NULL) < 0)
-		return errmsg_set(msg, ERR_INVALID, "LEGO_OPTIONS: close its quotes");
-	return 0;
-}
-
-int lego_check_secret(struct arena *a, struct slice secret, struct errmsg *msg)
-{
-	return read_lego_secret(a, secret, &(struct restic_credentials){ 0 },
-				&(struct strings){ 0 }, msg);
-}
-
 int lego_prepare(const struct acme *a, const struct lego_order *order, struct lego *lego,
 		 struct errmsg *msg)
 {
-	struct restic_credentials c;
-	struct strings options = { 0 };
+	struct lego_secret secret;
 
-	if (read_lego_secret(a->arena, order->secret, &c, &options, msg) < 0)
+	if (lego_secret_read(a->arena, order->dns, order->secret, &secret, msg) < 0)
 		return ERR_INVALID;
-	const char *image = labels_get(&c.variables, "LEGO_IMAGE");
+	const struct restic_credentials *c = &secret.lines;
 	/* A path from the user's own computer would displace the host's authorities. */
-	const struct labels variables = labels_without(a->arena, &c.variables, "SSL_CERT_FILE");
+	const struct labels variables = labels_without(a->arena, &c->variables, "SSL_CERT_FILE");
 
 	*lego = (struct lego){
-		.image = image && *image ? image : LEGO_IMAGE,
-		.command = write_lego_command(a, order, &options),
-		/* Only with this variable does lego tell how long it sleeps. */
+		.image = secret.image,
+		.command = write_lego_command(a, order->name, &secret),
+		/* Only with this variable does lego tell how long it sleeps after a GET. */
 		.variables = labels_with(a->arena, &variables, "LEGO_DEBUG_ACME_HTTP_CLIENT", "1"),
-		.files = write_lego_files(a, &c),
-		.authorities = c.authorities,
-		.hidden = labels_with(a->arena, &(struct labels){ 0 }, "key", c.ssh_key),
+		.files = write_lego_files(a, c),
+		.authorities = c->authorities,
+		.hidden = labels_with(a->arena, &(struct labels){ 0 }, "key", c->ssh_key),
 	};
-	for (uint32_t i = 0; i < c.variables.count; i++) {
-		const struct label *v = &c.variables.items[i];
+	for (uint32_t i = 0; i < c->variables.count; i++) {
+		const struct label *v = &c->variables.items[i];
 		const char *end = strrchr(v->key, '_');
 
 		if (!end || !http_list_has(SLICE("_TTL,_INTERVAL,_TIMEOUT,_IMAGE,_OPTIONS"), end))
 			lego->hidden = labels_with(a->arena, &lego->hidden, v->key, v->value);
 	}
 	return 0;
+}
+
+struct lego lego_prepare_check(struct arena *a, const char *image)
+{
+	const struct strings shell = strings_with(a, &(struct strings){}, "sh");
+
+	return (struct lego){
+		.image = image,
+		.command = strings_with(a, &shell, "/tmp/lego.sh"),
+		.files = labels_with(a, &(struct labels){}, "lego.sh", lego_script),
+	};
 }
 
 /* Returns how many bytes at the text's start spell the character: plainly, as in a URL, or as in a
@@ -183,35 +179,11 @@ static size_t show_lego_piece(const struct lego *lego, struct slice line, struct
 		buf_printf(out, "$%s", name);
 		return taken;
 	}
-	buf_add_char(out, *line.data);
-	for (taken = 1; *line.data == '?' && taken < line.len && !strchr(" \"", line.data[taken]);)
+	buf_add_char(out, (uint8_t)*line.data < ' ' ? (char)' ' : *line.data);
+	for (taken = 1;
+	     *line.data == '?' && taken < line.len && !strchr(" \"\n", line.data[taken]);)
 		taken++;
 	return taken;
-}
-
-static int has_log_time(struct slice line)
-{
-	for (size_t i = 0; i < strlen(LOG_TIME); i++)
-		if (i == line.len ||
-		    (ascii_is_digit(line.data[i]) ? '0' : line.data[i]) != LOG_TIME[i])
-			return 0;
-	return 1;
-}
-
-/* Appends a line to the text that msg has. */
-static void show_lego_line(const struct lego *lego, struct slice line, struct errmsg *msg)
-{
-	struct buf text;
-
-	buf_init(&text, 2 * (size_t)ERRMSG_MAX);
-	if (*msg->text)
-		buf_printf(&text, "%s ", msg->text);
-	while (slice_has_prefix(line, "[") && slice_find(line, ']') + 1 == slice_find(line, ' '))
-		slice_cut(&line, ' ');
-	while (line.len && text.len < ERRMSG_MAX && !text.failed)
-		line = slice_skip(line, show_lego_piece(lego, line, &text));
-	errmsg_set(msg, 0, "%s", buf_str(&text));
-	buf_done(&text);
 }
 
 /* Returns what follows the mark in the line; its data is NULL if the line lacks the mark. */
@@ -223,56 +195,95 @@ static struct slice find_after_mark(struct slice line, const char *mark)
 	return (struct slice){ NULL, 0 };
 }
 
-/* Such a line looks like "POST URL (status: 429): retrying in 27h46m40s (5 left)". */
-static void take_lego_request(struct lego *lego, struct slice line)
+/* Replaces msg by the text, as one line. */
+static void show_lego_text(const struct lego *lego, struct slice text, struct errmsg *msg)
 {
-	struct slice rest = find_after_mark(line, LOG_SLEEP);
-	int64_t ns;
+	const struct slice causes = find_after_mark(text, ERROR_CAUSES);
+	struct buf shown;
 
-	if (!rest.len || duration_parse(slice_word(&rest), &ns) < 0)
-		return;
-	const int64_t sleep_s = ((ns - 1) / SECOND_NS) + 1; /* rounded up, and at least 1 */
-
-	if (!lego->is_limited && sleep_s <= SLEEP_MAX_S)
-		return;
-	lego->told_s = sleep_s < UINT32_MAX ? (uint32_t)sleep_s : UINT32_MAX;
-	if (!lego->is_limited) {
-		*lego->said.text = '\0';
-		show_lego_line(lego, line, &lego->said);
-	}
+	if (causes.len)
+		text = causes;
+	buf_init(&shown, 2 * (size_t)ERRMSG_MAX);
+	while (text.len && shown.len < ERRMSG_MAX && !shown.failed)
+		text = slice_skip(text, show_lego_piece(lego, text, &shown));
+	errmsg_set(msg, 0, "%s", buf_str(&shown));
+	buf_done(&shown);
 }
 
-/* An entry has several lines. The line that begins with "[NAME] " has the cause. */
+/* Reads a text such as "1d3h46m40s". Returns 0 if it is not a duration. */
+static int64_t parse_lego_duration_ns(struct slice text)
+{
+	enum { DAYS_MAX = 36500, DAY_SECONDS = 86400 };
+	uint64_t days = 0;
+	int64_t ns = 0, sum;
+
+	if (slice_find(text, 'd') < text.len &&
+	    slice_to_u64(slice_cut(&text, 'd'), DAYS_MAX, &days) < 0)
+		return 0;
+	if (text.len && duration_parse(text, &ns) < 0)
+		return 0;
+	return ckd_add(&sum, ns, (int64_t)days * DAY_SECONDS * SECOND_NS) ? 0 : sum;
+}
+
+/* lego may sleep briefly for a busy authority, but not for a rate limit. */
+static void take_lego_sleep(struct lego *lego, struct slice reason, int64_t ns)
+{
+	const int64_t sleep_s = ns > 0 ? ((ns - 1) / SECOND_NS) + 1 : 1; /* rounded up */
+	const bool is_limited = find_after_mark(reason, ERROR_LIMITED).data != nullptr;
+
+	if (!is_limited && sleep_s <= SLEEP_MAX_S)
+		return;
+	lego->told_s = sleep_s < UINT32_MAX ? (uint32_t)sleep_s : UINT32_MAX;
+	show_lego_text(lego, reason, &lego->said);
+}
+
+static void take_lego_entry(struct lego *lego, struct arena *a, const struct json *entry)
+{
+	const struct slice kind = json_string(json_get(entry, "msg"));
+	const struct slice error = json_string(json_get(entry, "error"));
+	int64_t ns;
+
+	if (slice_is(kind, LOG_POST_WAITS))
+		take_lego_sleep(lego, error,
+				parse_lego_duration_ns(json_string(json_get(entry, "duration"))));
+	if (slice_is(kind, LOG_GET_WAITS) && json_to_i64(json_get(entry, "timeout"), &ns) == 0)
+		take_lego_sleep(lego, json_string(json_get(entry, "request")), ns);
+	if (slice_is(kind, LOG_CNAME))
+		show_lego_text(lego, json_string(json_get(entry, "cname")), &lego->alias);
+	if (slice_is(json_string(json_get(entry, "level")), "DEBUG"))
+		return;
+	if (slice_is(kind, LOG_END))
+		show_lego_text(lego, error, &lego->said);
+	else
+		show_lego_text(lego,
+			       slice_trim(slice_of(arena_printf(a, "%.*s %.*s", SLICE_ARGS(kind),
+								SLICE_ARGS(error)))),
+			       &lego->said);
+}
+
+/* The shell writes plain lines, and so does lego about a wrong flag. */
 void lego_take_line(struct lego *lego, struct slice line)
 {
-	line = slice_trim(line);
-	const int begins_entry = has_log_time(line);
+	const struct json *entry;
+	struct arena a;
 
-	if (begins_entry)
-		line = slice_after(line, LOG_TIME);
-	if (slice_has_prefix(line, LOG_REQUEST)) {
-		take_lego_request(lego, line);
+	line = slice_trim(line);
+	if (!line.len)
 		return;
-	}
-	if (!line.len || (lego->is_limited && begins_entry))
-		return;
-	if (slice_has_prefix(line, LOG_CNAME)) {
-		*lego->alias.text = '\0';
-		show_lego_line(lego, find_after_mark(line, "\": "), &lego->alias);
-	}
-	if (begins_entry || *line.data == '[')
-		*lego->said.text = '\0';
-	if (slice_has_prefix(line, LOG_REFUSAL)) {
-		line = slice_after(line, LOG_REFUSAL);
-		lego->is_limited = find_after_mark(line, LOG_LIMITED).data != NULL;
-	}
-	show_lego_line(lego, line, &lego->said);
+	arena_init(&a);
+	if (json_parse(&a, line, &entry, nullptr) == 0 && json_get(entry, "msg"))
+		take_lego_entry(lego, &a, entry);
+	else
+		show_lego_text(lego, line, &lego->said);
+	arena_done(&a);
 }
 
 /* Advice comes first, because `health` cuts a long text. */
 void lego_explain(const struct lego *lego, int status, struct errmsg *msg)
 {
-	if (lego->is_limited || lego->told_s)
+	if (status == STATUS_TOO_OLD)
+		errmsg_set(msg, 0, LEGO_TOO_OLD);
+	else if (lego->told_s)
 		errmsg_set(msg, 0, "the authority asks to wait: %s", lego->said.text);
 	else if (*lego->alias.text)
 		errmsg_set(msg, 0,

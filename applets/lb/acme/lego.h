@@ -1,4 +1,4 @@
-/* lego.h - how lego 4 orders a certificate with the challenge dns-01, and why it has failed. Pure.
+/* lego.h - how lego 5 orders a certificate with the challenge dns-01, and why it has failed. Pure.
  *
  * lego keeps nothing between two runs. It gets the account that acme.h has registered, and prints
  * the chain and a new key.
@@ -8,6 +8,7 @@
 #ifndef SB_APPLETS_LB_ACME_LEGO_H
 #define SB_APPLETS_LB_ACME_LEGO_H
 #include "applets/lb/acme/acme.h"
+#include "applets/lb/acme/lego_secret.h"
 #include "applets/routes/subjects.h"
 #include "model/table.h"
 
@@ -20,7 +21,6 @@ struct lego {
 	struct labels hidden; /* the secret's values, by their names */
 	struct errmsg said; /* the last entry of lego's log */
 	struct errmsg alias; /* the last name to which lego has followed a CNAME, or "" */
-	int is_limited; /* the authority has answered with the error rateLimited */
 	uint32_t told_s; /* lego has begun to sleep so long, and should be ended; or 0 */
 };
 
@@ -34,8 +34,9 @@ struct lego_order {
  * quote the secret. */
 int lego_prepare(const struct acme *a, const struct lego_order *order, struct lego *lego,
 		 struct errmsg *msg);
-/* Returns 0, or the error that lego_prepare would give for this secret. */
-int lego_check_secret(struct arena *a, struct slice secret, struct errmsg *msg);
+/* Describes a run that orders nothing, and succeeds if the image has a suitable lego. The result
+ * borrows the image. */
+struct lego lego_prepare_check(struct arena *a, const char *image);
 /* Takes a line of lego's log. In lego->said, $NAME replaces each hidden value and each longer part
  * of one, and URLs lose their queries. */
 void lego_take_line(struct lego *lego, struct slice line);

@@ -49,6 +49,7 @@ struct keeper {
 	int64_t silent_s;	/* ask for no window until then: the authority did not answer */
 	struct lego_job lego;
 	struct kept_host *ordered;	/* by that job, or NULL */
+	struct lego_checks checks;
 	struct errmsg why;
 };
 
@@ -63,6 +64,7 @@ struct kept_host {
 	int64_t window_due_s;		/* when to ask again */
 	struct renewal renewal;
 	struct errmsg secret_fault;	/* of acme-dns: tell that before a renewal is due */
+	const char *image;		/* of lego, for one look; NULL with a secret_fault */
 	int has_record;			/* the renewal was read back from its secret or file */
 };
 
@@ -165,13 +167,34 @@ static int read_dns_secret(struct kept_host *h, struct buf *out)
 {
 	struct keeper *k = h->keeper;
 	int err = read_keeper_secret(k, subjects_dns_secret(h->set), 0, out);
+	struct lego_secret secret = { 0 };
 
 	if (err == 0)
-		err = lego_check_secret(&k->arena, buf_slice(out), &k->why);
+		err = lego_secret_read(&k->arena, h->set->acme_dns, buf_slice(out), &secret,
+				       &k->why);
 	else if (k->cli)
 		errmsg_set(&k->why, err, NO_SECRET);
 	h->secret_fault = err < 0 ? k->why : (struct errmsg){ "" };
+	h->image = secret.image;
 	return err;
+}
+
+static const char *find_keeper_engine(const struct keeper *k)
+{
+	return k->cli ? k->cli->host : getenv("DOCKER_HOST");
+}
+
+/* Looks for what would stop the next renewal by DNS, weeks before that is due. Returns 0, ERR_MORE
+ * while that is not known, or another error with h->secret_fault. */
+static int check_dns_renewal(struct kept_host *h)
+{
+	struct keeper *k = h->keeper;
+
+	if (!h->cert || !h->set->acme_dns || !is_on_leader(k))
+		return 0;
+	if (!h->image)
+		return ERR_INVALID;
+	return lb_check_lego(&k->checks, h->image, find_keeper_engine(k), &h->secret_fault);
 }
 
 /* ---- unfinished renewals ---- */
@@ -252,16 +275,21 @@ static int order_by_lego(struct kept_host *h, struct acme *a)
 	struct lego_order order = { .name = h->name, .dns = h->set->acme_dns };
 	struct keeper *k = h->keeper;
 	struct buf secret;
+	struct lego lego;
 	int err;
 
+	if (ip_parse(slice_of(h->name), &(struct ip){ { 0 } }) == 0)
+		return errmsg_set(&k->why, ERR_UNAVAILABLE, "DNS cannot prove an IP address: give "
+				  "it a route without acme-dns");
 	buf_init(&secret, KEYRING_SECRET_MAX);
 	err = read_dns_secret(h, &secret);
 	order.secret = buf_slice(&secret);
 	if (err == 0)
 		err = acme_register(a, &k->why);
 	if (err == 0)
-		err = lb_start_lego(&k->lego, a, order,
-				    k->cli ? k->cli->host : getenv("DOCKER_HOST"), &k->why);
+		err = lego_prepare(a, &order, &lego, &k->why);
+	if (err == 0)
+		err = lb_start_lego(&k->lego, &lego, h->name, find_keeper_engine(k), &k->why);
 	buf_wipe(&secret);
 	if (err < 0)
 		return ERR_UNAVAILABLE;
@@ -412,8 +440,11 @@ static int64_t look_after_host(struct kept_host *h)
 		if ((h->has_record || r->attempts) && is_on_leader(h->keeper))
 			remove_stored_renewal(h);
 		mem_wipe(r, sizeof(*r));
-		if (h->cert && h->set->acme_dns && h->secret_fault.text[0] &&
-		    is_on_leader(h->keeper)) {
+		const int err = check_dns_renewal(h);
+
+		if (err == ERR_MORE)
+			return now_s + 1;
+		if (err < 0) {
 			helper_problem_set(PROBLEM_RENEWAL, h->name, arena_printf(&h->keeper->arena,
 				"acme-dns %s: %s", h->set->acme_dns, h->secret_fault.text));
 			return now_s + LOOK_SOON_S;
@@ -529,6 +560,7 @@ int lb_keep_certificates(struct lb_app *app, struct cli *cli, struct errmsg *msg
 	arena_init(&k.authorities);
 	arena_init(&k.arena);
 	map_init(&k.hosts);
+	map_init(&k.checks.verdicts);
 	if (cli)
 		cli->arena = &k.arena;
 	app->tick = (struct loop_timer){ .call = look_after_hosts, .context = &k };

@@ -8,12 +8,15 @@
 #include <unistd.h>
 #include "applets/runner/job_fail.h"
 #include "applets/runner/outside.h"
+#include "base/mem.h"
 #include "crypt/site.h"
 #include "io/clock.h"
+#include "io/log.h"
 #include "io/spawn.h"
 
 enum {
 	DEADLINE_MINUTES = 90, /* lego waits up to an hour for the slowest providers */
+	CHECK_AGAIN_MS = 60000, /* after a failure: the image may come, or change */
 	PEM_MAX = 24 << 10, /* in base64, it fits the keyring */
 };
 
@@ -21,6 +24,13 @@ enum {
 struct lego_news {
 	uint32_t told_s;
 	struct errmsg said;
+};
+
+/* What is known of one image. */
+struct lego_verdict {
+	bool is_good;
+	uint64_t due_ms; /* of the next check */
+	struct errmsg fault; /* of the last one, or "" */
 };
 
 static struct buf printed;
@@ -33,8 +43,7 @@ static _Noreturn void fail_lego_job(const struct lego *lego, int status)
 	job_fail(ERR_IO, "%s", why.text);
 }
 
-/* lego would sleep through a rate limit, and hold up all other names. It tells the length of its
- * sleep right after its warning; a silent second means that this version does not. */
+/* lego would sleep through a rate limit, and hold up all other names. */
 static void take_lego_output(void *context, enum logmux_stream stream, struct slice line)
 {
 	struct lego *lego = context;
@@ -47,44 +56,42 @@ static void take_lego_output(void *context, enum logmux_stream stream, struct sl
 	} else if (line.len) {
 		buf_printf(&printed, "%.*s\n", SLICE_ARGS(line));
 	}
-	if (lego->told_s || (lego->is_limited && !line.len))
+	if (lego->told_s)
 		fail_lego_job(lego, 0);
 }
 
-static _Noreturn void run_lego_job(const struct runner *runner, const struct acme *a,
-				   struct lego_order order)
+/* name: of the certificate; NULL for a check of the image. */
+static _Noreturn void run_lego_job(const struct runner *runner, struct lego *lego, const char *name)
 {
 	struct site_cert *cert;
-	struct errmsg why;
-	struct lego lego;
 
 	job_check((long)lseek(STDOUT_FILENO, sizeof(struct lego_news), SEEK_SET), "lseek");
-	if (lego_prepare(a, &order, &lego, &why) < 0)
-		job_fail(ERR_INVALID, "%s", why.text);
 	buf_init(&printed, PEM_MAX);
 	const int status =
-		outside_run(runner, &(struct outside_program){ .image = lego.image,
+		outside_run(runner, &(struct outside_program){ .image = lego->image,
 							       .hostname = "lego",
-							       .command = lego.command,
-							       .variables = lego.variables,
-							       .files = lego.files,
-							       .authorities = lego.authorities,
+							       .command = lego->command,
+							       .variables = lego->variables,
+							       .files = lego->files,
+							       .authorities = lego->authorities,
 							       .line = take_lego_output,
-							       .context = &lego });
+							       .context = lego });
 
 	if (status)
-		fail_lego_job(&lego, status);
+		fail_lego_job(lego, status);
+	if (!name)
+		_exit(0);
 	if (printed.failed ||
 	    site_cert_new(buf_slice(&printed), buf_slice(&printed), &cert, NULL) < 0 ||
-	    !site_cert_covers(cert, slice_of(order.name)))
+	    !site_cert_covers(cert, slice_of(name)))
 		job_fail(ERR_IO, "lego gives no usable certificate: check LEGO_OPTIONS");
 	if (write(STDOUT_FILENO, printed.data, printed.len) != (ssize_t)printed.len)
 		_exit(SPAWN_FAILED); /* a part of the key must not pass for a message */
 	_exit(0);
 }
 
-int lb_start_lego(struct lego_job *job, const struct acme *a, struct lego_order order,
-		  const char *engine, struct errmsg *msg)
+int lb_start_lego(struct lego_job *job, struct lego *lego, const char *name, const char *engine,
+		  struct errmsg *msg)
 {
 	engine = engine && *engine ? engine : "unix:///var/run/docker.sock";
 	if (!slice_has_prefix(slice_of(engine), "unix://"))
@@ -104,7 +111,7 @@ int lb_start_lego(struct lego_job *job, const struct acme *a, struct lego_order 
 
 		arena_init(&arena);
 		job_check(dup2(fd, STDOUT_FILENO), "dup2");
-		run_lego_job(&runner, a, order);
+		run_lego_job(&runner, lego, name);
 	}
 	if (pid < 0) {
 		close(fd);
@@ -139,7 +146,7 @@ int lb_poll_lego(struct lego_job *job, struct buf *pem, struct errmsg *msg)
 
 	close(job->result_fd);
 	job->pid = 0;
-	if (n <= 0 || !WIFEXITED(status) || WEXITSTATUS(status) == SPAWN_FAILED)
+	if (n < 0 || (status && !n) || !WIFEXITED(status) || WEXITSTATUS(status) == SPAWN_FAILED)
 		return errmsg_set(msg, ERR_IO,
 				  "lego's job was cut short: the host may lack memory");
 	if (status)
@@ -156,4 +163,62 @@ void lb_stop_lego(struct lego_job *job)
 	waitpid(job->pid, NULL, 0);
 	close(job->result_fd);
 	job->pid = 0;
+}
+
+static void note_lego_verdict(struct lego_verdict *v, int err, const struct errmsg *why)
+{
+	if (err < 0 && strcmp(why->text, v->fault.text) != 0)
+		log_printf(LOG_WARNING, "acme: the next renewal by DNS will fail: %s", why->text);
+	v->is_good = err == 0;
+	v->fault = err < 0 ? *why : (struct errmsg){};
+	v->due_ms = clock_now_ms() + CHECK_AGAIN_MS;
+}
+
+static void poll_lego_check(struct lego_checks *c)
+{
+	struct errmsg why = {};
+	struct buf nothing;
+
+	buf_init(&nothing, 2 * (size_t)PEM_MAX);
+	const int err = lb_poll_lego(&c->job, &nothing, &why);
+
+	buf_done(&nothing);
+	if (err == ERR_MORE)
+		return;
+	note_lego_verdict(c->running, err, &why);
+	c->running = nullptr;
+}
+
+static void start_lego_check(struct lego_checks *c, struct lego_verdict *v, const char *image,
+			     const char *engine)
+{
+	struct errmsg why = {};
+	struct arena a;
+
+	arena_init(&a);
+	struct lego lego = lego_prepare_check(&a, image);
+	const int err = lb_start_lego(&c->job, &lego, nullptr, engine, &why);
+
+	arena_done(&a);
+	if (err < 0)
+		note_lego_verdict(v, err, &why);
+	else
+		c->running = v;
+}
+
+int lb_check_lego(struct lego_checks *c, const char *image, const char *engine, struct errmsg *msg)
+{
+	struct lego_verdict *v = map_get(&c->verdicts, slice_of(image));
+
+	if (!v) {
+		v = mem_new(sizeof(*v));
+		map_set(&c->verdicts, slice_of(image), v);
+	}
+	if (c->running)
+		poll_lego_check(c);
+	if (v->is_good)
+		return 0;
+	if (!c->running && v->due_ms <= clock_now_ms())
+		start_lego_check(c, v, image, engine);
+	return *v->fault.text ? errmsg_set(msg, ERR_UNAVAILABLE, "%s", v->fault.text) : ERR_MORE;
 }

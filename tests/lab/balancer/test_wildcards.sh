@@ -1,94 +1,24 @@
 #!/bin/bash
-# DNS-01 with the pinned lego, Pebble and Knot, in a swarm whose port 80 is closed. lego gets Knot as its
-# only resolver, and the lab's wire has no way out. LEGO names another binary of lego.
+# DNS-01 with lego, Pebble and Knot, in a swarm whose port 80 is closed. dns01.sh says which lego runs.
 # shellcheck disable=SC2016 # rules have backticks
 here=$(cd "$(dirname "$0")" && pwd)
 # shellcheck source=tests/lab/lib.sh
 . "$here/../lib.sh"
-[ -n "${LEGO:-}" ] || pinned_find LEGO lego
-for program in "$LEGO" pebble knotd; do
-	command -v "$program" >/dev/null || { unavailable "wildcards" "$program is missing"; lab_end; }
-done
-lab_begin 2
-cd "$LAB_TMP" || exit 1
-ip=$("$LAB" ip 1)
-right=$(openssl rand -base64 32) wrong=$(openssl rand -base64 32) binding=$(printf '%043d' 0)
+# shellcheck source=tests/lab/balancer/dns01.sh
+. "$here/dns01.sh"
+dns01_begin 2
+wrong=$(openssl rand -base64 32)
 LIFE_S=90
 
-# Like the maker's image, it has busybox and /lego.
-load_lego() {
-	local name file
-	name=$(sed -n 's/^#define LEGO_IMAGE "\(.*\)"/\1/p' "$LAB_TREE/applets/routes/subjects.h")
-	mkdir -p image/{bin,tmp} && cp "$(command -v "$LEGO")" image/lego && cp /bin/busybox image/bin || return
-	for file in sh cat sleep mkdir; do ln -s busybox "image/bin/$file"; done
-	for file in $(ldd image/lego | grep -o '/[^ ]*'); do cp --parents "$file" image; done
-	for i in 1 2; do tar -C image -c . | image_import "$i" -c 'ENTRYPOINT ["/lego"]' - "$name" || return; done
-}
-start_servers() {
-	printf '%s\n' '@ 1 SOA ns admin 1 60 60 60 1' '@ 1 NS ns' "ns 1 A $ip" '*.dyn 1 CNAME me.dyndns.example.' >test.zone
-	cat >knot.conf <<-END
-		server:
-		  listen: $ip@53
-		  rundir: $LAB_TMP
-		database:
-		  storage: $LAB_TMP
-		key:
-		  - id: updater
-		    algorithm: hmac-sha256
-		    secret: $right
-		acl:
-		  - id: update
-		    key: updater
-		    action: update
-		zone:
-		  - domain: test
-		    storage: $LAB_TMP
-		    acl: update
-	END
-	echo '{"pebble": {"listenAddress": ":14000", "managementListenAddress": ":15000", "httpPort": 80,
-		"certificate": "pebble", "privateKey": "pebble", "certificateValidityPeriod": '"$LIFE_S"',
-		"externalAccountBindingRequired": true, "externalAccountMACKeys": {"id": "'"$binding"'"}}}' >json
-	x 1 sh -c "cd $LAB_TMP; exec >servers.log 2>&1; knotd -c knot.conf &
-		PEBBLE_VA_NOSLEEP=1 PEBBLE_AUTHZREUSE=0 pebble -config json -dnsserver $ip:53 &"
-	eventually 30 x 1 curl -sk -o "$LAB_TMP/root" https://127.0.0.1:15000/roots/0 &&
-		eventually 10 has 'server started' cat servers.log
-}
-# provider create|rotate TOKEN LINE...
-provider() {
-	printf '%s\n' "RFC2136_NAMESERVER=$ip:53" RFC2136_TSIG_KEY=updater RFC2136_TSIG_ALGORITHM=hmac-sha256. \
-		"RFC2136_TSIG_SECRET=$2" RFC2136_POLLING_INTERVAL=1 "LEGO_OPTIONS=--dns.resolvers $ip" "${@:3}" >variables
-	sb 1 secret "$1" knot "$LAB_TMP/variables"
-}
-certificate() {
-	openssl req -x509 -nodes -newkey ec -pkeyopt ec_paramgen_curve:P-256 -subj "/CN=$1" \
-		-addext "subjectAltName=$2" -keyout - 2>/dev/null >"$1"
-}
-# router NAME HOST OPTION...
-router() {
-	local options=("rule=Host(\`$2\`)" "${@:3}")
-	sb 1 service create -d --name "$1" --replicas 0 --no-resolve-image --label traefik.enable=true \
-		"${options[@]/#/--label=traefik.http.routers.$1.}" lab/box
-}
-health() { sb "${AT:-1}" health --routes || true; }
-# serial HOST [AUTHORITY]: of the valid certificate that lb shows.
-serial() (
-	set -o pipefail
-	x 0 openssl s_client -connect "$("$LAB" ip "${AT:-1}"):${PORT:-443}" -servername "$1" -verify_hostname "$1" \
-		-verify_return_error -CAfile "$LAB_TMP/${2:-root}" </dev/null 2>/dev/null | openssl x509 -noout -serial
-)
-lego_containers() { d 1 ps -aq --filter label=swarmbox.job; }
-
-certificate pebble "IP:$ip"
 certificate default 'DNS:*.own.test'
 certificate earlier DNS:a.shop.test
 cp default trusted
-echo "id:$binding" >account
 for i in 1 2; do
 	x $i sh -c "echo $ip ns.test >>/etc/hosts"
 	x $i $WIRE_TABLES -t raw -I PREROUTING -p tcp --dport 80 -j DROP
 done
-check "lego's image" load_lego || lab_end
-check "Knot and Pebble" start_servers || lab_end
+check "lego's image" load_lego 1 2 || lab_end
+check "Knot and Pebble" start_servers $LIFE_S || lab_end
 check "init" x 1 env SSL_CERT_FILE="$LAB_TMP/trusted" "$SWARMBOX" init --traefik-labels follow --advertise-addr "$(address 1)"
 check "a worker" x 2 env SSL_CERT_FILE="$LAB_TMP/trusted" "$SWARMBOX" join --token "$(token 1 worker)" \
 	--advertise-addr "$(address 2)" "$(address 1)"
@@ -159,7 +89,7 @@ check "  and the first is not ordered again" always 20 is refused cat limited.lo
 check "  both go" sb 1 service rm limited other
 
 check "a wildcard whose zone has a wildcard CNAME" site dyn '*.dyn.test' 14000
-check "  health names that" eventually 20 has 'CNAME to "me.dyndns.example.".*LEGO_DISABLE_CNAME_SUPPORT=true' health
+check "  health names that" eventually 20 has 'CNAME to me.dyndns.example., .*LEGO_DISABLE_CNAME_SUPPORT=true' health
 check "  the advised line" provider rotate "$right" LEGO_DISABLE_CNAME_SUPPORT=true
 check "  gets the certificate" eventually 20 serial a.dyn.test
 check "  it goes" sb 1 service rm dyn

@@ -4,8 +4,11 @@
 #include "applets/routes/keyring.h"
 #include "unit.h"
 
-#define AT  "2026/01/02 03:04:05 "
-#define DNS "certificate=acme\nacme-dns=p:s\n"
+#define ENTRY(level, kind, more) \
+	"{\"time\":\"2027-01-02T03:04:05Z\",\"level\":\"" level "\",\"msg\":\"" kind "\"" more "}\n"
+#define WITH(name, text) ",\"" name "\":\"" text "\""
+#define END(error)	 ENTRY("ERROR", "Error", WITH("error", error))
+#define DNS		 "certificate=acme\nacme-dns=p:s\n"
 
 static struct errmsg result;
 
@@ -37,7 +40,7 @@ TEST(the_secret_chooses_legos_image_and_options)
 {
 	CHECK_STR(try_lego("# a\r\nexport T='x'\r\nLEGO_IMAGE=i\nLEGO_OPTIONS=-a 'b c'", NULL),
 		  "i|sh|/tmp/lego.sh|ca_4|--server=https://ca:4/d|--dns=acme-dns|--domains=*.a|"
-		  "-a|b c|run|--profile=p");
+		  "--profile=p|-a|b c|--dns.propagation.disable-rns");
 	CHECK(strstr(try_lego("LEGO_IMAGE=", NULL), LEGO_IMAGE "|"));
 	CHECK(strstr(try_lego("LEGO_OPTIONS=-a 'b", NULL), "close its quotes"));
 	CHECK(strstr(try_lego("A=1\nbare-token", NULL),
@@ -47,11 +50,56 @@ TEST(the_secret_chooses_legos_image_and_options)
 		  "the secret must have lines NAME=VALUE: see 'lego dnshelp'");
 }
 
+static const char *list_options(const char *words)
+{
+	char secret[200];
+
+	(void)snprintf(secret, sizeof(secret), "LEGO_OPTIONS=%s", words);
+	return strstr(try_lego(secret, nullptr), "--profile=p") + strlen("--profile=p");
+}
+
+TEST(the_options_of_lego_4_keep_their_meaning)
+{
+	CHECK_STR(list_options("--dns.propagation-wait 2m"), "|--dns.propagation.wait|2m");
+	CHECK_STR(list_options("--dns.propagation-wait=2m"), "|--dns.propagation.wait=2m");
+	CHECK_STR(list_options("--dns.propagation.wait 2m"), "|--dns.propagation.wait|2m");
+	CHECK_STR(list_options("--dns.disable-cp --dns-timeout=9"),
+		  "|--dns.propagation.disable-ans|--dns.timeout=9|--dns.propagation.disable-rns");
+	CHECK_STR(list_options("--dns.propagation-rns"), "|--dns.propagation.disable-rns=false");
+	CHECK_STR(list_options("--dns.propagation-rns=false"), "|--dns.propagation.disable-rns");
+	CHECK_STR(list_options("\nLEGO_DNS_PROPAGATION_WAIT=1m"), "");
+}
+
+TEST(an_image_of_lego_4_is_refused_with_the_step)
+{
+	CHECK_STR(try_lego("LEGO_IMAGE=goacme/lego:v4.35.2", nullptr), LEGO_TOO_OLD);
+	CHECK_STR(try_lego("LEGO_IMAGE=mirror:5000/lego:v4@sha256:00", nullptr), LEGO_TOO_OLD);
+	CHECK(strstr(try_lego("LEGO_IMAGE=goacme/lego:v5.4", nullptr), "|sh|"));
+	CHECK(strstr(try_lego("LEGO_IMAGE=own_tools:v4", nullptr), "|sh|"));
+	lego_explain(&(struct lego){}, 64, &result);
+	CHECK_STR(result.text, LEGO_TOO_OLD);
+}
+
+TEST(a_provider_that_lego_5_lacks_is_refused_with_its_successor)
+{
+	struct arena a = {};
+	struct lego_secret secret;
+
+	arena_init(&a);
+	CHECK_INT(lego_secret_read(&a, "azuredns:s", SLICE("A=1"), &secret, &result), 0);
+	CHECK_INT(lego_secret_read(&a, "azure:s", SLICE("A=1"), &secret, &result), ERR_INVALID);
+	CHECK(strstr(result.text, "name azuredns in acme-dns"));
+	arena_done(&a);
+}
+
 TEST(legos_last_entry_has_the_cause)
 {
-	CHECK_STR(try_lego("", AT "[INFO] one\n" AT "two:\n\tthree\n\n"), "two: three");
-	CHECK_STR(try_lego("", AT "Could not:\n\terror:\n[*.a] [*.a] acme: 403 {\n}"),
-		  "acme: 403 { }");
+	CHECK_STR(try_lego("", ENTRY("INFO", "one", "") END("two:\\nthree") "\n"), "two: three");
+	CHECK_STR(try_lego("", ENTRY("WARN", "One.", WITH("error", "e")) ENTRY("DEBUG", "two", "")),
+		  "One. e");
+	CHECK_STR(try_lego("", END("resolver: one or more domains had a problem: [*.a: 403]")),
+		  "[*.a: 403]");
+	CHECK_STR(try_lego("", "sh: lego: not found"), "sh: lego: not found");
 }
 
 TEST(legos_errors_lose_the_secrets_values_in_each_spelling)
@@ -62,6 +110,7 @@ TEST(legos_errors_lose_the_secrets_values_in_each_spelling)
 	CHECK_STR(try_lego(secret, "401: ab/cd+ef\"g h, pw%41!"), "401: $T, $P!");
 	CHECK_STR(try_lego(secret, "/ab%2Fcd%2bef%22g+h/pw%2541"), "/$T/$P");
 	CHECK_STR(try_lego(secret, "{\"t\":\"ab\\/cd+ef\\\"g h\"}"), "{\"t\":\"$T\"}");
+	CHECK_STR(try_lego(secret, END("401: \\u0061b/cd+ef\\\"g h")), "401: $T");
 	CHECK_STR(try_lego(secret, "bad 0123456789ab for a.org"), "bad $MANY for a.org");
 	CHECK_STR(try_lego(secret, "Get \"https://p/u?t=short\": EOF"),
 		  "Get \"https://p/u?\": EOF");
@@ -77,9 +126,11 @@ TEST(a_token_at_the_end_of_a_long_error_is_not_cut_open)
 	}
 }
 
-#define LIMIT "acme: error: 429 :: urn:ietf:params:acme:error:rateLimited :: too many"
-#define SLEEP(status, time) \
-	AT "[DEBUG] POST https://ca/o (status: " #status "): retrying in " time " (5 left)\n"
+#define LIMIT		   "acme: error: 429 :: urn:ietf:params:acme:error:rateLimited :: too many"
+#define SLEEP(error, time) ENTRY("DEBUG", "Retry.", WITH("error", error) WITH("duration", time))
+#define SLEEP_OF_GET(ns) \
+	ENTRY("DEBUG", "retrying request", \
+	      WITH("request", "GET u (status: 503)") ",\"timeout\":" #ns)
 
 /* Leaves the explanation in `result`. */
 static struct lego read_lego_log(const char *log)
@@ -94,29 +145,30 @@ static struct lego read_lego_log(const char *log)
 
 TEST(a_rate_limit_keeps_its_reason_and_its_time)
 {
-	CHECK(read_lego_log(AT "[WARN] retry: " LIMIT).is_limited);
-	CHECK_INT(read_lego_log(AT "[WARN] retry: " LIMIT "\n" SLEEP(429, "0s")).told_s, 1);
-	CHECK_INT(read_lego_log(AT "[WARN] retry: " LIMIT "\n" SLEEP(429, "1.5s")).told_s, 2);
-	CHECK_INT(read_lego_log(AT "[WARN] retry: " LIMIT "\n" SLEEP(429, "27h46m40s")).told_s,
-		  100000);
+	CHECK_INT(read_lego_log(SLEEP(LIMIT, "250ms")).told_s, 1);
+	CHECK_INT(read_lego_log(SLEEP(LIMIT, "soon")).told_s, 1);
+	CHECK_INT(read_lego_log(SLEEP(LIMIT, "1s500ms")).told_s, 2);
+	CHECK_INT(read_lego_log(SLEEP(LIMIT, "2d")).told_s, 172800);
+	CHECK_INT(read_lego_log(SLEEP(LIMIT, "1d3h46m40s")).told_s, 100000);
 	CHECK_STR(result.text, "the authority asks to wait: " LIMIT);
 }
 
 TEST(lego_may_sleep_briefly_for_a_busy_authority)
 {
-	CHECK_INT(read_lego_log(AT "one\n" SLEEP(503, "30s")).told_s, 0);
+	CHECK_INT(read_lego_log(END("one") SLEEP("503", "30s") SLEEP_OF_GET(30000000000)).told_s,
+		  0);
 	CHECK_STR(result.text, "lego has failed with status 1: one");
-	CHECK(!read_lego_log(AT "[WARN] retry: acme: error: 403 :: urn:x :: no").is_limited);
-	CHECK_INT(read_lego_log(SLEEP(503, "soon")).told_s, 0);
-	CHECK_INT(read_lego_log(SLEEP(503, "1h0m0s")).told_s, 3600);
-	CHECK(strstr(result.text, "asks to wait: POST https://ca/o (status: 503)"));
+	CHECK_INT(read_lego_log(SLEEP("503", "soon")).told_s, 0);
+	CHECK_INT(read_lego_log(SLEEP("503", "1h")).told_s, 3600);
+	CHECK_INT(read_lego_log(SLEEP_OF_GET(3600000000000)).told_s, 3600);
+	CHECK(strstr(result.text, "asks to wait: GET u (status: 503)"));
 }
 
 TEST(a_failure_names_the_cname_that_lego_has_followed)
 {
-	read_lego_log(AT "[INFO] Found CNAME entry for \"_acme-challenge.a.\": \"me.b.\"\n" AT
-			 "bad authentication");
-	CHECK(strstr(result.text, "CNAME to \"me.b.\", which"));
+	read_lego_log(ENTRY("INFO", "dns01: Found CNAME entry.", WITH("cname", "me.b."))
+			      END("bad authentication"));
+	CHECK(strstr(result.text, "CNAME to me.b., which"));
 	CHECK(strstr(result.text, "LEGO_DISABLE_CNAME_SUPPORT=true"));
 	CHECK(strstr(result.text, ": bad authentication"));
 }

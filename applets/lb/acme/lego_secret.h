@@ -1,0 +1,26 @@
+/* lego_secret.h - reads the secret that acme-dns names. Pure.
+ *
+ * A swarm may have stored it for lego 4, and a manager of the release before may still use it so.
+ * Therefore it keeps its meaning with lego 5, or the error says what to change.
+ */
+#ifndef SB_APPLETS_LB_ACME_LEGO_SECRET_H
+#define SB_APPLETS_LB_ACME_LEGO_SECRET_H
+#include "model/restic.h"
+
+/* The step comes first, because `health` cuts a long text. */
+#define LEGO_TOO_OLD \
+	"LEGO_IMAGE names lego 4, but swarmbox needs lego 5: remove that line from the secret, " \
+	"or name an image of lego 5, with 'swarmbox secret rotate'"
+
+struct lego_secret {
+	const char *provider; /* lego's code for it */
+	const char *image;
+	struct strings options; /* for `lego run`, as lego 5 spells them */
+	struct restic_credentials lines;
+};
+
+/* dns: the setting acme-dns. text: lines NAME=VALUE, a private key, certificates. The result is in
+ * a. ERR_INVALID with msg, which quotes no value. */
+int lego_secret_read(struct arena *a, const char *dns, struct slice text, struct lego_secret *out,
+		     struct errmsg *msg);
+#endif
