@@ -451,6 +451,7 @@ function nodeCards(max) {
 }
 
 // One lane for each slot, and one for its successors. A dotted line leads from a task's creation to its start.
+// The active task lies on top, since one on a lost node has no end.
 function timeLine(service, tasks) {
 	const begin = service.started || tasks.reduce((first, t) => Math.min(first, t.created), now());
 	const last =
@@ -488,7 +489,7 @@ function timeLine(service, tasks) {
 				h(
 					"",
 					same.map(t => h("i", {style: span(t.created, t.started || endOf(t))})),
-					same.map(t =>
+					same.toSorted((a, b) => a.active - b.active).map(t =>
 						h(
 							`a.task.${taskTone(t)}`,
 							{
