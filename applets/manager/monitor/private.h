@@ -83,8 +83,9 @@ void catalog_changed(struct api *api, const char *service_id);
  * pause, or active. A restart runs a job. */
 enum api_outcome acts_run(struct call *c);
 
-/* GET /swarm/usage/SERVICE: {TASK-ID: {"memory": bytes, "cpu": thousandths of a CPU}} of running
- * tasks, as far as it is known. Each request makes the nodes measure for the next request. */
+/* GET /swarm/usage/SERVICE,...: {TASK-ID: {"memory": bytes, "cpu": thousandths of a CPU}} of the
+ * tasks whose programs run, as far as it is known. Each request makes the nodes measure for the
+ * next request. */
 enum api_outcome recent_usage(struct call *c);
 /* GET /swarm/changes: the lines that GET /events has of the past. */
 enum api_outcome recent_changes(struct call *c);
