@@ -95,6 +95,9 @@ const struct command compose_front = {
 		       "The number of replicas"), \
 		UP('y', "yes", agrees, \
 		   "Do not ask before taking data or a route's port, nor fail for ending a route")
+#define DEPLOYED(type) \
+	FLAG_OF(type, 0, "deployed", is_deployed, \
+		"Use the project as it is deployed, and no files (default: outside its checkout)")
 #define NO_DEPS UP(0, "no-deps", no_deps, "Do not start the services that the named ones depend on")
 
 #define TAKES_PORTS UP('y', "yes", agrees, "Do not ask before taking data or a route's port")
@@ -270,6 +273,7 @@ static const struct option port_rows[] = {
 };
 
 static const struct option config_rows[] = {
+	DEPLOYED(config_options),
 	CHOICE_OF(config_options, "format", format, format_names, "The form of the output"),
 	ROW_OF(config_options, 0, "hash", STRING, "services", hash,
 	       "Print the label config-hash that 'up' would give these services (a,b or *)"),
@@ -296,7 +300,9 @@ static const struct option config_rows[] = {
 };
 
 static const struct option create_rows[] = { CREATING_ROWS, { .name = NULL } };
-static const struct option scale_rows[] = { NO_DEPS, TAKES_PORTS, { .name = NULL } };
+static const struct option scale_rows[] = {
+	DEPLOYED(up_options), NO_DEPS, TAKES_PORTS, { .name = NULL }
+};
 
 #define RUN(...) ROW_OF(one_off_options, __VA_ARGS__)
 
@@ -305,6 +311,7 @@ static const struct option run_rows[] = {
 	NO_DEPS,
 	RUN(0, "cap-add", LIST, "name", cap_add, "Add a Linux capability"),
 	RUN(0, "cap-drop", LIST, "name", cap_drop, "Drop a Linux capability"),
+	DEPLOYED(up_options),
 	UP('d', "detach", detach, "Print the container's ID, and return when it has started"),
 	RUN(0, "entrypoint", STRING, "command", entrypoint, "Replace the image's entrypoint"),
 	RUN('e', "env", LIST, NULL, env, "An environment variable (NAME=value)"),
@@ -445,7 +452,7 @@ const struct command compose_commands[] = {
 	       "web"),
 	  .arguments = "SERVICE", .args_min = 1, .args_max = 1 },
 	{ OF_SERVICES(build, registry_build, "Build the images of services"), .example = "web" },
-	{ OF_SERVICES(config, config_run, "Print what the project's files say together"),
+	{ OF_SERVICES(config, config_run, "Print what the files say together, or what is deployed"),
 	  .example = "--services" },
 	{ VERB(cp, containers, copy_run, "Copy files to or from a service's containers",
 	       "db:/tmp/dump.sql ."),

@@ -13,6 +13,7 @@
  *	up_wait.c	waits for the services
  *	attach.c	`up` in the foreground
  *	containers/	the commands that work on containers
+ *	deployed/	the project as the swarm has it, for commands without a checkout
  *	completion/	what Tab offers
  *	down.c, ps.c, logs.c, config.c, config/, verbs/	the other commands
  *

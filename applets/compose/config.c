@@ -4,7 +4,7 @@
 
 #include "applets/cli/stream.h"
 #include "applets/compose/config/config.h"
-#include "applets/compose/up.h"
+#include "applets/compose/deployed/deployed.h"
 #include "applets/routes/labelled.h"
 #include "applets/stack/config.h"
 #include "codec/indent.h"
@@ -177,8 +177,9 @@ static void write_service_hashes(const struct project *p, const struct yaml *ser
 		sha256(buf_slice(&text), hash);
 		sha256_hex(hash, hex);
 		buf_done(&text);
-		buf_printf(out, "%s %s\n", key,
-			   m ? labels_get(&m->spec->labels, PROJECT_HASH_LABEL) : hex);
+		const char *label = m ? labels_get(&m->spec->labels, PROJECT_HASH_LABEL) : NULL;
+
+		buf_printf(out, "%s %s\n", key, label ? label : hex);
 	}
 }
 
@@ -263,6 +264,30 @@ static void warn_of_ignored_labels(const struct project *p)
 	}
 }
 
+/* Returns an option about what only the files say, or NULL. */
+static const char *find_files_option(const struct config_options *o)
+{
+	if (o->no_interpolate > 0)
+		return "--no-interpolate";
+	if (o->variables > 0)
+		return "--variables";
+	return o->profiles > 0 ? "--profiles" : NULL;
+}
+
+static int load_deployed_project(struct cli *cli, const struct strings *keys, struct up *u)
+{
+	struct project *p = &u->project;
+
+	if (find_files_option(cli->options))
+		return errmsg_set(&u->msg, ERR_UNSUPPORTED,
+				  "%s needs the project's files: run this command in the checkout, "
+				  "or name a file with -f",
+				  find_files_option(cli->options));
+	if (deployed_load(cli, keys, p, &u->msg) < 0 || project_choose(p, keys, 1, &u->msg) < 0)
+		return ERR_NOT_FOUND;
+	return deployed_write_settings(p, &u->msg);
+}
+
 static int load_shown_project(struct cli *cli, const struct strings *keys, struct up *u)
 {
 	const struct config_options *o = cli->options;
@@ -270,7 +295,11 @@ static int load_shown_project(struct cli *cli, const struct strings *keys, struc
 	enum project_depth depth = o->is_unchecked > 0 ? PROJECT_UNCHECKED : PROJECT_WHOLE;
 	struct project *p = &u->project;
 	struct list stored;
+	const int is_deployed =
+		deployed_is_meant(cli, o->is_deployed > 0, DEPLOYED_FOR_READING, &u->msg);
 
+	if (is_deployed)
+		return is_deployed < 0 ? is_deployed : load_deployed_project(cli, keys, u);
 	if (o->no_interpolate > 0 || o->profiles > 0 || o->variables > 0)
 		depth = PROJECT_TEXT;
 	if (o->variables > 0)

@@ -50,6 +50,7 @@ struct project {
 	struct cli *cli;
 	const struct compose_edge *edge;
 	const char *name, *folder;
+	const char *own_name; /* after PROJECT_SURVEY with files: their name without -p */
 	const char *files; /* their absolute paths, with commas */
 	int is_dry; /* requests that would change something succeed, and are not sent */
 	int is_quiet; /* no progress */
@@ -75,6 +76,7 @@ struct project {
 enum project_depth {
 	PROJECT_NAME, /* files are read only if nothing else names the project */
 	PROJECT_TEXT, /* the merged tree, with its variables */
+	PROJECT_SURVEY, /* the same, if there are files */
 	PROJECT_OUTLINE, /* the tree, profiles and volumes, if there are files */
 	PROJECT_UNCHECKED, /* the same, and there must be files */
 	PROJECT_WHOLE,
@@ -209,7 +211,7 @@ struct up_options {
 	int detach, wait, builds, no_build, no_deps, no_start, force_recreate, no_recreate;
 	int remove_orphans, renews_volumes, with_logins, quiet_pull, unused;
 	int aborts_on_exit, aborts_on_failure, no_prefix, timestamps, attaches_all, recreates_all;
-	int agrees, rolls_back, keeps_host_files, replaces_host_files;
+	int agrees, rolls_back, keeps_host_files, replaces_host_files, is_deployed;
 	const char *exit_code_from, *message, *home;
 	struct strings scales, attach, no_attach;
 	struct option_number pull, wait_timeout, timeout, folders;
@@ -293,7 +295,7 @@ struct ps_options {
 
 struct config_options {
 	int quiet, services, volumes, networks, images, profiles, models, variables;
-	int no_interpolate, is_unchecked, normalizes, no_normalize, keeps_paths;
+	int no_interpolate, is_unchecked, normalizes, no_normalize, keeps_paths, is_deployed;
 	const char *output, *hash;
 	struct option_number format;
 };

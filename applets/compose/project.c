@@ -366,6 +366,17 @@ static void list_members(struct project *p)
 	}
 }
 
+/* Returns the name that the project would have without -p. */
+static const char *find_own_name(struct search *s, const struct stack_source *source)
+{
+	const struct project *p = s->project;
+	const char *name = find_project_variable(s, PROJECT_NAME_VARIABLE);
+
+	if (!slice_of(name).len)
+		name = name_in_files(s, source);
+	return name ? name : normal_project_name(p->cli->arena, slice_of(strrchr(p->folder, '/')));
+}
+
 static int load_found_files(struct search *s, enum project_depth depth, const struct strings *named)
 {
 	struct project *p = s->project;
@@ -375,6 +386,8 @@ static int load_found_files(struct search *s, enum project_depth depth, const st
 	const char *active = "";
 	int err = read_sources(s, source);
 
+	if (err == 0 && depth == PROJECT_SURVEY)
+		p->own_name = find_own_name(s, source);
 	if (err == 0)
 		err = choose_project_name(s, source);
 	if (err < 0 || depth == PROJECT_NAME)
@@ -386,7 +399,7 @@ static int load_found_files(struct search *s, enum project_depth depth, const st
 	source->dir = p->folder;
 	source->dialect = DIALECT_COMPOSE;
 	source->named = *named;
-	source->skip_interpolation = depth == PROJECT_TEXT;
+	source->skip_interpolation = depth == PROJECT_TEXT || depth == PROJECT_SURVEY;
 	source->skip_services = depth == PROJECT_OUTLINE || depth == PROJECT_UNCHECKED;
 	source->context = s;
 	source->env = find_project_variable;
@@ -455,6 +468,21 @@ int project_steps_stream(const struct cli *cli)
 	return cli->write == write_errors_only ? CLI_ERR : CLI_OUT;
 }
 
+static int refuse_missing_files(const struct project *p, struct errmsg *msg)
+{
+	if (*p->name)
+		return errmsg_set(
+			msg, ERR_NOT_FOUND,
+			"no compose.yaml or docker-compose.yml in %s or above, and this "
+			"command needs the files of %s: run it in the checkout, or name a "
+			"file with -f",
+			p->folder, p->name);
+	return errmsg_set(msg, ERR_NOT_FOUND,
+			  "no compose.yaml or docker-compose.yml in %s or above: name a file with "
+			  "-f, or a deployed project with -p",
+			  p->folder);
+}
+
 int project_load(struct cli *cli, enum project_depth depth, const struct strings *named,
 		 struct project *p, struct errmsg *msg)
 {
@@ -467,7 +495,8 @@ int project_load_typed(struct cli *cli, enum project_depth depth, const struct s
 	static const char *const settings[] = { "COMPOSE_REMOVE_ORPHANS",
 						"COMPOSE_IGNORE_ORPHANS" };
 	const struct compose_globals *globals = &((struct compose_edge *)cli->edge)->globals;
-	int needs_files = depth != PROJECT_NAME && depth != PROJECT_OUTLINE;
+	int needs_files =
+		depth != PROJECT_NAME && depth != PROJECT_SURVEY && depth != PROJECT_OUTLINE;
 	struct search s = { .project = p, .typed = typed, .msg = msg };
 	int err;
 
@@ -482,7 +511,7 @@ int project_load_typed(struct cli *cli, enum project_depth depth, const struct s
 		return errmsg_set(msg, ERR_INVALID,
 				  "the project's name is empty: give -p a name, or omit it");
 	/* With -p alone, the files of the working directory may be another project's. */
-	if (p->name && !globals->files.count && !needs_files)
+	if (p->name && !globals->files.count && !needs_files && depth != PROJECT_SURVEY)
 		return choose_project_name(&s, NULL);
 	map_init(&s.values);
 	err = find_project_files(&s);
@@ -497,10 +526,7 @@ int project_load_typed(struct cli *cli, enum project_depth depth, const struct s
 	else if (err == 0 && *p->name && !needs_files)
 		err = choose_project_name(&s, NULL);
 	else if (err == 0)
-		err = errmsg_set(msg, ERR_NOT_FOUND,
-				 "no compose.yaml or docker-compose.yml in %s or above: name a "
-				 "file with -f",
-				 p->folder);
+		err = refuse_missing_files(p, msg);
 	for (size_t i = 0; i < sizeof(settings) / sizeof(*settings); i++)
 		if (find_project_variable(&s, settings[i]))
 			p->variables = labels_with(cli->arena, &p->variables, settings[i],

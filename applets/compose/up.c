@@ -60,7 +60,7 @@ static struct member *find_by_key(struct up *u, struct slice key)
 	return m;
 }
 
-static int apply_up_scales(struct up *u)
+int up_apply_scales(struct up *u)
 {
 	struct arena *a = u->project.cli->arena;
 
@@ -111,7 +111,7 @@ static int64_t find_second_join(const struct objects *nodes)
 }
 
 /* A socket may be forwarded from elsewhere, and two computers may have one name: both must fit. */
-static int find_manager_host(struct up *u)
+int up_find_host(struct up *u)
 {
 	struct cli *cli = u->project.cli;
 	struct slice address = slice_of(cli->host);
@@ -405,9 +405,9 @@ int up_check(struct up *u, const struct strings *keys)
 				    versions_hash(a, &network_spec_table, &networks[i]));
 	if (project_choose(p, keys, u->o.no_deps <= 0, &u->msg) < 0 ||
 	    project_check(p, 1, &u->msg) < 0 || send_check_size(&p->stack, &u->msg) < 0 ||
-	    apply_up_scales(u) < 0 || project_read_for_up(p, &u->msg) < 0 ||
-	    find_manager_host(u) < 0 || groups_find_outside(p, &u->msg) < 0 ||
-	    choose_restarts(u, keys) < 0 || choose_stopped_members(u) < 0)
+	    up_apply_scales(u) < 0 || project_read_for_up(p, &u->msg) < 0 || up_find_host(u) < 0 ||
+	    groups_find_outside(p, &u->msg) < 0 || choose_restarts(u, keys) < 0 ||
+	    choose_stopped_members(u) < 0)
 		return ERR_INVALID;
 	u->record = (struct record){ p, &u->host, &u->o, .is_one_off = u->one_off != NULL };
 	if (fetched_check(p, &u->msg) < 0 || record_read(&u->record, &u->msg) < 0)
@@ -581,7 +581,7 @@ static int needs_start_wish(const struct up *u, const struct service *s, const s
 	return wishes_is_stopped(s);
 }
 
-static int choose_starts(struct up *u)
+int up_choose_starts(struct up *u)
 {
 	struct project *p = &u->project;
 	struct list newest = { NULL, 0 };
@@ -680,6 +680,7 @@ int up_deploy(struct up *u)
 	if (confirm_takeover(u) < 0 || prepare_project(u) < 0)
 		return cli_failed(p->cli, &u->msg);
 	leftovers_warn(&u->record, how.prunes);
+	rewire_warn_of_partings(p);
 	neighbours_warn_of_dropped(&u->record);
 	stack = project_chosen_stack(p);
 	if (renames_check(p->cli, &stack, &p->state, how.prunes ? NULL : "--remove-orphans",
@@ -699,7 +700,7 @@ int up_deploy(struct up *u)
 		registry_auth_warn_of_services(p->cli, &stack.services);
 	travel_tell(p, &u->host);
 	takeover_remove_containers(p, u->containers);
-	if (record_save(&u->record, 1, &u->msg) < 0 || choose_starts(u) < 0)
+	if (record_save(&u->record, 1, &u->msg) < 0 || up_choose_starts(u) < 0)
 		return cli_failed(p->cli, &u->msg);
 	travel_warn_of_kept_copies(p);
 	return 0;

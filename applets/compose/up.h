@@ -39,6 +39,12 @@ struct up {
 int up_check(struct up *u, const struct strings *keys);
 /* The same for a dry project, which also gives the members the labels of a deploy. */
 int up_preview(struct up *u, const struct strings *keys);
+/* Parts of `up` that a project without files needs, too. Each returns 0, or an error with u->msg.
+ * up_apply_scales gives the chosen members the replicas of u->o.scales. up_find_host sets u->host.
+ * up_choose_starts reads the swarm again, scales the kept members, and sets u->starts. */
+int up_apply_scales(struct up *u);
+int up_find_host(struct up *u);
+int up_choose_starts(struct up *u);
 /* The next three print their errors, and return an exit status. */
 int up_deploy(struct up *u);
 /* If the deploy has changed nothing, announces all reads of up_wait and of the rest of `up`. */

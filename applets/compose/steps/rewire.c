@@ -305,6 +305,66 @@ int rewire_networks(struct project *p, const struct strings *changed)
 	return status;
 }
 
+/* Returns the id of a network by its name in a member's spec; "" if the swarm lacks it. */
+static const char *find_network_id(const struct project *p, const struct network_target *t)
+{
+	return json_text(p->cli->arena, find_stored_network(p, t->target), "Id");
+}
+
+/* Returns 1 if the member's new containers would be in a network of the stored service. */
+static int meets_stored_service(const struct project *p, const struct member *m,
+				const struct service *s)
+{
+	OBJECTS_EACH(network_target, t, &m->spec->task_template.networks)
+		if (project_has_network(&s->spec, find_network_id(p, t)))
+			return 1;
+	return 0;
+}
+
+/* Both specs are members', or both are stored. */
+static const char *find_common_network(const struct service_spec *one,
+				       const struct service_spec *other)
+{
+	OBJECTS_EACH(network_target, t, &one->task_template.networks)
+		if (project_has_network(other, t->target))
+			return t->target;
+	return NULL;
+}
+
+/* Returns the keys of the members whose present containers would lose m, with commas; or "". */
+static const char *list_parted_members(const struct project *p, const struct member *m)
+{
+	const char *keys = "";
+
+	for (const struct member *o = p->members; o < p->members + p->count; o++) {
+		if (o == m || !o->stored || wishes_is_stopped(o->stored))
+			continue;
+		if (!find_common_network(&m->stored->spec, &o->stored->spec))
+			continue;
+		if (find_common_network(m->spec, o->spec) && !meets_stored_service(p, m, o->stored))
+			keys = arena_printf(p->cli->arena, "%s%s%s", keys, *keys ? ", " : "",
+					    o->details->key);
+	}
+	return keys;
+}
+
+void rewire_warn_of_partings(const struct project *p)
+{
+	for (const struct member *m = p->members; m < p->members + p->count; m++) {
+		if (!m->is_chosen || !m->stored || wishes_is_stopped(m->stored))
+			continue;
+		const char *keys = list_parted_members(p, m);
+
+		if (*keys)
+			cli_printf(
+				p->cli, CLI_ERR,
+				"warning: %s changes its networks, so the present containers of "
+				"%s cannot reach it until they are replaced: to lose no request, "
+				"first deploy with the old and the new networks\n",
+				m->details->key, keys);
+	}
+}
+
 static int is_port_published(const struct project *p, const struct port_config *port)
 {
 	for (const struct service *s = p->services; s < p->services + p->service_count; s++) {

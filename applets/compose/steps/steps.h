@@ -78,6 +78,9 @@ int rewire_check_room(const struct project *p, const struct host *host,
 /* Removes these networks with their services, for the deploy to create again; but none with a
  * service that is not chosen. Prints its errors, and returns an exit status. */
 int rewire_networks(struct project *p, const struct strings *changed);
+/* Before the deploy: warns of each chosen member that leaves all networks in which a service finds
+ * it now, although the two will have another network in common. */
+void rewire_warn_of_partings(const struct project *p);
 /* Before the deploy: returns 1 if a program of the host has a port that is new to the project. */
 int rewire_has_busy_port(const struct project *p, const struct host *host);
 /* After it: fails if the host does not serve a chosen member's port. Returns an exit status. */

@@ -1,9 +1,10 @@
 /* `compose run`: a service of its own with one task (ONE_OFF_LABEL), prepared as `up` would. It has
  * the same volumes and folders, so it runs where they are; but no name, port, address or route that
- * would bring it the service's traffic. */
+ * would bring it the service's traffic. Without a checkout, it copies the deployed service. */
 #include <string.h>
 
 #include "applets/cli/ahead.h"
+#include "applets/compose/deployed/deployed.h"
 #include "applets/compose/steps/one_host.h"
 #include "applets/compose/up.h"
 #include "applets/compose/verbs/verbs.h"
@@ -229,7 +230,13 @@ static void join_first_replica(const struct up *u, const struct member *m)
 	for (uint32_t i = 0; i < m->container->mounts.count; i++) {
 		const struct mount *v = LIST_AT(&m->container->mounts, struct mount, i);
 
-		has_volume |= slice_is(slice_of(v->type), "volume") && v->source;
+		if (!slice_is(slice_of(v->type), "volume") || !v->source)
+			continue;
+		/* A global service has no first replica, and the volume's home must win. */
+		if (m->stored && m->stored->spec.mode.global &&
+		    binds_find_volume(&u->project, "Name", v->source))
+			return;
+		has_volume = 1;
 	}
 	for (const struct task *t = NULL;
 	     m->stored && project_next_current(&u->before, m->stored, &t);) {
@@ -291,6 +298,38 @@ static int check_one_off(struct up *u, const char *name)
 	return 0;
 }
 
+/* Both prepare the member and its dependencies, and return an exit status. */
+static int prepare_from_files(struct up *u, const struct strings *key, const char *name)
+{
+	struct project *p = &u->project;
+
+	if (up_check(u, key) < 0 || check_one_off(u, name) < 0 ||
+	    one_host_confirm_routes(p, &u->o, u->one_off, &u->routes, &u->msg) < 0)
+		return cli_failed(p->cli, &u->msg);
+	project_mute(p, 1);
+	int status = up_deploy(u);
+
+	if (status == 0)
+		status = up_wait(u);
+	project_mute(p, 0);
+	return status;
+}
+
+static int prepare_from_swarm(struct up *u, const struct strings *key, const char *name,
+			      struct slice typed)
+{
+	struct project *p = &u->project;
+
+	if (run_deployed_prepare(p, u->one_off, typed, &u->msg) < 0 || check_one_off(u, name) < 0 ||
+	    project_read_volumes(p, &(struct strings){ NULL, 0 }, &u->msg) < 0)
+		return cli_failed(p->cli, &u->msg);
+	project_mute(p, 1);
+	const int status = deployed_start(u, key);
+
+	project_mute(p, 0);
+	return status;
+}
+
 int run_one_off(struct cli *cli)
 {
 	const struct one_off_options *o = cli->options;
@@ -306,23 +345,26 @@ int run_one_off(struct cli *cli)
 	if (asked > 0 && o->interactive >= 0 && o->up.detach <= 0 && !types)
 		return cli_fail(cli, "cannot attach stdin to a TTY-enabled container because "
 				     "stdin is not a terminal: use -T");
-	if (read_run_variables(cli, &env, &u.msg) < 0 ||
-	    project_load_typed(cli, PROJECT_WHOLE, &key, write_typed_options(cli, &env), p,
-			       &u.msg) < 0)
+	if (read_run_variables(cli, &env, &u.msg) < 0)
+		return cli_failed(cli, &u.msg);
+	const struct slice typed = write_typed_options(cli, &env);
+	const int is_deployed =
+		deployed_is_meant(cli, u.o.is_deployed > 0, DEPLOYED_FOR_CHANGES, &u.msg);
+	int err = is_deployed;
+
+	if (is_deployed > 0)
+		err = deployed_load(cli, &key, p, &u.msg);
+	else if (is_deployed == 0)
+		err = project_load_typed(cli, PROJECT_WHOLE, &key, typed, p, &u.msg);
+	if (err < 0)
 		return cli_failed(cli, &u.msg);
 	const char *name = name_one_off(p, cli->args[0]);
 
 	p->is_quiet |= o->quiet > 0;
 	u.one_off = project_member(p, slice_of(cli->args[0]));
 	ahead_announce(cli, path_of_namesakes(p, name));
-	if (up_check(&u, &key) < 0 || check_one_off(&u, name) < 0 ||
-	    one_host_confirm_routes(p, &u.o, u.one_off, &u.routes, &u.msg) < 0)
-		return cli_failed(cli, &u.msg);
-	project_mute(p, 1);
-	status = up_deploy(&u);
-	if (status == 0)
-		status = up_wait(&u);
-	project_mute(p, 0);
+	status = is_deployed ? prepare_from_swarm(&u, &key, name, typed) :
+			       prepare_from_files(&u, &key, name);
 	if (status != 0 || cli->wait(cli, 0))
 		return status ? status : PROJECT_INTERRUPTED;
 	apply_run_command(cli, u.one_off->container, asked ? asked > 0 : types && cli->out_is_tty);

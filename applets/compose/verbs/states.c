@@ -2,8 +2,8 @@
  * services, so they need no files. */
 #include <string.h>
 
+#include "applets/compose/deployed/deployed.h"
 #include "applets/compose/removal/removal.h"
-#include "applets/compose/up.h"
 #include "applets/compose/verbs/verbs.h"
 #include "applets/routes/labelled.h"
 #include "model/doing.h"
@@ -104,6 +104,20 @@ static struct strings list_servers(const struct project *p, const struct list *s
 	return names;
 }
 
+/* Who names a scheduled job may expect it to run now. */
+static void tell_of_schedules(const struct project *p, const struct strings *keys)
+{
+	for (const struct service *s = p->services; s < p->services + p->service_count; s++) {
+		const char *key = project_key_of(p, s);
+
+		if (strings_have(keys, key) && settings_of_service(&s->spec).schedule.is_set)
+			cli_printf(p->cli, CLI_ERR,
+				   "%s runs by its schedule. To run it now: swarmbox compose -p %s "
+				   "run --rm %s\n",
+				   key, p->name, key);
+	}
+}
+
 static int change_states(struct cli *cli, enum wish_kind kind)
 {
 	const struct states_options *o = cli->options;
@@ -129,6 +143,8 @@ static int change_states(struct cli *cli, enum wish_kind kind)
 	    wish_for_services(&w, &services, &names, &msg) < 0 ||
 	    (kind == WISH_STOP && warn_of_unstopped(&p, &services, &msg) < 0))
 		return cli_failed(cli, &msg);
+	if (kind == WISH_START)
+		tell_of_schedules(&p, &keys);
 	if (files && stale_report(files) != 0)
 		return CLI_FAILED;
 	goal.kept = goal.fresh = names;
@@ -285,15 +301,31 @@ int states_create(struct cli *cli)
 	return up_services(cli, &o, &keys);
 }
 
+static int scale_deployed(struct cli *cli, const struct up_options *o, const struct strings *keys)
+{
+	struct up u = { .o = *o };
+
+	if (deployed_load(cli, keys, &u.project, &u.msg) < 0)
+		return cli_failed(cli, &u.msg);
+	const int status = deployed_start(&u, keys);
+
+	return status == 0 && cli->wait(cli, 0) ? PROJECT_INTERRUPTED : status;
+}
+
 int states_scale(struct cli *cli)
 {
 	struct up_options o = *(const struct up_options *)cli->options;
 	struct strings keys = project_arguments(cli);
+	struct errmsg msg = { "" };
+	const int is_deployed =
+		deployed_is_meant(cli, o.is_deployed > 0, DEPLOYED_FOR_CHANGES, &msg);
 
+	if (is_deployed < 0)
+		return cli_failed(cli, &msg);
 	o.detach = OPTION_YES;
 	o.scales = project_arguments(cli);
 	for (uint32_t i = 0; i < keys.count; i++)
 		keys.items[i] = arena_str(
 			cli->arena, (struct slice){ keys.items[i], strcspn(keys.items[i], "=") });
-	return up_services(cli, &o, &keys);
+	return is_deployed ? scale_deployed(cli, &o, &keys) : up_services(cli, &o, &keys);
 }

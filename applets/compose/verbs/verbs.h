@@ -2,6 +2,7 @@
  *
  *	states.c	stop, start, restart, wait, rm; create and scale, which are kinds of `up`
  *	run.c		makes a one-off service; follow.c: connects the user with its task
+ *	run_deployed.c	prepares that service without a checkout
  *	registry.c	build, pull, push
  *	overview.c	ls, volumes, version
  *	preview.c	a dry rollback
@@ -38,6 +39,11 @@ struct one_off_options {
 };
 
 int run_one_off(struct cli *cli);
+/* Makes a member from deployed_load fit for `run`: gives it anonymous volumes of its own, and the
+ * command's options. typed: as in struct stack_source. 0, or an error with msg; ERR_UNSUPPORTED: an
+ * option needs the checkout. */
+int run_deployed_prepare(struct project *p, struct member *m, struct slice typed,
+			 struct errmsg *msg);
 /* Creates the one-off member's service by `stack`, starts its task, and unless that is detached,
  * passes input, output and signals on until its end. */
 int follow_one_off(struct project *p, const struct member *m, const struct stack *stack);

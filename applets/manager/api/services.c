@@ -24,6 +24,7 @@
 #include "applets/routes/labelled.h"
 #include "base/ascii.h"
 #include "docker/image_version.h"
+#include "docker/project_labels.h"
 #include "model/kept.h"
 
 /* ---- reading ---- */
@@ -310,6 +311,23 @@ static int check_group(struct call *c, struct service *s)
 	return c->before ? 0 : group_rules_apply(c, c->turn->state, c->turn->txn, s);
 }
 
+/* Returns the login of the project's service whose image a `compose run` has, or NULL. The command
+ * may come from a computer that has no login. */
+static const char *find_inherited_login(struct call *c, const struct service_spec *spec)
+{
+	const char *project = labels_get(&spec->labels, PROJECT_NAME_LABEL);
+	const char *key = labels_get(&spec->labels, PROJECT_SERVICE_LABEL);
+
+	if (!project || !key || !project_labels_is_one_off(&spec->labels))
+		return NULL;
+	const struct service *s = state_find_name(c->turn->state, OBJECT_SERVICE,
+		arena_printf(c->turn->arena, "%s_%s", project, key));
+	const struct container_spec *its = s ? s->spec.task_template.container_spec : NULL;
+	const struct container_spec *own = spec->task_template.container_spec;
+
+	return its && own && strcmp(its->image, own->image) == 0 ? s->registry_auth : NULL;
+}
+
 enum api_outcome service_create(struct call *c)
 {
 	struct service service = { 0 };
@@ -324,6 +342,8 @@ enum api_outcome service_create(struct call *c)
 			    "service %s already exists", service.spec.name);
 	id_new(c->turn->rng, id);
 	service.meta.id = id;
+	if (!service.registry_auth)
+		service.registry_auth = find_inherited_login(c, &service.spec);
 	kept_complete(c->turn->arena, NULL, &service.spec);
 	if (http_query_bool(c->query, "stopped") && wishes_read(c, WISH_STOP, &service) < 0)
 		return API_REPLIED;

@@ -98,6 +98,19 @@ check "rm asks" eval 'echo n | c rm web guest && is exited state p_web'
 check "  and removes what is stopped" eval 'echo y | c --profile z rm && is "" state p_web && is running state p_db'
 check "scale" eval 'c scale web=2 && is "running running" state p_web'
 check "  down" eval 'c scale web=1 && eventually 5 is running state p_web'
+away() { (cd / && c -p p "$@"); }
+check "without the checkout, scale" eval 'away scale web=2 && is "running running" state p_web'
+check "  and back" eval 'away scale web=1 && eventually 5 is running state p_web'
+check "  run has the secret" is old away run -q --rm web cat /run/secrets/s
+check "  the volume and the network" is here eval \
+	'away exec -T db sh -c "echo here >/data/mark" && away run -q --rm web sh -ec "nslookup -type=a db. >/dev/null; cat /data/mark"'
+check "  and the folder" eval 'away run -q --rm --entrypoint "touch /log/away" db && test -e log/away'
+check "  config is a compose file" has '^web$' eval \
+	'away config >"$LAB_TMP/deployed.yaml" && c -f "$LAB_TMP/deployed.yaml" config --services'
+check "  top" has httpd away top web
+check "  stats" has p-web-1 away stats --no-stream web
+check "  images" has lab/box away images web
+check "  cp" is here eval 'away cp web:/data/mark "$LAB_TMP/mark" 2>/dev/null && cat "$LAB_TMP/mark"'
 check "--timeout shortens an update" eval 'c up -d deaf && c up -d --force-recreate -t 0 deaf'
 check "  a restart" c restart -t 0 deaf
 check "  and down" c down -t 0 deaf

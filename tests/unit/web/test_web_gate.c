@@ -134,6 +134,14 @@ TEST(a_deploy_token_reaches_only_its_stack_until_it_expires)
 	CHECK_INT(VERDICT("POST /swarm/stacks/shop/images", DEPLOYER "Origin: null\r\n"), 403);
 }
 
+TEST(a_deploy_token_can_neither_read_nor_run_nor_scale_its_project)
+{
+	CHECK_INT(VERDICT("GET /services?near=shop", DEPLOYER), 403);
+	CHECK_INT(VERDICT("GET /swarm/projects/shop", DEPLOYER), 403);
+	CHECK_INT(VERDICT("POST /services/create", DEPLOYER), 403);
+	CHECK_INT(VERDICT("POST /services/shop_web/update", DEPLOYER), 403);
+}
+
 TEST(a_session_needs_its_origin_even_beside_a_token)
 {
 #define BESIDE "Host: h1:2378\r\n" SESSION("ann") "Authorization: Bearer"

@@ -85,3 +85,38 @@ TEST(a_lookup_without_the_services_login_says_nothing_about_the_registry)
 	CHECK(is_dropped);
 	CHECK_STR(with_login, "app:1" DIGEST " 1 1");
 }
+
+/* Returns the login that a `compose run` of shop's web gets with this image; "" for none. */
+static const char *login_of_run(const char *image)
+{
+	static char result[16];
+	struct api_fake f;
+	struct arena a;
+
+	arena_init(&a);
+	api_fake_init(&f);
+	(void)api_fake_call(&f, "POST", "/services/create?registryAuth=e30=",
+			    "{\"Name\":\"shop_web\",\"TaskTemplate\":{\"ContainerSpec\":"
+			    "{\"Image\":\"private.test/app:1\"}}}");
+	(void)api_fake_call(
+		&f, "POST", "/services/create",
+		arena_printf(
+			&a,
+			"{\"Name\":\"run\",\"Labels\":{\"com.docker.compose.project\":\"shop\","
+			"\"com.docker.compose.service\":\"web\",\"com.docker.compose.oneoff\":"
+			"\"True\"},\"TaskTemplate\":{\"ContainerSpec\":{\"Image\":\"%s\"}}}",
+			image));
+	const struct service *s = state_find_name(&f.state, OBJECT_SERVICE, "run");
+
+	(void)snprintf(result, sizeof(result), "%.*s",
+		       SLICE_ARGS(slice_of(s ? s->registry_auth : "refused")));
+	api_fake_done(&f);
+	arena_done(&a);
+	return result;
+}
+
+TEST(a_run_gets_the_login_of_its_service_only_for_the_same_image)
+{
+	CHECK_STR(login_of_run("private.test/app:1"), "e30=");
+	CHECK_STR(login_of_run("other.test/app:1"), "");
+}

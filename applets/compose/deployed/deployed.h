@@ -1,0 +1,41 @@
+/* deployed.h - a project as the swarm runs it, for `run`, `scale` and `config` without a checkout.
+ * Pure.
+ *
+ *	choice.c	decides whether a command takes the folder's files or the deployed project
+ *	members.c	makes a project's members of its services, and starts or scales them
+ *	settings.c	writes the members as a compose file
+ *
+ * The services' specs are the only source, so rollbacks, scaling and `service update` count. The
+ * compose and env files that the swarm keeps for backups never leave the managers, and neither do
+ * secrets' contents. Errors are as in private.h.
+ *
+ * docs/reference/projects.md has the rules that users see.
+ */
+#ifndef SB_COMPOSE_DEPLOYED_DEPLOYED_H
+#define SB_COMPOSE_DEPLOYED_DEPLOYED_H
+#include "applets/compose/up.h"
+
+enum deployed_use {
+	DEPLOYED_FOR_READING, /* in doubt, the files count, with a warning */
+	DEPLOYED_FOR_CHANGES, /* in doubt, ERR_AMBIGUOUS */
+};
+
+/* Returns 1 if the command is about the deployed project: is_asked for by --deployed, or it has a
+ * name and the folder has no files, or those of another project. 0: it is about the files. */
+int deployed_is_meant(struct cli *cli, bool is_asked, enum deployed_use use, struct errmsg *msg);
+/* Reads the swarm, and gives each of the project's services a member with a copy of its spec. Its
+ * networks, secrets and configs have their ids. ERR_NOT_FOUND: there is no such project, or it
+ * lacks a service with one of these keys. */
+int deployed_load(struct cli *cli, const struct strings *keys, struct project *p,
+		  struct errmsg *msg);
+/* Like up_check, up_deploy and up_wait together, for a project from deployed_load: applies the
+ * scales, and starts those of the named services and their dependencies that rest. It changes no
+ * other setting. Prints its errors, and returns an exit status. */
+int deployed_start(struct up *u, const struct strings *keys);
+
+/* Takes the names that `up` has given from a container's anonymous volumes, and drops those of its
+ * image. */
+void deployed_unname_volumes(struct container_spec *c);
+/* Sets p->stack.tree to all members as a compose file, and each one's details->env. */
+int deployed_write_settings(struct project *p, struct errmsg *msg);
+#endif

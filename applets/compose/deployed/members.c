@@ -1,0 +1,165 @@
+/* Makes members of a project's services, and starts or scales them. Implements a part of
+ * deployed.h.
+ *
+ * Easy to get wrong: nothing here may deploy a member. Its spec may be outdated by then, and lacks
+ * what only the files know. So each member counts as kept, as under `up --no-recreate`. */
+#include <stdlib.h>
+#include "applets/compose/deployed/deployed.h"
+#include "applets/compose/removal/removal.h"
+
+/* A loaded spec has all of these, but another client's need not. */
+static void complete_spec(struct arena *a, struct service_spec *spec)
+{
+	struct task_spec *t = &spec->task_template;
+
+	if (!t->placement)
+		t->placement = arena_new(a, sizeof(*t->placement));
+	if (!t->restart_policy)
+		t->restart_policy = arena_new(a, sizeof(*t->restart_policy));
+	if (!spec->endpoint_spec)
+		spec->endpoint_spec = arena_new(a, sizeof(*spec->endpoint_spec));
+	if (!labels_get(&spec->labels, STACK_IMAGE_LABEL))
+		spec->labels =
+			labels_with(a, &spec->labels, STACK_IMAGE_LABEL, t->container_spec->image);
+	spec->networks = (struct list){};
+	t->force_update = 0;
+}
+
+static struct member make_member(const struct project *p, const struct service *s)
+{
+	struct arena *a = p->cli->arena;
+	struct member m = { .spec = model_copy(a, &service_spec_table, &s->spec),
+			    .details = arena_new(a, sizeof(*m.details)),
+			    .after = arena_new(a, sizeof(*m.after)),
+			    .stored = s };
+
+	complete_spec(a, m.spec);
+	m.container = m.spec->task_template.container_spec;
+	m.details->key = project_key_of(p, s);
+	m.details->place = arena_printf(a, "service %s", m.details->key);
+	m.details->started = s->start_only;
+	m.details->group = (uint32_t)(s - p->services); /* the managers scale groups together */
+	return m;
+}
+
+static int compare_members(const void *a, const void *b)
+{
+	const struct member *x = a, *y = b;
+
+	return rows_compare_names(x->details->key, y->details->key);
+}
+
+/* A dependency may have been removed since. */
+static void link_dependencies(const struct project *p, const struct member *m)
+{
+	const struct strings *all = &m->stored->start_after;
+
+	for (uint32_t i = 0; i < all->count; i++) {
+		if (project_find(p, all->items[i]))
+			*m->after = strings_with(p->cli->arena, m->after, all->items[i]);
+	}
+}
+
+static int refuse_undeployed_key(const struct project *p, const char *key, struct errmsg *msg)
+{
+	struct errmsg why = { "" };
+	const int err = project_refuse_key(p, key, &why);
+
+	return errmsg_set(msg, err,
+			  "%s; if it is not deployed, as with an inactive profile, run this "
+			  "command in the checkout of %s",
+			  why.text, p->name);
+}
+
+int deployed_load(struct cli *cli, const struct strings *keys, struct project *p,
+		  struct errmsg *msg)
+{
+	if (project_load(cli, PROJECT_NAME, keys, p, msg) < 0 || project_read_swarm(p, msg) < 0)
+		return ERR_INVALID;
+	if (!p->service_count)
+		return errmsg_set(msg, ERR_NOT_FOUND,
+				  "project %s is not deployed: run this command in its checkout, "
+				  "or name its file with -f; 'swarmbox compose ls -a' lists the "
+				  "projects",
+				  p->name);
+	p->members = arena_array(cli->arena, p->service_count, sizeof(*p->members));
+	for (uint32_t i = 0; i < p->service_count; i++)
+		p->members[p->count++] = make_member(p, &p->services[i]);
+	qsort(p->members, p->count, sizeof(*p->members), compare_members);
+	for (const struct member *m = p->members; m < p->members + p->count; m++)
+		link_dependencies(p, m);
+	for (uint32_t i = 0; i < keys->count; i++) {
+		if (!project_member(p, slice_of(keys->items[i])))
+			return refuse_undeployed_key(p, keys->items[i], msg);
+	}
+	return 0;
+}
+
+void deployed_unname_volumes(struct container_spec *c)
+{
+	struct mount *all = c->mounts.items;
+	uint32_t kept = 0;
+
+	for (uint32_t i = 0; i < c->mounts.count; i++) {
+		if (kept_is_anonymous(&all[i]))
+			all[i].source = nullptr;
+		if (!kept_is_of_image(&all[i]))
+			all[kept++] = all[i];
+	}
+	c->mounts.count = kept;
+}
+
+/* A migration that a rollback has settled would fail again, and a wait for a paused update would
+ * fail although the old version serves. tasks: struct task, all of the project. */
+static bool is_dependency_passed_over(const struct project *p, const struct service *s,
+				      const struct list *tasks)
+{
+	if (wishes_is_settled(p, s))
+		return true;
+	if (!s->update_status || s->update_status->state != UPDATE_PAUSED)
+		return false;
+	for (const struct task *t = nullptr; project_next_current(tasks, s, &t);) {
+		if (condition_of_task(t) == SLOT_READY)
+			return true;
+	}
+	return false;
+}
+
+static void keep_chosen_members(struct up *u, const struct strings *keys, const struct list *tasks)
+{
+	const struct project *p = &u->project;
+
+	for (struct member *m = p->members; m < p->members + p->count; m++) {
+		const bool is_named = strings_have(keys, m->details->key);
+
+		if (is_named)
+			m->is_kept = m != u->one_off;
+		else
+			m->is_kept =
+				m->is_chosen && !is_dependency_passed_over(p, m->stored, tasks);
+		m->is_chosen = m->is_kept;
+		if (!is_named && m->spec->mode.replicated)
+			m->spec->mode.replicated->replicas = nullptr; /* they stay as they are */
+	}
+}
+
+int deployed_start(struct up *u, const struct strings *keys)
+{
+	struct project *p = &u->project;
+	struct list tasks;
+
+	if (project_choose(p, keys, u->o.no_deps <= 0, &u->msg) < 0 || up_apply_scales(u) < 0)
+		return cli_failed(p->cli, &u->msg);
+	if (project_scales_down(p) && removal_check(p->cli, &u->msg) < 0)
+		return cli_failed(p->cli, &u->msg);
+	project_announce_tasks(p, TASKS_ALL);
+	project_announce_tasks(p, TASKS_SERVING);
+	if (up_find_host(u) < 0 ||
+	    project_tasks(p, p->cli->arena, TASKS_ALL, &tasks, &u->msg) < 0 ||
+	    project_tasks(p, p->cli->arena, TASKS_SERVING, &u->before, &u->msg) < 0)
+		return cli_failed(p->cli, &u->msg);
+	keep_chosen_members(u, keys, &tasks);
+	if (up_choose_starts(u) < 0)
+		return cli_failed(p->cli, &u->msg);
+	return up_wait(u);
+}

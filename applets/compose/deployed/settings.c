@@ -1,0 +1,416 @@
+/* Writes deployed services as a compose file. Implements a part of deployed.h.
+ *
+ * stack/unload.h converts what Docker's API has. This file first undoes what `up` has added to the
+ * specs, and then adds the keys that only Compose has. What no key can say stands under "x-" keys,
+ * so nothing that is deployed is missing. */
+#include <string.h>
+#include "applets/compose/deployed/deployed.h"
+#include "applets/stack/unload.h"
+#include "codec/yaml.h"
+#include "model/sent.h"
+#include "model/settings.h"
+
+#define ESCAPED_BRACES "{{\"{{\"}}"
+
+struct describer {
+	const struct project *project;
+	struct arena *arena;
+	struct tree *file;
+	struct tree *declared; /* by section and key: replaces what unload_service declares */
+};
+
+static struct tree *add_declaration(struct describer *d, const char *section, const char *key,
+				    const char *name)
+{
+	struct tree *all = unload_member(d->arena, d->declared, section);
+	struct tree *entry = unload_member(d->arena, all, key);
+
+	tree_set_text(d->arena, entry, "name", name);
+	return entry;
+}
+
+/* ---- labels and variables ---- */
+
+static bool is_generated_label(const char *key)
+{
+	static const char *const generated[] = {
+		FILES_LABEL,   FOLDERS_LABEL,	     HOOKS_LABEL,	  NEEDS_LABEL,
+		ORIGIN_LABEL,  PUSHED_LABEL,	     RESTART_NEVER_LABEL, SOURCES_LABEL,
+		RESTART_LABEL, RESTART_ALWAYS_LABEL, TOGETHER_LABEL,
+	};
+
+	for (size_t i = 0; i < sizeof(generated) / sizeof(*generated); i++) {
+		if (strcmp(key, generated[i]) == 0)
+			return true;
+	}
+	return slice_has_prefix(slice_of(key), PROJECT_LABELS) ||
+	       slice_has_prefix(slice_of(key), "com.docker.stack.");
+}
+
+static struct labels list_written_labels(struct arena *a, const struct labels *all)
+{
+	struct labels written = {};
+
+	for (const struct label *l = all->items; l < all->items + all->count; l++) {
+		if (!is_generated_label(l->key))
+			written = labels_with(a, &written, l->key, l->value);
+	}
+	return written;
+}
+
+static const char *unescape_braces(struct arena *a, const char *text)
+{
+	const char *done = "";
+
+	for (const char *at = strstr(text, ESCAPED_BRACES); at; at = strstr(text, ESCAPED_BRACES)) {
+		done = arena_printf(a, "%s%.*s{{", done, (int)(at - text), text);
+		text = at + strlen(ESCAPED_BRACES);
+	}
+	return arena_printf(a, "%s%s", done, text);
+}
+
+static void put_label_map(struct arena *a, struct tree *to, const char *key,
+			  const struct labels *all)
+{
+	for (const struct label *l = all->items; l < all->items + all->count; l++) {
+		struct tree *value = unload_member(a, unload_member(a, to, key), l->key);
+
+		value->type = JSON_STRING;
+		value->text = l->value;
+	}
+}
+
+/* ---- what the services use: each gets its key in place of its name or id ---- */
+
+static const char *declare_volume(struct describer *d, const struct mount *v)
+{
+	const struct volume_options *o = v->volume_options;
+	const char *own = o ? labels_get(&o->labels, STACK_VOLUME_LABEL) : nullptr;
+	const char *key = own ? own : stack_fit_name(d->arena, v->source);
+	struct tree *entry = add_declaration(d, "volumes", key, v->source);
+
+	if (!o || !labels_get(&o->labels, STACK_LABEL)) {
+		tree_set_bool(d->arena, entry, "external", 1);
+		return key;
+	}
+	const struct labels labels = list_written_labels(d->arena, &o->labels);
+
+	put_label_map(d->arena, entry, "labels", &labels);
+	if (o->driver && o->driver->name)
+		tree_set_text(d->arena, entry, "driver", o->driver->name);
+	if (o->driver)
+		put_label_map(d->arena, entry, "driver_opts", &o->driver->options);
+	return key;
+}
+
+/* Returns "./data" for a folder of the project, wherever the swarm has it; else the source. */
+static const char *find_written_source(struct arena *a, const struct container_spec *c,
+				       const char *source)
+{
+	const struct labels folders = kept_folders(a, c);
+
+	for (const struct label *f = folders.items; f < folders.items + folders.count; f++) {
+		const char *path = kept_path(f->key);
+
+		if (path && record_path(f->value) && kept_is_within(source, path))
+			return arena_printf(a, "%s%s", record_path(f->value),
+					    source + strlen(path));
+	}
+	return source;
+}
+
+static void rename_mounts(struct describer *d, struct container_spec *c)
+{
+	deployed_unname_volumes(c);
+	for (uint32_t i = 0; i < c->mounts.count; i++) {
+		struct mount *v = LIST_AT(&c->mounts, struct mount, i);
+
+		if (!v->source)
+			continue;
+		if (slice_is(slice_of(v->type), "volume"))
+			v->source = declare_volume(d, v);
+		else
+			v->source = find_written_source(d->arena, c, v->source);
+	}
+}
+
+/* The swarm has their contents, so they count as external. Files of binds are left out. */
+static void rename_payloads(struct describer *d, const struct container_spec *c, struct list *all,
+			    const char *section)
+{
+	const char *prefix = arena_printf(d->arena, "%s_", d->project->name);
+	struct payload_reference *references = all->items;
+	uint32_t kept = 0;
+
+	for (uint32_t i = 0; i < all->count; i++) {
+		struct payload_reference r = references[i];
+		const char *name = r.name;
+
+		if (sent_path_of(c, &r))
+			continue;
+		if (slice_has_prefix(slice_of(name), prefix))
+			r.name = name + strlen(prefix);
+		tree_set_bool(d->arena, add_declaration(d, section, r.name, name), "external", 1);
+		references[kept++] = r;
+	}
+	all->count = kept;
+}
+
+static const struct json *find_network_by_id(const struct project *p, const char *id)
+{
+	const struct json *n = json_first(p->state.networks);
+
+	while (n && !slice_is(json_string(json_get(n, "Id")), id))
+		n = json_next(n);
+	return n;
+}
+
+static void put_subnets(struct arena *a, struct tree *entry, const struct json *network)
+{
+	const struct json *configs = json_get(json_get(network, "IPAM"), "Config");
+
+	tree_remove(entry, "ipam");
+	for (const struct json *c = json_first(configs); c; c = json_next(c)) {
+		struct tree *list = unload_member(a, unload_member(a, entry, "ipam"), "config");
+
+		list->type = JSON_ARRAY;
+		tree_set_text(a, unload_member(a, list, nullptr), "subnet",
+			      json_text(a, c, "Subnet"));
+	}
+}
+
+static const char *declare_network(struct describer *d, const char *target)
+{
+	struct arena *a = d->arena;
+	const struct json *n = find_network_by_id(d->project, target);
+	const struct json *labels = json_get(n, "Labels");
+	const char *name = n ? json_text(a, n, "Name") : target;
+	const char *own = json_text(a, labels, PROJECT_NETWORK_LABEL);
+	const bool is_own = slice_is(json_string(json_get(labels, STACK_LABEL)), d->project->name);
+	const char *key = is_own && *own ? own : name;
+	struct tree *entry = add_declaration(d, "networks", key, name);
+	struct labels options = {};
+
+	if (!is_own) {
+		tree_set_bool(a, entry, "external", 1);
+		return key;
+	}
+	tree_set_text(a, entry, "driver", json_text(a, n, "Driver"));
+	for (const struct json *o = json_first(json_get(n, "Options")); o; o = json_next(o))
+		options = labels_with(a, &options, arena_str(a, json_key(o)),
+				      arena_str(a, json_string(o)));
+	put_label_map(a, entry, "driver_opts", &options);
+	if (json_is_true(json_get(n, "Internal")))
+		tree_set_bool(a, entry, "internal", 1);
+	if (json_is_true(json_get(n, "EnableIPv6")))
+		tree_set_bool(a, entry, "enable_ipv6", 1);
+	put_subnets(a, entry, n);
+	return key;
+}
+
+static void rename_networks(struct describer *d, const struct member *m, struct list *targets)
+{
+	const char *chosen = labels_get(&m->spec->labels, PROJECT_CONTAINER_LABEL);
+	const char *container =
+		chosen ? chosen :
+			 arena_printf(d->arena, "%s-%s-1", d->project->name, m->details->key);
+
+	for (uint32_t i = 0; i < targets->count; i++) {
+		struct network_target *t = LIST_AT(targets, struct network_target, i);
+		const struct strings aliases = t->aliases;
+
+		t->target = declare_network(d, t->target);
+		t->aliases = (struct strings){};
+		for (uint32_t k = 0; k < aliases.count; k++) {
+			if (strcmp(aliases.items[k], container) != 0)
+				t->aliases = strings_with(d->arena, &t->aliases, aliases.items[k]);
+		}
+	}
+}
+
+/* Returns the engine's network that is the service's only one, or NULL. */
+static const char *find_network_mode(const struct task_spec *t)
+{
+	const struct network_target *first = t->networks.items;
+
+	return t->networks.count == 1 && network_is_engines(first->target) ? first->target :
+									     nullptr;
+}
+
+/* ---- Compose's own keys ---- */
+
+/* Returns the value of `restart`; "" for its absence; NULL if only a restart_policy can say it. */
+static const char *word_restart(struct arena *a, const struct member *m)
+{
+	const struct restart_policy *policy = m->spec->task_template.restart_policy;
+
+	if (m->stored->job_status || policy->delay || policy->window)
+		return nullptr;
+	if (policy->condition == RESTART_NONE)
+		return in_place_never_repeats(&m->spec->task_template) ? "no" : "";
+	if (policy->condition == RESTART_ON_FAILURE)
+		return policy->max_attempts ?
+			       arena_printf(a, "on-failure:%ju", policy->max_attempts) :
+			       "on-failure";
+	if (policy->max_attempts)
+		return nullptr;
+	return settings_of_container(m->container).restarts_always ? "always" : "unless-stopped";
+}
+
+static const char *word_condition(const struct member *m, const char *entry)
+{
+	if (strchr(entry, ':'))
+		return "service_completed_successfully";
+	return strings_have(&m->details->started, entry) ? "service_started" : "service_healthy";
+}
+
+static void put_dependencies(struct describer *d, const struct member *m, struct tree *service)
+{
+	struct arena *a = d->arena;
+
+	for (uint32_t i = 0; i < m->after->count; i++) {
+		const struct member *other = project_find(d->project, m->after->items[i]);
+		struct tree *entry = unload_member(a, unload_member(a, service, "depends_on"),
+						   other->details->key);
+
+		tree_set_text(a, entry, "condition", word_condition(m, m->after->items[i]));
+		if (project_labels_is_optional(m->spec, other->spec->name))
+			tree_set_bool(a, entry, "required", 0);
+		if (wishes_restarts_with(m->stored, other->stored))
+			tree_set_bool(a, entry, "restart", 1);
+	}
+}
+
+static void put_hook(struct arena *a, struct tree *to, const struct hook *h)
+{
+	tree_set_list(a, to, "command", h->cmd);
+	if (h->env.count)
+		tree_set_list(a, to, "environment", h->env);
+	if (h->user)
+		tree_set_text(a, to, "user", h->user);
+	if (h->working_dir)
+		tree_set_text(a, to, "working_dir", h->working_dir);
+	if (h->image)
+		tree_set_text(a, to, "image", h->image);
+	if (h->privileged)
+		tree_set_bool(a, to, "privileged", 1);
+	if (h->per_replica)
+		tree_set_bool(a, to, "per_replica", 1);
+}
+
+static void put_hooks(struct arena *a, const struct member *m, struct tree *service)
+{
+	const struct hooks hooks = hooks_of_spec(a, &m->spec->task_template);
+
+	for (int stage = 0; stage < HOOK_STAGES; stage++) {
+		OBJECTS_EACH(hook, h, &hooks.at[stage]) {
+			struct tree *list = unload_member(a, service, hooks_stage_names[stage]);
+
+			list->type = JSON_ARRAY;
+			put_hook(a, unload_member(a, list, nullptr), h);
+		}
+	}
+}
+
+static void put_sent_binds(struct arena *a, const struct member *m, struct tree *service)
+{
+	const struct list sent = sent_list(a, m->container);
+	struct strings targets = {};
+
+	OBJECTS_EACH(sent_entry, e, &sent) {
+		if (e->kind == SENT_BIND)
+			targets = strings_with(a, &targets, sent_target(e));
+	}
+	if (targets.count)
+		tree_set_list(a, service, "x-release-files", targets);
+}
+
+static void put_compose_keys(struct describer *d, const struct member *m, struct tree *service)
+{
+	struct arena *a = d->arena;
+	const char *container = labels_get(&m->spec->labels, PROJECT_CONTAINER_LABEL);
+	const char *mode = find_network_mode(&m->spec->task_template);
+	const char *restart = word_restart(a, m);
+
+	if (container)
+		tree_set_text(a, service, "container_name", container);
+	if (mode)
+		tree_set_text(a, service, "network_mode", mode);
+	if (slice_of(restart).len)
+		tree_set_text(a, service, "restart", restart);
+	if (strcmp(tree_text(service, "deploy.endpoint_mode"), "vip") == 0)
+		tree_remove(service, "deploy.endpoint_mode");
+	put_dependencies(d, m, service);
+	put_hooks(a, m, service);
+	put_sent_binds(a, m, service);
+}
+
+/* ---- the file ---- */
+
+/* Returns a copy of the member's spec without what `up` has added, and what other keys say. */
+static struct service_spec *make_written_spec(struct describer *d, const struct member *m)
+{
+	struct service_spec *spec = model_copy(d->arena, &service_spec_table, m->spec);
+	struct task_spec *t = &spec->task_template;
+	struct container_spec *c = t->container_spec;
+
+	rename_mounts(d, c);
+	rename_payloads(d, c, &c->secrets, "secrets");
+	rename_payloads(d, c, &c->configs, "configs");
+	if (find_network_mode(t))
+		t->networks.count = 0;
+	rename_networks(d, m, &t->networks);
+	if (word_restart(d->arena, m))
+		t->restart_policy = nullptr;
+	spec->labels = list_written_labels(d->arena, &spec->labels);
+	c->labels = list_written_labels(d->arena, &c->labels);
+	c->env.count = 0;
+	return spec;
+}
+
+static int describe_member(struct describer *d, struct member *m, struct errmsg *msg)
+{
+	struct arena *a = d->arena;
+	const struct slice json = plan_encode(a, &service_spec_table, make_written_spec(d, m));
+	struct tree *rest = tree_parse(a, json, msg);
+
+	if (!rest)
+		return ERR_INVALID;
+	unload_service(a, d->file, m->details->key, rest);
+	struct tree *service =
+		unload_member(a, unload_member(a, d->file, "services"), m->details->key);
+
+	put_compose_keys(d, m, service);
+	if (rest->first)
+		tree_set(a, service, "x-service-spec", rest);
+	for (uint32_t i = 0; i < m->container->env.count; i++)
+		m->details->env = strings_with(a, &m->details->env,
+					       unescape_braces(a, m->container->env.items[i]));
+	m->spec->labels = labels_with(a, &m->spec->labels, STACK_IMAGE_LABEL, m->container->image);
+	return 0;
+}
+
+int deployed_write_settings(struct project *p, struct errmsg *msg)
+{
+	struct arena *a = p->cli->arena;
+	struct describer d = { p, a, .file = tree_new(a), .declared = tree_new(a) };
+	struct yaml *root = nullptr;
+	struct buf text;
+
+	for (struct member *m = p->members; m < p->members + p->count; m++) {
+		if (describe_member(&d, m, msg) < 0)
+			return ERR_INVALID;
+	}
+	for (const struct tree *section = d.declared->first; section; section = section->next)
+		tree_set(a, d.file, section->key, section);
+	buf_init(&text, YAML_TEXT_MAX);
+	tree_write(d.file, 0, &text); /* JSON is YAML */
+	const int err = yaml_parse(a, p->name, buf_slice(&text), &root, msg);
+
+	buf_done(&text);
+	p->stack.tree = root;
+	p->folder = labels_get(&p->members[0].spec->labels, PROJECT_FOLDER_LABEL);
+	if (!p->folder)
+		p->folder = p->cli->folder(p->cli);
+	return err < 0 ? err : 0;
+}
