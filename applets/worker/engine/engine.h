@@ -12,8 +12,9 @@ enum {
 	/* Calls that keep the engine busy: more of them would only wait inside the engine (for
 	 * locks or the disk). */
 	WORKER_CALLS_MAX = 16,
-	/* Calls that mostly wait: stops, with a grace period each. */
-	WORKER_SLOW_MAX = 64,
+	/* Calls that mostly wait: stops, with a grace period each. A further stop begins only when
+	 * one has ended, so this lies above the size of a large project. */
+	WORKER_SLOW_MAX = 256,
 	WORKER_LOGS_MAX = RATION_LOGS_MAX, /* log streams, with one connection each */
 	WORKER_COMMANDS_MAX = RATION_COMMANDS_MAX, /* users' commands, with two calls each */
 	WORKER_ARCHIVES_MAX = RATION_ARCHIVES_MAX, /* of these, archives, with a process each */
