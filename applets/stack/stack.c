@@ -523,9 +523,7 @@ static int remove_stack(struct cli *cli, const char *name, struct plan *plan, st
 
 	for (int i = 0; i < CLI_STALE_TRIES && is_outdated(err); i++) {
 		err = read_stack_state(cli, &rest, &state, msg);
-		if (err < 0)
-			return cli_failed(cli, msg);
-		if (plan_remove(cli->arena, name, &state, plan, msg) < 0)
+		if (err < 0 || plan_remove(cli->arena, name, &state, plan, msg) < 0)
 			return cli_failed(cli, msg);
 		if (plan->steps.count == 0) {
 			cli_printf(cli, CLI_ERR, "Nothing found in stack: %s\n", name);
