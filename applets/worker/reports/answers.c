@@ -24,6 +24,7 @@ struct route_record {
 	struct error_streak streak;
 	struct error_count unsent;
 	uint64_t good_ms; /* the start of the last period that was no part of a streak; 0: none */
+	uint64_t mixed_ms; /* the end of that period, if it had errors, too; else 0 */
 	bool is_known; /* the leader has got the route's past, and gets each further period */
 };
 
@@ -79,10 +80,12 @@ static void add_route_period(const struct route_answers *all, struct route_recor
 	const bool has_restarted = now.good < r->counters.good || now.errors < r->counters.errors;
 	const struct lb_counters before = has_restarted ? (struct lb_counters){} : r->counters;
 	const uint64_t start_ms = start_of_period_ms(all);
+	/* A fault seldom begins with a period, so its first errors are in the one before. */
+	const bool follows_errors = r->mixed_ms && start_ms - r->mixed_ms < SESSION_LOAD_MS;
 	const struct error_count period = {
 		.answers = now.good - before.good + now.errors - before.errors,
 		.errors = now.errors - before.errors,
-		.first_ns = (int64_t)start_ms * MS_NS,
+		.first_ns = (int64_t)(follows_errors ? r->good_ms : start_ms) * MS_NS,
 		.last_ns = (int64_t)all->step->now_ms * MS_NS,
 	};
 
@@ -90,8 +93,11 @@ static void add_route_period(const struct route_answers *all, struct route_recor
 		return;
 	error_streak_add(&r->streak, &period);
 	error_streak_review(&r->streak, period.last_ns);
-	if (!r->streak.count.errors)
+	const bool has_worked = !r->streak.count.errors;
+
+	if (has_worked)
 		r->good_ms = start_ms;
+	r->mixed_ms = has_worked && period.errors ? all->step->now_ms : 0;
 	r->unsent = period;
 }
 
