@@ -19,9 +19,6 @@ enum {
 	LINK_NEWS_MS = 1000,
 	/* The engine removes a network's bridge before it reports the network's end. */
 	ENGINE_NEWS_MS = 2000,
-	/* Our rules outlast the node's last network by this time. Their removal takes dozens of
-	 * programs, which would delay a `down`, and an `up` may follow it. */
-	FIREWALL_LINGER_MS = 10000,
 };
 
 void kernel_netmap(struct worker_kernel *kernel)
@@ -48,17 +45,6 @@ static int concerns_firewall(const struct nft_change *c)
 	return slice_is(c->chain, "ufw-user-input") || slice_has_prefix(c->chain, "IN_");
 }
 
-/* Lingering rules may be gone now, so a new network must not rely on them. */
-static void note_changed_firewall(struct worker_kernel *kernel)
-{
-	if (data_plane_is_needed(kernel->plane)) {
-		kernel_check_firewall(kernel);
-	} else if (kernel->firewall_shut_ms) {
-		kernel->firewall_shut_ms = kernel->step->now_ms;
-		kernel->plane_due = 1;
-	}
-}
-
 /* Notes what must be repaired after another program has changed rules, as a firewall's reload
  * does. */
 static void note_changed_rules(struct worker_kernel *kernel, const struct nft_change *c)
@@ -69,8 +55,8 @@ static void note_changed_rules(struct worker_kernel *kernel, const struct nft_ch
 		kernel->plane->rules_change = ++kernel->plane->changes;
 	if ((is_any || slice_is(c->table, DATA_PLANE_TABLE)) && kernel->plane->table == TABLE_MADE)
 		data_plane_repeat(kernel->plane, NETLINK_RULES);
-	if (is_any || is_firewall)
-		note_changed_firewall(kernel);
+	if ((is_any || is_firewall) && data_plane_is_needed(kernel->plane))
+		kernel_check_firewall(kernel);
 	if ((is_any || slice_is(c->table, TUNNEL_TABLE)) && kernel->guard == GUARD_SENT)
 		kernel->guard = GUARD_UNKNOWN;
 }
@@ -240,10 +226,6 @@ void kernel_retry(struct worker_kernel *kernel)
 		kernel_check_firewall(kernel);
 	else if (kernel->firewall_retry_ms)
 		worker_retry_at(kernel->step, kernel->firewall_retry_ms);
-	if (kernel->firewall_shut_ms && kernel->step->now_ms >= kernel->firewall_shut_ms)
-		kernel->plane_due = 1;
-	else if (kernel->firewall_shut_ms)
-		worker_retry_at(kernel->step, kernel->firewall_shut_ms);
 	if (kernel->plane_retry_ms && kernel->step->now_ms >= kernel->plane_retry_ms)
 		kernel->plane_due = 1;
 	else if (kernel->plane_retry_ms)
@@ -306,7 +288,8 @@ void kernel_firewall(struct worker_kernel *kernel, const struct event_firewall *
 	}
 	if (ev->has_changed) {
 		kernel->plane->rules_change = ++kernel->plane->changes;
-		note_changed_firewall(kernel);
+		if (data_plane_is_needed(kernel->plane))
+			kernel_check_firewall(kernel);
 		return;
 	}
 	buf_done(&kernel->firewall_rules);
@@ -333,24 +316,6 @@ void kernel_firewall(struct worker_kernel *kernel, const struct event_firewall *
 	kernel->plane_due = 1;
 }
 
-/* Returns true while rules that no network needs may stay. A leaving node removes them at once. */
-static bool lets_firewall_linger(struct worker_kernel *kernel, enum firewall wanted)
-{
-	const bool is_open =
-		kernel->firewall == FIREWALL_OPEN || kernel->firewall == FIREWALL_OPEN_IPV6;
-
-	if (wanted != FIREWALL_SHUT || !is_open || kernel->plane->leaving) {
-		kernel->firewall_shut_ms = 0;
-		return false;
-	}
-	if (!kernel->firewall_shut_ms)
-		kernel->firewall_shut_ms = kernel->step->now_ms + FIREWALL_LINGER_MS;
-	if (kernel->step->now_ms >= kernel->firewall_shut_ms)
-		return false;
-	worker_retry_at(kernel->step, kernel->firewall_shut_ms);
-	return true;
-}
-
 /* A node without networks of the swarm leaves the firewall alone. */
 static void run_firewall(struct worker_kernel *kernel)
 {
@@ -360,8 +325,6 @@ static void run_firewall(struct worker_kernel *kernel)
 		    data_plane_has_ipv6_network(kernel->plane, 0) :
 		    wanted == FIREWALL_OPEN && data_plane_has_ipv6_network(kernel->plane, 1))
 		wanted = FIREWALL_OPEN_IPV6;
-	if (lets_firewall_linger(kernel, wanted))
-		return;
 	if (kernel->firewall_asked != FIREWALL_UNKNOWN || kernel->firewall == wanted ||
 	    (wanted == FIREWALL_SHUT && kernel->firewall == FIREWALL_UNKNOWN &&
 	     !kernel->session->leaving))

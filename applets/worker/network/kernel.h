@@ -37,7 +37,6 @@ struct worker_kernel {
 	enum firewall firewall_asked; /* UNKNOWN: no request is under way */
 	int firewall_again; /* the firewall has changed since the request */
 	uint64_t firewall_retry_ms; /* when to repeat a failed request; 0: not needed */
-	uint64_t firewall_shut_ms; /* when to remove rules that no network needs, or 0 */
 	unsigned firewall_tries;
 	int engine_needs_forwarding; /* of IPv6, before it creates such a network */
 	struct buf firewall_rules; /* of the last answer */

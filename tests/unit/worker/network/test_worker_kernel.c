@@ -50,54 +50,6 @@ TEST(the_firewall_is_set_again_if_the_engine_restarts_during_the_request)
 	close_bare_worker(w);
 }
 
-/* Returns a worker whose last network has just gone. */
-static struct worker *open_lingering_worker(void)
-{
-	struct worker *w = open_bare_worker();
-
-	w->step.now_ms = 1000;
-	w->kernel.firewall = FIREWALL_OPEN;
-	w->kernel.plane_due = 1;
-	kernel_run(&w->kernel, (struct list){ 0 });
-	return w;
-}
-
-TEST(the_firewalls_rules_outlast_the_last_network_by_ten_seconds)
-{
-	struct worker *w = open_lingering_worker();
-
-	CHECK_INT(w->kernel.firewall_asked, FIREWALL_UNKNOWN);
-	CHECK_INT(w->step.retry_ms, 11000);
-	w->step.now_ms = 10999;
-	kernel_retry(&w->kernel);
-	CHECK_INT(count_firewall_requests(w), 0);
-	w->step.now_ms = 11000;
-	kernel_retry(&w->kernel);
-	CHECK_INT(count_firewall_requests(w), 1);
-	kernel_firewall(&w->kernel, &(struct event_firewall){ .why = SLICE("") });
-	CHECK(kernel_is_clean(&w->kernel));
-	close_bare_worker(w);
-}
-
-TEST(lingering_rules_go_at_once_if_the_firewall_is_reloaded)
-{
-	struct worker *w = open_lingering_worker();
-
-	kernel_firewall(&w->kernel, &(struct event_firewall){ .has_changed = 1 });
-	CHECK_INT(count_firewall_requests(w), 1);
-	close_bare_worker(w);
-}
-
-TEST(lingering_rules_go_at_once_if_the_node_leaves)
-{
-	struct worker *w = open_lingering_worker();
-
-	data_plane_leave(&w->plane);
-	kernel_netmap(&w->kernel);
-	CHECK_INT(count_firewall_requests(w), 1);
-	close_bare_worker(w);
-}
-
 static struct worker *open_refused_worker(void)
 {
 	struct worker *w = open_bare_worker();
