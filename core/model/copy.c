@@ -54,6 +54,8 @@ static void copy_field(struct arena *a, const struct field *f, void *at)
 
 	if (f->flags & FIELD_KEPT)
 		copy_slice(a, (struct slice *)at - 1);
+	if (f->flags & FIELD_PARSED)
+		pointer[-1] = NULL;
 	switch (f->kind) {
 	case FIELD_STRING:
 		if (*pointer)

@@ -19,6 +19,11 @@
 	ROW_TABLE(type, member, json, kind_, OMIT | FIELD_KEPT | FIELD_LENIENT | (flags_) | \
 		  0 * sizeof(char[offsetof(struct type, member##_text) + sizeof(struct slice) == \
 				  offsetof(struct type, member) ? 1 : -1]), table_)
+/* The labels of a spec. Does not compile unless the member `parsed` is in front of them. */
+#define ROW_PARSED_LABELS(type, flags_) \
+	ROW(type, labels, "Labels", FIELD_LABELS, FIELD_PARSED | (flags_) | \
+	    0 * sizeof(char[offsetof(struct type, parsed) + sizeof(void *) == \
+			    offsetof(struct type, labels) ? 1 : -1]))
 #define OMIT FIELD_OMIT_EMPTY
 #define IN_EXTRA (OMIT | FIELD_IN_EXTRA | FIELD_LENIENT)
 /* A flag: the level that has added the field. Such a field is omitted while it is empty. */

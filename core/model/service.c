@@ -253,7 +253,7 @@ static const struct table privileges_table = {
 
 static const struct field container_fields[] = {
 	ROW(container_spec, image, "Image", FIELD_STRING, OMIT),
-	ROW(container_spec, labels, "Labels", FIELD_LABELS, OMIT),
+	ROW_PARSED_LABELS(container_spec, OMIT),
 	ROW(container_spec, command, "Command", FIELD_STRINGS, OMIT),
 	ROW(container_spec, args, "Args", FIELD_STRINGS, OMIT),
 	ROW(container_spec, hostname, "Hostname", FIELD_STRING, OMIT),
@@ -480,7 +480,7 @@ const struct table update_config_table = {
 
 static const struct field service_spec_fields[] = {
 	ROW(service_spec, name, "Name", FIELD_STRING, OMIT),
-	ROW(service_spec, labels, "Labels", FIELD_LABELS, 0),
+	ROW_PARSED_LABELS(service_spec, 0),
 	ROW_TABLE(service_spec, task_template, "TaskTemplate", FIELD_STRUCT, 0, &task_spec_table),
 	ROW_TABLE(service_spec, mode, "Mode", FIELD_STRUCT, 0, &service_mode_table),
 	ROW_TABLE(service_spec, update_config, "UpdateConfig", FIELD_POINTER, OMIT,

@@ -1,5 +1,5 @@
-/* Implements settings.h. Control loops read settings in each pass, so reading allocates nothing,
- * and skips other labels at their first letters. */
+/* Implements settings.h. Reading allocates nothing, and skips other labels at their first
+ * letters. */
 #include "model/settings.h"
 #include <stddef.h>
 #include <string.h>
@@ -422,7 +422,7 @@ static int read_setting(const struct setting *s, const char *value, const struct
 
 static struct settings read_all_settings(const struct labels *labels, enum setting_place place)
 {
-	struct settings out = { 0 };
+	struct settings out = {};
 	const bool has_defaults = place == SETTING_OF_SERVICE || place == SETTING_OF_SWARM;
 
 	for (const struct setting *s = settings_table; has_defaults && s->name; s++) {
@@ -440,13 +440,46 @@ static struct settings read_all_settings(const struct labels *labels, enum setti
 	return out;
 }
 
+static const struct parsed_settings *parse_settings(struct arena *a, const struct labels *labels,
+						    enum setting_place place)
+{
+	struct parsed_settings *parsed = arena_new(a, sizeof(*parsed));
+
+	parsed->labels = *labels;
+	parsed->values = read_all_settings(labels, place);
+	return parsed;
+}
+
+void settings_parse_service(struct arena *a, struct service_spec *spec)
+{
+	spec->parsed = parse_settings(a, &spec->labels, SETTING_OF_SERVICE);
+	settings_parse_container(a, spec->task_template.container_spec);
+}
+
+void settings_parse_container(struct arena *a, struct container_spec *spec)
+{
+	if (spec)
+		spec->parsed = parse_settings(a, &spec->labels, SETTING_OF_CONTAINER);
+}
+
+/* A shallow copy of a spec may have got other labels. parsed may be NULL. */
+static bool is_parsed_from(const struct parsed_settings *parsed, const struct labels *labels)
+{
+	return parsed && parsed->labels.items == labels->items &&
+	       parsed->labels.count == labels->count;
+}
+
 struct settings settings_of_service(const struct service_spec *spec)
 {
+	if (is_parsed_from(spec->parsed, &spec->labels))
+		return spec->parsed->values;
 	return read_all_settings(&spec->labels, SETTING_OF_SERVICE);
 }
 
 struct settings settings_of_container(const struct container_spec *spec)
 {
+	if (is_parsed_from(spec->parsed, &spec->labels))
+		return spec->parsed->values;
 	return read_all_settings(&spec->labels, SETTING_OF_CONTAINER);
 }
 
@@ -620,6 +653,8 @@ static int resembles_own_label(const char *key)
 	struct slice rest = slice_of(key);
 	struct typos prefix = { .typed = slice_cut(&rest, '.') };
 
+	if (prefix.typed.len + 1 < strlen("swarmbox")) /* as "com", which most labels have */
+		return 0;
 	typos_offer(&prefix, SLICE("swarmbox"));
 	return is_own_label(key) || (rest.len && prefix.nearest.len && prefix.cost <= 1);
 }

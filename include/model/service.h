@@ -142,6 +142,7 @@ struct payload_reference {
 
 struct container_spec {
 	const char *image;
+	const struct parsed_settings *parsed;	/* private to model/settings.h; may be NULL */
 	struct labels labels;
 	struct strings command;	/* replaces the image's entrypoint */
 	struct strings args;	/* replaces the image's command */
@@ -292,6 +293,7 @@ struct update_config {
 
 struct service_spec {
 	const char *name;
+	const struct parsed_settings *parsed;	/* private to model/settings.h; may be NULL */
 	struct labels labels;
 	struct task_spec task_template;
 	struct service_mode mode;

@@ -202,6 +202,12 @@ struct settings {
 	const char *web_address, *web_cert, *web_name;
 };
 
+/* A spec's settings, kept beside its labels: see settings_parse_service. */
+struct parsed_settings {
+	struct labels labels; /* private, as is the next: the labels that it was parsed from */
+	struct settings values;
+};
+
 /* Whose labels. Among the swarm's, an empty one counts as absent. */
 enum setting_place {
 	SETTING_OF_SERVICE = 1,
@@ -263,6 +269,11 @@ struct settings settings_of_container(const struct container_spec *spec);
 struct settings settings_of_interface(const struct labels *options);
 struct settings settings_of_node(const struct node_spec *spec);
 struct settings settings_of_swarm(const struct cluster_spec *spec);
+/* These parse a spec's settings into a, which must live as long as its labels. settings_of_service
+ * and settings_of_container then only copy them, also for a shallow copy that keeps those labels.
+ * The first includes the service's container. Only the managers' state calls them. */
+void settings_parse_service(struct arena *a, struct service_spec *spec);
+void settings_parse_container(struct arena *a, struct container_spec *spec); /* may be NULL */
 /* Returns the node's heartbeat, or else the swarm's: from HEARTBEAT_USUAL_MS to HEARTBEAT_MAX_MS of
  * model/node.h. Both may be NULL. */
 uint32_t settings_heartbeat_ms(const struct cluster *cluster, const struct node *node);

@@ -56,7 +56,9 @@ enum field_flags {
 	/* Of a number: a wrong value counts as absent in a request, too, because a release has
 	 * accepted and dropped the member. model_ignored names it. */
 	FIELD_TOLERANT = 512,
-	FIELD_LEVEL_SHIFT = 10,	/* the higher bits: the level that has added the field
+	/* A pointer to the member's parsed form is in front of it. A deep copy gets NULL there. */
+	FIELD_PARSED = 1024,
+	FIELD_LEVEL_SHIFT = 11,	/* the higher bits: the level that has added the field
 				 * (model/level.h); 0: LEVEL_OLDEST has it */
 };
 

@@ -14,6 +14,7 @@
 #include "model/offsite.h"
 #include "model/payload.h"
 #include "model/project.h"
+#include "model/settings.h"
 #include "model/share.h"
 
 const char *const object_kind_names[OBJECT_KINDS] = {
@@ -48,7 +49,8 @@ struct shared_part {
 	struct arena arena;
 	const struct table *table;
 	size_t offset;		/* in the object */
-	const void *data;
+	void *data;
+	size_t pointed_bytes;	/* of what data points to, as an object's own copy would need */
 	size_t users;
 	char key[ID_LEN + sizeof(uint64_t)];	/* in state.shared */
 };
@@ -88,6 +90,11 @@ static struct shared_part *share_part(struct state *s, enum object_kind kind, co
 		shared = mem_new(sizeof(*shared));
 		*shared = wanted;
 		shared->data = model_copy(&shared->arena, wanted.table, object + wanted.offset);
+		shared->pointed_bytes = shared->arena.used - wanted.table->size;
+		struct task_spec *spec = kind == OBJECT_TASK ? shared->data : NULL;
+
+		if (spec)
+			settings_parse_container(&shared->arena, spec->container_spec);
 		map_set(&s->shared, key, shared);
 	} else if (shared->table != wanted.table ||
 		   !model_equal(wanted.table, shared->data, object + wanted.offset)) {
@@ -103,6 +110,8 @@ struct object *object_copy(struct arena *a, enum object_kind kind, const void *d
 
 	o->kind = kind;
 	model_copy_to(a, object_table(kind), data, o->data);
+	if (kind == OBJECT_SERVICE)
+		settings_parse_service(a, &((struct service *)o->data)->spec);
 	return o;
 }
 
@@ -120,10 +129,12 @@ static struct object *pack_object(struct state *s, enum object_kind kind, void *
 
 	if (shared) {
 		memset((char *)data + shared->offset, 0, shared->table->size);
-		shared_size = shared->arena.used - shared->table->size;
+		shared_size = shared->pointed_bytes;
 	}
 	if (kind == OBJECT_TASK && !((struct task *)data)->status.container_status)
 		size += RUNNING_BYTES;
+	if (kind == OBJECT_SERVICE)
+		size += 2 * sizeof(struct parsed_settings);
 	arena_init_sized(&arena, sizeof(*o) + (size > shared_size ? size - shared_size : 0));
 	o = object_copy(&arena, kind, data);
 	o->arena = arena;
@@ -170,21 +181,13 @@ struct meta *object_meta(struct object *o)
 
 void state_init(struct state *s)
 {
-	*s = (struct state){ 0 };
+	*s = (struct state){ 0 };	/* a zeroed map is empty */
 	for (int i = 0; i < OBJECT_KINDS; i++) {
 		map_init(&s->objects[i]);
 		map_init(&s->names[i]);
 	}
 	kv_init(&s->kv);
 	recent_init(&s->recent);
-	map_init(&s->ports);
-	map_init(&s->guests);
-	map_init(&s->routed);
-	map_init(&s->service_tasks);
-	map_init(&s->volume_tasks);
-	map_init(&s->node_tasks);
-	map_init(&s->addresses);
-	map_init(&s->shared);
 	arena_init(&s->scratch);
 }
 

@@ -23,6 +23,30 @@ TEST(labels_give_typed_values)
 	CHECK(set.schedule.is_set && set.schedule_missed == MISSED_SKIP);
 }
 
+TEST(parsed_settings_count_until_a_copy_gets_other_labels)
+{
+	struct container_spec container = { .labels = LABELS({ KEEP_LABEL, "true" }) };
+	struct service_spec spec = { .labels = LABELS({ COPY_LABEL, "1m" }),
+				     .task_template.container_spec = &container };
+	struct arena a;
+
+	arena_init(&a);
+	settings_parse_service(&a, &spec);
+	struct service_spec shallow = spec;
+
+	/* Only this test changes a label in its place, to show which call parses again. */
+	spec.labels.items[0].value = "2m";
+	container.labels.items[0].value = "false";
+	CHECK_INT(settings_of_service(&shallow).copy_every_ns, 60 * SECOND_NS);
+	CHECK(settings_of_container(&container).keeps_data);
+	shallow.labels = labels_with(&a, &spec.labels, COPY_LABEL, "3m");
+	CHECK_INT(settings_of_service(&shallow).copy_every_ns, 180 * SECOND_NS);
+	const struct service_spec *deep = model_copy(&a, &service_spec_table, &spec);
+
+	CHECK(!deep->parsed && !deep->task_template.container_spec->parsed);
+	arena_done(&a);
+}
+
 TEST(a_stored_label_that_cannot_be_read_has_its_default)
 {
 	for (const struct setting *s = settings_table; s->name; s++) {
