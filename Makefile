@@ -376,6 +376,11 @@ $(BUILD)/handshake: $(call obj,host,tests/bench/handshake.c tests/unit/support/d
 		$(BUILD)/obj/host/libswarmbox.a
 	$(call say,LD,$@)
 	$Q$(HOSTCC) -o $@ $^ $(LIBS)
+$(BUILD)/steps: $(call obj,host,tests/bench/steps.c $(filter-out tests/sim/main.c,$(SIM))) \
+		$(BUILD)/obj/host/libswarmbox.a
+	$(call say,LD,$@)
+	$Q$(HOSTCC) -Wl,--wrap=manager_step,--wrap=check_derived_step \
+		-Wl,--wrap=judge_look,--wrap=judge_read_health -o $@ $^ $(LIBS)
 $(BUILD)/agents $(BUILD)/crowd $(BUILD)/placement: $(BUILD)/%: \
 		$(BUILD)/obj/release/tests/bench/%.o $(BUILD)/obj/release/libswarmbox.a
 	$(call say,LD,$@)
@@ -401,7 +406,7 @@ sim-bin: $(BUILD)/sim
 # The release's objects hold no machine code yet, and list only some of their calls.
 purity-bin: $(call obj,asan,$(PURE))
 lab-bin: $(BUILD)/swarmbox $(BUILD)/kvload $(BUILD)/attack
-bench-bin: $(BUILD)/agents $(BUILD)/crowd $(BUILD)/placement $(BUILD)/handshake
+bench-bin: $(BUILD)/agents $(BUILD)/crowd $(BUILD)/placement $(BUILD)/handshake $(BUILD)/steps
 
 unit: $(BUILD)/asan/$(UNIT_PROGRAM)
 	$Qtools/isolate $< $(TESTS)
