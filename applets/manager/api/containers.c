@@ -162,6 +162,25 @@ static void write_far_container(struct call *c, struct json_writer *w, const str
 	json_close_object(w);
 }
 
+/* Returns the project that a filter by label names, or NULL. */
+static const char *find_filtered_project(const struct filters *f)
+{
+	for (uint32_t i = 0; i < f->count; i++) {
+		if (strcmp(f->items[i].key, "label") == 0 &&
+		    slice_has_prefix(slice_of(f->items[i].value), PROJECT_NAME_LABEL "="))
+			return f->items[i].value + strlen(PROJECT_NAME_LABEL "=");
+	}
+	return NULL;
+}
+
+/* Spares the names and labels of other projects' tasks. project may be NULL. */
+static bool may_be_of_project(const struct task *t, const char *project)
+{
+	const char *own = project ? labels_get(&t->service_labels, PROJECT_NAME_LABEL) : NULL;
+
+	return !own || strcmp(own, project) == 0;
+}
+
 /* Adds nothing with a filter that only an engine can apply. The own engine, which has sent `list`,
  * knows no name that a running container's service has got since. */
 static void write_far_containers(struct call *c, struct json_writer *w, const struct filters *f,
@@ -171,9 +190,13 @@ static void write_far_containers(struct call *c, struct json_writer *w, const st
 		if (!http_list_has(SLICE("label,status,name"), f->items[i].key))
 			return;
 	}
+	const char *project = find_filtered_project(f);
+
 	for (struct map_entry *e = state_first(c->turn->state, OBJECT_TASK); e; e = map_next(e)) {
 		const struct task *t = state_entry(e);
 
+		if (!may_be_of_project(t, project))
+			continue;
 		if (!slice_is(slice_of(t->node_id), c->api->config->node_id) ||
 		    (filters_have(f, "name") && !is_in_engines_list(list, t)))
 			write_far_container(c, w, f, t);

@@ -43,6 +43,8 @@ static const char *find_void_guard(struct arena *a, const struct service_spec *s
 
 int guards_check(struct call *c, const struct service *stored, const struct service_spec *spec)
 {
+	if (stored && model_equal(&service_spec_table, &stored->spec, spec))
+		return 0;
 	const char *why = find_void_guard(c->turn->arena, spec);
 
 	if (!why || guards_is_way_back(c))

@@ -81,13 +81,13 @@ static int is_left_as_is(const struct state *before, const struct state *after, 
 
 /* Services that share a volume may change their constraints together, so only the last state
  * counts. Returns 0, or -1 after replying with an error. */
-static int check_shared_volumes(struct call *c, struct sharing *sh)
+static int check_shared_volumes(struct call *c, const struct draft *draft, struct sharing *sh)
 {
-	for (struct map_entry *e = state_first(sh->after, OBJECT_SERVICE); e; e = map_next(e)) {
-		const struct service *s = state_entry(e);
+	for (struct map_entry *e = map_first(&draft->changed); e; e = map_next(e)) {
+		const struct service *s = state_service(sh->after, e->key.data);
 		const char *conflict;
 
-		if (s == state_service(sh->before, s->meta.id))
+		if (!s)
 			continue;
 		conflict = sharing_conflict(sh, s);
 		if (conflict) {
@@ -146,13 +146,28 @@ static const char *find_new_clash(struct call *c, const struct state *after,
 	return NULL;
 }
 
+static bool has_new_spec(const struct draft *draft)
+{
+	for (struct map_entry *e = map_first(&draft->changed); e; e = map_next(e)) {
+		const struct service *s = state_service(&draft->state, e->key.data);
+		const struct service *was = state_service(draft->base, e->key.data);
+
+		if (s && (!was || !model_equal(&service_spec_table, &was->spec, &s->spec)))
+			return true;
+	}
+	return false;
+}
+
 /* `up` checks this, too, but not a rollback, a restore, or the later of two deploys at once.
  * Returns 0, or -1 after replying with an error. */
-static int check_shared_networks(struct call *c, const struct state *after)
+static int check_shared_networks(struct call *c, const struct draft *draft)
 {
+	const struct state *after = &draft->state;
 	const char *clash = NULL;
 	struct foreign foreign;
 
+	if (!has_new_spec(draft))
+		return 0;
 	for (struct map_entry *e = state_first(after, OBJECT_SERVICE); e; e = map_next(e)) {
 		const struct service *s = state_entry(e);
 		struct strings names = { NULL, 0 };
@@ -239,7 +254,7 @@ static enum api_outcome reply_to_batch(struct call *c, struct draft *draft,
 		       sizeof("{'Revision':4294967295,'Noted':false,'Unchanged':[],'Warnings':}\n")
 		       < ENTRY_BODY_MAX,
 		       "the answer must fit");
-	if (check_shared_volumes(c, &sh) < 0)
+	if (check_shared_volumes(c, draft, &sh) < 0)
 		return API_REPLIED;
 	logins_warn_of_tokens(c, &draft->state);
 	if (!c->ref)	/* else it is a release or a rollback itself */
@@ -269,7 +284,7 @@ static enum api_outcome reply_to_check(struct call *c, const struct draft *draft
 	struct sharing sh = { .arena = a, .before = c->turn->state, .after = &draft->state };
 	struct body b;
 
-	if (check_shared_volumes(c, &sh) < 0)
+	if (check_shared_volumes(c, draft, &sh) < 0)
 		return API_REPLIED;
 	body_begin(&b);
 	json_write_raw(&b.w, SLICE("{}"));
@@ -361,7 +376,7 @@ enum api_outcome batch_apply(struct call *c, struct draft *draft, const struct j
 	if (outcome == API_PROPOSED)
 		convert_revived_services(c, draft);
 	if (outcome == API_PROPOSED &&
-	    (check_groups(c, draft) < 0 || check_shared_networks(c, &draft->state) < 0))
+	    (check_groups(c, draft) < 0 || check_shared_networks(c, draft) < 0))
 		outcome = API_REPLIED;
 	if (outcome == API_PROPOSED &&
 	    (parts > TXN_CHANGES_MAX || draft->changed.count > TXN_CHANGES_MAX))
