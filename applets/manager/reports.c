@@ -650,7 +650,7 @@ static void write_statuses(struct reports *t, const struct state *s, struct txn 
 
 		if (!status_is_news(stored, n->status))
 			continue;
-		if (!txn_has_room(txn, TXN_CHANGES_MAX / 2))
+		if (!txn_has_room(txn, TXN_CHANGES_MAX / 2) || txn_bytes(txn) > TXN_PASS_BYTES / 2)
 			return;
 		task = *stored;
 		task.status = *n->status;

@@ -145,7 +145,8 @@ static void tell_needed_images(struct step *s, const struct recipient *to, uint6
 {
 	struct session_needed needed = { id, pushed_needed_keys(&s->m->scratch, &s->m->state) };
 
-	tool_images_add(&s->m->scratch, &s->m->state, &needed.keys);
+	tool_images_add(&s->m->scratch, &s->m->state, &s->m->lead->assignments.netmap.routes,
+			&needed.keys);
 	recipient_send(to, &(struct session_order){ .needed = &needed }, s->fx);
 }
 

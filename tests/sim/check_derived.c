@@ -2,6 +2,7 @@
 #include "check_derived.h"
 #include "applets/manager/private.h"
 #include "applets/manager/state/claims.h"
+#include "model/settings.h"
 
 static uint64_t work_bytes;
 
@@ -48,28 +49,72 @@ static bool are_equal_claimants(const struct claimant *a, const struct claimant 
 	return !first && !second && are_equal_texts(a->id, b->id) &&
 	       strings_equal(&a->served, &b->served) &&
 	       strings_equal(&a->routes.texts, &b->routes.texts) &&
+	       strings_equal(&a->routes.notes, &b->routes.notes) &&
+	       strings_equal(&a->routes.own_notes, &b->routes.own_notes) &&
+	       strings_equal(&a->routes.inherited, &b->routes.inherited) &&
 	       are_equal_texts(a->routes.refusal.text, b->routes.refusal.text) &&
 	       are_equal_texts(a->routes.unguarded, b->routes.unguarded) &&
 	       are_equal_texts(a->routes.shadowed, b->routes.shadowed) &&
 	       are_equal_texts(a->routes.router_guard, b->routes.router_guard);
 }
 
-/* kept may be NULL. */
-static void check_claims(struct host *host, const struct claims *kept)
+/* While the leader's claims are due, it settles them from its cache of routes. */
+static void check_claims(struct host *host, const struct route_records *routes)
 {
 	const struct state *s = &host->manager->state;
 	struct arena a;
 
-	if (!kept)
+	if (host->manager->config->is_safe_mode)
 		return;
 	arena_init(&a);
-	const struct claims *fresh = claims_settle(&a, s, routing_shared(&a, s, nullptr), nullptr);
+	const struct claims *kept = route_records_claims(routes, &a, s);
+	const struct claims *fresh = route_records_claims(nullptr, &a, s);
 	bool is_equal = fresh->count == kept->count;
 
 	for (uint32_t i = 0; i < fresh->count && is_equal; i++)
 		is_equal = are_equal_claimants(&fresh->items[i], &kept->items[i]);
 	if (!is_equal)
 		sim_fail(host->sim, "%s has outdated claims of routes", host->name);
+	arena_done(&a);
+}
+
+/* Compares bytes, because both parses begin with zeros, and their texts are the same labels'. */
+static bool is_freshly_parsed(const struct parsed_settings *kept,
+			      const struct parsed_settings *fresh)
+{
+	/* NOLINTNEXTLINE(bugprone-suspicious-memory-comparison,cert-exp42-c,cert-flp37-c) */
+	return kept && memcmp(&kept->values, &fresh->values, sizeof(kept->values)) == 0 &&
+	       kept->labels.items == fresh->labels.items &&
+	       kept->labels.count == fresh->labels.count;
+}
+
+static bool has_parsed_settings(struct arena *a, const struct service_spec *kept)
+{
+	const struct container_spec *kept_container = kept->task_template.container_spec;
+	struct container_spec container =
+		kept_container ? *kept_container : (struct container_spec){};
+	struct service_spec fresh = { .labels = kept->labels,
+				      .task_template.container_spec = &container };
+
+	settings_parse_service(a, &fresh);
+	return is_freshly_parsed(kept->parsed, fresh.parsed) &&
+	       (!kept_container || is_freshly_parsed(kept_container->parsed, container.parsed));
+}
+
+static void check_settings(struct host *host)
+{
+	struct arena a;
+
+	arena_init(&a);
+	for (struct map_entry *e = state_first(&host->manager->state, OBJECT_SERVICE); e;
+	     e = map_next(e)) {
+		const struct service *s = state_entry(e);
+
+		if (!has_parsed_settings(&a, &s->spec))
+			sim_fail(host->sim, "%s has not parsed the present settings of %s",
+				 host->name, s->spec.name);
+		arena_reset(&a);
+	}
 	arena_done(&a);
 }
 
@@ -81,5 +126,6 @@ void check_derived_step(struct host *host, bool has_committed)
 	if (!lead || !has_committed)
 		return;
 	check_image_needs(host, &lead->assignments.transfers);
-	check_claims(host, route_records_claims(&lead->assignments.netmap.routes));
+	check_claims(host, &lead->assignments.netmap.routes);
+	check_settings(host);
 }

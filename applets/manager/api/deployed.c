@@ -15,19 +15,29 @@
 #include "model/payload.h"
 #include "model/settings.h"
 
+const struct route_records *deployed_routes(const struct api_context *turn)
+{
+	return turn->dispatch ? &turn->dispatch->netmap.routes : NULL;
+}
+
+static const struct route_cache *find_route_cache(const struct call *c)
+{
+	return deployed_routes(c->turn) ? &deployed_routes(c->turn)->cache : NULL;
+}
+
 const struct traefik_shared *deployed_shared(struct call *c)
 {
 	if (!c->shared)
-		c->shared = routing_shared(c->turn->arena, c->turn->state, NULL);
+		c->shared = route_records_shared(deployed_routes(c->turn), c->turn->arena,
+						 c->turn->state);
 	return c->shared;
 }
 
 const struct claims *deployed_claims(struct call *c)
 {
-	if (!c->claims && !c->before && c->turn->dispatch)
-		c->claims = route_records_claims(&c->turn->dispatch->netmap.routes);
 	if (!c->claims)
-		c->claims = claims_settle(c->turn->arena, c->turn->state, deployed_shared(c), NULL);
+		c->claims = route_records_claims(deployed_routes(c->turn), c->turn->arena,
+						 c->turn->state);
 	return c->claims;
 }
 
@@ -111,9 +121,7 @@ static void warn_of_routes(struct call *c, const struct state *after, const stru
 	const char *obstacle = find_routing_obstacle(after, &s->spec);
 	struct arena *a = c->turn->arena;
 	struct errmsg why = { "" };
-	struct labelled routes;
-
-	labelled_served(a, s, shared, &routes);
+	const struct labelled routes = route_cache_served(find_route_cache(c), a, s, shared);
 	const char *idle = labelled_find_idle_guard(a, &s->spec, is_left ? NULL : shared, &routes);
 	const char *stranger = auth_server_find_stranger(a, after, &s->spec);
 
@@ -149,11 +157,12 @@ static void warn_of_routes(struct call *c, const struct state *after, const stru
 static void warn_of_lost_routes(struct call *c, const struct service *s,
 				const struct traefik_shared *shared)
 {
-	struct labelled before, after;
+	struct labelled before;
 	struct arena scratch;
 
 	arena_init(&scratch);
-	labelled_served(&scratch, s, shared, &after);
+	const struct labelled after = route_cache_served(find_route_cache(c), &scratch, s, shared);
+
 	if (after.refusal.text[0]) {
 		labelled_served(&scratch, s, deployed_shared(c), &before);
 		if (before.texts.count > after.texts.count)
@@ -194,7 +203,8 @@ static const struct claims *warn_of_claims(struct call *c, const struct state *a
 					   const struct service *changed)
 {
 	const struct claims_deploy deploy = { c->turn->state, deployed_shared(c), changed };
-	const struct claims *all = claims_settle(c->turn->arena, after, shared, &deploy);
+	const struct claims *all =
+		claims_settle(c->turn->arena, after, shared, find_route_cache(c), &deploy);
 
 	for (const struct claimant *by = all->items; all->count && by < all->items + all->count;
 	     by++)
@@ -203,12 +213,12 @@ static const struct claims *warn_of_claims(struct call *c, const struct state *a
 				warnings_add(c, "%s", f->text);
 	if (changed)
 		warn_of_held_ports(c, &all->ports, changed);
-	if (changed && !all->deployed_ports.count)
+	if (!(changed ? all->deployed_ports.count : all->ports.count))
 		return all;
 	for (struct map_entry *e = state_first(after, OBJECT_SERVICE); e; e = map_next(e)) {
 		const struct service *s = state_entry(e);
 
-		if (!changed || !slice_is(e->key, changed->meta.id))
+		if (s->endpoint.ports.count && (!changed || !slice_is(e->key, changed->meta.id)))
 			warn_of_held_ports(
 				c, is_of_batch(c, after, s) ? &all->ports : &all->deployed_ports,
 				s);
@@ -232,7 +242,7 @@ static void warn_of_dead_route(struct call *c, const struct state *after, const 
 {
 	struct lb_route *r;
 
-	if (route_parse(text, &r, NULL) < 0)
+	if (route_cache_parse(find_route_cache(c), s->meta.id, text, &r) < 0)
 		return;
 	for (uint32_t i = 0; i < r->set.host.count; i++)
 		if (slice_is(slice_of(strrchr(r->set.host.items[i], '.')), "."))
@@ -282,9 +292,12 @@ static const struct claims *warn_of_deploy(struct call *c, const struct state *a
 					   const struct service *changed)
 {
 	const struct traefik_shared *shared = routing_shared(c->turn->arena, after, changed);
+
+	if (routing_is_same(shared, deployed_shared(c)))
+		shared = deployed_shared(c); /* the cache of routes knows that pointer */
 	const struct claims *all = warn_of_claims(c, after, shared, changed);
 	int is_left = !routing_follows_traefik(after);
-	int affects_others = !is_left && !routing_is_same(shared, deployed_shared(c));
+	int affects_others = !is_left && shared != deployed_shared(c);
 	struct strings notes = { 0 };
 
 	advise_following(c, after, all);

@@ -30,6 +30,8 @@ int deployed_check_configs(struct call *c, const struct cluster_spec *swarm,
 /* Completes a request's spec of the swarm: its choice about Traefik's labels stays unless it has
  * another. If lb begins to serve them, adds the warnings that the deploys have omitted. */
 void deployed_choose_traefik(struct call *c, struct cluster_spec *swarm);
+/* Returns what the leader knows of the routes; NULL on another manager. */
+const struct route_records *deployed_routes(const struct api_context *turn);
 /* Returns routing_shared of the call's state, which the call keeps. */
 const struct traefik_shared *deployed_shared(struct call *c);
 /* Likewise claims_settle. A leader mostly has them already, for the nodes. */

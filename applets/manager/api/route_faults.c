@@ -13,6 +13,7 @@ enum { ROUTE_KEYS_MAX = 2000 }; /* some 300 routes: the keys must fit into a dep
 struct route_survey {
 	struct arena *arena;
 	const struct state *state;
+	const struct route_cache *cache; /* may be NULL */
 	const struct service *service; /* whose routes are being added */
 	struct map *faults; /* key -> why no such route works, or NULL */
 };
@@ -130,7 +131,9 @@ static void survey_route_texts(struct route_survey *x, const struct strings *tex
 {
 	struct lb_route *r;
 
-	for (uint32_t i = 0; i < texts->count && route_parse(texts->items[i], &r, NULL) == 0; i++) {
+	for (uint32_t i = 0; i < texts->count; i++) {
+		if (route_cache_parse(x->cache, x->service->meta.id, texts->items[i], &r) < 0)
+			break;
 		const struct labels lacking = route_faults_of_secrets(x->arena, x->state, r, 1);
 		const char *fault = lacking.count ? lacking.items[0].value : refusal;
 		const int redirects = route_port(r, LB_HTTPS) && r->set.redirect != OPTION_NO;
@@ -163,24 +166,27 @@ static int has_service_run(const struct state *state, const struct service *s)
 
 /* Fills a new map of faults. Omits services that have never run, and the routers that lb leaves
  * to Traefik. */
-static void survey_stack_routes(struct arena *a, const struct state *s, const char *stack,
+static void survey_stack_routes(struct arena *a, const struct state *s,
+				const struct route_records *known, const char *stack,
 				struct map *faults)
 {
-	const struct traefik_shared *shared = routing_shared(a, s, NULL);
-	const struct claims *all = claims_settle(a, s, shared, NULL);
+	const struct traefik_shared *shared = route_records_shared(known, a, s);
+	const struct claims *all = route_records_claims(known, a, s);
 	struct route_survey x = { .arena = a, .state = s, .faults = faults };
+	struct stacks_cursor it;
 
+	x.cache = known ? &known->cache : NULL;
 	map_init(faults);
-	for (uint32_t i = 0; i < all->count; i++) {
-		const struct claimant *by = &all->items[i];
-		struct labelled wanted;
+	for (x.service = stacks_first(&s->stacks, stack, &it); x.service;
+	     x.service = stacks_next(&it)) {
+		const struct claimant *by = claims_find(all, x.service->meta.id);
 
-		x.service = state_service(s, by->id);
-		if (!slice_is(slice_of(revisions_stack_of(x.service)), stack) ||
+		if (!by->id || !slice_is(slice_of(revisions_stack_of(x.service)), stack) ||
 		    !has_service_run(s, x.service))
 			continue;
 		survey_route_texts(&x, &by->served, NULL);
-		labelled_served(a, x.service, shared, &wanted);
+		struct labelled wanted = route_cache_served(x.cache, a, x.service, shared);
+
 		for (const struct claims_finding *f = by->findings; f; f = f->next)
 			if (f->weight == CLAIMS_WARNING)
 				survey_route_texts(&x, &wanted.texts, f->text);
@@ -193,13 +199,14 @@ static void survey_stack_routes(struct arena *a, const struct state *s, const ch
 	}
 }
 
-struct strings route_faults_add_working(struct arena *a, const struct state *s, const char *stack,
+struct strings route_faults_add_working(struct arena *a, const struct state *s,
+					const struct route_records *known, const char *stack,
 					struct strings keys)
 {
 	struct strings all = { 0 };
 	struct map faults;
 
-	survey_stack_routes(a, s, stack, &faults);
+	survey_stack_routes(a, s, known, stack, &faults);
 	for (uint32_t i = 0; i < keys.count; i++)
 		map_set(&faults, slice_of(keys.items[i]), NULL);
 	all.items = arena_array(a, faults.count + 1, sizeof(*all.items));
@@ -211,7 +218,8 @@ struct strings route_faults_add_working(struct arena *a, const struct state *s, 
 	return all;
 }
 
-const char *route_faults_find_ended(struct arena *a, const struct state *s, const char *stack,
+const char *route_faults_find_ended(struct arena *a, const struct state *s,
+				    const struct route_records *known, const char *stack,
 				    const struct strings *keys)
 {
 	const char *fault = NULL;
@@ -220,7 +228,7 @@ const char *route_faults_find_ended(struct arena *a, const struct state *s, cons
 
 	if (!keys->count)
 		return NULL;
-	survey_stack_routes(a, s, stack, &faults);
+	survey_stack_routes(a, s, known, stack, &faults);
 	for (uint32_t i = 0; i < keys->count && !fault; i++)
 		fault = map_get(&faults, slice_of(keys->items[i]));
 	map_done(&faults);

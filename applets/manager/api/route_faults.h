@@ -5,6 +5,7 @@
  */
 #ifndef SB_APPLETS_MANAGER_API_ROUTE_FAULTS_H
 #define SB_APPLETS_MANAGER_API_ROUTE_FAULTS_H
+#include "applets/manager/dispatch/route_records.h"
 #include "applets/manager/state/claims.h"
 
 /* Returns the names of the secrets that the route needs and lb does not get, each with the reason;
@@ -15,11 +16,14 @@ struct labels route_faults_of_secrets(struct arena *a, const struct state *s,
  * counts_tasks. */
 const char *route_faults_of_port(struct arena *a, const struct state *s, struct lb_listen at,
 				 int counts_tasks);
-/* Returns `keys` with further ones for the stack's routes that work now; in a. */
-struct strings route_faults_add_working(struct arena *a, const struct state *s, const char *stack,
+/* Returns `keys` with further ones for the stack's routes that work now; in a. known: the
+ * leader's routes, or NULL. */
+struct strings route_faults_add_working(struct arena *a, const struct state *s,
+					const struct route_records *known, const char *stack,
 					struct strings keys);
 /* Returns a sentence about a route with one of these keys that the stack's labels still ask for,
  * and that works on no node; in a. NULL: there is none. */
-const char *route_faults_find_ended(struct arena *a, const struct state *s, const char *stack,
+const char *route_faults_find_ended(struct arena *a, const struct state *s,
+				    const struct route_records *known, const char *stack,
 				    const struct strings *keys);
 #endif

@@ -698,6 +698,8 @@ void assignments_run(struct assignments *d, const struct state *state, struct ef
 		transfers_run(d, state, note_transfers);
 	if (d->netmap.version != known)
 		mark_all(d, d->netmap.keyring_version != keyring);
+	if (netmap_is_due(&d->netmap))	/* a node must not stop a task that a record still has */
+		return;
 	for (uint32_t i = 0; i < SESSIONS_PER_RUN && d->first_due; i++) {
 		struct recipient *s = d->first_due;
 		int removed = recipient_tell_role(d, s, state, fx);

@@ -29,7 +29,7 @@ struct assignments {
 	struct recipient *first_due, *last_due;	/* private: may need a message */
 	struct strings manager_ids, managers;	/* private, in managers_arena */
 	struct arena managers_arena;
-	struct netmap_feed netmap;	/* private */
+	struct netmap_feed netmap;	/* read */
 	struct transfer_plan transfers;
 	struct rivals rivals;
 	int doubts;		/* read: call assignments_prove */

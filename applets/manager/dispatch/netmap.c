@@ -33,6 +33,7 @@ enum {
 	RECORD_TEXT_MAX = 4 * 1024 * 1024,
 	/* Bytes for each task, without its names, in one network; behind one port. */
 	NETWORK_TASK_BYTES = 145, BACKEND_BYTES = 105,
+	RECORDS_PER_RUN = 200,	/* at about 10 us each */
 };
 
 struct known_node {
@@ -394,7 +395,7 @@ static void note_route_secrets(struct netmap_feed *f, const struct netmap *map)
 
 	buf_init(&names, KEYRING_MAX);
 	for (uint32_t i = 0; i < map->route_count; i++) {
-		if (route_parse(map->routes[i], &route, NULL) < 0)
+		if (route_cache_parse(&f->routes.cache, map->id, map->routes[i], &route) < 0)
 			continue;
 		keyring_names(route, &names);
 		keyring_keeper_names(route, &names);
@@ -720,6 +721,8 @@ void netmap_run(struct netmap_feed *f, const struct state *s)
 {
 	if (f->routes.is_due)
 		route_records_renew(&f->routes, s, &f->due);
+	if (f->routes.is_due)
+		return;
 	if (f->nodes_due)
 		derive_nodes(f, s);
 	for (struct map_entry *e = f->all_due ? state_first(s, OBJECT_SERVICE) : NULL; e;
@@ -732,9 +735,10 @@ void netmap_run(struct netmap_feed *f, const struct state *s)
 	}
 	f->nodes_due = f->all_due = 0;
 	guest_names_mark_owners(s, &f->due);
-	for (struct map_entry *e = map_first(&f->due); e; e = map_next(e))
-		derive_service(f, s, e->key.data);
-	map_done(&f->due);
+	for (int n = 0; n < RECORDS_PER_RUN && f->due.count; n++) {
+		derive_service(f, s, map_first(&f->due)->key.data);
+		map_remove(&f->due, map_first(&f->due)->key);
+	}
 }
 
 const struct netmap_record *netmap_after(const struct netmap_feed *f, uint64_t version)

@@ -34,7 +34,8 @@ void netmap_done(struct netmap_feed *f);
 void netmap_note(struct netmap_feed *f, const struct change *change);
 /* Returns 1 if netmap_run has something to do. */
 int netmap_is_due(const struct netmap_feed *f);
-/* Computes the records whose objects have changed. */
+/* Computes some of the records whose objects have changed. The records fit together only when
+ * netmap_is_due no longer holds. */
 void netmap_run(struct netmap_feed *f, const struct state *s);
 /* Returns the oldest record that is newer than this version (0: the oldest of all), or NULL. */
 const struct netmap_record *netmap_after(const struct netmap_feed *f, uint64_t version);

@@ -1,5 +1,5 @@
 /* Implements route_records.h. Routes depend on other services, and on the swarm's settings and
- * configs. Settling them reads the labels of all routes, so scaling and roll-outs avoid it. */
+ * configs. Settling them compares the names of all routes, so scaling and roll-outs avoid it. */
 #include "applets/manager/dispatch/route_records.h"
 #include "applets/manager/state/claims.h"
 #include "applets/routes/defaults.h"
@@ -10,15 +10,18 @@
 #include "model/run.h"
 #include "model/settings.h"
 
+enum { PARSED_PER_STEP = 100 }; /* services, at about 20 us each */
+
 void route_records_init(struct route_records *r)
 {
-	*r = (struct route_records){ .is_due = 1, .are_claims_due = 1 };
+	*r = (struct route_records){ .is_due = 1, .is_shared_due = 1, .are_claims_due = 1 };
 	arena_init(&r->shared_arena);
 	arena_init(&r->claims_arena);
 }
 
 void route_records_done(struct route_records *r)
 {
+	route_cache_done(&r->cache);
 	arena_done(&r->shared_arena);
 	arena_done(&r->claims_arena);
 }
@@ -34,21 +37,18 @@ static int may_change_claims(const struct service *old, const struct service *ne
 		return 0;
 	if (!old || !new)
 		return 1;
-	struct service_spec unscaled = new->spec;
-
-	unscaled.mode = old->spec.mode;
-	return old->claim_turn != new->claim_turn || old->has_new_nodes != new->has_new_nodes ||
-	       old->has_traefik_routes != new->has_traefik_routes ||
-	       old->is_confined != new->is_confined ||
-	       old->has_joined_labels != new->has_joined_labels ||
+	return old->claim_turn != new->claim_turn ||
 	       !traefik_labels_equal(&old->claims, &new->claims) ||
-	       !model_equal(&service_spec_table, &old->spec, &unscaled);
+	       !route_cache_is_same_version(old, new);
 }
 
 void route_records_note(struct route_records *r, const struct change *change)
 {
-	r->is_due |= change->kind == OBJECT_SERVICE || change->kind == OBJECT_CLUSTER ||
-		     change->kind == OBJECT_CONFIG;
+	if (change->kind == OBJECT_SERVICE && change->old)
+		route_cache_replace(&r->cache, change->old, change->object);
+	r->is_shared_due |= change->kind == OBJECT_SERVICE || change->kind == OBJECT_CLUSTER ||
+			    change->kind == OBJECT_CONFIG;
+	r->is_due |= r->is_shared_due;
 	r->are_claims_due |=
 		change->kind == OBJECT_CLUSTER ||
 		(change->kind == OBJECT_SERVICE && may_change_claims(change->old, change->object));
@@ -68,7 +68,7 @@ static void renew_all_claims(struct route_records *r, const struct state *s, str
 	struct route_records old = *r;
 
 	arena_init(&r->claims_arena);
-	r->claims = claims_settle(&r->claims_arena, s, r->shared, NULL);
+	r->claims = claims_settle(&r->claims_arena, s, r->shared, &r->cache, NULL);
 	r->defaults = NULL;
 	if (state_cluster(s)) /* the API has checked the text */
 		(void)defaults_parse(&r->claims_arena,
@@ -84,22 +84,64 @@ static void renew_all_claims(struct route_records *r, const struct state *s, str
 	arena_done(&old.claims_arena);
 }
 
-void route_records_renew(struct route_records *r, const struct state *s, struct map *due)
+/* Returns r's own pointer if nothing has changed, because the cache knows it by that. */
+const struct traefik_shared *route_records_shared(const struct route_records *r, struct arena *a,
+						  const struct state *s)
 {
-	struct arena old_arena = r->shared_arena;
-	const struct traefik_shared *old = r->shared;
+	if (r && r->state == s && !r->is_shared_due)
+		return r->shared;
+	const struct traefik_shared *fresh = routing_shared(a, s, NULL);
 
-	arena_init(&r->shared_arena);
-	r->shared = routing_shared(&r->shared_arena, s, NULL);
-	if (r->are_claims_due || !routing_is_same(old, r->shared))
-		renew_all_claims(r, s, due);
-	r->is_due = r->are_claims_due = 0;
-	arena_done(&old_arena);
+	return r && r->shared && routing_is_same(r->shared, fresh) ? r->shared : fresh;
 }
 
-const struct claims *route_records_claims(const struct route_records *r)
+const struct claims *route_records_claims(const struct route_records *r, struct arena *a,
+					  const struct state *s)
 {
-	return r->is_due ? NULL : r->claims;
+	if (r && r->state == s && !r->is_due)
+		return r->claims;
+	return claims_settle(a, s, route_records_shared(r, a, s), r ? &r->cache : NULL, NULL);
+}
+
+static void renew_shared(struct route_records *r, const struct state *s)
+{
+	struct arena a;
+
+	arena_init(&a);
+	const struct traefik_shared *shared = route_records_shared(r, &a, s);
+
+	r->state = s;
+	r->is_shared_due = 0;
+	if (shared == r->shared) {
+		arena_done(&a);
+		return;
+	}
+	arena_done(&r->shared_arena);
+	r->shared_arena = a;
+	r->shared = shared;
+	r->are_claims_due = 1;
+	route_cache_share(&r->cache, shared);
+}
+
+/* Returns the number of services that the cache has lacked, up to PARSED_PER_STEP. */
+static uint32_t parse_some_routes(struct route_records *r, const struct state *s)
+{
+	uint32_t count = 0;
+
+	for (struct map_entry *e = state_first_routed(s); e && count < PARSED_PER_STEP;
+	     e = map_next(e))
+		count += route_cache_add(&r->cache, state_entry(e));
+	return count;
+}
+
+void route_records_renew(struct route_records *r, const struct state *s, struct map *due)
+{
+	renew_shared(r, s);
+	if (r->are_claims_due && parse_some_routes(r, s) == PARSED_PER_STEP)
+		return;
+	if (r->are_claims_due)
+		renew_all_claims(r, s, due);
+	r->is_due = r->are_claims_due = 0;
 }
 
 static int is_awaited_route(const struct lb_route *route)
@@ -120,8 +162,9 @@ static void fill_awaited_ports(const struct route_records *r, const struct servi
 	if (set.is_unprobed || s->job_status || !c || settings_of_container(c).is_one_off ||
 	    run_get(a, &c->labels, RUN_RUNTIME).count)
 		return;
-	for (uint32_t i = 0; i < routes->count && route_parse(routes->items[i], &route, NULL) == 0;
-	     i++) {
+	for (uint32_t i = 0; i < routes->count; i++) {
+		if (route_cache_parse(&r->cache, map->id, routes->items[i], &route) < 0)
+			break;
 		const char *port = arena_printf(a, "%u", (unsigned)route->set.port.value);
 
 		if (is_awaited_route(route) && !http_list_has(slice_of(ports), port) &&
@@ -142,12 +185,13 @@ static struct labels list_route_ports(const struct route_records *r, struct aren
 {
 	struct labels ports = { 0 };
 	struct lb_route *route;
-	struct labelled all;
 
 	s.spec = *version;
-	labelled_served(a, &s, r->shared, &all);
-	for (uint32_t i = 0;
-	     i < all.texts.count && route_parse(all.texts.items[i], &route, NULL) == 0; i++) {
+	const struct labelled all = route_cache_served(&r->cache, a, &s, r->shared);
+
+	for (uint32_t i = 0; i < all.texts.count; i++) {
+		if (route_cache_parse(&r->cache, s.meta.id, all.texts.items[i], &route) < 0)
+			break;
 		ports = labels_with(a, &ports, arena_str(a, slice_of(route->set.name)),
 				    arena_printf(a, "%u", (unsigned)route->set.port.value));
 		route_free(route);

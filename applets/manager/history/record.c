@@ -5,6 +5,7 @@
  */
 #include "applets/manager/history/history.h"
 #include <string.h>
+#include "applets/manager/api/deployed.h"
 #include "applets/manager/api/private.h"
 #include "applets/manager/api/route_faults.h"
 #include "applets/manager/api/scope.h"
@@ -206,7 +207,10 @@ static struct provenance read_origin(struct call *c)
 /* Returns why a revision fails for a route, or NULL. r may be NULL. */
 static const char *find_ended_route(const struct api_context *turn, const struct revision *r)
 {
-	return r ? route_faults_find_ended(turn->arena, turn->state, r->stack, &r->routes) : NULL;
+	if (!r)
+		return NULL;
+	return route_faults_find_ended(turn->arena, turn->state, deployed_routes(turn), r->stack,
+				       &r->routes);
 }
 
 /* Returns the number of the revision that it has put, or 0. */
@@ -246,7 +250,8 @@ static uint64_t record_stack(struct call *c, const char *stack)
 		return 0;
 	/* A route that a failed release has ended still counts. */
 	if (last && strcmp(routes, "keep") == 0)
-		r.routes = route_faults_add_working(turn->arena, turn->state, stack, last->routes);
+		r.routes = route_faults_add_working(turn->arena, turn->state, deployed_routes(turn),
+						    stack, last->routes);
 	if (last)
 		follow_revision(c, last, &r);
 	r.meta.id = revisions_id(turn->arena, stack, r.number);

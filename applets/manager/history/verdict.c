@@ -7,7 +7,9 @@
  * A success is on trial (orchestrate/last_good.h). Its withdrawal undoes nothing: the client has
  * left, and the new version may have written data. */
 #include "applets/manager/history/history.h"
+#include <stdio.h>
 #include <stdlib.h>
+#include "applets/manager/api/deployed.h"
 #include "applets/manager/api/route_faults.h"
 #include "applets/manager/history/blame.h"
 #include "applets/manager/orchestrate/keeping.h"
@@ -17,6 +19,8 @@
 
 #define STALL_NS      (600 * SECOND_NS)
 #define UNDO_DELAY_NS SECOND_NS /* a waiting client reads the failed task's log meanwhile */
+
+enum { JUDGED_PER_PASS = 250 }; /* services; but a revision is always judged as a whole */
 
 struct hearing {
 	struct pass *turn;
@@ -28,6 +32,7 @@ struct hearing {
 	int64_t stall_ns; /* when the roll-out has failed without further progress */
 	const char *failure, *wait; /* NULL: no service has failed, or is unfinished */
 	struct labels culprits; /* name of a service that fails its trial -> the message */
+	const struct route_records *routes; /* the leader's; may be NULL */
 };
 
 /* One entry of a service's start_after. */
@@ -69,7 +74,11 @@ static struct hearing begin_hearing(struct pass *turn, const struct revision *r,
 	}
 	if (count)
 		qsort(all, count, sizeof(*all), compare_waits);
-	return (struct hearing){ turn, r, { all, count }, .is_hasty = is_hasty };
+	return (struct hearing){ turn,
+				 r,
+				 { all, count },
+				 .is_hasty = is_hasty,
+				 .routes = turn->sessions ? &turn->sessions->netmap.routes : NULL };
 }
 
 /* Returns 1 if another service of the revision cannot start unless s completes, or else unless it
@@ -338,9 +347,10 @@ static struct revision judge_revision(struct hearing *x)
 			x->failure = arena_printf(x->turn->arena, "no progress for 10 minutes: %s",
 						  x->wait);
 	}
-	/* Last, because ports in host mode follow the tasks, and this reads all routes' labels. */
+	/* Last, because ports in host mode follow the tasks. */
 	if (!x->failure && !x->wait)
-		x->failure = route_faults_find_ended(x->turn->arena, state, r.stack, &r.routes);
+		x->failure = route_faults_find_ended(x->turn->arena, state, x->routes, r.stack,
+						     &r.routes);
 	if (!x->failure && !x->wait)
 		r.routes.count = 0;
 	if (x->failure ? r.outcome != REVISION_FAILED : !x->wait) {
@@ -575,6 +585,8 @@ struct revision verdict_close(const struct api_context *turn, const struct revis
 {
 	struct pass pass = { .state = turn->state, .arena = turn->arena, .wall_ns = turn->wall_ns };
 	struct hearing x = begin_hearing(&pass, r, 1);
+
+	x.routes = deployed_routes(turn);
 	struct revision closed = r->outcome == REVISION_DEPLOYING ? judge_revision(&x) : *r;
 
 	if (r->is_on_trial)
@@ -605,6 +617,7 @@ const char *verdict_wait(const struct api_context *turn, const struct revision *
 	struct pass pass = { .state = turn->state, .arena = turn->arena, .wall_ns = turn->wall_ns };
 	struct hearing x = begin_hearing(&pass, r, 0);
 
+	x.routes = deployed_routes(turn);
 	(void)judge_revision(&x); /* only the leader's pass stores an outcome */
 	return x.wait;
 }
@@ -638,39 +651,68 @@ static int tend_revision(struct pass *turn, const struct revision *r)
 	return 0;
 }
 
+static void begin_look(struct verdict_watch *w, int64_t wall_ns)
+{
+	/* Trials are long, and tasks may change all the time. */
+	w->try_ns = time_after(w->tried_ns, SECOND_NS);
+	if (wall_ns >= w->try_ns) {
+		w->tried_ns = wall_ns;
+		w->try_ns = 0;
+	}
+	w->is_current = 1;
+	w->at_ns = 0;
+}
+
+/* Returns the number of services that it has judged. Sets *failed if r must be undone now. */
+static uint32_t look_at_revision(const struct verdict_watch *w, struct pass *turn,
+				 const struct revision *r, const struct revision **failed)
+{
+	if ((r->outcome == REVISION_SUCCEEDED && !r->is_on_trial) || !r->stack)
+		return 0;
+	const int is_newest = !revisions_next(turn->state, r->stack, r->number);
+	const int may_last = r->is_on_trial ||
+			     (r->outcome == REVISION_FAILED && r->routes.count && !r->rolls_back);
+
+	if (!is_newest && !r->culprits.count)
+		return 0;
+	if (may_last && w->try_ns) {
+		judge_again_at(turn, w->try_ns);
+		return 0;
+	}
+	if (!is_newest) {
+		restore_if_recovered(turn, r);
+		return r->culprits.count;
+	}
+	if (tend_revision(turn, r))
+		*failed = r;
+	return r->services.count;
+}
+
+/* Returns a revision that must be undone now, or NULL. */
+static const struct revision *continue_look(struct verdict_watch *w, struct pass own)
+{
+	struct map_entry *e = map_from(&own.state->objects[OBJECT_REVISION], slice_of(w->next));
+	const struct revision *failed = NULL;
+
+	own.next_ns = w->at_ns;
+	for (uint32_t judged = 0; e && judged < JUDGED_PER_PASS; e = map_next(e))
+		judged += look_at_revision(w, &own, state_entry(e), &failed);
+	(void)snprintf(w->next, sizeof(w->next), "%s", e ? e->key.data : "");
+	w->at_ns = own.next_ns;
+	return failed;
+}
+
 const struct revision *verdict_run(struct verdict_watch *w, struct pass *turn)
 {
+	const int is_due = !w->is_current || (w->at_ns && turn->wall_ns >= w->at_ns);
 	const struct revision *failed = NULL;
-	struct pass own = *turn;
 
-	if (!w->is_current || (w->at_ns && turn->wall_ns >= w->at_ns)) {
-		/* Trials are long, and tasks may change all the time. */
-		const int64_t try_ns = time_after(w->tried_ns, SECOND_NS);
-
-		own.next_ns = 0;
-		w->tried_ns = turn->wall_ns < try_ns ? w->tried_ns : turn->wall_ns;
-		for (struct map_entry *e = state_first(turn->state, OBJECT_REVISION); e;
-		     e = map_next(e)) {
-			const struct revision *r = state_entry(e);
-
-			if ((r->outcome == REVISION_SUCCEEDED && !r->is_on_trial) || !r->stack)
-				continue;
-			const int is_newest = !revisions_next(turn->state, r->stack, r->number);
-			const int may_last = r->is_on_trial || (r->outcome == REVISION_FAILED &&
-								r->routes.count && !r->rolls_back);
-
-			if (!is_newest && !r->culprits.count)
-				continue;
-			if (may_last && turn->wall_ns < try_ns)
-				judge_again_at(&own, try_ns);
-			else if (!is_newest)
-				restore_if_recovered(&own, r);
-			else if (tend_revision(&own, r))
-				failed = r;
-		}
-		w->is_current = 1;
-		w->at_ns = own.next_ns;
-	}
+	if (is_due && !w->next[0])
+		begin_look(w, turn->wall_ns);
+	if (is_due || w->next[0])
+		failed = continue_look(w, *turn);
+	if (w->next[0] || !w->is_current)
+		judge_again_at(turn, turn->wall_ns);
 	if (w->at_ns)
 		judge_again_at(turn, w->at_ns);
 	return failed;

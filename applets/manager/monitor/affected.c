@@ -222,7 +222,7 @@ static void note_route_uses(struct affected *x, const struct service *s, struct 
 
 static void note_all_uses(struct affected *x, const struct service *s)
 {
-	const struct strings *routes = &claims_find(deployed_claims(x->call), s->meta.id)->served;
+	const struct claimant *by = claims_find(deployed_claims(x->call), s->meta.id);
 	const struct container_spec *container = s->spec.task_template.container_spec;
 	const char *project = labels_get(&s->spec.labels, PROJECT_NAME_LABEL);
 	struct lb_route *route;
@@ -241,8 +241,8 @@ static void note_all_uses(struct affected *x, const struct service *s)
 		if (p->publish_mode == PUBLISH_INGRESS)
 			note_port_use(x, s, address, port);
 	}
-	for (uint32_t i = 0; i < routes->count; i++) {
-		if (route_parse(routes->items[i], &route, NULL) < 0)
+	for (uint32_t i = 0; i < by->served.count; i++) {
+		if (claims_parse_route(by, by->served.items[i], &route) < 0)
 			continue;
 		note_route_uses(x, s, route);
 		route_free(route);

@@ -74,7 +74,8 @@ static void judge_routes(const struct volume_rules *r, const struct service *s,
 	struct lb_route *route;
 
 	for (uint32_t i = 0;
-	     i < by->served.count && route_parse(by->served.items[i], &route, NULL) == 0; i++) {
+	     i < by->served.count && claims_parse_route(by, by->served.items[i], &route) == 0;
+	     i++) {
 		find_route_problem(r->turn->state, route, &why);
 		route_free(route);
 	}
@@ -214,7 +215,7 @@ static bool decrypts_requests(const struct claimant *by)
 	struct lb_route *route;
 
 	for (uint32_t i = 0; i < by->served.count && !decrypts; i++) {
-		if (route_parse(by->served.items[i], &route, NULL) < 0)
+		if (claims_parse_route(by, by->served.items[i], &route) < 0)
 			continue;
 		decrypts = route_port(route, LB_HTTPS) && route->set.passthrough <= 0 &&
 			   !route->backend_tls;

@@ -1,4 +1,6 @@
-/* The routes in GET /swarm/health?routes=1, with the dates of their certificates. See private.h. */
+/* The routes in GET /swarm/health?routes=1, with the dates of their certificates. See private.h.
+ *
+ * With ?routes-of=STACK, the answer has nothing else, and only that stack's routes. */
 #include "applets/manager/monitor/private.h"
 #include "applets/manager/api/deployed.h"
 #include "applets/manager/state/claims.h"
@@ -100,28 +102,39 @@ static void put_route_host(struct call *c, struct json_writer *w, struct lb_rout
 	json_close_array(w);
 }
 
+static void put_service_routes(struct call *c, struct json_writer *w, const struct service *s)
+{
+	const struct claimant *by = claims_find(deployed_claims(c), s->meta.id);
+	struct lb_route *route;
+
+	for (uint32_t i = 0; i < by->served.count; i++) {
+		if (claims_parse_route(by, by->served.items[i], &route) < 0)
+			continue;
+		for (uint32_t k = 0; k < route->set.host.count || k == 0; k++) {
+			json_open_object(w);
+			json_put_str(w, "service", s->spec.name);
+			put_route_host(c, w, route,
+				       route->set.host.count ? route->set.host.items[k] : "*");
+			json_close_object(w);
+		}
+		route_free(route);
+	}
+}
+
 void routes_write(struct call *c, struct json_writer *w)
 {
-	json_put_array(w, "routes");
-	for (struct map_entry *e = state_first(c->turn->state, OBJECT_SERVICE); e;
-	     e = map_next(e)) {
-		const struct service *s = state_entry(e);
-		struct strings texts = claims_find(deployed_claims(c), s->meta.id)->served;
-		struct lb_route *route;
+	const struct state *state = c->turn->state;
+	const char *stack = query_text(c, "routes-of");
+	struct stacks_cursor it;
 
-		for (uint32_t i = 0; i < texts.count; i++) {
-			if (route_parse(texts.items[i], &route, NULL) < 0)
-				continue;
-			for (uint32_t k = 0; k < route->set.host.count || k == 0; k++) {
-				json_open_object(w);
-				json_put_str(w, "service", s->spec.name);
-				put_route_host(c, w, route,
-					       route->set.host.count ? route->set.host.items[k] :
-								       "*");
-				json_close_object(w);
-			}
-			route_free(route);
-		}
+	json_put_array(w, "routes");
+	if (*stack) {
+		for (const struct service *s = stacks_first(&state->stacks, stack, &it); s;
+		     s = stacks_next(&it))
+			put_service_routes(c, w, s);
+	} else {
+		for (struct map_entry *e = state_first_routed(state); e; e = map_next(e))
+			put_service_routes(c, w, state_entry(e));
 	}
 	json_close_array(w);
 }

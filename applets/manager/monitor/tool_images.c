@@ -1,7 +1,6 @@
 /* Implements tool_images.h. No container holds these images between two runs. */
 #include "applets/manager/monitor/tool_images.h"
 #include "applets/manager/offsite/records.h"
-#include "applets/manager/state/routing.h"
 #include "applets/routes/labelled.h"
 #include "applets/routes/subjects.h"
 #include "codec/base64.h"
@@ -47,19 +46,20 @@ static void add_image_of_route(struct arena *a, const struct state *s, struct sl
 	}
 }
 
-void tool_images_add(struct arena *a, const struct state *s, struct strings *keys)
+void tool_images_add(struct arena *a, const struct state *s, const struct route_records *known,
+		     struct strings *keys)
 {
-	const struct traefik_shared *shared = routing_shared(a, s, NULL);
+	const struct traefik_shared *shared = route_records_shared(known, a, s);
 	const struct offsite_plan *plan = records_plan(s);
 
 	if (plan && plan->is_on)
 		add_tool_image(a, plan->settings.image, RESTIC_IMAGE, keys);
 	if (plan && plan->trial)
 		add_tool_image(a, plan->trial->image, RESTIC_IMAGE, keys);
-	for (struct map_entry *e = state_first(s, OBJECT_SERVICE); e; e = map_next(e)) {
-		struct labelled routes;
+	for (struct map_entry *e = state_first_routed(s); e; e = map_next(e)) {
+		const struct labelled routes =
+			route_cache_served(&known->cache, a, state_entry(e), shared);
 
-		labelled_served(a, state_entry(e), shared, &routes);
 		for (uint32_t i = 0; i < routes.texts.count; i++)
 			add_image_of_route(a, s, slice_of(routes.texts.items[i]), keys);
 	}

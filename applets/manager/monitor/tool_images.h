@@ -1,8 +1,9 @@
 /* tool_images.h - the images of restic and lego that the swarm uses now. Pure. */
 #ifndef SB_APPLETS_MANAGER_MONITOR_TOOL_IMAGES_H
 #define SB_APPLETS_MANAGER_MONITOR_TOOL_IMAGES_H
-#include "applets/manager/state/state.h"
+#include "applets/manager/dispatch/route_records.h"
 
 /* Appends the keys by which a prune recognises them (docker/own_tags.h), in a. */
-void tool_images_add(struct arena *a, const struct state *s, struct strings *keys);
+void tool_images_add(struct arena *a, const struct state *s, const struct route_records *known,
+		     struct strings *keys);
 #endif

@@ -128,15 +128,15 @@ static void put_route_row(const struct state *state, struct json_writer *w, stru
 
 static void put_routes(struct call *c, struct json_writer *w, const struct service *s)
 {
-	struct strings texts;
 	struct lb_route *route;
 
 	if (!labelled_needs_ingress(s))
 		return;
-	texts = claims_find(deployed_claims(c), s->meta.id)->routes.texts;
+	const struct claimant *by = claims_find(deployed_claims(c), s->meta.id);
+
 	json_put_array(w, "routes");
-	for (uint32_t i = 0; i < texts.count; i++) {
-		if (route_parse(texts.items[i], &route, NULL) < 0)
+	for (uint32_t i = 0; i < by->routes.texts.count; i++) {
+		if (claims_parse_route(by, by->routes.texts.items[i], &route) < 0)
 			continue;
 		put_route_row(c->turn->state, w, route);
 		route_free(route);

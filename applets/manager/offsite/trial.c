@@ -402,7 +402,8 @@ struct trial trial_build(const struct offsite_pass *k, const struct service *s,
 					    .image_configs = s->image_configs };
 	resources->limits = from->resources ? from->resources->limits : NULL;
 	b.trial.service.spec = (struct service_spec){
-		.name = OFFSITE_TRIAL, .labels = build_labels(k->arena, s),
+		.name = OFFSITE_TRIAL,
+		.labels = build_labels(k->arena, s),
 		.task_template = { b.container, resources, &never, copy_placement(&b),
 				   .networks = { &no_network, 1 }, .runtime = from->runtime },
 		.mode.replicated = &single

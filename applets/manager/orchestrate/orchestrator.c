@@ -14,8 +14,8 @@
 #include "base/mem.h"
 #include "model/offsite.h"
 
-/* Tasks checked in one pass, about 10 ms of work; but a service is always checked as a whole. */
-enum { TASKS_PER_TURN = 4000 };
+/* Checked in one pass, some ms of work; but a service is always checked as a whole. */
+enum { TASKS_PER_TURN = 4000, SERVICES_PER_TURN = 250 };
 
 void orchestrator_init(struct orchestrator *c)
 {
@@ -251,12 +251,21 @@ static void note_follower(struct orchestrator *c, struct pass *turn, const char 
 								   id)), NULL);
 }
 
+/* services, tasks: checked so far. Each pass checks one service, whatever else it has written. */
+static bool may_check_more(const struct pass *turn, uint32_t services, uint32_t tasks)
+{
+	if (turn->unwritten || !txn_has_room(turn->txn, 1))
+		return false;
+	return !services || (services < SERVICES_PER_TURN && tasks < TASKS_PER_TURN &&
+			     txn_bytes(turn->txn) < TXN_PASS_BYTES);
+}
+
 /* Checks the services that are due, starting where the last pass stopped. The rest follows in the
  * next pass. */
 static void run_services(struct orchestrator *c, struct pass *turn)
 {
 	struct map_entry *e = map_from(&c->queue.services, slice_of(c->next_service)), *next;
-	uint32_t tasks = 0;
+	uint32_t services = 0, tasks = 0;
 
 	for (size_t n = c->queue.services.count; n > 0; n--, e = next) {
 		struct service_pass sc = { .turn = turn };
@@ -265,14 +274,14 @@ static void run_services(struct orchestrator *c, struct pass *turn)
 		e = e ? e : map_first(&c->queue.services);
 		next = map_next(e);
 		at = e->value;
-		if (*at <= turn->wall_ns &&
-		    (tasks >= TASKS_PER_TURN || turn->unwritten || !txn_has_room(turn->txn, 1))) {
+		if (*at <= turn->wall_ns && !may_check_more(turn, services, tasks)) {
 			snprintf(c->next_service, sizeof(c->next_service), "%.*s",
 				 SLICE_ARGS(e->key));
 			turn->next_ns = turn->wall_ns;
 			return;
 		}
 		if (*at <= turn->wall_ns) {
+			services++;
 			tasks += run_service(c, &sc, e->key.data);
 			*at = sc.cut ? turn->wall_ns : sc.wake_ns;
 			note_follower(c, turn, sc.awaited, e->key.data);

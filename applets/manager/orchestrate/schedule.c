@@ -427,6 +427,12 @@ static int may_place_more(const struct scheduler *p)
 	return txn_has_room(p->turn->txn, 1) && (!p->has_written || p->nodes.looks < LOOKS_MAX);
 }
 
+/* Asked between two services. */
+static bool has_written_enough(const struct scheduler *p)
+{
+	return p->has_written && txn_bytes(p->turn->txn) >= TXN_PASS_BYTES;
+}
+
 /* Places tasks of one service. Returns 1 if some must wait for the next pass. */
 static int place_tasks(struct scheduler *p, const struct task **list, uint32_t count)
 {
@@ -480,7 +486,7 @@ int schedule_run(struct work_queue *queue, struct volume_control *volumes, struc
 	int must_repeat = 0;
 
 	p.pools = pools_new(turn->state, turn->arena);
-	while (e && may_place_more(&p)) {
+	while (e && may_place_more(&p) && !has_written_enough(&p)) {
 		struct slice key = e->key;
 		const char *service_id = arena_str(turn->arena, slice_cut(&key, ' '));
 		uint32_t count;

@@ -28,6 +28,7 @@ struct claim {
 struct settling {
 	struct arena *arena;
 	const struct traefik_shared *shared;
+	const struct route_cache *cache;
 	const struct claims_deploy *deploy;
 	uint64_t turn; /* of the deploy */
 	const char *stack; /* whose names `had` has; NULL at first */
@@ -115,20 +116,35 @@ static void note_former_name(struct settling *x, const struct service *s, const 
 
 static void note_former_names(struct settling *x, const struct service *s)
 {
+	const struct labelled routes = route_cache_served(x->cache, x->arena, s, x->deploy->shared);
 	struct lb_route *route;
-	struct labelled routes;
 
-	labelled_served(x->arena, s, x->deploy->shared, &routes);
 	for (uint32_t i = 0; routes.refusal.text[0] && i < s->claims.count; i++)
 		note_former_name(x, s, s->claims.items[i].key);
-	for (uint32_t i = 0;
-	     i < routes.texts.count && route_parse(routes.texts.items[i], &route, NULL) == 0; i++) {
+	for (uint32_t i = 0; i < routes.texts.count; i++) {
+		if (route_cache_parse(x->cache, s->meta.id, routes.texts.items[i], &route) < 0)
+			break;
 		struct strings names = list_route_names(x->arena, route);
 
 		for (uint32_t k = 0; k < names.count; k++)
 			note_former_name(x, s, names.items[k]);
 		route_free(route);
 	}
+}
+
+/* stack "": the services outside stacks, which the index lists one by one. */
+static void note_stack_names(struct settling *x, const char *stack)
+{
+	const struct state *before = x->deploy->before;
+	struct stacks_cursor it;
+
+	for (const struct service *s = *stack ? stacks_first(&before->stacks, stack, &it) : NULL; s;
+	     s = stacks_next(&it))
+		if (stack_or_else(s, NULL))
+			note_former_names(x, s);
+	for (struct map_entry *e = *stack ? NULL : state_first_routed(before); e; e = map_next(e))
+		if (!*stack_or_else(state_entry(e), ""))
+			note_former_names(x, state_entry(e));
 }
 
 /* A deployed service gets the turns of its whole stack, in which a host may move. */
@@ -139,10 +155,7 @@ static uint64_t find_deployed_turn(struct settling *x, const struct service *s, 
 	if (!x->stack || strcmp(x->stack, stack) != 0) {
 		x->stack = stack;
 		map_done(&x->had);
-		for (struct map_entry *e = state_first(x->deploy->before, OBJECT_SERVICE); e;
-		     e = map_next(e))
-			if (strcmp(stack_or_else(state_entry(e), ""), stack) == 0)
-				note_former_names(x, state_entry(e));
+		note_stack_names(x, stack);
 	}
 	const uint64_t *turn = map_get(&x->had, slice_of(name));
 
@@ -152,6 +165,11 @@ static uint64_t find_deployed_turn(struct settling *x, const struct service *s, 
 static int is_from_traefik(const struct lb_route *route)
 {
 	return strstr(route->set.name, LABELLED_TRAEFIK) != NULL;
+}
+
+int claims_parse_route(const struct claimant *by, const char *text, struct lb_route **route)
+{
+	return route_cache_parse(by->cache, by->id, text, route);
 }
 
 static void add_one_claim(struct settling *x, struct claim c)
@@ -166,10 +184,11 @@ static void add_service_claims(struct settling *x, struct claimant *by)
 	uint32_t first = x->count;
 
 	by->is_deployed = x->deploy && s->claim_turn == x->turn;
-	labelled_served(x->arena, s, x->shared, &by->routes);
+	by->cache = x->cache;
+	by->routes = route_cache_served(x->cache, x->arena, s, x->shared);
 	by->parsed = arena_array(x->arena, by->routes.texts.count + 1, sizeof(void *));
 	for (uint32_t i = 0; i < by->routes.texts.count; i++) {
-		if (route_parse(by->routes.texts.items[i], &by->parsed[i], NULL) < 0)
+		if (claims_parse_route(by, by->routes.texts.items[i], &by->parsed[i]) < 0)
 			continue;
 		struct strings names = list_route_names(x->arena, by->parsed[i]);
 
@@ -538,9 +557,6 @@ static void finish_claimant(const struct settling *x, struct claims *all, struct
 
 static void add_claimant(struct arena *a, struct claims *all, const struct service *s)
 {
-	if (!labelled_has_routes(&s->spec) && !traefik_labels_has(&s->spec, "traefik."))
-		return;
-	all->items = arena_grow(a, all->items, all->count, sizeof(*all->items));
 	all->items[all->count++] =
 		(struct claimant){ .id = arena_str(a, slice_of(s->meta.id)), .service = s };
 }
@@ -552,20 +568,23 @@ static int compare_claimants(const void *a, const void *b)
 
 const struct claims *claims_settle(struct arena *a, const struct state *s,
 				   const struct traefik_shared *shared,
+				   const struct route_cache *cache,
 				   const struct claims_deploy *deploy)
 {
 	const struct service *changed = deploy ? deploy->changed : NULL;
-	struct settling x = { .arena = a, .shared = shared, .deploy = deploy };
+	struct settling x = { .arena = a, .shared = shared, .cache = cache, .deploy = deploy };
 	struct claims *all = arena_new(a, sizeof(*all));
 
+	all->items = arena_array(a, s->routed.count + 1, sizeof(*all->items));
 	for (struct map_entry *e = state_first_routed(s); e; e = map_next(e))
 		if (!changed || !slice_is(e->key, changed->meta.id))
 			add_claimant(a, all, state_entry(e));
-	if (changed)
+	if (changed && labelled_affects_routes(&changed->spec))
 		add_claimant(a, all, changed);
 	if (!all->count)
 		return all;
-	qsort(all->items, all->count, sizeof(*all->items), compare_claimants);
+	if (changed)
+		qsort(all->items, all->count, sizeof(*all->items), compare_claimants);
 	x.turn = deploy ? claims_next_turn(deploy->before) : 0;
 	x.is_exclusive =
 		state_cluster(s) && settings_of_swarm(&state_cluster(s)->spec).has_exclusive_hosts;

@@ -15,6 +15,7 @@
 #define SB_APPLETS_MANAGER_STATE_CLAIMS_H
 #include "applets/manager/state/routing.h"
 #include "applets/routes/route.h"
+#include "applets/routes/route_cache.h"
 
 enum claims_weight { CLAIMS_NOTE, CLAIMS_NOTICE, CLAIMS_WARNING }; /* a note is only for a deploy */
 
@@ -39,7 +40,8 @@ struct claimant {
 	struct labels claims; /* for the service to store */
 	struct claims_finding *findings;
 	int is_deployed;
-	const struct service *service; /* private, as is the next */
+	const struct service *service; /* private, as are the next two */
+	const struct route_cache *cache;
 	struct lb_route **parsed;
 };
 
@@ -57,10 +59,14 @@ struct claims_deploy {
 };
 
 uint64_t claims_next_turn(const struct state *s);
-/* Returns the routes, in a; they outlive the state. deploy: may be NULL. */
+/* Returns the routes, in a; they outlive the state, but borrow from the cache. cache and deploy may
+ * be NULL. */
 const struct claims *claims_settle(struct arena *a, const struct state *s,
 				   const struct traefik_shared *shared,
+				   const struct route_cache *cache,
 				   const struct claims_deploy *deploy);
+/* As route_cache_parse, for one of the service's texts. */
+int claims_parse_route(const struct claimant *by, const char *text, struct lb_route **route);
 /* Returns a service's entry; an empty one if it has no labels for routes. */
 const struct claimant *claims_find(const struct claims *all, const char *id);
 /* Returns 1 if a program that publishes the port takes one of these. */

@@ -128,17 +128,25 @@ const struct traefik_shared *routing_shared(struct arena *a, const struct state 
 	return routing_drafted(a, s, &(struct routing_draft){ .service = changed });
 }
 
+static bool is_same_definition(const struct traefik_definition *a,
+			       const struct traefik_definition *b)
+{
+	return a->kind == b->kind && strcmp(a->name, b->name) == 0 &&
+	       strcmp(a->origin, b->origin) == 0 && a->party.is_new == b->party.is_new &&
+	       !a->party.stack == !b->party.stack &&
+	       slice_equal(slice_of(a->party.stack), slice_of(b->party.stack)) &&
+	       traefik_labels_equal(&a->options, &b->options);
+}
+
 int routing_is_same(const struct traefik_shared *a, const struct traefik_shared *b)
 {
 	if (a->count != b->count || strcmp(a->certificate, b->certificate) != 0 ||
 	    strcmp(a->acme, b->acme) != 0 || strcmp(a->fault.text, b->fault.text) != 0 ||
-	    !strings_equal(&a->domains, &b->domains) ||
+	    !strings_equal(&a->domains, &b->domains) || !strings_equal(&a->used, &b->used) ||
 	    !traefik_labels_equal(&a->servers, &b->servers))
 		return 0;
 	for (uint32_t i = 0; i < a->count; i++)
-		if (a->definitions[i].kind != b->definitions[i].kind ||
-		    strcmp(a->definitions[i].name, b->definitions[i].name) != 0 ||
-		    !traefik_labels_equal(&a->definitions[i].options, &b->definitions[i].options))
+		if (!is_same_definition(&a->definitions[i], &b->definitions[i]))
 			return 0;
 	return 1;
 }

@@ -23,7 +23,7 @@ const struct traefik_shared *routing_drafted(struct arena *a, const struct state
 					     struct routing_draft *draft);
 /* Returns 1 if the swarm's setting names the config as a file of Traefik. */
 int routing_names_config(const struct state *s, const char *name);
-/* Returns 1 if both give every service the same routes. */
+/* Returns 1 if both are equal, and so give every service the same routes. */
 int routing_is_same(const struct traefik_shared *a, const struct traefik_shared *b);
 /* Returns 1 if lb serves Traefik's labels. Only the swarm's setting decides that: a Traefik may add
  * guards that no label shows, so its absence says nothing about what may be public. */

@@ -79,7 +79,7 @@ struct state {
 	struct map names[OBJECT_KINDS];		/* private: lower-case name -> id */
 	struct map ports;	/* private: published port and service id -> service object */
 	struct map guests;	/* read only its count: see state_guests */
-	struct map routed;	/* private: see state_first_routed */
+	struct map routed;	/* read only its count: see state_first_routed */
 	struct stacks stacks;	/* read */
 	struct map service_tasks;	/* read: service id -> struct task_group */
 	struct map node_tasks;		/* read: node id -> struct task_group */
@@ -212,9 +212,11 @@ struct txn {
 
 enum {
 	TXN_AUDITS_LEVEL = 7,			/* from which an entry has several audit records */
-	TXN_CHANGES_MAX = 1000,			/* so that applying one entry takes only some ms */
+	TXN_CHANGES_MAX = 1000,			/* limits the time for applying one entry */
 	/* Fits into one Raft entry (raft/record.h). */
 	TXN_TEXT_MAX = 2 * 1024 * 1024 - ENTRY_OVERHEAD_MAX,
+	/* Beyond these bytes, the leader's own changes leave further services to its next pass. */
+	TXN_PASS_BYTES = 192 * 1024,
 };
 
 /* wall_ns: the leader's clock, stored as the time of every change. */
@@ -241,6 +243,8 @@ void txn_add_audit(struct txn *t, const struct audit_entry *entry);
 int txn_touches(const struct txn *t, enum object_kind kind, const char *id);
 /* Returns 1 if there is room for n more changes. */
 int txn_has_room(const struct txn *t, uint32_t n);
+/* Returns the bytes of the changes so far. Applying them takes time in proportion. */
+size_t txn_bytes(const struct txn *t);
 /* Returns 1 if the changes did not fit, so that txn_finish will fail. */
 int txn_is_full(const struct txn *t);
 /*

@@ -92,6 +92,11 @@ int txn_has_room(const struct txn *t, uint32_t n)
 	return t->count + n <= TXN_CHANGES_MAX && t->text.len < TXN_TEXT_MAX / 2;
 }
 
+size_t txn_bytes(const struct txn *t)
+{
+	return t->text.len;
+}
+
 int txn_is_full(const struct txn *t)
 {
 	return t->text.failed || t->count > TXN_CHANGES_MAX;

@@ -67,7 +67,9 @@ static void run_dispatch_all(struct world *w, uint64_t first, struct mirror *mir
 			     uint64_t count)
 {
 	effects_reset(&w->fx);
-	assignments_run(&w->dispatch, &w->state, &w->fx);
+	do	/* as the leader's steps do, for the pieces of a large netmap */
+		assignments_run(&w->dispatch, &w->state, &w->fx);
+	while (netmap_is_due(&w->dispatch.netmap) && w->dispatch.nodes.count);
 	for (uint32_t i = 0; i < w->fx.count; i++) {
 		const struct effect *x = &w->fx.items[i];
 		struct mirror *m = &mirrors[x->session_send.to.id - first];
