@@ -91,13 +91,18 @@ void summary_announce_site(struct cli *cli)
 	ahead_announce(cli, NODE_PATH);
 }
 
-struct summary_site summary_read_site(struct cli *cli)
+static struct summary_site read_site(struct cli *cli, const char *routes_path)
 {
-	const struct json *routes = json_get(get_if_told(cli, ROUTES_PATH), "routes");
+	const struct json *routes = json_get(get_if_told(cli, routes_path), "routes");
 	const struct json *swarm = json_get(get_if_told(cli, NODE_PATH), "Swarm");
 
 	return (struct summary_site){ routes, bracket_host(cli->arena, json_text(cli->arena, swarm,
 										 "NodeAddr")) };
+}
+
+struct summary_site summary_read_site(struct cli *cli)
+{
+	return read_site(cli, ROUTES_PATH);
 }
 
 struct strings summary_list_addresses(struct arena *a, const struct summary_site *site,
@@ -162,18 +167,21 @@ void summary_print(struct project *p)
 {
 	struct cli *cli = p->cli;
 	const char *history = cli_path(cli->arena, "/swarm/stacks/%s/history", p->name);
+	/* A manager of 0.7 ignores the second parameter, and judges the whole swarm. */
+	const char *routes = cli_path(cli->arena, ROUTES_PATH "&routes-of=%s", p->name);
 	struct errmsg ignored = { "" };
 	uint64_t revision = 0;
 
 	ahead_announce(cli, history);
-	summary_announce_site(cli);
+	ahead_announce(cli, routes);
+	ahead_announce(cli, NODE_PATH);
 	if (project_read_swarm(p, &ignored) < 0) /* by now, all ports are chosen */
 		return;
 	for (const struct json *r = json_first(get_if_told(cli, history)); r; r = json_next(r))
 		(void)json_to_u64(json_get(r, "Revision"), &revision); /* each has one */
 	if (revision)
 		cli_printf(cli, CLI_ERR, "%s is at revision %ju\n", p->name, revision);
-	const struct summary_site site = summary_read_site(cli);
+	const struct summary_site site = read_site(cli, routes);
 
 	for (uint32_t i = 0; i < p->service_count; i++)
 		print_service_addresses(p, &p->services[i], &site);

@@ -458,6 +458,12 @@ enum api_outcome health_read(struct call *c)
 	struct body b;
 
 	body_begin(&b);
-	health_write(c, &b.w);
+	if (*query_text(c, "routes-of")) {
+		json_open_object(&b.w);
+		routes_write(c, &b.w);
+		json_close_object(&b.w);
+	} else {
+		health_write(c, &b.w);
+	}
 	return body_send(c, 200, &b);
 }
