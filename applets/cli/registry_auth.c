@@ -234,8 +234,8 @@ int docker_config_read(struct cli *cli, const struct json **root, const char **p
 	return read_auth_file(cli, *path, root, msg);
 }
 
-static int login_from_podman(struct cli *cli, const char *path, const struct auth_subject *s,
-			     const char **query, struct errmsg *msg)
+static int login_from_podman_file(struct cli *cli, const char *path, const struct auth_subject *s,
+				  const char **query, struct errmsg *msg)
 {
 	const bool is_named = slice_is(slice_of(cli->env(cli, "REGISTRY_AUTH_FILE")), path);
 	const struct json *root = NULL;
@@ -247,6 +247,17 @@ static int login_from_podman(struct cli *cli, const char *path, const struct aut
 	if (err == 0)
 		err = read_registry_login(cli, root, "", s, query, msg);
 	return err < 0 ? errmsg_prefix(msg, err, "%s", path) : 0;
+}
+
+static int login_from_podman(struct cli *cli, const struct auth_subject *s, const char **query,
+			     struct errmsg *msg)
+{
+	const struct strings paths = auth_file_podman_paths(cli);
+	int err = 0;
+
+	for (uint32_t i = 0; i < paths.count && err == 0 && !**query; i++)
+		err = login_from_podman_file(cli, paths.items[i], s, query, msg);
+	return err;
 }
 
 static int login_from_docker(struct cli *cli, const struct auth_subject *s, const char **query,
@@ -268,19 +279,20 @@ int registry_auth_query(struct cli *cli, const char *image, const char **query,
 			struct errmsg *msg)
 {
 	const struct auth_subject s = auth_file_subject(cli->arena, image);
-	const struct strings paths = auth_file_podman_paths(cli);
+	/* Tools such as skopeo leave logins in Podman's default files, so Docker's come first. */
+	const bool prefers_podman = slice_of(cli->env(cli, "REGISTRY_AUTH_FILE")).len > 0;
 
 	*query = login_from_environment(cli, &s);
 	if (*query)
 		return 0;
 	*query = "";
-	for (uint32_t i = 0; i < paths.count; i++) {
-		const int err = login_from_podman(cli, paths.items[i], &s, query, msg);
+	const int err = prefers_podman ? login_from_podman(cli, &s, query, msg) :
+					 login_from_docker(cli, &s, query, msg);
 
-		if (err < 0 || **query)
-			return err;
-	}
-	return login_from_docker(cli, &s, query, msg);
+	if (err < 0 || **query)
+		return err;
+	return prefers_podman ? login_from_docker(cli, &s, query, msg) :
+				login_from_podman(cli, &s, query, msg);
 }
 
 /* ---- the warning ---- */
@@ -294,9 +306,22 @@ static void warn_of_missing_login(struct cli *cli, const char *image)
 		   "user, and deploy again\n", SLICE_ARGS(reference_repository(image)), host, host);
 }
 
+/* Returns true if Podman has a login for the image, and another one is sent. */
+static bool passes_over_podman(struct cli *cli, const struct auth_subject *s, const char *sent)
+{
+	struct errmsg ignored = { "" };
+	const char *podmans = "";
+
+	if (login_from_environment(cli, s))
+		return false;
+	if (login_from_podman(cli, s, &podmans, &ignored) < 0)
+		return false;
+	return *podmans && strcmp(podmans, sent) != 0;
+}
+
 void registry_auth_warn(struct cli *cli, struct strings images)
 {
-	struct strings lacking = { NULL, 0 }, hosts = { NULL, 0 };
+	struct strings lacking = { NULL, 0 }, hosts = { NULL, 0 }, doubled = { NULL, 0 };
 	bool has_any_login = false;
 
 	for (uint32_t i = 0; i < images.count; i++) {
@@ -311,6 +336,14 @@ void registry_auth_warn(struct cli *cli, struct strings images)
 			has_any_login = true;
 		else
 			lacking = strings_with(cli->arena, &lacking, images.items[i]);
+		const struct auth_subject s = auth_file_subject(cli->arena, images.items[i]);
+
+		if (strings_have(&doubled, s.host) || !passes_over_podman(cli, &s, query))
+			continue;
+		doubled = strings_with(cli->arena, &doubled, s.host);
+		cli_printf(cli, CLI_ERR, "warning: --with-registry-auth sends Docker's login for "
+			   "%s, and Podman has another: for that one, run 'docker logout %s', and "
+			   "deploy again\n", s.host, s.host);
 	}
 	for (uint32_t i = 0; i < lacking.count; i++) {
 		const struct auth_subject s = auth_file_subject(cli->arena, lacking.items[i]);

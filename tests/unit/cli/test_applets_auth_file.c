@@ -131,7 +131,7 @@ static const char *user_for(const char *image)
 
 TEST(the_first_file_with_a_login_for_the_registry_counts)
 {
-	static const char *const order[] = { RUNTIME, SYSTEM, CONFIG, DOCKER };
+	static const char *const order[] = { DOCKER, RUNTIME, SYSTEM, CONFIG };
 	constexpr size_t count = sizeof(order) / sizeof(*order);
 
 	for (size_t first = 0; first < count; first++) {
@@ -149,6 +149,7 @@ TEST(a_variable_replaces_the_default_files)
 	static const char *const cases[][4] = {
 		{ "REGISTRY_AUTH_FILE", "/f", "/f", RUNTIME },
 		{ "REGISTRY_AUTH_FILE", "/f", "/f", SYSTEM },
+		{ "REGISTRY_AUTH_FILE", "/f", "/f", CONFIG },
 		{ "XDG_RUNTIME_DIR", "/r", "/r/containers/auth.json", RUNTIME },
 		{ "XDG_CONFIG_HOME", "/c", "/c/containers/auth.json", CONFIG },
 		{ "DOCKER_CONFIG", "/d", "/d/config.json", RUNTIME },
@@ -272,6 +273,22 @@ TEST(with_registry_auth_sends_podmans_login_or_says_that_there_is_none)
 		CHECK_INT(strstr(buf_str(&fake.log), "registryAuth=") != nullptr, has_login);
 		cli_fake_done(&fake);
 	}
+}
+
+TEST(a_named_file_comes_before_dockers_and_a_passed_over_login_is_named_once)
+{
+	static const char *images[] = { "a.io/x", "a.io/y" };
+
+	begin_as_user();
+	lay_logins(DOCKER, "a.io", "fresh");
+	lay_logins(RUNTIME, "a.io", "stale");
+	registry_auth_warn(&fake.cli, (struct strings){ images, 2 });
+	CHECK_STR(buf_str(&fake.err),
+		  "warning: --with-registry-auth sends Docker's login for a.io, and Podman has "
+		  "another: for that one, run 'docker logout a.io', and deploy again\n");
+	lay_variable("REGISTRY_AUTH_FILE", RUNTIME);
+	CHECK_STR(user_for("a.io/x"), "stale");
+	cli_fake_done(&fake);
 }
 
 TEST(each_registry_gets_one_warning_and_an_official_image_only_without_any_login)
