@@ -1,5 +1,6 @@
 /* Implements hetzner_choice.h. Hetzner's list of types has each type's stock and price by location,
- * but an order may be refused nevertheless. */
+ * but it errs in both directions. So only an order shows what can be had, and the list's stock only
+ * breaks ties and gives advice. */
 #include "applets/machine/drivers/hetzner_choice.h"
 
 #include <string.h>
@@ -15,7 +16,9 @@ struct offer {
 	const struct tree *type;
 	const char *name, *location;
 	int64_t cents; /* a month; 0: not listed */
-	bool is_on_sale, is_deprecated, is_recommended;
+	bool is_refused; /* an order has failed */
+	bool is_on_sale; /* by the list, and not refused */
+	bool is_deprecated, is_recommended;
 };
 
 /* What Hetzner offers, and what the machine needs. */
@@ -64,7 +67,8 @@ static void add_market_offer(struct market *market, const struct tree *type,
 		.is_recommended = tree_is_true(place, "recommended"),
 	};
 
-	o.is_on_sale = tree_is_true(place, "available") && !is_offer_refused(market->refusals, &o);
+	o.is_refused = is_offer_refused(market->refusals, &o);
+	o.is_on_sale = tree_is_true(place, "available") && !o.is_refused;
 	market->offers =
 		arena_grow(market->machine->arena, market->offers, market->count, sizeof(o));
 	market->offers[market->count++] = o;
@@ -180,27 +184,49 @@ static bool is_suitable_type(const struct market *market, const struct offer *o)
 	       rest_hundredths(o->type, "disk") >= rest_hundredths(market->image, "disk_size");
 }
 
-/* Returns true in the user's or the swarm's location; without one, wherever the type has its lowest
- * price. The dearer locations are on other continents. */
+/* Returns the cheapest offer of a suitable type anywhere, in stock or not; or NULL. */
+static const struct offer *find_cheapest_offer(const struct market *market)
+{
+	const struct offer *cheapest = nullptr;
+
+	for (const struct offer *o = market->offers; o < market->offers + market->count; o++) {
+		if (!is_suitable_type(market, o))
+			continue;
+		if (!cheapest || o->cents < cheapest->cents)
+			cheapest = o;
+	}
+	return cheapest;
+}
+
+/* Returns true in the user's or the swarm's location; without one, wherever the cheapest suitable
+ * type has its lowest price. The other locations are on other continents. */
 static bool is_suitable_place(const struct market *market, const struct offer *o)
 {
 	if (*market->location)
 		return strcmp(o->location, market->location) == 0;
+	const struct offer *cheapest = find_cheapest_offer(market);
+
+	if (!cheapest)
+		return true;
 	for (const struct offer *x = market->offers; x < market->offers + market->count; x++)
-		if (x->type == o->type && x->cents && x->cents < o->cents)
-			return false;
-	return true;
+		if (x->type == cheapest->type && strcmp(x->location, o->location) == 0)
+			return x->cents == cheapest->cents;
+	return false;
 }
 
 static bool is_better_offer(const struct offer *a, const struct offer *b)
 {
 	if (a->cents != b->cents)
 		return a->cents < b->cents;
+	if (a->is_on_sale != b->is_on_sale)
+		return a->is_on_sale;
 	return a->is_recommended && !b->is_recommended;
 }
 
-/* Returns what to order, or NULL. */
-static const struct offer *find_best_offer(const struct market *market)
+enum offer_use { FOR_ORDER, FOR_ADVICE };
+
+/* Returns what to order or to advise, or NULL. */
+static const struct offer *find_best_offer(const struct market *market, enum offer_use use)
 {
 	const struct offer *best = nullptr;
 	int64_t lowest_cents = INT64_MAX; /* also of what is sold out */
@@ -210,7 +236,9 @@ static const struct offer *find_best_offer(const struct market *market)
 			continue;
 		if (o->cents < lowest_cents)
 			lowest_cents = o->cents;
-		if (o->is_on_sale && (!best || is_better_offer(o, best)))
+		const bool is_usable = use == FOR_ADVICE ? o->is_on_sale : !o->is_refused;
+
+		if (is_usable && (!best || is_better_offer(o, best)))
 			best = o;
 	}
 	if (!best || *market->type)
@@ -261,7 +289,7 @@ static struct rest_offers list_other_places(const struct market *market)
 			continue;
 		seen = strings_with(market->machine->arena, &seen, o->location);
 		elsewhere.location = o->location;
-		const struct offer *best = find_best_offer(&elsewhere);
+		const struct offer *best = find_best_offer(&elsewhere, FOR_ADVICE);
 
 		if (best)
 			rest_offer(&places, best->location, best->cents);
@@ -358,7 +386,7 @@ int hetzner_choice_check(struct machine *m, struct errmsg *msg)
 
 	if (err < 0)
 		return err;
-	const struct offer *best = find_best_offer(&market);
+	const struct offer *best = find_best_offer(&market, FOR_ORDER);
 
 	if (!best)
 		return refuse_with_advice(&market, msg);
@@ -373,7 +401,7 @@ int hetzner_choice_next(struct machine *m, const struct hetzner_refusals *refusa
 
 	if (err < 0)
 		return err;
-	const struct offer *best = find_best_offer(&market);
+	const struct offer *best = find_best_offer(&market, FOR_ORDER);
 
 	if (!best || refusals->count == HETZNER_REFUSALS_MAX)
 		return refuse_with_advice(&market, msg);

@@ -48,6 +48,7 @@ struct provider_weather {
 	int newest_debian; /* 0: 13 */
 	const char *sold_out; /* "cx23": everywhere; "cx23@fsn1 cx23@nbg1": in those places */
 	int is_stock_hidden; /* 1: only the order shows what is sold out */
+	int is_list_stale; /* 1: what is listed as sold out can be ordered */
 	int stock; /* `sold_out` begins when we have this many servers */
 	enum provider_shortage shortage;
 	int fsn1_refusals; /* Hetzner's fsn1 is disabled for this many orders */

@@ -86,6 +86,12 @@ static void list_server_types(struct provider *p, struct provider_call *c)
 				     server_types[i].name, server_types[i].processor,
 				     server_types[i].memory, server_types[i].disk, places, prices));
 	}
+	/* A type that exists only overseas, and is cheaper than some at home. */
+	provider_append(c, &list,
+			"{\"name\":\"cpx11\",\"architecture\":\"x86\",\"memory\":2.0,\"disk\":40,"
+			"\"locations\":[{\"id\":4,\"name\":\"ash\",\"available\":false,"
+			"\"recommended\":false,\"deprecation\":null}],\"prices\":[{\"location\":"
+			"\"ash\",\"price_monthly\":{\"net\":\"6.9900000000\"}}]}");
 	answer_hetzner_page(p, c, "server_types", list);
 }
 
@@ -161,7 +167,7 @@ static void place_hetzner_server(struct provider *p, struct provider_call *c,
 {
 	const char *type = tree_text(body, "server_type"), *place = tree_text(body, "location");
 	const struct tree *label = tree_items(body, "labels");
-	const bool is_sold_out = provider_is_sold_out(p, type, place);
+	const bool is_sold_out = provider_is_sold_out(p, type, place) && !p->weather.is_list_stale;
 
 	if (!*place)
 		p->complaint = "an order leaves the location to Hetzner";

@@ -62,6 +62,8 @@ TEST(the_cheapest_suitable_offer_is_bought_however_hetzner_tells_what_is_sold_ou
 		{ "cx23@fsn1", "a", "cx23@nbg1" },
 		{ "cx23", "a", "cpx12@fsn1" },
 		{ "cx23@fsn1 cx23@nbg1 cpx12", "a", "cpx22@fsn1" },
+		{ "cx23 cpx12", "a", "cpx22@fsn1" }, /* and not cpx11@ash */
+		{ "", "a --hetzner-server-type cpx11", "cpx11@ash" },
 		{ "cx23 cpx12 cpx22", "a", "" }, /* ccx23 costs nine times as much */
 		{ "", "a --hetzner-image 555", "cpx22@fsn1" },
 		{ "", "a --hetzner-image 557", "cax11@fsn1" },
@@ -87,6 +89,14 @@ TEST(the_cheapest_suitable_offer_is_bought_however_hetzner_tells_what_is_sold_ou
 			CHECK_STR(list_servers(), cases[i][2]);
 			CHECK_INT(status == 0, *cases[i][2] != '\0');
 		}
+}
+
+TEST(a_type_that_is_only_listed_as_sold_out_is_bought)
+{
+	begin_hetzner((struct provider_weather){ .sold_out = "cx23", .is_list_stale = 1 });
+	CHECK_INT(order_machines("a"), 0);
+	CHECK_INT(order_machines("b --hetzner-server-type cx23"), 0);
+	CHECK_STR(list_servers(), "cx23@fsn1 cx23@fsn1");
 }
 
 TEST(each_order_is_printed_with_its_price_and_each_refusal_with_its_reason)
