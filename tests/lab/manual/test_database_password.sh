@@ -40,7 +40,7 @@ write_shop() {
 	END
 	cat >shop/Dockerfile <<-'END'
 		FROM postgres:16
-		ENV PGHOST=db PGDATABASE=shop PGUSER=shop PGPASSWORD=first
+		ENV PGHOST=db PGUSER=shop PGPASSWORD=first
 		COPY order /www/cgi-bin/
 		RUN touch /www/index.html
 		CMD ["httpd", "-f", "-h", "/www"]
