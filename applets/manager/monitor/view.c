@@ -170,6 +170,8 @@ static void put_service_row(struct call *c, struct json_writer *w, const struct 
 	json_put_u64(w, "ready", n.well);
 	if (n.stopped)
 		json_put_u64(w, "stopped", n.stopped);
+	if (s->wish && in_place_is_set(t))	/* a new replica inherits it */
+		json_put_str(w, "wish", wish_names[s->wish->kind]);
 	put_image(w, t);
 	model_write_labels(w, "labels", &labels);
 	put_routes(c, w, s);

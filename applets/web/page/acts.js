@@ -1,7 +1,7 @@
 // What operators can do to nodes, services and stacks. A project's buttons run `swarmbox compose`.
 
 /* global h, confirmed, count, dated, isJob, login, post, shortImage, stackOf, tasksOf */
-/* global authorOfRevision, dueOf, request, sleep */
+/* global authorOfRevision, request, sleep */
 
 function isOneOff(service) {
 	return service.labels["com.docker.compose.oneoff"] === "True";
@@ -115,7 +115,7 @@ function rollbackButton(revisions, to) {
 function scaleButton(s) {
 	const field = {name: "replicas", type: "number", min: 0, max: 10000, required: true};
 	const effect =
-		s.stopped > 0 && !dueOf(s)
+		s.wish === "stop"
 			? "It is stopped, and stays so: new replicas run only after its next start."
 			: "Tasks start or are removed to reach the new number.";
 	return actButton(
