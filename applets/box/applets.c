@@ -28,6 +28,7 @@
 #include "applets/upgrade/upgrade.h"
 #include "applets/volume/volume.h"
 #include "applets/web/commands.h"
+#include "applets/web/web.h"
 
 /* Each script asks `swarmbox --complete` with the words up to the cursor. */
 static int completion_run(struct cli *cli)

@@ -2,6 +2,7 @@
  * and any other manifest only by a pull, which changes nothing if it names the image's digest. */
 #include "applets/cli/provenance.h"
 #include "docker/reference.h"
+#include "model/service.h"
 
 enum image_store provenance_store(struct provenance *p)
 {

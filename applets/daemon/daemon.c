@@ -312,7 +312,7 @@ static void carry_out_effect(struct daemon *d, enum who who, const struct effect
 	case EFFECT_ENGINE_CANCEL:
 		engine_client_cancel(&d->working.engine, x->engine_cancel.id);
 		break;
-	case EFFECT_ENGINE_FLOW: engine_client_flow(&d->working.engine, &x->engine_flow); break;
+	case EFFECT_ENGINE_FLOW: working_engine_flow(&d->working, &x->engine_flow); break;
 	case EFFECT_ENGINE_VERSIONS: meet_engine(d, &x->engine_versions); break;
 	case EFFECT_TRAFFIC: network_traffic(&d->network); break;
 	case EFFECT_PROCESSES: working_processes(&d->working, &x->processes); break;

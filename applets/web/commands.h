@@ -1,11 +1,10 @@
-/* commands.h - `swarmbox web`, `audit`, `health`, `events` and `top`. Pure. */
+/* commands.h - `swarmbox audit`, `health`, `events` and `top`. Pure. */
 #ifndef SB_APPLETS_WEB_COMMANDS_H
 #define SB_APPLETS_WEB_COMMANDS_H
 #include "applets/cli/cli.h"
 #include "http/remote.h"
 
-extern const struct command web_commands[], health_commands[], events_commands[], top_commands[];
-extern const struct command audit_commands[];
+extern const struct command audit_commands[], health_commands[], events_commands[], top_commands[];
 
 /* POST: this manager sends a trial alert. 200, or 502 with the hook's reason. */
 #define ALERTS_TRIAL_PATH "/v1/alerts/trial"
@@ -18,9 +17,8 @@ enum alerts_order {
 	ALERTS_TRIAL,	/* a user waits for the outcome of a trial alert */
 };
 
-/* What `web` and `health` need as cli->edge. */
-struct web_edge {
-	void (*random)(void *out, size_t n);
+/* What `health` needs as cli->edge. */
+struct alert_io {
 	/* As remote_client_exchange. */
 	int (*exchange)(const struct remote_request *r, struct arena *a,
 			struct remote_answer *answer, struct errmsg *msg);
@@ -30,7 +28,6 @@ struct web_edge {
 	void (*report)(enum alerts_order order, const char *why);
 };
 
-/* main.c: run these two commands with such an edge. */
-int web_main(int argc, char **argv);
+/* main.c: runs that command with such an edge. */
 int health_main(int argc, char **argv);
 #endif

@@ -333,7 +333,7 @@ static int post_due_alerts(struct cli *cli, struct notifier *n, struct errmsg *m
 static void note_post_outcome(struct cli *cli, struct notifier *n, enum alerts_order order,
 			      const char *why)
 {
-	const struct web_edge *edge = cli->edge;
+	const struct alert_io *edge = cli->edge;
 	const int asked_rounds = (int)(n->now.retry_after_s * 1000 / NOTIFY_EVERY_MS);
 
 	n->pause_rounds = !*why ? 0 : n->failures < PAUSE_ROUNDS_MAX ? n->failures :
@@ -349,7 +349,7 @@ static void note_post_outcome(struct cli *cli, struct notifier *n, enum alerts_o
 
 static int notify_forever(struct cli *cli, int is_for_swarm)
 {
-	const struct web_edge *edge = cli->edge;
+	const struct alert_io *edge = cli->edge;
 	struct notifier n = { .now.is_for_swarm = is_for_swarm };
 	int has_failed = 0;
 

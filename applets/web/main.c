@@ -1,10 +1,9 @@
-/* Gives `web` and `health` their edge, see commands.h. */
+/* Gives `health` its edge, see commands.h. */
 #include <stdio.h>
 #include <sys/socket.h>
 #include <unistd.h>
 #include "applets/cli/terminal.h"
 #include "applets/web/commands.h"
-#include "io/entropy.h"
 #include "io/remote_client.h"
 
 static int post_to_hook(const struct remote_request *r, struct arena *a,
@@ -32,14 +31,7 @@ static void report_to_daemon(enum alerts_order order, const char *why)
 	(void)send(STDIN_FILENO, packet, 1 + strlen(packet + 1), MSG_NOSIGNAL);
 }
 
-static struct web_edge edge = { entropy_fill, post_to_hook, take_daemon_order, report_to_daemon };
-
-int web_main(int argc, char **argv)
-{
-	static const struct applet applet = { .name = "web", .commands = web_commands };
-
-	return cli_main_edge(&applet, &edge, argc, argv);
-}
+static struct alert_io edge = { post_to_hook, take_daemon_order, report_to_daemon };
 
 int health_main(int argc, char **argv)
 {

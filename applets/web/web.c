@@ -1,6 +1,6 @@
 /* `swarmbox web`: makes, lists and removes logins. The secret of a login never leaves this process:
  * the managers get its hash. */
-#include "applets/web/commands.h"
+#include "applets/web/web.h"
 #include "applets/cli/author.h"
 #include "applets/cli/objects.h"
 #include "base/ip.h"

@@ -354,14 +354,14 @@ static bool follow_telegram_group(struct hook_post *p, const struct remote_answe
 	return true;
 }
 
-static int send_hook_post(const struct web_edge *edge, struct hook_post *p,
+static int send_hook_post(const struct alert_io *edge, struct hook_post *p,
 			  struct remote_answer *answer, struct errmsg *msg)
 {
 	fill_hook_body(p);
 	return edge->exchange(&p->request, p->arena, answer, msg);
 }
 
-int webhook_post(const struct web_edge *edge, struct arena *a, struct hook_message *m,
+int webhook_post(const struct alert_io *edge, struct arena *a, struct hook_message *m,
 		 struct errmsg *msg)
 {
 	struct hook_post post = { .arena = a, .message = m };

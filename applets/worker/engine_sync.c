@@ -5,6 +5,7 @@
  * from its container's state. This never changes a running container. */
 #include "applets/worker/private.h"
 #include "docker/bridge.h"
+#include "docker/docker_info.h"
 #include <stdio.h>
 #include <string.h>
 

@@ -9,7 +9,6 @@
 #include "base/mem.h"
 #include "chain.h"
 #include "base/ip.h"
-#include "codec/netmap.h"
 #include "crypt/channel_build.h"
 #include "crypt/x509.h"
 #include "der.h"

@@ -11,7 +11,7 @@
 #include "base/timefmt.h"
 #include "base/mem.h"
 #include "io/file.h"
-#include "model/table.h"
+#include "base/strings.h"
 
 enum {
 	RECORDS_BYTES = 8192,

@@ -6,7 +6,6 @@
 #include <unistd.h>
 #include "base/mem.h"
 #include "docker/logmux.h"
-#include "step/engine.h"
 #include "http/fetch.h"
 #include "io/sock.h"
 
@@ -26,7 +25,7 @@ struct engine_connection {
 	int status;
 	int hijacks, is_hijacked;
 	int frames_chunks, is_in_chunk;
-	int closes, pauses;	/* see struct effect_engine_flow */
+	int closes, pauses;	/* see struct engine_client_flow */
 	struct buf input;	/* of a hijacked connection; emptied when all is written */
 	size_t written;		/* of that input */
 	struct buf error;	/* the body of a streaming call that failed */
@@ -257,7 +256,7 @@ static void write_input(struct engine_connection *c)
 		handler->data(handler->context, c->id, SLICE(""));
 }
 
-void engine_client_flow(struct engine_client *e, const struct effect_engine_flow *flow)
+void engine_client_flow(struct engine_client *e, const struct engine_client_flow *flow)
 {
 	struct engine_connection *c = map_get(&e->calls, map_id_key(&flow->id));
 

@@ -1,5 +1,4 @@
-/* Implements the labels and lists of strings of table.h. */
-#include <stdlib.h>
+/* Implements the labels of table.h. */
 #include <string.h>
 #include "model/table.h"
 
@@ -43,43 +42,4 @@ struct labels labels_with(struct arena *a, const struct labels *l, const char *k
 	if (!placed)
 		out.items[out.count++] = new;
 	return out;
-}
-
-int strings_have(const struct strings *s, const char *text)
-{
-	for (uint32_t i = 0; i < s->count; i++) {
-		if (strcmp(s->items[i], text) == 0)
-			return 1;
-	}
-	return 0;
-}
-
-static int compare_texts(const void *a, const void *b)
-{
-	return strcmp(*(const char *const *)a, *(const char *const *)b);
-}
-
-void strings_sort(struct strings *s)
-{
-	if (s->count)
-		qsort(s->items, s->count, sizeof(*s->items), compare_texts);
-}
-
-struct strings strings_with(struct arena *a, const struct strings *s, const char *text)
-{
-	struct strings out = { arena_array(a, (size_t)s->count + 1, sizeof(*s->items)), s->count };
-
-	if (s->count)
-		memcpy(out.items, s->items, s->count * sizeof(*s->items));
-	out.items[out.count++] = arena_str(a, slice_of(text));
-	return out;
-}
-
-int strings_equal(const struct strings *a, const struct strings *b)
-{
-	uint32_t i = 0;
-
-	while (i < a->count && i < b->count && strcmp(a->items[i], b->items[i]) == 0)
-		i++;
-	return a->count == b->count && i == a->count;
 }

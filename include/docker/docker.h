@@ -9,7 +9,7 @@
 #include "base/arena.h"
 #include "base/buf.h"
 #include "base/slice.h"
-#include "model/node.h"
+#include "codec/json.h"
 
 /* The labels that Docker's own swarm sets on its containers and networks. */
 #define LABEL_TASK "com.docker.swarm.task"
@@ -74,12 +74,6 @@ int docker_version_parse(struct arena *a, struct slice body, struct docker_versi
 struct docker_request docker_check_request(struct arena *a, const struct docker_versions *engine);
 
 struct docker_request docker_info_request(struct arena *a);
-/*
- * Parses /info into a node's description, in a. hostname replaces the engine's name unless it is
- * NULL. 0, or ERR_INVALID with msg.
- */
-int docker_info_parse(struct arena *a, struct slice body, const char *hostname,
-		      struct node_description *out, struct errmsg *msg);
 
 /* Returns 1 if /info, which may be NULL, has that security option, such as "name=rootless". */
 int docker_has_security_option(const struct json *info, const char *option);

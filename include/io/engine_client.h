@@ -21,8 +21,6 @@ enum {
 	ENGINE_IDLE_MS = 1000,
 };
 
-struct effect_engine_flow;
-
 struct engine_client_handler {
 	void *context;
 	/* Reports the end of a call. status 0: the engine could not be reached, or the connection
@@ -53,6 +51,12 @@ struct engine_client_request {
 	int hijacks, frames_chunks;		/* as in struct effect_engine_call */
 };
 
+struct engine_client_flow {	/* as struct effect_engine_flow */
+	uint64_t id;
+	struct slice input;
+	int closes, pauses;
+};
+
 void engine_client_init(struct engine_client *e, struct loop *l,
 			const struct engine_client_handler *handler, const char *path);
 /* Cancels all calls without informing the handler. */
@@ -65,7 +69,7 @@ void engine_client_call(struct engine_client *e, const struct engine_client_requ
  * reported like that of any call. fd -1: a new connection to the engine. */
 void engine_client_adopt(struct engine_client *e, uint64_t id, int fd);
 /* Carries out EFFECT_ENGINE_FLOW. Ignores a call whose answer has not begun, or has ended. */
-void engine_client_flow(struct engine_client *e, const struct effect_engine_flow *flow);
+void engine_client_flow(struct engine_client *e, const struct engine_client_flow *flow);
 /* Cancels a call: the handler is not called for it again. Ignores unknown ids. */
 void engine_client_cancel(struct engine_client *e, uint64_t id);
 /* During `reply`: returns 1 if the call has ended because the engine did not answer in time. */

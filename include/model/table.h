@@ -9,6 +9,7 @@
 #include <stdint.h>
 #include "base/arena.h"
 #include "base/err.h"
+#include "base/strings.h"
 #include "codec/json.h"
 
 enum field_kind {
@@ -85,11 +86,6 @@ struct table {
 };
 #define TABLE_NO_EXTRA ((size_t)-1)
 
-struct strings {
-	const char **items;
-	uint32_t count;
-};
-
 struct label {
 	const char *key, *value;
 };
@@ -158,12 +154,6 @@ struct labels labels_with(struct arena *a, const struct labels *l, const char *k
 			  const char *value);
 /* Returns a copy of l in a, without key. */
 struct labels labels_without(struct arena *a, const struct labels *l, const char *key);
-int strings_have(const struct strings *s, const char *text);
-void strings_sort(struct strings *s);	/* by bytes */
-/* Returns a copy of s in a, with text appended. */
-struct strings strings_with(struct arena *a, const struct strings *s, const char *text);
-/* Returns 1 if both lists have the same texts in the same order. */
-int strings_equal(const struct strings *a, const struct strings *b);
 /* Returns an element of a list: LIST_AT(&spec->ports, struct port_config, i)->target_port */
 #define LIST_AT(list, type, i) (&((type *)(list)->items)[i])
 #endif

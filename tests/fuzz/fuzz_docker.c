@@ -8,6 +8,7 @@
 #include "docker/container.h"
 #include "docker/image.h"
 #include "docker/logmux.h"
+#include "docker/docker_info.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -27,6 +27,7 @@
 #include "applets/upgrade/upgrade.h"
 #include "applets/volume/volume.h"
 #include "applets/web/commands.h"
+#include "applets/web/web.h"
 #include "base/mem.h"
 #include "bucket.h"
 #include "compose/computers.h"

@@ -131,6 +131,18 @@ void working_init(struct working *w)
 	engine_client_init(&w->engine, w->loop, &w->engine_handler, w->config->engine_path);
 }
 
+void working_engine_flow(struct working *w, const struct effect_engine_flow *x)
+{
+	const struct engine_client_flow flow = {
+		.id = x->id,
+		.input = x->input,
+		.closes = x->closes,
+		.pauses = x->pauses,
+	};
+
+	engine_client_flow(&w->engine, &flow);
+}
+
 void engine_calls_start(struct working *w, const struct effect_engine_call *x)
 {
 	struct engine_client_request request = {

@@ -39,7 +39,8 @@ struct netview engine_calls_view(const struct working *w, struct arena *a, int w
 void working_init(struct working *w);
 /* EFFECT_ENGINE_CALL of the worker. */
 void engine_calls_start(struct working *w, const struct effect_engine_call *x);
-/* Carry out EFFECT_TASK_FILES and EFFECT_PROCESSES. */
+/* Carry out EFFECT_ENGINE_FLOW, EFFECT_TASK_FILES and EFFECT_PROCESSES. */
+void working_engine_flow(struct working *w, const struct effect_engine_flow *x);
 void working_task_files(struct working *w, const struct effect_task_files *x);
 void working_processes(struct working *w, const struct effect_processes *x);
 

@@ -5,6 +5,7 @@
 #include "docker/image.h"
 #include "docker/logmux.h"
 #include "docker/template.h"
+#include "docker/docker_info.h"
 #include "quotes.h"
 #include "unit.h"
 

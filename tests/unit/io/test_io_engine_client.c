@@ -10,7 +10,6 @@
 #include "io/sock.h"
 #include "io_clock.h"
 #include "scratch.h"
-#include "step/engine.h"
 #include "unit.h"
 
 enum { HEARD_MAX = 1 << 16, TURNS = 8, CALLS = 16 };
@@ -451,7 +450,7 @@ TEST(it_ends_with_calls_under_way)
 
 static void flow_engine(struct bench *b, int pauses)
 {
-	engine_client_flow(&b->engine, &(struct effect_engine_flow){ .id = 1, .pauses = pauses });
+	engine_client_flow(&b->engine, &(struct engine_client_flow){ .id = 1, .pauses = pauses });
 	turn_engine(b);
 }
 

@@ -84,7 +84,7 @@ static void note_report(enum alerts_order order, const char *why)
 static void check_posts(const struct fake_answer *answers, int failures, const char *posts)
 {
 	struct command commands[] = { health_commands[0], { .name = NULL } };
-	struct web_edge edge = { NULL, note_post, give_order, note_report };
+	struct alert_io edge = { note_post, give_order, note_report };
 
 	commands[0].name = "health";
 	cli_fake_init(&fake, answers);

@@ -22,7 +22,7 @@ static int keep_request(const struct remote_request *r, struct arena *a,
 
 static const char *body_for(const char *url, const char *text)
 {
-	const struct web_edge edge = { .exchange = keep_request };
+	const struct alert_io edge = { .exchange = keep_request };
 	struct hook_message m = { url, 0, SLICE(FOR_PROGRAMS), slice_of(text), 1, 0 };
 
 	return webhook_post(&edge, &arena, &m, NULL) == 0 ? arena_str(&arena, sent.body) : "";
@@ -91,7 +91,7 @@ TEST(a_flow_at_azure_gets_the_card_and_the_members_for_programs)
 				      .text = SLICE("a") };
 
 	CHECK_INT(
-		webhook_post(&(struct web_edge){ .exchange = keep_request }, &arena, &large, NULL),
+		webhook_post(&(struct alert_io){ .exchange = keep_request }, &arena, &large, NULL),
 		0);
 	CHECK(sent.body.len < 28000);
 	arena_done(&arena);
@@ -136,7 +136,7 @@ TEST(gotify_gets_a_priority_by_the_severity)
 
 	CHECK_STR(body_for("https://a.example/push/message?token=t", "*a*"),
 		  "{\"leader\":\"n1\",\"message\":\"*a*\",\"priority\":8}");
-	CHECK_INT(webhook_post(&(struct web_edge){ .exchange = keep_request }, &arena, &warning,
+	CHECK_INT(webhook_post(&(struct alert_io){ .exchange = keep_request }, &arena, &warning,
 			       nullptr),
 		  0);
 	CHECK_STR(arena_str(&arena, sent.body), "{\"message\":\"a\",\"priority\":5}");

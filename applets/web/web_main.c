@@ -1,0 +1,13 @@
+/* Gives `web` its edge, see web.h. */
+#include "applets/cli/terminal.h"
+#include "applets/web/web.h"
+#include "io/entropy.h"
+
+static struct web_edge edge = { entropy_fill };
+
+int web_main(int argc, char **argv)
+{
+	static const struct applet applet = { .name = "web", .commands = web_commands };
+
+	return cli_main_edge(&applet, &edge, argc, argv);
+}
