@@ -185,9 +185,9 @@ parts_fuzz := $(call with,fuzz)
 # What a few files get from here.
 # A service file's lines without comments, as a C string. An installed file has no @BIN@.
 unit_text = "$(shell sed -En 's/"/\\"/g; s/@BIN@/@FOLDER@/; /^([^$(hash)]|$(hash)!)/s/$$/\\n/p' tools/units/$(1) | tr -d '\n')"
-define_core/model/version.c = -DSB_VERSION='"$(VERSION)"'
+define_applets/lib/model/version.c = -DSB_VERSION='"$(VERSION)"'
 define_applets/web/files.c = -DSB_PAGE='"$(BUILD)/obj/page.h"'
-define_applets/cli/service_file.c = -DSB_SYSTEMD='$(call unit_text,swarmbox.service)' \
+define_applets/lib/cli/service_file.c = -DSB_SYSTEMD='$(call unit_text,swarmbox.service)' \
 	-DSB_OPENRC='$(call unit_text,openrc)' -DSB_PROCD='$(call unit_text,procd)'
 
 obj = $(patsubst %.c,$(BUILD)/obj/$(1)/%.o,$(2))
@@ -203,9 +203,9 @@ $(BUILD)/obj/$(1)/%.o: %.c $(LIBS_READY) $(BUILD)/obj/flags_$(1)
 	$$(if $(V),,$$(info CC      $(1)/$$*))$$(if $$(realpath $$(@D)),,@mkdir -p $$(@D))
 	$$Q$$(cc_$(1)) $$(flags_$(1)) $$(speed) $$(define_$$<) $(LIBS_INCLUDE) $$(last_$(1)) \
 		-MMD -MP -MT '$$$$(BUILD)/obj/$(1)/$$*.o' -c $$< -o $$@
-$(BUILD)/obj/$(1)/core/model/version.o: $(BUILD)/obj/version
+$(BUILD)/obj/$(1)/applets/lib/model/version.o: $(BUILD)/obj/version
 $(BUILD)/obj/$(1)/applets/web/files.o: $(BUILD)/obj/page.h
-$(BUILD)/obj/$(1)/applets/cli/service_file.o: $(wildcard tools/units/*)
+$(BUILD)/obj/$(1)/applets/lib/cli/service_file.o: $(wildcard tools/units/*)
 $(BUILD)/obj/$(1)/libswarmbox.a: $(call obj,$(1),$(filter $(or $(parts_$(1)),%), \
 		$(filter-out $(MAIN),$(CORE) $(APPLETS)))) \
 		$(BUILD)/obj/members

@@ -15,7 +15,7 @@
 #include <unistd.h>
 #include "applets/backup/backup.h"
 #include "applets/daemon/managing/export.h"
-#include "applets/store/node_file.h"
+#include "applets/daemon/store/node_file.h"
 #include "applets/daemon/managing/recover.h"
 #include "applets/manager/authority/authority.h"
 #include "base/mem.h"

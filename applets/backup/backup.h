@@ -10,9 +10,9 @@
 #define SB_APPLETS_BACKUP_BACKUP_H
 #include "applets/backup/folder_copy.h"
 #include "applets/backup/format.h"
-#include "applets/cli/cli.h"
-#include "applets/store/identity.h"
-#include "applets/store/sealed.h"
+#include "applets/lib/cli/cli.h"
+#include "applets/daemon/store/identity.h"
+#include "applets/daemon/store/sealed.h"
 
 enum { BACKUP_KEY_FILE_MAX = 256 };	/* a locked one has 88 bytes */
 

@@ -4,7 +4,7 @@
 #include <errno.h>
 #include <string.h>
 #include "base/bytes.h"
-#include "applets/store/wal.h"
+#include "applets/daemon/store/wal.h"
 
 enum {
 	COPIED_FILES_MAX = COPIED_PARTS + WAL_SEGMENTS_MAX + 1,

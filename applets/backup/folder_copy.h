@@ -11,8 +11,8 @@
 #ifndef SB_APPLETS_BACKUP_FOLDER_COPY_H
 #define SB_APPLETS_BACKUP_FOLDER_COPY_H
 #include "base/arena.h"
-#include "applets/store/datadir.h"
-#include "applets/store/sealed.h"
+#include "applets/daemon/store/datadir.h"
+#include "applets/daemon/store/sealed.h"
 
 extern const struct sealed_kind folder_copy_kind;
 
@@ -40,6 +40,6 @@ int folder_copy_read(const struct folder_copy *c, enum copied_part part, struct 
 /* Opens the log and the snapshot as a folder that discards all writes. It borrows c. */
 void folder_copy_view(struct folder_copy *c, const char *path, struct folder *view);
 /* Writes the log, the snapshot and the identity into dir, durably. Errors as sealed_read and
- * applets/store/folder.h. */
+ * daemon/store/folder.h. */
 int folder_copy_write(const struct folder_copy *c, const struct datadir *dir, struct errmsg *msg);
 #endif

@@ -1,7 +1,7 @@
 /* format.h - describes the content of a backup for the user. Pure. */
 #ifndef SB_APPLETS_BACKUP_FORMAT_H
 #define SB_APPLETS_BACKUP_FORMAT_H
-#include "applets/cli/rows.h"
+#include "applets/lib/cli/rows.h"
 #include "applets/manager/state/state.h"
 
 struct backup_seen {

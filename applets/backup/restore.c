@@ -11,12 +11,12 @@
 #include <sys/prctl.h>
 #include <unistd.h>
 #include "applets/backup/backup.h"
-#include "applets/cli/intentions.h"
-#include "applets/store/node_file.h"
+#include "applets/lib/cli/intentions.h"
+#include "applets/daemon/store/node_file.h"
 #include "base/mem.h"
 #include "base/timefmt.h"
-#include "applets/store/datadir.h"
-#include "applets/store/snapshot.h"
+#include "applets/daemon/store/datadir.h"
+#include "applets/daemon/store/snapshot.h"
 
 #define DATA_DIR "/var/lib/swarmbox"
 

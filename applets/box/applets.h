@@ -4,7 +4,7 @@
  */
 #ifndef SB_APPLETS_BOX_APPLETS_H
 #define SB_APPLETS_BOX_APPLETS_H
-#include "applets/cli/applet.h"
+#include "applets/lib/cli/applet.h"
 
 /* Sorted by name, ended by name = NULL. */
 extern const struct applet applets[];

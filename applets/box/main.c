@@ -8,17 +8,17 @@
 #include <unistd.h>
 
 #include "applets/box/applets.h"
-#include "applets/cli/cli.h"
-#include "applets/cli/docker_context.h"
-#include "applets/cli/intentions.h"
-#include "applets/cli/terminal.h"
-#include "applets/cli/terminal_context.h"
+#include "applets/lib/cli/cli.h"
+#include "applets/lib/cli/docker_context.h"
+#include "applets/lib/cli/intentions.h"
+#include "applets/lib/cli/terminal.h"
+#include "applets/lib/cli/terminal_context.h"
 #include "applets/box/start.h"
 #include "applets/box/stored_command.h"
-#include "applets/compose/compose.h"
+#include "applets/stack/compose/compose.h"
 #include "applets/manager/volumes/set/volume_set.h"
 #include "io/output.h"
-#include "model/version.h"
+#include "applets/lib/model/version.h"
 
 enum { USAGE = 125, UNKNOWN = 127, HELP_MAX = 1 << 20, TLS_FILES = 3 };
 

@@ -2,7 +2,7 @@
 #include "applets/box/stored_command.h"
 #include <string.h>
 #include "applets/box/applets.h"
-#include "applets/cli/words.h"
+#include "applets/lib/cli/words.h"
 #include "applets/daemon/host/config.h"
 #include "applets/daemon/processes/stored_binary.h"
 

@@ -2,7 +2,7 @@
  * table. Pure. */
 #ifndef SB_APPLETS_DAEMON_COMMANDS_H
 #define SB_APPLETS_DAEMON_COMMANDS_H
-#include "applets/cli/option.h"
+#include "applets/lib/cli/option.h"
 
 extern const struct command init_commands[], join_commands[], manager_commands[],
 	worker_commands[], daemon_commands[];

@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
-#include "applets/cli/cli.h"
+#include "applets/lib/cli/cli.h"
 #include "applets/daemon/host/ask.h"
 #include "applets/daemon/host/docker_socket.h"
 #include "applets/daemon/host/engine_socket.h"

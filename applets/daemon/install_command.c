@@ -7,9 +7,9 @@
 #include <sys/statfs.h>
 #include <sys/wait.h>
 #include <unistd.h>
-#include "applets/cli/advice.h"
-#include "applets/cli/cli.h"
-#include "applets/cli/words.h"
+#include "applets/lib/cli/advice.h"
+#include "applets/lib/cli/cli.h"
+#include "applets/lib/cli/words.h"
 #include "applets/daemon/commands.h"
 #include "applets/daemon/host/ask.h"
 #include "applets/daemon/host/detached.h"
@@ -18,10 +18,10 @@
 #include "applets/daemon/host/service_manager.h"
 #include "applets/daemon/install/setup.h"
 #include "applets/daemon/start_options.h"
-#include "applets/store/datadir.h"
+#include "applets/daemon/store/datadir.h"
 #include "io/clock.h"
 #include "io/spawn.h"
-#include "model/version.h"
+#include "applets/lib/model/version.h"
 
 #define OPENRC_LINK "/etc/runlevels/default/swarmbox"
 

@@ -8,7 +8,7 @@
 #include <sys/socket.h>
 #include <sys/utsname.h>
 #include <unistd.h>
-#include "applets/cli/cli.h"
+#include "applets/lib/cli/cli.h"
 #include "applets/daemon/commands.h"
 #include "applets/daemon/host/ask.h"
 #include "applets/daemon/host/detached.h"
@@ -16,7 +16,7 @@
 #include "applets/daemon/processes/helper_process.h"
 #include "applets/daemon/processes/standby.h"
 #include "io/clock.h"
-#include "io/helper.h"
+#include "applets/lib/io/helper.h"
 #include "io/sock.h"
 
 enum {

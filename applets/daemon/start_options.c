@@ -2,8 +2,8 @@
 #include "applets/daemon/start_options.h"
 #include <stdio.h>
 #include <stdlib.h>
-#include "applets/cli/service_file.h"
-#include "applets/cli/words.h"
+#include "applets/lib/cli/service_file.h"
+#include "applets/lib/cli/words.h"
 #include "applets/daemon/commands.h"
 #include "applets/daemon/host/engine_socket.h"
 #include "applets/daemon/host/safe_mode.h"

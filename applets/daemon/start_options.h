@@ -1,9 +1,9 @@
 /* start_options.h - the options of the commands that start a daemon. I/O. */
 #ifndef SB_APPLETS_DAEMON_START_OPTIONS_H
 #define SB_APPLETS_DAEMON_START_OPTIONS_H
-#include "applets/cli/option.h"
+#include "applets/lib/cli/option.h"
 #include "applets/daemon/host/config.h"
-#include "applets/swarm/web_settings.h"
+#include "applets/swarm/swarm/web_settings.h"
 
 struct start_options {
 	const char *data_dir, *run_dir, *engine, *host;

@@ -4,7 +4,7 @@
 #include <string.h>
 #include "base/err.h"
 #include "base/mem.h"
-#include "codec/netmap.h"
+#include "applets/lib/net/netmap.h"
 
 static int parse_server(struct slice text, struct forward_server *server)
 {

@@ -12,7 +12,7 @@
 
 #include "applets/dns/main.h"
 #include "io/entropy.h"
-#include "io/helper.h"
+#include "applets/lib/io/helper.h"
 #include "io/log.h"
 #include "io/output.h"
 #include "io/sock.h"

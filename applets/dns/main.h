@@ -15,12 +15,12 @@
  */
 #ifndef SB_APPLETS_DNS_MAIN_H
 #define SB_APPLETS_DNS_MAIN_H
-#include "applets/cli/option.h"
+#include "applets/lib/cli/option.h"
 #include "applets/dns/cache.h"
 #include "applets/dns/forward.h"
 #include "applets/dns/names.h"
 #include "base/map.h"
-#include "io/helper.h"
+#include "applets/lib/io/helper.h"
 #include "io/loop.h"
 
 enum {

@@ -5,7 +5,7 @@
 
 #include "applets/dns/main.h"
 #include "base/mem.h"
-#include "io/helper_problems.h"
+#include "applets/lib/io/helper_problems.h"
 #include "io/log.h"
 #include "io/sock.h"
 

@@ -10,7 +10,7 @@
 #include "base/mem.h"
 #include "codec/dns_message.h"
 #include "io/entropy.h"
-#include "io/helper_problems.h"
+#include "applets/lib/io/helper_problems.h"
 #include "io/log.h"
 
 /* A question at one server. */

@@ -24,7 +24,7 @@
 #include "base/map.h"
 #include "codec/dns_message.h"
 #include "codec/metrics.h"
-#include "codec/netmap.h"
+#include "applets/lib/net/netmap.h"
 
 enum {
 	NAMES_ALL = UINT32_MAX,		/* instead of a network: the asker sees all networks */

@@ -10,7 +10,7 @@
 #define SB_MACHINE_CALL_H
 #include "applets/machine/machine.h"
 #include "applets/machine/rate_limit.h"
-#include "applets/cli/tree.h"
+#include "applets/lib/cli/tree.h"
 
 enum {
 	CALL_TRIES = 6,

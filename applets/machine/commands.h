@@ -5,7 +5,7 @@
  */
 #ifndef SB_MACHINE_COMMANDS_H
 #define SB_MACHINE_COMMANDS_H
-#include "applets/cli/cli.h"
+#include "applets/lib/cli/cli.h"
 #include "applets/machine/certificates.h"
 #include "applets/machine/driver.h"
 

@@ -1,6 +1,6 @@
 /* Implements context.h. */
 #include "applets/machine/context.h"
-#include "applets/cli/docker_context.h"
+#include "applets/lib/cli/docker_context.h"
 #include "applets/machine/swarm.h"
 
 /* Returns CONTEXTS/kind/ID. */

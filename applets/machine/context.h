@@ -1,6 +1,6 @@
 /* context.h - docker's context of a machine: `docker --context NAME ps`. Pure.
  *
- * applets/cli/docker_context.h describes its files. The config's member "DockerContext" tells
+ * lib/cli/docker_context.h describes its files. The config's member "DockerContext" tells
  * whether the machine has one. docker reaches the engine by it, and swarmbox the machine's swarm.
  */
 #ifndef SB_MACHINE_CONTEXT_H

@@ -2,7 +2,7 @@
  * one line of JSON, so that a machine that does not answer costs only its own row. */
 #include <string.h>
 
-#include "applets/cli/format.h"
+#include "applets/lib/cli/format.h"
 #include "applets/machine/commands.h"
 #include "applets/machine/swarm.h"
 #include "base/timefmt.h"

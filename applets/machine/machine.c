@@ -2,7 +2,7 @@
 #include "applets/machine/machine.h"
 #include <stdio.h>
 #include <string.h>
-#include "applets/cli/rows.h"
+#include "applets/lib/cli/rows.h"
 #include "applets/machine/driver.h"
 
 enum { KEY_MAX = 64 << 10 };

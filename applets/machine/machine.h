@@ -5,7 +5,7 @@
  */
 #ifndef SB_MACHINE_MACHINE_H
 #define SB_MACHINE_MACHINE_H
-#include "applets/cli/tree.h"
+#include "applets/lib/cli/tree.h"
 #include "applets/machine/world.h"
 #include "base/arena.h"
 #include "base/err.h"

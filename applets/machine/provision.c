@@ -1,7 +1,7 @@
 /* Implements provision.h. */
 #include "applets/machine/provision.h"
 #include <string.h>
-#include "applets/cli/words.h"
+#include "applets/lib/cli/words.h"
 #include "applets/machine/certificates.h"
 #include "applets/machine/context.h"
 #include "applets/machine/driver.h"

@@ -3,7 +3,7 @@
  * may name a jump host. */
 #include <string.h>
 
-#include "applets/cli/words.h"
+#include "applets/lib/cli/words.h"
 #include "applets/machine/commands.h"
 #include "applets/machine/ssh.h"
 

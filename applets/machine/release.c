@@ -2,7 +2,7 @@
 #include "applets/machine/release.h"
 #include <string.h>
 #include "crypt/sha256.h"
-#include "model/version.h"
+#include "applets/lib/model/version.h"
 
 enum { SUMS_MAX = 64 << 10 }; /* a release has some 40 files */
 

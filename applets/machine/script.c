@@ -7,7 +7,7 @@
  * ExecStart (distributions differ in it) and keeps "-H fd://", so that the engine works both when
  * docker.socket starts it and on its own port.
  */
-#include "applets/cli/words.h"
+#include "applets/lib/cli/words.h"
 #include "applets/machine/driver.h"
 #include "applets/machine/script.h"
 

@@ -2,8 +2,8 @@
  * docker-machine, because scripts evaluate them. */
 #include <string.h>
 
-#include "model/version.h"
-#include "applets/cli/format.h"
+#include "applets/lib/model/version.h"
+#include "applets/lib/cli/format.h"
 #include "applets/machine/commands.h"
 #include "applets/machine/swarm.h"
 

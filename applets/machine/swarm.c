@@ -3,9 +3,9 @@
 #include "applets/machine/context.h"
 #include <string.h>
 
-#include "model/version.h"
-#include "applets/cli/service_file.h"
-#include "applets/cli/words.h"
+#include "applets/lib/model/version.h"
+#include "applets/lib/cli/service_file.h"
+#include "applets/lib/cli/words.h"
 #include "applets/machine/driver.h"
 #include "applets/machine/node_address.h"
 #include "applets/machine/release.h"

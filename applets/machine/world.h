@@ -13,7 +13,7 @@
 #include "base/err.h"
 #include "base/slice.h"
 #include "http/remote.h"
-#include "model/table.h"
+#include "applets/lib/model/table.h"
 
 struct world_program {
 	const char *const *argv;	/* ended by NULL; not interpreted by a shell */

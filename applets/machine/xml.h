@@ -6,7 +6,7 @@
  */
 #ifndef SB_MACHINE_XML_H
 #define SB_MACHINE_XML_H
-#include "applets/cli/tree.h"
+#include "applets/lib/cli/tree.h"
 
 enum { XML_DEPTH_MAX = 24 }; /* an instance's description has 12 levels */
 

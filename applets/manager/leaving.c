@@ -2,7 +2,7 @@
 #include "applets/manager/leaving.h"
 #include "applets/manager/api/api.h"
 #include "codec/json.h"
-#include "model/session.h"
+#include "applets/lib/model/session.h"
 
 int leaving_begin(struct leaving *l, const struct event *ev, uint64_t limit_ms, struct effects *fx)
 {

@@ -7,7 +7,7 @@
  */
 #ifndef SB_APPLETS_MANAGER_LEAVING_H
 #define SB_APPLETS_MANAGER_LEAVING_H
-#include "step/step.h"
+#include "applets/lib/step/step.h"
 
 enum { LEAVE_MS = 60000 };	/* for the agent; then the node leaves anyway */
 

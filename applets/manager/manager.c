@@ -13,7 +13,7 @@
 #include "base/mem.h"
 #include "base/timefmt.h"
 #include "codec/metrics.h"
-#include "model/window.h"
+#include "applets/lib/model/window.h"
 
 enum {
 	STOP_MS = 2000,		/* to hand over the leadership and answer open requests */

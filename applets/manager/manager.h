@@ -43,8 +43,8 @@
 #include "applets/manager/config/config.h"
 #include "base/err.h"
 #include "base/sink.h"
-#include "model/leader_clock.h"
-#include "step/step.h"
+#include "applets/lib/model/leader_clock.h"
+#include "applets/lib/step/step.h"
 
 enum {
 	/* A snapshot is saved when the log has grown by this much since the last one: replaying it

@@ -5,8 +5,8 @@
 #include "applets/manager/manager.h"
 #include "applets/manager/network/allocate.h"
 #include "base/timefmt.h"
-#include "model/encryption.h"
-#include "model/settings.h"
+#include "applets/lib/model/encryption.h"
+#include "applets/lib/model/settings.h"
 
 /* Creates the network for published ports. Only once in a swarm's life: a user who removes it wants
  * another one, or none. */

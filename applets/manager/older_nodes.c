@@ -2,8 +2,8 @@
  * are spelled out, and do not follow today's tables. */
 #include "applets/manager/older_nodes.h"
 #include "base/mem.h"
-#include "model/older.h"
-#include "model/settings.h"
+#include "applets/lib/model/older.h"
+#include "applets/lib/model/settings.h"
 
 /* No release has an order that shows a text. But each logs 64 bytes of an invalid value, and
  * ignores the order that has it. */

@@ -12,8 +12,8 @@
 #ifndef SB_APPLETS_MANAGER_OLDER_NODES_H
 #define SB_APPLETS_MANAGER_OLDER_NODES_H
 #include "applets/manager/state/state.h"
-#include "model/session.h"
-#include "step/step.h"
+#include "applets/lib/model/session.h"
+#include "applets/lib/step/step.h"
 
 /* Of one leadership. Begins as zero. */
 struct older_nodes {

@@ -14,9 +14,9 @@
 #include "applets/manager/transfers/pushed.h"
 #include "base/mem.h"
 #include "base/timefmt.h"
-#include "codec/netmap.h"
-#include "model/condition.h"
-#include "model/older.h"
+#include "applets/lib/net/netmap.h"
+#include "applets/lib/model/condition.h"
+#include "applets/lib/model/older.h"
 
 #define DOWN_MESSAGE "heartbeat failure"	/* docker's */
 #define LEFT_MESSAGE "it has left the swarm"

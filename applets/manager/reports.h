@@ -8,7 +8,7 @@
 #include "applets/manager/api/api.h"
 #include "applets/manager/manager.h"
 #include "base/ip.h"
-#include "model/session.h"
+#include "applets/lib/model/session.h"
 
 enum {
 	/* Tasks whose status waits for a transaction: every task of the largest swarm. */

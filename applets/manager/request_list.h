@@ -2,7 +2,7 @@
 #ifndef SB_APPLETS_MANAGER_REQUEST_LIST_H
 #define SB_APPLETS_MANAGER_REQUEST_LIST_H
 #include "applets/manager/state/entry.h"
-#include "step/step.h"
+#include "applets/lib/step/step.h"
 
 /* Each request is in the list of one stage, in order of arrival there. */
 enum request_stage {

@@ -3,8 +3,8 @@
 #include "applets/manager/offsite/cover.h"
 #include "applets/manager/offsite/offsite.h"
 #include "applets/manager/state/revisions.h"
-#include "model/payload.h"
-#include "model/project.h"
+#include "applets/lib/model/payload.h"
+#include "applets/lib/model/project.h"
 
 /* Adds a copy, unless the list has that object. Each object begins with its struct meta. */
 static void add_object(struct arena *a, const struct state *s, enum object_kind kind,

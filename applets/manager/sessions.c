@@ -16,8 +16,8 @@
 #include "base/mem.h"
 #include "codec/frames.h"
 #include "codec/json.h"
-#include "codec/netmap.h"
-#include "model/older.h"
+#include "applets/lib/net/netmap.h"
+#include "applets/lib/model/older.h"
 
 enum {
 	RESTARTS_AT_ONCE = 128,

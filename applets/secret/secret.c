@@ -3,15 +3,15 @@
 #include "applets/secret/secret.h"
 #include <stdlib.h>
 #include <string.h>
-#include "applets/cli/inspect.h"
-#include "applets/cli/progress.h"
-#include "applets/cli/words.h"
+#include "applets/lib/cli/inspect.h"
+#include "applets/lib/cli/progress.h"
+#include "applets/lib/cli/words.h"
 #include "base/mem.h"
 #include "base/timefmt.h"
 #include "codec/base64.h"
-#include "model/condition.h"
-#include "model/in_place.h"
-#include "model/payload.h"
+#include "applets/lib/model/condition.h"
+#include "applets/lib/model/in_place.h"
+#include "applets/lib/model/payload.h"
 
 /* The differences between both. */
 struct noun {

@@ -2,7 +2,7 @@
  * Pure. */
 #ifndef SB_APPLETS_SECRET_SECRET_H
 #define SB_APPLETS_SECRET_SECRET_H
-#include "applets/cli/cli.h"
+#include "applets/lib/cli/cli.h"
 
 extern const struct command secret_commands[], config_commands[];
 #endif

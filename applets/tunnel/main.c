@@ -8,18 +8,18 @@
 #include "base/mem.h"
 #include "io/clock.h"
 #include "io/output.h"
-#include "net/tunnel_rules.h"
+#include "applets/lib/net/tunnel_rules.h"
 #include "applets/tunnel/main_kernel.h"
 #include "applets/tunnel/main_packets.h"
 #include "codec/base64.h"
 #include "crypt/seal.h"
 #include "io/entropy.h"
-#include "io/helper.h"
-#include "io/helper_problems.h"
+#include "applets/lib/io/helper.h"
+#include "applets/lib/io/helper_problems.h"
 #include "io/log.h"
-#include "io/netlink.h"
+#include "applets/lib/io/netlink.h"
 #include "io/sock.h"
-#include "net/device.h"
+#include "applets/lib/net/device.h"
 
 enum {
 	ATTEMPT_MS = 2000,	/* between two attempts to get an interface */

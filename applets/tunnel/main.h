@@ -12,7 +12,7 @@
  */
 #ifndef SB_APPLETS_TUNNEL_MAIN_H
 #define SB_APPLETS_TUNNEL_MAIN_H
-#include "applets/cli/option.h"
+#include "applets/lib/cli/option.h"
 
 /* The applet; its only command provides the help and the options. */
 extern const struct command tunnel_commands[];

@@ -7,8 +7,8 @@
 #include "applets/tunnel/tunnel.h"
 #include "base/mem.h"
 #include "io/log.h"
-#include "io/netlink.h"
-#include "net/link.h"
+#include "applets/lib/io/netlink.h"
+#include "applets/lib/net/link.h"
 
 enum { MESSAGES_MAX = 32 << 20 };	/* for NETMAP_NODES_MAX peers */
 

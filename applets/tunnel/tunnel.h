@@ -10,9 +10,9 @@
 #ifndef SB_APPLETS_TUNNEL_TUNNEL_H
 #define SB_APPLETS_TUNNEL_TUNNEL_H
 #include "base/map.h"
-#include "codec/netmap.h"
+#include "applets/lib/net/netmap.h"
 #include "crypt/noise.h"
-#include "net/device.h"
+#include "applets/lib/net/device.h"
 
 enum {
 	/* Sizes of a packet and of a datagram that contains one: more than any MTU allows. */

@@ -2,13 +2,13 @@
  * leaves as they are: otherwise "/nodes/../metrics" would match one route here and another
  * there. */
 #include "applets/web/gate.h"
-#include "applets/routes/redact.h"
+#include "applets/lib/routes/redact.h"
 #include "applets/web/files.h"
 #include "base/timefmt.h"
-#include "codec/netmap.h"
+#include "applets/lib/net/netmap.h"
 #include "crypt/sha256.h"
 #include "http/url.h"
-#include "model/settings.h"
+#include "applets/lib/model/settings.h"
 
 /* Browsers accept this name only over TLS, and for one host (RFC 6265bis, 4.1.3.2). */
 #define COOKIE "__Host-swarmbox="

@@ -13,10 +13,10 @@
  */
 #ifndef SB_APPLETS_WEB_GATE_H
 #define SB_APPLETS_WEB_GATE_H
-#include "applets/cli/author.h"
+#include "applets/lib/cli/author.h"
 #include "http/write.h"
-#include "model/node.h"
-#include "model/web.h"
+#include "applets/lib/model/node.h"
+#include "applets/lib/model/web.h"
 
 /* Header lines for every answer at this port. */
 #define GATE_HEADERS "Content-Security-Policy: default-src 'none'; script-src 'self'; " \

@@ -1,16 +1,16 @@
 /* `swarmbox web`: makes, lists and removes logins. The secret of a login never leaves this process:
  * the managers get its hash. */
 #include "applets/web/web.h"
-#include "applets/cli/author.h"
-#include "applets/cli/objects.h"
+#include "applets/lib/cli/author.h"
+#include "applets/lib/cli/objects.h"
 #include "base/ip.h"
 #include "base/id.h"
 #include "base/mem.h"
 #include "base/timefmt.h"
 #include "crypt/sha256.h"
-#include "model/node.h"
-#include "model/settings.h"
-#include "model/web.h"
+#include "applets/lib/model/node.h"
+#include "applets/lib/model/settings.h"
+#include "applets/lib/model/web.h"
 
 #define EXPIRY_DEFAULT "90d"
 

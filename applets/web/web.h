@@ -1,7 +1,7 @@
 /* web.h - `swarmbox web`: the logins and tokens of the web page. Pure. */
 #ifndef SB_APPLETS_WEB_WEB_H
 #define SB_APPLETS_WEB_WEB_H
-#include "applets/cli/cli.h"
+#include "applets/lib/cli/cli.h"
 
 extern const struct command web_commands[];
 

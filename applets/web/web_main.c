@@ -1,5 +1,5 @@
 /* Gives `web` its edge, see web.h. */
-#include "applets/cli/terminal.h"
+#include "applets/lib/cli/terminal.h"
 #include "applets/web/web.h"
 #include "io/entropy.h"
 

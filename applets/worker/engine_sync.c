@@ -4,8 +4,8 @@
  * open the stream of events, list this node's networks and containers, and let every task continue
  * from its container's state. This never changes a running container. */
 #include "applets/worker/private.h"
-#include "docker/bridge.h"
-#include "docker/docker_info.h"
+#include "applets/lib/engine/bridge.h"
+#include "applets/lib/engine/docker_info.h"
 #include <stdio.h>
 #include <string.h>
 

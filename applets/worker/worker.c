@@ -2,9 +2,9 @@
  * sends reports. See worker.h and private.h. */
 #include "applets/worker/clients/container_names.h"
 #include "applets/worker/private.h"
-#include "docker/netview.h"
+#include "applets/lib/engine/netview.h"
 #include "base/mem.h"
-#include "docker/netview.h"
+#include "applets/lib/engine/netview.h"
 
 /* The previous process may have ended after it wrote a task's secrets, and before it created the
  * container. If the task was removed since, only these files tell of it: treats them like a

@@ -26,7 +26,7 @@
 #ifndef SB_APPLETS_WORKER_H
 #define SB_APPLETS_WORKER_H
 #include "applets/worker/step/config.h"
-#include "step/step.h"
+#include "applets/lib/step/step.h"
 
 struct data_plane;
 struct netview;
@@ -40,7 +40,7 @@ void worker_free(struct worker *w);
  * process; or NULL. Borrowed until the next step. */
 const struct task *worker_next_running(const struct worker *w, const char *after,
 				       const char **container, int64_t *pid);
-/* Returns the node's networks for docker/netview.h. The lists are in a; their texts are borrowed
+/* Returns the node's networks for engine/netview.h. The lists are in a; their texts are borrowed
  * likewise. */
 struct netview worker_netview(const struct worker *w, struct arena *a, uint64_t now_ms,
 			      int with_aliases);

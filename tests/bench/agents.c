@@ -11,7 +11,7 @@
 #include <time.h>
 #include "applets/manager/private.h"
 #include "base/mem.h"
-#include "model/level.h"
+#include "applets/lib/model/level.h"
 
 enum {
 	MANAGERS = 3, HOST = 1,		/* the manager that the agents are connected to */

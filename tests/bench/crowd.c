@@ -5,15 +5,15 @@
  */
 #include <stdio.h>
 #include <stdlib.h>
-#include "applets/store/identity.h"
+#include "applets/daemon/store/identity.h"
 #include "base/mem.h"
 #include "applets/daemon/cluster/agent_client.h"
 #include "crypt/token.h"
 #include "io/clock.h"
 #include "io/log.h"
 #include "applets/daemon/host/process.h"
-#include "model/level.h"
-#include "model/session.h"
+#include "applets/lib/model/level.h"
+#include "applets/lib/model/session.h"
 
 enum { JOINING_MAX = 16, CROWD_MAX = 16000, TRIES_MAX = 20, AGAIN_MS = 250 };
 

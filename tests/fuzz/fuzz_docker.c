@@ -2,13 +2,13 @@
  * split the input; the result must not depend on it. */
 #include <stdint.h>
 #include <stdlib.h>
-#include "applets/cli/docker_context.h"
+#include "applets/lib/cli/docker_context.h"
 #include "codec/escapes.h"
-#include "docker/bridge.h"
-#include "docker/container.h"
-#include "docker/image.h"
+#include "applets/lib/engine/bridge.h"
+#include "applets/lib/engine/container.h"
+#include "applets/lib/engine/images/image.h"
 #include "docker/logmux.h"
-#include "docker/docker_info.h"
+#include "applets/lib/engine/docker_info.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

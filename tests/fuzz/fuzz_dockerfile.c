@@ -1,8 +1,8 @@
 /* A Dockerfile, whose verdict must not change with the declared arguments; and an entry of
  * binfmt_misc. */
 #include <stdlib.h>
-#include "docker/dockerfile.h"
-#include "docker/processor.h"
+#include "applets/lib/engine/dockerfile.h"
+#include "applets/lib/engine/processor.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -2,7 +2,7 @@
 #include <stdint.h>
 #include <string.h>
 
-#include "applets/stack/dotenv.h"
+#include "applets/stack/load/dotenv.h"
 #include "fuzz.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

@@ -3,7 +3,7 @@
 #include <stdint.h>
 #include <string.h>
 #include "fuzz.h"
-#include "net/firewall.h"
+#include "applets/lib/net/firewall.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -2,7 +2,7 @@
  * ignored folder is ignored. */
 #include <stdint.h>
 
-#include "applets/compose/ignore.h"
+#include "applets/stack/compose/ignore.h"
 #include "fuzz.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

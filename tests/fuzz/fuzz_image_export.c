@@ -1,7 +1,7 @@
 /* An engine's export of an image, and the text of an offer. Each archive that an export gives for a
  * receiver must be valid. */
 #include <stdlib.h>
-#include "docker/image_export.h"
+#include "applets/lib/engine/images/image_export.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

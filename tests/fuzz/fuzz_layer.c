@@ -1,6 +1,6 @@
 /* A layer from a worker. None may pass with a false diff id. */
 #include <stdlib.h>
-#include "docker/layer_check.h"
+#include "applets/lib/engine/images/layer_check.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -1,8 +1,8 @@
 /* A volume's manifest: each accepted entry stays inside its volume, and is written back byte for
  * byte. The same input serves as a pack, and an outline is made of it. */
 #include <sys/stat.h>
-#include "applets/transfer/format/outline.h"
-#include "applets/transfer/format/pack.h"
+#include "applets/daemon/transfer/format/outline.h"
+#include "applets/daemon/transfer/format/pack.h"
 #include "fuzz.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

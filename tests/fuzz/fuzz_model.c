@@ -1,9 +1,9 @@
 /* If a table decodes an object, its encoded form must decode to an equal object. */
 #include <stdint.h>
 #include <stdlib.h>
-#include "model/project.h"
-#include "model/release.h"
-#include "model/session.h"
+#include "applets/lib/model/project.h"
+#include "applets/lib/model/release.h"
+#include "applets/lib/model/session.h"
 #include "fuzz.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

@@ -1,7 +1,7 @@
 /* Writing what netmap_parse accepted, and reading it again, must give the same text. */
 #include <stdint.h>
 #include <stdlib.h>
-#include "codec/netmap.h"
+#include "applets/lib/net/netmap.h"
 #include "fuzz.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

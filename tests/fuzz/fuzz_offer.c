@@ -1,6 +1,6 @@
 /* The offers of a move: what a target accepts becomes a valid manifest. The input is read twice,
  * the second time against its own result. */
-#include "applets/transfer/format/offer.h"
+#include "applets/daemon/transfer/format/offer.h"
 #include "fuzz.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

@@ -1,11 +1,11 @@
 /* The input as a destination's credentials, a retention, and restic's output. A variable's name
  * goes into a shell's script without quotes. */
 #include "applets/manager/offsite/retention.h"
-#include "applets/transfer/backup/restic_output.h"
+#include "applets/daemon/transfer/backup/restic_output.h"
 #include "base/id.h"
 #include "codec/base64.h"
 #include "fuzz.h"
-#include "model/origin.h"
+#include "applets/lib/model/origin.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

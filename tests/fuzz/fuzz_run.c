@@ -3,9 +3,9 @@
 #include <stdint.h>
 
 #include "applets/manager/placement/needs.h"
-#include "docker/container.h"
+#include "applets/lib/engine/container.h"
 #include "fuzz.h"
-#include "model/run.h"
+#include "applets/lib/model/run.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -3,8 +3,8 @@
 #include <string.h>
 
 #include "fuzz.h"
-#include "model/sent.h"
-#include "model/settings.h"
+#include "applets/lib/model/sent.h"
+#include "applets/lib/model/settings.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -1,10 +1,10 @@
 /* Traefik's rules and labels. The input is a rule, a file of Traefik, and also a label in each
  * line, where a leading '+' means the container, and a leading '.' swarmbox's own label. Every
  * route that comes out must be valid. */
-#include "applets/routes/labelled.h"
-#include "applets/routes/route.h"
-#include "applets/routes/traefik/file.h"
-#include "applets/routes/traefik/rule.h"
+#include "applets/lib/routes/labelled.h"
+#include "applets/lib/routes/route.h"
+#include "applets/lib/routes/traefik/file.h"
+#include "applets/lib/routes/traefik/rule.h"
 #include "fuzz.h"
 
 enum { LABELS_MAX = 100 };

@@ -19,7 +19,7 @@
 #include "base/mem.h"
 #include "fuzz.h"
 #include "http/write.h"
-#include "model/session.h"
+#include "applets/lib/model/session.h"
 
 enum { CALLS_MAX = 4096, PASS_MS = 10000, LINES_MAX = 400 };
 

@@ -45,7 +45,7 @@
 #include "io/entropy.h"
 #include "io/file.h"
 #include "io/sock.h"
-#include "model/level.h"
+#include "applets/lib/model/level.h"
 
 static struct attacker target;
 static struct identity foreign;

@@ -4,7 +4,7 @@
 #define SB_TESTS_LAB_ATTACK_END_H
 #include <stdint.h>
 #include "base/ip.h"
-#include "applets/store/identity.h"
+#include "applets/daemon/store/identity.h"
 #include "codec/frames.h"
 #include "crypt/tls.h"
 

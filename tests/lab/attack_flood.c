@@ -13,7 +13,7 @@
 #include <unistd.h>
 #include "base/bytes.h"
 #include "base/mem.h"
-#include "model/session.h"
+#include "applets/lib/model/session.h"
 
 enum { REPORTS = 500, HALF = SESSION_REPORT_MAX, SEND_S = 5 };
 

@@ -1,6 +1,6 @@
 /* Implements autonomous.h. */
 #include "autonomous.h"
-#include "codec/netmap.h"
+#include "applets/lib/net/netmap.h"
 #include "volume_users.h"
 
 const char *autonomous_wishes(const struct sim *sim)

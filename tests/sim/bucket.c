@@ -3,7 +3,7 @@
 #include <string.h>
 #include "applets/manager/offsite/cover.h"
 #include "base/timefmt.h"
-#include "model/origin.h"
+#include "applets/lib/model/origin.h"
 #include "compose/computers.h"
 #include "contents.h"
 

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "base/mem.h"
-#include "codec/netmap.h"
+#include "applets/lib/net/netmap.h"
 #include "raft/raft.h"
 #include "paths.h"
 #include "scenario.h"

@@ -6,8 +6,8 @@
 #include "check_volumes.h"
 #include "contents.h"
 #include "http/url.h"
-#include "model/project.h"
-#include "model/settings.h"
+#include "applets/lib/model/project.h"
+#include "applets/lib/model/settings.h"
 #include "witness.h"
 
 enum { STEADY_US = 2 * SECOND, REBALANCE_S = 15 };

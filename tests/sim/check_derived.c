@@ -2,7 +2,7 @@
 #include "check_derived.h"
 #include "applets/manager/private.h"
 #include "applets/manager/state/claims.h"
-#include "model/settings.h"
+#include "applets/lib/model/settings.h"
 
 static uint64_t work_bytes;
 

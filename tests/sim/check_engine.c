@@ -3,9 +3,9 @@
  * Only for swarms of a single node: otherwise the network and other leaders delay what the agent
  * reports. */
 #include <string.h>
-#include "codec/netmap.h"
+#include "applets/lib/net/netmap.h"
 #include "container_steps.h"
-#include "model/settings.h"
+#include "applets/lib/model/settings.h"
 #include "sim.h"
 #include "shares.h"
 #include "witness.h"

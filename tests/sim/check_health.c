@@ -10,7 +10,7 @@
 #include "contents.h"
 #include "engine.h"
 #include "health.h"
-#include "model/settings.h"
+#include "applets/lib/model/settings.h"
 #include "project_users.h"
 #include "volume_users.h"
 #include "witness.h"

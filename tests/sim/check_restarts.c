@@ -5,7 +5,7 @@
 #include "applets/manager/state/group.h"
 #include "applets/manager/state/mounted.h"
 #include "check_affinity.h"
-#include "model/settings.h"
+#include "applets/lib/model/settings.h"
 
 /* Docker's back-off allows ten restarts in a minute. Each has an end, a start and a health. */
 enum { ENTRIES_PER_MINUTE_MAX = 30 };

@@ -9,9 +9,9 @@
 #include <string.h>
 #include "applets/manager/state/mounted.h"
 #include "applets/manager/state/group.h"
-#include "model/interface.h"
-#include "model/project.h"
-#include "model/settings.h"
+#include "applets/lib/model/interface.h"
+#include "applets/lib/model/project.h"
+#include "applets/lib/model/settings.h"
 #include "shares.h"
 
 enum { SLOTS = 64 };	/* a bit for each */

@@ -1,7 +1,7 @@
 /* Implements check_volumes.h. */
 #include "check_volumes.h"
 #include <string.h>
-#include "model/volume.h"
+#include "applets/lib/model/volume.h"
 
 struct host *check_volumes_host(struct sim *sim, const char *node_id)
 {

@@ -5,7 +5,7 @@
 #include "check_tasks.h"
 #include "check_volumes.h"
 #include "health.h"
-#include "model/project.h"
+#include "applets/lib/model/project.h"
 #include "witness.h"
 
 enum { CALM_US = 5 * SECOND, HEALTH_MAX = 1 << 20 };

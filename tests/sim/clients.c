@@ -5,7 +5,7 @@
 #include "scenario.h"
 #include "check_health.h"
 #include "check_tasks.h"
-#include "model/settings.h"
+#include "applets/lib/model/settings.h"
 #include "witness.h"
 
 enum {

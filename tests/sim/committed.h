@@ -1,8 +1,8 @@
-/* committed.h - a host's file raft/committed (applets/store/committed.h), and what checks it.
+/* committed.h - a host's file raft/committed (daemon/store/committed.h), and what checks it.
  * Pure. */
 #ifndef SB_SIM_COMMITTED_H
 #define SB_SIM_COMMITTED_H
-#include "step/step.h"
+#include "applets/lib/step/step.h"
 
 struct sim_committed {
 	struct event_start content;

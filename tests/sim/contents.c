@@ -4,7 +4,7 @@
 #include <string.h>
 #include "check_affinity.h"
 #include "compose/computers.h"
-#include "model/kept.h"
+#include "applets/lib/model/kept.h"
 #include "witness.h"
 
 /* Shorter than the daemon's, so that runs reach it; longer than any wait of the leader's. */

@@ -9,7 +9,7 @@
 #define SB_SIM_DISK_H
 #include "base/buf.h"
 #include "base/rng.h"
-#include "applets/store/folder.h"
+#include "applets/daemon/store/folder.h"
 
 enum {
 	DISK_SECTOR = 512, DISK_PAGE = 4096, DISK_NAMES = 128, DISK_HANDLES = 12,

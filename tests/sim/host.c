@@ -4,10 +4,10 @@
 #include <string.h>
 #include "applets/manager/authority/authority.h"
 #include "applets/manager/peer_message.h"
-#include "model/version.h"
+#include "applets/lib/model/version.h"
 #include "base/mem.h"
 #include "base/timefmt.h"
-#include "codec/netmap.h"
+#include "applets/lib/net/netmap.h"
 #include "traffic/balancer.h"
 #include "raft/record.h"
 #include "autonomous.h"

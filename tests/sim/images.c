@@ -4,10 +4,10 @@
 #include <stdio.h>
 #include <string.h>
 #include "base/mem.h"
-#include "docker/own_tags.h"
+#include "applets/lib/engine/own_tags.h"
 #include "docker/reference.h"
 #include "http/url.h"
-#include "model/session.h"
+#include "applets/lib/model/session.h"
 #include "scenario.h"
 
 enum {
@@ -364,7 +364,7 @@ int images_call(struct host *host, const struct call_seen *request, struct buf *
 	return status;
 }
 
-/* ---- transfers, as in applets/transfer/images/layers.c ---- */
+/* ---- transfers, as in daemon/transfer/images/layers.c ---- */
 
 static const char *own_sim_name(struct arena *a, enum own_tag_kind kind, const char *id)
 {

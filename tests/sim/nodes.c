@@ -9,7 +9,7 @@
 #include "applets/manager/authority/authority.h"
 #include "base/timefmt.h"
 #include "crypt/x509.h"
-#include "model/session.h"
+#include "applets/lib/model/session.h"
 #include "scenario.h"
 #include "versions.h"
 #include "sim.h"

@@ -3,7 +3,7 @@
 #ifndef SB_SIM_NODES_H
 #define SB_SIM_NODES_H
 #include "applets/manager/state/state.h"
-#include "step/step.h"
+#include "applets/lib/step/step.h"
 #include "crypt/token.h"
 #include "crypt/x509.h"
 

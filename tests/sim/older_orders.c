@@ -1,6 +1,6 @@
 /* Implements older_orders.h. */
 #include "older_orders.h"
-#include "model/session.h"
+#include "applets/lib/model/session.h"
 
 enum { WANTS_MOUNTS_LEVEL = 5 }; /* from which leaders send that flag */
 

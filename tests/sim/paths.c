@@ -1,8 +1,8 @@
 /* Implements paths.h. */
 #include "paths.h"
 #include <string.h>
-#include "model/encryption.h"
-#include "model/settings.h"
+#include "applets/lib/model/encryption.h"
+#include "applets/lib/model/settings.h"
 #include "scenario.h"
 #include "sim.h"
 

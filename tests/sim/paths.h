@@ -1,13 +1,13 @@
 /* paths.h - the two paths between simulated hosts: the tunnel, and plain VXLAN. Pure. */
 #ifndef SB_SIM_PATHS_H
 #define SB_SIM_PATHS_H
-#include "codec/netmap.h"
+#include "applets/lib/net/netmap.h"
 
 struct effect_check;
 struct host;
 struct scenario;
 
-/* Answers EFFECT_CHECK, as applets/doctor does for the paths. */
+/* Answers EFFECT_CHECK, as daemon/doctor does for the paths. */
 void paths_check(struct host *host, const struct effect_check *x);
 /* The invariant of a settled swarm: if it encrypts, no host has a plain network. */
 int paths_are_as_chosen(const struct host *host, const struct netmap *record, char why[256]);

@@ -8,8 +8,8 @@
 #include "check_volumes.h"
 #include "contents.h"
 #include "health.h"
-#include "model/project.h"
-#include "model/settings.h"
+#include "applets/lib/model/project.h"
+#include "applets/lib/model/settings.h"
 #include "projects.h"
 #include "volume_users.h"
 

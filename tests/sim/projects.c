@@ -1,10 +1,10 @@
 /* Implements projects.h. */
 #include "projects.h"
 #include <string.h>
-#include "docker/project_labels.h"
-#include "model/affinity.h"
-#include "model/kept.h"
-#include "model/settings.h"
+#include "applets/lib/engine/project_labels.h"
+#include "applets/lib/model/affinity.h"
+#include "applets/lib/model/kept.h"
+#include "applets/lib/model/settings.h"
 
 enum { UP_US = 5 * SECOND };
 

@@ -15,7 +15,7 @@
  */
 #ifndef SB_SIM_SCENARIO_H
 #define SB_SIM_SCENARIO_H
-#include "applets/cli/cli.h"
+#include "applets/lib/cli/cli.h"
 #include "applets/manager/peer_message.h"
 #include "sim.h"
 

@@ -12,21 +12,21 @@
  */
 #include <stdio.h>
 #include <string.h>
-#include "applets/cli/ahead.h"
-#include "applets/cli/applet.h"
-#include "model/version.h"
-#include "applets/cli/cli.h"
-#include "applets/compose/compose.h"
-#include "applets/network/network.h"
-#include "applets/node/node.h"
-#include "applets/offsite/commands.h"
+#include "applets/lib/cli/ahead.h"
+#include "applets/lib/cli/applet.h"
+#include "applets/lib/model/version.h"
+#include "applets/lib/cli/cli.h"
+#include "applets/stack/compose/compose.h"
+#include "applets/swarm/network/network.h"
+#include "applets/swarm/node/node.h"
+#include "applets/backup/offsite/commands.h"
 #include "applets/secret/secret.h"
-#include "applets/service/service.h"
-#include "applets/stack/commands.h"
-#include "applets/swarm/swarm.h"
-#include "applets/upgrade/upgrade.h"
-#include "applets/volume/volume.h"
-#include "applets/web/commands.h"
+#include "applets/swarm/service/service.h"
+#include "applets/stack/deploy/commands.h"
+#include "applets/swarm/swarm/swarm.h"
+#include "applets/swarm/upgrade/upgrade.h"
+#include "applets/swarm/volume/volume.h"
+#include "applets/swarm/monitor/commands.h"
 #include "applets/web/web.h"
 #include "base/mem.h"
 #include "bucket.h"
@@ -377,7 +377,7 @@ static int exchange_counted(struct cli *cli, const struct cli_request *r, struct
 	return err;
 }
 
-/* As applets/cli/terminal.c does it. */
+/* As lib/cli/terminal.c does it. */
 static int exchange_with_company(struct cli *cli, const struct cli_request *r, struct arena *a,
 				 struct cli_answer *answer, struct errmsg *msg)
 {

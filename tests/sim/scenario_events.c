@@ -3,8 +3,8 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
-#include "model/causes.h"
-#include "model/payload.h"
+#include "applets/lib/model/causes.h"
+#include "applets/lib/model/payload.h"
 #include "scenario.h"
 
 enum { EVENT_TEXT_MAX = 400 };

@@ -2,7 +2,7 @@
  * in `owners`, and that container's process at its own start in `owner_pids`. */
 #include "shares.h"
 #include <string.h>
-#include "model/share.h"
+#include "applets/lib/model/share.h"
 
 enum {
 	RESTART_PIDS = 1000000, /* above all serial numbers */

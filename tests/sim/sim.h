@@ -40,7 +40,7 @@
 #include <stdint.h>
 #include "applets/daemon/managing/local_node.h"
 #include "applets/daemon/managing/recover.h"
-#include "applets/store/storage.h"
+#include "applets/daemon/store/storage.h"
 #include "applets/manager/state/state.h"
 #include "applets/worker/worker.h"
 #include "base/map.h"

@@ -2,7 +2,7 @@
 #include "stops.h"
 #include <string.h>
 #include "engine.h"
-#include "model/condition.h"
+#include "applets/lib/model/condition.h"
 #include "witness.h"
 
 enum { KILLED_EXIT = 137, TERMINATED_EXIT = 143, STOP_MAX_S = 100000 };

@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "base/mem.h"
-#include "applets/store/snapshot.h"
+#include "applets/daemon/store/snapshot.h"
 #include "scenario.h"
 #include "versions.h"
 #include "sim.h"

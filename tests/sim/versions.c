@@ -7,7 +7,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 #include "migrations.h"
-#include "model/session.h"
+#include "applets/lib/model/session.h"
 #include "raft/record.h"
 #include "scenario.h"
 

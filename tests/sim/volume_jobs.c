@@ -3,8 +3,8 @@
 #include <string.h>
 #include "compose/computers.h"
 #include "compose/deliveries.h"
-#include "model/kept.h"
-#include "model/tracked.h"
+#include "applets/lib/model/kept.h"
+#include "applets/lib/model/tracked.h"
 #include "scenario.h"
 #include "witness.h"
 

@@ -1,4 +1,4 @@
-/* volume_jobs.h - what the jobs of applets/transfer do with a machine's volumes and copies, as
+/* volume_jobs.h - what the jobs of daemon/transfer do with a machine's volumes and copies, as
  * model/session.h describes it. Pure. */
 #ifndef SB_TESTS_SIM_VOLUME_JOBS_H
 #define SB_TESTS_SIM_VOLUME_JOBS_H

@@ -10,7 +10,7 @@
 #include "health.h"
 #include "images.h"
 #include "io/file.h"
-#include "model/settings.h"
+#include "applets/lib/model/settings.h"
 #include "scenario.h"
 
 #define KNOWN_FAULTS "tests/known-faults.txt"

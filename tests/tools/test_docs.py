@@ -24,8 +24,8 @@ class Manual(unittest.TestCase):
 class Scratch(unittest.TestCase):
     def setUp(self):
         self.tree = Path(self.enterContext(tempfile.TemporaryDirectory()))
-        for folder in ("applets/cli", "applets/routes", "applets/spec", "applets/stack",
-                       "core/model"):
+        for folder in ("applets/lib/cli", "applets/lib/routes", "applets/lib/flags", "applets/stack",
+                       "applets/lib/model"):
             shutil.copytree(TREE / folder, self.tree / folder)
         (self.tree / "include").symlink_to(TREE / "include")
         self.write("tools/docs", (TREE / "tools/docs").read_text())
@@ -52,15 +52,15 @@ class Scratch(unittest.TestCase):
 
     def test_a_new_row_makes_its_page_stale_until_it_is_written(self):
         self.assertEqual(docs(self.tree), (0, ""))
-        self.add_row("core/model/settings.c", "settings_table",
+        self.add_row("applets/lib/model/settings.c", "settings_table",
                      '{ SETTING("swarmbox.new", NODE, DURATION, zone), .min = SECOND_NS,'
                      '.usual = 90 * SECOND_NS, .help = "One, " "two" }')
-        self.add_row("applets/stack/ports.c", "port_keys", '{ "aa ab", NULL, 0, KEY_HARMLESS }')
+        self.add_row("applets/stack/load/ports.c", "port_keys", '{ "aa ab", NULL, 0, KEY_HARMLESS }')
         self.assertEqual(docs(self.tree, "--check"),
                          (1, "give the key aa of `ports[]` a class in needs.c\n"))
-        self.add_row("applets/spec/needs.c", "needs_rows",
+        self.add_row("applets/lib/flags/needs.c", "needs_rows",
                      'NEEDS_ROW("ports", "aa ab", HOST, NULL, "Like {LOCAL_LOGS}.")')
-        self.write("applets/routes/route.c", self.read("applets/routes/route.c").replace(
+        self.write("applets/lib/routes/route.c", self.read("applets/lib/routes/route.c").replace(
             'FLAG, NULL, "true"', 'FLAG, NULL, "maybe"'))
         status, said = docs(self.tree, "--check")
         self.assertEqual((status, said.count("stale: run tools/docs")), (1, 5))

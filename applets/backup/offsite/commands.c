@@ -1,13 +1,13 @@
 /* Implements commands.h. */
-#include "applets/offsite/commands.h"
+#include "applets/backup/offsite/commands.h"
 #include <string.h>
-#include "applets/cli/resolve.h"
-#include "applets/offsite/restore.h"
-#include "applets/offsite/status.h"
-#include "applets/volume/outside_folders.h"
+#include "applets/lib/cli/resolve.h"
+#include "applets/backup/offsite/restore.h"
+#include "applets/backup/offsite/status.h"
+#include "applets/swarm/volume/outside_folders.h"
 #include "base/timefmt.h"
 #include "codec/base64.h"
-#include "model/settings.h"
+#include "applets/lib/model/settings.h"
 
 static int read_offsite_settings(struct cli *cli, struct offsite_settings *set, struct errmsg *msg)
 {

@@ -4,9 +4,9 @@
  */
 #ifndef SB_APPLETS_OFFSITE_COMMANDS_H
 #define SB_APPLETS_OFFSITE_COMMANDS_H
-#include "applets/cli/cli.h"
-#include "applets/cli/extract.h"
-#include "model/offsite.h"
+#include "applets/lib/cli/cli.h"
+#include "applets/lib/cli/extract.h"
+#include "applets/lib/model/offsite.h"
 
 struct offsite_options {
 	struct rows_options rows;

@@ -1,13 +1,13 @@
 /* Implements download.h. */
-#include "applets/offsite/download.h"
+#include "applets/backup/offsite/download.h"
 #include <string.h>
-#include "applets/cli/stream.h"
-#include "applets/volume/archive.h"
+#include "applets/lib/cli/stream.h"
+#include "applets/swarm/volume/archive.h"
 #include "base/path.h"
 #include "base/timefmt.h"
 #include "codec/base64.h"
 #include "codec/tar.h"
-#include "model/project.h"
+#include "applets/lib/model/project.h"
 
 enum { PRIVATE_FILE = 0600, PRIVATE_FOLDER = 0700 };
 

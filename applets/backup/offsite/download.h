@@ -4,7 +4,7 @@
  */
 #ifndef SB_APPLETS_OFFSITE_DOWNLOAD_H
 #define SB_APPLETS_OFFSITE_DOWNLOAD_H
-#include "applets/offsite/commands.h"
+#include "applets/backup/offsite/commands.h"
 
 /* query: of POST /swarm/offsite/get. to: a new path, an existing folder, or "-" for standard
  * output. 0, or an error with msg. */

@@ -1,12 +1,12 @@
 /* Implements restore.h. */
-#include "applets/offsite/restore.h"
+#include "applets/backup/offsite/restore.h"
 #include <string.h>
-#include "applets/offsite/download.h"
-#include "applets/offsite/revival.h"
-#include "applets/offsite/running.h"
-#include "applets/offsite/status.h"
+#include "applets/backup/offsite/download.h"
+#include "applets/backup/offsite/revival.h"
+#include "applets/backup/offsite/running.h"
+#include "applets/backup/offsite/status.h"
 #include "base/timefmt.h"
-#include "model/project.h"
+#include "applets/lib/model/project.h"
 
 /* Lists show whole seconds, so a time means the end of its second, and a day its end. */
 int restore_read_time(struct cli *cli, int64_t *at_ns, struct errmsg *msg)

@@ -1,7 +1,7 @@
 /* restore.h - the commands that bring data back into a running swarm, or to this computer. Pure. */
 #ifndef SB_APPLETS_OFFSITE_RESTORE_H
 #define SB_APPLETS_OFFSITE_RESTORE_H
-#include "applets/offsite/commands.h"
+#include "applets/backup/offsite/commands.h"
 
 /* Reads --at; INT64_MAX without it. 0, or ERR_INVALID with msg. */
 int restore_read_time(struct cli *cli, int64_t *at_ns, struct errmsg *msg);

@@ -1,11 +1,11 @@
 /* Implements revival.h. */
-#include "applets/offsite/revival.h"
+#include "applets/backup/offsite/revival.h"
 #include <string.h>
-#include "applets/stack/send.h"
-#include "docker/shared_network.h"
-#include "model/node.h"
-#include "model/payload.h"
-#include "model/project.h"
+#include "applets/stack/deploy/send.h"
+#include "applets/lib/engine/shared_network.h"
+#include "applets/lib/model/node.h"
+#include "applets/lib/model/payload.h"
+#include "applets/lib/model/project.h"
 
 struct revival {
 	struct cli *cli;

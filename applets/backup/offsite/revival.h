@@ -5,8 +5,8 @@
  */
 #ifndef SB_APPLETS_OFFSITE_REVIVAL_H
 #define SB_APPLETS_OFFSITE_REVIVAL_H
-#include "applets/offsite/commands.h"
-#include "applets/stack/plan.h"
+#include "applets/backup/offsite/commands.h"
+#include "applets/stack/deploy/plan.h"
 
 /* Gives the plan, in cli->arena, once the managers would accept it. Changes *stack, but
  * nothing in the swarm. 0, or an error with msg. */

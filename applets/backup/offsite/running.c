@@ -2,9 +2,9 @@
  *
  * Easy to get wrong: the failures that the replaced data has caused are still listed, and must not
  * count. And a program that ends at once is running at most looks, if it restarts in place. */
-#include "applets/offsite/running.h"
-#include "applets/cli/progress.h"
-#include "model/volume.h"
+#include "applets/backup/offsite/running.h"
+#include "applets/lib/cli/progress.h"
+#include "applets/lib/model/volume.h"
 
 enum {
 	LONGEST_MS = 30 * 60 * 1000, /* for pulls and health checks, which have their own limits */

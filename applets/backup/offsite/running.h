@@ -7,7 +7,7 @@
 #ifndef SB_APPLETS_OFFSITE_RUNNING_H
 #define SB_APPLETS_OFFSITE_RUNNING_H
 #include <stdbool.h>
-#include "applets/cli/cli.h"
+#include "applets/lib/cli/cli.h"
 
 /* Adds the names of a stack's services to *names; with stack = NULL, those of the whole swarm.
  * 0, or an error of objects_list with msg. */

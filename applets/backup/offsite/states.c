@@ -1,7 +1,7 @@
 /* Implements states.h. Easy to get wrong: the latest time may be that of a wrong clock. */
-#include "applets/offsite/states.h"
+#include "applets/backup/offsite/states.h"
 #include "base/timefmt.h"
-#include "model/origin.h"
+#include "applets/lib/model/origin.h"
 
 static int is_queried_state(const struct states_query *q, const struct restic_origin *o)
 {

@@ -8,7 +8,7 @@
  */
 #ifndef SB_APPLETS_OFFSITE_STATES_H
 #define SB_APPLETS_OFFSITE_STATES_H
-#include "applets/offsite/commands.h"
+#include "applets/backup/offsite/commands.h"
 
 struct states_query {
 	struct list origins; /* struct restic_origin, of all states */

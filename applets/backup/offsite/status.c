@@ -1,15 +1,15 @@
 /* Implements status.h. */
-#include "applets/offsite/status.h"
+#include "applets/backup/offsite/status.h"
 #include <string.h>
-#include "applets/cli/node_volumes.h"
-#include "applets/cli/waiting.h"
-#include "applets/offsite/verdicts.h"
-#include "applets/stack/send.h"
-#include "applets/volume/show.h"
+#include "applets/lib/cli/node_volumes.h"
+#include "applets/lib/cli/waiting.h"
+#include "applets/backup/offsite/verdicts.h"
+#include "applets/stack/deploy/send.h"
+#include "applets/swarm/volume/show.h"
 #include "base/map.h"
 #include "base/timefmt.h"
 #include "http/url.h"
-#include "model/settings.h"
+#include "applets/lib/model/settings.h"
 
 enum { POLL_MS = 250, PROGRESS_MS = 5000 };
 

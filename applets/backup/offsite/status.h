@@ -1,7 +1,7 @@
 /* status.h - shows and follows the backups off site. Pure. */
 #ifndef SB_APPLETS_OFFSITE_STATUS_H
 #define SB_APPLETS_OFFSITE_STATUS_H
-#include "applets/offsite/commands.h"
+#include "applets/backup/offsite/commands.h"
 
 /* The answer to GET /swarm/offsite. */
 struct offsite_status {

@@ -1,8 +1,8 @@
 /* Implements verdicts.h. A stored verdict may have no results of single services, so its own
  * sentences must be enough. */
-#include "applets/offsite/verdicts.h"
+#include "applets/backup/offsite/verdicts.h"
 #include <string.h>
-#include "applets/cli/rows.h"
+#include "applets/lib/cli/rows.h"
 #include "base/timefmt.h"
 
 enum { STATUS_UNTRIED = 2 }; /* the exit status for a stack that is not verified */

@@ -1,8 +1,8 @@
 /* verdicts.h - shows what `offsite verify` has found. Pure. */
 #ifndef SB_APPLETS_OFFSITE_VERDICTS_H
 #define SB_APPLETS_OFFSITE_VERDICTS_H
-#include "applets/cli/cli.h"
-#include "model/offsite.h"
+#include "applets/lib/cli/cli.h"
+#include "applets/lib/model/offsite.h"
 
 /* Prints the results of the verification that has just ended: for that repository, or with NULL for
  * all. Returns the exit status. */

@@ -10,7 +10,7 @@
 #include "applets/daemon/api/passage.h"
 #include "applets/daemon/server/api_server.h"
 #include "io/engine_client.h"
-#include "step/step.h"
+#include "applets/lib/step/step.h"
 
 /* ---- event_merge.c ---- */
 

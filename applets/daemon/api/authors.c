@@ -12,7 +12,7 @@
 #include <sys/un.h>
 #include <sys/utsname.h>
 #include <unistd.h>
-#include "applets/cli/cli.h"
+#include "applets/lib/cli/cli.h"
 #include "applets/daemon/events/events.h"
 #include "http/url.h"
 #include "io/clock.h"

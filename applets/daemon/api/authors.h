@@ -1,4 +1,4 @@
-/* authors.h - finds who has sent a request to the API's socket or port (applets/cli/author.h). I/O.
+/* authors.h - finds who has sent a request to the API's socket or port (lib/cli/author.h). I/O.
  */
 #ifndef SB_APPLETS_DAEMON_API_AUTHORS_H
 #define SB_APPLETS_DAEMON_API_AUTHORS_H

@@ -12,7 +12,7 @@
 #include "applets/daemon/working/dns_settings.h"
 #include "applets/daemon/working/working.h"
 #include "base/mem.h"
-#include "docker/image.h"
+#include "applets/lib/engine/images/image.h"
 #include "applets/daemon/api/netview.h"
 #include "http/url.h"
 #include "io/log.h"
@@ -574,7 +574,7 @@ static void hold_feed(struct engine_calls *c, struct engine_question *q)
 	loop_timer_set(c->loop, &q->timer, loop_now_ms(c->loop));
 }
 
-/* A relay would end the connection, and with it the requests that follow (applets/cli/ahead.h). */
+/* A relay would end the connection, and with it the requests that follow (lib/cli/ahead.h). */
 static int is_image_inspection(const struct http_head *head)
 {
 	const struct slice target = head->target, end = SLICE("/json");

@@ -13,11 +13,11 @@
 #include "applets/daemon/metrics/exporter.h"
 #include "applets/daemon/processes/processes.h"
 #include "applets/daemon/working/working.h"
-#include "applets/web/commands.h"
+#include "applets/swarm/monitor/commands.h"
 #include "codec/json.h"
 #include "applets/daemon/api/netview.h"
-#include "docker/image_flush.h"
-#include "docker/image_offer.h"
+#include "applets/lib/engine/images/image_flush.h"
+#include "applets/lib/engine/images/image_offer.h"
 #include "io/log.h"
 
 enum { TEXT_MAX = 2 * LOG_RECENT_MAX };

@@ -1,9 +1,9 @@
 /* Implements nameview.h. A filter is a list of its values, or an object with them as keys; the
  * engine refuses a mixture of both forms. */
 #include "applets/daemon/api/nameview.h"
-#include "applets/routes/pattern.h"
+#include "applets/lib/routes/pattern.h"
 #include "docker/docker.h"
-#include "docker/project_labels.h"
+#include "applets/lib/engine/project_labels.h"
 
 struct renamed {
 	struct buf bytes;

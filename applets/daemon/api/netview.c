@@ -5,10 +5,10 @@
 #include "applets/daemon/api/nameview.h"
 #include "base/id.h"
 #include "base/map.h"
-#include "codec/netmap.h"
-#include "docker/bridge.h"
+#include "applets/lib/net/netmap.h"
+#include "applets/lib/engine/bridge.h"
 #include "docker/docker.h"
-#include "docker/project_labels.h"
+#include "applets/lib/engine/project_labels.h"
 #include "http/url.h"
 
 enum { SHORT_ID_BYTES = 12 }; /* as "docker network ls" prints ids */

@@ -15,7 +15,7 @@
  */
 #ifndef SB_APPLETS_DAEMON_API_NETVIEW_H
 #define SB_APPLETS_DAEMON_API_NETVIEW_H
-#include "docker/netview.h"
+#include "applets/lib/engine/netview.h"
 
 enum netview_kind {
 	NETVIEW_NONE, /* the answer says nothing about networks */
@@ -43,7 +43,7 @@ struct slice netview_answer(const struct netview *v, struct slice target, struct
 /* Returns a line of /events, without its line break, for the client. */
 struct slice netview_event(const struct netview *v, struct slice line);
 
-/* Returns the target of the GET that finds a fact of docker/netview.h; empty: none is needed. */
+/* Returns the target of the GET that finds a fact of engine/netview.h; empty: none is needed. */
 struct slice netview_question(const struct netview *v, struct slice method, struct slice target,
 			      struct slice body);
 /* Returns the client's target with the fact, if the engine's answer shows it, as a parameter. */

@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <sys/socket.h>
 #include <unistd.h>
-#include "applets/cli/feed.h"
+#include "applets/lib/cli/feed.h"
 #include "applets/daemon/events/events.h"
 #include "base/mem.h"
 #include "codec/base64.h"
@@ -14,7 +14,7 @@
 #include "http/chunk.h"
 #include "http/relayed.h"
 #include "http/url.h"
-#include "model/window.h"
+#include "applets/lib/model/window.h"
 
 enum { WAITING_MAX = WINDOW_MAX * SESSION_REPORT_MAX }; /* the leader allows less */
 enum { LOOK_MS = 1000 };

@@ -22,7 +22,7 @@
 #include "base/mem.h"
 #include "base/timefmt.h"
 #include "codec/json.h"
-#include "codec/netmap.h"
+#include "applets/lib/net/netmap.h"
 #include "docker/docker.h"
 #include "io/clock.h"
 #include "io/entropy.h"

@@ -8,11 +8,11 @@
 #include <string.h>
 #include "base/bytes.h"
 #include "base/mem.h"
-#include "codec/netmap.h"
+#include "applets/lib/net/netmap.h"
 #include "applets/daemon/cluster/agent_server.h"
 #include "io/entropy.h"
 #include "io/log.h"
-#include "model/session.h"
+#include "applets/lib/model/session.h"
 
 static const struct slice nothing = { NULL, 0 };
 

@@ -19,11 +19,11 @@
 #include "base/err.h"
 #include "base/rng.h"
 #include "base/slice.h"
-#include "step/step.h"
+#include "applets/lib/step/step.h"
 #include "applets/daemon/ports/channel.h"
 #include "crypt/tls.h"
 #include "io/loop.h"
-#include "model/table.h"
+#include "applets/lib/model/table.h"
 
 enum {
 	AGENT_MANAGERS_MAX = 32,	/* as PEERS_SET_MAX */

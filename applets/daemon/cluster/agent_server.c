@@ -7,8 +7,8 @@
 #include "base/bytes.h"
 #include "base/mem.h"
 #include "io/log.h"
-#include "model/session.h"
-#include "model/window.h"
+#include "applets/lib/model/session.h"
+#include "applets/lib/model/window.h"
 
 struct agent_session_end {
 	struct agent_server *agents;

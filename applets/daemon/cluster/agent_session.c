@@ -15,7 +15,7 @@
 #include "applets/daemon/host/address.h"
 #include "base/mem.h"
 #include "io/log.h"
-#include "model/node.h"
+#include "applets/lib/model/node.h"
 
 enum { LOST_MS = 3000 };	/* longer than an election, or the change to another manager */
 

@@ -1,5 +1,5 @@
 /* Implements doctor.h. All checks run at the same time: sockets that should become ready. */
-#include "applets/doctor/doctor.h"
+#include "applets/daemon/doctor/doctor.h"
 #include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -13,19 +13,19 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
-#include "applets/cli/terminal.h"
+#include "applets/lib/cli/terminal.h"
 #include "applets/daemon/host/tunnel_needs.h"
 #include "applets/worker/network/data_plane.h"
 #include "base/timefmt.h"
 #include "io/clock.h"
 #include "io/file.h"
-#include "io/helper.h"
-#include "io/netlink.h"
+#include "applets/lib/io/helper.h"
+#include "applets/lib/io/netlink.h"
 #include "io/output.h"
 #include "io/sock.h"
-#include "model/encryption.h"
-#include "net/device.h"
-#include "net/nft.h"
+#include "applets/lib/model/encryption.h"
+#include "applets/lib/net/device.h"
+#include "applets/lib/net/nft.h"
 
 #define DEVICE "swarmbox-check"
 #define CHECK_TABLE ((struct nft_table){ DEVICE, IP_V4 })

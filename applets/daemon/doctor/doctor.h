@@ -20,11 +20,11 @@
  * "checked PATH" stands for each path that was checked.
  *
  * The worker adds what it knows itself (worker/streams/log_streams.c). `swarmbox doctor` makes the
- * last four checks and those of doctor_host.c. applets/network/doctor.c puts all into words.
+ * last four checks and those of doctor_host.c. swarm/network/doctor.c puts all into words.
  */
 #ifndef SB_APPLETS_DOCTOR_DOCTOR_H
 #define SB_APPLETS_DOCTOR_DOCTOR_H
-#include "applets/cli/option.h"
+#include "applets/lib/cli/option.h"
 #include "applets/daemon/host/check.h"
 
 extern const struct command doctor_commands[];

@@ -1,6 +1,6 @@
 /* `swarmbox doctor`: checks what a node needs from this host. It needs no daemon, so it also works
  * before `init` and when the daemon cannot start. Implements the command of doctor.h. */
-#include "applets/doctor/doctor.h"
+#include "applets/daemon/doctor/doctor.h"
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -15,12 +15,12 @@
 #include "applets/daemon/host/safe_mode.h"
 #include "applets/daemon/host/tunnel_needs.h"
 #include "applets/daemon/working/memory_folder.h"
-#include "applets/network/network.h"
+#include "applets/swarm/network/network.h"
 #include "docker/docker.h"
-#include "docker/project_labels.h"
+#include "applets/lib/engine/project_labels.h"
 #include "io/clock.h"
 #include "io/file.h"
-#include "io/host_root.h"
+#include "applets/lib/io/host_root.h"
 #include "io/temporary.h"
 
 enum {

@@ -4,11 +4,11 @@
 #include <sys/stat.h>
 #include <sys/xattr.h>
 #include <unistd.h>
-#include "applets/doctor/doctor.h"
+#include "applets/daemon/doctor/doctor.h"
 #include "docker/docker.h"
-#include "docker/project_labels.h"
+#include "applets/lib/engine/project_labels.h"
 #include "io/file.h"
-#include "model/kept.h"
+#include "applets/lib/model/kept.h"
 
 #define SELINUX_FS	  "/sys/fs/selinux/"
 #define SELINUX_CONTAINER "system_u:system_r:container_t:s0:c1,c2"

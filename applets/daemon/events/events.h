@@ -7,7 +7,7 @@
 #define SB_APPLETS_DAEMON_EVENTS_EVENTS_H
 #include "applets/daemon/host/config.h"
 #include "applets/daemon/server/api_server.h"
-#include "step/step.h"
+#include "applets/lib/step/step.h"
 
 enum who { MANAGER, WORKER };
 

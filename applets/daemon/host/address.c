@@ -5,12 +5,12 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-#include "docker/bridge.h"
+#include "applets/lib/engine/bridge.h"
 #include "io/api_client.h"
-#include "io/netlink.h"
+#include "applets/lib/io/netlink.h"
 #include "io/sock.h"
-#include "net/fib.h"
-#include "net/link.h"
+#include "applets/lib/net/fib.h"
+#include "applets/lib/net/link.h"
 
 enum { LIST_BYTES_MAX = 16 << 20 };	/* of the kernel's addresses or routes */
 

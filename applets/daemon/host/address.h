@@ -26,7 +26,7 @@
  */
 #ifndef SB_APPLETS_DAEMON_HOST_ADDRESS_H
 #define SB_APPLETS_DAEMON_HOST_ADDRESS_H
-#include "applets/store/node_file.h"
+#include "applets/daemon/store/node_file.h"
 #include "base/arena.h"
 #include "base/err.h"
 #include "base/ip.h"

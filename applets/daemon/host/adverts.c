@@ -4,8 +4,8 @@
 #include <net/if.h>
 #include <netinet/icmp6.h>
 #include <unistd.h>
-#include "applets/store/datadir.h"
-#include "docker/bridge.h"
+#include "applets/daemon/store/datadir.h"
+#include "applets/lib/engine/bridge.h"
 #include "io/dir.h"
 #include "io/file.h"
 #include "io/log.h"

@@ -1,4 +1,4 @@
-/* check.h - what the daemon and its network check agree on (applets/doctor/doctor.h). Pure. */
+/* check.h - what the daemon and its network check agree on (daemon/doctor/doctor.h). Pure. */
 #ifndef SB_APPLETS_DAEMON_HOST_CHECK_H
 #define SB_APPLETS_DAEMON_HOST_CHECK_H
 

@@ -1,7 +1,7 @@
 /* config.h - the daemon's options, and the description of its node. Pure. */
 #ifndef SB_APPLETS_DAEMON_HOST_CONFIG_H
 #define SB_APPLETS_DAEMON_HOST_CONFIG_H
-#include "applets/store/node_file.h"
+#include "applets/daemon/store/node_file.h"
 #include "base/id.h"
 #include "crypt/token.h"
 #include "base/ip.h"

@@ -6,7 +6,7 @@
 #include "codec/yaml.h"
 #include "io/dir.h"
 #include "io/file.h"
-#include "model/devices.h"
+#include "applets/lib/model/devices.h"
 
 enum { FILE_BYTES_MAX = 1 << 20, FOLDERS_MAX = 1000 };
 

@@ -11,7 +11,7 @@
 #include <unistd.h>
 #include "applets/daemon/host/in_image.h"
 #include "io/file.h"
-#include "model/problem.h"
+#include "applets/lib/model/problem.h"
 
 enum { LEAST_PERCENT = 3, ENOUGH_BYTES = 1 << 30, ENOUGH_INODES = 100000, OPTIONS_MAX = 4096 };
 

@@ -12,7 +12,7 @@
 #include <unistd.h>
 #include "applets/daemon/host/engine_socket.h"
 #include "applets/daemon/host/standby_link.h"
-#include "applets/store/datadir.h"
+#include "applets/daemon/store/datadir.h"
 
 #define DOCKER_SOCKET_NEXT DOCKER_SOCKET_MOVED ".new"
 

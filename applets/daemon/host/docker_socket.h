@@ -13,7 +13,7 @@
 #ifndef SB_APPLETS_DAEMON_HOST_DOCKER_SOCKET_H
 #define SB_APPLETS_DAEMON_HOST_DOCKER_SOCKET_H
 #include <stdbool.h>
-#include "applets/cli/option.h"
+#include "applets/lib/cli/option.h"
 #include "applets/daemon/host/config.h"
 
 #define DOCKER_SOCKET_FOLDER "/var/run"

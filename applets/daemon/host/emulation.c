@@ -1,10 +1,10 @@
 /* Implements emulation.h. */
 #include "applets/daemon/host/emulation.h"
 #include <stdio.h>
-#include "docker/processor.h"
+#include "applets/lib/engine/processor.h"
 #include "io/dir.h"
 #include "io/file.h"
-#include "io/host_root.h"
+#include "applets/lib/io/host_root.h"
 
 #define BINFMT_FOLDER "/proc/sys/fs/binfmt_misc"
 

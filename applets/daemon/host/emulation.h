@@ -3,7 +3,7 @@
 #define SB_APPLETS_DAEMON_HOST_EMULATION_H
 #include <stdint.h>
 
-/* Returns a set for docker/processor.h. A container that does not see the host's entries gets all
+/* Returns a set for engine/processor.h. A container that does not see the host's entries gets all
  * processors, because any of them may work. */
 uint32_t emulation_read(void);
 #endif

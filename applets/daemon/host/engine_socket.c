@@ -7,13 +7,13 @@
 #include <unistd.h>
 #include "applets/daemon/host/ask.h"
 #include "applets/daemon/host/docker_socket.h"
-#include "applets/store/node_file.h"
+#include "applets/daemon/store/node_file.h"
 #include "codec/json.h"
 #include "docker/docker.h"
-#include "docker/sockets.h"
+#include "applets/lib/engine/sockets.h"
 #include "io/output.h"
-#include "model/problem.h"
-#include "applets/store/datadir.h"
+#include "applets/lib/model/problem.h"
+#include "applets/daemon/store/datadir.h"
 
 #define ENGINE_FILE DATADIR_ENGINE
 

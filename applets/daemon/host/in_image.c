@@ -9,8 +9,8 @@
 #include <unistd.h>
 #include "applets/daemon/host/tunnel_needs.h"
 #include "applets/daemon/host/unit.h"
-#include "io/host_root.h"
-#include "model/same_path.h"
+#include "applets/lib/io/host_root.h"
+#include "applets/lib/model/same_path.h"
 
 #define TUN_OPTION "--device /dev/net/tun"
 /* Engines mount a container's /proc/sys read-only. */

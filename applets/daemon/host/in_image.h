@@ -6,7 +6,7 @@
 #define SB_APPLETS_DAEMON_HOST_IN_IMAGE_H
 #include <stdbool.h>
 #include <sys/types.h>
-#include "model/problem.h"
+#include "applets/lib/model/problem.h"
 
 struct loop;
 

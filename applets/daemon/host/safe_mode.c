@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "applets/cli/option.h"
+#include "applets/lib/cli/option.h"
 #include "io/log.h"
 
 enum {

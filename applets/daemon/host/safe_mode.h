@@ -10,7 +10,7 @@
 #ifndef SB_APPLETS_DAEMON_HOST_SAFE_MODE_H
 #define SB_APPLETS_DAEMON_HOST_SAFE_MODE_H
 #include "applets/daemon/host/config.h"
-#include "model/problem.h"
+#include "applets/lib/model/problem.h"
 
 /* Carries the mode to the next programs of this process. Users need it if the installed binary,
  * which reads the options first, is too old for --safe-mode. */

@@ -6,10 +6,10 @@
 #include <net/if.h>
 #include <unistd.h>
 #include "applets/daemon/host/in_image.h"
-#include "io/netlink.h"
+#include "applets/lib/io/netlink.h"
 #include "io/sock.h"
-#include "net/device.h"
-#include "net/nft.h"
+#include "applets/lib/net/device.h"
+#include "applets/lib/net/nft.h"
 
 #define UNUSED_NAME "swarmbox-none"
 

@@ -6,7 +6,7 @@
  */
 #ifndef SB_APPLETS_DAEMON_HOST_UNIT_H
 #define SB_APPLETS_DAEMON_HOST_UNIT_H
-#include "model/table.h"
+#include "applets/lib/model/table.h"
 
 struct unit_capability {
 	const char *name;

@@ -11,7 +11,7 @@
 #ifndef SB_APPLETS_DAEMON_INSTALL_SETUP_H
 #define SB_APPLETS_DAEMON_INSTALL_SETUP_H
 #include <stdbool.h>
-#include "applets/cli/service_file.h"
+#include "applets/lib/cli/service_file.h"
 #include "base/err.h"
 
 #define SETUP_DEFAULTS SERVICE_FILE_DEFAULTS

@@ -8,8 +8,8 @@
 #define SB_APPLETS_DAEMON_MANAGING_ALERTER_H
 #include "applets/daemon/server/api_server.h"
 #include "crypt/sha256.h"
-#include "model/problem.h"
-#include "model/settings.h"
+#include "applets/lib/model/problem.h"
+#include "applets/lib/model/settings.h"
 
 struct alerter {
 	struct loop *loop;

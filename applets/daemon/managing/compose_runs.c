@@ -6,10 +6,10 @@
 #include <unistd.h>
 #include "applets/daemon/managing/managing.h"
 #include "base/mem.h"
-#include "docker/project_labels.h"
+#include "applets/lib/engine/project_labels.h"
 #include "http/url.h"
 #include "io/spawn.h"
-#include "model/project.h"
+#include "applets/lib/model/project.h"
 
 enum {
 	OUTPUT_MAX = 256 << 10, /* the end of a longer output is kept */

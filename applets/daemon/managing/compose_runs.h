@@ -7,9 +7,9 @@
  */
 #ifndef SB_APPLETS_DAEMON_MANAGING_COMPOSE_RUNS_H
 #define SB_APPLETS_DAEMON_MANAGING_COMPOSE_RUNS_H
-#include "applets/cli/author.h"
+#include "applets/lib/cli/author.h"
 #include "applets/daemon/server/api_server.h"
-#include "step/step.h"
+#include "applets/lib/step/step.h"
 
 enum { COMPOSE_RUNS_MAX = 16 }; /* at once; each is a process */
 

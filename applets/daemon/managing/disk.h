@@ -1,7 +1,7 @@
 /* disk.h - the manager's log and snapshots, its recording and its backups. I/O. */
 #ifndef SB_APPLETS_DAEMON_MANAGING_DISK_H
 #define SB_APPLETS_DAEMON_MANAGING_DISK_H
-#include "applets/store/storage.h"
+#include "applets/daemon/store/storage.h"
 #include "codec/metrics.h"
 #include "io/background.h"
 

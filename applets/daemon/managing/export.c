@@ -1,6 +1,6 @@
 /* Implements export.h. */
 #include "applets/daemon/managing/export.h"
-#include "applets/store/node_file.h"
+#include "applets/daemon/store/node_file.h"
 #include "base/bytes.h"
 #include "base/mem.h"
 

@@ -5,7 +5,7 @@
  */
 #ifndef SB_APPLETS_DAEMON_MANAGING_EXPORT_H
 #define SB_APPLETS_DAEMON_MANAGING_EXPORT_H
-#include "applets/store/identity.h"
+#include "applets/daemon/store/identity.h"
 #include "base/sink.h"
 
 /* The request that `swarmbox backup` sends to a running manager. Only root is allowed, because the

@@ -2,7 +2,7 @@
 #include "applets/daemon/managing/local_node.h"
 #include "applets/manager/monitor/private.h"
 #include "applets/worker/worker.h"
-#include "model/problem_causes.h"
+#include "applets/lib/model/problem_causes.h"
 
 struct local_findings {
 	struct body body;

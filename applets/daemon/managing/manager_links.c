@@ -15,7 +15,7 @@
 #include <inttypes.h>
 #include <string.h>
 #include "base/mem.h"
-#include "codec/netmap.h"
+#include "applets/lib/net/netmap.h"
 #include "io/entropy.h"
 #include "io/log.h"
 

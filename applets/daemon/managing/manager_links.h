@@ -20,7 +20,7 @@
 #define SB_APPLETS_DAEMON_MANAGING_MANAGER_LINKS_H
 #include "base/rng.h"
 #include "base/slice.h"
-#include "step/step.h"
+#include "applets/lib/step/step.h"
 #include "applets/daemon/ports/channel.h"
 #include "io/loop.h"
 

@@ -6,10 +6,10 @@
 #include "applets/manager/state/kept_specs.h"
 #include "base/ascii.h"
 #include "base/timefmt.h"
-#include "docker/image_version.h"
+#include "applets/lib/engine/images/image_version.h"
 #include "io/clock.h"
 #include "applets/manager/state/state.h"
-#include "model/older.h"
+#include "applets/lib/model/older.h"
 
 enum { AHEAD_NOTICE_S = 60 }; /* the clocks of hosts may differ by some seconds */
 

@@ -9,7 +9,7 @@
 #include "applets/daemon/managing/manager_links.h"
 #include "applets/manager/api/api.h"
 #include "applets/manager/api/reach.h"
-#include "applets/store/committed.h"
+#include "applets/daemon/store/committed.h"
 #include "applets/daemon/server/api_server.h"
 
 /* ---- managing.c ---- */

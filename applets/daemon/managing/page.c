@@ -15,8 +15,8 @@
 #include "io/entropy.h"
 #include "io/log.h"
 #include "io/sock.h"
-#include "model/payload.h"
-#include "model/settings.h"
+#include "applets/lib/model/payload.h"
+#include "applets/lib/model/settings.h"
 
 enum { INIT_S = 30 };
 

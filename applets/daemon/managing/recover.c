@@ -4,9 +4,9 @@
  * the swarm is lost.
  */
 #include "applets/daemon/managing/recover.h"
-#include "applets/store/datadir.h"
+#include "applets/daemon/store/datadir.h"
 #include "io/entropy.h"
-#include "applets/store/snapshot.h"
+#include "applets/daemon/store/snapshot.h"
 
 enum { READ_PIECE = 16 << 10 };
 

@@ -13,7 +13,7 @@
 #ifndef SB_APPLETS_DAEMON_MANAGING_RECOVER_H
 #define SB_APPLETS_DAEMON_MANAGING_RECOVER_H
 #include "applets/manager/manager.h"
-#include "applets/store/wal.h"
+#include "applets/daemon/store/wal.h"
 
 struct recovery {
 	const struct folder *folder;	/* folder and key are borrowed as long as the wal is open */
@@ -21,7 +21,7 @@ struct recovery {
 	/* begin: FOUND becomes JOIN if there is a log. raft_id: see above. */
 	struct manager_config *config;
 	int create;			/* a new node: its empty log is not a loss */
-	uint32_t segment_bytes;		/* applets/store/wal.h; 0 in the daemon */
+	uint32_t segment_bytes;		/* daemon/store/wal.h; 0 in the daemon */
 	/* out: the new manager, which the caller owns even after an error; NULL: none */
 	struct manager *manager;
 	struct wal *wal;		/* out: open on success */

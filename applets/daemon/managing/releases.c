@@ -2,7 +2,7 @@
  * answers the client also frees the release. */
 #include "applets/daemon/managing/releases.h"
 #include <string.h>
-#include "applets/cli/resolve.h"
+#include "applets/lib/cli/resolve.h"
 #include "applets/daemon/host/config.h"
 #include "applets/daemon/managing/managing.h"
 #include "applets/manager/router/stack_images.h"

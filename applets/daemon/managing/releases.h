@@ -11,7 +11,7 @@
 #define SB_APPLETS_DAEMON_MANAGING_RELEASES_H
 #include "applets/daemon/server/api_server.h"
 #include "io/engine_client.h"
-#include "step/step.h"
+#include "applets/lib/step/step.h"
 
 struct releases {
 	struct managing *managing; /* read: NULL before releases_start */

@@ -2,7 +2,7 @@
 #include <stdio.h>
 #include "applets/daemon/managing/managing.h"
 #include "applets/manager/router/router.h"
-#include "model/version.h"
+#include "applets/lib/model/version.h"
 
 int managing_serves(struct slice method, struct slice target)
 {

@@ -15,11 +15,11 @@
 #include "codec/base64.h"
 #include "io/dir.h"
 #include "io/file.h"
-#include "io/host_root.h"
+#include "applets/lib/io/host_root.h"
 #include "io/log.h"
-#include "model/payload.h"
-#include "model/sent.h"
-#include "model/settings.h"
+#include "applets/lib/model/payload.h"
+#include "applets/lib/model/sent.h"
+#include "applets/lib/model/settings.h"
 
 enum {
 	ROUND_MS = 1000,

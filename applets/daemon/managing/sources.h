@@ -11,7 +11,7 @@
 #define SB_APPLETS_DAEMON_MANAGING_SOURCES_H
 #include "applets/daemon/managing/managing.h"
 #include "io/engine_client.h"
-#include "model/problem.h"
+#include "applets/lib/model/problem.h"
 
 struct sources {
 	struct loop *loop;

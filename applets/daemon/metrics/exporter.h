@@ -1,7 +1,7 @@
 /* exporter.h - measures this node: its load for the managers, and GET /metrics. I/O. */
 #ifndef SB_APPLETS_DAEMON_METRICS_EXPORTER_H
 #define SB_APPLETS_DAEMON_METRICS_EXPORTER_H
-#include "applets/web/host.h"
+#include "applets/daemon/metrics/host.h"
 #include "io/loop.h"
 
 struct api_server;

@@ -1,5 +1,5 @@
 /* Implements host.h. All these files are lines of words, and a few functions read them all. */
-#include "applets/web/host.h"
+#include "applets/daemon/metrics/host.h"
 
 enum {
 	TICK_US = 10000,	/* USER_HZ is 100 on every architecture that an engine runs on */

@@ -7,7 +7,7 @@
 #ifndef SB_APPLETS_WEB_HOST_H
 #define SB_APPLETS_WEB_HOST_H
 #include "codec/metrics.h"
-#include "model/session.h"
+#include "applets/lib/model/session.h"
 
 enum { HOST_CONTAINER_FAMILIES = 10 };
 

@@ -5,7 +5,7 @@
 #include "applets/daemon/host/tunnel_needs.h"
 #include "applets/daemon/processes/processes.h"
 #include "applets/daemon/working/working.h"
-#include "io/helper_problems.h"
+#include "applets/lib/io/helper_problems.h"
 #include "io/log.h"
 
 enum { MISSED_TO_REPORT = 2, MISSED_TO_KILL = 4 };

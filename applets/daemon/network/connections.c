@@ -3,7 +3,7 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
-#include "io/netlink.h"
+#include "applets/lib/io/netlink.h"
 #include "applets/daemon/network/conntrack.h"
 
 enum { IS_CONNECTED = 1 << 8 };	/* beside the actions: the result of CONNECTIONS_REPORT */

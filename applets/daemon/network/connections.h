@@ -6,7 +6,7 @@
 #ifndef SB_APPLETS_DAEMON_NETWORK_CONNECTIONS_H
 #define SB_APPLETS_DAEMON_NETWORK_CONNECTIONS_H
 #include "base/map.h"
-#include "step/step.h"
+#include "applets/lib/step/step.h"
 #include "io/background.h"
 
 struct connections {

@@ -5,7 +5,7 @@
  */
 #ifndef SB_APPLETS_DAEMON_NETWORK_CONNTRACK_H
 #define SB_APPLETS_DAEMON_NETWORK_CONNTRACK_H
-#include "net/netlink.h"
+#include "applets/lib/net/netlink.h"
 
 /* Requests all connections, of both families. */
 void conntrack_list(struct buf *out);

@@ -14,9 +14,9 @@
 #include "applets/daemon/network/nft_scripts.h"
 #include "io/file.h"
 #include "io/log.h"
-#include "net/device.h"
-#include "net/firewall.h"
-#include "net/nft.h"
+#include "applets/lib/net/device.h"
+#include "applets/lib/net/firewall.h"
+#include "applets/lib/net/nft.h"
 
 enum {
 	LOOK_MS = 5000, /* between two looks at what changes without news */

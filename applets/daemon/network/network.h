@@ -18,7 +18,7 @@
 #include <stdbool.h>
 #include "applets/daemon/network/connections.h"
 #include "applets/daemon/network/probe.h"
-#include "io/netlink.h"
+#include "applets/lib/io/netlink.h"
 
 /* ---- network.c ---- */
 

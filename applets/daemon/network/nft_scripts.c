@@ -7,8 +7,8 @@
  * destination before its translation. What that copy leaves open goes on to the zone's own rules.
  */
 #include "applets/daemon/network/nft_scripts.h"
-#include "net/device.h"
-#include "net/firewall.h"
+#include "applets/lib/net/device.h"
+#include "applets/lib/net/firewall.h"
 
 /* clang-format off */
 #define OURS "comment \"swarmbox\""

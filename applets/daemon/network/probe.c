@@ -14,7 +14,7 @@
 #include "base/buf.h"
 #include "base/err.h"
 #include "base/mem.h"
-#include "io/netlink.h"
+#include "applets/lib/io/netlink.h"
 
 enum { ARP_OPERATION = 6, ARP_TARGET = 24 };	/* offsets in struct ether_arp */
 

@@ -16,7 +16,7 @@
 #include "base/mem.h"
 #include "codec/base64.h"
 #include "crypt/noise.h"
-#include "io/helper.h"
+#include "applets/lib/io/helper.h"
 #include "io/log.h"
 #include "io/spawn.h"
 

@@ -1,6 +1,6 @@
 /*
  * Locks and unlocks the data folder, and keeps its keys from other processes. See own_node.h
- * and applets/store/datadir.h.
+ * and daemon/store/datadir.h.
  *
  * The unlock key is only in memory. When the process restarts as another program, that program gets
  * it through a pipe, because other processes can read argv and environ.

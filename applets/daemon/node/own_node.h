@@ -6,8 +6,8 @@
 #define SB_APPLETS_DAEMON_NODE_OWN_NODE_H
 #include "applets/daemon/host/config.h"
 #include "applets/daemon/ports/channel.h"
-#include "applets/store/identity.h"
-#include "applets/store/storage.h"
+#include "applets/daemon/store/identity.h"
+#include "applets/daemon/store/storage.h"
 
 /* ---- own_node.c ---- */
 

@@ -9,7 +9,7 @@
 #include "applets/daemon/host/config.h"
 #include "applets/daemon/ports/cluster_port.h"
 #include "applets/daemon/ports/tls_port.h"
-#include "model/problem.h"
+#include "applets/lib/model/problem.h"
 
 struct ports {
 	struct daemon_config *config;

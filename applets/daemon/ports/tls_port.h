@@ -9,7 +9,7 @@
 #include "base/ip.h"
 #include "crypt/site.h"
 #include "io/loop.h"
-#include "model/ration.h"
+#include "applets/lib/model/ration.h"
 
 enum {
 	TLS_PORT_OPEN_MAX = 256,	/* connections after their handshake: 50 KB and three

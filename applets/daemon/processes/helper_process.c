@@ -7,10 +7,10 @@
 #include <sys/wait.h>
 #include <unistd.h>
 #include "applets/daemon/host/service_manager.h"
-#include "io/helper.h"
+#include "applets/lib/io/helper.h"
 #include "io/log.h"
 #include "io/spawn.h"
-#include "model/problem.h"
+#include "applets/lib/model/problem.h"
 
 enum {
 	RESTART_MS = 1000,	/* between two starts */

@@ -12,7 +12,7 @@
 #include "applets/daemon/processes/processes.h"
 #include "applets/daemon/processes/standby.h"
 #include "applets/daemon/working/working.h"
-#include "io/host_root.h"
+#include "applets/lib/io/host_root.h"
 #include "io/log.h"
 #include "io/spawn.h"
 

@@ -19,7 +19,7 @@
 #include "http/url.h"
 #include "applets/daemon/server/api_server.h"
 #include "io/clock.h"
-#include "io/helper.h"
+#include "applets/lib/io/helper.h"
 #include "io/log.h"
 #include "io/sock.h"
 

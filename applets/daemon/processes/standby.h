@@ -19,7 +19,7 @@
  */
 #ifndef SB_APPLETS_DAEMON_PROCESSES_STANDBY_H
 #define SB_APPLETS_DAEMON_PROCESSES_STANDBY_H
-#include "applets/cli/option.h"
+#include "applets/lib/cli/option.h"
 #include <stdbool.h>
 #include "applets/daemon/host/standby_link.h"
 

@@ -13,7 +13,7 @@
 #include "applets/daemon/processes/standby.h"
 #include "applets/daemon/working/working.h"
 #include "io/clock.h"
-#include "io/host_root.h"
+#include "applets/lib/io/host_root.h"
 #include "io/log.h"
 
 enum {

@@ -7,10 +7,10 @@
 #include <stdio.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "applets/store/datadir.h"
+#include "applets/daemon/store/datadir.h"
 #include "io/file.h"
 #include "io/spawn.h"
-#include "model/version.h"
+#include "applets/lib/model/version.h"
 
 /* A path that is too long becomes empty, and so names no file. */
 static const char *path_of_binary(const char *data_dir, const char *suffix,

@@ -22,7 +22,7 @@
 #include "applets/daemon/server/reading.h"
 #include "base/mem.h"
 #include "codec/json.h"
-#include "codec/netmap.h"
+#include "applets/lib/net/netmap.h"
 #include "http/page.h"
 #include "http/relayed.h"
 #include "http/url.h"

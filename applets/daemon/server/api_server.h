@@ -15,7 +15,7 @@
 #include "http/serve.h"
 #include "io/loop.h"
 #include "io/splice.h"
-#include "model/ration.h"
+#include "applets/lib/model/ration.h"
 
 enum {
 	/* Limit for connections, high enough for 1,000 idle ones and others. An idle one

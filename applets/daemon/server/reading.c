@@ -1,9 +1,9 @@
 /* Implements reading.h. Only a path in its normal form passes, so that the manager and the engine
  * find the same route as this file. */
 #include "applets/daemon/server/reading.h"
-#include "applets/routes/redact.h"
+#include "applets/lib/routes/redact.h"
 #include "http/url.h"
-#include "model/settings.h"
+#include "applets/lib/model/settings.h"
 
 /* clang-format off */
 static const char *const reading_routes[] = {

@@ -1,10 +1,10 @@
 /* Implements assignment_file.h. The salt is durable before the file that needs it. */
-#include "applets/store/assignment_file.h"
+#include "applets/daemon/store/assignment_file.h"
 #include <errno.h>
-#include "applets/store/datadir.h"
+#include "applets/daemon/store/datadir.h"
 #include "base/mem.h"
 #include "io/entropy.h"
-#include "step/node.h"
+#include "applets/lib/step/node.h"
 
 #define TEXT_FILE DATADIR_ASSIGNMENTS
 #define SALT_FILE DATADIR_ASSIGNMENTS_KEY

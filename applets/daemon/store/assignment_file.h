@@ -6,7 +6,7 @@
  */
 #ifndef SB_APPLETS_STORE_ASSIGNMENT_FILE_H
 #define SB_APPLETS_STORE_ASSIGNMENT_FILE_H
-#include "applets/store/sealed.h"
+#include "applets/daemon/store/sealed.h"
 
 /* Replaces the file atomically and durably. An empty text wipes it, and so does a failure: outdated
  * assignments must not start. Errors of folder.h. */

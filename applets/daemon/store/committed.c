@@ -1,5 +1,5 @@
 /* Implements committed.h. */
-#include "applets/store/committed.h"
+#include "applets/daemon/store/committed.h"
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>

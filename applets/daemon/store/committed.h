@@ -8,8 +8,8 @@
 #ifndef SB_APPLETS_STORE_COMMITTED_H
 #define SB_APPLETS_STORE_COMMITTED_H
 #include <stdbool.h>
-#include "step/step.h"
-#include "applets/store/folder.h"
+#include "applets/lib/step/step.h"
+#include "applets/daemon/store/folder.h"
 #include "raft/raft.h"
 
 /* In this host's byte order: elsewhere the raft id does not match. */

@@ -2,7 +2,7 @@
  * Implements datadir.h. A new folder gets its marker last. Without the marker, its content is not
  * trusted, and only files that an interrupted creation may have left behind are overwritten.
  */
-#include "applets/store/datadir.h"
+#include "applets/daemon/store/datadir.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -12,7 +12,7 @@
 #include <unistd.h>
 #include "base/mem.h"
 #include "io/entropy.h"
-#include "model/level.h"
+#include "applets/lib/model/level.h"
 
 #define MARKER "swarmbox.json"
 #define MARKER_HEAD "{\"DataFormat\":"

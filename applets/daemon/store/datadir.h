@@ -5,7 +5,7 @@
  *	lock		locked by the running daemon, and contains its pid
  *	key		32 random bytes, mode 0600: the master key of all sealed files here.
  *			With autolock, sealed with an unlock key (crypt/token.h)
- *	raft/		log segments (applets/store/wal.h) and snapshots (applets/store/snapshot.h);
+ *	raft/		log segments (daemon/store/wal.h) and snapshots (daemon/store/snapshot.h);
  *			`committed` says how much of the log was in force (committed.h)
  *	node.json	the node's id, role and addresses; the daemon writes it with file_write
  *	identity	its certificate and private key, sealed; likewise
@@ -24,7 +24,7 @@
 #define SB_APPLETS_STORE_DATADIR_H
 #include "base/err.h"
 #include "crypt/seal.h"
-#include "applets/store/folder.h"
+#include "applets/daemon/store/folder.h"
 
 #define DATADIR_NODE "node.json"
 #define DATADIR_IDENTITY "identity"
@@ -58,7 +58,7 @@ struct datadir {
  * Opens and locks the folder. If it is missing or empty, creates it (0700) with its marker and key.
  * ERR_LOCKED: another daemon uses it; msg names its pid. ERR_INVALID: not a folder, or it contains
  * files that are not ours. ERR_UNSUPPORTED: created by a newer version. ERR_CORRUPT: the marker or
- * key is damaged. Other errors as in applets/store/folder.h. On failure nothing stays open.
+ * key is damaged. Other errors as in daemon/store/folder.h. On failure nothing stays open.
  */
 int datadir_open(struct datadir *d, const char *path, struct errmsg *msg);
 /*

@@ -1,6 +1,6 @@
 /* Implements folder.h. First the operating system's calls; the functions below them work with any
  * folder_ops. */
-#include "applets/store/folder.h"
+#include "applets/daemon/store/folder.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>

@@ -1,7 +1,7 @@
 /* Implements identity.h. The file contains a magic number, a salt, and then sealed: certificate,
  * key, roots and root key in PEM, each after its length u32 (little endian). The tunnel's two seeds
  * follow after a renewal; backups lack them, and 0.7 ignores them. */
-#include "applets/store/identity.h"
+#include "applets/daemon/store/identity.h"
 #include <stdio.h>
 #include <string.h>
 #include "applets/manager/authority/authority.h"
@@ -11,7 +11,7 @@
 #include "crypt/seal.h"
 #include "io/entropy.h"
 #include "io/file.h"
-#include "model/level.h"
+#include "applets/lib/model/level.h"
 
 #define MAGIC "SWBXIDN1"
 #define PURPOSE "swarmbox identity"

@@ -9,8 +9,8 @@
 #include "applets/manager/manager.h"
 #include "base/err.h"
 #include "crypt/x509.h"
-#include "applets/store/datadir.h"
-#include "model/node.h"
+#include "applets/daemon/store/datadir.h"
+#include "applets/lib/model/node.h"
 
 enum { TRUST_TEXT_MAX = (TLS_CHAIN_MAX + TLS_ANCHORS_MAX + 1) * X509_PEM_MAX };
 

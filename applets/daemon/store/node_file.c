@@ -1,7 +1,7 @@
 /* Implements node_file.h. */
-#include "applets/store/node_file.h"
+#include "applets/daemon/store/node_file.h"
 #include <stdio.h>
-#include "applets/store/datadir.h"
+#include "applets/daemon/store/datadir.h"
 #include "codec/json.h"
 #include "io/file.h"
 

@@ -1,6 +1,6 @@
 /* Implements sealed.h. Easy to get wrong: only the header's tag tells whether the key is right, and
  * whether the version number is another one or damaged. */
-#include "applets/store/sealed.h"
+#include "applets/daemon/store/sealed.h"
 #include <string.h>
 #include "base/bytes.h"
 #include "base/mem.h"

@@ -13,7 +13,7 @@
 #include "base/sink.h"
 #include "base/slice.h"
 #include "crypt/seal.h"
-#include "applets/store/folder.h"
+#include "applets/daemon/store/folder.h"
 
 enum { SEALED_HEADER = 80, SEALED_PIECE = 64 << 10, SEALED_NAME_MAX = 256 };
 

@@ -1,9 +1,9 @@
 /* Implements snapshot.h. */
-#include "applets/store/snapshot.h"
+#include "applets/daemon/store/snapshot.h"
 #include <assert.h>
 #include <stdio.h>
 #include <string.h>
-#include "applets/store/datadir.h"
+#include "applets/daemon/store/datadir.h"
 
 enum { NAME_SIZE = 32 };
 

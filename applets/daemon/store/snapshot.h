@@ -7,7 +7,7 @@
 #ifndef SB_APPLETS_STORE_SNAPSHOT_H
 #define SB_APPLETS_STORE_SNAPSHOT_H
 #include <stdint.h>
-#include "applets/store/sealed.h"
+#include "applets/daemon/store/sealed.h"
 
 enum {
 	SNAPSHOT_VERSION = 1,

@@ -1,6 +1,6 @@
 /* Implements storage.h. Easy to get wrong: a part of the log is removed only when the name of the
  * snapshot that covers it is durable (snapshot_finish). */
-#include "applets/store/storage.h"
+#include "applets/daemon/store/storage.h"
 
 /* ---- the log -------------------------------------------------------------------- */
 

@@ -8,9 +8,9 @@
 #ifndef SB_APPLETS_STORE_STORAGE_H
 #define SB_APPLETS_STORE_STORAGE_H
 #include "base/sink.h"
-#include "step/step.h"
-#include "applets/store/snapshot.h"
-#include "applets/store/wal.h"
+#include "applets/lib/step/step.h"
+#include "applets/daemon/store/snapshot.h"
+#include "applets/daemon/store/wal.h"
 
 enum { READINGS_MAX = 4 };
 

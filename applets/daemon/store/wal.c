@@ -4,7 +4,7 @@
  * after each sync is overwritten by the next one. A segment is published only when the
  * segment before it is durable, because recovery considers a missing end there as damage.
  */
-#include "applets/store/wal.h"
+#include "applets/daemon/store/wal.h"
 #include <assert.h>
 #include <errno.h>
 #include <stdio.h>

@@ -23,7 +23,7 @@
 #include "base/err.h"
 #include "base/slice.h"
 #include "crypt/walrecord.h"
-#include "applets/store/folder.h"
+#include "applets/daemon/store/folder.h"
 
 enum {
 	WAL_RECORD_MAX = WALRECORD_PAYLOAD_MAX,
@@ -117,7 +117,7 @@ struct wal {
  * that were never reported as durable may be lost, or not.
  * ERR_CORRUPT (never with cut_damage): a durable record is damaged, or a segment is missing. msg
  * names file, offset and remedy, and nothing was changed. ERR_UNSUPPORTED: created by a newer
- * version. ERR_LIMIT: more than WAL_SEGMENTS_MAX. Other errors as in applets/store/folder.h; with
+ * version. ERR_LIMIT: more than WAL_SEGMENTS_MAX. Other errors as in daemon/store/folder.h; with
  * cut_damage, an unreadable segment (ERR_IO) counts as damaged. On failure nothing stays open.
  */
 int wal_open(struct wal *w, const struct wal_config *c, struct errmsg *msg);

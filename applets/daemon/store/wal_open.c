@@ -7,9 +7,9 @@
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
-#include "applets/store/datadir.h"
+#include "applets/daemon/store/datadir.h"
 #include "io/entropy.h"
-#include "applets/store/wal.h"
+#include "applets/daemon/store/wal.h"
 #include "wal_private.h"
 
 /* The state of one wal_open. */

@@ -1,7 +1,7 @@
 /* wal_private.h - what wal.c and wal_open.c share. I/O. */
 #ifndef SB_APPLETS_STORE_WAL_PRIVATE_H
 #define SB_APPLETS_STORE_WAL_PRIVATE_H
-#include "applets/store/wal.h"
+#include "applets/daemon/store/wal.h"
 
 enum { WAL_NAME_MAX = 32 };
 

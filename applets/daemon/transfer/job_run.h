@@ -20,12 +20,12 @@
  */
 #ifndef SB_APPLETS_TRANSFER_JOB_RUN_H
 #define SB_APPLETS_TRANSFER_JOB_RUN_H
-#include "applets/transfer/blocks/blocks.h"
-#include "applets/transfer/capture/capture.h"
-#include "applets/transfer/copies/copy.h"
-#include "applets/transfer/job/job.h"
-#include "applets/transfer/peer/peer.h"
-#include "applets/transfer/volumes/job_volumes.h"
+#include "applets/daemon/transfer/blocks/blocks.h"
+#include "applets/daemon/transfer/capture/capture.h"
+#include "applets/daemon/transfer/copies/copy.h"
+#include "applets/daemon/transfer/job/job.h"
+#include "applets/daemon/transfer/peer/peer.h"
+#include "applets/daemon/transfer/volumes/job_volumes.h"
 
 struct job_run {
 	struct job job;

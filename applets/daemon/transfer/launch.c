@@ -3,7 +3,7 @@
  * writers and the node's certificates, each after its length. Both ends are the same binary, so the
  * format is free to change.
  */
-#include "applets/transfer/launch.h"
+#include "applets/daemon/transfer/launch.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -12,10 +12,10 @@
 #include <sys/prctl.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "applets/runner/outside_policy.h"
-#include "applets/transfer/job_run.h"
+#include "applets/lib/runner/outside_policy.h"
+#include "applets/daemon/transfer/job_run.h"
 #include "base/mem.h"
-#include "io/host_root.h"
+#include "applets/lib/io/host_root.h"
 #include "io/output.h"
 #include "io/spawn.h"
 

@@ -3,11 +3,11 @@
  * That program has none of the daemon's memory. Of all keys, it gets those of its connection, or
  * if it dials the node's own for its handshake. They travel in a file in memory, which the
  * program closes at once. Its environment is empty, but for the image's mark (io/host_root.h),
- * and in restic's job for the variables of applets/runner/outside_policy.h.
+ * and in restic's job for the variables of lib/runner/outside_policy.h.
  */
 #ifndef SB_APPLETS_TRANSFER_LAUNCH_H
 #define SB_APPLETS_TRANSFER_LAUNCH_H
-#include "applets/cli/option.h"
+#include "applets/lib/cli/option.h"
 
 struct channel_config;
 struct effect_transfer;

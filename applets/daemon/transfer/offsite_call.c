@@ -1,15 +1,15 @@
 /* Implements offsite_call.h. */
-#include "applets/transfer/offsite_call.h"
+#include "applets/daemon/transfer/offsite_call.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
 #include <sys/wait.h>
 #include <unistd.h>
-#include "applets/transfer/launch.h"
+#include "applets/daemon/transfer/launch.h"
 #include "io/file.h"
 #include "io/spawn.h"
-#include "model/session.h"
-#include "step/step.h"
+#include "applets/lib/model/session.h"
+#include "applets/lib/step/step.h"
 
 static _Noreturn void become_called_job(const struct offsite_call *call, struct arena *a,
 					int result_fd)

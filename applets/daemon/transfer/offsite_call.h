@@ -1,7 +1,7 @@
 /* offsite_call.h - lets a command run a job with restic, on a host without a node, too. I/O. */
 #ifndef SB_APPLETS_TRANSFER_OFFSITE_CALL_H
 #define SB_APPLETS_TRANSFER_OFFSITE_CALL_H
-#include "model/restic.h"
+#include "applets/lib/model/restic.h"
 
 struct offsite_call {
 	const struct restic_order *order; /* a file that it fetches needs an absolute path */

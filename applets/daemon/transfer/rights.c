@@ -5,15 +5,15 @@
  * job may read from its connection before the last of these calls. A sender that dials must: after
  * rights_capture, it learns the step of the copy from the authenticated receiver.
  */
-#include "applets/transfer/rights.h"
+#include "applets/daemon/transfer/rights.h"
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "applets/transfer/volumes/marks.h"
+#include "applets/daemon/transfer/volumes/marks.h"
 #include "io/file.h"
 #include "io/sandbox.h"
-#include "model/project.h"
-#include "model/tracked.h"
+#include "applets/lib/model/project.h"
+#include "applets/lib/model/tracked.h"
 
 /* Returns the right that a file of another user needs, or 0. */
 static unsigned right_for_owner(const char *path)

@@ -8,7 +8,7 @@
  */
 #ifndef SB_APPLETS_TRANSFER_RIGHTS_H
 #define SB_APPLETS_TRANSFER_RIGHTS_H
-#include "applets/transfer/volumes/job_volumes.h"
+#include "applets/daemon/transfer/volumes/job_volumes.h"
 
 /* Each of these leaves the job only what its next step needs. */
 /* The engine's socket, and no files but the open ones. */

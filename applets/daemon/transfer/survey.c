@@ -2,35 +2,35 @@
  *
  * Easy to get wrong: the swarm may pass over an empty volume, so a folder that cannot be read is
  * not empty. */
-#include "applets/transfer/survey.h"
+#include "applets/daemon/transfer/survey.h"
 #include <errno.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/statfs.h>
 #include <unistd.h>
-#include "applets/transfer/blocks/blocks.h"
-#include "applets/transfer/blocks/shelf.h"
-#include "applets/transfer/job/measure.h"
-#include "applets/transfer/job/own_mount.h"
-#include "applets/transfer/release/release_store.h"
-#include "applets/transfer/release/release_versions.h"
-#include "applets/transfer/restore/restore.h"
-#include "applets/transfer/rights.h"
-#include "applets/transfer/volumes/disks.h"
-#include "applets/transfer/volumes/folders.h"
-#include "applets/transfer/volumes/marks.h"
-#include "applets/transfer/volumes/old_content.h"
-#include "applets/transfer/volumes/probe.h"
-#include "applets/transfer/volumes/spare.h"
+#include "applets/daemon/transfer/blocks/blocks.h"
+#include "applets/daemon/transfer/blocks/shelf.h"
+#include "applets/daemon/transfer/job/measure.h"
+#include "applets/daemon/transfer/job/own_mount.h"
+#include "applets/daemon/transfer/release/release_store.h"
+#include "applets/daemon/transfer/release/release_versions.h"
+#include "applets/daemon/transfer/restore/restore.h"
+#include "applets/daemon/transfer/rights.h"
+#include "applets/daemon/transfer/volumes/disks.h"
+#include "applets/daemon/transfer/volumes/folders.h"
+#include "applets/daemon/transfer/volumes/marks.h"
+#include "applets/daemon/transfer/volumes/old_content.h"
+#include "applets/daemon/transfer/volumes/probe.h"
+#include "applets/daemon/transfer/volumes/spare.h"
 #include "base/bytes.h"
 #include "base/timefmt.h"
 #include "io/clock.h"
 #include "io/dir.h"
-#include "io/host_root.h"
-#include "model/kept.h"
-#include "model/problem.h"
-#include "model/project.h"
-#include "model/volume.h"
+#include "applets/lib/io/host_root.h"
+#include "applets/lib/model/kept.h"
+#include "applets/lib/model/problem.h"
+#include "applets/lib/model/project.h"
+#include "applets/lib/model/volume.h"
 
 enum { NICEST = 19 };
 enum { GUEST_LOOK_MS = 100 }; /* a dead mount answers at once, and all starts wait for the list */

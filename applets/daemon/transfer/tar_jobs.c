@@ -8,22 +8,22 @@
  * Easy to get wrong: the client may stall at any time, so nothing is sent during the capture. An
  * idle volume needs neither a capture nor that folder.
  */
-#include "applets/transfer/tar_jobs.h"
+#include "applets/daemon/transfer/tar_jobs.h"
 #include <errno.h>
 #include <inttypes.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/time.h>
 #include <unistd.h>
-#include "applets/transfer/capture/capture.h"
-#include "applets/transfer/capture/source.h"
-#include "applets/transfer/format/tar_tree.h"
-#include "applets/transfer/format/tar_walk.h"
-#include "applets/transfer/peer/peer.h"
-#include "applets/transfer/release/release_job.h"
-#include "applets/transfer/restore/restore.h"
-#include "applets/transfer/rights.h"
-#include "applets/transfer/volumes/folders.h"
+#include "applets/daemon/transfer/capture/capture.h"
+#include "applets/daemon/transfer/capture/source.h"
+#include "applets/daemon/transfer/format/tar_tree.h"
+#include "applets/daemon/transfer/format/tar_walk.h"
+#include "applets/daemon/transfer/peer/peer.h"
+#include "applets/daemon/transfer/release/release_job.h"
+#include "applets/daemon/transfer/restore/restore.h"
+#include "applets/daemon/transfer/rights.h"
+#include "applets/daemon/transfer/volumes/folders.h"
 #include "base/bytes.h"
 
 enum {

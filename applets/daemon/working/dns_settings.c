@@ -7,8 +7,8 @@
 #include <unistd.h>
 #include "codec/json.h"
 #include "applets/daemon/working/resolv_conf.h"
-#include "io/helper.h"
-#include "io/host_root.h"
+#include "applets/lib/io/helper.h"
+#include "applets/lib/io/host_root.h"
 #include "io/log.h"
 #include "io/sock.h"
 

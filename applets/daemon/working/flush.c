@@ -4,7 +4,7 @@
 #include <unistd.h>
 #include "codec/json.h"
 #include "crypt/sha256.h"
-#include "docker/image_flush.h"
+#include "applets/lib/engine/images/image_flush.h"
 #include "docker/reference.h"
 #include "io/dir.h"
 #include "io/file.h"

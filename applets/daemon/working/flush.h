@@ -1,4 +1,4 @@
-/* flush.h - answers a request to IMAGE_FLUSH_PATH (docker/image_flush.h). I/O.
+/* flush.h - answers a request to IMAGE_FLUSH_PATH (images/image_flush.h). I/O.
  *
  * The note of a pull lies among the copies, under a name that their sweeps skip. It has a twin in
  * the run folder, which a boot empties.

@@ -1,4 +1,4 @@
-/* Runs each transfer in a process of its own (applets/transfer/launch.h), so that neither disks
+/* Runs each transfer in a process of its own (daemon/transfer/launch.h), so that neither disks
  * nor encryption delay the loop. See working.h. */
 #include <fcntl.h>
 #include <stdio.h>
@@ -13,11 +13,11 @@
 #include "applets/daemon/node/own_node.h"
 #include "applets/daemon/working/flush.h"
 #include "applets/daemon/working/working.h"
-#include "applets/store/datadir.h"
-#include "applets/transfer/capture/freezer.h"
-#include "applets/transfer/job/job.h"
-#include "applets/transfer/launch.h"
-#include "applets/transfer/restore/restore.h"
+#include "applets/daemon/store/datadir.h"
+#include "applets/daemon/transfer/capture/freezer.h"
+#include "applets/daemon/transfer/job/job.h"
+#include "applets/daemon/transfer/launch.h"
+#include "applets/daemon/transfer/restore/restore.h"
 #include "base/mem.h"
 #include "io/dir.h"
 #include "io/log.h"

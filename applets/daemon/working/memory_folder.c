@@ -10,7 +10,7 @@
 #include <sys/vfs.h>
 #include <unistd.h>
 #include "applets/daemon/host/in_image.h"
-#include "applets/transfer/job/selinux.h"
+#include "applets/daemon/transfer/job/selinux.h"
 #include "base/arena.h"
 #include "io/dir.h"
 #include "io/file.h"

@@ -3,7 +3,7 @@
 #include <string.h>
 #include "base/ip.h"
 #include "codec/json.h"
-#include "model/node.h"
+#include "applets/lib/model/node.h"
 
 /* Returns the next word of *rest, or an empty slice. */
 static struct slice cut_resolver_word(struct slice *rest)

@@ -8,7 +8,7 @@
  */
 #ifndef SB_APPLETS_DAEMON_WORKING_RESOLVER_LINE_H
 #define SB_APPLETS_DAEMON_WORKING_RESOLVER_LINE_H
-#include "step/step.h"
+#include "applets/lib/step/step.h"
 
 /* Carries out the change, and logs a failure. After the removal the file is as the
  * engine wrote it, so the engine maintains it again. */

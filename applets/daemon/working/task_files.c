@@ -12,11 +12,11 @@
 #include "applets/daemon/working/resolv_conf.h"
 #include "applets/daemon/working/task_tree.h"
 #include "base/mem.h"
-#include "applets/routes/keyring.h"
-#include "applets/transfer/job/selinux.h"
+#include "applets/lib/routes/keyring.h"
+#include "applets/daemon/transfer/job/selinux.h"
 #include "io/dir.h"
 #include "io/file.h"
-#include "io/helper.h"
+#include "applets/lib/io/helper.h"
 #include "io/log.h"
 
 enum { PATH_MAX_LEN = FILE_PATH_MAX + 128 };

@@ -9,16 +9,16 @@
  */
 #ifndef SB_APPLETS_DAEMON_WORKING_TASK_FILES_H
 #define SB_APPLETS_DAEMON_WORKING_TASK_FILES_H
-#include "applets/transfer/job/owners.h"
+#include "applets/daemon/transfer/job/owners.h"
 #include "base/buf.h"
 #include "base/err.h"
-#include "step/step.h"
+#include "applets/lib/step/step.h"
 
 /* Carries out EFFECT_TASK_FILES: writes the files, or removes them if there are none. 0, or an
  * error with a msg that names the path; then none of the files exists. Wipes the contents in x. */
 int task_files_apply(const char *run_dir, const struct effect_task_files *x,
 		     const struct owners *owners, struct errmsg *msg);
-/* Keeps lb's secrets (applets/routes/keyring.h) beside those of the tasks. Returns 1 if they have
+/* Keeps lb's secrets (lib/routes/keyring.h) beside those of the tasks. Returns 1 if they have
  * changed, else 0, or an error with msg. */
 int task_files_keyring(const char *run_dir, struct slice keyring, struct errmsg *msg);
 /* Prepares the folder for the next function, once, before lb starts. */

@@ -5,10 +5,10 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "applets/transfer/job/selinux.h"
+#include "applets/daemon/transfer/job/selinux.h"
 #include "io/dir.h"
 #include "io/file.h"
-#include "model/sent.h"
+#include "applets/lib/model/sent.h"
 
 /* Returns 0, or -1 with errno. */
 static int make_tree_entry(struct arena *a, const char *folder, const char *path,

@@ -1,9 +1,9 @@
 /* task_tree.h - the tree and the links of a task's sent files (model/sent.h). I/O. */
 #ifndef SB_APPLETS_DAEMON_WORKING_TASK_TREE_H
 #define SB_APPLETS_DAEMON_WORKING_TASK_TREE_H
-#include "applets/transfer/job/owners.h"
+#include "applets/daemon/transfer/job/owners.h"
 #include "base/err.h"
-#include "step/step.h"
+#include "applets/lib/step/step.h"
 
 /* Moves the numbered files in the task's folder to their places, and links each bind to its copy.
  * 0, or an error with a msg that names the path. */

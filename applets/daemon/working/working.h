@@ -7,7 +7,7 @@
 #include "applets/daemon/ports/channel.h"
 #include "applets/worker/worker.h"
 #include "base/map.h"
-#include "docker/netview.h"
+#include "applets/lib/engine/netview.h"
 #include "io/engine_client.h"
 #include "io/file.h"
 

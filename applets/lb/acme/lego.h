@@ -9,8 +9,8 @@
 #define SB_APPLETS_LB_ACME_LEGO_H
 #include "applets/lb/acme/acme.h"
 #include "applets/lb/acme/lego_secret.h"
-#include "applets/routes/subjects.h"
-#include "model/table.h"
+#include "applets/lib/routes/subjects.h"
+#include "applets/lib/model/table.h"
 
 /* The first five members are as in struct outside_program. */
 struct lego {

@@ -1,7 +1,7 @@
 /* Implements lego_secret.h. The tables follow lego's migration guide and its changelog of 5.0.0. */
 #include "applets/lb/acme/lego_secret.h"
-#include "applets/cli/words.h"
-#include "applets/routes/subjects.h"
+#include "applets/lib/cli/words.h"
+#include "applets/lib/routes/subjects.h"
 
 #define WAIT_FLAG	 "--dns.propagation.wait"
 #define NO_RESOLVER_FLAG "--dns.propagation.disable-rns"

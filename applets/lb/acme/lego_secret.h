@@ -5,7 +5,7 @@
  */
 #ifndef SB_APPLETS_LB_ACME_LEGO_SECRET_H
 #define SB_APPLETS_LB_ACME_LEGO_SECRET_H
-#include "model/restic.h"
+#include "applets/lib/model/restic.h"
 
 /* The step comes first, because `health` cuts a long text. */
 #define LEGO_TOO_OLD \

@@ -9,8 +9,8 @@
 #include <sys/sysinfo.h>
 #include <unistd.h>
 
-#include "applets/cli/cli.h"
-#include "applets/cli/terminal.h"
+#include "applets/lib/cli/cli.h"
+#include "applets/lib/cli/terminal.h"
 #include "applets/lb/tls/certificates.h"
 #include "applets/lb/report/foreign.h"
 #include "applets/lb/edge/main_exchange.h"
@@ -18,7 +18,7 @@
 #include "base/mem.h"
 #include "crypt/seal.h"
 #include "io/entropy.h"
-#include "io/helper_problems.h"
+#include "applets/lib/io/helper_problems.h"
 #include "io/log.h"
 #include "io/sock.h"
 #include "io/spawn.h"

@@ -38,7 +38,7 @@
 #include "crypt/channel.h"
 #include "applets/lb/http/http1.h"
 #include "applets/lb/http/http2.h"
-#include "io/helper.h"
+#include "applets/lib/io/helper.h"
 #include "io/loop.h"
 #include "io/splice.h"
 

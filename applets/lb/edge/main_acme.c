@@ -8,13 +8,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
-#include "applets/cli/cli.h"
-#include "applets/cli/helper_options.h"
+#include "applets/lib/cli/cli.h"
+#include "applets/lib/cli/helper_options.h"
 #include "applets/lb/acme/renewal.h"
-#include "applets/routes/keyring.h"
+#include "applets/lib/routes/keyring.h"
 #include "applets/lb/edge/main.h"
 #include "applets/lb/edge/main_lego.h"
-#include "applets/routes/subjects.h"
+#include "applets/lib/routes/subjects.h"
 #include "base/mem.h"
 #include "base/timefmt.h"
 #include "codec/base64.h"
@@ -22,9 +22,9 @@
 #include "io/clock.h"
 #include "io/entropy.h"
 #include "io/file.h"
-#include "io/helper_problems.h"
+#include "applets/lib/io/helper_problems.h"
 #include "io/log.h"
-#include "io/remote_client.h"
+#include "applets/lib/io/remote_client.h"
 
 enum {
 	LOOK_SOON_S = 5,	/* while a renewal waits: its record may go, or the leader change */

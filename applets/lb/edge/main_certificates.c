@@ -1,13 +1,13 @@
 /* Loads the routes' certificates, watches their dates, and gives them to new connections. */
 #include "applets/lb/tls/certificates.h"
 #include "applets/lb/edge/main.h"
-#include "applets/routes/keyring.h"
-#include "applets/routes/subjects.h"
+#include "applets/lib/routes/keyring.h"
+#include "applets/lib/routes/subjects.h"
 #include "base/mem.h"
 #include "base/timefmt.h"
 #include "io/clock.h"
 #include "io/entropy.h"
-#include "io/helper_problems.h"
+#include "applets/lib/io/helper_problems.h"
 #include "io/log.h"
 
 enum {

@@ -1,12 +1,12 @@
 /* Where the routes and the secrets come from: flags, a file, or the swarm. */
 #include <stdio.h>
 #include <unistd.h>
-#include "applets/routes/keyring.h"
-#include "applets/routes/labelled.h"
+#include "applets/lib/routes/keyring.h"
+#include "applets/lib/routes/labelled.h"
 #include "applets/lb/edge/main.h"
 #include "base/mem.h"
 #include "io/log.h"
-#include "model/settings.h"
+#include "applets/lib/model/settings.h"
 
 static void begin_lb_netmap(void *context)
 {

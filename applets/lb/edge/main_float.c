@@ -11,16 +11,16 @@
 #include <netpacket/packet.h>
 #include <sys/ioctl.h>
 #include <unistd.h>
-#include "applets/cli/cli.h"
+#include "applets/lib/cli/cli.h"
 #include "applets/lb/edge/main.h"
 #include "applets/lb/float/vrrp.h"
 #include "base/timefmt.h"
 #include "io/api_client.h"
 #include "io/log.h"
-#include "io/netlink.h"
+#include "applets/lib/io/netlink.h"
 #include "io/sock.h"
-#include "net/link.h"
-#include "net/neighbours.h"
+#include "applets/lib/net/link.h"
+#include "applets/lib/net/neighbours.h"
 
 enum { INTERFACES_MAX = 256, CONNECT_MS = 100 };
 

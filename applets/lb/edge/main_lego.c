@@ -6,8 +6,8 @@
 #include <sys/mman.h>
 #include <sys/wait.h>
 #include <unistd.h>
-#include "applets/runner/job_fail.h"
-#include "applets/runner/outside.h"
+#include "applets/lib/runner/job_fail.h"
+#include "applets/lib/runner/outside.h"
 #include "base/mem.h"
 #include "crypt/site.h"
 #include "io/clock.h"

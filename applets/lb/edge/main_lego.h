@@ -1,4 +1,4 @@
-/* main_lego.h - runs lego as a job (applets/runner/outside.h), beside the caller. I/O. */
+/* main_lego.h - runs lego as a job (lib/runner/outside.h), beside the caller. I/O. */
 #ifndef SB_APPLETS_LB_EDGE_MAIN_LEGO_H
 #define SB_APPLETS_LB_EDGE_MAIN_LEGO_H
 #include <sys/types.h>

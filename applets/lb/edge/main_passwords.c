@@ -9,7 +9,7 @@
 #include "base/mem.h"
 #include "io/background.h"
 #include "io/entropy.h"
-#include "io/helper_problems.h"
+#include "applets/lib/io/helper_problems.h"
 #include "io/log.h"
 
 struct lb_checker {

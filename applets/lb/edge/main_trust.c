@@ -3,7 +3,7 @@
 #include "base/mem.h"
 #include "crypt/web.h"
 #include "io/log.h"
-#include "io/trust_store.h"
+#include "applets/lib/io/trust_store.h"
 
 /* The authorities of one value of backend-ca. A handshake borrows them, so they are counted. */
 struct lb_trust {

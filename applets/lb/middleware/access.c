@@ -5,7 +5,7 @@
 #include "applets/lb/exchange/claimed.h"
 #include "applets/lb/middleware/notes.h"
 #include "applets/lb/middleware/rate.h"
-#include "applets/routes/labelled.h"
+#include "applets/lib/routes/labelled.h"
 #include "applets/lb/routing/normal_path.h"
 #include "base/mem.h"
 #include "codec/base64.h"

@@ -7,8 +7,8 @@
  */
 #ifndef SB_APPLETS_LB_MIDDLEWARE_PASSWORDS_H
 #define SB_APPLETS_LB_MIDDLEWARE_PASSWORDS_H
-#include "applets/routes/htpasswd.h"
-#include "applets/routes/route.h"
+#include "applets/lib/routes/htpasswd.h"
+#include "applets/lib/routes/route.h"
 #include "base/map.h"
 #include "crypt/password.h"
 #include "crypt/sha256.h"

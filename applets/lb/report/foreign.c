@@ -1,7 +1,7 @@
 /* Implements foreign.h. Both programs want their rules by port, the most specific first. So the
  * routes first become a sorted list of rules, each with one port, one host and one path. */
 #include "applets/lb/report/foreign.h"
-#include "applets/routes/keyring.h"
+#include "applets/lib/routes/keyring.h"
 #include "applets/lb/report/report.h"
 
 struct foreign_rule {

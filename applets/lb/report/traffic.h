@@ -1,7 +1,7 @@
 /* traffic.h - `swarmbox lb top`: a table of routes and backends with their traffic. Pure. */
 #ifndef SB_APPLETS_LB_REPORT_TRAFFIC_H
 #define SB_APPLETS_LB_REPORT_TRAFFIC_H
-#include "applets/cli/cli.h"
+#include "applets/lib/cli/cli.h"
 
 struct traffic_options {
 	struct option_number format;

@@ -1,9 +1,9 @@
 /* auth_servers.h - the services that lb can reach, by the names that forward-auth uses. Pure. */
 #ifndef SB_APPLETS_LB_ROUTING_AUTH_SERVERS_H
 #define SB_APPLETS_LB_ROUTING_AUTH_SERVERS_H
-#include "applets/routes/route.h"
+#include "applets/lib/routes/route.h"
 #include "base/map.h"
-#include "codec/netmap.h"
+#include "applets/lib/net/netmap.h"
 
 /* A service with the ingress network. */
 struct lb_auth_server {

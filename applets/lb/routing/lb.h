@@ -19,7 +19,7 @@
 #include "applets/lb/routing/router.h"
 #include "base/buf.h"
 #include "base/map.h"
-#include "codec/netmap.h"
+#include "applets/lib/net/netmap.h"
 
 enum {
 	LB_ERROR_MAX = 64,	/* a reason such as "address already in use" */

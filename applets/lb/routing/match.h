@@ -13,7 +13,7 @@
 #ifndef SB_APPLETS_LB_ROUTING_MATCH_H
 #define SB_APPLETS_LB_ROUTING_MATCH_H
 #include "applets/lb/routing/origin.h"
-#include "applets/routes/route.h"
+#include "applets/lib/routes/route.h"
 #include "applets/lb/http/message.h"
 
 enum match_reading {

@@ -15,7 +15,7 @@
  */
 #ifndef SB_APPLETS_LB_ROUTING_POOL_H
 #define SB_APPLETS_LB_ROUTING_POOL_H
-#include "applets/routes/route.h"
+#include "applets/lib/routes/route.h"
 
 enum {
 	LB_EJECT_MS = 1000,

@@ -1,13 +1,13 @@
 /* Implements router.h. A change of tasks touches only their pool; a change of settings rebuilds the
  * index of hosts. */
 #include "applets/lb/routing/router.h"
-#include "applets/routes/subjects.h"
+#include "applets/lib/routes/subjects.h"
 #include <stdio.h>
 #include <stdlib.h>
 #include "applets/lb/routing/normal_path.h"
 #include "applets/lb/routing/auth_servers.h"
-#include "applets/routes/defaults.h"
-#include "applets/routes/labelled.h"
+#include "applets/lib/routes/defaults.h"
+#include "applets/lib/routes/labelled.h"
 #include "base/mem.h"
 
 struct host_entry {

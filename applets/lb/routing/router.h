@@ -16,7 +16,7 @@
 #include "applets/lb/routing/match.h"
 #include "applets/lb/routing/pool.h"
 #include "base/map.h"
-#include "codec/netmap.h"
+#include "applets/lib/net/netmap.h"
 #include "applets/lb/http/message.h"
 #include "http/parse.h"
 

@@ -7,7 +7,7 @@
  */
 #ifndef SB_APPLETS_LB_TLS_CERTIFICATES_H
 #define SB_APPLETS_LB_TLS_CERTIFICATES_H
-#include "applets/routes/route.h"
+#include "applets/lib/routes/route.h"
 #include "base/map.h"
 #include "crypt/sha256.h"
 #include "crypt/site.h"

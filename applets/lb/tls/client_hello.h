@@ -4,7 +4,7 @@
  */
 #ifndef SB_APPLETS_LB_TLS_CLIENT_HELLO_H
 #define SB_APPLETS_LB_TLS_CLIENT_HELLO_H
-#include "applets/routes/route.h"
+#include "applets/lib/routes/route.h"
 
 enum { CLIENT_HELLO_MAX = 17 << 10 }; /* a full record; browsers send 2 KB */
 

@@ -1,6 +1,6 @@
 /* Implements absent_logs.h. */
-#include "applets/cli/absent_logs.h"
-#include "applets/cli/objects.h"
+#include "applets/lib/cli/absent_logs.h"
+#include "applets/lib/cli/objects.h"
 
 enum { QUERY_MAX = 64 << 10 };
 

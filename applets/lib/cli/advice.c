@@ -1,10 +1,10 @@
 /* Implements advice.h. `machine env` sets docker's variables, and only with --swarm also ours. */
-#include "applets/cli/advice.h"
+#include "applets/lib/cli/advice.h"
 #include <string.h>
-#include "applets/cli/cli.h"
-#include "applets/cli/service_file.h"
+#include "applets/lib/cli/cli.h"
+#include "applets/lib/cli/service_file.h"
 #include "base/ip.h"
-#include "docker/sockets.h"
+#include "applets/lib/engine/sockets.h"
 #include "http/url.h"
 
 enum api_place { PLACE_HERE, PLACE_TCP, PLACE_SSH, PLACE_PAGE };

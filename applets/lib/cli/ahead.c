@@ -1,6 +1,6 @@
 /* Implements ahead.h. A read costs the manager a round trip with the other managers, too. Once that
  * has confirmed its state, the state is new enough for all reads until a change or a pause. */
-#include "applets/cli/ahead.h"
+#include "applets/lib/cli/ahead.h"
 #include <string.h>
 #include "http/url.h"
 

@@ -10,7 +10,7 @@
  */
 #ifndef SB_APPLETS_CLI_AHEAD_H
 #define SB_APPLETS_CLI_AHEAD_H
-#include "applets/cli/cli.h"
+#include "applets/lib/cli/cli.h"
 #include "http/fetch.h"
 
 /* Bytes of requests in one round trip. They must fit into the socket, because the server reads no

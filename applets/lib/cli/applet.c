@@ -1,9 +1,9 @@
 /* Finds an applet by the program's name, and prints the help of all applets. */
 #include <string.h>
 
-#include "applets/cli/applet.h"
-#include "applets/cli/intentions.h"
-#include "applets/cli/words.h"
+#include "applets/lib/cli/applet.h"
+#include "applets/lib/cli/intentions.h"
+#include "applets/lib/cli/words.h"
 #include "base/typos.h"
 
 const struct applet *applet_find(const struct applet *table, struct slice name)

@@ -4,7 +4,7 @@
  */
 #ifndef SB_APPLETS_CLI_APPLET_H
 #define SB_APPLETS_CLI_APPLET_H
-#include "applets/cli/option.h"
+#include "applets/lib/cli/option.h"
 #include "base/slice.h"
 
 /* The sections of the help, in their order. */
@@ -25,7 +25,7 @@ enum applet_flag {
 };
 
 /*
- * commands, ended by name = NULL, are run by applets/cli, which handles parsing, --help, the API's
+ * commands, ended by name = NULL, are run by lib/cli, which handles parsing, --help, the API's
  * address and errors. An applet without subcommands has one command, named "".
  * main, if set, is called with argv instead (for daemons); argv[0] is the applet's name. Such an
  * applet may have one command named "" without `run`, for --help and completion, and main can parse

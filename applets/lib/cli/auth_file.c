@@ -1,6 +1,6 @@
 /* Implements auth_file.h. A key with a scheme is a URL of the registry's API, whose path means
  * nothing. A key without a scheme may have a namespace, and serves no image outside it. */
-#include "applets/cli/auth_file.h"
+#include "applets/lib/cli/auth_file.h"
 
 #include <string.h>
 

@@ -5,7 +5,7 @@
  */
 #ifndef SB_APPLETS_CLI_AUTH_FILE_H
 #define SB_APPLETS_CLI_AUTH_FILE_H
-#include "applets/cli/cli.h"
+#include "applets/lib/cli/cli.h"
 
 /* What an image's name says about its login. The texts are in an arena. */
 struct auth_subject {

@@ -1,9 +1,9 @@
 /* Implements author.h. */
-#include "applets/cli/author.h"
+#include "applets/lib/cli/author.h"
 #include <string.h>
-#include "applets/cli/cli.h"
+#include "applets/lib/cli/cli.h"
 #include "http/url.h"
-#include "model/level.h"
+#include "applets/lib/model/level.h"
 
 const char *const author_via_names[] = { "unknown", "user", "container", "certificate", "login",
 					 "token",   "tcp",  "node",	 "swarm",	NULL };

@@ -5,7 +5,7 @@
  */
 #ifndef SB_APPLETS_CLI_AUTHOR_H
 #define SB_APPLETS_CLI_AUTHOR_H
-#include "model/table.h"
+#include "applets/lib/model/table.h"
 
 /* A client may name its user here, percent-encoded. Nothing proves that name. */
 #define AUTHOR_HEADER "X-Swarmbox-User"

@@ -3,8 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "applets/cli/advice.h"
-#include "applets/cli/cli.h"
+#include "applets/lib/cli/advice.h"
+#include "applets/lib/cli/cli.h"
 #include "base/timefmt.h"
 #include "codec/json_list.h"
 #include "http/url.h"

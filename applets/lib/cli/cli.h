@@ -2,13 +2,13 @@
  * time. Pure.
  *
  * Commands decide. They reach the API, the terminal and the clock only through the functions in
- * struct cli, which applets/cli/terminal.c implements for a process, and tests for themselves. A
+ * struct cli, which lib/cli/terminal.c implements for a process, and tests for themselves. A
  * command returns its exit status: 0, CLI_FAILED, or CLI_USAGE.
  */
 #ifndef SB_APPLETS_CLI_CLI_H
 #define SB_APPLETS_CLI_CLI_H
-#include "applets/cli/option.h"
-#include "applets/cli/rows.h"
+#include "applets/lib/cli/option.h"
+#include "applets/lib/cli/rows.h"
 #include "codec/json.h"
 
 /* The swarm without its join tokens, and with them. The audit log notes who has read those. */
@@ -93,7 +93,7 @@ struct cli {
 	int is_quiet;		/* set by a command: no warning about what is usual */
 	int no_leader;		/* the command shows what this manager knows (command.shows) */
 	int forgives;		/* set by a command: cli_delete skips what does not exist */
-	struct ahead *ahead;	/* applets/cli/ahead.h; NULL: each request travels alone */
+	struct ahead *ahead;	/* lib/cli/ahead.h; NULL: each request travels alone */
 	void *world;		/* for the functions below */
 	int is_cut_off;		/* the last cli_call has got no answer */
 	int has_lost_output;	/* a write to CLI_OUT has failed: end a stream that has no end */
@@ -133,7 +133,7 @@ struct cli {
 	 * caller wipes. Returns its exit status; or ERR_NOT_FOUND, ERR_IO or ERR_LIMIT with msg. */
 	int (*ask_program)(struct cli *cli, const char *const *argv, struct slice input,
 			   struct buf *out, struct errmsg *msg);
-	const struct cli_stream *stream;	/* applets/cli/stream.h */
+	const struct cli_stream *stream;	/* lib/cli/stream.h */
 	const char *(*folder)(struct cli *cli);	/* returns the working directory, absolute */
 	/* As host_root_check of io/host_root.h. NULL: each path is the host's. */
 	int (*check_path)(const char *path, struct errmsg *msg);

@@ -1,5 +1,5 @@
 /* Implements docker_context.h. */
-#include "applets/cli/docker_context.h"
+#include "applets/lib/cli/docker_context.h"
 #include "codec/json.h"
 #include "crypt/sha256.h"
 

@@ -7,7 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "applets/cli/extract.h"
+#include "applets/lib/cli/extract.h"
 #include "io/temporary.h"
 
 enum { KEPT_MODE = 01777 }; /* the files become the user's, so they must not be set-user-ID */

@@ -1,7 +1,7 @@
 /* Implements feed.h. manager/api/node_stream.h describes the request. */
-#include "applets/cli/feed.h"
-#include "applets/cli/stream.h"
-#include "model/session.h"
+#include "applets/lib/cli/feed.h"
+#include "applets/lib/cli/stream.h"
+#include "applets/lib/model/session.h"
 
 int feed_is_raw(struct arena *a, struct slice line)
 {

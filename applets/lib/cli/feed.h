@@ -2,7 +2,7 @@
  * command's answer. Pure. */
 #ifndef SB_APPLETS_CLI_FEED_H
 #define SB_APPLETS_CLI_FEED_H
-#include "applets/cli/cli.h"
+#include "applets/lib/cli/cli.h"
 #include "docker/docker.h"
 
 struct feed {

@@ -1,9 +1,9 @@
 /* Implements format.h. */
 #include <string.h>
 
-#include "applets/cli/cli.h"
-#include "applets/cli/format.h"
-#include "applets/cli/rows.h"
+#include "applets/lib/cli/cli.h"
+#include "applets/lib/cli/format.h"
+#include "applets/lib/cli/rows.h"
 #include "codec/template.h"
 
 int format_is_template(const char *text)

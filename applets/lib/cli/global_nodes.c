@@ -1,6 +1,6 @@
 /* Implements global_nodes.h. */
-#include "applets/cli/global_nodes.h"
-#include "applets/cli/objects.h"
+#include "applets/lib/cli/global_nodes.h"
+#include "applets/lib/cli/objects.h"
 
 static void add_node_id(struct arena *a, struct strings *ids, const char *id)
 {

@@ -4,7 +4,7 @@
  * tasks of older specs tell how many are still to come. */
 #ifndef SB_APPLETS_CLI_GLOBAL_NODES_H
 #define SB_APPLETS_CLI_GLOBAL_NODES_H
-#include "applets/cli/cli.h"
+#include "applets/lib/cli/cli.h"
 
 struct global_nodes {
 	struct strings usable; /* ids of the ready and active nodes: an update passes over others */

@@ -1,5 +1,5 @@
 /* Implements helper_options.h. */
-#include "applets/cli/helper_options.h"
+#include "applets/lib/cli/helper_options.h"
 
 const struct option helper_options[] = {
 	{ "netmap", 0, OPTION_STRING, "file", NULL,

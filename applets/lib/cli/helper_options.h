@@ -1,7 +1,7 @@
 /* helper_options.h - the option with which the daemon starts acme. Pure. */
 #ifndef SB_APPLETS_CLI_HELPER_OPTIONS_H
 #define SB_APPLETS_CLI_HELPER_OPTIONS_H
-#include "applets/cli/option.h"
+#include "applets/lib/cli/option.h"
 
 struct helper_options {
 	const char *netmap;

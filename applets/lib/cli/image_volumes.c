@@ -1,7 +1,7 @@
 /* Implements image_volumes.h. */
-#include "applets/cli/image_volumes.h"
+#include "applets/lib/cli/image_volumes.h"
 #include "docker/reference.h"
-#include "model/settings.h"
+#include "applets/lib/model/settings.h"
 
 void image_volumes_add(struct arena *a, struct container_spec *c, const char *path)
 {

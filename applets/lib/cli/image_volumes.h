@@ -1,8 +1,8 @@
 /* image_volumes.h - the volumes that a service's image declares with VOLUME. Pure. */
 #ifndef SB_APPLETS_CLI_IMAGE_VOLUMES_H
 #define SB_APPLETS_CLI_IMAGE_VOLUMES_H
-#include "applets/cli/cli.h"
-#include "model/kept.h"
+#include "applets/lib/cli/cli.h"
+#include "applets/lib/model/kept.h"
 
 /* Adds an anonymous volume, unless the container mounts something at that path. */
 void image_volumes_add(struct arena *a, struct container_spec *c, const char *path);

@@ -1,7 +1,7 @@
 #include <string.h>
 
-#include "applets/cli/format.h"
-#include "applets/cli/inspect.h"
+#include "applets/lib/cli/format.h"
+#include "applets/lib/cli/inspect.h"
 #include "codec/indent.h"
 
 struct view {

@@ -1,7 +1,7 @@
 /* inspect.h - prints objects of the API: service, node and network inspect. Pure. */
 #ifndef SB_APPLETS_CLI_INSPECT_H
 #define SB_APPLETS_CLI_INSPECT_H
-#include "applets/cli/cli.h"
+#include "applets/lib/cli/cli.h"
 
 struct inspect_options {
 	const char *format;

@@ -1,7 +1,7 @@
 /* Implements intentions.h. tests/cli/help.tests checks that each command in this file exists. */
-#include "applets/cli/intentions.h"
+#include "applets/lib/cli/intentions.h"
 #include <string.h>
-#include "applets/cli/words.h"
+#include "applets/lib/cli/words.h"
 
 const char intentions_help[] =
 	"Usage:  swarmbox [-H ADDRESS] COMMAND\n"

@@ -1,6 +1,6 @@
 /* Implements job_cells.h. A newer manager may name states and results that this version does not
  * know, so their names are shown as they come. */
-#include "applets/cli/job_cells.h"
+#include "applets/lib/cli/job_cells.h"
 #include "base/ascii.h"
 #include "base/timefmt.h"
 

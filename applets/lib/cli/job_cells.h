@@ -5,7 +5,7 @@
  */
 #ifndef SB_APPLETS_CLI_JOB_CELLS_H
 #define SB_APPLETS_CLI_JOB_CELLS_H
-#include "applets/cli/rows.h"
+#include "applets/lib/cli/rows.h"
 #include "codec/json.h"
 
 /* Tables show the first two, which are for people. */

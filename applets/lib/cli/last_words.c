@@ -1,9 +1,9 @@
 /* Implements last_words.h. The text is a program's, so it passes the filter for terminals. */
-#include "applets/cli/last_words.h"
-#include "applets/cli/objects.h"
-#include "applets/cli/wording.h"
+#include "applets/lib/cli/last_words.h"
+#include "applets/lib/cli/objects.h"
+#include "applets/lib/cli/wording.h"
 #include "docker/logmux.h"
-#include "model/task.h"
+#include "applets/lib/model/task.h"
 
 enum { LAST_WORDS_MS = 5000, LAST_LINE_MAX = 1000, LINES_SHOWN = 40, LINES_READ = 300 };
 

@@ -1,7 +1,7 @@
 /* last_words.h - shows what a failing task has last written. Pure. */
 #ifndef SB_APPLETS_CLI_LAST_WORDS_H
 #define SB_APPLETS_CLI_LAST_WORDS_H
-#include "applets/cli/cli.h"
+#include "applets/lib/cli/cli.h"
 
 /* Prints to stderr the last lines and the failed health check of the newest troubled task at that
  * path. Ignores tasks that ended before since_ns, and errors: the command has failed already.

@@ -1,5 +1,5 @@
 /* Implements log_order.h. */
-#include "applets/cli/log_order.h"
+#include "applets/lib/cli/log_order.h"
 #include <stdlib.h>
 
 enum { WRITE_BYTES = 64 << 10 };

@@ -5,7 +5,7 @@
  */
 #ifndef SB_APPLETS_CLI_LOG_ORDER_H
 #define SB_APPLETS_CLI_LOG_ORDER_H
-#include "applets/cli/cli.h"
+#include "applets/lib/cli/cli.h"
 
 enum {
 	LOG_ORDER_BYTES_MAX = 64 << 20, /* a longer log is sorted in parts of this size */

@@ -1,8 +1,8 @@
 /* Implements log_reader.h. A frame is "TIME DETAILS TEXT", where the details are those of the log's
  * options and then the swarm's own: "a=b,com.docker.swarm.node.id=ID,...". */
-#include "applets/cli/log_reader.h"
+#include "applets/lib/cli/log_reader.h"
 #include <string.h>
-#include "applets/cli/log_order.h"
+#include "applets/lib/cli/log_order.h"
 #include "base/timefmt.h"
 #include "docker/docker.h"
 

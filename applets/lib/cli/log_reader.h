@@ -7,7 +7,7 @@
 #ifndef SB_APPLETS_CLI_LOG_READER_H
 #define SB_APPLETS_CLI_LOG_READER_H
 #include <stdbool.h>
-#include "applets/cli/cli.h"
+#include "applets/lib/cli/cli.h"
 #include "base/map.h"
 #include "docker/logmux.h"
 

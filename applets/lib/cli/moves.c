@@ -1,14 +1,14 @@
 /* Implements moves.h by polling the tasks. */
-#include "applets/cli/moves.h"
+#include "applets/lib/cli/moves.h"
 #include <stdlib.h>
 #include <string.h>
-#include "applets/cli/node_volumes.h"
-#include "applets/cli/placement_notes.h"
-#include "applets/cli/waiting.h"
+#include "applets/lib/cli/node_volumes.h"
+#include "applets/lib/cli/placement_notes.h"
+#include "applets/lib/cli/waiting.h"
 #include "base/map.h"
-#include "model/condition.h"
-#include "model/settings.h"
-#include "model/start_outcome.h"
+#include "applets/lib/model/condition.h"
+#include "applets/lib/model/settings.h"
+#include "applets/lib/model/start_outcome.h"
 
 enum {
 	MOVE_BEGINS_MS = 3000,	/* the leader needs a moment to begin a volume's move */

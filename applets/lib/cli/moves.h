@@ -5,8 +5,8 @@
  */
 #ifndef SB_APPLETS_CLI_MOVES_H
 #define SB_APPLETS_CLI_MOVES_H
-#include "applets/cli/cli.h"
-#include "model/in_place.h"
+#include "applets/lib/cli/cli.h"
+#include "applets/lib/model/in_place.h"
 
 enum { MOVES_DATA_STAYS = 2 };	/* an exit status */
 

@@ -1,11 +1,11 @@
 /* Implements node_volumes.h with GET /swarm/volumes (applets/manager/api/volumes.h). */
-#include "applets/cli/node_volumes.h"
-#include "applets/cli/objects.h"
-#include "applets/cli/progress.h"
+#include "applets/lib/cli/node_volumes.h"
+#include "applets/lib/cli/objects.h"
+#include "applets/lib/cli/progress.h"
 #include "base/path.h"
-#include "model/kept.h"
-#include "model/project.h"
-#include "model/task.h"
+#include "applets/lib/model/kept.h"
+#include "applets/lib/model/project.h"
+#include "applets/lib/model/task.h"
 
 /* Returns "db, etcd.2": the users that run where the volume is; "" without any. */
 static const char *name_bound_users(struct arena *a, const struct json *volume)

@@ -3,7 +3,7 @@
  */
 #ifndef SB_APPLETS_CLI_NODE_VOLUMES_H
 #define SB_APPLETS_CLI_NODE_VOLUMES_H
-#include "applets/cli/cli.h"
+#include "applets/lib/cli/cli.h"
 
 struct task;
 

@@ -1,9 +1,9 @@
 /* Implements objects.h. */
-#include "applets/cli/objects.h"
+#include "applets/lib/cli/objects.h"
 #include <assert.h>
 #include <string.h>
-#include "applets/cli/cli.h"
-#include "model/answer.h"
+#include "applets/lib/cli/cli.h"
+#include "applets/lib/model/answer.h"
 
 struct object_source {
 	const struct json *json;

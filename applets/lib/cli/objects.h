@@ -12,9 +12,9 @@
  */
 #ifndef SB_APPLETS_CLI_OBJECTS_H
 #define SB_APPLETS_CLI_OBJECTS_H
-#include "model/node.h"
-#include "model/payload.h"
-#include "model/task.h"
+#include "applets/lib/model/node.h"
+#include "applets/lib/model/payload.h"
+#include "applets/lib/model/task.h"
 
 struct cli;
 

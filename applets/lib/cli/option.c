@@ -5,7 +5,7 @@
 #include <assert.h>
 #include <string.h>
 
-#include "applets/cli/option.h"
+#include "applets/lib/cli/option.h"
 #include "base/timefmt.h"
 #include "base/typos.h"
 

@@ -16,7 +16,7 @@
 #include "base/arena.h"
 #include "base/buf.h"
 #include "base/err.h"
-#include "model/table.h"
+#include "applets/lib/model/table.h"
 
 enum option_kind {
 	OPTION_FLAG,
@@ -57,7 +57,7 @@ struct command {
 	const char *example;		/* the words after the command's name; NULL: no example */
 	const struct option *options;	/* ended by name = NULL; NULL: none */
 	size_t size;			/* size of the command's struct */
-	int (*run)(struct cli *cli);	/* returns the exit status; see applets/cli/cli.h */
+	int (*run)(struct cli *cli);	/* returns the exit status; see lib/cli/cli.h */
 	int8_t args_min, args_max;	/* number of arguments; args_max < 0: any */
 	int8_t options_first;		/* 1: everything after the first argument is an argument,
 					 * not an option */

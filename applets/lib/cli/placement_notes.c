@@ -1,6 +1,6 @@
 /* Implements placement_notes.h. A need's text comes from a user's file, so the answer is parsed
  * without control characters. */
-#include "applets/cli/placement_notes.h"
+#include "applets/lib/cli/placement_notes.h"
 
 static const struct json *placement_of(const struct objects *all, const struct service *s)
 {

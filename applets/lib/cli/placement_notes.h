@@ -6,8 +6,8 @@
  */
 #ifndef SB_APPLETS_CLI_PLACEMENT_NOTES_H
 #define SB_APPLETS_CLI_PLACEMENT_NOTES_H
-#include "applets/cli/cli.h"
-#include "applets/cli/objects.h"
+#include "applets/lib/cli/cli.h"
+#include "applets/lib/cli/objects.h"
 
 #define PLACEMENT_MEMBER "SwarmboxPlacement"
 

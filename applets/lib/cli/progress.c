@@ -4,12 +4,12 @@
  */
 #include <string.h>
 
-#include "applets/cli/ahead.h"
-#include "applets/cli/global_nodes.h"
-#include "applets/cli/last_words.h"
-#include "applets/cli/progress.h"
-#include "applets/cli/stack_look.h"
-#include "applets/cli/wording.h"
+#include "applets/lib/cli/ahead.h"
+#include "applets/lib/cli/global_nodes.h"
+#include "applets/lib/cli/last_words.h"
+#include "applets/lib/cli/progress.h"
+#include "applets/lib/cli/stack_look.h"
+#include "applets/lib/cli/wording.h"
 #include "base/timefmt.h"
 
 enum {

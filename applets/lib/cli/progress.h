@@ -1,9 +1,9 @@
 /* progress.h - waits until services run as requested. Pure. */
 #ifndef SB_APPLETS_CLI_PROGRESS_H
 #define SB_APPLETS_CLI_PROGRESS_H
-#include "applets/cli/objects.h"
-#include "applets/cli/waiting.h"
-#include "model/condition.h"
+#include "applets/lib/cli/objects.h"
+#include "applets/lib/cli/waiting.h"
+#include "applets/lib/model/condition.h"
 
 enum {
 	PROGRESS_STABLE_MS = 5000,	/* after a failure, tasks must run for so long, as in

@@ -2,11 +2,11 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "applets/cli/global_nodes.h"
-#include "applets/cli/progress.h"
+#include "applets/lib/cli/global_nodes.h"
+#include "applets/lib/cli/progress.h"
 #include "base/timefmt.h"
-#include "model/doing.h"
-#include "model/settings.h"
+#include "applets/lib/model/doing.h"
+#include "applets/lib/model/settings.h"
 
 void progress_copy_line(char out[ERRMSG_MAX], const char *text)
 {

@@ -1,8 +1,8 @@
 /* Implements provenance.h. Podman lacks GET /distribution. It reads an index by a route of its own,
  * and any other manifest only by a pull, which changes nothing if it names the image's digest. */
-#include "applets/cli/provenance.h"
+#include "applets/lib/cli/provenance.h"
 #include "docker/reference.h"
-#include "model/service.h"
+#include "applets/lib/model/service.h"
 
 enum image_store provenance_store(struct provenance *p)
 {

@@ -1,9 +1,9 @@
-/* provenance.h - gathers what image_settle (docker/image.h) needs to know about an image of the
+/* provenance.h - gathers what image_settle (images/image.h) needs to know about an image of the
  * manager's engine. Pure. */
 #ifndef SB_APPLETS_CLI_PROVENANCE_H
 #define SB_APPLETS_CLI_PROVENANCE_H
-#include "applets/cli/cli.h"
-#include "docker/image.h"
+#include "applets/lib/cli/cli.h"
+#include "applets/lib/engine/images/image.h"
 
 /* For one command. Zeroed at first, but for `cli`. */
 struct provenance {

@@ -1,12 +1,12 @@
 /* Implements registry_auth.h. The format is docker's AuthConfig (X-Registry-Auth). */
-#include "applets/cli/registry_auth.h"
+#include "applets/lib/cli/registry_auth.h"
 #include <string.h>
-#include "applets/cli/auth_file.h"
-#include "applets/cli/docker_context.h"
+#include "applets/lib/cli/auth_file.h"
+#include "applets/lib/cli/docker_context.h"
 #include "base/mem.h"
 #include "codec/base64.h"
 #include "docker/reference.h"
-#include "model/service.h"
+#include "applets/lib/model/service.h"
 
 /* The protocol of docker-credential-helpers has no codes, but these two texts. */
 #define HELPER_HAS_NONE "credentials not found in native keychain"

@@ -1,7 +1,7 @@
 /* registry_auth.h - finds the user's credentials for an image's registry. Pure. */
 #ifndef SB_APPLETS_CLI_REGISTRY_AUTH_H
 #define SB_APPLETS_CLI_REGISTRY_AUTH_H
-#include "applets/cli/cli.h"
+#include "applets/lib/cli/cli.h"
 
 /*
  * Sets *query to "registryAuth=...", a parameter for a request that creates or updates a service

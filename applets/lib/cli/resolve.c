@@ -1,13 +1,13 @@
 /* Implements resolve.h. */
-#include "applets/cli/resolve.h"
+#include "applets/lib/cli/resolve.h"
 #include <string.h>
-#include "applets/cli/provenance.h"
-#include "applets/cli/registry_auth.h"
+#include "applets/lib/cli/provenance.h"
+#include "applets/lib/cli/registry_auth.h"
 #include "base/map.h"
-#include "docker/image_version.h"
-#include "docker/own_tags.h"
+#include "applets/lib/engine/images/image_version.h"
+#include "applets/lib/engine/own_tags.h"
 #include "docker/reference.h"
-#include "model/settings.h"
+#include "applets/lib/model/settings.h"
 
 struct resolver {
 	struct cli *cli;

@@ -1,8 +1,8 @@
 /* resolve.h - replaces images' tags by their digests, and time zones by their rules. Pure. */
 #ifndef SB_APPLETS_CLI_RESOLVE_H
 #define SB_APPLETS_CLI_RESOLVE_H
-#include "applets/cli/cli.h"
-#include "model/service.h"
+#include "applets/lib/cli/cli.h"
+#include "applets/lib/model/service.h"
 
 enum {
 	RESOLVE_TIMEOUT_MS = 15000,	/* for one image */
@@ -31,7 +31,7 @@ enum resolve_option {
  */
 int resolve_images(struct cli *cli, struct task_spec *const *tasks,
 		   const struct task_spec *const *stored, uint32_t n, int how, struct errmsg *msg);
-/* Tags the engine's image with this id as pushed (docker/own_tags.h), so that the next build cannot
+/* Tags the engine's image with this id as pushed (engine/own_tags.h), so that the next build cannot
  * take it. Call it before a service gets the id. Errors as cli_call. */
 int resolve_hold(struct cli *cli, const char *id, struct errmsg *msg);
 /* Replaces a name such as "Europe/Paris" in SCHEDULE_ZONE_LABEL by the zone's current rule from

@@ -1,7 +1,7 @@
 #include <string.h>
 
-#include "applets/cli/format.h"
-#include "applets/cli/rows.h"
+#include "applets/lib/cli/format.h"
+#include "applets/lib/cli/rows.h"
 #include "base/ascii.h"
 #include "base/timefmt.h"
 #include "codec/json.h"

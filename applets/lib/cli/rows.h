@@ -1,7 +1,7 @@
 /* rows.h - prints lists like docker: as a table, as JSON lines, or only the ids. Pure. */
 #ifndef SB_APPLETS_CLI_ROWS_H
 #define SB_APPLETS_CLI_ROWS_H
-#include "applets/cli/option.h"
+#include "applets/lib/cli/option.h"
 #include "base/arena.h"
 #include "base/buf.h"
 #include "base/err.h"

@@ -1,5 +1,5 @@
 /* Implements service_file.h. The Makefile passes the texts, with FOLDER_MARK. */
-#include "applets/cli/service_file.h"
+#include "applets/lib/cli/service_file.h"
 
 #define FOLDER_MARK "@FOLDER@"
 #define UNIT	    "/systemd/system/swarmbox.service"

@@ -1,12 +1,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "applets/cli/service_table.h"
-#include "applets/cli/job_cells.h"
-#include "applets/cli/objects.h"
-#include "applets/cli/task_table.h"
-#include "model/service.h"
-#include "model/settings.h"
+#include "applets/lib/cli/service_table.h"
+#include "applets/lib/cli/job_cells.h"
+#include "applets/lib/cli/objects.h"
+#include "applets/lib/cli/task_table.h"
+#include "applets/lib/model/service.h"
+#include "applets/lib/model/settings.h"
 
 static const struct column columns[] = {
 	{ "ID", "ID" }, { "NAME", "Name" }, { "MODE", "Mode" }, { "REPLICAS", "Replicas" },

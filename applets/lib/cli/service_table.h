@@ -1,8 +1,8 @@
 /* service_table.h - prints lists of services: service ls, stack services. Pure. */
 #ifndef SB_APPLETS_CLI_SERVICE_TABLE_H
 #define SB_APPLETS_CLI_SERVICE_TABLE_H
-#include "applets/cli/cli.h"
-#include "applets/cli/rows.h"
+#include "applets/lib/cli/cli.h"
+#include "applets/lib/cli/rows.h"
 
 /* Requests path ("/services?status=true...") and prints the answer. empty: as in task_table_print.
  * Returns the exit status. */

@@ -1,8 +1,8 @@
 /* Implements stack_look.h. `compose up` reads the same two paths, so both share their answers. */
-#include "applets/cli/stack_look.h"
-#include "applets/cli/ahead.h"
+#include "applets/lib/cli/stack_look.h"
+#include "applets/lib/cli/ahead.h"
 #include "base/map.h"
-#include "model/volume.h"
+#include "applets/lib/model/volume.h"
 
 struct stack_look {
 	struct objects services;

@@ -2,7 +2,7 @@
  * requests. Pure. */
 #ifndef SB_APPLETS_CLI_STACK_LOOK_H
 #define SB_APPLETS_CLI_STACK_LOOK_H
-#include "applets/cli/objects.h"
+#include "applets/lib/cli/objects.h"
 
 struct stack_look;
 

@@ -1,10 +1,10 @@
 /* Implements swarm_level.h. */
-#include "applets/cli/swarm_level.h"
-#include "applets/cli/ahead.h"
-#include "applets/cli/objects.h"
-#include "applets/cli/words.h"
-#include "model/level.h"
-#include "model/node.h"
+#include "applets/lib/cli/swarm_level.h"
+#include "applets/lib/cli/ahead.h"
+#include "applets/lib/cli/objects.h"
+#include "applets/lib/cli/words.h"
+#include "applets/lib/model/level.h"
+#include "applets/lib/model/node.h"
 
 /* Below /swarm/: Docker's routes, and those that show what an upgrade lacks. */
 #define OPEN_ROUTES "check health init join leave unlock unlockkey update"

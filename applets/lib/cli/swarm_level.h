@@ -9,7 +9,7 @@
 #ifndef SB_APPLETS_CLI_SWARM_LEVEL_H
 #define SB_APPLETS_CLI_SWARM_LEVEL_H
 #include <stdbool.h>
-#include "applets/cli/cli.h"
+#include "applets/lib/cli/cli.h"
 
 #define SWARM_LEVEL_PATH CLI_SWARM "&stale"
 

@@ -1,15 +1,15 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "applets/cli/ahead.h"
-#include "applets/cli/task_table.h"
-#include "applets/cli/objects.h"
+#include "applets/lib/cli/ahead.h"
+#include "applets/lib/cli/task_table.h"
+#include "applets/lib/cli/objects.h"
 #include "base/ascii.h"
-#include "docker/image_version.h"
-#include "model/condition.h"
-#include "model/doing.h"
-#include "model/node.h"
-#include "model/task.h"
+#include "applets/lib/engine/images/image_version.h"
+#include "applets/lib/model/condition.h"
+#include "applets/lib/model/doing.h"
+#include "applets/lib/model/node.h"
+#include "applets/lib/model/task.h"
 
 enum { ERROR_SHOWN = 60 };	/* characters of a task's error in a table: docker's 30 often omit
 				 * the cause */

@@ -1,8 +1,8 @@
 /* task_table.h - prints lists of tasks: service ps, stack ps, node ps. Pure. */
 #ifndef SB_APPLETS_CLI_TASK_TABLE_H
 #define SB_APPLETS_CLI_TASK_TABLE_H
-#include "applets/cli/cli.h"
-#include "applets/cli/rows.h"
+#include "applets/lib/cli/cli.h"
+#include "applets/lib/cli/rows.h"
 
 /*
  * Requests the tasks at path ("/tasks?filters=...") and the names that belong to them, and prints

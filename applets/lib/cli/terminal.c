@@ -9,25 +9,25 @@
 #include <termios.h>
 #include <unistd.h>
 
-#include "applets/cli/ahead.h"
-#include "applets/cli/author.h"
-#include "applets/cli/cli.h"
-#include "applets/cli/intentions.h"
-#include "applets/cli/swarm_level.h"
-#include "applets/cli/terminal.h"
-#include "applets/cli/terminal_input.h"
-#include "applets/cli/terminal_program.h"
-#include "applets/cli/terminal_ssh.h"
-#include "applets/cli/terminal_stream.h"
+#include "applets/lib/cli/ahead.h"
+#include "applets/lib/cli/author.h"
+#include "applets/lib/cli/cli.h"
+#include "applets/lib/cli/intentions.h"
+#include "applets/lib/cli/swarm_level.h"
+#include "applets/lib/cli/terminal.h"
+#include "applets/lib/cli/terminal_input.h"
+#include "applets/lib/cli/terminal_program.h"
+#include "applets/lib/cli/terminal_ssh.h"
+#include "applets/lib/cli/terminal_stream.h"
 #include "base/mem.h"
 #include "http/url.h"
 #include "io/api_client.h"
 #include "io/clock.h"
 #include "io/file.h"
-#include "io/host_root.h"
+#include "applets/lib/io/host_root.h"
 #include "io/output.h"
-#include "io/remote_client.h"
-#include "model/level.h"
+#include "applets/lib/io/remote_client.h"
+#include "applets/lib/model/level.h"
 
 enum { SILENT_S = 3 };		/* without an answer, before the command says that it waits */
 enum { ANSWER_BYTES_MAX = 1 << 30 };	/* 10,000 tasks of 100 KB */

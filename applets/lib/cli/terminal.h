@@ -1,8 +1,8 @@
 /* terminal.h - runs commands in a process, with the terminal, signals and the API's socket. I/O. */
 #ifndef SB_APPLETS_CLI_TERMINAL_H
 #define SB_APPLETS_CLI_TERMINAL_H
-#include "applets/cli/advice.h"
-#include "applets/cli/applet.h"
+#include "applets/lib/cli/advice.h"
+#include "applets/lib/cli/applet.h"
 
 struct cli_request;
 struct cli_answer;

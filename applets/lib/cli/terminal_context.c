@@ -1,9 +1,9 @@
 /* Implements terminal_context.h. */
-#include "applets/cli/terminal_context.h"
+#include "applets/lib/cli/terminal_context.h"
 #include <stdlib.h>
 #include <unistd.h>
-#include "applets/cli/cli.h"
-#include "applets/cli/docker_context.h"
+#include "applets/lib/cli/cli.h"
+#include "applets/lib/cli/docker_context.h"
 #include "io/file.h"
 #include "io/output.h"
 

@@ -2,7 +2,7 @@
 #ifndef SB_APPLETS_CLI_TERMINAL_CONTEXT_H
 #define SB_APPLETS_CLI_TERMINAL_CONTEXT_H
 #include <stdbool.h>
-#include "applets/cli/terminal.h"
+#include "applets/lib/cli/terminal.h"
 
 /* Finds where a context leads, in a. "default" stands for $DOCKER_HOST, which may be empty. 0, or
  * an error of file_read or docker_context_host with msg. */

@@ -1,6 +1,6 @@
 /* A child process reads the input, so that input and output never wait for each other. The parent
  * restores the terminal, also when a signal ends it. */
-#include "applets/cli/terminal_input.h"
+#include "applets/lib/cli/terminal_input.h"
 #include <poll.h>
 #include <signal.h>
 #include <string.h>
@@ -9,7 +9,7 @@
 #include <sys/wait.h>
 #include <termios.h>
 #include <unistd.h>
-#include "applets/cli/ahead.h"
+#include "applets/lib/cli/ahead.h"
 #include "io/spawn.h"
 
 /* xterm's second screen, without a cursor and without wrapping lines. */

@@ -1,7 +1,7 @@
 /* terminal_input.h - passes standard input on while a command receives a stream. I/O. */
 #ifndef SB_APPLETS_CLI_TERMINAL_INPUT_H
 #define SB_APPLETS_CLI_TERMINAL_INPUT_H
-#include "applets/cli/cli.h"
+#include "applets/lib/cli/cli.h"
 
 /* `window` and `pass_input` of struct cli. */
 int terminal_input_window(struct cli *cli, uint64_t *height, uint64_t *width);

@@ -1,5 +1,5 @@
 /* Implements terminal_program.h. The program may ask for a passphrase, so it has no time limit. */
-#include "applets/cli/terminal_program.h"
+#include "applets/lib/cli/terminal_program.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>

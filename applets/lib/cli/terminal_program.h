@@ -1,7 +1,7 @@
 /* terminal_program.h - lets a command ask another program. I/O. */
 #ifndef SB_APPLETS_CLI_TERMINAL_PROGRAM_H
 #define SB_APPLETS_CLI_TERMINAL_PROGRAM_H
-#include "applets/cli/cli.h"
+#include "applets/lib/cli/cli.h"
 
 /* Implements ask_program of struct cli. */
 int terminal_program_ask(struct cli *cli, const char *const *argv, struct slice input,

@@ -16,8 +16,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "applets/cli/terminal.h"
-#include "applets/cli/terminal_ssh.h"
+#include "applets/lib/cli/terminal.h"
+#include "applets/lib/cli/terminal_ssh.h"
 #include "io/file.h"
 #include "io/spawn.h"
 

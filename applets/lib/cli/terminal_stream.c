@@ -1,6 +1,6 @@
 /* Implements terminal_stream.h. A new file is written beside its final name, as NAME.part-XXXXXX,
  * and removed also when a signal ends the process. A pipe or device is written directly. */
-#include "applets/cli/terminal_stream.h"
+#include "applets/lib/cli/terminal_stream.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <libgen.h>

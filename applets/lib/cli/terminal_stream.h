@@ -1,7 +1,7 @@
-/* terminal_stream.h - implements applets/cli/stream.h for a process. I/O. */
+/* terminal_stream.h - implements lib/cli/stream.h for a process. I/O. */
 #ifndef SB_APPLETS_CLI_TERMINAL_STREAM_H
 #define SB_APPLETS_CLI_TERMINAL_STREAM_H
-#include "applets/cli/stream.h"
+#include "applets/lib/cli/stream.h"
 
 extern const struct cli_stream terminal_stream;
 #endif

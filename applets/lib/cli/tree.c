@@ -1,6 +1,6 @@
 /* Implements tree.h. An object is a list, because the objects in a config.json have only some
  * twenty members. */
-#include "applets/cli/tree.h"
+#include "applets/lib/cli/tree.h"
 #include <string.h>
 
 static struct tree *copy_json_node(struct arena *a, const struct json *node, unsigned depth)

@@ -12,7 +12,7 @@
 #include "base/buf.h"
 #include "base/err.h"
 #include "codec/json.h"
-#include "model/table.h"
+#include "applets/lib/model/table.h"
 
 struct tree {
 	struct tree *next;	/* the next member or element */

@@ -1,5 +1,5 @@
 /* Implements waiting.h. */
-#include "applets/cli/waiting.h"
+#include "applets/lib/cli/waiting.h"
 
 enum {
 	EAGER_MS = 5000,

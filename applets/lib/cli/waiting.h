@@ -4,7 +4,7 @@
  */
 #ifndef SB_APPLETS_CLI_WAITING_H
 #define SB_APPLETS_CLI_WAITING_H
-#include "applets/cli/cli.h"
+#include "applets/lib/cli/cli.h"
 
 enum {
 	WAITING_PAUSE_FIRST_MS = 10, /* short, so that a command ends as soon as its service runs */

@@ -1,6 +1,6 @@
 /* Implements wording.h. */
-#include "applets/cli/wording.h"
-#include "applets/cli/cli.h"
+#include "applets/lib/cli/wording.h"
+#include "applets/lib/cli/cli.h"
 
 int wording_is_compose(const struct cli *cli)
 {

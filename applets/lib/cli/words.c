@@ -1,7 +1,7 @@
 /* Implements words.h. */
 #include <string.h>
 
-#include "applets/cli/words.h"
+#include "applets/lib/cli/words.h"
 #include "base/ascii.h"
 
 struct splitter {

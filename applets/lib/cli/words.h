@@ -3,7 +3,7 @@
 #define SB_APPLETS_CLI_WORDS_H
 #include "base/arena.h"
 #include "base/err.h"
-#include "model/table.h"
+#include "applets/lib/model/table.h"
 
 /*
  * Splits a text into words like Docker (google/shlex): blanks and line breaks separate words; '...'

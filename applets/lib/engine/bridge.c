@@ -1,8 +1,8 @@
 /* Implements bridge.h. */
-#include "docker/bridge.h"
+#include "applets/lib/engine/bridge.h"
 #include <stdio.h>
 #include "codec/json.h"
-#include "model/interface.h"
+#include "applets/lib/model/interface.h"
 
 #define INTERFACE_OPTION "com.docker.network.bridge.name"
 

@@ -3,7 +3,7 @@
 #define SB_DOCKER_BRIDGE_H
 #include "base/ip.h"
 #include "docker/docker.h"
-#include "model/node.h"
+#include "applets/lib/model/node.h"
 
 enum { BRIDGE_INTERFACE_MAX = 15 };	/* IFNAMSIZ less the NUL */
 enum { PODMAN_METRICS = 5 };		/* Podman 4.3 cannot prefer the ingress network's route */

@@ -1,21 +1,21 @@
 /* Implements the create request of container.h. The other requests are in container_calls.c,
  * parsing of answers is in container_answers.c. */
-#include "docker/container.h"
+#include "applets/lib/engine/container.h"
 #include <stdio.h>
 #include <string.h>
 #include "codec/base64.h"
 #include "codec/json.h"
-#include "codec/netmap.h"
-#include "docker/container_run.h"
-#include "docker/hostname.h"
-#include "docker/podman.h"
-#include "model/interface.h"
-#include "model/run.h"
-#include "model/sent.h"
-#include "model/settings.h"
-#include "model/settings.h"
-#include "model/share.h"
-#include "docker/project_labels.h"
+#include "applets/lib/net/netmap.h"
+#include "applets/lib/engine/container_run.h"
+#include "applets/lib/engine/hostname.h"
+#include "applets/lib/engine/podman.h"
+#include "applets/lib/model/interface.h"
+#include "applets/lib/model/run.h"
+#include "applets/lib/model/sent.h"
+#include "applets/lib/model/settings.h"
+#include "applets/lib/model/settings.h"
+#include "applets/lib/model/share.h"
+#include "applets/lib/engine/project_labels.h"
 
 /* Shared by all parts of the request; err is the first error. */
 struct create {

@@ -2,8 +2,8 @@
 #ifndef SB_DOCKER_CONTAINER_H
 #define SB_DOCKER_CONTAINER_H
 #include "docker/docker.h"
-#include "docker/template.h"
-#include "model/session.h"
+#include "applets/lib/engine/template.h"
+#include "applets/lib/model/session.h"
 
 enum { CONTAINER_CREATE_MS = 120000 };	/* for the answer to a request that creates or connects */
 

@@ -1,10 +1,10 @@
 /* Parses the engine's answers, see container.h. */
-#include "docker/container.h"
-#include "docker/project_labels.h"
+#include "applets/lib/engine/container.h"
+#include "applets/lib/engine/project_labels.h"
 #include "base/path.h"
 #include "base/timefmt.h"
 #include "codec/json.h"
-#include "model/volume.h"
+#include "applets/lib/model/volume.h"
 
 static const char *text_or_null(struct arena *a, const struct json *node)
 {

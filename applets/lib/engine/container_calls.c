@@ -1,5 +1,5 @@
 /* Builds the requests about existing containers, see container.h. */
-#include "docker/container.h"
+#include "applets/lib/engine/container.h"
 
 enum {
 	START_TIMEOUT_MS = 120000, INSPECT_TIMEOUT_MS = 30000, REMOVE_TIMEOUT_MS = 120000,

@@ -1,7 +1,7 @@
 /* The MAC addresses of containers, see container.h. */
 #include <stdio.h>
-#include "codec/netmap.h"
-#include "docker/container.h"
+#include "applets/lib/net/netmap.h"
+#include "applets/lib/engine/container.h"
 #include "http/url.h"
 
 /* The first two bytes of derived addresses, and of the nodes' own (worker/network/private.h). */

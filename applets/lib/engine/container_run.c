@@ -1,11 +1,11 @@
 /* Implements container_run.h. run_get returns only valid values, so no parser can fail here. The
  * engine refuses a key that an object has twice. */
-#include "docker/container_run.h"
+#include "applets/lib/engine/container_run.h"
 #include <string.h>
 #include "base/map.h"
 #include "base/timefmt.h"
-#include "model/kept.h"
-#include "model/run.h"
+#include "applets/lib/model/kept.h"
+#include "applets/lib/model/run.h"
 
 static void put_run_pairs(struct arena *a, struct json_writer *w, enum run_id id,
 			  const struct strings *values)

@@ -5,7 +5,7 @@
  */
 #ifndef SB_DOCKER_CONTAINER_RUN_H
 #define SB_DOCKER_CONTAINER_RUN_H
-#include "model/service.h"
+#include "applets/lib/model/service.h"
 
 /* Writes members of HostConfig, except SecurityOpt and Binds. */
 void container_run_put_host(struct arena *a, struct json_writer *w, const struct labels *labels);

@@ -1,5 +1,5 @@
 /* Implements docker_info.h. */
-#include "docker/docker_info.h"
+#include "applets/lib/engine/docker_info.h"
 #include <string.h>
 #include "codec/json.h"
 

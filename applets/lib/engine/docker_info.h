@@ -1,7 +1,7 @@
 /* docker_info.h - describes a node by its engine's /info. Pure. */
 #ifndef SB_DOCKER_DOCKER_INFO_H
 #define SB_DOCKER_DOCKER_INFO_H
-#include "model/node.h"
+#include "applets/lib/model/node.h"
 
 /*
  * Parses /info into a node's description, in a. hostname replaces the engine's name unless it is

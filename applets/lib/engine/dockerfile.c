@@ -1,6 +1,6 @@
 /* Implements dockerfile.h. Options count by a list of the harmless ones, because each version of
  * BuildKit adds others. */
-#include "docker/dockerfile.h"
+#include "applets/lib/engine/dockerfile.h"
 #include "base/buf.h"
 
 #define BYTE_ORDER_MARK "\xef\xbb\xbf"

@@ -6,7 +6,7 @@
 #ifndef SB_DOCKER_DOCKERFILE_H
 #define SB_DOCKER_DOCKERFILE_H
 #include "base/err.h"
-#include "model/table.h"
+#include "applets/lib/model/table.h"
 
 enum dockerfile_builder {
 	DOCKERFILE_CLASSIC,

@@ -1,9 +1,9 @@
 /* Implements dropped.h. */
-#include "docker/dropped.h"
+#include "applets/lib/engine/dropped.h"
 #include <string.h>
-#include "docker/template.h"
-#include "model/kept.h"
-#include "model/project.h"
+#include "applets/lib/engine/template.h"
+#include "applets/lib/model/kept.h"
+#include "applets/lib/model/project.h"
 
 enum { SLOTS_NAMED = 20 }; /* `volume ls` has the volumes of further replicas */
 

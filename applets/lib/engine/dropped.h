@@ -6,7 +6,7 @@
  */
 #ifndef SB_DOCKER_DROPPED_H
 #define SB_DOCKER_DROPPED_H
-#include "model/service.h"
+#include "applets/lib/model/service.h"
 
 /* The services of a stack on both sides of a change: lists of struct service_spec. */
 struct dropped_change {

@@ -1,9 +1,9 @@
 /* Implements hostname.h. */
-#include "docker/hostname.h"
+#include "applets/lib/engine/hostname.h"
 #include <string.h>
 #include "crypt/sha256.h"
-#include "model/run.h"
-#include "model/share.h"
+#include "applets/lib/model/run.h"
+#include "applets/lib/model/share.h"
 
 /* Returns 1 if the container has the name of its host, or of another container. */
 static int borrows_hostname(struct arena *a, const struct task_spec *spec)

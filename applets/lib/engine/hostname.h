@@ -6,7 +6,7 @@
  */
 #ifndef SB_DOCKER_HOSTNAME_H
 #define SB_DOCKER_HOSTNAME_H
-#include "model/task.h"
+#include "applets/lib/model/task.h"
 
 /* On a container, before a slot's number or a node's id: the default that the replica has
  * inherited from a container which the engine had named. */

@@ -5,7 +5,7 @@
  */
 #ifndef SB_DOCKER_NETVIEW_H
 #define SB_DOCKER_NETVIEW_H
-#include "model/node.h"
+#include "applets/lib/model/node.h"
 
 struct netview_network {
 	const char *id; /* in the swarm */

@@ -1,8 +1,8 @@
 /* Implements own_files.h. The engine lists each mount point that it has created as a change, and
  * each folder above a change. */
-#include "docker/own_files.h"
+#include "applets/lib/engine/own_files.h"
 #include <string.h>
-#include "model/kept.h"
+#include "applets/lib/model/kept.h"
 
 struct strings own_files_list_mounts(struct arena *a, const struct json *container)
 {

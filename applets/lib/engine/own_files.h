@@ -2,7 +2,7 @@
 #ifndef SB_DOCKER_OWN_FILES_H
 #define SB_DOCKER_OWN_FILES_H
 #include "codec/json.h"
-#include "model/table.h"
+#include "applets/lib/model/table.h"
 
 /* Returns the mount points of a container, from the engine's list or inspection; in a. */
 struct strings own_files_list_mounts(struct arena *a, const struct json *container);

@@ -1,10 +1,10 @@
 /* Implements own_tags.h. */
-#include "docker/own_tags.h"
+#include "applets/lib/engine/own_tags.h"
 #include <string.h>
 #include "crypt/sha256.h"
 #include "docker/reference.h"
-#include "model/settings.h"
-#include "model/task.h"
+#include "applets/lib/model/settings.h"
+#include "applets/lib/model/task.h"
 
 enum { LIST_TIMEOUT_MS = 120000 }; /* containerd's store measures each image for a list */
 

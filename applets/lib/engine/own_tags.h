@@ -7,7 +7,7 @@
 #ifndef SB_DOCKER_OWN_TAGS_H
 #define SB_DOCKER_OWN_TAGS_H
 #include "docker/docker.h"
-#include "model/service.h"
+#include "applets/lib/model/service.h"
 
 #define OWN_TAGS_REPOSITORY "swarmbox.invalid/image"
 

@@ -1,9 +1,9 @@
 /* Implements podman.h. */
-#include "docker/podman.h"
+#include "applets/lib/engine/podman.h"
 #include <string.h>
-#include "docker/container.h"
-#include "docker/container_run.h"
-#include "model/run.h"
+#include "applets/lib/engine/container.h"
+#include "applets/lib/engine/container_run.h"
+#include "applets/lib/model/run.h"
 
 /* Podman creates a bind's missing source only if its path is absolute. This leads from Podman's
  * working directory to the root, and Podman stores the path without it. */

@@ -7,7 +7,7 @@
 #ifndef SB_DOCKER_PODMAN_H
 #define SB_DOCKER_PODMAN_H
 #include "docker/docker.h"
-#include "docker/template.h"
+#include "applets/lib/engine/template.h"
 
 /* The type of a fitted mount whose source is an element of Binds: "SOURCE:TARGET:OPTIONS". */
 #define PODMAN_SHORT_MOUNT "short"

@@ -1,5 +1,5 @@
 /* Implements processor.h. Few 64-bit processors lack their 32-bit mode, and no engine tells. */
-#include "docker/processor.h"
+#include "applets/lib/engine/processor.h"
 
 enum { MACHINE_DIGITS_AT = 2 * 18 }; /* e_machine of elf(5), in hex */
 

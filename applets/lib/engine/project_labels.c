@@ -1,5 +1,5 @@
 /* Implements project_labels.h. */
-#include "docker/project_labels.h"
+#include "applets/lib/engine/project_labels.h"
 #include "docker/docker.h"
 #include "http/parse.h"
 

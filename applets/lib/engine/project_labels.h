@@ -5,8 +5,8 @@
  */
 #ifndef SB_DOCKER_PROJECT_LABELS_H
 #define SB_DOCKER_PROJECT_LABELS_H
-#include "model/kept.h"
-#include "model/task.h"
+#include "applets/lib/model/kept.h"
+#include "applets/lib/model/task.h"
 
 /* With this variable, `compose` knows a project only as the swarm has it, and reads no files. */
 #define PROJECT_WITHOUT_FILES "SWARMBOX_COMPOSE_WITHOUT_FILES"

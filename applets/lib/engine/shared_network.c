@@ -1,7 +1,7 @@
 /* Implements shared_network.h. */
-#include "docker/shared_network.h"
+#include "applets/lib/engine/shared_network.h"
 #include <string.h>
-#include "docker/project_labels.h"
+#include "applets/lib/engine/project_labels.h"
 
 #define MARK_PREFIX PROJECT_LABELS "networks."
 

@@ -9,7 +9,7 @@
  */
 #ifndef SB_DOCKER_SHARED_NETWORK_H
 #define SB_DOCKER_SHARED_NETWORK_H
-#include "model/service.h"
+#include "applets/lib/model/service.h"
 
 /* The values of the label. */
 #define SHARED_NETWORK_JOINED	"shared" /* the project declares a network that it does not own */

@@ -1,5 +1,5 @@
-/* Implements docker/template.h. */
-#include "docker/template.h"
+/* Implements engine/template.h. */
+#include "applets/lib/engine/template.h"
 #include <string.h>
 #include "base/buf.h"
 

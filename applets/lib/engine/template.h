@@ -7,7 +7,7 @@
 #ifndef SB_DOCKER_TEMPLATE_H
 #define SB_DOCKER_TEMPLATE_H
 #include "codec/template.h"
-#include "model/task.h"
+#include "applets/lib/model/task.h"
 
 struct template_node {
 	const char *id, *hostname, *os, *architecture;	/* NULL counts as "" */

@@ -2,11 +2,11 @@
  *
  * Easy to get wrong: a renamed project has new names for its volumes, but a volume with the option
  * `device` still leads to the same files. */
-#include "docker/writable.h"
+#include "applets/lib/engine/writable.h"
 #include <string.h>
 #include "base/path.h"
 #include "docker/reference.h"
-#include "model/kept.h"
+#include "applets/lib/model/kept.h"
 
 /* Returns the volume's name for a path in an engine's .../volumes/NAME/_data; else NULL. */
 static const char *find_volume_in_path(struct arena *a, const char *path)

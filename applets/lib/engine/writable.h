@@ -13,7 +13,7 @@
 #ifndef SB_DOCKER_WRITABLE_H
 #define SB_DOCKER_WRITABLE_H
 #include <stdbool.h>
-#include "docker/template.h"
+#include "applets/lib/engine/template.h"
 
 /* Returns the places in a task's own mounts, with their templates evaluated for that node. */
 struct strings writable_of_task(struct arena *a, const struct task *t,

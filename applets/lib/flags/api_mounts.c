@@ -1,8 +1,8 @@
 /* Implements api_mounts.h. A socket has many paths, so its file's name decides. */
-#include "applets/spec/api_mounts.h"
+#include "applets/lib/flags/api_mounts.h"
 #include <string.h>
 #include "http/url.h"
-#include "model/settings.h"
+#include "applets/lib/model/settings.h"
 
 #define DOCKERS_SOCKET "/var/run/docker.sock"
 

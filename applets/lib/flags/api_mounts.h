@@ -1,7 +1,7 @@
 /* api_mounts.h - the binds through which a task reaches its node's API. Pure. */
 #ifndef SB_APPLETS_SPEC_API_MOUNTS_H
 #define SB_APPLETS_SPEC_API_MOUNTS_H
-#include "model/service.h"
+#include "applets/lib/model/service.h"
 
 /* Returns 1 for a bind of the socket of swarmbox or of an engine. */
 int api_mounts_is_socket(const struct mount *m);

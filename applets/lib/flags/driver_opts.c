@@ -1,10 +1,10 @@
 /* Implements driver_opts.h. Source of the names: Docker's manual of its network drivers. */
-#include "applets/spec/driver_opts.h"
-#include "applets/cli/words.h"
-#include "applets/spec/key_class.h"
-#include "model/interface.h"
-#include "model/node.h"
-#include "model/settings.h"
+#include "applets/lib/flags/driver_opts.h"
+#include "applets/lib/cli/words.h"
+#include "applets/lib/flags/key_class.h"
+#include "applets/lib/model/interface.h"
+#include "applets/lib/model/node.h"
+#include "applets/lib/model/settings.h"
 
 #define NETWORK "com.docker.network."
 #define BRIDGE	NETWORK "bridge."

@@ -7,7 +7,7 @@
 #define SB_APPLETS_SPEC_DRIVER_OPTS_H
 #include <stdbool.h>
 #include "base/err.h"
-#include "model/table.h"
+#include "applets/lib/model/table.h"
 
 #define DRIVER_OPTS_SYSCTLS "com.docker.network.endpoint.sysctls"
 

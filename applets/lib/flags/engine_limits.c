@@ -1,10 +1,10 @@
 /* Implements engine_limits.h. */
-#include "applets/spec/engine_limits.h"
-#include "applets/cli/objects.h"
-#include "applets/cli/words.h"
-#include "applets/spec/driver_opts.h"
-#include "model/node.h"
-#include "model/run.h"
+#include "applets/lib/flags/engine_limits.h"
+#include "applets/lib/cli/objects.h"
+#include "applets/lib/cli/words.h"
+#include "applets/lib/flags/driver_opts.h"
+#include "applets/lib/model/node.h"
+#include "applets/lib/model/run.h"
 
 #define MOUNTS_PATH "TaskTemplate.ContainerSpec.Mounts."
 

@@ -4,8 +4,8 @@
  */
 #ifndef SB_APPLETS_SPEC_ENGINE_LIMITS_H
 #define SB_APPLETS_SPEC_ENGINE_LIMITS_H
-#include "applets/cli/cli.h"
-#include "model/service.h"
+#include "applets/lib/cli/cli.h"
+#include "applets/lib/model/service.h"
 
 /* The runtimes that confine a container no more than the default does. */
 #define ENGINE_LIMITS_PLAIN_RUNTIMES "crun nvidia runc"

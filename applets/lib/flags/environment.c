@@ -1,7 +1,7 @@
 /* See environment.h. */
 #include <string.h>
 
-#include "applets/spec/environment.h"
+#include "applets/lib/flags/environment.h"
 
 static int line_error(const struct environment *e, struct errmsg *msg, const char *why)
 {

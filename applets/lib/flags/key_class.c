@@ -1,5 +1,5 @@
 /* Implements key_class.h. */
-#include "applets/spec/key_class.h"
+#include "applets/lib/flags/key_class.h"
 #include "base/timefmt.h"
 
 static bool is_size_from(struct slice value, struct slice least)

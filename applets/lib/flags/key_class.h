@@ -1,7 +1,7 @@
 /* key_class.h - whether a key or an option restricts, or may be dropped. Pure.
  *
  * What restricts is applied, or the command that reads it refuses. So each row that some command
- * drops has a class: in the loader's tables (applets/stack/private.h), and in driver_opts.h.
+ * drops has a class: in the loader's tables (stack/load/private.h), and in driver_opts.h.
  * A row without a class restricts, and tools/docs fails for it.
  *
  * Only files and flags are judged. The API warns, so stored settings are never refused.

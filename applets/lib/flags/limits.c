@@ -2,8 +2,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "applets/cli/words.h"
-#include "applets/spec/limits.h"
+#include "applets/lib/cli/words.h"
+#include "applets/lib/flags/limits.h"
 
 int limits_parse_ulimit(struct arena *a, const char *text, struct ulimit *out, struct errmsg *msg)
 {

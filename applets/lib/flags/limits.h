@@ -3,7 +3,7 @@
 #define SB_APPLETS_SPEC_LIMITS_H
 #include "base/arena.h"
 #include "base/err.h"
-#include "model/service.h"
+#include "applets/lib/model/service.h"
 
 /* --ulimit: "name=soft[:hard]". 0, or ERR_INVALID with msg. */
 int limits_parse_ulimit(struct arena *a, const char *text, struct ulimit *out, struct errmsg *msg);

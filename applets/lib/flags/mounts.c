@@ -1,8 +1,8 @@
 /* See mounts.h. Source of the short form: docker/cli cli/compose/loader/volume.go. */
 #include <string.h>
 
-#include "applets/cli/words.h"
-#include "applets/spec/mounts.h"
+#include "applets/lib/cli/words.h"
+#include "applets/lib/flags/mounts.h"
 #include "base/timefmt.h"
 
 enum { OPTIONS_MAX = 1 << 20 };	/* bytes of one kind of options: the labels of a volume */

@@ -7,7 +7,7 @@
 #define SB_APPLETS_SPEC_MOUNTS_H
 #include "base/arena.h"
 #include "base/err.h"
-#include "model/service.h"
+#include "applets/lib/model/service.h"
 
 enum mount_type { MOUNT_VOLUME, MOUNT_BIND, MOUNT_TMPFS };
 extern const char *const mounts_types[];	/* ended by NULL */

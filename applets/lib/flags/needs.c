@@ -2,19 +2,19 @@
  *
  * Easy to get wrong: values are read from the spec, and not from the file. There they have one
  * form, also if a label has set them, and a bind has the source that tasks get. */
-#include "applets/spec/needs.h"
+#include "applets/lib/flags/needs.h"
 #include <string.h>
 
-#include "applets/cli/words.h"
-#include "applets/spec/api_mounts.h"
-#include "applets/spec/run_keys.h"
+#include "applets/lib/cli/words.h"
+#include "applets/lib/flags/api_mounts.h"
+#include "applets/lib/flags/run_keys.h"
 #include "base/ip.h"
 #include "base/path.h"
 #include "codec/yaml.h"
-#include "docker/project_labels.h"
-#include "model/kept.h"
-#include "model/node.h"
-#include "model/project.h"
+#include "applets/lib/engine/project_labels.h"
+#include "applets/lib/model/kept.h"
+#include "applets/lib/model/node.h"
+#include "applets/lib/model/project.h"
 
 enum { NEED_TEXT_MAX = 200 }; /* bytes; a task's error has room for that and for the way out */
 

@@ -12,8 +12,8 @@
 #ifndef SB_APPLETS_SPEC_NEEDS_H
 #define SB_APPLETS_SPEC_NEEDS_H
 #include <stdbool.h>
-#include "model/affinity.h"
-#include "model/hooks.h"
+#include "applets/lib/model/affinity.h"
+#include "applets/lib/model/hooks.h"
 
 struct yaml;
 

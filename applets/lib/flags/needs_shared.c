@@ -1,10 +1,10 @@
 /* The needs that a service has because of its networks and of its project's other services.
  * Implements a part of needs.h. */
 #include <string.h>
-#include "applets/spec/needs.h"
-#include "model/interface.h"
-#include "model/node.h"
-#include "model/settings.h"
+#include "applets/lib/flags/needs.h"
+#include "applets/lib/model/interface.h"
+#include "applets/lib/model/node.h"
+#include "applets/lib/model/settings.h"
 
 void needs_add_bridge(struct arena *a, struct list *needs, const char *network)
 {

@@ -1,10 +1,10 @@
 /* See networks.h. */
 #include <string.h>
 
-#include "applets/cli/words.h"
-#include "applets/spec/networks.h"
-#include "model/interface.h"
-#include "model/settings.h"
+#include "applets/lib/cli/words.h"
+#include "applets/lib/flags/networks.h"
+#include "applets/lib/model/interface.h"
+#include "applets/lib/model/settings.h"
 
 static int set_network_field(struct arena *a, struct network_target *t, const char *field,
 		     struct errmsg *msg)

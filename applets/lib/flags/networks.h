@@ -3,7 +3,7 @@
 #define SB_APPLETS_SPEC_NETWORKS_H
 #include "base/arena.h"
 #include "base/err.h"
-#include "model/service.h"
+#include "applets/lib/model/service.h"
 
 /* --network: "name", or "name=,alias=,driver-opt=". 0, ERR_INVALID or ERR_LIMIT, with msg. */
 int networks_parse_flag(struct arena *a, const char *text, struct network_target *out,

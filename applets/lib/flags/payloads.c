@@ -1,7 +1,7 @@
 /* Implements payloads.h. */
-#include "applets/spec/payloads.h"
+#include "applets/lib/flags/payloads.h"
 #include <string.h>
-#include "applets/cli/words.h"
+#include "applets/lib/cli/words.h"
 
 enum { MODE_DEFAULT = 0444, MODE_MAX = 07777 };
 

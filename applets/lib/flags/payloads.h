@@ -3,7 +3,7 @@
 #define SB_APPLETS_SPEC_PAYLOADS_H
 #include "base/arena.h"
 #include "base/err.h"
-#include "model/service.h"
+#include "applets/lib/model/service.h"
 
 /*
  * Parses "NAME", or "source=NAME,target=PATH,uid=0,gid=0,mode=0444", like Docker (docker/cli

@@ -1,10 +1,10 @@
 /* See ports.h. */
 #include <string.h>
 
-#include "applets/cli/words.h"
-#include "applets/spec/ports.h"
+#include "applets/lib/cli/words.h"
+#include "applets/lib/flags/ports.h"
 #include "base/ip.h"
-#include "codec/netmap.h"
+#include "applets/lib/net/netmap.h"
 
 const char *const ports_protocols[] = { "tcp", "udp", "sctp", NULL };
 const char *const ports_modes[] = { "ingress", "host", NULL };

@@ -12,7 +12,7 @@
 #include "base/arena.h"
 #include "base/err.h"
 #include "base/ip.h"
-#include "model/service.h"
+#include "applets/lib/model/service.h"
 
 /* By enum protocol and enum publish_mode; ended by NULL. */
 extern const char *const ports_protocols[], *const ports_modes[];

@@ -1,5 +1,5 @@
 /* Implements profile.h. */
-#include "applets/spec/profile.h"
+#include "applets/lib/flags/profile.h"
 #include "codec/json.h"
 
 int profile_option(struct arena *a, const char *path, struct slice content, const char **option,

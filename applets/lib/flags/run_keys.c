@@ -1,5 +1,5 @@
 /* Implements run_keys.h. */
-#include "applets/spec/run_keys.h"
+#include "applets/lib/flags/run_keys.h"
 #include <assert.h>
 #include <string.h>
 

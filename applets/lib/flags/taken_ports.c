@@ -1,13 +1,13 @@
 /* Implements taken_ports.h. The routes come from the services' labels, so a route counts even while
  * lb refuses it, as for a missing secret. */
-#include "applets/spec/taken_ports.h"
+#include "applets/lib/flags/taken_ports.h"
 #include <string.h>
-#include "applets/cli/objects.h"
-#include "applets/routes/labelled.h"
-#include "applets/routes/route.h"
-#include "applets/routes/traefik/labels.h"
-#include "model/settings.h"
-#include "model/volume.h"
+#include "applets/lib/cli/objects.h"
+#include "applets/lib/routes/labelled.h"
+#include "applets/lib/routes/route.h"
+#include "applets/lib/routes/traefik/labels.h"
+#include "applets/lib/model/settings.h"
+#include "applets/lib/model/volume.h"
 
 enum { PORT_HTTP = 80, PORT_HTTPS = 443 };
 

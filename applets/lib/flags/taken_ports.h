@@ -8,8 +8,8 @@
 #ifndef SB_SPEC_TAKEN_PORTS_H
 #define SB_SPEC_TAKEN_PORTS_H
 #include <stdbool.h>
-#include "applets/cli/cli.h"
-#include "model/service.h"
+#include "applets/lib/cli/cli.h"
+#include "applets/lib/model/service.h"
 
 /* A deploy's ports. The functions below fill the lists in the command's arena, and borrow the
  * specs. */

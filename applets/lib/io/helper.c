@@ -11,8 +11,8 @@
 
 #include "base/slice.h"
 #include "io/file.h"
-#include "io/helper.h"
-#include "io/helper_problems.h"
+#include "applets/lib/io/helper.h"
+#include "applets/lib/io/helper_problems.h"
 #include "io/log.h"
 
 #define ALIVE_PATH "%s.alive"

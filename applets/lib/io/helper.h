@@ -7,7 +7,7 @@
 #ifndef SB_IO_HELPER_H
 #define SB_IO_HELPER_H
 #include "base/id.h"
-#include "codec/netmap.h"
+#include "applets/lib/net/netmap.h"
 #include "io/file.h"
 #include "io/sandbox.h"
 
@@ -36,7 +36,7 @@ pid_t helper_find(const char *netmap, const char *applet, int *is_same_program);
  * helpers of 0.6 and before. A helper must not call it. */
 pid_t helper_find_alive(const char *netmap);
 
-/* The netmap file that a helper serves: one record (codec/netmap.h) a line. The worker appends new
+/* The netmap file that a helper serves: one record (net/netmap.h) a line. The worker appends new
  * records, and replaces the file when most of it is outdated. The caller sets the first seven
  * fields. */
 struct helper_netmap {

@@ -1,11 +1,11 @@
 /* Implements io/helper_problems.h. A confined helper can neither replace nor shorten the file, so
  * it writes the whole list in place, and a NUL ends the list. The last beat comes first. */
-#include "io/helper_problems.h"
+#include "applets/lib/io/helper_problems.h"
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
-#include "io/helper.h"
+#include "applets/lib/io/helper.h"
 
 enum { BEAT_MS = 4000, LIST_AT_BYTE = sizeof(uint64_t) };
 

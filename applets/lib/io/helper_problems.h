@@ -7,7 +7,7 @@
 #ifndef SB_IO_HELPER_PROBLEMS_H
 #define SB_IO_HELPER_PROBLEMS_H
 #include "io/loop.h"
-#include "model/problem.h"
+#include "applets/lib/model/problem.h"
 
 /* Begins an empty file, to which a predecessor cannot write. helper_take_over calls it. */
 void helper_problems_open(const char *netmap, const char *applet);

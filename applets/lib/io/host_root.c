@@ -1,11 +1,11 @@
 /* Implements host_root.h. */
-#include "io/host_root.h"
+#include "applets/lib/io/host_root.h"
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <sys/utsname.h>
 #include <unistd.h>
 #include "io/file.h"
-#include "model/same_path.h"
+#include "applets/lib/model/same_path.h"
 
 bool host_root_is_apart(void)
 {

@@ -1,6 +1,6 @@
 /* Implements io/netlink.h. The kernel processes messages before sendto returns, so all errors can
  * be read at once. */
-#include "io/netlink.h"
+#include "applets/lib/io/netlink.h"
 #include <endian.h>
 #include <errno.h>
 #include <linux/filter.h>
@@ -11,8 +11,8 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
-#include "net/link.h"
-#include "net/fib.h"
+#include "applets/lib/net/link.h"
+#include "applets/lib/net/fib.h"
 
 enum {
 	LIST_MAX = 16 << 20,		/* bytes: 10,000 interfaces */

@@ -4,7 +4,7 @@
 #include "base/buf.h"
 #include "base/slice.h"
 #include "io/loop.h"
-#include "net/netlink.h"
+#include "applets/lib/net/netlink.h"
 
 enum { NETLINK_RECEIVE_MAX = 32 * 1024 };	/* the largest datagram of a kernel's dump */
 

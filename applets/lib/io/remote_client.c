@@ -1,10 +1,10 @@
 /* Implements remote_client.h. */
-#include "io/remote_client.h"
+#include "applets/lib/io/remote_client.h"
 #include <stdlib.h>
 #include "http/proxy.h"
 #include "io/api_client.h"
-#include "io/trust_store.h"
-#include "model/version.h"
+#include "applets/lib/io/trust_store.h"
+#include "applets/lib/model/version.h"
 
 static const char *get_proxy_variable(const char *name)
 {

@@ -1,11 +1,11 @@
 /* Implements trust_store.h. A place may exist and be empty, or be a link that leads nowhere. */
-#include "io/trust_store.h"
+#include "applets/lib/io/trust_store.h"
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include "io/dir.h"
 #include "io/file.h"
-#include "io/host_root.h"
+#include "applets/lib/io/host_root.h"
 
 enum { BUNDLE_MAX = 4 << 20 }; /* Mozilla's list has 220 KB */
 

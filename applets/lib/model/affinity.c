@@ -1,8 +1,8 @@
 /* Implements affinity.h. Any client may write the label, so reading it never fails. */
-#include "model/affinity.h"
+#include "applets/lib/model/affinity.h"
 #include <string.h>
-#include "model/kept.h"
-#include "model/settings.h"
+#include "applets/lib/model/kept.h"
+#include "applets/lib/model/settings.h"
 
 static const char *const kind_names[AFFINITY_KINDS] = { "nothing", "host", "network", "neighbours",
 							"engine" };

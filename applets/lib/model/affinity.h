@@ -16,7 +16,7 @@
  */
 #ifndef SB_MODEL_AFFINITY_H
 #define SB_MODEL_AFFINITY_H
-#include "model/service.h"
+#include "applets/lib/model/service.h"
 
 enum affinity_kind {
 	AFFINITY_NOTHING,

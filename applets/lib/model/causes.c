@@ -1,6 +1,6 @@
 /* Implements causes.h. */
-#include "model/causes.h"
-#include "model/level.h"
+#include "applets/lib/model/causes.h"
+#include "applets/lib/model/level.h"
 
 int causes_await_timely_stop(uint64_t causes)
 {

@@ -1,9 +1,9 @@
 /* Implements condition.h. Clients judge the tasks of older managers, too, so an internal field may
  * only add to what the API's fields say. */
-#include "model/condition.h"
+#include "applets/lib/model/condition.h"
 #include <assert.h>
 #include "base/timefmt.h"
-#include "model/doing.h"
+#include "applets/lib/model/doing.h"
 
 int condition_has_long_delay(const struct task *t)
 {

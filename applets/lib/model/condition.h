@@ -19,7 +19,7 @@
  */
 #ifndef SB_MODEL_CONDITION_H
 #define SB_MODEL_CONDITION_H
-#include "model/task.h"
+#include "applets/lib/model/task.h"
 
 enum {
 	CONDITION_FAILURES = 3, /* then further starts are expected to fail, too */

@@ -1,6 +1,6 @@
 /* Copies and compares structs by their tables, see table.h. */
 #include <string.h>
-#include "model/table.h"
+#include "applets/lib/model/table.h"
 #include "model_private.h"
 
 static void copy_pointers(struct arena *a, const struct table *table, void *at);

@@ -6,12 +6,12 @@
  * first, because Docker's own decoder (Go) does so; the texts of enums too, as its daemon does for
  * most of them.
  */
-#include "model/table.h"
+#include "applets/lib/model/table.h"
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 #include "base/timefmt.h"
-#include "model/answer.h"
+#include "applets/lib/model/answer.h"
 #include "model_private.h"
 
 /* Bytes of a wrong value in a message; more would leave no room for the allowed values. */

@@ -1,5 +1,5 @@
 /* Implements devices.h. */
-#include "model/devices.h"
+#include "applets/lib/model/devices.h"
 #include <string.h>
 
 static int is_within_path(struct slice path, struct slice folder)

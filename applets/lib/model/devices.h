@@ -7,8 +7,8 @@
  */
 #ifndef SB_MODEL_DEVICES_H
 #define SB_MODEL_DEVICES_H
-#include "model/node.h"
-#include "model/run.h"
+#include "applets/lib/model/node.h"
+#include "applets/lib/model/run.h"
 
 enum { DEVICES_BYTES_MAX = 24 << 10 }; /* of a list, which managers store; a PC has about 5 KB */
 #define DEVICES_MORE   "..." /* in a list that is incomplete */

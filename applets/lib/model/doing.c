@@ -1,6 +1,6 @@
 /* Implements doing.h. */
-#include "model/doing.h"
-#include "model/settings.h"
+#include "applets/lib/model/doing.h"
+#include "applets/lib/model/settings.h"
 
 int doing_is_up(const struct task *t)
 {

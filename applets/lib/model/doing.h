@@ -4,7 +4,7 @@
  */
 #ifndef SB_MODEL_DOING_H
 #define SB_MODEL_DOING_H
-#include "model/task.h"
+#include "applets/lib/model/task.h"
 
 /* Returns 1 if the task restarts in place and its program exists: healthy, or not, or paused. */
 int doing_is_up(const struct task *t);

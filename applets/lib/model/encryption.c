@@ -1,7 +1,7 @@
 /* Implements encryption.h. */
-#include "model/encryption.h"
-#include "model/interface.h"
-#include "model/settings.h"
+#include "applets/lib/model/encryption.h"
+#include "applets/lib/model/interface.h"
+#include "applets/lib/model/settings.h"
 
 bool encryption_is_on(const struct cluster *cluster)
 {

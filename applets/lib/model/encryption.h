@@ -12,7 +12,7 @@
 #ifndef SB_MODEL_ENCRYPTION_H
 #define SB_MODEL_ENCRYPTION_H
 #include <stdbool.h>
-#include "model/node.h"
+#include "applets/lib/model/node.h"
 
 #define ENCRYPTED_OPTION "encrypted"
 /* The two paths between nodes, in the results of `network doctor`. */

@@ -1,6 +1,6 @@
 /* Implements model/error_streak.h. The share of errors alone would end a long streak far too late:
  * an hour of errors outweighs minutes of good answers. So the surplus counts only recent ones. */
-#include "model/error_streak.h"
+#include "applets/lib/model/error_streak.h"
 #include "base/timefmt.h"
 
 /* A short streak may still reach the share with its next answers. */

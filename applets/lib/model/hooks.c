@@ -1,6 +1,6 @@
 /* Implements hooks.h. */
-#include "model/hooks.h"
-#include "model/settings.h"
+#include "applets/lib/model/hooks.h"
+#include "applets/lib/model/settings.h"
 #include "model_private.h"
 
 const char *const hooks_stage_names[HOOK_STAGES] = { "pre_start", "post_start", "pre_stop" };

@@ -8,7 +8,7 @@
  */
 #ifndef SB_MODEL_HOOKS_H
 #define SB_MODEL_HOOKS_H
-#include "model/task.h"
+#include "applets/lib/model/task.h"
 
 enum hook_stage {
 	HOOK_PRE_START, /* in a container of its own, with the task's mounts and addresses */

@@ -1,7 +1,7 @@
 /* Implements in_place.h. */
-#include "model/in_place.h"
-#include "model/settings.h"
-#include "model/task.h"
+#include "applets/lib/model/in_place.h"
+#include "applets/lib/model/settings.h"
+#include "applets/lib/model/task.h"
 #include "model_private.h"
 
 const char *const wish_names[] = { "start", "stop", "restart", NULL };

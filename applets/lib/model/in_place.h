@@ -9,7 +9,7 @@
  */
 #ifndef SB_MODEL_IN_PLACE_H
 #define SB_MODEL_IN_PLACE_H
-#include "model/table.h"
+#include "applets/lib/model/table.h"
 
 enum {
 	NEVER_LEVEL = 7, /* of RESTART_NEVER_LABEL */

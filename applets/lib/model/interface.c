@@ -1,11 +1,11 @@
 /* Implements interface.h. Control loops ask for each service, and most have no options. */
-#include "model/interface.h"
+#include "applets/lib/model/interface.h"
 #include <string.h>
 #include "base/err.h"
 #include "base/ip.h"
-#include "model/node.h"
-#include "model/service.h"
-#include "model/settings.h"
+#include "applets/lib/model/node.h"
+#include "applets/lib/model/service.h"
+#include "applets/lib/model/settings.h"
 
 enum { VLAN_ID_MAX = 4094 };
 

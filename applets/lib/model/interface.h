@@ -9,7 +9,7 @@
  */
 #ifndef SB_MODEL_INTERFACE_H
 #define SB_MODEL_INTERFACE_H
-#include "model/table.h"
+#include "applets/lib/model/table.h"
 
 struct network_spec;
 struct network_target;

@@ -1,9 +1,9 @@
 /* Implements kept.h. Any client may write the labels, so a line without a valid name is skipped. */
-#include "model/kept.h"
+#include "applets/lib/model/kept.h"
 #include <string.h>
 #include "crypt/sha256.h"
-#include "model/project.h"
-#include "model/settings.h"
+#include "applets/lib/model/project.h"
+#include "applets/lib/model/settings.h"
 
 #define ANONYMOUS_PART ".anonymous."
 

@@ -21,7 +21,7 @@
  */
 #ifndef SB_MODEL_KEPT_H
 #define SB_MODEL_KEPT_H
-#include "model/volume.h"
+#include "applets/lib/model/volume.h"
 
 /* On a volume that the image declares, and the user does not. */
 #define KEPT_IMAGE_LABEL "com.docker.volume.anonymous"

@@ -1,6 +1,6 @@
 /* Implements the labels of table.h. */
 #include <string.h>
-#include "model/table.h"
+#include "applets/lib/model/table.h"
 
 const char *labels_get(const struct labels *l, const char *key)
 {

@@ -1,6 +1,6 @@
 /* Implements level.h. The walk follows the static tables, which contain no cycle. */
-#include "model/level.h"
-#include "model/settings.h"
+#include "applets/lib/model/level.h"
+#include "applets/lib/model/settings.h"
 #include "model_private.h"
 
 uint32_t level_of_number(uint64_t number)

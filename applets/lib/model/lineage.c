@@ -1,6 +1,6 @@
 /* Implements lineage.h. */
-#include "model/lineage.h"
-#include "model/session.h"
+#include "applets/lib/model/lineage.h"
+#include "applets/lib/model/session.h"
 #include "model_private.h"
 
 static const struct field mark_fields[] = {

@@ -11,7 +11,7 @@
  */
 #ifndef SB_MODEL_LINEAGE_H
 #define SB_MODEL_LINEAGE_H
-#include "model/table.h"
+#include "applets/lib/model/table.h"
 
 enum {
 	/* A start adds 1, so that starts on older data do not catch up with a copy. */

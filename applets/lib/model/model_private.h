@@ -1,8 +1,8 @@
-/* model_private.h - macros for writing tables. Pure. Only for core/model. */
+/* model_private.h - macros for writing tables. Pure. Only for lib/model. */
 #ifndef SB_MODEL_MODEL_PRIVATE_H
 #define SB_MODEL_MODEL_PRIVATE_H
 #include <stddef.h>
-#include "model/table.h"
+#include "applets/lib/model/table.h"
 
 /* One row of a table: struct type, member, JSON name, kind, flags. */
 #define ROW(type, member, json, kind_, flags_) \

@@ -1,9 +1,9 @@
 /* The tables of node.h: nodes, the cluster, networks. */
 #include <string.h>
-#include "model/level.h"
-#include "model/node.h"
-#include "model/settings.h"
-#include "model/web.h"
+#include "applets/lib/model/level.h"
+#include "applets/lib/model/node.h"
+#include "applets/lib/model/settings.h"
+#include "applets/lib/model/web.h"
 #include "model_private.h"
 
 const char *const role_names[] = { "worker", "manager", NULL };

@@ -1,7 +1,7 @@
 /* node.h - nodes, the cluster and networks. Pure. */
 #ifndef SB_MODEL_NODE_H
 #define SB_MODEL_NODE_H
-#include "model/service.h"
+#include "applets/lib/model/service.h"
 
 enum node_role { ROLE_WORKER, ROLE_MANAGER };
 enum node_availability { AVAILABILITY_ACTIVE, AVAILABILITY_PAUSE, AVAILABILITY_DRAIN };
@@ -64,7 +64,7 @@ struct node_description {
 	struct strings interfaces;	/* the host's, which may be parents (model/interface.h) */
 	struct labels networks;	/* the engine's local networks: name -> driver */
 	const char *second_address;	/* in the other family, on the same interface */
-	const char *tunnel_key;	/* internal: for encrypted networks (`key` in codec/netmap.h) */
+	const char *tunnel_key;	/* internal: for encrypted networks (`key` in net/netmap.h) */
 	/* Why the host cannot encrypt, as "CAUSE: REMEDY" without a full stop; it follows "node
 	 * NAME cannot encrypt, as ". NULL: it can, or its level is 6. */
 	const char *encryption_obstacle;

@@ -1,5 +1,5 @@
 /* The tables of offsite.h, and the repositories' passwords. */
-#include "model/offsite.h"
+#include "applets/lib/model/offsite.h"
 #include "base/mem.h"
 #include "crypt/sha256.h"
 #include "crypt/token.h"

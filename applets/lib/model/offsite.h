@@ -5,8 +5,8 @@
  */
 #ifndef SB_MODEL_OFFSITE_H
 #define SB_MODEL_OFFSITE_H
-#include "model/restic.h"
-#include "model/service.h"
+#include "applets/lib/model/restic.h"
+#include "applets/lib/model/service.h"
 
 #define OFFSITE_STATE	 "state" /* a repository; the others are stack-NAME and service-NAME */
 #define OFFSITE_SWARM	 "swarm" /* its only part */

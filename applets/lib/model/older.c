@@ -1,7 +1,7 @@
 /* Implements older.h. */
-#include "model/older.h"
-#include "model/level.h"
-#include "model/node.h"
+#include "applets/lib/model/older.h"
+#include "applets/lib/model/level.h"
+#include "applets/lib/model/node.h"
 
 bool node_is_older(const struct node *n)
 {

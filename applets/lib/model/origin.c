@@ -1,5 +1,5 @@
 /* Implements origin.h. */
-#include "model/origin.h"
+#include "applets/lib/model/origin.h"
 #include "base/id.h"
 #include "base/timefmt.h"
 

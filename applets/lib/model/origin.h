@@ -16,7 +16,7 @@
  */
 #ifndef SB_MODEL_ORIGIN_H
 #define SB_MODEL_ORIGIN_H
-#include "model/restic.h"
+#include "applets/lib/model/restic.h"
 
 #define ORIGIN_RUN_TAG	  "run="
 #define ORIGIN_SERIAL_TAG "serial=" /* on each snapshot of a run that has a number */

@@ -1,6 +1,6 @@
 /* The tables of payload.h. A secret's table differs from a config's only in one flag: its data is
  * hidden. */
-#include "model/payload.h"
+#include "applets/lib/model/payload.h"
 #include "model_private.h"
 
 #define SPEC_ROWS(data_flags) \

@@ -7,7 +7,7 @@
  */
 #ifndef SB_MODEL_PAYLOAD_H
 #define SB_MODEL_PAYLOAD_H
-#include "model/service.h"
+#include "applets/lib/model/service.h"
 
 enum {
 	PAYLOAD_NAME_MAX = 64,

@@ -1,6 +1,6 @@
 /* Implements model/problem.h. Other processes and other nodes write the texts, so each text is
  * cut and cleaned when it enters a list. */
-#include "model/problem.h"
+#include "applets/lib/model/problem.h"
 #include <stdio.h>
 #include <string.h>
 #include "base/mem.h"

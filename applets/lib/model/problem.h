@@ -12,7 +12,7 @@
  * A problem is a kind, a subject and a detail. Kind and subject identify it. The subject says which
  * port, host name, setting or object has the fault; readers show the id of a node, service or
  * network as its name. The detail is the reason as the kernel or a server gave it. Both may be "".
- * The words of each kind are a row in core/model/problem_kinds.c.
+ * The words of each kind are a row in lib/model/problem_kinds.c.
  */
 #ifndef SB_MODEL_PROBLEM_H
 #define SB_MODEL_PROBLEM_H

@@ -1,5 +1,5 @@
 /* Implements model/problem_causes.h. */
-#include "model/problem_causes.h"
+#include "applets/lib/model/problem_causes.h"
 #include <string.h>
 
 enum cause_place {

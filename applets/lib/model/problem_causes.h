@@ -1,7 +1,7 @@
 /* problem_causes.h - which problems are mere symptoms of others. Pure. */
 #ifndef SB_MODEL_PROBLEM_CAUSES_H
 #define SB_MODEL_PROBLEM_CAUSES_H
-#include "model/problem.h"
+#include "applets/lib/model/problem.h"
 
 /* Returns true if a node has reported a cause of the problem. Readers then leave it out, because
  * its remedy is a guess. own: the list that has the problem; of_subject: the list of the node that

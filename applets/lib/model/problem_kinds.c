@@ -1,5 +1,5 @@
 /* The words of each kind of problem, see model/problem.h. */
-#include "model/problem.h"
+#include "applets/lib/model/problem.h"
 
 /* clang-format off */
 /* A probe knows only that no answer came, so its remedy must not state a cause as a fact. */

@@ -1,7 +1,7 @@
 /* Implements project.h. */
-#include "model/project.h"
+#include "applets/lib/model/project.h"
 #include <string.h>
-#include "model/volume.h"
+#include "applets/lib/model/volume.h"
 #include "model_private.h"
 
 static const char *const move_state_names[] = { "moving", "moved", "failed", NULL };

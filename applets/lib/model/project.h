@@ -2,7 +2,7 @@
  *
  * A checkout is only where a release comes from. So the swarm must remember what no checkout can
  * tell: which folder has the data, and which files the last `up` has brought. The record outlives
- * the project's services. `compose up` reads and writes it (applets/compose/record/record.h).
+ * the project's services. `compose up` reads and writes it (stack/compose/record/record.h).
  *
  * A project may have a folder that the swarm owns, PROJECTS_FOLDER/NAME. Nothing deletes its data.
  *
@@ -13,7 +13,7 @@
  */
 #ifndef SB_MODEL_PROJECT_H
 #define SB_MODEL_PROJECT_H
-#include "model/service.h"
+#include "applets/lib/model/service.h"
 
 #define PROJECTS_FOLDER	  "/var/lib/swarmbox-projects"
 #define PROJECTS_WRITTEN  "project"

@@ -1,5 +1,5 @@
 /* Implements ration.h. */
-#include "model/ration.h"
+#include "applets/lib/model/ration.h"
 
 enum { PROCESS_PER_FREE = 3, GROUP_PER_FREE = 7 }; /* places held for each that stays free */
 

@@ -1,9 +1,9 @@
 /* Implements release.h. */
-#include "model/release.h"
+#include "applets/lib/model/release.h"
 #include <string.h>
 #include "crypt/sha256.h"
-#include "model/project.h"
-#include "model/tracked.h"
+#include "applets/lib/model/project.h"
+#include "applets/lib/model/tracked.h"
 #include "model_private.h"
 
 enum { DIGEST_DIGITS = 32, POINTER_MAX = 1023 };

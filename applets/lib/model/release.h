@@ -11,7 +11,7 @@
 #ifndef SB_MODEL_RELEASE_H
 #define SB_MODEL_RELEASE_H
 #include "crypt/blake2b.h"
-#include "model/table.h"
+#include "applets/lib/model/table.h"
 
 enum {
 	RELEASE_FILES_MAX = 10000, /* of a project, with its folders */

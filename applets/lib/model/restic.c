@@ -1,5 +1,5 @@
 /* Implements restic.h. */
-#include "model/restic.h"
+#include "applets/lib/model/restic.h"
 #include "codec/base64.h"
 #include "model_private.h"
 

@@ -5,12 +5,12 @@
  *	/volumes/shop_db	a volume
  *	/folders/srv/shop/data	the host's folder or file /srv/shop/data
  *	/dumps/shop_db		the output of a service's command
- *	/images/KEY		the engine's archive of an image (docker/own_tags.h)
+ *	/images/KEY		the engine's archive of an image (engine/own_tags.h)
  *	/state/swarm		the file of `swarmbox backup`; its key is the repository's password
  */
 #ifndef SB_MODEL_RESTIC_H
 #define SB_MODEL_RESTIC_H
-#include "model/table.h"
+#include "applets/lib/model/table.h"
 
 #define RESTIC_NO_SHARE "none" /* a check reads no data */
 #define RESTIC_IMAGE	"docker.io/restic/restic:0.18.1"

@@ -1,6 +1,6 @@
 /* Implements run.h. The checks refuse what no engine would take, so that the mistake shows at the
  * command and not in each task. What depends on the node is left to its engine. */
-#include "model/run.h"
+#include "applets/lib/model/run.h"
 #include <string.h>
 #include "base/timefmt.h"
 #include "base/typos.h"

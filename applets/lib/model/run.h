@@ -5,11 +5,11 @@
  * an option are a JSON list of texts.
  *
  * RUN_OPTIONS is the one table. It gives the API's checks, the engine's request
- * (docker/container_run.h) and the flags of `service create` and `service update`.
+ * (engine/container_run.h) and the flags of `service create` and `service update`.
  */
 #ifndef SB_MODEL_RUN_H
 #define SB_MODEL_RUN_H
-#include "model/table.h"
+#include "applets/lib/model/table.h"
 
 #define RUN_PREFIX "swarmbox.run."
 

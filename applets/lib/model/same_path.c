@@ -2,7 +2,7 @@
  *
  * Easy to get wrong: the kernel would follow an absolute link below /host into the container's own
  * root. So this file follows each link itself. */
-#include "model/same_path.h"
+#include "applets/lib/model/same_path.h"
 #include <string.h>
 #include "base/path.h"
 

@@ -1,7 +1,7 @@
 /* Implements sent.h. Any client may write these labels, and a node creates the paths as root. */
-#include "model/sent.h"
+#include "applets/lib/model/sent.h"
 #include <string.h>
-#include "model/settings.h"
+#include "applets/lib/model/settings.h"
 
 static int is_tree_path(struct slice path)
 {

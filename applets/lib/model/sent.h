@@ -10,7 +10,7 @@
  */
 #ifndef SB_MODEL_SENT_H
 #define SB_MODEL_SENT_H
-#include "model/service.h"
+#include "applets/lib/model/service.h"
 
 #define SENT_PREFIX "/.swarmbox/"
 /* On the secret of such a file, if a container mounts it by itself. */

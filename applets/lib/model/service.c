@@ -1,9 +1,9 @@
 /* The tables of service.h, with the JSON keys and the omissions of Docker's API (definitions
  * ServiceSpec, TaskSpec, Service; docker-swarm facts 2.2). */
-#include "model/task.h"
-#include "model/in_place.h"
+#include "applets/lib/model/task.h"
+#include "applets/lib/model/in_place.h"
 #include "model_private.h"
-#include "model/service.h"
+#include "applets/lib/model/service.h"
 
 static const char *const protocol_names[] = { "tcp", "udp", "sctp", NULL };
 static const char *const publish_names[] = { "ingress", "host", NULL };

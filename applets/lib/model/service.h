@@ -6,7 +6,7 @@
  */
 #ifndef SB_MODEL_SERVICE_H
 #define SB_MODEL_SERVICE_H
-#include "model/table.h"
+#include "applets/lib/model/table.h"
 
 /* The first member of every object. */
 struct meta {
@@ -381,10 +381,10 @@ struct service {
 	/* internal: id of a pushed image -> digest of its configuration, where the two differ */
 	struct labels image_configs;
 	/* internal: a deploy has found Traefik's labels, so lb reads all of them
-	 * (applets/routes/labelled.h) */
+	 * (lib/routes/labelled.h) */
 	int has_traefik_routes;
 	/* internal: a deploy has joined all its labels to one set of routes
-	 * (applets/routes/joined.h) */
+	 * (lib/routes/joined.h) */
 	int has_joined_labels;
 	/* internal: forward-auth asks no stranger (applets/manager/state/auth_server.h) */
 	int has_near_auth;

@@ -1,8 +1,8 @@
 /* The tables of session.h. */
-#include "model/session.h"
+#include "applets/lib/model/session.h"
 #include "codec/json_plain.h"
-#include "model/tracked.h"
-#include "model/volume.h"
+#include "applets/lib/model/tracked.h"
+#include "applets/lib/model/volume.h"
 #include "model_private.h"
 
 static const char *const action_names[] = { "none", "send", "fetch", "restore", "clear", "check",

@@ -10,10 +10,10 @@
  */
 #ifndef SB_MODEL_SESSION_H
 #define SB_MODEL_SESSION_H
-#include "model/node.h"
-#include "model/problem.h"
-#include "model/restic.h"
-#include "model/task.h"
+#include "applets/lib/model/node.h"
+#include "applets/lib/model/problem.h"
+#include "applets/lib/model/restic.h"
+#include "applets/lib/model/task.h"
 
 /*
  * With volumes, task_id names the duty: it is a task's id only if a task takes part. A node refuses
@@ -81,7 +81,7 @@ struct transfer {
 	const char *config;
 	const char *lent_key;	/* the only tag that the receiver gives the image, or NULL */
 	int is_spare;		/* a pushed image's second copy; task_id is its key */
-	struct strings images;	/* TRANSFER_KEEP: keys of docker/own_tags.h */
+	struct strings images;	/* TRANSFER_KEEP: keys of engine/own_tags.h */
 	/* struct volume_mark: the newest known state of the node's volumes. The leader sends them
 	 * with TRANSFER_KEEP, and the node passes them on to its other jobs. */
 	struct list marks;
@@ -193,7 +193,7 @@ enum image_state {
 };
 
 struct session_image {
-	const char *key;	/* pushed or named, see docker/own_tags.h */
+	const char *key;	/* pushed or named, see engine/own_tags.h */
 	const char *config;	/* the digest of its configuration; NULL: not known */
 	int state;		/* enum image_state */
 };
@@ -232,7 +232,7 @@ struct session_assign {
 				 * containers */
 	struct list networks;	/* struct network: new ones that the tasks use */
 	struct strings networks_removed;	/* ids of networks that this node no longer needs */
-	struct strings netmap;	/* records that changed, as JSON (codec/netmap.h); in a complete
+	struct strings netmap;	/* records that changed, as JSON (net/netmap.h); in a complete
 				 * message, all of them */
 	int netmap_more;	/* the next message continues these records; tasks come after the
 				 * last one */
@@ -360,7 +360,7 @@ struct session_node {
 
 /* The certificates for the node's lb. Comes with each session_node, unless there are none. */
 struct session_keyring {
-	const char *data;	/* applets/routes/keyring.h */
+	const char *data;	/* lib/routes/keyring.h */
 	int acme;		/* run the process that gets automatic certificates */
 };
 

@@ -1,16 +1,16 @@
 /* Implements settings.h. Reading allocates nothing, and skips other labels at their first
  * letters. */
-#include "model/settings.h"
+#include "applets/lib/model/settings.h"
 #include <stddef.h>
 #include <string.h>
 #include "base/typos.h"
-#include "codec/netmap.h"
-#include "model/encryption.h"
-#include "model/in_place.h"
-#include "model/node.h"
-#include "model/run.h"
-#include "model/service.h"
-#include "model/web.h"
+#include "applets/lib/net/netmap.h"
+#include "applets/lib/model/encryption.h"
+#include "applets/lib/model/in_place.h"
+#include "applets/lib/model/node.h"
+#include "applets/lib/model/run.h"
+#include "applets/lib/model/service.h"
+#include "applets/lib/model/web.h"
 
 #define OWN_PREFIX "swarmbox."
 

@@ -2,7 +2,7 @@
  *
  * Docker's clients know no fields for what swarmbox adds, so these settings travel as labels. Code
  * reads them from a `struct settings`, never by name. The names are for those who write or show
- * a label. The settings of lb's routes have their own table (applets/routes/route.h).
+ * a label. The settings of lb's routes have their own table (lib/routes/route.h).
  *
  * Reading never fails: a release may have stored any text, and the object must keep working.
  */
@@ -10,7 +10,7 @@
 #define SB_MODEL_SETTINGS_H
 #include "base/cron.h"
 #include "base/timefmt.h"
-#include "model/table.h"
+#include "applets/lib/model/table.h"
 
 #define ALERT_AFTER_LABEL      "swarmbox.alert-after"
 #define AUTONOMOUS_LABEL       "swarmbox.autonomous"

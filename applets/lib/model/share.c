@@ -1,8 +1,8 @@
 /* Implements share.h. An empty label counts as absent, so that any client can end a share. */
-#include "model/share.h"
+#include "applets/lib/model/share.h"
 #include "base/id.h"
-#include "model/run.h"
-#include "model/settings.h"
+#include "applets/lib/model/run.h"
+#include "applets/lib/model/settings.h"
 
 const char *const share_labels[SHARE_KINDS] = { SHARE_NETWORK_LABEL, SHARE_PID_LABEL,
 						SHARE_IPC_LABEL, SHARE_VOLUMES_LABEL };

@@ -5,7 +5,7 @@
  */
 #ifndef SB_MODEL_SHARE_H
 #define SB_MODEL_SHARE_H
-#include "model/service.h"
+#include "applets/lib/model/service.h"
 
 enum {
 	SHARE_GROUP_MAX = 64, /* services that run together: each is checked when one changes */

@@ -1,6 +1,6 @@
 /* Implements start_outcome.h. A container that has never run ends its task if it cannot start. Any
  * other is kept, and its task has CAUSE_START_REFUSED. */
-#include "model/start_outcome.h"
+#include "applets/lib/model/start_outcome.h"
 #include "base/timefmt.h"
 
 static bool is_start_since(const struct task_wish *wish, uint64_t serial)

@@ -8,7 +8,7 @@
 #ifndef SB_MODEL_START_OUTCOME_H
 #define SB_MODEL_START_OUTCOME_H
 #include <stdbool.h>
-#include "model/condition.h"
+#include "applets/lib/model/condition.h"
 
 struct start_outcome {
 	bool is_open; /* the task has yet to carry out the wish */

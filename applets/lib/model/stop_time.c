@@ -1,7 +1,7 @@
 /* Implements stop_time.h. */
-#include "model/stop_time.h"
+#include "applets/lib/model/stop_time.h"
 #include "base/timefmt.h"
-#include "model/hooks.h"
+#include "applets/lib/model/hooks.h"
 
 /* Keeps the sums of such times far from an overflow. */
 #define GRACE_MAX_NS (SECOND_NS * 86400 * 365)

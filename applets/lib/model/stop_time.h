@@ -4,7 +4,7 @@
  * grace period, the engine kills it. A container that outlasts all this hangs. */
 #ifndef SB_MODEL_STOP_TIME_H
 #define SB_MODEL_STOP_TIME_H
-#include "model/task.h"
+#include "applets/lib/model/task.h"
 
 enum {
 	STOP_TIME_DRAIN_MS = 5000, /* a client may keep an idle connection forever */

@@ -1,7 +1,7 @@
 /* The tables of task.h. */
-#include "model/task.h"
+#include "applets/lib/model/task.h"
 #include <string.h>
-#include "model/settings.h"
+#include "applets/lib/model/settings.h"
 #include "model_private.h"
 
 const char *const task_state_names[] = {

@@ -1,9 +1,9 @@
 /* task.h - tasks: each runs on one node, and its state only moves forward. Pure. */
 #ifndef SB_MODEL_TASK_H
 #define SB_MODEL_TASK_H
-#include "model/causes.h"
-#include "model/in_place.h"
-#include "model/service.h"
+#include "applets/lib/model/causes.h"
+#include "applets/lib/model/in_place.h"
+#include "applets/lib/model/service.h"
 
 /* In order of time; the observed state never goes back (as in swarmkit's task model). The JSON text
  * is the name in lower case. */

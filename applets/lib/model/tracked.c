@@ -1,10 +1,10 @@
 /* Implements tracked.h. Lists are sorted by path. In a list of changes, a path without a digest
  * goes. */
-#include "model/tracked.h"
+#include "applets/lib/model/tracked.h"
 #include <stdlib.h>
 #include <string.h>
-#include "model/kept.h"
-#include "model/project.h"
+#include "applets/lib/model/kept.h"
+#include "applets/lib/model/project.h"
 #include "model_private.h"
 
 static const struct field folder_fields[] = {

@@ -14,7 +14,7 @@
 #ifndef SB_MODEL_TRACKED_H
 #define SB_MODEL_TRACKED_H
 #include "base/map.h"
-#include "model/release.h"
+#include "applets/lib/model/release.h"
 
 enum { TRACKED_LEFT_MAX = 20 /* further files stay without being named */ };
 

@@ -1,9 +1,9 @@
 /* Implements version.h. The only file that uses SB_VERSION, so that a new commit recompiles only
  * this file. */
-#include "model/version.h"
+#include "applets/lib/model/version.h"
 #include <string.h>
 #include "codec/frames.h"
-#include "model/level.h"
+#include "applets/lib/model/level.h"
 
 enum { ELF_MACHINE = 18 };	/* offset of e_machine's low byte */
 

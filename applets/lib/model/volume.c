@@ -1,10 +1,10 @@
 /* The tables of volume.h, and its questions. */
-#include "model/volume.h"
+#include "applets/lib/model/volume.h"
 #include <string.h>
 #include "base/bytes.h"
 #include "crypt/sha256.h"
-#include "model/kept.h"
-#include "model/session.h"
+#include "applets/lib/model/kept.h"
+#include "applets/lib/model/session.h"
 #include "model_private.h"
 
 enum { ANONYMOUS_LEN = 64 }; /* hex digits */

@@ -14,8 +14,8 @@
 #ifndef SB_MODEL_VOLUME_H
 #define SB_MODEL_VOLUME_H
 #include "base/id.h"
-#include "model/lineage.h"
-#include "model/task.h"
+#include "applets/lib/model/lineage.h"
+#include "applets/lib/model/task.h"
 
 enum {
 	VOLUME_NAME_MAX = 255, /* a file's name */
@@ -170,7 +170,7 @@ struct volume {
 	const char *project;
 	struct labels writers;
 	/* The stacks and projects whose tasks have mounted it, the latest last. Only these may take
-	 * or delete it unasked on another host (applets/compose/record/ownership.h). */
+	 * or delete it unasked on another host (stack/compose/record/ownership.h). */
 	struct strings stacks;
 };
 

@@ -1,5 +1,5 @@
 /* Implements web.h. */
-#include "model/web.h"
+#include "applets/lib/model/web.h"
 #include "base/mem.h"
 #include "base/timefmt.h"
 #include "model_private.h"

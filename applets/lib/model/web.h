@@ -9,8 +9,8 @@
  */
 #ifndef SB_MODEL_WEB_H
 #define SB_MODEL_WEB_H
-#include "model/leader_clock.h"
-#include "model/table.h"
+#include "applets/lib/model/leader_clock.h"
+#include "applets/lib/model/table.h"
 
 #define WEB_ADDRESS_DEFAULT "127.0.0.1:2378"
 

@@ -1,5 +1,5 @@
 /* Implements window.h. */
-#include "model/window.h"
+#include "applets/lib/model/window.h"
 #include <string.h>
 
 enum {

@@ -1,5 +1,5 @@
 /* Implements net/device.h. */
-#include "net/device.h"
+#include "applets/lib/net/device.h"
 #include <endian.h>
 #include <linux/genetlink.h>
 #include <linux/if.h>

@@ -5,7 +5,7 @@
 #ifndef SB_NET_DEVICE_H
 #define SB_NET_DEVICE_H
 #include "base/ip.h"
-#include "net/netlink.h"
+#include "applets/lib/net/netlink.h"
 
 /* The interface that leads to other nodes through the tunnel (applets/tunnel). It carries the VXLAN
  * packets of encrypted networks, on a port of their own. */

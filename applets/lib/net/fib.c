@@ -1,5 +1,5 @@
 /* Implements net/fib.h. */
-#include "net/fib.h"
+#include "applets/lib/net/fib.h"
 #include <endian.h>
 #include <linux/rtnetlink.h>
 #include <string.h>

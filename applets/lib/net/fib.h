@@ -5,7 +5,7 @@
 #ifndef SB_NET_FIB_H
 #define SB_NET_FIB_H
 #include "base/ip.h"
-#include "net/netlink.h"
+#include "applets/lib/net/netlink.h"
 
 /* Without padding, so that it can be a map's key. */
 struct fib_route {

@@ -1,11 +1,11 @@
 /* Implements net/firewall.h. */
-#include "net/firewall.h"
+#include "applets/lib/net/firewall.h"
 #include <linux/netfilter.h>
 #include <linux/netfilter/nf_conntrack_common.h>
 #include <linux/netfilter/nf_tables.h>
 #include <string.h>
 #include "base/map.h"
-#include "net/nft.h"
+#include "applets/lib/net/nft.h"
 
 #define OUR_COMMENT  "swarmbox"
 #define SERVICE_MARK "service: "

@@ -15,7 +15,7 @@
 #ifndef SB_NET_FIREWALL_H
 #define SB_NET_FIREWALL_H
 #include "base/ip.h"
-#include "net/netlink.h"
+#include "applets/lib/net/netlink.h"
 
 #define FIREWALL_CLIENTS   "clients: "
 #define FIREWALL_VRRP_USER "vrrp is in use"

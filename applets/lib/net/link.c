@@ -1,5 +1,5 @@
 /* Implements net/link.h. */
-#include "net/link.h"
+#include "applets/lib/net/link.h"
 #include <endian.h>
 #include <linux/if.h>
 #include <linux/if_bridge.h>

@@ -6,7 +6,7 @@
 #ifndef SB_NET_LINK_H
 #define SB_NET_LINK_H
 #include "base/ip.h"
-#include "net/netlink.h"
+#include "applets/lib/net/netlink.h"
 
 enum {
 	VXLAN_PORT = 4789,	/* UDP, RFC 7348, section 5 */

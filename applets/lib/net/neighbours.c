@@ -1,5 +1,5 @@
 /* Implements neighbours.h. The tables have the bytes that are the same in each frame. */
-#include "net/neighbours.h"
+#include "applets/lib/net/neighbours.h"
 
 /* Offsets in a frame. */
 enum {

@@ -2,7 +2,7 @@
 #ifndef SB_NET_NEIGHBOURS_H
 #define SB_NET_NEIGHBOURS_H
 #include "base/ip.h"
-#include "net/netlink.h"
+#include "applets/lib/net/netlink.h"
 
 enum { NEIGHBOURS_FRAME_MAX = 86 }; /* Ethernet, IPv6, and an advertisement with one option */
 

@@ -1,5 +1,5 @@
 /* Implements net/netlink.h. */
-#include "net/netlink.h"
+#include "applets/lib/net/netlink.h"
 #include <endian.h>
 #include <linux/netlink.h>
 #include <string.h>

@@ -1,5 +1,5 @@
 /* Implements netmap.h. */
-#include "codec/netmap.h"
+#include "applets/lib/net/netmap.h"
 #include <stdio.h>
 #include <string.h>
 #include "codec/json.h"

@@ -99,7 +99,7 @@ struct netmap_task {
 	uint8_t closed;		/* no new connections, because it is not healthy yet or will be
 				 * stopped soon: names and the virtual IP leave it out */
 	uint8_t flags;		/* enum netmap_task_flag */
-	uint64_t mac;		/* 48 bits; 0: derived from the address (docker/container.h) */
+	uint64_t mac;		/* 48 bits; 0: derived from the address (engine/container.h) */
 	const char **names;	/* names of this task alone: its container's name, its hostname */
 	uint32_t name_count;
 	const char *refused_ports;	/* those of awaited_ports that it refuses; NULL: none */
@@ -174,7 +174,7 @@ struct netmap {
 	uint8_t forwards_short_names;	/* dns forwards unknown names without a dot */
 	/* Only in the record of a service: */
 	const char *stack;		/* NULL: none */
-	const char **routes;		/* the service's routes as texts (applets/routes/route.h) */
+	const char **routes;		/* the service's routes as texts (lib/routes/route.h) */
 	uint32_t route_count;
 	const char *route_defaults;	/* the swarm's, as a route's text; NULL: none */
 	const char **held_ports;	/* of routes, which its tasks need: "NODE tcp IP:PORT" */

@@ -1,5 +1,5 @@
 /* Implements nft.h. All numbers in nftables' attributes are in network byte order. */
-#include "net/nft.h"
+#include "applets/lib/net/nft.h"
 #include <assert.h>
 #include <endian.h>
 #include <linux/netfilter.h>

@@ -9,7 +9,7 @@
 #ifndef SB_NET_NFT_H
 #define SB_NET_NFT_H
 #include "base/ip.h"
-#include "net/netlink.h"
+#include "applets/lib/net/netlink.h"
 
 /* How the nft program displays the values of a set. The numbers are that program's own; the kernel
  * only stores them. */

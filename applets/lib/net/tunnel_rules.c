@@ -1,14 +1,14 @@
 /* Implements tunnel_rules.h. */
-#include "net/tunnel_rules.h"
+#include "applets/lib/net/tunnel_rules.h"
 #include <endian.h>
 #include <linux/if.h>
 #include <linux/in.h>
 #include <linux/netfilter.h>
 #include <linux/netfilter/nf_tables.h>
-#include "codec/netmap.h"
-#include "net/device.h"
-#include "net/link.h"
-#include "net/nft.h"
+#include "applets/lib/net/netmap.h"
+#include "applets/lib/net/device.h"
+#include "applets/lib/net/link.h"
+#include "applets/lib/net/nft.h"
 
 #define TABLE ((struct nft_table){ TUNNEL_TABLE, IP_V4 })
 

@@ -1,5 +1,5 @@
 /* Implements defaults.h. */
-#include "applets/routes/defaults.h"
+#include "applets/lib/routes/defaults.h"
 #include "http/parse.h"
 
 #define LISTS "trust, accept-proxy"

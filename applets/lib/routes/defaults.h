@@ -5,7 +5,7 @@
  */
 #ifndef SB_APPLETS_ROUTES_DEFAULTS_H
 #define SB_APPLETS_ROUTES_DEFAULTS_H
-#include "applets/routes/route.h"
+#include "applets/lib/routes/route.h"
 
 enum { DEFAULTS_TEXT_MAX = 4096 }; /* each service's record has the text */
 

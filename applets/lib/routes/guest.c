@@ -1,5 +1,5 @@
 /* Implements guest.h. */
-#include "applets/routes/guest.h"
+#include "applets/lib/routes/guest.h"
 #include "http/parse.h"
 
 #define PROTECTING "allow,basic-auth,forward-auth"

@@ -11,7 +11,7 @@
  */
 #ifndef SB_APPLETS_ROUTES_GUEST_H
 #define SB_APPLETS_ROUTES_GUEST_H
-#include "applets/routes/route.h"
+#include "applets/lib/routes/route.h"
 
 struct guest_heir {
 	const struct lb_route *own; /* as its labels make it */

@@ -1,6 +1,6 @@
 /* Implements htpasswd.h. A hash that a shell or a compose file has cut at a '$' must be an error,
  * so each form is checked to its last character. */
-#include "applets/routes/htpasswd.h"
+#include "applets/lib/routes/htpasswd.h"
 #include "base/ascii.h"
 #include "base/err.h"
 

@@ -1,10 +1,10 @@
 /* Implements joined.h. A label never replaces or extends a guard that a route has already: more
  * users or networks would weaken it. */
-#include "applets/routes/joined.h"
+#include "applets/lib/routes/joined.h"
 #include <strings.h>
-#include "applets/routes/route.h"
-#include "applets/routes/traefik/labels.h"
-#include "applets/routes/traefik/rule.h"
+#include "applets/lib/routes/route.h"
+#include "applets/lib/routes/traefik/labels.h"
+#include "applets/lib/routes/traefik/rule.h"
 #include "http/parse.h"
 
 #define CHOOSING  "host,path,exact-path,header,method,when,priority,listen,listen-tls,passthrough"

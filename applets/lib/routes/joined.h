@@ -9,7 +9,7 @@
  */
 #ifndef SB_APPLETS_ROUTES_JOINED_H
 #define SB_APPLETS_ROUTES_JOINED_H
-#include "applets/routes/labelled.h"
+#include "applets/lib/routes/labelled.h"
 
 #define JOINED_FIRST "swarmbox.http." /* the prefix of the group without a name */
 

@@ -1,8 +1,8 @@
 /* Implements keyring.h. */
-#include "applets/routes/keyring.h"
-#include "applets/routes/subjects.h"
+#include "applets/lib/routes/keyring.h"
+#include "applets/lib/routes/subjects.h"
 #include "codec/base64.h"
-#include "model/payload.h"
+#include "applets/lib/model/payload.h"
 
 /* A secret's name has no '*'. */
 static char *name_after_subject(struct arena *a, const char *prefix, const char *host)

@@ -5,7 +5,7 @@
  */
 #ifndef SB_APPLETS_ROUTES_KEYRING_H
 #define SB_APPLETS_ROUTES_KEYRING_H
-#include "applets/routes/route.h"
+#include "applets/lib/routes/route.h"
 
 enum { KEYRING_MAX = 4 << 20, KEYRING_SECRET_MAX = 32 << 10 };	/* some 800 certificates */
 

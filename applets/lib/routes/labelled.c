@@ -1,13 +1,13 @@
 /* Implements labelled.h. */
-#include "applets/routes/labelled.h"
-#include "applets/routes/joined.h"
-#include "applets/routes/route.h"
-#include "applets/routes/siblings.h"
-#include "applets/routes/traefik/router.h"
-#include "applets/routes/traefik/rule.h"
+#include "applets/lib/routes/labelled.h"
+#include "applets/lib/routes/joined.h"
+#include "applets/lib/routes/route.h"
+#include "applets/lib/routes/siblings.h"
+#include "applets/lib/routes/traefik/router.h"
+#include "applets/lib/routes/traefik/rule.h"
 #include "base/map.h"
 #include "http/parse.h"
-#include "model/settings.h"
+#include "applets/lib/model/settings.h"
 
 #define ROUTERS "traefik.http.routers."
 

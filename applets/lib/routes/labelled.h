@@ -9,7 +9,7 @@
  */
 #ifndef SB_APPLETS_ROUTES_LABELLED_H
 #define SB_APPLETS_ROUTES_LABELLED_H
-#include "applets/routes/service_labels.h"
+#include "applets/lib/routes/service_labels.h"
 
 enum { LABELLED_ROUTES_MAX = 32, LABELLED_TEXT_MAX = 16 << 10 };	/* every node gets them */
 

@@ -3,7 +3,7 @@
  * (swtch.com/~rsc/regexp/regexp3.html, "bit state"). Jumps are relative, so code can be moved and
  * copied while it is compiled.
  */
-#include "applets/routes/pattern.h"
+#include "applets/lib/routes/pattern.h"
 #include "base/ascii.h"
 #include "base/err.h"
 #include "base/mem.h"

@@ -1,7 +1,7 @@
 /* Implements redact.h. Labels that lb refuses or does not read have credentials, too. */
-#include "applets/routes/redact.h"
+#include "applets/lib/routes/redact.h"
 #include "base/ascii.h"
-#include "codec/netmap.h"
+#include "applets/lib/net/netmap.h"
 
 #define HIDDEN "(hidden)"
 

@@ -3,7 +3,7 @@
 #ifndef SB_APPLETS_ROUTES_REDACT_H
 #define SB_APPLETS_ROUTES_REDACT_H
 #include "base/buf.h"
-#include "model/table.h"
+#include "applets/lib/model/table.h"
 
 /* With this parameter, the service catalog hides the values. */
 #define HIDDEN_PARAMETER "hidden"

@@ -1,14 +1,14 @@
 /* Implements route.h. Settings end up in headers, logs and other programs' configuration files, so
  * each text is checked here for the characters that it may have. */
-#include "applets/routes/route.h"
-#include "applets/routes/redact.h"
-#include "applets/routes/labelled.h"
-#include "applets/routes/subjects.h"
+#include "applets/lib/routes/route.h"
+#include "applets/lib/routes/redact.h"
+#include "applets/lib/routes/labelled.h"
+#include "applets/lib/routes/subjects.h"
 #include "base/ascii.h"
 #include "base/mem.h"
 #include "base/timefmt.h"
 #include "base/typos.h"
-#include "codec/netmap.h"
+#include "applets/lib/net/netmap.h"
 #include "codec/yaml.h"
 #include "http/parse.h"
 

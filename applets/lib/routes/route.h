@@ -6,8 +6,8 @@
  */
 #ifndef SB_APPLETS_ROUTES_ROUTE_H
 #define SB_APPLETS_ROUTES_ROUTE_H
-#include "applets/cli/option.h"
-#include "applets/routes/rules.h"
+#include "applets/lib/cli/option.h"
+#include "applets/lib/routes/rules.h"
 #include "base/ip.h"
 
 enum {

@@ -2,8 +2,8 @@
  *
  * Easy to get wrong: route_cache_is_same_version must compare all that labelled_served reads of a
  * service. The simulator compares the leader's routes with a fresh computation. */
-#include "applets/routes/route_cache.h"
-#include "applets/routes/route.h"
+#include "applets/lib/routes/route_cache.h"
+#include "applets/lib/routes/route.h"
 #include "base/mem.h"
 
 struct cached_routes {

@@ -5,7 +5,7 @@
  */
 #ifndef SB_APPLETS_ROUTES_ROUTE_CACHE_H
 #define SB_APPLETS_ROUTES_ROUTE_CACHE_H
-#include "applets/routes/labelled.h"
+#include "applets/lib/routes/labelled.h"
 #include "base/map.h"
 
 struct lb_route;

@@ -1,8 +1,8 @@
 /* Implements rules.h. These values end up in headers and targets, so none may have a control
  * character, and a target no blank. */
-#include "applets/routes/rules.h"
-#include "applets/routes/htpasswd.h"
-#include "applets/routes/route.h"
+#include "applets/lib/routes/rules.h"
+#include "applets/lib/routes/htpasswd.h"
+#include "applets/lib/routes/route.h"
 #include "base/ascii.h"
 #include "base/timefmt.h"
 #include "http/parse.h"

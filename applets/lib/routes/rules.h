@@ -6,8 +6,8 @@
 #ifndef SB_APPLETS_ROUTES_RULES_H
 #define SB_APPLETS_ROUTES_RULES_H
 #include "base/err.h"
-#include "applets/routes/pattern.h"
-#include "model/table.h"
+#include "applets/lib/routes/pattern.h"
+#include "applets/lib/model/table.h"
 
 enum {
 	RULES_RATE_MAX = 1000000000, /* requests in a period, and in a burst */

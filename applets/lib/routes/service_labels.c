@@ -1,5 +1,5 @@
 /* Implements service_labels.h. */
-#include "applets/routes/service_labels.h"
+#include "applets/lib/routes/service_labels.h"
 
 const struct label *service_labels_at(const struct service_spec *spec, uint32_t i)
 {

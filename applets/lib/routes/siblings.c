@@ -1,7 +1,7 @@
 /* Implements siblings.h. The comparison must find each case in which lb's match_route prefers the
  * heir. It does not read further conditions, so a route may inherit more than it needs. */
-#include "applets/routes/siblings.h"
-#include "applets/routes/guest.h"
+#include "applets/lib/routes/siblings.h"
+#include "applets/lib/routes/guest.h"
 
 enum { INHERITED_TEXT_MAX = 2 * LABELLED_TEXT_MAX, HTTP_PORT = 80, HTTPS_PORT = 443 };
 

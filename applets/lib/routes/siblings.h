@@ -10,7 +10,7 @@
  */
 #ifndef SB_APPLETS_ROUTES_SIBLINGS_H
 #define SB_APPLETS_ROUTES_SIBLINGS_H
-#include "applets/routes/joined.h"
+#include "applets/lib/routes/joined.h"
 
 /* Returns 1 if a route's label is empty, and so drops a guard. */
 int siblings_is_drop(struct arena *a, const struct label *l);

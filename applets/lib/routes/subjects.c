@@ -1,5 +1,5 @@
 /* Implements subjects.h. A wildcard stands for exactly one label (RFC 9525, 6.3). */
-#include "applets/routes/subjects.h"
+#include "applets/lib/routes/subjects.h"
 
 const char *subjects_find(const struct strings *names, const char *host)
 {

@@ -7,7 +7,7 @@
  */
 #ifndef SB_APPLETS_ROUTES_SUBJECTS_H
 #define SB_APPLETS_ROUTES_SUBJECTS_H
-#include "applets/routes/route.h"
+#include "applets/lib/routes/route.h"
 
 /* For acme-dns, unless its secret has the variable LEGO_IMAGE. */
 #define LEGO_IMAGE "docker.io/goacme/lego:v5.10.3"

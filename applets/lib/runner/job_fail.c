@@ -1,5 +1,5 @@
 /* Implements job_fail.h. */
-#include "applets/runner/job_fail.h"
+#include "applets/lib/runner/job_fail.h"
 #include <errno.h>
 #include <stdarg.h>
 #include <stdio.h>

@@ -5,16 +5,16 @@
  * Easy to get wrong: the end of the output proves nothing. Only the script's last line has the
  * status, because the engine removes the container at once.
  */
-#include "applets/runner/outside.h"
+#include "applets/lib/runner/outside.h"
 #include <poll.h>
 #include <signal.h>
 #include <time.h>
 #include <unistd.h>
-#include "applets/cli/words.h"
-#include "applets/runner/job_fail.h"
-#include "applets/runner/outside_policy.h"
+#include "applets/lib/cli/words.h"
+#include "applets/lib/runner/job_fail.h"
+#include "applets/lib/runner/outside_policy.h"
 #include "base/timefmt.h"
-#include "docker/image.h"
+#include "applets/lib/engine/images/image.h"
 #include "io/api_client.h"
 #include "io/spawn.h"
 

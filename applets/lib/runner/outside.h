@@ -7,9 +7,9 @@
  */
 #ifndef SB_APPLETS_RUNNER_OUTSIDE_H
 #define SB_APPLETS_RUNNER_OUTSIDE_H
-#include "applets/runner/runner.h"
+#include "applets/lib/runner/runner.h"
 #include "docker/logmux.h"
-#include "model/table.h"
+#include "applets/lib/model/table.h"
 
 struct outside_program {
 	const char *image; /* pulled if the engine lacks it */

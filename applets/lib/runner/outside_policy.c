@@ -1,12 +1,12 @@
 /* Implements outside_policy.h. Both programs are written in Go, whose library reads the same
  * variables for proxies and authorities. */
-#include "applets/runner/outside_policy.h"
+#include "applets/lib/runner/outside_policy.h"
 #include <stdlib.h>
-#include "applets/cli/registry_auth.h"
-#include "applets/runner/outside.h"
+#include "applets/lib/cli/registry_auth.h"
+#include "applets/lib/runner/outside.h"
 #include "io/file.h"
-#include "io/host_root.h"
-#include "io/trust_store.h"
+#include "applets/lib/io/host_root.h"
+#include "applets/lib/io/trust_store.h"
 
 enum { AUTHORITIES_MAX = 8 << 20 }; /* Mozilla's list has 220 KB */
 

@@ -9,7 +9,7 @@
  */
 #ifndef SB_APPLETS_RUNNER_OUTSIDE_POLICY_H
 #define SB_APPLETS_RUNNER_OUTSIDE_POLICY_H
-#include "model/table.h"
+#include "applets/lib/model/table.h"
 
 struct outside_program;
 

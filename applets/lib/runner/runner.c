@@ -1,6 +1,6 @@
 /* Implements runner.h. */
-#include "applets/runner/runner.h"
-#include "applets/runner/job_fail.h"
+#include "applets/lib/runner/runner.h"
+#include "applets/lib/runner/job_fail.h"
 #include "docker/docker.h"
 #include "io/api_client.h"
 

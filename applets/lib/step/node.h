@@ -2,11 +2,11 @@
 #ifndef SB_STEP_NODE_H
 #define SB_STEP_NODE_H
 #include "base/slice.h"
-#include "step/address.h"
+#include "applets/lib/step/address.h"
 
 struct event_checked {		/* the answer to EFFECT_CHECK */
 	uint64_t id;		/* as in the effect */
-	struct slice lines;	/* the problems that were found (applets/doctor/doctor.h) */
+	struct slice lines;	/* the problems that were found (daemon/doctor/doctor.h) */
 	struct slice why;	/* why there was no check, or empty */
 	int is_metrics;		/* as in the effect: the lines are metrics */
 };

@@ -2,7 +2,7 @@
 #ifndef SB_STEP_PEERS_H
 #define SB_STEP_PEERS_H
 #include "base/slice.h"
-#include "step/address.h"
+#include "applets/lib/step/address.h"
 
 struct event_peer_up {		/* connected */
 	uint64_t id;

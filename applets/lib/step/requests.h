@@ -2,7 +2,7 @@
 #ifndef SB_STEP_REQUESTS_H
 #define SB_STEP_REQUESTS_H
 #include "base/slice.h"
-#include "step/address.h"
+#include "applets/lib/step/address.h"
 
 struct event_request {
 	uint64_t id;

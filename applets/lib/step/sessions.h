@@ -2,7 +2,7 @@
 #ifndef SB_STEP_SESSIONS_H
 #define SB_STEP_SESSIONS_H
 #include "base/slice.h"
-#include "step/address.h"
+#include "applets/lib/step/address.h"
 
 struct event_session_up {
 	uint64_t id;

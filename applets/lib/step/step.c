@@ -1,5 +1,5 @@
 /* Implements step.h. */
-#include "step/step.h"
+#include "applets/lib/step/step.h"
 #include <assert.h>
 #include <stdarg.h>
 #include <stdio.h>

@@ -18,15 +18,15 @@
 #include <stdint.h>
 #include "base/arena.h"
 #include "base/log_level.h"
-#include "step/engine.h"
-#include "step/network.h"
-#include "step/node.h"
-#include "step/peers.h"
-#include "step/published.h"
-#include "step/requests.h"
-#include "step/sessions.h"
-#include "step/storage.h"
-#include "step/transfers.h"
+#include "applets/lib/step/engine.h"
+#include "applets/lib/step/network.h"
+#include "applets/lib/step/node.h"
+#include "applets/lib/step/peers.h"
+#include "applets/lib/step/published.h"
+#include "applets/lib/step/requests.h"
+#include "applets/lib/step/sessions.h"
+#include "applets/lib/step/storage.h"
+#include "applets/lib/step/transfers.h"
 
 /* ---- events --------------------------------------------------------------------------- */
 

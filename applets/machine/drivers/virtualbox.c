@@ -12,7 +12,7 @@
 #include "applets/machine/driver.h"
 #include "applets/machine/seed.h"
 #include "applets/machine/ssh.h"
-#include "codec/netmap.h"
+#include "applets/lib/net/netmap.h"
 
 enum {
 	RUN_MS = 900000,		/* enough to copy an image on a slow disk */

@@ -2,7 +2,7 @@
 #ifndef SB_MACHINE_EDGE_H
 #define SB_MACHINE_EDGE_H
 #include "applets/machine/world.h"
-#include "io/remote_client.h"
+#include "applets/lib/io/remote_client.h"
 
 /* struct world with the data that it keeps between calls. */
 struct edge {

@@ -8,8 +8,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "applets/cli/terminal.h"
-#include "applets/cli/words.h"
+#include "applets/lib/cli/terminal.h"
+#include "applets/lib/cli/words.h"
 #include "applets/machine/commands.h"
 #include "applets/machine/edge/edge.h"
 #include "io/file.h"

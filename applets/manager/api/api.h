@@ -28,9 +28,9 @@
 #include "applets/manager/state/state.h"
 #include "applets/manager/volumes/sizes.h"
 #include "base/rng.h"
-#include "model/leader_clock.h"
-#include "model/session.h"
-#include "model/settings.h"
+#include "applets/lib/model/leader_clock.h"
+#include "applets/lib/model/session.h"
+#include "applets/lib/model/settings.h"
 
 enum {
 	API_VERSION_MAJOR = 1,

@@ -4,7 +4,7 @@
 #include "applets/manager/api/volume_use.h"
 #include "applets/manager/api/volumes.h"
 #include "applets/manager/volumes/facts/nested.h"
-#include "model/project.h"
+#include "applets/lib/model/project.h"
 
 enum { STRIP_MAX = 64 };
 

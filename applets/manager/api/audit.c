@@ -4,7 +4,7 @@
 #include "applets/manager/api/audit_outcomes.h"
 #include "applets/manager/api/scope.h"
 #include "base/timefmt.h"
-#include "model/payload.h"
+#include "applets/lib/model/payload.h"
 
 #define REPEATED_NS (3600 * SECOND_NS)
 

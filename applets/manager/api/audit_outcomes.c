@@ -6,7 +6,7 @@
 #include "applets/manager/api/private.h"
 #include "base/mem.h"
 #include "base/timefmt.h"
-#include "model/start_outcome.h"
+#include "applets/lib/model/start_outcome.h"
 
 #define OPEN_NS	      (3600 * SECOND_NS)
 #define ACCEPTED_WISH "accepted"

@@ -6,7 +6,7 @@
 #include "applets/manager/api/private.h"
 #include "applets/manager/api/audit.h"
 #include "applets/manager/api/scope.h"
-#include "model/payload.h"
+#include "applets/lib/model/payload.h"
 
 enum { ERROR_TEXT_MAX = 2048 };	/* room for names, ids and a list of filters */
 

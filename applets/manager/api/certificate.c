@@ -8,9 +8,9 @@
 #include "applets/manager/api/encryption.h"
 #include "applets/manager/network/allocate.h"
 #include "base/timefmt.h"
-#include "codec/netmap.h"
-#include "model/encryption.h"
-#include "model/older.h"
+#include "applets/lib/net/netmap.h"
+#include "applets/lib/model/encryption.h"
+#include "applets/lib/model/older.h"
 
 #define STILL_A_MEMBER "the node was demoted, but is still a member of the managers: try again"
 #define CANNOT_ENCRYPT \

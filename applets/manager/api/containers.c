@@ -8,8 +8,8 @@
 #include "applets/manager/pass/current.h"
 #include "base/timefmt.h"
 #include "docker/docker.h"
-#include "model/doing.h"
-#include "docker/project_labels.h"
+#include "applets/lib/model/doing.h"
+#include "applets/lib/engine/project_labels.h"
 
 struct slice containers_engines_query(struct arena *a, struct slice query)
 {

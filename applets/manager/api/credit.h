@@ -6,7 +6,7 @@
 #ifndef SB_APPLETS_MANAGER_API_CREDIT_H
 #define SB_APPLETS_MANAGER_API_CREDIT_H
 #include <stdbool.h>
-#include "model/window.h"
+#include "applets/lib/model/window.h"
 
 struct credit {
 	struct window window; /* the owner sets its first size */

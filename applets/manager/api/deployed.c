@@ -8,12 +8,12 @@
 #include "applets/manager/state/auth_server.h"
 #include "applets/manager/state/claims.h"
 #include "applets/manager/state/draft.h"
-#include "applets/routes/subjects.h"
-#include "applets/routes/traefik/labels.h"
+#include "applets/lib/routes/subjects.h"
+#include "applets/lib/routes/traefik/labels.h"
 #include "http/parse.h"
-#include "model/condition.h"
-#include "model/payload.h"
-#include "model/settings.h"
+#include "applets/lib/model/condition.h"
+#include "applets/lib/model/payload.h"
+#include "applets/lib/model/settings.h"
 
 const struct route_records *deployed_routes(const struct api_context *turn)
 {

@@ -1,8 +1,8 @@
 /* Implements encryption.h. */
 #include "applets/manager/api/encryption.h"
-#include "model/encryption.h"
-#include "model/interface.h"
-#include "model/settings.h"
+#include "applets/lib/model/encryption.h"
+#include "applets/lib/model/interface.h"
+#include "applets/lib/model/settings.h"
 
 enum { TUNNEL_CARRIES_MAX = 1500 }; /* of a path's MTU: see worker/network/switched/oversize.h */
 

@@ -2,7 +2,7 @@
  *
  * All nodes switch their path at once, and a node that missed the switch would reach no other.
  * So each node must be ready and able, and the client must have had them check both paths
- * (applets/swarm/encryption.h).
+ * (swarm/swarm/encryption.h).
  */
 #ifndef SB_APPLETS_MANAGER_API_ENCRYPTION_H
 #define SB_APPLETS_MANAGER_API_ENCRYPTION_H

@@ -13,8 +13,8 @@
 #include "applets/manager/api/scope.h"
 #include "base/mem.h"
 #include "base/timefmt.h"
-#include "model/doing.h"
-#include "model/payload.h"
+#include "applets/lib/model/doing.h"
+#include "applets/lib/model/payload.h"
 
 enum {
 	LISTENERS_MAX = 256,	/* each may need an effect in every step */

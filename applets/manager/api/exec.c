@@ -16,7 +16,7 @@
 #include "applets/manager/api/scope.h"
 #include "applets/manager/api/level_rise.h"
 #include "applets/manager/pass/current.h"
-#include "model/older.h"
+#include "applets/lib/model/older.h"
 
 enum { EXECS_MAX = 256 };	/* one step may have to end all, with two effects each */
 enum { NAMES_MAX = 4096 };	/* runc hangs over a very long error text */

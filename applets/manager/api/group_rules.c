@@ -6,7 +6,7 @@
 #include "applets/manager/orchestrate/group_tasks.h"
 #include "applets/manager/state/mounted.h"
 #include "applets/manager/volumes/volume_control.h"
-#include "applets/routes/labelled.h"
+#include "applets/lib/routes/labelled.h"
 
 static int is_on_each_node(const struct service *s)
 {

@@ -1,7 +1,7 @@
 /* Implements guards.h. */
 #include "applets/manager/api/guards.h"
-#include "applets/routes/labelled.h"
-#include "applets/routes/service_labels.h"
+#include "applets/lib/routes/labelled.h"
+#include "applets/lib/routes/service_labels.h"
 #include "http/url.h"
 
 /* Only `offsite restore` sends both of these parameters even if they are empty. */

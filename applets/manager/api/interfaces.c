@@ -4,9 +4,9 @@
 #include <string.h>
 #include "applets/manager/api/private.h"
 #include "applets/manager/network/allocate.h"
-#include "codec/netmap.h"
-#include "docker/container.h"
-#include "model/interface.h"
+#include "applets/lib/net/netmap.h"
+#include "applets/lib/engine/container.h"
+#include "applets/lib/model/interface.h"
 
 #define NAMESPACE_LABEL "com.docker.stack.namespace"
 

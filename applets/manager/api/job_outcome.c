@@ -3,8 +3,8 @@
 #include "applets/manager/api/job_outcome.h"
 #include "applets/manager/orchestrate/loops.h"
 #include "applets/manager/pass/finished.h"
-#include "model/doing.h"
-#include "model/settings.h"
+#include "applets/lib/model/doing.h"
+#include "applets/lib/model/settings.h"
 
 static const char *const job_state_names[] = {
 	[JOB_STATE_IDLE] = "idle",

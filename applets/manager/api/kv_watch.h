@@ -8,7 +8,7 @@
 #define SB_APPLETS_MANAGER_API_KV_WATCH_H
 #include "applets/manager/state/kv.h"
 #include "base/map.h"
-#include "step/step.h"
+#include "applets/lib/step/step.h"
 
 enum {
 	KV_WATCH_MAX = 4096,		/* as many connections as the API has */

@@ -3,7 +3,7 @@
 #include "applets/manager/api/guards.h"
 #include "applets/manager/api/level_rise.h"
 #include "applets/manager/state/routing.h"
-#include "applets/routes/traefik/labels.h"
+#include "applets/lib/routes/traefik/labels.h"
 
 /* Returns what the spec needs the next level for, or NULL. A route that has run without its
  * owner's guards may go on, so that a held swarm can deploy its services. */

@@ -12,8 +12,8 @@
 #define SB_APPLETS_MANAGER_API_LOG_FLOW_H
 #include "applets/manager/api/credit.h"
 #include "base/map.h"
-#include "model/session.h"
-#include "step/step.h"
+#include "applets/lib/model/session.h"
+#include "applets/lib/step/step.h"
 
 /* The logs of one node in a stream: a flow of struct session_logs. */
 struct log_sender;

@@ -16,7 +16,7 @@
 #include "base/timefmt.h"
 #include "codec/base64.h"
 #include "codec/metrics.h"
-#include "docker/project_labels.h"
+#include "applets/lib/engine/project_labels.h"
 
 enum {
 	STREAMS_MAX = 96,	/* simultaneous streams: each needs connections to engines */

@@ -1,8 +1,8 @@
 /* Implements loose_replicas.h. */
 #include "applets/manager/api/loose_replicas.h"
 #include "applets/manager/volumes/facts/bound.h"
-#include "docker/project_labels.h"
-#include "model/settings.h"
+#include "applets/lib/engine/project_labels.h"
+#include "applets/lib/model/settings.h"
 
 #define FOR_A_CACHE "for a cache, add the container label " KEEP_LABEL "=false"
 

@@ -1,9 +1,9 @@
 /* Implements near.h. */
 #include "applets/manager/api/near.h"
 #include "applets/manager/api/scope.h"
-#include "docker/project_labels.h"
+#include "applets/lib/engine/project_labels.h"
 #include "http/url.h"
-#include "model/kept.h"
+#include "applets/lib/model/kept.h"
 
 struct near {
 	const char *stack, *prefix;

@@ -8,12 +8,12 @@
 #include "applets/manager/network/allocate.h"
 #include "applets/manager/orchestrate/orchestrator.h"
 #include "applets/manager/state/kept_specs.h"
-#include "applets/routes/labelled.h"
+#include "applets/lib/routes/labelled.h"
 #include "base/timefmt.h"
-#include "docker/bridge.h"
-#include "docker/netview.h"
-#include "model/encryption.h"
-#include "model/interface.h"
+#include "applets/lib/engine/bridge.h"
+#include "applets/lib/engine/netview.h"
+#include "applets/lib/model/encryption.h"
+#include "applets/lib/model/interface.h"
 
 /* The log entry contains the answer. A further request prunes the networks that do not fit. */
 enum { PRUNED_TEXT_MAX = ENTRY_BODY_MAX - 2 * NAME_MAX_LEN };

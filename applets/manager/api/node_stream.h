@@ -13,8 +13,8 @@
 #define SB_APPLETS_MANAGER_API_NODE_STREAM_H
 #include "base/id.h"
 #include "base/map.h"
-#include "model/ration.h"
-#include "step/step.h"
+#include "applets/lib/model/ration.h"
+#include "applets/lib/step/step.h"
 
 struct node_stream {
 	char id[ID_LEN + 1];

@@ -6,8 +6,8 @@
 #include "applets/manager/api/level_rise.h"
 #include "applets/manager/api/loose_replicas.h"
 #include "applets/manager/api/warnings.h"
-#include "model/affinity.h"
-#include "model/older.h"
+#include "applets/lib/model/affinity.h"
+#include "applets/lib/model/older.h"
 
 const struct api_manager *api_manager_find(const struct api_context *turn, const char *node_id)
 {

@@ -5,7 +5,7 @@
 #include "applets/manager/api/volume_use.h"
 #include "applets/manager/offsite/records.h"
 #include "applets/manager/volumes/facts/nested.h"
-#include "model/project.h"
+#include "applets/lib/model/project.h"
 
 /* One volume's data on one node. */
 struct site {

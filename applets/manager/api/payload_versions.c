@@ -4,7 +4,7 @@
 #include <string.h>
 #include "base/mem.h"
 #include "crypt/sha256.h"
-#include "model/volume.h"
+#include "applets/lib/model/volume.h"
 
 int payload_versions_is_of_stack(const struct payload *p, const struct service *s)
 {

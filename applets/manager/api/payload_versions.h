@@ -8,7 +8,7 @@
 #ifndef SB_APPLETS_MANAGER_API_PAYLOAD_VERSIONS_H
 #define SB_APPLETS_MANAGER_API_PAYLOAD_VERSIONS_H
 #include "applets/manager/api/private.h"
-#include "model/payload.h"
+#include "applets/lib/model/payload.h"
 
 enum { PAYLOAD_COMPARED_MAX = 16 << 20 }; /* bytes that one request may have hashed */
 

@@ -23,11 +23,11 @@
 #include "applets/manager/offsite/records.h"
 #include "applets/manager/orchestrate/orchestrator.h"
 #include "applets/manager/state/routing.h"
-#include "applets/routes/keyring.h"
-#include "applets/routes/labelled.h"
+#include "applets/lib/routes/keyring.h"
+#include "applets/lib/routes/labelled.h"
 #include "base/mem.h"
 #include "codec/base64.h"
-#include "model/payload.h"
+#include "applets/lib/model/payload.h"
 
 static const struct table *spec_table(enum object_kind kind)
 {

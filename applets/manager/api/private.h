@@ -8,12 +8,12 @@
  */
 #ifndef SB_APPLETS_MANAGER_API_PRIVATE_H
 #define SB_APPLETS_MANAGER_API_PRIVATE_H
-#include "applets/cli/author.h"
+#include "applets/lib/cli/author.h"
 #include "applets/manager/api/api.h"
 #include "applets/manager/state/kv_view.h"
 #include "codec/json.h"
 #include "http/url.h"
-#include "model/condition.h"
+#include "applets/lib/model/condition.h"
 
 enum {
 	API_BODY_MAX = 8 << 20,	/* bytes of an answer or of one piece: twice the largest object */
@@ -360,7 +360,7 @@ enum api_outcome swarm_enrol(struct call *c);
  * sends this request, never a user. */
 enum api_outcome swarm_renew(struct call *c);
 enum api_outcome swarm_update(struct call *c);
-/* Every node checks its network: lines of applets/doctor/doctor.h, after a line "node ID". */
+/* Every node checks its network: lines of daemon/doctor/doctor.h, after a line "node ID". */
 enum api_outcome swarm_check(struct call *c);
 enum api_outcome swarm_unlock_key(struct call *c);
 enum api_outcome swarm_unlock(struct call *c);

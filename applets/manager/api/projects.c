@@ -6,9 +6,9 @@
 #include "applets/manager/state/kept_specs.h"
 #include "applets/manager/volumes/facts/unfit_files.h"
 #include "applets/manager/volumes/facts/wanted_files.h"
-#include "model/kept.h"
-#include "model/project.h"
-#include "model/release.h"
+#include "applets/lib/model/kept.h"
+#include "applets/lib/model/project.h"
+#include "applets/lib/model/release.h"
 
 /* Returns 0, or -1 after replying with an error. */
 static int check_project(struct call *c)

@@ -7,7 +7,7 @@
  * - `POST /swarm/projects/{name}?version=N`, `DELETE`: Replaces or removes the record. A new one
  *   has the version 0.
  * - `POST /swarm/projects/{name}/files?node=NODE-ID`: Like `stage` in archive.h, with a release as
- *   its input; `include/model/release.h` has the format. With `any=1`, another node will do if that
+ *   its input; `lib/model/release.h` has the format. With `any=1`, another node will do if that
  *   one does not meet the body's `Constraints`.
  */
 #ifndef SB_APPLETS_MANAGER_API_PROJECTS_H

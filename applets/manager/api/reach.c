@@ -4,8 +4,8 @@
 #include "applets/manager/api/volume_use.h"
 #include "applets/manager/pass/current.h"
 #include "docker/docker.h"
-#include "docker/netview.h"
-#include "docker/project_labels.h"
+#include "applets/lib/engine/netview.h"
+#include "applets/lib/engine/project_labels.h"
 #include "docker/reference.h"
 #include "http/url.h"
 

@@ -1,7 +1,7 @@
 /* Implements renewal.h. */
 #include "applets/manager/api/renewal.h"
 #include "applets/manager/orchestrate/orchestrator.h"
-#include "model/condition.h"
+#include "applets/lib/model/condition.h"
 
 enum { RENEWAL_LEVEL = 7 }; /* an older node writes a task's files only once */
 

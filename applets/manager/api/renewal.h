@@ -9,7 +9,7 @@
 #ifndef SB_APPLETS_MANAGER_API_RENEWAL_H
 #define SB_APPLETS_MANAGER_API_RENEWAL_H
 #include "applets/manager/api/private.h"
-#include "model/payload.h"
+#include "applets/lib/model/payload.h"
 
 /* Puts a service with its new wish, and applies the request's {"Renew":["ID"]}. Nothing is renewed
  * unless each container can get the content by this wish, so the client reads the result from the

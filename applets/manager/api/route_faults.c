@@ -4,8 +4,8 @@
 #include "applets/manager/api/route_faults.h"
 #include "applets/manager/api/foreign.h"
 #include "applets/manager/state/revisions.h"
-#include "applets/routes/keyring.h"
-#include "model/payload.h"
+#include "applets/lib/routes/keyring.h"
+#include "applets/lib/model/payload.h"
 
 enum { ROUTE_KEYS_MAX = 2000 }; /* some 300 routes: the keys must fit into a deploy's log entry */
 

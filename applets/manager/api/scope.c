@@ -2,7 +2,7 @@
 #include "applets/manager/api/scope.h"
 #include "applets/manager/api/private.h"
 #include "applets/manager/offsite/records.h"
-#include "model/payload.h"
+#include "applets/lib/model/payload.h"
 
 static const char *stack_in_labels(const struct labels *labels)
 {

@@ -7,8 +7,8 @@
 #include "applets/manager/api/warnings.h"
 #include "applets/manager/network/allocate.h"
 #include "applets/manager/pass/service_pass.h"
-#include "applets/spec/ports.h"
-#include "model/interface.h"
+#include "applets/lib/flags/ports.h"
+#include "applets/lib/model/interface.h"
 
 /* ---- names for services without one ---- */
 

@@ -21,11 +21,11 @@
 #include "applets/manager/transfers/pushed.h"
 #include "applets/manager/volumes/facts/former_spec.h"
 #include "applets/manager/volumes/volume_control.h"
-#include "applets/routes/labelled.h"
+#include "applets/lib/routes/labelled.h"
 #include "base/ascii.h"
-#include "docker/image_version.h"
-#include "docker/project_labels.h"
-#include "model/kept.h"
+#include "applets/lib/engine/images/image_version.h"
+#include "applets/lib/engine/project_labels.h"
+#include "applets/lib/model/kept.h"
 
 /* ---- reading ---- */
 

@@ -9,8 +9,8 @@
 #include "applets/manager/volumes/facts/nested.h"
 #include "applets/manager/volumes/facts/database.h"
 #include "applets/manager/volumes/facts/project_data.h"
-#include "docker/writable.h"
-#include "model/settings.h"
+#include "applets/lib/engine/writable.h"
+#include "applets/lib/model/settings.h"
 
 enum {
 	/* These limit the work for one request. Beyond them, a task's status names the conflict. */

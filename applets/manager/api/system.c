@@ -11,14 +11,14 @@
 #include "applets/manager/authority/authority.h"
 #include "applets/manager/migrate/migrate.h"
 #include "applets/manager/network/allocate.h"
-#include "applets/routes/redact.h"
-#include "applets/routes/defaults.h"
-#include "applets/routes/traefik/acme.h"
-#include "model/version.h"
+#include "applets/lib/routes/redact.h"
+#include "applets/lib/routes/defaults.h"
+#include "applets/lib/routes/traefik/acme.h"
+#include "applets/lib/model/version.h"
 #include "base/mem.h"
 #include "base/timefmt.h"
-#include "net/device.h"
-#include "net/link.h"
+#include "applets/lib/net/device.h"
+#include "applets/lib/net/link.h"
 
 enum {
 	MEMBERS_MAX = 16 << 10,		/* a certificate and two tokens */

@@ -7,7 +7,7 @@
 #include "applets/manager/pass/predecessors.h"
 #include "applets/manager/placement/constraint.h"
 #include "applets/manager/volumes/facts/bound.h"
-#include "docker/image_version.h"
+#include "applets/lib/engine/images/image_version.h"
 
 /* Replaces names in the service and node filters by ids. Returns 0, or -1 after replying with an
  * error. */

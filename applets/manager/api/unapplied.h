@@ -8,7 +8,7 @@
 #ifndef SB_APPLETS_MANAGER_API_UNAPPLIED_H
 #define SB_APPLETS_MANAGER_API_UNAPPLIED_H
 #include "applets/manager/api/private.h"
-#include "model/payload.h"
+#include "applets/lib/model/payload.h"
 
 /* Removes what the swarm must not store from a spec that has just been read: swap settings that are
  * invalid or above the swarm's level, and unknown members at the top that `stored` lacks. stored:

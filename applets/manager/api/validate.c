@@ -9,14 +9,14 @@
 #include "applets/manager/orchestrate/autoscale.h"
 #include "applets/manager/orchestrate/orchestrator.h"
 #include "applets/manager/placement/constraint.h"
-#include "applets/spec/api_mounts.h"
-#include "applets/spec/ports.h"
-#include "applets/routes/labelled.h"
+#include "applets/lib/flags/api_mounts.h"
+#include "applets/lib/flags/ports.h"
+#include "applets/lib/routes/labelled.h"
 #include "base/timefmt.h"
 #include "docker/reference.h"
-#include "docker/template.h"
-#include "model/hooks.h"
-#include "model/share.h"
+#include "applets/lib/engine/template.h"
+#include "applets/lib/model/hooks.h"
+#include "applets/lib/model/share.h"
 
 enum {
 	NANO_CPUS_MIN = 1000000,		/* 0.001 CPU */

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "base/timefmt.h"
-#include "model/project.h"
+#include "applets/lib/model/project.h"
 
 enum { NAMES_SHOWN = 3 };
 

@@ -5,7 +5,7 @@
 #include "applets/manager/api/renewal.h"
 #include "applets/manager/pass/current.h"
 #include "applets/manager/state/revisions.h"
-#include "model/wishes.h"
+#include "applets/lib/model/wishes.h"
 
 static uint64_t next_wish_serial(const struct call *c, const struct service *service)
 {

@@ -9,8 +9,8 @@
 #include "base/timefmt.h"
 #include "codec/base64.h"
 #include "crypt/sha256.h"
-#include "model/settings.h"
-#include "model/web.h"
+#include "applets/lib/model/settings.h"
+#include "applets/lib/model/web.h"
 
 const char authority_manager_unit[] = "swarm-manager";
 

@@ -20,7 +20,7 @@
 #include "base/rng.h"
 #include "crypt/token.h"
 #include "crypt/x509.h"
-#include "model/node.h"
+#include "applets/lib/model/node.h"
 
 struct state;
 

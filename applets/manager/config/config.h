@@ -2,7 +2,7 @@
 #ifndef SB_APPLETS_MANAGER_CONFIG_CONFIG_H
 #define SB_APPLETS_MANAGER_CONFIG_CONFIG_H
 #include "crypt/seal.h"
-#include "model/table.h"
+#include "applets/lib/model/table.h"
 #include "raft/raft.h"
 
 #define RARE_POOL "10.208.0.0/12" /* the part of Docker's pool that a new swarm uses first */

@@ -1,7 +1,7 @@
 /* Implements init_options.h. */
 #include "applets/manager/config/init_options.h"
 #include "codec/json.h"
-#include "model/node.h"
+#include "applets/lib/model/node.h"
 
 void init_options_take(struct cluster *c, const char *wishes, struct arena *a)
 {

@@ -9,7 +9,7 @@
  * the task's version, so a new version alone does not mean that the agent needs a message.
  */
 #include "applets/manager/network/allocate.h"
-#include "model/encryption.h"
+#include "applets/lib/model/encryption.h"
 #include <stddef.h>
 #include <assert.h>
 #include <stdio.h>
@@ -18,8 +18,8 @@
 #include "applets/manager/dispatch/told_payloads.h"
 #include "applets/manager/state/dependencies.h"
 #include "base/mem.h"
-#include "codec/netmap.h"
-#include "model/session.h"
+#include "applets/lib/net/netmap.h"
+#include "applets/lib/model/session.h"
 
 enum {
 	/* Effects left for the rest of the step: timer, snapshot, log lines. */

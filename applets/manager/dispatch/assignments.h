@@ -16,7 +16,7 @@
 #include "applets/manager/dispatch/netmap.h"
 #include "applets/manager/dispatch/rivals.h"
 #include "applets/manager/transfers/transfer_plan.h"
-#include "step/step.h"
+#include "applets/lib/step/step.h"
 
 /*
  * The messages to the nodes' agents: struct session_order (model/session.h). The manager's table of

@@ -6,8 +6,8 @@
  * address or state of a node that runs one. The records form a list by the time of their last
  * change, so that each session gets only the records that changed after its last message.
  */
-#include "codec/netmap.h"
-#include "applets/routes/keyring.h"
+#include "applets/lib/net/netmap.h"
+#include "applets/lib/routes/keyring.h"
 #include "applets/manager/dispatch/netmap.h"
 #include "applets/manager/dispatch/guest_names.h"
 #include "applets/manager/dispatch/task_names.h"
@@ -20,13 +20,13 @@
 #include <string.h>
 #include "base/map.h"
 #include "base/mem.h"
-#include "model/doing.h"
-#include "model/encryption.h"
-#include "model/older.h"
-#include "model/interface.h"
-#include "model/payload.h"
-#include "model/session.h"
-#include "model/share.h"
+#include "applets/lib/model/doing.h"
+#include "applets/lib/model/encryption.h"
+#include "applets/lib/model/older.h"
+#include "applets/lib/model/interface.h"
+#include "applets/lib/model/payload.h"
+#include "applets/lib/model/session.h"
+#include "applets/lib/model/share.h"
 
 /* Room for one port with thousands of backends, or some with fewer. */
 enum {

@@ -3,7 +3,7 @@
 #define SB_APPLETS_MANAGER_DISPATCH_NETMAP_H
 #include "applets/manager/dispatch/route_records.h"
 
-/* The netmap's records (codec/netmap.h): each service's ingress ports -> its tasks that run and
+/* The netmap's records (net/netmap.h): each service's ingress ports -> its tasks that run and
  * should run, and its tasks in each network; and the list of nodes. */
 struct netmap_record;
 

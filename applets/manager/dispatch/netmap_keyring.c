@@ -1,10 +1,10 @@
 /* The secrets of the routes that a node may have. Implements netmap_keyring of netmap.h. */
 #include <string.h>
 #include "applets/manager/dispatch/netmap.h"
-#include "applets/routes/keyring.h"
-#include "model/payload.h"
-#include "model/session.h"
-#include "model/settings.h"
+#include "applets/lib/routes/keyring.h"
+#include "applets/lib/model/payload.h"
+#include "applets/lib/model/session.h"
+#include "applets/lib/model/settings.h"
 
 struct session_keyring *netmap_keyring(const struct netmap_feed *f, const struct state *s,
 				       const struct node *node, struct arena *a)

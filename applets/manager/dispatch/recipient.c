@@ -2,7 +2,7 @@
 #include "applets/manager/dispatch/recipient.h"
 #include "applets/manager/authority/authority.h"
 #include "applets/manager/transfers/pushed.h"
-#include "model/settings.h"
+#include "applets/lib/model/settings.h"
 
 /* The largest message that an agent accepts: SESSION_TASKS_MAX tasks of some KiB, networks, records
  * of the netmap. */

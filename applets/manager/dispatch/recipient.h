@@ -3,7 +3,7 @@
 #ifndef SB_APPLETS_MANAGER_DISPATCH_RECIPIENT_H
 #define SB_APPLETS_MANAGER_DISPATCH_RECIPIENT_H
 #include "applets/manager/dispatch/assignments.h"
-#include "model/session.h"
+#include "applets/lib/model/session.h"
 
 /* If another manager leads by now, our state may lack a node that it has added, or tasks that it
  * has assigned. So a removal, and a session's first orders, wait for a proof. */

@@ -11,8 +11,8 @@
 #define SB_APPLETS_MANAGER_DISPATCH_RIVALS_H
 #include "base/id.h"
 #include "base/ip.h"
-#include "model/session.h"
-#include "step/step.h"
+#include "applets/lib/model/session.h"
+#include "applets/lib/step/step.h"
 
 enum {
 	/* Longer than an agent's pause between two attempts, and shorter than NODE_GRACE_MS. */

@@ -2,13 +2,13 @@
  * configs. Settling them compares the names of all routes, so scaling and roll-outs avoid it. */
 #include "applets/manager/dispatch/route_records.h"
 #include "applets/manager/state/claims.h"
-#include "applets/routes/defaults.h"
-#include "applets/routes/traefik/labels.h"
+#include "applets/lib/routes/defaults.h"
+#include "applets/lib/routes/traefik/labels.h"
 #include "base/timefmt.h"
-#include "codec/netmap.h"
+#include "applets/lib/net/netmap.h"
 #include "http/parse.h"
-#include "model/run.h"
-#include "model/settings.h"
+#include "applets/lib/model/run.h"
+#include "applets/lib/model/settings.h"
 
 enum { PARSED_PER_STEP = 100 }; /* services, at about 20 us each */
 

@@ -1,10 +1,10 @@
 /* route_records.h - the leader's routes, and what the netmap's records say about them. Pure.
  *
- * This is the one owner of parsed routes (applets/routes/route_cache.h). */
+ * This is the one owner of parsed routes (lib/routes/route_cache.h). */
 #ifndef SB_APPLETS_MANAGER_DISPATCH_ROUTE_RECORDS_H
 #define SB_APPLETS_MANAGER_DISPATCH_ROUTE_RECORDS_H
 #include "applets/manager/state/state.h"
-#include "applets/routes/route_cache.h"
+#include "applets/lib/routes/route_cache.h"
 
 struct netmap;
 

@@ -1,14 +1,14 @@
 /* Implements task_names.h. */
 #include "applets/manager/dispatch/task_names.h"
 #include <string.h>
-#include "docker/container.h"
-#include "docker/hostname.h"
-#include "docker/project_labels.h"
-#include "docker/template.h"
-#include "model/doing.h"
-#include "model/node.h"
-#include "model/settings.h"
-#include "model/task.h"
+#include "applets/lib/engine/container.h"
+#include "applets/lib/engine/hostname.h"
+#include "applets/lib/engine/project_labels.h"
+#include "applets/lib/engine/template.h"
+#include "applets/lib/model/doing.h"
+#include "applets/lib/model/node.h"
+#include "applets/lib/model/settings.h"
+#include "applets/lib/model/task.h"
 
 enum { NAMES_OF_TASK = 3 }; /* the task's, the host name, and Compose's */
 

@@ -1,7 +1,7 @@
 /* task_names.h - what the netmap tells dns about a task. Pure. */
 #ifndef SB_APPLETS_MANAGER_DISPATCH_TASK_NAMES_H
 #define SB_APPLETS_MANAGER_DISPATCH_TASK_NAMES_H
-#include "codec/netmap.h"
+#include "applets/lib/net/netmap.h"
 
 struct node;
 struct service;

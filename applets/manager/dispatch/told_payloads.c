@@ -1,7 +1,7 @@
 /* Implements told_payloads.h. */
 #include "applets/manager/dispatch/told_payloads.h"
 #include <string.h>
-#include "model/payload.h"
+#include "applets/lib/model/payload.h"
 
 static uint32_t count_references(const struct task *t)
 {

@@ -6,7 +6,7 @@
 #include "applets/manager/state/mounted.h"
 #include "applets/manager/transfers/pushed.h"
 #include "applets/manager/volumes/orders.h"
-#include "model/session.h"
+#include "applets/lib/model/session.h"
 
 enum {
 	FETCHERS_MAX = 256,	/* nodes that fetch an image at once; further nodes' tasks retry */

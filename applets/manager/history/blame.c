@@ -1,7 +1,7 @@
 /* Implements blame.h. */
 #include "applets/manager/history/blame.h"
 #include "applets/manager/orchestrate/loops.h"
-#include "docker/project_labels.h"
+#include "applets/lib/engine/project_labels.h"
 
 #define WARM_UP_NS (10 * SECOND_NS) /* a dependency may run before it answers */
 

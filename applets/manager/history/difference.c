@@ -3,7 +3,7 @@
 #include "applets/manager/history/history.h"
 #include <string.h>
 #include "applets/manager/migrate/old_projects.h"
-#include "docker/project_labels.h"
+#include "applets/lib/engine/project_labels.h"
 
 enum { DESCRIPTION_BYTES = 200 }; /* then it ends with "...": a deploy may have 1,000 of them */
 

@@ -6,9 +6,9 @@
 #include "applets/manager/volumes/facts/bound.h"
 #include "applets/manager/volumes/facts/former_spec.h"
 #include "applets/manager/volumes/facts/moved_folders.h"
-#include "model/kept.h"
-#include "model/project.h"
-#include "model/tracked.h"
+#include "applets/lib/model/kept.h"
+#include "applets/lib/model/project.h"
+#include "applets/lib/model/tracked.h"
 
 struct mounts_rollback {
 	struct call *call;

@@ -14,8 +14,8 @@
 #include "applets/manager/history/blame.h"
 #include "applets/manager/orchestrate/keeping.h"
 #include "applets/manager/orchestrate/loops.h"
-#include "applets/routes/labelled.h"
-#include "docker/project_labels.h"
+#include "applets/lib/routes/labelled.h"
+#include "applets/lib/engine/project_labels.h"
 
 #define STALL_NS      (600 * SECOND_NS)
 #define UNDO_DELAY_NS SECOND_NS /* a waiting client reads the failed task's log meanwhile */

@@ -3,7 +3,7 @@
 #include "applets/manager/offsite/offsite.h"
 #include "applets/manager/offsite/ownership.h"
 #include "applets/manager/offsite/runs.h"
-#include "model/origin.h"
+#include "applets/lib/model/origin.h"
 
 /* ---- backups off site ---- */
 

@@ -1,7 +1,7 @@
 /* Converts what 0.5 has stored. Implements steps_from_level_4 of steps.h. */
 #include "applets/manager/migrate/old_projects.h"
 #include "applets/manager/migrate/steps.h"
-#include "model/settings.h"
+#include "applets/lib/model/settings.h"
 
 /* Keeps the replicas of a project's service with its named volumes. */
 static void keep_replicas_together(struct pass *turn)

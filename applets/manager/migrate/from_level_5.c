@@ -1,8 +1,8 @@
 /* Converts what 0.6 has stored. Implements steps_from_level_5 of steps.h. */
 #include "applets/manager/migrate/old_projects.h"
 #include "applets/manager/migrate/steps.h"
-#include "model/older.h"
-#include "model/project.h"
+#include "applets/lib/model/older.h"
+#include "applets/lib/model/project.h"
 
 /* No control loop may take an older node for ready, and give it tasks or data. */
 static void refuse_older_nodes(struct pass *turn)

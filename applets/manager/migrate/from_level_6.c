@@ -9,8 +9,8 @@
 #include "applets/manager/migrate/from_level_6.h"
 #include "applets/manager/migrate/steps.h"
 #include "applets/manager/state/routing.h"
-#include "applets/routes/traefik/labels.h"
-#include "model/settings.h"
+#include "applets/lib/routes/traefik/labels.h"
+#include "applets/lib/model/settings.h"
 
 enum { HTTP_PORT = 80, HTTPS_PORT = 443 };
 

@@ -2,7 +2,7 @@
 #ifndef SB_APPLETS_MANAGER_MIGRATE_FROM_LEVEL_6_H
 #define SB_APPLETS_MANAGER_MIGRATE_FROM_LEVEL_6_H
 #include <stdbool.h>
-#include "model/service.h"
+#include "applets/lib/model/service.h"
 
 /* Returns true if 0.7 leaves all of Traefik's routers to such a service, unless a deploy has given
  * the service has_new_nodes. */

@@ -1,7 +1,7 @@
 /* Implements loaded.h. */
 #include "applets/manager/migrate/loaded.h"
 #include "applets/manager/migrate/migrate.h"
-#include "model/level.h"
+#include "applets/lib/model/level.h"
 
 static void ignore_migrated(void *context, const struct change *change)
 {

@@ -1,10 +1,10 @@
 /* The record of a project of 0.3 or 0.4. Implements a part of old_projects.h. */
 #include <string.h>
 #include "applets/manager/migrate/old_projects.h"
-#include "docker/project_labels.h"
+#include "applets/lib/engine/project_labels.h"
 #include "docker/reference.h"
-#include "model/kept.h"
-#include "model/project.h"
+#include "applets/lib/model/kept.h"
+#include "applets/lib/model/project.h"
 
 #define IMAGE_LABEL "com.docker.stack.image"
 

@@ -2,9 +2,9 @@
  *
  * Easy to get wrong: replicas that have data on several hosts must stay as they are. */
 #include "applets/manager/migrate/old_projects.h"
-#include "model/kept.h"
-#include "model/settings.h"
-#include "model/share.h"
+#include "applets/lib/model/kept.h"
+#include "applets/lib/model/settings.h"
+#include "applets/lib/model/share.h"
 
 static void add_node(struct arena *a, struct strings *nodes, const char *id)
 {

@@ -4,14 +4,14 @@
  * data that the swarm does not know. Those stay. */
 #include "applets/manager/migrate/old_projects.h"
 #include <string.h>
-#include "applets/spec/needs.h"
+#include "applets/lib/flags/needs.h"
 #include "codec/base64.h"
-#include "docker/project_labels.h"
-#include "model/interface.h"
-#include "model/kept.h"
-#include "model/project.h"
-#include "model/settings.h"
-#include "model/share.h"
+#include "applets/lib/engine/project_labels.h"
+#include "applets/lib/model/interface.h"
+#include "applets/lib/model/kept.h"
+#include "applets/lib/model/project.h"
+#include "applets/lib/model/settings.h"
+#include "applets/lib/model/share.h"
 
 struct conversion {
 	struct arena *arena;

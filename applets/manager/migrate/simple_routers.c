@@ -2,8 +2,8 @@
 #include "applets/manager/migrate/simple_routers.h"
 #include <stdbool.h>
 #include <strings.h>
-#include "applets/routes/labelled.h"
-#include "applets/routes/route.h"
+#include "applets/lib/routes/labelled.h"
+#include "applets/lib/routes/route.h"
 #include "http/parse.h"
 
 #define ROUTERS "traefik.http.routers."

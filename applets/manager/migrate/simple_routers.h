@@ -5,7 +5,7 @@
  */
 #ifndef SB_APPLETS_MANAGER_MIGRATE_SIMPLE_ROUTERS_H
 #define SB_APPLETS_MANAGER_MIGRATE_SIMPLE_ROUTERS_H
-#include "model/service.h"
+#include "applets/lib/model/service.h"
 
 /* Returns the texts of the routes of all routers, in a. Returns none if one router has no route,
  * because another could take its requests. */

@@ -5,10 +5,10 @@
 #include "applets/manager/api/scope.h"
 #include "applets/manager/offsite/cover.h"
 #include "applets/manager/state/claims.h"
-#include "applets/routes/keyring.h"
-#include "docker/project_labels.h"
-#include "model/encryption.h"
-#include "model/offsite.h"
+#include "applets/lib/routes/keyring.h"
+#include "applets/lib/engine/project_labels.h"
+#include "applets/lib/model/encryption.h"
+#include "applets/lib/model/offsite.h"
 
 /* Which of a node's tasks a fault hits. The last five compare with a name. */
 enum task_choice {

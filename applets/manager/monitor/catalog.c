@@ -11,8 +11,8 @@
  */
 #include <stdio.h>
 #include "applets/manager/monitor/private.h"
-#include "applets/routes/redact.h"
-#include "applets/routes/labelled.h"
+#include "applets/lib/routes/redact.h"
+#include "applets/lib/routes/labelled.h"
 
 #define ANY_SERVICE "*"
 

@@ -5,8 +5,8 @@
 #include <stdio.h>
 #include "base/mem.h"
 #include "base/timefmt.h"
-#include "model/condition.h"
-#include "model/doing.h"
+#include "applets/lib/model/condition.h"
+#include "applets/lib/model/doing.h"
 
 enum {
 	FAILURES_APART_S = 3600, /* at most, in a loop */

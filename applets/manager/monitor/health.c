@@ -23,13 +23,13 @@
 #include "applets/manager/offsite/records.h"
 #include "applets/manager/orchestrate/keeping.h"
 #include "applets/manager/volumes/facts/unfit_files.h"
-#include "model/older.h"
-#include "model/doing.h"
-#include "model/payload.h"
-#include "model/settings.h"
-#include "model/version.h"
+#include "applets/lib/model/older.h"
+#include "applets/lib/model/doing.h"
+#include "applets/lib/model/payload.h"
+#include "applets/lib/model/settings.h"
+#include "applets/lib/model/version.h"
 #include "applets/manager/monitor/route_rules.h"
-#include "model/offsite.h"
+#include "applets/lib/model/offsite.h"
 
 enum {
 	PROBLEMS_MAX = 100,		/* listed of each severity */

@@ -3,7 +3,7 @@
 #include "applets/manager/state/kept_specs.h"
 #include "applets/manager/state/revisions.h"
 #include "applets/manager/transfers/pushed.h"
-#include "docker/image_version.h"
+#include "applets/lib/engine/images/image_version.h"
 
 enum { REPORTED_S = 10 }; /* by then a node has reported a new image */
 

@@ -9,7 +9,7 @@
 #include "applets/manager/volumes/facts/bound.h"
 #include "base/mem.h"
 #include "codec/metrics.h"
-#include "model/doing.h"
+#include "applets/lib/model/doing.h"
 
 #define LOAD_BYTES_MAX (UINT64_C(1) << 56)	/* a hundred times as much fits into 64 bits */
 

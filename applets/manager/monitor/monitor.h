@@ -35,7 +35,7 @@
 #include "applets/manager/monitor/errors/failing_routes.h"
 #include "applets/manager/monitor/node_problems.h"
 #include "applets/manager/state/state.h"
-#include "model/session.h"
+#include "applets/lib/model/session.h"
 
 struct api;
 struct api_context;

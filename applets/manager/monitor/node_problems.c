@@ -4,10 +4,10 @@
 #include "applets/manager/monitor/private.h"
 #include "base/mem.h"
 #include "codec/metrics.h"
-#include "docker/project_labels.h"
-#include "model/condition.h"
-#include "model/problem_causes.h"
-#include "model/settings.h"
+#include "applets/lib/engine/project_labels.h"
+#include "applets/lib/model/condition.h"
+#include "applets/lib/model/problem_causes.h"
+#include "applets/lib/model/settings.h"
 
 enum {
 	NAMED_NODES_MAX = 3, /* in a finding; the others are counted */

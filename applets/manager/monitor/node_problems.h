@@ -1,7 +1,7 @@
 /* node_problems.h - the problems that the nodes have reported to this leader. Pure. */
 #ifndef SB_APPLETS_MANAGER_MONITOR_NODE_PROBLEMS_H
 #define SB_APPLETS_MANAGER_MONITOR_NODE_PROBLEMS_H
-#include "model/session.h"
+#include "applets/lib/model/session.h"
 
 struct api_context;
 struct metrics;

@@ -3,7 +3,7 @@
 #define SB_APPLETS_MANAGER_MONITOR_PRIVATE_H
 #include "applets/manager/api/private.h"
 #include "applets/manager/monitor/monitor.h"
-#include "model/web.h"
+#include "applets/lib/model/web.h"
 
 enum { LOAD_CPU, LOAD_MEMORY, LOAD_DISK, LOAD_KINDS };
 enum { LOAD_HISTORY = 120 };	/* reports of a node: ten minutes */

@@ -6,8 +6,8 @@
 #include "applets/manager/monitor/private.h"
 #include <string.h>
 #include "base/mem.h"
-#include "model/doing.h"
-#include "model/settings.h"
+#include "applets/lib/model/doing.h"
+#include "applets/lib/model/settings.h"
 
 enum {
 	USAGE_PAUSE_MS = 2000, /* between two measurements of a task, however many pages ask */

@@ -4,11 +4,11 @@
 #include "applets/manager/api/route_faults.h"
 #include "applets/manager/monitor/errors/error_rule.h"
 #include "applets/manager/network/allocate.h"
-#include "applets/routes/defaults.h"
-#include "applets/routes/traefik/labels.h"
-#include "model/encryption.h"
-#include "model/settings.h"
-#include "model/version.h"
+#include "applets/lib/routes/defaults.h"
+#include "applets/lib/routes/traefik/labels.h"
+#include "applets/lib/model/encryption.h"
+#include "applets/lib/model/settings.h"
+#include "applets/lib/model/version.h"
 
 /* lb creates the secret of an automatic certificate itself. */
 static const char *advise_on_secret(const struct state *state, struct lb_route *route,

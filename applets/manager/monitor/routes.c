@@ -4,13 +4,13 @@
 #include "applets/manager/monitor/private.h"
 #include "applets/manager/api/deployed.h"
 #include "applets/manager/state/claims.h"
-#include "applets/routes/keyring.h"
-#include "applets/routes/labelled.h"
-#include "applets/routes/subjects.h"
+#include "applets/lib/routes/keyring.h"
+#include "applets/lib/routes/labelled.h"
+#include "applets/lib/routes/subjects.h"
 #include "codec/base64.h"
 #include "crypt/site.h"
 #include "crypt/web.h"
-#include "model/payload.h"
+#include "applets/lib/model/payload.h"
 
 int64_t routes_expiry_ms(const struct payload *secret)
 {

@@ -15,12 +15,12 @@
 #include "applets/manager/state/revisions.h"
 #include "applets/manager/volumes/affinity/departure.h"
 #include "applets/manager/volumes/facts/bound.h"
-#include "applets/routes/labelled.h"
-#include "docker/project_labels.h"
-#include "model/doing.h"
-#include "model/kept.h"
-#include "model/older.h"
-#include "model/payload.h"
+#include "applets/lib/routes/labelled.h"
+#include "applets/lib/engine/project_labels.h"
+#include "applets/lib/model/doing.h"
+#include "applets/lib/model/kept.h"
+#include "applets/lib/model/older.h"
+#include "applets/lib/model/payload.h"
 
 enum { ROLLBACK_S = 3600 }; /* how long a failed update remains a problem */
 enum { TWIN_S = 24 * 3600 }; /* likewise, an updater's attempt: most of them run each night */

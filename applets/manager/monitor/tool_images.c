@@ -1,11 +1,11 @@
 /* Implements tool_images.h. No container holds these images between two runs. */
 #include "applets/manager/monitor/tool_images.h"
 #include "applets/manager/offsite/records.h"
-#include "applets/routes/labelled.h"
-#include "applets/routes/subjects.h"
+#include "applets/lib/routes/labelled.h"
+#include "applets/lib/routes/subjects.h"
 #include "codec/base64.h"
-#include "docker/own_tags.h"
-#include "model/payload.h"
+#include "applets/lib/engine/own_tags.h"
+#include "applets/lib/model/payload.h"
 
 static void add_tool_image(struct arena *a, const char *chosen, const char *usual,
 			   struct strings *keys)

@@ -2,7 +2,7 @@
 #include "applets/manager/monitor/versions.h"
 #include "applets/manager/api/level_rise.h"
 #include "applets/manager/monitor/private.h"
-#include "model/older.h"
+#include "applets/lib/model/older.h"
 
 enum { NAMES_MAX = 3, VERSIONS_MAX = 4, LACKS_MAX = 12 };
 

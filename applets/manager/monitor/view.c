@@ -13,14 +13,14 @@
 #include "applets/manager/api/placement.h"
 #include "applets/manager/api/scope.h"
 #include "applets/manager/state/claims.h"
-#include "applets/routes/redact.h"
-#include "applets/routes/labelled.h"
-#include "applets/routes/route.h"
+#include "applets/lib/routes/redact.h"
+#include "applets/lib/routes/labelled.h"
+#include "applets/lib/routes/route.h"
 #include "base/mem.h"
-#include "docker/image_version.h"
-#include "model/doing.h"
-#include "model/encryption.h"
-#include "model/payload.h"
+#include "applets/lib/engine/images/image_version.h"
+#include "applets/lib/model/doing.h"
+#include "applets/lib/model/encryption.h"
+#include "applets/lib/model/payload.h"
 
 enum {
 	VIEWERS_MAX = 32,

@@ -14,7 +14,7 @@
 #include "applets/manager/volumes/facts/vanished.h"
 #include "applets/manager/volumes/set_faults.h"
 #include "base/ascii.h"
-#include "model/affinity.h"
+#include "applets/lib/model/affinity.h"
 
 #define FAILURE_SHOWN_NS (3600 * SECOND_NS) /* of a move, as of an update */
 

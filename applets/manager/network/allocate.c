@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 #include "base/ip.h"
-#include "codec/netmap.h"
-#include "model/interface.h"
+#include "applets/lib/net/netmap.h"
+#include "applets/lib/model/interface.h"
 
 /* A subnet; bits = length of its prefix. */
 struct prefix {

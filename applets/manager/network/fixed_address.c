@@ -3,7 +3,7 @@
  * other nodes. */
 #include "applets/manager/network/allocate.h"
 #include "applets/manager/pass/pass.h"
-#include "model/interface.h"
+#include "applets/lib/model/interface.h"
 
 const char *fixed_address_must_wait(const struct pass *turn, const struct task *t)
 {

@@ -1,7 +1,7 @@
 /* The ingress network, and the services that need it. Implements a part of allocate.h. */
 #include "applets/manager/network/allocate.h"
-#include "applets/routes/labelled.h"
-#include "model/share.h"
+#include "applets/lib/routes/labelled.h"
+#include "applets/lib/model/share.h"
 
 int service_has_ingress(const struct service *service)
 {

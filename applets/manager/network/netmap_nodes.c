@@ -1,8 +1,8 @@
 /* The nodes' addresses in the netmap. Each address belongs to one node only: the kernel would
  * refuse all rules of the swarm's networks otherwise, on every node. */
 #include "applets/manager/network/allocate.h"
-#include "codec/netmap.h"
-#include "model/settings.h"
+#include "applets/lib/net/netmap.h"
+#include "applets/lib/model/settings.h"
 
 /* A node that has never connected may be the rest of a failed join, and never counts as down. */
 static int is_unmet(const struct node *n)

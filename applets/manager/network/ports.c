@@ -2,7 +2,7 @@
  * of allocate.h. */
 #include "applets/manager/network/allocate.h"
 #include <string.h>
-#include "applets/spec/ports.h"
+#include "applets/lib/flags/ports.h"
 
 enum { PORT_FIRST = 30000, PORT_LAST = 32767, PROTOCOLS = 3 };
 

@@ -10,8 +10,8 @@
 #include "applets/manager/volumes/facts/swaps.h"
 #include "applets/manager/volumes/facts/vanished.h"
 #include "base/path.h"
-#include "docker/own_tags.h"
-#include "model/project.h"
+#include "applets/lib/engine/own_tags.h"
+#include "applets/lib/model/project.h"
 
 struct survey {
 	struct arena *arena;

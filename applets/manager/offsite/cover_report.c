@@ -1,7 +1,7 @@
 /* What users are told of a part. Implements the reasons, places, titles and standings of
  * cover.h. */
 #include "applets/manager/offsite/cover.h"
-#include "model/kept.h"
+#include "applets/lib/model/kept.h"
 
 #define ACCEPT "; accept that with the label " BACKUP_EXCLUDE_LABEL
 

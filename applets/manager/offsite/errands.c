@@ -3,8 +3,8 @@
 #include "applets/manager/offsite/private.h"
 #include "applets/manager/transfers/transfer_plan.h"
 #include "applets/manager/volumes/facts/devices.h"
-#include "model/older.h"
-#include "model/session.h"
+#include "applets/lib/model/older.h"
+#include "applets/lib/model/session.h"
 
 const char *errands_obstacle(const struct offsite_pass *k, const char *node_id)
 {

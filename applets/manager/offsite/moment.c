@@ -7,8 +7,8 @@
 #include <assert.h>
 #include <string.h>
 #include "applets/manager/offsite/private.h"
-#include "model/origin.h"
-#include "model/session.h"
+#include "applets/lib/model/origin.h"
+#include "applets/lib/model/session.h"
 
 struct restic_order moment_order(const struct offsite_pass *k, enum restic_verb verb)
 {

@@ -23,7 +23,7 @@
 #ifndef SB_APPLETS_MANAGER_OFFSITE_OFFSITE_H
 #define SB_APPLETS_MANAGER_OFFSITE_OFFSITE_H
 #include "applets/manager/pass/pass.h"
-#include "model/offsite.h"
+#include "applets/lib/model/offsite.h"
 
 #define OFFSITE_SHOWN_NS (3600 * SECOND_NS) /* a restore that has failed shows so long */
 

@@ -5,7 +5,7 @@
 #include "applets/manager/offsite/ownership.h"
 #include <assert.h>
 #include "applets/manager/offsite/private.h"
-#include "model/origin.h"
+#include "applets/lib/model/origin.h"
 
 #define TAKE_OVER "'swarmbox offsite enable --take-over'"
 

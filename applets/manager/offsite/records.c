@@ -3,8 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 #include "base/cron.h"
-#include "model/kept.h"
-#include "model/payload.h"
+#include "applets/lib/model/kept.h"
+#include "applets/lib/model/payload.h"
 
 const struct repository *records_find(const struct state *s, const char *name)
 {

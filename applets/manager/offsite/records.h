@@ -5,7 +5,7 @@
 #ifndef SB_APPLETS_MANAGER_OFFSITE_RECORDS_H
 #define SB_APPLETS_MANAGER_OFFSITE_RECORDS_H
 #include "applets/manager/state/state.h"
-#include "model/offsite.h"
+#include "applets/lib/model/offsite.h"
 
 /* These return NULL if there is none. */
 const struct repository *records_find(const struct state *s, const char *name);

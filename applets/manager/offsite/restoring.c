@@ -20,8 +20,8 @@
 #include "applets/manager/offsite/private.h"
 #include "applets/manager/pass/current.h"
 #include "applets/manager/volumes/facts/devices.h"
-#include "model/condition.h"
-#include "model/session.h"
+#include "applets/lib/model/condition.h"
+#include "applets/lib/model/session.h"
 
 #define RETRY_NS (MINUTE_NS / 2)
 

@@ -8,8 +8,8 @@
 #include "applets/manager/volumes/facts/devices.h"
 #include "applets/manager/volumes/facts/saved_secrets.h"
 #include "applets/manager/volumes/facts/swaps.h"
-#include "docker/own_tags.h"
-#include "model/condition.h"
+#include "applets/lib/engine/own_tags.h"
+#include "applets/lib/model/condition.h"
 
 #define SETTLING_NS (10 * SECOND_NS) /* for a task that has waited to get its node */
 

@@ -5,7 +5,7 @@
 #include "applets/manager/offsite/private.h"
 #include "applets/manager/volumes/facts/devices.h"
 #include "applets/manager/volumes/set_store.h"
-#include "model/session.h"
+#include "applets/lib/model/session.h"
 
 #define REVERT_PAUSE_NS (10 * SECOND_NS) /* after an attempt that has failed */
 

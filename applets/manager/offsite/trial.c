@@ -9,10 +9,10 @@
 #include "applets/manager/state/group.h"
 #include "base/path.h"
 #include "crypt/sha256.h"
-#include "docker/hostname.h"
-#include "model/hooks.h"
-#include "model/project.h"
-#include "model/run.h"
+#include "applets/lib/engine/hostname.h"
+#include "applets/lib/model/hooks.h"
+#include "applets/lib/model/project.h"
+#include "applets/lib/model/run.h"
 
 enum { LAST_TO_SURVIVE = 1000 }; /* if memory runs out, the kernel kills the trial first */
 

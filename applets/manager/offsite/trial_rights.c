@@ -4,7 +4,7 @@
  * has empty privileges, and no-new-privileges only takes rights away. */
 #include <string.h>
 #include "applets/manager/offsite/trial.h"
-#include "model/run.h"
+#include "applets/lib/model/run.h"
 
 #define DEFAULT_CAPABILITIES \
 	"AUDIT_WRITE CHOWN DAC_OVERRIDE FOWNER FSETID KILL MKNOD NET_BIND_SERVICE NET_RAW " \

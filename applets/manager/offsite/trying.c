@@ -7,7 +7,7 @@
 #include "applets/manager/offsite/runs.h"
 #include "applets/manager/offsite/trial.h"
 #include "applets/manager/pass/current.h"
-#include "model/condition.h"
+#include "applets/lib/model/condition.h"
 
 enum {
 	UNTRIED_MAX = 20,

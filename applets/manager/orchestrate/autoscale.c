@@ -14,10 +14,10 @@
 #include "applets/manager/dispatch/assignments.h"
 #include "applets/manager/orchestrate/group_tasks.h"
 #include <stdio.h>
-#include "applets/routes/labelled.h"
+#include "applets/lib/routes/labelled.h"
 #include "base/mem.h"
 #include "codec/json.h"
-#include "model/session.h"
+#include "applets/lib/model/session.h"
 
 #define PERIOD_NS (15 * SECOND_NS)
 #define WARM_UP_NS (30 * SECOND_NS)	/* a new task's start does not count */

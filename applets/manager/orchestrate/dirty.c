@@ -2,7 +2,7 @@
 #include "applets/manager/network/allocate.h"
 #include "applets/manager/orchestrate/loops.h"
 #include "applets/manager/placement/constraint.h"
-#include "docker/image_version.h"
+#include "applets/lib/engine/images/image_version.h"
 #include <string.h>
 
 static int is_attached(const struct task *t, const char *network_id)

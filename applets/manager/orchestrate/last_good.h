@@ -13,7 +13,7 @@
 #define SB_APPLETS_MANAGER_ORCHESTRATE_LAST_GOOD_H
 #include "applets/manager/pass/service_pass.h"
 #include "applets/manager/state/kept_specs.h"
-#include "model/condition.h"
+#include "applets/lib/model/condition.h"
 
 #define TRIAL_NS (600 * SECOND_NS)
 #define SHAKY_NS (60 * SECOND_NS) /* after a failure, it is too early to tell */

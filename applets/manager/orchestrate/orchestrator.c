@@ -12,7 +12,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "base/mem.h"
-#include "model/offsite.h"
+#include "applets/lib/model/offsite.h"
 
 /* Checked in one pass, some ms of work; but a service is always checked as a whole. */
 enum { TASKS_PER_TURN = 4000, SERVICES_PER_TURN = 250 };

@@ -5,8 +5,8 @@
 #include "applets/manager/state/kept_specs.h"
 #include <string.h>
 #include "base/timefmt.h"
-#include "model/payload.h"
-#include "model/sent.h"
+#include "applets/lib/model/payload.h"
+#include "applets/lib/model/sent.h"
 
 struct list *payload_references(const struct task_spec *spec, enum object_kind kind)
 {

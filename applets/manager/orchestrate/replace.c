@@ -14,8 +14,8 @@
 #include "applets/manager/volumes/affinity/departure.h"
 #include "applets/manager/volumes/facts/bound.h"
 #include "applets/manager/volumes/facts/database.h"
-#include "model/interface.h"
-#include "model/older.h"
+#include "applets/lib/model/interface.h"
+#include "applets/lib/model/older.h"
 
 /* Why a slot needs another task. */
 enum replace_need {

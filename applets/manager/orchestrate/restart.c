@@ -16,7 +16,7 @@
 #include "applets/manager/pass/settled.h"
 #include "applets/manager/volumes/affinity/departure.h"
 #include "applets/manager/volumes/facts/bound.h"
-#include "model/older.h"
+#include "applets/lib/model/older.h"
 #include <assert.h>
 
 /* Returns 1 if one of the tasks may be a restart of the other. */

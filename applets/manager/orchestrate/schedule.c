@@ -13,9 +13,9 @@
 #include "applets/manager/volumes/affinity/departure.h"
 #include "applets/manager/volumes/facts/bound.h"
 #include "applets/manager/volumes/pinning.h"
-#include "model/condition.h"
-#include "model/interface.h"
-#include "model/kept.h"
+#include "applets/lib/model/condition.h"
+#include "applets/lib/model/interface.h"
+#include "applets/lib/model/kept.h"
 #include <stdlib.h>
 #include <string.h>
 

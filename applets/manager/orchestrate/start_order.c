@@ -6,8 +6,8 @@
 #include "applets/manager/orchestrate/last_good.h"
 #include "applets/manager/state/revisions.h"
 #include "applets/manager/volumes/affinity/departure.h"
-#include "docker/project_labels.h"
-#include "model/hooks.h"
+#include "applets/lib/engine/project_labels.h"
+#include "applets/lib/model/hooks.h"
 
 /* A node that confirms its tasks changes no object, so nothing else would end the wait. */
 #define LOOK_AGAIN_NS (250 * MS_NS)

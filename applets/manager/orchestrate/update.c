@@ -27,11 +27,11 @@
 #include "applets/manager/orchestrate/replace.h"
 #include "applets/manager/pass/rotation.h"
 #include "applets/manager/volumes/facts/former_spec.h"
-#include "applets/routes/labelled.h"
-#include "model/condition.h"
-#include "model/doing.h"
-#include "model/older.h"
-#include "model/stop_time.h"
+#include "applets/lib/routes/labelled.h"
+#include "applets/lib/model/condition.h"
+#include "applets/lib/model/doing.h"
+#include "applets/lib/model/older.h"
+#include "applets/lib/model/stop_time.h"
 
 struct update {
 	struct service_pass *scene;

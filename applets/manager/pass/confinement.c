@@ -1,6 +1,6 @@
 /* Implements confinement.h. */
 #include "applets/manager/pass/confinement.h"
-#include "docker/project_labels.h"
+#include "applets/lib/engine/project_labels.h"
 #include "http/parse.h"
 
 bool confinement_is_internal(const struct state *s, const struct service *service,

@@ -5,7 +5,7 @@
 #ifndef SB_APPLETS_MANAGER_PASS_CURRENT_H
 #define SB_APPLETS_MANAGER_PASS_CURRENT_H
 #include "applets/manager/state/state.h"
-#include "model/condition.h"
+#include "applets/lib/model/condition.h"
 
 /* Returns the slot of t, which needs only its service, slot and node. The slot may be empty. */
 struct condition current_slot(const struct state *state, const struct task *t);

@@ -1,6 +1,6 @@
 /* Implements finished.h. */
 #include "applets/manager/pass/finished.h"
-#include "applets/routes/labelled.h"
+#include "applets/lib/routes/labelled.h"
 
 static int is_stop_wished(const struct service *s, const struct task *t)
 {

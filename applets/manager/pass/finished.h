@@ -6,7 +6,7 @@
 #ifndef SB_APPLETS_MANAGER_PASS_FINISHED_H
 #define SB_APPLETS_MANAGER_PASS_FINISHED_H
 #include "applets/manager/pass/service_pass.h"
-#include "model/condition.h"
+#include "applets/lib/model/condition.h"
 
 struct finished {
 	uint64_t count; /* of such replicas; 0: the rest is not set */

@@ -1,7 +1,7 @@
 /* Implements one_off.h. The task is never deleted before its service, as it is the only record that
  * the program may have run. On a node that is drained or down, it may finish. */
 #include "applets/manager/pass/one_off.h"
-#include "model/payload.h"
+#include "applets/lib/model/payload.h"
 
 /* Takes the names from the service's own secrets or configs, so that they go when it does. */
 static void unname_own_payloads(struct service_pass *sc, enum object_kind kind,

@@ -14,7 +14,7 @@
 #define SB_APPLETS_MANAGER_PASS_PASS_H
 #include "applets/manager/state/state.h"
 #include "base/rng.h"
-#include "step/step.h"
+#include "applets/lib/step/step.h"
 #include "base/timefmt.h"
 
 struct pass {

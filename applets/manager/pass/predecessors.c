@@ -4,8 +4,8 @@
  * may be placed there. So the time counts from when the successor has a node. */
 #include "applets/manager/pass/predecessors.h"
 #include "applets/manager/state/group.h"
-#include "docker/writable.h"
-#include "model/stop_time.h"
+#include "applets/lib/engine/writable.h"
+#include "applets/lib/model/stop_time.h"
 
 /* On one node, a late predecessor may still have its successor's ports and names. */
 #define SAME_NODE_MIN_NS (60 * SECOND_NS)

@@ -6,7 +6,7 @@
  */
 #include "applets/manager/pass/service_pass.h"
 #include <string.h>
-#include "docker/project_labels.h"
+#include "applets/lib/engine/project_labels.h"
 
 enum { KEPT_MAX = 10 };	/* of one slot: a project may move without end, and never get an `up` */
 

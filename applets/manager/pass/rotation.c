@@ -2,8 +2,8 @@
 #include "applets/manager/pass/rotation.h"
 #include "applets/manager/state/kept_specs.h"
 #include "applets/manager/state/revisions.h"
-#include "docker/project_labels.h"
-#include "model/settings.h"
+#include "applets/lib/engine/project_labels.h"
+#include "applets/lib/model/settings.h"
 
 /* Compose's labels only describe a deploy, such as its folder and the hash of its settings. */
 static struct labels list_setting_labels(struct arena *a, const struct labels *all)

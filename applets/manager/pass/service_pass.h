@@ -7,7 +7,7 @@
 #define SB_APPLETS_MANAGER_PASS_SERVICE_PASS_H
 #include "applets/manager/pass/pass.h"
 #include "applets/manager/state/mounted.h"
-#include "model/settings.h"
+#include "applets/lib/model/settings.h"
 
 struct slot {
 	uint64_t number;	/* replicated: from 1; global: 0 */

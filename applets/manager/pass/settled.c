@@ -2,7 +2,7 @@
 #include "applets/manager/pass/settled.h"
 #include "applets/manager/pass/current.h"
 #include "applets/manager/state/revisions.h"
-#include "model/settings.h"
+#include "applets/lib/model/settings.h"
 
 /* The undone release may have made a server or a scheduled job of it, which must still work. */
 bool settled_applies(const struct state *state, const struct service *s)

@@ -3,10 +3,10 @@
 #include <stdlib.h>
 #include <string.h>
 #include "applets/manager/pass/confinement.h"
-#include "applets/routes/labelled.h"
-#include "docker/template.h"
-#include "docker/project_labels.h"
-#include "model/doing.h"
+#include "applets/lib/routes/labelled.h"
+#include "applets/lib/engine/template.h"
+#include "applets/lib/engine/project_labels.h"
+#include "applets/lib/model/doing.h"
 
 #define NODE_LOST_MAX_NS (24 * 3600 * SECOND_NS)
 

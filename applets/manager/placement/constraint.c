@@ -5,7 +5,7 @@
 #include "applets/manager/placement/constraint.h"
 #include <string.h>
 #include "base/ascii.h"
-#include "codec/netmap.h"
+#include "applets/lib/net/netmap.h"
 
 struct constraint {
 	struct slice key, value;

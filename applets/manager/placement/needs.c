@@ -1,7 +1,7 @@
 /* Implements needs.h. run_get returns only valid values, so no parser can fail here. */
 #include "applets/manager/placement/needs.h"
-#include "model/devices.h"
-#include "model/interface.h"
+#include "applets/lib/model/devices.h"
+#include "applets/lib/model/interface.h"
 
 struct need { /* of one of the first three members */
 	struct slice device;

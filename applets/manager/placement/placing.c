@@ -6,7 +6,7 @@
 #include <string.h>
 #include "applets/manager/placement/needs.h"
 #include "applets/manager/placement/required_volumes.h"
-#include "model/settings.h"
+#include "applets/lib/model/settings.h"
 
 void placing_init(struct placing *p, struct pass *turn)
 {

@@ -7,7 +7,7 @@
 #include <stddef.h>
 #include <stdio.h>
 #include <string.h>
-#include "model/version.h"
+#include "applets/lib/model/version.h"
 #include "base/bytes.h"
 #include "base/mem.h"
 

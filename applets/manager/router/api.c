@@ -21,7 +21,7 @@
 #include "applets/manager/router/old_clients.h"
 #include "applets/manager/router/stack_images.h"
 #include "base/mem.h"
-#include "docker/project_labels.h"
+#include "applets/lib/engine/project_labels.h"
 
 struct route {
 	const char *method, *pattern;

@@ -19,7 +19,7 @@
 #include "applets/manager/router/router.h"
 #include "applets/manager/state/draft.h"
 #include "applets/manager/state/group.h"
-#include "docker/shared_network.h"
+#include "applets/lib/engine/shared_network.h"
 
 /* Memory for all parts. A part of some bytes may copy a large service, or all of them, and the
  * largest change that fits into a log entry needs half of this. */

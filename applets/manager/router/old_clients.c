@@ -1,12 +1,12 @@
 /* Implements old_clients.h. */
 #include "applets/manager/router/old_clients.h"
-#include "applets/cli/words.h"
+#include "applets/lib/cli/words.h"
 #include "applets/manager/state/revisions.h"
-#include "docker/project_labels.h"
-#include "model/kept.h"
-#include "model/level.h"
-#include "model/settings.h"
-#include "model/version.h"
+#include "applets/lib/engine/project_labels.h"
+#include "applets/lib/model/kept.h"
+#include "applets/lib/model/level.h"
+#include "applets/lib/model/settings.h"
+#include "applets/lib/model/version.h"
 
 /* The routes that only our own commands use, and that change between releases. A client of any
  * level needs the others, or may rely on the manual for them. */

@@ -1,6 +1,6 @@
 /* old_clients.h - refuses the requests of a swarmbox below LEVEL_OLDEST. Pure.
  *
- * Our clients say their level (applets/cli/author.h). A client that does not counts as 0.7's,
+ * Our clients say their level (lib/cli/author.h). A client that does not counts as 0.7's,
  * unless it sends a form that only older clients had. Docker's API and the routes of
  * docs/reference/api.md are open to any client.
  */

@@ -14,7 +14,7 @@ enum {
 };
 
 enum audit_text {
-	AUDIT_VIA, /* these three are of struct author (applets/cli/author.h) */
+	AUDIT_VIA, /* these three are of struct author (lib/cli/author.h) */
 	AUDIT_AUTHOR,
 	AUDIT_CLAIMED,
 	AUDIT_ACTION, /* as the command is called: "service update" */

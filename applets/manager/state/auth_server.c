@@ -2,8 +2,8 @@
  * certificate, so a route's own address stays as it is while lb cannot mistake it. */
 #include "applets/manager/state/auth_server.h"
 #include <strings.h>
-#include "applets/routes/labelled.h"
-#include "applets/routes/route.h"
+#include "applets/lib/routes/labelled.h"
+#include "applets/lib/routes/route.h"
 
 /* Why a name leads to a service; the last one wins. */
 enum nearness { NOT_NAMED, FAR_ALIAS, FAR_NAME, FAR_IN_STACK, NEAR, NEAR_IN_STACK };

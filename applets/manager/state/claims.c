@@ -2,12 +2,12 @@
  * a route the conditions of another. */
 #include "applets/manager/state/claims.h"
 #include <stdlib.h>
-#include "applets/routes/guest.h"
-#include "applets/routes/traefik/labels.h"
-#include "applets/routes/traefik/rule.h"
+#include "applets/lib/routes/guest.h"
+#include "applets/lib/routes/traefik/labels.h"
+#include "applets/lib/routes/traefik/rule.h"
 #include "http/parse.h"
-#include "model/settings.h"
-#include "model/volume.h"
+#include "applets/lib/model/settings.h"
+#include "applets/lib/model/volume.h"
 
 #define WAITING	 UINT64_MAX /* as a turn */
 #define NO_HOST	 "port " /* begins the names of a route without a host */

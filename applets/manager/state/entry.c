@@ -4,7 +4,7 @@
 #include <string.h>
 #include "base/bytes.h"
 #include "base/err.h"
-#include "model/level.h"
+#include "applets/lib/model/level.h"
 
 enum { AT_ID = 1, AT_STATUS = AT_ID + REQUEST_ID_LEN };
 

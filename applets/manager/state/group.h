@@ -6,7 +6,7 @@
 #ifndef SB_APPLETS_MANAGER_STATE_GROUP_H
 #define SB_APPLETS_MANAGER_STATE_GROUP_H
 #include "applets/manager/state/state.h"
-#include "model/share.h"
+#include "applets/lib/model/share.h"
 
 struct group_member {
 	const struct service *service;

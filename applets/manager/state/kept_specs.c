@@ -1,8 +1,8 @@
 /* Implements kept_specs.h. */
 #include "applets/manager/state/kept_specs.h"
 #include "applets/manager/state/revisions.h"
-#include "model/payload.h"
-#include "model/sent.h"
+#include "applets/lib/model/payload.h"
+#include "applets/lib/model/sent.h"
 
 const struct service_spec *kept_specs_fallback(const struct service *s)
 {

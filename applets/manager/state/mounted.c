@@ -2,8 +2,8 @@
 #include "applets/manager/state/mounted.h"
 #include <string.h>
 #include "applets/manager/state/state.h"
-#include "docker/template.h"
-#include "model/settings.h"
+#include "applets/lib/engine/template.h"
+#include "applets/lib/model/settings.h"
 
 #define PLAIN_SLOT "{{" SLOT_TEMPLATE "}}"
 

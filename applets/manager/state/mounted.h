@@ -7,7 +7,7 @@
  */
 #ifndef SB_APPLETS_MANAGER_STATE_MOUNTED_H
 #define SB_APPLETS_MANAGER_STATE_MOUNTED_H
-#include "model/kept.h"
+#include "applets/lib/model/kept.h"
 
 struct state;
 

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include "model/settings.h"
+#include "applets/lib/model/settings.h"
 
 enum { NUMBER_DIGITS = 10 };
 

@@ -7,7 +7,7 @@
 #ifndef SB_APPLETS_MANAGER_STATE_REVISIONS_H
 #define SB_APPLETS_MANAGER_STATE_REVISIONS_H
 #include "applets/manager/state/state.h"
-#include "model/provenance.h"
+#include "applets/lib/model/provenance.h"
 
 enum {
 	REVISIONS_KEPT = 5, /* of a stack; its last success and its last stable one stay, too */

@@ -1,11 +1,11 @@
 /* Implements routing.h. */
 #include "applets/manager/state/routing.h"
 #include "applets/manager/state/auth_server.h"
-#include "applets/routes/traefik/file.h"
+#include "applets/lib/routes/traefik/file.h"
 #include "codec/base64.h"
 #include "http/parse.h"
-#include "model/payload.h"
-#include "model/settings.h"
+#include "applets/lib/model/payload.h"
+#include "applets/lib/model/settings.h"
 
 /* Completes the addresses in the definitions from `first` on. */
 static void complete_definitions(struct arena *a, const struct state *s,

@@ -2,7 +2,7 @@
 #ifndef SB_APPLETS_MANAGER_STATE_ROUTING_H
 #define SB_APPLETS_MANAGER_STATE_ROUTING_H
 #include "applets/manager/state/state.h"
-#include "applets/routes/labelled.h"
+#include "applets/lib/routes/labelled.h"
 
 struct payload_spec;
 

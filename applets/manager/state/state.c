@@ -8,14 +8,14 @@
 #include <string.h>
 #include "applets/manager/state/mounted.h"
 #include "applets/manager/state/revisions.h"
-#include "applets/routes/labelled.h"
+#include "applets/lib/routes/labelled.h"
 #include "base/mem.h"
-#include "codec/netmap.h"
-#include "model/offsite.h"
-#include "model/payload.h"
-#include "model/project.h"
-#include "model/settings.h"
-#include "model/share.h"
+#include "applets/lib/net/netmap.h"
+#include "applets/lib/model/offsite.h"
+#include "applets/lib/model/payload.h"
+#include "applets/lib/model/project.h"
+#include "applets/lib/model/settings.h"
+#include "applets/lib/model/share.h"
 
 const char *const object_kind_names[OBJECT_KINDS] = {
 	"cluster", "node", "service", "task", "network", "secret", "config", "volume", "revision",
@@ -605,7 +605,7 @@ static int has_address(const struct node *n, const char *address)
 	return n->status.addr && strcmp(n->status.addr, address) == 0;
 }
 
-/* An address may follow the key (codec/netmap.h). */
+/* An address may follow the key (net/netmap.h). */
 static int has_tunnel_key(const struct node *n, const char *key)
 {
 	struct slice wanted = slice_of(key), own = slice_of(n->description.tunnel_key);

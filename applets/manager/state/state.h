@@ -14,10 +14,10 @@
 #include "applets/manager/state/stacks/stacks.h"
 #include "base/map.h"
 #include "base/sink.h"
-#include "step/step.h"
-#include "model/level.h"
-#include "model/node.h"
-#include "model/volume.h"
+#include "applets/lib/step/step.h"
+#include "applets/lib/model/level.h"
+#include "applets/lib/model/node.h"
+#include "applets/lib/model/volume.h"
 
 enum object_kind {
 	OBJECT_CLUSTER,		/* struct cluster: exactly one */
@@ -155,7 +155,7 @@ const void *state_entry(const struct map_entry *e);
 /* Returns the first service whose name is not below this text, which is in lower case. For
  * map_next and state_entry; each key is a name in lower case. */
 struct map_entry *state_service_from(const struct state *s, const char *name);
-/* Like state_first, for the services of labelled_affects_routes (applets/routes/labelled.h). */
+/* Like state_first, for the services of labelled_affects_routes (lib/routes/labelled.h). */
 struct map_entry *state_first_routed(const struct state *s);
 
 /* Visits the tasks of one service or node, or those that mount a volume, sorted by task id. */

@@ -18,7 +18,7 @@
 #include "applets/manager/state/revisions.h"
 #include <assert.h>
 #include <string.h>
-#include "model/payload.h"
+#include "applets/lib/model/payload.h"
 
 void txn_init(struct txn *t, int64_t wall_ns)
 {

@@ -2,7 +2,7 @@
 #include "applets/manager/transfers/image_needs.h"
 #include <assert.h>
 #include "applets/manager/state/kept_specs.h"
-#include "docker/own_tags.h"
+#include "applets/lib/engine/own_tags.h"
 
 void image_needs_done(struct image_needs *x)
 {

@@ -1,6 +1,6 @@
 /* image_needs.h - the images that the specs of state/kept_specs.h name. Pure.
  *
- * It counts the specs for each key of docker/own_tags.h. A spec's keys follow from its stored
+ * It counts the specs for each key of engine/own_tags.h. A spec's keys follow from its stored
  * object alone, so a change costs only what that object costs.
  */
 #ifndef SB_APPLETS_MANAGER_TRANSFERS_IMAGE_NEEDS_H

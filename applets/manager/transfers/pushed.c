@@ -7,9 +7,9 @@
 #include "applets/manager/state/kept_specs.h"
 #include "applets/manager/transfers/transfer_plan.h"
 #include "base/mem.h"
-#include "docker/own_tags.h"
-#include "model/doing.h"
-#include "model/session.h"
+#include "applets/lib/engine/own_tags.h"
+#include "applets/lib/model/doing.h"
+#include "applets/lib/model/session.h"
 
 enum {
 	SOURCE_WORKERS = 2, /* asked for a pushed image before the managers */

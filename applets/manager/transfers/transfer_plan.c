@@ -1,8 +1,8 @@
 /* Implements transfer_plan.h. */
 #include "applets/manager/transfers/transfer_plan.h"
 #include "applets/manager/network/allocate.h"
-#include "model/older.h"
-#include "model/session.h"
+#include "applets/lib/model/older.h"
+#include "applets/lib/model/session.h"
 
 void transfers_init(struct transfer_plan *p)
 {

@@ -4,7 +4,7 @@
 #include <string.h>
 #include "applets/manager/volumes/facts/data_writers.h"
 #include "applets/manager/volumes/private.h"
-#include "model/affinity.h"
+#include "applets/lib/model/affinity.h"
 
 /* Each word of the label must omit something: else the copies would have what the user left out. */
 static int check_exclusions(struct arena *a, const struct service_spec *spec, struct errmsg *msg)

@@ -10,7 +10,7 @@
 #include "applets/manager/volumes/facts/bound.h"
 #include "applets/manager/volumes/set/failover.h"
 #include "applets/manager/volumes/set_store.h"
-#include "model/settings.h"
+#include "applets/lib/model/settings.h"
 
 /* A drain tries again without end. After so long, a project that still fails counts as staying. */
 #define FAILING_NS (20 * SECOND_NS)

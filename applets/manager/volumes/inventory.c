@@ -5,7 +5,7 @@
 #include "applets/manager/volumes/private.h"
 #include <string.h>
 #include "base/mem.h"
-#include "model/tracked.h"
+#include "applets/lib/model/tracked.h"
 
 enum {
 	LOOKS_PER_PASS = 20000, /* at volumes: some ms */

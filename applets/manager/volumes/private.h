@@ -4,7 +4,7 @@
 #include "applets/manager/volumes/facts/bound.h"
 #include "applets/manager/volumes/set_store.h"
 #include "applets/manager/volumes/volume_control.h"
-#include "model/settings.h"
+#include "applets/lib/model/settings.h"
 
 /* Checks all volumes at that time; 0: never. */
 void volume_control_wake(struct volume_control *c, int64_t at_ns);

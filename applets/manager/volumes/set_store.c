@@ -10,7 +10,7 @@
 #include "applets/manager/volumes/facts/bound.h"
 #include "applets/manager/volumes/facts/users.h"
 #include "applets/manager/volumes/set_faults.h"
-#include "model/settings.h"
+#include "applets/lib/model/settings.h"
 
 /* ---- the members ---- */
 

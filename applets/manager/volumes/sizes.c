@@ -1,7 +1,7 @@
 /* Implements sizes.h. An answer comes in parts, and replaces the last one only when it is whole. */
 #include "applets/manager/volumes/sizes.h"
 #include "base/mem.h"
-#include "model/kept.h"
+#include "applets/lib/model/kept.h"
 
 enum { ENDING_MAX = 64 }; /* a word, a generation and a counter take less */
 

@@ -6,7 +6,7 @@
 #ifndef SB_APPLETS_MANAGER_VOLUMES_SIZES_H
 #define SB_APPLETS_MANAGER_VOLUMES_SIZES_H
 #include "base/map.h"
-#include "model/session.h"
+#include "applets/lib/model/session.h"
 
 enum {
 	SIZES_PATIENCE_MS = 60000, /* after so long without an answer, a node may be asked again */

@@ -5,11 +5,11 @@
  * Named volumes need nothing: Compose and a stack both call them PROJECT_NAME. */
 #include <string.h>
 
-#include "applets/cli/image_volumes.h"
-#include "applets/compose/groups.h"
+#include "applets/lib/cli/image_volumes.h"
+#include "applets/stack/compose/groups.h"
 #include "base/path.h"
 #include "docker/docker.h"
-#include "model/settings.h"
+#include "applets/lib/model/settings.h"
 
 struct member *adopt_member_of(const struct project *p, const struct json *container)
 {

@@ -2,9 +2,9 @@
  * dependencies. The logs go on while it starts and stops them. */
 #include <string.h>
 
-#include "applets/compose/record/homes.h"
-#include "applets/compose/steps/one_host.h"
-#include "applets/compose/up.h"
+#include "applets/stack/compose/record/homes.h"
+#include "applets/stack/compose/steps/one_host.h"
+#include "applets/stack/compose/up.h"
 
 struct attachment {
 	struct up *up;

@@ -3,14 +3,14 @@
  * gets the folder (context.c). A docker without buildx has a classic builder, too. */
 #include <string.h>
 
-#include "applets/cli/words.h"
-#include "applets/compose/context.h"
-#include "applets/compose/sending/shipment.h"
-#include "applets/spec/environment.h"
+#include "applets/lib/cli/words.h"
+#include "applets/stack/compose/context.h"
+#include "applets/stack/compose/sending/shipment.h"
+#include "applets/lib/flags/environment.h"
 #include "base/path.h"
 #include "docker/docker.h"
-#include "docker/dockerfile.h"
-#include "docker/processor.h"
+#include "applets/lib/engine/dockerfile.h"
+#include "applets/lib/engine/processor.h"
 #include "docker/reference.h"
 #include "http/url.h"
 

@@ -1,10 +1,10 @@
 /* The tables of `swarmbox compose`. Options have the names and meanings of Docker's Compose. */
-#include "applets/compose/containers/containers.h"
-#include "applets/compose/removal/removal.h"
-#include "applets/compose/verbs/move.h"
-#include "applets/compose/verbs/preview.h"
-#include "applets/compose/verbs/verbs.h"
-#include "applets/stack/history.h"
+#include "applets/stack/compose/containers/containers.h"
+#include "applets/stack/compose/removal/removal.h"
+#include "applets/stack/compose/verbs/move.h"
+#include "applets/stack/compose/verbs/preview.h"
+#include "applets/stack/compose/verbs/verbs.h"
+#include "applets/stack/deploy/history.h"
 
 #define ROW_OF(type, letter, name, kind, value, member, help) \
 	{ name, letter, OPTION_##kind, value, NULL, help, offsetof(struct type, member), NULL }

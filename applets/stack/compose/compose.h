@@ -21,10 +21,10 @@
  */
 #ifndef SB_COMPOSE_COMPOSE_H
 #define SB_COMPOSE_COMPOSE_H
-#include "applets/cli/cli.h"
-#include "applets/cli/extract.h"
+#include "applets/lib/cli/cli.h"
+#include "applets/lib/cli/extract.h"
 #include "codec/tar.h"
-#include "model/service.h"
+#include "applets/lib/model/service.h"
 
 /* The options before the command. */
 struct compose_globals {

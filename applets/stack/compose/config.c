@@ -2,14 +2,14 @@
  * the env files say. Other keys keep the form in which the files have them, except in the canonical
  * form. */
 
-#include "applets/cli/stream.h"
-#include "applets/compose/config/config.h"
-#include "applets/compose/deployed/deployed.h"
-#include "applets/routes/labelled.h"
-#include "applets/stack/config.h"
+#include "applets/lib/cli/stream.h"
+#include "applets/stack/compose/config/config.h"
+#include "applets/stack/compose/deployed/deployed.h"
+#include "applets/lib/routes/labelled.h"
+#include "applets/stack/load/config.h"
 #include "codec/indent.h"
 #include "crypt/sha256.h"
-#include "model/settings.h"
+#include "applets/lib/model/settings.h"
 
 static void append_yaml_child(struct yaml *map, struct yaml ***end, struct yaml *child)
 {

@@ -3,10 +3,10 @@
  * .dockerignore keeps out of the image. `cp` sends its files in the same way. */
 #include <string.h>
 
-#include "applets/cli/stream.h"
-#include "applets/compose/ignore.h"
-#include "applets/compose/context.h"
-#include "applets/compose/sending/upload.h"
+#include "applets/lib/cli/stream.h"
+#include "applets/stack/compose/ignore.h"
+#include "applets/stack/compose/context.h"
+#include "applets/stack/compose/sending/upload.h"
 #include "base/path.h"
 #include "codec/base64.h"
 

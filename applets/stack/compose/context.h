@@ -1,7 +1,7 @@
 /* context.h - the files of a build, and of `cp`. Pure. Errors are as in private.h. */
 #ifndef SB_COMPOSE_CONTEXT_H
 #define SB_COMPOSE_CONTEXT_H
-#include "applets/compose/private.h"
+#include "applets/stack/compose/private.h"
 
 /* Sends r with a tar archive of a file or folder, which has this name there; "": its content. */
 int context_send(struct project *p, struct cli_request *r, const char *path, const char *name,

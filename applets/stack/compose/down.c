@@ -2,20 +2,20 @@
  * about can stay, with their networks and volumes. */
 #include <string.h>
 
-#include "applets/cli/applet.h"
-#include "applets/compose/record/ownership.h"
-#include "applets/compose/record/record.h"
-#include "applets/compose/removal/removal.h"
-#include "applets/compose/wishes.h"
-#include "applets/routes/labelled.h"
-#include "applets/stack/reading.h"
-#include "applets/volume/change.h"
-#include "applets/volume/volume.h"
+#include "applets/lib/cli/applet.h"
+#include "applets/stack/compose/record/ownership.h"
+#include "applets/stack/compose/record/record.h"
+#include "applets/stack/compose/removal/removal.h"
+#include "applets/stack/compose/wishes.h"
+#include "applets/lib/routes/labelled.h"
+#include "applets/stack/deploy/reading.h"
+#include "applets/swarm/volume/change.h"
+#include "applets/swarm/volume/volume.h"
 #include "base/ascii.h"
 #include "codec/yaml.h"
 #include "docker/reference.h"
-#include "model/kept.h"
-#include "model/settings.h"
+#include "applets/lib/model/kept.h"
+#include "applets/lib/model/settings.h"
 
 static int is_removed_by_down(const struct project *p, const struct service *s,
 			      const struct strings *keys, const struct down_options *o)

@@ -1,9 +1,9 @@
 /* Implements groups.h. */
-#include "applets/compose/groups.h"
+#include "applets/stack/compose/groups.h"
 #include <string.h>
-#include "applets/compose/wishes.h"
+#include "applets/stack/compose/wishes.h"
 #include "base/path.h"
-#include "model/share.h"
+#include "applets/lib/model/share.h"
 
 static int is_stopped_member(const struct member *m)
 {

@@ -1,7 +1,7 @@
 /* groups.h - services of a project that run together (model/share.h). Pure. */
 #ifndef SB_COMPOSE_GROUPS_H
 #define SB_COMPOSE_GROUPS_H
-#include "applets/compose/private.h"
+#include "applets/stack/compose/private.h"
 
 /* Gives the other members of m's group the replicas that --scale has given m; 0 only its guests. */
 void groups_scale(struct project *p, const struct member *m);

@@ -1,8 +1,8 @@
 /* Implements ignore.h. Matching keeps the set of positions in the path that the pattern has reached
  * so far, so its time is at most the product of both lengths. */
-#include "applets/compose/ignore.h"
+#include "applets/stack/compose/ignore.h"
 #include <string.h>
-#include "applets/stack/load.h"
+#include "applets/stack/load/load.h"
 #include "base/path.h"
 
 struct ignore ignore_parse(struct arena *a, struct slice text)

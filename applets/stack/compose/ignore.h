@@ -7,7 +7,7 @@
 #ifndef SB_COMPOSE_IGNORE_H
 #define SB_COMPOSE_IGNORE_H
 #include "base/arena.h"
-#include "model/table.h"
+#include "applets/lib/model/table.h"
 
 enum { IGNORE_PATH_MAX = 4096 }; /* Linux's PATH_MAX; no pattern matches a longer path */
 

@@ -3,17 +3,17 @@
  * image is named by its digest, any other by its id, which nodes fetch from the manager. */
 #include <string.h>
 
-#include "applets/cli/ahead.h"
-#include "applets/cli/provenance.h"
-#include "applets/cli/registry_auth.h"
-#include "applets/cli/resolve.h"
-#include "applets/compose/private.h"
-#include "applets/stack/reading.h"
+#include "applets/lib/cli/ahead.h"
+#include "applets/lib/cli/provenance.h"
+#include "applets/lib/cli/registry_auth.h"
+#include "applets/lib/cli/resolve.h"
+#include "applets/stack/compose/private.h"
+#include "applets/stack/deploy/reading.h"
 #include "docker/docker.h"
-#include "docker/image_flush.h"
-#include "docker/image_version.h"
+#include "applets/lib/engine/images/image_flush.h"
+#include "applets/lib/engine/images/image_version.h"
 #include "docker/reference.h"
-#include "model/settings.h"
+#include "applets/lib/model/settings.h"
 
 enum { PULL_BY_POLICY = PULL_BUILD + 1 }; /* of --pull */
 enum { SHORT_ID_DIGITS = 12, OTHER_ENGINE_MS = 3000 };

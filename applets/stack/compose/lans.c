@@ -2,14 +2,14 @@
  * networks (model/interface.h). Only the swarm knows what kind an external network is. */
 #include <string.h>
 
-#include "applets/compose/private.h"
-#include "applets/spec/driver_opts.h"
-#include "applets/compose/steps/openings.h"
-#include "applets/spec/needs.h"
-#include "applets/stack/reading.h"
-#include "applets/stack/send.h"
-#include "model/interface.h"
-#include "model/settings.h"
+#include "applets/stack/compose/private.h"
+#include "applets/lib/flags/driver_opts.h"
+#include "applets/stack/compose/steps/openings.h"
+#include "applets/lib/flags/needs.h"
+#include "applets/stack/deploy/reading.h"
+#include "applets/stack/deploy/send.h"
+#include "applets/lib/model/interface.h"
+#include "applets/lib/model/settings.h"
 
 struct lans {
 	struct project *project;

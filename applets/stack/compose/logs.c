@@ -1,10 +1,10 @@
 /* `compose logs`: one stream for all services, with Compose's names before the lines. */
 #include <string.h>
 
-#include "applets/cli/absent_logs.h"
-#include "applets/cli/log_reader.h"
-#include "applets/compose/private.h"
-#include "model/in_place.h"
+#include "applets/lib/cli/absent_logs.h"
+#include "applets/lib/cli/log_reader.h"
+#include "applets/stack/compose/private.h"
+#include "applets/lib/model/in_place.h"
 
 struct writer {
 	const char *name; /* "web-1", or its container_name */

@@ -13,12 +13,12 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "applets/cli/ahead.h"
-#include "applets/cli/terminal.h"
-#include "applets/cli/terminal_context.h"
-#include "applets/cli/terminal_ssh.h"
-#include "applets/compose/completion/completion.h"
-#include "applets/spec/ports.h"
+#include "applets/lib/cli/ahead.h"
+#include "applets/lib/cli/terminal.h"
+#include "applets/lib/cli/terminal_context.h"
+#include "applets/lib/cli/terminal_ssh.h"
+#include "applets/stack/compose/completion/completion.h"
+#include "applets/lib/flags/ports.h"
 #include "io/dir.h"
 #include "io/file.h"
 #include "io/output.h"

@@ -1,15 +1,15 @@
-/* private.h - shared by the files of `swarmbox compose`. Pure. Only for applets/compose.
+/* private.h - shared by the files of `swarmbox compose`. Pure. Only for stack/compose.
  *
  * Unless a comment says otherwise, a function returns 0 or an error with msg, and its results live
  * in the command's arena.
  */
 #ifndef SB_COMPOSE_PRIVATE_H
 #define SB_COMPOSE_PRIVATE_H
-#include "applets/cli/objects.h"
-#include "applets/compose/compose.h"
-#include "applets/stack/stack.h"
-#include "model/condition.h"
-#include "model/kept.h"
+#include "applets/lib/cli/objects.h"
+#include "applets/stack/compose/compose.h"
+#include "applets/stack/deploy/stack.h"
+#include "applets/lib/model/condition.h"
+#include "applets/lib/model/kept.h"
 
 /* ---- project.c ---- */
 
@@ -163,7 +163,7 @@ int project_tasks(const struct project *p, struct arena *a, enum project_which w
 /* The same, but it may omit the tasks of other services than s, which may be NULL. */
 int project_tasks_of(const struct project *p, const struct service *s, struct arena *a,
 		     enum project_which which, struct list *to, struct errmsg *msg);
-/* Announces the request of project_tasks (applets/cli/ahead.h). */
+/* Announces the request of project_tasks (lib/cli/ahead.h). */
 void project_announce_tasks(const struct project *p, enum project_which which);
 /* Moves *t, at first NULL, to the service's next task among these. Returns 0 at the end. */
 int project_next_task(const struct list *tasks, const struct service *s, const struct task **t);

@@ -2,13 +2,13 @@
  * cli/options.go), and chooses among its services. */
 #include <string.h>
 
-#include "applets/compose/private.h"
-#include "applets/stack/dotenv.h"
+#include "applets/stack/compose/private.h"
+#include "applets/stack/load/dotenv.h"
 #include "base/ascii.h"
 #include "base/id.h"
 #include "base/path.h"
 #include "codec/yaml.h"
-#include "model/kept.h"
+#include "applets/lib/model/kept.h"
 #include "codec/base64.h"
 
 struct search {

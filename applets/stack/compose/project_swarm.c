@@ -1,9 +1,9 @@
 /* Joins a project with its services and tasks in the swarm. See private.h. */
 #include <string.h>
 
-#include "applets/cli/ahead.h"
-#include "applets/compose/private.h"
-#include "applets/stack/reading.h"
+#include "applets/lib/cli/ahead.h"
+#include "applets/stack/compose/private.h"
+#include "applets/stack/deploy/reading.h"
 #include "base/id.h"
 #include "base/typos.h"
 #include "codec/yaml.h"

@@ -1,6 +1,6 @@
 /* Gives containers the `proxies` of docker's config.json as variables, as Compose does. */
-#include "applets/cli/registry_auth.h"
-#include "applets/compose/private.h"
+#include "applets/lib/cli/registry_auth.h"
+#include "applets/stack/compose/private.h"
 #include "base/ascii.h"
 
 static const struct {

@@ -4,19 +4,19 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "applets/cli/ahead.h"
-#include "applets/cli/job_cells.h"
-#include "applets/cli/objects.h"
-#include "applets/cli/registry_auth.h"
-#include "applets/cli/task_table.h"
-#include "applets/compose/private.h"
-#include "applets/spec/ports.h"
-#include "docker/image_version.h"
-#include "model/condition.h"
-#include "model/doing.h"
-#include "model/node.h"
-#include "model/run.h"
-#include "model/settings.h"
+#include "applets/lib/cli/ahead.h"
+#include "applets/lib/cli/job_cells.h"
+#include "applets/lib/cli/objects.h"
+#include "applets/lib/cli/registry_auth.h"
+#include "applets/lib/cli/task_table.h"
+#include "applets/stack/compose/private.h"
+#include "applets/lib/flags/ports.h"
+#include "applets/lib/engine/images/image_version.h"
+#include "applets/lib/model/condition.h"
+#include "applets/lib/model/doing.h"
+#include "applets/lib/model/node.h"
+#include "applets/lib/model/run.h"
+#include "applets/lib/model/settings.h"
 
 /* clang-format off */
 enum {

@@ -4,9 +4,9 @@
  */
 #ifndef SB_COMPOSE_UP_H
 #define SB_COMPOSE_UP_H
-#include "applets/cli/progress.h"
-#include "applets/compose/record/record.h"
-#include "applets/compose/wishes.h"
+#include "applets/lib/cli/progress.h"
+#include "applets/stack/compose/record/record.h"
+#include "applets/stack/compose/wishes.h"
 
 /* How far a release has come. */
 enum up_stage { UP_PREPARING, UP_DELIVERING, UP_SWITCHING, UP_SWITCHED };

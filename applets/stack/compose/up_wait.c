@@ -1,10 +1,10 @@
 /* The end of `compose up`: waits for the services, and says what became of each container. */
-#include "applets/cli/stack_look.h"
-#include "applets/compose/record/homes.h"
-#include "applets/compose/steps/one_host.h"
-#include "applets/compose/steps/steps.h"
-#include "applets/compose/up.h"
-#include "applets/routes/labelled.h"
+#include "applets/lib/cli/stack_look.h"
+#include "applets/stack/compose/record/homes.h"
+#include "applets/stack/compose/steps/one_host.h"
+#include "applets/stack/compose/steps/steps.h"
+#include "applets/stack/compose/up.h"
+#include "applets/lib/routes/labelled.h"
 
 static int awaits_member(const struct up *u, const struct member *o, const struct member *m,
 			 const char *entry)

@@ -1,12 +1,12 @@
 /* Implements wishes.h. */
-#include "applets/compose/wishes.h"
+#include "applets/stack/compose/wishes.h"
 #include <string.h>
-#include "applets/cli/swarm_level.h"
-#include "applets/compose/sending/wish_request.h"
-#include "model/start_outcome.h"
-#include "model/older.h"
-#include "model/settings.h"
-#include "model/wishes.h"
+#include "applets/lib/cli/swarm_level.h"
+#include "applets/stack/compose/sending/wish_request.h"
+#include "applets/lib/model/start_outcome.h"
+#include "applets/lib/model/older.h"
+#include "applets/lib/model/settings.h"
+#include "applets/lib/model/wishes.h"
 
 /* With these causes, a task's error says what it waits for. */
 enum {

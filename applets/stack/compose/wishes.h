@@ -5,8 +5,8 @@
  */
 #ifndef SB_COMPOSE_WISHES_H
 #define SB_COMPOSE_WISHES_H
-#include "applets/cli/waiting.h"
-#include "applets/compose/private.h"
+#include "applets/lib/cli/waiting.h"
+#include "applets/stack/compose/private.h"
 
 struct wishes {
 	struct project *project;

@@ -2,13 +2,13 @@
  *
  * Easy to get wrong: the name changes the spec, and so replaces the task. With a new name, the
  * deploy that begins to keep the data would lose it. */
-#include "applets/stack/anonymous.h"
-#include "applets/cli/image_volumes.h"
-#include "applets/cli/objects.h"
-#include "applets/cli/progress.h"
+#include "applets/stack/deploy/anonymous.h"
+#include "applets/lib/cli/image_volumes.h"
+#include "applets/lib/cli/objects.h"
+#include "applets/lib/cli/progress.h"
 #include "base/path.h"
-#include "model/condition.h"
-#include "model/settings.h"
+#include "applets/lib/model/condition.h"
+#include "applets/lib/model/settings.h"
 
 static bool is_start_first(const struct update_config *config)
 {

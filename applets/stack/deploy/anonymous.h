@@ -7,8 +7,8 @@
  */
 #ifndef SB_APPLETS_STACK_ANONYMOUS_H
 #define SB_APPLETS_STACK_ANONYMOUS_H
-#include "applets/cli/cli.h"
-#include "model/service.h"
+#include "applets/lib/cli/cli.h"
+#include "applets/lib/model/service.h"
 
 /* Names the spec's anonymous volumes, also those of its image, or warns of those that it cannot
  * keep. A running task hands its volumes over. Call it after kept_inherit. stored may be NULL. */

@@ -2,9 +2,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "applets/stack/changes.h"
+#include "applets/stack/deploy/changes.h"
 #include "base/map.h"
-#include "model/settings.h"
+#include "applets/lib/model/settings.h"
 
 enum { PATH_SHOWN = 1024 };	/* bytes of a member's path */
 

@@ -1,7 +1,7 @@
 /* changes.h - what a plan would change, for `stack diff`. Pure. */
 #ifndef SB_STACK_CHANGES_H
 #define SB_STACK_CHANGES_H
-#include "applets/stack/plan.h"
+#include "applets/stack/deploy/plan.h"
 #include "base/buf.h"
 
 /*

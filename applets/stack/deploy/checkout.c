@@ -1,6 +1,6 @@
 /* Implements checkout.h. A shell starts git, because git needs another environment and must not
  * print to the user's terminal. The folder is an argument, never part of a script. */
-#include "applets/stack/checkout.h"
+#include "applets/stack/deploy/checkout.h"
 
 enum {
 	ANSWER_MAX = 64 << 20, /* git's list of about a million paths */

@@ -5,7 +5,7 @@
  */
 #ifndef SB_APPLETS_STACK_CHECKOUT_H
 #define SB_APPLETS_STACK_CHECKOUT_H
-#include "applets/cli/cli.h"
+#include "applets/lib/cli/cli.h"
 #include "base/map.h"
 
 struct checkout {

@@ -1,8 +1,8 @@
 /* Implements conversion.h. */
-#include "applets/stack/conversion.h"
+#include "applets/stack/deploy/conversion.h"
 #include <string.h>
-#include "docker/project_labels.h"
-#include "model/kept.h"
+#include "applets/lib/engine/project_labels.h"
+#include "applets/lib/model/kept.h"
 
 static bool is_composed_spec(const struct service_spec *spec)
 {

@@ -2,8 +2,8 @@
 #ifndef SB_STACK_CONVERSION_H
 #define SB_STACK_CONVERSION_H
 #include <stdbool.h>
-#include "applets/cli/cli.h"
-#include "applets/stack/plan.h"
+#include "applets/lib/cli/cli.h"
+#include "applets/stack/deploy/plan.h"
 
 /* Warns if the deploy would replace or prune a service of `compose up`, or be the first stack
  * under a project's name. Returns that step for cli_require_consent, or NULL. */

@@ -1,12 +1,12 @@
 /* Implements externals.h. A script may create a volume just before its deploy, so the check leaves
  * the node some time to report that. */
-#include "applets/stack/externals.h"
+#include "applets/stack/deploy/externals.h"
 #include <string.h>
-#include "applets/cli/waiting.h"
-#include "applets/spec/engine_limits.h"
-#include "model/kept.h"
-#include "model/same_path.h"
-#include "model/volume.h"
+#include "applets/lib/cli/waiting.h"
+#include "applets/lib/flags/engine_limits.h"
+#include "applets/lib/model/kept.h"
+#include "applets/lib/model/same_path.h"
+#include "applets/lib/model/volume.h"
 
 #define SLOT_ENDING "{{" SLOT_TEMPLATE "}}"
 

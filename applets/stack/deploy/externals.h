@@ -1,8 +1,8 @@
 /* externals.h - checks before a deploy what a stack needs from outside its files. Pure. */
 #ifndef SB_APPLETS_STACK_EXTERNALS_H
 #define SB_APPLETS_STACK_EXTERNALS_H
-#include "applets/cli/cli.h"
-#include "applets/stack/load.h"
+#include "applets/lib/cli/cli.h"
+#include "applets/stack/load/load.h"
 
 /* Looks for the external volumes that the services mount, on all nodes. Then checks the nodes'
  * engines. 0; ERR_NOT_FOUND for a missing volume, or an error of engine_limits_check; with msg. */

@@ -1,16 +1,16 @@
 /* Implements history.h. */
-#include "applets/stack/history.h"
+#include "applets/stack/deploy/history.h"
 #include <string.h>
-#include "applets/cli/author.h"
-#include "applets/cli/last_words.h"
-#include "applets/cli/node_volumes.h"
-#include "applets/cli/progress.h"
-#include "applets/cli/wording.h"
-#include "applets/stack/send.h"
-#include "applets/stack/stack.h"
+#include "applets/lib/cli/author.h"
+#include "applets/lib/cli/last_words.h"
+#include "applets/lib/cli/node_volumes.h"
+#include "applets/lib/cli/progress.h"
+#include "applets/lib/cli/wording.h"
+#include "applets/stack/deploy/send.h"
+#include "applets/stack/deploy/stack.h"
 #include "base/timefmt.h"
-#include "model/project.h"
-#include "model/settings.h"
+#include "applets/lib/model/project.h"
+#include "applets/lib/model/settings.h"
 
 enum { CELL_BYTES = 60, DIGEST_DIGITS = 12, COMMIT_DIGITS = 7 };
 

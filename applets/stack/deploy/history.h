@@ -7,8 +7,8 @@
  */
 #ifndef SB_STACK_HISTORY_H
 #define SB_STACK_HISTORY_H
-#include "applets/cli/cli.h"
-#include "model/provenance.h"
+#include "applets/lib/cli/cli.h"
+#include "applets/lib/model/provenance.h"
 
 struct stack_deploy;
 

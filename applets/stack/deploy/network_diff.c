@@ -1,10 +1,10 @@
 /* Implements network_diff.h. */
-#include "applets/stack/network_diff.h"
+#include "applets/stack/deploy/network_diff.h"
 #include <string.h>
-#include "applets/spec/ports.h"
+#include "applets/lib/flags/ports.h"
 #include "base/ip.h"
-#include "model/interface.h"
-#include "model/settings.h"
+#include "applets/lib/model/interface.h"
+#include "applets/lib/model/settings.h"
 
 /* Returns the network's entry for that subnet, or NULL. IPv6 has several spellings. */
 static const struct json *find_subnet(const struct json *have, const char *subnet)

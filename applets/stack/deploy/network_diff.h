@@ -4,7 +4,7 @@
  */
 #ifndef SB_APPLETS_STACK_NETWORK_DIFF_H
 #define SB_APPLETS_STACK_NETWORK_DIFF_H
-#include "applets/stack/load.h"
+#include "applets/stack/load/load.h"
 #include "codec/json.h"
 
 /* Returns 1 if any setting differs. */

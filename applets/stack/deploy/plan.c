@@ -2,17 +2,17 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "applets/spec/ports.h"
-#include "applets/stack/network_diff.h"
-#include "applets/stack/plan.h"
+#include "applets/lib/flags/ports.h"
+#include "applets/stack/deploy/network_diff.h"
+#include "applets/stack/deploy/plan.h"
 #include "base/ip.h"
-#include "docker/shared_network.h"
+#include "applets/lib/engine/shared_network.h"
 #include "http/url.h"
-#include "model/interface.h"
-#include "model/kept.h"
-#include "model/payload.h"
-#include "model/service.h"
-#include "model/settings.h"
+#include "applets/lib/model/interface.h"
+#include "applets/lib/model/kept.h"
+#include "applets/lib/model/payload.h"
+#include "applets/lib/model/service.h"
+#include "applets/lib/model/settings.h"
 
 struct planner {
 	struct arena *arena;

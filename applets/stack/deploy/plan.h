@@ -1,8 +1,8 @@
 /* plan.h - computes the API requests that deploy or remove a stack. Pure. */
 #ifndef SB_STACK_PLAN_H
 #define SB_STACK_PLAN_H
-#include "applets/cli/objects.h"
-#include "applets/stack/load.h"
+#include "applets/lib/cli/objects.h"
+#include "applets/stack/load/load.h"
 #include "codec/json.h"
 
 struct plan_step {
@@ -40,7 +40,7 @@ struct plan_state {
 /*
  * Plans a deploy. prune: also remove the stack's services that are not in the file. An update
  * adds the spec's ForceUpdate to the stored one. A project joins a network that it declares, and
- * that another project or a user has created (docker/shared_network.h).
+ * that another project or a user has created (engine/shared_network.h).
  * Like Docker's client with --resolve-image changed or never, it keeps the stored image if the
  * file still names the same one, without a digest. 0, or an error with msg: a required object
  * does not exist (ERR_NOT_FOUND), another owner has the name (ERR_EXISTS), an invalid answer

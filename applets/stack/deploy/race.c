@@ -1,9 +1,9 @@
 /* Implements race.h. A conflict has many causes, such as a port in use, and all have one status.
  * Only a new plan shows that it was a race. */
-#include "applets/stack/race.h"
+#include "applets/stack/deploy/race.h"
 #include <string.h>
-#include "applets/cli/cli.h"
-#include "applets/stack/reading.h"
+#include "applets/lib/cli/cli.h"
+#include "applets/stack/deploy/reading.h"
 
 #define AWAIT_OTHER_DEPLOY "let that one end, then run this command again"
 

@@ -1,7 +1,7 @@
 /* race.h - explains a deploy that has lost against another deploy of its stack. Pure. */
 #ifndef SB_STACK_RACE_H
 #define SB_STACK_RACE_H
-#include "applets/stack/plan.h"
+#include "applets/stack/deploy/plan.h"
 
 /* After the manager has refused a plan with ERR_EXISTS: reads the swarm again, and replaces msg if
  * one of the plan's new objects exists by now. replaced: of the plan's state. Returns

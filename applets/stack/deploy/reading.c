@@ -1,8 +1,8 @@
 /* Implements reading.h. A path omits the names with the stack's prefix, so that it is short, and
  * usually the same for a stack and for a part of it: an announcement counts only for its path. */
-#include "applets/stack/reading.h"
+#include "applets/stack/deploy/reading.h"
 #include <string.h>
-#include "applets/cli/ahead.h"
+#include "applets/lib/cli/ahead.h"
 #include "http/url.h"
 
 /* filters={"scope":["swarm"]}: the engine's own networks do not matter. */

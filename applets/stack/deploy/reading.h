@@ -6,7 +6,7 @@
 #ifndef SB_STACK_READING_H
 #define SB_STACK_READING_H
 #include <stdbool.h>
-#include "applets/stack/plan.h"
+#include "applets/stack/deploy/plan.h"
 
 struct stack_reading {
 	const char *name;
@@ -18,7 +18,7 @@ struct stack_reading {
 /* Errors as cli_get. */
 int reading_get(struct cli *cli, const struct stack_reading *r, struct plan_state *state,
 		struct errmsg *msg);
-/* Announces its requests (applets/cli/ahead.h). */
+/* Announces its requests (lib/cli/ahead.h). */
 void reading_announce(struct cli *cli, const struct stack_reading *r);
 /* Returns the parameters that narrow a list of networks in the same way, in a. */
 const char *reading_of_networks(struct arena *a, const struct stack_reading *r);

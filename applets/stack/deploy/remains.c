@@ -4,10 +4,10 @@
  * container only then. So the nodes' engines have the last word. */
 #include <string.h>
 
-#include "applets/cli/ahead.h"
-#include "applets/cli/objects.h"
-#include "applets/cli/waiting.h"
-#include "applets/stack/stack.h"
+#include "applets/lib/cli/ahead.h"
+#include "applets/lib/cli/objects.h"
+#include "applets/lib/cli/waiting.h"
+#include "applets/stack/deploy/stack.h"
 #include "base/map.h"
 #include "docker/docker.h"
 

@@ -2,11 +2,11 @@
  *
  * Easy to get wrong: after a rename back, the service exists already, but is stopped. And a
  * stopped container with `restart: always` returns at the next boot. */
-#include "applets/stack/renames.h"
+#include "applets/stack/deploy/renames.h"
 #include <string.h>
-#include "applets/cli/progress.h"
-#include "docker/writable.h"
-#include "model/doing.h"
+#include "applets/lib/cli/progress.h"
+#include "applets/lib/engine/writable.h"
+#include "applets/lib/model/doing.h"
 
 enum writing { WRITES_NOT, WRITES_AFTER_BOOT, WRITES_NOW };
 

@@ -9,8 +9,8 @@
  */
 #ifndef SB_APPLETS_STACK_RENAMES_H
 #define SB_APPLETS_STACK_RENAMES_H
-#include "applets/cli/cli.h"
-#include "applets/stack/plan.h"
+#include "applets/lib/cli/cli.h"
+#include "applets/stack/deploy/plan.h"
 
 /* Looks for a service that the deploy would start on the writable volume or folder of such a
  * service. If it has that service's image and command, returns ERR_IN_USE; otherwise prints a

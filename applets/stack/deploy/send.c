@@ -1,5 +1,5 @@
 /* Implements send.h. */
-#include "applets/stack/send.h"
+#include "applets/stack/deploy/send.h"
 
 int send_check_size(const struct stack *stack, struct errmsg *msg)
 {

@@ -4,8 +4,8 @@
  */
 #ifndef SB_STACK_SEND_H
 #define SB_STACK_SEND_H
-#include "applets/cli/cli.h"
-#include "applets/stack/plan.h"
+#include "applets/lib/cli/cli.h"
+#include "applets/stack/deploy/plan.h"
 
 enum { SEND_BYTES_MAX = 1500000 };	/* of the steps' bodies; a log entry has at most 2 MiB */
 /* Of a stack's secrets and configs: every manager keeps them in memory, and in each snapshot. */

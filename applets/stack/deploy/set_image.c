@@ -1,9 +1,9 @@
 /* Implements set_image.h. The command follows the revision itself, so its manager may restart. */
-#include "applets/stack/set_image.h"
+#include "applets/stack/deploy/set_image.h"
 #include <string.h>
-#include "applets/stack/history.h"
-#include "applets/stack/send.h"
-#include "applets/stack/stack.h"
+#include "applets/stack/deploy/history.h"
+#include "applets/stack/deploy/send.h"
+#include "applets/stack/deploy/stack.h"
 
 const struct option set_image_rows[] = {
 	{ "detach", 'd', OPTION_FLAG, NULL, NULL, "Do not wait until the services run",

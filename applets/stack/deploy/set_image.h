@@ -1,7 +1,7 @@
 /* set_image.h - `stack set-image`, which needs only the routes of a deploy token. Pure. */
 #ifndef SB_STACK_SET_IMAGE_H
 #define SB_STACK_SET_IMAGE_H
-#include "applets/cli/cli.h"
+#include "applets/lib/cli/cli.h"
 
 struct set_image_options {
 	int detach, force, rolls_back, skips_failed;

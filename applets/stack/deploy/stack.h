@@ -15,10 +15,10 @@
  */
 #ifndef SB_STACK_STACK_H
 #define SB_STACK_STACK_H
-#include "applets/cli/cli.h"
-#include "applets/stack/checkout.h"
-#include "applets/stack/commands.h"
-#include "applets/stack/plan.h"
+#include "applets/lib/cli/cli.h"
+#include "applets/stack/deploy/checkout.h"
+#include "applets/stack/deploy/commands.h"
+#include "applets/stack/deploy/plan.h"
 
 enum {
 	STACK_GONE_MS = 60000,	/* for `rm`: how long to wait for tasks to end; grace periods are 10

@@ -1,12 +1,12 @@
 /* Implements import.h. The plan is a shell script, and workers choose their own names: so
  * write_plan quotes each value, and no value can end a comment. */
-#include "applets/stack/import.h"
+#include "applets/stack/import/import.h"
 #include <string.h>
 
-#include "applets/cli/words.h"
-#include "applets/stack/config.h"
-#include "applets/stack/load.h"
-#include "applets/stack/unload.h"
+#include "applets/lib/cli/words.h"
+#include "applets/stack/load/config.h"
+#include "applets/stack/load/load.h"
+#include "applets/stack/import/unload.h"
 #include "codec/base64.h"
 #include "codec/yaml.h"
 

@@ -6,7 +6,7 @@
  */
 #ifndef SB_STACK_IMPORT_H
 #define SB_STACK_IMPORT_H
-#include "applets/cli/cli.h"
+#include "applets/lib/cli/cli.h"
 
 /* In cli->edge. */
 struct import_edge {

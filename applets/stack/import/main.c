@@ -2,8 +2,8 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "applets/cli/terminal.h"
-#include "applets/stack/import.h"
+#include "applets/lib/cli/terminal.h"
+#include "applets/stack/import/import.h"
 #include "io/file.h"
 
 static int write_into_folder(const char *folder, const char *path, struct slice content,

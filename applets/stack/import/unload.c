@@ -1,6 +1,6 @@
 /* Implements unload.h. A setting without a rule stays in the spec, so the plan can name it: also a
  * setting of a later API. */
-#include "applets/stack/unload.h"
+#include "applets/stack/import/unload.h"
 #include <string.h>
 
 #include "base/ascii.h"

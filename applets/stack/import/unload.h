@@ -1,10 +1,10 @@
 /* unload.h - converts a service of Docker's API to a service of a compose file. Pure.
  *
- * The opposite of applets/stack/load.h. Source: Engine API, definition ServiceSpec.
+ * The opposite of stack/load/load.h. Source: Engine API, definition ServiceSpec.
  */
 #ifndef SB_STACK_UNLOAD_H
 #define SB_STACK_UNLOAD_H
-#include "applets/cli/tree.h"
+#include "applets/lib/cli/tree.h"
 
 /* Returns the member `key`, which may contain dots. Appends an empty object if the member is
  * missing, or if key is NULL. Keeps the pointer key. */

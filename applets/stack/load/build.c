@@ -1,8 +1,8 @@
 /* Loads the keys of a service that only `compose up` applies: `build` and `pull_policy`. */
 #include <string.h>
 
-#include "applets/spec/environment.h"
-#include "applets/stack/private.h"
+#include "applets/lib/flags/environment.h"
+#include "applets/stack/load/private.h"
 #include "base/timefmt.h"
 
 /* Loads pairs as "NAME=value". A name alone gets the caller's value, or is left out. */

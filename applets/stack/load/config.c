@@ -1,7 +1,7 @@
 /* Writes the merged compose files as one file. Implements config.h. */
 #include <string.h>
 
-#include "applets/stack/config.h"
+#include "applets/stack/load/config.h"
 #include "base/ascii.h"
 #include "codec/json.h"
 

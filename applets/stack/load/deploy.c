@@ -1,6 +1,6 @@
 /* Loads a service's `deploy:`, and `restart:`, which replaces a missing restart_policy. */
 
-#include "applets/stack/private.h"
+#include "applets/stack/load/private.h"
 
 /* ---- resources ----------------------------------------------------------------- */
 

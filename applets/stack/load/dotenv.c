@@ -1,6 +1,6 @@
 /* Implements dotenv.h. A line that cannot be read may be a part of a password, so messages give
  * its number and never its text. */
-#include "applets/stack/dotenv.h"
+#include "applets/stack/load/dotenv.h"
 #include <string.h>
 #include "base/ascii.h"
 

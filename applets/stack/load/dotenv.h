@@ -11,9 +11,9 @@
  */
 #ifndef SB_STACK_DOTENV_H
 #define SB_STACK_DOTENV_H
-#include "applets/stack/interpolate.h"
+#include "applets/stack/load/interpolate.h"
 #include "base/map.h"
-#include "model/table.h"
+#include "applets/lib/model/table.h"
 
 enum {
 	DOTENV_BYTES_MAX = 8 << 20, /* of a file's values: each may repeat the earlier ones */

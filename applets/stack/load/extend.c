@@ -2,7 +2,7 @@
  * Changes the tree before it is loaded. Paths in such a file are relative to that file, and become
  * absolute while it is read. */
 
-#include "applets/stack/private.h"
+#include "applets/stack/load/private.h"
 
 enum {
 	EXTEND_MAX = 16,	/* services that a service may build on, one after the other */

@@ -1,9 +1,9 @@
 /* Reads the files that a compose file names: their paths, and the variables in env files. */
 #include <string.h>
 
-#include "applets/spec/environment.h"
-#include "applets/stack/dotenv.h"
-#include "applets/stack/private.h"
+#include "applets/lib/flags/environment.h"
+#include "applets/stack/load/dotenv.h"
+#include "applets/stack/load/private.h"
 #include "base/path.h"
 
 /* ---- paths --------------------------------------------------------------------- */

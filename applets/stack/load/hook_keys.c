@@ -1,7 +1,7 @@
 /* Loads a service's pre_start, post_start and pre_stop (model/hooks.h). See private.h. */
-#include "applets/spec/environment.h"
-#include "applets/stack/private.h"
-#include "model/hooks.h"
+#include "applets/lib/flags/environment.h"
+#include "applets/stack/load/private.h"
+#include "applets/lib/model/hooks.h"
 
 /* A name without a value gets the caller's value, if there is one. */
 static int load_hook_environment(struct loader *l, const struct yaml *value, void *to)

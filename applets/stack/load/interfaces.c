@@ -2,9 +2,9 @@
  * `mac_address` and `network_mode`. The values become options (model/interface.h). */
 #include <string.h>
 
-#include "applets/stack/private.h"
-#include "model/interface.h"
-#include "model/settings.h"
+#include "applets/stack/load/private.h"
+#include "applets/lib/model/interface.h"
+#include "applets/lib/model/settings.h"
 
 struct interface_draft {
 	struct network_target target;

@@ -1,7 +1,7 @@
 /* Implements interpolate.h. */
 #include <string.h>
 
-#include "applets/stack/interpolate.h"
+#include "applets/stack/load/interpolate.h"
 #include "base/ascii.h"
 
 static int is_name(char c, int first)

@@ -3,9 +3,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "applets/cli/words.h"
-#include "applets/stack/interpolate.h"
-#include "applets/stack/private.h"
+#include "applets/lib/cli/words.h"
+#include "applets/stack/load/interpolate.h"
+#include "applets/stack/load/private.h"
 #include "base/id.h"
 
 /* ---- messages ------------------------------------------------------------------ */

@@ -8,7 +8,7 @@
  * that cause a warning. It accepts a few files that Compose refuses, such as `labels: null`.
  * `bind.selinux` and the `:ro` of `volumes_from` also apply where Compose drops them.
  *
- * A key that restricts is applied or refused (applets/spec/key_class.h).
+ * A key that restricts is applied or refused (lib/flags/key_class.h).
  *
  * In `environment`, `labels` and options, Docker rewrites unquoted numbers and dates: `022` becomes
  * `18`, and `1.10` becomes `1.1`. The loader keeps the text and warns. With quotes, both agree.
@@ -18,11 +18,11 @@
  */
 #ifndef SB_STACK_LOAD_H
 #define SB_STACK_LOAD_H
-#include "applets/stack/interpolate.h"
-#include "model/node.h"
-#include "model/hooks.h"
-#include "model/payload.h"
-#include "docker/project_labels.h"
+#include "applets/stack/load/interpolate.h"
+#include "applets/lib/model/node.h"
+#include "applets/lib/model/hooks.h"
+#include "applets/lib/model/payload.h"
+#include "applets/lib/engine/project_labels.h"
 
 struct tar_entry;
 struct yaml;

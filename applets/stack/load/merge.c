@@ -9,7 +9,7 @@
  */
 #include <string.h>
 
-#include "applets/stack/private.h"
+#include "applets/stack/load/private.h"
 
 enum merging {
 	MERGE_NORMAL, MERGE_REPLACE, MERGE_APPEND, MERGE_PAIRS, MERGE_ITEMS, MERGE_HOSTS,

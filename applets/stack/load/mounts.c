@@ -1,12 +1,12 @@
-/* Loads volumes: those of the top level, and the mounts of services (see applets/spec/mounts.h).
+/* Loads volumes: those of the top level, and the mounts of services (see lib/flags/mounts.h).
  *
  * Source: docker/cli cli/compose/convert/volume.go.
  */
 #include <string.h>
 
-#include "applets/spec/mounts.h"
-#include "applets/stack/private.h"
-#include "model/kept.h"
+#include "applets/lib/flags/mounts.h"
+#include "applets/stack/load/private.h"
+#include "applets/lib/model/kept.h"
 
 /* ---- the top level ------------------------------------------------------------- */
 

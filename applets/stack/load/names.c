@@ -2,7 +2,7 @@
  * found. */
 #include <string.h>
 
-#include "applets/stack/private.h"
+#include "applets/stack/load/private.h"
 #include "base/ascii.h"
 #include "base/id.h"
 #include "crypt/sha256.h"

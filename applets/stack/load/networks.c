@@ -2,8 +2,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "applets/stack/private.h"
-#include "model/interface.h"
+#include "applets/stack/load/private.h"
+#include "applets/lib/model/interface.h"
 
 #define KEY(name_, load_, member) \
 	{ name_, load_, offsetof(struct draft, member), KEY_LOAD }

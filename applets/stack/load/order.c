@@ -1,7 +1,7 @@
 /* Loads `depends_on`. Docker's stacks ignore it, so a file that docker accepts must not fail here:
  * what cannot be followed causes a warning. In Compose's dialect it is an error, and `links` and
  * shares are dependencies, too. */
-#include "applets/stack/private.h"
+#include "applets/stack/load/private.h"
 
 struct dependency {
 	int condition, required, restart;

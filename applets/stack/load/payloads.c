@@ -3,8 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "applets/spec/payloads.h"
-#include "applets/stack/private.h"
+#include "applets/lib/flags/payloads.h"
+#include "applets/stack/load/private.h"
 #include "base/mem.h"
 #include "base/path.h"
 #include "codec/base64.h"

@@ -1,7 +1,7 @@
-/* A service's ports: the short form is read by applets/spec/ports.c, the long one by a table. */
+/* A service's ports: the short form is read by lib/flags/ports.c, the long one by a table. */
 
-#include "applets/spec/ports.h"
-#include "applets/stack/private.h"
+#include "applets/lib/flags/ports.h"
+#include "applets/stack/load/private.h"
 
 static const char *key_of_port(struct loader *l, const struct port_config *p, const char *address)
 {

@@ -1,15 +1,15 @@
 /* private.h - shared by the files of the loader. Pure. Only for applets/stack. */
 #ifndef SB_STACK_PRIVATE_H
 #define SB_STACK_PRIVATE_H
-#include "applets/spec/driver_opts.h"
-#include "applets/spec/key_class.h"
-#include "applets/stack/load.h"
+#include "applets/lib/flags/driver_opts.h"
+#include "applets/lib/flags/key_class.h"
+#include "applets/stack/load/load.h"
 #include "base/map.h"
 #include "base/typos.h"
 #include "codec/tar.h"
 #include "codec/yaml.h"
-#include "model/run.h"
-#include "model/service.h"
+#include "applets/lib/model/run.h"
+#include "applets/lib/model/service.h"
 
 struct loader {
 	struct arena *arena;

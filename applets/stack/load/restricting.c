@@ -1,8 +1,8 @@
-/* Refuses the keys and options that restrict and would be dropped (applets/spec/key_class.h).
+/* Refuses the keys and options that restrict and would be dropped (lib/flags/key_class.h).
  *
  * A project that runs must still stop and go down. So in Compose's dialect, a refusal waits as a
  * struct stack_fault until a command deploys the service. */
-#include "applets/stack/private.h"
+#include "applets/stack/load/private.h"
 
 int restricting_refuse(struct loader *l, const struct yaml *at, const char *text)
 {

@@ -2,9 +2,9 @@
  * text, a zero and false leave the engine's default. */
 #include <string.h>
 
-#include "applets/spec/profile.h"
-#include "applets/spec/run_keys.h"
-#include "applets/stack/private.h"
+#include "applets/lib/flags/profile.h"
+#include "applets/lib/flags/run_keys.h"
+#include "applets/stack/load/private.h"
 
 int run_add(struct loader *l, const struct yaml *at, enum run_id id, const char *value)
 {

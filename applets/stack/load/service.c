@@ -3,16 +3,16 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "applets/spec/engine_limits.h"
-#include "applets/spec/environment.h"
-#include "applets/spec/limits.h"
-#include "applets/spec/networks.h"
-#include "applets/stack/private.h"
+#include "applets/lib/flags/engine_limits.h"
+#include "applets/lib/flags/environment.h"
+#include "applets/lib/flags/limits.h"
+#include "applets/lib/flags/networks.h"
+#include "applets/stack/load/private.h"
 #include "base/ascii.h"
 #include "base/id.h"
 #include "crypt/sha256.h"
 #include "docker/reference.h"
-#include "model/settings.h"
+#include "applets/lib/model/settings.h"
 
 struct health_draft {
 	struct health_config config;

@@ -4,8 +4,8 @@
  * It runs after all services are loaded, because a service may name a later one. */
 #include <string.h>
 
-#include "applets/stack/private.h"
-#include "model/share.h"
+#include "applets/stack/load/private.h"
+#include "applets/lib/model/share.h"
 
 static const char *const share_keys[SHARE_KINDS] = { "network_mode", "pid", "ipc", "volumes_from" };
 

@@ -2,8 +2,8 @@
  * number, so a variable can replace either. */
 #include <string.h>
 
-#include "applets/stack/private.h"
-#include "applets/cli/words.h"
+#include "applets/stack/load/private.h"
+#include "applets/lib/cli/words.h"
 #include "base/ascii.h"
 #include "base/timefmt.h"
 

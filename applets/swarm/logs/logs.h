@@ -2,7 +2,7 @@
  * Pure. */
 #ifndef SB_APPLETS_LOGS_LOGS_H
 #define SB_APPLETS_LOGS_LOGS_H
-#include "applets/cli/cli.h"
+#include "applets/lib/cli/cli.h"
 
 extern const struct command logs_commands[], log_level_commands[];
 #endif

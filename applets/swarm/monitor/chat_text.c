@@ -1,6 +1,6 @@
 /* Implements chat_text.h. Where a chat's markup has no escape, an invisible character splits it. */
-#include "applets/web/chat_text.h"
-#include "applets/cli/cli.h"
+#include "applets/swarm/monitor/chat_text.h"
+#include "applets/lib/cli/cli.h"
 #include "base/ascii.h"
 
 #define ZERO_WIDTH_SPACE "\u200b"

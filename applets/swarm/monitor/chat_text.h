@@ -6,7 +6,7 @@
 #ifndef SB_APPLETS_WEB_CHAT_TEXT_H
 #define SB_APPLETS_WEB_CHAT_TEXT_H
 #include "base/arena.h"
-#include "model/settings.h"
+#include "applets/lib/model/settings.h"
 
 /* Returns the escaped text, in a, within the limit of every service. Its last line counts the
  * lines that do not fit. For Google Chat and Telegram, the text is a block of code. */

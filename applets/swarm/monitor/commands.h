@@ -1,7 +1,7 @@
 /* commands.h - `swarmbox audit`, `health`, `events` and `top`. Pure. */
 #ifndef SB_APPLETS_WEB_COMMANDS_H
 #define SB_APPLETS_WEB_COMMANDS_H
-#include "applets/cli/cli.h"
+#include "applets/lib/cli/cli.h"
 #include "http/remote.h"
 
 extern const struct command audit_commands[], health_commands[], events_commands[], top_commands[];

@@ -1,6 +1,6 @@
 /* `swarmbox events`: prints the stream of GET /events. */
-#include "applets/cli/format.h"
-#include "applets/web/commands.h"
+#include "applets/lib/cli/format.h"
+#include "applets/swarm/monitor/commands.h"
 #include "base/timefmt.h"
 
 struct events_options {

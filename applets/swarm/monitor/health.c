@@ -6,13 +6,13 @@
  * leader posts. A new leader posts the open alerts again, because its predecessor may have failed
  * to. Managers without a leader all post: none of them knows whether another can.
  */
-#include "applets/cli/advice.h"
-#include "applets/cli/rows.h"
-#include "applets/web/commands.h"
-#include "applets/web/webhook.h"
+#include "applets/lib/cli/advice.h"
+#include "applets/lib/cli/rows.h"
+#include "applets/swarm/monitor/commands.h"
+#include "applets/swarm/monitor/webhook.h"
 #include "base/timefmt.h"
-#include "model/node.h"
-#include "model/settings.h"
+#include "applets/lib/model/node.h"
+#include "applets/lib/model/settings.h"
 
 enum {
 	EXIT_WARNING = 1, EXIT_CRITICAL, EXIT_UNKNOWN,	/* as for the plug-ins of Nagios */

@@ -2,9 +2,9 @@
 #include <stdio.h>
 #include <sys/socket.h>
 #include <unistd.h>
-#include "applets/cli/terminal.h"
-#include "applets/web/commands.h"
-#include "io/remote_client.h"
+#include "applets/lib/cli/terminal.h"
+#include "applets/swarm/monitor/commands.h"
+#include "applets/lib/io/remote_client.h"
 
 static int post_to_hook(const struct remote_request *r, struct arena *a,
 			struct remote_answer *answer, struct errmsg *msg)

@@ -8,7 +8,7 @@
  */
 #ifndef SB_APPLETS_WEB_WEBHOOK_H
 #define SB_APPLETS_WEB_WEBHOOK_H
-#include "applets/web/commands.h"
+#include "applets/swarm/monitor/commands.h"
 
 struct hook_message {
 	const char *url; /* may have USER:PASSWORD@ */

@@ -1,7 +1,7 @@
 /* `network connect`, `disconnect` and `prune`. */
 
-#include "applets/cli/words.h"
-#include "applets/network/network.h"
+#include "applets/lib/cli/words.h"
+#include "applets/swarm/network/network.h"
 
 #define ROW(letter_, name_, kind_, member, help_) \
 	{ name_, letter_, kind_, NULL, NULL, help_, offsetof(struct network_flags, member), NULL }

@@ -1,11 +1,11 @@
 /* `swarmbox network doctor`: every node checks its connections to the others. Says in words what
  * they have found, or what `swarmbox doctor` has, and what to do. */
-#include "applets/cli/objects.h"
-#include "applets/network/network.h"
+#include "applets/lib/cli/objects.h"
+#include "applets/swarm/network/network.h"
 #include "base/map.h"
-#include "model/encryption.h"
-#include "model/level.h"
-#include "model/problem_causes.h"
+#include "applets/lib/model/encryption.h"
+#include "applets/lib/model/level.h"
+#include "applets/lib/model/problem_causes.h"
 
 static const struct column columns[] = {
 	{ "NODE", "Node" }, { "PROBLEM", "Problem" }, { "WHAT TO DO", "Advice" },

@@ -1,11 +1,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "applets/cli/inspect.h"
-#include "applets/network/network.h"
-#include "applets/cli/rows.h"
-#include "applets/cli/words.h"
-#include "applets/spec/driver_opts.h"
+#include "applets/lib/cli/inspect.h"
+#include "applets/swarm/network/network.h"
+#include "applets/lib/cli/rows.h"
+#include "applets/lib/cli/words.h"
+#include "applets/lib/flags/driver_opts.h"
 
 static const struct column columns[] = {
 	{ "NETWORK ID", "ID" }, { "NAME", "Name" }, { "DRIVER", "Driver" }, { "SCOPE", "Scope" },

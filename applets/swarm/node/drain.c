@@ -1,11 +1,11 @@
 /* Implements drain.h. */
-#include "applets/node/drain.h"
+#include "applets/swarm/node/drain.h"
 #include <string.h>
-#include "applets/cli/moves.h"
-#include "applets/cli/node_volumes.h"
-#include "applets/cli/waiting.h"
-#include "applets/volume/relocation.h"
-#include "model/kept.h"
+#include "applets/lib/cli/moves.h"
+#include "applets/lib/cli/node_volumes.h"
+#include "applets/lib/cli/waiting.h"
+#include "applets/swarm/volume/relocation.h"
+#include "applets/lib/model/kept.h"
 
 /* query: begins with the path's last part. */
 static int ask_managers(struct cli *cli, const char *node, const char *query,

@@ -5,7 +5,7 @@
  */
 #ifndef SB_APPLETS_NODE_DRAIN_H
 #define SB_APPLETS_NODE_DRAIN_H
-#include "applets/cli/cli.h"
+#include "applets/lib/cli/cli.h"
 
 /* Returns the forecast for the node, in the command's arena; NULL if the managers give none. */
 const struct json *drain_read_forecast(struct cli *cli, const char *node);

@@ -1,10 +1,10 @@
 /* `node inspect`, with --pretty as in docker. */
 #include <string.h>
 
-#include "applets/cli/inspect.h"
-#include "applets/node/node.h"
-#include "model/level.h"
-#include "model/node.h"
+#include "applets/lib/cli/inspect.h"
+#include "applets/swarm/node/node.h"
+#include "applets/lib/model/level.h"
+#include "applets/lib/model/node.h"
 
 const struct option node_inspect_options[] = { INSPECT_FORMAT, INSPECT_PRETTY, { .name = NULL } };
 

@@ -1,17 +1,17 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "applets/cli/inspect.h"
-#include "applets/cli/moves.h"
-#include "applets/cli/placement_notes.h"
-#include "applets/cli/progress.h"
-#include "applets/node/drain.h"
-#include "applets/node/node.h"
-#include "applets/cli/rows.h"
-#include "applets/cli/node_volumes.h"
-#include "applets/cli/task_table.h"
-#include "model/node.h"
-#include "model/settings.h"
+#include "applets/lib/cli/inspect.h"
+#include "applets/lib/cli/moves.h"
+#include "applets/lib/cli/placement_notes.h"
+#include "applets/lib/cli/progress.h"
+#include "applets/swarm/node/drain.h"
+#include "applets/swarm/node/node.h"
+#include "applets/lib/cli/rows.h"
+#include "applets/lib/cli/node_volumes.h"
+#include "applets/lib/cli/task_table.h"
+#include "applets/lib/model/node.h"
+#include "applets/lib/model/settings.h"
 
 static const struct column columns[] = {
 	{ "ID", "ID" }, { "HOSTNAME", "Hostname" }, { "STATUS", "Status" },

@@ -1,7 +1,7 @@
 /* node.h - the commands of `swarmbox node`, `promote`, `demote`. Pure. */
 #ifndef SB_APPLETS_NODE_NODE_H
 #define SB_APPLETS_NODE_NODE_H
-#include "applets/cli/cli.h"
+#include "applets/lib/cli/cli.h"
 
 extern const struct command node_commands[], node_promote_commands[], node_demote_commands[];
 

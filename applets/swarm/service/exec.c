@@ -1,12 +1,12 @@
 /* `service exec` and `task exec`. manager/api/node_stream.h describes their requests. */
 #include <string.h>
 
-#include "applets/cli/feed.h"
-#include "applets/cli/stream.h"
-#include "applets/service/service.h"
-#include "applets/spec/environment.h"
+#include "applets/lib/cli/feed.h"
+#include "applets/lib/cli/stream.h"
+#include "applets/swarm/service/service.h"
+#include "applets/lib/flags/environment.h"
 #include "codec/base64.h"
-#include "model/session.h"
+#include "applets/lib/model/session.h"
 
 #define ROW(letter_, name_, kind_, member, help_) \
 	{ name_, letter_, kind_, NULL, NULL, help_, offsetof(struct exec_command, member), NULL }

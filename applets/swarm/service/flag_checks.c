@@ -1,9 +1,9 @@
 /* Implements flag_checks.h. */
-#include "applets/service/flag_checks.h"
-#include "applets/spec/driver_opts.h"
-#include "applets/spec/engine_limits.h"
-#include "applets/spec/key_class.h"
-#include "applets/spec/networks.h"
+#include "applets/swarm/service/flag_checks.h"
+#include "applets/lib/flags/driver_opts.h"
+#include "applets/lib/flags/engine_limits.h"
+#include "applets/lib/flags/key_class.h"
+#include "applets/lib/flags/networks.h"
 
 static int check_isolation(const char *isolation, struct errmsg *msg)
 {

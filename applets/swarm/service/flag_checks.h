@@ -1,9 +1,9 @@
-/* flag_checks.h - refuses the flags that restrict and would be dropped (spec/key_class.h). Pure. */
+/* flag_checks.h - refuses the flags that restrict and would be dropped (flags/key_class.h). Pure. */
 #ifndef SB_APPLETS_SERVICE_FLAG_CHECKS_H
 #define SB_APPLETS_SERVICE_FLAG_CHECKS_H
-#include "applets/cli/cli.h"
-#include "applets/service/flags.h"
-#include "model/service.h"
+#include "applets/lib/cli/cli.h"
+#include "applets/swarm/service/flags.h"
+#include "applets/lib/model/service.h"
 
 /* Judges only what the flags have added to `before`, which gave `spec`. 0, ERR_UNSUPPORTED or an
  * error of cli_get, with msg. */

@@ -1,7 +1,7 @@
 /*
  * The options of `service create` and `service update`, with Docker's names, letters and defaults.
  */
-#include "applets/service/flags.h"
+#include "applets/swarm/service/flags.h"
 
 #define ROW_OF(name_, letter_, kind_, member, default_, placeholder_, help_, choices_) \
 	{ name_, letter_, kind_, placeholder_, default_, help_, \

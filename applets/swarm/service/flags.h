@@ -5,8 +5,8 @@
  */
 #ifndef SB_APPLETS_SERVICE_FLAGS_H
 #define SB_APPLETS_SERVICE_FLAGS_H
-#include "applets/cli/option.h"
-#include "model/run.h"
+#include "applets/lib/cli/option.h"
+#include "applets/lib/model/run.h"
 
 struct run_flag {	/* an option of model/run.h uses the members that fit its kind */
 	int flag;

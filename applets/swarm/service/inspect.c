@@ -1,15 +1,15 @@
 /* `service inspect`, with --pretty as in docker. */
 #include <string.h>
 
-#include "applets/cli/inspect.h"
-#include "applets/cli/job_cells.h"
-#include "applets/cli/placement_notes.h"
-#include "applets/service/run_flags.h"
-#include "applets/service/service.h"
-#include "applets/spec/ports.h"
+#include "applets/lib/cli/inspect.h"
+#include "applets/lib/cli/job_cells.h"
+#include "applets/lib/cli/placement_notes.h"
+#include "applets/swarm/service/run_flags.h"
+#include "applets/swarm/service/service.h"
+#include "applets/lib/flags/ports.h"
 #include "base/timefmt.h"
-#include "model/service.h"
-#include "model/settings.h"
+#include "applets/lib/model/service.h"
+#include "applets/lib/model/settings.h"
 
 const struct option service_inspect_options[] = {
 	INSPECT_FORMAT, INSPECT_PRETTY, { .name = NULL },

@@ -3,14 +3,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "applets/service/spec.h"
-#include "applets/cli/cli.h"
-#include "applets/cli/words.h"
-#include "applets/spec/limits.h"
-#include "applets/spec/mounts.h"
-#include "applets/spec/networks.h"
-#include "applets/spec/payloads.h"
-#include "applets/spec/ports.h"
+#include "applets/swarm/service/spec.h"
+#include "applets/lib/cli/cli.h"
+#include "applets/lib/cli/words.h"
+#include "applets/lib/flags/limits.h"
+#include "applets/lib/flags/mounts.h"
+#include "applets/lib/flags/networks.h"
+#include "applets/lib/flags/payloads.h"
+#include "applets/lib/flags/ports.h"
 
 /* Returns 1 if both items have the same key. */
 typedef int same_fn(const char *a, const char *b);

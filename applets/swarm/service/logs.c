@@ -1,11 +1,11 @@
 /* `service logs`: chooses the tasks, and names them before their lines. */
-#include "applets/cli/absent_logs.h"
-#include "applets/cli/log_reader.h"
-#include "applets/cli/objects.h"
-#include "applets/cli/rows.h"
-#include "applets/service/service.h"
+#include "applets/lib/cli/absent_logs.h"
+#include "applets/lib/cli/log_reader.h"
+#include "applets/lib/cli/objects.h"
+#include "applets/lib/cli/rows.h"
+#include "applets/swarm/service/service.h"
 #include "docker/docker.h"
-#include "model/task.h"
+#include "applets/lib/model/task.h"
 
 #define FLAG(letter_, name_, member, help_) \
 	{ name_, letter_, OPTION_FLAG, NULL, NULL, help_, \

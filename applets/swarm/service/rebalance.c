@@ -1,7 +1,7 @@
 /* Implements rebalance.h. */
-#include "applets/service/rebalance.h"
-#include "applets/cli/moves.h"
-#include "applets/volume/relocation.h"
+#include "applets/swarm/service/rebalance.h"
+#include "applets/lib/cli/moves.h"
+#include "applets/swarm/volume/relocation.h"
 
 #define PLAN_PATH "/swarm/rebalance"
 

@@ -4,7 +4,7 @@
  */
 #ifndef SB_APPLETS_SERVICE_REBALANCE_H
 #define SB_APPLETS_SERVICE_REBALANCE_H
-#include "applets/cli/cli.h"
+#include "applets/lib/cli/cli.h"
 
 struct rebalance_options {
 	struct rows_options rows;

@@ -1,9 +1,9 @@
 /* Implements run_flags.h. An added value replaces the one with the same key (run_key). A value is
  * removed by its key or its whole text, and a device also by its path on the node. */
-#include "applets/service/run_flags.h"
+#include "applets/swarm/service/run_flags.h"
 #include <string.h>
 
-#include "applets/spec/profile.h"
+#include "applets/lib/flags/profile.h"
 #include "base/timefmt.h"
 
 int run_flags_read_files(struct cli *cli, struct service_flags *f, struct errmsg *msg)

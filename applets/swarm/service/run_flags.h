@@ -1,9 +1,9 @@
 /* run_flags.h - the flags for the options of model/run.h, and for swap. Pure. */
 #ifndef SB_APPLETS_SERVICE_RUN_FLAGS_H
 #define SB_APPLETS_SERVICE_RUN_FLAGS_H
-#include "applets/cli/cli.h"
-#include "applets/service/flags.h"
-#include "model/service.h"
+#include "applets/lib/cli/cli.h"
+#include "applets/swarm/service/flags.h"
+#include "applets/lib/model/service.h"
 
 /* Replaces the paths of seccomp profiles with the profiles. 0, or an error with msg. */
 int run_flags_read_files(struct cli *cli, struct service_flags *f, struct errmsg *msg);

@@ -2,12 +2,12 @@
  *
  *	service.c	create update scale rollback rm ls ps: their tables and requests
  *	flags.c		the options of create and update
- *	spec.c lists.c	apply them to a spec; applets/spec parses single values
+ *	spec.c lists.c	apply them to a spec; lib/flags parses single values
  *	inspect.c logs.c exec.c
  */
 #ifndef SB_APPLETS_SERVICE_SERVICE_H
 #define SB_APPLETS_SERVICE_SERVICE_H
-#include "applets/cli/cli.h"
+#include "applets/lib/cli/cli.h"
 
 extern const struct command service_commands[], task_commands[], image_commands[];
 

@@ -1,11 +1,11 @@
 /* Applies options to a spec. `create` is an update of the empty spec: each option changes its part,
  * the rest stays. */
 
-#include "applets/service/spec.h"
-#include "applets/cli/words.h"
-#include "applets/service/run_flags.h"
+#include "applets/swarm/service/spec.h"
+#include "applets/lib/cli/words.h"
+#include "applets/swarm/service/run_flags.h"
 #include "docker/reference.h"
-#include "model/settings.h"
+#include "applets/lib/model/settings.h"
 
 static void set_text(const char **to, const char *value)
 {

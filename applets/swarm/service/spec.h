@@ -1,8 +1,8 @@
 /* spec.h - applies the options of create and update to a service's spec. Pure. */
 #ifndef SB_APPLETS_SERVICE_SPEC_H
 #define SB_APPLETS_SERVICE_SPEC_H
-#include "applets/service/flags.h"
-#include "model/service.h"
+#include "applets/swarm/service/flags.h"
+#include "applets/lib/model/service.h"
 
 /* The spec of `service create` without options, with the empty parts that docker's client sends. */
 void service_spec_init(struct arena *a, struct service_spec *spec);

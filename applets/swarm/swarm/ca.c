@@ -6,9 +6,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "applets/cli/objects.h"
-#include "applets/cli/waiting.h"
-#include "applets/swarm/private.h"
+#include "applets/lib/cli/objects.h"
+#include "applets/lib/cli/waiting.h"
+#include "applets/swarm/swarm/private.h"
 #include "crypt/token.h"
 #include "crypt/x509.h"
 

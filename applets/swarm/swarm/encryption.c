@@ -1,13 +1,13 @@
 /* Implements encryption.h. */
-#include "applets/swarm/encryption.h"
-#include "applets/cli/objects.h"
-#include "applets/cli/waiting.h"
-#include "applets/swarm/private.h"
-#include "model/encryption.h"
-#include "model/level.h"
-#include "model/problem.h"
-#include "net/device.h"
-#include "net/link.h"
+#include "applets/swarm/swarm/encryption.h"
+#include "applets/lib/cli/objects.h"
+#include "applets/lib/cli/waiting.h"
+#include "applets/swarm/swarm/private.h"
+#include "applets/lib/model/encryption.h"
+#include "applets/lib/model/level.h"
+#include "applets/lib/model/problem.h"
+#include "applets/lib/net/device.h"
+#include "applets/lib/net/link.h"
 
 enum {
 	/* The tunnels start and exchange keys, and repeat a lost handshake after 5 s. */
@@ -24,7 +24,7 @@ struct proof {
 	struct errmsg fault; /* of the last check; empty: all paths work */
 };
 
-/* A line of /swarm/check: "NODE-ID KIND SUBJECT\tDETAIL" (applets/doctor/doctor.h). */
+/* A line of /swarm/check: "NODE-ID KIND SUBJECT\tDETAIL" (daemon/doctor/doctor.h). */
 struct finding {
 	struct slice node, kind, subject, detail;
 };

@@ -6,7 +6,7 @@
 #ifndef SB_APPLETS_SWARM_ENCRYPTION_H
 #define SB_APPLETS_SWARM_ENCRYPTION_H
 #include <stdbool.h>
-#include "applets/cli/cli.h"
+#include "applets/lib/cli/cli.h"
 
 /* Proves that each node reaches each other node on the wanted path. Returns 1 if the caller's
  * update will switch several nodes, 0 if there is nothing to prove, or an error with msg; the swarm

@@ -4,9 +4,9 @@
  */
 #include <string.h>
 
-#include "applets/cli/objects.h"
-#include "applets/swarm/private.h"
-#include "applets/swarm/swarm.h"
+#include "applets/lib/cli/objects.h"
+#include "applets/swarm/swarm/private.h"
+#include "applets/swarm/swarm/swarm.h"
 #include "base/mem.h"
 
 static const struct swarm_edit no_edits[] = { { .section = NULL } };

@@ -1,8 +1,8 @@
 /* private.h - shared by the commands of `swarmbox swarm`. Pure. */
 #ifndef SB_APPLETS_SWARM_PRIVATE_H
 #define SB_APPLETS_SWARM_PRIVATE_H
-#include "applets/cli/cli.h"
-#include "applets/swarm/web_settings.h"
+#include "applets/lib/cli/cli.h"
+#include "applets/swarm/swarm/web_settings.h"
 
 enum swarm_rotation { ROTATE_NONE, ROTATE_WORKER, ROTATE_MANAGER, ROTATE_UNLOCK_KEY };
 

@@ -1,13 +1,13 @@
 #include <string.h>
 
-#include "applets/cli/format.h"
-#include "applets/cli/objects.h"
-#include "applets/swarm/private.h"
-#include "applets/swarm/swarm.h"
-#include "model/encryption.h"
-#include "model/level.h"
-#include "model/node.h"
-#include "model/settings.h"
+#include "applets/lib/cli/format.h"
+#include "applets/lib/cli/objects.h"
+#include "applets/swarm/swarm/private.h"
+#include "applets/swarm/swarm/swarm.h"
+#include "applets/lib/model/encryption.h"
+#include "applets/lib/model/level.h"
+#include "applets/lib/model/node.h"
+#include "applets/lib/model/settings.h"
 
 /* Longer than a node waits for other managers and for its engine (manager/leaving.h). */
 enum { LEAVE_ANSWER_MS = 90000 };

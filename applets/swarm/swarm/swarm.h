@@ -1,7 +1,7 @@
 /* swarm.h - the commands `swarmbox info`, `leave` and `swarm ...`. Pure. */
 #ifndef SB_APPLETS_SWARM_SWARM_H
 #define SB_APPLETS_SWARM_SWARM_H
-#include "applets/cli/cli.h"
+#include "applets/lib/cli/cli.h"
 
 /* Text printed with an unlock key: a printf format for the key's length and text. */
 #define SWARM_UNLOCK_HELP "To unlock a swarm manager after it restarts, run the `swarmbox swarm " \

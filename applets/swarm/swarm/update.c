@@ -2,11 +2,11 @@
  * Changes the swarm's settings. The API accepts only a complete spec, so this sends back everything
  * as received, unknown members too, and changes only the requested members.
  */
-#include "applets/cli/objects.h"
-#include "applets/swarm/encryption.h"
-#include "applets/swarm/private.h"
-#include "applets/swarm/swarm.h"
-#include "model/settings.h"
+#include "applets/lib/cli/objects.h"
+#include "applets/swarm/swarm/encryption.h"
+#include "applets/swarm/swarm/private.h"
+#include "applets/swarm/swarm/swarm.h"
+#include "applets/lib/model/settings.h"
 
 static int has_section(const struct swarm_edit *edits, struct slice section)
 {

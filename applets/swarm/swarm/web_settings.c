@@ -1,6 +1,6 @@
 /* Implements web_settings.h. */
-#include "applets/swarm/web_settings.h"
-#include "model/settings.h"
+#include "applets/swarm/swarm/web_settings.h"
+#include "applets/lib/model/settings.h"
 
 const char *const web_settings_volumes[] = { "wait", "leave", NULL };
 const char *const web_settings_short_names[] = { "inside", "forward", NULL };

@@ -1,9 +1,9 @@
 /* web_settings.h - the options of `init` and `swarm update` that set the swarm's labels. Pure. */
 #ifndef SB_APPLETS_SWARM_WEB_SETTINGS_H
 #define SB_APPLETS_SWARM_WEB_SETTINGS_H
-#include "applets/cli/option.h"
-#include "model/settings.h"
-#include "model/web.h"
+#include "applets/lib/cli/option.h"
+#include "applets/lib/model/settings.h"
+#include "applets/lib/model/web.h"
 
 enum { WEB_SETTINGS_MAX = 20 };
 

@@ -1,16 +1,16 @@
 /* Implements upgrade.h. The swarm stores nothing about an upgrade's progress: each node finishes or
  * undoes its own change (program.h), and the same command continues with the
  * rest. */
-#include "applets/upgrade/upgrade.h"
+#include "applets/swarm/upgrade/upgrade.h"
 #include <string.h>
-#include "applets/cli/waiting.h"
-#include "applets/swarm/swarm.h"
+#include "applets/lib/cli/waiting.h"
+#include "applets/swarm/swarm/swarm.h"
 #include "codec/base64.h"
 #include "crypt/sha256.h"
-#include "model/level.h"
-#include "model/older.h"
-#include "model/session.h"
-#include "model/version.h"
+#include "applets/lib/model/level.h"
+#include "applets/lib/model/older.h"
+#include "applets/lib/model/session.h"
+#include "applets/lib/model/version.h"
 
 enum {
 	PIECE_BYTES = 64 << 10,

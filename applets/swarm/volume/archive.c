@@ -5,16 +5,16 @@
  * to mark a broken one in a pipe. An import sends its input from inside the answer's first piece,
  * over a second connection. The node says nothing meanwhile, unless it gives up.
  */
-#include "applets/volume/archive.h"
-#include "applets/cli/feed.h"
-#include "applets/cli/node_volumes.h"
-#include "applets/cli/stream.h"
-#include "applets/cli/waiting.h"
-#include "applets/volume/restarts.h"
-#include "applets/volume/show.h"
+#include "applets/swarm/volume/archive.h"
+#include "applets/lib/cli/feed.h"
+#include "applets/lib/cli/node_volumes.h"
+#include "applets/lib/cli/stream.h"
+#include "applets/lib/cli/waiting.h"
+#include "applets/swarm/volume/restarts.h"
+#include "applets/swarm/volume/show.h"
 #include "codec/base64.h"
 #include "codec/tar.h"
-#include "model/session.h"
+#include "applets/lib/model/session.h"
 
 enum {
 	REDRAW_MS = 200,

@@ -5,7 +5,7 @@
  */
 #ifndef SB_APPLETS_VOLUME_ARCHIVE_H
 #define SB_APPLETS_VOLUME_ARCHIVE_H
-#include "applets/cli/cli.h"
+#include "applets/lib/cli/cli.h"
 
 struct archive_options {
 	const char *node, *output;

@@ -1,17 +1,17 @@
 /* Implements change.h. A move may take hours and outlive a leader, so its watch has no time limit
  * and bears a minute without an answer. */
-#include "applets/volume/change.h"
+#include "applets/swarm/volume/change.h"
 #include <string.h>
-#include "applets/cli/node_volumes.h"
-#include "applets/cli/placement_notes.h"
-#include "applets/cli/progress.h"
-#include "applets/volume/archive.h"
-#include "applets/volume/relocation.h"
-#include "applets/volume/restarts.h"
-#include "applets/volume/show.h"
+#include "applets/lib/cli/node_volumes.h"
+#include "applets/lib/cli/placement_notes.h"
+#include "applets/lib/cli/progress.h"
+#include "applets/swarm/volume/archive.h"
+#include "applets/swarm/volume/relocation.h"
+#include "applets/swarm/volume/restarts.h"
+#include "applets/swarm/volume/show.h"
 #include "base/timefmt.h"
-#include "model/kept.h"
-#include "model/project.h"
+#include "applets/lib/model/kept.h"
+#include "applets/lib/model/project.h"
 
 enum { REMINDER_MS = 30000 }; /* between two lines about the same step */
 

@@ -7,7 +7,7 @@
  */
 #ifndef SB_APPLETS_VOLUME_CHANGE_H
 #define SB_APPLETS_VOLUME_CHANGE_H
-#include "applets/cli/cli.h"
+#include "applets/lib/cli/cli.h"
 
 struct change_options {
 	int cancel, detach, force, former, quiet, warnings;

@@ -1,8 +1,8 @@
 /* Implements copy_now.h. */
-#include "applets/volume/copy_now.h"
-#include "applets/cli/node_volumes.h"
-#include "applets/cli/waiting.h"
-#include "applets/volume/show.h"
+#include "applets/swarm/volume/copy_now.h"
+#include "applets/lib/cli/node_volumes.h"
+#include "applets/lib/cli/waiting.h"
+#include "applets/swarm/volume/show.h"
 
 struct awaited_copy {
 	struct cli *cli;

@@ -1,7 +1,7 @@
 /* copy_now.h - brings a volume's copy up to date. Pure. */
 #ifndef SB_APPLETS_VOLUME_COPY_NOW_H
 #define SB_APPLETS_VOLUME_COPY_NOW_H
-#include "applets/cli/cli.h"
+#include "applets/lib/cli/cli.h"
 
 enum { COPY_NOW_MS = 60000 };
 

@@ -1,9 +1,9 @@
 /* Implements outside_folders.h. A node measures a folder only once it has a task for it. */
-#include "applets/volume/outside_folders.h"
-#include "applets/cli/node_volumes.h"
-#include "applets/cli/waiting.h"
-#include "applets/volume/show.h"
-#include "model/settings.h"
+#include "applets/swarm/volume/outside_folders.h"
+#include "applets/lib/cli/node_volumes.h"
+#include "applets/lib/cli/waiting.h"
+#include "applets/swarm/volume/show.h"
+#include "applets/lib/model/settings.h"
 
 enum { MEASURE_MS = 15000 };
 

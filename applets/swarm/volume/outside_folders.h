@@ -5,7 +5,7 @@
  */
 #ifndef SB_APPLETS_VOLUME_OUTSIDE_FOLDERS_H
 #define SB_APPLETS_VOLUME_OUTSIDE_FOLDERS_H
-#include "applets/cli/cli.h"
+#include "applets/lib/cli/cli.h"
 
 /* Returns their paths, in the command's arena; none while backups are off. stack: NULL for all. */
 struct strings outside_folders_list(struct cli *cli, const char *stack);

@@ -1,12 +1,12 @@
 /* Implements pruning.h. Easy to get wrong: a folder may lie within another, and to delete it first
  * would change that. So the parts are sorted by their volumes' names. */
-#include "applets/volume/pruning.h"
+#include "applets/swarm/volume/pruning.h"
 #include <stdlib.h>
 #include <string.h>
-#include "applets/cli/node_volumes.h"
-#include "applets/cli/waiting.h"
-#include "applets/volume/archive.h"
-#include "applets/volume/show.h"
+#include "applets/lib/cli/node_volumes.h"
+#include "applets/lib/cli/waiting.h"
+#include "applets/swarm/volume/archive.h"
+#include "applets/swarm/volume/show.h"
 
 #define VOLUMES_PATH "/swarm/volumes"
 

@@ -7,7 +7,7 @@
  */
 #ifndef SB_APPLETS_VOLUME_PRUNING_H
 #define SB_APPLETS_VOLUME_PRUNING_H
-#include "applets/cli/cli.h"
+#include "applets/lib/cli/cli.h"
 
 struct pruning_options {
 	struct rows_options rows;

@@ -1,8 +1,8 @@
 /* Implements relocation.h. */
-#include "applets/volume/relocation.h"
+#include "applets/swarm/volume/relocation.h"
 #include <string.h>
-#include "applets/cli/waiting.h"
-#include "applets/volume/restarts.h"
+#include "applets/lib/cli/waiting.h"
+#include "applets/swarm/volume/restarts.h"
 #include "base/timefmt.h"
 
 enum { REMINDER_MS = 30000 }; /* between two lines about the same step */

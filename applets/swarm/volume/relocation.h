@@ -7,7 +7,7 @@
  */
 #ifndef SB_APPLETS_VOLUME_RELOCATION_H
 #define SB_APPLETS_VOLUME_RELOCATION_H
-#include "applets/cli/cli.h"
+#include "applets/lib/cli/cli.h"
 
 struct relocation {
 	struct cli *cli;

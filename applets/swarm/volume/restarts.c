@@ -1,8 +1,8 @@
 /* Implements restarts.h. The failures that the replaced data has caused are still listed, and must
  * not count. */
-#include "applets/volume/restarts.h"
-#include "applets/cli/progress.h"
-#include "applets/volume/show.h"
+#include "applets/swarm/volume/restarts.h"
+#include "applets/lib/cli/progress.h"
+#include "applets/swarm/volume/show.h"
 
 /* Before a task starts, it waits a moment for the scheduler, or for a dependency. */
 enum { PATIENCE_MS = 3000 };

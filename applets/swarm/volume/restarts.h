@@ -10,7 +10,7 @@
  */
 #ifndef SB_APPLETS_VOLUME_RESTARTS_H
 #define SB_APPLETS_VOLUME_RESTARTS_H
-#include "applets/cli/cli.h"
+#include "applets/lib/cli/cli.h"
 
 void restarts_await_services(struct cli *cli, const struct strings *names, int is_quiet);
 /* Waits for the users of the volume, and of the rest of its set. */

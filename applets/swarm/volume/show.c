@@ -1,12 +1,12 @@
 /* Implements show.h. The leader has sizes only after it has asked the nodes, so both commands first
  * order a measurement and then read until it has ended. */
-#include "applets/volume/show.h"
+#include "applets/swarm/volume/show.h"
 #include <stdlib.h>
 #include <string.h>
-#include "applets/cli/inspect.h"
-#include "applets/cli/node_volumes.h"
+#include "applets/lib/cli/inspect.h"
+#include "applets/lib/cli/node_volumes.h"
 #include "base/timefmt.h"
-#include "model/kept.h"
+#include "applets/lib/model/kept.h"
 
 enum { HOSTS_SHOWN = 3, THOUSAND = 1000 };
 /* The table has no column from LEFT on: scripts read those with --format. */

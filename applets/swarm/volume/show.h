@@ -4,8 +4,8 @@
  */
 #ifndef SB_APPLETS_VOLUME_SHOW_H
 #define SB_APPLETS_VOLUME_SHOW_H
-#include "applets/cli/cli.h"
-#include "model/volume.h"
+#include "applets/lib/cli/cli.h"
+#include "applets/lib/model/volume.h"
 
 /* An object of GET /swarm/volumes (applets/manager/api/volumes.h). */
 struct shown_volume {

@@ -1,10 +1,10 @@
 /* The commands of `swarmbox volume`, sorted by name. Implements volume.h. */
-#include "applets/volume/volume.h"
-#include "applets/cli/inspect.h"
-#include "applets/volume/archive.h"
-#include "applets/volume/change.h"
-#include "applets/volume/pruning.h"
-#include "applets/volume/show.h"
+#include "applets/swarm/volume/volume.h"
+#include "applets/lib/cli/inspect.h"
+#include "applets/swarm/volume/archive.h"
+#include "applets/swarm/volume/change.h"
+#include "applets/swarm/volume/pruning.h"
+#include "applets/swarm/volume/show.h"
 
 #define CHANGE(name_, letter_, kind_, member, placeholder_, help_) \
 	{ \

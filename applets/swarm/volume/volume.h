@@ -7,7 +7,7 @@
  */
 #ifndef SB_APPLETS_VOLUME_VOLUME_H
 #define SB_APPLETS_VOLUME_VOLUME_H
-#include "applets/cli/cli.h"
+#include "applets/lib/cli/cli.h"
 
 extern const struct command volume_commands[];
 #endif

@@ -2,7 +2,7 @@
  *
  * Easy to get wrong: the text must stay the same when only the link has come and gone. */
 #include "applets/worker/autonomy/autonomy.h"
-#include "model/payload.h"
+#include "applets/lib/model/payload.h"
 
 static void add_stored_line(const struct session_order *order, struct buf *out)
 {

@@ -5,9 +5,9 @@
 #include "applets/worker/bridges/leftovers.h"
 #include "applets/worker/network/private.h"
 #include "base/mem.h"
-#include "docker/bridge.h"
-#include "model/encryption.h"
-#include "model/interface.h"
+#include "applets/lib/engine/bridge.h"
+#include "applets/lib/model/encryption.h"
+#include "applets/lib/model/interface.h"
 
 enum { NET_EARLIER_TRIES = 5, NET_RETRY_FIRST_MS = 250, NET_RETRY_MAX_MS = 10000 };
 enum { NET_FORWARDING_TRIES = 5 };	/* the firewall's script may be running */

@@ -6,7 +6,7 @@
 #define SB_APPLETS_WORKER_BRIDGES_H
 #include "applets/worker/bridges/host_networks.h"
 #include "applets/worker/network/kernel.h"
-#include "docker/bridge.h"
+#include "applets/lib/engine/bridge.h"
 
 struct netview;
 

@@ -3,9 +3,9 @@
 #include "applets/worker/bridges/bridges.h"
 #include <string.h>
 #include "applets/worker/network/private.h"
-#include "docker/bridge.h"
-#include "model/interface.h"
-#include "model/settings.h"
+#include "applets/lib/engine/bridge.h"
+#include "applets/lib/model/interface.h"
+#include "applets/lib/model/settings.h"
 
 void host_networks_set(struct bridges *bridges, const struct list *found)
 {

@@ -5,7 +5,7 @@
  */
 #ifndef SB_APPLETS_WORKER_HOST_NETWORKS_H
 #define SB_APPLETS_WORKER_HOST_NETWORKS_H
-#include "model/table.h"
+#include "applets/lib/model/table.h"
 
 struct bridges;
 struct docker_event;

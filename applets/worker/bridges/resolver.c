@@ -11,8 +11,8 @@
 #include "applets/worker/network/known_names.h"
 #include <string.h>
 #include "codec/dns_message.h"
-#include "docker/hostname.h"
-#include "model/run.h"
+#include "applets/lib/engine/hostname.h"
+#include "applets/lib/model/run.h"
 
 #define RESOLV_CONF "/etc/resolv.conf"
 

@@ -1,7 +1,7 @@
 /* What the daemon needs to show the engine's bridges as the swarm's networks. See bridges.h. */
 #include <stdio.h>
 #include "applets/worker/bridges/bridges.h"
-#include "docker/netview.h"
+#include "applets/lib/engine/netview.h"
 
 enum { GONE_SHOWN_MS = 10000 }; /* then the name may belong to a local network */
 

@@ -26,9 +26,9 @@
 #include "base/id.h"
 #include "base/mem.h"
 #include "codec/json.h"
-#include "docker/bridge.h"
-#include "docker/netview.h"
-#include "docker/project_labels.h"
+#include "applets/lib/engine/bridge.h"
+#include "applets/lib/engine/netview.h"
+#include "applets/lib/engine/project_labels.h"
 #include "http/url.h"
 
 enum {

@@ -1,8 +1,8 @@
 /* Implements container_names.h. */
 #include "applets/worker/clients/container_names.h"
-#include "docker/netview.h"
-#include "docker/project_labels.h"
-#include "model/condition.h"
+#include "applets/lib/engine/netview.h"
+#include "applets/lib/engine/project_labels.h"
+#include "applets/lib/model/condition.h"
 
 /* Returns the name of the task's slot, or NULL. */
 static const char *name_slot_of(struct arena *a, const struct worker_task *t)

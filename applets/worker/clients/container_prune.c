@@ -4,7 +4,7 @@
  * removes them one by one. The engine itself gets the prune if there is nothing to spare. */
 #include "applets/worker/clients/prune_request.h"
 #include "base/timefmt.h"
-#include "docker/project_labels.h"
+#include "applets/lib/engine/project_labels.h"
 
 /* Without the assignments, any container of a project's task may be a kept one. */
 static bool is_spared(const struct pruner *pruner, const struct json *container)

@@ -6,8 +6,8 @@
  * forces a removal: the engine then keeps an image that a new container has begun to use. */
 #include "applets/worker/clients/prune_request.h"
 #include "base/timefmt.h"
-#include "docker/image.h"
-#include "docker/own_tags.h"
+#include "applets/lib/engine/images/image.h"
+#include "applets/lib/engine/own_tags.h"
 
 #define LOCAL_PREFIX "localhost/" /* of Podman's builds, which it finds also without */
 

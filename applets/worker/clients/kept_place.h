@@ -5,7 +5,7 @@
 #define SB_APPLETS_WORKER_CLIENTS_KEPT_PLACE_H
 #include "applets/worker/bridges/bridges.h"
 #include "codec/json.h"
-#include "docker/container.h"
+#include "applets/lib/engine/container.h"
 
 struct kept_place {
 	const char *address; /* NULL: it gets a new one */

@@ -6,7 +6,7 @@
 #include "applets/worker/clients/prune_request.h"
 #include "base/mem.h"
 #include "http/url.h"
-#include "model/kept.h"
+#include "applets/lib/model/kept.h"
 
 enum {
 	API_PRUNE_ALL = 142, /* from this version on, Docker spares named volumes without `all` */

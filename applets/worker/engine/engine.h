@@ -5,8 +5,8 @@
 #ifndef SB_APPLETS_WORKER_ENGINE_H
 #define SB_APPLETS_WORKER_ENGINE_H
 #include "applets/worker/step/context.h"
-#include "docker/container.h"
-#include "model/ration.h"
+#include "applets/lib/engine/container.h"
+#include "applets/lib/model/ration.h"
 
 enum {
 	/* Calls that keep the engine busy: more of them would only wait inside the engine (for

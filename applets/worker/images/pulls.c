@@ -10,8 +10,8 @@
 #include <string.h>
 #include "base/mem.h"
 #include "crypt/sha256.h"
-#include "docker/image_version.h"
-#include "docker/processor.h"
+#include "applets/lib/engine/images/image_version.h"
+#include "applets/lib/engine/processor.h"
 
 enum {
 	REVIEW_BUSY_MS = 1000, /* while an attempt runs, or a problem is open */

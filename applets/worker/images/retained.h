@@ -1,4 +1,4 @@
-/* retained.h - the images that this node holds for the swarm, by our tags (docker/own_tags.h).
+/* retained.h - the images that this node holds for the swarm, by our tags (engine/own_tags.h).
  * Pure.
  *
  * The node tells the leader which of them it has, and the leader answers with the images
@@ -13,8 +13,8 @@
 #include "applets/worker/session/session.h"
 #include "applets/worker/tasks/tasks.h"
 #include "crypt/sha256.h"
-#include "docker/image.h"
-#include "docker/own_tags.h"
+#include "applets/lib/engine/images/image.h"
+#include "applets/lib/engine/own_tags.h"
 
 enum {
 	RETAINED_UNUSED_MS = 60000, /* an unneeded tag stays so long: the leader is faster */

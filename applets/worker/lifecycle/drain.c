@@ -3,7 +3,7 @@
  * Each report of an open connection postpones the stop, and so does a search that has not ended: a
  * busy host needs long for it. Neither keeps a task running for longer than stop_time.h says. */
 #include "applets/worker/lifecycle/lifecycle.h"
-#include "model/stop_time.h"
+#include "applets/lib/model/stop_time.h"
 
 enum {
 	/* All nodes learn at the same moment that a task will stop. Within this time they stop

@@ -5,11 +5,11 @@
 #include <stdio.h>
 #include <string.h>
 #include "applets/worker/lifecycle/lifecycle.h"
-#include "docker/project_labels.h"
-#include "model/run.h"
-#include "model/settings.h"
-#include "model/share.h"
-#include "model/stop_time.h"
+#include "applets/lib/engine/project_labels.h"
+#include "applets/lib/model/run.h"
+#include "applets/lib/model/settings.h"
+#include "applets/lib/model/share.h"
+#include "applets/lib/model/stop_time.h"
 
 enum {
 	ANSWER_MS = 30000,

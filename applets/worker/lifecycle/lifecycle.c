@@ -4,9 +4,9 @@
 #include "applets/worker/lifecycle/lifecycle.h"
 #include <stdio.h>
 #include <string.h>
-#include "applets/spec/api_mounts.h"
-#include "docker/podman.h"
-#include "model/kept.h"
+#include "applets/lib/flags/api_mounts.h"
+#include "applets/lib/engine/podman.h"
+#include "applets/lib/model/kept.h"
 
 enum { RETRY_FIRST_MS = 250, RETRY_MAX_MS = 10000 };
 #define CHECK_INTERVAL_NS INT64_C(30000000000)	/* the engines' default */

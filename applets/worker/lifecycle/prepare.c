@@ -5,8 +5,8 @@
  * prepare_go alone chooses the next step. */
 #include "applets/worker/lifecycle/lifecycle.h"
 #include <assert.h>
-#include "docker/podman.h"
-#include "docker/project_labels.h"
+#include "applets/lib/engine/podman.h"
+#include "applets/lib/engine/project_labels.h"
 
 enum { PAYLOAD_TRIES = 8, VOLUME_TRIES = 2 };
 

@@ -6,8 +6,8 @@
 #include "applets/worker/lifecycle/lifecycle.h"
 #include <string.h>
 #include "base/timefmt.h"
-#include "model/doing.h"
-#include "model/settings.h"
+#include "applets/lib/model/doing.h"
+#include "applets/lib/model/settings.h"
 
 /* Docker's back-off: it doubles, and begins again after a run of STEADY_MS. */
 enum { BACKOFF_FIRST_MS = 100, BACKOFF_MAX_MS = 60000, STEADY_MS = 10000 };

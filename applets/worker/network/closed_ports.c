@@ -4,10 +4,10 @@
 #include "applets/worker/network/host.h"
 #include <stdio.h>
 #include <string.h>
-#include "applets/routes/labelled.h"
-#include "applets/routes/subjects.h"
+#include "applets/lib/routes/labelled.h"
+#include "applets/lib/routes/subjects.h"
 #include "base/mem.h"
-#include "net/firewall.h"
+#include "applets/lib/net/firewall.h"
 
 enum {
 	TEXT_MAX = 160,

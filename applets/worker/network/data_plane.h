@@ -17,12 +17,12 @@
 #ifndef SB_APPLETS_WORKER_NETWORK_DATA_PLANE_H
 #define SB_APPLETS_WORKER_NETWORK_DATA_PLANE_H
 #include "applets/worker/network/wanted.h"
-#include "step/step.h"
-#include "codec/netmap.h"
-#include "model/problem.h"
-#include "model/table.h"
-#include "net/device.h"
-#include "net/link.h"
+#include "applets/lib/step/step.h"
+#include "applets/lib/net/netmap.h"
+#include "applets/lib/model/problem.h"
+#include "applets/lib/model/table.h"
+#include "applets/lib/net/device.h"
+#include "applets/lib/net/link.h"
 
 /* VXLAN adds 50 bytes of headers: 14 Ethernet, 20 IPv4, 8 UDP, 8 VXLAN. IPv6 has 20 more. */
 enum { VXLAN_BYTES = 50, IPV6_MORE_BYTES = 20, ETHERNET_MTU = 1500 };
@@ -98,7 +98,7 @@ void data_plane_links(struct data_plane *d, struct slice messages);
 /* Begins a complete netmap: data_plane_end removes the records that do not come before. */
 void data_plane_begin(struct data_plane *d);
 void data_plane_end(struct data_plane *d);
-/* Sets a record of the netmap (codec/netmap.h). Ignores an invalid one. */
+/* Sets a record of the netmap (net/netmap.h). Ignores an invalid one. */
 void data_plane_record(struct data_plane *d, struct slice text);
 /* Appends all records, as lines. */
 void data_plane_records(const struct data_plane *d, struct buf *out);

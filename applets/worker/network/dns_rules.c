@@ -12,7 +12,7 @@
 #include <linux/netfilter.h>
 #include <linux/netfilter/nf_tables.h>
 #include <linux/rtnetlink.h>
-#include "net/nft.h"
+#include "applets/lib/net/nft.h"
 
 enum { SOURCE_PORT = 0, DESTINATION_PORT = 2, CLIENTS_PORT = 53 };
 

@@ -18,7 +18,7 @@
 #include <linux/netfilter/nf_conntrack_common.h>
 #include <linux/netfilter/nf_tables.h>
 #include <string.h>
-#include "net/nft.h"
+#include "applets/lib/net/nft.h"
 
 #define ENTERING "entering"
 #define INGRESS	 "within_ingress"

@@ -3,9 +3,9 @@
 #include "applets/worker/network/kernel.h"
 #include "applets/worker/network/private.h"
 #include <string.h>
-#include "net/firewall.h"
-#include "net/tunnel_rules.h"
-#include "net/nft.h"
+#include "applets/lib/net/firewall.h"
+#include "applets/lib/net/tunnel_rules.h"
+#include "applets/lib/net/nft.h"
 
 enum {
 	MESSAGES_MAX = 64 * 1024 * 1024,	/* for about 100,000 tasks */

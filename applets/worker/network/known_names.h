@@ -10,7 +10,7 @@
 #ifndef SB_APPLETS_WORKER_NETWORK_KNOWN_NAMES_H
 #define SB_APPLETS_WORKER_NETWORK_KNOWN_NAMES_H
 #include "applets/worker/network/data_plane.h"
-#include "model/task.h"
+#include "applets/lib/model/task.h"
 
 enum { KNOWN_NAMES_MAX = 1024 }; /* for one network of a task: the engine stores each */
 

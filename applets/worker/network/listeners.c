@@ -15,7 +15,7 @@
 #include "applets/worker/network/private.h"
 #include "base/mem.h"
 #include "http/parse.h"
-#include "model/condition.h"
+#include "applets/lib/model/condition.h"
 
 enum {
 	LOOK_MIN_MS = 100,

@@ -5,9 +5,9 @@
 #include <linux/netfilter.h>
 #include <linux/netfilter/nf_tables.h>
 #include <string.h>
-#include "applets/routes/route.h"
+#include "applets/lib/routes/route.h"
 #include "applets/worker/network/rules.h"
-#include "model/task.h"
+#include "applets/lib/model/task.h"
 
 enum {
 	WORD_DIGITS = 8, /* the kernel prints an address as words of 32 bits, in its byte order */

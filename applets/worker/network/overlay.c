@@ -11,9 +11,9 @@
 #include "applets/worker/network/switched/oversize.h"
 #include <stdio.h>
 #include <string.h>
-#include "net/fib.h"
+#include "applets/lib/net/fib.h"
 #include "base/mem.h"
-#include "docker/container.h"
+#include "applets/lib/engine/container.h"
 
 struct segment {
 	struct data_plane *d;

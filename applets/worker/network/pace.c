@@ -2,7 +2,7 @@
  * question and its answer have 184 bytes, and a try about 400. The tunnel doubles both, and adds a
  * handshake of 324 bytes at most every two minutes. */
 #include "applets/worker/network/pace.h"
-#include "model/session.h"
+#include "applets/lib/model/session.h"
 
 enum {
 	/* The rest between two questions to one peer, in heartbeats: */

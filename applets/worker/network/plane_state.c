@@ -3,7 +3,7 @@
  * data_plane.h and rules.h. */
 #include "applets/worker/network/rules.h"
 #include <string.h>
-#include "docker/container.h"
+#include "applets/lib/engine/container.h"
 
 struct mac task_mac(uint32_t address)
 {

@@ -3,7 +3,7 @@
 #include "applets/worker/network/kernel.h"
 #include <string.h>
 #include "base/mem.h"
-#include "model/session.h"
+#include "applets/lib/model/session.h"
 
 enum {
 	NETMAP_RETRY_MS = 1000,

@@ -4,8 +4,8 @@
 #include <stdio.h>
 #include "applets/worker/network/data_plane.h"
 #include "base/id.h"
-#include "docker/bridge.h"
-#include "net/nft.h"
+#include "applets/lib/engine/bridge.h"
+#include "applets/lib/net/nft.h"
 
 /* Prefixes of our VXLAN devices' names; the rest is the same as in the bridge's name. */
 #define VXLAN_PREFIX "sv-"

@@ -9,7 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "base/mem.h"
-#include "net/fib.h"
+#include "applets/lib/net/fib.h"
 
 enum { KEY_MAX = 40 };
 

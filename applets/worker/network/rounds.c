@@ -3,11 +3,11 @@
 #include "applets/worker/network/rounds.h"
 #include <stdio.h>
 #include <string.h>
-#include "applets/routes/labelled.h"
-#include "applets/routes/subjects.h"
+#include "applets/lib/routes/labelled.h"
+#include "applets/lib/routes/subjects.h"
 #include "applets/worker/network/host.h"
 #include "base/mem.h"
-#include "net/device.h"
+#include "applets/lib/net/device.h"
 
 enum {
 	DNS_PORT_OF_TASKS = 53,

@@ -20,7 +20,7 @@
 #ifndef SB_APPLETS_WORKER_NETWORK_ROUNDS_H
 #define SB_APPLETS_WORKER_NETWORK_ROUNDS_H
 #include "applets/worker/network/pace.h"
-#include "model/problem.h"
+#include "applets/lib/model/problem.h"
 
 enum {
 	ROUND_TRIES_FRESH = 32,

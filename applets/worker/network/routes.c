@@ -5,7 +5,7 @@
  */
 #include "applets/worker/network/host.h"
 #include <string.h>
-#include "net/fib.h"
+#include "applets/lib/net/fib.h"
 
 enum {
 	ROUTES_KEPT_MAX = 1024, /* a router may have a million */

@@ -346,7 +346,7 @@ static void want_port(struct data_plane *d, const struct netmap *map,
 
 /*
  * A task answers a client by its default route. Docker puts that into a network with IPv6, or else
- * into the first by name (docker/bridge.h). If that is not the ingress network, the answer arrives
+ * into the first by name (engine/bridge.h). If that is not the ingress network, the answer arrives
  * only if this node has that network, with the same MAC address.
  */
 static int may_answer_astray(const struct data_plane *d, const struct netmap *map,

@@ -1,11 +1,11 @@
 /* Implements answers.h. lb's counters begin again at 0 when lb restarts. */
 #include "applets/worker/reports/answers.h"
-#include "applets/routes/route.h"
+#include "applets/lib/routes/route.h"
 #include "base/id.h"
 #include "base/mem.h"
 #include "base/timefmt.h"
 #include "codec/json.h"
-#include "model/error_streak.h"
+#include "applets/lib/model/error_streak.h"
 
 enum {
 	REPORTED_ERRORS = 2, /* a single error is everyday life */

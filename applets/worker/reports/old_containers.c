@@ -5,7 +5,7 @@
 #include <string.h>
 #include "applets/worker/reports/reports.h"
 #include "base/mem.h"
-#include "docker/own_files.h"
+#include "applets/lib/engine/own_files.h"
 
 enum { RETRY_MS = 60000, SHORT_ID = 12 };
 

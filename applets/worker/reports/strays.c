@@ -1,7 +1,7 @@
 /* Finds the containers that Docker's Compose runs on this node. Beside a project's tasks, they are
  * among the node's problems; the leader judges all others. See reports.h. */
 #include "applets/worker/reports/reports.h"
-#include "docker/project_labels.h"
+#include "applets/lib/engine/project_labels.h"
 
 enum { LIST_MS = 30000 };
 

@@ -5,7 +5,7 @@
  * of level 6. Both also follow the level that the leader has stored for this node, and that is
  * outdated for a moment after an upgrade. */
 #include "applets/worker/session/session.h"
-#include "model/level.h"
+#include "applets/lib/model/level.h"
 
 enum { PATIENCE_MS = 5000 }; /* a leader stores our level sooner, and ends most migrations */
 

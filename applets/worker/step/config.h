@@ -2,7 +2,7 @@
 #ifndef SB_APPLETS_WORKER_CONFIG_H
 #define SB_APPLETS_WORKER_CONFIG_H
 #include "base/ip.h"
-#include "model/session.h"
+#include "applets/lib/model/session.h"
 
 enum {
 	/* The longest pause between two attempts to reach a silent engine. */
@@ -66,7 +66,7 @@ struct worker_config {
 	/* Folder of the tasks' files, as the engine sees it: FILES_DIR/TASK-ID/NUMBER. */
 	const char *files_dir;
 	const char *api_path; /* replaces /var/run/docker.sock in mounts; NULL: nothing does */
-	const char *reading_path; /* the read-only socket (spec/api_mounts.h) */
+	const char *reading_path; /* the read-only socket (flags/api_mounts.h) */
 	int64_t engine_since_ns; /* Unix ns: the engine's socket is no older */
 	int api_is_new; /* that socket is younger than the containers that exist */
 	/* Ids of tasks that have files from an earlier process, each ended by a line break; only
@@ -84,7 +84,7 @@ struct worker_config {
 	const char *const *encryption_obstacle; /* as in the description; may be NULL */
 	const struct strings *devices; /* likewise (model/devices.h); may be NULL */
 	const int *engine_limits_logs; /* its own settings give logs a size; may be NULL */
-	const uint32_t *emulated; /* a set of docker/processor.h; may be NULL */
+	const uint32_t *emulated; /* a set of engine/processor.h; may be NULL */
 	const struct session_load *load; /* reported when its number changes; may be NULL */
 	/* When the kernel's count of kills for memory was last seen to rise, or 0; may be NULL */
 	const uint64_t *oom_kill_ms;

@@ -1,6 +1,6 @@
 /* Implements context.h. */
 #include "applets/worker/step/context.h"
-#include "model/level.h"
+#include "applets/lib/model/level.h"
 
 void worker_retry_at(struct step_context *step, uint64_t when_ms)
 {

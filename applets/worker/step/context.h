@@ -6,7 +6,7 @@
 #define SB_APPLETS_WORKER_CONTEXT_H
 #include "applets/worker/step/config.h"
 #include "base/rng.h"
-#include "step/step.h"
+#include "applets/lib/step/step.h"
 
 struct step_context {
 	struct worker_config config;

@@ -8,8 +8,8 @@
 #include "applets/worker/streams/streams.h"
 #include "applets/worker/transfers/transfers.h"
 #include "base/mem.h"
-#include "model/kept.h"
-#include "model/volume.h"
+#include "applets/lib/model/kept.h"
+#include "applets/lib/model/volume.h"
 
 struct archive_job {
 	struct arena arena; /* owns all below */

@@ -4,7 +4,7 @@
 #include "applets/worker/streams/streams.h"
 #include "codec/base64.h"
 #include "crypt/sha256.h"
-#include "model/version.h"
+#include "applets/lib/model/version.h"
 
 /* Returns why the received file must not run, or NULL. */
 static const char *refuse_binary(struct slice binary, const struct session_upgrade *order)

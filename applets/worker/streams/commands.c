@@ -15,7 +15,7 @@
 #include "base/mem.h"
 #include "codec/base64.h"
 #include "http/url.h"
-#include "model/window.h"
+#include "applets/lib/model/window.h"
 
 enum {
 	ANSWER_MS = 30000,

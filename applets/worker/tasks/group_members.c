@@ -4,8 +4,8 @@
  * too, the managers would send the next guest to the same owner at once, until they know. */
 #include "applets/worker/tasks/group_members.h"
 #include <string.h>
-#include "model/settings.h"
-#include "model/share.h"
+#include "applets/lib/model/settings.h"
+#include "applets/lib/model/share.h"
 
 static int is_guest_task(const struct worker_task *t)
 {

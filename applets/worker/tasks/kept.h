@@ -5,7 +5,7 @@
 #define SB_APPLETS_WORKER_TASKS_KEPT_H
 #include "base/err.h"
 #include "docker/logmux.h"
-#include "model/hooks.h"
+#include "applets/lib/model/hooks.h"
 
 #define HOOK_ID_ENDING "-hook" /* after the task's id, in a pre_start's container */
 

@@ -5,11 +5,11 @@
 #include "applets/worker/tasks/one_writer.h"
 #include <assert.h>
 #include <string.h>
-#include "docker/writable.h"
-#include "model/settings.h"
-#include "model/share.h"
-#include "model/stop_time.h"
-#include "model/volume.h"
+#include "applets/lib/engine/writable.h"
+#include "applets/lib/model/settings.h"
+#include "applets/lib/model/share.h"
+#include "applets/lib/model/stop_time.h"
+#include "applets/lib/model/volume.h"
 
 enum {
 	STOP_SLOW_MS = 2000, /* a shorter stop is not worth a message */

@@ -3,7 +3,7 @@
  * A database writes until its stop is complete. A second server that starts on its files before
  * then destroys them, and the database's own lock does not reach across containers. The managers
  * cannot prevent that by slots: the second server may belong to any service. So the node decides,
- * by what the containers mount (docker/writable.h):
+ * by what the containers mount (engine/writable.h):
  *
  *	A task does not start while a container that was told to end may write to one of its places.
  *

@@ -7,10 +7,10 @@
 #include <string.h>
 #include "base/mem.h"
 #include "codec/base64.h"
-#include "docker/template.h"
-#include "model/payload.h"
-#include "model/run.h"
-#include "model/sent.h"
+#include "applets/lib/engine/template.h"
+#include "applets/lib/model/payload.h"
+#include "applets/lib/model/run.h"
+#include "applets/lib/model/sent.h"
 
 struct worker_payload {
 	struct buf data;

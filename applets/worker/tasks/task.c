@@ -5,7 +5,7 @@
 #include <string.h>
 #include <stdarg.h>
 #include "base/mem.h"
-#include "model/stop_time.h"
+#include "applets/lib/model/stop_time.h"
 
 /* By enum task_state, as in Docker's swarm. FAILED and REJECTED keep the previous message. */
 static const char *const messages[] = {

@@ -11,8 +11,8 @@
 #include "applets/worker/session/session.h"
 #include "applets/worker/tasks/kept.h"
 #include "applets/worker/tasks/twins.h"
-#include "docker/image.h"
-#include "docker/own_tags.h"
+#include "applets/lib/engine/images/image.h"
+#include "applets/lib/engine/own_tags.h"
 
 enum {
 	WORKER_TASKS_MAX = 20000, /* on one node, including tasks being removed */
@@ -67,7 +67,7 @@ enum stop_pace { PACE_USUAL, PACE_SLOW, PACE_HANGS, PACE_HIDDEN };
 /* Only one_writer.c changes this. */
 struct task_writes {
 	struct arena arena; /* owns places */
-	struct strings places; /* where its container may write (docker/writable.h) */
+	struct strings places; /* where its container may write (engine/writable.h) */
 	int knows_places;
 	enum stop_pace pace; /* of its own stop */
 	uint64_t slow_ms, hang_ms; /* when that pace changes; slow_ms 0: it is not stopping */

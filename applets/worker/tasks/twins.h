@@ -11,7 +11,7 @@
 #ifndef SB_APPLETS_WORKER_TASKS_TWINS_H
 #define SB_APPLETS_WORKER_TASKS_TWINS_H
 #include <stdbool.h>
-#include "docker/container.h"
+#include "applets/lib/engine/container.h"
 
 enum {
 	TWINS_ID_SIZE = 65, /* of a container's id, with its NUL */

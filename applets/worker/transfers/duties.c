@@ -9,9 +9,9 @@
 #include "applets/worker/transfers/duty.h"
 #include <stdio.h>
 #include "base/mem.h"
-#include "model/kept.h"
-#include "model/tracked.h"
-#include "model/volume.h"
+#include "applets/lib/model/kept.h"
+#include "applets/lib/model/tracked.h"
+#include "applets/lib/model/volume.h"
 
 enum {
 	JOBS_MAX = 4,		/* of each action, for images and for volumes: a process each */

@@ -1,4 +1,4 @@
-/* transfers.h - decides when the jobs of applets/transfer run, for images and volumes. Pure.
+/* transfers.h - decides when the jobs of daemon/transfer run, for images and volumes. Pure.
  *
  * No task starts while a job changes one of its volumes. Calls step/, session/, tasks/, images/
  * and reports/, and reads engine/. */
@@ -7,7 +7,7 @@
 #include "applets/worker/images/pulls.h"
 #include "applets/worker/images/retained.h"
 #include "applets/worker/reports/reports.h"
-#include "model/lineage.h"
+#include "applets/lib/model/lineage.h"
 
 /* What the leader has heard of the engine's volumes, and what it must hear (volume_report.c). */
 struct volume_report {

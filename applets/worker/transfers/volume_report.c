@@ -6,9 +6,9 @@
 #include <stdlib.h>
 #include "applets/worker/transfers/transfers.h"
 #include "base/mem.h"
-#include "model/kept.h"
-#include "model/project.h"
-#include "model/volume.h"
+#include "applets/lib/model/kept.h"
+#include "applets/lib/model/project.h"
+#include "applets/lib/model/volume.h"
 
 enum {
 	BURST_MS = 20, /* after an engine's event, further ones may follow */

@@ -2,8 +2,8 @@
  *
  * Easy to get wrong: a container whose task the leader has not named yet may mount anything. */
 #include "applets/worker/transfers/transfers.h"
-#include "model/kept.h"
-#include "model/settings.h"
+#include "applets/lib/model/kept.h"
+#include "applets/lib/model/settings.h"
 
 struct strings writers_volumes(struct worker_tasks *tasks, const struct task *t)
 {

@@ -4,7 +4,7 @@
 #
 # LEGO names a binary of lego 5. Without it, the pinned lego runs; while Debian has only lego 4, that
 # runs behind lego_5_by_4.sh, which proves nothing about lego 5 itself.
-LEGO_IMAGE=$(sed -n 's/^#define LEGO_IMAGE "\(.*\)"/\1/p' "$LAB_TREE/applets/routes/subjects.h")
+LEGO_IMAGE=$(sed -n 's/^#define LEGO_IMAGE "\(.*\)"/\1/p' "$LAB_TREE/applets/lib/routes/subjects.h")
 
 is_lego_5() { "$1" --help | grep -q -e --log.format; }
 

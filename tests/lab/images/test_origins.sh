@@ -149,7 +149,7 @@ check "all services end" eval 'sb 1 stack rm site public && sb 1 service rm publ
 
 # ---- restic and lego ----
 
-lego=$(sed -n 's/^#define LEGO_IMAGE "\(.*\)"/\1/p' "$LAB_TREE/applets/routes/subjects.h")
+lego=$(sed -n 's/^#define LEGO_IMAGE "\(.*\)"/\1/p' "$LAB_TREE/applets/lib/routes/subjects.h")
 make_image() { echo "$1" >"$LAB_TMP/f" && tar -C "$LAB_TMP" -c f | d 1 import - "$1"; }
 tools() { d 1 images --format '{{.Repository}}' | sed -nE 's,.*\b(restic|lego|own_lego)$,\1,p' | sort -u | xargs; }
 # route NAME VARIABLE: a route with acme-dns, whose authority is not there.

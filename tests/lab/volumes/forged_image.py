@@ -1,4 +1,4 @@
-"""Writes an archive like that of applets/transfer/images/layers.c. With the argument "forged", its layer
+"""Writes an archive like that of applets/daemon/transfer/images/layers.c. With the argument "forged", its layer
 is not the layer that its configuration names."""
 import hashlib
 import io

@@ -1,8 +1,8 @@
 /* Implements computers.h. The edge's functions get no context, so one variable has the computer. */
 #include "computers.h"
 #include <string.h>
-#include "applets/cli/stream.h"
-#include "applets/compose/compose.h"
+#include "applets/lib/cli/stream.h"
+#include "applets/stack/compose/compose.h"
 #include "base/path.h"
 #include "programs.h"
 
@@ -150,7 +150,7 @@ static void pull_checkout(struct scenario *s, struct computer *c)
 	set_head(s, c, n);
 }
 
-/* Answers the scripts of applets/stack/checkout.c. */
+/* Answers the scripts of stack/deploy/checkout.c. */
 static int ask_sim_git(struct cli *cli, const char *const *argv, struct slice input,
 		       struct buf *out, struct errmsg *msg)
 {

@@ -1,9 +1,9 @@
-/* Implements deliveries.h, with the steps of applets/transfer/release/release_job.c. */
+/* Implements deliveries.h, with the steps of daemon/transfer/release/release_job.c. */
 #include "deliveries.h"
 #include <string.h>
 #include "computers.h"
-#include "model/project.h"
-#include "model/tracked.h"
+#include "applets/lib/model/project.h"
+#include "applets/lib/model/tracked.h"
 
 enum { FRESH_S = 120 }; /* so long, a version may wait for the deploy that names it */
 

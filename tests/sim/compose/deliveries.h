@@ -11,7 +11,7 @@
  * msg. */
 int deliveries_run(struct host *host, const struct transfer *x, struct slice input, struct buf *out,
 		   struct errmsg *msg);
-/* As their namesakes of applets/transfer/release/release_store.h. */
+/* As their namesakes of daemon/transfer/release/release_store.h. */
 void deliveries_fit(const struct host *host, const struct transfer *x);
 void deliveries_report(const struct host *host, struct session_holding *h);
 /* Bring a folder's store (model/tracked.h) into a copy, and out of it. */

@@ -3,10 +3,10 @@
 #include <stdio.h>
 #include <string.h>
 #include "../contents.h"
-#include "codec/netmap.h"
+#include "applets/lib/net/netmap.h"
 #include "computers.h"
 #include "http/url.h"
-#include "model/sent.h"
+#include "applets/lib/model/sent.h"
 
 enum { OUTPUT_MAX = 1 << 20, COMMAND_US = 20 * MS, CRASH_US = 100 * MS, KILLED_EXIT = 137 };
 

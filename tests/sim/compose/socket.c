@@ -6,7 +6,7 @@
 #include "codec/base64.h"
 #include "computers.h"
 #include "http/url.h"
-#include "model/window.h"
+#include "applets/lib/model/window.h"
 #include "programs.h"
 
 enum { BODY_MAX = 64 << 20, LOOK_US = 10 * MS, PASSAGE_US = 2 * MS };

@@ -7,7 +7,7 @@
 #ifndef SB_TESTS_SIM_COMPOSE_SOCKET_H
 #define SB_TESTS_SIM_COMPOSE_SOCKET_H
 #include "../scenario.h"
-#include "applets/cli/cli.h"
+#include "applets/lib/cli/cli.h"
 
 /* As cli->exchange. */
 int socket_exchange(struct host *host, const struct cli_request *r, struct arena *a,

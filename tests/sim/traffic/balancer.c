@@ -3,9 +3,9 @@
 #include <string.h>
 #include "../compose/programs.h"
 #include "../scenario.h"
-#include "applets/routes/route.h"
+#include "applets/lib/routes/route.h"
 #include "base/mem.h"
-#include "codec/netmap.h"
+#include "applets/lib/net/netmap.h"
 
 enum { PERIODS_A_MINUTE = 60000 / SESSION_LOAD_MS, PERIOD_US = SESSION_LOAD_MS * MS };
 

@@ -1,11 +1,11 @@
 /* /info, errors, events, images, bridges, templates, and streams cut at every byte. */
 #include <string.h>
 #include "base/buf.h"
-#include "docker/bridge.h"
-#include "docker/image.h"
+#include "applets/lib/engine/bridge.h"
+#include "applets/lib/engine/images/image.h"
 #include "docker/logmux.h"
-#include "docker/template.h"
-#include "docker/docker_info.h"
+#include "applets/lib/engine/template.h"
+#include "applets/lib/engine/docker_info.h"
 #include "quotes.h"
 #include "unit.h"
 

@@ -3,9 +3,9 @@
 #include <string.h>
 #include "applets/manager/state/state.h"
 #include "golden.h"
-#include "model/offsite.h"
-#include "model/tracked.h"
-#include "model/volume.h"
+#include "applets/lib/model/offsite.h"
+#include "applets/lib/model/tracked.h"
+#include "applets/lib/model/volume.h"
 #include "unit.h"
 
 #define SKIN "/var/lib/swarmbox-projects/wiki/project/skin"

@@ -12,8 +12,8 @@
 #include <sys/wait.h>
 #include <sys/xattr.h>
 #include <unistd.h>
-#include "applets/transfer/copies/steps.h"
-#include "applets/transfer/job_run.h"
+#include "applets/daemon/transfer/copies/steps.h"
+#include "applets/daemon/transfer/job_run.h"
 #include "base/bytes.h"
 #include "codec/tar.h"
 #include "crypt/seal.h"

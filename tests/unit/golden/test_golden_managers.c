@@ -4,7 +4,7 @@
 #include "applets/manager/peer_message.h"
 #include "codec/frames.h"
 #include "golden.h"
-#include "model/version.h"
+#include "applets/lib/model/version.h"
 #include "raft/message.h"
 #include "unit.h"
 

@@ -5,7 +5,7 @@
 #include "applets/backup/backup.h"
 #include "applets/daemon/managing/recover.h"
 #include "crypt/token.h"
-#include "applets/store/snapshot.h"
+#include "applets/daemon/store/snapshot.h"
 #include "golden.h"
 #include "io/log.h"
 #include "place.h"

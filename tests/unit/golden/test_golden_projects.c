@@ -2,12 +2,12 @@
  * tests/lab/fill.sh and tests/golden/record gave them. */
 #include "applets/manager/state/revisions.h"
 #include "golden.h"
-#include "model/offsite.h"
-#include "model/payload.h"
-#include "model/project.h"
-#include "model/release.h"
-#include "model/volume.h"
-#include "model/web.h"
+#include "applets/lib/model/offsite.h"
+#include "applets/lib/model/payload.h"
+#include "applets/lib/model/project.h"
+#include "applets/lib/model/release.h"
+#include "applets/lib/model/volume.h"
+#include "applets/lib/model/web.h"
 #include "unit.h"
 
 #define UPLOADS "/var/lib/swarmbox-projects/blog/project/uploads"

@@ -2,14 +2,14 @@
  * tests/golden/README.md. Tasks, networks and nodes come from the release's saved state. */
 #include <stdio.h>
 #include <string.h>
-#include "applets/store/identity.h"
+#include "applets/daemon/store/identity.h"
 #include "applets/manager/state/state.h"
 #include "codec/frames.h"
 #include "golden.h"
-#include "model/session.h"
-#include "model/tracked.h"
+#include "applets/lib/model/session.h"
+#include "applets/lib/model/tracked.h"
 #include "place.h"
-#include "model/volume.h"
+#include "applets/lib/model/volume.h"
 #include "unit.h"
 
 #define TEXTS(...) \

@@ -3,11 +3,11 @@
 #include <string.h>
 #include "applets/manager/state/revisions.h"
 #include "applets/manager/volumes/orders.h"
-#include "applets/store/assignment_file.h"
+#include "applets/daemon/store/assignment_file.h"
 #include "golden.h"
-#include "model/offsite.h"
-#include "model/session.h"
-#include "model/volume.h"
+#include "applets/lib/model/offsite.h"
+#include "applets/lib/model/session.h"
+#include "applets/lib/model/volume.h"
 #include "place.h"
 #include "unit.h"
 

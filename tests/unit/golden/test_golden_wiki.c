@@ -3,11 +3,11 @@
 #include <string.h>
 #include "applets/manager/state/state.h"
 #include "golden.h"
-#include "model/offsite.h"
-#include "model/project.h"
-#include "model/release.h"
-#include "model/settings.h"
-#include "model/volume.h"
+#include "applets/lib/model/offsite.h"
+#include "applets/lib/model/project.h"
+#include "applets/lib/model/release.h"
+#include "applets/lib/model/settings.h"
+#include "applets/lib/model/volume.h"
 #include "unit.h"
 
 #define WIKI "/var/lib/swarmbox-projects/wiki"

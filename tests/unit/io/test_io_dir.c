@@ -9,7 +9,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 #include "io/dir.h"
-#include "model/table.h"
+#include "applets/lib/model/table.h"
 #include "scratch.h"
 #include "unit.h"
 

@@ -6,7 +6,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "applets/cli/extract.h"
+#include "applets/lib/cli/extract.h"
 #include "io/spawn.h"
 #include "io/temporary.h"
 #include "unit.h"

@@ -4,7 +4,7 @@
 #include "applets/machine/swarm.h"
 #include "codec/base64.h"
 #include "machine_fake.h"
-#include "model/version.h"
+#include "applets/lib/model/version.h"
 #include "unit.h"
 
 #define AT(addresses, names) \

@@ -1,7 +1,7 @@
 /* Which of two nodes has their common address in the netmap. */
 #include "api_fake.h"
 #include "applets/manager/network/allocate.h"
-#include "codec/netmap.h"
+#include "applets/lib/net/netmap.h"
 #include "unit.h"
 
 TEST(the_rest_of_a_failed_join_yields_its_address_to_a_working_node)

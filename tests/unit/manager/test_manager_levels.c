@@ -6,7 +6,7 @@
 #include "applets/manager/manager.h"
 #include "applets/manager/state/state.h"
 #include "io/file.h"
-#include "model/version.h"
+#include "applets/lib/model/version.h"
 #include "raft/record.h"
 #include "unit.h"
 

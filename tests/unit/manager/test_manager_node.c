@@ -1,7 +1,7 @@
 /* node.json: a saved node is loaded unchanged, and older files are readable. */
 #include <stdio.h>
 #include <string.h>
-#include "applets/store/node_file.h"
+#include "applets/daemon/store/node_file.h"
 #include "scratch.h"
 #include "unit.h"
 

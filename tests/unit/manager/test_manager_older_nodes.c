@@ -1,7 +1,7 @@
 /* What the leader says to a node below LEVEL_OLDEST, and how often. */
 #include <string.h>
 #include "applets/manager/older_nodes.h"
-#include "tests/unit/migrate/migrated.h"
+#include "tests/unit/manager/migrate/migrated.h"
 #include "unit.h"
 
 static uint32_t count_effects(const struct effects *fx, enum effect_kind kind)

@@ -7,7 +7,7 @@
 #include "base/buf.h"
 #include "base/mem.h"
 #include "manager_root.h"
-#include "model/session.h"
+#include "applets/lib/model/session.h"
 #include "unit.h"
 #include "unit_text.h"
 

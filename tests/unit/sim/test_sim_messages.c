@@ -2,7 +2,7 @@
  * messages in a simulated swarm. */
 #include <stdio.h>
 #include <string.h>
-#include "model/session.h"
+#include "applets/lib/model/session.h"
 #include "trio.h"
 #include "unit.h"
 #include "unit_text.h"

@@ -7,9 +7,9 @@
 #include <stdlib.h>
 #include <string.h>
 #include "grammar.h"
-#include "model/node.h"
-#include "model/run.h"
-#include "model/settings.h"
+#include "applets/lib/model/node.h"
+#include "applets/lib/model/run.h"
+#include "applets/lib/model/settings.h"
 #include "tests/sim/scenario.h"
 #include "tests/sim/witness.h"
 #include "unit.h"

@@ -2,8 +2,8 @@
  * offsite_owner has the swarm that finds a rival. */
 #include "applets/manager/offsite/private.h"
 #include "applets/manager/private.h"
-#include "applets/offsite/states.h"
-#include "model/origin.h"
+#include "applets/backup/offsite/states.h"
+#include "applets/lib/model/origin.h"
 #include "tests/sim/scenario.h"
 #include "unit.h"
 

@@ -2,7 +2,7 @@
 #include <string.h>
 #include "applets/manager/api/reach.h"
 #include "docker/logmux.h"
-#include "model/window.h"
+#include "applets/lib/model/window.h"
 #include "tests/sim/engine_logs.h"
 #include "tests/sim/scenario.h"
 #include "unit.h"

@@ -1,5 +1,5 @@
 /* What swarmbox makes of git's answers. */
-#include "applets/stack/checkout.h"
+#include "applets/stack/deploy/checkout.h"
 #include "cli_fake.h"
 #include "unit.h"
 

@@ -2,7 +2,7 @@
  * that is dropped has a class; here, each key of the specifications has such a row. */
 #include <string.h>
 
-#include "applets/stack/private.h"
+#include "applets/stack/load/private.h"
 #include "stack_render.h"
 #include "unit.h"
 

@@ -2,10 +2,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "applets/cli/progress.h"
-#include "applets/cli/registry_auth.h"
-#include "applets/stack/externals.h"
-#include "applets/stack/stack.h"
+#include "applets/lib/cli/progress.h"
+#include "applets/lib/cli/registry_auth.h"
+#include "applets/stack/deploy/externals.h"
+#include "applets/stack/deploy/stack.h"
 #include "cli_fake.h"
 #include "unit.h"
 

@@ -2,8 +2,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "applets/compose/ignore.h"
-#include "applets/stack/dotenv.h"
+#include "applets/stack/compose/ignore.h"
+#include "applets/stack/load/dotenv.h"
 #include "stack_render.h"
 #include "unit.h"
 

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "applets/service/service.h"
+#include "applets/swarm/service/service.h"
 #include "cli_fake.h"
 #include "stack_render.h"
 #include "unit.h"

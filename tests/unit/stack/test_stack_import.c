@@ -2,9 +2,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "applets/stack/unload.h"
-#include "applets/stack/import.h"
-#include "applets/stack/config.h"
+#include "applets/stack/import/unload.h"
+#include "applets/stack/import/import.h"
+#include "applets/stack/load/config.h"
 #include "cli_fake.h"
 #include "codec/yaml.h"
 #include "io/file.h"

@@ -2,7 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "applets/stack/load.h"
+#include "applets/stack/load/load.h"
 #include "base/mem.h"
 #include "codec/yaml.h"
 #include "stack_render.h"

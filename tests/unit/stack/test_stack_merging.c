@@ -2,8 +2,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "applets/stack/load.h"
-#include "model/service.h"
+#include "applets/stack/load/load.h"
+#include "applets/lib/model/service.h"
 #include "unit.h"
 
 #define W(keys)	     "services: {w: {image: i, " keys "}}\n"

@@ -1,7 +1,7 @@
 /* Each key of a service has a class. tools/docs checks the same for the mappings within those. */
-#include "applets/spec/needs.h"
-#include "applets/spec/run_keys.h"
-#include "applets/stack/private.h"
+#include "applets/lib/flags/needs.h"
+#include "applets/lib/flags/run_keys.h"
+#include "applets/stack/load/private.h"
 #include "unit.h"
 
 static struct slice find_key_without_class(const struct key *keys)

@@ -2,7 +2,7 @@
  * request. */
 #include <string.h>
 
-#include "applets/stack/plan.h"
+#include "applets/stack/deploy/plan.h"
 #include "unit.h"
 
 static const char *no_env(void *context, const char *name)

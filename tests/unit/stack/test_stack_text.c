@@ -1,8 +1,8 @@
 /* Variables and words: inputs and results. */
 #include <string.h>
 
-#include "applets/stack/interpolate.h"
-#include "applets/cli/words.h"
+#include "applets/stack/load/interpolate.h"
+#include "applets/lib/cli/words.h"
 #include "unit.h"
 
 static const char *get_variable(void *context, const char *name)

@@ -1,6 +1,6 @@
 #include <string.h>
 
-#include "applets/cli/applet.h"
+#include "applets/lib/cli/applet.h"
 #include "cli_fake.h"
 
 static int is_list_of(const char *request, const char *list)

@@ -1,7 +1,7 @@
 /* cli_fake.h - runs a command with prepared answers. Pure. */
 #ifndef SB_UNIT_CLI_FAKE_H
 #define SB_UNIT_CLI_FAKE_H
-#include "applets/cli/cli.h"
+#include "applets/lib/cli/cli.h"
 
 struct fake_answer {
 	const char *request;	/* "GET /services", or any beginning of the request */

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "base/timefmt.h"
-#include "model/payload.h"
+#include "applets/lib/model/payload.h"
 
 #define WORLD_START (INT64_C(1000000) * SECOND_NS)
 

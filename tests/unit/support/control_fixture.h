@@ -15,7 +15,7 @@
 #define SB_UNIT_CONTROL_FIXTURE_H
 #include "applets/manager/dispatch/assignments.h"
 #include "applets/manager/orchestrate/orchestrator.h"
-#include "model/settings.h"
+#include "applets/lib/model/settings.h"
 
 enum { WORLD_TASKS_MAX = 4000 };
 

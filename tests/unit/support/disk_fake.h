@@ -5,7 +5,7 @@
  */
 #ifndef SB_UNIT_DISK_FAKE_H
 #define SB_UNIT_DISK_FAKE_H
-#include "applets/store/folder.h"
+#include "applets/daemon/store/folder.h"
 
 enum { DISK_SECTOR = 512, DISK_INODES = 128, DISK_NAMES = 128, DISK_NAME = 64 };
 

@@ -6,7 +6,7 @@
 #define SB_UNIT_GRAMMAR_H
 #include "base/buf.h"
 #include "base/rng.h"
-#include "model/table.h"
+#include "applets/lib/model/table.h"
 
 struct grammar;
 

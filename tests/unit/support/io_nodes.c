@@ -6,7 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 #include "base/mem.h"
-#include "codec/netmap.h"
+#include "applets/lib/net/netmap.h"
 #include "crypt/token.h"
 #include "io/sock.h"
 

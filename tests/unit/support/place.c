@@ -1,11 +1,11 @@
 /* Implements place.h. */
 #include "place.h"
 #include <string.h>
-#include "applets/store/identity.h"
-#include "applets/store/node_file.h"
+#include "applets/daemon/store/identity.h"
+#include "applets/daemon/store/node_file.h"
 #include "applets/daemon/managing/recover.h"
 #include "crypt/token.h"
-#include "applets/store/snapshot.h"
+#include "applets/daemon/store/snapshot.h"
 #include "golden.h"
 #include "unit.h"
 

@@ -2,8 +2,8 @@
 #ifndef SB_UNIT_PLACE_H
 #define SB_UNIT_PLACE_H
 #include "applets/manager/manager.h"
-#include "applets/store/datadir.h"
-#include "applets/store/wal.h"
+#include "applets/daemon/store/datadir.h"
+#include "applets/daemon/store/wal.h"
 #include "scratch.h"
 
 struct place {

@@ -1,7 +1,7 @@
 /* See stack_render.h. */
 #include <string.h>
 
-#include "applets/stack/load.h"
+#include "applets/stack/load/load.h"
 #include "stack_render.h"
 
 static const char *render_env(void *context, const char *name)

@@ -1,7 +1,7 @@
 /* stack_render.h - converts a compose file to the lines of the golden files. Pure. */
 #ifndef SB_UNIT_STACK_RENDER_H
 #define SB_UNIT_STACK_RENDER_H
-#include "applets/stack/load.h"
+#include "applets/stack/load/load.h"
 #include "base/buf.h"
 
 /*

@@ -3,7 +3,7 @@
 #include "worker_fake.h"
 #include <stdio.h>
 #include <string.h>
-#include "docker/container.h"
+#include "applets/lib/engine/container.h"
 
 int fake_describe(const struct fake *f, const char *target, char *out, size_t size)
 {

@@ -7,7 +7,7 @@
 #ifndef SB_UNIT_WORKER_FAKE_H
 #define SB_UNIT_WORKER_FAKE_H
 #include "applets/worker/worker.h"
-#include "model/session.h"
+#include "applets/lib/model/session.h"
 
 enum { FAKE_MAX = 64, FAKE_CALLS_MAX = 300, FAKE_TEXT = 4096 };
 

@@ -2,7 +2,7 @@
 #include <string.h>
 #include "applets/manager/state/state.h"
 #include "base/timefmt.h"
-#include "model/web.h"
+#include "applets/lib/model/web.h"
 #include "tests/sim/scenario.h"
 #include "unit.h"
 

@@ -1,6 +1,6 @@
 /* The warning for a project that Docker's Compose starts at swarmbox's socket. */
 #include <string.h>
-#include "docker/project_labels.h"
+#include "applets/lib/engine/project_labels.h"
 #include "tests/unit/worker/transfers/worker_rig.h"
 #include "unit.h"
 

@@ -2,7 +2,7 @@
 #include <stdio.h>
 #include "applets/manager/api/reach.h"
 #include "applets/worker/clients/container_names.h"
-#include "docker/project_labels.h"
+#include "applets/lib/engine/project_labels.h"
 #include "unit.h"
 
 /* A task of shop-db-1. Without `desired`, the node knows only its container. */

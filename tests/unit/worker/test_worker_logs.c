@@ -1,7 +1,7 @@
 /* A node's logs wait for credit, and pause the engine meanwhile. */
 #include <string.h>
 #include "docker/logmux.h"
-#include "model/ration.h"
+#include "applets/lib/model/ration.h"
 #include "unit.h"
 #include "worker_fake.h"
 

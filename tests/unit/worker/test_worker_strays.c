@@ -1,7 +1,7 @@
 /* Containers of Docker's Compose on a node, with and without that project's tasks. */
 #include <string.h>
 #include "applets/worker/reports/reports.h"
-#include "docker/project_labels.h"
+#include "applets/lib/engine/project_labels.h"
 #include "unit.h"
 
 #define BESIDE	  "compose own\tshop\n"

@@ -10,22 +10,22 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "applets/transfer/backup/backup_job.h"
-#include "applets/transfer/backup/repository.h"
-#include "applets/transfer/capture/capture.h"
-#include "applets/transfer/capture/scan.h"
-#include "applets/transfer/images/image_archive.h"
-#include "applets/transfer/job/measure.h"
-#include "applets/transfer/job/own_mount.h"
-#include "applets/transfer/restore/beside.h"
-#include "applets/transfer/restore/device.h"
-#include "applets/transfer/restore/single_file.h"
-#include "applets/transfer/volumes/folders.h"
-#include "docker/image.h"
-#include "docker/own_tags.h"
+#include "applets/daemon/transfer/backup/backup_job.h"
+#include "applets/daemon/transfer/backup/repository.h"
+#include "applets/daemon/transfer/capture/capture.h"
+#include "applets/daemon/transfer/capture/scan.h"
+#include "applets/daemon/transfer/images/image_archive.h"
+#include "applets/daemon/transfer/job/measure.h"
+#include "applets/daemon/transfer/job/own_mount.h"
+#include "applets/daemon/transfer/restore/beside.h"
+#include "applets/daemon/transfer/restore/device.h"
+#include "applets/daemon/transfer/restore/single_file.h"
+#include "applets/daemon/transfer/volumes/folders.h"
+#include "applets/lib/engine/images/image.h"
+#include "applets/lib/engine/own_tags.h"
 #include "docker/reference.h"
 #include "io/file.h"
-#include "model/kept.h"
+#include "applets/lib/model/kept.h"
 
 static const char *pattern_of_path(struct job *job, const char *path)
 {

@@ -1,11 +1,11 @@
 /* Implements backup_job_run of backup_job.h. */
-#include "applets/transfer/backup/backup_job.h"
+#include "applets/daemon/transfer/backup/backup_job.h"
 #include <assert.h>
-#include "applets/transfer/backup/repository.h"
-#include "applets/transfer/capture/capture.h"
-#include "applets/transfer/job/spill.h"
-#include "model/offsite.h"
-#include "model/origin.h"
+#include "applets/daemon/transfer/backup/repository.h"
+#include "applets/daemon/transfer/capture/capture.h"
+#include "applets/daemon/transfer/job/spill.h"
+#include "applets/lib/model/offsite.h"
+#include "applets/lib/model/origin.h"
 
 #define LIST_IDS "list snapshots --no-lock"
 #define LIST_ALL "snapshots --json --no-lock"

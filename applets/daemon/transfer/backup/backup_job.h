@@ -7,7 +7,7 @@
  */
 #ifndef SB_APPLETS_TRANSFER_BACKUP_JOB_H
 #define SB_APPLETS_TRANSFER_BACKUP_JOB_H
-#include "model/session.h"
+#include "applets/lib/model/session.h"
 
 struct capture;
 struct job;

@@ -7,15 +7,15 @@
 #include <signal.h>
 #include <sys/wait.h>
 #include <unistd.h>
-#include "applets/runner/outside.h"
-#include "applets/transfer/backup/backup_job.h"
-#include "applets/transfer/job/job.h"
-#include "applets/transfer/job/room.h"
+#include "applets/lib/runner/outside.h"
+#include "applets/daemon/transfer/backup/backup_job.h"
+#include "applets/daemon/transfer/job/job.h"
+#include "applets/daemon/transfer/job/room.h"
 #include "base/timefmt.h"
 #include "docker/docker.h"
 #include "io/clock.h"
 #include "io/spawn.h"
-#include "model/restic.h"
+#include "applets/lib/model/restic.h"
 
 #define STARTED_FILE "loading"
 /* Succeeds unless a shell still runs the image's entrypoint, while nothing listens at all

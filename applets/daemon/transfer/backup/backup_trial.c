@@ -9,9 +9,9 @@
 #include <sys/sendfile.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "applets/transfer/backup/backup_job.h"
-#include "applets/transfer/job/job.h"
-#include "applets/transfer/job/own_mount.h"
+#include "applets/daemon/transfer/backup/backup_job.h"
+#include "applets/daemon/transfer/job/job.h"
+#include "applets/daemon/transfer/job/own_mount.h"
 #include "docker/logmux.h"
 #include "io/dir.h"
 #include "io/file.h"

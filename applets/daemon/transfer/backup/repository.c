@@ -5,20 +5,20 @@
  * Easy to get wrong: each run spends half a second on the password, so `init` and `unlock` run only
  * when they are needed.
  */
-#include "applets/transfer/backup/repository.h"
+#include "applets/daemon/transfer/backup/repository.h"
 #include <fcntl.h>
 #include <limits.h>
 #include <signal.h>
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "applets/transfer/backup/shadow.h"
-#include "applets/transfer/job/own_mount.h"
-#include "applets/transfer/job/room.h"
-#include "applets/transfer/volumes/marks.h"
+#include "applets/daemon/transfer/backup/shadow.h"
+#include "applets/daemon/transfer/job/own_mount.h"
+#include "applets/daemon/transfer/job/room.h"
+#include "applets/daemon/transfer/volumes/marks.h"
 #include "io/clock.h"
-#include "io/host_root.h"
-#include "model/offsite.h"
+#include "applets/lib/io/host_root.h"
+#include "applets/lib/model/offsite.h"
 
 enum { TRY_QUIET_MS = 30000, QUIET_MS = 900000 };
 enum restic_status {

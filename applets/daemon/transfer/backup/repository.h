@@ -7,10 +7,10 @@
  */
 #ifndef SB_APPLETS_TRANSFER_REPOSITORY_H
 #define SB_APPLETS_TRANSFER_REPOSITORY_H
-#include "applets/runner/outside.h"
-#include "applets/transfer/backup/restic_output.h"
-#include "applets/transfer/job/job.h"
-#include "model/restic.h"
+#include "applets/lib/runner/outside.h"
+#include "applets/daemon/transfer/backup/restic_output.h"
+#include "applets/daemon/transfer/job/job.h"
+#include "applets/lib/model/restic.h"
 
 struct job_volumes;
 

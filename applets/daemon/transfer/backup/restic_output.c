@@ -1,8 +1,8 @@
 /* Implements restic_output.h. */
-#include "applets/transfer/backup/restic_output.h"
+#include "applets/daemon/transfer/backup/restic_output.h"
 #include <stdio.h>
 #include "base/timefmt.h"
-#include "model/origin.h"
+#include "applets/lib/model/origin.h"
 
 enum { SNAPSHOT_ID_LEN = 64, MEGABYTE = 1000000, SHOWN_MAX = 200, HEAD_LEN = 60, TAIL_LEN = 137 };
 

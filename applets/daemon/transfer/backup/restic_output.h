@@ -8,7 +8,7 @@
  */
 #ifndef SB_APPLETS_TRANSFER_RESTIC_OUTPUT_H
 #define SB_APPLETS_TRANSFER_RESTIC_OUTPUT_H
-#include "model/restic.h"
+#include "applets/lib/model/restic.h"
 
 enum { RESTIC_FAILING_MS = 30000, RESTIC_COMPLAINTS_MAX = 4 };
 enum {

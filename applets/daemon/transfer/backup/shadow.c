@@ -1,21 +1,21 @@
 /* Implements shadow.h. */
-#include "applets/transfer/backup/shadow.h"
+#include "applets/daemon/transfer/backup/shadow.h"
 #include <fcntl.h>
 #include <sys/file.h>
 #include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
-#include "applets/transfer/capture/shadow_pool.h"
-#include "applets/transfer/format/outline.h"
-#include "applets/transfer/job/measure.h"
-#include "applets/transfer/job/room.h"
-#include "applets/transfer/job/selinux.h"
-#include "applets/transfer/restore/mirror.h"
+#include "applets/daemon/transfer/capture/shadow_pool.h"
+#include "applets/daemon/transfer/format/outline.h"
+#include "applets/daemon/transfer/job/measure.h"
+#include "applets/daemon/transfer/job/room.h"
+#include "applets/daemon/transfer/job/selinux.h"
+#include "applets/daemon/transfer/restore/mirror.h"
 #include "base/bytes.h"
 #include "io/dir.h"
 #include "io/file.h"
-#include "model/volume.h"
+#include "applets/lib/model/volume.h"
 
 enum { KEPT_S = 7 * 86400 };
 

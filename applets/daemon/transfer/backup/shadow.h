@@ -14,7 +14,7 @@
  */
 #ifndef SB_APPLETS_TRANSFER_SHADOW_H
 #define SB_APPLETS_TRANSFER_SHADOW_H
-#include "applets/transfer/capture/capture.h"
+#include "applets/daemon/transfer/capture/capture.h"
 
 /* Returns DATA/copies/KIND.ID, with the folder `own` in it. The daemon removes it eight days after
  * this call, with the folders to which it has links. */

@@ -3,16 +3,16 @@
  * for many blocks, packs (packs.h). A file gets its name only when it is durable, and the
  * manifest is replaced last. So the folder has a whole copy at every moment. Implements blocks.h.
  */
-#include "applets/transfer/blocks/blocks.h"
+#include "applets/daemon/transfer/blocks/blocks.h"
 #include <fcntl.h>
 #include <stdio.h>
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <sys/vfs.h>
 #include <unistd.h>
-#include "applets/transfer/job/room.h"
-#include "applets/transfer/job/spill.h"
-#include "applets/transfer/peer/peer.h"
+#include "applets/daemon/transfer/job/room.h"
+#include "applets/daemon/transfer/job/spill.h"
+#include "applets/daemon/transfer/peer/peer.h"
 #include "base/bytes.h"
 #include "base/mem_spill.h"
 #include "io/clock.h"

@@ -8,10 +8,10 @@
  */
 #ifndef SB_APPLETS_TRANSFER_BLOCKS_H
 #define SB_APPLETS_TRANSFER_BLOCKS_H
-#include "applets/transfer/blocks/packs.h"
-#include "applets/transfer/format/ledger.h"
-#include "applets/transfer/job/job.h"
-#include "applets/transfer/job/stored.h"
+#include "applets/daemon/transfer/blocks/packs.h"
+#include "applets/daemon/transfer/format/ledger.h"
+#include "applets/daemon/transfer/job/job.h"
+#include "applets/daemon/transfer/job/stored.h"
 
 struct peer;
 

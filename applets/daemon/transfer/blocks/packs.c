@@ -1,12 +1,12 @@
 /* Implements packs.h. Easy to get wrong: after a crash in a rewrite, two packs have one block.
  * Only the first that was read counts, so a sweep removes the other. */
-#include "applets/transfer/blocks/packs.h"
+#include "applets/daemon/transfer/blocks/packs.h"
 #include <fcntl.h>
 #include <stdio.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "applets/transfer/format/pack.h"
-#include "applets/transfer/job/room.h"
+#include "applets/daemon/transfer/format/pack.h"
+#include "applets/daemon/transfer/job/room.h"
 #include "base/bytes.h"
 #include "base/mem.h"
 #include "base/mem_spill.h"

@@ -4,9 +4,9 @@
  */
 #ifndef SB_APPLETS_TRANSFER_PACKS_H
 #define SB_APPLETS_TRANSFER_PACKS_H
-#include "applets/transfer/format/lookup.h"
-#include "applets/transfer/format/manifest.h"
-#include "applets/transfer/job/job.h"
+#include "applets/daemon/transfer/format/lookup.h"
+#include "applets/daemon/transfer/format/manifest.h"
+#include "applets/daemon/transfer/job/job.h"
 
 enum block_flag {
 	BLOCK_STORED = 1,

@@ -1,12 +1,12 @@
 /* Finds a volume in all of the node's copies. Implements shelf.h.
  *
  * Easy to get wrong: one copy may have several volumes, which share its blocks. */
-#include "applets/transfer/blocks/shelf.h"
+#include "applets/daemon/transfer/blocks/shelf.h"
 #include <fcntl.h>
 #include <sys/file.h>
 #include <unistd.h>
-#include "applets/transfer/blocks/blocks.h"
-#include "applets/transfer/job/measure.h"
+#include "applets/daemon/transfer/blocks/blocks.h"
+#include "applets/daemon/transfer/job/measure.h"
 #include "base/bytes.h"
 #include "io/dir.h"
 

@@ -1,7 +1,7 @@
 /* shelf.h - measures and frees the copies of a volume. I/O; an error ends the job. */
 #ifndef SB_APPLETS_TRANSFER_SHELF_H
 #define SB_APPLETS_TRANSFER_SHELF_H
-#include "model/table.h"
+#include "applets/lib/model/table.h"
 
 struct job;
 

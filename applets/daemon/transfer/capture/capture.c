@@ -9,13 +9,13 @@
  * So a wrong guess in step 2 costs time, and loses no write. inotify could not replace step 3: it
  * reports no write through mmap or io_submit, and only CAP_SYS_PTRACE shows who may make one.
  */
-#include "applets/transfer/capture/capture.h"
+#include "applets/daemon/transfer/capture/capture.h"
 #include <fcntl.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
-#include "applets/transfer/capture/freezer.h"
-#include "applets/transfer/capture/scan.h"
-#include "applets/transfer/volumes/marks.h"
+#include "applets/daemon/transfer/capture/freezer.h"
+#include "applets/daemon/transfer/capture/scan.h"
+#include "applets/daemon/transfer/volumes/marks.h"
 #include "io/clock.h"
 
 enum {

@@ -2,7 +2,7 @@
  *
  * A database's files are only usable if all are of one moment, but its container may stand still
  * only briefly. So a capture reads while the writers run, and freezes them for the last changes.
- * Calls blocks/, volumes/, job/, format/ and applets/runner.
+ * Calls blocks/, volumes/, job/, format/ and lib/runner.
  *
  * After the thaw, the capture checks that no other file has changed meanwhile, and otherwise tries
  * again.
@@ -11,8 +11,8 @@
  */
 #ifndef SB_APPLETS_TRANSFER_CAPTURE_H
 #define SB_APPLETS_TRANSFER_CAPTURE_H
-#include "applets/transfer/blocks/blocks.h"
-#include "applets/transfer/volumes/job_volumes.h"
+#include "applets/daemon/transfer/blocks/blocks.h"
+#include "applets/daemon/transfer/volumes/job_volumes.h"
 
 enum { CAPTURE_RECENT_MAX = 4096 }; /* takes about 10 ms */
 

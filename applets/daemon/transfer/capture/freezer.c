@@ -6,7 +6,7 @@
  * Easy to get wrong: a copy and an export may want the same container, and one must not thaw it
  * while the other reads. So each locks the control files, all in the same order.
  */
-#include "applets/transfer/capture/freezer.h"
+#include "applets/daemon/transfer/capture/freezer.h"
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
@@ -16,7 +16,7 @@
 #include <sys/prctl.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "applets/transfer/capture/capture.h"
+#include "applets/daemon/transfer/capture/capture.h"
 #include "io/file.h"
 
 enum { FROZEN_MAX_S = 20 };	/* then the task matters more than its copy */

@@ -1,20 +1,20 @@
 /* Implements scan.h. A name that has changed is opened only once, as source.h demands. */
-#include "applets/transfer/capture/scan.h"
+#include "applets/daemon/transfer/capture/scan.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "applets/transfer/capture/capture.h"
-#include "applets/transfer/capture/shadow_pool.h"
-#include "applets/transfer/capture/source.h"
-#include "applets/transfer/format/links.h"
-#include "applets/transfer/job/room.h"
+#include "applets/daemon/transfer/capture/capture.h"
+#include "applets/daemon/transfer/capture/shadow_pool.h"
+#include "applets/daemon/transfer/capture/source.h"
+#include "applets/daemon/transfer/format/links.h"
+#include "applets/daemon/transfer/job/room.h"
 #include "base/bytes.h"
 #include "base/mem.h"
 #include "io/dir.h"
-#include "model/tracked.h"
+#include "applets/lib/model/tracked.h"
 
 enum {
 	STAT_BLOCK = 512, /* the unit of st_blocks */

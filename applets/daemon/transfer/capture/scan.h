@@ -6,7 +6,7 @@
  */
 #ifndef SB_APPLETS_TRANSFER_SCAN_H
 #define SB_APPLETS_TRANSFER_SCAN_H
-#include "applets/transfer/format/outline.h"
+#include "applets/daemon/transfer/format/outline.h"
 
 struct blocks;
 struct capture;

@@ -1,13 +1,13 @@
 /* Implements shadow_pool.h. */
-#include "applets/transfer/capture/shadow_pool.h"
+#include "applets/daemon/transfer/capture/shadow_pool.h"
 #include <fcntl.h>
 #include <stdio.h>
 #include <sys/ioctl.h>
 #include <sys/xattr.h>
 #include <unistd.h>
-#include "applets/transfer/capture/capture.h"
-#include "applets/transfer/capture/freezer.h"
-#include "applets/transfer/job/room.h"
+#include "applets/daemon/transfer/capture/capture.h"
+#include "applets/daemon/transfer/capture/freezer.h"
+#include "applets/daemon/transfer/job/room.h"
 #include "base/bytes.h"
 #include "io/clock.h"
 

@@ -2,8 +2,8 @@
  * I/O; an error ends the job. */
 #ifndef SB_APPLETS_TRANSFER_SHADOW_POOL_H
 #define SB_APPLETS_TRANSFER_SHADOW_POOL_H
-#include "applets/transfer/capture/source.h"
-#include "applets/transfer/job/stored.h"
+#include "applets/daemon/transfer/capture/source.h"
+#include "applets/daemon/transfer/job/stored.h"
 
 #define SHADOW_POOL_REFLINK _IOW(0x94, 9, int) /* FICLONE of ioctl_ficlone(2) */
 

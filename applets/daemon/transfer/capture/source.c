@@ -1,5 +1,5 @@
 /* Implements source.h, and capture_keeps of capture.h. */
-#include "applets/transfer/capture/source.h"
+#include "applets/daemon/transfer/capture/source.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -8,11 +8,11 @@
 #include <sys/vfs.h>
 #include <sys/xattr.h>
 #include <unistd.h>
-#include "applets/transfer/capture/capture.h"
+#include "applets/daemon/transfer/capture/capture.h"
 #include "base/timefmt.h"
 #include "io/clock.h"
 #include "io/dir.h"
-#include "model/tracked.h"
+#include "applets/lib/model/tracked.h"
 
 /* Two changes within this time may have the same ctime. */
 #define SETTLED_NS (2 * SECOND_NS)

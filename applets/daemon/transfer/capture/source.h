@@ -7,7 +7,7 @@
 #define SB_APPLETS_TRANSFER_SOURCE_H
 #include <limits.h>
 #include <sys/stat.h>
-#include "applets/transfer/format/manifest.h"
+#include "applets/daemon/transfer/format/manifest.h"
 
 struct job;
 

@@ -6,14 +6,14 @@
  *	receiver	the hashes of the blocks that it lacks
  *	sender		each of these blocks
  */
-#include "applets/transfer/copies/copy.h"
+#include "applets/daemon/transfer/copies/copy.h"
 #include <sys/stat.h>
-#include "applets/transfer/capture/capture.h"
-#include "applets/transfer/copies/steps.h"
-#include "applets/transfer/format/ledger.h"
-#include "applets/transfer/peer/peer.h"
-#include "applets/transfer/restore/restore.h"
-#include "applets/transfer/rights.h"
+#include "applets/daemon/transfer/capture/capture.h"
+#include "applets/daemon/transfer/copies/steps.h"
+#include "applets/daemon/transfer/format/ledger.h"
+#include "applets/daemon/transfer/peer/peer.h"
+#include "applets/daemon/transfer/restore/restore.h"
+#include "applets/daemon/transfer/rights.h"
 #include "base/bytes.h"
 #include "io/entropy.h"
 

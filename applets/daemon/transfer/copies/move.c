@@ -7,15 +7,15 @@
  */
 #include <sys/resource.h>
 #include <unistd.h>
-#include "applets/transfer/capture/capture.h"
-#include "applets/transfer/capture/source.h"
-#include "applets/transfer/copies/steps.h"
-#include "applets/transfer/format/offer.h"
-#include "applets/transfer/peer/peer.h"
-#include "applets/transfer/restore/restore.h"
-#include "applets/transfer/rights.h"
+#include "applets/daemon/transfer/capture/capture.h"
+#include "applets/daemon/transfer/capture/source.h"
+#include "applets/daemon/transfer/copies/steps.h"
+#include "applets/daemon/transfer/format/offer.h"
+#include "applets/daemon/transfer/peer/peer.h"
+#include "applets/daemon/transfer/restore/restore.h"
+#include "applets/daemon/transfer/rights.h"
 #include "base/mem.h"
-#include "model/tracked.h"
+#include "applets/lib/model/tracked.h"
 
 enum {
 	/* Each of the first three ends an offer, which costs a round trip. */

@@ -1,11 +1,11 @@
 /* Implements steps.h. */
-#include "applets/transfer/copies/steps.h"
-#include "applets/transfer/job/stored.h"
-#include "applets/transfer/peer/peer.h"
-#include "applets/transfer/volumes/marks.h"
-#include "applets/transfer/volumes/spare.h"
+#include "applets/daemon/transfer/copies/steps.h"
+#include "applets/daemon/transfer/job/stored.h"
+#include "applets/daemon/transfer/peer/peer.h"
+#include "applets/daemon/transfer/volumes/marks.h"
+#include "applets/daemon/transfer/volumes/spare.h"
 #include "base/bytes.h"
-#include "model/volume.h"
+#include "applets/lib/model/volume.h"
 
 void steps_check(struct copy_job *copy)
 {

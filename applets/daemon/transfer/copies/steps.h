@@ -4,7 +4,7 @@
  * slot's folder, the working directory. */
 #ifndef SB_APPLETS_TRANSFER_STEPS_H
 #define SB_APPLETS_TRANSFER_STEPS_H
-#include "applets/transfer/copies/copy.h"
+#include "applets/daemon/transfer/copies/copy.h"
 
 /* First, at each end. Calls peer_request if this end has dialled. The sender learns the step of the
  * receiver's copy: from the request, or if the sender dials, from the first message. */

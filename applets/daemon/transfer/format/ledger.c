@@ -1,5 +1,5 @@
 /* Implements ledger.h. */
-#include "applets/transfer/format/ledger.h"
+#include "applets/daemon/transfer/format/ledger.h"
 #include <stdlib.h>
 #include "base/bytes.h"
 #include "base/mem.h"

@@ -4,7 +4,7 @@
  */
 #ifndef SB_APPLETS_TRANSFER_LEDGER_H
 #define SB_APPLETS_TRANSFER_LEDGER_H
-#include "applets/transfer/format/lookup.h"
+#include "applets/daemon/transfer/format/lookup.h"
 #include "base/slice.h"
 
 struct ledger_entry {

@@ -1,5 +1,5 @@
 /* Implements links.h. `firsts` maps a file's number to its entry's offset in the manifest. */
-#include "applets/transfer/format/links.h"
+#include "applets/daemon/transfer/format/links.h"
 #include <string.h>
 #include <sys/stat.h>
 

@@ -1,8 +1,8 @@
 /* links.h - the hard links in a volume. Pure. */
 #ifndef SB_APPLETS_TRANSFER_LINKS_H
 #define SB_APPLETS_TRANSFER_LINKS_H
-#include "applets/transfer/format/ledger.h"
-#include "applets/transfer/format/manifest.h"
+#include "applets/daemon/transfer/format/ledger.h"
+#include "applets/daemon/transfer/format/manifest.h"
 
 /* As manifest_add, but a further name of a file repeats its first entry: the file may have changed
  * since, and readers link only equal entries. firsts: empty at the start of each volume. */

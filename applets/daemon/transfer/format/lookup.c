@@ -1,5 +1,5 @@
 /* Implements lookup.h with open addressing and linear probing. */
-#include "applets/transfer/format/lookup.h"
+#include "applets/daemon/transfer/format/lookup.h"
 #include <assert.h>
 #include "base/mem.h"
 

@@ -1,7 +1,7 @@
 /* Implements offer.h. */
-#include "applets/transfer/format/offer.h"
+#include "applets/daemon/transfer/format/offer.h"
 #include <sys/stat.h>
-#include "applets/transfer/format/links.h"
+#include "applets/daemon/transfer/format/links.h"
 #include "base/err.h"
 
 void offer_init(struct offer_reader *r, uint64_t generation, size_t max)

@@ -10,8 +10,8 @@
  */
 #ifndef SB_APPLETS_TRANSFER_OFFER_H
 #define SB_APPLETS_TRANSFER_OFFER_H
-#include "applets/transfer/format/ledger.h"
-#include "applets/transfer/format/outline.h"
+#include "applets/daemon/transfer/format/ledger.h"
+#include "applets/daemon/transfer/format/outline.h"
 
 enum { OFFER_MAX = 2 << 20 }; /* bytes; half of them are for one file's attributes */
 

@@ -1,5 +1,5 @@
 /* Implements outline.h. */
-#include "applets/transfer/format/outline.h"
+#include "applets/daemon/transfer/format/outline.h"
 #include <assert.h>
 #include <sys/stat.h>
 #include "base/mem.h"

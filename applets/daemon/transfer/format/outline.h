@@ -2,8 +2,8 @@
  * to change next. Pure. */
 #ifndef SB_APPLETS_TRANSFER_OUTLINE_H
 #define SB_APPLETS_TRANSFER_OUTLINE_H
-#include "applets/transfer/format/lookup.h"
-#include "applets/transfer/format/manifest.h"
+#include "applets/daemon/transfer/format/lookup.h"
+#include "applets/daemon/transfer/format/manifest.h"
 
 struct outline_node {
 	uint32_t offset; /* of the entry in the manifest */

@@ -8,7 +8,7 @@
  */
 #ifndef SB_APPLETS_TRANSFER_PACK_H
 #define SB_APPLETS_TRANSFER_PACK_H
-#include "applets/transfer/format/manifest.h"
+#include "applets/daemon/transfer/format/manifest.h"
 
 #define PACK_SUFFIX	  ".pack2"
 #define PACK_FIRST_SUFFIX ".pack1" /* only read */

@@ -1,6 +1,6 @@
 /* Implements tar_tree.h. A NUL sorts before every other byte, so the sorted names have each folder
  * directly before its content, as the manifest needs it. */
-#include "applets/transfer/format/tar_tree.h"
+#include "applets/daemon/transfer/format/tar_tree.h"
 #include <sys/stat.h>
 #include "base/mem_spill.h"
 

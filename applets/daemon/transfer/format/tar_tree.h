@@ -8,8 +8,8 @@
  */
 #ifndef SB_APPLETS_TRANSFER_TAR_TREE_H
 #define SB_APPLETS_TRANSFER_TAR_TREE_H
-#include "applets/transfer/format/ledger.h"
-#include "applets/transfer/format/manifest.h"
+#include "applets/daemon/transfer/format/ledger.h"
+#include "applets/daemon/transfer/format/manifest.h"
 #include "codec/tar.h"
 
 enum {

@@ -1,5 +1,5 @@
 /* Implements tar_walk.h. */
-#include "applets/transfer/format/tar_walk.h"
+#include "applets/daemon/transfer/format/tar_walk.h"
 #include <sys/stat.h>
 
 void tar_walk_init(struct tar_walk *w)

@@ -4,8 +4,8 @@
  */
 #ifndef SB_APPLETS_TRANSFER_TAR_WALK_H
 #define SB_APPLETS_TRANSFER_TAR_WALK_H
-#include "applets/transfer/format/ledger.h"
-#include "applets/transfer/format/manifest.h"
+#include "applets/daemon/transfer/format/ledger.h"
+#include "applets/daemon/transfer/format/manifest.h"
 #include "codec/tar.h"
 
 struct tar_walk { /* all private */

@@ -1,15 +1,15 @@
 /* Implements depot.h. No engine tells its free room, and only the classic store keeps everything
  * below DockerRootDir. */
-#include "applets/transfer/images/depot.h"
+#include "applets/daemon/transfer/images/depot.h"
 #include <fcntl.h>
 #include <sys/file.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
-#include "applets/transfer/job/room.h"
-#include "docker/image.h"
+#include "applets/daemon/transfer/job/room.h"
+#include "applets/lib/engine/images/image.h"
 #include "io/api_client.h"
 #include "io/file.h"
-#include "io/host_root.h"
+#include "applets/lib/io/host_root.h"
 
 #define CONTAINERD_SOCKET "/run/containerd/containerd.sock"
 

@@ -2,9 +2,9 @@
  * error ends the job, unless a function returns it. */
 #ifndef SB_APPLETS_TRANSFER_DEPOT_H
 #define SB_APPLETS_TRANSFER_DEPOT_H
-#include "applets/transfer/job/job.h"
-#include "docker/image_export.h"
-#include "docker/own_tags.h"
+#include "applets/daemon/transfer/job/job.h"
+#include "applets/lib/engine/images/image_export.h"
+#include "applets/lib/engine/own_tags.h"
 
 enum { DEPOT_IMAGE_MAX_S = 3600 }; /* for one image, as for a pull */
 

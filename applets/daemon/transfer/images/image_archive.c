@@ -1,7 +1,7 @@
 /* Implements image_archive.h. */
-#include "applets/transfer/images/image_archive.h"
+#include "applets/daemon/transfer/images/image_archive.h"
 #include <unistd.h>
-#include "applets/transfer/images/depot.h"
+#include "applets/daemon/transfer/images/depot.h"
 
 enum { MANIFEST_JSON_MAX = 1 << 20, LOADED_PIECE_MAX = 64 << 10 };
 

@@ -5,9 +5,9 @@
  * store reuses a blob, but its API shows only diff ids. Mostly it has the sender's blobs, as an
  * archive without layers proves at once. Otherwise an export of its image tells which it has.
  */
-#include "applets/transfer/images/intake.h"
+#include "applets/daemon/transfer/images/intake.h"
 #include <unistd.h>
-#include "applets/transfer/rights.h"
+#include "applets/daemon/transfer/rights.h"
 #include "docker/reference.h"
 
 enum {

@@ -1,12 +1,12 @@
 /* intake.h - what the receiver of an image decides, for a node's and a client's offer alike
- * (docker/image_offer.h). I/O; an error ends the job.
+ * (images/image_offer.h). I/O; an error ends the job.
  *
  * containerd's store loads an image whose layers are missing or damaged. So an image gets its
  * lasting tags only after intake_settle, beginning with OWN_TAG_CONFIG.
  */
 #ifndef SB_APPLETS_TRANSFER_INTAKE_H
 #define SB_APPLETS_TRANSFER_INTAKE_H
-#include "applets/transfer/images/depot.h"
+#include "applets/daemon/transfer/images/depot.h"
 
 /* Returns 0 if the engine has the image, which then has that tag. Otherwise marks the layers that
  * must travel, checks the room for them, and returns 1. A layer that stays gets the engine's own

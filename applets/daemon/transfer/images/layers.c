@@ -1,7 +1,7 @@
 /*
  * Moves an image from one node's engine to another's. Implements layers.h.
  *
- *	sender		OFFER_MARK and the offer (docker/image_offer.h)
+ *	sender		OFFER_MARK and the offer (images/image_offer.h)
  *	sender		the image's configuration
  *	receiver	a byte for each layer: enum layer_choice
  *	sender		for each layer that travels: its size, u64, then its bytes in pieces. An
@@ -12,19 +12,19 @@
  *
  * The receiver writes the archive for its engine itself, so the sender chooses no name and adds no
  * other image. From a worker, it checks the SHA-256 of the configuration, which has the digest of
- * each layer, and then each layer (docker/layer_check.h).
+ * each layer, and then each layer (images/layer_check.h).
  */
-#include "applets/transfer/images/layers.h"
+#include "applets/daemon/transfer/images/layers.h"
 #include <unistd.h>
-#include "applets/transfer/images/intake.h"
-#include "applets/transfer/images/spool.h"
-#include "applets/transfer/peer/peer.h"
-#include "applets/transfer/rights.h"
+#include "applets/daemon/transfer/images/intake.h"
+#include "applets/daemon/transfer/images/spool.h"
+#include "applets/daemon/transfer/peer/peer.h"
+#include "applets/daemon/transfer/rights.h"
 #include "base/bytes.h"
-#include "docker/layer_check.h"
-#include "docker/manifest_chain.h"
+#include "applets/lib/engine/images/layer_check.h"
+#include "applets/lib/engine/images/manifest_chain.h"
 #include "docker/reference.h"
-#include "docker/squeeze.h"
+#include "applets/lib/engine/images/squeeze.h"
 #include "io/clock.h"
 #include "io/entropy.h"
 

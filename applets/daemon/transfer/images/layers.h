@@ -1,11 +1,11 @@
 /* layers.h - moves an image from one engine to another. I/O; an error ends the job.
  *
  * An image may be in no registry. So a node exports it from its engine, and sends the layers that
- * the receiver needs. Calls rights.c, peer/, job/ and applets/runner.
+ * the receiver needs. Calls rights.c, peer/, job/ and lib/runner.
  *
  * - The nodes may have different image stores. A version travels to a node once, and
  *   without the layers that the node can reuse (intake.h). On a slow link, layers that the
- *   engine exports plain are compressed (docker/squeeze.h).
+ *   engine exports plain are compressed (images/squeeze.h).
  * - An image also comes from workers. The receiver checks each of their layers, and the digest of
  *   a pushed image. Such a worker gets five minutes to begin, and 30 seconds for each MB.
  */

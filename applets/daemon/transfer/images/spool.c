@@ -1,14 +1,14 @@
 /* Implements spool.h. A job that reads from another node must not reach the engine. So the later
  * exports come from a child, which can be asked for nothing but this image. */
-#include "applets/transfer/images/spool.h"
+#include "applets/daemon/transfer/images/spool.h"
 #include <assert.h>
 #include <fcntl.h>
 #include <signal.h>
 #include <sys/socket.h>
 #include <unistd.h>
-#include "applets/transfer/job/room.h"
-#include "applets/transfer/rights.h"
-#include "docker/manifest_chain.h"
+#include "applets/daemon/transfer/job/room.h"
+#include "applets/daemon/transfer/rights.h"
+#include "applets/lib/engine/images/manifest_chain.h"
 #include "io/spawn.h"
 
 static int pass_exported_piece(void *fd, struct slice bytes)

@@ -4,18 +4,18 @@
  *
  * Easy to get wrong: a mount has another id in each namespace, and systemd gives each start of the
  * daemon a new one. So a note has no ids. */
-#include "applets/transfer/job/guests.h"
+#include "applets/daemon/transfer/job/guests.h"
 #include <fcntl.h>
 #include <poll.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
-#include "applets/transfer/job/job.h"
+#include "applets/daemon/transfer/job/job.h"
 #include "base/path.h"
 #include "io/dir.h"
 #include "io/file.h"
-#include "model/kept.h"
-#include "model/volume.h"
+#include "applets/lib/model/kept.h"
+#include "applets/lib/model/volume.h"
 
 enum { HAS_MOUNT_ID = 0x1000, MOUNT_ID_AT = 0x90 }; /* statx(2), since Linux 5.8 */
 enum { TABLE_MAX = 64 << 20, PIECE_BYTES = 4096 }; /* a namespace has at most 100,000 mounts */

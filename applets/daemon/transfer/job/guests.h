@@ -15,7 +15,7 @@
  */
 #ifndef SB_APPLETS_TRANSFER_JOB_GUESTS_H
 #define SB_APPLETS_TRANSFER_JOB_GUESTS_H
-#include "model/table.h"
+#include "applets/lib/model/table.h"
 
 struct job;
 struct json;

@@ -1,12 +1,12 @@
 /* Implements job.h. */
-#include "applets/transfer/job/job.h"
-#include "applets/transfer/job/selinux.h"
+#include "applets/daemon/transfer/job/job.h"
+#include "applets/daemon/transfer/job/selinux.h"
 #include <stdio.h>
 #include <sys/stat.h>
 #include <unistd.h>
 #include "io/clock.h"
 #include "io/dir.h"
-#include "io/host_root.h"
+#include "applets/lib/io/host_root.h"
 
 enum { PROGRESS_MS = 2000 };
 

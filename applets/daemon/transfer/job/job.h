@@ -2,17 +2,17 @@
  *
  * A job may be killed at any moment, and its data may be larger than the node's memory or disk. So
  * it replaces a file in one step (stored.h), keeps large arrays in files (spill.h), and leaves room
- * on each disk (room.h). An error ends it (job_fail.h). Calls format/ and applets/runner.
+ * on each disk (room.h). An error ends it (job_fail.h). Calls format/ and lib/runner.
  */
 #ifndef SB_APPLETS_TRANSFER_JOB_H
 #define SB_APPLETS_TRANSFER_JOB_H
-#include "applets/runner/job_fail.h"
-#include "applets/runner/runner.h"
-#include "applets/transfer/job/guests.h"
-#include "applets/transfer/job/owners.h"
-#include "model/lineage.h"
-#include "model/session.h"
-#include "step/step.h"
+#include "applets/lib/runner/job_fail.h"
+#include "applets/lib/runner/runner.h"
+#include "applets/daemon/transfer/job/guests.h"
+#include "applets/daemon/transfer/job/owners.h"
+#include "applets/lib/model/lineage.h"
+#include "applets/lib/model/session.h"
+#include "applets/lib/step/step.h"
 
 struct dir;
 struct dir_entry;

@@ -1,11 +1,11 @@
 /* Implements measure.h. Containers change their files during a walk. */
-#include "applets/transfer/job/measure.h"
+#include "applets/daemon/transfer/job/measure.h"
 #include <errno.h>
 #include <sys/stat.h>
-#include "applets/transfer/job/job.h"
+#include "applets/daemon/transfer/job/job.h"
 #include "base/timefmt.h"
 #include "io/dir.h"
-#include "model/volume.h"
+#include "applets/lib/model/volume.h"
 
 enum { STAT_BLOCK = 512 };
 

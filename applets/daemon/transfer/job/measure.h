@@ -1,7 +1,7 @@
 /* measure.h - measures folders. I/O. */
 #ifndef SB_APPLETS_TRANSFER_MEASURE_H
 #define SB_APPLETS_TRANSFER_MEASURE_H
-#include "model/table.h"
+#include "applets/lib/model/table.h"
 
 struct job;
 

@@ -1,11 +1,11 @@
 /* Implements own_mount.h. */
-#include "applets/transfer/job/own_mount.h"
+#include "applets/daemon/transfer/job/own_mount.h"
 #include <unistd.h>
-#include "applets/transfer/job/job.h"
+#include "applets/daemon/transfer/job/job.h"
 #include "base/path.h"
 #include "docker/docker.h"
-#include "io/host_root.h"
-#include "model/kept.h"
+#include "applets/lib/io/host_root.h"
+#include "applets/lib/model/kept.h"
 
 /* Returns the engine's mount through which this process has a path of the data folder, or NULL.
  * *source becomes its path on the host. */

@@ -1,12 +1,12 @@
 /* Implements owners.h. The engine's API does not show its ranges. */
-#include "applets/transfer/job/owners.h"
+#include "applets/daemon/transfer/job/owners.h"
 #include <endian.h>
 #include <linux/capability.h>
 #include <linux/posix_acl.h>
 #include <stdio.h>
 #include <string.h>
 #include "io/file.h"
-#include "io/host_root.h"
+#include "applets/lib/io/host_root.h"
 
 enum { USUAL_IDS = 65536, SUBIDS_BYTES_MAX = 1 << 20, ACL_HEAD_BYTES = 4, ACL_ENTRY_BYTES = 8 };
 

@@ -1,10 +1,10 @@
 /* Implements room.h. */
-#include "applets/transfer/job/room.h"
+#include "applets/daemon/transfer/job/room.h"
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
-#include "applets/store/wal.h"
-#include "applets/transfer/job/job.h"
+#include "applets/daemon/store/wal.h"
+#include "applets/daemon/transfer/job/job.h"
 #include "io/dir.h"
 
 enum {

@@ -1,11 +1,11 @@
 /* Implements selinux.h. */
-#include "applets/transfer/job/selinux.h"
+#include "applets/daemon/transfer/job/selinux.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
 #include <sys/xattr.h>
 #include <unistd.h>
-#include "applets/transfer/job/job.h"
+#include "applets/daemon/transfer/job/job.h"
 #include "io/dir.h"
 #include "io/file.h"
 

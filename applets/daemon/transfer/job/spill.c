@@ -1,14 +1,14 @@
 /* Implements spill.h. Easy to get wrong: a write to a mapping cannot report a full disk, so each
  * file gets its room first. */
-#include "applets/transfer/job/spill.h"
+#include "applets/daemon/transfer/job/spill.h"
 #include <fcntl.h>
 #include <malloc.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "applets/transfer/format/manifest.h"
-#include "applets/transfer/job/job.h"
-#include "applets/transfer/job/room.h"
+#include "applets/daemon/transfer/format/manifest.h"
+#include "applets/daemon/transfer/job/job.h"
+#include "applets/daemon/transfer/job/room.h"
 #include "base/mem.h"
 #include "base/mem_spill.h"
 

@@ -1,11 +1,11 @@
 /* Implements stored.h. */
-#include "applets/transfer/job/stored.h"
+#include "applets/daemon/transfer/job/stored.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <unistd.h>
-#include "applets/transfer/job/job.h"
-#include "applets/transfer/job/spill.h"
+#include "applets/daemon/transfer/job/job.h"
+#include "applets/daemon/transfer/job/spill.h"
 #include "base/mem_spill.h"
 
 #define UNFINISHED "manifest.tmp"

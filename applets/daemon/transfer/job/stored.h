@@ -2,7 +2,7 @@
  * job (job.h). */
 #ifndef SB_APPLETS_TRANSFER_STORED_H
 #define SB_APPLETS_TRANSFER_STORED_H
-#include "applets/transfer/format/manifest.h"
+#include "applets/daemon/transfer/format/manifest.h"
 
 struct job;
 

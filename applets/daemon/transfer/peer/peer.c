@@ -1,10 +1,10 @@
 /* Implements peer.h. */
-#include "applets/transfer/peer/peer.h"
+#include "applets/daemon/transfer/peer/peer.h"
 #include <errno.h>
 #include <poll.h>
 #include <sys/wait.h>
 #include <unistd.h>
-#include "applets/transfer/format/manifest.h"
+#include "applets/daemon/transfer/format/manifest.h"
 #include "base/bytes.h"
 #include "base/ip.h"
 #include "base/mem.h"

@@ -9,7 +9,7 @@
  */
 #ifndef SB_APPLETS_TRANSFER_PEER_H
 #define SB_APPLETS_TRANSFER_PEER_H
-#include "applets/transfer/job/job.h"
+#include "applets/daemon/transfer/job/job.h"
 #include "base/slice.h"
 #include "io/channel_config.h"
 

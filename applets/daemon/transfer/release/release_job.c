@@ -1,18 +1,18 @@
 /* Implements release_job.h. */
-#include "applets/transfer/release/release_job.h"
+#include "applets/daemon/transfer/release/release_job.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <sys/file.h>
 #include <unistd.h>
-#include "applets/transfer/job/room.h"
-#include "applets/transfer/job/selinux.h"
-#include "applets/transfer/release/release_paths.h"
-#include "applets/transfer/release/release_store.h"
-#include "applets/transfer/release/release_versions.h"
+#include "applets/daemon/transfer/job/room.h"
+#include "applets/daemon/transfer/job/selinux.h"
+#include "applets/daemon/transfer/release/release_paths.h"
+#include "applets/daemon/transfer/release/release_store.h"
+#include "applets/daemon/transfer/release/release_versions.h"
 #include "io/sandbox.h"
-#include "model/kept.h"
-#include "model/project.h"
+#include "applets/lib/model/kept.h"
+#include "applets/lib/model/project.h"
 
 #define STAGING "staging"
 

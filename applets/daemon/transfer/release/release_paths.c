@@ -1,10 +1,10 @@
 /* Implements release_paths.h. */
-#include "applets/transfer/release/release_paths.h"
+#include "applets/daemon/transfer/release/release_paths.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <unistd.h>
-#include "applets/transfer/job/selinux.h"
-#include "model/project.h"
+#include "applets/daemon/transfer/job/selinux.h"
+#include "applets/lib/model/project.h"
 
 enum { OPEN_FOLDER = O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC };
 

@@ -5,8 +5,8 @@
 #ifndef SB_APPLETS_TRANSFER_RELEASE_PATHS_H
 #define SB_APPLETS_TRANSFER_RELEASE_PATHS_H
 #include <sys/stat.h>
-#include "applets/transfer/job/job.h"
-#include "model/release.h"
+#include "applets/daemon/transfer/job/job.h"
+#include "applets/lib/model/release.h"
 
 #define RELEASE_PATHS_PART ".swarmbox-part" /* a file on its way to another name */
 

@@ -1,16 +1,16 @@
 /* Implements release_store.h. */
-#include "applets/transfer/release/release_store.h"
+#include "applets/daemon/transfer/release/release_store.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
 #include <sys/file.h>
 #include <unistd.h>
-#include "applets/transfer/job/selinux.h"
-#include "applets/transfer/release/release_paths.h"
+#include "applets/daemon/transfer/job/selinux.h"
+#include "applets/daemon/transfer/release/release_paths.h"
 #include "io/dir.h"
-#include "model/kept.h"
-#include "model/project.h"
+#include "applets/lib/model/kept.h"
+#include "applets/lib/model/project.h"
 
 enum { OPEN_FOLDER = O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC };
 

@@ -5,8 +5,8 @@
  */
 #ifndef SB_APPLETS_TRANSFER_RELEASE_STORE_H
 #define SB_APPLETS_TRANSFER_RELEASE_STORE_H
-#include "applets/transfer/job/job.h"
-#include "model/tracked.h"
+#include "applets/daemon/transfer/job/job.h"
+#include "applets/lib/model/tracked.h"
 
 enum release_store_use {
 	RELEASE_STORE_READ,

@@ -1,15 +1,15 @@
 /* Implements release_versions.h. The next content may come from a user's archive, so no link in it
  * is followed. */
-#include "applets/transfer/release/release_versions.h"
+#include "applets/daemon/transfer/release/release_versions.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <unistd.h>
-#include "applets/transfer/release/release_paths.h"
+#include "applets/daemon/transfer/release/release_paths.h"
 #include "base/timefmt.h"
 #include "io/clock.h"
 #include "io/dir.h"
-#include "model/project.h"
-#include "model/volume.h"
+#include "applets/lib/model/project.h"
+#include "applets/lib/model/volume.h"
 
 enum { FRESH_S = 120 }; /* so long, a version may wait for the deploy that names it */
 

@@ -5,7 +5,7 @@
  */
 #ifndef SB_APPLETS_TRANSFER_RELEASE_VERSIONS_H
 #define SB_APPLETS_TRANSFER_RELEASE_VERSIONS_H
-#include "applets/transfer/job/job.h"
+#include "applets/daemon/transfer/job/job.h"
 
 /* Notes that the version in which the path lies is whole now. Does nothing for other paths.
  * is_edited: it has got a file that a task had changed before. */

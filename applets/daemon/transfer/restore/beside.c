@@ -7,19 +7,19 @@
  *
  * Easy to get wrong: the managers may repeat the order with another generation after the tree has
  * taken its place. The inode tells that. */
-#include "applets/transfer/restore/beside.h"
+#include "applets/daemon/transfer/restore/beside.h"
 #include <fcntl.h>
 #include <stdio.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "applets/transfer/job/selinux.h"
-#include "applets/transfer/restore/restore.h"
-#include "applets/transfer/rights.h"
-#include "applets/transfer/volumes/folders.h"
-#include "applets/transfer/volumes/marks.h"
+#include "applets/daemon/transfer/job/selinux.h"
+#include "applets/daemon/transfer/restore/restore.h"
+#include "applets/daemon/transfer/rights.h"
+#include "applets/daemon/transfer/volumes/folders.h"
+#include "applets/daemon/transfer/volumes/marks.h"
 #include "base/path.h"
 #include "io/file.h"
-#include "model/volume.h"
+#include "applets/lib/model/volume.h"
 
 static const char *name_in_slot(struct job *job, const char *kind, const char *volume)
 {

@@ -6,20 +6,20 @@
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "applets/transfer/blocks/shelf.h"
-#include "applets/transfer/job/own_mount.h"
-#include "applets/transfer/release/release_paths.h"
-#include "applets/transfer/release/release_store.h"
-#include "applets/transfer/restore/mirror.h"
-#include "applets/transfer/restore/restore.h"
-#include "applets/transfer/restore/single_file.h"
-#include "applets/transfer/rights.h"
-#include "applets/transfer/volumes/folders.h"
-#include "applets/transfer/volumes/marks.h"
-#include "applets/transfer/volumes/spare.h"
+#include "applets/daemon/transfer/blocks/shelf.h"
+#include "applets/daemon/transfer/job/own_mount.h"
+#include "applets/daemon/transfer/release/release_paths.h"
+#include "applets/daemon/transfer/release/release_store.h"
+#include "applets/daemon/transfer/restore/mirror.h"
+#include "applets/daemon/transfer/restore/restore.h"
+#include "applets/daemon/transfer/restore/single_file.h"
+#include "applets/daemon/transfer/rights.h"
+#include "applets/daemon/transfer/volumes/folders.h"
+#include "applets/daemon/transfer/volumes/marks.h"
+#include "applets/daemon/transfer/volumes/spare.h"
 #include "docker/docker.h"
-#include "model/kept.h"
-#include "model/volume.h"
+#include "applets/lib/model/kept.h"
+#include "applets/lib/model/volume.h"
 
 /* The name becomes a part of a request's path. */
 static const char *check_chore_name(const char *name)

@@ -1,11 +1,11 @@
 /* Implements device.h. The staged file has each option's key and value, each ended by a NUL. */
-#include "applets/transfer/restore/device.h"
+#include "applets/daemon/transfer/restore/device.h"
 #include <unistd.h>
-#include "applets/transfer/job/selinux.h"
-#include "applets/transfer/volumes/marks.h"
+#include "applets/daemon/transfer/job/selinux.h"
+#include "applets/daemon/transfer/volumes/marks.h"
 #include "base/path.h"
 #include "io/file.h"
-#include "model/volume.h"
+#include "applets/lib/model/volume.h"
 
 enum { OPTIONS_BYTES_MAX = 16 * FILE_PATH_MAX }; /* a path, and some flags of mount(8) */
 

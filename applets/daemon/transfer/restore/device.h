@@ -5,7 +5,7 @@
  */
 #ifndef SB_APPLETS_TRANSFER_DEVICE_H
 #define SB_APPLETS_TRANSFER_DEVICE_H
-#include "model/table.h"
+#include "applets/lib/model/table.h"
 
 struct job;
 struct job_volumes;

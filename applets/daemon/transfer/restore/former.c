@@ -6,14 +6,14 @@
  * to, and does nothing once the volume has that. The inode also finds the content again after an
  * interrupted exchange has given it another name. */
 #include <sys/stat.h>
-#include "applets/transfer/job/measure.h"
-#include "applets/transfer/restore/restore.h"
-#include "applets/transfer/rights.h"
-#include "applets/transfer/volumes/disks.h"
-#include "applets/transfer/volumes/marks.h"
-#include "applets/transfer/volumes/old_content.h"
+#include "applets/daemon/transfer/job/measure.h"
+#include "applets/daemon/transfer/restore/restore.h"
+#include "applets/daemon/transfer/rights.h"
+#include "applets/daemon/transfer/volumes/disks.h"
+#include "applets/daemon/transfer/volumes/marks.h"
+#include "applets/daemon/transfer/volumes/old_content.h"
 #include "io/dir.h"
-#include "model/project.h"
+#include "applets/lib/model/project.h"
 
 enum { DISPLACED_MAX = 10000 };
 

@@ -1,6 +1,6 @@
 /* Implements mirror.h. An entry stays if it still has its path, inode, kind and attributes.
  * Of a file's names only the first can stay, so a changed block reaches no other file. */
-#include "applets/transfer/restore/mirror.h"
+#include "applets/daemon/transfer/restore/mirror.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -8,10 +8,10 @@
 #include <sys/stat.h>
 #include <sys/xattr.h>
 #include <unistd.h>
-#include "applets/transfer/capture/capture.h"
-#include "applets/transfer/capture/shadow_pool.h"
-#include "applets/transfer/format/ledger.h"
-#include "applets/transfer/format/outline.h"
+#include "applets/daemon/transfer/capture/capture.h"
+#include "applets/daemon/transfer/capture/shadow_pool.h"
+#include "applets/daemon/transfer/format/ledger.h"
+#include "applets/daemon/transfer/format/outline.h"
 #include "base/mem_spill.h"
 
 enum { WRITE_BEHIND_BYTES = 32 * MANIFEST_BLOCK };

@@ -5,7 +5,7 @@
  */
 #ifndef SB_APPLETS_TRANSFER_MIRROR_H
 #define SB_APPLETS_TRANSFER_MIRROR_H
-#include "applets/transfer/format/manifest.h"
+#include "applets/daemon/transfer/format/manifest.h"
 
 struct blocks;
 struct job;

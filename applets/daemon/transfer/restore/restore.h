@@ -6,8 +6,8 @@
  */
 #ifndef SB_APPLETS_TRANSFER_RESTORE_H
 #define SB_APPLETS_TRANSFER_RESTORE_H
-#include "applets/transfer/format/manifest.h"
-#include "model/table.h"
+#include "applets/daemon/transfer/format/manifest.h"
+#include "applets/lib/model/table.h"
 
 struct blocks;
 struct job;

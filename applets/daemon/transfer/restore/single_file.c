@@ -1,16 +1,16 @@
 /* Implements single_file.h. */
-#include "applets/transfer/restore/single_file.h"
+#include "applets/daemon/transfer/restore/single_file.h"
 #include <fcntl.h>
 #include <sys/sendfile.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "applets/transfer/job/selinux.h"
-#include "applets/transfer/restore/restore.h"
-#include "applets/transfer/volumes/folders.h"
-#include "applets/transfer/volumes/marks.h"
-#include "applets/transfer/volumes/spare.h"
-#include "model/kept.h"
-#include "model/volume.h"
+#include "applets/daemon/transfer/job/selinux.h"
+#include "applets/daemon/transfer/restore/restore.h"
+#include "applets/daemon/transfer/volumes/folders.h"
+#include "applets/daemon/transfer/volumes/marks.h"
+#include "applets/daemon/transfer/volumes/spare.h"
+#include "applets/lib/model/kept.h"
+#include "applets/lib/model/volume.h"
 
 void single_file_expect(struct job_volumes *volumes, const char *name, struct slice manifest)
 {

@@ -1,17 +1,17 @@
 /* Writes the last whole copy into the volumes. Implements the unpack part of restore.h. */
 #include <sys/stat.h>
-#include "applets/transfer/blocks/blocks.h"
-#include "applets/transfer/release/release_store.h"
-#include "applets/transfer/release/release_versions.h"
-#include "applets/transfer/restore/beside.h"
-#include "applets/transfer/restore/device.h"
-#include "applets/transfer/restore/restore.h"
-#include "applets/transfer/restore/single_file.h"
-#include "applets/transfer/rights.h"
-#include "applets/transfer/volumes/folders.h"
-#include "applets/transfer/volumes/marks.h"
+#include "applets/daemon/transfer/blocks/blocks.h"
+#include "applets/daemon/transfer/release/release_store.h"
+#include "applets/daemon/transfer/release/release_versions.h"
+#include "applets/daemon/transfer/restore/beside.h"
+#include "applets/daemon/transfer/restore/device.h"
+#include "applets/daemon/transfer/restore/restore.h"
+#include "applets/daemon/transfer/restore/single_file.h"
+#include "applets/daemon/transfer/rights.h"
+#include "applets/daemon/transfer/volumes/folders.h"
+#include "applets/daemon/transfer/volumes/marks.h"
 #include "base/bytes.h"
-#include "model/project.h"
+#include "applets/lib/model/project.h"
 
 const char *unpack_volume_of(struct job *job, const struct manifest_entry *e)
 {

@@ -2,13 +2,13 @@
  *
  * Easy to get wrong: devices get other numbers at a boot, and so do the inodes of some file
  * systems. In tmpfs, each boot makes a new folder, and no wait brings the old one back. */
-#include "applets/transfer/volumes/disks.h"
+#include "applets/daemon/transfer/volumes/disks.h"
 #include <fcntl.h>
 #include <linux/magic.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <sys/statfs.h>
-#include "applets/transfer/job/job.h"
+#include "applets/daemon/transfer/job/job.h"
 #include "base/bytes.h"
 #include "base/timefmt.h"
 #include "crypt/sha256.h"

@@ -2,7 +2,7 @@
  *
  * Easy to get wrong: only new content creates a folder. A node in a container may not see the
  * host's, and an empty one of its own would pass for the data. */
-#include "applets/transfer/volumes/folders.h"
+#include "applets/daemon/transfer/volumes/folders.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/magic.h>
@@ -12,14 +12,14 @@
 #include <sys/stat.h>
 #include <sys/statfs.h>
 #include <unistd.h>
-#include "applets/store/datadir.h"
-#include "applets/transfer/job/measure.h"
-#include "applets/transfer/job/selinux.h"
-#include "applets/transfer/release/release_paths.h"
-#include "applets/transfer/volumes/disks.h"
-#include "applets/transfer/volumes/marks.h"
-#include "applets/transfer/volumes/probe.h"
-#include "applets/transfer/volumes/spare.h"
+#include "applets/daemon/store/datadir.h"
+#include "applets/daemon/transfer/job/measure.h"
+#include "applets/daemon/transfer/job/selinux.h"
+#include "applets/daemon/transfer/release/release_paths.h"
+#include "applets/daemon/transfer/volumes/disks.h"
+#include "applets/daemon/transfer/volumes/marks.h"
+#include "applets/daemon/transfer/volumes/probe.h"
+#include "applets/daemon/transfer/volumes/spare.h"
 #include "base/bytes.h"
 #include "base/path.h"
 #include "base/timefmt.h"
@@ -27,10 +27,10 @@
 #include "io/clock.h"
 #include "io/dir.h"
 #include "io/file.h"
-#include "io/host_root.h"
-#include "model/kept.h"
-#include "model/project.h"
-#include "model/settings.h"
+#include "applets/lib/io/host_root.h"
+#include "applets/lib/model/kept.h"
+#include "applets/lib/model/project.h"
+#include "applets/lib/model/settings.h"
 
 enum { QUIET_MS = 3000 }; /* without a change, after which a copy or a build counts as finished */
 /* For a look at a tie's path. All starts on the node wait for the list, but a disk may sleep. */

@@ -23,7 +23,7 @@
  */
 #ifndef SB_APPLETS_TRANSFER_FOLDERS_H
 #define SB_APPLETS_TRANSFER_FOLDERS_H
-#include "applets/transfer/volumes/job_volumes.h"
+#include "applets/daemon/transfer/volumes/job_volumes.h"
 
 struct session_holding;
 

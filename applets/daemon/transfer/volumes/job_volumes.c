@@ -1,19 +1,19 @@
 /* Implements job_volumes.h. */
-#include "applets/transfer/volumes/job_volumes.h"
+#include "applets/daemon/transfer/volumes/job_volumes.h"
 #include <assert.h>
 #include <fcntl.h>
 #include <poll.h>
 #include <unistd.h>
-#include "applets/transfer/job/selinux.h"
-#include "applets/transfer/volumes/disks.h"
-#include "applets/transfer/volumes/folders.h"
-#include "applets/transfer/volumes/marks.h"
+#include "applets/daemon/transfer/job/selinux.h"
+#include "applets/daemon/transfer/volumes/disks.h"
+#include "applets/daemon/transfer/volumes/folders.h"
+#include "applets/daemon/transfer/volumes/marks.h"
 #include "base/path.h"
 #include "docker/docker.h"
 #include "io/file.h"
-#include "io/host_root.h"
-#include "model/kept.h"
-#include "model/volume.h"
+#include "applets/lib/io/host_root.h"
+#include "applets/lib/model/kept.h"
+#include "applets/lib/model/volume.h"
 
 enum { UNMOUNT_LOOKS = 100, UNMOUNT_PAUSE_MS = 100 };
 

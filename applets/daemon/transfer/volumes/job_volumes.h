@@ -2,11 +2,11 @@
  *
  * A confined job cannot ask the engine, and the engine may have lost or replaced a volume. So a job
  * finds all folders first, and trusts only the mark beside each (marks.h). A user's folder gets the
- * same shape (folders.h). Calls job/, format/ and applets/runner.
+ * same shape (folders.h). Calls job/, format/ and lib/runner.
  */
 #ifndef SB_APPLETS_TRANSFER_JOB_VOLUMES_H
 #define SB_APPLETS_TRANSFER_JOB_VOLUMES_H
-#include "applets/transfer/job/job.h"
+#include "applets/daemon/transfer/job/job.h"
 #include "base/map.h"
 
 /* What the engine says about one of the order's volumes. */

@@ -22,23 +22,23 @@
  * Easy to get wrong: a job may end at any step, and its duty may never return. Renaming the next
  * mark decides the exchange: marks_settle undoes it before that, and finishes it afterwards.
  */
-#include "applets/transfer/volumes/marks.h"
+#include "applets/daemon/transfer/volumes/marks.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "applets/transfer/job/measure.h"
-#include "applets/transfer/job/selinux.h"
-#include "applets/transfer/job/stored.h"
-#include "applets/transfer/volumes/disks.h"
+#include "applets/daemon/transfer/job/measure.h"
+#include "applets/daemon/transfer/job/selinux.h"
+#include "applets/daemon/transfer/job/stored.h"
+#include "applets/daemon/transfer/volumes/disks.h"
 #include "base/bytes.h"
 #include "base/timefmt.h"
 #include "io/dir.h"
 #include "io/file.h"
-#include "model/release.h"
-#include "model/volume.h"
+#include "applets/lib/model/release.h"
+#include "applets/lib/model/volume.h"
 
 enum { NUMBER_BYTES = 8, ASIDE_TRIES = 100, LINKS_MAX = 40 };
 enum { LINE_AT = 2 * NUMBER_BYTES, LINE_FOR_AT = 3 * NUMBER_BYTES, MARK_BYTES = 4 * NUMBER_BYTES };

@@ -7,7 +7,7 @@
  */
 #ifndef SB_APPLETS_TRANSFER_MARKS_H
 #define SB_APPLETS_TRANSFER_MARKS_H
-#include "applets/transfer/volumes/job_volumes.h"
+#include "applets/daemon/transfer/volumes/job_volumes.h"
 
 /* Reads a file with a mark; zeros if it is missing. */
 struct volume_mark marks_load(struct job_volumes *volumes, const char *path);

@@ -1,10 +1,10 @@
 /* Implements old_content.h. Easy to get wrong: whatever is in doubt must not count as unchanged. */
-#include "applets/transfer/volumes/old_content.h"
+#include "applets/daemon/transfer/volumes/old_content.h"
 #include <sys/stat.h>
-#include "applets/transfer/job/measure.h"
-#include "applets/transfer/volumes/marks.h"
+#include "applets/daemon/transfer/job/measure.h"
+#include "applets/daemon/transfer/volumes/marks.h"
 #include "io/dir.h"
-#include "model/project.h"
+#include "applets/lib/model/project.h"
 
 static enum content_state find_state(struct job_volumes *volumes, const char *name,
 				     const char *path, struct marks_history past)

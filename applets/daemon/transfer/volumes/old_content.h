@@ -4,7 +4,7 @@
  */
 #ifndef SB_APPLETS_TRANSFER_OLD_CONTENT_H
 #define SB_APPLETS_TRANSFER_OLD_CONTENT_H
-#include "applets/transfer/volumes/job_volumes.h"
+#include "applets/daemon/transfer/volumes/job_volumes.h"
 
 /* Describes a content of the volume, without its bytes; in the job's arena. It may read all of the
  * content's folders. former: a path of marks_former; NULL: the volume's own content. */

@@ -2,7 +2,7 @@
  *
  * Easy to get wrong: only SIGKILL ends a call that waits for an NFS server, and the daemon reads a
  * job's output until each copy of that descriptor is closed. */
-#include "applets/transfer/volumes/probe.h"
+#include "applets/daemon/transfer/volumes/probe.h"
 #include <errno.h>
 #include <poll.h>
 #include <signal.h>
@@ -12,8 +12,8 @@
 #include "io/dir.h"
 #include "io/file.h"
 #include "io/spawn.h"
-#include "model/kept.h"
-#include "model/release.h"
+#include "applets/lib/model/kept.h"
+#include "applets/lib/model/release.h"
 
 struct probe_walk {
 	struct arena *arena;

@@ -4,7 +4,7 @@
  */
 #ifndef SB_APPLETS_TRANSFER_PROBE_H
 #define SB_APPLETS_TRANSFER_PROBE_H
-#include "model/table.h"
+#include "applets/lib/model/table.h"
 
 enum { PROBE_NAMES_MAX = 5000 }; /* a walk reads so many names in some ms */
 

@@ -1,12 +1,12 @@
 /* Implements spare.h. The note is _data.spare, in the format of a mark with the time as its step.
  *
  * Easy to get wrong: a link or a rename changes a file's ctime, so the note has the mtime. */
-#include "applets/transfer/volumes/spare.h"
+#include "applets/daemon/transfer/volumes/spare.h"
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "applets/transfer/job/stored.h"
-#include "applets/transfer/volumes/marks.h"
+#include "applets/daemon/transfer/job/stored.h"
+#include "applets/daemon/transfer/volumes/marks.h"
 #include "base/path.h"
 #include "base/timefmt.h"
 #include "io/file.h"

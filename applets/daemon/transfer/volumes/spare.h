@@ -8,8 +8,8 @@
  */
 #ifndef SB_APPLETS_TRANSFER_SPARE_H
 #define SB_APPLETS_TRANSFER_SPARE_H
-#include "applets/transfer/format/manifest.h"
-#include "applets/transfer/volumes/job_volumes.h"
+#include "applets/daemon/transfer/format/manifest.h"
+#include "applets/daemon/transfer/volumes/job_volumes.h"
 
 /* Notes that the file at `path`, which is or will be the volume, is spare as it is now. */
 void spare_note(struct job_volumes *volumes, const char *place, const char *path);

@@ -1,8 +1,8 @@
 /* Implements image.h. */
-#include "docker/image.h"
+#include "applets/lib/engine/images/image.h"
 #include <string.h>
 #include "codec/json.h"
-#include "docker/own_tags.h"
+#include "applets/lib/engine/own_tags.h"
 #include "docker/reference.h"
 #include "http/url.h"
 

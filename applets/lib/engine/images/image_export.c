@@ -1,8 +1,8 @@
 /* Implements image_export.h. Each engine writes the manifest.json of the Docker Image
  * Specification 1.2, but names the files in its own way. */
-#include "docker/image_export.h"
+#include "applets/lib/engine/images/image_export.h"
 #include "base/mem.h"
-#include "docker/manifest_chain.h"
+#include "applets/lib/engine/images/manifest_chain.h"
 
 #define BLOB_FOLDER "blobs/sha256/"
 

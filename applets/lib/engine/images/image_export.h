@@ -10,7 +10,7 @@
 #ifndef SB_DOCKER_IMAGE_EXPORT_H
 #define SB_DOCKER_IMAGE_EXPORT_H
 #include "codec/tar.h"
-#include "docker/image_offer.h"
+#include "applets/lib/engine/images/image_offer.h"
 
 /* For a file's name. containerd's store omits a layer that it has only in another compression, and
  * reports no error (moby/moby#53615). */

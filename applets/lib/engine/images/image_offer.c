@@ -1,10 +1,10 @@
 /* Implements image_offer.h. The other end may be a worker, so none of its texts becomes a name in
  * the archive. */
-#include "docker/image_offer.h"
+#include "applets/lib/engine/images/image_offer.h"
 #include "base/bytes.h"
 #include "codec/tar.h"
 #include "crypt/sha256.h"
-#include "docker/own_tags.h"
+#include "applets/lib/engine/own_tags.h"
 
 #define OCI_TYPE   "application/vnd.oci.image."
 #define GZIP_MAGIC "\x1f\x8b\x08" /* RFC 1952, 2.3.1 */

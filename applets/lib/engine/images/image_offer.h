@@ -10,7 +10,7 @@
 #ifndef SB_DOCKER_IMAGE_OFFER_H
 #define SB_DOCKER_IMAGE_OFFER_H
 #include "codec/json.h"
-#include "model/table.h"
+#include "applets/lib/model/table.h"
 
 /* A client posts {"Step", "Name", "Offer"} there. If the answer has an "Offer", the client loads
  * that and reports the result; otherwise the engine has the image under that name. */

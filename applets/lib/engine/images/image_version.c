@@ -1,9 +1,9 @@
 /* Implements image_version.h. */
-#include "docker/image_version.h"
+#include "applets/lib/engine/images/image_version.h"
 #include <string.h>
 #include "docker/reference.h"
-#include "model/settings.h"
-#include "model/task.h"
+#include "applets/lib/model/settings.h"
+#include "applets/lib/model/task.h"
 
 enum { VERSION_DIGITS = 12 }; /* as in `docker images` */
 

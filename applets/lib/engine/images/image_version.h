@@ -1,7 +1,7 @@
 /* image_version.h - tells the versions of one tag apart. Pure. */
 #ifndef SB_DOCKER_IMAGE_VERSION_H
 #define SB_DOCKER_IMAGE_VERSION_H
-#include "model/service.h"
+#include "applets/lib/model/service.h"
 
 /* On a service of `compose up`: "NODE=ID," for each manager, with the id that its engine had for
  * the image's name at the last deploy. A user's rollback keeps the present value. It ends with

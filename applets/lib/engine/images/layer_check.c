@@ -1,6 +1,6 @@
 /* Implements layer_check.h. The diff ids of a lent image are the worker's, too. So a right diff id
  * does not show that a layer is small: only its archive's headers do. */
-#include "docker/layer_check.h"
+#include "applets/lib/engine/images/layer_check.h"
 #include "base/mem.h"
 #include "codec/gzip.h"
 #include "codec/tar.h"

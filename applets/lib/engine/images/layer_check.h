@@ -8,7 +8,7 @@
  */
 #ifndef SB_DOCKER_LAYER_CHECK_H
 #define SB_DOCKER_LAYER_CHECK_H
-#include "docker/image_offer.h"
+#include "applets/lib/engine/images/image_offer.h"
 
 /* A layer may unpack to so many bytes, plus LAYER_CHECK_RATIO times its own size. */
 #define LAYER_CHECK_FREE_BYTES (UINT64_C(4) << 30)

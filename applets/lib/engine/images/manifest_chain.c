@@ -1,5 +1,5 @@
 /* Implements manifest_chain.h. A text is parsed only after its digest has matched. */
-#include "docker/manifest_chain.h"
+#include "applets/lib/engine/images/manifest_chain.h"
 
 /* Returns the parsed text with that digest, and appends the text to *chain; or returns NULL. */
 static const struct json *take_by_digest(struct arena *a, const struct strings *texts,

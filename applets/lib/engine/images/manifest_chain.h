@@ -9,7 +9,7 @@
  */
 #ifndef SB_DOCKER_MANIFEST_CHAIN_H
 #define SB_DOCKER_MANIFEST_CHAIN_H
-#include "docker/image_offer.h"
+#include "applets/lib/engine/images/image_offer.h"
 
 enum {
 	MANIFEST_CHAIN_TEXT_MAX = 64 << 10, /* a manifest of 128 layers has about 25 KB */

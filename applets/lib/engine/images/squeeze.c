@@ -1,6 +1,6 @@
 /* Implements squeeze.h. A socket takes some MB at once and then blocks, so a single piece's time
  * says nothing about the link. */
-#include "docker/squeeze.h"
+#include "applets/lib/engine/images/squeeze.h"
 #include <assert.h>
 #include "base/err.h"
 #include "codec/gzip.h"

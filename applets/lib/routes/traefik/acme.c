@@ -1,8 +1,8 @@
 /* Implements acme.h. */
-#include "applets/routes/traefik/acme.h"
+#include "applets/lib/routes/traefik/acme.h"
 #include <stdio.h>
 #include <strings.h>
-#include "applets/routes/route.h"
+#include "applets/lib/routes/route.h"
 
 enum { LIST_MAX = 2048 }; /* leaves a router most of its text */
 

@@ -8,7 +8,7 @@
 #define SB_APPLETS_ROUTES_TRAEFIK_ACME_H
 #include "base/buf.h"
 #include "base/err.h"
-#include "model/table.h"
+#include "applets/lib/model/table.h"
 
 enum { TRAEFIK_DOMAINS_MAX = 256 }; /* in a swarm; other routers do not share further ones */
 

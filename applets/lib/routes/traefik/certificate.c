@@ -1,7 +1,7 @@
 /* Implements certificate.h. */
-#include "applets/routes/traefik/certificate.h"
-#include "applets/routes/subjects.h"
-#include "applets/routes/traefik/acme.h"
+#include "applets/lib/routes/traefik/certificate.h"
+#include "applets/lib/routes/subjects.h"
+#include "applets/lib/routes/traefik/acme.h"
 
 static int has_wildcard_name(const struct strings *names)
 {

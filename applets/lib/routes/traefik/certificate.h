@@ -10,7 +10,7 @@
  */
 #ifndef SB_APPLETS_ROUTES_TRAEFIK_CERTIFICATE_H
 #define SB_APPLETS_ROUTES_TRAEFIK_CERTIFICATE_H
-#include "applets/routes/traefik/labels.h"
+#include "applets/lib/routes/traefik/labels.h"
 
 struct traefik_certificate {
 	const struct traefik_shared *shared;

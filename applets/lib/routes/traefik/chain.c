@@ -1,10 +1,10 @@
 /* Implements chain.h. The first middleware is the first to see a request and the last to
  * see its response. In a route's text the last line wins, so the response's settings are written
  * in a second pass, backwards. */
-#include "applets/routes/traefik/chain.h"
-#include "applets/routes/labelled.h"
-#include "applets/routes/route.h"
-#include "applets/routes/traefik/rule.h"
+#include "applets/lib/routes/traefik/chain.h"
+#include "applets/lib/routes/labelled.h"
+#include "applets/lib/routes/route.h"
+#include "applets/lib/routes/traefik/rule.h"
 #include "http/parse.h"
 
 #define RESPONSE "response-header"

@@ -8,7 +8,7 @@
  */
 #ifndef SB_APPLETS_ROUTES_TRAEFIK_CHAIN_H
 #define SB_APPLETS_ROUTES_TRAEFIK_CHAIN_H
-#include "applets/routes/traefik/labels.h"
+#include "applets/lib/routes/traefik/labels.h"
 
 enum {
 	TRAEFIK_CHAIN_MAX = 64, /* middlewares of a router, with the chains among them */

@@ -1,7 +1,7 @@
 /* Implements file.h. Traefik runs each file as a Go template, with its own environment. A
  * value that lb cannot read as Traefik would spoils only its definition, as a file often has
  * middlewares that no router uses. */
-#include "applets/routes/traefik/file.h"
+#include "applets/lib/routes/traefik/file.h"
 #include "codec/yaml.h"
 #include "http/parse.h"
 

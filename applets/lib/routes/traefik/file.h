@@ -8,7 +8,7 @@
  */
 #ifndef SB_APPLETS_ROUTES_TRAEFIK_FILE_H
 #define SB_APPLETS_ROUTES_TRAEFIK_FILE_H
-#include "applets/routes/traefik/labels.h"
+#include "applets/lib/routes/traefik/labels.h"
 
 enum {
 	/* Managers parse the file within a step, at each change of a service. This is room for

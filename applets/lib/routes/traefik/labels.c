@@ -1,8 +1,8 @@
 /* Implements labels.h. */
-#include "applets/routes/traefik/labels.h"
-#include "applets/routes/traefik/acme.h"
+#include "applets/lib/routes/traefik/labels.h"
+#include "applets/lib/routes/traefik/acme.h"
 #include <stdlib.h>
-#include "applets/routes/labelled.h"
+#include "applets/lib/routes/labelled.h"
 #include "base/ascii.h"
 #include "http/parse.h"
 

@@ -8,7 +8,7 @@
  */
 #ifndef SB_APPLETS_ROUTES_TRAEFIK_LABELS_H
 #define SB_APPLETS_ROUTES_TRAEFIK_LABELS_H
-#include "model/service.h"
+#include "applets/lib/model/service.h"
 
 /* Returns the labels "traefik.*" of the service and of its container, sorted, without that
  * prefix. A key that has two values is there twice. */

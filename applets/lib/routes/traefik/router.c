@@ -1,12 +1,12 @@
 /* Implements router.h. Labels do not say what Traefik's entry points did, such as TLS or a
  * redirect to it. Where that matters, this file assumes the configuration that protects more. */
-#include "applets/routes/traefik/router.h"
-#include "applets/routes/route.h"
-#include "applets/routes/traefik/certificate.h"
-#include "applets/routes/traefik/chain.h"
-#include "applets/routes/traefik/rule.h"
+#include "applets/lib/routes/traefik/router.h"
+#include "applets/lib/routes/route.h"
+#include "applets/lib/routes/traefik/certificate.h"
+#include "applets/lib/routes/traefik/chain.h"
+#include "applets/lib/routes/traefik/rule.h"
 #include "http/parse.h"
-#include "model/run.h"
+#include "applets/lib/model/run.h"
 
 #define WEB_POINTS    "web,http,web-insecure,webinsecure,insecure"
 #define SECURE_POINTS "websecure,https,web-secure,web_secure,web-secured,websecured"

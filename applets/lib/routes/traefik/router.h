@@ -7,8 +7,8 @@
  */
 #ifndef SB_APPLETS_ROUTES_TRAEFIK_ROUTER_H
 #define SB_APPLETS_ROUTES_TRAEFIK_ROUTER_H
-#include "applets/routes/labelled.h"
-#include "applets/routes/traefik/labels.h"
+#include "applets/lib/routes/labelled.h"
+#include "applets/lib/routes/traefik/labels.h"
 
 /* Adds the service's routes and notes to *out, in a, or sets its refusal. own: swarmbox's labels,
  * whose port and certificate are the routers' defaults. */

@@ -1,8 +1,8 @@
 /* Implements rule.h. The parser multiplies the rule out while it reads. A negation moves
  * down to the matchers (De Morgan), so inside it && and || exchange their meanings. */
-#include "applets/routes/traefik/rule.h"
+#include "applets/lib/routes/traefik/rule.h"
 #include <stdio.h>
-#include "applets/routes/redact.h"
+#include "applets/lib/routes/redact.h"
 #include "base/ascii.h"
 
 enum matcher_form {

@@ -6,7 +6,7 @@
  */
 #ifndef SB_APPLETS_ROUTES_TRAEFIK_RULE_H
 #define SB_APPLETS_ROUTES_TRAEFIK_RULE_H
-#include "model/table.h"
+#include "applets/lib/model/table.h"
 
 enum {
 	TRAEFIK_RULE_ROUTES_MAX = 16, /* hosts, or paths, that || joins count as one */

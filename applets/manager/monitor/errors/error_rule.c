@@ -6,9 +6,9 @@
 #include "applets/manager/history/rollback_plan.h"
 #include "applets/manager/state/claims.h"
 #include "applets/manager/state/revisions.h"
-#include "docker/project_labels.h"
-#include "model/kept.h"
-#include "model/settings.h"
+#include "applets/lib/engine/project_labels.h"
+#include "applets/lib/model/kept.h"
+#include "applets/lib/model/settings.h"
 
 /* A node dates its answers only this exactly. */
 static constexpr int64_t PERIOD_NS = SESSION_LOAD_MS * MS_NS;

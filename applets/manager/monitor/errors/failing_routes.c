@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include "applets/manager/dispatch/assignments.h"
 #include "applets/manager/pass/pass.h"
-#include "applets/routes/route.h"
+#include "applets/lib/routes/route.h"
 #include "base/id.h"
 #include "base/mem.h"
 #include "base/timefmt.h"

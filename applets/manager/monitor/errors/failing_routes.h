@@ -8,8 +8,8 @@
  */
 #ifndef SB_APPLETS_MANAGER_MONITOR_ERRORS_FAILING_ROUTES_H
 #define SB_APPLETS_MANAGER_MONITOR_ERRORS_FAILING_ROUTES_H
-#include "model/error_streak.h"
-#include "model/session.h"
+#include "applets/lib/model/error_streak.h"
+#include "applets/lib/model/session.h"
 
 struct pass;
 

@@ -4,7 +4,7 @@
 #include "applets/manager/monitor/private.h"
 #include "applets/manager/volumes/affinity/departure.h"
 #include "applets/manager/volumes/facts/bound.h"
-#include "model/settings.h"
+#include "applets/lib/model/settings.h"
 
 /* A volume becomes a part only with its first task, so the services' mounts count. */
 static int has_data_to_copy(struct pass *view, const struct project_data *data)

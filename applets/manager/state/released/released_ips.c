@@ -3,8 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 #include "base/ip.h"
-#include "docker/project_labels.h"
-#include "model/service.h"
+#include "applets/lib/engine/project_labels.h"
+#include "applets/lib/model/service.h"
 
 static uint64_t hash_service_name(const char *name)
 {

@@ -1,8 +1,8 @@
 /* Implements stacks.h. A key's NUL ends the stack's name, so a key is that name as a C string. */
 #include "applets/manager/state/stacks/stacks.h"
 #include <string.h>
-#include "model/affinity.h"
-#include "model/volume.h"
+#include "applets/lib/model/affinity.h"
+#include "applets/lib/model/volume.h"
 
 void stacks_done(struct stacks *x)
 {

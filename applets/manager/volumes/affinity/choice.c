@@ -1,7 +1,7 @@
 /* The node for a new task, and where a running task belongs. Implements a part of affinity.h. */
 #include "applets/manager/pass/service_pass.h"
 #include "applets/manager/volumes/affinity/private.h"
-#include "docker/project_labels.h"
+#include "applets/lib/engine/project_labels.h"
 
 static struct resident *resident_of(struct pass *turn, const struct task *t)
 {

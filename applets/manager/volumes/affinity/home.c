@@ -4,7 +4,7 @@
  * must give the same node after such a move, and no two projects may follow each other. */
 #include "applets/manager/pass/service_pass.h"
 #include "applets/manager/volumes/affinity/private.h"
-#include "model/interface.h"
+#include "applets/lib/model/interface.h"
 
 /* Each returns the node that one service speaks for, or NULL. */
 typedef const char *vote_function(struct pass *turn, const struct resident *r);

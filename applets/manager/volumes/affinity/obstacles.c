@@ -1,7 +1,7 @@
 /* What keeps a project from leaving its host whole. Implements the second part of departure.h. */
 #include "applets/manager/pass/service_pass.h"
 #include "applets/manager/volumes/affinity/private.h"
-#include "model/session.h"
+#include "applets/lib/model/session.h"
 
 /* Returns the id of the host that the project would leave, or NULL. */
 static const char *find_home_id(struct pass *turn, const struct service *s)

@@ -8,8 +8,8 @@
 #include "applets/manager/volumes/affinity/affinity.h"
 #include "applets/manager/volumes/affinity/departure.h"
 #include "applets/manager/volumes/facts/bound.h"
-#include "model/affinity.h"
-#include "model/settings.h"
+#include "applets/lib/model/affinity.h"
+#include "applets/lib/model/settings.h"
 
 /* What may choose a project's home. The first that names a node does. */
 enum home_rule {

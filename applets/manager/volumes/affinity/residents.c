@@ -5,7 +5,7 @@
 #include "applets/manager/placement/needs.h"
 #include "applets/manager/volumes/affinity/private.h"
 #include "applets/manager/volumes/facts/origins.h"
-#include "model/condition.h"
+#include "applets/lib/model/condition.h"
 
 static int compare_services(const struct service *a, const struct service *b)
 {

@@ -4,7 +4,7 @@
 #include <string.h>
 #include "applets/manager/placement/constraint.h"
 #include "applets/manager/state/group.h"
-#include "model/settings.h"
+#include "applets/lib/model/settings.h"
 
 /* The replicas of a new spec are no reason to leave a home that only the old spec mounts. */
 static int is_dropped_mount(struct arena *a, const struct state *s, const struct service *service,

@@ -3,9 +3,9 @@
 #include "applets/manager/volumes/facts/data_writers.h"
 #include <string.h>
 #include "applets/manager/state/mounted.h"
-#include "docker/project_labels.h"
-#include "model/offsite.h"
-#include "model/project.h"
+#include "applets/lib/engine/project_labels.h"
+#include "applets/lib/model/offsite.h"
+#include "applets/lib/model/project.h"
 
 static const char *const claim_names[CLAIM_NONE] = { "live", "saved", "excluded", "outside" };
 

@@ -6,8 +6,8 @@
 #ifndef SB_APPLETS_MANAGER_VOLUMES_FACTS_DATA_WRITERS_H
 #define SB_APPLETS_MANAGER_VOLUMES_FACTS_DATA_WRITERS_H
 #include "applets/manager/state/state.h"
-#include "model/settings.h"
-#include "model/volume.h"
+#include "applets/lib/model/settings.h"
+#include "applets/lib/model/volume.h"
 
 enum { WRITERS_MAX = 50 }; /* that a volume remembers; each renamed service adds one */
 

@@ -8,9 +8,9 @@
 #include "applets/manager/volumes/facts/data_writers.h"
 #include "applets/manager/volumes/facts/nested.h"
 #include "base/path.h"
-#include "model/condition.h"
-#include "model/project.h"
-#include "model/settings.h"
+#include "applets/lib/model/condition.h"
+#include "applets/lib/model/project.h"
+#include "applets/lib/model/settings.h"
 
 /* Returns the service's newest task that has told its volumes, or has run without any; or NULL. */
 static const struct task *find_telling_task(const struct state *state, const struct service *s)

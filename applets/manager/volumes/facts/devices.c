@@ -4,7 +4,7 @@
 #include "applets/manager/state/mounted.h"
 #include "applets/manager/volumes/facts/data_writers.h"
 #include "base/path.h"
-#include "model/offsite.h"
+#include "applets/lib/model/offsite.h"
 
 /* Returns a mount that creates the volume, or NULL: an external volume has none. */
 static const struct mount *find_creating_mount(struct arena *a, const struct state *state,

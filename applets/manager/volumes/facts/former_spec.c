@@ -2,11 +2,11 @@
 #include "applets/manager/volumes/facts/former_spec.h"
 #include <string.h>
 #include "applets/manager/volumes/facts/moved_folders.h"
-#include "model/kept.h"
-#include "model/project.h"
-#include "model/sent.h"
-#include "model/settings.h"
-#include "model/tracked.h"
+#include "applets/lib/model/kept.h"
+#include "applets/lib/model/project.h"
+#include "applets/lib/model/sent.h"
+#include "applets/lib/model/settings.h"
+#include "applets/lib/model/tracked.h"
 
 int former_spec_has_other_version(const struct mount *now, const struct mount *former)
 {

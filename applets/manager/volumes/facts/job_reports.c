@@ -4,7 +4,7 @@
 #include <string.h>
 #include "base/mem.h"
 #include "base/timefmt.h"
-#include "model/causes.h"
+#include "applets/lib/model/causes.h"
 
 #define FULL_NS (600 * SECOND_NS) /* a full node is passed over for up to so long */
 enum { KEY_MAX = 2 * ID_LEN + 2 };

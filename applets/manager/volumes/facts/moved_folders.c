@@ -3,9 +3,9 @@
 #include "applets/manager/volumes/facts/moved_folders.h"
 #include <string.h>
 #include "applets/manager/volumes/facts/vanished.h"
-#include "model/kept.h"
-#include "model/project.h"
-#include "model/settings.h"
+#include "applets/lib/model/kept.h"
+#include "applets/lib/model/project.h"
+#include "applets/lib/model/settings.h"
 
 /* Returns the name that this key has in the present spec, or else in its project's record. */
 static const char *find_present_name(struct arena *a, const struct state *s,

@@ -1,8 +1,8 @@
 /* Implements nested.h. */
 #include "applets/manager/volumes/facts/nested.h"
 #include <string.h>
-#include "model/kept.h"
-#include "model/project.h"
+#include "applets/lib/model/kept.h"
+#include "applets/lib/model/project.h"
 
 const struct volume *nested_overlap(const struct state *s, const struct volume *v,
 				    const char *node_id)

@@ -2,7 +2,7 @@
 #include "applets/manager/volumes/facts/origins.h"
 #include <string.h>
 #include "applets/manager/volumes/facts/bound.h"
-#include "model/settings.h"
+#include "applets/lib/model/settings.h"
 
 /* Returns the node of the last task that has used the data without keeping it, or NULL. */
 static const struct node *find_last_user(struct pass *turn, const struct service *s,

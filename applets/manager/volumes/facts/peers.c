@@ -4,8 +4,8 @@
 #include "applets/manager/state/revisions.h"
 #include "applets/manager/volumes/facts/bound.h"
 #include "applets/manager/volumes/facts/project_data.h"
-#include "model/affinity.h"
-#include "model/settings.h"
+#include "applets/lib/model/affinity.h"
+#include "applets/lib/model/settings.h"
 
 /* The other copied sets of a project that have the same home. */
 struct kin {

@@ -10,8 +10,8 @@
 #include "applets/manager/volumes/facts/bound.h"
 #include "applets/manager/volumes/facts/data_writers.h"
 #include "base/ascii.h"
-#include "model/affinity.h"
-#include "model/session.h"
+#include "applets/lib/model/affinity.h"
+#include "applets/lib/model/session.h"
 
 /* One service's mount of a part. */
 struct use {

@@ -20,7 +20,7 @@
 #ifndef SB_APPLETS_MANAGER_VOLUMES_FACTS_PROJECT_DATA_H
 #define SB_APPLETS_MANAGER_VOLUMES_FACTS_PROJECT_DATA_H
 #include "applets/manager/pass/pass.h"
-#include "model/project.h"
+#include "applets/lib/model/project.h"
 
 /* Why the project's copy has a part, or lacks it. */
 enum part_kind { PART_COPIED, PART_EXCLUDED, PART_OUTSIDE, PART_FIXED, PART_PLACED };

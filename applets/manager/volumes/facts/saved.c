@@ -2,7 +2,7 @@
 #include "applets/manager/volumes/facts/saved.h"
 #include "applets/manager/volumes/facts/bound.h"
 #include "base/timefmt.h"
-#include "model/offsite.h"
+#include "applets/lib/model/offsite.h"
 
 /* Returns the service whose dump has last stood for the volume, or NULL. */
 static const char *find_dump_for(const struct repository *r, const char *volume)

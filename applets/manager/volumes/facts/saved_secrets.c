@@ -6,7 +6,7 @@
 #include <string.h>
 #include "applets/manager/state/kept_specs.h"
 #include "crypt/sha256.h"
-#include "model/payload.h"
+#include "applets/lib/model/payload.h"
 
 enum {
 	DIGEST_LEN = 12, /* hexadecimal digits */

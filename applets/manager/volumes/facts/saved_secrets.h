@@ -8,7 +8,7 @@
 #ifndef SB_APPLETS_MANAGER_VOLUMES_FACTS_SAVED_SECRETS_H
 #define SB_APPLETS_MANAGER_VOLUMES_FACTS_SAVED_SECRETS_H
 #include "applets/manager/state/state.h"
-#include "model/offsite.h"
+#include "applets/lib/model/offsite.h"
 
 /* Returns `secrets` for the record of a run that began at that time; none below its level. */
 struct labels saved_secrets_record(struct arena *a, const struct state *state,

@@ -7,8 +7,8 @@
 #include "applets/manager/volumes/facts/data_writers.h"
 #include "applets/manager/volumes/facts/database.h"
 #include "applets/manager/volumes/facts/devices.h"
-#include "docker/project_labels.h"
-#include "model/project.h"
+#include "applets/lib/engine/project_labels.h"
+#include "applets/lib/model/project.h"
 
 static bool is_of_stack(const struct service *s, const char *stack)
 {

@@ -7,7 +7,7 @@
 #ifndef SB_APPLETS_MANAGER_VOLUMES_FACTS_SHARERS_H
 #define SB_APPLETS_MANAGER_VOLUMES_FACTS_SHARERS_H
 #include "applets/manager/state/state.h"
-#include "model/offsite.h"
+#include "applets/lib/model/offsite.h"
 
 struct sharers_restore {
 	struct arena *arena;

@@ -4,7 +4,7 @@
 #include <string.h>
 #include "applets/manager/state/revisions.h"
 #include "applets/manager/volumes/facts/data_writers.h"
-#include "model/kept.h"
+#include "applets/lib/model/kept.h"
 
 struct swap {
 	const struct label *saved, *present; /* both NULL: there is no swap */

@@ -6,7 +6,7 @@
 #ifndef SB_APPLETS_MANAGER_VOLUMES_FACTS_SWAPS_H
 #define SB_APPLETS_MANAGER_VOLUMES_FACTS_SWAPS_H
 #include "applets/manager/state/state.h"
-#include "model/offsite.h"
+#include "applets/lib/model/offsite.h"
 
 /* Returns the present data_writers_mounts of the stack's services, for a run's record. */
 struct labels swaps_mounts(struct arena *a, const struct state *state, const char *stack);

@@ -3,9 +3,9 @@
 #include <string.h>
 #include "applets/manager/volumes/facts/bound.h"
 #include "applets/manager/volumes/facts/wanted_files.h"
-#include "model/condition.h"
-#include "model/kept.h"
-#include "model/project.h"
+#include "applets/lib/model/condition.h"
+#include "applets/lib/model/kept.h"
+#include "applets/lib/model/project.h"
 
 #define OTHER_FILES \
 	"%s has files of another release in %s: run 'swarmbox " \

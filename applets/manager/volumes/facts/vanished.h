@@ -7,7 +7,7 @@
 #ifndef SB_APPLETS_MANAGER_VOLUMES_FACTS_VANISHED_H
 #define SB_APPLETS_MANAGER_VOLUMES_FACTS_VANISHED_H
 #include "applets/manager/state/state.h"
-#include "model/volume.h"
+#include "applets/lib/model/volume.h"
 
 /* Returns 1 for such a folder's holder. h may be NULL. */
 int vanished_is_holder(const struct volume_holder *h);

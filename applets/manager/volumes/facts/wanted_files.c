@@ -2,9 +2,9 @@
 #include "applets/manager/volumes/facts/wanted_files.h"
 #include <string.h>
 #include "applets/manager/volumes/facts/bound.h"
-#include "model/kept.h"
-#include "model/project.h"
-#include "model/settings.h"
+#include "applets/lib/model/kept.h"
+#include "applets/lib/model/project.h"
+#include "applets/lib/model/settings.h"
 
 /* A bind without tracked files has no entry. A path may contain commas. */
 static const char *find_version(struct arena *a, const struct container_spec *c, const char *bind)

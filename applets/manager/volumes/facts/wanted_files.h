@@ -9,7 +9,7 @@
 #ifndef SB_APPLETS_MANAGER_VOLUMES_FACTS_WANTED_FILES_H
 #define SB_APPLETS_MANAGER_VOLUMES_FACTS_WANTED_FILES_H
 #include "applets/manager/state/revisions.h"
-#include "model/tracked.h"
+#include "applets/lib/model/tracked.h"
 
 /* Adds the versions of the spec's writable binds, if `compose up` has made the spec. */
 void wanted_files_of_spec(struct arena *a, const struct service_spec *spec,

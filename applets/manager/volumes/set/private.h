@@ -8,7 +8,7 @@
 #include <string.h>
 #include "applets/manager/volumes/facts/bound.h"
 #include "applets/manager/volumes/set/volume_set.h"
-#include "model/settings.h"
+#include "applets/lib/model/settings.h"
 
 /* Why a holder's data is missing; each follows a host's name. */
 #define MISSING_GONE  "no longer has the data"

@@ -45,7 +45,7 @@
 #include "applets/manager/pass/pass.h"
 #include "applets/manager/pass/work_queue.h"
 #include "applets/manager/volumes/facts/job_reports.h"
-#include "model/session.h"
+#include "applets/lib/model/session.h"
 
 /* The labels of all services of a set. Of several limits, the limit that loses least holds. */
 struct set_policy {

@@ -4,7 +4,7 @@
 #include "applets/manager/volumes/facts/saved.h"
 #include "applets/manager/volumes/facts/vanished.h"
 #include "applets/manager/volumes/set/private.h"
-#include "model/older.h"
+#include "applets/lib/model/older.h"
 
 #define FORGET "'swarmbox volume forget %s'"
 

@@ -1,9 +1,9 @@
 /* Implements completion.h. The files are only merged, so an unset variable or a missing env_file
  * hides no service. */
-#include "applets/compose/completion/completion.h"
+#include "applets/stack/compose/completion/completion.h"
 #include <string.h>
-#include "applets/cli/applet.h"
-#include "applets/compose/private.h"
+#include "applets/lib/cli/applet.h"
+#include "applets/stack/compose/private.h"
 #include "base/ascii.h"
 #include "codec/yaml.h"
 

@@ -1,7 +1,7 @@
 /* completion.h - what Tab offers after `compose`. Pure. */
 #ifndef SB_COMPOSE_COMPLETION_H
 #define SB_COMPOSE_COMPLETION_H
-#include "applets/compose/compose.h"
+#include "applets/stack/compose/compose.h"
 
 struct completion {
 	struct compose_edge edge; /* needs only `look` */

@@ -3,10 +3,10 @@
  * so does one with a variable. */
 #include <string.h>
 
-#include "applets/cli/words.h"
-#include "applets/compose/config/config.h"
-#include "applets/spec/mounts.h"
-#include "applets/spec/ports.h"
+#include "applets/lib/cli/words.h"
+#include "applets/stack/compose/config/config.h"
+#include "applets/lib/flags/mounts.h"
+#include "applets/lib/flags/ports.h"
 #include "base/path.h"
 #include "base/timefmt.h"
 

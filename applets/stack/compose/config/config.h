@@ -6,7 +6,7 @@
  */
 #ifndef SB_COMPOSE_CONFIG_CONFIG_H
 #define SB_COMPOSE_CONFIG_CONFIG_H
-#include "applets/compose/private.h"
+#include "applets/stack/compose/private.h"
 #include "codec/yaml.h"
 
 enum config_format { FORMAT_YAML, FORMAT_JSON };

@@ -1,10 +1,10 @@
 /* Chooses the containers that a command is about. */
-#include "applets/compose/containers/containers.h"
+#include "applets/stack/compose/containers/containers.h"
 #include <stdlib.h>
 
-#include "applets/cli/ahead.h"
+#include "applets/lib/cli/ahead.h"
 #include "codec/yaml.h"
-#include "model/doing.h"
+#include "applets/lib/model/doing.h"
 
 static int is_container_up(const struct task *t)
 {

@@ -7,7 +7,7 @@
  */
 #ifndef SB_COMPOSE_CONTAINERS_CONTAINERS_H
 #define SB_COMPOSE_CONTAINERS_CONTAINERS_H
-#include "applets/compose/private.h"
+#include "applets/stack/compose/private.h"
 
 /* Each command has some of these. */
 struct containers_options {
@@ -47,7 +47,7 @@ int containers_read(const struct strings *keys, unsigned kinds, struct container
 /* As containers_find, for one service. No container is an error. */
 int containers_of_service(struct cli *cli, const char *key, unsigned kinds, struct containers *c);
 
-/* Announces GET PATH/suffix for each container (applets/cli/ahead.h). */
+/* Announces GET PATH/suffix for each container (lib/cli/ahead.h). */
 void containers_announce(const struct containers *c, const char *suffix);
 
 /* ---- the commands: each returns its exit status ---- */

@@ -1,9 +1,9 @@
 /* `compose export`, and `cp` with the rules of `docker cp` (Engine API: ContainerArchiveInfo,
  * ContainerArchive, PutContainerArchive). An archive from a container is not trusted: only the
  * user's words name its top. */
-#include "applets/cli/stream.h"
-#include "applets/compose/containers/containers.h"
-#include "applets/compose/context.h"
+#include "applets/lib/cli/stream.h"
+#include "applets/stack/compose/containers/containers.h"
+#include "applets/stack/compose/context.h"
 #include "base/path.h"
 
 enum { LINKS_MAX = 40 }; /* as in Linux */

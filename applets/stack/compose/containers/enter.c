@@ -1,9 +1,9 @@
 /* `compose exec` and `attach` (Engine API: ContainerExec, ExecStart, ContainerAttach). */
-#include "applets/compose/containers/containers.h"
-#include "applets/compose/wishes.h"
-#include "applets/service/service.h"
+#include "applets/stack/compose/containers/containers.h"
+#include "applets/stack/compose/wishes.h"
+#include "applets/swarm/service/service.h"
 #include "docker/logmux.h"
-#include "model/session.h"
+#include "applets/lib/model/session.h"
 
 enum { EXIT_MS = 10000 }; /* the engine may end the output before the command */
 

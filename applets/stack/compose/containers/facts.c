@@ -1,9 +1,9 @@
 /* `compose top`, `port` and `images`. */
-#include "applets/cli/ahead.h"
-#include "applets/compose/containers/containers.h"
-#include "applets/compose/verbs/verbs.h"
-#include "applets/spec/ports.h"
-#include "applets/volume/show.h"
+#include "applets/lib/cli/ahead.h"
+#include "applets/stack/compose/containers/containers.h"
+#include "applets/stack/compose/verbs/verbs.h"
+#include "applets/lib/flags/ports.h"
+#include "applets/swarm/volume/show.h"
 #include "base/timefmt.h"
 #include "docker/reference.h"
 

@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "applets/cli/resolve.h"
-#include "applets/compose/containers/containers.h"
+#include "applets/lib/cli/resolve.h"
+#include "applets/stack/compose/containers/containers.h"
 #include "base/cron.h"
 #include "base/timefmt.h"
 

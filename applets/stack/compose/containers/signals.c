@@ -1,8 +1,8 @@
 /* `compose kill`, `pause` and `unpause`. */
-#include "applets/compose/containers/containers.h"
-#include "applets/compose/wishes.h"
+#include "applets/stack/compose/containers/containers.h"
+#include "applets/stack/compose/wishes.h"
 #include "http/parse.h"
-#include "model/doing.h"
+#include "applets/lib/model/doing.h"
 
 enum { REPORT_MS = 5000 };
 

@@ -1,8 +1,8 @@
 /* `compose stats` (Engine API: ContainerStats). An engine takes a second or two for a rate, so the
  * command takes single samples of all containers, and compares each with the one before. */
-#include "applets/compose/containers/containers.h"
-#include "applets/compose/verbs/verbs.h"
-#include "applets/volume/show.h"
+#include "applets/stack/compose/containers/containers.h"
+#include "applets/stack/compose/verbs/verbs.h"
+#include "applets/swarm/volume/show.h"
 #include "base/timefmt.h"
 
 #define ONE_SAMPLE "stats?stream=0&one-shot=1"

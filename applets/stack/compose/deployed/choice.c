@@ -4,7 +4,7 @@
  * project's, as for a staging copy, and then their new release must count. Or they are another
  * project's, and would replace this one's services. So a change needs evidence for either. */
 #include <string.h>
-#include "applets/compose/deployed/deployed.h"
+#include "applets/stack/compose/deployed/deployed.h"
 #include "codec/yaml.h"
 #include "docker/reference.h"
 

@@ -13,7 +13,7 @@
  */
 #ifndef SB_COMPOSE_DEPLOYED_DEPLOYED_H
 #define SB_COMPOSE_DEPLOYED_DEPLOYED_H
-#include "applets/compose/up.h"
+#include "applets/stack/compose/up.h"
 
 enum deployed_use {
 	DEPLOYED_FOR_READING, /* in doubt, the files count, with a warning */

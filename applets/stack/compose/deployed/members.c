@@ -4,8 +4,8 @@
  * Easy to get wrong: nothing here may deploy a member. Its spec may be outdated by then, and lacks
  * what only the files know. So each member counts as kept, as under `up --no-recreate`. */
 #include <stdlib.h>
-#include "applets/compose/deployed/deployed.h"
-#include "applets/compose/removal/removal.h"
+#include "applets/stack/compose/deployed/deployed.h"
+#include "applets/stack/compose/removal/removal.h"
 
 /* A loaded spec has all of these, but another client's need not. */
 static void complete_spec(struct arena *a, struct service_spec *spec)

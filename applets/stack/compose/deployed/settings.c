@@ -4,11 +4,11 @@
  * specs, and then adds the keys that only Compose has. What no key can say stands under "x-" keys,
  * so nothing that is deployed is missing. */
 #include <string.h>
-#include "applets/compose/deployed/deployed.h"
-#include "applets/stack/unload.h"
+#include "applets/stack/compose/deployed/deployed.h"
+#include "applets/stack/import/unload.h"
 #include "codec/yaml.h"
-#include "model/sent.h"
-#include "model/settings.h"
+#include "applets/lib/model/sent.h"
+#include "applets/lib/model/settings.h"
 
 #define ESCAPED_BRACES "{{\"{{\"}}"
 

@@ -4,13 +4,13 @@
  * record says which folder a path stands for. */
 #include <string.h>
 
-#include "applets/cli/node_volumes.h"
-#include "applets/compose/record/record.h"
+#include "applets/lib/cli/node_volumes.h"
+#include "applets/stack/compose/record/record.h"
 #include "base/path.h"
 #include "base/timefmt.h"
-#include "model/affinity.h"
-#include "model/kept.h"
-#include "model/settings.h"
+#include "applets/lib/model/affinity.h"
+#include "applets/lib/model/kept.h"
+#include "applets/lib/model/settings.h"
 
 struct keeping {
 	struct record *record;

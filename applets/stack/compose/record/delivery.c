@@ -3,11 +3,11 @@
  * Each node gets its list twice (model/release.h): first to find conflicts and the files that it
  * lacks, before anything is built or changed; then with those files. */
 #include <string.h>
-#include "applets/cli/stream.h"
-#include "applets/compose/record/record.h"
-#include "applets/compose/wishes.h"
-#include "applets/volume/archive.h"
-#include "applets/volume/copy_now.h"
+#include "applets/lib/cli/stream.h"
+#include "applets/stack/compose/record/record.h"
+#include "applets/stack/compose/wishes.h"
+#include "applets/swarm/volume/archive.h"
+#include "applets/swarm/volume/copy_now.h"
 #include "base/timefmt.h"
 
 /* What one node gets. */

@@ -3,7 +3,7 @@
  * A restore, an import or a failover sets a folder back, with the files of some earlier release.
  * The record must not take these for the last release's, nor for the host's own changes. */
 #include <string.h>
-#include "applets/compose/record/record.h"
+#include "applets/stack/compose/record/record.h"
 
 /* About 2,000 files. Older content counts as the host's own, so it is set aside, and not lost. */
 enum { EARLIER_BYTES_MAX = 128 << 10 };

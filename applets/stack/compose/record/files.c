@@ -7,9 +7,9 @@
  * Easy to get wrong: tasks write into a checkout that has the project's folders. What differs there
  * from git is the host's change, and the record must not take it for a release. */
 #include <string.h>
-#include "applets/cli/stream.h"
-#include "applets/compose/record/record.h"
-#include "applets/stack/checkout.h"
+#include "applets/lib/cli/stream.h"
+#include "applets/stack/compose/record/record.h"
+#include "applets/stack/deploy/checkout.h"
 #include "base/path.h"
 
 struct lister {

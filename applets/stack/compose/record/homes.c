@@ -2,15 +2,15 @@
  *
  * Easy to get wrong: a label that changes makes a revision. So it must depend neither on the
  * manager that answers, nor on the services that the command names. */
-#include "applets/compose/record/homes.h"
+#include "applets/stack/compose/record/homes.h"
 #include <string.h>
-#include "applets/cli/ahead.h"
-#include "applets/cli/placement_notes.h"
-#include "applets/spec/needs.h"
-#include "applets/volume/relocation.h"
+#include "applets/lib/cli/ahead.h"
+#include "applets/lib/cli/placement_notes.h"
+#include "applets/lib/flags/needs.h"
+#include "applets/swarm/volume/relocation.h"
 #include "codec/yaml.h"
-#include "model/interface.h"
-#include "model/settings.h"
+#include "applets/lib/model/interface.h"
+#include "applets/lib/model/settings.h"
 
 /* is_final: the member has the settings that its service gets; else that counts as it is. */
 static struct list find_own_needs(const struct project *p, const struct member *m, int is_final)

@@ -2,7 +2,7 @@
  * and tells the user where the project lives. Pure. */
 #ifndef SB_COMPOSE_RECORD_HOMES_H
 #define SB_COMPOSE_RECORD_HOMES_H
-#include "applets/compose/record/record.h"
+#include "applets/stack/compose/record/record.h"
 
 /* After binds_prepare and lans_prepare: gives the chosen members NEEDS_LABEL, and ORIGIN_LABEL if
  * they need their host or have a fixed address. one_off: the member of `run`, or NULL. */
@@ -22,6 +22,6 @@ int homes_store_choice(const struct record *r, struct errmsg *msg);
 
 /* After the deploy: warns of services that run apart. is_first: also names the home. */
 void homes_tell(const struct record *r, int is_first);
-/* Announces the read of homes_tell (applets/cli/ahead.h). */
+/* Announces the read of homes_tell (lib/cli/ahead.h). */
 void homes_announce(const struct project *p, const struct host *host);
 #endif

@@ -1,7 +1,7 @@
-/* Implements leftovers.h. docker/dropped.h decides; this file tells it what the project has had. */
-#include "applets/compose/record/leftovers.h"
+/* Implements leftovers.h. engine/dropped.h decides; this file tells it what the project has had. */
+#include "applets/stack/compose/record/leftovers.h"
 #include <string.h>
-#include "docker/dropped.h"
+#include "applets/lib/engine/dropped.h"
 
 /* After `down`, only the keys of anonymous volumes tell of the former services. Adds a service for
  * each such volume. */

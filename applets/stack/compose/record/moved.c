@@ -5,11 +5,11 @@
  * missing, too; only its node knows on which disk it has been. */
 #include <string.h>
 
-#include "applets/cli/node_volumes.h"
-#include "applets/cli/waiting.h"
-#include "applets/compose/record/record.h"
+#include "applets/lib/cli/node_volumes.h"
+#include "applets/lib/cli/waiting.h"
+#include "applets/stack/compose/record/record.h"
 #include "base/timefmt.h"
-#include "model/doing.h"
+#include "applets/lib/model/doing.h"
 
 enum {
 	REPORT_WAIT_MS = 90000, /* a node may have to measure large volumes first */

@@ -3,9 +3,9 @@
  * A task needs all its mounts on one host, and so do all tasks that share one. A new folder
  * anywhere else would keep them from starting. */
 #include <string.h>
-#include "applets/cli/node_volumes.h"
-#include "applets/compose/record/record.h"
-#include "model/affinity.h"
+#include "applets/lib/cli/node_volumes.h"
+#include "applets/stack/compose/record/record.h"
+#include "applets/lib/model/affinity.h"
 
 static int has_text(const struct json *object, const char *key, const char *text)
 {

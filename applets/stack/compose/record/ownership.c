@@ -3,10 +3,10 @@
  * Easy to get wrong: "Stacks" begins with level 7, and with a volume's next task. Until then, only
  * the labels of the last mount name a project, and a volume of which each node has its own lacks
  * even those. */
-#include "applets/compose/record/ownership.h"
+#include "applets/stack/compose/record/ownership.h"
 #include <string.h>
-#include "applets/cli/ahead.h"
-#include "applets/cli/swarm_level.h"
+#include "applets/lib/cli/ahead.h"
+#include "applets/lib/cli/swarm_level.h"
 
 bool ownership_lists_volume(const struct strings *names, const char *name)
 {

@@ -11,7 +11,7 @@
 #ifndef SB_COMPOSE_RECORD_OWNERSHIP_H
 #define SB_COMPOSE_RECORD_OWNERSHIP_H
 #include <stdbool.h>
-#include "applets/compose/private.h"
+#include "applets/stack/compose/private.h"
 
 struct ownership {
 	const struct project *project; /* after project_read_swarm */

@@ -3,8 +3,8 @@
  * A path stays where the record has it. A new one goes to the own folder, unless `up` runs in a
  * checkout on a manager, where it has Compose's meaning. Only --folders moves data. */
 #include <string.h>
-#include "applets/cli/node_volumes.h"
-#include "applets/compose/record/record.h"
+#include "applets/lib/cli/node_volumes.h"
+#include "applets/stack/compose/record/record.h"
 #include "base/timefmt.h"
 
 struct place *places_find(const struct record *r, const char *local)

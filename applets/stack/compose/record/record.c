@@ -2,14 +2,14 @@
  *
  * Easy to get wrong: a rollback or `stack deploy` may give a service another folder
  * without a word to the record. What the services use counts. */
-#include "applets/compose/record/record.h"
+#include "applets/stack/compose/record/record.h"
 #include <string.h>
-#include "applets/compose/record/ownership.h"
+#include "applets/stack/compose/record/ownership.h"
 #include "codec/base64.h"
 #include "codec/yaml.h"
 #include "crypt/sha256.h"
 #include "docker/reference.h"
-#include "model/settings.h"
+#include "applets/lib/model/settings.h"
 
 const char *record_key(const struct project *p, const char *path)
 {

@@ -23,9 +23,9 @@
  */
 #ifndef SB_COMPOSE_RECORD_RECORD_H
 #define SB_COMPOSE_RECORD_RECORD_H
-#include "applets/compose/private.h"
-#include "model/project.h"
-#include "model/tracked.h"
+#include "applets/stack/compose/private.h"
+#include "applets/lib/model/project.h"
+#include "applets/lib/model/tracked.h"
 
 /* An outermost path of the project that is bound, and does not travel as secrets. */
 struct place {

@@ -6,8 +6,8 @@
  * Easy to get wrong: replicas that already have data on several hosts must stay as they are. To
  * gather them would hide a part of that data. */
 #include <string.h>
-#include "applets/compose/record/record.h"
-#include "model/settings.h"
+#include "applets/stack/compose/record/record.h"
+#include "applets/lib/model/settings.h"
 
 /* A member in another's network runs where that one does. */
 static int needs_spread(const struct project *p, const struct member *m)

@@ -5,13 +5,13 @@
  * goes into a spec must stay there, or the next `up` would replace the tasks for nothing. */
 #include <string.h>
 
-#include "applets/compose/record/homes.h"
-#include "applets/compose/record/record.h"
-#include "applets/spec/api_mounts.h"
-#include "applets/spec/mounts.h"
-#include "model/affinity.h"
-#include "model/kept.h"
-#include "model/project.h"
+#include "applets/stack/compose/record/homes.h"
+#include "applets/stack/compose/record/record.h"
+#include "applets/lib/flags/api_mounts.h"
+#include "applets/lib/flags/mounts.h"
+#include "applets/lib/model/affinity.h"
+#include "applets/lib/model/kept.h"
+#include "applets/lib/model/project.h"
 
 /* The targets of the binds whose source was an empty folder at first, each before a line end. */
 #define PLACEHOLDERS_LABEL "com.docker.compose.bind.placeholders"

@@ -5,7 +5,7 @@
  */
 #ifndef SB_COMPOSE_REMOVAL_REMOVAL_H
 #define SB_COMPOSE_REMOVAL_REMOVAL_H
-#include "applets/cli/cli.h"
+#include "applets/lib/cli/cli.h"
 
 /* Comes before the first change of a command that removes services, replicas or volumes. Under the
  * name docker-compose, it prints a remote address. 0; ERR_DENIED with msg if docker's variables or

@@ -1,10 +1,10 @@
 /* Implements shipment.h. */
-#include "applets/compose/sending/shipment.h"
-#include "applets/compose/compose.h"
-#include "applets/compose/sending/upload.h"
-#include "applets/volume/show.h"
-#include "docker/image.h"
-#include "docker/image_export.h"
+#include "applets/stack/compose/sending/shipment.h"
+#include "applets/stack/compose/compose.h"
+#include "applets/stack/compose/sending/upload.h"
+#include "applets/swarm/volume/show.h"
+#include "applets/lib/engine/images/image.h"
+#include "applets/lib/engine/images/image_export.h"
 
 enum { OFFER_TIMEOUT_MS = 3600000 }; /* the manager may have to export an image */
 

@@ -1,11 +1,11 @@
 /* shipment.h - brings an image from the user's docker to the manager's engine. Pure.
  *
- * Only the layers that the manager asks for travel (docker/image_offer.h), and no file is written
+ * Only the layers that the manager asks for travel (images/image_offer.h), and no file is written
  * here. Calls upload.h, and the edge's programs.
  */
 #ifndef SB_COMPOSE_SHIPMENT_H
 #define SB_COMPOSE_SHIPMENT_H
-#include "applets/cli/cli.h"
+#include "applets/lib/cli/cli.h"
 
 /* own: the image's inspection by the user's docker. The manager's image of that name changes only
  * if the new one is whole. 0, or an error with msg. */

@@ -1,7 +1,7 @@
 /* Implements upload.h. */
-#include "applets/compose/sending/upload.h"
-#include "applets/cli/advice.h"
-#include "applets/volume/show.h"
+#include "applets/stack/compose/sending/upload.h"
+#include "applets/lib/cli/advice.h"
+#include "applets/swarm/volume/show.h"
 #include "codec/gzip.h"
 
 enum { UPLOAD_TERMINAL_MS = 500, UPLOAD_LOG_MS = 5000 }; /* between two lines of progress */

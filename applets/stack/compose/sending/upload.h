@@ -2,7 +2,7 @@
  * Pure. Every engine recognizes gzip by itself. */
 #ifndef SB_COMPOSE_UPLOAD_H
 #define SB_COMPOSE_UPLOAD_H
-#include "applets/cli/cli.h"
+#include "applets/lib/cli/cli.h"
 
 struct upload {
 	struct cli *cli;

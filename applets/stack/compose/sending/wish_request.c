@@ -1,6 +1,6 @@
 /* Implements wish_request.h. */
-#include "applets/compose/sending/wish_request.h"
-#include "model/wishes.h"
+#include "applets/stack/compose/sending/wish_request.h"
+#include "applets/lib/model/wishes.h"
 
 /* Returns the end of a request's path, as "stop?t=5". */
 static const char *name_wish_with_query(const struct wish_request *w)

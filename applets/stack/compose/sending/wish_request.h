@@ -1,8 +1,8 @@
 /* wish_request.h - asks the managers to stop, start or restart services. Pure. */
 #ifndef SB_COMPOSE_SENDING_WISH_REQUEST_H
 #define SB_COMPOSE_SENDING_WISH_REQUEST_H
-#include "applets/cli/cli.h"
-#include "model/task.h"
+#include "applets/lib/cli/cli.h"
+#include "applets/lib/model/task.h"
 
 struct wish_request {
 	struct cli *cli;

@@ -1,5 +1,5 @@
 /* Implements checkups.h. */
-#include "applets/compose/steps/checkups.h"
+#include "applets/stack/compose/steps/checkups.h"
 #include "codec/yaml.h"
 
 /* The spec cannot tell a missing key from 0s, so the file's tree does. */

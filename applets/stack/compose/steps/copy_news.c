@@ -1,10 +1,10 @@
 /* Implements copy_news.h. A node measures a volume only when it is asked to. */
-#include "applets/compose/steps/copy_news.h"
+#include "applets/stack/compose/steps/copy_news.h"
 #include <string.h>
-#include "applets/cli/node_volumes.h"
-#include "applets/cli/waiting.h"
-#include "applets/volume/show.h"
-#include "model/settings.h"
+#include "applets/lib/cli/node_volumes.h"
+#include "applets/lib/cli/waiting.h"
+#include "applets/swarm/volume/show.h"
+#include "applets/lib/model/settings.h"
 
 enum { PATIENCE_MS = 10000 };
 

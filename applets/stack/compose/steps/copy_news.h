@@ -4,7 +4,7 @@
  */
 #ifndef SB_COMPOSE_STEPS_COPY_NEWS_H
 #define SB_COMPOSE_STEPS_COPY_NEWS_H
-#include "applets/compose/private.h"
+#include "applets/stack/compose/private.h"
 
 /* Prints on stderr. p->volumes must be from before the deploy. If something is newly copied, waits
  * a few seconds for its size and its peer. */

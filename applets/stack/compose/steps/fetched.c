@@ -1,10 +1,10 @@
 /* Implements fetched.h. Compose makes a folder of a missing source. Here that would replace a
  * configuration file which the backup has not brought. */
-#include "applets/compose/steps/fetched.h"
-#include "applets/compose/record/record.h"
+#include "applets/stack/compose/steps/fetched.h"
+#include "applets/stack/compose/record/record.h"
 #include "base/path.h"
-#include "model/kept.h"
-#include "model/offsite.h"
+#include "applets/lib/model/kept.h"
+#include "applets/lib/model/offsite.h"
 
 static int is_written_by_any(const struct project *p, const char *source)
 {

@@ -6,11 +6,11 @@
  * names the project, and the managers only warn. */
 #include <string.h>
 
-#include "applets/compose/record/record.h"
-#include "applets/compose/steps/steps.h"
-#include "applets/stack/renames.h"
-#include "docker/project_labels.h"
-#include "docker/writable.h"
+#include "applets/stack/compose/record/record.h"
+#include "applets/stack/compose/steps/steps.h"
+#include "applets/stack/deploy/renames.h"
+#include "applets/lib/engine/project_labels.h"
+#include "applets/lib/engine/writable.h"
 
 /* A stored service of another project, and the member that has its key. */
 struct namesake {

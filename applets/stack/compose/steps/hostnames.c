@@ -2,8 +2,8 @@
  *
  * The user has changed nothing, so Compose would have kept that container. With another name,
  * a program such as RabbitMQ would not find its data in the volume. */
-#include "applets/compose/steps/steps.h"
-#include "docker/hostname.h"
+#include "applets/stack/compose/steps/steps.h"
+#include "applets/lib/engine/hostname.h"
 
 static int has_writable_mount(const struct container_spec *c)
 {

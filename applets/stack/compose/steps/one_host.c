@@ -1,13 +1,13 @@
 /* Implements one_host.h. */
-#include "applets/compose/steps/one_host.h"
+#include "applets/stack/compose/steps/one_host.h"
 #include <string.h>
-#include "applets/compose/record/homes.h"
-#include "applets/routes/labelled.h"
-#include "applets/routes/traefik/labels.h"
-#include "applets/spec/taken_ports.h"
-#include "model/affinity.h"
-#include "model/kept.h"
-#include "model/run.h"
+#include "applets/stack/compose/record/homes.h"
+#include "applets/lib/routes/labelled.h"
+#include "applets/lib/routes/traefik/labels.h"
+#include "applets/lib/flags/taken_ports.h"
+#include "applets/lib/model/affinity.h"
+#include "applets/lib/model/kept.h"
+#include "applets/lib/model/run.h"
 
 /* ---- eth0 ---- */
 

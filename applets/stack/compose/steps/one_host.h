@@ -2,7 +2,7 @@
  * Pure. Results and errors are as in private.h. */
 #ifndef SB_COMPOSE_STEPS_ONE_HOST_H
 #define SB_COMPOSE_STEPS_ONE_HOST_H
-#include "applets/compose/private.h"
+#include "applets/stack/compose/private.h"
 
 /* Warns of chosen members that may configure eth0, or expect the engine's bridge there, although
  * that is the ingress network. */

@@ -1,14 +1,14 @@
 /* Implements openings.h. The file describes a network only if it is the project's own. Another
  * owner's network keeps its settings, and the plan refuses a file that wants other limits. */
-#include "applets/compose/steps/openings.h"
+#include "applets/stack/compose/steps/openings.h"
 #include <string.h>
 
-#include "applets/cli/swarm_level.h"
-#include "applets/routes/labelled.h"
-#include "applets/spec/ports.h"
-#include "model/interface.h"
-#include "model/level.h"
-#include "model/settings.h"
+#include "applets/lib/cli/swarm_level.h"
+#include "applets/lib/routes/labelled.h"
+#include "applets/lib/flags/ports.h"
+#include "applets/lib/model/interface.h"
+#include "applets/lib/model/level.h"
+#include "applets/lib/model/settings.h"
 
 enum { LIMITS_LEVEL = 7 }; /* has ports of one family, and tasks without a way out */
 

@@ -6,7 +6,7 @@
  */
 #ifndef SB_COMPOSE_STEPS_OPENINGS_H
 #define SB_COMPOSE_STEPS_OPENINGS_H
-#include "applets/compose/private.h"
+#include "applets/stack/compose/private.h"
 
 /* Changes the members' ports. Refuses a limit that the swarm cannot keep. engines: the networks of
  * the manager's engine, or NULL. 0 or an error with msg. */

@@ -2,15 +2,15 @@
  * ports. */
 #include <string.h>
 
-#include "applets/cli/ahead.h"
-#include "applets/compose/steps/steps.h"
-#include "applets/stack/network_diff.h"
-#include "applets/compose/wishes.h"
-#include "applets/spec/ports.h"
+#include "applets/lib/cli/ahead.h"
+#include "applets/stack/compose/steps/steps.h"
+#include "applets/stack/deploy/network_diff.h"
+#include "applets/stack/compose/wishes.h"
+#include "applets/lib/flags/ports.h"
 #include "base/ip.h"
-#include "model/interface.h"
-#include "model/session.h"
-#include "model/settings.h"
+#include "applets/lib/model/interface.h"
+#include "applets/lib/model/session.h"
+#include "applets/lib/model/settings.h"
 
 enum { PORT_REPORT_MS = SESSION_LOAD_MS + 3000, PORT_POLL_MS = 250 };
 

@@ -8,7 +8,7 @@
  */
 #ifndef SB_COMPOSE_STEPS_STEPS_H
 #define SB_COMPOSE_STEPS_STEPS_H
-#include "applets/compose/private.h"
+#include "applets/stack/compose/private.h"
 
 enum {
 	/* What travels is kept in the memory of every manager, and each file is a mount. */
@@ -43,7 +43,7 @@ const struct payload_reference *versions_find_file(const struct list *references
  * their reservations. networks: gets Compose's networks that the swarm's must replace. */
 int takeover_find(struct project *p, const struct host *host, const struct json **containers,
 		  struct labels *networks, struct errmsg *msg);
-/* Announces the reads of takeover_find (applets/cli/ahead.h). */
+/* Announces the reads of takeover_find (lib/cli/ahead.h). */
 void takeover_announce(const struct project *p);
 /* Asks whether the managers would accept the deploy. */
 int takeover_rehearse(struct project *p, int prunes, struct errmsg *msg);
@@ -85,6 +85,6 @@ void rewire_warn_of_partings(const struct project *p);
 int rewire_has_busy_port(const struct project *p, const struct host *host);
 /* After it: fails if the host does not serve a chosen member's port. Returns an exit status. */
 int rewire_check_ports(const struct project *p, const struct host *host, int was_busy);
-/* Announces its first read (applets/cli/ahead.h). */
+/* Announces its first read (lib/cli/ahead.h). */
 void rewire_announce_ports(const struct project *p);
 #endif

@@ -1,13 +1,13 @@
 /* Implements summary.h. Only the managers know which routes are served, as another stack may own a
  * host. The labels add a route's port and path. */
-#include "applets/compose/steps/summary.h"
-#include "applets/cli/ahead.h"
-#include "applets/compose/private.h"
-#include "applets/routes/labelled.h"
-#include "applets/routes/route.h"
-#include "applets/volume/outside_folders.h"
-#include "model/kept.h"
-#include "model/project.h"
+#include "applets/stack/compose/steps/summary.h"
+#include "applets/lib/cli/ahead.h"
+#include "applets/stack/compose/private.h"
+#include "applets/lib/routes/labelled.h"
+#include "applets/lib/routes/route.h"
+#include "applets/swarm/volume/outside_folders.h"
+#include "applets/lib/model/kept.h"
+#include "applets/lib/model/project.h"
 
 #define ROUTES_PATH "/swarm/health?routes=1"
 #define NODE_PATH   "/info?scope=swarm"

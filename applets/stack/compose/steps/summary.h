@@ -1,7 +1,7 @@
 /* summary.h - the last lines of `up`, and the addresses that `ls` shows, too. Pure. */
 #ifndef SB_COMPOSE_STEPS_SUMMARY_H
 #define SB_COMPOSE_STEPS_SUMMARY_H
-#include "model/table.h"
+#include "applets/lib/model/table.h"
 
 struct cli;
 struct project;

@@ -1,15 +1,15 @@
 /* Takes a project over from Docker's Compose. */
 #include <string.h>
 
-#include "applets/cli/ahead.h"
-#include "applets/compose/record/record.h"
-#include "applets/compose/steps/one_host.h"
-#include "applets/compose/steps/steps.h"
-#include "applets/stack/race.h"
-#include "applets/stack/send.h"
+#include "applets/lib/cli/ahead.h"
+#include "applets/stack/compose/record/record.h"
+#include "applets/stack/compose/steps/one_host.h"
+#include "applets/stack/compose/steps/steps.h"
+#include "applets/stack/deploy/race.h"
+#include "applets/stack/deploy/send.h"
 #include "docker/docker.h"
-#include "docker/own_files.h"
-#include "model/kept.h"
+#include "applets/lib/engine/own_files.h"
+#include "applets/lib/model/kept.h"
 
 #define SAVED_IMAGE "before-swarmbox"
 

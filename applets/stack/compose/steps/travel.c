@@ -4,18 +4,18 @@
 #include <assert.h>
 #include <string.h>
 
-#include "applets/compose/record/record.h"
-#include "applets/compose/steps/steps.h"
-#include "applets/spec/mounts.h"
-#include "applets/spec/payloads.h"
-#include "applets/stack/send.h"
+#include "applets/stack/compose/record/record.h"
+#include "applets/stack/compose/steps/steps.h"
+#include "applets/lib/flags/mounts.h"
+#include "applets/lib/flags/payloads.h"
+#include "applets/stack/deploy/send.h"
 #include "base/path.h"
 #include "codec/base64.h"
 #include "crypt/sha256.h"
-#include "model/kept.h"
-#include "model/project.h"
-#include "model/sent.h"
-#include "model/settings.h"
+#include "applets/lib/model/kept.h"
+#include "applets/lib/model/project.h"
+#include "applets/lib/model/sent.h"
+#include "applets/lib/model/settings.h"
 
 struct travel {
 	struct project *project;

@@ -5,13 +5,13 @@
  * owners must still not count at its next `up`, so OWNERS_LABEL notes how they have differed. */
 #include <string.h>
 
-#include "applets/compose/steps/steps.h"
-#include "applets/compose/wishes.h"
-#include "applets/spec/mounts.h"
+#include "applets/stack/compose/steps/steps.h"
+#include "applets/stack/compose/wishes.h"
+#include "applets/lib/flags/mounts.h"
 #include "crypt/sha256.h"
-#include "docker/image_version.h"
-#include "model/sent.h"
-#include "model/settings.h"
+#include "applets/lib/engine/images/image_version.h"
+#include "applets/lib/model/sent.h"
+#include "applets/lib/model/settings.h"
 
 /* On a service: "NODE:HASH" of the checkout in PROJECT_FOLDER_LABEL, or "remote". */
 #define OWNERS_LABEL PROJECT_LABELS "project.file_owners"

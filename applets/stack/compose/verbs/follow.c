@@ -2,10 +2,10 @@
  * attached, so that no output is lost. */
 #include <string.h>
 
-#include "applets/compose/verbs/verbs.h"
-#include "applets/compose/wishes.h"
+#include "applets/stack/compose/verbs/verbs.h"
+#include "applets/stack/compose/wishes.h"
 #include "docker/logmux.h"
-#include "model/condition.h"
+#include "applets/lib/model/condition.h"
 
 enum {
 	SILENCE_MS = 1000, /* then the client asks whether the task still exists */

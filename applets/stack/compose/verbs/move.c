@@ -1,8 +1,8 @@
 /* Implements move.h. For a project without services, the same request would choose a first host. */
-#include "applets/compose/verbs/move.h"
-#include "applets/cli/placement_notes.h"
-#include "applets/compose/private.h"
-#include "applets/volume/relocation.h"
+#include "applets/stack/compose/verbs/move.h"
+#include "applets/lib/cli/placement_notes.h"
+#include "applets/stack/compose/private.h"
+#include "applets/swarm/volume/relocation.h"
 
 static int cancel_move(const struct project *p)
 {

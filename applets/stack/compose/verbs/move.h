@@ -4,7 +4,7 @@
  */
 #ifndef SB_COMPOSE_VERBS_MOVE_H
 #define SB_COMPOSE_VERBS_MOVE_H
-#include "applets/cli/cli.h"
+#include "applets/lib/cli/cli.h"
 
 struct move_options {
 	int cancel, detach, quiet;

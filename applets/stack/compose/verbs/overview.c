@@ -1,11 +1,11 @@
 /* `compose ls`, `volumes` and `version`. */
 #include <string.h>
 
-#include "applets/compose/record/ownership.h"
-#include "applets/compose/verbs/project_facts.h"
-#include "applets/compose/verbs/verbs.h"
-#include "applets/compose/wishes.h"
-#include "model/version.h"
+#include "applets/stack/compose/record/ownership.h"
+#include "applets/stack/compose/verbs/project_facts.h"
+#include "applets/stack/compose/verbs/verbs.h"
+#include "applets/stack/compose/wishes.h"
+#include "applets/lib/model/version.h"
 
 enum counted_state { CREATED, EXITED, PAUSED, RESTARTING, RUNNING, WAITING, STATES };
 

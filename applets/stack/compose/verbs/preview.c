@@ -1,8 +1,8 @@
 /* Implements preview.h. The leader plans the rollback, as for the page's confirmation. */
-#include "applets/compose/verbs/preview.h"
-#include "applets/compose/private.h"
-#include "applets/stack/history.h"
-#include "applets/stack/send.h"
+#include "applets/stack/compose/verbs/preview.h"
+#include "applets/stack/compose/private.h"
+#include "applets/stack/deploy/history.h"
+#include "applets/stack/deploy/send.h"
 
 static int ask_for_preview(const struct project *p, const char *revision, const struct json **plan,
 			   struct errmsg *msg)

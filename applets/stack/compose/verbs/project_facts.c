@@ -1,12 +1,12 @@
 /* Implements project_facts.h. A project is only as safe as its least safe part, so the oldest copy
  * and the oldest backup stand for all. */
-#include "applets/compose/verbs/project_facts.h"
-#include "applets/cli/ahead.h"
-#include "applets/cli/placement_notes.h"
-#include "applets/compose/private.h"
-#include "applets/volume/show.h"
+#include "applets/stack/compose/verbs/project_facts.h"
+#include "applets/lib/cli/ahead.h"
+#include "applets/lib/cli/placement_notes.h"
+#include "applets/stack/compose/private.h"
+#include "applets/swarm/volume/show.h"
 #include "base/timefmt.h"
-#include "model/kept.h"
+#include "applets/lib/model/kept.h"
 
 #define VOLUMES_PATH "/swarm/volumes"
 #define BACKUPS_PATH "/swarm/offsite"

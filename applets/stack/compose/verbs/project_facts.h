@@ -5,7 +5,7 @@
  */
 #ifndef SB_APPLETS_COMPOSE_VERBS_PROJECT_FACTS_H
 #define SB_APPLETS_COMPOSE_VERBS_PROJECT_FACTS_H
-#include "applets/compose/steps/summary.h"
+#include "applets/stack/compose/steps/summary.h"
 
 /* The request for the services, with which a project knows its home. */
 #define PROJECT_FACTS_SERVICES "/services?placement=1"

@@ -1,7 +1,7 @@
 /* `compose build`, `pull` and `push`. The next `up` rolls out what the manager's engine has. */
 #include <string.h>
 
-#include "applets/compose/verbs/verbs.h"
+#include "applets/stack/compose/verbs/verbs.h"
 #include "codec/yaml.h"
 #include "docker/reference.h"
 

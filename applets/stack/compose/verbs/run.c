@@ -3,15 +3,15 @@
  * would bring it the service's traffic. Without a checkout, it copies the deployed service. */
 #include <string.h>
 
-#include "applets/cli/ahead.h"
-#include "applets/compose/deployed/deployed.h"
-#include "applets/compose/steps/one_host.h"
-#include "applets/compose/up.h"
-#include "applets/compose/verbs/verbs.h"
-#include "applets/stack/dotenv.h"
+#include "applets/lib/cli/ahead.h"
+#include "applets/stack/compose/deployed/deployed.h"
+#include "applets/stack/compose/steps/one_host.h"
+#include "applets/stack/compose/up.h"
+#include "applets/stack/compose/verbs/verbs.h"
+#include "applets/stack/load/dotenv.h"
 #include "codec/yaml.h"
 #include "crypt/sha256.h"
-#include "model/settings.h"
+#include "applets/lib/model/settings.h"
 
 /* How long the managers keep the end of a `run --rm` for a client that reads slowly. */
 #define REMOVE_AFTER "30s"

@@ -3,8 +3,8 @@
  * The loader reads the options over a service that has only an image, so they mean the same as with
  * a checkout. An option is refused if the files could restrict it, or tell where it applies. */
 #include <string.h>
-#include "applets/compose/deployed/deployed.h"
-#include "applets/compose/verbs/verbs.h"
+#include "applets/stack/compose/deployed/deployed.h"
+#include "applets/stack/compose/verbs/verbs.h"
 
 /* Returns an option that needs the project's files, or NULL. */
 static const char *find_checkout_option(const struct one_off_options *o)

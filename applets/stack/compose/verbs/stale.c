@@ -5,13 +5,13 @@
  * Another checkout may be older, and would bring a replaced secret back. So it delivers nothing. */
 #include <string.h>
 
-#include "applets/compose/record/record.h"
-#include "applets/compose/steps/steps.h"
-#include "applets/compose/verbs/verbs.h"
-#include "applets/compose/wishes.h"
-#include "applets/stack/send.h"
+#include "applets/stack/compose/record/record.h"
+#include "applets/stack/compose/steps/steps.h"
+#include "applets/stack/compose/verbs/verbs.h"
+#include "applets/stack/compose/wishes.h"
+#include "applets/stack/deploy/send.h"
 #include "crypt/sha256.h"
-#include "model/sent.h"
+#include "applets/lib/model/sent.h"
 
 struct stale {
 	const struct project *project;

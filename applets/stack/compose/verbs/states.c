@@ -2,12 +2,12 @@
  * services, so they need no files. */
 #include <string.h>
 
-#include "applets/compose/deployed/deployed.h"
-#include "applets/compose/removal/removal.h"
-#include "applets/compose/verbs/verbs.h"
-#include "applets/routes/labelled.h"
-#include "model/doing.h"
-#include "model/settings.h"
+#include "applets/stack/compose/deployed/deployed.h"
+#include "applets/stack/compose/removal/removal.h"
+#include "applets/stack/compose/verbs/verbs.h"
+#include "applets/lib/routes/labelled.h"
+#include "applets/lib/model/doing.h"
+#include "applets/lib/model/settings.h"
 
 /* A start takes its dependencies along, and a restart the dependents that ask for it. The list has
  * room for all services. */

@@ -13,7 +13,7 @@
  */
 #ifndef SB_COMPOSE_VERBS_VERBS_H
 #define SB_COMPOSE_VERBS_VERBS_H
-#include "applets/compose/private.h"
+#include "applets/stack/compose/private.h"
 
 struct states_options {
 	int no_deps, wait, downs, force, stops, volumes;

@@ -14,7 +14,7 @@
 #ifndef SB_APPLETS_WORKER_NETWORK_SINGLE_SOURCE_H
 #define SB_APPLETS_WORKER_NETWORK_SINGLE_SOURCE_H
 #include "applets/worker/network/data_plane.h"
-#include "net/nft.h"
+#include "applets/lib/net/nft.h"
 
 /* Adds its sets to a new table. chain: translates sources; it gets its last rules. */
 void source_add(struct buf *out, struct nft_table table, const char *chain);

@@ -1,7 +1,7 @@
 /* A project's containers under Compose's names, in filters, answers and events. */
 #include "applets/daemon/api/nameview.h"
 #include "docker/docker.h"
-#include "docker/project_labels.h"
+#include "applets/lib/engine/project_labels.h"
 #include "quotes.h"
 #include "unit.h"
 

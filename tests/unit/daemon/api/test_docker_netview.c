@@ -1,7 +1,7 @@
 /* The engine's bridges as the swarm's networks, and the MAC addresses of users' containers. */
-#include "docker/container.h"
+#include "applets/lib/engine/container.h"
 #include "applets/daemon/api/netview.h"
-#include "docker/project_labels.h"
+#include "applets/lib/engine/project_labels.h"
 #include "http/url.h"
 #include "quotes.h"
 #include "unit.h"

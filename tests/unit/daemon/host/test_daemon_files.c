@@ -1,6 +1,6 @@
 /* The daemon and its service files give lb the descriptors for its connections. */
 #include <string.h>
-#include "applets/cli/service_file.h"
+#include "applets/lib/cli/service_file.h"
 #include "applets/daemon/host/process.h"
 #include "applets/lb/edge/main.h"
 #include "unit.h"

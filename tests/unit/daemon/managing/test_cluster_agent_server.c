@@ -8,7 +8,7 @@
 #include "base/mem.h"
 #include "io/sock.h"
 #include "io_nodes.h"
-#include "model/session.h"
+#include "applets/lib/model/session.h"
 #include "unit.h"
 
 #define STORY(s, i) buf_str(&(s)->managers[i].story)

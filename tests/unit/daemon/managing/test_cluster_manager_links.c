@@ -8,7 +8,7 @@
 #include <unistd.h>
 #include "base/mem.h"
 #include "base/rng.h"
-#include "codec/netmap.h"
+#include "applets/lib/net/netmap.h"
 #include "applets/daemon/managing/manager_links.h"
 #include "applets/daemon/ports/cluster_port.h"
 #include "io/sock.h"

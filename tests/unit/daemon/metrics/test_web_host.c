@@ -1,5 +1,5 @@
 /* Metrics from the kernel's files, and their format. */
-#include "applets/web/host.h"
+#include "applets/daemon/metrics/host.h"
 #include "unit.h"
 
 static struct slice read_prepared(struct arena *a, const char *path)

@@ -6,7 +6,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 #include "base/mem.h"
-#include "codec/netmap.h"
+#include "applets/lib/net/netmap.h"
 #include "applets/daemon/managing/manager_links.h"
 #include "applets/daemon/ports/cluster_port.h"
 #include "io/sock.h"

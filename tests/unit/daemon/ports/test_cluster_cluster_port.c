@@ -12,7 +12,7 @@
 #include "io/sock.h"
 #include "io_nodes.h"
 #include "loopback.h"
-#include "model/session.h"
+#include "applets/lib/model/session.h"
 #include "unit.h"
 
 /* A channel that the test controls: sends one frame after receiving the hello. */

@@ -2,7 +2,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include "applets/store/identity.h"
+#include "applets/daemon/store/identity.h"
 #include "applets/manager/state/state.h"
 #include "place.h"
 #include "unit.h"

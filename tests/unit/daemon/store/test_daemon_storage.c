@@ -2,7 +2,7 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
-#include "applets/store/storage.h"
+#include "applets/daemon/store/storage.h"
 #include "disk_fake.h"
 #include "unit.h"
 

@@ -1,7 +1,7 @@
 /* An autonomous node's file: its golden bytes, damage, power cuts, a full disk, and the wipe. */
 #include <errno.h>
 #include <string.h>
-#include "applets/store/assignment_file.h"
+#include "applets/daemon/store/assignment_file.h"
 #include "disk_fake.h"
 #include "golden.h"
 #include "unit.h"

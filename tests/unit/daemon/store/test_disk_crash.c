@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 #include "disk_fake.h"
-#include "applets/store/snapshot.h"
-#include "applets/store/wal.h"
+#include "applets/daemon/store/snapshot.h"
+#include "applets/daemon/store/wal.h"
 #include "unit.h"
 
 static const struct seal_key key = { { 8, 6, 4 } };

@@ -4,7 +4,7 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "applets/store/datadir.h"
+#include "applets/daemon/store/datadir.h"
 #include "io/entropy.h"
 #include "io/file.h"
 #include "scratch.h"

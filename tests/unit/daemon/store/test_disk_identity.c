@@ -1,6 +1,6 @@
 /* The seeds of the tunnel's key in a node's identity. */
 #include <string.h>
-#include "applets/store/identity.h"
+#include "applets/daemon/store/identity.h"
 #include "scratch.h"
 #include "unit.h"
 

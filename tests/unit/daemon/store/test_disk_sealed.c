@@ -3,7 +3,7 @@
 #include <string.h>
 #include <sys/mman.h>
 #include <unistd.h>
-#include "applets/store/sealed.h"
+#include "applets/daemon/store/sealed.h"
 #include "scratch.h"
 #include "unit.h"
 

@@ -4,7 +4,7 @@
 #include <sys/resource.h>
 #include <signal.h>
 #include <unistd.h>
-#include "applets/store/snapshot.h"
+#include "applets/daemon/store/snapshot.h"
 #include "scratch.h"
 #include "unit.h"
 

@@ -7,7 +7,7 @@
 #include <string.h>
 #include <sys/resource.h>
 #include <unistd.h>
-#include "applets/store/wal.h"
+#include "applets/daemon/store/wal.h"
 #include "scratch.h"
 #include "unit.h"
 

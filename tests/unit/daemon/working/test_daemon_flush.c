@@ -1,8 +1,8 @@
 /* The notes of pulls. tests/lab/cluster/test_edge_machine.sh cuts the power of a machine. */
 #include <stdlib.h>
 #include "applets/daemon/working/flush.h"
-#include "applets/transfer/job/job.h"
-#include "docker/image_flush.h"
+#include "applets/daemon/transfer/job/job.h"
+#include "applets/lib/engine/images/image_flush.h"
 #include "io/file.h"
 #include "unit.h"
 

@@ -1,7 +1,7 @@
 /* Tests of applets/lb/acme/lego.h and routes/subjects.h; test_wildcards.sh runs lego. */
 #include <stdio.h>
 #include "applets/lb/acme/lego.h"
-#include "applets/routes/keyring.h"
+#include "applets/lib/routes/keyring.h"
 #include "unit.h"
 
 #define ENTRY(level, kind, more) \

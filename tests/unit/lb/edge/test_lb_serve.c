@@ -11,7 +11,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "applets/cli/cli.h"
+#include "applets/lib/cli/cli.h"
 #include "applets/lb/edge/main.h"
 #include "base/buf.h"
 #include "io/file.h"

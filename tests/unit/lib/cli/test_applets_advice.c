@@ -1,6 +1,6 @@
 /* The advice of a command that finds no swarm fits the computer on which it is read. */
 #include <string.h>
-#include "applets/cli/advice.h"
+#include "applets/lib/cli/advice.h"
 #include "cli_fake.h"
 #include "unit.h"
 

@@ -2,8 +2,8 @@
  * without one. */
 #include <string.h>
 
-#include "applets/cli/registry_auth.h"
-#include "applets/service/service.h"
+#include "applets/lib/cli/registry_auth.h"
+#include "applets/swarm/service/service.h"
 #include "cli_fake.h"
 #include "codec/base64.h"
 #include "unit.h"

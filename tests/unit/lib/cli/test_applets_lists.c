@@ -1,12 +1,12 @@
 /* Lists, and waiting for a service, with prepared answers. */
 #include <string.h>
 
-#include "applets/network/network.h"
-#include "applets/node/node.h"
-#include "applets/cli/progress.h"
-#include "applets/cli/rows.h"
-#include "applets/service/service.h"
-#include "applets/swarm/swarm.h"
+#include "applets/swarm/network/network.h"
+#include "applets/swarm/node/node.h"
+#include "applets/lib/cli/progress.h"
+#include "applets/lib/cli/rows.h"
+#include "applets/swarm/service/service.h"
+#include "applets/swarm/swarm/swarm.h"
 #include "cli_fake.h"
 #include "quotes.h"
 #include "unit.h"

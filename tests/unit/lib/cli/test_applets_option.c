@@ -1,6 +1,6 @@
 #include <string.h>
 
-#include "applets/cli/applet.h"
+#include "applets/lib/cli/applet.h"
 #include "unit.h"
 
 struct values {

@@ -1,7 +1,7 @@
 /* Logins from credential helpers, and what a command says about a local image. */
-#include "applets/cli/registry_auth.h"
-#include "applets/cli/resolve.h"
-#include "applets/service/service.h"
+#include "applets/lib/cli/registry_auth.h"
+#include "applets/lib/cli/resolve.h"
+#include "applets/swarm/service/service.h"
 #include "cli_fake.h"
 #include "codec/base64.h"
 #include "unit.h"

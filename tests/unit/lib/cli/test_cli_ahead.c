@@ -1,5 +1,5 @@
 /* Which announced reads travel together, and who gets their answers. */
-#include "applets/cli/ahead.h"
+#include "applets/lib/cli/ahead.h"
 #include "unit.h"
 
 static struct arena arena;

@@ -1,6 +1,6 @@
 /* Answers and stacks that are too large. */
 #include <string.h>
-#include "applets/stack/send.h"
+#include "applets/stack/deploy/send.h"
 #include "base/mem.h"
 #include "unit.h"
 

@@ -1,10 +1,10 @@
 /* Commands against a newer manager, whose answers have unknown members and values. */
 #include <string.h>
-#include "applets/cli/objects.h"
-#include "applets/node/node.h"
+#include "applets/lib/cli/objects.h"
+#include "applets/swarm/node/node.h"
 #include "applets/secret/secret.h"
-#include "applets/service/service.h"
-#include "applets/stack/stack.h"
+#include "applets/swarm/service/service.h"
+#include "applets/stack/deploy/stack.h"
 #include "cli_fake.h"
 #include "quotes.h"
 #include "unit.h"

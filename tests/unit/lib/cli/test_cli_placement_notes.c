@@ -1,8 +1,8 @@
 /* What commands say about the placement of a project's services. */
-#include "applets/cli/moves.h"
-#include "applets/node/node.h"
-#include "applets/service/service.h"
-#include "applets/volume/volume.h"
+#include "applets/lib/cli/moves.h"
+#include "applets/swarm/node/node.h"
+#include "applets/swarm/service/service.h"
+#include "applets/swarm/volume/volume.h"
 #include "cli_fake.h"
 #include "quotes.h"
 #include "unit.h"

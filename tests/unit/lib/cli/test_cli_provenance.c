@@ -1,5 +1,5 @@
-/* Tests of applets/cli/provenance.h, with containerd's store and a registry that refuses. */
-#include "applets/cli/provenance.h"
+/* Tests of lib/cli/provenance.h, with containerd's store and a registry that refuses. */
+#include "applets/lib/cli/provenance.h"
 #include "unit.h"
 
 static int answer_as_refused(struct cli *cli, const struct cli_request *r, struct arena *a,

@@ -1,7 +1,7 @@
 /* What a command may send to a swarm below LEVEL_OLDEST, and what the question costs. */
 #include <string.h>
-#include "applets/cli/ahead.h"
-#include "applets/cli/swarm_level.h"
+#include "applets/lib/cli/ahead.h"
+#include "applets/lib/cli/swarm_level.h"
 #include "unit.h"
 
 #define REFUSAL \

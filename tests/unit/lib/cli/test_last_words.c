@@ -1,6 +1,6 @@
 /* The lines that a failed command shows of a container that keeps crashing. */
 #include <string.h>
-#include "applets/cli/last_words.h"
+#include "applets/lib/cli/last_words.h"
 #include "cli_fake.h"
 #include "quotes.h"
 #include "unit.h"

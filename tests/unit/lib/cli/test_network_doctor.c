@@ -1,5 +1,5 @@
 /* `network doctor` in a swarm with nodes of two levels, with prepared answers. */
-#include "applets/network/network.h"
+#include "applets/swarm/network/network.h"
 #include "cli_fake.h"
 #include "quotes.h"
 #include "unit.h"

@@ -1,5 +1,5 @@
 /* A command waits for a global service on two nodes, of which the first has its new task. */
-#include "applets/cli/progress.h"
+#include "applets/lib/cli/progress.h"
 #include "cli_fake.h"
 #include "quotes.h"
 #include "unit.h"

@@ -1,7 +1,7 @@
 /* What a command reports when it looks between a task's failure and the manager's reaction. */
 #include <string.h>
 
-#include "applets/cli/progress.h"
+#include "applets/lib/cli/progress.h"
 #include "cli_fake.h"
 #include "quotes.h"
 #include "unit.h"

@@ -1,6 +1,6 @@
 /* Tasks to create requests, and the engine's answers about containers. */
 #include <string.h>
-#include "docker/container.h"
+#include "applets/lib/engine/container.h"
 #include "quotes.h"
 #include "unit.h"
 

@@ -1,6 +1,6 @@
-/* Tests of docker/dockerfile.h and docker/processor.h. */
-#include "docker/dockerfile.h"
-#include "docker/processor.h"
+/* Tests of engine/dockerfile.h and engine/processor.h. */
+#include "applets/lib/engine/dockerfile.h"
+#include "applets/lib/engine/processor.h"
 #include "unit.h"
 
 #define ELF_HEAD "magic 7f454c460201010000000000000000000200"

@@ -1,6 +1,6 @@
 /* Where an engine's image is from, and our own tags. */
-#include "docker/image.h"
-#include "docker/own_tags.h"
+#include "applets/lib/engine/images/image.h"
+#include "applets/lib/engine/own_tags.h"
 #include "unit.h"
 
 #define HEX_A "aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa"

@@ -1,5 +1,5 @@
-/* Tests of docker/image_export.h and docker/image_offer.h; tests/lab/images has real engines. */
-#include "docker/image_export.h"
+/* Tests of images/image_export.h and images/image_offer.h; tests/lab/images has real engines. */
+#include "applets/lib/engine/images/image_export.h"
 #include "unit.h"
 
 #define THREE_LAYERS "{\"rootfs\":{\"diff_ids\":[\"sha256:01\",\"sha256:02\",\"sha256:01\"]}}"

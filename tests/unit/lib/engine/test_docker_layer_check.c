@@ -1,9 +1,9 @@
-/* Tests of docker/layer_check.h and docker/manifest_chain.h. The lab false_layers has nodes. */
+/* Tests of images/layer_check.h and images/manifest_chain.h. The lab false_layers has nodes. */
 #include "codec/gzip.h"
 #include "codec/tar.h"
-#include "docker/image_export.h"
-#include "docker/layer_check.h"
-#include "docker/manifest_chain.h"
+#include "applets/lib/engine/images/image_export.h"
+#include "applets/lib/engine/images/layer_check.h"
+#include "applets/lib/engine/images/manifest_chain.h"
 #include "unit.h"
 
 #define ZSTD_BLOB "\x28\xb5\x2f\xfd and its frames"

@@ -1,5 +1,5 @@
 /* The answers of engines to POST /images/load. */
-#include "docker/image.h"
+#include "applets/lib/engine/images/image.h"
 #include "quotes.h"
 #include "unit.h"
 

@@ -1,8 +1,8 @@
 /* The requests that Podman gets. tests/lab/services/test_mounts.sh shows what it makes of them. */
 #include <string.h>
-#include "docker/container.h"
-#include "docker/podman.h"
-#include "model/volume.h"
+#include "applets/lib/engine/container.h"
+#include "applets/lib/engine/podman.h"
+#include "applets/lib/model/volume.h"
 #include "quotes.h"
 #include "unit.h"
 

@@ -1,7 +1,7 @@
 /* Compresses between nodes only where that pays, and bounds what a worker's piece unpacks to. */
 #include "base/err.h"
 #include "codec/gzip.h"
-#include "docker/squeeze.h"
+#include "applets/lib/engine/images/squeeze.h"
 #include "unit.h"
 
 enum { PIECES = 400, SOCKET_BYTES = 1 << 20, PLAIN_BYTES = PIECES * SQUEEZE_PIECE_MAX };

@@ -1,4 +1,4 @@
-/* The kernel accepts the messages of core/net. Runs in its own network namespace; does nothing
+/* The kernel accepts the messages of lib/net. Runs in its own network namespace; does nothing
  * where that is not allowed. */
 #include <errno.h>
 #include <linux/netfilter.h>
@@ -11,9 +11,9 @@
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
-#include "io/netlink.h"
-#include "net/link.h"
-#include "net/nft.h"
+#include "applets/lib/io/netlink.h"
+#include "applets/lib/net/link.h"
+#include "applets/lib/net/nft.h"
 #include "unit.h"
 
 #define TABLE ((struct nft_table){ "test", IP_V4 })

@@ -8,7 +8,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "io/remote_client.h"
+#include "applets/lib/io/remote_client.h"
 #include "io/sock.h"
 #include "scratch.h"
 #include "unit.h"

@@ -1,6 +1,6 @@
 /* Causes as codes. */
-#include "model/level.h"
-#include "model/session.h"
+#include "applets/lib/model/level.h"
+#include "applets/lib/model/session.h"
 #include "unit.h"
 
 TEST(a_code_of_a_later_version_is_read_but_not_stored)

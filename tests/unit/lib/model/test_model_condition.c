@@ -1,6 +1,6 @@
 /* The condition of a slot, from its tasks in any order. */
 #include "base/timefmt.h"
-#include "model/condition.h"
+#include "applets/lib/model/condition.h"
 #include "unit.h"
 
 static int64_t long_delay_ns = 600 * SECOND_NS;

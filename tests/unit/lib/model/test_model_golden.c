@@ -1,8 +1,8 @@
 /* The tables compared with the output of a real daemon and requests of real clients
  * (tests/golden/model). */
 #include <stdio.h>
-#include "model/node.h"
-#include "model/task.h"
+#include "applets/lib/model/node.h"
+#include "applets/lib/model/task.h"
 #include "unit.h"
 
 enum { GOLDEN_MAX = 16 * 1024 };

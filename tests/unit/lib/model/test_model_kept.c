@@ -1,6 +1,6 @@
 /* The binds and anonymous volumes that a service keeps, and what the next spec inherits. */
-#include "model/kept.h"
-#include "model/settings.h"
+#include "applets/lib/model/kept.h"
+#include "applets/lib/model/settings.h"
 #include "unit.h"
 
 #define BIND(path, to) ((struct mount){ .type = "bind", .source = (path), .target = (to) })

@@ -1,5 +1,5 @@
 /* The order of marks. */
-#include "model/lineage.h"
+#include "applets/lib/model/lineage.h"
 #include "unit.h"
 
 #define MARK(generation, step, id) ((struct volume_mark){ "v", generation, step, id, 0 })

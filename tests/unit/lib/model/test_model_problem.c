@@ -1,5 +1,5 @@
 /* A node's list of problems, and the words of each kind. */
-#include "model/problem.h"
+#include "applets/lib/model/problem.h"
 #include "unit.h"
 
 static bool problems_are(const struct problems *p, const char *lines)

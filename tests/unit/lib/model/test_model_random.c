@@ -5,7 +5,7 @@
 #include <string.h>
 #include "base/rng.h"
 #include "base/timefmt.h"
-#include "model/session.h"
+#include "applets/lib/model/session.h"
 #include "unit.h"
 
 enum { TEXT_MAX = 1 << 20, ROUNDS = 100, TABLES_DEEP_MAX = 10, AROUND_MAX = 8 };

@@ -1,6 +1,6 @@
 /* What becomes of a release's file on its host, and the digests that decide it. */
-#include "model/project.h"
-#include "model/release.h"
+#include "applets/lib/model/project.h"
+#include "applets/lib/model/release.h"
 #include "unit.h"
 
 static const char *const digests[] = { NULL, "f1", "x1", "f2", "f3", "l1", "d", "?" };

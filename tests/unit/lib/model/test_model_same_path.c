@@ -1,7 +1,7 @@
 /* Which paths mean the same file in a node's container and on its host. */
 #include <string.h>
 
-#include "model/same_path.h"
+#include "applets/lib/model/same_path.h"
 #include "unit.h"
 
 enum { IMAGE = 1, DISK, OTHER_DISK };

@@ -3,12 +3,12 @@
 #include <stdio.h>
 #include <string.h>
 #include "applets/manager/state/state.h"
-#include "applets/routes/route.h"
+#include "applets/lib/routes/route.h"
 #include "crypt/sha256.h"
 #include "io/file.h"
-#include "model/run.h"
-#include "model/session.h"
-#include "model/settings.h"
+#include "applets/lib/model/run.h"
+#include "applets/lib/model/session.h"
+#include "applets/lib/model/settings.h"
 #include "unit.h"
 
 #define SCHEMA_PATH "tests/golden/schema.txt"
@@ -269,7 +269,7 @@ TEST(a_released_level_never_changes)
 		arena_done(&s.arena);
 		if (strcmp(sum, released[level]) != 0)
 			printf("level %u is released: give what is new a higher level, and remove "
-			       "nothing (include/model/level.h)\n",
+			       "nothing (applets/lib/model/level.h)\n",
 			       level);
 		CHECK_STR(sum, released[level]);
 	}

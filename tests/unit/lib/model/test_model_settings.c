@@ -1,7 +1,7 @@
 /* The labels "swarmbox.*": values, defaults, and what is said about wrong ones. */
-#include "model/node.h"
-#include "model/service.h"
-#include "model/settings.h"
+#include "applets/lib/model/node.h"
+#include "applets/lib/model/service.h"
+#include "applets/lib/model/settings.h"
 #include "unit.h"
 
 #define LABELS(...) \

@@ -1,7 +1,7 @@
 /* Decoding and encoding with tables: names, limits, kept and omitted members. */
 #include <string.h>
-#include "model/node.h"
-#include "model/task.h"
+#include "applets/lib/model/node.h"
+#include "applets/lib/model/task.h"
 #include "unit.h"
 
 static int round_trip(const struct table *table, const char *text, struct buf *out,

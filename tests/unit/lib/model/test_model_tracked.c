@@ -1,7 +1,7 @@
 /* The store of a writable folder, on a disk whose files are only their digests. */
 #include <string.h>
-#include "model/project.h"
-#include "model/tracked.h"
+#include "applets/lib/model/project.h"
+#include "applets/lib/model/tracked.h"
 #include "unit.h"
 
 #define VOLUME PROJECTS_FOLDER "/shop/project/c"

@@ -1,6 +1,6 @@
 /* The window on links of several speeds, and which messages count as mere data. */
-#include "model/session.h"
-#include "model/window.h"
+#include "applets/lib/model/session.h"
+#include "applets/lib/model/window.h"
 #include "codec/json.h"
 #include "unit.h"
 

@@ -1,7 +1,7 @@
 /* The netmap's file, and IPv4 addresses. */
 #include <string.h>
 #include "base/mem.h"
-#include "codec/netmap.h"
+#include "applets/lib/net/netmap.h"
 #include "unit.h"
 #include "unit_text.h"
 

@@ -1,7 +1,7 @@
 /* Which ports ufw and firewalld close, and the rule for Docker's table of nftables. */
 #include <string.h>
-#include "net/firewall.h"
-#include "net/nft.h"
+#include "applets/lib/net/firewall.h"
+#include "applets/lib/net/nft.h"
 #include "unit.h"
 
 #define UFW(rule) "-N ufw-user-input\n-A ufw-user-input " rule "\n-P INPUT DROP\n"

@@ -1,6 +1,6 @@
 /* The frames of net/neighbours.h, byte by byte. */
 #include <stdio.h>
-#include "net/neighbours.h"
+#include "applets/lib/net/neighbours.h"
 #include "unit.h"
 
 static const char *announce_in_hex(const char *text)

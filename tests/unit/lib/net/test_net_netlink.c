@@ -1,11 +1,11 @@
-/* The encoding of core/net, byte by byte, and its parsing. test_io_netlink.c tests it with the
+/* The encoding of lib/net, byte by byte, and its parsing. test_io_netlink.c tests it with the
  * kernel. */
 #include <linux/netfilter/nf_tables.h>
 #include <linux/netlink.h>
 #include <linux/rtnetlink.h>
 #include <string.h>
-#include "net/link.h"
-#include "net/nft.h"
+#include "applets/lib/net/link.h"
+#include "applets/lib/net/nft.h"
 #include "unit.h"
 
 /* Netlink uses the machine's byte order. */

@@ -1,6 +1,6 @@
 /* The expected results come from the manual of Go's regexp. */
 #include "base/err.h"
-#include "applets/routes/pattern.h"
+#include "applets/lib/routes/pattern.h"
 #include "unit.h"
 
 static struct arena arena;

@@ -1,7 +1,7 @@
 /* Routes from the labels of services, and their ports. */
 #include <stdio.h>
 #include "applets/lb/routing/lb.h"
-#include "applets/routes/labelled.h"
+#include "applets/lib/routes/labelled.h"
 #include "unit.h"
 
 /* Returns the last route's text, or the message. labels: separated by ';'. */

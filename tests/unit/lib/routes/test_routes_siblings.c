@@ -1,9 +1,9 @@
 /* Which of a service's routes inherit which guards, as lb serves them. */
 #include "applets/lb/routing/router.h"
-#include "applets/routes/labelled.h"
-#include "applets/routes/traefik/labels.h"
+#include "applets/lib/routes/labelled.h"
+#include "applets/lib/routes/traefik/labels.h"
 #include "base/rng.h"
-#include "codec/netmap.h"
+#include "applets/lib/net/netmap.h"
 #include "unit.h"
 
 #define ANN    "ann:{SHA}rT1GyeNsTF3CAtcRRzWKuxT+DzY="

@@ -1,9 +1,9 @@
 /* One set of routes from labels of both kinds and both places, as lb serves it. */
 #include "applets/lb/routing/normal_path.h"
 #include "applets/lb/routing/router.h"
-#include "applets/routes/redact.h"
-#include "applets/routes/labelled.h"
-#include "applets/routes/traefik/labels.h"
+#include "applets/lib/routes/redact.h"
+#include "applets/lib/routes/labelled.h"
+#include "applets/lib/routes/traefik/labels.h"
 #include "base/rng.h"
 #include "unit.h"
 

@@ -1,5 +1,5 @@
 /* The list of effects. */
-#include "step/step.h"
+#include "applets/lib/step/step.h"
 #include "unit.h"
 
 TEST(effects_up_to_their_maximum)

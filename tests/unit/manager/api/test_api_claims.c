@@ -3,7 +3,7 @@
 #include "api_fake.h"
 #include "applets/lb/routing/auth_servers.h"
 #include "applets/lb/routing/lb.h"
-#include "applets/routes/defaults.h"
+#include "applets/lib/routes/defaults.h"
 #include "unit.h"
 
 #define OWN(key, value) ",'swarmbox.http." key "':'" value "'"

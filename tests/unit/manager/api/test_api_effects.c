@@ -3,10 +3,10 @@
 #include <stdio.h>
 #include <string.h>
 #include "api_fake.h"
-#include "docker/bridge.h"
-#include "docker/container.h"
+#include "applets/lib/engine/bridge.h"
+#include "applets/lib/engine/container.h"
 #include "io/file.h"
-#include "model/payload.h"
+#include "applets/lib/model/payload.h"
 #include "quotes.h"
 #include "unit.h"
 

@@ -1,8 +1,8 @@
 /* The swarm's encryption, as other clients than ours meet it. */
 #include <string.h>
 #include "api_fake.h"
-#include "model/encryption.h"
-#include "model/settings.h"
+#include "applets/lib/model/encryption.h"
+#include "applets/lib/model/settings.h"
 #include "unit.h"
 
 static struct api_fake fake;

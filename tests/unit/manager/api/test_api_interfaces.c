@@ -2,8 +2,8 @@
 #include <string.h>
 #include "api_fake.h"
 #include "applets/worker/bridges/bridges.h"
-#include "docker/bridge.h"
-#include "model/interface.h"
+#include "applets/lib/engine/bridge.h"
+#include "applets/lib/model/interface.h"
 #include "quotes.h"
 #include "unit.h"
 

@@ -5,7 +5,7 @@
 #include "api_fake.h"
 #include "codec/base64.h"
 #include "docker/logmux.h"
-#include "model/ration.h"
+#include "applets/lib/model/ration.h"
 #include "unit.h"
 
 static struct api_fake fake;

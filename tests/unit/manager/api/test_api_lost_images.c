@@ -1,7 +1,7 @@
 /* What the leader concludes from the nodes' reports about their images. */
 #include "api_fake.h"
 #include "applets/manager/transfers/pushed.h"
-#include "model/session.h"
+#include "applets/lib/model/session.h"
 #include "unit.h"
 
 TEST(a_report_of_images_counts_although_it_comes_before_its_node)

@@ -2,11 +2,11 @@
 #include <stdio.h>
 #include <string.h>
 #include "api_fake.h"
-#include "applets/cli/author.h"
-#include "model/affinity.h"
-#include "model/kept.h"
-#include "model/project.h"
-#include "model/settings.h"
+#include "applets/lib/cli/author.h"
+#include "applets/lib/model/affinity.h"
+#include "applets/lib/model/kept.h"
+#include "applets/lib/model/project.h"
+#include "applets/lib/model/settings.h"
 #include "quotes.h"
 #include "unit.h"
 

@@ -1,9 +1,9 @@
 /* What a deploy's file does to a stack's secret, and to the services that the deploy leaves out. */
 #include <string.h>
 #include "api_fake.h"
-#include "model/payload.h"
+#include "applets/lib/model/payload.h"
 #include "quotes.h"
-#include "model/level.h"
+#include "applets/lib/model/level.h"
 #include "unit.h"
 
 #define ONE	   "b25l"

@@ -2,7 +2,7 @@
 #include <string.h>
 #include "api_fake.h"
 #include "base/buf.h"
-#include "model/payload.h"
+#include "applets/lib/model/payload.h"
 #include "unit.h"
 
 static struct api_fake fake;

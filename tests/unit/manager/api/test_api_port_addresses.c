@@ -1,8 +1,8 @@
 /* The addresses of published ports in the API. */
 #include <string.h>
 #include "api_fake.h"
-#include "applets/service/service.h"
-#include "applets/spec/ports.h"
+#include "applets/swarm/service/service.h"
+#include "applets/lib/flags/ports.h"
 #include "cli_fake.h"
 #include "unit.h"
 

@@ -2,8 +2,8 @@
 #include <string.h>
 #include "api_fake.h"
 #include "io/file.h"
-#include "model/payload.h"
-#include "model/release.h"
+#include "applets/lib/model/payload.h"
+#include "applets/lib/model/release.h"
 #include "unit.h"
 
 enum { PAGE_BYTES_MAX = 1 << 20, STREAMS_TRIED = 1000, THOUSAND = 1000 };

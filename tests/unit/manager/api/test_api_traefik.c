@@ -1,9 +1,9 @@
 /* Routes from Traefik's labels in a swarm: the mark of a deploy, its warnings, and what the nodes
  * get when another service or the swarm's setting changes. */
 #include "api_fake.h"
-#include "applets/routes/traefik/acme.h"
+#include "applets/lib/routes/traefik/acme.h"
 #include "codec/base64.h"
-#include "tests/unit/migrate/migrated.h"
+#include "tests/unit/manager/migrate/migrated.h"
 #include "unit.h"
 
 #define ROUTER(more) \

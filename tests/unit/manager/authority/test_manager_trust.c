@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include "applets/store/identity.h"
+#include "applets/daemon/store/identity.h"
 #include "codec/frames.h"
 #include "codec/json.h"
 #include "scratch.h"

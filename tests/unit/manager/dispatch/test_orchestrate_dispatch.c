@@ -3,7 +3,7 @@
 #include <string.h>
 #include "control_fixture.h"
 #include "control_specs.h"
-#include "model/session.h"
+#include "applets/lib/model/session.h"
 #include "unit.h"
 
 /* What an agent knows after applying every message. */

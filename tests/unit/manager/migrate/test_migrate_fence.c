@@ -2,7 +2,7 @@
 #include <string.h>
 #include "applets/manager/older_nodes.h"
 #include "migrated.h"
-#include "model/settings.h"
+#include "applets/lib/model/settings.h"
 #include "unit.h"
 
 static struct state state;

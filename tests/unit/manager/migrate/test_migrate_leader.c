@@ -5,7 +5,7 @@
 #include "applets/manager/peer_message.h"
 #include "golden.h"
 #include "migrated.h"
-#include "model/settings.h"
+#include "applets/lib/model/settings.h"
 #include "raft/message.h"
 #include "unit.h"
 

@@ -1,6 +1,6 @@
 /* The migration of nodes whose binary is below LEVEL_OLDEST. */
 #include "migrated.h"
-#include "model/older.h"
+#include "applets/lib/model/older.h"
 #include "unit.h"
 
 static void put_node(struct state *s, const char *id, uint64_t level, int state)

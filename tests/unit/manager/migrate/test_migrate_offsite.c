@@ -7,7 +7,7 @@
 #include "applets/manager/offsite/retention.h"
 #include "applets/manager/offsite/runs.h"
 #include "migrated.h"
-#include "model/origin.h"
+#include "applets/lib/model/origin.h"
 #include "unit.h"
 
 #define OF_0_4	"04788534/manager.state"

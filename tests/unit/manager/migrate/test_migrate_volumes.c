@@ -3,7 +3,7 @@
 #include "applets/manager/volumes/facts/bound.h"
 #include "control_fixture.h"
 #include "migrated.h"
-#include "model/session.h"
+#include "applets/lib/model/session.h"
 #include "quotes.h"
 #include "unit.h"
 

@@ -5,8 +5,8 @@
 #include "applets/manager/monitor/private.h"
 #include "applets/manager/router/router.h"
 #include "codec/metrics.h"
-#include "codec/netmap.h"
-#include "docker/hostname.h"
+#include "applets/lib/net/netmap.h"
+#include "applets/lib/engine/hostname.h"
 #include "quotes.h"
 #include "unit.h"
 

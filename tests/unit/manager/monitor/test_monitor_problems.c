@@ -1,6 +1,6 @@
 /* How `health` shows the problems that nodes report. */
 #include "api_fake.h"
-#include "model/problem_causes.h"
+#include "applets/lib/model/problem_causes.h"
 #include "unit.h"
 #include "applets/manager/monitor/monitor.h"
 

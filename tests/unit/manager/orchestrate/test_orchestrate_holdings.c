@@ -1,8 +1,8 @@
 /* What the managers store of a node's list of volumes. */
 #include "applets/manager/volumes/private.h"
 #include "control_fixture.h"
-#include "model/session.h"
-#include "model/volume.h"
+#include "applets/lib/model/session.h"
+#include "applets/lib/model/volume.h"
 #include "unit.h"
 
 static uint32_t count_stored_paths(struct world *w, struct strings displaced)

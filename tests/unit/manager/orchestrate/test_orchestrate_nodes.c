@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include "control_fixture.h"
 #include "control_specs.h"
-#include "model/level.h"
+#include "applets/lib/model/level.h"
 #include "unit.h"
 
 #define GLOBAL(image, task) \

@@ -1,7 +1,7 @@
 /* A recording of a manager: the replay has the same effects, and the file contains no secrets. */
 #include <stdio.h>
 #include <string.h>
-#include "applets/store/identity.h"
+#include "applets/daemon/store/identity.h"
 #include "applets/manager/recording/recording.h"
 #include "base/mem.h"
 #include "unit.h"

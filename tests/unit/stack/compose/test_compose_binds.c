@@ -1,9 +1,9 @@
 /* Which folder a project gets when it is deployed from a second checkout on the same host. */
 #include <string.h>
 
-#include "applets/compose/record/record.h"
+#include "applets/stack/compose/record/record.h"
 #include "cli_fake.h"
-#include "model/kept.h"
+#include "applets/lib/model/kept.h"
 #include "quotes.h"
 #include "unit.h"
 

@@ -1,7 +1,7 @@
 /* `compose cp` writes nothing outside its destination. */
 #include <sys/stat.h>
 
-#include "applets/compose/compose.h"
+#include "applets/stack/compose/compose.h"
 #include "scratch.h"
 #include "unit.h"
 

@@ -1,9 +1,9 @@
 /* Small things that users of Docker's Compose rely on. */
 #include <string.h>
 
-#include "applets/compose/compose.h"
+#include "applets/stack/compose/compose.h"
 #include "cli_fake.h"
-#include "docker/project_labels.h"
+#include "applets/lib/engine/project_labels.h"
 #include "quotes.h"
 #include "unit.h"
 

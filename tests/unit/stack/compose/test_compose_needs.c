@@ -1,14 +1,14 @@
 /* What `up` stores of a service's needs, and prints about a project's home. */
 #include <string.h>
 
-#include "applets/compose/record/homes.h"
-#include "applets/compose/steps/copy_news.h"
-#include "applets/compose/record/record.h"
-#include "applets/stack/changes.h"
+#include "applets/stack/compose/record/homes.h"
+#include "applets/stack/compose/steps/copy_news.h"
+#include "applets/stack/compose/record/record.h"
+#include "applets/stack/deploy/changes.h"
 #include "cli_fake.h"
-#include "model/affinity.h"
-#include "model/kept.h"
-#include "model/settings.h"
+#include "applets/lib/model/affinity.h"
+#include "applets/lib/model/kept.h"
+#include "applets/lib/model/settings.h"
 #include "quotes.h"
 #include "unit.h"
 

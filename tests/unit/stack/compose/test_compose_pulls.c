@@ -1,8 +1,8 @@
 /* What `up` does with an image whose pull a power cut has interrupted. */
-#include "applets/compose/private.h"
+#include "applets/stack/compose/private.h"
 #include "cli_fake.h"
-#include "docker/image_flush.h"
-#include "model/settings.h"
+#include "applets/lib/engine/images/image_flush.h"
+#include "applets/lib/model/settings.h"
 #include "quotes.h"
 #include "unit.h"
 

@@ -1,7 +1,7 @@
 /* Which reservations keep `up` from taking a project over from Compose. Two nodes have 10 bytes. */
 #include <string.h>
 
-#include "applets/compose/steps/one_host.h"
+#include "applets/stack/compose/steps/one_host.h"
 #include "cli_fake.h"
 #include "quotes.h"
 #include "unit.h"

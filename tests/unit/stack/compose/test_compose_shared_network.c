@@ -2,9 +2,9 @@
 #include <assert.h>
 #include <string.h>
 
-#include "applets/offsite/revival.h"
+#include "applets/backup/offsite/revival.h"
 #include "cli_fake.h"
-#include "docker/shared_network.h"
+#include "applets/lib/engine/shared_network.h"
 #include "quotes.h"
 #include "unit.h"
 

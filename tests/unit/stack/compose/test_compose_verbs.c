@@ -1,10 +1,10 @@
 /* The order in which commands send their wishes, and what they refuse. */
 #include <string.h>
 
-#include "applets/compose/compose.h"
+#include "applets/stack/compose/compose.h"
 #include "cli_fake.h"
-#include "docker/container.h"
-#include "model/session.h"
+#include "applets/lib/engine/container.h"
+#include "applets/lib/model/session.h"
 #include "quotes.h"
 #include "unit.h"
 

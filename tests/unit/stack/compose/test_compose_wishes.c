@@ -1,5 +1,5 @@
 /* Which replicas `up` must start. */
-#include "applets/compose/wishes.h"
+#include "applets/stack/compose/wishes.h"
 #include "unit.h"
 
 static struct task replica_with(int desired, struct task_run *run)

@@ -1,7 +1,7 @@
 /* The rules about a node's load, and what `health --notify` posts. */
 #include <stdio.h>
 #include "api_fake.h"
-#include "applets/web/commands.h"
+#include "applets/swarm/monitor/commands.h"
 #include "applets/manager/monitor/monitor.h"
 #include "cli_fake.h"
 #include "unit.h"

@@ -1,8 +1,8 @@
 /* The requests to web hooks. tests/cli/alerts.tests sends them to mocks. */
-#include "applets/web/webhook.h"
-#include "model/node.h"
-#include "model/level.h"
-#include "model/settings.h"
+#include "applets/swarm/monitor/webhook.h"
+#include "applets/lib/model/node.h"
+#include "applets/lib/model/level.h"
+#include "applets/lib/model/settings.h"
 #include "unit.h"
 
 #define FOR_PROGRAMS "{\"leader\":\"n1\"}"

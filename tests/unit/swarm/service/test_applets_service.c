@@ -2,12 +2,12 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "applets/service/service.h"
-#include "applets/spec/limits.h"
-#include "applets/spec/mounts.h"
-#include "applets/spec/networks.h"
-#include "applets/spec/ports.h"
-#include "applets/cli/words.h"
+#include "applets/swarm/service/service.h"
+#include "applets/lib/flags/limits.h"
+#include "applets/lib/flags/mounts.h"
+#include "applets/lib/flags/networks.h"
+#include "applets/lib/flags/ports.h"
+#include "applets/lib/cli/words.h"
 #include "cli_fake.h"
 #include "quotes.h"
 #include "docker/reference.h"

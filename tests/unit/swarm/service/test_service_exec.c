@@ -1,6 +1,6 @@
 /* `service exec`, with prepared answers. */
-#include "applets/cli/stream.h"
-#include "applets/service/service.h"
+#include "applets/lib/cli/stream.h"
+#include "applets/swarm/service/service.h"
 #include "cli_fake.h"
 #include "unit.h"
 

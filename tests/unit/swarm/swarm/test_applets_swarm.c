@@ -1,8 +1,8 @@
 /* Commands for the swarm's members and keys, with prepared answers. */
 #include <string.h>
 
-#include "applets/node/node.h"
-#include "applets/swarm/swarm.h"
+#include "applets/swarm/node/node.h"
+#include "applets/swarm/swarm/swarm.h"
 #include "cli_fake.h"
 #include "quotes.h"
 #include "unit.h"

@@ -1,6 +1,6 @@
 /* `volume export` and `volume import`, with prepared answers. */
-#include "applets/cli/stream.h"
-#include "applets/volume/volume.h"
+#include "applets/lib/cli/stream.h"
+#include "applets/swarm/volume/volume.h"
 #include "cli_fake.h"
 #include "codec/base64.h"
 #include "codec/tar.h"

@@ -1,8 +1,8 @@
 /* What a node tells the LAN when a container with an address there has started. */
 #include <stdio.h>
 #include "applets/worker/bridges/bridges.h"
-#include "model/interface.h"
-#include "model/settings.h"
+#include "applets/lib/model/interface.h"
+#include "applets/lib/model/settings.h"
 #include "unit.h"
 
 /* Starts a task in a network on eth0. Returns a line "LINK MAC ADDRESS" for each announcement. */

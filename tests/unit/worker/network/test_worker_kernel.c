@@ -1,6 +1,6 @@
 /* The worker's requests to the kernel and the host's firewall. */
 #include "applets/worker/private.h"
-#include "net/link.h"
+#include "applets/lib/net/link.h"
 #include "unit.h"
 
 static struct worker *open_bare_worker(void)

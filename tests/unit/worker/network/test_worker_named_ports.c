@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "applets/worker/network/named_ports.h"
-#include "model/task.h"
+#include "applets/lib/model/task.h"
 #include "base/mem.h"
 #include "unit.h"
 

@@ -4,7 +4,7 @@
 #include <linux/rtnetlink.h>
 #include <string.h>
 #include "applets/worker/network/private.h"
-#include "net/fib.h"
+#include "applets/lib/net/fib.h"
 #include "unit.h"
 
 #define MAP(more_nodes) \

@@ -1,10 +1,10 @@
 /* Which ports, routes and tasks a node tries, and what it concludes. */
 #include <stdio.h>
 #include <string.h>
-#include "applets/routes/labelled.h"
+#include "applets/lib/routes/labelled.h"
 #include "applets/worker/network/private.h"
 #include "applets/worker/network/rounds.h"
-#include "net/device.h"
+#include "applets/lib/net/device.h"
 #include "unit.h"
 
 #define HOST(n) (0xc0000200U + (n))

@@ -1,6 +1,6 @@
 /* A client's prune of images. */
 #include <string.h>
-#include "docker/own_tags.h"
+#include "applets/lib/engine/own_tags.h"
 #include "unit.h"
 #include "worker_rig.h"
 

@@ -2,8 +2,8 @@
 #include <stdio.h>
 #include <string.h>
 #include "docker/docker.h"
-#include "model/tracked.h"
-#include "model/volume.h"
+#include "applets/lib/model/tracked.h"
+#include "applets/lib/model/volume.h"
 #include "worker_rig.h"
 #include "unit.h"
 

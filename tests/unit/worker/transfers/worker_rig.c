@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "base/mem.h"
-#include "model/volume.h"
+#include "applets/lib/model/volume.h"
 #include "unit.h"
 
 const char *rig_quote(struct rig *r, const char *text)

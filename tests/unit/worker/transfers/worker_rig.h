@@ -6,7 +6,7 @@
 #ifndef SB_UNIT_WORKER_RIG_H
 #define SB_UNIT_WORKER_RIG_H
 #include "applets/worker/worker.h"
-#include "model/session.h"
+#include "applets/lib/model/session.h"
 
 enum { RIG_MAX = 64, SOON_MS = 2000, MINUTE_MS = 60000 };
 

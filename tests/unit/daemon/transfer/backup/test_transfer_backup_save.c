@@ -5,9 +5,9 @@
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
-#include "applets/transfer/backup/backup_job.h"
-#include "applets/transfer/backup/repository.h"
-#include "applets/transfer/job_run.h"
+#include "applets/daemon/transfer/backup/backup_job.h"
+#include "applets/daemon/transfer/backup/repository.h"
+#include "applets/daemon/transfer/job_run.h"
 #include "io/sock.h"
 #include "scratch.h"
 #include "unit.h"

@@ -1,5 +1,5 @@
 /* What goes to restic, and what comes back. The lines are those of restic 0.18. */
-#include "applets/transfer/backup/restic_output.h"
+#include "applets/daemon/transfer/backup/restic_output.h"
 #include "codec/base64.h"
 #include "unit.h"
 

@@ -6,9 +6,9 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
-#include "applets/transfer/format/outline.h"
-#include "applets/transfer/format/pack.h"
-#include "applets/transfer/job_run.h"
+#include "applets/daemon/transfer/format/outline.h"
+#include "applets/daemon/transfer/format/pack.h"
+#include "applets/daemon/transfer/job_run.h"
 #include "golden.h"
 #include "io/entropy.h"
 #include "io_clock.h"

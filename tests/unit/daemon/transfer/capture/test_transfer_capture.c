@@ -17,9 +17,9 @@
 #include <sys/wait.h>
 #include <sys/xattr.h>
 #include <unistd.h>
-#include "applets/transfer/backup/shadow.h"
-#include "applets/transfer/capture/source.h"
-#include "applets/transfer/job_run.h"
+#include "applets/daemon/transfer/backup/shadow.h"
+#include "applets/daemon/transfer/capture/source.h"
+#include "applets/daemon/transfer/job_run.h"
 #include "base/timefmt.h"
 #include "io/clock.h"
 #include "scratch.h"

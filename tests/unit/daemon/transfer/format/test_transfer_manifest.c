@@ -1,8 +1,8 @@
 /* The manifest of a volume's copy, which a compromised node may have written. */
 #include <sys/stat.h>
-#include "applets/transfer/volumes/marks.h"
+#include "applets/daemon/transfer/volumes/marks.h"
 #include "base/err.h"
-#include "applets/transfer/format/links.h"
+#include "applets/daemon/transfer/format/links.h"
 #include "unit.h"
 
 /* Reads a volume, a link in it, and this entry, without the last `cut` bytes. Returns the result

@@ -1,6 +1,6 @@
 /* What the target of a move makes of offers. */
 #include <sys/stat.h>
-#include "applets/transfer/format/offer.h"
+#include "applets/daemon/transfer/format/offer.h"
 #include "base/err.h"
 #include "golden.h"
 #include "unit.h"

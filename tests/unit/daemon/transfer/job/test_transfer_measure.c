@@ -3,7 +3,7 @@
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "applets/transfer/job/measure.h"
+#include "applets/daemon/transfer/job/measure.h"
 #include "scratch.h"
 #include "unit.h"
 

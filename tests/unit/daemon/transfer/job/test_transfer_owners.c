@@ -1,5 +1,5 @@
 /* The owners of files under userns-remap. */
-#include "applets/transfer/job/owners.h"
+#include "applets/daemon/transfer/job/owners.h"
 #include "unit.h"
 
 static const char subids[] =

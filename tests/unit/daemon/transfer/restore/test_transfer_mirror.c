@@ -10,11 +10,11 @@
 #include <sys/wait.h>
 #include <sys/xattr.h>
 #include <unistd.h>
-#include "applets/transfer/job/spill.h"
-#include "applets/transfer/job_run.h"
-#include "applets/transfer/restore/mirror.h"
-#include "applets/transfer/restore/restore.h"
-#include "applets/transfer/volumes/marks.h"
+#include "applets/daemon/transfer/job/spill.h"
+#include "applets/daemon/transfer/job_run.h"
+#include "applets/daemon/transfer/restore/mirror.h"
+#include "applets/daemon/transfer/restore/restore.h"
+#include "applets/daemon/transfer/volumes/marks.h"
 #include "base/bytes.h"
 #include "base/rng.h"
 #include "scratch.h"

@@ -8,13 +8,13 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
-#include "applets/transfer/job_run.h"
-#include "applets/transfer/restore/mirror.h"
-#include "applets/transfer/restore/restore.h"
-#include "applets/transfer/restore/single_file.h"
-#include "applets/transfer/volumes/folders.h"
-#include "applets/transfer/volumes/marks.h"
-#include "applets/transfer/volumes/spare.h"
+#include "applets/daemon/transfer/job_run.h"
+#include "applets/daemon/transfer/restore/mirror.h"
+#include "applets/daemon/transfer/restore/restore.h"
+#include "applets/daemon/transfer/restore/single_file.h"
+#include "applets/daemon/transfer/volumes/folders.h"
+#include "applets/daemon/transfer/volumes/marks.h"
+#include "applets/daemon/transfer/volumes/spare.h"
 #include "scratch.h"
 #include "unit.h"
 

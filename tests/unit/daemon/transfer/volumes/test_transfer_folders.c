@@ -5,13 +5,13 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
-#include "applets/transfer/blocks/shelf.h"
-#include "applets/transfer/job_run.h"
-#include "applets/transfer/volumes/folders.h"
-#include "applets/transfer/volumes/marks.h"
+#include "applets/daemon/transfer/blocks/shelf.h"
+#include "applets/daemon/transfer/job_run.h"
+#include "applets/daemon/transfer/volumes/folders.h"
+#include "applets/daemon/transfer/volumes/marks.h"
 #include "quotes.h"
 #include "scratch.h"
-#include "model/volume.h"
+#include "applets/lib/model/volume.h"
 #include "unit.h"
 
 #define REQUIRE(expr) ((expr) ? (void)0 : job_fail(ERR_INVALID, "line %d: " #expr, __LINE__))

@@ -11,15 +11,15 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
-#include "applets/transfer/job/measure.h"
-#include "applets/transfer/job_run.h"
-#include "applets/transfer/volumes/disks.h"
-#include "applets/transfer/volumes/folders.h"
-#include "applets/transfer/volumes/marks.h"
+#include "applets/daemon/transfer/job/measure.h"
+#include "applets/daemon/transfer/job_run.h"
+#include "applets/daemon/transfer/volumes/disks.h"
+#include "applets/daemon/transfer/volumes/folders.h"
+#include "applets/daemon/transfer/volumes/marks.h"
 #include "io/file.h"
 #include "io/sandbox.h"
 #include "io/sock.h"
-#include "model/volume.h"
+#include "applets/lib/model/volume.h"
 #include "scratch.h"
 #include "unit.h"
 

@@ -2,7 +2,7 @@
 #include <signal.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "applets/transfer/volumes/probe.h"
+#include "applets/daemon/transfer/volumes/probe.h"
 #include "base/arena.h"
 #include "io/file.h"
 #include "scratch.h"

@@ -1,8 +1,8 @@
 /* Traefik's labels in a service that was deployed at level 2: rules, middlewares, TLS, backends. */
 #include <stdio.h>
-#include "applets/routes/labelled.h"
-#include "applets/routes/traefik/file.h"
-#include "applets/routes/traefik/rule.h"
+#include "applets/lib/routes/labelled.h"
+#include "applets/lib/routes/traefik/file.h"
+#include "applets/lib/routes/traefik/rule.h"
 #include "unit.h"
 
 #define ON   "traefik.enable=true\n"
