@@ -84,7 +84,7 @@ ifneq ($(filter-out bearssl openssl,$(TLS)),)
 $(error TLS=$(TLS): use openssl, or leave it out for bearssl)
 endif
 APPLETS := $(filter applets/%.c,$(subst :, ,$(PARTS)))
-UNIT := $(sort $(wildcard tests/unit/*.c tests/unit/*/*.c tests/unit/*/*/*.c))
+UNIT := $(sort $(wildcard $(addprefix tests/unit/,*.c */*.c */*/*.c */*/*/*.c)))
 MAIN := applets/box/main.c
 PURE := $(filter-out $(call with,edge),$(CORE) $(APPLETS))
 FUZZERS := $(patsubst tests/fuzz/%.c,%,$(sort $(wildcard tests/fuzz/fuzz_*.c)))

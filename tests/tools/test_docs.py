@@ -88,7 +88,7 @@ class Scratch(unittest.TestCase):
         self.assertIn("`source` | least |", self.read(page))
 
     def test_a_new_section_of_compose_files_needs_its_place(self):
-        self.write("applets/stack/new.c", "static const struct key new_keys[] = { { 0 } };\n")
+        self.write("applets/stack/load/new.c", "static const struct key new_keys[] = { { 0 } };\n")
         self.assertEqual(docs(self.tree), (1, "add the table new_keys to SECTIONS in tools/docs\n"))
 
     def test_dead_links_and_misplaced_pages_are_named(self):

@@ -22,7 +22,7 @@ TOOLS = ["tools/tidy", "tools/parts", "tools/parts_table.py", "tools/stage_table
 TABLE = """core/base/ rank=0
 core/io/ rank=6 edge
 applets/ uses=spec,cli
-applets/cli/ -uses=spec large
+applets/cli/ -uses=spec
 applets/box/ edge uses=all
 applets/daemon/ edge untangled wired
 applets/daemon/daemon.c wiring
@@ -36,7 +36,7 @@ CLEAN = {
     "applets/daemon/managing/disk.h": header("DISK"),
     "applets/daemon/managing/disk.c": function("disk_run", "\tmanager_step();\n\tqueue_run();\n"),
     "applets/daemon/events/queue.c": '#include "applets/daemon/daemon.h"\n' + function("queue_run"),
-    "include/model/level.h": header("MODEL_LEVEL", "enum { LEVEL_FIRST = 1, LEVEL_OLDEST = 6 };\n"),
+    "applets/lib/model/level.h": header("MODEL_LEVEL", "enum { LEVEL_FIRST = 1, LEVEL_OLDEST = 6 };\n"),
     "include/base/buf.h": header("BASE_BUF"),
     "include/io/spawn.h": header("IO_SPAWN", '#include "base/buf.h"\n'),
     "core/io/spawn.c": function("spawn_start", "\tfork();\n"),
@@ -222,13 +222,6 @@ class Tidy(unittest.TestCase):
         self.write(name, header("X", line * 40))
         self.assertEqual(self.tidy().returncode, 0)
         self.assert_refused(name, header("X", line * 41), "wiring")
-
-    def test_a_new_folder_has_at_most_20_files_even_within_a_large_one(self):
-        for i in range(20):
-            for start in ["a", "b", "new/a"]:
-                self.write(f"applets/cli/{start}{i}.c", "")
-        self.assertEqual(self.tidy().returncode, 0)
-        self.assert_refused("applets/cli/new/x.c", "", "folder")
 
     def test_a_static_name_has_two_words_and_may_be_in_several_files(self):
         for name in ("applets/lb/one.c", "applets/lb/two.c"):

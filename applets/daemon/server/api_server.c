@@ -1,4 +1,3 @@
-/* tidy: file-length: all of it works on the private struct server_connection */
 /*
  * Implements api_server.h with http/serve.h.
  *

@@ -293,7 +293,6 @@ static void add_tasks_at_ends(struct affected *x, const struct problem *p,
 		add_chosen_tasks(x, &(struct strings){ &peer, 1 }, choice, p->detail);
 }
 
-/* tidy: function-length: one case for each value */
 void affected_add_problem(struct affected *x, const struct problem *p, const struct strings *nodes)
 {
 	switch (problem_words(p->kind)->hits) {

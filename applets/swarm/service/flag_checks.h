@@ -1,4 +1,4 @@
-/* flag_checks.h - refuses the flags that restrict and would be dropped (flags/key_class.h). Pure. */
+/* flag_checks.h - refuses flags that restrict and would be dropped (flags/key_class.h). Pure. */
 #ifndef SB_APPLETS_SERVICE_FLAG_CHECKS_H
 #define SB_APPLETS_SERVICE_FLAG_CHECKS_H
 #include "applets/lib/cli/cli.h"
