@@ -85,7 +85,7 @@ TEST(a_wrong_flag_is_named_in_one_line_before_anything_is_created)
 		{ "hetzner", "--hetzner-server-location mars",
 		  "--hetzner-server-location mars: Hetzner has no such location. "
 		  "Its locations are: "
-		  "fsn1 nbg1 sin\n" },
+		  "fsn1 nbg1 sin ash\n" },
 		{ "hetzner", "--hetzner-image debian-12", "--hetzner-image debian-12: " },
 		{ "hetzner", "--hetzner-image 556", "--hetzner-image 556: " },
 		{ "hetzner", "--hetzner-image 555 --hetzner-server-type cax11",
@@ -241,8 +241,9 @@ TEST(hetzner_takes_another_location_only_at_the_same_price)
 	CHECK_STR(provider_named(cloud, PROVIDER_SERVER, "m")->place, "nbg1");
 	begin_cloud("hetzner", (struct provider_weather){ .sold_out = "cx23@fsn1 cx23@nbg1" });
 	provider_set(cloud, "HETZNER_TYPE=cx23");
-	create_with("m");
-	expect_one_line("--hetzner-server-location finds it in sin (6.98 a month)\n");
+	CHECK_INT(create_with("m"), 1);
+	expect_in(provider_err(cloud), "--hetzner-server-location finds it in sin (6.98 a month)\n");
+	expect_left(0, 0);
 	CHECK_INT(create_with("m --hetzner-server-location sin"), 0);
 }
 

@@ -155,9 +155,9 @@ TEST(a_swarm_takes_another_type_rather_than_another_place)
 {
 	begin_hetzner((struct provider_weather){ .sold_out = "cx23@fsn1", .stock = 1 });
 	CHECK_INT(order_machines("--swarm shop a b c"), 0);
-	CHECK_INT(order_machines("--swarm shop d --hetzner-server-type cx23"), 3);
-	expect_text(provider_err(hetzner),
-		    "cx23: sold out in fsn1. The swarm stays in fsn1, with a");
+	CHECK_INT(order_machines("--swarm shop d --hetzner-server-type cx23"), 1);
+	expect_text(provider_err(hetzner), "cx23: refused in fsn1: ");
+	expect_text(provider_err(hetzner), ". The swarm stays in fsn1, with a");
 	expect_text(provider_err(hetzner), "finds it in nbg1 (3.49 a month), sin (6.98)\n");
 	CHECK_STR(list_servers(), "cx23@fsn1 cpx12@fsn1 cpx12@fsn1");
 }

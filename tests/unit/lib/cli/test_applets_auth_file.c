@@ -223,10 +223,10 @@ TEST(podmans_credential_helper_gets_podmans_name_of_docker_hub)
 TEST(a_file_without_a_login_passes_on_and_a_damaged_one_is_named)
 {
 	static const char *const cases[][2] = {
-		{ "", "docker" },
-		{ "{\n\t\"auths\": {}\n}", "docker" },
-		{ "{\"auths\":{\"a.io\":{}}}", "docker" },
-		{ FORBIDDEN, "docker" },
+		{ "", "next" },
+		{ "{\n\t\"auths\": {}\n}", "next" },
+		{ "{\"auths\":{\"a.io\":{}}}", "next" },
+		{ FORBIDDEN, "next" },
 		{ "\xef\xbb\xbf{\"auths\":{\"a.io\":{\"auth\":\"bWU6cHc=\"}}}\r\n", "me" },
 		{ "{\"auths\":{\"a.io\":{\"username\":\"me\",\"password\":\"pw\"}}}", "me" },
 		{ "{\"auths\":{\"a.io\":{\"auth\":\"!\"}}}",
@@ -236,7 +236,7 @@ TEST(a_file_without_a_login_passes_on_and_a_damaged_one_is_named)
 	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
 		begin_as_user();
 		lay_file(RUNTIME, cases[i][0]);
-		lay_logins(DOCKER, "a.io", "docker");
+		lay_logins(CONFIG, "a.io", "next");
 		CHECK_STR(user_for("a.io/x"), cases[i][1]);
 		cli_fake_done(&fake);
 	}
