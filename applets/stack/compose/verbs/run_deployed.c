@@ -89,7 +89,39 @@ static const struct mount *find_volume_by_key(const struct project *p, const cha
 	return nullptr;
 }
 
-static int add_typed_mount(const struct project *p, struct container_spec *c, struct mount typed,
+static bool has_volume_named(const struct project *p, const char *name)
+{
+	for (const struct json *v = json_first(p->volumes); v; v = json_next(v)) {
+		if (slice_is(json_string(json_get(v, "Name")), name))
+			return true;
+	}
+	return false;
+}
+
+/* For a source that is no known key. The files may still have that key, for a volume that is
+ * external or that no deployed service mounts. Then it stands for another name. */
+static int check_full_name(struct project *p, const char *source, struct errmsg *msg)
+{
+	const char *prefixed = arena_printf(p->cli->arena, "%s_%s", p->name, source);
+	const int err = project_read_volumes(p, &(struct strings){ &source, 1 }, msg);
+
+	if (err < 0)
+		return err;
+	if (has_volume_named(p, prefixed))
+		return errmsg_set(msg, ERR_UNSUPPORTED,
+				  "--volume %s: only the files tell whether that means %s: run "
+				  "this command in the checkout of %s, or give the volume's full "
+				  "name",
+				  source, prefixed, p->name);
+	if (!has_volume_named(p, source))
+		return errmsg_set(msg, ERR_UNSUPPORTED,
+				  "--volume %s: no volume has that name: run this command in the "
+				  "checkout of %s, or give the full name from 'swarmbox volume ls'",
+				  source, p->name);
+	return 0;
+}
+
+static int add_typed_mount(struct project *p, struct container_spec *c, struct mount typed,
 			   struct errmsg *msg)
 {
 	if (slice_is(slice_of(typed.type), "bind"))
@@ -108,6 +140,11 @@ static int add_typed_mount(const struct project *p, struct container_spec *c, st
 		typed.source = own->source;
 		typed.volume_options = own->volume_options;
 		typed.volume_options_text = own->volume_options_text;
+	} else if (typed.source) {
+		const int err = check_full_name(p, typed.source, msg);
+
+		if (err < 0)
+			return err;
 	}
 	if (old)
 		*old = typed;
@@ -150,8 +187,10 @@ int run_deployed_prepare(struct project *p, struct member *m, struct slice typed
 	/* As under Compose, the command must not write into the service's anonymous volumes. */
 	deployed_unname_volumes(c);
 	OBJECTS_EACH(mount, v, &given->mounts) {
-		if (add_typed_mount(p, c, *v, msg) < 0)
-			return ERR_UNSUPPORTED;
+		const int err = add_typed_mount(p, c, *v, msg);
+
+		if (err < 0)
+			return err;
 	}
 	override_items(a, &c->env, &given->env);
 	override_items(a, &c->capability_add, &given->capability_add);
