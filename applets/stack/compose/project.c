@@ -14,6 +14,7 @@
 struct search {
 	struct project *project;
 	struct map values; /* of the env files */
+	bool has_named_env_files; /* the user has named them, in place of the folder's .env */
 	struct strings env_paths, env_texts; /* of the env files, in the order of reading */
 	struct strings texts; /* of all other files that were read */
 	struct strings files, warnings;
@@ -236,6 +237,7 @@ static int find_project_files(struct search *s)
 
 	if (!env_files.count)
 		env_files = split_variable(a, p->cli->env(p->cli, "COMPOSE_ENV_FILES"), ',');
+	s->has_named_env_files = env_files.count > 0;
 	s->files = p->edge->globals.files;
 	first = working_folder(s);
 	if (p->cli->env(p->cli, PROJECT_WITHOUT_FILES)) {
@@ -295,9 +297,10 @@ static const char *normal_project_name(struct arena *a, struct slice text)
 
 /* Returns the last `name` of the files, which may come out empty; or NULL if they have no name. The
  * loader reports their errors. */
-static const char *name_in_files(struct search *s, const struct stack_source *source)
+static const char *name_in_files(struct search *s, const struct stack_source *source,
+				 const char *(*find_variable)(void *context, const char *name))
 {
-	const struct variables all = { s, find_project_variable, DIALECT_COMPOSE };
+	const struct variables all = { s, find_variable, DIALECT_COMPOSE };
 	struct arena *a = s->project->cli->arena, scratch;
 	struct errmsg ignored = { "" };
 	const char *name;
@@ -335,7 +338,7 @@ static int choose_project_name(struct search *s, const struct stack_source *sour
 	struct arena *a = p->cli->arena;
 
 	if (!*p->name)
-		p->name = name_in_files(s, source);
+		p->name = name_in_files(s, source, find_project_variable);
 	if (!p->name)
 		p->name = normal_project_name(a, slice_of(strrchr(p->folder, '/')));
 	if (!*p->name || strlen(p->name) > NAME_MAX_LEN ||
@@ -366,14 +369,25 @@ static void list_members(struct project *p)
 	}
 }
 
-/* Returns the name that the project would have without -p. */
+/* Takes the project's name only from the folder's .env. The environment and named env files follow
+ * the user into any folder, so they tell nothing about the files there. */
+static const char *find_own_variable(void *context, const char *name)
+{
+	const struct search *s = context;
+
+	if (strcmp(name, PROJECT_NAME_VARIABLE) == 0)
+		return s->has_named_env_files ? nullptr : map_get(&s->values, slice_of(name));
+	return find_project_variable(context, name);
+}
+
+/* Returns the name that the project would have by its folder alone. */
 static const char *find_own_name(struct search *s, const struct stack_source *source)
 {
 	const struct project *p = s->project;
-	const char *name = find_project_variable(s, PROJECT_NAME_VARIABLE);
+	const char *name = find_own_variable(s, PROJECT_NAME_VARIABLE);
 
 	if (!slice_of(name).len)
-		name = name_in_files(s, source);
+		name = name_in_files(s, source, find_own_variable);
 	return name ? name : normal_project_name(p->cli->arena, slice_of(strrchr(p->folder, '/')));
 }
 

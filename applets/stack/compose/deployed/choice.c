@@ -53,7 +53,8 @@ static bool has_same_last_name(const char *path, const char *other)
 	return path && slice_is(slice_of(strrchr(path, '/')), strrchr(other, '/'));
 }
 
-static enum kinship judge_files(const struct project *p)
+/* is_merged: p->stack has the files' services. */
+static enum kinship judge_files(const struct project *p, bool is_merged)
 {
 	const struct project_record record = find_record(p->cli, p->name);
 	struct checkout git;
@@ -61,6 +62,8 @@ static enum kinship judge_files(const struct project *p)
 
 	if (has_deployed_from(p, &record))
 		return FILES_ARE_OWN;
+	if (!is_merged)
+		return FILES_IN_DOUBT;
 	for (const struct service *s = p->services; s < p->services + p->service_count; s++)
 		known += is_service_in_files(p, s);
 	checkout_read(p->cli, p->folder, &git);
@@ -81,13 +84,14 @@ static enum kinship judge_files(const struct project *p)
 }
 
 /* p: surveyed, with files that have another name by themselves. */
-static int choose_beside_files(struct project *p, enum deployed_use use, struct errmsg *msg)
+static int choose_beside_files(struct project *p, bool is_merged, enum deployed_use use,
+			       struct errmsg *msg)
 {
 	struct errmsg unread = { "" };
 
 	if (project_read_swarm(p, &unread) < 0) /* `config` of files needs no swarm */
 		return use == DEPLOYED_FOR_READING ? 0 : errmsg_set(msg, ERR_IO, "%s", unread.text);
-	const enum kinship kinship = p->service_count ? judge_files(p) : FILES_ARE_OWN;
+	const enum kinship kinship = p->service_count ? judge_files(p, is_merged) : FILES_ARE_OWN;
 
 	if (kinship == FILES_ARE_FOREIGN && !p->is_quiet)
 		cli_printf(p->cli, CLI_ERR,
@@ -120,11 +124,15 @@ int deployed_is_meant(struct cli *cli, bool is_asked, enum deployed_use use, str
 		return 0;
 	if (!globals->name && !slice_of(cli->env(cli, PROJECT_NAME_VARIABLE)).len)
 		return 0;
-	if (project_load(cli, PROJECT_SURVEY, &(struct strings){}, &p, &ignored) < 0)
-		return 0;
+	const int err = project_load(cli, PROJECT_SURVEY, &(struct strings){}, &p, &ignored);
+
 	if (!p.has_files)
-		return 1;
+		return err == 0; /* an error before the merge ends the load of the files, too */
 	if (globals->folder || strcmp(p.own_name, p.name) == 0)
 		return 0;
-	return choose_beside_files(&p, use, msg);
+	/* A survey fails at a variable in the path of `include` or `extends`, but the load of the
+	 * files does not. */
+	if (err < 0)
+		p.stack = (struct stack){};
+	return choose_beside_files(&p, err == 0, use, msg);
 }
