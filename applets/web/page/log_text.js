@@ -3,9 +3,10 @@
 /* global h */
 
 // ECMA-48, 5.4 to 5.6, in 7 and in 8 bits. A string without its end stays visible as text.
+// No pattern reads beyond the start of the next control, so the search takes linear time.
 /* eslint-disable no-control-regex -- these patterns find control characters */
 const CONTROL_SEQUENCE = /(?:\x1b\[|\x9b)([0-?]*)[ -/]*([@-~]|$)/,
-	CONTROL_STRING = /(?:\x1b[\]PX^_]|[\x90\x98\x9d-\x9f])[^\x07\x1b\x9c]*(?:\x07|\x1b\\|\x9c)/,
+	CONTROL_STRING = /(?:\x1b[\]PX^_]|[\x90\x98\x9d-\x9f])[^\x07\x1b\x90\x98\x9c-\x9f]*(?:\x07|\x1b\\|\x9c)/,
 	OTHER_ESCAPE = /\x1b[ -/]*[0-~]/,
 	CONTROL_CHARACTER = /[\0-\x08\n-\x1f\x7f-\x9f]/;
 /* eslint-enable no-control-regex */
@@ -17,10 +18,12 @@ const LINE_CONTROLS = RegExp(
 // The cursor stops here when it moves beyond the text, so a short sequence cannot fill the memory.
 const CURSOR_COLUMNS = 256;
 
-// row: {cells, column}.
+// row: {cells, column, erasures, writtenAt, erasedAt}. To blank the cells for each erasure would take
+// quadratic time, so erasures are numbered, and textOfRow applies them. writtenAt[column] is the last
+// erasure before that cell was written, and erasedAt[column] the last that ended at that column.
 function writeToRow(row, text) {
 	for (const letter of text) {
-		while (row.cells.length < row.column) row.cells.push(" ");
+		row.writtenAt[row.column] = row.erasures;
 		row.cells[row.column++] = letter;
 	}
 }
@@ -32,8 +35,18 @@ function moveInRow(row, column) {
 // The modes of "erase in line": 0 from the cursor, 1 up to the cursor, 2 all.
 function eraseInRow(row, mode) {
 	if (mode === 0) row.cells.splice(row.column);
-	else if (mode === 1) row.cells.fill(" ", 0, row.column + 1);
-	else row.cells = [];
+	else if (mode === 1) row.erasedAt[row.column] = ++row.erasures;
+	else row.erasedAt[row.cells.length] = ++row.erasures;
+}
+
+function textOfRow({cells, writtenAt, erasedAt}) {
+	const letters = Array.from(cells, letter => letter ?? " ");
+	let lastErasure = 0;
+	for (let column = erasedAt.length - 1; column >= 0; column--) {
+		lastErasure = Math.max(lastErasure, erasedAt[column] ?? 0);
+		if (writtenAt[column] < lastErasure) letters[column] = " ";
+	}
+	return letters.join("").trimEnd();
 }
 
 // Only what moves or erases within the line has an effect. No line can change another.
@@ -51,7 +64,7 @@ function controlRow(row, [control, parameters, letter]) {
 function plainText(raw) {
 	const line = raw.trimEnd();
 	if (!CONTROL_CHARACTER.test(line)) return line;
-	const row = {cells: [], column: 0};
+	const row = {cells: [], column: 0, erasures: 0, writtenAt: [], erasedAt: []};
 	let at = 0;
 	for (const found of line.matchAll(LINE_CONTROLS)) {
 		writeToRow(row, line.slice(at, found.index));
@@ -59,7 +72,7 @@ function plainText(raw) {
 		at = found.index + found[0].length;
 	}
 	writeToRow(row, line.slice(at));
-	return row.cells.join("").trimEnd();
+	return textOfRow(row);
 }
 
 // Many programs write all of their log to the standard error, so only a line's level colours it.

@@ -1,6 +1,7 @@
 // reading.js LAB SWARMBOX SCREENSHOTS PART: the parts of test_browser.sh in which someone reads a log.
 const assert = require("assert");
 const {excuse, go, look, openTab, part, role, run, sb, see, until} = require("./driver.js");
+const {checkLongLines} = require("./long_lines.js");
 let page;
 
 const logs = () => role("log", "Logs");
@@ -152,6 +153,7 @@ const parts = {
 
 	// Both the log and the box of a failure show what a terminal would, and each repeated line.
 	async codes() {
+		checkLongLines();
 		const lines = [
 			["a \\033[01;31m\\033[Khit\\033[m\\033[K of grep", "a hit of grep"],
 			["\\033[1mbold\\033(B\\033[m by tput", "bold by tput"],
@@ -160,6 +162,8 @@ const parts = {
 			["\\033P1$r\\033\\\\\\033_x\\033\\\\\\0337\\033=\\033#8\\033cothers\\007\\000\\177", "others"],
 			["\\302\\23331m8 bits\\302\\2330m", "8 bits"],
 			["\\033]no end", "no end"],
+			["\\302\\220no end, \\302\\220hidden\\302\\234twice", "no end, twice"],
+			["abcdef\\033[3G\\033[1K\\rx", "x  def"],
 			["10%%\\r50%%\\r100%%", "100%"],
 			["loading 1\\rfeeding", "feeding 1"],
 			["a long line\\r\\033[Kshort", "short"],
