@@ -186,7 +186,7 @@ void lb_account(struct lb_client *c, struct lb_pool *pool, struct lb_access *a)
 	app->totals.errors[a->reason]++;
 	app->totals.retries += a->tries > 1;
 	if (pool)
-		router_count(pool, a->backend, a->status, a->duration_ms);
+		router_count(pool, a->backend, a->status, a->is_served, a->duration_ms);
 	lb_wake_by(app, &app->tick, loop_now_ms(&app->loop) + LB_TICK_MS);
 	if (!route->set.access_log.value)
 		return;

@@ -169,7 +169,7 @@ static struct lb_flow *new_flow(struct lb_listener *from, const struct sock_data
 	f->backend = b;
 	f->client = *client;
 	f->has_others = request.others && !b->down;
-	router_count(from->port->pool, b, 0, 0);
+	router_count(from->port->pool, b, 0, false, 0);
 	if (b->elsewhere && request.others)
 		f->silent_from_ms = request.now_ms + LB_SILENT_MS;
 	f->idle.call = flow_idle;

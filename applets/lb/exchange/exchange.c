@@ -168,6 +168,8 @@ static void close_exchange(struct lb_exchange *x, enum lb_reason reason, enum st
 				    .bytes = x->bytes,
 				    .duration_ms = x->now_ms - x->begin_ms };
 
+	/* Once a backend is chosen, lb gives only the status of a reason. */
+	access.is_served = x->backend && access.status != report_reasons[reason].status;
 	if (!x->is_inner)
 		x->caller.host->account(x, &access);
 	for (const struct lb_middleware *m = first_middleware(x); x->notes && m->name; m++)

@@ -33,7 +33,8 @@ static void write_member_stats(const struct lb_member *m, struct buf *out)
 		   ",\"responses\":", m->service, m->route->set.name, m->requests);
 	for (int i = 0; i < 5; i++)
 		buf_printf(out, "%c%" PRIu64, i ? ',' : '[', m->responses[i]);
-	buf_printf(out, "],\"duration_ms\":%" PRIu64 ",\"backends\":[", m->duration_ms);
+	buf_printf(out, "],\"unserved\":%" PRIu64 ",\"duration_ms\":%" PRIu64 ",\"backends\":[",
+		   m->unserved, m->duration_ms);
 	for (uint32_t i = 0; i < m->pool->backend_count; i++) {
 		const struct lb_backend *b = m->pool->backends[i];
 

@@ -60,9 +60,9 @@ struct lb_totals {
 /*
  * Appends one JSON object a line: the totals, then each route. The daemon reads these lines.
  * {"connections":3,"accepted":9,"retries":0,"errors":{"no_route":1}}
- * {"service":"ID","route":"shop_web","requests":8,"responses":[0,7,0,1,0],"duration_ms":20,
- *  "backends":[{"task":"ID","address":"10.0.0.3:80","state":"up","active":1,"requests":9,
- *  "failures":0}]}
+ * {"service":"ID","route":"shop_web","requests":8,"responses":[0,7,0,1,0],"unserved":1,
+ *  "duration_ms":20,"backends":[{"task":"ID","address":"10.0.0.3:80","state":"up","active":1,
+ *  "requests":9,"failures":0}]}
  */
 void report_stats(const struct lb_router *r, const struct lb_totals *t, struct buf *out);
 /* Appends the same in Prometheus' text format. */
@@ -78,6 +78,7 @@ struct lb_access {
 	const char *id, *route;
 	const struct lb_backend *backend;	/* or NULL */
 	int status, tries;
+	bool is_served;		/* the status is the backend's, not lb's own */
 	enum lb_reason reason;
 	uint64_t bytes, duration_ms;
 	int64_t wall_ns;

@@ -769,7 +769,8 @@ int router_has_acme(const struct lb_router *r, struct slice host)
 	return 0;
 }
 
-void router_count(struct lb_pool *p, const struct lb_backend *b, int status, uint64_t duration_ms)
+void router_count(struct lb_pool *p, const struct lb_backend *b, int status, bool is_served,
+		  uint64_t duration_ms)
 {
 	struct lb_member *m = b && b->member ? b->member : p->members;
 
@@ -777,6 +778,8 @@ void router_count(struct lb_pool *p, const struct lb_backend *b, int status, uin
 		return;
 	m->requests++;
 	m->duration_ms += duration_ms;
-	if (status)
-		m->responses[status < 600 ? status / 100 - 1 : 4]++;
+	if (!status)
+		return;
+	m->responses[status < 600 ? status / 100 - 1 : 4]++;
+	m->unserved += !is_served && status < 500;
 }

@@ -30,6 +30,7 @@ struct lb_member {
 	struct lb_member *gate;		/* private: the only member of that pool, or NULL */
 	int is_stale;			/* private */
 	uint64_t requests, responses[5], duration_ms;	/* totals; responses: 1xx to 5xx */
+	uint64_t unserved;		/* the responses below 500 that no backend gave, also 499 */
 };
 
 enum { ROUTER_ADDRESSES_MAX = 48 };	/* of one name: as many as musl returns */
@@ -87,6 +88,8 @@ struct lb_pool *router_find_passthrough(const struct lb_router *r, struct slice 
 					struct lb_listen at);
 /* Returns 1 if a route with this host wants automatic certificates. */
 int router_has_acme(const struct lb_router *r, struct slice host);
-/* Counts a finished request; status 0: a connection of TCP or UDP. b: its backend, or NULL. */
-void router_count(struct lb_pool *p, const struct lb_backend *b, int status, uint64_t duration_ms);
+/* Counts a finished request; status 0: a connection of TCP or UDP. b: its backend, or NULL.
+ * is_served: the status is that backend's. */
+void router_count(struct lb_pool *p, const struct lb_backend *b, int status, bool is_served,
+		  uint64_t duration_ms);
 #endif

@@ -36,9 +36,11 @@ void answers_done(struct route_answers *all)
 
 /* ---- lb's counters ---- */
 
+/* A redirect or a refusal by lb, or a client that gave up, does not show that the tasks work. */
 static struct lb_counters read_lb_counters(const struct json *route)
 {
 	struct lb_counters counters = {};
+	uint64_t unserved = 0;
 	int class = 1;
 
 	for (const struct json *e = json_first(json_get(route, "responses")); e; e = json_next(e)) {
@@ -51,6 +53,9 @@ static struct lb_counters read_lb_counters(const struct json *route)
 			counters.good += count;
 		class += 1;
 	}
+	(void)json_to_u64(json_get(route, "unserved"), &unserved); /* an lb of 0.7 lacks it */
+	if (unserved <= counters.good)
+		counters.good -= unserved;
 	return counters;
 }
 

@@ -11,11 +11,13 @@ enum { PERIODS_A_MINUTE = 60000 / SESSION_LOAD_MS, PERIOD_US = SESSION_LOAD_MS *
 
 struct route_clients {
 	uint64_t rate, percent; /* requests a minute; the share that fails anyway */
+	uint64_t unserved_rate; /* further requests a minute */
 };
 
 struct route_counters {
 	uint64_t good, errors;
 	uint64_t due; /* the rest of a request, times PERIODS_A_MINUTE */
+	uint64_t unserved; /* times PERIODS_A_MINUTE */
 };
 
 struct host_balancer {
@@ -62,6 +64,7 @@ static bool is_backend_failing(const struct sim *sim, const char *task_id)
 static void serve_one_period(struct scenario *s, const struct route_clients *clients,
 			     const struct strings *backends, struct route_counters *c)
 {
+	c->unserved += clients->unserved_rate;
 	for (c->due += clients->rate; c->due >= PERIODS_A_MINUTE; c->due -= PERIODS_A_MINUTE) {
 		const uint64_t turn = c->good + c->errors;
 		const bool is_unlucky = rng_below(&s->balancers->rng, 100) < clients->percent;
@@ -107,12 +110,13 @@ static void serve_service_routes(struct host *host, const char *text, struct buf
 		if (route_parse(record.routes[i], &route, nullptr) < 0)
 			continue;
 		const struct route_counters *c = serve_route(host, route->set.name, &backends);
+		const uint64_t unserved = c->unserved / PERIODS_A_MINUTE;
 
 		buf_printf(lines,
 			   "{\"service\":\"%s\",\"route\":\"%s\",\"requests\":%ju,"
-			   "\"responses\":[0,%ju,0,0,%ju],\"backends\":[%s]}\n",
-			   record.id, route->set.name, c->good + c->errors, c->good, c->errors,
-			   backends.count ? "{}" : "");
+			   "\"responses\":[0,%ju,0,%ju,%ju],\"unserved\":%ju,\"backends\":[%s]}\n",
+			   record.id, route->set.name, c->good + unserved + c->errors, c->good,
+			   unserved, c->errors, unserved, backends.count ? "{}" : "");
 		route_free(route);
 	}
 	arena_done(&a);
@@ -158,7 +162,7 @@ static void start_balancers(struct scenario *s)
 void balancer_send_requests(struct scenario *s, char *const *args)
 {
 	const struct host *host = scenario_host(s, args[0]);
-	struct route_clients clients;
+	struct route_clients clients = {};
 
 	if (!host)
 		return;
@@ -170,6 +174,22 @@ void balancer_send_requests(struct scenario *s, char *const *args)
 	start_balancers(s);
 	mem_free(map_set(&s->balancers->hosts[host->number].clients, slice_of(args[2]),
 			 memcpy(mem_new(sizeof(clients)), &clients, sizeof(clients))));
+}
+
+void balancer_send_unserved(struct scenario *s, char *const *args)
+{
+	const struct host *host = scenario_host(s, args[0]);
+
+	if (!host)
+		return;
+	start_balancers(s);
+	struct route_clients *clients =
+		map_get(&s->balancers->hosts[host->number].clients, slice_of(args[2]));
+
+	if (!clients)
+		errmsg_set(&s->error, 0, "the host gets no other requests for this route");
+	else if (slice_to_u64(slice_of(args[1]), UINT32_MAX, &clients->unserved_rate) < 0)
+		errmsg_set(&s->error, 0, "the requests must be a number");
 }
 
 void balancer_set_load(struct scenario *s, char *const *args)

@@ -14,6 +14,9 @@ struct scenario;
 /* The step "HOST gets N requests a minute for ROUTE with P percent errors". It replaces that host's
  * last step for this name. A name stands for all routes that begin with it. */
 void balancer_send_requests(struct scenario *s, char *const *args);
+/* The step "HOST also gets N requests a minute for ROUTE that no task answers": lb counts them as
+ * 4xx, and as unserved. It follows the step above, which ends it. */
+void balancer_send_unserved(struct scenario *s, char *const *args);
 /* The step "each host gets N requests a second for SERVICE", for autoscaling. */
 void balancer_set_load(struct scenario *s, char *const *args);
 /* Answers EFFECT_TRAFFIC with the requests of that step. */

@@ -63,6 +63,22 @@ TEST(an_hour_of_traffic_with_2_percent_errors_raises_nothing)
 	}
 }
 
+TEST(unserved_requests_neither_prevent_nor_end_the_warning)
+{
+	struct scenario *s = begin_one_route(0, 0);
+
+	scenario_do(s, "host1 gets 600 requests a minute for web with 100 percent errors");
+	scenario_do(s, "host1 also gets 120 requests a minute for web that no task answers");
+	CHECK(await_health_text(s, "warning   the route shop.test", 150) > 0);
+	scenario_do(s, "host1 gets 0 requests a minute for web with 0 percent errors");
+	scenario_do(s, "host1 also gets 600 requests a minute for web that no task answers");
+	CHECK_INT(await_health_text(s, "All is well", 60), 0);
+	scenario_do(s, "host1 gets 600 requests a minute for web with 0 percent errors");
+	scenario_do(s, "host1 also gets 6000 requests a minute for web that no task answers");
+	CHECK(await_health_text(s, "All is well", 25) > 0);
+	scenario_free(s);
+}
+
 /* Returns the log's new entries in an hour. Even an idle swarm has some. */
 static int count_entries_of_hour(int rate, bool *is_silent)
 {

@@ -99,9 +99,10 @@ static void serve_nothing(struct lb_exchange *x)
 	(void)x;
 }
 
-static void note_reason(struct lb_exchange *x, struct lb_access *access)
+static void count_exchange(struct lb_exchange *x, struct lb_access *access)
 {
-	(void)x;
+	if (x->pool)
+		router_count(x->pool, access->backend, access->status, access->is_served, 0);
 	t.reason = access->reason;
 }
 
@@ -161,7 +162,7 @@ static void begin_routed(const char *routes, const struct lb_middleware *middlew
 					 .connect = connect_fake,
 					 .find_login = find_no_login,
 					 .serve_own = serve_nothing,
-					 .account = note_reason };
+					 .account = count_exchange };
 	t.backend_state = STREAM_CONNECTED | STREAM_SENT | state;
 	t.now_ms = 1000000;
 	origin_set(&t.from, 0, ip_of_v4(0x7f000001), 0);
@@ -221,6 +222,62 @@ TEST(another_body_has_the_idle_timeout)
 	run_for(1);
 	CHECK_INT(t.client.ends, 1 + STREAM_ABORT);
 	CHECK_INT(t.reason, LB_SLOW_BACKEND);
+}
+
+static bool have_stats(const char *text)
+{
+	struct buf stats;
+
+	buf_init(&stats, 4096);
+	report_stats(&t.router, &(struct lb_totals){}, &stats);
+	const bool is_found = strstr(buf_str(&stats), text) != nullptr;
+
+	buf_done(&stats);
+	return is_found;
+}
+
+TEST(a_client_that_gives_up_before_the_answer_is_unserved)
+{
+	begin_request(middleware_table, 0, GET);
+	t.client.state = STREAM_BROKEN;
+	run_for(1);
+	CHECK(have_stats("[0,0,0,1,0],\"unserved\":1,"));
+}
+
+TEST(a_client_that_leaves_during_the_answer_is_served)
+{
+	begin_request(middleware_table, 0, GET);
+	offer_piece(t.backends, "HTTP/1.1 200 OK\r\n\r\n", "a", 0);
+	t.client.state = STREAM_BROKEN;
+	run_for(1);
+	CHECK(have_stats("[0,1,0,0,0],\"unserved\":0,"));
+}
+
+TEST(a_redirect_by_lb_is_unserved)
+{
+	begin_routed(TWO_BACKENDS "redirect-scheme=https\n", middleware_table, 0, GET);
+	CHECK(have_stats("[0,0,1,0,0],\"unserved\":1,"));
+}
+
+TEST(a_redirect_by_the_backend_is_served)
+{
+	begin_request(middleware_table, 0, GET);
+	offer_piece(t.backends, "HTTP/1.1 308 Moved\r\nContent-Length: 0\r\n\r\n", "", 1);
+	CHECK(have_stats("[0,0,1,0,0],\"unserved\":0,"));
+}
+
+TEST(an_upload_that_stalls_at_a_backend_is_unserved)
+{
+	begin_request(middleware_table, 0, POST "\r\n");
+	run_for(HOUR_MS);
+	CHECK(have_stats("[0,0,0,1,0],\"unserved\":1,"));
+}
+
+TEST(a_timeout_of_the_backend_counts_only_as_an_error)
+{
+	begin_request(middleware_table, 0, GET);
+	run_for(HOUR_MS);
+	CHECK(have_stats("[0,0,0,0,1],\"unserved\":0,"));
 }
 
 TEST(a_call_of_grpc_may_be_silent_in_both_directions)
