@@ -242,7 +242,8 @@ TEST(hetzner_takes_another_location_only_at_the_same_price)
 	begin_cloud("hetzner", (struct provider_weather){ .sold_out = "cx23@fsn1 cx23@nbg1" });
 	provider_set(cloud, "HETZNER_TYPE=cx23");
 	CHECK_INT(create_with("m"), 1);
-	expect_in(provider_err(cloud), "--hetzner-server-location finds it in sin (6.98 a month)\n");
+	expect_in(provider_err(cloud),
+		  "--hetzner-server-location finds it in sin (6.98 a month)\n");
 	expect_left(0, 0);
 	CHECK_INT(create_with("m --hetzner-server-location sin"), 0);
 }
