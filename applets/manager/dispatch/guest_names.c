@@ -82,12 +82,7 @@ int guest_names_has_left(const struct service *old, const struct service *now)
 	return name && !slice_is(slice_of(network_owner_name(now)), name);
 }
 
-void guest_names_mark_owners(const struct state *s, struct map *ids)
+const struct service *guest_names_find_owner(const struct state *s, const struct service *guest)
 {
-	for (struct map_entry *e = s->guests.count ? map_first(ids) : NULL; e; e = map_next(e)) {
-		const struct service *owner = find_addressee(s, state_service(s, e->key.data));
-
-		if (owner && !map_find(ids, slice_of(owner->meta.id)))
-			map_set(ids, slice_of(owner->meta.id), NULL);
-	}
+	return network_owner_name(guest) ? find_addressee(s, guest) : nullptr;
 }

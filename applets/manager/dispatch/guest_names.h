@@ -23,6 +23,7 @@ void guest_names_done(struct guest_names *g);
 int guest_names_all_run(const struct guest_names *g, const struct task *t);
 /* Returns 1 if a change has taken a service out of its owner's network. now may be NULL. */
 int guest_names_has_left(const struct service *old, const struct service *now);
-/* Adds to a set of services' ids the owners of their networks. */
-void guest_names_mark_owners(const struct state *s, struct map *ids);
+/* Returns the service whose record has the guest's names; NULL if that does not exist, or for a
+ * service that is no guest. guest may be NULL. */
+const struct service *guest_names_find_owner(const struct state *s, const struct service *guest);
 #endif

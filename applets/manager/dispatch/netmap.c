@@ -33,7 +33,7 @@ enum {
 	RECORD_TEXT_MAX = 4 * 1024 * 1024,
 	/* Bytes for each task, without its names, in one network; behind one port. */
 	NETWORK_TASK_BYTES = 145, BACKEND_BYTES = 105,
-	RECORDS_PER_RUN = 200,	/* at about 10 us each */
+	RECORDS_PER_RUN = 100,	/* at about 10 us each */
 };
 
 struct known_node {
@@ -734,9 +734,13 @@ void netmap_run(struct netmap_feed *f, const struct state *s)
 			map_set(&f->due, e->key, NULL);
 	}
 	f->nodes_due = f->all_due = 0;
-	guest_names_mark_owners(s, &f->due);
 	for (int n = 0; n < RECORDS_PER_RUN && f->due.count; n++) {
-		derive_service(f, s, map_first(&f->due)->key.data);
+		const char *id = map_first(&f->due)->key.data;
+		const struct service *owner = guest_names_find_owner(s, state_service(s, id));
+
+		derive_service(f, s, id);
+		if (owner && !map_find(&f->due, slice_of(owner->meta.id)))
+			derive_service(f, s, owner->meta.id);
 		map_remove(&f->due, map_first(&f->due)->key);
 	}
 }
