@@ -15,7 +15,7 @@
 #include "applets/lib/model/offsite.h"
 
 /* Checked in one pass, some ms of work; but a service is always checked as a whole. */
-enum { TASKS_PER_TURN = 4000, SERVICES_PER_TURN = 250 };
+enum { TASKS_PER_TURN = 4000, SERVICES_PER_TURN = 100 };
 
 void orchestrator_init(struct orchestrator *c)
 {
@@ -30,6 +30,7 @@ void orchestrator_done(struct orchestrator *c)
 	pushed_done(&c->pushed);
 	group_changes_done(&c->groups);
 	map_done(&c->followers);
+	map_done(&c->projects_due);
 	volume_control_done(&c->volumes);
 	work_queue_done(&c->queue);
 }
@@ -394,6 +395,26 @@ static void forget_unwritten(struct orchestrator *c, struct pass *turn)
 	turn->unwritten_count = 0;
 }
 
+static void all_projects(struct orchestrator *c, const struct state *s)
+{
+	for (const char *name = stacks_after(&s->stacks, NULL); name;
+	     name = stacks_after(&s->stacks, name))
+		(void)map_set(&c->projects_due, slice_of(name), NULL);
+}
+
+/* Looks at some of the projects that are due. The rest follows in the next pass. */
+static void wake_projects(struct orchestrator *c, struct pass *turn)
+{
+	for (uint32_t services = 0; c->projects_due.count && services < SERVICES_PER_TURN;) {
+		const struct slice name = map_first(&c->projects_due)->key;
+
+		services += affinity_wake(turn, name.data, &c->queue);
+		(void)map_remove(&c->projects_due, name);
+	}
+	if (c->projects_due.count)
+		turn->next_ns = turn->wall_ns;
+}
+
 void orchestrator_run(struct orchestrator *c, struct pass *turn)
 {
 	turn->next_ns = 0;
@@ -413,8 +434,9 @@ void orchestrator_run(struct orchestrator *c, struct pass *turn)
 	if (c->nodes_changed)
 		all_services(c, turn->state);
 	else if (c->affinity_due)
-		affinity_wake(turn, &c->queue);
+		all_projects(c, turn->state);
 	c->nodes_changed = c->affinity_due = 0;
+	wake_projects(c, turn);
 	/* Of very many tasks, the first ones start while the others are still being created. */
 	if (c->queue.placeable && c->queue.waiting.count >= TXN_CHANGES_MAX / 2) {
 		uint32_t before = turn->txn->count;

@@ -45,6 +45,7 @@ struct orchestrator {
 	struct map followers;	/* private: "ID ID": when the first service changes, check the
 				 * second, whose update waits for it */
 	int affinity_due;	/* private: see affinity_is_affected */
+	struct map projects_due;	/* private: names of those that wait for affinity_wake */
 	int nodes_changed;	/* private: check every service */
 	int networks_due;	/* private: a network may have lost its last task */
 	int payloads_due;	/* private: a secret or config may have lost its last task */

@@ -86,8 +86,9 @@ void affinity_add_volumes(struct pass *turn, const struct task *t, const struct 
 			  struct list *volumes);
 /* Returns 1 if the change may concern other services than its own. */
 int affinity_is_affected(const struct change *change);
-/* After such a change, adds those services to the queue. */
-void affinity_wake(struct pass *turn, struct work_queue *queue);
+/* After such a change, call it for each project: adds those services to the queue. Returns the
+ * number of services that it has looked at. */
+uint32_t affinity_wake(struct pass *turn, const char *project, struct work_queue *queue);
 
 /* What users read. Each text may be NULL, except `hold`. */
 struct affinity_report {

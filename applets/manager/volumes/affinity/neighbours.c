@@ -377,14 +377,16 @@ static int is_away_from_home(struct pass *turn, const struct resident *r)
 	       !is_same_node(r->site_id, home->node_id);
 }
 
-void affinity_wake(struct pass *turn, struct work_queue *queue)
+uint32_t affinity_wake(struct pass *turn, const char *project, struct work_queue *queue)
 {
-	for (struct resident *first = residents_next_project(turn, NULL); first;
-	     first = residents_next_project(turn, first)) {
-		for (struct resident *r = first; r < first->end; r++) {
-			if (residents_study(turn, r)->has_group_volumes ||
-			    neighbours_find(turn, r)->count > 1 || is_away_from_home(turn, r))
-				work_queue_add(queue, r->service->meta.id);
-		}
+	struct resident *first = residents_of_project(turn, project);
+
+	if (!first)
+		return 0;
+	for (struct resident *r = first; r < first->end; r++) {
+		if (residents_study(turn, r)->has_group_volumes ||
+		    neighbours_find(turn, r)->count > 1 || is_away_from_home(turn, r))
+			work_queue_add(queue, r->service->meta.id);
 	}
+	return (uint32_t)(first->end - first);
 }
