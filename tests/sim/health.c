@@ -4,6 +4,19 @@
 #include "applets/manager/private.h"
 #include "applets/manager/router/router.h"
 
+/* The judge cannot wait for further steps. */
+static void write_whole_health(struct call *c, struct buf *out)
+{
+	struct view_health h;
+
+	view_health_init(&h);
+	view_health_begin(&h, c);
+	while (h.is_running)
+		view_health_continue(&h, c);
+	buf_add_slice(out, buf_slice(&h.text));
+	view_health_done(&h);
+}
+
 void health_of_committed(struct sim *sim, struct buf *out)
 {
 	static const struct api_manager leader = { .leader = 1, .node_id = "" };
@@ -16,11 +29,9 @@ void health_of_committed(struct sim *sim, struct buf *out)
 				    .wall_ns = sim->checks.shadow.time_ns,
 				    .ready = 1 };
 	struct api *api = arena_new(&a, sizeof(*api));
-	struct json_writer w;
 
 	api_init(api, &sim->hosts[0].config);
-	json_begin(&w, out);
-	health_write(&(struct call){ .api = api, .turn = &turn }, &w);
+	write_whole_health(&(struct call){ .api = api, .turn = &turn }, out);
 	api_done(api);
 	arena_done(&a);
 }
@@ -29,7 +40,6 @@ int health_of_leader(struct sim *sim, struct buf *out)
 {
 	struct host *leader = seen_leader(sim);
 	struct api_context turn;
-	struct json_writer w;
 	struct arena a;
 
 	if (!leader || !leader->manager->lead || !manager_is_ready(leader->manager) ||
@@ -43,8 +53,7 @@ int health_of_leader(struct sim *sim, struct buf *out)
 	arena_init(&a);
 	step_api_turn(&(struct step){ .m = m, .ev = &now }, &turn, NULL);
 	turn.arena = &a;
-	json_begin(&w, out);
-	health_write(&(struct call){ .api = &m->api, .turn = &turn }, &w);
+	write_whole_health(&(struct call){ .api = &m->api, .turn = &turn }, out);
 	arena_done(&a);
 	return 1;
 }

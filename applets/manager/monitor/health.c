@@ -1,5 +1,5 @@
 /*
- * The rules of GET /swarm/health, see private.h.
+ * The rules of GET /swarm/health, see private.h and health_run.h.
  *
  * The rules have no memory but crashes.h and shortfalls.h, which follow the log. So they cost
  * little while no client asks, and a new leader comes to the same result.
@@ -14,6 +14,7 @@
 #include "applets/manager/api/scope.h"
 #include "applets/manager/monitor/affected.h"
 #include "applets/manager/monitor/backup_status.h"
+#include "applets/manager/monitor/health_run.h"
 #include "applets/manager/monitor/identities.h"
 #include "applets/manager/monitor/image_rules.h"
 #include "applets/manager/monitor/private.h"
@@ -36,10 +37,11 @@ enum {
 	NAMES_MAX = 10000,		/* of services in all problems; then each gets one name */
 	DISK_WARNING = 90, DISK_CRITICAL = 97, MEMORY_WARNING = 95,	/* percent used */
 	VOTE_WAIT_MS = 30000,		/* a new manager usually votes within a second */
+	PIECE_COST = 1000,		/* see struct health_part: about 3 ms */
+	SERVICES_TOGETHER = 125,	/* in a group of stacks, or more */
 };
 
-enum severity { NOTICE = HEALTH_NOTICE, WARNING = HEALTH_WARNING, CRITICAL = HEALTH_CRITICAL,
-		SEVERITIES };
+enum severity { NOTICE = HEALTH_NOTICE, WARNING = HEALTH_WARNING, CRITICAL = HEALTH_CRITICAL };
 static const char *const severity_names[] = { "notice", "warning", "critical" };
 
 struct findings {
@@ -49,7 +51,12 @@ struct findings {
 	struct strings also;	/* see struct volume_rules */
 	int is_for_all;		/* their problems concern every stack */
 	int hits_tasks;		/* they affect the tasks of the node that is the object */
-	int counts[SEVERITIES], name_count;
+	struct health_run *run;
+	struct call *call;
+	/* Images and volumes are on their way then, so any advice about them would be wrong. */
+	int is_recovering;
+	const struct strings *traefiks;	/* NULL: not listed yet */
+	struct image_search images;
 	struct volume_rules volumes;
 	struct affected affected;
 	struct foreign foreign;
@@ -89,12 +96,12 @@ static void write_problem(struct findings *f, enum severity severity, const char
 {
 	struct arena *a = f->turn->arena;
 
-	if (f->counts[severity] >= PROBLEMS_MAX)
+	if (f->run->counts[severity] >= PROBLEMS_MAX)
 		return;
 	find_affected(f, n);
 	if (!f->affected.names.count && !is_object_shown(f))
 		return;
-	f->counts[severity]++;
+	f->run->counts[severity]++;
 	json_open_object(f->w);
 	json_printf(f->w, "'severity':%s,'rule':%s,'object':%s", severity_names[severity], rule,
 		    n || is_object_shown(f) ? f->object : "");
@@ -104,7 +111,7 @@ static void write_problem(struct findings *f, enum severity severity, const char
 	json_put_array(f->w, "services");
 	for (struct map_entry *e = map_first(&f->affected.names); e; e = map_next(e)) {
 		json_write_string(f->w, e->key);
-		if (++f->name_count >= NAMES_MAX)
+		if (++f->run->name_count >= NAMES_MAX)
 			break;
 	}
 	json_close_array(f->w);
@@ -279,12 +286,13 @@ enum health_severity health_write_own_load(struct call *c, struct json_writer *w
 {
 	const struct node own = { .meta.id = c->api->config->node_id,
 				  .description.hostname = c->api->config->hostname };
-	struct findings f = { .turn = c->turn, .w = w, .object = own.meta.id };
+	struct health_run run = {};
+	struct findings f = { .turn = c->turn, .w = w, .object = own.meta.id, .run = &run };
 
 	monitor_load(c->api->monitor, own.meta.id, load);
 	judge_load(&f, c->api->monitor, &own);
-	return f.counts[CRITICAL] ? HEALTH_CRITICAL :
-	       f.counts[WARNING] ? HEALTH_WARNING : HEALTH_NOTICE;
+	return run.counts[CRITICAL] ? HEALTH_CRITICAL :
+	       run.counts[WARNING] ? HEALTH_WARNING : HEALTH_NOTICE;
 }
 
 /* Without a leader, the state still calls such a task running. */
@@ -370,14 +378,17 @@ static void judge_files(struct findings *f, const struct volume *v)
 		add_problem(f, NOTICE, "changed-files", "%s", found.changed);
 }
 
-static void judge_objects(struct findings *f, struct call *c)
-{
-	const struct state *state = c->turn->state;
-	/* Images and volumes are on their way then, so any advice about them would be wrong. */
-	const int is_recovering = records_is_any_advancing(state);
+/* ---- the parts of an evaluation ---- */
 
+static void judge_swarm_part(struct findings *f, const void *cluster)
+{
+	struct call *c = f->call;
+	const struct state *state = c->turn->state;
+
+	f->object = NULL;
 	judge_versions(f);
-	judge_labels(f, &state_cluster(state)->spec.labels, SETTING_OF_SWARM, "the swarm");
+	judge_labels(f, &((const struct cluster *)cluster)->spec.labels, SETTING_OF_SWARM,
+		     "the swarm");
 	for (struct map_entry *e = state_first(state, OBJECT_NODE); e; e = map_next(e)) {
 		f->object = e->key.data;
 		judge_binary(f, state_entry(e));
@@ -389,81 +400,267 @@ static void judge_objects(struct findings *f, struct call *c)
 	}
 	node_problems_judge(&c->api->monitor->problems, c->turn, add_node_problem, f);
 	identities_judge(c->turn, add_node_problem, f);
-	for (struct map_entry *e = state_first(state, OBJECT_SERVICE); e; e = map_next(e)) {
-		f->object = e->key.data;
-		if (!is_object_shown(f))
-			continue;
-		judge_service(f, c->api, state_entry(e));
-		judge_checkout(f, state_entry(e));
-		const char *apart = affinity_report_apart(placement_view(c), state_entry(e));
+}
 
-		if (apart)
-			f->volumes.found(f->volumes.context, HEALTH_NOTICE, "neighbours", apart);
-		if (!is_recovering)
-			volume_rules_project(&f->volumes, state_entry(e));
+static void judge_service_part(struct findings *f, const void *service)
+{
+	if (!is_object_shown(f))
+		return;
+	judge_service(f, f->call->api, service);
+	judge_checkout(f, service);
+	const char *apart = affinity_report_apart(placement_view(f->call), service);
+
+	if (apart)
+		f->volumes.found(f->volumes.context, HEALTH_NOTICE, "neighbours", apart);
+	if (!f->is_recovering)
+		volume_rules_project(&f->volumes, service);
+}
+
+static void judge_present_image_part(struct findings *f, const void *service)
+{
+	if (!f->is_recovering)
+		image_rules_judge_present(&f->images, service);
+}
+
+static void judge_revision_part(struct findings *f, const void *revision)
+{
+	if (!f->is_recovering)
+		image_rules_judge_revision(&f->images, revision);
+}
+
+static void judge_former_image_part(struct findings *f, const void *service)
+{
+	if (!f->is_recovering)
+		image_rules_judge_former(&f->images, service);
+}
+
+static void judge_route_part(struct findings *f, const void *service)
+{
+	if (!f->traefiks) {
+		struct strings *ids = arena_new(f->turn->arena, sizeof(*ids));
+
+		*ids = route_rules_list_traefiks(f->turn->arena, f->turn->state);
+		f->traefiks = ids;
 	}
-	if (!is_recovering)
-		image_rules_judge(&f->volumes, &f->object);
-	route_rules_judge(c, &f->volumes, &f->object);
-	for (struct map_entry *e = state_first(state, OBJECT_VOLUME); e; e = map_next(e)) {
-		f->object = e->key.data;
-		if (is_recovering)
-			continue;
-		volume_rules_volume(&f->volumes, state_entry(e));
-		judge_files(f, state_entry(e));
-	}
+	route_rules_judge_service(f->call, &f->volumes, service, f->traefiks);
+}
+
+static void judge_traffic_part(struct findings *f, const void *)
+{
+	route_rules_judge_swarm(f->call, &f->volumes, &f->object);
+}
+
+static void judge_volume_part(struct findings *f, const void *volume)
+{
+	if (f->is_recovering)
+		return;
+	volume_rules_volume(&f->volumes, volume);
+	judge_files(f, volume);
+}
+
+static void judge_last_part(struct findings *f, const void *)
+{
 	volume_rules_faults(&f->volumes, &f->object);
 	logins_judge(&f->volumes, &f->object);
 	f->is_for_all = 1;	/* these rules look only at the reader's stacks */
 	backup_status_judge(&f->volumes, &f->object);
 }
 
-void health_write(struct call *c, struct json_writer *w)
+/* Each part judges all objects of a kind. The problems are listed in this order. */
+static const struct health_part {
+	enum object_kind kind;
+	uint32_t cost;	/* of one object, in about 2 us */
+	void (*judge)(struct findings *f, const void *object);
+} health_parts[] = {
+	{ OBJECT_CLUSTER, 0, judge_swarm_part },
+	{ OBJECT_SERVICE, 8, judge_service_part },
+	{ OBJECT_SERVICE, 1, judge_present_image_part },
+	{ OBJECT_REVISION, 2, judge_revision_part },
+	{ OBJECT_SERVICE, 1, judge_former_image_part },
+	{ OBJECT_SERVICE, 1, judge_route_part },
+	{ OBJECT_CLUSTER, 0, judge_traffic_part },
+	{ OBJECT_VOLUME, 2, judge_volume_part },
+	{ OBJECT_CLUSTER, 0, judge_last_part },
+};
+enum { HEALTH_PARTS = sizeof(health_parts) / sizeof(*health_parts) };
+
+/* ---- an evaluation ---- */
+
+/* Each piece studies the projects that it meets. So the list has groups of whole stacks, each
+ * sorted by id, and after each group an empty id. */
+static struct strings list_services_by_stack(struct arena *a, const struct state *state)
+{
+	const struct stacks *stacks = &state->stacks;
+	const size_t count = state->objects[OBJECT_SERVICE].count;
+	struct strings ids = { arena_array(a, 2 * count, sizeof(*ids.items)), 0 };
+	struct stacks_cursor it;
+	uint32_t first = 0;	/* of the present group */
+
+	for (const char *name = stacks_after(stacks, NULL); name;) {
+		for (const struct service *s = stacks_first(stacks, name, &it); s;
+		     s = stacks_next(&it))
+			ids.items[ids.count++] = arena_str(a, slice_of(s->meta.id));
+		name = stacks_after(stacks, name);
+		if (name && ids.count - first < SERVICES_TOGETHER)
+			continue;
+		strings_sort(&(struct strings){ ids.items + first, ids.count - first });
+		ids.items[ids.count++] = "";
+		first = ids.count;
+	}
+	return ids;
+}
+
+static struct strings list_part_objects(const struct health_run *run, const struct state *state)
+{
+	const enum object_kind kind = health_parts[run->part].kind;
+
+	if (kind == OBJECT_SERVICE)
+		return run->services;
+	struct strings ids = { arena_array(run->arena, state->objects[kind].count,
+					   sizeof(*ids.items)), 0 };
+
+	for (struct map_entry *e = state_first(state, kind); e; e = map_next(e))
+		ids.items[ids.count++] = arena_str(run->arena, e->key);
+	return ids;
+}
+
+static bool is_within_group(const struct health_run *run)
+{
+	if (health_parts[run->part].judge != judge_service_part)
+		return false;
+	return run->next > 0 && *run->ids.items[run->next - 1] != '\0';
+}
+
+static void judge_next_objects(struct findings *f)
+{
+	struct health_run *run = f->run;
+	const struct state *state = f->turn->state;
+
+	for (uint32_t cost = 0; run->part < HEALTH_PARTS;) {
+		const struct health_part *part = &health_parts[run->part];
+
+		if (cost >= PIECE_COST && !is_within_group(run))
+			return;
+		if (run->next == 0)
+			run->ids = list_part_objects(run, state);
+		if (run->next == run->ids.count) {
+			run->part++;
+			run->next = 0;
+			continue;
+		}
+		f->object = run->ids.items[run->next++];
+		const void *object = state_find(state, part->kind, f->object);
+
+		if (object)	/* else it ends a group, or was removed after an earlier piece */
+			part->judge(f, object);
+		cost += part->cost;
+	}
+}
+
+/* The managers come first. In two states, nothing else is judged. */
+static void judge_leadership(struct findings *f)
+{
+	struct call *c = f->call;
+
+	judge_managers(f);
+	f->run->shown_services = count_shown_services(f);
+	if (migrate_is_held(c->turn->state)) {	/* the other rules would misread the old data */
+		add_problem(f, CRITICAL, "version", "%s",
+			    level_rise_held(c->turn->state, c->turn->arena));
+		f->run->part = HEALTH_PARTS;
+	} else if (c->turn->dispatch && c->api->config->is_safe_mode) {
+		judge_safe_mode(f, c->api->config);
+		f->run->part = HEALTH_PARTS;
+	}
+}
+
+void health_run_begin(struct health_run *run, struct arena *a, struct call *c)
+{
+	*run = (struct health_run){ .arena = a,
+				    .stacks = scope_copy(a, &c->author.stacks),
+				    .services = list_services_by_stack(a, c->turn->state) };
+}
+
+bool health_run_continue(struct health_run *run, struct call *c, struct json_writer *w)
+{
+	const struct state *state = c->turn->state;
+	struct findings f = { .turn = c->turn, .w = w, .affected.call = c, .run = run, .call = c,
+			      .is_recovering = records_is_any_advancing(state) };
+
+	c->author.stacks = run->stacks;
+	f.volumes = (struct volume_rules){ c->turn, add_volume_problem, &f, run->stacks, &f.also,
+					   placement_view(c) };
+	f.images = (struct image_search){ &f.volumes, &f.object, run->arena,
+					  .named = &run->lost_images };
+	foreign_init(&f.foreign, state, &run->stacks);
+	if (run->part == 0)
+		judge_leadership(&f);
+	judge_next_objects(&f);
+	image_rules_done(&f.images);
+	affected_done(&f.affected);
+	foreign_done(&f.foreign);
+	return run->part == HEALTH_PARTS;
+}
+
+void health_run_end(const struct health_run *run, struct call *c, struct json_writer *w)
 {
 	const struct api_manager *leader = monitor_leader(c->turn);
 	const struct state *state = c->turn->state;
-	size_t nodes = state->objects[OBJECT_NODE].count;
-	struct findings f = { .turn = c->turn, .w = w, .affected.call = c };
+	const size_t nodes = state->objects[OBJECT_NODE].count, services = run->shown_services;
 
-	f.volumes = (struct volume_rules){ c->turn, add_volume_problem, &f, c->author.stacks,
-					   &f.also, placement_view(c) };
-	foreign_init(&f.foreign, state, &c->author.stacks);
-	json_open_object(w);
-	json_put_array(w, "problems");
-	judge_managers(&f);
-	const size_t services = count_shown_services(&f);
-
-	if (migrate_is_held(state))	/* the other rules would misread the old data */
-		add_problem(&f, CRITICAL, "version", "%s", level_rise_held(state, c->turn->arena));
-	else if (c->turn->dispatch && c->api->config->is_safe_mode)
-		judge_safe_mode(&f, c->api->config);
-	else
-		judge_objects(&f, c);
-	affected_done(&f.affected);
-	foreign_done(&f.foreign);
-	json_close_array(w);
-	if (*query_text(c, "routes"))
-		routes_write(c, w);
 	json_put_u64(w, "level", state_level(state));
 	json_printf(w, "'status':%s,'summary':%s,'leader':%s",
-		    f.counts[CRITICAL] ? "critical" : f.counts[WARNING] ? "warning" : "ok",
+		    run->counts[CRITICAL] ? "critical" : run->counts[WARNING] ? "warning" : "ok",
 		    arena_printf(c->turn->arena, "%zu node%s, %zu service%s", nodes,
 				 nodes == 1 ? "" : "s", services, services == 1 ? "" : "s"),
 		    leader ? leader->node_id : "");
-	json_close_object(w);
+}
+
+/* ---- the request ---- */
+
+struct health_answer {
+	struct health_run run;
+	bool has_routes;
+};
+
+/* The problems are the list. The answer's other members are the text after it. */
+static int write_health_piece(struct call *c, struct listing *l)
+{
+	struct health_answer *answer = l->context;
+	struct body rest;
+
+	if (!health_run_continue(&answer->run, c, &l->body.w))
+		return 1;
+	body_begin(&rest);
+	json_open_object(&rest.w);
+	if (answer->has_routes)
+		routes_write(c, &rest.w);
+	health_run_end(&answer->run, c, &rest.w);
+	json_close_object(&rest.w);
+	l->body.text.failed |= rest.text.failed;
+	l->end = arena_printf(&l->arena, ",%s\n", buf_str(&rest.text) + strlen("{"));
+	buf_done(&rest.text);
+	return 0;
 }
 
 enum api_outcome health_read(struct call *c)
 {
-	struct body b;
-
-	body_begin(&b);
 	if (*query_text(c, "routes-of")) {
+		struct body b;
+
+		body_begin(&b);
 		json_open_object(&b.w);
 		routes_write(c, &b.w);
 		json_close_object(&b.w);
-	} else {
-		health_write(c, &b.w);
+		return body_send(c, 200, &b);
 	}
-	return body_send(c, 200, &b);
+	struct listing *l = listing_new(c, write_health_piece);
+	struct health_answer *answer = arena_new(&l->arena, sizeof(*answer));
+
+	answer->has_routes = *query_text(c, "routes") != '\0';
+	health_run_begin(&answer->run, &l->arena, c);
+	l->context = answer;
+	buf_reset(&l->body.text);
+	buf_add_str(&l->body.text, "{\"problems\":[");
+	return listing_reply(c, l, (struct slice){ NULL, 0 });
 }

@@ -7,12 +7,6 @@
 
 enum { REPORTED_S = 10 }; /* by then a node has reported a new image */
 
-struct image_search {
-	const struct volume_rules *out;
-	const char **object;
-	struct map seen; /* an image's id with a service's name */
-};
-
 /* Returns the words for the spec's image if that is lost and not named yet; else NULL. spec may be
  * NULL. */
 static const char *find_lost_image(struct image_search *x, const struct service *s,
@@ -22,10 +16,17 @@ static const char *find_lost_image(struct image_search *x, const struct service 
 	const struct api_context *turn = x->out->turn;
 	const char *id = task_image_id_of(c);
 
-	if (!c || !id ||
-	    map_set(&x->seen, slice_of(arena_printf(turn->arena, "%s %s", id, s->spec.name)), x) ||
-	    !pushed_is_lost(turn->dispatch->transfers.pushed, turn->state, s->meta.id, c))
+	if (!c || !id || !turn->dispatch)
 		return NULL;
+	const char *key = arena_printf(turn->arena, "%s %s", id, s->spec.name);
+
+	if (map_set(&x->seen, slice_of(key), x))
+		return NULL;
+	if (!pushed_is_lost(turn->dispatch->transfers.pushed, turn->state, s->meta.id, c))
+		return NULL;
+	if (strings_have(x->named, key))
+		return NULL;
+	*x->named = strings_with(x->arena, x->named, key);
 	*x->object = s->meta.id;
 	return arena_printf(turn->arena, "no running node has the image %s (%.*s)", c->image,
 			    SLICE_ARGS(image_version_short(c)));
@@ -45,7 +46,7 @@ static int may_lack_report(const struct api_context *turn, const struct service 
 	return s->meta.updated_at > since_ns;
 }
 
-static void judge_present_image(struct image_search *x, const struct service *s)
+void image_rules_judge_present(struct image_search *x, const struct service *s)
 {
 	const struct api_context *turn = x->out->turn;
 	const char *lost = find_lost_image(x, s, &s->spec);
@@ -77,28 +78,22 @@ static void judge_former_image(struct image_search *x, const struct service *s,
 					   lost));
 }
 
-void image_rules_judge(const struct volume_rules *out, const char **object)
+void image_rules_judge_revision(struct image_search *x, const struct revision *r)
 {
-	const struct state *state = out->turn->state;
-	struct image_search x = { out, object, { 0 } };
+	const struct service *all = r->services.items;
 
-	if (!out->turn->dispatch)
-		return;
-	for (struct map_entry *e = state_first(state, OBJECT_SERVICE); e; e = map_next(e))
-		judge_present_image(&x, state_entry(e));
-	for (struct map_entry *e = state_first(state, OBJECT_REVISION); e; e = map_next(e)) {
-		const struct revision *r = state_entry(e);
-		const struct service *all = r->services.items;
+	for (uint32_t i = 0; i < r->services.count; i++)
+		judge_former_image(x, &all[i], &all[i].spec, r);
+}
 
-		for (uint32_t i = 0; i < r->services.count; i++)
-			judge_former_image(&x, &all[i], &all[i].spec, r);
-	}
-	for (struct map_entry *e = state_first(state, OBJECT_SERVICE); e; e = map_next(e)) {
-		const struct service *s = state_entry(e);
+void image_rules_judge_former(struct image_search *x, const struct service *s)
+{
+	judge_former_image(x, s, s->previous_spec, NULL);
+	judge_former_image(x, s, s->good_spec, NULL);
+	judge_former_image(x, s, s->reserve_spec, NULL);
+}
 
-		judge_former_image(&x, s, s->previous_spec, NULL);
-		judge_former_image(&x, s, s->good_spec, NULL);
-		judge_former_image(&x, s, s->reserve_spec, NULL);
-	}
-	map_done(&x.seen);
+void image_rules_done(struct image_search *x)
+{
+	map_done(&x->seen);
 }

@@ -9,7 +9,20 @@
 #define SB_APPLETS_MANAGER_MONITOR_IMAGE_RULES_H
 #include "applets/manager/monitor/volume_rules.h"
 
-/* Names each such image once: with a warning if a service cannot start without it, and with a
- * notice if only a rollback needs it. Sets *object to the service's id before each finding. */
-void image_rules_judge(const struct volume_rules *out, const char **object);
+struct revision;
+
+struct image_search {
+	const struct volume_rules *out;
+	const char **object; /* gets the service's id before each finding */
+	struct arena *arena; /* owns `named` */
+	struct strings *named; /* the lost images so far; it outlasts a piece of an evaluation */
+	struct map seen; /* private; zeroed at first: an image's id with a service's name */
+};
+
+/* These name each such image once, so call them in this order. The first warns if a service cannot
+ * start without it. The others give a notice if only a rollback needs it. Only the leader knows. */
+void image_rules_judge_present(struct image_search *x, const struct service *s);
+void image_rules_judge_revision(struct image_search *x, const struct revision *r);
+void image_rules_judge_former(struct image_search *x, const struct service *s);
+void image_rules_done(struct image_search *x);
 #endif

@@ -23,7 +23,7 @@ void monitor_init(struct monitor *m)
 	map_init(&m->stopped);
 	map_init(&m->usages);
 	map_init(&m->viewers);
-	buf_init(&m->health, API_BODY_MAX);
+	view_health_init(&m->health);
 }
 
 void monitor_reset(struct monitor *m)
@@ -56,7 +56,7 @@ void monitor_done(struct monitor *m)
 	map_done(&m->stopped);
 	map_done_with_values(&m->crashes);
 	map_done_with_values(&m->shortfalls);
-	buf_done(&m->health);
+	view_health_done(&m->health);
 }
 
 void monitor_stopped(struct monitor *m, const struct state *state,

@@ -32,6 +32,7 @@
  */
 #ifndef SB_APPLETS_MANAGER_MONITOR_H
 #define SB_APPLETS_MANAGER_MONITOR_H
+#include "applets/manager/monitor/view_health.h"
 #include "applets/manager/monitor/errors/failing_routes.h"
 #include "applets/manager/monitor/node_problems.h"
 #include "applets/manager/state/state.h"
@@ -53,8 +54,7 @@ struct monitor {
 	struct map usages;	/* id of a task that a page has shown -> what it uses */
 	struct map viewers;	/* struct address -> struct viewer */
 	uint64_t catalog_index;	/* log index of the catalog's last change; 0: not known */
-	struct buf health;	/* the viewers share one evaluation of the rules, */
-	uint64_t health_s;	/* from this second */
+	struct view_health health;	/* of the viewers that see all stacks */
 };
 
 void monitor_init(struct monitor *m);

@@ -51,13 +51,12 @@ void view_free_all(struct monitor *m);
  * "leader"}. Severities: "critical", "warning", and "notice" for what may still mend itself. Rule
  * and object (an id) identify a problem, whose text may change. status: the worst severity, or "ok"
  * with notices only. leader: its node id, or "". A problem also has "services", the names of those
- * that it affects (affected.h).
+ * that it affects (affected.h). A large swarm's answer comes in pieces (health_run.h).
  */
 enum health_severity { HEALTH_NOTICE, HEALTH_WARNING, HEALTH_CRITICAL };
 /* The next step if a node is silent. The managers do not know why it is. */
 #define HEALTH_CHECK_HOST "Check that host, and 'swarmbox logs' there"
 enum api_outcome health_read(struct call *c);
-void health_write(struct call *c, struct json_writer *w);
 /* On a worker: writes the problems of its own load, and returns their worst severity. */
 enum health_severity health_write_own_load(struct call *c, struct json_writer *w,
 					   const struct session_load *load);

@@ -194,7 +194,7 @@ static void judge_unseen_service(const struct volume_rules *r, const struct serv
 			     monitor_node_name(find_node_of(state, s, NULL)), host));
 }
 
-static struct strings list_all_traefiks(struct arena *a, const struct state *state)
+struct strings route_rules_list_traefiks(struct arena *a, const struct state *state)
 {
 	struct strings ids = { 0 };
 
@@ -299,32 +299,28 @@ static void judge_route_errors(struct call *c, const struct volume_rules *r, con
 	}
 }
 
-void route_rules_judge(struct call *c, const struct volume_rules *r, const char **object)
+void route_rules_judge_service(struct call *c, const struct volume_rules *r,
+			       const struct service *s, const struct strings *traefiks)
 {
 	const struct state *state = c->turn->state;
 	const struct claims *all = deployed_claims(c);
-	const int follows = routing_follows_traefik(state);
-	const struct strings traefiks = list_all_traefiks(c->turn->arena, state);
+	const struct port_config *p = s->endpoint.ports.items;
+	const char *advice =
+		traefiks->count ? NULL : routing_advise_following(c->turn->arena, state, &s->spec);
 
-	for (struct map_entry *e = state_first(state, OBJECT_SERVICE); e; e = map_next(e)) {
-		const struct service *s = state_entry(e);
-		const struct port_config *p = s->endpoint.ports.items;
-		const char *advice =
-			traefiks.count ? NULL :
-					 routing_advise_following(c->turn->arena, state, &s->spec);
+	judge_routes(r, s, claims_find(all, s->meta.id),
+		     routing_follows_traefik(state) ? deployed_shared(c) : NULL);
+	judge_unseen_service(r, s, traefiks);
+	for (uint32_t i = 0; i < s->endpoint.ports.count; i++)
+		if (p[i].publish_mode == PUBLISH_HOST && claims_has_port(&all->ports, &p[i]))
+			judge_held_port(r, s, &p[i], all);
+	if (advice)
+		r->found(r->context, HEALTH_NOTICE, "traefik", advice);
+}
 
-		*object = s->meta.id;
-		judge_routes(r, s, claims_find(all, s->meta.id),
-			     follows ? deployed_shared(c) : NULL);
-		judge_unseen_service(r, s, &traefiks);
-		for (uint32_t i = 0; i < s->endpoint.ports.count; i++)
-			if (p[i].publish_mode == PUBLISH_HOST &&
-			    claims_has_port(&all->ports, &p[i]))
-				judge_held_port(r, s, &p[i], all);
-		if (advice)
-			r->found(r->context, HEALTH_NOTICE, "traefik", advice);
-	}
+void route_rules_judge_swarm(struct call *c, const struct volume_rules *r, const char **object)
+{
 	judge_route_errors(c, r, object);
-	*object = state_cluster(state)->meta.id;
+	*object = state_cluster(c->turn->state)->meta.id;
 	judge_clear_text(c, r);
 }

@@ -3,8 +3,12 @@
 #define SB_APPLETS_MANAGER_MONITOR_ROUTE_RULES_H
 #include "applets/manager/monitor/volume_rules.h"
 
-/* Finds the routes that lack a host, a port, a secret or a guard, that answer with errors, or whose
- * HTTPS requests cross the hosts in clear text. Sets *object to the id of each problem's service,
- * or of the swarm, before r gets that problem. */
-void route_rules_judge(struct call *c, const struct volume_rules *r, const char **object);
+/* Returns the ids of the services that run Traefik, in a. */
+struct strings route_rules_list_traefiks(struct arena *a, const struct state *state);
+/* Finds the service's routes that lack a host, a port, a secret or a guard. */
+void route_rules_judge_service(struct call *c, const struct volume_rules *r,
+			       const struct service *s, const struct strings *traefiks);
+/* Finds the routes that answer with errors, or whose HTTPS requests cross the hosts in clear text.
+ * Sets *object to the id of each problem's service, or of the swarm, before r gets that problem. */
+void route_rules_judge_swarm(struct call *c, const struct volume_rules *r, const char **object);
 #endif

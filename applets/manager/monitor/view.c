@@ -44,6 +44,8 @@ struct viewer {
 	struct arena arena;		/* owns the stacks */
 	struct strings stacks;		/* of its login, see api/scope.h */
 	struct map shown;		/* with stacks: the ids of the objects that it has got */
+	struct view_health health;	/* with stacks; else it shares the monitor's */
+	bool awaits_health;		/* an evaluation is running for it */
 	int is_sent, is_lost;
 	uint64_t next_ms;		/* send no differences before then */
 	uint64_t pulse_ms;		/* when to send nodes and health again */
@@ -234,24 +236,39 @@ static void put_payload_row(struct json_writer *w, const struct payload *p, int 
 		json_put_i64(w, "expires", expiry_ms);
 }
 
-static void put_swarm_row(struct call *c, struct json_writer *w, int is_first)
+static struct view_health *health_of_viewer(struct call *c, struct viewer *v)
 {
-	struct monitor *m = c->api->monitor;
-	struct json_writer health;
+	return v->stacks.count ? &v->health : &c->api->monitor->health;
+}
 
+/* Returns true if the viewer's health is ready for its line. Else call it again in the next piece.
+ * A viewer joins a running evaluation, and after its first also takes one of this second. */
+static bool prepare_view_health(struct call *c, struct viewer *v, bool is_first)
+{
+	struct view_health *h = health_of_viewer(c, v);
+	const bool is_recent = h->began_ms / VIEW_HEALTH_MS == c->turn->now_ms / VIEW_HEALTH_MS;
+
+	if (!v->awaits_health && !h->is_running && (is_first || !is_recent))
+		view_health_begin(h, c);
+	if (h->is_running)
+		view_health_continue(h, c);
+	v->awaits_health = h->is_running;
+	return !h->is_running;
+}
+
+static void write_swarm_line(struct call *c, struct body *b, struct viewer *v,
+			     const struct meta *cluster)
+{
+	struct json_writer *w = &b->w;
+
+	json_open_object(w);
+	json_printf(w, "'type':%s,'id':%s,'created':%jd,'changed':%jd", "swarm", cluster->id,
+		    cluster->created_at / MS_NS, cluster->updated_at / MS_NS);
 	json_put_i64(w, "now", c->turn->wall_ns / MS_NS);
 	json_write_key(w, "health");
-	if (c->author.stacks.count) {
-		health_write(c, w);
-		return;
-	}
-	if (is_first || m->health_s != c->turn->now_ms / VIEW_HEALTH_MS) {
-		m->health_s = c->turn->now_ms / VIEW_HEALTH_MS;
-		buf_reset(&m->health);
-		json_begin(&health, &m->health);
-		health_write(c, &health);
-	}
-	json_write_raw(w, buf_slice(&m->health));
+	json_write_raw(w, buf_slice(&health_of_viewer(c, v)->text));
+	json_close_object(w);
+	buf_add_char(&b->text, '\n');
 }
 
 /* object NULL: it is gone. is_first: the viewer has not seen the object before. */
@@ -265,8 +282,7 @@ static void write_view_line(struct call *c, struct body *b, enum object_kind kin
 	if (object && kind == OBJECT_TASK && task_is_attachment(object))
 		object = NULL;
 	json_open_object(w);
-	json_printf(w, "'type':%s,'id':%s", kind == OBJECT_CLUSTER ? "swarm" :
-		    object_kind_names[kind], id);
+	json_printf(w, "'type':%s,'id':%s", object_kind_names[kind], id);
 	if (object)
 		json_printf(w, "'created':%jd,'changed':%jd", meta->created_at / MS_NS,
 			    meta->updated_at / MS_NS);
@@ -280,8 +296,6 @@ static void write_view_line(struct call *c, struct body *b, enum object_kind kin
 		put_node_row(c, w, object, is_first ? LOAD_HISTORY : 1);
 	else if (kind == OBJECT_NETWORK)
 		put_network_row(c, w, object);
-	else if (kind == OBJECT_CLUSTER)
-		put_swarm_row(c, w, is_first);
 	else
 		put_payload_row(w, payload, kind == OBJECT_SECRET);
 	json_close_object(w);
@@ -321,7 +335,7 @@ static int has_summary(const struct viewer *v)
  * NULL. */
 static int admit_object(struct call *c, struct viewer *v, enum object_kind kind, const void *object)
 {
-	if (!v->stacks.count || kind == OBJECT_CLUSTER || kind == OBJECT_NODE)
+	if (!v->stacks.count || kind == OBJECT_NODE)
 		return 1;
 	if (!scope_allows(&v->stacks, scope_stack_of(c->turn->state, kind, object)))
 		return 0;
@@ -371,6 +385,12 @@ static void write_summary(struct call *c, struct viewer *v, struct body *b, size
 	for (; !has_summary(v); v->part++, v->after[0] = v->service[0] = '\0') {
 		enum object_kind kind = summary_kinds[v->part];
 
+		if (kind == OBJECT_CLUSTER) {
+			if (!prepare_view_health(c, v, true))
+				return;
+			write_swarm_line(c, b, v, &state_cluster(c->turn->state)->meta);
+			continue;
+		}
 		if (v->is_brief && kind == OBJECT_TASK ? write_brief_tasks(c, v, b, bytes) :
 		    write_summary_map(c, v, b, bytes, &c->turn->state->objects[kind]))
 			return;
@@ -397,9 +417,11 @@ static void write_differences(struct call *c, struct viewer *v, struct body *b, 
 {
 	const struct state *state = c->turn->state;
 	uint64_t now_ms = c->turn->now_ms;
-	int is_pulse = now_ms >= v->pulse_ms;
+	int is_pulse = now_ms >= v->pulse_ms && !v->awaits_health;
 
-	v->pulse_ms = next_multiple(now_ms, v->changed.count ? VIEW_HEALTH_MS : SESSION_LOAD_MS);
+	if (!v->awaits_health)
+		v->pulse_ms =
+			next_multiple(now_ms, v->changed.count ? VIEW_HEALTH_MS : SESSION_LOAD_MS);
 	for (int kind = OBJECT_CLUSTER; is_pulse && kind <= OBJECT_NODE; kind++) {
 		for (struct map_entry *e = map_first(&state->objects[kind]); e; e = map_next(e))
 			mark_changed(v, (enum object_kind)kind, e->key.data);
@@ -410,7 +432,11 @@ static void write_differences(struct call *c, struct viewer *v, struct body *b, 
 		const char *id = key.data + 1;
 		const void *object = state_find(state, kind, id);
 
-		if (admit_object(c, v, kind, object))
+		if (kind == OBJECT_CLUSTER && !prepare_view_health(c, v, false))
+			break;
+		if (kind == OBJECT_CLUSTER)
+			write_swarm_line(c, b, v, &state_cluster(state)->meta);
+		else if (admit_object(c, v, kind, object))
 			write_view_line(c, b, kind, id, object, 0);
 		else if (map_remove(&v->shown, slice_of(id)))
 			write_view_line(c, b, kind, id, NULL, 0);
@@ -524,6 +550,7 @@ enum api_outcome view_open(struct call *c)
 	v->pulse_ms = next_multiple(c->turn->now_ms, SESSION_LOAD_MS);
 	map_init(&v->changed);
 	map_init(&v->shown);
+	view_health_init(&v->health);
 	arena_init(&v->arena);
 	v->stacks = scope_copy(&v->arena, &c->author.stacks);
 	map_set(viewers, address_key(&v->request), v);
@@ -562,8 +589,11 @@ void view_gone(struct monitor *m, struct address request)
 		return;
 	map_done(&v->changed);
 	map_done(&v->shown);
+	view_health_done(&v->health);
 	arena_done(&v->arena);
 	mem_free(v);
+	if (!m->viewers.count)	/* a later viewer must not finish an old evaluation */
+		m->health.is_running = false;
 }
 
 void view_lose_all(struct monitor *m)

@@ -136,3 +136,50 @@ TEST(a_question_about_one_project_studies_no_other)
 	check_work_limit("inspect", measure_request(s, "/services/shop_db"), alone + alone / 100);
 	scenario_free(s);
 }
+
+static int count_occurrences(const char *text, const char *part)
+{
+	int count = 0;
+
+	for (const char *at = strstr(text, part); at; at = strstr(at + 1, part))
+		count++;
+	return count;
+}
+
+/* Each of the three failing services must be named once, and the summary must follow. */
+static void check_whole_health(struct scenario *s, const char *host, const char *path)
+{
+	int status = 0;
+	const char *answer = scenario_ask(s, scenario_host(s, host), "GET", path, "", &status);
+
+	CHECK_INT(status, 200);
+	for (int i = 0; i < 3; i++)
+		CHECK_INT(count_occurrences(answer,
+					    arena_printf(&s->arena, "service p%d_s1 runs", i)),
+			  1);
+	CHECK_INT(count_occurrences(answer, "}],\"level\":7,\"status\":\"critical\",\"summary\":"
+					    "\"2 nodes, 450 services\""),
+		  1);
+}
+
+TEST(health_in_pieces_names_each_problem_once_at_any_manager_and_in_a_view)
+{
+	struct scenario *s = scenario_new(0);
+
+	scenario_do(s, "a swarm of 2 managers");
+	scenario_do(s, "events are not shown");
+	for (int i = 0; i < 3; i++) {
+		write_measured_project(s, arena_printf(&s->arena, "p%d", i), 150, false);
+		measure_command(s, "compose up -d");
+		measure_command(s, arena_printf(&s->arena,
+						"service update -d --replicas 1 --constraint-add "
+						"node.hostname==none p%d_s1",
+						i));
+	}
+	scenario_do(s, "after 130 s");
+	check_whole_health(s, "host1", "/swarm/health");
+	check_whole_health(s, "host2", "/swarm/health");
+	check_whole_health(s, "host2", "/swarm/view");
+	CHECK_STR(s->error.text, "");
+	scenario_free(s);
+}

@@ -1,5 +1,8 @@
 /* The leader does the work for many services in pieces, and parses their routes only once. */
+#include "applets/lib/model/settings.h"
 #include "applets/manager/history/history.h"
+#include "applets/manager/monitor/private.h"
+#include "applets/manager/router/router.h"
 #include "applets/manager/state/claims.h"
 #include "control_fixture.h"
 #include "unit.h"
@@ -133,6 +136,54 @@ TEST(a_node_hears_nothing_until_all_pieces_of_the_netmap_are_ready)
 	CHECK_INT(feed->published, SERVICES);
 	CHECK(w->fx.count > 0);
 	assignments_down(&w->dispatch, map_get(&w->dispatch.nodes, SLICE("n1")));
+	world_free(w);
+}
+
+/* The owners' ids come first, so no guest would advance if each piece took them up again. */
+TEST(the_netmap_of_many_guests_comes_to_its_end)
+{
+	struct world *w = begin_crowded_world(0, false);
+	struct netmap_feed *feed = &w->dispatch.netmap;
+	struct txn txn;
+
+	txn_init(&txn, w->now_ns);
+	for (int i = 0; i < SERVICES; i++) {
+		const char *owner = arena_printf(&w->arena, "s%d", i);
+		struct service s = *world_service(w, owner);
+		struct container_spec container = *s.spec.task_template.container_spec;
+
+		container.labels =
+			labels_with(&w->arena, &container.labels, SHARE_NETWORK_LABEL, owner);
+		s.meta = (struct meta){ .id = arena_printf(&w->arena, "z%d", i) };
+		s.spec.name = s.meta.id;
+		s.spec.task_template.container_spec = &container;
+		txn_put(&txn, OBJECT_SERVICE, &s);
+	}
+	apply_piece(w, &txn);
+	for (int i = 0; i < PASSES_MAX && netmap_is_due(feed); i++)
+		netmap_run(feed, &w->state);
+	CHECK(!netmap_is_due(feed));
+	world_free(w);
+}
+
+TEST(health_judges_only_some_services_in_a_step)
+{
+	struct world *w = begin_crowded_world(0, false);
+	static const struct manager_config config = { .node_id = "n1" };
+	struct api_context turn = { .state = &w->state, .arena = &w->arena, .ready = 1 };
+	struct view_health health;
+	struct api api;
+	struct call call = { .api = &api, .turn = &turn };
+	int steps = 0;
+
+	api_init(&api, &config);
+	view_health_init(&health);
+	for (view_health_begin(&health, &call); health.is_running && steps < PASSES_MAX; steps++)
+		view_health_continue(&health, &call);
+	CHECK(steps >= SERVICES / 200);
+	CHECK(strstr(buf_str(&health.text), "1 node, 600 services"));
+	view_health_done(&health);
+	api_done(&api);
 	world_free(w);
 }
 
