@@ -144,7 +144,7 @@ static void put_service(struct call *c, struct body *b, const struct service *s,
 
 	if (is_empty)
 		more = join_members(c, SLICE("\"Endpoint\":{\"Spec\":{}}"), more);
-	if (settled_find_unfinished(c->turn->state, s))
+	if (settled_applies(c->turn->state, s))
 		more = join_members(c, SLICE("\"Settled\":true"), more);
 	if (!knows_old_networks(c))
 		shown.spec.networks.count = 0;

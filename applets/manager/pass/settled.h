@@ -2,7 +2,8 @@
  *
  * A rollback cannot undo a migration, so it leaves that service as it is (state/revisions.h). Until
  * a deploy, an update or a start includes it, nothing needs its success: it gets no further
- * attempt, `health` has only a notice, and a start of its project passes it over.
+ * attempt, and `health` has only a notice of a failure. Failed or not, it has the settings of the
+ * undone release, so commands that deploy no files pass it over.
  */
 #ifndef SB_APPLETS_MANAGER_PASS_SETTLED_H
 #define SB_APPLETS_MANAGER_PASS_SETTLED_H

@@ -228,6 +228,8 @@ static int choose_restarts(struct up *u, const struct strings *keys)
 		if (!m->is_kept && u->o.no_start <= 0 && must_prove_update(m))
 			u->proving = strings_with(p->cli->arena, &u->proving, m->spec->name);
 		m->is_chosen = !m->is_kept;
+		if (m->is_kept && u->o.no_start <= 0)
+			m->is_kept = !wishes_pass_over_settled(p, m->stored, keys);
 		m->details->may_recover = may_member_recover(u, m);
 		u->has_new_route |= has_new_route_port(m);
 		m->spec->task_template.force_update =

@@ -114,12 +114,24 @@ int wishes_is_stopped(const struct service *s)
 	return s && s->wish && s->wish->kind == WISH_STOP;
 }
 
-int wishes_is_settled(const struct project *p, const struct service *s)
+static bool is_service_settled(const struct project *p, const struct service *s)
 {
 	const struct objects *all = &p->state.services;
 	const struct service *listed = objects_find(all, s->meta.id);
 
 	return listed && json_is_true(json_get(objects_json(all, listed), "Settled"));
+}
+
+bool wishes_pass_over_settled(const struct project *p, const struct service *s,
+			      const struct strings *keys)
+{
+	const char *key = project_key_of(p, s);
+
+	if (!is_service_settled(p, s) || strings_have(keys, key))
+		return false;
+	cli_printf(p->cli, CLI_ERR, "warning: %s does not run again: its release was rolled back\n",
+		   key);
+	return true;
 }
 
 int wishes_is_resting(const struct task *t)
@@ -356,7 +368,7 @@ static int check_conditions(struct wishes *w, struct wish_entry *e, struct wish_
 		s = other ? other->service : s;
 		if (!s || strings_have(&e->service->start_only, s->spec.name))
 			continue;
-		if (other ? has_entry_failed(other) : wishes_is_settled(p, s))
+		if (other ? has_entry_failed(other) : is_service_settled(p, s))
 			continue;
 		const int holds = m ? check_newest_tasks(look, s, how.len > 0, msg) :
 				      check_dependency(p, s, how.len > 0, tasks, msg);

@@ -43,8 +43,10 @@ int wishes_depends_on(const struct service *s, const struct service *other);
 bool wishes_restarts_with(const struct service *s, const struct service *other);
 /* Returns 1 if a wish has stopped the service. s may be NULL. */
 int wishes_is_stopped(const struct service *s);
-/* Returns 1 if a one-off service has not completed, and a rollback has ended the wait for it. */
-int wishes_is_settled(const struct project *p, const struct service *s);
+/* For a service that a command would start as it is stored. Returns true, with a warning, if a
+ * rollback has settled it and it is not among the keys that the user has named. */
+bool wishes_pass_over_settled(const struct project *p, const struct service *s,
+			      const struct strings *keys);
 /* Returns 1 if the task neither runs nor will by itself. */
 int wishes_is_resting(const struct task *t);
 /* Returns 1 if that is true of all the service's tasks among these (struct task). */

@@ -109,12 +109,13 @@ void deployed_unname_volumes(struct container_spec *c)
 	c->mounts.count = kept;
 }
 
-/* A migration that a rollback has settled would fail again, and a wait for a paused update would
- * fail although the old version serves. tasks: struct task, all of the project. */
+/* A migration that a rollback has settled would apply the undone release again, and a wait for a
+ * paused update would fail although the old version serves. tasks: struct task, all of the project.
+ */
 static bool is_dependency_passed_over(const struct project *p, const struct service *s,
-				      const struct list *tasks)
+				      const struct strings *keys, const struct list *tasks)
 {
-	if (wishes_is_settled(p, s))
+	if (wishes_pass_over_settled(p, s, keys))
 		return true;
 	if (!s->update_status || s->update_status->state != UPDATE_PAUSED)
 		return false;
@@ -135,8 +136,8 @@ static void keep_chosen_members(struct up *u, const struct strings *keys, const 
 		if (is_named)
 			m->is_kept = m != u->one_off;
 		else
-			m->is_kept =
-				m->is_chosen && !is_dependency_passed_over(p, m->stored, tasks);
+			m->is_kept = m->is_chosen &&
+				     !is_dependency_passed_over(p, m->stored, keys, tasks);
 		m->is_chosen = m->is_kept;
 		if (!is_named && m->spec->mode.replicated)
 			m->spec->mode.replicated->replicas = nullptr; /* they stay as they are */

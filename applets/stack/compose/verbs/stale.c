@@ -324,7 +324,7 @@ static int report_service_copy(const struct stale *x, const struct service *s, i
 	return 0;
 }
 
-/* Without the files, any secret that `up` has made may be outdated. */
+/* If the files cannot be compared, any secret that `up` has made may be outdated. */
 static void note_unchecked_secret(const struct project *p, const struct service *s)
 {
 	const struct container_spec *c = s->spec.task_template.container_spec;
@@ -356,10 +356,10 @@ static void compare_with_checkout(struct stale *x)
 		files += c->secrets.count + c->configs.count;
 		has_own_folder |= uses_own_folder(c);
 	}
-	if (!files && !has_own_folder)
+	if (!p->has_files || (!files && !has_own_folder))
 		return;
 	x->state = CHECKOUT_UNKNOWN;
-	if (!p->has_files || strings_have(&p->edge->globals.files, "-") ||
+	if (strings_have(&p->edge->globals.files, "-") ||
 	    load_checkout(p->cli, x, has_own_folder) < 0 ||
 	    project_tasks(p, p->cli->arena, TASKS_ALL, &x->tasks, &ignored) < 0)
 		return;

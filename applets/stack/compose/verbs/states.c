@@ -24,7 +24,7 @@ static void add_related_services(const struct project *p, enum wish_kind kind,
 				all[services->count++] = s;
 }
 
-/* A migration that a rollback has settled would fail again, and keep the others from starting. */
+/* A migration that a rollback has settled would apply the undone release again. */
 static void drop_settled_services(const struct project *p, const struct strings *keys,
 				  struct list *services)
 {
@@ -32,13 +32,7 @@ static void drop_settled_services(const struct project *p, const struct strings 
 	uint32_t kept = 0;
 
 	for (uint32_t i = 0; i < services->count; i++) {
-		const char *key = project_key_of(p, all[i]);
-
-		if (wishes_is_settled(p, all[i]) && !strings_have(keys, key))
-			cli_printf(p->cli, CLI_ERR,
-				   "warning: %s does not run again: its release was rolled back\n",
-				   key);
-		else
+		if (!wishes_pass_over_settled(p, all[i], keys))
 			all[kept++] = all[i];
 	}
 	services->count = kept;
