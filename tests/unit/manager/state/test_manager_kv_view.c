@@ -176,14 +176,16 @@ TEST(a_change_under_many_readers_takes_little)
 	for (int i = 0; i < MANY; i++)
 		kv_view_begin(&views[i], &kv, SLICE(""), 1);
 	fflush(NULL);
-	if (fork() == 0) {	/* a child process, whose peak memory is not higher than its current
+	const pid_t child = fork();
+
+	if (child == 0) {	/* a child process, whose peak memory is not higher than its current
 				 * one */
 		long before_kb = memory_kb();
 
 		apply_kv(&kv, 2, c);
 		_exit(memory_kb() - before_kb > 3 * ROOM_KB);
 	}
-	CHECK(wait(&status) > 0);
+	CHECK_INT(waitpid(child, &status, 0), child);
 	CHECK_INT(status, 0);
 	apply_kv(&kv, 2, c);
 	CHECK(!views[0].is_lost);
