@@ -24,8 +24,7 @@ class Manual(unittest.TestCase):
 class Scratch(unittest.TestCase):
     def setUp(self):
         self.tree = Path(self.enterContext(tempfile.TemporaryDirectory()))
-        for folder in ("applets/lib/cli", "applets/lib/routes", "applets/lib/flags", "applets/stack",
-                       "applets/lib/model"):
+        for folder in ("applets/lib", "applets/stack"):
             shutil.copytree(TREE / folder, self.tree / folder)
         (self.tree / "include").symlink_to(TREE / "include")
         self.write("tools/docs", (TREE / "tools/docs").read_text())

@@ -547,11 +547,13 @@ static void write_and_shadow(void)
 
 	now.is_in_shadow = 1;
 	wait_until_settled();
-	if (fork() == 0) {
+	const pid_t child = fork();
+
+	if (child == 0) {
 		make_shadow(&(struct capture_pause){ 0 });
 		_exit(0);
 	}
-	REQUIRE(wait(&status) > 0 && status == 0);
+	REQUIRE(waitpid(child, &status, 0) == child && status == 0);
 	REQUIRE(stat(untouched[0], &before[0]) == 0 && stat(untouched[1], &before[1]) == 0);
 	if (now.moment == BETWEEN_JOBS)
 		now.way->write();
