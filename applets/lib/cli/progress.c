@@ -518,6 +518,10 @@ static void apply_goal(const struct waits *w, const struct wait *s, struct progr
 {
 	const uint64_t refusing = now->ports[REFUSAL_AWAITED] + now->ports[REFUSAL_OVERDUE];
 
+	if (now->is_scheduled && w->goal->ignores_schedules) {
+		*now = (struct progress){ .is_scheduled = 1 };
+		return;
+	}
 	if (refusing && (w->goal->awaits_ports || is_under_way(now) || is_paused(now))) {
 		now->running -= refusing;
 		now->moving += refusing;

@@ -28,6 +28,7 @@ struct progress {
 	const char *given_up;		/* why a failed slot does not start again; static */
 	int is_unfinished;		/* its tasks run only once, and none has completed */
 	int is_one_off;			/* it is from `compose run` */
+	int is_scheduled;		/* it is a job with a schedule */
 	int update;			/* enum update_state */
 	uint64_t deadline_ms;		/* for progress; 0: none */
 	int may_roll_back;		/* if a task of the update fails */
@@ -80,6 +81,7 @@ struct progress_goal {
 				 * health check, they must last for PROGRESS_SETTLE_MS */
 	int awaits_ports;	/* of routes, also in a service without an update */
 	int is_judged;		/* the managers undo a failure: allows as many starts as they do */
+	int ignores_schedules;	/* neither waits for the runs of scheduled jobs, nor judges them */
 	int ends_at_failure;	/* does not wait for the others, nor through a long restart delay */
 	const char *retry;	/* the command that starts failed services again; NULL: an update */
 	const char *stack;	/* that has all the services, which have their names; or NULL */

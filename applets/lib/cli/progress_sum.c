@@ -13,10 +13,15 @@ void progress_copy_line(char out[ERRMSG_MAX], const char *text)
 	snprintf(out, ERRMSG_MAX, "%.*s", (int)strcspn(text ? text : "", "\r\n"), text ? text : "");
 }
 
+static int is_scheduled_job(const struct service *s)
+{
+	return settings_of_service(&s->spec).schedule.is_set && s->job_status;
+}
+
 /* Returns 1 if the change of that time has not started a run: the service's schedule will. */
 static int runs_later(const struct service *s, int64_t changed_ns)
 {
-	return settings_of_service(&s->spec).schedule.is_set && s->job_status &&
+	return is_scheduled_job(s) &&
 	       (!s->job_status->iteration || s->job_status->last_execution < changed_ns);
 }
 
@@ -149,6 +154,7 @@ void progress_sum(struct arena *a, const struct progress_look *look, int64_t sin
 	out->desired = runs_later(&s, since_ns) ? out->running : count_desired(&s, out);
 	if (look->nodes && !runs_later(&s, since_ns))
 		count_global_nodes(&all, look->nodes, out);
+	out->is_scheduled = is_scheduled_job(&s);
 	out->is_unfinished = task_may_succeed(&s) && !out->slots[SLOT_COMPLETED];
 	out->given_up = out->slots[SLOT_FAILED] ? explain_last_attempt(&s) : NULL;
 	if (s.update_status) {

@@ -293,6 +293,7 @@ int up_wait(struct up *u)
 			goal.started = strings_with(a, &goal.started, m->spec->name);
 	}
 	goal.has_board = u->has_board;
+	goal.ignores_schedules = 1;
 	goal.is_judged = u->o.rolls_back > 0;
 	goal.awaits_ports = u->o.wait > 0 || u->o.rolls_back > 0;
 	u->starts.limit_ms = goal.timeout_ms;

@@ -150,7 +150,8 @@ static int wait_for_services(struct cli *cli, const char *stack, const struct pl
 	const struct deploy_options *o = cli->options;
 	const char **names = arena_array(cli->arena, plan->steps.count + 1, sizeof(*names));
 	struct progress_goal goal = { .quiet = o->quiet == OPTION_YES, .awaits_ports = 1,
-				      .is_judged = o->rolls_back == OPTION_YES, .stack = stack };
+				      .is_judged = o->rolls_back == OPTION_YES, .stack = stack,
+				      .ignores_schedules = 1 };
 	uint32_t n = 0;
 	int creates = 0;
 
