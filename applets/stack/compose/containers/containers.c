@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "applets/lib/cli/ahead.h"
+#include "applets/lib/cli/objects.h"
 #include "codec/yaml.h"
 #include "applets/lib/model/doing.h"
 
@@ -30,8 +31,11 @@ static void add_services_containers(struct containers *c, const struct service *
 		const struct container_status *own = t->status.container_status;
 
 		if (project_slot(tasks, t).with_container != t ||
-		    (index && (is_one_off || index != t->slot)) ||
-		    (!(kinds & WITH_RESTING) && !(task_is_active(t) && is_container_up(t))))
+		    (index && (is_one_off || index != t->slot)))
+			continue;
+		if (is_container_up(t) && !task_is_active(t))
+			c->given_up_on = strings_with(cli->arena, &c->given_up_on, t->node_id);
+		if (!(kinds & WITH_RESTING) && !(task_is_active(t) && is_container_up(t)))
 			continue;
 		c->items[c->count++] =
 			(struct chosen){ s, t, project_container_name(&c->project, s, t),
@@ -75,6 +79,7 @@ int containers_read(const struct strings *keys, unsigned kinds, struct container
 	    project_tasks(p, p->cli->arena, TASKS_ALL, &tasks, &c->msg) < 0)
 		return ERR_INVALID;
 	c->count = 0;
+	c->given_up_on = (struct strings){};
 	c->items = arena_array(p->cli->arena, tasks.count + 1, sizeof(*c->items));
 	for (uint32_t i = 0; i < p->service_count; i++)
 		if (is_service_meant(p, &p->services[i], keys, kinds))
@@ -109,6 +114,27 @@ int containers_of_service(struct cli *cli, const char *key, unsigned kinds, stru
 	return errmsg_set(&c->msg, ERR_NOT_FOUND,
 			  "service \"%s\" is not running%s: see 'swarmbox compose ps -a'", key,
 			  index ? arena_printf(cli->arena, " container #%jd", index) : "");
+}
+
+int containers_report_absent(struct containers *c)
+{
+	struct cli *cli = c->project.cli;
+	struct objects nodes;
+	int status = 0;
+
+	if (!c->given_up_on.count)
+		return 0;
+	if (objects_list(cli, cli->arena, "/nodes", &node_table, &nodes, &c->msg) < 0)
+		return cli_failed(cli, &c->msg);
+	OBJECTS_EACH(node, n, &nodes) {
+		if (n->status.state == NODE_READY || !strings_have(&c->given_up_on, n->meta.id))
+			continue;
+		status = cli_fail(cli,
+				  "the containers on %s are missing: that node is not ready; see "
+				  "'swarmbox health'",
+				  n->description.hostname);
+	}
+	return status;
 }
 
 void containers_announce(const struct containers *c, const char *suffix)

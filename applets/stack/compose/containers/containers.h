@@ -35,6 +35,7 @@ struct containers {
 	struct project project;
 	struct chosen *items; /* by name, those of `run` last */
 	uint32_t count;
+	struct strings given_up_on; /* ids of nodes: see containers_report_absent */
 	struct errmsg msg;
 };
 
@@ -46,6 +47,11 @@ int containers_find(struct cli *cli, const struct strings *keys, unsigned kinds,
 int containers_read(const struct strings *keys, unsigned kinds, struct containers *c);
 /* As containers_find, for one service. No container is an error. */
 int containers_of_service(struct cli *cli, const char *key, unsigned kinds, struct containers *c);
+
+/* Prints an error for each node that is not ready and has a container of these services whose task
+ * the managers have given up, while no other container has taken its place. Only WITH_RESTING gives
+ * such a container. Returns the exit status. */
+int containers_report_absent(struct containers *c);
 
 /* Announces GET PATH/suffix for each container (lib/cli/ahead.h). */
 void containers_announce(const struct containers *c, const char *suffix);

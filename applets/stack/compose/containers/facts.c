@@ -67,6 +67,7 @@ int facts_top(struct cli *cli)
 				columns[width++] =
 					(struct column){ arena_str(a, json_string(e)), "" };
 	}
+	status |= containers_report_absent(&c);
 	rows_init(&rows, a, columns, width);
 	for (uint32_t i = 0; i < c.count; i++)
 		add_process_rows(&rows, &c.project, &c.items[i], tops[i]);
@@ -254,5 +255,6 @@ int facts_images(struct cli *cli)
 		}
 	}
 	map_done(&known);
+	status |= containers_report_absent(&c);
 	return overview_print(cli, &rows, form, 1) || status;
 }

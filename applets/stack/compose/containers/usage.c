@@ -147,6 +147,8 @@ static int sample_containers(struct round *now, const struct round *before, enum
 		else if (err != ERR_NOT_FOUND && prints)
 			status = cli_fail(cli, "%s: %s", c->items[i].name, c->msg.text);
 	}
+	if (prints)
+		status |= containers_report_absent(c);
 	if (prints && status == 0 && cli->out_is_tty && o->no_stream <= 0)
 		cli_printf(cli, CLI_OUT | CLI_RAW, "\033[H\033[J");
 	return prints ? status | overview_print(cli, &rows, form, 0) : status;
