@@ -330,18 +330,25 @@ static int has_other_version(struct arena *a, const struct listed *l)
 	return is_mixed;
 }
 
-/* Gives the managers' reports on the project's jobs, if it has any. */
-static int read_job_reports(const struct project *p, struct objects *jobs, struct errmsg *msg)
+/* Under Compose's defaults a server is one-off, too, but has no report while it runs. */
+static bool may_have_report(const struct listed *l)
+{
+	if (l->service->job_status)
+		return true;
+	return l->state == PS_EXITED && task_may_succeed(l->service);
+}
+
+/* Gives the managers' reports on the project's jobs and finished one-off services, if any is
+ * listed. */
+static int read_job_reports(const struct project *p, const struct list *listed,
+			    struct objects *jobs, struct errmsg *msg)
 {
 	struct arena *a = p->cli->arena;
-	const char *filters = arena_printf(a,
-					   "{\"label\":[\"" STACK_LABEL "=%s\"],"
-					   "\"mode\":[\"replicated-job\",\"global-job\"]}",
-					   p->name);
+	const char *filters = arena_printf(a, "{\"label\":[\"" STACK_LABEL "=%s\"]}", p->name);
 
 	*jobs = (struct objects){};
-	for (uint32_t i = 0; i < p->service_count; i++) {
-		if (p->services[i].job_status)
+	for (uint32_t i = 0; i < listed->count; i++) {
+		if (may_have_report(LIST_AT(listed, struct listed, i)))
 			return objects_list(
 				p->cli, a, cli_path(a, "/services?status=true&filters=%s", filters),
 				&service_table, jobs, msg);
@@ -489,12 +496,13 @@ int ps_run(struct cli *cli)
 	ahead_announce(cli, "/nodes");
 	if (project_open_lazily(cli, &keys, &p, &services, &msg) < 0 ||
 	    project_tasks(&p, cli->arena, TASKS_WITH_STAGED, &tasks, &msg) < 0 ||
-	    objects_list(cli, cli->arena, "/nodes", &node_table, &nodes, &msg) < 0 ||
-	    read_job_reports(&p, &jobs, &msg) < 0)
+	    objects_list(cli, cli->arena, "/nodes", &node_table, &nodes, &msg) < 0)
 		return cli_failed(cli, &msg);
 	if (o->all > 0)
 		add_one_offs(&p, &keys, &services);
 	listed = select_listed(&p, &services, &tasks, &nodes);
+	if (read_job_reports(&p, &listed, &jobs, &msg) < 0)
+		return cli_failed(cli, &msg);
 	buf_init(&out, CLI_TEXT_MAX);
 	write_listed(&p, &listed, &jobs, form, &out);
 	err = o->services > 0 ? 0 : rows_finish(&o->rows, cli->arena, &out, &msg);
