@@ -129,8 +129,13 @@ static const char *blame_stack_revision(struct call *c, const struct service *s,
 		return "";
 	const char *blame =
 		arena_printf(a, ". That began with revision %ju of %s", release->number, stack);
+	const struct revision *newest = revisions_newest(state, stack);
 
-	if (release != revisions_newest(state, stack))
+	if (newest->restores)
+		return blame; /* advice would invite a second rollback */
+	if (release != newest && !has_task_of_errors(state, r))
+		return blame; /* the later release has yet to show whether it fails, too */
+	if (release != newest)
 		return arena_printf(a, "%s. For a way back, see '%s'", blame,
 				    word_stack_command(a, s, "history"));
 	if (!rollback_plan_exists(c->api, c->turn, stack))
