@@ -54,7 +54,8 @@ class Scratch(unittest.TestCase):
         self.add_row("applets/lib/model/settings.c", "settings_table",
                      '{ SETTING("swarmbox.new", NODE, DURATION, zone), .min = SECOND_NS,'
                      '.usual = 90 * SECOND_NS, .help = "One, " "two" }')
-        self.add_row("applets/stack/load/ports.c", "port_keys", '{ "aa ab", NULL, 0, KEY_HARMLESS }')
+        self.add_row("applets/stack/load/ports.c", "port_keys",
+                     '{ "aa ab", NULL, 0, KEY_HARMLESS }')
         self.assertEqual(docs(self.tree, "--check"),
                          (1, "give the key aa of `ports[]` a class in needs.c\n"))
         self.add_row("applets/lib/flags/needs.c", "needs_rows",

@@ -36,7 +36,8 @@ CLEAN = {
     "applets/daemon/managing/disk.h": header("DISK"),
     "applets/daemon/managing/disk.c": function("disk_run", "\tmanager_step();\n\tqueue_run();\n"),
     "applets/daemon/events/queue.c": '#include "applets/daemon/daemon.h"\n' + function("queue_run"),
-    "applets/lib/model/level.h": header("MODEL_LEVEL", "enum { LEVEL_FIRST = 1, LEVEL_OLDEST = 6 };\n"),
+    "applets/lib/model/level.h":
+        header("MODEL_LEVEL", "enum { LEVEL_FIRST = 1, LEVEL_OLDEST = 6 };\n"),
     "include/base/buf.h": header("BASE_BUF"),
     "include/io/spawn.h": header("IO_SPAWN", '#include "base/buf.h"\n'),
     "core/io/spawn.c": function("spawn_start", "\tfork();\n"),
