@@ -44,8 +44,11 @@ static int may_change_claims(const struct service *old, const struct service *ne
 
 void route_records_note(struct route_records *r, const struct change *change)
 {
+	/* The cache points to the stored service, so no entry may outlast any change of its id. */
 	if (change->kind == OBJECT_SERVICE && change->old)
 		route_cache_replace(&r->cache, change->old, change->object);
+	else if (change->kind == OBJECT_SERVICE)
+		route_cache_replace(&r->cache, &(struct service){ .meta.id = change->id }, NULL);
 	r->is_shared_due |= change->kind == OBJECT_SERVICE || change->kind == OBJECT_CLUSTER ||
 			    change->kind == OBJECT_CONFIG;
 	r->is_due |= r->is_shared_due;
