@@ -17,7 +17,7 @@
 #include "applets/daemon/managing/export.h"
 #include "applets/daemon/store/node_file.h"
 #include "applets/daemon/managing/recover.h"
-#include "applets/manager/authority/authority.h"
+#include "applets/manager/authority.h"
 #include "base/mem.h"
 #include "base/timefmt.h"
 #include "crypt/token.h"

@@ -11,7 +11,7 @@
 #include <sys/prctl.h>
 #include <unistd.h>
 #include "applets/backup/backup.h"
-#include "applets/lib/cli/intentions.h"
+#include "applets/lib/cli/command_hints.h"
 #include "applets/daemon/store/node_file.h"
 #include "base/mem.h"
 #include "base/timefmt.h"
@@ -132,7 +132,7 @@ static int run_restore(struct cli *cli)
 
 	if (!o->key_file && access(cli->args[0], F_OK) < 0)
 		return cli_fail(cli, "%.300s: %s%s", cli->args[0], strerror(errno),
-				intentions_of_misuse(cli->path));
+				command_hints_of_misuse(cli->path));
 	(void)prctl(PR_SET_DUMPABLE, 0);	/* this process has keys in its memory */
 	err = backup_open_argument(&b, cli, o->key_file, &folder, &msg);
 	if (err < 0)

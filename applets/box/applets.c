@@ -5,7 +5,7 @@
 #include "applets/lib/cli/cli.h"
 #include "applets/stack/compose/compose.h"
 #include "applets/lb/edge/main.h"
-#include "applets/swarm/logs/logs.h"
+#include "applets/swarm/logs.h"
 #include "applets/daemon/daemon.h"
 #include "applets/backup/backup.h"
 #include "applets/daemon/commands.h"
@@ -25,9 +25,9 @@
 #include "applets/swarm/swarm/swarm.h"
 #include "applets/daemon/transfer/launch.h"
 #include "applets/tunnel/main.h"
-#include "applets/swarm/upgrade/upgrade.h"
+#include "applets/swarm/upgrade.h"
 #include "applets/swarm/volume/volume.h"
-#include "applets/swarm/monitor/commands.h"
+#include "applets/swarm/health/commands.h"
 #include "applets/web/web.h"
 
 /* Each script asks `swarmbox --complete` with the words up to the cursor. */

@@ -10,7 +10,7 @@
 #include "applets/box/applets.h"
 #include "applets/lib/cli/cli.h"
 #include "applets/lib/cli/docker_context.h"
-#include "applets/lib/cli/intentions.h"
+#include "applets/lib/cli/command_hints.h"
 #include "applets/lib/cli/terminal.h"
 #include "applets/lib/cli/terminal_context.h"
 #include "applets/box/start.h"
@@ -96,7 +96,7 @@ static int print_help(const char *option)
 
 	if (isatty(STDOUT_FILENO) && !slice_is(slice_of(option), "--all") &&
 	    !slice_is(slice_of(option), "-a"))
-		return output_write(OUTPUT_OUT, slice_of(intentions_help)) < 0;
+		return output_write(OUTPUT_OUT, slice_of(command_hints_help)) < 0;
 	buf_init(&text, HELP_MAX);
 	applet_help_all(applets, &text);
 	return print_text(&text);

@@ -27,14 +27,14 @@
 #include "applets/daemon/daemon.h"
 #include "applets/daemon/events/events.h"
 #include "applets/daemon/host/address.h"
-#include "applets/daemon/host/ask.h"
+#include "applets/daemon/host/daemon_client.h"
 #include "applets/daemon/host/detached.h"
 #include "applets/daemon/host/process.h"
 #include "applets/daemon/host/safe_mode.h"
 #include "applets/daemon/managing/disk.h"
 #include "applets/daemon/managing/managing.h"
 #include "applets/daemon/managing/page.h"
-#include "applets/daemon/managing/sources.h"
+#include "applets/daemon/managing/projected_sources.h"
 #include "applets/daemon/metrics/exporter.h"
 #include "applets/daemon/metrics/own_problems.h"
 #include "applets/daemon/network/network.h"
@@ -60,7 +60,7 @@ enum {
 
 struct managing_parts {
 	struct managing machine;
-	struct sources sources;
+	struct projected_sources sources;
 	struct peers peers;
 	struct recorder recorder;
 	struct manager_disk disk;
@@ -72,7 +72,7 @@ struct cluster_parts {
 	struct starter starter;
 	struct manager_contacts contacts;
 	struct links links;
-	struct renewal renewal;
+	struct node_renewal renewal;
 	struct repair repair;
 	struct own_session session;
 };
@@ -219,7 +219,7 @@ static void meet_engine(struct daemon *d, const struct effect_engine_versions *x
 static void write_task_files(struct daemon *d, const struct effect_task_files *x)
 {
 	working_task_files(&d->working, x);
-	sources_link(&d->managing.sources, x);
+	projected_sources_link(&d->managing.sources, x);
 }
 
 static void set_managers(struct daemon *d, const struct effect *x)
@@ -489,7 +489,7 @@ static void begin_machines(struct daemon *d)
 		stop_serving_tasks(d);
 	if (d->config->awaits_repair)
 		daemon_tell(&d->process, "ready\n");
-	sources_start(&d->managing.sources);
+	projected_sources_start(&d->managing.sources);
 	managing_begin(&d->managing.machine, &start);
 	/* Deliver all four before their effects: both ends must know the session before the first
 	 * message arrives. */
@@ -520,7 +520,7 @@ static void end_daemon(struct daemon *d)
 	renewal_done(&d->cluster.renewal);
 	backup_done(&d->managing.backup);
 	jobs_done(&d->jobs);
-	sources_done(&d->managing.sources);
+	projected_sources_done(&d->managing.sources);
 	firewall_stop(&d->firewall);
 	network_done(&d->network);
 	address_watch_stop(&d->address_watch);
@@ -648,7 +648,7 @@ static void wire_managing_parts(struct daemon *d)
 {
 	d->managing.machine = (struct managing){
 		.config = d->config, .node = &d->node, .recorder = &d->managing.recorder };
-	d->managing.sources = (struct sources){
+	d->managing.sources = (struct projected_sources){
 		.loop = &d->loop, .managing = &d->managing.machine, .problems = &d->problems };
 	d->managing.peers = (struct peers){
 		.loop = &d->loop, .config = d->config, .queue = &d->queue, .process = &d->process,
@@ -705,7 +705,7 @@ static void wire_cluster_parts(struct daemon *d)
 		.loop = &d->loop, .config = d->config, .server = &d->server, .queue = &d->queue,
 		.node = &d->node, .ports = &d->ports, .jobs = &d->jobs,
 		.peers = &d->managing.peers };
-	d->cluster.renewal = (struct renewal){
+	d->cluster.renewal = (struct node_renewal){
 		.loop = &d->loop, .config = d->config, .server = &d->server, .queue = &d->queue,
 		.process = &d->process, .node = &d->node, .starter = &d->cluster.starter,
 		.links = &d->cluster.links, .network = &d->network };

@@ -6,7 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 #include "applets/lib/cli/cli.h"
-#include "applets/daemon/host/ask.h"
+#include "applets/daemon/host/daemon_client.h"
 #include "applets/daemon/host/docker_socket.h"
 #include "applets/daemon/host/engine_socket.h"
 #include "applets/daemon/processes/standby.h"
@@ -72,7 +72,8 @@ static int tell_daemon_setting(struct cli *cli, const struct daemon_config *c, s
 		docker_socket_is_wanted(c) ? DOCKER_SOCKET_ROUTE "/on" : DOCKER_SOCKET_ROUTE "/off";
 	const struct http_request request = { .method = SLICE("POST"), .target = slice_of(path) };
 	struct slice answer;
-	int status = daemon_ask(c->api_path, cli->arena, &request, CLI_TIMEOUT_MS, &answer, msg);
+	int status =
+		daemon_client_ask(c->api_path, cli->arena, &request, CLI_TIMEOUT_MS, &answer, msg);
 
 	if (status == 404)
 		return errmsg_set(msg, ERR_UNSUPPORTED,
@@ -135,7 +136,8 @@ static bool would_hide_swarm(struct cli *cli)
 	struct errmsg ignored = { "" };
 	struct slice info;
 
-	return daemon_get(DAEMON_DOCKER_SOCKET, cli->arena, "/info", &info, &ignored) == 200 &&
+	return daemon_client_get(DAEMON_DOCKER_SOCKET, cli->arena, "/info", &info, &ignored) ==
+		       200 &&
 	       engine_socket_is_in_swarm(cli->arena, info);
 }
 
@@ -147,7 +149,7 @@ static int run_socket_on(struct cli *cli)
 	if (!c)
 		return CLI_FAILED;
 	service_manager_await(c->api_path);
-	if (!daemon_is_served(c->api_path))
+	if (!daemon_client_is_served(c->api_path))
 		return cli_fail(cli, "no daemon answers at %s: start the service swarmbox first",
 				c->api_path);
 	bool was_on = docker_socket_is_wanted(c);
@@ -179,7 +181,9 @@ static int run_socket_off(struct cli *cli)
 	bool was_on = docker_socket_is_wanted(c) || docker_socket_is_ours(c);
 
 	docker_socket_forget(c);
-	int err = was_on && daemon_is_served(c->api_path) ? tell_daemon_setting(cli, c, &msg) : 0;
+	int err = was_on && daemon_client_is_served(c->api_path) ?
+			  tell_daemon_setting(cli, c, &msg) :
+			  0;
 
 	if (err == ERR_IO)
 		return cli_failed(cli, &msg);
@@ -199,7 +203,7 @@ static int run_socket_resume(struct cli *cli)
 
 	if (!c)
 		return CLI_FAILED;
-	if (!docker_socket_is_wanted(c) || daemon_is_served(c->api_path) ||
+	if (!docker_socket_is_wanted(c) || daemon_client_is_served(c->api_path) ||
 	    standby_ask(c->api_path, STANDBY_ASK, NULL) != STANDBY_SILENT)
 		return 0;
 	if (file_mkdirs(c->run_dir, 0755, &msg) < 0)

@@ -11,7 +11,7 @@
 #include "applets/lib/cli/cli.h"
 #include "applets/lib/cli/words.h"
 #include "applets/daemon/commands.h"
-#include "applets/daemon/host/ask.h"
+#include "applets/daemon/host/daemon_client.h"
 #include "applets/daemon/host/detached.h"
 #include "applets/daemon/host/docker_socket.h"
 #include "applets/daemon/host/in_image.h"
@@ -191,7 +191,7 @@ static int check_present_node(struct installation *in)
 	if (in->is_booted && !in->facts.background &&
 	    (in->facts.is_running ?
 		     is_data_folder_foreign(in) :
-		     daemon_is_served(c->api_path) || is_data_folder_used(c->data_dir)))
+		     daemon_client_is_served(c->api_path) || is_data_folder_used(c->data_dir)))
 		return errmsg_set(&in->msg, ERR_IN_USE,
 				  "a daemon runs in the foreground, in another version or with "
 				  "another --run-dir: stop it first (its containers keep running)");
@@ -315,9 +315,10 @@ static const char *await_own_service(struct installation *in)
 
 	while (clock_now_ms() < end_ms &&
 	       run_setup_command(in->arena, in->system->status, NULL) == 0) {
-		if (!detached_find(in->arena, c->run_dir).pid && daemon_is_served(c->api_path) &&
-		    daemon_get(c->api_path, in->arena, "/info?scope=swarm", &body, &in->msg) ==
-			    200 &&
+		if (!detached_find(in->arena, c->run_dir).pid &&
+		    daemon_client_is_served(c->api_path) &&
+		    daemon_client_get(c->api_path, in->arena, "/info?scope=swarm", &body,
+				      &in->msg) == 200 &&
 		    json_parse(in->arena, body, &info, NULL) == 0)
 			return json_text(in->arena, json_get(info, "Swarm"), "LocalNodeState");
 		(void)poll(NULL, 0, SERVED_LOOK_MS);

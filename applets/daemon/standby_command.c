@@ -10,7 +10,7 @@
 #include <unistd.h>
 #include "applets/lib/cli/cli.h"
 #include "applets/daemon/commands.h"
-#include "applets/daemon/host/ask.h"
+#include "applets/daemon/host/daemon_client.h"
 #include "applets/daemon/host/detached.h"
 #include "applets/daemon/host/docker_socket.h"
 #include "applets/daemon/processes/helper_process.h"
@@ -114,8 +114,9 @@ static int wait_for_daemon(struct cli *cli)
 		/* Until the service has taken over, the answer would be another daemon's. */
 		if (daemon && detached_find(cli->arena, c->run_dir).pid)
 			continue;
-		if (daemon_is_served(c->api_path) &&
-		    daemon_get(c->api_path, cli->arena, "/v1/log/level", &answer, &ignored) > 0)
+		if (daemon_client_is_served(c->api_path) &&
+		    daemon_client_get(c->api_path, cli->arena, "/v1/log/level", &answer, &ignored) >
+			    0)
 			return 0;
 	}
 	return cli_fail(cli, "no daemon answers at %s after %d s: see its log", c->api_path,
@@ -125,7 +126,7 @@ static int wait_for_daemon(struct cli *cli)
 static bool has_daemon(struct cli *cli, const struct daemon_config *c)
 {
 	return file_find_holder(arena_printf(cli->arena, DAEMON_ALIVE_PATH, c->run_dir)) ||
-	       daemon_is_served(c->api_path);
+	       daemon_client_is_served(c->api_path);
 }
 
 static pid_t find_any_helper(const struct daemon_config *c)

@@ -22,7 +22,7 @@
 #include "applets/daemon/cluster/cluster.h"
 #include "applets/daemon/host/address.h"
 #include "applets/daemon/commands.h"
-#include "applets/daemon/host/ask.h"
+#include "applets/daemon/host/daemon_client.h"
 #include "applets/daemon/host/detached.h"
 #include "applets/daemon/host/docker_socket.h"
 #include "applets/daemon/host/engine_socket.h"
@@ -84,7 +84,7 @@ static struct list find_leftovers(const char *path, struct arena *a)
 	struct errmsg ignored;
 	struct slice body;
 
-	if (daemon_get(path, a, "/containers/json?all=1&filters=%7B%22label%22%3A%5B%22"
+	if (daemon_client_get(path, a, "/containers/json?all=1&filters=%7B%22label%22%3A%5B%22"
 		     LABEL_NODE_ID "%22%5D%7D", &body, &ignored) != 200 ||
 	    container_list_parse(a, body, &found, &ignored) < 0)
 		found.count = 0;
@@ -303,7 +303,7 @@ static int tell_new_node(const struct daemon_config *c, struct arena *a, struct 
 {
 	const struct json *info, *keys;
 	struct slice body, key;
-	int status = daemon_get(c->api_path, a, "/info?scope=swarm", &body, msg);
+	int status = daemon_client_get(c->api_path, a, "/info?scope=swarm", &body, msg);
 	int err = status < 0 ? status : json_parse(a, body, &info, msg);
 
 	if (err < 0)
@@ -320,7 +320,7 @@ static int tell_new_node(const struct daemon_config *c, struct arena *a, struct 
 	if (!json_is_true(json_get(json_get(json_get(json_get(info, "Cluster"), "Spec"),
 					    "EncryptionConfig"), "AutoLockManagers")))
 		return 0;
-	if (daemon_get(c->api_path, a, "/swarm/unlockkey", &body, msg) != 200 ||
+	if (daemon_client_get(c->api_path, a, "/swarm/unlockkey", &body, msg) != 200 ||
 	    json_parse(a, body, &keys, msg) < 0)
 		return ERR_UNAVAILABLE;
 	key = json_string(json_get(keys, "UnlockKey"));
@@ -390,7 +390,7 @@ static int request_node(const struct daemon_config *c, struct arena *a, struct e
 
 	signal(SIGALRM, tell_silence);
 	alarm(SILENT_MS / 1000);
-	status = daemon_ask(c->api_path, a, &request, ANSWER_MS + READY_MS, &answer, msg);
+	status = daemon_client_ask(c->api_path, a, &request, ANSWER_MS + READY_MS, &answer, msg);
 	alarm(0);
 	if (status < 0 || status / 100 == 2)
 		return status < 0 ? status : 0;
@@ -401,9 +401,9 @@ static int request_node(const struct daemon_config *c, struct arena *a, struct e
 static int would_skip_encryption(const struct daemon_config *c, const struct start_options *o,
 				 struct arena *a)
 {
-	if (o->web.encrypts == OPTION_NO || daemon_has_node(c->api_path, a))
+	if (o->web.encrypts == OPTION_NO || daemon_client_has_node(c->api_path, a))
 		return 0;
-	return daemon_is_older(c->api_path, a);
+	return daemon_client_is_older(c->api_path, a);
 }
 
 /* Finds what prevents the new node, as far as that is known before it is created. */
@@ -453,7 +453,7 @@ static int start_repair(struct daemon_config *c, const struct start_options *o, 
 
 	if (err == ERR_IO)	/* a manager restarts when it learns that its log is outdated */
 		err = request_node(c, a, &msg);
-	if (err < 0 || daemon_await_leader(c->api_path, a, &msg) < 0)
+	if (err < 0 || daemon_client_await_leader(c->api_path, a, &msg) < 0)
 		return fail_start("join", &msg);
 	output_printf(OUTPUT_OUT,
 		"This node is back in its swarm, with its id, role, containers and volumes.\n");
@@ -471,7 +471,7 @@ static int start_new(struct daemon_config *c, const struct start_options *o, con
 	/* A container's process must stay in the foreground, and a restarted container continues
 	 * with its existing node. */
 	int in_container = getenv(HOST_ROOT_IN_IMAGE) != NULL;
-	int is_served = daemon_is_served(c->api_path);
+	int is_served = daemon_client_is_served(c->api_path);
 	const char *name = manager ? "join" : "init";
 	struct errmsg msg = { { 0 } };
 	struct list leftovers;
@@ -483,7 +483,7 @@ static int start_new(struct daemon_config *c, const struct start_options *o, con
 		return fail_start(name, &msg);
 	write_first_request(c, o, manager, a);
 	if (manager &&
-	    (is_served ? daemon_has_node(c->api_path, a) : node_file_exists(c->data_dir)))
+	    (is_served ? daemon_client_has_node(c->api_path, a) : node_file_exists(c->data_dir)))
 		return start_repair(c, o, is_served, a);
 	if (!is_served && (in_container || o->foreground == OPTION_YES))
 		return daemon_run(c);
@@ -554,7 +554,7 @@ static int request_forced(struct daemon_config *c, const struct start_options *o
 
 	write_first_request(c, o, NULL, a);
 	if (request_node(c, a, &msg) < 0 ||
-	    daemon_get(c->api_path, a, "/info?scope=swarm", &info, &msg) < 0)
+	    daemon_client_get(c->api_path, a, "/info?scope=swarm", &info, &msg) < 0)
 		return fail_start("init", &msg);
 	return 0;
 }
@@ -563,7 +563,7 @@ static int request_forced(struct daemon_config *c, const struct start_options *o
 static int start_forced(struct daemon_config *c, const struct start_options *o, struct arena *a)
 {
 	int stay = o->foreground == OPTION_YES || getenv(HOST_ROOT_IN_IMAGE);
-	int is_served = !stay && daemon_is_served(c->api_path);
+	int is_served = !stay && daemon_client_is_served(c->api_path);
 	const char *refused = refuse_forced(o);
 	struct errmsg msg = { { 0 } };
 	int founder, status;

@@ -4,7 +4,7 @@
 #include "applets/machine/cloud.h"
 #include "applets/machine/commands.h"
 #include "applets/machine/provision.h"
-#include "applets/machine/release.h"
+#include "applets/machine/release_download.h"
 #include "applets/machine/ssh.h"
 #include "applets/machine/swarm.h"
 
@@ -237,7 +237,7 @@ int control_upgrade(struct cli *cli)
 	const struct machine_options *o = cli->options;
 	struct errmsg msg = { { 0 } };
 
-	if (release_check(commands_world(cli), cli->arena, o->binaries, &msg) < 0)
+	if (release_download_check(commands_world(cli), cli->arena, o->binaries, &msg) < 0)
 		return cli_failed(cli, &msg);
 	return provision_each(cli, upgrade_machine);
 }

@@ -7,7 +7,7 @@
 #include "applets/machine/create_flags.h"
 #include "applets/machine/node_address.h"
 #include "applets/machine/provision.h"
-#include "applets/machine/release.h"
+#include "applets/machine/release_download.h"
 #include "applets/machine/host_values.h"
 #include "applets/machine/swarm.h"
 
@@ -414,7 +414,7 @@ static int check_swarm_options(struct cli *cli)
 	const struct create_options *o = cli->options;
 	struct errmsg msg = { { 0 } };
 
-	if (release_check(commands_world(cli), cli->arena, o->binaries, &msg) < 0)
+	if (release_download_check(commands_world(cli), cli->arena, o->binaries, &msg) < 0)
 		return cli_failed(cli, &msg);
 	return machine_name_is_valid(o->swarm) ? 0 :
 		cli_usage(cli, "--swarm: such a name is not allowed");

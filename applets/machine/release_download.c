@@ -1,5 +1,5 @@
-/* Implements release.h. The files' names are those of tools/release. */
-#include "applets/machine/release.h"
+/* Implements release_download.h. The files' names are those of tools/release. */
+#include "applets/machine/release_download.h"
 #include <string.h>
 #include "crypt/sha256.h"
 #include "applets/lib/model/version.h"
@@ -33,7 +33,8 @@ static int read_whole_binary(struct world *w, const char *path, struct buf *out,
 	return w->read_file(w, path, BINARY_MAX, out, msg);
 }
 
-int release_check(struct world *w, struct arena *a, struct strings given, struct errmsg *msg)
+int release_download_check(struct world *w, struct arena *a, struct strings given,
+			   struct errmsg *msg)
 {
 	struct strings names;
 	struct buf file;
@@ -129,8 +130,8 @@ static int read_neighbour(struct machine *m, struct release_build build, struct 
 		folder, find_release_name(m->arena, build), version, version_text);
 }
 
-int release_read(struct machine *m, struct release_build build, struct strings given,
-		 struct buf *out, struct errmsg *msg)
+int release_download_read(struct machine *m, struct release_build build, struct strings given,
+			  struct buf *out, struct errmsg *msg)
 {
 	const char *name = find_release_name(m->arena, build);
 	int err = ERR_NOT_FOUND;

@@ -1,10 +1,10 @@
-/* release.h - finds the swarmbox that runs on a host's processor. Pure.
+/* release_download.h - finds the swarmbox that runs on a host's processor. Pure.
  *
  * docs/reference/machines.md lists the places in their order. The signature is not checked, and
  * nothing is downloaded.
  */
-#ifndef SB_MACHINE_RELEASE_H
-#define SB_MACHINE_RELEASE_H
+#ifndef SB_APPLETS_MACHINE_RELEASE_DOWNLOAD_H
+#define SB_APPLETS_MACHINE_RELEASE_DOWNLOAD_H
 #include "applets/machine/machine.h"
 
 /* What a host needs. */
@@ -14,7 +14,8 @@ struct release_build {
 };
 
 /* Checks the values of --swarm-binary: each is a swarmbox, or a folder. ERR_INVALID with msg. */
-int release_check(struct world *w, struct arena *a, struct strings given, struct errmsg *msg);
+int release_download_check(struct world *w, struct arena *a, struct strings given,
+			   struct errmsg *msg);
 /*
  * Reads a binary that fits into out (at most BINARY_MAX bytes).
  * It is the first of: a file in `given`; swarmbox-linux-ARCH in a folder in `given`; this program;
@@ -24,6 +25,6 @@ int release_check(struct world *w, struct arena *a, struct strings given, struct
  * has that processor), ERR_CORRUPT (the file differs from SHA256SUMS beside it, or from its name),
  * ERR_STALE (the one beside this program has another version).
  */
-int release_read(struct machine *m, struct release_build build, struct strings given,
-		 struct buf *out, struct errmsg *msg);
+int release_download_read(struct machine *m, struct release_build build, struct strings given,
+			  struct buf *out, struct errmsg *msg);
 #endif

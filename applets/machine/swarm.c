@@ -8,7 +8,7 @@
 #include "applets/lib/cli/words.h"
 #include "applets/machine/driver.h"
 #include "applets/machine/node_address.h"
-#include "applets/machine/release.h"
+#include "applets/machine/release_download.h"
 #include "applets/machine/script.h"
 #include "applets/machine/ssh.h"
 #include "base/ip.h"
@@ -221,7 +221,7 @@ static int install_program(struct machine *m, const struct report *host, struct 
 	int err;
 
 	buf_init(&program, BINARY_MAX);
-	err = release_read(m, (struct release_build){ host->processor, *host->openssl != 0 },
+	err = release_download_read(m, (struct release_build){ host->processor, *host->openssl != 0 },
 			   binaries, &program, msg);
 	if (err == ERR_NOT_FOUND && strcmp(host->version, version_text) == 0) {
 		buf_done(&program);

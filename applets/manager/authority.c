@@ -1,5 +1,5 @@
 /* Implements authority.h. */
-#include "applets/manager/authority/authority.h"
+#include "applets/manager/authority.h"
 #include <stdio.h>
 #include <string.h>
 #include "applets/manager/state/state.h"

@@ -16,7 +16,7 @@
  * nodes believe only the old root until the end.) */
 #ifndef SB_APPLETS_MANAGER_AUTHORITY_H
 #define SB_APPLETS_MANAGER_AUTHORITY_H
-#include "applets/manager/config/config.h"
+#include "applets/manager/config.h"
 #include "base/rng.h"
 #include "crypt/token.h"
 #include "crypt/x509.h"

@@ -1,6 +1,6 @@
 /* config.h - how a manager was started. Pure. This folder calls no other part of the manager. */
-#ifndef SB_APPLETS_MANAGER_CONFIG_CONFIG_H
-#define SB_APPLETS_MANAGER_CONFIG_CONFIG_H
+#ifndef SB_APPLETS_MANAGER_CONFIG_H
+#define SB_APPLETS_MANAGER_CONFIG_H
 #include "crypt/seal.h"
 #include "applets/lib/model/table.h"
 #include "raft/raft.h"

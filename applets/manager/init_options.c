@@ -1,5 +1,5 @@
 /* Implements init_options.h. */
-#include "applets/manager/config/init_options.h"
+#include "applets/manager/init_options.h"
 #include "codec/json.h"
 #include "applets/lib/model/node.h"
 

@@ -64,7 +64,7 @@ void leadership_free(struct manager *m)
 	map_done(&lead->returning);
 	reports_done(&lead->reports);
 	assignments_done(&lead->assignments);
-	offsite_done(&lead->offsite);
+	backup_loop_done(&lead->offsite);
 	audit_outcomes_done(&lead->outcomes);
 	autoscaler_done(&lead->autoscaler);
 	orchestrator_done(&lead->orchestrator);
@@ -132,9 +132,9 @@ void leadership_note(struct leadership *lead, const struct change *change)
 {
 	orchestrator_note(&lead->orchestrator, change);
 	assignments_note(&lead->assignments, change);
-	offsite_note(&lead->offsite, change);
+	backup_loop_note(&lead->offsite, change);
 	autoscaler_note(&lead->autoscaler, change);
-	verdict_note(&lead->verdicts, change);
+	rollout_status_note(&lead->verdicts, change);
 	lead->changes++;
 	lead->pass_due = 1;
 }
@@ -253,7 +253,7 @@ static void run_pass(struct step *s)
 	txn_limit(&txn, &m->state);
 	view.txn = &txn;
 	pass = begin_pass(s, &txn);
-	failed = verdict_run(&lead->verdicts, &pass);
+	failed = rollout_status_run(&lead->verdicts, &pass);
 	if (failed && txn.count == 0) {		/* a rollback needs a transaction of its own */
 		rollback_failed(&m->api, &view, failed);
 		propose_pass(s, &txn);
@@ -265,7 +265,7 @@ static void run_pass(struct step *s)
 	if (state_cluster(&m->state)) {
 		orchestrator_run(&lead->orchestrator, &pass);
 		autoscaler_run(&lead->autoscaler, &lead->assignments, &pass);
-		offsite_run(&lead->offsite, &pass);
+		backup_loop_run(&lead->offsite, &pass);
 		audit_outcomes_run(&lead->outcomes, &pass);
 	}
 	levels_raise(s, &view);

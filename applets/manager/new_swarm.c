@@ -1,7 +1,7 @@
 /* Implements new_swarm.h. */
 #include "applets/manager/new_swarm.h"
-#include "applets/manager/authority/authority.h"
-#include "applets/manager/config/init_options.h"
+#include "applets/manager/authority.h"
+#include "applets/manager/init_options.h"
 #include "applets/manager/manager.h"
 #include "applets/manager/network/allocate.h"
 #include "base/timefmt.h"

@@ -1,7 +1,7 @@
 /* new_swarm.h - the first objects of a new swarm. Pure. */
 #ifndef SB_APPLETS_MANAGER_NEW_SWARM_H
 #define SB_APPLETS_MANAGER_NEW_SWARM_H
-#include "applets/manager/config/config.h"
+#include "applets/manager/config.h"
 #include "applets/manager/state/state.h"
 #include "base/rng.h"
 

@@ -24,14 +24,14 @@
 #include "applets/manager/history/history.h"
 #include "applets/manager/leaving.h"
 #include "applets/manager/migrate/migrate.h"
-#include "applets/manager/monitor/monitor.h"
-#include "applets/manager/offsite/offsite.h"
+#include "applets/manager/health/monitor.h"
+#include "applets/manager/backups/backup_loop.h"
 #include "applets/manager/orchestrate/autoscale.h"
 #include "applets/manager/older_nodes.h"
 #include "applets/manager/orchestrate/orchestrator.h"
 #include "applets/manager/peer_message.h"
 #include "applets/manager/request_list.h"
-#include "applets/manager/reports.h"
+#include "applets/manager/reports/reports.h"
 #include "applets/manager/router/router.h"
 #include "crypt/token.h"
 
@@ -140,9 +140,9 @@ struct snapshots {
 struct leadership {
 	struct orchestrator orchestrator;
 	struct assignments assignments;
-	struct verdict_watch verdicts;
+	struct rollout_watch verdicts;
 	struct audit_outcomes outcomes;
-	struct offsite offsite;
+	struct backup_loop offsite;
 	struct autoscaler autoscaler;
 	struct reports reports;
 	struct worker_calls calls;

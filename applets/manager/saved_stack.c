@@ -1,7 +1,7 @@
-/* Reads one stack from a saved state. Implements saved_stack_read of offsite/offsite.h. */
+/* Reads one stack from a saved state. Implements saved_stack_read of backups/backup_loop.h. */
 #include <string.h>
-#include "applets/manager/offsite/cover.h"
-#include "applets/manager/offsite/offsite.h"
+#include "applets/manager/backups/coverage.h"
+#include "applets/manager/backups/backup_loop.h"
 #include "applets/manager/state/revisions.h"
 #include "applets/lib/model/payload.h"
 #include "applets/lib/model/project.h"
@@ -20,7 +20,7 @@ static void add_object(struct arena *a, const struct state *s, enum object_kind 
 			return;
 	}
 	if (object)
-		model_copy_to(a, table, object, records_add(a, all, table->size));
+		model_copy_to(a, table, object, repository_append(a, all, table->size));
 }
 
 static void add_payloads(struct arena *a, const struct state *s, enum object_kind kind,
@@ -32,7 +32,7 @@ static void add_payloads(struct arena *a, const struct state *s, enum object_kin
 
 struct offsite_stack saved_stack_read(struct arena *a, const struct state *s, const char *stack)
 {
-	const struct list services = cover_services(a, s, arena_printf(a, "stack-%s", stack));
+	const struct list services = coverage_services(a, s, arena_printf(a, "stack-%s", stack));
 	struct offsite_stack out = { 0 };
 
 	for (uint32_t i = 0; i < services.count; i++) {

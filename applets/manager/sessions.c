@@ -11,7 +11,7 @@
 #include <string.h>
 #include <stdio.h>
 #include "applets/manager/dispatch/recipient.h"
-#include "applets/manager/monitor/tool_images.h"
+#include "applets/manager/health/tool_images.h"
 #include "applets/manager/private.h"
 #include "base/mem.h"
 #include "codec/frames.h"
@@ -78,7 +78,7 @@ static void forget_session(struct manager *m, struct agent_session *r)
 	if (r->to)
 		assignments_down(&m->lead->assignments, r->to);
 	if (m->lead)
-		rivals_forget(&m->lead->assignments.rivals, r->at);
+		duplicate_sessions_forget(&m->lead->assignments.rivals, r->at);
 	(void)map_remove(&m->sessions.all, address_key(&r->at));
 	if (!r->at.manager)
 		unlink_local(m, r);
@@ -166,7 +166,7 @@ static void stop_serving(struct step *s, struct agent_session *r)
 	struct api_context turn;
 
 	if (m->lead)
-		rivals_forget(&m->lead->assignments.rivals, r->at);
+		duplicate_sessions_forget(&m->lead->assignments.rivals, r->at);
 	if (!r->to)
 		return;
 	effects_log(s->fx, LOG_DEBUG, "session %llx of node %s ends",
@@ -227,14 +227,14 @@ static void end_other(struct step *s, struct address old)
 static void hold_rival(struct step *s, struct agent_session *r, struct address other,
 		       uint64_t until_ms)
 {
-	struct rival rival = { .at = r->at, .address = r->address, .probed = other,
+	struct duplicate_session rival = { .at = r->at, .address = r->address, .probed = other,
 			       .until_ms = until_ms };
 	const struct agent_session *first = other.id ? find_session_at(s->m, other) : NULL;
 
 	if (first && first->to)
 		first->to->is_doubted = 1;
 	memcpy(rival.node_id, r->node_id, sizeof(rival.node_id));
-	if (rivals_add(&s->m->lead->assignments.rivals, &rival, s->fx) < 0)
+	if (duplicate_sessions_add(&s->m->lead->assignments.rivals, &rival, s->fx) < 0)
 		end_session(s, r, SESSION_CLOSE);
 }
 
@@ -255,13 +255,13 @@ static int has_other_address(const struct state *state, const struct agent_sessi
 	       ip_parse(slice_of(n->status.addr), &known) == 0 && !ip_equal(known, r->address);
 }
 
-/* Serves a new session, unless another host may be its node (dispatch/rivals.h). A new leader first
+/* Serves a new session, unless another host may be its node (dispatch/duplicate_sessions.h). A new leader first
  * gives the host at the node's known address the time to connect. */
 static void admit_session(struct step *s, struct agent_session *r)
 {
 	const struct leadership *lead = s->m->lead;
 	const struct address other = assignments_session(&lead->assignments, r->node_id);
-	const uint64_t settled_ms = lead->began_ms + RIVAL_WAIT_MS;
+	const uint64_t settled_ms = lead->began_ms + DUPLICATE_WAIT_MS;
 	const bool is_waiting = ip_equal(r->address, WAITING_ADDRESS);
 
 	r->is_held = false;
@@ -271,7 +271,7 @@ static void admit_session(struct step *s, struct agent_session *r)
 		end_other(s, other);
 		serve_session(s, r);
 	} else if (other.id || is_waiting) {
-		hold_rival(s, r, other, s->ev->now_ms + RIVAL_WAIT_MS);
+		hold_rival(s, r, other, s->ev->now_ms + DUPLICATE_WAIT_MS);
 	} else if (s->ev->now_ms < settled_ms && has_other_address(&s->m->state, r)) {
 		reports_heard(&s->m->lead->reports, r->node_id);
 		hold_rival(s, r, other, settled_ms);
@@ -301,7 +301,7 @@ static void open_session(struct step *s, struct agent_session *r, struct ip addr
 /* The winner's reports were ignored, so it must open a new session. */
 static void let_rival_win(struct step *s)
 {
-	const struct rival *winner = rivals_next(&s->m->lead->assignments.rivals);
+	const struct duplicate_session *winner = duplicate_sessions_next(&s->m->lead->assignments.rivals);
 
 	if (!winner || winner->until_ms > s->ev->now_ms)
 		return;
@@ -323,7 +323,7 @@ static int take_rivals_report(struct step *s, struct agent_session *r,
 		stop_serving(s, r);
 		hold_rival(s, r, address_here(0), 0);
 	}
-	rivals_report(&s->m->lead->assignments.rivals, from, report, s->fx);
+	duplicate_sessions_report(&s->m->lead->assignments.rivals, from, report, s->fx);
 	return is_rival;
 }
 
@@ -387,7 +387,7 @@ static void feed_control_loops(struct step *s, struct agent_session *r,
 				   r->node_id, report->holdings, s->ev->wall_ns);
 	}
 	if (report->backup)
-		offsite_report(&m->lead->offsite, &m->state, r->node_id, report->backup);
+		backup_loop_report(&m->lead->offsite, &m->state, r->node_id, report->backup);
 	if (report->images)
 		take_images(m, r->node_id, report->images);
 	if (report->asks_images && state_node(&m->state, r->node_id))
@@ -406,7 +406,7 @@ static void take_session_report(struct step *s, struct agent_session *r, struct 
 	struct slice bytes = { NULL, 0 };
 	int err = ERR_LIMIT;
 
-	if (!r->to && !r->is_held && !rivals_find(&m->lead->assignments.rivals, r->at))
+	if (!r->to && !r->is_held && !duplicate_sessions_find(&m->lead->assignments.rivals, r->at))
 		return;
 	m->lead->has_report = 1;
 	/* Docker's client prints a node's texts as they are. Line breaks occur in certificates. */
@@ -700,7 +700,7 @@ static int is_stale(const struct manager *m)
 
 uint64_t sessions_deadline_ms(const struct manager *m)
 {
-	const struct rival *next = m->lead ? rivals_next(&m->lead->assignments.rivals) : NULL;
+	const struct duplicate_session *next = m->lead ? duplicate_sessions_next(&m->lead->assignments.rivals) : NULL;
 	uint64_t due_ms = step_sooner(is_stale(m) ? m->sessions.next_ms : 0, m->sessions.alone_ms);
 
 	due_ms = step_sooner(due_ms, next ? next->until_ms : 0);

@@ -6,7 +6,7 @@
  * state while it stores them, and switches to that state when all of it is durable.
  */
 #include <assert.h>
-#include "applets/manager/migrate/loaded.h"
+#include "applets/manager/migrate/loaded_state.h"
 #include "applets/manager/private.h"
 
 enum {
@@ -103,7 +103,7 @@ int manager_recovered(struct manager *m, struct errmsg *msg)
 int manager_begin_recovery(struct manager *m, const struct recovery_request *request,
 			   struct errmsg *msg)
 {
-	const int err = loaded_migrate(&m->state, msg);
+	const int err = loaded_state_migrate(&m->state, msg);
 
 	return err < 0 ? err : recovery_begin(&m->state, request, msg);
 }
@@ -111,7 +111,7 @@ int manager_begin_recovery(struct manager *m, const struct recovery_request *req
 int manager_read_saved_stack(struct manager *m, struct arena *a, const char *stack,
 			     struct offsite_stack *out, struct errmsg *msg)
 {
-	const int err = loaded_migrate(&m->state, msg);
+	const int err = loaded_state_migrate(&m->state, msg);
 
 	if (err == 0)
 		*out = saved_stack_read(a, &m->state, stack);

@@ -1,5 +1,5 @@
 /* Implements logs.h. */
-#include "applets/swarm/logs/logs.h"
+#include "applets/swarm/logs.h"
 
 #define WHERE_ELSE \
 	"the log of a daemon that has ended is in /run/swarmbox/swarmbox.log, or in the " \

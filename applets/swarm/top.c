@@ -1,7 +1,7 @@
 /* `swarmbox top`: shows GET /swarm/view in a terminal. Each refresh turns the objects into rows of
  * text; keys only choose, sort and filter these rows. */
 #include <stdlib.h>
-#include "applets/swarm/monitor/commands.h"
+#include "applets/swarm/health/commands.h"
 #include "base/map.h"
 #include "base/timefmt.h"
 

@@ -1,7 +1,7 @@
 /* Implements upgrade.h. The swarm stores nothing about an upgrade's progress: each node finishes or
  * undoes its own change (program.h), and the same command continues with the
  * rest. */
-#include "applets/swarm/upgrade/upgrade.h"
+#include "applets/swarm/upgrade.h"
 #include <string.h>
 #include "applets/lib/cli/waiting.h"
 #include "applets/swarm/swarm/swarm.h"
@@ -266,7 +266,7 @@ static int look_at_nodes(void *context, struct arena *a, struct errmsg *msg)
 static int check_nodes_again(struct upgrade *u, uint32_t done)
 {
 	struct recheck x = { u, .done = done };
-	const struct waiting loop = { u->cli, look_at_nodes, &x, .pause_ms = AGAIN_MS };
+	const struct waiting_loop loop = { u->cli, look_at_nodes, &x, .pause_ms = AGAIN_MS };
 
 	(void)waiting_run(&loop, &u->msg); /* the last check counts */
 	return x.err;

@@ -165,7 +165,7 @@ static void engine_up(struct worker *w)
 	w->engine.ends_containers = !w->engine.keeps_containers;
 	w->engine.has_left = 0;
 	w->engine.state = ENGINE_UP;
-	w->strays.is_current = 0;
+	w->unmanaged.is_current = 0;
 	w->engine.up_ms = w->step.now_ms;
 	w->engine.info_ms = w->step.now_ms + ENGINE_INFO_MS;
 	w->engine.check_ms = w->step.now_ms + ENGINE_CHECK_MS;
@@ -250,6 +250,6 @@ void engine_sync_events(struct worker *w, struct slice piece)
 		if (!event.node.len)
 			attach_event(&w->attach, &event);
 		if (!event.node.len && !event.network.len)
-			w->strays.is_current = 0;
+			w->unmanaged.is_current = 0;
 	}
 }

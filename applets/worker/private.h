@@ -24,7 +24,7 @@ struct worker {
 	struct retained retained;
 	struct status_reports status;
 	struct usage_meter meter;
-	struct strays strays;
+	struct unmanaged unmanaged;
 	struct volume_report volumes;
 	struct duties duties;
 	struct attach_requests attach;

@@ -1,5 +1,5 @@
-/* Implements context.h. */
-#include "applets/worker/step/context.h"
+/* Implements step_context.h. */
+#include "applets/worker/step_context.h"
 #include "applets/lib/model/level.h"
 
 void worker_retry_at(struct step_context *step, uint64_t when_ms)
@@ -20,18 +20,18 @@ uint64_t worker_backoff(struct step_context *step, unsigned tries, uint64_t firs
 	return ms - rng_below(&step->rng, ms / 4 + 1);
 }
 
-uint32_t context_level(const struct step_context *step)
+uint32_t step_context_level(const struct step_context *step)
 {
 	return step->config.program && step->config.program->level ? step->config.program->level :
 								     LEVEL_OWN;
 }
 
-enum exit_reason context_exit_reason(const struct step_context *step)
+enum exit_reason step_context_exit_reason(const struct step_context *step)
 {
 	return step->config.program ? step->config.program->exit_reason : EXIT_REASON_NONE;
 }
 
-void context_problems(const struct step_context *step, struct buf *lines)
+void step_context_problems(const struct step_context *step, struct buf *lines)
 {
 	problems_write(&step->problems, lines);
 	if (step->config.problems)

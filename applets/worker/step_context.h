@@ -1,10 +1,10 @@
-/* context.h - what every part of the worker gets: the configuration, the current step's time and
+/* step_context.h - what every part of the worker gets: the configuration, the current step's time and
  * effects, random numbers and the timer. Pure.
  *
  * Calls no other part. */
-#ifndef SB_APPLETS_WORKER_CONTEXT_H
-#define SB_APPLETS_WORKER_CONTEXT_H
-#include "applets/worker/step/config.h"
+#ifndef SB_APPLETS_WORKER_STEP_CONTEXT_H
+#define SB_APPLETS_WORKER_STEP_CONTEXT_H
+#include "applets/worker/config.h"
 #include "base/rng.h"
 #include "applets/lib/step/step.h"
 
@@ -22,14 +22,14 @@ struct step_context {
 };
 
 /* Returns the level of the binary that runs (model/level.h). */
-uint32_t context_level(const struct step_context *step);
+uint32_t step_context_level(const struct step_context *step);
 /* Makes sure that the timer runs at when_ms or earlier. */
 void worker_retry_at(struct step_context *step, uint64_t when_ms);
 /* Returns 2^tries x first_ms, at most max_ms, minus a random part of up to a quarter. */
 uint64_t worker_backoff(struct step_context *step, unsigned tries, uint64_t first_ms,
 			uint64_t max_ms);
 /* Returns why the daemon is about to end. */
-enum exit_reason context_exit_reason(const struct step_context *step);
+enum exit_reason step_context_exit_reason(const struct step_context *step);
 /* Appends the worker's and the driver's problems, as problems_write does. */
-void context_problems(const struct step_context *step, struct buf *lines);
+void step_context_problems(const struct step_context *step, struct buf *lines);
 #endif

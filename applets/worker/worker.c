@@ -37,7 +37,7 @@ static void connect_parts(struct worker *w)
 		.step = &w->step, .engine = &w->engine, .session = &w->session,
 		.tasks = &w->tasks };
 	w->status = (struct status_reports){
-		.strays = &w->strays.others,
+		.unmanaged = &w->unmanaged.others,
 		.step = &w->step, .engine = &w->engine, .session = &w->session,
 		.tasks = &w->tasks, .ports = &w->ports, .kernel = &w->kernel,
 		.bridges = &w->bridges };
@@ -89,7 +89,7 @@ struct worker *worker_new(const struct worker_config *config, uint64_t seed)
 	w->plane.named = config->named_address;
 	buf_init(&w->kernel.firewall_rules, SIZE_MAX / 2);
 	add_left_files(w, config->left_files);
-	checks_recall_fences(&w->duties, config->fences);
+	start_checks_recall_fences(&w->duties, config->fences);
 	autonomy_init(&w->autonomy);
 	return w;
 }
@@ -111,14 +111,14 @@ void worker_free(struct worker *w)
 	volume_report_done(&w->volumes);
 	prune_done(&w->pruner);
 	arena_done(&w->meter.arena);
-	answers_done(&w->meter.answers);
+	route_answers_done(&w->meter.answers);
 	port_errors_done(&w->ports);
 	attach_done(&w->attach);
 	engine_state_done(&w->engine);
 	data_plane_done(&w->plane);
 	kernel_done(&w->kernel);
-	problems_done(&w->strays.others);
-	old_containers_done(&w->strays.old);
+	problems_done(&w->unmanaged.others);
+	old_containers_done(&w->unmanaged.old);
 	problems_done(&w->step.problems);
 	mem_free(w);
 }
@@ -144,7 +144,7 @@ static void session_up(struct worker *w, const struct event_session_up *ev)
 	w->session.news = 1;
 	w->session.older.by_node = w->session.older.by_transfers = false;
 	status_new_session(&w->status);
-	answers_new_session(&w->meter.answers);
+	route_answers_new_session(&w->meter.answers);
 	volume_report_want(&w->volumes, 0);
 }
 
@@ -186,7 +186,7 @@ static void assign_tasks(struct worker *w, const struct list *tasks)
 		struct worker_task *t = task_add(&w->tasks, slice_of(spec->meta.id));
 
 		if (t)
-			task_assign(&w->life, t, spec);
+			task_runner_assign(&w->life, t, spec);
 		else if (effects_room(w->step.fx) > EFFECTS_MAX / 2)
 			effects_log(w->step.fx, LOG_ERROR,
 				    "task %s: more than %d tasks on this node", spec->meta.id,
@@ -369,7 +369,7 @@ static void session_message(struct worker *w, const struct event_session_message
 	if (order.count_requests)
 		usage_order_traffic(&w->meter);
 	if (order.watch)
-		answers_watch(&w->meter.answers, &order.watch->service_ids);
+		route_answers_watch(&w->meter.answers, &order.watch->service_ids);
 	if (order.measure.count)
 		usage_order(&w->meter, &order.measure);
 	if (order.measure_volumes)
@@ -380,7 +380,7 @@ static void session_message(struct worker *w, const struct event_session_message
 
 /* Returns 1 if a call about one container has timed out (io/engine_client.h). The engine may work
  * all the same: engine_sync_check finds that out. */
-static int is_stuck_container(const struct call *c, const struct event_engine_reply *ev)
+static int is_stuck_container(const struct engine_request *c, const struct event_engine_reply *ev)
 {
 	const struct worker_task *t =
 		c->kind == CALL_TASK || c->kind == CALL_USAGE ? c->owner : NULL;
@@ -390,7 +390,7 @@ static int is_stuck_container(const struct call *c, const struct event_engine_re
 
 static void engine_reply(struct worker *w, const struct event_engine_reply *ev)
 {
-	struct call *found = call_find(&w->engine, ev->id), c;
+	struct engine_request *found = call_find(&w->engine, ev->id), c;
 
 	if (!found)
 		return;		/* cancelled while the answer was on its way */
@@ -432,7 +432,7 @@ static void engine_reply(struct worker *w, const struct event_engine_reply *ev)
 		engine_sync_lost(w, SLICE("its event stream has ended"));
 		break;
 	case CALL_TASK:
-		task_reply(&w->life, c.owner, ev);
+		task_runner_reply(&w->life, c.owner, ev);
 		break;
 	case CALL_NETWORK:
 		bridge_reply(&w->bridges, c.owner, ev);
@@ -450,8 +450,8 @@ static void engine_reply(struct worker *w, const struct event_engine_reply *ev)
 		commands_reply(&w->commands, c.owner, ev);
 		break;
 	case CALL_PRUNE: prune_reply(&w->pruner, ev); break;
-	case CALL_STRAYS: strays_reply(&w->strays, &w->tasks, ev); break;
-	case CALL_OLD_CONTAINER: old_containers_reply(&w->strays.old, &w->tasks, ev); break;
+	case CALL_UNMANAGED: unmanaged_reply(&w->unmanaged, &w->tasks, ev); break;
+	case CALL_OLD_CONTAINER: old_containers_reply(&w->unmanaged.old, &w->tasks, ev); break;
 	case CALL_PULL: pulls_reply(&w->pulls, c.owner, ev); break;
 	case CALL_RETAINED: retained_reply(&w->retained, ev, duties_is_fetching(&w->duties)); break;
 	case CALL_ARCHIVE:
@@ -464,9 +464,9 @@ static void engine_reply(struct worker *w, const struct event_engine_reply *ev)
 
 static void engine_data(struct worker *w, const struct event_engine_data *ev)
 {
-	const struct call *c = call_find(&w->engine, ev->id);
+	const struct engine_request *c = call_find(&w->engine, ev->id);
 
-	if (!c && backup_duty_progress(&w->duties, ev))
+	if (!c && backup_results_progress(&w->duties, ev))
 		return;
 	if (!c || c->kind != CALL_ARCHIVE)
 		w->engine.heard_ms = w->step.now_ms;
@@ -583,13 +583,13 @@ static void continue_work(struct worker *w)
 	shutdown_run(&w->life);
 	bridge_pump(&w->bridges);
 	pulls_pump(&w->pulls);
-	task_pump(&w->life);
+	task_runner_pump(&w->life);
 	attach_pump(&w->attach);
 	prune_pump(&w->pruner);
 	commands_pump(&w->commands);
 	log_stream_pump(&w->logs);
-	strays_pump(&w->strays, &w->engine, &w->tasks);
-	old_containers_pump(&w->strays.old, &w->tasks);
+	unmanaged_pump(&w->unmanaged, &w->engine, &w->tasks);
+	old_containers_pump(&w->unmanaged.old, &w->tasks);
 	duties_pump(&w->duties);
 	volume_report_pump(&w->volumes);
 	host_networks_pump(&w->bridges);
@@ -604,7 +604,7 @@ static void continue_work(struct worker *w)
 	kernel_run(&w->kernel, bridge_expected(&w->bridges));
 	status_flush(&w->status);
 	problems_report(&w->status);
-	answers_report(&w->meter.answers);
+	route_answers_report(&w->meter.answers);
 	set_worker_timer(w);
 }
 
@@ -639,7 +639,7 @@ void worker_step(struct worker *w, const struct event *ev, struct effects *fx)
 		break;
 	case EVENT_TRAFFIC: usage_traffic(&w->meter, ev->traffic.lines); break;
 	case EVENT_PROCESSES:
-		runner_take_processes(&w->life, ev->processes.living);
+		task_runner_take_processes(&w->life, ev->processes.living);
 		break;
 	case EVENT_PORTS_STATUS:
 		port_errors_status(&w->ports, ev->ports_status.body, ev->ports_status.whole);
@@ -725,7 +725,7 @@ const struct data_plane *worker_plane(const struct worker *w)
 
 void worker_problems(const struct worker *w, struct buf *lines)
 {
-	context_problems(&w->step, lines);
+	step_context_problems(&w->step, lines);
 }
 
 const struct session_load *worker_load(const struct worker *w)

@@ -25,7 +25,7 @@
  */
 #ifndef SB_APPLETS_WORKER_H
 #define SB_APPLETS_WORKER_H
-#include "applets/worker/step/config.h"
+#include "applets/worker/config.h"
 #include "applets/lib/step/step.h"
 
 struct data_plane;

@@ -58,7 +58,7 @@ struct ip ip_client(struct ip a)
 	return ip_family(a) == IP_V4 ? a : keep_first_bits(a, 64);
 }
 
-bool ip_twin(struct ip a, enum ipv6_reach reach, struct ip *twin)
+bool ip_dual_stack(struct ip a, enum ipv6_reach reach, struct ip *twin)
 {
 	if (ip_is_set(a) || (ip_family(a) == IP_V4 && reach == IPV6_CLOSED))
 		return false;

@@ -3,7 +3,7 @@
 #include "base/mem.h"
 #include "channel_private.h"
 
-void channel_fail(struct channel *c, const char *why)
+void channel_fail(struct tls_channel *c, const char *why)
 {
 	c->phase = CHANNEL_FAILED;
 	if (c->fault)
@@ -12,7 +12,7 @@ void channel_fail(struct channel *c, const char *why)
 	errmsg_set(c->fault, 0, "%s", why);
 }
 
-void channel_free(struct channel *c)
+void channel_free(struct tls_channel *c)
 {
 	if (!c)
 		return;
@@ -21,37 +21,37 @@ void channel_free(struct channel *c)
 	mem_free(c);
 }
 
-enum channel_phase channel_phase(const struct channel *c)
+enum channel_phase channel_phase(const struct tls_channel *c)
 {
 	return c->phase;
 }
 
-const char *channel_fault(const struct channel *c)
+const char *channel_fault(const struct tls_channel *c)
 {
 	return c->fault ? c->fault->text : "";
 }
 
-int channel_error(const struct channel *c)
+int channel_error(const struct tls_channel *c)
 {
 	return c->fault && !c->err ? ERR_CORRUPT : c->err;
 }
 
-enum site_protocol channel_protocol(const struct channel *c)
+enum site_protocol channel_protocol(const struct tls_channel *c)
 {
 	return c->protocol;
 }
 
-size_t channel_bytes(const struct channel *c)
+size_t channel_bytes(const struct tls_channel *c)
 {
 	return c->kind->bytes(c);
 }
 
-size_t channel_decrypt(struct channel *c, char *records, size_t n, char *text, struct buf *out)
+size_t channel_decrypt(struct tls_channel *c, char *records, size_t n, char *text, struct buf *out)
 {
 	return c->phase >= CHANNEL_ENDED ? 0 : c->kind->decrypt(c, records, n, text, out);
 }
 
-int channel_encrypt(struct channel *c, struct slice text, int is_last, struct buf *out)
+int channel_encrypt(struct tls_channel *c, struct slice text, int is_last, struct buf *out)
 {
 	if (c->phase != CHANNEL_OPEN && c->phase != CHANNEL_ENDED)
 		return ERR_UNAVAILABLE;
@@ -61,7 +61,7 @@ int channel_encrypt(struct channel *c, struct slice text, int is_last, struct bu
 	return c->kind->encrypt(c, text, is_last, out);
 }
 
-void channel_sign(struct channel *c)
+void channel_sign(struct tls_channel *c)
 {
 	assert(c->phase == CHANNEL_SIGNING);
 	c->kind->sign(c);

@@ -47,7 +47,7 @@ union cipher {
 };
 
 struct bear {
-	struct channel channel;
+	struct tls_channel channel;
 	struct handshake *handshake; /* NULL: it has ended */
 	char *part; /* the beginning of a record */
 	size_t part_len;
@@ -55,7 +55,7 @@ struct bear {
 	union cipher in, out;
 };
 
-static struct bear *bear_of(struct channel *c)
+static struct bear *bear_of(struct tls_channel *c)
 {
 	return (struct bear *)c;
 }
@@ -198,7 +198,7 @@ static void drop_record_part(struct bear *b)
 	b->part_len = 0;
 }
 
-static size_t decrypt_with_bear(struct channel *c, char *records, size_t n, char *text,
+static size_t decrypt_with_bear(struct tls_channel *c, char *records, size_t n, char *text,
 				struct buf *out)
 {
 	struct bear *b = bear_of(c);
@@ -249,7 +249,7 @@ static int add_bear_record(struct bear *b, int type, struct slice text, struct b
 	return 0;
 }
 
-static int encrypt_with_bear(struct channel *c, struct slice text, int is_last, struct buf *out)
+static int encrypt_with_bear(struct tls_channel *c, struct slice text, int is_last, struct buf *out)
 {
 	static const char close_notify[] = { ALERT_WARNING, ALERT_CLOSE_NOTIFY };
 	struct bear *b = bear_of(c);
@@ -266,12 +266,12 @@ static int encrypt_with_bear(struct channel *c, struct slice text, int is_last, 
 	return add_bear_record(b, ALERT, (struct slice){ close_notify, sizeof(close_notify) }, out);
 }
 
-static void sign_for_bear(struct channel *c)
+static void sign_for_bear(struct tls_channel *c)
 {
 	site_sign(&bear_of(c)->handshake->signature);
 }
 
-static size_t count_bear_bytes(const struct channel *c)
+static size_t count_bear_bytes(const struct tls_channel *c)
 {
 	const struct bear *b = (const struct bear *)c;
 	const struct handshake *h = b->handshake;
@@ -283,7 +283,7 @@ static size_t count_bear_bytes(const struct channel *c)
 	return bytes;
 }
 
-static void end_bear(struct channel *c)
+static void end_bear(struct tls_channel *c)
 {
 	struct bear *b = bear_of(c);
 
@@ -310,7 +310,7 @@ __attribute__((weak)) int channel_has_openssl(void)
 	return 0;
 }
 
-__attribute__((weak)) struct channel *channel_accept(const struct site_config *c)
+__attribute__((weak)) struct tls_channel *channel_accept(const struct site_config *c)
 {
 	struct bear *b = new_bear();
 
@@ -320,7 +320,7 @@ __attribute__((weak)) struct channel *channel_accept(const struct site_config *c
 }
 
 __attribute__((weak)) int channel_connect(const struct web_config *c, struct buf *out,
-					  struct channel **channel, struct errmsg *msg)
+					  struct tls_channel **channel, struct errmsg *msg)
 {
 	struct web_config own = *c;
 	struct calling *calling;

@@ -43,7 +43,7 @@ struct called {
 };
 
 struct served {
-	struct channel channel;
+	struct tls_channel channel;
 	SSL *ssl;
 	struct site_config config;
 	struct called *called; /* NULL: we are the server */
@@ -361,7 +361,7 @@ static size_t read_served_text(struct served *s, struct slice records, char *tex
 	return len;
 }
 
-static size_t decrypt_with_openssl(struct channel *c, char *records, size_t n, char *text,
+static size_t decrypt_with_openssl(struct tls_channel *c, char *records, size_t n, char *text,
 				   struct buf *out)
 {
 	struct served *s = (struct served *)c;
@@ -391,7 +391,8 @@ static size_t decrypt_with_openssl(struct channel *c, char *records, size_t n, c
 	return len;
 }
 
-static int encrypt_with_openssl(struct channel *c, struct slice text, int is_last, struct buf *out)
+static int encrypt_with_openssl(struct tls_channel *c, struct slice text, int is_last,
+				struct buf *out)
 {
 	struct served *s = (struct served *)c;
 	size_t n;
@@ -407,7 +408,7 @@ static int encrypt_with_openssl(struct channel *c, struct slice text, int is_las
 }
 
 /* After an error, the next call of OpenSSL fails, too. */
-static void sign_with_openssl(struct channel *c)
+static void sign_with_openssl(struct tls_channel *c)
 {
 	struct served *s = (struct served *)c;
 
@@ -418,7 +419,7 @@ static void sign_with_openssl(struct channel *c)
 	s->is_signed = 1;
 }
 
-static size_t count_served_bytes(const struct channel *c)
+static size_t count_served_bytes(const struct tls_channel *c)
 {
 	const struct served *s = (const struct served *)c;
 
@@ -427,7 +428,7 @@ static size_t count_served_bytes(const struct channel *c)
 	return OPEN_BYTES + (SSL_has_pending(s->ssl) ? CHANNEL_RECORD_MAX : 0);
 }
 
-static void end_served(struct channel *c)
+static void end_served(struct tls_channel *c)
 {
 	struct served *s = (struct served *)c;
 
@@ -531,7 +532,7 @@ static struct served *new_served(const BIO_METHOD *method, SSL_CTX *context)
 	return s;
 }
 
-struct channel *channel_accept(const struct site_config *c)
+struct tls_channel *channel_accept(const struct site_config *c)
 {
 	const BIO_METHOD *method = start_openssl();
 	struct served *s = new_served(method, find_served_context(c->sessions));
@@ -607,7 +608,7 @@ static int show_own_identity(SSL *ssl, const struct web_config *config)
 	return is_set;
 }
 
-int channel_connect(const struct web_config *c, struct buf *out, struct channel **channel,
+int channel_connect(const struct web_config *c, struct buf *out, struct tls_channel **channel,
 		    struct errmsg *msg)
 {
 	static const char *const offers[] = {

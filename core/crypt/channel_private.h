@@ -6,7 +6,7 @@
 enum { CHANNEL_HOST_MAX = 255 }; /* RFC 1035, 2.3.4 */
 
 /* The first member of each library's struct. */
-struct channel {
+struct tls_channel {
 	const struct channel_kind *kind;
 	enum channel_phase phase;
 	enum site_protocol protocol;
@@ -17,13 +17,14 @@ struct channel {
 
 /* As the functions of channel.h, which check the phase and free the struct. */
 struct channel_kind {
-	size_t (*decrypt)(struct channel *c, char *records, size_t n, char *text, struct buf *out);
-	int (*encrypt)(struct channel *c, struct slice text, int is_last, struct buf *out);
-	void (*sign)(struct channel *c);
-	size_t (*bytes)(const struct channel *c);
-	void (*done)(struct channel *c);
+	size_t (*decrypt)(struct tls_channel *c, char *records, size_t n, char *text,
+			  struct buf *out);
+	int (*encrypt)(struct tls_channel *c, struct slice text, int is_last, struct buf *out);
+	void (*sign)(struct tls_channel *c);
+	size_t (*bytes)(const struct tls_channel *c);
+	void (*done)(struct tls_channel *c);
 };
 
 /* Enters CHANNEL_FAILED. The first reason stays. */
-void channel_fail(struct channel *c, const char *why);
+void channel_fail(struct tls_channel *c, const char *why);
 #endif

@@ -25,7 +25,7 @@
 enum { STATUS_UPGRADED = 101, WIRE_BYTES = 16 << 10 };
 
 struct api_client_tls {
-	struct channel *channel;
+	struct tls_channel *channel;
 	struct buf out;		/* records to send */
 	struct slice unread;	/* in text */
 	char text[WIRE_BYTES + CHANNEL_RECORD_MAX];

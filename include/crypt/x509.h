@@ -3,7 +3,7 @@
  * X.509 v3 (RFC 5280) and PKCS #10 requests (RFC 2986), only with P-256 keys and ecdsa-with-SHA256
  * (RFC 5758), as in Docker's swarm: a node's common name is its id, its unit is "swarm-manager" or
  * "swarm-worker", its organisation is the swarm's id. The subject's serial number is swarmbox's own
- * addition (applets/manager/authority/authority.h). Signatures are deterministic (RFC 6979), so
+ * addition (applets/manager/authority.h). Signatures are deterministic (RFC 6979), so
  * only keys and serial numbers need randomness, which the caller provides.
  */
 #ifndef SB_CRYPT_X509_H

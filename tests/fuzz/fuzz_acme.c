@@ -2,7 +2,7 @@
  * "STATUS|HEADER|HEADER|BODY". It must end, and what it leaves must be storable. */
 #include <string.h>
 #include "applets/lb/acme/lego.h"
-#include "applets/lb/acme/renewal.h"
+#include "applets/lb/acme/acme_renewal.h"
 #include "fuzz.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
@@ -61,21 +61,21 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 			     .arena = &arena,
 			     .key = { 1 },
 			     .now_s = NOW_S };
-	struct renewal r = { 0 };
+	struct acme_renewal r = { 0 };
 	struct buf text;
 
 	arena_init(&arena);
 	buf_init(&text, RENEWAL_TEXT_MAX);
 	script = (struct slice){ (const char *)data, size };
 	waited_ms = 0;
-	if (renewal_parse(slice_cut(&script, '\n'), NOW_S, &r) < 0)
+	if (acme_renewal_parse(slice_cut(&script, '\n'), NOW_S, &r) < 0)
 		acme.binding = (struct slice){ (const char *)data, size < 16 ? size : 16 };
 	(void)acme_order(&acme, "a.test", &r.progress, &text, &r.why); /* either result is right */
 	fuzz_require(waited_ms <= 4 * (uint64_t)ACME_POLL_MS);
-	renewal_count(&r, NOW_S, acme.told_s, 0);
+	acme_renewal_count(&r, NOW_S, acme.told_s, 0);
 	fuzz_require(r.next_s > NOW_S && r.next_s <= NOW_S + RENEWAL_TOLD_MAX_S);
 	buf_reset(&text);
-	renewal_build(&r, &text);
+	acme_renewal_build(&r, &text);
 	fuzz_require(!text.failed);
 	fuzz_lego(acme, (struct slice){ (const char *)data, size });
 	buf_done(&text);

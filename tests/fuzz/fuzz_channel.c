@@ -33,7 +33,7 @@ static struct site_cert *choose_fuzzed_cert(void *context, const struct site_hel
 	return cert;
 }
 
-static void feed_fuzzed_channel(struct channel *c, struct slice records, struct buf *out)
+static void feed_fuzzed_channel(struct tls_channel *c, struct slice records, struct buf *out)
 {
 	char *memory = mem_new(CHANNEL_RECORD_MAX + records.len);
 
@@ -44,9 +44,9 @@ static void feed_fuzzed_channel(struct channel *c, struct slice records, struct 
 	mem_free(memory);
 }
 
-static void open_fuzzed_channel(struct channel *server, struct buf flights[2])
+static void open_fuzzed_channel(struct tls_channel *server, struct buf flights[2])
 {
-	struct channel *ends[2] = { server };
+	struct tls_channel *ends[2] = { server };
 
 	fuzz_require(
 		channel_connect(&(struct web_config){ .host = "a" }, flights, &ends[1], NULL) == 0);
@@ -60,7 +60,7 @@ static void open_fuzzed_channel(struct channel *server, struct buf flights[2])
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-	struct channel *server = channel_accept(
+	struct tls_channel *server = channel_accept(
 		&(struct site_config){ .choose = choose_fuzzed_cert, .has_http2 = 1 });
 	struct slice in = { (const char *)data, size };
 	size_t step = size % 7 ? size % 7 : size;

@@ -1,7 +1,7 @@
 /* The web page's gate: a request without a secret never passes, and a program's request reaches
  * only routes that read. The same holds at the read-only socket. A deploy token stays in its
  * stack. */
-#include "applets/daemon/server/reading.h"
+#include "applets/daemon/server/read_only_api.h"
 #include "applets/manager/api/api.h"
 #include "applets/manager/router/router.h"
 #include "applets/web/gate.h"
@@ -28,9 +28,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	if (!v.reply.status && !slice_has_prefix(head.target, "/logout"))
 		fuzz_require(api_place(&(struct event_request){ .method = v.method,
 							       .target = v.target }) < API_CHANGE);
-	if (reading_check(&head, NULL) == 0)
+	if (read_only_api_check(&head, NULL) == 0)
 		fuzz_require(api_place(&(struct event_request){ .method = head.method,
-				.target = reading_target(head.target) }) < API_CHANGE);
+				.target = read_only_api_target(head.target) }) < API_CHANGE);
 	login.role = WEB_DEPLOYER;
 	login.stack = "shop";
 	gate_decide(&a, &(struct gate_request){ &cluster, "h1", &head, { 1, 0 }, { 0 } }, &v);

@@ -5,7 +5,7 @@
 #include "applets/lb/exchange/rewrite.h"
 #include "applets/lb/float/vrrp.h"
 #include "applets/lib/routes/defaults.h"
-#include "applets/lib/routes/guest.h"
+#include "applets/lib/routes/guest_route.h"
 #include "applets/lib/routes/keyring.h"
 #include "applets/lib/routes/labelled.h"
 #include "codec/json.h"
@@ -142,8 +142,8 @@ static void fuzz_swarm_settings(struct slice in, struct arena *a, const struct l
 		const struct lb_route *guest = ((struct lb_member *)e->value)->route;
 
 		owner = owner ? owner : guest;
-		fuzz_require(guest_overlaps(guest, owner) == guest_overlaps(owner, guest));
-		text = guest_adapt(a, guest, owner, &(struct strings){ 0 });
+		fuzz_require(guest_route_overlaps(guest, owner) == guest_route_overlaps(owner, guest));
+		text = guest_route_adapt(a, guest, owner, &(struct strings){ 0 });
 		if (!text || route_parse(text, &route, NULL) < 0)
 			continue;
 		fuzz_require(route->rules.protection ||

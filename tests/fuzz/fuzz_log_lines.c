@@ -1,7 +1,7 @@
 /* An engine's log: the lines do not depend on how its frames are split, and no text is held at the
  * end. The first byte chooses the client's options, the second the size of the pieces. */
 #include <stdint.h>
-#include "applets/manager/api/log_lines.h"
+#include "applets/manager/api/streams/log_lines.h"
 #include "fuzz.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

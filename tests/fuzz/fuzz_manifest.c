@@ -1,29 +1,29 @@
 /* A volume's manifest: each accepted entry stays inside its volume, and is written back byte for
  * byte. The same input serves as a pack, and an outline is made of it. */
 #include <sys/stat.h>
-#include "applets/daemon/transfer/format/outline.h"
-#include "applets/daemon/transfer/format/pack.h"
+#include "applets/daemon/transfer/manifest/manifest_index.h"
+#include "applets/daemon/transfer/blocks/pack.h"
 #include "fuzz.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 static void fuzz_outline(struct slice entries)
 {
-	struct outline o;
+	struct manifest_index o;
 	struct buf whole;
 
 	buf_init(&whole, MANIFEST_HEAD + entries.len);
 	buf_add_uint(&whole, MANIFEST_HEAD, 1);
 	buf_add_slice(&whole, entries);
-	if (outline_init(&o, buf_slice(&whole)) == 0) {
+	if (manifest_index_init(&o, buf_slice(&whole)) == 0) {
 		size_t sum = 0;
 
-		outline_choose(&o, 1000, 1);
+		manifest_index_choose(&o, 1000, 1);
 		for (uint32_t i = 0; i < o.count; i = o.nodes[i].end)
-			sum += outline_tree(&o, i).len;
+			sum += manifest_index_tree(&o, i).len;
 		fuzz_require(sum == entries.len);
 	}
-	outline_done(&o);
+	manifest_index_done(&o);
 	buf_done(&whole);
 }
 

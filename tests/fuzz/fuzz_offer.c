@@ -1,6 +1,6 @@
 /* The offers of a move: what a target accepts becomes a valid manifest. The input is read twice,
  * the second time against its own result. */
-#include "applets/daemon/transfer/format/offer.h"
+#include "applets/daemon/transfer/copies/move_offer.h"
 #include "fuzz.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
@@ -13,22 +13,23 @@ static int has_even_blocks(void *context, struct slice hashes)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-	struct offer_reader readers[2];
-	struct outline bases[3] = { 0 };
+	struct move_offer_reader readers[2];
+	struct manifest_index bases[3] = { 0 };
 
 	for (int i = 0; i < 2; i++) {
-		struct offer_reader *r = &readers[i];
+		struct move_offer_reader *r = &readers[i];
 
-		*r = (struct offer_reader){ .base = &bases[i], .has_blocks = has_even_blocks };
-		offer_init(r, 1, OFFER_MAX);
-		(void)offer_take(r, (struct slice){ (const char *)data, size }); /* also a part */
+		*r = (struct move_offer_reader){ .base = &bases[i], .has_blocks = has_even_blocks };
+		move_offer_init(r, 1, MOVE_OFFER_MAX);
+		(void)move_offer_take(r,
+				      (struct slice){ (const char *)data, size }); /* also a part */
 		fuzz_require(r->wanted.len <= r->answer.len * SHA256_LEN);
 		fuzz_require(r->manifest.failed ||
-			     outline_init(&bases[i + 1], buf_slice(&r->manifest)) == 0);
+			     manifest_index_init(&bases[i + 1], buf_slice(&r->manifest)) == 0);
 	}
 	for (int i = 0; i < 2; i++) {
-		outline_done(&bases[i + 1]);
-		offer_done(&readers[i]);
+		manifest_index_done(&bases[i + 1]);
+		move_offer_done(&readers[i]);
 	}
 	return 0;
 }

@@ -1,11 +1,11 @@
 /* The input as a destination's credentials, a retention, and restic's output. A variable's name
  * goes into a shell's script without quotes. */
-#include "applets/manager/offsite/retention.h"
+#include "applets/manager/backups/retention.h"
 #include "applets/daemon/transfer/backup/restic_output.h"
 #include "base/id.h"
 #include "codec/base64.h"
 #include "fuzz.h"
-#include "applets/lib/model/origin.h"
+#include "applets/lib/model/backup_origin.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -38,8 +38,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	while (rest.len) {
 		const struct slice line = slice_cut(&rest, '\n');
 
-		origin_parse_tag(&a, line, &origin);
-		fuzz_require(name_is_valid(slice_of(origin_name(&origin))));
+		backup_origin_parse_tag(&a, line, &origin);
+		fuzz_require(name_is_valid(slice_of(backup_origin_name(&origin))));
 		restic_output_take(&output, 0, line, 1);
 		restic_output_take(&output, 1, line, 1);
 		fuzz_require(!strchr(output.last.text, '\n'));

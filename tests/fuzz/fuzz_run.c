@@ -2,7 +2,7 @@
  * and its values are the same after they are written again. */
 #include <stdint.h>
 
-#include "applets/manager/placement/needs.h"
+#include "applets/manager/placement/requirements.h"
 #include "applets/lib/engine/container.h"
 #include "fuzz.h"
 #include "applets/lib/model/run.h"
@@ -17,7 +17,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	const struct task t = { .meta.id = "t", .spec.container_spec = &c };
 	struct docker_request r;
 	const struct json *root;
-	struct needs needs;
+	struct requirements needs;
 	struct arena a;
 
 	arena_init(&a);
@@ -30,8 +30,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	(void)run_check_label(c.labels.items->key, c.labels.items->value, NULL);
 	if (container_create_request(&a, &t, &names, "/f", &r, NULL) == 0)
 		fuzz_require(json_parse(&a, r.body, &root, NULL) == 0);
-	needs = needs_read(&a, &t.spec);
-	(void)needs_missing(&needs, &(struct node){ .meta.id = "n" });
+	needs = requirements_read(&a, &t.spec);
+	(void)requirements_missing(&needs, &(struct node){ .meta.id = "n" });
 	for (enum run_id id = 0; id < RUN_IDS; id++) {
 		const struct strings values = run_get(&a, &c.labels, id);
 		const struct labels again = run_set(&a, &c.labels, id, &values);

@@ -1,8 +1,8 @@
 /* An archive for `volume import`: what is accepted becomes a valid manifest, whose export is
  * accepted and exports as the same bytes. The first byte chooses `strip` and the pieces' size. */
 #include <stdio.h>
-#include "applets/daemon/transfer/format/tar_tree.h"
-#include "applets/daemon/transfer/format/tar_walk.h"
+#include "applets/daemon/transfer/archives/tar_tree.h"
+#include "applets/daemon/transfer/archives/tar_walk.h"
 #include "fuzz.h"
 
 enum { CHECKSUM_AT = 148, CHECKSUM_LEN = 8, MAGIC_AT = 257, EXPORTED_MAX = 4 << 20 };

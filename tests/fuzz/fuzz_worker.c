@@ -25,7 +25,7 @@ enum { CALLS_MAX = 4096, PASS_MS = 10000, LINES_MAX = 400 };
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-struct call {
+struct engine_request {
 	uint64_t id;
 	int pieces;
 	char path[32];	/* "POST /containers/create", truncated */
@@ -34,7 +34,7 @@ struct call {
 struct world {
 	struct worker *worker;
 	struct effects fx;
-	struct call calls[CALLS_MAX];	/* open calls, oldest first */
+	struct engine_request calls[CALLS_MAX];	/* open calls, oldest first */
 	uint32_t count;
 	uint64_t now_ms, timer_ms;
 };
@@ -43,7 +43,7 @@ static void take_engine_call(struct world *w, const struct effect_engine_call *x
 {
 	struct http_request request = { .method = x->method, .target = x->target,
 					.body = x->body };
-	struct call *c = &w->calls[w->count];
+	struct engine_request *c = &w->calls[w->count];
 	struct http_head head;
 	struct buf out;
 	size_t n = x->method.len < 8 ? x->method.len : 8;
@@ -53,7 +53,7 @@ static void take_engine_call(struct world *w, const struct effect_engine_call *x
 	fuzz_require(http_parse_request(buf_slice(&out), 0, &head) > 0);
 	buf_done(&out);
 	fuzz_require(w->count < CALLS_MAX);
-	*c = (struct call){ .id = x->id, .pieces = x->pieces };
+	*c = (struct engine_request){ .id = x->id, .pieces = x->pieces };
 	memcpy(c->path, x->method.data, n);
 	c->path[n++] = ' ';
 	for (size_t i = 0; i < x->target.len && n + 1 < sizeof(c->path); i++)
@@ -144,7 +144,7 @@ static void assign_two_tasks(struct world *w)
 	buf_done(&text);
 }
 
-static void answer_engine_call(struct world *w, const struct call *c, uint64_t status,
+static void answer_engine_call(struct world *w, const struct engine_request *c, uint64_t status,
 			       struct slice body)
 {
 	uint64_t id = c->id;
@@ -157,7 +157,7 @@ static void answer_engine_call(struct world *w, const struct call *c, uint64_t s
 							      .why = body } });
 }
 
-static void answer_well(struct world *w, const struct call *c)
+static void answer_well(struct world *w, const struct engine_request *c)
 {
 	static const struct {
 		const char *path;
@@ -201,7 +201,7 @@ static void say_piece(struct world *w, struct slice line)
 
 static void take_engine_line(struct world *w, struct slice line)
 {
-	const struct call *oldest = w->calls, *end = w->calls + w->count;
+	const struct engine_request *oldest = w->calls, *end = w->calls + w->count;
 	uint64_t status;
 	int is_answer = slice_to_u64(slice_cut(&line, ' '), 599, &status) == 0;
 

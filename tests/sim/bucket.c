@@ -1,9 +1,9 @@
 /* Implements bucket.h. A snapshot's id is its index. */
 #include "bucket.h"
 #include <string.h>
-#include "applets/manager/offsite/cover.h"
+#include "applets/manager/backups/coverage.h"
 #include "base/timefmt.h"
-#include "applets/lib/model/origin.h"
+#include "applets/lib/model/backup_origin.h"
 #include "compose/computers.h"
 #include "contents.h"
 
@@ -83,7 +83,8 @@ static void check_password_holder(struct host *host, const struct restic_order *
 	     t = state_tasks_next(&it)) {
 		const struct service *user = state_service(s, t->service_id);
 
-		is_own |= user && strcmp(cover_repository(&scratch, user), order->repository) == 0;
+		is_own |=
+			user && strcmp(coverage_repository(&scratch, user), order->repository) == 0;
 	}
 	arena_done(&scratch);
 	for (uint32_t i = 0; i < order->parts.count; i++) {
@@ -94,14 +95,14 @@ static void check_password_holder(struct host *host, const struct restic_order *
 			  (contents_find(host, part->name) || order->verb == RESTIC_FETCH);
 	}
 	if (!nodes_is_manager(host) &&
-	    (!is_own || strcmp(order->password, records_plan(s)->key) == 0))
+	    (!is_own || strcmp(order->password, repository_plan(s)->key) == 0))
 		sim_fail(host->sim, "the worker %s gets too much for %s", host->name,
 			 order->repository);
 }
 
 static void check_listed_saves(struct sim *sim, struct bucket *b, const char *repository)
 {
-	const struct repository *r = records_find(&sim->checks.shadow, repository);
+	const struct repository *r = repository_find(&sim->checks.shadow, repository);
 
 	for (uint32_t i = 0; r && i < r->snapshots.count && !b->was_emptied; i++) {
 		if (!find_save(b, LIST_AT(&r->snapshots, struct offsite_snapshot, i)->id))
@@ -272,7 +273,7 @@ static int load_staged_dump(struct host *host, const struct bucket *b, const str
 
 static int is_listed_state(const struct sim *sim, const struct save *n)
 {
-	const struct list *all = &records_find(&sim->checks.shadow, OFFSITE_STATE)->snapshots;
+	const struct list *all = &repository_find(&sim->checks.shadow, OFFSITE_STATE)->snapshots;
 
 	for (uint32_t i = 0; i < all->count; i++) {
 		if (strcmp(LIST_AT(all, struct offsite_snapshot, i)->id, n->id) == 0)
@@ -328,9 +329,9 @@ static struct list list_origins(struct arena *a, const struct bucket *b,
 			continue;
 		all[--room].run_at = saved->run_at;
 		for (uint32_t n = 0; n < saved->tags.count; n++)
-			origin_parse_tag(a, slice_of(saved->tags.items[n]), &all[room]);
+			backup_origin_parse_tag(a, slice_of(saved->tags.items[n]), &all[room]);
 	}
-	return origin_recent(a, &(struct list){ all + room, LISTED_MAX - room });
+	return backup_origin_recent(a, &(struct list){ all + room, LISTED_MAX - room });
 }
 
 static int check_bucket(struct arena *a, struct sim *sim, const struct restic_order *order,
@@ -524,10 +525,10 @@ void bucket_save_other(struct scenario *s, char *const *args)
 	struct restic_order *order = model_copy(a, &restic_order_table, last->order);
 
 	order->run_at = s->sim->checks.shadow.time_ns + hours * 3600 * SECOND_NS;
-	if (strcmp(args[0], ORIGIN_UNNAMED) == 0)
+	if (strcmp(args[0], BACKUP_ORIGIN_UNNAMED) == 0)
 		order->tags.count = 0;
 	else if (strcmp(args[0], "twin") != 0)
-		order->tags = origin_build_tags(a, args[0], &(struct labels){ 0 });
+		order->tags = backup_origin_build_tags(a, args[0], &(struct labels){ 0 });
 	(void)add_save(s->sim, b, order, &(struct content_copy){ 0 });
 }
 

@@ -40,7 +40,7 @@ struct placed_task {
 	uint64_t at_us;
 };
 
-struct needs {
+struct requirements {
 	struct needy *services;
 	struct placed_task *tasks;
 	uint64_t lift_versions[HOSTS]; /* of the node, in the last request for a lift */
@@ -52,7 +52,7 @@ static struct needy *first_needy(const struct sim *sim)
 	return sim->needs ? sim->needs->services : NULL;
 }
 
-static struct needs *needs_of(struct sim *sim)
+static struct requirements *needs_of(struct sim *sim)
 {
 	if (!sim->needs)
 		sim->needs = arena_new(&sim->data, sizeof(*sim->needs));

@@ -103,9 +103,9 @@ static uint64_t count_wanted(const struct state *state, const struct service *s)
 		count = count_fit_nodes(state);
 	for (const struct task *t = state_service_tasks(state, s->meta.id, &it); t && count;
 	     t = state_tasks_next(&it)) {
-		const struct task_wish *wish = in_place_newer_wish(t->wish, s->wish);
+		const struct desired_container *wish = in_place_newer_state(t->wish, s->wish);
 
-		count -= (task_has_succeeded(t) || (wish && wish->kind == WISH_STOP)) &&
+		count -= (task_has_succeeded(t) || (wish && wish->kind == DESIRED_STOP)) &&
 			 !has_successor(state, t);
 	}
 	return count;

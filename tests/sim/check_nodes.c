@@ -1,6 +1,6 @@
 /* Invariants about nodes and their roles. Implements the check_nodes part of nodes.h. */
 #include <string.h>
-#include "applets/manager/authority/authority.h"
+#include "applets/manager/authority.h"
 #include "applets/lib/net/netmap.h"
 #include "scenario.h"
 #include "sim.h"

@@ -38,7 +38,7 @@ static int is_tolerated_in_place(const struct update_config *config, const struc
 {
 	return config && config->failure_action == FAILURE_CONTINUE && task_is_active(t) &&
 	       in_place_is_set(&t->spec) && t->status.run &&
-	       t->status.run->health == CHECKUP_UNHEALTHY;
+	       t->status.run->health == HEALTH_STATUS_UNHEALTHY;
 }
 
 /* An update has stopped a running task: no more slots may be missing than its parallelism, apart
@@ -71,7 +71,7 @@ static void check_parallelism(struct sim *sim, const struct service *s, const st
 	if (stopped->status.run && (stopped->status.run->activity == ACTIVITY_PAUSED ||
 				    stopped->status.run->activity == ACTIVITY_RESTARTING ||
 				    stopped->status.run->activity == ACTIVITY_HELD ||
-				    stopped->status.run->health == CHECKUP_UNHEALTHY))
+				    stopped->status.run->health == HEALTH_STATUS_UNHEALTHY))
 		return;		/* its slot was missing already */
 	/* A task that does not listen need not wait for the slots that have never served. */
 	if (stopped->status.refusal && stopped->status.refusal->stage >= REFUSAL_AWAITED)

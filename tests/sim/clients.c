@@ -252,13 +252,13 @@ static void start_stopped_services(struct sim *sim)
 
 	for (struct map_entry *e = state_first(state, OBJECT_SERVICE); e; e = map_next(e)) {
 		const struct service *s = state_entry(e);
-		const struct task_wish *last = s->wish;
+		const struct desired_container *last = s->wish;
 		struct state_tasks it;
 
 		for (const struct task *t = state_service_tasks(state, s->meta.id, &it); t;
 		     t = state_tasks_next(&it))
-			last = in_place_is_stopped(t) ? in_place_newer_wish(last, t->wish) : last;
-		if (last && last->kind == WISH_STOP && in_place_is_set(&s->spec.task_template))
+			last = in_place_is_stopped(t) ? in_place_newer_state(last, t->wish) : last;
+		if (last && last->kind == DESIRED_STOP && in_place_is_set(&s->spec.task_template))
 			ask_wish(sim, s->meta.id, "start", 0);
 	}
 }

@@ -126,7 +126,7 @@ static const char *describe_stored_run(struct scenario *s, const struct task *t)
 					activity_names[run->activity], (unsigned)run->restarts);
 
 	if (run->health)
-		text = arena_printf(&s->arena, "%s, %s", text, checkup_names[run->health]);
+		text = arena_printf(&s->arena, "%s, %s", text, health_status_names[run->health]);
 	if (run->health_output)
 		text = arena_printf(&s->arena, "%s: %s", text, run->health_output);
 	return text;

@@ -4,7 +4,7 @@
 #include <string.h>
 #include "check_affinity.h"
 #include "compose/computers.h"
-#include "applets/lib/model/kept.h"
+#include "applets/lib/model/persistent.h"
 #include "witness.h"
 
 /* Shorter than the daemon's, so that runs reach it; longer than any wait of the leader's. */
@@ -58,8 +58,8 @@ int contents_are_used(const struct host *host, const char *name, int runs)
 
 const char *contents_root(struct arena *a, const char *name)
 {
-	if (kept_path(name))
-		return kept_path(name);
+	if (persistent_path(name))
+		return persistent_path(name);
 	return arena_printf(a, "/var/lib/docker/volumes/%s/_data", name);
 }
 
@@ -117,7 +117,7 @@ void contents_remove(struct host *host, const char *name)
 	witness_look(host->sim);
 	if (!map_remove(&host->volumes, slice_of(name)))
 		return;
-	if (computers_disk(host) && !kept_path(name)) /* nothing deletes a user's files */
+	if (computers_disk(host) && !persistent_path(name)) /* nothing deletes a user's files */
 		memfs_remove(computers_disk(host), contents_root(&host->sim->data, name));
 	witness_look(host->sim);
 	engine_volume_event(host, name, "destroy");

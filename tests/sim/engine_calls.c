@@ -7,7 +7,7 @@
 #include "http/url.h"
 #include "applets/lib/model/project.h"
 #include "applets/lib/model/settings.h"
-#include "applets/lib/model/kept.h"
+#include "applets/lib/model/persistent.h"
 #include "bucket.h"
 #include "scenario.h"
 #include "check_tasks.h"
@@ -186,11 +186,11 @@ static int is_path_of_tie(const struct answer *r, const char *path)
 {
 	struct slice rest = json_string(json_get(json_get(r->body, "Labels"), FOLDERS_LABEL));
 
-	while (rest.len && !kept_is_volatile(path)) {
+	while (rest.len && !host_path_is_volatile(path)) {
 		struct slice line = slice_cut(&rest, '\n');
 		const char *name = arena_str(r->a, slice_cut(&line, '\t'));
 
-		if (kept_is_tie(name) && strcmp(kept_path(name), path) == 0)
+		if (persistent_is_tie(name) && strcmp(persistent_path(name), path) == 0)
 			return 1;
 	}
 	return 0;

@@ -1,6 +1,6 @@
 /* Implements health.h. */
 #include "health.h"
-#include "applets/manager/monitor/private.h"
+#include "applets/manager/health/private.h"
 #include "applets/manager/private.h"
 #include "applets/manager/router/router.h"
 

@@ -2,7 +2,7 @@
  * of sim.h. */
 #include <stdio.h>
 #include <string.h>
-#include "applets/manager/authority/authority.h"
+#include "applets/manager/authority.h"
 #include "applets/manager/peer_message.h"
 #include "applets/lib/model/version.h"
 #include "base/mem.h"

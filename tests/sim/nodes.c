@@ -5,8 +5,8 @@
  */
 #include <stdio.h>
 #include <string.h>
-#include "applets/manager/api/encryption.h"
-#include "applets/manager/authority/authority.h"
+#include "applets/manager/api/encryption_rules.h"
+#include "applets/manager/authority.h"
 #include "base/timefmt.h"
 #include "crypt/x509.h"
 #include "applets/lib/model/session.h"
@@ -404,7 +404,7 @@ static void certificate_refused(struct host *host, int status, struct slice mess
 		nodes_removed(host);
 	} else if (own->enrolled) {
 		ask_over(host);
-	} else if (own->asked_level < encryption_node_level(&host->sim->checks.shadow) ||
+	} else if (own->asked_level < encryption_rules_node_level(&host->sim->checks.shadow) ||
 		   (own->wanted == ROLE_MANAGER &&
 		    own->asked_level < state_level(&host->sim->checks.shadow))) {
 		host->sim->marks[MARK_OLD_JOIN]++;

@@ -5,7 +5,7 @@
  */
 #include <stdio.h>
 #include <string.h>
-#include "applets/manager/authority/authority.h"
+#include "applets/manager/authority.h"
 #include "base/timefmt.h"
 #include "sim.h"
 

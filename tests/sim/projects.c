@@ -2,8 +2,8 @@
 #include "projects.h"
 #include <string.h>
 #include "applets/lib/engine/project_labels.h"
-#include "applets/lib/model/affinity.h"
-#include "applets/lib/model/kept.h"
+#include "applets/lib/model/affinity_label.h"
+#include "applets/lib/model/persistent.h"
 #include "applets/lib/model/settings.h"
 
 enum { UP_US = 5 * SECOND };
@@ -35,10 +35,10 @@ struct labels projects_labels(struct sim *sim, const char *service, const struct
 
 	for (uint32_t i = 0; i < needs->count; i++)
 		*LIST_AT(&all, struct affinity_need, i) = need_of_word(a, needs->items[i]);
-	affinity_write(a, &spec, &all);
+	affinity_label_write(a, &spec, &all);
 	spec.labels = labels_with(a, &spec.labels, VOLUME_STACK_LABEL, project);
 	spec.labels = labels_with(a, &spec.labels, PROJECT_NAME_LABEL, project);
-	spec.labels = labels_with(a, &spec.labels, KEPT_COMPOSE_LABEL, "1");
+	spec.labels = labels_with(a, &spec.labels, PERSISTENT_COMPOSE_LABEL, "1");
 	if (origin_id || origin)
 		spec.labels = labels_with(
 			a, &spec.labels, ORIGIN_LABEL,

@@ -12,7 +12,7 @@
  */
 #include <stdio.h>
 #include <string.h>
-#include "applets/lib/cli/ahead.h"
+#include "applets/lib/cli/prefetch.h"
 #include "applets/lib/cli/applet.h"
 #include "applets/lib/model/version.h"
 #include "applets/lib/cli/cli.h"
@@ -24,9 +24,9 @@
 #include "applets/swarm/service/service.h"
 #include "applets/stack/deploy/commands.h"
 #include "applets/swarm/swarm/swarm.h"
-#include "applets/swarm/upgrade/upgrade.h"
+#include "applets/swarm/upgrade.h"
 #include "applets/swarm/volume/volume.h"
-#include "applets/swarm/monitor/commands.h"
+#include "applets/swarm/health/commands.h"
 #include "applets/web/web.h"
 #include "base/mem.h"
 #include "bucket.h"
@@ -383,9 +383,9 @@ static int exchange_with_company(struct cli *cli, const struct cli_request *r, s
 {
 	struct scenario_tally *tally = ((struct shell *)cli->world)->s->tally;
 
-	if (ahead_take(cli->ahead, r, a, answer))
+	if (prefetch_take(cli->ahead, r, a, answer))
 		return 0;
-	struct http_followers *all = ahead_depart(cli->ahead, r->path).followers;
+	struct http_followers *all = prefetch_next_batch(cli->ahead, r->path).followers;
 	const int err = exchange_counted(cli, r, a, answer, msg);
 
 	for (; all && all->answered < all->count; all->answered++) {
@@ -428,7 +428,7 @@ static int pass_time(struct cli *cli, uint64_t ms)
 	const struct shell *shell = cli->world;
 
 	if (ms)
-		ahead_forget(cli->ahead);
+		prefetch_forget(cli->ahead);
 	if (!shell->is_stopped)
 		sim_pass(shell->s->sim, ms * MS);
 	return shell->is_stopped || shell->s->sim->failed;
@@ -531,7 +531,7 @@ static int answer_nothing(struct cli *cli, const char *question, enum cli_answer
 static int run_in_shell(struct shell *shell, struct cli *cli, char **words, int count)
 {
 	struct option_result result;
-	struct ahead ahead;
+	struct prefetch ahead;
 
 	if (option_parse(cli->command, cli->arena, count, words, &result, &shell->s->error) < 0)
 		return 0;
@@ -541,7 +541,7 @@ static int run_in_shell(struct shell *shell, struct cli *cli, char **words, int 
 	shell->requests_left = shell->s->last_of_client;
 	shell->s->last_of_client = 0;
 	guard.take = NULL;
-	ahead_init(&ahead);
+	prefetch_init(&ahead);
 	if (shell->s->tally) {
 		cli->ahead = &ahead;
 		cli->exchange = exchange_with_company;
@@ -550,7 +550,7 @@ static int run_in_shell(struct shell *shell, struct cli *cli, char **words, int 
 
 	if (guard.take && !shell->is_killed)
 		guard.take(guard.context, 0);
-	ahead_forget(&ahead);
+	prefetch_forget(&ahead);
 	cli->ahead = NULL;
 	return status;
 }

@@ -2,7 +2,7 @@
  * part of scenario.h. */
 #include <stdio.h>
 #include <string.h>
-#include "applets/manager/volumes/facts/bound.h"
+#include "applets/manager/mounts/pinned.h"
 #include "backups.h"
 #include "autonomous.h"
 #include "bucket.h"
@@ -592,7 +592,7 @@ static void host_asks_for_volumes(struct scenario *s, char *const *args)
 	for (; e && thief && home; e = map_next(e)) {
 		const struct task *t = state_entry(e);
 		const struct volume_copy *copy =
-			bound_copy(&s->arena, &s->sim->checks.shadow, t, 0);
+			pinned_copy(&s->arena, &s->sim->checks.shadow, t, 0);
 
 		if (copy && task_is_active(t))
 			scenario_event(s->sim, "%s is %s", t->meta.id, transfers_ask(home, thief,
@@ -609,7 +609,7 @@ static void host_claims_copies(struct scenario *s, char *const *args)
 	for (; e && liar; e = map_next(e)) {
 		const struct task *t = state_entry(e);
 		const struct volume_copy *copy =
-			bound_copy(&s->arena, &s->sim->checks.shadow, t, 0);
+			pinned_copy(&s->arena, &s->sim->checks.shadow, t, 0);
 
 		if (copy)
 			agents_send_up(liar, &(struct effect_session_send){ { 0, liar->session },

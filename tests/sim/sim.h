@@ -447,7 +447,7 @@ struct sim {
 	uint64_t accepted_job;
 	struct arena data;	/* for contents.c and the checks */
 	struct witness *witness;
-	struct needs *needs;	/* check_affinity.c; NULL at first */
+	struct requirements *needs;	/* check_affinity.c; NULL at first */
 	struct backup *backup;	/* NULL: no backup was made */
 	uint64_t seed;
 	struct scenario *scenario;	/* NULL: the run follows from its seed */

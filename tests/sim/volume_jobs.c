@@ -3,7 +3,7 @@
 #include <string.h>
 #include "compose/computers.h"
 #include "compose/deliveries.h"
-#include "applets/lib/model/kept.h"
+#include "applets/lib/model/persistent.h"
 #include "applets/lib/model/tracked.h"
 #include "scenario.h"
 #include "witness.h"
@@ -30,14 +30,14 @@ static struct volume_mark whole_mark(const struct host *host, const char *name)
 
 static void raise_mark(const struct host *host, const struct transfer *x, struct content *volume)
 {
-	volume->line = lineage_next_line(x, whole_mark(host, volume->name));
+	volume->line = lineage_next(x, whole_mark(host, volume->name));
 	volume->mark = x->generation;
 }
 
 /* A tie's writes stand for the files at its path, which no job carries. */
 static int files_of_tie(const struct host *host, const struct content *c)
 {
-	if (!kept_is_tie(c->name))
+	if (!persistent_is_tie(c->name))
 		return TIE_UNKNOWN;
 	return c->last || contents_have_files(host, c->name) ? TIE_FILLED : TIE_BARE;
 }
@@ -217,7 +217,7 @@ static void list_contents(const struct host *host, const struct effect_transfer 
 			.identity = whole_mark(host, volume->name).identity,
 			.line = volume->line,
 			.is_empty = (!volume->last && !contents_have_files(host, volume->name)) ||
-				    kept_is_tie(volume->name),
+				    persistent_is_tie(volume->name),
 			.files = files_of_tie(host, volume),
 			.is_shared = volume->is_shared,
 			.options = volume->options,
@@ -271,7 +271,7 @@ static int replace_content(struct host *host, const struct transfer *x, const ch
 	if (contents_are_used(host, name, 1))
 		return ERR_IN_USE;
 	volume = contents_create(host, name);
-	if (kept_is_tie(name) || (!copy && keep_single_file(host, x, name))) {
+	if (persistent_is_tie(name) || (!copy && keep_single_file(host, x, name))) {
 		volume->mark = x->generation;
 		volume->step = volume->line = 0;
 		return 0;
@@ -400,7 +400,7 @@ int volume_jobs_run(struct host *host, const struct effect_transfer *job, struct
 		for (uint32_t i = 0; i < x->marks.count; i++) {
 			const char *name = LIST_AT(&x->marks, struct volume_mark, i)->name;
 
-			if (kept_is_tie(name))
+			if (persistent_is_tie(name))
 				contents_create(host, name);
 		}
 		list_contents(host, job, out);

@@ -2,8 +2,8 @@
 #include "applets/backup/offsite/commands.h"
 #include <string.h>
 #include "applets/lib/cli/resolve.h"
-#include "applets/backup/offsite/restore.h"
-#include "applets/backup/offsite/status.h"
+#include "applets/backup/offsite/offsite_restore.h"
+#include "applets/backup/offsite/offsite_status.h"
 #include "applets/swarm/volume/outside_folders.h"
 #include "base/timefmt.h"
 #include "codec/base64.h"
@@ -39,7 +39,7 @@ static int post_offsite(struct cli *cli, const char *path, struct slice body)
 	struct errmsg msg = { "" };
 	struct offsite_status s = { 0 };
 
-	if (status_fetch(cli, cli->arena, &s, &msg) < 0 ||
+	if (offsite_status_fetch(cli, cli->arena, &s, &msg) < 0 ||
 	    cli_send(cli, "POST", path, body, &msg) < 0)
 		return cli_failed(cli, &msg);
 	return 0;
@@ -96,7 +96,7 @@ static int run_offsite_enable(struct cli *cli)
 	int status = post_offsite(cli, "/swarm/offsite", buf_slice(&body));
 
 	buf_wipe(&body);
-	if (status || status_follow(cli, GOAL_TRIAL, NULL))
+	if (status || offsite_status_follow(cli, GOAL_SETTINGS, NULL))
 		return CLI_FAILED;
 	outside_folders_tell(cli, NULL, &(struct strings){ 0 });
 	if (set.takes_over && o->rows.quiet != OPTION_YES)
@@ -122,7 +122,7 @@ static int run_offsite_run(struct cli *cli)
 	const char *path = arena_printf(cli->arena, "/swarm/offsite/run?all=%d&prune=%d",
 					o->read_all == OPTION_YES, o->prune == OPTION_YES);
 
-	return post_offsite(cli, path, SLICE("")) || status_await(cli, GOAL_RUN, NULL);
+	return post_offsite(cli, path, SLICE("")) || offsite_status_await(cli, GOAL_RUN, NULL);
 }
 
 static int run_offsite_verify(struct cli *cli)
@@ -139,8 +139,9 @@ static int run_offsite_verify(struct cli *cli)
 		return cli_usage(cli, "%s", msg.text);
 	if (cli_call_shown(cli, &request, cli->arena, &root, &msg) < 0)
 		return cli_failed(cli, &msg);
-	return status_await(cli, GOAL_VERIFY,
-			    cli->arg_count ? json_text(cli->arena, root, "Repository") : NULL);
+	return offsite_status_await(cli, GOAL_VERIFY,
+				    cli->arg_count ? json_text(cli->arena, root, "Repository") :
+						     NULL);
 }
 
 static int run_offsite_forget(struct cli *cli)
@@ -192,16 +193,17 @@ static int run_offsite_recover(struct cli *cli)
 
 	if (o->rows.format && o->list != OPTION_YES)
 		return cli_usage(cli, "--format needs --list");
-	if (restore_read_time(cli, &at_ns, &msg) < 0 || read_offsite_settings(cli, &set, &msg) < 0)
+	if (offsite_restore_read_time(cli, &at_ns, &msg) < 0 ||
+	    read_offsite_settings(cli, &set, &msg) < 0)
 		return cli_failed(cli, &msg);
 	const int is_blank =
-		o->list == OPTION_YES || status_fetch(cli, cli->arena, &s, &outside) < 0;
+		o->list == OPTION_YES || offsite_status_fetch(cli, cli->arena, &s, &outside) < 0;
 
 	if (is_blank) {
 		if (!set.destination)
 			return cli_usage(cli, "a DESTINATION is needed");
 		if (edge->recover(cli, &set, at_ns, &msg) < 0 ||
-		    (o->list != OPTION_YES && status_fetch(cli, cli->arena, &s, &msg) < 0))
+		    (o->list != OPTION_YES && offsite_status_fetch(cli, cli->arena, &s, &msg) < 0))
 			return cli_failed(cli, &msg);
 		if (o->list == OPTION_YES)
 			return 0;
@@ -228,7 +230,7 @@ static int run_offsite_recover(struct cli *cli)
 				 o->nodes.given ? o->nodes.value : (int64_t)s.plan.recovery->nodes),
 		    SLICE("")))
 		return CLI_FAILED;
-	if (status_follow(cli, GOAL_RESTORE, NULL))
+	if (offsite_status_follow(cli, GOAL_RESTORE, NULL))
 		return CLI_FAILED;
 	if (json_get(s.json, "Drill"))
 		cli_printf(cli, CLI_ERR, "note: %s\n", json_text(cli->arena, s.json, "Drill"));
@@ -246,7 +248,7 @@ static int run_offsite_recover(struct cli *cli)
 				   "with that --at makes its stack's other data fit\n",
 				   saved_at);
 	}
-	return restore_judge(cli, NULL, NULL);
+	return offsite_restore_judge(cli, NULL, NULL);
 }
 
 #define OPTION(name, letter, kind, member, placeholder, usual, help) \
@@ -373,21 +375,21 @@ const struct command offsite_commands[] = {
 	  .args_max = 2,
 	  .options = get_options,
 	  .size = sizeof(struct offsite_options),
-	  .run = restore_get,
+	  .run = offsite_restore_get,
 	  .summary = "Bring a file, a folder or a dump from the backups to this computer",
 	  .example = "shop_uploads:/2026/logo.png ." },
 	{ COMMAND("key", "[REPOSITORY]", NULL, run_offsite_key),
 	  .summary = "Print the recovery key, or a repository's password for restic" },
-	{ COMMAND("ls", "[NAME]", list_options, status_list), .shows = 1,
+	{ COMMAND("ls", "[NAME]", list_options, offsite_status_list), .shows = 1,
 	  .summary = "List the backups: all, or those of a volume, dump or stack" },
 	{ COMMAND("recover", "[DESTINATION]", recover_options, run_offsite_recover),
 	  .summary = "Bring the whole swarm back, with this blank host as its first manager",
 	  .example = "--credentials s3.env s3:s3.example.org/backups" },
-	{ COMMAND("restore", "[NAME]", restore_options, restore_run),
+	{ COMMAND("restore", "[NAME]", restore_options, offsite_restore_run),
 	  .summary = "Bring back a volume, a folder, a service's dump or a whole stack",
 	  .example = "--stack shop --at 36h" },
 	{ COMMAND("run", "", run_options, run_offsite_run), .summary = "Make a backup now" },
-	{ COMMAND("status", "", list_options, status_show), .shows = 1,
+	{ COMMAND("status", "", list_options, offsite_status_show), .shows = 1,
 	  .summary = "Show each backup's age, and what is not covered" },
 	{ COMMAND("verify", "[STACK]", verify_options, run_offsite_verify),
 	  .summary = "Restore the last backup into scratch volumes, and start its services there" },

@@ -2,7 +2,7 @@
 #include "applets/backup/offsite/download.h"
 #include <string.h>
 #include "applets/lib/cli/stream.h"
-#include "applets/swarm/volume/archive.h"
+#include "applets/swarm/volume/volume_tar.h"
 #include "base/path.h"
 #include "base/timefmt.h"
 #include "codec/base64.h"
@@ -101,10 +101,10 @@ int download_part(struct cli *cli, const char *title, const char *query, const c
 {
 	const struct offsite_options *o = cli->options;
 	struct download x = { cli, .edge = cli->edge };
-	struct archive_exchange job = { title,
-					arena_printf(cli->arena, "/swarm/offsite/get?%s", query),
-					.context = &x, .is_quiet = o->rows.quiet == OPTION_YES,
-					.write = take_archive_bytes };
+	struct volume_tar_exchange job = { title,
+					   arena_printf(cli->arena, "/swarm/offsite/get?%s", query),
+					   .context = &x, .is_quiet = o->rows.quiet == OPTION_YES,
+					   .write = take_archive_bytes };
 	struct errmsg ignored = { "" }; /* the first error counts */
 
 	if (strcmp(to, "-") != 0)
@@ -116,7 +116,7 @@ int download_part(struct cli *cli, const char *title, const char *query, const c
 		return errmsg_set(msg, ERR_NOT_FOUND, "there is no folder %s: create it first",
 				  x.to);
 	tar_read_init(&x.reader);
-	int err = archive_exchange(cli, &job, msg);
+	int err = volume_tar_exchange(cli, &job, msg);
 
 	if (err == 0)
 		err = tar_read_end(&x.reader, msg);

@@ -14,10 +14,10 @@
 #include "applets/lib/cli/terminal.h"
 #include "applets/daemon/host/address.h"
 #include "applets/daemon/host/engine_socket.h"
-#include "applets/manager/offsite/offsite.h"
+#include "applets/manager/backups/backup_loop.h"
 #include "applets/backup/offsite/commands.h"
 #include "applets/backup/offsite/download.h"
-#include "applets/backup/offsite/states.h"
+#include "applets/backup/offsite/saved_states.h"
 #include "applets/daemon/transfer/job/job.h"
 #include "applets/daemon/transfer/offsite_call.h"
 #include "base/mem.h"
@@ -64,8 +64,8 @@ static int choose_saved_state(struct returning *r, int64_t at_ns, struct errmsg 
 {
 	struct restic_report all = { 0 };
 	int err = offsite_call(&r->call, r->cli->arena, &all, msg);
-	const struct states_query query = { all.origins, at_ns, r->options->writer,
-					    is_age_given(r) };
+	const struct saved_states_query query = { all.origins, at_ns, r->options->writer,
+						  is_age_given(r) };
 	char time[TIME_TEXT_MAX];
 	uint32_t index = 0;
 
@@ -86,8 +86,8 @@ static int choose_saved_state(struct returning *r, int64_t at_ns, struct errmsg 
 			"some backups are from this clock's future, so their age is unknown: "
 			"choose a time with --list and --at");
 	if (r->options->list == OPTION_YES)
-		return states_print(r->cli, &query, msg);
-	err = states_choose(&query, &index, msg);
+		return saved_states_print(r->cli, &query, msg);
+	err = saved_states_choose(&query, &index, msg);
 	if (err < 0)
 		return err;
 	const struct restic_origin *chosen = LIST_AT(&all.origins, struct restic_origin, index);
@@ -118,7 +118,7 @@ static int readdress_node(const struct returning *r, struct manager_config *node
 }
 
 /* A second swarm would prune the backups of an original that still runs. */
-static int require_takeover(const struct returning *r, int may_have_rival, struct errmsg *msg)
+static int require_takeover(const struct returning *r, int original_may_run, struct errmsg *msg)
 {
 	const int has_yes = r->options->agrees == OPTION_YES;
 
@@ -127,7 +127,7 @@ static int require_takeover(const struct returning *r, int may_have_rival, struc
 	cli_printf(r->cli, CLI_ERR,
 		   "This swarm takes the destination over: it will save there, and prune the "
 		   "original's backups.\n");
-	if (!may_have_rival || has_yes)
+	if (!original_may_run || has_yes)
 		return 0;
 	cli_printf(r->cli, CLI_ERR,
 		   "The last backup is recent, so the original may still run. If it does, use "
@@ -144,19 +144,19 @@ static int write_recovered_node(struct returning *r, const char *path, struct er
 	if (err < 0)
 		return err;
 	struct manager *m = manager_new(&b.node, 1);
-	int may_have_rival = 0;
+	int original_may_run = 0;
 	struct buf notes;
 
 	buf_init(&notes, CLI_TEXT_MAX);
 	r->request.notes = &notes;
-	r->request.may_have_rival = &may_have_rival;
+	r->request.original_may_run = &original_may_run;
 	r->request.node_id = b.node.node_id;
 	r->request.wall_ns = r->cli->wall_ns(r->cli);
 	err = backup_load(&b, m, msg);
 	if (err == 0)
 		err = manager_begin_recovery(m, &r->request, msg);
 	if (err == 0)
-		err = require_takeover(r, may_have_rival, msg);
+		err = require_takeover(r, original_may_run, msg);
 	if (err == 0)
 		err = readdress_node(r, &b.node, msg);
 	if (err == 0)
@@ -164,7 +164,7 @@ static int write_recovered_node(struct returning *r, const char *path, struct er
 	if (err == 0)
 		cli_write(r->cli, CLI_ERR, &notes);
 	r->request.notes = NULL;
-	r->request.may_have_rival = NULL;
+	r->request.original_may_run = NULL;
 	buf_done(&notes);
 	manager_free(m);
 	backup_close_path(&b, &folder);

@@ -1,15 +1,15 @@
-/* Implements restore.h. */
-#include "applets/backup/offsite/restore.h"
+/* Implements offsite_restore.h. */
+#include "applets/backup/offsite/offsite_restore.h"
 #include <string.h>
 #include "applets/backup/offsite/download.h"
-#include "applets/backup/offsite/revival.h"
-#include "applets/backup/offsite/running.h"
-#include "applets/backup/offsite/status.h"
+#include "applets/backup/offsite/undelete.h"
+#include "applets/backup/offsite/restored_services.h"
+#include "applets/backup/offsite/offsite_status.h"
 #include "base/timefmt.h"
 #include "applets/lib/model/project.h"
 
 /* Lists show whole seconds, so a time means the end of its second, and a day its end. */
-int restore_read_time(struct cli *cli, int64_t *at_ns, struct errmsg *msg)
+int offsite_restore_read_time(struct cli *cli, int64_t *at_ns, struct errmsg *msg)
 {
 	const char *text = ((const struct offsite_options *)cli->options)->at;
 
@@ -38,7 +38,7 @@ static int build_time_query(struct cli *cli, const char **query, struct errmsg *
 
 	if (o->at && o->run.given)
 		return errmsg_set(msg, ERR_INVALID, "give either --at or --run");
-	if (restore_read_time(cli, &at_ns, msg) < 0)
+	if (offsite_restore_read_time(cli, &at_ns, msg) < 0)
 		return ERR_INVALID;
 	time_format(at_ns, time);
 	if (o->run.given)
@@ -108,12 +108,12 @@ static int revive_stack(struct cli *cli, const char *query, const struct json **
 	int err = edge->read_stack(cli, query, o->stack, &saved, msg);
 
 	if (err == 0)
-		err = revival_prepare(cli, &saved, &plan, msg);
+		err = undelete_prepare(cli, &saved, &plan, msg);
 	if (err < 0)
 		return errmsg_prefix(msg, err, "the services of %s cannot return", o->stack);
 	err = ask_for_restore(cli, "POST", query, answer, msg);
 	if (err == 0)
-		err = revival_run(cli, o->stack, &saved, &plan, msg);
+		err = undelete_run(cli, o->stack, &saved, &plan, msg);
 	if (err == 0 && saved.project && saved.project->sources)
 		cli_printf(cli, CLI_OUT,
 			   "'swarmbox offsite get --stack %s FOLDER' writes its compose files\n",
@@ -138,16 +138,16 @@ static int begin_restore(struct cli *cli, const char *query, const struct json *
 	return ask_for_restore(cli, "POST", query, answer, msg);
 }
 
-int restore_judge(struct cli *cli, const struct strings *names, const char *stack)
+int offsite_restore_judge(struct cli *cli, const struct strings *names, const char *stack)
 {
 	const struct offsite_options *o = cli->options;
 	struct strings all = names ? *names : (struct strings){ 0 };
 	struct errmsg msg = { "" };
 
-	if (!names && running_add_stack(cli, stack, &all, &msg) < 0)
+	if (!names && restored_services_add_stack(cli, stack, &all, &msg) < 0)
 		return cli_fail(cli, "the data is back, but its services are not known to run: %s",
 				msg.text);
-	if (running_require(cli, &all, o->rows.quiet == OPTION_YES))
+	if (restored_services_require(cli, &all, o->rows.quiet == OPTION_YES))
 		return CLI_FAILED;
 	if (o->rows.quiet != OPTION_YES)
 		cli_printf(cli, CLI_OUT, "The data is back.\n");
@@ -164,8 +164,8 @@ static int judge_answer(struct cli *cli, const struct json *answer)
 	const struct strings named = read_texts(cli, answer, "Services");
 
 	if (json_get(answer, "Services") && !json_get(answer, "State"))
-		return restore_judge(cli, &named, NULL);
-	return restore_judge(cli, is_stack ? NULL : &(struct strings){ &name, 1 }, name);
+		return offsite_restore_judge(cli, &named, NULL);
+	return offsite_restore_judge(cli, is_stack ? NULL : &(struct strings){ &name, 1 }, name);
 }
 
 static const char *build_subject_query(struct cli *cli)
@@ -176,11 +176,11 @@ static const char *build_subject_query(struct cli *cli)
 		return cli_path(cli->arena, "stack=%s&as=%s&services=%s&skip=%s", o->stack,
 				o->as ? o->as : "", o->no_services == OPTION_YES ? "0" : "1",
 				o->skips_shared == OPTION_YES ? "1" : "0");
-	return cli_path(cli->arena, "name=%s&as=%s", status_volume_name(cli, cli->args[0]),
-			o->as ? status_volume_name(cli, o->as) : "");
+	return cli_path(cli->arena, "name=%s&as=%s", offsite_status_volume_name(cli, cli->args[0]),
+			o->as ? offsite_status_volume_name(cli, o->as) : "");
 }
 
-int restore_run(struct cli *cli)
+int offsite_restore_run(struct cli *cli)
 {
 	const struct offsite_options *o = cli->options;
 	const struct json *preview = NULL, *answer = NULL;
@@ -209,7 +209,7 @@ int restore_run(struct cli *cli)
 		cli_printf(cli, CLI_OUT, "%.*s\n", SLICE_ARGS(json_string(e)));
 	if (o->detach == OPTION_YES)
 		return 0;
-	if (status_follow(cli, GOAL_RESTORE, json_text(a, answer, "Repository")))
+	if (offsite_status_follow(cli, GOAL_RESTORE, json_text(a, answer, "Repository")))
 		return CLI_FAILED;
 	return judge_answer(cli, preview);
 }
@@ -236,13 +236,13 @@ static int get_part(struct cli *cli, const char *time, struct errmsg *msg)
 	const char *colon = strstr(prefix_end, ":/");
 	const char *name =
 		colon ? arena_str(a, (struct slice){ typed, (size_t)(colon - typed) }) : typed;
-	const char *what = cli_path(a, "name=%s&path=%s", status_volume_name(cli, name),
+	const char *what = cli_path(a, "name=%s&path=%s", offsite_status_volume_name(cli, name),
 				    colon ? colon + 1 : "");
 
 	return download_part(cli, typed, arena_printf(a, "%s&%s", what, time), cli->args[1], msg);
 }
 
-int restore_get(struct cli *cli)
+int offsite_restore_get(struct cli *cli)
 {
 	const struct offsite_options *o = cli->options;
 	struct errmsg msg = { "" };

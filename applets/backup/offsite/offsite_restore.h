@@ -1,14 +1,14 @@
-/* restore.h - the commands that bring data back into a running swarm, or to this computer. Pure. */
-#ifndef SB_APPLETS_OFFSITE_RESTORE_H
-#define SB_APPLETS_OFFSITE_RESTORE_H
+/* offsite_restore.h - the commands that bring data back into a running swarm, or to this computer. Pure. */
+#ifndef SB_APPLETS_BACKUP_OFFSITE_OFFSITE_RESTORE_H
+#define SB_APPLETS_BACKUP_OFFSITE_OFFSITE_RESTORE_H
 #include "applets/backup/offsite/commands.h"
 
 /* Reads --at; INT64_MAX without it. 0, or ERR_INVALID with msg. */
-int restore_read_time(struct cli *cli, int64_t *at_ns, struct errmsg *msg);
+int offsite_restore_read_time(struct cli *cli, int64_t *at_ns, struct errmsg *msg);
 /* `offsite restore` and `offsite get`. Each returns its exit status. */
-int restore_run(struct cli *cli);
-int restore_get(struct cli *cli);
+int offsite_restore_run(struct cli *cli);
+int offsite_restore_get(struct cli *cli);
 /* Waits until the services run, and then says that the data is back. Returns the exit status.
  * names: those services; NULL: all of the stack, or without a stack all of the swarm. */
-int restore_judge(struct cli *cli, const struct strings *names, const char *stack);
+int offsite_restore_judge(struct cli *cli, const struct strings *names, const char *stack);
 #endif

@@ -1,11 +1,11 @@
-/* Implements status.h. */
-#include "applets/backup/offsite/status.h"
+/* Implements offsite_status.h. */
+#include "applets/backup/offsite/offsite_status.h"
 #include <string.h>
 #include "applets/lib/cli/node_volumes.h"
 #include "applets/lib/cli/waiting.h"
-#include "applets/backup/offsite/verdicts.h"
+#include "applets/backup/offsite/verify_report.h"
 #include "applets/stack/deploy/send.h"
-#include "applets/swarm/volume/show.h"
+#include "applets/swarm/volume/volume_show.h"
 #include "base/map.h"
 #include "base/timefmt.h"
 #include "http/url.h"
@@ -13,14 +13,15 @@
 
 enum { POLL_MS = 250, PROGRESS_MS = 5000 };
 
-const char *status_volume_name(struct cli *cli, const char *typed)
+const char *offsite_status_volume_name(struct cli *cli, const char *typed)
 {
 	struct slice name = slice_of(node_volumes_ref(cli, cli->arena, typed));
 
 	return http_url_decode(cli->arena, name, &name) < 0 ? typed : name.data;
 }
 
-int status_fetch(struct cli *cli, struct arena *a, struct offsite_status *out, struct errmsg *msg)
+int offsite_status_fetch(struct cli *cli, struct arena *a, struct offsite_status *out,
+			 struct errmsg *msg)
 {
 	const struct cli_request request = { .path = "/swarm/offsite" };
 	const int err = cli_call_shown(cli, &request, a, &out->json, msg);
@@ -110,16 +111,16 @@ static int judge_offsite_goal(struct cli *cli, const struct offsite_status *s,
 		NULL; /* the others' restores go on, so the command waits for them */
 	int is_restoring = 0;
 
-	if (goal == GOAL_TRIAL && !s->plan.trial)
-		return s->plan.trial_err ?
-			       cli_fail(cli, "%s; nothing has changed", s->plan.trial_err) :
+	if (goal == GOAL_SETTINGS && !s->plan.pending)
+		return s->plan.pending_err ?
+			       cli_fail(cli, "%s; nothing has changed", s->plan.pending_err) :
 			       0;
 	if (goal == GOAL_RUN && !s->plan.is_wanted && s->plan.ended_at)
 		return tell_run_result(cli, s);
 	if (goal == GOAL_VERIFY && !s->plan.verification)
-		return verdicts_tell(cli, &s->plan, repository);
+		return verify_report_tell(cli, &s->plan, repository);
 	for (const struct json *r = json_first(all); r && goal == GOAL_RESTORE; r = json_next(r)) {
-		uint64_t wishes = 0;
+		uint64_t requests = 0;
 
 		if (repository && !slice_is(json_string(json_get(r, "Name")), repository))
 			continue;
@@ -127,7 +128,7 @@ static int judge_offsite_goal(struct cli *cli, const struct offsite_status *s,
 			failed = r;
 		else
 			is_restoring |=
-				json_to_u64(json_get(r, "Restoring"), &wishes) == 0 && wishes;
+				json_to_u64(json_get(r, "Restoring"), &requests) == 0 && requests;
 	}
 	if (goal != GOAL_RESTORE || is_restoring)
 		return -1;
@@ -159,7 +160,7 @@ static void tell_backup_jobs(struct cli *cli, struct arena *a, const struct offs
 	const struct offsite_verification *v = s->plan.verification;
 
 	if (v && v->step == VERIFY_SERVICE && v->services.count &&
-	    (!only || offsite_is_trial(only)) &&
+	    (!only || offsite_is_restore_test(only)) &&
 	    !map_set(told, slice_of(v->services.items[0]), cli))
 		cli_printf(cli, CLI_ERR, "trying service %s\n", v->services.items[0]);
 	for (const struct json *r = json_first(json_get(s->json, "Repositories")); r;
@@ -187,10 +188,10 @@ static int look_at_goal(void *context, struct arena *a, struct errmsg *msg)
 {
 	struct followed_goal *x = context;
 	const struct offsite_options *o = x->cli->options;
-	const char *only = x->goal == GOAL_VERIFY ? OFFSITE_TRIAL_REPOSITORY : x->repository;
+	const char *only = x->goal == GOAL_VERIFY ? RESTORE_TEST_REPOSITORY : x->repository;
 	struct offsite_status s = { 0 };
 
-	if (status_fetch(x->cli, a, &s, msg) < 0)
+	if (offsite_status_fetch(x->cli, a, &s, msg) < 0)
 		return ERR_UNAVAILABLE; /* the manager may be restarting, and lack its socket */
 	if (o->rows.quiet != OPTION_YES)
 		tell_backup_jobs(x->cli, a, &s, only, &x->told,
@@ -201,11 +202,11 @@ static int look_at_goal(void *context, struct arena *a, struct errmsg *msg)
 	return x->status >= 0;
 }
 
-int status_follow(struct cli *cli, enum offsite_goal goal, const char *repository)
+int offsite_status_follow(struct cli *cli, enum offsite_goal goal, const char *repository)
 {
 	struct followed_goal x = { cli, goal, .repository = repository };
-	const struct waiting loop = { cli, look_at_goal, &x, .outlasts_elections = 1,
-				      .pause_ms = POLL_MS };
+	const struct waiting_loop loop = { cli, look_at_goal, &x, .outlasts_elections = 1,
+					   .pause_ms = POLL_MS };
 	struct errmsg msg = { "" };
 	const int result = waiting_run(&loop, &msg);
 
@@ -216,11 +217,11 @@ int status_follow(struct cli *cli, enum offsite_goal goal, const char *repositor
 	return result < 0 ? cli_failed(cli, &msg) : x.status;
 }
 
-int status_await(struct cli *cli, enum offsite_goal goal, const char *repository)
+int offsite_status_await(struct cli *cli, enum offsite_goal goal, const char *repository)
 {
 	const struct offsite_options *o = cli->options;
 
-	return o->detach == OPTION_YES ? 0 : status_follow(cli, goal, repository);
+	return o->detach == OPTION_YES ? 0 : offsite_status_follow(cli, goal, repository);
 }
 
 /* ---- lists ---- */
@@ -247,7 +248,7 @@ static int write_backup_parts(struct cli *cli, const struct json *answer, enum r
 
 		row[WHAT] = json_text(a, p, "Title");
 		row[REPOSITORY] = json_text(a, p, "Repository");
-		row[BACKUP] = show_backup(cli, p);
+		row[BACKUP] = volume_show_backup(cli, p);
 		row[REASON] = json_text(a, p, *json_text(a, p, "Err") ? "Err" : "Omitted");
 		if (!*row[REASON] && *json_text(a, p, "RepositoryErr"))
 			row[REASON] = "its repository has a warning: see below";
@@ -259,7 +260,7 @@ static int write_backup_parts(struct cli *cli, const struct json *answer, enum r
 		if (!*row[REASON] && json_get(p, "Empty"))
 			row[REASON] = "its backup is empty";
 		if (!*json_text(a, p, "Omitted"))
-			row[VERIFIED] = verdicts_age(cli, &plan, row[REPOSITORY]);
+			row[VERIFIED] = verify_report_age(cli, &plan, row[REPOSITORY]);
 	}
 	rows_write(&rows, form, out);
 	return 0;
@@ -284,7 +285,7 @@ static void print_offsite_plan(struct cli *cli, const struct offsite_status *s)
 		cli_printf(cli, CLI_OUT, "Verify:      %s\n", set->verify_schedule);
 	if (s->plan.is_on && set->upload_rate)
 		cli_printf(cli, CLI_OUT, "Upload rate: %s a second\n",
-			   show_size(cli->arena, *set->upload_rate));
+			   volume_show_size(cli->arena, *set->upload_rate));
 	if (s->plan.is_on && set->read_share)
 		cli_printf(cli, CLI_OUT, "Read share:  %s\n", set->read_share);
 	if (s->plan.is_on && s->plan.writer)
@@ -293,14 +294,14 @@ static void print_offsite_plan(struct cli *cli, const struct offsite_status *s)
 	cli_printf(cli, CLI_OUT, "\n");
 }
 
-int status_show(struct cli *cli)
+int offsite_status_show(struct cli *cli)
 {
 	const struct offsite_options *o = cli->options;
 	struct errmsg msg = { "" };
 	struct map told = { 0 };
 	struct offsite_status s = { 0 };
 
-	if (status_fetch(cli, cli->arena, &s, &msg) < 0)
+	if (offsite_status_fetch(cli, cli->arena, &s, &msg) < 0)
 		return cli_failed(cli, &msg);
 	if (!o->rows.format)
 		print_offsite_plan(cli, &s);
@@ -312,8 +313,9 @@ int status_show(struct cli *cli)
 			     "Err"); /* `health` judges */
 	(void)tell_each_text(cli, json_get(s.json, "Repositories"), "Name", "RestoreErr");
 	tell_restore_warnings(cli, &s, NULL);
-	for (uint32_t i = 0; i < s.plan.verdicts.count; i++)
-		verdicts_explain(cli, LIST_AT(&s.plan.verdicts, struct offsite_verdict, i), "note");
+	for (uint32_t i = 0; i < s.plan.test_results.count; i++)
+		verify_report_explain(
+			cli, LIST_AT(&s.plan.test_results, struct offsite_test_result, i), "note");
 	return status;
 }
 
@@ -327,7 +329,7 @@ static int write_backup_list(struct cli *cli, const struct json *array, enum row
 		{ "ADDED", "Added" }, { "RUN", "Run" }
 	};
 	struct arena *a = cli->arena;
-	const char *name = cli->arg_count ? status_volume_name(cli, cli->args[0]) : NULL;
+	const char *name = cli->arg_count ? offsite_status_volume_name(cli, cli->args[0]) : NULL;
 	char time[TIME_TEXT_MAX];
 	struct repository r;
 	struct rows rows;
@@ -356,8 +358,8 @@ static int write_backup_list(struct cli *cli, const struct json *array, enum row
 			for (uint32_t k = 0; k < n->names.count; k++)
 				row[NAMES] = arena_printf(a, "%s%s%s", row[NAMES], k ? ", " : "",
 							  n->names.items[k]);
-			row[SIZE] = show_size(a, n->bytes);
-			row[ADDED] = show_size(a, n->added_bytes);
+			row[SIZE] = volume_show_size(a, n->bytes);
+			row[ADDED] = volume_show_size(a, n->added_bytes);
 			row[RUN] = n->serial ? arena_printf(a, "%ju", n->serial) : "";
 		}
 	}
@@ -365,7 +367,7 @@ static int write_backup_list(struct cli *cli, const struct json *array, enum row
 	return 0;
 }
 
-int status_list(struct cli *cli)
+int offsite_status_list(struct cli *cli)
 {
 	return cli_list(cli, "/swarm/offsite/repositories", NULL, write_backup_list);
 }

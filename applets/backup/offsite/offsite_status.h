@@ -1,6 +1,6 @@
-/* status.h - shows and follows the backups off site. Pure. */
-#ifndef SB_APPLETS_OFFSITE_STATUS_H
-#define SB_APPLETS_OFFSITE_STATUS_H
+/* offsite_status.h - shows and follows the backups off site. Pure. */
+#ifndef SB_APPLETS_BACKUP_OFFSITE_OFFSITE_STATUS_H
+#define SB_APPLETS_BACKUP_OFFSITE_OFFSITE_STATUS_H
 #include "applets/backup/offsite/commands.h"
 
 /* The answer to GET /swarm/offsite. */
@@ -9,17 +9,18 @@ struct offsite_status {
 	const struct json *json;
 };
 
-enum offsite_goal { GOAL_TRIAL, GOAL_RUN, GOAL_RESTORE, GOAL_VERIFY };
+enum offsite_goal { GOAL_SETTINGS, GOAL_RUN, GOAL_RESTORE, GOAL_VERIFY };
 
 /* Returns the volume that the user means: "./data" is a path. */
-const char *status_volume_name(struct cli *cli, const char *typed);
+const char *offsite_status_volume_name(struct cli *cli, const char *typed);
 /* Errors as cli_get. */
-int status_fetch(struct cli *cli, struct arena *a, struct offsite_status *out, struct errmsg *msg);
+int offsite_status_fetch(struct cli *cli, struct arena *a, struct offsite_status *out,
+			 struct errmsg *msg);
 /* Shows the progress until that work has ended, and then its failures. repository: of a restore or
  * a verification; NULL: all. Returns the exit status, like `status` and `ls` below. */
-int status_follow(struct cli *cli, enum offsite_goal goal, const char *repository);
+int offsite_status_follow(struct cli *cli, enum offsite_goal goal, const char *repository);
 /* Likewise unless --detach is given. */
-int status_await(struct cli *cli, enum offsite_goal goal, const char *repository);
-int status_show(struct cli *cli);
-int status_list(struct cli *cli);
+int offsite_status_await(struct cli *cli, enum offsite_goal goal, const char *repository);
+int offsite_status_show(struct cli *cli);
+int offsite_status_list(struct cli *cli);
 #endif

@@ -1,8 +1,8 @@
-/* Implements running.h.
+/* Implements restored_services.h.
  *
  * Easy to get wrong: the failures that the replaced data has caused are still listed, and must not
  * count. And a program that ends at once is running at most looks, if it restarts in place. */
-#include "applets/backup/offsite/running.h"
+#include "applets/backup/offsite/restored_services.h"
 #include "applets/lib/cli/progress.h"
 #include "applets/lib/model/volume.h"
 
@@ -163,12 +163,12 @@ static int tell_verdict(const struct judgement *x, const struct judged_service *
 	return 0;
 }
 
-int running_require(struct cli *cli, const struct strings *names, bool is_quiet)
+int restored_services_require(struct cli *cli, const struct strings *names, bool is_quiet)
 {
 	const uint64_t now_ms = cli->now_ms(cli);
 	struct judgement x = { cli, .count = names->count, is_quiet, now_ms, now_ms };
-	const struct waiting loop = { cli, look_at_services, &x, .outlasts_elections = 1,
-				      .limit_ms = LONGEST_MS };
+	const struct waiting_loop loop = { cli, look_at_services, &x, .outlasts_elections = 1,
+					   .limit_ms = LONGEST_MS };
 	struct errmsg msg = { "" };
 	int status = 0;
 
@@ -188,7 +188,8 @@ int running_require(struct cli *cli, const struct strings *names, bool is_quiet)
 	return status;
 }
 
-int running_add_stack(struct cli *cli, const char *stack, struct strings *names, struct errmsg *msg)
+int restored_services_add_stack(struct cli *cli, const char *stack, struct strings *names,
+				struct errmsg *msg)
 {
 	struct arena *a = cli->arena;
 	const char *filter = arena_printf(a, "label=" VOLUME_STACK_LABEL "=%s", stack ? stack : "");

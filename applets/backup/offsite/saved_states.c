@@ -1,23 +1,23 @@
-/* Implements states.h. Easy to get wrong: the latest time may be that of a wrong clock. */
-#include "applets/backup/offsite/states.h"
+/* Implements saved_states.h. Easy to get wrong: the latest time may be that of a wrong clock. */
+#include "applets/backup/offsite/saved_states.h"
 #include "base/timefmt.h"
-#include "applets/lib/model/origin.h"
+#include "applets/lib/model/backup_origin.h"
 
-static int is_queried_state(const struct states_query *q, const struct restic_origin *o)
+static int is_queried_state(const struct saved_states_query *q, const struct restic_origin *o)
 {
 	const int is_listed = !q->is_age && o->run_at / SECOND_NS == q->at_ns / SECOND_NS;
 
 	return o->run_at <= q->at_ns && (o->saved_at <= q->at_ns || is_listed) &&
-	       (!q->writer || strcmp(q->writer, origin_name(o)) == 0);
+	       (!q->writer || strcmp(q->writer, backup_origin_name(o)) == 0);
 }
 
 static int has_same_writer(const struct restic_origin *a, const struct restic_origin *b)
 {
-	return strcmp(origin_name(a), origin_name(b)) == 0;
+	return strcmp(backup_origin_name(a), backup_origin_name(b)) == 0;
 }
 
 /* Returns 1 if the state matches, and no later one of its writer does. */
-static int is_last_of_writer(const struct states_query *q, uint32_t index)
+static int is_last_of_writer(const struct saved_states_query *q, uint32_t index)
 {
 	const struct restic_origin *all = q->origins.items, *o = &all[index];
 
@@ -31,19 +31,19 @@ static int is_last_of_writer(const struct states_query *q, uint32_t index)
 	return is_queried_state(q, o);
 }
 
-static int is_state_taken_over(const struct states_query *q, const struct restic_origin *o)
+static int is_state_taken_over(const struct saved_states_query *q, const struct restic_origin *o)
 {
 	const struct restic_origin *all = q->origins.items;
 
 	for (uint32_t i = 0; i < q->origins.count; i++) {
 		if (!has_same_writer(&all[i], o) && is_queried_state(q, &all[i]) &&
-		    origin_is_accepted(&all[i].accepted, o))
+		    backup_origin_is_accepted(&all[i].accepted, o))
 			return 1;
 	}
 	return 0;
 }
 
-int states_choose(const struct states_query *q, uint32_t *index, struct errmsg *msg)
+int saved_states_choose(const struct saved_states_query *q, uint32_t *index, struct errmsg *msg)
 {
 	const struct restic_origin *all = q->origins.items;
 	uint32_t writers = 0, owners = 0, owner_index = 0, exact = 0, exact_index = 0;
@@ -76,7 +76,7 @@ int states_choose(const struct states_query *q, uint32_t *index, struct errmsg *
 	return 0;
 }
 
-static int print_state_rows(struct cli *cli, const struct states_query *q, struct errmsg *msg)
+static int print_state_rows(struct cli *cli, const struct saved_states_query *q, struct errmsg *msg)
 {
 	enum { TIME, WRITER, COLUMNS };
 	static const struct column columns[COLUMNS] = { { "TIME", "Time" },
@@ -99,7 +99,7 @@ static int print_state_rows(struct cli *cli, const struct states_query *q, struc
 
 		time_format(o->run_at, time);
 		row[TIME] = arena_printf(cli->arena, "%.19sZ", time);
-		row[WRITER] = origin_name(o);
+		row[WRITER] = backup_origin_name(o);
 	}
 	buf_init(&out, CLI_TEXT_MAX);
 	rows_write(&rows, form, &out);
@@ -111,7 +111,7 @@ static int print_state_rows(struct cli *cli, const struct states_query *q, struc
 }
 
 /* Scripts read bare times, so a change of the writer goes to standard error. */
-static void print_state_times(struct cli *cli, const struct states_query *q)
+static void print_state_times(struct cli *cli, const struct saved_states_query *q)
 {
 	const struct restic_origin *before = NULL;
 	char time[TIME_TEXT_MAX];
@@ -125,17 +125,17 @@ static void print_state_times(struct cli *cli, const struct states_query *q)
 		if (before && !has_same_writer(before, o))
 			cli_printf(cli, CLI_ERR,
 				   "From %.19sZ on, the writer is %s instead of %s.\n", time,
-				   origin_name(o), origin_name(before));
+				   backup_origin_name(o), backup_origin_name(before));
 		cli_printf(cli, CLI_OUT, "%.19sZ\n", time);
 		before = o;
 	}
 }
 
-int states_print(struct cli *cli, const struct states_query *q, struct errmsg *msg)
+int saved_states_print(struct cli *cli, const struct saved_states_query *q, struct errmsg *msg)
 {
 	const struct offsite_options *options = cli->options;
 	uint32_t index = 0;
-	const int err = states_choose(q, &index, msg);
+	const int err = saved_states_choose(q, &index, msg);
 
 	if (err == ERR_NOT_FOUND)
 		return err;

@@ -1,5 +1,5 @@
-/* Implements revival.h. */
-#include "applets/backup/offsite/revival.h"
+/* Implements undelete.h. */
+#include "applets/backup/offsite/undelete.h"
 #include <string.h>
 #include "applets/stack/deploy/send.h"
 #include "applets/lib/engine/shared_network.h"
@@ -7,7 +7,7 @@
 #include "applets/lib/model/payload.h"
 #include "applets/lib/model/project.h"
 
-struct revival {
+struct undelete {
 	struct cli *cli;
 	struct plan *plan;
 	struct strings created; /* paths and names, so that each object comes once */
@@ -29,7 +29,7 @@ static struct slice encode_stored(struct arena *a, const struct table *table, co
 	return body;
 }
 
-static struct plan_step *add_request(struct revival *x, const char *noun, const char *name,
+static struct plan_step *add_request(struct undelete *x, const char *noun, const char *name,
 				     const char *path, struct slice body)
 {
 	struct arena *a = x->cli->arena;
@@ -45,7 +45,7 @@ static struct plan_step *add_request(struct revival *x, const char *noun, const 
 }
 
 /* all: the answer with the swarm's objects of that kind. Returns 1 only once for each name. */
-static int must_create(struct revival *x, const struct json *all, const char *path,
+static int must_create(struct undelete *x, const struct json *all, const char *path,
 		       const char *name)
 {
 	const char *key = arena_printf(x->cli->arena, "%s %s", path, name);
@@ -63,7 +63,7 @@ static int must_create(struct revival *x, const struct json *all, const char *pa
 	return 1;
 }
 
-static int add_payloads(struct revival *x, enum payload_kind kind, const struct list *payloads,
+static int add_payloads(struct undelete *x, enum payload_kind kind, const struct list *payloads,
 			struct errmsg *msg)
 {
 	const char *noun = kind == PAYLOAD_SECRET ? "secret" : "config";
@@ -105,7 +105,7 @@ static int is_subnet_taken(const struct json *networks, const struct network_spe
 	return 0;
 }
 
-static int add_networks(struct revival *x, const struct list *networks, struct errmsg *msg)
+static int add_networks(struct undelete *x, const struct list *networks, struct errmsg *msg)
 {
 	struct arena *a = x->cli->arena;
 	const int err =
@@ -141,7 +141,7 @@ static const char *join_names(struct arena *a, const struct strings *names)
 }
 
 /* Returns 1 if the network was the service's project's own, and now has another owner. */
-static int has_changed_owner(const struct revival *x, const struct network_spec *saved,
+static int has_changed_owner(const struct undelete *x, const struct network_spec *saved,
 			     const struct service_spec *s)
 {
 	const char *stack = objects_label(&s->labels, STACK_LABEL);
@@ -154,7 +154,7 @@ static int has_changed_owner(const struct revival *x, const struct network_spec 
 	return 0;
 }
 
-static void add_service(struct revival *x, const struct list *networks, struct service *s)
+static void add_service(struct undelete *x, const struct list *networks, struct service *s)
 {
 	struct task_spec *task = &s->spec.task_template;
 	struct arena *a = x->cli->arena;
@@ -180,10 +180,10 @@ static void add_service(struct revival *x, const struct list *networks, struct s
 		    encode_stored(a, &service_spec_table, &s->spec));
 }
 
-int revival_prepare(struct cli *cli, struct offsite_stack *stack, struct plan *plan,
-		    struct errmsg *msg)
+int undelete_prepare(struct cli *cli, struct offsite_stack *stack, struct plan *plan,
+		     struct errmsg *msg)
 {
-	struct revival x = { cli, .plan = plan };
+	struct undelete x = { cli, .plan = plan };
 
 	if (!stack->services.count)
 		return errmsg_set(msg, ERR_NOT_FOUND,
@@ -211,8 +211,8 @@ static int restore_record(struct cli *cli, const struct project_record *record, 
 	return err < 0 && err != ERR_STALE ? errmsg_set(msg, err, "%s", why.text) : 0;
 }
 
-int revival_run(struct cli *cli, const char *name, const struct offsite_stack *stack,
-		struct plan *plan, struct errmsg *msg)
+int undelete_run(struct cli *cli, const char *name, const struct offsite_stack *stack,
+		 struct plan *plan, struct errmsg *msg)
 {
 	const int err = stack->project ? restore_record(cli, stack->project, msg) : 0;
 

@@ -1,20 +1,21 @@
-/* Implements verdicts.h. A stored verdict may have no results of single services, so its own
+/* Implements verify_report.h. A stored verdict may have no results of single services, so its own
  * sentences must be enough. */
-#include "applets/backup/offsite/verdicts.h"
+#include "applets/backup/offsite/verify_report.h"
 #include <string.h>
 #include "applets/lib/cli/rows.h"
 #include "base/timefmt.h"
 
 enum { STATUS_UNTRIED = 2 }; /* the exit status for a stack that is not verified */
 
-void verdicts_explain(struct cli *cli, const struct offsite_verdict *v, const char *word)
+void verify_report_explain(struct cli *cli, const struct offsite_test_result *v, const char *word)
 {
 	for (uint32_t i = 0; i < v->untried.count; i++)
 		cli_printf(cli, CLI_ERR, "%s: %s: %s\n", word, v->repository, v->untried.items[i]);
 	if (v->err)
 		(void)cli_fail(cli, "%s: %s", v->repository, v->err); /* the caller judges */
 	for (uint32_t i = 0; i < v->results.count; i++) {
-		const struct offsite_result *r = LIST_AT(&v->results, struct offsite_result, i);
+		const struct offsite_service_result *r =
+			LIST_AT(&v->results, struct offsite_service_result, i);
 
 		if (r->outcome == OFFSITE_FAILED &&
 		    !slice_equal(slice_of(r->reason), slice_of(v->err)))
@@ -24,13 +25,14 @@ void verdicts_explain(struct cli *cli, const struct offsite_verdict *v, const ch
 	}
 }
 
-static void print_verdict(struct cli *cli, const struct offsite_verdict *v)
+static void print_verdict(struct cli *cli, const struct offsite_test_result *v)
 {
 	const struct rows_options *o = cli->options;
 	char time[TIME_TEXT_MAX];
 
 	for (uint32_t i = 0; i < v->results.count && o->quiet != OPTION_YES; i++) {
-		const struct offsite_result *r = LIST_AT(&v->results, struct offsite_result, i);
+		const struct offsite_service_result *r =
+			LIST_AT(&v->results, struct offsite_service_result, i);
 
 		if (r->outcome == OFFSITE_PASSED)
 			cli_printf(cli, CLI_ERR, "%s starts on its backup\n", r->service);
@@ -38,7 +40,7 @@ static void print_verdict(struct cli *cli, const struct offsite_verdict *v)
 	for (uint32_t i = 0; i < v->empty.count; i++)
 		cli_printf(cli, CLI_ERR, "note: %s: the backup of %s is empty\n", v->repository,
 			   v->empty.items[i]);
-	verdicts_explain(cli, v, "warning");
+	verify_report_explain(cli, v, "warning");
 	time_format(v->run_at, time);
 	if (v->err || o->format)
 		return;
@@ -54,13 +56,14 @@ static void print_verdict(struct cli *cli, const struct offsite_verdict *v)
 enum { REPOSITORY, SERVICE, OUTCOME, REASON, COLUMNS };
 
 /* The repository's own row has no service. */
-static void add_verdict_rows(struct rows *rows, const struct offsite_verdict *v)
+static void add_verdict_rows(struct rows *rows, const struct offsite_test_result *v)
 {
-	const struct offsite_result whole = { "", (int)offsite_outcome_of(v), .reason = v->err };
+	const struct offsite_service_result whole = { "", (int)offsite_outcome_of(v),
+						      .reason = v->err };
 
 	for (uint32_t i = 0; i <= v->results.count; i++) {
-		const struct offsite_result *r =
-			i ? LIST_AT(&v->results, struct offsite_result, i - 1) : &whole;
+		const struct offsite_service_result *r =
+			i ? LIST_AT(&v->results, struct offsite_service_result, i - 1) : &whole;
 		const char **row = rows_add(rows);
 
 		row[REPOSITORY] = v->repository;
@@ -90,7 +93,7 @@ static int print_verdict_rows(struct cli *cli, const struct rows *rows)
 	return err < 0 ? cli_failed(cli, &msg) : 0;
 }
 
-int verdicts_tell(struct cli *cli, const struct offsite_plan *plan, const char *repository)
+int verify_report_tell(struct cli *cli, const struct offsite_plan *plan, const char *repository)
 {
 	static const struct column columns[COLUMNS] = { { "REPOSITORY", "Repository" },
 							{ "SERVICE", "Service" },
@@ -100,9 +103,9 @@ int verdicts_tell(struct cli *cli, const struct offsite_plan *plan, const char *
 	struct rows rows;
 
 	rows_init(&rows, cli->arena, columns, COLUMNS);
-	for (uint32_t i = 0; i < plan->verdicts.count; i++) {
-		const struct offsite_verdict *v =
-			LIST_AT(&plan->verdicts, struct offsite_verdict, i);
+	for (uint32_t i = 0; i < plan->test_results.count; i++) {
+		const struct offsite_test_result *v =
+			LIST_AT(&plan->test_results, struct offsite_test_result, i);
 
 		if (v->ended_at < plan->verify_from ||
 		    (repository && strcmp(repository, v->repository) != 0))
@@ -120,11 +123,12 @@ int verdicts_tell(struct cli *cli, const struct offsite_plan *plan, const char *
 	return has_untried ? STATUS_UNTRIED : 0;
 }
 
-const char *verdicts_age(struct cli *cli, const struct offsite_plan *plan, const char *repository)
+const char *verify_report_age(struct cli *cli, const struct offsite_plan *plan,
+			      const char *repository)
 {
-	for (uint32_t i = 0; i < plan->verdicts.count; i++) {
-		const struct offsite_verdict *v =
-			LIST_AT(&plan->verdicts, struct offsite_verdict, i);
+	for (uint32_t i = 0; i < plan->test_results.count; i++) {
+		const struct offsite_test_result *v =
+			LIST_AT(&plan->test_results, struct offsite_test_result, i);
 
 		if (strcmp(v->repository, repository) != 0)
 			continue;

@@ -22,19 +22,19 @@ void daemon_answer(struct answers *a, const struct effect_reply *x)
 	else if (x->status == API_START_ALONE)
 		waiting_alone(a->starter, x);
 	else if (x->status == API_REPAIR)
-		repair_request(a->repair, x);
+		rejoin_request(a->repair, x);
 	else if (x->status == API_SWARM_EVENTS || x->status == API_ALL_EVENTS)
 		event_merge_open(a->events, x);
 	else if (x->to.id == a->renewal->id)
 		renewal_answer(a->renewal, x->status, x->body);
-	else if (!links_answer(a->links, x) && !passage_take_reply(&a->calls->passages, x) &&
+	else if (!links_answer(a->links, x) && !engine_proxy_take_reply(&a->calls->proxy, x) &&
 		 !engine_calls_take_reply(a->calls, x))
 		api_server_reply(server_of(a, x->to.id), x->to.id, &reply);
 }
 
 void clients_piece(struct answers *a, const struct effect_reply_chunk *x)
 {
-	if (passage_take_piece(&a->calls->passages, x))
+	if (engine_proxy_take_piece(&a->calls->proxy, x))
 		return;
 	if (x->broken)
 		api_server_break(server_of(a, x->to.id), x->to.id);

@@ -7,7 +7,7 @@
 #define SB_APPLETS_DAEMON_API_API_H
 #include "applets/daemon/api/authors.h"
 #include "applets/daemon/api/lookups.h"
-#include "applets/daemon/api/passage.h"
+#include "applets/daemon/api/engine_proxy.h"
 #include "applets/daemon/server/api_server.h"
 #include "io/engine_client.h"
 #include "applets/lib/step/step.h"
@@ -54,7 +54,7 @@ struct engine_calls {
 	struct engine_client engine;
 	struct engine_client_handler handler;
 	struct engine_question *questions;
-	struct passages passages;
+	struct engine_proxy proxy;
 	struct lookups lookups;
 };
 
@@ -107,7 +107,7 @@ struct answers {
 	struct page *page;
 	struct starter *starter;
 	struct links *links;
-	struct renewal *renewal;
+	struct node_renewal *renewal;
 	struct repair *repair;
 	struct event_merge *events;
 	struct engine_calls *calls;

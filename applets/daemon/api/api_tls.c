@@ -59,7 +59,7 @@ int api_tls_start(struct api_clients *c, struct errmsg *msg)
 	c->ports->api.accepted = on_tls_client;
 	c->ports->api.context = c->server;
 	err = fd < 0 ? fd : tls_port_start(&c->ports->api, c->loop, fd);
-	ports_open_twins(c->ports);
+	ports_open_dual_stack(c->ports);
 	return err < 0 ? errmsg_prefix(msg, err, "tcp://%s", c->config->api_tcp) : 0;
 }
 

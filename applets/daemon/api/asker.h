@@ -1,4 +1,4 @@
-/* asker.h - tells the manager which client asks for a stream (model/ration.h). I/O. */
+/* asker.h - tells the manager which client asks for a stream (model/quota.h). I/O. */
 #ifndef SB_APPLETS_DAEMON_API_ASKER_H
 #define SB_APPLETS_DAEMON_API_ASKER_H
 #include "applets/daemon/ports/tls_port.h"

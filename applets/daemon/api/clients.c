@@ -175,7 +175,7 @@ int daemon_listen(struct api_clients *c, struct errmsg *msg)
 	api_server_init(c->server, c->loop, c->server_handler, clients_headers(0),
 			c->config->engine_path);
 	engine_calls_begin(c->calls);
-	c->calls->passages.port = &c->ports->api;
+	c->calls->proxy.port = &c->ports->api;
 	event_merge_begin(c->events);
 	if (!adopt_listener(c, SERVER_UNIX))
 		err = helpers_listen(c->helpers, msg);

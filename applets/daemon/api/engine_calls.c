@@ -49,7 +49,7 @@ struct engine_question {
 	struct slice in_outage; /* then replaces `target`; likewise */
 	struct slice refusal; /* the answer to a lookup with the login; likewise */
 	int refusal_status;
-	struct reach reach;
+	struct engine_route reach;
 	struct engine_calls *timed_by; /* set while `timer` is in use */
 	struct loop_timer timer;
 	uint64_t version, looks; /* the volume's before its removal; how often we have looked */
@@ -137,19 +137,19 @@ static int may_name_container(struct slice target)
 	       memmem(target.data, target.len, "connect", strlen("connect"));
 }
 
-/* locals: as in struct reach_origin. */
-static struct reach find_request_reach(struct engine_calls *c, struct arena *a,
+/* locals: as in struct engine_routing_origin. */
+static struct engine_route find_request_reach(struct engine_calls *c, struct arena *a,
 				       const struct http_head *head, struct slice body,
 				       struct slice locals)
 {
-	struct reach_origin origin = { .body = body, .locals = locals };
+	struct engine_routing_origin origin = { .body = body, .locals = locals };
 
 	if (may_name_container(head->target))
 		origin.names = engine_calls_view(c->working, a, 0).names;
 	return managing_reach(c->managing, a, head, origin);
 }
 
-static struct reach reach_anew(struct engine_calls *c, struct engine_question *q, struct slice list)
+static struct engine_route reach_anew(struct engine_calls *c, struct engine_question *q, struct slice list)
 {
 	const struct http_head head = { .method = q->method, .target = q->target };
 
@@ -190,7 +190,7 @@ static void continue_with_manager(struct engine_calls *c, struct engine_question
 	c->resume(c->context, &ev);
 }
 
-static int is_own_engine(const struct engine_calls *c, const struct reach *r)
+static int is_own_engine(const struct engine_calls *c, const struct engine_route *r)
 {
 	return slice_is(slice_of(r->node_id), c->config->node.node_id);
 }
@@ -207,10 +207,10 @@ static void pass_to_own_engine(struct engine_calls *c, const struct engine_quest
 
 static void pass_to_passage(struct engine_calls *c, const struct engine_question *q)
 {
-	const struct slice fed = passage_fed_command(q->method, q->target);
+	const struct slice fed = engine_proxy_fed_command(q->method, q->target);
 	const int client = api_server_client(c->server, q->id);
-	const int other = fed.len ? passage_open_feed(&c->passages, fed, client) :
-				    passage_open(&c->passages, &q->reach, client);
+	const int other = fed.len ? engine_proxy_open_feed(&c->proxy, fed, client) :
+				    engine_proxy_open(&c->proxy, &q->reach, client);
 
 	if (other < 0)
 		daemon_refuse(c->server, q->id, 503, "too many connections are open: try again");
@@ -233,7 +233,7 @@ static int has_local_rival(struct engine_question *q, int status, struct slice b
 
 static void note_engine_action(struct engine_calls *c, const struct engine_question *q)
 {
-	const struct reach *r = &q->reach;
+	const struct engine_route *r = &q->reach;
 
 	if (r->action)
 		authors_note(c->authors, q->id, r->action, r->object_id);
@@ -262,7 +262,7 @@ static void pass_to_tasks_engine(struct engine_calls *c, const struct engine_que
 static void choose_container(struct engine_calls *c, struct engine_question *q, int status,
 			     struct slice body)
 {
-	const struct reach *r = &q->reach;
+	const struct engine_route *r = &q->reach;
 
 	if (r->volume ? status != 404 : r->word && has_local_rival(q, status, body)) {
 		if (is_swarms_object(q, body))
@@ -323,7 +323,7 @@ static void remove_far_volume(struct engine_calls *c, struct engine_question *q)
 					       .request = { q->id, q->method, q->asked } });
 }
 
-static void continue_creation(struct engine_calls *c, struct engine_question *q, struct reach r)
+static void continue_creation(struct engine_calls *c, struct engine_question *q, struct engine_route r)
 {
 	struct event_request request = { q->id, q->method, q->target, NETVIEW_REWRITTEN, r.body };
 
@@ -380,13 +380,13 @@ void engine_calls_begin(struct engine_calls *c)
 {
 	c->handler = (struct engine_client_handler){ c, on_question_reply, NULL };
 	engine_client_init(&c->engine, c->loop, &c->handler, c->config->engine_path);
-	c->passages = (struct passages){ .loop = c->loop, .server = c->server, .queue = c->queue };
+	c->proxy = (struct engine_proxy){ .loop = c->loop, .server = c->server, .queue = c->queue };
 }
 
 void engine_calls_end(struct engine_calls *c)
 {
 	engine_client_done(&c->engine);
-	passage_close_all(&c->passages);
+	engine_proxy_close_all(&c->proxy);
 	while (c->questions)
 		free_question(unlink_question(&c->questions));
 }
@@ -480,7 +480,7 @@ int engine_calls_ask(struct engine_calls *c, uint64_t id, const struct http_head
 		return 1;
 	}
 	q = new_question(id, head);
-	const struct reach r = find_request_reach(c, &q->arena, head, body, SLICE(""));
+	const struct engine_route r = find_request_reach(c, &q->arena, head, body, SLICE(""));
 
 	if (r.body.len && (r.word || r.refusal)) {
 		q->use = USE_AS_RIVALS;
@@ -574,7 +574,7 @@ static void hold_feed(struct engine_calls *c, struct engine_question *q)
 	loop_timer_set(c->loop, &q->timer, loop_now_ms(c->loop));
 }
 
-/* A relay would end the connection, and with it the requests that follow (lib/cli/ahead.h). */
+/* A relay would end the connection, and with it the requests that follow (lib/cli/prefetch.h). */
 static int is_image_inspection(const struct http_head *head)
 {
 	const struct slice target = head->target, end = SLICE("/json");
@@ -593,9 +593,9 @@ int engine_calls_hold(struct engine_calls *c, uint64_t id, const struct http_hea
 		return 1;
 	}
 	struct engine_question *q = new_question(id, head);
-	struct reach *r = &q->reach;
+	struct engine_route *r = &q->reach;
 
-	if (c->managing->manager && passage_fed_command(q->method, q->target).len) {
+	if (c->managing->manager && engine_proxy_fed_command(q->method, q->target).len) {
 		hold_feed(c, q);
 		return 1;
 	}
@@ -604,7 +604,7 @@ int engine_calls_hold(struct engine_calls *c, uint64_t id, const struct http_hea
 		return 1;
 	}
 	*r = find_request_reach(c, &q->arena, head, SLICE(""), SLICE(""));
-	const struct passage_exec *exec = r->exec ? passage_find_exec(&c->passages, r->exec) : NULL;
+	const struct proxied_exec *exec = r->exec ? engine_proxy_find_exec(&c->proxy, r->exec) : NULL;
 
 	if (exec)
 		r->node_id = arena_str(&q->arena, slice_of(exec->node_id));

@@ -1,6 +1,6 @@
-/* Implements passage.h. The manager may reply during a call to it. So replies only change a
+/* Implements engine_proxy.h. The manager may reply during a call to it. So replies only change a
  * passage's fields, and its timer does the rest. */
-#include "applets/daemon/api/passage.h"
+#include "applets/daemon/api/engine_proxy.h"
 #include <errno.h>
 #include <poll.h>
 #include <stdio.h>
@@ -20,13 +20,13 @@ enum { WAITING_MAX = WINDOW_MAX * SESSION_REPORT_MAX }; /* the leader allows les
 enum { LOOK_MS = 1000 };
 
 struct passage {
-	struct passages *all;
+	struct engine_proxy *all;
 	int client;
 	struct loop_watch watch;
 	struct loop_timer timer;
 	uint64_t request, input_request; /* the latter is 0 while no input is on its way */
 	char stream[ID_LEN + 1]; /* the leader's id; "": not open yet */
-	struct passage_exec exec; /* without an instance, only its node */
+	struct proxied_exec exec; /* without an instance, only its node */
 	struct relayed answer;
 	size_t sent; /* of answer.out, which grows by at most a window before it is empty again */
 	struct window window; /* of the input that goes ahead of input_request's answer */
@@ -39,24 +39,24 @@ struct passage {
 	bool is_whole; /* the engine has ended its answer */
 };
 
-const struct passage_exec *passage_find_exec(const struct passages *all, const char *id)
+const struct proxied_exec *engine_proxy_find_exec(const struct engine_proxy *all, const char *id)
 {
-	for (uint64_t i = 0; i < all->exec_count && i < PASSAGE_EXECS_MAX; i++)
+	for (uint64_t i = 0; i < all->exec_count && i < ENGINE_PROXY_EXECS_MAX; i++)
 		if (strcmp(all->execs[i].id, id) == 0)
 			return &all->execs[i];
 	return NULL;
 }
 
-static void remember_exec(struct passages *all, const struct passage_exec *exec)
+static void remember_exec(struct engine_proxy *all, const struct proxied_exec *exec)
 {
-	const struct passage_exec *known = passage_find_exec(all, exec->id);
+	const struct proxied_exec *known = engine_proxy_find_exec(all, exec->id);
 
 	if (!all->execs)
-		all->execs = mem_new(PASSAGE_EXECS_MAX * sizeof(*exec));
+		all->execs = mem_new(ENGINE_PROXY_EXECS_MAX * sizeof(*exec));
 	if (known)
 		all->execs[known - all->execs].is_cut |= exec->is_cut;
 	else
-		all->execs[all->exec_count++ % PASSAGE_EXECS_MAX] = *exec;
+		all->execs[all->exec_count++ % ENGINE_PROXY_EXECS_MAX] = *exec;
 }
 
 static void read_created_exec(struct passage *p, struct arena *a)
@@ -65,7 +65,7 @@ static void read_created_exec(struct passage *p, struct arena *a)
 	const struct json *body = NULL;
 
 	(void)json_parse_first(a, slice_skip(rest, slice_find(rest, '{')), &body, &rest, NULL);
-	if (json_string(json_get(body, "Id")).len == REACH_ID_LEN)
+	if (json_string(json_get(body, "Id")).len == ENGINE_ROUTING_ID_LEN)
 		snprintf(p->exec.id, sizeof(p->exec.id), "%s", json_text(a, body, "Id"));
 }
 
@@ -256,7 +256,7 @@ static void on_passage_event(struct loop_watch *w, uint32_t events)
 }
 
 /* Returns NULL, or a passage and the other end of its socket. */
-static struct passage *new_passage(struct passages *all, int client, int *other)
+static struct passage *new_passage(struct engine_proxy *all, int client, int *other)
 {
 	int pair[2];
 
@@ -280,7 +280,7 @@ static struct passage *new_passage(struct passages *all, int client, int *other)
 	return p;
 }
 
-struct slice passage_fed_command(struct slice method, struct slice target)
+struct slice engine_proxy_fed_command(struct slice method, struct slice target)
 {
 	struct slice id = { NULL, 0 };
 
@@ -292,7 +292,7 @@ struct slice passage_fed_command(struct slice method, struct slice target)
 	return id;
 }
 
-int passage_open_feed(struct passages *all, struct slice command, int client)
+int engine_proxy_open_feed(struct engine_proxy *all, struct slice command, int client)
 {
 	int other;
 	struct passage *p = new_passage(all, client, &other);
@@ -306,7 +306,7 @@ int passage_open_feed(struct passages *all, struct slice command, int client)
 	return other;
 }
 
-int passage_open(struct passages *all, const struct reach *to, int client)
+int engine_proxy_open(struct engine_proxy *all, const struct engine_route *to, int client)
 {
 	char target[sizeof("/nodes//engine?raw=1") + ID_LEN];
 	struct buf marked;
@@ -354,7 +354,7 @@ static void take_passage_line(struct passage *p, struct slice piece)
 	arena_done(&a);
 }
 
-static struct passage *wake_passage(struct passages *all, uint64_t id)
+static struct passage *wake_passage(struct engine_proxy *all, uint64_t id)
 {
 	struct passage *p = map_get(&all->requests, map_id_key(&id));
 
@@ -363,7 +363,7 @@ static struct passage *wake_passage(struct passages *all, uint64_t id)
 	return p;
 }
 
-int passage_take_reply(struct passages *all, const struct effect_reply *x)
+int engine_proxy_take_reply(struct engine_proxy *all, const struct effect_reply *x)
 {
 	struct passage *p = wake_passage(all, x->to.id);
 	struct arena a;
@@ -390,7 +390,7 @@ int passage_take_reply(struct passages *all, const struct effect_reply *x)
 	return 1;
 }
 
-int passage_take_piece(struct passages *all, const struct effect_reply_chunk *x)
+int engine_proxy_take_piece(struct engine_proxy *all, const struct effect_reply_chunk *x)
 {
 	struct passage *p = wake_passage(all, x->to.id);
 
@@ -401,7 +401,7 @@ int passage_take_piece(struct passages *all, const struct effect_reply_chunk *x)
 	return p != NULL;
 }
 
-void passage_close_all(struct passages *all)
+void engine_proxy_close_all(struct engine_proxy *all)
 {
 	while (all->requests.count)
 		free_passage(map_first(&all->requests)->value);

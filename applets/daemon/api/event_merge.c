@@ -1,5 +1,5 @@
 /*
- * Merges the manager's events (applets/manager/api/events.c) with the engine's into one stream for
+ * Merges the manager's events (applets/manager/api/streams/events.c) with the engine's into one stream for
  * a client. Implements the event_merge part of api.h.
  *
  * Easy to get wrong: many clients parse each HTTP chunk as one event. Writing a chunk may report

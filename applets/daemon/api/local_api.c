@@ -13,7 +13,7 @@
 #include "applets/daemon/metrics/exporter.h"
 #include "applets/daemon/processes/processes.h"
 #include "applets/daemon/working/working.h"
-#include "applets/swarm/monitor/commands.h"
+#include "applets/swarm/health/commands.h"
 #include "codec/json.h"
 #include "applets/daemon/api/netview.h"
 #include "applets/lib/engine/images/image_flush.h"

@@ -3,7 +3,7 @@
  * An engine knows a task's container as SERVICE.SLOT.TASK-ID, because a slot may have several
  * containers at once. Clients of swarmbox's socket see the slot's current container under Compose's
  * name, and all others under the engine's. These functions translate like those of netview.h, with
- * the same view. A request that names a container is left to applets/manager/api/reach.h.
+ * the same view. A request that names a container is left to applets/manager/api/engine_routing.h.
  *
  * An event may be older than the view, and may come before the worker knows its container. So its
  * name follows from its labels, and is the slot's for each of the slot's containers.

@@ -124,7 +124,7 @@ int calls_seek_original(struct own_node *n, struct errmsg *msg);
  * Waits up to 3 seconds. A locked folder cannot ask, and passes. Also errors of loop_init. */
 int calls_check_restored(const struct daemon_config *c, struct errmsg *msg);
 
-/* ---- repair.c ---- */
+/* ---- rejoin.c ---- */
 
 struct repair {
 	struct daemon_process *process;
@@ -135,12 +135,12 @@ struct repair {
 };
 
 /* Carries out API_REPAIR, and answers the client. The daemon may then restart. */
-void repair_request(struct repair *r, const struct effect_reply *x);
+void rejoin_request(struct repair *r, const struct effect_reply *x);
 
 /* ---- renewal.c ---- */
 
 /* A request for the next certificate. */
-struct renewal {
+struct node_renewal {
 	struct loop *loop;
 	struct daemon_config *config;
 	struct api_server *server;
@@ -164,15 +164,15 @@ struct renewal {
 };
 
 /* Renews the certificate at once, because its role or issuer is wrong. */
-void renewal_now(struct renewal *r);
+void renewal_now(struct node_renewal *r);
 /* Starts watching the lifetime of the node's certificate. */
-void renewal_start(struct renewal *r);
+void renewal_start(struct node_renewal *r);
 /* Handles the answer to the request: an HTTP status, or an error with its reason
  * (applets/daemon/cluster/agent_client.h). */
-void renewal_answer(struct renewal *r, int status, struct slice body);
+void renewal_answer(struct node_renewal *r, int status, struct slice body);
 /* Carries out EFFECT_ASK_REMOVED. */
-void renewal_ask_removed(struct renewal *r, struct slice address);
-void renewal_done(struct renewal *r);
+void renewal_ask_removed(struct node_renewal *r, struct slice address);
+void renewal_done(struct node_renewal *r);
 
 /* ---- agent_session.c ---- */
 
@@ -187,7 +187,7 @@ struct own_session {
 	struct daemon_network *network;
 	struct manager_contacts *contacts;
 	struct links *links;
-	struct renewal *renewal;
+	struct node_renewal *renewal;
 	uint32_t heartbeat_ms; /* as the leader has told in this session; 0: not yet */
 	bool has_fences;
 	struct agent_client agent; /* only on a worker */

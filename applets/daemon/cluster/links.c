@@ -138,7 +138,7 @@ static int listen_for_nodes(struct links *l, struct errmsg *msg)
 	int err =
 		cluster_port_listen(&l->ports->cluster, slice_of(l->config->node.listen_addr), msg);
 
-	ports_open_twins(l->ports);
+	ports_open_dual_stack(l->ports);
 	return err;
 }
 

@@ -80,7 +80,7 @@ static int begin_repair(struct repair *r, const struct swarm_entry *e, struct er
 			  &r->joining, msg);
 }
 
-void repair_request(struct repair *r, const struct effect_reply *x)
+void rejoin_request(struct repair *r, const struct effect_reply *x)
 {
 	struct errmsg msg = { "this node is already joining its swarm" };
 	struct swarm_entry e = { 0 };

@@ -21,13 +21,13 @@ enum {
 	ADDRESS_TEXT_MAX = 32,
 };
 
-static void look_after(struct renewal *r, int64_t s)
+static void look_after(struct node_renewal *r, int64_t s)
 {
 	s = s < 0 ? 0 : s > LOOK_S ? LOOK_S : s;
 	loop_timer_set(r->loop, &r->timer, loop_now_ms(r->loop) + (uint64_t)s * 1000);
 }
 
-static int64_t seconds_left(const struct renewal *r)
+static int64_t seconds_left(const struct node_renewal *r)
 {
 	return identity_renew_at(r->node->trust) - clock_wall_ns() / SECOND_NS;
 }
@@ -35,7 +35,7 @@ static int64_t seconds_left(const struct renewal *r)
 static void on_renewal_answer(void *context, int status, struct slice body);
 
 /* Asks the other managers, and this node's own one if none of them helps. */
-static void ask_renewal(struct renewal *r)
+static void ask_renewal(struct node_renewal *r)
 {
 	struct errmsg msg = { { 0 } };
 
@@ -57,7 +57,7 @@ static void ask_renewal(struct renewal *r)
 		on_renewal_answer(r, ERR_UNAVAILABLE, slice_of(msg.text));
 }
 
-static void forget_request(struct renewal *r)
+static void forget_request(struct node_renewal *r)
 {
 	r->asking = 0;
 	buf_wipe(&r->key);
@@ -66,7 +66,7 @@ static void forget_request(struct renewal *r)
 
 static void on_renewal_timer(struct loop_timer *t)
 {
-	struct renewal *r = t->context;
+	struct node_renewal *r = t->context;
 	int64_t left = seconds_left(r);
 
 	if (r->asking || r->config->node.is_clone)
@@ -79,14 +79,14 @@ static void on_renewal_timer(struct loop_timer *t)
 		look_after(r, AGAIN_S);
 }
 
-void renewal_now(struct renewal *r)
+void renewal_now(struct node_renewal *r)
 {
 	r->now = 1;
 	if (!r->asking)
 		look_after(r, 0);
 }
 
-void renewal_start(struct renewal *r)
+void renewal_start(struct node_renewal *r)
 {
 	r->timer.call = on_renewal_timer;
 	r->timer.context = r;
@@ -94,7 +94,7 @@ void renewal_start(struct renewal *r)
 }
 
 /* Uses the new certificate. */
-static int take_renewed(struct renewal *r, struct slice body, struct errmsg *msg)
+static int take_renewed(struct node_renewal *r, struct slice body, struct errmsg *msg)
 {
 	struct identity *next = mem_new(sizeof(*next));
 	const struct json *root;
@@ -135,7 +135,7 @@ static void log_refusal(int status, struct slice body)
 }
 
 /* Restarts the process if the new certificate has another role. */
-static void check_role(struct renewal *r)
+static void check_role(struct node_renewal *r)
 {
 	int is_manager = identity_is_manager(r->node->trust);
 
@@ -149,7 +149,7 @@ static void check_role(struct renewal *r)
 }
 
 /* Reports an expired certificate: all managers refuse this node. */
-static void check_life(struct renewal *r)
+static void check_life(struct node_renewal *r)
 {
 	if (clock_wall_ns() / SECOND_NS <= r->node->trust->cert.not_after_s ||
 	    r->config->node.error)
@@ -161,7 +161,7 @@ static void check_life(struct renewal *r)
 	daemon_tell(r->process, r->config->node.error);
 }
 
-static void take_answer(struct renewal *r, struct slice body)
+static void take_answer(struct node_renewal *r, struct slice body)
 {
 	struct errmsg msg = { { 0 } };
 	int err = take_renewed(r, body, &msg);
@@ -176,7 +176,7 @@ static void take_answer(struct renewal *r, struct slice body)
 	}
 }
 
-void renewal_answer(struct renewal *r, int status, struct slice body)
+void renewal_answer(struct node_renewal *r, int status, struct slice body)
 {
 	r->id = 0;
 	if (!r->asking || r->process->restart)	/* a repair's certificate must stay */
@@ -213,7 +213,7 @@ static void on_renewal_answer(void *context, int status, struct slice body)
 
 static void on_removed_answer(void *context, int status, struct slice body)
 {
-	struct renewal *r = context;
+	struct node_renewal *r = context;
 	struct event ev = { .kind = EVENT_REMOVED, .removed = { r->question.number } };
 
 	(void)body;
@@ -223,7 +223,7 @@ static void on_removed_answer(void *context, int status, struct slice body)
 }
 
 /* A manager refuses a removed node before it looks for a key in the request. */
-void renewal_ask_removed(struct renewal *r, struct slice address)
+void renewal_ask_removed(struct node_renewal *r, struct slice address)
 {
 	char text[ADDRESS_TEXT_MAX];
 	const char *item = text;
@@ -238,7 +238,7 @@ void renewal_ask_removed(struct renewal *r, struct slice address)
 		r->question.channels = NULL;
 }
 
-void renewal_done(struct renewal *r)
+void renewal_done(struct node_renewal *r)
 {
 	if (r->question.channels)
 		enrol_done(&r->question);

@@ -9,7 +9,7 @@
 #include <sys/statvfs.h>
 #include <sys/sysinfo.h>
 #include <unistd.h>
-#include "applets/daemon/host/ask.h"
+#include "applets/daemon/host/daemon_client.h"
 #include "applets/daemon/host/engine_socket.h"
 #include "applets/daemon/host/in_image.h"
 #include "applets/daemon/host/safe_mode.h"
@@ -154,7 +154,7 @@ const struct json *doctor_ask_for(struct arena *a, const char *path, const char 
 	struct errmsg ignored = { "" };
 	struct slice body;
 
-	if (daemon_get(path, a, target, &body, &ignored) == 200)
+	if (daemon_client_get(path, a, target, &body, &ignored) == 200)
 		(void)json_parse(a, body, &root, NULL);
 	return root;
 }
@@ -232,7 +232,7 @@ static int doctor_run(struct cli *cli)
 	if (!slice_has_prefix(slice_of(engine), "unix://"))
 		return cli_usage(cli, "--engine %s: must be unix:///PATH", engine);
 	buf_init(&found, DOCTOR_OUTPUT_MAX);
-	if (daemon_get(engine + strlen("unix://"), cli->arena, "/info", &info, &msg) != 200)
+	if (daemon_client_get(engine + strlen("unix://"), cli->arena, "/info", &info, &msg) != 200)
 		buf_printf(&found, "socket %s\n", engine);
 	else if (engine_socket_is_in_swarm(cli->arena, info))
 		buf_add_str(&found, "swarm\n");
@@ -251,7 +251,7 @@ static int doctor_run(struct cli *cli)
 	check_tunnel_needs(&found);
 	doctor_check_kernel(&found);
 	safe_mode_check(o->run_dir ? o->run_dir : DAEMON_RUN_DIR, &found);
-	if (daemon_get(find_api_path(cli), cli->arena, "/v1/problems", &info, &msg) == 200) {
+	if (daemon_client_get(find_api_path(cli), cli->arena, "/v1/problems", &info, &msg) == 200) {
 		buf_add_slice(&found, info);
 		check_tasks_folder(cli->arena, o->run_dir ? o->run_dir : DAEMON_RUN_DIR, &found);
 	}

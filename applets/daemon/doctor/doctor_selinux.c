@@ -8,7 +8,7 @@
 #include "docker/docker.h"
 #include "applets/lib/engine/project_labels.h"
 #include "io/file.h"
-#include "applets/lib/model/kept.h"
+#include "applets/lib/model/persistent.h"
 
 #define SELINUX_FS	  "/sys/fs/selinux/"
 #define SELINUX_CONTAINER "system_u:system_r:container_t:s0:c1,c2"
@@ -86,7 +86,7 @@ static void check_selinux_mounts(struct arena *a, const char *service, const cha
 		struct stat st;
 
 		if (*source == '/' && stat(source, &st) == 0 &&
-		    (S_ISSOCK(st.st_mode) || !kept_is_of_system(source)) &&
+		    (S_ISSOCK(st.st_mode) || !host_path_is_of_system(source)) &&
 		    is_mount_denied(a, process, source, writes))
 			buf_printf(found, "selinux %s\t%s\n", service, source);
 	}

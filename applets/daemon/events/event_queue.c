@@ -63,7 +63,7 @@ void daemon_deliver(struct event_queue *q, enum who who, struct event *ev)
 
 static void on_machine_timer(struct loop_timer *t)
 {
-	struct machine *m = t->context;
+	struct state_machine *m = t->context;
 	struct event ev = { .kind = EVENT_TIMER };
 
 	daemon_deliver(m->queue, m->who, &ev);

@@ -14,7 +14,7 @@ enum who { MANAGER, WORKER };
 /* The variable that passes config->ready_fd to the next program. */
 #define DAEMON_READY_NAME "SWARMBOX_READY_FD"
 
-struct machine {
+struct state_machine {
 	struct event_queue *queue;
 	enum who who;
 	struct effects fx;
@@ -33,7 +33,7 @@ struct event_queue {
 	int began; /* the machines have got their first events */
 	int ended; /* no further event is delivered */
 	int stepping;
-	struct machine machines[2];
+	struct state_machine machines[2];
 	struct queued *first, **last;
 };
 

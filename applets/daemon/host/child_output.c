@@ -1,15 +1,15 @@
-/* Implements capture.h. The child shares the file's offset, and leaves it at the end. */
-#include "applets/daemon/host/capture.h"
+/* Implements child_output.h. The child shares the file's offset, and leaves it at the end. */
+#include "applets/daemon/host/child_output.h"
 #include <sys/mman.h>
 #include <unistd.h>
 #include "base/err.h"
 
-int capture_open(void)
+int child_output_open(void)
 {
 	return memfd_create("output", MFD_CLOEXEC);
 }
 
-int capture_end(int fd, struct buf *out)
+int child_output_end(int fd, struct buf *out)
 {
 	char piece[8192];
 	ssize_t n = 1;

@@ -1,6 +1,6 @@
-/* Implements ask.h. */
+/* Implements daemon_client.h. */
 #include <unistd.h>
-#include "applets/daemon/host/ask.h"
+#include "applets/daemon/host/daemon_client.h"
 #include <poll.h>
 #include "applets/daemon/host/standby_link.h"
 #include "codec/json.h"
@@ -9,8 +9,8 @@
 
 enum { PING_MS = 5000 };
 
-int daemon_ask(const char *path, struct arena *a, const struct http_request *request,
-	       uint64_t timeout_ms, struct slice *answer, struct errmsg *msg)
+int daemon_client_ask(const char *path, struct arena *a, const struct http_request *request,
+		      uint64_t timeout_ms, struct slice *answer, struct errmsg *msg)
 {
 	struct api_client client;
 	struct buf body;
@@ -35,33 +35,33 @@ static const struct json *read_daemon_info(const char *path, struct arena *a)
 	struct errmsg ignored;
 	struct slice body;
 
-	if (daemon_get(path, a, "/info?scope=swarm", &body, &ignored) != 200)
+	if (daemon_client_get(path, a, "/info?scope=swarm", &body, &ignored) != 200)
 		return NULL;
 	return json_parse(a, body, &info, NULL) == 0 ? info : NULL;
 }
 
-int daemon_has_node(const char *path, struct arena *a)
+int daemon_client_has_node(const char *path, struct arena *a)
 {
 	const struct json *swarm = json_get(read_daemon_info(path, a), "Swarm");
 
 	return json_string(json_get(swarm, "NodeID")).len > 0;
 }
 
-int daemon_is_older(const char *path, struct arena *a)
+int daemon_client_is_older(const char *path, struct arena *a)
 {
 	const struct json *info = read_daemon_info(path, a);
 
 	return info && !json_get(json_get(info, "Swarmbox"), "Level");
 }
 
-int daemon_await_leader(const char *path, struct arena *a, struct errmsg *msg)
+int daemon_client_await_leader(const char *path, struct arena *a, struct errmsg *msg)
 {
 	enum { TRIES = 240, AGAIN_MS = 250 };
 	const struct json *info;
 	struct slice body;
 
 	for (int i = 0; i < TRIES; i++) {
-		int err = daemon_get(path, a, "/info?scope=swarm", &body, msg);
+		int err = daemon_client_get(path, a, "/info?scope=swarm", &body, msg);
 
 		if (err < 0 || json_parse(a, body, &info, msg) < 0)
 			return err < 0 ? err : ERR_UNAVAILABLE;
@@ -77,15 +77,15 @@ int daemon_await_leader(const char *path, struct arena *a, struct errmsg *msg)
 	return errmsg_set(msg, ERR_TIMEOUT, "this node has no leader yet: see 'swarmbox health'");
 }
 
-int daemon_get(const char *path, struct arena *a, const char *target, struct slice *answer,
-	       struct errmsg *msg)
+int daemon_client_get(const char *path, struct arena *a, const char *target, struct slice *answer,
+		      struct errmsg *msg)
 {
 	const struct http_request request = { .method = SLICE("GET"), .target = slice_of(target) };
 
-	return daemon_ask(path, a, &request, PING_MS, answer, msg);
+	return daemon_client_ask(path, a, &request, PING_MS, answer, msg);
 }
 
-int daemon_is_served(const char *path)
+int daemon_client_is_served(const char *path)
 {
 	int fd = sock_connect_unix(path, NULL);
 

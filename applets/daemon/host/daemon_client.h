@@ -1,26 +1,26 @@
-/* ask.h - requests to a daemon or an engine, for commands that run on its host. I/O. */
-#ifndef SB_APPLETS_DAEMON_HOST_ASK_H
-#define SB_APPLETS_DAEMON_HOST_ASK_H
+/* daemon_client.h - requests to a daemon or an engine, for commands that run on its host. I/O. */
+#ifndef SB_APPLETS_DAEMON_HOST_DAEMON_CLIENT_H
+#define SB_APPLETS_DAEMON_HOST_DAEMON_CLIENT_H
 #include "base/arena.h"
 #include "base/err.h"
 
 /* Returns 1 if a program answers at this unix socket, and is no standby without a daemon. */
-int daemon_is_served(const char *path);
+int daemon_client_is_served(const char *path);
 /* The daemon holds (file_hold) this file in its runtime folder, wherever its socket is. Those of
  * 0.6 and before do not. */
 #define DAEMON_ALIVE_PATH "%s/daemon.alive"
 struct http_request;
 /* Send a request, or a GET, to a unix socket. Return the HTTP status with *answer in a, or an error
  * of api_client_exchange with msg. */
-int daemon_ask(const char *path, struct arena *a, const struct http_request *request,
-	       uint64_t timeout_ms, struct slice *answer, struct errmsg *msg);
-int daemon_get(const char *path, struct arena *a, const char *target, struct slice *answer,
-	       struct errmsg *msg);
+int daemon_client_ask(const char *path, struct arena *a, const struct http_request *request,
+		      uint64_t timeout_ms, struct slice *answer, struct errmsg *msg);
+int daemon_client_get(const char *path, struct arena *a, const char *target, struct slice *answer,
+		      struct errmsg *msg);
 /* Returns 1 if the daemon answers, and is in a swarm. */
-int daemon_has_node(const char *path, struct arena *a);
+int daemon_client_has_node(const char *path, struct arena *a);
 /* Returns 1 if the daemon answers, and its binary is below level 7, which names its level. */
-int daemon_is_older(const char *path, struct arena *a);
+int daemon_client_is_older(const char *path, struct arena *a);
 /* Waits until the daemon's node has a leader. ERR_UNAVAILABLE with the node's error, ERR_TIMEOUT,
- * or an error of daemon_get. */
-int daemon_await_leader(const char *path, struct arena *a, struct errmsg *msg);
+ * or an error of daemon_client_get. */
+int daemon_client_await_leader(const char *path, struct arena *a, struct errmsg *msg);
 #endif

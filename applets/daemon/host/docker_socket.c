@@ -55,7 +55,7 @@ static void name_link_target(const struct daemon_config *c, char target[STANDBY_
 	bool is_beside = strncmp(c->api_path, "/run/", n) == 0 &&
 			 engine_socket_is_same("/run", DOCKER_SOCKET_FOLDER);
 
-	standby_path(c->api_path + (is_beside ? n : 0), STANDBY_KEPT, target);
+	standby_path(c->api_path + (is_beside ? n : 0), STANDBY_HARD_LINK, target);
 }
 
 bool docker_socket_is_ours(const struct daemon_config *c)

@@ -5,7 +5,7 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "applets/daemon/host/ask.h"
+#include "applets/daemon/host/daemon_client.h"
 #include "applets/daemon/host/docker_socket.h"
 #include "applets/daemon/store/node_file.h"
 #include "codec/json.h"
@@ -55,7 +55,7 @@ void engine_socket_search(struct daemon_config *c)
 			i == 0 && docker_socket_is_ours(c) ? DOCKER_SOCKET_MOVED : usual_sockets[i];
 
 		if (engine_socket_is_same(path, c->api_path) || is_link_to_later(path, i) ||
-		    !daemon_is_served(path))
+		    !daemon_client_is_served(path))
 			continue;
 		set_engine_socket(c, path, ORIGIN_FOUND);
 		return;
@@ -152,7 +152,7 @@ const char *engine_socket_of_daemon(const char *api_path, struct arena *a)
 	struct errmsg ignored = { "" };
 	struct slice body;
 
-	if (daemon_get(api_path, a, "/info?scope=swarm", &body, &ignored) != 200 ||
+	if (daemon_client_get(api_path, a, "/info?scope=swarm", &body, &ignored) != 200 ||
 	    json_parse(a, body, &info, &ignored) < 0)
 		return NULL;
 	struct slice path = json_string(json_get(json_get(info, "Swarmbox"), "Engine"));
@@ -163,7 +163,7 @@ const char *engine_socket_of_daemon(const char *api_path, struct arena *a)
 int engine_socket_ping(const char *path, struct arena *a, struct errmsg *msg)
 {
 	struct slice answer;
-	int status = daemon_get(path, a, "/_ping", &answer, msg);
+	int status = daemon_client_get(path, a, "/_ping", &answer, msg);
 
 	if (status > 0 && status != 200)
 		errmsg_set(msg, 0, "unix://%s: it answers with status %d", path, status);
@@ -188,7 +188,7 @@ static void warn_of_rootless(const char *path, struct arena *a)
 	const struct json *info;
 	struct slice body;
 
-	if (daemon_get(path, a, "/info", &body, &ignored) == 200 &&
+	if (daemon_client_get(path, a, "/info", &body, &ignored) == 200 &&
 	    json_parse(a, body, &info, NULL) == 0 &&
 	    docker_has_security_option(info, "name=rootless"))
 		(void)output_printf(OUTPUT_ERR, "warning: this node: %s. %s\n", words->cause,

@@ -1,7 +1,7 @@
 /* safe_mode.h - chooses a manager's safe mode, and counts the crashes that call for it. I/O.
  *
  * A stored object that crashes one leader crashes each. A leader in safe mode runs no control loop
- * (manager/config/config.h), so the operator can remove that object.
+ * (applets/manager/config.h), so the operator can remove that object.
  *
  * The file `crashes` in the runtime folder has a byte for each time that a manager's daemon has
  * died of its own fault. It is emptied once the manager has worked in its swarm for a minute, and

@@ -9,9 +9,9 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
-#include "applets/daemon/host/ask.h"
+#include "applets/daemon/host/daemon_client.h"
 #include "applets/daemon/host/config.h"
-#include "applets/daemon/host/capture.h"
+#include "applets/daemon/host/child_output.h"
 #include "io/clock.h"
 #include "io/log.h"
 #include "io/spawn.h"
@@ -89,14 +89,14 @@ bool service_manager_run(const char *const *words)
 bool service_manager_wants(const char *unit)
 {
 	struct buf state;
-	int output = capture_open();
+	int output = child_output_open();
 
 	if (output < 0)
 		return false;
 	/* Its exit status does not tell a unit that waits for its restart from a stopped unit. */
 	(void)run_systemctl((const char *[]){ "is-active", unit, NULL }, output);
 	buf_init(&state, UNIT_NAME_MAX);
-	(void)capture_end(output, &state); /* else it is empty */
+	(void)child_output_end(output, &state); /* else it is empty */
 	bool is_wanted = slice_is(buf_slice(&state), "active\n") ||
 			 slice_is(buf_slice(&state), "activating\n");
 
@@ -211,7 +211,7 @@ void service_manager_await(const char *api_path)
 
 	if (!service_manager_is_systemd() || strcmp(api_path, DAEMON_RUN_DIR "/docker.sock") != 0)
 		return;
-	while (!daemon_is_served(api_path) && clock_now_ms() < end_ms &&
+	while (!daemon_client_is_served(api_path) && clock_now_ms() < end_ms &&
 	       service_manager_wants(SERVICE_MANAGER_UNIT))
 		(void)poll(NULL, 0, AWAIT_AGAIN_MS);
 }

@@ -58,7 +58,7 @@ int standby_link(const char *api_path, struct errmsg *msg)
 {
 	char kept[STANDBY_PATH_MAX];
 
-	standby_path(api_path, STANDBY_KEPT, kept);
+	standby_path(api_path, STANDBY_HARD_LINK, kept);
 	if (strlen(api_path) + strlen(STANDBY_CONTROL) > SOCK_PATH_MAX)
 		return errmsg_set(msg, ERR_LIMIT, "%s: the path is too long", api_path);
 	/* A version that has failed its trial may have removed the first name. */
@@ -99,7 +99,7 @@ void standby_unlink(const char *api_path)
 	char path[STANDBY_PATH_MAX];
 
 	/* Each may not exist. */
-	standby_path(api_path, STANDBY_KEPT, path);
+	standby_path(api_path, STANDBY_HARD_LINK, path);
 	(void)unlink(path);
 	standby_path(api_path, STANDBY_CONTROL, path);
 	(void)unlink(path);

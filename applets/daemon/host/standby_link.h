@@ -4,9 +4,9 @@
 #define SB_APPLETS_DAEMON_HOST_STANDBY_LINK_H
 #include "applets/daemon/host/config.h"
 
-#define STANDBY_KEPT	".kept"
-#define STANDBY_CONTROL ".standby"
-#define STANDBY_NEW	".new"
+#define STANDBY_HARD_LINK ".kept"
+#define STANDBY_CONTROL	  ".standby"
+#define STANDBY_NEW	  ".new"
 
 enum {
 	STANDBY_WAIT_MS = 10000, /* less than clients' usual time limits, more than a restart */

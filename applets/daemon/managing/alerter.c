@@ -6,7 +6,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 #include "applets/daemon/managing/managing.h"
-#include "applets/swarm/monitor/commands.h"
+#include "applets/swarm/health/commands.h"
 #include "io/spawn.h"
 
 static void answer_trial(struct alerter *a, const char *why)

@@ -1,6 +1,6 @@
 /* GET /swarm/health on a worker, in the form of the managers' answer. See local_node.h. */
 #include "applets/daemon/managing/local_node.h"
-#include "applets/manager/monitor/private.h"
+#include "applets/manager/health/private.h"
 #include "applets/worker/worker.h"
 #include "applets/lib/model/problem_causes.h"
 

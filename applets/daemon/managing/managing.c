@@ -3,7 +3,7 @@
 #include "applets/daemon/managing/disk.h"
 #include "applets/daemon/managing/managing.h"
 #include "applets/daemon/node/own_node.h"
-#include "applets/manager/state/kept_specs.h"
+#include "applets/manager/state/retained_specs.h"
 #include "base/ascii.h"
 #include "base/timefmt.h"
 #include "applets/lib/engine/images/image_version.h"
@@ -108,7 +108,7 @@ const char *managing_unpinned(const struct managing *m, struct arena *a, struct 
 	const char *image =
 		json_text(a, json_get(json_get(spec, "TaskTemplate"), "ContainerSpec"), "Image");
 	struct task_spec task = { .container_spec = &(struct container_spec){ .image = image } };
-	const struct service_spec *earlier = kept_specs_fallback(s);
+	const struct service_spec *earlier = retained_specs_fallback(s);
 
 	if (!image_version_keep(a, &s->spec.task_template, &task) &&
 	    !(earlier && image_version_keep(a, &earlier->task_template, &task)))
@@ -117,13 +117,14 @@ const char *managing_unpinned(const struct managing *m, struct arena *a, struct 
 	return image;
 }
 
-struct reach managing_reach(const struct managing *m, struct arena *a, const struct http_head *head,
-			    struct reach_origin origin)
+struct engine_route managing_reach(const struct managing *m, struct arena *a,
+				   const struct http_head *head,
+				   struct engine_routing_origin origin)
 {
 	origin.node_id = m->config->node.node_id;
 	if (m->manager) {
 		origin.state = manager_state(m->manager);
 		origin.has_leader = manager_is_ready(m->manager);
 	}
-	return reach_find(a, origin, head);
+	return engine_routing_find(a, origin, head);
 }

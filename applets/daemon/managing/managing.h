@@ -8,7 +8,7 @@
 #include "applets/daemon/managing/local_node.h"
 #include "applets/daemon/managing/manager_links.h"
 #include "applets/manager/api/api.h"
-#include "applets/manager/api/reach.h"
+#include "applets/manager/api/engine_routing.h"
 #include "applets/daemon/store/committed.h"
 #include "applets/daemon/server/api_server.h"
 
@@ -47,9 +47,10 @@ void managing_metrics(const struct managing *m, struct metrics *out);
  * NULL. *login: the service's, until the next step, or NULL. Only on a manager. */
 const char *managing_unpinned(const struct managing *m, struct arena *a, struct slice service_id,
 			      struct slice body, const char **login);
-/* As reach_find. Fills in what the origin says about this node and its manager. */
-struct reach managing_reach(const struct managing *m, struct arena *a, const struct http_head *head,
-			    struct reach_origin origin);
+/* As engine_routing_find. Fills in what the origin says about this node and its manager. */
+struct engine_route managing_reach(const struct managing *m, struct arena *a,
+				   const struct http_head *head,
+				   struct engine_routing_origin origin);
 
 /* ---- requests.c ---- */
 

@@ -6,7 +6,7 @@
 #include "applets/daemon/managing/managing.h"
 #include "applets/daemon/managing/page.h"
 #include "applets/daemon/ports/ports.h"
-#include "applets/manager/authority/authority.h"
+#include "applets/manager/authority.h"
 #include "applets/manager/state/state.h"
 #include "applets/web/gate.h"
 #include "base/timefmt.h"
@@ -226,7 +226,7 @@ static int open_page_port(struct page *p, const char *text, struct errmsg *msg)
 		return errmsg_set(msg, ERR_LIMIT, "too many descriptors");
 	}
 	snprintf(p->address, sizeof(p->address), "%s", text);
-	ports_open_twins(p->ports);
+	ports_open_dual_stack(p->ports);
 	log_printf(LOG_INFO, "web page: https://%s", text);
 	return 0;
 }

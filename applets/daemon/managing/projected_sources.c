@@ -1,6 +1,6 @@
-/* Implements sources.h. The engine resolves a link at each start, so only the kernel's list of a
+/* Implements projected_sources.h. The engine resolves a link at each start, so only the kernel's list of a
  * process's mounts tells what a running task reads. */
-#include "applets/daemon/managing/sources.h"
+#include "applets/daemon/managing/projected_sources.h"
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -18,7 +18,7 @@
 #include "applets/lib/io/host_root.h"
 #include "io/log.h"
 #include "applets/lib/model/payload.h"
-#include "applets/lib/model/sent.h"
+#include "applets/lib/model/projected.h"
 #include "applets/lib/model/settings.h"
 
 enum {
@@ -29,7 +29,7 @@ enum {
 
 /* One bind of one service. */
 struct watched {
-	struct sources *sources;
+	struct projected_sources *sources;
 	struct arena *arena;
 	const struct state *state;
 	const struct service *service;
@@ -62,18 +62,18 @@ static uint32_t count_source_names(const char *path)
 	struct dir d = dir_open(path);
 	uint32_t n = 0;
 
-	while (n < SENT_ENTRIES_MAX && dir_next(&d))
+	while (n < PROJECTED_ENTRIES_MAX && dir_next(&d))
 		n += strcmp(d.name, ".git") != 0;
 	return dir_close(&d) < 0 ? 0 : n;
 }
 
-static const struct sent_entry *find_sent_entry(const struct list *all, enum sent_kind kind,
-						const char *target)
+static const struct projected_entry *find_sent_entry(const struct list *all,
+						     enum projected_kind kind, const char *target)
 {
-	const struct sent_entry *entries = all->items;
+	const struct projected_entry *entries = all->items;
 
 	for (uint32_t i = 0; i < all->count; i++)
-		if (entries[i].kind == kind && strcmp(sent_target(&entries[i]), target) == 0)
+		if (entries[i].kind == kind && strcmp(projected_target(&entries[i]), target) == 0)
 			return &entries[i];
 	return NULL;
 }
@@ -81,18 +81,19 @@ static const struct sent_entry *find_sent_entry(const struct list *all, enum sen
 /* A source that is gone has not changed: the copy is all there is. */
 static int has_source_changed(const struct watched *w)
 {
-	const struct list all = sent_list(w->arena, w->service->spec.task_template.container_spec);
-	const struct sent_entry *bind = find_sent_entry(&all, SENT_BIND, w->target);
+	const struct list all =
+		projected_list(w->arena, w->service->spec.task_template.container_spec);
+	const struct projected_entry *bind = find_sent_entry(&all, PROJECTED_BIND, w->target);
 	uint32_t sent = 0, present = 1;
 	struct stat s;
 
 	if (!bind || stat(w->source, &s) < 0)
 		return 0;
 	for (uint32_t i = 0; i < all.count; i++) {
-		const struct sent_entry *e = LIST_AT(&all, struct sent_entry, i);
+		const struct projected_entry *e = LIST_AT(&all, struct projected_entry, i);
 		const char *path;
 
-		if (e->kind == SENT_BIND || !slice_has_prefix(slice_of(e->path), bind->path))
+		if (e->kind == PROJECTED_BIND || !slice_has_prefix(slice_of(e->path), bind->path))
 			continue;
 		if (strstr(arena_printf(w->arena, "%s/", e->path + strlen(bind->path)), "/.git/"))
 			continue; /* clients before 0.5 have sent it */
@@ -100,7 +101,7 @@ static int has_source_changed(const struct watched *w)
 		path = arena_printf(w->arena, "%s%s", w->source, e->path + strlen(bind->path));
 		if (stat(path, &s) < 0)
 			return 1;
-		if (e->kind == SENT_FOLDER)
+		if (e->kind == PROJECTED_FOLDER)
 			present += count_source_names(path);
 		else if (!S_ISREG(s.st_mode) || !has_sent_content(w, path, e->number))
 			return 1;
@@ -126,13 +127,13 @@ static int is_source_usable(const struct watched *w, const char *copy)
 }
 
 static void point_bind_link(const struct watched *w, struct slice task_id,
-			    const struct sent_entry *bind)
+			    const struct projected_entry *bind)
 {
 	const char *folder =
 		arena_printf(w->arena, "%s/tasks/%.*s", w->sources->managing->config->run_dir,
 			     SLICE_ARGS(task_id));
-	const char *link = arena_printf(w->arena, "%s/" SENT_LINK "%u", folder, bind->number);
-	const char *copy = arena_printf(w->arena, "%s/" SENT_TREE "/%s", folder, bind->path);
+	const char *link = arena_printf(w->arena, "%s/" PROJECTED_LINK "%u", folder, bind->number);
+	const char *copy = arena_printf(w->arena, "%s/" PROJECTED_TREE "/%s", folder, bind->path);
 	const char *fresh = arena_printf(w->arena, "%s.new", link);
 	const char *wanted = is_source_usable(w, copy) ? w->source : copy;
 	char now[FILE_PATH_MAX] = "";
@@ -144,7 +145,7 @@ static void point_bind_link(const struct watched *w, struct slice task_id,
 		log_printf(LOG_WARNING, "cannot link %s to %s", link, wanted);
 }
 
-void sources_link(struct sources *s, const struct effect_task_files *x)
+void projected_sources_link(struct projected_sources *s, const struct effect_task_files *x)
 {
 	struct labels all = { NULL, 0 };
 	struct arena a;
@@ -156,11 +157,11 @@ void sources_link(struct sources *s, const struct effect_task_files *x)
 	w.state = manager_state(s->managing->manager);
 	w.service = state_service(w.state, arena_str(&a, x->service_id));
 	if (w.service)
-		all = sent_sources(&a, &w.service->spec, s->managing->config->node.node_id);
+		all = projected_sources(&a, &w.service->spec, s->managing->config->node.node_id);
 	for (uint32_t i = 0; i < x->sent_count && w.service; i++) {
-		w.target = sent_target(&x->sent[i]);
+		w.target = projected_target(&x->sent[i]);
 		w.source = labels_get(&all, w.target);
-		if (w.source && x->sent[i].kind == SENT_BIND)
+		if (w.source && x->sent[i].kind == PROJECTED_BIND)
 			point_bind_link(&w, x->task_id, &x->sent[i]);
 	}
 	arena_done(&a);
@@ -210,7 +211,7 @@ static const char *find_mounted_root(const struct watched *w, int64_t pid)
 static void restart_emptied_task(const struct watched *w, const struct task *t,
 				 struct map *restarted)
 {
-	struct sources *s = w->sources;
+	struct projected_sources *s = w->sources;
 	struct slice pid = { (const char *)&t->status.container_status->pid, sizeof(int64_t) };
 	const char *which = t->slot ? arena_printf(w->arena, "slot=%u", (unsigned)t->slot) :
 				      arena_printf(w->arena, "node=%s", t->node_id);
@@ -230,8 +231,8 @@ static void restart_emptied_task(const struct watched *w, const struct task *t,
 /* Tends a task of this node. Returns 1 if it runs, and does not read the source. */
 static int tend_local_reader(const struct watched *w, const struct task *t, struct map *restarted)
 {
-	const struct list all = sent_list(w->arena, t->spec.container_spec);
-	const struct sent_entry *bind = find_sent_entry(&all, SENT_BIND, w->target);
+	const struct list all = projected_list(w->arena, t->spec.container_spec);
+	const struct projected_entry *bind = find_sent_entry(&all, PROJECTED_BIND, w->target);
 	const struct container_status *c = t->status.container_status;
 	const char *root = bind && c && c->pid ? find_mounted_root(w, c->pid) : NULL;
 	char real[PATH_MAX];
@@ -241,7 +242,7 @@ static int tend_local_reader(const struct watched *w, const struct task *t, stru
 	if (!root)
 		return 0;
 	/* A deleted file stays readable, but a deleted folder is empty. */
-	if (strstr(root, "//deleted") && find_sent_entry(&all, SENT_FOLDER, w->target) &&
+	if (strstr(root, "//deleted") && find_sent_entry(&all, PROJECTED_FOLDER, w->target) &&
 	    !settings_of_container(t->spec.container_spec).is_one_off)
 		restart_emptied_task(w, t, restarted);
 	return strstr(root, t->meta.id) || !realpath(w->source, real) ||
@@ -268,8 +269,8 @@ static int tend_source_readers(const struct watched *w, struct map *restarted)
 
 static void watch_service_sources(struct watched *w, struct problems *stale, struct map *restarted)
 {
-	const struct labels all = sent_sources(w->arena, &w->service->spec,
-					       w->sources->managing->config->node.node_id);
+	const struct labels all = projected_sources(w->arena, &w->service->spec,
+						    w->sources->managing->config->node.node_id);
 
 	for (uint32_t i = 0; i < all.count; i++) {
 		w->target = all.items[i].key;
@@ -279,7 +280,7 @@ static void watch_service_sources(struct watched *w, struct problems *stale, str
 	}
 }
 
-static void report_stale_sources(struct sources *s, const struct problems *stale)
+static void report_stale_sources(struct projected_sources *s, const struct problems *stale)
 {
 	for (struct map_entry *e = map_first(&s->stale.items); e; e = map_next(e)) {
 		const struct problem *old = e->value;
@@ -301,8 +302,8 @@ static uint64_t digest_sources(const struct watched *w)
 
 	for (struct map_entry *e = state_first(w->state, OBJECT_SERVICE); e; e = map_next(e)) {
 		const struct service *service = state_entry(e);
-		const struct labels all = sent_sources(w->arena, &service->spec,
-						       w->sources->managing->config->node.node_id);
+		const struct labels all = projected_sources(
+			w->arena, &service->spec, w->sources->managing->config->node.node_id);
 
 		for (uint32_t i = 0; i < all.count; i++) {
 			struct stat s = { 0 };
@@ -318,7 +319,7 @@ static uint64_t digest_sources(const struct watched *w)
 
 static void watch_all_sources(struct watched *w, int compares)
 {
-	struct sources *s = w->sources;
+	struct projected_sources *s = w->sources;
 	struct problems stale = { .changes = 0 };
 	struct map restarted;
 
@@ -337,7 +338,7 @@ static void watch_all_sources(struct watched *w, int compares)
 
 static void on_sources_timer(struct loop_timer *timer)
 {
-	struct sources *s = timer->context;
+	struct projected_sources *s = timer->context;
 	const int compares = s->rounds++ % ROUNDS_PER_COMPARISON == 0;
 	struct arena a;
 	struct watched w = { s, &a, manager_state(s->managing->manager), NULL, NULL, NULL };
@@ -357,7 +358,7 @@ static void on_sources_timer(struct loop_timer *timer)
 static void on_restart_reply(void *context, uint64_t id, int status, struct slice body,
 			     const char *why)
 {
-	struct sources *s = context;
+	struct projected_sources *s = context;
 
 	(void)id;
 	if (status != 200)
@@ -369,7 +370,7 @@ static void on_restart_reply(void *context, uint64_t id, int status, struct slic
 	}
 }
 
-void sources_start(struct sources *s)
+void projected_sources_start(struct projected_sources *s)
 {
 	s->handler = (struct engine_client_handler){ .context = s, .reply = on_restart_reply };
 	engine_client_init(&s->api, s->loop, &s->handler, s->managing->config->api_path);
@@ -378,7 +379,7 @@ void sources_start(struct sources *s)
 		loop_timer_set(s->loop, &s->timer, loop_now_ms(s->loop) + ROUND_MS);
 }
 
-void sources_done(struct sources *s)
+void projected_sources_done(struct projected_sources *s)
 {
 	engine_client_done(&s->api);
 	problems_done(&s->stale);

@@ -1,4 +1,4 @@
-/* sources.h - the sources of sent files (model/sent.h) that this manager's host has. I/O.
+/* projected_sources.h - the sources of sent files (model/projected.h) that this manager's host has. I/O.
  *
  * A task of this node starts with the source itself, unless that is gone, is hidden from the
  * node's container, or has changed and the service was rolled back. A task whose folder is deleted
@@ -7,13 +7,13 @@
  *
  * docs/reference/mounts.md has the rules that users see.
  */
-#ifndef SB_APPLETS_DAEMON_MANAGING_SOURCES_H
-#define SB_APPLETS_DAEMON_MANAGING_SOURCES_H
+#ifndef SB_APPLETS_DAEMON_MANAGING_PROJECTED_SOURCES_H
+#define SB_APPLETS_DAEMON_MANAGING_PROJECTED_SOURCES_H
 #include "applets/daemon/managing/managing.h"
 #include "io/engine_client.h"
 #include "applets/lib/model/problem.h"
 
-struct sources {
+struct projected_sources {
 	struct loop *loop;
 	struct managing *managing;
 	struct problems *problems;
@@ -29,8 +29,8 @@ struct sources {
 };
 
 /* Starts to watch, on a manager. */
-void sources_start(struct sources *s);
-void sources_done(struct sources *s);
+void projected_sources_start(struct projected_sources *s);
+void projected_sources_done(struct projected_sources *s);
 /* Points the links that EFFECT_TASK_FILES has just made to their sources. */
-void sources_link(struct sources *s, const struct effect_task_files *x);
+void projected_sources_link(struct projected_sources *s, const struct effect_task_files *x);
 #endif

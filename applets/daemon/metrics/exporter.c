@@ -172,7 +172,7 @@ static void measure_load(struct loop_timer *t)
 	managing_review_time(x->managing, x->own_problems->problems);
 	disk_state_review(x->config->data_dir, worker_engine_dir(x->working->worker),
 			  x->own_problems->problems);
-	ports_retry_twins(x->ports);
+	ports_retry_dual_stack(x->ports);
 	own_problems_gather(x->own_problems, x->config->node.lost_ms != 0);
 	network_follow_traffic(x->network);
 	loop_timer_set(x->loop, t, loop_now_ms(x->loop) + SESSION_LOAD_MS);

@@ -8,7 +8,7 @@
 #include <unistd.h>
 #include "applets/daemon/events/events.h"
 #include "applets/daemon/host/address.h"
-#include "applets/daemon/host/capture.h"
+#include "applets/daemon/host/child_output.h"
 #include "applets/daemon/host/in_image.h"
 #include "applets/daemon/network/network.h"
 #include "applets/daemon/network/nft_scripts.h"
@@ -283,7 +283,7 @@ static void on_firewall_done(struct loop_child *c, int status)
 	struct buf rules;
 
 	buf_init(&rules, RULES_MAX);
-	(void)capture_end(f->output, &rules); /* then no closed port is named */
+	(void)child_output_end(f->output, &rules); /* then no closed port is named */
 	f->has_seen_docker |= slice_has_prefix(buf_slice(&rules), HAS_DOCKER);
 	if (in_image() && strstr(buf_str(&rules), IS_REFUSED "\n"))
 		problems_set(f->problems, PROBLEM_IMAGE_OPTION, APPARMOR_OPTION, "firewalld");
@@ -334,7 +334,7 @@ void firewall_set(struct daemon_firewall *f, int families)
 		f->timer = (struct loop_timer){ .call = on_firewall_timer, .context = f };
 		loop_timer_set(f->loop, &f->timer, loop_now_ms(f->loop) + LOOK_MS);
 	}
-	f->output = capture_open();
+	f->output = child_output_open();
 	f->script.call = on_firewall_done;
 	f->script.context = f;
 	if (!network_start_program(f->network, &f->script, "/bin/sh", argv, f->output))

@@ -1,6 +1,6 @@
-/* Implements name_try.h. The question is for the name "invalid", which dns never forwards. The
+/* Implements frame_probe.h. The question is for the name "invalid", which dns never forwards. The
  * answer goes on to the task's from_port, where its kernel refuses it. */
-#include "applets/daemon/network/name_try.h"
+#include "applets/daemon/network/frame_probe.h"
 #include <arpa/inet.h>
 #include <linux/filter.h>
 #include <linux/ip.h>
@@ -36,15 +36,16 @@ static uint16_t sum_header_words(const uint8_t *header, size_t size, uint32_t su
 }
 
 /* Returns the frame's size. */
-static size_t build_try_frame(const struct round_try *t, uint8_t frame[QUESTION_FRAME_BYTES])
+static size_t build_try_frame(const struct connectivity_probe *t,
+			      uint8_t frame[QUESTION_FRAME_BYTES])
 {
-	const size_t size = t->kind == TRY_SYN ? SYN_FRAME_BYTES : QUESTION_FRAME_BYTES;
+	const size_t size = t->kind == PROBE_SYN ? SYN_FRAME_BYTES : QUESTION_FRAME_BYTES;
 	struct ether_header ethernet = { .ether_type = htons(ETH_P_IP) };
 	struct iphdr ip = { .version = IPVERSION,
 			    .ihl = sizeof(ip) / 4,
 			    .tot_len = htons((uint16_t)(size - AT_IP)),
 			    .ttl = IPDEFTTL,
-			    .protocol = t->kind == TRY_SYN ? IPPROTO_TCP : IPPROTO_UDP,
+			    .protocol = t->kind == PROBE_SYN ? IPPROTO_TCP : IPPROTO_UDP,
 			    .saddr = htonl(t->from),
 			    .daddr = htonl(ip_v4(t->address)) };
 	const struct udphdr udp = { .source = htons(t->from_port),
@@ -63,7 +64,7 @@ static size_t build_try_frame(const struct round_try *t, uint8_t frame[QUESTION_
 	memcpy(frame + AT_IP, &ip, sizeof(ip));
 	ip.check = sum_header_words(frame + AT_IP, sizeof(ip), 0);
 	memcpy(frame + AT_IP, &ip, sizeof(ip));
-	if (t->kind == TRY_SYN) {
+	if (t->kind == PROBE_SYN) {
 		memcpy(frame + AT_PORTS, &tcp, sizeof(tcp));
 		tcp.check = sum_header_words(frame + AT_ADDRESSES, size - AT_ADDRESSES,
 					     IPPROTO_TCP + sizeof(tcp));
@@ -76,7 +77,7 @@ static size_t build_try_frame(const struct round_try *t, uint8_t frame[QUESTION_
 }
 
 /* Lets pass the frame itself, and its answer: to the task, and for a name from that node. */
-static int filter_try_frames(int fd, const struct round_try *t)
+static int filter_try_frames(int fd, const struct connectivity_probe *t)
 {
 	const uint8_t *mac = t->to_mac.bytes;
 	uint32_t mac_end =
@@ -87,8 +88,8 @@ static int filter_try_frames(int fd, const struct round_try *t)
 		BPF_STMT(BPF_RET | BPF_K, SEEN_FRAME),
 		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, (uint32_t)t->port << 16 | t->from_port, 0, 3),
 		BPF_STMT(BPF_LD | BPF_W | BPF_ABS,
-			 t->kind == TRY_SYN ? AT_ADDRESSES + 4 : ETH_ALEN + 2),
-		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, t->kind == TRY_SYN ? t->from : mac_end, 0, 1),
+			 t->kind == PROBE_SYN ? AT_ADDRESSES + 4 : ETH_ALEN + 2),
+		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, t->kind == PROBE_SYN ? t->from : mac_end, 0, 1),
 		BPF_STMT(BPF_RET | BPF_K, SEEN_ANSWER),
 		BPF_STMT(BPF_RET | BPF_K, 0),
 	};
@@ -98,7 +99,7 @@ static int filter_try_frames(int fd, const struct round_try *t)
 }
 
 /* Without the right to enter a container, only the VXLAN device leads into a bridge (RFC 7348). */
-static bool send_to_own_vxlan(const struct round_try *t, const uint8_t *frame, size_t size)
+static bool send_to_own_vxlan(const struct connectivity_probe *t, const uint8_t *frame, size_t size)
 {
 	const union sock_address from = sock_address_of(ip_of_v4(INADDR_LOOPBACK), OWN_VXLAN_PORT);
 	const union sock_address to = sock_address_of(ip_of_v4(INADDR_LOOPBACK), t->vxlan_port);
@@ -117,7 +118,7 @@ static bool send_to_own_vxlan(const struct round_try *t, const uint8_t *frame, s
 	return is_sent;
 }
 
-int name_try_send(const struct round_try *t)
+int frame_probe_send(const struct connectivity_probe *t)
 {
 	/* The bridge takes the device's frames before sockets of a single protocol see them. An
 	 * answer within this node may pass only the task's interface. */
@@ -138,24 +139,24 @@ int name_try_send(const struct round_try *t)
 	return -1;
 }
 
-enum try_outcome name_try_read(int fd)
+enum probe_outcome frame_probe_read(int fd)
 {
 	char seen[SEEN_FRAME];
 	const ssize_t n = recv(fd, seen, sizeof(seen), 0);
 
 	if (n < 0)
-		return TRY_SKIPPED; /* the device is gone */
-	return n == SEEN_ANSWER ? TRY_ACCEPTED : TRY_UNANSWERED;
+		return PROBE_SKIPPED; /* the device is gone */
+	return n == SEEN_ANSWER ? PROBE_ACCEPTED : PROBE_UNANSWERED;
 }
 
 static int close_spent_socket(void *context)
 {
-	return close(((struct name_sockets *)context)->closing);
+	return close(((struct frame_sockets *)context)->closing);
 }
 
 static void close_next_socket(void *context, int error)
 {
-	struct name_sockets *s = context;
+	struct frame_sockets *s = context;
 
 	(void)error;
 	while (s->spent_count && !s->closer.busy) {
@@ -165,19 +166,19 @@ static void close_next_socket(void *context, int error)
 	}
 }
 
-void name_try_close(struct name_sockets *s, struct loop *l, int fd)
+void frame_probe_close(struct frame_sockets *s, struct loop *l, int fd)
 {
 	if (!s->has_closer)
 		background_init(&s->closer, l, close_spent_socket, close_next_socket, s);
 	s->has_closer = true;
-	if (s->spent_count == ROUND_TRIES_MAX)
+	if (s->spent_count == ROUND_PROBES_MAX)
 		close(fd);
 	else
 		s->spent[s->spent_count++] = fd;
 	close_next_socket(s, 0);
 }
 
-void name_try_done(struct name_sockets *s)
+void frame_probe_done(struct frame_sockets *s)
 {
 	if (s->has_closer)
 		background_end(&s->closer);

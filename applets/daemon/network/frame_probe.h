@@ -1,25 +1,25 @@
-/* name_try.h - tries a node's dns or port in a task's name, by a frame in its network. I/O. */
-#ifndef SB_APPLETS_DAEMON_NETWORK_NAME_TRY_H
-#define SB_APPLETS_DAEMON_NETWORK_NAME_TRY_H
-#include "applets/worker/network/rounds.h"
+/* frame_probe.h - tries a node's dns or port in a task's name, by a frame in its network. I/O. */
+#ifndef SB_APPLETS_DAEMON_NETWORK_FRAME_PROBE_H
+#define SB_APPLETS_DAEMON_NETWORK_FRAME_PROBE_H
+#include "applets/worker/network/connectivity_probes.h"
 #include "io/background.h"
 
 /* The kernel takes many milliseconds to close such a socket, so a thread does that. Zeroed at
  * first; all private. */
-struct name_sockets {
+struct frame_sockets {
 	struct background closer;
 	int closing; /* the thread's socket */
-	int spent[ROUND_TRIES_MAX];
+	int spent[ROUND_PROBES_MAX];
 	uint32_t spent_count;
 	bool has_closer;
 };
 
-/* Sends the frame of a TRY_NAME or TRY_SYN. Returns a socket, which the caller passes to
- * name_try_close; or -1. */
-int name_try_send(const struct round_try *t);
-/* Reads that socket when it is readable. TRY_UNANSWERED: it has seen only the frame itself. */
-enum try_outcome name_try_read(int fd);
-void name_try_close(struct name_sockets *s, struct loop *l, int fd);
+/* Sends the frame of a PROBE_NAME or PROBE_SYN. Returns a socket, which the caller passes to
+ * frame_probe_close; or -1. */
+int frame_probe_send(const struct connectivity_probe *t);
+/* Reads that socket when it is readable. PROBE_UNANSWERED: it has seen only the frame itself. */
+enum probe_outcome frame_probe_read(int fd);
+void frame_probe_close(struct frame_sockets *s, struct loop *l, int fd);
 /* Closes the remaining sockets, and ends the thread. */
-void name_try_done(struct name_sockets *s);
+void frame_probe_done(struct frame_sockets *s);
 #endif

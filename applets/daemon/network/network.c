@@ -8,7 +8,7 @@
 #include <unistd.h>
 #include "applets/daemon/events/events.h"
 #include "applets/daemon/host/adverts.h"
-#include "applets/daemon/host/capture.h"
+#include "applets/daemon/host/child_output.h"
 #include "applets/daemon/host/check.h"
 #include "applets/daemon/host/in_image.h"
 #include "applets/daemon/network/network.h"
@@ -16,7 +16,7 @@
 #include "applets/daemon/processes/processes.h"
 #include "applets/daemon/working/working.h"
 #include "applets/worker/network/data_plane.h"
-#include "applets/lib/net/neighbours.h"
+#include "applets/lib/net/announcement.h"
 #include "applets/daemon/working/dns_settings.h"
 #include "applets/daemon/working/task_files.h"
 #include "applets/lib/routes/redact.h"
@@ -157,11 +157,11 @@ void network_tell(struct daemon_network *n, const struct effect_network *x)
 void network_announce(const struct effect_announce *x)
 {
 	const struct sockaddr_ll lan = { .sll_family = AF_PACKET, .sll_ifindex = x->link };
-	uint8_t bytes[NEIGHBOURS_FRAME_MAX];
+	uint8_t bytes[ANNOUNCEMENT_FRAME_MAX];
 	struct mac mac;
 
 	memcpy(mac.bytes, x->mac, sizeof(mac.bytes));
-	const struct slice frame = neighbours_build_announcement(mac, x->address, bytes);
+	const struct slice frame = announcement_build(mac, x->address, bytes);
 	int fd = socket(AF_PACKET, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 
 	if (fd < 0 ||
@@ -231,7 +231,7 @@ static void on_check_done(struct loop_child *c, int status)
 	struct buf lines;
 
 	buf_init(&lines, DOCTOR_OUTPUT_MAX);
-	if (capture_end(n->check_output, &lines) < 0)
+	if (child_output_end(n->check_output, &lines) < 0)
 		status = -1;
 	n->check_id = 0;
 	answer_check(n, id, buf_slice(&lines), status == 0 ? "" : "the check failed");
@@ -251,7 +251,7 @@ void network_check(struct daemon_network *n, const struct effect_check *x)
 		return;
 	}
 	n->check_id = x->id;
-	n->check_output = capture_open();
+	n->check_output = child_output_open();
 	n->check.call = on_check_done;
 	n->check.context = n;
 	if (!network_start_program(n, &n->check, SPAWN_SELF, argv, n->check_output))

@@ -1,6 +1,6 @@
-/* Implements tries.h. Without quick acknowledgements, the kernel holds back the last packet of a
+/* Implements prober.h. Without quick acknowledgements, the kernel holds back the last packet of a
  * handshake for a while. The reset then comes first, and the task's program sees no connection. */
-#include "applets/daemon/network/tries.h"
+#include "applets/daemon/network/prober.h"
 #include <arpa/inet.h>
 #include <errno.h>
 #include <netinet/tcp.h>
@@ -13,20 +13,20 @@ enum { UDP_HEADERS = 20 + 8, DATAGRAM_MAX = 9000 };
 
 struct open_try {
 	struct loop_watch watch;
-	struct tries *all;
-	struct round_try *try;
+	struct prober *all;
+	struct connectivity_probe *try;
 };
 
 static void close_open_try(struct open_try *o)
 {
 	int fd = o->watch.fd;
 
-	if (o->try->kind < TRY_NAME) {
+	if (o->try->kind < PROBE_NAME) {
 		loop_close(o->all->loop, &o->watch);
 		return;
 	}
 	loop_unwatch(o->all->loop, &o->watch);
-	name_try_close(&o->all->names, o->all->loop, fd);
+	frame_probe_close(&o->all->names, o->all->loop, fd);
 }
 
 static bool has_icmp_error(int fd)
@@ -45,12 +45,12 @@ static void on_try_answered(struct loop_watch *w, uint32_t events)
 	(void)events;
 	(void)getsockopt(w->fd, SOL_SOCKET, SO_ERROR, &error, &size); /* it is a socket */
 	if (!error)
-		o->try->outcome = TRY_ACCEPTED;
-	else if (error == ECONNRESET ||
-		 (error == ECONNREFUSED && (o->try->kind != TRY_CONNECT || !has_icmp_error(w->fd))))
-		o->try->outcome = TRY_REFUSED;
+		o->try->outcome = PROBE_ACCEPTED;
+	else if (error == ECONNRESET || (error == ECONNREFUSED &&
+					 (o->try->kind != PROBE_CONNECT || !has_icmp_error(w->fd))))
+		o->try->outcome = PROBE_REFUSED;
 	else
-		o->try->outcome = TRY_REJECTED;
+		o->try->outcome = PROBE_REJECTED;
 	close_open_try(o);
 }
 
@@ -66,13 +66,13 @@ static void keep_handshake_open(int fd)
 	(void)setsockopt(fd, IPPROTO_IPV6, IPV6_RECVERR, &on, sizeof(on));
 }
 
-static bool send_try_datagram(int fd, enum try_kind kind)
+static bool send_try_datagram(int fd, enum probe_kind kind)
 {
 	static const char zeros[DATAGRAM_MAX];
 	socklen_t size = sizeof(int);
 	int mtu = 0;
 
-	if (kind == TRY_FULL && getsockopt(fd, IPPROTO_IP, IP_MTU, &mtu, &size) < 0)
+	if (kind == PROBE_FULL && getsockopt(fd, IPPROTO_IP, IP_MTU, &mtu, &size) < 0)
 		return false;
 	mtu = mtu < DATAGRAM_MAX ? mtu : DATAGRAM_MAX;
 	return send(fd, zeros, mtu > UDP_HEADERS ? (size_t)(mtu - UDP_HEADERS) : 1, 0) >= 0;
@@ -83,32 +83,32 @@ static void on_frame_seen(struct loop_watch *w, uint32_t events)
 	struct open_try *o = w->context;
 
 	(void)events;
-	o->try->outcome = name_try_read(w->fd);
-	if (o->try->outcome != TRY_UNANSWERED)
+	o->try->outcome = frame_probe_read(w->fd);
+	if (o->try->outcome != PROBE_UNANSWERED)
 		close_open_try(o);
 }
 
 /* A frame for this node counts only when it was seen in its network: a firewall may close the port
  * of VXLAN, which a single node does not need. */
-static enum try_outcome begin_name_try(struct open_try *o)
+static enum probe_outcome begin_name_try(struct open_try *o)
 {
-	int fd = name_try_send(o->try);
+	int fd = frame_probe_send(o->try);
 
 	o->watch.call = on_frame_seen;
 	if (fd >= 0 && loop_watch(o->all->loop, &o->watch, fd, EPOLLIN) == 0)
-		return o->try->vxlan_id ? TRY_SKIPPED : TRY_UNANSWERED;
+		return o->try->vxlan_id ? PROBE_SKIPPED : PROBE_UNANSWERED;
 	if (fd >= 0)
 		close(fd);
-	return TRY_SKIPPED;
+	return PROBE_SKIPPED;
 }
 
-static enum try_outcome begin_one_try(struct open_try *o)
+static enum probe_outcome begin_one_try(struct open_try *o)
 {
-	const struct round_try *try = o->try;
+	const struct connectivity_probe *try = o->try;
 	const union sock_address to = sock_address_of(try->address, try->port);
-	bool is_stream = try->kind == TRY_CONNECT;
+	bool is_stream = try->kind == PROBE_CONNECT;
 	int fd = sock_open(ip_family(try->address), is_stream ? SOCK_STREAM : SOCK_DGRAM);
-	enum try_outcome outcome = TRY_SKIPPED;
+	enum probe_outcome outcome = PROBE_SKIPPED;
 
 	if (fd < 0)
 		return outcome;
@@ -116,16 +116,16 @@ static enum try_outcome begin_one_try(struct open_try *o)
 		keep_handshake_open(fd);
 	if ((connect(fd, &to.any, sock_address_size(&to)) < 0 && errno != EINPROGRESS) ||
 	    (!is_stream && !send_try_datagram(fd, try->kind)))
-		outcome = errno == ECONNREFUSED ? TRY_REFUSED : TRY_REJECTED;
+		outcome = errno == ECONNREFUSED ? PROBE_REFUSED : PROBE_REJECTED;
 	else if (loop_watch(o->all->loop, &o->watch, fd, is_stream ? EPOLLOUT : EPOLLIN) == 0)
-		return TRY_UNANSWERED;
+		return PROBE_UNANSWERED;
 	close(fd);
 	return outcome;
 }
 
-static void end_open_tries(struct tries *t)
+static void end_open_tries(struct prober *t)
 {
-	for (uint32_t i = 0; t->open && i < t->rounds.try_count; i++) {
+	for (uint32_t i = 0; t->open && i < t->rounds.probe_count; i++) {
 		if (t->open[i].watch.events)
 			close_open_try(&t->open[i]);
 	}
@@ -133,38 +133,38 @@ static void end_open_tries(struct tries *t)
 	t->open = NULL;
 }
 
-void tries_next_round(struct tries *t, struct loop *l, const struct data_plane *d)
+void prober_next_round(struct prober *t, struct loop *l, const struct data_plane *d)
 {
-	struct rounds *r = &t->rounds;
+	struct connectivity_probes *r = &t->rounds;
 
 	t->loop = l;
 	end_open_tries(t);
-	rounds_judge(r);
+	connectivity_probes_judge(r);
 	if (d->nodes.node_count > 1 && data_plane_is_needed(d))
 		(void)probe_listen(t->probe, l, NULL); /* else only invitations are lost */
 	r->pace.is_invited |= t->probe->is_invited;
 	t->probe->is_invited = false;
-	rounds_plan(r, d);
-	if (r->try_count)
-		t->open = mem_new(r->try_count * sizeof(*t->open));
-	for (uint32_t i = 0; i < r->try_count; i++) {
+	connectivity_probes_plan(r, d);
+	if (r->probe_count)
+		t->open = mem_new(r->probe_count * sizeof(*t->open));
+	for (uint32_t i = 0; i < r->probe_count; i++) {
 		struct open_try *o = &t->open[i];
 
 		*o = (struct open_try){ { .call = on_try_answered, .context = o },
 					t,
 					&r->tries[i] };
-		if (o->try->kind == TRY_INVITE)
+		if (o->try->kind == PROBE_INVITE)
 			probe_invite(t->probe, o->try->link, o->try->to_mac);
-		else if (o->try->kind >= TRY_NAME)
+		else if (o->try->kind >= PROBE_NAME)
 			o->try->outcome = begin_name_try(o);
 		else
 			o->try->outcome = begin_one_try(o);
 	}
 }
 
-void tries_done(struct tries *t)
+void prober_done(struct prober *t)
 {
 	end_open_tries(t);
-	name_try_done(&t->names);
-	rounds_done(&t->rounds);
+	frame_probe_done(&t->names);
+	connectivity_probes_done(&t->rounds);
 }

@@ -9,7 +9,7 @@
  */
 #include <string.h>
 #include <unistd.h>
-#include "applets/daemon/host/capture.h"
+#include "applets/daemon/host/child_output.h"
 #include "applets/daemon/network/network.h"
 #include "applets/daemon/node/own_node.h"
 #include "applets/daemon/processes/processes.h"
@@ -46,7 +46,7 @@ static void prepare_private_keys(struct daemon_network *n)
 	argv[3] = p->netmap;
 	p->argv = argv;
 	p->output = SPAWN_OURS;
-	p->input = capture_open();
+	p->input = child_output_open();
 	if (p->input < 0 || write(p->input, keys, sizeof(keys)) != (ssize_t)sizeof(keys)) {
 		log_printf(LOG_WARNING, "no file in memory for the tunnel's key: each new process "
 					"makes its own, which only a manager can distribute");

@@ -2,7 +2,7 @@
 #include <poll.h>
 #include <string.h>
 #include "applets/daemon/events/events.h"
-#include "applets/daemon/host/ask.h"
+#include "applets/daemon/host/daemon_client.h"
 #include "applets/daemon/host/engine_socket.h"
 #include "applets/daemon/node/own_node.h"
 #include "base/mem.h"
@@ -35,7 +35,7 @@ int own_node_open(struct own_node *n, struct errmsg *msg)
 
 	/* A daemon that was just killed may still hold the lock. */
 	for (int i = 0; i < LOCK_MS / 10; i++) {
-		if (err != ERR_LOCKED || daemon_is_served(c->api_path))
+		if (err != ERR_LOCKED || daemon_client_is_served(c->api_path))
 			break;
 		(void)poll(NULL, 0, 10);
 		err = datadir_open(&n->dir, c->data_dir, msg);

@@ -10,7 +10,7 @@
 #include "base/mem.h"
 #include "io/log.h"
 #include "io/sock.h"
-#include "applets/daemon/ports/twin.h"
+#include "applets/daemon/ports/dual_stack.h"
 
 struct port_guest {
 	struct cluster_port *port;
@@ -57,7 +57,7 @@ static void stranger_goes(struct cluster_port *p)
 	if (!p->accept_timer.place)
 		return;
 	loop_timer_clear(p->loop, &p->accept_timer);
-	twin_rewatch(p->loop, &p->listener, &p->twin, EPOLLIN);
+	dual_stack_rewatch(p->loop, &p->listener, &p->twin, EPOLLIN);
 }
 
 /* Frees the struct; the channel has a new owner, or is closed. */
@@ -80,7 +80,7 @@ static void guest_free(struct port_guest *g)
 	mem_free(g);
 }
 
-static void guest_close(struct port_guest *g)
+static void guest_route_close(struct port_guest *g)
 {
 	channel_close(g->channel);
 	mem_free(g->channel);
@@ -155,7 +155,7 @@ static int end_an_answered(struct cluster_port *p)
 	while (g && !g->answered)
 		g = g->next;
 	if (g)
-		guest_close(g);
+		guest_route_close(g);
 	return g != NULL;
 }
 
@@ -267,14 +267,14 @@ static void resume_listener(struct loop_timer *t)
 {
 	struct cluster_port *p = t->context;
 
-	twin_rewatch(p->loop, &p->listener, &p->twin, EPOLLIN);
+	dual_stack_rewatch(p->loop, &p->listener, &p->twin, EPOLLIN);
 }
 
 /* Stops accepting until when_ms. EPOLLPRI never occurs; with EPOLLIN, epoll would report the
  * listener continuously. */
 static void accept_at(struct cluster_port *p, uint64_t when_ms)
 {
-	twin_rewatch(p->loop, &p->listener, &p->twin, EPOLLPRI);
+	dual_stack_rewatch(p->loop, &p->listener, &p->twin, EPOLLPRI);
 	loop_timer_set(p->loop, &p->accept_timer, when_ms);
 }
 
@@ -336,7 +336,7 @@ static int admit_address(struct cluster_port *p, struct ip address)
 	    count_strangers(p, address) + 1 >= count_strangers(p, g->address))
 		return 0;
 	log_refused("too many connections wait for their first message");
-	guest_close(g);
+	guest_route_close(g);
 	return 1;
 }
 
@@ -390,7 +390,7 @@ int cluster_port_listen(struct cluster_port *p, struct slice address, struct err
 
 int cluster_port_reach(struct cluster_port *p, enum ipv6_reach reach, struct errmsg *msg)
 {
-	return twin_follow(p->loop, &p->listener, &p->twin, reach, msg);
+	return dual_stack_follow(p->loop, &p->listener, &p->twin, reach, msg);
 }
 
 void cluster_port_init(struct cluster_port *p, struct loop *l,
@@ -407,7 +407,7 @@ void cluster_port_init(struct cluster_port *p, struct loop *l,
 void cluster_port_done(struct cluster_port *p)
 {
 	while (p->guests)
-		guest_close(p->guests);
+		guest_route_close(p->guests);
 	loop_timer_clear(p->loop, &p->accept_timer);
 	if (!p->listener.events)
 		return;

@@ -96,7 +96,7 @@ void cluster_port_done(struct cluster_port *p);
  * sock_listen_tcp. */
 int cluster_port_listen(struct cluster_port *p, struct slice address, struct errmsg *msg);
 /* Sets whether a port at 0.0.0.0 answers by IPv6, too. At first it does not. Errors of
- * twin_follow. */
+ * dual_stack_follow. */
 int cluster_port_reach(struct cluster_port *p, enum ipv6_reach reach, struct errmsg *msg);
 /* Answers request id with an HTTP status and a text. Returns 0 and does nothing if no request has
  * that id: it came from elsewhere, or the node has disconnected. */

@@ -1,15 +1,16 @@
-/* Implements twin.h. */
-#include "applets/daemon/ports/twin.h"
+/* Implements dual_stack.h. */
+#include "applets/daemon/ports/dual_stack.h"
 #include <unistd.h>
 #include "io/sock.h"
 
-int twin_follow(struct loop *l, const struct loop_watch *first, struct loop_watch *twin,
-		enum ipv6_reach reach, struct errmsg *msg)
+int dual_stack_follow(struct loop *l, const struct loop_watch *first, struct loop_watch *twin,
+		      enum ipv6_reach reach, struct errmsg *msg)
 {
 	const union sock_address at = sock_own_end(first->events ? first->fd : -1);
 	const union sock_address now = sock_own_end(twin->events ? twin->fd : -1);
 	struct ip wanted = IP_ANY_V6;
-	const bool is_wanted = first->events && ip_twin(sock_address_ip(&at.any), reach, &wanted);
+	const bool is_wanted =
+		first->events && ip_dual_stack(sock_address_ip(&at.any), reach, &wanted);
 	int fd, err;
 
 	if (twin->events && is_wanted && ip_equal(sock_address_ip(&now.any), wanted))
@@ -34,8 +35,8 @@ int twin_follow(struct loop *l, const struct loop_watch *first, struct loop_watc
 }
 
 /* A listener that cannot be changed stays as it was. */
-void twin_rewatch(struct loop *l, struct loop_watch *first, struct loop_watch *twin,
-		  uint32_t events)
+void dual_stack_rewatch(struct loop *l, struct loop_watch *first, struct loop_watch *twin,
+			uint32_t events)
 {
 	(void)loop_rewatch(l, first, events);
 	if (twin->events)

@@ -40,12 +40,12 @@ static void open_twins(struct ports *p, bool is_retry)
 		note_failed_twin(p, &p->api.listener, clients, why.text, is_retry);
 }
 
-void ports_open_twins(struct ports *p)
+void ports_open_dual_stack(struct ports *p)
 {
 	open_twins(p, false);
 }
 
-void ports_retry_twins(struct ports *p)
+void ports_retry_dual_stack(struct ports *p)
 {
 	if (problems_find(p->problems, PROBLEM_IPV6_PORT, NULL))
 		open_twins(p, true);
@@ -57,5 +57,5 @@ void ports_set_ipv6(struct ports *p, bool is_open, bool has_ipv6_peers)
 		return;
 	p->is_open = is_open;
 	p->has_ipv6_peers = has_ipv6_peers;
-	ports_open_twins(p);
+	ports_open_dual_stack(p);
 }

@@ -13,7 +13,7 @@
 #include "io/clock.h"
 #include "io/entropy.h"
 #include "io/sock.h"
-#include "applets/daemon/ports/twin.h"
+#include "applets/daemon/ports/dual_stack.h"
 
 enum {
 	RECORD_HEAD = 5, RECORD_ALERT = 21,
@@ -146,7 +146,7 @@ static int open_plain(struct tls_client *c)
 {
 	struct tls_port *p = c->port;
 	int fd = c->wire.watch.fd, pair[2];
-	struct ration share = { .asker = asker_of_client(c) };
+	struct quota share = { .asker = asker_of_client(c) };
 
 	if (loop_enter(p->loop, &c->wire.watch, LANE_NONE) < 0) {
 		close(fd);
@@ -160,9 +160,9 @@ static int open_plain(struct tls_client *c)
 	}
 	for (const struct tls_client *o = p->clients; o; o = o->next) {
 		if (o->is_open && !o->is_dismissed)
-			ration_count(&share, asker_of_client(o));
+			quota_count(&share, asker_of_client(o));
 	}
-	if (!ration_has_room(&share, TLS_PORT_OPEN_MAX) ||
+	if (!quota_has_room(&share, TLS_PORT_OPEN_MAX) ||
 	    socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, pair) < 0)
 		return ERR_LIMIT;
 	for (struct tls_client *o = p->clients; o; o = o->next)
@@ -275,7 +275,7 @@ static void accept_tls_client(struct loop_watch *w, uint32_t events)
 
 	(void)events;
 	if (fd < 0 && fd != ERR_MORE) {
-		twin_rewatch(p->loop, &p->listener, &p->twin, EPOLLPRI);	/* never occurs */
+		dual_stack_rewatch(p->loop, &p->listener, &p->twin, EPOLLPRI);	/* never occurs */
 		loop_timer_set(p->loop, &p->again, loop_now_ms(p->loop) + ACCEPT_AGAIN_MS);
 	}
 	if (fd < 0)
@@ -306,7 +306,7 @@ static void accept_tls_again(struct loop_timer *t)
 {
 	struct tls_port *p = t->context;
 
-	twin_rewatch(p->loop, &p->listener, &p->twin, EPOLLIN);
+	dual_stack_rewatch(p->loop, &p->listener, &p->twin, EPOLLIN);
 }
 
 int tls_port_start(struct tls_port *p, struct loop *l, int listener)
@@ -324,7 +324,7 @@ int tls_port_start(struct tls_port *p, struct loop *l, int listener)
 
 int tls_port_reach(struct tls_port *p, enum ipv6_reach reach, struct errmsg *msg)
 {
-	return twin_follow(p->loop, &p->listener, &p->twin, reach, msg);
+	return dual_stack_follow(p->loop, &p->listener, &p->twin, reach, msg);
 }
 
 int tls_port_stop(struct tls_port *p)

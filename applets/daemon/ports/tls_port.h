@@ -9,7 +9,7 @@
 #include "base/ip.h"
 #include "crypt/site.h"
 #include "io/loop.h"
-#include "applets/lib/model/ration.h"
+#include "applets/lib/model/quota.h"
 
 enum {
 	TLS_PORT_OPEN_MAX = 256,	/* connections after their handshake: 50 KB and three
@@ -40,7 +40,7 @@ int tls_port_start(struct tls_port *p, struct loop *l, int listener);
 struct asker tls_port_asker(const struct tls_port *p, int fd);
 /* Returns the same client's site_client_name; NULL if its connection is lost. */
 const char *tls_port_client_name(const struct tls_port *p, int fd);
-/* Opens or closes the port in the other family (twin.h). Errors of twin_follow. */
+/* Opens or closes the port in the other family (dual_stack.h). Errors of dual_stack_follow. */
 int tls_port_reach(struct tls_port *p, enum ipv6_reach reach, struct errmsg *msg);
 /* Sends what it can without waiting, and closes all connections. Returns the listening socket,
  * which the caller owns again; -1 if the port was not started. */

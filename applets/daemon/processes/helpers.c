@@ -57,7 +57,7 @@ static bool take_kept_listener(struct helpers *h)
 		(void)poll(NULL, 0, TAKE_AGAIN_MS);
 	if (fd < 0)
 		return false;
-	standby_path(path, STANDBY_KEPT, kept);
+	standby_path(path, STANDBY_HARD_LINK, kept);
 	if (engine_socket_is_same(kept, path) || link(kept, path) == 0)
 		return api_server_adopt(h->server, SERVER_UNIX, fd, NULL) == 0;
 	close(fd);
@@ -124,7 +124,7 @@ static int keep_api_socket(struct helpers *h, struct errmsg *msg)
 	struct daemon_config *c = h->config;
 	char kept[STANDBY_PATH_MAX];
 
-	standby_path(c->api_path, STANDBY_KEPT, kept);
+	standby_path(c->api_path, STANDBY_HARD_LINK, kept);
 	if (h->queue->began || docker_socket_is_wanted(c) || access(kept, F_OK) == 0) {
 		int err = start_standby_process(h, msg);
 

@@ -9,7 +9,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 #include "applets/daemon/events/events.h"
-#include "applets/daemon/host/ask.h"
+#include "applets/daemon/host/daemon_client.h"
 #include "applets/daemon/node/own_node.h"
 #include "applets/daemon/processes/processes.h"
 #include "applets/daemon/processes/program.h"
@@ -102,7 +102,7 @@ void program_choose(const struct daemon_config *c, const char *command, char **a
 	(void)mkdir(c->run_dir, 0755);
 	/* Other users must not choose what this user runs. */
 	const bool is_ours = stored_binary_is_ours(c->data_dir) && stored_binary_is_ours(stored);
-	const bool is_daemon = is_ours && !daemon_is_served(c->api_path);
+	const bool is_daemon = is_ours && !daemon_client_is_served(c->api_path);
 	const bool has_failed =
 		is_daemon && keeps_crashing(arena_printf(a, "%s/starts", c->run_dir));
 

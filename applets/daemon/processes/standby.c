@@ -232,7 +232,7 @@ static bool end_if_needless(struct standby *k)
 	struct daemon_config *c = k->config;
 	char kept[STANDBY_PATH_MAX];
 
-	standby_path(c->api_path, STANDBY_KEPT, kept);
+	standby_path(c->api_path, STANDBY_HARD_LINK, kept);
 	k->missing_ticks = access(program_installed_path(), F_OK) < 0 ? k->missing_ticks + 1 : 0;
 	if (access(c->api_path, F_OK) == 0 && !engine_socket_is_same(c->api_path, kept)) {
 		/* That daemon is of a version without a standby, and takes the helpers over. */

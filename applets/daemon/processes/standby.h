@@ -12,7 +12,7 @@
  * The standby then passes containers' requests to the engine, and refuses those about the swarm.
  * A daemon that cannot start changes nothing of this.
  *
- * It holds the read-only socket (server/reading.h) in the same way.
+ * It holds the read-only socket (server/read_only_api.h) in the same way.
  *
  * It also ends all helpers when swarmbox is uninstalled, and keeps Docker's socket in its place
  * (docker_socket.h). Two versions share these files and bytes: keep them.

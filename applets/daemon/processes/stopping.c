@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 #include "applets/daemon/events/events.h"
-#include "applets/daemon/host/capture.h"
+#include "applets/daemon/host/child_output.h"
 #include "applets/daemon/host/in_image.h"
 #include "applets/daemon/managing/managing.h"
 #include "applets/daemon/node/own_node.h"
@@ -148,7 +148,7 @@ static void on_jobs_listed(struct loop_child *c, int status)
 	if (s->phase != STOPPING_ASKS)
 		return;
 	buf_init(&jobs, JOBS_TEXT_MAX);
-	(void)capture_end(s->jobs, &jobs); /* a part of the list may be enough */
+	(void)child_output_end(s->jobs, &jobs); /* a part of the list may be enough */
 	service_manager_unit_of(getpid(), unit);
 	const enum stop_reason told = service_manager_parse_jobs(buf_slice(&jobs), unit);
 
@@ -168,7 +168,7 @@ static bool ask_for_jobs(struct stopping *s)
 {
 	if (!in_image() && (s->reason != STOP_ASKED || !service_manager_is_systemd()))
 		return false;
-	s->jobs = capture_open();
+	s->jobs = child_output_open();
 	if (s->jobs < 0)
 		return false;
 	const pid_t pid = in_image() ? in_image_list_jobs(s->loop, s->jobs) :

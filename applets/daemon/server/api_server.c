@@ -18,7 +18,7 @@
 #include <sys/resource.h>
 #include <sys/socket.h>
 #include <unistd.h>
-#include "applets/daemon/server/reading.h"
+#include "applets/daemon/server/read_only_api.h"
 #include "base/mem.h"
 #include "codec/json.h"
 #include "applets/lib/net/netmap.h"
@@ -279,7 +279,7 @@ static void hand_over_request(struct server_connection *c, struct http_serve_eve
 	struct api_server *s = c->server;
 
 	if (c->origin == SERVER_READING)
-		ev->head.target = reading_target(ev->head.target);
+		ev->head.target = read_only_api_target(ev->head.target);
 	c->id = api_server_draw(s);
 	map_set(&s->requests, map_id_key(&c->id), c);
 	s->handler->request(s->handler->context, c->id, &ev->head, ev->body);
@@ -353,15 +353,15 @@ static enum taken pass_request(struct server_connection *c)
 static int is_over_ration(const struct server_connection *c)
 {
 	const struct api_server *s = c->server;
-	struct ration ration = { .asker = c->asker };
+	struct quota ration = { .asker = c->asker };
 
 	if (s->count <= s->connections_max / 4 * 3)
 		return 0;
 	for (const struct server_connection *o = s->connections; o; o = o->next) {
 		if (o->id || o->relay)
-			ration_count(&ration, o->asker);
+			quota_count(&ration, o->asker);
 	}
-	return ration.by_group && !ration_has_room(&ration, s->connections_max);
+	return ration.by_group && !quota_has_room(&ration, s->connections_max);
 }
 
 /* Returns 1 if the owner holds the request. */
@@ -394,7 +394,7 @@ static enum taken route_head(struct server_connection *c, struct http_head *head
 		return SOMETHING;
 	}
 	if ((c->origin == SERVER_TCP && http_check_page(head, &msg) < 0) ||
-	    (c->origin == SERVER_READING && reading_check(head, &msg) < 0)) {
+	    (c->origin == SERVER_READING && read_only_api_check(head, &msg) < 0)) {
 		refuse_head(c, 403, &msg);
 		return SOMETHING;
 	}

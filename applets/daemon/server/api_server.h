@@ -15,7 +15,7 @@
 #include "http/serve.h"
 #include "io/loop.h"
 #include "io/splice.h"
-#include "applets/lib/model/ration.h"
+#include "applets/lib/model/quota.h"
 
 enum {
 	/* Limit for connections, high enough for 1,000 idle ones and others. An idle one
@@ -68,7 +68,7 @@ struct api_server_handler {
 	struct asker (*identify)(void *context, int fd);
 };
 
-/* The listeners. SERVER_READING is a unix socket that refuses what reading.h does not list. */
+/* The listeners. SERVER_READING is a unix socket that refuses what read_only_api.h does not list. */
 enum { SERVER_UNIX, SERVER_READING, SERVER_TCP, SERVER_LISTENERS };
 
 struct api_server {		/* all private */

@@ -1,6 +1,6 @@
-/* Implements reading.h. Only a path in its normal form passes, so that the manager and the engine
+/* Implements read_only_api.h. Only a path in its normal form passes, so that the manager and the engine
  * find the same route as this file. */
-#include "applets/daemon/server/reading.h"
+#include "applets/daemon/server/read_only_api.h"
 #include "applets/lib/routes/redact.h"
 #include "http/url.h"
 #include "applets/lib/model/settings.h"
@@ -29,7 +29,7 @@ static struct slice plain_path_of(struct slice target)
 	return path;
 }
 
-int reading_check(const struct http_head *head, struct errmsg *msg)
+int read_only_api_check(const struct http_head *head, struct errmsg *msg)
 {
 	struct slice path = plain_path_of(head->target), part;
 	int reads = slice_is(head->method, "GET") ||
@@ -46,7 +46,7 @@ int reading_check(const struct http_head *head, struct errmsg *msg)
 			  "label " SOCKET_LABEL);
 }
 
-struct slice reading_target(struct slice target)
+struct slice read_only_api_target(struct slice target)
 {
 	return slice_is(plain_path_of(target), "/info") ? SLICE("/info?" HIDDEN_PARAMETER "=1") :
 							  target;

@@ -1,15 +1,15 @@
-/* reading.h - the requests that the read-only socket answers. Pure.
+/* read_only_api.h - the requests that the read-only socket answers. Pure.
  *
  * A list of exact routes, because the method says too little: a GET also gives containers' files
  * and logs, configs, the key-value store, join tokens and backups.
  */
-#ifndef SB_APPLETS_DAEMON_SERVER_READING_H
-#define SB_APPLETS_DAEMON_SERVER_READING_H
+#ifndef SB_APPLETS_DAEMON_SERVER_READ_ONLY_API_H
+#define SB_APPLETS_DAEMON_SERVER_READ_ONLY_API_H
 #include "base/err.h"
 #include "http/parse.h"
 
 /* Returns 0 for a listed request, else ERR_DENIED with msg. */
-int reading_check(const struct http_head *head, struct errmsg *msg);
+int read_only_api_check(const struct http_head *head, struct errmsg *msg);
 /* Returns the target under which the node answers a listed request: static, or the argument. */
-struct slice reading_target(struct slice target);
+struct slice read_only_api_target(struct slice target);
 #endif

@@ -4,7 +4,7 @@
 #include "applets/daemon/store/identity.h"
 #include <stdio.h>
 #include <string.h>
-#include "applets/manager/authority/authority.h"
+#include "applets/manager/authority.h"
 #include "base/bytes.h"
 #include "base/mem.h"
 #include "codec/json.h"

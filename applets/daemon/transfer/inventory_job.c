@@ -1,15 +1,15 @@
-/* Lists the engine's named volumes and the node's copies. Implements survey.h.
+/* Lists the engine's named volumes and the node's copies. Implements inventory_job.h.
  *
  * Easy to get wrong: the swarm may pass over an empty volume, so a folder that cannot be read is
  * not empty. */
-#include "applets/daemon/transfer/survey.h"
+#include "applets/daemon/transfer/inventory_job.h"
 #include <errno.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/statfs.h>
 #include <unistd.h>
 #include "applets/daemon/transfer/blocks/blocks.h"
-#include "applets/daemon/transfer/blocks/shelf.h"
+#include "applets/daemon/transfer/blocks/stored_copies.h"
 #include "applets/daemon/transfer/job/measure.h"
 #include "applets/daemon/transfer/job/own_mount.h"
 #include "applets/daemon/transfer/release/release_store.h"
@@ -20,14 +20,14 @@
 #include "applets/daemon/transfer/volumes/folders.h"
 #include "applets/daemon/transfer/volumes/marks.h"
 #include "applets/daemon/transfer/volumes/old_content.h"
-#include "applets/daemon/transfer/volumes/probe.h"
-#include "applets/daemon/transfer/volumes/spare.h"
+#include "applets/daemon/transfer/volumes/user_path.h"
+#include "applets/daemon/transfer/volumes/replaceable.h"
 #include "base/bytes.h"
 #include "base/timefmt.h"
 #include "io/clock.h"
 #include "io/dir.h"
 #include "applets/lib/io/host_root.h"
-#include "applets/lib/model/kept.h"
+#include "applets/lib/model/persistent.h"
 #include "applets/lib/model/problem.h"
 #include "applets/lib/model/project.h"
 #include "applets/lib/model/volume.h"
@@ -89,9 +89,10 @@ static struct list measure_stored(struct job_volumes *volumes, const struct job_
 	if (!job->order.measures)
 		return sizes;
 	for (uint32_t i = 0; i < count; i++) {
-		uint64_t bytes = listed[i].root ?
-					 measure_bytes(job, ready_folder(volumes, listed[i].root)) :
-					 0;
+		uint64_t bytes =
+			listed[i].root ?
+				measure_bytes(job, precopy_folder(volumes, listed[i].root)) :
+				0;
 		const uint32_t index = sizes.count;
 		const uint64_t former = measure_contents(volumes, &listed[i], &items[i], contents);
 
@@ -99,7 +100,7 @@ static struct list measure_stored(struct job_volumes *volumes, const struct job_
 		if (index < sizes.count)
 			LIST_AT(&sizes, struct session_holding, index)->former_bytes = former;
 	}
-	shelf_measure(job, &sizes);
+	stored_copies_measure(job, &sizes);
 	return sizes;
 }
 
@@ -117,13 +118,14 @@ static void look_at_volume(struct job_volumes *volumes, const struct job_volume 
 	h->step = mark.step;
 	h->identity = mark.identity;
 	h->line = mark.line;
-	h->is_special = v->is_foreign && kept_path(h->name);
+	h->is_special = v->is_foreign && persistent_path(h->name);
 	if (!v->root)
 		return;
 	if (v->is_file) {
-		h->spare_at = spare_read(volumes, v->root);
+		h->replaceable_at = replaceable_read(volumes, v->root);
 		/* No task has used it, and the swarm has its content. */
-		h->is_empty |= !mark.generation && spare_is_unchanged(volumes, v->root, v->root);
+		h->is_empty |=
+			!mark.generation && replaceable_is_unchanged(volumes, v->root, v->root);
 	}
 	h->is_empty |= !v->is_covered && measure_is_empty(v->root) &&
 		       !marks_is_replacing(volumes, v->root);
@@ -146,7 +148,7 @@ static int look_at_copy(struct job_volumes *volumes, const char *name, struct se
 	if (slice_has_prefix(slice_of(name), ARCHIVE_FOLDER) || stat(path, &st) < 0)
 		return 0;
 	int64_t age_ns = clock_wall_ns() - (st.st_mtim.tv_sec * SECOND_NS + st.st_mtim.tv_nsec);
-	struct stored file = stored_read(job, path);
+	struct manifest_file file = manifest_file_read(job, path);
 	int got = file.is_whole ? 1 : ERR_CORRUPT;
 	struct manifest_reader r = { 0 };
 
@@ -162,10 +164,11 @@ static int look_at_copy(struct job_volumes *volumes, const char *name, struct se
 	for (; got > 0; got = manifest_next(&r, &e)) {
 		const char *volume = e.numbers[ENTRY_DEPTH] ? NULL : arena_str(a, e.name);
 
-		if (kept_name_is_valid(volume) && copy->volumes.count < SESSION_STORED_VOLUMES_MAX)
+		if (persistent_name_is_valid(volume) &&
+		    copy->volumes.count < SESSION_STORED_VOLUMES_MAX)
 			copy->volumes = strings_with(a, &copy->volumes, volume);
 	}
-	stored_done(&file);
+	manifest_file_done(&file);
 	return got == 0 && copy->volumes.count;
 }
 
@@ -228,16 +231,16 @@ static int is_mount_dead(const void *path)
 static void add_guest_problems(struct job_volumes *volumes, struct problems *found)
 {
 	struct job *job = volumes->job;
-	const struct list all = guests_list(job);
+	const struct list all = container_mounts_list(job);
 
 	for (uint32_t i = 0; i < all.count && !job->order.measures; i++) {
-		const struct guest *g = LIST_AT(&all, struct guest, i);
-		enum problem_kind kind = PROBLEM_GUEST_MOUNT;
+		const struct container_mount *g = LIST_AT(&all, struct container_mount, i);
+		enum problem_kind kind = PROBLEM_CONTAINER_MOUNT;
 
-		if (probe_within(GUEST_LOOK_MS, is_mount_dead, g->path))
+		if (user_path_look_within(GUEST_LOOK_MS, is_mount_dead, g->path))
 			kind = PROBLEM_DEAD_MOUNT;
-		else if (folders_has_guest_data(volumes, g))
-			kind = PROBLEM_GUEST_DATA;
+		else if (folders_has_data_in_mount(volumes, g))
+			kind = PROBLEM_MOUNTED_DATA;
 		problems_set(found, kind, g->path, g->bind);
 	}
 }
@@ -258,7 +261,7 @@ static const char *list_mount_problems(struct job_volumes *volumes, const struct
 			     "moves, copies and backups of volumes");
 	for (uint32_t i = 0; i < folders->count; i++) {
 		const char *name = folders->items[i];
-		const int err = kept_is_tie(name) ? 0 : host_root_compare(a, name, &option);
+		const int err = persistent_is_tie(name) ? 0 : host_root_compare(a, name, &option);
 
 		if (err == ERR_AMBIGUOUS)
 			problems_set(&found, PROBLEM_IMAGE_OPTION, option,
@@ -276,7 +279,7 @@ static const char *list_mount_problems(struct job_volumes *volumes, const struct
 	return text;
 }
 
-void survey_volumes(struct job_volumes *volumes)
+void inventory_job_run(struct job_volumes *volumes)
 {
 	struct job *job = volumes->job;
 	struct arena *a = &job->arena;
@@ -285,7 +288,7 @@ void survey_volumes(struct job_volumes *volumes)
 	const struct strings folders = folders_names(volumes);
 	const uint64_t store = identify_volume_store(job);
 	const char *own = own_mount_volume(job), *unseen = list_mount_problems(volumes, &folders);
-	const uint32_t changes = job->guests.changes;
+	const uint32_t changes = job->container_mounts.changes;
 	const size_t most = json_count(list) + folders.count;
 	struct job_volume *listed = arena_array(a, most, sizeof(*listed));
 	struct session_holding *items = arena_array(a, most, sizeof(*items));
@@ -312,15 +315,15 @@ void survey_volumes(struct job_volumes *volumes)
 	}
 	for (uint32_t i = 0; i < count; i++) { /* these may lie beside a link's target */
 		if (listed[i].place)
-			items[i].displaced =
-				marks_former(volumes, listed[i].place, VOLUME_DISPLACED_MAX);
+			items[i].displaced = marks_surely_displaced(volumes, listed[i].place,
+								    VOLUME_DISPLACED_MAX);
 	}
-	guests_prune(job);
-	if (job->guests.changes != changes && !job->order.measures)
+	container_mounts_prune(job);
+	if (job->container_mounts.changes != changes && !job->order.measures)
 		job_fail(ERR_UNAVAILABLE, "a container's mount has changed meanwhile");
 	if (job->order.measures)
 		(void)setpriority(PRIO_PROCESS, 0, NICEST); /* the tasks come first */
-	rights_survey(volumes, listed, count);
+	rights_inventory(volumes, listed, count);
 	for (uint32_t i = 0; i < count; i++)
 		look_at_volume(volumes, &listed[i], &items[i]);
 	struct session_holdings all = { { items, count }, list_copies(volumes), .store = store };

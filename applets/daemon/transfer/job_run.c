@@ -3,13 +3,13 @@
 #include <unistd.h>
 #include "applets/daemon/transfer/backup/backup_job.h"
 #include "applets/daemon/transfer/capture/freezer.h"
-#include "applets/daemon/transfer/format/lookup.h"
-#include "applets/daemon/transfer/images/depot.h"
+#include "applets/daemon/transfer/manifest/hash_index.h"
+#include "applets/daemon/transfer/images/engine_store.h"
 #include "applets/daemon/transfer/images/layers.h"
 #include "applets/daemon/transfer/job/room.h"
 #include "applets/daemon/transfer/restore/restore.h"
-#include "applets/daemon/transfer/survey.h"
-#include "applets/daemon/transfer/tar_jobs.h"
+#include "applets/daemon/transfer/inventory_job.h"
+#include "applets/daemon/transfer/archives/tar_jobs.h"
 #include "applets/daemon/transfer/volumes/folders.h"
 #include "crypt/seal.h"
 #include "io/entropy.h"
@@ -23,7 +23,7 @@ static void end_failed_job(void *context, int err, const char *text)
 		freezer_release(&run->capture);
 	if (run->job.unfinished)
 		job_remove_tree(run->job.unfinished);
-	depot_abandon(&run->job);
+	engine_store_abandon(&run->job);
 	blocks_abandon(&run->blocks, err);
 	job_fail_print(text, run->job.order.what->address);
 	peer_give_up(&run->peer, err, text);
@@ -72,15 +72,15 @@ static void move_data(struct job_run *run)
 	if (x->action != TRANSFER_SEND || !x->is_move)
 		job_enter_copies(&run->job);
 	if (x->action == TRANSFER_RESTORE)
-		(x->is_move ? ready_prepare : unpack_volumes)(&run->volumes, &run->blocks);
+		(x->is_move ? precopy_unpack : unpack_volumes)(&run->volumes, &run->blocks);
 	else if (x->action == TRANSFER_STAGE)
 		tar_jobs_stage(&run->peer, &run->volumes, &run->blocks);
 	else if (x->image)
 		(x->action == TRANSFER_SEND ? layers_send : layers_fetch)(&run->peer);
 	else if (x->is_move)
-		(x->action == TRANSFER_SEND ? move_send : move_fetch)(&run->copy);
+		(x->action == TRANSFER_SEND ? move_job_send : move_job_fetch)(&run->copy);
 	else
-		(x->action == TRANSFER_SEND ? copy_send : copy_fetch)(&run->copy);
+		(x->action == TRANSFER_SEND ? copy_job_send : copy_job_fetch)(&run->copy);
 }
 
 static void run_action(struct job_run *run)
@@ -88,16 +88,16 @@ static void run_action(struct job_run *run)
 	const struct transfer *x = run->job.order.what;
 
 	if (x->action == TRANSFER_CLEAR)
-		chores_clear(&run->volumes);
+		housekeeping_clear(&run->volumes);
 	else if (x->action == TRANSFER_RESTORE &&
 		 slice_has_prefix(slice_of(x->slot), ARCHIVE_FORMER))
-		former_bring_back(&run->volumes);
+		displaced_bring_back(&run->volumes);
 	else if (x->action == TRANSFER_CHECK)
-		chores_check(&run->volumes);
+		housekeeping_check(&run->volumes);
 	else if (x->action == TRANSFER_REMOVE)
-		chores_remove(&run->volumes);
+		housekeeping_remove(&run->volumes);
 	else if (x->action == TRANSFER_LIST)
-		survey_volumes(&run->volumes);
+		inventory_job_run(&run->volumes);
 	else if (x->action == TRANSFER_EXPORT && x->backup)
 		tar_jobs_send_folder(&run->peer, backup_job_fetch_for_client(&run->capture));
 	else if (x->action == TRANSFER_EXPORT)
@@ -123,8 +123,8 @@ void job_run(struct job_run *run)
 	make_absolute(&run->job, &run->job.runner.engine_path);
 	seal_init();
 	entropy_fill(&seed, sizeof(seed));
-	lookup_seed(seed);
-	guests_begin(&run->job);
+	hash_index_seed(seed);
+	container_mounts_begin(&run->job);
 	folders_begin(&run->volumes);
 	room_init(&run->job);
 	peer_begin(&run->peer);

@@ -4,7 +4,7 @@
  * its memory. So each order gets a job: a process that blocks, gives up rights as it goes on
  * (rights.h), and ends at its first error. Only this file joins the subjects of the folders.
  *
- * survey.c lists the node's volumes, and tar_jobs.c exports and imports them. Each folder calls
+ * inventory_job.c lists the node's volumes, and tar_jobs.c exports and imports them. Each folder calls
  * only those below it.
  *
  * - backup/: saves and fetches with restic.
@@ -22,14 +22,14 @@
 #define SB_APPLETS_TRANSFER_JOB_RUN_H
 #include "applets/daemon/transfer/blocks/blocks.h"
 #include "applets/daemon/transfer/capture/capture.h"
-#include "applets/daemon/transfer/copies/copy.h"
+#include "applets/daemon/transfer/copies/copy_job.h"
 #include "applets/daemon/transfer/job/job.h"
-#include "applets/daemon/transfer/peer/peer.h"
+#include "applets/daemon/transfer/job/peer.h"
 #include "applets/daemon/transfer/volumes/job_volumes.h"
 
 struct job_run {
 	struct job job;
-	struct peer peer;
+	struct peer_connection peer;
 	struct job_volumes volumes;
 	struct blocks blocks;
 	struct capture capture;

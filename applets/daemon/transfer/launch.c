@@ -12,7 +12,7 @@
 #include <sys/prctl.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "applets/lib/runner/outside_policy.h"
+#include "applets/lib/runner/tool_policy.h"
 #include "applets/daemon/transfer/job_run.h"
 #include "base/mem.h"
 #include "applets/lib/io/host_root.h"
@@ -103,7 +103,7 @@ static const char *const *make_job_environment(struct arena *a, const struct tra
 	struct strings all = { 0 };
 
 	if (x->backup)
-		all = outside_policy_environment(a);
+		all = tool_policy_environment(a);
 	if (getenv(HOST_ROOT_IN_IMAGE))
 		all = strings_with(a, &all, HOST_ROOT_IN_IMAGE "=1");
 	const char **ended = arena_array(a, all.count + 1, sizeof(*ended));
@@ -191,7 +191,7 @@ static int take_writers(struct job *job, uint32_t count, struct slice *rest)
 static int take_order(struct job_run *run, struct order_head *head, struct slice rest)
 {
 	struct job *job = &run->job;
-	struct peer *peer = &run->peer;
+	struct peer_connection *peer = &run->peer;
 	struct arena *a = &job->arena;
 	struct transfer *what = arena_new(a, sizeof(*what));
 	struct tls_identity *own = &peer->identity;

@@ -3,7 +3,7 @@
  * That program has none of the daemon's memory. Of all keys, it gets those of its connection, or
  * if it dials the node's own for its handshake. They travel in a file in memory, which the
  * program closes at once. Its environment is empty, but for the image's mark (io/host_root.h),
- * and in restic's job for the variables of lib/runner/outside_policy.h.
+ * and in restic's job for the variables of lib/runner/tool_policy.h.
  */
 #ifndef SB_APPLETS_TRANSFER_LAUNCH_H
 #define SB_APPLETS_TRANSFER_LAUNCH_H
@@ -19,7 +19,7 @@ struct launch {
 	const char *remapped_dir; /* for owners_read; may be NULL */
 	const struct channel_config *channels;
 	int result_fd; /* gets the text of an error, or a note for the log */
-	int fd; /* as in struct peer; else -1 */
+	int fd; /* as in struct peer_connection; else -1 */
 	struct tls *tls; /* its state, in which the request is still unread; else NULL */
 };
 

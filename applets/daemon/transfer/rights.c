@@ -71,7 +71,7 @@ void rights_send_image(void)
 static size_t allow_store(struct job *job, const char *volume, int only_reads,
 			  struct sandbox_folder *rule)
 {
-	const char *store = tracked_store(&job->arena, volume);
+	const char *store = tracked_object_store(&job->arena, volume);
 
 	if (store)
 		*rule = (struct sandbox_folder){ folder_above(job, store),
@@ -170,7 +170,7 @@ void rights_fit(struct job_volumes *volumes)
 	sandbox_confine(SANDBOX_STORE | SANDBOX_ANY_OWNER | SANDBOX_CAPTURE | SANDBOX_RESTORE);
 }
 
-void rights_survey(struct job_volumes *volumes, const struct job_volume *listed, size_t count)
+void rights_inventory(struct job_volumes *volumes, const struct job_volume *listed, size_t count)
 {
 	struct job *job = volumes->job;
 	struct sandbox_folder *folders = arena_array(&job->arena, 3 * count + 2, sizeof(*folders));

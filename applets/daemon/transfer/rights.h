@@ -31,7 +31,7 @@ void rights_mark(struct job_volumes *volumes);
 /* The same, and it may create files in the own folders of the order's `tracked`. */
 void rights_fit(struct job_volumes *volumes);
 /* Reads these volumes' and the projects' own folders, and the copies if the order lists them. */
-void rights_survey(struct job_volumes *volumes, const struct job_volume *listed, size_t count);
+void rights_inventory(struct job_volumes *volumes, const struct job_volume *listed, size_t count);
 /* Only the slot's folder, which becomes the root directory. */
 void rights_move_blocks(struct job *job);
 /* The slot's folder; and it may read the order's source. */

@@ -8,7 +8,7 @@
 #include <time.h>
 #include <unistd.h>
 #include "applets/daemon/events/events.h"
-#include "applets/daemon/host/capture.h"
+#include "applets/daemon/host/child_output.h"
 #include "applets/daemon/host/service_manager.h"
 #include "applets/daemon/node/own_node.h"
 #include "applets/daemon/working/flush.h"
@@ -52,7 +52,7 @@ static void on_job_ended(struct loop_child *child, int status)
 	struct event ev = { .kind = EVENT_TRANSFER_DONE, .transfer_done.id = p->id };
 
 	buf_init(&output, JSON_TEXT_MAX);
-	int err = capture_end(p->result_fd, &output);
+	int err = child_output_end(p->result_fd, &output);
 	struct slice why = { output.data, output.len < ERRMSG_MAX ? output.len : ERRMSG_MAX };
 
 	if (status) {
@@ -83,7 +83,7 @@ static int open_result(int ends[2], int has_result)
 {
 	if (!has_result)
 		return pipe2(ends, O_CLOEXEC | O_NONBLOCK);
-	ends[0] = capture_open();
+	ends[0] = child_output_open();
 	ends[1] = fcntl(ends[0], F_DUPFD_CLOEXEC, 0);
 	return ends[1];
 }
@@ -335,7 +335,7 @@ static int note_present(const struct jobs *j, const char *path)
 static int remove_spent(const struct jobs *j, const char *path)
 {
 	(void)j;
-	ready_sweep(path, path);	/* it may have a link to a fetched folder */
+	precopy_sweep(path, path);	/* it may have a link to a fetched folder */
 	return 0;
 }
 
@@ -351,7 +351,7 @@ static int sweep_move(const struct jobs *j, const char *path)
 	snprintf(slot, sizeof(slot), "%s/%s", j->copies_dir,
 		 strrchr(path, '/') + 1 + strlen(MOVE_FOLDER));
 	if (is_move_over(j, path))
-		ready_sweep(path, slot);
+		precopy_sweep(path, slot);
 	return 0;
 }
 
@@ -390,7 +390,7 @@ static int sweep_copy(const struct jobs *j, const char *path)
 	if (worker_keeps_copy(j->working->worker, name) || has_archive_job(j, name))
 		(void)utimensat(AT_FDCWD, path, NULL, 0);
 	else if (stat(path, &st) == 0 && time(NULL) - st.st_mtime > UNUSED_S)
-		ready_sweep(path, path);	/* it may have a link to a shadow */
+		precopy_sweep(path, path);	/* it may have a link to a shadow */
 	return 0;
 }
 

@@ -1,5 +1,5 @@
-/* Implements renewal.h. */
-#include "applets/lb/acme/renewal.h"
+/* Implements acme_renewal.h. */
+#include "applets/lb/acme/acme_renewal.h"
 #include <stdio.h>
 #include "base/mem.h"
 #include "codec/json.h"
@@ -12,8 +12,8 @@ enum {
 	ATTEMPTS_MAX = 1000000,
 };
 
-int64_t renewal_due_s(const struct site_cert *cert, const struct acme_window *window,
-		      uint16_t random)
+int64_t acme_renewal_due_s(const struct site_cert *cert, const struct acme_window *window,
+			   uint16_t random)
 {
 	int64_t life_s = site_cert_age_s(cert, 100) - site_cert_age_s(cert, 0);
 	int64_t latest_s = site_cert_age_s(cert, LATEST_PERCENT), due_s;
@@ -24,7 +24,7 @@ int64_t renewal_due_s(const struct site_cert *cert, const struct acme_window *wi
 	return due_s < latest_s ? due_s : latest_s;
 }
 
-void renewal_count(struct renewal *r, int64_t now_s, uint32_t told_s, int64_t end_s)
+void acme_renewal_count(struct acme_renewal *r, int64_t now_s, uint32_t told_s, int64_t end_s)
 {
 	int64_t wait_s = RENEWAL_FIRST_WAIT_S, most_s = RENEWAL_WAIT_MAX_S;
 
@@ -39,7 +39,7 @@ void renewal_count(struct renewal *r, int64_t now_s, uint32_t told_s, int64_t en
 	r->attempts += r->attempts < ATTEMPTS_MAX;
 }
 
-void renewal_build(const struct renewal *r, struct buf *out)
+void acme_renewal_build(const struct acme_renewal *r, struct buf *out)
 {
 	struct json_writer w;
 	struct buf key;
@@ -54,7 +54,7 @@ void renewal_build(const struct renewal *r, struct buf *out)
 	buf_wipe(&key);
 }
 
-static int read_renewal(const struct json *root, int64_t now_s, struct renewal *r)
+static int read_renewal(const struct json *root, int64_t now_s, struct acme_renewal *r)
 {
 	struct slice url = json_string(json_get(root, "order"));
 	struct slice key = json_string(json_get(root, "key"));
@@ -79,9 +79,9 @@ static int read_renewal(const struct json *root, int64_t now_s, struct renewal *
 	return 0;
 }
 
-int renewal_parse(struct slice text, int64_t now_s, struct renewal *r)
+int acme_renewal_parse(struct slice text, int64_t now_s, struct acme_renewal *r)
 {
-	struct renewal read = { 0 };
+	struct acme_renewal read = { 0 };
 	const struct json *root;
 	struct arena a;
 	int err = ERR_INVALID;

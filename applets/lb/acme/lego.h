@@ -12,7 +12,7 @@
 #include "applets/lib/routes/subjects.h"
 #include "applets/lib/model/table.h"
 
-/* The first five members are as in struct outside_program. */
+/* The first five members are as in struct tool_program. */
 struct lego {
 	const char *image;
 	struct strings command;

@@ -2,7 +2,7 @@
  * Backends by name: a thread asks the C library for their addresses, one name after the other,
  * while the loop serves. The library tells no TTL, so each name is asked at a fixed interval.
  *
- * A confined process can start no thread: see main_signer.c.
+ * A confined process can start no thread: see signer.c.
  */
 #include <netdb.h>
 #include <netinet/in.h>

@@ -1,5 +1,5 @@
 /* Loads the routes' certificates, watches their dates, and gives them to new connections. */
-#include "applets/lb/tls/certificates.h"
+#include "applets/lb/tls/site_certificates.h"
 #include "applets/lb/edge/main.h"
 #include "applets/lib/routes/keyring.h"
 #include "applets/lib/routes/subjects.h"
@@ -48,7 +48,7 @@ static int64_t judge_certificate(const char *name, const struct lb_certificate *
 			   problem_fill(a, problem_kinds[PROBLEM_CERTIFICATE_HOST].cause, name,
 					c->missing));
 	if (c->cert && time_is_set(now_ns))
-		state = certificates_judge(c->cert, now_s);
+		state = site_certificates_judge(c->cert, now_s);
 	clear_date_problems(name, state);
 	if (state == CERTIFICATE_VALID)
 		return c->cert ? site_cert_age_s(c->cert, 90) : 0;
@@ -120,7 +120,7 @@ static int load_certificate(struct lb_app *app, struct map *old, const struct lb
 	int err;
 
 	if (c) {
-		certificates_add_route(c, route);
+		site_certificates_add_route(c, route);
 		return 0;
 	}
 	c = map_remove(old, slice_of(name));
@@ -128,7 +128,7 @@ static int load_certificate(struct lb_app *app, struct map *old, const struct lb
 	map_set(&app->certificates, slice_of(name), c);
 	c->port_count = 0;
 	c->missing[0] = '\0';
-	certificates_add_route(c, route);
+	site_certificates_add_route(c, route);
 	err = refresh_certificate(app, c, name, is_acme);
 	if (err == ERR_NOT_FOUND && is_acme)
 		err = 0;
@@ -189,13 +189,14 @@ int lb_load_certificates(struct lb_app *app, struct errmsg *msg)
 		failed |= load_route_certificates(app, &old, ((struct lb_pool *)e->value)->route,
 						  &a, msg);
 	for (struct map_entry *e = map_first(&app->lb.router.pools); e; e = map_next(e))
-		certificates_note_missing(&app->certificates, ((struct lb_pool *)e->value)->route);
+		site_certificates_note_missing(&app->certificates,
+					       ((struct lb_pool *)e->value)->route);
 	for (struct map_entry *e = map_first(&old); e; e = map_next(e)) {
 		helper_problem_clear(PROBLEM_CERTIFICATE_HOST, arena_str(&a, e->key));
 		helper_problem_clear(PROBLEM_CERTIFICATE_UNUSABLE, arena_str(&a, e->key));
 		clear_date_problems(arena_str(&a, e->key), CERTIFICATE_VALID);
 	}
-	certificates_done(&old);
+	site_certificates_done(&old);
 	arena_done(&a);
 	app->dates.call = judge_certificates;
 	app->dates.context = app;
@@ -208,24 +209,25 @@ int lb_load_certificates(struct lb_app *app, struct errmsg *msg)
 
 int lb_has_certificate(const struct lb_app *app, struct lb_listen at)
 {
-	return certificates_choose(&app->certificates, at, &(struct site_hello){ 0 }, 0) != NULL;
+	return site_certificates_choose(&app->certificates, at, &(struct site_hello){ 0 }, 0) !=
+	       NULL;
 }
 
 static struct site_cert *choose_certificate(void *context, const struct site_hello *hello)
 {
 	const struct lb_client *c = context;
 
-	return certificates_choose(&c->app->certificates, c->port->at, hello,
-				   clock_wall_ns() / SECOND_NS);
+	return site_certificates_choose(&c->app->certificates, c->port->at, hello,
+					clock_wall_ns() / SECOND_NS);
 }
 
-struct channel *lb_accept_tls(struct lb_client *c, int has_http2)
+struct tls_channel *lb_accept_tls(struct lb_client *c, int has_http2)
 {
 	struct site_config config = { .choose = choose_certificate,
 				      .context = c,
 				      .has_http2 = has_http2 };
 	struct lb_app *app = c->app;
-	struct channel *channel;
+	struct tls_channel *channel;
 
 	if (!app->sessions)
 		app->sessions = site_sessions_new();

@@ -1,13 +1,13 @@
-/* Implements main_lego.h. The job's output is a file in memory: struct lego_news, and then the
+/* Implements lego_job.h. The job's output is a file in memory: struct lego_news, and then the
  * certificate, or why the job has failed. */
-#include "applets/lb/edge/main_lego.h"
+#include "applets/lb/edge/lego_job.h"
 #include <errno.h>
 #include <signal.h>
 #include <sys/mman.h>
 #include <sys/wait.h>
 #include <unistd.h>
 #include "applets/lib/runner/job_fail.h"
-#include "applets/lib/runner/outside.h"
+#include "applets/lib/runner/tool.h"
 #include "base/mem.h"
 #include "crypt/site.h"
 #include "io/clock.h"
@@ -68,14 +68,14 @@ static _Noreturn void run_lego_job(const struct runner *runner, struct lego *leg
 	job_check((long)lseek(STDOUT_FILENO, sizeof(struct lego_news), SEEK_SET), "lseek");
 	buf_init(&printed, PEM_MAX);
 	const int status =
-		outside_run(runner, &(struct outside_program){ .image = lego->image,
-							       .hostname = "lego",
-							       .command = lego->command,
-							       .variables = lego->variables,
-							       .files = lego->files,
-							       .authorities = lego->authorities,
-							       .line = take_lego_output,
-							       .context = lego });
+		tool_run(runner, &(struct tool_program){ .image = lego->image,
+							 .hostname = "lego",
+							 .command = lego->command,
+							 .variables = lego->variables,
+							 .files = lego->files,
+							 .authorities = lego->authorities,
+							 .line = take_lego_output,
+							 .context = lego });
 
 	if (status)
 		fail_lego_job(lego, status);

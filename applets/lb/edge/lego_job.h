@@ -1,6 +1,6 @@
-/* main_lego.h - runs lego as a job (lib/runner/outside.h), beside the caller. I/O. */
-#ifndef SB_APPLETS_LB_EDGE_MAIN_LEGO_H
-#define SB_APPLETS_LB_EDGE_MAIN_LEGO_H
+/* lego_job.h - runs lego as a job (lib/runner/tool.h), beside the caller. I/O. */
+#ifndef SB_APPLETS_LB_EDGE_LEGO_JOB_H
+#define SB_APPLETS_LB_EDGE_LEGO_JOB_H
 #include <sys/types.h>
 #include "applets/lb/acme/lego.h"
 #include "base/map.h"

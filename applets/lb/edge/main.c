@@ -11,9 +11,9 @@
 
 #include "applets/lib/cli/cli.h"
 #include "applets/lib/cli/terminal.h"
-#include "applets/lb/tls/certificates.h"
+#include "applets/lb/tls/site_certificates.h"
 #include "applets/lb/report/foreign.h"
-#include "applets/lb/edge/main_exchange.h"
+#include "applets/lb/edge/relay.h"
 #include "applets/lb/report/traffic.h"
 #include "base/mem.h"
 #include "crypt/seal.h"
@@ -141,7 +141,7 @@ static void settle_twin(struct lb_app *app, struct lb_port *p)
 
 	if (at.only)
 		return;
-	if (first && ip_twin(first->address, reach, &at.address) &&
+	if (first && ip_dual_stack(first->address, reach, &at.address) &&
 	    !(twin && ip_equal(twin->address, at.address))) {
 		stop_accepting(app, &p->twin);
 		fd = bind_port(app, at, &why);
@@ -258,7 +258,7 @@ static void write_counters(struct lb_app *app, int as_metrics)
 	buf_reset(&app->out);
 	(as_metrics ? report_metrics : report_stats)(&app->lb.router, &app->totals, &app->out);
 	if (as_metrics)
-		certificates_metrics(&app->certificates, &app->out);
+		site_certificates_metrics(&app->certificates, &app->out);
 	/* The next tick tries again. */
 	(void)file_write(path, buf_slice(&app->out), 0644, FILE_VOLATILE, NULL);
 }

@@ -22,9 +22,9 @@
  * - exchange/: takes one request from a client to a backend, and its answer back.
  * - routing/: normalises the path, and chooses the route and the backend.
  * - middleware/: access.c applies a route's guards, and passwords.c checks its passwords, which
- *   edge/main_passwords.c hashes in a thread; redirects, limits, headers, gzip.
+ *   edge/password_checker.c hashes in a thread; redirects, limits, headers, gzip.
  * - http/, tls/: HTTP/1.1 and HTTP/2 as streams; the choice of a certificate.
- * - acme/, float/, report/: certificates by ACME, for DNS-01 with lego, which edge/main_lego.c runs
+ * - acme/, float/, report/: certificates by ACME, for DNS-01 with lego, which edge/lego_job.c runs
  *   as a job; a floating address by VRRP; status and traffic.
  */
 #ifndef SB_APPLETS_LB_EDGE_MAIN_H
@@ -178,7 +178,7 @@ void lb_reload(struct lb_app *app);
 int lb_read_secret(struct lb_app *app, const char *name, int is_acme, struct buf *out,
 	struct errmsg *msg);
 
-/* ---- main_certificates.c, main_signer.c ---- */
+/* ---- certificate_loader.c, signer.c ---- */
 
 /* Loads the certificates that have changed. A damaged one does not replace a good one. Returns the
  * last error, with msg. */
@@ -186,12 +186,12 @@ int lb_load_certificates(struct lb_app *app, struct errmsg *msg);
 /* Returns 1 if a route of that port has a certificate. */
 int lb_has_certificate(const struct lb_app *app, struct lb_listen at);
 /* Begins the server's side of TLS, with the certificates of the client's port. Borrows c. */
-struct channel *lb_accept_tls(struct lb_client *c, int has_http2);
+struct tls_channel *lb_accept_tls(struct lb_client *c, int has_http2);
 /* Start the thread for RSA signatures before lb is confined, and confine the thread afterwards. */
 void lb_start_signer(struct lb_app *app);
 void lb_confine_signer(struct lb_app *app);
 
-/* ---- main_passwords.c ---- */
+/* ---- password_checker.c ---- */
 
 /* Reads the files or secrets of basic-auth. Returns the last error, with msg. */
 int lb_load_users(struct lb_app *app, struct errmsg *msg);
@@ -241,7 +241,7 @@ void lb_add_origin(const struct lb_route *route, struct origin *from, int fd, st
 /* Counts a finished request or connection, and logs it. pool: NULL if it had no route. */
 void lb_account(struct lb_client *c, struct lb_pool *pool, struct lb_access *a);
 
-/* ---- main_exchange.c: jobs ---- */
+/* ---- relay.c: jobs ---- */
 
 /* Lets the job run before the loop sleeps, unless it already waits. lb_cancel takes that back. */
 void lb_defer(struct lb_app *app, struct lb_job *job);
@@ -259,7 +259,7 @@ void lb_serve_http(const struct lb_client *client, int fd, const struct origin *
 void lb_datagram(struct loop_watch *w, uint32_t events);
 void lb_udp_drop(struct lb_app *app, const struct lb_listener *from);
 
-/* ---- main_backends.c, main_names.c, main_trust.c ---- */
+/* ---- main_backends.c, backend_names.c, trust.c ---- */
 
 /* Looks up the names of backends: before lb_start_finder at once, then from time to time. */
 void lb_find_names(struct lb_app *app);

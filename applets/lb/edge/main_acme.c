@@ -10,10 +10,10 @@
 #include <unistd.h>
 #include "applets/lib/cli/cli.h"
 #include "applets/lib/cli/helper_options.h"
-#include "applets/lb/acme/renewal.h"
+#include "applets/lb/acme/acme_renewal.h"
 #include "applets/lib/routes/keyring.h"
 #include "applets/lb/edge/main.h"
-#include "applets/lb/edge/main_lego.h"
+#include "applets/lb/edge/lego_job.h"
 #include "applets/lib/routes/subjects.h"
 #include "base/mem.h"
 #include "base/timefmt.h"
@@ -62,7 +62,7 @@ struct kept_host {
 	uint8_t hash[SHA256_LEN];	/* of the certificate's text */
 	struct acme_window window;
 	int64_t window_due_s;		/* when to ask again */
-	struct renewal renewal;
+	struct acme_renewal renewal;
 	struct errmsg secret_fault;	/* of acme-dns: tell that before a renewal is due */
 	const char *image;		/* of lego, for one look; NULL with a secret_fault */
 	int has_record;			/* the renewal was read back from its secret or file */
@@ -207,7 +207,7 @@ static void store_renewal(void *context)
 	struct buf text;
 
 	buf_init(&text, RENEWAL_TEXT_MAX);
-	renewal_build(&h->renewal, &text);
+	acme_renewal_build(&h->renewal, &text);
 	if ((k->cli ? store_swarm_secret : store_acme_file)(k, name, buf_slice(&text)) < 0)
 		log_printf(LOG_WARNING, "acme: %s: %s", name, k->why.text);
 	buf_wipe(&text);
@@ -236,7 +236,7 @@ static void load_renewal(struct kept_host *h)
 	uint32_t settings = route_hash(slice_of(arena_printf(&k->arena, "%s %s %s %s",
 		s->acme_url ? s->acme_url : "", s->acme_email ? s->acme_email : "",
 		s->acme_eab ? s->acme_eab : "", s->acme_profile ? s->acme_profile : "")));
-	struct renewal stored;
+	struct acme_renewal stored;
 	struct buf text;
 	int err;
 
@@ -248,8 +248,8 @@ static void load_renewal(struct kept_host *h)
 	}
 	err = read_keeper_secret(k, keyring_order_name(&k->arena, h->name), 1, &text);
 	if (h->renewal.settings != settings || (err == ERR_NOT_FOUND && h->has_record))
-		h->renewal = (struct renewal){ .settings = settings };
-	if (err == 0 && renewal_parse(buf_slice(&text), keeper_now_s(), &stored) == 0 &&
+		h->renewal = (struct acme_renewal){ .settings = settings };
+	if (err == 0 && acme_renewal_parse(buf_slice(&text), keeper_now_s(), &stored) == 0 &&
 	    stored.settings == settings && (stored.attempts > h->renewal.attempts ||
 	    (stored.attempts == h->renewal.attempts && stored.next_s > h->renewal.next_s)))
 		h->renewal = stored;
@@ -327,7 +327,7 @@ static int get_certificate(struct kept_host *h, struct acme *a, struct buf *pem,
 static void conclude_order(struct kept_host *h, int err, struct slice pem, uint32_t told_s)
 {
 	struct keeper *k = h->keeper;
-	struct renewal *r = &h->renewal;
+	struct acme_renewal *r = &h->renewal;
 
 	end_lego_order(h);
 	if (err < 0 && h->set->acme_dns)
@@ -335,7 +335,7 @@ static void conclude_order(struct kept_host *h, int err, struct slice pem, uint3
 	if (err == 0)
 		err = store_for_lb(k, keyring_acme_name(&k->arena, h->name), pem);
 	r->attempts--;
-	renewal_count(r, keeper_now_s(), err < 0 ? told_s : 0,
+	acme_renewal_count(r, keeper_now_s(), err < 0 ? told_s : 0,
 		      h->cert ? site_cert_age_s(h->cert, 100) : 0);
 	if (err < 0) {
 		r->why = k->why;
@@ -367,7 +367,7 @@ static void order_for_host(struct kept_host *h)
 		a.told_s = k->lego.told_s;
 	} else {
 		/* For a successor, if this process ends now. */
-		renewal_count(&h->renewal, a.now_s, 0, h->cert ? site_cert_age_s(h->cert, 100) : 0);
+		acme_renewal_count(&h->renewal, a.now_s, 0, h->cert ? site_cert_age_s(h->cert, 100) : 0);
 		err = get_certificate(h, &a, &pem, &binding);
 	}
 	if (err != ERR_MORE)
@@ -424,14 +424,14 @@ static int64_t find_due_time_s(struct kept_host *h)
 	if (h->window_due_s <= now_s && h->keeper->silent_s <= now_s &&
 	    now_s < site_cert_age_s(h->cert, 100) && is_on_leader(h->keeper))
 		ask_for_window(h);
-	return renewal_due_s(h->cert, &h->window, (uint16_t)(h->hash[0] << 8 | h->hash[1]));
+	return acme_renewal_due_s(h->cert, &h->window, (uint16_t)(h->hash[0] << 8 | h->hash[1]));
 }
 
 /* Orders a certificate if that is due. Returns when to look again. */
 static int64_t look_after_host(struct kept_host *h)
 {
 	int64_t due_s = find_due_time_s(h), now_s = keeper_now_s();
-	struct renewal *r = &h->renewal;
+	struct acme_renewal *r = &h->renewal;
 
 	load_renewal(h);
 	if (due_s > now_s || !r->attempts)

@@ -1,6 +1,6 @@
 /* Connections to backends: the streams of exchanges on them, idle connections for later requests,
  * and those of health checks. */
-#include "applets/lb/edge/main_exchange.h"
+#include "applets/lb/edge/relay.h"
 #include "base/mem.h"
 #include "io/log.h"
 #include "io/sock.h"

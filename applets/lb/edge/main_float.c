@@ -20,7 +20,7 @@
 #include "applets/lib/io/netlink.h"
 #include "io/sock.h"
 #include "applets/lib/net/link.h"
-#include "applets/lib/net/neighbours.h"
+#include "applets/lib/net/announcement.h"
 
 enum { INTERFACES_MAX = 256, CONNECT_MS = 100 };
 
@@ -68,9 +68,9 @@ static void set_floating_address(struct floater *f, uint32_t lifetime_s)
 static void announce_floating_address(struct floater *f)
 {
 	struct sockaddr_ll lan = { .sll_family = AF_PACKET, .sll_ifindex = f->index };
-	uint8_t bytes[NEIGHBOURS_FRAME_MAX];
+	uint8_t bytes[ANNOUNCEMENT_FRAME_MAX];
 	struct slice frame =
-		neighbours_build_announcement(f->mac, ip_of_v4(f->vrrp.address), bytes);
+		announcement_build(f->mac, ip_of_v4(f->vrrp.address), bytes);
 
 	sendto(f->arp_fd, frame.data, frame.len, 0, (struct sockaddr *)&lan, sizeof(lan));
 }

@@ -1,13 +1,13 @@
 /*
  * HTTP connections of clients. With HTTP/1, one request after the other becomes a relay
- * (main_exchange.h), to which this file is the client's stream. With HTTP/2, each stream does.
+ * (relay.h), to which this file is the client's stream. With HTTP/2, each stream does.
  *
  * Every event defers advance_visitor(), which makes all steps that are possible. Only that function
  * frees a connection. The time limit follows from the state (limit_of_visitor), so no step sets a
  * timer. A client that closes after one quick request never enters epoll.
  */
 #include <poll.h>
-#include "applets/lb/edge/main_exchange.h"
+#include "applets/lb/edge/relay.h"
 #include "base/mem.h"
 #include "io/sock.h"
 

@@ -10,7 +10,7 @@
 
 struct wire {
 	struct loop_watch watch;	/* the owner sets call, context and fd */
-	struct channel *tls;		/* or NULL; see wire_accept_tls and wire_connect_tls */
+	struct tls_channel *tls;		/* or NULL; see wire_accept_tls and wire_connect_tls */
 	struct lb_signing *signing;	/* private, as the next three: it waits for the signer */
 	uint32_t source;		/* of its client */
 	uint32_t tls_bytes;		/* its part of app->held */
@@ -55,7 +55,7 @@ int wire_shut(struct wire *w);
 int wire_watch(struct lb_app *app, struct wire *w);
 void wire_close(struct lb_app *app, struct wire *w);
 
-/* main_signer.c. When a wire's signature is ready, the signer calls wire_resume_handshake, and then
+/* signer.c. When a wire's signature is ready, the signer calls wire_resume_handshake, and then
  * the wire's watch. signer_remove returns 1 if the signer will free the wire's channel. */
 void signer_add(struct lb_signer *s, struct wire *w);
 int signer_remove(struct wire *w);

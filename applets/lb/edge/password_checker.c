@@ -2,7 +2,7 @@
  * The edge of a route's protection: loads the users, tells what is missing, and checks passwords in
  * a thread, while the loop serves other clients.
  *
- * A confined process can start no thread: see main_signer.c.
+ * A confined process can start no thread: see signer.c.
  */
 #include "applets/lb/middleware/access.h"
 #include "applets/lb/edge/main.h"

@@ -1,12 +1,12 @@
 /*
- * Implements main_exchange.h, and the jobs of main.h.
+ * Implements relay.h, and the jobs of main.h.
  *
  * An event of a socket only notes what has happened, and defers the jobs that wait for it. Jobs run
  * before the loop sleeps, one after the other. So no job frees what a caller above it still uses,
  * and a connection with many streams sends all their frames at once.
  */
-#include "applets/lb/edge/main_exchange.h"
-#include "applets/lb/tls/certificates.h"
+#include "applets/lb/edge/relay.h"
+#include "applets/lb/tls/site_certificates.h"
 #include "applets/lb/middleware/middleware.h"
 #include "base/mem.h"
 
@@ -132,7 +132,7 @@ void relay_begin(struct lb_relay *r, struct http_stream *stream, const struct ht
 		.stream = stream,
 		.from = r->from,
 		.at = c->port->at,
-		.logs_strays = c->port->pool->route->set.access_log.value != LB_LOG_OFF,
+		.logs_unrouted = c->port->pool->route->set.access_log.value != LB_LOG_OFF,
 	};
 
 	exchange_begin(&r->exchange, &caller, first, fault, loop_now_ms(&c->app->loop));
@@ -223,7 +223,7 @@ static void serve_own_port(struct lb_exchange *x, struct slice path)
 	buf_init(&text, LB_TEXT_MAX);
 	if (slice_is(path, "/metrics")) {
 		report_metrics(&app->lb.router, &others, &text);
-		certificates_metrics(&app->certificates, &text);
+		site_certificates_metrics(&app->certificates, &text);
 	} else if (slice_is(path, "/stats")) {
 		report_stats(&app->lb.router, &others, &text);
 	} else if (slice_is(path, "/sockets") && x->caller.at.kind == LB_CONTROL) {

@@ -1,6 +1,6 @@
-/* main_exchange.h - runs exchanges (exchange.h) in the event loop. I/O. */
-#ifndef SB_APPLETS_LB_EDGE_MAIN_EXCHANGE_H
-#define SB_APPLETS_LB_EDGE_MAIN_EXCHANGE_H
+/* relay.h - runs exchanges (exchange.h) in the event loop. I/O. */
+#ifndef SB_APPLETS_LB_EDGE_RELAY_H
+#define SB_APPLETS_LB_EDGE_RELAY_H
 #include "applets/lb/edge/main_wire.h"
 
 /* The client's stream of a request by HTTP/1: see main_http.c. */
@@ -50,7 +50,7 @@ int relay_read_more(struct lb_app *app, struct wire *w, struct http1_reader *rea
 int relay_feed(struct lb_app *app, struct wire *w, struct http2 *h);
 int relay_flush(struct lb_app *app, struct wire *w, struct http2 *h, int *has_data);
 
-/* main_trust.c: begins TLS on a new wire to a backend, as the route says. Call trust_release for
+/* trust.c: begins TLS on a new wire to a backend, as the route says. Call trust_release for
  * *trust, which may stay NULL, after wire_close. Errors as wire_connect_tls. */
 struct lb_trust;
 int trust_connect(struct lb_app *app, struct wire *w, const struct lb_route *route,

@@ -1,5 +1,5 @@
 /* TLS to backends: which authorities a route trusts, and which name it expects. */
-#include "applets/lb/edge/main_exchange.h"
+#include "applets/lb/edge/relay.h"
 #include "base/mem.h"
 #include "crypt/web.h"
 #include "io/log.h"

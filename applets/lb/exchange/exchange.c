@@ -5,8 +5,8 @@
  */
 #include "applets/lb/exchange/exchange.h"
 #include <stdio.h>
-#include "applets/lb/exchange/claimed.h"
-#include "applets/lb/exchange/hooks.h"
+#include "applets/lb/exchange/forwarded.h"
+#include "applets/lb/exchange/exchange_hooks.h"
 #include "base/mem.h"
 #include "http/write.h"
 
@@ -291,7 +291,7 @@ static int choose_backend(struct lb_exchange *x)
 		return 1;
 	}
 	struct http_message *head = &x->request;
-	enum lb_reason refusal = x->has_hooks ? hooks_attempt(x, &head) : LB_FINE;
+	enum lb_reason refusal = x->has_hooks ? exchange_hooks_attempt(x, &head) : LB_FINE;
 
 	if (refusal) {
 		exchange_refuse(x, refusal);
@@ -607,7 +607,7 @@ static enum lb_reason route_exchange(struct lb_exchange *x)
 	x->prefix_len = (uint32_t)q.prefix_len;
 	if (x->pool) {
 		x->pool->holds++;
-		x->has_hooks = (uint8_t)hooks_may_apply(x->pool, q.at.kind);
+		x->has_hooks = (uint8_t)exchange_hooks_may_apply(x->pool, q.at.kind);
 	}
 	if (q.is_too_costly)
 		return LB_LARGE_TARGET;
@@ -632,11 +632,11 @@ void exchange_begin(struct lb_exchange *x, const struct exchange_caller *caller,
 	if (first->head) {
 		message_swap(&x->request, first->head);
 		refusal = route_exchange(x);
-		if (x->pool ? x->pool->route->set.access_log.value : caller->logs_strays)
+		if (x->pool ? x->pool->route->set.access_log.value : caller->logs_unrouted)
 			report_request(&x->request, &x->logged);
 	}
 	if (!fault && !refusal && x->pool)
-		refusal = hooks_normalise_path(x);
+		refusal = exchange_hooks_normalise_path(x);
 	if (fault || refusal) {
 		exchange_refuse(x, fault ? fault : refusal);
 		return;
@@ -646,7 +646,7 @@ void exchange_begin(struct lb_exchange *x, const struct exchange_caller *caller,
 		exchange_refuse(x, LB_NO_ROUTE);
 	if (x->phase == EXCHANGE_OVER)
 		return;
-	claimed_clean_request(x);
+	forwarded_clean_request(x);
 	buf_add_slice(&x->body, first->data);
 	x->body_bytes = first->data.len;
 	x->is_up_done = (uint8_t)first->is_last;

@@ -10,7 +10,7 @@
  *      |                   v     another pool                                        |
  *      +---- body hooks <--+-- response hooks <--------------------------------------+
  *
- * The hooks are described in hooks.h. The edge gives an exchange its first piece, and calls
+ * The hooks are described in exchange_hooks.h. The edge gives an exchange its first piece, and calls
  * exchange_run after each `wake` and at the time that the last call has returned.
  *
  * This folder may call routing/, report/ and http/.
@@ -74,7 +74,7 @@ struct exchange_caller {
 	struct http_stream *stream;
 	const struct origin *from;
 	struct lb_listen at;
-	int logs_strays; /* the port's own route has an access log */
+	int logs_unrouted; /* the port's own route has an access log */
 };
 
 /* The response to exchange_ask. */

@@ -1,8 +1,8 @@
-/* Implements hooks.h. */
-#include "applets/lb/exchange/hooks.h"
+/* Implements exchange_hooks.h. */
+#include "applets/lb/exchange/exchange_hooks.h"
 #include "applets/lb/routing/normal_path.h"
 
-int hooks_may_apply(const struct lb_pool *p, enum lb_kind kind)
+int exchange_hooks_may_apply(const struct lb_pool *p, enum lb_kind kind)
 {
 	const struct lb_settings *s = &p->route->set;
 
@@ -41,7 +41,7 @@ static int may_pass_literally(const struct lb_pool *p, struct slice sent, struct
 	       (sent.len < prefix.len || memcmp(sent.data, prefix.data, prefix.len) != 0);
 }
 
-enum lb_reason hooks_normalise_path(struct lb_exchange *x)
+enum lb_reason exchange_hooks_normalise_path(struct lb_exchange *x)
 {
 	const struct lb_member *guard = x->pool->guard;
 
@@ -64,7 +64,7 @@ enum lb_reason hooks_normalise_path(struct lb_exchange *x)
 	return x->request.bytes.failed || path.len > MESSAGE_HEAD_MAX ? LB_LARGE_HEAD : LB_FINE;
 }
 
-enum lb_reason hooks_attempt(struct lb_exchange *x, struct http_message **head)
+enum lb_reason exchange_hooks_attempt(struct lb_exchange *x, struct http_message **head)
 {
 	struct http_message *copy = &x->caller.host->answer;
 	enum lb_reason refusal = LB_FINE;

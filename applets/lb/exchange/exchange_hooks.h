@@ -1,11 +1,11 @@
-/* hooks.h - how an exchange calls the middlewares, whose table it gets from the edge. Pure.
+/* exchange_hooks.h - how an exchange calls the middlewares, whose table it gets from the edge. Pure.
  *
  * It calls the hooks of all rows in the table's order, for each request that passes
- * hooks_may_apply. A hook looks at x->pool->route to see whether it applies, and keeps no pointer
+ * exchange_hooks_may_apply. A hook looks at x->pool->route to see whether it applies, and keeps no pointer
  * to the route. Any hook may be NULL.
  */
-#ifndef SB_APPLETS_LB_EXCHANGE_HOOKS_H
-#define SB_APPLETS_LB_EXCHANGE_HOOKS_H
+#ifndef SB_APPLETS_LB_EXCHANGE_EXCHANGE_HOOKS_H
+#define SB_APPLETS_LB_EXCHANGE_EXCHANGE_HOOKS_H
 #include "applets/lb/exchange/exchange.h"
 
 struct lb_middleware {
@@ -27,11 +27,11 @@ struct lb_middleware {
 };
 
 /* Returns 0 if no row has work with the pool's requests at such a port. */
-int hooks_may_apply(const struct lb_pool *p, enum lb_kind kind);
+int exchange_hooks_may_apply(const struct lb_pool *p, enum lb_kind kind);
 /* Gives a routed request its normal path if the client's spelling could get past a rule at the
  * backend. Returns LB_FINE, or why the request is refused. */
-enum lb_reason hooks_normalise_path(struct lb_exchange *x);
+enum lb_reason exchange_hooks_normalise_path(struct lb_exchange *x);
 /* Calls the hooks `attempt` if they are due, and then points *head to their copy, which lasts until
  * exchange_new_answer. Returns LB_FINE, or why x->backend must not get the request. */
-enum lb_reason hooks_attempt(struct lb_exchange *x, struct http_message **head);
+enum lb_reason exchange_hooks_attempt(struct lb_exchange *x, struct http_message **head);
 #endif

@@ -1,7 +1,7 @@
-/* Implements claimed.h. */
-#include "applets/lb/exchange/claimed.h"
+/* Implements forwarded.h. */
+#include "applets/lb/exchange/forwarded.h"
 
-struct origin claimed_find_client(const struct lb_exchange *x)
+struct origin forwarded_find_client(const struct lb_exchange *x)
 {
 	struct slice list =
 		x->is_trusted ? message_find(&x->request, "x-forwarded-for") : SLICE("");
@@ -19,7 +19,7 @@ struct origin claimed_find_client(const struct lb_exchange *x)
 
 static void name_real_client(struct lb_exchange *x)
 {
-	struct origin client = claimed_find_client(x);
+	struct origin client = forwarded_find_client(x);
 	char text[IP_TEXT_MAX];
 
 	if (client.size)
@@ -27,7 +27,7 @@ static void name_real_client(struct lb_exchange *x)
 				  slice_of(ip_format(client.address[0], text)));
 }
 
-void claimed_clean_request(struct lb_exchange *x)
+void forwarded_clean_request(struct lb_exchange *x)
 {
 	const struct lb_networks *trust = router_trusted(x->pool);
 

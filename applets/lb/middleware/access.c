@@ -2,7 +2,7 @@
  * with the present settings. */
 #include "applets/lb/middleware/access.h"
 #include <stdio.h>
-#include "applets/lb/exchange/claimed.h"
+#include "applets/lb/exchange/forwarded.h"
 #include "applets/lb/middleware/notes.h"
 #include "applets/lb/middleware/rate.h"
 #include "applets/lib/routes/labelled.h"
@@ -53,7 +53,7 @@ void access_by_address(struct lb_exchange *x)
 
 	if (!route || !route->allow.count)
 		return;
-	client = claimed_find_client(x);
+	client = forwarded_find_client(x);
 	if (!origin_is_in(&client, &route->allow))
 		exchange_refuse(x, LB_FORBIDDEN);
 }
@@ -65,7 +65,7 @@ static uint64_t key_of_limit(const struct lb_exchange *x, const struct lb_limit 
 	uint64_t key = 0;
 
 	if (l->by == LIMIT_BY_ADDRESS || !text.len) {
-		struct origin client = claimed_find_client(x);
+		struct origin client = forwarded_find_client(x);
 
 		return client.size ? origin_source(client.address[0]) : x->source;
 	}
@@ -140,7 +140,7 @@ static void read_credentials(const struct http_message *request, struct buf *out
 static void follow_login(struct lb_exchange *x, struct lb_login *login)
 {
 	struct lb_notes *n = notes_of(x);
-	struct origin client = claimed_find_client(x);
+	struct origin client = forwarded_find_client(x);
 	int err = 0;
 
 	if (!n->login || !passwords_are_equal(n->login, login)) {

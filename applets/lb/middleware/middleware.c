@@ -4,7 +4,7 @@
 #include "applets/lb/middleware/access.h"
 #include "applets/lb/middleware/headers.h"
 #include "applets/lb/middleware/notes.h"
-#include "applets/lb/middleware/path.h"
+#include "applets/lb/middleware/path_rule.h"
 #include "applets/lb/middleware/rate.h"
 #include "applets/lb/middleware/redirect.h"
 
@@ -51,7 +51,7 @@ const struct lb_middleware middleware_table[] = {
 	  .request = headers_request,
 	  .attempt = headers_attempt,
 	  .response = headers_response },
-	{ .name = "path", .request = path_change },
+	{ .name = "path", .request = path_rule_change },
 	{ .name = "compress", .body = headers_compress_body },
 	{ .name = NULL },
 };

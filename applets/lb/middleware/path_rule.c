@@ -1,6 +1,6 @@
-/* Implements path.h. Targets stay percent-encoded throughout, so no step can make a blank or a
+/* Implements path_rule.h. Targets stay percent-encoded throughout, so no step can make a blank or a
  * line break. */
-#include "applets/lb/middleware/path.h"
+#include "applets/lb/middleware/path_rule.h"
 #include "applets/lb/routing/normal_path.h"
 
 /* Returns 1 with the new text in rule->out, else 0 or ERR_LIMIT. A redirect must change the URL. */
@@ -72,7 +72,7 @@ static int replace_request_path(struct lb_exchange *x, const struct lb_patterns 
 	return 0;
 }
 
-void path_change(struct lb_exchange *x)
+void path_rule_change(struct lb_exchange *x)
 {
 	const struct lb_route *route = x->pool->route;
 	const struct lb_settings *s = &route->set;

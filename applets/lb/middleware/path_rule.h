@@ -1,9 +1,9 @@
-/* path.h - the middlewares that change a request's path: a hook of middleware.h. Pure.
+/* path_rule.h - the middlewares that change a request's path: a hook of middleware.h. Pure.
  *
  * docs/reference/middlewares.md has the rules that users see.
  */
-#ifndef SB_APPLETS_LB_MIDDLEWARE_PATH_H
-#define SB_APPLETS_LB_MIDDLEWARE_PATH_H
+#ifndef SB_APPLETS_LB_MIDDLEWARE_PATH_RULE_H
+#define SB_APPLETS_LB_MIDDLEWARE_PATH_RULE_H
 #include "applets/lb/exchange/exchange.h"
 
 /* A line of redirect-regex or replace-path, and what it sees around the path. */
@@ -22,5 +22,5 @@ int path_rule_apply(const struct path_rule *rule, struct slice sent);
 void path_rule_refuse(struct lb_exchange *x, int err);
 /* Applies strip-path, strip-prefix, replace-path and add-prefix, in this order. Refuses the request
  * if that gives the path a segment "..". */
-void path_change(struct lb_exchange *x);
+void path_rule_change(struct lb_exchange *x);
 #endif

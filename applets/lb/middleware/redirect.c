@@ -1,7 +1,7 @@
 /* Implements redirect.h. Targets stay percent-encoded throughout, so no step can make a blank or a
  * line break. */
 #include "applets/lb/middleware/redirect.h"
-#include "applets/lb/middleware/path.h"
+#include "applets/lb/middleware/path_rule.h"
 
 static void send_redirect(struct lb_exchange *x, int status, struct slice location)
 {

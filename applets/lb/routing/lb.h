@@ -40,7 +40,7 @@ struct lb_port {
 	uint32_t users;			/* for the caller: number of its connections (for UDP,
 					 * clients) that use this struct: see lb_sweep */
 	void *listener;			/* for the caller; NULL: no listener */
-	void *twin;			/* likewise: its listener for IPv6 (ip_twin) */
+	void *twin;			/* likewise: its listener for IPv6 (ip_dual_stack) */
 	int lacks_twin;			/* set by the caller: it should try again */
 	int has_open_twin;		/* set by lb_twin_opened */
 	char error[LB_ERROR_MAX];	/* set by lb_explain: why the port is not served, or "" */

@@ -1,5 +1,5 @@
-/* Implements certificates.h. */
-#include "applets/lb/tls/certificates.h"
+/* Implements site_certificates.h. */
+#include "applets/lb/tls/site_certificates.h"
 #include <stdio.h>
 #include "base/mem.h"
 
@@ -13,7 +13,7 @@ static int is_at_port(const struct lb_certificate *c, struct lb_listen at)
 	return 0;
 }
 
-void certificates_add_route(struct lb_certificate *c, const struct lb_route *route)
+void site_certificates_add_route(struct lb_certificate *c, const struct lb_route *route)
 {
 	for (uint32_t i = 0; i < route->listen_count; i++) {
 		if (route->listens[i].kind != LB_HTTPS || is_at_port(c, route->listens[i]))
@@ -23,7 +23,7 @@ void certificates_add_route(struct lb_certificate *c, const struct lb_route *rou
 	}
 }
 
-void certificates_done(struct map *all)
+void site_certificates_done(struct map *all)
 {
 	for (struct map_entry *e = map_first(all); e; e = map_next(e)) {
 		struct lb_certificate *c = e->value;
@@ -35,8 +35,8 @@ void certificates_done(struct map *all)
 	map_done(all);
 }
 
-struct site_cert *certificates_choose(const struct map *all, struct lb_listen at,
-				      const struct site_hello *hello, int64_t now_s)
+struct site_cert *site_certificates_choose(const struct map *all, struct lb_listen at,
+					   const struct site_hello *hello, int64_t now_s)
 {
 	struct site_cert *best = NULL;
 	int64_t best_rank = INT64_MIN;
@@ -69,7 +69,7 @@ static int is_host_covered(const struct map *all, struct lb_listen at, const cha
 	return 0;
 }
 
-void certificates_note_missing(const struct map *all, const struct lb_route *route)
+void site_certificates_note_missing(const struct map *all, const struct lb_route *route)
 {
 	const struct lb_settings *s = &route->set;
 	struct lb_certificate *first = NULL;
@@ -89,7 +89,7 @@ void certificates_note_missing(const struct map *all, const struct lb_route *rou
 	}
 }
 
-enum certificate_state certificates_judge(const struct site_cert *cert, int64_t now_s)
+enum certificate_state site_certificates_judge(const struct site_cert *cert, int64_t now_s)
 {
 	int64_t end_s = site_cert_age_s(cert, 100);
 
@@ -102,7 +102,7 @@ enum certificate_state certificates_judge(const struct site_cert *cert, int64_t 
 	return CERTIFICATE_VALID;
 }
 
-void certificates_metrics(const struct map *all, struct buf *out)
+void site_certificates_metrics(const struct map *all, struct buf *out)
 {
 	static const char name[] = "swarmbox_lb_certificate_expiry_timestamp_seconds";
 

@@ -1,12 +1,12 @@
-/* certificates.h - the certificates of lb's routes: which a client gets, and their dates. Pure.
+/* site_certificates.h - the certificates of lb's routes: which a client gets, and their dates. Pure.
  *
  * This folder chooses by the name that a client asks for. It calls no other folder of lb.
  *
  * For `health`, an expired certificate is critical. docs/reference/load-balancer.md has the order
  * of preference.
  */
-#ifndef SB_APPLETS_LB_TLS_CERTIFICATES_H
-#define SB_APPLETS_LB_TLS_CERTIFICATES_H
+#ifndef SB_APPLETS_LB_TLS_SITE_CERTIFICATES_H
+#define SB_APPLETS_LB_TLS_SITE_CERTIFICATES_H
 #include "applets/lib/routes/route.h"
 #include "base/map.h"
 #include "crypt/sha256.h"
@@ -31,17 +31,17 @@ enum certificate_state {
 };
 
 /* Notes that the route uses the certificate. */
-void certificates_add_route(struct lb_certificate *c, const struct lb_route *route);
+void site_certificates_add_route(struct lb_certificate *c, const struct lb_route *route);
 /* Frees the certificates and empties the map. */
-void certificates_done(struct map *all);
+void site_certificates_done(struct map *all);
 /* Returns the best certificate of the port's own routes (site_cert_rank), borrowed. NULL: they have
  * none. now_s: Unix time, here and below. */
-struct site_cert *certificates_choose(const struct map *all, struct lb_listen at,
-				      const struct site_hello *hello, int64_t now_s);
+struct site_cert *site_certificates_choose(const struct map *all, struct lb_listen at,
+					   const struct site_hello *hello, int64_t now_s);
 /* Looks for a name among the route's hosts that no certificate of its port covers, and notes it in
  * the route's first certificate. A route with a certificate that is not loaded has no such name. */
-void certificates_note_missing(const struct map *all, const struct lb_route *route);
-enum certificate_state certificates_judge(const struct site_cert *cert, int64_t now_s);
+void site_certificates_note_missing(const struct map *all, const struct lb_route *route);
+enum certificate_state site_certificates_judge(const struct site_cert *cert, int64_t now_s);
 /* Appends the end of each certificate in Prometheus' text format. */
-void certificates_metrics(const struct map *all, struct buf *out);
+void site_certificates_metrics(const struct map *all, struct buf *out);
 #endif

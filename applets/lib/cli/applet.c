@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "applets/lib/cli/applet.h"
-#include "applets/lib/cli/intentions.h"
+#include "applets/lib/cli/command_hints.h"
 #include "applets/lib/cli/words.h"
 #include "base/typos.h"
 
@@ -99,7 +99,7 @@ static void suggest_by_spelling(const struct applet *table, const char *parent, 
 void applet_suggest(const struct applet *table, const char *parent, const char *name,
 		    struct buf *out)
 {
-	const char *intended = intentions_of_word(parent, name);
+	const char *intended = command_hints_of_word(parent, name);
 	int found = 0;
 
 	if (intended) {

@@ -93,7 +93,7 @@ struct cli {
 	int is_quiet;		/* set by a command: no warning about what is usual */
 	int no_leader;		/* the command shows what this manager knows (command.shows) */
 	int forgives;		/* set by a command: cli_delete skips what does not exist */
-	struct ahead *ahead;	/* lib/cli/ahead.h; NULL: each request travels alone */
+	struct prefetch *ahead;	/* lib/cli/prefetch.h; NULL: each request travels alone */
 	void *world;		/* for the functions below */
 	int is_cut_off;		/* the last cli_call has got no answer */
 	int has_lost_output;	/* a write to CLI_OUT has failed: end a stream that has no end */

@@ -1,9 +1,9 @@
-/* Implements intentions.h. tests/cli/help.tests checks that each command in this file exists. */
-#include "applets/lib/cli/intentions.h"
+/* Implements command_hints.h. tests/cli/help.tests checks that each command in this file exists. */
+#include "applets/lib/cli/command_hints.h"
 #include <string.h>
 #include "applets/lib/cli/words.h"
 
-const char intentions_help[] =
+const char command_hints_help[] =
 	"Usage:  swarmbox [-H ADDRESS] COMMAND\n"
 	"\n"
 	"Run the project in this folder:\n"
@@ -78,7 +78,7 @@ static const struct {
 	{ "swarmbox restore", " (this brings no volumes back; 'swarmbox offsite restore' does)" },
 };
 
-const char *intentions_of_word(const char *parent, const char *word)
+const char *command_hints_of_word(const char *parent, const char *word)
 {
 	for (size_t i = 0; i < sizeof(word_intentions) / sizeof(*word_intentions); i++) {
 		const char *parents = word_intentions[i].parents;
@@ -90,7 +90,7 @@ const char *intentions_of_word(const char *parent, const char *word)
 	return NULL;
 }
 
-const char *intentions_of_misuse(const char *path)
+const char *command_hints_of_misuse(const char *path)
 {
 	for (size_t i = 0; i < sizeof(misuse_intentions) / sizeof(*misuse_intentions); i++)
 		if (strcmp(misuse_intentions[i].path, path) == 0)

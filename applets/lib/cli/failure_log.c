@@ -1,5 +1,5 @@
-/* Implements last_words.h. The text is a program's, so it passes the filter for terminals. */
-#include "applets/lib/cli/last_words.h"
+/* Implements failure_log.h. The text is a program's, so it passes the filter for terminals. */
+#include "applets/lib/cli/failure_log.h"
 #include "applets/lib/cli/objects.h"
 #include "applets/lib/cli/wording.h"
 #include "docker/logmux.h"
@@ -16,7 +16,8 @@ static int rank_troubled_task(const struct task *t, int64_t since_ns)
 	    !slice_of(t->status.container_status->container_id).len ||
 	    (!task_is_active(t) && t->status.timestamp < since_ns))
 		return 0;
-	if (task_ended_by_itself(t) || (run && (run->restarts || run->health == CHECKUP_UNHEALTHY)))
+	if (task_ended_by_itself(t) ||
+	    (run && (run->restarts || run->health == HEALTH_STATUS_UNHEALTHY)))
 		return 2;
 	return t->status.state == TASK_STARTING ||
 	       (task_is_dead(t) && t->meta.created_at >= since_ns);
@@ -117,14 +118,14 @@ static void print_container_fate(struct cli *cli, const char *key, const struct 
 	const struct task_run *run = t->status.run;
 	const int64_t status = run ? run->exit_code : t->status.container_status->exit_code;
 	const int runs_unhealthy =
-		run && run->health == CHECKUP_UNHEALTHY && run->activity == ACTIVITY_UP;
+		run && run->health == HEALTH_STATUS_UNHEALTHY && run->activity == ACTIVITY_UP;
 
 	if (status && !runs_unhealthy && task_has_begun(t) &&
 	    (task_ended_by_itself(t) || task_is_active(t)))
 		cli_printf(cli, CLI_ERR, "%s exited with status %jd\n", key, status);
 	else if (run && run->restarts && !runs_unhealthy)
 		cli_printf(cli, CLI_ERR, "%s keeps exiting\n", key);
-	else if (run && run->health == CHECKUP_UNHEALTHY)
+	else if (run && run->health == HEALTH_STATUS_UNHEALTHY)
 		cli_printf(cli, CLI_ERR, "%s is unhealthy\n", key);
 }
 
@@ -146,8 +147,8 @@ static void print_last_check(struct cli *cli, const char *who, const struct task
 				   json_string(json_get(last, "Output")));
 }
 
-void last_words_print(struct cli *cli, const char *project, const char *service,
-		      const char *tasks_path, int64_t since_ns)
+void failure_log_print(struct cli *cli, const char *project, const char *service,
+		       const char *tasks_path, int64_t since_ns)
 {
 	struct arena *a = cli->arena;
 	struct task worst = { 0 };

@@ -1,4 +1,4 @@
-/* Implements feed.h. manager/api/node_stream.h describes the request. */
+/* Implements feed.h. api/streams/node_stream.h describes the request. */
 #include "applets/lib/cli/feed.h"
 #include "applets/lib/cli/stream.h"
 #include "applets/lib/model/session.h"

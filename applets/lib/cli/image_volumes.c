@@ -10,12 +10,12 @@ void image_volumes_add(struct arena *a, struct container_spec *c, const char *pa
 		.type = "volume",
 		.target = path,
 		.volume_options = o,
-		.volume_options_text = SLICE("{\"Labels\":{\"" KEPT_IMAGE_LABEL "\":\"\"}}"),
+		.volume_options_text = SLICE("{\"Labels\":{\"" PERSISTENT_IMAGE_LABEL "\":\"\"}}"),
 	};
 
-	o->labels = labels_with(a, &o->labels, KEPT_IMAGE_LABEL, "");
-	if (!kept_find_mount(c, path))
-		kept_add_mount(a, c, &m);
+	o->labels = labels_with(a, &o->labels, PERSISTENT_IMAGE_LABEL, "");
+	if (!persistent_find_mount(c, path))
+		persistent_add_mount(a, c, &m);
 }
 
 static void add_declared_volumes(struct arena *a, struct container_spec *c,
@@ -48,7 +48,7 @@ void image_volumes_apply(struct cli *cli, struct service_spec *spec)
 	const struct json *image = NULL;
 	struct errmsg ignored = { "" };
 
-	if (!(set.keeps_data || kept_wants_warning(spec)) || set.shared_volumes ||
+	if (!(set.keeps_data || persistent_wants_warning(spec)) || set.shared_volumes ||
 	    !reference_is_valid(slice_of(c->image)))
 		return;
 	if (cli_get(cli, a, arena_printf(a, "/images/%s/json", c->image), &image, &ignored) < 0 &&
@@ -65,8 +65,8 @@ void image_volumes_apply(struct cli *cli, struct service_spec *spec)
 	     e = json_next(e)) {
 		const char *path = arena_str(a, json_key(e));
 
-		if (!kept_find_mount(c, path))
-			cli_printf(cli, CLI_ERR, "warning: " KEPT_VOLUME_WARNING "\n",
+		if (!persistent_find_mount(c, path))
+			cli_printf(cli, CLI_ERR, "warning: " PERSISTENT_VOLUME_WARNING "\n",
 				   spec->name ? spec->name : c->image, path);
 	}
 }

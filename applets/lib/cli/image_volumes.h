@@ -2,7 +2,7 @@
 #ifndef SB_APPLETS_CLI_IMAGE_VOLUMES_H
 #define SB_APPLETS_CLI_IMAGE_VOLUMES_H
 #include "applets/lib/cli/cli.h"
-#include "applets/lib/model/kept.h"
+#include "applets/lib/model/persistent.h"
 
 /* Adds an anonymous volume, unless the container mounts something at that path. */
 void image_volumes_add(struct arena *a, struct container_spec *c, const char *path);

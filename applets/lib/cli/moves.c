@@ -21,7 +21,7 @@ struct moves {
 	struct cli *cli;
 	const char *subject;	/* the node or service */
 	int quiet;
-	int is_eager;		/* as in struct waiting */
+	int is_eager;		/* as in struct waiting_loop */
 	int (*poll)(struct moves *m);	/* returns 1 while tasks move, then 0; or an error */
 	struct arena look;	/* emptied before each poll */
 	struct map shown;	/* "id state" of the tasks that the user has seen */
@@ -117,7 +117,7 @@ static int wait_for_moves(struct moves *m, int (*poll)(struct moves *m))
 	m->poll = poll;
 	m->moved_ms = m->cli->now_ms(m->cli);
 	map_init(&m->shown);
-	const struct waiting loop = { m->cli, look_at_moves, m, .is_eager = m->is_eager };
+	const struct waiting_loop loop = { m->cli, look_at_moves, m, .is_eager = m->is_eager };
 	const int result = waiting_run(&loop, &m->msg);
 
 	map_done(&m->shown);
@@ -484,7 +484,7 @@ static int poll_stop(struct moves *m)
 	for (int i = 0; i < n; i++) {
 		struct task *t = &all[i];
 
-		t->wish = in_place_newer_wish(t->wish, service.wish);
+		t->wish = in_place_newer_state(t->wish, service.wish);
 		if (!task_is_active(t) || !in_place_is_pending(t) ||
 		    (in_place_is_stopped(t) && !task_occupies_node(t)))
 			continue;
@@ -507,7 +507,7 @@ static int poll_start(struct moves *m)
 		n = read_moving_tasks(m, "service", m->subject, &all);
 	if (n < 0)
 		return n;
-	const struct task_wish *wish = service.wish;
+	const struct desired_container *wish = service.wish;
 
 	condition_init(&slots, &m->look, &service, (size_t)n, 0);
 	for (int i = 0; i < n; i++) {
@@ -515,7 +515,7 @@ static int poll_start(struct moves *m)
 			continue;
 		condition_add(&slots, &all[i]);
 		if (m->slot)
-			wish = in_place_newer_wish(wish, all[i].wish);
+			wish = in_place_newer_state(wish, all[i].wish);
 	}
 	if (!wish)
 		return 0;
@@ -533,13 +533,13 @@ static int poll_start(struct moves *m)
 	return outcome.is_open;
 }
 
-int moves_wait_wish(struct cli *cli, const char *service, enum wish_kind kind, uint64_t slot)
+int moves_wait_wish(struct cli *cli, const char *service, enum desired_action kind, uint64_t slot)
 {
 	struct moves m = { .cli = cli, .subject = service, .is_eager = 1, .slot = slot };
 	int status;
 
 	arena_init(&m.look);
-	status = wait_for_moves(&m, kind == WISH_STOP ? poll_stop : poll_start);
+	status = wait_for_moves(&m, kind == DESIRED_STOP ? poll_stop : poll_start);
 	arena_done(&m.look);
 	return status;
 }

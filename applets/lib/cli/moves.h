@@ -20,5 +20,5 @@ int moves_wait_drained(struct cli *cli, const char *node_id);
 int moves_rebalance(struct cli *cli, const char *service, int detach, int quiet);
 /* Waits until the service's tasks have carried out their last wish (model/in_place.h). Fails if
  * a container could not start. slot: the only replica that was asked; 0: all were. */
-int moves_wait_wish(struct cli *cli, const char *service, enum wish_kind kind, uint64_t slot);
+int moves_wait_wish(struct cli *cli, const char *service, enum desired_action kind, uint64_t slot);
 #endif

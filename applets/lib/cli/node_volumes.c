@@ -1,9 +1,9 @@
-/* Implements node_volumes.h with GET /swarm/volumes (applets/manager/api/volumes.h). */
+/* Implements node_volumes.h with GET /swarm/volumes (applets/manager/api/volumes/volumes.h). */
 #include "applets/lib/cli/node_volumes.h"
 #include "applets/lib/cli/objects.h"
 #include "applets/lib/cli/progress.h"
 #include "base/path.h"
-#include "applets/lib/model/kept.h"
+#include "applets/lib/model/persistent.h"
 #include "applets/lib/model/project.h"
 #include "applets/lib/model/task.h"
 
@@ -196,7 +196,7 @@ static const char *follow_project(struct cli *cli, struct arena *a, const char *
 	for (const struct json *p = json_first(all); p; p = json_next(p)) {
 		const char *checkout = json_text(a, p, "Checkout");
 
-		if (!checkout[0] || !kept_is_within(path, checkout))
+		if (!checkout[0] || !host_path_is_within(path, checkout))
 			continue;
 		const char *key =
 			arena_printf(a, "%s:.%s", json_text(a, p, "Name"), path + strlen(checkout));
@@ -216,7 +216,7 @@ const char *node_volumes_ref(struct cli *cli, struct arena *a, const char *name)
 	if (!*name) /* no route has an empty name, and no volume has this one */
 		return "''";
 	if (*name != '.' && name[strcspn(name, "/:")] != '/')
-		return kept_path(name) ? cli_path(a, "%s", name) : name;
+		return persistent_path(name) ? cli_path(a, "%s", name) : name;
 	const char *path = path_clean(a, *name == '/' ? "" : cli->folder(cli), slice_of(name));
 
 	return cli_path(a, "%s", *name == '/' ? path : follow_project(cli, a, path));
@@ -247,8 +247,8 @@ static int look_at_measurement(void *context, struct arena *a, struct errmsg *ms
 int node_volumes_measure(struct cli *cli, const char *path)
 {
 	struct measurement m = { cli, path, "?measure=1" };
-	const struct waiting loop = { cli, look_at_measurement, &m,
-				      .limit_ms = NODE_VOLUMES_MEASURE_MS };
+	const struct waiting_loop loop = { cli, look_at_measurement, &m,
+					   .limit_ms = NODE_VOLUMES_MEASURE_MS };
 	const int result = waiting_run(&loop, &(struct errmsg){ "" });
 
 	return result < 0 ? result : 0;

@@ -1,40 +1,40 @@
-/* Implements ahead.h. A read costs the manager a round trip with the other managers, too. Once that
+/* Implements prefetch.h. A read costs the manager a round trip with the other managers, too. Once that
  * has confirmed its state, the state is new enough for all reads until a change or a pause. */
-#include "applets/lib/cli/ahead.h"
+#include "applets/lib/cli/prefetch.h"
 #include <string.h>
 #include "http/url.h"
 
 enum { REQUEST_BYTES = 96 }; /* of a request, beside its path */
 
-struct ahead_read {
+struct prefetch_read {
 	const char *path;
 	uint32_t uses; /* how many requests its answer may still serve */
 };
 
-void ahead_init(struct ahead *h)
+void prefetch_init(struct prefetch *h)
 {
-	*h = (struct ahead){};
+	*h = (struct prefetch){};
 	buf_init(&h->announced, CLI_TEXT_MAX);
 	arena_init(&h->arena);
 }
 
-void ahead_forget(struct ahead *h)
+void prefetch_forget(struct prefetch *h)
 {
 	if (!h)
 		return;
 	buf_done(&h->announced);
 	arena_done(&h->arena);
-	ahead_init(h);
+	prefetch_init(h);
 }
 
-void ahead_announce(struct cli *cli, const char *path)
+void prefetch_announce(struct cli *cli, const char *path)
 {
 	if (cli->ahead && !cli->no_leader && !strpbrk(path, " \r\n"))
 		buf_add(&cli->ahead->announced, path, strlen(path) + 1);
 }
 
 /* Removes one announcement of the path, if there is one. */
-static void drop_announcement(struct ahead *h, const char *path)
+static void drop_announcement(struct prefetch *h, const char *path)
 {
 	const size_t len = strlen(path) + 1;
 
@@ -55,11 +55,11 @@ static bool is_plain_read(const struct cli_request *r)
 	       !r->registry_auth;
 }
 
-bool ahead_take(struct ahead *h, const struct cli_request *r, struct arena *a,
-		struct cli_answer *answer)
+bool prefetch_take(struct prefetch *h, const struct cli_request *r, struct arena *a,
+		   struct cli_answer *answer)
 {
 	if (!h || !is_plain_read(r)) {
-		ahead_forget(h);
+		prefetch_forget(h);
 		return false;
 	}
 	drop_announcement(h, r->path);
@@ -76,7 +76,7 @@ bool ahead_take(struct ahead *h, const struct cli_request *r, struct arena *a,
 	return false;
 }
 
-/* Returns true for a read that the manager passes to a node's engine (manager/api/reach.h). */
+/* Returns true for a read that the manager passes to a node's engine (manager/api/engine_routing.h). */
 static bool is_read_of_node(const char *target)
 {
 	struct slice query = slice_of(target), parts[2];
@@ -99,7 +99,7 @@ static int is_read_of_state(const char *path)
 	return is_read && !strstr(path, "stale");
 }
 
-static void add_follower(struct ahead *h, const char *path, int is_confirmed)
+static void add_follower(struct prefetch *h, const char *path, int is_confirmed)
 {
 	struct http_followers *all = &h->sent;
 	const char *target = path;
@@ -108,12 +108,12 @@ static void add_follower(struct ahead *h, const char *path, int is_confirmed)
 		target = arena_printf(&h->arena, "%s%cconfirmed", path,
 				      strchr(path, '?') ? '&' : '?');
 	h->reads = arena_grow(&h->arena, h->reads, all->count, sizeof(*h->reads));
-	h->reads[all->count] = (struct ahead_read){ path, 1 };
+	h->reads[all->count] = (struct prefetch_read){ path, 1 };
 	all->items = arena_grow(&h->arena, all->items, all->count, sizeof(*all->items));
 	all->items[all->count++] = (struct http_follower){ .target = slice_of(target) };
 }
 
-static struct ahead_read *find_sent_read(const struct ahead *h, const char *path)
+static struct prefetch_read *find_sent_read(const struct prefetch *h, const char *path)
 {
 	for (uint32_t i = 0; i < h->sent.count; i++)
 		if (strcmp(h->reads[i].path, path) == 0)
@@ -121,18 +121,18 @@ static struct ahead_read *find_sent_read(const struct ahead *h, const char *path
 	return nullptr;
 }
 
-static bool is_company_full(const struct ahead *h, bool is_parallel, size_t bytes)
+static bool is_company_full(const struct prefetch *h, bool is_parallel, size_t bytes)
 {
-	return is_parallel ? h->sent.count == AHEAD_PARALLEL_MAX : bytes >= AHEAD_BYTES_MAX;
+	return is_parallel ? h->sent.count == PREFETCH_PARALLEL_MAX : bytes >= PREFETCH_BYTES_MAX;
 }
 
-struct ahead_company ahead_depart(struct ahead *h, const char *path)
+struct prefetch_batch prefetch_next_batch(struct prefetch *h, const char *path)
 {
 	const bool is_parallel = is_read_of_node(path);
 	struct slice rest = h ? buf_slice(&h->announced) : SLICE("");
 
 	if (!rest.len || is_read_of_node(rest.data) != is_parallel)
-		return (struct ahead_company){};
+		return (struct prefetch_batch){};
 	h->has_read &= h->sent.count && h->sent.answered == h->sent.count;
 	h->has_read |= is_read_of_state(path);
 	arena_reset(&h->arena);
@@ -141,7 +141,7 @@ struct ahead_company ahead_depart(struct ahead *h, const char *path)
 	for (size_t bytes = 0; rest.len && is_read_of_node(rest.data) == is_parallel &&
 			       !is_company_full(h, is_parallel, bytes);) {
 		const char *next = arena_str(&h->arena, slice_cut(&rest, '\0'));
-		struct ahead_read *same = find_sent_read(h, next);
+		struct prefetch_read *same = find_sent_read(h, next);
 
 		if (same) {
 			same->uses++;
@@ -152,5 +152,5 @@ struct ahead_company ahead_depart(struct ahead *h, const char *path)
 		bytes += strlen(next) + REQUEST_BYTES;
 	}
 	buf_consume(&h->announced, h->announced.len - rest.len);
-	return (struct ahead_company){ &h->sent, is_parallel };
+	return (struct prefetch_batch){ &h->sent, is_parallel };
 }

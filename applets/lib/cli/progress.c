@@ -4,9 +4,9 @@
  */
 #include <string.h>
 
-#include "applets/lib/cli/ahead.h"
+#include "applets/lib/cli/prefetch.h"
 #include "applets/lib/cli/global_nodes.h"
-#include "applets/lib/cli/last_words.h"
+#include "applets/lib/cli/failure_log.h"
 #include "applets/lib/cli/progress.h"
 #include "applets/lib/cli/stack_look.h"
 #include "applets/lib/cli/wording.h"
@@ -412,7 +412,7 @@ static void stop_waiting(struct waits *w, struct wait *s, const char *why)
 		return;
 	}
 	finish_board(w);
-	last_words_print(w->cli, w->goal->project, s->service, s->all_tasks_path, s->since_ns);
+	failure_log_print(w->cli, w->goal->project, s->service, s->all_tasks_path, s->since_ns);
 	w->status = cli_fail(w->cli, "%s%s (%s)", introduce_service(w, s), why, next);
 }
 
@@ -639,12 +639,12 @@ static bool announce_round(const struct waits *w, struct arena *a)
 		stack_look_announce(w->cli, a, w->goal->stack);
 	for (const struct wait *s = w->all; s < w->all + w->count; s++) {
 		if (!s->is_over && !is_whole) {
-			ahead_announce(w->cli, s->service_path);
-			ahead_announce(w->cli, s->tasks_path);
+			prefetch_announce(w->cli, s->service_path);
+			prefetch_announce(w->cli, s->tasks_path);
 		}
 		if (!s->is_over && s->is_global) {
-			ahead_announce(w->cli, "/nodes");
-			ahead_announce(w->cli, s->all_tasks_path);
+			prefetch_announce(w->cli, "/nodes");
+			prefetch_announce(w->cli, s->all_tasks_path);
 		}
 	}
 	return is_whole;
@@ -714,7 +714,7 @@ static int wait_until_over(struct cli *cli, const char *const *services, uint32_
 {
 	struct waits w = { .cli = cli, .goal = goal, .count = n, .quiet = goal->quiet,
 		.moved_ms = cli->now_ms(cli), .begin_ms = cli->now_ms(cli) };
-	const struct waiting loop = { cli, poll_services, &w, goal->is_eager,
+	const struct waiting_loop loop = { cli, poll_services, &w, goal->is_eager,
 		.outlasts_elections = 1 };
 	struct errmsg msg = { "" };
 

@@ -5,7 +5,7 @@
 #include "applets/lib/cli/global_nodes.h"
 #include "applets/lib/cli/progress.h"
 #include "base/timefmt.h"
-#include "applets/lib/model/doing.h"
+#include "applets/lib/model/container_state.h"
 #include "applets/lib/model/settings.h"
 
 void progress_copy_line(char out[ERRMSG_MAX], const char *text)
@@ -51,8 +51,8 @@ static void note_slot_error(struct arena *a, const struct condition *c, struct p
 		   (c->is != SLOT_READY || (c->task->status.err && !c->task->status.refusal)) &&
 		   condition_reason_of_task(a, c->task)) {
 		progress_copy_line(out->error, condition_reason_of_task(a, c->task));
-	} else if (!out->errors && doing_awaited(c->newest)) {
-		progress_copy_line(out->error, doing_awaited(c->newest));
+	} else if (!out->errors && container_state_awaited(c->newest)) {
+		progress_copy_line(out->error, container_state_awaited(c->newest));
 	}
 }
 
@@ -80,7 +80,7 @@ static void count_slot_progress(const struct service *s, const struct condition 
 		return;
 	out->started++;
 	out->unchecked += c->is == SLOT_READY && c->task->status.run &&
-			  c->task->status.run->health == CHECKUP_NONE;
+			  c->task->status.run->health == HEALTH_STATUS_NONE;
 	if (c->is == SLOT_PUT_OFF || c->is == SLOT_RESTING)
 		out->delay_ns = *c->task->spec.restart_policy->delay;
 	if (c->is == SLOT_COMPLETED || c->is == SLOT_STOPPED ||

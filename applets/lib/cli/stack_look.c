@@ -1,6 +1,6 @@
 /* Implements stack_look.h. `compose up` reads the same two paths, so both share their answers. */
 #include "applets/lib/cli/stack_look.h"
-#include "applets/lib/cli/ahead.h"
+#include "applets/lib/cli/prefetch.h"
 #include "base/map.h"
 #include "applets/lib/model/volume.h"
 
@@ -27,8 +27,8 @@ static const char *path_of_newest_tasks(struct arena *a, const char *stack)
 
 void stack_look_announce(struct cli *cli, struct arena *a, const char *stack)
 {
-	ahead_announce(cli, path_of_stack_services(a, stack));
-	ahead_announce(cli, path_of_newest_tasks(a, stack));
+	prefetch_announce(cli, path_of_stack_services(a, stack));
+	prefetch_announce(cli, path_of_newest_tasks(a, stack));
 }
 
 static void sort_stack_tasks(struct arena *a, struct stack_look *look, const struct objects *tasks)

@@ -6,7 +6,7 @@
 
 struct stack_look;
 
-/* Announces these requests (ahead.h). a: scratch memory. */
+/* Announces these requests (prefetch.h). a: scratch memory. */
 void stack_look_announce(struct cli *cli, struct arena *a, const char *stack);
 /* Returns the answers in a. If a request has failed, stack_look_find returns its error. */
 const struct stack_look *stack_look_read(struct cli *cli, struct arena *a, const char *stack);

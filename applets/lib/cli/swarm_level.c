@@ -1,6 +1,6 @@
 /* Implements swarm_level.h. */
 #include "applets/lib/cli/swarm_level.h"
-#include "applets/lib/cli/ahead.h"
+#include "applets/lib/cli/prefetch.h"
 #include "applets/lib/cli/objects.h"
 #include "applets/lib/cli/words.h"
 #include "applets/lib/model/level.h"
@@ -59,7 +59,7 @@ static int ask_for_level(struct swarm_level *known, struct cli *cli, struct aren
 static int read_with_level(struct swarm_level *known, struct cli *cli, const struct cli_request *r,
 			   struct arena *a, struct cli_answer *answer, struct errmsg *msg)
 {
-	ahead_announce(cli, SWARM_LEVEL_PATH);
+	prefetch_announce(cli, SWARM_LEVEL_PATH);
 	const int err = known->exchange(cli, r, a, answer, msg);
 
 	/* No answer follows a server's error. */

@@ -1,13 +1,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "applets/lib/cli/ahead.h"
+#include "applets/lib/cli/prefetch.h"
 #include "applets/lib/cli/task_table.h"
 #include "applets/lib/cli/objects.h"
 #include "base/ascii.h"
 #include "applets/lib/engine/images/image_version.h"
 #include "applets/lib/model/condition.h"
-#include "applets/lib/model/doing.h"
+#include "applets/lib/model/container_state.h"
 #include "applets/lib/model/node.h"
 #include "applets/lib/model/task.h"
 
@@ -166,8 +166,8 @@ static const char *capitalise_word(struct arena *a, const char *word)
 
 static const char *state_since(struct arena *a, const struct task *t, int64_t now_ns)
 {
-	return arena_printf(a, "%s %s", capitalise_word(a, doing_word(t)),
-			    rows_ago(a, doing_since(t), now_ns));
+	return arena_printf(a, "%s %s", capitalise_word(a, container_state_word(t)),
+			    rows_ago(a, container_state_since(t), now_ns));
 }
 
 static const char *task_error_text(struct arena *a, const char *text, int no_trunc)
@@ -210,14 +210,14 @@ static void fill_task_row(struct arena *a, const struct line *l, const struct ta
 	row[3] = l->node;
 	row[4] = capitalise_word(a, task_state_names[t->desired_state]);
 	row[5] = state_since(a, t, list->now_ns);
-	row[6] = task_error_text(a, doing_complaint(t), o->no_trunc);
+	row[6] = task_error_text(a, container_state_complaint(t), o->no_trunc);
 	if (condition_of_port(t) == REFUSAL_OVERDUE)
 		row[6] = task_error_text(a, condition_reason_of_task(a, t), o->no_trunc);
 	row[7] = task_table_ports(a, &t->status.port_status.ports, 1);
 	row[VERSION_COLUMN] = arena_str(a, image_version_short(t->spec.container_spec));
 	row[COPY_COLUMN] = "";
 	row[RESTARTS_COLUMN] = t->status.run ? arena_printf(a, "%ju", t->status.run->restarts) : "";
-	row[EXIT_COLUMN] = doing_last_exit(t) < 0 ? "" : arena_printf(a, "%jd", doing_last_exit(t));
+	row[EXIT_COLUMN] = container_state_last_exit(t) < 0 ? "" : arena_printf(a, "%jd", container_state_last_exit(t));
 	if (!t->copy || !task_is_active(t))
 		return;
 	row[COPY_COLUMN] = copy_cell(a, list, t->copy);
@@ -232,7 +232,7 @@ static const char *explain_long_wait(const struct task *t)
 
 	if (task_is_active(t) && t->status.err && (t->status.causes & waits))
 		return t->status.err;
-	return doing_awaited(t);
+	return container_state_awaited(t);
 }
 
 /* The table cuts an error short, but this one has the ways out. */
@@ -333,7 +333,7 @@ int task_table_print(struct cli *cli, const char *path, const struct rows_option
 		return cli_usage(cli, "%s", msg.text);
 	err = objects_list_exact(cli, a, path, &task_table, &list.tasks, &msg);
 	if (err == 0 && o->no_resolve <= 0 && form != ROWS_QUIET && list.tasks.count) {
-		ahead_announce(cli, "/nodes");
+		prefetch_announce(cli, "/nodes");
 		err = objects_list(cli, a, path_of_tasks_services(a, &list.tasks), &service_table,
 				   &list.services, &msg);
 		if (err == 0)

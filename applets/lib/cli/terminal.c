@@ -9,10 +9,10 @@
 #include <termios.h>
 #include <unistd.h>
 
-#include "applets/lib/cli/ahead.h"
+#include "applets/lib/cli/prefetch.h"
 #include "applets/lib/cli/author.h"
 #include "applets/lib/cli/cli.h"
-#include "applets/lib/cli/intentions.h"
+#include "applets/lib/cli/command_hints.h"
 #include "applets/lib/cli/swarm_level.h"
 #include "applets/lib/cli/terminal.h"
 #include "applets/lib/cli/terminal_input.h"
@@ -54,7 +54,7 @@ static void write_terminal(struct cli *cli, int to, struct slice text)
 struct world {
 	struct api_client client;
 	struct api_client other;	/* for requests during a stream */
-	struct ahead ahead;
+	struct prefetch ahead;
 	struct swarm_level level;
 	struct terminal_ssh ssh;
 	struct api_client_web web;
@@ -170,9 +170,9 @@ static int exchange_request(struct cli *cli, const struct cli_request *r, struct
 
 	if (strpbrk(r->path, " \r\n"))
 		return errmsg_set(msg, ERR_INVALID, "a name has a blank or a line break");
-	if (ahead_take(cli->ahead, r, a, answer))
+	if (prefetch_take(cli->ahead, r, a, answer))
 		return 0;
-	const struct ahead_company company = ahead_depart(cli->ahead, r->path);
+	const struct prefetch_batch company = prefetch_next_batch(cli->ahead, r->path);
 
 	x.followers = company.followers;
 	x.is_parallel = company.is_parallel;
@@ -252,7 +252,7 @@ static void catch_interrupts(void)
 static int wait_ms(struct cli *cli, uint64_t ms)
 {
 	if (ms)
-		ahead_forget(cli->ahead);
+		prefetch_forget(cli->ahead);
 	catch_interrupts();
 	if (!interrupted)
 		poll(NULL, 0, (int)ms);
@@ -296,7 +296,7 @@ static int read_secret(struct cli *cli, const char *prompt, struct buf *out, str
 	struct termios shown, hidden;
 	int err;
 
-	ahead_forget(cli->ahead);
+	prefetch_forget(cli->ahead);
 	if (tcgetattr(STDIN_FILENO, &shown) < 0)
 		return read_line(out, msg);
 	catch_interrupts();
@@ -398,7 +398,7 @@ static int run_parsed(struct cli *cli, int argc, char **argv)
 	int status;
 
 	if (option_parse(cli->command, cli->arena, argc, argv, &words, &msg) < 0)
-		return cli_usage(cli, "%s%s", msg.text, intentions_of_misuse(cli->path));
+		return cli_usage(cli, "%s%s", msg.text, command_hints_of_misuse(cli->path));
 	if (words.help) {
 		buf_init(&help, CLI_TEXT_MAX);
 		option_help(cli->command, !applet_title ? cli->path :
@@ -415,10 +415,10 @@ static int run_parsed(struct cli *cli, int argc, char **argv)
 		return cli_failed(cli, &msg);
 	world.other = world.client;
 	cli->world = &world;
-	ahead_init(&world.ahead);
+	prefetch_init(&world.ahead);
 	cli->ahead = &world.ahead;
 	status = cli->command->run(cli);
-	ahead_forget(cli->ahead);
+	prefetch_forget(cli->ahead);
 	if (status == 0 && cli->warning)
 		cli_printf(cli, CLI_ERR, "warning: %s\n", cli->warning);
 	api_client_done(&world.client);

@@ -9,7 +9,7 @@
 #include <sys/wait.h>
 #include <termios.h>
 #include <unistd.h>
-#include "applets/lib/cli/ahead.h"
+#include "applets/lib/cli/prefetch.h"
 #include "io/spawn.h"
 
 /* xterm's second screen, without a cursor and without wrapping lines. */
@@ -152,7 +152,7 @@ int terminal_input_ask(struct cli *cli, const char *question, enum cli_answerer 
 
 	if (from == CLI_TERMINAL_ONLY && !has_user_at_terminal(cli))
 		return 0;
-	ahead_forget(cli->ahead);
+	prefetch_forget(cli->ahead);
 	cli_printf(cli, CLI_ERR, "%s [y/N] ", question);
 	while (poll(&(struct pollfd){ STDIN_FILENO, POLLIN, 0 }, 1, patience_ms) > 0 &&
 	       read(STDIN_FILENO, &byte, 1) == 1 && byte != '\n')

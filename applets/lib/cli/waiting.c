@@ -17,7 +17,7 @@ static int pause_eagerly(struct cli *cli, uint64_t begin_ms)
 	return cli->wait(cli, ms < max_ms ? ms : max_ms);
 }
 
-int waiting_run(const struct waiting *w, struct errmsg *msg)
+int waiting_run(const struct waiting_loop *w, struct errmsg *msg)
 {
 	struct cli *cli = w->cli;
 	const uint64_t begin_ms = cli->now_ms(cli);

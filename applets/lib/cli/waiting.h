@@ -12,7 +12,7 @@ enum {
 	WAITING_STALL_MS = 60000, /* commands give up after so long without progress */
 };
 
-struct waiting {
+struct waiting_loop {
 	struct cli *cli;
 	/* Returns 1 when the waiting is over, 0 to look again, or an error with msg. The arena is
 	 * emptied before each look. */
@@ -25,5 +25,5 @@ struct waiting {
 };
 
 /* Returns 1 when the waiting is over, 0 after Ctrl-C or the limit, or the error of a look. */
-int waiting_run(const struct waiting *w, struct errmsg *msg);
+int waiting_run(const struct waiting_loop *w, struct errmsg *msg);
 #endif

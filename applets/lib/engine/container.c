@@ -11,7 +11,7 @@
 #include "applets/lib/engine/podman.h"
 #include "applets/lib/model/interface.h"
 #include "applets/lib/model/run.h"
-#include "applets/lib/model/sent.h"
+#include "applets/lib/model/projected.h"
 #include "applets/lib/model/settings.h"
 #include "applets/lib/model/settings.h"
 #include "applets/lib/model/share.h"
@@ -225,7 +225,7 @@ static void put_payloads(struct create *c, const struct list *all, const char *f
 		const struct payload_reference *r = LIST_AT(all, struct payload_reference, i);
 		const char *name = r->file->name;
 
-		if (!sent_path_of(c->spec, r))
+		if (!projected_path_of(c->spec, r))
 			put_task_file(c, "", number + i, *name == '/' ? name :
 				      arena_printf(c->a, "%s/%s", folder, name));
 	}
@@ -233,13 +233,13 @@ static void put_payloads(struct create *c, const struct list *all, const char *f
 
 static void put_sent_binds(struct create *c)
 {
-	const struct list all = sent_list(c->a, c->spec);
+	const struct list all = projected_list(c->a, c->spec);
 
 	for (uint32_t i = 0; i < all.count; i++) {
-		const struct sent_entry *e = LIST_AT(&all, struct sent_entry, i);
+		const struct projected_entry *e = LIST_AT(&all, struct projected_entry, i);
 
-		if (e->kind == SENT_BIND)
-			put_task_file(c, SENT_LINK, e->number, sent_target(e));
+		if (e->kind == PROJECTED_BIND)
+			put_task_file(c, PROJECTED_LINK, e->number, projected_target(e));
 	}
 }
 

@@ -4,7 +4,7 @@
 #include <string.h>
 #include "base/map.h"
 #include "base/timefmt.h"
-#include "applets/lib/model/kept.h"
+#include "applets/lib/model/persistent.h"
 #include "applets/lib/model/run.h"
 
 static void put_run_pairs(struct arena *a, struct json_writer *w, enum run_id id,
@@ -210,7 +210,7 @@ const char *container_run_bind_options(struct arena *a, const struct labels *lab
 					    propagation && *propagation ? "," : "",
 					    propagation ? propagation : "");
 	}
-	if (kept_creates_source(a, labels, m))
+	if (persistent_creates_source(a, labels, m))
 		return m->read_only ? "ro" : "rw";
 	return NULL;
 }

@@ -1,13 +1,13 @@
-/* Implements dropped.h. */
-#include "applets/lib/engine/dropped.h"
+/* Implements dropped_data.h. */
+#include "applets/lib/engine/dropped_data.h"
 #include <string.h>
 #include "applets/lib/engine/template.h"
-#include "applets/lib/model/kept.h"
+#include "applets/lib/model/persistent.h"
 #include "applets/lib/model/project.h"
 
 enum { SLOTS_NAMED = 20 }; /* `volume ls` has the volumes of further replicas */
 
-void dropped_add(struct arena *a, struct list *side, const struct service_spec *spec)
+void dropped_data_add(struct arena *a, struct list *side, const struct service_spec *spec)
 {
 	if (!spec->task_template.container_spec)
 		return;
@@ -38,7 +38,8 @@ static int mounts_source(const struct service_spec *s, const char *source)
 		const char *own = LIST_AT(mounts, struct mount, i)->source;
 
 		if (slice_is(slice_of(own), source) ||
-		    (kept_path(own) && own[1] && *source == '/' && kept_is_within(source, own)))
+		    (persistent_path(own) && own[1] && *source == '/' &&
+		     host_path_is_within(source, own)))
 			return 1;
 	}
 	return 0;
@@ -58,7 +59,7 @@ static int is_mounted_on_side(const struct list *side, const char *source)
 static const struct mount *find_new_mount(const struct dropped_change *change,
 					  const struct service_spec *s, const char *target)
 {
-	const struct mount *m = kept_find_mount(s->task_template.container_spec, target);
+	const struct mount *m = persistent_find_mount(s->task_template.container_spec, target);
 
 	return may_have_data(m) && !is_mounted_on_side(&change->before, m->source) ? m : NULL;
 }
@@ -101,7 +102,7 @@ static const char *name_in_slot(struct arena *a, const struct service_spec *s,
 			       NULL);
 }
 
-const char *dropped_advise(struct arena *a, const char *name)
+const char *dropped_data_advise(struct arena *a, const char *name)
 {
 	return arena_printf(a, "Mount it again, or save it: swarmbox volume export %s FILE",
 			    volume_argument(a, name));
@@ -110,9 +111,9 @@ const char *dropped_advise(struct arena *a, const char *name)
 /* Returns 1 if the user has asked for a new anonymous volume, with `up -V`. */
 static int is_mount_renewed(const struct service_spec *s, const struct mount *had)
 {
-	const struct mount *m = kept_find_mount(s->task_template.container_spec, had->target);
+	const struct mount *m = persistent_find_mount(s->task_template.container_spec, had->target);
 
-	return m && kept_is_anonymous(had) && kept_is_anonymous(m);
+	return m && persistent_is_anonymous(had) && persistent_is_anonymous(m);
 }
 
 static void add_if_dropped(struct arena *a, const struct dropped_change *change,
@@ -140,8 +141,8 @@ static void add_if_dropped(struct arena *a, const struct dropped_change *change,
 	}
 }
 
-struct list dropped_find(struct arena *a, const struct dropped_change *change,
-			 const struct service_spec *former)
+struct list dropped_data_find(struct arena *a, const struct dropped_change *change,
+			      const struct service_spec *former)
 {
 	const struct list *mounts = &former->task_template.container_spec->mounts;
 	struct list all = { 0 };

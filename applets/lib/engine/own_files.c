@@ -2,7 +2,7 @@
  * each folder above a change. */
 #include "applets/lib/engine/own_files.h"
 #include <string.h>
-#include "applets/lib/model/kept.h"
+#include "applets/lib/model/persistent.h"
 
 struct strings own_files_list_mounts(struct arena *a, const struct json *container)
 {
@@ -35,7 +35,8 @@ static bool is_ignored(const struct strings *ignored, const char *path)
 	for (uint32_t i = 0; i < ignored->count; i++) {
 		const char *other = ignored->items[i];
 
-		if (*other && (kept_is_within(other, path) || kept_is_within(path, other)))
+		if (*other &&
+		    (host_path_is_within(other, path) || host_path_is_within(path, other)))
 			return true;
 	}
 	return false;

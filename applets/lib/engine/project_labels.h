@@ -5,7 +5,7 @@
  */
 #ifndef SB_DOCKER_PROJECT_LABELS_H
 #define SB_DOCKER_PROJECT_LABELS_H
-#include "applets/lib/model/kept.h"
+#include "applets/lib/model/persistent.h"
 #include "applets/lib/model/task.h"
 
 /* With this variable, `compose` knows a project only as the swarm has it, and reads no files. */
@@ -28,7 +28,7 @@
 /* "True" on the service and the container of a `run`. */
 #define PROJECT_ONE_OFF_LABEL PROJECT_LABELS "oneoff"
 /* On a service or network: the hash of its settings. */
-#define PROJECT_HASH_LABEL KEPT_COMPOSE_LABEL
+#define PROJECT_HASH_LABEL PERSISTENT_COMPOSE_LABEL
 /* With it, swarmbox's socket shows the container's published ports. Containers of 0.5 lack it, so
  * an upgrade alone gives a proxy no new route. */
 #define PROJECT_PORTS_LABEL PROJECT_LABELS "shows-ports"

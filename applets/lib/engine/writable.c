@@ -6,7 +6,7 @@
 #include <string.h>
 #include "base/path.h"
 #include "docker/reference.h"
-#include "applets/lib/model/kept.h"
+#include "applets/lib/model/persistent.h"
 
 /* Returns the volume's name for a path in an engine's .../volumes/NAME/_data; else NULL. */
 static const char *find_volume_in_path(struct arena *a, const char *path)
@@ -34,7 +34,7 @@ static void add_writable_place(struct arena *a, const struct template_values *va
 
 	if (volume)
 		*places = strings_with(a, places, volume);
-	else if (is_device || !kept_is_of_system(path))
+	else if (is_device || !host_path_is_of_system(path))
 		*places = strings_with(a, places, path);
 }
 

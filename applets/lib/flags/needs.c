@@ -12,7 +12,7 @@
 #include "base/path.h"
 #include "codec/yaml.h"
 #include "applets/lib/engine/project_labels.h"
-#include "applets/lib/model/kept.h"
+#include "applets/lib/model/persistent.h"
 #include "applets/lib/model/node.h"
 #include "applets/lib/model/project.h"
 
@@ -338,7 +338,7 @@ static int is_strangers_volume(const struct finding *f, const char *path)
 static void judge_path(struct finding *f, const struct mount *m, const char *path, int is_kept,
 		       const char *text)
 {
-	if (kept_is_within(path, "/var/run"))
+	if (host_path_is_within(path, "/var/run"))
 		path += strlen("/var");
 	if (is_listed_path(path, HARMLESS_PATHS) || projects_version_of(path).len)
 		return;
@@ -347,9 +347,9 @@ static void judge_path(struct finding *f, const struct mount *m, const char *pat
 		add_need(f, AFFINITY_ENGINE, "", "volumes", text);
 		return;
 	}
-	if (kept_is_declined(f->container))
+	if (persistent_is_declined(f->container))
 		return;
-	if (kept_is_within(path, "/dev/shm")) {
+	if (host_path_is_within(path, "/dev/shm")) {
 		add_need(f, AFFINITY_NEIGHBOURS, "ipc", "volumes", text);
 		return;
 	}
@@ -370,9 +370,9 @@ static void judge_bind(struct finding *f, const struct mount *m, const struct la
 	int is_kept = 0;
 
 	for (const struct label *k = folders->items; k < folders->items + folders->count; k++) {
-		const char *folder = kept_path(k->key), *own = strstr(k->value, ":.");
+		const char *folder = persistent_path(k->key), *own = strstr(k->value, ":.");
 
-		if (!kept_is_within(m->source, folder))
+		if (!host_path_is_within(m->source, folder))
 			continue;
 		is_kept = 1;
 		if (own)
@@ -429,7 +429,7 @@ static void judge_volume(struct finding *f, const struct mount *m)
 
 static void judge_mounts(struct finding *f)
 {
-	const struct labels folders = kept_folders(f->arena, f->container);
+	const struct labels folders = persistent_folders(f->arena, f->container);
 
 	for (uint32_t i = 0; i < f->container->mounts.count; i++) {
 		const struct mount *m = LIST_AT(&f->container->mounts, struct mount, i);
@@ -438,7 +438,7 @@ static void judge_mounts(struct finding *f)
 		    slice_has_prefix(slice_of(m->source), "/"))
 			judge_bind(f, m, &folders);
 		else if (m->source && m->volume_options && m->volume_options->driver &&
-			 !kept_is_declined(f->container))
+			 !persistent_is_declined(f->container))
 			judge_volume(f, m);
 	}
 }

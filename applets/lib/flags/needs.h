@@ -1,4 +1,4 @@
-/* needs.h - what a service's settings need of its place (model/affinity.h). Pure.
+/* needs.h - what a service's settings need of its place (model/affinity_label.h). Pure.
  *
  * One table gives each key a class. Only what is known to be harmless needs nothing, so a key or a
  * value that the table does not know needs its host. tools/docs copies the table to
@@ -12,7 +12,7 @@
 #ifndef SB_APPLETS_SPEC_NEEDS_H
 #define SB_APPLETS_SPEC_NEEDS_H
 #include <stdbool.h>
-#include "applets/lib/model/affinity.h"
+#include "applets/lib/model/affinity_label.h"
 #include "applets/lib/model/hooks.h"
 
 struct yaml;

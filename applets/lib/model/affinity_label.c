@@ -1,13 +1,13 @@
-/* Implements affinity.h. Any client may write the label, so reading it never fails. */
-#include "applets/lib/model/affinity.h"
+/* Implements affinity_label.h. Any client may write the label, so reading it never fails. */
+#include "applets/lib/model/affinity_label.h"
 #include <string.h>
-#include "applets/lib/model/kept.h"
+#include "applets/lib/model/persistent.h"
 #include "applets/lib/model/settings.h"
 
 static const char *const kind_names[AFFINITY_KINDS] = { "nothing", "host", "network", "neighbours",
 							"engine" };
 
-int affinity_is_set(const struct service_spec *spec)
+int affinity_label_is_set(const struct service_spec *spec)
 {
 	return labels_get(&spec->labels, NEEDS_LABEL) != NULL;
 }
@@ -21,7 +21,7 @@ static enum affinity_kind parse_kind(struct slice name)
 	return name.len ? AFFINITY_HOST : AFFINITY_NOTHING;
 }
 
-struct list affinity_read(struct arena *a, const struct service_spec *spec)
+struct list affinity_label_read(struct arena *a, const struct service_spec *spec)
 {
 	struct list all = { 0 };
 
@@ -49,7 +49,7 @@ static const char *without_separators(struct arena *a, const char *text)
 	return copy;
 }
 
-void affinity_write(struct arena *a, struct service_spec *spec, const struct list *needs)
+void affinity_label_write(struct arena *a, struct service_spec *spec, const struct list *needs)
 {
 	const char *label = NULL;
 
@@ -65,7 +65,7 @@ void affinity_write(struct arena *a, struct service_spec *spec, const struct lis
 				   label ? label : kind_names[AFFINITY_NOTHING]);
 }
 
-const struct affinity_need *affinity_find(const struct list *needs, enum affinity_kind kind)
+const struct affinity_need *affinity_label_find(const struct list *needs, enum affinity_kind kind)
 {
 	for (uint32_t i = 0; i < needs->count; i++) {
 		if (LIST_AT(needs, struct affinity_need, i)->kind == kind)
@@ -78,10 +78,12 @@ static int share_something(const struct affinity_need *a, const struct affinity_
 {
 	if (a->kind != AFFINITY_NEIGHBOURS || b->kind != AFFINITY_NEIGHBOURS)
 		return 0;
-	return kept_is_within(a->shared, b->shared) || kept_is_within(b->shared, a->shared);
+	return host_path_is_within(a->shared, b->shared) ||
+	       host_path_is_within(b->shared, a->shared);
 }
 
-const struct affinity_need *affinity_find_shared(const struct list *own, const struct list *other)
+const struct affinity_need *affinity_label_find_shared(const struct list *own,
+						       const struct list *other)
 {
 	for (uint32_t i = 0; i < own->count; i++) {
 		for (uint32_t k = 0; k < other->count; k++) {

@@ -1,9 +1,9 @@
-/* affinity.h - what a project's service needs of its place: the label NEEDS_LABEL. Pure.
+/* affinity_label.h - what a project's service needs of its place: the label NEEDS_LABEL. Pure.
  *
  * A compose file was written for one host, and no list has all the ways in which it relies on that.
  * So a project stays on one host, its home, and `compose up` tells the managers which of a
  * service's settings are not known to work elsewhere. Only the client reads a compose file, and
- * only the managers place tasks (applets/manager/volumes/affinity/affinity.h).
+ * only the managers place tasks (applets/manager/project_placement/affinity.h).
  *
  * The label has a line for each need: the kind, what is shared, and the key with its value, with
  * tabs between them. A service without a need has the line "nothing". A service without the label
@@ -14,8 +14,8 @@
  *
  * docs/reference/placement.md has the rules that users see.
  */
-#ifndef SB_MODEL_AFFINITY_H
-#define SB_MODEL_AFFINITY_H
+#ifndef SB_APPLETS_LIB_MODEL_AFFINITY_LABEL_H
+#define SB_APPLETS_LIB_MODEL_AFFINITY_LABEL_H
 #include "applets/lib/model/service.h"
 
 enum affinity_kind {
@@ -36,14 +36,15 @@ struct affinity_need {
 };
 
 /* Returns 1 if the spec has the label. */
-int affinity_is_set(const struct service_spec *spec);
+int affinity_label_is_set(const struct service_spec *spec);
 /* Returns the spec's struct affinity_need, without AFFINITY_NOTHING; in a. An unknown kind counts
  * as AFFINITY_HOST. */
-struct list affinity_read(struct arena *a, const struct service_spec *spec);
+struct list affinity_label_read(struct arena *a, const struct service_spec *spec);
 /* Gives the spec the label with these needs, which may be none. */
-void affinity_write(struct arena *a, struct service_spec *spec, const struct list *needs);
+void affinity_label_write(struct arena *a, struct service_spec *spec, const struct list *needs);
 /* Returns the first need of that kind, or NULL. */
-const struct affinity_need *affinity_find(const struct list *needs, enum affinity_kind kind);
+const struct affinity_need *affinity_label_find(const struct list *needs, enum affinity_kind kind);
 /* Returns a need in `own` that shares something with one in `other`, or NULL. */
-const struct affinity_need *affinity_find_shared(const struct list *own, const struct list *other);
+const struct affinity_need *affinity_label_find_shared(const struct list *own,
+						       const struct list *other);
 #endif

@@ -1,4 +1,4 @@
-/* origin.h - tells apart the swarms that save their state at one destination. Pure.
+/* backup_origin.h - tells apart the swarms that save their state at one destination. Pure.
  *
  * A copy of a swarm has the original's id and key. So a swarm draws a name as a *writer*, and a
  * new one when it returns from a backup. Each snapshot of its state has these tags:
@@ -14,30 +14,30 @@
  *
  * docs/reference/backups.md has the rules that users see.
  */
-#ifndef SB_MODEL_ORIGIN_H
-#define SB_MODEL_ORIGIN_H
+#ifndef SB_APPLETS_LIB_MODEL_BACKUP_ORIGIN_H
+#define SB_APPLETS_LIB_MODEL_BACKUP_ORIGIN_H
 #include "applets/lib/model/restic.h"
 
-#define ORIGIN_RUN_TAG	  "run="
-#define ORIGIN_SERIAL_TAG "serial=" /* on each snapshot of a run that has a number */
-#define ORIGIN_UNNAMED	  "unnamed" /* stands for all writers without a name */
+#define BACKUP_ORIGIN_RUN_TAG	 "run="
+#define BACKUP_ORIGIN_SERIAL_TAG "serial=" /* on each snapshot of a run that has a number */
+#define BACKUP_ORIGIN_UNNAMED	 "unnamed" /* stands for all writers without a name */
 
 enum {
-	ORIGIN_WRITERS_MAX = 200, /* each is a tag of every state; a recovery adds one */
-	ORIGIN_RECENT_MAX = 20, /* of one writer in a report, which must stay small */
+	BACKUP_ORIGIN_WRITERS_MAX = 200, /* each is a tag of every state; a recovery adds one */
+	BACKUP_ORIGIN_RECENT_MAX = 20, /* of one writer in a report, which must stay small */
 };
 
-/* Returns the writer, or ORIGIN_UNNAMED. */
-const char *origin_name(const struct restic_origin *o);
+/* Returns the writer, or BACKUP_ORIGIN_UNNAMED. */
+const char *backup_origin_name(const struct restic_origin *o);
 /* Returns 1 if `accepted`, as in struct restic_origin, includes that backup. */
-int origin_is_accepted(const struct labels *accepted, const struct restic_origin *o);
+int backup_origin_is_accepted(const struct labels *accepted, const struct restic_origin *o);
 /* Adds that backup and its writer's earlier ones, unless the writers would be too many. */
-void origin_accept(struct arena *a, struct labels *accepted, const struct restic_origin *o);
-/* Returns each writer's last ORIGIN_RECENT_MAX origins, without `accepted`, in a. */
-struct list origin_recent(struct arena *a, const struct list *origins);
+void backup_origin_accept(struct arena *a, struct labels *accepted, const struct restic_origin *o);
+/* Returns each writer's last BACKUP_ORIGIN_RECENT_MAX origins, without `accepted`, in a. */
+struct list backup_origin_recent(struct arena *a, const struct list *origins);
 /* Returns the tags for a named writer's state, except that of the run, in a. */
-struct strings origin_build_tags(struct arena *a, const char *writer,
-				 const struct labels *accepted);
+struct strings backup_origin_build_tags(struct arena *a, const char *writer,
+					const struct labels *accepted);
 /* Adds one tag's meaning to *o. Ignores unknown and malformed tags: restic lets users add any. */
-void origin_parse_tag(struct arena *a, struct slice tag, struct restic_origin *o);
+void backup_origin_parse_tag(struct arena *a, struct slice tag, struct restic_origin *o);
 #endif

@@ -3,7 +3,7 @@
 #include "applets/lib/model/condition.h"
 #include <assert.h>
 #include "base/timefmt.h"
-#include "applets/lib/model/doing.h"
+#include "applets/lib/model/container_state.h"
 
 int condition_has_long_delay(const struct task *t)
 {
@@ -62,7 +62,7 @@ static enum condition_kind condition_of_container(const struct task *t)
 
 	switch ((enum activity)run->activity) {
 	case ACTIVITY_UP:
-		return run->health == CHECKUP_UNHEALTHY ? SLOT_UNHEALTHY : SLOT_STARTING;
+		return run->health == HEALTH_STATUS_UNHEALTHY ? SLOT_UNHEALTHY : SLOT_STARTING;
 	case ACTIVITY_PAUSED:
 		return SLOT_PAUSED;
 	case ACTIVITY_RESTARTING:
@@ -253,7 +253,7 @@ static void choose_current_task(struct condition *c, const struct task *t)
 		c->with_container = c->current;
 	else if (has_task_container(t) && takes_slot_from(t, c->with_container))
 		c->with_container = t;
-	c->successor = c->wanted != c->current ? c->wanted : NULL;
+	c->replacement = c->wanted != c->current ? c->wanted : NULL;
 }
 
 static void count_slot_failures(struct condition *c, const struct task *t, int64_t since_ns)
@@ -315,9 +315,9 @@ const char *condition_reason_of_task(struct arena *a, const struct task *t)
 		return describe_refusal(a, t->status.refusal);
 	if (slice_of(t->status.err).len)
 		return t->status.err;
-	if (doing_awaited(t))
-		return doing_awaited(t);
-	if (doing_is_up(t) && slice_of(run->health_output).len)
+	if (container_state_awaited(t))
+		return container_state_awaited(t);
+	if (container_state_is_up(t) && slice_of(run->health_output).len)
 		return arena_printf(a, "the health check says: %s", run->health_output);
 	if (condition_of_task(t) == SLOT_HALTED)
 		return "a container was stopped at its engine";
@@ -331,7 +331,8 @@ const char *condition_reason(struct arena *a, const struct condition *c)
 	const char *own = condition_reason_of_task(a, c->task);
 	const char *failure = c->failed ? condition_reason_of_task(a, c->failed) : NULL;
 
-	if (failure && own == doing_awaited(c->task)) /* an ordinary wait explains no failure */
+	if (failure &&
+	    own == container_state_awaited(c->task)) /* an ordinary wait explains no failure */
 		return failure;
 	return own ? own : failure;
 }
@@ -352,14 +353,14 @@ int condition_has_broken_down(const struct task *t)
 {
 	const struct task_run *run = t->status.run;
 
-	if (task_ended_by_itself(t) || (run && run->health == CHECKUP_UNHEALTHY) ||
+	if (task_ended_by_itself(t) || (run && run->health == HEALTH_STATUS_UNHEALTHY) ||
 	    condition_of_port(t) == REFUSAL_OVERDUE)
 		return 1;
 	if (!run || !run->restarts)
 		return 0;
 	if (!t->running_at)
 		return run->restarts >= CONDITION_FAILURES;
-	return run->health != CHECKUP_HEALTHY || run->ended_at >= t->running_at;
+	return run->health != HEALTH_STATUS_HEALTHY || run->ended_at >= t->running_at;
 }
 
 int64_t condition_ready_since(const struct task *t)

@@ -55,7 +55,8 @@ struct condition {
 	const struct task *task; /* speaks for the slot */
 	const struct task *newest; /* that task, or a successor that has not come so far */
 	const struct task *current; /* stands for the replica */
-	const struct task *successor; /* the newest that prepares or runs to replace it, or NULL */
+	const struct task
+		*replacement; /* the newest that prepares or runs to replace it, or NULL */
 	/* The current task; while that has no container, the last that has one; or NULL. */
 	const struct task *with_container;
 	const struct task *incumbent; /* private: current, unless another serves in its place */

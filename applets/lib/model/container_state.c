@@ -1,8 +1,8 @@
-/* Implements doing.h. */
-#include "applets/lib/model/doing.h"
+/* Implements container_state.h. */
+#include "applets/lib/model/container_state.h"
 #include "applets/lib/model/settings.h"
 
-int doing_is_up(const struct task *t)
+int container_state_is_up(const struct task *t)
 {
 	const struct task_run *run = t->status.run;
 
@@ -10,7 +10,7 @@ int doing_is_up(const struct task *t)
 	       (run->activity == ACTIVITY_UP || run->activity == ACTIVITY_PAUSED);
 }
 
-const char *doing_word(const struct task *t)
+const char *container_state_word(const struct task *t)
 {
 	const struct task_run *run = t->status.run;
 
@@ -18,8 +18,8 @@ const char *doing_word(const struct task *t)
 		return task_state_names[t->status.state];
 	switch ((enum activity)run->activity) {
 	case ACTIVITY_UP:
-		if (run->health == CHECKUP_STARTING || run->health == CHECKUP_UNHEALTHY)
-			return checkup_names[run->health];
+		if (run->health == HEALTH_STATUS_STARTING || run->health == HEALTH_STATUS_UNHEALTHY)
+			return health_status_names[run->health];
 		return task_state_names[t->status.state];
 	case ACTIVITY_HELD:
 		return "waiting";
@@ -34,16 +34,16 @@ const char *doing_word(const struct task *t)
 	return activity_names[run->activity];
 }
 
-int64_t doing_since(const struct task *t)
+int64_t container_state_since(const struct task *t)
 {
 	const struct task_run *run = t->status.run;
 
-	if (doing_is_up(t))
+	if (container_state_is_up(t))
 		return run->started_at;
 	return run && run->ended_at && !task_is_dead(t) ? run->ended_at : t->status.timestamp;
 }
 
-int64_t doing_last_exit(const struct task *t)
+int64_t container_state_last_exit(const struct task *t)
 {
 	const struct container_status *c = t->status.container_status;
 	const struct task_run *run = t->status.run;
@@ -54,22 +54,22 @@ int64_t doing_last_exit(const struct task *t)
 }
 
 /* The managers end the task of a lost node without a report. */
-const char *doing_awaited(const struct task *t)
+const char *container_state_awaited(const struct task *t)
 {
 	return t->status.state == TASK_PREPARING ? t->status.awaited : NULL;
 }
 
-const char *doing_complaint(const struct task *t)
+const char *container_state_complaint(const struct task *t)
 {
 	if (t->status.err && *t->status.err)
 		return t->status.err;
-	if (doing_awaited(t))
-		return doing_awaited(t);
-	return doing_is_up(t) ? t->status.run->health_output : NULL;
+	if (container_state_awaited(t))
+		return container_state_awaited(t);
+	return container_state_is_up(t) ? t->status.run->health_output : NULL;
 }
 
 /* When Docker starts, it forgets a stop by hand, except for `unless-stopped`. */
-int doing_returns_with_engine(const struct task_spec *spec, const struct task_run *run)
+int container_state_returns_with_engine(const struct task_spec *spec, const struct task_run *run)
 {
 	const struct restart_policy *p = spec->restart_policy;
 	const struct settings settings = settings_of_container(spec->container_spec);

@@ -1,24 +1,24 @@
-/* doing.h - what a task's container does now, for traffic and for users. Pure.
+/* container_state.h - what a task's container does now, for traffic and for users. Pure.
  *
  * docs/reference/networks.md has the rules that users see.
  */
-#ifndef SB_MODEL_DOING_H
-#define SB_MODEL_DOING_H
+#ifndef SB_APPLETS_LIB_MODEL_CONTAINER_STATE_H
+#define SB_APPLETS_LIB_MODEL_CONTAINER_STATE_H
 #include "applets/lib/model/task.h"
 
 /* Returns 1 if the task restarts in place and its program exists: healthy, or not, or paused. */
-int doing_is_up(const struct task *t);
+int container_state_is_up(const struct task *t);
 /* Returns the name of the observed state; for a container that restarts in place also "created",
  * "unhealthy", "paused", "restarting", "waiting", "exited" or "stopped". */
-const char *doing_word(const struct task *t);
+const char *container_state_word(const struct task *t);
 /* Returns since when the container is up or down, in Unix ns. */
-int64_t doing_since(const struct task *t);
+int64_t container_state_since(const struct task *t);
 /* Returns the exit status of the container's last end, or -1 if it has never ended. */
-int64_t doing_last_exit(const struct task *t);
+int64_t container_state_last_exit(const struct task *t);
 /* Returns what the task waits for while it is PREPARING, if its node has told that; else NULL. */
-const char *doing_awaited(const struct task *t);
+const char *container_state_awaited(const struct task *t);
 /* Returns the task's error, or else that, or the output of its failing check; NULL without any. */
-const char *doing_complaint(const struct task *t);
+const char *container_state_complaint(const struct task *t);
 /* Returns 1 if a container that a user has stopped starts again with its engine. */
-int doing_returns_with_engine(const struct task_spec *spec, const struct task_run *run);
+int container_state_returns_with_engine(const struct task_spec *spec, const struct task_run *run);
 #endif

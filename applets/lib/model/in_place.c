@@ -4,25 +4,26 @@
 #include "applets/lib/model/task.h"
 #include "model_private.h"
 
-const char *const wish_names[] = { "start", "stop", "restart", NULL };
+const char *const desired_action_names[] = { "start", "stop", "restart", NULL };
 const char *const activity_names[] = {
 	"up", "restarting", "held", "ended", "stopped", "paused", NULL,
 };
-const char *const checkup_names[] = { "none", "starting", "healthy", "unhealthy", NULL };
+const char *const health_status_names[] = { "none", "starting", "healthy", "unhealthy", NULL };
 
 static const struct field wish_fields[] = {
-	ROW(task_wish, serial, "Serial", FIELD_U64, OMIT),
-	ROW_ENUM(task_wish, kind, "Kind", wish_names, OMIT),
-	ROW(task_wish, timeout, "Timeout", FIELD_I64_OPT, OMIT),
-	ROW(task_wish, is_ordered, "Ordered", FIELD_BOOL, OMIT),
-	ROW(task_wish, is_temporary, "Temporary", FIELD_BOOL, OMIT),
+	ROW(desired_container, serial, "Serial", FIELD_U64, OMIT),
+	ROW_ENUM(desired_container, kind, "Kind", desired_action_names, OMIT),
+	ROW(desired_container, timeout, "Timeout", FIELD_I64_OPT, OMIT),
+	ROW(desired_container, is_ordered, "Ordered", FIELD_BOOL, OMIT),
+	ROW(desired_container, is_temporary, "Temporary", FIELD_BOOL, OMIT),
 	{ 0 },
 };
-const struct table wish_table = { "Wish", sizeof(struct task_wish), TABLE_NO_EXTRA, wish_fields };
+const struct table desired_container_table = { "Wish", sizeof(struct desired_container),
+					       TABLE_NO_EXTRA, wish_fields };
 
 static const struct field task_run_fields[] = {
 	ROW_ENUM(task_run, activity, "Activity", activity_names, OMIT),
-	ROW_ENUM(task_run, health, "Health", checkup_names, OMIT),
+	ROW_ENUM(task_run, health, "Health", health_status_names, OMIT),
 	ROW(task_run, health_output, "HealthOutput", FIELD_STRING, OMIT),
 	ROW(task_run, restarts, "Restarts", FIELD_U64, OMIT),
 	ROW(task_run, exit_code, "ExitCode", FIELD_I64, OMIT),
@@ -60,7 +61,8 @@ int in_place_is_cut_short(const struct task *t)
 	return t->status.state >= TASK_ASSIGNED && !t->replaces && in_place_never_repeats(&t->spec);
 }
 
-const struct task_wish *in_place_newer_wish(const struct task_wish *a, const struct task_wish *b)
+const struct desired_container *in_place_newer_state(const struct desired_container *a,
+						     const struct desired_container *b)
 {
 	return !a || (b && b->serial > a->serial) ? b : a;
 }
@@ -72,7 +74,7 @@ int in_place_is_pending(const struct task *t)
 
 int in_place_is_stopped(const struct task *t)
 {
-	return t->wish && t->wish->kind == WISH_STOP;
+	return t->wish && t->wish->kind == DESIRED_STOP;
 }
 
 int in_place_has_ended(const struct task *t)
@@ -95,6 +97,7 @@ int in_place_is_well(const struct task *t)
 	const struct task_run *run = t->status.run;
 
 	return t->status.state == TASK_RUNNING &&
-	       (!run || (run->activity == ACTIVITY_UP && !run->is_in_hook &&
-			 (run->health == CHECKUP_NONE || run->health == CHECKUP_HEALTHY)));
+	       (!run ||
+		(run->activity == ACTIVITY_UP && !run->is_in_hook &&
+		 (run->health == HEALTH_STATUS_NONE || run->health == HEALTH_STATUS_HEALTHY)));
 }

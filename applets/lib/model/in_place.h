@@ -3,7 +3,7 @@
  * Such a task keeps the desired state RUNNING, and does not end with its container. Its observed
  * state only moves forward: to READY when the container is created, to STARTING at its first start,
  * and to RUNNING when it is first healthy. Beside that, struct task_run says what the container
- * does now, and struct task_wish what a user has last asked of it.
+ * does now, and struct desired_container what a user has last asked of it.
  *
  * docs/reference/services.md has the rules that users see.
  */
@@ -13,20 +13,20 @@
 
 enum {
 	NEVER_LEVEL = 7, /* of RESTART_NEVER_LABEL */
-	JOB_WISH_LEVEL = 7, /* from which a job takes wishes */
+	JOB_DESIRED_STATE_LEVEL = 7, /* from which a job takes wishes */
 };
 
-enum wish_kind {
-	WISH_START, /* starts a container that is stopped or has ended; leaves any other alone */
-	WISH_STOP, /* a new task's container is only created */
-	WISH_RESTART,
+enum desired_action {
+	DESIRED_START, /* starts a container that is stopped or has ended; leaves any other alone */
+	DESIRED_STOP, /* a new task's container is only created */
+	DESIRED_RESTART,
 };
 
 /* A node carries out each wish once. A new task inherits the last wish of its slot. A stop becomes
  * a start of the same serial when the container returns: by `docker start`, or with its engine. */
-struct task_wish {
+struct desired_container {
 	uint64_t serial; /* the swarm's time in ms; a later wish has a higher one */
-	int kind; /* enum wish_kind */
+	int kind; /* enum desired_action */
 	/* ns from the stop signal to the kill, for any stop while the wish is pending; NULL: the
 	 * spec's grace period */
 	int64_t *timeout;
@@ -43,12 +43,17 @@ enum activity {
 	ACTIVITY_PAUSED,
 };
 
-enum checkup { CHECKUP_NONE, CHECKUP_STARTING, CHECKUP_HEALTHY, CHECKUP_UNHEALTHY };
+enum health_status {
+	HEALTH_STATUS_NONE,
+	HEALTH_STATUS_STARTING,
+	HEALTH_STATUS_HEALTHY,
+	HEALTH_STATUS_UNHEALTHY
+};
 
 /* A part of a task's status. A task that is shut down keeps ACTIVITY_ENDED and its exit code. */
 struct task_run {
 	int activity; /* enum activity */
-	int health; /* enum checkup */
+	int health; /* enum health_status */
 	const char *health_output; /* of the last check, while the container is unhealthy */
 	uint64_t restarts; /* counts each own end that a start will follow, from a user's start */
 	int64_t exit_code; /* of its last end */
@@ -59,8 +64,9 @@ struct task_run {
 	uint64_t fulfilled; /* serial of the last wish that the node has carried out */
 };
 
-extern const struct table wish_table, task_run_table;
-extern const char *const wish_names[], *const activity_names[], *const checkup_names[];
+extern const struct table desired_container_table, task_run_table;
+extern const char *const desired_action_names[], *const activity_names[],
+							 *const health_status_names[];
 
 struct task;
 struct task_spec;
@@ -73,7 +79,8 @@ int in_place_never_repeats(const struct task_spec *spec);
 /* Returns 1 if the managers have given up a task of such a spec before its program's own end. */
 int in_place_is_cut_short(const struct task *t);
 /* Returns b if it is newer, else a. Either may be NULL. */
-const struct task_wish *in_place_newer_wish(const struct task_wish *a, const struct task_wish *b);
+const struct desired_container *in_place_newer_state(const struct desired_container *a,
+						     const struct desired_container *b);
 /* Returns 1 if the task has a wish that its node has yet to carry out. */
 int in_place_is_pending(const struct task *t);
 /* Returns 1 if the task's last wish is to stop. */

@@ -61,7 +61,7 @@ int interface_has_parent(const struct node_description *node, const struct netwo
 
 const char *interface_option(struct arena *a, const char *field)
 {
-	const struct setting *s =
+	const struct label_setting *s =
 		settings_find(arena_printf(a, "swarmbox.%s", field), SETTING_OF_INTERFACE);
 
 	return s ? s->name : NULL;

@@ -33,7 +33,7 @@ static void raise_need(struct level_need *need, uint32_t level, const char *what
 static void walk_labels(const struct labels *labels, struct level_need *need)
 {
 	for (uint32_t i = 0; i < labels->count; i++) {
-		const struct setting *s = settings_find(labels->items[i].key, ~0U);
+		const struct label_setting *s = settings_find(labels->items[i].key, ~0U);
 
 		if (s)
 			raise_need(need, settings_level(s, labels->items[i].value),

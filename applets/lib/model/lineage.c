@@ -42,7 +42,7 @@ int lineage_allows(const struct transfer *x, struct volume_mark found)
 }
 
 /* Restored managers may not know the newest line, so a mark never returns to an earlier one. */
-uint64_t lineage_next_line(const struct transfer *x, struct volume_mark found)
+uint64_t lineage_next(const struct transfer *x, struct volume_mark found)
 {
 	for (uint32_t i = 0; i < x->marks.count; i++) {
 		const struct volume_mark *known = LIST_AT(&x->marks, struct volume_mark, i);

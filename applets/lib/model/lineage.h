@@ -38,7 +38,7 @@ struct transfer;
  * sender from the receiver's copy. */
 int lineage_allows(const struct transfer *x, struct volume_mark found);
 /* Returns the line that a job writes when it raises the mark `found` of that volume. */
-uint64_t lineage_next_line(const struct transfer *x, struct volume_mark found);
+uint64_t lineage_next(const struct transfer *x, struct volume_mark found);
 /* Adds a mark to a list that only this function has filled. */
 void lineage_add(struct arena *a, struct list *marks, struct volume_mark mark);
 /* Returns the step of a copy of volumes whose highest step is this one. */

@@ -9,7 +9,7 @@ static const char *const stage_names[] = { "wanted",	"staged",   "importing", "r
 					   "reverting", "reverted", NULL };
 static const char *const phase_names[] = { "fetching", "switching", "reverting", "stuck", NULL };
 static const char *const step_names[] = { "begin", "parts", "service", "clean", NULL };
-static const char *const trial_stage_names[] = { "runs", "copies", "tells", NULL };
+static const char *const restore_test_stage_names[] = { "runs", "copies", "tells", NULL };
 const char *const offsite_outcome_names[] = { "untried", "passed", "failed", NULL };
 
 static const struct field settings_fields[] = {
@@ -55,29 +55,30 @@ static const struct table offsite_recovery_table = { "OffsiteRecovery",
 						     TABLE_NO_EXTRA, recovery_fields };
 
 static const struct field result_fields[] = {
-	ROW(offsite_result, service, "Service", FIELD_STRING, 0),
-	ROW_ENUM(offsite_result, outcome, "Outcome", offsite_outcome_names, 0),
-	ROW(offsite_result, reason, "Reason", FIELD_STRING, OMIT),
-	ROW(offsite_result, lines, "Lines", FIELD_STRINGS, OMIT),
+	ROW(offsite_service_result, service, "Service", FIELD_STRING, 0),
+	ROW_ENUM(offsite_service_result, outcome, "Outcome", offsite_outcome_names, 0),
+	ROW(offsite_service_result, reason, "Reason", FIELD_STRING, OMIT),
+	ROW(offsite_service_result, lines, "Lines", FIELD_STRINGS, OMIT),
 	{ 0 },
 };
-static const struct table result_table = { "OffsiteResult", sizeof(struct offsite_result),
+static const struct table result_table = { "OffsiteResult", sizeof(struct offsite_service_result),
 					   TABLE_NO_EXTRA, result_fields };
 
-static const struct field verdict_fields[] = {
-	ROW(offsite_verdict, repository, "Repository", FIELD_STRING, OMIT),
-	ROW(offsite_verdict, ended_at, "EndedAt", FIELD_TIME, OMIT),
-	ROW(offsite_verdict, run_at, "RunAt", FIELD_TIME, OMIT),
-	ROW(offsite_verdict, err, "Err", FIELD_STRING, OMIT),
-	ROW(offsite_verdict, untried, "Untried", FIELD_STRINGS, OMIT),
-	ROW(offsite_verdict, succeeded_at, "SucceededAt", FIELD_TIME, OMIT),
-	ROW_TABLE(offsite_verdict, results, "Results", FIELD_LIST, OMIT, &result_table),
-	ROW(offsite_verdict, passed, "Passed", FIELD_LABELS, OMIT | FIELD_INTERNAL),
-	ROW(offsite_verdict, empty, "Empty", FIELD_STRINGS, OMIT),
+static const struct field test_result_fields[] = {
+	ROW(offsite_test_result, repository, "Repository", FIELD_STRING, OMIT),
+	ROW(offsite_test_result, ended_at, "EndedAt", FIELD_TIME, OMIT),
+	ROW(offsite_test_result, run_at, "RunAt", FIELD_TIME, OMIT),
+	ROW(offsite_test_result, err, "Err", FIELD_STRING, OMIT),
+	ROW(offsite_test_result, untried, "Untried", FIELD_STRINGS, OMIT),
+	ROW(offsite_test_result, succeeded_at, "SucceededAt", FIELD_TIME, OMIT),
+	ROW_TABLE(offsite_test_result, results, "Results", FIELD_LIST, OMIT, &result_table),
+	ROW(offsite_test_result, passed, "Passed", FIELD_LABELS, OMIT | FIELD_INTERNAL),
+	ROW(offsite_test_result, empty, "Empty", FIELD_STRINGS, OMIT),
 	{ 0 },
 };
-static const struct table verdict_table = { "OffsiteVerdict", sizeof(struct offsite_verdict),
-					    TABLE_NO_EXTRA, verdict_fields };
+static const struct table test_result_table = { "OffsiteVerdict",
+						sizeof(struct offsite_test_result), TABLE_NO_EXTRA,
+						test_result_fields };
 
 static const struct field bind_copy_fields[] = {
 	ROW(offsite_copy, source, "Source", FIELD_STRING, 0),
@@ -95,8 +96,10 @@ static const struct field verification_fields[] = {
 	ROW_ENUM(offsite_verification, step, "Step", step_names, 0),
 	ROW(offsite_verification, step_at, "StepAt", FIELD_TIME, OMIT),
 	ROW(offsite_verification, service_id, "ServiceID", FIELD_STRING, OMIT),
-	ROW_TABLE(offsite_verification, verdict, "Verdict", FIELD_STRUCT, 0, &verdict_table),
-	ROW_ENUM(offsite_verification, stage, "Stage", trial_stage_names, OMIT | FIELD_INTERNAL),
+	ROW_TABLE(offsite_verification, test_result, "Verdict", FIELD_STRUCT, 0,
+		  &test_result_table),
+	ROW_ENUM(offsite_verification, stage, "Stage", restore_test_stage_names,
+		 OMIT | FIELD_INTERNAL),
 	ROW(offsite_verification, node_id, "NodeID", FIELD_STRING, OMIT | FIELD_INTERNAL),
 	ROW_TABLE(offsite_verification, copies, "Copies", FIELD_LIST, OMIT | FIELD_INTERNAL,
 		  &bind_copy_table),
@@ -112,8 +115,8 @@ static const struct table verification_table = { "OffsiteVerification",
 static const struct field plan_fields[] = {
 	ROW(offsite_plan, is_on, "On", FIELD_BOOL, OMIT),
 	ROW_TABLE(offsite_plan, settings, "Settings", FIELD_STRUCT, 0, &offsite_settings_table),
-	ROW_TABLE(offsite_plan, trial, "Trial", FIELD_POINTER, OMIT, &offsite_settings_table),
-	ROW(offsite_plan, trial_err, "TrialErr", FIELD_STRING, OMIT),
+	ROW_TABLE(offsite_plan, pending, "Trial", FIELD_POINTER, OMIT, &offsite_settings_table),
+	ROW(offsite_plan, pending_err, "TrialErr", FIELD_STRING, OMIT),
 	ROW(offsite_plan, key, "Key", FIELD_STRING, OMIT | FIELD_INTERNAL),
 	ROW(offsite_plan, era, "Era", FIELD_U64, OMIT | FIELD_INTERNAL),
 	ROW(offsite_plan, since, "Since", FIELD_TIME, OMIT),
@@ -127,7 +130,7 @@ static const struct field plan_fields[] = {
 	ROW_TABLE(offsite_plan, recovery, "Recovery", FIELD_POINTER, OMIT, &offsite_recovery_table),
 	ROW(offsite_plan, writer, "Writer", FIELD_STRING, OMIT),
 	ROW(offsite_plan, accepted, "Accepted", FIELD_LABELS, OMIT | FIELD_INTERNAL),
-	ROW(offsite_plan, rival, "Rival", FIELD_STRING, OMIT),
+	ROW(offsite_plan, foreign_writer, "Rival", FIELD_STRING, OMIT),
 	ROW(offsite_plan, serial, "Serial", FIELD_U64, OMIT),
 	ROW(offsite_plan, is_probed, "Probed", FIELD_BOOL, OMIT | FIELD_INTERNAL),
 	ROW(offsite_plan, outage, "Outage", FIELD_STRING, OMIT),
@@ -135,7 +138,7 @@ static const struct field plan_fields[] = {
 		  &verification_table),
 	ROW(offsite_plan, verify_from, "VerifyFrom", FIELD_TIME, OMIT),
 	ROW(offsite_plan, is_verify_cancelled, "VerifyCancelled", FIELD_BOOL, OMIT),
-	ROW_TABLE(offsite_plan, verdicts, "Verdicts", FIELD_LIST, OMIT, &verdict_table),
+	ROW_TABLE(offsite_plan, test_results, "Verdicts", FIELD_LIST, OMIT, &test_result_table),
 	ROW(offsite_plan, sweep_asked_at, "SweepAskedAt", FIELD_TIME, OMIT | FIELD_INTERNAL),
 	{ 0 },
 };
@@ -214,25 +217,25 @@ static const struct field job_fields[] = {
 static const struct table offsite_job_table = { "OffsiteJob", sizeof(struct offsite_job),
 						TABLE_NO_EXTRA, job_fields };
 
-static const struct field wish_fields[] = {
-	ROW_TABLE(offsite_wish, part, "Part", FIELD_STRUCT, 0, &restic_part_table),
-	ROW(offsite_wish, snapshot, "Snapshot", FIELD_STRING, OMIT),
-	{ "Stage", FIELD_ENUM, .offset = offsetof(struct offsite_wish, stage),
+static const struct field request_fields[] = {
+	ROW_TABLE(restore_request, part, "Part", FIELD_STRUCT, 0, &restic_part_table),
+	ROW(restore_request, snapshot, "Snapshot", FIELD_STRING, OMIT),
+	{ "Stage", FIELD_ENUM, .offset = offsetof(struct restore_request, stage),
 	  .names = stage_names },
-	ROW(offsite_wish, node_id, "NodeID", FIELD_STRING, OMIT),
-	ROW(offsite_wish, folder, "Folder", FIELD_STRING, OMIT),
-	ROW(offsite_wish, generation, "Generation", FIELD_U64, OMIT),
-	ROW(offsite_wish, is_emptied, "Emptied", FIELD_BOOL, OMIT),
-	ROW(offsite_wish, had_data, "HadData", FIELD_BOOL, OMIT),
-	ROW(offsite_wish, lost_home, "LostHome", FIELD_STRING, OMIT),
-	ROW(offsite_wish, err, "Err", FIELD_STRING, OMIT),
-	ROW(offsite_wish, is_spare, "Spare", FIELD_BOOL, OMIT),
-	ROW(offsite_wish, is_fallback, "Fallback", FIELD_BOOL, OMIT),
-	ROW(offsite_wish, first_generation, "FirstGeneration", FIELD_U64, OMIT),
+	ROW(restore_request, node_id, "NodeID", FIELD_STRING, OMIT),
+	ROW(restore_request, folder, "Folder", FIELD_STRING, OMIT),
+	ROW(restore_request, generation, "Generation", FIELD_U64, OMIT),
+	ROW(restore_request, is_emptied, "Emptied", FIELD_BOOL, OMIT),
+	ROW(restore_request, had_data, "HadData", FIELD_BOOL, OMIT),
+	ROW(restore_request, lost_home, "LostHome", FIELD_STRING, OMIT),
+	ROW(restore_request, err, "Err", FIELD_STRING, OMIT),
+	ROW(restore_request, is_spare, "Spare", FIELD_BOOL, OMIT),
+	ROW(restore_request, is_fallback, "Fallback", FIELD_BOOL, OMIT),
+	ROW(restore_request, first_generation, "FirstGeneration", FIELD_U64, OMIT),
 	{ 0 },
 };
-static const struct table offsite_wish_table = { "OffsiteWish", sizeof(struct offsite_wish),
-						 TABLE_NO_EXTRA, wish_fields };
+static const struct table restore_request_table = { "OffsiteWish", sizeof(struct restore_request),
+						    TABLE_NO_EXTRA, request_fields };
 
 static const struct field restore_fields[] = {
 	ROW_ENUM(offsite_restore, phase, "Phase", phase_names, OMIT),
@@ -259,7 +262,7 @@ static const struct field repository_fields[] = {
 	ROW(repository, checks, "Checks", FIELD_U64, OMIT),
 	ROW(repository, reads_all, "ReadsAll", FIELD_BOOL, OMIT),
 	ROW(repository, err, "Err", FIELD_STRING, OMIT),
-	ROW_TABLE(repository, wishes, "Wishes", FIELD_LIST, OMIT, &offsite_wish_table),
+	ROW_TABLE(repository, requests, "Wishes", FIELD_LIST, OMIT, &restore_request_table),
 	ROW(repository, restore_err, "RestoreErr", FIELD_STRING, OMIT),
 	ROW(repository, restore_at, "RestoreAt", FIELD_TIME, OMIT),
 	ROW_TABLE(repository, restore, "Restore", FIELD_STRUCT, OMIT, &restore_table),
@@ -287,24 +290,24 @@ int offsite_parse_from(const char *text, enum offsite_from *out, struct errmsg *
 	return errmsg_set(msg, ERR_INVALID, "--from: must be volumes, dump or either");
 }
 
-enum offsite_outcome offsite_outcome_of(const struct offsite_verdict *v)
+enum offsite_outcome offsite_outcome_of(const struct offsite_test_result *v)
 {
 	if (v->err)
 		return OFFSITE_FAILED;
 	return v->succeeded_at == v->ended_at ? OFFSITE_PASSED : OFFSITE_UNTRIED;
 }
 
-const char *offsite_target(const struct offsite_wish *w)
+const char *offsite_target(const struct restore_request *w)
 {
 	return w->part.target ? w->part.target : w->part.name;
 }
 
-int offsite_is_trial(const char *name)
+int offsite_is_restore_test(const char *name)
 {
 	const struct slice text = slice_of(name);
 
-	return slice_is(text, OFFSITE_TRIAL) || slice_is(text, OFFSITE_TRIAL_REPOSITORY) ||
-	       slice_has_prefix(text, OFFSITE_TRIAL ".");
+	return slice_is(text, RESTORE_TEST_SERVICE) || slice_is(text, RESTORE_TEST_REPOSITORY) ||
+	       slice_has_prefix(text, RESTORE_TEST_SERVICE ".");
 }
 
 const char *offsite_password(struct arena *a, const char *key, const char *repository)

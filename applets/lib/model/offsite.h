@@ -15,9 +15,9 @@
 #define OFFSITE_KEEP	 "last=3,daily=7,weekly=4,monthly=6"
 
 /* The service that `verify` starts. The names of its volumes begin with that and a dot. */
-#define OFFSITE_TRIAL		 "swarmbox-trial"
-#define OFFSITE_TRIAL_REPOSITORY "service-" OFFSITE_TRIAL /* has its wishes */
-#define OFFSITE_UNVERIFIED	 "the backup is not verified, as no service has started on its data"
+#define RESTORE_TEST_SERVICE	"swarmbox-trial"
+#define RESTORE_TEST_REPOSITORY "service-" RESTORE_TEST_SERVICE /* has its wishes */
+#define OFFSITE_UNVERIFIED	"the backup is not verified, as no service has started on its data"
 /* With a volume's title. */
 #define OFFSITE_EMPTIED "%s had files, and was now saved without any"
 /* `offsite get --stack` writes this file beside a project's compose files. Its lines are the
@@ -73,7 +73,7 @@ struct offsite_recovery {
 enum offsite_outcome { OFFSITE_UNTRIED, OFFSITE_PASSED, OFFSITE_FAILED };
 
 /* What `verify` has found for one service with data. */
-struct offsite_result {
+struct offsite_service_result {
 	const char *service;
 	int outcome; /* enum offsite_outcome */
 	const char *reason; /* a sentence; NULL if it has passed */
@@ -81,13 +81,13 @@ struct offsite_result {
 };
 
 /* How `verify` has last gone for one repository. */
-struct offsite_verdict {
+struct offsite_test_result {
 	const char *repository;
 	int64_t ended_at, run_at; /* the second: of the backup that it has tried */
 	const char *err; /* the first failure, or NULL */
 	struct strings untried; /* sentences: what it could not try, and why */
 	int64_t succeeded_at; /* the last time; 0: never */
-	struct list results; /* struct offsite_result */
+	struct list results; /* struct offsite_service_result */
 	struct labels
 		passed; /* a service -> the digest of the settings with which it last passed */
 	struct strings empty; /* titles of the volumes whose backup has no files */
@@ -96,15 +96,15 @@ struct offsite_verdict {
 enum verify_step {
 	VERIFY_BEGIN,
 	VERIFY_PARTS, /* fetches the images, and the data that no service will get */
-	VERIFY_SERVICE, /* runs OFFSITE_TRIAL for one service */
+	VERIFY_SERVICE, /* runs RESTORE_TEST_SERVICE for one service */
 	VERIFY_CLEAN, /* removes that service and its volumes */
 };
 
 /* Within VERIFY_SERVICE. */
-enum trial_stage {
-	TRIAL_RUNS,
-	TRIAL_COPIES, /* before that: its node copies what the service binds */
-	TRIAL_TELLS, /* after that: its node reads its last lines */
+enum restore_test_stage {
+	RESTORE_TEST_RUNS,
+	RESTORE_TEST_COPIES, /* before that: its node copies what the service binds */
+	RESTORE_TEST_READS_OUTPUT, /* after that: its node reads its last lines */
 };
 
 /* What a trial gets in the place of a bind. */
@@ -120,10 +120,10 @@ struct offsite_verification {
 	struct strings repositories, services; /* names; the first of each is the present one */
 	int step; /* enum verify_step */
 	int64_t step_at;
-	const char *service_id; /* of OFFSITE_TRIAL, or NULL */
-	struct offsite_verdict verdict; /* of the present repository, so far */
+	const char *service_id; /* of RESTORE_TEST_SERVICE, or NULL */
+	struct offsite_test_result test_result; /* of the present repository, so far */
 	/* Of the present service: */
-	int stage; /* enum trial_stage */
+	int stage; /* enum restore_test_stage */
 	const char *node_id; /* that has the copies, or NULL */
 	struct list copies; /* struct offsite_copy */
 	const char *digest; /* of the settings with which its trial has begun */
@@ -135,8 +135,8 @@ struct offsite_verification {
 struct offsite_plan {
 	int is_on;
 	struct offsite_settings settings;
-	struct offsite_settings *trial; /* they replace the settings if their destination works */
-	const char *trial_err;
+	struct offsite_settings *pending; /* they replace the settings if their destination works */
+	const char *pending_err;
 	const char *key; /* the recovery key, SWMKEY-1-... */
 	uint64_t era; /* see struct node; the jobs and wishes of another era are void */
 	int64_t since; /* older snapshots may have gone to another destination */
@@ -148,13 +148,15 @@ struct offsite_plan {
 	int is_wanted, wants_all_read, reads_all; /* a user asks for a run, or to read all data */
 	struct offsite_recovery *recovery;
 	int is_recovered; /* the swarm has come from a backup, and has had no run since */
-	const char *writer; /* the swarm's name at the destination (model/origin.h), or NULL */
+	const char
+		*writer; /* the swarm's name at the destination (model/backup_origin.h), or NULL */
 	struct labels accepted; /* as in struct restic_origin */
-	const char *rival; /* a writer with a backup that is not accepted; NULL: none was found */
+	const char *
+		foreign_writer; /* a writer with a backup that is not accepted; NULL: none was found */
 	struct offsite_verification *verification; /* NULL: none goes on */
 	int64_t verify_from; /* when the last one began; the next scheduled one follows that */
 	int is_verify_cancelled; /* the last one */
-	struct list verdicts; /* struct offsite_verdict */
+	struct list test_results; /* struct offsite_test_result */
 	int64_t sweep_asked_at; /* the next run deletes all expired snapshots */
 };
 
@@ -227,7 +229,7 @@ enum offsite_stage {
 };
 
 /* A part that must come back. A volume's part has a target. */
-struct offsite_wish {
+struct restore_request {
 	struct restic_part part;
 	const char *snapshot;
 	int stage; /* enum offsite_stage */
@@ -277,7 +279,7 @@ struct repository {
 	uint64_t checks; /* that have succeeded */
 	int reads_all; /* until a check succeeds */
 	const char *err; /* of that check or pruning */
-	struct list wishes; /* struct offsite_wish */
+	struct list requests; /* struct restore_request */
 	struct offsite_restore restore;
 	const char *restore_err;
 	int64_t restore_at; /* of the last step of a restore, or of its failure */
@@ -304,11 +306,11 @@ extern const char *const offsite_outcome_names[];
  * msg. */
 int offsite_parse_from(const char *text, enum offsite_from *out, struct errmsg *msg);
 /* Returns OFFSITE_UNTRIED if nothing has failed, but no service has started on its data. */
-enum offsite_outcome offsite_outcome_of(const struct offsite_verdict *v);
+enum offsite_outcome offsite_outcome_of(const struct offsite_test_result *v);
 /* Returns the volume or the service that a wish is for. */
-const char *offsite_target(const struct offsite_wish *w);
-/* Returns 1 for the name of OFFSITE_TRIAL, of one of its volumes, or of its repository. */
-int offsite_is_trial(const char *name);
+const char *offsite_target(const struct restore_request *w);
+/* Returns 1 for the name of RESTORE_TEST_SERVICE, of one of its volumes, or of its repository. */
+int offsite_is_restore_test(const char *name);
 /* Returns a repository's password, in a. The state's is the key; no other reveals the key. */
 const char *offsite_password(struct arena *a, const char *key, const char *repository);
 #endif

@@ -1,5 +1,5 @@
-/* Implements kept.h. Any client may write the labels, so a line without a valid name is skipped. */
-#include "applets/lib/model/kept.h"
+/* Implements persistent.h. Any client may write the labels, so a line without a valid name is skipped. */
+#include "applets/lib/model/persistent.h"
 #include <string.h>
 #include "crypt/sha256.h"
 #include "applets/lib/model/project.h"
@@ -36,7 +36,7 @@ static int is_canonical_path(struct slice path)
 	return 1;
 }
 
-const char *kept_path(const char *name)
+const char *persistent_path(const char *name)
 {
 	const char *path = name ? strchr(name, '/') : NULL;
 
@@ -45,17 +45,18 @@ const char *kept_path(const char *name)
 	return is_canonical_path(slice_of(path)) ? path : NULL;
 }
 
-int kept_is_tie(const char *name)
+int persistent_is_tie(const char *name)
 {
-	return kept_path(name) && *name != '/';
+	return persistent_path(name) && *name != '/';
 }
 
-int kept_name_is_valid(const char *name)
+int persistent_name_is_valid(const char *name)
 {
-	return volume_name_is_valid(name) || volume_name_is_anonymous(name) || kept_path(name);
+	return volume_name_is_valid(name) || volume_name_is_anonymous(name) ||
+	       persistent_path(name);
 }
 
-int kept_is_within(const char *path, const char *folder)
+int host_path_is_within(const char *path, const char *folder)
 {
 	size_t n = strlen(folder);
 
@@ -64,12 +65,12 @@ int kept_is_within(const char *path, const char *folder)
 
 static int is_within_any(const char *path, const char *const *folders)
 {
-	while (*folders && !kept_is_within(path, *folders))
+	while (*folders && !host_path_is_within(path, *folders))
 		folders++;
 	return *folders != NULL;
 }
 
-int kept_is_of_system(const char *path)
+int host_path_is_of_system(const char *path)
 {
 	static const char *const folders[] = {
 		"/dev",
@@ -92,28 +93,28 @@ int kept_is_of_system(const char *path)
 		"/swarmbox",   "/systemd", "/udev",   "/user", "/utmp",	 NULL,
 	};
 
-	if (!kept_is_within(path, "/run") && !kept_is_within(path, "/var/run"))
+	if (!host_path_is_within(path, "/run") && !host_path_is_within(path, "/var/run"))
 		return !path[1] || is_within_any(path, folders);
 	path = strstr(path, "/run") + strlen("/run");
 	return !*path || strstr(path, ".sock") || strstr(path, ".lock") ||
 	       is_within_any(path, in_run);
 }
 
-int kept_is_volatile(const char *path)
+int host_path_is_volatile(const char *path)
 {
 	static const char *const folders[] = { "/run", "/var/run", "/tmp", NULL };
 
-	return is_within_any(path, folders) && !kept_is_within(path, "/run/media");
+	return is_within_any(path, folders) && !host_path_is_within(path, "/run/media");
 }
 
-int kept_is_socket(const char *path)
+int host_path_is_socket(const char *path)
 {
 	const char *name = strrchr(path, '/') + 1, *end = strrchr(name, '.');
 
 	if (end && (strcmp(end, ".sock") == 0 || strcmp(end, ".socket") == 0))
 		return 1;
 	return slice_has_prefix(slice_of(name), ".s.PGSQL.") ||
-	       (kept_is_of_system(path) &&
+	       (host_path_is_of_system(path) &&
 		(strcmp(name, "socket") == 0 || strcmp(name, "system_bus_socket") == 0));
 }
 
@@ -127,34 +128,36 @@ static int is_path_bind(const struct mount *m)
 static int is_data_bind(const struct mount *m)
 {
 	return is_path_bind(m) && !m->read_only &&
-	       is_canonical_path(without_end_slashes(m->source)) && !kept_is_of_system(m->source) &&
-	       (!kept_is_volatile(m->source) || slice_has_prefix(slice_of(m->source), "/tmp/"));
+	       is_canonical_path(without_end_slashes(m->source)) &&
+	       !host_path_is_of_system(m->source) &&
+	       (!host_path_is_volatile(m->source) ||
+		slice_has_prefix(slice_of(m->source), "/tmp/"));
 }
 
-int kept_is_placeholder(const char *name)
+int host_path_is_placeholder(const char *name)
 {
 	return !strcmp(name, ".gitkeep") || !strcmp(name, ".gitignore") || !strcmp(name, ".keep");
 }
 
-const char *kept_bind_name(struct arena *a, const struct mount *m)
+const char *persistent_bind_name(struct arena *a, const struct mount *m)
 {
 	return is_data_bind(m) ? arena_str(a, without_end_slashes(m->source)) : NULL;
 }
 
-int kept_has_bind(const struct container_spec *c, const char *path)
+int persistent_has_bind(const struct container_spec *c, const char *path)
 {
 	for (uint32_t i = 0; i < c->mounts.count; i++) {
 		const struct mount *m = LIST_AT(&c->mounts, struct mount, i);
 
-		if (is_path_bind(m) && kept_is_within(m->source, path))
+		if (is_path_bind(m) && host_path_is_within(m->source, path))
 			return 1;
 	}
 	return 0;
 }
 
-int kept_has_folders(const struct container_spec *c)
+int persistent_has_folders(const struct container_spec *c)
 {
-	if (!c || !kept_has_bind(c, "/"))
+	if (!c || !persistent_has_bind(c, "/"))
 		return 0;
 	const struct settings set = settings_of_container(c);
 
@@ -162,7 +165,7 @@ int kept_has_folders(const struct container_spec *c)
 		if (is_data_bind(LIST_AT(&c->mounts, struct mount, i)))
 			return 1;
 	}
-	return set.kept_folders != NULL;
+	return set.persistent_folders != NULL;
 }
 
 /* Returns 1 if the folder moves as a part of another of the container's folders. */
@@ -179,35 +182,36 @@ static int is_inner_folder(const struct container_spec *c, const char *name)
 	return 0;
 }
 
-struct labels kept_folders(struct arena *a, const struct container_spec *c)
+struct labels persistent_folders(struct arena *a, const struct container_spec *c)
 {
 	struct labels all = { 0 };
 
-	if (!kept_has_folders(c))
+	if (!persistent_has_folders(c))
 		return all;
 	const struct settings set = settings_of_container(c);
 
-	for (uint32_t i = 0; i < c->mounts.count && !set.kept_folders; i++) {
-		const char *name = kept_bind_name(a, LIST_AT(&c->mounts, struct mount, i));
+	for (uint32_t i = 0; i < c->mounts.count && !set.persistent_folders; i++) {
+		const char *name = persistent_bind_name(a, LIST_AT(&c->mounts, struct mount, i));
 
 		if (name && !is_inner_folder(c, name))
 			all = labels_with(a, &all, name, "");
 	}
-	for (struct slice rest = slice_of(set.kept_folders);
+	for (struct slice rest = slice_of(set.persistent_folders);
 	     rest.len && all.count < c->mounts.count;) {
 		struct slice key = slice_cut(&rest, '\n');
 		const char *name = arena_str(a, slice_cut(&key, '\t'));
 
-		if (kept_path(name) && kept_has_bind(c, kept_path(name)))
+		if (persistent_path(name) && persistent_has_bind(c, persistent_path(name)))
 			all = labels_with(a, &all, name, arena_str(a, key));
 	}
 	return all;
 }
 
-void kept_add_folder(struct arena *a, struct container_spec *c, const char *name, const char *key)
+void persistent_add_folder(struct arena *a, struct container_spec *c, const char *name,
+			   const char *key)
 {
-	const char *before = settings_of_container(c).kept_folders;
-	const struct labels all = kept_folders(a, c);
+	const char *before = settings_of_container(c).persistent_folders;
+	const struct labels all = persistent_folders(a, c);
 
 	if (before && labels_get(&all, name))
 		return;
@@ -223,7 +227,7 @@ static int asks_only_creation(const struct bind_options *o)
 	       !o->read_only_non_recursive && !o->read_only_force_recursive;
 }
 
-int kept_creates_source(struct arena *a, const struct labels *labels, const struct mount *m)
+int persistent_creates_source(struct arena *a, const struct labels *labels, const struct mount *m)
 {
 	struct mount only = *m;
 	const struct container_spec c = { .labels = *labels, .mounts = { &only, 1 } };
@@ -232,13 +236,14 @@ int kept_creates_source(struct arena *a, const struct labels *labels, const stru
 	if (projects_version_of(m->source).len)
 		return 0;
 	if (!is_path_bind(m) || strchr(m->source, ':') || !m->target || strchr(m->target, ':') ||
-	    !settings_of_container(&c).kept_folders)
+	    !settings_of_container(&c).persistent_folders)
 		return 0;
 	if (m->bind_options) /* so that engines before Docker 23 create it, too */
 		return asks_only_creation(m->bind_options);
-	const struct labels all = kept_folders(a, &c);
+	const struct labels all = persistent_folders(a, &c);
 
-	return all.count && (!kept_is_tie(all.items[0].key) || kept_is_volatile(m->source));
+	return all.count &&
+	       (!persistent_is_tie(all.items[0].key) || host_path_is_volatile(m->source));
 }
 
 /* ---- anonymous volumes ---- */
@@ -248,21 +253,21 @@ static int is_volume_type(const struct mount *m)
 	return !slice_of(m->type).len || strcmp(m->type, "volume") == 0;
 }
 
-int kept_is_nameless(const struct mount *m)
+int persistent_is_nameless(const struct mount *m)
 {
 	const struct volume_options *o = m->volume_options;
 
 	return is_volume_type(m) && !slice_of(m->source).len && !(o && o->driver);
 }
 
-int kept_is_of_image(const struct mount *m)
+int persistent_is_of_image(const struct mount *m)
 {
-	return m->volume_options && labels_get(&m->volume_options->labels, KEPT_IMAGE_LABEL);
+	return m->volume_options && labels_get(&m->volume_options->labels, PERSISTENT_IMAGE_LABEL);
 }
 
 #define OTHER_SLOTS "{{if ne " SLOT_TEMPLATE " \""
 
-int kept_is_anonymous(const struct mount *m)
+int persistent_is_anonymous(const struct mount *m)
 {
 	const struct volume_options *o = m->volume_options;
 
@@ -271,10 +276,10 @@ int kept_is_anonymous(const struct mount *m)
 	/* An external volume has options without a member. */
 	return strstr(m->source, OTHER_SLOTS) ||
 	       ((volume_name_is_anonymous(m->source) || strstr(m->source, ANONYMOUS_PART)) &&
-		(!o || o->no_copy || kept_is_of_image(m)));
+		(!o || o->no_copy || persistent_is_of_image(m)));
 }
 
-struct mount *kept_find_mount(const struct container_spec *c, const char *target)
+struct mount *persistent_find_mount(const struct container_spec *c, const char *target)
 {
 	for (uint32_t i = 0; i < c->mounts.count; i++) {
 		struct mount *m = LIST_AT(&c->mounts, struct mount, i);
@@ -285,7 +290,7 @@ struct mount *kept_find_mount(const struct container_spec *c, const char *target
 	return NULL;
 }
 
-void kept_add_mount(struct arena *a, struct container_spec *c, const struct mount *m)
+void persistent_add_mount(struct arena *a, struct container_spec *c, const struct mount *m)
 {
 	struct mount *all = arena_array(a, c->mounts.count + 1, sizeof(*all));
 
@@ -295,57 +300,58 @@ void kept_add_mount(struct arena *a, struct container_spec *c, const struct moun
 	c->mounts.items = all;
 }
 
-const char *kept_anonymous_key(struct arena *a, const char *service, const char *target)
+const char *persistent_anonymous_key(struct arena *a, const char *service, const char *target)
 {
 	return arena_printf(a, "%s:%.*s", service, SLICE_ARGS(without_end_slashes(target)));
 }
 
-const char *kept_anonymous_name(struct arena *a, const char *service, const char *target,
-				int64_t salt)
+const char *persistent_anonymous_name(struct arena *a, const char *service, const char *target,
+				      int64_t salt)
 {
 	char hex[SHA256_HEX];
 	uint8_t hash[SHA256_LEN];
 
-	sha256(slice_of(arena_printf(a, "%jd %s", salt, kept_anonymous_key(a, service, target))),
+	sha256(slice_of(arena_printf(a, "%jd %s", salt,
+				     persistent_anonymous_key(a, service, target))),
 	       hash);
 	sha256_hex(hash, hex);
 	return arena_printf(a, "%s" ANONYMOUS_PART "%.12s", service, hex);
 }
 
-const char *kept_anonymous_owner(struct arena *a, const struct volume *v)
+const char *persistent_anonymous_owner(struct arena *a, const struct volume *v)
 {
 	const char *part = strstr(v->name, ANONYMOUS_PART);
 
-	if (kept_path(v->name) || (!part && !v->key))
+	if (persistent_path(v->name) || (!part && !v->key))
 		return NULL;
 	if (v->key)
 		return arena_str(a, (struct slice){ v->key, strcspn(v->key, ":") });
 	return arena_str(a, (struct slice){ v->name, (size_t)(part - v->name) });
 }
 
-const char *kept_for_slots(struct arena *a, const char *name, uint64_t slot)
+const char *persistent_for_slots(struct arena *a, const char *name, uint64_t slot)
 {
 	if (strchr(name, '{'))
 		return name;
 	return arena_printf(a, "%s" OTHER_SLOTS "%ju\"}}.{{" SLOT_TEMPLATE "}}{{end}}", name, slot);
 }
 
-const char *kept_key(struct arena *a, const struct task *t, const char *name)
+const char *persistent_key(struct arena *a, const struct task *t, const char *name)
 {
 	const struct container_spec *c = t->spec.container_spec;
-	const struct labels folders = kept_folders(a, c);
+	const struct labels folders = persistent_folders(a, c);
 
 	for (uint32_t i = 0; i < c->mounts.count; i++) {
 		const struct mount *m = LIST_AT(&c->mounts, struct mount, i);
 		struct slice source = slice_of(m->source);
 
-		if (kept_is_anonymous(m) && slice_is(slice_cut(&source, '{'), name))
-			return kept_anonymous_key(a, t->service_name, m->target);
+		if (persistent_is_anonymous(m) && slice_is(slice_cut(&source, '{'), name))
+			return persistent_anonymous_key(a, t->service_name, m->target);
 	}
 	return slice_of(labels_get(&folders, name)).len ? labels_get(&folders, name) : NULL;
 }
 
-int kept_wants_warning(const struct service_spec *spec)
+int persistent_wants_warning(const struct service_spec *spec)
 {
 	const struct service_mode *mode = &spec->mode;
 
@@ -356,12 +362,12 @@ int kept_wants_warning(const struct service_spec *spec)
 	       !labels_get(&spec->task_template.container_spec->labels, KEEP_LABEL);
 }
 
-int kept_has_slot_volume(const struct container_spec *c)
+int persistent_has_slot_volume(const struct container_spec *c)
 {
 	for (uint32_t i = 0; i < c->mounts.count; i++) {
 		const struct mount *m = LIST_AT(&c->mounts, struct mount, i);
 
-		if (m->source && strstr(m->source, SLOT_TEMPLATE) && !kept_is_anonymous(m))
+		if (m->source && strstr(m->source, SLOT_TEMPLATE) && !persistent_is_anonymous(m))
 			return 1;
 	}
 	return 0;
@@ -385,17 +391,17 @@ static int has_ports_of_host(const struct service_spec *spec)
 	return 0;
 }
 
-int kept_needs_spread(const struct service_spec *spec)
+int persistent_needs_spread(const struct service_spec *spec)
 {
 	const struct placement *p = spec->task_template.placement;
 	const struct container_spec *c = spec->task_template.container_spec;
 
 	return spec->mode.global || spec->mode.global_job || has_ports_of_host(spec) ||
-	       (p && (p->max_replicas || p->preferences.count)) || kept_has_slot_volume(c) ||
-	       kept_is_declined(c);
+	       (p && (p->max_replicas || p->preferences.count)) || persistent_has_slot_volume(c) ||
+	       persistent_is_declined(c);
 }
 
-int kept_is_data_volume(const struct mount *m)
+int persistent_is_data_volume(const struct mount *m)
 {
 	const struct driver_config *d = m->volume_options ? m->volume_options->driver : NULL;
 
@@ -404,39 +410,40 @@ int kept_is_data_volume(const struct mount *m)
 		volume_is_local(slice_of(d->name), slice_of(labels_get(&d->options, "device"))));
 }
 
-int kept_stays_together(const struct service_spec *spec, const char *name)
+int persistent_stays_together(const struct service_spec *spec, const char *name)
 {
 	for (struct slice rest = slice_of(labels_get(&spec->labels, TOGETHER_LABEL)); rest.len;) {
-		if (slice_is(slice_cut(&rest, ','), name) && !kept_needs_spread(spec))
+		if (slice_is(slice_cut(&rest, ','), name) && !persistent_needs_spread(spec))
 			return 1;
 	}
-	return kept_has_folders(spec->task_template.container_spec);
+	return persistent_has_folders(spec->task_template.container_spec);
 }
 
 /* ---- from one spec to the next ---- */
 
-const char *kept_find_constraint(const struct service_spec *had, const struct service_spec *spec)
+const char *persistent_find_constraint(const struct service_spec *had,
+				       const struct service_spec *spec)
 {
 	const struct placement *old = had->task_template.placement;
 	const struct placement *now = spec->task_template.placement;
 
 	for (uint32_t i = 0; old && i < old->constraints.count; i++) {
-		if (slice_has_prefix(slice_of(old->constraints.items[i]), KEPT_CONSTRAINT) &&
+		if (slice_has_prefix(slice_of(old->constraints.items[i]), PERSISTENT_CONSTRAINT) &&
 		    !(now && strings_have(&now->constraints, old->constraints.items[i])))
 			return old->constraints.items[i];
 	}
 	return NULL;
 }
 
-int kept_is_declined(const struct container_spec *c)
+int persistent_is_declined(const struct container_spec *c)
 {
 	return labels_get(&c->labels, KEEP_LABEL) && !settings_of_container(c).keeps_data;
 }
 
 static int may_inherit(const struct service_spec *spec)
 {
-	return !labels_get(&spec->labels, KEPT_COMPOSE_LABEL) &&
-	       !kept_is_declined(spec->task_template.container_spec);
+	return !labels_get(&spec->labels, PERSISTENT_COMPOSE_LABEL) &&
+	       !persistent_is_declined(spec->task_template.container_spec);
 }
 
 /* Returns 1 if the path is the project's folder with that key. */
@@ -451,20 +458,20 @@ static int is_same_in_project(const char *path, const char *key, const char *che
 	return strcmp(path + front.len, own + 2) == 0 && (!checkout || slice_is(front, checkout));
 }
 
-const struct mount *kept_follow_project(struct arena *a, const struct service_spec *stored,
-					struct service_spec *spec, const char *checkout)
+const struct mount *persistent_follow_project(struct arena *a, const struct service_spec *stored,
+					      struct service_spec *spec, const char *checkout)
 {
 	const struct container_spec *had = stored->task_template.container_spec;
 	const struct container_spec *c = spec->task_template.container_spec;
-	const struct labels folders = kept_folders(a, had);
+	const struct labels folders = persistent_folders(a, had);
 	const struct mount *changed = NULL;
 
 	/* A spec with that label is an edit of the stored one. */
-	if (!folders.count || !may_inherit(spec) || settings_of_container(c).kept_folders)
+	if (!folders.count || !may_inherit(spec) || settings_of_container(c).persistent_folders)
 		return NULL;
 	for (uint32_t i = 0; i < had->mounts.count; i++) {
 		const struct mount *old = LIST_AT(&had->mounts, struct mount, i);
-		struct mount *m = kept_find_mount(c, old->target);
+		struct mount *m = persistent_find_mount(c, old->target);
 
 		if (m && is_path_bind(m) && is_path_bind(old) &&
 		    strcmp(m->source, old->source) != 0 &&
@@ -476,11 +483,12 @@ const struct mount *kept_follow_project(struct arena *a, const struct service_sp
 	return changed;
 }
 
-void kept_inherit(struct arena *a, const struct service_spec *stored, struct service_spec *spec)
+void persistent_inherit(struct arena *a, const struct service_spec *stored,
+			struct service_spec *spec)
 {
 	const struct container_spec *had = stored->task_template.container_spec;
 	struct container_spec *c = spec->task_template.container_spec;
-	const struct labels folders = kept_folders(a, had);
+	const struct labels folders = persistent_folders(a, had);
 	const char *together = labels_get(&stored->labels, TOGETHER_LABEL);
 
 	if (together && !labels_get(&spec->labels, TOGETHER_LABEL))
@@ -489,35 +497,36 @@ void kept_inherit(struct arena *a, const struct service_spec *stored, struct ser
 		return;
 	for (uint32_t i = 0; i < had->mounts.count; i++) {
 		const struct mount *old = LIST_AT(&had->mounts, struct mount, i);
-		struct mount *m = kept_find_mount(c, old->target);
+		struct mount *m = persistent_find_mount(c, old->target);
 
-		if (!m && kept_is_anonymous(old) && kept_is_of_image(old))
-			kept_add_mount(a, c, old);
-		if (m && kept_is_nameless(m) && kept_is_anonymous(old))
+		if (!m && persistent_is_anonymous(old) && persistent_is_of_image(old))
+			persistent_add_mount(a, c, old);
+		if (m && persistent_is_nameless(m) && persistent_is_anonymous(old))
 			m->source = old->source;
 	}
 	if (settings_of_container(had).keeps_data)
 		c->labels = labels_with(a, &c->labels, KEEP_LABEL, "true");
 	for (uint32_t i = 0; i < folders.count && !settings_of_container(c).keeps_data; i++) {
-		if (kept_has_bind(c, kept_path(folders.items[i].key)))
-			kept_add_folder(a, c, folders.items[i].key, folders.items[i].value);
+		if (persistent_has_bind(c, persistent_path(folders.items[i].key)))
+			persistent_add_folder(a, c, folders.items[i].key, folders.items[i].value);
 	}
 }
 
-void kept_complete(struct arena *a, const struct service_spec *stored, struct service_spec *spec)
+void persistent_complete(struct arena *a, const struct service_spec *stored,
+			 struct service_spec *spec)
 {
 	struct container_spec *c = spec->task_template.container_spec;
 
 	if (stored)
-		kept_inherit(a, stored, spec);
-	if (stored && labels_get(&stored->labels, KEPT_COMPOSE_LABEL) && may_inherit(spec) &&
-	    kept_find_constraint(stored, spec)) /* that has kept the folders so far */
+		persistent_inherit(a, stored, spec);
+	if (stored && labels_get(&stored->labels, PERSISTENT_COMPOSE_LABEL) && may_inherit(spec) &&
+	    persistent_find_constraint(stored, spec)) /* that has kept the folders so far */
 		c->labels = labels_with(a, &c->labels, KEEP_LABEL, "true");
 	for (uint32_t i = 0; i < c->mounts.count; i++) {
 		struct mount *m = LIST_AT(&c->mounts, struct mount, i);
 
-		if (kept_is_nameless(m) && settings_of_container(c).keeps_data)
-			m->source = kept_for_slots(
-				a, kept_anonymous_name(a, spec->name, m->target, 0), 1);
+		if (persistent_is_nameless(m) && settings_of_container(c).keeps_data)
+			m->source = persistent_for_slots(
+				a, persistent_anonymous_name(a, spec->name, m->target, 0), 1);
 	}
 }

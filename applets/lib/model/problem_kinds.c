@@ -126,11 +126,11 @@ const struct problem_words problem_kinds[PROBLEM_KINDS] = {
 		"its container lacks '$2', so the folder $1 can neither move nor be saved",
 		"Remove swarmbox's container, and run it again with that option and the same "
 		"volume" },
-	[PROBLEM_GUEST_MOUNT] = { "container-mount", PROBLEM_NOTICE, HITS_NOTHING,
+	[PROBLEM_CONTAINER_MOUNT] = { "container-mount", PROBLEM_NOTICE, HITS_NOTHING,
 		"copies and backups omit the file system that a container has mounted on $1, and "
 		"cannot read the files that it hides",
 		"If its container has gone, run 'umount $1' there. " GUEST_ADVICE },
-	[PROBLEM_GUEST_DATA] = { "mount-unsaved", PROBLEM_WARNING, HITS_FOLDER,
+	[PROBLEM_MOUNTED_DATA] = { "mount-unsaved", PROBLEM_WARNING, HITS_FOLDER,
 		"a service writes to $1, but copies and backups omit that mount as a container's",
 		GUEST_ADVICE ". Else add :ro, or name the target in swarmbox.backup.exclude" },
 	[PROBLEM_DEAD_MOUNT] = { "dead-mount", PROBLEM_WARNING, HITS_FOLDER,
@@ -288,7 +288,7 @@ const struct problem_words problem_kinds[PROBLEM_KINDS] = {
 		"it uses its earlier version of $1, as the pull fails: $2",
 		"It tries again. When the registry answers, 'swarmbox service update --force' "
 		"starts the new version. Without a registry, use 'swarmbox image push'" },
-	[PROBLEM_SPARE] = { "spare", PROBLEM_WARNING, HITS_IMAGE,
+	[PROBLEM_SECOND_COPY] = { "spare", PROBLEM_WARNING, HITS_IMAGE,
 		"it cannot get the second copy of the pushed image $1: $2",
 		"Open TCP port 2377 between the hosts, or make room on their disks. Until then "
 		"only one node has that version" },

@@ -2,11 +2,11 @@
  *
  * A checkout is only where a release comes from. So the swarm must remember what no checkout can
  * tell: which folder has the data, and which files the last `up` has brought. The record outlives
- * the project's services. `compose up` reads and writes it (stack/compose/record/record.h).
+ * the project's services. `compose up` reads and writes it (stack/compose/data/release_plan.h).
  *
  * A project may have a folder that the swarm owns, PROJECTS_FOLDER/NAME. Nothing deletes its data.
  *
- *	project/PATH		a folder to which tasks write. It is a volume of its own (kept.h)
+ *	project/PATH		a folder to which tasks write. It is a volume of its own (persistent.h)
  *	releases/VERSION/NAME	a read-only folder, or a single file. New content gets a new
  *				version, so a rollback finds the old one. `releases` is one volume
  *	tracked-HASH		the releases' files of a folder to which tasks write (tracked.h)
@@ -48,7 +48,7 @@ struct project_record {
 	const char *remote; /* git's origin, without credentials */
 	struct strings images; /* that its files name */
 	int has_own_folder; /* new paths go to the swarm's folder */
-	/* Key (kept.h) -> the name of the folder or tie, or the path of its present version. */
+	/* Key (persistent.h) -> the name of the folder or tie, or the path of its present version. */
 	struct labels folders;
 	struct strings listed; /* the paths whose files are in `files` */
 	/* Those of them in a checkout where the digests may be of tasks' writes, or of files that

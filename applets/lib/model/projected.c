@@ -1,5 +1,5 @@
-/* Implements sent.h. Any client may write these labels, and a node creates the paths as root. */
-#include "applets/lib/model/sent.h"
+/* Implements projected.h. Any client may write these labels, and a node creates the paths as root. */
+#include "applets/lib/model/projected.h"
 #include <string.h>
 #include "applets/lib/model/settings.h"
 
@@ -26,26 +26,27 @@ static int read_sent_number(struct slice *words, uint32_t max, uint32_t *out)
 	return 1;
 }
 
-static void add_sent_entry(struct arena *a, struct list *all, const struct sent_entry *e)
+static void add_sent_entry(struct arena *a, struct list *all, const struct projected_entry *e)
 {
-	if (all->count == SENT_ENTRIES_MAX)
+	if (all->count == PROJECTED_ENTRIES_MAX)
 		return;
 	all->items = arena_grow(a, all->items, all->count, sizeof(*e));
-	*LIST_AT(all, struct sent_entry, all->count++) = *e;
+	*LIST_AT(all, struct projected_entry, all->count++) = *e;
 }
 
-struct list sent_list(struct arena *a, const struct container_spec *c)
+struct list projected_list(struct arena *a, const struct container_spec *c)
 {
 	struct list all = { NULL, 0 };
 	uint32_t binds = 0;
 
 	for (struct slice rest = slice_of(settings_of_container(c).sent_files); rest.len;) {
 		struct slice words = slice_cut(&rest, '\n'), path = slice_cut(&words, '\t');
-		struct sent_entry e = { .kind = words.data ? SENT_FOLDER : SENT_BIND };
+		struct projected_entry e = { .kind = words.data ? PROJECTED_FOLDER :
+								  PROJECTED_BIND };
 
 		if (!is_tree_path(path))
 			continue;
-		if (e.kind == SENT_BIND)
+		if (e.kind == PROJECTED_BIND)
 			e.number = binds++;
 		else if (!read_sent_number(&words, UINT32_MAX - 1, &e.uid) ||
 			 !read_sent_number(&words, UINT32_MAX - 1, &e.gid) ||
@@ -55,9 +56,9 @@ struct list sent_list(struct arena *a, const struct container_spec *c)
 		add_sent_entry(a, &all, &e);
 	}
 	for (uint32_t i = 0; i < c->secrets.count; i++) {
-		struct sent_entry e = { .kind = SENT_FILE, .number = i };
+		struct projected_entry e = { .kind = PROJECTED_FILE, .number = i };
 
-		e.path = sent_path_of(c, LIST_AT(&c->secrets, struct payload_reference, i));
+		e.path = projected_path_of(c, LIST_AT(&c->secrets, struct payload_reference, i));
 		if (!e.path)
 			continue;
 		e.path = arena_str(a, slice_of(e.path));
@@ -66,29 +67,31 @@ struct list sent_list(struct arena *a, const struct container_spec *c)
 	return all;
 }
 
-const char *sent_path_of(const struct container_spec *c, const struct payload_reference *secret)
+const char *projected_path_of(const struct container_spec *c,
+			      const struct payload_reference *secret)
 {
 	struct slice name = slice_of(secret->file ? secret->file->name : NULL);
 
-	if (!slice_has_prefix(name, SENT_PREFIX) || !settings_of_container(c).sent_files)
+	if (!slice_has_prefix(name, PROJECTED_PREFIX) || !settings_of_container(c).sent_files)
 		return NULL;
-	name = slice_skip(name, strlen(SENT_PREFIX));
+	name = slice_skip(name, strlen(PROJECTED_PREFIX));
 	return is_tree_path(name) ? name.data : NULL;
 }
 
-const char *sent_target(const struct sent_entry *e)
+const char *projected_target(const struct projected_entry *e)
 {
 	return strchr(e->path, '/');
 }
 
-struct labels sent_sources(struct arena *a, const struct service_spec *spec, const char *node_id)
+struct labels projected_sources(struct arena *a, const struct service_spec *spec,
+				const char *node_id)
 {
-	struct slice rest = slice_of(settings_of_service(spec).sent_sources);
+	struct slice rest = slice_of(settings_of_service(spec).projected_sources);
 	struct labels all = { NULL, 0 };
 
 	if (!slice_is(slice_cut(&rest, '\n'), node_id))
 		return all;
-	while (rest.len && all.count < SENT_ENTRIES_MAX) {
+	while (rest.len && all.count < PROJECTED_ENTRIES_MAX) {
 		struct slice source = slice_cut(&rest, '\n'), target = slice_cut(&source, '\t');
 
 		if (slice_has_prefix(source, "/"))

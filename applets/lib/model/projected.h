@@ -1,6 +1,6 @@
-/* sent.h - read-only binds whose files were sent with their service. Pure.
+/* projected.h - read-only binds whose files were sent with their service. Pure.
  *
- * Each file is a secret with the name SENT_PREFIX + "0/certs/key.pem": the bind's number, and the
+ * Each file is a secret with the name PROJECTED_PREFIX + "0/certs/key.pem": the bind's number, and the
  * path in the container. A node builds one tree of them for each task, and the container mounts a
  * link for each bind. That link leads into the tree, or to the source on the host that has it.
  *
@@ -8,34 +8,36 @@
  * "UID GID MODE", in decimal, for each folder. The service's SOURCES_LABEL has a node's id, and
  * then a line "TARGET\tSOURCE" for each bind. So a source can move without new tasks.
  */
-#ifndef SB_MODEL_SENT_H
-#define SB_MODEL_SENT_H
+#ifndef SB_APPLETS_LIB_MODEL_PROJECTED_H
+#define SB_APPLETS_LIB_MODEL_PROJECTED_H
 #include "applets/lib/model/service.h"
 
-#define SENT_PREFIX "/.swarmbox/"
+#define PROJECTED_PREFIX "/.swarmbox/"
 /* On the secret of such a file, if a container mounts it by itself. */
-#define SENT_LABEL "com.docker.compose.file"
+#define PROJECTED_LABEL "com.docker.compose.file"
 /* In a task's folder: */
-#define SENT_TREE "tree"
-#define SENT_LINK "bind." /* and the entry's number */
+#define PROJECTED_TREE "tree"
+#define PROJECTED_LINK "bind." /* and the entry's number */
 
 enum {
-	SENT_ENTRIES_MAX = 4096, /* of a task; a project sends at most 256 files */
+	PROJECTED_ENTRIES_MAX = 4096, /* of a task; a project sends at most 256 files */
 };
 
-struct sent_entry {
-	enum sent_kind { SENT_BIND, SENT_FOLDER, SENT_FILE } kind;
+struct projected_entry {
+	enum projected_kind { PROJECTED_BIND, PROJECTED_FOLDER, PROJECTED_FILE } kind;
 	const char *path; /* in the tree; it has a slash, and never leads out */
 	uint32_t number; /* of a bind; of a file, the index among the secrets */
 	uint32_t uid, gid, mode; /* of a folder */
 };
 
-/* Returns struct sent_entry, in a: the label's lines, then the files. Skips what is invalid. */
-struct list sent_list(struct arena *a, const struct container_spec *c);
+/* Returns struct projected_entry, in a: the label's lines, then the files. Skips what is invalid. */
+struct list projected_list(struct arena *a, const struct container_spec *c);
 /* Returns the secret's path in the tree, borrowed; NULL: the container mounts it by itself. */
-const char *sent_path_of(const struct container_spec *c, const struct payload_reference *secret);
+const char *projected_path_of(const struct container_spec *c,
+			      const struct payload_reference *secret);
 /* Returns the entry's path in the container, borrowed. */
-const char *sent_target(const struct sent_entry *e);
+const char *projected_target(const struct projected_entry *e);
 /* Returns, in a, the sources that this node has of a service's binds, by their targets. */
-struct labels sent_sources(struct arena *a, const struct service_spec *spec, const char *node_id);
+struct labels projected_sources(struct arena *a, const struct service_spec *spec,
+				const char *node_id);
 #endif

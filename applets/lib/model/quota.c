@@ -1,9 +1,9 @@
-/* Implements ration.h. */
-#include "applets/lib/model/ration.h"
+/* Implements quota.h. */
+#include "applets/lib/model/quota.h"
 
 enum { PROCESS_PER_FREE = 3, GROUP_PER_FREE = 7 }; /* places held for each that stays free */
 
-void ration_count(struct ration *s, struct asker holder)
+void quota_count(struct quota *s, struct asker holder)
 {
 	const uint32_t is_of_group = holder.group && holder.group == s->asker.group;
 
@@ -12,7 +12,7 @@ void ration_count(struct ration *s, struct asker holder)
 	s->by_process += is_of_group && holder.process && holder.process == s->asker.process;
 }
 
-int ration_has_room(const struct ration *s, uint32_t places)
+int quota_has_room(const struct quota *s, uint32_t places)
 {
 	const uint32_t left = s->taken < places ? places - s->taken : 0;
 

@@ -49,7 +49,7 @@ enum restic_kind {
 
 struct restic_part {
 	int kind; /* enum restic_kind */
-	const char *name; /* of the volume (kept.h) or service; the image's key; "swarm" */
+	const char *name; /* of the volume (persistent.h) or service; the image's key; "swarm" */
 	/* NULL, or for a volume the name that a fetch gives it; for a dump the service that gets
 	 * it; for an image its name in the spec, unless it is pushed; for the state the file that a
 	 * fetch writes. */
@@ -65,7 +65,7 @@ struct restic_part {
 	struct labels options; /* of a fetched volume that binds a folder: for its local driver */
 };
 
-/* Which swarm has made a snapshot of the state: see model/origin.h. */
+/* Which swarm has made a snapshot of the state: see model/backup_origin.h. */
 struct restic_origin {
 	const char *writer; /* NULL: it had no name */
 	int64_t run_at;

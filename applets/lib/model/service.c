@@ -562,7 +562,7 @@ static const struct field service_fields[] = {
 	ROW(service, registry_auth, "RegistryAuth", FIELD_STRING, OMIT | FIELD_INTERNAL),
 	ROW_TABLE(service, job_status, "JobStatus", FIELD_POINTER, OMIT, &job_status_table),
 	ROW(service, rebalancing_since, "RebalancingSince", FIELD_TIME, OMIT),
-	ROW_TABLE(service, wish, "SwarmboxWish", FIELD_POINTER, OMIT, &wish_table),
+	ROW_TABLE(service, wish, "SwarmboxWish", FIELD_POINTER, OMIT, &desired_container_table),
 	ROW(service, homes, "Homes", FIELD_STRINGS, OMIT | FIELD_INTERNAL),
 	ROW_TABLE(service, copies, "Copies", FIELD_LIST, OMIT | FIELD_INTERNAL, &volume_copy_table),
 	ROW(service, image_configs, "ImageConfigs", FIELD_LABELS, OMIT | FIELD_INTERNAL),

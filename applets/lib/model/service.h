@@ -350,7 +350,7 @@ struct service {
 	struct update_status *update_status;
 	uint64_t spec_version;	/* internal: log index of the last change of spec; 0 in a proposal
 				 * stands for that proposal's own index */
-	/* internal: the last version that has run (applets/manager/state/kept_specs.h) */
+	/* internal: the last version that has run (applets/manager/state/retained_specs.h) */
 	int is_good;		/* it is the spec */
 	uint64_t good_version;	/* or else its spec_version; 0: none is known */
 	struct service_spec *good_spec;	/* NULL: it is the previous spec */
@@ -371,7 +371,7 @@ struct service {
 	struct job_status *job_status;	/* of a job, else NULL */
 	/* Unix ns when a user asked to spread the tasks evenly; 0: that has ended */
 	int64_t rebalancing_since;
-	const struct task_wish *wish;	/* the last for all its tasks (in_place.h), or NULL */
+	const struct desired_container *wish;	/* the last for all its tasks (in_place.h), or NULL */
 	/* Only migrations read these two: for slots 1, 2, ... that scaling has removed, the id of
 	 * the node with their volume, or "" */
 	struct strings homes;
@@ -384,7 +384,7 @@ struct service {
 	 * (lib/routes/labelled.h) */
 	int has_traefik_routes;
 	/* internal: a deploy has joined all its labels to one set of routes
-	 * (lib/routes/joined.h) */
+	 * (lib/routes/label_join.h) */
 	int has_joined_labels;
 	/* internal: forward-auth asks no stranger (applets/manager/state/auth_server.h) */
 	int has_near_auth;

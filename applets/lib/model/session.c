@@ -77,7 +77,7 @@ static const struct field holding_fields[] = {
 	ROW_ENUM(session_holding, files, "Files", tie_files_names, OMIT),
 	ROW(session_holding, device, "Device", FIELD_STRING, SINCE(7)),
 	ROW(session_holding, is_special, "Special", FIELD_BOOL, SINCE(7)),
-	ROW(session_holding, spare_at, "SpareAt", FIELD_TIME, SINCE(7)),
+	ROW(session_holding, replaceable_at, "SpareAt", FIELD_TIME, SINCE(7)),
 	{ 0 },
 };
 const struct table session_holding_table = {

@@ -101,7 +101,7 @@ struct transfer {
 	struct strings kept;	/* TRANSFER_REMOVE: the node sets the slots that its duties need */
 	uint64_t fence_ms;	/* TRANSFER_CHECK: the task may run so long without a session */
 	struct restic_order *backup;
-	/* The ties (kept.h) whose paths must have files on this node. In TRANSFER_KEEP: those that
+	/* The ties (persistent.h) whose paths must have files on this node. In TRANSFER_KEEP: those that
 	 * have none yet. */
 	struct strings filled;
 	/* struct tracked_folder (tracked.h). TRANSFER_CHECK gives them their files, also without
@@ -135,7 +135,7 @@ struct session_holding {
 	struct strings tracked;
 	const char *device;	/* as in struct volume_holder, like the next two */
 	int is_special;
-	int64_t spare_at;
+	int64_t replaceable_at;
 };
 
 enum { SESSION_CONTENTS_LEVEL = 7 };	/* of session_holdings.contents */

@@ -49,7 +49,7 @@ static const char *const metric_names[] = { "cpu", "memory", "requests" };
 #define SETTING_OF_NODES  (SETTING_OF_NODE | SETTING_OF_SWARM)
 #define ROUTES(prefix)	  .name = (prefix), .places = SETTING_OF_EITHER, .type = SETTING_ROUTES
 
-const struct setting settings_table[] = {
+const struct label_setting settings_table[] = {
 	{ SETTING(ALERT_AFTER_LABEL, SERVICE, DURATION, alert_after_ns), .usual = 120 * SECOND_NS,
 	  .refusal = ALERT_AFTER_LABEL ": must be as in 10m",
 	  .help = "How long the service may lack replicas, be late or fail, without an alert" },
@@ -127,7 +127,7 @@ const struct setting settings_table[] = {
 	{ SETTING(KEEP_LABEL, CONTAINER, BOOL, keeps_data),
 	  .refusal = KEEP_LABEL ": must be true or false",
 	  .help = "Keeps the tasks with the data in their writable binds and anonymous volumes" },
-	{ SETTING(FOLDERS_LABEL, CONTAINER, TEXT, kept_folders),
+	{ SETTING(FOLDERS_LABEL, CONTAINER, TEXT, persistent_folders),
 	  .help = "From 'compose up': the folders that keep the tasks on their host" },
 	{ SETTING(TOGETHER_LABEL, SERVICE, TEXT, together_volumes),
 	  .help = "From 'compose up': the named volumes with which all replicas stay" },
@@ -135,7 +135,7 @@ const struct setting settings_table[] = {
 	  .help = "From 'compose up': the settings that need the service's host or neighbours" },
 	{ SETTING(ORIGIN_LABEL, SERVICE, TEXT, origin),
 	  .help = "From 'compose up': the node that has what the service newly needs of a host" },
-	{ SETTING(SOURCES_LABEL, SERVICE, TEXT, sent_sources),
+	{ SETTING(SOURCES_LABEL, SERVICE, TEXT, projected_sources),
 	  .help = "From 'compose up': the node and the paths that read-only binds came from" },
 	{ SETTING(ONE_OFF_REMOVE_LABEL, SERVICE, DURATION, one_off_remove_ns), .usual = -1,
 	  .refusal = ONE_OFF_REMOVE_LABEL ": must be as in 10m",
@@ -278,13 +278,13 @@ static int is_own_label(const char *key)
 	return key[0] == OWN_PREFIX[0] && strncmp(key, OWN_PREFIX, strlen(OWN_PREFIX)) == 0;
 }
 
-const struct setting *settings_find(const char *key, unsigned places)
+const struct label_setting *settings_find(const char *key, unsigned places)
 {
 	constexpr size_t first = sizeof(OWN_PREFIX) - 1;
 
 	if (!is_own_label(key))
 		return NULL;
-	for (const struct setting *s = settings_table; s->name; s++) {
+	for (const struct label_setting *s = settings_table; s->name; s++) {
 		/* No name ends with the prefix, so two letters exist if the first is equal. */
 		if ((s->places & places) && s->name[first] == key[first] &&
 		    s->name[first + 1] == key[first + 1] &&
@@ -308,7 +308,7 @@ static int read_choice(const char *const *choices, struct slice text, int *out)
 	return 0;
 }
 
-static int read_count(const struct setting *s, struct slice text, int64_t *out)
+static int read_count(const struct label_setting *s, struct slice text, int64_t *out)
 {
 	uint64_t count;
 
@@ -331,7 +331,8 @@ static int read_scale_target(struct slice value, struct scale_range *out)
 	return 0;
 }
 
-static int read_scale_range(const struct setting *s, struct slice targets, struct scale_range *out)
+static int read_scale_range(const struct label_setting *s, struct slice targets,
+			    struct scale_range *out)
 {
 	struct slice max = slice_cut(&targets, ':'), min = slice_cut(&max, '-');
 	struct scale_range r = { 0 };
@@ -360,7 +361,7 @@ static int read_schedule(struct slice text, const struct labels *all, struct sch
 	return 0;
 }
 
-uint8_t settings_level(const struct setting *s, const char *value)
+uint8_t settings_level(const struct label_setting *s, const char *value)
 {
 	int choice;
 
@@ -375,7 +376,7 @@ static int is_text_type(enum setting_type type)
 }
 
 /* why: NULL, or receives what a schedule's parser has to say. */
-static int read_setting(const struct setting *s, const char *value, const struct labels *all,
+static int read_setting(const struct label_setting *s, const char *value, const struct labels *all,
 			struct settings *out, struct errmsg *why)
 {
 	static const char *const bool_names[] = { "false", "true", NULL };
@@ -425,14 +426,14 @@ static struct settings read_all_settings(const struct labels *labels, enum setti
 	struct settings out = {};
 	const bool has_defaults = place == SETTING_OF_SERVICE || place == SETTING_OF_SWARM;
 
-	for (const struct setting *s = settings_table; has_defaults && s->name; s++) {
+	for (const struct label_setting *s = settings_table; has_defaults && s->name; s++) {
 		if (s->usual)
 			memcpy((char *)&out + s->offset, &s->usual, sizeof(s->usual));
 		else if (s->usual_text)
 			memcpy((char *)&out + s->offset, &s->usual_text, sizeof(s->usual_text));
 	}
 	for (uint32_t i = 0; i < labels->count; i++) {
-		const struct setting *s = settings_find(labels->items[i].key, place);
+		const struct label_setting *s = settings_find(labels->items[i].key, place);
 
 		if (s) /* after a wrong value, the default stays */
 			(void)read_setting(s, labels->items[i].value, labels, &out, NULL);
@@ -528,7 +529,7 @@ static const char *name_of_place(unsigned places)
 }
 
 /* Returns what must follow the setting's name to make a label. */
-static const char *first_key_of(const struct setting *s)
+static const char *first_key_of(const struct label_setting *s)
 {
 	if (s->type == SETTING_ROUTES)
 		return strcmp(s->name, "swarmbox.http.") == 0 ? "host" : "listen";
@@ -544,7 +545,7 @@ static void hint_at_setting(const char *key, enum setting_place place, struct er
 		{ "swarmbox.route", "swarmbox.http.host" },
 		{ "swarmbox.port", "swarmbox.http.port" },
 	};
-	const struct setting *elsewhere = settings_find(key, ~0U);
+	const struct label_setting *elsewhere = settings_find(key, ~0U);
 	struct slice rest = slice_of(key), prefix = rest;
 	unsigned fewest = TYPOS_MAX + 1;
 
@@ -559,7 +560,7 @@ static void hint_at_setting(const char *key, enum setting_place place, struct er
 				   "");
 		return;
 	}
-	for (const struct setting *s = settings_table; s->name; s++) {
+	for (const struct label_setting *s = settings_table; s->name; s++) {
 		struct slice typed = s->type >= SETTING_ROUTES ? prefix : slice_of(key);
 		unsigned typos = typos_count(typed, slice_of(s->name));
 
@@ -577,11 +578,11 @@ static void hint_at_setting(const char *key, enum setting_place place, struct er
 static int refuse_setting_name(const char *key, enum setting_place place, struct errmsg *msg)
 {
 	struct errmsg hint = { "" }, known = { "" };
-	const struct setting *last = NULL;
+	const struct label_setting *last = NULL;
 
-	for (const struct setting *s = settings_table; s->name; s++)
+	for (const struct label_setting *s = settings_table; s->name; s++)
 		last = s->places & place ? s : last;
-	for (const struct setting *s = settings_table; s->name; s++) {
+	for (const struct label_setting *s = settings_table; s->name; s++) {
 		struct errmsg before = known;
 		const char *between = s == last ? " and " : ", ";
 
@@ -597,8 +598,8 @@ static int refuse_setting_name(const char *key, enum setting_place place, struct
 			  key, name_of_place(place), known.text);
 }
 
-static int check_setting_value(const struct setting *s, const char *value, const struct labels *all,
-			       struct errmsg *msg)
+static int check_setting_value(const struct label_setting *s, const char *value,
+			       const struct labels *all, struct errmsg *msg)
 {
 	struct slice rest = slice_of(s->refusal), start = slice_cut(&rest, '$');
 	struct errmsg why = { "" };
@@ -616,7 +617,7 @@ static int check_setting_value(const struct setting *s, const char *value, const
 }
 
 /* Returns 1 if the stored labels have the same wrong value, and it was as wrong there. */
-static int is_stored_mistake(const struct setting *s, const char *value,
+static int is_stored_mistake(const struct label_setting *s, const char *value,
 			     const struct labels *stored)
 {
 	const char *old = stored ? labels_get(stored, s->name) : NULL;
@@ -629,7 +630,7 @@ int settings_check(const struct labels *labels, enum setting_place place,
 {
 	for (uint32_t i = 0; i < labels->count; i++) {
 		const struct label *l = &labels->items[i];
-		const struct setting *s = settings_find(l->key, place);
+		const struct label_setting *s = settings_find(l->key, place);
 
 		/* A job with a misspelt schedule would run at once. */
 		if (!s && place == SETTING_OF_SERVICE && is_own_label(l->key) &&
@@ -663,7 +664,7 @@ int settings_find_ignored(const struct labels *labels, enum setting_place place,
 {
 	for (uint32_t i = 0; i < labels->count; i++) {
 		const struct label *l = &labels->items[i];
-		const struct setting *s = settings_find(l->key, place);
+		const struct label_setting *s = settings_find(l->key, place);
 
 		if (s && s->type == SETTING_RUN && run_check_label(l->key, l->value, msg) < 0)
 			return 1;

@@ -150,10 +150,10 @@ struct settings {
 	int schedule_missed, schedule_overlap; /* the enums above */
 	const char *schedule_zone;
 	int64_t volume_wait_ns; /* -1: no limit */
-	const char *together_volumes; /* see kept.h */
-	const char *needs; /* see affinity.h */
+	const char *together_volumes; /* see persistent.h */
+	const char *needs; /* see affinity_label.h */
 	const char *origin; /* id of a node */
-	const char *sent_sources; /* see sent.h */
+	const char *projected_sources; /* see projected.h */
 	int64_t one_off_remove_ns; /* -1: never */
 	/* of a service, or of its container */
 	int backup_mode; /* enum backup_mode */
@@ -161,9 +161,9 @@ struct settings {
 	int is_dump_only;
 	const char *sharing_stacks;
 	/* of a service's container */
-	const char *sent_files; /* see sent.h */
-	int keeps_data; /* see kept.h, as for the next */
-	const char *kept_folders;
+	const char *sent_files; /* see projected.h */
+	int keeps_data; /* see persistent.h, as for the next */
+	const char *persistent_folders;
 	int is_one_off;
 	const char *pushed_image;
 	int restart_way; /* enum restart_way */
@@ -234,7 +234,7 @@ enum setting_type {
 	SETTING_RUN, /* likewise, of the options of model/run.h */
 };
 
-struct setting {
+struct label_setting {
 	const char *name;
 	uint8_t places; /* enum setting_place, as bits */
 	uint8_t level; /* that has added the setting; 0: LEVEL_OLDEST has it */
@@ -253,7 +253,7 @@ struct setting {
 };
 
 /* Ends with name = NULL. */
-extern const struct setting settings_table[];
+extern const struct label_setting settings_table[];
 
 struct service_spec;
 struct container_spec;
@@ -279,9 +279,9 @@ void settings_parse_container(struct arena *a, struct container_spec *spec); /* 
 uint32_t settings_heartbeat_ms(const struct cluster *cluster, const struct node *node);
 
 /* Returns the row of a label at one of these places, or NULL. */
-const struct setting *settings_find(const char *key, unsigned places);
+const struct label_setting *settings_find(const char *key, unsigned places);
 /* Returns the level that a label with this value needs; 0: LEVEL_OLDEST has it. */
-uint8_t settings_level(const struct setting *s, const char *value);
+uint8_t settings_level(const struct label_setting *s, const char *value);
 /* Returns 1 if the text is that word, in any case and with at most two wrong letters. */
 int settings_resembles(struct slice typed, const char *word);
 

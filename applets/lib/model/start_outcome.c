@@ -3,9 +3,9 @@
 #include "applets/lib/model/start_outcome.h"
 #include "base/timefmt.h"
 
-static bool is_start_since(const struct task_wish *wish, uint64_t serial)
+static bool is_start_since(const struct desired_container *wish, uint64_t serial)
 {
-	return wish && wish->kind != WISH_STOP && wish->serial >= serial;
+	return wish && wish->kind != DESIRED_STOP && wish->serial >= serial;
 }
 
 bool start_outcome_is_refused(const struct task *t)
@@ -35,7 +35,7 @@ static bool is_start_awaited(const struct service *s, const struct condition *c,
 {
 	struct task wished = *t;
 
-	wished.wish = in_place_newer_wish(t->wish, s->wish);
+	wished.wish = in_place_newer_state(t->wish, s->wish);
 	if (!is_start_since(wished.wish, serial) || !in_place_is_pending(&wished))
 		return false;
 	if (task_is_active(t))

@@ -154,7 +154,7 @@ static const struct field task_fields[] = {
 	ROW(task, awaits_health, "AwaitsHealth", FIELD_BOOL, OMIT | FIELD_INTERNAL),
 	ROW_TABLE(task, group_volumes, "PodVolumes", FIELD_LIST, OMIT | FIELD_INTERNAL,
 		  &mount_table),
-	ROW_TABLE(task, wish, "SwarmboxWish", FIELD_POINTER, OMIT, &wish_table),
+	ROW_TABLE(task, wish, "SwarmboxWish", FIELD_POINTER, OMIT, &desired_container_table),
 	ROW_TABLE(task, failures, "Failures", FIELD_LIST, OMIT | FIELD_INTERNAL,
 		  &failures_table),
 	ROW(task, is_lost, "Lost", FIELD_BOOL, OMIT | FIELD_INTERNAL),

@@ -151,7 +151,7 @@ struct task {
 	/* internal: the swarm's default when the task was created, if its spec has no driver */
 	const struct driver_config *log_driver;
 	int awaits_check;	/* internal: it starts only after TRANSFER_CHECK (session.h) */
-	const struct task_wish *wish;	/* NULL: no user has stopped or started its slot */
+	const struct desired_container *wish;	/* NULL: no user has stopped or started its slot */
 	/* Internal: its node was down, and it may yet be replaced elsewhere. The node leaves its
 	 * container alone, and starts it only with may_restart_alone. */
 	int is_lost;
@@ -179,7 +179,7 @@ struct task {
 	/* struct mount, each with its volume's name as the source: it does not mount these volumes
 	 * itself, but must run where their data is */
 	struct list group_volumes;
-	/* Internal, for a project's tasks (model/affinity.h). Older tasks have neither. */
+	/* Internal, for a project's tasks (model/affinity_label.h). Older tasks have neither. */
 	const char *needed_host;	/* id of the node that its service needs, or NULL */
 	int follows_home;	/* it needs no host, and the managers have placed it by that rule */
 	int retention;		/* internal: enum task_retention */

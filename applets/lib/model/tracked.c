@@ -3,7 +3,7 @@
 #include "applets/lib/model/tracked.h"
 #include <stdlib.h>
 #include <string.h>
-#include "applets/lib/model/kept.h"
+#include "applets/lib/model/persistent.h"
 #include "applets/lib/model/project.h"
 #include "model_private.h"
 
@@ -86,13 +86,14 @@ static struct labels list_changes(struct arena *a, struct labels from, struct la
 	struct labels changes = { 0 };
 
 	for (uint32_t i = from.count; i-- > 0;) {
-		if (kept_is_within(from.items[i].key, bind) && !find_digest(&to, from.items[i].key))
+		if (host_path_is_within(from.items[i].key, bind) &&
+		    !find_digest(&to, from.items[i].key))
 			append_file(a, &changes, from.items[i].key, NULL);
 	}
 	for (uint32_t i = 0; i < to.count; i++) {
 		const struct label f = to.items[i];
 
-		if (kept_is_within(f.key, bind) &&
+		if (host_path_is_within(f.key, bind) &&
 		    !slice_is(slice_of(find_digest(&from, f.key)), f.value))
 			append_file(a, &changes, f.key, f.value);
 	}
@@ -112,16 +113,16 @@ const char *tracked_path(struct arena *a, const char *source)
 	const char *below =
 		projects_is_own(source) ? strchr(source + strlen(PROJECTS_FOLDER "/"), '/') : NULL;
 
-	if (!below || !kept_is_within(below, "/" PROJECTS_WRITTEN))
+	if (!below || !host_path_is_within(below, "/" PROJECTS_WRITTEN))
 		return NULL;
 	return arena_printf(a, ".%s", below + strlen("/" PROJECTS_WRITTEN));
 }
 
-const char *tracked_store(struct arena *a, const char *volume)
+const char *tracked_object_store(struct arena *a, const char *volume)
 {
 	const char *path = tracked_path(a, volume);
 
-	if (!path || !kept_path(volume))
+	if (!path || !persistent_path(volume))
 		return NULL;
 	const size_t top_len = strlen(volume) - strlen(path + 1) - strlen(PROJECTS_WRITTEN);
 
@@ -525,8 +526,8 @@ void tracked_open(struct tracked *t, int is_listed)
 
 void tracked_note(struct tracked *t, struct release_entry *e, const char *at_path)
 {
-	if (!t->state.present || e->root || !kept_is_within(e->path, PROJECTS_WRITTEN) ||
-	    !kept_is_within(e->name, tracked_path(t->arena, t->folder->volume)))
+	if (!t->state.present || e->root || !host_path_is_within(e->path, PROJECTS_WRITTEN) ||
+	    !host_path_is_within(e->name, tracked_path(t->arena, t->folder->volume)))
 		return;
 	const char *had = find_digest(&t->present, e->name);
 	const int is_repeated = e->next && slice_is(slice_of(e->last), e->next);

@@ -80,7 +80,7 @@ struct tracked {
 };
 
 /* Returns the path of the volume's store, or NULL unless it is a writable own folder. */
-const char *tracked_store(struct arena *a, const char *volume);
+const char *tracked_object_store(struct arena *a, const char *volume);
 /* Returns the project's path for a path within such a folder, or NULL. source may be NULL. */
 const char *tracked_path(struct arena *a, const char *source);
 /* Returns the name of a file's copy in the store. */

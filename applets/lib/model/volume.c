@@ -3,7 +3,7 @@
 #include <string.h>
 #include "base/bytes.h"
 #include "crypt/sha256.h"
-#include "applets/lib/model/kept.h"
+#include "applets/lib/model/persistent.h"
 #include "applets/lib/model/session.h"
 #include "model_private.h"
 
@@ -34,7 +34,7 @@ static const struct field holder_fields[] = {
 	ROW_ENUM(volume_holder, files, "Files", tie_files_names, OMIT | FIELD_INTERNAL),
 	ROW(volume_holder, device, "Device", FIELD_STRING, SINCE(7) | FIELD_INTERNAL),
 	ROW(volume_holder, is_special, "Special", FIELD_BOOL, SINCE(7) | FIELD_INTERNAL),
-	ROW(volume_holder, spare_at, "SpareAt", FIELD_TIME, SINCE(7) | FIELD_INTERNAL),
+	ROW(volume_holder, replaceable_at, "SpareAt", FIELD_TIME, SINCE(7) | FIELD_INTERNAL),
 	{ 0 },
 };
 const struct table volume_holder_table = { "VolumeHolder", sizeof(struct volume_holder),
@@ -330,7 +330,7 @@ const char *volume_fixed_kind(const struct volume *v)
 {
 	if (slice_of(labels_get(&v->options, "device")).len)
 		return "mounts a device or folder of its host";
-	if (!kept_name_is_valid(v->name))
+	if (!persistent_name_is_valid(v->name))
 		return "has another name on each node";
 	const struct volume_holder *file = find_file_holder(v);
 
@@ -399,7 +399,7 @@ int volume_lacks_files(const struct volume *v)
 	return home && v->needs_files && home->files >= TIE_BARE;
 }
 
-int volume_is_rival(const struct volume_holder *h)
+int volume_may_be_newer(const struct volume_holder *h)
 {
 	return h->standing == HOLDER_UNSORTED && !h->is_empty && !h->is_shared;
 }
@@ -417,7 +417,7 @@ int volume_is_shared(const struct volume *v)
 	if (home && home->is_seen)
 		return home->is_shared;
 	for (uint32_t i = 0; all && i < v->holders.count; i++) {
-		if (volume_is_rival(&all[i]))
+		if (volume_may_be_newer(&all[i]))
 			return 0;
 		is_shared |= all[i].is_shared;
 	}

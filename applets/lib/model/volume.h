@@ -48,7 +48,7 @@ enum holder_standing {
 	HOLDER_DOOMED, /* the node must delete it */
 };
 
-/* What a node finds at the path of a tie (kept.h). The swarm's own folders there do not count. */
+/* What a node finds at the path of a tie (persistent.h). The swarm's own folders there do not count. */
 enum tie_files {
 	TIE_UNKNOWN, /* it is no tie, a boot empties it, or the node cannot tell */
 	TIE_FILLED,
@@ -79,7 +79,7 @@ struct volume_holder {
 	int is_special; /* its path is a socket, a pipe or a device */
 	/* Of a single file whose content the swarm has had elsewhere: its mtime then, in Unix ns.
 	 * 0 once a task has started on it. */
-	int64_t spare_at;
+	int64_t replaceable_at;
 };
 
 /* The home must get its content before a task starts. */
@@ -134,7 +134,7 @@ struct volume_loss {
 struct volume {
 	struct meta meta; /* the id is volume_id(name) */
 	const char *name;
-	const char *key; /* what a project has last used it as (kept.h); may be NULL */
+	const char *key; /* what a project has last used it as (persistent.h); may be NULL */
 	struct labels labels; /* of the last mount, like `options`; for creating it on a new home */
 	struct labels options; /* of the local driver */
 	struct list holders; /* struct volume_holder, in no order */
@@ -166,11 +166,11 @@ struct volume {
 	int64_t copy_wanted_at; /* Unix ns: its set is copied at once until a copy is that new */
 	int needs_files; /* of a tie: its tasks have had files there, and start only with some */
 	/* The project that has last written to it, and each service that has written to it ->
-	 * what that asks of the backups (applets/manager/volumes/facts/data_writers.h). */
+	 * what that asks of the backups (applets/manager/mounts/data_writers.h). */
 	const char *project;
 	struct labels writers;
 	/* The stacks and projects whose tasks have mounted it, the latest last. Only these may take
-	 * or delete it unasked on another host (stack/compose/record/ownership.h). */
+	 * or delete it unasked on another host (stack/compose/data/volume_owner.h). */
 	struct strings stacks;
 };
 
@@ -229,7 +229,7 @@ int volume_is_missing(const struct volume_holder *h);
 /* Returns 1 for a tie whose home has no files, although its tasks need some. v may be NULL. */
 int volume_lacks_files(const struct volume *v);
 /* Returns 1 if the holder may have newer data than the home: the operator must choose. */
-int volume_is_rival(const struct volume_holder *h);
+int volume_may_be_newer(const struct volume_holder *h);
 /* Returns 1 if the holder is known to be empty. After a task has run there, the last report may be
  * too old to tell. */
 int volume_is_blank(const struct volume_holder *h);

@@ -1,5 +1,5 @@
-/* Implements neighbours.h. The tables have the bytes that are the same in each frame. */
-#include "applets/lib/net/neighbours.h"
+/* Implements announcement.h. The tables have the bytes that are the same in each frame. */
+#include "applets/lib/net/announcement.h"
 
 /* Offsets in a frame. */
 enum {
@@ -15,14 +15,14 @@ enum {
 	ADVERT_MAC = 80,
 };
 
-enum { ICMPV6 = 58, ADVERT_BYTES = NEIGHBOURS_FRAME_MAX - ADVERT };
+enum { ICMPV6 = 58, ADVERT_BYTES = ANNOUNCEMENT_FRAME_MAX - ADVERT };
 
 /* RFC 8200, 8.1. In the frame, the addresses of the pseudo header lie right before the message. */
 static void seal_advertisement(uint8_t *frame)
 {
 	uint32_t sum = ICMPV6 + ADVERT_BYTES;
 
-	for (size_t i = IPV6_SENDER; i < NEIGHBOURS_FRAME_MAX; i += 2)
+	for (size_t i = IPV6_SENDER; i < ANNOUNCEMENT_FRAME_MAX; i += 2)
 		sum += (uint32_t)frame[i] << 8 | frame[i + 1];
 	while (sum >> 16)
 		sum = (sum & 0xffff) + (sum >> 16);
@@ -30,12 +30,12 @@ static void seal_advertisement(uint8_t *frame)
 	frame[ADVERT_CHECKSUM + 1] = (uint8_t)~sum;
 }
 
-struct slice neighbours_build_announcement(struct mac mac, struct ip address,
-					   uint8_t frame[NEIGHBOURS_FRAME_MAX])
+struct slice announcement_build(struct mac mac, struct ip address,
+				uint8_t frame[ANNOUNCEMENT_FRAME_MAX])
 {
 	static const char arp[ARP_END] = "\xff\xff\xff\xff\xff\xff\0\0\0\0\0\0\x08\x06" /* to all */
 					 "\0\x01\x08\0\x06\x04\0\x01"; /* a request for IPv4 */
-	static const char advert[NEIGHBOURS_FRAME_MAX] =
+	static const char advert[ANNOUNCEMENT_FRAME_MAX] =
 		"\x33\x33\0\0\0\x01\0\0\0\0\0\0\x86\xdd" /* to all nodes */
 		"\x60\0\0\0\0\x20\x3a\xff" /* 32 bytes of ICMPv6, 255 hops */
 		"\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0"

@@ -1,5 +1,5 @@
-/* Implements guest.h. */
-#include "applets/lib/routes/guest.h"
+/* Implements guest_route.h. */
+#include "applets/lib/routes/guest_route.h"
 #include "http/parse.h"
 
 #define PROTECTING "allow,basic-auth,forward-auth"
@@ -22,7 +22,7 @@ static int is_below_prefix(const char *path, struct slice prefix)
 	       (last == '*' || strchr("/*", path[prefix.len]));
 }
 
-int guest_has_path_within(const struct lb_settings *inner, const struct lb_settings *outer)
+int guest_route_has_path_within(const struct lb_settings *inner, const struct lb_settings *outer)
 {
 	uint32_t count = inner->path.count + inner->exact_path.count;
 	int has = !outer->path.count && !outer->exact_path.count;
@@ -39,7 +39,7 @@ int guest_has_path_within(const struct lb_settings *inner, const struct lb_setti
 	return has;
 }
 
-int guest_shares_port(const struct lb_route *a, const struct lb_route *b)
+int guest_route_shares_port(const struct lb_route *a, const struct lb_route *b)
 {
 	for (uint32_t i = 0; i < a->listen_count; i++)
 		for (uint32_t k = 0; k < b->listen_count; k++)
@@ -48,22 +48,22 @@ int guest_shares_port(const struct lb_route *a, const struct lb_route *b)
 	return 0;
 }
 
-int guest_overlaps(const struct lb_route *a, const struct lb_route *b)
+int guest_route_overlaps(const struct lb_route *a, const struct lb_route *b)
 {
-	return guest_shares_port(a, b) &&
-	       (guest_has_path_within(&a->set, &b->set) || guest_has_path_within(&b->set, &a->set));
+	return guest_route_shares_port(a, b) && (guest_route_has_path_within(&a->set, &b->set) ||
+						 guest_route_has_path_within(&b->set, &a->set));
 }
 
-int guest_may_win(const struct lb_route *guest, const struct lb_route *owner)
+int guest_route_may_win(const struct lb_route *guest, const struct lb_route *owner)
 {
 	struct option_number own = guest->set.priority, other = owner->set.priority;
 
 	if (own.given && other.given && own.value != other.value)
 		return own.value > other.value;
-	return guest->set.passthrough > 0 || guest_has_path_within(&guest->set, &owner->set);
+	return guest->set.passthrough > 0 || guest_route_has_path_within(&guest->set, &owner->set);
 }
 
-int guest_takes_host(const struct lb_route *route, const char *host)
+int guest_route_takes_host(const struct lb_route *route, const char *host)
 {
 	const char *domain = host + strcspn(host, ".");
 	int takes = !route->set.host.count;
@@ -100,7 +100,8 @@ static const char *select_route_lines(struct arena *a, const struct lb_route *ro
 	return text;
 }
 
-const char *guest_without_host(struct arena *a, const struct lb_route *route, const char *host)
+const char *guest_route_without_host(struct arena *a, const struct lb_route *route,
+				     const char *host)
 {
 	const char *text = select_route_lines(a, route, arena_printf(a, "host=%s", host), 0);
 
@@ -144,7 +145,8 @@ static int has_route_line(const struct labels *lines, const char *text)
 	return 0;
 }
 
-int guest_lacks_guards(struct arena *a, const struct lb_route *guest, const struct lb_route *owner)
+int guest_route_lacks_guards(struct arena *a, const struct lb_route *guest,
+			     const struct lb_route *owner)
 {
 	struct labels own = list_route_lines(a, guest), owners = list_route_lines(a, owner);
 	/* Outside routers, the same address may mean another server. */
@@ -161,8 +163,8 @@ int guest_lacks_guards(struct arena *a, const struct lb_route *guest, const stru
 			  !strings_equal(&guest->set.trust, &owner->set.trust)));
 }
 
-const char *guest_adapt_orders(struct arena *a, const struct lb_route *guest,
-			       const struct lb_route *owner)
+const char *guest_route_adapt_orders(struct arena *a, const struct lb_route *guest,
+				     const struct lb_route *owner)
 {
 	const char *keys = owner->set.acme_dns ? AUTHORITY ",acme-dns" : AUTHORITY;
 	const char *owners = select_route_lines(a, owner, keys, 1);
@@ -215,8 +217,8 @@ static int is_owners_setting(const char *family, const struct labels *owners, in
 		has_route_line(owners, strcmp(family, "redirect") == 0 ? "certificate" : family));
 }
 
-const char *guest_adapt(struct arena *a, const struct lb_route *guest, const struct lb_route *owner,
-			struct strings *lost)
+const char *guest_route_adapt(struct arena *a, const struct lb_route *guest,
+			      const struct lb_route *owner, struct strings *lost)
 {
 	struct labels own = list_route_lines(a, guest), owners = list_route_lines(a, owner);
 	int is_pooled = strcmp(guest->match, owner->match) == 0;
@@ -260,7 +262,7 @@ const char *guest_adapt(struct arena *a, const struct lb_route *guest, const str
 
 /* ---- within one service ---- */
 
-const char *guest_family_to_drop(struct arena *a, const char *key)
+const char *guest_route_family_to_drop(struct arena *a, const char *key)
 {
 	static const char keys[] =
 		"allow,basic-auth,basic-auth-users,forward-auth,client-rate,body-limit,hsts,"
@@ -270,7 +272,7 @@ const char *guest_family_to_drop(struct arena *a, const char *key)
 	return http_list_has(SLICE(keys), key) ? arena_str(a, family_of_key(slice_of(key))) : NULL;
 }
 
-int guest_can_lend(struct arena *a, const struct lb_route *owner, const char *family)
+int guest_route_can_lend(struct arena *a, const struct lb_route *owner, const char *family)
 {
 	const struct labels lines = list_route_lines(a, owner);
 
@@ -282,7 +284,7 @@ int guest_can_lend(struct arena *a, const struct lb_route *owner, const char *fa
 /* One owner's settings on their way to an heir. */
 struct bequest {
 	struct arena *arena;
-	struct guest_heir *heir;
+	struct inheriting_route *heir;
 	const struct lb_route *owner;
 	struct labels own, has, owners; /* the lines of heir->own, heir->route and owner */
 	int with_tls;
@@ -297,7 +299,7 @@ static int takes_owners_tls(const struct bequest *b)
 		return 0;
 	if (strings_have(&b->heir->dropped, "certificate"))
 		return 0;
-	return guest_shares_port(route, b->owner) || !has_route_line(&b->own, "listen");
+	return guest_route_shares_port(route, b->owner) || !has_route_line(&b->own, "listen");
 }
 
 static int is_inherited_family(const struct bequest *b, const char *family)
@@ -314,7 +316,7 @@ static int is_inherited_family(const struct bequest *b, const char *family)
 	if (http_list_has(SLICE("certificate,acme,listen-tls,redirect"), family))
 		return b->with_tls;
 	if (http_list_has(SLICE(OWNERS_ALONE ",redirect-scheme"), family))
-		return b->with_tls || guest_shares_port(b->heir->route, b->owner);
+		return b->with_tls || guest_route_shares_port(b->heir->route, b->owner);
 	return http_list_has(SLICE(GUARDING "," ADDING), family);
 }
 
@@ -377,7 +379,8 @@ static void inherit_header_removals(struct bequest *b, const struct strings *lin
 		note_inherited_family(b, "request-header");
 }
 
-const char *guest_inherit(struct arena *a, struct guest_heir *heir, const struct lb_route *owner)
+const char *guest_route_inherit(struct arena *a, struct inheriting_route *heir,
+				const struct lb_route *owner)
 {
 	struct bequest b = { .arena = a, .heir = heir, .owner = owner };
 	const char *text = NULL;
@@ -402,7 +405,7 @@ const char *guest_inherit(struct arena *a, struct guest_heir *heir, const struct
 	return text;
 }
 
-const char *guest_close(struct arena *a, const struct lb_route *route)
+const char *guest_route_close(struct arena *a, const struct lb_route *route)
 {
 	/* No client has that address. */
 	return arena_printf(a, "%sallow=255.255.255.255\n",

@@ -1,55 +1,58 @@
-/* guest.h - a route at a host that another route had first. Pure.
+/* guest_route.h - a route at a host that another route had first. Pure.
  *
  * With the conditions of the owner's route, a guest only adds backends to that route's pool, and
  * keeps its own request headers. With other conditions, it gets the owner's guards, TLS and rules
  * for browsers. applets/manager/state/claims.h decides who is a guest.
  *
- * An heir is a guest in its owner's service, as siblings.h decides. One author has written both
+ * An heir is a guest in its owner's service, as inherited_guards.h decides. One author has written both
  * routes, so the heir keeps its own settings, and may drop the owner's.
  *
  * docs/reference/load-balancer.md has the rules that users see.
  */
-#ifndef SB_APPLETS_ROUTES_GUEST_H
-#define SB_APPLETS_ROUTES_GUEST_H
+#ifndef SB_APPLETS_LIB_ROUTES_GUEST_ROUTE_H
+#define SB_APPLETS_LIB_ROUTES_GUEST_ROUTE_H
 #include "applets/lib/routes/route.h"
 
-struct guest_heir {
+struct inheriting_route {
 	const struct lb_route *own; /* as its labels make it */
 	const struct lb_route *route; /* with what other owners have lent it */
-	struct strings dropped; /* of guest_family_to_drop */
-	struct strings inherited; /* guest_inherit adds the names of settings */
+	struct strings dropped; /* of guest_route_family_to_drop */
+	struct strings inherited; /* guest_route_inherit adds the names of settings */
 };
 
 /* Returns 1 if `outer` takes one of the paths that `inner` names. */
-int guest_has_path_within(const struct lb_settings *inner, const struct lb_settings *outer);
+int guest_route_has_path_within(const struct lb_settings *inner, const struct lb_settings *outer);
 /* Returns 1 if the routes have a port in common. */
-int guest_shares_port(const struct lb_route *a, const struct lb_route *b);
+int guest_route_shares_port(const struct lb_route *a, const struct lb_route *b);
 /* Returns 1 if the routes have a port and a path in common. Further conditions do not count. */
-int guest_overlaps(const struct lb_route *a, const struct lb_route *b);
+int guest_route_overlaps(const struct lb_route *a, const struct lb_route *b);
 /* Returns 1 if the guest may win requests of a route that it overlaps at one host. */
-int guest_may_win(const struct lb_route *guest, const struct lb_route *owner);
+int guest_route_may_win(const struct lb_route *guest, const struct lb_route *owner);
 /* Returns 1 if the route takes a host that it does not name, as by a wildcard or a pattern. */
-int guest_takes_host(const struct lb_route *route, const char *host);
+int guest_route_takes_host(const struct lb_route *route, const char *host);
 /* Returns 1 if the guest would serve the owner's requests without one of the owner's guards. */
-int guest_lacks_guards(struct arena *a, const struct lb_route *guest, const struct lb_route *owner);
+int guest_route_lacks_guards(struct arena *a, const struct lb_route *guest,
+			     const struct lb_route *owner);
 /* For two routes that order the same certificate: returns the guest's text with the owner's
  * authority and DNS provider, in a; NULL if that makes no difference. */
-const char *guest_adapt_orders(struct arena *a, const struct lb_route *guest,
-			       const struct lb_route *owner);
+const char *guest_route_adapt_orders(struct arena *a, const struct lb_route *guest,
+				     const struct lb_route *owner);
 /* Returns the route's text without that host, in a; NULL if it has no other host. */
-const char *guest_without_host(struct arena *a, const struct lb_route *route, const char *host);
+const char *guest_route_without_host(struct arena *a, const struct lb_route *route,
+				     const char *host);
 /* Returns the guest's text beside the owner, in a, and adds the names of its settings that have no
  * effect to *lost. NULL: one of the two would lose its protection. */
-const char *guest_adapt(struct arena *a, const struct lb_route *guest, const struct lb_route *owner,
-			struct strings *lost);
+const char *guest_route_adapt(struct arena *a, const struct lb_route *guest,
+			      const struct lb_route *owner, struct strings *lost);
 /* Returns the name of the settings that an heir drops by an empty value for this key, in a; NULL if
  * the key must have a value. */
-const char *guest_family_to_drop(struct arena *a, const char *key);
+const char *guest_route_family_to_drop(struct arena *a, const char *key);
 /* Returns 1 if the owner has settings of that name. */
-int guest_can_lend(struct arena *a, const struct lb_route *owner, const char *family);
+int guest_route_can_lend(struct arena *a, const struct lb_route *owner, const char *family);
 /* Returns the text of heir->route with the owner's settings, in a; route_parse may refuse it. NULL:
  * another owner has lent it different protection of the same kind. */
-const char *guest_inherit(struct arena *a, struct guest_heir *heir, const struct lb_route *owner);
+const char *guest_route_inherit(struct arena *a, struct inheriting_route *heir,
+				const struct lb_route *owner);
 /* Returns the text of a route that answers all these requests with 403, in a. */
-const char *guest_close(struct arena *a, const struct lb_route *route);
+const char *guest_route_close(struct arena *a, const struct lb_route *route);
 #endif

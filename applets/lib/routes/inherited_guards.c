@@ -1,7 +1,7 @@
-/* Implements siblings.h. The comparison must find each case in which lb's match_route prefers the
+/* Implements inherited_guards.h. The comparison must find each case in which lb's match_route prefers the
  * heir. It does not read further conditions, so a route may inherit more than it needs. */
-#include "applets/lib/routes/siblings.h"
-#include "applets/lib/routes/guest.h"
+#include "applets/lib/routes/inherited_guards.h"
+#include "applets/lib/routes/guest_route.h"
 
 enum { INHERITED_TEXT_MAX = 2 * LABELLED_TEXT_MAX, HTTP_PORT = 80, HTTPS_PORT = 443 };
 
@@ -23,7 +23,7 @@ struct sibling {
 };
 
 struct family {
-	const struct joining *j;
+	const struct label_join *j;
 	struct sibling items[LABELLED_ROUTES_MAX];
 	uint32_t count;
 };
@@ -126,7 +126,8 @@ static struct fits compare_paths(const struct lb_settings *own, const struct lb_
 		for (uint32_t k = 0; k < count_path_items(other); k++) {
 			const struct lb_settings b = path_at_index(other, k);
 
-			if (guest_has_path_within(&a, &b) || guest_has_path_within(&b, &a))
+			if (guest_route_has_path_within(&a, &b) ||
+			    guest_route_has_path_within(&b, &a))
 				add_item_fit(&one,
 					     compare_ranks(rank_of_path(&a), rank_of_path(&b)));
 		}
@@ -151,7 +152,7 @@ static bool has_usual_port(const struct lb_route *route)
 /* A route with its own port and no host is like a published port. */
 static bool do_ports_meet(const struct sibling *s, const struct sibling *owner)
 {
-	if (guest_shares_port(s->own, owner->own))
+	if (guest_route_shares_port(s->own, owner->own))
 		return true;
 	if (has_usual_port(s->own) && has_usual_port(owner->own))
 		return true;
@@ -193,7 +194,7 @@ static bool covers_route(const struct lb_route *outer, const struct lb_route *in
 	for (uint32_t i = 0; i < inner->set.path.count; i++)
 		if (strchr(inner->set.path.items[i], '*'))
 			least = FIT_NARROWER;
-	return guest_shares_port(outer, inner) &&
+	return guest_route_shares_port(outer, inner) &&
 	       compare_hosts(&inner->set, &outer->set).worst >= FIT_EQUAL &&
 	       compare_paths(&inner->set, &outer->set).worst >= least;
 }
@@ -205,7 +206,7 @@ static bool has_owner_at(const struct sibling *s, uint32_t i)
 	return s->owners >> i & 1;
 }
 
-static void family_init(struct family *f, const struct joining *j, const struct strings *texts)
+static void family_init(struct family *f, const struct label_join *j, const struct strings *texts)
 {
 	*f = (struct family){ .j = j };
 	for (uint32_t i = 0; i < texts->count && f->count < LABELLED_ROUTES_MAX; i++) {
@@ -251,19 +252,19 @@ static void family_done(struct family *f)
 
 static const char *family_of_drop(struct arena *a, const struct label *l)
 {
-	return guest_family_to_drop(a, strrchr(l->key, '.') + 1);
+	return guest_route_family_to_drop(a, strrchr(l->key, '.') + 1);
 }
 
-int siblings_is_drop(struct arena *a, const struct label *l)
+int inherited_guards_is_drop(struct arena *a, const struct label *l)
 {
-	return slice_has_prefix(slice_of(l->key), JOINED_FIRST) &&
+	return slice_has_prefix(slice_of(l->key), LABEL_JOIN_FIRST) &&
 	       !slice_trim(slice_of(l->value)).len && family_of_drop(a, l);
 }
 
-static bool is_label_of(const struct joining *j, const struct label *l, const struct sibling *s)
+static bool is_label_of(const struct label_join *j, const struct label *l, const struct sibling *s)
 {
 	const struct slice prefix = { l->key, (size_t)(strrchr(l->key, '.') + 1 - l->key) };
-	const char *name = joined_route_name(j->arena, j->spec, arena_str(j->arena, prefix));
+	const char *name = label_join_route_name(j->arena, j->spec, arena_str(j->arena, prefix));
 
 	return slice_is(slice_of(name), s->own->set.name);
 }
@@ -273,7 +274,7 @@ static bool may_inherit_family(const struct family *f, const struct sibling *s, 
 {
 	for (uint32_t i = 0; i < f->count; i++)
 		if (s->lineage >> i & 1 && &f->items[i] != s &&
-		    guest_can_lend(f->j->arena, f->items[i].own, family))
+		    guest_route_can_lend(f->j->arena, f->items[i].own, family))
 			return true;
 	return false;
 }
@@ -286,7 +287,8 @@ static bool has_guard_to_drop(const struct family *f, const struct label *l)
 	return false;
 }
 
-int siblings_check_drops(const struct joining *j, const struct strings *texts, struct errmsg *msg)
+int inherited_guards_check_drops(const struct label_join *j, const struct strings *texts,
+				 struct errmsg *msg)
 {
 	struct family f;
 	int err = 0;
@@ -323,10 +325,10 @@ static bool is_owner_hidden(const struct family *f, const struct sibling *s, uin
 }
 
 /* Returns the heir's route with the owner's settings, for route_free; NULL if that cannot be. */
-static struct lb_route *parse_inherited(struct arena *a, struct guest_heir *heir,
+static struct lb_route *parse_inherited(struct arena *a, struct inheriting_route *heir,
 					const struct lb_route *owner)
 {
-	const char *text = guest_inherit(a, heir, owner);
+	const char *text = guest_route_inherit(a, heir, owner);
 	struct lb_route *route = NULL;
 
 	if (!text || strlen(text) > INHERITED_TEXT_MAX || route_parse(text, &route, NULL) < 0)
@@ -343,10 +345,10 @@ static const char *join_setting_names(struct arena *a, const struct strings *nam
 	return all;
 }
 
-static void inherit_from_owner(const struct joining *j, struct sibling *s,
+static void inherit_from_owner(const struct label_join *j, struct sibling *s,
 			       const struct sibling *owner, struct strings dropped)
 {
-	struct guest_heir heir = { .own = s->own, .route = s->route, .dropped = dropped };
+	struct inheriting_route heir = { .own = s->own, .route = s->route, .dropped = dropped };
 	struct lb_route *route = parse_inherited(j->arena, &heir, owner->route);
 	const char *name = s->own->set.name, *lender = owner->own->set.name;
 
@@ -372,7 +374,7 @@ static void inherit_from_owner(const struct joining *j, struct sibling *s,
 
 static void settle_sibling(const struct family *f, struct sibling *s)
 {
-	const struct joining *j = f->j;
+	const struct label_join *j = f->j;
 	struct strings dropped = { 0 };
 
 	for (const struct label *l = j->drops.items; l < j->drops.items + j->drops.count; l++)
@@ -405,10 +407,10 @@ static const char *finish_sibling(struct arena *a, const struct sibling *s)
 {
 	if (s->route)
 		return arena_str(a, slice_of(s->route->text));
-	return s->own->set.passthrough > 0 ? NULL : guest_close(a, s->own);
+	return s->own->set.passthrough > 0 ? NULL : guest_route_close(a, s->own);
 }
 
-void siblings_inherit(const struct joining *j)
+void inherited_guards_apply(const struct label_join *j)
 {
 	struct strings *texts = &j->out->texts;
 	uint32_t kept = 0;

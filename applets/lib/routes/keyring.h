@@ -20,7 +20,7 @@ enum { KEYRING_MAX = 4 << 20, KEYRING_SECRET_MAX = 32 << 10 };	/* some 800 certi
 
 /* Returns the name of the secret or file with a subject's automatic certificate, in a. */
 char *keyring_acme_name(struct arena *a, const char *host);
-/* The same for the subject's unfinished renewal (applets/lb/acme/renewal.h). */
+/* The same for the subject's unfinished renewal (applets/lb/acme/acme_renewal.h). */
 char *keyring_order_name(struct arena *a, const char *host);
 /* Returns keyring_acme_name for the subject that covers a host, or else for the first one. The
  * route must have subjects. */

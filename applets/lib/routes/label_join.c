@@ -1,6 +1,6 @@
-/* Implements joined.h. A label never replaces or extends a guard that a route has already: more
+/* Implements label_join.h. A label never replaces or extends a guard that a route has already: more
  * users or networks would weaken it. */
-#include "applets/lib/routes/joined.h"
+#include "applets/lib/routes/label_join.h"
 #include <strings.h>
 #include "applets/lib/routes/route.h"
 #include "applets/lib/routes/traefik/labels.h"
@@ -45,7 +45,7 @@ static const char *setting_in_group(const struct label *l, const char *prefix)
 }
 
 /* Counts the group's labels that choose requests. */
-static uint32_t count_choosing_labels(const struct joining *j, const char *prefix)
+static uint32_t count_choosing_labels(const struct label_join *j, const char *prefix)
 {
 	uint32_t n = 0;
 
@@ -58,21 +58,23 @@ static uint32_t count_choosing_labels(const struct joining *j, const char *prefi
 	return n;
 }
 
-const char *joined_route_name(struct arena *a, const struct service_spec *spec, const char *prefix)
+const char *label_join_route_name(struct arena *a, const struct service_spec *spec,
+				  const char *prefix)
 {
 	struct slice rest = slice_of(prefix);
 
-	rest = slice_after(rest, slice_has_prefix(rest, JOINED_FIRST) ? JOINED_FIRST : "swarmbox.");
+	rest = slice_after(rest, slice_has_prefix(rest, LABEL_JOIN_FIRST) ? LABEL_JOIN_FIRST :
+									    "swarmbox.");
 	return rest.len ? arena_printf(a, "%s.%.*s", spec->name, (int)rest.len - 1, rest.data) :
 			  spec->name;
 }
 
-int joined_is_for_routers(const struct joining *j, const char *prefix)
+int label_join_is_for_routers(const struct label_join *j, const char *prefix)
 {
-	return slice_has_prefix(slice_of(prefix), JOINED_FIRST) &&
+	return slice_has_prefix(slice_of(prefix), LABEL_JOIN_FIRST) &&
 	       traefik_labels_need_ingress(j->spec) && !count_choosing_labels(j, prefix) &&
 	       traefik_labels_has(j->spec, arena_printf(j->arena, "traefik.http.routers.%s",
-							prefix + strlen(JOINED_FIRST)));
+							prefix + strlen(LABEL_JOIN_FIRST)));
 }
 
 /* ---- the texts of routes ---- */
@@ -152,13 +154,13 @@ static int may_meet_routers(const struct lb_route *route)
 
 /* ---- groups ---- */
 
-static void add_joined_note(const struct joining *j, const char *text)
+static void add_joined_note(const struct label_join *j, const char *text)
 {
 	if (j->out->own_notes.count < LABELLED_ROUTES_MAX)
 		j->out->own_notes = strings_with(j->arena, &j->out->own_notes, text);
 }
 
-static void name_unapplied_label(const struct joining *j, const struct label *l, const char *why)
+static void name_unapplied_label(const struct label_join *j, const struct label *l, const char *why)
 {
 	const char *text = arena_printf(j->arena, "label %.120s %s", l->key, why);
 
@@ -169,7 +171,7 @@ static void name_unapplied_label(const struct joining *j, const struct label *l,
 }
 
 /* Gives a route the group's guards, or else its other settings. */
-static void lend_group(const struct joining *j, const char *prefix, int of_guards,
+static void lend_group(const struct label_join *j, const char *prefix, int of_guards,
 		       const char **text)
 {
 	const char *failure = arena_printf(j->arena, "does not apply to route %s",
@@ -213,7 +215,7 @@ static void lend_group(const struct joining *j, const char *prefix, int of_guard
 
 /* Guards a router at the group's hosts. If it has others, too, it becomes two routes. Returns 1 if
  * it has one of these hosts. */
-static int lend_at_hosts(const struct joining *j, const char *prefix, uint32_t router)
+static int lend_at_hosts(const struct label_join *j, const char *prefix, uint32_t router)
 {
 	const char *hosts = labels_get(&j->all, arena_printf(j->arena, "%shost", prefix));
 	struct strings *texts = &j->out->texts;
@@ -240,11 +242,11 @@ static int lend_at_hosts(const struct joining *j, const char *prefix, uint32_t r
 
 /* A group that chooses only hosts guards the routers for these hosts, too. Returns 1 if a router
  * has taken the group. */
-static int lend_to_routers(const struct joining *j, const char *prefix)
+static int lend_to_routers(const struct label_join *j, const char *prefix)
 {
 	const char *start =
-		arena_printf(j->arena, "%s.", joined_route_name(j->arena, j->spec, prefix));
-	int is_for_routers = joined_is_for_routers(j, prefix), is_taken = 0;
+		arena_printf(j->arena, "%s.", label_join_route_name(j->arena, j->spec, prefix));
+	int is_for_routers = label_join_is_for_routers(j, prefix), is_taken = 0;
 
 	if (!is_for_routers && count_choosing_labels(j, prefix) != 1)
 		return 0;
@@ -269,7 +271,7 @@ static int lend_to_routers(const struct joining *j, const char *prefix)
 
 /* lb does not know the guards of routers that it refuses. Returns 1 if the route may have one of
  * their hosts. */
-static int may_replace_closed_router(const struct joining *j, const char *text)
+static int may_replace_closed_router(const struct label_join *j, const char *text)
 {
 	struct lb_route *route = NULL;
 	int may = 0;
@@ -292,10 +294,10 @@ static int may_replace_closed_router(const struct joining *j, const char *text)
 
 /* Returns 1 if the group's own route is served. Beside guarded routers, a route for every host and
  * path would be a way around them. */
-static int judge_own_route(const struct joining *j, const char *prefix, const char *text,
+static int judge_own_route(const struct label_join *j, const char *prefix, const char *text,
 			   int has_guarded_router)
 {
-	if (joined_is_for_routers(j, prefix))
+	if (label_join_is_for_routers(j, prefix))
 		return !j->is_joined && !has_guarded_router;
 	struct slice name = find_text_setting(text, "name"), path = find_text_setting(text, "path");
 
@@ -324,7 +326,7 @@ static int judge_own_route(const struct joining *j, const char *prefix, const ch
 }
 
 /* Returns 1 if a router leads to that port of the tasks, without any guard. */
-static int has_open_router_to(const struct joining *j, const char *port)
+static int has_open_router_to(const struct label_join *j, const char *port)
 {
 	for (uint32_t i = 0; i < j->out->texts.count; i++) {
 		const char *text = j->out->texts.items[i];
@@ -337,7 +339,7 @@ static int has_open_router_to(const struct joining *j, const char *port)
 }
 
 /* Names the group's labels that have no effect, or another than their writer expects. */
-static void name_idle_labels(const struct joining *j, const char *prefix, int has_route,
+static void name_idle_labels(const struct label_join *j, const char *prefix, int has_route,
 			     int is_lent)
 {
 	const struct container_spec *c = j->spec->task_template.container_spec;
@@ -373,9 +375,10 @@ static void name_idle_labels(const struct joining *j, const char *prefix, int ha
 	}
 }
 
-static void apply_label_group(const struct joining *j, const char *prefix, int has_guarded_router)
+static void apply_label_group(const struct label_join *j, const char *prefix,
+			      int has_guarded_router)
 {
-	const char *name = joined_route_name(j->arena, j->spec, prefix);
+	const char *name = label_join_route_name(j->arena, j->spec, prefix);
 	struct strings *texts = &j->out->texts;
 	uint32_t kept = 0;
 	int has_route = 0;
@@ -482,7 +485,7 @@ static int is_passthrough_for_host(const char *text)
 
 /* A route within a router gets its guards. Where it lacks them, lb gives it no request. Returns 0
  * if lb could not see to that, as the route passes TLS through. */
-static int guard_own_route(const struct joining *j, const char **text)
+static int guard_own_route(const struct label_join *j, const char **text)
 {
 	for (uint32_t i = 0; i < j->out->texts.count; i++) {
 		const char *router = j->out->texts.items[i];
@@ -513,7 +516,7 @@ static int guard_own_route(const struct joining *j, const char **text)
 	return 1;
 }
 
-void joined_apply(struct joining *j, const struct strings *prefixes)
+void label_join_apply(struct label_join *j, const struct strings *prefixes)
 {
 	int has_guarded_router = j->has_closed_routers;
 
@@ -524,10 +527,10 @@ void joined_apply(struct joining *j, const struct strings *prefixes)
 	}
 	/* A router's own group comes before the group for all routers. */
 	for (uint32_t i = 0; i < prefixes->count; i++)
-		if (strcmp(prefixes->items[i], JOINED_FIRST) != 0)
+		if (strcmp(prefixes->items[i], LABEL_JOIN_FIRST) != 0)
 			apply_label_group(j, prefixes->items[i], has_guarded_router);
-	if (strings_have(prefixes, JOINED_FIRST))
-		apply_label_group(j, JOINED_FIRST, has_guarded_router || j->out->router_guard);
+	if (strings_have(prefixes, LABEL_JOIN_FIRST))
+		apply_label_group(j, LABEL_JOIN_FIRST, has_guarded_router || j->out->router_guard);
 	struct strings kept = { 0 };
 
 	for (uint32_t i = 0; i < j->out->texts.count; i++) {

@@ -1,8 +1,8 @@
 /* Implements labelled.h. */
 #include "applets/lib/routes/labelled.h"
-#include "applets/lib/routes/joined.h"
+#include "applets/lib/routes/label_join.h"
 #include "applets/lib/routes/route.h"
-#include "applets/lib/routes/siblings.h"
+#include "applets/lib/routes/inherited_guards.h"
 #include "applets/lib/routes/traefik/router.h"
 #include "applets/lib/routes/traefik/rule.h"
 #include "base/map.h"
@@ -29,7 +29,7 @@ int labelled_key_ends(const char *key, const char *end)
 
 int labelled_is_route_key(const char *key)
 {
-	const struct setting *s = settings_find(key, SETTING_OF_SERVICE);
+	const struct label_setting *s = settings_find(key, SETTING_OF_SERVICE);
 
 	return s && s->type == SETTING_ROUTES;
 }
@@ -106,7 +106,7 @@ static struct labels select_drops(struct arena *a, struct labels all, int are_wa
 	struct labels chosen = { arena_array(a, all.count + 1, sizeof(*all.items)), 0 };
 
 	for (uint32_t i = 0; i < all.count; i++)
-		if (siblings_is_drop(a, &all.items[i]) == are_wanted)
+		if (inherited_guards_is_drop(a, &all.items[i]) == are_wanted)
 			chosen.items[chosen.count++] = all.items[i];
 	return chosen;
 }
@@ -116,13 +116,13 @@ int labelled_has_drops(struct arena *a, const struct service_spec *spec)
 	return select_drops(a, gather_route_labels(a, spec, NULL, 1), 1).count > 0;
 }
 
-static struct joining begin_joining(struct arena *a, const struct service_spec *spec,
+static struct label_join begin_joining(struct arena *a, const struct service_spec *spec,
 				    const struct traefik_shared *shared, int is_joined)
 {
 	const struct labels all = gather_route_labels(a, spec, shared, 1);
 	const struct labels read = gather_route_labels(a, spec, shared, is_joined);
 
-	return (struct joining){ .arena = a, .spec = spec, .is_joined = is_joined,
+	return (struct label_join){ .arena = a, .spec = spec, .is_joined = is_joined,
 				 .all = select_drops(a, all, 0), .read = select_drops(a, read, 0),
 				 .drops = select_drops(a, read, 1) };
 }
@@ -217,7 +217,7 @@ static void convert_own_labels(struct conversion *c, const char *prefix)
 {
 	struct slice name = slice_after(slice_of(prefix), "swarmbox."),
 		     mode = slice_cut(&name, '.');
-	const char *whole = joined_route_name(c->arena, c->spec, prefix);
+	const char *whole = label_join_route_name(c->arena, c->spec, prefix);
 
 	if (route_add(&c->text, SLICE("name"), slice_of(whole), &c->why) == 0)
 		(void)route_add(&c->text, SLICE("mode"), mode, &c->why);	/* sets `why` */
@@ -270,7 +270,7 @@ static void stand_in_for_routers(struct conversion *c, const char *prefix)
 		buf_add_str(&c->text, "certificate=" ROUTE_ACME "\n");
 }
 
-static int list_spec_routes(const struct joining *j, struct strings *texts, struct errmsg *msg)
+static int list_spec_routes(const struct label_join *j, struct strings *texts, struct errmsg *msg)
 {
 	const struct labels *labels = &j->read;
 	struct arena *a = j->arena;
@@ -286,8 +286,8 @@ static int list_spec_routes(const struct joining *j, struct strings *texts, stru
 			continue;
 		seen = strings_with(a, &seen, prefix);
 		buf_init(&c.text, LABELLED_TEXT_MAX);
-		/* Such a group is only checked here: joined_apply removes its route. */
-		const int is_for_routers = j->is_joined && joined_is_for_routers(j, prefix);
+		/* Such a group is only checked here: label_join_apply removes its route. */
+		const int is_for_routers = j->is_joined && label_join_is_for_routers(j, prefix);
 
 		if (is_for_routers)
 			stand_in_for_routers(&c, prefix);
@@ -302,18 +302,18 @@ static int list_spec_routes(const struct joining *j, struct strings *texts, stru
 			own = strings_with(a, &own, texts->items[texts->count - 1]);
 		buf_done(&c.text);
 	}
-	return err < 0 ? err : siblings_check_drops(j, &own, msg);
+	return err < 0 ? err : inherited_guards_check_drops(j, &own, msg);
 }
 
 int labelled_routes(struct arena *a, const struct service_spec *spec, struct strings *texts,
 		    struct errmsg *msg)
 {
-	struct joining j = begin_joining(a, spec, NULL, 1);
+	struct label_join j = begin_joining(a, spec, NULL, 1);
 
 	return list_spec_routes(&j, texts, msg);
 }
 
-static struct strings list_label_groups(const struct joining *j)
+static struct strings list_label_groups(const struct label_join *j)
 {
 	struct strings groups = { 0 };
 
@@ -343,7 +343,7 @@ static int may_guard_router(struct arena *a, const struct label *l)
 	return may;
 }
 
-static void add_traefik_routes(struct joining *j, const struct strings *groups,
+static void add_traefik_routes(struct label_join *j, const struct strings *groups,
 			       const struct traefik_shared *shared)
 {
 	static const char *const keys[] = { "port", "certificate", "acme-dns", "acme-domain" };
@@ -355,7 +355,7 @@ static void add_traefik_routes(struct joining *j, const struct strings *groups,
 			const char *key = arena_printf(j->arena, "%s%s", groups->items[i], keys[k]);
 			const char *value = labels_get(&j->all, key);
 
-			if (value && joined_is_for_routers(j, groups->items[i]))
+			if (value && label_join_is_for_routers(j, groups->items[i]))
 				defaults = labels_with(j->arena, &defaults, key, value);
 		}
 	traefik_router_convert(j->arena, j->spec, shared, &defaults, j->out);
@@ -367,7 +367,7 @@ static void add_traefik_routes(struct joining *j, const struct strings *groups,
 }
 
 /* Without has_traefik_routes, lb does not read the routers' labels. */
-static void add_stored_routers(const struct joining *j)
+static void add_stored_routers(const struct label_join *j)
 {
 	const struct strings *stored = &j->spec->stored_routers;
 	struct strings *texts = &j->out->texts;
@@ -399,7 +399,7 @@ void labelled_served(struct arena *a, const struct service *service,
 	/* A stored service may have wrong labels in the second place. */
 	int is_joined = service->has_joined_labels &&
 			labelled_routes(a, &service->spec, &(struct strings){ 0 }, NULL) == 0;
-	struct joining j = begin_joining(a, &service->spec, shared, is_joined);
+	struct label_join j = begin_joining(a, &service->spec, shared, is_joined);
 	struct strings groups = list_label_groups(&j);
 	struct traefik_shared for_service = *shared;
 
@@ -412,9 +412,9 @@ void labelled_served(struct arena *a, const struct service *service,
 		add_traefik_routes(&j, &groups, &for_service);
 	else if (err == 0)
 		add_stored_routers(&j);
-	joined_apply(&j, &groups);
+	label_join_apply(&j, &groups);
 	if (service->is_confined)
-		siblings_inherit(&j);
+		inherited_guards_apply(&j);
 }
 
 struct labelled labelled_expected(struct arena *a, const struct service_spec *spec)

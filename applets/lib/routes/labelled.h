@@ -4,8 +4,8 @@
  * swarmbox.MODE.NAME.KEY is a setting of a further route. Traefik's routers become routes, too, but
  * only if lb can do all that they say: a route without its password check would be an open door.
  * traefik/router.h converts them in a service with has_traefik_routes; another service has only its
- * spec's stored_routers. joined.h makes one set of both kinds. In a service with is_confined, its
- * own routes then inherit each other's guards (siblings.h).
+ * spec's stored_routers. label_join.h makes one set of both kinds. In a service with is_confined, its
+ * own routes then inherit each other's guards (inherited_guards.h).
  */
 #ifndef SB_APPLETS_ROUTES_LABELLED_H
 #define SB_APPLETS_ROUTES_LABELLED_H
@@ -41,7 +41,7 @@ const struct labels *labelled_first_place(const struct service_spec *spec);
 int labelled_is_rule(const struct labels *labels, const char *key);
 /* Returns 1 if has_joined_labels may change the spec's routes. */
 int labelled_needs_joining(const struct service_spec *spec);
-/* Returns 1 if a label is empty, so that its route drops a guard (siblings.h). */
+/* Returns 1 if a label is empty, so that its route drops a guard (inherited_guards.h). */
 int labelled_has_drops(struct arena *a, const struct service_spec *spec);
 /* Returns 1 if a label's key begins with swarmbox.MODE. */
 int labelled_is_route_key(const char *key);

@@ -94,7 +94,7 @@ static const char *const logs[] = { "off", "common", "json", NULL };
 	CHOICE("access-log", access_log, logs, "Print each request") \
 	ROUTE_MIDDLEWARES(ROW)
 
-/* The table's last rows; rules.c checks their texts. */
+/* The table's last rows; route_rules.c checks their texts. */
 #define ROUTE_MIDDLEWARES(ROW) \
 	ROW("allow", allow, LIST, "net", NULL, "Only these clients; others get 403") \
 	ROW("basic-auth", basic_auth, LIST, "file", NULL, \
@@ -377,7 +377,7 @@ static const char *take_route_text(struct lb_route *r, size_t offset, const char
 	case AT(acme_domain):
 	case AT(host): return take_host_name(r, value);
 	case AT(allow): return route_take_network(r, text, &r->allow);
-	case AT(when): return rules_take(r, offset, text);
+	case AT(when): return route_rules_take(r, offset, text);
 	case AT(path):
 	case AT(exact_path):
 		text.len -= offset != AT(exact_path) && text.len && text.data[text.len - 1] == '*';
@@ -403,7 +403,7 @@ static const char *take_route_text(struct lb_route *r, size_t offset, const char
 		return text.len ? NULL : "a name";
 	default:
 		if (offset > AT(allow))
-			return rules_take(r, offset, text);
+			return route_rules_take(r, offset, text);
 		return has_only_chars(text, ".-_", ROUTE_NAME_MAX) ? NULL :
 			"a name of letters, digits, '.', '-' and '_'";
 	}
@@ -559,7 +559,7 @@ static int complete_route(struct lb_route *r, struct errmsg *msg)
 	if (err == 0)
 		err = subjects_complete(r, msg);
 	if (err == 0)
-		err = rules_complete(r, msg);
+		err = route_rules_complete(r, msg);
 	if (err == 0)
 		describe_match(r);
 	return err;

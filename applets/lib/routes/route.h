@@ -7,7 +7,7 @@
 #ifndef SB_APPLETS_ROUTES_ROUTE_H
 #define SB_APPLETS_ROUTES_ROUTE_H
 #include "applets/lib/cli/option.h"
-#include "applets/lib/routes/rules.h"
+#include "applets/lib/routes/route_rules.h"
 #include "base/ip.h"
 
 enum {

@@ -1,6 +1,6 @@
-/* Implements rules.h. These values end up in headers and targets, so none may have a control
+/* Implements route_rules.h. These values end up in headers and targets, so none may have a control
  * character, and a target no blank. */
-#include "applets/lib/routes/rules.h"
+#include "applets/lib/routes/route_rules.h"
 #include "applets/lib/routes/htpasswd.h"
 #include "applets/lib/routes/route.h"
 #include "base/ascii.h"
@@ -295,7 +295,7 @@ static const char *check_media_type(struct slice text)
 		       "a media type such as text/html or text/*";
 }
 
-const char *rules_take(struct lb_route *r, size_t offset, struct slice text)
+const char *route_rules_take(struct lb_route *r, size_t offset, struct slice text)
 {
 	static const struct lb_pattern plain;
 	const unsigned whole = PATTERN_WHOLE | PATTERN_NOCASE;
@@ -395,7 +395,7 @@ static uint32_t hash_router_name(struct slice name)
 	return route_hash(name);
 }
 
-int rules_complete(struct lb_route *r, struct errmsg *msg)
+int route_rules_complete(struct lb_route *r, struct errmsg *msg)
 {
 	struct buf text;
 	int err = 0;

@@ -1,10 +1,10 @@
-/* rules.h - the values of a route's middlewares and conditions, checked and parsed. Pure.
+/* route_rules.h - the values of a route's middlewares and conditions, checked and parsed. Pure.
  *
- * Their settings are rows of the one table in route.c, which hands each text to rules_take.
+ * Their settings are rows of the one table in route.c, which hands each text to route_rules_take.
  * docs/reference/middlewares.md explains them.
  */
-#ifndef SB_APPLETS_ROUTES_RULES_H
-#define SB_APPLETS_ROUTES_RULES_H
+#ifndef SB_APPLETS_LIB_ROUTES_ROUTE_RULES_H
+#define SB_APPLETS_LIB_ROUTES_ROUTE_RULES_H
 #include "base/err.h"
 #include "applets/lib/routes/pattern.h"
 #include "applets/lib/model/table.h"
@@ -75,7 +75,7 @@ struct lb_route;
 
 /* Checks and takes one value of the setting at that offset in struct lb_settings. Returns NULL, or
  * what the value should be. */
-const char *rules_take(struct lb_route *r, size_t offset, struct slice text);
+const char *route_rules_take(struct lb_route *r, size_t offset, struct slice text);
 /* Checks how these settings go together, and completes r->rules. ERR_INVALID with msg. */
-int rules_complete(struct lb_route *r, struct errmsg *msg);
+int route_rules_complete(struct lb_route *r, struct errmsg *msg);
 #endif

@@ -1,7 +1,7 @@
 /* runner.h - blocking requests to the engine. I/O; an error ends the job (job_fail.h).
  *
  * restic and lego run for minutes, for which no event loop can wait. So each runs in a container
- * (outside.h), which a job follows: a process that may block. This part calls only core and cli.
+ * (tool.h), which a job follows: a process that may block. This part calls only core and cli.
  */
 #ifndef SB_APPLETS_RUNNER_RUNNER_H
 #define SB_APPLETS_RUNNER_RUNNER_H

@@ -1,18 +1,18 @@
 /*
- * Implements outside.h. The container runs a shell, which reads its script from the job's
+ * Implements tool.h. The container runs a shell, which reads its script from the job's
  * connection, and stops the program when that closes.
  *
  * Easy to get wrong: the end of the output proves nothing. Only the script's last line has the
  * status, because the engine removes the container at once.
  */
-#include "applets/lib/runner/outside.h"
+#include "applets/lib/runner/tool.h"
 #include <poll.h>
 #include <signal.h>
 #include <time.h>
 #include <unistd.h>
 #include "applets/lib/cli/words.h"
 #include "applets/lib/runner/job_fail.h"
-#include "applets/lib/runner/outside_policy.h"
+#include "applets/lib/runner/tool_policy.h"
 #include "base/timefmt.h"
 #include "applets/lib/engine/images/image.h"
 #include "io/api_client.h"
@@ -39,7 +39,7 @@ struct attached {
 	void (*take)(struct attached *s, enum logmux_stream stream, struct slice bytes);
 	struct buf texts[LOGMUX_STREAMS];
 	const char *id;
-	const struct outside_program *program;
+	const struct tool_program *program;
 	int input_fd, output_fd;
 	int64_t status; /* -1: not known */
 };
@@ -54,7 +54,7 @@ static void end_late_job(int signal)
 }
 
 /* The freezer uses alarm(). */
-void outside_deadline(uint64_t ms)
+void tool_deadline(uint64_t ms)
 {
 	struct sigevent event = { .sigev_notify = SIGEV_SIGNAL, .sigev_signo = SIGVTALRM };
 	const struct itimerspec when = { .it_value.tv_sec =
@@ -136,7 +136,7 @@ static void provide_outside_image(const struct runner *runner, const char *image
 
 	if (runner_ask(runner, "/images/%s/json", image, 0))
 		return;
-	const char *login = outside_policy_login(runner->arena, image, &unusable);
+	const char *login = tool_policy_login(runner->arena, image, &unusable);
 	const char *error = pull_outside_image(runner, image, login);
 
 	if (!error || (login && !pull_outside_image(runner, image, NULL)))
@@ -148,7 +148,7 @@ static void provide_outside_image(const struct runner *runner, const char *image
 }
 
 /* Asks without a login, which the hosts of a recovery may lack. */
-int outside_is_in_registry(const struct runner *runner, const char *image)
+int tool_is_in_registry(const struct runner *runner, const char *image)
 {
 	const struct json *parts = json_get(runner_ask(runner, "/%s", "version", 0), "Components");
 	const int is_podman =
@@ -227,7 +227,7 @@ static void write_outside_mounts(struct json_writer *w, const struct labels *mou
 }
 
 static const char *create_outside_container(const struct runner *runner,
-					    const struct outside_program *p)
+					    const struct tool_program *p)
 {
 	struct json_writer w;
 	struct buf body;
@@ -259,7 +259,7 @@ static const char *create_outside_container(const struct runner *runner,
 }
 
 /* The braces make the shell read the whole script first. */
-static const char *write_outside_script(struct arena *a, const struct outside_program *p)
+static const char *write_outside_script(struct arena *a, const struct tool_program *p)
 {
 	const struct labels *variables = &p->variables, *files = &p->files;
 	const char *script = "{ umask 077; exec 3<&0\n";
@@ -283,11 +283,11 @@ static const char *write_outside_script(struct arena *a, const struct outside_pr
 /* The authorities make the script large, and a job may run many programs. */
 static void start_outside_program(struct attached *s)
 {
-	struct outside_program p = *s->program;
+	struct tool_program p = *s->program;
 	struct arena a;
 
 	arena_init(&a);
-	outside_policy_apply(&a, &p);
+	tool_policy_apply(&a, &p);
 	const char *script = write_outside_script(&a, &p);
 
 	runner_tell(s->runner, "POST", arena_printf(&a, "/containers/%s/start", s->id), SLICE(""));
@@ -295,7 +295,7 @@ static void start_outside_program(struct attached *s)
 	arena_done(&a);
 }
 
-static void report_program_traffic(const struct outside_program *p, struct slice counters)
+static void report_program_traffic(const struct tool_program *p, struct slice counters)
 {
 	uint64_t in, out;
 
@@ -327,7 +327,7 @@ static void take_program_output(struct attached *s, enum logmux_stream stream, s
 	}
 }
 
-int outside_run(const struct runner *runner, const struct outside_program *p)
+int tool_run(const struct runner *runner, const struct tool_program *p)
 {
 	struct attached s = { .runner = runner,
 			      .begin = start_outside_program,
@@ -396,8 +396,8 @@ static void take_command_output(struct attached *s, enum logmux_stream stream, s
 		buf_consume(errors, errors->len - ERRMSG_MAX / 2);
 }
 
-void outside_exec(const struct runner *runner, const char *task_id, const char *command,
-		  int input_fd, int output_fd)
+void tool_exec(const struct runner *runner, const char *task_id, const char *command, int input_fd,
+	       int output_fd)
 {
 	struct arena *a = runner->arena;
 	struct attached s = { .runner = runner,

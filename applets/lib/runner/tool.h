@@ -1,17 +1,17 @@
-/* outside.h - runs another maker's program from its image, or a command in a task. I/O; an error
+/* tool.h - runs another maker's program from its image, or a command in a task. I/O; an error
  * ends the job (job_fail.h).
  *
  * The program's container has a read-only root, and ends with the job, however that ends. Its
  * variables and files reach neither a disk nor `docker inspect`. The image needs sh, cat and sleep.
- * outside_policy.h says what the host adds.
+ * tool_policy.h says what the host adds.
  */
-#ifndef SB_APPLETS_RUNNER_OUTSIDE_H
-#define SB_APPLETS_RUNNER_OUTSIDE_H
+#ifndef SB_APPLETS_LIB_RUNNER_TOOL_H
+#define SB_APPLETS_LIB_RUNNER_TOOL_H
 #include "applets/lib/runner/runner.h"
 #include "docker/logmux.h"
 #include "applets/lib/model/table.h"
 
-struct outside_program {
+struct tool_program {
 	const char *image; /* pulled if the engine lacks it */
 	const char *hostname;
 	struct strings command;
@@ -32,12 +32,12 @@ struct outside_program {
 };
 
 /* Ends the job with ERR_TIMEOUT after that time, whatever it does then. */
-void outside_deadline(uint64_t ms);
+void tool_deadline(uint64_t ms);
 /* Returns the program's exit status. */
-int outside_run(const struct runner *runner, const struct outside_program *p);
+int tool_run(const struct runner *runner, const struct tool_program *p);
 /* Runs a shell's command in the task's container; it must succeed. Either file may be -1.
  * Without an input, the command ends with the job, however that ends. */
-void outside_exec(const struct runner *runner, const char *task_id, const char *command,
-		  int input_fd, int output_fd);
-int outside_is_in_registry(const struct runner *runner, const char *image);
+void tool_exec(const struct runner *runner, const char *task_id, const char *command, int input_fd,
+	       int output_fd);
+int tool_is_in_registry(const struct runner *runner, const char *image);
 #endif

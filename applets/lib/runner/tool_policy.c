@@ -1,9 +1,9 @@
-/* Implements outside_policy.h. Both programs are written in Go, whose library reads the same
+/* Implements tool_policy.h. Both programs are written in Go, whose library reads the same
  * variables for proxies and authorities. */
-#include "applets/lib/runner/outside_policy.h"
+#include "applets/lib/runner/tool_policy.h"
 #include <stdlib.h>
 #include "applets/lib/cli/registry_auth.h"
-#include "applets/lib/runner/outside.h"
+#include "applets/lib/runner/tool.h"
 #include "io/file.h"
 #include "applets/lib/io/host_root.h"
 #include "applets/lib/io/trust_store.h"
@@ -26,7 +26,7 @@ static void pass_host_variable(struct arena *a, const char *name, struct strings
 		*all = strings_with(a, all, arena_printf(a, "%s=%s", name, value));
 }
 
-struct strings outside_policy_environment(struct arena *a)
+struct strings tool_policy_environment(struct arena *a)
 {
 	static const char *const others[] = { "SSL_CERT_FILE", "SSL_CERT_DIR", "DOCKER_CONFIG",
 					      "DOCKER_AUTH_CONFIG", "REGISTRY_AUTH_FILE" };
@@ -55,7 +55,7 @@ static void add_host_proxy(struct arena *a, struct labels *variables)
 }
 
 /* Go reads the image's /etc/ssl/certs besides this file, so a host without a list loses nothing. */
-static void add_host_authorities(struct arena *a, struct outside_program *p)
+static void add_host_authorities(struct arena *a, struct tool_program *p)
 {
 	struct web_trust trust;
 	struct buf pem;
@@ -72,7 +72,7 @@ static void add_host_authorities(struct arena *a, struct outside_program *p)
 	buf_done(&pem);
 }
 
-void outside_policy_apply(struct arena *a, struct outside_program *p)
+void tool_policy_apply(struct arena *a, struct tool_program *p)
 {
 	if (p->is_offline)
 		return;
@@ -113,7 +113,7 @@ static int refuse_login_helper(struct cli *cli, const char *const *argv, struct 
 	return errmsg_set(msg, ERR_UNSUPPORTED, "a job cannot ask %s", argv[0]);
 }
 
-const char *outside_policy_login(struct arena *a, const char *image, struct errmsg *msg)
+const char *tool_policy_login(struct arena *a, const char *image, struct errmsg *msg)
 {
 	struct cli cli = { .arena = a,
 			   .env = get_login_variable,

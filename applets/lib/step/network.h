@@ -59,7 +59,7 @@ struct effect_sockets { /* ask the kernel where these tasks listen */
 	struct slice lines; /* "TASK-ID PID" */
 };
 
-/* Tell the hosts of a LAN that an address is here now (net/neighbours.h). Has no answer. */
+/* Tell the hosts of a LAN that an address is here now (net/announcement.h). Has no answer. */
 struct effect_announce {
 	int link; /* index of the interface to the LAN */
 	uint8_t mac[6];

@@ -8,7 +8,7 @@ struct event_peer_up {		/* connected */
 	uint64_t id;
 	struct slice node_id;	/* from its certificate */
 	uint64_t certified;	/* log index in its certificate
-				 * (applets/manager/authority/authority.h) */
+				 * (applets/manager/authority.h) */
 };
 
 struct event_peer_down {	/* the connection ended or failed */

@@ -12,8 +12,8 @@
  *	node_stream.c   what logs and commands share: the way from a node to a client
  *	level_rise.c    what keeps the swarm's level down
  *	volumes.c       the volumes of all hosts; volume_use.c: their users and states
- *	volume_move.c volume_holders.c    their changes; sharing.c: what a deploy means for them
- *	containers.c    which of the engine's containers are tasks; reach.c: and where they are
+ *	volume_move.c volume_removal.c    their changes; sharing.c: what a deploy means for them
+ *	containers.c    which of the engine's containers are tasks; engine_routing.c: and where they are
  *	audit.c         who has done what; scope.c: what a login for some stacks may reach
  *	kv.c            /v1/kv/, like Consul's; kv_watch.c: reads that wait for a change
  *
@@ -23,7 +23,7 @@
 #ifndef SB_APPLETS_MANAGER_API_H
 #define SB_APPLETS_MANAGER_API_H
 #include "applets/manager/api/kv_watch.h"
-#include "applets/manager/config/config.h"
+#include "applets/manager/config.h"
 #include "applets/manager/dispatch/assignments.h"
 #include "applets/manager/state/state.h"
 #include "applets/manager/volumes/sizes.h"
@@ -133,7 +133,7 @@ struct api_context {
 	const struct api_manager *managers;
 	uint32_t manager_count;
 	struct assignments *dispatch;
-	const struct offsite *offsite;	/* NULL, unless this manager leads */
+	const struct backup_loop *offsite;	/* NULL, unless this manager leads */
 	const struct set_faults *set_faults;	/* likewise */
 	struct map *returning;		/* likewise; see struct leadership */
 	struct rng *rng;

@@ -2,7 +2,7 @@
 #include "applets/manager/api/autonomous.h"
 #include <string.h>
 #include "applets/manager/api/warnings.h"
-#include "applets/manager/orchestrate/keeping.h"
+#include "applets/manager/orchestrate/in_place_slot.h"
 #include "applets/manager/orchestrate/loops.h"
 
 #define THEFT_WARNING \
@@ -14,7 +14,7 @@ enum { SHOWN_NAMES_MAX = 3 };
 static void warn_of_kept_store(struct call *c, const struct node *stored, const struct node *n,
 			       const struct cluster_spec *swarm)
 {
-	if (keeping_is_absent(c->turn->state, stored) && !node_is_autonomous(n, swarm))
+	if (autonomy_is_absent(c->turn->state, stored) && !node_is_autonomous(n, swarm))
 		warnings_add(c, "%s is down: its disk keeps the secrets until it returns",
 			     monitor_node_name(n));
 }
@@ -71,7 +71,7 @@ const struct node *autonomous_awaited(const struct api_context *turn, const stru
 {
 	struct pass look = { .state = turn->state, .arena = turn->arena };
 
-	return keeping_awaited_node(&look, state_service(turn->state, t->service_id), t);
+	return autonomy_awaited_node(&look, state_service(turn->state, t->service_id), t);
 }
 
 const struct node *autonomous_unreached(const struct api_context *turn, const struct task *t)
@@ -110,7 +110,7 @@ const char *autonomous_left_out(const struct api_context *turn, const struct nod
 	struct strings names = { 0 }, tied = { 0 };
 	struct state_tasks it;
 
-	if (n->spec.role == ROLE_MANAGER || !keeping_is_autonomous(s, n))
+	if (n->spec.role == ROLE_MANAGER || !autonomy_applies(s, n))
 		return NULL;
 	for (const struct task *t = state_node_tasks(s, n->meta.id, &it); t;
 	     t = state_tasks_next(&it)) {
@@ -166,7 +166,7 @@ static const char *find_missed_version(const struct api_context *turn, const str
 
 const char *autonomous_missed(const struct api_context *turn, const struct node *n)
 {
-	if (!keeping_is_absent(turn->state, n))
+	if (!autonomy_is_absent(turn->state, n))
 		return NULL;
 	const struct strings names = list_missed_services(turn, n);
 	const char *version = find_missed_version(turn, n), *text = "";

@@ -10,7 +10,7 @@
  * for that service and for nodes.
  */
 #include <stdio.h>
-#include "applets/manager/monitor/private.h"
+#include "applets/manager/health/private.h"
 #include "applets/lib/routes/redact.h"
 #include "applets/lib/routes/labelled.h"
 

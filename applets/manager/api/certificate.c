@@ -4,8 +4,8 @@
 #include "applets/manager/api/private.h"
 #include "applets/manager/api/audit.h"
 #include "applets/manager/api/level_rise.h"
-#include "applets/manager/authority/authority.h"
-#include "applets/manager/api/encryption.h"
+#include "applets/manager/authority.h"
+#include "applets/manager/api/encryption_rules.h"
 #include "applets/manager/network/allocate.h"
 #include "base/timefmt.h"
 #include "applets/lib/net/netmap.h"
@@ -283,7 +283,7 @@ enum api_outcome swarm_enrol(struct call *c)
 		return repair_node(c, root, role);
 	if (read_level(root) < LEVEL_OLDEST)
 		return fail(c, 400, "this node cannot join: " OLDER_NODE_MESSAGE);
-	if (read_level(root) < encryption_node_level(c->turn->state))
+	if (read_level(root) < encryption_rules_node_level(c->turn->state))
 		return fail(c, 400, "this node cannot join, as the swarm has switched its "
 			    "encryption: " OLDER_NODE_MESSAGE);
 	too_old = level_rise_excludes(c->turn, level_of_number(read_level(root)));

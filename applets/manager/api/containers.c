@@ -4,11 +4,11 @@
  * under Compose's name, on a manager also those of other nodes.
  * Implements the containers part of private.h. */
 #include "applets/manager/api/private.h"
-#include "applets/manager/api/reach.h"
-#include "applets/manager/pass/current.h"
+#include "applets/manager/api/engine_routing.h"
+#include "applets/manager/pass/current_task.h"
 #include "base/timefmt.h"
 #include "docker/docker.h"
-#include "applets/lib/model/doing.h"
+#include "applets/lib/model/container_state.h"
 #include "applets/lib/engine/project_labels.h"
 
 struct slice containers_engines_query(struct arena *a, struct slice query)
@@ -55,7 +55,7 @@ static const char *listed_project_name(struct call *c, const struct task *t)
 /* Returns the name under which the list shows a project's container, or NULL if it does not. */
 static const char *name_in_list(struct call *c, const struct task *t, const char *slots_name)
 {
-	const struct condition slot = current_slot(c->turn->state, t);
+	const struct condition slot = current_task_slot(c->turn->state, t);
 
 	if (slot.current ? t == slot.current || t == slot.with_container : !task_is_dead(t))
 		return slots_name;
@@ -114,7 +114,7 @@ static const char *far_container_state(const struct task *t)
 		return "exited";
 	if (run ? !run->started_at : !task_has_begun(t))
 		return "created";
-	if (!run || doing_is_up(t))
+	if (!run || container_state_is_up(t))
 		return run && run->activity == ACTIVITY_PAUSED ? "paused" : "running";
 	return run->activity == ACTIVITY_RESTARTING ? "restarting" : "exited";
 }
@@ -139,7 +139,7 @@ static void write_far_container(struct call *c, struct json_writer *w, const str
 	struct arena *a = c->turn->arena;
 	struct labels labels;
 
-	name = node && reach_container(t) ? name_in_list(c, t, name) : NULL;
+	name = node && engine_routing_container_id(t) ? name_in_list(c, t, name) : NULL;
 	if (!name)
 		return;
 	if (node->status.state == NODE_DOWN)
@@ -155,7 +155,7 @@ static void write_far_container(struct call *c, struct json_writer *w, const str
 	json_open_object(w);
 	json_printf(w, "'Id':%s,'Names':[%s],'Image':%s,'Created':%jd,'State':%s,'Status':%s,"
 		    "'Ports':[],'Mounts':[],'HostConfig':{},'NetworkSettings':{'Networks':{}}",
-		    reach_container(t), name, t->spec.container_spec->image,
+		    engine_routing_container_id(t), name, t->spec.container_spec->image,
 		    t->meta.created_at / SECOND_NS, state,
 		    arena_printf(a, "%s on %s", state, monitor_node_name(node)));
 	model_write_labels(w, "Labels", &labels);

@@ -1,10 +1,10 @@
-/* Implements encryption.h. */
-#include "applets/manager/api/encryption.h"
+/* Implements encryption_rules.h. */
+#include "applets/manager/api/encryption_rules.h"
 #include "applets/lib/model/encryption.h"
 #include "applets/lib/model/interface.h"
 #include "applets/lib/model/settings.h"
 
-enum { TUNNEL_CARRIES_MAX = 1500 }; /* of a path's MTU: see worker/network/switched/oversize.h */
+enum { TUNNEL_CARRIES_MAX = 1500 }; /* of a path's MTU: see applets/worker/network/oversize.h */
 
 /* Returns why the node cannot switch, and what to do; or NULL. */
 static const char *find_hindrance(struct arena *a, const struct node *n, bool turns_on)
@@ -59,7 +59,7 @@ static int check_all_networks(struct call *c)
 	return 0;
 }
 
-int encryption_check_swarm(struct call *c, struct cluster_spec *spec)
+int encryption_rules_check_swarm(struct call *c, struct cluster_spec *spec)
 {
 	const struct state *s = c->turn->state;
 	const struct cluster_spec *stored = &state_cluster(s)->spec;
@@ -89,7 +89,7 @@ int encryption_check_swarm(struct call *c, struct cluster_spec *spec)
 	return switches || begins_check ? check_all_nodes(c, !was_on) : 0;
 }
 
-uint32_t encryption_node_level(const struct state *s)
+uint32_t encryption_rules_node_level(const struct state *s)
 {
 	for (struct map_entry *e = state_first(s, OBJECT_NETWORK); e; e = map_next(e)) {
 		if (encryption_has_switched(state_cluster(s), state_entry(e)))

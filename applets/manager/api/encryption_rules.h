@@ -1,16 +1,16 @@
-/* encryption.h - what the API refuses about the swarm's encryption (model/encryption.h). Pure.
+/* encryption_rules.h - what the API refuses about the swarm's encryption (model/encryption.h). Pure.
  *
  * All nodes switch their path at once, and a node that missed the switch would reach no other.
  * So each node must be ready and able, and the client must have had them check both paths
- * (swarm/swarm/encryption.h).
+ * (swarm/swarm/encryption_switch.h).
  */
-#ifndef SB_APPLETS_MANAGER_API_ENCRYPTION_H
-#define SB_APPLETS_MANAGER_API_ENCRYPTION_H
+#ifndef SB_APPLETS_MANAGER_API_ENCRYPTION_RULES_H
+#define SB_APPLETS_MANAGER_API_ENCRYPTION_RULES_H
 #include "applets/manager/api/private.h"
 
 /* Checks a changed spec. A spec that lacks the setting gets the stored one, so that no client
  * turns encryption off by omission. Returns 0, or -1 after replying with an error. */
-int encryption_check_swarm(struct call *c, struct cluster_spec *spec);
+int encryption_rules_check_swarm(struct call *c, struct cluster_spec *spec);
 /* Returns the lowest level of a node that can take part in the swarm's networks. */
-uint32_t encryption_node_level(const struct state *s);
+uint32_t encryption_rules_node_level(const struct state *s);
 #endif

@@ -1,8 +1,8 @@
-/* Implements reach.h. */
-#include "applets/manager/api/reach.h"
+/* Implements engine_routing.h. */
+#include "applets/manager/api/engine_routing.h"
 #include "applets/manager/api/private.h"
-#include "applets/manager/api/volume_use.h"
-#include "applets/manager/pass/current.h"
+#include "applets/manager/api/volumes/volume_use.h"
+#include "applets/manager/pass/current_task.h"
 #include "docker/docker.h"
 #include "applets/lib/engine/netview.h"
 #include "applets/lib/engine/project_labels.h"
@@ -21,7 +21,7 @@ static int is_id_prefix(struct slice text)
 
 static int is_full_id(struct slice text)
 {
-	return text.len == REACH_ID_LEN && is_id_prefix(text);
+	return text.len == ENGINE_ROUTING_ID_LEN && is_id_prefix(text);
 }
 
 static struct slice reported_container(const struct task *t)
@@ -31,7 +31,7 @@ static struct slice reported_container(const struct task *t)
 	return slice_of(c ? c->container_id : NULL);
 }
 
-const char *reach_container(const struct task *t)
+const char *engine_routing_container_id(const struct task *t)
 {
 	const struct slice id = reported_container(t);
 
@@ -45,7 +45,8 @@ struct claims {
 
 static struct claims add_task_claim(struct claims found, const struct task *t)
 {
-	return (struct claims){ t->meta.id, t->node_id, reach_container(t), found.count + 1 };
+	return (struct claims){ t->meta.id, t->node_id, engine_routing_container_id(t),
+				found.count + 1 };
 }
 
 static void claim_by_name(struct arena *a, const struct state *state, const struct service *s,
@@ -55,8 +56,9 @@ static void claim_by_name(struct arena *a, const struct state *state, const stru
 
 	for (const struct task *t = state_service_tasks(state, s->meta.id, &it); t;
 	     t = state_tasks_next(&it))
-		if (slice_is(slice_of(project_labels_name(a, s, t)), name) && reach_container(t) &&
-		    current_slot(state, t).with_container == t)
+		if (slice_is(slice_of(project_labels_name(a, s, t)), name) &&
+		    engine_routing_container_id(t) &&
+		    current_task_slot(state, t).with_container == t)
 			*found = add_task_claim(*found, t);
 }
 
@@ -66,7 +68,7 @@ static struct claims find_stored_name(struct arena *a, const struct state *state
 	const struct task *t = dot ? state_task(state, dot + 1) : NULL;
 	struct claims found = { .count = 0 };
 
-	if (t && reach_container(t) && strcmp(task_name(a, t), name) == 0)
+	if (t && engine_routing_container_id(t) && strcmp(task_name(a, t), name) == 0)
 		return add_task_claim(found, t);
 	for (struct map_entry *e = state_first(state, OBJECT_SERVICE); e; e = map_next(e))
 		if (project_labels_may_name(state_entry(e), name))
@@ -74,7 +76,7 @@ static struct claims find_stored_name(struct arena *a, const struct state *state
 	return found;
 }
 
-static struct claims find_own_name(struct reach_origin o, const char *name)
+static struct claims find_own_name(struct engine_routing_origin o, const char *name)
 {
 	const struct netview_name *own = o.names.items;
 
@@ -84,7 +86,8 @@ static struct claims find_own_name(struct reach_origin o, const char *name)
 	return (struct claims){ .count = 0 };
 }
 
-static struct claims find_name_claims(struct arena *a, struct reach_origin o, const char *name)
+static struct claims find_name_claims(struct arena *a, struct engine_routing_origin o,
+				      const char *name)
 {
 	const struct claims own = find_own_name(o, name);
 
@@ -102,7 +105,8 @@ static struct claims find_id_claims(const struct state *state, const char *prefi
 	for (struct map_entry *e = state_first(state, OBJECT_TASK); e; e = map_next(e)) {
 		const struct task *t = state_entry(e);
 
-		if (slice_has_prefix(reported_container(t), prefix) && reach_container(t))
+		if (slice_has_prefix(reported_container(t), prefix) &&
+		    engine_routing_container_id(t))
 			found = add_task_claim(found, t);
 	}
 	return found;
@@ -145,12 +149,12 @@ static const char *name_container_action(struct arena *a, struct slice method, s
 }
 
 /* path: what follows "/containers/". */
-static struct reach reach_for_container(struct arena *a, struct reach_origin o, struct slice method,
-					struct slice path)
+static struct engine_route reach_for_container(struct arena *a, struct engine_routing_origin o,
+					       struct slice method, struct slice path)
 {
 	const char *word = arena_str(a, slice_cut(&path, '/'));
 	struct claims found = find_name_claims(a, o, word);
-	struct reach r = { .word = word, .is_name = found.count > 0 };
+	struct engine_route r = { .word = word, .is_name = found.count > 0 };
 
 	if (!found.count && o.state && is_id_prefix(slice_of(word)))
 		found = find_id_claims(o.state, word);
@@ -174,12 +178,13 @@ static struct reach reach_for_container(struct arena *a, struct reach_origin o, 
 }
 
 /* Returns the holder with the best data of tasks, unless the origin's is as good. v may be NULL. */
-static const struct volume_holder *find_far_holder(struct reach_origin o, const struct volume *v)
+static const struct volume_holder *find_far_holder(struct engine_routing_origin o,
+						   const struct volume *v)
 {
 	const struct volume_holder *own = volume_holder(v, o.node_id);
 	const struct volume_holder *best = own && own->standing != HOLDER_UNSORTED ? own : NULL;
 
-	if (!v || !o.has_leader || kept_path(v->name) || bound_writer(o.state, v, o.node_id))
+	if (!v || !o.has_leader || persistent_path(v->name) || pinned_writer(o.state, v, o.node_id))
 		return NULL;
 	for (uint32_t i = 0; i < v->holders.count; i++) {
 		const struct volume_holder *h = LIST_AT(&v->holders, struct volume_holder, i);
@@ -190,13 +195,13 @@ static const struct volume_holder *find_far_holder(struct reach_origin o, const 
 	return best == own || (own && own->is_shared) ? NULL : best;
 }
 
-static struct reach reach_for_volume(struct arena *a, struct reach_origin o, struct slice method,
-				     const char *path)
+static struct engine_route reach_for_volume(struct arena *a, struct engine_routing_origin o,
+					    struct slice method, const char *path)
 {
 	const struct volume *v = state_volume(o.state, path + strlen("/volumes/"));
 	const struct volume_holder *h = find_far_holder(o, v);
 	const char *node_id = h ? arena_str(a, slice_of(h->node_id)) : NULL;
-	struct reach r = { .node_id = node_id, .target = path, .volume = v };
+	struct engine_route r = { .node_id = node_id, .target = path, .volume = v };
 
 	if (volume_holder(v, o.node_id) && slice_is(method, "DELETE")) {
 		r.action = "volume rm";
@@ -206,8 +211,8 @@ static struct reach reach_for_volume(struct arena *a, struct reach_origin o, str
 }
 
 /* mounts: Binds or Mounts. With its driver's options, a mount reaches shared data from any host. */
-static void refuse_far_mounts(struct arena *a, struct reach_origin o, const struct json *mounts,
-			      struct reach *r)
+static void refuse_far_mounts(struct arena *a, struct engine_routing_origin o,
+			      const struct json *mounts, struct engine_route *r)
 {
 	for (const struct json *m = json_first(mounts); m; m = json_next(m)) {
 		struct slice text = json_string(json_get(m, "Source") ? json_get(m, "Source") : m);
@@ -218,16 +223,17 @@ static void refuse_far_mounts(struct arena *a, struct reach_origin o, const stru
 		    !(h->is_shared && json_get(json_get(m, "VolumeOptions"), "DriverConfig")))
 			r->refusal = arena_printf(
 				a, "volume %s is on %s: use 'swarmbox volume export' or 'import'",
-				name, bound_host(o.state, h));
+				name, holder_hostname(o.state, h));
 	}
 }
 
 /* text: the prefix, a container, and perhaps ":ro". Returns it with an id for a task's name. */
-static const char *with_tasks_id(struct arena *a, struct reach_origin o, const char *prefix,
-				 struct slice text, struct reach *r)
+static const char *with_tasks_id(struct arena *a, struct engine_routing_origin o,
+				 const char *prefix, struct slice text, struct engine_route *r)
 {
 	struct slice mode = slice_after(text, prefix);
-	const struct reach to = reach_for_container(a, o, SLICE("GET"), slice_cut(&mode, ':'));
+	const struct engine_route to =
+		reach_for_container(a, o, SLICE("GET"), slice_cut(&mode, ':'));
 	const struct json *locals = NULL;
 
 	if (!*to.word || !to.node_id)
@@ -247,7 +253,8 @@ static const char *with_tasks_id(struct arena *a, struct reach_origin o, const c
 			    SLICE_ARGS(mode));
 }
 
-static void reach_for_creation(struct arena *a, struct reach_origin o, struct reach *r)
+static void reach_for_creation(struct arena *a, struct engine_routing_origin o,
+			       struct engine_route *r)
 {
 	const struct json *root = NULL;
 	struct body b;
@@ -280,7 +287,8 @@ static void reach_for_creation(struct arena *a, struct reach_origin o, struct re
 }
 
 /* For the requests that connect a container to a network, or disconnect it. */
-static void reach_for_connection(struct arena *a, struct reach_origin o, struct reach *r)
+static void reach_for_connection(struct arena *a, struct engine_routing_origin o,
+				 struct engine_route *r)
 {
 	const struct json *root = NULL;
 	struct body b;
@@ -327,12 +335,12 @@ static const char *refuse_dockers_compose(struct arena *a, const struct state *s
 }
 
 /* path: what follows "/nodes/". */
-static struct reach reach_for_node(struct arena *a, struct slice path)
+static struct engine_route reach_for_node(struct arena *a, struct slice path)
 {
 	const char *node_id = arena_str(a, slice_cut(&path, '/'));
 
-	return (struct reach){ .node_id = node_id,
-			       .target = arena_printf(a, "/%.*s", SLICE_ARGS(path)) };
+	return (struct engine_route){ .node_id = node_id,
+				      .target = arena_printf(a, "/%.*s", SLICE_ARGS(path)) };
 }
 
 static const char *copy_parameter(struct arena *a, struct slice query, const char *name)
@@ -344,11 +352,11 @@ static const char *copy_parameter(struct arena *a, struct slice query, const cha
 }
 
 /* Replaces the container in the query, if the request goes to a task's container. */
-static struct reach reach_for_commit(struct arena *a, struct reach_origin o, struct slice method,
-				     struct slice *query)
+static struct engine_route reach_for_commit(struct arena *a, struct engine_routing_origin o,
+					    struct slice method, struct slice *query)
 {
 	const char *word = copy_parameter(a, *query, "container");
-	struct reach r =
+	struct engine_route r =
 		reach_for_container(a, o, method, slice_of(arena_printf(a, "%s/commit", word)));
 
 	if (!r.target)
@@ -416,9 +424,10 @@ static int inspects_nodes_image(struct arena *a, const struct state *state, stru
 	return n && n->spec.role == ROLE_MANAGER && reference_is_valid(name_before_json(name));
 }
 
-struct reach reach_find(struct arena *a, struct reach_origin o, const struct http_head *head)
+struct engine_route engine_routing_find(struct arena *a, struct engine_routing_origin o,
+					const struct http_head *head)
 {
-	struct reach r = { .refusal = NULL };
+	struct engine_route r = { .refusal = NULL };
 	struct slice whole, parts[2];
 	struct http_url url;
 
@@ -447,7 +456,8 @@ struct reach reach_find(struct arena *a, struct reach_origin o, const struct htt
 	else if (slice_is(path, "/containers/json"))
 		r.refusal = refuse_dockers_compose(a, o.state, head, url.query);
 	else if (http_path_match(path, "/exec/{}/{}", parts) && is_full_id(parts[0]))
-		r = (struct reach){ .exec = arena_str(a, parts[0]), .target = arena_str(a, path) };
+		r = (struct engine_route){ .exec = arena_str(a, parts[0]),
+					   .target = arena_str(a, path) };
 	else if (slice_is(head->method, "GET") &&
 		 (http_path_match(path, "/nodes/{}/events", parts) ||
 		  http_path_match(path, "/nodes/{}/containers/json", parts) ||

@@ -1,4 +1,4 @@
-/* reach.h - finds the node whose engine answers for a task's container or volume. Pure.
+/* engine_routing.h - finds the node whose engine answers for a task's container or volume. Pure.
  *
  * A node reports its containers' ids itself. So only well-formed ids count, names come before ids,
  * and an id that two tasks claim leads nowhere.
@@ -10,15 +10,15 @@
  *
  * docs/reference/api.md has the rules that users see.
  */
-#ifndef SB_APPLETS_MANAGER_API_REACH_H
-#define SB_APPLETS_MANAGER_API_REACH_H
+#ifndef SB_APPLETS_MANAGER_API_ENGINE_ROUTING_H
+#define SB_APPLETS_MANAGER_API_ENGINE_ROUTING_H
 #include "applets/manager/state/state.h"
 #include "http/parse.h"
 
-enum { REACH_ID_LEN = 64 }; /* of an engine's ids */
+enum { ENGINE_ROUTING_ID_LEN = 64 }; /* of an engine's ids */
 
 /* All texts are in the arena. */
-struct reach {
+struct engine_route {
 	const char *refusal; /* why no engine may answer; or NULL */
 	const char *node_id; /* NULL: that of `exec`, or else the request is no task's */
 	const char *target; /* for that node's engine */
@@ -32,7 +32,7 @@ struct reach {
 	struct slice body; /* of `create` or `connect`, with ids in place of tasks' names */
 };
 
-struct reach_origin {
+struct engine_routing_origin {
 	const struct state *state; /* NULL on a worker */
 	const char *node_id; /* of the node that the client asks */
 	int has_leader; /* else the state may be too old to say where a volume is */
@@ -41,7 +41,8 @@ struct reach_origin {
 	struct list names; /* struct netview_name: those of that node's containers */
 };
 
-struct reach reach_find(struct arena *a, struct reach_origin o, const struct http_head *head);
+struct engine_route engine_routing_find(struct arena *a, struct engine_routing_origin o,
+					const struct http_head *head);
 /* Returns the id of the task's container, or NULL. */
-const char *reach_container(const struct task *t);
+const char *engine_routing_container_id(const struct task *t);
 #endif

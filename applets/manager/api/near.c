@@ -3,7 +3,7 @@
 #include "applets/manager/api/scope.h"
 #include "applets/lib/engine/project_labels.h"
 #include "http/url.h"
-#include "applets/lib/model/kept.h"
+#include "applets/lib/model/persistent.h"
 
 struct near {
 	const char *stack, *prefix;
@@ -105,7 +105,7 @@ static bool is_near_volume(const struct near *n, const struct state *s, const st
 {
 	const bool has_stack = v->stacks.count || labels_get(&v->labels, VOLUME_STACK_LABEL);
 
-	return kept_path(v->name) || !has_stack || strings_have(&v->stacks, n->stack) ||
+	return persistent_path(v->name) || !has_stack || strings_have(&v->stacks, n->stack) ||
 	       is_own_or_named(n, s, OBJECT_VOLUME, v);
 }
 

@@ -7,7 +7,7 @@
 #include "applets/manager/api/warnings.h"
 #include "applets/manager/network/allocate.h"
 #include "applets/manager/orchestrate/orchestrator.h"
-#include "applets/manager/state/kept_specs.h"
+#include "applets/manager/state/retained_specs.h"
 #include "applets/lib/routes/labelled.h"
 #include "base/timefmt.h"
 #include "applets/lib/engine/bridge.h"
@@ -535,7 +535,7 @@ static int uses_network(const struct service *s, const struct network *n)
 		return needs_ingress(&s->endpoint) || labelled_needs_ingress(s);
 	return service_names_network(&s->spec, n) ||
 	       (state == UPDATE_UPDATING && s->previous_spec &&
-		service_names_network(kept_specs_fallback(s), n));
+		service_names_network(retained_specs_fallback(s), n));
 }
 
 static const struct service *find_user(const struct state *state, const struct network *n)

@@ -4,9 +4,9 @@
 #include "applets/manager/api/private.h"
 #include "applets/manager/api/autonomous.h"
 #include "applets/manager/api/level_rise.h"
-#include "applets/manager/api/loose_replicas.h"
+#include "applets/manager/api/volumes/loose_replicas.h"
 #include "applets/manager/api/warnings.h"
-#include "applets/lib/model/affinity.h"
+#include "applets/lib/model/affinity_label.h"
 #include "applets/lib/model/older.h"
 
 const struct api_manager *api_manager_find(const struct api_context *turn, const char *node_id)

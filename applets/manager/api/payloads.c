@@ -13,14 +13,14 @@
  */
 #include <string.h>
 #include "applets/manager/api/payload_versions.h"
-#include "applets/manager/api/renewal.h"
+#include "applets/manager/api/services/payload_renewal.h"
 #include "applets/manager/api/private.h"
 #include "applets/manager/api/audit.h"
 #include "applets/manager/api/unapplied.h"
 #include "applets/manager/api/warnings.h"
-#include "applets/manager/state/kept_specs.h"
-#include "applets/manager/api/deployed.h"
-#include "applets/manager/offsite/records.h"
+#include "applets/manager/state/retained_specs.h"
+#include "applets/manager/api/services/deploy_routes.h"
+#include "applets/manager/backups/repository.h"
 #include "applets/manager/orchestrate/orchestrator.h"
 #include "applets/manager/state/routing.h"
 #include "applets/lib/routes/keyring.h"
@@ -282,7 +282,7 @@ static void move_service(struct call *c, const struct service *s, const struct p
 		LIST_AT(payload_references(&spec->task_template, c->kind), struct payload_reference,
 			i)->id = new->meta.id;
 	}
-	if (spec && !renewal_put_resting(c, s, new))
+	if (spec && !payload_renewal_put_resting(c, s, new))
 		service_change(c, s, spec, &s->endpoint, 0);
 }
 
@@ -299,7 +299,7 @@ static enum api_outcome rotate_payload(struct call *c, const struct payload *sto
 		return fail(c, 400, INVALID_ARGUMENT "a %s cannot be renamed",
 			    object_kind_names[c->kind]);
 	if (admit_payload(c, new) < 0 ||
-	    (c->kind == OBJECT_CONFIG && deployed_check_configs(c, NULL, spec) < 0))
+	    (c->kind == OBJECT_CONFIG && deploy_routes_check_configs(c, NULL, spec) < 0))
 		return API_REPLIED;
 	const struct payload *used = is_deploy ? find_used_version(c, spec) : NULL;
 
@@ -384,7 +384,7 @@ static int is_secret_of_route(struct call *c, const struct service *s, const str
 {
 	struct labelled routes;
 
-	labelled_served(c->turn->arena, s, deployed_shared(c), &routes);
+	labelled_served(c->turn->arena, s, deploy_routes_shared(c), &routes);
 	return keyring_is_used(&routes.texts, p->spec.name);
 }
 
@@ -418,7 +418,7 @@ static int may_be_of_revision(struct call *c, const struct payload *p)
 
 	if (c->kind == OBJECT_CONFIG)
 		return c->turn->state->objects[OBJECT_REVISION].count > 0;
-	kept_specs_payloads(c->turn->arena, c->turn->state, &kept);
+	retained_specs_payloads(c->turn->arena, c->turn->state, &kept);
 	const int is_kept = map_find(&kept, slice_of(p->meta.id)) != NULL;
 
 	map_done(&kept);
@@ -437,7 +437,7 @@ static bool is_left_to_update(struct call *c, const struct payload *p)
 
 enum api_outcome payload_remove(struct call *c)
 {
-	const struct offsite_plan *plan = records_plan(c->turn->state);
+	const struct offsite_plan *plan = repository_plan(c->turn->state);
 	const struct payload *p = find_object(c, c->kind);
 	const char *users;
 	int count;

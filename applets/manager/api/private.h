@@ -53,9 +53,9 @@ struct call {
 	struct author author;
 	struct deed deed;
 	struct strings warnings;	/* for the answer: warnings.h */
-	const struct traefik_shared *shared;	/* see deployed_shared */
-	const struct claims *claims;	/* see deployed_claims */
-	struct list covered;	/* cover_all, once a list of volumes has needed it */
+	const struct traefik_shared *shared;	/* see deploy_routes_shared */
+	const struct claims *claims;	/* see deploy_routes_claims */
+	struct list covered;	/* coverage_all, once a list of volumes has needed it */
 	struct pass *placement;	/* see placement_view */
 	/* For a part of a batch; else NULL: */
 	const struct state *before;	/* the state without the batch's changes */

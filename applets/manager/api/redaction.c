@@ -1,6 +1,6 @@
-/* Implements foreign.h. A stack may be called "port" or "data". Hiding each such word would spoil
+/* Implements redaction.h. A stack may be called "port" or "data". Hiding each such word would spoil
  * the text and betray the name, so a plain word counts only where the text uses it as a name. */
-#include "applets/manager/api/foreign.h"
+#include "applets/manager/api/redaction.h"
 #include <string.h>
 #include "applets/manager/api/scope.h"
 #include "base/ascii.h"
@@ -20,7 +20,7 @@ static void note_claimed_hosts(struct map *names, const struct service *s)
 	}
 }
 
-void foreign_init(struct foreign *f, const struct state *s, const struct strings *stacks)
+void redaction_init(struct redaction *f, const struct state *s, const struct strings *stacks)
 {
 	static const enum object_kind kinds[] = { OBJECT_SERVICE, OBJECT_NETWORK, OBJECT_SECRET,
 						  OBJECT_CONFIG, OBJECT_VOLUME };
@@ -44,7 +44,7 @@ void foreign_init(struct foreign *f, const struct state *s, const struct strings
 	}
 }
 
-void foreign_done(struct foreign *f)
+void redaction_done(struct redaction *f)
 {
 	map_done(&f->own);
 	map_done(&f->others);
@@ -90,7 +90,7 @@ static bool is_used_as_name(struct slice before, struct slice word)
 	return strcspn(word.data, "_./") < word.len;
 }
 
-const char *foreign_hide(const struct foreign *f, struct arena *a, const char *text)
+const char *redaction_hide(const struct redaction *f, struct arena *a, const char *text)
 {
 	struct buf out;
 
@@ -115,9 +115,9 @@ const char *foreign_hide(const struct foreign *f, struct arena *a, const char *t
 	return text;
 }
 
-const char *foreign_hide_name(const struct foreign *f, struct arena *a, const char *text)
+const char *redaction_hide_name(const struct redaction *f, struct arena *a, const char *text)
 {
 	if (map_find(&f->others, slice_of(text)) && !map_find(&f->own, slice_of(text)))
 		return HIDDEN_NAME;
-	return foreign_hide(f, a, text);
+	return redaction_hide(f, a, text);
 }

@@ -1,22 +1,22 @@
-/* foreign.h - hides the names of other stacks from a login for some stacks. Pure.
+/* redaction.h - hides the names of other stacks from a login for some stacks. Pure.
  *
  * Stacks share ports, networks, hosts and volumes, so a problem or a warning about one stack may
  * mention another. Such texts also come from nodes and engines, and so they are searched for names.
  */
-#ifndef SB_APPLETS_MANAGER_API_FOREIGN_H
-#define SB_APPLETS_MANAGER_API_FOREIGN_H
+#ifndef SB_APPLETS_MANAGER_API_REDACTION_H
+#define SB_APPLETS_MANAGER_API_REDACTION_H
 #include "applets/manager/state/state.h"
 
-struct foreign {
+struct redaction {
 	struct map own, others; /* private: their keys are names */
 };
 
 /* Collects the names of stacks, and of their services, networks, secrets, configs, volumes and
  * hosts. stacks: the reader's, see scope.h. */
-void foreign_init(struct foreign *f, const struct state *s, const struct strings *stacks);
-void foreign_done(struct foreign *f);
+void redaction_init(struct redaction *f, const struct state *s, const struct strings *stacks);
+void redaction_done(struct redaction *f);
 /* Returns the text in a, with "(hidden)" for each name that the reader must not see. */
-const char *foreign_hide(const struct foreign *f, struct arena *a, const char *text);
+const char *redaction_hide(const struct redaction *f, struct arena *a, const char *text);
 /* The same for a text that may be a name and nothing else. */
-const char *foreign_hide_name(const struct foreign *f, struct arena *a, const char *text);
+const char *redaction_hide_name(const struct redaction *f, struct arena *a, const char *text);
 #endif

@@ -1,7 +1,7 @@
 /* Implements scope.h. */
 #include "applets/manager/api/scope.h"
 #include "applets/manager/api/private.h"
-#include "applets/manager/offsite/records.h"
+#include "applets/manager/backups/repository.h"
 #include "applets/lib/model/payload.h"
 
 static const char *stack_in_labels(const struct labels *labels)
@@ -45,7 +45,7 @@ const char *scope_stack_of(const struct state *s, enum object_kind kind, const v
 	case OBJECT_VOLUME:
 		return stack_of_volume(s, object);
 	case OBJECT_REPOSITORY:
-		return records_stack(((const struct repository *)object)->name);
+		return repository_stack(((const struct repository *)object)->name);
 	case OBJECT_CLUSTER:
 	case OBJECT_NODE:
 	case OBJECT_REVISION:

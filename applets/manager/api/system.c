@@ -3,12 +3,12 @@
 #include <string.h>
 #include "applets/manager/api/autonomous.h"
 #include "applets/manager/api/audit.h"
-#include "applets/manager/api/deployed.h"
-#include "applets/manager/api/encryption.h"
+#include "applets/manager/api/services/deploy_routes.h"
+#include "applets/manager/api/encryption_rules.h"
 #include "applets/manager/api/level_rise.h"
 #include "applets/manager/api/unapplied.h"
 #include "applets/manager/api/warnings.h"
-#include "applets/manager/authority/authority.h"
+#include "applets/manager/authority.h"
 #include "applets/manager/migrate/migrate.h"
 #include "applets/manager/network/allocate.h"
 #include "applets/lib/routes/redact.h"
@@ -606,11 +606,11 @@ enum api_outcome swarm_update(struct call *c)
 	keep_unnamed(&cluster.spec, &stored, root);
 	if (migrate_is_held(c->turn->state) && cluster_holds_level(&cluster.spec))
 		return fail(c, 503, "%s", level_rise_held(c->turn->state, c->turn->arena));
-	if (deployed_check_configs(c, &cluster.spec, NULL) < 0 ||
+	if (deploy_routes_check_configs(c, &cluster.spec, NULL) < 0 ||
 	    autonomous_check_swarm(c, &cluster.spec) < 0 ||
-	    encryption_check_swarm(c, &cluster.spec) < 0)
+	    encryption_rules_check_swarm(c, &cluster.spec) < 0)
 		return API_REPLIED;
-	deployed_choose_traefik(c, &cluster.spec);
+	deploy_routes_choose_traefik(c, &cluster.spec);
 	set_unlock_key(c, &cluster, unlock_key);
 	if (cluster.spec.ca.force_rotate > stored.ca.force_rotate && rotate_root(c, &cluster) < 0)
 		return API_REPLIED;

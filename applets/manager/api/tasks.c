@@ -2,11 +2,11 @@
 #include <string.h>
 #include "applets/manager/api/autonomous.h"
 #include "applets/manager/api/private.h"
-#include "applets/manager/api/volume_use.h"
+#include "applets/manager/api/volumes/volume_use.h"
 #include "applets/manager/orchestrate/loops.h"
 #include "applets/manager/pass/predecessors.h"
 #include "applets/manager/placement/constraint.h"
-#include "applets/manager/volumes/facts/bound.h"
+#include "applets/manager/mounts/pinned.h"
 #include "applets/lib/engine/images/image_version.h"
 
 /* Replaces names in the service and node filters by ids. Returns 0, or -1 after replying with an
@@ -44,8 +44,8 @@ static int is_task_up_to_date(struct pass *turn, const struct service *s, const 
 		return 0;
 	if (s->spec_version == t->spec_version)
 		return 1;
-	wanted = image_version_former(turn->arena, &s->spec.task_template);
-	has = image_version_former(turn->arena, &t->spec);
+	wanted = image_version_uncorrected(turn->arena, &s->spec.task_template);
+	has = image_version_uncorrected(turn->arena, &t->spec);
 	if (!n || constraints_match(state, wanted.placement, n))
 		wanted.placement = t->spec.placement;
 	return model_equal(&task_spec_table, &wanted, &has) &&
@@ -142,7 +142,7 @@ static void write_task(struct call *c, struct body *b, const void *object, const
 	t.desired_state = task_shown_desire(&t);
 	t.status = show_task_status(c, object);
 	t.networks_attachments = show_task_networks(c, object);
-	t.copy = bound_copy(c->turn->arena, c->turn->state, object, 1);
+	t.copy = pinned_copy(c->turn->arena, c->turn->state, object, 1);
 	const struct node *absent = autonomous_awaited(c->turn, object);
 	const char *more = !absent ? NULL :
 		arena_printf(c->turn->arena, "\"AwaitedNode\":\"%s\"", absent->meta.id);
@@ -181,7 +181,7 @@ enum api_outcome task_inspect(struct call *c)
 	shown.desired_state = task_shown_desire(t);
 	shown.status = show_task_status(c, t);
 	shown.networks_attachments = show_task_networks(c, t);
-	shown.copy = bound_copy(c->turn->arena, c->turn->state, t, 1);
+	shown.copy = pinned_copy(c->turn->arena, c->turn->state, t, 1);
 	body_begin(&b);
 	body_object(&b, &task_table, &shown, (struct slice){ NULL, 0 });
 	return body_send(c, 200, &b);

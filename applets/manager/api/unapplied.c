@@ -1,7 +1,7 @@
 /* Implements unapplied.h. A released version has accepted all of this, so nothing here refuses. */
 #include "applets/manager/api/unapplied.h"
 #include <string.h>
-#include "applets/manager/api/volume_options.h"
+#include "applets/manager/api/volumes/volume_options.h"
 #include "applets/manager/api/warnings.h"
 #include "applets/manager/placement/constraint.h"
 #include "applets/manager/state/mounted.h"
@@ -12,9 +12,9 @@
 #include "applets/lib/net/netmap.h"
 #include "applets/lib/engine/container.h"
 #include "applets/lib/engine/project_labels.h"
-#include "applets/lib/model/affinity.h"
+#include "applets/lib/model/affinity_label.h"
 #include "applets/lib/model/interface.h"
-#include "applets/lib/model/kept.h"
+#include "applets/lib/model/persistent.h"
 #include "applets/lib/model/project.h"
 #include "applets/lib/model/run.h"
 #include "applets/lib/model/settings.h"
@@ -117,7 +117,7 @@ static void warn_of_mount(struct call *c, const struct labels *labels, const str
 {
 	const struct bind_options *bind = m->bind_options;
 	const struct volume_options *volume = m->volume_options;
-	const int is_short = kept_creates_source(c->turn->arena, labels, m);
+	const int is_short = persistent_creates_source(c->turn->arena, labels, m);
 
 	warn_if(c, m->image_options && is_given(m->image_options->subpath),
 		CONTAINER_PATH "Mounts.ImageOptions", "it is for mounts of images");
@@ -399,7 +399,7 @@ static void warn_of_copy_limits(struct call *c, const struct service_spec *spec)
 				     "of the volume or project has " COPY_LABEL,
 				     limits[i]);
 	}
-	if (!labels_get(&spec->labels, COPY_LABEL) || !affinity_is_set(spec))
+	if (!labels_get(&spec->labels, COPY_LABEL) || !affinity_label_is_set(spec))
 		return;
 	if (mounted_may_leave(c->turn->state))
 		warnings_add(c, "label " COPY_LABEL " copies only this service's volumes, because "

@@ -1,11 +1,11 @@
 /* POST /swarm/volumes/NAME/forget and DELETE /swarm/volumes/NAME, see volumes.h. Both check what
  * needs --force, and submit an event to the volume's set. */
 #include <string.h>
-#include "applets/manager/api/old_data.h"
-#include "applets/manager/api/volume_use.h"
-#include "applets/manager/volumes/facts/nested.h"
-#include "applets/manager/volumes/facts/successor.h"
-#include "applets/manager/api/volumes.h"
+#include "applets/manager/api/volumes/old_data.h"
+#include "applets/manager/api/volumes/volume_use.h"
+#include "applets/manager/mounts/nested.h"
+#include "applets/manager/volumes/after_forget.h"
+#include "applets/manager/api/volumes/volumes.h"
 #include "base/timefmt.h"
 
 /* Returns the holder with that node id or hostname, or a prefix of the id; NULL after replying
@@ -23,7 +23,7 @@ static const struct volume_holder *resolve_holder(struct call *c, const struct v
 		struct volume_holder *h = LIST_AT(&v->holders, struct volume_holder, i);
 		int rank = slice_has_prefix(slice_of(h->node_id), ref) ? BY_PREFIX : 0;
 
-		if (slice_is_nocase(slice_of(bound_host(s, h)), ref))
+		if (slice_is_nocase(slice_of(holder_hostname(s, h)), ref))
 			rank = state_node(s, h->node_id) ? BY_NAME : BY_OLD_NAME;
 		if (strcmp(h->node_id, ref) == 0)
 			rank = BY_ID;
@@ -70,7 +70,7 @@ static const struct task *find_displaced_task(const struct state *s, const struc
 {
 	for (uint32_t i = 0; i < stored->holders.count; i++) {
 		const struct volume_holder *h = LIST_AT(&stored->holders, struct volume_holder, i);
-		const struct task *t = bound_writer(s, stored, h->node_id);
+		const struct task *t = pinned_writer(s, stored, h->node_id);
 		const struct node *n = state_node(s, h->node_id);
 
 		if (h->standing < HOLDER_LEFT &&
@@ -84,11 +84,11 @@ static const struct task *find_displaced_task(const struct state *s, const struc
 static const char *tell_what_follows(struct arena *a, const struct state *s, const struct volume *v,
 				     const char *who)
 {
-	const struct successor next = successor_find(s, v, state_volume(s, v->name)->copy);
+	const struct after_forget next = after_forget_find(s, v, state_volume(s, v->name)->copy);
 	const struct volume_copy *copy = next.copy;
 	char when[TIME_TEXT_MAX];
 
-	if (bound_is_used_on_each_node(s, v) && !bound_has_task(a, s, v))
+	if (pinned_is_used_on_each_node(s, v) && !pinned_has_task(a, s, v))
 		return arena_printf(a, "%s will go on with the data of its other hosts.", who);
 	if (next.is_open)
 		return arena_printf(a,
@@ -97,7 +97,7 @@ static const char *tell_what_follows(struct arena *a, const struct state *s, con
 				    volume_argument(a, v->name));
 	if (next.holder)
 		return arena_printf(a, "%s will use the data on %s.", who,
-				    bound_host(s, next.holder));
+				    holder_hostname(s, next.holder));
 	if (!copy && (volume_is_file(v) || volume_fixed_kind(state_volume(s, v->name))))
 		return arena_printf(a, "%s will use what the next host has.", who);
 	if (!copy)
@@ -121,18 +121,18 @@ static enum api_outcome reply_to_forget(struct call *c, const struct volume *v,
 	for (uint32_t i = 0; i < v->holders.count; i++) {
 		const struct volume_holder *h = LIST_AT(&v->holders, struct volume_holder, i);
 
-		if (h->standing == HOLDER_LEFT && !bound_is_up(s, h->node_id) &&
-		    bound_writer(s, v, h->node_id))
+		if (h->standing == HOLDER_LEFT && !node_query_is_up(s, h->node_id) &&
+		    pinned_writer(s, v, h->node_id))
 			text = arena_printf(a,
 					    "%s\nIf %s is only cut off, it may still run the task: "
 					    "switch it off.",
-					    text, bound_host(s, h));
+					    text, holder_hostname(s, h));
 		if (!volume_use_is_left(s, h) || volume_is_blank(h) || (h->err && !h->is_seen))
 			continue;
 		if (volume_holder(stored, h->node_id)->standing != HOLDER_LEFT)
-			left = left ? "HOST" : bound_host(s, h);
+			left = left ? "HOST" : holder_hostname(s, h);
 		else
-			older = bound_host(s, h);
+			older = holder_hostname(s, h);
 	}
 	if (older && !volume_source(v))
 		text = arena_printf(a,
@@ -156,7 +156,7 @@ static int has_bound_user(const struct list *users)
 	return 0;
 }
 
-enum api_outcome volumes_forget(struct call *c)
+enum api_outcome volume_removal_forget(struct call *c)
 {
 	const struct volume *v = volumes_find(c);
 	const char *node = NULL, *keep = NULL;
@@ -179,7 +179,7 @@ enum api_outcome volumes_forget(struct call *c)
 	if (!h && (*node || *keep))
 		return API_REPLIED;
 	if (users.count && !has_bound_user(&users) &&
-	    bound_writer(c->turn->state, v, *node ? h->node_id : NULL) &&
+	    pinned_writer(c->turn->state, v, *node ? h->node_id : NULL) &&
 	    !volume_is_missing(volume_home(v)))
 		return fail(c, 409, "the tasks of %s do not follow %s: each uses what its node has",
 			    volume_use_names(c->turn->arena, &users), v->name);
@@ -223,7 +223,7 @@ static const struct task *find_last_writer(const struct state *s, const struct v
 {
 	for (uint32_t i = 0; i < v->holders.count; i++) {
 		const struct volume_holder *h = LIST_AT(&v->holders, struct volume_holder, i);
-		const struct task *t = bound_writer(s, v, h->node_id);
+		const struct task *t = pinned_writer(s, v, h->node_id);
 		const struct node *n = state_node(s, h->node_id);
 
 		if (t && n && n->status.state == NODE_READY && (!only || h == only))
@@ -238,8 +238,8 @@ static const char *refuse_deleting(struct call *c, const struct volume *v,
 {
 	struct arena *a = c->turn->arena;
 	const struct node *n = state_node(c->turn->state, h->node_id);
-	const struct task *t = bound_writer(c->turn->state, v, h->node_id);
-	const char *host = bound_host(c->turn->state, h);
+	const struct task *t = pinned_writer(c->turn->state, v, h->node_id);
+	const char *host = holder_hostname(c->turn->state, h);
 
 	if (!n)
 		return NULL;
@@ -279,14 +279,14 @@ static const char *refuse_one(struct call *c, const struct volume *v, const stru
 		return arena_printf(a,
 				    "%s has the data that counts: with --old-data, the command "
 				    "deletes only the old data there",
-				    bound_host(s, h));
+				    holder_hostname(s, h));
 	if (http_query_bool(c->query, "prune") && !old_data_may_remove(a, s, &c->api->sizes, v, h))
-		return arena_printf(a, "%s has data that a prune spares", bound_host(s, h));
+		return arena_printf(a, "%s has data that a prune spares", holder_hostname(s, h));
 	if (!why && has_valid_data(s, h) && !http_query_bool(c->query, "force"))
 		return arena_printf(a,
 				    "the data on %s may be the newest: --force deletes it "
 				    "nevertheless",
-				    bound_host(s, h));
+				    holder_hostname(s, h));
 	return why;
 }
 
@@ -306,7 +306,7 @@ static int read_spared_nodes(struct call *c, const struct volume *v, struct stri
 			return -1;
 		if (h->standing == HOLDER_HOME) {
 			fail(c, 409, "%s has the data that counts, so it cannot be spared",
-			     bound_host(c->turn->state, h));
+			     holder_hostname(c->turn->state, h));
 			return -1;
 		}
 		*spared = strings_with(a, spared, h->node_id);
@@ -346,7 +346,7 @@ static const char *refuse_all(struct call *c, const struct volume *v, const stru
 	return why;
 }
 
-enum api_outcome volumes_remove(struct call *c)
+enum api_outcome volume_removal_delete(struct call *c)
 {
 	const struct volume *v = volumes_find(c);
 	const struct state *s = c->turn->state;

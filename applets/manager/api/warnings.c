@@ -3,7 +3,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
-#include "applets/manager/api/foreign.h"
+#include "applets/manager/api/redaction.h"
 
 enum { WARNING_TEXT_MAX = 1024, WARNINGS_KEPT = 100 };
 
@@ -12,7 +12,7 @@ enum { WARNING_TEXT_MAX = 1024, WARNINGS_KEPT = 100 };
 void warnings_add(struct call *c, const char *format, ...)
 {
 	char text[WARNING_TEXT_MAX];
-	struct foreign foreign;
+	struct redaction foreign;
 	va_list args;
 
 	if (c->warnings.count >= WARNINGS_KEPT)
@@ -20,10 +20,10 @@ void warnings_add(struct call *c, const char *format, ...)
 	va_start(args, format);
 	(void)vsnprintf(text, sizeof(text), format, args); /* a long name is cut */
 	va_end(args);
-	foreign_init(&foreign, c->turn->state, &c->author.stacks);
-	const char *shown = foreign_hide(&foreign, c->turn->arena, text);
+	redaction_init(&foreign, c->turn->state, &c->author.stacks);
+	const char *shown = redaction_hide(&foreign, c->turn->arena, text);
 
-	foreign_done(&foreign);
+	redaction_done(&foreign);
 	if (!strings_have(&c->warnings, shown))
 		c->warnings = strings_with(c->turn->arena, &c->warnings, shown);
 }

@@ -1,12 +1,12 @@
-/* The repositories' jobs. Implements the errands parts of private.h and offsite.h. */
+/* The repositories' jobs. Implements the errands parts of private.h and backup_loop.h. */
 #include <assert.h>
-#include "applets/manager/offsite/private.h"
+#include "applets/manager/backups/private.h"
 #include "applets/manager/transfers/transfer_plan.h"
-#include "applets/manager/volumes/facts/devices.h"
+#include "applets/manager/mounts/bind_volume.h"
 #include "applets/lib/model/older.h"
 #include "applets/lib/model/session.h"
 
-const char *errands_obstacle(const struct offsite_pass *k, const char *node_id)
+const char *backup_jobs_obstacle(const struct backup_pass *k, const char *node_id)
 {
 	const struct node *n = state_node(k->state, node_id);
 
@@ -22,13 +22,13 @@ const char *errands_obstacle(const struct offsite_pass *k, const char *node_id)
 }
 
 /* A reported mark alone makes a home, too, while the managers know of none in their era. */
-const char *errands_distrust(const struct offsite_pass *k, const struct repository *r,
-			     const struct volume *v)
+const char *backup_jobs_distrust(const struct backup_pass *k, const struct repository *r,
+				 const struct volume *v)
 {
 	const struct volume_holder *home = volume_home(v);
 	struct state_tasks it;
 
-	if (!v || !home || !bound_is_up(k->state, home->node_id) || k->plan->recovery ||
+	if (!v || !home || !node_query_is_up(k->state, home->node_id) || k->plan->recovery ||
 	    state_node(k->state, home->node_id)->spec.role == ROLE_MANAGER)
 		return NULL;
 	const struct slice id = slice_of(home->node_id);
@@ -46,11 +46,11 @@ const char *errands_distrust(const struct offsite_pass *k, const struct reposito
 		return NULL;
 	return arena_printf(k->arena,
 			    "%s reports it, but has run no task on it: start its service%s",
-			    bound_host(k->state, home),
+			    holder_hostname(k->state, home),
 			    volume_fixed_kind(v) ? "" : ", or use 'swarmbox volume move'");
 }
 
-void errands_count(struct offsite_pass *k, const struct offsite_job *job)
+void backup_jobs_count(struct backup_pass *k, const struct offsite_job *job)
 {
 	const struct restic_part *part = job->order.parts.items;
 	const int verb = job->order.verb;
@@ -60,8 +60,8 @@ void errands_count(struct offsite_pass *k, const struct offsite_job *job)
 		map_set(&k->crowded, slice_of(job->node_id), k);
 }
 
-void errands_begin_now(struct offsite_pass *k, struct repository *r, const char *node_id,
-		       struct restic_order order)
+void backup_jobs_begin_now(struct backup_pass *k, struct repository *r, const char *node_id,
+			   struct restic_order order)
 {
 	char *id = arena_new(k->arena, ID_LEN + 1);
 
@@ -72,43 +72,44 @@ void errands_begin_now(struct offsite_pass *k, struct repository *r, const char 
 	r->job = arena_new(k->arena, sizeof(*r->job));
 	*r->job = (struct offsite_job){ id, node_id, .began_at = k->turn->wall_ns };
 	model_copy_to(k->arena, &restic_order_table, &order, &r->job->order);
-	errands_count(k, r->job);
+	backup_jobs_count(k, r->job);
 }
 
-void errands_begin(struct offsite_pass *k, struct repository *r, const char *node_id,
-		   struct restic_order order)
+void backup_jobs_begin(struct backup_pass *k, struct repository *r, const char *node_id,
+		       struct restic_order order)
 {
 	const struct map *taken = restic_is_restore(order.verb) ? &k->crowded : &k->busy;
 
 	if (!r->job && !map_find(taken, slice_of(node_id)))
-		errands_begin_now(k, r, node_id, order);
+		backup_jobs_begin_now(k, r, node_id, order);
 }
 
 /* The node keeps the deadline itself; the leader's is for a node that says nothing. */
-const struct restic_report *errands_result(const struct offsite_pass *k, const struct repository *r)
+const struct restic_report *backup_jobs_result(const struct backup_pass *k,
+					       const struct repository *r)
 {
-	const struct restic_report *in = offsite_news(k->control, r);
+	const struct restic_report *in = backup_jobs_last_report(k->control, r);
 
 	if (in && in->is_over)
 		return in;
 	struct restic_report *silent = arena_new(k->arena, sizeof(*silent));
 
-	silent->err = errands_obstacle(k, r->job->node_id);
+	silent->err = backup_jobs_obstacle(k, r->job->node_id);
 	if (k->turn->wall_ns >
 	    r->job->began_at + (int64_t)r->job->order.deadline_ms * MS_NS + MINUTE_NS)
 		silent->err = "its node has not answered within the deadline";
 	return silent->err ? silent : NULL;
 }
 
-void errands_complete(struct arena *a, const struct state *s, struct restic_order *order)
+void backup_jobs_complete(struct arena *a, const struct state *s, struct restic_order *order)
 {
-	const struct offsite_plan *plan = records_plan(s);
+	const struct offsite_plan *plan = repository_plan(s);
 	const struct offsite_settings *set =
-		order->verb == RESTIC_INIT && plan->trial ? plan->trial : &plan->settings;
+		order->verb == RESTIC_INIT && plan->pending ? plan->pending : &plan->settings;
 
 	order->image = set->image;
 	order->destination = set->destination;
-	order->credentials = records_credentials(s, set);
+	order->credentials = repository_credentials(s, set);
 	order->password =
 		offsite_password(a, set->new_key ? set->new_key : plan->key, order->repository);
 	order->upload_rate = set->upload_rate ? *set->upload_rate : 0;
@@ -126,7 +127,7 @@ static void add_snapshot_ids(struct arena *a, const struct list *snapshots, stru
 /* Returns the slot with the copies for the present trial, or NULL. */
 static const char *name_trial_slot(struct arena *a, const struct state *s)
 {
-	const struct offsite_verification *v = records_plan(s)->verification;
+	const struct offsite_verification *v = repository_plan(s)->verification;
 
 	return v && v->node_id ? arena_printf(a, ARCHIVE_FOLDER "%s", v->service_id) : NULL;
 }
@@ -144,19 +145,21 @@ static void add_device_options(struct arena *a, const struct state *s, const str
 		return;
 	struct restic_part *part = model_copy(a, &restic_part_table, stored);
 
-	part->options = devices_options(a, s, records_find(s, order->repository), part->target);
+	part->options =
+		bind_volume_options(a, s, repository_find(s, order->repository), part->target);
 	order->parts = (struct list){ part, 1 };
 }
 
-static void plan_errand(struct transfer_plan *p, const struct state *s, const struct repository *r)
+static void plan_backup_job(struct transfer_plan *p, const struct state *s,
+			    const struct repository *r)
 {
 	struct restic_order order = r->job->order;
 	struct transfer x = { TRANSFER_BACKUP, r->job->id, .backup = &order,
-			      .level = bound_level(s, r->job->node_id) };
+			      .level = node_query_level(s, r->job->node_id) };
 
 	order.repository =
 		restic_is_restore(order.verb) && r->restore.source ? r->restore.source : r->name;
-	errands_complete(&p->arena, s, &order);
+	backup_jobs_complete(&p->arena, s, &order);
 	if (order.verb == RESTIC_FETCH)
 		add_device_options(&p->arena, s, r, &order);
 	if (order.verb == RESTIC_CHECK) {
@@ -165,9 +168,10 @@ static void plan_errand(struct transfer_plan *p, const struct state *s, const st
 	}
 	for (uint32_t i = 0; i < order.parts.count; i++) {
 		const struct restic_part *part = LIST_AT(&order.parts, struct restic_part, i);
-		const struct offsite_wish *dump =
-			order.verb == RESTIC_LOAD ? records_find_wish(r, part->kind, part->target) :
-						    NULL;
+		const struct restore_request *dump =
+			order.verb == RESTIC_LOAD ?
+				repository_find_request(r, part->kind, part->target) :
+				NULL;
 
 		if (dump)
 			x.slot = dump->folder;
@@ -178,31 +182,33 @@ static void plan_errand(struct transfer_plan *p, const struct state *s, const st
 		else if (part->kind == RESTIC_VOLUME)
 			x.volumes = strings_with(&p->arena, &x.volumes, part->name);
 	}
-	transfers_add(p, r->job->node_id, &x);
+	transfer_plan_add(p, r->job->node_id, &x);
 }
 
-void errands_plan(struct transfer_plan *p, const struct state *s)
+void backup_jobs_plan(struct transfer_plan *p, const struct state *s)
 {
-	if (!records_plan(s) || records_plan(s)->era != p->era)
+	if (!repository_plan(s) || repository_plan(s)->era != p->era)
 		return;
-	const struct offsite_verification *v = records_plan(s)->verification;
+	const struct offsite_verification *v = repository_plan(s)->verification;
 	const char *slot = name_trial_slot(&p->arena, s);
 
 	if (slot && v->copies.count)
-		transfers_add(p, v->node_id, &(struct transfer){ .task_id = slot, .slot = slot });
+		transfer_plan_add(p, v->node_id,
+				  &(struct transfer){ .task_id = slot, .slot = slot });
 	for (struct map_entry *e = state_first(s, OBJECT_REPOSITORY); e; e = map_next(e)) {
 		const struct repository *r = state_entry(e);
 
 		if (r->job)
-			plan_errand(p, s, r);
-		for (uint32_t i = 0; i < r->wishes.count; i++) {
-			const struct offsite_wish *w = LIST_AT(&r->wishes, struct offsite_wish, i);
+			plan_backup_job(p, s, r);
+		for (uint32_t i = 0; i < r->requests.count; i++) {
+			const struct restore_request *w =
+				LIST_AT(&r->requests, struct restore_request, i);
 
 			if ((w->stage == OFFSITE_STAGED || w->stage == OFFSITE_IMPORTING) &&
 			    !w->is_emptied)
-				transfers_add(p, w->node_id,
-					      &(struct transfer){ .task_id = w->folder,
-								  .slot = w->folder });
+				transfer_plan_add(p, w->node_id,
+						  &(struct transfer){ .task_id = w->folder,
+								      .slot = w->folder });
 		}
 	}
 }

@@ -6,18 +6,18 @@
  * dependencies come before the services that need them, and uploads wait for the last capture. */
 #include <assert.h>
 #include <string.h>
-#include "applets/manager/offsite/private.h"
-#include "applets/lib/model/origin.h"
+#include "applets/manager/backups/private.h"
+#include "applets/lib/model/backup_origin.h"
 #include "applets/lib/model/session.h"
 
-struct restic_order moment_order(const struct offsite_pass *k, enum restic_verb verb)
+struct restic_order capture_order_new(const struct backup_pass *k, enum restic_verb verb)
 {
 	struct restic_order order = { .verb = (int)verb, .run_at = k->plan->run_at };
 
 	if (verb == RESTIC_SAVE)
 		order.tags = strings_with(
 			k->arena, &order.tags,
-			arena_printf(k->arena, ORIGIN_SERIAL_TAG "%ju", k->plan->serial));
+			arena_printf(k->arena, BACKUP_ORIGIN_SERIAL_TAG "%ju", k->plan->serial));
 	return order;
 }
 
@@ -34,18 +34,18 @@ struct place {
 	struct strings users, needs;
 };
 
-static void add_part_user(const struct offsite_pass *k, const struct service *s, struct place *p)
+static void add_part_user(const struct backup_pass *k, const struct service *s, struct place *p)
 {
 	if (!s || strings_have(&p->users, s->spec.name))
 		return;
-	const struct strings all = cover_dependencies(k->arena, k->state, s);
+	const struct strings all = coverage_dependencies(k->arena, k->state, s);
 
 	p->users = strings_with(k->arena, &p->users, s->spec.name);
 	for (uint32_t i = 1; i < all.count; i++)
 		p->needs = strings_with(k->arena, &p->needs, all.items[i]);
 }
 
-static struct place find_place(const struct offsite_pass *k, const struct covered *c)
+static struct place find_place(const struct backup_pass *k, const struct covered *c)
 {
 	const struct volume *v =
 		c->part.kind == RESTIC_VOLUME ? state_volume(k->state, c->part.name) : NULL;
@@ -69,7 +69,7 @@ static int is_dependent(const struct place *p, const struct place *on)
 }
 
 /* Returns, for each part, 1 if another step has yet to capture a part that it depends on. */
-static int *find_waiting_parts(const struct offsite_pass *k, const struct list *list)
+static int *find_waiting_parts(const struct backup_pass *k, const struct list *list)
 {
 	const struct pending *all = list->items;
 	struct place *places = arena_array(k->arena, list->count, sizeof(*places));
@@ -130,7 +130,7 @@ static const struct pending *choose_capture(const struct list *list, const int *
 	return best;
 }
 
-void moment_begin_next(struct offsite_pass *k, struct repository *r, const struct list *list)
+void capture_order_begin_next(struct backup_pass *k, struct repository *r, const struct list *list)
 {
 	const int *waits = find_waiting_parts(k, list);
 	const struct pending *all = list->items, *next = choose_capture(list, waits);
@@ -144,25 +144,27 @@ void moment_begin_next(struct offsite_pass *k, struct repository *r, const struc
 		if (!is_same_step(next, &all[i]) || waits[i] > waits[next - all] ||
 		    parts.count == SESSION_STORED_VOLUMES_MAX)
 			continue;
-		struct restic_part *part = records_add(k->arena, &parts, sizeof(*part));
+		struct restic_part *part = repository_append(k->arena, &parts, sizeof(*part));
 
 		*part = all[i].covered->part;
 		part->may_be_live = all[i].covered->is_outside && !part->is_live &&
-				    bound_level(k->state, next->node_id) >= RESTIC_LIVE_LEVEL;
+				    node_query_level(k->state, next->node_id) >= RESTIC_LIVE_LEVEL;
 		has_outside |= all[i].covered->is_outside;
 		if (part->kind == RESTIC_DUMP && !all[i].is_captured)
-			part->task_id = cover_task(k->state, all[i].covered->service, 1)->meta.id;
+			part->task_id =
+				coverage_task(k->state, all[i].covered->service, 1)->meta.id;
 	}
 	const int has_several_uploads =
 		parts.count < list->count || (has_outside && parts.count > 1);
 	const int only_captures = !next->is_captured &&
 				  (has_several_uploads || next->covered->part.kind == RESTIC_DUMP);
-	struct restic_order order = moment_order(k, only_captures ? RESTIC_CAPTURE : RESTIC_SAVE);
+	struct restic_order order =
+		capture_order_new(k, only_captures ? RESTIC_CAPTURE : RESTIC_SAVE);
 
 	order.parts = parts;
 	order.is_captured = next->is_captured;
 	if (only_captures && has_captured) /* another stack's upload must not come between */
-		errands_begin_now(k, r, next->node_id, order);
+		backup_jobs_begin_now(k, r, next->node_id, order);
 	else
-		errands_begin(k, r, next->node_id, order);
+		backup_jobs_begin(k, r, next->node_id, order);
 }

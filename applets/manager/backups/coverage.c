@@ -1,19 +1,19 @@
-/* Implements cover.h. */
-#include "applets/manager/offsite/cover.h"
+/* Implements coverage.h. */
+#include "applets/manager/backups/coverage.h"
 #include <stdlib.h>
 #include <string.h>
-#include "applets/manager/offsite/runs.h"
-#include "applets/manager/pass/current.h"
-#include "applets/manager/state/kept_specs.h"
-#include "applets/manager/volumes/facts/bound.h"
-#include "applets/manager/volumes/facts/devices.h"
-#include "applets/manager/volumes/facts/swaps.h"
-#include "applets/manager/volumes/facts/vanished.h"
+#include "applets/manager/backups/runs.h"
+#include "applets/manager/pass/current_task.h"
+#include "applets/manager/state/retained_specs.h"
+#include "applets/manager/mounts/pinned.h"
+#include "applets/manager/mounts/bind_volume.h"
+#include "applets/manager/backups/swaps.h"
+#include "applets/manager/mounts/vanished.h"
 #include "base/path.h"
 #include "applets/lib/engine/own_tags.h"
 #include "applets/lib/model/project.h"
 
-struct survey {
+struct coverage_scan {
 	struct arena *arena;
 	const struct state *state;
 	struct map found; /* of struct covered */
@@ -24,7 +24,7 @@ struct survey {
 	int omits_all; /* instead: each volume that a dump can stand for */
 };
 
-const char *cover_repository(struct arena *a, const struct service *s)
+const char *coverage_repository(struct arena *a, const struct service *s)
 {
 	const char *stack = labels_get(&s->spec.labels, VOLUME_STACK_LABEL);
 
@@ -32,7 +32,7 @@ const char *cover_repository(struct arena *a, const struct service *s)
 					     arena_printf(a, "service-%s", s->spec.name);
 }
 
-struct list cover_services(struct arena *a, const struct state *state, const char *repository)
+struct list coverage_services(struct arena *a, const struct state *state, const char *repository)
 {
 	struct list all = { 0 };
 
@@ -40,17 +40,17 @@ struct list cover_services(struct arena *a, const struct state *state, const cha
 		const struct service *s = state_entry(e);
 
 		if (s->spec.task_template.container_spec &&
-		    strcmp(cover_repository(a, s), repository) == 0 &&
+		    strcmp(coverage_repository(a, s), repository) == 0 &&
 		    !data_writers_settings(s).is_one_off)
-			*(const struct service **)records_add(a, &all,
-							      sizeof(const struct service *)) = s;
+			*(const struct service **)repository_append(
+				a, &all, sizeof(const struct service *)) = s;
 	}
 	return all;
 }
 
 static int has_run_on_node(const struct state *state, const struct task *t)
 {
-	return bound_has_started(t) && state_node(state, t->node_id);
+	return pinned_has_started(t) && state_node(state, t->node_id);
 }
 
 static int is_well_on_node(const struct state *state, const struct task *t)
@@ -58,15 +58,15 @@ static int is_well_on_node(const struct state *state, const struct task *t)
 	return task_is_active(t) && in_place_is_well(t) && state_node(state, t->node_id);
 }
 
-const struct task *cover_task(const struct state *state, const struct service *s, int must_run)
+const struct task *coverage_task(const struct state *state, const struct service *s, int must_run)
 {
 	if (!s)
 		return NULL;
-	return current_newest(state, s->meta.id, must_run ? is_well_on_node : has_run_on_node);
+	return current_task_newest(state, s->meta.id, must_run ? is_well_on_node : has_run_on_node);
 }
 
-struct strings cover_dependencies(struct arena *a, const struct state *state,
-				  const struct service *s)
+struct strings coverage_dependencies(struct arena *a, const struct state *state,
+				     const struct service *s)
 {
 	struct strings all = strings_with(a, &(struct strings){ 0 }, s->spec.name);
 
@@ -94,10 +94,10 @@ static int rank_of_covered(const struct covered *c)
 }
 
 /* Returns the id of the node with a folder, or NULL. */
-static const char *find_folder_node(const struct survey *y, const struct covered *c)
+static const char *find_folder_node(const struct coverage_scan *y, const struct covered *c)
 {
 	const struct volume_holder *home = volume_home(state_volume(y->state, c->part.name));
-	const struct task *t = c->is_loose ? cover_task(y->state, c->service, 0) : NULL;
+	const struct task *t = c->is_loose ? coverage_task(y->state, c->service, 0) : NULL;
 
 	if (c->is_loose)
 		return t ? t->node_id : NULL;
@@ -106,7 +106,7 @@ static const char *find_folder_node(const struct survey *y, const struct covered
 
 /* A part is known by its path alone. Returns 1 after it has noted a second host's folder as
  * omitted; that is never one which tasks follow. */
-static int omit_second_host(struct survey *y, struct covered *known, struct covered c)
+static int omit_second_host(struct coverage_scan *y, struct covered *known, struct covered c)
 {
 	if (!(known->is_loose || c.is_loose) || known->omission || c.omission || !c.service)
 		return 0;
@@ -127,13 +127,13 @@ static int omit_second_host(struct survey *y, struct covered *known, struct cove
 }
 
 /* A volume belongs to one repository, an image to that of each user. */
-static struct slice key_of_covered(const struct survey *y, int kind, const char *name)
+static struct slice key_of_covered(const struct coverage_scan *y, int kind, const char *name)
 {
 	return slice_of(arena_printf(y->arena, "%d%s\1%s", kind, name,
 				     kind == RESTIC_OWN_IMAGE ? y->repository : ""));
 }
 
-static void add_covered(struct survey *y, struct covered c)
+static void add_covered(struct coverage_scan *y, struct covered c)
 {
 	const struct slice key = key_of_covered(y, c.part.kind, c.part.name);
 	struct covered *known = map_get(&y->found, key);
@@ -154,7 +154,7 @@ static void add_covered(struct survey *y, struct covered c)
 		*known = c;
 }
 
-static int is_in_label(const struct survey *y, const char *list, const char *name,
+static int is_in_label(const struct coverage_scan *y, const char *list, const char *name,
 		       const char *source)
 {
 	return data_writers_is_listed(y->arena, y->service, list, name, source);
@@ -169,7 +169,7 @@ static int has_several_shards(const struct service *s)
 
 /* Returns 1 if the service's dump can stand for all of a volume or folder. Of a folder, the service
  * must bind exactly the whole: anything else in it may be another program's, or have a label. */
-static int is_within_dump(const struct survey *y, const struct covered *c)
+static int is_within_dump(const struct coverage_scan *y, const struct covered *c)
 {
 	const struct list *mounts = &y->service->spec.task_template.container_spec->mounts;
 	const struct volume *v = state_volume(y->state, c->part.name);
@@ -179,18 +179,18 @@ static int is_within_dump(const struct survey *y, const struct covered *c)
 	    c->is_only_read || (v && volume_is_file(v)))
 		return 0;
 	for (uint32_t i = 0; i < mounts->count && *c->part.name == '/'; i++) {
-		const char *path = kept_bind_name(y->arena, LIST_AT(mounts, struct mount, i));
+		const char *path = persistent_bind_name(y->arena, LIST_AT(mounts, struct mount, i));
 
 		if (path && strcmp(path, c->part.name) == 0)
 			is_bound_whole = 1;
-		else if (path && kept_is_within(path, c->part.name))
+		else if (path && host_path_is_within(path, c->part.name))
 			return 0;
 	}
 	return is_bound_whole;
 }
 
 /* Adds a volume or folder; c.omission is what holds without labels. */
-static void add_labelled(struct survey *y, struct covered c, const char *source)
+static void add_labelled(struct coverage_scan *y, struct covered c, const char *source)
 {
 	int is_included = is_in_label(y, y->set.backup_include, c.part.name, source);
 
@@ -199,7 +199,7 @@ static void add_labelled(struct survey *y, struct covered c, const char *source)
 		c.omission = OMITS_EXCLUDED;
 	else if (is_included && c.is_outside)
 		c.omission = OMITS_NOTHING;
-	else if (!is_included && devices_is_of_host(y->arena, y->state, c.part.name))
+	else if (!is_included && bind_volume_is_of_host(y->arena, y->state, c.part.name))
 		c.omission = OMITS_HOSTS_PATH;
 	else if (!is_included && !c.omission && is_within_dump(y, &c) &&
 		 (y->omits_all || strings_have(&y->dumped, c.part.name)))
@@ -211,7 +211,7 @@ static void add_labelled(struct survey *y, struct covered c, const char *source)
 
 /* Returns what holds without labels for a folder outside the project. An upgrade alone must not add
  * terabytes to the backups, so only a deploy does. */
-static enum omission judge_outside(const struct survey *y, const char *path)
+static enum omission judge_outside(const struct coverage_scan *y, const char *path)
 {
 	if (data_writers_is_hosts_path(path))
 		return OMITS_HOSTS_PATH;
@@ -220,11 +220,12 @@ static enum omission judge_outside(const struct survey *y, const char *path)
 	return y->service->is_confined ? OMITS_NOTHING : OMITS_UNTIL_DEPLOY;
 }
 
-static void cover_mounted(struct survey *y, const struct mounted *m, const struct labels *folders)
+static void scan_mounted(struct coverage_scan *y, const struct mounted *m,
+			 const struct labels *folders)
 {
 	const char *key = labels_get(folders, m->name);
-	struct covered c = { .part.name = key ? kept_path(m->name) : m->name,
-			     .is_loose = kept_is_tie(m->name),
+	struct covered c = { .part.name = key ? persistent_path(m->name) : m->name,
+			     .is_loose = persistent_is_tie(m->name),
 			     .is_only_read = m->mount->read_only };
 
 	if (volume_is_shared(state_volume(y->state, m->name)))
@@ -240,9 +241,9 @@ static void cover_mounted(struct survey *y, const struct mounted *m, const struc
 }
 
 /* A bind within a kept folder is saved with that, unless only the outer folder is omitted. */
-static void cover_inner_bind(struct survey *y, const struct mount *m, const char *outer)
+static void scan_inner_bind(struct coverage_scan *y, const struct mount *m, const char *outer)
 {
-	const char *path = kept_bind_name(y->arena, m);
+	const char *path = persistent_bind_name(y->arena, m);
 	struct covered c = { .part.name = path, .is_loose = 1 };
 
 	if (!path || strcmp(path, outer) == 0)
@@ -259,19 +260,20 @@ static void cover_inner_bind(struct survey *y, const struct mount *m, const char
 
 static int is_of_project(const struct service *s)
 {
-	return labels_get(&s->spec.labels, KEPT_COMPOSE_LABEL) != NULL;
+	return labels_get(&s->spec.labels, PERSISTENT_COMPOSE_LABEL) != NULL;
 }
 
 /* Returns what holds without labels for a bind that tasks do not follow. is_on_one_host: all tasks
  * of the service have the same folder there. */
-static enum omission judge_loose(const struct survey *y, const char *path, int is_on_one_host)
+static enum omission judge_loose(const struct coverage_scan *y, const char *path,
+				 int is_on_one_host)
 {
 	if (!is_on_one_host)
 		return data_writers_is_hosts_path(path) ? OMITS_HOSTS_PATH : OMITS_UNFOLLOWED;
-	if (data_writers_is_hosts_path(path) || kept_is_volatile(path))
+	if (data_writers_is_hosts_path(path) || host_path_is_volatile(path))
 		return OMITS_HOSTS_PATH;
 	if (!is_of_project(y->service) ||
-	    kept_is_declined(y->service->spec.task_template.container_spec))
+	    persistent_is_declined(y->service->spec.task_template.container_spec))
 		return OMITS_FOLDER;
 	return judge_outside(y, path);
 }
@@ -282,7 +284,8 @@ static int is_in_memory(const struct driver_config *driver)
 }
 
 /* For a mount that the swarm does not keep. */
-static void cover_other_mount(struct survey *y, const struct mount *m, const struct labels *folders)
+static void scan_other_mount(struct coverage_scan *y, const struct mount *m,
+			     const struct labels *folders)
 {
 	const struct service_mode *mode = &y->service->spec.mode;
 	int is_single =
@@ -291,20 +294,20 @@ static void cover_other_mount(struct survey *y, const struct mount *m, const str
 			     .omission = OMITS_REMOTE,
 			     .is_only_read = m->read_only };
 
-	if (kept_is_nameless(m)) {
-		c.part.name = kept_anonymous_key(y->arena, y->service->spec.name, m->target);
+	if (persistent_is_nameless(m)) {
+		c.part.name = persistent_anonymous_key(y->arena, y->service->spec.name, m->target);
 		c.omission = is_in_label(y, y->set.backup_exclude, m->target, c.part.name) ?
 				     OMITS_EXCLUDED :
 				     OMITS_NAMELESS;
-	} else if (kept_path(m->source)) {
+	} else if (persistent_path(m->source)) {
 		for (uint32_t i = 0; i < folders->count; i++) {
 			if (*folders->items[i].key == '/' &&
-			    kept_is_within(m->source, folders->items[i].key)) {
-				cover_inner_bind(y, m, folders->items[i].key);
+			    host_path_is_within(m->source, folders->items[i].key)) {
+				scan_inner_bind(y, m, folders->items[i].key);
 				return;
 			}
 		}
-		if (!kept_bind_name(y->arena, m) &&
+		if (!persistent_bind_name(y->arena, m) &&
 		    !is_in_label(y, y->set.backup_include, m->source, m->source))
 			return;
 		c.is_outside = is_single || folders->count;
@@ -320,27 +323,30 @@ static void cover_other_mount(struct survey *y, const struct mount *m, const str
 	add_labelled(y, c, c.part.name);
 }
 
-static void cover_image_volume(struct survey *y, const char *path)
+static void scan_image_volume(struct coverage_scan *y, const char *path)
 {
 	const struct container_spec *spec = y->service->spec.task_template.container_spec;
-	struct covered c = { .part.name = kept_anonymous_key(y->arena, y->service->spec.name, path),
+	struct covered c = { .part.name = persistent_anonymous_key(y->arena, y->service->spec.name,
+								   path),
 			     .omission = OMITS_OF_IMAGE };
 
 	for (uint32_t i = 0; i < spec->mounts.count; i++) {
 		const struct mount *m = LIST_AT(&spec->mounts, struct mount, i);
 
 		if (slice_of(m->source).len && !m->read_only &&
-		    kept_is_within(path, path_clean(y->arena, "/", slice_of(m->target))))
+		    host_path_is_within(path, path_clean(y->arena, "/", slice_of(m->target))))
 			c.omission = OMITS_HIDDEN;
 	}
-	if (kept_is_declined(spec) || is_in_label(y, y->set.backup_exclude, path, c.part.name))
+	if (persistent_is_declined(spec) ||
+	    is_in_label(y, y->set.backup_exclude, path, c.part.name))
 		c.omission = OMITS_EXCLUDED;
 	add_labelled(y, c, c.part.name);
 }
 
-struct database cover_database(struct arena *a, const struct state *state, const struct service *s)
+struct database coverage_database(struct arena *a, const struct state *state,
+				  const struct service *s)
 {
-	const struct repository *r = records_find(state, cover_repository(a, s));
+	const struct repository *r = repository_find(state, coverage_repository(a, s));
 
 	return database_find(a, state, s, r ? labels_get(&r->image_volumes, s->spec.name) : NULL);
 }
@@ -349,7 +355,7 @@ struct database cover_database(struct arena *a, const struct state *state, const
 static struct strings list_plain_data(struct arena *a, const struct state *state,
 				      const struct service *s)
 {
-	const struct strings all = cover_database(a, state, s).volumes;
+	const struct strings all = coverage_database(a, state, s).volumes;
 	struct strings plain = { 0 };
 
 	for (uint32_t i = 0; i < all.count; i++) {
@@ -360,14 +366,14 @@ static struct strings list_plain_data(struct arena *a, const struct state *state
 }
 
 /* An earlier spec counts only with a pushed image: a tag may have moved since. */
-static void cover_images(struct survey *y)
+static void scan_images(struct coverage_scan *y)
 {
 	struct list specs = { 0 };
 
-	kept_specs_add(y->arena, y->service, &specs);
+	retained_specs_add(y->arena, y->service, &specs);
 	for (uint32_t i = 0; i < specs.count; i++) {
-		const struct container_spec *c =
-			LIST_AT(&specs, struct kept_spec, i)->spec->task_template.container_spec;
+		const struct container_spec *c = LIST_AT(&specs, struct retained_spec, i)
+							 ->spec->task_template.container_spec;
 		struct covered image = { .part = { RESTIC_OWN_IMAGE,
 						   .name = own_tags_of_spec(y->arena, c) } };
 
@@ -379,11 +385,11 @@ static void cover_images(struct survey *y)
 	}
 }
 
-static void cover_service(struct survey *y, const struct service *s)
+static void scan_service(struct coverage_scan *y, const struct service *s)
 {
 	struct arena *a = y->arena;
 	const struct container_spec *c = s->spec.task_template.container_spec;
-	const struct labels folders = kept_folders(a, c);
+	const struct labels folders = persistent_folders(a, c);
 	struct list all = mounted_by_slot(a, s, 1);
 	const struct strings undeclared = database_undeclared(a, y->state, s);
 	uint64_t slot = 0;
@@ -391,20 +397,20 @@ static void cover_service(struct survey *y, const struct service *s)
 	y->dumped = y->set.backup_dump && y->set.is_dump_only ? list_plain_data(a, y->state, s) :
 								(struct strings){ 0 };
 	for (uint32_t i = 0; i < undeclared.count; i++)
-		cover_image_volume(y, undeclared.items[i]);
+		scan_image_volume(y, undeclared.items[i]);
 	for (uint32_t i = 0; i < all.count; i++)
-		cover_mounted(y, LIST_AT(&all, struct mounted, i), &folders);
+		scan_mounted(y, LIST_AT(&all, struct mounted, i), &folders);
 	for (struct map_entry *e = state_first(y->state, OBJECT_VOLUME);
 	     e && mounted_data(&s->spec.task_template) == DATA_OF_SLOT; e = map_next(e)) {
 		const struct volume *v = state_entry(e);
 
 		if (mounted_by_service(a, s, v->name, &slot) && slot > 1) {
 			all = mounted_by_slot(a, s, slot);
-			cover_mounted(y, mounted_find(&all, v->name), &folders);
+			scan_mounted(y, mounted_find(&all, v->name), &folders);
 		}
 	}
 	for (uint32_t i = 0; i < c->mounts.count; i++)
-		cover_other_mount(y, LIST_AT(&c->mounts, struct mount, i), &folders);
+		scan_other_mount(y, LIST_AT(&c->mounts, struct mount, i), &folders);
 	if (y->set.backup_mode == BACKUP_OFF)
 		return;
 	if (y->set.backup_dump)
@@ -414,7 +420,7 @@ static void cover_service(struct survey *y, const struct service *s)
 					      .omission = has_several_shards(s) ? OMITS_SHARDS :
 										  OMITS_NOTHING });
 	if (!is_in_label(y, y->set.backup_exclude, "image", "image"))
-		cover_images(y);
+		scan_images(y);
 }
 
 static int is_outside_folder(const struct volume *v)
@@ -425,7 +431,7 @@ static int is_outside_folder(const struct volume *v)
 /* Returns 1 if the repository is that of a project, and `up` has run under the present rules. */
 static int is_confined_project(struct arena *a, const struct state *state, const char *repository)
 {
-	const struct list all = cover_services(a, state, repository);
+	const struct list all = coverage_services(a, state, repository);
 
 	for (uint32_t i = 0; i < all.count; i++) {
 		const struct service *s = *LIST_AT(&all, const struct service *, i);
@@ -437,14 +443,14 @@ static int is_confined_project(struct arena *a, const struct state *state, const
 }
 
 /* A volume stays covered after its last service, until it is replaced or its node is removed. */
-static int is_still_kept(const struct survey *y, const struct volume *v)
+static int is_still_kept(const struct coverage_scan *y, const struct volume *v)
 {
 	return state_node(y->state, volume_home(v)->node_id) &&
 	       !data_writers_have_replaced(y->arena, y->state, v);
 }
 
 /* Adds the volumes without a service that the repository has saved so far. */
-static void cover_unused(struct survey *y, const struct repository *r)
+static void scan_unused(struct coverage_scan *y, const struct repository *r)
 {
 	y->repository = r->name;
 	for (uint32_t i = 0; i < r->parts.count; i++) {
@@ -455,9 +461,9 @@ static void cover_unused(struct survey *y, const struct repository *r)
 		if (!v || !volume_home(v) ||
 		    map_find(&y->found, key_of_covered(y, p->kind, p->name)))
 			continue;
-		if (devices_is_of_host(y->arena, y->state, p->name))
+		if (bind_volume_is_of_host(y->arena, y->state, p->name))
 			continue;
-		if (records_find_wish(r, p->kind, p->name) ||
+		if (repository_find_request(r, p->kind, p->name) ||
 		    (is_still_kept(y, v) && data_writers_claim(v) != CLAIM_EXCLUDED))
 			add_covered(y, (struct covered){ .part.name = p->name,
 							 .is_outside = is_outside_folder(v),
@@ -476,7 +482,7 @@ static int may_overrule(const struct volume *v, const struct covered *known)
 
 /* Adds any other volume, as its former writers have asked. A service that only reads a volume
  * cannot exclude it against them. */
-static void cover_written(struct survey *y, const struct volume *v)
+static void scan_written(struct coverage_scan *y, const struct volume *v)
 {
 	static const enum omission omissions[] = {
 		[CLAIM_EXCLUDED] = OMITS_EXCLUDED,
@@ -494,10 +500,10 @@ static void cover_written(struct survey *y, const struct volume *v)
 			     .omission = omissions[claim] };
 
 	y->repository = project ? arena_printf(y->arena, "stack-%s", project) : "";
-	const struct repository *r = records_find(y->state, y->repository);
+	const struct repository *r = repository_find(y->state, y->repository);
 
 	if (c.is_outside ? c.omission > OMITS_UNUSED && data_writers_is_hosts_path(v->name) :
-			   devices_is_of_host(y->arena, y->state, v->name))
+			   bind_volume_is_of_host(y->arena, y->state, v->name))
 		c.omission = OMITS_HOSTS_PATH;
 	else if (claim == CLAIM_OUTSIDE && is_confined_project(y->arena, y->state, y->repository))
 		c.omission = OMITS_NOTHING;
@@ -511,9 +517,9 @@ static void cover_written(struct survey *y, const struct volume *v)
 	add_covered(y, c);
 }
 
-struct list cover_all(struct arena *a, const struct state *s)
+struct list coverage_all(struct arena *a, const struct state *s)
 {
-	struct survey y = { a, s, .repository = OFFSITE_STATE };
+	struct coverage_scan y = { a, s, .repository = OFFSITE_STATE };
 	struct list all = { 0 };
 
 	add_covered(&y, (struct covered){ .part = { RESTIC_STATE, .name = OFFSITE_SWARM } });
@@ -522,22 +528,23 @@ struct list cover_all(struct arena *a, const struct state *s)
 		if (!y.service->spec.task_template.container_spec)
 			continue;
 		y.set = data_writers_settings(y.service);
-		y.repository = cover_repository(a, y.service);
-		if (!y.set.is_one_off && !offsite_is_trial(y.service->spec.name))
-			cover_service(&y, y.service);
+		y.repository = coverage_repository(a, y.service);
+		if (!y.set.is_one_off && !offsite_is_restore_test(y.service->spec.name))
+			scan_service(&y, y.service);
 	}
 	y.service = NULL;
 	for (struct map_entry *e = state_first(s, OBJECT_REPOSITORY); e; e = map_next(e))
-		cover_unused(&y, state_entry(e));
+		scan_unused(&y, state_entry(e));
 	for (struct map_entry *e = state_first(s, OBJECT_VOLUME); e; e = map_next(e)) {
 		const struct volume *v = state_entry(e);
 
-		if (volume_home(v) && !kept_is_tie(v->name) && !offsite_is_trial(v->name))
-			cover_written(&y, v);
+		if (volume_home(v) && !persistent_is_tie(v->name) &&
+		    !offsite_is_restore_test(v->name))
+			scan_written(&y, v);
 	}
 	all.items = arena_array(a, y.found.count, sizeof(struct covered));
 	for (struct map_entry *e = map_first(&y.found); e; e = map_next(e))
-		*LIST_AT(&all, struct covered, all.count++) = cover_place(a, s, e->value);
+		*LIST_AT(&all, struct covered, all.count++) = coverage_place(a, s, e->value);
 	map_done(&y.found);
 	return all;
 }
@@ -546,19 +553,19 @@ struct list cover_all(struct arena *a, const struct state *s)
 static struct strings list_replaceable(struct arena *a, const struct state *state,
 				       const struct service *s)
 {
-	const struct task *t = cover_task(state, s, 0);
+	const struct task *t = coverage_task(state, s, 0);
 	const struct list all = mounted_by_slot(a, s, t && t->slot ? t->slot : 1);
-	const struct labels folders = kept_folders(a, s->spec.task_template.container_spec);
-	struct survey y = { a,
-			    state,
-			    .service = s,
-			    .set = data_writers_settings(s),
-			    .repository = "",
-			    .omits_all = 1 };
+	const struct labels folders = persistent_folders(a, s->spec.task_template.container_spec);
+	struct coverage_scan y = { a,
+				   state,
+				   .service = s,
+				   .set = data_writers_settings(s),
+				   .repository = "",
+				   .omits_all = 1 };
 	struct strings names = { 0 };
 
 	for (uint32_t i = 0; i < all.count; i++)
-		cover_mounted(&y, LIST_AT(&all, struct mounted, i), &folders);
+		scan_mounted(&y, LIST_AT(&all, struct mounted, i), &folders);
 	for (struct map_entry *e = map_first(&y.found); e; e = map_next(e)) {
 		const struct covered *c = e->value;
 		const struct volume *v = state_volume(state, c->part.name);
@@ -571,7 +578,7 @@ static struct strings list_replaceable(struct arena *a, const struct state *stat
 	return names;
 }
 
-int cover_can_load(const struct service *s)
+int coverage_can_load(const struct service *s)
 {
 	const struct replicated_mode *mode = s ? s->spec.mode.replicated : NULL;
 
@@ -590,15 +597,15 @@ static struct strings list_common(struct arena *a, struct strings all, struct st
 	return names;
 }
 
-struct strings cover_emptied(struct arena *a, const struct state *state, const struct service *s)
+struct strings coverage_emptied(struct arena *a, const struct state *state, const struct service *s)
 {
 	const struct strings all = list_replaceable(a, state, s);
 
 	return all.count ? list_common(a, all, list_plain_data(a, state, s)) : all;
 }
 
-struct strings cover_lost_for_dump(struct arena *a, const struct state *state,
-				   const struct service *s)
+struct strings coverage_lost_for_dump(struct arena *a, const struct state *state,
+				      const struct service *s)
 {
 	const struct strings all = list_replaceable(a, state, s);
 	struct strings names = { 0 };
@@ -612,18 +619,18 @@ struct strings cover_lost_for_dump(struct arena *a, const struct state *state,
 	return names;
 }
 
-struct strings cover_dump_substitutes(struct arena *a, const struct state *state,
-				      const struct service *s)
+struct strings coverage_dump_substitutes(struct arena *a, const struct state *state,
+					 const struct service *s)
 {
-	return list_common(a, list_replaceable(a, state, s), cover_database(a, state, s).needed);
+	return list_common(a, list_replaceable(a, state, s), coverage_database(a, state, s).needed);
 }
 
-const char *cover_why_dump(struct arena *a, const struct state *state, const struct service *s,
-			   const struct offsite_run_part *dump, const struct offsite_run *saved,
-			   enum offsite_from from)
+const char *coverage_why_dump(struct arena *a, const struct state *state, const struct service *s,
+			      const struct offsite_run_part *dump, const struct offsite_run *saved,
+			      enum offsite_from from)
 {
-	const struct database db = cover_database(a, state, s);
-	const struct strings emptied = cover_emptied(a, state, s);
+	const struct database db = coverage_database(a, state, s);
+	const struct strings emptied = coverage_emptied(a, state, s);
 	const int is_asked = from == OFFSITE_FROM_VOLUMES;
 	const struct strings *needed = is_asked && emptied.count ? &emptied : &db.needed;
 
@@ -633,11 +640,12 @@ const char *cover_why_dump(struct arena *a, const struct state *state, const str
 		const struct restic_part part = { RESTIC_VOLUME, .name = needed->items[i] };
 
 		if (!runs_find_part(saved, RESTIC_VOLUME, part.name))
-			return arena_printf(a, "that backup lacks %s", cover_title(a, &part, NULL));
+			return arena_printf(a, "that backup lacks %s",
+					    coverage_title(a, &part, NULL));
 	}
 	if (is_asked && needed->count)
 		return NULL;
-	if (!cover_dump_substitutes(a, state, s).count)
+	if (!coverage_dump_substitutes(a, state, s).count)
 		return "it has no volume that is only for the dump's data";
 	if (!dump->has_volumes)
 		return "its saved volumes are empty, live or incomplete";
@@ -657,7 +665,7 @@ const char *cover_why_dump(struct arena *a, const struct state *state, const str
 static int is_written_by_stack(struct arena *a, const struct state *state, const char *repository,
 			       const char *folder)
 {
-	const struct list services = cover_services(a, state, repository);
+	const struct list services = coverage_services(a, state, repository);
 
 	for (uint32_t i = 0; i < services.count; i++) {
 		const struct service *s = *LIST_AT(&services, const struct service *, i);
@@ -665,17 +673,18 @@ static int is_written_by_stack(struct arena *a, const struct state *state, const
 
 		for (uint32_t n = 0; n < mounts->count; n++) {
 			const struct mount *m = LIST_AT(mounts, struct mount, n);
-			const char *path = m->read_only ? NULL : kept_bind_name(a, m);
+			const char *path = m->read_only ? NULL : persistent_bind_name(a, m);
 
-			if (path && (kept_is_within(path, folder) || kept_is_within(folder, path)))
+			if (path && (host_path_is_within(path, folder) ||
+				     host_path_is_within(folder, path)))
 				return 1;
 		}
 	}
 	return 0;
 }
 
-int cover_is_release_folder(struct arena *a, const struct state *state, const char *stack,
-			    const struct covered *c)
+int coverage_is_release_folder(struct arena *a, const struct state *state, const char *stack,
+			       const struct covered *c)
 {
 	const char *name = c->part.name;
 
@@ -687,9 +696,9 @@ int cover_is_release_folder(struct arena *a, const struct state *state, const ch
 	       database_has_release_files(a, state, c->service, name);
 }
 
-int cover_is_unused_root(struct arena *a, const struct state *s, const char *repository,
-			 const struct offsite_run *run, const struct offsite_run_part *part,
-			 const struct covered *c)
+int coverage_is_unused_root(struct arena *a, const struct state *s, const char *repository,
+			    const struct offsite_run *run, const struct offsite_run_part *part,
+			    const struct covered *c)
 {
 	const char *path = part->key ? strstr(part->key, ":.") : NULL;
 
@@ -697,7 +706,7 @@ int cover_is_unused_root(struct arena *a, const struct state *s, const char *rep
 		return 0;
 	const struct volume *v = state_volume(s, part->name);
 
-	if (cover_services(a, s, repository).count)
+	if (coverage_services(a, s, repository).count)
 		return !c || !c->service;
 	const int knows_users = run->mounts.count || (v && v->writers.count);
 
@@ -711,7 +720,7 @@ static int compare_covered(const void *left, const void *right)
 	return a->kind != b->kind ? a->kind - b->kind : strcmp(a->name, b->name);
 }
 
-const struct covered *cover_find(const struct list *all, int kind, const char *name)
+const struct covered *coverage_find(const struct list *all, int kind, const char *name)
 {
 	const struct restic_part part = { .kind = kind, .name = name };
 	const struct covered *c =
@@ -722,29 +731,29 @@ const struct covered *cover_find(const struct list *all, int kind, const char *n
 	return c;
 }
 
-int cover_is_saved(const struct list *all, const struct restic_part *part)
+int coverage_is_saved(const struct list *all, const struct restic_part *part)
 {
-	const struct covered *c = cover_find(all, part->kind, part->name);
+	const struct covered *c = coverage_find(all, part->kind, part->name);
 
 	return c && !c->omission;
 }
 
-enum cover_gap cover_gap(struct arena *a, const struct state *s, const struct covered *c)
+enum coverage_gap coverage_gap(struct arena *a, const struct state *s, const struct covered *c)
 {
 	if (c->omission >= OMITS_UNTIL_DEPLOY)
-		return cover_services(a, s, c->repository).count ? GAP_FAILING : GAP_NAMED;
+		return coverage_services(a, s, c->repository).count ? GAP_FAILING : GAP_NAMED;
 	if (c->omission <= OMITS_UNUSED || c->omission >= OMITS_NAMELESS || c->is_only_read)
 		return GAP_NONE;
 	if (is_confined_project(a, s, c->repository))
 		return GAP_FAILING;
 	/* Without a service, the volume may be of Docker's Compose. */
-	return cover_services(a, s, c->repository).count ? GAP_NAMED : GAP_NONE;
+	return coverage_services(a, s, c->repository).count ? GAP_NAMED : GAP_NONE;
 }
 
-const char *cover_successor(const struct list *all, const struct state *state,
-			    const char *repository, const struct offsite_run_part *part)
+const char *coverage_replacement(const struct list *all, const struct state *state,
+				 const char *repository, const struct offsite_run_part *part)
 {
-	const struct covered *own = cover_find(all, part->kind, part->name);
+	const struct covered *own = coverage_find(all, part->kind, part->name);
 
 	for (uint32_t i = 0; i < all->count && part->key && !(own && own->service); i++) {
 		const struct covered *c = LIST_AT(all, struct covered, i);
@@ -769,9 +778,9 @@ static const char *rename_for_target(struct arena *a, const char *stack, const c
 	return arena_printf(a, "%s%s", as, text + n);
 }
 
-const char *cover_counterpart(struct arena *a, const struct list *all, const struct state *state,
-			      const char *stack, const char *as,
-			      const struct offsite_run_part *part)
+const char *coverage_counterpart(struct arena *a, const struct list *all, const struct state *state,
+				 const char *stack, const char *as,
+				 const struct offsite_run_part *part)
 {
 	const char *repository = arena_printf(a, "stack-%s", as);
 	const char *name = rename_for_target(a, stack, as, part->name);

@@ -1,11 +1,11 @@
 /* What users are told of a part. Implements the reasons, places, titles and standings of
- * cover.h. */
-#include "applets/manager/offsite/cover.h"
-#include "applets/lib/model/kept.h"
+ * coverage.h. */
+#include "applets/manager/backups/coverage.h"
+#include "applets/lib/model/persistent.h"
 
 #define ACCEPT "; accept that with the label " BACKUP_EXCLUDE_LABEL
 
-const char *const cover_reasons[] = {
+const char *const coverage_reasons[] = {
 	[OMITS_DUMPED] = "a dump takes its place",
 	[OMITS_EXCLUDED] = "a label excludes it",
 	[OMITS_HOSTS_PATH] = "it belongs to the host",
@@ -26,23 +26,23 @@ const char *const cover_reasons[] = {
 	[OMITS_OTHER_HOST] = "only that path of another host is saved: give each host its own path",
 };
 
-struct covered cover_place(struct arena *a, const struct state *s, const struct covered *c)
+struct covered coverage_place(struct arena *a, const struct state *s, const struct covered *c)
 {
-	const struct offsite_plan *plan = records_plan(s);
+	const struct offsite_plan *plan = repository_plan(s);
 	const char *destination = plan ? plan->settings.destination : NULL;
 	struct covered placed = *c;
 
 	if (c->part.kind != RESTIC_VOLUME || *c->part.name != '/')
 		return placed;
 	placed.is_outside |=
-		data_writers_lies_outside(a, s, records_stack(c->repository), c->part.name);
+		data_writers_lies_outside(a, s, repository_stack(c->repository), c->part.name);
 	if (placed.is_outside && !c->omission && destination &&
-	    kept_is_within(destination, c->part.name))
+	    host_path_is_within(destination, c->part.name))
 		placed.omission = c->service ? OMITS_DESTINATION : OMITS_UNUSED;
 	return placed;
 }
 
-const char *cover_title(struct arena *a, const struct restic_part *part, const struct covered *c)
+const char *coverage_title(struct arena *a, const struct restic_part *part, const struct covered *c)
 {
 	if (part->kind == RESTIC_STATE)
 		return "the swarm's state";
@@ -58,12 +58,12 @@ const char *cover_title(struct arena *a, const struct restic_part *part, const s
 			    part->name);
 }
 
-struct backup_standing cover_standing(const struct state *s, const struct covered *c)
+struct backup_standing coverage_standing(const struct state *s, const struct covered *c)
 {
-	const struct repository *r = c->omission ? NULL : records_find(s, c->repository);
-	const struct offsite_part *p = records_part(r, c->part.kind, c->part.name);
+	const struct repository *r = c->omission ? NULL : repository_find(s, c->repository);
+	const struct offsite_part *p = repository_part(r, c->part.kind, c->part.name);
 	const struct offsite_snapshot *last =
-		records_newest(r, c->part.kind, c->part.name, INT64_MAX);
+		repository_newest(r, c->part.kind, c->part.name, INT64_MAX);
 	struct backup_standing is = { .doubt = r ? r->err : NULL };
 
 	if (p) {
@@ -75,9 +75,9 @@ struct backup_standing cover_standing(const struct state *s, const struct covere
 		is.excused = p->excused;
 	}
 	is.is_dumped = c->omission == OMITS_DUMPED ||
-		       (c->part.kind == RESTIC_VOLUME && records_dump_for(r, c->part.name));
-	if (is.err && records_plan(s)->outage)
-		is.err = records_plan(s)->outage;
+		       (c->part.kind == RESTIC_VOLUME && repository_dump_for(r, c->part.name));
+	if (is.err && repository_plan(s)->outage)
+		is.err = repository_plan(s)->outage;
 	if (last) {
 		is.saved_at =
 			c->part.kind == RESTIC_OWN_IMAGE && p && !p->err ? p->run_at : last->run_at;

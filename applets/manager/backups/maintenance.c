@@ -3,9 +3,9 @@
  * Easy to get wrong: a snapshot that a check misses may be at an earlier destination, or on a disk
  * that is not mounted. So its record only leaves the list, until a later check finds it. */
 #include <string.h>
-#include "applets/manager/offsite/private.h"
-#include "applets/manager/offsite/retention.h"
-#include "applets/manager/offsite/runs.h"
+#include "applets/manager/backups/private.h"
+#include "applets/manager/backups/retention.h"
+#include "applets/manager/backups/runs.h"
 
 enum {
 	RECORD_BYTES = 300, /* of a snapshot's record, without its names */
@@ -40,7 +40,7 @@ static size_t measure_labels(const struct labels *all)
 	return bytes;
 }
 
-int tending_has_room(const struct repository *r)
+int maintenance_has_room(const struct repository *r)
 {
 	size_t bytes = (size_t)r->expired.count * RESTIC_ID_LEN + measure_snapshots(&r->snapshots) +
 		       measure_snapshots(&r->elsewhere);
@@ -67,9 +67,9 @@ int tending_has_room(const struct repository *r)
 /* Returns the number of the data's shares, of which a check reads one; 0: it reads none. */
 static int64_t count_shares(const struct offsite_plan *plan)
 {
-	const int64_t first = records_next_run(&plan->settings, plan->since);
+	const int64_t first = repository_next_run(&plan->settings, plan->since);
 	const int64_t shares =
-		READ_ALL_NS / (records_next_run(&plan->settings, first) - first + 1) + 1;
+		READ_ALL_NS / (repository_next_run(&plan->settings, first) - first + 1) + 1;
 	uint64_t percent = 0;
 
 	if (plan->settings.read_share &&
@@ -78,7 +78,7 @@ static int64_t count_shares(const struct offsite_plan *plan)
 	return shares < SHARES_MAX ? shares : SHARES_MAX;
 }
 
-static int has_new_snapshot(const struct offsite_pass *k, const struct repository *r)
+static int has_new_snapshot(const struct backup_pass *k, const struct repository *r)
 {
 	return r->snapshots.count &&
 	       LIST_AT(&r->snapshots, struct offsite_snapshot, r->snapshots.count - 1)->run_at ==
@@ -86,7 +86,7 @@ static int has_new_snapshot(const struct offsite_pass *k, const struct repositor
 }
 
 /* A check that fails is repeated with the same share, so that the damage stays in sight. */
-static void begin_check(struct offsite_pass *k, struct repository *r)
+static void begin_check(struct backup_pass *k, struct repository *r)
 {
 	const int64_t shares = count_shares(k->plan);
 	struct restic_order order = { .verb = RESTIC_CHECK };
@@ -99,12 +99,12 @@ static void begin_check(struct offsite_pass *k, struct repository *r)
 		order.share = shares ? arena_printf(k->arena, "%ju/%jd",
 						    r->checks % (uint64_t)shares + 1, shares) :
 				       RESTIC_NO_SHARE;
-	errands_begin(k, r, k->control->node_id, order);
+	backup_jobs_begin(k, r, k->control->node_id, order);
 }
 
 static void insert_by_time(struct arena *a, struct list *list, const struct offsite_snapshot *n)
 {
-	struct offsite_snapshot *at = records_add(a, list, sizeof(*n));
+	struct offsite_snapshot *at = repository_append(a, list, sizeof(*n));
 
 	for (; at != list->items && at[-1].run_at > n->run_at; at--)
 		*at = at[-1];
@@ -127,8 +127,7 @@ static void move_snapshots(struct arena *a, struct list *from, struct list *to,
 	from->count = count;
 }
 
-static void sort_snapshots(struct offsite_pass *k, struct repository *r,
-			   const struct strings *found)
+static void sort_snapshots(struct backup_pass *k, struct repository *r, const struct strings *found)
 {
 	for (uint32_t i = 0; i < r->snapshots.count; i++) {
 		const struct offsite_snapshot *n =
@@ -144,7 +143,7 @@ static void sort_snapshots(struct offsite_pass *k, struct repository *r,
 		r->elsewhere.count = 0;
 }
 
-static void take_check(struct offsite_pass *k, struct repository *r, const struct restic_report *in)
+static void take_check(struct backup_pass *k, struct repository *r, const struct restic_report *in)
 {
 	const char *err = in->is_absent && !r->plan ? NULL : in->err;
 
@@ -162,7 +161,8 @@ static void take_check(struct offsite_pass *k, struct repository *r, const struc
 		r->pruned_at = k->plan->run_at;
 }
 
-void tending_ended(struct offsite_pass *k, struct repository *r, const struct restic_report *in)
+void maintenance_take_result(struct backup_pass *k, struct repository *r,
+			     const struct restic_report *in)
 {
 	const char *err = in->is_absent ? NULL : in->err;
 
@@ -181,7 +181,7 @@ void tending_ended(struct offsite_pass *k, struct repository *r, const struct re
 
 /* ---- pruning ---- */
 
-static void drop_former_parts(const struct offsite_pass *k, struct repository *r)
+static void drop_former_parts(const struct backup_pass *k, struct repository *r)
 {
 	struct offsite_part *all = r->parts.items;
 	uint32_t count = 0;
@@ -189,13 +189,13 @@ static void drop_former_parts(const struct offsite_pass *k, struct repository *r
 	for (uint32_t i = 0; i < r->parts.count; i++) {
 		if (all[i].run_at == k->plan->run_at ||
 		    (all[i].kind == RESTIC_OWN_IMAGE &&
-		     records_newest(r, all[i].kind, all[i].name, INT64_MAX)))
+		     repository_newest(r, all[i].kind, all[i].name, INT64_MAX)))
 			all[count++] = all[i];
 	}
 	r->parts.count = count;
 }
 
-static void expire_snapshots(struct offsite_pass *k, struct repository *r,
+static void expire_snapshots(struct backup_pass *k, struct repository *r,
 			     const struct repository *state)
 {
 	retention_apply(k->arena, r, state,
@@ -203,7 +203,7 @@ static void expire_snapshots(struct offsite_pass *k, struct repository *r,
 }
 
 /* A repository that has got nothing, such as a removed stack's, would else lengthen every run. */
-static int needs_check(struct offsite_pass *k, const struct repository *r,
+static int needs_check(struct backup_pass *k, const struct repository *r,
 		       const struct repository *state)
 {
 	if (has_new_snapshot(k, r) || r->err || k->plan->reads_all ||
@@ -216,14 +216,14 @@ static int needs_check(struct offsite_pass *k, const struct repository *r,
 }
 
 /* Returns 1 if a verification or another stack's restore reads from the repository. */
-static int is_being_read(const struct offsite_pass *k, const struct repository *r)
+static int is_being_read(const struct backup_pass *k, const struct repository *r)
 {
 	const struct offsite_verification *v = k->plan->verification;
 
 	for (struct map_entry *e = state_first(k->state, OBJECT_REPOSITORY); e; e = map_next(e)) {
 		const struct repository *other = state_entry(e);
 
-		if (other->wishes.count && !other->restore_err &&
+		if (other->requests.count && !other->restore_err &&
 		    slice_is(slice_of(other->restore.source), r->name))
 			return 1;
 	}
@@ -232,18 +232,18 @@ static int is_being_read(const struct offsite_pass *k, const struct repository *
 
 /* Deleting takes half of restic's runs. The state's snapshots cannot wait, because a recovery lists
  * them without the managers. `offsite forget` clears swept_at. */
-static int is_sweep_due(const struct offsite_pass *k, const struct repository *r)
+static int is_sweep_due(const struct backup_pass *k, const struct repository *r)
 {
 	return r->plan || k->plan->run_at - r->swept_at >= SWEEP_NS ||
 	       r->swept_at < k->plan->sweep_asked_at || r->expired.count >= EXPIRED_MAX ||
-	       !tending_has_room(r);
+	       !maintenance_has_room(r);
 }
 
-void tending_run(struct offsite_pass *k, struct repository *r, const struct repository *state)
+void maintenance_step(struct backup_pass *k, struct repository *r, const struct repository *state)
 {
 	const int64_t run_at = k->plan->run_at;
 	const int *is_append_only = k->plan->settings.is_append_only;
-	int is_good = !records_has_failure(state, run_at);
+	int is_good = !repository_has_failure(state, run_at);
 
 	drop_former_parts(k, r);
 	if (!r->swept_at && !r->expired.count && !r->checked_at)
@@ -255,7 +255,7 @@ void tending_run(struct offsite_pass *k, struct repository *r, const struct repo
 		begin_check(k, r);
 		return;
 	}
-	is_good &= !r->err && (!records_has_failure(r, run_at) || !tending_has_room(r));
+	is_good &= !r->err && (!repository_has_failure(r, run_at) || !maintenance_has_room(r));
 	is_good &= ownership_judge(state) == OWNERSHIP_PROVEN;
 	is_good &= r->plan || !state->expired.count; /* a recovery may still choose those states */
 	is_good &= !is_being_read(k, r);
@@ -265,8 +265,8 @@ void tending_run(struct offsite_pass *k, struct repository *r, const struct repo
 	if (is_append_only && *is_append_only)
 		r->expired.count = 0;
 	if (is_good && r->expired.count && is_sweep_due(k, r))
-		errands_begin(k, r, k->control->node_id,
-			      (struct restic_order){ RESTIC_PRUNE, .snapshots = r->expired });
+		backup_jobs_begin(k, r, k->control->node_id,
+				  (struct restic_order){ RESTIC_PRUNE, .snapshots = r->expired });
 	else
 		r->pruned_at = run_at;
 }

@@ -2,10 +2,10 @@
  *
  * Easy to get wrong: the managers do not list all of their own snapshots. A job's result may be
  * lost, and an append-only server keeps those that have expired. */
-#include "applets/manager/offsite/ownership.h"
+#include "applets/manager/backups/ownership.h"
 #include <assert.h>
-#include "applets/manager/offsite/private.h"
-#include "applets/lib/model/origin.h"
+#include "applets/manager/backups/private.h"
+#include "applets/lib/model/backup_origin.h"
 
 #define TAKE_OVER "'swarmbox offsite enable --take-over'"
 
@@ -25,8 +25,8 @@ enum ownership ownership_judge(const struct repository *r)
 	/* A drill has not even taken over the backup that it has come from. */
 	if (plan->is_recovered && !plan->is_on && r->checked_at < plan->run_at)
 		return OWNERSHIP_DRILL;
-	return !plan->rival && r->checked_at == plan->run_at ? OWNERSHIP_PROVEN :
-							       OWNERSHIP_UNPROVEN;
+	return !plan->foreign_writer && r->checked_at == plan->run_at ? OWNERSHIP_PROVEN :
+									OWNERSHIP_UNPROVEN;
 }
 
 /* ---- whose a backup is ---- */
@@ -39,14 +39,14 @@ static int has_own_name(const struct offsite_plan *plan, const struct restic_ori
 static int is_listed_run(const struct repository *r, const struct restic_origin *o)
 {
 	const struct offsite_snapshot *n =
-		records_newest(r, RESTIC_STATE, OFFSITE_SWARM, o->run_at);
+		repository_newest(r, RESTIC_STATE, OFFSITE_SWARM, o->run_at);
 
 	return n && n->run_at == o->run_at;
 }
 
 /* Returns the writer of a backup that is not accepted, or NULL. A swarm that was copied with its
  * disks has this one's name. */
-static const char *find_rival_writer(const struct repository *r, const struct list *origins)
+static const char *find_foreign_writer(const struct repository *r, const struct list *origins)
 {
 	const struct offsite_plan *plan = r->plan;
 
@@ -54,12 +54,12 @@ static const char *find_rival_writer(const struct repository *r, const struct li
 		const struct restic_origin *o = LIST_AT(origins, struct restic_origin, i);
 		const int is_of_own_run = o->run_at <= r->checked_at || o->run_at == plan->run_at;
 
-		if (slice_is(slice_of(plan->rival), origin_name(o)))
-			return plan->rival;
+		if (slice_is(slice_of(plan->foreign_writer), backup_origin_name(o)))
+			return plan->foreign_writer;
 		if ((has_own_name(plan, o) && is_of_own_run) || is_listed_run(r, o))
 			continue;
-		if (!origin_is_accepted(&plan->accepted, o))
-			return origin_name(o);
+		if (!backup_origin_is_accepted(&plan->accepted, o))
+			return backup_origin_name(o);
 	}
 	return NULL;
 }
@@ -84,7 +84,7 @@ static void accept_all_origins(struct arena *a, struct offsite_plan *plan,
 			       const struct list *origins)
 {
 	for (uint32_t i = 0; i < origins->count; i++)
-		origin_accept(a, &plan->accepted, LIST_AT(origins, struct restic_origin, i));
+		backup_origin_accept(a, &plan->accepted, LIST_AT(origins, struct restic_origin, i));
 }
 
 static void accept_runs_until(struct repository *r, int64_t at_ns)
@@ -100,15 +100,16 @@ void ownership_take_over(struct arena *a, struct repository *r, const struct lis
 	accept_runs_until(r, r->plan->run_at);
 	for (uint32_t i = 0; i < origins->count; i++)
 		accept_runs_until(r, LIST_AT(origins, struct restic_origin, i)->run_at);
-	r->plan->rival = r->err = NULL;
+	r->plan->foreign_writer = r->err = NULL;
 	assert(ownership_judge(r) != OWNERSHIP_DRILL);
 }
 
 void ownership_drop_name(struct arena *a, struct offsite_plan *plan)
 {
 	if (plan->writer)
-		origin_accept(a, &plan->accepted,
-			      &(struct restic_origin){ plan->writer, .run_at = plan->run_at });
+		backup_origin_accept(
+			a, &plan->accepted,
+			&(struct restic_origin){ plan->writer, .run_at = plan->run_at });
 	plan->writer = NULL;
 }
 
@@ -119,10 +120,10 @@ void ownership_close_run(struct repository *r)
 }
 
 /* The leader's host name tells the operator which swarm is meant. */
-static const char *draw_writer_name(const struct offsite_pass *k)
+static const char *draw_writer_name(const struct backup_pass *k)
 {
-	struct slice domain = slice_of(
-		bound_host(k->state, &(struct volume_holder){ .node_id = k->control->node_id }));
+	struct slice domain = slice_of(holder_hostname(
+		k->state, &(struct volume_holder){ .node_id = k->control->node_id }));
 	const struct slice host = slice_cut(&domain, '.');
 	char id[ID_LEN + 1];
 
@@ -132,31 +133,32 @@ static const char *draw_writer_name(const struct offsite_pass *k)
 			    id + ID_LEN - NAME_RANDOM_LEN);
 }
 
-struct strings ownership_sign(const struct offsite_pass *k, struct repository *r)
+struct strings ownership_sign(const struct backup_pass *k, struct repository *r)
 {
 	struct offsite_plan *plan = r->plan;
 
 	if (!plan->writer)
 		plan->writer = draw_writer_name(k);
 	assert(name_is_valid(slice_of(plan->writer)));
-	return origin_build_tags(k->arena, plan->writer, &plan->accepted);
+	return backup_origin_build_tags(k->arena, plan->writer, &plan->accepted);
 }
 
-void ownership_checked(const struct offsite_pass *k, struct repository *r,
+void ownership_checked(const struct backup_pass *k, struct repository *r,
 		       const struct list *origins)
 {
 	struct offsite_plan *plan = r->plan;
-	const char *rival = plan->rival ? plan->rival : find_rival_writer(r, origins);
+	const char *foreign_writer =
+		plan->foreign_writer ? plan->foreign_writer : find_foreign_writer(r, origins);
 
-	if (rival) {
+	if (foreign_writer) {
 		r->err = arena_printf(
 			k->arena,
 			"another swarm (%s) has made newer backups there, so this one saves, but "
 			"prunes nothing: run 'swarmbox offsite disable' in the swarm that should "
 			"stop, if it still exists, and " TAKE_OVER " in the other",
-			rival);
-		plan->rival = rival;
-		if (slice_is(slice_of(plan->writer), rival))
+			foreign_writer);
+		plan->foreign_writer = foreign_writer;
+		if (slice_is(slice_of(plan->writer), foreign_writer))
 			ownership_drop_name(k->arena, plan);
 	} else if (origins->count) { /* else not even its own state is there */
 		accept_all_origins(k->arena, plan, origins);
@@ -165,25 +167,25 @@ void ownership_checked(const struct offsite_pass *k, struct repository *r,
 	}
 }
 
-const char *ownership_tried(const struct offsite_pass *k, struct repository *r,
-			    const struct list *origins)
+const char *ownership_check_pending(const struct backup_pass *k, struct repository *r,
+				    const struct list *origins)
 {
 	struct offsite_plan *plan = r->plan;
 	const int may_be_copy = k->control->era > 1;
 
-	if (plan->trial->takes_over) {
+	if (plan->pending->takes_over) {
 		ownership_take_over(k->arena, r, origins);
 		return NULL;
 	}
 	if (origins->count && ownership_judge(r) == OWNERSHIP_DRILL)
 		return ownership_drill_text;
-	if (slice_is(slice_of(plan->settings.destination), plan->trial->destination))
+	if (slice_is(slice_of(plan->settings.destination), plan->pending->destination))
 		return NULL;
-	if (origins->count && (find_rival_writer(r, origins) ||
+	if (origins->count && (find_foreign_writer(r, origins) ||
 			       (may_be_copy && !is_familiar_destination(r, origins))))
 		return "that destination has backups of another swarm: choose an empty one, or add "
 		       "--take-over if that swarm saves there no more";
-	if (plan->rival || !origins->count)
-		plan->rival = r->err = NULL;
+	if (plan->foreign_writer || !origins->count)
+		plan->foreign_writer = r->err = NULL;
 	return NULL;
 }

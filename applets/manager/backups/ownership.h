@@ -1,7 +1,7 @@
 /* ownership.h - whether this swarm may write to its destination, and prune there. Pure.
  *
  * The snapshots of the state tell who saves at a destination, however it is spelled
- * (model/origin.h). A run lists them after it has saved its own. So of two swarms that run at the
+ * (model/backup_origin.h). A run lists them after it has saved its own. So of two swarms that run at the
  * same time, at least one sees the other before it prunes.
  *
  * `r` is always the state's repository, and `origins` are its struct restic_origin.
@@ -10,9 +10,9 @@
  *
  * docs/reference/backups.md has the rules that users see.
  */
-#ifndef SB_APPLETS_MANAGER_OFFSITE_OWNERSHIP_H
-#define SB_APPLETS_MANAGER_OFFSITE_OWNERSHIP_H
-#include "applets/manager/offsite/records.h"
+#ifndef SB_APPLETS_MANAGER_BACKUPS_OWNERSHIP_H
+#define SB_APPLETS_MANAGER_BACKUPS_OWNERSHIP_H
+#include "applets/manager/backups/repository.h"
 
 enum ownership {
 	OWNERSHIP_DRILL, /* the swarm may only read */
@@ -32,13 +32,13 @@ void ownership_drop_name(struct arena *a, struct offsite_plan *plan);
 /* Accepts the last run's state, which a failed job may have saved. Call it before the next run. */
 void ownership_close_run(struct repository *r);
 
-struct offsite_pass;
+struct backup_pass;
 /* Returns the tags for a snapshot of the state, and first draws a name if the swarm has none. */
-struct strings ownership_sign(const struct offsite_pass *k, struct repository *r);
+struct strings ownership_sign(const struct backup_pass *k, struct repository *r);
 /* Takes the result of a successful check. Sets r->err if there is a rival. */
-void ownership_checked(const struct offsite_pass *k, struct repository *r,
+void ownership_checked(const struct backup_pass *k, struct repository *r,
 		       const struct list *origins);
 /* Takes the result of a successful trial. Returns why its settings are refused, or NULL. */
-const char *ownership_tried(const struct offsite_pass *k, struct repository *r,
-			    const struct list *origins);
+const char *ownership_check_pending(const struct backup_pass *k, struct repository *r,
+				    const struct list *origins);
 #endif

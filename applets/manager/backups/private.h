@@ -1,10 +1,10 @@
-/* private.h - shared by the files of this folder (offsite.h has the list). Pure. */
-#ifndef SB_APPLETS_MANAGER_OFFSITE_PRIVATE_H
-#define SB_APPLETS_MANAGER_OFFSITE_PRIVATE_H
-#include "applets/manager/offsite/cover.h"
-#include "applets/manager/offsite/offsite.h"
-#include "applets/manager/offsite/ownership.h"
-#include "applets/manager/volumes/facts/bound.h"
+/* private.h - shared by the files of this folder (backup_loop.h has the list). Pure. */
+#ifndef SB_APPLETS_MANAGER_BACKUPS_PRIVATE_H
+#define SB_APPLETS_MANAGER_BACKUPS_PRIVATE_H
+#include "applets/manager/backups/coverage.h"
+#include "applets/manager/backups/backup_loop.h"
+#include "applets/manager/backups/ownership.h"
+#include "applets/manager/mounts/pinned.h"
 
 #define MINUTE_NS (60 * SECOND_NS)
 /* For a task to stop or to become healthy, or for a volume to settle. */
@@ -13,9 +13,9 @@
 #define SETTLE_NS	    (5 * SECOND_NS)
 #define UNCHECKED_SETTLE_NS (20 * SECOND_NS)
 
-/* The functions below change a copy of one repository; offsite.c writes it. */
-struct offsite_pass {
-	const struct offsite *control;
+/* The functions below change a copy of one repository; backup_loop.c writes it. */
+struct backup_pass {
+	const struct backup_loop *control;
 	struct pass *turn;
 	const struct state *state;
 	struct arena *arena;
@@ -30,27 +30,28 @@ struct offsite_pass {
 };
 
 /* Returns why the node can run no job, or NULL. */
-const char *errands_obstacle(const struct offsite_pass *k, const char *node_id);
+const char *backup_jobs_obstacle(const struct backup_pass *k, const char *node_id);
 /* Returns why the volume's home must not learn r's password, or NULL. v may be NULL. */
-const char *errands_distrust(const struct offsite_pass *k, const struct repository *r,
-			     const struct volume *v);
+const char *backup_jobs_distrust(const struct backup_pass *k, const struct repository *r,
+				 const struct volume *v);
 /* Notes that the job's node is busy. */
-void errands_count(struct offsite_pass *k, const struct offsite_job *job);
+void backup_jobs_count(struct backup_pass *k, const struct offsite_job *job);
 /* Gives r a job, unless r or the node has one. A restore waits for no dump or load, which may hang.
  * Copies the order. */
-void errands_begin(struct offsite_pass *k, struct repository *r, const char *node_id,
-		   struct restic_order order);
-/* Likewise for a job that must not wait for the node's others. */
-void errands_begin_now(struct offsite_pass *k, struct repository *r, const char *node_id,
+void backup_jobs_begin(struct backup_pass *k, struct repository *r, const char *node_id,
 		       struct restic_order order);
+/* Likewise for a job that must not wait for the node's others. */
+void backup_jobs_begin_now(struct backup_pass *k, struct repository *r, const char *node_id,
+			   struct restic_order order);
 /* Returns the result of r's job, also if its node is lost; NULL while the job goes on. */
-const struct restic_report *errands_result(const struct offsite_pass *k,
-					   const struct repository *r);
+const struct restic_report *backup_jobs_result(const struct backup_pass *k,
+					       const struct repository *r);
 
 /* Takes the present run's next step. */
-void saving_run(struct offsite_pass *k, struct repository *r);
+void backup_run_step(struct backup_pass *k, struct repository *r);
 /* Takes the result of r's job: a capture, a save or a probe. */
-void saving_ended(struct offsite_pass *k, struct repository *r, const struct restic_report *in);
+void backup_run_take_result(struct backup_pass *k, struct repository *r,
+			    const struct restic_report *in);
 
 /* A part that the run has yet to save. */
 struct pending {
@@ -62,48 +63,50 @@ struct pending {
 };
 
 /* Begins the next job for a repository's volumes and dumps. list: struct pending, not empty. */
-void moment_begin_next(struct offsite_pass *k, struct repository *r, const struct list *list);
+void capture_order_begin_next(struct backup_pass *k, struct repository *r, const struct list *list);
 /* Returns an order of the present run, without parts. */
-struct restic_order moment_order(const struct offsite_pass *k, enum restic_verb verb);
+struct restic_order capture_order_new(const struct backup_pass *k, enum restic_verb verb);
 
 /* Checks and prunes, once the run has saved the state. state: its repository, or r itself. */
-void tending_run(struct offsite_pass *k, struct repository *r, const struct repository *state);
-void tending_ended(struct offsite_pass *k, struct repository *r, const struct restic_report *in);
+void maintenance_step(struct backup_pass *k, struct repository *r, const struct repository *state);
+void maintenance_take_result(struct backup_pass *k, struct repository *r,
+			     const struct restic_report *in);
 
 /* The same for r's wishes. */
-void restoring_run(struct offsite_pass *k, struct repository *r);
-void restoring_ended(struct offsite_pass *k, struct repository *r, const struct restic_report *in);
+void restore_steps_next(struct backup_pass *k, struct repository *r);
+void restore_steps_take_result(struct backup_pass *k, struct repository *r,
+			       const struct restic_report *in);
 /* Ends the restore, although nothing is known of its volumes. If it may have changed them, their
  * services stay held. */
-void restoring_abandon(struct repository *r);
+void restore_steps_abandon(struct repository *r);
 
 /* What a step with volumes has come to. */
-struct switched {
-	struct offsite_wish *wish; /* that has failed, or must wait; NULL: none */
+struct import_outcome {
+	struct restore_request *wish; /* that has failed, or must wait; NULL: none */
 	const char *why;
 	int may_pass; /* waiting may help */
 };
 
 /* Follows the imports of r's volumes, and begins those that are staged if none goes on. */
-struct switched switching_import(struct offsite_pass *k, struct repository *r);
+struct import_outcome restore_volumes_import(struct backup_pass *k, struct repository *r);
 /* Brings the former content of r's volumes back. Returns 1 when that is done. */
-int switching_revert(struct offsite_pass *k, struct repository *r);
+int restore_volumes_revert(struct backup_pass *k, struct repository *r);
 /* Returns 1 if that waits for a node that is down. */
-int switching_is_blocked(const struct state *s, const struct repository *r);
+int restore_volumes_is_blocked(const struct state *s, const struct repository *r);
 
 /* Returns a task that r's restore holds, and that has yet to end; or NULL. */
-const struct task *holds_find_running(const struct pass *turn, const struct repository *r);
+const struct task *restore_holds_find_running(const struct pass *turn, const struct repository *r);
 
 /* Returns when the next scheduled verification begins; INT64_MAX: never. */
-int64_t verifying_next(const struct offsite_pass *k);
+int64_t verification_next(const struct backup_pass *k);
 /* Takes the verification's next step, or begins it by its schedule. Returns 1 if that has changed
  * the state's repository or the trial's. */
-int verifying_run(struct offsite_pass *k);
+int verification_step(struct backup_pass *k);
 
 /* Waits for the new hosts, and lets them take the places of the lost ones. Call it until all
  * data is back: a service's constraints may fit a node only later. */
-void recovery_place(struct offsite_pass *k, struct offsite_recovery *recovery);
+void recovery_place(struct backup_pass *k, struct offsite_recovery *recovery);
 /* Returns the id of the node for data that was on `former`; NULL: none fits. s may be NULL. */
-const char *recovery_choose_node(const struct offsite_pass *k, const char *former,
+const char *recovery_choose_node(const struct backup_pass *k, const char *former,
 				 const struct service *s);
 #endif

@@ -1,12 +1,12 @@
-/* The return of a swarm on blank hosts. Implements the recovery parts of offsite.h and private.h.
+/* The return of a swarm on blank hosts. Implements the recovery parts of backup_loop.h and private.h.
  *
  * Easy to get wrong: the first manager has the id of a lost node, but may be any host. So all that
  * was on that node gets another id, as if it had been removed like the rest. */
 #include <string.h>
-#include "applets/manager/offsite/private.h"
-#include "applets/manager/offsite/retention.h"
-#include "applets/manager/offsite/runs.h"
-#include "applets/manager/volumes/facts/devices.h"
+#include "applets/manager/backups/private.h"
+#include "applets/manager/backups/retention.h"
+#include "applets/manager/backups/runs.h"
+#include "applets/manager/mounts/bind_volume.h"
 #include "applets/manager/volumes/set_store.h"
 
 #define LOST_MANAGER  "lostmanager00000000000000" /* that id */
@@ -58,7 +58,7 @@ static void lose_volume(struct rewriting *w, struct arena *a, const struct volum
 
 static void lose_node(struct rewriting *w, struct node *n, struct offsite_recovery *recovery)
 {
-	struct offsite_host *h = records_add(&w->arena, &recovery->hosts, sizeof(*h));
+	struct offsite_host *h = repository_append(&w->arena, &recovery->hosts, sizeof(*h));
 
 	*h = (struct offsite_host){ id_as_lost(w, n->meta.id), n->description.hostname,
 				    .labels = n->spec.labels };
@@ -72,7 +72,7 @@ static const char *find_load_command(const struct service *s)
 {
 	const struct replicated_mode *mode = s->spec.mode.replicated;
 
-	if ((mode && !*mode->replicas) || (s->wish && s->wish->kind == WISH_STOP))
+	if ((mode && !*mode->replicas) || (s->wish && s->wish->kind == DESIRED_STOP))
 		return NULL;
 	return data_writers_settings(s).backup_load;
 }
@@ -86,22 +86,22 @@ static void choose_database_way(struct rewriting *w, struct repository *r, const
 	const struct offsite_run *run = runs_choose_for_dump(r, name, INT64_MAX);
 	const struct offsite_run saved =
 		run ? runs_list_volumes(a, r, run) : (struct offsite_run){ 0 };
-	const struct strings emptied = cover_emptied(a, w->state, db);
-	const char *why = cover_why_dump(a, w->state, db,
-					 run ? runs_find_part(run, RESTIC_DUMP, name) :
-					       &(struct offsite_run_part){ 0 },
-					 &saved, from);
+	const struct strings emptied = coverage_emptied(a, w->state, db);
+	const char *why = coverage_why_dump(a, w->state, db,
+					    run ? runs_find_part(run, RESTIC_DUMP, name) :
+						  &(struct offsite_run_part){ 0 },
+					    &saved, from);
 
 	why = from == OFFSITE_FROM_DUMP ? "--from says so" : why;
 	for (uint32_t i = 0; why && i < emptied.count; i++)
-		records_drop_wish(r, RESTIC_VOLUME, emptied.items[i]);
+		repository_drop_request(r, RESTIC_VOLUME, emptied.items[i]);
 	if (!why && (from == OFFSITE_FROM_VOLUMES || !emptied.count))
-		records_drop_wish(r, RESTIC_DUMP, name);
+		repository_drop_request(r, RESTIC_DUMP, name);
 	else if (!why)
-		records_find_wish(r, RESTIC_DUMP, name)->is_spare = 1;
+		repository_find_request(r, RESTIC_DUMP, name)->is_spare = 1;
 	if (w->request->notes && why)
 		buf_printf(w->request->notes,
-			   "%s returns from its dump: %s; " COVER_DUMP_CAVEAT "\n", name, why);
+			   "%s returns from its dump: %s; " COVERAGE_DUMP_CAVEAT "\n", name, why);
 	else if (w->request->notes)
 		buf_printf(w->request->notes, "%s returns from its volumes\n", name);
 }
@@ -111,15 +111,16 @@ static void warn_of_newer_dumps(const struct rewriting *w, const struct reposito
 {
 	char volume_time[TIME_TEXT_MAX], dump_time[TIME_TEXT_MAX];
 
-	for (uint32_t i = 0; i < r->wishes.count && w->request->notes; i++) {
-		const struct restic_part *p = &LIST_AT(&r->wishes, struct offsite_wish, i)->part;
-		const char *db = p->kind == RESTIC_VOLUME ? records_dump_for(r, p->name) : NULL;
+	for (uint32_t i = 0; i < r->requests.count && w->request->notes; i++) {
+		const struct restic_part *p =
+			&LIST_AT(&r->requests, struct restore_request, i)->part;
+		const char *db = p->kind == RESTIC_VOLUME ? repository_dump_for(r, p->name) : NULL;
 		const struct offsite_snapshot *dump =
-			db ? records_newest(r, RESTIC_DUMP, db, INT64_MAX) : NULL;
+			db ? repository_newest(r, RESTIC_DUMP, db, INT64_MAX) : NULL;
 
-		if (!dump || records_find_wish(r, RESTIC_DUMP, db))
+		if (!dump || repository_find_request(r, RESTIC_DUMP, db))
 			continue;
-		time_format(records_newest(r, p->kind, p->name, INT64_MAX)->run_at, volume_time);
+		time_format(repository_newest(r, p->kind, p->name, INT64_MAX)->run_at, volume_time);
 		time_format(dump->run_at, dump_time);
 		buf_printf(w->request->notes,
 			   "warning: %s returns as of %.19sZ, and the dump of %.19sZ is not "
@@ -131,7 +132,7 @@ static void warn_of_newer_dumps(const struct rewriting *w, const struct reposito
 static void wish_all_back(struct rewriting *w, struct repository *r, const struct list *covered)
 {
 	r->job = NULL;
-	r->wishes.count = r->restore_warnings.count = 0;
+	r->requests.count = r->restore_warnings.count = 0;
 	r->restore = (struct offsite_restore){ 0 };
 	r->err = r->restore_err = NULL;
 	r->restore_at = w->request->wall_ns;
@@ -143,13 +144,13 @@ static void wish_all_back(struct rewriting *w, struct repository *r, const struc
 	for (uint32_t i = 0; i < covered->count && !r->plan; i++) {
 		const struct covered *c = LIST_AT(covered, struct covered, i);
 		const struct offsite_snapshot *last =
-			records_newest(r, c->part.kind, c->part.name, INT64_MAX);
+			repository_newest(r, c->part.kind, c->part.name, INT64_MAX);
 
-		if (!last || c->omission || cover_standing(w->state, c).is_needless ||
+		if (!last || c->omission || coverage_standing(w->state, c).is_needless ||
 		    strcmp(c->repository, r->name) != 0 ||
 		    (c->part.kind == RESTIC_DUMP && !find_load_command(c->service)))
 			continue;
-		records_wish(&w->arena, r, &c->part, last);
+		repository_request(&w->arena, r, &c->part, last);
 		if (c->part.kind == RESTIC_DUMP) /* the volumes sort first */
 			choose_database_way(w, r, c->service);
 	}
@@ -176,7 +177,7 @@ static void rewrite_objects(struct rewriting *w, enum object_kind kind,
 		} else if (kind == OBJECT_NODE) {
 			lose_node(w, object, recovery);
 		} else {
-			const struct list covered = cover_all(&scratch, w->state);
+			const struct list covered = coverage_all(&scratch, w->state);
 
 			wish_all_back(w, object, &covered);
 		}
@@ -211,7 +212,7 @@ static void drop_pruned_states(const struct rewriting *w, struct repository *r)
 static void drop_pruned_parts(struct rewriting *w)
 {
 	for (struct map_entry *e = state_first(w->state, OBJECT_REPOSITORY), *next; e; e = next) {
-		const struct repository *state = records_find(w->state, OFFSITE_STATE);
+		const struct repository *state = repository_find(w->state, OFFSITE_STATE);
 		struct repository *r = model_copy(&w->arena, &repository_table, state_entry(e));
 
 		next = map_next(e);
@@ -227,18 +228,18 @@ static void drop_pruned_parts(struct rewriting *w)
 static void rewrite_plan(struct rewriting *w, struct offsite_recovery *recovery)
 {
 	const struct offsite_settings *given = &w->request->settings;
-	struct repository *r = records_edit(&w->arena, w->state, OFFSITE_STATE);
+	struct repository *r = repository_edit(&w->arena, w->state, OFFSITE_STATE);
 	struct offsite_plan *plan = r->plan;
 	struct offsite_verification *verification = plan->verification;
 
 	drop_pruned_states(w, r);
-	struct offsite_snapshot *own = records_add(&w->arena, &r->snapshots, sizeof(*own));
+	struct offsite_snapshot *own = repository_append(&w->arena, &r->snapshots, sizeof(*own));
 
 	*own = (struct offsite_snapshot){ w->request->snapshot, RESTIC_STATE,
 					  .run_at = plan->run_at, .serial = plan->serial };
 	own->names = strings_with(&w->arena, &own->names, OFFSITE_SWARM);
 	for (struct map_entry *e = state_first(w->state, OBJECT_REPOSITORY); e; e = map_next(e))
-		own->is_partial |= records_has_failure(state_entry(e), plan->run_at);
+		own->is_partial |= repository_has_failure(state_entry(e), plan->run_at);
 	r->parts.count = 0;
 	*plan = (struct offsite_plan){ !w->request->is_drill,  plan->settings,
 				       .key = plan->key,       .since = plan->run_at + 1,
@@ -253,7 +254,7 @@ static void rewrite_plan(struct rewriting *w, struct offsite_recovery *recovery)
 	plan->settings.credentials = given->credentials;
 	plan->settings.image = given->image;
 	plan->settings.secret = NULL;
-	records_store_credentials(w->state, &w->txn, &plan->settings);
+	repository_store_credentials(w->state, &w->txn, &plan->settings);
 	txn_put(&w->txn, OBJECT_REPOSITORY, r);
 	apply_rewrite(w);
 }
@@ -268,10 +269,10 @@ static int is_destination_fresh(const struct offsite_plan *plan,
 
 		last_ns = run_at > last_ns ? run_at : last_ns;
 	}
-	const int64_t next_ns = records_next_run(&plan->settings, last_ns);
+	const int64_t next_ns = repository_next_run(&plan->settings, last_ns);
 
 	return next_ns == INT64_MAX ||
-	       records_next_run(&plan->settings, next_ns) > request->wall_ns;
+	       repository_next_run(&plan->settings, next_ns) > request->wall_ns;
 }
 
 int recovery_begin(struct state *s, const struct recovery_request *request, struct errmsg *msg)
@@ -280,11 +281,11 @@ int recovery_begin(struct state *s, const struct recovery_request *request, stru
 					     .until = request->wall_ns + HOSTS_WAIT_NS };
 	struct rewriting w = { s, request, .msg = msg };
 
-	if (!records_plan(s))
+	if (!repository_plan(s))
 		return errmsg_set(msg, ERR_INVALID,
 				  "this state lists no backups: use 'swarmbox restore'");
-	if (request->may_have_rival)
-		*request->may_have_rival = is_destination_fresh(records_plan(s), request);
+	if (request->original_may_run)
+		*request->original_may_run = is_destination_fresh(repository_plan(s), request);
 	arena_init(&w.arena);
 	txn_init(&w.txn, s->time_ns);
 	rewrite_objects(&w, OBJECT_REPOSITORY, &recovery);
@@ -312,7 +313,7 @@ static const char *find_heir(const struct offsite_recovery *recovery, const char
 }
 
 /* Without a service, only a manager may replace the data's node: it learns the password. */
-const char *recovery_choose_node(const struct offsite_pass *k, const char *former,
+const char *recovery_choose_node(const struct backup_pass *k, const char *former,
 				 const struct service *s)
 {
 	const char *heir = find_heir(k->plan->recovery, former), *best = NULL;
@@ -320,8 +321,9 @@ const char *recovery_choose_node(const struct offsite_pass *k, const char *forme
 	for (struct map_entry *e = state_first(k->state, OBJECT_NODE); e; e = map_next(e)) {
 		const struct node *n = state_entry(e);
 
-		if (errands_obstacle(k, n->meta.id) ||
-		    (s && (!bound_is_open(n) || !bound_fits(k->state, &s->spec.task_template, n))))
+		if (backup_jobs_obstacle(k, n->meta.id) ||
+		    (s && (!node_query_is_open(n) ||
+			   !node_query_fits(k->state, &s->spec.task_template, n))))
 			continue;
 		if (slice_equal(e->key, slice_of(heir ? heir : former)))
 			return n->meta.id;
@@ -333,7 +335,7 @@ const char *recovery_choose_node(const struct offsite_pass *k, const char *forme
 
 /* Returns 1 if projects were deployed on that host. Their folders belong on a manager, where the
  * next `compose up` runs. */
-static int was_deploying_host(const struct offsite_pass *k, const struct offsite_host *h)
+static int was_deploying_host(const struct backup_pass *k, const struct offsite_host *h)
 {
 	int was = strcmp(h->id, LOST_MANAGER) == 0;
 
@@ -348,7 +350,7 @@ static int was_deploying_host(const struct offsite_pass *k, const struct offsite
 
 /* Returns the node of the host's name, else one with the fewest places. *places: how many it has,
  * by its name or as an heir. */
-static const struct node *choose_heir(const struct offsite_pass *k, const struct list *hosts,
+static const struct node *choose_heir(const struct backup_pass *k, const struct list *hosts,
 				      const struct offsite_host *h, uint32_t *places)
 {
 	const struct offsite_host *all = hosts->items;
@@ -382,7 +384,7 @@ static const struct node *choose_heir(const struct offsite_pass *k, const struct
 }
 
 /* Returns 1 if the object's change has found room in the transaction. */
-static int put_if_free(struct offsite_pass *k, enum object_kind kind, const struct meta *object)
+static int put_if_free(struct backup_pass *k, enum object_kind kind, const struct meta *object)
 {
 	if (txn_touches(k->turn->txn, kind, object->id) || !txn_has_room(k->turn->txn, 2))
 		return 0;
@@ -391,7 +393,7 @@ static int put_if_free(struct offsite_pass *k, enum object_kind kind, const stru
 }
 
 /* A node takes the labels of only one host. */
-static void appoint_heir(struct offsite_pass *k, const struct list *hosts, struct offsite_host *h)
+static void appoint_heir(struct backup_pass *k, const struct list *hosts, struct offsite_host *h)
 {
 	uint32_t places = 0;
 	struct node n = *choose_heir(k, hosts, h, &places);
@@ -407,15 +409,15 @@ static void appoint_heir(struct offsite_pass *k, const struct list *hosts, struc
 }
 
 /* Returns 1 if the service's constraint names a lost node by its id. */
-static int pass_on_constraint(struct offsite_pass *k, const struct service *stored)
+static int pass_on_constraint(struct backup_pass *k, const struct service *stored)
 {
 	const struct placement *p = stored->spec.task_template.placement;
 
 	for (uint32_t i = 0; p && i < p->constraints.count; i++) {
 		const char *text = p->constraints.items[i];
 		const char *heir =
-			slice_has_prefix(slice_of(text), KEPT_CONSTRAINT) ?
-				find_heir(k->plan->recovery, text + strlen(KEPT_CONSTRAINT)) :
+			slice_has_prefix(slice_of(text), PERSISTENT_CONSTRAINT) ?
+				find_heir(k->plan->recovery, text + strlen(PERSISTENT_CONSTRAINT)) :
 				NULL;
 
 		if (!heir)
@@ -423,7 +425,7 @@ static int pass_on_constraint(struct offsite_pass *k, const struct service *stor
 		struct service *s = model_copy(k->arena, &service_table, stored);
 
 		s->spec.task_template.placement->constraints.items[i] =
-			arena_printf(k->arena, KEPT_CONSTRAINT "%s", heir);
+			arena_printf(k->arena, PERSISTENT_CONSTRAINT "%s", heir);
 		s->spec_version = 0;
 		(void)put_if_free(k, OBJECT_SERVICE, &s->meta); /* or in the next pass */
 		return 1;
@@ -435,11 +437,12 @@ const char *recovery_awaited_dump(struct arena *a, const struct state *state)
 {
 	for (struct map_entry *e = state_first(state, OBJECT_SERVICE); e; e = map_next(e)) {
 		const struct service *s = state_entry(e);
-		const struct repository *r = records_find(state, cover_repository(a, s));
-		const struct offsite_wish *w = records_find_wish(r, RESTIC_DUMP, s->spec.name);
+		const struct repository *r = repository_find(state, coverage_repository(a, s));
+		const struct restore_request *w =
+			repository_find_request(r, RESTIC_DUMP, s->spec.name);
 
 		if (w && w->stage != OFFSITE_RESTORED && !w->is_spare &&
-		    records_is_recovering(records_plan(state), r) &&
+		    repository_is_recovering(repository_plan(state), r) &&
 		    data_writers_settings(s).backup_load)
 			return s->spec.name;
 	}
@@ -447,19 +450,19 @@ const char *recovery_awaited_dump(struct arena *a, const struct state *state)
 }
 
 /* Returns 1 for a tie, and for a volume with a host's own files that no backup brings back. */
-static int has_hosts_files(const struct offsite_pass *k, const struct volume *v)
+static int has_hosts_files(const struct backup_pass *k, const struct volume *v)
 {
-	if (kept_is_tie(v->name))
+	if (persistent_is_tie(v->name))
 		return 1;
 	for (struct map_entry *e = state_first(k->state, OBJECT_REPOSITORY); e; e = map_next(e)) {
-		if (records_find_wish(state_entry(e), RESTIC_VOLUME, v->name))
+		if (repository_find_request(state_entry(e), RESTIC_VOLUME, v->name))
 			return 0;
 	}
-	return devices_is_of_host(k->arena, k->state, v->name);
+	return bind_volume_is_of_host(k->arena, k->state, v->name);
 }
 
 /* Returns 1 if the volume is of that kind, and needs a new home. It has no files to wait for. */
-static int pass_on_tie(struct offsite_pass *k, const struct volume *stored)
+static int pass_on_tie(struct backup_pass *k, const struct volume *stored)
 {
 	const struct volume_holder *home = volume_home(stored);
 
@@ -476,7 +479,7 @@ static int pass_on_tie(struct offsite_pass *k, const struct volume *stored)
 }
 
 /* Returns a host without an heir, or NULL. Those that have a right to the manager come first. */
-static struct offsite_host *find_host_without_heir(const struct offsite_pass *k,
+static struct offsite_host *find_host_without_heir(const struct backup_pass *k,
 						   const struct list *hosts)
 {
 	struct offsite_host *any = NULL;
@@ -491,7 +494,7 @@ static struct offsite_host *find_host_without_heir(const struct offsite_pass *k,
 	return any;
 }
 
-void recovery_place(struct offsite_pass *k, struct offsite_recovery *recovery)
+void recovery_place(struct backup_pass *k, struct offsite_recovery *recovery)
 {
 	uint64_t nodes = 0;
 	int is_open = 0;

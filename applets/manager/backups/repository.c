@@ -1,12 +1,12 @@
-/* Implements records.h. */
-#include "applets/manager/offsite/records.h"
+/* Implements repository.h. */
+#include "applets/manager/backups/repository.h"
 #include <stdio.h>
 #include <string.h>
 #include "base/cron.h"
-#include "applets/lib/model/kept.h"
+#include "applets/lib/model/persistent.h"
 #include "applets/lib/model/payload.h"
 
-const struct repository *records_find(const struct state *s, const char *name)
+const struct repository *repository_find(const struct state *s, const char *name)
 {
 	char id[ID_LEN + 1];
 
@@ -16,14 +16,14 @@ const struct repository *records_find(const struct state *s, const char *name)
 	return state_find(s, OBJECT_REPOSITORY, id);
 }
 
-const struct offsite_plan *records_plan(const struct state *s)
+const struct offsite_plan *repository_plan(const struct state *s)
 {
-	const struct repository *r = records_find(s, OFFSITE_STATE);
+	const struct repository *r = repository_find(s, OFFSITE_STATE);
 
 	return r ? r->plan : NULL;
 }
 
-struct offsite_part *records_part(const struct repository *r, int kind, const char *name)
+struct offsite_part *repository_part(const struct repository *r, int kind, const char *name)
 {
 	for (uint32_t i = 0; r && i < r->parts.count; i++) {
 		struct offsite_part *p = LIST_AT(&r->parts, struct offsite_part, i);
@@ -34,14 +34,14 @@ struct offsite_part *records_part(const struct repository *r, int kind, const ch
 	return NULL;
 }
 
-const char *records_stack(const char *repository)
+const char *repository_stack(const char *repository)
 {
 	const struct slice name = slice_of(repository);
 
 	return slice_has_prefix(name, "stack-") ? slice_after(name, "stack-").data : NULL;
 }
 
-const char *records_dump_for(const struct repository *r, const char *volume)
+const char *repository_dump_for(const struct repository *r, const char *volume)
 {
 	for (uint32_t i = 0; r && i < r->parts.count; i++) {
 		const struct offsite_part *p = LIST_AT(&r->parts, struct offsite_part, i);
@@ -52,8 +52,8 @@ const char *records_dump_for(const struct repository *r, const char *volume)
 	return NULL;
 }
 
-const struct offsite_snapshot *records_newest(const struct repository *r, int kind,
-					      const char *name, int64_t at_ns)
+const struct offsite_snapshot *repository_newest(const struct repository *r, int kind,
+						 const char *name, int64_t at_ns)
 {
 	for (uint32_t i = r ? r->snapshots.count : 0; i-- > 0;) {
 		const struct offsite_snapshot *n =
@@ -65,14 +65,15 @@ const struct offsite_snapshot *records_newest(const struct repository *r, int ki
 	return NULL;
 }
 
-const struct offsite_snapshot *records_search(const struct state *s, const struct restic_part *part,
-					      int64_t at_ns, const struct repository **in)
+const struct offsite_snapshot *repository_search(const struct state *s,
+						 const struct restic_part *part, int64_t at_ns,
+						 const struct repository **in)
 {
 	const struct offsite_snapshot *best = NULL;
 
 	for (struct map_entry *e = state_first(s, OBJECT_REPOSITORY); e; e = map_next(e)) {
 		const struct offsite_snapshot *n =
-			records_newest(state_entry(e), part->kind, part->name, at_ns);
+			repository_newest(state_entry(e), part->kind, part->name, at_ns);
 
 		if (n && (!best || n->run_at > best->run_at)) {
 			best = n;
@@ -82,27 +83,29 @@ const struct offsite_snapshot *records_search(const struct state *s, const struc
 	return best;
 }
 
-const char *records_whole_name(struct arena *a, const struct state *s, const char *name,
-			       int64_t at_ns)
+const char *repository_whole_name(struct arena *a, const struct state *s, const char *name,
+				  int64_t at_ns)
 {
 	for (struct map_entry *e = state_first(s, OBJECT_REPOSITORY); e; e = map_next(e)) {
 		const struct repository *r = state_entry(e);
 
-		if (!records_stack(r->name))
+		if (!repository_stack(r->name))
 			continue;
-		const char *whole = arena_printf(a, "%s_%s", records_stack(r->name), name);
+		const char *whole = arena_printf(a, "%s_%s", repository_stack(r->name), name);
 
-		if (records_newest(r, RESTIC_VOLUME, whole, at_ns) ||
-		    records_newest(r, RESTIC_DUMP, whole, at_ns))
+		if (repository_newest(r, RESTIC_VOLUME, whole, at_ns) ||
+		    repository_newest(r, RESTIC_DUMP, whole, at_ns))
 			return whole;
 	}
 	return NULL;
 }
 
-struct offsite_verdict *records_verdict(const struct offsite_plan *plan, const char *name)
+struct offsite_test_result *repository_test_result(const struct offsite_plan *plan,
+						   const char *name)
 {
-	for (uint32_t i = 0; i < plan->verdicts.count; i++) {
-		struct offsite_verdict *v = LIST_AT(&plan->verdicts, struct offsite_verdict, i);
+	for (uint32_t i = 0; i < plan->test_results.count; i++) {
+		struct offsite_test_result *v =
+			LIST_AT(&plan->test_results, struct offsite_test_result, i);
 
 		if (strcmp(v->repository, name) == 0)
 			return v;
@@ -110,17 +113,17 @@ struct offsite_verdict *records_verdict(const struct offsite_plan *plan, const c
 	return NULL;
 }
 
-struct repository *records_edit(struct arena *a, const struct state *s, const char *name)
+struct repository *repository_edit(struct arena *a, const struct state *s, const char *name)
 {
 	char id[ID_LEN + 1];
-	const struct repository *stored = records_find(s, name),
+	const struct repository *stored = repository_find(s, name),
 				fresh = { .meta.id = id, .name = name };
 
 	volume_id(name, id);
 	return model_copy(a, &repository_table, stored ? stored : &fresh);
 }
 
-void *records_add(struct arena *a, struct list *list, size_t size)
+void *repository_append(struct arena *a, struct list *list, size_t size)
 {
 	char *all = arena_array(a, list->count + 1, size);
 
@@ -130,10 +133,11 @@ void *records_add(struct arena *a, struct list *list, size_t size)
 	return all + size * list->count++;
 }
 
-struct offsite_wish *records_find_wish(const struct repository *r, int kind, const char *target)
+struct restore_request *repository_find_request(const struct repository *r, int kind,
+						const char *target)
 {
-	for (uint32_t i = 0; r && i < r->wishes.count; i++) {
-		struct offsite_wish *w = LIST_AT(&r->wishes, struct offsite_wish, i);
+	for (uint32_t i = 0; r && i < r->requests.count; i++) {
+		struct restore_request *w = LIST_AT(&r->requests, struct restore_request, i);
 
 		if (w->part.kind == kind &&
 		    strcmp(kind == RESTIC_OWN_IMAGE ? w->part.name : offsite_target(w), target) ==
@@ -143,93 +147,95 @@ struct offsite_wish *records_find_wish(const struct repository *r, int kind, con
 	return NULL;
 }
 
-struct offsite_wish *records_wish(struct arena *a, struct repository *r,
-				  const struct restic_part *part,
-				  const struct offsite_snapshot *from)
+struct restore_request *repository_request(struct arena *a, struct repository *r,
+					   const struct restic_part *part,
+					   const struct offsite_snapshot *from)
 {
 	const char *target =
 		part->target && part->kind != RESTIC_OWN_IMAGE ? part->target : part->name;
-	struct offsite_wish *w = records_find_wish(r, part->kind, target);
+	struct restore_request *w = repository_find_request(r, part->kind, target);
 
-	w = w ? w : records_add(a, &r->wishes, sizeof(*w));
-	*w = (struct offsite_wish){ *part, from->id, .node_id = from->node_id };
+	w = w ? w : repository_append(a, &r->requests, sizeof(*w));
+	*w = (struct restore_request){ *part, from->id, .node_id = from->node_id };
 	if (part->kind == RESTIC_VOLUME)
 		w->part.target = target;
 	return w;
 }
 
-void records_drop_wish(struct repository *r, int kind, const char *target)
+void repository_drop_request(struct repository *r, int kind, const char *target)
 {
-	struct offsite_wish *w = records_find_wish(r, kind, target), *all = r->wishes.items;
+	struct restore_request *w = repository_find_request(r, kind, target),
+			       *all = r->requests.items;
 
 	if (!w)
 		return;
-	r->wishes.count--;
-	memmove(w, w + 1, (size_t)(all + r->wishes.count - w) * sizeof(*w));
+	r->requests.count--;
+	memmove(w, w + 1, (size_t)(all + r->requests.count - w) * sizeof(*w));
 }
 
-int records_has_wishes(const struct repository *r, const struct list *wishes)
+int repository_has_requests(const struct repository *r, const struct list *requests)
 {
-	for (uint32_t i = 0; i < wishes->count; i++) {
-		const struct offsite_wish *w = LIST_AT(wishes, struct offsite_wish, i);
-		const struct offsite_wish *had = records_find_wish(r, w->part.kind, w->part.target);
+	for (uint32_t i = 0; i < requests->count; i++) {
+		const struct restore_request *w = LIST_AT(requests, struct restore_request, i);
+		const struct restore_request *had =
+			repository_find_request(r, w->part.kind, w->part.target);
 
 		if (!had || strcmp(had->snapshot, w->snapshot) != 0 ||
 		    (w->part.kind == RESTIC_DUMP &&
 		     w->is_spare != (had->is_spare || had->is_fallback)))
 			return 0;
 	}
-	return r->wishes.count && (!r->restore_err || r->restore.phase == RESTORE_REVERTING);
+	return r->requests.count && (!r->restore_err || r->restore.phase == RESTORE_REVERTING);
 }
 
-void records_drop_other_wishes(const struct offsite_plan *plan, struct repository *r,
-			       const struct list *wishes)
+void repository_drop_other_requests(const struct offsite_plan *plan, struct repository *r,
+				    const struct list *requests)
 {
-	const struct repository wanted = { .wishes = *wishes };
-	const int is_recovering = records_is_recovering(plan, r);
-	struct offsite_wish *all = r->wishes.items;
+	const struct repository wanted = { .requests = *requests };
+	const int is_recovering = repository_is_recovering(plan, r);
+	struct restore_request *all = r->requests.items;
 	uint32_t count = 0;
 
-	for (uint32_t i = 0; i < r->wishes.count; i++) {
+	for (uint32_t i = 0; i < r->requests.count; i++) {
 		const int kind = all[i].part.kind;
 
 		if (kind == RESTIC_OWN_IMAGE || (kind == RESTIC_VOLUME && is_recovering) ||
-		    records_find_wish(&wanted, kind, offsite_target(&all[i])))
+		    repository_find_request(&wanted, kind, offsite_target(&all[i])))
 			all[count++] = all[i];
 	}
-	r->wishes.count = count;
+	r->requests.count = count;
 }
 
-int records_is_recovering(const struct offsite_plan *plan, const struct repository *r)
+int repository_is_recovering(const struct offsite_plan *plan, const struct repository *r)
 {
-	return plan->recovery && r->wishes.count && !r->restore.is_requested;
+	return plan->recovery && r->requests.count && !r->restore.is_requested;
 }
 
-int records_is_advancing(const struct offsite_plan *plan, const struct repository *r)
+int repository_is_advancing(const struct offsite_plan *plan, const struct repository *r)
 {
-	return records_is_recovering(plan, r) && !r->restore_err && !r->restore.failures;
+	return repository_is_recovering(plan, r) && !r->restore_err && !r->restore.failures;
 }
 
-int records_is_any_advancing(const struct state *s)
+int repository_is_any_advancing(const struct state *s)
 {
-	const struct offsite_plan *plan = records_plan(s);
+	const struct offsite_plan *plan = repository_plan(s);
 
 	if (!plan || !plan->recovery)
 		return 0;
 	for (struct map_entry *e = state_first(s, OBJECT_REPOSITORY); e; e = map_next(e))
-		if (records_is_advancing(plan, state_entry(e)))
+		if (repository_is_advancing(plan, state_entry(e)))
 			return 1;
 	return !plan->recovery->is_placed;
 }
 
-int records_has_name(const struct repository *r, const char *name)
+int repository_has_name(const struct repository *r, const char *name)
 {
 	for (uint32_t i = 0; i < r->snapshots.count; i++) {
 		const struct strings *all =
 			&LIST_AT(&r->snapshots, struct offsite_snapshot, i)->names;
 
 		for (uint32_t n = 0; n < all->count; n++) {
-			if (*name == '/' ? kept_is_within(name, all->items[n]) :
+			if (*name == '/' ? host_path_is_within(name, all->items[n]) :
 					   strcmp(name, all->items[n]) == 0)
 				return 1;
 		}
@@ -237,7 +243,7 @@ int records_has_name(const struct repository *r, const char *name)
 	return 0;
 }
 
-int records_has_failure(const struct repository *r, int64_t run_at)
+int repository_has_failure(const struct repository *r, int64_t run_at)
 {
 	for (uint32_t i = 0; i < r->parts.count; i++) {
 		const struct offsite_part *p = LIST_AT(&r->parts, struct offsite_part, i);
@@ -248,7 +254,7 @@ int records_has_failure(const struct repository *r, int64_t run_at)
 	return 0;
 }
 
-int64_t records_next_run(const struct offsite_settings *set, int64_t after_ns)
+int64_t repository_next_run(const struct offsite_settings *set, int64_t after_ns)
 {
 	struct cron cron;
 	int64_t next = 0;
@@ -259,14 +265,14 @@ int64_t records_next_run(const struct offsite_settings *set, int64_t after_ns)
 	return next ? next : INT64_MAX;
 }
 
-int64_t records_next_verification(const struct offsite_settings *set, int64_t after_ns)
+int64_t repository_next_verification(const struct offsite_settings *set, int64_t after_ns)
 {
 	const struct offsite_settings own = { .schedule = set->verify_schedule, .zone = set->zone };
 
-	return set->verify_schedule ? records_next_run(&own, after_ns) : INT64_MAX;
+	return set->verify_schedule ? repository_next_run(&own, after_ns) : INT64_MAX;
 }
 
-const char *records_credentials(const struct state *s, const struct offsite_settings *set)
+const char *repository_credentials(const struct state *s, const struct offsite_settings *set)
 {
 	const struct payload *p =
 		set->secret ? state_find_name(s, OBJECT_SECRET, set->secret) : NULL;
@@ -274,7 +280,8 @@ const char *records_credentials(const struct state *s, const struct offsite_sett
 	return set->credentials || !p ? set->credentials : p->spec.data;
 }
 
-void records_store_credentials(const struct state *s, struct txn *txn, struct offsite_settings *set)
+void repository_store_credentials(const struct state *s, struct txn *txn,
+				  struct offsite_settings *set)
 {
 	const struct payload *old = state_find_name(s, OBJECT_SECRET, OFFSITE_SECRET);
 	char id[ID_LEN + 1], index[ID_LEN];

@@ -1,68 +1,71 @@
-/* records.h - questions to the repositories' objects. Pure.
+/* repository.h - questions to the repositories' objects. Pure.
  *
  * Results are borrowed from the arguments, or in `a`. A repository to look into may be NULL.
  */
-#ifndef SB_APPLETS_MANAGER_OFFSITE_RECORDS_H
-#define SB_APPLETS_MANAGER_OFFSITE_RECORDS_H
+#ifndef SB_APPLETS_MANAGER_BACKUPS_REPOSITORY_H
+#define SB_APPLETS_MANAGER_BACKUPS_REPOSITORY_H
 #include "applets/manager/state/state.h"
 #include "applets/lib/model/offsite.h"
 
 /* These return NULL if there is none. */
-const struct repository *records_find(const struct state *s, const char *name);
-const struct offsite_plan *records_plan(const struct state *s);
-struct offsite_part *records_part(const struct repository *r, int kind, const char *name);
+const struct repository *repository_find(const struct state *s, const char *name);
+const struct offsite_plan *repository_plan(const struct state *s);
+struct offsite_part *repository_part(const struct repository *r, int kind, const char *name);
 /* The stack whose repository has that name. */
-const char *records_stack(const char *repository);
+const char *repository_stack(const char *repository);
 /* The service whose dump has newer data of the volume than its own backup. */
-const char *records_dump_for(const struct repository *r, const char *volume);
+const char *repository_dump_for(const struct repository *r, const char *volume);
 /* The part's last snapshot from a run that began up to at_ns. */
-const struct offsite_snapshot *records_newest(const struct repository *r, int kind,
-					      const char *name, int64_t at_ns);
+const struct offsite_snapshot *repository_newest(const struct repository *r, int kind,
+						 const char *name, int64_t at_ns);
 /* The same among all repositories; *in: its repository. */
-const struct offsite_snapshot *records_search(const struct state *s, const struct restic_part *part,
-					      int64_t at_ns, const struct repository **in);
+const struct offsite_snapshot *repository_search(const struct state *s,
+						 const struct restic_part *part, int64_t at_ns,
+						 const struct repository **in);
 /* Returns the whole name of the first volume or dump that its stack calls `name`, and that has a
  * backup up to at_ns; in a. NULL: there is no such part. */
-const char *records_whole_name(struct arena *a, const struct state *s, const char *name,
-			       int64_t at_ns);
+const char *repository_whole_name(struct arena *a, const struct state *s, const char *name,
+				  int64_t at_ns);
 
 /* Returns the last result of `verify` for the repository of that name, or NULL. */
-struct offsite_verdict *records_verdict(const struct offsite_plan *plan, const char *name);
+struct offsite_test_result *repository_test_result(const struct offsite_plan *plan,
+						   const char *name);
 
 /* Returns a copy to change, which is new if the state lacks that repository. */
-struct repository *records_edit(struct arena *a, const struct state *s, const char *name);
+struct repository *repository_edit(struct arena *a, const struct state *s, const char *name);
 /* Moves the list to `a`, and returns a new, zeroed last element. */
-void *records_add(struct arena *a, struct list *list, size_t size);
+void *repository_append(struct arena *a, struct list *list, size_t size);
 /* Adds the wish for a part of that snapshot, in the place of an earlier one. Returns it. */
-struct offsite_wish *records_wish(struct arena *a, struct repository *r,
-				  const struct restic_part *part,
-				  const struct offsite_snapshot *from);
+struct restore_request *repository_request(struct arena *a, struct repository *r,
+					   const struct restic_part *part,
+					   const struct offsite_snapshot *from);
 /* Removes the wish for that target, if there is one. */
-void records_drop_wish(struct repository *r, int kind, const char *target);
+void repository_drop_request(struct repository *r, int kind, const char *target);
 /* Returns the wish for that volume, service or image, or NULL. */
-struct offsite_wish *records_find_wish(const struct repository *r, int kind, const char *target);
-/* Returns 1 if the repository is at work on all these struct offsite_wish. */
-int records_has_wishes(const struct repository *r, const struct list *wishes);
+struct restore_request *repository_find_request(const struct repository *r, int kind,
+						const char *target);
+/* Returns 1 if the repository is at work on all these struct restore_request. */
+int repository_has_requests(const struct repository *r, const struct list *requests);
 /* Removes the wishes for data that are not among these: an earlier attempt may have chosen another
  * run. A recovery keeps its volumes, or a task would wait for data that nothing brings back. */
-void records_drop_other_wishes(const struct offsite_plan *plan, struct repository *r,
-			       const struct list *wishes);
+void repository_drop_other_requests(const struct offsite_plan *plan, struct repository *r,
+				    const struct list *requests);
 /* Returns 1 if the repository's wishes are those of a recovery. */
-int records_is_recovering(const struct offsite_plan *plan, const struct repository *r);
+int repository_is_recovering(const struct offsite_plan *plan, const struct repository *r);
 /* Returns 1 if they are, and have not failed so far. */
-int records_is_advancing(const struct offsite_plan *plan, const struct repository *r);
+int repository_is_advancing(const struct offsite_plan *plan, const struct repository *r);
 /* The same for any repository, also before the recovery has chosen its nodes. */
-int records_is_any_advancing(const struct state *s);
+int repository_is_any_advancing(const struct state *s);
 /* Returns 1 if a snapshot has a part of that name, or a folder around that path. */
-int records_has_name(const struct repository *r, const char *name);
+int repository_has_name(const struct repository *r, const char *name);
 /* Returns 1 if a part has failed in the run of that time. */
-int records_has_failure(const struct repository *r, int64_t run_at);
+int repository_has_failure(const struct repository *r, int64_t run_at);
 /* Return the first time of the schedule after that one; INT64_MAX: never. */
-int64_t records_next_verification(const struct offsite_settings *set, int64_t after_ns);
-int64_t records_next_run(const struct offsite_settings *set, int64_t after_ns);
+int64_t repository_next_verification(const struct offsite_settings *set, int64_t after_ns);
+int64_t repository_next_run(const struct offsite_settings *set, int64_t after_ns);
 /* Returns the credentials in base64, or NULL. */
-const char *records_credentials(const struct state *s, const struct offsite_settings *set);
+const char *repository_credentials(const struct state *s, const struct offsite_settings *set);
 /* Moves set->credentials, if there are any, into the secret OFFSITE_SECRET. */
-void records_store_credentials(const struct state *s, struct txn *txn,
-			       struct offsite_settings *set);
+void repository_store_credentials(const struct state *s, struct txn *txn,
+				  struct offsite_settings *set);
 #endif

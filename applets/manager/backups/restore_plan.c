@@ -1,15 +1,15 @@
-/* Implements choice.h. */
-#include "applets/manager/offsite/choice.h"
+/* Implements restore_plan.h. */
+#include "applets/manager/backups/restore_plan.h"
 #include <assert.h>
 #include <string.h>
-#include "applets/manager/offsite/cover.h"
-#include "applets/manager/offsite/offsite.h"
-#include "applets/manager/offsite/runs.h"
+#include "applets/manager/backups/coverage.h"
+#include "applets/manager/backups/backup_loop.h"
+#include "applets/manager/backups/runs.h"
 #include "applets/manager/state/revisions.h"
-#include "applets/manager/volumes/facts/bound.h"
-#include "applets/manager/volumes/facts/saved.h"
-#include "applets/manager/volumes/facts/sharers.h"
-#include "applets/manager/volumes/facts/swaps.h"
+#include "applets/manager/mounts/pinned.h"
+#include "applets/manager/volumes/last_backup.h"
+#include "applets/manager/backups/restore_sharers.h"
+#include "applets/manager/backups/swaps.h"
 
 #define SEE_LIST   ": see 'swarmbox offsite ls'"
 #define RESTORE_AT "swarmbox offsite restore --at"
@@ -17,17 +17,17 @@
 struct chooser {
 	struct arena *arena;
 	const struct state *state;
-	const struct choice_query *query;
+	const struct restore_query *query;
 	struct list covered;
 	struct errmsg *msg;
 	const struct repository *source; /* that has the snapshots */
-	struct list wishes; /* struct offsite_wish, before their first step */
+	struct list requests; /* struct restore_request, before their first step */
 	struct strings emptied; /* the volumes that begin empty for a dump */
 	struct strings unloaded; /* the services that get no dump */
 	const char *unloadable; /* one of them that needs its dump, or NULL */
-	struct strings notes, named, shared, risks; /* as in struct choice */
+	struct strings notes, named, shared, risks; /* as in struct restore_plan */
 	const struct offsite_run *run; /* likewise */
-	struct sharers_restore sharing; /* only for a stack */
+	struct restore_sharers sharing; /* only for a stack */
 	const struct offsite_run *revived; /* the run whose services the client creates, or NULL */
 };
 
@@ -48,7 +48,7 @@ static const char *time_as_text(struct arena *a, int64_t at_ns)
 
 static const char *title_of(const struct chooser *x, int kind, const char *name)
 {
-	return cover_title(x->arena, &(struct restic_part){ kind, .name = name }, NULL);
+	return coverage_title(x->arena, &(struct restic_part){ kind, .name = name }, NULL);
 }
 
 static void add_note(struct chooser *x, const char *text)
@@ -83,7 +83,7 @@ static const char *up_to_then(const struct chooser *x)
 /* s may be NULL. */
 static void note_start(struct chooser *x, const struct service *s)
 {
-	if (s && s->wish && s->wish->kind == WISH_STOP)
+	if (s && s->wish && s->wish->kind == DESIRED_STOP)
 		add_note(x, arena_printf(x->arena, "%s is started for it, and then runs on",
 					 s->spec.name));
 }
@@ -94,14 +94,14 @@ static int check_dump_target(struct chooser *x, const char *name)
 
 	if (x->revived)
 		return 0;
-	if (!s || !cover_can_load(s))
+	if (!s || !coverage_can_load(s))
 		return errmsg_set(
 			x->msg, ERR_INVALID,
 			"dump %s needs that service, with one replica and a command in its "
 			"label " BACKUP_LOAD_LABEL ": deploy it so, or fetch the dump with "
 			"'swarmbox offsite get'",
 			name);
-	const struct strings emptied = cover_emptied(x->arena, x->state, s);
+	const struct strings emptied = coverage_emptied(x->arena, x->state, s);
 
 	for (uint32_t i = 0; i < emptied.count; i++)
 		add_note(x,
@@ -120,7 +120,7 @@ static int check_dump_target(struct chooser *x, const char *name)
 
 static int check_volume_target(struct chooser *x, const char *name)
 {
-	const struct covered *c = cover_find(&x->covered, RESTIC_VOLUME, name);
+	const struct covered *c = coverage_find(&x->covered, RESTIC_VOLUME, name);
 
 	if (c && c->service && (c->omission == OMITS_UNFOLLOWED || c->omission == OMITS_REMOTE))
 		return errmsg_set(
@@ -133,15 +133,15 @@ static int check_volume_target(struct chooser *x, const char *name)
 static int wish_part(struct chooser *x, int kind, const char *name, const char *target,
 		     const struct offsite_snapshot *from)
 {
-	const struct offsite_wish w = { { kind, name, .target = target },
-					from->id,
-					.node_id = from->node_id };
+	const struct restore_request w = { { kind, name, .target = target },
+					   from->id,
+					   .node_id = from->node_id };
 
 	add_note(x, arena_printf(x->arena, "%s returns as of %s%s%s", title_of(x, kind, name),
 				 time_as_text(x->arena, from->run_at),
 				 strcmp(name, target) != 0 ? " into " : "",
 				 strcmp(name, target) != 0 ? target : ""));
-	*(struct offsite_wish *)records_add(x->arena, &x->wishes, sizeof(w)) = w;
+	*(struct restore_request *)repository_append(x->arena, &x->requests, sizeof(w)) = w;
 	return kind == RESTIC_DUMP ? check_dump_target(x, target) : check_volume_target(x, target);
 }
 
@@ -168,10 +168,10 @@ static int refuse_partial_run(const struct chooser *x, const struct offsite_run 
 static const char *find_target(const struct chooser *x, const struct offsite_run *run,
 			       const struct offsite_run_part *part)
 {
-	const char *target = *x->query->as ?
-				     cover_counterpart(x->arena, &x->covered, x->state,
-						       x->query->stack, x->query->as, part) :
-				     cover_successor(&x->covered, x->state, x->source->name, part);
+	const char *target =
+		*x->query->as ? coverage_counterpart(x->arena, &x->covered, x->state,
+						     x->query->stack, x->query->as, part) :
+				coverage_replacement(&x->covered, x->state, x->source->name, part);
 
 	/* The run may have the successor, too. */
 	return target && runs_find_part(run, part->kind, target) ? part->name : target;
@@ -192,23 +192,24 @@ static const char *explain_dump(const struct chooser *x, const struct offsite_ru
 
 		if (p->kind != RESTIC_VOLUME || !target || !runs_snapshot(x->source, run, p))
 			continue;
-		const struct strings data = cover_database(x->arena, x->state, db).needed;
+		const struct strings data = coverage_database(x->arena, x->state, db).needed;
 
 		if (!*x->query->stack && !p->dump && strings_have(&data, target))
 			return arena_printf(x->arena, "%s may have other data, and needs --stack",
 					    target);
-		struct offsite_run_part *renamed = records_add(x->arena, &saved.parts, sizeof(*p));
+		struct offsite_run_part *renamed =
+			repository_append(x->arena, &saved.parts, sizeof(*p));
 
 		*renamed = *p;
 		renamed->name = target;
 	}
-	return cover_why_dump(x->arena, x->state, db, dump, &saved, x->query->from);
+	return coverage_why_dump(x->arena, x->state, db, dump, &saved, x->query->from);
 }
 
 static void note_emptied(struct chooser *x, const struct service *db)
 {
 	const struct strings own =
-		db ? cover_emptied(x->arena, x->state, db) : (struct strings){ 0 };
+		db ? coverage_emptied(x->arena, x->state, db) : (struct strings){ 0 };
 
 	for (uint32_t i = 0; i < own.count; i++) {
 		x->emptied = strings_with(x->arena, &x->emptied, own.items[i]);
@@ -232,18 +233,19 @@ static int choose_way(struct chooser *x, const struct offsite_run *run,
 				  "%s cannot return from its volumes: %s; omit --from, or restore "
 				  "a volume by its name",
 				  target, why);
-	if (why && from == OFFSITE_FROM_BEST && db && !cover_can_load(db) && *x->query->stack &&
+	if (why && from == OFFSITE_FROM_BEST && db && !coverage_can_load(db) && *x->query->stack &&
 	    !*x->query->as) {
 		add_note(x, arena_printf(x->arena, "%s cannot load its dump, and %s", target, why));
 		x->unloaded = strings_with(x->arena, &x->unloaded, target);
 		x->unloadable = target;
 		return 0;
 	}
-	if (!why && from == OFFSITE_FROM_BEST && *x->query->as && cover_can_load(db))
+	if (!why && from == OFFSITE_FROM_BEST && *x->query->as && coverage_can_load(db))
 		why = "another stack keeps its own users and passwords";
 	if (why && (dump->has_volumes || !is_dump_only) && from == OFFSITE_FROM_BEST) {
 		const char *text = arena_printf(
-			x->arena, "%s returns from its dump: %s; " COVER_DUMP_CAVEAT, target, why);
+			x->arena, "%s returns from its dump: %s; " COVERAGE_DUMP_CAVEAT, target,
+			why);
 
 		if (may_fall_back || *x->query->as)
 			add_note(x, text);
@@ -259,13 +261,14 @@ static int choose_way(struct chooser *x, const struct offsite_run *run,
 				 "backup's passwords",
 				 target));
 	x->unloaded = strings_with(x->arena, &x->unloaded, target);
-	if (!may_fall_back || !spare || !(x->revived || cover_can_load(db)))
+	if (!may_fall_back || !spare || !(x->revived || coverage_can_load(db)))
 		return 0;
-	*(struct offsite_wish *)records_add(x->arena, &x->wishes, sizeof(struct offsite_wish)) =
-		(struct offsite_wish){ { RESTIC_DUMP, dump->name, .target = target },
-				       spare->id,
-				       .node_id = spare->node_id,
-				       .is_spare = 1 };
+	*(struct restore_request *)repository_append(x->arena, &x->requests,
+						     sizeof(struct restore_request)) =
+		(struct restore_request){ { RESTIC_DUMP, dump->name, .target = target },
+					  spare->id,
+					  .node_id = spare->node_id,
+					  .is_spare = 1 };
 	note_start(x, db);
 	return 0;
 }
@@ -274,7 +277,7 @@ static int choose_way(struct chooser *x, const struct offsite_run *run,
 static int is_passed_over(const struct chooser *x, const struct offsite_run_part *part,
 			  const char *target)
 {
-	const struct covered *c = target ? cover_find(&x->covered, part->kind, target) : NULL;
+	const struct covered *c = target ? coverage_find(&x->covered, part->kind, target) : NULL;
 
 	if (part->kind == RESTIC_DUMP)
 		return target && strings_have(&x->unloaded, target);
@@ -289,7 +292,7 @@ static struct found find_of_kind(const struct chooser *x, int kind, const char *
 {
 	struct found f = { .part = { kind, .name = name } };
 
-	f.snapshot = records_search(x->state, &f.part, x->query->at_ns, &f.repository);
+	f.snapshot = repository_search(x->state, &f.part, x->query->at_ns, &f.repository);
 	if (f.snapshot && x->query->is_exact && f.snapshot->run_at != x->query->at_ns)
 		f.snapshot = NULL;
 	return f;
@@ -311,7 +314,7 @@ static struct found find_outer_folder(const struct chooser *x, const char *path)
 static int refuse_unsaved_name(const struct chooser *x, const char *name)
 {
 	const struct found outer = find_outer_folder(x, name);
-	const char *whole = records_whole_name(x->arena, x->state, name, x->query->at_ns);
+	const char *whole = repository_whole_name(x->arena, x->state, name, x->query->at_ns);
 	const char *advice =
 		whole ? arena_printf(x->arena, " (did you mean %s?)", whole) : SEE_LIST;
 
@@ -321,7 +324,7 @@ static int refuse_unsaved_name(const struct chooser *x, const char *name)
 			"%s is saved within %s: restore that folder, or fetch this one with "
 			"'swarmbox offsite get'",
 			name, outer.part.name);
-	if (records_find(x->state, arena_printf(x->arena, "stack-%s", name)))
+	if (repository_find(x->state, arena_printf(x->arena, "stack-%s", name)))
 		advice = SEE_LIST ", or put --stack before the name";
 	return errmsg_set(x->msg, ERR_NOT_FOUND,
 			  "no volume, folder or dump named %.255s has a backup%s%s", name,
@@ -340,7 +343,8 @@ static int find_named_part(const struct chooser *x, struct found *out)
 	const struct found dump = is_volume ? none : find_of_kind(x, RESTIC_DUMP, name);
 	const struct found volume = is_dump ? none : find_of_kind(x, RESTIC_VOLUME, name);
 	const struct volume *v = state_volume(x->state, name);
-	const struct saved_volume saved = v ? saved_find(x->state, v) : (struct saved_volume){ 0 };
+	const struct last_backup saved =
+		v ? last_backup_find(x->state, v) : (struct last_backup){ 0 };
 
 	if (!dump.snapshot && !is_volume && saved.run_at && saved.run_at <= x->query->at_ns &&
 	    strcmp(saved.name, name) != 0)
@@ -364,7 +368,8 @@ static int find_named_part(const struct chooser *x, struct found *out)
 		return 0;
 	}
 	if (dump.snapshot->run_at == volume.snapshot->run_at ||
-	    (cover_is_saved(&x->covered, &dump.part) && cover_is_saved(&x->covered, &volume.part)))
+	    (coverage_is_saved(&x->covered, &dump.part) &&
+	     coverage_is_saved(&x->covered, &volume.part)))
 		return errmsg_set(x->msg, ERR_INVALID,
 				  "%s is both a volume and a dump: write volume:%s or dump:%s",
 				  name, name, name);
@@ -374,7 +379,8 @@ static int find_named_part(const struct chooser *x, struct found *out)
 
 static int is_wished(const struct chooser *x, int kind, const char *target)
 {
-	return records_find_wish(&(struct repository){ .wishes = x->wishes }, kind, target) != NULL;
+	return repository_find_request(&(struct repository){ .requests = x->requests }, kind,
+				       target) != NULL;
 }
 
 /* Without the other volumes that it has lost, the task would still wait. A volume's copy is newer
@@ -394,15 +400,15 @@ static int wish_lost_companions(struct chooser *x, const struct found *f)
 	for (uint32_t i = 0; i < names.count && err == 0; i++) {
 		const struct volume *lost = state_volume(x->state, names.items[i]);
 
-		if (!lost || lost->copy || !bound_is_lost(x->state, volume_home(lost)) ||
+		if (!lost || lost->copy || !holder_is_lost(x->state, volume_home(lost)) ||
 		    strings_have(&x->emptied, lost->name))
 			continue;
-		const struct saved_volume saved = saved_find(x->state, lost);
+		const struct last_backup saved = last_backup_find(x->state, lost);
 		const int kind =
-			records_dump_for(x->source, lost->name) ? RESTIC_DUMP : RESTIC_VOLUME;
+			repository_dump_for(x->source, lost->name) ? RESTIC_DUMP : RESTIC_VOLUME;
 		const struct offsite_snapshot *from =
 			saved.run_at ?
-				records_newest(x->source, kind, saved.name, x->query->at_ns) :
+				repository_newest(x->source, kind, saved.name, x->query->at_ns) :
 				NULL;
 
 		if (from && !is_wished(x, kind, saved.name) &&
@@ -415,9 +421,9 @@ static int wish_lost_companions(struct chooser *x, const struct found *f)
 /* Returns 1 if the name is that of a database whose dump has failed, beside good volumes. */
 static int find_undumped_database(const struct chooser *x, struct found *out)
 {
-	const struct choice_query *q = x->query;
-	const struct covered *c = *q->as ? NULL : cover_find(&x->covered, RESTIC_DUMP, q->name);
-	const struct repository *r = c ? records_find(x->state, c->repository) : NULL;
+	const struct restore_query *q = x->query;
+	const struct covered *c = *q->as ? NULL : coverage_find(&x->covered, RESTIC_DUMP, q->name);
+	const struct repository *r = c ? repository_find(x->state, c->repository) : NULL;
 	const struct offsite_run *run = r ? runs_choose_for_dump(r, q->name, q->at_ns) : NULL;
 
 	if (!run || (q->is_exact && run->run_at != q->at_ns) ||
@@ -452,7 +458,7 @@ static int wish_database(struct chooser *x, const struct found *f)
 		if (n && slice_is(slice_of(p->dump), name))
 			err = wish_part(x, p->kind, p->name, find_target(x, run, p), n);
 	}
-	return err == 0 && !x->wishes.count ? check_dump_target(x, name) : err;
+	return err == 0 && !x->requests.count ? check_dump_target(x, name) : err;
 }
 
 /* Sets *target to the name of the repository whose services get the data. */
@@ -470,15 +476,16 @@ static int wish_name(struct chooser *x, const char **target)
 		f = find_of_kind(x, RESTIC_VOLUME, x->query->name);
 	x->source = f.repository;
 	x->run = runs_find(f.repository, f.snapshot ? f.snapshot->run_at : 0);
-	*target = into && f.part.kind == RESTIC_DUMP ? cover_repository(x->arena, into) :
+	*target = into && f.part.kind == RESTIC_DUMP ? coverage_repository(x->arena, into) :
 						       f.repository->name;
-	if (*as && f.part.kind == RESTIC_VOLUME && (!kept_name_is_valid(as) || kept_is_tie(as)))
+	if (*as && f.part.kind == RESTIC_VOLUME &&
+	    (!persistent_name_is_valid(as) || persistent_is_tie(as)))
 		return errmsg_set(
 			x->msg, ERR_INVALID,
 			"\"%.80s\" is no name for a volume: use letters, digits, '_', '.' and '-'",
 			as);
 	if (*as && f.part.kind == RESTIC_VOLUME && strcmp(as, f.part.name) != 0 &&
-	    state_volume(x->state, as) && !records_find_wish(f.repository, RESTIC_VOLUME, as))
+	    state_volume(x->state, as) && !repository_find_request(f.repository, RESTIC_VOLUME, as))
 		return errmsg_set(
 			x->msg, ERR_INVALID,
 			"volume %s exists: choose a new name, or refresh a whole stack with "
@@ -502,7 +509,7 @@ static int choose_stack_run(struct chooser *x, const struct offsite_run **out)
 {
 	const char *stack = x->query->stack;
 
-	x->source = records_find(x->state, arena_printf(x->arena, "stack-%s", stack));
+	x->source = repository_find(x->state, arena_printf(x->arena, "stack-%s", stack));
 	*out = runs_choose(x->state, x->source, x->query->at_ns);
 	if (!*out)
 		return errmsg_set(x->msg, ERR_NOT_FOUND,
@@ -521,8 +528,8 @@ static int has_newer_release(const struct chooser *x, const struct offsite_run *
 	const struct revision *newest = revisions_newest(x->state, x->query->stack);
 
 	return c && !*x->query->as && newest && newest->meta.created_at > run->run_at &&
-	       cover_task(x->state, c->service, 1) &&
-	       cover_is_release_folder(x->arena, x->state, x->query->stack, c);
+	       coverage_task(x->state, c->service, 1) &&
+	       coverage_is_release_folder(x->arena, x->state, x->query->stack, c);
 }
 
 /* A database must not get a part of its files, so its dump and volumes stay together. */
@@ -530,12 +537,12 @@ static int is_skipped(struct chooser *x, const struct offsite_run_part *part, co
 {
 	if (!x->query->skips_shared || !target)
 		return 0;
-	const struct covered *c = cover_find(&x->covered, part->kind, target);
+	const struct covered *c = coverage_find(&x->covered, part->kind, target);
 	const char *db = c && c->service ? c->service->spec.name : part->dump;
-	struct strings why = sharers_explain(&x->sharing, part->kind, target);
+	struct strings why = restore_sharers_explain(&x->sharing, part->kind, target);
 
 	if (!why.count && part->dump)
-		why = sharers_explain(&x->sharing, RESTIC_DUMP, db);
+		why = restore_sharers_explain(&x->sharing, RESTIC_DUMP, db);
 	if (!why.count || strings_have(&x->named, target))
 		return why.count > 0;
 	const char *title = title_of(x, part->kind, target);
@@ -550,7 +557,7 @@ static int is_skipped(struct chooser *x, const struct offsite_run_part *part, co
 static int wish_run_part(struct chooser *x, const struct offsite_run *run,
 			 const struct offsite_run_part *part, const char *repository)
 {
-	const struct covered *c = cover_find(&x->covered, part->kind, part->name);
+	const struct covered *c = coverage_find(&x->covered, part->kind, part->name);
 	const char *title = title_of(x, part->kind, part->name);
 	const char *target = find_target(x, run, part);
 
@@ -567,8 +574,8 @@ static int wish_run_part(struct chooser *x, const struct offsite_run *run,
 		return 0;
 	}
 	if (target && !*x->query->as &&
-	    cover_is_unused_root(x->arena, x->state, repository, run, part,
-				 cover_find(&x->covered, part->kind, target))) {
+	    coverage_is_unused_root(x->arena, x->state, repository, run, part,
+				    coverage_find(&x->covered, part->kind, target))) {
 		leave_part(x, part,
 			   arena_printf(x->arena,
 					"stays as it is: it has the whole project, and no service "
@@ -595,7 +602,7 @@ static int wish_run_part(struct chooser *x, const struct offsite_run *run,
 			"the other parts by name",
 			x->query->as, title);
 	if (!*x->query->as && c && c->service && strcmp(c->repository, repository) != 0 &&
-	    !sharers_is_mounted(&x->sharing, target))
+	    !restore_sharers_is_mounted(&x->sharing, target))
 		return errmsg_set(x->msg, ERR_INVALID,
 				  "%s belongs to service %s by now: restore the parts by name",
 				  title, c->service->spec.name);
@@ -612,7 +619,7 @@ static int wish_older_parts(struct chooser *x, const struct offsite_run *run)
 		const struct covered *c = LIST_AT(&x->covered, struct covered, i);
 		const struct offsite_run_part part = { c->part.kind, .name = c->part.name };
 		const struct offsite_snapshot *from =
-			records_newest(x->source, part.kind, part.name, run->run_at);
+			repository_newest(x->source, part.kind, part.name, run->run_at);
 
 		if (!from || !c->service || c->omission || part.kind > RESTIC_DUMP ||
 		    strcmp(c->repository, x->source->name) != 0 ||
@@ -627,10 +634,10 @@ static int wish_older_parts(struct chooser *x, const struct offsite_run *run)
 
 static void ask_about_shared_data(struct chooser *x)
 {
-	for (uint32_t i = 0; i < x->wishes.count; i++) {
-		const struct offsite_wish *w = LIST_AT(&x->wishes, struct offsite_wish, i);
+	for (uint32_t i = 0; i < x->requests.count; i++) {
+		const struct restore_request *w = LIST_AT(&x->requests, struct restore_request, i);
 		const struct strings why =
-			sharers_explain(&x->sharing, w->part.kind, w->part.target);
+			restore_sharers_explain(&x->sharing, w->part.kind, w->part.target);
 
 		for (uint32_t n = 0; n < why.count; n++)
 			add_question(x, &x->shared, why.items[n]);
@@ -647,9 +654,9 @@ static int wish_stack(struct chooser *x, const char **target)
 		return err;
 	*target = *as ? arena_printf(x->arena, "stack-%s", as) : x->source->name;
 	x->run = run;
-	x->sharing = (struct sharers_restore){ x->arena, x->state, *as ? as : x->query->stack,
+	x->sharing = (struct restore_sharers){ x->arena, x->state, *as ? as : x->query->stack,
 					       .saved = x->source, .run = run };
-	const int is_deployed = cover_services(x->arena, x->state, *target).count > 0;
+	const int is_deployed = coverage_services(x->arena, x->state, *target).count > 0;
 
 	if (*as && (!is_deployed || strcmp(as, x->query->stack) == 0))
 		return errmsg_set(x->msg, ERR_INVALID,
@@ -672,13 +679,13 @@ static int wish_stack(struct chooser *x, const char **target)
 				    *target);
 	if (err == 0 && !*as && !run->serial)
 		err = wish_older_parts(x, run);
-	const struct swaps_restore restore = { x->query->stack, run, x->wishes, x->emptied };
+	const struct swaps_restore restore = { x->query->stack, run, x->requests, x->emptied };
 
 	if (err == 0 && !*as && !x->query->is_forced)
 		err = swaps_check(x->arena, x->state, &restore, x->msg);
 	if (err == 0 && x->unloadable && !x->query->is_forced) /* a swap has the better remedy */
 		err = check_dump_target(x, x->unloadable);
-	if (err == 0 && !x->wishes.count && !x->revived)
+	if (err == 0 && !x->requests.count && !x->revived)
 		return errmsg_set(x->msg, ERR_NOT_FOUND,
 				  "stack %s has no data %sin its backup%s" SEE_LIST,
 				  x->query->stack, x->query->skips_shared ? "of its own " : "",
@@ -695,59 +702,62 @@ static int store_wishes(struct chooser *x, struct repository *r)
 	const int has_failed = r->restore_err != NULL;
 
 	/* A repeated command only shows the progress. */
-	if (records_has_wishes(r, &x->wishes) && !(has_failed && restoring_reopen(x->state, r)))
+	if (repository_has_requests(r, &x->requests) &&
+	    !(has_failed && restore_steps_reopen(x->state, r)))
 		return 0;
-	if (r->wishes.count && (!(has_failed || records_is_recovering(records_plan(x->state), r)) ||
-				!slice_equal(slice_of(source), slice_of(r->restore.source)) ||
-				!restoring_reopen(x->state, r)))
+	if (r->requests.count &&
+	    (!(has_failed || repository_is_recovering(repository_plan(x->state), r)) ||
+	     !slice_equal(slice_of(source), slice_of(r->restore.source)) ||
+	     !restore_steps_reopen(x->state, r)))
 		return errmsg_set(
 			x->msg, ERR_INVALID,
 			"another restore of %s goes on: wait, or run 'swarmbox offsite cancel'",
 			r->name);
 	if (r->job && r->job->order.verb == RESTIC_FETCH)
 		r->job = NULL;
-	if (!r->wishes.count)
+	if (!r->requests.count)
 		r->restore = (struct offsite_restore){ .source = source, .is_requested = 1 };
 	if (x->revived) {
 		r->restore.awaits_services = x->revived->run_at;
 		r->restore.is_blank = 1;
 	}
 	for (uint32_t i = 0; i < x->emptied.count; i++) /* an earlier attempt took the other way */
-		records_drop_wish(r, RESTIC_VOLUME, x->emptied.items[i]);
+		repository_drop_request(r, RESTIC_VOLUME, x->emptied.items[i]);
 	for (uint32_t i = 0; i < x->unloaded.count; i++)
-		records_drop_wish(r, RESTIC_DUMP, x->unloaded.items[i]);
-	for (uint32_t i = 0; i < x->wishes.count; i++) {
-		const struct offsite_wish *w = LIST_AT(&x->wishes, struct offsite_wish, i);
+		repository_drop_request(r, RESTIC_DUMP, x->unloaded.items[i]);
+	for (uint32_t i = 0; i < x->requests.count; i++) {
+		const struct restore_request *w = LIST_AT(&x->requests, struct restore_request, i);
 
-		records_wish(x->arena, r, &w->part,
-			     &(struct offsite_snapshot){ w->snapshot, .node_id = w->node_id })
+		repository_request(x->arena, r, &w->part,
+				   &(struct offsite_snapshot){ w->snapshot, .node_id = w->node_id })
 			->is_spare = w->is_spare;
 	}
 	if (*x->query->stack)
-		records_drop_other_wishes(records_plan(x->state), r, &x->wishes);
+		repository_drop_other_requests(repository_plan(x->state), r, &x->requests);
 	r->restore_err = NULL;
 	r->restore_warnings.count = 0;
 	return 0;
 }
 
-int choice_restore(struct arena *a, const struct state *s, const struct choice_query *q,
-		   struct choice *out, struct errmsg *msg)
+int restore_plan_build(struct arena *a, const struct state *s, const struct restore_query *q,
+		       struct restore_plan *out, struct errmsg *msg)
 {
-	struct chooser x = { a, s, q, cover_all(a, s), .msg = msg };
+	struct chooser x = { a, s, q, coverage_all(a, s), .msg = msg };
 	const char *target = NULL;
 	int err = *q->stack ? wish_stack(&x, &target) : wish_name(&x, &target);
 
 	if (err == 0)
-		err = holds_check_databases(a, s, &(struct repository){ .wishes = x.wishes }, msg);
+		err = restore_holds_check_databases(
+			a, s, &(struct repository){ .requests = x.requests }, msg);
 	if (err < 0)
 		return err;
-	struct repository *r = records_edit(a, s, target);
+	struct repository *r = repository_edit(a, s, target);
 
 	err = q->is_dry_run ? 0 : store_wishes(&x, r);
 	if (err == 0)
-		*out = (struct choice){
-			r,	  x.notes,  x.revived ? runs_find_state(s, x.revived)->id : NULL,
-			x.run,	  x.wishes, x.named,
+		*out = (struct restore_plan){
+			r,	  x.notes,    x.revived ? runs_find_state(s, x.revived)->id : NULL,
+			x.run,	  x.requests, x.named,
 			x.shared, x.risks
 		};
 	return err;
@@ -762,7 +772,7 @@ static int find_state_of_stack(struct chooser *x, struct found *out)
 		return err;
 	*out = (struct found){ { RESTIC_STATE, .name = OFFSITE_SWARM },
 			       runs_find_state(x->state, run),
-			       records_find(x->state, OFFSITE_STATE) };
+			       repository_find(x->state, OFFSITE_STATE) };
 	if (!out->snapshot || !run->has_services)
 		return errmsg_set(x->msg, ERR_NOT_FOUND,
 				  "the backup of %s no longer has the services of stack %s",
@@ -770,10 +780,10 @@ static int find_state_of_stack(struct chooser *x, struct found *out)
 	return 0;
 }
 
-int choice_fetch(struct arena *a, const struct state *s, const struct choice_query *q,
-		 struct restic_order *out, struct errmsg *msg)
+int restore_plan_fetch(struct arena *a, const struct state *s, const struct restore_query *q,
+		       struct restic_order *out, struct errmsg *msg)
 {
-	struct chooser x = { a, s, q, cover_all(a, s), .msg = msg };
+	struct chooser x = { a, s, q, coverage_all(a, s), .msg = msg };
 	struct found f = find_of_kind(&x, RESTIC_VOLUME, q->name).snapshot ?
 				 (struct found){ 0 } :
 				 find_outer_folder(&x, q->name);

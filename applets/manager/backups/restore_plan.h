@@ -1,14 +1,14 @@
-/* choice.h - what a user's request brings back from the backups, and where to. Pure.
+/* restore_plan.h - what a user's request brings back from the backups, and where to. Pure.
  *
  * A stack gets exactly the parts of one run (runs.h). If one of them cannot return, the request is
  * refused before anything changes. Results are in `a`, or borrowed from the state.
  */
-#ifndef SB_APPLETS_MANAGER_OFFSITE_CHOICE_H
-#define SB_APPLETS_MANAGER_OFFSITE_CHOICE_H
-#include "applets/manager/offsite/records.h"
+#ifndef SB_APPLETS_MANAGER_BACKUPS_RESTORE_PLAN_H
+#define SB_APPLETS_MANAGER_BACKUPS_RESTORE_PLAN_H
+#include "applets/manager/backups/repository.h"
 
 /* A text that is not given is "". */
-struct choice_query {
+struct restore_query {
 	const char *name; /* of a volume, folder or dump; "volume:" or "dump:" may precede it */
 	const char *stack; /* in place of a name */
 	const char *as; /* the volume, service or stack that gets the data */
@@ -22,23 +22,23 @@ struct choice_query {
 	int is_dry_run; /* the repository gets no wishes, so no other restore is in the way */
 };
 
-struct choice {
+struct restore_plan {
 	struct repository *repository; /* a copy of the target's, with the new wishes */
 	struct strings notes; /* for the user */
 	const char *state; /* id of the snapshot with the services to create, or NULL */
 	const struct offsite_run *run; /* that the data comes from, or NULL */
-	struct list wishes; /* struct offsite_wish, of this request alone */
+	struct list requests; /* struct restore_request, of this request alone */
 	struct strings named; /* the volumes without a wish that the notes account for */
 	/* The notes to which the user must agree: who else may use the data that is set back
-	 * (volumes/facts/sharers.h), and what a dump may cost. */
+	 * (manager/backups/restore_sharers.h), and what a dump may cost. */
 	struct strings shared, risks;
 };
 
 /* Each returns 0, or with msg: ERR_NOT_FOUND if there is no such backup, else ERR_INVALID. */
-int choice_restore(struct arena *a, const struct state *s, const struct choice_query *q,
-		   struct choice *out, struct errmsg *msg);
+int restore_plan_build(struct arena *a, const struct state *s, const struct restore_query *q,
+		       struct restore_plan *out, struct errmsg *msg);
 /* Gives the fetch of one part for a client; for a stack, of the state that has its services. A
  * folder's name may go on with a path inside it. out->run_at is that of the backup. */
-int choice_fetch(struct arena *a, const struct state *s, const struct choice_query *q,
-		 struct restic_order *out, struct errmsg *msg);
+int restore_plan_fetch(struct arena *a, const struct state *s, const struct restore_query *q,
+		       struct restic_order *out, struct errmsg *msg);
 #endif

@@ -1,12 +1,12 @@
-/* Implements sharers.h. */
-#include "applets/manager/volumes/facts/sharers.h"
+/* Implements restore_sharers.h. */
+#include "applets/manager/backups/restore_sharers.h"
 #include <string.h>
-#include "applets/manager/pass/current.h"
+#include "applets/manager/pass/current_task.h"
 #include "applets/manager/state/mounted.h"
-#include "applets/manager/volumes/facts/bound.h"
-#include "applets/manager/volumes/facts/data_writers.h"
-#include "applets/manager/volumes/facts/database.h"
-#include "applets/manager/volumes/facts/devices.h"
+#include "applets/manager/mounts/pinned.h"
+#include "applets/manager/mounts/data_writers.h"
+#include "applets/manager/mounts/database.h"
+#include "applets/manager/mounts/bind_volume.h"
 #include "applets/lib/engine/project_labels.h"
 #include "applets/lib/model/project.h"
 
@@ -17,7 +17,7 @@ static bool is_of_stack(const struct service *s, const char *stack)
 
 /* ---- the project's own paths ---- */
 
-static const char *find_key(const struct sharers_restore *x, const char *name)
+static const char *find_key(const struct restore_sharers *x, const char *name)
 {
 	const struct volume *v = state_volume(x->state, name);
 
@@ -34,16 +34,16 @@ static const char *find_key(const struct sharers_restore *x, const char *name)
 /* A project in the root directory has no paths of its own. checkout may be NULL. */
 static bool is_in_checkout(const char *path, const char *checkout)
 {
-	return checkout && checkout[0] == '/' && checkout[1] && kept_is_within(path, checkout);
+	return checkout && checkout[0] == '/' && checkout[1] && host_path_is_within(path, checkout);
 }
 
 /* A project's folders stay where they are when a later `up` comes from another checkout. */
-static bool is_in_project(const struct sharers_restore *x, const char *name, const char *path)
+static bool is_in_project(const struct restore_sharers *x, const char *name, const char *path)
 {
 	const struct project_record *record = state_project(x->state, x->stack);
 	const char *own_key = arena_printf(x->arena, "%s:.", x->stack);
 
-	if (kept_is_within(path, projects_folder(x->arena, x->stack, "")))
+	if (host_path_is_within(path, projects_folder(x->arena, x->stack, "")))
 		return true;
 	if (data_writers_lies_outside(x->arena, x->state, x->stack, path))
 		return false;
@@ -53,7 +53,7 @@ static bool is_in_project(const struct sharers_restore *x, const char *name, con
 		const struct label *folder = &record->folders.items[i];
 
 		if (slice_has_prefix(slice_of(folder->key), own_key) &&
-		    is_in_checkout(path, kept_path(folder->value)))
+		    is_in_checkout(path, persistent_path(folder->value)))
 			return true;
 	}
 	for (struct map_entry *e = state_first(x->state, OBJECT_SERVICE); e; e = map_next(e)) {
@@ -71,31 +71,31 @@ static bool is_in_project(const struct sharers_restore *x, const char *name, con
 static int has_started(const struct state *state, const struct task *t)
 {
 	(void)state;
-	return bound_has_started(t);
+	return pinned_has_started(t);
 }
 
 /* Returns false if the service is known to use the paths of another host than the data's. */
-static bool may_share_host(const struct sharers_restore *x, const struct service *s,
+static bool may_share_host(const struct restore_sharers *x, const struct service *s,
 			   const char *name)
 {
 	const struct volume_holder *home = volume_home(state_volume(x->state, name));
-	const struct task *last = current_newest(x->state, s->meta.id, has_started);
+	const struct task *last = current_task_newest(x->state, s->meta.id, has_started);
 
 	return !home || !last || s->spec.mode.global || strcmp(last->node_id, home->node_id) == 0;
 }
 
 /* A bind above the path does not count: a file manager has the folders of all projects.
  * path: of the data on its host, or NULL. */
-static bool is_user(const struct sharers_restore *x, const struct service *s, const char *name,
+static bool is_user(const struct restore_sharers *x, const struct service *s, const char *name,
 		    const char *path)
 {
-	if (!s->spec.task_template.container_spec || offsite_is_trial(s->spec.name))
+	if (!s->spec.task_template.container_spec || offsite_is_restore_test(s->spec.name))
 		return false;
 	if (*name != '/' && mounted_by_service(x->arena, s, name, NULL))
 		return true;
 	const struct task first = mounted_slot_task(s, 1);
 
-	return path && devices_has_path(x->arena, x->state, &first, path) &&
+	return path && bind_volume_has_path(x->arena, x->state, &first, path) &&
 	       may_share_host(x, s, name);
 }
 
@@ -108,7 +108,7 @@ static const char *name_user(struct arena *a, const struct service *s)
 }
 
 /* Returns such names as "project wiki", sorted. A project that is down counts if it wrote last. */
-static struct strings list_other_users(const struct sharers_restore *x, const char *name,
+static struct strings list_other_users(const struct restore_sharers *x, const char *name,
 				       const char *path)
 {
 	const struct volume *v = state_volume(x->state, name);
@@ -132,10 +132,10 @@ static struct strings list_other_users(const struct sharers_restore *x, const ch
 }
 
 /* Returns who else may use the volume or folder; NULL: only the stack does. */
-static const char *explain_volume(const struct sharers_restore *x, const char *name)
+static const char *explain_volume(const struct restore_sharers *x, const char *name)
 {
 	struct arena *a = x->arena;
-	const char *path = devices_path(a, x->state, x->saved, name);
+	const char *path = bind_volume_path(a, x->state, x->saved, name);
 	const struct strings users = list_other_users(x, name, path);
 	const char *text = arena_printf(a, "%s %s", *name == '/' ? "folder" : "volume", name);
 
@@ -152,7 +152,7 @@ static const char *explain_volume(const struct sharers_restore *x, const char *n
 }
 
 /* Returns the volumes and folders that a load of the service's dump may change. */
-static struct strings list_database(const struct sharers_restore *x, const char *service)
+static struct strings list_database(const struct restore_sharers *x, const char *service)
 {
 	const struct service *db = state_find_name(x->state, OBJECT_SERVICE, service);
 	const char *prefix = arena_printf(x->arena, "%s:", service);
@@ -171,7 +171,8 @@ static struct strings list_database(const struct sharers_restore *x, const char 
 	return names;
 }
 
-struct strings sharers_explain(const struct sharers_restore *x, int kind, const char *target)
+struct strings restore_sharers_explain(const struct restore_sharers *x, int kind,
+				       const char *target)
 {
 	const struct strings changed =
 		kind == RESTIC_DUMP ? list_database(x, target) : (struct strings){ &target, 1 };
@@ -186,7 +187,7 @@ struct strings sharers_explain(const struct sharers_restore *x, int kind, const 
 	return lines;
 }
 
-int sharers_is_mounted(const struct sharers_restore *x, const char *name)
+int restore_sharers_is_mounted(const struct restore_sharers *x, const char *name)
 {
 	for (struct map_entry *e = state_first(x->state, OBJECT_SERVICE); e; e = map_next(e)) {
 		const struct service *s = state_entry(e);

@@ -1,15 +1,15 @@
-/* sharers.h - tells whether others may use the data that a stack's restore sets back. Pure.
+/* restore_sharers.h - tells whether others may use the data that a stack's restore sets back. Pure.
  *
  * The swarm knows the other projects that mount a volume or bind a folder. It cannot know who
  * writes to a folder outside the project, so each such folder counts, also behind `o: bind`.
  * Results are in `a`, or borrowed from the state.
  */
-#ifndef SB_APPLETS_MANAGER_VOLUMES_FACTS_SHARERS_H
-#define SB_APPLETS_MANAGER_VOLUMES_FACTS_SHARERS_H
+#ifndef SB_APPLETS_MANAGER_BACKUPS_RESTORE_SHARERS_H
+#define SB_APPLETS_MANAGER_BACKUPS_RESTORE_SHARERS_H
 #include "applets/manager/state/state.h"
 #include "applets/lib/model/offsite.h"
 
-struct sharers_restore {
+struct restore_sharers {
 	struct arena *arena;
 	const struct state *state;
 	const char *stack; /* that gets the data */
@@ -19,7 +19,8 @@ struct sharers_restore {
 
 /* Returns a sentence for each volume or folder that others may use, among those that the wish for a
  * volume or for a service's dump changes. kind: enum restic_kind. */
-struct strings sharers_explain(const struct sharers_restore *x, int kind, const char *target);
+struct strings restore_sharers_explain(const struct restore_sharers *x, int kind,
+				       const char *target);
 /* Returns 1 if a service of the stack mounts the volume or folder. */
-int sharers_is_mounted(const struct sharers_restore *x, const char *name);
+int restore_sharers_is_mounted(const struct restore_sharers *x, const char *name);
 #endif

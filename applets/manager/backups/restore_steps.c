@@ -1,4 +1,4 @@
-/* Fulfils a repository's wishes. Implements the restoring parts of private.h and offsite.h.
+/* Fulfils a repository's wishes. Implements the restoring parts of private.h and backup_loop.h.
  *
  *	FETCHING ---> SWITCHING ---> the end
  *	   |              |
@@ -8,7 +8,7 @@
  *	 STUCK <----------+          there is no former data
  *
  * All parts are fetched while the services run, so a damaged backup changes nothing. Then the
- * services are held (holds.c), the volumes are replaced, and each dump is loaded into volumes that
+ * services are held (restore_holds.c), the volumes are replaced, and each dump is loaded into volumes that
  * begin empty. Any failure after that, also a power cut, brings the former content back.
  * A recovery is never stuck: it fetches again, after ever longer pauses.
  *
@@ -17,9 +17,9 @@
  * more, by empty ones for that dump. */
 #include <assert.h>
 #include <string.h>
-#include "applets/manager/offsite/private.h"
-#include "applets/manager/pass/current.h"
-#include "applets/manager/volumes/facts/devices.h"
+#include "applets/manager/backups/private.h"
+#include "applets/manager/pass/current_task.h"
+#include "applets/manager/mounts/bind_volume.h"
 #include "applets/lib/model/condition.h"
 #include "applets/lib/model/session.h"
 
@@ -43,16 +43,16 @@ static void enter_phase(struct repository *r, enum restore_phase next)
 
 static void end_restore(struct repository *r)
 {
-	r->wishes.count = 0;
+	r->requests.count = 0;
 	r->restore = (struct offsite_restore){ 0 };
 }
 
 /* Returns the first wish of that kind and stage, or NULL. A spare dump and an image that has failed
  * do not count. */
-static struct offsite_wish *find_wish_at(const struct repository *r, int kind, int stage)
+static struct restore_request *find_wish_at(const struct repository *r, int kind, int stage)
 {
-	for (uint32_t i = 0; i < r->wishes.count; i++) {
-		struct offsite_wish *w = LIST_AT(&r->wishes, struct offsite_wish, i);
+	for (uint32_t i = 0; i < r->requests.count; i++) {
+		struct restore_request *w = LIST_AT(&r->requests, struct restore_request, i);
 
 		if (w->part.kind == kind && w->stage == stage && !w->err && !w->is_spare)
 			return w;
@@ -60,8 +60,8 @@ static struct offsite_wish *find_wish_at(const struct repository *r, int kind, i
 	return NULL;
 }
 
-static const struct service *find_database(const struct offsite_pass *k,
-					   const struct offsite_wish *w)
+static const struct service *find_database(const struct backup_pass *k,
+					   const struct restore_request *w)
 {
 	return state_find_name(k->state, OBJECT_SERVICE, offsite_target(w));
 }
@@ -71,12 +71,12 @@ static const struct service *find_database(const struct offsite_pass *k,
 /* Wants again all that a further attempt must repeat. */
 static void enter_stuck(struct repository *r)
 {
-	struct offsite_wish *all = r->wishes.items;
+	struct restore_request *all = r->requests.items;
 	const int has_switched = r->restore.phase != RESTORE_FETCHING;
 	uint32_t count = 0;
 
 	enter_phase(r, RESTORE_STUCK);
-	for (uint32_t i = 0; i < r->wishes.count; i++) {
+	for (uint32_t i = 0; i < r->requests.count; i++) {
 		const int is_kept = all[i].stage == OFFSITE_RESTORED &&
 				    all[i].part.kind != RESTIC_DUMP && !all[i].had_data &&
 				    !all[i].lost_home && !all[i].is_fallback;
@@ -84,23 +84,23 @@ static void enter_stuck(struct repository *r)
 			all[i].is_spare || (all[i].is_fallback && all[i].part.kind == RESTIC_DUMP);
 
 		if (has_switched && !is_kept)
-			all[i] = (struct offsite_wish){ all[i].part, all[i].snapshot,
-							.node_id = all[i].node_id,
-							.is_emptied = all[i].is_emptied &&
-								      !all[i].is_fallback,
-							.is_spare = was_spare };
+			all[i] = (struct restore_request){ all[i].part, all[i].snapshot,
+							   .node_id = all[i].node_id,
+							   .is_emptied = all[i].is_emptied &&
+									 !all[i].is_fallback,
+							   .is_spare = was_spare };
 		if (!all[i].is_emptied)
 			all[count++] = all[i];
 	}
-	r->wishes.count = count;
+	r->requests.count = count;
 }
 
 /* Returns 1 if the services would start on volumes that are empty, or that have only a part of the
  * backup; or on data into which a dump has gone. */
 static int lacks_former_data(const struct repository *r)
 {
-	for (uint32_t i = 0; i < r->wishes.count; i++) {
-		const struct offsite_wish *w = LIST_AT(&r->wishes, struct offsite_wish, i);
+	for (uint32_t i = 0; i < r->requests.count; i++) {
+		const struct restore_request *w = LIST_AT(&r->requests, struct restore_request, i);
 
 		if (w->part.kind == RESTIC_VOLUME && !w->part.is_only_checked &&
 		    w->stage >= OFFSITE_RESTORED && !w->had_data && !w->lost_home)
@@ -112,9 +112,9 @@ static int lacks_former_data(const struct repository *r)
 }
 
 /* For a restore that has failed, and has nothing left to undo. */
-static void settle_failure(struct offsite_pass *k, struct repository *r)
+static void settle_failure(struct backup_pass *k, struct repository *r)
 {
-	const int is_recovering = records_is_recovering(k->plan, r);
+	const int is_recovering = repository_is_recovering(k->plan, r);
 
 	r->restore_at = k->turn->wall_ns;
 	r->restore_warnings.count = 0;
@@ -125,17 +125,18 @@ static void settle_failure(struct offsite_pass *k, struct repository *r)
 		end_restore(r);
 }
 
-static void fail_restore(struct offsite_pass *k, struct repository *r, struct offsite_wish *w,
+static void fail_restore(struct backup_pass *k, struct repository *r, struct restore_request *w,
 			 const char *err)
 {
 	struct restic_part shown = w->part;
 
-	if (shown.kind != RESTIC_OWN_IMAGE && !offsite_is_trial(offsite_target(w)))
+	if (shown.kind != RESTIC_OWN_IMAGE && !offsite_is_restore_test(offsite_target(w)))
 		shown.name = offsite_target(w);
 	const char *text = arena_printf(
 		k->arena, "%s %s: %s",
-		cover_title(k->arena, &shown, cover_find(&k->covered, shown.kind, shown.name)),
-		offsite_is_trial(r->name) ? "cannot be restored" : "was not restored", err);
+		coverage_title(k->arena, &shown,
+			       coverage_find(&k->covered, shown.kind, shown.name)),
+		offsite_is_restore_test(r->name) ? "cannot be restored" : "was not restored", err);
 
 	w->stage = OFFSITE_WANTED;
 	r->restore_at = k->turn->wall_ns;
@@ -154,7 +155,7 @@ static void fail_restore(struct offsite_pass *k, struct repository *r, struct of
 		settle_failure(k, r);
 }
 
-static void wait_or_fail(struct offsite_pass *k, struct repository *r, struct offsite_wish *w,
+static void wait_or_fail(struct backup_pass *k, struct repository *r, struct restore_request *w,
 			 const char *err)
 {
 	const int64_t since = k->turn->wall_ns - PATIENCE_NS;
@@ -166,50 +167,50 @@ static void wait_or_fail(struct offsite_pass *k, struct repository *r, struct of
 /* ---- fetching ---- */
 
 /* Returns the node for a volume's new content. former: where its backup was made. s may be NULL. */
-static const char *choose_volume_node(const struct offsite_pass *k, const char *name,
+static const char *choose_volume_node(const struct backup_pass *k, const char *name,
 				      const char *former, const struct service *s)
 {
 	const struct volume_holder *home = volume_home(state_volume(k->state, name));
 
-	if (home && bound_is_up(k->state, home->node_id))
+	if (home && node_query_is_up(k->state, home->node_id))
 		return home->node_id;
 	return recovery_choose_node(k, home ? home->node_id : former, s);
 }
 
 /* Returns the service whose constraints count for the wish, or NULL. */
-static const struct service *find_wish_user(const struct offsite_pass *k,
-					    const struct offsite_wish *w)
+static const struct service *find_wish_user(const struct backup_pass *k,
+					    const struct restore_request *w)
 {
-	const struct covered *c = cover_find(&k->covered, RESTIC_VOLUME, offsite_target(w));
+	const struct covered *c = coverage_find(&k->covered, RESTIC_VOLUME, offsite_target(w));
 
-	if (offsite_is_trial(offsite_target(w)))
-		return state_find_name(k->state, OBJECT_SERVICE, OFFSITE_TRIAL);
+	if (offsite_is_restore_test(offsite_target(w)))
+		return state_find_name(k->state, OBJECT_SERVICE, RESTORE_TEST_SERVICE);
 	if (w->part.kind == RESTIC_DUMP)
 		return find_database(k, w);
 	return c ? c->service : NULL;
 }
 
 /* Returns NULL if no node fits. */
-static const char *choose_wish_node(const struct offsite_pass *k, const struct offsite_wish *w)
+static const char *choose_wish_node(const struct backup_pass *k, const struct restore_request *w)
 {
 	if (w->part.kind == RESTIC_OWN_IMAGE || (w->part.is_only_checked && !w->part.is_dry_run))
 		return k->control->node_id;
 	const struct service *s = find_wish_user(k, w);
-	const struct covered *c = cover_find(&k->covered, w->part.kind, offsite_target(w));
+	const struct covered *c = coverage_find(&k->covered, w->part.kind, offsite_target(w));
 	const struct strings emptied = w->part.kind == RESTIC_DUMP && s ?
-					       cover_emptied(k->arena, k->state, s) :
+					       coverage_emptied(k->arena, k->state, s) :
 					       (struct strings){ 0 };
-	const struct task *t = cover_task(k->state, s, 0);
+	const struct task *t = coverage_task(k->state, s, 0);
 
 	if (emptied.count)
 		return choose_volume_node(k, emptied.items[0], w->node_id, s);
 	if (w->part.kind == RESTIC_VOLUME && !(c && c->is_loose && t))
 		return choose_volume_node(k, w->part.target, w->node_id, s);
-	return t && bound_is_up(k->state, t->node_id) ? t->node_id :
-							recovery_choose_node(k, w->node_id, s);
+	return t && node_query_is_up(k->state, t->node_id) ? t->node_id :
+							     recovery_choose_node(k, w->node_id, s);
 }
 
-static const char *explain_no_node(const struct offsite_pass *k, const struct offsite_wish *w)
+static const char *explain_no_node(const struct backup_pass *k, const struct restore_request *w)
 {
 	const struct service *s = find_wish_user(k, w);
 
@@ -222,7 +223,7 @@ static const char *explain_no_node(const struct offsite_pass *k, const struct of
 }
 
 /* Returns why the dump cannot be loaded, or NULL. */
-static const char *find_dump_obstacle(const struct offsite_pass *k, const struct offsite_wish *w)
+static const char *find_dump_obstacle(const struct backup_pass *k, const struct restore_request *w)
 {
 	const struct service *db = find_database(k, w);
 
@@ -235,28 +236,28 @@ static const char *find_dump_obstacle(const struct offsite_pass *k, const struct
 
 /* Returns why the volume cannot return on that node, or NULL. An older node would create a plain
  * volume in the place of a bind. */
-static const char *find_volume_obstacle(const struct offsite_pass *k, const struct repository *r,
+static const char *find_volume_obstacle(const struct backup_pass *k, const struct repository *r,
 					const char *node_id, const char *name)
 {
 	const struct repository *saved =
-		r->restore.source ? records_find(k->state, r->restore.source) : r;
+		r->restore.source ? repository_find(k->state, r->restore.source) : r;
 	const struct node *n = state_node(k->state, node_id);
 
 	if (node_level(n) < VOLUME_DEVICE_LEVEL &&
-	    devices_options(k->arena, k->state, saved, name).count)
+	    bind_volume_options(k->arena, k->state, saved, name).count)
 		return arena_printf(k->arena,
 				    "it binds a folder, which the swarmbox of %s cannot restore: "
 				    "run 'swarmbox upgrade'",
 				    n->description.hostname);
-	return errands_distrust(k, saved ? saved : r, state_volume(k->state, name));
+	return backup_jobs_distrust(k, saved ? saved : r, state_volume(k->state, name));
 }
 
 /* Returns true for a folder outside the project, which may be larger than its node's own disk. Not
  * so within another part: that may be replaced first, with all that lies beside the folder. */
-static bool is_fetched_beside(const struct offsite_pass *k, const struct restic_part *part)
+static bool is_fetched_beside(const struct backup_pass *k, const struct restic_part *part)
 {
 	const struct covered *c = part->kind == RESTIC_VOLUME && !part->is_only_checked ?
-					  cover_find(&k->covered, part->kind, part->target) :
+					  coverage_find(&k->covered, part->kind, part->target) :
 					  NULL;
 
 	for (uint32_t i = 0; c && c->is_outside && i < k->covered.count; i++) {
@@ -265,24 +266,25 @@ static bool is_fetched_beside(const struct offsite_pass *k, const struct restic_
 		if (other->omission || other->part.kind != RESTIC_VOLUME ||
 		    strcmp(other->part.name, part->target) == 0)
 			continue;
-		const char *around = devices_path(k->arena, k->state, NULL, other->part.name);
+		const char *around = bind_volume_path(k->arena, k->state, NULL, other->part.name);
 
-		if (around && kept_is_within(part->target, around))
+		if (around && host_path_is_within(part->target, around))
 			return false;
 	}
 	return c && c->is_outside;
 }
 
-static void begin_fetch(struct offsite_pass *k, struct repository *r, struct offsite_wish *w)
+static void begin_fetch(struct backup_pass *k, struct repository *r, struct restore_request *w)
 {
 	const char *node_id = choose_wish_node(k, w);
-	const char *err = node_id ? errands_obstacle(k, node_id) : explain_no_node(k, w);
-	const struct covered *c = cover_find(&k->covered, w->part.kind, w->part.name);
+	const char *err = node_id ? backup_jobs_obstacle(k, node_id) : explain_no_node(k, w);
+	const struct covered *c = coverage_find(&k->covered, w->part.kind, w->part.name);
 	struct restic_part part = w->part;
 
 	if (!err && part.kind == RESTIC_VOLUME && (!part.is_only_checked || part.is_dry_run))
 		err = find_volume_obstacle(k, r, node_id, part.target);
-	if (!err && part.is_dry_run && bound_level(k->state, node_id) < OFFSITE_DRY_RUN_LEVEL) {
+	if (!err && part.is_dry_run &&
+	    node_query_level(k->state, node_id) < OFFSITE_DRY_RUN_LEVEL) {
 		w->stage = OFFSITE_RESTORED; /* that node cannot tell */
 		return;
 	}
@@ -290,19 +292,19 @@ static void begin_fetch(struct offsite_pass *k, struct repository *r, struct off
 		err = find_dump_obstacle(k, w);
 	if (part.kind == RESTIC_OWN_IMAGE && c && !c->earlier)
 		part.alias = c->service->spec.task_template.container_spec->image;
-	part.may_be_live = !err && bound_level(k->state, node_id) >= RESTIC_LIVE_LEVEL &&
+	part.may_be_live = !err && node_query_level(k->state, node_id) >= RESTIC_LIVE_LEVEL &&
 			   is_fetched_beside(k, &part);
 	part.command = NULL; /* a recovery's wish has the dump's own */
 	if (err)
 		fail_restore(k, r, w, err);
 	else
-		errands_begin(k, r, node_id,
-			      (struct restic_order){ RESTIC_FETCH, .parts = { &part, 1 },
-						     .snapshots = { &w->snapshot, 1 } });
+		backup_jobs_begin(k, r, node_id,
+				  (struct restic_order){ RESTIC_FETCH, .parts = { &part, 1 },
+							 .snapshots = { &w->snapshot, 1 } });
 }
 
 /* A stack that returns also needs the images of the services that the client has created. */
-static void await_services(struct offsite_pass *k, struct repository *r)
+static void await_services(struct backup_pass *k, struct repository *r)
 {
 	if (!map_find(&k->deployed, slice_of(r->name))) {
 		if (r->restore_at > k->turn->wall_ns - PATIENCE_NS)
@@ -315,29 +317,29 @@ static void await_services(struct offsite_pass *k, struct repository *r)
 	}
 	for (uint32_t i = 0; i < k->covered.count; i++) {
 		const struct covered *c = LIST_AT(&k->covered, struct covered, i);
-		const struct offsite_snapshot *n = records_newest(r, RESTIC_OWN_IMAGE, c->part.name,
-								  r->restore.awaits_services);
+		const struct offsite_snapshot *n = repository_newest(
+			r, RESTIC_OWN_IMAGE, c->part.name, r->restore.awaits_services);
 
 		/* A pushed image may have been saved again since. */
 		if (!n && !c->part.target)
-			n = records_newest(r, RESTIC_OWN_IMAGE, c->part.name, INT64_MAX);
+			n = repository_newest(r, RESTIC_OWN_IMAGE, c->part.name, INT64_MAX);
 		if (n && c->part.kind == RESTIC_OWN_IMAGE && strcmp(c->repository, r->name) == 0)
-			records_wish(k->arena, r, &c->part, n);
+			repository_request(k->arena, r, &c->part, n);
 	}
 	r->restore.awaits_services = 0;
 	r->restore_at = k->turn->wall_ns;
-	if (!r->wishes.count)
+	if (!r->requests.count)
 		end_restore(r);
 }
 
 /* ---- switching ---- */
 
 /* Returns a staged wish whose volume has moved to another node meanwhile, or NULL. */
-static struct offsite_wish *find_moved_wish(const struct offsite_pass *k,
-					    const struct repository *r)
+static struct restore_request *find_moved_wish(const struct backup_pass *k,
+					       const struct repository *r)
 {
-	for (uint32_t i = 0; i < r->wishes.count; i++) {
-		struct offsite_wish *w = LIST_AT(&r->wishes, struct offsite_wish, i);
+	for (uint32_t i = 0; i < r->requests.count; i++) {
+		struct restore_request *w = LIST_AT(&r->requests, struct restore_request, i);
 		const char *node_id = w->stage == OFFSITE_STAGED ? choose_wish_node(k, w) : NULL;
 
 		if (node_id && strcmp(node_id, w->node_id) != 0)
@@ -346,21 +348,22 @@ static struct offsite_wish *find_moved_wish(const struct offsite_pass *k,
 	return NULL;
 }
 
-static void add_restore_warning(struct offsite_pass *k, struct repository *r, const char *text)
+static void add_restore_warning(struct backup_pass *k, struct repository *r, const char *text)
 {
 	if (!strings_have(&r->restore_warnings, text))
 		r->restore_warnings = strings_with(k->arena, &r->restore_warnings, text);
 }
 
 /* An import of the dump's folder, which has no files of any volume, empties one. */
-static void wish_volume_empty(struct offsite_pass *k, struct repository *r,
-			      const struct offsite_wish *dump, const char *name)
+static void wish_volume_empty(struct backup_pass *k, struct repository *r,
+			      const struct restore_request *dump, const char *name)
 {
-	struct offsite_wish *w = records_find_wish(r, RESTIC_VOLUME, name);
+	struct restore_request *w = repository_find_request(r, RESTIC_VOLUME, name);
 
 	if (!w) {
-		w = records_wish(k->arena, r, &(struct restic_part){ RESTIC_VOLUME, .name = name },
-				 &(struct offsite_snapshot){ .id = dump->snapshot });
+		w = repository_request(k->arena, r,
+				       &(struct restic_part){ RESTIC_VOLUME, .name = name },
+				       &(struct offsite_snapshot){ .id = dump->snapshot });
 	} else if (w->stage == OFFSITE_RESTORED && dump->is_fallback && !w->is_emptied) {
 		w->is_fallback = 1;
 		w->first_generation = w->generation;
@@ -372,20 +375,20 @@ static void wish_volume_empty(struct offsite_pass *k, struct repository *r,
 }
 
 /* A backup of 0.5 lacks the database's other folders. After their host, it would wait for them. */
-static void wish_volumes_empty(struct offsite_pass *k, struct repository *r, uint32_t index)
+static void wish_volumes_empty(struct backup_pass *k, struct repository *r, uint32_t index)
 {
-	const struct offsite_wish dump = *LIST_AT(&r->wishes, struct offsite_wish, index);
+	const struct restore_request dump = *LIST_AT(&r->requests, struct restore_request, index);
 	const struct service *db = find_database(k, &dump);
 
 	if (!db)
 		return;
-	const struct strings names = cover_emptied(k->arena, k->state, db);
-	const struct strings lost = cover_lost_for_dump(k->arena, k->state, db);
+	const struct strings names = coverage_emptied(k->arena, k->state, db);
+	const struct strings lost = coverage_lost_for_dump(k->arena, k->state, db);
 
 	for (uint32_t i = 0; i < names.count; i++)
 		wish_volume_empty(k, r, &dump, names.items[i]);
 	for (uint32_t i = 0; i < lost.count; i++) {
-		if (records_find_wish(r, RESTIC_VOLUME, lost.items[i]))
+		if (repository_find_request(r, RESTIC_VOLUME, lost.items[i]))
 			continue;
 		wish_volume_empty(k, r, &dump, lost.items[i]);
 		add_restore_warning(
@@ -396,10 +399,10 @@ static void wish_volumes_empty(struct offsite_pass *k, struct repository *r, uin
 	}
 }
 
-static void begin_switch(struct offsite_pass *k, struct repository *r)
+static void begin_switch(struct backup_pass *k, struct repository *r)
 {
-	for (uint32_t i = 0, count = r->wishes.count; i < count; i++) {
-		const struct offsite_wish *w = LIST_AT(&r->wishes, struct offsite_wish, i);
+	for (uint32_t i = 0, count = r->requests.count; i < count; i++) {
+		const struct restore_request *w = LIST_AT(&r->requests, struct restore_request, i);
 
 		if (w->part.kind == RESTIC_DUMP && w->stage == OFFSITE_STAGED)
 			wish_volumes_empty(k, r, i);
@@ -410,24 +413,25 @@ static void begin_switch(struct offsite_pass *k, struct repository *r)
 
 /* A database that was stopped, or has crashed for good, would get no task for its next content.
  * Call this only while it is held. Returns 1 until each has a task. */
-static int wake_databases(struct offsite_pass *k, const struct repository *r)
+static int wake_databases(struct backup_pass *k, const struct repository *r)
 {
 	int is_waking = 0;
 
-	for (uint32_t i = 0; i < r->wishes.count; i++) {
-		const struct offsite_wish *w = LIST_AT(&r->wishes, struct offsite_wish, i);
+	for (uint32_t i = 0; i < r->requests.count; i++) {
+		const struct restore_request *w = LIST_AT(&r->requests, struct restore_request, i);
 		const struct service *db = w->part.kind == RESTIC_DUMP ? find_database(k, w) : NULL;
-		const struct task *t = db ? current_newest(k->state, db->meta.id, NULL) : NULL;
-		const struct task_wish start = { .serial = (uint64_t)(k->turn->wall_ns / MS_NS) };
+		const struct task *t = db ? current_task_newest(k->state, db->meta.id, NULL) : NULL;
+		const struct desired_container start = { .serial = (uint64_t)(k->turn->wall_ns /
+									      MS_NS) };
 
 		if (!t || !in_place_is_set(&db->spec.task_template) || !in_place_is_at_rest(t) ||
-		    !holds_find(k->turn, t).why)
+		    !restore_holds_find(k->turn, t).why)
 			continue;
 		struct service woken = *db;
 
 		is_waking = 1;
 		woken.wish = &start;
-		if (in_place_newer_wish(t->wish, db->wish) == t->wish &&
+		if (in_place_newer_state(t->wish, db->wish) == t->wish &&
 		    txn_has_room(k->turn->txn, 2) &&
 		    !txn_touches(k->turn->txn, OBJECT_SERVICE, db->meta.id))
 			txn_put(k->turn->txn, OBJECT_SERVICE, &woken);
@@ -435,13 +439,13 @@ static int wake_databases(struct offsite_pass *k, const struct repository *r)
 	return is_waking;
 }
 
-static void load_dump(struct offsite_pass *k, struct repository *r, struct offsite_wish *w)
+static void load_dump(struct backup_pass *k, struct repository *r, struct restore_request *w)
 {
 	const struct service *db = find_database(k, w);
-	const struct task *t = cover_task(k->state, db, 1);
-	const struct task *last = db ? current_newest(k->state, db->meta.id, NULL) : NULL;
+	const struct task *t = coverage_task(k->state, db, 1);
+	const struct task *last = db ? current_task_newest(k->state, db->meta.id, NULL) : NULL;
 	const char *reason = last ? condition_reason_of_task(k->arena, last) : NULL;
-	const char *err = errands_obstacle(k, w->node_id);
+	const char *err = backup_jobs_obstacle(k, w->node_id);
 
 	err = err ? err : find_dump_obstacle(k, w);
 	if (err) {
@@ -463,16 +467,16 @@ static void load_dump(struct offsite_pass *k, struct repository *r, struct offsi
 					    .command = data_writers_settings(db).backup_load,
 					    .probe = data_writers_settings(db).backup_dump };
 
-		w->had_data = !cover_emptied(k->arena, k->state, db).count;
-		errands_begin_now(k, r, w->node_id,
-				  (struct restic_order){ RESTIC_LOAD, .parts = { &part, 1 } });
+		w->had_data = !coverage_emptied(k->arena, k->state, db).count;
+		backup_jobs_begin_now(k, r, w->node_id,
+				      (struct restic_order){ RESTIC_LOAD, .parts = { &part, 1 } });
 	}
 }
 
 /* ---- spare dumps ---- */
 
 /* Returns how the database has fared since its volumes were last replaced. */
-static struct condition find_start(const struct offsite_pass *k, const struct repository *r,
+static struct condition find_start(const struct backup_pass *k, const struct repository *r,
 				   const struct service *db)
 {
 	struct conditions all;
@@ -492,7 +496,7 @@ static struct condition find_start(const struct offsite_pass *k, const struct re
 }
 
 /* Only a program that has run says something about its volumes: a missing image does not. */
-static void judge_start(struct offsite_pass *k, struct repository *r, struct offsite_wish *w,
+static void judge_start(struct backup_pass *k, struct repository *r, struct restore_request *w,
 			const struct service *db)
 {
 	const struct condition c = find_start(k, r, db);
@@ -511,7 +515,7 @@ static void judge_start(struct offsite_pass *k, struct repository *r, struct off
 	if (!has_failed && !is_late)
 		return;
 	reason = reason ? reason : "it is not healthy";
-	if (!t || !bound_has_started(t) || c.is == SLOT_STOPPED || c.is == SLOT_HALTED) {
+	if (!t || !pinned_has_started(t) || c.is == SLOT_STOPPED || c.is == SLOT_HALTED) {
 		w->stage = OFFSITE_RESTORED;
 		add_restore_warning(
 			k, r,
@@ -532,16 +536,16 @@ static void judge_start(struct offsite_pass *k, struct repository *r, struct off
 }
 
 /* Returns 1 while a database has yet to start on its volumes, or has just failed to. */
-static int await_starts(struct offsite_pass *k, struct repository *r)
+static int await_starts(struct backup_pass *k, struct repository *r)
 {
 	int is_open = 0;
 
-	for (uint32_t i = 0; i < r->wishes.count; i++) {
-		struct offsite_wish *w = LIST_AT(&r->wishes, struct offsite_wish, i);
+	for (uint32_t i = 0; i < r->requests.count; i++) {
+		struct restore_request *w = LIST_AT(&r->requests, struct restore_request, i);
 		const struct service *db = w->is_spare ? find_database(k, w) : NULL;
 
 		if (!db || w->stage == OFFSITE_RESTORED ||
-		    !cover_emptied(k->arena, k->state, db).count || !cover_can_load(db))
+		    !coverage_emptied(k->arena, k->state, db).count || !coverage_can_load(db))
 			continue;
 		judge_start(k, r, w, db);
 		is_open |= w->stage != OFFSITE_RESTORED;
@@ -552,22 +556,22 @@ static int await_starts(struct offsite_pass *k, struct repository *r)
 /* Returns the dump to fetch or to load, or NULL. Emptying further volumes stops all databases, and
  * a server stopped in its init scripts never finishes them. So loads come first, except that of
  * a database which waits for one whose dump has yet to be fetched. */
-static struct offsite_wish *choose_next_dump(const struct offsite_pass *k,
-					     const struct repository *r)
+static struct restore_request *choose_next_dump(const struct backup_pass *k,
+						const struct repository *r)
 {
-	for (uint32_t i = 0; i < r->wishes.count; i++) {
-		struct offsite_wish *w = LIST_AT(&r->wishes, struct offsite_wish, i);
+	for (uint32_t i = 0; i < r->requests.count; i++) {
+		struct restore_request *w = LIST_AT(&r->requests, struct restore_request, i);
 		int must_wait = 0;
 
 		if (w->part.kind != RESTIC_DUMP || w->stage != OFFSITE_STAGED)
 			continue;
 		const struct service *db = find_database(k, w);
 		const struct strings before =
-			db ? cover_dependencies(k->arena, k->state, db) : (struct strings){ 0 };
+			db ? coverage_dependencies(k->arena, k->state, db) : (struct strings){ 0 };
 
 		for (uint32_t n = 1; n < before.count; n++) {
-			const struct offsite_wish *other =
-				records_find_wish(r, RESTIC_DUMP, before.items[n]);
+			const struct restore_request *other =
+				repository_find_request(r, RESTIC_DUMP, before.items[n]);
 
 			must_wait |= other && other->is_fallback && other->stage == OFFSITE_WANTED;
 		}
@@ -579,7 +583,7 @@ static struct offsite_wish *choose_next_dump(const struct offsite_pass *k,
 
 /* ---- the phases ---- */
 
-static int is_only_for_rollback(const struct offsite_pass *k, const struct restic_part *part)
+static int is_only_for_rollback(const struct backup_pass *k, const struct restic_part *part)
 {
 	for (uint32_t i = 0; i < k->covered.count; i++) {
 		const struct covered *c = LIST_AT(&k->covered, struct covered, i);
@@ -591,17 +595,18 @@ static int is_only_for_rollback(const struct offsite_pass *k, const struct resti
 }
 
 /* The data is back. A recovery keeps trying the images that its tasks need. */
-static void finish_restore(struct offsite_pass *k, struct repository *r)
+static void finish_restore(struct backup_pass *k, struct repository *r)
 {
-	struct offsite_wish *all = r->wishes.items;
+	struct restore_request *all = r->requests.items;
 	const uint64_t failures = r->restore.failures + 1;
-	const int is_recovering = records_is_recovering(k->plan, r);
+	const int is_recovering = repository_is_recovering(k->plan, r);
 	uint32_t count = 0;
 
 	r->restore_err = NULL;
 	r->restore_at = k->turn->wall_ns;
-	for (uint32_t i = 0; i < r->wishes.count; i++) {
-		struct offsite_part *p = records_part(r, all[i].part.kind, offsite_target(&all[i]));
+	for (uint32_t i = 0; i < r->requests.count; i++) {
+		struct offsite_part *p =
+			repository_part(r, all[i].part.kind, offsite_target(&all[i]));
 
 		if (p)
 			p->had_files = 0;
@@ -610,14 +615,14 @@ static void finish_restore(struct offsite_pass *k, struct repository *r)
 			all[count++] = all[i];
 	}
 	end_restore(r);
-	r->wishes.count = count;
+	r->requests.count = count;
 	r->restore.failures = count ? failures : 0;
 }
 
-static void run_switch(struct offsite_pass *k, struct repository *r)
+static void run_switch(struct backup_pass *k, struct repository *r)
 {
-	struct offsite_wish *next = find_wish_at(r, RESTIC_VOLUME, OFFSITE_STAGED);
-	const struct task *running = next ? holds_find_running(k->turn, r) : NULL;
+	struct restore_request *next = find_wish_at(r, RESTIC_VOLUME, OFFSITE_STAGED);
+	const struct task *running = next ? restore_holds_find_running(k->turn, r) : NULL;
 
 	if (running) {
 		wait_or_fail(k, r, next,
@@ -628,14 +633,14 @@ static void run_switch(struct offsite_pass *k, struct repository *r)
 		wait_or_fail(k, r, next, "its database cannot be started");
 		return;
 	}
-	const struct switched result = switching_import(k, r);
+	const struct import_outcome result = restore_volumes_import(k, r);
 
 	if (result.wish)
 		(result.may_pass ? wait_or_fail : fail_restore)(k, r, result.wish, result.why);
 	if (result.wish || next || find_wish_at(r, RESTIC_VOLUME, OFFSITE_IMPORTING))
 		return;
 	const int awaits_start = await_starts(k, r);
-	struct offsite_wish *dump = choose_next_dump(k, r);
+	struct restore_request *dump = choose_next_dump(k, r);
 
 	if (dump && dump->stage == OFFSITE_WANTED)
 		begin_fetch(k, r, dump);
@@ -645,9 +650,9 @@ static void run_switch(struct offsite_pass *k, struct repository *r)
 		finish_restore(k, r);
 }
 
-static void run_fetch(struct offsite_pass *k, struct repository *r)
+static void run_fetch(struct backup_pass *k, struct repository *r)
 {
-	struct offsite_wish *w = find_wish_at(r, RESTIC_VOLUME, OFFSITE_WANTED);
+	struct restore_request *w = find_wish_at(r, RESTIC_VOLUME, OFFSITE_WANTED);
 
 	w = w ? w : find_wish_at(r, RESTIC_DUMP, OFFSITE_WANTED);
 	w = w ? w : find_wish_at(r, RESTIC_OWN_IMAGE, OFFSITE_WANTED);
@@ -659,13 +664,13 @@ static void run_fetch(struct offsite_pass *k, struct repository *r)
 		begin_switch(k, r);
 }
 
-static void run_revert(struct offsite_pass *k, struct repository *r)
+static void run_revert(struct backup_pass *k, struct repository *r)
 {
 	const int is_waking = wake_databases(k, r) && r->restore_at > k->turn->wall_ns - MINUTE_NS;
 
-	if (!switching_revert(k, r) || is_waking)
+	if (!restore_volumes_revert(k, r) || is_waking)
 		return;
-	if (!lacks_former_data(r) && !records_is_recovering(k->plan, r))
+	if (!lacks_former_data(r) && !repository_is_recovering(k->plan, r))
 		r->restore_err =
 			arena_printf(k->arena, "%s; all data is as before", r->restore_err);
 	settle_failure(k, r);
@@ -673,9 +678,9 @@ static void run_revert(struct offsite_pass *k, struct repository *r)
 
 /* ---- the steps ---- */
 
-int restoring_reopen(const struct state *s, struct repository *r)
+int restore_steps_reopen(const struct state *s, struct repository *r)
 {
-	if (r->restore.phase == RESTORE_REVERTING && switching_is_blocked(s, r))
+	if (r->restore.phase == RESTORE_REVERTING && restore_volumes_is_blocked(s, r))
 		enter_stuck(r);
 	if (r->restore.phase == RESTORE_STUCK) {
 		enter_phase(r, RESTORE_FETCHING);
@@ -683,30 +688,30 @@ int restoring_reopen(const struct state *s, struct repository *r)
 	}
 	if (r->restore.phase != RESTORE_FETCHING)
 		return 0;
-	for (uint32_t i = 0; i < r->wishes.count; i++)
-		LIST_AT(&r->wishes, struct offsite_wish, i)->err = NULL;
+	for (uint32_t i = 0; i < r->requests.count; i++)
+		LIST_AT(&r->requests, struct restore_request, i)->err = NULL;
 	r->restore_err = NULL;
 	return 1;
 }
 
 /* Returns 1 while a recovery rests after a failure. */
-static int rest_or_reopen(struct offsite_pass *k, struct repository *r)
+static int rest_or_reopen(struct backup_pass *k, struct repository *r)
 {
 	const uint64_t failures = r->restore.failures ? r->restore.failures - 1 : 0;
 	const int64_t pause_ns = RETRY_NS << (failures < DOUBLINGS_MAX ? failures : DOUBLINGS_MAX);
 	const char *err = r->restore_err;
 
-	if (!records_is_recovering(k->plan, r) || !err || r->restore.phase == RESTORE_SWITCHING ||
-	    r->restore.phase == RESTORE_REVERTING)
+	if (!repository_is_recovering(k->plan, r) || !err ||
+	    r->restore.phase == RESTORE_SWITCHING || r->restore.phase == RESTORE_REVERTING)
 		return 0;
 	if (k->turn->wall_ns < r->restore_at + pause_ns)
 		return 1;
-	(void)restoring_reopen(k->state, r); /* it can, in these phases */
+	(void)restore_steps_reopen(k->state, r); /* it can, in these phases */
 	r->restore_err = err; /* until a step succeeds */
 	return 0;
 }
 
-void restoring_run(struct offsite_pass *k, struct repository *r)
+void restore_steps_next(struct backup_pass *k, struct repository *r)
 {
 	if (r->job || rest_or_reopen(k, r))
 		return;
@@ -731,11 +736,12 @@ void restoring_run(struct offsite_pass *k, struct repository *r)
 	}
 }
 
-void restoring_ended(struct offsite_pass *k, struct repository *r, const struct restic_report *in)
+void restore_steps_take_result(struct backup_pass *k, struct repository *r,
+			       const struct restic_report *in)
 {
 	const struct restic_part *part = r->job->order.parts.items;
 	const int is_load = r->job->order.verb == RESTIC_LOAD;
-	struct offsite_wish *w = records_find_wish(
+	struct restore_request *w = repository_find_request(
 		r, part->kind,
 		part->target && part->kind != RESTIC_OWN_IMAGE ? part->target : part->name);
 
@@ -753,10 +759,11 @@ void restoring_ended(struct offsite_pass *k, struct repository *r, const struct 
 	r->restore_err = NULL;
 	r->restore_at = k->turn->wall_ns;
 	if (is_staged && w->is_fallback)
-		wish_volumes_empty(k, r, (uint32_t)(w - (struct offsite_wish *)r->wishes.items));
+		wish_volumes_empty(k, r,
+				   (uint32_t)(w - (struct restore_request *)r->requests.items));
 }
 
-void restoring_abandon(struct repository *r)
+void restore_steps_abandon(struct repository *r)
 {
 	if (r->restore.phase == RESTORE_SWITCHING)
 		enter_phase(r, RESTORE_REVERTING);
@@ -766,10 +773,10 @@ void restoring_abandon(struct repository *r)
 		enter_stuck(r);
 }
 
-const char *restoring_cancel(struct arena *a, const struct state *s, struct repository *r)
+const char *restore_steps_cancel(struct arena *a, const struct state *s, struct repository *r)
 {
 	if (r->restore.phase == RESTORE_REVERTING)
-		return switching_is_blocked(s, r) ?
+		return restore_volumes_is_blocked(s, r) ?
 			       arena_printf(
 				       a,
 				       "the former data of %s is on a node that is down: start "
@@ -782,7 +789,7 @@ const char *restoring_cancel(struct arena *a, const struct state *s, struct repo
 	if (r->restore.phase == RESTORE_SWITCHING)
 		enter_phase(r, RESTORE_REVERTING);
 	else if (r->restore.phase == RESTORE_FETCHING && r->restore.is_blank &&
-		 !records_is_recovering(records_plan(s), r))
+		 !repository_is_recovering(repository_plan(s), r))
 		enter_stuck(r);
 	else
 		end_restore(r);

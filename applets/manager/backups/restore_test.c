@@ -1,12 +1,12 @@
-/* Implements trying.h.
+/* Implements restore_test.h.
  *
  * Easy to get wrong: a program also starts on an empty volume, and on a copy of live files. Neither
  * says anything about the backup. */
-#include "applets/manager/offsite/trying.h"
+#include "applets/manager/backups/restore_test.h"
 #include <string.h>
-#include "applets/manager/offsite/runs.h"
-#include "applets/manager/offsite/trial.h"
-#include "applets/manager/pass/current.h"
+#include "applets/manager/backups/runs.h"
+#include "applets/manager/backups/restore_test_spec.h"
+#include "applets/manager/pass/current_task.h"
 #include "applets/lib/model/condition.h"
 
 enum {
@@ -15,49 +15,49 @@ enum {
 	TAIL_MS = 30000,
 };
 
-void trying_note(struct verifier *x, const char *text)
+void restore_test_note(struct verifier *x, const char *text)
 {
-	struct strings *all = &x->v->verdict.untried;
+	struct strings *all = &x->v->test_result.untried;
 
 	text = arena_str(x->k->arena, slice_head_utf8(slice_of(text), RESTIC_LINE_MAX));
 	if (all->count < UNTRIED_MAX && !strings_have(all, text))
 		*all = strings_with(x->k->arena, all, text);
 }
 
-void trying_end_step(struct verifier *x, const char *err)
+void restore_test_end_step(struct verifier *x, const char *err)
 {
-	x->v->verdict.err = x->v->verdict.err ? x->v->verdict.err : err;
+	x->v->test_result.err = x->v->test_result.err ? x->v->test_result.err : err;
 	x->v->step = VERIFY_CLEAN;
 	x->v->step_at = x->k->turn->wall_ns;
 }
 
-void trying_begin_wishes(struct verifier *x, int is_blank)
+void restore_test_begin_requests(struct verifier *x, int is_blank)
 {
-	x->wishes->wishes.count = 0;
-	x->wishes->restore_err = NULL;
-	x->wishes->restore_at = x->k->turn->wall_ns;
-	x->wishes->restore = (struct offsite_restore){ .source = x->v->repositories.items[0],
-						       .is_requested = 1,
-						       .is_blank = is_blank };
+	x->requests->requests.count = 0;
+	x->requests->restore_err = NULL;
+	x->requests->restore_at = x->k->turn->wall_ns;
+	x->requests->restore = (struct offsite_restore){ .source = x->v->repositories.items[0],
+							 .is_requested = 1,
+							 .is_blank = is_blank };
 }
 
 /* ---- results ---- */
 
 static struct condition find_trial_slot(const struct verifier *x)
 {
-	return current_slot(x->k->state,
-			    &(struct task){ .service_id = x->v->service_id, .slot = 1 });
+	return current_task_slot(x->k->state,
+				 &(struct task){ .service_id = x->v->service_id, .slot = 1 });
 }
 
 static void begin_reading_lines(struct verifier *x, const struct task *t)
 {
-	struct restic_part part = { RESTIC_DUMP, OFFSITE_TRIAL, .task_id = t->meta.id };
+	struct restic_part part = { RESTIC_DUMP, RESTORE_TEST_SERVICE, .task_id = t->meta.id };
 
-	x->wishes->job = NULL; /* the wishes stay, so that no further task starts */
-	errands_begin_now(x->k, x->wishes, t->node_id,
-			  (struct restic_order){ RESTIC_TAIL, .deadline_ms = TAIL_MS,
-						 .parts = { &part, 1 } });
-	x->v->stage = TRIAL_TELLS;
+	x->requests->job = NULL; /* the wishes stay, so that no further task starts */
+	backup_jobs_begin_now(x->k, x->requests, t->node_id,
+			      (struct restic_order){ RESTIC_TAIL, .deadline_ms = TAIL_MS,
+						     .parts = { &part, 1 } });
+	x->v->stage = RESTORE_TEST_READS_OUTPUT;
 }
 
 /* Returns the present trial's key in the verdict's `passed`. */
@@ -70,22 +70,24 @@ static const char *key_of_pass(const struct verifier *x)
 /* Returns 1 in the trial of a dump, if that of the same service's volumes has passed. */
 static int has_first_trial_passed(const struct verifier *x)
 {
-	const struct list *all = &x->v->verdict.results;
+	const struct list *all = &x->v->test_result.results;
 
 	return x->v->is_second && all->count &&
-	       LIST_AT(all, struct offsite_result, all->count - 1)->outcome == OFFSITE_PASSED;
+	       LIST_AT(all, struct offsite_service_result, all->count - 1)->outcome ==
+		       OFFSITE_PASSED;
 }
 
 /* A service has passed only if both of its trials have. */
-static void add_result(struct verifier *x, const struct offsite_result *result)
+static void add_result(struct verifier *x, const struct offsite_service_result *result)
 {
-	struct list *all = &x->v->verdict.results;
+	struct list *all = &x->v->test_result.results;
 
 	if (x->v->is_second && result->outcome == OFFSITE_PASSED)
 		return;
 	if (has_first_trial_passed(x))
 		all->count--;
-	*(struct offsite_result *)records_add(x->k->arena, all, sizeof(*result)) = *result;
+	*(struct offsite_service_result *)repository_append(x->k->arena, all, sizeof(*result)) =
+		*result;
 }
 
 /* reason: NULL only for OFFSITE_PASSED. */
@@ -93,9 +95,9 @@ static void end_service(struct verifier *x, enum offsite_outcome outcome, const 
 {
 	if (reason && has_first_trial_passed(x))
 		reason = arena_printf(x->k->arena, "%s; its volumes have passed", reason);
-	struct offsite_verdict *verdict = &x->v->verdict;
-	const struct offsite_result result = { x->v->services.items[0], (int)outcome,
-					       .reason = reason };
+	struct offsite_test_result *test_result = &x->v->test_result;
+	const struct offsite_service_result result = { x->v->services.items[0], (int)outcome,
+						       .reason = reason };
 	const struct task *t = find_trial_slot(x).with_container;
 	struct arena *a = x->k->arena;
 
@@ -103,20 +105,20 @@ static void end_service(struct verifier *x, enum offsite_outcome outcome, const 
 	switch (outcome) {
 	case OFFSITE_PASSED:
 		if (x->v->digest)
-			verdict->passed =
-				labels_with(a, &verdict->passed, key_of_pass(x), x->v->digest);
+			test_result->passed =
+				labels_with(a, &test_result->passed, key_of_pass(x), x->v->digest);
 		break;
 	case OFFSITE_UNTRIED:
-		trying_note(x, reason);
+		restore_test_note(x, reason);
 		break;
 	case OFFSITE_FAILED:
-		verdict->err = verdict->err ? verdict->err : reason;
+		test_result->err = test_result->err ? test_result->err : reason;
 		break;
 	}
 	if (outcome != OFFSITE_PASSED && t)
 		begin_reading_lines(x, t);
 	else
-		trying_end_step(x, NULL);
+		restore_test_end_step(x, NULL);
 }
 
 static void end_without_data(struct verifier *x, const char *what)
@@ -127,13 +129,15 @@ static void end_without_data(struct verifier *x, const char *what)
 }
 
 /* What a trial lacks excuses its failure, unless it has passed without that before. */
-static void end_failed_start(struct verifier *x, const struct trial *t, const char *reason)
+static void end_failed_start(struct verifier *x, const struct restore_test_spec *t,
+			     const char *reason)
 {
 	struct arena *a = x->k->arena;
 	const char *name = x->v->services.items[0];
 	const int has_passed =
 		x->v->digest &&
-		slice_is(slice_of(labels_get(&x->v->verdict.passed, key_of_pass(x))), x->v->digest);
+		slice_is(slice_of(labels_get(&x->v->test_result.passed, key_of_pass(x))),
+			 x->v->digest);
 
 	if (t->lacks && !has_passed)
 		end_service(x, OFFSITE_UNTRIED,
@@ -151,29 +155,31 @@ static void end_failed_start(struct verifier *x, const struct trial *t, const ch
 						 "service that is not in its depends_on"));
 }
 
-static uint32_t count_verdict_lines(const struct offsite_verdict *v)
+static uint32_t count_verdict_lines(const struct offsite_test_result *v)
 {
 	uint32_t count = 0;
 
 	for (uint32_t i = 0; i < v->results.count; i++)
-		count += LIST_AT(&v->results, struct offsite_result, i)->lines.count;
+		count += LIST_AT(&v->results, struct offsite_service_result, i)->lines.count;
 	return count;
 }
 
 /* The result stands, also if the node cannot read the lines. */
 static void take_last_lines(struct verifier *x)
 {
-	const struct restic_report *in = x->wishes->job ? errands_result(x->k, x->wishes) : NULL;
-	const struct list *results = &x->v->verdict.results;
-	struct offsite_result *result = LIST_AT(results, struct offsite_result, results->count - 1);
-	uint32_t stored = count_verdict_lines(&x->v->verdict);
+	const struct restic_report *in =
+		x->requests->job ? backup_jobs_result(x->k, x->requests) : NULL;
+	const struct list *results = &x->v->test_result.results;
+	struct offsite_service_result *result =
+		LIST_AT(results, struct offsite_service_result, results->count - 1);
+	uint32_t stored = count_verdict_lines(&x->v->test_result);
 	struct arena *a = x->k->arena;
 
-	if (x->wishes->job && !in)
+	if (x->requests->job && !in)
 		return;
-	for (uint32_t i = 0; i < x->plan->verdicts.count; i++)
-		stored +=
-			count_verdict_lines(LIST_AT(&x->plan->verdicts, struct offsite_verdict, i));
+	for (uint32_t i = 0; i < x->plan->test_results.count; i++)
+		stored += count_verdict_lines(
+			LIST_AT(&x->plan->test_results, struct offsite_test_result, i));
 	/* Half of the room is for failures alone. */
 	const int has_room = stored < (result->outcome == OFFSITE_FAILED ? STORED_LINES_MAX :
 									   STORED_LINES_MAX / 2);
@@ -183,12 +189,12 @@ static void take_last_lines(struct verifier *x)
 			strings_with(a, &result->lines,
 				     arena_str(a, slice_head_utf8(slice_of(in->lines.items[i]),
 								  RESTIC_LINE_MAX)));
-	trying_end_step(x, NULL);
+	restore_test_end_step(x, NULL);
 }
 
 /* ---- before the start ---- */
 
-static void begin_copy(struct verifier *x, const struct trial_bind *b)
+static void begin_copy(struct verifier *x, const struct restore_test_bind *b)
 {
 	struct restic_part part = { RESTIC_VOLUME, b->source, .is_live = !b->is_for_dump };
 	struct restic_order order = { RESTIC_COPY, .parts = { &part, 1 } };
@@ -199,27 +205,28 @@ static void begin_copy(struct verifier *x, const struct trial_bind *b)
 		order.inside = b->source + strlen(part.name);
 		order.snapshots = (struct strings){ &snapshot, 1 };
 	}
-	trying_begin_wishes(x, 0);
-	(b->part ? errands_begin : errands_begin_now)(x->k, x->wishes, x->v->node_id, order);
+	restore_test_begin_requests(x, 0);
+	(b->part ? backup_jobs_begin : backup_jobs_begin_now)(x->k, x->requests, x->v->node_id,
+							      order);
 }
 
 /* A backup lacks the files of a later release. The host has those. */
 static void take_copy(struct verifier *x, const struct restic_report *in)
 {
 	struct arena *a = x->k->arena;
-	const struct restic_order *order = &x->wishes->job->order;
+	const struct restic_order *order = &x->requests->job->order;
 	const struct restic_part *part = order->parts.items;
 	struct offsite_copy copy = { arena_printf(a, "%s%s", part->name,
 						  order->inside ? order->inside : ""),
 				     .is_from_backup = order->snapshots.count > 0 };
 
-	x->wishes->job = NULL;
+	x->requests->job = NULL;
 	if (copy.is_from_backup && in->err) {
 		end_service(x, OFFSITE_FAILED,
 			    arena_printf(a, "%s cannot be restored: %s", copy.source, in->err));
 	} else if (copy.is_from_backup && in->is_absent) {
-		trying_note(x, arena_printf(a, "%s is not in that backup", copy.source));
-		begin_copy(x, &(struct trial_bind){ .source = copy.source });
+		restore_test_note(x, arena_printf(a, "%s is not in that backup", copy.source));
+		begin_copy(x, &(struct restore_test_bind){ .source = copy.source });
 	} else {
 		copy.path = slice_has_prefix(slice_of(in->path), "/") ?
 				    arena_str(a, slice_of(in->path)) :
@@ -227,15 +234,15 @@ static void take_copy(struct verifier *x, const struct restic_report *in)
 		if (in->err || in->is_absent)
 			copy.flaw = in->err ? arena_str(a, slice_of(in->err)) :
 					      "it begins empty for the dump";
-		*(struct offsite_copy *)records_add(a, &x->v->copies, sizeof(copy)) = copy;
+		*(struct offsite_copy *)repository_append(a, &x->v->copies, sizeof(copy)) = copy;
 	}
 }
 
-static int has_saved_copy(const struct verifier *x, const struct trial *t)
+static int has_saved_copy(const struct verifier *x, const struct restore_test_spec *t)
 {
 	for (uint32_t i = 0; i < t->binds.count; i++) {
-		const struct trial_bind *b = LIST_AT(&t->binds, struct trial_bind, i);
-		const struct offsite_copy *copy = trial_find_copy(x->v, b->source);
+		const struct restore_test_bind *b = LIST_AT(&t->binds, struct restore_test_bind, i);
+		const struct offsite_copy *copy = restore_test_spec_find_copy(x->v, b->source);
 
 		if (b->is_written && copy && copy->is_from_backup)
 			return 1;
@@ -243,50 +250,52 @@ static int has_saved_copy(const struct verifier *x, const struct trial *t)
 	return 0;
 }
 
-static void deploy_trial(struct verifier *x, const struct service *s, const struct trial *t)
+static void deploy_trial(struct verifier *x, const struct service *s,
+			 const struct restore_test_spec *t)
 {
-	struct offsite_pass *k = x->k;
+	struct backup_pass *k = x->k;
 
-	if (state_find_name(k->state, OBJECT_SERVICE, OFFSITE_TRIAL)) {
+	if (state_find_name(k->state, OBJECT_SERVICE, RESTORE_TEST_SERVICE)) {
 		end_service(x, OFFSITE_FAILED,
-			    "a service has the name " OFFSITE_TRIAL ": remove it");
+			    "a service has the name " RESTORE_TEST_SERVICE ": remove it");
 		return;
 	}
-	trying_begin_wishes(x, 1);
+	restore_test_begin_requests(x, 1);
 	for (uint32_t i = 0; i < x->run->parts.count; i++) {
 		const struct offsite_run_part *p =
 			LIST_AT(&x->run->parts, struct offsite_run_part, i);
 		const struct restic_part part = { p->kind, p->name,
-						  .target = trial_target(t, s, p) };
+						  .target = restore_test_spec_target(t, s, p) };
 
 		if (part.target)
-			records_wish(k->arena, x->wishes, &part,
-				     runs_snapshot(x->source, x->run, p));
+			repository_request(k->arena, x->requests, &part,
+					   runs_snapshot(x->source, x->run, p));
 	}
-	if (!x->wishes->wishes.count && !has_saved_copy(x, t)) {
+	if (!x->requests->requests.count && !has_saved_copy(x, t)) {
 		end_without_data(x, t->gap ? t->gap : "its data");
 		return;
 	}
 	txn_put(k->turn->txn, OBJECT_SERVICE, &t->service);
-	x->v->digest = trial_digest(k->arena, s, t);
-	x->v->stage = TRIAL_RUNS;
+	x->v->digest = restore_test_spec_digest(k->arena, s, t);
+	x->v->stage = RESTORE_TEST_RUNS;
 	x->v->step_at = k->turn->wall_ns;
 }
 
-static void prepare_trial(struct verifier *x, const struct service *s, const struct trial *t)
+static void prepare_trial(struct verifier *x, const struct service *s,
+			  const struct restore_test_spec *t)
 {
-	if (x->wishes->job) {
-		const struct restic_report *in = errands_result(x->k, x->wishes);
+	if (x->requests->job) {
+		const struct restic_report *in = backup_jobs_result(x->k, x->requests);
 
 		if (in)
 			take_copy(x, in);
 		return;
 	}
 	for (uint32_t i = 0; x->v->node_id && i < t->binds.count; i++) {
-		const struct trial_bind *b = LIST_AT(&t->binds, struct trial_bind, i);
+		const struct restore_test_bind *b = LIST_AT(&t->binds, struct restore_test_bind, i);
 
-		if (!trial_find_copy(x->v, b->source)) {
-			x->v->stage = TRIAL_COPIES;
+		if (!restore_test_spec_find_copy(x->v, b->source)) {
+			x->v->stage = RESTORE_TEST_COPIES;
 			begin_copy(x, b);
 			return;
 		}
@@ -299,7 +308,7 @@ static void prepare_trial(struct verifier *x, const struct service *s, const str
 /* Some servers exit with 0 when they cannot read their data. */
 static int is_meant_to_end(const struct verifier *x, const struct service *s)
 {
-	const struct task *last = cover_task(x->k->state, s, 0);
+	const struct task *last = coverage_task(x->k->state, s, 0);
 
 	return last && (task_has_succeeded(last) || condition_has_long_delay(last));
 }
@@ -307,7 +316,7 @@ static int is_meant_to_end(const struct verifier *x, const struct service *s)
 /* Such a step may have a server's health check, as from a shared block of its file. */
 static int is_awaited_to_end(const struct verifier *x, const struct service *s)
 {
-	const struct list all = cover_services(x->k->arena, x->k->state, x->source->name);
+	const struct list all = coverage_services(x->k->arena, x->k->state, x->source->name);
 	const char *entry = arena_printf(x->k->arena, "%s:completed", s->spec.name);
 
 	for (uint32_t i = 0; i < all.count; i++) {
@@ -318,11 +327,11 @@ static int is_awaited_to_end(const struct verifier *x, const struct service *s)
 }
 
 static int has_passed_trial(const struct verifier *x, const struct service *s,
-			    const struct trial *trial, const struct task *t)
+			    const struct restore_test_spec *test, const struct task *t)
 {
 	const struct health_config *check = t->spec.container_spec->healthcheck;
 	const int has_proof = (check && check->test.count > 1) ||
-			      (trial->takes_dump && data_writers_settings(s).backup_load);
+			      (test->takes_dump && data_writers_settings(s).backup_load);
 
 	if (task_has_succeeded(t))
 		return s->job_status ||
@@ -341,7 +350,7 @@ static int is_data_server(const struct verifier *x, const struct service *s)
 		const struct mount *m = LIST_AT(mounts, struct mount, i);
 
 		writes |= !m->read_only && slice_of(m->source).len &&
-			  !(*m->source == '/' && kept_is_of_system(m->source));
+			  !(*m->source == '/' && host_path_is_of_system(m->source));
 	}
 	return writes && !s->job_status && !is_meant_to_end(x, s);
 }
@@ -350,7 +359,7 @@ static int is_data_server(const struct verifier *x, const struct service *s)
  * its stack only if that has no server. */
 static int can_verify_stack(const struct verifier *x, const struct service *s)
 {
-	const struct list all = cover_services(x->k->arena, x->k->state, x->source->name);
+	const struct list all = coverage_services(x->k->arena, x->k->state, x->source->name);
 	int has_server = 0;
 
 	for (uint32_t i = 0; i < all.count; i++)
@@ -358,49 +367,51 @@ static int can_verify_stack(const struct verifier *x, const struct service *s)
 	return !has_server || is_data_server(x, s);
 }
 
-static void end_passed_trial(struct verifier *x, const struct service *s, const struct trial *t)
+static void end_passed_trial(struct verifier *x, const struct service *s,
+			     const struct restore_test_spec *t)
 {
 	for (uint32_t i = 0; i < t->binds.count; i++) {
-		const struct trial_bind *b = LIST_AT(&t->binds, struct trial_bind, i);
-		const struct covered *c = cover_find(&x->k->covered, RESTIC_VOLUME, b->source);
+		const struct restore_test_bind *b = LIST_AT(&t->binds, struct restore_test_bind, i);
+		const struct covered *c = coverage_find(&x->k->covered, RESTIC_VOLUME, b->source);
 
 		if (b->is_written && !b->part && !b->is_for_dump && c && c->omission > OMITS_UNUSED)
-			trying_note(x,
-				    arena_printf(x->k->arena,
-						 "%s can write to %s, which is not in the backups",
-						 s->spec.name, b->source));
+			restore_test_note(
+				x, arena_printf(x->k->arena,
+						"%s can write to %s, which is not in the backups",
+						s->spec.name, b->source));
 	}
 	if (can_verify_stack(x, s))
-		x->v->verdict.succeeded_at = x->k->turn->wall_ns;
+		x->v->test_result.succeeded_at = x->k->turn->wall_ns;
 	end_service(x, OFFSITE_PASSED, NULL);
 }
 
-static void follow_trial(struct verifier *x, const struct service *s, const struct trial *trial)
+static void follow_trial(struct verifier *x, const struct service *s,
+			 const struct restore_test_spec *test)
 {
-	struct offsite_pass *k = x->k;
+	struct backup_pass *k = x->k;
 	const struct task *t = find_trial_slot(x).current;
 	const enum condition_kind is = t ? condition_of_task(t) : SLOT_VACANT;
 	const char *reason = t ? condition_reason_of_task(k->arena, t) : NULL;
-	const int is_restored = !x->wishes->wishes.count;
-	const int has_passed = is_restored && t && has_passed_trial(x, s, trial, t);
+	const int is_restored = !x->requests->requests.count;
+	const int has_passed = is_restored && t && has_passed_trial(x, s, test, t);
 	const int64_t since =
-		x->wishes->restore_at > x->v->step_at ? x->wishes->restore_at : x->v->step_at;
+		x->requests->restore_at > x->v->step_at ? x->requests->restore_at : x->v->step_at;
 
 	/* A dump waits in vain for a task that never becomes healthy. */
-	if (x->wishes->restore_err && t && t->status.state == TASK_STARTING)
-		end_failed_start(x, trial, x->wishes->restore_err);
-	else if (x->wishes->restore_err)
-		end_service(x, OFFSITE_FAILED, x->wishes->restore_err);
+	if (x->requests->restore_err && t && t->status.state == TASK_STARTING)
+		end_failed_start(x, test, x->requests->restore_err);
+	else if (x->requests->restore_err)
+		end_service(x, OFFSITE_FAILED, x->requests->restore_err);
 	else if (!state_service(k->state, x->v->service_id))
-		end_service(x, OFFSITE_FAILED, "the service " OFFSITE_TRIAL " was removed");
-	else if (has_passed && trial->gap)
-		end_without_data(x, trial->gap);
+		end_service(x, OFFSITE_FAILED, "the service " RESTORE_TEST_SERVICE " was removed");
+	else if (has_passed && test->gap)
+		end_without_data(x, test->gap);
 	else if (has_passed)
-		end_passed_trial(x, s, trial);
-	else if (is >= SLOT_STOPPED && !x->wishes->job)
-		end_failed_start(x, trial, reason ? reason : "it has ended");
+		end_passed_trial(x, s, test);
+	else if (is >= SLOT_STOPPED && !x->requests->job)
+		end_failed_start(x, test, reason ? reason : "it has ended");
 	else if (is_restored && k->turn->wall_ns > since + PATIENCE_NS)
-		end_failed_start(x, trial, reason ? reason : "it is not healthy after ten minutes");
+		end_failed_start(x, test, reason ? reason : "it is not healthy after ten minutes");
 }
 
 /* Returns the service to try, or NULL after it has ended the step. */
@@ -416,7 +427,7 @@ static const struct service *require_original(struct verifier *x)
 	return NULL;
 }
 
-void trying_begin(struct verifier *x)
+void restore_test_begin(struct verifier *x)
 {
 	char *id = arena_new(x->k->arena, ID_LEN + 1);
 
@@ -427,15 +438,15 @@ void trying_begin(struct verifier *x)
 
 	if (!s)
 		return;
-	x->v->node_id = trial_node(x->k, s);
-	const struct trial t = trial_build(x->k, s, x->run, x->v);
+	x->v->node_id = restore_test_spec_node(x->k, s);
+	const struct restore_test_spec t = restore_test_spec_build(x->k, s, x->run, x->v);
 
 	prepare_trial(x, s, &t);
 }
 
-void trying_run(struct verifier *x)
+void restore_test_step(struct verifier *x)
 {
-	if (x->v->stage == TRIAL_TELLS) {
+	if (x->v->stage == RESTORE_TEST_READS_OUTPUT) {
 		take_last_lines(x);
 		return;
 	}
@@ -443,9 +454,9 @@ void trying_run(struct verifier *x)
 
 	if (!s)
 		return;
-	const struct trial t = trial_build(x->k, s, x->run, x->v);
+	const struct restore_test_spec t = restore_test_spec_build(x->k, s, x->run, x->v);
 
-	if (x->v->stage == TRIAL_COPIES)
+	if (x->v->stage == RESTORE_TEST_COPIES)
 		prepare_trial(x, s, &t);
 	else
 		follow_trial(x, s, &t);

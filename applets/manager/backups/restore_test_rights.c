@@ -1,9 +1,9 @@
-/* Decides which of a service's rights its trial gets. Implements trial_rights_copy of trial.h.
+/* Decides which of a service's rights its trial gets. Implements restore_test_rights_copy of restore_test_spec.h.
  *
  * Easy to get wrong: a setting that is present may grant nothing. Each service of a compose file
  * has empty privileges, and no-new-privileges only takes rights away. */
 #include <string.h>
-#include "applets/manager/offsite/trial.h"
+#include "applets/manager/backups/restore_test_spec.h"
 #include "applets/lib/model/run.h"
 
 #define DEFAULT_CAPABILITIES \
@@ -127,8 +127,8 @@ static const char *find_host_access(struct arena *a, const struct task_spec *tas
 	return runtime.count && !strings_have(&runtime, "runc") ? "its runtime" : NULL;
 }
 
-const char *trial_rights_copy(struct arena *a, const struct task_spec *task,
-			      struct container_spec *to)
+const char *restore_test_rights_copy(struct arena *a, const struct task_spec *task,
+				     struct container_spec *to)
 {
 	const char *capability = copy_capabilities(a, task->container_spec, to);
 	const char *sysctl = copy_sysctls(a, task->container_spec, to);

@@ -1,10 +1,10 @@
-/* Builds the service that `verify` starts in the place of another. Implements trial.h.
+/* Builds the service that `verify` starts in the place of another. Implements restore_test_spec.h.
  *
  * The original's spec may reach live data in many ways, and later versions will add more. So this
  * file copies the settings that it knows to be harmless, instead of removing those that are not. */
-#include "applets/manager/offsite/trial.h"
+#include "applets/manager/backups/restore_test_spec.h"
 #include <string.h>
-#include "applets/manager/offsite/runs.h"
+#include "applets/manager/backups/runs.h"
 #include "applets/manager/pass/service_pass.h"
 #include "applets/manager/state/group.h"
 #include "base/path.h"
@@ -23,7 +23,7 @@ static const char *const harmless_labels[] = {
 };
 
 struct builder {
-	const struct offsite_pass *k;
+	const struct backup_pass *k;
 	struct arena *arena;
 	const struct service *original;
 	struct task first; /* as the original's slot 1 has it */
@@ -31,17 +31,17 @@ struct builder {
 	const struct offsite_verification *v;
 	struct container_spec *container; /* of the trial */
 	int has_empty_volume;
-	struct trial trial;
+	struct restore_test_spec test;
 };
 
 static void note_lack(struct builder *b, const char *what)
 {
-	b->trial.lacks = b->trial.lacks ? b->trial.lacks : what;
+	b->test.lacks = b->test.lacks ? b->test.lacks : what;
 }
 
 static void note_gap(struct builder *b, const char *what)
 {
-	b->trial.gap = what;
+	b->test.gap = what;
 	note_lack(b, what);
 }
 
@@ -53,7 +53,7 @@ static int is_step_done(const struct builder *b, const struct service *step)
 	const char *awaited = arena_printf(b->arena, "%s:completed", step->spec.name);
 
 	return (step->job_status || strings_have(&b->original->start_after, awaited)) &&
-	       !b->has_empty_volume && !b->trial.takes_dump;
+	       !b->has_empty_volume && !b->test.takes_dump;
 }
 
 /* Nearly each service has a network. So that excuses only a job, and a service whose network leads
@@ -62,7 +62,7 @@ static void note_lacking_services(struct builder *b)
 {
 	const struct service *s = b->original;
 	const struct state *state = b->k->state;
-	const struct strings before = cover_dependencies(b->arena, state, s);
+	const struct strings before = coverage_dependencies(b->arena, state, s);
 	const struct group group = group_find(b->arena, state, s);
 	const struct hooks hooks = hooks_of_spec(b->arena, &s->spec.task_template);
 
@@ -78,13 +78,13 @@ static void note_lacking_services(struct builder *b)
 	for (struct map_entry *e = state_first(state, OBJECT_SERVICE); e; e = map_next(e)) {
 		const struct service *other = state_entry(e);
 
-		if (other->job_status || offsite_is_trial(other->spec.name) ||
+		if (other->job_status || offsite_is_restore_test(other->spec.name) ||
 		    !service_shares_network(s, other))
 			continue;
 		if (s->job_status)
 			note_lack(b, "the services that a job works on");
-		else if (strcmp(cover_repository(b->arena, s), cover_repository(b->arena, other)) !=
-			 0)
+		else if (strcmp(coverage_repository(b->arena, s),
+				coverage_repository(b->arena, other)) != 0)
 			note_lack(b, "the services that share its network from outside its stack");
 	}
 	if (hooks.at[HOOK_PRE_START].count || hooks.at[HOOK_POST_START].count)
@@ -95,8 +95,7 @@ static void note_lacking_services(struct builder *b)
 
 static int gets_saved_files(const struct builder *b, const char *name)
 {
-	return runs_find_part(b->run, RESTIC_VOLUME, name) &&
-	       !strings_have(&b->trial.emptied, name);
+	return runs_find_part(b->run, RESTIC_VOLUME, name) && !strings_have(&b->test.emptied, name);
 }
 
 /* why may be NULL. */
@@ -110,29 +109,29 @@ static void add_scratch_mount(struct builder *b, const struct mount *m, const ch
 {
 	const struct volume_options *had = m->volume_options;
 	struct volume_options *options = arena_new(b->arena, sizeof(*options));
-	struct labels *volumes = &b->trial.volumes;
+	struct labels *volumes = &b->test.volumes;
 
 	if (!labels_get(volumes, name))
 		*volumes = labels_with(b->arena, volumes, name,
-				       arena_printf(b->arena, OFFSITE_TRIAL ".%s.%u",
-						    b->trial.service.meta.id, volumes->count));
+				       arena_printf(b->arena, RESTORE_TEST_SERVICE ".%s.%u",
+						    b->test.service.meta.id, volumes->count));
 	b->has_empty_volume |= *name != ':' && !gets_saved_files(b, name);
 	options->no_copy = had ? had->no_copy : *name == '/';
 	/* An empty volume lacks the subpath, and the engine would refuse it. */
 	options->subpath = had && gets_saved_files(b, name) ? had->subpath : NULL;
-	kept_add_mount(b->arena, b->container,
-		       &(struct mount){ "volume", labels_get(volumes, name), m->target,
-					m->read_only, .volume_options = options });
+	persistent_add_mount(b->arena, b->container,
+			     &(struct mount){ "volume", labels_get(volumes, name), m->target,
+					      m->read_only, .volume_options = options });
 }
 
 /* A volume that no backup has would also be empty after a real loss, so that is no excuse. */
 static void copy_volume_mount(struct builder *b, const struct mount *m, const char *name)
 {
-	const struct covered *c = cover_find(&b->k->covered, RESTIC_VOLUME, name);
+	const struct covered *c = coverage_find(&b->k->covered, RESTIC_VOLUME, name);
 
 	add_scratch_mount(b, m, name);
 	if (c && !runs_find_part(b->run, RESTIC_VOLUME, name) &&
-	    !strings_have(&b->trial.emptied, name) &&
+	    !strings_have(&b->test.emptied, name) &&
 	    (!c->omission || c->omission == OMITS_REMOTE || m->read_only))
 		note_lack(b, describe_mount(b, m, NULL));
 }
@@ -145,14 +144,15 @@ static const struct offsite_run_part *find_saved_folder(const struct offsite_run
 
 	for (uint32_t i = 0; i < run->parts.count; i++) {
 		if (all[i].kind == RESTIC_VOLUME && *all[i].name == '/' &&
-		    kept_is_within(path, all[i].name) &&
-		    (!found || kept_is_within(all[i].name, found->name)))
+		    host_path_is_within(path, all[i].name) &&
+		    (!found || host_path_is_within(all[i].name, found->name)))
 			found = &all[i];
 	}
 	return found;
 }
 
-struct offsite_copy *trial_find_copy(const struct offsite_verification *v, const char *source)
+struct offsite_copy *restore_test_spec_find_copy(const struct offsite_verification *v,
+						 const char *source)
 {
 	for (uint32_t i = 0; i < v->copies.count; i++) {
 		if (strcmp(LIST_AT(&v->copies, struct offsite_copy, i)->source, source) == 0)
@@ -164,21 +164,21 @@ struct offsite_copy *trial_find_copy(const struct offsite_verification *v, const
 /* Returns 1 for /etc/localtime and the like, which an image has of its own. */
 static int is_system_setting(const char *path)
 {
-	return kept_is_of_system(path) &&
-	       (kept_is_within(path, "/etc") || kept_is_within(path, "/usr"));
+	return host_path_is_of_system(path) &&
+	       (host_path_is_within(path, "/etc") || host_path_is_within(path, "/usr"));
 }
 
 /* If a restore empties nothing for the dump, any writable folder may have the database. */
 static int may_get_dump(const struct builder *b, const char *source)
 {
-	const struct strings *emptied = &b->trial.emptied;
+	const struct strings *emptied = &b->test.emptied;
 
-	return b->trial.takes_dump && (!emptied->count || strings_have(emptied, source));
+	return b->test.takes_dump && (!emptied->count || strings_have(emptied, source));
 }
 
-int trial_is_too_large(const struct offsite_pass *k, const struct offsite_run_part *part)
+int restore_test_spec_is_too_large(const struct backup_pass *k, const struct offsite_run_part *part)
 {
-	const struct covered *c = cover_find(&k->covered, part->kind, part->name);
+	const struct covered *c = coverage_find(&k->covered, part->kind, part->name);
 
 	return c && c->is_outside && c->part.is_live;
 }
@@ -186,16 +186,16 @@ int trial_is_too_large(const struct offsite_pass *k, const struct offsite_run_pa
 static void copy_bind(struct builder *b, const struct mount *m, const char *source)
 {
 	const struct volume *kept = state_volume(b->k->state, source);
-	const struct offsite_copy *copy = trial_find_copy(b->v, source);
-	const struct trial_bind bind = { source,
-					 strings_have(&b->trial.emptied, source) ?
-						 NULL :
-						 find_saved_folder(b->run, source),
-					 !m->read_only, !m->read_only && may_get_dump(b, source) };
+	const struct offsite_copy *copy = restore_test_spec_find_copy(b->v, source);
+	const struct restore_test_bind bind = {
+		source,
+		strings_have(&b->test.emptied, source) ? NULL : find_saved_folder(b->run, source),
+		!m->read_only, !m->read_only && may_get_dump(b, source)
+	};
 	const int is_kept_folder = kept && !volume_is_file(kept);
 
 	if (bind.part && strcmp(bind.part->name, source) == 0 && !(kept && volume_is_file(kept)) &&
-	    trial_is_too_large(b->k, bind.part)) {
+	    restore_test_spec_is_too_large(b->k, bind.part)) {
 		add_scratch_mount(b, m, arena_printf(b->arena, ":%s", m->target));
 		note_lack(b, describe_mount(b, m, "it is read live, and may be huge"));
 		return;
@@ -204,13 +204,14 @@ static void copy_bind(struct builder *b, const struct mount *m, const char *sour
 		add_scratch_mount(b, m, source);
 		return;
 	}
-	if (!kept_is_of_system(source) || is_system_setting(source) ||
+	if (!host_path_is_of_system(source) || is_system_setting(source) ||
 	    slice_has_prefix(slice_of(source), "/var/log/"))
-		*(struct trial_bind *)records_add(b->arena, &b->trial.binds, sizeof(bind)) = bind;
+		*(struct restore_test_bind *)repository_append(b->arena, &b->test.binds,
+							       sizeof(bind)) = bind;
 	if (copy && copy->path)
-		kept_add_mount(b->arena, b->container,
-			       &(struct mount){ "bind", copy->path, m->target,
-						.read_only = m->read_only });
+		persistent_add_mount(b->arena, b->container,
+				     &(struct mount){ "bind", copy->path, m->target,
+						      .read_only = m->read_only });
 	else if (is_kept_folder)
 		add_scratch_mount(b, m, source);
 	if ((copy && copy->path && (!copy->flaw || is_kept_folder)) || is_system_setting(source))
@@ -233,7 +234,7 @@ static void copy_mounts(struct builder *b)
 					   arena_printf(b->arena, ":%s", m->target);
 
 		if (slice_is_nocase(type, "tmpfs"))
-			kept_add_mount(b->arena, b->container, m);
+			persistent_add_mount(b->arena, b->container, m);
 		else if (name && slice_is_nocase(type, "bind"))
 			copy_bind(b, m, path_clean(b->arena, "/", slice_of(name)));
 		else if (name)
@@ -250,15 +251,15 @@ static void note_gaps(struct builder *b)
 		const struct covered *c = LIST_AT(&b->k->covered, struct covered, i);
 
 		if (c->service != b->original || c->omission || c->part.kind > RESTIC_DUMP ||
-		    cover_standing(b->k->state, c).is_needless)
+		    coverage_standing(b->k->state, c).is_needless)
 			continue;
-		if (c->part.kind == RESTIC_DUMP ? !b->trial.takes_dump :
-						  strings_have(&b->trial.emptied, c->part.name))
+		if (c->part.kind == RESTIC_DUMP ? !b->test.takes_dump :
+						  strings_have(&b->test.emptied, c->part.name))
 			continue;
 		if (!runs_find_part(b->run, c->part.kind, c->part.name) ||
 		    (c->part.kind == RESTIC_DUMP &&
 		     !data_writers_settings(b->original).backup_load))
-			note_gap(b, cover_title(b->arena, &c->part, c));
+			note_gap(b, coverage_title(b->arena, &c->part, c));
 	}
 }
 
@@ -272,10 +273,11 @@ static void copy_names(struct builder *b)
 	const char *own = hostname_of_task(b->arena, &b->first);
 	const char *host = own ? mounted_expand(b->arena, &b->first, own) : NULL;
 
-	b->container->hostname = host ? host : OFFSITE_TRIAL;
-	const char *line = arena_printf(
-		b->arena, "127.0.0.1 %s %s", b->original->spec.name,
-		strstr(b->container->hostname, "{{") ? OFFSITE_TRIAL : b->container->hostname);
+	b->container->hostname = host ? host : RESTORE_TEST_SERVICE;
+	const char *line =
+		arena_printf(b->arena, "127.0.0.1 %s %s", b->original->spec.name,
+			     strstr(b->container->hostname, "{{") ? RESTORE_TEST_SERVICE :
+								    b->container->hostname);
 
 	for (uint32_t i = 0; i < networks->count; i++) {
 		const struct strings *aliases =
@@ -330,17 +332,18 @@ static struct container_spec *copy_container(struct arena *a, const struct conta
 }
 
 /* The original's node has its secrets and its repository's password already. */
-const char *trial_node(const struct offsite_pass *k, const struct service *s)
+const char *restore_test_spec_node(const struct backup_pass *k, const struct service *s)
 {
-	const struct task *t = cover_task(k->state, s, 0);
+	const struct task *t = coverage_task(k->state, s, 0);
 
-	return t && bound_is_open(state_node(k->state, t->node_id)) ? t->node_id : NULL;
+	return t && node_query_is_open(state_node(k->state, t->node_id)) ? t->node_id : NULL;
 }
 
 static struct placement *copy_placement(const struct builder *b)
 {
 	const struct placement *from = b->first.spec.placement;
-	const char *node_id = b->v->node_id ? b->v->node_id : trial_node(b->k, b->original);
+	const char *node_id =
+		b->v->node_id ? b->v->node_id : restore_test_spec_node(b->k, b->original);
 	struct placement *p = arena_new(b->arena, sizeof(*p));
 
 	if (from)
@@ -348,7 +351,7 @@ static struct placement *copy_placement(const struct builder *b)
 	if (node_id)
 		p->constraints =
 			strings_with(b->arena, &(struct strings){ 0 },
-				     arena_printf(b->arena, KEPT_CONSTRAINT "%s", node_id));
+				     arena_printf(b->arena, PERSISTENT_CONSTRAINT "%s", node_id));
 	return p;
 }
 
@@ -374,17 +377,19 @@ static void choose_trial_way(struct builder *b)
 	if (!dump)
 		return;
 	const struct offsite_run saved = runs_list_volumes(
-		b->arena, records_find(state, b->v->repositories.items[0]), b->run);
+		b->arena, repository_find(state, b->v->repositories.items[0]), b->run);
 
-	b->trial.takes_dump = b->v->is_second ||
-			      cover_why_dump(b->arena, state, s, dump, &saved, OFFSITE_FROM_BEST);
-	b->trial.has_second = !b->trial.takes_dump && data_writers_settings(s).backup_load;
-	if (b->trial.takes_dump)
-		b->trial.emptied = cover_emptied(b->arena, state, s);
+	b->test.takes_dump = b->v->is_second ||
+			     coverage_why_dump(b->arena, state, s, dump, &saved, OFFSITE_FROM_BEST);
+	b->test.has_second = !b->test.takes_dump && data_writers_settings(s).backup_load;
+	if (b->test.takes_dump)
+		b->test.emptied = coverage_emptied(b->arena, state, s);
 }
 
-struct trial trial_build(const struct offsite_pass *k, const struct service *s,
-			 const struct offsite_run *run, const struct offsite_verification *v)
+struct restore_test_spec restore_test_spec_build(const struct backup_pass *k,
+						 const struct service *s,
+						 const struct offsite_run *run,
+						 const struct offsite_verification *v)
 {
 	static uint64_t one = 1;
 	static struct replicated_mode single = { &one };
@@ -397,12 +402,12 @@ struct trial trial_build(const struct offsite_pass *k, const struct service *s,
 			     .v = v, .container = copy_container(k->arena, from->container_spec) };
 
 	b.first = mounted_slot_task(s, 1);
-	b.trial.service = (struct service){ .meta.id = v->service_id ? v->service_id : "",
-					    .registry_auth = s->registry_auth,
-					    .image_configs = s->image_configs };
+	b.test.service = (struct service){ .meta.id = v->service_id ? v->service_id : "",
+					   .registry_auth = s->registry_auth,
+					   .image_configs = s->image_configs };
 	resources->limits = from->resources ? from->resources->limits : NULL;
-	b.trial.service.spec = (struct service_spec){
-		.name = OFFSITE_TRIAL,
+	b.test.service.spec = (struct service_spec){
+		.name = RESTORE_TEST_SERVICE,
 		.labels = build_labels(k->arena, s),
 		.task_template = { b.container, resources, &never, copy_placement(&b),
 				   .networks = { &no_network, 1 }, .runtime = from->runtime },
@@ -414,23 +419,24 @@ struct trial trial_build(const struct offsite_pass *k, const struct service *s,
 	note_gaps(&b);
 	copy_mounts(&b);
 	note_lacking_services(&b);
-	note_lack(&b, trial_rights_copy(k->arena, from, b.container));
-	return b.trial;
+	note_lack(&b, restore_test_rights_copy(k->arena, from, b.container));
+	return b.test;
 }
 
-const char *trial_target(const struct trial *t, const struct service *s,
-			 const struct offsite_run_part *part)
+const char *restore_test_spec_target(const struct restore_test_spec *t, const struct service *s,
+				     const struct offsite_run_part *part)
 {
 	if (part->kind == RESTIC_VOLUME)
 		return strings_have(&t->emptied, part->name) ? NULL :
 							       labels_get(&t->volumes, part->name);
 	return t->takes_dump && strcmp(part->name, s->spec.name) == 0 &&
 			       data_writers_settings(s).backup_load ?
-		       OFFSITE_TRIAL :
+		       RESTORE_TEST_SERVICE :
 		       NULL;
 }
 
-const char *trial_digest(struct arena *a, const struct service *s, const struct trial *t)
+const char *restore_test_spec_digest(struct arena *a, const struct service *s,
+				     const struct restore_test_spec *t)
 {
 	const struct container_spec *original = s->spec.task_template.container_spec;
 	struct service_spec spec = t->service.spec;

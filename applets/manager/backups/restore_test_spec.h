@@ -1,26 +1,26 @@
-/* trial.h - the stand-in that `verify` starts for a service, and what that lacks. Pure.
+/* restore_test_spec.h - the stand-in that `verify` starts for a service, and what that lacks. Pure.
  *
  * A trial can reach neither live data nor anything outside its container. It gets scratch volumes
  * for volumes and for whole saved folders, and a copy of each other bind.
  *
  * Results are in the pass's arena, or borrowed from the arguments.
  */
-#ifndef SB_APPLETS_MANAGER_OFFSITE_TRIAL_H
-#define SB_APPLETS_MANAGER_OFFSITE_TRIAL_H
-#include "applets/manager/offsite/private.h"
+#ifndef SB_APPLETS_MANAGER_BACKUPS_RESTORE_TEST_SPEC_H
+#define SB_APPLETS_MANAGER_BACKUPS_RESTORE_TEST_SPEC_H
+#include "applets/manager/backups/private.h"
 
 /* A file or folder of which the trial needs a copy. */
-struct trial_bind {
+struct restore_test_bind {
 	const char *source;
 	const struct offsite_run_part *part; /* that has it; NULL: only its host has it */
 	int is_written;
 	int is_for_dump; /* if it is a folder, it begins empty */
 };
 
-struct trial {
+struct restore_test_spec {
 	struct service service;
 	struct labels volumes; /* the name of a volume or folder -> that of its scratch volume */
-	struct list binds; /* struct trial_bind */
+	struct list binds; /* struct restore_test_bind */
 	/* What the original has and the trial has not, as in "service db"; or NULL. Nothing else
 	 * excuses a failed start. */
 	const char *lacks;
@@ -31,23 +31,28 @@ struct trial {
 };
 
 /* v: has the new service's id, and the copies so far. */
-struct trial trial_build(const struct offsite_pass *k, const struct service *s,
-			 const struct offsite_run *run, const struct offsite_verification *v);
+struct restore_test_spec restore_test_spec_build(const struct backup_pass *k,
+						 const struct service *s,
+						 const struct offsite_run *run,
+						 const struct offsite_verification *v);
 /* Returns the id of the node on which the trial should run, or NULL for any. */
-const char *trial_node(const struct offsite_pass *k, const struct service *s);
+const char *restore_test_spec_node(const struct backup_pass *k, const struct service *s);
 /* Returns the name under which a restore brings the part to the trial, or NULL. */
-const char *trial_target(const struct trial *t, const struct service *s,
-			 const struct offsite_run_part *part);
+const char *restore_test_spec_target(const struct restore_test_spec *t, const struct service *s,
+				     const struct offsite_run_part *part);
 /* Returns 1 for a folder outside the project that is read live. It may be larger than the node's
  * disk, so a verification does not fetch it. */
-int trial_is_too_large(const struct offsite_pass *k, const struct offsite_run_part *part);
+int restore_test_spec_is_too_large(const struct backup_pass *k,
+				   const struct offsite_run_part *part);
 /* Returns the verification's copy of a bind's source, or NULL. */
-struct offsite_copy *trial_find_copy(const struct offsite_verification *v, const char *source);
+struct offsite_copy *restore_test_spec_find_copy(const struct offsite_verification *v,
+						 const char *source);
 /* Returns a digest of all settings that may decide whether the trial starts. */
-const char *trial_digest(struct arena *a, const struct service *s, const struct trial *t);
+const char *restore_test_spec_digest(struct arena *a, const struct service *s,
+				     const struct restore_test_spec *t);
 
 /* Gives `to` those capabilities, kernel settings and confinements of the task that end at its
  * container. Returns a withheld right, or NULL. */
-const char *trial_rights_copy(struct arena *a, const struct task_spec *task,
-			      struct container_spec *to);
+const char *restore_test_rights_copy(struct arena *a, const struct task_spec *task,
+				     struct container_spec *to);
 #endif

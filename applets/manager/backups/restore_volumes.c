@@ -2,26 +2,26 @@
  * of private.h. The volumes' one function does both, as imports. */
 #include <assert.h>
 #include <string.h>
-#include "applets/manager/offsite/private.h"
-#include "applets/manager/volumes/facts/devices.h"
+#include "applets/manager/backups/private.h"
+#include "applets/manager/mounts/bind_volume.h"
 #include "applets/manager/volumes/set_store.h"
 #include "applets/lib/model/session.h"
 
 #define REVERT_PAUSE_NS (10 * SECOND_NS) /* after an attempt that has failed */
 
-static struct set_event import_of_wish(const struct offsite_wish *w)
+static struct set_event import_of_wish(const struct restore_request *w)
 {
 	return (struct set_event){ SET_IMPORT, .volume = w->part.target, w->node_id,
 				   .folder = w->folder };
 }
 
-static int is_volume_at(const struct offsite_wish *w, int stage)
+static int is_volume_at(const struct restore_request *w, int stage)
 {
 	return w->part.kind == RESTIC_VOLUME && !w->part.is_only_checked && w->stage == stage;
 }
 
 /* Returns 1 if the import that began after w->generation has given the volume new content. */
-static int has_new_content(const struct offsite_pass *k, const struct offsite_wish *w)
+static int has_new_content(const struct backup_pass *k, const struct restore_request *w)
 {
 	const struct volume *v = state_volume(k->state, w->part.target);
 	const struct volume_holder *home = volume_home(v);
@@ -34,24 +34,24 @@ static int has_new_content(const struct offsite_pass *k, const struct offsite_wi
 /* ---- new content ---- */
 
 /* Returns true if the volume's data has the path of the wish's target, or lies below it. */
-static bool is_carried_by(const struct offsite_pass *k, const struct offsite_wish *w,
+static bool is_carried_by(const struct backup_pass *k, const struct restore_request *w,
 			  const char *around, const struct volume *v)
 {
 	const struct volume_holder *home = volume_home(v);
 
 	if (!home || strcmp(home->node_id, w->node_id) != 0 || strcmp(v->name, w->part.target) == 0)
 		return false;
-	const char *path = devices_path(k->arena, k->state, NULL, v->name);
+	const char *path = bind_volume_path(k->arena, k->state, NULL, v->name);
 
-	return path && kept_is_within(path, around);
+	return path && host_path_is_within(path, around);
 }
 
 /* The import has also replaced other projects' folders within its target. Their tasks would take
  * that for a missing disk. Returns false if this must be repeated in a later transaction. */
-static bool accept_inner_folders(struct offsite_pass *k, const struct repository *r,
-				 const struct offsite_wish *w)
+static bool accept_inner_folders(struct backup_pass *k, const struct repository *r,
+				 const struct restore_request *w)
 {
-	const char *around = devices_path(k->arena, k->state, r, w->part.target);
+	const char *around = bind_volume_path(k->arena, k->state, r, w->part.target);
 	struct set_store sets = { .turn = k->turn };
 	bool is_done = true;
 
@@ -70,12 +70,12 @@ static bool accept_inner_folders(struct offsite_pass *k, const struct repository
 }
 
 /* A failed import has changed nothing, so its wish is wanted again. */
-static struct switched follow_imports(struct offsite_pass *k, struct repository *r)
+static struct import_outcome follow_imports(struct backup_pass *k, struct repository *r)
 {
-	struct switched failed = { 0 };
+	struct import_outcome failed = { 0 };
 
-	for (uint32_t i = 0; i < r->wishes.count; i++) {
-		struct offsite_wish *w = LIST_AT(&r->wishes, struct offsite_wish, i);
+	for (uint32_t i = 0; i < r->requests.count; i++) {
+		struct restore_request *w = LIST_AT(&r->requests, struct restore_request, i);
 		const struct volume *v = is_volume_at(w, OFFSITE_IMPORTING) ?
 						 state_volume(k->state, w->part.target) :
 						 NULL;
@@ -87,28 +87,29 @@ static struct switched follow_imports(struct offsite_pass *k, struct repository 
 		r->restore_at = k->turn->wall_ns;
 		w->stage = has_new_content(k, w) ? OFFSITE_RESTORED : OFFSITE_WANTED;
 		if (w->stage == OFFSITE_WANTED && !failed.wish)
-			failed =
-				(struct switched){ w, v && v->err ? v->err : "its import was ended",
-						   0 };
+			failed = (struct import_outcome){
+				w, v && v->err ? v->err : "its import was ended", 0
+			};
 	}
 	return failed;
 }
 
 /* The import of an outer folder would displace the inner one, so it comes first. A volume that
  * binds a folder counts as lying within that folder. */
-static int awaits_outer_folder(const struct offsite_pass *k, const struct repository *r,
-			       const struct offsite_wish *w, int done)
+static int awaits_outer_folder(const struct backup_pass *k, const struct repository *r,
+			       const struct restore_request *w, int done)
 {
-	const char *path = devices_path(k->arena, k->state, r, w->part.target);
+	const char *path = bind_volume_path(k->arena, k->state, r, w->part.target);
 
-	for (uint32_t i = 0; i < r->wishes.count && path; i++) {
-		const struct offsite_wish *outer = LIST_AT(&r->wishes, struct offsite_wish, i);
+	for (uint32_t i = 0; i < r->requests.count && path; i++) {
+		const struct restore_request *outer =
+			LIST_AT(&r->requests, struct restore_request, i);
 
 		if (outer == w || outer->part.kind != RESTIC_VOLUME || outer->stage == done)
 			continue;
-		const char *around = devices_path(k->arena, k->state, r, outer->part.target);
+		const char *around = bind_volume_path(k->arena, k->state, r, outer->part.target);
 
-		if (!around || !kept_is_within(path, around))
+		if (!around || !host_path_is_within(path, around))
 			continue;
 		if (strcmp(path, around) != 0 || strcmp(outer->part.target, w->part.target) < 0)
 			return 1;
@@ -116,22 +117,22 @@ static int awaits_outer_folder(const struct offsite_pass *k, const struct reposi
 	return 0;
 }
 
-static struct switched check_import(struct offsite_pass *k, struct offsite_wish *w)
+static struct import_outcome check_import(struct backup_pass *k, struct restore_request *w)
 {
 	const char *refusal = set_store_ask(k->turn, import_of_wish(w)).refusal;
 
-	if (errands_obstacle(k, w->node_id))
-		return (struct switched){ w, errands_obstacle(k, w->node_id), 0 };
-	return (struct switched){ refusal ? w : NULL, refusal, 1 };
+	if (backup_jobs_obstacle(k, w->node_id))
+		return (struct import_outcome){ w, backup_jobs_obstacle(k, w->node_id), 0 };
+	return (struct import_outcome){ refusal ? w : NULL, refusal, 1 };
 }
 
-static void note_former_content(const struct offsite_pass *k, const struct repository *r,
-				struct offsite_wish *w)
+static void note_former_content(const struct backup_pass *k, const struct repository *r,
+				struct restore_request *w)
 {
 	const struct volume_holder *home = volume_home(state_volume(k->state, w->part.target));
-	const struct covered *c = cover_find(&k->covered, RESTIC_VOLUME, w->part.target);
+	const struct covered *c = coverage_find(&k->covered, RESTIC_VOLUME, w->part.target);
 
-	if (records_is_recovering(k->plan, r) || w->is_fallback)
+	if (repository_is_recovering(k->plan, r) || w->is_fallback)
 		return;
 	if (home && strcmp(home->node_id, w->node_id) != 0)
 		w->lost_home = home->node_id;
@@ -140,14 +141,14 @@ static void note_former_content(const struct offsite_pass *k, const struct repos
 }
 
 /* All begin in one transaction, so that no task starts on a part of them. */
-static struct switched begin_imports(struct offsite_pass *k, struct repository *r)
+static struct import_outcome begin_imports(struct backup_pass *k, struct repository *r)
 {
-	struct offsite_wish *all = r->wishes.items;
+	struct restore_request *all = r->requests.items;
 	struct set_store sets = { .turn = k->turn };
-	struct switched result = { 0 };
+	struct import_outcome result = { 0 };
 	int is_ready = 1;
 
-	for (uint32_t i = 0; i < r->wishes.count && is_ready; i++) {
+	for (uint32_t i = 0; i < r->requests.count && is_ready; i++) {
 		if (!is_volume_at(&all[i], OFFSITE_STAGED))
 			continue;
 		const struct set_event event = import_of_wish(&all[i]);
@@ -156,10 +157,10 @@ static struct switched begin_imports(struct offsite_pass *k, struct repository *
 		is_ready = !result.wish && set_store_find(&sets, &event);
 	}
 	for (uint32_t i = 0;
-	     i < r->wishes.count && is_ready &&
+	     i < r->requests.count && is_ready &&
 	     txn_has_room(k->turn->txn, (uint32_t)sets.sets.count + SET_MEMBERS_MAX + 1);
 	     i++) {
-		struct offsite_wish *w = &all[i];
+		struct restore_request *w = &all[i];
 
 		if (!is_volume_at(w, OFFSITE_STAGED) ||
 		    awaits_outer_folder(k, r, w, OFFSITE_RESTORED))
@@ -174,16 +175,16 @@ static struct switched begin_imports(struct offsite_pass *k, struct repository *
 
 static int has_volume_at(const struct repository *r, int stage)
 {
-	for (uint32_t i = 0; i < r->wishes.count; i++) {
-		if (is_volume_at(LIST_AT(&r->wishes, struct offsite_wish, i), stage))
+	for (uint32_t i = 0; i < r->requests.count; i++) {
+		if (is_volume_at(LIST_AT(&r->requests, struct restore_request, i), stage))
 			return 1;
 	}
 	return 0;
 }
 
-struct switched switching_import(struct offsite_pass *k, struct repository *r)
+struct import_outcome restore_volumes_import(struct backup_pass *k, struct repository *r)
 {
-	const struct switched failed = follow_imports(k, r);
+	const struct import_outcome failed = follow_imports(k, r);
 
 	if (failed.wish || has_volume_at(r, OFFSITE_IMPORTING))
 		return failed;
@@ -193,13 +194,13 @@ struct switched switching_import(struct offsite_pass *k, struct repository *r)
 /* ---- the way back ---- */
 
 /* Without former content, restored files may stay. But a half-loaded database must go. */
-static int must_revert(const struct offsite_wish *w)
+static int must_revert(const struct restore_request *w)
 {
 	return is_volume_at(w, OFFSITE_RESTORED) && (w->is_emptied || w->had_data || w->lost_home);
 }
 
 /* Returns 1 if the volumes' function has taken the event. */
-static int submit_if_free(struct offsite_pass *k, struct set_event event)
+static int submit_if_free(struct backup_pass *k, struct set_event event)
 {
 	if (!txn_has_room(k->turn->txn, SET_MEMBERS_MAX + 1))
 		return 0;
@@ -208,7 +209,7 @@ static int submit_if_free(struct offsite_pass *k, struct set_event event)
 	return result.next && !result.refusal;
 }
 
-static void begin_revert(struct offsite_pass *k, struct repository *r, struct offsite_wish *w)
+static void begin_revert(struct backup_pass *k, struct repository *r, struct restore_request *w)
 {
 	const struct volume *v = state_volume(k->state, w->part.target);
 	const struct volume_holder *home = volume_home(v);
@@ -226,10 +227,10 @@ static void begin_revert(struct offsite_pass *k, struct repository *r, struct of
 			w->stage = OFFSITE_REVERTED;
 	} else if (w->lost_home) {
 		w->stage = OFFSITE_REVERTED;
-	} else if (bound_is_up(k->state, former) &&
+	} else if (node_query_is_up(k->state, former) &&
 		   (!slice_has_prefix(slice_of(w->folder), ARCHIVE_FORMER) ||
 		    k->turn->wall_ns >= r->restore_at + REVERT_PAUSE_NS)) {
-		struct offsite_wish next = *w;
+		struct restore_request next = *w;
 
 		if (!slice_has_prefix(slice_of(w->folder), ARCHIVE_FORMER))
 			next.folder =
@@ -243,20 +244,20 @@ static void begin_revert(struct offsite_pass *k, struct repository *r, struct of
 }
 
 /* An outer folder's former content has that of the inner one. */
-static int is_reverted_with_outer(const struct offsite_pass *k, const struct repository *r,
-				  const struct offsite_wish *w)
+static int is_reverted_with_outer(const struct backup_pass *k, const struct repository *r,
+				  const struct restore_request *w)
 {
 	return awaits_outer_folder(k, r, w, -1);
 }
 
-int switching_revert(struct offsite_pass *k, struct repository *r)
+int restore_volumes_revert(struct backup_pass *k, struct repository *r)
 {
 	int is_done = 1;
 
 	assert(r->restore.phase == RESTORE_REVERTING);
 	(void)follow_imports(k, r); /* the restore has its error already */
-	for (uint32_t i = 0; i < r->wishes.count; i++) {
-		struct offsite_wish *w = LIST_AT(&r->wishes, struct offsite_wish, i);
+	for (uint32_t i = 0; i < r->requests.count; i++) {
+		struct restore_request *w = LIST_AT(&r->requests, struct restore_request, i);
 		const struct volume *v = w->part.kind == RESTIC_VOLUME ?
 						 state_volume(k->state, w->part.target) :
 						 NULL;
@@ -280,12 +281,12 @@ int switching_revert(struct offsite_pass *k, struct repository *r)
 	return is_done;
 }
 
-int switching_is_blocked(const struct state *s, const struct repository *r)
+int restore_volumes_is_blocked(const struct state *s, const struct repository *r)
 {
-	for (uint32_t i = 0; i < r->wishes.count; i++) {
-		const struct offsite_wish *w = LIST_AT(&r->wishes, struct offsite_wish, i);
+	for (uint32_t i = 0; i < r->requests.count; i++) {
+		const struct restore_request *w = LIST_AT(&r->requests, struct restore_request, i);
 
-		if (must_revert(w) && !w->lost_home && !bound_is_up(s, w->node_id))
+		if (must_revert(w) && !w->lost_home && !node_query_is_up(s, w->node_id))
 			return 1;
 	}
 	return 0;

@@ -1,9 +1,9 @@
 /* Implements retention.h. Periods are those of UTC, and weeks begin on Monday. */
-#include "applets/manager/offsite/retention.h"
+#include "applets/manager/backups/retention.h"
 #include <stdlib.h>
 #include <string.h>
-#include "applets/manager/offsite/cover.h"
-#include "applets/manager/offsite/runs.h"
+#include "applets/manager/backups/coverage.h"
+#include "applets/manager/backups/runs.h"
 #include "base/timefmt.h"
 
 #define WEEK_NS (SECOND_NS * 3600 * 24 * 7)
@@ -116,11 +116,11 @@ static struct list list_removed_runs(struct arena *a, const struct state *s)
 	for (struct map_entry *e = state_first(s, OBJECT_REPOSITORY); e; e = map_next(e)) {
 		const struct repository *r = state_entry(e);
 		const struct offsite_run *last =
-			records_stack(r->name) ? runs_choose(s, r, INT64_MAX) : NULL;
+			repository_stack(r->name) ? runs_choose(s, r, INT64_MAX) : NULL;
 
-		if (last && last->has_services && last->run_at != records_plan(s)->run_at &&
-		    !cover_services(a, s, r->name).count)
-			*(int64_t *)records_add(a, &times, sizeof(int64_t)) = last->run_at;
+		if (last && last->has_services && last->run_at != repository_plan(s)->run_at &&
+		    !coverage_services(a, s, r->name).count)
+			*(int64_t *)repository_append(a, &times, sizeof(int64_t)) = last->run_at;
 	}
 	return keep_newest_times(times, RETENTION_REMOVED_MAX);
 }
@@ -156,7 +156,7 @@ static struct list list_emptied_runs(struct arena *a, const struct state *s)
 				p->kind == RESTIC_VOLUME ? find_run_before_emptying(r, p->name) : 0;
 
 			if (run_at)
-				*(int64_t *)records_add(a, &times, sizeof(int64_t)) = run_at;
+				*(int64_t *)repository_append(a, &times, sizeof(int64_t)) = run_at;
 		}
 	}
 	return keep_newest_times(times, RETENTION_EMPTIED_MAX);
@@ -168,7 +168,7 @@ struct list retention_pin(struct arena *a, const struct state *s)
 	struct list times = list_removed_runs(a, s);
 
 	for (uint32_t i = 0; i < emptied.count; i++)
-		*(int64_t *)records_add(a, &times, sizeof(int64_t)) =
+		*(int64_t *)repository_append(a, &times, sizeof(int64_t)) =
 			*LIST_AT(&emptied, int64_t, i);
 	return times;
 }
@@ -190,13 +190,13 @@ static const struct offsite_snapshot *find_replacing_dump(const struct repositor
 {
 	const struct offsite_snapshot *end =
 		LIST_AT(&r->snapshots, struct offsite_snapshot, 0) + r->snapshots.count;
-	const struct offsite_part *own = records_part(r, RESTIC_VOLUME, volume);
+	const struct offsite_part *own = repository_part(r, RESTIC_VOLUME, volume);
 	const int64_t failed_at = own && (own->excused || own->err) ? own->run_at : 0;
 
 	for (const struct offsite_snapshot *later = n; later < end; later++) {
 		const struct offsite_part *dump =
 			later->kind == RESTIC_DUMP && later->run_at > n->run_at ?
-				records_part(r, RESTIC_DUMP, later->names.items[0]) :
+				repository_part(r, RESTIC_DUMP, later->names.items[0]) :
 				NULL;
 
 		/* While runs still try to save the volume, it has more than the dump. */
@@ -233,11 +233,11 @@ static int is_snapshot_needed(const struct offsite_snapshot *n, const struct off
 			      const struct repository *r, const struct repository *state)
 {
 	const struct offsite_part *image =
-		n->kind == RESTIC_OWN_IMAGE ? records_part(r, n->kind, n->names.items[0]) : NULL;
+		n->kind == RESTIC_OWN_IMAGE ? repository_part(r, n->kind, n->names.items[0]) : NULL;
 
 	if (!next && !image)
 		return 1;
-	const struct offsite_snapshot *user = records_newest(
+	const struct offsite_snapshot *user = repository_newest(
 		state, RESTIC_STATE, OFFSITE_SWARM, next ? next->run_at - 1 : image->run_at);
 
 	return user && user->run_at >= n->run_at;

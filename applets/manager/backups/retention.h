@@ -5,9 +5,9 @@
  * dump stays until `offsite forget`, unless a dump or another volume has taken its place. Runs
  * with a failure never push out a whole one.
  */
-#ifndef SB_APPLETS_MANAGER_OFFSITE_RETENTION_H
-#define SB_APPLETS_MANAGER_OFFSITE_RETENTION_H
-#include "applets/manager/offsite/records.h"
+#ifndef SB_APPLETS_MANAGER_BACKUPS_RETENTION_H
+#define SB_APPLETS_MANAGER_BACKUPS_RETENTION_H
+#include "applets/manager/backups/repository.h"
 
 enum {
 	RETENTION_RULES = 6,

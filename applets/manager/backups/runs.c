@@ -1,5 +1,5 @@
 /* Implements runs.h. */
-#include "applets/manager/offsite/runs.h"
+#include "applets/manager/backups/runs.h"
 #include <string.h>
 #include "base/timefmt.h"
 
@@ -30,7 +30,8 @@ const struct offsite_snapshot *runs_snapshot(const struct repository *r,
 					     const struct offsite_run *run,
 					     const struct offsite_run_part *part)
 {
-	const struct offsite_snapshot *n = records_newest(r, part->kind, part->name, run->run_at);
+	const struct offsite_snapshot *n =
+		repository_newest(r, part->kind, part->name, run->run_at);
 
 	return n && (n->run_at == run->run_at || !run->serial) ? n : NULL;
 }
@@ -56,7 +57,8 @@ struct offsite_run runs_list_volumes(struct arena *a, const struct repository *r
 		const struct offsite_run_part *p = LIST_AT(&run->parts, struct offsite_run_part, i);
 
 		if (p->kind == RESTIC_VOLUME && runs_snapshot(r, run, p))
-			*(struct offsite_run_part *)records_add(a, &saved.parts, sizeof(*p)) = *p;
+			*(struct offsite_run_part *)repository_append(a, &saved.parts, sizeof(*p)) =
+				*p;
 	}
 	return saved;
 }
@@ -67,7 +69,7 @@ struct offsite_run runs_list_volumes(struct arena *a, const struct repository *r
 static int is_run_usable(const struct state *s, const struct repository *r,
 			 const struct offsite_run *run)
 {
-	const struct offsite_plan *plan = records_plan(s);
+	const struct offsite_plan *plan = repository_plan(s);
 
 	if (!run->parts.count)
 		return runs_find_state(s, run) != NULL;
@@ -135,8 +137,8 @@ int64_t runs_limit_time(const struct repository *r, int64_t at_ns, int may_be_li
 
 const struct offsite_snapshot *runs_find_state(const struct state *s, const struct offsite_run *run)
 {
-	const struct offsite_snapshot *n = records_newest(records_find(s, OFFSITE_STATE),
-							  RESTIC_STATE, OFFSITE_SWARM, run->run_at);
+	const struct offsite_snapshot *n = repository_newest(
+		repository_find(s, OFFSITE_STATE), RESTIC_STATE, OFFSITE_SWARM, run->run_at);
 
 	return n && n->run_at == run->run_at ? n : NULL;
 }

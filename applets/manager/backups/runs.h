@@ -6,9 +6,9 @@
  *
  * Results are in `a`, or borrowed from the arguments.
  */
-#ifndef SB_APPLETS_MANAGER_OFFSITE_RUNS_H
-#define SB_APPLETS_MANAGER_OFFSITE_RUNS_H
-#include "applets/manager/offsite/records.h"
+#ifndef SB_APPLETS_MANAGER_BACKUPS_RUNS_H
+#define SB_APPLETS_MANAGER_BACKUPS_RUNS_H
+#include "applets/manager/backups/repository.h"
 
 /* Returns the last run that began up to at_ns, or NULL. A run that has found services comes before
  * later ones, which have only the volumes that these have left. r may be NULL. */

@@ -2,9 +2,9 @@
  *
  * Easy to get wrong: `down` and `up` create a secret again with the same value, and a deploy may
  * give a value another name. Neither is a change. */
-#include "applets/manager/volumes/facts/saved_secrets.h"
+#include "applets/manager/backups/saved_secrets.h"
 #include <string.h>
-#include "applets/manager/state/kept_specs.h"
+#include "applets/manager/state/retained_specs.h"
 #include "crypt/sha256.h"
 #include "applets/lib/model/payload.h"
 
@@ -38,7 +38,7 @@ static struct labels list_used_secrets(struct arena *a, const struct state *stat
 				LIST_AT(&c->secrets, struct payload_reference, n);
 
 			if (state_find(state, OBJECT_SECRET, r->id) &&
-			    !kept_specs_is_file(state, c, r))
+			    !retained_specs_is_file(state, c, r))
 				all = labels_with(a, &all, r->name, r->id);
 		}
 	}

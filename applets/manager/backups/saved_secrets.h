@@ -5,8 +5,8 @@
  *
  * `services` is a list of const struct service *.
  */
-#ifndef SB_APPLETS_MANAGER_VOLUMES_FACTS_SAVED_SECRETS_H
-#define SB_APPLETS_MANAGER_VOLUMES_FACTS_SAVED_SECRETS_H
+#ifndef SB_APPLETS_MANAGER_BACKUPS_SAVED_SECRETS_H
+#define SB_APPLETS_MANAGER_BACKUPS_SAVED_SECRETS_H
 #include "applets/manager/state/state.h"
 #include "applets/lib/model/offsite.h"
 

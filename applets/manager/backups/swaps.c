@@ -1,10 +1,10 @@
 /* Implements swaps.h. It compares two lists of mounts, "SERVICE:TARGET" -> volume. A swap may also
  * change the service's name, or the target, as PostgreSQL 18 does. */
-#include "applets/manager/volumes/facts/swaps.h"
+#include "applets/manager/backups/swaps.h"
 #include <string.h>
 #include "applets/manager/state/revisions.h"
-#include "applets/manager/volumes/facts/data_writers.h"
-#include "applets/lib/model/kept.h"
+#include "applets/manager/mounts/data_writers.h"
+#include "applets/lib/model/persistent.h"
 
 struct swap {
 	const struct label *saved, *present; /* both NULL: there is no swap */
@@ -86,8 +86,8 @@ static int is_volume_of_run(const struct offsite_run *run, const char *name)
 /* Returns the saved volume that the restore puts into this one, or NULL. */
 static const char *find_saved_name(const struct swaps_restore *x, const char *name)
 {
-	for (uint32_t i = 0; i < x->wishes.count; i++) {
-		const struct offsite_wish *w = LIST_AT(&x->wishes, struct offsite_wish, i);
+	for (uint32_t i = 0; i < x->requests.count; i++) {
+		const struct restore_request *w = LIST_AT(&x->requests, struct restore_request, i);
 
 		if (w->part.kind == RESTIC_VOLUME && strcmp(name, offsite_target(w)) == 0)
 			return w->part.name;
@@ -127,7 +127,7 @@ static const struct label *find_replacement(const struct labels *then, const str
 		const struct label *present = &now->items[i];
 		const char *target = present->key + service_of_mount(present).len;
 		const int is_near =
-			kept_is_within(target, former) || kept_is_within(former, target);
+			host_path_is_within(target, former) || host_path_is_within(former, target);
 		const int is_own = slice_equal(service_of_mount(present), service_of_mount(saved));
 		const int is_same_volume = strcmp(present->value, saved->value) == 0;
 		const int is_new_volume = !swaps_has_volume(then, present->value);
@@ -180,8 +180,8 @@ static struct swap find_swap(const struct swaps_restore *x, const struct labels 
 static const char *find_left_volume(const struct state *state, const struct swaps_restore *x,
 				    const struct volume *v, const char *writer)
 {
-	for (uint32_t i = 0; i < x->wishes.count; i++) {
-		const struct offsite_wish *w = LIST_AT(&x->wishes, struct offsite_wish, i);
+	for (uint32_t i = 0; i < x->requests.count; i++) {
+		const struct restore_request *w = LIST_AT(&x->requests, struct restore_request, i);
 		const struct volume *left = w->part.kind == RESTIC_VOLUME ?
 						    state_volume(state, offsite_target(w)) :
 						    NULL;

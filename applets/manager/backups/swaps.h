@@ -3,8 +3,8 @@
  * A restore would set the stack's other data back, while that service keeps its present data.
  * A mount that was only added is no swap. Results are in `a`, or borrowed from the state.
  */
-#ifndef SB_APPLETS_MANAGER_VOLUMES_FACTS_SWAPS_H
-#define SB_APPLETS_MANAGER_VOLUMES_FACTS_SWAPS_H
+#ifndef SB_APPLETS_MANAGER_BACKUPS_SWAPS_H
+#define SB_APPLETS_MANAGER_BACKUPS_SWAPS_H
 #include "applets/manager/state/state.h"
 #include "applets/lib/model/offsite.h"
 
@@ -17,7 +17,7 @@ int swaps_has_volume(const struct labels *all, const char *name);
 struct swaps_restore {
 	const char *stack;
 	const struct offsite_run *run;
-	struct list wishes; /* struct offsite_wish */
+	struct list requests; /* struct restore_request */
 	struct strings emptied; /* the volumes that a dump fills */
 };
 

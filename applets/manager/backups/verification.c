@@ -1,28 +1,28 @@
-/* Tries the way back. Implements the verifying parts of private.h and offsite.h.
+/* Tries the way back. Implements the verifying parts of private.h and backup_loop.h.
  *
  * A verification uses what a real restore would: for each service with data it deploys a stand-in
- * (trying.h), and wishes the backup into that. The wishes belong to OFFSITE_TRIAL_REPOSITORY, and
+ * (restore_test.h), and wishes the backup into that. The wishes belong to RESTORE_TEST_REPOSITORY, and
  * name only scratch volumes. All that is left of a step is in the state, so a new leader cleans up
  * after an earlier one. */
 #include <string.h>
-#include "applets/manager/offsite/choice.h"
-#include "applets/manager/offsite/runs.h"
-#include "applets/manager/offsite/trial.h"
-#include "applets/manager/offsite/trying.h"
+#include "applets/manager/backups/restore_plan.h"
+#include "applets/manager/backups/runs.h"
+#include "applets/manager/backups/restore_test_spec.h"
+#include "applets/manager/backups/restore_test.h"
 #include "applets/manager/volumes/set_store.h"
 
 enum { EMPTY_MAX = 20 }; /* volumes that a verdict names; all verdicts lie in one object */
 
-struct strings verifying_choose(struct arena *a, const struct state *s, const char *repository)
+struct strings verification_choose(struct arena *a, const struct state *s, const char *repository)
 {
-	const struct list covered = cover_all(a, s);
+	const struct list covered = coverage_all(a, s);
 	struct strings names = { 0 };
 
 	for (uint32_t i = 0; i < covered.count; i++) {
 		const struct covered *c = LIST_AT(&covered, struct covered, i);
 
-		if (!c->omission && (c->service || cover_services(a, s, c->repository).count) &&
-		    !cover_standing(s, c).is_needless &&
+		if (!c->omission && (c->service || coverage_services(a, s, c->repository).count) &&
+		    !coverage_standing(s, c).is_needless &&
 		    (!repository || strcmp(repository, c->repository) == 0) &&
 		    !strings_have(&names, c->repository))
 			names = strings_with(a, &names, c->repository);
@@ -31,12 +31,12 @@ struct strings verifying_choose(struct arena *a, const struct state *s, const ch
 	return names;
 }
 
-int64_t verifying_next(const struct offsite_pass *k)
+int64_t verification_next(const struct backup_pass *k)
 {
 	const int64_t ahead = (k->turn->ahead_ns + MINUTE_NS / 2) / MINUTE_NS * MINUTE_NS;
 	const int64_t next = k->plan->is_on ?
-				     records_next_verification(&k->plan->settings,
-							       k->plan->verify_from - ahead) :
+				     repository_next_verification(&k->plan->settings,
+								  k->plan->verify_from - ahead) :
 				     INT64_MAX;
 
 	return next == INT64_MAX ? next : next + ahead;
@@ -48,8 +48,8 @@ static void enter_step(struct offsite_verification *v, enum verify_step step, in
 	v->step_at = wall_ns;
 }
 
-void verifying_begin(struct arena *a, struct offsite_plan *plan, struct strings repositories,
-		     int64_t wall_ns)
+void verification_begin(struct arena *a, struct offsite_plan *plan, struct strings repositories,
+			int64_t wall_ns)
 {
 	if (!plan->verification) {
 		plan->verification = arena_new(a, sizeof(*plan->verification));
@@ -64,7 +64,7 @@ void verifying_begin(struct arena *a, struct offsite_plan *plan, struct strings 
 	}
 }
 
-void verifying_cancel(struct offsite_plan *plan, int64_t wall_ns)
+void verification_cancel(struct offsite_plan *plan, int64_t wall_ns)
 {
 	struct offsite_verification *v = plan->verification;
 
@@ -95,15 +95,17 @@ static enum part_use add_part_users(struct verifier *x, const struct list *servi
 
 	for (uint32_t i = 0; i < services->count; i++) {
 		const struct service *s = *LIST_AT(services, const struct service *, i);
-		const struct trial t = trial_build(x->k, s, x->run, x->v);
+		const struct restore_test_spec t = restore_test_spec_build(x->k, s, x->run, x->v);
 
-		if (trial_target(&t, s, part) || (t.has_second && part->kind == RESTIC_DUMP &&
-						  strcmp(part->name, s->spec.name) == 0)) {
+		if (restore_test_spec_target(&t, s, part) ||
+		    (t.has_second && part->kind == RESTIC_DUMP &&
+		     strcmp(part->name, s->spec.name) == 0)) {
 			use = PART_RESTORED;
 			add_service_to_try(x, s);
 		}
 		for (uint32_t n = 0; n < t.binds.count; n++) {
-			const struct trial_bind *b = LIST_AT(&t.binds, struct trial_bind, n);
+			const struct restore_test_bind *b =
+				LIST_AT(&t.binds, struct restore_test_bind, n);
 
 			if (b->part == part && use == PART_UNUSED)
 				use = PART_BOUND;
@@ -118,39 +120,41 @@ static enum part_use add_part_users(struct verifier *x, const struct list *servi
 static void wish_data_checked(struct verifier *x)
 {
 	struct arena *a = x->k->arena;
-	const struct list services = cover_services(a, x->k->state, x->source->name);
+	const struct list services = coverage_services(a, x->k->state, x->source->name);
 
 	for (uint32_t i = 0; i < x->run->parts.count; i++) {
 		const struct offsite_run_part *p =
 			LIST_AT(&x->run->parts, struct offsite_run_part, i);
 		const struct restic_part part = { p->kind, p->name, .is_only_checked = 1 };
 		const enum part_use use = add_part_users(x, &services, p);
-		const struct covered *c = cover_find(&x->k->covered, p->kind, p->name);
+		const struct covered *c = coverage_find(&x->k->covered, p->kind, p->name);
 
-		if (p->is_empty && x->v->verdict.empty.count < EMPTY_MAX)
-			x->v->verdict.empty =
-				strings_with(a, &x->v->verdict.empty, cover_title(a, &part, NULL));
-		if (use != PART_RESTORED && trial_is_too_large(x->k, p)) {
-			trying_note(x, arena_printf(a,
-						    "%s was not fetched: it is read live, and "
-						    "may be huge",
-						    cover_title(a, &part, NULL)));
+		if (p->is_empty && x->v->test_result.empty.count < EMPTY_MAX)
+			x->v->test_result.empty = strings_with(a, &x->v->test_result.empty,
+							       coverage_title(a, &part, NULL));
+		if (use != PART_RESTORED && restore_test_spec_is_too_large(x->k, p)) {
+			restore_test_note(x,
+					  arena_printf(a,
+						       "%s was not fetched: it is read live, and "
+						       "may be huge",
+						       coverage_title(a, &part, NULL)));
 			continue;
 		}
 		if (use != PART_RESTORED)
-			records_wish(a, x->wishes, &part, runs_snapshot(x->source, x->run, p));
+			repository_request(a, x->requests, &part,
+					   runs_snapshot(x->source, x->run, p));
 		if (use != PART_UNUSED || (p->kind == RESTIC_VOLUME && !(c && c->service)))
 			continue; /* without a service, reading it leaves nothing untried */
-		trying_note(x,
-			    arena_printf(a, "%s was only read: %s", cover_title(a, &part, NULL),
-					 p->kind == RESTIC_DUMP ?
-						 "its service lacks the label " BACKUP_LOAD_LABEL :
-						 "no service can get it as a scratch volume"));
+		restore_test_note(
+			x, arena_printf(a, "%s was only read: %s", coverage_title(a, &part, NULL),
+					p->kind == RESTIC_DUMP ?
+						"its service lacks the label " BACKUP_LOAD_LABEL :
+						"no service can get it as a scratch volume"));
 	}
 	for (uint32_t i = 0; i < services.count; i++) {
 		const struct service *s = *LIST_AT(&services, const struct service *, i);
 
-		if (trial_build(x->k, s, x->run, x->v).gap)
+		if (restore_test_spec_build(x->k, s, x->run, x->v).gap)
 			add_service_to_try(x, s); /* so that it has a result */
 	}
 }
@@ -167,22 +171,22 @@ static void wish_images_checked(struct verifier *x)
 		if (strcmp(c->repository, x->source->name) != 0)
 			continue;
 		if (c->omission == OMITS_HIDDEN)
-			trying_note(x, arena_printf(a, "%s is not in the backups: %s",
-						    cover_title(a, &part, c),
-						    cover_reasons[c->omission]));
-		if (c->omission || cover_standing(x->k->state, c).is_needless)
+			restore_test_note(x, arena_printf(a, "%s is not in the backups: %s",
+							  coverage_title(a, &part, c),
+							  coverage_reasons[c->omission]));
+		if (c->omission || coverage_standing(x->k->state, c).is_needless)
 			continue;
 		const struct offsite_snapshot *n =
 			part.kind == RESTIC_OWN_IMAGE ?
-				records_newest(x->source, part.kind, part.name, INT64_MAX) :
+				repository_newest(x->source, part.kind, part.name, INT64_MAX) :
 				NULL;
 
 		part.is_only_checked = 1;
 		if (n)
-			records_wish(a, x->wishes, &part, n);
+			repository_request(a, x->requests, &part, n);
 		else if (!x->run || !runs_find_part(x->run, part.kind, part.name))
-			trying_note(x, arena_printf(a, "%s is not in that backup",
-						    cover_title(a, &part, c)));
+			restore_test_note(x, arena_printf(a, "%s is not in that backup",
+							  coverage_title(a, &part, c)));
 	}
 }
 
@@ -195,7 +199,7 @@ static int has_data_to_save(const struct verifier *x)
 
 		if (c->part.kind <= RESTIC_DUMP && !c->omission &&
 		    strcmp(c->repository, x->source->name) == 0 &&
-		    !cover_standing(x->k->state, c).is_needless)
+		    !coverage_standing(x->k->state, c).is_needless)
 			return 1;
 	}
 	return 0;
@@ -204,7 +208,8 @@ static int has_data_to_save(const struct verifier *x)
 /* Returns the earlier verdict's digests, for the services that still exist. */
 static struct labels recall_passes(const struct verifier *x)
 {
-	const struct offsite_verdict *known = records_verdict(x->plan, x->v->repositories.items[0]);
+	const struct offsite_test_result *known =
+		repository_test_result(x->plan, x->v->repositories.items[0]);
 	struct labels all = { 0 };
 
 	for (uint32_t i = 0; known && i < known->passed.count; i++) {
@@ -220,7 +225,7 @@ static struct labels recall_passes(const struct verifier *x)
 
 static void begin_reading(struct verifier *x)
 {
-	trying_begin_wishes(x, 0);
+	restore_test_begin_requests(x, 0);
 	if (x->run)
 		wish_data_checked(x);
 	wish_images_checked(x);
@@ -232,23 +237,23 @@ static void begin_reading(struct verifier *x)
 static void ask_for_restore(struct verifier *x, const char *stack, const char *name)
 {
 	struct arena *a = x->k->arena;
-	const struct choice_query query = { name, stack, "", x->run->run_at, .is_dry_run = 1 };
+	const struct restore_query query = { name, stack, "", x->run->run_at, .is_dry_run = 1 };
 	struct errmsg why = { "" };
-	struct choice chosen = { 0 };
-	const int err = choice_restore(a, x->k->state, &query, &chosen, &why);
+	struct restore_plan chosen = { 0 };
+	const int err = restore_plan_build(a, x->k->state, &query, &chosen, &why);
 
 	/* A backup with nothing to restore is judged by its trials. */
-	if (err < 0 && err != ERR_NOT_FOUND && !x->v->verdict.err)
-		x->v->verdict.err = arena_printf(a, "a restore would be refused: %s", why.text);
+	if (err < 0 && err != ERR_NOT_FOUND && !x->v->test_result.err)
+		x->v->test_result.err = arena_printf(a, "a restore would be refused: %s", why.text);
 	if (state_level(x->k->state) < OFFSITE_DRY_RUN_LEVEL)
 		return;
-	for (uint32_t i = 0; i < chosen.wishes.count; i++) {
-		struct offsite_wish w = *LIST_AT(&chosen.wishes, struct offsite_wish, i);
+	for (uint32_t i = 0; i < chosen.requests.count; i++) {
+		struct restore_request w = *LIST_AT(&chosen.requests, struct restore_request, i);
 
 		w.part.is_only_checked = w.part.is_dry_run = 1;
 		if (w.part.kind == RESTIC_VOLUME)
-			records_wish(
-				a, x->wishes, &w.part,
+			repository_request(
+				a, x->requests, &w.part,
 				&(struct offsite_snapshot){ w.snapshot, .node_id = w.node_id });
 	}
 }
@@ -257,9 +262,9 @@ static void ask_for_restore(struct verifier *x, const char *stack, const char *n
  * for what the managers refuse, and by the wishes for what their nodes refuse. */
 static void begin_dry_run(struct verifier *x)
 {
-	const char *stack = records_stack(x->source->name);
+	const char *stack = repository_stack(x->source->name);
 
-	trying_begin_wishes(x, 0);
+	restore_test_begin_requests(x, 0);
 	if (x->run && stack)
 		ask_for_restore(x, stack, "");
 	for (uint32_t i = 0; x->run && !stack && i < x->run->parts.count; i++) {
@@ -269,7 +274,7 @@ static void begin_dry_run(struct verifier *x)
 		if (p->kind == RESTIC_VOLUME)
 			ask_for_restore(x, "", arena_printf(x->k->arena, "volume:%s", p->name));
 	}
-	if (!x->wishes->wishes.count) {
+	if (!x->requests->requests.count) {
 		begin_reading(x);
 		return;
 	}
@@ -281,11 +286,11 @@ static void begin_dry_run(struct verifier *x)
 static void end_parts(struct verifier *x)
 {
 	if (!x->v->is_dry_run) {
-		trying_end_step(x, x->wishes->restore_err);
+		restore_test_end_step(x, x->requests->restore_err);
 		return;
 	}
-	if (!x->v->verdict.err)
-		x->v->verdict.err = x->wishes->restore_err;
+	if (!x->v->test_result.err)
+		x->v->test_result.err = x->requests->restore_err;
 	begin_reading(x);
 }
 
@@ -297,23 +302,23 @@ static void begin_repository(struct verifier *x)
 	if (!x->plan->ended_at)
 		return; /* the run's backup is the one to try */
 	x->run = runs_choose(x->k->state, x->source, INT64_MAX);
-	v->verdict = (struct offsite_verdict){ v->repositories.items[0],
-					       .run_at = x->run ? x->run->run_at : 0,
-					       .passed = recall_passes(x) };
+	v->test_result = (struct offsite_test_result){ v->repositories.items[0],
+						       .run_at = x->run ? x->run->run_at : 0,
+						       .passed = recall_passes(x) };
 	const struct offsite_run_part *missing =
 		x->run ? runs_find_missing(x->source, x->run) : NULL;
 
 	if (!x->source || !x->source->snapshots.count ||
 	    (!(x->run && x->run->parts.count) && has_data_to_save(x))) {
-		trying_end_step(x, "it has no backup yet: run 'swarmbox offsite run'");
+		restore_test_end_step(x, "it has no backup yet: run 'swarmbox offsite run'");
 	} else if (missing) {
-		trying_end_step(
+		restore_test_end_step(
 			x,
 			arena_printf(a, "its last backup lacks %s: see 'swarmbox offsite status'",
-				     cover_title(a,
-						 &(struct restic_part){ missing->kind,
-									.name = missing->name },
-						 NULL)));
+				     coverage_title(a,
+						    &(struct restic_part){ missing->kind,
+									   .name = missing->name },
+						    NULL)));
 	} else {
 		begin_dry_run(x);
 	}
@@ -326,14 +331,14 @@ static int has_trial_task(const struct verifier *x)
 
 	for (const struct task *t = state_service_tasks(x->k->state, x->v->service_id, &it); t;
 	     t = state_tasks_next(&it)) {
-		if (task_occupies_node(t) && bound_is_up(x->k->state, t->node_id))
+		if (task_occupies_node(t) && node_query_is_up(x->k->state, t->node_id))
 			return 1;
 	}
 	return 0;
 }
 
 /* Returns a scratch volume that a node which is up has yet to delete, or NULL. */
-static const struct volume *remove_scratch_volumes(struct offsite_pass *k)
+static const struct volume *remove_scratch_volumes(struct backup_pass *k)
 {
 	const struct volume *left = NULL;
 
@@ -342,11 +347,11 @@ static const struct volume *remove_scratch_volumes(struct offsite_pass *k)
 		const struct volume_holder *all = v->holders.items;
 		int is_wanted = 0;
 
-		if (!slice_has_prefix(slice_of(v->name), OFFSITE_TRIAL "."))
+		if (!slice_has_prefix(slice_of(v->name), RESTORE_TEST_SERVICE "."))
 			continue;
 		for (uint32_t i = 0; i < v->holders.count; i++) {
 			is_wanted |= all[i].standing != HOLDER_DOOMED && !all[i].err;
-			left = bound_is_up(k->state, all[i].node_id) ? v : left;
+			left = node_query_is_up(k->state, all[i].node_id) ? v : left;
 		}
 		if (is_wanted && !v->import && !v->arrival &&
 		    txn_has_room(k->turn->txn, SET_MEMBERS_MAX + 2))
@@ -359,20 +364,20 @@ static const struct volume *remove_scratch_volumes(struct offsite_pass *k)
 /* Returns 1 when nothing of the trial is left, or waiting is useless. */
 static int clean_up(struct verifier *x)
 {
-	struct offsite_pass *k = x->k;
+	struct backup_pass *k = x->k;
 	const struct service *s =
 		x->v->service_id ? state_service(k->state, x->v->service_id) : NULL;
 	const int is_late = k->turn->wall_ns > x->v->step_at + PATIENCE_NS;
 
-	*x->wishes = (struct repository){ x->wishes->meta, .name = x->wishes->name };
+	*x->requests = (struct repository){ x->requests->meta, .name = x->requests->name };
 	if (s && !txn_touches(k->turn->txn, OBJECT_SERVICE, s->meta.id))
 		txn_remove(k->turn->txn, OBJECT_SERVICE, s->meta.id, s->meta.version);
 	if (s || (x->v->service_id && has_trial_task(x) && !is_late))
 		return 0;
 	const struct volume *left = remove_scratch_volumes(k);
 
-	if (left && is_late && !x->v->verdict.err)
-		x->v->verdict.err = arena_printf(
+	if (left && is_late && !x->v->test_result.err)
+		x->v->test_result.err = arena_printf(
 			k->arena, "its scratch volume is left over: run 'swarmbox volume rm %s'",
 			left->name);
 	return !left || is_late;
@@ -381,15 +386,17 @@ static int clean_up(struct verifier *x)
 static void end_repository(struct verifier *x)
 {
 	struct offsite_verification *v = x->v;
-	struct offsite_verdict *known = records_verdict(x->plan, v->repositories.items[0]);
+	struct offsite_test_result *known =
+		repository_test_result(x->plan, v->repositories.items[0]);
 	/* A stack with only images has no service to start, and so leaves nothing untried. */
-	const int is_verified =
-		!v->verdict.err && (v->verdict.succeeded_at || !v->verdict.untried.count);
+	const int is_verified = !v->test_result.err &&
+				(v->test_result.succeeded_at || !v->test_result.untried.count);
 
-	known = known ? known : records_add(x->k->arena, &x->plan->verdicts, sizeof(*known));
-	v->verdict.ended_at = x->k->turn->wall_ns;
-	v->verdict.succeeded_at = is_verified ? v->verdict.ended_at : known->succeeded_at;
-	*known = v->verdict;
+	known = known ? known :
+			repository_append(x->k->arena, &x->plan->test_results, sizeof(*known));
+	v->test_result.ended_at = x->k->turn->wall_ns;
+	v->test_result.succeeded_at = is_verified ? v->test_result.ended_at : known->succeeded_at;
+	*known = v->test_result;
 	*v = (struct offsite_verification){ { v->repositories.items + 1,
 					      v->repositories.count - 1 },
 					    .step_at = x->k->turn->wall_ns };
@@ -398,14 +405,14 @@ static void end_repository(struct verifier *x)
 /* The verdicts of removed stacks would pile up. */
 static void end_verification(struct verifier *x)
 {
-	struct offsite_verdict *all = x->plan->verdicts.items;
+	struct offsite_test_result *all = x->plan->test_results.items;
 	uint32_t count = 0;
 
-	for (uint32_t i = 0; i < x->plan->verdicts.count; i++) {
+	for (uint32_t i = 0; i < x->plan->test_results.count; i++) {
 		if (map_find(&x->k->deployed, slice_of(all[i].repository)))
 			all[count++] = all[i];
 	}
-	x->plan->verdicts.count = count;
+	x->plan->test_results.count = count;
 	x->plan->verification = NULL;
 }
 
@@ -416,18 +423,21 @@ static void continue_after_cleaning(struct verifier *x)
 		v->service_id && v->services.count ?
 			state_find_name(x->k->state, OBJECT_SERVICE, v->services.items[0]) :
 			NULL;
-	const int has_second = tried && x->run && trial_build(x->k, tried, x->run, v).has_second;
+	const int has_second =
+		tried && x->run && restore_test_spec_build(x->k, tried, x->run, v).has_second;
 
 	if (v->service_id && v->services.count && !has_second)
 		v->services = (struct strings){ v->services.items + 1, v->services.count - 1 };
-	*v = (struct offsite_verification){
-		v->repositories, v->services,		v->step,
-		v->step_at,	 .verdict = v->verdict, .is_second = has_second
-	};
+	*v = (struct offsite_verification){ v->repositories,
+					    v->services,
+					    v->step,
+					    v->step_at,
+					    .test_result = v->test_result,
+					    .is_second = has_second };
 	if (!v->repositories.count)
 		end_verification(x);
 	else if (v->services.count)
-		trying_begin(x);
+		restore_test_begin(x);
 	else
 		end_repository(x);
 }
@@ -442,11 +452,11 @@ static void take_step(struct verifier *x)
 			end_verification(x);
 		break;
 	case VERIFY_PARTS:
-		if (!x->wishes->wishes.count || x->wishes->restore_err)
+		if (!x->requests->requests.count || x->requests->restore_err)
 			end_parts(x);
 		break;
 	case VERIFY_SERVICE:
-		trying_run(x);
+		restore_test_step(x);
 		break;
 	case VERIFY_CLEAN:
 		if (clean_up(x))
@@ -456,39 +466,39 @@ static void take_step(struct verifier *x)
 }
 
 /* Returns 1 if it has stored a change. */
-static int store_if_changed(struct offsite_pass *k, const struct repository *r)
+static int store_if_changed(struct backup_pass *k, const struct repository *r)
 {
-	const struct repository *stored = records_find(k->state, r->name);
+	const struct repository *stored = repository_find(k->state, r->name);
 
-	if (stored ? model_equal(&repository_table, stored, r) : !r->wishes.count && !r->job)
+	if (stored ? model_equal(&repository_table, stored, r) : !r->requests.count && !r->job)
 		return 0;
 	txn_put(k->turn->txn, OBJECT_REPOSITORY, r);
 	return 1;
 }
 
-int verifying_run(struct offsite_pass *k)
+int verification_step(struct backup_pass *k)
 {
 	const int is_due = !k->plan->verification && !k->plan->recovery &&
-			   verifying_next(k) <= k->turn->wall_ns;
+			   verification_next(k) <= k->turn->wall_ns;
 
 	if ((!k->plan->verification && !is_due) || !txn_has_room(k->turn->txn, 4))
 		return 0;
-	struct repository *state = records_edit(k->arena, k->state, OFFSITE_STATE);
+	struct repository *state = repository_edit(k->arena, k->state, OFFSITE_STATE);
 
 	if (is_due)
-		verifying_begin(k->arena, state->plan, verifying_choose(k->arena, k->state, NULL),
-				k->turn->wall_ns);
+		verification_begin(k->arena, state->plan,
+				   verification_choose(k->arena, k->state, NULL), k->turn->wall_ns);
 	struct offsite_verification *v = state->plan->verification;
 	struct verifier x = { k, state->plan, v,
-			      .wishes =
-				      records_edit(k->arena, k->state, OFFSITE_TRIAL_REPOSITORY) };
+			      .requests = repository_edit(k->arena, k->state,
+							  RESTORE_TEST_REPOSITORY) };
 
 	if (v->repositories.count)
-		x.source = records_find(k->state, v->repositories.items[0]);
-	if (v->verdict.run_at)
-		x.run = runs_choose(k->state, x.source, v->verdict.run_at);
+		x.source = repository_find(k->state, v->repositories.items[0]);
+	if (v->test_result.run_at)
+		x.run = runs_choose(k->state, x.source, v->test_result.run_at);
 	take_step(&x);
-	const int has_new_wishes = store_if_changed(k, x.wishes);
+	const int has_new_wishes = store_if_changed(k, x.requests);
 
 	return store_if_changed(k, state) || has_new_wishes;
 }

@@ -129,7 +129,7 @@ void assignments_init(struct assignments *d)
 	map_init(&d->nodes);
 	arena_init(&d->managers_arena);
 	netmap_init(&d->netmap);
-	transfers_init(&d->transfers);
+	transfer_plan_init(&d->transfers);
 }
 
 void assignments_done(struct assignments *d)
@@ -141,7 +141,7 @@ void assignments_done(struct assignments *d)
 		mem_free(map_remove(&d->rivals.all, map_first(&d->rivals.all)->key));
 	arena_done(&d->managers_arena);
 	netmap_done(&d->netmap);
-	transfers_done(&d->transfers);
+	transfer_plan_done(&d->transfers);
 }
 
 /* A session that its node has replaced, or whose node was removed, is told nothing more. */

@@ -6,7 +6,7 @@
  *	recipient.c    its role and certificate
  *	netmap.c       published ports, routes and names; see netmap.h
  *	transfers.c    its images and copies to send or fetch
- *	rivals.c       which of two hosts is the node
+ *	duplicate_sessions.c       which of two hosts is the node
  *	worker_calls.c where the leader is, if the node has no session
  *
  * This folder calls only volumes/, transfers/, network/, authority/, pass/ and state/.
@@ -14,7 +14,7 @@
 #ifndef SB_APPLETS_MANAGER_DISPATCH_ASSIGNMENTS_H
 #define SB_APPLETS_MANAGER_DISPATCH_ASSIGNMENTS_H
 #include "applets/manager/dispatch/netmap.h"
-#include "applets/manager/dispatch/rivals.h"
+#include "applets/manager/dispatch/duplicate_sessions.h"
 #include "applets/manager/transfers/transfer_plan.h"
 #include "applets/lib/step/step.h"
 
@@ -31,7 +31,7 @@ struct assignments {
 	struct arena managers_arena;
 	struct netmap_feed netmap;	/* read */
 	struct transfer_plan transfers;
-	struct rivals rivals;
+	struct duplicate_sessions rivals;
 	int doubts;		/* read: call assignments_prove */
 };
 

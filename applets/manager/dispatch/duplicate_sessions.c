@@ -1,6 +1,6 @@
-/* Implements rivals.h. A probe asks for the log of no task: agents answer that at once, with
+/* Implements duplicate_sessions.h. A probe asks for the log of no task: agents answer that at once, with
  * the request's id. */
-#include "applets/manager/dispatch/rivals.h"
+#include "applets/manager/dispatch/duplicate_sessions.h"
 #include <stdio.h>
 #include "applets/manager/dispatch/recipient.h"
 #include "base/mem.h"
@@ -15,11 +15,12 @@ static void probe_session(struct address to, uint64_t id, bool is_clone, struct 
 		       &(struct session_order){ .logs = &probe, .is_clone = is_clone }, fx);
 }
 
-int rivals_add(struct rivals *r, const struct rival *rival, struct effects *fx)
+int duplicate_sessions_add(struct duplicate_sessions *r, const struct duplicate_session *rival,
+			   struct effects *fx)
 {
-	if (r->all.count == RIVALS_MAX)
+	if (r->all.count == DUPLICATES_MAX)
 		return ERR_LIMIT;
-	struct rival *added = mem_new(sizeof(*added));
+	struct duplicate_session *added = mem_new(sizeof(*added));
 
 	*added = *rival;
 	added->probe = FIRST_PROBE + r->probes++;
@@ -29,23 +30,25 @@ int rivals_add(struct rivals *r, const struct rival *rival, struct effects *fx)
 	return 0;
 }
 
-struct rival *rivals_find(const struct rivals *r, struct address at)
+struct duplicate_session *duplicate_sessions_find(const struct duplicate_sessions *r,
+						  struct address at)
 {
 	return map_get(&r->all, address_key(&at));
 }
 
-void rivals_forget(struct rivals *r, struct address at)
+void duplicate_sessions_forget(struct duplicate_sessions *r, struct address at)
 {
 	mem_free(map_remove(&r->all, address_key(&at)));
 	for (struct map_entry *e = map_first(&r->all); e; e = map_next(e)) {
-		struct rival *rival = e->value;
+		struct duplicate_session *rival = e->value;
 
 		if (address_equal(&rival->probed, &at))
 			rival->until_ms = 1;
 	}
 }
 
-static void hear_rival(struct rival *rival, const struct session_report *report, struct effects *fx)
+static void hear_rival(struct duplicate_session *rival, const struct session_report *report,
+		       struct effects *fx)
 {
 	struct slice name =
 		slice_of(report->description ? report->description->hostname : report->clone_name);
@@ -54,18 +57,18 @@ static void hear_rival(struct rival *rival, const struct session_report *report,
 	name = slice_cut(&name, '\n');
 	if (name.len) /* it may be cut */
 		(void)snprintf(rival->hostname, sizeof(rival->hostname), "%.*s", SLICE_ARGS(name));
-	if (rival->stage == RIVAL_CLONE ||
-	    !(report->clone_name || (rival->stage == RIVAL_REFUSED && report->log)))
+	if (rival->stage == DUPLICATE_CLONE ||
+	    !(report->clone_name || (rival->stage == DUPLICATE_REFUSED && report->log)))
 		return;
-	rival->stage = RIVAL_CLONE;
+	rival->stage = DUPLICATE_CLONE;
 	effects_log(fx, LOG_WARNING, "node %s has a clone at %s: refusing it", rival->node_id,
 		    ip_format(rival->address, address));
 }
 
-void rivals_report(struct rivals *r, struct address from, const struct session_report *report,
-		   struct effects *fx)
+void duplicate_sessions_report(struct duplicate_sessions *r, struct address from,
+			       const struct session_report *report, struct effects *fx)
 {
-	struct rival *rival = rivals_find(r, from);
+	struct duplicate_session *rival = duplicate_sessions_find(r, from);
 
 	if (rival)
 		hear_rival(rival, report, fx);
@@ -73,22 +76,23 @@ void rivals_report(struct rivals *r, struct address from, const struct session_r
 		return;
 	for (struct map_entry *e = map_first(&r->all); e; e = map_next(e)) {
 		rival = e->value;
-		if (rival->stage != RIVAL_WAITING || rival->probe != report->log->id ||
+		if (rival->stage != DUPLICATE_WAITING || rival->probe != report->log->id ||
 		    !address_equal(&rival->probed, &from))
 			continue;
-		rival->stage = RIVAL_REFUSED;
+		rival->stage = DUPLICATE_REFUSED;
 		probe_session(rival->at, rival->probe, true, fx);
 	}
 }
 
-const struct rival *rivals_next(const struct rivals *r)
+const struct duplicate_session *duplicate_sessions_next(const struct duplicate_sessions *r)
 {
-	const struct rival *next = NULL;
+	const struct duplicate_session *next = NULL;
 
 	for (struct map_entry *e = map_first(&r->all); e; e = map_next(e)) {
-		const struct rival *rival = e->value;
+		const struct duplicate_session *rival = e->value;
 
-		if (rival->stage == RIVAL_WAITING && (!next || rival->until_ms < next->until_ms))
+		if (rival->stage == DUPLICATE_WAITING &&
+		    (!next || rival->until_ms < next->until_ms))
 			next = rival;
 	}
 	return next;

@@ -20,7 +20,7 @@
 #include <string.h>
 #include "base/map.h"
 #include "base/mem.h"
-#include "applets/lib/model/doing.h"
+#include "applets/lib/model/container_state.h"
 #include "applets/lib/model/encryption.h"
 #include "applets/lib/model/older.h"
 #include "applets/lib/model/interface.h"
@@ -125,7 +125,7 @@ static enum fitness fitness_of(const struct derivation *d, const struct task *t)
 		return FIT_NOT;
 	if (in_place_is_well(t))
 		return FIT_WELL;
-	if (!doing_is_up(t))
+	if (!container_state_is_up(t))
 		return FIT_NOT;
 	if (t->status.run->activity == ACTIVITY_PAUSED)
 		return FIT_PAUSED;
@@ -140,7 +140,7 @@ static int may_be_stopping(const struct derivation *d, const struct task *t,
 	return (node->status.state == NODE_DISCONNECTED && !node_is_refused(node)) ||
 	       !guest_names_all_run(&d->guests, t) ||
 	       (t->status.causes & CAUSE_STOPPING) ||
-	       (in_place_is_pending(t) && t->wish->kind != WISH_START);
+	       (in_place_is_pending(t) && t->wish->kind != DESIRED_START);
 }
 
 /* Returns 1 if the task should get new connections: if no task is fitter, and a stopping task only

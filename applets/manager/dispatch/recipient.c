@@ -1,6 +1,6 @@
 /* Implements recipient.h: a node's role and certificate, and the sending of an order. */
 #include "applets/manager/dispatch/recipient.h"
-#include "applets/manager/authority/authority.h"
+#include "applets/manager/authority.h"
 #include "applets/manager/transfers/pushed.h"
 #include "applets/lib/model/settings.h"
 

@@ -5,7 +5,7 @@
 #include "applets/lib/engine/hostname.h"
 #include "applets/lib/engine/project_labels.h"
 #include "applets/lib/engine/template.h"
-#include "applets/lib/model/doing.h"
+#include "applets/lib/model/container_state.h"
 #include "applets/lib/model/node.h"
 #include "applets/lib/model/settings.h"
 #include "applets/lib/model/task.h"
@@ -70,7 +70,7 @@ static uint64_t chosen_mac(const struct task *t, uint32_t address)
 static int awaits_own_health(const struct task *t)
 {
 	if (t->status.run && t->status.run->started_at)
-		return doing_is_up(t) && !in_place_is_well(t);
+		return container_state_is_up(t) && !in_place_is_well(t);
 	return t->status.state < TASK_RUNNING && t->desired_state >= TASK_RUNNING &&
 	       !in_place_is_stopped(t);
 }

@@ -15,7 +15,7 @@ struct told_payloads {
  * the session lacks. Returns its bytes. a: gets the ids. */
 size_t told_payloads_send(struct told_payloads *told, struct arena *a, struct recipient *session,
 			  const struct state *state, const struct task *t, struct effects *fx);
-/* Returns 1 if a living task has got other versions since (api/renewal.h). */
+/* Returns 1 if a living task has got other versions since (services/payload_renewal.h). */
 int told_payloads_are_outdated(const struct told_payloads *told, const struct state *state,
 			       const struct task *t);
 /* Ends the task's uses. */

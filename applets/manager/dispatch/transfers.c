@@ -1,7 +1,7 @@
 /* Derives from the state which node may fetch what from which other node. Implements the transfers
  * part of assignments.h. */
 #include "applets/manager/dispatch/assignments.h"
-#include "applets/manager/offsite/offsite.h"
+#include "applets/manager/backups/backup_loop.h"
 #include "applets/manager/pass/pass.h"
 #include "applets/manager/state/mounted.h"
 #include "applets/manager/transfers/pushed.h"
@@ -81,7 +81,7 @@ static void plan_transfers(struct transfer_plan *p, const struct state *s,
 	}
 	map_done(&fetchers);
 	orders_of_volumes(p, s);
-	errands_plan(p, s);
+	backup_jobs_plan(p, s);
 	p->has_volumes = s->objects[OBJECT_VOLUME].count > 0;
 }
 

@@ -1,9 +1,9 @@
 /* Implements affected.h. A fault of a host hits tasks on that host; a fault of a port or of lb hits
  * a service wherever its tasks run, because clients may arrive at every node. */
-#include "applets/manager/monitor/affected.h"
-#include "applets/manager/api/deployed.h"
+#include "applets/manager/health/affected.h"
+#include "applets/manager/api/services/deploy_routes.h"
 #include "applets/manager/api/scope.h"
-#include "applets/manager/offsite/cover.h"
+#include "applets/manager/backups/coverage.h"
 #include "applets/manager/state/claims.h"
 #include "applets/lib/routes/keyring.h"
 #include "applets/lib/engine/project_labels.h"
@@ -79,7 +79,7 @@ void affected_add_object(struct affected *x, const char *id)
 	add_volume_users(x, state_find(turn->state, OBJECT_VOLUME, id));
 	if (!r)
 		return;
-	const struct list saved = cover_services(turn->arena, turn->state, r->name);
+	const struct list saved = coverage_services(turn->arena, turn->state, r->name);
 
 	for (uint32_t i = 0; i < saved.count; i++)
 		add_affected(x, ((const struct service *const *)saved.items)[i]);
@@ -222,7 +222,7 @@ static void note_route_uses(struct affected *x, const struct service *s, struct 
 
 static void note_all_uses(struct affected *x, const struct service *s)
 {
-	const struct claimant *by = claims_find(deployed_claims(x->call), s->meta.id);
+	const struct claimant *by = claims_find(deploy_routes_claims(x->call), s->meta.id);
 	const struct container_spec *container = s->spec.task_template.container_spec;
 	const char *project = labels_get(&s->spec.labels, PROJECT_NAME_LABEL);
 	struct lb_route *route;

@@ -3,9 +3,9 @@
  * The leader derives them from the state, so nodes of every version need to report nothing more.
  * A login for some stacks and a service's page both choose their problems by this list.
  */
-#ifndef SB_APPLETS_MANAGER_MONITOR_AFFECTED_H
-#define SB_APPLETS_MANAGER_MONITOR_AFFECTED_H
-#include "applets/manager/monitor/private.h"
+#ifndef SB_APPLETS_MANAGER_HEALTH_AFFECTED_H
+#define SB_APPLETS_MANAGER_HEALTH_AFFECTED_H
+#include "applets/manager/health/private.h"
 
 /* Zeroed at first, except for `call`. Lasts at most for the call's turn. */
 struct affected {

@@ -1,11 +1,11 @@
 /* Implements backup_status.h. */
-#include "applets/manager/monitor/backup_status.h"
-#include "applets/manager/api/backup_parts.h"
+#include "applets/manager/health/backup_status.h"
+#include "applets/manager/api/backups/backup_parts.h"
 #include "applets/manager/api/scope.h"
-#include "applets/manager/api/volume_use.h"
-#include "applets/manager/offsite/cover.h"
-#include "applets/manager/offsite/offsite.h"
-#include "applets/manager/offsite/ownership.h"
+#include "applets/manager/api/volumes/volume_use.h"
+#include "applets/manager/backups/coverage.h"
+#include "applets/manager/backups/backup_loop.h"
+#include "applets/manager/backups/ownership.h"
 #include "codec/metrics.h"
 
 #define HOUR_NS	  (3600 * SECOND_NS) /* a backup may be so late */
@@ -15,7 +15,7 @@
 
 static int is_readable(const struct strings *stacks, const char *repository)
 {
-	return scope_allows(stacks, records_stack(repository));
+	return scope_allows(stacks, repository_stack(repository));
 }
 
 /* Returns what a login for some stacks may know of the plan: the schedule, and the verifications
@@ -31,13 +31,13 @@ static struct offsite_plan limit_plan(struct call *c, const struct offsite_plan 
 		.serial = plan->serial,
 	};
 
-	for (uint32_t i = 0; i < plan->verdicts.count; i++) {
-		const struct offsite_verdict *v =
-			LIST_AT(&plan->verdicts, struct offsite_verdict, i);
+	for (uint32_t i = 0; i < plan->test_results.count; i++) {
+		const struct offsite_test_result *v =
+			LIST_AT(&plan->test_results, struct offsite_test_result, i);
 
 		if (is_readable(&c->author.stacks, v->repository))
-			*(struct offsite_verdict *)records_add(c->turn->arena, &shown.verdicts,
-							       sizeof(*v)) = *v;
+			*(struct offsite_test_result *)repository_append(
+				c->turn->arena, &shown.test_results, sizeof(*v)) = *v;
 	}
 	return shown;
 }
@@ -56,9 +56,10 @@ static const char *describe_backup_job(const struct api_context *turn, const str
 	const struct restic_order *order = &r->job->order;
 	const struct restic_part *p = order->parts.items;
 
-	const char *what = order->parts.count ?
-				   cover_title(turn->arena, p, cover_find(all, p->kind, p->name)) :
-				   arena_printf(turn->arena, "repository %s", r->name);
+	const char *what =
+		order->parts.count ?
+			coverage_title(turn->arena, p, coverage_find(all, p->kind, p->name)) :
+			arena_printf(turn->arena, "repository %s", r->name);
 
 	if (order->verb == RESTIC_COPY)
 		what = arena_printf(turn->arena, "%s%s", p->name,
@@ -79,33 +80,33 @@ static const char *describe_backup_job(const struct api_context *turn, const str
 /* Returns what a restore waits for between its jobs, or "". */
 static const char *describe_restore(const struct api_context *turn, const struct repository *r)
 {
-	const struct offsite_wish *dump = NULL;
+	const struct restore_request *dump = NULL;
 
 	if (r->restore.awaits_services)
 		return arena_printf(turn->arena, "waiting for the services of %s", r->name);
 	if (r->restore.phase == RESTORE_REVERTING)
 		return arena_printf(turn->arena, "bringing the former data of %s back", r->name);
-	for (uint32_t i = 0; i < r->wishes.count && r->restore.phase == RESTORE_SWITCHING; i++) {
-		const struct offsite_wish *w = LIST_AT(&r->wishes, struct offsite_wish, i);
+	for (uint32_t i = 0; i < r->requests.count && r->restore.phase == RESTORE_SWITCHING; i++) {
+		const struct restore_request *w = LIST_AT(&r->requests, struct restore_request, i);
 
 		if (w->stage == OFFSITE_RESTORED || w->part.kind == RESTIC_OWN_IMAGE)
 			continue;
 		if (w->part.kind == RESTIC_VOLUME)
-			return offsite_is_trial(r->name) ?
+			return offsite_is_restore_test(r->name) ?
 				       "" :
 				       "putting the data in place, while its services are held";
 		dump = dump ? dump : w;
 	}
 	if (!dump)
 		return "";
-	const char *db = offsite_is_trial(r->name) ? dump->part.name : offsite_target(dump);
+	const char *db = offsite_is_restore_test(r->name) ? dump->part.name : offsite_target(dump);
 	const char *text =
 		arena_printf(turn->arena, "waiting until %s %s%s", db,
 			     dump->is_spare ? "runs on its volumes" : "can take its dump",
 			     dump->is_fallback ? ", as it did not start on its volumes" : "");
 
-	if (offsite_is_trial(r->name) || turn->wall_ns < r->restore_at + SLOW_NS ||
-	    cover_task(turn->state, state_find_name(turn->state, OBJECT_SERVICE, db), 1))
+	if (offsite_is_restore_test(r->name) || turn->wall_ns < r->restore_at + SLOW_NS ||
+	    coverage_task(turn->state, state_find_name(turn->state, OBJECT_SERVICE, db), 1))
 		return text;
 	return arena_printf(turn->arena,
 			    "%s; it is not up: see 'swarmbox service logs %s', or give up with "
@@ -117,12 +118,12 @@ static const char *describe_restore(const struct api_context *turn, const struct
 static const char *explain_failed_restore(const struct api_context *turn,
 					  const struct repository *r)
 {
-	const struct offsite_plan *plan = records_plan(turn->state);
+	const struct offsite_plan *plan = repository_plan(turn->state);
 
-	if (!r->restore_err || offsite_is_trial(r->name) ||
-	    (!r->wishes.count && turn->wall_ns >= r->restore_at + OFFSITE_SHOWN_NS))
+	if (!r->restore_err || offsite_is_restore_test(r->name) ||
+	    (!r->requests.count && turn->wall_ns >= r->restore_at + OFFSITE_SHOWN_NS))
 		return "";
-	if (r->restore.phase != RESTORE_STUCK || records_is_recovering(plan, r))
+	if (r->restore.phase != RESTORE_STUCK || repository_is_recovering(plan, r))
 		return r->restore_err;
 	return arena_printf(turn->arena,
 			    "%s; the services wait, as they have no data to go back to: restore "
@@ -144,7 +145,7 @@ static struct strings list_restore_warnings(const struct api_context *turn,
 static void write_repository_status(struct call *c, struct json_writer *w,
 				    const struct repository *r, const struct list *all)
 {
-	const struct restic_report *news = offsite_news(c->turn->offsite, r);
+	const struct restic_report *news = backup_jobs_last_report(c->turn->offsite, r);
 	const struct strings warnings = list_restore_warnings(c->turn, r);
 
 	json_open_object(w);
@@ -152,7 +153,7 @@ static void write_repository_status(struct call *c, struct json_writer *w,
 		    r->name,
 		    r->job ? describe_backup_job(c->turn, r, all) : describe_restore(c->turn, r),
 		    news ? news->progress : "",
-		    (int)r->wishes.count + (r->restore.awaits_services != 0),
+		    (int)r->requests.count + (r->restore.awaits_services != 0),
 		    explain_failed_restore(c->turn, r), r->err);
 	if (r->restore.phase == RESTORE_REVERTING)
 		json_put_bool(w, "Reverting", 1);
@@ -164,8 +165,9 @@ static void write_repository_status(struct call *c, struct json_writer *w,
 enum api_outcome backup_status_read(struct call *c)
 {
 	const struct state *s = c->turn->state;
-	const struct offsite_plan off = { 0 }, *plan = records_plan(s) ? records_plan(s) : &off;
-	const struct list all = cover_all(c->turn->arena, s);
+	const struct offsite_plan off = { 0 },
+				  *plan = repository_plan(s) ? repository_plan(s) : &off;
+	const struct list all = coverage_all(c->turn->arena, s);
 	const struct offsite_plan shown = c->author.stacks.count ? limit_plan(c, plan) : *plan;
 	char next[TIME_TEXT_MAX];
 	struct body b;
@@ -174,16 +176,17 @@ enum api_outcome backup_status_read(struct call *c)
 	json_open_object(&b.w);
 	json_write_key(&b.w, "Plan");
 	model_encode(&b.w, &offsite_plan_table, MODEL_API, &shown);
-	time_format(records_next_run(&plan->settings, c->turn->clock_ns), next);
+	time_format(repository_next_run(&plan->settings, c->turn->clock_ns), next);
 	json_put_str(&b.w, "NextRun", plan->is_on ? next : NULL);
-	if (ownership_judge(records_find(s, OFFSITE_STATE)) == OWNERSHIP_DRILL)
+	if (ownership_judge(repository_find(s, OFFSITE_STATE)) == OWNERSHIP_DRILL)
 		json_put_str(&b.w, "Drill", ownership_drill_text);
 	json_put_array(&b.w, "Parts");
 	for (uint32_t i = 0; i < all.count; i++) {
 		const struct covered *part = LIST_AT(&all, struct covered, i);
 
 		if (is_readable(&c->author.stacks, part->repository) &&
-		    (part->part.kind != RESTIC_OWN_IMAGE || !cover_standing(s, part).is_needless))
+		    (part->part.kind != RESTIC_OWN_IMAGE ||
+		     !coverage_standing(s, part).is_needless))
 			backup_parts_write(c->turn->arena, &b.w, s, part);
 	}
 	json_close_array(&b.w);
@@ -231,8 +234,9 @@ static int is_backup_old(const struct offsite_plan *plan, const struct backup_st
 {
 	const int64_t last = is->saved_at ? is->saved_at : plan->run_at;
 
-	return last && records_next_run(&plan->settings, records_next_run(&plan->settings, last)) <
-			       now - HOUR_NS;
+	return last &&
+	       repository_next_run(&plan->settings, repository_next_run(&plan->settings, last)) <
+		       now - HOUR_NS;
 }
 
 /* The parts or repositories that have failed for one reason. */
@@ -265,19 +269,19 @@ static void judge_omitted_part(const struct volume_rules *rules, const struct co
 			       const char *title)
 {
 	struct arena *a = rules->turn->arena;
-	const int is_failing = cover_gap(a, rules->turn->state, c) == GAP_FAILING;
+	const int is_failing = coverage_gap(a, rules->turn->state, c) == GAP_FAILING;
 	const enum health_severity severity = is_failing ? HEALTH_WARNING : HEALTH_NOTICE;
 
 	if (c->service)
 		rules->found(rules->context, severity, "backup-cover",
 			     arena_printf(a, "%s of %s is not in the backups: %s", title,
-					  c->service->spec.name, cover_reasons[c->omission]));
-	else if (cover_services(a, rules->turn->state, c->repository).count)
+					  c->service->spec.name, coverage_reasons[c->omission]));
+	else if (coverage_services(a, rules->turn->state, c->repository).count)
 		rules->found(rules->context, severity, "backup-cover",
 			     arena_printf(a,
 					  "%s is not in the backups: %s; or give it up with "
 					  "'swarmbox volume rm %s'",
-					  title, cover_reasons[c->omission],
+					  title, coverage_reasons[c->omission],
 					  volume_argument(a, c->part.name)));
 }
 
@@ -286,8 +290,8 @@ static void judge_backup_part(const struct volume_rules *rules, const struct off
 			      const struct covered *c, struct map *causes, struct map *unsaved)
 {
 	struct arena *a = rules->turn->arena;
-	const struct backup_standing is = cover_standing(rules->turn->state, c);
-	const char *title = cover_title(a, &c->part, c);
+	const struct backup_standing is = coverage_standing(rules->turn->state, c);
+	const char *title = coverage_title(a, &c->part, c);
 	const char *user = c->service ? c->service->meta.id : "";
 
 	*rules->also = strings_with(a, &(struct strings){ 0 }, user);
@@ -332,18 +336,18 @@ static void judge_backup_parts(const struct volume_rules *rules, const struct of
 			       const char **object)
 {
 	struct arena *a = rules->turn->arena;
-	const struct list all = cover_all(a, rules->turn->state);
+	const struct list all = coverage_all(a, rules->turn->state);
 	struct map causes = { 0 }, unsaved = { 0 };
 	char time[TIME_TEXT_MAX];
 
 	for (uint32_t i = 0; i < all.count; i++) {
 		const struct covered *c = LIST_AT(&all, struct covered, i);
-		const struct repository *r = records_find(rules->turn->state, c->repository);
+		const struct repository *r = repository_find(rules->turn->state, c->repository);
 
 		if (!is_readable(&rules->stacks, c->repository))
 			continue;
 		*object = c->part.name;
-		if (!r || !r->wishes.count || !r->restore_err) /* else the restore is the cause */
+		if (!r || !r->requests.count || !r->restore_err) /* else the restore is the cause */
 			judge_backup_part(rules, plan, c, &causes, &unsaved);
 		rules->also->count = 0;
 	}
@@ -380,7 +384,7 @@ static void judge_backup_parts(const struct volume_rules *rules, const struct of
 static void judge_repository(const struct volume_rules *rules, const struct offsite_plan *plan,
 			     const struct repository *r)
 {
-	const struct offsite_verdict *verdict = records_verdict(plan, r->name);
+	const struct offsite_test_result *test_result = repository_test_result(plan, r->name);
 	const char *restore = explain_failed_restore(rules->turn, r);
 	struct arena *a = rules->turn->arena;
 
@@ -390,7 +394,7 @@ static void judge_repository(const struct volume_rules *rules, const struct offs
 			"the swarm is returning from its backup: see 'swarmbox offsite status'");
 	if (r->plan && ownership_judge(r) == OWNERSHIP_DRILL)
 		rules->found(rules->context, HEALTH_NOTICE, "backup-drill", ownership_drill_text);
-	if (*restore && records_is_recovering(plan, r))
+	if (*restore && repository_is_recovering(plan, r))
 		restore = arena_printf(a, "%s. See 'swarmbox offsite status'", restore);
 	else if (*restore && r->restore.phase != RESTORE_STUCK)
 		restore = arena_printf(a, "%s. To try again, repeat 'swarmbox offsite restore'",
@@ -400,25 +404,26 @@ static void judge_repository(const struct volume_rules *rules, const struct offs
 	for (uint32_t i = 0; i < list_restore_warnings(rules->turn, r).count; i++)
 		rules->found(rules->context, HEALTH_NOTICE, "restore",
 			     r->restore_warnings.items[i]);
-	if (!verdict || !plan->is_on || !cover_services(a, rules->turn->state, r->name).count)
+	if (!test_result || !plan->is_on ||
+	    !coverage_services(a, rules->turn->state, r->name).count)
 		return;
-	if (offsite_outcome_of(verdict) == OFFSITE_UNTRIED)
+	if (offsite_outcome_of(test_result) == OFFSITE_UNTRIED)
 		rules->found(
 			rules->context, HEALTH_NOTICE, "backup-verify",
 			arena_printf(a, "%s: " OFFSITE_UNVERIFIED ": see 'swarmbox offsite status'",
 				     r->name));
-	if (verdict->err)
+	if (test_result->err)
 		rules->found(rules->context, HEALTH_WARNING, "backup-verify",
 			     arena_printf(a,
 					  "the verification of %s has failed: %s. See "
 					  "'swarmbox offsite status', then verify again",
-					  r->name, verdict->err));
+					  r->name, test_result->err));
 }
 
 void backup_status_judge(const struct volume_rules *rules, const char **object)
 {
 	const struct state *s = rules->turn->state;
-	const struct offsite_plan *plan = records_plan(s);
+	const struct offsite_plan *plan = repository_plan(s);
 	struct arena *a = rules->turn->arena;
 	struct map causes = { 0 };
 
@@ -460,11 +465,11 @@ static void write_verification_metrics(const struct offsite_plan *plan, struct m
 		"swarm_backup_verification_failed gauge 1: the last verification has failed.",
 	};
 
-	for (int family = 0; family < 2 && plan->verdicts.count; family++) {
+	for (int family = 0; family < 2 && plan->test_results.count; family++) {
 		metrics_family(out, families[family]);
-		for (uint32_t i = 0; i < plan->verdicts.count; i++) {
-			const struct offsite_verdict *v =
-				LIST_AT(&plan->verdicts, struct offsite_verdict, i);
+		for (uint32_t i = 0; i < plan->test_results.count; i++) {
+			const struct offsite_test_result *v =
+				LIST_AT(&plan->test_results, struct offsite_test_result, i);
 
 			metrics_sample(out, family ? v->err != NULL : v->succeeded_at / 1000,
 				       "repository", v->repository);
@@ -482,16 +487,16 @@ void backup_status_metrics(const struct state *s, struct metrics *out)
 	};
 	struct arena a;
 
-	if (!records_plan(s) || !records_plan(s)->is_on)
+	if (!repository_plan(s) || !repository_plan(s)->is_on)
 		return;
 	arena_init(&a);
-	const struct list all = cover_all(&a, s);
+	const struct list all = coverage_all(&a, s);
 
 	for (int family = 0; family < FAMILIES; family++) {
 		metrics_family(out, families[family]);
 		for (uint32_t i = 0; i < all.count; i++) {
 			const struct covered *c = LIST_AT(&all, struct covered, i);
-			const struct backup_standing is = cover_standing(s, c);
+			const struct backup_standing is = coverage_standing(s, c);
 			const int64_t values[FAMILIES] = { !c->omission, is.saved_at / 1000,
 							   is.err || is.doubt };
 
@@ -502,5 +507,5 @@ void backup_status_metrics(const struct state *s, struct metrics *out)
 		}
 	}
 	arena_done(&a);
-	write_verification_metrics(records_plan(s), out);
+	write_verification_metrics(repository_plan(s), out);
 }

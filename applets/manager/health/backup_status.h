@@ -1,7 +1,7 @@
 /* backup_status.h - the backups off site for people, `health` and the metrics. Pure. */
-#ifndef SB_APPLETS_MANAGER_MONITOR_BACKUP_STATUS_H
-#define SB_APPLETS_MANAGER_MONITOR_BACKUP_STATUS_H
-#include "applets/manager/monitor/volume_rules.h"
+#ifndef SB_APPLETS_MANAGER_HEALTH_BACKUP_STATUS_H
+#define SB_APPLETS_MANAGER_HEALTH_BACKUP_STATUS_H
+#include "applets/manager/health/volume_rules.h"
 
 struct metrics;
 

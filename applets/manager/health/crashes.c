@@ -1,12 +1,12 @@
 /* Implements crashes.h. A node's clock may differ from the swarm's, so only differences between its
  * times count. One report may stand for several restarts. */
-#include "applets/manager/monitor/crashes.h"
+#include "applets/manager/health/crashes.h"
 #include <assert.h>
 #include <stdio.h>
 #include "base/mem.h"
 #include "base/timefmt.h"
 #include "applets/lib/model/condition.h"
-#include "applets/lib/model/doing.h"
+#include "applets/lib/model/container_state.h"
 
 enum {
 	FAILURES_APART_S = 3600, /* at most, in a loop */
@@ -66,7 +66,7 @@ static void add_ends(struct crash_series *s, const struct change *change, uint64
 {
 	const struct task *t = change->object;
 	const int64_t life_s = (int64_t)((uint64_t)measure_last_life_s(change->old, t) / ends);
-	const int has_failed = doing_last_exit(t) != 0 || t->status.state >= TASK_FAILED;
+	const int has_failed = container_state_last_exit(t) != 0 || t->status.state >= TASK_FAILED;
 
 	if (t->meta.updated_at > s->until_ns ||
 	    (life_s > EXITS_APART_S && has_outlived_ends(s, life_s)))
@@ -117,7 +117,7 @@ enum crash_loop crashes_find_loop(const struct map *all, const struct task *t, i
 {
 	char text[SLOT_KEY_MAX];
 	const struct crash_series *s = all->count ? map_get(all, write_slot_key(t, text)) : NULL;
-	const int is_up = doing_is_up(t) || in_place_is_well(t);
+	const int is_up = container_state_is_up(t) || in_place_is_well(t);
 
 	if (!s || s->count < CONDITION_FAILURES || now_ns > s->until_ns ||
 	    strcmp(s->task_id, t->meta.id) != 0 || t->job_iteration || task_has_succeeded(t) ||

@@ -3,8 +3,8 @@
  * The state has only a short history, and the number of a task's restarts in place. Each manager
  * notes when the ends came, whether a new task or the same container followed them.
  */
-#ifndef SB_APPLETS_MANAGER_MONITOR_CRASHES_H
-#define SB_APPLETS_MANAGER_MONITOR_CRASHES_H
+#ifndef SB_APPLETS_MANAGER_HEALTH_CRASHES_H
+#define SB_APPLETS_MANAGER_HEALTH_CRASHES_H
 #include "applets/manager/state/state.h"
 
 enum crash_loop { LOOP_NONE, LOOP_QUICK, LOOP_SLOW /* the program runs for over five minutes */ };

@@ -1,5 +1,5 @@
-/* Implements shortfalls.h. A log entry may change hundreds of tasks, and counts them only once. */
-#include "applets/manager/monitor/shortfalls.h"
+/* Implements degraded.h. A log entry may change hundreds of tasks, and counts them only once. */
+#include "applets/manager/health/degraded.h"
 #include "applets/manager/api/private.h"
 #include "base/mem.h"
 
@@ -45,8 +45,8 @@ static void count_global_shortfalls(struct map *all, const struct state *state,
 	}
 }
 
-void shortfalls_note(struct map *all, const struct state *state, const struct change *change,
-		     const int64_t *absent_ns)
+void degraded_note(struct map *all, const struct state *state, const struct change *change,
+		   const int64_t *absent_ns)
 {
 	const char *id = change->kind == OBJECT_SERVICE ? change->id : change->service_id;
 	const struct service *s = id ? state_service(state, id) : NULL;
@@ -66,7 +66,7 @@ void shortfalls_note(struct map *all, const struct state *state, const struct ch
 		known->since_ns = *absent_ns;
 }
 
-void shortfalls_restart(struct map *all, const struct state *state)
+void degraded_restart(struct map *all, const struct state *state)
 {
 	map_done_with_values(all);
 	map_init(all);
@@ -77,7 +77,7 @@ void shortfalls_restart(struct map *all, const struct state *state)
 	}
 }
 
-int64_t shortfalls_since(const struct map *all, const struct service *s)
+int64_t degraded_since(const struct map *all, const struct service *s)
 {
 	const struct shortfall *known = map_get(all, slice_of(s->meta.id));
 

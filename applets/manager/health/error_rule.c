@@ -1,13 +1,13 @@
 /* Implements error_rule.h. Only errors are evidence: a streak does not grow late while the route
  * gets no requests. */
-#include "applets/manager/monitor/errors/error_rule.h"
-#include "applets/manager/api/deployed.h"
+#include "applets/manager/health/error_rule.h"
+#include "applets/manager/api/services/deploy_routes.h"
 #include "applets/manager/api/scope.h"
 #include "applets/manager/history/rollback_plan.h"
 #include "applets/manager/state/claims.h"
 #include "applets/manager/state/revisions.h"
 #include "applets/lib/engine/project_labels.h"
-#include "applets/lib/model/kept.h"
+#include "applets/lib/model/persistent.h"
 #include "applets/lib/model/settings.h"
 
 /* A node dates its answers only this exactly. */
@@ -105,7 +105,7 @@ static const struct revision *find_release_before(const struct state *state, con
 
 static bool is_of_project(const struct service *s)
 {
-	return labels_get(&s->spec.labels, KEPT_COMPOSE_LABEL) && revisions_stack_of(s);
+	return labels_get(&s->spec.labels, PERSISTENT_COMPOSE_LABEL) && revisions_stack_of(s);
 }
 
 static const char *word_stack_command(struct arena *a, const struct service *s, const char *verb)
@@ -163,7 +163,7 @@ static const char *blame_service_update(struct arena *a, const struct service *s
 /* Returns the route's first host and path, or else its name; NULL if the service has lost it. */
 static const char *name_failing_route(struct call *c, const struct failing_route *r)
 {
-	const struct strings *served = &claims_find(deployed_claims(c), r->service_id)->served;
+	const struct strings *served = &claims_find(deploy_routes_claims(c), r->service_id)->served;
 	const char *shown = nullptr;
 
 	for (uint32_t i = 0; i < served->count && !shown; i++) {

@@ -3,9 +3,9 @@
  * It looks only at the routes of failing_routes.h, so it costs nothing while all routes work.
  * docs/reference/health.md has the rules that users see.
  */
-#ifndef SB_APPLETS_MANAGER_MONITOR_ERRORS_ERROR_RULE_H
-#define SB_APPLETS_MANAGER_MONITOR_ERRORS_ERROR_RULE_H
-#include "applets/manager/monitor/errors/failing_routes.h"
+#ifndef SB_APPLETS_MANAGER_HEALTH_ERROR_RULE_H
+#define SB_APPLETS_MANAGER_HEALTH_ERROR_RULE_H
+#include "applets/manager/health/failing_routes.h"
 
 struct call;
 

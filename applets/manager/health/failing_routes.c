@@ -1,6 +1,6 @@
 /* Implements failing_routes.h. The nodes report at different moments, so one node's good answers
  * must not count as a recovery before the others' errors have arrived. */
-#include "applets/manager/monitor/errors/failing_routes.h"
+#include "applets/manager/health/failing_routes.h"
 #include <stdio.h>
 #include "applets/manager/dispatch/assignments.h"
 #include "applets/manager/pass/pass.h"

@@ -1,13 +1,13 @@
 /* failing_routes.h - sums the answers of the routes that fail at some node. Pure.
  *
- * A node reports a route by itself only during an error streak (worker/reports/answers.h). The
+ * A node reports a route by itself only during an error streak (worker/reports/route_answers.h). The
  * leader then orders all nodes to watch that service, so the sum has their good answers, too.
  * Nothing of this is in the log: a new leader learns the streaks' ages from the nodes.
  *
  * Calls dispatch/ and state/.
  */
-#ifndef SB_APPLETS_MANAGER_MONITOR_ERRORS_FAILING_ROUTES_H
-#define SB_APPLETS_MANAGER_MONITOR_ERRORS_FAILING_ROUTES_H
+#ifndef SB_APPLETS_MANAGER_HEALTH_FAILING_ROUTES_H
+#define SB_APPLETS_MANAGER_HEALTH_FAILING_ROUTES_H
 #include "applets/lib/model/error_streak.h"
 #include "applets/lib/model/session.h"
 

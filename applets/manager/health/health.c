@@ -1,35 +1,35 @@
 /*
  * The rules of GET /swarm/health, see private.h and health_run.h.
  *
- * The rules have no memory but crashes.h and shortfalls.h, which follow the log. So they cost
+ * The rules have no memory but crashes.h and degraded.h, which follow the log. So they cost
  * little while no client asks, and a new leader comes to the same result.
  */
 #include <stdarg.h>
 #include <stdio.h>
 #include "applets/manager/api/autonomous.h"
-#include "applets/manager/api/foreign.h"
+#include "applets/manager/api/redaction.h"
 #include "applets/manager/api/level_rise.h"
 #include "applets/manager/migrate/migrate.h"
-#include "applets/manager/api/placement.h"
+#include "applets/manager/api/volumes/placement.h"
 #include "applets/manager/api/scope.h"
-#include "applets/manager/monitor/affected.h"
-#include "applets/manager/monitor/backup_status.h"
-#include "applets/manager/monitor/health_run.h"
-#include "applets/manager/monitor/identities.h"
-#include "applets/manager/monitor/image_rules.h"
-#include "applets/manager/monitor/private.h"
-#include "applets/manager/monitor/service_rules.h"
-#include "applets/manager/monitor/versions.h"
-#include "applets/manager/monitor/volume_rules.h"
-#include "applets/manager/offsite/records.h"
-#include "applets/manager/orchestrate/keeping.h"
-#include "applets/manager/volumes/facts/unfit_files.h"
+#include "applets/manager/health/affected.h"
+#include "applets/manager/health/backup_status.h"
+#include "applets/manager/health/health_run.h"
+#include "applets/manager/health/identity_rules.h"
+#include "applets/manager/health/image_rules.h"
+#include "applets/manager/health/private.h"
+#include "applets/manager/health/service_rules.h"
+#include "applets/manager/health/version_rules.h"
+#include "applets/manager/health/volume_rules.h"
+#include "applets/manager/backups/repository.h"
+#include "applets/manager/orchestrate/in_place_slot.h"
+#include "applets/manager/mounts/unfit_files.h"
 #include "applets/lib/model/older.h"
-#include "applets/lib/model/doing.h"
+#include "applets/lib/model/container_state.h"
 #include "applets/lib/model/payload.h"
 #include "applets/lib/model/settings.h"
 #include "applets/lib/model/version.h"
-#include "applets/manager/monitor/route_rules.h"
+#include "applets/manager/health/route_rules.h"
 #include "applets/lib/model/offsite.h"
 
 enum {
@@ -59,7 +59,7 @@ struct findings {
 	struct image_search images;
 	struct volume_rules volumes;
 	struct affected affected;
-	struct foreign foreign;
+	struct redaction foreign;
 };
 
 /* Returns 1 if the object belongs to the reader's stacks, or concerns every stack. */
@@ -106,8 +106,8 @@ static void write_problem(struct findings *f, enum severity severity, const char
 	json_printf(f->w, "'severity':%s,'rule':%s,'object':%s", severity_names[severity], rule,
 		    n || is_object_shown(f) ? f->object : "");
 	if (n)	/* alerts tell such problems apart by their subject, too */
-		json_put_str(f->w, "subject", foreign_hide_name(&f->foreign, a, n->subject));
-	json_put_str(f->w, "text", foreign_hide(&f->foreign, a, text));
+		json_put_str(f->w, "subject", redaction_hide_name(&f->foreign, a, n->subject));
+	json_put_str(f->w, "text", redaction_hide(&f->foreign, a, text));
 	json_put_array(f->w, "services");
 	for (struct map_entry *e = map_first(&f->affected.names); e; e = map_next(e)) {
 		json_write_string(f->w, e->key);
@@ -190,7 +190,7 @@ static void judge_managers(struct findings *f)
 
 static void judge_versions(struct findings *f)
 {
-	const char *mixed = versions_mixed(f->turn), *waiting = versions_waiting(f->turn);
+	const char *mixed = version_rules_mixed(f->turn), *waiting = version_rules_waiting(f->turn);
 
 	if (mixed)
 		add_problem(f, NOTICE, "version", "%s. See 'swarmbox upgrade --help'", mixed);
@@ -206,7 +206,7 @@ static void judge_binary(struct findings *f, const struct node *n)
 					node_level(n) : 0;
 	const char *missed = autonomous_missed(f->turn, n);
 	const char *too_old = level ? level_rise_excludes(f->turn, level) : NULL;
-	const char *lacks = n->status.state == NODE_DOWN ? NULL : versions_unit_lacks(f->turn, n);
+	const char *lacks = n->status.state == NODE_DOWN ? NULL : version_rules_unit_lacks(f->turn, n);
 
 	if (missed)
 		add_problem(f, NOTICE, "behind", "node %s is behind: %s. Check that host's link",
@@ -238,7 +238,7 @@ static void judge_node_settings(struct findings *f, const struct node *n)
 static void judge_node(struct findings *f, const struct node *n)
 {
 	const struct api_manager *m = api_manager_find(f->turn, n->meta.id);
-	const char *name = monitor_node_name(n), *older = versions_older(f->turn, n);
+	const char *name = monitor_node_name(n), *older = version_rules_older(f->turn, n);
 
 	if (m && m->reachable && !m->votes && f->turn->now_ms >= m->since_ms + VOTE_WAIT_MS)
 		add_problem(f, WARNING, "quorum", "manager %s has no vote, because it has not "
@@ -251,7 +251,7 @@ static void judge_node(struct findings *f, const struct node *n)
 		add_problem(f, n->status.state == NODE_UNKNOWN ||
 			    n->spec.availability == AVAILABILITY_DRAIN ? NOTICE : WARNING, "node",
 			    "node %s %s%s", name, n->status.state == NODE_DOWN ? "is down" :
-			    "is not ready", identities_absence(f->turn, n));
+			    "is not ready", identity_rules_absence(f->turn, n));
 	else if (f->turn->dispatch && !assignments_session(f->turn->dispatch, n->meta.id).id)
 		add_problem(f, NOTICE, "node", "node %s is not connected to the leader. %s", name,
 			    HEALTH_CHECK_HOST);
@@ -303,7 +303,7 @@ static void judge_stopped(struct findings *f, const struct monitor *m, const str
 	const struct task *t = state_service_tasks(state, s->meta.id, &it);
 
 	while (t && !(map_find(&m->stopped, slice_of(t->meta.id)) && task_is_active(t) &&
-		      (doing_is_up(t) || in_place_is_well(t))))
+		      (container_state_is_up(t) || in_place_is_well(t))))
 		t = state_tasks_next(&it);
 	const struct node *n = t ? state_node(state, t->node_id) : NULL;
 
@@ -324,7 +324,7 @@ static void judge_service(struct findings *f, struct api *api, const struct serv
 	const struct monitor *m = api->monitor;
 	const struct container_spec *container = s->spec.task_template.container_spec;
 
-	if (offsite_is_trial(s->spec.name))
+	if (offsite_is_restore_test(s->spec.name))
 		return; /* its verification tells */
 	if (m->stopped.count && !monitor_leader(f->turn))
 		judge_stopped(f, m, s);
@@ -399,7 +399,7 @@ static void judge_swarm_part(struct findings *f, const void *cluster)
 		f->is_for_all = f->hits_tasks = 0;
 	}
 	node_problems_judge(&c->api->monitor->problems, c->turn, add_node_problem, f);
-	identities_judge(c->turn, add_node_problem, f);
+	identity_rules_judge(c->turn, add_node_problem, f);
 }
 
 static void judge_service_part(struct findings *f, const void *service)
@@ -585,20 +585,20 @@ bool health_run_continue(struct health_run *run, struct call *c, struct json_wri
 {
 	const struct state *state = c->turn->state;
 	struct findings f = { .turn = c->turn, .w = w, .affected.call = c, .run = run, .call = c,
-			      .is_recovering = records_is_any_advancing(state) };
+			      .is_recovering = repository_is_any_advancing(state) };
 
 	c->author.stacks = run->stacks;
 	f.volumes = (struct volume_rules){ c->turn, add_volume_problem, &f, run->stacks, &f.also,
 					   placement_view(c) };
 	f.images = (struct image_search){ &f.volumes, &f.object, run->arena,
 					  .named = &run->lost_images };
-	foreign_init(&f.foreign, state, &run->stacks);
+	redaction_init(&f.foreign, state, &run->stacks);
 	if (run->part == 0)
 		judge_leadership(&f);
 	judge_next_objects(&f);
 	image_rules_done(&f.images);
 	affected_done(&f.affected);
-	foreign_done(&f.foreign);
+	redaction_done(&f.foreign);
 	return run->part == HEALTH_PARTS;
 }
 
@@ -634,7 +634,7 @@ static int write_health_piece(struct call *c, struct listing *l)
 	body_begin(&rest);
 	json_open_object(&rest.w);
 	if (answer->has_routes)
-		routes_write(c, &rest.w);
+		route_certificates_write(c, &rest.w);
 	health_run_end(&answer->run, c, &rest.w);
 	json_close_object(&rest.w);
 	l->body.text.failed |= rest.text.failed;
@@ -650,7 +650,7 @@ enum api_outcome health_read(struct call *c)
 
 		body_begin(&b);
 		json_open_object(&b.w);
-		routes_write(c, &b.w);
+		route_certificates_write(c, &b.w);
 		json_close_object(&b.w);
 		return body_send(c, 200, &b);
 	}

@@ -4,8 +4,8 @@
  * an evaluation lists the objects at its beginning, and each step judges some of them as they are
  * then. A stack's services are judged together. Up to about 70 services, one piece is enough.
  */
-#ifndef SB_APPLETS_MANAGER_MONITOR_HEALTH_RUN_H
-#define SB_APPLETS_MANAGER_MONITOR_HEALTH_RUN_H
+#ifndef SB_APPLETS_MANAGER_HEALTH_HEALTH_RUN_H
+#define SB_APPLETS_MANAGER_HEALTH_HEALTH_RUN_H
 #include "base/strings.h"
 #include "codec/json.h"
 

@@ -1,5 +1,5 @@
-/* Implements identities.h. */
-#include "applets/manager/monitor/identities.h"
+/* Implements identity_rules.h. */
+#include "applets/manager/health/identity_rules.h"
 #include "applets/manager/dispatch/assignments.h"
 #include "base/ascii.h"
 
@@ -31,7 +31,7 @@ static const char *word_node_message(struct arena *a, const struct node *n)
 	return arena_printf(a, "%s%.300s. %s", *message ? ": " : "", message, HEALTH_CHECK_HOST);
 }
 
-const char *identities_absence(const struct api_context *turn, const struct node *n)
+const char *identity_rules_absence(const struct api_context *turn, const struct node *n)
 {
 	const struct node_description *d = &n->description;
 	const bool is_member = api_manager_find(turn, n->meta.id) != NULL;
@@ -55,7 +55,7 @@ const char *identities_absence(const struct api_context *turn, const struct node
 }
 
 static struct node_finding word_clone(struct arena *a, const struct node *n,
-				      const struct rival *rival)
+				      const struct duplicate_session *rival)
 {
 	const char *address = ip_format(rival->address, arena_new(a, IP_TEXT_MAX));
 	const char *text = arena_printf(
@@ -116,17 +116,17 @@ static void judge_namesakes(const struct api_context *turn,
 	map_done(&down);
 }
 
-void identities_judge(const struct api_context *turn,
-		      void (*found)(void *context, const struct node_finding *f), void *context)
+void identity_rules_judge(const struct api_context *turn,
+			  void (*found)(void *context, const struct node_finding *f), void *context)
 {
 	struct map_entry *e = turn->dispatch ? map_first(&turn->dispatch->rivals.all) : NULL;
 	struct node_finding finding;
 
 	for (; e; e = map_next(e)) {
-		const struct rival *rival = e->value;
+		const struct duplicate_session *rival = e->value;
 		const struct node *n = state_node(turn->state, rival->node_id);
 
-		if (!n || rival->stage != RIVAL_CLONE)
+		if (!n || rival->stage != DUPLICATE_CLONE)
 			continue;
 		finding = word_clone(turn->arena, n, rival);
 		found(context, &finding);

@@ -1,6 +1,6 @@
 /* Implements image_rules.h. A revision's services are copies, which outlast a removed service. */
-#include "applets/manager/monitor/image_rules.h"
-#include "applets/manager/state/kept_specs.h"
+#include "applets/manager/health/image_rules.h"
+#include "applets/manager/state/retained_specs.h"
 #include "applets/manager/state/revisions.h"
 #include "applets/manager/transfers/pushed.h"
 #include "applets/lib/engine/images/image_version.h"

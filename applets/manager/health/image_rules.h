@@ -5,9 +5,9 @@
  *
  * docs/reference/health.md has the rules that users see.
  */
-#ifndef SB_APPLETS_MANAGER_MONITOR_IMAGE_RULES_H
-#define SB_APPLETS_MANAGER_MONITOR_IMAGE_RULES_H
-#include "applets/manager/monitor/volume_rules.h"
+#ifndef SB_APPLETS_MANAGER_HEALTH_IMAGE_RULES_H
+#define SB_APPLETS_MANAGER_HEALTH_IMAGE_RULES_H
+#include "applets/manager/health/volume_rules.h"
 
 struct revision;
 

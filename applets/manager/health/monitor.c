@@ -1,15 +1,15 @@
 /* Keeps the nodes' load and the services' restarts, and writes the swarm's metrics. Implements
  * monitor.h. */
 #include <stdio.h>
-#include "applets/manager/monitor/crashes.h"
-#include "applets/manager/monitor/private.h"
-#include "applets/manager/monitor/backup_status.h"
-#include "applets/manager/monitor/shortfalls.h"
+#include "applets/manager/health/crashes.h"
+#include "applets/manager/health/private.h"
+#include "applets/manager/health/backup_status.h"
+#include "applets/manager/health/degraded.h"
 #include "applets/manager/pass/pass.h"
-#include "applets/manager/volumes/facts/bound.h"
+#include "applets/manager/mounts/pinned.h"
 #include "base/mem.h"
 #include "codec/metrics.h"
-#include "applets/lib/model/doing.h"
+#include "applets/lib/model/container_state.h"
 
 #define LOAD_BYTES_MAX (UINT64_C(1) << 56)	/* a hundred times as much fits into 64 bits */
 
@@ -45,7 +45,7 @@ void monitor_restart(struct monitor *m, const struct state *state)
 	monitor_reset(m);
 	map_done_with_values(&m->crashes);
 	map_init(&m->crashes);
-	shortfalls_restart(&m->shortfalls, state);
+	degraded_restart(&m->shortfalls, state);
 }
 
 void monitor_done(struct monitor *m)
@@ -107,7 +107,7 @@ void monitor_note(struct api *api, const struct state *state, const struct chang
 	const char *service_id = change->service_id;
 	const uint64_t ends = service_id ? crashes_note(&m->crashes, change) : 0;
 
-	shortfalls_note(&m->shortfalls, state, change,
+	degraded_note(&m->shortfalls, state, change,
 			map_get(&m->absences, slice_of(change->node_id)));
 	view_note(m, change->kind, change->id);
 	if (service_id)
@@ -270,7 +270,7 @@ static void write_exit_metrics(const struct state *state, struct metrics *out)
 		if (!count++)
 			metrics_family(out, "swarm_service_last_exit_code gauge Of the last end of "
 				       "a kept container.");
-		metrics_sample(out, doing_last_exit(last), "service stack", s->spec.name,
+		metrics_sample(out, container_state_last_exit(last), "service stack", s->spec.name,
 			       monitor_stack(&s->spec.labels));
 	}
 }
@@ -287,7 +287,7 @@ static void write_copy_metrics(const struct state *state, struct metrics *out)
 		char slot[24];
 
 		arena_reset(&scratch);
-		copy = task_is_active(t) ? bound_copy(&scratch, state, t, 1) : NULL;
+		copy = task_is_active(t) ? pinned_copy(&scratch, state, t, 1) : NULL;
 		if (!copy)
 			continue;
 		if (!count++)

@@ -4,7 +4,7 @@
  *	view.c		GET /swarm/view: a summary of everything, then the differences
  *	health.c	GET /swarm/health: what is wrong now; with service_rules.c, volume_rules.c
  *	errors/		routes that answer nearly only with errors
- *	recent.c	the tasks' usage and the last changes, for the web page
+ *	activity.c	the tasks' usage and the last changes, for the web page
  *	catalog.c	GET /v1/catalog/, /v1/health/: services and tasks, like Consul's
  *	acts.c		POST /swarm/act/: the few changes that the web page may make
  *	logins.c	/swarm/logins: the logins of the web page
@@ -30,11 +30,11 @@
  *   routes from some nodes.
  * - `guard`: A service without routes has an unused middleware.
  */
-#ifndef SB_APPLETS_MANAGER_MONITOR_H
-#define SB_APPLETS_MANAGER_MONITOR_H
-#include "applets/manager/monitor/view_health.h"
-#include "applets/manager/monitor/errors/failing_routes.h"
-#include "applets/manager/monitor/node_problems.h"
+#ifndef SB_APPLETS_MANAGER_HEALTH_MONITOR_H
+#define SB_APPLETS_MANAGER_HEALTH_MONITOR_H
+#include "applets/manager/health/view_health.h"
+#include "applets/manager/health/failing_routes.h"
+#include "applets/manager/health/node_problems.h"
 #include "applets/manager/state/state.h"
 #include "applets/lib/model/session.h"
 
@@ -48,7 +48,7 @@ struct monitor {
 	struct map loads;	/* node id -> struct load_history */
 	struct map restarts;	/* service id -> number */
 	struct map crashes;	/* see crashes.h */
-	struct map shortfalls;	/* see shortfalls.h */
+	struct map shortfalls;	/* see degraded.h */
 	struct map absences;	/* node id -> int64_t of monitor_absent */
 	struct map stopped;	/* ids of tasks: see monitor_stopped */
 	struct map usages;	/* id of a task that a page has shown -> what it uses */

@@ -1,7 +1,7 @@
 /* Implements node_problems.h. */
-#include "applets/manager/monitor/node_problems.h"
+#include "applets/manager/health/node_problems.h"
 #include <stdio.h>
-#include "applets/manager/monitor/private.h"
+#include "applets/manager/health/private.h"
 #include "base/mem.h"
 #include "codec/metrics.h"
 #include "applets/lib/engine/project_labels.h"

@@ -1,6 +1,6 @@
 /* node_problems.h - the problems that the nodes have reported to this leader. Pure. */
-#ifndef SB_APPLETS_MANAGER_MONITOR_NODE_PROBLEMS_H
-#define SB_APPLETS_MANAGER_MONITOR_NODE_PROBLEMS_H
+#ifndef SB_APPLETS_MANAGER_HEALTH_NODE_PROBLEMS_H
+#define SB_APPLETS_MANAGER_HEALTH_NODE_PROBLEMS_H
 #include "applets/lib/model/session.h"
 
 struct api_context;

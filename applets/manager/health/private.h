@@ -1,8 +1,8 @@
 /* private.h - the handlers of monitor.h, and what they share. Pure. Only for the API. */
-#ifndef SB_APPLETS_MANAGER_MONITOR_PRIVATE_H
-#define SB_APPLETS_MANAGER_MONITOR_PRIVATE_H
+#ifndef SB_APPLETS_MANAGER_HEALTH_PRIVATE_H
+#define SB_APPLETS_MANAGER_HEALTH_PRIVATE_H
 #include "applets/manager/api/private.h"
-#include "applets/manager/monitor/monitor.h"
+#include "applets/manager/health/monitor.h"
 #include "applets/lib/model/web.h"
 
 enum { LOAD_CPU, LOAD_MEMORY, LOAD_DISK, LOAD_KINDS };
@@ -35,7 +35,7 @@ enum api_outcome monitor_targets(struct call *c);
  * With ?brief, a task that is otherwise like the last object is [id, slot, node, created, changed,
  * started, since], with its times counted from that object's: a quarter of the bytes.
  *
- * With ?placement=SERVICE, the answer has only that service's member of api/placement.h.
+ * With ?placement=SERVICE, the answer has only that service's member of volumes/placement.h.
  *
  * A login for some stacks gets the nodes, and only what belongs to these stacks (api/scope.h).
  */
@@ -65,14 +65,14 @@ struct lb_route;
 struct payload;
 /* Writes the member that ?routes=1 adds to the health, with an element for each host of a route:
  * "routes": [{"service", "route", "host", "certificates": [{"secret", "expires"}]}]. */
-void routes_write(struct call *c, struct json_writer *w);
+void route_certificates_write(struct call *c, struct json_writer *w);
 /* Returns the names of the secrets with the route's chains for a host, in the route's arena. */
-struct strings routes_chains(const struct state *state, struct lb_route *route, const char *host);
+struct strings route_certificates_chains(const struct state *state, struct lb_route *route, const char *host);
 /* Returns those of keyring_names without which all of the route's hosts work, likewise. */
-struct strings routes_spare_secrets(const struct state *state, struct lb_route *route);
+struct strings route_certificates_spare_secrets(const struct state *state, struct lb_route *route);
 /* Returns when a secret's first certificate expires, in Unix milliseconds. 0: it lacks one, or is
  * NULL. */
-int64_t routes_expiry_ms(const struct payload *secret);
+int64_t route_certificates_expiry_ms(const struct payload *secret);
 
 enum api_outcome catalog_read(struct call *c);
 /* Wakes the reads that wait for a change of that service; NULL: of any service. */
@@ -85,9 +85,9 @@ enum api_outcome acts_run(struct call *c);
 /* GET /swarm/usage/SERVICE,...: {TASK-ID: {"memory": bytes, "cpu": thousandths of a CPU}} of the
  * tasks whose programs run, as far as it is known. Each request makes the nodes measure for the
  * next request. */
-enum api_outcome recent_usage(struct call *c);
+enum api_outcome activity_usage(struct call *c);
 /* GET /swarm/changes: the lines that GET /events has of the past. */
-enum api_outcome recent_changes(struct call *c);
+enum api_outcome activity_changes(struct call *c);
 
 /* GET /swarm/logins: [struct web_login]. */
 enum api_outcome logins_list(struct call *c);

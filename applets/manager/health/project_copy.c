@@ -1,9 +1,9 @@
 /* Implements project_copy.h. The sizes are those that the nodes have last measured (volumes.h). */
-#include "applets/manager/monitor/projects/project_copy.h"
-#include "applets/manager/api/placement.h"
-#include "applets/manager/monitor/private.h"
-#include "applets/manager/volumes/affinity/departure.h"
-#include "applets/manager/volumes/facts/bound.h"
+#include "applets/manager/health/project_copy.h"
+#include "applets/manager/api/volumes/placement.h"
+#include "applets/manager/health/private.h"
+#include "applets/manager/project_placement/live_migration.h"
+#include "applets/manager/mounts/pinned.h"
 #include "applets/lib/model/settings.h"
 
 /* A volume becomes a part only with its first task, so the services' mounts count. */
@@ -18,7 +18,8 @@ static int has_data_to_copy(struct pass *view, const struct project_data *data)
 		for (uint32_t n = 0; n < all.count; n++) {
 			const struct mounted *m = LIST_AT(&all, struct mounted, n);
 
-			if (!kept_is_tie(m->name) && mounted_is_bound(view->state, &s->spec, m) &&
+			if (!persistent_is_tie(m->name) &&
+			    mounted_is_bound(view->state, &s->spec, m) &&
 			    !project_data_is_spared(data, project_data_part(data, m->name)))
 				return 1;
 		}
@@ -43,7 +44,7 @@ static void write_part(struct call *c, struct json_writer *w, const struct volum
 
 	json_open_object(w);
 	json_put_str(w, "Name", v->name);
-	json_put_bool(w, "InUse", bound_is_in_use(s, v) && !bound_is_lost(s, volume_home(v)));
+	json_put_bool(w, "InUse", pinned_is_in_use(s, v) && !holder_is_lost(s, volume_home(v)));
 	json_put_bool(w, "Whole", v->copy && v->copy->copied_at);
 	if (bytes >= 0)
 		json_put_i64(w, "Bytes", bytes);
@@ -58,7 +59,7 @@ enum api_outcome project_copy_read(struct call *c)
 {
 	struct pass *view = placement_view(c);
 	const struct project_data *data = project_data_find(view, c->ref);
-	const struct list gaps = departure_list_gaps(view, data);
+	const struct list gaps = move_check_list_gaps(view, data);
 	struct body b;
 
 	if (!data || !data->is_copied)
@@ -70,14 +71,14 @@ enum api_outcome project_copy_read(struct call *c)
 	for (uint32_t i = 0; i < data->part_count; i++) {
 		const struct project_part *part = &data->parts[i];
 
-		if (!kept_is_tie(part->volume->name) && !project_data_is_spared(data, part) &&
+		if (!persistent_is_tie(part->volume->name) && !project_data_is_spared(data, part) &&
 		    (part->volume->copy || project_data_is_in_set(data, part)))
 			write_part(c, &b.w, part->volume);
 	}
 	json_close_array(&b.w);
 	json_put_array(&b.w, "Gaps");
 	for (uint32_t i = 0; i < gaps.count; i++) {
-		const struct departure_gap *gap = LIST_AT(&gaps, struct departure_gap, i);
+		const struct failover_gap *gap = LIST_AT(&gaps, struct failover_gap, i);
 
 		json_open_object(&b.w);
 		json_put_str(&b.w, "Text", gap->text);

@@ -1,8 +1,8 @@
 /* The routes in GET /swarm/health?routes=1, with the dates of their certificates. See private.h.
  *
  * With ?routes-of=STACK, the answer has nothing else, and only that stack's routes. */
-#include "applets/manager/monitor/private.h"
-#include "applets/manager/api/deployed.h"
+#include "applets/manager/health/private.h"
+#include "applets/manager/api/services/deploy_routes.h"
 #include "applets/manager/state/claims.h"
 #include "applets/lib/routes/keyring.h"
 #include "applets/lib/routes/labelled.h"
@@ -12,7 +12,7 @@
 #include "crypt/web.h"
 #include "applets/lib/model/payload.h"
 
-int64_t routes_expiry_ms(const struct payload *secret)
+int64_t route_certificates_expiry_ms(const struct payload *secret)
 {
 	struct slice data = slice_of(secret ? secret->spec.data : NULL);
 	int64_t end_s = 0;
@@ -37,7 +37,8 @@ static int is_host_in_secret(const struct payload *secret, const char *host)
 	return covers;
 }
 
-struct strings routes_chains(const struct state *state, struct lb_route *route, const char *host)
+struct strings route_certificates_chains(const struct state *state, struct lb_route *route,
+					 const char *host)
 {
 	struct arena *a = &route->arena;
 	const struct strings *named = &route->set.certificate;
@@ -60,7 +61,7 @@ struct strings routes_chains(const struct state *state, struct lb_route *route, 
 	return chains;
 }
 
-struct strings routes_spare_secrets(const struct state *state, struct lb_route *route)
+struct strings route_certificates_spare_secrets(const struct state *state, struct lb_route *route)
 {
 	struct arena *a = &route->arena;
 	struct strings spare = { 0 }, shown = { 0 };
@@ -68,7 +69,8 @@ struct strings routes_spare_secrets(const struct state *state, struct lb_route *
 	if (!route->subjects.count || (!route->set.acme_dns && !subjects_stand_in(a, route)))
 		return spare;
 	for (uint32_t i = 0; i < route->set.host.count; i++) {
-		const struct strings chains = routes_chains(state, route, route->set.host.items[i]);
+		const struct strings chains =
+			route_certificates_chains(state, route, route->set.host.items[i]);
 
 		for (uint32_t k = 0; k < chains.count; k++)
 			shown = strings_with(a, &shown, chains.items[k]);
@@ -91,20 +93,20 @@ struct strings routes_spare_secrets(const struct state *state, struct lb_route *
 static void put_route_host(struct call *c, struct json_writer *w, struct lb_route *route,
 			   const char *host)
 {
-	struct strings chains = routes_chains(c->turn->state, route, host);
+	struct strings chains = route_certificates_chains(c->turn->state, route, host);
 
 	json_printf(w, "'route':%s,'host':%s", route->set.name, host);
 	json_put_array(w, "certificates");
 	for (uint32_t i = 0; i < chains.count; i++)
 		json_printf(w, "{'secret':%s,'expires':%jd}", chains.items[i],
-			    routes_expiry_ms(state_find_name(c->turn->state, OBJECT_SECRET,
-							     chains.items[i])));
+			    route_certificates_expiry_ms(state_find_name(
+				    c->turn->state, OBJECT_SECRET, chains.items[i])));
 	json_close_array(w);
 }
 
 static void put_service_routes(struct call *c, struct json_writer *w, const struct service *s)
 {
-	const struct claimant *by = claims_find(deployed_claims(c), s->meta.id);
+	const struct claimant *by = claims_find(deploy_routes_claims(c), s->meta.id);
 	struct lb_route *route;
 
 	for (uint32_t i = 0; i < by->served.count; i++) {
@@ -121,7 +123,7 @@ static void put_service_routes(struct call *c, struct json_writer *w, const stru
 	}
 }
 
-void routes_write(struct call *c, struct json_writer *w)
+void route_certificates_write(struct call *c, struct json_writer *w)
 {
 	const struct state *state = c->turn->state;
 	const char *stack = query_text(c, "routes-of");

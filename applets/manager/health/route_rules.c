@@ -1,8 +1,8 @@
 /* Implements route_rules.h. */
-#include "applets/manager/monitor/route_rules.h"
-#include "applets/manager/api/deployed.h"
-#include "applets/manager/api/route_faults.h"
-#include "applets/manager/monitor/errors/error_rule.h"
+#include "applets/manager/health/route_rules.h"
+#include "applets/manager/api/services/deploy_routes.h"
+#include "applets/manager/api/services/route_faults.h"
+#include "applets/manager/health/error_rule.h"
 #include "applets/manager/network/allocate.h"
 #include "applets/lib/routes/defaults.h"
 #include "applets/lib/routes/traefik/labels.h"
@@ -25,7 +25,7 @@ static const char *advise_on_secret(const struct state *state, struct lb_route *
 static void find_route_problem(const struct state *state, struct lb_route *route,
 			       struct errmsg *why)
 {
-	struct strings spare = routes_spare_secrets(state, route);
+	struct strings spare = route_certificates_spare_secrets(state, route);
 	const struct labels lacking = route_faults_of_secrets(&route->arena, state, route, 0);
 
 	for (uint32_t i = 0; i < lacking.count && !why->text[0]; i++)
@@ -270,7 +270,7 @@ static void judge_clear_text(struct call *c, const struct volume_rules *r)
 
 	if (!awaits_choice(s))
 		return;
-	const struct claims *all = deployed_claims(c);
+	const struct claims *all = deploy_routes_claims(c);
 
 	for (uint32_t i = 0; i < all->count; i++) {
 		const struct claimant *by = &all->items[i];
@@ -303,13 +303,13 @@ void route_rules_judge_service(struct call *c, const struct volume_rules *r,
 			       const struct service *s, const struct strings *traefiks)
 {
 	const struct state *state = c->turn->state;
-	const struct claims *all = deployed_claims(c);
+	const struct claims *all = deploy_routes_claims(c);
 	const struct port_config *p = s->endpoint.ports.items;
 	const char *advice =
 		traefiks->count ? NULL : routing_advise_following(c->turn->arena, state, &s->spec);
 
 	judge_routes(r, s, claims_find(all, s->meta.id),
-		     routing_follows_traefik(state) ? deployed_shared(c) : NULL);
+		     routing_follows_traefik(state) ? deploy_routes_shared(c) : NULL);
 	judge_unseen_service(r, s, traefiks);
 	for (uint32_t i = 0; i < s->endpoint.ports.count; i++)
 		if (p[i].publish_mode == PUBLISH_HOST && claims_has_port(&all->ports, &p[i]))

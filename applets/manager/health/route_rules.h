@@ -1,7 +1,7 @@
 /* route_rules.h - the rules of `health` about routes. Pure. */
-#ifndef SB_APPLETS_MANAGER_MONITOR_ROUTE_RULES_H
-#define SB_APPLETS_MANAGER_MONITOR_ROUTE_RULES_H
-#include "applets/manager/monitor/volume_rules.h"
+#ifndef SB_APPLETS_MANAGER_HEALTH_ROUTE_RULES_H
+#define SB_APPLETS_MANAGER_HEALTH_ROUTE_RULES_H
+#include "applets/manager/health/volume_rules.h"
 
 /* Returns the ids of the services that run Traefik, in a. */
 struct strings route_rules_list_traefiks(struct arena *a, const struct state *state);

@@ -1,24 +1,24 @@
 /* Implements service_rules.h. */
-#include "applets/manager/monitor/service_rules.h"
+#include "applets/manager/health/service_rules.h"
 #include "applets/manager/api/autonomous.h"
-#include "applets/manager/api/job_outcome.h"
-#include "applets/manager/api/volume_use.h"
+#include "applets/manager/api/services/job_outcome.h"
+#include "applets/manager/api/volumes/volume_use.h"
 #include "applets/manager/history/rollback_plan.h"
-#include "applets/manager/monitor/crashes.h"
-#include "applets/manager/monitor/shortfalls.h"
+#include "applets/manager/health/crashes.h"
+#include "applets/manager/health/degraded.h"
 #include "applets/manager/orchestrate/loops.h"
 #include "applets/manager/orchestrate/replace.h"
-#include "applets/manager/pass/finished.h"
+#include "applets/manager/pass/finished_replicas.h"
 #include "applets/manager/pass/predecessors.h"
-#include "applets/manager/pass/settled.h"
-#include "applets/manager/state/kept_specs.h"
+#include "applets/manager/pass/settled_one_off.h"
+#include "applets/manager/state/retained_specs.h"
 #include "applets/manager/state/revisions.h"
-#include "applets/manager/volumes/affinity/departure.h"
-#include "applets/manager/volumes/facts/bound.h"
+#include "applets/manager/project_placement/live_migration.h"
+#include "applets/manager/mounts/pinned.h"
 #include "applets/lib/routes/labelled.h"
 #include "applets/lib/engine/project_labels.h"
-#include "applets/lib/model/doing.h"
-#include "applets/lib/model/kept.h"
+#include "applets/lib/model/container_state.h"
+#include "applets/lib/model/persistent.h"
 #include "applets/lib/model/older.h"
 #include "applets/lib/model/payload.h"
 
@@ -65,7 +65,7 @@ struct evidence {
 /* Returns the project that `compose` has made the service for, or NULL. */
 static const char *find_compose_project(const struct service *s)
 {
-	return labels_get(&s->spec.labels, KEPT_COMPOSE_LABEL) ? revisions_stack_of(s) : NULL;
+	return labels_get(&s->spec.labels, PERSISTENT_COMPOSE_LABEL) ? revisions_stack_of(s) : NULL;
 }
 
 /* Returns the command of `compose` for this service, which works in any folder; or NULL. */
@@ -162,7 +162,7 @@ static enum ailment ailment_of(const struct evidence *e, const struct task *t)
 		return AIL_UNHEARD;
 	if (is == SLOT_READY)
 		return condition_of_port(t) == REFUSAL_NONE ? AIL_NONE : AIL_REFUSING;
-	if (is == SLOT_WAITING || !doing_is_up(t))
+	if (is == SLOT_WAITING || !container_state_is_up(t))
 		return AIL_NONE;
 	return is == SLOT_PAUSED ? AIL_PAUSED : is == SLOT_UNHEALTHY ? AIL_UNHEALTHY : AIL_STARTING;
 }
@@ -206,7 +206,7 @@ static void note_reason(struct evidence *e, const struct condition *c, const str
 	const char *own = t->status.err ? t->status.err : predecessors_explain(&e->look, t);
 
 	if (!slice_of(own).len)
-		own = doing_awaited(t);
+		own = container_state_awaited(t);
 	const char *why = slice_of(own).len ? own : condition_reason(e->look.arena, c);
 	int64_t rank_ns = c->failed ? c->failed->meta.updated_at : t->meta.updated_at;
 
@@ -254,8 +254,8 @@ static void weigh_task(struct evidence *e, const struct condition *c, const stru
 		return;
 	if (t->status.state == TASK_PREPARING && t->desired_state <= TASK_RUNNING)
 		e->preparing = t;
-	if (doing_awaited(t) && t->desired_state <= TASK_COMPLETE)
-		e->awaited = doing_awaited(t);
+	if (container_state_awaited(t) && t->desired_state <= TASK_COMPLETE)
+		e->awaited = container_state_awaited(t);
 	note_reason(e, c, t);
 	if (!in_place_is_at_rest(t) && (task_is_active(t) || task_ended_badly(t)))
 		note_ailment(e, c, t);
@@ -382,7 +382,7 @@ static enum health_severity rate_shortfall(const struct evidence *e)
 	const struct update_config *rollout = find_rollout(e->service);
 
 	if (e->n.well >= e->n.due ||
-	    !is_overdue_since(e, shortfalls_since(&e->api->monitor->shortfalls, e->service)))
+	    !is_overdue_since(e, degraded_since(&e->api->monitor->shortfalls, e->service)))
 		return HEALTH_NOTICE;
 	if (!e->n.well)
 		return HEALTH_CRITICAL;
@@ -483,15 +483,16 @@ static int judge_leaver(const struct evidence *e, const struct condition *c)
 	if (!n || !task_is_active(t) ||
 	    !(has_failed || is_overdue_since(e, t->leaves_at - REPLACE_LEAVE_NS)))
 		return 0;
-	const struct departure *departure = departure_of_service(e->out->view, e->service);
+	const struct live_migration *live_migration =
+		live_migration_of_service(e->out->view, e->service);
 
-	if (departure && departure->obstacle) {
-		e->out->found(
-			e->out->context, HEALTH_WARNING, "leaving",
-			arena_printf(a, "%s: %s", describe_stay(e, t, n), departure->obstacle));
+	if (live_migration && live_migration->obstacle) {
+		e->out->found(e->out->context, HEALTH_WARNING, "leaving",
+			      arena_printf(a, "%s: %s", describe_stay(e, t, n),
+					   live_migration->obstacle));
 		return 1;
 	}
-	if (bound_awaits_target(a, e->look.state, t)) {
+	if (eviction_awaits_target(a, e->look.state, t)) {
 		tell_with_step(e, HEALTH_WARNING, "leaving", describe_stay(e, t, n),
 			       "no other host is ready for its data", "See 'swarmbox volume ls'");
 		return 1;
@@ -523,7 +524,7 @@ static void tell_absence(const struct evidence *e)
 /* Returns 1 if the node has stopped a twin of t, and no user has dealt with the service since. */
 static int had_twin_lately(const struct evidence *e, const struct task *t)
 {
-	const struct task_wish *wish = e->service->wish;
+	const struct desired_container *wish = e->service->wish;
 
 	return (t->status.causes & CAUSE_TWIN) && t->spec_version == e->service->spec_version &&
 	       e->look.wall_ns - t->meta.updated_at < TWIN_S * SECOND_NS &&
@@ -562,7 +563,7 @@ static const char *find_replaced_secret(const struct state *state, const struct 
 			LIST_AT(&c->secrets, struct payload_reference, i);
 		const struct payload *used = state_find(state, OBJECT_SECRET, r->id);
 
-		if (!used || !used->replaced || kept_specs_is_file(state, c, r))
+		if (!used || !used->replaced || retained_specs_is_file(state, c, r))
 			continue;
 		if (state_find_name(state, OBJECT_SECRET, r->name))
 			return r->name;
@@ -589,7 +590,7 @@ static void judge_secrets(const struct evidence *e)
 /* Names the containers that only a user starts again, although nothing has asked them to end. */
 static void judge_finished(struct evidence *e, const struct conditions *all)
 {
-	const struct finished found = finished_find(&e->look, e->service, all);
+	const struct finished_replicas found = finished_replicas_find(&e->look, e->service, all);
 	const char *command = word_compose_command(e, "start");
 	struct arena *a = e->look.arena;
 
@@ -672,7 +673,7 @@ static void judge_schedule(const struct evidence *e)
 
 static void judge_settled(const struct evidence *e)
 {
-	const struct task *t = settled_find_unfinished(e->look.state, e->service);
+	const struct task *t = settled_one_off_find_unfinished(e->look.state, e->service);
 	struct arena *a = e->look.arena;
 
 	if (!t)
@@ -720,10 +721,10 @@ void service_rules_judge(const struct volume_rules *out, struct api *api, const 
 		weigh_task(&e, c, c->task);
 		if (c->newest != c->task && !is_needless_successor(c, c->newest))
 			weigh_task(&e, c, c->newest);
-		if (c->successor && c->current != c->task)
+		if (c->replacement && c->current != c->task)
 			weigh_task(&e, c, c->current);
 	}
-	if (settled_applies(turn->state, s)) {
+	if (settled_one_off_applies(turn->state, s)) {
 		judge_settled(&e);
 		return;
 	}

@@ -6,9 +6,9 @@
  *
  * docs/reference/health.md has the rules that users see.
  */
-#ifndef SB_APPLETS_MANAGER_MONITOR_SERVICE_RULES_H
-#define SB_APPLETS_MANAGER_MONITOR_SERVICE_RULES_H
-#include "applets/manager/monitor/volume_rules.h"
+#ifndef SB_APPLETS_MANAGER_HEALTH_SERVICE_RULES_H
+#define SB_APPLETS_MANAGER_HEALTH_SERVICE_RULES_H
+#include "applets/manager/health/volume_rules.h"
 
 /* Passes the service's problems to out->found, also those of volume_rules_service. */
 void service_rules_judge(const struct volume_rules *out, struct api *api, const struct service *s);

@@ -1,6 +1,6 @@
 /* Implements tool_images.h. No container holds these images between two runs. */
-#include "applets/manager/monitor/tool_images.h"
-#include "applets/manager/offsite/records.h"
+#include "applets/manager/health/tool_images.h"
+#include "applets/manager/backups/repository.h"
 #include "applets/lib/routes/labelled.h"
 #include "applets/lib/routes/subjects.h"
 #include "codec/base64.h"
@@ -50,12 +50,12 @@ void tool_images_add(struct arena *a, const struct state *s, const struct route_
 		     struct strings *keys)
 {
 	const struct traefik_shared *shared = route_records_shared(known, a, s);
-	const struct offsite_plan *plan = records_plan(s);
+	const struct offsite_plan *plan = repository_plan(s);
 
 	if (plan && plan->is_on)
 		add_tool_image(a, plan->settings.image, RESTIC_IMAGE, keys);
-	if (plan && plan->trial)
-		add_tool_image(a, plan->trial->image, RESTIC_IMAGE, keys);
+	if (plan && plan->pending)
+		add_tool_image(a, plan->pending->image, RESTIC_IMAGE, keys);
 	for (struct map_entry *e = state_first_routed(s); e; e = map_next(e)) {
 		const struct labelled routes =
 			route_cache_served(&known->cache, a, state_entry(e), shared);

@@ -1,7 +1,7 @@
-/* Implements versions.h. Nodes choose their own texts, so each text has a limit here. */
-#include "applets/manager/monitor/versions.h"
+/* Implements version_rules.h. Nodes choose their own texts, so each text has a limit here. */
+#include "applets/manager/health/version_rules.h"
 #include "applets/manager/api/level_rise.h"
-#include "applets/manager/monitor/private.h"
+#include "applets/manager/health/private.h"
 #include "applets/lib/model/older.h"
 
 enum { NAMES_MAX = 3, VERSIONS_MAX = 4, LACKS_MAX = 12 };
@@ -25,7 +25,7 @@ static void count_user(struct arena *a, struct map *versions, const struct node 
 					monitor_node_name(n));
 }
 
-const char *versions_mixed(const struct api_context *turn)
+const char *version_rules_mixed(const struct api_context *turn)
 {
 	struct arena *a = turn->arena;
 	const char *text = "the nodes run different versions:";
@@ -52,7 +52,7 @@ const char *versions_mixed(const struct api_context *turn)
 	return shown > 1 ? text : NULL;
 }
 
-const char *versions_waiting(const struct api_context *turn)
+const char *version_rules_waiting(const struct api_context *turn)
 {
 	uint32_t level = state_level(turn->state), highest = 0;
 	const char *why;
@@ -66,7 +66,7 @@ const char *versions_waiting(const struct api_context *turn)
 		     NULL;
 }
 
-const char *versions_older(const struct api_context *turn, const struct node *n)
+const char *version_rules_older(const struct api_context *turn, const struct node *n)
 {
 	const char *name = monitor_node_name(n);
 	const bool is_drained = n->spec.availability == AVAILABILITY_DRAIN;
@@ -86,7 +86,7 @@ const char *versions_older(const struct api_context *turn, const struct node *n)
 			    api_manager_find(turn, n->meta.id) ? "demote it, then " : "", name);
 }
 
-const char *versions_unit_lacks(const struct api_context *turn, const struct node *n)
+const char *version_rules_unit_lacks(const struct api_context *turn, const struct node *n)
 {
 	const struct strings *lacks = &n->description.unit_lacks;
 	const char *list = "";

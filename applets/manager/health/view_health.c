@@ -1,5 +1,5 @@
 /* Implements view_health.h. */
-#include "applets/manager/monitor/view_health.h"
+#include "applets/manager/health/view_health.h"
 #include <assert.h>
 #include "applets/manager/api/private.h"
 

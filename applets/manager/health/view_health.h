@@ -1,7 +1,7 @@
 /* view_health.h - the health that views show, which several of them may share. Pure. */
-#ifndef SB_APPLETS_MANAGER_MONITOR_VIEW_HEALTH_H
-#define SB_APPLETS_MANAGER_MONITOR_VIEW_HEALTH_H
-#include "applets/manager/monitor/health_run.h"
+#ifndef SB_APPLETS_MANAGER_HEALTH_VIEW_HEALTH_H
+#define SB_APPLETS_MANAGER_HEALTH_VIEW_HEALTH_H
+#include "applets/manager/health/health_run.h"
 #include "base/buf.h"
 
 /* Must not move after view_health_init. */

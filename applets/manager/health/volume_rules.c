@@ -1,20 +1,20 @@
 /* Implements volume_rules.h. A task that waits for its data may wait forever, so it counts at
  * once, unless the data is on its way. Data that a move has left behind is no problem. */
-#include "applets/manager/monitor/volume_rules.h"
+#include "applets/manager/health/volume_rules.h"
 #include "applets/manager/api/autonomous.h"
-#include "applets/manager/api/loose_replicas.h"
-#include "applets/manager/api/volume_options.h"
-#include "applets/manager/api/volume_use.h"
+#include "applets/manager/api/volumes/loose_replicas.h"
+#include "applets/manager/api/volumes/volume_options.h"
+#include "applets/manager/api/volumes/volume_use.h"
 #include "applets/manager/state/revisions.h"
-#include "applets/manager/volumes/affinity/affinity.h"
-#include "applets/manager/volumes/affinity/departure.h"
-#include "applets/manager/volumes/facts/saved.h"
-#include "applets/manager/volumes/facts/origins.h"
-#include "applets/manager/volumes/facts/users.h"
-#include "applets/manager/volumes/facts/vanished.h"
+#include "applets/manager/project_placement/affinity.h"
+#include "applets/manager/project_placement/live_migration.h"
+#include "applets/manager/volumes/last_backup.h"
+#include "applets/manager/mounts/folder_origin.h"
+#include "applets/manager/mounts/mount_users.h"
+#include "applets/manager/mounts/vanished.h"
 #include "applets/manager/volumes/set_faults.h"
 #include "base/ascii.h"
-#include "applets/lib/model/affinity.h"
+#include "applets/lib/model/affinity_label.h"
 
 #define FAILURE_SHOWN_NS (3600 * SECOND_NS) /* of a move, as of an update */
 
@@ -48,7 +48,7 @@ static const char *give_copy_error(const struct volume_rules *r, const char *wor
 static int is_data_coming(const struct volume_rules *r, const struct task *t)
 {
 	const struct state *s = r->turn->state;
-	const struct list all = bound_volumes(r->turn->arena, s, t);
+	const struct list all = pinned_volumes(r->turn->arena, s, t);
 
 	for (uint32_t i = 0; i < all.count; i++) {
 		const struct volume *v = state_volume(s, LIST_AT(&all, struct mounted, i)->name);
@@ -70,14 +70,15 @@ static int may_fail_over_in_part(const struct volume_rules *r, const struct task
 {
 	const struct state *s = r->turn->state;
 	struct arena *a = r->turn->arena;
-	const struct list all = bound_volumes(a, s, t);
+	const struct list all = pinned_volumes(a, s, t);
 	const struct volume *v =
 		all.count ? state_volume(s, LIST_AT(&all, struct mounted, 0)->name) : NULL;
 
 	for (uint32_t i = 0; v && i < v->set.count; i++) {
 		const struct volume *tie = state_volume(s, v->set.items[i]);
 
-		if (tie && kept_is_tie(tie->name) && users_do_without(a, s, &v->set, tie))
+		if (tie && persistent_is_tie(tie->name) &&
+		    mount_users_do_without(a, s, &v->set, tie))
 			return 1;
 	}
 	return 0;
@@ -87,11 +88,11 @@ static int may_fail_over_in_part(const struct volume_rules *r, const struct task
 static void judge_copy(const struct volume_rules *r, const char *what, const struct task *t,
 		       int64_t every_ns)
 {
-	const struct volume_copy *c = bound_copy(r->turn->arena, r->turn->state, t, 0);
+	const struct volume_copy *c = pinned_copy(r->turn->arena, r->turn->state, t, 0);
 
 	if (!c)
 		return;
-	const int is_late = c->copied_at ? bound_is_copy_old(c, every_ns, r->turn->wall_ns) :
+	const int is_late = c->copied_at ? whole_copy_is_old(c, every_ns, r->turn->wall_ns) :
 					   t->running_at < r->turn->wall_ns - COPY_GRACE_NS;
 
 	if (is_late)
@@ -188,10 +189,10 @@ void volume_rules_project(const struct volume_rules *r, const struct service *s)
 	if (!data || !data->is_copied || s != data->services[0])
 		return;
 	judge_project_copies(r, data);
-	const struct list gaps = departure_list_gaps(r->view, data);
+	const struct list gaps = move_check_list_gaps(r->view, data);
 
 	for (uint32_t i = 0; i < gaps.count; i++) {
-		const struct departure_gap *gap = LIST_AT(&gaps, struct departure_gap, i);
+		const struct failover_gap *gap = LIST_AT(&gaps, struct failover_gap, i);
 
 		r->found(r->context, gap->is_unintended ? HEALTH_WARNING : HEALTH_NOTICE,
 			 "project-copy", gap->text);
@@ -209,7 +210,7 @@ static void judge_stopped_copy(const struct volume_rules *r, const struct servic
 		const struct volume *v =
 			state_volume(state, LIST_AT(&all, struct mounted, i)->name);
 		const struct task *t =
-			volume_home(v) ? bound_writer(state, v, volume_home(v)->node_id) : NULL;
+			volume_home(v) ? pinned_writer(state, v, volume_home(v)->node_id) : NULL;
 		const struct service *user = t ? state_service(state, t->service_id) : NULL;
 
 		if (user && t->running_at && !settings_of_service(&user->spec).copy_every_ns) {
@@ -235,18 +236,18 @@ static const char *describe_age(const struct volume_rules *r, const char *what, 
 static const char *describe_ages(const struct volume_rules *r, const struct task *t)
 {
 	const struct state *s = r->turn->state;
-	const struct list all = bound_volumes(r->turn->arena, s, t);
+	const struct list all = pinned_volumes(r->turn->arena, s, t);
 
 	for (uint32_t i = 0; i < all.count; i++) {
 		const struct volume *v = state_volume(s, LIST_AT(&all, struct mounted, i)->name);
 
-		if (!v || v->import || v->arrival || !bound_is_lost(s, volume_home(v)))
+		if (!v || v->import || v->arrival || !holder_is_lost(s, volume_home(v)))
 			continue;
-		const struct volume_copy *copy = bound_whole_copy(s, v, v->copy);
+		const struct volume_copy *copy = whole_copy_find(s, v, v->copy);
 
 		return arena_printf(r->turn->arena, "%s%s",
 				    describe_age(r, "copy", copy ? copy->copied_at : 0),
-				    describe_age(r, "last backup", saved_find(s, v).run_at));
+				    describe_age(r, "last backup", last_backup_find(s, v).run_at));
 	}
 	return "";
 }
@@ -262,7 +263,7 @@ uint64_t volume_rules_service(const struct volume_rules *r, const struct service
 	if (other)
 		r->found(r->context, HEALTH_WARNING, "volume-options", other);
 	if (mounted_data(&s->spec.task_template) == DATA_NONE && !r->turn->state->guests.count &&
-	    !affinity_is_set(&s->spec))
+	    !affinity_label_is_set(&s->spec))
 		return 0;
 	settings = settings_of_service(&s->spec);
 	for (const struct task *t = state_service_tasks(r->turn->state, s->meta.id, &it); t;
@@ -321,7 +322,7 @@ static void judge_last_copy(const struct volume_rules *r, const struct volume *v
 	if (!stopped_ns || (!v->copy->err && r->turn->wall_ns - stopped_ns < COPY_GRACE_NS))
 		return;
 	/* Without a service, the volume gets no other peer. */
-	if (v->is_released && v->copy->peer && !bound_is_up(r->turn->state, v->copy->peer))
+	if (v->is_released && v->copy->peer && !node_query_is_up(r->turn->state, v->copy->peer))
 		return;
 	if (v->is_released && is_set_incomplete(r->turn->state, v))
 		return;
@@ -346,12 +347,12 @@ static void judge_replicas(const struct volume_rules *r, const struct volume *v)
 static int is_loss_hidden(const struct volume_rules *r, const struct volume *v)
 {
 	const struct state *s = r->turn->state;
-	struct bound_tasks it = { 0 };
+	struct pinned_tasks it = { 0 };
 	const struct task *t;
 
-	if (!bound_is_lost(s, volume_home(v)))
+	if (!holder_is_lost(s, volume_home(v)))
 		return 0;
-	while ((t = bound_next(r->turn->arena, s, v->meta.id, &it))) {
+	while ((t = pinned_next(r->turn->arena, s, v->meta.id, &it))) {
 		if (!t->node_id && t->status.err && !autonomous_unreached(r->turn, t))
 			return 1;
 	}
@@ -383,8 +384,9 @@ static int is_renewed(struct arena *a, const struct state *state, const struct s
 	for (uint32_t i = 0; i < mounts->count; i++) {
 		const struct mount *m = LIST_AT(mounts, struct mount, i);
 
-		if (kept_is_anonymous(m) &&
-		    (!key || strcmp(key, kept_anonymous_key(a, s->spec.name, m->target)) == 0))
+		if (persistent_is_anonymous(m) &&
+		    (!key ||
+		     strcmp(key, persistent_anonymous_key(a, s->spec.name, m->target)) == 0))
 			return 1;
 	}
 	return 0;
@@ -396,7 +398,7 @@ static void judge_released(const struct volume_rules *r, const struct volume *v)
 {
 	const struct state *s = r->turn->state;
 	struct arena *a = r->turn->arena;
-	const char *name = kept_anonymous_owner(a, v);
+	const char *name = persistent_anonymous_owner(a, v);
 	const struct service *owner = name ? state_find_name(s, OBJECT_SERVICE, name) : NULL;
 
 	if (!name || (owner && is_renewed(a, s, owner, v)) || !is_stack_deployed(a, s, name) ||
@@ -413,7 +415,7 @@ void volume_rules_volume(const struct volume_rules *r, const struct volume *v)
 {
 	const struct state *s = r->turn->state;
 	struct arena *a = r->turn->arena;
-	const char *question = bound_question(a, s, v), *loss = volume_use_loss(a, s, v);
+	const char *question = holder_question(a, s, v), *loss = volume_use_loss(a, s, v);
 	const struct volume_holder *home = volume_home(v);
 
 	/* A task that waits has the reason as its error. */
@@ -423,7 +425,8 @@ void volume_rules_volume(const struct volume_rules *r, const struct volume *v)
 		r->found(r->context, HEALTH_WARNING, "volume-missing",
 			 volume_use_ask(a, s, (struct set_event){ SET_WAIT, .volume = v->name })
 				 .wait);
-	else if (vanished_is_holder(home) && (v->copy || v->former) && origins_is_superseded(s, v))
+	else if (vanished_is_holder(home) && (v->copy || v->former) &&
+		 folder_origin_is_superseded(s, v))
 		r->found(r->context, HEALTH_NOTICE, "volume-missing",
 			 arena_printf(a,
 				      "volume %s is gone, and its project uses another folder: "
@@ -432,7 +435,7 @@ void volume_rules_volume(const struct volume_rules *r, const struct volume *v)
 	else if ((volume_is_missing(home) || is_loss_hidden(r, v)) && !v->arrival &&
 		 !volume_use_waiter(s, v))
 		r->found(r->context,
-			 bound_writer(s, v, home->node_id) ? HEALTH_CRITICAL : HEALTH_WARNING,
+			 pinned_writer(s, v, home->node_id) ? HEALTH_CRITICAL : HEALTH_WARNING,
 			 "volume-missing", volume_use_reason(a, s, v));
 	else if (volume_lacks_files(v) && !v->arrival && !v->is_released &&
 		 !volume_use_waiter(s, v))

@@ -2,9 +2,9 @@
  *
  * docs/reference/health.md has the rules that users see.
  */
-#ifndef SB_APPLETS_MANAGER_MONITOR_VOLUME_RULES_H
-#define SB_APPLETS_MANAGER_MONITOR_VOLUME_RULES_H
-#include "applets/manager/monitor/private.h"
+#ifndef SB_APPLETS_MANAGER_HEALTH_VOLUME_RULES_H
+#define SB_APPLETS_MANAGER_HEALTH_VOLUME_RULES_H
+#include "applets/manager/health/private.h"
 
 struct volume_rules {
 	const struct api_context *turn;

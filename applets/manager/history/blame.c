@@ -88,9 +88,9 @@ static int is_fault_of_hosts(struct pass *turn, const struct service *s, int64_t
 	return 1;
 }
 
-struct trial blame_try(struct pass *turn, const struct service *s, int64_t since_ns)
+struct bake_status blame_bake_status(struct pass *turn, const struct service *s, int64_t since_ns)
 {
-	const struct trial trial = last_good_try(turn, s, since_ns);
+	const struct bake_status trial = last_good_bake_status(turn, s, since_ns);
 	const int state = s->update_status ? s->update_status->state : UPDATE_NONE;
 
 	if ((!trial.failure && !trial.is_shaky) || state == UPDATE_PAUSED ||
@@ -99,6 +99,7 @@ struct trial blame_try(struct pass *turn, const struct service *s, int64_t since
 	const int64_t calm_ns = time_after(find_outage_end(turn, s), WARM_UP_NS);
 
 	if (turn->wall_ns < calm_ns || is_fault_of_hosts(turn, s, since_ns))
-		return (struct trial){ .has_stumbled = trial.has_stumbled };
-	return trial.is_working && calm_ns > since_ns ? last_good_try(turn, s, calm_ns) : trial;
+		return (struct bake_status){ .has_stumbled = trial.has_stumbled };
+	return trial.is_working && calm_ns > since_ns ? last_good_bake_status(turn, s, calm_ns) :
+							trial;
 }

@@ -3,15 +3,15 @@
  * One rule for all clients: a request that changes a service of a stack makes a revision, in the
  * same transaction. The leader finds its outcome from the state alone, so no client has to stay.
  *
- *	record.c      makes, lists and removes revisions
+ *	revision_log.c      makes, lists and removes revisions
  *	difference.c  compares two versions of a service
- *	verdict.c     finds how a revision has ended
+ *	rollout_status.c     finds how a revision has ended
  *	blame.c       tells a version's own failures from those of its surroundings
  *	rollback_plan.c  decides whether and how a revision can return
  *
  * This folder calls api/ and the folders below it. router/rollback.c carries a plan out.
  *
- * In a stack's history, the newest revision may have `Skips`, as from record_list_skips, and
+ * In a stack's history, the newest revision may have `Skips`, as from revision_log_list_skips, and
  * `EndedRoute`, for which it fails once its services are ready.
  *
  * docs/reference/revisions.md has the rules that users see, and api.md the requests.
@@ -28,18 +28,19 @@ struct call;
  * ?by=NAME, ?rollback-on-failure and a batch's origin (model/provenance.h); ?interim marks a step
  * before a deploy, and makes none. With ?routes=keep, a batch's revision fails if it ends a working
  * route of its stack; ?routes=end confirms that, also for the revision before. */
-void record_changes(struct call *c);
+void revision_log_record(struct call *c);
 /* Checks the origin in a batch's query. Returns 0, or -1 after replying with an error. */
-int record_check_origin(struct call *c);
+int revision_log_check_origin(struct call *c);
 /* Returns the newest revision of the stack in the path; NULL after replying with an error. */
-const struct revision *record_find_newest(struct call *c);
+const struct revision *revision_log_find_newest(struct call *c);
 /* Returns the revision to which a rollback without a number goes, or NULL. */
-const struct revision *record_find_target(const struct state *s, const struct revision *newest);
+const struct revision *revision_log_find_target(const struct state *s,
+						const struct revision *newest);
 /* Returns a sentence for each revision that this rollback skips, with the reason; in a. */
-struct strings record_list_skips(struct arena *a, const struct state *s,
-				 const struct revision *newest);
+struct strings revision_log_list_skips(struct arena *a, const struct state *s,
+				       const struct revision *newest);
 /* GET /swarm/stacks/NAME/history: the revisions, oldest first, each with "Images". */
-enum api_outcome record_list(struct call *c);
+enum api_outcome revision_log_list(struct call *c);
 
 /* Returns 1 if the specs differ in more than their replicas and forced updates. */
 int difference_is_release(const struct service_spec *a, const struct service_spec *b);
@@ -51,7 +52,7 @@ const char *difference_describe(struct arena *a, const struct service *old,
 const char *difference_image(const struct service *s);
 
 /* When the leader must judge again. Zeroed at first; private. */
-struct verdict_watch {
+struct rollout_watch {
 	int is_current; /* nothing has changed since the last look began */
 	int64_t tried_ns; /* the last look at the revisions on trial */
 	int64_t at_ns; /* 0: only after a change */
@@ -60,11 +61,11 @@ struct verdict_watch {
 	int64_t try_ns; /* it leaves the revisions on trial until then */
 };
 
-void verdict_note(struct verdict_watch *w, const struct change *change);
+void rollout_status_note(struct rollout_watch *w, const struct change *change);
 /* Stores new outcomes. Returns a failed revision that the leader must undo now, or NULL. */
-const struct revision *verdict_run(struct verdict_watch *w, struct pass *turn);
+const struct revision *rollout_status_run(struct rollout_watch *w, struct pass *turn);
 /* Returns a shallow copy of the newest revision, as it must remain beside a successor. */
-struct revision verdict_close(const struct api_context *turn, const struct revision *r);
+struct revision rollout_status_close(const struct api_context *turn, const struct revision *r);
 /* Returns what a revision that is being deployed waits for, or NULL. In the turn's arena. */
-const char *verdict_wait(const struct api_context *turn, const struct revision *r);
+const char *rollout_status_wait(const struct api_context *turn, const struct revision *r);
 #endif

@@ -5,12 +5,12 @@
  */
 #include "applets/manager/history/history.h"
 #include <string.h>
-#include "applets/manager/api/deployed.h"
+#include "applets/manager/api/services/deploy_routes.h"
 #include "applets/manager/api/private.h"
-#include "applets/manager/api/route_faults.h"
+#include "applets/manager/api/services/route_faults.h"
 #include "applets/manager/api/scope.h"
-#include "applets/manager/pass/settled.h"
-#include "applets/manager/volumes/facts/wanted_files.h"
+#include "applets/manager/pass/settled_one_off.h"
+#include "applets/manager/mounts/wanted_files.h"
 
 /* Between two requests of one deploy, the client asks a registry. */
 #define JOIN_DEPLOYING_NS (15 * SECOND_NS)
@@ -98,7 +98,7 @@ static int asks_for_run(const struct service *old, const struct service *now)
 {
 	if (now->spec.task_template.force_update != old->spec.task_template.force_update)
 		return 1;
-	if (!now->wish || now->wish->kind == WISH_STOP)
+	if (!now->wish || now->wish->kind == DESIRED_STOP)
 		return 0;
 	return !old->wish || old->wish->serial != now->wish->serial;
 }
@@ -130,7 +130,8 @@ static void describe_new_attempts(const struct call *c, const struct revision *l
 
 		if (!now || labels_get(&r->changes, name))
 			continue;
-		const int resumes = turn->is_batch && settled_find_unfinished(turn->state, s);
+		const int resumes =
+			turn->is_batch && settled_one_off_find_unfinished(turn->state, s);
 
 		if (resumes || asks_for_run(s, now))
 			r->changes = labels_with(turn->arena, &r->changes, name, "restarted");
@@ -156,7 +157,7 @@ static void follow_revision(const struct call *c, const struct revision *last, s
 						 added.items[i].value);
 		return;
 	}
-	struct revision closed = verdict_close(turn, last);
+	struct revision closed = rollout_status_close(turn, last);
 
 	/* A user who undoes a roll-out does not want to return to it. */
 	if (r->restores && last->outcome != REVISION_SUCCEEDED &&
@@ -171,11 +172,10 @@ static void follow_revision(const struct call *c, const struct revision *last, s
 		remove_revisions(
 			turn, r->stack, r->number - REVISIONS_KEPT,
 			is_good ? NULL : revisions_before(turn->state, last, REVISION_SUCCEEDED),
-			is_good && !closed.is_on_trial ? NULL :
-							 revisions_stable(turn->state, last));
+			is_good && !closed.is_baking ? NULL : revisions_stable(turn->state, last));
 }
 
-int record_check_origin(struct call *c)
+int revision_log_check_origin(struct call *c)
 {
 	const char *commit = query_text(c, "commit");
 
@@ -209,8 +209,8 @@ static const char *find_ended_route(const struct api_context *turn, const struct
 {
 	if (!r)
 		return NULL;
-	return route_faults_find_ended(turn->arena, turn->state, deployed_routes(turn), r->stack,
-				       &r->routes);
+	return route_faults_find_ended(turn->arena, turn->state, deploy_routes_records(turn),
+				       r->stack, &r->routes);
 }
 
 /* Returns the number of the revision that it has put, or 0. */
@@ -250,8 +250,8 @@ static uint64_t record_stack(struct call *c, const char *stack)
 		return 0;
 	/* A route that a failed release has ended still counts. */
 	if (last && strcmp(routes, "keep") == 0)
-		r.routes = route_faults_add_working(turn->arena, turn->state, deployed_routes(turn),
-						    stack, last->routes);
+		r.routes = route_faults_add_working(
+			turn->arena, turn->state, deploy_routes_records(turn), stack, last->routes);
 	if (last)
 		follow_revision(c, last, &r);
 	r.meta.id = revisions_id(turn->arena, stack, r.number);
@@ -265,7 +265,7 @@ static void add_stack_name(struct arena *a, struct strings *stacks, const char *
 		*stacks = strings_with(a, stacks, stack);
 }
 
-void record_changes(struct call *c)
+void revision_log_record(struct call *c)
 {
 	struct api_context *turn = c->turn;
 	struct strings stacks = { 0 };
@@ -296,7 +296,7 @@ void record_changes(struct call *c)
 						 SLICE_ARGS(slice_skip(turn->reply_body, 1))));
 }
 
-const struct revision *record_find_newest(struct call *c)
+const struct revision *revision_log_find_newest(struct call *c)
 {
 	const struct revision *newest = revisions_newest(c->turn->state, c->ref);
 
@@ -309,7 +309,8 @@ const struct revision *record_find_newest(struct call *c)
 
 /* `compose up -d` returns before the monitor period ends, so a user may mean a revision that has
  * only started. If that fails, the leader continues to the last success. */
-const struct revision *record_find_target(const struct state *s, const struct revision *newest)
+const struct revision *revision_log_find_target(const struct state *s,
+						const struct revision *newest)
 {
 	const struct revision *good = revisions_before(s, newest, REVISION_SUCCEEDED);
 	const struct revision *open = revisions_before(s, newest, REVISION_SUPERSEDED);
@@ -322,12 +323,12 @@ const struct revision *record_find_target(const struct state *s, const struct re
 	return good ? good : open;
 }
 
-struct strings record_list_skips(struct arena *a, const struct state *s,
-				 const struct revision *newest)
+struct strings revision_log_list_skips(struct arena *a, const struct state *s,
+				       const struct revision *newest)
 {
 	struct strings all = { 0 };
 
-	for (const struct revision *r = record_find_target(s, newest); r && r != newest;) {
+	for (const struct revision *r = revision_log_find_target(s, newest); r && r != newest;) {
 		const uint64_t first = r->number + 1;
 
 		r = revisions_next(s, r->stack, r->number);
@@ -356,7 +357,7 @@ struct strings record_list_skips(struct arena *a, const struct state *s,
 static void add_newest_members(const struct api_context *turn, const struct revision *r,
 			       struct body *b)
 {
-	const struct strings skips = record_list_skips(turn->arena, turn->state, r);
+	const struct strings skips = revision_log_list_skips(turn->arena, turn->state, r);
 	const char *ended = find_ended_route(turn, r);
 
 	if (skips.count) {
@@ -371,11 +372,11 @@ static void add_newest_members(const struct api_context *turn, const struct revi
 	}
 }
 
-enum api_outcome record_list(struct call *c)
+enum api_outcome revision_log_list(struct call *c)
 {
 	struct body b, images;
 
-	if (!record_find_newest(c))
+	if (!revision_log_find_newest(c))
 		return API_REPLIED;
 	body_begin(&b);
 	json_open_array(&b.w);
@@ -385,7 +386,7 @@ enum api_outcome record_list(struct call *c)
 		struct revision shown = *r;
 
 		if (r->outcome == REVISION_DEPLOYING)
-			shown.message = verdict_wait(c->turn, r);
+			shown.message = rollout_status_wait(c->turn, r);
 		body_begin(&images);
 		buf_add_str(&images.text, "\"Images\":");
 		json_open_object(&images.w);

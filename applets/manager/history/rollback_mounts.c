@@ -3,10 +3,10 @@
 #include <string.h>
 #include "applets/manager/api/warnings.h"
 #include "applets/manager/state/revisions.h"
-#include "applets/manager/volumes/facts/bound.h"
-#include "applets/manager/volumes/facts/former_spec.h"
-#include "applets/manager/volumes/facts/moved_folders.h"
-#include "applets/lib/model/kept.h"
+#include "applets/manager/mounts/pinned.h"
+#include "applets/manager/mounts/former_spec.h"
+#include "applets/manager/mounts/moved_folders.h"
+#include "applets/lib/model/persistent.h"
 #include "applets/lib/model/project.h"
 #include "applets/lib/model/tracked.h"
 
@@ -69,9 +69,9 @@ static const struct mount *find_other_shape(const struct mounts_rollback *x,
 		const struct mount *folder = file == m ? has : m;
 
 		if (!m->read_only && projects_is_own(m->source) &&
-		    !kept_find_mount(x->now->task_template.container_spec, m->target) &&
+		    !persistent_find_mount(x->now->task_template.container_spec, m->target) &&
 		    projects_version_of(file->source).len &&
-		    kept_is_within(file->target, folder->target))
+		    host_path_is_within(file->target, folder->target))
 			return m;
 	}
 	return NULL;
@@ -83,7 +83,8 @@ static int is_other_folder(const struct mounts_rollback *x, const char *former, 
 {
 	const struct state *s = x->call->turn->state;
 	const struct volume *v = state_volume(s, former);
-	const struct labels keys = kept_folders(x->arena, x->now->task_template.container_spec);
+	const struct labels keys =
+		persistent_folders(x->arena, x->now->task_template.container_spec);
 	const struct slice key = slice_of(labels_get(&keys, present));
 
 	if (!v || !v->key || !key.len || slice_is(key, v->key))
@@ -100,10 +101,12 @@ static int is_other_folder(const struct mounts_rollback *x, const char *former, 
 /* has: one of the present mounts. Returns as rollback_mounts_adapt. */
 static int keep_mounted_data(const struct mounts_rollback *x, const struct mount *has)
 {
-	struct mount *m = kept_find_mount(x->wanted->task_template.container_spec, has->target);
+	struct mount *m =
+		persistent_find_mount(x->wanted->task_template.container_spec, has->target);
 	const char *source = m ? m->source : NULL;
 
-	if (m && kept_is_anonymous(has) && (kept_is_anonymous(m) || kept_is_nameless(m))) {
+	if (m && persistent_is_anonymous(has) &&
+	    (persistent_is_anonymous(m) || persistent_is_nameless(m))) {
 		m->source = has->source;
 		return 0;
 	}
@@ -111,7 +114,7 @@ static int keep_mounted_data(const struct mounts_rollback *x, const struct mount
 		return 0;
 	const struct mount *other = m ? NULL : find_other_shape(x, has);
 
-	if (other || (kept_path(source) && kept_path(has->source) &&
+	if (other || (persistent_path(source) && persistent_path(has->source) &&
 		      projects_is_own(source) != projects_is_own(has->source) &&
 		      !is_other_folder(x, source, has->source))) {
 		fail(x->call, 409,
@@ -140,14 +143,14 @@ static int has_files_entry(struct slice label, struct slice entry)
 static int has_store(const struct mounts_rollback *x, const char *bind)
 {
 	const struct labels folders =
-		kept_folders(x->arena, x->wanted->task_template.container_spec);
+		persistent_folders(x->arena, x->wanted->task_template.container_spec);
 
 	for (uint32_t i = 0; i < folders.count; i++) {
 		const char *name = folders.items[i].key, *path = tracked_path(x->arena, name);
 		const struct volume_holder *home =
 			volume_home(state_volume(x->call->turn->state, name));
 
-		if (path && kept_is_within(bind, path) && home && home->tracked.count)
+		if (path && host_path_is_within(bind, path) && home && home->tracked.count)
 			return 1;
 	}
 	return 0;

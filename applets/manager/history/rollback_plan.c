@@ -8,18 +8,18 @@
 #include "applets/manager/migrate/old_projects.h"
 #include "applets/manager/state/draft.h"
 #include "applets/manager/state/group.h"
-#include "applets/manager/state/kept_specs.h"
+#include "applets/manager/state/retained_specs.h"
 #include "applets/manager/transfers/pushed.h"
-#include "applets/lib/engine/dropped.h"
+#include "applets/lib/engine/dropped_data.h"
 #include "applets/lib/flags/ports.h"
 #include "applets/lib/engine/shared_network.h"
 #include "applets/lib/engine/images/image_version.h"
 #include "applets/lib/engine/project_labels.h"
 #include "docker/reference.h"
 #include "applets/lib/model/condition.h"
-#include "applets/lib/model/kept.h"
+#include "applets/lib/model/persistent.h"
 #include "applets/lib/model/payload.h"
-#include "applets/lib/model/sent.h"
+#include "applets/lib/model/projected.h"
 
 /* One of the two may be NULL. */
 struct rollback_change {
@@ -52,9 +52,9 @@ static void choose_default_target(struct rollback *x)
 {
 	const struct state *s = x->call->turn->state;
 	const struct revision *good = revisions_before(s, x->newest, REVISION_SUCCEEDED);
-	const struct strings skips = record_list_skips(x->arena, s, x->newest);
+	const struct strings skips = revision_log_list_skips(x->arena, s, x->newest);
 
-	x->target = record_find_target(s, x->newest);
+	x->target = revision_log_find_target(s, x->newest);
 	x->result->rolls_back = good && x->target != good;
 	warnings_add_all(x->call, NULL, &skips);
 	if (x->target && x->target == good && good->message && revisions_stable(s, good))
@@ -82,7 +82,7 @@ static const struct revision *find_withdrawn(const struct rollback *x)
 
 	do
 		r = revisions_before(x->call->turn->state, r, REVISION_FAILED);
-	while (r && !(r->is_on_trial && r->message));
+	while (r && !(r->is_baking && r->message));
 	return r;
 }
 
@@ -231,9 +231,9 @@ static int restore_payloads(struct rollback *x, const struct service *now,
 		restore_name(x, OBJECT_CONFIG, LIST_AT(&c->configs, struct payload_reference, i));
 	for (uint32_t i = 0; i < c->secrets.count; i++) {
 		struct payload_reference *r = LIST_AT(&c->secrets, struct payload_reference, i);
-		const char *in_tree = sent_path_of(c, r);
+		const char *in_tree = projected_path_of(c, r);
 
-		if (kept_specs_is_file(state, c, r) && state_find(state, OBJECT_SECRET, r->id))
+		if (retained_specs_is_file(state, c, r) && state_find(state, OBJECT_SECRET, r->id))
 			restore_name(x, OBJECT_SECRET, r);
 		else if (renew_secret(x, now, r, in_tree ? strchr(in_tree, '/') : NULL) < 0)
 			return -1;
@@ -533,7 +533,7 @@ static void warn_of_dropped_data(const struct rollback *x)
 
 	for (uint32_t i = 0; i < x->changes.count; i++) {
 		if (all[i].wanted)
-			dropped_add(x->arena, &change.after, &all[i].wanted->spec);
+			dropped_data_add(x->arena, &change.after, &all[i].wanted->spec);
 		if (all[i].now)
 			changed = strings_with(x->arena, &changed, all[i].now->spec.name);
 	}
@@ -542,12 +542,12 @@ static void warn_of_dropped_data(const struct rollback *x)
 
 		if (!slice_is(slice_of(revisions_stack_of(s)), x->target->stack))
 			continue;
-		dropped_add(x->arena, &change.before, &s->spec);
+		dropped_data_add(x->arena, &change.before, &s->spec);
 		if (!strings_have(&changed, s->spec.name))
-			dropped_add(x->arena, &change.after, &s->spec);
+			dropped_data_add(x->arena, &change.after, &s->spec);
 	}
 	for (uint32_t i = 0; i < change.before.count; i++) {
-		const struct list left = dropped_find(
+		const struct list left = dropped_data_find(
 			x->arena, &change, LIST_AT(&change.before, struct service_spec, i));
 
 		for (uint32_t k = 0; k < left.count; k++) {
@@ -555,9 +555,9 @@ static void warn_of_dropped_data(const struct rollback *x)
 			const int is_kept = state_volume(state, d->name) != NULL;
 
 			/* No import is advised: it would replace the data that returns. */
-			if (is_kept || (d->heir && !kept_is_of_system(d->name)))
+			if (is_kept || (d->heir && !host_path_is_of_system(d->name)))
 				warnings_add(x->call, "%s. %s", d->fact,
-					     is_kept ? dropped_advise(x->arena, d->name) :
+					     is_kept ? dropped_data_advise(x->arena, d->name) :
 						       "Copy it on its host");
 		}
 	}
@@ -651,11 +651,11 @@ const struct json *rollback_plan_make(struct call *c, struct draft *draft)
 {
 	struct rollback x = { .call = c, .arena = c->turn->arena, .draft = draft };
 
-	x.newest = record_find_newest(c);
+	x.newest = revision_log_find_newest(c);
 	x.result = arena_new(x.arena, sizeof(*x.result));
 	if (!x.newest || choose_rollback_target(&x) < 0)
 		return NULL;
-	const struct revision closed = verdict_close(c->turn, x.newest);
+	const struct revision closed = rollout_status_close(c->turn, x.newest);
 
 	if (x.target == x.newest)
 		x.target = &closed;

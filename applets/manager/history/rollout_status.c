@@ -9,10 +9,10 @@
 #include "applets/manager/history/history.h"
 #include <stdio.h>
 #include <stdlib.h>
-#include "applets/manager/api/deployed.h"
-#include "applets/manager/api/route_faults.h"
+#include "applets/manager/api/services/deploy_routes.h"
+#include "applets/manager/api/services/route_faults.h"
 #include "applets/manager/history/blame.h"
-#include "applets/manager/orchestrate/keeping.h"
+#include "applets/manager/orchestrate/in_place_slot.h"
 #include "applets/manager/orchestrate/loops.h"
 #include "applets/lib/routes/labelled.h"
 #include "applets/lib/engine/project_labels.h"
@@ -199,7 +199,7 @@ static struct tally tally_tasks(struct hearing *x, const struct service *s)
 
 	for (const struct task *t = state_service_tasks(x->turn->state, s->meta.id, &it); t;
 	     t = state_tasks_next(&it)) {
-		if (keeping_awaited_node(x->turn, s, t))
+		if (autonomy_awaited_node(x->turn, s, t))
 			n.done++;
 		else if (!task_is_of_run(s, t) || task_is_dirty(&sc, t))
 			/* A hasty hearing may see the old task of start-first. */
@@ -209,7 +209,7 @@ static struct tally tally_tasks(struct hearing *x, const struct service *s)
 			n.moved_ns = time_after(update_began_at(t), delay_ns);
 	}
 	for (const struct condition *c = all.slots; c < all.slots + all.count; c++)
-		if (!keeping_awaited_node(x->turn, s, c->task))
+		if (!autonomy_awaited_node(x->turn, s, c->task))
 			tally_slot(x, s, c, must_end, &n);
 	if (n.succeeded && !n.running && is_required(x, s, 0))
 		n.failure = "it has exited with 0, but others need it to be healthy";
@@ -356,7 +356,7 @@ static struct revision judge_revision(struct hearing *x)
 	if (x->failure ? r.outcome != REVISION_FAILED : !x->wait) {
 		r.outcome = x->failure ? REVISION_FAILED : REVISION_SUCCEEDED;
 		r.message = x->failure;
-		r.is_on_trial = !x->failure;
+		r.is_baking = !x->failure;
 	}
 	return r;
 }
@@ -373,7 +373,7 @@ static int has_latecomers(struct pass *turn, const struct service *s)
 	for (const struct task *t = state_service_tasks(turn->state, s->meta.id, &it); t;
 	     t = state_tasks_next(&it)) {
 		const int is_kept =
-			keeping_is_autonomous(turn->state, state_node(turn->state, t->node_id));
+			autonomy_applies(turn->state, state_node(turn->state, t->node_id));
 
 		if (task_is_active(t) && t->status.state < TASK_READY && !in_place_is_stopped(t))
 			return 1;
@@ -383,8 +383,8 @@ static int has_latecomers(struct pass *turn, const struct service *s)
 	return 0;
 }
 
-static struct trial try_service(const struct hearing *x, const struct service *wanted,
-				const struct service *s)
+static struct bake_status try_service(const struct hearing *x, const struct service *wanted,
+				      const struct service *s)
 {
 	const struct revision *r = x->revision;
 	const struct replicated_mode *mode = wanted->spec.mode.replicated;
@@ -395,10 +395,11 @@ static struct trial try_service(const struct hearing *x, const struct service *w
 
 	/* A step before the next deploy may have changed the spec, too. */
 	if (difference_is_release(&wanted->spec, &s->spec))
-		return (struct trial){ .failure = is_undone ? "its update was rolled back" : NULL };
-	struct trial trial = blame_try(x->turn, s, since_ns);
+		return (struct bake_status){ .failure = is_undone ? "its update was rolled back" :
+								    NULL };
+	struct bake_status trial = blame_bake_status(x->turn, s, since_ns);
 
-	trial.has_passed |= trial.is_idle && x->turn->wall_ns >= time_after(since_ns, TRIAL_NS);
+	trial.has_passed |= trial.is_idle && x->turn->wall_ns >= time_after(since_ns, BAKE_TIME_NS);
 	trial.has_passed &= !has_latecomers(x->turn, s);
 	trial.is_working |= mode && !*mode->replicas;
 	return trial;
@@ -423,7 +424,7 @@ static struct revision try_revision(struct hearing *x)
 {
 	const struct revision *stable = revisions_stable(x->turn->state, x->revision);
 	struct revision r = *x->revision;
-	struct trial all = { .has_passed = 1, .is_working = 1 };
+	struct bake_status all = { .has_passed = 1, .is_working = 1 };
 	const char *stumbler = NULL;
 
 	for (uint32_t i = 0; i < r.services.count; i++) {
@@ -432,7 +433,7 @@ static struct revision try_revision(struct hearing *x)
 
 		if (!s)
 			continue;
-		const struct trial trial = try_service(x, wanted, s);
+		const struct bake_status trial = try_service(x, wanted, s);
 
 		if (trial.failure)
 			note_culprit(x, s->spec.name, trial.failure);
@@ -452,13 +453,13 @@ static struct revision try_revision(struct hearing *x)
 	}
 	if (r.outcome == REVISION_FAILED && (!all.is_working || all.is_shaky))
 		return r;
-	r.is_on_trial = !all.has_passed;
-	r.outcome = x->is_hasty && all.is_shaky && r.is_on_trial ? REVISION_SUPERSEDED :
-								   REVISION_SUCCEEDED;
+	r.is_baking = !all.has_passed;
+	r.outcome = x->is_hasty && all.is_shaky && r.is_baking ? REVISION_SUPERSEDED :
+								 REVISION_SUCCEEDED;
 	r.message = NULL;
 	if (r.outcome == REVISION_SUCCEEDED)
 		r.culprits.count = 0;
-	if (stumbler && r.is_on_trial && r.outcome == REVISION_SUCCEEDED)
+	if (stumbler && r.is_baking && r.outcome == REVISION_SUCCEEDED)
 		r.message =
 			arena_printf(x->turn->arena, "a task of %s failed soon after", stumbler);
 	return r;
@@ -486,7 +487,7 @@ static void withdraw_if_equal(const struct hearing *x, const struct revision *r)
 	struct revision failed = *r;
 
 	if (!r->has_started && !r->culprits.count &&
-	    !(r->is_on_trial && r->outcome == REVISION_SUCCEEDED))
+	    !(r->is_baking && r->outcome == REVISION_SUCCEEDED))
 		return;
 	for (uint32_t i = 0; i < x->culprits.count; i++) {
 		const struct label *culprit = &x->culprits.items[i];
@@ -540,7 +541,7 @@ static void restore_if_recovered(struct pass *turn, const struct revision *r)
 
 		if (!has_same_version(r, s) || is_corrected_since(turn->state, r, s))
 			return;
-		const struct trial trial = blame_try(turn, s, r->meta.created_at);
+		const struct bake_status trial = blame_bake_status(turn, s, r->meta.created_at);
 
 		judge_again_at(turn, time_after(turn->wall_ns, SHAKY_NS));
 		if (trial.failure || trial.is_shaky || !trial.is_working)
@@ -559,8 +560,8 @@ static void try_former_success(struct pass *turn, const struct revision *failed)
 	const struct state *state = turn->state;
 	const struct revision *good = revisions_before(state, failed, REVISION_SUCCEEDED);
 
-	if (!good || !good->is_on_trial ||
-	    turn->wall_ns >= time_after(failed->meta.updated_at, TRIAL_NS))
+	if (!good || !good->is_baking ||
+	    turn->wall_ns >= time_after(failed->meta.updated_at, BAKE_TIME_NS))
 		return;
 	struct hearing former = begin_hearing(turn, good, 0);
 
@@ -571,7 +572,7 @@ static void try_former_success(struct pass *turn, const struct revision *failed)
 
 		if (!s || difference_is_release(&kept->spec, &s->spec))
 			continue;
-		const struct trial trial = blame_try(turn, s, good->meta.created_at);
+		const struct bake_status trial = blame_bake_status(turn, s, good->meta.created_at);
 
 		if (trial.failure && !trial.has_passed)
 			note_culprit(&former, s->spec.name, trial.failure);
@@ -581,15 +582,15 @@ static void try_former_success(struct pass *turn, const struct revision *failed)
 
 /* ---- the callers ---- */
 
-struct revision verdict_close(const struct api_context *turn, const struct revision *r)
+struct revision rollout_status_close(const struct api_context *turn, const struct revision *r)
 {
 	struct pass pass = { .state = turn->state, .arena = turn->arena, .wall_ns = turn->wall_ns };
 	struct hearing x = begin_hearing(&pass, r, 1);
 
-	x.routes = deployed_routes(turn);
+	x.routes = deploy_routes_records(turn);
 	struct revision closed = r->outcome == REVISION_DEPLOYING ? judge_revision(&x) : *r;
 
-	if (r->is_on_trial)
+	if (r->is_baking)
 		closed = try_revision(&x);
 	closed.has_started = closed.outcome == REVISION_SUCCEEDED && x.is_updating;
 	if (closed.outcome == REVISION_DEPLOYING || closed.has_started)
@@ -612,17 +613,17 @@ struct revision verdict_close(const struct api_context *turn, const struct revis
 	return closed;
 }
 
-const char *verdict_wait(const struct api_context *turn, const struct revision *r)
+const char *rollout_status_wait(const struct api_context *turn, const struct revision *r)
 {
 	struct pass pass = { .state = turn->state, .arena = turn->arena, .wall_ns = turn->wall_ns };
 	struct hearing x = begin_hearing(&pass, r, 0);
 
-	x.routes = deployed_routes(turn);
+	x.routes = deploy_routes_records(turn);
 	(void)judge_revision(&x); /* only the leader's pass stores an outcome */
 	return x.wait;
 }
 
-void verdict_note(struct verdict_watch *w, const struct change *change)
+void rollout_status_note(struct rollout_watch *w, const struct change *change)
 {
 	if (change->kind == OBJECT_SERVICE || change->kind == OBJECT_TASK ||
 	    change->kind == OBJECT_REVISION)
@@ -639,11 +640,11 @@ static int tend_revision(struct pass *turn, const struct revision *r)
 		return turn->wall_ns >= due_ns;
 	}
 	struct hearing x = begin_hearing(turn, r, 0);
-	const struct revision judged = r->is_on_trial ? try_revision(&x) : judge_revision(&x);
+	const struct revision judged = r->is_baking ? try_revision(&x) : judge_revision(&x);
 
-	if (judged.is_on_trial || judged.routes.count)
+	if (judged.is_baking || judged.routes.count)
 		judge_again_at(turn, time_after(turn->wall_ns, SHAKY_NS));
-	if (judged.outcome != r->outcome || judged.is_on_trial != r->is_on_trial)
+	if (judged.outcome != r->outcome || judged.is_baking != r->is_baking)
 		store_outcome(turn, &judged);
 	else if (r->outcome == REVISION_FAILED)
 		try_former_success(turn, r);
@@ -651,7 +652,7 @@ static int tend_revision(struct pass *turn, const struct revision *r)
 	return 0;
 }
 
-static void begin_look(struct verdict_watch *w, int64_t wall_ns)
+static void begin_look(struct rollout_watch *w, int64_t wall_ns)
 {
 	/* Trials are long, and tasks may change all the time. */
 	w->try_ns = time_after(w->tried_ns, SECOND_NS);
@@ -664,13 +665,13 @@ static void begin_look(struct verdict_watch *w, int64_t wall_ns)
 }
 
 /* Returns the number of services that it has judged. Sets *failed if r must be undone now. */
-static uint32_t look_at_revision(const struct verdict_watch *w, struct pass *turn,
+static uint32_t look_at_revision(const struct rollout_watch *w, struct pass *turn,
 				 const struct revision *r, const struct revision **failed)
 {
-	if ((r->outcome == REVISION_SUCCEEDED && !r->is_on_trial) || !r->stack)
+	if ((r->outcome == REVISION_SUCCEEDED && !r->is_baking) || !r->stack)
 		return 0;
 	const int is_newest = !revisions_next(turn->state, r->stack, r->number);
-	const int may_last = r->is_on_trial ||
+	const int may_last = r->is_baking ||
 			     (r->outcome == REVISION_FAILED && r->routes.count && !r->rolls_back);
 
 	if (!is_newest && !r->culprits.count)
@@ -689,7 +690,7 @@ static uint32_t look_at_revision(const struct verdict_watch *w, struct pass *tur
 }
 
 /* Returns a revision that must be undone now, or NULL. */
-static const struct revision *continue_look(struct verdict_watch *w, struct pass own)
+static const struct revision *continue_look(struct rollout_watch *w, struct pass own)
 {
 	struct map_entry *e = map_from(&own.state->objects[OBJECT_REVISION], slice_of(w->next));
 	const struct revision *failed = NULL;
@@ -702,7 +703,7 @@ static const struct revision *continue_look(struct verdict_watch *w, struct pass
 	return failed;
 }
 
-const struct revision *verdict_run(struct verdict_watch *w, struct pass *turn)
+const struct revision *rollout_status_run(struct rollout_watch *w, struct pass *turn)
 {
 	const int is_due = !w->is_current || (w->at_ns && turn->wall_ns >= w->at_ns);
 	const struct revision *failed = NULL;

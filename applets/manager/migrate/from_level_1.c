@@ -2,7 +2,7 @@
 #include "applets/manager/migrate/steps.h"
 #include <string.h>
 #include "applets/manager/migrate/simple_routers.h"
-#include "applets/manager/volumes/facts/bound.h"
+#include "applets/manager/mounts/pinned.h"
 
 /* ---- volumes ----
  *
@@ -106,7 +106,7 @@ static void add_holder(struct pass *turn, struct volume *v, const char *node_id,
 	all->items = arena_grow(turn->arena, all->items, all->count, sizeof(struct volume_holder));
 	*LIST_AT(all, struct volume_holder, all->count++) = (struct volume_holder){
 		.node_id = node_id,
-		.host = bound_node_name(turn->state, node_id),
+		.host = node_query_name(turn->state, node_id),
 		.standing = standing,
 	};
 }
@@ -180,7 +180,7 @@ static enum witness rate_witness(struct pass *turn, const struct task *t, const 
 
 	if (!home || !is_of_level_1 || t->desired_state == TASK_REMOVE)
 		return WITNESS_NONE;
-	if (!bound_to(turn->arena, s, t, volume_id))
+	if (!pinned_to(turn->arena, s, t, volume_id))
 		return WITNESS_NONE;
 	if (!task_is_active(t))
 		return WITNESS_ENDED;
@@ -237,7 +237,7 @@ static void create_volumes_of_tasks(struct pass *turn)
 static void create_volumes_of_slot(struct pass *turn, const struct service *service, uint32_t index)
 {
 	const struct task t = mounted_slot_task(service, index + 1);
-	const struct list all = bound_volumes(turn->arena, turn->state, &t);
+	const struct list all = pinned_volumes(turn->arena, turn->state, &t);
 	struct slot_data d = { .home = service->homes.items[index] };
 
 	if (index < service->copies.count)

@@ -1,9 +1,9 @@
 /* Converts what 0.4 has stored. Implements steps_from_level_3 of steps.h. */
 #include "applets/manager/migrate/steps.h"
-#include "applets/manager/offsite/offsite.h"
-#include "applets/manager/offsite/ownership.h"
-#include "applets/manager/offsite/runs.h"
-#include "applets/lib/model/origin.h"
+#include "applets/manager/backups/backup_loop.h"
+#include "applets/manager/backups/ownership.h"
+#include "applets/manager/backups/runs.h"
+#include "applets/lib/model/backup_origin.h"
 
 /* ---- backups off site ---- */
 
@@ -21,7 +21,7 @@ static bool has_run_failed(const struct state *s, int64_t run_at)
 	bool has_failed = n && n->is_partial;
 
 	for (struct map_entry *e = state_first(s, OBJECT_REPOSITORY); e && !n; e = map_next(e))
-		has_failed |= records_has_failure(state_entry(e), run_at) != 0;
+		has_failed |= repository_has_failure(state_entry(e), run_at) != 0;
 	return has_failed;
 }
 
@@ -29,13 +29,13 @@ static bool has_run_failed(const struct state *s, int64_t run_at)
  * what had failed, and a failed run lacks parts that the last whole one has. */
 static int64_t find_run_start(const struct state *s, int64_t run_at)
 {
-	const struct repository *state = records_find(s, OFFSITE_STATE);
+	const struct repository *state = repository_find(s, OFFSITE_STATE);
 	const struct offsite_snapshot *n =
-		records_newest(state, RESTIC_STATE, OFFSITE_SWARM, run_at - 1);
+		repository_newest(state, RESTIC_STATE, OFFSITE_SWARM, run_at - 1);
 	int64_t start = run_at;
 
 	for (; n && n->is_partial;
-	     n = records_newest(state, RESTIC_STATE, OFFSITE_SWARM, start - 1))
+	     n = repository_newest(state, RESTIC_STATE, OFFSITE_SWARM, start - 1))
 		start = n->run_at;
 	return n && has_run_failed(s, run_at) ? n->run_at : start;
 }
@@ -59,8 +59,8 @@ static struct offsite_run derive_run(struct pass *turn, const struct repository 
 			if (has_keys && v && n->kind == RESTIC_VOLUME)
 				part.key = v->key;
 			if (!runs_find_part(&run, part.kind, part.name))
-				*(struct offsite_run_part *)records_add(turn->arena, &run.parts,
-									sizeof(part)) = part;
+				*(struct offsite_run_part *)repository_append(
+					turn->arena, &run.parts, sizeof(part)) = part;
 		}
 	}
 	return run;
@@ -83,7 +83,7 @@ static void add_run_records(struct pass *turn, struct repository *r)
 {
 	int64_t keyed_from = INT64_MAX;
 
-	for (uint32_t i = r->snapshots.count; i-- > 0 && tending_has_room(r);) {
+	for (uint32_t i = r->snapshots.count; i-- > 0 && maintenance_has_room(r);) {
 		const struct offsite_snapshot *n =
 			LIST_AT(&r->snapshots, struct offsite_snapshot, i);
 		const struct offsite_run *first = r->runs.items;
@@ -112,12 +112,12 @@ static bool is_loading_fetch(const struct offsite_job *job)
 /* Gives the runs their records. A restore begins a job again that is dropped here. */
 static void record_offsite_runs(struct pass *turn)
 {
-	const struct offsite_plan *plan = records_plan(turn->state);
+	const struct offsite_plan *plan = repository_plan(turn->state);
 
 	for (struct map_entry *e = state_first(turn->state, OBJECT_REPOSITORY); e && plan;
 	     e = map_next(e)) {
 		const struct repository *stored = state_entry(e);
-		struct repository *r = records_edit(turn->arena, turn->state, stored->name);
+		struct repository *r = repository_edit(turn->arena, turn->state, stored->name);
 
 		if (r->job && (is_unnumbered_run_open(plan) || is_loading_fetch(r->job)))
 			r->job = NULL;
@@ -150,11 +150,11 @@ static int64_t find_accepted_time(const struct repository *r)
  * run that it has left open begins again, with a number. */
 static void convert_offsite_plan(struct pass *turn)
 {
-	const struct repository *stored = records_find(turn->state, OFFSITE_STATE);
+	const struct repository *stored = repository_find(turn->state, OFFSITE_STATE);
 
-	if (!records_plan(turn->state) || stored->plan->writer)
+	if (!repository_plan(turn->state) || stored->plan->writer)
 		return;
-	struct repository *r = records_edit(turn->arena, turn->state, OFFSITE_STATE);
+	struct repository *r = repository_edit(turn->arena, turn->state, OFFSITE_STATE);
 	struct offsite_plan *plan = r->plan;
 
 	if (is_unnumbered_run_open(plan)) {
@@ -165,7 +165,7 @@ static void convert_offsite_plan(struct pass *turn)
 	const struct restic_origin own = { .run_at = find_accepted_time(r) };
 
 	if (own.run_at && !plan->accepted.count && ownership_judge(r) != OWNERSHIP_DRILL)
-		origin_accept(turn->arena, &plan->accepted, &own);
+		backup_origin_accept(turn->arena, &plan->accepted, &own);
 	if (!model_equal(&repository_table, stored, r))
 		txn_put(turn->txn, OBJECT_REPOSITORY, r);
 }

@@ -5,7 +5,7 @@
  * its sites. 0.7 reads both values, and with "ignore" it opens nothing when Traefik goes.
  *
  * A swarm without routers gets no value. While it has level 6, the API refuses its first router
- * until the operator has chosen (api/legacy.h): the next leader would run this step again. */
+ * until the operator has chosen (services/legacy.h): the next leader would run this step again. */
 #include "applets/manager/migrate/from_level_6.h"
 #include "applets/manager/migrate/steps.h"
 #include "applets/manager/state/routing.h"

@@ -1,5 +1,5 @@
-/* Implements loaded.h. */
-#include "applets/manager/migrate/loaded.h"
+/* Implements loaded_state.h. */
+#include "applets/manager/migrate/loaded_state.h"
 #include "applets/manager/migrate/migrate.h"
 #include "applets/lib/model/level.h"
 
@@ -21,7 +21,7 @@ static int amend_last_entry(struct state *s, struct txn *txn, struct errmsg *msg
 	return state_apply(s, last, entry, ignore_migrated, NULL, msg);
 }
 
-int loaded_migrate(struct state *s, struct errmsg *msg)
+int loaded_state_migrate(struct state *s, struct errmsg *msg)
 {
 	bool is_done = state_level(s) > LEVEL_OLDEST;
 	struct migration at = { 0 };

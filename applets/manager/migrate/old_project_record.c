@@ -3,7 +3,7 @@
 #include "applets/manager/migrate/old_projects.h"
 #include "applets/lib/engine/project_labels.h"
 #include "docker/reference.h"
-#include "applets/lib/model/kept.h"
+#include "applets/lib/model/persistent.h"
 #include "applets/lib/model/project.h"
 
 #define IMAGE_LABEL "com.docker.stack.image"
@@ -17,7 +17,7 @@ const char *old_projects_of_volume(struct arena *a, const struct volume *v)
 
 	if (!volume_home(v)) /* a record ends with the last home of its folders */
 		return NULL;
-	return is_path && kept_path(v->name) && projects_name_is_valid(name) ? name : NULL;
+	return is_path && persistent_path(v->name) && projects_name_is_valid(name) ? name : NULL;
 }
 
 /* Of several folders with one key, the one in use has the data, or else the newest. */
@@ -47,11 +47,12 @@ static void add_folders_of_volumes(struct arena *a, const struct state *s, struc
 static void add_folders_of_service(struct arena *a, const struct service_spec *spec,
 				   struct project_record *r)
 {
-	const struct labels used = kept_folders(a, spec->task_template.container_spec);
+	const struct labels used = persistent_folders(a, spec->task_template.container_spec);
 	const char *prefix = arena_printf(a, "%s:", r->name);
 
 	for (const struct label *f = used.items; f < used.items + used.count; f++) {
-		const bool hides_folder = kept_is_tie(f->key) && labels_get(&r->folders, f->value);
+		const bool hides_folder =
+			persistent_is_tie(f->key) && labels_get(&r->folders, f->value);
 
 		if (slice_has_prefix(slice_of(f->value), prefix) && !hides_folder)
 			r->folders = labels_with(a, &r->folders, f->value, f->key);

@@ -2,7 +2,7 @@
  *
  * Easy to get wrong: replicas that have data on several hosts must stay as they are. */
 #include "applets/manager/migrate/old_projects.h"
-#include "applets/lib/model/kept.h"
+#include "applets/lib/model/persistent.h"
 #include "applets/lib/model/settings.h"
 #include "applets/lib/model/share.h"
 
@@ -63,7 +63,7 @@ static bool needs_spread(const struct state *s, const struct service_spec *spec)
 	const char *name = share_network_owner(spec->task_template.container_spec);
 	const struct service *owner = name ? state_find_name(s, OBJECT_SERVICE, name) : NULL;
 
-	return kept_needs_spread(spec) || (owner && kept_needs_spread(&owner->spec));
+	return persistent_needs_spread(spec) || (owner && persistent_needs_spread(&owner->spec));
 }
 
 const char *old_projects_list_volumes(struct arena *a, const struct state *s,
@@ -81,7 +81,7 @@ const char *old_projects_list_volumes(struct arena *a, const struct state *s,
 	for (uint32_t i = 0; i < mounts->count; i++) {
 		const struct mount *m = LIST_AT(mounts, struct mount, i);
 
-		if (kept_is_data_volume(m) && !strings_have(&names, m->source))
+		if (persistent_is_data_volume(m) && !strings_have(&names, m->source))
 			names = strings_with(a, &names, m->source);
 	}
 	if (!names.count || has_split_data(a, s, service, &names))

@@ -8,7 +8,7 @@
 #include "codec/base64.h"
 #include "applets/lib/engine/project_labels.h"
 #include "applets/lib/model/interface.h"
-#include "applets/lib/model/kept.h"
+#include "applets/lib/model/persistent.h"
 #include "applets/lib/model/project.h"
 #include "applets/lib/model/settings.h"
 #include "applets/lib/model/share.h"
@@ -118,15 +118,15 @@ static const char *find_tie(const struct service_spec *spec)
 	const struct placement *p = spec->task_template.placement;
 
 	if (!p || p->constraints.count != 1 ||
-	    !slice_has_prefix(slice_of(p->constraints.items[0]), KEPT_CONSTRAINT))
+	    !slice_has_prefix(slice_of(p->constraints.items[0]), PERSISTENT_CONSTRAINT))
 		return NULL;
-	return p->constraints.items[0] + strlen(KEPT_CONSTRAINT);
+	return p->constraints.items[0] + strlen(PERSISTENT_CONSTRAINT);
 }
 
 static bool is_kept_path(const struct labels *folders, const char *path)
 {
 	for (uint32_t i = 0; i < folders->count; i++) {
-		if (kept_is_within(path, kept_path(folders->items[i].key)))
+		if (host_path_is_within(path, persistent_path(folders->items[i].key)))
 			return true;
 	}
 	return false;
@@ -135,14 +135,14 @@ static bool is_kept_path(const struct labels *folders, const char *path)
 /* Returns true if only a constraint keeps the container with one of its mounts. */
 static bool has_unkept_mount(struct arena *a, const struct container_spec *c)
 {
-	const struct labels folders = kept_folders(a, c);
+	const struct labels folders = persistent_folders(a, c);
 
 	for (uint32_t i = 0; i < c->mounts.count; i++) {
 		const char *source = LIST_AT(&c->mounts, struct mount, i)->source;
 
 		if (volume_name_is_anonymous(source))
 			return true;
-		if (slice_has_prefix(slice_of(source), "/") && !kept_is_of_system(source) &&
+		if (slice_has_prefix(slice_of(source), "/") && !host_path_is_of_system(source) &&
 		    !is_kept_path(&folders, source))
 			return true;
 	}
@@ -191,7 +191,7 @@ static bool is_tie_replaced(const struct conversion *x, const struct service_spe
 
 	if (!state_node(x->state, find_tie(spec)) || spec->mode.global || spec->mode.global_job)
 		return false;
-	if (!affinity_find(needs, AFFINITY_NETWORK) && !has_hosts_gateway(c))
+	if (!affinity_label_find(needs, AFFINITY_NETWORK) && !has_hosts_gateway(c))
 		return false;
 	if (has_unkept_mount(x->arena, c))
 		return false;
@@ -201,7 +201,7 @@ static bool is_tie_replaced(const struct conversion *x, const struct service_spe
 		return files == FILES_NAME_NO_NODE;
 	/* A service loses its tie by the next `up`, at no cost. But a job would run again for that,
 	 * and its need holds it on the same host. */
-	return spec->mode.replicated_job && !affinity_is_set(spec);
+	return spec->mode.replicated_job && !affinity_label_is_set(spec);
 }
 
 static void remove_tie(struct arena *a, struct service_spec *spec)
@@ -344,25 +344,25 @@ static void label_spec(const struct conversion *x, struct service_spec *spec,
 		       const struct list *needs)
 {
 	const char *origin = find_origin(x->state, spec);
-	const bool needs_host =
-		affinity_find(needs, AFFINITY_HOST) || affinity_find(needs, AFFINITY_NETWORK);
+	const bool needs_host = affinity_label_find(needs, AFFINITY_HOST) ||
+				affinity_label_find(needs, AFFINITY_NETWORK);
 	const struct list stated = needs_host ? without_far_neighbours(x, spec, needs) : *needs;
 
-	affinity_write(x->arena, spec, &stated);
+	affinity_label_write(x->arena, spec, &stated);
 	if (needs_host && origin && !labels_get(&spec->labels, ORIGIN_LABEL))
 		spec->labels = labels_with(x->arena, &spec->labels, ORIGIN_LABEL, origin);
 }
 
 bool old_projects_lacks_needs(const struct service_spec *spec)
 {
-	return old_projects_of_spec(spec) && !affinity_is_set(spec);
+	return old_projects_of_spec(spec) && !affinity_label_is_set(spec);
 }
 
 bool old_projects_convert(struct arena *a, const struct state *s, const struct revision *r,
 			  struct service_spec *spec)
 {
 	struct conversion x = { a, s, .revision = r };
-	const bool had_needs = affinity_is_set(spec);
+	const bool had_needs = affinity_label_is_set(spec);
 	/* The `up` of 0.7 has left a job its tie. Only the present files can tell that. */
 	const bool is_tied_job =
 		!r && old_projects_of_spec(spec) && spec->mode.replicated_job && find_tie(spec);
@@ -370,7 +370,7 @@ bool old_projects_convert(struct arena *a, const struct state *s, const struct r
 	if (!old_projects_lacks_needs(spec) && !is_tied_job)
 		return false;
 	gather_project(&x, spec);
-	const struct list needs = had_needs ? affinity_read(a, spec) : find_needs(&x);
+	const struct list needs = had_needs ? affinity_label_read(a, spec) : find_needs(&x);
 	const bool loses_tie = is_tie_replaced(&x, spec, &needs);
 
 	if (!had_needs)
@@ -414,7 +414,7 @@ static struct service_spec strip_form(struct arena *a, struct service_spec spec,
 				      const struct service_spec *other)
 {
 	static const char *const added[] = { NEEDS_LABEL, ORIGIN_LABEL, TOGETHER_LABEL };
-	const bool may_have_lost_tie = affinity_is_set(other) && !find_tie(other);
+	const bool may_have_lost_tie = affinity_label_is_set(other) && !find_tie(other);
 
 	for (size_t i = 0; i < sizeof(added) / sizeof(*added); i++) {
 		if (labels_get(&spec.labels, added[i]))

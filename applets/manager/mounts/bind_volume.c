@@ -1,8 +1,8 @@
-/* Implements devices.h. */
-#include "applets/manager/volumes/facts/devices.h"
+/* Implements bind_volume.h. */
+#include "applets/manager/mounts/bind_volume.h"
 #include <string.h>
 #include "applets/manager/state/mounted.h"
-#include "applets/manager/volumes/facts/data_writers.h"
+#include "applets/manager/mounts/data_writers.h"
 #include "base/path.h"
 #include "applets/lib/model/offsite.h"
 
@@ -59,8 +59,8 @@ static bool is_same_path(struct arena *a, const char *path, const char *clean)
 	return path && strcmp(path_clean(a, "/", slice_of(path)), clean) == 0;
 }
 
-struct labels devices_options(struct arena *a, const struct state *state,
-			      const struct repository *saved, const char *name)
+struct labels bind_volume_options(struct arena *a, const struct state *state,
+				  const struct repository *saved, const char *name)
 {
 	const struct volume_holder *home = volume_home(state_volume(state, name));
 	const struct labels asked = find_asked_options(a, state, saved, name);
@@ -75,36 +75,36 @@ struct labels devices_options(struct arena *a, const struct state *state,
 	return labels_with(a, &found, "type", "none");
 }
 
-const char *devices_path(struct arena *a, const struct state *state, const struct repository *saved,
-			 const char *name)
+const char *bind_volume_path(struct arena *a, const struct state *state,
+			     const struct repository *saved, const char *name)
 {
 	if (*name == '/')
 		return name;
-	const struct labels options = devices_options(a, state, saved, name);
+	const struct labels options = bind_volume_options(a, state, saved, name);
 	const char *device = volume_bind_device(&options);
 
 	return device ? path_clean(a, "/", slice_of(device)) : NULL;
 }
 
-bool devices_is_of_host(struct arena *a, const struct state *state, const char *name)
+bool bind_volume_is_of_host(struct arena *a, const struct state *state, const char *name)
 {
-	const char *path = kept_path(name) ? NULL : devices_path(a, state, NULL, name);
+	const char *path = persistent_path(name) ? NULL : bind_volume_path(a, state, NULL, name);
 
 	return path && data_writers_is_hosts_path(path);
 }
 
-bool devices_has_path(struct arena *a, const struct state *state, const struct task *t,
-		      const char *path)
+bool bind_volume_has_path(struct arena *a, const struct state *state, const struct task *t,
+			  const char *path)
 {
 	const struct list mounted = mounted_by_task(a, t);
 
 	for (uint32_t i = 0; i < mounted.count; i++) {
 		const struct mounted *m = LIST_AT(&mounted, struct mounted, i);
 		const char *other =
-			kept_path(m->name) ? NULL : devices_path(a, state, NULL, m->name);
+			persistent_path(m->name) ? NULL : bind_volume_path(a, state, NULL, m->name);
 
-		if (other && kept_is_within(other, path))
+		if (other && host_path_is_within(other, path))
 			return true;
 	}
-	return kept_has_bind(t->spec.container_spec, path);
+	return persistent_has_bind(t->spec.container_spec, path);
 }

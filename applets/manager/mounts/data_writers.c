@@ -1,6 +1,6 @@
 /* Implements data_writers.h. A writer has its name in the compose file, so that each `compose run`
  * replaces the claim of the run before. */
-#include "applets/manager/volumes/facts/data_writers.h"
+#include "applets/manager/mounts/data_writers.h"
 #include <string.h>
 #include "applets/manager/state/mounted.h"
 #include "applets/lib/engine/project_labels.h"
@@ -31,7 +31,8 @@ int data_writers_is_listed(struct arena *a, const struct service *s, const char 
 {
 	for (struct slice rest = slice_of(list); rest.len;) {
 		const char *word = arena_str(a, slice_trim(slice_cut(&rest, ',')));
-		const struct mount *m = kept_find_mount(s->spec.task_template.container_spec, word);
+		const struct mount *m =
+			persistent_find_mount(s->spec.task_template.container_spec, word);
 
 		if (slice_is(slice_of(name), word) || (m && slice_is(slice_of(m->source), source)))
 			return 1;
@@ -63,7 +64,7 @@ int data_writers_lies_outside(struct arena *a, const struct state *state, const 
 		return 0;
 	/* The record keeps a key after the compose file has moved up. */
 	return !record->checkout || !record->checkout[0] || !record->checkout[1] ||
-	       !kept_is_within(name, record->checkout);
+	       !host_path_is_within(name, record->checkout);
 }
 
 /* A recovery must not write these over the files of a new host. */
@@ -78,10 +79,10 @@ int data_writers_is_hosts_path(const char *path)
 	};
 
 	for (size_t i = 0; i < sizeof(parts) / sizeof(*parts); i++) {
-		if (kept_is_within(path, parts[i]) || kept_is_within(parts[i], path))
+		if (host_path_is_within(path, parts[i]) || host_path_is_within(parts[i], path))
 			return 1;
 	}
-	return kept_is_of_system(path) || kept_is_socket(path);
+	return host_path_is_of_system(path) || host_path_is_socket(path);
 }
 
 /* Returns the volume or folder with a writable mount's data, or NULL. kept: struct mounted. */
@@ -94,10 +95,10 @@ static const char *name_written_data(struct arena *a, const struct list *kept,
 		const struct mounted *one = LIST_AT(kept, struct mounted, i);
 
 		if (strcmp(m->source, one->mount->source) == 0 ||
-		    (*m->source == '/' && kept_is_within(m->source, one->mount->source)))
+		    (*m->source == '/' && host_path_is_within(m->source, one->mount->source)))
 			return one->name;
 	}
-	return *m->source == '/' ? kept_bind_name(a, m) : m->source;
+	return *m->source == '/' ? persistent_bind_name(a, m) : m->source;
 }
 
 struct labels data_writers_mounts(struct arena *a, const struct service *s, uint64_t slot)
@@ -111,7 +112,8 @@ struct labels data_writers_mounts(struct arena *a, const struct service *s, uint
 		const char *name = name_written_data(a, &kept, m);
 
 		if (name)
-			all = labels_with(a, &all, kept_anonymous_key(a, s->spec.name, m->target),
+			all = labels_with(a, &all,
+					  persistent_anonymous_key(a, s->spec.name, m->target),
 					  name);
 	}
 	return all;
@@ -122,9 +124,9 @@ int data_writers_can_write(struct arena *a, const struct service *s, const char 
 	const struct list *mounts = &s->spec.task_template.container_spec->mounts;
 
 	for (uint32_t i = 0; i < mounts->count; i++) {
-		const char *path = kept_bind_name(a, LIST_AT(mounts, struct mount, i));
+		const char *path = persistent_bind_name(a, LIST_AT(mounts, struct mount, i));
 
-		if (path && kept_is_within(path, folder))
+		if (path && host_path_is_within(path, folder))
 			return 1;
 	}
 	return 0;
@@ -164,7 +166,7 @@ static enum writer_claim read_claim(struct arena *a, const struct service *s, co
 				    const char *source)
 {
 	const struct settings set = data_writers_settings(s);
-	const struct labels folders = kept_folders(a, s->spec.task_template.container_spec);
+	const struct labels folders = persistent_folders(a, s->spec.task_template.container_spec);
 	const char *key = labels_get(&folders, name);
 	const int is_included = data_writers_is_listed(a, s, set.backup_include, name, source);
 
@@ -172,7 +174,7 @@ static enum writer_claim read_claim(struct arena *a, const struct service *s, co
 	    data_writers_is_listed(a, s, set.backup_exclude, name, source))
 		return CLAIM_EXCLUDED;
 	if (!is_included && data_writers_is_outside(key) &&
-	    (!s->is_confined || data_writers_is_hosts_path(kept_path(name))))
+	    (!s->is_confined || data_writers_is_hosts_path(persistent_path(name))))
 		return CLAIM_OUTSIDE;
 	return data_writers_accepts_live(a, s, name, source) ? CLAIM_LIVE : CLAIM_SAVED;
 }
@@ -296,7 +298,7 @@ int data_writers_have_replaced(struct arena *a, const struct state *state, const
 	for (struct map_entry *e = state_first(state, OBJECT_VOLUME); e; e = map_next(e)) {
 		const struct volume *other = state_entry(e);
 
-		if (other != v && !kept_is_tie(other->name) &&
+		if (other != v && !persistent_is_tie(other->name) &&
 		    slice_is(slice_of(other->key), v->key) &&
 		    (!other->is_released || other->turn > v->turn))
 			return 1;

@@ -3,8 +3,8 @@
  * The service of a `compose run`, or of a profile, may be gone long before the next backup. So a
  * volume remembers its project's writers. Results are in `a`, or borrowed from the arguments.
  */
-#ifndef SB_APPLETS_MANAGER_VOLUMES_FACTS_DATA_WRITERS_H
-#define SB_APPLETS_MANAGER_VOLUMES_FACTS_DATA_WRITERS_H
+#ifndef SB_APPLETS_MANAGER_MOUNTS_DATA_WRITERS_H
+#define SB_APPLETS_MANAGER_MOUNTS_DATA_WRITERS_H
 #include "applets/manager/state/state.h"
 #include "applets/lib/model/settings.h"
 #include "applets/lib/model/volume.h"
@@ -29,7 +29,7 @@ int data_writers_is_listed(struct arena *a, const struct service *s, const char 
 /* Returns 1 if the service's labels let restic read that data while it changes. */
 int data_writers_accepts_live(struct arena *a, const struct service *s, const char *name,
 			      const char *source);
-/* Returns 1 for the key (model/kept.h) of a folder outside its project. key may be NULL. */
+/* Returns 1 for the key (model/persistent.h) of a folder outside its project. key may be NULL. */
 int data_writers_is_outside(const char *key);
 /* Returns 1 for a folder outside the project, also if a link in its checkout leads there. project
  * may be NULL. */

@@ -2,11 +2,11 @@
  *
  * Easy to get wrong: `compose up` mounts a volume at each VOLUME, also if the database keeps its
  * data elsewhere. Only a mount of the user's shows that the image's path is in use. */
-#include "applets/manager/volumes/facts/database.h"
+#include "applets/manager/mounts/database.h"
 #include <string.h>
 #include "applets/manager/state/mounted.h"
-#include "applets/manager/volumes/facts/data_writers.h"
-#include "applets/manager/volumes/facts/nested.h"
+#include "applets/manager/mounts/data_writers.h"
+#include "applets/manager/mounts/nested.h"
 #include "base/path.h"
 #include "applets/lib/model/condition.h"
 #include "applets/lib/model/project.h"
@@ -39,7 +39,7 @@ struct strings database_undeclared(struct arena *a, const struct state *state,
 	for (uint32_t i = 0; t && i < t->status.container_status->anonymous.count; i++) {
 		const char *path = t->status.container_status->anonymous.items[i];
 
-		if (!kept_find_mount(c, path) && !settings_of_container(c).shared_volumes)
+		if (!persistent_find_mount(c, path) && !settings_of_container(c).shared_volumes)
 			paths = strings_with(a, &paths, path);
 	}
 	return paths;
@@ -48,7 +48,7 @@ struct strings database_undeclared(struct arena *a, const struct state *state,
 int database_has_release_files(struct arena *a, const struct state *state, const struct service *s,
 			       const char *folder)
 {
-	const struct labels folders = kept_folders(a, s->spec.task_template.container_spec);
+	const struct labels folders = persistent_folders(a, s->spec.task_template.container_spec);
 
 	return nested_has_release_files(a, state, labels_get(&folders, folder));
 }
@@ -88,7 +88,7 @@ static struct strings list_variable_paths(struct arena *a, const struct containe
 static int is_below_any_path(const char *target, const struct strings *paths)
 {
 	for (uint32_t i = 0; i < paths->count; i++) {
-		if (kept_is_within(target, paths->items[i]))
+		if (host_path_is_within(target, paths->items[i]))
 			return 1;
 	}
 	return 0;
@@ -97,7 +97,7 @@ static int is_below_any_path(const char *target, const struct strings *paths)
 static int overlaps_any_path(const char *target, const struct strings *paths)
 {
 	for (uint32_t i = 0; i < paths->count; i++) {
-		if (kept_is_within(paths->items[i], target))
+		if (host_path_is_within(paths->items[i], target))
 			return 1;
 	}
 	return is_below_any_path(target, paths);
@@ -138,12 +138,12 @@ static const char *const server_folders[] = {
 static int is_server_folder(const struct container_spec *c, const char *target)
 {
 	for (size_t i = 0; i < sizeof(server_folders) / sizeof(*server_folders); i++) {
-		if (kept_is_within(target, server_folders[i]))
+		if (host_path_is_within(target, server_folders[i]))
 			return 1;
 	}
 	for (uint32_t i = 0; i < c->env.count; i++) {
 		if (slice_has_prefix(slice_of(c->env.items[i]), "PGDATA=/") &&
-		    kept_is_within(c->env.items[i] + strlen("PGDATA="), target))
+		    host_path_is_within(c->env.items[i] + strlen("PGDATA="), target))
 			return 1;
 	}
 	return 0;
@@ -159,7 +159,7 @@ const struct mount *database_find_mount(const struct service *s)
 
 		if (m->read_only || !slice_of(m->source).len)
 			continue;
-		if (*m->source == '/' && kept_is_of_system(m->source))
+		if (*m->source == '/' && host_path_is_of_system(m->source))
 			continue;
 		if (is_server_folder(c, m->target))
 			return m;
@@ -178,11 +178,11 @@ struct written_mount {
 
 static const char *name_written_mount(struct arena *a, const struct task *t, const struct mount *m)
 {
-	const struct labels folders = kept_folders(a, t->spec.container_spec);
-	const char *path = kept_bind_name(a, m);
+	const struct labels folders = persistent_folders(a, t->spec.container_spec);
+	const char *path = persistent_bind_name(a, m);
 
 	for (uint32_t i = 0; path && !labels_get(&folders, path) && i < folders.count; i++) {
-		if (kept_is_within(path, folders.items[i].key))
+		if (host_path_is_within(path, folders.items[i].key))
 			return folders.items[i].key;
 	}
 	return path || !slice_of(m->source).len ? path : mounted_expand(a, t, m->source);
@@ -201,7 +201,7 @@ static struct list list_written_mounts(struct arena *a, const struct state *stat
 		const struct mount *m = LIST_AT(mounts, struct mount, i);
 		const char *name = name_written_mount(a, &t, m);
 		const struct volume *v = name ? state_volume(state, name) : NULL;
-		const int is_of_host = name && *name == '/' && !kept_bind_name(a, m);
+		const int is_of_host = name && *name == '/' && !persistent_bind_name(a, m);
 
 		if (!m->read_only && !is_of_host && !(v && volume_is_file(v)) &&
 		    !projects_version_of(m->source).len)
@@ -216,11 +216,11 @@ static struct list list_written_mounts(struct arena *a, const struct state *stat
 static int is_path_in_mount(const char *path, const char *target, const struct strings *undeclared)
 {
 	for (uint32_t i = 0; i < undeclared->count; i++) {
-		if (kept_is_within(path, undeclared->items[i]) &&
-		    kept_is_within(undeclared->items[i], target))
+		if (host_path_is_within(path, undeclared->items[i]) &&
+		    host_path_is_within(undeclared->items[i], target))
 			return 0;
 	}
-	return kept_is_within(path, target);
+	return host_path_is_within(path, target);
 }
 
 struct database database_find(struct arena *a, const struct state *state, const struct service *s,
@@ -239,7 +239,8 @@ struct database database_find(struct arena *a, const struct state *state, const 
 	int has_match = 0, is_in_mount = 0;
 
 	for (const struct written_mount *m = all; m < end; m++) {
-		has_match |= !kept_is_of_image(m->mount) && overlaps_any_path(m->target, &of_image);
+		has_match |= !persistent_is_of_image(m->mount) &&
+			     overlaps_any_path(m->target, &of_image);
 		if (db.pgdata)
 			is_in_mount |= is_path_in_mount(db.pgdata, m->target, &undeclared);
 		else if (!is_below_any_path(m->target, &undeclared))
@@ -250,7 +251,7 @@ struct database database_find(struct arena *a, const struct state *state, const 
 				     overlaps_any_path(m->target, &pgdata) ||
 				     overlaps_any_path(m->target, &wal);
 
-		if (!is_named && (has_match || !(m->name || kept_is_nameless(m->mount)) ||
+		if (!is_named && (has_match || !(m->name || persistent_is_nameless(m->mount)) ||
 				  (m->name && database_has_release_files(a, state, s, m->name))))
 			continue;
 		if (m->name)

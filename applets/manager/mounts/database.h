@@ -3,8 +3,8 @@
  * They are the writable mounts at, above or below a VOLUME of its image. If the user has declared
  * no such mount, the data may be in any writable one. Results are in `a`, or borrowed.
  */
-#ifndef SB_APPLETS_MANAGER_VOLUMES_FACTS_DATABASE_H
-#define SB_APPLETS_MANAGER_VOLUMES_FACTS_DATABASE_H
+#ifndef SB_APPLETS_MANAGER_MOUNTS_DATABASE_H
+#define SB_APPLETS_MANAGER_MOUNTS_DATABASE_H
 #include "applets/manager/state/state.h"
 
 struct database {

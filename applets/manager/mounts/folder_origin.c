@@ -1,7 +1,7 @@
-/* Implements origins.h. */
-#include "applets/manager/volumes/facts/origins.h"
+/* Implements folder_origin.h. */
+#include "applets/manager/mounts/folder_origin.h"
 #include <string.h>
-#include "applets/manager/volumes/facts/bound.h"
+#include "applets/manager/mounts/pinned.h"
 #include "applets/lib/model/settings.h"
 
 /* Returns the node of the last task that has used the data without keeping it, or NULL. */
@@ -15,8 +15,9 @@ static const struct node *find_last_user(struct pass *turn, const struct service
 	     t = state_tasks_next(&it)) {
 		const struct list kept = mounted_by_task(turn->arena, t);
 
-		if (bound_has_started(t) && !mounted_find(&kept, name) &&
-		    (!kept_path(name) || kept_has_bind(t->spec.container_spec, kept_path(name))) &&
+		if (pinned_has_started(t) && !mounted_find(&kept, name) &&
+		    (!persistent_path(name) ||
+		     persistent_has_bind(t->spec.container_spec, persistent_path(name))) &&
 		    (!last || t->meta.created_at > last->meta.created_at))
 			last = t;
 	}
@@ -30,22 +31,23 @@ static const struct node *find_origin(struct pass *turn, const struct service *s
 	return n ? n : state_node(turn->state, settings_of_service(&s->spec).origin);
 }
 
-const char *origins_first_home(struct pass *turn, const struct service *s, const struct volume *v)
+const char *folder_origin_first_home(struct pass *turn, const struct service *s,
+				     const struct volume *v)
 {
 	const struct node *n = find_origin(turn, s, v->name);
 	const struct volume_holder *h = n ? volume_holder(v, n->meta.id) : NULL;
 	int is_open;
 
-	if (!n || bound_target(turn->state, v, NULL, &is_open) || is_open ||
-	    (h && h->standing >= HOLDER_LEFT && (v->loss || !kept_is_tie(v->name))) ||
-	    (v->generation && v->loss && !bound_is_open(n)))
+	if (!n || holder_choose(turn->state, v, NULL, &is_open) || is_open ||
+	    (h && h->standing >= HOLDER_LEFT && (v->loss || !persistent_is_tie(v->name))) ||
+	    (v->generation && v->loss && !node_query_is_open(n)))
 		return NULL;
 	return n->meta.id;
 }
 
-int origins_is_spent(const struct state *s, const struct volume *v)
+int folder_origin_is_spent(const struct state *s, const struct volume *v)
 {
-	if (!kept_is_tie(v->name))
+	if (!persistent_is_tie(v->name))
 		return 0;
 	for (struct map_entry *e = state_first(s, OBJECT_VOLUME); e; e = map_next(e)) {
 		const struct volume *other = state_entry(e);
@@ -57,7 +59,7 @@ int origins_is_spent(const struct state *s, const struct volume *v)
 	return 1;
 }
 
-int origins_is_superseded(const struct state *s, const struct volume *v)
+int folder_origin_is_superseded(const struct state *s, const struct volume *v)
 {
 	for (struct map_entry *e = state_first(s, OBJECT_VOLUME); e; e = map_next(e)) {
 		const struct volume *other = state_entry(e);
@@ -69,7 +71,7 @@ int origins_is_superseded(const struct state *s, const struct volume *v)
 	return 0;
 }
 
-int origins_is_mistaken(struct pass *turn, const struct volume *v, int cannot_move)
+int folder_origin_is_mistaken(struct pass *turn, const struct volume *v, int cannot_move)
 {
 	struct state_tasks it;
 	int is_rejected = 0;
@@ -78,7 +80,7 @@ int origins_is_mistaken(struct pass *turn, const struct volume *v, int cannot_mo
 	     t = state_tasks_next(&it)) {
 		const struct service *s = state_service(turn->state, t->service_id);
 
-		if ((bound_has_started(t) && volume_holder(v, t->node_id) == volume_home(v)) ||
+		if ((pinned_has_started(t) && volume_holder(v, t->node_id) == volume_home(v)) ||
 		    (s && find_origin(turn, s, v->name)))
 			return 0;
 		is_rejected |= t->status.state == TASK_REJECTED || cannot_move;

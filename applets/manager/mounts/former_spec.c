@@ -1,10 +1,10 @@
 /* Implements former_spec.h. */
-#include "applets/manager/volumes/facts/former_spec.h"
+#include "applets/manager/mounts/former_spec.h"
 #include <string.h>
-#include "applets/manager/volumes/facts/moved_folders.h"
-#include "applets/lib/model/kept.h"
+#include "applets/manager/mounts/moved_folders.h"
+#include "applets/lib/model/persistent.h"
 #include "applets/lib/model/project.h"
-#include "applets/lib/model/sent.h"
+#include "applets/lib/model/projected.h"
 #include "applets/lib/model/settings.h"
 #include "applets/lib/model/tracked.h"
 
@@ -40,7 +40,7 @@ int former_spec_has_same_files(const struct service_spec *now, const struct serv
 	if (a->secrets.count != b->secrets.count)
 		return 0;
 	for (uint32_t i = 0; i < a->secrets.count; i++) {
-		if (sent_path_of(a, &ours[i]) && strcmp(ours[i].id, others[i].id) != 0)
+		if (projected_path_of(a, &ours[i]) && strcmp(ours[i].id, others[i].id) != 0)
 			return 0;
 	}
 	return 1;
@@ -109,7 +109,7 @@ struct strings former_spec_adapt(struct arena *a, const struct state *s,
 	label_checkout(a, now, former);
 	const struct container_spec *wanted = former->task_template.container_spec;
 
-	if (slice_of(together).len && !kept_needs_spread(now))
+	if (slice_of(together).len && !persistent_needs_spread(now))
 		set_service_label(a, former, TOGETHER_LABEL, together);
 	else if (has_split_volume(a, s, slice_of(labels_get(&former->labels, TOGETHER_LABEL))))
 		set_service_label(a, former, TOGETHER_LABEL,
@@ -120,7 +120,7 @@ struct strings former_spec_adapt(struct arena *a, const struct state *s,
 				  NULL);
 	for (uint32_t i = 0; i < present->mounts.count; i++) {
 		const struct mount *has = LIST_AT(&present->mounts, struct mount, i);
-		struct mount *m = kept_find_mount(wanted, has->target);
+		struct mount *m = persistent_find_mount(wanted, has->target);
 
 		if (former_spec_has_other_version(has, m) && is_edited_file(a, s, has)) {
 			m->source = has->source;

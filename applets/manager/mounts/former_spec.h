@@ -2,8 +2,8 @@
  *
  * What a release has brought returns, and what the service writes stays as it is.
  */
-#ifndef SB_APPLETS_MANAGER_VOLUMES_FACTS_FORMER_SPEC_H
-#define SB_APPLETS_MANAGER_VOLUMES_FACTS_FORMER_SPEC_H
+#ifndef SB_APPLETS_MANAGER_MOUNTS_FORMER_SPEC_H
+#define SB_APPLETS_MANAGER_MOUNTS_FORMER_SPEC_H
 #include "applets/manager/state/state.h"
 
 /* With the service's name and the target. */
@@ -16,7 +16,7 @@ int former_spec_has_other_version(const struct mount *now, const struct mount *f
 /* Returns the holder of the version that this mount has, or NULL. */
 const struct volume_holder *former_spec_home(struct arena *a, const struct state *s,
 					     const struct mount *now);
-/* Returns 1 if both have the same small read-only files (model/sent.h). */
+/* Returns 1 if both have the same small read-only files (model/projected.h). */
 int former_spec_has_same_files(const struct service_spec *now, const struct service_spec *former);
 /* Makes `former` a deep copy in a, and adapts that. Replicas stay together, a moved checkout
  * keeps its new paths, and tasks read the copies of a checkout's files that have changed since.

@@ -1,10 +1,10 @@
-/* Implements users.h. */
-#include "applets/manager/volumes/facts/users.h"
+/* Implements mount_users.h. */
+#include "applets/manager/mounts/mount_users.h"
 #include <stdlib.h>
 #include <string.h>
 #include "applets/manager/pass/service_pass.h"
 #include "applets/manager/placement/required_volumes.h"
-#include "applets/manager/volumes/facts/bound.h"
+#include "applets/manager/mounts/pinned.h"
 
 struct use {
 	const struct mounted *volume;
@@ -20,7 +20,7 @@ struct volume_users {
 };
 
 /* A remote volume may have stranded data. */
-int users_have_data(const struct service *s)
+int mount_users_have_data(const struct service *s)
 {
 	return s && (mounted_data(&s->spec.task_template) != DATA_NONE ||
 		     required_volumes_has_remote(&s->spec.task_template));
@@ -102,14 +102,14 @@ static struct list find_uses(struct pass *turn, const char *name)
 			     find_later_uses(turn, &u->slotted, name);
 }
 
-const struct service *users_find(struct pass *turn, const char *name)
+const struct service *mount_users_find(struct pass *turn, const char *name)
 {
 	const struct list uses = find_uses(turn, name);
 
 	return uses.count ? LIST_AT(&uses, struct use, 0)->service : NULL;
 }
 
-struct list users_tasks(struct pass *turn, const char *name)
+struct list mount_users_tasks(struct pass *turn, const char *name)
 {
 	const struct list uses = find_uses(turn, name);
 	struct list all = { arena_array(turn->arena, uses.count + 1, sizeof(struct task *)), 0 };
@@ -130,19 +130,19 @@ struct list users_tasks(struct pass *turn, const char *name)
 	return all;
 }
 
-int users_strand(struct pass *turn, const struct volume *v)
+int mount_users_strand(struct pass *turn, const struct volume *v)
 {
 	return required_volumes_strands(turn, &index_users(turn)->remote, v);
 }
 
-int users_do_without(struct arena *a, const struct state *s, const struct strings *set,
-		     const struct volume *tie)
+int mount_users_do_without(struct arena *a, const struct state *s, const struct strings *set,
+			   const struct volume *tie)
 {
 	for (uint32_t i = 0; i < set->count; i++) {
 		const struct volume *v = state_volume(s, set->items[i]);
-		struct bound_tasks it = { 0 };
+		struct pinned_tasks it = { 0 };
 
-		while (v && bound_next(a, s, v->meta.id, &it)) {
+		while (v && pinned_next(a, s, v->meta.id, &it)) {
 			const struct mounted *m = mounted_find(&it.volumes, tie->name);
 
 			if (!m || m->is_of_group)

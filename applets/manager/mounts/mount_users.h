@@ -1,21 +1,21 @@
-/* users.h - which services mount a volume. Pure.
+/* mount_users.h - which services mount a volume. Pure.
  *
  * The state knows only a volume's tasks. So the first question of a pass indexes all services.
  */
-#ifndef SB_APPLETS_MANAGER_VOLUMES_FACTS_USERS_H
-#define SB_APPLETS_MANAGER_VOLUMES_FACTS_USERS_H
+#ifndef SB_APPLETS_MANAGER_MOUNTS_MOUNT_USERS_H
+#define SB_APPLETS_MANAGER_MOUNTS_MOUNT_USERS_H
 #include "applets/manager/pass/pass.h"
 
 /* Returns 1 if the service may have data on a node. s may be NULL. */
-int users_have_data(const struct service *s);
+int mount_users_have_data(const struct service *s);
 /* Returns one of the services that mount the volume in any slot, or NULL. */
-const struct service *users_find(struct pass *turn, const char *name);
+const struct service *mount_users_find(struct pass *turn, const char *name);
 /* Returns the task that each such service would get, if that is bound to the volume:
  * const struct task *, in the turn's arena. */
-struct list users_tasks(struct pass *turn, const char *name);
+struct list mount_users_tasks(struct pass *turn, const char *name);
 /* Returns 1 if the volume has data that a service's mount of NFS or another driver would strand. */
-int users_strand(struct pass *turn, const struct volume *v);
+int mount_users_strand(struct pass *turn, const struct volume *v);
 /* Returns 1 if a task that is bound to one of these volumes does not mount the tie. */
-int users_do_without(struct arena *a, const struct state *s, const struct strings *set,
-		     const struct volume *tie);
+int mount_users_do_without(struct arena *a, const struct state *s, const struct strings *set,
+			   const struct volume *tie);
 #endif

@@ -1,9 +1,9 @@
 /* Implements moved_folders.h. A folder that is still there keeps its place in a rollback: the user
  * may want to undo `up --folders=checkout`. */
-#include "applets/manager/volumes/facts/moved_folders.h"
+#include "applets/manager/mounts/moved_folders.h"
 #include <string.h>
-#include "applets/manager/volumes/facts/vanished.h"
-#include "applets/lib/model/kept.h"
+#include "applets/manager/mounts/vanished.h"
+#include "applets/lib/model/persistent.h"
 #include "applets/lib/model/project.h"
 #include "applets/lib/model/settings.h"
 
@@ -12,7 +12,7 @@ static const char *find_present_name(struct arena *a, const struct state *s,
 				     const struct service_spec *now, const char *key)
 {
 	const struct labels folders =
-		kept_folders(a, now ? now->task_template.container_spec : NULL);
+		persistent_folders(a, now ? now->task_template.container_spec : NULL);
 
 	for (uint32_t i = 0; i < folders.count; i++) {
 		if (strcmp(folders.items[i].value, key) == 0)
@@ -30,11 +30,13 @@ static const char *find_new_name(struct arena *a, const struct state *s,
 {
 	const char *name = *folder->value ? find_present_name(a, s, now, folder->value) : NULL;
 
-	if (!name || !kept_path(name) || strcmp(name, folder->key) == 0 ||
-	    kept_is_tie(name) != kept_is_tie(folder->key))
+	if (!name || !persistent_path(name) || strcmp(name, folder->key) == 0 ||
+	    persistent_is_tie(name) != persistent_is_tie(folder->key))
 		return NULL;
-	return projects_is_own(kept_path(name)) || projects_is_own(kept_path(folder->key)) ? NULL :
-											     name;
+	return projects_is_own(persistent_path(name)) ||
+			       projects_is_own(persistent_path(folder->key)) ?
+		       NULL :
+		       name;
 }
 
 /* The swarm forgets a vanished folder as soon as no service uses it. */
@@ -42,7 +44,7 @@ static int is_folder_gone(const struct state *s, const char *name)
 {
 	const struct volume_holder *home = volume_home(state_volume(s, name));
 
-	return !kept_is_tie(name) && (!home || vanished_is_holder(home));
+	return !persistent_is_tie(name) && (!home || vanished_is_holder(home));
 }
 
 static void move_binds(struct arena *a, struct container_spec *c, const char *from, const char *to)
@@ -50,7 +52,7 @@ static void move_binds(struct arena *a, struct container_spec *c, const char *fr
 	for (uint32_t i = 0; i < c->mounts.count; i++) {
 		struct mount *m = LIST_AT(&c->mounts, struct mount, i);
 
-		if (m->source && *m->source == '/' && kept_is_within(m->source, from))
+		if (m->source && *m->source == '/' && host_path_is_within(m->source, from))
 			m->source = arena_printf(a, "%s%s", to, m->source + strlen(from));
 	}
 }
@@ -59,7 +61,7 @@ void moved_folders_follow(struct arena *a, const struct state *s, const struct s
 			  struct service_spec *former)
 {
 	struct container_spec *c = former->task_template.container_spec;
-	const struct labels folders = kept_folders(a, c);
+	const struct labels folders = persistent_folders(a, c);
 	const struct label *end = folders.items ? folders.items + folders.count : NULL;
 	int has_moved = 0;
 
@@ -69,11 +71,11 @@ void moved_folders_follow(struct arena *a, const struct state *s, const struct s
 		return;
 	c->labels = labels_without(a, &c->labels, FOLDERS_LABEL);
 	for (const struct label *f = folders.items; f != end; f++) {
-		const int follows = kept_is_tie(f->key) || is_folder_gone(s, f->key);
+		const int follows = persistent_is_tie(f->key) || is_folder_gone(s, f->key);
 		const char *name = follows ? find_new_name(a, s, now, f) : NULL;
 
 		if (name)
-			move_binds(a, c, kept_path(f->key), kept_path(name));
-		kept_add_folder(a, c, name ? name : f->key, f->value);
+			move_binds(a, c, persistent_path(f->key), persistent_path(name));
+		persistent_add_folder(a, c, name ? name : f->key, f->value);
 	}
 }

@@ -2,12 +2,12 @@
  *
  * The spec names the old paths. An engine would create these again, and the task would start empty.
  */
-#ifndef SB_APPLETS_MANAGER_VOLUMES_FACTS_MOVED_FOLDERS_H
-#define SB_APPLETS_MANAGER_VOLUMES_FACTS_MOVED_FOLDERS_H
+#ifndef SB_APPLETS_MANAGER_MOUNTS_MOVED_FOLDERS_H
+#define SB_APPLETS_MANAGER_MOUNTS_MOVED_FOLDERS_H
 #include "applets/manager/state/state.h"
 
 /* If one of the spec's folders is gone, and its project has another path for it now, gives the spec
- * that path. Its ties (model/kept.h) then follow, too. Changes the mounts in place, so `former`
+ * that path. Its ties (model/persistent.h) then follow, too. Changes the mounts in place, so `former`
  * must be a deep copy. now: the service's present spec, or NULL. */
 void moved_folders_follow(struct arena *a, const struct state *s, const struct service_spec *now,
 			  struct service_spec *former);

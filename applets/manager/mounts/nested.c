@@ -1,7 +1,7 @@
 /* Implements nested.h. */
-#include "applets/manager/volumes/facts/nested.h"
+#include "applets/manager/mounts/nested.h"
 #include <string.h>
-#include "applets/lib/model/kept.h"
+#include "applets/lib/model/persistent.h"
 #include "applets/lib/model/project.h"
 
 const struct volume *nested_overlap(const struct state *s, const struct volume *v,
@@ -11,10 +11,11 @@ const struct volume *nested_overlap(const struct state *s, const struct volume *
 	     e = map_next(e)) {
 		const struct volume *other = state_entry(e);
 		const struct volume_holder *h = volume_holder(other, node_id);
-		const char *path = kept_path(other->name);
+		const char *path = persistent_path(other->name);
 
 		if (h && h->standing < HOLDER_LEFT && path && strcmp(other->name, v->name) != 0 &&
-		    (kept_is_within(path, v->name) || kept_is_within(v->name, other->name)))
+		    (host_path_is_within(path, v->name) ||
+		     host_path_is_within(v->name, other->name)))
 			return other;
 	}
 	return NULL;
@@ -22,7 +23,7 @@ const struct volume *nested_overlap(const struct state *s, const struct volume *
 
 int nested_is_within(const struct volume *inner, const struct volume *outer)
 {
-	return *outer->name == '/' && kept_is_within(inner->name, outer->name) &&
+	return *outer->name == '/' && host_path_is_within(inner->name, outer->name) &&
 	       strcmp(inner->name, outer->name) != 0;
 }
 
@@ -31,14 +32,14 @@ const struct volume *nested_left_behind(const struct state *s, const struct volu
 {
 	const struct volume_holder *home = volume_home(tie);
 
-	if (!kept_is_tie(tie->name) || home->files != TIE_BARE)
+	if (!persistent_is_tie(tie->name) || home->files != TIE_BARE)
 		return NULL;
 	for (struct map_entry *e = state_first(s, OBJECT_VOLUME); e; e = map_next(e)) {
 		const struct volume *other = state_entry(e);
 		const struct volume_holder *h = volume_holder(other, home->node_id);
 
 		if (h && h == volume_home(other) && !h->is_empty && !h->err &&
-		    kept_is_within(other->name, kept_path(tie->name)) &&
+		    host_path_is_within(other->name, persistent_path(tie->name)) &&
 		    !strings_have(moving, other->name))
 			return other;
 	}
@@ -115,7 +116,7 @@ int nested_has_release_files(struct arena *a, const struct state *s, const char 
 	const struct project_record *project = path.len ? state_project(s, name) : NULL;
 
 	for (uint32_t i = 0; project && i < project->files.count; i++) {
-		if (kept_is_within(project->files.items[i].key, path.data))
+		if (host_path_is_within(project->files.items[i].key, path.data))
 			return 1;
 	}
 	return 0;

@@ -3,8 +3,8 @@
  * A project that widens or narrows a bind has two folders, one within the other. Each has its own
  * home, so after a move, the inner one's data exists twice.
  */
-#ifndef SB_APPLETS_MANAGER_VOLUMES_FACTS_NESTED_H
-#define SB_APPLETS_MANAGER_VOLUMES_FACTS_NESTED_H
+#ifndef SB_APPLETS_MANAGER_MOUNTS_NESTED_H
+#define SB_APPLETS_MANAGER_MOUNTS_NESTED_H
 #include "applets/manager/state/state.h"
 
 /* Returns 1 for two folders of which the first lies below the second. */
@@ -25,6 +25,6 @@ const struct volume *nested_carrier(const struct state *s, const struct volume *
 /* Returns a folder of the same project with newer data of v on another node, or NULL. v may be
  * NULL. */
 const struct volume *nested_newer(const struct state *s, const struct volume *v);
-/* Returns 1 if a release has files in the folder with that key (model/kept.h); 0 for NULL. */
+/* Returns 1 if a release has files in the folder with that key (model/persistent.h); 0 for NULL. */
 int nested_has_release_files(struct arena *a, const struct state *s, const char *key);
 #endif

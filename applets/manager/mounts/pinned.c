@@ -1,6 +1,6 @@
-/* Which tasks are bound to a volume, and what follows for users. Implements bound.h. */
-#include "applets/manager/volumes/facts/bound.h"
-#include "applets/manager/volumes/facts/vanished.h"
+/* Which tasks are bound to a volume, and what follows for users. Implements pinned.h. */
+#include "applets/manager/mounts/pinned.h"
+#include "applets/manager/mounts/vanished.h"
 #include <string.h>
 #include "applets/manager/placement/constraint.h"
 #include "applets/manager/state/group.h"
@@ -15,7 +15,7 @@ static int is_dropped_mount(struct arena *a, const struct state *s, const struct
 	return home && !home->is_shared && !mounted_by_service(a, service, m->name, NULL);
 }
 
-struct list bound_volumes(struct arena *a, const struct state *s, const struct task *t)
+struct list pinned_volumes(struct arena *a, const struct state *s, const struct task *t)
 {
 	struct list all = mounted_by_task(a, t);
 	const struct service *service = all.count ? state_service(s, t->service_id) : NULL;
@@ -30,10 +30,10 @@ struct list bound_volumes(struct arena *a, const struct state *s, const struct t
 	return (struct list){ items, count };
 }
 
-struct volume_copy *bound_copy(struct arena *a, const struct state *s, const struct task *t,
-			       int or_former)
+struct volume_copy *pinned_copy(struct arena *a, const struct state *s, const struct task *t,
+				int or_former)
 {
-	const struct list all = task_is_active(t) ? bound_volumes(a, s, t) : (struct list){ 0 };
+	const struct list all = task_is_active(t) ? pinned_volumes(a, s, t) : (struct list){ 0 };
 
 	for (uint32_t i = 0; i < all.count; i++) {
 		const struct mounted *m = LIST_AT(&all, struct mounted, i);
@@ -54,37 +54,37 @@ struct volume_copy *bound_copy(struct arena *a, const struct state *s, const str
 	return NULL;
 }
 
-int bound_fits(const struct state *s, const struct task_spec *spec, const struct node *n)
+int node_query_fits(const struct state *s, const struct task_spec *spec, const struct node *n)
 {
 	return n && constraints_match(s, spec->placement, n) && platforms_match(spec->placement, n);
 }
 
-const struct task_spec *bound_spec(const struct state *s, const struct task *t)
+const struct task_spec *pinned_spec(const struct state *s, const struct task *t)
 {
 	const struct service *service = state_service(s, t->service_id);
 	const int state = service && service->update_status ? service->update_status->state : 0;
 
 	if (state != UPDATE_NONE && state != UPDATE_COMPLETED && state != UPDATE_ROLLBACK_COMPLETED)
 		return &t->spec;
-	if (service && bound_fits(s, &service->spec.task_template, state_node(s, t->node_id)))
+	if (service && node_query_fits(s, &service->spec.task_template, state_node(s, t->node_id)))
 		return &service->spec.task_template;
 	return &t->spec;
 }
 
-int bound_all_fit(const struct state *s, const struct task *const *tasks, uint32_t count,
-		  const struct node *n)
+int pinned_all_fit(const struct state *s, const struct task *const *tasks, uint32_t count,
+		   const struct node *n)
 {
-	while (count && bound_fits(s, bound_spec(s, tasks[count - 1]), n))
+	while (count && node_query_fits(s, pinned_spec(s, tasks[count - 1]), n))
 		count--;
 	return n && !count;
 }
 
-const char *bound_node_name(const struct state *s, const char *node_id)
+const char *node_query_name(const struct state *s, const char *node_id)
 {
-	return bound_host(s, &(struct volume_holder){ .node_id = node_id });
+	return holder_hostname(s, &(struct volume_holder){ .node_id = node_id });
 }
 
-const char *bound_host(const struct state *s, const struct volume_holder *h)
+const char *holder_hostname(const struct state *s, const struct volume_holder *h)
 {
 	const struct node *n = state_node(s, h->node_id);
 
@@ -93,32 +93,33 @@ const char *bound_host(const struct state *s, const struct volume_holder *h)
 	return h->host ? h->host : h->node_id;
 }
 
-int bound_has_lost(const struct state *s, const struct volume *v, const struct volume_holder *h)
+int holder_has_lost_writes(const struct state *s, const struct volume *v,
+			   const struct volume_holder *h)
 {
 	return v->loss && h->standing == HOLDER_LEFT &&
 	       (v->loss->cause != LOSS_VANISHED || (h->generation && !h->err)) &&
-	       slice_is(slice_of(v->loss->host), bound_host(s, h));
+	       slice_is(slice_of(v->loss->host), holder_hostname(s, h));
 }
 
-int bound_bars_move(const struct state *s, const struct volume *v, const struct volume_holder *h)
+int holder_bars_move(const struct state *s, const struct volume *v, const struct volume_holder *h)
 {
 	return h && h->standing != HOLDER_DOOMED && !volume_is_blank(h) &&
-	       (h->standing != HOLDER_LEFT || bound_has_lost(s, v, h));
+	       (h->standing != HOLDER_LEFT || holder_has_lost_writes(s, v, h));
 }
 
-int bound_is_open(const struct node *n)
+int node_query_is_open(const struct node *n)
 {
 	return n && n->status.state == NODE_READY && n->spec.availability == AVAILABILITY_ACTIVE;
 }
 
-int bound_is_up(const struct state *s, const char *node_id)
+int node_query_is_up(const struct state *s, const char *node_id)
 {
 	const struct node *n = state_node(s, node_id);
 
 	return n && n->status.state != NODE_DOWN;
 }
 
-uint32_t bound_level(const struct state *s, const char *node_id)
+uint32_t node_query_level(const struct state *s, const char *node_id)
 {
 	const struct node *n = state_node(s, node_id);
 
@@ -127,9 +128,9 @@ uint32_t bound_level(const struct state *s, const char *node_id)
 	return node_level(n) < state_level(s) ? node_level(n) : state_level(s);
 }
 
-int bound_is_lost(const struct state *s, const struct volume_holder *h)
+int holder_is_lost(const struct state *s, const struct volume_holder *h)
 {
-	return h && (!bound_is_up(s, h->node_id) || volume_is_missing(h));
+	return h && (!node_query_is_up(s, h->node_id) || volume_is_missing(h));
 }
 
 static int is_on_home(const struct volume *v, const struct volume_copy *copy)
@@ -138,20 +139,20 @@ static int is_on_home(const struct volume *v, const struct volume_copy *copy)
 }
 
 /* The home's own copy is the newest, but of no use while that node is down. */
-const struct volume_copy *bound_whole_copy(const struct state *s, const struct volume *v,
-					   const struct volume_copy *copy)
+const struct volume_copy *whole_copy_find(const struct state *s, const struct volume *v,
+					  const struct volume_copy *copy)
 {
 	const int has_former = v->former && state_node(s, v->former->copy.peer);
 
 	if (copy && copy->copied_at && state_node(s, copy->peer) &&
-	    !(has_former && is_on_home(v, copy) && !bound_is_up(s, copy->peer)))
+	    !(has_former && is_on_home(v, copy) && !node_query_is_up(s, copy->peer)))
 		return copy;
 	return has_former ? &v->former->copy : NULL;
 }
 
-struct volume_former *bound_former_copy(struct arena *a, const struct state *s,
-					const struct volume *v, const char *folder,
-					struct strings volumes, const struct volume_copy *copy)
+struct volume_former *whole_copy_as_former(struct arena *a, const struct state *s,
+					   const struct volume *v, const char *folder,
+					   struct strings volumes, const struct volume_copy *copy)
 {
 	if (!folder || !copy->copied_at || !state_node(s, copy->peer) ||
 	    (v->former && is_on_home(v, copy)))
@@ -161,12 +162,12 @@ struct volume_former *bound_former_copy(struct arena *a, const struct state *s,
 }
 
 /* A copy may be late by one interval; after an error, only by the grace period. */
-int bound_is_copy_old(const struct volume_copy *copy, int64_t every_ns, int64_t at_ns)
+int whole_copy_is_old(const struct volume_copy *copy, int64_t every_ns, int64_t at_ns)
 {
 	return (at_ns - COPY_GRACE_NS - copy->copied_at) / (copy->err ? 1 : 2) > every_ns;
 }
 
-int64_t bound_wait_ns(const struct service *s)
+int64_t whole_copy_wait_ns(const struct service *s)
 {
 	if (!labels_get(&s->spec.labels, COPY_LABEL) &&
 	    !labels_get(&s->spec.labels, COPY_WAIT_LABEL))
@@ -174,13 +175,13 @@ int64_t bound_wait_ns(const struct service *s)
 	return settings_of_service(&s->spec).copy_wait_ns;
 }
 
-int bound_removes_only_copy(const struct state *s, const struct volume_holder *h)
+int holder_removes_only_copy(const struct state *s, const struct volume_holder *h)
 {
 	return h->standing == HOLDER_DOOMED && !h->is_seen && !h->generation &&
 	       state_node(s, h->node_id);
 }
 
-int bound_has_rejoined(const struct node *was, const struct node *is)
+int node_query_has_rejoined(const struct node *was, const struct node *is)
 {
 	return is && was->meta.created_at < is->meta.created_at &&
 	       slice_equal(slice_of(was->status.addr), slice_of(is->status.addr));
@@ -195,9 +196,9 @@ static int has_volume(const struct list *all, const char *id)
 	return 0;
 }
 
-int bound_to(struct arena *a, const struct state *s, const struct task *t, const char *id)
+int pinned_to(struct arena *a, const struct state *s, const struct task *t, const char *id)
 {
-	const struct list all = bound_volumes(a, s, t);
+	const struct list all = pinned_volumes(a, s, t);
 
 	return has_volume(&all, id);
 }
@@ -214,14 +215,14 @@ static void drop_followed(struct list *volumes)
 	volumes->count = count;
 }
 
-const struct task *bound_next(struct arena *a, const struct state *s, const char *volume_id,
-			      struct bound_tasks *it)
+const struct task *pinned_next(struct arena *a, const struct state *s, const char *volume_id,
+			       struct pinned_tasks *it)
 {
 	const struct task *t = it->has_begun ? state_tasks_next(&it->all) :
 					       state_volume_tasks(s, volume_id, &it->all);
 
 	for (it->has_begun = 1; t; t = state_tasks_next(&it->all)) {
-		it->volumes = task_is_active(t) ? bound_volumes(a, s, t) : (struct list){ 0 };
+		it->volumes = task_is_active(t) ? pinned_volumes(a, s, t) : (struct list){ 0 };
 		if (!it->with_followers)
 			drop_followed(&it->volumes);
 		if (has_volume(&it->volumes, volume_id))
@@ -230,18 +231,18 @@ const struct task *bound_next(struct arena *a, const struct state *s, const char
 	return t;
 }
 
-int bound_has_task(struct arena *a, const struct state *s, const struct volume *v)
+int pinned_has_task(struct arena *a, const struct state *s, const struct volume *v)
 {
-	return bound_next(a, s, v->meta.id, &(struct bound_tasks){ 0 }) != NULL;
+	return pinned_next(a, s, v->meta.id, &(struct pinned_tasks){ 0 }) != NULL;
 }
 
-int bound_has_started(const struct task *t)
+int pinned_has_started(const struct task *t)
 {
 	return t->running_at || t->status.state == TASK_STARTING ||
 	       t->status.state == TASK_COMPLETE || t->status.state == TASK_FAILED;
 }
 
-const struct task *bound_writer(const struct state *s, const struct volume *v, const char *node_id)
+const struct task *pinned_writer(const struct state *s, const struct volume *v, const char *node_id)
 {
 	struct state_tasks it;
 	const struct task *t = state_volume_tasks(s, v->meta.id, &it);
@@ -251,7 +252,7 @@ const struct task *bound_writer(const struct state *s, const struct volume *v, c
 	return t;
 }
 
-int bound_is_in_use(const struct state *s, const struct volume *v)
+int pinned_is_in_use(const struct state *s, const struct volume *v)
 {
 	struct state_tasks it;
 	const struct task *t = state_volume_tasks(s, v->meta.id, &it);
@@ -295,14 +296,14 @@ static int is_unwritten(const struct state *s, const struct volume *v)
 static int is_contender(const struct state *s, const struct volume *v,
 			const struct volume_holder *h)
 {
-	return h->standing == HOLDER_HOME || volume_is_rival(h) ||
+	return h->standing == HOLDER_HOME || volume_may_be_newer(h) ||
 	       (h->standing == HOLDER_OWN && !h->is_empty && !h->is_shared && is_unwritten(s, v));
 }
 
-int bound_is_awaited(struct arena *a, const struct state *s, const struct volume *v,
-		     const struct volume_holder *h)
+int holder_is_awaited(struct arena *a, const struct state *s, const struct volume *v,
+		      const struct volume_holder *h)
 {
-	return is_contender(s, v, h) && bound_has_task(a, s, v);
+	return is_contender(s, v, h) && pinned_has_task(a, s, v);
 }
 
 /* A node that was removed may return with any labels. */
@@ -310,10 +311,10 @@ static int may_run_at(const struct state *s, const struct task *t, const struct 
 {
 	const struct node *n = state_node(s, h->node_id);
 
-	return !t || !n || bound_fits(s, &t->spec, n);
+	return !t || !n || node_query_fits(s, &t->spec, n);
 }
 
-int bound_minds_no_data(const struct state *s, const struct task *t)
+int pinned_minds_no_data(const struct state *s, const struct task *t)
 {
 	const struct service *service = t ? state_service(s, t->service_id) : NULL;
 
@@ -321,7 +322,7 @@ int bound_minds_no_data(const struct state *s, const struct task *t)
 	       (mounted_may_leave(s) || settings_of_service(&service->spec).volume_wait_ns >= 0);
 }
 
-int bound_has_other_service(const struct state *s, const struct volume *v, const struct task *t)
+int pinned_has_other_service(const struct state *s, const struct volume *v, const struct task *t)
 {
 	struct state_tasks it;
 	const struct task *o = state_volume_tasks(s, v->meta.id, &it);
@@ -331,7 +332,7 @@ int bound_has_other_service(const struct state *s, const struct volume *v, const
 	return o != NULL;
 }
 
-int bound_is_used_on_each_node(const struct state *s, const struct volume *v)
+int pinned_is_used_on_each_node(const struct state *s, const struct volume *v)
 {
 	struct state_tasks it;
 	struct arena a;
@@ -339,7 +340,7 @@ int bound_is_used_on_each_node(const struct state *s, const struct volume *v)
 
 	arena_init(&a);
 	while (t && !(task_is_active(t) && state_service(s, t->service_id) &&
-		      !bound_to(&a, s, t, v->meta.id)))
+		      !pinned_to(&a, s, t, v->meta.id)))
 		t = state_tasks_next(&it);
 	arena_done(&a);
 	return t != NULL;
@@ -350,12 +351,12 @@ static int is_waited_out(const struct state *s, const struct volume *v, const st
 			 const struct volume_holder *h)
 {
 	return h->standing == HOLDER_OWN && v->loss && v->loss->cause == LOSS_WAITED &&
-	       bound_minds_no_data(s, t) &&
-	       !(may_run_at(s, t, h) && bound_is_open(state_node(s, h->node_id)));
+	       pinned_minds_no_data(s, t) &&
+	       !(may_run_at(s, t, h) && node_query_is_open(state_node(s, h->node_id)));
 }
 
-const struct volume_holder *bound_target(const struct state *s, const struct volume *v,
-					 const struct task *t, int *is_open)
+const struct volume_holder *holder_choose(const struct state *s, const struct volume *v,
+					  const struct task *t, int *is_open)
 {
 	const struct volume_holder *home = volume_home(v), *any = NULL, *fitting = NULL;
 	uint32_t count = 0, fit = 0, rivals = 0;
@@ -367,10 +368,10 @@ const struct volume_holder *bound_target(const struct state *s, const struct vol
 			continue;
 		if (!any || h->generation >= any->generation)
 			any = h;
-		rivals += volume_is_rival(h) != 0;
+		rivals += volume_may_be_newer(h) != 0;
 		count++;
 		if (may_run_at(s, t, h)) {
-			if (!fitting || !bound_is_open(state_node(s, fitting->node_id)))
+			if (!fitting || !node_query_is_open(state_node(s, fitting->node_id)))
 				fitting = h;
 			fit++;
 		}
@@ -381,8 +382,9 @@ const struct volume_holder *bound_target(const struct state *s, const struct vol
 		fitting = NULL;
 		fit = 0;
 	}
-	if (count <= 1 || bound_minds_no_data(s, t) ||
-	    (t && !(home && rivals) && bound_is_used_on_each_node(s, v))) /* no choice would last */
+	if (count <= 1 || pinned_minds_no_data(s, t) ||
+	    (t && !(home && rivals) &&
+	     pinned_is_used_on_each_node(s, v))) /* no choice would last */
 		return home ? home : fitting ? fitting : any;
 	/* Constraints that admit only one contender answer the question. But they are no reason to
 	 * start empty while another host has data, or beside the home: no mark guards that data. */
@@ -397,7 +399,7 @@ static const char *advise_parting(struct arena *a, const struct state *s, const 
 				  const struct task *t)
 {
 	if (!volume_home(v) || may_run_at(s, t, volume_home(v)) ||
-	    !bound_has_other_service(s, v, t) || kept_path(v->name))
+	    !pinned_has_other_service(s, v, t) || persistent_path(v->name))
 		return "";
 	return arena_printf(a,
 			    ". To keep both, run 'swarmbox volume export %s --node HOST', import "
@@ -405,19 +407,19 @@ static const char *advise_parting(struct arena *a, const struct state *s, const 
 			    volume_argument(a, v->name), t->service_name);
 }
 
-const char *bound_question(struct arena *a, const struct state *s, const struct volume *v)
+const char *holder_question(struct arena *a, const struct state *s, const struct volume *v)
 {
 	enum { NAMED_MAX = 8 };
-	struct bound_tasks it = { 0 };
+	struct pinned_tasks it = { 0 };
 	const char *hosts = NULL;
 	const struct task *t = NULL;
 	int is_open = 0, named = 0;
 
-	while (!is_open && (t = bound_next(a, s, v->meta.id, &it)))
-		(void)bound_target(s, v, t, &is_open);
+	while (!is_open && (t = pinned_next(a, s, v->meta.id, &it)))
+		(void)holder_choose(s, v, t, &is_open);
 	for (uint32_t i = 0; is_open && i < v->holders.count && named <= NAMED_MAX; i++) {
 		const struct volume_holder *h = LIST_AT(&v->holders, struct volume_holder, i);
-		const char *host = named == NAMED_MAX ? "others" : bound_host(s, h);
+		const char *host = named == NAMED_MAX ? "others" : holder_hostname(s, h);
 
 		if (!is_contender(s, v, h))
 			continue;
@@ -440,7 +442,7 @@ static int is_disputed(const struct state *s, const struct volume *v, const stru
 {
 	int is_open;
 
-	(void)bound_target(s, v, t, &is_open); /* only the question matters */
+	(void)holder_choose(s, v, t, &is_open); /* only the question matters */
 	return is_open;
 }
 
@@ -458,15 +460,15 @@ static int waits_in_place(const struct task *t)
 static int outlasts_loss(const struct state *s, const struct volume *v, const struct task *t)
 {
 	return (waits_in_place(t) || vanished_is_task(v, t)) && !v->copy && !v->former &&
-	       !bound_minds_no_data(s, t);
+	       !pinned_minds_no_data(s, t);
 }
 
-int bound_must_stop(struct arena *a, const struct state *s, const struct task *t)
+int eviction_is_required(struct arena *a, const struct state *s, const struct task *t)
 {
 	struct list all = { 0 };
 
 	if (t->status.state >= TASK_ASSIGNED)
-		all = bound_volumes(a, s, t);
+		all = pinned_volumes(a, s, t);
 	for (uint32_t i = 0; i < all.count; i++) {
 		const struct volume *v =
 			state_find(s, OBJECT_VOLUME, LIST_AT(&all, struct mounted, i)->id);
@@ -488,14 +490,14 @@ int bound_must_stop(struct arena *a, const struct state *s, const struct task *t
 	return 0;
 }
 
-int bound_awaits_target(struct arena *a, const struct state *s, const struct task *t)
+int eviction_awaits_target(struct arena *a, const struct state *s, const struct task *t)
 {
 	const struct node *n = state_node(s, t->node_id);
 
 	if (!n || n->spec.availability != AVAILABILITY_DRAIN || n->status.state != NODE_READY ||
 	    t->status.state != TASK_RUNNING)
 		return 0;
-	const struct list all = bound_volumes(a, s, t);
+	const struct list all = pinned_volumes(a, s, t);
 
 	for (uint32_t i = 0; i < all.count; i++) {
 		const struct volume *v = state_volume(s, LIST_AT(&all, struct mounted, i)->name);
@@ -503,15 +505,15 @@ int bound_awaits_target(struct arena *a, const struct state *s, const struct tas
 		if (!volume_home(v) || volume_home(v) != volume_holder(v, t->node_id))
 			continue;
 		if (v->move ? !v->move->copy.copied_at :
-			      v->copy && bound_is_open(state_node(s, v->copy->peer)))
+			      v->copy && node_query_is_open(state_node(s, v->copy->peer)))
 			return 1;
 	}
 	return 0;
 }
 
-int bound_is_moving(struct arena *a, const struct state *s, const struct task *t)
+int pinned_is_moving(struct arena *a, const struct state *s, const struct task *t)
 {
-	const struct list all = bound_volumes(a, s, t);
+	const struct list all = pinned_volumes(a, s, t);
 
 	for (uint32_t i = 0; i < all.count; i++) {
 		const struct volume *v = state_volume(s, LIST_AT(&all, struct mounted, i)->name);
@@ -523,9 +525,9 @@ int bound_is_moving(struct arena *a, const struct state *s, const struct task *t
 	return 0;
 }
 
-int bound_is_at_home(struct arena *a, const struct state *s, const struct task *t)
+int holder_is_under_task(struct arena *a, const struct state *s, const struct task *t)
 {
-	const struct list all = t->node_id ? bound_volumes(a, s, t) : (struct list){ 0 };
+	const struct list all = t->node_id ? pinned_volumes(a, s, t) : (struct list){ 0 };
 
 	for (uint32_t i = 0; i < all.count; i++) {
 		const struct volume *v = state_volume(s, LIST_AT(&all, struct mounted, i)->name);

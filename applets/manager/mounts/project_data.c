@@ -2,15 +2,15 @@
  *
  * Easy to get wrong: each part must lead to the same whole, or the checks of two volumes would
  * undo each other's sets forever. So a volume is a part only if it knows its project, too. */
-#include "applets/manager/volumes/facts/project_data.h"
+#include "applets/manager/mounts/project_data.h"
 #include <stdlib.h>
 #include <string.h>
 #include "applets/manager/state/group.h"
 #include "applets/manager/state/revisions.h"
-#include "applets/manager/volumes/facts/bound.h"
-#include "applets/manager/volumes/facts/data_writers.h"
+#include "applets/manager/mounts/pinned.h"
+#include "applets/manager/mounts/data_writers.h"
 #include "base/ascii.h"
-#include "applets/lib/model/affinity.h"
+#include "applets/lib/model/affinity_label.h"
 #include "applets/lib/model/session.h"
 
 /* One service's mount of a part. */
@@ -25,7 +25,7 @@ struct use {
 
 static const char *project_of(const struct service *s)
 {
-	return s && affinity_is_set(&s->spec) && s->spec.task_template.container_spec ?
+	return s && affinity_label_is_set(&s->spec) && s->spec.task_template.container_spec ?
 		       revisions_stack_of(s) :
 		       NULL;
 }
@@ -94,7 +94,7 @@ static void add_uses(struct pass *turn, const struct service *s, struct list *us
 	const int has_replicas =
 		group_replicas(s) > 1 || labels_get(&s->spec.labels, AUTOSCALE_LABEL);
 	const int slots_spread =
-		has_replicas && !kept_has_folders(s->spec.task_template.container_spec);
+		has_replicas && !persistent_has_folders(s->spec.task_template.container_spec);
 
 	for (uint32_t i = 0; i < all.count; i++) {
 		const struct mounted *m = LIST_AT(&all, struct mounted, i);
@@ -188,7 +188,7 @@ static int compare_uses(const void *left, const void *right)
 static int is_outside_folder(struct arena *a, const struct use *use)
 {
 	const struct labels folders =
-		kept_folders(a, use->service->spec.task_template.container_spec);
+		persistent_folders(a, use->service->spec.task_template.container_spec);
 	const char *name = use->volume->name;
 
 	return *name == '/' && !projects_is_own(name) &&
@@ -228,7 +228,7 @@ static void include_inner_folders(struct project_data *data)
 			continue;
 		for (const struct project_part *outer = data->parts; outer < inner; outer++) {
 			if (outer->kind == PART_COPIED && *outer->volume->name == '/' &&
-			    kept_is_within(inner->volume->name, outer->volume->name))
+			    host_path_is_within(inner->volume->name, outer->volume->name))
 				inner->kind = PART_COPIED;
 		}
 	}
@@ -363,8 +363,8 @@ int64_t project_data_wait_ns(const struct project_data *data)
 	int64_t wait_ns = 0;
 
 	for (uint32_t i = 0; data && data->is_copied && i < data->service_count; i++) {
-		if (bound_wait_ns(data->services[i]) > wait_ns)
-			wait_ns = bound_wait_ns(data->services[i]);
+		if (whole_copy_wait_ns(data->services[i]) > wait_ns)
+			wait_ns = whole_copy_wait_ns(data->services[i]);
 	}
 	return wait_ns;
 }

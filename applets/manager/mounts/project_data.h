@@ -17,8 +17,8 @@
  *
  * docs/reference/placement.md has the rules that users see.
  */
-#ifndef SB_APPLETS_MANAGER_VOLUMES_FACTS_PROJECT_DATA_H
-#define SB_APPLETS_MANAGER_VOLUMES_FACTS_PROJECT_DATA_H
+#ifndef SB_APPLETS_MANAGER_MOUNTS_PROJECT_DATA_H
+#define SB_APPLETS_MANAGER_MOUNTS_PROJECT_DATA_H
 #include "applets/manager/pass/pass.h"
 #include "applets/lib/model/project.h"
 
@@ -41,7 +41,7 @@ struct project_data {
 	int is_copied; /* a service asks for copies */
 	int is_too_large; /* it has more parts than a set can have, so they stay single */
 	const struct project_move *move; /* the move under way, or NULL */
-	struct departure *departure; /* private to ../affinity/departure.c */
+	struct live_migration *live_migration; /* private to ../affinity/departure.c */
 	struct project_data *next; /* private */
 };
 

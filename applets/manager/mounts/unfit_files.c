@@ -1,10 +1,10 @@
 /* Implements unfit_files.h. */
-#include "applets/manager/volumes/facts/unfit_files.h"
+#include "applets/manager/mounts/unfit_files.h"
 #include <string.h>
-#include "applets/manager/volumes/facts/bound.h"
-#include "applets/manager/volumes/facts/wanted_files.h"
+#include "applets/manager/mounts/pinned.h"
+#include "applets/manager/mounts/wanted_files.h"
 #include "applets/lib/model/condition.h"
-#include "applets/lib/model/kept.h"
+#include "applets/lib/model/persistent.h"
 #include "applets/lib/model/project.h"
 
 #define OTHER_FILES \
@@ -26,7 +26,7 @@ static const char *find_unfit_bind(struct arena *a, struct strings wanted, struc
 			if (strcmp(bind, other) == 0)
 				fits |= strings_have(&present, wanted.items[k]);
 			else
-				fits |= kept_is_within(other, bind);
+				fits |= host_path_is_within(other, bind);
 		}
 		if (is_bound && !fits)
 			return bind;
@@ -67,8 +67,8 @@ struct unfit_files unfit_files_of_volume(struct arena *a, const struct state *s,
 {
 	const struct volume_holder *home = volume_home(v);
 
-	if (!home || !tracked_path(a, v->name) || v->arrival || !bound_is_up(s, home->node_id) ||
-	    !has_unstopped_task(s, v, home->node_id))
+	if (!home || !tracked_path(a, v->name) || v->arrival ||
+	    !node_query_is_up(s, home->node_id) || !has_unstopped_task(s, v, home->node_id))
 		return (struct unfit_files){ 0 };
 	const char *project = wanted_files_project(a, v);
 	const struct strings wanted = wanted_files_find(a, s, v).versions;

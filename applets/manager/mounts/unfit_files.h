@@ -2,8 +2,8 @@
  *
  * docs/reference/health.md has the rules that users see. Texts are in `a`.
  */
-#ifndef SB_APPLETS_MANAGER_VOLUMES_FACTS_UNFIT_FILES_H
-#define SB_APPLETS_MANAGER_VOLUMES_FACTS_UNFIT_FILES_H
+#ifndef SB_APPLETS_MANAGER_MOUNTS_UNFIT_FILES_H
+#define SB_APPLETS_MANAGER_MOUNTS_UNFIT_FILES_H
 #include "applets/manager/state/state.h"
 
 struct unfit_files {

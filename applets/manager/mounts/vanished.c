@@ -1,5 +1,5 @@
 /* Implements vanished.h. */
-#include "applets/manager/volumes/facts/vanished.h"
+#include "applets/manager/mounts/vanished.h"
 
 int vanished_is_holder(const struct volume_holder *h)
 {

@@ -4,8 +4,8 @@
  * lost folder into an outage. A container that runs on one keeps running, as under Compose; each
  * start still waits for the data.
  */
-#ifndef SB_APPLETS_MANAGER_VOLUMES_FACTS_VANISHED_H
-#define SB_APPLETS_MANAGER_VOLUMES_FACTS_VANISHED_H
+#ifndef SB_APPLETS_MANAGER_MOUNTS_VANISHED_H
+#define SB_APPLETS_MANAGER_MOUNTS_VANISHED_H
 #include "applets/manager/state/state.h"
 #include "applets/lib/model/volume.h"
 

@@ -1,8 +1,8 @@
 /* Implements wanted_files.h. */
-#include "applets/manager/volumes/facts/wanted_files.h"
+#include "applets/manager/mounts/wanted_files.h"
 #include <string.h>
-#include "applets/manager/volumes/facts/bound.h"
-#include "applets/lib/model/kept.h"
+#include "applets/manager/mounts/pinned.h"
+#include "applets/lib/model/persistent.h"
 #include "applets/lib/model/project.h"
 #include "applets/lib/model/settings.h"
 
@@ -24,14 +24,14 @@ void wanted_files_of_spec(struct arena *a, const struct service_spec *spec,
 	const struct container_spec *c = spec->task_template.container_spec;
 	const char *project = labels_get(&spec->labels, VOLUME_STACK_LABEL);
 
-	if (!c || !project || !labels_get(&spec->labels, KEPT_COMPOSE_LABEL) ||
+	if (!c || !project || !labels_get(&spec->labels, PERSISTENT_COMPOSE_LABEL) ||
 	    labels_get(&spec->labels, ONE_OFF_LABEL))
 		return;
 	for (uint32_t i = 0; i < c->mounts.count; i++) {
 		const char *source = LIST_AT(&c->mounts, struct mount, i)->source;
 		const char *bind = tracked_path(a, source);
 
-		if (!bind || !kept_is_within(source, projects_folder(a, project, "")))
+		if (!bind || !host_path_is_within(source, projects_folder(a, project, "")))
 			continue;
 		const char *version = find_version(a, c, bind);
 
@@ -57,7 +57,7 @@ static void add_gained(struct arena *a, const struct service *old, const struct 
 
 static int is_version_within(struct arena *a, const char *inner, const char *outer)
 {
-	return kept_is_within(tracked_bind(a, inner), tracked_bind(a, outer));
+	return host_path_is_within(tracked_bind(a, inner), tracked_bind(a, outer));
 }
 
 /* Puts the versions in the place of all within their binds. unsure_at: as in a revision's files. */
@@ -115,7 +115,8 @@ static struct labels find_files(struct arena *a, const struct state *s, const ch
 	     now = stacks_next(&it)) {
 		if (!slice_is(slice_of(revisions_stack_of(now)), project))
 			continue;
-		const struct labels kept = kept_folders(a, now->spec.task_template.container_spec);
+		const struct labels kept =
+			persistent_folders(a, now->spec.task_template.container_spec);
 		const struct service *old = revisions_namesake(newest, now);
 
 		for (uint32_t i = 0; i < kept.count; i++)
@@ -133,7 +134,7 @@ static int is_in_folder(struct arena *a, const char *version, const char *folder
 {
 	const char *path = tracked_path(a, folder);
 
-	return path && kept_is_within(tracked_bind(a, version), path);
+	return path && host_path_is_within(tracked_bind(a, version), path);
 }
 
 /* Returns the present `files`, without the folders that no service binds. */

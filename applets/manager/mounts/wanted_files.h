@@ -6,8 +6,8 @@
  *
  * docs/reference/revisions.md has the rules that users see.
  */
-#ifndef SB_APPLETS_MANAGER_VOLUMES_FACTS_WANTED_FILES_H
-#define SB_APPLETS_MANAGER_VOLUMES_FACTS_WANTED_FILES_H
+#ifndef SB_APPLETS_MANAGER_MOUNTS_WANTED_FILES_H
+#define SB_APPLETS_MANAGER_MOUNTS_WANTED_FILES_H
 #include "applets/manager/state/revisions.h"
 #include "applets/lib/model/tracked.h"
 

@@ -61,8 +61,8 @@ int task_is_dirty(const struct service_pass *sc, const struct task *t)
 
 	if (t->spec_version == sc->service->spec_version)
 		return 0;
-	wanted = image_version_former(sc->turn->arena, &sc->service->spec.task_template);
-	has = image_version_former(sc->turn->arena, &t->spec);
+	wanted = image_version_uncorrected(sc->turn->arena, &sc->service->spec.task_template);
+	has = image_version_uncorrected(sc->turn->arena, &t->spec);
 	wanted.placement = t->spec.placement;
 	if (!model_equal(&task_spec_table, &wanted, &has) || !task_ports_fit(sc, t))
 		return 1;

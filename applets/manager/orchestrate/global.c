@@ -1,7 +1,7 @@
 /* Global services and jobs: one task on each eligible node. Implements the global part of
  * loops.h. */
 #include "applets/manager/orchestrate/group_tasks.h"
-#include "applets/manager/orchestrate/keeping.h"
+#include "applets/manager/orchestrate/in_place_slot.h"
 #include "applets/manager/placement/constraint.h"
 
 static int is_eligible(const struct service_pass *sc, const struct node *n)
@@ -48,7 +48,7 @@ static void settle_slot(struct service_pass *sc, struct slot *slot)
 static int must_await_stop(const struct service_pass *sc, const struct slot *slot,
 			   const struct node *n)
 {
-	return slot && (sc->service->job_status || keeping_is_autonomous(sc->turn->state, n));
+	return slot && (sc->service->job_status || autonomy_applies(sc->turn->state, n));
 }
 
 void global_scale(struct service_pass *sc)

@@ -4,8 +4,8 @@
  * will really go, and on which the asking task will fit; else the group would move forever. */
 #include "applets/manager/orchestrate/group_placing.h"
 #include <string.h>
-#include "applets/manager/volumes/affinity/affinity.h"
-#include "applets/manager/volumes/facts/bound.h"
+#include "applets/manager/project_placement/affinity.h"
+#include "applets/manager/mounts/pinned.h"
 
 /* ---- what all members need ---- */
 
@@ -139,7 +139,7 @@ struct joining {
 	struct placing *all;
 	const struct group_needs *needs;
 	struct task *task;
-	struct place at;
+	struct group_place at;
 	const struct task *beside; /* the task that it must join, or NULL */
 	int is_apart; /* its owners are on several nodes */
 	int is_early; /* an owner is about to get its node, so the task needs no status */
@@ -252,7 +252,7 @@ static int is_being_vacated(const struct joining *j, const char *node_id)
 static const char *find_data_node(const struct joining *j, int *is_clear)
 {
 	const struct state *s = j->all->turn->state;
-	const struct list volumes = bound_volumes(j->all->turn->arena, s, j->task);
+	const struct list volumes = pinned_volumes(j->all->turn->arena, s, j->task);
 	const char *node_id = NULL;
 
 	*is_clear = 1;
@@ -260,7 +260,7 @@ static const char *find_data_node(const struct joining *j, int *is_clear)
 		const struct volume *v =
 			state_find(s, OBJECT_VOLUME, LIST_AT(&volumes, struct mounted, i)->id);
 		int is_open;
-		const struct volume_holder *h = bound_target(s, v, j->task, &is_open);
+		const struct volume_holder *h = holder_choose(s, v, j->task, &is_open);
 
 		if (is_open || (v && v->move) || (h && node_id && strcmp(node_id, h->node_id) != 0))
 			*is_clear = 0;
@@ -316,8 +316,8 @@ static struct group_choice join_other_task(const struct joining *j)
 	struct placing *all = j->all;
 	struct arena *a = all->turn->arena;
 	struct candidate *anchor = placing_find(all, j->beside->node_id), *home;
-	const char *host = bound_host(all->turn->state,
-				      &(struct volume_holder){ .node_id = j->beside->node_id });
+	const char *host = holder_hostname(
+		all->turn->state, &(struct volume_holder){ .node_id = j->beside->node_id });
 	const char *where =
 		arena_printf(a, "it must run beside %s on %s", name_in_place(a, j->beside), host);
 	int is_clear, is_elsewhere;
@@ -405,7 +405,7 @@ struct group_choice group_placing_foresee(struct placing *all, const struct grou
 	struct candidate *anchor = placing_find(all, old ? old->node_id : NULL);
 
 	placing_narrow(all, NULL, NULL, NULL);
-	if (!t->slot || bound_volumes(all->turn->arena, all->turn->state, t).count)
+	if (!t->slot || pinned_volumes(all->turn->arena, all->turn->state, t).count)
 		return (struct group_choice){ .may_place = 1 };
 	for (uint32_t i = 1; i < needs->view->group.count; i++) {
 		const struct task *other = group_tasks_staged(needs->view, i, t->slot);

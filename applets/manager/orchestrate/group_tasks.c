@@ -1,7 +1,7 @@
 /* The places of a group, and what the control loops do for them. Implements group_tasks.h. */
 #include "applets/manager/orchestrate/group_tasks.h"
-#include "applets/manager/volumes/affinity/affinity.h"
-#include "applets/manager/volumes/facts/bound.h"
+#include "applets/manager/project_placement/affinity.h"
+#include "applets/manager/mounts/pinned.h"
 #include <stdlib.h>
 #include <string.h>
 
@@ -107,12 +107,12 @@ struct group_view *group_tasks_view(struct pass *turn, const struct service *ser
 	return v;
 }
 
-struct place group_tasks_place(const struct group_view *v, uint64_t slot, const char *node_id)
+struct group_place group_tasks_place(const struct group_view *v, uint64_t slot, const char *node_id)
 {
 	uint32_t low = 0, high = v->task_count;
 
 	if (!v->tasks)
-		return (struct place){ NULL, NULL };
+		return (struct group_place){ NULL, NULL };
 	slot = slot_in_group(v, v->group.members, slot);
 	while (low < high) {
 		uint32_t middle = low + (high - low) / 2;
@@ -124,10 +124,10 @@ struct place group_tasks_place(const struct group_view *v, uint64_t slot, const 
 	}
 	while (high < v->task_count && compare_to_place(&v->tasks[high], slot, node_id) == 0)
 		high++;
-	return (struct place){ v->tasks + low, v->tasks + high };
+	return (struct group_place){ v->tasks + low, v->tasks + high };
 }
 
-const struct task *group_tasks_find(struct place at, const struct group_member *m)
+const struct task *group_tasks_find(struct group_place at, const struct group_member *m)
 {
 	const struct task *newest = NULL;
 
@@ -206,7 +206,7 @@ static int has_lost_owner(struct pass *turn, const struct task *t)
 }
 
 /* A task that is newer than the request was placed for the whole group. */
-static int is_asked_to_move(struct place at, const struct task *t)
+static int is_asked_to_move(struct group_place at, const struct task *t)
 {
 	for (const struct group_task *p = at.first; p != at.end; p++) {
 		const struct task_status *asker = &p->task->status;
@@ -226,7 +226,7 @@ int group_tasks_must_stop(struct pass *turn, const struct group_view *v, const s
 }
 
 /* Returns 1 if the guest's owners have tasks, and t does not know them all. */
-static int has_new_owner(const struct group_view *v, struct place at, const struct task *t)
+static int has_new_owner(const struct group_view *v, struct group_place at, const struct task *t)
 {
 	const struct group_member *own = v->group.members;
 	int is_new = 0;
@@ -245,7 +245,7 @@ static int has_new_owner(const struct group_view *v, struct place at, const stru
 }
 
 /* Returns 1 if a guest has found that the container of the ended task was removed. */
-static int is_missed_by_guest(struct place at, const struct task *t)
+static int is_missed_by_guest(struct group_place at, const struct task *t)
 {
 	for (const struct group_task *p = at.first; p != at.end; p++) {
 		if (p->task->status.state == TASK_REJECTED &&
@@ -260,7 +260,7 @@ static int is_missed_by_guest(struct place at, const struct task *t)
  * and an owner that only lends its volumes runs again where its guests need them. */
 static int must_run_again(const struct service_pass *sc, const struct slot *slot)
 {
-	const struct place at = group_tasks_place(sc->group, slot->number, slot->node_id);
+	const struct group_place at = group_tasks_place(sc->group, slot->number, slot->node_id);
 	const struct group_member *own = sc->group->group.members;
 	const struct task *last = slot->tasks[0];
 
@@ -325,7 +325,7 @@ struct list group_tasks_volumes(struct pass *turn, const struct group_view *v, c
 {
 	struct list all = list_member_volumes(v, t);
 
-	affinity_add_volumes(turn, t, before, &all);
+	neighbours_add_volumes(turn, t, before, &all);
 	if (all.count)
 		qsort(all.items, all.count, sizeof(struct mount), compare_sources);
 	return all;
@@ -386,12 +386,12 @@ enum local_data group_tasks_data(const struct service_pass *sc)
 
 int group_tasks_is_at_home(const struct service_pass *sc, const struct slot *slot)
 {
-	const struct place at = sc->group ? group_tasks_place(sc->group, slot->number, NULL) :
-					    (struct place){ NULL, NULL };
+	const struct group_place at = sc->group ? group_tasks_place(sc->group, slot->number, NULL) :
+						  (struct group_place){ NULL, NULL };
 
 	for (const struct group_task *p = at.first; p != at.end; p++) {
 		if (task_is_active(p->task) &&
-		    bound_is_at_home(sc->turn->arena, sc->turn->state, p->task))
+		    holder_is_under_task(sc->turn->arena, sc->turn->state, p->task))
 			return 1;
 	}
 	return 0;
@@ -457,7 +457,7 @@ int group_tasks_fit_owners(const struct service_pass *sc, const struct node *n)
 		const struct group_member *all = sc->group->group.members;
 
 		if (all->needs >> i & 1 &&
-		    !bound_fits(sc->turn->state, &all[i].service->spec.task_template, n))
+		    !node_query_fits(sc->turn->state, &all[i].service->spec.task_template, n))
 			return 0;
 	}
 	return 1;
@@ -466,8 +466,8 @@ int group_tasks_fit_owners(const struct service_pass *sc, const struct node *n)
 /* ---- updates ---- */
 
 /* Returns 1 if the guest has neither run nor ended by itself since its owner's task was created. */
-static int is_guest_starting(struct pass *turn, struct place at, const struct group_member *guest,
-			     const struct task *owner)
+static int is_guest_starting(struct pass *turn, struct group_place at,
+			     const struct group_member *guest, const struct task *owner)
 {
 	const struct task *t = group_tasks_find(at, guest);
 

@@ -33,16 +33,17 @@ struct group_task {
 };
 
 /* The tasks of one place, newest first. */
-struct place {
+struct group_place {
 	const struct group_task *first, *end;
 };
 
 /* Returns the service's group in the pass's arena; NULL without a group. service may be NULL. */
 struct group_view *group_tasks_view(struct pass *turn, const struct service *service);
 /* Returns the place of a slot of the view's service. node_id: for slot 0. */
-struct place group_tasks_place(const struct group_view *v, uint64_t slot, const char *node_id);
+struct group_place group_tasks_place(const struct group_view *v, uint64_t slot,
+				     const char *node_id);
 /* Returns the member's newest task that should run, else its newest task, or NULL. */
-const struct task *group_tasks_find(struct place at, const struct group_member *m);
+const struct task *group_tasks_find(struct group_place at, const struct group_member *m);
 /* Returns the staged task of a member's slot, also a failed one, while the task that it replaces
  * should run; else NULL. Places have no staged tasks. member: an index. */
 const struct task *group_tasks_staged(const struct group_view *v, uint32_t member, uint64_t slot);
@@ -54,7 +55,7 @@ int group_tasks_must_stop(struct pass *turn, const struct group_view *v, const s
 /* Returns 1 if the member has tasks to place. */
 int group_tasks_is_counted(const struct group_member *m);
 /* Returns task.group_volumes for a task of the view's service, with those of its neighbours
- * (volumes/affinity/affinity.h). v may be NULL. before: the volumes of its slot so far. */
+ * (manager/project_placement/affinity.h). v may be NULL. before: the volumes of its slot so far. */
 struct list group_tasks_volumes(struct pass *turn, const struct group_view *v, const struct task *t,
 				const struct list *before);
 

@@ -1,18 +1,18 @@
 /*
- * Implements keeping.h.
+ * Implements in_place_slot.h.
  *
  * Easy to get wrong: a node that is cut off keeps its permission to restart a task. So only a
  * user's change may end the reason for it, never the managers' own doing, such as a rollback.
  */
-#include "applets/manager/orchestrate/keeping.h"
-#include "applets/manager/offsite/offsite.h"
+#include "applets/manager/orchestrate/in_place_slot.h"
+#include "applets/manager/backups/backup_loop.h"
 #include <string.h>
 #include "applets/manager/orchestrate/group_tasks.h"
 #include "applets/manager/placement/constraint.h"
 #include "applets/manager/state/dependencies.h"
-#include "applets/manager/state/kept_specs.h"
-#include "applets/manager/volumes/affinity/affinity.h"
-#include "applets/manager/volumes/facts/bound.h"
+#include "applets/manager/state/retained_specs.h"
+#include "applets/manager/project_placement/affinity.h"
+#include "applets/manager/mounts/pinned.h"
 
 static int state_of_update(const struct service *s)
 {
@@ -21,16 +21,17 @@ static int state_of_update(const struct service *s)
 
 /* ---- wishes ---- */
 
-const struct task_wish *keeping_wish(const struct service_pass *sc, const struct slot *slot)
+const struct desired_container *in_place_slot_desired_state(const struct service_pass *sc,
+							    const struct slot *slot)
 {
-	const struct task_wish *wish = sc->service->wish;
+	const struct desired_container *wish = sc->service->wish;
 
 	for (uint32_t i = 0; i < slot->count; i++)
-		wish = in_place_newer_wish(wish, slot->tasks[i]->wish);
+		wish = in_place_newer_state(wish, slot->tasks[i]->wish);
 	return wish && in_place_is_set(&sc->service->spec.task_template) ? wish : NULL;
 }
 
-int keeping_is_at_rest(const struct slot *slot)
+int in_place_slot_is_at_rest(const struct slot *slot)
 {
 	return in_place_is_at_rest(slot_active(slot) ? slot_active(slot) : slot->tasks[0]);
 }
@@ -38,7 +39,7 @@ int keeping_is_at_rest(const struct slot *slot)
 /* An outdated container, such as the last release's migration, must not start: the updater replaces
  * it. But one whose successor ran before the wish has stayed because that does not serve. */
 static int is_wish_due(struct service_pass *sc, const struct slot *slot,
-		       const struct task_wish *wish, const struct task *t)
+		       const struct desired_container *wish, const struct task *t)
 {
 	const struct task *next = slot_active(slot);
 	int update = state_of_update(sc->service);
@@ -48,25 +49,25 @@ static int is_wish_due(struct service_pass *sc, const struct slot *slot,
 	if (next && next != t && next->running_at && !task_is_dirty(sc, next) &&
 	    wish->serial > (uint64_t)(next->running_at / MS_NS))
 		return 1;
-	return wish->kind != WISH_START || update == UPDATE_PAUSED ||
+	return wish->kind != DESIRED_START || update == UPDATE_PAUSED ||
 	       update == UPDATE_ROLLBACK_PAUSED || !task_is_dirty(sc, t);
 }
 
 /* Returns 1 if the task's node may have carried out the wish before it was lost. */
-static int may_have_used_wish(const struct task *t, const struct task_wish *wish)
+static int may_have_used_wish(const struct task *t, const struct desired_container *wish)
 {
 	const int is_unheard = !task_is_dead(t) || t->status.state == TASK_ORPHANED;
 
 	return is_unheard && in_place_never_repeats(&t->spec) &&
-	       in_place_newer_wish(t->wish, wish) == t->wish;
+	       in_place_newer_state(t->wish, wish) == t->wish;
 }
 
-int keeping_needs_task(struct service_pass *sc, const struct slot *slot)
+int in_place_slot_needs_task(struct service_pass *sc, const struct slot *slot)
 {
-	const struct task_wish *wish = keeping_wish(sc, slot);
+	const struct desired_container *wish = in_place_slot_desired_state(sc, slot);
 	const struct task *last = slot->tasks[0];
 
-	if ((wish && wish->kind == WISH_STOP) || slot->busy || slot_active(slot) ||
+	if ((wish && wish->kind == DESIRED_STOP) || slot->busy || slot_active(slot) ||
 	    (slot->node_id && node_fitness(sc->turn, slot->node_id) != NODE_FITS))
 		return 0;
 	/* The start of a twin counts like `docker start`. */
@@ -93,8 +94,9 @@ static void lift_stop(struct service_pass *sc, struct slot *slot, const struct t
 	struct service service = *sc->service;
 	struct task changed = *t;
 
-	changed.wish = model_copy(sc->turn->arena, &wish_table,
-				  &(struct task_wish){ t->wish->serial, .kind = WISH_START });
+	changed.wish =
+		model_copy(sc->turn->arena, &desired_container_table,
+			   &(struct desired_container){ t->wish->serial, .kind = DESIRED_START });
 	slot_put(sc, slot, &changed);
 	if (!service.wish || service.wish->serial != t->wish->serial)
 		return;
@@ -131,7 +133,7 @@ static int is_held_by_data(struct pass *turn, const struct service_spec *spec, c
 	return is_held && !set.copy_every_ns && set.volume_wait_ns < 0;
 }
 
-int keeping_is_autonomous(const struct state *s, const struct node *n)
+int autonomy_applies(const struct state *s, const struct node *n)
 {
 	return n && state_cluster(s) && node_is_autonomous(n, &state_cluster(s)->spec);
 }
@@ -143,7 +145,7 @@ static int is_tied_by_spec(struct pass *turn, const struct service_spec *spec, c
 	const struct placement *placement = spec->task_template.placement;
 
 	return constraint_names_node(turn->state, placement, n) ||
-	       (placement && keeping_is_autonomous(turn->state, n) &&
+	       (placement && autonomy_applies(turn->state, n) &&
 		constraint_labels_single_out(turn->state, placement, n)) ||
 	       (t && is_held_by_data(turn, spec, t));
 }
@@ -153,7 +155,7 @@ static int is_tied_by_service(struct pass *turn, const struct service *s, const 
 {
 	int may_return = state_of_update(s) == UPDATE_UPDATING ||
 			 (state_of_update(s) == UPDATE_PAUSED && s->good_version);
-	const struct service_spec *fallback = may_return ? kept_specs_fallback(s) : NULL;
+	const struct service_spec *fallback = may_return ? retained_specs_fallback(s) : NULL;
 
 	if (affinity_holds(turn, s, n) && (!fallback || affinity_may_hold(turn->arena, fallback)))
 		return 1;
@@ -161,7 +163,7 @@ static int is_tied_by_service(struct pass *turn, const struct service *s, const 
 	       (!fallback || is_tied_by_spec(turn, fallback, n, t));
 }
 
-int keeping_may_restart_alone(const struct service_pass *sc, const struct task *t)
+int in_place_slot_may_restart_alone(const struct service_pass *sc, const struct task *t)
 {
 	const struct node *n = state_node(sc->turn->state, t->node_id);
 
@@ -176,10 +178,10 @@ int keeping_may_restart_alone(const struct service_pass *sc, const struct task *
 	return !t->slot || is_tied_by_service(sc->turn, sc->service, n, t);
 }
 
-int keeping_is_absent(const struct state *s, const struct node *n)
+int autonomy_is_absent(const struct state *s, const struct node *n)
 {
 	return n && n->status.state == NODE_DOWN && n->spec.availability != AVAILABILITY_DRAIN &&
-	       keeping_is_autonomous(s, n);
+	       autonomy_applies(s, n);
 }
 
 static int has_any_active_task(const struct state *s, const char *service_id)
@@ -192,8 +194,8 @@ static int has_any_active_task(const struct state *s, const char *service_id)
 	return t != NULL;
 }
 
-const struct node *keeping_awaited_node(struct pass *turn, const struct service *s,
-					const struct task *t)
+const struct node *autonomy_awaited_node(struct pass *turn, const struct service *s,
+					 const struct task *t)
 {
 	const struct state *state = turn->state;
 	struct service_pass sc = { .turn = turn, .service = s };
@@ -203,7 +205,7 @@ const struct node *keeping_awaited_node(struct pass *turn, const struct service 
 	if (!t->slot) {
 		const struct node *n = state_node(state, t->node_id);
 
-		return keeping_is_absent(state, n) && !has_any_active_task(state, s->meta.id) &&
+		return autonomy_is_absent(state, n) && !has_any_active_task(state, s->meta.id) &&
 				       constraints_match(state, s->spec.task_template.placement,
 							 n) ?
 			       n :
@@ -214,11 +216,11 @@ const struct node *keeping_awaited_node(struct pass *turn, const struct service 
 	struct task there = *t;
 
 	for (struct map_entry *e = state_first(state, OBJECT_NODE); e; e = map_next(e)) {
-		if (!keeping_is_absent(state, state_entry(e)))
+		if (!autonomy_is_absent(state, state_entry(e)))
 			continue;
 		sc.group = sc.group ? sc.group : group_tasks_view(turn, s);
 		there.node_id = e->key.data;
-		if (keeping_may_restart_alone(&sc, &there))
+		if (in_place_slot_may_restart_alone(&sc, &there))
 			return state_entry(e);
 	}
 	return NULL;
@@ -249,9 +251,9 @@ static int holds_room_in_vain(const struct service_pass *sc, const struct task *
 	       (r->nano_cpus || r->memory_bytes || r->generic_resources.count || t->ports.count);
 }
 
-void keeping_tend_slot(struct service_pass *sc, struct slot *slot)
+void in_place_slot_reconcile(struct service_pass *sc, struct slot *slot)
 {
-	const struct task_wish *wish = keeping_wish(sc, slot);
+	const struct desired_container *wish = in_place_slot_desired_state(sc, slot);
 
 	if (slot->busy || txn_touches(sc->turn->txn, OBJECT_SERVICE, sc->service->meta.id))
 		return;
@@ -266,9 +268,9 @@ void keeping_tend_slot(struct service_pass *sc, struct slot *slot)
 		}
 		struct task changed = *t;
 
-		if (in_place_newer_wish(t->wish, wish) != t->wish && in_place_is_set(&t->spec) &&
+		if (in_place_newer_state(t->wish, wish) != t->wish && in_place_is_set(&t->spec) &&
 		    is_wish_due(sc, slot, wish, t) &&
-		    (wish->kind == WISH_STOP || !holds_find(sc->turn, t).must_rest))
+		    (wish->kind == DESIRED_STOP || !restore_holds_find(sc->turn, t).must_rest))
 			changed.wish = wish;
 		if (holds_room_in_vain(sc, &changed) && service_pass_room(sc, 1)) {
 			slot_desire(sc, slot, &changed, TASK_SHUTDOWN);
@@ -276,7 +278,7 @@ void keeping_tend_slot(struct service_pass *sc, struct slot *slot)
 		}
 		if (sc->settings.needs && !task_is_dirty(sc, t))
 			affinity_mark(sc->turn, &changed);
-		changed.may_restart_alone = keeping_may_restart_alone(sc, t);
+		changed.may_restart_alone = in_place_slot_may_restart_alone(sc, t);
 		changed.is_held = must_be_held(sc, t);
 		changed.dependencies = dependencies_of_task(sc->turn->state, sc->service, &changed,
 							    sc->turn->arena);

@@ -48,7 +48,7 @@ void job_scale(struct service_pass *sc)
 
 int job_is_stopped(const struct service *s)
 {
-	return s->job_status && s->wish && s->wish->kind == WISH_STOP;
+	return s->job_status && s->wish && s->wish->kind == DESIRED_STOP;
 }
 
 /* ---- schedules ---- */

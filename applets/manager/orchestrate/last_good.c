@@ -77,12 +77,12 @@ static int has_run_stably(const struct task *t, int64_t now_ns)
 	if (condition_of_port(t) >= REFUSAL_AWAITED)
 		return 0;
 	if (condition_of_task(t) == SLOT_READY &&
-	    now_ns >= time_after(condition_serving_since(t), TRIAL_NS))
+	    now_ns >= time_after(condition_serving_since(t), BAKE_TIME_NS))
 		return 1;
 	if (run && !task_is_dead(t))
 		end_ns = run->ended_at ? run->ended_at : t->status.timestamp;
 	return t->running_at && end_ns > t->running_at &&
-	       (uint64_t)(end_ns - t->running_at) / runs >= TRIAL_NS;
+	       (uint64_t)(end_ns - t->running_at) / runs >= BAKE_TIME_NS;
 }
 
 /* An absent node may yet begin the update again, so its end restarts the time. */
@@ -91,15 +91,16 @@ static int is_rollout_settled(const struct service *s, int64_t now_ns)
 	const struct update_status *update = s->update_status;
 
 	return !update ||
-	       (update->completed_at && now_ns >= time_after(update->completed_at, TRIAL_NS));
+	       (update->completed_at && now_ns >= time_after(update->completed_at, BAKE_TIME_NS));
 }
 
-struct trial last_good_try(struct pass *turn, const struct service *s, int64_t since_ns)
+struct bake_status last_good_bake_status(struct pass *turn, const struct service *s,
+					 int64_t since_ns)
 {
 	const struct conditions all = last_good_slots(turn, s, since_ns);
 	const int state = s->update_status ? s->update_status->state : UPDATE_NONE;
 	const int64_t now_ns = turn->wall_ns;
-	struct trial trial = { .is_idle = 1 };
+	struct bake_status trial = { .is_idle = 1 };
 
 	if (state == UPDATE_PAUSED || state == UPDATE_ROLLBACK_PAUSED)
 		trial.failure = s->update_status->message;
@@ -107,7 +108,7 @@ struct trial last_good_try(struct pass *turn, const struct service *s, int64_t s
 		const int has_done_work = c->is == SLOT_COMPLETED || c->is == SLOT_RESTING;
 
 		if (condition_has_failed(c) &&
-		    (c->is != SLOT_READY || now_ns < time_after(c->failed_ns, TRIAL_NS)))
+		    (c->is != SLOT_READY || now_ns < time_after(c->failed_ns, BAKE_TIME_NS)))
 			trial.failure = last_good_blame(turn->arena, c);
 		if (condition_of_port(c->task) == REFUSAL_OVERDUE)
 			trial.failure = condition_reason(turn->arena, c);
@@ -236,7 +237,7 @@ static int has_taken_over(struct pass *turn, const struct service *s)
 static int fails_its_trial(struct pass *turn, const struct service *before, struct service *after)
 {
 	const struct update_status *update = before->update_status;
-	const struct trial trial = last_good_try(
+	const struct bake_status trial = last_good_bake_status(
 		turn, before,
 		update && update->completed_at ? update->completed_at : before->meta.created_at);
 
@@ -254,7 +255,7 @@ static int fails_its_trial(struct pass *turn, const struct service *before, stru
 
 void last_good_pass_on(struct pass *turn, const struct service *before, struct service *after)
 {
-	const struct service_spec *good = kept_specs_fallback(before);
+	const struct service_spec *good = retained_specs_fallback(before);
 	uint64_t version = before->good_version;
 
 	if (before->job_status)
@@ -299,7 +300,7 @@ static int has_all_payloads(const struct state *state, const struct task_spec *s
 
 const struct service_spec *last_good_usable(const struct state *state, const struct service *s)
 {
-	const struct service_spec *spec = kept_specs_fallback(s);
+	const struct service_spec *spec = retained_specs_fallback(s);
 
 	if (!spec || !has_all_payloads(state, &spec->task_template, OBJECT_SECRET) ||
 	    !has_all_payloads(state, &spec->task_template, OBJECT_CONFIG))

@@ -12,14 +12,14 @@
 #ifndef SB_APPLETS_MANAGER_ORCHESTRATE_LAST_GOOD_H
 #define SB_APPLETS_MANAGER_ORCHESTRATE_LAST_GOOD_H
 #include "applets/manager/pass/service_pass.h"
-#include "applets/manager/state/kept_specs.h"
+#include "applets/manager/state/retained_specs.h"
 #include "applets/lib/model/condition.h"
 
-#define TRIAL_NS (600 * SECOND_NS)
-#define SHAKY_NS (60 * SECOND_NS) /* after a failure, it is too early to tell */
+#define BAKE_TIME_NS (600 * SECOND_NS)
+#define SHAKY_NS     (60 * SECOND_NS) /* after a failure, it is too early to tell */
 
 /* How a service's current spec stands its trial. */
-struct trial {
+struct bake_status {
 	int has_stumbled; /* a task has failed, if only once */
 	const char *failure; /* why it has failed, in the pass's arena; NULL: it has not */
 	int is_shaky; /* a slot has just failed, and is down or has failed before */
@@ -34,7 +34,8 @@ struct conditions last_good_slots(struct pass *turn, const struct service *s, in
 /* Returns why a slot for which condition_has_failed is true has failed. */
 const char *last_good_blame(struct arena *a, const struct condition *c);
 /* Judges the current spec by its failures since that time. */
-struct trial last_good_try(struct pass *turn, const struct service *s, int64_t since_ns);
+struct bake_status last_good_bake_status(struct pass *turn, const struct service *s,
+					 int64_t since_ns);
 /* Stores that the spec has passed its trial, once a task that shows this has ended. Else a crash
  * loop after months would look like a bad release. */
 void last_good_review(struct service_pass *sc);
@@ -50,7 +51,7 @@ void last_good_keep(const struct service *before, struct service *after);
 /* Gives `after`, which has its new spec and previous spec, the last good version of `before`. Uses
  * the pass's state, arena and time. */
 void last_good_pass_on(struct pass *turn, const struct service *before, struct service *after);
-/* Returns kept_specs_fallback, or NULL if a secret, config or network of that spec is gone. */
+/* Returns retained_specs_fallback, or NULL if a secret, config or network of that spec is gone. */
 const struct service_spec *last_good_usable(const struct state *state, const struct service *s);
 /* Returns the service as it was in its last good version, for making a task; in the pass's arena.
  * NULL: it has no usable one before its current spec. */

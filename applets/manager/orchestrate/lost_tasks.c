@@ -6,7 +6,7 @@
  */
 #include "applets/manager/orchestrate/lost_tasks.h"
 #include <string.h>
-#include "applets/manager/volumes/facts/bound.h"
+#include "applets/manager/mounts/pinned.h"
 
 static int is_on_down_node(const struct state *s, const struct task *t)
 {
@@ -46,7 +46,7 @@ static int may_still_return(const struct service_pass *sc, const struct slot *sl
 	const struct state *s = sc->turn->state;
 
 	return state_node(s, t->node_id) && task_is_of_run(sc->service, t) &&
-	       !is_replaced_elsewhere(slot, t) && !bound_must_stop(sc->turn->arena, s, t);
+	       !is_replaced_elsewhere(slot, t) && !eviction_is_required(sc->turn->arena, s, t);
 }
 
 static void take_task_back(struct service_pass *sc, struct slot *slot, const struct task *t)

@@ -1,11 +1,11 @@
 /* Creates a slot's next task. Implements a part of loops.h. */
 #include "applets/manager/orchestrate/group_tasks.h"
-#include "applets/manager/orchestrate/keeping.h"
+#include "applets/manager/orchestrate/in_place_slot.h"
 #include "applets/manager/orchestrate/last_good.h"
 #include "applets/manager/pass/predecessors.h"
 #include "applets/manager/placement/placing.h"
-#include "applets/manager/volumes/affinity/affinity.h"
-#include "applets/manager/volumes/affinity/departure.h"
+#include "applets/manager/project_placement/affinity.h"
+#include "applets/manager/project_placement/live_migration.h"
 #include "applets/manager/volumes/pinning.h"
 
 /* Returns 1 if the slot's last task has stopped with its host or engine, perhaps in a power cut of
@@ -99,7 +99,7 @@ static struct task *make_slot_task(struct service_pass *sc, const struct slot *s
 	*t = service_pass_task(&(struct service_pass){ .turn = sc->turn, .service = service });
 	t->slot = slot->number;
 	t->node_id = slot->node_id;
-	t->home = home_of_slot(sc, slot);
+	t->home = pinning_find_slot_home(sc, slot);
 	t->move_to = slot->move_to;
 	if (slot->count)
 		t->failures = placing_pass_failures(
@@ -114,10 +114,10 @@ static struct task *make_slot_task(struct service_pass *sc, const struct slot *s
 	t->replaces = old ? old->meta.id : NULL;
 	if (old)
 		return t;
-	t->wish = in_place_is_set(&t->spec) ? keeping_wish(sc, slot) : NULL;
-	t->may_restart_alone = keeping_may_restart_alone(sc, t);
+	t->wish = in_place_is_set(&t->spec) ? in_place_slot_desired_state(sc, slot) : NULL;
+	t->may_restart_alone = in_place_slot_may_restart_alone(sc, t);
 	t->is_held = sc->service->start_after.count &&
-		     (follows_outage(sc, slot) || departure_of_service(sc->turn, sc->service));
+		     (follows_outage(sc, slot) || live_migration_of_service(sc->turn, sc->service));
 	return t;
 }
 

@@ -2,12 +2,12 @@
  */
 #include "applets/manager/orchestrate/orchestrator.h"
 #include "applets/manager/orchestrate/group_tasks.h"
-#include "applets/manager/orchestrate/keeping.h"
+#include "applets/manager/orchestrate/in_place_slot.h"
 #include "applets/manager/orchestrate/last_good.h"
 #include "applets/manager/pass/one_off.h"
 #include "applets/manager/orchestrate/lost_tasks.h"
 #include "applets/manager/orchestrate/replace.h"
-#include "applets/manager/volumes/affinity/affinity.h"
+#include "applets/manager/project_placement/affinity.h"
 #include "applets/manager/state/revisions.h"
 #include <stdio.h>
 #include <string.h>
@@ -95,7 +95,7 @@ static int is_only_placed(const struct task *old, const struct task *t)
 	       t->desired_state == TASK_RUNNING;
 }
 
-/* Returns 1 if the volume may get another home without a command, see keeping.h. */
+/* Returns 1 if the volume may get another home without a command, see in_place_slot.h. */
 static int is_mobile_volume(const struct volume *v)
 {
 	return v && (v->copy || v->former || v->move || v->arrival);
@@ -112,8 +112,8 @@ static uint32_t count_fallbacks(const struct repository *r)
 {
 	uint32_t count = 0;
 
-	for (uint32_t i = 0; r && i < r->wishes.count; i++)
-		count += LIST_AT(&r->wishes, struct offsite_wish, i)->is_fallback != 0;
+	for (uint32_t i = 0; r && i < r->requests.count; i++)
+		count += LIST_AT(&r->requests, struct restore_request, i)->is_fallback != 0;
 	return count;
 }
 
@@ -206,7 +206,7 @@ static uint32_t run_service(struct orchestrator *c, struct service_pass *sc, con
 	for (uint32_t i = 0; i < sc->slot_count; i++)
 		tasks += sc->slots[i].count;
 	if (one_off_run(sc)) {
-		keeping_tend_slot(sc, &sc->slots[0]);
+		in_place_slot_reconcile(sc, &sc->slots[0]);
 		pushed_run(sc, &c->pushed);
 		return tasks;
 	}
@@ -236,7 +236,7 @@ static uint32_t run_service(struct orchestrator *c, struct service_pass *sc, con
 	rebalance_run(sc);
 	pushed_run(sc, &c->pushed);
 	for (uint32_t i = 0; i < sc->slot_count; i++) {
-		keeping_tend_slot(sc, &sc->slots[i]);
+		in_place_slot_reconcile(sc, &sc->slots[i]);
 		reap_slot(sc, &sc->slots[i]);
 	}
 	last_good_review(sc);
@@ -421,7 +421,7 @@ void orchestrator_run(struct orchestrator *c, struct pass *turn)
 	turn->awaited = NULL;
 	turn->knows_awaited = 0;
 	turn->volume_users = NULL;
-	turn->residents = NULL;
+	turn->project_services = NULL;
 	turn->projects = NULL;
 	turn->set_faults = &c->volumes.faults;
 	group_changes_flush(&c->groups, &c->queue, turn);

@@ -11,7 +11,7 @@
  *	job.c         jobs: run until enough tasks have completed, also by a schedule
  *	restart.c     replaces tasks that ended
  *	lost_tasks.c  keeps the tasks of a node that returns
- *	keeping.c     users' wishes, and when a node may restart a task in place
+ *	in_place_slot.c     users' wishes, and when a node may restart a task in place
  *	replace.c     prepares a successor, and only then stops the old task
  *	update.c      rolling updates
  *	rebalance.c   moves tasks from full nodes to empty nodes

@@ -2,11 +2,11 @@
  * Implements the payloads part of orchestrator.h and loops.h. */
 #include "applets/manager/orchestrate/loops.h"
 #include "applets/manager/orchestrate/orchestrator.h"
-#include "applets/manager/state/kept_specs.h"
+#include "applets/manager/state/retained_specs.h"
 #include <string.h>
 #include "base/timefmt.h"
 #include "applets/lib/model/payload.h"
-#include "applets/lib/model/sent.h"
+#include "applets/lib/model/projected.h"
 
 struct list *payload_references(const struct task_spec *spec, enum object_kind kind)
 {
@@ -36,7 +36,7 @@ int payload_in_service(const struct service *s, enum object_kind kind, const cha
 	return payload_in_spec(&s->spec.task_template, kind, id) ||
 	       ((state == UPDATE_UPDATING || state == UPDATE_PAUSED) && s->previous_spec &&
 		(payload_in_spec(&s->previous_spec->task_template, kind, id) ||
-		 payload_in_spec(&kept_specs_fallback(s)->task_template, kind, id)));
+		 payload_in_spec(&retained_specs_fallback(s)->task_template, kind, id)));
 }
 
 static int payload_is_needed(const struct pass *turn, enum object_kind kind, const char *id)
@@ -104,7 +104,7 @@ int payloads_run(struct pass *turn)
 	map_init(&kept);
 	if (has_replaced_payload(turn->state, OBJECT_CONFIG) ||
 	    has_replaced_payload(turn->state, OBJECT_SECRET))
-		kept_specs_payloads(turn->arena, turn->state, &kept);
+		retained_specs_payloads(turn->arena, turn->state, &kept);
 	is_cut = sweep_payloads(turn, &kept);
 	map_done(&kept);
 	return is_cut;
@@ -129,7 +129,7 @@ int payload_is_rotating(const struct state *s, const struct service *service)
 
 	for (size_t i = 0; i < 2 && service->previous_spec; i++) {
 		const struct list *before =
-			payload_references(&kept_specs_fallback(service)->task_template, kinds[i]);
+			payload_references(&retained_specs_fallback(service)->task_template, kinds[i]);
 
 		for (uint32_t k = 0; k < before->count; k++) {
 			const struct payload_reference *r =
@@ -140,7 +140,7 @@ int payload_is_rotating(const struct state *s, const struct service *service)
 				continue;
 			if (has_payload_named(now, kinds[i], r->name))
 				return 1;
-			if (labels_get(&p->spec.labels, SENT_LABEL))
+			if (labels_get(&p->spec.labels, PROJECTED_LABEL))
 				return 1;
 		}
 	}

@@ -10,8 +10,8 @@
 #include "applets/manager/orchestrate/orchestrator.h"
 #include "applets/manager/orchestrate/replace.h"
 #include "applets/manager/placement/placing.h"
-#include "applets/manager/volumes/affinity/affinity.h"
-#include "applets/manager/volumes/facts/bound.h"
+#include "applets/manager/project_placement/affinity.h"
+#include "applets/manager/mounts/pinned.h"
 
 #define MINUTE_NS (60 * SECOND_NS)
 
@@ -119,7 +119,7 @@ static struct slot *choose_homing(struct service_pass *sc, int is_asked)
 		const char *to = t ? affinity_destination(sc->turn, t, is_asked) : NULL;
 
 		if (!to || task_is_dirty(sc, t) ||
-		    !bound_is_open(state_node(sc->turn->state, t->node_id)))
+		    !node_query_is_open(state_node(sc->turn->state, t->node_id)))
 			continue;
 		/* The task may still have a constraint that its service has lost. */
 		const struct task model = service_pass_task(sc);

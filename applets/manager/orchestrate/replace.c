@@ -5,15 +5,15 @@
 #include "applets/manager/orchestrate/replace.h"
 #include <assert.h>
 #include "applets/manager/orchestrate/group_tasks.h"
-#include "applets/manager/orchestrate/keeping.h"
+#include "applets/manager/orchestrate/in_place_slot.h"
 #include "applets/manager/orchestrate/lost_tasks.h"
 #include "applets/manager/pass/predecessors.h"
 #include "applets/manager/pass/stop_order.h"
 #include "applets/manager/placement/placing.h"
-#include "applets/manager/volumes/affinity/affinity.h"
-#include "applets/manager/volumes/affinity/departure.h"
-#include "applets/manager/volumes/facts/bound.h"
-#include "applets/manager/volumes/facts/database.h"
+#include "applets/manager/project_placement/affinity.h"
+#include "applets/manager/project_placement/live_migration.h"
+#include "applets/manager/mounts/pinned.h"
+#include "applets/manager/mounts/database.h"
 #include "applets/lib/model/interface.h"
 #include "applets/lib/model/older.h"
 
@@ -45,7 +45,7 @@ static const struct task *find_task_to_keep(const struct service_pass *sc, const
 {
 	const struct task *t = slot_active(slot);
 
-	if (find_working_task(slot) || !t || task_is_dead(t) || keeping_is_at_rest(slot))
+	if (find_working_task(slot) || !t || task_is_dead(t) || in_place_slot_is_at_rest(slot))
 		return find_working_task(slot);
 	if (slot->staged && !task_is_dirty(sc, slot->staged)) /* this spec has failed to prepare */
 		return t;
@@ -67,7 +67,7 @@ static int must_leave_node(const struct service_pass *sc, const struct task *t)
 
 	if (node_is_refused(n))
 		return 0;
-	if (departure_takes(departure_of_service(sc->turn, sc->service), t))
+	if (live_migration_takes(live_migration_of_service(sc->turn, sc->service), t))
 		return 1;
 	if (!n || n->spec.availability != AVAILABILITY_ACTIVE)
 		return n && n->spec.availability == AVAILABILITY_DRAIN;
@@ -103,14 +103,14 @@ const struct task *replace_find_staged(const struct slot *slot)
 /* Returns 1 if a leaving task's project or data is not ready to follow it. */
 static int is_too_early_to_stop(struct pass *turn, const struct task *t)
 {
-	const struct departure *d =
-		departure_of_service(turn, state_service(turn->state, t->service_id));
+	const struct live_migration *d =
+		live_migration_of_service(turn, state_service(turn->state, t->service_id));
 
-	if (!departure_takes(d, t))
-		return bound_awaits_target(turn->arena, turn->state, t);
-	if (d->phase == DEPARTURE_BLOCKED)
+	if (!live_migration_takes(d, t))
+		return eviction_awaits_target(turn->arena, turn->state, t);
+	if (d->phase == LIVE_MIGRATION_BLOCKED)
 		return !in_place_is_at_rest(t);
-	return d->phase == DEPARTURE_PREPARING;
+	return d->phase == LIVE_MIGRATION_PREPARING;
 }
 
 /* A stop_order_test. Nothing stops a `compose run`. */
@@ -122,8 +122,8 @@ static int is_about_to_stop(struct pass *turn, const struct task *t)
 	    is_too_early_to_stop(turn, t))
 		return 0;
 	return node_fitness(turn, t->node_id) == NODE_DRAINED ||
-	       departure_takes(departure_of_service(turn, s), t) ||
-	       bound_must_stop(turn->arena, turn->state, t);
+	       live_migration_takes(live_migration_of_service(turn, s), t) ||
+	       eviction_is_required(turn->arena, turn->state, t);
 }
 
 static int must_run_on(struct service_pass *sc, const struct task *t)
@@ -134,7 +134,7 @@ static int must_run_on(struct service_pass *sc, const struct task *t)
 int replace_delays_move(struct service_pass *sc, const struct task *t)
 {
 	return t->status.state == TASK_RUNNING &&
-	       bound_is_moving(sc->turn->arena, sc->turn->state, t) && must_run_on(sc, t);
+	       pinned_is_moving(sc->turn->arena, sc->turn->state, t) && must_run_on(sc, t);
 }
 
 int replace_is_overdue(struct service_pass *sc, const struct slot *slot, const struct task *t)
@@ -147,7 +147,7 @@ int replace_is_overdue(struct service_pass *sc, const struct slot *slot, const s
 	if (gets_staged_successor)
 		return !replace_find_staged(slot) && has_waited_enough(sc, t, slot_active(slot)) &&
 		       !must_run_on(sc, t);
-	if (departure_takes(departure_of_service(sc->turn, sc->service), t))
+	if (live_migration_takes(live_migration_of_service(sc->turn, sc->service), t))
 		return !must_run_on(sc, t);
 	return !stop_order_holds(sc, t, is_about_to_stop);
 }
@@ -192,7 +192,7 @@ static enum replace_need find_need(const struct service_pass *sc, const struct s
 		return REPLACE_OUTDATED;
 	if (!t || task_is_dead(t) ||
 	    (lost &&
-	     keeping_is_absent(sc->turn->state, state_node(sc->turn->state, lost->node_id))))
+	     autonomy_is_absent(sc->turn->state, state_node(sc->turn->state, lost->node_id))))
 		return REPLACE_NOTHING;
 	if (t->node_id && node_is_refused(state_node(sc->turn->state, t->node_id)))
 		return REPLACE_NOTHING;
@@ -249,7 +249,8 @@ static void switch_tasks(struct service_pass *sc, struct slot *slot, const struc
 		next.desired_state = desired;
 		next.start_after = sc->turn->wall_ns;
 		if (in_place_is_set(&next.spec)) /* its node may have obeyed its own wish */
-			next.wish = in_place_newer_wish(staged->wish, keeping_wish(sc, slot));
+			next.wish = in_place_newer_state(staged->wish,
+							 in_place_slot_desired_state(sc, slot));
 		slot_put(sc, slot, &next);
 		return;
 	}
@@ -287,7 +288,7 @@ int replace_may_start_first(const struct service *s, const struct group *group)
 		if (mounted_data(&group->members[i].service->spec.task_template) == DATA_OF_SLOT)
 			return 0;
 	}
-	if (mounted_data(spec) == DATA_OF_SLOT && kept_has_slot_volume(spec->container_spec))
+	if (mounted_data(spec) == DATA_OF_SLOT && persistent_has_slot_volume(spec->container_spec))
 		return 0;
 	if (database_find_mount(s))
 		return 0;
@@ -337,15 +338,15 @@ static int leaves_by_starting_first(const struct service_pass *sc, const struct 
 	return config && config->order == ORDER_START_FIRST && !sc->group &&
 	       replace_may_start_first(sc->service, NULL) &&
 	       !affinity_has_neighbours(sc->turn, sc->service) &&
-	       !bound_volumes(sc->turn->arena, sc->turn->state, t).count;
+	       !pinned_volumes(sc->turn->arena, sc->turn->state, t).count;
 }
 
 /* A project's departure first stages all successors. A slot at rest only waits for that. */
 static void begin_leaving(struct service_pass *sc, struct slot *slot, const struct task *t)
 {
-	const struct departure *d = departure_of_service(sc->turn, sc->service);
+	const struct live_migration *d = live_migration_of_service(sc->turn, sc->service);
 
-	if (!find_working_task(slot) && departure_takes(d, t))
+	if (!find_working_task(slot) && live_migration_takes(d, t))
 		return;
 	if (in_place_never_repeats(&t->spec) || !t->slot)
 		return;
@@ -354,7 +355,7 @@ static void begin_leaving(struct service_pass *sc, struct slot *slot, const stru
 
 	if (!is_first_attempt && must_pause_attempts(sc, slot, t))
 		return;
-	if (departure_takes(d, t))
+	if (live_migration_takes(d, t))
 		stage_successor(sc, slot, t, ORDER_STOP_FIRST);
 	else
 		replace_begin(sc, slot,
@@ -365,15 +366,15 @@ static void begin_leaving(struct service_pass *sc, struct slot *slot, const stru
 /* Only a project without data can serve from both hosts. */
 static void switch_leaver(struct service_pass *sc, struct slot *slot, const struct task *old)
 {
-	const struct departure *d = departure_of_service(sc->turn, sc->service);
+	const struct live_migration *d = live_migration_of_service(sc->turn, sc->service);
 
-	if (departure_takes(d, old) && !d->has_data && leaves_by_starting_first(sc, old)) {
+	if (live_migration_takes(d, old) && !d->has_data && leaves_by_starting_first(sc, old)) {
 		slot->move_to = d->to;
 		replace_begin(sc, slot, ORDER_START_FIRST);
 		slot->move_to = NULL;
 		return;
 	}
-	switch_tasks(sc, slot, departure_takes(d, old) ? NULL : old);
+	switch_tasks(sc, slot, live_migration_takes(d, old) ? NULL : old);
 }
 
 /* Returns the id of the best node for the task besides its own, or NULL. */
@@ -449,7 +450,7 @@ static int is_still_wanted(struct service_pass *sc, const struct slot *slot, enu
 	if (need != REPLACE_OUTDATED && t->starts_first)
 		return 0;
 	if (need == REPLACE_LEAVER &&
-	    !departure_accepts(departure_of_service(sc->turn, sc->service), t))
+	    !live_migration_accepts(live_migration_of_service(sc->turn, sc->service), t))
 		return 0;
 	if (need == REPLACE_STALLED &&
 	    (has_found_no_node(t) || slice_is(slice_of(t->node_id), slot_active(slot)->node_id)))

@@ -13,8 +13,8 @@
  * groups ignore it. If it needs what the old task must give up first, it is a trial (task.h).
  *
  * A task that must leave its node is replaced in the same way, but stops at the latest after
- * REPLACE_LEAVE_NS, unless the target of its data is not ready (bound_awaits_target), or its
- * project is not (volumes/affinity/departure.h). Its dependents stop first (pass/stop_order.h). A
+ * REPLACE_LEAVE_NS, unless the target of its data is not ready (eviction_awaits_target), or its
+ * project is not (manager/project_placement/live_migration.h). Its dependents stop first (pass/stop_order.h). A
  * task that its node does not start gets a staged rival on another node.
  *
  * If a successor cannot be prepared, UpdateStatus.Unprepared has the cause.

@@ -1,8 +1,8 @@
 /* Replicated services: as many numbered slots as replicas. Implements replicated_scale of
  * loops.h. */
 #include "applets/manager/orchestrate/group_tasks.h"
-#include "applets/manager/volumes/affinity/affinity.h"
-#include "applets/manager/volumes/facts/bound.h"
+#include "applets/manager/project_placement/affinity.h"
+#include "applets/manager/mounts/pinned.h"
 #include <stdlib.h>
 
 /* For so many new tasks, a pass of their own costs less than writing each task twice. */
@@ -47,9 +47,9 @@ static void describe_candidate(struct service_pass *sc, struct candidate *c, str
 			continue;
 		active++;
 		c->running |= t->status.state == TASK_RUNNING;
-		c->is_at_home |= bound_is_at_home(sc->turn->arena, sc->turn->state, t);
-		c->may_have_written |= bound_has_started(t) &&
-				       bound_volumes(sc->turn->arena, sc->turn->state, t).count;
+		c->is_at_home |= holder_is_under_task(sc->turn->arena, sc->turn->state, t);
+		c->may_have_written |= pinned_has_started(t) &&
+				       pinned_volumes(sc->turn->arena, sc->turn->state, t).count;
 		c->node_id = t->node_id;
 	}
 	if (active != 1)

@@ -6,16 +6,16 @@
  * counted from the slot's stored tasks that did so. The reaper keeps MaxAttempts + 1 of them, so
  * the count stays correct.
  */
-#include "applets/manager/offsite/offsite.h"
+#include "applets/manager/backups/backup_loop.h"
 #include "applets/manager/orchestrate/group_tasks.h"
-#include "applets/manager/orchestrate/keeping.h"
+#include "applets/manager/orchestrate/in_place_slot.h"
 #include "applets/manager/orchestrate/last_good.h"
 #include "applets/manager/orchestrate/lost_tasks.h"
 #include "applets/manager/orchestrate/replace.h"
 #include "applets/manager/pass/predecessors.h"
-#include "applets/manager/pass/settled.h"
-#include "applets/manager/volumes/affinity/departure.h"
-#include "applets/manager/volumes/facts/bound.h"
+#include "applets/manager/pass/settled_one_off.h"
+#include "applets/manager/project_placement/live_migration.h"
+#include "applets/manager/mounts/pinned.h"
 #include "applets/lib/model/older.h"
 #include <assert.h>
 
@@ -64,9 +64,9 @@ int slot_is_occupied(const struct service_pass *sc, const struct slot *slot)
 	const struct task *newest = slot->tasks[0];
 
 	assert(slot->count > 0);
-	if (slot->busy || slot_active(slot) || lost_tasks_find(slot) || keeping_is_at_rest(slot))
+	if (slot->busy || slot_active(slot) || lost_tasks_find(slot) || in_place_slot_is_at_rest(slot))
 		return 1;
-	if (settled_applies(sc->turn->state, sc->service))
+	if (settled_one_off_applies(sc->turn->state, sc->service))
 		return 1;
 	if (task_is_of_run(sc->service, newest) && in_place_is_cut_short(newest))
 		return 1;
@@ -134,10 +134,10 @@ static int is_made_to_end(struct service_pass *sc, const struct task *t)
 	if (task_is_dead(t))
 		return t->status.state == TASK_SHUTDOWN &&
 		       (t->status.causes & CAUSE_OWNER_ENDED);
-	return (bound_must_stop(sc->turn->arena, sc->turn->state, t) &&
+	return (eviction_is_required(sc->turn->arena, sc->turn->state, t) &&
 		!replace_delays_move(sc, t)) ||
 	       group_tasks_must_stop(sc->turn, sc->group, t) ||
-	       (t->status.state >= TASK_ASSIGNED && holds_find(sc->turn, t).must_stop);
+	       (t->status.state >= TASK_ASSIGNED && restore_holds_find(sc->turn, t).must_stop);
 }
 
 /* Returns 1 if a successor of t might repeat a program that only a user may repeat. A node that is
@@ -155,8 +155,8 @@ static int is_spent(const struct service_pass *sc, const struct task *t, int is_
 		return 0;
 	if (!is_moved)
 		return 1;
-	return bound_must_stop(sc->turn->arena, sc->turn->state, t) &&
-	       !holds_find(sc->turn, t).must_stop;
+	return eviction_is_required(sc->turn->arena, sc->turn->state, t) &&
+	       !restore_holds_find(sc->turn, t).must_stop;
 }
 
 static void replace_task(struct service_pass *sc, struct slot *slot, const struct task *t)
@@ -175,17 +175,17 @@ static void replace_task(struct service_pass *sc, struct slot *slot, const struc
 		return;
 	if (has_stand_in(sc, slot, t) || !lost_tasks_mark(sc, slot, t))
 		slot_desire(sc, slot, t, TASK_SHUTDOWN);
-	if (t != slot_active(slot) || has_stand_in(sc, slot, t) || keeping_is_at_rest(slot) ||
+	if (t != slot_active(slot) || has_stand_in(sc, slot, t) || in_place_slot_is_at_rest(slot) ||
 	    (task_ended_by_itself(t) && !restart_wanted(slot, t)))
 		return;
-	if (task_ended_by_itself(t) && settled_applies(sc->turn->state, sc->service))
+	if (task_ended_by_itself(t) && settled_one_off_applies(sc->turn->state, sc->service))
 		return;
 	if (is_spent(sc, t, is_moved))
 		return;
 	if (slot->node_id && fitness != NODE_FITS)
 		return;		/* a global task cannot move to another node */
 	due = start_time(t, fitness, now);
-	if (is_moved || (!task_is_dead(t) && departure_of_service(sc->turn, sc->service)))
+	if (is_moved || (!task_is_dead(t) && live_migration_of_service(sc->turn, sc->service)))
 		due = now;
 	effects_log(sc->turn->fx, LOG_DEBUG, "restart: task %s of service %s, slot %llu, is %s: "
 		    "its successor starts in %lld ms", t->meta.id, t->service_id,
@@ -327,7 +327,7 @@ void restart_slot(struct service_pass *sc, struct slot *slot)
 {
 	const struct task *newest = slot_active(slot);
 
-	if (keeping_needs_task(sc, slot) && service_pass_room(sc, 1)) {
+	if (in_place_slot_needs_task(sc, slot) && service_pass_room(sc, 1)) {
 		slot_add(sc, slot, TASK_READY, sc->turn->wall_ns);
 		slot->busy = 1;
 	}
@@ -344,7 +344,7 @@ void restart_slot(struct service_pass *sc, struct slot *slot)
 			stop_task(sc, slot, t);
 		else if (task_is_dead(t) || is_misplaced(sc, slot, t))
 			replace_task(sc, slot, t);
-		else if (awaits_retry(slot, t) && settled_applies(sc->turn->state, sc->service))
+		else if (awaits_retry(slot, t) && settled_one_off_applies(sc->turn->state, sc->service))
 			stop_task(sc, slot, t);
 		else if (t != newest ? is_relieved(sc, slot, t) : is_overtaken(sc, slot, t))
 			stop_relieved_task(sc, slot, t);

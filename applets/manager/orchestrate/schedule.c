@@ -3,19 +3,19 @@
  *
  * Writes both in one change where possible, and handles the tasks of one service together.
  */
-#include "applets/manager/offsite/offsite.h"
+#include "applets/manager/backups/backup_loop.h"
 #include "applets/manager/network/allocate.h"
 #include "applets/manager/orchestrate/group_placing.h"
 #include "applets/manager/orchestrate/lost_tasks.h"
 #include "applets/manager/pass/predecessors.h"
 #include "applets/manager/placement/required_volumes.h"
-#include "applets/manager/volumes/affinity/affinity.h"
-#include "applets/manager/volumes/affinity/departure.h"
-#include "applets/manager/volumes/facts/bound.h"
+#include "applets/manager/project_placement/affinity.h"
+#include "applets/manager/project_placement/live_migration.h"
+#include "applets/manager/mounts/pinned.h"
 #include "applets/manager/volumes/pinning.h"
 #include "applets/lib/model/condition.h"
 #include "applets/lib/model/interface.h"
-#include "applets/lib/model/kept.h"
+#include "applets/lib/model/persistent.h"
 #include <stdlib.h>
 #include <string.h>
 
@@ -31,7 +31,7 @@ struct scheduler {
 	int has_written;
 	/* For the current group: */
 	struct group_needs members;
-	const struct departure *departure;	/* of the service, or NULL */
+	const struct live_migration *live_migration;	/* of the service, or NULL */
 	struct map staged;		/* key_of_slot -> the service's staged task */
 	struct map former;		/* likewise -> a project's newest task that has run */
 	const char *too_early;		/* what the service must wait for, or NULL */
@@ -48,7 +48,7 @@ static int prefers_home(struct scheduler *p, const struct task *t, const struct 
 		return 1;
 	return home->unfit == FILTER_NONE && home->filter != FILTER_CLOSED &&
 	       home->failures < FAILURES_MAX &&
-	       (home->filter == FILTER_NONE || home_is_being_freed(p->turn->state, t));
+	       (home->filter == FILTER_NONE || pinning_is_home_being_freed(p->turn->state, t));
 }
 
 /* Returns the node for t; NULL with *why, and perhaps *causes, if t must wait; NULL alone if the
@@ -56,14 +56,14 @@ static int prefers_home(struct scheduler *p, const struct task *t, const struct 
 static struct candidate *choose_any_node(struct scheduler *p, struct task *t, const char **why,
 					 uint64_t *causes)
 {
-	const struct list volumes = bound_volumes(p->turn->arena, p->turn->state, t);
+	const struct list volumes = pinned_volumes(p->turn->arena, p->turn->state, t);
 	struct placing *all = &p->nodes;
 	struct candidate *c = placing_find(all, t->node_id ? t->node_id : t->home);
 
 	if (volumes.count) {
 		struct pinning h = pinning_place(p->volumes, all, t, &volumes);
 
-		*why = h.why ? affinity_explain_wait(p->turn, t, h.why) : NULL;
+		*why = h.why ? affinity_report_wait(p->turn, t, h.why) : NULL;
 		*causes = h.causes;
 		return h.node;
 	}
@@ -147,11 +147,11 @@ static struct candidate *choose_node(struct scheduler *p, struct task *t, const 
 	c = choose_any_node(p, t, why, causes);
 	t->move_to = asked;
 	if (!c || !t->replaces || c == choice.node ||
-	    !departure_takes(p->departure, state_task(p->turn->state, t->replaces)))
+	    !live_migration_takes(p->live_migration, state_task(p->turn->state, t->replaces)))
 		return c;
 	/* The project's departure would drop it there at once, and stage the next. */
 	*why = arena_printf(p->turn->arena, "it stays with a volume on %s",
-			    bound_node_name(p->turn->state, c->node->meta.id));
+			    node_query_name(p->turn->state, c->node->meta.id));
 	return NULL;
 }
 
@@ -192,8 +192,8 @@ static struct candidate *choose_in_group(struct scheduler *p, struct task *t, co
 		return NULL;
 	}
 	p->hopeless = NULL;
-	if (choice.anchor && !bound_volumes(p->turn->arena, p->turn->state, t).count &&
-	    !(t->replaces && p->departure)) {
+	if (choice.anchor && !pinned_volumes(p->turn->arena, p->turn->state, t).count &&
+	    !(t->replaces && p->live_migration)) {
 		c = choice.anchor->filter == FILTER_NONE ? choice.anchor : NULL;
 		*why = c ? NULL : placing_explain(&p->nodes, choice.anchor, 1);
 	} else {
@@ -261,10 +261,10 @@ static int give_virtual_ips(struct scheduler *p, const char *service_id)
 /* Returns what the task must wait for before it gets any node, or NULL. */
 static const char *find_hindrance(struct scheduler *p, const struct task *t)
 {
-	const char *why = holds_find(p->turn, t).why;
+	const char *why = restore_holds_find(p->turn, t).why;
 
 	if (!why)
-		why = departure_explain_wait(p->turn, p->departure, t);
+		why = live_migration_explain_wait(p->turn, p->live_migration, t);
 	if (!why && !in_place_is_stopped(t))
 		why = t->is_held && !p->too_early ? p->not_back : p->too_early;
 	if (!why && !in_place_is_stopped(t))
@@ -277,7 +277,7 @@ static const char *find_hindrance(struct scheduler *p, const struct task *t)
 /* Gives t its addresses and that node. Returns an error text, or NULL. */
 static const char *assign_task(struct scheduler *p, struct task *t, struct candidate *c)
 {
-	t->is_trial = t->replaces && (p->members.view || p->departure || mounted_has_any(t) ||
+	t->is_trial = t->replaces && (p->members.view || p->live_migration || mounted_has_any(t) ||
 				      interface_is_fixed(&t->spec));
 	const char *why = give_addresses(p, t);
 
@@ -289,7 +289,7 @@ static const char *assign_task(struct scheduler *p, struct task *t, struct candi
 	placing_assign(&p->nodes, c, t);
 	affinity_note_assigned(p->turn, t);
 	if (t->home && strcmp(t->home, t->node_id) != 0 && !t->replaces &&
-	    !bound_volumes(p->turn->arena, p->turn->state, t).count)
+	    !pinned_volumes(p->turn->arena, p->turn->state, t).count)
 		effects_log(p->turn->fx, LOG_WARNING, "%s.%u leaves its volume on node %s",
 			    t->service_name, (unsigned)t->slot, t->home);
 	return NULL;
@@ -343,7 +343,7 @@ static void place_task(struct scheduler *p, const struct task *stored)
 static void index_slot_tasks(struct scheduler *p, const char *service_id)
 {
 	const struct service *s = state_service(p->turn->state, service_id);
-	const int is_project = s && labels_get(&s->spec.labels, KEPT_COMPOSE_LABEL);
+	const int is_project = s && labels_get(&s->spec.labels, PERSISTENT_COMPOSE_LABEL);
 	struct state_tasks it;
 
 	map_done(&p->staged);
@@ -444,7 +444,7 @@ static int place_tasks(struct scheduler *p, const struct task **list, uint32_t c
 	    lost_tasks_are_back(s, list[0]->service_id))
 		return 1;
 	index_slot_tasks(p, list[0]->service_id);
-	p->departure = departure_of_service(p->turn, state_service(s, list[0]->service_id));
+	p->live_migration = live_migration_of_service(p->turn, state_service(s, list[0]->service_id));
 	p->too_early = start_order_first(p->turn, state_service(s, list[0]->service_id));
 	p->handover = predecessors_explain_handover(p->turn, state_service(s, list[0]->service_id));
 	p->not_back = start_order_again(p->turn, state_service(s, list[0]->service_id));

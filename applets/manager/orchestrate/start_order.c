@@ -2,10 +2,10 @@
  * part of loops.h. */
 #include "applets/manager/orchestrate/loops.h"
 #include "applets/manager/dispatch/assignments.h"
-#include "applets/manager/orchestrate/keeping.h"
+#include "applets/manager/orchestrate/in_place_slot.h"
 #include "applets/manager/orchestrate/last_good.h"
 #include "applets/manager/state/revisions.h"
-#include "applets/manager/volumes/affinity/departure.h"
+#include "applets/manager/project_placement/live_migration.h"
 #include "applets/lib/engine/project_labels.h"
 #include "applets/lib/model/hooks.h"
 
@@ -49,7 +49,7 @@ static int has_settled(struct service_pass *sc, const struct task *t)
 {
 	const int64_t end_ns = time_after(condition_ready_since(t), CONDITION_SETTLE_MS * MS_NS);
 
-	if (!t->status.run || t->status.run->health != CHECKUP_NONE || sc->turn->wall_ns >= end_ns)
+	if (!t->status.run || t->status.run->health != HEALTH_STATUS_NONE || sc->turn->wall_ns >= end_ns)
 		return 1;
 	service_pass_wake(sc, end_ns);
 	return 0;
@@ -61,7 +61,7 @@ static int is_switched_off(const struct service *service)
 	const struct replicated_mode *mode = service->spec.mode.replicated;
 
 	return (mode && *mode->replicas == 0) ||
-	       (service->wish && service->wish->kind == WISH_STOP);
+	       (service->wish && service->wish->kind == DESIRED_STOP);
 }
 
 /* Returns 1 if a user has stopped `other` while the service was waiting already. A user who stops
@@ -72,9 +72,9 @@ static int was_stopped_meanwhile(const struct service *other, const struct servi
 	int64_t asked_at = update && update->state == UPDATE_UPDATING ? update->started_at :
 									service->meta.updated_at;
 
-	return other->wish && other->wish->kind == WISH_STOP &&
+	return other->wish && other->wish->kind == DESIRED_STOP &&
 	       other->wish->serial > (uint64_t)(asked_at / MS_NS) &&
-	       in_place_newer_wish(service->wish, other->wish) == other->wish;
+	       in_place_newer_state(service->wish, other->wish) == other->wish;
 }
 
 /* Returns 1 if the managers have undone the update of `other` for which the service was waiting.
@@ -133,7 +133,7 @@ static int has_started(struct service_pass *waiter, const struct service *servic
 	     t = state_tasks_next(&it)) {
 		if (has_come_so_far(t, awaited) && !task_is_dirty(&sc, t) &&
 		    (!t->is_lost || task_has_succeeded(t)) && !in_place_is_pending(t) &&
-		    in_place_newer_wish(t->wish, service->wish) == t->wish &&
+		    in_place_newer_state(t->wish, service->wish) == t->wish &&
 		    (awaited != AWAITS_SERVER || has_settled(waiter, t)))
 			return 1;
 	}
@@ -162,7 +162,7 @@ static int is_only_far_away(struct pass *turn, const struct service *service)
 
 	for (const struct task *t = state_service_tasks(turn->state, service->meta.id, &it); t;
 	     t = state_tasks_next(&it)) {
-		if (keeping_awaited_node(turn, service, t))
+		if (autonomy_awaited_node(turn, service, t))
 			has_any = 1;
 		else if (task_is_active(t))
 			return 0;
@@ -260,7 +260,7 @@ int start_order_holds_wish(struct service_pass *sc)
 		const struct service *other = state_find_name(sc->turn->state, OBJECT_SERVICE,
 			arena_str(sc->turn->arena, slice_cut(&how, ':')));
 
-		if (other && other->wish && other->wish->kind == WISH_STOP &&
+		if (other && other->wish && other->wish->kind == DESIRED_STOP &&
 		    !project_labels_is_optional(&sc->service->spec, other->spec.name)) {
 			sc->awaited = other->meta.id;
 			return 1;
@@ -328,11 +328,11 @@ int start_order_holds(struct service_pass *sc, int64_t since_ns)
 
 int start_order_holds_successor(struct service_pass *sc, const struct task *t)
 {
-	const struct departure *d = departure_of_service(sc->turn, sc->service);
+	const struct live_migration *d = live_migration_of_service(sc->turn, sc->service);
 	const struct project_data *data = project_data_of_service(sc->turn, sc->service);
 
 	/* Dependents stop first, so a dependency may still be up on the old host. */
-	if (d && d->phase == DEPARTURE_SWITCHING) {
+	if (d && d->phase == LIVE_MIGRATION_SWITCHING) {
 		service_pass_wake(sc, sc->turn->wall_ns + LOOK_AGAIN_NS);
 		return 1;
 	}

@@ -20,16 +20,16 @@
 #include "applets/manager/network/allocate.h"
 #include "applets/manager/orchestrate/autoscale.h"
 #include "applets/manager/orchestrate/group_tasks.h"
-#include "applets/manager/orchestrate/keeping.h"
+#include "applets/manager/orchestrate/in_place_slot.h"
 #include "applets/manager/orchestrate/last_good.h"
 #include "applets/manager/orchestrate/lost_tasks.h"
 #include "applets/manager/orchestrate/orchestrator.h"
 #include "applets/manager/orchestrate/replace.h"
-#include "applets/manager/pass/rotation.h"
-#include "applets/manager/volumes/facts/former_spec.h"
+#include "applets/manager/pass/payload_rotation.h"
+#include "applets/manager/mounts/former_spec.h"
 #include "applets/lib/routes/labelled.h"
 #include "applets/lib/model/condition.h"
-#include "applets/lib/model/doing.h"
+#include "applets/lib/model/container_state.h"
 #include "applets/lib/model/older.h"
 #include "applets/lib/model/stop_time.h"
 
@@ -119,12 +119,12 @@ static int is_catching_up(const struct update *u, const struct slot *slot)
 		if (t->running_at ? t->running_at < u->started_at :
 		    condition_has_broken_down(t) && t->meta.updated_at < u->started_at)
 			return t->may_restart_alone && task_is_dirty(u->scene, t) &&
-			       keeping_is_autonomous(s, state_node(s, t->node_id));
+			       autonomy_applies(s, state_node(s, t->node_id));
 	}
 	return 0;
 }
 
-/* With routes, an update outlasts a new spec that needs no new tasks (api/services.c). */
+/* With routes, an update outlasts a new spec that needs no new tasks (services/services.c). */
 static int is_of_update(const struct update *u, const struct slot *slot, const struct task *t)
 {
 	if (t->spec_version == u->scene->service->spec_version)
@@ -154,7 +154,7 @@ static int is_out_of_reach(const struct service_pass *sc, const struct slot *slo
 {
 	const struct node *n = state_node(sc->turn->state, slot->node_id);
 
-	if (!slot->node_id && keeping_awaited_node(sc->turn, sc->service, slot->tasks[0]))
+	if (!slot->node_id && autonomy_awaited_node(sc->turn, sc->service, slot->tasks[0]))
 		return 1;
 	return slot->node_id && (!n || n->status.state != NODE_READY ||
 				 n->spec.availability != AVAILABILITY_ACTIVE);
@@ -200,7 +200,7 @@ static int has_much_to_lose(const struct slot *slot)
 	const struct task *t = slot_active(slot);
 
 	return is_serving(slot) || (t && t->status.state == TASK_RUNNING && t->status.run &&
-				    doing_is_up(t) && t->status.run->health == CHECKUP_STARTING);
+				    container_state_is_up(t) && t->status.run->health == HEALTH_STATUS_STARTING);
 }
 
 /* Returns 1 if the slot's task is starting, as after the loss of a node, and has neither failed
@@ -405,7 +405,7 @@ static struct update_config update_config_of(const struct service_pass *sc, int 
 	if (given)
 		config = *given;
 	else if (!rollback && payload_is_rotating(sc->turn->state, service) && was_running(sc) &&
-		 rotation_is_only_change(sc->turn->arena, sc->turn->state, service))
+		 payload_rotation_is_only_change(sc->turn->arena, sc->turn->state, service))
 		config.failure_action = FAILURE_ROLLBACK;
 	if (config.monitor == 0)
 		config.monitor = UPDATE_MONITOR_DEFAULT;
@@ -532,7 +532,7 @@ static void replace_slot(struct update *u, struct slot *slot)
 	struct service_pass *sc = u->scene;
 	int start_first = u->config.order == ORDER_START_FIRST && slot_active(slot) &&
 			  !in_place_is_stopped(slot_active(slot)) &&
-			  (is_serving(slot) || !keeping_is_at_rest(slot)) &&
+			  (is_serving(slot) || !in_place_slot_is_at_rest(slot)) &&
 			  replace_may_start_first(sc->service,
 						  sc->group ? &sc->group->group : NULL);
 
@@ -649,7 +649,7 @@ static int is_sound(struct service_pass *sc, const struct task *t)
 
 	if (!condition_is_serving(t) || condition_has_broken_down(t))
 		return 0;
-	if (!run || !run->ended_at || run->health == CHECKUP_HEALTHY ||
+	if (!run || !run->ended_at || run->health == HEALTH_STATUS_HEALTHY ||
 	    sc->turn->wall_ns >= shown_at)
 		return 1;
 	service_pass_wake(sc, shown_at);

@@ -1,7 +1,7 @@
 /* confinement.h - what a service's networks and the hosts' firewalls keep closed. Pure.
  *
  * An upgrade must close nothing, so these limits hold only for a service with is_confined, which a
- * deploy sets (api/deployed.h). The netmap tells the nodes of them.
+ * deploy sets (services/deploy_routes.h). The netmap tells the nodes of them.
  *
  * docs/reference/networks.md has the rules that users see.
  */

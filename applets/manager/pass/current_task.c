@@ -1,7 +1,7 @@
-/* Implements current.h. */
-#include "applets/manager/pass/current.h"
+/* Implements current_task.h. */
+#include "applets/manager/pass/current_task.h"
 
-struct condition current_slot(const struct state *state, const struct task *t)
+struct condition current_task_slot(const struct state *state, const struct task *t)
 {
 	struct condition c = { 0 };
 	struct state_tasks it;
@@ -13,8 +13,8 @@ struct condition current_slot(const struct state *state, const struct task *t)
 	return c;
 }
 
-const struct task *current_newest(const struct state *state, const char *service_id,
-				  int (*fits)(const struct state *, const struct task *))
+const struct task *current_task_newest(const struct state *state, const char *service_id,
+				       int (*fits)(const struct state *, const struct task *))
 {
 	const struct task *found = NULL;
 	struct state_tasks it;
@@ -23,7 +23,7 @@ const struct task *current_newest(const struct state *state, const char *service
 	     t = state_tasks_next(&it)) {
 		if (!condition_is_newer(t, found) || (fits && !fits(state, t)))
 			continue;
-		const struct task *current = current_slot(state, t).current;
+		const struct task *current = current_task_slot(state, t).current;
 		const int needs_stand_in = !current || (fits && !fits(state, current));
 
 		if (t == current || (needs_stand_in && !task_is_active(t)))

@@ -1,12 +1,12 @@
-/* Implements finished.h. */
-#include "applets/manager/pass/finished.h"
+/* Implements finished_replicas.h. */
+#include "applets/manager/pass/finished_replicas.h"
 #include "applets/lib/routes/labelled.h"
 
 static int is_stop_wished(const struct service *s, const struct task *t)
 {
-	const struct task_wish *wish = in_place_newer_wish(t->wish, s->wish);
+	const struct desired_container *wish = in_place_newer_state(t->wish, s->wish);
 
-	return wish && wish->kind == WISH_STOP;
+	return wish && wish->kind == DESIRED_STOP;
 }
 
 static int is_slot_interrupted(const struct condition *c)
@@ -30,9 +30,10 @@ static int is_completion_awaited(const struct pass *look, const struct service *
 	return 0;
 }
 
-static struct finished find_interrupted(const struct service *s, const struct conditions *all)
+static struct finished_replicas find_interrupted(const struct service *s,
+						 const struct conditions *all)
 {
-	struct finished found = { .is_interrupted = 1 };
+	struct finished_replicas found = { .is_interrupted = 1 };
 
 	for (const struct condition *c = all->slots; c < all->slots + all->count; c++) {
 		if (!is_slot_interrupted(c) || is_stop_wished(s, c->task))
@@ -44,10 +45,10 @@ static struct finished find_interrupted(const struct service *s, const struct co
 	return found;
 }
 
-static struct finished find_exited(const struct pass *look, const struct service *s,
-				   const struct conditions *all)
+static struct finished_replicas find_exited(const struct pass *look, const struct service *s,
+					    const struct conditions *all)
 {
-	struct finished found = { 0 };
+	struct finished_replicas found = { 0 };
 
 	for (const struct condition *c = all->slots; c < all->slots + all->count; c++) {
 		if (c->is != SLOT_COMPLETED || is_stop_wished(s, c->task))
@@ -56,14 +57,14 @@ static struct finished find_exited(const struct pass *look, const struct service
 		found.count++;
 	}
 	if (!found.count || !labelled_is_server(&s->spec) || is_completion_awaited(look, s))
-		return (struct finished){ 0 };
+		return (struct finished_replicas){ 0 };
 	return found;
 }
 
-struct finished finished_find(const struct pass *look, const struct service *s,
-			      const struct conditions *all)
+struct finished_replicas finished_replicas_find(const struct pass *look, const struct service *s,
+						const struct conditions *all)
 {
-	const struct finished found = find_interrupted(s, all);
+	const struct finished_replicas found = find_interrupted(s, all);
 
 	return found.count ? found : find_exited(look, s, all);
 }

@@ -1,14 +1,14 @@
-/* finished.h - finds replicas that are down until a user starts them, against all intent. Pure.
+/* finished_replicas.h - finds replicas that are down until a user starts them, against all intent. Pure.
  *
  * Their restart policy is obeyed, so no other rule sees a failure: a program that never repeats
  * was interrupted (model/in_place.h), or a server has exited with 0.
  */
-#ifndef SB_APPLETS_MANAGER_PASS_FINISHED_H
-#define SB_APPLETS_MANAGER_PASS_FINISHED_H
+#ifndef SB_APPLETS_MANAGER_PASS_FINISHED_REPLICAS_H
+#define SB_APPLETS_MANAGER_PASS_FINISHED_REPLICAS_H
 #include "applets/manager/pass/service_pass.h"
 #include "applets/lib/model/condition.h"
 
-struct finished {
+struct finished_replicas {
 	uint64_t count; /* of such replicas; 0: the rest is not set */
 	uint64_t missing; /* those among them that count as due (service_count) */
 	const struct task *first;
@@ -16,6 +16,6 @@ struct finished {
 };
 
 /* all: the slots of the service's present run. An interruption outweighs an exit. */
-struct finished finished_find(const struct pass *look, const struct service *s,
-			      const struct conditions *all);
+struct finished_replicas finished_replicas_find(const struct pass *look, const struct service *s,
+						const struct conditions *all);
 #endif

@@ -32,9 +32,9 @@ struct pass {
 	uint32_t unwritten_count;
 	const struct node *awaited;	/* private, at first zero: see inventory_awaited */
 	int knows_awaited;
-	struct volume_users *volume_users;	/* likewise: see volumes/facts/users.h */
-	struct residents *residents;	/* likewise: see volumes/affinity/affinity.h */
-	struct project_data *projects;	/* likewise: see volumes/facts/project_data.h */
+	struct volume_users *volume_users;	/* likewise: see manager/mounts/mount_users.h */
+	struct project_services *project_services;	/* likewise: see manager/project_placement/affinity.h */
+	struct project_data *projects;	/* likewise: see manager/mounts/project_data.h */
 	struct set_faults *set_faults;	/* the leader's; NULL outside its loops */
 };
 

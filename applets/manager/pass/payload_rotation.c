@@ -1,6 +1,6 @@
-/* Implements rotation.h. */
-#include "applets/manager/pass/rotation.h"
-#include "applets/manager/state/kept_specs.h"
+/* Implements payload_rotation.h. */
+#include "applets/manager/pass/payload_rotation.h"
+#include "applets/manager/state/retained_specs.h"
 #include "applets/manager/state/revisions.h"
 #include "applets/lib/engine/project_labels.h"
 #include "applets/lib/model/settings.h"
@@ -90,13 +90,14 @@ static int has_been_scaled(const struct service *s)
 	return !model_equal(&service_mode_table, &s->previous_spec->mode, &s->spec.mode);
 }
 
-int rotation_is_only_change(struct arena *a, const struct state *state, const struct service *s)
+int payload_rotation_is_only_change(struct arena *a, const struct state *state,
+				    const struct service *s)
 {
 	const char *stack = revisions_stack_of(s);
 
 	if (has_been_scaled(s))
 		return 0;
-	if (!differs_only_in_files(a, kept_specs_fallback(s), &s->spec))
+	if (!differs_only_in_files(a, retained_specs_fallback(s), &s->spec))
 		return 0;
 	return !stack || !has_stack_changed_more(a, state, stack);
 }

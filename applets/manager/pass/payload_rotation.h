@@ -1,4 +1,4 @@
-/* rotation.h - decides whether a failed update may be undone without being asked to. Pure.
+/* payload_rotation.h - decides whether a failed update may be undone without being asked to. Pure.
  *
  * Old files, configs and secrets do no harm when they return. But any other part of a release may
  * have converted the data, or may protect it, and the old version must not run on that. So only a
@@ -6,11 +6,12 @@
  *
  * docs/reference/secrets.md has the rules that users see.
  */
-#ifndef SB_APPLETS_MANAGER_PASS_ROTATION_H
-#define SB_APPLETS_MANAGER_PASS_ROTATION_H
+#ifndef SB_APPLETS_MANAGER_PASS_PAYLOAD_ROTATION_H
+#define SB_APPLETS_MANAGER_PASS_PAYLOAD_ROTATION_H
 #include "applets/manager/state/state.h"
 
 /* Returns 1 if only read-only files, configs and secrets have changed since the service's last good
  * version. The service must have a previous spec. a: scratch memory. */
-int rotation_is_only_change(struct arena *a, const struct state *state, const struct service *s);
+int payload_rotation_is_only_change(struct arena *a, const struct state *state,
+				    const struct service *s);
 #endif

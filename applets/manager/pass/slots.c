@@ -6,7 +6,7 @@
 #include "applets/lib/routes/labelled.h"
 #include "applets/lib/engine/template.h"
 #include "applets/lib/engine/project_labels.h"
-#include "applets/lib/model/doing.h"
+#include "applets/lib/model/container_state.h"
 
 #define NODE_LOST_MAX_NS (24 * 3600 * SECOND_NS)
 
@@ -298,7 +298,7 @@ struct task service_pass_task(const struct service_pass *sc)
 int task_is_working(const struct task *t)
 {
 	return task_is_active(t) && !task_is_dead(t) && task_has_begun(t) &&
-	       !in_place_is_stopped(t) && (!t->status.run || doing_is_up(t));
+	       !in_place_is_stopped(t) && (!t->status.run || container_state_is_up(t));
 }
 
 const struct task *slot_active(const struct slot *slot)

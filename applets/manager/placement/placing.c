@@ -4,7 +4,7 @@
 #include "applets/manager/placement/placing.h"
 #include <stdio.h>
 #include <string.h>
-#include "applets/manager/placement/needs.h"
+#include "applets/manager/placement/requirements.h"
 #include "applets/manager/placement/required_volumes.h"
 #include "applets/lib/model/settings.h"
 
@@ -374,11 +374,11 @@ static void count_service(struct placing *p, const struct task *t)
 	}
 }
 
-/* Only there does a task see the changes of a read-only bind (model/sent.h). */
+/* Only there does a task see the changes of a read-only bind (model/projected.h). */
 static const struct candidate *find_source_host(const struct placing *p, const struct task *t)
 {
 	const struct service *s = state_service(p->turn->state, t->service_id);
-	struct slice lines = slice_of(s ? settings_of_service(&s->spec).sent_sources : NULL);
+	struct slice lines = slice_of(s ? settings_of_service(&s->spec).projected_sources : NULL);
 
 	return placing_find(p, arena_str(p->turn->arena, slice_cut(&lines, '\n')));
 }
@@ -388,7 +388,7 @@ void placing_group(struct placing *p, const struct task *t)
 	const struct placement *placement = t->spec.placement;
 	const struct state *s = p->turn->state;
 	struct arena *a = p->turn->arena;
-	const struct needs needs = needs_read(a, &t->spec);
+	const struct requirements needs = requirements_read(a, &t->spec);
 	const struct unfitness *required = required_volumes_rate(p, t, 0);
 	struct strings volumes;
 	struct map branches;
@@ -402,9 +402,9 @@ void placing_group(struct placing *p, const struct task *t)
 	for (struct candidate *c = p->nodes; c < p->nodes + p->node_count; c++) {
 		c->of_service = c->leaving = c->failures = 0;
 		c->has_unfit_disk = c->node->description.has_unfit_disk;
-		c->missing = needs_missing(&needs, c->node);
+		c->missing = requirements_missing(&needs, c->node);
 		if (!c->missing)
-			c->missing = needs_missing_network(a, s, &t->spec, c->node);
+			c->missing = requirements_missing_network(a, s, &t->spec, c->node);
 		if (!c->missing && required)
 			c->missing = required[c - p->nodes].missing;
 		c->unfit = !drivers_match(&volumes, log, c->node) ? FILTER_PLUGIN :

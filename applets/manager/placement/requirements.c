@@ -1,5 +1,5 @@
-/* Implements needs.h. run_get returns only valid values, so no parser can fail here. */
-#include "applets/manager/placement/needs.h"
+/* Implements requirements.h. run_get returns only valid values, so no parser can fail here. */
+#include "applets/manager/placement/requirements.h"
 #include "applets/lib/model/devices.h"
 #include "applets/lib/model/interface.h"
 
@@ -53,13 +53,13 @@ static struct list expand_platform(struct arena *a, struct slice text)
 	return (struct list){ all, count };
 }
 
-struct needs needs_read(struct arena *a, const struct task_spec *spec)
+struct requirements requirements_read(struct arena *a, const struct task_spec *spec)
 {
 	static const enum run_id ids[] = { RUN_DEVICE,	   RUN_GPUS,	    RUN_RUNTIME,
 					   RUN_READ_BPS,   RUN_READ_IOPS,   RUN_WRITE_BPS,
 					   RUN_WRITE_IOPS, RUN_BLKIO_DEVICE };
 	const struct container_spec *c = spec->container_spec;
-	struct needs out = { .all = { NULL, 0 } };
+	struct requirements out = { .all = { NULL, 0 } };
 	struct strings values;
 
 	if (!c || !run_is_used(&c->labels))
@@ -79,7 +79,7 @@ struct needs needs_read(struct arena *a, const struct task_spec *spec)
 	return out;
 }
 
-const char *needs_missing(const struct needs *needs, const struct node *node)
+const char *requirements_missing(const struct requirements *needs, const struct node *node)
 {
 	const struct node_description *d = &node->description;
 
@@ -94,8 +94,8 @@ const char *needs_missing(const struct needs *needs, const struct node *node)
 	return NULL;
 }
 
-const char *needs_missing_network(struct arena *a, const struct state *s,
-				  const struct task_spec *spec, const struct node *node)
+const char *requirements_missing_network(struct arena *a, const struct state *s,
+					 const struct task_spec *spec, const struct node *node)
 {
 	const struct network_target *all = spec->networks.items;
 

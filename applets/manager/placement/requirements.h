@@ -1,23 +1,23 @@
-/* needs.h - what a task's options (model/run.h) and networks demand of its node. Pure.
+/* requirements.h - what a task's options (model/run.h) and networks demand of its node. Pure.
  *
  * A waiting task starts within seconds after its device is plugged in. A running task stays when
  * its device vanishes; its successor goes where the device is then.
  */
-#ifndef SB_APPLETS_MANAGER_PLACEMENT_NEEDS_H
-#define SB_APPLETS_MANAGER_PLACEMENT_NEEDS_H
+#ifndef SB_APPLETS_MANAGER_PLACEMENT_REQUIREMENTS_H
+#define SB_APPLETS_MANAGER_PLACEMENT_REQUIREMENTS_H
 #include "applets/manager/state/state.h"
 
-struct needs {
+struct requirements {
 	struct list all; /* private: devices, GPUs and the runtime */
 	struct placement platform; /* for platforms_match */
 };
 
 /* Reads the needs of a task into a. They borrow from the spec. */
-struct needs needs_read(struct arena *a, const struct task_spec *spec);
+struct requirements requirements_read(struct arena *a, const struct task_spec *spec);
 /* Returns the first need that the node lacks, as in "device /dev/ttyUSB0"; NULL: it has all. */
-const char *needs_missing(const struct needs *needs, const struct node *node);
+const char *requirements_missing(const struct requirements *needs, const struct node *node);
 /* Returns what the node lacks for the spec's networks, as in "interface eth1" or "network lan", in
  * a; or NULL. */
-const char *needs_missing_network(struct arena *a, const struct state *s,
-				  const struct task_spec *spec, const struct node *node);
+const char *requirements_missing_network(struct arena *a, const struct state *s,
+					 const struct task_spec *spec, const struct node *node);
 #endif

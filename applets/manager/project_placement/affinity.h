@@ -3,7 +3,7 @@
  * The problem. The services of a compose file may rely on their host, and on each other's files, in
  * more ways than any list has. And a project on three hosts fails with each.
  *
- * The design. `compose up` stores each service's needs (model/affinity.h), and these files answer
+ * The design. `compose up` stores each service's needs (model/affinity_label.h), and these files answer
  * every question about them, from the state alone. The first of these that applies decides a
  * task's node:
  *
@@ -24,21 +24,21 @@
  *
  * A project's home is not stored, so it follows the data without anyone's help.
  *
- *	residents.c	the services with needs, and where each one is
- *	home.c		a project's home
- *	ranks.c		whose data leads among neighbours
+ *	project_service.c	the services with needs, and where each one is
+ *	project_home.c		a project's home
+ *	data_rank.c		whose data leads among neighbours
  *	neighbours.c	who runs together, and the volumes that this adds to a task
- *	choice.c	the node for a new task, and where a running task belongs
- *	explain.c	the same in words
- *	departure.c	a project that leaves its host (departure.h); obstacles.c: why it cannot
+ *	affinity.c	the node for a new task, and where a running task belongs
+ *	affinity_report.c	the same in words
+ *	live_migration.c	a project that leaves its host (live_migration.h); move_check.c: why it cannot
  *
  * A service without the label gets NULL, 0 or an empty result from each function. Results are in
  * the turn's arena. This folder calls only ../facts/, placement/, pass/ and state/.
  *
  * docs/reference/placement.md has the rules that users see.
  */
-#ifndef SB_APPLETS_MANAGER_VOLUMES_AFFINITY_AFFINITY_H
-#define SB_APPLETS_MANAGER_VOLUMES_AFFINITY_AFFINITY_H
+#ifndef SB_APPLETS_MANAGER_PROJECT_PLACEMENT_AFFINITY_H
+#define SB_APPLETS_MANAGER_PROJECT_PLACEMENT_AFFINITY_H
 #include "applets/manager/pass/pass.h"
 #include "applets/manager/pass/work_queue.h"
 
@@ -82,8 +82,8 @@ int affinity_is_confined(struct pass *turn, const struct service *s);
 const char *affinity_destination(struct pass *turn, const struct task *t, int is_asked);
 /* Adds the neighbours' volumes to those of t's group (struct mount). before: what t, or else the
  * last task of its slot, is bound to so far. */
-void affinity_add_volumes(struct pass *turn, const struct task *t, const struct list *before,
-			  struct list *volumes);
+void neighbours_add_volumes(struct pass *turn, const struct task *t, const struct list *before,
+			    struct list *volumes);
 /* Returns 1 if the change may concern other services than its own. */
 int affinity_is_affected(const struct change *change);
 /* After such a change, call it for each project: adds those services to the queue. Returns the
@@ -106,7 +106,7 @@ struct affinity_report {
 /* Returns 0 for a service without the label. */
 int affinity_report(struct pass *turn, const struct service *s, struct affinity_report *out);
 /* Returns why a task waits for its volumes; if one is a neighbour's, after the reason for that. */
-const char *affinity_explain_wait(struct pass *turn, const struct task *t, const char *why);
+const char *affinity_report_wait(struct pass *turn, const struct task *t, const char *why);
 /* Returns a sentence with the command that brings the service to a neighbour from which it runs
  * apart; or NULL. */
 const char *affinity_report_apart(struct pass *turn, const struct service *s);

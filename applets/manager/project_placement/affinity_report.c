@@ -1,20 +1,21 @@
 /* Says what decides a service's node. Implements the reports of affinity.h, and the explain part of
  * private.h. A waiting task, a drain, `health`, `inspect` and the page all get these words. */
-#include "applets/manager/volumes/affinity/private.h"
+#include "applets/manager/project_placement/private.h"
 
-static const char *hold_of_host(struct pass *turn, const struct resident *r, const char *node_id)
+static const char *hold_of_host(struct pass *turn, const struct project_service *r,
+				const char *node_id)
 {
 	return arena_printf(turn->arena, "it stays on %s for \"%.200s\"",
-			    bound_node_name(turn->state, node_id), r->host_need->text);
+			    node_query_name(turn->state, node_id), r->host_need->text);
 }
 
 /* No data can move away from a node that is down. */
 static const char *advise_lifting(struct pass *turn, const char *node_id)
 {
 	const struct node *n = state_node(turn->state, node_id);
-	const char *host = bound_node_name(turn->state, node_id);
+	const char *host = node_query_name(turn->state, node_id);
 
-	if (bound_is_up(turn->state, node_id))
+	if (node_query_is_up(turn->state, node_id))
 		return arena_printf(turn->arena, "drain %s with --move-volumes", host);
 	if (n && n->spec.role == ROLE_MANAGER)
 		return arena_printf(turn->arena,
@@ -24,18 +25,19 @@ static const char *advise_lifting(struct pass *turn, const char *node_id)
 	return arena_printf(turn->arena, "give the node up with 'swarmbox node rm %s'", host);
 }
 
-static int can_project_move(struct pass *turn, const struct resident *r)
+static int can_project_move(struct pass *turn, const struct project_service *r)
 {
 	const struct project_data *data = project_data_find(turn, r->project);
 
 	for (uint32_t i = 0; data && i < data->part_count; i++) {
-		if (bound_is_lost(turn->state, volume_home(data->parts[i].volume)))
+		if (holder_is_lost(turn->state, volume_home(data->parts[i].volume)))
 			return 0;
 	}
 	return data && !data->is_too_large;
 }
 
-static const char *way_out_of_host(struct pass *turn, const struct resident *r, const char *node_id)
+static const char *way_out_of_host(struct pass *turn, const struct project_service *r,
+				   const char *node_id)
 {
 	return arena_printf(turn->arena, "if it can run elsewhere, %s, or " EXPLAIN_CONSTRAINT,
 			    can_project_move(turn, r) ?
@@ -45,16 +47,17 @@ static const char *way_out_of_host(struct pass *turn, const struct resident *r, 
 				    advise_lifting(turn, node_id));
 }
 
-static const char *hold_of_neighbour(struct pass *turn, const struct resident *r,
-				     const struct resident *other)
+static const char *hold_of_neighbour(struct pass *turn, const struct project_service *r,
+				     const struct project_service *other)
 {
 	return arena_printf(turn->arena, "it stays with %s on %s for \"%.200s\"",
 			    other->service->spec.name,
-			    bound_node_name(turn->state, neighbours_place(turn->state, other)),
+			    node_query_name(turn->state, project_service_place(turn->state, other)),
 			    neighbours_reason(r, other)->text);
 }
 
-static const char *way_out_of_data(struct pass *turn, const struct resident *r, const char *to)
+static const char *way_out_of_data(struct pass *turn, const struct project_service *r,
+				   const char *to)
 {
 	const struct state *s = turn->state;
 	const char *name = LIST_AT(&r->volumes, struct mounted, 0)->name;
@@ -71,60 +74,62 @@ static const char *way_out_of_data(struct pass *turn, const struct resident *r, 
 					v ? v : &(struct volume){ .name = name }, to);
 }
 
-static const char *way_out_of_neighbour(struct pass *turn, const struct resident *other)
+static const char *way_out_of_neighbour(struct pass *turn, const struct project_service *other)
 {
 	if (other->data_id)
 		return way_out_of_data(turn, other, "NODE");
-	if (residents_pin(turn->state, other))
+	if (project_service_pin(turn->state, other))
 		return arena_printf(turn->arena, "if both can run elsewhere, %s",
 				    advise_lifting(turn, other->needed_id));
 	return "if they can run apart, give each a placement constraint";
 }
 
-const char *explain_host(struct pass *turn, const struct resident *r, const char *node_id,
-			 const char *what)
+const char *affinity_report_host(struct pass *turn, const struct project_service *r,
+				 const char *node_id, const char *what)
 {
 	return arena_printf(turn->arena, "%s: %s; %s", hold_of_host(turn, r, node_id), what,
 			    way_out_of_host(turn, r, node_id));
 }
 
-const char *explain_neighbour(struct pass *turn, const struct resident *r,
-			      const struct resident *other, const char *what)
+const char *affinity_report_neighbour(struct pass *turn, const struct project_service *r,
+				      const struct project_service *other, const char *what)
 {
 	return arena_printf(turn->arena, "%s: %s; %s", hold_of_neighbour(turn, r, other), what,
 			    way_out_of_neighbour(turn, other));
 }
 
-const char *explain_left_behind(struct pass *turn, struct resident *r, const struct list *volumes)
+const char *affinity_report_left_behind(struct pass *turn, struct project_service *r,
+					const struct list *volumes)
 {
-	const struct party *p = neighbours_find(turn, r);
+	const struct neighbours *p = neighbours_find(turn, r);
 	const struct mounted *m = volumes->items;
 	const char *what = "its neighbour has left";
 
 	while (!m->is_followed)
 		m++;
 	for (uint32_t i = 0; i < p->count; i++) {
-		const struct resident *other = p->members[i];
+		const struct project_service *other = p->members[i];
 
 		if (other->data_id && mounted_find(&other->volumes, m->name))
 			what = arena_printf(
 				turn->arena,
 				"%s, with which it shares \"%.200s\", has gone to %s; %s",
 				other->service->spec.name, neighbours_reason(r, other)->text,
-				bound_node_name(turn->state, other->data_id),
+				node_query_name(turn->state, other->data_id),
 				way_out_of_data(turn, other,
-						bound_node_name(turn->state, r->needed_id)));
+						node_query_name(turn->state, r->needed_id)));
 	}
-	return explain_host(turn, r, r->needed_id, what);
+	return affinity_report_host(turn, r, r->needed_id, what);
 }
 
-const char *affinity_explain_wait(struct pass *turn, const struct task *t, const char *why)
+const char *affinity_report_wait(struct pass *turn, const struct task *t, const char *why)
 {
-	struct resident *r = residents_find(turn, state_service(turn->state, t->service_id));
-	const struct party *p = r && t->group_volumes.count ? neighbours_find(turn, r) : NULL;
+	struct project_service *r =
+		project_service_find(turn, state_service(turn->state, t->service_id));
+	const struct neighbours *p = r && t->group_volumes.count ? neighbours_find(turn, r) : NULL;
 
 	for (uint32_t i = 0; p && i < p->count; i++) {
-		const struct resident *other = p->members[i];
+		const struct project_service *other = p->members[i];
 		const struct mounted *m = other->volumes.items;
 
 		if (other != r && other->data_id && group_has_volume(&t->group_volumes, m->name) &&
@@ -139,32 +144,32 @@ const char *affinity_explain_wait(struct pass *turn, const struct task *t, const
 /* Returns the mount as in a compose file, with its key. */
 static const char *quote_mount(struct arena *a, const struct mounted *m)
 {
-	const char *source = kept_path(m->name) ? kept_path(m->name) : m->name;
+	const char *source = persistent_path(m->name) ? persistent_path(m->name) : m->name;
 
 	return arena_printf(a, "\"volumes: %s%s%s\"", source, m->mount->target ? ":" : "",
 			    m->mount->target ? m->mount->target : "");
 }
 
-static const char *hold_of_data(struct pass *turn, const struct resident *r)
+static const char *hold_of_data(struct pass *turn, const struct project_service *r)
 {
 	struct arena *a = turn->arena;
 	const char *where = "";
 
 	if (r->data_id)
-		where = arena_printf(a, " on %s", bound_node_name(turn->state, r->data_id));
+		where = arena_printf(a, " on %s", node_query_name(turn->state, r->data_id));
 	return arena_printf(a, "it stays with its data%s for %s", where,
 			    quote_mount(a, r->volumes.items));
 }
 
-static const char *describe_free(struct pass *turn, const struct resident *r)
+static const char *describe_free(struct pass *turn, const struct project_service *r)
 {
 	if (r->service->spec.mode.global || r->service->spec.mode.global_job)
 		return "it runs on each node that fits";
-	if (r->has_replicas && !residents_needs_host(r))
+	if (r->has_replicas && !project_service_needs_host(r))
 		return "its replicas spread over the nodes";
-	if (!r->is_single && !residents_needs_host(r))
+	if (!r->is_single && !project_service_needs_host(r))
 		return "its \"deploy.placement\" chooses its node";
-	if (residents_needs_host(r))
+	if (project_service_needs_host(r))
 		return arena_printf(turn->arena,
 				    "it has \"%.200s\", and stays on the next host where it runs",
 				    r->host_need->text);
@@ -172,10 +177,10 @@ static const char *describe_free(struct pass *turn, const struct resident *r)
 }
 
 /* The order is that of affinity.h. */
-static void report_hold(struct pass *turn, struct resident *r, struct affinity_report *out)
+static void report_hold(struct pass *turn, struct project_service *r, struct affinity_report *out)
 {
-	const struct resident *other = neighbours_beside(turn, r);
-	const char *pin = residents_pin(turn->state, r);
+	const struct project_service *other = neighbours_beside(turn, r);
+	const char *pin = project_service_pin(turn->state, r);
 
 	if (r->volumes.count) {
 		out->hold = hold_of_data(turn, r);
@@ -191,7 +196,7 @@ static void report_hold(struct pass *turn, struct resident *r, struct affinity_r
 	}
 }
 
-const char *explain_hold(struct pass *turn, const struct resident *r)
+const char *affinity_report_hold(struct pass *turn, const struct project_service *r)
 {
 	if (r->volumes.count)
 		return arena_printf(turn->arena, "%s has data in %s", r->service->spec.name,
@@ -206,7 +211,8 @@ const char *explain_hold(struct pass *turn, const struct resident *r)
 /* ---- the home ---- */
 
 /* r: a service that speaks for the home by that rule. */
-static const char *describe_rule(struct pass *turn, const struct resident *r, enum home_rule rule)
+static const char *describe_rule(struct pass *turn, const struct project_service *r,
+				 enum home_rule rule)
 {
 	struct arena *a = turn->arena;
 	const char *name = r->service->spec.name;
@@ -229,7 +235,7 @@ static const char *describe_rule(struct pass *turn, const struct resident *r, en
 	case HOME_WATCHER:
 		return arena_printf(
 			a, "%s has the engine's socket there, and shares a network with %s",
-			home_find_watcher(turn, r)->service->spec.name, name);
+			project_home_find_watcher(turn, r)->service->spec.name, name);
 	case HOME_ADDRESS:
 		return arena_printf(a, "you have deployed to it, and %s has a fixed address", name);
 	case HOME_SOURCE:
@@ -243,46 +249,49 @@ static const char *describe_rule(struct pass *turn, const struct resident *r, en
 }
 
 /* Returns a service of r's project that speaks for the home by that rule, or NULL. */
-static const struct resident *find_voter(struct pass *turn, const struct resident *r,
-					 enum home_rule rule)
+static const struct project_service *find_voter(struct pass *turn, const struct project_service *r,
+						enum home_rule rule)
 {
-	for (const struct resident *o = r->first; o < r->end; o++) {
-		if (is_same_node(home_vote(turn, o, rule), home_find(turn, r)->node_id))
+	for (const struct project_service *o = r->first; o < r->end; o++) {
+		if (is_same_node(project_home_vote(turn, o, rule),
+				 project_home_find(turn, r)->node_id))
 			return o;
 	}
 	return NULL;
 }
 
 /* Returns the mount of data that had its host before the service: a folder, or an older volume. */
-static const struct mounted *find_earlier_data(const struct state *s, const struct resident *r)
+static const struct mounted *find_earlier_data(const struct state *s,
+					       const struct project_service *r)
 {
 	for (uint32_t i = 0; i < r->volumes.count; i++) {
 		const struct mounted *m = LIST_AT(&r->volumes, struct mounted, i);
 		const struct volume *v = state_find(s, OBJECT_VOLUME, m->id);
 
-		if (kept_path(m->name) || (v && v->meta.created_at < r->service->meta.created_at))
+		if (persistent_path(m->name) ||
+		    (v && v->meta.created_at < r->service->meta.created_at))
 			return m;
 	}
 	return NULL;
 }
 
 /* New volumes and running tasks hold a project, but have not chosen its host. */
-static const char *explain_first_home(struct pass *turn, const struct resident *r)
+static const char *explain_first_home(struct pass *turn, const struct project_service *r)
 {
 	static const enum home_rule rules[] = { HOME_ORIGIN, HOME_WATCHER, HOME_ADDRESS,
 						HOME_SOURCE };
-	const char *home_id = home_find(turn, r)->node_id;
-	const struct resident *voter = find_voter(turn, r, HOME_CHOICE);
+	const char *home_id = project_home_find(turn, r)->node_id;
+	const struct project_service *voter = find_voter(turn, r, HOME_CHOICE);
 
 	if (voter)
 		return describe_rule(turn, voter, HOME_CHOICE);
-	for (const struct resident *o = r->first; o < r->end; o++) {
+	for (const struct project_service *o = r->first; o < r->end; o++) {
 		const struct mounted *m = find_earlier_data(turn->state, o);
 
 		if (m && is_same_node(o->data_id, home_id))
 			return arena_printf(turn->arena, "%s has its %s there, for %s",
 					    o->service->spec.name,
-					    kept_path(m->name) ? "folder" : "data",
+					    persistent_path(m->name) ? "folder" : "data",
 					    quote_mount(turn->arena, m));
 	}
 	for (size_t i = 0; i < sizeof(rules) / sizeof(*rules); i++) {
@@ -297,9 +306,11 @@ static const char *explain_first_home(struct pass *turn, const struct resident *
 	return "no host that fits had fewer tasks";
 }
 
-static void explain_home(struct pass *turn, const struct resident *r, struct project_home *home)
+static void explain_home(struct pass *turn, const struct project_service *r,
+			 struct project_home *home)
 {
-	const struct resident *voter = home->node_id ? find_voter(turn, r, home->rule) : NULL;
+	const struct project_service *voter =
+		home->node_id ? find_voter(turn, r, home->rule) : NULL;
 
 	home->is_explained = true;
 	if (!voter)
@@ -308,9 +319,10 @@ static void explain_home(struct pass *turn, const struct resident *r, struct pro
 	home->first_reason = explain_first_home(turn, r);
 }
 
-static void report_home(struct pass *turn, const struct resident *r, struct affinity_report *out)
+static void report_home(struct pass *turn, const struct project_service *r,
+			struct affinity_report *out)
 {
-	const struct project_home *home = home_find(turn, r);
+	const struct project_home *home = project_home_find(turn, r);
 
 	if (!home->is_explained)
 		explain_home(turn, r, r->first->home);
@@ -337,18 +349,18 @@ static const struct task *find_running_task(const struct state *state, const str
 }
 
 /* Returns the error of a task that follows a volume on another host than its own; or NULL. */
-static const char *find_left_behind(struct pass *turn, const struct resident *r)
+static const char *find_left_behind(struct pass *turn, const struct project_service *r)
 {
 	const struct state *s = turn->state;
 	struct state_tasks it;
 
 	for (const struct task *t = state_service_tasks(s, r->service->meta.id, &it);
-	     t && neighbours_is_fixed(s, r); t = state_tasks_next(&it)) {
-		const struct list volumes = bound_volumes(turn->arena, s, t);
-		const char *followed = residents_locate(s, &volumes, 1);
+	     t && project_service_is_fixed(s, r); t = state_tasks_next(&it)) {
+		const struct list volumes = pinned_volumes(turn->arena, s, t);
+		const char *followed = project_service_locate(s, &volumes, 1);
 
 		if (task_is_active(t) && !t->node_id && followed &&
-		    !is_same_node(followed, neighbours_place(s, r)))
+		    !is_same_node(followed, project_service_place(s, r)))
 			return t->status.err;
 	}
 	return NULL;
@@ -356,18 +368,18 @@ static const char *find_left_behind(struct pass *turn, const struct resident *r)
 
 int affinity_report(struct pass *turn, const struct service *s, struct affinity_report *out)
 {
-	struct resident *r = residents_find(turn, s);
+	struct project_service *r = project_service_find(turn, s);
 
 	if (!r)
 		return 0;
-	const struct project_home *home = home_find(turn, r);
+	const struct project_home *home = project_home_find(turn, r);
 	const struct task *t = find_running_task(turn->state, s);
 
 	*out = (struct affinity_report){ .is_single = r->is_single };
 	report_home(turn, r, out);
 	report_hold(turn, r, out);
 	out->has_neighbours = neighbours_find(turn, r)->count > 1;
-	if (residents_needs_host(r)) {
+	if (project_service_needs_host(r)) {
 		out->host_need = r->host_need->text;
 		out->needed_id = state_node(turn->state, r->needed_id) ? r->needed_id : NULL;
 	}
@@ -381,7 +393,8 @@ int affinity_report(struct pass *turn, const struct service *s, struct affinity_
 	return 1;
 }
 
-static const char *advise_gathering(struct pass *turn, const struct resident *r, const char *host)
+static const char *advise_gathering(struct pass *turn, const struct project_service *r,
+				    const char *host)
 {
 	if (r->volumes.count)
 		return way_out_of_data(turn, r, host);
@@ -395,30 +408,30 @@ static const char *advise_gathering(struct pass *turn, const struct resident *r,
 /* A service that returns by itself, or that cannot run on the home, needs no advice. */
 const char *affinity_report_split(struct pass *turn, const struct service *s, int *is_notice)
 {
-	struct resident *r = residents_find(turn, s);
+	struct project_service *r = project_service_find(turn, s);
 
-	if (!departure_is_with_home(turn, r) || departure_of_service(turn, s))
+	if (!project_service_is_with_home(turn, r) || live_migration_of_service(turn, s))
 		return NULL;
-	const struct project_home *home = home_find(turn, r);
+	const struct project_home *home = project_home_find(turn, r);
 	const struct task *t = find_running_task(turn->state, s);
 
 	if (!t || s->job_status || !home->gathers || is_same_node(t->node_id, home->node_id))
 		return NULL;
-	if (!bound_is_open(state_node(turn->state, home->node_id)) ||
-	    !residents_fit(turn, r, home->node_id))
+	if (!node_query_is_open(state_node(turn->state, home->node_id)) ||
+	    !project_service_fits(turn, r, home->node_id))
 		return NULL;
 	*is_notice = affinity_destination(turn, t, 0) && !in_place_never_repeats(&t->spec);
 	if (*is_notice)
 		return arena_printf(turn->arena,
 				    "%s runs on %s, apart from its project on %s. It returns as "
 				    "soon as it is well, and that host has room for it",
-				    s->spec.name, bound_node_name(turn->state, t->node_id),
-				    bound_node_name(turn->state, home->node_id));
-	const struct resident *other = neighbours_beside(turn, r);
+				    s->spec.name, node_query_name(turn->state, t->node_id),
+				    node_query_name(turn->state, home->node_id));
+	const struct project_service *other = neighbours_beside(turn, r);
 
-	if (!other || other->first == r->first || !neighbours_is_fixed(turn->state, other))
-		other = home_find_objector(turn, r, home->node_id);
-	const char *host = bound_node_name(turn->state, home->node_id);
+	if (!other || other->first == r->first || !project_service_is_fixed(turn->state, other))
+		other = neighbours_find_objector(turn, r, home->node_id);
+	const char *host = node_query_name(turn->state, home->node_id);
 
 	*is_notice = other != NULL;
 	if (other)
@@ -427,21 +440,21 @@ const char *affinity_report_split(struct pass *turn, const struct service *s, in
 			"%s runs on %s, apart from its project on %s, because it shares "
 			"\"%.200s\" with %s. So the project fails with either host, until "
 			"you move it to %s",
-			s->spec.name, bound_node_name(turn->state, t->node_id), host,
+			s->spec.name, node_query_name(turn->state, t->node_id), host,
 			neighbours_reason(r, other)->text, other->service->spec.name,
-			bound_node_name(turn->state, t->node_id));
+			node_query_name(turn->state, t->node_id));
 	return arena_printf(
 		turn->arena,
 		"%s runs on %s, apart from its project on %s, which so fails with either "
 		"host: 'swarmbox compose -p %s move %s' gathers it. To keep it there, give "
 		"it a constraint",
-		s->spec.name, bound_node_name(turn->state, t->node_id), host, r->project, host);
+		s->spec.name, node_query_name(turn->state, t->node_id), host, r->project, host);
 }
 
 /* Replicas may be apart from each other, too, so each task counts. */
 const char *affinity_report_apart(struct pass *turn, const struct service *s)
 {
-	struct resident *r = residents_find(turn, s);
+	struct project_service *r = project_service_find(turn, s);
 	struct state_tasks it;
 
 	if (!r || r->is_one_off || neighbours_find(turn, r)->count == 1)
@@ -451,17 +464,17 @@ const char *affinity_report_apart(struct pass *turn, const struct service *s)
 		if (!task_is_active(t) || !task_occupies_node(t) || t->leaves_at ||
 		    in_place_is_at_rest(t))
 			continue;
-		const struct resident *other = neighbours_apart(turn, r, t->node_id);
+		const struct project_service *other = neighbours_apart(turn, r, t->node_id);
 
 		if (!other)
 			continue;
 		const char *host =
-			bound_node_name(turn->state, neighbours_place(turn->state, other));
+			node_query_name(turn->state, project_service_place(turn->state, other));
 
 		return arena_printf(turn->arena,
 				    "%s runs on %s, apart from %s on %s, although they share "
 				    "\"%.200s\": to gather them, %s",
-				    s->spec.name, bound_node_name(turn->state, t->node_id),
+				    s->spec.name, node_query_name(turn->state, t->node_id),
 				    other->service->spec.name, host,
 				    neighbours_reason(r, other)->text,
 				    advise_gathering(turn, r, host));

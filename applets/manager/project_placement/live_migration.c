@@ -1,74 +1,78 @@
-/* The phase of a project that leaves its host. Implements the first part of departure.h. */
+/* The phase of a project that leaves its host. Implements the first part of live_migration.h. */
 #include "applets/manager/pass/service_pass.h"
-#include "applets/manager/volumes/affinity/private.h"
+#include "applets/manager/project_placement/private.h"
 
 /* The scheduler may need some passes for a staged task, as for a group's guest. */
 #define PLACING_PATIENCE_NS (2 * SECOND_NS)
 
 /* ---- who goes along ---- */
 
-int departure_is_with_home(struct pass *turn, const struct resident *r)
+int project_service_is_with_home(struct pass *turn, const struct project_service *r)
 {
 	if (!r || r->is_one_off || project_data_is_placed(turn, r->service))
 		return 0;
 	if (r->volumes.count || r->is_single)
 		return 1;
-	return residents_needs_host(r) && !r->has_loose_data;
+	return project_service_needs_host(r) && !r->has_loose_data;
 }
 
 /* The data of a service with a constraint moves only if the operator's command has included it. */
-static int has_moving_data(const struct state *s, const struct resident *r)
+static int has_moving_data(const struct state *s, const struct project_service *r)
 {
-	const struct volume *v = residents_first_volume(s, r);
+	const struct volume *v = project_service_first_volume(s, r);
 
 	return v && v->move && !v->move->is_automatic;
 }
 
-static int is_free_group(struct pass *turn, const struct resident *r, const char *to)
+static int is_free_group(struct pass *turn, const struct project_service *r, const char *to)
 {
-	if (!departure_is_with_home(turn, r) || !r->group.count || r->volumes.count)
+	if (!project_service_is_with_home(turn, r) || !r->group.count || r->volumes.count)
 		return 0;
 	for (uint32_t i = 0; i < r->group.count; i++) {
-		struct resident *member = residents_find(turn, r->group.members[i].service);
+		struct project_service *member =
+			project_service_find(turn, r->group.members[i].service);
 
-		if (!member || residents_needs_host(member) ||
+		if (!member || project_service_needs_host(member) ||
 		    neighbours_find(turn, member)->count > 1)
 			return 0;
 		if (in_place_never_repeats(&member->service->spec.task_template))
 			return 0;
 	}
-	return residents_fit(turn, r, to);
+	return project_service_fits(turn, r, to);
 }
 
-int departure_is_held_by_stranger(struct pass *turn, const struct resident *r, const char *to)
+int neighbours_is_held_by_other_project(struct pass *turn, const struct project_service *r,
+					const char *to)
 {
-	const struct resident *lead = neighbours_lead(turn, residents_find(turn, r->service));
+	const struct project_service *lead =
+		neighbours_lead(turn, project_service_find(turn, r->service));
 
 	return lead && lead->first != r->first && !r->volumes.count &&
-	       neighbours_is_fixed(turn->state, lead) &&
-	       !is_same_node(neighbours_place(turn->state, lead), to);
+	       project_service_is_fixed(turn->state, lead) &&
+	       !is_same_node(project_service_place(turn->state, lead), to);
 }
 
-static int goes_along(struct pass *turn, const struct departure *d, const struct resident *r)
+static int goes_along(struct pass *turn, const struct live_migration *d,
+		      const struct project_service *r)
 {
 	if (d->is_return)
 		return is_free_group(turn, r, d->to);
-	if (!departure_is_with_home(turn, r))
+	if (!project_service_is_with_home(turn, r))
 		return r && !r->is_one_off && !d->from && has_moving_data(turn->state, r);
-	if (!d->from && departure_is_held_by_stranger(turn, r, d->to))
+	if (!d->from && neighbours_is_held_by_other_project(turn, r, d->to))
 		return 0;
 	/* It stays where it can run, unless it blocks the whole project. */
-	return d->phase == DEPARTURE_BLOCKED || residents_fit(turn, r, d->to);
+	return d->phase == LIVE_MIGRATION_BLOCKED || project_service_fits(turn, r, d->to);
 }
 
-int departure_takes(const struct departure *d, const struct task *t)
+int live_migration_takes(const struct live_migration *d, const struct task *t)
 {
 	if (!d || !t || !t->node_id)
 		return 0;
 	return d->from ? is_same_node(t->node_id, d->from) : !is_same_node(t->node_id, d->to);
 }
 
-int departure_accepts(const struct departure *d, const struct task *staged)
+int live_migration_accepts(const struct live_migration *d, const struct task *staged)
 {
 	if (!d)
 		return 1;
@@ -77,8 +81,8 @@ int departure_accepts(const struct departure *d, const struct task *staged)
 	return !staged->node_id || (staged->is_trial && is_same_node(staged->node_id, d->to));
 }
 
-const char *departure_explain_wait(struct pass *turn, const struct departure *d,
-				   const struct task *t)
+const char *live_migration_explain_wait(struct pass *turn, const struct live_migration *d,
+					const struct task *t)
 {
 	if (!d)
 		return NULL;
@@ -86,10 +90,10 @@ const char *departure_explain_wait(struct pass *turn, const struct departure *d,
 		return d->obstacle;
 	const int starts_first = !d->has_data && t->desired_state == TASK_RUNNING;
 
-	if (d->phase != DEPARTURE_SWITCHING || starts_first)
+	if (d->phase != LIVE_MIGRATION_SWITCHING || starts_first)
 		return NULL;
 	return arena_printf(turn->arena, "its project is moving to %s",
-			    bound_node_name(turn->state, d->to));
+			    node_query_name(turn->state, d->to));
 }
 
 /* ---- the target ---- */
@@ -100,46 +104,49 @@ static int is_drained(const struct node *n)
 }
 
 /* Returns 1, and fills in the nodes, if a drain of its home would send this part to its peer. */
-static int find_peer(const struct state *s, const struct volume *v, struct departure *d)
+static int find_peer(const struct state *s, const struct volume *v, struct live_migration *d)
 {
 	if (!v->copy || (v->move && !v->move->is_automatic))
 		return 0;
-	*d = (struct departure){ .to = v->copy->peer, .from = volume_home(v)->node_id };
-	return bound_is_open(state_node(s, d->to));
+	*d = (struct live_migration){ .to = v->copy->peer, .from = volume_home(v)->node_id };
+	return node_query_is_open(state_node(s, d->to));
 }
 
 /* The same if a drain does so. */
-static int find_drain(const struct state *s, const struct volume *v, struct departure *d)
+static int find_drain(const struct state *s, const struct volume *v, struct live_migration *d)
 {
 	if (v->arrival)
-		*d = (struct departure){ .to = volume_home(v)->node_id, .from = v->arrival->from };
+		*d = (struct live_migration){ .to = volume_home(v)->node_id,
+					      .from = v->arrival->from };
 	return (v->arrival || find_peer(s, v, d)) && is_drained(state_node(s, d->from));
 }
 
 /* Returns 1, and fills in the nodes, if the service's group runs away from the home. */
-static int find_return(struct pass *turn, const struct service *s, struct departure *d)
+static int find_return(struct pass *turn, const struct service *s, struct live_migration *d)
 {
-	const struct resident *r = residents_find(turn, s);
-	const struct project_home *home = r && r->group.count ? home_find(turn, r) : NULL;
+	const struct project_service *r = project_service_find(turn, s);
+	const struct project_home *home = r && r->group.count ? project_home_find(turn, r) : NULL;
 	struct state_tasks it;
 
-	if (!home || !home->gathers || !bound_is_open(state_node(turn->state, home->node_id)))
+	if (!home || !home->gathers || !node_query_is_open(state_node(turn->state, home->node_id)))
 		return 0;
 	for (const struct task *t = state_service_tasks(turn->state, s->meta.id, &it); t;
 	     t = state_tasks_next(&it)) {
 		if (!task_is_working(t) || is_same_node(t->node_id, home->node_id) ||
-		    !bound_is_open(state_node(turn->state, t->node_id)))
+		    !node_query_is_open(state_node(turn->state, t->node_id)))
 			continue;
-		*d = (struct departure){ .to = home->node_id, .from = t->node_id, .is_return = 1 };
+		*d = (struct live_migration){ .to = home->node_id,
+					      .from = t->node_id,
+					      .is_return = 1 };
 		return is_free_group(turn, r, d->to);
 	}
 	return 0;
 }
 
-static int find_target(struct pass *turn, const struct project_data *data, struct departure *d)
+static int find_target(struct pass *turn, const struct project_data *data, struct live_migration *d)
 {
 	if (data->move) {
-		*d = (struct departure){ .to = data->move->to, .since_ns = data->move->at };
+		*d = (struct live_migration){ .to = data->move->to, .since_ns = data->move->at };
 		return 1;
 	}
 	for (uint32_t i = 0; i < data->part_count; i++) {
@@ -163,7 +170,7 @@ struct progress {
 	int has_old_task, has_old_data;
 };
 
-static void note_failure(struct departure *d, const char *text, int64_t from_ns)
+static void note_failure(struct live_migration *d, const char *text, int64_t from_ns)
 {
 	if (d->failure && d->failure_ns <= from_ns)
 		return;
@@ -171,7 +178,7 @@ static void note_failure(struct departure *d, const char *text, int64_t from_ns)
 	d->failure_ns = from_ns;
 }
 
-static void note_failed_successor(struct pass *turn, struct departure *d, const struct task *t,
+static void note_failed_successor(struct pass *turn, struct live_migration *d, const struct task *t,
 				  int64_t from_ns)
 {
 	note_failure(d,
@@ -182,7 +189,7 @@ static void note_failed_successor(struct pass *turn, struct departure *d, const 
 }
 
 /* Returns 1 if t has a successor on the target: a prepared task, or a task that starts first. */
-static int judge_successors(struct pass *turn, struct departure *d, const struct task *t)
+static int judge_successors(struct pass *turn, struct live_migration *d, const struct task *t)
 {
 	struct state_tasks it;
 	int has_successor = 0;
@@ -205,14 +212,14 @@ static int judge_successors(struct pass *turn, struct departure *d, const struct
 	return has_successor;
 }
 
-static void judge_tasks(struct pass *turn, struct departure *d, const struct service *s,
+static void judge_tasks(struct pass *turn, struct live_migration *d, const struct service *s,
 			struct progress *p)
 {
 	struct state_tasks it;
 
 	for (const struct task *t = state_service_tasks(turn->state, s->meta.id, &it); t;
 	     t = state_tasks_next(&it)) {
-		if (!departure_takes(d, t) || task_has_ended(turn, t))
+		if (!live_migration_takes(d, t) || task_has_ended(turn, t))
 			continue;
 		/* The node's own rule guards the data against a container that hangs. */
 		p->has_old_task |= !(t->status.causes & CAUSE_STOP_HANGS);
@@ -224,7 +231,7 @@ static void judge_tasks(struct pass *turn, struct departure *d, const struct ser
 
 /* ---- the data ---- */
 
-const struct task *departure_find_one_off(struct pass *turn, const struct volume *v)
+const struct task *move_check_find_one_off(struct pass *turn, const struct volume *v)
 {
 	struct state_tasks it;
 
@@ -237,7 +244,7 @@ const struct task *departure_find_one_off(struct pass *turn, const struct volume
 	return NULL;
 }
 
-static void judge_part(struct pass *turn, struct departure *d, const struct project_data *data,
+static void judge_part(struct pass *turn, struct live_migration *d, const struct project_data *data,
 		       const struct project_part *part, struct progress *p)
 {
 	const struct volume *v = part->volume;
@@ -246,13 +253,13 @@ static void judge_part(struct pass *turn, struct departure *d, const struct proj
 	p->has_old_data |= v->arrival != NULL;
 	if (d->from ? !is_same_node(home_id, d->from) : is_same_node(home_id, d->to))
 		return;
-	if (!goes_along(turn, d, residents_find(turn, part->user)))
+	if (!goes_along(turn, d, project_service_find(turn, part->user)))
 		return;
 	if (d->from && !project_data_is_in_set(data, part))
 		return;
 	p->has_old_data = 1;
 	/* Nothing stops a `compose run`, and the last copy would wait for its end. */
-	p->lacks_copy |= !v->move || !v->move->copy.copied_at || departure_find_one_off(turn, v);
+	p->lacks_copy |= !v->move || !v->move->copy.copied_at || move_check_find_one_off(turn, v);
 	if (d->from || v->move)
 		return;
 	const char *why = v->err ? v->err : "its move was cancelled";
@@ -264,18 +271,19 @@ static void judge_part(struct pass *turn, struct departure *d, const struct proj
 
 /* ---- the phase ---- */
 
-static void judge_departure(struct pass *turn, const struct project_data *data, struct departure *d)
+static void judge_live_migration(struct pass *turn, const struct project_data *data,
+				 struct live_migration *d)
 {
 	struct progress p = { 0 };
 
 	d->has_data = data->part_count > 0;
 	d->obstacle =
-		d->from && !d->is_return ? departure_find_drain_obstacle(turn, data, d) : NULL;
-	d->phase = d->obstacle ? DEPARTURE_BLOCKED : DEPARTURE_PREPARING;
+		d->from && !d->is_return ? move_check_find_drain_obstacle(turn, data, d) : NULL;
+	d->phase = d->obstacle ? LIVE_MIGRATION_BLOCKED : LIVE_MIGRATION_PREPARING;
 	if (d->obstacle)
 		return;
 	for (uint32_t i = 0; i < data->service_count; i++) {
-		if (goes_along(turn, d, residents_find(turn, data->services[i])))
+		if (goes_along(turn, d, project_service_find(turn, data->services[i])))
 			judge_tasks(turn, d, data->services[i], &p);
 	}
 	for (uint32_t i = 0; i < data->part_count && !d->is_return; i++)
@@ -283,21 +291,22 @@ static void judge_departure(struct pass *turn, const struct project_data *data, 
 	d->is_prepared = !p.lacks_successor;
 	if (p.lacks_successor || p.lacks_copy)
 		return;
-	d->phase = p.has_old_task || p.has_old_data ? DEPARTURE_SWITCHING : DEPARTURE_ARRIVED;
+	d->phase = p.has_old_task || p.has_old_data ? LIVE_MIGRATION_SWITCHING :
+						      LIVE_MIGRATION_ARRIVED;
 }
 
-const struct departure *departure_of_project(struct pass *turn, struct project_data *data)
+const struct live_migration *live_migration_of_project(struct pass *turn, struct project_data *data)
 {
 	if (!data)
 		return NULL;
-	if (!data->departure) {
-		data->departure = arena_new(turn->arena, sizeof(*data->departure));
-		if (find_target(turn, data, data->departure))
-			judge_departure(turn, data, data->departure);
+	if (!data->live_migration) {
+		data->live_migration = arena_new(turn->arena, sizeof(*data->live_migration));
+		if (find_target(turn, data, data->live_migration))
+			judge_live_migration(turn, data, data->live_migration);
 		else
-			data->departure->to = NULL;
+			data->live_migration->to = NULL;
 	}
-	return data->departure->to ? data->departure : NULL;
+	return data->live_migration->to ? data->live_migration : NULL;
 }
 
 /* Each way of find_target needs one of these, and mostly the swarm has none. */
@@ -316,42 +325,45 @@ static bool may_any_depart(const struct state *s)
 	return s->guests.count > 0;
 }
 
-const struct departure *departure_of_service(struct pass *turn, const struct service *s)
+const struct live_migration *live_migration_of_service(struct pass *turn, const struct service *s)
 {
-	if (!s || !affinity_is_set(&s->spec))
+	if (!s || !affinity_label_is_set(&s->spec))
 		return NULL;
-	struct residents *x = residents_of_pass(turn);
+	struct project_services *x = project_service_of_pass(turn);
 
-	if (x->departures == DEPARTURES_UNKNOWN)
-		x->departures = may_any_depart(turn->state) ? DEPARTURES_POSSIBLE : DEPARTURES_NONE;
-	if (x->departures == DEPARTURES_NONE)
+	if (x->live_migrations == LIVE_MIGRATIONS_UNKNOWN)
+		x->live_migrations = may_any_depart(turn->state) ? LIVE_MIGRATIONS_POSSIBLE :
+								   LIVE_MIGRATIONS_NONE;
+	if (x->live_migrations == LIVE_MIGRATIONS_NONE)
 		return NULL;
-	const struct departure *d = departure_of_project(turn, project_data_of_service(turn, s));
+	const struct live_migration *d =
+		live_migration_of_project(turn, project_data_of_service(turn, s));
 
-	return d && goes_along(turn, d, residents_find(turn, s)) ? d : NULL;
+	return d && goes_along(turn, d, project_service_find(turn, s)) ? d : NULL;
 }
 
-const struct departure *departure_foresee(struct pass *turn, struct project_data *data,
-					  const char *from)
+const struct live_migration *live_migration_foresee(struct pass *turn, struct project_data *data,
+						    const char *from)
 {
-	const struct departure *present = departure_of_project(turn, data);
+	const struct live_migration *present = live_migration_of_project(turn, data);
 
 	if (!data || (present && !present->is_return))
 		return present;
-	struct departure *d = arena_new(turn->arena, sizeof(*d));
+	struct live_migration *d = arena_new(turn->arena, sizeof(*d));
 
 	for (uint32_t i = 0; i < data->part_count; i++) {
 		if (project_data_is_in_set(data, &data->parts[i]) &&
 		    find_peer(turn->state, data->parts[i].volume, d) &&
 		    is_same_node(d->from, from)) {
-			judge_departure(turn, data, d);
+			judge_live_migration(turn, data, d);
 			return d;
 		}
 	}
 	return NULL;
 }
 
-int departure_includes(struct pass *turn, const struct departure *d, const struct service *s)
+int live_migration_includes(struct pass *turn, const struct live_migration *d,
+			    const struct service *s)
 {
-	return goes_along(turn, d, residents_find(turn, s));
+	return goes_along(turn, d, project_service_find(turn, s));
 }

@@ -1,4 +1,4 @@
-/* departure.h - a project that leaves its host whole, or not at all. Pure.
+/* live_migration.h - a project that leaves its host whole, or not at all. Pure.
  *
  * The problem. A move can fail for any service or volume: an image is missing, a disk or the memory
  * is full, a device is absent. If some services had stopped by then, the project would be down or
@@ -25,19 +25,19 @@
  *
  * Results are in the turn's arena. docs/reference/placement.md has the rules that users see.
  */
-#ifndef SB_APPLETS_MANAGER_VOLUMES_AFFINITY_DEPARTURE_H
-#define SB_APPLETS_MANAGER_VOLUMES_AFFINITY_DEPARTURE_H
-#include "applets/manager/volumes/facts/project_data.h"
+#ifndef SB_APPLETS_MANAGER_PROJECT_PLACEMENT_LIVE_MIGRATION_H
+#define SB_APPLETS_MANAGER_PROJECT_PLACEMENT_LIVE_MIGRATION_H
+#include "applets/manager/mounts/project_data.h"
 
-enum departure_phase {
-	DEPARTURE_BLOCKED,
-	DEPARTURE_PREPARING,
-	DEPARTURE_SWITCHING,
-	DEPARTURE_ARRIVED,
+enum live_migration_phase {
+	LIVE_MIGRATION_BLOCKED,
+	LIVE_MIGRATION_PREPARING,
+	LIVE_MIGRATION_SWITCHING,
+	LIVE_MIGRATION_ARRIVED,
 };
 
-struct departure {
-	enum departure_phase phase;
+struct live_migration {
+	enum live_migration_phase phase;
 	const char *to; /* id of a node, which may be gone */
 	const char *from; /* id of the drained node; NULL: an operator moves the project */
 	int64_t since_ns; /* earlier successors were not staged for this departure */
@@ -50,60 +50,63 @@ struct departure {
 };
 
 /* Returns NULL if the project stays. data may be NULL. */
-const struct departure *departure_of_project(struct pass *turn, struct project_data *data);
+const struct live_migration *live_migration_of_project(struct pass *turn,
+						       struct project_data *data);
 /* Returns that departure if the service goes along; else NULL. */
-const struct departure *departure_of_service(struct pass *turn, const struct service *s);
+const struct live_migration *live_migration_of_service(struct pass *turn, const struct service *s);
 /* Returns 1 if a task of such a service has to leave its node. Both may be NULL. */
-int departure_takes(const struct departure *d, const struct task *t);
+int live_migration_takes(const struct live_migration *d, const struct task *t);
 /* Returns 0 for a staged task that was meant for another time or node. d may be NULL. */
-int departure_accepts(const struct departure *d, const struct task *staged);
+int live_migration_accepts(const struct live_migration *d, const struct task *staged);
 /* Returns why a task of such a service gets no node yet, or NULL. d may be NULL. */
-const char *departure_explain_wait(struct pass *turn, const struct departure *d,
-				   const struct task *t);
+const char *live_migration_explain_wait(struct pass *turn, const struct live_migration *d,
+					const struct task *t);
 
 /* For a project that does not move yet: */
 /* Returns why it cannot go to that node, with the way out; or NULL. emptied: a node that the other
  * projects are leaving, too; or NULL. */
-const char *departure_find_obstacle(struct pass *turn, const struct project_data *data,
-				    const char *to, const char *emptied);
+const char *move_check_find_obstacle(struct pass *turn, const struct project_data *data,
+				     const char *to, const char *emptied);
 /* Returns 1 if a move to that node takes the service along. */
-int departure_takes_service(struct pass *turn, const struct service *s, const char *to);
+int move_check_takes_service(struct pass *turn, const struct service *s, const char *to);
 /* Returns 1 if a move to that node takes the part along. */
-int departure_takes_part(struct pass *turn, const struct project_part *part, const char *to);
+int move_check_takes_part(struct pass *turn, const struct project_part *part, const char *to);
 
 /* For a node that is about to be drained: */
 /* Returns the departure that this would bring, or that is under way; or NULL. data may be NULL. */
-const struct departure *departure_foresee(struct pass *turn, struct project_data *data,
-					  const char *from);
+const struct live_migration *live_migration_foresee(struct pass *turn, struct project_data *data,
+						    const char *from);
 /* Returns 1 if the service goes along with d. */
-int departure_includes(struct pass *turn, const struct departure *d, const struct service *s);
+int live_migration_includes(struct pass *turn, const struct live_migration *d,
+			    const struct service *s);
 
-enum departure_tie {
-	DEPARTURE_UNTIED, /* the project needs no move to leave the node */
-	DEPARTURE_LEADS,
-	DEPARTURE_FOLLOWS, /* another project on the node must get its new host first */
+enum move_role {
+	MOVE_NOT_NEEDED, /* the project needs no move to leave the node */
+	MOVE_LEADS,
+	MOVE_FOLLOWS, /* another project on the node must get its new host first */
 };
 
-enum departure_tie departure_find_tie(struct pass *turn, const struct project_data *data,
-				      const char *node_id);
+enum move_role move_check_find_role(struct pass *turn, const struct project_data *data,
+				    const char *node_id);
 /* Returns the id of another node that takes tasks, and has the home or some data of the project
  * already; or NULL. The rest belongs there. */
-const char *departure_find_only_target(struct pass *turn, const struct project_data *data,
-				       const char *from);
+const char *move_check_find_only_target(struct pass *turn, const struct project_data *data,
+					const char *from);
 /* Returns the id of the node where another project's service with the engine's socket expects the
  * project, or where some services of a project without data have gone on; or NULL. */
-const char *departure_find_preferred(struct pass *turn, const struct project_data *data,
-				     const char *from);
+const char *move_check_find_preferred(struct pass *turn, const struct project_data *data,
+				      const char *from);
 
 /* Returns NULL unless that node has other data under the volume's name. */
-const char *departure_explain_rival(struct pass *turn, const struct volume *v, const char *node_id);
+const char *move_check_explain_other_data(struct pass *turn, const struct volume *v,
+					  const char *node_id);
 
 /* What a failover of a copied project would leave on its home. */
-struct departure_gap {
+struct failover_gap {
 	const char *text; /* a sentence with the part, and the way out */
 	int is_unintended; /* it is data, and no label has accepted that */
 };
 
-/* Returns struct departure_gap. data may be NULL. */
-struct list departure_list_gaps(struct pass *turn, const struct project_data *data);
+/* Returns struct failover_gap. data may be NULL. */
+struct list move_check_list_gaps(struct pass *turn, const struct project_data *data);
 #endif

@@ -1,27 +1,28 @@
-/* What keeps a project from leaving its host whole. Implements the second part of departure.h. */
+/* What keeps a project from leaving its host whole. Implements the second part of live_migration.h. */
 #include "applets/manager/pass/service_pass.h"
-#include "applets/manager/volumes/affinity/private.h"
+#include "applets/manager/project_placement/private.h"
 #include "applets/lib/model/session.h"
 
 /* Returns the id of the host that the project would leave, or NULL. */
 static const char *find_home_id(struct pass *turn, const struct service *s)
 {
-	const struct resident *r = residents_find(turn, s);
+	const struct project_service *r = project_service_find(turn, s);
 
-	return r ? home_find(turn, r)->node_id : NULL;
+	return r ? project_home_find(turn, r)->node_id : NULL;
 }
 
 /* ---- a move ---- */
 
 /* Returns 1 if the project would be split if the service stayed on that node. */
-static int must_leave_with_project(struct pass *turn, const struct resident *r, const char *node_id)
+static int must_leave_with_project(struct pass *turn, const struct project_service *r,
+				   const char *node_id)
 {
-	if (!r || r->is_one_off || !is_same_node(neighbours_place(turn->state, r), node_id))
+	if (!r || r->is_one_off || !is_same_node(project_service_place(turn->state, r), node_id))
 		return 0;
-	return r->volumes.count || departure_is_with_home(turn, r);
+	return r->volumes.count || project_service_is_with_home(turn, r);
 }
 
-static const char *explain_unfit(struct pass *turn, const struct resident *r, const char *to)
+static const char *explain_unfit(struct pass *turn, const struct project_service *r, const char *to)
 {
 	const struct task model =
 		service_pass_task(&(struct service_pass){ .turn = turn, .service = r->service });
@@ -36,48 +37,51 @@ static const char *explain_unfit(struct pass *turn, const struct resident *r, co
 
 	placing_done(&all);
 	return arena_printf(turn->arena, "service %s cannot run on %s: %s", r->service->spec.name,
-			    bound_node_name(turn->state, to), why);
+			    node_query_name(turn->state, to), why);
 }
 
 /* Returns the neighbour in another project whose place r must have, or NULL. Data of the same rank
  * is one set, and goes along. */
-static const struct resident *find_foreign_lead(struct pass *turn, const struct project_data *data,
-						struct resident *r)
+static const struct project_service *find_foreign_lead(struct pass *turn,
+						       const struct project_data *data,
+						       struct project_service *r)
 {
-	struct resident *lead = residents_find(
+	struct project_service *lead = project_service_find(
 		turn, neighbours_lead(turn, r) ? neighbours_lead(turn, r)->service : NULL);
 
 	if (!lead || strings_have(&data->names, lead->project) ||
-	    !neighbours_is_fixed(turn->state, lead))
+	    !project_service_is_fixed(turn->state, lead))
 		return NULL;
-	return r->volumes.count && ranks_of_data(turn, lead) == ranks_of_data(turn, r) ? NULL :
-											 lead;
+	return r->volumes.count && data_rank_find(turn, lead) == data_rank_find(turn, r) ? NULL :
+											   lead;
 }
 
 /* lead may be NULL. */
-static const char *explain_lead(struct pass *turn, const struct resident *r,
-				const struct resident *lead, const char *to, const char *emptied)
+static const char *explain_lead(struct pass *turn, const struct project_service *r,
+				const struct project_service *lead, const char *to,
+				const char *emptied)
 {
-	const char *place = lead ? neighbours_place(turn->state, lead) : NULL;
+	const char *place = lead ? project_service_place(turn->state, lead) : NULL;
 
 	if (!lead || is_same_node(place, to) || is_same_node(place, emptied))
 		return NULL;
 	return arena_printf(
 		turn->arena, "service %s shares \"%.200s\" with %s on %s: first move project %s",
 		r->service->spec.name, neighbours_reason(r, lead)->text, lead->service->spec.name,
-		bound_node_name(turn->state, place), lead->project);
+		node_query_name(turn->state, place), lead->project);
 }
 
 /* On a node that is emptied, the neighbours cannot stay either. */
 static const char *explain_neighbours(struct pass *turn, const struct project_data *data,
-				      struct resident *r, const char *to, const char *emptied)
+				      struct project_service *r, const char *to,
+				      const char *emptied)
 {
-	const struct resident *objector =
-		is_same_node(r->site_id, emptied) ? NULL : home_find_objector(turn, r, to);
+	const struct project_service *objector =
+		is_same_node(r->site_id, emptied) ? NULL : neighbours_find_objector(turn, r, to);
 
 	if (!objector)
 		return explain_lead(turn, r, find_foreign_lead(turn, data, r), to, emptied);
-	if (!residents_fit(turn, objector, to))
+	if (!project_service_fits(turn, objector, to))
 		return arena_printf(turn->arena,
 				    "service %s shares \"%.200s\" with %s, and %s; change that, or "
 				    "choose another node",
@@ -89,8 +93,8 @@ static const char *explain_neighbours(struct pass *turn, const struct project_da
 		       explain_lead(turn, r, objector, to, emptied);
 }
 
-const char *departure_find_obstacle(struct pass *turn, const struct project_data *data,
-				    const char *to, const char *emptied)
+const char *move_check_find_obstacle(struct pass *turn, const struct project_data *data,
+				     const char *to, const char *emptied)
 {
 	const char *why = NULL;
 
@@ -99,13 +103,14 @@ const char *departure_find_obstacle(struct pass *turn, const struct project_data
 				    "it has more than %d volumes and folders: move them singly",
 				    SESSION_STORED_VOLUMES_MAX);
 	for (uint32_t i = 0; i < data->service_count && !why; i++) {
-		struct resident *r = residents_find(turn, data->services[i]);
+		struct project_service *r = project_service_find(turn, data->services[i]);
 
 		if (!must_leave_with_project(turn, r, find_home_id(turn, data->services[i])))
 			continue;
-		if (is_same_node(neighbours_place(turn->state, r), to)) /* the others join it */
+		if (is_same_node(project_service_place(turn->state, r),
+				 to)) /* the others join it */
 			continue;
-		if (residents_fit(turn, r, to))
+		if (project_service_fits(turn, r, to))
 			why = explain_neighbours(turn, data, r, to, emptied);
 		else
 			why = arena_printf(turn->arena, "%s; change that, or choose another node",
@@ -113,9 +118,9 @@ const char *departure_find_obstacle(struct pass *turn, const struct project_data
 	}
 	for (uint32_t i = 0; i < data->part_count && !why; i++) {
 		const struct volume *v = data->parts[i].volume;
-		const struct task *t = departure_find_one_off(turn, v);
+		const struct task *t = move_check_find_one_off(turn, v);
 
-		if (t && departure_takes_part(turn, &data->parts[i], to))
+		if (t && move_check_takes_part(turn, &data->parts[i], to))
 			why = arena_printf(
 				turn->arena,
 				"%s of 'compose run' uses volume %s: wait for its end, or "
@@ -125,28 +130,28 @@ const char *departure_find_obstacle(struct pass *turn, const struct project_data
 	return why;
 }
 
-int departure_takes_part(struct pass *turn, const struct project_part *part, const char *to)
+int move_check_takes_part(struct pass *turn, const struct project_part *part, const char *to)
 {
-	const struct resident *r = residents_find(turn, part->user);
+	const struct project_service *r = project_service_find(turn, part->user);
 	const char *node_id = volume_home(part->volume)->node_id;
 
-	if (is_same_node(node_id, to) || !residents_fit(turn, r, to))
+	if (is_same_node(node_id, to) || !project_service_fits(turn, r, to))
 		return 0;
-	return departure_is_with_home(turn, r) ||
+	return project_service_is_with_home(turn, r) ||
 	       is_same_node(node_id, find_home_id(turn, part->user));
 }
 
-int departure_takes_service(struct pass *turn, const struct service *s, const char *to)
+int move_check_takes_service(struct pass *turn, const struct service *s, const char *to)
 {
-	const struct resident *r = residents_find(turn, s);
+	const struct project_service *r = project_service_find(turn, s);
 	struct state_tasks it;
 
-	if (!r || r->is_one_off || !residents_fit(turn, r, to) ||
-	    departure_is_held_by_stranger(turn, r, to))
+	if (!r || r->is_one_off || !project_service_fits(turn, r, to) ||
+	    neighbours_is_held_by_other_project(turn, r, to))
 		return 0;
-	const char *place = neighbours_place(turn->state, r);
+	const char *place = project_service_place(turn->state, r);
 
-	if (!departure_is_with_home(turn, r))
+	if (!project_service_is_with_home(turn, r))
 		return r->volumes.count && !is_same_node(place, to) &&
 		       is_same_node(place, find_home_id(turn, s));
 	for (const struct task *t = state_service_tasks(turn->state, s->meta.id, &it); t;
@@ -164,12 +169,13 @@ static const char *find_watcher(struct pass *turn, const struct project_data *da
 	const char *node_id = NULL;
 
 	for (uint32_t i = 0; i < data->service_count && !node_id; i++)
-		node_id = home_vote(turn, residents_find(turn, data->services[i]), HOME_WATCHER);
+		node_id = project_home_vote(turn, project_service_find(turn, data->services[i]),
+					    HOME_WATCHER);
 	return node_id;
 }
 
-const char *departure_find_preferred(struct pass *turn, const struct project_data *data,
-				     const char *from)
+const char *move_check_find_preferred(struct pass *turn, const struct project_data *data,
+				      const char *from)
 {
 	const char *watcher_id = find_watcher(turn, data);
 
@@ -177,8 +183,8 @@ const char *departure_find_preferred(struct pass *turn, const struct project_dat
 	if (watcher_id || data->part_count)
 		return watcher_id;
 	for (uint32_t i = 0; i < data->service_count; i++) {
-		const char *site =
-			home_vote(turn, residents_find(turn, data->services[i]), HOME_SITE);
+		const char *site = project_home_vote(
+			turn, project_service_find(turn, data->services[i]), HOME_SITE);
 
 		if (site && !is_same_node(site, from))
 			return site;
@@ -186,51 +192,52 @@ const char *departure_find_preferred(struct pass *turn, const struct project_dat
 	return NULL;
 }
 
-enum departure_tie departure_find_tie(struct pass *turn, const struct project_data *data,
-				      const char *node_id)
+enum move_role move_check_find_role(struct pass *turn, const struct project_data *data,
+				    const char *node_id)
 {
 	int follows = is_same_node(find_watcher(turn, data), node_id), is_tied = 0;
 
 	for (uint32_t i = 0; i < data->service_count; i++) {
-		struct resident *r = residents_find(turn, data->services[i]);
+		struct project_service *r = project_service_find(turn, data->services[i]);
 
 		if (!must_leave_with_project(turn, r, node_id))
 			continue;
-		const struct resident *lead = find_foreign_lead(turn, data, r);
+		const struct project_service *lead = find_foreign_lead(turn, data, r);
 
-		follows |= lead && is_same_node(neighbours_place(turn->state, lead), node_id);
-		is_tied |=
-			(departure_is_with_home(turn, r) && neighbours_is_fixed(turn->state, r)) ||
-			is_same_node(home_find(turn, r)->node_id, node_id);
+		follows |= lead && is_same_node(project_service_place(turn->state, lead), node_id);
+		is_tied |= (project_service_is_with_home(turn, r) &&
+			    project_service_is_fixed(turn->state, r)) ||
+			   is_same_node(project_home_find(turn, r)->node_id, node_id);
 	}
 	if (!is_tied)
-		return DEPARTURE_UNTIED;
+		return MOVE_NOT_NEEDED;
 	if (!follows)
-		return DEPARTURE_LEADS;
+		return MOVE_LEADS;
 	/* Without data or needs, it follows by itself. */
 	for (uint32_t i = 0; i < data->service_count; i++) {
-		if (neighbours_is_fixed(turn->state, residents_find(turn, data->services[i])))
-			return DEPARTURE_FOLLOWS;
+		if (project_service_is_fixed(turn->state,
+					     project_service_find(turn, data->services[i])))
+			return MOVE_FOLLOWS;
 	}
-	return DEPARTURE_UNTIED;
+	return MOVE_NOT_NEEDED;
 }
 
 static int is_other_open_node(const struct state *s, const char *node_id, const char *from)
 {
-	return bound_is_open(state_node(s, node_id)) && !is_same_node(node_id, from);
+	return node_query_is_open(state_node(s, node_id)) && !is_same_node(node_id, from);
 }
 
-const char *departure_find_only_target(struct pass *turn, const struct project_data *data,
-				       const char *from)
+const char *move_check_find_only_target(struct pass *turn, const struct project_data *data,
+					const char *from)
 {
 	const char *home_id = find_home_id(turn, data->services[0]);
 
 	if (is_other_open_node(turn->state, home_id, from))
 		return home_id;
 	for (uint32_t i = 0; i < data->service_count; i++) {
-		const struct resident *r = residents_find(turn, data->services[i]);
+		const struct project_service *r = project_service_find(turn, data->services[i]);
 
-		if (departure_is_with_home(turn, r) &&
+		if (project_service_is_with_home(turn, r) &&
 		    is_other_open_node(turn->state, r->data_id, from))
 			return r->data_id;
 	}
@@ -286,9 +293,10 @@ static struct gap describe_part(struct arena *a, const struct project_part *part
 }
 
 /* node_id: the project's home. */
-static struct gap describe_need(struct pass *turn, const struct resident *r, const char *node_id)
+static struct gap describe_need(struct pass *turn, const struct project_service *r,
+				const char *node_id)
 {
-	if (!r || !is_same_node(residents_pin(turn->state, r), node_id))
+	if (!r || !is_same_node(project_service_pin(turn->state, r), node_id))
 		return (struct gap){ .text = NULL };
 	return (struct gap){
 		.text = arena_printf(turn->arena, "%s needs its host for \"%.200s\"",
@@ -306,12 +314,12 @@ static void add_gap(struct arena *a, const struct project_data *data, struct lis
 		arena_printf(a, "project %s fails over only in part: %s%s%s", data->names.items[0],
 			     gap.text, gap.way_out ? "; " : "", gap.way_out ? gap.way_out : "");
 
-	all->items = arena_grow(a, all->items, all->count, sizeof(struct departure_gap));
-	*LIST_AT(all, struct departure_gap, all->count++) =
-		(struct departure_gap){ text, gap.is_data && gap.way_out };
+	all->items = arena_grow(a, all->items, all->count, sizeof(struct failover_gap));
+	*LIST_AT(all, struct failover_gap, all->count++) =
+		(struct failover_gap){ text, gap.is_data && gap.way_out };
 }
 
-struct list departure_list_gaps(struct pass *turn, const struct project_data *data)
+struct list move_check_list_gaps(struct pass *turn, const struct project_data *data)
 {
 	struct arena *a = turn->arena;
 	struct list all = { 0 };
@@ -331,23 +339,25 @@ struct list departure_list_gaps(struct pass *turn, const struct project_data *da
 	}
 	for (uint32_t i = 0; i < data->service_count; i++)
 		add_gap(a, data, &all,
-			describe_need(turn, residents_find(turn, data->services[i]), home_id));
+			describe_need(turn, project_service_find(turn, data->services[i]),
+				      home_id));
 	return all;
 }
 
-const char *departure_explain_rival(struct pass *turn, const struct volume *v, const char *node_id)
+const char *move_check_explain_other_data(struct pass *turn, const struct volume *v,
+					  const char *node_id)
 {
 	const struct volume_holder *h = volume_holder(v, node_id);
 
-	if (!h || !volume_is_rival(h))
+	if (!h || !volume_may_be_newer(h))
 		return NULL;
 	return arena_printf(turn->arena, "%s has other data named %s",
-			    bound_node_name(turn->state, node_id), v->name);
+			    node_query_name(turn->state, node_id), v->name);
 }
 
 /* A service with a constraint drains by its own rules. */
 static const char *find_staying_part(struct pass *turn, const struct project_data *data,
-				     const struct departure *d)
+				     const struct live_migration *d)
 {
 	for (uint32_t i = 0; i < data->part_count; i++) {
 		const struct project_part *part = &data->parts[i];
@@ -360,24 +370,25 @@ static const char *find_staying_part(struct pass *turn, const struct project_dat
 			return describe_part(turn->arena, part).text;
 		if (volume_fixed_kind(v))
 			return arena_printf(turn->arena, "%s %s", v->name, volume_fixed_kind(v));
-		if (departure_explain_rival(turn, v, d->to))
-			return departure_explain_rival(turn, v, d->to);
+		if (move_check_explain_other_data(turn, v, d->to))
+			return move_check_explain_other_data(turn, v, d->to);
 	}
 	return NULL;
 }
 
-const char *departure_find_drain_obstacle(struct pass *turn, const struct project_data *data,
-					  const struct departure *d)
+const char *move_check_find_drain_obstacle(struct pass *turn, const struct project_data *data,
+					   const struct live_migration *d)
 {
 	const char *why = find_staying_part(turn, data, d);
 
 	for (uint32_t i = 0; i < data->service_count && !why; i++) {
-		const struct resident *r = residents_find(turn, data->services[i]);
+		const struct project_service *r = project_service_find(turn, data->services[i]);
 
 		why = describe_need(turn, r, d->from).text;
-		if (why || !departure_is_with_home(turn, r) || residents_fit(turn, r, d->to))
+		if (why || !project_service_is_with_home(turn, r) ||
+		    project_service_fits(turn, r, d->to))
 			continue;
-		if (residents_has_task_on(turn->state, r, d->from))
+		if (project_service_has_task_on(turn->state, r, d->from))
 			why = explain_unfit(turn, r, d->to);
 	}
 	if (!why)
@@ -386,5 +397,5 @@ const char *departure_find_drain_obstacle(struct pass *turn, const struct projec
 		turn->arena,
 		"project %s runs on, because it cannot follow its copy whole: %s. Drain "
 		"%s with --move-volumes, or stop the project",
-		data->names.items[0], why, bound_node_name(turn->state, d->from));
+		data->names.items[0], why, node_query_name(turn->state, d->from));
 }

@@ -5,33 +5,34 @@
  * would stop it for good. So a task gains only the volumes on its own node, and keeps what it
  * has. */
 #include <stdlib.h>
-#include "applets/manager/volumes/affinity/private.h"
+#include "applets/manager/project_placement/private.h"
 
 /* ---- the party ---- */
 
 /* To gather replicas that have a volume on each node would hide data. */
-static int may_join(struct pass *turn, struct resident *r)
+static int may_join(struct pass *turn, struct project_service *r)
 {
-	const struct service_spec *spec = &residents_study(turn, r)->service->spec;
+	const struct service_spec *spec = &project_service_study(turn, r)->service->spec;
 
 	if (spec->mode.global || spec->mode.global_job || r->has_loose_data)
 		return 0;
-	return !kept_is_declined(spec->task_template.container_spec) &&
-	       !(r->has_replicas && kept_needs_spread(spec));
+	return !persistent_is_declined(spec->task_template.container_spec) &&
+	       !(r->has_replicas && persistent_needs_spread(spec));
 }
 
-static void add_neighbour(struct pass *turn, struct party *p, struct resident *r)
+static void add_neighbour(struct pass *turn, struct neighbours *p, struct project_service *r)
 {
 	r->found_for = p;
-	p->members = arena_grow(turn->arena, p->members, p->count, sizeof(struct resident *));
+	p->members =
+		arena_grow(turn->arena, p->members, p->count, sizeof(struct project_service *));
 	p->members[p->count++] = r;
 }
 
 /* Adds the neighbours of r among those whose shared name is `name`; with is_prefix, begins so. */
-static void add_sharers(struct pass *turn, struct party *p, const struct resident *r,
+static void add_sharers(struct pass *turn, struct neighbours *p, const struct project_service *r,
 			struct slice name, int is_prefix)
 {
-	const struct list *sharers = residents_sharers(turn);
+	const struct list *sharers = project_service_sharers(turn);
 	const struct sharer *all = sharers->items;
 	uint32_t first = 0, end = sharers->count;
 
@@ -47,16 +48,17 @@ static void add_sharers(struct pass *turn, struct party *p, const struct residen
 		if (s->shared.len < name.len || memcmp(s->shared.data, name.data, name.len) != 0 ||
 		    (!is_prefix && s->shared.len > name.len))
 			return;
-		struct resident *o = residents_find(turn, s->service);
+		struct project_service *o = project_service_find(turn, s->service);
 
-		if (o->found_for != p && affinity_find_shared(&r->needs, &o->needs) &&
+		if (o->found_for != p && affinity_label_find_shared(&r->needs, &o->needs) &&
 		    may_join(turn, o) && !o->is_one_off)
 			add_neighbour(turn, p, o);
 	}
 }
 
 /* Looks up the names within each of r's, and those around it. */
-static void add_neighbours_of(struct pass *turn, struct party *p, const struct resident *r)
+static void add_neighbours_of(struct pass *turn, struct neighbours *p,
+			      const struct project_service *r)
 {
 	for (uint32_t i = 0; i < r->needs.count; i++) {
 		const struct affinity_need *need = LIST_AT(&r->needs, struct affinity_need, i);
@@ -74,93 +76,95 @@ static void add_neighbours_of(struct pass *turn, struct party *p, const struct r
 
 static int compare_members(const void *left, const void *right)
 {
-	const struct resident *const *a = left, *const *b = right;
+	const struct project_service *const *a = left, *const *b = right;
 
 	return strcmp((*a)->service->spec.name, (*b)->service->spec.name);
 }
 
 /* The service of a `compose run` joins a party, but the party does not know it. */
-const struct party *neighbours_find(struct pass *turn, struct resident *r)
+const struct neighbours *neighbours_find(struct pass *turn, struct project_service *r)
 {
-	if (r->party)
-		return r->party;
-	struct party *p = r->party = arena_new(turn->arena, sizeof(*p));
+	if (r->neighbours)
+		return r->neighbours;
+	struct neighbours *p = r->neighbours = arena_new(turn->arena, sizeof(*p));
 
 	add_neighbour(turn, p, r);
-	if (!affinity_find(&r->needs, AFFINITY_NEIGHBOURS) || !may_join(turn, r))
+	if (!affinity_label_find(&r->needs, AFFINITY_NEIGHBOURS) || !may_join(turn, r))
 		return p;
 	for (uint32_t i = 0; i < p->count; i++)
 		add_neighbours_of(turn, p, p->members[i]);
 	for (uint32_t i = 1; i < p->count && !r->is_one_off; i++)
-		p->members[i]->party = p;
+		p->members[i]->neighbours = p;
 	/* A message must name the same neighbour, whichever member has asked first. */
-	qsort(p->members, p->count, sizeof(struct resident *), compare_members);
+	qsort(p->members, p->count, sizeof(struct project_service *), compare_members);
 	return p;
 }
 
-uint32_t neighbours_count_fitting(struct pass *turn, const struct party *p, const char *node_id)
+uint32_t neighbours_count_fitting(struct pass *turn, const struct neighbours *p,
+				  const char *node_id)
 {
 	uint32_t count = 0;
 
 	for (uint32_t i = 0; i < p->count; i++)
-		count += residents_fit(turn, p->members[i], node_id) != 0;
+		count += project_service_fits(turn, p->members[i], node_id) != 0;
 	return count;
 }
 
-const struct affinity_need *neighbours_reason(const struct resident *r,
-					      const struct resident *other)
+const struct affinity_need *neighbours_reason(const struct project_service *r,
+					      const struct project_service *other)
 {
-	const struct affinity_need *direct = affinity_find_shared(&r->needs, &other->needs);
+	const struct affinity_need *direct = affinity_label_find_shared(&r->needs, &other->needs);
 
-	for (uint32_t i = 0; i < r->party->count && !direct; i++) {
-		if (r->party->members[i] != r)
-			direct = affinity_find_shared(&r->needs, &r->party->members[i]->needs);
+	for (uint32_t i = 0; i < r->neighbours->count && !direct; i++) {
+		if (r->neighbours->members[i] != r)
+			direct = affinity_label_find_shared(&r->needs,
+							    &r->neighbours->members[i]->needs);
 	}
-	return direct ? direct : affinity_find(&r->needs, AFFINITY_NEIGHBOURS);
+	return direct ? direct : affinity_label_find(&r->needs, AFFINITY_NEIGHBOURS);
 }
 
 /* ---- who leads ---- */
 
-const char *neighbours_place(const struct state *s, const struct resident *r)
+const char *project_service_place(const struct state *s, const struct project_service *r)
 {
 	if (r->data_id)
 		return r->data_id;
-	return residents_pin(s, r) ? residents_pin(s, r) : r->site_id;
+	return project_service_pin(s, r) ? project_service_pin(s, r) : r->site_id;
 }
 
-int neighbours_is_fixed(const struct state *s, const struct resident *r)
+int project_service_is_fixed(const struct state *s, const struct project_service *r)
 {
-	return r->data_id || residents_pin(s, r);
+	return r->data_id || project_service_pin(s, r);
 }
 
 /* Each member must arrive at the same order, or two of them would swap their nodes without end. */
-static uint64_t rate_lead(struct pass *turn, const struct party *p, struct resident *r)
+static uint64_t rate_lead(struct pass *turn, const struct neighbours *p, struct project_service *r)
 {
-	const char *place = neighbours_place(turn->state, r);
-	const int is_home = is_same_node(place, home_of_party(turn, p)->node_id);
-	uint32_t rank = residents_pin(turn->state, r) ? RANK_PINNED : RANK_MOVABLE;
+	const char *place = project_service_place(turn->state, r);
+	const int is_home = is_same_node(place, neighbours_home(turn, p)->node_id);
+	uint32_t rank = project_service_pin(turn->state, r) ? RANK_PINNED : RANK_MOVABLE;
 
 	if (r->data_id)
-		rank = ranks_of_data(turn, r);
+		rank = data_rank_find(turn, r);
 	return ((uint64_t)rank << 33) + 2 * (uint64_t)neighbours_count_fitting(turn, p, place) +
 	       (uint64_t)is_home;
 }
 
-const struct resident *neighbours_lead(struct pass *turn, struct resident *r)
+const struct project_service *neighbours_lead(struct pass *turn, struct project_service *r)
 {
-	const struct party *p = neighbours_find(turn, r);
-	const struct resident *best = NULL;
+	const struct neighbours *p = neighbours_find(turn, r);
+	const struct project_service *best = NULL;
 	uint64_t best_rating = 0;
 
 	for (uint32_t i = 0; i < p->count && p->count > 1; i++) {
-		struct resident *o = p->members[i];
+		struct project_service *o = p->members[i];
 
-		if (!residents_fit(turn, r, neighbours_place(turn->state, o)))
+		if (!project_service_fits(turn, r, project_service_place(turn->state, o)))
 			continue;
 		if (!o->lead_rating)
 			o->lead_rating = 1 + rate_lead(turn, neighbours_find(turn, o), o);
 		if (!best || o->lead_rating > best_rating ||
-		    (o->lead_rating == best_rating && residents_precede(o, best))) {
+		    (o->lead_rating == best_rating && project_service_precedes(o, best))) {
 			best = o;
 			best_rating = o->lead_rating;
 		}
@@ -168,38 +172,41 @@ const struct resident *neighbours_lead(struct pass *turn, struct resident *r)
 	return best;
 }
 
-const struct resident *neighbours_beside(struct pass *turn, struct resident *r)
+const struct project_service *neighbours_beside(struct pass *turn, struct project_service *r)
 {
-	const struct resident *lead = neighbours_lead(turn, r);
+	const struct project_service *lead = neighbours_lead(turn, r);
 
-	for (uint32_t i = 0; lead == r && i < r->party->count; i++) {
-		const struct resident *o = r->party->members[i];
+	for (uint32_t i = 0; lead == r && i < r->neighbours->count; i++) {
+		const struct project_service *o = r->neighbours->members[i];
 
-		if (o != r && is_same_node(neighbours_place(turn->state, o),
-					   neighbours_place(turn->state, r)))
+		if (o != r && is_same_node(project_service_place(turn->state, o),
+					   project_service_place(turn->state, r)))
 			return o;
 	}
 	return lead == r ? NULL : lead;
 }
 
-const struct resident *neighbours_apart(struct pass *turn, struct resident *r, const char *node_id)
+const struct project_service *neighbours_apart(struct pass *turn, struct project_service *r,
+					       const char *node_id)
 {
-	const struct resident *lead = neighbours_lead(turn, r);
+	const struct project_service *lead = neighbours_lead(turn, r);
 
 	if (!lead)
 		return NULL;
 	if (lead != r)
-		return is_same_node(neighbours_place(turn->state, lead), node_id) ? NULL : lead;
+		return is_same_node(project_service_place(turn->state, lead), node_id) ? NULL :
+											 lead;
 	/* The lead's place is that of its newest task: another replica, or a staged successor. */
-	if (!is_same_node(neighbours_place(turn->state, r), node_id) && neighbours_beside(turn, r))
+	if (!is_same_node(project_service_place(turn->state, r), node_id) &&
+	    neighbours_beside(turn, r))
 		return neighbours_beside(turn, r);
 	/* The lead itself must move if only another node fits all. */
-	for (uint32_t i = 0; i < r->party->count; i++) {
-		const struct resident *o = r->party->members[i];
-		const char *place = neighbours_place(turn->state, o);
+	for (uint32_t i = 0; i < r->neighbours->count; i++) {
+		const struct project_service *o = r->neighbours->members[i];
+		const char *place = project_service_place(turn->state, o);
 
-		if (!residents_fit(turn, o, node_id) &&
-		    neighbours_count_fitting(turn, r->party, place) == r->party->count)
+		if (!project_service_fits(turn, o, node_id) &&
+		    neighbours_count_fitting(turn, r->neighbours, place) == r->neighbours->count)
 			return o;
 	}
 	return NULL;
@@ -207,7 +214,7 @@ const struct resident *neighbours_apart(struct pass *turn, struct resident *r, c
 
 /* ---- volumes ---- */
 
-static int share_volume(const struct resident *a, const struct resident *b)
+static int share_volume(const struct project_service *a, const struct project_service *b)
 {
 	for (uint32_t i = 0; i < a->volumes.count; i++) {
 		if (mounted_find(&b->volumes, LIST_AT(&a->volumes, struct mounted, i)->name))
@@ -218,7 +225,7 @@ static int share_volume(const struct resident *a, const struct resident *b)
 
 struct lending {
 	struct pass *turn;
-	const struct resident *borrower;
+	const struct project_service *borrower;
 	const struct list *before;
 	const char *node_id; /* from which the task may gain volumes, or NULL */
 	struct list *volumes;
@@ -230,8 +237,8 @@ struct lending {
 static int may_borrow_at(const struct lending *x, const char *node_id)
 {
 	if (!state_node(x->turn->state, node_id))
-		return x->borrower->data_id || residents_needs_host(x->borrower);
-	return residents_fit(x->turn, x->borrower, node_id);
+		return x->borrower->data_id || project_service_needs_host(x->borrower);
+	return project_service_fits(x->turn, x->borrower, node_id);
 }
 
 /* A task would have to stop for a volume that is still being unpacked. */
@@ -248,7 +255,8 @@ static int is_spared(struct pass *turn, const struct volume *v)
 	return project_data_is_spared(data, project_data_part(data, v->name));
 }
 
-static void lend_volumes(const struct lending *x, const struct resident *owner, int is_followed)
+static void lend_volumes(const struct lending *x, const struct project_service *owner,
+			 int is_followed)
 {
 	for (uint32_t i = 0; i < owner->volumes.count; i++) {
 		const struct mounted *m = LIST_AT(&owner->volumes, struct mounted, i);
@@ -270,65 +278,66 @@ static void lend_volumes(const struct lending *x, const struct resident *owner, 
 }
 
 /* Returns the node whose volumes the task may gain, or NULL. */
-static const char *find_lending_node(struct pass *turn, struct resident *r, const struct task *t,
-				     const struct list *of_group)
+static const char *find_lending_node(struct pass *turn, struct project_service *r,
+				     const struct task *t, const struct list *of_group)
 {
-	const struct resident *lead = neighbours_lead(turn, r);
+	const struct project_service *lead = neighbours_lead(turn, r);
 	struct task bare = *t;
 
 	bare.group_volumes = *of_group;
-	const struct list own = bound_volumes(turn->arena, turn->state, &bare);
+	const struct list own = pinned_volumes(turn->arena, turn->state, &bare);
 
 	if (t->status.state >= TASK_ASSIGNED)
 		return t->node_id;
-	if (residents_locate(turn->state, &own, 0))
-		return residents_locate(turn->state, &own, 0);
-	if (neighbours_is_fixed(turn->state, r))
-		return neighbours_place(turn->state, r);
+	if (project_service_locate(turn->state, &own, 0))
+		return project_service_locate(turn->state, &own, 0);
+	if (project_service_is_fixed(turn->state, r))
+		return project_service_place(turn->state, r);
 	return lead ? lead->data_id : NULL;
 }
 
 /* One set needs a peer that fits both, and a constraint may leave none. */
-static int keep_own_copies(struct pass *turn, struct resident *a, struct resident *b)
+static int keep_own_copies(struct pass *turn, struct project_service *a, struct project_service *b)
 {
-	if (ranks_of_data(turn, a) != RANK_COPIED_DATA ||
-	    ranks_of_data(turn, b) != RANK_COPIED_DATA)
+	if (data_rank_find(turn, a) != RANK_COPIED_DATA ||
+	    data_rank_find(turn, b) != RANK_COPIED_DATA)
 		return 0;
 	return (project_data_is_placed(turn, a->service) ||
 		project_data_is_placed(turn, b->service)) &&
-	       !ranks_are_nested(a, b);
+	       !data_rank_are_nested(a, b);
 }
 
 /* Needs no study of the project. s may be NULL. */
 static bool may_have_neighbours(struct pass *turn, const struct service *s)
 {
-	const struct list needs = s ? affinity_read(turn->arena, &s->spec) : (struct list){};
+	const struct list needs = s ? affinity_label_read(turn->arena, &s->spec) : (struct list){};
 
-	return affinity_find(&needs, AFFINITY_NEIGHBOURS) != NULL;
+	return affinity_label_find(&needs, AFFINITY_NEIGHBOURS) != NULL;
 }
 
-void affinity_add_volumes(struct pass *turn, const struct task *t, const struct list *before,
-			  struct list *volumes)
+void neighbours_add_volumes(struct pass *turn, const struct task *t, const struct list *before,
+			    struct list *volumes)
 {
 	const struct service *s = state_service(turn->state, t->service_id);
-	struct resident *r = may_have_neighbours(turn, s) ? residents_find(turn, s) : NULL;
+	struct project_service *r =
+		may_have_neighbours(turn, s) ? project_service_find(turn, s) : NULL;
 
 	if (!r || !t->slot || r->is_one_off || neighbours_find(turn, r)->count == 1)
 		return;
 	const struct lending x = { turn,    r,
 				   before,  find_lending_node(turn, r, t, volumes),
 				   volumes, t->status.state >= TASK_ASSIGNED };
-	const uint32_t own = ranks_of_data(turn, r);
-	const int may_stay = residents_needs_host(r) && !r->volumes.count;
+	const uint32_t own = data_rank_find(turn, r);
+	const int may_stay = project_service_needs_host(r) && !r->volumes.count;
 
 	/* Only the highest rank lends: a task must not wait for a neighbour that cannot follow. */
 	for (uint32_t rank = RANK_COPIED_DATA; rank >= own; rank--) {
 		const uint32_t count = volumes->count;
 
-		for (uint32_t i = 0; i < r->party->count; i++) {
-			struct resident *o = r->party->members[i];
+		for (uint32_t i = 0; i < r->neighbours->count; i++) {
+			struct project_service *o = r->neighbours->members[i];
 
-			if (o != r && o->volumes.count && ranks_of_data(turn, o) == rank &&
+			if (o != r && o->volumes.count && data_rank_find(turn, o) == rank &&
 			    !share_volume(r, o) && !keep_own_copies(turn, r, o))
 				lend_volumes(&x, o, rank > own || may_stay);
 		}
@@ -365,13 +374,14 @@ int affinity_is_affected(const struct change *change)
 	if (change->kind == OBJECT_TASK)
 		return is_settled_task(change->old) != is_settled_task(change->object);
 	return change->kind == OBJECT_SERVICE &&
-	       ((old && affinity_is_set(&old->spec)) || (s && affinity_is_set(&s->spec))) &&
+	       ((old && affinity_label_is_set(&old->spec)) ||
+		(s && affinity_label_is_set(&s->spec))) &&
 	       (!old || !s || old->spec_version != s->spec_version);
 }
 
-static int is_away_from_home(struct pass *turn, const struct resident *r)
+static int is_away_from_home(struct pass *turn, const struct project_service *r)
 {
-	const struct project_home *home = home_find(turn, r);
+	const struct project_home *home = project_home_find(turn, r);
 
 	return r->is_single && r->site_id && home->gathers &&
 	       !is_same_node(r->site_id, home->node_id);
@@ -379,12 +389,12 @@ static int is_away_from_home(struct pass *turn, const struct resident *r)
 
 uint32_t affinity_wake(struct pass *turn, const char *project, struct work_queue *queue)
 {
-	struct resident *first = residents_of_project(turn, project);
+	struct project_service *first = project_service_first(turn, project);
 
 	if (!first)
 		return 0;
-	for (struct resident *r = first; r < first->end; r++) {
-		if (residents_study(turn, r)->has_group_volumes ||
+	for (struct project_service *r = first; r < first->end; r++) {
+		if (project_service_study(turn, r)->has_group_volumes ||
 		    neighbours_find(turn, r)->count > 1 || is_away_from_home(turn, r))
 			work_queue_add(queue, r->service->meta.id);
 	}

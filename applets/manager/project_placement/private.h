@@ -1,14 +1,14 @@
 /* private.h - shared by the files of this folder (affinity.h has the list). Pure. */
-#ifndef SB_APPLETS_MANAGER_VOLUMES_AFFINITY_PRIVATE_H
-#define SB_APPLETS_MANAGER_VOLUMES_AFFINITY_PRIVATE_H
+#ifndef SB_APPLETS_MANAGER_PROJECT_PLACEMENT_PRIVATE_H
+#define SB_APPLETS_MANAGER_PROJECT_PLACEMENT_PRIVATE_H
 #include <stdbool.h>
 #include <string.h>
 #include "applets/manager/placement/placing.h"
 #include "applets/manager/state/group.h"
-#include "applets/manager/volumes/affinity/affinity.h"
-#include "applets/manager/volumes/affinity/departure.h"
-#include "applets/manager/volumes/facts/bound.h"
-#include "applets/lib/model/affinity.h"
+#include "applets/manager/project_placement/affinity.h"
+#include "applets/manager/project_placement/live_migration.h"
+#include "applets/manager/mounts/pinned.h"
+#include "applets/lib/model/affinity_label.h"
 #include "applets/lib/model/settings.h"
 
 /* What may choose a project's home. The first that names a node does. */
@@ -33,24 +33,24 @@ struct project_home {
 	int is_firm; /* it does not depend on where the services happen to run */
 	int has_data; /* it is the host of the project's data */
 	int gathers; /* the single services go there by themselves, whenever it can take them */
-	bool is_explained; /* private to explain.c, as are the next two */
+	bool is_explained; /* private to affinity_report.c, as are the next two */
 	const char *reason, *first_reason;
 };
 
 /* A service with needs, in one pass. */
-struct resident {
+struct project_service {
 	const struct service *service;
 	const char *project;
 	const struct project_move *move; /* the operator's last choice of its host, or NULL */
 	struct list needs; /* struct affinity_need */
 	/* Its project's residents, which lie side by side, sorted by name. */
-	struct resident *first, *end;
-	struct project_home *home; /* of `first`; NULL until home_find */
-	struct party *party; /* NULL until neighbours_find */
-	const struct party *found_for; /* private to neighbours.c */
+	struct project_service *first, *end;
+	struct project_home *home; /* of `first`; NULL until project_home_find */
+	struct neighbours *neighbours; /* NULL until neighbours_find */
+	const struct neighbours *found_for; /* private to neighbours.c */
 	uint64_t lead_rating; /* private to neighbours.c; 0: not known */
-	uint32_t data_rank; /* private to ranks.c; 0: not known */
-	/* The rest is zero until residents_study. */
+	uint32_t data_rank; /* private to data_rank.c; 0: not known */
+	/* The rest is zero until project_service_study. */
 	int is_studied;
 	struct group group;
 	int is_one_off;
@@ -67,11 +67,15 @@ struct resident {
 };
 
 /* What a pass has found out so far. */
-struct residents {
-	struct resident **projects; /* the first of each that is listed; sorted */
+struct project_services {
+	struct project_service **projects; /* the first of each that is listed; sorted */
 	uint32_t count;
 	struct list *sharers, *watchers; /* NULL: not listed yet */
-	enum { DEPARTURES_UNKNOWN, DEPARTURES_NONE, DEPARTURES_POSSIBLE } departures;
+	enum {
+		LIVE_MIGRATIONS_UNKNOWN,
+		LIVE_MIGRATIONS_NONE,
+		LIVE_MIGRATIONS_POSSIBLE
+	} live_migrations;
 };
 
 /* A need of the kind AFFINITY_NEIGHBOURS. */
@@ -81,8 +85,8 @@ struct sharer {
 };
 
 /* Neighbours, theirs, and so on. */
-struct party {
-	struct resident **members;
+struct neighbours {
+	struct project_service **members;
 	uint32_t count;
 };
 
@@ -91,103 +95,112 @@ static inline bool is_same_node(const char *a, const char *b)
 	return a && b && strcmp(a, b) == 0;
 }
 
-/* ---- residents.c ---- */
+/* ---- project_service.c ---- */
 
-struct residents *residents_of_pass(struct pass *turn);
+struct project_services *project_service_of_pass(struct pass *turn);
 /* Returns the first resident of that project, or NULL. */
-struct resident *residents_of_project(struct pass *turn, const char *project);
+struct project_service *project_service_first(struct pass *turn, const char *project);
 /* Returns the first resident of the project after r's, or NULL. r NULL: of the first project. */
-struct resident *residents_next_project(struct pass *turn, const struct resident *r);
+struct project_service *project_service_next_project(struct pass *turn,
+						     const struct project_service *r);
 /* Returns the swarm's struct sharer, sorted by what they share. */
-const struct list *residents_sharers(struct pass *turn);
-/* Returns the swarm's watchers: struct resident *, sorted. */
-const struct list *residents_watchers(struct pass *turn);
+const struct list *project_service_sharers(struct pass *turn);
+/* Returns the swarm's watchers: struct project_service *, sorted. */
+const struct list *project_service_watchers(struct pass *turn);
 /* Returns 1 if a comes first, by project and name. */
-bool residents_precede(const struct resident *a, const struct resident *b);
+bool project_service_precedes(const struct project_service *a, const struct project_service *b);
 /* Returns the studied resident, or NULL. s may be NULL. */
-struct resident *residents_find(struct pass *turn, const struct service *s);
+struct project_service *project_service_find(struct pass *turn, const struct service *s);
 /* Returns 1 for a single container that sees the containers of its host. */
-int residents_is_watcher(const struct resident *r);
+int project_service_is_watcher(const struct project_service *r);
 /* Returns r. */
-struct resident *residents_study(struct pass *turn, struct resident *r);
+struct project_service *project_service_study(struct pass *turn, struct project_service *r);
 /* Returns the first of its volumes, or NULL. */
-const struct volume *residents_first_volume(const struct state *s, const struct resident *r);
+const struct volume *project_service_first_volume(const struct state *s,
+						  const struct project_service *r);
 /* Returns 1 if a task of the service should run on that node. */
-int residents_has_task_on(const struct state *s, const struct resident *r, const char *node_id);
+int project_service_has_task_on(const struct state *s, const struct project_service *r,
+				const char *node_id);
 /* Returns 1 if the service has a need of its host that no constraint has lifted. */
-int residents_needs_host(const struct resident *r);
+int project_service_needs_host(const struct project_service *r);
 /* Returns the node on which that need holds a service without data, or NULL. */
-const char *residents_pin(const struct state *s, const struct resident *r);
+const char *project_service_pin(const struct state *s, const struct project_service *r);
 /* Returns 1 if needed_id would be that node for a single replica. */
-int residents_may_be_pinned(const struct state *s, const struct resident *r);
+int project_service_may_be_pinned(const struct state *s, const struct project_service *r);
 /* Returns 1 if an operator lets services leave that node although they need it. */
-int residents_is_lifted(const struct state *s, const char *node_id);
+int project_service_is_lifted(const struct state *s, const char *node_id);
 /* Returns 1 if the node has the labels, platform and devices for the service and its group. */
-int residents_fit(struct pass *turn, const struct resident *r, const char *node_id);
+int project_service_fits(struct pass *turn, const struct project_service *r, const char *node_id);
 /* Returns the node of the first of these volumes (struct mounted) that has data, or NULL.
  * followed: 1 judges by the volumes that the task only follows, 0 by the others. */
-const char *residents_locate(const struct state *s, const struct list *volumes, int followed);
+const char *project_service_locate(const struct state *s, const struct list *volumes, int followed);
 
-/* ---- home.c ---- */
+/* ---- project_home.c ---- */
 
-const struct project_home *home_find(struct pass *turn, const struct resident *r);
+const struct project_home *project_home_find(struct pass *turn, const struct project_service *r);
 /* Returns the id of the node that one service speaks for by that rule, or NULL. */
-const char *home_vote(struct pass *turn, const struct resident *r, enum home_rule rule);
+const char *project_home_vote(struct pass *turn, const struct project_service *r,
+			      enum home_rule rule);
 /* Returns the service with the engine's socket that r follows by HOME_WATCHER, or NULL. */
-const struct resident *home_find_watcher(struct pass *turn, const struct resident *r);
+const struct project_service *project_home_find_watcher(struct pass *turn,
+							const struct project_service *r);
 /* Returns the one home that counts for neighbours of several projects. */
-const struct project_home *home_of_party(struct pass *turn, const struct party *p);
+const struct project_home *neighbours_home(struct pass *turn, const struct neighbours *p);
 /* Returns the neighbour for whose sake r would leave that node again, although neither has data or
  * a need of its host: it cannot run there, or its project's home counts. Else NULL. */
-const struct resident *home_find_objector(struct pass *turn, struct resident *r, const char *to);
-/* Lets home_find judge the project again. */
-void home_forget(struct resident *r);
+const struct project_service *neighbours_find_objector(struct pass *turn, struct project_service *r,
+						       const char *to);
+/* Lets project_home_find judge the project again. */
+void project_home_forget(struct project_service *r);
 
-/* ---- departure.c, obstacles.c ---- */
+/* ---- live_migration.c, move_check.c ---- */
 
 /* Returns 1 if the service belongs on its project's home. r may be NULL. */
-int departure_is_with_home(struct pass *turn, const struct resident *r);
+int project_service_is_with_home(struct pass *turn, const struct project_service *r);
 /* Returns 1 if another project's data or need keeps a service without data away from that node. On
  * the home, that forbids a move; elsewhere the service stays behind. */
-int departure_is_held_by_stranger(struct pass *turn, const struct resident *r, const char *to);
+int neighbours_is_held_by_other_project(struct pass *turn, const struct project_service *r,
+					const char *to);
 /* Returns a task of `compose run` that may write to v, or NULL. */
-const struct task *departure_find_one_off(struct pass *turn, const struct volume *v);
+const struct task *move_check_find_one_off(struct pass *turn, const struct volume *v);
 /* Returns `obstacle` for a departure from a drained node. */
-const char *departure_find_drain_obstacle(struct pass *turn, const struct project_data *data,
-					  const struct departure *d);
+const char *move_check_find_drain_obstacle(struct pass *turn, const struct project_data *data,
+					   const struct live_migration *d);
 
-/* ---- ranks.c ---- */
+/* ---- data_rank.c ---- */
 
 /* Of two neighbours, the one of lower rank goes to the other. */
 enum { RANK_MOVABLE, RANK_PINNED, RANK_DATA, RANK_EXPENDABLE_DATA, RANK_COPIED_DATA };
 
 /* Returns at least RANK_DATA. r has its party. */
-uint32_t ranks_of_data(struct pass *turn, struct resident *r);
+uint32_t data_rank_find(struct pass *turn, struct project_service *r);
 /* Returns 1 if a folder of one lies within a folder of the other. */
-int ranks_are_nested(const struct resident *a, const struct resident *b);
+int data_rank_are_nested(const struct project_service *a, const struct project_service *b);
 
 /* ---- neighbours.c ---- */
 
 /* Returns r's party, of which r is a member. */
-const struct party *neighbours_find(struct pass *turn, struct resident *r);
+const struct neighbours *neighbours_find(struct pass *turn, struct project_service *r);
 /* Returns how many of its members the node fits. */
-uint32_t neighbours_count_fitting(struct pass *turn, const struct party *p, const char *node_id);
+uint32_t neighbours_count_fitting(struct pass *turn, const struct neighbours *p,
+				  const char *node_id);
 /* Returns the node of a member's data, else of its pin, else its site; or NULL. */
-const char *neighbours_place(const struct state *s, const struct resident *r);
+const char *project_service_place(const struct state *s, const struct project_service *r);
 /* Returns 1 if that place is more than a site. */
-int neighbours_is_fixed(const struct state *s, const struct resident *r);
+int project_service_is_fixed(const struct state *s, const struct project_service *r);
 /* Returns the member, perhaps r itself, whose place r should have. NULL: r has no neighbours, or
  * no member has a place that fits r. */
-const struct resident *neighbours_lead(struct pass *turn, struct resident *r);
+const struct project_service *neighbours_lead(struct pass *turn, struct project_service *r);
 /* Returns another member at the lead's place, or NULL. */
-const struct resident *neighbours_beside(struct pass *turn, struct resident *r);
+const struct project_service *neighbours_beside(struct pass *turn, struct project_service *r);
 /* Returns a neighbour at another place than node_id, to which r could come; or NULL. */
-const struct resident *neighbours_apart(struct pass *turn, struct resident *r, const char *node_id);
+const struct project_service *neighbours_apart(struct pass *turn, struct project_service *r,
+					       const char *node_id);
 /* Returns the need for which r runs with the other member. */
-const struct affinity_need *neighbours_reason(const struct resident *r,
-					      const struct resident *other);
+const struct affinity_need *neighbours_reason(const struct project_service *r,
+					      const struct project_service *other);
 
-/* ---- explain.c ---- */
+/* ---- affinity_report.c ---- */
 
 /* How a service that does not really need its host gets free of it. */
 #define EXPLAIN_CONSTRAINT \
@@ -195,13 +208,14 @@ const struct affinity_need *neighbours_reason(const struct resident *r,
 #define EXPLAIN_ANY_HOST "if it can run elsewhere, " EXPLAIN_CONSTRAINT
 
 /* Returns a clause with the service's name, and its data or else its need. r has either. */
-const char *explain_hold(struct pass *turn, const struct resident *r);
+const char *affinity_report_hold(struct pass *turn, const struct project_service *r);
 /* Return why a task waits for that host, or for that neighbour's. what: the obstacle there. */
-const char *explain_host(struct pass *turn, const struct resident *r, const char *node_id,
-			 const char *what);
-const char *explain_neighbour(struct pass *turn, const struct resident *r,
-			      const struct resident *other, const char *what);
+const char *affinity_report_host(struct pass *turn, const struct project_service *r,
+				 const char *node_id, const char *what);
+const char *affinity_report_neighbour(struct pass *turn, const struct project_service *r,
+				      const struct project_service *other, const char *what);
 /* Returns why a task waits for the host that it needs, which the volumes that it follows have left.
  * volumes: its bound ones. */
-const char *explain_left_behind(struct pass *turn, struct resident *r, const struct list *volumes);
+const char *affinity_report_left_behind(struct pass *turn, struct project_service *r,
+					const struct list *volumes);
 #endif

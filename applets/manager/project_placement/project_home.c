@@ -3,21 +3,21 @@
  * Easy to get wrong: tasks move to the home, and the home depends on where tasks are. So each rule
  * must give the same node after such a move, and no two projects may follow each other. */
 #include "applets/manager/pass/service_pass.h"
-#include "applets/manager/volumes/affinity/private.h"
+#include "applets/manager/project_placement/private.h"
 #include "applets/lib/model/interface.h"
 
 /* Each returns the node that one service speaks for, or NULL. */
-typedef const char *vote_function(struct pass *turn, const struct resident *r);
+typedef const char *vote_function(struct pass *turn, const struct project_service *r);
 
-static const char *vote_by_move(struct pass *turn, const struct resident *r)
+static const char *vote_by_move(struct pass *turn, const struct project_service *r)
 {
 	(void)turn;
 	return r->move && r->move->state == PROJECT_MOVING ? r->move->to : NULL;
 }
 
-static const char *find_data_node(struct pass *turn, const struct resident *r)
+static const char *find_data_node(struct pass *turn, const struct project_service *r)
 {
-	const struct volume *v = residents_first_volume(turn->state, r);
+	const struct volume *v = project_service_first_volume(turn->state, r);
 
 	if (v && v->move && v->move->to)
 		return v->move->to;
@@ -26,32 +26,32 @@ static const char *find_data_node(struct pass *turn, const struct resident *r)
 
 /* The data of a service with a constraint stays behind in a failover, and must not call the project
  * back. */
-static const char *vote_by_data(struct pass *turn, const struct resident *r)
+static const char *vote_by_data(struct pass *turn, const struct project_service *r)
 {
 	if (!find_data_node(turn, r) || !project_data_is_placed(turn, r->service))
 		return find_data_node(turn, r);
-	for (const struct resident *o = r->first; o < r->end; o++) {
-		if (find_data_node(turn, o) && departure_is_with_home(turn, o))
+	for (const struct project_service *o = r->first; o < r->end; o++) {
+		if (find_data_node(turn, o) && project_service_is_with_home(turn, o))
 			return NULL;
 	}
 	return find_data_node(turn, r);
 }
 
-static const char *vote_by_need(struct pass *turn, const struct resident *r)
+static const char *vote_by_need(struct pass *turn, const struct project_service *r)
 {
-	return residents_pin(turn->state, r);
+	return project_service_pin(turn->state, r);
 }
 
 /* A project that an outage or a drain has sent elsewhere stays there. */
-static const char *vote_by_choice(struct pass *turn, const struct resident *r)
+static const char *vote_by_choice(struct pass *turn, const struct project_service *r)
 {
 	const struct project_move *move = r->move;
 	int is_there = 0, is_elsewhere = 0;
 
 	if (!move || move->state != PROJECT_MOVED ||
-	    !bound_is_open(state_node(turn->state, move->to)))
+	    !node_query_is_open(state_node(turn->state, move->to)))
 		return NULL;
-	for (const struct resident *o = r->first; o < r->end; o++) {
+	for (const struct project_service *o = r->first; o < r->end; o++) {
 		is_there |= o->is_single && is_same_node(o->site_id, move->to);
 		is_elsewhere |= o->is_single && o->site_id;
 	}
@@ -59,22 +59,23 @@ static const char *vote_by_choice(struct pass *turn, const struct resident *r)
 }
 
 /* Returns the host that the service was first deployed to, if that can take it; else NULL. */
-static const char *find_origin(struct pass *turn, const struct resident *r)
+static const char *find_origin(struct pass *turn, const struct project_service *r)
 {
 	const char *origin = settings_of_service(&r->service->spec).origin;
 
-	return bound_is_open(state_node(turn->state, origin)) && residents_fit(turn, r, origin) ?
+	return node_query_is_open(state_node(turn->state, origin)) &&
+			       project_service_fits(turn, r, origin) ?
 		       origin :
 		       NULL;
 }
 
-static const char *vote_by_origin(struct pass *turn, const struct resident *r)
+static const char *vote_by_origin(struct pass *turn, const struct project_service *r)
 {
-	return residents_needs_host(r) ? find_origin(turn, r) : NULL;
+	return project_service_needs_host(r) ? find_origin(turn, r) : NULL;
 }
 
 /* Programs of that host may use the address, and reach it only there. */
-static const char *vote_by_address(struct pass *turn, const struct resident *r)
+static const char *vote_by_address(struct pass *turn, const struct project_service *r)
 {
 	return r->is_single && interface_is_fixed(&r->service->spec.task_template) ?
 		       find_origin(turn, r) :
@@ -82,24 +83,25 @@ static const char *vote_by_address(struct pass *turn, const struct resident *r)
 }
 
 /* Only an older watcher than the project's own counts. */
-const struct resident *home_find_watcher(struct pass *turn, const struct resident *r)
+const struct project_service *project_home_find_watcher(struct pass *turn,
+							const struct project_service *r)
 {
-	const struct list *watchers = residents_watchers(turn);
-	const struct resident *found = NULL;
+	const struct list *watchers = project_service_watchers(turn);
+	const struct project_service *found = NULL;
 	int64_t oldest_ns = INT64_MAX;
 
 	for (uint32_t i = 0; i < watchers->count; i++) {
-		const struct resident *w = *LIST_AT(watchers, struct resident *, i);
+		const struct project_service *w = *LIST_AT(watchers, struct project_service *, i);
 
 		if (w->first == r->first && w->service->meta.created_at < oldest_ns)
 			oldest_ns = w->service->meta.created_at;
 	}
 	for (uint32_t i = 0; i < watchers->count; i++) {
-		struct resident *w = *LIST_AT(watchers, struct resident *, i);
+		struct project_service *w = *LIST_AT(watchers, struct project_service *, i);
 
 		if (w->service->meta.created_at >= oldest_ns ||
 		    !service_shares_network(r->service, w->service) ||
-		    !neighbours_place(turn->state, residents_study(turn, w)))
+		    !project_service_place(turn->state, project_service_study(turn, w)))
 			continue;
 		found = w;
 		oldest_ns = w->service->meta.created_at;
@@ -107,39 +109,40 @@ const struct resident *home_find_watcher(struct pass *turn, const struct residen
 	return found;
 }
 
-static const char *vote_by_watcher(struct pass *turn, const struct resident *r)
+static const char *vote_by_watcher(struct pass *turn, const struct project_service *r)
 {
-	const struct resident *watcher = home_find_watcher(turn, r);
+	const struct project_service *watcher = project_home_find_watcher(turn, r);
 
-	return watcher ? neighbours_place(turn->state, watcher) : NULL;
+	return watcher ? project_service_place(turn->state, watcher) : NULL;
 }
 
-static const char *vote_by_site(struct pass *turn, const struct resident *r)
+static const char *vote_by_site(struct pass *turn, const struct project_service *r)
 {
 	(void)turn;
 	return r->is_single ? r->site_id : NULL;
 }
 
-/* Only there do tasks see the changes of a read-only bind (model/sent.h). */
-static const char *vote_by_source(struct pass *turn, const struct resident *r)
+/* Only there do tasks see the changes of a read-only bind (model/projected.h). */
+static const char *vote_by_source(struct pass *turn, const struct project_service *r)
 {
-	struct slice lines = slice_of(settings_of_service(&r->service->spec).sent_sources);
+	struct slice lines = slice_of(settings_of_service(&r->service->spec).projected_sources);
 	const struct node *n =
 		state_node(turn->state, arena_str(turn->arena, slice_cut(&lines, '\n')));
 
-	return bound_is_open(n) ? n->meta.id : NULL;
+	return node_query_is_open(n) ? n->meta.id : NULL;
 }
 
-static const char *vote_by_peer(struct pass *turn, const struct resident *r)
+static const char *vote_by_peer(struct pass *turn, const struct project_service *r)
 {
-	const struct volume *v = residents_first_volume(turn->state, r);
+	const struct volume *v = project_service_first_volume(turn->state, r);
 
 	return v && v->copy ? v->copy->peer : NULL;
 }
 
 /* Returns the node with the most votes, an open one first; or NULL. Of equal nodes, that with more
  * of the project's tasks wins. */
-static const char *count_votes(struct pass *turn, const struct resident *r, vote_function *vote)
+static const char *count_votes(struct pass *turn, const struct project_service *r,
+			       vote_function *vote)
 {
 	const uint32_t count = (uint32_t)(r->end - r->first);
 	const char **votes = arena_array(turn->arena, count, sizeof(*votes));
@@ -157,7 +160,7 @@ static const char *count_votes(struct pass *turn, const struct resident *r, vote
 			same += is_same_node(votes[i], votes[k]);
 			tasks += is_same_node(votes[i], r->first[k].site_id);
 		}
-		same += bound_is_open(state_node(turn->state, votes[i])) ? count : 0;
+		same += node_query_is_open(state_node(turn->state, votes[i])) ? count : 0;
 		if (same * (count + 1) + tasks > best_score) {
 			best = votes[i];
 			best_score = same * (count + 1) + tasks;
@@ -177,20 +180,21 @@ static const struct {
 	[HOME_ADDRESS] = { vote_by_address, 0 }, [HOME_SOURCE] = { vote_by_source, 0 },
 };
 
-const char *home_vote(struct pass *turn, const struct resident *r, enum home_rule rule)
+const char *project_home_vote(struct pass *turn, const struct project_service *r,
+			      enum home_rule rule)
 {
-	(void)home_find(turn, r); /* the votes read the study of the whole project */
+	(void)project_home_find(turn, r); /* the votes read the study of the whole project */
 	return r->is_one_off ? NULL : home_rules[rule].vote(turn, r);
 }
 
-const struct project_home *home_find(struct pass *turn, const struct resident *r)
+const struct project_home *project_home_find(struct pass *turn, const struct project_service *r)
 {
 	if (r->first->home)
 		return r->first->home;
 	struct project_home *home = r->first->home = arena_new(turn->arena, sizeof(*home));
 
-	for (struct resident *one = r->first; one < r->end; one++)
-		(void)residents_study(turn, one); /* the votes read the results */
+	for (struct project_service *one = r->first; one < r->end; one++)
+		(void)project_service_study(turn, one); /* the votes read the results */
 	for (enum home_rule i = 0; i < HOME_RULES && !home->refuge_id; i++) {
 		const char *node_id = count_votes(turn, r, home_rules[i].vote);
 
@@ -202,7 +206,7 @@ const struct project_home *home_find(struct pass *turn, const struct resident *r
 			home->gathers =
 				home_rules[i].gathers && project_data_find(turn, r->project);
 		}
-		if (bound_is_open(state_node(turn->state, node_id)))
+		if (node_query_is_open(state_node(turn->state, node_id)))
 			home->refuge_id = node_id;
 	}
 	return home;
@@ -210,65 +214,66 @@ const struct project_home *home_find(struct pass *turn, const struct resident *r
 
 const char *affinity_find_home(struct pass *turn, const char *project)
 {
-	const struct resident *first = residents_of_project(turn, project);
+	const struct project_service *first = project_service_first(turn, project);
 
-	return first ? home_find(turn, first)->node_id : NULL;
+	return first ? project_home_find(turn, first)->node_id : NULL;
 }
 
 /* Other projects follow a watcher, so the oldest watcher must follow none of them. chosen: a
  * resident whose project's home counts as firm, or NULL. */
-static int64_t rate_claim(struct pass *turn, const struct resident *r,
-			  const struct resident *chosen)
+static int64_t rate_claim(struct pass *turn, const struct project_service *r,
+			  const struct project_service *chosen)
 {
-	if (residents_is_watcher(r))
+	if (project_service_is_watcher(r))
 		return INT64_MAX - r->service->meta.created_at;
 	if (!r->is_single)
 		return 0;
-	return 1 + (home_find(turn, r)->is_firm || (chosen && chosen->first == r->first));
+	return 1 + (project_home_find(turn, r)->is_firm || (chosen && chosen->first == r->first));
 }
 
-static const struct resident *find_claimant(struct pass *turn, const struct party *p,
-					    const struct resident *chosen)
+static const struct project_service *find_claimant(struct pass *turn, const struct neighbours *p,
+						   const struct project_service *chosen)
 {
-	const struct resident *best = p->members[0];
+	const struct project_service *best = p->members[0];
 
 	for (uint32_t i = 1; i < p->count; i++) {
 		const int64_t lead =
 			rate_claim(turn, p->members[i], chosen) - rate_claim(turn, best, chosen);
 
-		if (lead > 0 || (lead == 0 && residents_precede(p->members[i], best)))
+		if (lead > 0 || (lead == 0 && project_service_precedes(p->members[i], best)))
 			best = p->members[i];
 	}
 	return best;
 }
 
-const struct project_home *home_of_party(struct pass *turn, const struct party *p)
+const struct project_home *neighbours_home(struct pass *turn, const struct neighbours *p)
 {
-	return home_find(turn, find_claimant(turn, p, NULL));
+	return project_home_find(turn, find_claimant(turn, p, NULL));
 }
 
-const struct resident *home_find_objector(struct pass *turn, struct resident *r, const char *to)
+const struct project_service *neighbours_find_objector(struct pass *turn, struct project_service *r,
+						       const char *to)
 {
-	const struct resident *lead = neighbours_lead(turn, r);
+	const struct project_service *lead = neighbours_lead(turn, r);
 
-	if (!lead || neighbours_is_fixed(turn->state, lead))
+	if (!lead || project_service_is_fixed(turn->state, lead))
 		return NULL;
-	const struct party *p = r->party;
+	const struct neighbours *p = r->neighbours;
 	const int fits_here = neighbours_count_fitting(turn, p, r->site_id) == p->count;
 
 	for (uint32_t i = 0; i < p->count && fits_here; i++) {
-		if (!residents_fit(turn, p->members[i], to))
+		if (!project_service_fits(turn, p->members[i], to))
 			return p->members[i];
 	}
-	const struct resident *claimant = find_claimant(turn, p, r);
-	const struct project_home *home = home_find(turn, claimant);
+	const struct project_service *claimant = find_claimant(turn, p, r);
+	const struct project_home *home = project_home_find(turn, claimant);
 
 	if (claimant->first == r->first || !home->gathers || is_same_node(home->node_id, to))
 		return NULL;
 	return claimant;
 }
 
-void home_forget(struct resident *r)
+void project_home_forget(struct project_service *r)
 {
 	r->first->home = NULL;
 }

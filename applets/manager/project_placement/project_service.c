@@ -2,9 +2,9 @@
  *
  * A pass lists a project at the first question about it. */
 #include <stdlib.h>
-#include "applets/manager/placement/needs.h"
-#include "applets/manager/volumes/affinity/private.h"
-#include "applets/manager/volumes/facts/origins.h"
+#include "applets/manager/placement/requirements.h"
+#include "applets/manager/project_placement/private.h"
+#include "applets/manager/mounts/folder_origin.h"
 #include "applets/lib/model/condition.h"
 
 static int compare_services(const struct service *a, const struct service *b)
@@ -14,30 +14,30 @@ static int compare_services(const struct service *a, const struct service *b)
 	return order ? order : strcmp(a->spec.name, b->spec.name);
 }
 
-bool residents_precede(const struct resident *a, const struct resident *b)
+bool project_service_precedes(const struct project_service *a, const struct project_service *b)
 {
 	return a->first == b->first ? a < b : strcmp(a->project, b->project) < 0;
 }
 
 static int has_needs(const struct service *s)
 {
-	return s && affinity_is_set(&s->spec) && s->spec.task_template.container_spec;
+	return s && affinity_label_is_set(&s->spec) && s->spec.task_template.container_spec;
 }
 
-int residents_is_watcher(const struct resident *r)
+int project_service_is_watcher(const struct project_service *r)
 {
 	const struct service_spec *spec = &r->service->spec;
 
-	return affinity_find(&r->needs, AFFINITY_ENGINE) && spec->mode.replicated &&
+	return affinity_label_find(&r->needs, AFFINITY_ENGINE) && spec->mode.replicated &&
 	       group_replicas(r->service) == 1 &&
 	       !labels_get(&spec->task_template.container_spec->labels, ONE_OFF_LABEL);
 }
 
-struct residents *residents_of_pass(struct pass *turn)
+struct project_services *project_service_of_pass(struct pass *turn)
 {
-	if (!turn->residents)
-		turn->residents = arena_new(turn->arena, sizeof(*turn->residents));
-	return turn->residents;
+	if (!turn->project_services)
+		turn->project_services = arena_new(turn->arena, sizeof(*turn->project_services));
+	return turn->project_services;
 }
 
 /* ---- one project ---- */
@@ -49,7 +49,7 @@ static int compare_names(const void *left, const void *right)
 	return strcmp((*a)->spec.name, (*b)->spec.name);
 }
 
-static struct resident *list_project(struct pass *turn, const char *project)
+static struct project_service *list_project(struct pass *turn, const char *project)
 {
 	const struct service **services = NULL;
 	struct stacks_cursor it;
@@ -65,23 +65,24 @@ static struct resident *list_project(struct pass *turn, const char *project)
 	if (!count)
 		return NULL;
 	const struct project_record *record = state_project(turn->state, project);
-	struct resident *all = arena_array(turn->arena, count, sizeof(*all));
+	struct project_service *all = arena_array(turn->arena, count, sizeof(*all));
 	const char *name = stacks_name_of(services[0]); /* the argument may not last */
 
 	qsort(services, count, sizeof(void *), compare_names);
 	for (uint32_t i = 0; i < count; i++)
-		all[i] = (struct resident){ .service = services[i],
-					    .project = name,
-					    .move = record ? record->move : NULL,
-					    .needs = affinity_read(turn->arena, &services[i]->spec),
-					    .first = all,
-					    .end = all + count };
+		all[i] = (struct project_service){ .service = services[i],
+						   .project = name,
+						   .move = record ? record->move : NULL,
+						   .needs = affinity_label_read(turn->arena,
+										&services[i]->spec),
+						   .first = all,
+						   .end = all + count };
 	return all;
 }
 
-struct resident *residents_of_project(struct pass *turn, const char *project)
+struct project_service *project_service_first(struct pass *turn, const char *project)
 {
-	struct residents *x = residents_of_pass(turn);
+	struct project_services *x = project_service_of_pass(turn);
 	uint32_t first = 0, end = x->count;
 
 	while (first < end) {
@@ -95,7 +96,7 @@ struct resident *residents_of_project(struct pass *turn, const char *project)
 		else
 			end = middle;
 	}
-	struct resident *r = list_project(turn, project);
+	struct project_service *r = list_project(turn, project);
 
 	if (!r)
 		return NULL;
@@ -106,13 +107,14 @@ struct resident *residents_of_project(struct pass *turn, const char *project)
 	return r;
 }
 
-struct resident *residents_next_project(struct pass *turn, const struct resident *r)
+struct project_service *project_service_next_project(struct pass *turn,
+						     const struct project_service *r)
 {
 	const struct stacks *stacks = &turn->state->stacks;
 
 	for (const char *name = stacks_after(stacks, r ? r->project : NULL); name;
 	     name = stacks_after(stacks, name)) {
-		struct resident *first = residents_of_project(turn, name);
+		struct project_service *first = project_service_first(turn, name);
 
 		if (first)
 			return first;
@@ -122,12 +124,13 @@ struct resident *residents_next_project(struct pass *turn, const struct resident
 
 static int compare_to_resident(const void *name, const void *r)
 {
-	return strcmp(name, ((const struct resident *)r)->service->spec.name);
+	return strcmp(name, ((const struct project_service *)r)->service->spec.name);
 }
 
-static struct resident *find_unstudied(struct pass *turn, const struct service *s)
+static struct project_service *find_unstudied(struct pass *turn, const struct service *s)
 {
-	struct resident *all = has_needs(s) ? residents_of_project(turn, stacks_name_of(s)) : NULL;
+	struct project_service *all =
+		has_needs(s) ? project_service_first(turn, stacks_name_of(s)) : NULL;
 
 	if (!all)
 		return NULL;
@@ -135,11 +138,11 @@ static struct resident *find_unstudied(struct pass *turn, const struct service *
 		       compare_to_resident);
 }
 
-struct resident *residents_find(struct pass *turn, const struct service *s)
+struct project_service *project_service_find(struct pass *turn, const struct service *s)
 {
-	struct resident *r = find_unstudied(turn, s);
+	struct project_service *r = find_unstudied(turn, s);
 
-	return r ? residents_study(turn, r) : NULL;
+	return r ? project_service_study(turn, r) : NULL;
 }
 
 /* ---- those that concern other projects ---- */
@@ -154,7 +157,7 @@ static int compare_sharers(const void *left, const void *right)
 
 static void add_shared_names(struct arena *a, const struct service *s, struct list *all)
 {
-	const struct list needs = affinity_read(a, &s->spec);
+	const struct list needs = affinity_label_read(a, &s->spec);
 
 	for (uint32_t i = 0; i < needs.count && has_needs(s); i++) {
 		const struct affinity_need *need = LIST_AT(&needs, struct affinity_need, i);
@@ -167,11 +170,11 @@ static void add_shared_names(struct arena *a, const struct service *s, struct li
 	}
 }
 
-const struct list *residents_sharers(struct pass *turn)
+const struct list *project_service_sharers(struct pass *turn)
 {
-	if (residents_of_pass(turn)->sharers)
-		return turn->residents->sharers;
-	struct list *all = turn->residents->sharers = arena_new(turn->arena, sizeof(*all));
+	if (project_service_of_pass(turn)->sharers)
+		return turn->project_services->sharers;
+	struct list *all = turn->project_services->sharers = arena_new(turn->arena, sizeof(*all));
 
 	for (struct map_entry *e = map_first(&turn->state->stacks.sharers); e; e = map_next(e))
 		add_shared_names(turn->arena, e->value, all);
@@ -182,24 +185,24 @@ const struct list *residents_sharers(struct pass *turn)
 
 static int compare_watchers(const void *left, const void *right)
 {
-	const struct resident *const *a = left, *const *b = right;
+	const struct project_service *const *a = left, *const *b = right;
 
 	return compare_services((*a)->service, (*b)->service);
 }
 
-const struct list *residents_watchers(struct pass *turn)
+const struct list *project_service_watchers(struct pass *turn)
 {
-	if (residents_of_pass(turn)->watchers)
-		return turn->residents->watchers;
-	struct list *all = turn->residents->watchers = arena_new(turn->arena, sizeof(*all));
+	if (project_service_of_pass(turn)->watchers)
+		return turn->project_services->watchers;
+	struct list *all = turn->project_services->watchers = arena_new(turn->arena, sizeof(*all));
 
 	for (struct map_entry *e = map_first(&turn->state->stacks.watchers); e; e = map_next(e)) {
-		struct resident *r = find_unstudied(turn, e->value);
+		struct project_service *r = find_unstudied(turn, e->value);
 
-		if (!r || !residents_is_watcher(r))
+		if (!r || !project_service_is_watcher(r))
 			continue;
 		all->items = arena_grow(turn->arena, all->items, all->count, sizeof(void *));
-		*LIST_AT(all, struct resident *, all->count++) = r;
+		*LIST_AT(all, struct project_service *, all->count++) = r;
 	}
 	if (all->count)
 		qsort(all->items, all->count, sizeof(void *), compare_watchers);
@@ -213,7 +216,7 @@ static int has_constraints(const struct service_spec *spec)
 	return spec->task_template.placement && spec->task_template.placement->constraints.count;
 }
 
-static void study_spec(struct resident *r)
+static void study_spec(struct project_service *r)
 {
 	const struct service_spec *spec = &r->service->spec;
 	const struct placement *p = spec->task_template.placement;
@@ -224,17 +227,17 @@ static void study_spec(struct resident *r)
 	r->has_replicas = group_replicas(r->service) > 1 || settings_of_service(spec).autoscale.max;
 	r->is_single = !r->has_replicas && !has_constraints(spec) &&
 		       !(p && (p->preferences.count || p->max_replicas));
-	r->host_need = affinity_find(&r->needs, AFFINITY_NETWORK);
+	r->host_need = affinity_label_find(&r->needs, AFFINITY_NETWORK);
 	if (!r->host_need && !r->has_replicas)
-		r->host_need = affinity_find(&r->needs, AFFINITY_HOST);
+		r->host_need = affinity_label_find(&r->needs, AFFINITY_HOST);
 }
 
 /* s: the service itself, or another member of its group. */
-static void study_volumes(struct pass *turn, struct resident *r, const struct service *s)
+static void study_volumes(struct pass *turn, struct project_service *r, const struct service *s)
 {
 	const struct list all = mounted_by_slot(turn->arena, s, 1);
 	const int slots_spread =
-		r->has_replicas && !kept_has_folders(s->spec.task_template.container_spec);
+		r->has_replicas && !persistent_has_folders(s->spec.task_template.container_spec);
 
 	for (uint32_t i = 0; i < all.count; i++) {
 		const struct mounted *m = LIST_AT(&all, struct mounted, i);
@@ -249,8 +252,9 @@ static void study_volumes(struct pass *turn, struct resident *r, const struct se
 		r->volumes.items =
 			arena_grow(turn->arena, r->volumes.items, r->volumes.count, sizeof(*m));
 		*LIST_AT(&r->volumes, struct mounted, r->volumes.count++) = *m;
-		if (!r->data_id && kept_path(m->name)) /* a new folder has its place already */
-			r->data_id = origins_first_home(
+		if (!r->data_id &&
+		    persistent_path(m->name)) /* a new folder has its place already */
+			r->data_id = folder_origin_first_home(
 				turn, s, v ? v : &(struct volume){ .name = m->name });
 	}
 }
@@ -262,7 +266,7 @@ static int tells_of_host(const struct task *t)
 	if (t->replaces && (task_is_dead(t) || t->desired_state != TASK_READY))
 		return 0;
 	return t->needed_host || t->follows_home ||
-	       (t->node_id && !t->replaces && (bound_has_started(t) || task_occupies_node(t)));
+	       (t->node_id && !t->replaces && (pinned_has_started(t) || task_occupies_node(t)));
 }
 
 static int is_wanted_task(const struct task *t)
@@ -280,7 +284,7 @@ static int knows_host_better(const struct task *t, const struct task *other)
 
 /* Returns 1 if the task's container stays as it gains a need of all replicas. New replicas may be
  * placed before it has its mark. */
-static int draws_replicas(const struct resident *r, const struct task *t)
+static int draws_replicas(const struct project_service *r, const struct task *t)
 {
 	struct task_spec wanted = r->service->spec.task_template;
 
@@ -300,7 +304,7 @@ static int is_of_failed_move(const struct project_move *move, const struct task 
 }
 
 /* An operator's move takes the need along, also that of a stopped service. told may be NULL. */
-static void follow_move(struct pass *turn, struct resident *r, const struct task *told)
+static void follow_move(struct pass *turn, struct project_service *r, const struct task *told)
 {
 	const struct project_move *move = r->move;
 
@@ -308,11 +312,11 @@ static void follow_move(struct pass *turn, struct resident *r, const struct task
 		return;
 	if (told && told->meta.created_at >= move->at)
 		return;
-	if (residents_fit(turn, r, move->to) && !project_data_is_placed(turn, r->service))
+	if (project_service_fits(turn, r, move->to) && !project_data_is_placed(turn, r->service))
 		r->needed_id = move->to;
 }
 
-static void study_tasks(struct pass *turn, struct resident *r)
+static void study_tasks(struct pass *turn, struct project_service *r)
 {
 	const struct task *told = NULL, *placed = NULL;
 	struct state_tasks it;
@@ -329,7 +333,7 @@ static void study_tasks(struct pass *turn, struct resident *r)
 		    node_fitness(turn, t->node_id) == NODE_FITS)
 			placed = t;
 	}
-	if (r->host_need || affinity_find(&r->needs, AFFINITY_HOST))
+	if (r->host_need || affinity_label_find(&r->needs, AFFINITY_HOST))
 		r->needed_id = told ? told->needed_host : r->service->needed_host;
 	if (told && r->host_need && !told->needed_host &&
 	    (!told->follows_home || draws_replicas(r, told)))
@@ -338,7 +342,7 @@ static void study_tasks(struct pass *turn, struct resident *r)
 	r->site_id = placed ? placed->node_id : NULL;
 }
 
-struct resident *residents_study(struct pass *turn, struct resident *r)
+struct project_service *project_service_study(struct pass *turn, struct project_service *r)
 {
 	if (r->is_studied)
 		return r;
@@ -348,20 +352,20 @@ struct resident *residents_study(struct pass *turn, struct resident *r)
 	study_volumes(turn, r, r->service);
 	for (uint32_t i = 1; i < r->group.count; i++)
 		study_volumes(turn, r, r->group.members[i].service);
-	if (residents_locate(turn->state, &r->volumes, 0))
-		r->data_id = residents_locate(turn->state, &r->volumes, 0);
+	if (project_service_locate(turn->state, &r->volumes, 0))
+		r->data_id = project_service_locate(turn->state, &r->volumes, 0);
 	study_tasks(turn, r);
 	return r;
 }
 
-const char *residents_locate(const struct state *s, const struct list *volumes, int followed)
+const char *project_service_locate(const struct state *s, const struct list *volumes, int followed)
 {
 	for (uint32_t i = 0; i < volumes->count; i++) {
 		const struct mounted *m = LIST_AT(volumes, struct mounted, i);
 		const struct volume *v = state_find(s, OBJECT_VOLUME, m->id);
 		int is_open;
 		const struct volume_holder *h =
-			volume_home(v) ? volume_home(v) : bound_target(s, v, NULL, &is_open);
+			volume_home(v) ? volume_home(v) : holder_choose(s, v, NULL, &is_open);
 
 		if (h && m->is_followed == followed)
 			return h->node_id;
@@ -369,14 +373,16 @@ const char *residents_locate(const struct state *s, const struct list *volumes, 
 	return NULL;
 }
 
-const struct volume *residents_first_volume(const struct state *s, const struct resident *r)
+const struct volume *project_service_first_volume(const struct state *s,
+						  const struct project_service *r)
 {
 	return r->volumes.count ?
 		       state_find(s, OBJECT_VOLUME, LIST_AT(&r->volumes, struct mounted, 0)->id) :
 		       NULL;
 }
 
-int residents_has_task_on(const struct state *s, const struct resident *r, const char *node_id)
+int project_service_has_task_on(const struct state *s, const struct project_service *r,
+				const char *node_id)
 {
 	struct state_tasks it;
 	const struct task *t = state_service_tasks(s, r->service->meta.id, &it);
@@ -386,40 +392,40 @@ int residents_has_task_on(const struct state *s, const struct resident *r, const
 	return t != NULL;
 }
 
-int residents_needs_host(const struct resident *r)
+int project_service_needs_host(const struct project_service *r)
 {
 	return r->host_need && !has_constraints(&r->service->spec);
 }
 
-int residents_is_lifted(const struct state *s, const char *node_id)
+int project_service_is_lifted(const struct state *s, const char *node_id)
 {
 	const struct node *n = state_node(s, node_id);
 
 	return !n || (n->lifts_needs && n->spec.availability == AVAILABILITY_DRAIN);
 }
 
-int residents_may_be_pinned(const struct state *s, const struct resident *r)
+int project_service_may_be_pinned(const struct state *s, const struct project_service *r)
 {
 	return !has_constraints(&r->service->spec) && !r->volumes.count &&
-	       !residents_is_lifted(s, r->needed_id);
+	       !project_service_is_lifted(s, r->needed_id);
 }
 
-const char *residents_pin(const struct state *s, const struct resident *r)
+const char *project_service_pin(const struct state *s, const struct project_service *r)
 {
-	return r->host_need && residents_may_be_pinned(s, r) ? r->needed_id : NULL;
+	return r->host_need && project_service_may_be_pinned(s, r) ? r->needed_id : NULL;
 }
 
 static int fits_service(struct pass *turn, const struct service *s, const struct node *n)
 {
 	const struct task_spec *spec = &s->spec.task_template;
-	const struct needs needs = needs_read(turn->arena, spec);
+	const struct requirements needs = requirements_read(turn->arena, spec);
 
-	return bound_fits(turn->state, spec, n) && platforms_match(&needs.platform, n) &&
-	       !needs_missing(&needs, n) &&
-	       !needs_missing_network(turn->arena, turn->state, spec, n);
+	return node_query_fits(turn->state, spec, n) && platforms_match(&needs.platform, n) &&
+	       !requirements_missing(&needs, n) &&
+	       !requirements_missing_network(turn->arena, turn->state, spec, n);
 }
 
-int residents_fit(struct pass *turn, const struct resident *r, const char *node_id)
+int project_service_fits(struct pass *turn, const struct project_service *r, const char *node_id)
 {
 	const struct node *n = state_node(turn->state, node_id);
 	int fits = n && fits_service(turn, r->service, n);

@@ -1,6 +1,6 @@
 /* Implements spreading.h. */
-#include "applets/manager/volumes/affinity/spreading.h"
-#include "applets/manager/volumes/affinity/private.h"
+#include "applets/manager/project_placement/spreading.h"
+#include "applets/manager/project_placement/private.h"
 
 /* In the order in which projects move. */
 enum mobility {
@@ -37,7 +37,7 @@ static void list_open_nodes(struct spreading *x)
 	for (struct map_entry *e = state_first(s, OBJECT_NODE); e; e = map_next(e)) {
 		const struct node *n = state_entry(e);
 
-		if (!bound_is_open(n))
+		if (!node_query_is_open(n))
 			continue;
 		x->nodes = arena_grow(x->turn->arena, x->nodes, x->node_count, sizeof(*x->nodes));
 		x->nodes[x->node_count++] = (struct spread_node){
@@ -47,9 +47,9 @@ static void list_open_nodes(struct spreading *x)
 }
 
 static int has_foreign_neighbour(struct pass *turn, const struct project_data *data,
-				 struct resident *r)
+				 struct project_service *r)
 {
-	const struct party *p = neighbours_find(turn, r);
+	const struct neighbours *p = neighbours_find(turn, r);
 	uint32_t i = 0;
 
 	while (i < p->count && strings_have(&data->names, p->members[i]->project))
@@ -58,23 +58,24 @@ static int has_foreign_neighbour(struct pass *turn, const struct project_data *d
 }
 
 static enum mobility judge_mobility(struct pass *turn, const struct project_data *data,
-				    struct resident *r, const char *home_id)
+				    struct project_service *r, const char *home_id)
 {
 	static const enum home_rule preferences[] = { HOME_CHOICE, HOME_ADDRESS, HOME_SOURCE };
 
-	if (!data || data->move || residents_is_watcher(r) || home_vote(turn, r, HOME_WATCHER) ||
-	    has_foreign_neighbour(turn, data, r))
+	if (!data || data->move || project_service_is_watcher(r) ||
+	    project_home_vote(turn, r, HOME_WATCHER) || has_foreign_neighbour(turn, data, r))
 		return MOBILITY_NONE;
-	if (r->volumes.count || r->has_loose_data || residents_pin(turn->state, r))
+	if (r->volumes.count || r->has_loose_data || project_service_pin(turn->state, r))
 		return MOBILITY_HELD;
 	for (size_t i = 0; i < sizeof(preferences) / sizeof(*preferences); i++) {
-		if (is_same_node(home_vote(turn, r, preferences[i]), home_id))
+		if (is_same_node(project_home_vote(turn, r, preferences[i]), home_id))
 			return MOBILITY_PREFERS_HOME;
 	}
 	return MOBILITY_FREE;
 }
 
-static uint32_t count_tasks_on(const struct state *s, const struct resident *r, const char *node_id)
+static uint32_t count_tasks_on(const struct state *s, const struct project_service *r,
+			       const char *node_id)
 {
 	struct state_tasks it;
 	uint32_t count = 0;
@@ -87,10 +88,10 @@ static uint32_t count_tasks_on(const struct state *s, const struct resident *r, 
 }
 
 /* Projects that share data move as one, under the name of the first. */
-static void add_project(struct spreading *x, struct resident *first)
+static void add_project(struct spreading *x, struct project_service *first)
 {
 	struct pass *turn = x->turn;
-	const char *home_id = home_find(turn, first)->node_id;
+	const char *home_id = project_home_find(turn, first)->node_id;
 	struct spread_project p = { first->project, .data = project_data_find(turn, first->project),
 				    x->nodes };
 
@@ -98,13 +99,13 @@ static void add_project(struct spreading *x, struct resident *first)
 		p.home++;
 	if (p.home == x->nodes + x->node_count)
 		return;
-	for (struct resident *r = first; r < first->end; r++) {
-		if (r->is_one_off || (!r->volumes.count && !departure_is_with_home(turn, r)))
+	for (struct project_service *r = first; r < first->end; r++) {
+		if (r->is_one_off || (!r->volumes.count && !project_service_is_with_home(turn, r)))
 			continue;
 		const enum mobility own = judge_mobility(turn, p.data, r, home_id);
 
 		if (own == MOBILITY_HELD && !p.hold)
-			p.hold = explain_hold(turn, r);
+			p.hold = affinity_report_hold(turn, r);
 		p.mobility = own > p.mobility ? own : p.mobility;
 		p.tasks += count_tasks_on(turn->state, r, home_id);
 	}
@@ -134,7 +135,7 @@ static struct spread_node *choose_node(const struct spreading *x, const struct s
 		if (n->projects + 2 > p->home->projects || (best && !is_emptier(n, best)) ||
 		    node_is_autonomous(n->node, swarm))
 			continue;
-		if (!departure_find_obstacle(x->turn, p->data, n->node->meta.id, NULL))
+		if (!move_check_find_obstacle(x->turn, p->data, n->node->meta.id, NULL))
 			best = n;
 	}
 	return best;
@@ -175,8 +176,8 @@ struct list spreading_plan(struct pass *turn)
 	struct list moves = { 0 };
 
 	list_open_nodes(&x);
-	for (struct resident *first = residents_next_project(turn, NULL); first && x.node_count;
-	     first = residents_next_project(turn, first))
+	for (struct project_service *first = project_service_next_project(turn, NULL);
+	     first && x.node_count; first = project_service_next_project(turn, first))
 		add_project(&x, first);
 	moves.items = arena_array(turn->arena, x.project_count + 1, sizeof(struct spreading_move));
 	for (enum mobility limit = MOBILITY_PREFERS_HOME; limit <= MOBILITY_HELD; limit++) {

@@ -6,8 +6,8 @@
  *
  * docs/reference/placement.md has the rules that users see.
  */
-#ifndef SB_APPLETS_MANAGER_VOLUMES_AFFINITY_SPREADING_H
-#define SB_APPLETS_MANAGER_VOLUMES_AFFINITY_SPREADING_H
+#ifndef SB_APPLETS_MANAGER_PROJECT_PLACEMENT_SPREADING_H
+#define SB_APPLETS_MANAGER_PROJECT_PLACEMENT_SPREADING_H
 #include "applets/manager/pass/pass.h"
 
 struct spreading_move {

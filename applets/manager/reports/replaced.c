@@ -1,5 +1,5 @@
 /* Implements replaced.h. */
-#include "applets/manager/replaced.h"
+#include "applets/manager/reports/replaced.h"
 #include <string.h>
 
 /* Returns a manager that votes, is reachable, and has the same hostname and address as the dead

@@ -2,8 +2,8 @@
  *
  * docs/reference/nodes.md has the rules that users see.
  */
-#ifndef SB_APPLETS_MANAGER_REPLACED_H
-#define SB_APPLETS_MANAGER_REPLACED_H
+#ifndef SB_APPLETS_MANAGER_REPORTS_REPLACED_H
+#define SB_APPLETS_MANAGER_REPORTS_REPLACED_H
 #include "applets/manager/api/api.h"
 
 /* When a host was installed again, its new node has joined with the same name and address. The old

@@ -3,11 +3,11 @@
  * open one, or reports that are not in the log yet. `news` lists only the last kind, so a pass
  * takes time in proportion to what it writes, not to the number of nodes.
  */
-#include "applets/manager/reports.h"
+#include "applets/manager/reports/reports.h"
 #include <stdio.h>
 #include <string.h>
-#include "applets/manager/authority/authority.h"
-#include "applets/manager/replaced.h"
+#include "applets/manager/authority.h"
+#include "applets/manager/reports/replaced.h"
 #include "applets/manager/new_swarm.h"
 #include "applets/manager/network/allocate.h"
 #include "applets/manager/pass/confinement.h"

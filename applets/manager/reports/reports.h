@@ -3,8 +3,8 @@
  * Reports of agents and decisions of the control loops go into one transaction, so that they never
  * race. No user's change is proposed between (manager.c); a transaction that is refused all the
  * same is written again from the newer state. */
-#ifndef SB_APPLETS_MANAGER_REPORTS_H
-#define SB_APPLETS_MANAGER_REPORTS_H
+#ifndef SB_APPLETS_MANAGER_REPORTS_REPORTS_H
+#define SB_APPLETS_MANAGER_REPORTS_REPORTS_H
 #include "applets/manager/api/api.h"
 #include "applets/manager/manager.h"
 #include "base/ip.h"

@@ -1,23 +1,23 @@
 /* Routes and versions. Implements router.h. */
 #include "applets/manager/router/router.h"
 #include <string.h>
-#include "applets/manager/api/archive.h"
+#include "applets/manager/api/volumes/archive.h"
 #include "applets/manager/api/audit.h"
-#include "applets/manager/api/backups.h"
+#include "applets/manager/api/backups/backups.h"
 #include "applets/manager/api/level_rise.h"
 #include "applets/manager/api/payload_versions.h"
 #include "applets/manager/api/private.h"
-#include "applets/manager/api/evacuation.h"
-#include "applets/manager/api/project_move.h"
-#include "applets/manager/api/projects.h"
-#include "applets/manager/api/volumes.h"
+#include "applets/manager/api/volumes/evacuation.h"
+#include "applets/manager/api/volumes/project_move.h"
+#include "applets/manager/api/volumes/projects.h"
+#include "applets/manager/api/volumes/volumes.h"
 #include "applets/manager/api/warnings.h"
-#include "applets/manager/api/wishes.h"
+#include "applets/manager/api/services/desired_state.h"
 #include "applets/manager/history/history.h"
 #include "applets/manager/migrate/migrate.h"
-#include "applets/manager/monitor/backup_status.h"
-#include "applets/manager/monitor/private.h"
-#include "applets/manager/monitor/projects/project_copy.h"
+#include "applets/manager/health/backup_status.h"
+#include "applets/manager/health/private.h"
+#include "applets/manager/health/project_copy.h"
 #include "applets/manager/router/old_clients.h"
 #include "applets/manager/router/stack_images.h"
 #include "base/mem.h"
@@ -57,7 +57,7 @@ static const struct route routes[] = {
 	{ "GET", "/swarm/unlockkey", swarm_unlock_key, API_KEY, "swarm unlock-key" },
 	{ "POST", "/swarm/unlock", swarm_unlock, API_HERE, "swarm unlock" },
 	{ "POST", "/swarm/batch", batch_run, API_CHANGE, "stack deploy" },
-	{ "GET", "/swarm/stacks/{}/history", record_list, API_READ, NULL },
+	{ "GET", "/swarm/stacks/{}/history", revision_log_list, API_READ, NULL },
 	{ "POST", "/swarm/stacks/{}/images", stack_images_set, API_CHANGE, "stack set-image" },
 	{ "POST", "/swarm/stacks/{}/rollback", rollback_run, API_CHANGE, "stack rollback" },
 	{ "POST", "/swarm/exec/{}", exec_input, API_STREAM, NULL },
@@ -66,12 +66,12 @@ static const struct route routes[] = {
 	{ "POST", "/swarm/volumes/{}/export", archive_export, API_AGENTS, "volume export" },
 	{ "POST", "/swarm/volumes/{}/stage", archive_stage, API_AGENTS, "volume upload" },
 	{ "POST", "/swarm/volumes/{}/import", archive_import, API_CHANGE, "volume import" },
-	{ "POST", "/swarm/volumes/{}/move", volumes_move, API_CHANGE, "volume move" },
-	{ "POST", "/swarm/volumes/{}/copy", volumes_copy, API_CHANGE, NULL },
+	{ "POST", "/swarm/volumes/{}/move", volume_move_post, API_CHANGE, "volume move" },
+	{ "POST", "/swarm/volumes/{}/copy", volume_move_copy_now, API_CHANGE, NULL },
 	{ "POST", "/swarm/volumes/{}/discard", archive_discard, API_AGENTS,
 	  "volume rm --old-data" },
-	{ "POST", "/swarm/volumes/{}/forget", volumes_forget, API_CHANGE, "volume forget" },
-	{ "DELETE", "/swarm/volumes/{}", volumes_remove, API_CHANGE, "volume rm" },
+	{ "POST", "/swarm/volumes/{}/forget", volume_removal_forget, API_CHANGE, "volume forget" },
+	{ "DELETE", "/swarm/volumes/{}", volume_removal_delete, API_CHANGE, "volume rm" },
 	{ "GET", "/swarm/projects", projects_list, API_READ, NULL },
 	{ "GET", "/swarm/projects/{}", projects_inspect, API_READ, NULL },
 	{ "GET", "/swarm/projects/{}/files", projects_files, API_READ, NULL },
@@ -103,15 +103,15 @@ static const struct route routes[] = {
 	{ "DELETE", "/nodes/{}", node_remove, API_CHANGE, "node rm" },
 	{ "GET", "/services", service_list, API_READ, NULL },
 	{ "POST", "/services/create", service_create, API_CHANGE, "service create" },
-	{ "POST", "/services/stop", wishes_stop, API_CHANGE, "service stop" },
-	{ "POST", "/services/start", wishes_start, API_CHANGE, "service start" },
-	{ "POST", "/services/restart", wishes_restart, API_CHANGE, "service restart" },
+	{ "POST", "/services/stop", desired_state_stop, API_CHANGE, "service stop" },
+	{ "POST", "/services/start", desired_state_start, API_CHANGE, "service start" },
+	{ "POST", "/services/restart", desired_state_restart, API_CHANGE, "service restart" },
 	{ "GET", "/services/{}", service_inspect, API_READ, NULL },
 	{ "POST", "/services/{}/update", service_update, API_CHANGE, "service update" },
 	{ "POST", "/services/{}/rebalance", service_rebalance, API_CHANGE, "service rebalance" },
-	{ "POST", "/services/{}/stop", wishes_stop, API_CHANGE, "service stop" },
-	{ "POST", "/services/{}/start", wishes_start, API_CHANGE, "service start" },
-	{ "POST", "/services/{}/restart", wishes_restart, API_CHANGE, "service restart" },
+	{ "POST", "/services/{}/stop", desired_state_stop, API_CHANGE, "service stop" },
+	{ "POST", "/services/{}/start", desired_state_start, API_CHANGE, "service start" },
+	{ "POST", "/services/{}/restart", desired_state_restart, API_CHANGE, "service restart" },
 	{ "DELETE", "/services/{}", service_remove, API_CHANGE, "service rm" },
 	{ "GET", "/services/{}/logs", service_logs, API_AGENTS, NULL },
 	{ "GET", "/swarm/logs", swarm_logs, API_AGENTS, NULL },
@@ -143,8 +143,8 @@ static const struct route routes[] = {
 	{ "DELETE", "/configs/{}", payload_remove, API_CHANGE, "config rm" },
 	{ "GET", "/swarm/view", view_open, API_AGENTS, NULL },
 	{ "GET", "/swarm/health", health_read, API_AGENTS, NULL },
-	{ "GET", "/swarm/usage/{}", recent_usage, API_AGENTS, NULL },
-	{ "GET", "/swarm/changes", recent_changes, API_AGENTS, NULL },
+	{ "GET", "/swarm/usage/{}", activity_usage, API_AGENTS, NULL },
+	{ "GET", "/swarm/changes", activity_changes, API_AGENTS, NULL },
 	{ "POST", "/swarm/act/{}", acts_run, API_CHANGE, "service update" },
 	{ "GET", "/swarm/logins", logins_list, API_READ, NULL },
 	{ "POST", "/swarm/logins", logins_create, API_CHANGE, "login create" },
@@ -308,7 +308,7 @@ static int is_engines_list(const struct asked *asked)
 			   memmem(q.data, q.len, PROJECT_LABELS, strlen(PROJECT_LABELS))));
 }
 
-/* A client reaches other engines only as reach.h allows, and writes no records of its own. */
+/* A client reaches other engines only as engine_routing.h allows, and writes no records of its own. */
 static int is_daemons_own(const struct route *r)
 {
 	return r->run == exec_engine || r->run == audit_note || r->run == logins_note_use;
@@ -496,7 +496,7 @@ enum api_outcome call_run(struct call *c)
 	c->kind = slice_has_prefix(slice_of(asked.route->pattern), "/configs") ? OBJECT_CONFIG :
 		  OBJECT_SECRET;
 	if (asked.route->pattern && !c->about)
-		deeds_begin(c, asked.route->pattern, asked.route->action);
+		audit_event_begin(c, asked.route->pattern, asked.route->action);
 	if (old_clients_check_level(c, asked.route->pattern) < 0)
 		return API_REPLIED;
 	if (c->api->config->is_safe_mode && asked.route->place == API_CHANGE && !c->about)
@@ -515,8 +515,8 @@ enum api_outcome api_request(struct api *api, struct api_context *turn,
 	enum api_outcome outcome = call_run(&c);
 
 	if (outcome == API_PROPOSED)
-		record_changes(&c);
-	deeds_end(&c, outcome, first_effect);
+		revision_log_record(&c);
+	audit_event_end(&c, outcome, first_effect);
 	return outcome;
 }
 

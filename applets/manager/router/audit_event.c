@@ -10,7 +10,7 @@
 
 enum { STACKS_NAMED_MAX = 8 }; /* an entry has room for few */
 
-void deeds_begin(struct call *c, const char *pattern, const char *action)
+void audit_event_begin(struct call *c, const char *pattern, const char *action)
 {
 	const struct slice path = slice_of(pattern);
 	const struct state *s = c->turn->state;
@@ -54,7 +54,7 @@ static void summarise_object(struct call *c, const struct draft *draft, enum obj
 }
 
 /* A batch is a deploy, a removal or a `compose run` of one stack, unless a script has made it. */
-void deeds_name_batch(struct call *c, const struct draft *draft)
+void audit_event_name_batch(struct call *c, const struct draft *draft)
 {
 	static const enum object_kind kinds[] = { OBJECT_SERVICE, OBJECT_NETWORK, OBJECT_SECRET,
 						  OBJECT_CONFIG };
@@ -119,7 +119,7 @@ static int find_reply_status(const struct call *c, uint32_t first)
 	return 0;
 }
 
-void deeds_end(struct call *c, enum api_outcome outcome, uint32_t first_effect)
+void audit_event_end(struct call *c, enum api_outcome outcome, uint32_t first_effect)
 {
 	if (!c->deed.action)
 		return;

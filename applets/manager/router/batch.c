@@ -6,15 +6,15 @@
  * Each request is checked by its own handler, against a draft that has the changes of the earlier
  * ones. The answer says for each request whether its object has kept its settings:
  * {"Unchanged":[false]}, with "Warnings" if it has any. Implements batch_run of router.h. */
-#include "applets/manager/api/deployed.h"
-#include "applets/manager/api/foreign.h"
+#include "applets/manager/api/services/deploy_routes.h"
+#include "applets/manager/api/redaction.h"
 #include "applets/manager/api/private.h"
 #include "applets/manager/api/scope.h"
-#include "applets/manager/api/sharing.h"
+#include "applets/manager/api/volumes/sharing.h"
 #include "applets/manager/api/warnings.h"
 #include "applets/manager/history/history.h"
 #include "applets/manager/migrate/old_projects.h"
-#include "applets/manager/monitor/private.h"
+#include "applets/manager/health/private.h"
 #include "applets/manager/router/old_clients.h"
 #include "applets/manager/router/router.h"
 #include "applets/manager/state/draft.h"
@@ -164,7 +164,7 @@ static int check_shared_networks(struct call *c, const struct draft *draft)
 {
 	const struct state *after = &draft->state;
 	const char *clash = NULL;
-	struct foreign foreign;
+	struct redaction foreign;
 
 	if (!has_new_spec(draft))
 		return 0;
@@ -182,9 +182,9 @@ static int check_shared_networks(struct call *c, const struct draft *draft)
 	}
 	if (!clash)
 		return 0;
-	foreign_init(&foreign, after, &c->author.stacks);
-	fail(c, 400, "%s", foreign_hide(&foreign, c->turn->arena, clash));
-	foreign_done(&foreign);
+	redaction_init(&foreign, after, &c->author.stacks);
+	fail(c, 400, "%s", redaction_hide(&foreign, c->turn->arena, clash));
+	redaction_done(&foreign);
 	return -1;
 }
 
@@ -260,11 +260,11 @@ static enum api_outcome reply_to_batch(struct call *c, struct draft *draft,
 	if (!c->ref)	/* else it is a release or a rollback itself */
 		warn_of_undone_releases(c, draft);
 	warnings_add_all(c, NULL, &sh.warnings);
-	deployed_batch(c, draft);
+	deploy_routes_of_batch(c, draft);
 	draft_write(draft, c->turn->txn);
 	write_spared_services(c, draft, parts);
 	if (!c->ref)
-		deeds_name_batch(c, draft);
+		audit_event_name_batch(c, draft);
 	if (txn_is_full(c->turn->txn))
 		return fail(c, 413, "the change is larger than %d bytes", TXN_TEXT_MAX);
 	body_begin(&b);
@@ -395,7 +395,7 @@ enum api_outcome batch_run(struct call *c)
 	const struct json *root;
 	struct draft draft;
 
-	if (read_body(c, &root) < 0 || record_check_origin(c) < 0 ||
+	if (read_body(c, &root) < 0 || revision_log_check_origin(c) < 0 ||
 	    old_clients_check_batch(c, json_get(root, "Requests")) < 0)
 		return API_REPLIED;
 	draft_begin(&draft, c->turn->state);

@@ -3,7 +3,7 @@
 #include "applets/lib/cli/words.h"
 #include "applets/manager/state/revisions.h"
 #include "applets/lib/engine/project_labels.h"
-#include "applets/lib/model/kept.h"
+#include "applets/lib/model/persistent.h"
 #include "applets/lib/model/level.h"
 #include "applets/lib/model/settings.h"
 #include "applets/lib/model/version.h"

@@ -39,7 +39,7 @@ void rollback_failed(struct api *api, const struct api_context *turn, const stru
 	effects_init(replies);
 	own.fx = replies;
 	if (rollback_run(&c) == API_PROPOSED) {
-		record_changes(&c);
+		revision_log_record(&c);
 		own.fx = turn->fx;
 		audit_change(&c);
 	} else {

@@ -2,7 +2,7 @@
  *
  *	api.c    the table of routes, versions, and the events that concern all open answers
  *	batch.c  several changes as one; has api.c run each of its requests
- *	deeds.c  the author of each request, and its entry in the audit log
+ *	audit_event.c  the author of each request, and its entry in the audit log
  *	old_clients.c  refuses what a swarmbox below LEVEL_OLDEST sends
  *	rollback.c  restores a revision of a stack, as such a batch
  *
@@ -83,11 +83,11 @@ struct call;
 /* Finds and runs the handler. */
 enum api_outcome call_run(struct call *c);
 /* Sets the call's author, and its deed as far as the route tells. action may be NULL. */
-void deeds_begin(struct call *c, const char *pattern, const char *action);
+void audit_event_begin(struct call *c, const char *pattern, const char *action);
 /* Names a batch's deed by what its draft has changed in the call's transaction. */
-void deeds_name_batch(struct call *c, const struct draft *draft);
+void audit_event_name_batch(struct call *c, const struct draft *draft);
 /* Records or logs the deed. first_effect: the number of effects before the handler ran. */
-void deeds_end(struct call *c, enum api_outcome outcome, uint32_t first_effect);
+void audit_event_end(struct call *c, enum api_outcome outcome, uint32_t first_effect);
 enum api_outcome batch_run(struct call *c);
 /* Runs an array of requests against a draft of the call's state, and proposes that draft. */
 enum api_outcome batch_apply(struct call *c, struct draft *draft, const struct json *requests);

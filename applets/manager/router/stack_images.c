@@ -5,7 +5,7 @@
 #include "applets/manager/api/warnings.h"
 #include "applets/manager/history/history.h"
 #include "applets/manager/router/router.h"
-#include "applets/manager/state/kept_specs.h"
+#include "applets/manager/state/retained_specs.h"
 #include "docker/reference.h"
 
 struct image_wish {
@@ -25,10 +25,10 @@ int stack_images_has_repository(struct arena *a, const struct service *s, const 
 const char *stack_images_find_login(struct arena *a, const struct state *state, const char *stack,
 				    const char *image)
 {
-	const struct list all = kept_specs_all(a, state);
+	const struct list all = retained_specs_all(a, state);
 
 	for (uint32_t i = 0; i < all.count; i++) {
-		const struct service *s = LIST_AT(&all, struct kept_spec, i)->service;
+		const struct service *s = LIST_AT(&all, struct retained_spec, i)->service;
 
 		if (s->registry_auth && slice_is(slice_of(revisions_stack_of(s)), stack) &&
 		    stack_images_has_repository(a, s, image))
@@ -198,7 +198,7 @@ enum api_outcome stack_images_set(struct call *c)
 
 	if (status)
 		return fail_text(c, status, "", &msg);
-	if (!record_find_newest(c) ||
+	if (!revision_log_find_newest(c) ||
 	    (http_query_bool(c->query, "skip-failed") && skip_known_images(c, &chosen)))
 		return API_REPLIED;
 	body_begin(&b);

@@ -2,7 +2,7 @@
  * a route the conditions of another. */
 #include "applets/manager/state/claims.h"
 #include <stdlib.h>
-#include "applets/lib/routes/guest.h"
+#include "applets/lib/routes/guest_route.h"
 #include "applets/lib/routes/traefik/labels.h"
 #include "applets/lib/routes/traefik/rule.h"
 #include "http/parse.h"
@@ -81,7 +81,7 @@ static struct strings list_route_names(struct arena *a, const struct lb_route *r
 		return s->host;
 	for (uint32_t i = 0; i < s->when.count; i++)
 		if (slice_has_prefix(slice_of(s->when.items[i]), PATTERN) &&
-		    !guest_takes_host(route, ANY_HOST))
+		    !guest_route_takes_host(route, ANY_HOST))
 			return strings_with(a, &names, s->when.items[i]);
 	for (uint32_t i = 0; i < s->when.count; i++)
 		if (slice_has_prefix(slice_of(s->when.items[i]), PATTERN) ||
@@ -265,7 +265,7 @@ static int are_of_one_stack(const struct claim *a, const struct claim *b)
 static int are_rivals(const struct claim *a, const struct claim *b)
 {
 	return *a->route && *b->route && !a->is_lost && !b->is_lost && !a->is_left && !b->is_left &&
-	       !are_of_one_stack(a, b) && guest_overlaps(*a->route, *b->route);
+	       !are_of_one_stack(a, b) && guest_route_overlaps(*a->route, *b->route);
 }
 
 /* The paths of a missing route are unknown, so it bars only those who ask for the name now. */
@@ -362,7 +362,8 @@ static void judge_service_claims(struct settling *x, struct claim *begin, const 
 	for (struct claim *c = begin; c < end && is_lost; c++) {
 		c->is_lost = 1;
 		if (*c->route)
-			replace_route(c->route, guest_without_host(x->arena, *c->route, c->name));
+			replace_route(c->route,
+				      guest_route_without_host(x->arena, *c->route, c->name));
 	}
 }
 
@@ -379,8 +380,9 @@ static const char *describe_taken_hosts(struct arena *a, const struct claim *c, 
 	if (slice_has_prefix(slice_of(name), NO_HOST) || strings_have(&(*c->route)->set.host, name))
 		return NULL;
 	if (slice_has_prefix(slice_of(name), PATTERN))
-		return guest_takes_host(*c->route, ANY_HOST) ? name : NULL;
-	if (!guest_takes_host(*c->route, is_wildcard ? arena_printf(a, "any%s", name + 1) : name))
+		return guest_route_takes_host(*c->route, ANY_HOST) ? name : NULL;
+	if (!guest_route_takes_host(*c->route,
+				    is_wildcard ? arena_printf(a, "any%s", name + 1) : name))
 		return NULL;
 	return arena_printf(a, PATTERN "^%s%s$", is_wildcard ? "[^.]*" : "",
 			    traefik_rule_quote(a, slice_of(name + is_wildcard)));
@@ -397,7 +399,7 @@ static void spare_named_hosts(struct settling *x, const struct claim *c)
 			continue;
 		const char *hosts = describe_taken_hosts(x->arena, c, owner->name);
 		int is_weaker = hosts && is_guest_claim(c, owner) &&
-				guest_lacks_guards(x->arena, *c->route, *owner->route);
+				guest_route_lacks_guards(x->arena, *c->route, *owner->route);
 
 		if (is_weaker)
 			add_claim_finding(
@@ -415,7 +417,8 @@ static void spare_named_hosts(struct settling *x, const struct claim *c)
 static void adapt_to_owner(struct settling *x, const struct claim *c, const struct claim *owner)
 {
 	struct strings lost = { 0 };
-	const char *text = guest_adapt(x->arena, *c->route, *owner->route, &lost), *names = "";
+	const char *text = guest_route_adapt(x->arena, *c->route, *owner->route, &lost),
+		   *names = "";
 	uint64_t rank = c->turn + (c->turn != WAITING);
 
 	if (text && (*owner->route)->set.forward_auth)
@@ -451,7 +454,7 @@ static void adapt_guest_claim(struct settling *x, const struct claim *c)
 			return;
 		}
 	for (const struct claim *owner = c->first; owner < c; owner++)
-		if (is_guest_claim(c, owner) && guest_may_win(*c->route, *owner->route))
+		if (is_guest_claim(c, owner) && guest_route_may_win(*c->route, *owner->route))
 			adapt_to_owner(x, c, owner);
 }
 
@@ -465,7 +468,7 @@ static void adapt_claims_orders(struct settling *x, struct claim *c)
 		if (!first)
 			map_set(&x->ordering, slice_of(subject), c);
 		else if (c->turn && *first->route && !are_of_one_stack(c, first))
-			text = guest_adapt_orders(x->arena, *c->route, *first->route);
+			text = guest_route_adapt_orders(x->arena, *c->route, *first->route);
 		if (!text)
 			continue;
 		const struct claim owner = { .name = subject, .by = first->by };

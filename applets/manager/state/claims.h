@@ -5,7 +5,7 @@
  * count as one stack. Where routes of two stacks overlap at a name, the later one
  *
  *   - stays as it is, if neither has had a turn yet (turn 0) and no label lets them share;
- *   - else is a guest (lib/routes/guest.h), if they share or hosts are not exclusive;
+ *   - else is a guest (lib/routes/guest_route.h), if they share or hosts are not exclusive;
  *   - else loses the name. If that happens at its deploy, it waits for another deploy: while the
  *     owner is taken down and up again, no other stack must get its requests.
  *

@@ -21,7 +21,7 @@ static int is_local_volume(const struct mount *m)
 enum local_data mounted_data(const struct task_spec *spec)
 {
 	const struct container_spec *c = spec->container_spec;
-	enum local_data data = kept_has_folders(c) ? DATA_OF_NODE : DATA_NONE;
+	enum local_data data = persistent_has_folders(c) ? DATA_OF_NODE : DATA_NONE;
 
 	for (uint32_t i = 0; c && i < c->mounts.count && data != DATA_OF_SLOT; i++) {
 		const struct mount *m = LIST_AT(&c->mounts, struct mount, i);
@@ -71,7 +71,7 @@ static int is_followed_mount(const struct mount *m)
 struct list mounted_by_task(struct arena *a, const struct task *t)
 {
 	const struct container_spec *c = t->spec.container_spec;
-	const struct labels folders = kept_folders(a, c);
+	const struct labels folders = persistent_folders(a, c);
 	struct list all = { 0 };
 
 	for (uint32_t i = 0; c && i < c->mounts.count; i++) {
@@ -79,7 +79,7 @@ struct list mounted_by_task(struct arena *a, const struct task *t)
 		const char *name = is_local_volume(m) ? mounted_expand(a, t, m->source) : NULL;
 
 		/* The engine refuses such a volume. With a path, it would pass for a folder. */
-		if (!name || !*name || strlen(name) > VOLUME_NAME_MAX || kept_path(name))
+		if (!name || !*name || strlen(name) > VOLUME_NAME_MAX || persistent_path(name))
 			continue;
 		const int is_of_slot = t->slot && strstr(m->source, SLOT_TEMPLATE);
 
@@ -188,7 +188,7 @@ int mounted_is_bound(const struct state *s, const struct service_spec *spec,
 	    volume_is_shared(state_find(s, OBJECT_VOLUME, m->id)))
 		return 0;
 	return m->is_of_slot || m->is_of_group ||
-	       kept_has_folders(spec->task_template.container_spec) ||
-	       ((runs_one_task(spec) || kept_stays_together(spec, m->name)) &&
+	       persistent_has_folders(spec->task_template.container_spec) ||
+	       ((runs_one_task(spec) || persistent_stays_together(spec, m->name)) &&
 		(!mounted_may_leave(s) || settings_of_service(spec).copy_every_ns));
 }

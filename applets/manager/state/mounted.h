@@ -1,13 +1,13 @@
 /* mounted.h - the volumes that a task leaves on its node's disk. Pure.
  *
- * Binds and anonymous volumes are among them only if the service keeps them (model/kept.h); other
+ * Binds and anonymous volumes are among them only if the service keeps them (model/persistent.h); other
  * drivers, NFS, CIFS and volumes named after a task's id never are.
  * A name that depends on the node keeps that part of its template: no engine has such a
  * volume, but its home is known like any other.
  */
 #ifndef SB_APPLETS_MANAGER_STATE_MOUNTED_H
 #define SB_APPLETS_MANAGER_STATE_MOUNTED_H
-#include "applets/lib/model/kept.h"
+#include "applets/lib/model/persistent.h"
 
 struct state;
 

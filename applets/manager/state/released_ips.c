@@ -1,5 +1,5 @@
 /* Implements released_ips.h. A service has at most one entry for each network. */
-#include "applets/manager/state/released/released_ips.h"
+#include "applets/manager/state/released_ips.h"
 #include <stdio.h>
 #include <string.h>
 #include "base/ip.h"

@@ -6,8 +6,8 @@
  *
  * The list follows from the log, and no snapshot has it.
  */
-#ifndef SB_APPLETS_MANAGER_STATE_RELEASED_RELEASED_IPS_H
-#define SB_APPLETS_MANAGER_STATE_RELEASED_RELEASED_IPS_H
+#ifndef SB_APPLETS_MANAGER_STATE_RELEASED_IPS_H
+#define SB_APPLETS_MANAGER_STATE_RELEASED_IPS_H
 #include <stdint.h>
 #include "base/id.h"
 

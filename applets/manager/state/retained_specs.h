@@ -1,4 +1,4 @@
-/* kept_specs.h - the specs to which services may return. Pure.
+/* retained_specs.h - the specs to which services may return. Pure.
  *
  * Beside Docker's previous spec, a service knows its last good one: the newest that has shown that
  * it runs. orchestrate/last_good.h decides that.
@@ -7,29 +7,29 @@
  * whose earlier content is gone. If one tag has several versions, `service ps` adds the column
  * `VERSION`, and `compose ps` and the web page show the version after an `@`.
  */
-#ifndef SB_APPLETS_MANAGER_STATE_KEPT_SPECS_H
-#define SB_APPLETS_MANAGER_STATE_KEPT_SPECS_H
+#ifndef SB_APPLETS_MANAGER_STATE_RETAINED_SPECS_H
+#define SB_APPLETS_MANAGER_STATE_RETAINED_SPECS_H
 #include "applets/manager/state/state.h"
 
-struct kept_spec {
+struct retained_spec {
 	const struct service *service; /* has the digests of the spec's pushed image */
 	const struct service_spec *spec;
 };
 
 /* Returns the spec to which a failed update returns: the last good one before the current spec, or
  * the previous spec if none is known. May return NULL. */
-const struct service_spec *kept_specs_fallback(const struct service *s);
-/* Appends the service's current, previous, last good and reserve spec: struct kept_spec. */
-void kept_specs_add(struct arena *a, const struct service *s, struct list *all);
+const struct service_spec *retained_specs_fallback(const struct service *s);
+/* Appends the service's current, previous, last good and reserve spec: struct retained_spec. */
+void retained_specs_add(struct arena *a, const struct service *s, struct list *all);
 /* Appends those of a service or a revision. object may be NULL, or of any other kind. */
-void kept_specs_add_object(struct arena *a, enum object_kind kind, const void *object,
-			   struct list *all);
-/* Returns all specs whose configs and images must stay: struct kept_spec, in a. */
-struct list kept_specs_all(struct arena *a, const struct state *state);
+void retained_specs_add_object(struct arena *a, enum object_kind kind, const void *object,
+			       struct list *all);
+/* Returns all specs whose configs and images must stay: struct retained_spec, in a. */
+struct list retained_specs_all(struct arena *a, const struct state *state);
 /* Returns 1 if one of the container's secrets only carries a file of a read-only bind
- * (model/sent.h). That belongs to its spec, like a config. */
-int kept_specs_is_file(const struct state *state, const struct container_spec *c,
-		       const struct payload_reference *secret);
+ * (model/projected.h). That belongs to its spec, like a config. */
+int retained_specs_is_file(const struct state *state, const struct container_spec *c,
+			   const struct payload_reference *secret);
 /* Adds the ids of all kept specs' configs and files as keys. a: scratch memory. */
-void kept_specs_payloads(struct arena *a, const struct state *state, struct map *ids);
+void retained_specs_payloads(struct arena *a, const struct state *state, struct map *ids);
 #endif

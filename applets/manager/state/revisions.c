@@ -34,7 +34,7 @@ static const struct field revision_fields[] = {
 	{ MEMBER(extended_at, "ExtendedAt", I64, UNSHOWN) },
 	{ MEMBER(only_images, "OnlyImages", BOOL, UNSHOWN) },
 	{ MEMBER(has_started, "Started", BOOL, UNSHOWN) },
-	{ MEMBER(is_on_trial, "OnTrial", BOOL, UNSHOWN) },
+	{ MEMBER(is_baking, "OnTrial", BOOL, UNSHOWN) },
 	{ MEMBER(culprits, "Culprits", STRINGS, UNSHOWN) },
 	{ MEMBER(routes, "Routes", STRINGS, UNSHOWN) },
 	{ MEMBER(files, "Files", LABELS, UNSHOWN) },
@@ -110,7 +110,7 @@ const struct revision *revisions_stable(const struct state *s, const struct revi
 {
 	do
 		r = revisions_before(s, r, REVISION_SUCCEEDED);
-	while (r && r->is_on_trial);
+	while (r && r->is_baking);
 	return r;
 }
 

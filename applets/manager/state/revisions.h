@@ -38,7 +38,7 @@ struct revision {
 	int64_t extended_at;
 	int only_images; /* of a deploy token: its automatic rollback has no more rights */
 	int has_started; /* it was superseded while its tasks ran, within their monitor period */
-	int is_on_trial; /* it has succeeded, and that can still be withdrawn, or has been */
+	int is_baking; /* it has succeeded, and that can still be withdrawn, or has been */
 	struct strings culprits; /* names of the services for which its success is withdrawn */
 	struct strings routes; /* until its success: those that it must not end (route_faults.h) */
 	/* Of writable folders: version -> its unsure_at in decimal, or "" (tracked.h). */

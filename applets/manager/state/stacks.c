@@ -1,7 +1,7 @@
 /* Implements stacks.h. A key's NUL ends the stack's name, so a key is that name as a C string. */
-#include "applets/manager/state/stacks/stacks.h"
+#include "applets/manager/state/stacks.h"
 #include <string.h>
-#include "applets/lib/model/affinity.h"
+#include "applets/lib/model/affinity_label.h"
 #include "applets/lib/model/volume.h"
 
 void stacks_done(struct stacks *x)
@@ -34,12 +34,12 @@ void stacks_add(struct stacks *x, const struct service *s)
 	struct arena a;
 
 	arena_init(&a);
-	const struct list needs = affinity_read(&a, &s->spec);
+	const struct list needs = affinity_label_read(&a, &s->spec);
 
 	map_set(&x->members, key_of_member(&a, s), (void *)(uintptr_t)s);
-	if (affinity_find(&needs, AFFINITY_NEIGHBOURS))
+	if (affinity_label_find(&needs, AFFINITY_NEIGHBOURS))
 		map_set(&x->sharers, slice_of(s->meta.id), (void *)(uintptr_t)s);
-	if (affinity_find(&needs, AFFINITY_ENGINE))
+	if (affinity_label_find(&needs, AFFINITY_ENGINE))
 		map_set(&x->watchers, slice_of(s->meta.id), (void *)(uintptr_t)s);
 	arena_done(&a);
 }

@@ -5,8 +5,8 @@
  *
  *	for (s = stacks_first(&state->stacks, name, &it); s; s = stacks_next(&it))
  */
-#ifndef SB_APPLETS_MANAGER_STATE_STACKS_STACKS_H
-#define SB_APPLETS_MANAGER_STATE_STACKS_STACKS_H
+#ifndef SB_APPLETS_MANAGER_STATE_STACKS_H
+#define SB_APPLETS_MANAGER_STATE_STACKS_H
 #include "base/map.h"
 
 struct service;
@@ -15,7 +15,8 @@ struct service;
 struct stacks {
 	struct map members; /* private: the stack's name, a NUL, and the service's id */
 	/* read, by id: the services that may draw other projects to their host */
-	struct map sharers; /* with a need of the kind AFFINITY_NEIGHBOURS (model/affinity.h) */
+	struct map
+		sharers; /* with a need of the kind AFFINITY_NEIGHBOURS (model/affinity_label.h) */
 	struct map watchers; /* with AFFINITY_ENGINE */
 };
 

@@ -1,7 +1,7 @@
 /* Implements image_needs.h. */
 #include "applets/manager/transfers/image_needs.h"
 #include <assert.h>
-#include "applets/manager/state/kept_specs.h"
+#include "applets/manager/state/retained_specs.h"
 #include "applets/lib/engine/own_tags.h"
 
 void image_needs_done(struct image_needs *x)
@@ -25,7 +25,7 @@ static void count_key(struct map *counts, const char *key, int step)
 }
 
 /* need may be NULL. */
-static void count_need(struct image_needs *x, struct arena *a, const struct kept_spec *need,
+static void count_need(struct image_needs *x, struct arena *a, const struct retained_spec *need,
 		       int step)
 {
 	const struct container_spec *c = need ? need->spec->task_template.container_spec : nullptr;
@@ -48,7 +48,7 @@ static bool is_same_text(const char *a, const char *b)
 }
 
 /* Compares all that count_need reads, which is cheaper than its hashes. Both may be NULL. */
-static bool has_same_keys(const struct kept_spec *a, const struct kept_spec *b)
+static bool has_same_keys(const struct retained_spec *a, const struct retained_spec *b)
 {
 	if (!a || !b)
 		return false;
@@ -62,9 +62,9 @@ static bool has_same_keys(const struct kept_spec *a, const struct kept_spec *b)
 	       own_tags_trusts_workers(first) == own_tags_trusts_workers(second);
 }
 
-static const struct kept_spec *need_at(const struct list *needs, uint32_t i)
+static const struct retained_spec *need_at(const struct list *needs, uint32_t i)
 {
-	return i < needs->count ? LIST_AT(needs, struct kept_spec, i) : nullptr;
+	return i < needs->count ? LIST_AT(needs, struct retained_spec, i) : nullptr;
 }
 
 static void replace_needs(struct image_needs *x, struct list before, struct list after)
@@ -88,7 +88,7 @@ void image_needs_read(struct image_needs *x, const struct state *s)
 
 	arena_init(&a);
 	image_needs_done(x);
-	replace_needs(x, (struct list){}, kept_specs_all(&a, s));
+	replace_needs(x, (struct list){}, retained_specs_all(&a, s));
 	arena_done(&a);
 }
 
@@ -98,8 +98,8 @@ void image_needs_note(struct image_needs *x, const struct change *change)
 	struct arena a;
 
 	arena_init(&a);
-	kept_specs_add_object(&a, change->kind, change->old, &before);
-	kept_specs_add_object(&a, change->kind, change->object, &after);
+	retained_specs_add_object(&a, change->kind, change->old, &before);
+	retained_specs_add_object(&a, change->kind, change->object, &after);
 	replace_needs(x, before, after);
 	arena_done(&a);
 }

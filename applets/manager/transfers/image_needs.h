@@ -1,4 +1,4 @@
-/* image_needs.h - the images that the specs of state/kept_specs.h name. Pure.
+/* image_needs.h - the images that the specs of state/retained_specs.h name. Pure.
  *
  * It counts the specs for each key of engine/own_tags.h. A spec's keys follow from its stored
  * object alone, so a change costs only what that object costs.

@@ -4,11 +4,11 @@
 #include <string.h>
 #include "applets/manager/pass/service_pass.h"
 #include "applets/manager/pass/work_queue.h"
-#include "applets/manager/state/kept_specs.h"
+#include "applets/manager/state/retained_specs.h"
 #include "applets/manager/transfers/transfer_plan.h"
 #include "base/mem.h"
 #include "applets/lib/engine/own_tags.h"
-#include "applets/lib/model/doing.h"
+#include "applets/lib/model/container_state.h"
 #include "applets/lib/model/session.h"
 
 enum {
@@ -135,7 +135,7 @@ int pushed_is_lost(const struct pushed *p, const struct state *s, const char *se
 	/* The engine's prune takes our tag also from an image that is in use. */
 	for (const struct task *t = state_service_tasks(s, service_id, &it); t && is_lost;
 	     t = state_tasks_next(&it))
-		is_lost = !(task_is_active(t) && doing_is_up(t) &&
+		is_lost = !(task_is_active(t) && container_state_is_up(t) &&
 			    slice_is(slice_of(task_image_id(t)), id));
 	return is_lost;
 }
@@ -148,13 +148,13 @@ static void add_kept_image(struct arena *a, struct strings *keys, const char *ke
 
 struct strings pushed_needed_keys(struct arena *a, const struct state *s)
 {
-	const struct list all = kept_specs_all(a, s);
+	const struct list all = retained_specs_all(a, s);
 	struct strings keys = { 0 };
 	struct map seen; /* ids and names */
 
 	map_init(&seen);
 	for (uint32_t i = 0; i < all.count; i++) {
-		const struct service_spec *spec = LIST_AT(&all, struct kept_spec, i)->spec;
+		const struct service_spec *spec = LIST_AT(&all, struct retained_spec, i)->spec;
 		const struct container_spec *c = spec->task_template.container_spec;
 		const char *id = pushed_id_of(spec);
 
@@ -186,10 +186,10 @@ void pushed_run(struct service_pass *sc, const struct pushed *p)
 	struct list specs = { NULL, 0 };
 	int is_new = 0;
 
-	kept_specs_add(turn->arena, sc->service, &specs);
+	retained_specs_add(turn->arena, sc->service, &specs);
 	changed.image_configs = (struct labels){ 0 };
 	for (uint32_t i = 0; i < specs.count; i++) {
-		const char *id = pushed_id_of(LIST_AT(&specs, struct kept_spec, i)->spec);
+		const char *id = pushed_id_of(LIST_AT(&specs, struct retained_spec, i)->spec);
 		const char *config = id ? labels_get(&sc->service->image_configs, id) : NULL;
 
 		if (id && !config) {
@@ -261,13 +261,14 @@ static void add_worker_sources(struct transfer_plan *p, const struct state *s, c
 	for (const struct node *n = next_holder(p, s, key, &arrival); n && count < SOURCE_WORKERS;
 	     n = next_holder(p, s, key, &arrival)) {
 		if (!strings_have(managers, n->meta.id))
-			count += transfers_add_both(p, *x, n, t->node_id);
+			count += transfer_plan_add_both(p, *x, n, t->node_id);
 	}
 	for (int i = 0; o && i < SOURCE_LOOKS && count < SOURCE_WORKERS; i++) {
 		if (o->running_at && o->running_at <= t->meta.created_at &&
 		    slice_is(slice_of(task_image_id(o)), x->image_id) &&
 		    !strings_have(managers, o->node_id) && !report_of_node(p, o->node_id))
-			count += transfers_add_both(p, *x, state_node(s, o->node_id), t->node_id);
+			count += transfer_plan_add_both(p, *x, state_node(s, o->node_id),
+							t->node_id);
 		o = state_tasks_next(&it);
 	}
 }
@@ -288,7 +289,7 @@ static void add_lenders(struct transfer_plan *p, const struct state *s, const st
 		    strcmp(o->spec.container_spec->image, x->image) != 0)
 			continue;
 		asked = strings_with(&p->arena, &asked, o->node_id);
-		count += transfers_add_both(p, *x, n, t->node_id);
+		count += transfer_plan_add_both(p, *x, n, t->node_id);
 	}
 }
 
@@ -302,7 +303,7 @@ void pushed_plan_fetch(struct transfer_plan *p, const struct state *s, const str
 	const struct holding *copy = held_image(report_of_node(p, t->node_id), name);
 
 	x.task_id = t->meta.id;
-	transfers_add(p, t->node_id, &x);
+	transfer_plan_add(p, t->node_id, &x);
 	if (x.image_id)
 		add_worker_sources(p, s, t, &x, managers);
 	else if (!copy)
@@ -316,7 +317,7 @@ void pushed_plan_fetch(struct transfer_plan *p, const struct state *s, const str
 	x.is_trusted = 1;
 	for (uint32_t i = 0; i < managers->count; i++) {
 		if (!copy || !held_image(report_of_node(p, managers->items[i]), name))
-			transfers_add_both(p, x, state_node(s, managers->items[i]), t->node_id);
+			transfer_plan_add_both(p, x, state_node(s, managers->items[i]), t->node_id);
 	}
 }
 
@@ -325,7 +326,7 @@ void pushed_plan_fetch(struct transfer_plan *p, const struct state *s, const str
 /* Returns 2 if the node needs the image for a task anyway, 1 if it has another task of the
  * service, and so may see its images; else 0. */
 static int closeness_to_image(const struct state *s, const struct node *n,
-			      const struct kept_spec *need)
+			      const struct retained_spec *need)
 {
 	struct state_tasks it;
 	int closeness = 0;
@@ -342,7 +343,7 @@ static int closeness_to_image(const struct state *s, const struct node *n,
 
 /* The node that has begun keeps its turn. Managers are trusted with all images. */
 static int rank_spare_target(const struct state *s, const struct node *n, const struct holding *h,
-			     const struct kept_spec *need)
+			     const struct retained_spec *need)
 {
 	int closeness = closeness_to_image(s, n, need);
 
@@ -378,13 +379,13 @@ static const struct node *find_sole_holder(const struct transfer_plan *p, const 
 	return NULL;
 }
 
-/* Maps each pushed id to a struct kept_spec: if possible, one whose service has the digest. */
+/* Maps each pushed id to a struct retained_spec: if possible, one whose service has the digest. */
 static void find_pushed_specs(struct arena *a, const struct state *s, struct map *specs)
 {
-	const struct list all = kept_specs_all(a, s);
+	const struct list all = retained_specs_all(a, s);
 
 	for (uint32_t i = 0; i < all.count; i++) {
-		struct kept_spec *need = LIST_AT(&all, struct kept_spec, i);
+		struct retained_spec *need = LIST_AT(&all, struct retained_spec, i);
 		const char *id = pushed_id_of(need->spec);
 
 		if (id && (!map_find(specs, slice_of(id)) ||
@@ -405,7 +406,7 @@ static void plan_spare(struct transfer_plan *p, const struct state *s, const cha
 		return;
 	if (!specs->count)
 		find_pushed_specs(&p->arena, s, specs);
-	const struct kept_spec *need = map_get(specs, slice_of(own_tags_id(&p->arena, key)));
+	const struct retained_spec *need = map_get(specs, slice_of(own_tags_id(&p->arena, key)));
 	struct transfer x = transfer_of_image(need->service, &need->spec->task_template);
 
 	x.task_id = key;
@@ -420,7 +421,7 @@ static void plan_spare(struct transfer_plan *p, const struct state *s, const cha
 			continue;
 		if (h && h->state == IMAGE_FAILED) {
 			failed += failed < SPARE_TARGETS_MAX &&
-				  transfers_add_both(p, x, source, n->meta.id);
+				  transfer_plan_add_both(p, x, source, n->meta.id);
 			continue;
 		}
 		rank = rank_spare_target(s, n, h, need);
@@ -428,7 +429,7 @@ static void plan_spare(struct transfer_plan *p, const struct state *s, const cha
 		best_rank = rank > best_rank ? rank : best_rank;
 	}
 	if (best && failed < SPARE_TARGETS_MAX)
-		transfers_add_both(p, x, source, best->meta.id);
+		transfer_plan_add_both(p, x, source, best->meta.id);
 }
 
 /* A manager also gets the pushed images that it has not reported: it may know them by their ids. */
@@ -447,7 +448,7 @@ static void plan_kept_images(struct transfer_plan *p, const struct map_entry *no
 	}
 	strings_sort(&x.images);
 	if (x.images.count)
-		transfers_add(p, node->key.data, &x);
+		transfer_plan_add(p, node->key.data, &x);
 }
 
 static int has_named_holding(const struct pushed *p)

@@ -1,6 +1,6 @@
 /* pushed.h - keeps each pushed image on two nodes, and finds the nodes that can send it. Pure.
  *
- * An image is needed while a spec of state/kept_specs.h names it. The leader knows from the
+ * An image is needed while a spec of state/retained_specs.h names it. The leader knows from the
  * nodes' reports who holds it; that knowledge ends with the session or the leadership.
  *
  * A receiver checks a worker's image by the digest of its configuration. With Docker's classic

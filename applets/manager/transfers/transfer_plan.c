@@ -4,7 +4,7 @@
 #include "applets/lib/model/older.h"
 #include "applets/lib/model/session.h"
 
-void transfers_init(struct transfer_plan *p)
+void transfer_plan_init(struct transfer_plan *p)
 {
 	*p = (struct transfer_plan){ .is_due = 1 };
 	map_init(&p->tasks);
@@ -12,7 +12,7 @@ void transfers_init(struct transfer_plan *p)
 	arena_init(&p->arena);
 }
 
-void transfers_done(struct transfer_plan *p)
+void transfer_plan_done(struct transfer_plan *p)
 {
 	image_needs_done(&p->needs);
 	map_done(&p->tasks);
@@ -20,7 +20,7 @@ void transfers_done(struct transfer_plan *p)
 	arena_done(&p->arena);
 }
 
-void transfers_add(struct transfer_plan *p, const char *node_id, const struct transfer *x)
+void transfer_plan_add(struct transfer_plan *p, const char *node_id, const struct transfer *x)
 {
 	struct list *l = map_get(&p->nodes, slice_of(node_id));
 
@@ -42,8 +42,8 @@ static uint32_t shared_level(const struct state *s, const struct node *a, const 
 	return of_nodes < state_level(s) ? of_nodes : state_level(s);
 }
 
-int transfers_add_both(struct transfer_plan *p, struct transfer x, const struct node *from,
-		       const char *to)
+int transfer_plan_add_both(struct transfer_plan *p, struct transfer x, const struct node *from,
+			   const char *to)
 {
 	const struct node *fetcher = to ? state_node(p->state, to) : NULL;
 	char text[IP_TEXT_MAX];
@@ -65,10 +65,10 @@ int transfers_add_both(struct transfer_plan *p, struct transfer x, const struct 
 	    fetcher->description.transfer_port && ip_is_set(netmap_cluster_address(from, fetcher)))
 		x.address = ip_format_port(netmap_cluster_address(from, fetcher),
 					   (uint16_t)fetcher->description.transfer_port, text);
-	transfers_add(p, from->meta.id, &x);
+	transfer_plan_add(p, from->meta.id, &x);
 	x.action = TRANSFER_FETCH;
 	x.peer = from->meta.id;
 	x.address = ip_format_port(address, (uint16_t)from->description.transfer_port, text);
-	transfers_add(p, to, &x);
+	transfer_plan_add(p, to, &x);
 	return 1;
 }

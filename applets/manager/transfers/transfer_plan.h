@@ -24,12 +24,12 @@ struct transfer_plan {
 	struct arena arena;
 };
 
-void transfers_init(struct transfer_plan *p);
-void transfers_done(struct transfer_plan *p);
+void transfer_plan_init(struct transfer_plan *p);
+void transfer_plan_done(struct transfer_plan *p);
 struct transfer;
 /* Adds a copy of x to the node's list. */
-void transfers_add(struct transfer_plan *p, const char *node_id, const struct transfer *x);
+void transfer_plan_add(struct transfer_plan *p, const char *node_id, const struct transfer *x);
 /* Tells both ends. Returns 0 if `from` cannot send. */
-int transfers_add_both(struct transfer_plan *p, struct transfer x, const struct node *from,
-		       const char *to);
+int transfer_plan_add_both(struct transfer_plan *p, struct transfer x, const struct node *from,
+			   const char *to);
 #endif

@@ -2,9 +2,9 @@
  * Implements the copies part of volume_control.h. */
 #include <stdio.h>
 #include <string.h>
-#include "applets/manager/volumes/facts/data_writers.h"
+#include "applets/manager/mounts/data_writers.h"
 #include "applets/manager/volumes/private.h"
-#include "applets/lib/model/affinity.h"
+#include "applets/lib/model/affinity_label.h"
 
 /* Each word of the label must omit something: else the copies would have what the user left out. */
 static int check_exclusions(struct arena *a, const struct service_spec *spec, struct errmsg *msg)
@@ -12,7 +12,7 @@ static int check_exclusions(struct arena *a, const struct service_spec *spec, st
 	const struct service service = { .spec = *spec };
 	struct slice rest = slice_of(settings_of_service(spec).copy_exclude);
 
-	if (rest.len && !affinity_is_set(spec))
+	if (rest.len && !affinity_label_is_set(spec))
 		return errmsg_set(msg, ERR_INVALID, "label " COPY_EXCLUDE_LABEL " needs a project: "
 				  "deploy with 'compose up', or remove the label");
 	while (rest.len) {
@@ -51,8 +51,8 @@ int copies_check(struct arena *a, const struct service_spec *spec, struct errmsg
 		const struct mounted *m = LIST_AT(&all, struct mounted, i);
 		const struct volume_options *o = m->mount->volume_options;
 
-		if (kept_is_tie(m->name) ||
-		    (!m->is_of_slot && !is_single && !kept_stays_together(spec, m->name)))
+		if (persistent_is_tie(m->name) ||
+		    (!m->is_of_slot && !is_single && !persistent_stays_together(spec, m->name)))
 			continue;
 		if (data_writers_is_listed(a, &(struct service){ .spec = *spec }, set.copy_exclude,
 					   m->name, m->mount->source))
@@ -68,7 +68,7 @@ int copies_check(struct arena *a, const struct service_spec *spec, struct errmsg
 					  "its name depends on the node" :
 					  "its option \"device\" puts the data elsewhere");
 	}
-	if (affinity_is_set(spec))	/* the label counts for its project */
+	if (affinity_label_is_set(spec))	/* the label counts for its project */
 		return 0;
 	if (spec->mode.global || spec->mode.replicated_job || spec->mode.global_job || !count)
 		return errmsg_set(msg, ERR_INVALID, "copies need a replicated service with a "
@@ -90,7 +90,7 @@ static const struct volume *volume_of_ticket(const struct state *s, const char *
 	if (!t)
 		return state_find(s, OBJECT_VOLUME, id);
 	arena_init(&a);
-	all = bound_volumes(&a, s, t);
+	all = pinned_volumes(&a, s, t);
 	for (uint32_t i = 0; i < all.count && !(v && v->folder); i++) {
 		v = state_find(s, OBJECT_VOLUME, LIST_AT(&all, struct mounted, i)->id);
 		if (!volume_home(v) || !slice_is(slice_of(t->node_id), volume_home(v)->node_id))

@@ -5,9 +5,9 @@
 #include "applets/manager/pass/service_pass.h"
 #include "applets/manager/placement/placing.h"
 #include "applets/manager/state/group.h"
-#include "applets/manager/volumes/affinity/affinity.h"
-#include "applets/manager/volumes/affinity/departure.h"
-#include "applets/manager/volumes/facts/bound.h"
+#include "applets/manager/project_placement/affinity.h"
+#include "applets/manager/project_placement/live_migration.h"
+#include "applets/manager/mounts/pinned.h"
 #include "applets/manager/volumes/set/failover.h"
 #include "applets/manager/volumes/set_store.h"
 #include "applets/lib/model/settings.h"
@@ -40,7 +40,8 @@ static int fits_group(struct pass *turn, const struct task *t, const struct node
 	const struct group group = group_find(turn->arena, s, state_service(s, t->service_id));
 	uint32_t i = 0;
 
-	while (i < group.count && bound_fits(s, &group.members[i].service->spec.task_template, n))
+	while (i < group.count &&
+	       node_query_fits(s, &group.members[i].service->spec.task_template, n))
 		i++;
 	return i == group.count;
 }
@@ -76,7 +77,7 @@ static struct fate foresee_without_copy(struct pass *turn, const struct task *t,
 	const struct service *s = state_service(turn->state, t->service_id);
 	const int may_leave =
 		settings_of_service(&s->spec).volume_wait_ns >= 0 ||
-		(mounted_may_leave(turn->state) && !kept_has_folders(t->spec.container_spec));
+		(mounted_may_leave(turn->state) && !persistent_has_folders(t->spec.container_spec));
 
 	if (may_leave && foresee_replacement(turn, t).kind == FATE_ELSEWHERE)
 		return (struct fate){ FATE_ELSEWHERE, .why = "it begins without its data" };
@@ -86,7 +87,7 @@ static struct fate foresee_without_copy(struct pass *turn, const struct task *t,
 static struct fate foresee_copy(struct pass *turn, const struct volume_copy *copy,
 				const struct volume *v)
 {
-	if (bound_is_open(state_node(turn->state, copy->peer)))
+	if (node_query_is_open(state_node(turn->state, copy->peer)))
 		return (struct fate){ FATE_MOVES, .to = copy->peer };
 	return stop_for(
 		arena_printf(turn->arena, "no node that takes tasks has a copy of %s", v->name));
@@ -101,9 +102,9 @@ static struct fate foresee_drained_volume(struct pass *turn, const struct task *
 		return foresee_without_copy(turn, t, v);
 	const struct fate fate = foresee_copy(turn, v->copy, v);
 
-	if (fate.kind == FATE_MOVES && departure_explain_rival(turn, v, fate.to))
+	if (fate.kind == FATE_MOVES && move_check_explain_other_data(turn, v, fate.to))
 		return (struct fate){ FATE_RUNS_ON,
-				      .why = departure_explain_rival(turn, v, fate.to) };
+				      .why = move_check_explain_other_data(turn, v, fate.to) };
 	if (fate.kind != FATE_MOVES || !volume_fixed_kind(v))
 		return fate;
 	return (struct fate){ FATE_RUNS_ON, .why = arena_printf(turn->arena, "%s %s", v->name,
@@ -113,7 +114,7 @@ static struct fate foresee_drained_volume(struct pass *turn, const struct task *
 static struct fate foresee_lost_volume(struct pass *turn, const struct task *t,
 				       const struct volume *v)
 {
-	const struct volume_copy *copy = bound_whole_copy(turn->state, v, v->copy);
+	const struct volume_copy *copy = whole_copy_find(turn->state, v, v->copy);
 
 	if (!copy && v->copy && v->copy->peer)
 		return stop_for(arena_printf(turn->arena, "the copy of %s is not whole", v->name));
@@ -135,7 +136,7 @@ static struct fate foresee_task(struct pass *turn, const struct task *t, enum mi
 {
 	const struct state *state = turn->state;
 	const struct service *s = state_service(state, t->service_id);
-	const struct list all = bound_volumes(turn->arena, state, t);
+	const struct list all = pinned_volumes(turn->arena, state, t);
 	struct affinity_report report;
 	struct fate worst = { .kind = FATE_ELSEWHERE };
 	int has_data = 0;
@@ -164,12 +165,12 @@ static struct fate foresee_task(struct pass *turn, const struct task *t, enum mi
 
 /* Returns why a drain that has begun makes no progress with the project, or NULL. */
 static const char *find_lasting_failure(struct pass *turn, const struct project_data *data,
-					const struct departure *d, const struct node *n)
+					const struct live_migration *d, const struct node *n)
 {
 	const char *why = d->failure;
 	bool has_begun = false;
 
-	if (n->spec.availability != AVAILABILITY_DRAIN || d->phase != DEPARTURE_PREPARING ||
+	if (n->spec.availability != AVAILABILITY_DRAIN || d->phase != LIVE_MIGRATION_PREPARING ||
 	    turn->wall_ns < time_after(n->meta.updated_at, FAILING_NS))
 		return NULL;
 	for (uint32_t i = 0; i < data->part_count && !why; i++) {
@@ -181,13 +182,13 @@ static const char *find_lasting_failure(struct pass *turn, const struct project_
 	if (!why && d->is_prepared && !has_begun)
 		why = "its data cannot begin to move; see 'swarmbox health'";
 	return why ? arena_printf(turn->arena, "project %s runs on until it can go to %s: %s",
-				  data->names.items[0], bound_node_name(turn->state, d->to), why) :
+				  data->names.items[0], node_query_name(turn->state, d->to), why) :
 		     NULL;
 }
 
 /* Before a drain, the peer's last copy shows what the move would meet. Returns that, or NULL. */
 static const char *find_known_obstacle(struct pass *turn, const struct project_data *data,
-				       const struct departure *d, const struct node *n)
+				       const struct live_migration *d, const struct node *n)
 {
 	/* Once a drain or a move has begun, its own copies tell. */
 	if (n->spec.availability == AVAILABILITY_DRAIN || !d->from)
@@ -198,7 +199,7 @@ static const char *find_known_obstacle(struct pass *turn, const struct project_d
 		if (copy && copy->obstacle)
 			return arena_printf(turn->arena, "project %s cannot go to %s: %s",
 					    data->names.items[0],
-					    bound_node_name(turn->state, d->to), copy->obstacle);
+					    node_query_name(turn->state, d->to), copy->obstacle);
 	}
 	return NULL;
 }
@@ -227,9 +228,9 @@ static struct forecast foresee_service(struct pass *turn, const struct task *t,
 {
 	const struct service *s = state_service(turn->state, t->service_id);
 	struct project_data *data = project_data_of_service(turn, s);
-	const struct departure *d = departure_foresee(turn, data, n->meta.id);
+	const struct live_migration *d = live_migration_foresee(turn, data, n->meta.id);
 	struct forecast f = { s, .outage = foresee_task(turn, t, MISHAP_OUTAGE) };
-	const bool goes_along = departure_takes(d, t) && departure_includes(turn, d, s);
+	const bool goes_along = live_migration_takes(d, t) && live_migration_includes(turn, d, s);
 
 	if (goes_along && f.outage.kind == FATE_ELSEWHERE && !f.outage.why)
 		f.outage = foresee_lost_follower(turn, t, data);

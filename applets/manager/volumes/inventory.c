@@ -46,7 +46,7 @@ void inventory_forget(struct volume_control *c, const char *node_id)
 static int is_valid_copy(const struct session_stored *in)
 {
 	for (uint32_t i = 0; i < in->volumes.count; i++) {
-		if (!kept_name_is_valid(in->volumes.items[i]))
+		if (!persistent_name_is_valid(in->volumes.items[i]))
 			return 0;
 	}
 	return volume_name_is_valid(in->folder) && strlen(in->folder) <= 2 * ID_LEN &&
@@ -112,7 +112,7 @@ void inventory_report(struct volume_control *c, const char *node_id,
 		limit_displaced(l, &h.tracked, VOLUME_EDITED_MAX);
 		limit_displaced(l, &h.edited, VOLUME_EDITED_MAX);
 		limit_displaced(l, &h.displaced, VOLUME_DISPLACED_MAX);
-		if (kept_name_is_valid(h.name) &&
+		if (persistent_name_is_valid(h.name) &&
 		    (h.generation | h.step | h.identity | h.line) < LINEAGE_NUMBER_MAX &&
 		    !map_find(&l->holdings, slice_of(h.name)))
 			map_set(&l->holdings, slice_of(h.name),
@@ -173,7 +173,7 @@ static int sort_list(struct inventory *c, const char *node_id, const struct node
 
 		if (in->line > in->generation)
 			in->line = 0;
-		if (!kept_is_tie(in->name))
+		if (!persistent_is_tie(in->name))
 			in->files = TIE_UNKNOWN;
 		event.volume = in->name;
 		event.holding = in;
@@ -187,7 +187,7 @@ static int sort_list(struct inventory *c, const char *node_id, const struct node
 		event.volume = v->name;
 		/* A node lists an anonymous volume only while a service mounts it. */
 		if (h && !map_find(&l->holdings, slice_of(v->name)) &&
-		    !bound_removes_only_copy(s, h) &&
+		    !holder_removes_only_copy(s, h) &&
 		    !(volume_name_is_anonymous(v->name) && !h->is_seen &&
 		      (h->standing == HOLDER_DOOMED || h->err)))
 			agrees &= sort_holding(c, v, event);

@@ -1,5 +1,5 @@
 /* Implements job_reports.h. */
-#include "applets/manager/volumes/facts/job_reports.h"
+#include "applets/manager/volumes/job_reports.h"
 #include <stdio.h>
 #include <string.h>
 #include "base/mem.h"

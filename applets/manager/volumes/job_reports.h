@@ -1,6 +1,6 @@
 /* job_reports.h - nodes' reports of their jobs with volumes, until the state has them. Pure. */
-#ifndef SB_APPLETS_MANAGER_VOLUMES_FACTS_JOB_REPORTS_H
-#define SB_APPLETS_MANAGER_VOLUMES_FACTS_JOB_REPORTS_H
+#ifndef SB_APPLETS_MANAGER_VOLUMES_JOB_REPORTS_H
+#define SB_APPLETS_MANAGER_VOLUMES_JOB_REPORTS_H
 #include "applets/manager/state/state.h"
 
 /* A node's last report about a volume. */

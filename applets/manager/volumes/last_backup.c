@@ -1,6 +1,6 @@
-/* Implements saved.h. */
-#include "applets/manager/volumes/facts/saved.h"
-#include "applets/manager/volumes/facts/bound.h"
+/* Implements last_backup.h. */
+#include "applets/manager/volumes/last_backup.h"
+#include "applets/manager/mounts/pinned.h"
 #include "base/timefmt.h"
 #include "applets/lib/model/offsite.h"
 
@@ -16,9 +16,9 @@ static const char *find_dump_for(const struct repository *r, const char *volume)
 	return NULL;
 }
 
-struct saved_volume saved_find(const struct state *s, const struct volume *v)
+struct last_backup last_backup_find(const struct state *s, const struct volume *v)
 {
-	struct saved_volume best = { 0 };
+	struct last_backup best = { 0 };
 
 	for (struct map_entry *e = state_first(s, OBJECT_REPOSITORY); e; e = map_next(e)) {
 		const struct repository *r = state_entry(e);
@@ -30,7 +30,7 @@ struct saved_volume saved_find(const struct state *s, const struct volume *v)
 
 			if (n->kind == (dump ? RESTIC_DUMP : RESTIC_VOLUME) &&
 			    n->run_at > best.run_at && strings_have(&n->names, name))
-				best = (struct saved_volume){ name, n->run_at, n->node_id };
+				best = (struct last_backup){ name, n->run_at, n->node_id };
 		}
 	}
 	return best;
@@ -38,15 +38,15 @@ struct saved_volume saved_find(const struct state *s, const struct volume *v)
 
 /* A generation is the time at which a stay on a home began. So the data is newer if its stay began
  * after the backup, or if the backup was made during that stay. */
-const struct volume_holder *saved_find_newer(const struct state *s, const struct volume *v,
-					     struct saved_volume backup)
+const struct volume_holder *last_backup_find_newer(const struct state *s, const struct volume *v,
+						   struct last_backup backup)
 {
 	const uint64_t saved_ms = (uint64_t)(backup.run_at / MS_NS);
 	const struct volume_holder *all = v->holders.items, *best = NULL;
 
 	for (const struct volume_holder *h = all; h < all + v->holders.count; h++) {
 		if (h->standing != HOLDER_LEFT || !h->generation || h->is_empty || h->is_shared ||
-		    !bound_is_up(s, h->node_id) || (best && best->generation > h->generation))
+		    !node_query_is_up(s, h->node_id) || (best && best->generation > h->generation))
 			continue;
 		if (h->generation > saved_ms ||
 		    (slice_is(slice_of(backup.node_id), h->node_id) && v->generation > saved_ms))

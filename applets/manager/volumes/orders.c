@@ -2,7 +2,7 @@
 #include "applets/manager/volumes/orders.h"
 #include <string.h>
 #include "applets/manager/state/group.h"
-#include "applets/manager/volumes/facts/wanted_files.h"
+#include "applets/manager/mounts/wanted_files.h"
 #include "applets/manager/volumes/private.h"
 
 enum { SCRATCH_KEPT_BYTES = 1 << 20 };
@@ -20,14 +20,14 @@ static uint64_t find_fence_ms(struct pass *view, const struct volume *v)
 void orders_of_task(struct transfer_plan *p, struct pass *view, const struct task *t)
 {
 	const struct state *s = view->state;
-	const struct list all = bound_volumes(&p->arena, s, t);
+	const struct list all = pinned_volumes(&p->arena, s, t);
 	struct transfer x = { .action = TRANSFER_CHECK,
 			      .task_id = t->meta.id,
-			      .level = bound_level(s, t->node_id) };
+			      .level = node_query_level(s, t->node_id) };
 
 	if (!all.count && !t->awaits_check)
 		return;
-	if (bound_must_stop(&p->arena, s, t))
+	if (eviction_is_required(&p->arena, s, t))
 		return;
 	for (uint32_t i = 0; i < all.count; i++) {
 		const struct volume *v =
@@ -38,7 +38,7 @@ void orders_of_task(struct transfer_plan *p, struct pass *view, const struct tas
 		    (t->awaits_check && volume_is_missing(volume_holder(v, t->node_id))))
 			return;
 		wanted_files_order(&p->arena, s, v, t->node_id, &x.tracked);
-		if (strcmp(home->node_id, t->node_id) != 0 || !kept_name_is_valid(v->name) ||
+		if (strcmp(home->node_id, t->node_id) != 0 || !persistent_name_is_valid(v->name) ||
 		    group_has_volume(&t->group_volumes, v->name))
 			continue;
 		if (v->copy && !x.fence_ms)
@@ -49,7 +49,7 @@ void orders_of_task(struct transfer_plan *p, struct pass *view, const struct tas
 		if (v->generation > x.generation)
 			x.generation = v->generation;
 	}
-	transfers_add(p, t->node_id, &x);
+	transfer_plan_add(p, t->node_id, &x);
 }
 
 /* A node gets one TRANSFER_KEEP for all its volumes. kept: node id -> that job. */
@@ -79,13 +79,13 @@ static void add_job(struct transfer_plan *p, const struct state *s, const struct
 	struct transfer job = o->job;
 
 	if (job.action == TRANSFER_SEND &&
-	    transfers_add_both(p, job, state_node(s, o->node_id), job.peer))
+	    transfer_plan_add_both(p, job, state_node(s, o->node_id), job.peer))
 		return;
 	job.action = job.action == TRANSFER_SEND ? TRANSFER_NONE : job.action;
 	job.peer = NULL;
 	if (o->job.peer)
-		transfers_add(p, o->job.peer, &job);
-	transfers_add(p, o->node_id, &job);
+		transfer_plan_add(p, o->job.peer, &job);
+	transfer_plan_add(p, o->node_id, &job);
 }
 
 void orders_of_volumes(struct transfer_plan *p, const struct state *s)
@@ -121,7 +121,7 @@ void orders_of_volumes(struct transfer_plan *p, const struct state *s)
 		}
 	}
 	for (struct map_entry *e = map_first(&kept); e; e = map_next(e))
-		transfers_add(p, e->key.data, e->value);
+		transfer_plan_add(p, e->key.data, e->value);
 	map_done(&kept);
 	map_done(&done);
 	arena_done(&scratch);

@@ -3,8 +3,8 @@
 #include "applets/manager/volumes/pinning.h"
 #include <string.h>
 #include "applets/manager/placement/placing.h"
-#include "applets/manager/volumes/facts/origins.h"
-#include "applets/manager/volumes/facts/users.h"
+#include "applets/manager/mounts/folder_origin.h"
+#include "applets/manager/mounts/mount_users.h"
 #include "applets/manager/volumes/private.h"
 
 static const struct volume *volume_at(const struct state *s, const struct list *volumes, uint32_t i)
@@ -39,20 +39,21 @@ static void add_volume_to_party(struct pass *turn, struct party *p, const struct
 				const struct mounted *m)
 {
 	const struct volume *v = state_find(turn->state, OBJECT_VOLUME, m->id);
-	const struct list planned = m->is_of_slot ? (struct list){ 0 } : users_tasks(turn, m->name);
-	struct bound_tasks it = { 0 };
+	const struct list planned =
+		m->is_of_slot ? (struct list){ 0 } : mount_users_tasks(turn, m->name);
+	struct pinned_tasks it = { 0 };
 	const struct task *other;
 	int is_open;
-	const struct volume_holder *h = bound_target(turn->state, v, t, &is_open);
+	const struct volume_holder *h = holder_choose(turn->state, v, t, &is_open);
 	const char *anchor = h ? h->node_id : NULL;
 
 	p->volumes = strings_with(turn->arena, &p->volumes, m->name);
-	if (!h && (kept_path(m->name) || volume_name_is_anonymous(m->name)))
-		anchor = origins_first_home(turn, state_service(turn->state, t->service_id),
-					    v ? v : &(struct volume){ .name = m->name });
+	if (!h && (persistent_path(m->name) || volume_name_is_anonymous(m->name)))
+		anchor = folder_origin_first_home(turn, state_service(turn->state, t->service_id),
+						  v ? v : &(struct volume){ .name = m->name });
 	if (anchor)
 		p->anchors = strings_with(turn->arena, &p->anchors, anchor);
-	while ((other = bound_next(turn->arena, turn->state, m->id, &it)))
+	while ((other = pinned_next(turn->arena, turn->state, m->id, &it)))
 		add_to_party(turn->arena, p, other);
 	for (uint32_t i = 0; i < planned.count; i++)
 		add_to_party(turn->arena, p, *LIST_AT(&planned, const struct task *, i));
@@ -64,7 +65,7 @@ static struct party find_party(struct pass *turn, const struct task *t)
 
 	add_to_party(turn->arena, &p, t);
 	for (uint32_t i = 0; i < p.count && p.volumes.count < SET_MEMBERS_MAX; i++) {
-		const struct list all = bound_volumes(turn->arena, turn->state, p.tasks[i]);
+		const struct list all = pinned_volumes(turn->arena, turn->state, p.tasks[i]);
 
 		for (uint32_t n = 0; n < all.count; n++) {
 			if (!strings_have(&p.volumes, LIST_AT(&all, struct mounted, n)->name))
@@ -101,7 +102,7 @@ static int rate_for_volumes(const struct placing *all, const struct list *volume
 static int is_beside_project(const struct state *s, const struct task *t,
 			     const struct list *volumes, const struct node *n)
 {
-	if (!kept_has_folders(t->spec.container_spec) ||
+	if (!persistent_has_folders(t->spec.container_spec) ||
 	    n != state_node(s, settings_of_service(&state_service(s, t->service_id)->spec).origin))
 		return 0;
 	for (uint32_t i = 0; i < volumes->count; i++) {
@@ -135,7 +136,7 @@ static struct candidate *choose_first_home(struct placing *all, const struct tas
 			continue;
 		rating += is_beside_project(s, t, volumes, c->node) ? BESIDE_PROJECT : 0;
 		rating += strings_have(&p.anchors, c->node->meta.id) ? HAS_OTHERS : 0;
-		rating += bound_all_fit(s, p.tasks + 1, p.count - 1, c->node) ? FITS_OTHERS : 0;
+		rating += pinned_all_fit(s, p.tasks + 1, p.count - 1, c->node) ? FITS_OTHERS : 0;
 		if (!best || rating > best_rating ||
 		    (rating == best_rating && best != prepared &&
 		     (c == prepared || placing_is_better(all, c, best)))) {
@@ -176,7 +177,7 @@ static struct pinning start_task(struct set_store *r, struct set_event event, st
 	event.kind = SET_START;
 	for (uint32_t i = 0; i < volumes->count && is_ready && !last.fault; i++) {
 		last = submit_for(r, event, volumes, i);
-		if (n->description.transfer_port && kept_name_is_valid(last.member->name) &&
+		if (n->description.transfer_port && persistent_name_is_valid(last.member->name) &&
 		    !LIST_AT(volumes, struct mounted, i)->is_of_group)
 			t->awaits_check = 1;
 	}
@@ -228,8 +229,9 @@ static struct pinning place_staged_task(struct placing *all, const struct task *
 		const struct volume *v =
 			volume_at(s, volumes, i) ? volume_at(s, volumes, i) : &unknown;
 		const char *origin =
-			kept_path(v->name) ?
-				origins_first_home(all->turn, state_service(s, t->service_id), v) :
+			persistent_path(v->name) ?
+				folder_origin_first_home(all->turn, state_service(s, t->service_id),
+							 v) :
 				NULL;
 		struct candidate *there = placing_find(all, origin);
 
@@ -237,16 +239,16 @@ static struct pinning place_staged_task(struct placing *all, const struct task *
 			continue;
 		if (!first->target && there->filter == FILTER_NONE)
 			return (struct pinning){ .node = there };
-		const char *host = bound_node_name(s, origin);
+		const char *host = node_query_name(s, origin);
 		const char *why = placing_explain(all, there, 1);
 
 		if (first->target)
 			why = arena_printf(a, "its volume %s is on %s; %s", first->member->name,
-					   bound_host(s, first->target),
+					   holder_hostname(s, first->target),
 					   volume_advise_move(a, first->next->members,
 							      first->next->count, first->member,
 							      host));
-		why = arena_printf(a, "it needs %s of %s: %s", kept_path(v->name), host, why);
+		why = arena_printf(a, "it needs %s of %s: %s", persistent_path(v->name), host, why);
 		return (struct pinning){ NULL, why, CAUSE_HOME_AWAITED };
 	}
 	return (struct pinning){ .node = to };
@@ -285,16 +287,17 @@ static struct pinning place_task(struct set_store *r, struct set_event event, st
 static int suits_other_users(struct pass *turn, const struct volume *v, const struct task *t,
 			     const struct node *n)
 {
-	struct bound_tasks it = { 0 };
+	struct pinned_tasks it = { 0 };
 	const struct task *other;
 
-	while ((other = bound_next(turn->arena, turn->state, v->meta.id, &it))) {
+	while ((other = pinned_next(turn->arena, turn->state, v->meta.id, &it))) {
 		const struct service *s = state_service(turn->state, other->service_id);
 		const int state = s->update_status ? s->update_status->state : UPDATE_NONE;
 		const int is_paused = state == UPDATE_PAUSED || state == UPDATE_ROLLBACK_PAUSED;
 
 		if (strcmp(other->service_id, t->service_id) != 0 &&
-		    !bound_fits(turn->state, is_paused ? &other->spec : &s->spec.task_template, n))
+		    !node_query_fits(turn->state, is_paused ? &other->spec : &s->spec.task_template,
+				     n))
 			return 0;
 	}
 	return 1;
@@ -356,12 +359,12 @@ static struct candidate *foresee_next_home(struct placing *all, const struct tas
 		    unites_volumes(all, volumes, home, c))
 			return c;
 		if ((home->unfit != FILTER_CONSTRAINT && home->unfit != FILTER_PLATFORM) ||
-		    !(v->copy || bound_has_other_service(s, v, t)) || bound_minds_no_data(s, t))
+		    !(v->copy || pinned_has_other_service(s, v, t)) || pinned_minds_no_data(s, t))
 			continue;
 		c = find_common_node(all, v, t);
 		return c && unites_volumes(all, volumes, home, c) ? c : NULL;
 	}
-	return bound_minds_no_data(s, t) ? placing_best(all) : NULL;
+	return pinned_minds_no_data(s, t) ? placing_best(all) : NULL;
 }
 
 struct pinning pinning_place(struct volume_control *c, struct placing *all, struct task *t,
@@ -380,7 +383,7 @@ struct pinning pinning_place(struct volume_control *c, struct placing *all, stru
 	return result;
 }
 
-const char *home_of_slot(const struct service_pass *sc, const struct slot *slot)
+const char *pinning_find_slot_home(const struct service_pass *sc, const struct slot *slot)
 {
 	if (sc->data == DATA_NONE || slot->number == 0)
 		return NULL;
@@ -397,7 +400,7 @@ const char *home_of_slot(const struct service_pass *sc, const struct slot *slot)
 	return NULL;
 }
 
-int home_is_being_freed(const struct state *s, const struct task *t)
+int pinning_is_home_being_freed(const struct state *s, const struct task *t)
 {
 	struct state_tasks it;
 

@@ -16,7 +16,7 @@ struct pinning {
 struct pinning pinning_place(struct volume_control *c, struct placing *all, struct task *t,
 			     const struct list *volumes);
 /* Returns the id of the node where the slot last ran with local data, or NULL. */
-const char *home_of_slot(const struct service_pass *sc, const struct slot *slot);
+const char *pinning_find_slot_home(const struct service_pass *sc, const struct slot *slot);
 /* Returns 1 if an earlier task of t's slot has yet to end on t's home. */
-int home_is_being_freed(const struct state *s, const struct task *t);
+int pinning_is_home_being_freed(const struct state *s, const struct task *t);
 #endif

@@ -1,7 +1,7 @@
 /* private.h - shared by the files of this folder (volume_control.h has the list). Pure. */
 #ifndef SB_APPLETS_MANAGER_VOLUMES_PRIVATE_H
 #define SB_APPLETS_MANAGER_VOLUMES_PRIVATE_H
-#include "applets/manager/volumes/facts/bound.h"
+#include "applets/manager/mounts/pinned.h"
 #include "applets/manager/volumes/set_store.h"
 #include "applets/manager/volumes/volume_control.h"
 #include "applets/lib/model/settings.h"

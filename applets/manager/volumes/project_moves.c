@@ -1,7 +1,7 @@
 /* Implements project_moves.h. */
 #include "applets/manager/volumes/project_moves.h"
 #include <string.h>
-#include "applets/manager/volumes/affinity/departure.h"
+#include "applets/manager/project_placement/live_migration.h"
 #include "applets/manager/volumes/private.h"
 
 static void store_move(struct pass *turn, const char *name, struct project_move move)
@@ -44,7 +44,7 @@ void project_moves_begin(struct pass *turn, const char *name, const struct proje
 	move.state = PROJECT_MOVING;
 	store_moves(turn, data, move);
 	for (uint32_t i = 0; i < data->part_count; i++) {
-		if (departure_takes_part(turn, &data->parts[i], to))
+		if (move_check_takes_part(turn, &data->parts[i], to))
 			submit_to_part(turn, &data->parts[i],
 				       (struct set_event){ SET_MOVE, .node_id = to });
 	}
@@ -74,7 +74,7 @@ static int is_drained(const struct node *n)
 }
 
 /* Returns 1 if the change may begin a departure. */
-static int may_begin_departure(const struct change *change)
+static int may_begin_live_migration(const struct change *change)
 {
 	const struct volume *old = change->old, *v = change->object;
 
@@ -95,7 +95,7 @@ void project_moves_note(struct project_moves *m, const struct change *change)
 {
 	if (change && change->kind == OBJECT_PROJECT)
 		m->has_ended |= is_moving(change->old) && !is_moving(change->object);
-	m->is_due |= !change || m->has_departures || may_begin_departure(change);
+	m->is_due |= !change || m->has_live_migrations || may_begin_live_migration(change);
 }
 
 static void wake_at(struct project_moves *m, int64_t at_ns)
@@ -106,7 +106,7 @@ static void wake_at(struct project_moves *m, int64_t at_ns)
 
 /* Returns why the move cannot go on, or NULL. Data that is being unpacked decides by itself. */
 static const char *find_failure(struct project_moves *m, struct pass *turn,
-				const struct project_data *data, const struct departure *d)
+				const struct project_data *data, const struct live_migration *d)
 {
 	const struct node *to = state_node(turn->state, d->to);
 
@@ -126,19 +126,20 @@ static const char *find_failure(struct project_moves *m, struct pass *turn,
 }
 
 static void end_move(struct project_moves *m, struct pass *turn, const struct project_data *data,
-		     const struct departure *d)
+		     const struct live_migration *d)
 {
 	if (!txn_has_room(turn->txn, data->names.count + data->part_count)) {
 		wake_at(m, turn->wall_ns);
 		return;
 	}
-	const char *failure = d->phase == DEPARTURE_ARRIVED ? NULL : find_failure(m, turn, data, d);
+	const char *failure =
+		d->phase == LIVE_MIGRATION_ARRIVED ? NULL : find_failure(m, turn, data, d);
 
 	if (failure) {
 		effects_log(turn->fx, LOG_WARNING, "project %s has not moved to %s: %s",
-			    data->names.items[0], bound_node_name(turn->state, d->to), failure);
+			    data->names.items[0], node_query_name(turn->state, d->to), failure);
 		project_moves_undo(turn, data, failure);
-	} else if (d->phase == DEPARTURE_ARRIVED) {
+	} else if (d->phase == LIVE_MIGRATION_ARRIVED) {
 		store_moves(turn, data,
 			    (struct project_move){ d->to, data->move->at, PROJECT_MOVED, NULL });
 	}
@@ -158,12 +159,12 @@ static void wake_project(struct volume_control *c, const struct project_data *da
 static void tend_project(struct project_moves *m, struct volume_control *c, struct pass *turn,
 			 struct project_data *data, struct strings *seen)
 {
-	const struct departure *d = departure_of_project(turn, data);
+	const struct live_migration *d = live_migration_of_project(turn, data);
 
 	if (!d || strings_have(seen, data->names.items[0]))
 		return;
 	*seen = strings_with(turn->arena, seen, data->names.items[0]);
-	m->has_departures = 1;
+	m->has_live_migrations = 1;
 	m->is_due = !c->has_checked_all;
 	wake_project(c, data);
 	if (data->move && c->has_checked_all)

@@ -1,14 +1,14 @@
 /* project_moves.h - an operator's move of a project, from the command to its result. Pure.
  *
  * The command stores the target in the project's record, and begins the move of its volumes in the
- * same transaction. affinity/departure.h then leads the tasks. The loop here ends the move: when
+ * same transaction. project_placement/live_migration.h then leads the tasks. The loop here ends the move: when
  * all has arrived, or for all parts at once when one of them has failed.
  *
  * The record keeps the target afterwards. A project without data or running tasks begins there.
  */
 #ifndef SB_APPLETS_MANAGER_VOLUMES_PROJECT_MOVES_H
 #define SB_APPLETS_MANAGER_VOLUMES_PROJECT_MOVES_H
-#include "applets/manager/volumes/facts/project_data.h"
+#include "applets/manager/mounts/project_data.h"
 #include "applets/manager/volumes/volume_control.h"
 
 /* For the API, which has checked each step. The turn needs a transaction. */
@@ -21,7 +21,7 @@ void project_moves_undo(struct pass *turn, const struct project_data *data, cons
 /* Zeroed at first. */
 struct project_moves {
 	int is_due; /* private, as are the next three */
-	int has_departures;
+	int has_live_migrations;
 	int has_ended; /* a move, since the last run */
 	int64_t due_ns;
 };

@@ -1,7 +1,7 @@
 /* Checks the volumes that are due. Implements the reconcile part of volume_control.h. */
 #include <stdio.h>
 #include <string.h>
-#include "applets/manager/volumes/facts/users.h"
+#include "applets/manager/mounts/mount_users.h"
 #include "applets/manager/volumes/private.h"
 
 enum { VOLUMES_PER_PASS = 40 };
@@ -58,10 +58,11 @@ void reconcile_note(struct volume_control *c, const struct change *change, int h
 		const struct service *old = change->old, *s = change->object;
 
 		/* In a group, the constraints of a member without volumes count, too. */
-		c->all_due |= (users_have_data(old) || users_have_data(s) || has_groups) &&
-			      (!old || !s || old->spec_version != s->spec_version ||
-			       old->is_confined != s->is_confined || /* see project_data.h */
-			       !model_equal(&service_spec_table, &old->spec, &s->spec));
+		c->all_due |=
+			(mount_users_have_data(old) || mount_users_have_data(s) || has_groups) &&
+			(!old || !s || old->spec_version != s->spec_version ||
+			 old->is_confined != s->is_confined || /* see project_data.h */
+			 !model_equal(&service_spec_table, &old->spec, &s->spec));
 	} else if (change->kind == OBJECT_NODE || change->kind == OBJECT_CLUSTER) {
 		c->all_due = 1;
 	}
@@ -72,12 +73,12 @@ void reconcile_note(struct volume_control *c, const struct change *change, int h
 /* The scheduler has waited for this check, and restart.c may have to stop a task. */
 static void end_check(struct volume_control *c, struct pass *turn, const char *id)
 {
-	struct bound_tasks it = { .with_followers = 1 };
+	struct pinned_tasks it = { .with_followers = 1 };
 	const struct task *t;
 
-	while ((t = bound_next(turn->arena, turn->state, id, &it))) {
+	while ((t = pinned_next(turn->arena, turn->state, id, &it))) {
 		c->queue->placeable |= t->status.state < TASK_ASSIGNED;
-		if (t->leaves_at || bound_must_stop(turn->arena, turn->state, t))
+		if (t->leaves_at || eviction_is_required(turn->arena, turn->state, t))
 			work_queue_add(c->queue, t->service_id);
 	}
 	job_reports_forget(&c->reports, id);

@@ -6,9 +6,9 @@
 #include "applets/manager/volumes/set_store.h"
 #include <stdlib.h>
 #include <string.h>
-#include "applets/manager/volumes/affinity/departure.h"
-#include "applets/manager/volumes/facts/bound.h"
-#include "applets/manager/volumes/facts/users.h"
+#include "applets/manager/project_placement/live_migration.h"
+#include "applets/manager/mounts/pinned.h"
+#include "applets/manager/mounts/mount_users.h"
 #include "applets/manager/volumes/set_faults.h"
 #include "applets/lib/model/settings.h"
 
@@ -88,11 +88,11 @@ static void add_tasks(struct set_store *r, struct volume_set *set, int by_tasks)
 	const struct task *t;
 
 	for (uint32_t i = 0; i < set->count; i++) {
-		struct bound_tasks it = { 0 };
+		struct pinned_tasks it = { 0 };
 
 		if (by_tasks)
 			add_project_parts(r, set, set->members[i], &projects);
-		while ((t = bound_next(a, s, set->members[i]->meta.id, &it))) {
+		while ((t = pinned_next(a, s, set->members[i]->meta.id, &it))) {
 			for (uint32_t n = add_user(a, set, t) && by_tasks ? 0 : it.volumes.count;
 			     n < it.volumes.count; n++)
 				join_member(
@@ -127,7 +127,7 @@ static int is_claimed(struct pass *turn, const struct volume *v, const struct vo
 		if (data && project_data_is_in_set(data, project_data_part(data, both[i]->name)))
 			return 1;
 	}
-	return bound_has_task(turn->arena, turn->state, other);
+	return pinned_has_task(turn->arena, turn->state, other);
 }
 
 /* Adds the volumes that were last stored together; by_tasks: only those that no task uses. */
@@ -163,11 +163,11 @@ static void add_stopped_users(struct pass *turn, struct volume_set *set, int may
 		if (!may_wait && !(has_idle_copy && set->task_count))
 			continue;
 		/* A project's label asks for a peer, which must fit some service. */
-		if (!has_idle_copy && bound_is_in_use(turn->state, v) &&
+		if (!has_idle_copy && pinned_is_in_use(turn->state, v) &&
 		    (set->task_count || !set->labelled.count) &&
-		    !bound_is_lost(turn->state, volume_home(v)))
+		    !holder_is_lost(turn->state, volume_home(v)))
 			continue;
-		const struct list users = users_tasks(turn, v->name);
+		const struct list users = mount_users_tasks(turn, v->name);
 
 		for (uint32_t n = 0; n < users.count; n++)
 			(void)add_user(turn->arena, set,
@@ -185,7 +185,7 @@ static int compare_members(const void *a, const void *b)
 static void add_labelled(struct arena *a, struct volume_set *set, const struct project_data *data)
 {
 	for (uint32_t i = 0; i < data->service_count; i++) {
-		if (!bound_wait_ns(data->services[i]) &&
+		if (!whole_copy_wait_ns(data->services[i]) &&
 		    !labels_get(&data->services[i]->spec.labels, COPY_AGE_LABEL) &&
 		    !labels_get(&data->services[i]->spec.labels, COPY_FENCE_LABEL))
 			continue;
@@ -212,8 +212,8 @@ static void load_projects(struct pass *turn, struct volume_set *set, enum set_ev
 			continue;
 		last = data;
 		add_labelled(turn->arena, set, data);
-		const struct departure *d =
-			kind == SET_CHECK ? departure_of_project(turn, data) : NULL;
+		const struct live_migration *d =
+			kind == SET_CHECK ? live_migration_of_project(turn, data) : NULL;
 
 		set->is_held_back |= d && d->from && !d->is_return && !d->is_prepared;
 	}
@@ -224,8 +224,9 @@ static void load_projects(struct pass *turn, struct volume_set *set, enum set_ev
 /* Returns 1 if the volume's copy is no longer needed. v may be NULL. */
 static int is_dropped(struct pass *turn, const struct volume *v)
 {
-	return !v || (!users_find(turn, v->name) && !bound_has_task(turn->arena, turn->state, v) &&
-		      !v->arrival && !bound_is_lost(turn->state, volume_home(v)));
+	return !v ||
+	       (!mount_users_find(turn, v->name) && !pinned_has_task(turn->arena, turn->state, v) &&
+		!v->arrival && !holder_is_lost(turn->state, volume_home(v)));
 }
 
 /* Returns 1 if the stored copy can go on: it has all members, and no other volume needs it. Of the
@@ -274,8 +275,8 @@ static void load_copies(struct pass *turn, struct volume_set *set, int by_tasks)
 		if (!keeps_folder && v->copy)
 			v->former = is_dropped(turn, v) ?
 					    NULL :
-					    bound_former_copy(turn->arena, turn->state, v,
-							      v->folder, v->set, v->copy);
+					    whole_copy_as_former(turn->arena, turn->state, v,
+								 v->folder, v->set, v->copy);
 	}
 }
 
@@ -396,7 +397,7 @@ static void store_member(struct pass *turn, const struct volume_set *set, struct
 	struct volume_copy copy = set->copy ? *set->copy : (struct volume_copy){ 0 };
 	const int is_in_place = v.former && set->is_regrouped && !set->folder;
 	const int is_intact =
-		!v.arrival && volume_home(&v) && !bound_is_lost(turn->state, volume_home(&v));
+		!v.arrival && volume_home(&v) && !holder_is_lost(turn->state, volume_home(&v));
 
 	move.to = op->kind == OPERATION_UNPACK ? op->move_to : move.to;
 	copy.lost_at = set->lost_at;
@@ -409,7 +410,7 @@ static void store_member(struct pass *turn, const struct volume_set *set, struct
 	v.former = v.former && !is_in_place ? &former : NULL;
 	/* A task's next generation must exceed the last. */
 	if (v.holders.count || v.loss || v.finds.count ||
-	    (v.generation && bound_has_task(turn->arena, turn->state, &v))) {
+	    (v.generation && pinned_has_task(turn->arena, turn->state, &v))) {
 		if (!stored || !model_equal(&volume_table, &v, stored))
 			txn_put(turn->txn, OBJECT_VOLUME, &v);
 	} else if (stored) {

@@ -1,7 +1,7 @@
 /* Implements sizes.h. An answer comes in parts, and replaces the last one only when it is whole. */
 #include "applets/manager/volumes/sizes.h"
 #include "base/mem.h"
-#include "applets/lib/model/kept.h"
+#include "applets/lib/model/persistent.h"
 
 enum { ENDING_MAX = 64 }; /* a word, a generation and a counter take less */
 
@@ -88,7 +88,7 @@ static void add_sizes(struct map *sizes, const struct list *items, int are_store
 		const struct session_holding *h = LIST_AT(items, struct session_holding, i);
 		struct volume_size *size = map_get(sizes, slice_of(h->name));
 
-		if (!h->bytes || *h->bytes > INT64_MAX || !kept_name_is_valid(h->name))
+		if (!h->bytes || *h->bytes > INT64_MAX || !persistent_name_is_valid(h->name))
 			continue;
 		if (!size) {
 			size = mem_new(sizeof(*size));
@@ -118,7 +118,7 @@ static void add_contents(struct map *contents, const struct list *items)
 	for (uint32_t i = 0; i < items->count && contents->count < VOLUMES_OF_NODE_MAX; i++) {
 		const struct session_content *in = LIST_AT(items, struct session_content, i);
 
-		if (in->bytes > INT64_MAX || !kept_name_is_valid(in->name))
+		if (in->bytes > INT64_MAX || !persistent_name_is_valid(in->name))
 			continue;
 		struct session_content *kept = mem_new(sizeof(*kept));
 

@@ -16,7 +16,7 @@
 #define SB_APPLETS_MANAGER_VOLUMES_VOLUME_CONTROL_H
 #include "applets/manager/pass/pass.h"
 #include "applets/manager/pass/work_queue.h"
-#include "applets/manager/volumes/facts/job_reports.h"
+#include "applets/manager/volumes/job_reports.h"
 #include "applets/manager/volumes/set_faults.h"
 
 struct volume_control {

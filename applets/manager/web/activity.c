@@ -3,10 +3,10 @@
  *
  * Easy to get wrong: looking at a service must not change how it scales. The autoscaler takes each
  * report, so a service that scales by usage gets no further measurements. */
-#include "applets/manager/monitor/private.h"
+#include "applets/manager/health/private.h"
 #include <string.h>
 #include "base/mem.h"
-#include "applets/lib/model/doing.h"
+#include "applets/lib/model/container_state.h"
 #include "applets/lib/model/settings.h"
 
 enum {
@@ -99,7 +99,7 @@ static bool has_program(const struct task *t)
 {
 	if (!task_is_active(t))
 		return false;
-	return t->status.run ? doing_is_up(t) : t->status.state == TASK_RUNNING;
+	return t->status.run ? container_state_is_up(t) : t->status.state == TASK_RUNNING;
 }
 
 static void write_service_usage(struct call *c, struct usage_answer *answer,
@@ -127,7 +127,7 @@ static bool is_service_gone(const struct state *state, const char *ref)
 	return !state_service(state, ref) && !state_find_name(state, OBJECT_SERVICE, ref);
 }
 
-enum api_outcome recent_usage(struct call *c)
+enum api_outcome activity_usage(struct call *c)
 {
 	const bool is_list = strchr(c->ref, ',') != nullptr;
 	const struct service *services[USAGE_SERVICES_MAX];
@@ -154,7 +154,7 @@ enum api_outcome recent_usage(struct call *c)
 	return body_send(c, 200, &answer.body);
 }
 
-enum api_outcome recent_changes(struct call *c)
+enum api_outcome activity_changes(struct call *c)
 {
 	struct body b;
 

@@ -1,9 +1,9 @@
 /* /swarm/logins, see private.h. The logins are replicated, so that a link works once in the whole
  * swarm, and a session outlives its manager's restart. */
-#include "applets/manager/monitor/private.h"
+#include "applets/manager/health/private.h"
 #include "applets/manager/api/audit.h"
 #include "applets/manager/api/warnings.h"
-#include "applets/manager/monitor/volume_rules.h"
+#include "applets/manager/health/volume_rules.h"
 #include "applets/manager/state/revisions.h"
 #include "base/ascii.h"
 

@@ -5,12 +5,12 @@
  * when it has received the last one. So a slow viewer skips versions, and costs one piece of
  * memory.
  */
-#include "applets/manager/monitor/private.h"
+#include "applets/manager/health/private.h"
 #include <stdio.h>
 #include "applets/manager/state/mounted.h"
-#include "applets/manager/api/deployed.h"
-#include "applets/manager/api/job_outcome.h"
-#include "applets/manager/api/placement.h"
+#include "applets/manager/api/services/deploy_routes.h"
+#include "applets/manager/api/services/job_outcome.h"
+#include "applets/manager/api/volumes/placement.h"
 #include "applets/manager/api/scope.h"
 #include "applets/manager/state/claims.h"
 #include "applets/lib/routes/redact.h"
@@ -18,7 +18,7 @@
 #include "applets/lib/routes/route.h"
 #include "base/mem.h"
 #include "applets/lib/engine/images/image_version.h"
-#include "applets/lib/model/doing.h"
+#include "applets/lib/model/container_state.h"
 #include "applets/lib/model/encryption.h"
 #include "applets/lib/model/payload.h"
 
@@ -112,7 +112,7 @@ static void put_route_row(const struct state *state, struct json_writer *w, stru
 	json_write_key(w, "chains");	/* for each host, or for all if it names none */
 	json_open_array(w);
 	for (uint32_t i = 0; i < route->set.host.count || i == 0; i++) {
-		struct strings chains = routes_chains(state, route, route->set.host.count ?
+		struct strings chains = route_certificates_chains(state, route, route->set.host.count ?
 						      route->set.host.items[i] : "*");
 
 		json_write_strings(w, chains.items, chains.count);
@@ -134,7 +134,7 @@ static void put_routes(struct call *c, struct json_writer *w, const struct servi
 
 	if (!labelled_needs_ingress(s))
 		return;
-	const struct claimant *by = claims_find(deployed_claims(c), s->meta.id);
+	const struct claimant *by = claims_find(deploy_routes_claims(c), s->meta.id);
 
 	json_put_array(w, "routes");
 	for (uint32_t i = 0; i < by->routes.texts.count; i++) {
@@ -153,8 +153,8 @@ static void put_successors(struct call *c, struct json_writer *w, const struct s
 
 	json_put_array(w, "successors");
 	for (uint32_t i = 0; i < all.count; i++)
-		if (all.slots[i].successor)
-			json_write_str(w, all.slots[i].successor->meta.id);
+		if (all.slots[i].replacement)
+			json_write_str(w, all.slots[i].replacement->meta.id);
 	json_close_array(w);
 }
 
@@ -173,7 +173,7 @@ static void put_service_row(struct call *c, struct json_writer *w, const struct 
 	if (n.stopped)
 		json_put_u64(w, "stopped", n.stopped);
 	if (s->wish && in_place_is_set(t))	/* a new replica inherits it */
-		json_put_str(w, "wish", wish_names[s->wish->kind]);
+		json_put_str(w, "wish", desired_action_names[s->wish->kind]);
 	put_image(w, t);
 	model_write_labels(w, "labels", &labels);
 	put_routes(c, w, s);
@@ -206,14 +206,14 @@ static void put_task_row(struct json_writer *w, const struct task *t)
 {
 	json_printf(w, "'service':%s,'slot':%ju,'node':%s,'state':%s,'active':%d,'started':%jd,"
 		    "'since':%jd", t->service_id, t->slot, t->node_id,
-		    doing_word(t), task_is_active(t), t->running_at / MS_NS,
-		    doing_since(t) / MS_NS);
+		    container_state_word(t), task_is_active(t), t->running_at / MS_NS,
+		    container_state_since(t) / MS_NS);
 	put_image(w, &t->spec);
-	if (doing_complaint(t))
-		json_put_str(w, "error", doing_complaint(t));
+	if (container_state_complaint(t))
+		json_put_str(w, "error", container_state_complaint(t));
 	if (t->status.run)
 		json_printf(w, "'restarts':%ju,'exit':%jd,'ended':%jd", t->status.run->restarts,
-			    doing_last_exit(t), t->status.run->ended_at / MS_NS);
+			    container_state_last_exit(t), t->status.run->ended_at / MS_NS);
 }
 
 static void put_network_row(struct call *c, struct json_writer *w, const struct network *n)
@@ -229,7 +229,7 @@ static void put_network_row(struct call *c, struct json_writer *w, const struct 
 
 static void put_payload_row(struct json_writer *w, const struct payload *p, int is_secret)
 {
-	int64_t expiry_ms = is_secret && !p->replaced ? routes_expiry_ms(p) : 0;
+	int64_t expiry_ms = is_secret && !p->replaced ? route_certificates_expiry_ms(p) : 0;
 
 	json_put_str(w, "name", p->spec.name);
 	if (expiry_ms)

@@ -1,9 +1,9 @@
 /* The tables of `swarmbox compose`. Options have the names and meanings of Docker's Compose. */
-#include "applets/stack/compose/containers/containers.h"
-#include "applets/stack/compose/removal/removal.h"
-#include "applets/stack/compose/verbs/move.h"
-#include "applets/stack/compose/verbs/preview.h"
-#include "applets/stack/compose/verbs/verbs.h"
+#include "applets/stack/compose/project_containers.h"
+#include "applets/stack/compose/project/removal_guard.h"
+#include "applets/stack/compose/compose_move.h"
+#include "applets/stack/compose/rollback_preview.h"
+#include "applets/stack/compose/commands.h"
 #include "applets/stack/deploy/history.h"
 
 #define ROW_OF(type, letter, name, kind, value, member, help) \
@@ -428,11 +428,11 @@ static int roll_project_back(struct cli *cli)
 	struct errmsg msg = { "" };
 	struct project p;
 
-	if (removal_check(cli, &msg) < 0 ||
+	if (removal_guard_check(cli, &msg) < 0 ||
 	    project_load(cli, PROJECT_NAME, &(struct strings){ 0 }, &p, &msg) < 0)
 		return cli_failed(cli, &msg);
 	if (p.is_dry)
-		return preview_rollback(&p, cli->arg_count ? cli->args[0] : NULL);
+		return rollback_preview_print(&p, cli->arg_count ? cli->args[0] : NULL);
 	return history_roll_back(cli, p.name, cli->arg_count ? cli->args[0] : NULL);
 }
 
@@ -448,20 +448,22 @@ static int roll_project_back(struct cli *cli)
 	.run = (function), .example = "web", ANY_SERVICES
 
 const struct command compose_commands[] = {
-	{ VERB(attach, containers, enter_attach, "Connect to the input and output of a container",
-	       "web"),
+	{ VERB(attach, containers, compose_exec_attach,
+	       "Connect to the input and output of a container", "web"),
 	  .arguments = "SERVICE", .args_min = 1, .args_max = 1 },
-	{ OF_SERVICES(build, registry_build, "Build the images of services"), .example = "web" },
-	{ OF_SERVICES(config, config_run, "Print what the files say together, or what is deployed"),
+	{ OF_SERVICES(build, compose_build_run, "Build the images of services"), .example = "web" },
+	{ OF_SERVICES(config, compose_config_run,
+		      "Print what the files say together, or what is deployed"),
 	  .example = "--services" },
-	{ VERB(cp, containers, copy_run, "Copy files to or from a service's containers",
+	{ VERB(cp, containers, compose_cp_run, "Copy files to or from a service's containers",
 	       "db:/tmp/dump.sql ."),
 	  .arguments = "[SERVICE:]SOURCE [SERVICE:]TARGET", .args_min = 2, .args_max = 2 },
-	{ VERB(create, up, states_create, "Create containers without starting them", "db"),
+	{ VERB(create, up, compose_create_run, "Create containers without starting them", "db"),
 	  ANY_SERVICES },
-	{ OF_SERVICES(down, down_run, "Remove the project's services and networks"),
+	{ OF_SERVICES(down, compose_down_run, "Remove the project's services and networks"),
 	  .example = "--remove-orphans" },
-	{ VERB(events, containers, journal_run, "Follow the events of the containers", "--json"),
+	{ VERB(events, containers, compose_events_run, "Follow the events of the containers",
+	       "--json"),
 	  ANY_SERVICES },
 	{ .name = "exec",
 	  .summary = "Run a command in a service's task, on any node",
@@ -469,35 +471,37 @@ const struct command compose_commands[] = {
 	  .arguments = "SERVICE COMMAND [ARG...]",
 	  .options = exec_rows,
 	  .size = sizeof(struct containers_options),
-	  .run = enter_run,
+	  .run = compose_exec_run,
 	  .args_min = 2,
 	  .args_max = -1,
 	  .options_first = 1 },
-	{ VERB(export, containers, copy_export, "Write a container's files as a tar archive",
+	{ VERB(export, containers, compose_cp_export, "Write a container's files as a tar archive",
 	       "-o web.tar web"),
 	  .arguments = "SERVICE", .args_min = 1, .args_max = 1 },
 	{ VERB(history, rows, print_project_history, "List the project's revisions", "--no-trunc"),
 	  .arguments = "", .shows = 1 },
-	{ VERB(images, containers, facts_images, "List the images of the containers", "web"),
+	{ VERB(images, containers, compose_images_run, "List the images of the containers", "web"),
 	  ANY_SERVICES },
-	{ VERB(kill, containers, signals_kill, "Send a signal to the containers", "-s HUP web"),
+	{ VERB(kill, containers, compose_signal_kill, "Send a signal to the containers",
+	       "-s HUP web"),
 	  ANY_SERVICES },
-	{ OF_SERVICES(logs, logs_run_compose, "Print the logs of services"), .example = "-f web" },
-	{ VERB(ls, overview, overview_projects, "List the projects", "--all"), .arguments = "",
+	{ OF_SERVICES(logs, compose_logs_run, "Print the logs of services"), .example = "-f web" },
+	{ VERB(ls, overview, compose_ls_run, "List the projects", "--all"), .arguments = "",
 	  .shows = 1 },
-	{ VERB(move, move, move_project, "Move the project and its data to another node", "h2"),
+	{ VERB(move, move, compose_move_run, "Move the project and its data to another node", "h2"),
 	  .arguments = "NODE", .args_max = 1 },
-	{ PLAIN(pause, signals_pause, "Freeze the containers") },
-	{ VERB(port, containers, facts_port, "Print where a port is published", "web 80"),
+	{ PLAIN(pause, compose_signal_pause, "Freeze the containers") },
+	{ VERB(port, containers, compose_port_run, "Print where a port is published", "web 80"),
 	  .arguments = "SERVICE PORT", .args_min = 2, .args_max = 2 },
-	{ OF_SERVICES(ps, ps_run, "List the project's tasks"), .example = "web", .shows = 1 },
-	{ VERB(pull, registry, registry_pull, "Pull the images for the next 'up'", "web"),
+	{ OF_SERVICES(ps, compose_ps_run, "List the project's tasks"), .example = "web",
+	  .shows = 1 },
+	{ VERB(pull, registry, compose_pull_run, "Pull the images for the next 'up'", "web"),
 	  ANY_SERVICES },
-	{ VERB(push, registry, registry_push, "Push built images to their registries", "web"),
+	{ VERB(push, registry, compose_push_run, "Push built images to their registries", "web"),
 	  ANY_SERVICES },
-	{ VERB(restart, states, states_restart, "Restart the same containers", "web"),
+	{ VERB(restart, states, compose_restart_run, "Restart the same containers", "web"),
 	  ANY_SERVICES },
-	{ VERB(rm, states, states_remove, "Remove stopped services", "-sf web"), ANY_SERVICES },
+	{ VERB(rm, states, compose_rm_run, "Remove stopped services", "-sf web"), ANY_SERVICES },
 	{ .name = "rollback",
 	  .summary = "Return the project to its last good revision, or to another",
 	  .example = "3",
@@ -506,29 +510,29 @@ const struct command compose_commands[] = {
 	  .size = sizeof(struct rollback_options),
 	  .run = roll_project_back,
 	  .args_max = 1 },
-	{ VERB(run, one_off, run_one_off, "Run a command once, in a new container of a service",
-	       "--rm web ./migrate"),
+	{ VERB(run, one_off, compose_run_one_off,
+	       "Run a command once, in a new container of a service", "--rm web ./migrate"),
 	  .arguments = "SERVICE [COMMAND] [ARG...]", .args_min = 1, .args_max = -1,
 	  .options_first = 1 },
-	{ VERB(scale, up, states_scale, "Set the replicas of services", "web=3"),
+	{ VERB(scale, up, compose_scale_run, "Set the replicas of services", "web=3"),
 	  .arguments = "SERVICE=NUMBER...", .args_min = 1, .args_max = -1 },
-	{ VERB(start, states, states_start, "Start stopped containers", "web"), ANY_SERVICES },
-	{ VERB(stats, containers, usage_run, "Show the resources that the containers use",
+	{ VERB(start, states, compose_start_run, "Start stopped containers", "web"), ANY_SERVICES },
+	{ VERB(stats, containers, compose_stats_run, "Show the resources that the containers use",
 	       "--no-stream"),
 	  ANY_SERVICES },
-	{ VERB(stop, states, states_stop, "Stop containers, and keep them", "-t 30 web"),
+	{ VERB(stop, states, compose_stop_run, "Stop containers, and keep them", "-t 30 web"),
 	  ANY_SERVICES },
-	{ PLAIN(top, facts_top, "List the processes of the containers") },
-	{ PLAIN(unpause, signals_unpause, "Let frozen containers continue") },
-	{ OF_SERVICES(up, states_up, "Build, create, update and start services"),
+	{ PLAIN(top, compose_top_run, "List the processes of the containers") },
+	{ PLAIN(unpause, compose_signal_unpause, "Let frozen containers continue") },
+	{ OF_SERVICES(up, compose_up_run, "Build, create, update and start services"),
 	  .example = "-d --build" },
-	{ VERB(version, overview, overview_version,
+	{ VERB(version, overview, compose_version_run,
 	       "Print the version of Compose that this follows", "--short"),
 	  .arguments = "", .alone = 1 },
-	{ VERB(volumes, overview, overview_volumes, "List the project's volumes", "db"),
+	{ VERB(volumes, overview, compose_volumes_run, "List the project's volumes", "db"),
 	  ANY_SERVICES },
-	{ VERB(wait, states, states_wait, "Wait until services end, and exit with their status",
-	       "tests"),
+	{ VERB(wait, states, compose_wait_run,
+	       "Wait until services end, and exit with their status", "tests"),
 	  .arguments = "SERVICE...", .args_min = 1, .args_max = -1 },
 	{ .name = NULL },
 };

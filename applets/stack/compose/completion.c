@@ -1,6 +1,6 @@
 /* Implements completion.h. The files are only merged, so an unset variable or a missing env_file
  * hides no service. */
-#include "applets/stack/compose/completion/completion.h"
+#include "applets/stack/compose/completion.h"
 #include <string.h>
 #include "applets/lib/cli/applet.h"
 #include "applets/stack/compose/private.h"

@@ -1,6 +1,6 @@
 /* completion.h - what Tab offers after `compose`. Pure. */
-#ifndef SB_COMPOSE_COMPLETION_H
-#define SB_COMPOSE_COMPLETION_H
+#ifndef SB_APPLETS_STACK_COMPOSE_COMPLETION_H
+#define SB_APPLETS_STACK_COMPOSE_COMPLETION_H
 #include "applets/stack/compose/compose.h"
 
 struct completion {

@@ -3,19 +3,19 @@
  *	commands.c	the tables of commands and options
  *	project.c	finds a project's files, variables and name, and loads it (stack/load.h)
  *	up.c		prepares the stack with the next three, and deploys it (stack/stack.h)
- *	images.c	chooses each image; build.c, context.c and ignore.c build it
+ *	images.c	chooses each image; image_build.c, build_context.c and dockerignore.c build it
  *	sending/	brings a built image to the manager
  *	record/		says which folder a path stands for, and sends the files of larger binds
- *	adopt.c		keeps volumes without a name
+ *	anonymous_volumes.c		keeps volumes without a name
  *	steps/		sends files; takes over from Docker's Compose; replaces networks
  *	removal/	checks the host before `docker-compose` removes anything
- *	wishes.c	stops and starts services in their order
+ *	dependency_order.c	stops and starts services in their order
  *	up_wait.c	waits for the services
- *	attach.c	`up` in the foreground
+ *	foreground.c	`up` in the foreground
  *	containers/	the commands that work on containers
  *	deployed/	the project as the swarm has it, for commands without a checkout
  *	completion/	what Tab offers
- *	down.c, ps.c, logs.c, config.c, config/, verbs/	the other commands
+ *	compose_down.c, compose_ps.c, compose_logs.c, compose_config.c, config/, verbs/	the other commands
  *
  * docs/reference/projects.md says where the commands differ from Compose's, and why.
  */

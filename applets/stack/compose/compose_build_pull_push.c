@@ -1,7 +1,7 @@
 /* `compose build`, `pull` and `push`. The next `up` rolls out what the manager's engine has. */
 #include <string.h>
 
-#include "applets/stack/compose/verbs/verbs.h"
+#include "applets/stack/compose/commands.h"
 #include "codec/yaml.h"
 #include "docker/reference.h"
 
@@ -16,7 +16,7 @@ static int choose_registry_members(struct cli *cli, struct project *p, struct er
 }
 
 /* Returns the line of progress for an image that is not pulled, or NULL. */
-static const char *find_pull_skip(struct project *p, struct member *m)
+static const char *find_pull_skip(struct project *p, struct declared_service *m)
 {
 	const struct registry_options *o = p->cli->options;
 	const struct yaml *service = yaml_get(yaml_get(p->stack.tree, "services"), m->details->key);
@@ -38,8 +38,8 @@ static const char *find_pull_skip(struct project *p, struct member *m)
 }
 
 /* Returns 1 if the error fails the command; else prints it as a warning. */
-static int is_registry_fatal(const struct project *p, const struct member *m, int is_forgiven,
-			     struct errmsg *msg)
+static int is_registry_fatal(const struct project *p, const struct declared_service *m,
+			     int is_forgiven, struct errmsg *msg)
 {
 	errmsg_prefix(msg, 0, "%s", m->details->key);
 	if (is_forgiven)
@@ -47,7 +47,7 @@ static int is_registry_fatal(const struct project *p, const struct member *m, in
 	return !is_forgiven;
 }
 
-int registry_pull(struct cli *cli)
+int compose_pull_run(struct cli *cli)
 {
 	const struct registry_options *o = cli->options;
 	struct strings pulled = { NULL, 0 };
@@ -58,7 +58,7 @@ int registry_pull(struct cli *cli)
 
 	if (choose_registry_members(cli, &p, &msg) < 0)
 		return cli_failed(cli, &msg);
-	for (struct member *m = p.members; m < p.members + p.count; m++) {
+	for (struct declared_service *m = p.declared; m < p.declared + p.count; m++) {
 		if (!m->is_chosen || strings_have(&pulled, m->container->image))
 			continue;
 		const char *skip = find_pull_skip(&p, m);
@@ -107,7 +107,7 @@ static int push_chosen_members(struct project *p, int forgives)
 {
 	struct errmsg msg = { "" };
 
-	for (const struct member *m = p->members; m < p->members + p->count; m++) {
+	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
 		struct strings tags = { NULL, 0 };
 
 		if (m->is_chosen && m->details->build && m->details->has_own_image)
@@ -123,7 +123,7 @@ static int push_chosen_members(struct project *p, int forgives)
 	return 0;
 }
 
-int registry_push(struct cli *cli)
+int compose_push_run(struct cli *cli)
 {
 	const struct registry_options *o = cli->options;
 	struct errmsg msg = { "" };
@@ -134,7 +134,7 @@ int registry_push(struct cli *cli)
 	return push_chosen_members(&p, o->forgives > 0);
 }
 
-int registry_build(struct cli *cli)
+int compose_build_run(struct cli *cli)
 {
 	const struct build_options *o = cli->options;
 	const struct strings keys = project_arguments(cli);
@@ -143,7 +143,7 @@ int registry_build(struct cli *cli)
 
 	if (project_load(cli, PROJECT_WHOLE, &keys, &p, &msg) < 0 ||
 	    project_choose(&p, &keys, o->with_dependencies > 0, &msg) < 0 ||
-	    build_chosen(&p, o, &msg) < 0)
+	    image_build_chosen(&p, o, &msg) < 0)
 		return cli_failed(cli, &msg);
 	p.is_quiet |= o->quiet > 0;
 	return o->pushes > 0 ? push_chosen_members(&p, 0) : 0;

@@ -2,8 +2,8 @@
  * ContainerArchive, PutContainerArchive). An archive from a container is not trusted: only the
  * user's words name its top. */
 #include "applets/lib/cli/stream.h"
-#include "applets/stack/compose/containers/containers.h"
-#include "applets/stack/compose/context.h"
+#include "applets/stack/compose/project_containers.h"
+#include "applets/stack/compose/images/build_context.h"
 #include "base/path.h"
 
 enum { LINKS_MAX = 40 }; /* as in Linux */
@@ -16,7 +16,7 @@ enum { LINKS_MAX = 40 }; /* as in Linux */
 /* The source or the destination. */
 struct copy_end {
 	const char *typed; /* the path, without the service */
-	const struct chosen *in; /* NULL: on this computer */
+	const struct chosen_container *in; /* NULL: on this computer */
 	const char *path; /* absolute, after the links that count */
 	const char *name; /* its last part, before these links */
 	int exists;
@@ -62,7 +62,8 @@ static int is_standard_stream(const struct copy_end *end)
 	return !end->in && strcmp(end->typed, "-") == 0;
 }
 
-static const char *archive_request_path(struct arena *a, const struct chosen *in, const char *path)
+static const char *archive_request_path(struct arena *a, const struct chosen_container *in,
+					const char *path)
 {
 	return arena_printf(a, "%s%s", in->path, cli_path(a, "/archive?path=%s", path));
 }
@@ -78,7 +79,7 @@ static const struct json *parse_path_header(struct arena *a, struct slice header
 		struct slice value = slice_cut(&headers, '\n');
 
 		if (slice_is_nocase(slice_cut(&value, ':'), "X-Docker-Container-Path-Stat") &&
-		    context_decode(a, slice_trim(value), &text) == 0)
+		    build_context_decode(a, slice_trim(value), &text) == 0)
 			(void)json_parse(a, buf_slice(&text), &stat, NULL); /* else it stays NULL */
 	}
 	buf_done(&text);
@@ -196,7 +197,7 @@ static int copy_into_container(struct copy *x)
 	uint64_t size;
 
 	if (!is_standard_stream(&x->from))
-		return context_send(&x->c.project, &r, x->from.path, x->name, &x->c.msg);
+		return build_context_send(&x->c.project, &r, x->from.path, x->name, &x->c.msg);
 	if (cli->stream->open("-", CLI_STREAM_READ, &size, &x->c.msg) < 0)
 		return ERR_IO;
 	/* The request locks the container, which the writer of our input may still need. */
@@ -309,7 +310,7 @@ static int make_one_copy(struct copy *x, const char *name)
 	return 0;
 }
 
-int copy_run(struct cli *cli)
+int compose_cp_run(struct cli *cli)
 {
 	const struct containers_options *o = cli->options;
 	struct copy x = { .cli = cli };
@@ -320,8 +321,9 @@ int copy_run(struct cli *cli)
 		return cli_fail(cli, "%s: give one SERVICE:PATH and one local path",
 				source && target ? "copying between services is not supported" :
 						   "unknown copy direction");
-	if (containers_of_service(cli, source ? source : target,
-				  WITH_RESTING | (o->all > 0 ? WITH_ONE_OFFS : 0), &x.c) < 0)
+	if (project_containers_of_service(cli, source ? source : target,
+					  WITH_RESTING | (o->all > 0 ? WITH_ONE_OFFS : 0),
+					  &x.c) < 0)
 		return cli_failed(cli, &x.c.msg);
 	const uint32_t count = source ? 1 : x.c.count;
 	struct copy *all = arena_array(cli->arena, count, sizeof(*all));
@@ -348,13 +350,14 @@ static int take_exported_piece(void *context, struct slice bytes)
 	return x->err < 0 || take_copied_piece(x, bytes);
 }
 
-int copy_export(struct cli *cli)
+int compose_cp_export(struct cli *cli)
 {
 	const struct containers_options *o = cli->options;
 	struct copy x = { .cli = cli, .to.typed = "" };
 	uint64_t size;
 
-	if (containers_of_service(cli, cli->args[0], WITH_RESTING | WITH_ONE_OFFS, &x.c) < 0)
+	if (project_containers_of_service(cli, cli->args[0], WITH_RESTING | WITH_ONE_OFFS, &x.c) <
+	    0)
 		return cli_failed(cli, &x.c.msg);
 	if (!x.c.project.is_dry) {
 		if (cli->stream->open(o->output ? o->output : "-", CLI_STREAM_REPLACE, &size,

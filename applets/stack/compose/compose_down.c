@@ -3,18 +3,18 @@
 #include <string.h>
 
 #include "applets/lib/cli/applet.h"
-#include "applets/stack/compose/record/ownership.h"
-#include "applets/stack/compose/record/record.h"
-#include "applets/stack/compose/removal/removal.h"
-#include "applets/stack/compose/wishes.h"
+#include "applets/stack/compose/data/volume_owner.h"
+#include "applets/stack/compose/data/release_plan.h"
+#include "applets/stack/compose/project/removal_guard.h"
+#include "applets/stack/compose/project/dependency_order.h"
 #include "applets/lib/routes/labelled.h"
-#include "applets/stack/deploy/reading.h"
-#include "applets/swarm/volume/change.h"
+#include "applets/stack/deploy/stack_reading.h"
+#include "applets/swarm/volume/volume_change.h"
 #include "applets/swarm/volume/volume.h"
 #include "base/ascii.h"
 #include "codec/yaml.h"
 #include "docker/reference.h"
-#include "applets/lib/model/kept.h"
+#include "applets/lib/model/persistent.h"
 #include "applets/lib/model/settings.h"
 
 static int is_removed_by_down(const struct project *p, const struct service *s,
@@ -49,13 +49,13 @@ static void add_own_volumes(const struct project *p, const struct service *s, un
 				strings_have(&p->stack.volumes, m->source));
 
 		if ((is_named && (kinds & VOLUMES_NAMED)) ||
-		    (kept_is_anonymous(m) && (kinds & VOLUMES_ANONYMOUS)))
+		    (persistent_is_anonymous(m) && (kinds & VOLUMES_ANONYMOUS)))
 			*names = strings_with(p->cli->arena, names, m->source);
 	}
 }
 
-void down_add_volumes(const struct project *p, const struct list *services, unsigned kinds,
-		      struct strings *names)
+void compose_down_add_volumes(const struct project *p, const struct list *services, unsigned kinds,
+			      struct strings *names)
 {
 	for (uint32_t i = 0; i < services->count; i++)
 		add_own_volumes(p, *LIST_AT(services, const struct service *, i), kinds, names);
@@ -71,7 +71,7 @@ static void add_resting_volumes(const struct project *p, const struct strings *k
 	const struct json *all = NULL;
 
 	if (!services ||
-	    cli_get(p->cli, a, reading_of_volumes(a, p->name, names), &all, &ignored) < 0)
+	    cli_get(p->cli, a, stack_reading_of_volumes(a, p->name, names), &all, &ignored) < 0)
 		return;
 	for (const struct yaml *s = services->first; s; s = s->next) {
 		const char *key = arena_str(a, s->key);
@@ -81,18 +81,18 @@ static void add_resting_volumes(const struct project *p, const struct strings *k
 		for (const struct json *v = json_first(all); v; v = json_next(v)) {
 			const char *name = json_text(a, v, "Name");
 
-			if ((!keys->count || strings_have(keys, key)) && !kept_path(name) &&
+			if ((!keys->count || strings_have(keys, key)) && !persistent_path(name) &&
 			    slice_has_prefix(json_string(json_get(v, "Key")), own))
-				*names = strings_with(a, names, kept_for_slots(a, name, 1));
+				*names = strings_with(a, names, persistent_for_slots(a, name, 1));
 		}
 	}
 }
 
-/* Runs `volume rm`, and returns its exit status. spared: as in struct change_options. */
+/* Runs `volume rm`, and returns its exit status. spared: as in struct volume_change_options. */
 static int run_volume_removal(const struct project *p, const char *name, const char *spared)
 {
 	const struct applet volume = { .name = "volume", .commands = volume_commands };
-	const struct change_options options = {
+	const struct volume_change_options options = {
 		.force = strings_have(&p->stack.mounting_volumes, name) ? OPTION_YES : 0,
 		.spared = spared,
 	};
@@ -106,7 +106,7 @@ static int run_volume_removal(const struct project *p, const char *name, const c
 	return inner.command->run(&inner);
 }
 
-static int delete_own_volumes(const struct ownership *owner, const struct strings *names)
+static int delete_own_volumes(const struct volume_owner *owner, const struct strings *names)
 {
 	const struct project *p = owner->project;
 	struct cli *cli = p->cli;
@@ -116,14 +116,14 @@ static int delete_own_volumes(const struct ownership *owner, const struct string
 
 	if (!names->count)
 		return 0;
-	const char *path = reading_of_volumes(cli->arena, p->name, names);
+	const char *path = stack_reading_of_volumes(cli->arena, p->name, names);
 
 	if (cli_get(cli, cli->arena, path, &all, &msg) < 0)
 		return cli_failed(cli, &msg);
 	for (const struct json *e = json_first(all); e; e = json_next(e)) {
 		const char *name = json_text(cli->arena, e, "Name"), *spared = NULL;
 
-		if (!ownership_lists_volume(names, name))
+		if (!volume_owner_lists_volume(names, name))
 			continue;
 		if (cli->wait(cli, 0)) /* after Ctrl-C, no volume is deleted */
 			return CLI_FAILED;
@@ -132,7 +132,7 @@ static int delete_own_volumes(const struct ownership *owner, const struct string
 				   name);
 			continue;
 		}
-		if (!ownership_may_delete(owner, e, &spared))
+		if (!volume_owner_may_delete(owner, e, &spared))
 			continue;
 		if (p->is_dry) {
 			project_tell(p, "Volume", name, "Removed");
@@ -147,8 +147,8 @@ static int delete_own_volumes(const struct ownership *owner, const struct string
 }
 
 /* Comes before the first change of a command that deletes these volumes. */
-static int prepare_deletion(struct project *p, const struct strings *names, struct ownership *owner,
-			    struct errmsg *msg)
+static int prepare_deletion(struct project *p, const struct strings *names,
+			    struct volume_owner *owner, struct errmsg *msg)
 {
 	const char *variable = p->cli->env(p->cli, PROJECT_NAME_VARIABLE);
 
@@ -158,9 +158,9 @@ static int prepare_deletion(struct project *p, const struct strings *names, stru
 				  PROJECT_NAME_VARIABLE " is empty, so nothing was removed: set or "
 							"unset it, or add -p %s",
 				  p->name);
-	if (record_check_deletion(p, names, msg) < 0)
+	if (project_record_check_deletion(p, names, msg) < 0)
 		return ERR_EXISTS;
-	return ownership_read(p, owner, msg);
+	return volume_owner_read(p, owner, msg);
 }
 
 /* Notes a service's image. Without a name of its own, that is the name that a build gives. */
@@ -231,7 +231,7 @@ static int has_running_dependent(const struct list *services, const struct servi
 	int has_dependent = 0, all_in_place = 1;
 
 	for (uint32_t i = 0; i < services->count; i++) {
-		has_dependent |= wishes_depends_on(all[i], s);
+		has_dependent |= project_depends_on(all[i], s);
 		all_in_place &= in_place_is_set(&all[i]->spec.task_template);
 	}
 	return has_dependent && !all_in_place;
@@ -258,11 +258,11 @@ static int remove_service_wave(struct project *p, const struct list *wave,
 {
 	const struct service *const *all = wave->items;
 	const struct stack rest = stack_without(p, wave);
-	struct wishes stop = { .project = p,
-			       .kind = WISH_STOP,
-			       .timeout = o->timeout,
-			       .is_final = 1,
-			       .goes_on = true };
+	struct dependency_order stop = { .project = p,
+					 .kind = DESIRED_STOP,
+					 .timeout = o->timeout,
+					 .is_final = 1,
+					 .goes_on = true };
 	struct errmsg msg = { "" };
 	struct list tasks;
 	struct plan plan;
@@ -270,8 +270,8 @@ static int remove_service_wave(struct project *p, const struct list *wave,
 
 	for (uint32_t i = 0; i < wave->count; i++) {
 		/* Its removal stops a job, but within its own grace period. */
-		if (all[i]->job_status ? o->timeout.given : wishes_apply_to(all[i]))
-			wishes_add(&stop, all[i]);
+		if (all[i]->job_status ? o->timeout.given : dependency_order_applies_to(all[i]))
+			dependency_order_add(&stop, all[i]);
 		else if (o->timeout.given)
 			cli_printf(p->cli, CLI_ERR,
 				   "warning: --timeout is ignored for %s: "
@@ -279,7 +279,7 @@ static int remove_service_wave(struct project *p, const struct list *wave,
 				   project_key_of(p, all[i]));
 	}
 	if (project_tasks(p, p->cli->arena, TASKS_ALL, &tasks, &msg) < 0 ||
-	    wishes_finish(&stop, &msg) < 0)
+	    dependency_order_finish(&stop, &msg) < 0)
 		return cli_failed(p->cli, &msg);
 	status = stack_deploy(p->cli, &rest,
 			      &(struct stack_deploy){ .prunes = 1, .is_interim = o->is_interim },
@@ -298,15 +298,16 @@ static int remove_service_wave(struct project *p, const struct list *wave,
 }
 
 /* A service that cannot stop in place stops only by its removal, so that comes first. */
-int down_services(struct project *p, const struct list *services, const struct down_options *o)
+int compose_down_services(struct project *p, const struct list *services,
+			  const struct down_options *o)
 {
 	struct strings volumes = { NULL, 0 };
-	struct ownership owner = { .project = p };
+	struct volume_owner owner = { .project = p };
 	struct errmsg msg = { "" };
 	int status = 0;
 
 	if (o->volumes > 0)
-		down_add_volumes(p, services, VOLUMES_ANONYMOUS, &volumes);
+		compose_down_add_volumes(p, services, VOLUMES_ANONYMOUS, &volumes);
 	if (volumes.count && prepare_deletion(p, &volumes, &owner, &msg) < 0)
 		return cli_failed(p->cli, &msg);
 	for (struct list left = *services; left.count && status == 0;) {
@@ -365,7 +366,7 @@ static int add_doomed_one_offs(struct project *p, const struct strings *keys,
 			continue;
 		if (!removes_all && o->volumes <= 0 && has_left_container(s, &tasks))
 			err = detach_one_off(p->cli, s, msg);
-		else if (removes_all || wishes_all_rest(s, &tasks))
+		else if (removes_all || project_all_rest(s, &tasks))
 			project_add_service(p, doomed, s);
 		else
 			cli_printf(p->cli, CLI_ERR,
@@ -385,10 +386,11 @@ static struct strings list_joined_networks(const struct project *p)
 	return names;
 }
 
-int down_project(struct project *p, const struct strings *keys, const struct down_options *o)
+int compose_down_project(struct project *p, const struct strings *keys,
+			 const struct down_options *o)
 {
 	struct strings volumes = keys->count ? (struct strings){ NULL, 0 } : p->stack.volumes;
-	struct ownership owner = { .project = p };
+	struct volume_owner owner = { .project = p };
 	struct list doomed = { NULL, 0 };
 	struct errmsg msg = { "" };
 	struct cli *cli = p->cli;
@@ -398,7 +400,7 @@ int down_project(struct project *p, const struct strings *keys, const struct dow
 			project_add_service(p, &doomed, s);
 	if (add_doomed_one_offs(p, keys, o, &doomed, &msg) < 0)
 		return cli_failed(cli, &msg);
-	down_add_volumes(p, &doomed, VOLUMES_NAMED | VOLUMES_ANONYMOUS, &volumes);
+	compose_down_add_volumes(p, &doomed, VOLUMES_NAMED | VOLUMES_ANONYMOUS, &volumes);
 	if (o->volumes > 0)
 		add_resting_volumes(p, keys, &volumes);
 	if (o->volumes > 0 && prepare_deletion(p, &volumes, &owner, &msg) < 0)
@@ -406,7 +408,8 @@ int down_project(struct project *p, const struct strings *keys, const struct dow
 	struct stack rest = stack_without(p, &doomed);
 
 	rest.joined = list_joined_networks(p);
-	int status = down_services(p, &doomed, &(struct down_options){ .timeout = o->timeout });
+	int status =
+		compose_down_services(p, &doomed, &(struct down_options){ .timeout = o->timeout });
 
 	/* Only the manager knows what the other services still use. */
 	if (status == 0 && !(p->is_dry && rest.spared.count))
@@ -417,11 +420,11 @@ int down_project(struct project *p, const struct strings *keys, const struct dow
 		return status;
 	status = delete_own_volumes(&owner, &volumes);
 	if (status == 0 && !rest.spared.count)
-		record_drop(p);
+		project_record_drop(p);
 	return status;
 }
 
-int down_run(struct cli *cli)
+int compose_down_run(struct cli *cli)
 {
 	const struct down_options *o = cli->options;
 	const struct strings keys = project_arguments(cli);
@@ -429,10 +432,10 @@ int down_run(struct cli *cli)
 	struct list named;
 	struct project p;
 
-	if (removal_check(cli, &msg) < 0 || project_open(cli, &keys, &p, &named, &msg) < 0)
+	if (removal_guard_check(cli, &msg) < 0 || project_open(cli, &keys, &p, &named, &msg) < 0)
 		return cli_failed(cli, &msg);
 	if (!p.service_count && !p.one_offs.count && o->volumes <= 0 && !o->images.given)
 		cli_printf(cli, CLI_ERR, "warning: the swarm has no service of the project %s\n",
 			   p.name);
-	return down_project(&p, &keys, o);
+	return compose_down_project(&p, &keys, o);
 }

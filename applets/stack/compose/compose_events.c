@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "applets/lib/cli/resolve.h"
-#include "applets/stack/compose/containers/containers.h"
+#include "applets/stack/compose/project_containers.h"
 #include "base/cron.h"
 #include "base/timefmt.h"
 
@@ -178,7 +178,7 @@ static int print_journal_period(struct journal *j, int64_t until_ns)
 	return 0;
 }
 
-int journal_run(struct cli *cli)
+int compose_events_run(struct cli *cli)
 {
 	const struct containers_options *o = cli->options;
 	struct journal j = { .keys = project_arguments(cli),
@@ -190,7 +190,7 @@ int journal_run(struct cli *cli)
 	if (read_journal_time(cli, o->since, &j.since_ns) ||
 	    read_journal_time(cli, o->until, &end_ns))
 		return CLI_USAGE;
-	if (containers_find(cli, &j.keys, 0, &j.c) < 0)
+	if (project_containers_find(cli, &j.keys, 0, &j.c) < 0)
 		return cli_failed(cli, &j.c.msg);
 	arena_init(&j.look);
 	map_init(&j.nodes);

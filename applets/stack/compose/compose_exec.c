@@ -1,6 +1,6 @@
 /* `compose exec` and `attach` (Engine API: ContainerExec, ExecStart, ContainerAttach). */
-#include "applets/stack/compose/containers/containers.h"
-#include "applets/stack/compose/wishes.h"
+#include "applets/stack/compose/project_containers.h"
+#include "applets/stack/compose/project/dependency_order.h"
 #include "applets/swarm/service/service.h"
 #include "docker/logmux.h"
 #include "applets/lib/model/session.h"
@@ -79,7 +79,8 @@ static int look_at_exit(void *context, struct arena *a, struct errmsg *msg)
 
 static int await_exit_status(struct entered *x)
 {
-	const struct waiting loop = { x->cli, look_at_exit, x, .is_eager = 1, .limit_ms = EXIT_MS };
+	const struct waiting_loop loop = { x->cli, look_at_exit, x, .is_eager = 1,
+					   .limit_ms = EXIT_MS };
 	const int result = waiting_run(&loop, &x->msg);
 
 	if (result < 0)
@@ -114,7 +115,7 @@ static int start_entered(struct entered *x, const struct session_exec *order)
 	return x->err < 0 || !x->is_attached ? cli_failed(cli, &x->msg) : await_exit_status(x);
 }
 
-static int create_entered(struct entered *x, const struct chosen *in)
+static int create_entered(struct entered *x, const struct chosen_container *in)
 {
 	const struct containers_options *o = x->cli->options;
 	struct arena *a = x->cli->arena;
@@ -135,7 +136,7 @@ static int create_entered(struct entered *x, const struct chosen *in)
 	return 0;
 }
 
-int enter_run(struct cli *cli)
+int compose_exec_run(struct cli *cli)
 {
 	const struct containers_options *o = cli->options;
 	struct session_exec order = { .command = {
@@ -151,7 +152,7 @@ int enter_run(struct cli *cli)
 
 	if (service_exec_prepare(cli, &order) != 0)
 		return CLI_USAGE;
-	if (containers_of_service(cli, cli->args[0], WITH_ONE_OFFS, &c) < 0)
+	if (project_containers_of_service(cli, cli->args[0], WITH_ONE_OFFS, &c) < 0)
 		return cli_failed(cli, &c.msg);
 	if (c.project.is_dry) {
 		project_tell(&c.project, "Container", c.items->name, "Executed");
@@ -176,7 +177,7 @@ static void signal_attached(void *context, int signal)
 			       SLICE(""), &x->msg);
 }
 
-int enter_attach(struct cli *cli)
+int compose_exec_attach(struct cli *cli)
 {
 	const struct containers_options *o = cli->options;
 	struct arena *a = cli->arena;
@@ -186,7 +187,7 @@ int enter_attach(struct cli *cli)
 	int64_t code = 0;
 	uint64_t size;
 
-	if (containers_of_service(cli, cli->args[0], WITH_ONE_OFFS, &c) < 0)
+	if (project_containers_of_service(cli, cli->args[0], WITH_ONE_OFFS, &c) < 0)
 		return cli_failed(cli, &c.msg);
 	if (c.project.is_dry)
 		return 0;

@@ -71,7 +71,7 @@ static struct writer *name_writer(struct printer *x, const struct log_task *from
 
 	w->name = name_of_writer(x->project, s, &t);
 	x->width = strlen(w->name) > x->width ? strlen(w->name) : x->width;
-	if (known && known == c.successor && !x->watch)
+	if (known && known == c.replacement && !x->watch)
 		w->name = arena_printf(a, "%s (new)", w->name);
 	if (known && is_task_replaced(&c, known)) {
 		if (cli->out_is_tty)
@@ -135,8 +135,8 @@ static int read_log_time(struct cli *cli, const char *text, int64_t *ns, struct 
 		       0;
 }
 
-int logs_print(struct project *p, const struct list *services, const struct logs_options *o,
-	       const struct logs_watch *watch, struct errmsg *msg)
+int compose_logs_print(struct project *p, const struct list *services, const struct logs_options *o,
+		       const struct logs_watch *watch, struct errmsg *msg)
 {
 	struct printer x = { .project = p, .o = o, .watch = watch };
 	struct log_reader reader = { p->cli, &x, begin_project_line, .is_over = is_watch_over };
@@ -196,7 +196,7 @@ static int check_log_index(const struct project *p, const struct list *services,
 			  index);
 }
 
-int logs_run_compose(struct cli *cli)
+int compose_logs_run(struct cli *cli)
 {
 	const struct logs_options *o = cli->options;
 	struct strings keys = project_arguments(cli);
@@ -209,7 +209,7 @@ int logs_run_compose(struct cli *cli)
 	if (project_open_lazily(cli, &keys, &p, &services, &msg) < 0 ||
 	    (o->index.value &&
 	     check_log_index(&p, &services, (uint64_t)o->index.value, &msg) < 0) ||
-	    (services.count && logs_print(&p, &services, o, NULL, &msg) < 0))
+	    (services.count && compose_logs_print(&p, &services, o, NULL, &msg) < 0))
 		return cli_failed(cli, &msg);
 	return 0;
 }

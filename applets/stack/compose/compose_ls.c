@@ -1,10 +1,10 @@
 /* `compose ls`, `volumes` and `version`. */
 #include <string.h>
 
-#include "applets/stack/compose/record/ownership.h"
-#include "applets/stack/compose/verbs/project_facts.h"
-#include "applets/stack/compose/verbs/verbs.h"
-#include "applets/stack/compose/wishes.h"
+#include "applets/stack/compose/data/volume_owner.h"
+#include "applets/stack/compose/ls_columns.h"
+#include "applets/stack/compose/commands.h"
+#include "applets/stack/compose/project/dependency_order.h"
 #include "applets/lib/model/version.h"
 
 enum counted_state { CREATED, EXITED, PAUSED, RESTARTING, RUNNING, WAITING, STATES };
@@ -18,7 +18,7 @@ static enum counted_state counted_state_of(const struct task *t)
 		return WAITING;
 	if (!task_is_dead(t) && !(run ? run->started_at != 0 : task_has_begun(t)))
 		return CREATED;
-	if (wishes_is_resting(t))
+	if (project_is_resting(t))
 		return EXITED;
 	if (!run || run->activity == ACTIVITY_UP)
 		return RUNNING;
@@ -43,7 +43,7 @@ static const char *count_project_states(const struct project *p, const struct li
 	return text;
 }
 
-int overview_print(struct cli *cli, const struct rows *rows, enum rows_form form, int as_array)
+int compose_ls_print(struct cli *cli, const struct rows *rows, enum rows_form form, int as_array)
 {
 	struct errmsg msg = { "" };
 	struct buf out;
@@ -117,10 +117,10 @@ static const char *format_addresses(struct arena *a, const struct strings *all, 
 	return text;
 }
 
-static void fill_project_facts(const struct project *p, const struct project_facts_source *source,
+static void fill_project_facts(const struct project *p, const struct ls_columns_source *source,
 			       enum rows_form form, const char **cells)
 {
-	const struct project_facts f = project_facts_find(p, source);
+	const struct ls_columns f = ls_columns_find(p, source);
 	const char *all[] = { f.home,	   format_addresses(p->cli->arena, &f.addresses, form),
 			      f.copy,	   f.backup,
 			      f.copy_host, f.copied_at,
@@ -129,9 +129,9 @@ static void fill_project_facts(const struct project *p, const struct project_fac
 	memcpy((void *)&cells[LS_ADDRESSES - 1], (const void *)all, sizeof(all));
 }
 
-int overview_projects(struct cli *cli)
+int compose_ls_run(struct cli *cli)
 {
-	struct project_facts_source source = { .site.node = "" };
+	struct ls_columns_source source = { .site.node = "" };
 	const struct overview_options *o = cli->options;
 	struct project p = { .cli = cli };
 	struct labels files = { NULL, 0 }; /* by the projects' names */
@@ -147,13 +147,13 @@ int overview_projects(struct cli *cli)
 		return cli_usage(cli, "%s", msg.text);
 	project_announce_tasks(&p, TASKS_ALL);
 	if (form != ROWS_QUIET)
-		project_facts_announce(cli);
-	if (objects_list(cli, cli->arena, PROJECT_FACTS_SERVICES, &service_table, &p.state.services,
+		ls_columns_announce(cli);
+	if (objects_list(cli, cli->arena, LS_COLUMNS_SERVICES, &service_table, &p.state.services,
 			 &msg) < 0 ||
 	    project_tasks(&p, cli->arena, TASKS_ALL, &tasks, &msg) < 0)
 		return cli_failed(cli, &msg);
 	if (form != ROWS_QUIET)
-		source = project_facts_read(cli);
+		source = ls_columns_read(cli);
 	OBJECTS_EACH(service, s, &p.state.services) {
 		const char *name = objects_label(&s->spec.labels, STACK_PROJECT_LABEL);
 
@@ -178,7 +178,7 @@ int overview_projects(struct cli *cli)
 		fill_project_facts(&p, &source, form, cells);
 		memcpy((void *)rows_add(&rows), (const void *)cells, rows.width * sizeof(*cells));
 	}
-	return overview_print(cli, &rows, form, 1);
+	return compose_ls_print(cli, &rows, form, 1);
 }
 
 /* Returns the driver with which these services mount a volume. */
@@ -200,7 +200,7 @@ static const char *find_volume_driver(const struct list *services, const char *n
 	return "local";
 }
 
-int overview_volumes(struct cli *cli)
+int compose_volumes_run(struct cli *cli)
 {
 	static const struct column columns[] = { { "DRIVER", "Driver" },
 						 { "VOLUME NAME", "Name" },
@@ -221,7 +221,7 @@ int overview_volumes(struct cli *cli)
 
 	if (!keys.count)
 		names = p.stack.volumes;
-	down_add_volumes(&p, &services, VOLUMES_NAMED, &names);
+	compose_down_add_volumes(&p, &services, VOLUMES_NAMED, &names);
 	if (project_read_volumes(&p, &names, &msg) < 0)
 		return cli_failed(cli, &msg);
 	rows_init(&rows, cli->arena, columns + first, 3 - first);
@@ -230,14 +230,14 @@ int overview_volumes(struct cli *cli)
 		const char *cells[] = { find_volume_driver(&services, name), name,
 					json_text(cli->arena, e, "Host") };
 
-		if (ownership_lists_volume(&names, name))
+		if (volume_owner_lists_volume(&names, name))
 			memcpy((void *)rows_add(&rows), (const void *)(cells + first),
 			       (3 - first) * sizeof(*cells));
 	}
-	return overview_print(cli, &rows, form, 0);
+	return compose_ls_print(cli, &rows, form, 0);
 }
 
-int overview_version(struct cli *cli)
+int compose_version_run(struct cli *cli)
 {
 	const struct overview_options *o = cli->options;
 	const char *format = o->rows.format ? o->rows.format : "pretty";

@@ -1,8 +1,8 @@
-/* Implements move.h. For a project without services, the same request would choose a first host. */
-#include "applets/stack/compose/verbs/move.h"
+/* Implements compose_move.h. For a project without services, the same request would choose a first host. */
+#include "applets/stack/compose/compose_move.h"
 #include "applets/lib/cli/placement_notes.h"
 #include "applets/stack/compose/private.h"
-#include "applets/swarm/volume/relocation.h"
+#include "applets/swarm/volume/move_client.h"
 
 static int cancel_move(const struct project *p)
 {
@@ -16,9 +16,9 @@ static int cancel_move(const struct project *p)
 	return 0;
 }
 
-static void print_list(const struct relocation *r, const char *member)
+static void print_list(const struct move_client *r, const char *member)
 {
-	const struct strings all = relocation_list(r, member);
+	const struct strings all = move_client_list(r, member);
 
 	for (uint32_t i = 0; i < all.count; i++)
 		cli_printf(r->cli, CLI_OUT, "%s%s%s",
@@ -26,7 +26,7 @@ static void print_list(const struct relocation *r, const char *member)
 			   i + 1 == all.count ? "\n" : "");
 }
 
-static void print_trial(const struct relocation *r)
+static void print_trial(const struct move_client *r)
 {
 	struct cli *cli = r->cli;
 	const char *host = json_text(cli->arena, r->answer, "Host");
@@ -38,7 +38,7 @@ static void print_trial(const struct relocation *r)
 	cli_printf(cli, CLI_OUT, "%s would move to %s\n", r->project, host);
 	print_list(r, "Services");
 	print_list(r, "Volumes");
-	relocation_warn(r);
+	move_client_warn(r);
 }
 
 static int move_to_node(const struct project *p, const char *node)
@@ -46,10 +46,10 @@ static int move_to_node(const struct project *p, const char *node)
 	struct cli *cli = p->cli;
 	const struct move_options *o = cli->options;
 	struct cli real = p->edge->plain; /* a trial is a POST that changes nothing */
-	struct relocation r = { &real, p->name, o->detach > 0, o->quiet > 0 || p->is_quiet, NULL };
+	struct move_client r = { &real, p->name, o->detach > 0, o->quiet > 0 || p->is_quiet, NULL };
 	struct errmsg msg = { "" };
 
-	if (relocation_ask(&r, RELOCATION_TRY, node, &msg) < 0)
+	if (move_client_ask(&r, MOVE_CLIENT_TRY, node, &msg) < 0)
 		return cli_failed(cli, &msg);
 	if (!json_is_true(json_get(r.answer, "Deployed")))
 		return cli_fail(cli,
@@ -64,15 +64,15 @@ static int move_to_node(const struct project *p, const char *node)
 	const struct objects before =
 		r.detaches ? (struct objects){ 0 } : placement_notes_read(cli);
 
-	if (relocation_run(&r, node, &msg) < 0)
+	if (move_client_run(&r, node, &msg) < 0)
 		return cli_failed(cli, &msg);
-	const struct strings told = relocation_list(&r, "Services");
+	const struct strings told = move_client_list(&r, "Services");
 
 	placement_notes_warn_left(cli, &before, &told);
 	return 0;
 }
 
-int move_project(struct cli *cli)
+int compose_move_run(struct cli *cli)
 {
 	const struct move_options *o = cli->options;
 	struct errmsg msg = { "" };

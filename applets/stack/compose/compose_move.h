@@ -1,9 +1,9 @@
-/* move.h - `compose move`, which needs only the project's name. Pure.
+/* compose_move.h - `compose move`, which needs only the project's name. Pure.
  *
  * docs/reference/projects.md has the rules that users see.
  */
-#ifndef SB_COMPOSE_VERBS_MOVE_H
-#define SB_COMPOSE_VERBS_MOVE_H
+#ifndef SB_APPLETS_STACK_COMPOSE_COMPOSE_MOVE_H
+#define SB_APPLETS_STACK_COMPOSE_COMPOSE_MOVE_H
 #include "applets/lib/cli/cli.h"
 
 struct move_options {
@@ -11,5 +11,5 @@ struct move_options {
 };
 
 /* Returns the exit status. */
-int move_project(struct cli *cli);
+int compose_move_run(struct cli *cli);
 #endif

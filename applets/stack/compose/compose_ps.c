@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "applets/lib/cli/ahead.h"
+#include "applets/lib/cli/prefetch.h"
 #include "applets/lib/cli/job_cells.h"
 #include "applets/lib/cli/objects.h"
 #include "applets/lib/cli/registry_auth.h"
@@ -13,7 +13,7 @@
 #include "applets/lib/flags/ports.h"
 #include "applets/lib/engine/images/image_version.h"
 #include "applets/lib/model/condition.h"
-#include "applets/lib/model/doing.h"
+#include "applets/lib/model/container_state.h"
 #include "applets/lib/model/node.h"
 #include "applets/lib/model/run.h"
 #include "applets/lib/model/settings.h"
@@ -70,25 +70,26 @@ static enum ps_state listed_state_of(const struct listed *l)
 		return run->started_at ? PS_EXITED : PS_CREATED;
 	if (t->node_id && (!l->node || l->node->status.state == NODE_DOWN))
 		return PS_DEAD;
-	if (l->ended || (run && run->started_at && !doing_is_up(t)))
+	if (l->ended || (run && run->started_at && !container_state_is_up(t)))
 		return PS_RESTARTING;
 	if (run && run->activity == ACTIVITY_PAUSED)
 		return PS_PAUSED;
-	return task_has_begun(t) || doing_is_up(t) ? PS_RUNNING : PS_CREATED;
+	return task_has_begun(t) || container_state_is_up(t) ? PS_RUNNING : PS_CREATED;
 }
 
-static enum checkup listed_health_of(const struct listed *l)
+static enum health_status listed_health_of(const struct listed *l)
 {
 	const struct task *t = l->task;
 	const struct health_config *check = t->spec.container_spec->healthcheck;
 
 	if (l->state != PS_RUNNING)
-		return CHECKUP_NONE;
+		return HEALTH_STATUS_NONE;
 	if (t->status.run)
-		return (enum checkup)t->status.run->health;
+		return (enum health_status)t->status.run->health;
 	if (t->status.state == TASK_STARTING)
-		return CHECKUP_STARTING;
-	return check && !strings_have(&check->test, "NONE") ? CHECKUP_HEALTHY : CHECKUP_NONE;
+		return HEALTH_STATUS_STARTING;
+	return check && !strings_have(&check->test, "NONE") ? HEALTH_STATUS_HEALTHY :
+							      HEALTH_STATUS_NONE;
 }
 
 static const char *status_text_of(struct cli *cli, const struct listed *l, int64_t code)
@@ -96,7 +97,7 @@ static const char *status_text_of(struct cli *cli, const struct listed *l, int64
 	static const char *const healths[] = { "", " (health: starting)", " (healthy)",
 					       " (unhealthy)" };
 	const struct task *t = l->ended ? l->ended : l->task;
-	const char *ago = rows_ago(cli->arena, doing_since(t), cli->wall_ns(cli));
+	const char *ago = rows_ago(cli->arena, container_state_since(t), cli->wall_ns(cli));
 	const char *why = t->status.err && *t->status.err ? t->status.err : NULL;
 
 	if (l->is_placeholder)
@@ -197,7 +198,7 @@ static void describe_listed(const struct project *p, const struct listed *l, con
 	const char *ingress = task_table_ports(a, &l->service->endpoint.ports, 0);
 	const char *host = task_table_ports(a, &l->task->status.port_status.ports, 1);
 	const uint64_t restarts = l->task->status.run ? l->task->status.run->restarts : 0;
-	const int64_t last = doing_last_exit(l->ended ? l->ended : l->task);
+	const int64_t last = container_state_last_exit(l->ended ? l->ended : l->task);
 	const int is_up = l->state == PS_RUNNING || l->state == PS_PAUSED;
 	const int64_t code = is_up || last < 0 ? 0 : last;
 
@@ -218,7 +219,7 @@ static void describe_listed(const struct project *p, const struct listed *l, con
 		cells[STATUS] = arena_printf(a, "%s (new)", cells[STATUS]);
 	cells[PORTS] = arena_printf(a, "%s%s%s", ingress, *ingress && *host ? ", " : "", host);
 	cells[STATE] = ps_states[l->state];
-	cells[HEALTH] = listed_health_of(l) ? checkup_names[listed_health_of(l)] : "";
+	cells[HEALTH] = listed_health_of(l) ? health_status_names[listed_health_of(l)] : "";
 	cells[RESTARTS] = arena_printf(a, "%ju", restarts);
 	cells[PUBLISHERS] = is_up ? publishers_of(a, l, &cells[PORTS]) : "[]";
 	cells[EXIT_CODE] = arena_printf(a, "%lld", (long long)code);
@@ -298,7 +299,8 @@ static struct list select_listed(const struct project *p, const struct list *ser
 			/* A replica that scaling has dropped is listed until it has stopped. */
 			const int is_current = c.current ? t == c.current : !task_is_dead(t);
 
-			if (!is_current && !(o->all > 0 && (t == c.successor || task_is_active(t))))
+			if (!is_current &&
+			    !(o->all > 0 && (t == c.replacement || task_is_active(t))))
 				continue;
 			all[n] = (struct listed){
 				.task = t,
@@ -477,7 +479,7 @@ static int complete_ps_options(struct cli *cli, struct ps_options *o, struct err
 	return 0;
 }
 
-int ps_run(struct cli *cli)
+int compose_ps_run(struct cli *cli)
 {
 	struct ps_options *o = arena_new(cli->arena, sizeof(*o));
 	struct strings keys = project_arguments(cli);
@@ -493,7 +495,7 @@ int ps_run(struct cli *cli)
 	cli->options = o;
 	if (complete_ps_options(cli, o, &msg) < 0 || rows_form(&o->rows, &form, &msg) < 0)
 		return cli_usage(cli, "%s", msg.text);
-	ahead_announce(cli, "/nodes");
+	prefetch_announce(cli, "/nodes");
 	if (project_open_lazily(cli, &keys, &p, &services, &msg) < 0 ||
 	    project_tasks(&p, cli->arena, TASKS_WITH_STAGED, &tasks, &msg) < 0 ||
 	    objects_list(cli, cli->arena, "/nodes", &node_table, &nodes, &msg) < 0)

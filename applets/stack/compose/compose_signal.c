@@ -1,8 +1,8 @@
 /* `compose kill`, `pause` and `unpause`. */
-#include "applets/stack/compose/containers/containers.h"
-#include "applets/stack/compose/wishes.h"
+#include "applets/stack/compose/project_containers.h"
+#include "applets/stack/compose/project/dependency_order.h"
 #include "http/parse.h"
-#include "applets/lib/model/doing.h"
+#include "applets/lib/model/container_state.h"
 
 enum { REPORT_MS = 5000 };
 
@@ -16,7 +16,8 @@ static int look_at_reports(void *context, struct arena *a, struct errmsg *msg)
 		const struct task *was = c->items[i].task,
 				  *t = project_find_task(&tasks, was->meta.id);
 
-		if (t && t->status.run && was->status.run && doing_since(t) == doing_since(was) &&
+		if (t && t->status.run && was->status.run &&
+		    container_state_since(t) == container_state_since(was) &&
 		    t->status.run->activity == was->status.run->activity)
 			return 0;
 	}
@@ -26,8 +27,8 @@ static int look_at_reports(void *context, struct arena *a, struct errmsg *msg)
 /* Waits until the managers know of the change, since the script's next command asks them. */
 static void await_nodes_reports(struct containers *c)
 {
-	const struct waiting loop = { c->project.cli, look_at_reports, c, .is_eager = 1,
-				      .limit_ms = REPORT_MS };
+	const struct waiting_loop loop = { c->project.cli, look_at_reports, c, .is_eager = 1,
+					   .limit_ms = REPORT_MS };
 
 	(void)waiting_run(&loop, &c->msg); /* the change is made */
 }
@@ -39,7 +40,7 @@ static int post_to_containers(struct containers *c, const char *verb, const char
 	struct cli *cli = c->project.cli;
 	int status = 0;
 
-	for (const struct chosen *x = c->items; x < c->items + c->count; x++) {
+	for (const struct chosen_container *x = c->items; x < c->items + c->count; x++) {
 		if (cli_send(cli, "POST", arena_printf(cli->arena, "%s/%s", x->path, verb),
 			     SLICE(""), &c->msg) < 0)
 			status = cli_fail(cli, "%s: %s", x->name, c->msg.text);
@@ -51,14 +52,14 @@ static int post_to_containers(struct containers *c, const char *verb, const char
 	return status;
 }
 
-int signals_kill(struct cli *cli)
+int compose_signal_kill(struct cli *cli)
 {
 	const struct containers_options *o = cli->options;
 	const struct strings keys = project_arguments(cli);
 	const char *signal = o->signal ? o->signal : "SIGKILL";
 	struct containers c;
 
-	if (containers_find(cli, &keys, WITH_ONE_OFFS, &c) < 0)
+	if (project_containers_find(cli, &keys, WITH_ONE_OFFS, &c) < 0)
 		return cli_failed(cli, &c.msg);
 	if (!c.count)
 		cli_printf(cli, CLI_ERR, "No container to kill\n");
@@ -73,17 +74,17 @@ static int switch_freezer(struct cli *cli, const char *verb, const char *event)
 	const struct strings keys = project_arguments(cli);
 	struct containers c;
 
-	if (containers_find(cli, &keys, 0, &c) < 0)
+	if (project_containers_find(cli, &keys, 0, &c) < 0)
 		return cli_failed(cli, &c.msg);
 	return post_to_containers(&c, verb, event, 1);
 }
 
-int signals_pause(struct cli *cli)
+int compose_signal_pause(struct cli *cli)
 {
 	return switch_freezer(cli, "pause", "Paused");
 }
 
-int signals_unpause(struct cli *cli)
+int compose_signal_unpause(struct cli *cli)
 {
 	return switch_freezer(cli, "unpause", "Unpaused");
 }

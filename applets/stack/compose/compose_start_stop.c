@@ -3,23 +3,23 @@
 #include <string.h>
 
 #include "applets/stack/compose/deployed/deployed.h"
-#include "applets/stack/compose/removal/removal.h"
-#include "applets/stack/compose/verbs/verbs.h"
+#include "applets/stack/compose/project/removal_guard.h"
+#include "applets/stack/compose/commands.h"
 #include "applets/lib/routes/labelled.h"
-#include "applets/lib/model/doing.h"
+#include "applets/lib/model/container_state.h"
 #include "applets/lib/model/settings.h"
 
 /* A start takes its dependencies along, and a restart the dependents that ask for it. The list has
  * room for all services. */
-static void add_related_services(const struct project *p, enum wish_kind kind,
+static void add_related_services(const struct project *p, enum desired_action kind,
 				 struct list *services)
 {
 	const struct service **all = services->items;
 
 	for (uint32_t i = 0; i < services->count; i++)
 		for (const struct service *s = p->services; s < p->services + p->service_count; s++)
-			if ((kind == WISH_START ? wishes_depends_on(all[i], s) :
-						  wishes_restarts_with(s, all[i])) &&
+			if ((kind == DESIRED_START ? project_depends_on(all[i], s) :
+						     project_restarts_with(s, all[i])) &&
 			    !project_lists_service(services, s))
 				all[services->count++] = s;
 }
@@ -32,15 +32,15 @@ static void drop_settled_services(const struct project *p, const struct strings 
 	uint32_t kept = 0;
 
 	for (uint32_t i = 0; i < services->count; i++) {
-		if (!wishes_pass_over_settled(p, all[i], keys))
+		if (!project_pass_over_settled(p, all[i], keys))
 			all[kept++] = all[i];
 	}
 	services->count = kept;
 }
 
 /* Checks all services before the first wish. names: of the services that got it. */
-static int wish_for_services(struct wishes *w, const struct list *services, struct strings *names,
-			     struct errmsg *msg)
+static int wish_for_services(struct dependency_order *w, const struct list *services,
+			     struct strings *names, struct errmsg *msg)
 {
 	const struct project *p = w->project;
 
@@ -48,16 +48,16 @@ static int wish_for_services(struct wishes *w, const struct list *services, stru
 	for (uint32_t i = 0; i < services->count; i++) {
 		const struct service *s = *LIST_AT(services, const struct service *, i);
 
-		if (!wishes_apply_to(s))
+		if (!dependency_order_applies_to(s))
 			return errmsg_set(
 				msg, ERR_UNSUPPORTED,
 				"service %s does not keep its containers yet: run 'swarmbox "
 				"compose up -d' once",
 				project_key_of(p, s));
-		wishes_add(w, s);
+		dependency_order_add(w, s);
 		*names = strings_with(p->cli->arena, names, s->spec.name);
 	}
-	return wishes_finish(w, msg);
+	return dependency_order_finish(w, msg);
 }
 
 /* A stop does not wait for a node that is down, but that node may be only cut off. */
@@ -71,7 +71,7 @@ static int warn_of_unstopped(const struct project *p, const struct list *service
 		return ERR_IO;
 	for (uint32_t i = 0; i < services->count; i++)
 		for (const struct task *t = NULL; project_next_task(&tasks, all[i], &t);)
-			if (!task_is_active(t) && doing_is_up(t))
+			if (!task_is_active(t) && container_state_is_up(t))
 				cli_printf(p->cli, CLI_ERR,
 					   "warning: %s may still run: its node has not confirmed "
 					   "the stop; see 'swarmbox health'\n",
@@ -112,34 +112,35 @@ static void tell_of_schedules(const struct project *p, const struct strings *key
 	}
 }
 
-static int change_states(struct cli *cli, enum wish_kind kind)
+static int change_states(struct cli *cli, enum desired_action kind)
 {
 	const struct states_options *o = cli->options;
 	struct strings keys = project_arguments(cli), names = { NULL, 0 };
 	struct errmsg msg = { "" };
 	struct list services;
 	struct project p;
-	struct wishes w = { .project = &p, .kind = kind, .timeout = o->timeout };
+	struct dependency_order w = { .project = &p, .kind = kind, .timeout = o->timeout };
 
 	if (project_open(cli, &keys, &p, &services, &msg) < 0)
 		return cli_failed(cli, &msg);
-	if (kind == WISH_START && !services.count)
+	if (kind == DESIRED_START && !services.count)
 		return cli_fail(cli, "project %s has no container to start: use 'up -d'", p.name);
-	if (kind != WISH_STOP && o->no_deps <= 0)
+	if (kind != DESIRED_STOP && o->no_deps <= 0)
 		add_related_services(&p, kind, &services);
-	if (kind != WISH_STOP)
+	if (kind != DESIRED_STOP)
 		drop_settled_services(&p, &keys, &services);
 	struct progress_goal goal = up_goal(&p, &o->wait_timeout);
-	struct stale *files = kind == WISH_STOP ? NULL : stale_find(&p, &services, kind);
+	struct stale_files *files =
+		kind == DESIRED_STOP ? NULL : stale_files_find(&p, &services, kind);
 
 	w.limit_ms = goal.timeout_ms;
-	if ((files && stale_send(files, &w.renewed, &msg) < 0) ||
+	if ((files && stale_files_send(files, &w.renewed, &msg) < 0) ||
 	    wish_for_services(&w, &services, &names, &msg) < 0 ||
-	    (kind == WISH_STOP && warn_of_unstopped(&p, &services, &msg) < 0))
+	    (kind == DESIRED_STOP && warn_of_unstopped(&p, &services, &msg) < 0))
 		return cli_failed(cli, &msg);
-	if (kind == WISH_START)
+	if (kind == DESIRED_START)
 		tell_of_schedules(&p, &keys);
-	if (files && stale_report(files) != 0)
+	if (files && stale_files_report(files) != 0)
 		return CLI_FAILED;
 	goal.kept = goal.fresh = names;
 	goal.servers = list_servers(&p, &services);
@@ -147,7 +148,7 @@ static int change_states(struct cli *cli, enum wish_kind kind)
 					  progress_wait_for(cli, names.items, names.count, &goal);
 }
 
-int states_up(struct cli *cli)
+int compose_up_run(struct cli *cli)
 {
 	const struct up_options *o = cli->options;
 	const struct strings keys = project_arguments(cli);
@@ -158,23 +159,23 @@ int states_up(struct cli *cli)
 
 	if (status == 0 && o->no_recreate > 0 &&
 	    project_open(cli, &keys, &p, &services, &ignored) == 0)
-		stale_warn(&p, &services);
+		stale_files_warn(&p, &services);
 	return status;
 }
 
-int states_stop(struct cli *cli)
+int compose_stop_run(struct cli *cli)
 {
-	return change_states(cli, WISH_STOP);
+	return change_states(cli, DESIRED_STOP);
 }
 
-int states_start(struct cli *cli)
+int compose_start_run(struct cli *cli)
 {
-	return change_states(cli, WISH_START);
+	return change_states(cli, DESIRED_START);
 }
 
-int states_restart(struct cli *cli)
+int compose_restart_run(struct cli *cli)
 {
-	return change_states(cli, WISH_RESTART);
+	return change_states(cli, DESIRED_RESTART);
 }
 
 struct awaited_ends {
@@ -195,7 +196,7 @@ static int look_at_ends(void *context, struct arena *a, struct errmsg *msg)
 	if (err < 0)
 		return err;
 	for (uint32_t i = 0; i < x->services.count; i++)
-		if (!wishes_all_rest(all[i], &tasks))
+		if (!project_all_rest(all[i], &tasks))
 			return 0;
 	for (uint32_t i = 0; i < x->services.count; i++) {
 		const struct task *last = project_last_task(&tasks, all[i]);
@@ -207,23 +208,23 @@ static int look_at_ends(void *context, struct arena *a, struct errmsg *msg)
 				continue;
 			cli_printf(p->cli, CLI_OUT, "container \"%s\" exited with status code %d\n",
 				   rows_id(p->cli->arena, c ? c->container_id : NULL, 1),
-				   wishes_exit_code(t));
-			x->status = x->status ? x->status : wishes_exit_code(t);
+				   project_exit_code(t));
+			x->status = x->status ? x->status : project_exit_code(t);
 		}
 	}
 	return 1;
 }
 
-int states_wait(struct cli *cli)
+int compose_wait_run(struct cli *cli)
 {
 	const struct states_options *o = cli->options;
 	struct strings keys = project_arguments(cli);
 	struct awaited_ends x = { .status = 0 };
-	const struct waiting loop = { cli, look_at_ends, &x, .is_eager = 1,
-				      .outlasts_elections = 1 };
+	const struct waiting_loop loop = { cli, look_at_ends, &x, .is_eager = 1,
+					   .outlasts_elections = 1 };
 	struct errmsg msg = { "" };
 
-	if ((o->downs > 0 && removal_check(cli, &msg) < 0) ||
+	if ((o->downs > 0 && removal_guard_check(cli, &msg) < 0) ||
 	    project_open(cli, &keys, &x.project, &x.services, &msg) < 0)
 		return cli_failed(cli, &msg);
 	if (!x.services.count)
@@ -235,13 +236,13 @@ int states_wait(struct cli *cli)
 		return result < 0 ? cli_failed(cli, &msg) : PROJECT_INTERRUPTED;
 	x.project.has_files = 0; /* so all its services go */
 	if (o->downs > 0 &&
-	    down_project(&x.project, &(struct strings){ NULL, 0 },
-			 &(struct down_options){ .remove_orphans = OPTION_YES }) != 0)
+	    compose_down_project(&x.project, &(struct strings){ NULL, 0 },
+				 &(struct down_options){ .remove_orphans = OPTION_YES }) != 0)
 		return CLI_FAILED;
 	return x.status;
 }
 
-int states_remove(struct cli *cli)
+int compose_rm_run(struct cli *cli)
 {
 	const struct states_options *o = cli->options;
 	struct strings keys = project_arguments(cli), stopped = { NULL, 0 };
@@ -249,9 +250,10 @@ int states_remove(struct cli *cli)
 	struct errmsg msg = { "" };
 	struct strings names = { NULL, 0 };
 	struct project p;
-	struct wishes stop = { .project = &p, .kind = WISH_STOP };
+	struct dependency_order stop = { .project = &p, .kind = DESIRED_STOP };
 
-	if (removal_check(cli, &msg) < 0 || project_open(cli, &keys, &p, &services, &msg) < 0 ||
+	if (removal_guard_check(cli, &msg) < 0 ||
+	    project_open(cli, &keys, &p, &services, &msg) < 0 ||
 	    (o->stops > 0 && o->force <= 0 &&
 	     wish_for_services(&stop, &services, &stopped, &msg) < 0) ||
 	    project_tasks(&p, cli->arena, TASKS_ALL, &tasks, &msg) < 0)
@@ -260,9 +262,9 @@ int states_remove(struct cli *cli)
 		const struct service *s = *LIST_AT(&services, const struct service *, i);
 		const struct task *last = project_last_task(&tasks, s);
 		const int awaits_run =
-			settings_of_service(&s->spec).schedule.is_set && !wishes_is_stopped(s);
+			settings_of_service(&s->spec).schedule.is_set && !project_is_stopped(s);
 
-		if (!last || (o->stops <= 0 && (awaits_run || !wishes_all_rest(s, &tasks))))
+		if (!last || (o->stops <= 0 && (awaits_run || !project_all_rest(s, &tasks))))
 			continue;
 		project_add_service(&p, &doomed, s);
 		for (const struct task *t = NULL; project_next_current(&tasks, s, &t);)
@@ -280,13 +282,13 @@ int states_remove(struct cli *cli)
 		return 0;
 	project_mute(&p, 1);
 	const int status =
-		down_services(&p, &doomed, &(struct down_options){ .volumes = o->volumes });
+		compose_down_services(&p, &doomed, &(struct down_options){ .volumes = o->volumes });
 
 	project_mute(&p, 0);
 	return status;
 }
 
-int states_create(struct cli *cli)
+int compose_create_run(struct cli *cli)
 {
 	struct up_options o = *(const struct up_options *)cli->options;
 	const struct strings keys = project_arguments(cli);
@@ -306,7 +308,7 @@ static int scale_deployed(struct cli *cli, const struct up_options *o, const str
 	return status == 0 && cli->wait(cli, 0) ? PROJECT_INTERRUPTED : status;
 }
 
-int states_scale(struct cli *cli)
+int compose_scale_run(struct cli *cli)
 {
 	struct up_options o = *(const struct up_options *)cli->options;
 	struct strings keys = project_arguments(cli);

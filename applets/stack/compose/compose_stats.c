@@ -1,8 +1,8 @@
 /* `compose stats` (Engine API: ContainerStats). An engine takes a second or two for a rate, so the
  * command takes single samples of all containers, and compares each with the one before. */
-#include "applets/stack/compose/containers/containers.h"
-#include "applets/stack/compose/verbs/verbs.h"
-#include "applets/swarm/volume/show.h"
+#include "applets/stack/compose/project_containers.h"
+#include "applets/stack/compose/commands.h"
+#include "applets/swarm/volume/volume_show.h"
 #include "base/timefmt.h"
 
 #define ONE_SAMPLE "stats?stream=0&one-shot=1"
@@ -41,7 +41,7 @@ static const char *sum_counters(struct arena *a, const struct json *all, const c
 	for (const struct json *e = json_first(all); e; e = json_next(e))
 		if (slice_is_nocase(json_string(json_get(e, "op")), op))
 			sum += read_counter(e, key);
-	return show_size(a, sum);
+	return volume_show_size(a, sum);
 }
 
 static const char *percent_text(struct arena *a, uint64_t part, uint64_t whole)
@@ -78,7 +78,7 @@ static uint64_t read_inactive_cache(const struct json *memory)
 	return total ? total : read_counter(all, "inactive_file");
 }
 
-static void add_usage_row(struct rows *rows, struct arena *a, const struct chosen *x,
+static void add_usage_row(struct rows *rows, struct arena *a, const struct chosen_container *x,
 			  const struct json *stats, struct cpu_sample *last)
 {
 	const struct json *net = json_get(stats, "networks");
@@ -93,7 +93,7 @@ static void add_usage_row(struct rows *rows, struct arena *a, const struct chose
 		rows_id(a, x->task->status.container_status->container_id, 0),
 		x->name,
 		cpu_percent_text(a, *last, now),
-		arena_printf(a, "%s / %s", show_size(a, used), show_size(a, limit)),
+		arena_printf(a, "%s / %s", volume_show_size(a, used), volume_show_size(a, limit)),
 		percent_text(a, used, limit),
 		arena_printf(a, "%s / %s", sum_counters(a, net, "", "rx_bytes"),
 			     sum_counters(a, net, "", "tx_bytes")),
@@ -107,7 +107,8 @@ static void add_usage_row(struct rows *rows, struct arena *a, const struct chose
 	*last = now;
 }
 
-static struct cpu_sample find_last_sample(const struct round *before, const struct chosen *x)
+static struct cpu_sample find_last_sample(const struct round *before,
+					  const struct chosen_container *x)
 {
 	for (uint32_t i = 0; i < before->containers.count; i++)
 		if (strcmp(before->containers.items[i].path, x->path) == 0)
@@ -135,7 +136,7 @@ static int sample_containers(struct round *now, const struct round *before, enum
 
 	rows_init(&rows, a, columns, sizeof(columns) / sizeof(*columns) - (form == ROWS_TABLE));
 	now->samples = arena_array(a, c->count + 1, sizeof(*now->samples));
-	containers_announce(c, ONE_SAMPLE);
+	project_containers_announce(c, ONE_SAMPLE);
 	for (uint32_t i = 0; i < c->count; i++) {
 		const char *path = arena_printf(a, "%s/" ONE_SAMPLE, c->items[i].path);
 		const struct json *stats;
@@ -148,10 +149,10 @@ static int sample_containers(struct round *now, const struct round *before, enum
 			status = cli_fail(cli, "%s: %s", c->items[i].name, c->msg.text);
 	}
 	if (prints)
-		status |= containers_report_absent(c);
+		status |= project_containers_report_absent(c);
 	if (prints && status == 0 && cli->out_is_tty && o->no_stream <= 0)
 		cli_printf(cli, CLI_OUT | CLI_RAW, "\033[H\033[J");
-	return prints ? status | overview_print(cli, &rows, form, 0) : status;
+	return prints ? status | compose_ls_print(cli, &rows, form, 0) : status;
 }
 
 /* Returns true after Ctrl-C. */
@@ -162,7 +163,7 @@ static bool await_next_round(struct cli *cli, const struct round *before)
 	return cli->wait(cli, before->next_ms > now_ms ? before->next_ms - now_ms : 0);
 }
 
-int usage_run(struct cli *cli)
+int compose_stats_run(struct cli *cli)
 {
 	const struct containers_options *o = cli->options;
 	const unsigned kinds = WITH_ONE_OFFS | WITH_ORPHANS | (o->all > 0 ? WITH_RESTING : 0);
@@ -174,7 +175,7 @@ int usage_run(struct cli *cli)
 
 	if (rows_form(&o->rows, &form, &first.msg) < 0)
 		return cli_usage(cli, "%s", first.msg.text);
-	if (containers_find(cli, &keys, kinds, &first) < 0)
+	if (project_containers_find(cli, &keys, kinds, &first) < 0)
 		return cli_failed(cli, &first.msg);
 	struct cli brief = *cli; /* with the arena of a round */
 
@@ -193,7 +194,7 @@ int usage_run(struct cli *cli)
 		now->next_ms = cli->now_ms(cli) + (n ? SAMPLE_MS : FIRST_SAMPLE_MS);
 		now->containers = first;
 		now->containers.project.cli = &brief;
-		if (n > 1 && containers_read(&keys, kinds, &now->containers) < 0) {
+		if (n > 1 && project_containers_read(&keys, kinds, &now->containers) < 0) {
 			now->containers.count = 0;
 			status = cli_failed(cli, &now->containers.msg);
 		} else {

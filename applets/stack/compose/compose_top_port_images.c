@@ -1,9 +1,9 @@
 /* `compose top`, `port` and `images`. */
-#include "applets/lib/cli/ahead.h"
-#include "applets/stack/compose/containers/containers.h"
-#include "applets/stack/compose/verbs/verbs.h"
+#include "applets/lib/cli/prefetch.h"
+#include "applets/stack/compose/project_containers.h"
+#include "applets/stack/compose/commands.h"
 #include "applets/lib/flags/ports.h"
-#include "applets/swarm/volume/show.h"
+#include "applets/swarm/volume/volume_show.h"
 #include "base/timefmt.h"
 #include "docker/reference.h"
 
@@ -18,8 +18,8 @@ static unsigned find_top_column(const struct column *columns, unsigned count, st
 	return i;
 }
 
-static void add_process_rows(struct rows *rows, const struct project *p, const struct chosen *x,
-			     const struct json *top)
+static void add_process_rows(struct rows *rows, const struct project *p,
+			     const struct chosen_container *x, const struct json *top)
 {
 	struct arena *a = p->cli->arena;
 
@@ -40,7 +40,7 @@ static void add_process_rows(struct rows *rows, const struct project *p, const s
 	}
 }
 
-int facts_top(struct cli *cli)
+int compose_top_run(struct cli *cli)
 {
 	struct column columns[TOP_COLUMNS_MAX] = { { "SERVICE", "" }, { "#", "" } };
 	const struct strings keys = project_arguments(cli);
@@ -50,12 +50,12 @@ int facts_top(struct cli *cli)
 	struct rows rows;
 	int status = 0;
 
-	if (containers_find(cli, &keys, WITH_ONE_OFFS | WITH_ORPHANS, &c) < 0)
+	if (project_containers_find(cli, &keys, WITH_ONE_OFFS | WITH_ORPHANS, &c) < 0)
 		return cli_failed(cli, &c.msg);
 	const struct json **tops =
 		(const struct json **)arena_array(a, c.count + 1, sizeof(void *));
 
-	containers_announce(&c, "top");
+	project_containers_announce(&c, "top");
 	for (uint32_t i = 0; i < c.count; i++) {
 		const struct cli_request r = { .path = arena_printf(a, "%s/top", c.items[i].path) };
 
@@ -67,14 +67,14 @@ int facts_top(struct cli *cli)
 				columns[width++] =
 					(struct column){ arena_str(a, json_string(e)), "" };
 	}
-	status |= containers_report_absent(&c);
+	status |= project_containers_report_absent(&c);
 	rows_init(&rows, a, columns, width);
 	for (uint32_t i = 0; i < c.count; i++)
 		add_process_rows(&rows, &c.project, &c.items[i], tops[i]);
-	return (width > 2 && overview_print(cli, &rows, ROWS_TABLE, 0)) || status;
+	return (width > 2 && compose_ls_print(cli, &rows, ROWS_TABLE, 0)) || status;
 }
 
-int facts_port(struct cli *cli)
+int compose_port_run(struct cli *cli)
 {
 	static const char *const protocols[] = { "tcp", "udp", "sctp" };
 	const struct containers_options *o = cli->options;
@@ -84,7 +84,7 @@ int facts_port(struct cli *cli)
 
 	if (slice_to_u64(slice_of(cli->args[1]), UINT16_MAX, &wanted) < 0)
 		return cli_fail(cli, "\"%s\" is no port: give a number up to 65535", cli->args[1]);
-	if (containers_of_service(cli, cli->args[0], WITH_ONE_OFFS, &c) < 0)
+	if (project_containers_of_service(cli, cli->args[0], WITH_ONE_OFFS, &c) < 0)
 		return cli_failed(cli, &c.msg);
 	const struct list *lists[] = { [PUBLISH_INGRESS] = &c.items->service->endpoint.ports,
 				       [PUBLISH_HOST] = &c.items->task->status.port_status.ports };
@@ -113,7 +113,8 @@ int facts_port(struct cli *cli)
 
 enum { CONTAINER, REPOSITORY, TAG, PLATFORM, IMAGE_ID, SIZE, CREATED, TAGGED, IMAGE_COLUMNS };
 
-static void name_containers_image(struct arena *a, const struct chosen *x, const char **cells)
+static void name_containers_image(struct arena *a, const struct chosen_container *x,
+				  const char **cells)
 {
 	const char *written = labels_get(&x->service->spec.labels, STACK_IMAGE_LABEL);
 	const char *own = x->task->spec.container_spec->image;
@@ -144,9 +145,9 @@ static int find_used_images(struct containers *c, struct used_image *used)
 	struct strings paths = {};
 	int status = 0;
 
-	containers_announce(c, "json");
+	project_containers_announce(c, "json");
 	for (uint32_t i = 0; i < c->count; i++) {
-		const struct chosen *x = &c->items[i];
+		const struct chosen_container *x = &c->items[i];
 		const struct json *container;
 
 		if (cli_get(cli, a, arena_printf(a, "%s/json", x->path), &container, &c->msg) < 0) {
@@ -162,7 +163,7 @@ static int find_used_images(struct containers *c, struct used_image *used)
 			paths = strings_with(a, &paths, used[i].path);
 	}
 	for (uint32_t i = 0; i < paths.count; i++)
-		ahead_announce(cli, paths.items[i]);
+		prefetch_announce(cli, paths.items[i]);
 	return status;
 }
 
@@ -196,7 +197,7 @@ static void describe_used_image(struct cli *cli, const char *digits, const struc
 		arena_printf(a, "%s/%s%s%s", json_text(a, image, "Os"),
 			     json_text(a, image, "Architecture"), *variant ? "/" : "", variant);
 	cells[IMAGE_ID] = is_table ? rows_id(a, digits, 0) : arena_printf(a, "sha256:%s", digits);
-	cells[SIZE] = is_table ? show_size(a, size) : arena_printf(a, "%ju", size);
+	cells[SIZE] = is_table ? volume_show_size(a, size) : arena_printf(a, "%ju", size);
 	cells[CREATED] = json_text(a, image, "Created");
 	if (is_table)
 		cells[CREATED] = time_parse(slice_of(cells[CREATED]), &ns) < 0 ?
@@ -205,7 +206,7 @@ static void describe_used_image(struct cli *cli, const char *digits, const struc
 	cells[TAGGED] = json_text(a, json_get(image, "Metadata"), "LastTagTime");
 }
 
-int facts_images(struct cli *cli)
+int compose_images_run(struct cli *cli)
 {
 	static const struct column columns[] = {
 		{ "CONTAINER", "ContainerName" },
@@ -226,7 +227,8 @@ int facts_images(struct cli *cli)
 
 	if (rows_form(cli->options, &form, &c.msg) < 0)
 		return cli_usage(cli, "%s", c.msg.text);
-	if (containers_find(cli, &keys, WITH_RESTING | WITH_ONE_OFFS | WITH_ORPHANS, &c) < 0)
+	if (project_containers_find(cli, &keys, WITH_RESTING | WITH_ONE_OFFS | WITH_ORPHANS, &c) <
+	    0)
 		return cli_failed(cli, &c.msg);
 	const unsigned width = form == ROWS_TABLE ? TAGGED : IMAGE_COLUMNS;
 	struct used_image *used = arena_array(cli->arena, c.count + 1, sizeof(*used));
@@ -255,6 +257,6 @@ int facts_images(struct cli *cli)
 		}
 	}
 	map_done(&known);
-	status |= containers_report_absent(&c);
-	return overview_print(cli, &rows, form, 1) || status;
+	status |= project_containers_report_absent(&c);
+	return compose_ls_print(cli, &rows, form, 1) || status;
 }

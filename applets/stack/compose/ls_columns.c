@@ -1,26 +1,26 @@
-/* Implements project_facts.h. A project is only as safe as its least safe part, so the oldest copy
+/* Implements ls_columns.h. A project is only as safe as its least safe part, so the oldest copy
  * and the oldest backup stand for all. */
-#include "applets/stack/compose/verbs/project_facts.h"
-#include "applets/lib/cli/ahead.h"
+#include "applets/stack/compose/ls_columns.h"
+#include "applets/lib/cli/prefetch.h"
 #include "applets/lib/cli/placement_notes.h"
 #include "applets/stack/compose/private.h"
-#include "applets/swarm/volume/show.h"
+#include "applets/swarm/volume/volume_show.h"
 #include "base/timefmt.h"
-#include "applets/lib/model/kept.h"
+#include "applets/lib/model/persistent.h"
 
 #define VOLUMES_PATH "/swarm/volumes"
 #define BACKUPS_PATH "/swarm/offsite"
 
-void project_facts_announce(struct cli *cli)
+void ls_columns_announce(struct cli *cli)
 {
 	summary_announce_site(cli);
-	ahead_announce(cli, VOLUMES_PATH);
-	ahead_announce(cli, BACKUPS_PATH);
+	prefetch_announce(cli, VOLUMES_PATH);
+	prefetch_announce(cli, BACKUPS_PATH);
 }
 
-struct project_facts_source project_facts_read(struct cli *cli)
+struct ls_columns_source ls_columns_read(struct cli *cli)
 {
-	struct project_facts_source source = { summary_read_site(cli), NULL, NULL };
+	struct ls_columns_source source = { summary_read_site(cli), NULL, NULL };
 	struct errmsg ignored = { "" };
 
 	if (cli_get(cli, cli->arena, VOLUMES_PATH, &source.volumes, &ignored) < 0)
@@ -61,14 +61,13 @@ static bool is_data_of(const struct project *p, const struct json *volume)
 		for (uint32_t i = 0; i < p->service_count; i++) {
 			if (slice_is(id, p->services[i].meta.id))
 				return json_is_true(json_get(u, "Bound")) &&
-				       !kept_is_tie(json_text(p->cli->arena, volume, "Name"));
+				       !persistent_is_tie(json_text(p->cli->arena, volume, "Name"));
 		}
 	}
 	return false;
 }
 
-static void find_copy(const struct project *p, const struct json *volumes,
-		      struct project_facts *facts)
+static void find_copy(const struct project *p, const struct json *volumes, struct ls_columns *facts)
 {
 	struct arena *a = p->cli->arena;
 	int64_t oldest_ns = INT64_MAX;
@@ -87,7 +86,7 @@ static void find_copy(const struct project *p, const struct json *volumes,
 		if (!copy || copy->copied_at >= oldest_ns)
 			continue;
 		oldest_ns = copy->copied_at;
-		facts->copy = show_copy(p->cli, &s);
+		facts->copy = volume_show_copy(p->cli, &s);
 		facts->copy_host = json_text(a, e, is_former ? "FormerCopyHost" : "CopyHost");
 		facts->copied_at = format_moment(a, oldest_ns);
 	}
@@ -96,7 +95,7 @@ static void find_copy(const struct project *p, const struct json *volumes,
 }
 
 static void find_backup(const struct project *p, const struct json *backups,
-			struct project_facts *facts)
+			struct ls_columns *facts)
 {
 	struct arena *a = p->cli->arena;
 	const char *repository = arena_printf(a, "stack-%s", p->name);
@@ -116,15 +115,14 @@ static void find_backup(const struct project *p, const struct json *backups,
 	}
 	if (!oldest_ns && !json_is_true(json_get(json_get(backups, "Plan"), "On")))
 		oldest = NULL; /* none will come */
-	facts->backup = show_backup(p->cli, oldest);
+	facts->backup = volume_show_backup(p->cli, oldest);
 	facts->saved_at = format_moment(a, oldest ? oldest_ns : 0);
 }
 
-struct project_facts project_facts_find(const struct project *p,
-					const struct project_facts_source *source)
+struct ls_columns ls_columns_find(const struct project *p, const struct ls_columns_source *source)
 {
 	struct arena *a = p->cli->arena;
-	struct project_facts facts = { find_home(p), .copy = "", .copy_host = "", .copied_at = "" };
+	struct ls_columns facts = { find_home(p), .copy = "", .copy_host = "", .copied_at = "" };
 
 	for (uint32_t i = 0; i < p->service_count; i++) {
 		const struct strings own =

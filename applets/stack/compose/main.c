@@ -13,11 +13,11 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "applets/lib/cli/ahead.h"
+#include "applets/lib/cli/prefetch.h"
 #include "applets/lib/cli/terminal.h"
 #include "applets/lib/cli/terminal_context.h"
 #include "applets/lib/cli/terminal_ssh.h"
-#include "applets/stack/compose/completion/completion.h"
+#include "applets/stack/compose/completion.h"
 #include "applets/lib/flags/ports.h"
 #include "io/dir.h"
 #include "io/file.h"
@@ -143,7 +143,7 @@ static int finish_helper_program(struct cli *cli)
 {
 	int status = 1;
 
-	ahead_forget(cli->ahead);
+	prefetch_forget(cli->ahead);
 	close(child_output);
 	while (waitpid(child, &status, 0) < 0 && errno == EINTR)
 		;
@@ -163,7 +163,7 @@ static void end_at_interrupt(void)
 
 static int pause_after_interrupt(struct cli *cli, uint64_t ms)
 {
-	ahead_forget(cli->ahead);
+	prefetch_forget(cli->ahead);
 	end_at_interrupt();
 	poll(NULL, 0, (int)ms);
 	return 0;

@@ -9,7 +9,7 @@
 #include "applets/stack/compose/compose.h"
 #include "applets/stack/deploy/stack.h"
 #include "applets/lib/model/condition.h"
-#include "applets/lib/model/kept.h"
+#include "applets/lib/model/persistent.h"
 
 /* ---- project.c ---- */
 
@@ -21,14 +21,14 @@
 enum { PROJECT_INTERRUPTED = 130 }; /* the exit status after SIGINT */
 
 /* A service of the project. */
-struct member {
+struct declared_service {
 	struct service_spec *spec;
 	struct container_spec *container;
 	struct stack_service *details;
 	struct strings *after;
 	int is_chosen; /* the command is about it */
 	int is_kept; /* --no-recreate: it is started and scaled, but not deployed */
-	int has_void_ports; /* after lans_prepare: its internal networks have taken its ports */
+	int has_void_ports; /* after host_networks_prepare: its internal networks have taken its ports */
 	int is_tied; /* to a host, by a constraint */
 	const char *origin; /* after binds_prepare: id of the node that has its new data */
 	const struct service *stored; /* after project_read_swarm; NULL: the swarm lacks it */
@@ -39,10 +39,11 @@ struct member {
 	const char *regained_source; /* a live one, of which the stored service had only a copy */
 	const struct task_spec *copy_readers; /* with it: that service's template */
 	struct strings pointers; /* the files in these that only stand for files in Git LFS */
-	/* After neighbours_locate, each perhaps NULL: id of the node that has its data so far, and
+	/* After data_nodes_locate, each perhaps NULL: id of the node that has its data so far, and
 	 * the same with the data of all members that it shares a mount with. */
 	const char *data_node, *near_node;
-	struct list lan_needs; /* after lans_prepare: struct affinity_need, of its networks */
+	struct list
+		lan_needs; /* after host_networks_prepare: struct affinity_need, of its networks */
 	const char *checkout_files; /* after binds_prepare: for PROJECTS_FILES_LABEL, or NULL */
 };
 
@@ -60,16 +61,18 @@ struct project {
 		sources; /* the compose and env files: absolute path -> its content in base64 */
 	struct labels variables; /* from env files and options */
 	struct stack stack;
-	struct member *members; /* one for each of stack.services */
+	struct declared_service *declared; /* one for each of stack.services */
 	uint32_t count;
 	/* After project_read_swarm: */
 	struct plan_state state;
-	struct strings replaced; /* after rewire_prepare: as in struct plan_state */
-	const char *new_network; /* after rewire_networks: a replaced network's name, or NULL */
+	struct strings replaced; /* after network_changes_prepare: as in struct plan_state */
+	const char
+		*new_network; /* after network_changes_apply: a replaced network's name, or NULL */
 	struct service *services; /* the stack's, in the swarm */
 	uint32_t service_count;
 	const struct json *volumes; /* after project_read_volumes */
-	struct strings new_needs; /* after homes_label: the services that begin to need a host */
+	struct strings
+		new_needs; /* after home_choice_label: the services that begin to need a host */
 	struct list one_offs; /* struct service: those of `run`, which `services` lacks */
 };
 
@@ -104,11 +107,11 @@ int project_choose(struct project *p, const struct strings *keys, int with_depen
  * another's port or name, and a project without members. */
 int project_check(const struct project *p, int with_claims, struct errmsg *msg);
 /* Returns the member with this key, or NULL. */
-struct member *project_member(const struct project *p, struct slice key);
+struct declared_service *project_find_key(const struct project *p, struct slice key);
 /* Returns 1 if the spec has this network: a member's by its name, a stored one by its id. */
 int project_has_network(const struct service_spec *spec, const char *network);
 /* Returns the member with this name in the API, which a colon may end; or NULL. */
-struct member *project_find(const struct project *p, const char *name);
+struct declared_service *project_find(const struct project *p, const char *name);
 /* Returns the stack of the chosen members, with what they use. It spares the others. */
 struct stack project_chosen_stack(const struct project *p);
 int project_read_swarm(struct project *p, struct errmsg *msg);
@@ -121,7 +124,7 @@ int project_read_volumes(struct project *p, const struct strings *names, struct 
 /* Announces what `up` reads after its tasks run: the history, and the state for its prune. */
 void project_announce_review(const struct project *p, uint64_t revision);
 /* Returns 1 if the member's stored service has come from a checkout at this path. */
-int project_has_deployed(const struct project *p, const struct member *m);
+int project_has_deployed(const struct project *p, const struct declared_service *m);
 /* Returns 1 if this computer has nothing at that path; a link counts as its target. */
 int project_is_missing(const struct project *p, const char *path);
 /* Returns the number of replicas; 1 in another mode. */
@@ -163,7 +166,7 @@ int project_tasks(const struct project *p, struct arena *a, enum project_which w
 /* The same, but it may omit the tasks of other services than s, which may be NULL. */
 int project_tasks_of(const struct project *p, const struct service *s, struct arena *a,
 		     enum project_which which, struct list *to, struct errmsg *msg);
-/* Announces the request of project_tasks (lib/cli/ahead.h). */
+/* Announces the request of project_tasks (lib/cli/prefetch.h). */
 void project_announce_tasks(const struct project *p, enum project_which which);
 /* Moves *t, at first NULL, to the service's next task among these. Returns 0 at the end. */
 int project_next_task(const struct list *tasks, const struct service *s, const struct task **t);
@@ -224,9 +227,9 @@ int images_prepare(struct project *p, const struct host *host, const struct up_o
 /* Lets the manager sync its images, and the checkout if that is on its host. */
 void images_flush(struct project *p, const struct host *host);
 /* Sets m->image; to NULL if the manager's engine lacks it. */
-int images_inspect(struct project *p, struct member *m, struct errmsg *msg);
+int images_inspect(struct project *p, struct declared_service *m, struct errmsg *msg);
 /* Pulls it there first. quiet: without the layers' progress. */
-int images_pull(struct project *p, struct member *m, int quiet, struct errmsg *msg);
+int images_pull(struct project *p, struct declared_service *m, int quiet, struct errmsg *msg);
 /* Returns the header X-Registry-Auth for an image, or NULL. */
 const char *images_login_header(struct cli *cli, const char *image);
 /* As registry_auth_query, but a login that cannot be read counts as absent. */
@@ -236,31 +239,33 @@ int images_login(struct cli *cli, const char *image, const char **query, struct 
 int images_post(struct cli *cli, struct cli_request *r, void *source, int quiet,
 		struct errmsg *msg);
 /* Returns 1 if `build` has left the manager an image for other `platforms`, which it cannot run. */
-int build_is_foreign(struct project *p, const struct member *m);
+int image_build_is_foreign(struct project *p, const struct declared_service *m);
 /* Builds a member's image after its bases, each once, and leaves them in the manager's engine. */
-int build_member(struct project *p, const struct member *m, const struct build_options *o,
-		 struct errmsg *msg);
+int image_build_service(struct project *p, const struct declared_service *m,
+			const struct build_options *o, struct errmsg *msg);
 /* Does so for all chosen members that have `build`. */
-int build_chosen(struct project *p, const struct build_options *o, struct errmsg *msg);
+int image_build_chosen(struct project *p, const struct build_options *o, struct errmsg *msg);
 /* Sends a build's folder and Dockerfile to the manager's engine. query: its other parameters. */
-int context_build(struct project *p, const struct stack_build *b, const char *query, int quiet,
-		  struct errmsg *msg);
+int build_context_build(struct project *p, const struct stack_build *b, const char *query,
+			int quiet, struct errmsg *msg);
 
 /* Returns the one of p->volumes that has a home and this "Name" or "Key", or NULL. Of several, that
  * is one in use, or else the newest. */
-const struct json *binds_find_volume(const struct project *p, const char *member, const char *text);
+const struct json *project_volume_find(const struct project *p, const char *member,
+				       const char *text);
 
 /* Finds the external networks that are local networks of nodes, and sets each member's lan_needs.
  * Changes nothing outside of p. */
-int lans_prepare(struct project *p, const struct host *host, struct errmsg *msg);
+int host_networks_prepare(struct project *p, const struct host *host, struct errmsg *msg);
 
 /* Returns the chosen member for a container of Docker's Compose, or NULL. */
-struct member *adopt_member_of(const struct project *p, const struct json *container);
+struct declared_service *takeover_find_service(const struct project *p,
+					       const struct json *container);
 /* Names the chosen members' anonymous volumes; as before, unless `renews`. */
-void adopt_volumes(struct project *p, const struct host *host, const struct json *containers,
-		   int renews);
+void anonymous_volumes_name(struct project *p, const struct host *host,
+			    const struct json *containers, int renews);
 
-/* ---- logs.c ---- */
+/* ---- compose_logs.c ---- */
 
 struct logs_options {
 	int follow, timestamps, no_prefix, unused;
@@ -274,8 +279,8 @@ struct logs_watch {
 };
 
 /* Prints the logs of services (const struct service *). watch may be NULL. */
-int logs_print(struct project *p, const struct list *services, const struct logs_options *o,
-	       const struct logs_watch *watch, struct errmsg *msg);
+int compose_logs_print(struct project *p, const struct list *services, const struct logs_options *o,
+		       const struct logs_watch *watch, struct errmsg *msg);
 
 /* ---- the commands: each returns its exit status ---- */
 
@@ -300,25 +305,27 @@ struct config_options {
 	struct option_number format;
 };
 
-int down_run(struct cli *cli);
-int ps_run(struct cli *cli);
-int logs_run_compose(struct cli *cli);
-int config_run(struct cli *cli);
+int compose_down_run(struct cli *cli);
+int compose_ps_run(struct cli *cli);
+int compose_logs_run(struct cli *cli);
+int compose_config_run(struct cli *cli);
 
-/* ---- down.c ---- */
+/* ---- compose_down.c ---- */
 
 /* Does `down` for a project whose swarm is read. Returns the exit status. */
-int down_project(struct project *p, const struct strings *keys, const struct down_options *o);
+int compose_down_project(struct project *p, const struct strings *keys,
+			 const struct down_options *o);
 /* Only removes these services (const struct service *), dependents first; with o->volumes also
  * their anonymous volumes. Returns the exit status. */
-int down_services(struct project *p, const struct list *services, const struct down_options *o);
+int compose_down_services(struct project *p, const struct list *services,
+			  const struct down_options *o);
 enum own_volumes { VOLUMES_NAMED = 1, VOLUMES_ANONYMOUS = 2 };
 /* Adds the volumes of these kinds that the project has made for such services. */
-void down_add_volumes(const struct project *p, const struct list *services, unsigned kinds,
-		      struct strings *names);
+void compose_down_add_volumes(const struct project *p, const struct list *services, unsigned kinds,
+			      struct strings *names);
 
-/* ---- proxies.c ---- */
+/* ---- proxy_variables.c ---- */
 
 /* Adds the proxies that docker's config.json names to each member's environment. */
-void proxies_apply(struct project *p);
+void proxy_variables_apply(struct project *p);
 #endif

@@ -1,20 +1,20 @@
 /* Chooses the containers that a command is about. */
-#include "applets/stack/compose/containers/containers.h"
+#include "applets/stack/compose/project_containers.h"
 #include <stdlib.h>
 
-#include "applets/lib/cli/ahead.h"
+#include "applets/lib/cli/prefetch.h"
 #include "applets/lib/cli/objects.h"
 #include "codec/yaml.h"
-#include "applets/lib/model/doing.h"
+#include "applets/lib/model/container_state.h"
 
 static int is_container_up(const struct task *t)
 {
-	return !task_is_dead(t) && (t->status.run ? doing_is_up(t) : task_has_begun(t));
+	return !task_is_dead(t) && (t->status.run ? container_state_is_up(t) : task_has_begun(t));
 }
 
 static int compare_chosen(const void *a, const void *b)
 {
-	const struct chosen *x = a, *y = b;
+	const struct chosen_container *x = a, *y = b;
 	int order = x->is_one_off - y->is_one_off;
 
 	return order ? order : rows_compare_names(x->name, y->name);
@@ -37,10 +37,10 @@ static void add_services_containers(struct containers *c, const struct service *
 			c->given_up_on = strings_with(cli->arena, &c->given_up_on, t->node_id);
 		if (!(kinds & WITH_RESTING) && !(task_is_active(t) && is_container_up(t)))
 			continue;
-		c->items[c->count++] =
-			(struct chosen){ s, t, project_container_name(&c->project, s, t),
-					 cli_path(cli->arena, "/containers/%s", own->container_id),
-					 is_one_off };
+		c->items[c->count++] = (struct chosen_container){
+			s, t, project_container_name(&c->project, s, t),
+			cli_path(cli->arena, "/containers/%s", own->container_id), is_one_off
+		};
 	}
 }
 
@@ -69,7 +69,7 @@ static int check_service_keys(struct containers *c, const struct strings *keys)
 	return project_stored(p, &unmet, &services, &c->msg);
 }
 
-int containers_read(const struct strings *keys, unsigned kinds, struct containers *c)
+int project_containers_read(const struct strings *keys, unsigned kinds, struct containers *c)
 {
 	struct project *p = &c->project;
 	struct list tasks;
@@ -94,20 +94,21 @@ int containers_read(const struct strings *keys, unsigned kinds, struct container
 	return 0;
 }
 
-int containers_find(struct cli *cli, const struct strings *keys, unsigned kinds,
-		    struct containers *c)
+int project_containers_find(struct cli *cli, const struct strings *keys, unsigned kinds,
+			    struct containers *c)
 {
 	*c = (struct containers){ .count = 0 };
 	if (project_load(cli, PROJECT_OUTLINE, keys, &c->project, &c->msg) < 0 ||
-	    containers_read(keys, kinds, c) < 0)
+	    project_containers_read(keys, kinds, c) < 0)
 		return ERR_INVALID;
 	return check_service_keys(c, keys);
 }
 
-int containers_of_service(struct cli *cli, const char *key, unsigned kinds, struct containers *c)
+int project_containers_of_service(struct cli *cli, const char *key, unsigned kinds,
+				  struct containers *c)
 {
 	const int64_t index = ((const struct containers_options *)cli->options)->index.value;
-	int err = containers_find(cli, &(struct strings){ &key, 1 }, kinds, c);
+	int err = project_containers_find(cli, &(struct strings){ &key, 1 }, kinds, c);
 
 	if (err < 0 || c->count)
 		return err;
@@ -116,7 +117,7 @@ int containers_of_service(struct cli *cli, const char *key, unsigned kinds, stru
 			  index ? arena_printf(cli->arena, " container #%jd", index) : "");
 }
 
-int containers_report_absent(struct containers *c)
+int project_containers_report_absent(struct containers *c)
 {
 	struct cli *cli = c->project.cli;
 	struct objects nodes;
@@ -137,10 +138,10 @@ int containers_report_absent(struct containers *c)
 	return status;
 }
 
-void containers_announce(const struct containers *c, const char *suffix)
+void project_containers_announce(const struct containers *c, const char *suffix)
 {
 	struct cli *cli = c->project.cli;
 
-	for (const struct chosen *x = c->items; x < c->items + c->count; x++)
-		ahead_announce(cli, arena_printf(cli->arena, "%s/%s", x->path, suffix));
+	for (const struct chosen_container *x = c->items; x < c->items + c->count; x++)
+		prefetch_announce(cli, arena_printf(cli->arena, "%s/%s", x->path, suffix));
 }

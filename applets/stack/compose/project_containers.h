@@ -1,12 +1,12 @@
-/* containers.h - the commands that work on a project's containers. Pure.
+/* project_containers.h - the commands that work on a project's containers. Pure.
  *
  * They send Docker's own container requests, which the manager passes to each container's node.
  * Errors are as in ../private.h.
  *
  * docs/reference/projects.md has the rules that users see.
  */
-#ifndef SB_COMPOSE_CONTAINERS_CONTAINERS_H
-#define SB_COMPOSE_CONTAINERS_CONTAINERS_H
+#ifndef SB_APPLETS_STACK_COMPOSE_PROJECT_CONTAINERS_H
+#define SB_APPLETS_STACK_COMPOSE_PROJECT_CONTAINERS_H
 #include "applets/stack/compose/private.h"
 
 /* Each command has some of these. */
@@ -19,9 +19,9 @@ struct containers_options {
 	int all, follows_link, keeps_owners, remove_orphans, json;
 };
 
-/* ---- containers.c ---- */
+/* ---- project_containers.c ---- */
 
-struct chosen {
+struct chosen_container {
 	const struct service *service;
 	const struct task *task;
 	const char *name; /* Compose's */
@@ -33,41 +33,42 @@ enum containers_kind { WITH_RESTING = 1, WITH_ONE_OFFS = 2, WITH_ORPHANS = 4 };
 
 struct containers {
 	struct project project;
-	struct chosen *items; /* by name, those of `run` last */
+	struct chosen_container *items; /* by name, those of `run` last */
 	uint32_t count;
-	struct strings given_up_on; /* ids of nodes: see containers_report_absent */
+	struct strings given_up_on; /* ids of nodes: see project_containers_report_absent */
 	struct errmsg msg;
 };
 
 /* Gives the running containers of these services, or of all without keys; with --index only that
  * replica's. A successor is never among them. kinds: of enum containers_kind. */
-int containers_find(struct cli *cli, const struct strings *keys, unsigned kinds,
-		    struct containers *c);
+int project_containers_find(struct cli *cli, const struct strings *keys, unsigned kinds,
+			    struct containers *c);
 /* Gives them again for the project in c, as they are now. A key without a service is no error. */
-int containers_read(const struct strings *keys, unsigned kinds, struct containers *c);
-/* As containers_find, for one service. No container is an error. */
-int containers_of_service(struct cli *cli, const char *key, unsigned kinds, struct containers *c);
+int project_containers_read(const struct strings *keys, unsigned kinds, struct containers *c);
+/* As project_containers_find, for one service. No container is an error. */
+int project_containers_of_service(struct cli *cli, const char *key, unsigned kinds,
+				  struct containers *c);
 
 /* Prints an error for each node that is not ready and has a container of these services whose task
  * the managers have given up, while no other container has taken its place. Only WITH_RESTING gives
  * such a container. Returns the exit status. */
-int containers_report_absent(struct containers *c);
+int project_containers_report_absent(struct containers *c);
 
-/* Announces GET PATH/suffix for each container (lib/cli/ahead.h). */
-void containers_announce(const struct containers *c, const char *suffix);
+/* Announces GET PATH/suffix for each container (lib/cli/prefetch.h). */
+void project_containers_announce(const struct containers *c, const char *suffix);
 
 /* ---- the commands: each returns its exit status ---- */
 
-int enter_run(struct cli *cli);
-int enter_attach(struct cli *cli);
-int usage_run(struct cli *cli);
-int copy_run(struct cli *cli);
-int copy_export(struct cli *cli);
-int signals_kill(struct cli *cli);
-int signals_pause(struct cli *cli);
-int signals_unpause(struct cli *cli);
-int facts_top(struct cli *cli);
-int facts_port(struct cli *cli);
-int facts_images(struct cli *cli);
-int journal_run(struct cli *cli);
+int compose_exec_run(struct cli *cli);
+int compose_exec_attach(struct cli *cli);
+int compose_stats_run(struct cli *cli);
+int compose_cp_run(struct cli *cli);
+int compose_cp_export(struct cli *cli);
+int compose_signal_kill(struct cli *cli);
+int compose_signal_pause(struct cli *cli);
+int compose_signal_unpause(struct cli *cli);
+int compose_top_run(struct cli *cli);
+int compose_port_run(struct cli *cli);
+int compose_images_run(struct cli *cli);
+int compose_events_run(struct cli *cli);
 #endif

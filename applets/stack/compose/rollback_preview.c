@@ -1,5 +1,5 @@
-/* Implements preview.h. The leader plans the rollback, as for the page's confirmation. */
-#include "applets/stack/compose/verbs/preview.h"
+/* Implements rollback_preview.h. The leader plans the rollback, as for the page's confirmation. */
+#include "applets/stack/compose/rollback_preview.h"
 #include "applets/stack/compose/private.h"
 #include "applets/stack/deploy/history.h"
 #include "applets/stack/deploy/send.h"
@@ -18,7 +18,7 @@ static int ask_for_preview(const struct project *p, const char *revision, const 
 	return cli_call_shown(&real, &request, real.arena, plan, msg);
 }
 
-int preview_rollback(const struct project *p, const char *revision)
+int rollback_preview_print(const struct project *p, const char *revision)
 {
 	struct arena *a = p->cli->arena;
 	struct errmsg msg = { "" };

@@ -1,10 +1,10 @@
-/* preview.h - `compose --dry-run rollback`. Pure. */
-#ifndef SB_COMPOSE_VERBS_PREVIEW_H
-#define SB_COMPOSE_VERBS_PREVIEW_H
+/* rollback_preview.h - `compose --dry-run rollback`. Pure. */
+#ifndef SB_APPLETS_STACK_COMPOSE_ROLLBACK_PREVIEW_H
+#define SB_APPLETS_STACK_COMPOSE_ROLLBACK_PREVIEW_H
 
 struct project;
 
 /* Prints what a rollback to that revision would change; NULL: to the last good one. Returns the
  * exit status. */
-int preview_rollback(const struct project *p, const char *revision);
+int rollback_preview_print(const struct project *p, const char *revision);
 #endif

@@ -35,7 +35,7 @@ static bool may_keep_volumes(const struct service_spec *spec)
 {
 	const struct container_spec *c = spec->task_template.container_spec;
 
-	if (!kept_wants_warning(spec) || settings_of_container(c).shared_volumes)
+	if (!persistent_wants_warning(spec) || settings_of_container(c).shared_volumes)
 		return false;
 	if (is_start_first(spec->update_config) || is_start_first(spec->rollback_config))
 		return false;
@@ -44,7 +44,7 @@ static bool may_keep_volumes(const struct service_spec *spec)
 
 static bool is_unnamed_data(const struct mount *m)
 {
-	return kept_is_nameless(m) && !m->read_only;
+	return persistent_is_nameless(m) && !m->read_only;
 }
 
 static bool has_unnamed_data(const struct container_spec *c)
@@ -130,8 +130,8 @@ static void name_volumes(struct arena *a, const struct predecessor *former,
 			spec->labels =
 				labels_with(a, &spec->labels, ORIGIN_LABEL, former->task->node_id);
 		else
-			name = kept_anonymous_name(a, spec->name, m->target, 0);
-		m->source = kept_for_slots(a, name, slot);
+			name = persistent_anonymous_name(a, spec->name, m->target, 0);
+		m->source = persistent_for_slots(a, name, slot);
 	}
 }
 
@@ -161,7 +161,7 @@ void anonymous_keep(struct cli *cli, const struct service *stored, struct servic
 	const char *origin = stored ? labels_get(&stored->spec.labels, ORIGIN_LABEL) : NULL;
 
 	/* Without an earlier deploy's label, the same files would update the service. */
-	if (origin && !labels_get(&stored->spec.labels, KEPT_COMPOSE_LABEL))
+	if (origin && !labels_get(&stored->spec.labels, PERSISTENT_COMPOSE_LABEL))
 		spec->labels = labels_with(cli->arena, &spec->labels, ORIGIN_LABEL, origin);
 	if (!keep_volumes(cli, stored, spec))
 		image_volumes_apply(cli, spec);

@@ -1,7 +1,7 @@
 /* anonymous.h - keeps the anonymous volumes of a stack's single replica. Pure.
  *
  * Each new task would get an empty volume. So the deploy names it, as `compose up` does, and the
- * managers keep that name through later updates by any client (model/kept.h).
+ * managers keep that name through later updates by any client (model/persistent.h).
  *
  * docs/reference/volumes.md says which services keep Docker's behaviour.
  */
@@ -11,6 +11,6 @@
 #include "applets/lib/model/service.h"
 
 /* Names the spec's anonymous volumes, also those of its image, or warns of those that it cannot
- * keep. A running task hands its volumes over. Call it after kept_inherit. stored may be NULL. */
+ * keep. A running task hands its volumes over. Call it after persistent_inherit. stored may be NULL. */
 void anonymous_keep(struct cli *cli, const struct service *stored, struct service_spec *spec);
 #endif

@@ -2,11 +2,11 @@
 #include "applets/stack/deploy/conversion.h"
 #include <string.h>
 #include "applets/lib/engine/project_labels.h"
-#include "applets/lib/model/kept.h"
+#include "applets/lib/model/persistent.h"
 
 static bool is_composed_spec(const struct service_spec *spec)
 {
-	return labels_get(&spec->labels, KEPT_COMPOSE_LABEL) != NULL;
+	return labels_get(&spec->labels, PERSISTENT_COMPOSE_LABEL) != NULL;
 }
 
 static const struct service_spec *find_wanted_spec(const struct stack *stack, const char *name)

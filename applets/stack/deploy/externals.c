@@ -4,7 +4,7 @@
 #include <string.h>
 #include "applets/lib/cli/waiting.h"
 #include "applets/lib/flags/engine_limits.h"
-#include "applets/lib/model/kept.h"
+#include "applets/lib/model/persistent.h"
 #include "applets/lib/model/same_path.h"
 #include "applets/lib/model/volume.h"
 
@@ -63,7 +63,7 @@ static int look_at_external(void *context, struct arena *a, struct errmsg *msg)
 static int find_external(struct cli *cli, const char *name, uint64_t end_ms, struct errmsg *msg)
 {
 	struct external x = { cli, name, end_ms };
-	const struct waiting loop = { cli, look_at_external, &x, .pause_ms = REPORT_POLL_MS };
+	const struct waiting_loop loop = { cli, look_at_external, &x, .pause_ms = REPORT_POLL_MS };
 	const int err = waiting_run(&loop, msg);
 	const struct json *v;
 
@@ -128,8 +128,9 @@ static const char *host_path_of_mount(const struct mount *m)
 static int is_project_path(const char *path, const char *folder)
 {
 	return path && *path == '/' &&
-	       ((folder[1] && kept_is_within(path, folder)) ||
-		(kept_is_within(folder, SAME_PATH_HOST) && kept_is_within(path, SAME_PATH_HOST)));
+	       ((folder[1] && host_path_is_within(path, folder)) ||
+		(host_path_is_within(folder, SAME_PATH_HOST) &&
+		 host_path_is_within(path, SAME_PATH_HOST)));
 }
 
 int externals_check_paths(struct cli *cli, const struct stack *stack, const char *folder,

@@ -2,7 +2,7 @@
 #include "applets/stack/deploy/history.h"
 #include <string.h>
 #include "applets/lib/cli/author.h"
-#include "applets/lib/cli/last_words.h"
+#include "applets/lib/cli/failure_log.h"
 #include "applets/lib/cli/node_volumes.h"
 #include "applets/lib/cli/progress.h"
 #include "applets/lib/cli/wording.h"
@@ -295,8 +295,8 @@ static void print_failed_tasks(struct cli *cli, struct arena *a, const struct js
 	for (const struct json *e = json_first(json_get(r, "Changes")); e; e = json_next(e)) {
 		const char *service = arena_str(a, json_key(e));
 
-		last_words_print(cli, project, service, progress_tasks_path(cli, service, 0),
-				 since_ns);
+		failure_log_print(cli, project, service, progress_tasks_path(cli, service, 0),
+				  since_ns);
 	}
 }
 
@@ -335,7 +335,7 @@ static void await_files(struct following f)
 	struct errmsg ignored = { "" }; /* a deploy token may not ask */
 
 	f.give_up_ms = f.cli->now_ms(f.cli) + FILES_MS;
-	(void)waiting_run(&(struct waiting){ f.cli, look_at_files, .context = &f }, &ignored);
+	(void)waiting_run(&(struct waiting_loop){ f.cli, look_at_files, .context = &f }, &ignored);
 }
 
 /* Returns 1 when the waiting is over. r: the revision, or NULL if later ones have displaced it. */
@@ -409,7 +409,7 @@ static int poll_revision(void *context, struct arena *a, struct errmsg *msg)
 
 static int follow_to_outcome(struct following *f)
 {
-	const struct waiting loop = { f->cli, poll_revision, f, .outlasts_elections = 1 };
+	const struct waiting_loop loop = { f->cli, poll_revision, f, .outlasts_elections = 1 };
 	struct errmsg msg = { "" };
 	const int result = waiting_run(&loop, &msg);
 

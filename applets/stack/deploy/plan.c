@@ -9,7 +9,7 @@
 #include "applets/lib/engine/shared_network.h"
 #include "http/url.h"
 #include "applets/lib/model/interface.h"
-#include "applets/lib/model/kept.h"
+#include "applets/lib/model/persistent.h"
 #include "applets/lib/model/payload.h"
 #include "applets/lib/model/service.h"
 #include "applets/lib/model/settings.h"
@@ -538,7 +538,7 @@ static struct plan_step *update_service(struct planner *p, const struct service_
 		container.labels = labels_with(p->arena, &container.labels, PUSHED_LABEL, pushed);
 	step = add_step(p, arena_printf(p->arena, "/services/%s/update?version=%llu%s", s->meta.id,
 					(unsigned long long)s->meta.version,
-					kept_has_folders(old) ? "&exactBinds=1" : ""),
+					persistent_has_folders(old) ? "&exactBinds=1" : ""),
 			"Updating", "service", want->name);
 	step->line = arena_printf(p->arena, "%s (id: %s)", step->line, s->meta.id);
 	step->body = plan_encode(p->arena, &service_spec_table, &spec);

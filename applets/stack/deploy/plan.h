@@ -30,7 +30,7 @@ struct plan {
 	int may_lose_race;		/* another project may create its new network, too */
 };
 
-/* The stack's objects, and at least those of others that concern it (reading.h). */
+/* The stack's objects, and at least those of others that concern it (stack_reading.h). */
 struct plan_state {
 	struct objects services, payloads[PAYLOAD_KINDS];
 	const struct json *networks;

@@ -3,7 +3,7 @@
 #include "applets/stack/deploy/race.h"
 #include <string.h>
 #include "applets/lib/cli/cli.h"
-#include "applets/stack/deploy/reading.h"
+#include "applets/stack/deploy/stack_reading.h"
 
 #define AWAIT_OTHER_DEPLOY "let that one end, then run this command again"
 
@@ -28,7 +28,7 @@ int race_explain_conflict(struct cli *cli, const struct stack *stack, const stru
 	struct plan_state state;
 	struct plan now;
 
-	if (reading_get(cli, &reading, &state, &ignored) < 0)
+	if (stack_reading_get(cli, &reading, &state, &ignored) < 0)
 		return ERR_EXISTS;
 	state.replaced = replaced;
 	if (plan_deploy(cli->arena, stack, 0, &state, &now, msg) <

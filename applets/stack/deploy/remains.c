@@ -4,7 +4,7 @@
  * container only then. So the nodes' engines have the last word. */
 #include <string.h>
 
-#include "applets/lib/cli/ahead.h"
+#include "applets/lib/cli/prefetch.h"
 #include "applets/lib/cli/objects.h"
 #include "applets/lib/cli/waiting.h"
 #include "applets/stack/deploy/stack.h"
@@ -176,7 +176,7 @@ static int find_remains(struct wait_for_end *w, struct arena *a, struct remains 
 
 	*r = (struct remains){ "", "", "" };
 	if (!w->are_tasks_gone)
-		ahead_announce(w->cli, "/nodes");
+		prefetch_announce(w->cli, "/nodes");
 	int err = read_remaining_tasks(w, a, &with_tasks, msg);
 
 	if (err == 0)
@@ -185,7 +185,7 @@ static int find_remains(struct wait_for_end *w, struct arena *a, struct remains 
 		return err;
 	OBJECTS_EACH(former_host, h, &w->hosts)
 		if (must_ask_engine(h, objects_find(&nodes, h->node_id), &with_tasks))
-			ahead_announce(w->cli, path_of_containers(w, a, h));
+			prefetch_announce(w->cli, path_of_containers(w, a, h));
 	for (uint32_t i = 0; i < w->hosts.count; i++) {
 		struct former_host *h = LIST_AT(&w->hosts, struct former_host, i);
 		const struct node *n = objects_find(&nodes, h->node_id);
@@ -241,8 +241,8 @@ static int look_at_remains(void *context, struct arena *a, struct errmsg *msg)
 int stack_wait_until_gone(struct cli *cli, const struct stack_removal *r)
 {
 	struct wait_for_end w = { cli, r, .begin_ms = cli->now_ms(cli) };
-	const struct waiting loop = { cli, look_at_remains, &w, .outlasts_elections = 1,
-				      .is_eager = 1 };
+	const struct waiting_loop loop = { cli, look_at_remains, &w, .outlasts_elections = 1,
+					   .is_eager = 1 };
 	struct errmsg msg = { "" };
 
 	map_init(&w.tasks);

@@ -6,7 +6,7 @@
 #include <string.h>
 #include "applets/lib/cli/progress.h"
 #include "applets/lib/engine/writable.h"
-#include "applets/lib/model/doing.h"
+#include "applets/lib/model/container_state.h"
 
 enum writing { WRITES_NOT, WRITES_AFTER_BOOT, WRITES_NOW };
 
@@ -24,10 +24,10 @@ static enum writing rate_writing(const struct task *t)
 
 	if (!task_is_active(t) || task_has_succeeded(t))
 		return WRITES_NOT;
-	if (doing_is_up(t) || !in_place_is_at_rest(t))
+	if (container_state_is_up(t) || !in_place_is_at_rest(t))
 		return WRITES_NOW;
 	return run && run->activity == ACTIVITY_STOPPED && run->started_at && !run->stays_stopped &&
-			       doing_returns_with_engine(&t->spec, run) ?
+			       container_state_returns_with_engine(&t->spec, run) ?
 		       WRITES_AFTER_BOOT :
 		       WRITES_NOT;
 }
@@ -62,9 +62,9 @@ static int ask_for_overlap(struct cli *cli, const struct renames_pair *pair, enu
 {
 	enum writing next;
 
-	if (ask_for_writing(cli, pair->former->name, pair->former_place, pair->node_id, out, msg) <
+	if (ask_for_writing(cli, pair->former->name, pair->former_data, pair->node_id, out, msg) <
 		    0 ||
-	    ask_for_writing(cli, pair->next->name, pair->next_place, NULL, &next, msg) < 0)
+	    ask_for_writing(cli, pair->next->name, pair->next_data, NULL, &next, msg) < 0)
 		return ERR_IO;
 	if (next == WRITES_NOW)
 		*out = WRITES_NOT;

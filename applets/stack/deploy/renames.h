@@ -22,7 +22,7 @@ int renames_check(struct cli *cli, const struct stack *stack, const struct plan_
 /* A stored service and a service of the deploy, with their names for one volume or folder. */
 struct renames_pair {
 	const struct service_spec *former, *next;
-	const char *former_place, *next_place;
+	const char *former_data, *next_data;
 	const char *node_id; /* on which the former service's tasks count; NULL: any */
 };
 

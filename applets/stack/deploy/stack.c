@@ -15,7 +15,7 @@
 #include "applets/stack/deploy/history.h"
 #include "applets/stack/deploy/plan.h"
 #include "applets/stack/deploy/race.h"
-#include "applets/stack/deploy/reading.h"
+#include "applets/stack/deploy/stack_reading.h"
 #include "applets/stack/deploy/renames.h"
 #include "applets/stack/deploy/send.h"
 #include "applets/stack/deploy/set_image.h"
@@ -41,7 +41,7 @@ static int read_stack_state(struct cli *cli, const struct stack *stack, struct p
 	const struct stack_reading r = { stack->name, stack,
 					 .is_for_changes = is_diff_command(cli) };
 
-	return reading_get(cli, &r, state, msg);
+	return stack_reading_get(cli, &r, state, msg);
 }
 
 /* Returns 1 if the plan failed because somebody else changed an object since it was made: then a
@@ -226,8 +226,8 @@ static const struct task_spec *keep_stored_data(struct cli *cli, const struct pl
 	const struct task_spec *task = NULL;
 
 	if (stored) {
-		kept_follow_project(cli->arena, &stored->spec, s, folder_of_checkout(cli));
-		kept_inherit(cli->arena, &stored->spec, s);
+		persistent_follow_project(cli->arena, &stored->spec, s, folder_of_checkout(cli));
+		persistent_inherit(cli->arena, &stored->spec, s);
 		task = find_running_version(cli, stored, s);
 	}
 	anonymous_keep(cli, stored, s);

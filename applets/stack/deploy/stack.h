@@ -1,7 +1,7 @@
 /* stack.h - the commands of `swarmbox stack`. Pure.
  *
  *	stack.c		deploy rm ls ps services: tables and requests
- *	reading.c	reads the objects that concern a stack
+ *	stack_reading.c	reads the objects that concern a stack
  *	plan.c		computes the requests to the API; renames.c: refuses a second writer
  *	send.c		sends them as one change; remains.c: waits for removed tasks
  *	race.c		explains a deploy that another has overtaken
@@ -10,7 +10,7 @@
  *	checkout.c	asks git for the commit and the tracked files
  *	merge.c		makes one tree of several files; extend.c: include, extends
  *	load.c		compose files: tables, messages; each section has its own file
- *	dotenv.c	env files as Compose reads them; names.c: Compose's names
+ *	dotenv.c	env files as Compose reads them; api_names.c: Compose's names
  *	import.c	`swarmbox import-swarm`; unload.c: converts its services to compose files
  */
 #ifndef SB_STACK_STACK_H

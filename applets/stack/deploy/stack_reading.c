@@ -1,8 +1,8 @@
-/* Implements reading.h. A path omits the names with the stack's prefix, so that it is short, and
+/* Implements stack_reading.h. A path omits the names with the stack's prefix, so that it is short, and
  * usually the same for a stack and for a part of it: an announcement counts only for its path. */
-#include "applets/stack/deploy/reading.h"
+#include "applets/stack/deploy/stack_reading.h"
 #include <string.h>
-#include "applets/lib/cli/ahead.h"
+#include "applets/lib/cli/prefetch.h"
 #include "http/url.h"
 
 /* filters={"scope":["swarm"]}: the engine's own networks do not matter. */
@@ -80,7 +80,7 @@ static const char *path_of_near_services(struct arena *a, const struct stack_rea
 			    take_name_list(a, &keys, "keys"));
 }
 
-const char *reading_of_networks(struct arena *a, const struct stack_reading *r)
+const char *stack_reading_of_networks(struct arena *a, const struct stack_reading *r)
 {
 	struct name_list foreign = begin_foreign_names(a, r);
 
@@ -90,7 +90,8 @@ const char *reading_of_networks(struct arena *a, const struct stack_reading *r)
 			    take_name_list(a, &foreign, "names"));
 }
 
-const char *reading_of_volumes(struct arena *a, const char *stack, const struct strings *names)
+const char *stack_reading_of_volumes(struct arena *a, const char *stack,
+				     const struct strings *names)
 {
 	struct name_list foreign = begin_name_list(arena_printf(a, "%s_", stack));
 
@@ -124,7 +125,8 @@ static struct reading_paths build_reading_paths(struct arena *a, const struct st
 		paths.payloads[PAYLOAD_CONFIG] = arena_printf(a, "/configs?%s", configs);
 		return paths;
 	}
-	paths.networks = arena_printf(a, "/networks?%s&%s", SWARM_SCOPE, reading_of_networks(a, r));
+	paths.networks =
+		arena_printf(a, "/networks?%s&%s", SWARM_SCOPE, stack_reading_of_networks(a, r));
 	paths.payloads[PAYLOAD_SECRET] =
 		arena_printf(a, "/secrets?%s", query_of_payloads(a, r, PAYLOAD_SECRET));
 	paths.payloads[PAYLOAD_CONFIG] = arena_printf(a, "/configs?%s&omit-data=1", configs);
@@ -133,21 +135,21 @@ static struct reading_paths build_reading_paths(struct arena *a, const struct st
 
 static void announce_reading_paths(struct cli *cli, const struct reading_paths *paths)
 {
-	ahead_announce(cli, paths->services);
-	ahead_announce(cli, paths->networks);
-	ahead_announce(cli, paths->payloads[PAYLOAD_SECRET]);
-	ahead_announce(cli, paths->payloads[PAYLOAD_CONFIG]);
+	prefetch_announce(cli, paths->services);
+	prefetch_announce(cli, paths->networks);
+	prefetch_announce(cli, paths->payloads[PAYLOAD_SECRET]);
+	prefetch_announce(cli, paths->payloads[PAYLOAD_CONFIG]);
 }
 
-void reading_announce(struct cli *cli, const struct stack_reading *r)
+void stack_reading_announce(struct cli *cli, const struct stack_reading *r)
 {
 	const struct reading_paths paths = build_reading_paths(cli->arena, r);
 
 	announce_reading_paths(cli, &paths);
 }
 
-int reading_get(struct cli *cli, const struct stack_reading *r, struct plan_state *state,
-		struct errmsg *msg)
+int stack_reading_get(struct cli *cli, const struct stack_reading *r, struct plan_state *state,
+		      struct errmsg *msg)
 {
 	struct arena *a = cli->arena;
 	const struct reading_paths paths = build_reading_paths(a, r);

@@ -1,10 +1,10 @@
-/* reading.h - reads the part of the swarm that the plans for one stack need. Pure.
+/* stack_reading.h - reads the part of the swarm that the plans for one stack need. Pure.
  *
  * The manager narrows each list (applets/manager/api/near.h). One of 0.7 sends all objects, so a
  * caller must not take an object for the stack's because it is listed.
  */
-#ifndef SB_STACK_READING_H
-#define SB_STACK_READING_H
+#ifndef SB_APPLETS_STACK_DEPLOY_STACK_READING_H
+#define SB_APPLETS_STACK_DEPLOY_STACK_READING_H
 #include <stdbool.h>
 #include "applets/stack/deploy/plan.h"
 
@@ -16,13 +16,14 @@ struct stack_reading {
 };
 
 /* Errors as cli_get. */
-int reading_get(struct cli *cli, const struct stack_reading *r, struct plan_state *state,
-		struct errmsg *msg);
-/* Announces its requests (lib/cli/ahead.h). */
-void reading_announce(struct cli *cli, const struct stack_reading *r);
+int stack_reading_get(struct cli *cli, const struct stack_reading *r, struct plan_state *state,
+		      struct errmsg *msg);
+/* Announces its requests (lib/cli/prefetch.h). */
+void stack_reading_announce(struct cli *cli, const struct stack_reading *r);
 /* Returns the parameters that narrow a list of networks in the same way, in a. */
-const char *reading_of_networks(struct arena *a, const struct stack_reading *r);
+const char *stack_reading_of_networks(struct arena *a, const struct stack_reading *r);
 /* Returns the path that lists the swarm's volumes, in a. It omits the named volumes that only other
  * stacks have had, unless `names` has them. A name may be a template. */
-const char *reading_of_volumes(struct arena *a, const char *stack, const struct strings *names);
+const char *stack_reading_of_volumes(struct arena *a, const char *stack,
+				     const struct strings *names);
 #endif

@@ -26,14 +26,14 @@ const char *stack_fit_name(struct arena *a, const char *text)
 			    HASH_DIGITS, hex);
 }
 
-const char *names_service(struct loader *l, struct slice key)
+const char *api_names_service(struct loader *l, struct slice key)
 {
 	const char *scoped = load_scoped(l, key);
 
 	return load_is_compose(l) ? stack_fit_name(l->arena, scoped) : scoped;
 }
 
-int names_claim(struct loader *l, const struct yaml *at, const char *kind, const char *name)
+int api_names_claim(struct loader *l, const struct yaml *at, const char *kind, const char *name)
 {
 	const char *key = arena_printf(l->arena, "%s %s", kind, name);
 	const char *other = map_set(&l->names, slice_of(key), arena_str(l->arena, at->key));
@@ -47,7 +47,7 @@ int names_claim(struct loader *l, const struct yaml *at, const char *kind, const
 	return load_defer(l, ERR_INVALID, key, other);
 }
 
-void names_add_alias(struct loader *l, struct list *targets, const char *alias)
+void api_names_add_alias(struct loader *l, struct list *targets, const char *alias)
 {
 	for (uint32_t i = 0; alias && *alias && i < targets->count; i++) {
 		struct network_target *t = LIST_AT(targets, struct network_target, i);
@@ -58,8 +58,8 @@ void names_add_alias(struct loader *l, struct list *targets, const char *alias)
 	}
 }
 
-void names_link(struct loader *l, const struct service_spec *from, struct service_spec *to,
-		const char *alias)
+void api_names_link(struct loader *l, const struct service_spec *from, struct service_spec *to,
+		    const char *alias)
 {
 	const struct list *own = &from->task_template.networks;
 	struct list *theirs = &to->task_template.networks;
@@ -72,7 +72,7 @@ void names_link(struct loader *l, const struct service_spec *from, struct servic
 		struct network_target *t = LIST_AT(theirs, struct network_target, i);
 
 		if (map_get(&shared, slice_of(t->target)))
-			names_add_alias(l, &(struct list){ t, 1 }, alias);
+			api_names_add_alias(l, &(struct list){ t, 1 }, alias);
 	}
 	map_done(&shared);
 }

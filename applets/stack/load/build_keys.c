@@ -157,7 +157,7 @@ static const struct key build_keys[] = {
 	{ .name = NULL },
 };
 
-int build_load(struct loader *l, const struct yaml *value, void *to)
+int build_keys_load(struct loader *l, const struct yaml *value, void *to)
 {
 	struct stack_build *b = arena_new(l->arena, sizeof(*b));
 	int err = value->type == YAML_MAP ? load_map(l, value, build_keys, b) :
@@ -226,7 +226,7 @@ static int link_build_contexts(struct loader *l, struct linker *k, const struct 
 				SLICE_SHOWN(key));
 		if (!base) {
 			l->path[l->depth - 1] = key;
-			if (build_load(l, yaml_get(other, "build"), (void *)&base) < 0)
+			if (build_keys_load(l, yaml_get(other, "build"), (void *)&base) < 0)
 				return ERR_INVALID;
 			l->path[l->depth - 1] = service->key;
 			base->platform =
@@ -257,7 +257,7 @@ static int check_build_circles(struct loader *l, struct stack_build *b)
 	return 0;
 }
 
-int build_link(struct loader *l)
+int build_keys_link(struct loader *l)
 {
 	const struct stack_service *all = l->stack->details.items;
 	struct linker k = { .services.count = 0 };
@@ -316,7 +316,7 @@ static const char *find_pull_period(struct loader *l, struct slice policy)
 	return arena_str(l->arena, slice_after(policy, "every_"));
 }
 
-int build_load_pull_policy(struct loader *l, const struct yaml *value, void *to)
+int build_keys_load_pull_policy(struct loader *l, const struct yaml *value, void *to)
 {
 	/* In the order of enum stack_pull. Compose takes a bare "refresh" for "missing". The last
 	 * two only serve the message. */

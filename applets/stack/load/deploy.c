@@ -80,7 +80,7 @@ static const struct key reservation_keys[] = {
 	LIMIT("cpus", load_cpus, nano_cpus),
 	LIMIT("memory", load_memory, memory_bytes),
 	LIMIT("generic_resources", load_generic, generic_resources),
-	{ "devices", run_load_gpus, 0, KEY_HARMLESS },
+	{ "devices", run_keys_load_gpus, 0, KEY_HARMLESS },
 	{ NULL },
 };
 

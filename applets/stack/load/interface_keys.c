@@ -61,7 +61,7 @@ static int set_interface_option(struct loader *l, const struct yaml *value, cons
 	return err;
 }
 
-int interfaces_load(struct loader *l, const struct yaml *node, struct network_target *target)
+int interface_keys_load(struct loader *l, const struct yaml *node, struct network_target *target)
 {
 	struct interface_draft d = { .ip = NULL };
 	int err = load_map(l, node, target_keys, &d);
@@ -203,7 +203,7 @@ static int check_shared_network(struct loader *l, const struct yaml *service)
 		       load_fail(l, mac, MODE_EXCLUDES("mac_address"));
 }
 
-int interfaces_attach(struct loader *l, const struct yaml *service, struct service_spec *spec)
+int interface_keys_attach(struct loader *l, const struct yaml *service, struct service_spec *spec)
 {
 	const struct yaml *node = load_is_compose(l) ? yaml_get(service, "network_mode") : NULL;
 	const char *mode = "";

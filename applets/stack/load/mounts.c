@@ -6,7 +6,7 @@
 
 #include "applets/lib/flags/mounts.h"
 #include "applets/stack/load/private.h"
-#include "applets/lib/model/kept.h"
+#include "applets/lib/model/persistent.h"
 
 /* ---- the top level ------------------------------------------------------------- */
 
@@ -331,9 +331,9 @@ static void note_bind(struct loader *l, const struct yaml *item, const char *wri
 	b->mount = mounts->count - 1;
 	b->place = load_place(l, item);
 	b->is_users = *written != '/' ||
-		(l->source->dir[1] && kept_is_within(m->source, l->source->dir));
+		(l->source->dir[1] && host_path_is_within(m->source, l->source->dir));
 	b->is_passing = slice_is(slice_of(item->file), LOAD_TYPED) &&
-		(b->is_users || kept_is_within(l->source->dir, m->source));
+		(b->is_users || host_path_is_within(l->source->dir, m->source));
 	b->may_create = 1;
 	if (create)
 		(void)value_bool(l, create, &b->may_create);	/* it is checked */
@@ -393,7 +393,7 @@ void mounts_note_inactive(struct loader *l, const struct yaml *service)
 			continue;
 		const char *path = files_path(l, l->source->dir, slice_of(d.source));
 
-		if (kept_is_within(path, l->source->dir) && strcmp(path, l->source->dir) != 0)
+		if (host_path_is_within(path, l->source->dir) && strcmp(path, l->source->dir) != 0)
 			load_string(l, &l->stack->inactive_binds, path);
 	}
 }
@@ -420,7 +420,7 @@ int mounts_load(struct loader *l, const struct yaml *value, void *to)
 			note_bind(l, item, written, to);
 		/* The engine always relabels a volume. */
 		if (err == 0 && d.type == MOUNT_BIND && d.relabel && load_is_compose(l))
-			err = run_add(l, item, RUN_RELABEL,
+			err = run_keys_add(l, item, RUN_RELABEL,
 				      arena_printf(l->arena, "%s:%s", d.target, d.relabel));
 	}
 	return err;

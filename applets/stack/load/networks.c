@@ -206,7 +206,7 @@ static int load_network(struct loader *l, const struct yaml *node)
 	if (l->source->skip_services && !entry->external)
 		load_string(l, &l->stack->joined, entry->spec.name);
 	return load_is_compose(l) && !entry->external ?
-		names_claim(l, node, "network", entry->spec.name) : 0;
+		api_names_claim(l, node, "network", entry->spec.name) : 0;
 }
 
 int networks_load(struct loader *l, const struct yaml *node)
@@ -305,8 +305,8 @@ static int attach_service(struct loader *l, const struct yaml *at, struct slice 
 	err = restricting_check_network(l, entry);
 	if (err == 0 && at && at->type == YAML_MAP) {
 		load_enter(l, key);
-		err = interfaces_load(l, at, target);
-		/* A project's external network may be a local one: compose/lans.c finds out. */
+		err = interface_keys_load(l, at, target);
+		/* A project's external network may be a local one: up/host_networks.c finds out. */
 		if (err == 0 && !(entry->external && load_is_compose(l)))
 			err = restricting_check_options(l, OPTS_OF_INTERFACE,
 							yaml_get(at, "driver_opts"));

@@ -76,7 +76,7 @@ static int add_dependency(struct order *o, struct vertex *v, const struct yaml *
 {
 	const struct vertex *other = map_get(&o->names, name);
 	int err = at->type == YAML_MAP ? load_map(o->l, at, dependency_keys, &d) : 0;
-	const char *scoped = names_service(o->l, name);
+	const char *scoped = api_names_service(o->l, name);
 
 	if (err < 0)
 		return err;
@@ -131,7 +131,7 @@ static int load_link(struct order *o, struct vertex *v, const struct yaml *item)
 	struct service_spec *specs = o->l->stack->services.items;
 
 	if (other && alias.len)
-		names_link(o->l, &specs[v - o->all], &specs[other - o->all],
+		api_names_link(o->l, &specs[v - o->all], &specs[other - o->all],
 			   arena_str(o->l->arena, alias));
 	for (uint32_t i = 0; other && i < v->after.count; i++)
 		if (&o->all[v->before[i]] == other)

@@ -29,7 +29,7 @@ struct loader {
 	struct map payload_specs[PAYLOAD_KINDS];	/* key -> struct payload_entry */
 	struct map published;	/* "8080/tcp" -> name of the service that publishes it */
 	struct map service_nodes;	/* key -> struct yaml, also of inactive services */
-	struct map names;	/* for names_claim */
+	struct map names;	/* for api_names_claim */
 	struct stack_service *service;	/* the details of the service being loaded */
 	struct network_entry *network;	/* while a network is loaded; else NULL */
 	const struct map *own_environment;	/* while its env files are read; else NULL */
@@ -232,41 +232,41 @@ void merge_remove_tags(struct yaml *root);
 /* Removes a child from a map or list. node may be NULL. */
 void merge_remove(struct yaml *from, const struct yaml *node);
 
-/* ---- names.c ---- */
+/* ---- api_names.c ---- */
 
 /* Returns the name in the API of the service with this key. */
-const char *names_service(struct loader *l, struct slice key);
+const char *api_names_service(struct loader *l, struct slice key);
 /* Refuses a name that another key has, too. kind: "name". 0 or an error. */
-int names_claim(struct loader *l, const struct yaml *at, const char *kind, const char *name);
+int api_names_claim(struct loader *l, const struct yaml *at, const char *kind, const char *name);
 /* Adds an alias, which may be NULL, in each network (struct network_target). */
-void names_add_alias(struct loader *l, struct list *targets, const char *alias);
+void api_names_add_alias(struct loader *l, struct list *targets, const char *alias);
 /* Gives `to` an alias in the networks that it shares with `from`. */
-void names_link(struct loader *l, const struct service_spec *from, struct service_spec *to,
+void api_names_link(struct loader *l, const struct service_spec *from, struct service_spec *to,
 		const char *alias);
 
-/* ---- run.c: the options of model/run.h; the loaders write to l->run, not to `to` ---- */
+/* ---- run_keys.c: the options of model/run.h; the loaders write to l->run, not to `to` ---- */
 
 /* Loads the option that has the name of value's key. */
-int run_load(struct loader *l, const struct yaml *value, void *to);
-int run_load_blkio(struct loader *l, const struct yaml *value, void *to);
+int run_keys_load(struct loader *l, const struct yaml *value, void *to);
+int run_keys_load_blkio(struct loader *l, const struct yaml *value, void *to);
 /* Loads `gpus`, or the `devices` of a reservation. */
-int run_load_gpus(struct loader *l, const struct yaml *value, void *to);
+int run_keys_load_gpus(struct loader *l, const struct yaml *value, void *to);
 /* Checks a value and adds it. 0 or an error. */
-int run_add(struct loader *l, const struct yaml *at, enum run_id id, const char *value);
+int run_keys_add(struct loader *l, const struct yaml *at, enum run_id id, const char *value);
 /* Loads a service's `memswap_limit` and `mem_swappiness` into r, which has its limits. */
-int run_load_swap(struct loader *l, const struct yaml *service, struct resources *r);
+int run_keys_load_swap(struct loader *l, const struct yaml *service, struct resources *r);
 /* Moves the options to a container's labels. */
-void run_finish(struct loader *l, struct labels *labels);
+void run_keys_finish(struct loader *l, struct labels *labels);
 
 /* ---- the sections of a file ---- */
 
-int build_load(struct loader *l, const struct yaml *value, void *to);	/* struct stack_build * */
+int build_keys_load(struct loader *l, const struct yaml *value, void *to);	/* struct stack_build * */
 /* Gives all builds their bases, once the services are loaded. */
-int build_link(struct loader *l);
+int build_keys_link(struct loader *l);
 /* Returns the name of the image that a service's `build` makes. */
 const char *services_built_image(struct loader *l, const struct yaml *service);
 int services_load_ulimits(struct loader *l, const struct yaml *value, void *to);	/* list */
-int build_load_pull_policy(struct loader *l, const struct yaml *value, void *to);	/* int */
+int build_keys_load_pull_policy(struct loader *l, const struct yaml *value, void *to);	/* int */
 int services_load_hosts(struct loader *l, const struct yaml *node, void *to);	/* struct strings */
 
 /* `external:` of a network or volume: true, false, or a mapping with a name. */
@@ -287,12 +287,12 @@ int networks_attach(struct loader *l, const struct yaml *node, struct slice serv
 /* Copies the used networks to l->stack. */
 int networks_finish(struct loader *l);
 
-/* ---- interfaces.c ---- */
+/* ---- interface_keys.c ---- */
 
 /* Loads the mapping of one of a service's networks. */
-int interfaces_load(struct loader *l, const struct yaml *node, struct network_target *target);
+int interface_keys_load(struct loader *l, const struct yaml *node, struct network_target *target);
 /* Gives a service, whose ports are loaded, its networks: by `networks` or `network_mode`. */
-int interfaces_attach(struct loader *l, const struct yaml *service, struct service_spec *spec);
+int interface_keys_attach(struct loader *l, const struct yaml *service, struct service_spec *spec);
 
 int secrets_load(struct loader *l, const struct yaml *node);
 int configs_load(struct loader *l, const struct yaml *node);

@@ -6,7 +6,7 @@
 #include "applets/lib/flags/run_keys.h"
 #include "applets/stack/load/private.h"
 
-int run_add(struct loader *l, const struct yaml *at, enum run_id id, const char *value)
+int run_keys_add(struct loader *l, const struct yaml *at, enum run_id id, const char *value)
 {
 	if (run_check(id, value, l->msg) < 0)
 		return load_placed(l, ERR_INVALID, at);
@@ -89,7 +89,7 @@ static int load_run_item(struct loader *l, const struct yaml *item, enum run_id 
 		err = value_text(l, item, (void *)&text);
 	if (err == 0 && kind == RUN_AS_SECURITY && run_profile_path(text).len)
 		err = load_seccomp_file(l, item, &text);
-	return err < 0 ? err : run_add(l, item, id, text);
+	return err < 0 ? err : run_keys_add(l, item, id, text);
 }
 
 /* ---- keys ---- */
@@ -100,7 +100,7 @@ static int load_run_pairs(struct loader *l, const struct yaml *value, enum run_i
 	int err = value_labels(l, value, &pairs);
 
 	for (uint32_t i = 0; i < pairs.count && err == 0; i++)
-		err = run_add(
+		err = run_keys_add(
 			l, value, id,
 			arena_printf(l->arena, "%s=%s", pairs.items[i].key, pairs.items[i].value));
 	return err;
@@ -128,10 +128,10 @@ static int load_run_scalar(struct loader *l, const struct yaml *value, enum run_
 	}
 	if ((id == RUN_PID || id == RUN_IPC) && shares_is_reference(value))
 		return err;
-	return err < 0 || !*text ? err : run_add(l, value, id, text);
+	return err < 0 || !*text ? err : run_keys_add(l, value, id, text);
 }
 
-int run_load(struct loader *l, const struct yaml *value, void *to)
+int run_keys_load(struct loader *l, const struct yaml *value, void *to)
 {
 	enum run_id id = run_keys_option(l->arena, value->key);
 	enum run_kind kind = run_options[id].kind;
@@ -153,11 +153,11 @@ int run_load(struct loader *l, const struct yaml *value, void *to)
 static const struct key blkio_keys[] = {
 	{ "device_read_bps device_read_iops device_write_bps device_write_iops weight "
 	  "weight_device",
-	  run_load, 0, KEY_LOAD },
+	  run_keys_load, 0, KEY_LOAD },
 	{ .name = NULL },
 };
 
-int run_load_blkio(struct loader *l, const struct yaml *value, void *to)
+int run_keys_load_blkio(struct loader *l, const struct yaml *value, void *to)
 {
 	return load_map(l, value, blkio_keys, to);
 }
@@ -215,19 +215,19 @@ static int load_gpus_item(struct loader *l, const struct yaml *item, int is_rese
 		is_plain &= add_gpus_field(&text, "options",
 					   arena_printf(l->arena, "%s=%s", d.options.items[i].key,
 							d.options.items[i].value));
-	err = is_plain ? run_add(l, item, RUN_GPUS, arena_str(l->arena, buf_slice(&text))) :
+	err = is_plain ? run_keys_add(l, item, RUN_GPUS, arena_str(l->arena, buf_slice(&text))) :
 			 load_fail(l, item, "a value has a comma: write a list of values");
 	buf_done(&text);
 	return err;
 }
 
-int run_load_gpus(struct loader *l, const struct yaml *value, void *to)
+int run_keys_load_gpus(struct loader *l, const struct yaml *value, void *to)
 {
 	int is_reservation = !slice_is(value->key, "gpus"), err;
 
 	(void)to;
 	if (!is_reservation && value->type == YAML_SCALAR)
-		return slice_is(value->text, "all") ? run_add(l, value, RUN_GPUS, "all") :
+		return slice_is(value->text, "all") ? run_keys_add(l, value, RUN_GPUS, "all") :
 						      load_fail(l, value, "must be all, or a list");
 	err = load_check_list(l, value);
 	for (const struct yaml *item = value->first; item && err == 0; item = item->next)
@@ -237,7 +237,7 @@ int run_load_gpus(struct loader *l, const struct yaml *value, void *to)
 
 /* ---- swap ---- */
 
-int run_load_swap(struct loader *l, const struct yaml *service, struct resources *r)
+int run_keys_load_swap(struct loader *l, const struct yaml *service, struct resources *r)
 {
 	const struct yaml *limit = yaml_get(service, "memswap_limit");
 	const struct yaml *swappiness = yaml_get(service, "mem_swappiness");
@@ -264,7 +264,7 @@ int run_load_swap(struct loader *l, const struct yaml *service, struct resources
 	return 0;
 }
 
-void run_finish(struct loader *l, struct labels *labels)
+void run_keys_finish(struct loader *l, struct labels *labels)
 {
 	for (enum run_id id = 0; id < RUN_IDS; id++) {
 		if (l->run[id].count)

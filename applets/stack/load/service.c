@@ -148,7 +148,7 @@ int services_load_ulimits(struct loader *l, const struct yaml *value, void *to)
 	{ name_, load_, offsetof(struct draft, member), KEY_HARMLESS }
 #define CLASSED(name_, load_, member, ...) \
 	{ name_, load_, offsetof(struct draft, member), KEY_IGNORED(__VA_ARGS__) }
-#define RUN(name_, ...) { name_, run_load, 0, KEY_IGNORED(__VA_ARGS__) }
+#define RUN(name_, ...) { name_, run_keys_load, 0, KEY_IGNORED(__VA_ARGS__) }
 
 #define USE_CPU_LIMIT "use deploy.resources.limits.cpus"
 #define USE_TMPFS "use a volume of type tmpfs"
@@ -164,7 +164,7 @@ const struct key service_keys[] = {
 	KEY("environment", value_node, environment),
 	KEY("env_file", value_node, env_file),
 	KEY("ports", ports_load, ports),
-	KEY("networks", value_node, networks),		/* for interfaces.c */
+	KEY("networks", value_node, networks),		/* for interface_keys.c */
 	KEY("volumes", mounts_load, c.mounts),
 	KEY("labels", value_node, labels),
 	KEY("label_file", value_node, label_file),
@@ -206,11 +206,11 @@ const struct key service_keys[] = {
 	{ "container_name", value_text, offsetof(struct draft, container_name),
 	  KEY_DEPRECATED(CLASS_HARMLESS(NULL)) },
 	/* All ports of a task are open in its networks. */
-	{ "expose", run_load, 0, KEY_DEPRECATED(CLASS_HARMLESS(NULL)) },
+	{ "expose", run_keys_load, 0, KEY_DEPRECATED(CLASS_HARMLESS(NULL)) },
 	COMPOSE("attach", value_bool_opt, details.is_attached),
-	COMPOSE("build", build_load, details.build),
+	COMPOSE("build", build_keys_load, details.build),
 	COMPOSE("links", value_node, links),		/* for order.c */
-	COMPOSE("mac_address", value_node, networks),	/* for interfaces.c */
+	COMPOSE("mac_address", value_node, networks),	/* for interface_keys.c */
 	CLASSED("network_mode", value_node, networks,	/* likewise */
 		CLASS_RESTRICTS("host", "use an external network named host, bridge or none")),
 	CLASSED("volumes_from", value_node, volumes_from,	/* for shares.c */
@@ -222,7 +222,7 @@ const struct key service_keys[] = {
 		CLASS_RESTRICTS(NULL, NULL)),
 	COMPOSE("pre_stop", hook_keys_load, details.hooks.at[HOOK_PRE_STOP]),
 	/* "never" and "build" keep a registry's image of that name out. */
-	CLASSED("pull_policy", build_load_pull_policy, details,
+	CLASSED("pull_policy", build_keys_load_pull_policy, details,
 		CLASS_RESTRICTS("always daily every_* if_not_present missing refresh weekly",
 				NULL)),
 	RUN("device_cgroup_rules devices domainname oom_kill_disable pid platform privileged uts",
@@ -239,9 +239,9 @@ const struct key service_keys[] = {
 	RUN("security_opt", CLASS_RESTRICTS(UNCONFINED, NULL)),
 	RUN("shm_size", CLASS_RESTRICTS("0 >=64m", USE_TMPFS)),
 	RUN("tmpfs", CLASS_RESTRICTS(NULL, USE_TMPFS)),
-	{ "blkio_config", run_load_blkio, 0, KEY_IGNORED(CLASS_RESTRICTS(NULL, NULL)) },
-	{ "gpus", run_load_gpus, 0, KEY_HARMLESS },
-	COMPOSE("mem_swappiness", value_node, swap),	/* for run_load_swap */
+	{ "blkio_config", run_keys_load_blkio, 0, KEY_IGNORED(CLASS_RESTRICTS(NULL, NULL)) },
+	{ "gpus", run_keys_load_gpus, 0, KEY_HARMLESS },
+	COMPOSE("mem_swappiness", value_node, swap),	/* for run_keys_load_swap */
 	CLASSED("memswap_limit", value_node, swap, CLASS_RESTRICTS("0 -1", NULL)),
 	{ "cgroupns_mode", NULL, 0, KEY_IGNORED(CLASS_RESTRICTS("host", "use cgroup")) },
 	{ "volume_driver", NULL, 0,
@@ -576,12 +576,12 @@ static int finish_for_compose(struct loader *l, const struct yaml *node, struct 
 					   d->container_name);
 	d->details.is_placed = task->placement->constraints.count > 0;
 	if (platform && *platform && !l->run[RUN_PLATFORM].count &&
-	    run_add(l, node, RUN_PLATFORM, platform) < 0)
+	    run_keys_add(l, node, RUN_PLATFORM, platform) < 0)
 		return errmsg_prefix(l->msg, ERR_INVALID, "DOCKER_DEFAULT_PLATFORM");
 	if (d->details.build && l->run[RUN_PLATFORM].count)
 		d->details.build->platform = l->run[RUN_PLATFORM].items[0];
-	run_finish(l, &d->c.labels);
-	if (run_load_swap(l, node, task->resources) < 0)
+	run_keys_finish(l, &d->c.labels);
+	if (run_keys_load_swap(l, node, task->resources) < 0)
 		return ERR_INVALID;
 	d->details.restarts_always = d->restart && slice_is(d->restart->text, "always");
 	for (uint32_t i = 0; i < d->details.hooks.at[HOOK_PRE_START].count; i++) {
@@ -600,13 +600,13 @@ static int finish_for_compose(struct loader *l, const struct yaml *node, struct 
 		task->restart_policy = arena_new(l->arena, sizeof(*task->restart_policy));
 		task->restart_policy->condition = RESTART_NONE;
 	}
-	names_add_alias(l, &task->networks, d->container_name ? d->container_name :
+	api_names_add_alias(l, &task->networks, d->container_name ? d->container_name :
 			arena_printf(l->arena, "%s-%s-1", l->stack->name, d->details.key));
 	if (d->c.hostname && !strstr(d->c.hostname, "{{"))
-		names_add_alias(l, &task->networks, d->c.hostname);
-	if (d->container_name && names_claim(l, node, "container_name", d->container_name) < 0)
+		api_names_add_alias(l, &task->networks, d->c.hostname);
+	if (d->container_name && api_names_claim(l, node, "container_name", d->container_name) < 0)
 		return ERR_INVALID;
-	return names_claim(l, node, "name", spec->name);
+	return api_names_claim(l, node, "name", spec->name);
 }
 
 static int load_service(struct loader *l, const struct yaml *node)
@@ -618,7 +618,7 @@ static int load_service(struct loader *l, const struct yaml *node)
 
 	if (err < 0)
 		return err;
-	spec->name = names_service(l, node->key);
+	spec->name = api_names_service(l, node->key);
 	d->details.key = arena_str(l->arena, node->key);
 	d->details.place = load_place(l, node);
 	l->service = &d->details;
@@ -642,7 +642,7 @@ static int load_service(struct loader *l, const struct yaml *node)
 	if (err < 0)
 		return err;
 	finish_spec(l, d, spec);
-	err = interfaces_attach(l, node, spec);
+	err = interface_keys_attach(l, node, spec);
 	if (err == 0 && load_is_compose(l))
 		err = finish_for_compose(l, node, d, spec);
 	*(struct stack_service *)load_item(l, &l->stack->details, sizeof(d->details)) = d->details;
@@ -669,6 +669,6 @@ int services_load(struct loader *l, const struct yaml *node)
 	if (err == 0 && load_is_compose(l))
 		err = shares_load(l, node);
 	if (err == 0)
-		err = build_link(l);
+		err = build_keys_link(l);
 	return err == 0 ? order_load(l, node) : err;
 }

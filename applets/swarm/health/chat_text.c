@@ -1,5 +1,5 @@
 /* Implements chat_text.h. Where a chat's markup has no escape, an invisible character splits it. */
-#include "applets/swarm/monitor/chat_text.h"
+#include "applets/swarm/health/chat_text.h"
 #include "applets/lib/cli/cli.h"
 #include "base/ascii.h"
 

@@ -3,8 +3,8 @@
  * The lines quote names, errors and logs, which users write. A chat must show them as they are:
  * without formatting, without hidden links, and without mentioning anybody.
  */
-#ifndef SB_APPLETS_WEB_CHAT_TEXT_H
-#define SB_APPLETS_WEB_CHAT_TEXT_H
+#ifndef SB_APPLETS_SWARM_HEALTH_CHAT_TEXT_H
+#define SB_APPLETS_SWARM_HEALTH_CHAT_TEXT_H
 #include "base/arena.h"
 #include "applets/lib/model/settings.h"
 

@@ -1,6 +1,6 @@
 /* commands.h - `swarmbox audit`, `health`, `events` and `top`. Pure. */
-#ifndef SB_APPLETS_WEB_COMMANDS_H
-#define SB_APPLETS_WEB_COMMANDS_H
+#ifndef SB_APPLETS_SWARM_HEALTH_COMMANDS_H
+#define SB_APPLETS_SWARM_HEALTH_COMMANDS_H
 #include "applets/lib/cli/cli.h"
 #include "http/remote.h"
 

@@ -8,8 +8,8 @@
  */
 #include "applets/lib/cli/advice.h"
 #include "applets/lib/cli/rows.h"
-#include "applets/swarm/monitor/commands.h"
-#include "applets/swarm/monitor/webhook.h"
+#include "applets/swarm/health/commands.h"
+#include "applets/swarm/health/webhook.h"
 #include "base/timefmt.h"
 #include "applets/lib/model/node.h"
 #include "applets/lib/model/settings.h"

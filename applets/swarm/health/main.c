@@ -3,7 +3,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 #include "applets/lib/cli/terminal.h"
-#include "applets/swarm/monitor/commands.h"
+#include "applets/swarm/health/commands.h"
 #include "applets/lib/io/remote_client.h"
 
 static int post_to_hook(const struct remote_request *r, struct arena *a,

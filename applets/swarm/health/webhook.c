@@ -1,6 +1,6 @@
 /* Implements webhook.h. Errors reach `health` and the log, whose readers may not know the URL. */
-#include "applets/swarm/monitor/webhook.h"
-#include "applets/swarm/monitor/chat_text.h"
+#include "applets/swarm/health/webhook.h"
+#include "applets/swarm/health/chat_text.h"
 #include "codec/base64.h"
 #include "http/parse.h"
 #include "http/proxy.h"

@@ -6,9 +6,9 @@
  *
  * docs/reference/monitoring.md has the formats, the URLs that choose them, and their bodies.
  */
-#ifndef SB_APPLETS_WEB_WEBHOOK_H
-#define SB_APPLETS_WEB_WEBHOOK_H
-#include "applets/swarm/monitor/commands.h"
+#ifndef SB_APPLETS_SWARM_HEALTH_WEBHOOK_H
+#define SB_APPLETS_SWARM_HEALTH_WEBHOOK_H
+#include "applets/swarm/health/commands.h"
 
 struct hook_message {
 	const char *url; /* may have USER:PASSWORD@ */

@@ -4,8 +4,8 @@
 #include "applets/lib/cli/moves.h"
 #include "applets/lib/cli/node_volumes.h"
 #include "applets/lib/cli/waiting.h"
-#include "applets/swarm/volume/relocation.h"
-#include "applets/lib/model/kept.h"
+#include "applets/swarm/volume/move_client.h"
+#include "applets/lib/model/persistent.h"
 
 /* query: begins with the path's last part. */
 static int ask_managers(struct cli *cli, const char *node, const char *query,
@@ -250,7 +250,7 @@ static void print_moved_set(struct cli *cli, const char *name, const struct json
 	for (const struct json *m = json_first(json_get(v, "Group")); m; m = json_next(m)) {
 		const char *other = arena_str(cli->arena, json_string(m));
 
-		if (strcmp(other, name) != 0 && !kept_is_tie(other))
+		if (strcmp(other, name) != 0 && !persistent_is_tie(other))
 			cli_printf(cli, CLI_ERR, "%s: is on %s\n", other, host);
 	}
 }
@@ -271,15 +271,15 @@ static int look_at_set(void *context, struct arena *a, struct errmsg *msg)
 	return 1;
 }
 
-/* Returns as relocation_run. */
+/* Returns as move_client_run. */
 static int move_set(struct cli *cli, const char *name, const char *to, struct errmsg *msg)
 {
 	struct arena *a = cli->arena;
 	struct awaited_set x = { cli, name,
 				 cli_path(a, "/swarm/volumes/%s", node_volumes_ref(cli, a, name)),
 				 to };
-	const struct waiting loop = { cli, look_at_set, &x, .outlasts_elections = 1,
-				      .pause_ms = WAITING_PAUSE_MAX_MS };
+	const struct waiting_loop loop = { cli, look_at_set, &x, .outlasts_elections = 1,
+					   .pause_ms = WAITING_PAUSE_MAX_MS };
 	const int err = cli_send(cli, "POST", arena_printf(a, "%s/move?node=%s", x.path, to),
 				 SLICE(""), msg);
 
@@ -293,18 +293,18 @@ static int move_set(struct cli *cli, const char *name, const char *to, struct er
 	return result < 0 ? result : 0;
 }
 
-/* Returns as relocation_run. */
+/* Returns as move_client_run. */
 static int make_move(struct cli *cli, const struct json *move, struct strings *told,
 		     struct errmsg *msg)
 {
 	struct arena *a = cli->arena;
-	struct relocation r = { cli, .project = json_text(a, move, "Name") };
+	struct move_client r = { cli, .project = json_text(a, move, "Name") };
 	const char *to = json_text(a, move, "NodeID");
 
 	if (!slice_is(json_string(json_get(move, "Kind")), "project"))
 		return move_set(cli, r.project, to, msg);
-	const int err = relocation_run(&r, to, msg);
-	const struct strings services = relocation_list(&r, "Services");
+	const int err = move_client_run(&r, to, msg);
+	const struct strings services = move_client_list(&r, "Services");
 
 	for (uint32_t i = 0; i < services.count; i++)
 		*told = strings_with(a, told, services.items[i]);

@@ -1,6 +1,6 @@
 /* drain.h - says what a drain does, and moves the data away before one. Pure.
  *
- * The managers give each answer, and choose each target (applets/manager/api/evacuation.h).
+ * The managers give each answer, and choose each target (applets/manager/api/volumes/evacuation.h).
  * docs/reference/nodes.md has the rules that users see.
  */
 #ifndef SB_APPLETS_NODE_DRAIN_H

@@ -184,7 +184,7 @@ static int look_at_demotion(void *context, struct arena *a, struct errmsg *msg)
 static struct node_volumes prepare_removal(struct cli *cli, const char *name, const char **node_id)
 {
 	struct removed_node x = { cli, .name = name };
-	const struct waiting loop = { cli, look_at_demotion, &x, .limit_ms = WAITING_STALL_MS,
+	const struct waiting_loop loop = { cli, look_at_demotion, &x, .limit_ms = WAITING_STALL_MS,
 				      .pause_ms = WAITING_PAUSE_MAX_MS };
 	struct node_volumes volumes = { NULL };
 	struct errmsg ignored = { "" };

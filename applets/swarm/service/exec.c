@@ -1,4 +1,4 @@
-/* `service exec` and `task exec`. manager/api/node_stream.h describes their requests. */
+/* `service exec` and `task exec`. api/streams/node_stream.h describes their requests. */
 #include <string.h>
 
 #include "applets/lib/cli/feed.h"

@@ -1,7 +1,7 @@
 /* Implements rebalance.h. */
 #include "applets/swarm/service/rebalance.h"
 #include "applets/lib/cli/moves.h"
-#include "applets/swarm/volume/relocation.h"
+#include "applets/swarm/volume/move_client.h"
 
 #define PLAN_PATH "/swarm/rebalance"
 
@@ -59,14 +59,14 @@ static int spread_projects(struct cli *cli, const struct rebalance_options *o)
 	if (cli_call_shown(cli, &(struct cli_request){ .path = PLAN_PATH }, a, &plan, &msg) < 0)
 		return cli_failed(cli, &msg);
 	for (const struct json *move = json_first(plan); move; move = json_next(move)) {
-		struct relocation r = { cli, json_text(a, move, "Name"), o->detach == OPTION_YES,
-					.is_quiet = o->rows.quiet == OPTION_YES };
+		struct move_client r = { cli, json_text(a, move, "Name"), o->detach == OPTION_YES,
+					 .is_quiet = o->rows.quiet == OPTION_YES };
 
 		if (json_get(move, "Hold")) {
 			advise_move(cli, move);
 			continue;
 		}
-		const int err = relocation_run(&r, json_text(a, move, "NodeID"), &msg);
+		const int err = move_client_run(&r, json_text(a, move, "NodeID"), &msg);
 
 		moved += err == 0;
 		if (err < 0)

@@ -1,6 +1,6 @@
 /* rebalance.h - `service rebalance`: of the named services, or without names of the projects. Pure.
  *
- * The managers choose the projects' moves (applets/manager/volumes/affinity/spreading.h).
+ * The managers choose the projects' moves (applets/manager/project_placement/spreading.h).
  */
 #ifndef SB_APPLETS_SERVICE_REBALANCE_H
 #define SB_APPLETS_SERVICE_REBALANCE_H

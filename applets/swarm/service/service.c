@@ -498,10 +498,10 @@ struct wish_options {
 	const char *slot, *timeout;
 };
 
-static int send_service_wishes(struct cli *cli, enum wish_kind kind)
+static int send_service_wishes(struct cli *cli, enum desired_action kind)
 {
 	const struct wish_options *o = cli->options;
-	const char *verb = wish_names[kind];
+	const char *verb = desired_action_names[kind];
 	uint64_t slot = 0;
 	int status = 0;
 
@@ -525,17 +525,17 @@ static int send_service_wishes(struct cli *cli, enum wish_kind kind)
 
 static int stop_kept_containers(struct cli *cli)
 {
-	return send_service_wishes(cli, WISH_STOP);
+	return send_service_wishes(cli, DESIRED_STOP);
 }
 
 static int start_kept_containers(struct cli *cli)
 {
-	return send_service_wishes(cli, WISH_START);
+	return send_service_wishes(cli, DESIRED_START);
 }
 
 static int restart_kept_containers(struct cli *cli)
 {
-	return send_service_wishes(cli, WISH_RESTART);
+	return send_service_wishes(cli, DESIRED_RESTART);
 }
 
 static int remove_services(struct cli *cli)

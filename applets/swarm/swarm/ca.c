@@ -170,7 +170,7 @@ static int look_at_rotation(void *context, struct arena *a, struct errmsg *msg)
 static int wait_for_rotation(struct cli *cli, struct errmsg *msg)
 {
 	struct wait w = { .cli = cli };
-	const struct waiting loop = { cli, look_at_rotation, &w, .outlasts_elections = 1 };
+	const struct waiting_loop loop = { cli, look_at_rotation, &w, .outlasts_elections = 1 };
 	const int result = waiting_run(&loop, msg);
 
 	end_rotation_line(&w);

@@ -1,5 +1,5 @@
-/* Implements encryption.h. */
-#include "applets/swarm/swarm/encryption.h"
+/* Implements encryption_switch.h. */
+#include "applets/swarm/swarm/encryption_switch.h"
 #include "applets/lib/cli/objects.h"
 #include "applets/lib/cli/waiting.h"
 #include "applets/swarm/swarm/private.h"
@@ -171,7 +171,7 @@ static int check_paths_once(void *context, struct arena *a, struct errmsg *msg)
 /* 0 as soon as one check finds all paths working, or an error with msg. */
 static int prove_paths(struct proof *p, struct errmsg *msg)
 {
-	const struct waiting w = {
+	const struct waiting_loop w = {
 		.cli = p->cli, .look = check_paths_once, .context = p, .limit_ms = PROOF_MS
 	};
 	const int result = waiting_run(&w, msg);
@@ -210,7 +210,7 @@ static int set_check_label(struct cli *cli, const char *value, struct errmsg *ms
 	return swarm_change(cli, edits, ROTATE_NONE, NULL, msg);
 }
 
-void encryption_cancel(struct cli *cli)
+void encryption_switch_cancel(struct cli *cli)
 {
 	struct errmsg ignored = { "" };
 
@@ -218,7 +218,7 @@ void encryption_cancel(struct cli *cli)
 	(void)set_check_label(cli, "", &ignored);
 }
 
-int encryption_prepare(struct cli *cli, bool turns_on, struct errmsg *msg)
+int encryption_switch_prepare(struct cli *cli, bool turns_on, struct errmsg *msg)
 {
 	struct proof p = { .cli = cli, .is_of_tunnel = turns_on };
 	struct cluster cluster;
@@ -246,11 +246,11 @@ int encryption_prepare(struct cli *cli, bool turns_on, struct errmsg *msg)
 	err = prove_paths(&p, msg);
 	if (err == 0)
 		return 1;
-	encryption_cancel(cli);
+	encryption_switch_cancel(cli);
 	return errmsg_prefix(msg, err, "nothing has changed");
 }
 
-int encryption_verify(struct cli *cli, bool turns_on, struct errmsg *msg)
+int encryption_switch_verify(struct cli *cli, bool turns_on, struct errmsg *msg)
 {
 	struct proof p = { .cli = cli, .is_of_tunnel = turns_on, .has_switched = true };
 	struct cluster cluster;

@@ -3,7 +3,7 @@
  * as received, unknown members too, and changes only the requested members.
  */
 #include "applets/lib/cli/objects.h"
-#include "applets/swarm/swarm/encryption.h"
+#include "applets/swarm/swarm/encryption_switch.h"
 #include "applets/swarm/swarm/private.h"
 #include "applets/swarm/swarm/swarm.h"
 #include "applets/lib/model/settings.h"
@@ -198,7 +198,7 @@ static int apply_edits(struct cli *cli, const struct swarm_edit *edits, const st
 		       struct errmsg *msg)
 {
 	const int wish = ((const struct update_options *)cli->options)->web.encrypts;
-	const int switches = wish ? encryption_prepare(cli, wish == OPTION_YES, msg) : 0;
+	const int switches = wish ? encryption_switch_prepare(cli, wish == OPTION_YES, msg) : 0;
 	int err;
 
 	if (switches < 0)
@@ -207,8 +207,8 @@ static int apply_edits(struct cli *cli, const struct swarm_edit *edits, const st
 	if (!switches)
 		return err;
 	if (err == 0)
-		return encryption_verify(cli, wish == OPTION_YES, msg);
-	encryption_cancel(cli);
+		return encryption_switch_verify(cli, wish == OPTION_YES, msg);
+	encryption_switch_cancel(cli);
 	return err;
 }
 

@@ -1,8 +1,8 @@
-/* Implements restarts.h. The failures that the replaced data has caused are still listed, and must
+/* Implements await_restart.h. The failures that the replaced data has caused are still listed, and must
  * not count. */
-#include "applets/swarm/volume/restarts.h"
+#include "applets/swarm/volume/await_restart.h"
 #include "applets/lib/cli/progress.h"
-#include "applets/swarm/volume/show.h"
+#include "applets/swarm/volume/volume_show.h"
 
 /* Before a task starts, it waits a moment for the scheduler, or for a dependency. */
 enum { PATIENCE_MS = 3000 };
@@ -82,12 +82,12 @@ static int look_at_services(void *context, struct arena *a, struct errmsg *msg)
 	return 0;
 }
 
-void restarts_await_services(struct cli *cli, const struct strings *names, int is_quiet)
+void await_restart_of_services(struct cli *cli, const struct strings *names, int is_quiet)
 {
 	const uint64_t now_ms = cli->now_ms(cli);
 	struct restarts r = { cli, .count = names->count, is_quiet, now_ms, now_ms };
-	const struct waiting loop = { cli, look_at_services, &r, .outlasts_elections = 1,
-				      .limit_ms = WAITING_STALL_MS };
+	const struct waiting_loop loop = { cli, look_at_services, &r, .outlasts_elections = 1,
+					   .limit_ms = WAITING_STALL_MS };
 	struct errmsg msg = { "" };
 
 	r.all = arena_array(cli->arena, r.count + 1, sizeof(*r.all));
@@ -111,9 +111,9 @@ void restarts_await_services(struct cli *cli, const struct strings *names, int i
 	}
 }
 
-void restarts_await_volume(struct cli *cli, const char *name, int is_quiet)
+void await_restart_of_volume(struct cli *cli, const char *name, int is_quiet)
 {
-	const struct strings names = show_users_of_set(cli, name);
+	const struct strings names = volume_show_users_of_set(cli, name);
 
-	restarts_await_services(cli, &names, is_quiet);
+	await_restart_of_services(cli, &names, is_quiet);
 }

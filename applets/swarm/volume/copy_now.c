@@ -2,7 +2,7 @@
 #include "applets/swarm/volume/copy_now.h"
 #include "applets/lib/cli/node_volumes.h"
 #include "applets/lib/cli/waiting.h"
-#include "applets/swarm/volume/show.h"
+#include "applets/swarm/volume/volume_show.h"
 
 struct awaited_copy {
 	struct cli *cli;
@@ -14,7 +14,7 @@ static int look_at_copy(void *context, struct arena *a, struct errmsg *msg)
 {
 	const struct awaited_copy *c = context;
 	struct shown_volume s;
-	const int err = show_read(c->cli, a, c->name, &s, msg);
+	const int err = volume_show_read(c->cli, a, c->name, &s, msg);
 
 	if (err < 0)
 		return err;
@@ -28,7 +28,7 @@ static int look_at_copy(void *context, struct arena *a, struct errmsg *msg)
 int copy_now_await(struct cli *cli, const char *name, struct errmsg *msg)
 {
 	struct awaited_copy c = { cli, name, cli->now_ms(cli) + COPY_NOW_MS };
-	const struct waiting loop = { cli, look_at_copy, &c, .outlasts_elections = 1 };
+	const struct waiting_loop loop = { cli, look_at_copy, &c, .outlasts_elections = 1 };
 	const char *path = cli_path(cli->arena, "/swarm/volumes/%s/copy",
 				    node_volumes_ref(cli, cli->arena, name));
 	int result = cli_send(cli, "POST", path, SLICE(""), msg);

@@ -1,21 +1,21 @@
-/* Implements relocation.h. */
-#include "applets/swarm/volume/relocation.h"
+/* Implements move_client.h. */
+#include "applets/swarm/volume/move_client.h"
 #include <string.h>
 #include "applets/lib/cli/waiting.h"
-#include "applets/swarm/volume/restarts.h"
+#include "applets/swarm/volume/await_restart.h"
 #include "base/timefmt.h"
 
 enum { REMINDER_MS = 30000 }; /* between two lines about the same step */
 
 struct watched_move {
-	const struct relocation *r;
+	const struct move_client *r;
 	const char *path, *node_id, *host;
 	const char *step; /* the last that was shown */
 	uint64_t begin_ms, told_ms;
 };
 
-int relocation_ask(struct relocation *r, enum relocation_request request, const char *node,
-		   struct errmsg *msg)
+int move_client_ask(struct move_client *r, enum move_client_request request, const char *node,
+		    struct errmsg *msg)
 {
 	struct arena *a = r->cli->arena;
 	struct cli_request post = {
@@ -25,12 +25,12 @@ int relocation_ask(struct relocation *r, enum relocation_request request, const 
 
 	if (!*node) /* the managers would choose one */
 		return errmsg_set(msg, ERR_INVALID, "the node's name is empty");
-	if (request == RELOCATION_TRY)
+	if (request == MOVE_CLIENT_TRY)
 		post.path = arena_printf(a, "%s&try=1", post.path);
 	return cli_call_shown(r->cli, &post, a, &r->answer, msg);
 }
 
-struct strings relocation_list(const struct relocation *r, const char *member)
+struct strings move_client_list(const struct move_client *r, const char *member)
 {
 	struct arena *a = r->cli->arena;
 	struct strings all = { 0 };
@@ -40,7 +40,7 @@ struct strings relocation_list(const struct relocation *r, const char *member)
 	return all;
 }
 
-void relocation_warn(const struct relocation *r)
+void move_client_warn(const struct move_client *r)
 {
 	struct arena *a = r->cli->arena;
 
@@ -92,7 +92,7 @@ static int look_at_move(void *context, struct arena *a, struct errmsg *msg)
 	return slice_is(state, "moved");
 }
 
-static void tell_arrival(const struct relocation *r, const char *host)
+static void tell_arrival(const struct move_client *r, const char *host)
 {
 	const char *from = json_text(r->cli->arena, r->answer, "From");
 
@@ -105,7 +105,7 @@ static void tell_arrival(const struct relocation *r, const char *host)
 		cli_printf(r->cli, CLI_ERR, "%s: is on %s\n", r->project, host);
 }
 
-static void tell_unchanged(const struct relocation *r, const char *host)
+static void tell_unchanged(const struct move_client *r, const char *host)
 {
 	if (slice_is(json_string(json_get(r->answer, "From")), host))
 		cli_printf(r->cli, CLI_ERR, "%s: is already on %s\n", r->project, host);
@@ -116,7 +116,7 @@ static void tell_unchanged(const struct relocation *r, const char *host)
 			   r->project);
 }
 
-int relocation_follow(const struct relocation *r, struct errmsg *msg)
+int move_client_follow(const struct move_client *r, struct errmsg *msg)
 {
 	struct cli *cli = r->cli;
 	struct arena *a = cli->arena;
@@ -126,12 +126,12 @@ int relocation_follow(const struct relocation *r, struct errmsg *msg)
 				  json_text(a, r->answer, "Host"),
 				  .step = "",
 				  .begin_ms = cli->now_ms(cli) };
-	const struct waiting loop = { cli, look_at_move, &w, .outlasts_elections = 1 };
-	const struct strings projects = relocation_list(r, "Projects");
-	const struct strings services = relocation_list(r, "Services");
+	const struct waiting_loop loop = { cli, look_at_move, &w, .outlasts_elections = 1 };
+	const struct strings projects = move_client_list(r, "Projects");
+	const struct strings services = move_client_list(r, "Services");
 	const int is_unchanged = json_is_true(json_get(r->answer, "Unchanged"));
 
-	relocation_warn(r);
+	move_client_warn(r);
 	for (uint32_t i = 0; i < projects.count && !r->is_quiet && !is_unchanged; i++) {
 		if (strcmp(projects.items[i], r->project) != 0)
 			cli_printf(cli, CLI_ERR, "%s: shares data with %s, and moves along\n",
@@ -151,13 +151,13 @@ int relocation_follow(const struct relocation *r, struct errmsg *msg)
 		return result < 0 ? result : 0;
 	if (!r->is_quiet)
 		tell_arrival(r, w.host);
-	restarts_await_services(cli, &services, r->is_quiet);
+	await_restart_of_services(cli, &services, r->is_quiet);
 	return 0;
 }
 
-int relocation_run(struct relocation *r, const char *node, struct errmsg *msg)
+int move_client_run(struct move_client *r, const char *node, struct errmsg *msg)
 {
-	const int err = relocation_ask(r, RELOCATION_BEGIN, node, msg);
+	const int err = move_client_ask(r, MOVE_CLIENT_BEGIN, node, msg);
 
-	return err < 0 ? err : relocation_follow(r, msg);
+	return err < 0 ? err : move_client_follow(r, msg);
 }

@@ -1,34 +1,34 @@
-/* relocation.h - moves a project, for each command that does so. Pure.
+/* move_client.h - moves a project, for each command that does so. Pure.
  *
- * The managers check, choose and carry out (applets/manager/api/project_move.h). These functions
+ * The managers check, choose and carry out (applets/manager/api/volumes/project_move.h). These functions
  * ask, watch and tell; Ctrl-C ends only the watching. A move may take hours and outlive a leader.
  *
  * docs/reference/projects.md has the rules that users see.
  */
-#ifndef SB_APPLETS_VOLUME_RELOCATION_H
-#define SB_APPLETS_VOLUME_RELOCATION_H
+#ifndef SB_APPLETS_SWARM_VOLUME_MOVE_CLIENT_H
+#define SB_APPLETS_SWARM_VOLUME_MOVE_CLIENT_H
 #include "applets/lib/cli/cli.h"
 
-struct relocation {
+struct move_client {
 	struct cli *cli;
 	const char *project;
 	int detaches;
 	int is_quiet; /* only warnings are printed */
-	const struct json *answer; /* of the managers, after relocation_ask */
+	const struct json *answer; /* of the managers, after move_client_ask */
 };
 
-enum relocation_request { RELOCATION_TRY, RELOCATION_BEGIN };
+enum move_client_request { MOVE_CLIENT_TRY, MOVE_CLIENT_BEGIN };
 
 /* Sends the request. Errors as cli_call: ERR_EXISTS for a refusal. */
-int relocation_ask(struct relocation *r, enum relocation_request request, const char *node,
-		   struct errmsg *msg);
+int move_client_ask(struct move_client *r, enum move_client_request request, const char *node,
+		    struct errmsg *msg);
 /* Warns of each need of a host that the answer's move takes along. */
-void relocation_warn(const struct relocation *r);
+void move_client_warn(const struct move_client *r);
 /* Follows the answer's move, and then waits for the services. Returns 0; ERR_EXISTS with msg if the
  * move was undone; or another error if the watching has ended early. */
-int relocation_follow(const struct relocation *r, struct errmsg *msg);
+int move_client_follow(const struct move_client *r, struct errmsg *msg);
 /* Begins a move, and follows it. Returns as these two. */
-int relocation_run(struct relocation *r, const char *node, struct errmsg *msg);
+int move_client_run(struct move_client *r, const char *node, struct errmsg *msg);
 /* Returns the strings of one of the answer's lists, such as "Services". */
-struct strings relocation_list(const struct relocation *r, const char *member);
+struct strings move_client_list(const struct move_client *r, const char *member);
 #endif

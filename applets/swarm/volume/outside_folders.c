@@ -2,7 +2,7 @@
 #include "applets/swarm/volume/outside_folders.h"
 #include "applets/lib/cli/node_volumes.h"
 #include "applets/lib/cli/waiting.h"
-#include "applets/swarm/volume/show.h"
+#include "applets/swarm/volume/volume_show.h"
 #include "applets/lib/model/settings.h"
 
 enum { MEASURE_MS = 15000 };
@@ -67,7 +67,7 @@ static void ask_for_size(struct cli *cli, struct arena *a, struct outside_folder
 	const struct json *home = node_volumes_holder(v, json_text(a, v, "NodeID"));
 
 	if (json_to_u64(json_get(home, "Bytes"), &bytes) == 0)
-		folder->size = arena_printf(cli->arena, "%s on %s", show_size(a, bytes),
+		folder->size = arena_printf(cli->arena, "%s on %s", volume_show_size(a, bytes),
 					    json_text(a, v, "Host"));
 	else if (json_get(v, "File"))
 		folder->size = arena_printf(cli->arena, "a file on %s", json_text(a, v, "Host"));
@@ -92,7 +92,7 @@ void outside_folders_tell(struct cli *cli, const char *stack, const struct strin
 {
 	const struct outside_folders all = fetch_saved_folders(cli, stack);
 	struct outside_folders added = { cli, .items = all.items };
-	const struct waiting loop = { cli, look_at_sizes, &added, .limit_ms = MEASURE_MS };
+	const struct waiting_loop loop = { cli, look_at_sizes, &added, .limit_ms = MEASURE_MS };
 
 	for (uint32_t i = 0; i < all.count; i++) {
 		if (!strings_have(known, all.items[i].path))

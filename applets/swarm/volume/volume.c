@@ -1,22 +1,20 @@
 /* The commands of `swarmbox volume`, sorted by name. Implements volume.h. */
 #include "applets/swarm/volume/volume.h"
 #include "applets/lib/cli/inspect.h"
-#include "applets/swarm/volume/archive.h"
-#include "applets/swarm/volume/change.h"
-#include "applets/swarm/volume/pruning.h"
-#include "applets/swarm/volume/show.h"
+#include "applets/swarm/volume/volume_tar.h"
+#include "applets/swarm/volume/volume_change.h"
+#include "applets/swarm/volume/volume_prune.h"
+#include "applets/swarm/volume/volume_show.h"
 
 #define CHANGE(name_, letter_, kind_, member, placeholder_, help_) \
-	{ \
-		name_, \
-		letter_, \
-		kind_, \
-		placeholder_, \
-		NULL, \
-		help_, \
-		offsetof(struct change_options, member), \
-		NULL \
-	}
+	{ name_, \
+	  letter_, \
+	  kind_, \
+	  placeholder_, \
+	  NULL, \
+	  help_, \
+	  offsetof(struct volume_change_options, member), \
+	  NULL }
 
 static const struct option forget_options[] = {
 	CHANGE("force", 'f', OPTION_FLAG, force, NULL,
@@ -64,26 +62,26 @@ const struct command volume_commands[] = {
 	  .summary = "Write a volume as a tar archive, to a file or to standard output",
 	  .example = "data db.tar",
 	  .arguments = "VOLUME [FILE]",
-	  .options = archive_export_options,
-	  .size = sizeof(struct archive_options),
-	  .run = archive_export_run,
+	  .options = volume_tar_export_options,
+	  .size = sizeof(struct volume_tar_options),
+	  .run = volume_tar_export_run,
 	  .args_min = 1,
 	  .args_max = 2 },
 	{ .name = "forget",
 	  .summary = "Give up a volume's data, so that its tasks stop waiting; deletes nothing",
 	  .arguments = "VOLUME [VOLUME...]",
 	  .options = forget_options,
-	  .size = sizeof(struct change_options),
-	  .run = change_forget,
+	  .size = sizeof(struct volume_change_options),
+	  .run = volume_change_forget,
 	  .args_min = 1,
 	  .args_max = -1 },
 	{ .name = "import",
 	  .summary = "Replace a volume's content by a tar archive, from a file or standard input",
 	  .example = "data db.tar",
 	  .arguments = "VOLUME [FILE]",
-	  .options = archive_import_options,
-	  .size = sizeof(struct archive_options),
-	  .run = archive_import_run,
+	  .options = volume_tar_import_options,
+	  .size = sizeof(struct volume_tar_options),
+	  .run = volume_tar_import_run,
 	  .args_min = 1,
 	  .args_max = 2 },
 	{ .name = "inspect",
@@ -91,7 +89,7 @@ const struct command volume_commands[] = {
 	  .arguments = "VOLUME [VOLUME...]",
 	  .options = inspect_options,
 	  .size = sizeof(struct inspect_options),
-	  .run = show_details,
+	  .run = volume_show_details,
 	  .shows = 1,
 	  .args_min = 1,
 	  .args_max = -1 },
@@ -100,29 +98,29 @@ const struct command volume_commands[] = {
 	  .arguments = "",
 	  .options = list_options,
 	  .size = sizeof(struct rows_options),
-	  .run = show_list,
+	  .run = volume_show_list,
 	  .shows = 1 },
 	{ .name = "move",
 	  .summary = "Move a volume and its tasks to another node",
 	  .example = "data h2",
 	  .arguments = "VOLUME NODE",
 	  .options = move_options,
-	  .size = sizeof(struct change_options),
-	  .run = change_move,
+	  .size = sizeof(struct volume_change_options),
+	  .run = volume_change_move,
 	  .args_min = 1,
 	  .args_max = 2 },
 	{ .name = "prune",
 	  .summary = "Delete old data on all hosts, unless it may have writes that a volume lacks",
 	  .arguments = "",
-	  .options = pruning_options,
-	  .size = sizeof(struct pruning_options),
-	  .run = pruning_run },
+	  .options = volume_prune_options,
+	  .size = sizeof(struct volume_prune_options),
+	  .run = volume_prune_run },
 	{ .name = "rm",
 	  .summary = "Delete volumes that no service uses, on all hosts",
 	  .arguments = "VOLUME [VOLUME...]",
 	  .options = remove_options,
-	  .size = sizeof(struct change_options),
-	  .run = change_remove,
+	  .size = sizeof(struct volume_change_options),
+	  .run = volume_change_remove,
 	  .args_min = 1,
 	  .args_max = -1 },
 	{ .name = NULL },

@@ -1,16 +1,16 @@
-/* Implements change.h. A move may take hours and outlive a leader, so its watch has no time limit
+/* Implements volume_change.h. A move may take hours and outlive a leader, so its watch has no time limit
  * and bears a minute without an answer. */
-#include "applets/swarm/volume/change.h"
+#include "applets/swarm/volume/volume_change.h"
 #include <string.h>
 #include "applets/lib/cli/node_volumes.h"
 #include "applets/lib/cli/placement_notes.h"
 #include "applets/lib/cli/progress.h"
-#include "applets/swarm/volume/archive.h"
-#include "applets/swarm/volume/relocation.h"
-#include "applets/swarm/volume/restarts.h"
-#include "applets/swarm/volume/show.h"
+#include "applets/swarm/volume/volume_tar.h"
+#include "applets/swarm/volume/move_client.h"
+#include "applets/swarm/volume/await_restart.h"
+#include "applets/swarm/volume/volume_show.h"
 #include "base/timefmt.h"
-#include "applets/lib/model/kept.h"
+#include "applets/lib/model/persistent.h"
 #include "applets/lib/model/project.h"
 
 enum { REMINDER_MS = 30000 }; /* between two lines about the same step */
@@ -20,7 +20,7 @@ struct watch {
 	const char *name;
 	const char *node_id, *host; /* of a move's target */
 	struct strings others; /* the volumes that move with it */
-	/* Gets NULL if the volume is gone. Returns as a look of struct waiting, with w->msg. */
+	/* Gets NULL if the volume is gone. Returns as a look of struct waiting_loop, with w->msg. */
 	int (*judge)(struct watch *w, struct arena *a, const struct shown_volume *s);
 	const char *removal; /* the path of the request that deletes the volume */
 	uint64_t begin_ms, told_ms;
@@ -30,7 +30,7 @@ struct watch {
 /* Shows a step when it begins, and now and then while it lasts. */
 static void tell_step(struct watch *w, const char *text)
 {
-	const struct change_options *o = w->cli->options;
+	const struct volume_change_options *o = w->cli->options;
 	uint64_t now_ms = w->cli->now_ms(w->cli);
 	int is_new = strncmp(text, w->told.text, sizeof(w->told.text) - 1) != 0;
 	char spent[TIME_TEXT_MAX];
@@ -50,15 +50,16 @@ static int look_at_volume(void *context, struct arena *a, struct errmsg *msg)
 {
 	struct watch *w = context;
 	struct shown_volume s;
-	const int err = show_read(w->cli, a, w->name, &s, msg);
+	const int err = volume_show_read(w->cli, a, w->name, &s, msg);
 
 	return err < 0 && err != ERR_NOT_FOUND ? err : w->judge(w, a, err == 0 ? &s : NULL);
 }
 
 static int watch_volume(struct watch *w)
 {
-	const struct waiting loop = { w->cli, look_at_volume, w, .is_eager = w->removal != NULL,
-				      .outlasts_elections = 1 };
+	const struct waiting_loop loop = { w->cli, look_at_volume, w,
+					   .is_eager = w->removal != NULL,
+					   .outlasts_elections = 1 };
 
 	w->begin_ms = w->cli->now_ms(w->cli);
 	const int result = waiting_run(&loop, &w->msg);
@@ -78,7 +79,7 @@ static int post_wish(struct cli *cli, const char *path, const struct json **answ
 
 	*answer = NULL;
 	if (err == ERR_NOT_FOUND)
-		(void)show_check_version(cli, msg); /* only improves the message */
+		(void)volume_show_check_version(cli, msg); /* only improves the message */
 	return err < 0 || !got.body.len ?
 		       err :
 		       json_parse(cli->arena, json_shown(cli->arena, got.body, 1), answer, msg);
@@ -105,7 +106,7 @@ static void note_others(struct watch *w, const struct volume *v)
 	for (uint32_t i = 0; i < v->set.count; i++) {
 		const char *name = v->set.items[i];
 
-		if (strcmp(name, v->name) != 0 && !kept_is_tie(name) &&
+		if (strcmp(name, v->name) != 0 && !persistent_is_tie(name) &&
 		    !strings_have(&w->others, name))
 			w->others = strings_with(a, &w->others, arena_str(a, slice_of(name)));
 	}
@@ -136,7 +137,7 @@ static int judge_move(struct watch *w, struct arena *a, const struct shown_volum
 
 static void tell_moved(struct cli *cli, const char *name, const char *to, const char *from)
 {
-	if (kept_is_tie(name))
+	if (persistent_is_tie(name))
 		cli_printf(cli, CLI_ERR, "%s: is on %s. The old folder remains on %s\n", name, to,
 			   from);
 	else if (strchr(name, '/') && !projects_is_own(node_volumes_ref(cli, cli->arena, name)))
@@ -156,9 +157,9 @@ static void tell_moved(struct cli *cli, const char *name, const char *to, const 
 static int follow_move(struct watch *w, const char *from, const struct objects *services)
 {
 	struct cli *cli = w->cli;
-	const struct change_options *o = cli->options;
+	const struct volume_change_options *o = cli->options;
 	const struct strings users =
-		services->count ? show_users_of_set(cli, w->name) : (struct strings){ 0 };
+		services->count ? volume_show_users_of_set(cli, w->name) : (struct strings){ 0 };
 	const int is_quiet = o->quiet == OPTION_YES;
 
 	placement_notes_warn_lifted(cli, services, NULL, &users);
@@ -168,7 +169,7 @@ static int follow_move(struct watch *w, const char *from, const struct objects *
 		return status;
 	for (uint32_t i = 0; !is_quiet && i <= w->others.count; i++)
 		tell_moved(cli, i ? w->others.items[i - 1] : w->name, w->host, from);
-	restarts_await_volume(cli, w->name, is_quiet);
+	await_restart_of_volume(cli, w->name, is_quiet);
 	placement_notes_warn_left(cli, services, &users);
 	return 0;
 }
@@ -178,27 +179,27 @@ static int follow_project(struct watch *w, const struct json *answer,
 			  const struct objects *services)
 {
 	struct cli *cli = w->cli;
-	const struct change_options *o = cli->options;
-	const struct relocation r = {
+	const struct volume_change_options *o = cli->options;
+	const struct move_client r = {
 		cli, arena_str(cli->arena, json_string(json_first(json_get(answer, "Projects")))),
 		o->detach == OPTION_YES, o->quiet == OPTION_YES, answer
 	};
-	const struct strings told = relocation_list(&r, "Services");
+	const struct strings told = move_client_list(&r, "Services");
 
 	if (!json_is_true(json_get(answer, "Unchanged")))
 		tell_step(w,
 			  arena_printf(cli->arena, "belongs to project %s, which moves as a whole",
 				       r.project));
-	if (relocation_follow(&r, &w->msg) < 0)
+	if (move_client_follow(&r, &w->msg) < 0)
 		return cli_failed(cli, &w->msg);
 	if (!r.detaches)
 		placement_notes_warn_left(cli, services, &told);
 	return 0;
 }
 
-int change_move(struct cli *cli)
+int volume_change_move(struct cli *cli)
 {
-	const struct change_options *o = cli->options;
+	const struct volume_change_options *o = cli->options;
 	struct watch w = { .cli = cli, .name = cli->args[0], .judge = judge_move };
 	int cancels = o->cancel == OPTION_YES, status = 0;
 	struct arena *a = cli->arena;
@@ -232,7 +233,7 @@ int change_move(struct cli *cli)
 
 static int forget_volume(struct cli *cli, const char *name, struct errmsg *msg)
 {
-	const struct change_options *o = cli->options;
+	const struct volume_change_options *o = cli->options;
 	const char *key = o->node ? "node" : "keep", *value = o->node ? o->node : o->keep;
 	const struct json *answer = NULL;
 
@@ -255,16 +256,16 @@ static int forget_volume(struct cli *cli, const char *name, struct errmsg *msg)
 }
 
 /* A misspelt name must not leave the others half done. */
-int change_forget(struct cli *cli)
+int volume_change_forget(struct cli *cli)
 {
-	const struct change_options *o = cli->options;
+	const struct volume_change_options *o = cli->options;
 	struct errmsg msg = { "" };
 	struct shown_volume known;
 
 	if (!!o->node + !!o->keep + (o->warnings == OPTION_YES) > 1)
 		return cli_usage(cli, "--node, --keep and --warnings cannot be combined");
 	for (int i = 0; i < cli->arg_count && cli->arg_count > 1; i++) {
-		if (show_read(cli, cli->arena, cli->args[i], &known, &msg) < 0)
+		if (volume_show_read(cli, cli->arena, cli->args[i], &known, &msg) < 0)
 			return cli_failed(cli, &msg);
 	}
 	for (int i = 0; i < cli->arg_count; i++) {
@@ -277,7 +278,7 @@ int change_forget(struct cli *cli)
 /* ---- rm ---- */
 
 /* Returns 1 if the holder is one of those that the command has addressed. */
-static int is_addressed(const struct change_options *o, const struct volume_holder *h)
+static int is_addressed(const struct volume_change_options *o, const struct volume_holder *h)
 {
 	if (o->spared)
 		return !strstr(o->spared, h->node_id);
@@ -325,7 +326,7 @@ static int try_removal(void *context, struct arena *a, struct errmsg *msg)
 	const int err = cli_call(w->cli, &r, a, &answer, msg);
 
 	if (err == ERR_NOT_FOUND)
-		(void)show_check_version(w->cli, msg); /* only improves the message */
+		(void)volume_show_check_version(w->cli, msg); /* only improves the message */
 	if (err != ERR_INVALID || answer.status != LOCKED)
 		return err < 0 ? err : 1;
 	tell_step(w, "waiting for its tasks to end");
@@ -334,11 +335,11 @@ static int try_removal(void *context, struct arena *a, struct errmsg *msg)
 
 static int remove_volume(struct cli *cli, const char *name)
 {
-	const struct change_options *o = cli->options;
+	const struct volume_change_options *o = cli->options;
 	const char *force = o->force == OPTION_YES ? "1" : "0";
 	struct watch w = { cli, name, .judge = judge_removal, .begin_ms = cli->now_ms(cli) };
-	const struct waiting loop = { cli, try_removal, &w, .limit_ms = WAITING_STALL_MS,
-				      .pause_ms = WAITING_PAUSE_MAX_MS };
+	const struct waiting_loop loop = { cli, try_removal, &w, .limit_ms = WAITING_STALL_MS,
+					   .pause_ms = WAITING_PAUSE_MAX_MS };
 
 	w.removal = o->node ? cli_path(cli->arena, "/swarm/volumes/%s?force=%s&node=%s",
 				       node_volumes_ref(cli, cli->arena, name), force, o->node) :
@@ -371,7 +372,7 @@ static int discard_on_host(struct cli *cli, const char *path, const struct volum
 {
 	struct errmsg msg = { "" };
 	struct buf deleted;
-	struct archive_exchange x = {
+	struct volume_tar_exchange x = {
 		.title = h->host,
 		.path = arena_printf(cli->arena, "%s/discard?node=%s&left=%d", path, h->node_id,
 				     with_folder),
@@ -382,7 +383,7 @@ static int discard_on_host(struct cli *cli, const char *path, const struct volum
 
 	buf_init(&deleted, CLI_TEXT_MAX);
 	cli_printf(cli, CLI_ERR, "deleting on %s\n", h->host);
-	const int err = archive_exchange(cli, &x, &msg);
+	const int err = volume_tar_exchange(cli, &x, &msg);
 
 	for (struct slice rest = buf_slice(&deleted); rest.len;) {
 		const struct slice line = slice_cut(&rest, '\n');
@@ -394,7 +395,7 @@ static int discard_on_host(struct cli *cli, const char *path, const struct volum
 }
 
 /* Unlike is_addressed, it takes no host for another whose id begins with the given name. */
-static int is_named_host(const struct change_options *o, const struct volume_holder *h)
+static int is_named_host(const struct volume_change_options *o, const struct volume_holder *h)
 {
 	return !o->node || slice_is_nocase(slice_of(h->host), o->node) ||
 	       slice_is(slice_of(h->node_id), o->node);
@@ -402,7 +403,7 @@ static int is_named_host(const struct change_options *o, const struct volume_hol
 
 static int remove_former(struct cli *cli, const char *name)
 {
-	const struct change_options *o = cli->options;
+	const struct volume_change_options *o = cli->options;
 	struct arena *a = cli->arena;
 	const char *path = cli_path(a, "/swarm/volumes/%s", node_volumes_ref(cli, a, name));
 	struct errmsg msg = { "" };
@@ -410,7 +411,7 @@ static int remove_former(struct cli *cli, const char *name)
 	int status = 0, hosts = 0;
 
 	(void)node_volumes_measure(cli, path); /* the next request has the error */
-	if (show_read(cli, a, name, &s, &msg) < 0)
+	if (volume_show_read(cli, a, name, &s, &msg) < 0)
 		return cli_failed(cli, &msg);
 	const struct json *shown = json_first(json_get(s.json, "Holders"));
 
@@ -441,9 +442,9 @@ static int remove_former(struct cli *cli, const char *name)
 	return status;
 }
 
-int change_remove(struct cli *cli)
+int volume_change_remove(struct cli *cli)
 {
-	const struct change_options *o = cli->options;
+	const struct volume_change_options *o = cli->options;
 	int status = 0;
 
 	/* After Ctrl-C, no further volume is deleted. */

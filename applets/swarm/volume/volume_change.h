@@ -1,22 +1,22 @@
-/* change.h - `volume move`, `forget` and `rm`. Pure.
+/* volume_change.h - `volume move`, `forget` and `rm`. Pure.
  *
  * The API checks and stores a wish, and the leader carries it out. The commands watch the volume
  * until then; Ctrl-C ends only the watching.
  *
  * docs/reference/volumes.md has the rules that users see.
  */
-#ifndef SB_APPLETS_VOLUME_CHANGE_H
-#define SB_APPLETS_VOLUME_CHANGE_H
+#ifndef SB_APPLETS_SWARM_VOLUME_VOLUME_CHANGE_H
+#define SB_APPLETS_SWARM_VOLUME_VOLUME_CHANGE_H
 #include "applets/lib/cli/cli.h"
 
-struct change_options {
+struct volume_change_options {
 	int cancel, detach, force, former, quiet, warnings;
 	const char *node, *keep;
 	const char *spared; /* for `rm` without a node: nodes' ids to omit, with commas */
 };
 
 /* The commands. Each returns its exit status. */
-int change_move(struct cli *cli);
-int change_forget(struct cli *cli);
-int change_remove(struct cli *cli);
+int volume_change_move(struct cli *cli);
+int volume_change_forget(struct cli *cli);
+int volume_change_remove(struct cli *cli);
 #endif

@@ -1,20 +1,20 @@
-/* Implements pruning.h. Easy to get wrong: a folder may lie within another, and to delete it first
+/* Implements volume_prune.h. Easy to get wrong: a folder may lie within another, and to delete it first
  * would change that. So the parts are sorted by their volumes' names. */
-#include "applets/swarm/volume/pruning.h"
+#include "applets/swarm/volume/volume_prune.h"
 #include <stdlib.h>
 #include <string.h>
 #include "applets/lib/cli/node_volumes.h"
 #include "applets/lib/cli/waiting.h"
-#include "applets/swarm/volume/archive.h"
-#include "applets/swarm/volume/show.h"
+#include "applets/swarm/volume/volume_tar.h"
+#include "applets/swarm/volume/volume_show.h"
 
 #define VOLUMES_PATH "/swarm/volumes"
 
-const struct option pruning_options[] = {
+const struct option volume_prune_options[] = {
 	{ "dry-run", 0, OPTION_FLAG, NULL, NULL, "Only list what would be deleted and spared",
-	  offsetof(struct pruning_options, is_dry), NULL },
+	  offsetof(struct volume_prune_options, is_dry), NULL },
 	{ "force", 'f', OPTION_FLAG, NULL, NULL, "Do not ask for confirmation",
-	  offsetof(struct pruning_options, force), NULL },
+	  offsetof(struct volume_prune_options, force), NULL },
 	ROWS_FORMAT,
 	{ .name = NULL },
 };
@@ -64,7 +64,7 @@ static void add_part(struct pruning *p, const struct json *volume, const struct 
 			     .size = "" };
 
 	if (json_to_u64(json_get(old, "Bytes"), &part.bytes) == 0)
-		part.size = show_size(a, part.bytes);
+		part.size = volume_show_size(a, part.bytes);
 	part.outcome = *part.reason ? OUTCOME_SPARED : OUTCOME_SAFE;
 	p->parts = arena_grow(a, p->parts, p->count, sizeof(part));
 	p->parts[p->count++] = part;
@@ -84,7 +84,7 @@ static int compare_parts(const void *left, const void *right)
 static int read_parts(struct pruning *p, struct errmsg *msg)
 {
 	struct cli *cli = p->cli;
-	const struct waiting loop = { cli, look_at_sizes, p, .limit_ms = WAITING_STALL_MS };
+	const struct waiting_loop loop = { cli, look_at_sizes, p, .limit_ms = WAITING_STALL_MS };
 	const struct json *all = NULL;
 	int err = waiting_run(&loop, msg);
 
@@ -117,7 +117,7 @@ static size_t sum_parts(const struct pruning *p, enum outcome outcome, const cha
 		bytes = x->bytes > UINT64_MAX - bytes ? UINT64_MAX : bytes + x->bytes;
 		count++;
 	}
-	*size = show_size(p->cli->arena, bytes);
+	*size = volume_show_size(p->cli->arena, bytes);
 	return count;
 }
 
@@ -197,14 +197,14 @@ static int discard_part(struct cli *cli, const struct part *x, struct errmsg *ms
 	buf_init(&body, CLI_TEXT_MAX);
 	json_begin(&w, &body);
 	json_printf(&w, "{'Paths':[%s]}", x->path);
-	struct archive_exchange job = {
+	struct volume_tar_exchange job = {
 		.title = x->host,
 		.path = arena_printf(a, "%s/discard?node=%s&prune=1", path, x->node_id),
 		.body = buf_slice(&body),
 		.write = ignore_output,
 		.is_quiet = 1,
 	};
-	const int err = archive_exchange(cli, &job, msg);
+	const int err = volume_tar_exchange(cli, &job, msg);
 
 	buf_done(&body);
 	return err;
@@ -219,7 +219,7 @@ static int look_at_removal(void *context, struct arena *a, struct errmsg *msg)
 {
 	const struct removal *r = context;
 	struct shown_volume s;
-	const int err = show_read(r->cli, a, r->part->volume, &s, msg);
+	const int err = volume_show_read(r->cli, a, r->part->volume, &s, msg);
 	const struct volume_holder *h = err == 0 ? volume_holder(&s.v, r->part->node_id) : NULL;
 
 	return !h || h->standing != HOLDER_DOOMED;
@@ -231,8 +231,8 @@ static void remove_empty_volume(struct cli *cli, const struct part *x)
 	const char *path = cli_path(cli->arena, VOLUMES_PATH "/%s?node=%s&prune=1",
 				    node_volumes_ref(cli, cli->arena, x->volume), x->node_id);
 	struct removal removal = { cli, x };
-	const struct waiting loop = { cli, look_at_removal, &removal,
-				      .limit_ms = WAITING_STALL_MS };
+	const struct waiting_loop loop = { cli, look_at_removal, &removal,
+					   .limit_ms = WAITING_STALL_MS };
 	struct errmsg ignored = { "" };
 
 	if (cli_send(cli, "DELETE", path, SLICE(""), &ignored) == 0)
@@ -265,9 +265,9 @@ static int delete_parts(struct pruning *p)
 	return status;
 }
 
-int pruning_run(struct cli *cli)
+int volume_prune_run(struct cli *cli)
 {
-	const struct pruning_options *o = cli->options;
+	const struct volume_prune_options *o = cli->options;
 	struct pruning p = { cli, .query = "?measure=1" };
 	struct errmsg msg = { "" };
 	enum rows_form form;

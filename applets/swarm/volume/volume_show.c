@@ -1,12 +1,12 @@
-/* Implements show.h. The leader has sizes only after it has asked the nodes, so both commands first
+/* Implements volume_show.h. The leader has sizes only after it has asked the nodes, so both commands first
  * order a measurement and then read until it has ended. */
-#include "applets/swarm/volume/show.h"
+#include "applets/swarm/volume/volume_show.h"
 #include <stdlib.h>
 #include <string.h>
 #include "applets/lib/cli/inspect.h"
 #include "applets/lib/cli/node_volumes.h"
 #include "base/timefmt.h"
-#include "applets/lib/model/kept.h"
+#include "applets/lib/model/persistent.h"
 
 enum { HOSTS_SHOWN = 3, THOUSAND = 1000 };
 /* The table has no column from LEFT on: scripts read those with --format. */
@@ -19,7 +19,7 @@ static const struct column columns[COLUMNS] = {
 	{ "EXTRA", "Extra" },	   { "FORMER", "Former" },
 };
 
-const char *show_size(struct arena *a, uint64_t bytes)
+const char *volume_show_size(struct arena *a, uint64_t bytes)
 {
 	static const char *const units[] = { "kB", "MB", "GB", "TB", "PB", "EB" };
 	uint64_t tenths = bytes / (THOUSAND / 10);
@@ -39,8 +39,8 @@ static int decode_volume(struct arena *a, const struct json *object, struct show
 	return model_decode(a, &volume_table, MODEL_API, object, &out->v, msg);
 }
 
-int show_read(struct cli *cli, struct arena *a, const char *name, struct shown_volume *out,
-	      struct errmsg *msg)
+int volume_show_read(struct cli *cli, struct arena *a, const char *name, struct shown_volume *out,
+		     struct errmsg *msg)
 {
 	struct cli_request r = { .path = cli_path(a, "/swarm/volumes/%s",
 						  node_volumes_ref(cli, a, name)) };
@@ -50,7 +50,7 @@ int show_read(struct cli *cli, struct arena *a, const char *name, struct shown_v
 	return err < 0 ? err : decode_volume(a, object, out, msg);
 }
 
-int show_check_version(struct cli *cli, struct errmsg *msg)
+int volume_show_check_version(struct cli *cli, struct errmsg *msg)
 {
 	const char *path = cli_path(cli->arena, "/swarm/volumes?filters=%s", "{\"name\":[\"-\"]}");
 	const struct json *none = NULL;
@@ -88,7 +88,7 @@ static const char *name_holder(struct arena *a, const struct json *h, int with_s
 	if (with_size && member_is(h, "Standing", "unsorted"))
 		return arena_printf(a, "%s (may be newer)", host);
 	if (with_size && json_to_u64(json_get(h, "Bytes"), &bytes) == 0)
-		return arena_printf(a, "%s (%s)", host, show_size(a, bytes));
+		return arena_printf(a, "%s (%s)", host, volume_show_size(a, bytes));
 	return host;
 }
 
@@ -144,7 +144,8 @@ static void fill_hosts(struct arena *a, const struct shown_volume *s, const char
 		/* After a task has run there, the last report may be too old to tell. */
 		int is_marked = json_to_u64(json_get(h, "Generation"), &mark) == 0 && mark;
 		int has_data = (is_marked || !json_is_true(json_get(h, "Empty"))) &&
-			       !json_is_true(json_get(h, "Shared")) && !kept_is_tie(s->v.name);
+			       !json_is_true(json_get(h, "Shared")) &&
+			       !persistent_is_tie(s->v.name);
 
 		if (!is_home && member_is(h, "NodeState", "removed"))
 			continue;
@@ -159,7 +160,7 @@ static void fill_hosts(struct arena *a, const struct shown_volume *s, const char
 			count_host(a, &left, h, 1);
 	}
 	row[HOST] = name_hosts(a, &counted);
-	row[SIZE] = counted.is_measured ? show_size(a, counted.bytes) : "";
+	row[SIZE] = counted.is_measured ? volume_show_size(a, counted.bytes) : "";
 	row[LEFT] = name_hosts(a, &left);
 	if (*displaced)
 		row[LEFT] = join_word(a, row[LEFT], displaced);
@@ -175,7 +176,7 @@ static const char *name_former_contents(struct arena *a, const struct json *volu
 		uint64_t bytes = 0;
 
 		if (json_to_u64(json_get(h, "FormerBytes"), &bytes) == 0)
-			host = arena_printf(a, "%s (%s)", host, show_size(a, bytes));
+			host = arena_printf(a, "%s (%s)", host, volume_show_size(a, bytes));
 		if (json_count(json_get(h, "Displaced")) && !member_is(h, "NodeState", "removed"))
 			text = join_word(a, text, host);
 	}
@@ -201,7 +202,7 @@ static const char *name_old_data(struct arena *a, const struct json *volume, con
 		if (member_is(h, "Standing", "unsorted"))
 			host = name_holder(a, h, 1);
 		else if (own.is_measured && member_is(h, "Host", host))
-			host = arena_printf(a, "%s (%s)", host, show_size(a, own.bytes));
+			host = arena_printf(a, "%s (%s)", host, volume_show_size(a, own.bytes));
 		hosts.text = join_word(a, hosts.text, host);
 	}
 	return all ? name_hosts(a, &hosts) : left;
@@ -222,7 +223,7 @@ static const char *name_users(struct arena *a, const struct json *volume)
 	return text;
 }
 
-const char *show_copy(struct cli *cli, const struct shown_volume *s)
+const char *volume_show_copy(struct cli *cli, const struct shown_volume *s)
 {
 	const struct volume_copy *copy = s->v.copy;
 	const char *failing = copy && copy->err && *copy->err ? " (failing)" : "";
@@ -244,7 +245,7 @@ const char *show_copy(struct cli *cli, const struct shown_volume *s)
 			    failing);
 }
 
-const char *show_backup(struct cli *cli, const struct json *backup)
+const char *volume_show_backup(struct cli *cli, const struct json *backup)
 {
 	struct arena *a = cli->arena;
 	int is_failing = *json_text(a, backup, "Err") || *json_text(a, backup, "RepositoryErr");
@@ -264,8 +265,8 @@ static void fill_volume_row(struct cli *cli, const struct shown_volume *s, const
 
 	row[NAME] = s->v.name ? s->v.name : "";
 	row[USERS] = name_users(a, s->json);
-	row[COPY] = show_copy(cli, s);
-	row[BACKUP] = show_backup(cli, json_get(s->json, "Backup"));
+	row[COPY] = volume_show_copy(cli, s);
+	row[BACKUP] = volume_show_backup(cli, json_get(s->json, "Backup"));
 	row[STATE] = json_text(a, s->json, "State");
 	if (s->v.move && member_is(s->json, "State", "moving"))
 		row[STATE] = arena_printf(a, "moving to %s", json_text(a, s->json, "MoveHost"));
@@ -273,7 +274,7 @@ static void fill_volume_row(struct cli *cli, const struct shown_volume *s, const
 	row[OLD] = name_old_data(a, s->json, row[LEFT]);
 	row[FORMER] = name_former_contents(a, s->json);
 	row[EXTRA] = json_to_u64(json_get(s->json, "ExtraBytes"), &bytes) == 0 ?
-			     show_size(a, bytes) :
+			     volume_show_size(a, bytes) :
 			     "";
 }
 
@@ -335,7 +336,7 @@ static int write_volume_list(struct cli *cli, const struct json *array, enum row
 		if (err < 0)
 			return err;
 		shown = json_get(e, "Backup") && shown < LEFT ? LEFT : shown;
-		if (form == ROWS_QUIET && kept_path(all[n - 1].v.name))
+		if (form == ROWS_QUIET && persistent_path(all[n - 1].v.name))
 			n--; /* scripts pass these names to the engine */
 	}
 	qsort(all, n, sizeof(*all), compare_volumes);
@@ -355,14 +356,14 @@ static int write_volume_list(struct cli *cli, const struct json *array, enum row
 	return 0;
 }
 
-int show_list(struct cli *cli)
+int volume_show_list(struct cli *cli)
 {
 	static const char *const keys[] = { "name", "node", "service", NULL };
 	const struct rows_options *o = cli->options;
 	struct errmsg msg = { "" };
 
 	if ((o->quiet > 0 || node_volumes_measure(cli, "/swarm/volumes") == ERR_NOT_FOUND) &&
-	    show_check_version(cli, &msg) < 0)
+	    volume_show_check_version(cli, &msg) < 0)
 		return cli_failed(cli, &msg);
 	return cli_list(cli, "/swarm/volumes", keys, write_volume_list);
 }
@@ -392,7 +393,7 @@ static void write_old_data(struct arena *a, const struct json *volume, struct bu
 		uint64_t bytes = 0;
 
 		if (json_to_u64(json_get(e, "Bytes"), &bytes) == 0)
-			text = arena_printf(a, "%s (%s)", text, show_size(a, bytes));
+			text = arena_printf(a, "%s (%s)", text, volume_show_size(a, bytes));
 		write_fact(out, "Old data:",
 			   arena_printf(a, "%s%s%s: %s", text, *path ? ", in " : "", path,
 					*spared ? spared : "'swarmbox volume prune' deletes it"));
@@ -411,7 +412,7 @@ static const char *measure_copies(struct arena *a, const struct json *volume)
 		if (json_to_u64(json_get(h, "FormerBytes"), &former) == 0)
 			bytes -= former < bytes ? former : bytes;
 	}
-	return bytes ? arena_printf(a, "%s on all hosts", show_size(a, bytes)) : "";
+	return bytes ? arena_printf(a, "%s on all hosts", volume_show_size(a, bytes)) : "";
 }
 
 static int write_volume_summary(struct cli *cli, const struct json *object, struct buf *out,
@@ -450,11 +451,11 @@ static int write_volume_summary(struct cli *cli, const struct json *object, stru
 	return 0;
 }
 
-int show_details(struct cli *cli)
+int volume_show_details(struct cli *cli)
 {
 	struct errmsg msg = { "" };
 
-	if (show_check_version(cli, &msg) < 0)
+	if (volume_show_check_version(cli, &msg) < 0)
 		return cli_failed(cli, &msg);
 	return inspect_run(cli, measured_path, write_volume_summary);
 }
@@ -470,18 +471,18 @@ static void add_users(struct arena *a, struct strings *names, const struct shown
 	}
 }
 
-struct strings show_users_of_set(struct cli *cli, const char *name)
+struct strings volume_show_users_of_set(struct cli *cli, const char *name)
 {
 	struct errmsg ignored = { "" }; /* a volume that is gone has no users */
 	struct shown_volume s, other;
 	struct strings names = { 0 };
 
-	if (show_read(cli, cli->arena, name, &s, &ignored) < 0)
+	if (volume_show_read(cli, cli->arena, name, &s, &ignored) < 0)
 		return names;
 	add_users(cli->arena, &names, &s);
 	for (uint32_t i = 0; i < s.v.set.count; i++) {
 		if (!slice_is(slice_of(s.v.name), s.v.set.items[i]) &&
-		    show_read(cli, cli->arena, s.v.set.items[i], &other, &ignored) == 0)
+		    volume_show_read(cli, cli->arena, s.v.set.items[i], &other, &ignored) == 0)
 			add_users(cli->arena, &names, &other);
 	}
 	return names;

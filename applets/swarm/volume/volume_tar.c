@@ -1,17 +1,17 @@
 /*
- * Implements archive.h. manager/api/archive.h describes the requests.
+ * Implements volume_tar.h. api/volumes/archive.h describes the requests.
  *
  * An export reads the archive while it writes it: so it knows whether the archive is whole, and how
  * to mark a broken one in a pipe. An import sends its input from inside the answer's first piece,
  * over a second connection. The node says nothing meanwhile, unless it gives up.
  */
-#include "applets/swarm/volume/archive.h"
+#include "applets/swarm/volume/volume_tar.h"
 #include "applets/lib/cli/feed.h"
 #include "applets/lib/cli/node_volumes.h"
 #include "applets/lib/cli/stream.h"
 #include "applets/lib/cli/waiting.h"
-#include "applets/swarm/volume/restarts.h"
-#include "applets/swarm/volume/show.h"
+#include "applets/swarm/volume/await_restart.h"
+#include "applets/swarm/volume/volume_show.h"
 #include "codec/base64.h"
 #include "codec/tar.h"
 #include "applets/lib/model/session.h"
@@ -28,10 +28,10 @@ enum {
 	  placeholder_, \
 	  NULL, \
 	  help_, \
-	  offsetof(struct archive_options, member), \
+	  offsetof(struct volume_tar_options, member), \
 	  NULL }
 
-const struct option archive_export_options[] = {
+const struct option volume_tar_export_options[] = {
 	ROW('f', "force", OPTION_FLAG, force, NULL, "Replace an existing file"),
 	ROW(0, "node", OPTION_STRING, node, "HOST",
 	    "Export that host's data (default: the volume's host)"),
@@ -40,7 +40,7 @@ const struct option archive_export_options[] = {
 	{ .name = NULL },
 };
 
-const struct option archive_import_options[] = {
+const struct option volume_tar_import_options[] = {
 	ROW(0, "node", OPTION_STRING, node, "HOST", "The host for a volume that has none yet"),
 	ROW('q', "quiet", OPTION_FLAG, quiet, NULL, "Do not show progress"),
 	ROW(0, "strip-components", OPTION_COUNT, strip, NULL,
@@ -50,11 +50,11 @@ const struct option archive_import_options[] = {
 
 struct archive_run {
 	struct cli *cli;
-	const struct archive_options *options;
+	const struct volume_tar_options *options;
 	const char *volume;
 	int imports;
 	int is_copy; /* the node reads a folder of its own */
-	const struct archive_exchange
+	const struct volume_tar_exchange
 		*exchange; /* has the input, in place of the stream; or NULL */
 	const char *id, *node_id, *host; /* from the answer's first line; NULL before it */
 	struct feed_answer answer;
@@ -96,9 +96,10 @@ static void count_archive_bytes(void *context, size_t n)
 	x->shown_ms = cli->now_ms(cli);
 	erase_progress(x);
 	arena_init(&a);
-	const char *total = x->size ? arena_printf(&a, " of %s", show_size(&a, x->size)) : "";
+	const char *total =
+		x->size ? arena_printf(&a, " of %s", volume_show_size(&a, x->size)) : "";
 
-	cli_printf(cli, CLI_ERR, "%s: %s%s%s", x->volume, show_size(&a, x->done), total,
+	cli_printf(cli, CLI_ERR, "%s: %s%s%s", x->volume, volume_show_size(&a, x->done), total,
 		   cli->err_is_tty ? "" : "\n");
 	arena_done(&a);
 	x->is_drawn = cli->err_is_tty;
@@ -279,9 +280,9 @@ static int export_archive(struct archive_run *x)
 	return err;
 }
 
-int archive_export_run(struct cli *cli)
+int volume_tar_export_run(struct cli *cli)
 {
-	const struct archive_options *o = cli->options;
+	const struct volume_tar_options *o = cli->options;
 	struct archive_run x = { .cli = cli, .options = o, .volume = cli->args[0] };
 	const char *file = cli->arg_count > 1 ? cli->args[1] : o->output;
 	int err;
@@ -299,7 +300,7 @@ int archive_export_run(struct cli *cli)
 		return cli_fail(cli, "%s%s", x.why.text,
 				x.done ? "; the archive is not complete" : "");
 	tell_stage(&x, arena_printf(cli->arena, "exported %s from %s",
-				    show_size(cli->arena, x.done), x.host));
+				    volume_show_size(cli->arena, x.done), x.host));
 	return 0;
 }
 
@@ -309,7 +310,7 @@ static int look_at_import(void *context, struct arena *a, struct errmsg *msg)
 {
 	const struct archive_run *x = context;
 	struct shown_volume s;
-	const int err = show_read(x->cli, a, x->volume, &s, msg);
+	const int err = volume_show_read(x->cli, a, x->volume, &s, msg);
 
 	if (err < 0)
 		return err;
@@ -329,8 +330,8 @@ static int look_at_import(void *context, struct arena *a, struct errmsg *msg)
 static int await_import(struct archive_run *x, struct errmsg *msg)
 {
 	struct cli *cli = x->cli;
-	const struct waiting loop = { cli, look_at_import, x, .is_eager = 1,
-				      .outlasts_elections = 1 };
+	const struct waiting_loop loop = { cli, look_at_import, x, .is_eager = 1,
+					   .outlasts_elections = 1 };
 	int got = waiting_run(&loop, &x->why);
 
 	if (got == 0)
@@ -358,9 +359,9 @@ static int import_staged(struct archive_run *x, struct errmsg *msg)
 	return await_import(x, msg);
 }
 
-int archive_import_run(struct cli *cli)
+int volume_tar_import_run(struct cli *cli)
 {
-	const struct archive_options *o = cli->options;
+	const struct volume_tar_options *o = cli->options;
 	struct archive_run x = { .cli = cli, .options = o, .volume = cli->args[0], .imports = 1 };
 	struct arena *a = cli->arena;
 	struct errmsg msg = { "" };
@@ -379,16 +380,16 @@ int archive_import_run(struct cli *cli)
 		return cli_fail(cli, "%s%s", x.why.text, x.id ? "; the volume is unchanged" : "");
 	if (import_staged(&x, &msg) < 0)
 		return cli_failed(cli, &msg);
-	tell_stage(&x, arena_printf(a, "imported %s on %s", show_size(a, x.done), x.host));
-	restarts_await_volume(cli, x.volume, o->quiet == OPTION_YES);
+	tell_stage(&x, arena_printf(a, "imported %s on %s", volume_show_size(a, x.done), x.host));
+	await_restart_of_volume(cli, x.volume, o->quiet == OPTION_YES);
 	return 0;
 }
 
 /* ---- for other commands ---- */
 
-int archive_exchange(struct cli *cli, struct archive_exchange *e, struct errmsg *msg)
+int volume_tar_exchange(struct cli *cli, struct volume_tar_exchange *e, struct errmsg *msg)
 {
-	const struct archive_options o = { .quiet = e->is_quiet };
+	const struct volume_tar_options o = { .quiet = e->is_quiet };
 	struct archive_run x = { cli,		&o,
 				 e->title,	.imports = !e->write,
 				 .exchange = e, .size = e->size };
@@ -398,10 +399,10 @@ int archive_exchange(struct cli *cli, struct archive_exchange *e, struct errmsg 
 	return err < 0 ? errmsg_set(msg, err, "%s", x.why.text) : 0;
 }
 
-int archive_copy_folder(struct cli *cli, const char *node_id, const char *from, const char *volume,
-			int is_quiet, struct errmsg *msg)
+int volume_tar_copy_folder(struct cli *cli, const char *node_id, const char *from,
+			   const char *volume, int is_quiet, struct errmsg *msg)
 {
-	const struct archive_options o = { .quiet = is_quiet };
+	const struct volume_tar_options o = { .quiet = is_quiet };
 	struct archive_run x = { cli, &o, volume, .imports = 1, .is_copy = 1 };
 	const char *path = cli_path(cli->arena, "/swarm/volumes/%s/stage?node=%s&from=%s",
 				    node_volumes_ref(cli, cli->arena, volume), node_id, from);

@@ -1,25 +1,25 @@
-/* archive.h - `volume export` and `volume import`. Pure.
+/* volume_tar.h - `volume export` and `volume import`. Pure.
  *
  * An archive passes through the leader. Over `ssh://`, OpenSSH passes at most 2 MiB in each round
  * trip. docs/reference/volumes.md has the limits.
  */
-#ifndef SB_APPLETS_VOLUME_ARCHIVE_H
-#define SB_APPLETS_VOLUME_ARCHIVE_H
+#ifndef SB_APPLETS_SWARM_VOLUME_VOLUME_TAR_H
+#define SB_APPLETS_SWARM_VOLUME_VOLUME_TAR_H
 #include "applets/lib/cli/cli.h"
 
-struct archive_options {
+struct volume_tar_options {
 	const char *node, *output;
 	struct option_number strip;
 	int force, quiet;
 };
 
-extern const struct option archive_export_options[], archive_import_options[];
+extern const struct option volume_tar_export_options[], volume_tar_import_options[];
 
-int archive_export_run(struct cli *cli);
-int archive_import_run(struct cli *cli);
+int volume_tar_export_run(struct cli *cli);
+int volume_tar_import_run(struct cli *cli);
 
 /* A node's job that takes an input like an import, or has an output like an export. */
-struct archive_exchange {
+struct volume_tar_exchange {
 	const char *title; /* of the lines of progress */
 	const char *path; /* of the request */
 	struct slice body;
@@ -35,8 +35,8 @@ struct archive_exchange {
 };
 
 /* Each returns 0, or an error with msg. */
-int archive_exchange(struct cli *cli, struct archive_exchange *e, struct errmsg *msg);
+int volume_tar_exchange(struct cli *cli, struct volume_tar_exchange *e, struct errmsg *msg);
 /* Imports a folder of a node into a volume on that node. */
-int archive_copy_folder(struct cli *cli, const char *node_id, const char *from, const char *volume,
-			int is_quiet, struct errmsg *msg);
+int volume_tar_copy_folder(struct cli *cli, const char *node_id, const char *from,
+			   const char *volume, int is_quiet, struct errmsg *msg);
 #endif

@@ -1,4 +1,4 @@
-// Logs in, and keeps a copy of the swarm's objects (GET /swarm/view, manager/monitor/private.h).
+// Logs in, and keeps a copy of the swarm's objects (GET /swarm/view, manager/health/private.h).
 
 const emptySwarm = () =>
 	Object.fromEntries(

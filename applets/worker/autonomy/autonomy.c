@@ -96,17 +96,17 @@ static uint64_t hash_lasting_tasks(const struct autonomy *a)
 	for (struct map_entry *e = map_first(&a->tasks->all); e; e = map_next(e)) {
 		const struct worker_task *t = e->value;
 
-		if (!kept_outlasts_boot(a->tasks, t))
+		if (!restartable_outlasts_boot(a->tasks, t))
 			continue;
 		const struct restart_policy *p = t->spec->spec.restart_policy;
 
 		if (p && p->max_attempts && !(p->window && *p->window))
-			hash = hash_task_fact(hash, t, t->kept.run.restarts);
+			hash = hash_task_fact(hash, t, t->restart.run.restarts);
 		hash = hash_task_fact(hash, t, t->spec->wish ? t->spec->wish->serial : 0);
 		hash = hash_task_fact(hash, t,
-				      (kept_is_at_rest(t) ? 4U : 0U) |
-					      (kept_find_wish(t) ? 2U : 0U) |
-					      (t->kept.run.started_at ? 1U : 0U));
+				      (restartable_is_at_rest(t) ? 4U : 0U) |
+					      (restartable_find_desired_state(t) ? 2U : 0U) |
+					      (t->restart.run.started_at ? 1U : 0U));
 	}
 	return hash;
 }
@@ -181,7 +181,7 @@ static void update_stored_order(struct autonomy *a, struct session_order *order)
 		m->tasks.count = !t || !t->spec;
 	}
 	if (m && m->complete)
-		checks_list(a->duties, &m->transfers);
+		start_checks_list(a->duties, &m->transfers);
 	for (uint32_t i = 0; m && i < m->netmap.count; i++)
 		m->netmap.items[i] = own_records_amend(a->tasks, m->netmap.items[i], false);
 }

@@ -9,11 +9,11 @@ bool own_records_is_open(const struct worker_task *t, bool is_last)
 {
 	if (!t || !t->running || task_must_halt(t))
 		return false;
-	const struct task_run *run = &t->kept.run;
+	const struct task_run *run = &t->restart.run;
 
-	return (t->kept.is_in_place && is_last) ||
+	return (t->restart.is_in_place && is_last) ||
 	       (run->activity == ACTIVITY_UP && !run->is_in_hook &&
-		(run->health == CHECKUP_NONE || run->health == CHECKUP_HEALTHY));
+		(run->health == HEALTH_STATUS_NONE || run->health == HEALTH_STATUS_HEALTHY));
 }
 
 /* entry: the service in the network to which its published ports lead. */

@@ -42,7 +42,7 @@ static void add_payload_lines(const struct autonomy *a, const struct list *refer
 static void add_task_line(const struct worker_task *t, struct buf *out)
 {
 	struct container_status container = { .container_id = t->container, .pid = t->pid };
-	struct task_run run = t->kept.run;
+	struct task_run run = t->restart.run;
 	struct task task = *t->spec;
 
 	task.meta = (struct meta){ .id = t->id, .created_at = task.meta.created_at };
@@ -64,7 +64,7 @@ static struct list list_lasting_duties(const struct autonomy *a, struct strings 
 	struct list all = { 0 };
 	uint32_t count = 0;
 
-	checks_list(a->duties, &all);
+	start_checks_list(a->duties, &all);
 	for (uint32_t i = 0; i < all.count; i++) {
 		const struct transfer *x = LIST_AT(&all, struct transfer, i);
 
@@ -114,7 +114,7 @@ void stored_orders_build(struct autonomy *a, struct buf *out)
 		const struct worker_task *t = e->value;
 
 		/* Without managers, the next daemon would not know whose end a task awaits. */
-		if (!kept_outlasts_boot(a->tasks, t) || strings_have(&fenced, t->id) ||
+		if (!restartable_outlasts_boot(a->tasks, t) || strings_have(&fenced, t->id) ||
 		    !t->spec->spec.container_spec || t->writes.awaited[0])
 			continue;
 		add_payload_lines(a, &t->spec->spec.container_spec->secrets, &payloads, out);

@@ -2,7 +2,7 @@
  * manager orders it and no container on this node uses them. See bridges.h. */
 #include "applets/worker/bridges/bridges.h"
 #include <string.h>
-#include "applets/worker/bridges/leftovers.h"
+#include "applets/worker/bridges/leftover_bridges.h"
 #include "applets/worker/network/private.h"
 #include "base/mem.h"
 #include "applets/lib/engine/bridge.h"
@@ -90,7 +90,7 @@ void bridge_assign(struct bridges *bridges, const struct network *spec)
 	n->generation = bridges->session->generation;
 	n->removed = bridges->session->leaving;
 	if (!n->removed)
-		leftovers_clear_stuck(bridges, n);
+		leftover_bridges_clear_stuck(bridges, n);
 	bridges->is_due = 1;
 }
 
@@ -314,7 +314,7 @@ static void set_made_for(struct bridges *bridges, struct task_bridge *n, const c
 
 static void forget_bridge(struct bridges *bridges, struct task_bridge *n)
 {
-	leftovers_clear_stuck(bridges, n);
+	leftover_bridges_clear_stuck(bridges, n);
 	set_made_for(bridges, n, n->id);
 	problems_clear(&bridges->step->problems, PROBLEM_NETWORK_MTU, bridge_shown_name(n));
 	map_remove(&bridges->all, slice_of(n->id));
@@ -407,7 +407,7 @@ static const char *find_host_conflict(struct bridges *bridges, const struct task
 static int create_bridge(struct bridges *bridges, struct task_bridge *n)
 {
 	const struct network_spec *spec = &n->spec->spec;
-	const struct task_bridge *leftover = leftovers_find_overlap(bridges, n);
+	const struct task_bridge *leftover = leftover_bridges_find_overlap(bridges, n);
 	const uint32_t mtu = data_plane_mtu(bridges->plane, network_mtu(spec),
 					    encryption_made_for_tunnel(n->spec), spec->enable_ipv6);
 	struct arena *a = bridges->step->arena;
@@ -417,7 +417,7 @@ static int create_bridge(struct bridges *bridges, struct task_bridge *n)
 		worker_retry_at(bridges->step, n->retry_ms);
 		return 0;
 	}
-	const char *why = leftover ? leftovers_blame(a, leftover) : find_host_conflict(bridges, n);
+	const char *why = leftover ? leftover_bridges_blame(a, leftover) : find_host_conflict(bridges, n);
 
 	if (why) {
 		bridge_refused(bridges, n, why);
@@ -491,7 +491,7 @@ static int next_bridge_call(struct bridges *bridges, struct task_bridge *n)
 		return 0;
 	if (n->removed || is_due_for_renewal(bridges, n)) {
 		n->is_unrestored = 0;
-		n->was_vacant = leftovers_is_vacant(bridges, n);
+		n->was_vacant = leftover_bridges_is_vacant(bridges, n);
 		n->presence = NET_UNKNOWN;	/* a task that needs it now must wait until it is
 						 * removed */
 		return ask_for_bridge(bridges, n, NET_REMOVE, bridge_remove_request(a, n->name));
@@ -516,10 +516,10 @@ void bridge_pump(struct bridges *bridges)
 	if (bridges->busy || bridges->engine->state != ENGINE_UP)
 		return;
 	if (bridges->step->now_ms >= bridges->held_ms)
-		leftovers_review(bridges);
+		leftover_bridges_review(bridges);
 	if (!bridges->is_due)
 		return;
-	leftovers_reuse(bridges);
+	leftover_bridges_reuse(bridges);
 	for (e = map_first(&bridges->all); e; e = after) {
 		after = map_next(e);
 		if (next_bridge_call(bridges, e->value))
@@ -557,7 +557,7 @@ static void saw_namesake(struct bridges *bridges, struct task_bridge *n, const s
 	else if (!bridge_is_assigned(n) || !has_waited_enough(n, other))
 		bridge_try_later(bridges, n);
 	else if (other->is_inherited && b->has_containers)	/* they may do the tasks' work */
-		bridge_refused(bridges, n, leftovers_blame(bridges->step->arena, other));
+		bridge_refused(bridges, n, leftover_bridges_blame(bridges->step->arena, other));
 	else
 		n->name = bridge_spare_name(&n->arena, bridge_name(&n->arena, n->spec), n->id);
 	n->presence = NET_ABSENT;
@@ -667,7 +667,7 @@ static void bridge_removed(struct bridges *bridges, struct task_bridge *n,
 		return;
 	}
 	if (n->removed && n->was_vacant)
-		leftovers_note_stuck(bridges, n,
+		leftover_bridges_note_stuck(bridges, n,
 				     docker_error(bridges->step->arena, ev->status, ev->body));
 	if (n->removed || is_due_for_mtu(bridges, n))
 		bridge_try_later(bridges, n);

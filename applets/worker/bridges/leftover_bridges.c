@@ -1,8 +1,8 @@
-/* Keeps bridges that the engine cannot remove out of the way of new networks. See leftovers.h.
+/* Keeps bridges that the engine cannot remove out of the way of new networks. See leftover_bridges.h.
  *
  * Easy to get wrong: the engine also refuses a removal while one of our own containers is left.
  * That ends by itself, and is no problem. */
-#include "applets/worker/bridges/leftovers.h"
+#include "applets/worker/bridges/leftover_bridges.h"
 #include <string.h>
 #include "applets/worker/network/host.h"
 
@@ -13,7 +13,8 @@ static bool is_leftover(const struct task_bridge *n)
 	return !bridge_is_assigned(n) && n->presence != NET_ABSENT;
 }
 
-struct task_bridge *leftovers_find_overlap(struct bridges *bridges, const struct task_bridge *n)
+struct task_bridge *leftover_bridges_find_overlap(struct bridges *bridges,
+						  const struct task_bridge *n)
 {
 	for (struct map_entry *e = map_first(&bridges->all); e; e = map_next(e)) {
 		struct task_bridge *other = e->value;
@@ -26,7 +27,7 @@ struct task_bridge *leftovers_find_overlap(struct bridges *bridges, const struct
 }
 
 /* The networks of a container without an assigned task are not known. */
-bool leftovers_is_vacant(const struct bridges *bridges, const struct task_bridge *n)
+bool leftover_bridges_is_vacant(const struct bridges *bridges, const struct task_bridge *n)
 {
 	for (struct map_entry *e = map_first(&bridges->tasks->all); e; e = map_next(e)) {
 		const struct worker_task *t = e->value;
@@ -54,7 +55,7 @@ static void hold_subnet(struct bridges *bridges, const char *subnet)
 static void hold_unknown_bridges(struct bridges *bridges)
 {
 	struct arena *a = bridges->step->arena;
-	const struct labels routes = routes_of_bridges(bridges->plane, a);
+	const struct labels routes = host_routes_of_bridges(bridges->plane, a);
 	struct map known;
 
 	map_init(&known);
@@ -74,7 +75,7 @@ static void hold_unknown_bridges(struct bridges *bridges)
 	map_done(&known);
 }
 
-void leftovers_review(struct bridges *bridges)
+void leftover_bridges_review(struct bridges *bridges)
 {
 	bridges->held_ms = bridges->step->now_ms + ENGINE_CHECK_MS;
 	arena_done(&bridges->held_arena);
@@ -89,7 +90,7 @@ void leftovers_review(struct bridges *bridges)
 	hold_unknown_bridges(bridges);
 }
 
-struct strings leftovers_add_to_routes(const struct bridges *bridges, struct strings routes)
+struct strings leftover_bridges_add_to_routes(const struct bridges *bridges, struct strings routes)
 {
 	const struct strings *held = &bridges->held_subnets;
 	struct strings all = { NULL, 0 };
@@ -107,7 +108,7 @@ struct strings leftovers_add_to_routes(const struct bridges *bridges, struct str
 
 /* ---- stuck bridges ---- */
 
-void leftovers_note_stuck(struct bridges *bridges, struct task_bridge *n, const char *why)
+void leftover_bridges_note_stuck(struct bridges *bridges, struct task_bridge *n, const char *why)
 {
 	problems_set(&bridges->step->problems, PROBLEM_LEFTOVER_NETWORK, n->name, why);
 	if (n->is_stuck)
@@ -115,19 +116,19 @@ void leftovers_note_stuck(struct bridges *bridges, struct task_bridge *n, const 
 	n->is_stuck = 1;
 	effects_log(bridges->step->fx, LOG_WARNING, "the engine cannot remove network %s: %s",
 		    n->name, why);
-	leftovers_review(bridges);
+	leftover_bridges_review(bridges);
 }
 
-void leftovers_clear_stuck(struct bridges *bridges, struct task_bridge *n)
+void leftover_bridges_clear_stuck(struct bridges *bridges, struct task_bridge *n)
 {
 	if (!n->is_stuck)
 		return;
 	n->is_stuck = 0;
 	problems_clear(&bridges->step->problems, PROBLEM_LEFTOVER_NETWORK, n->name);
-	leftovers_review(bridges);
+	leftover_bridges_review(bridges);
 }
 
-bool leftovers_are_all_stuck(const struct bridges *bridges)
+bool leftover_bridges_are_all_stuck(const struct bridges *bridges)
 {
 	for (struct map_entry *e = map_first(&bridges->all); e; e = map_next(e)) {
 		if (!((const struct task_bridge *)e->value)->is_stuck)
@@ -174,14 +175,14 @@ static bool may_reuse(const struct bridges *bridges, const struct task_bridge *n
 	return leftover->is_stuck || has_containers(bridges, n);
 }
 
-void leftovers_reuse(struct bridges *bridges)
+void leftover_bridges_reuse(struct bridges *bridges)
 {
 	for (struct map_entry *e = map_first(&bridges->all); e; e = map_next(e)) {
 		struct task_bridge *n = e->value;
 
 		if (!bridge_is_assigned(n) || n->presence == NET_PRESENT)
 			continue;
-		struct task_bridge *leftover = leftovers_find_overlap(bridges, n);
+		struct task_bridge *leftover = leftover_bridges_find_overlap(bridges, n);
 
 		if (!leftover || !may_reuse(bridges, n, leftover))
 			continue;
@@ -193,7 +194,7 @@ void leftovers_reuse(struct bridges *bridges)
 
 /* ---- words for tasks ---- */
 
-const char *leftovers_blame(struct arena *a, const struct task_bridge *leftover)
+const char *leftover_bridges_blame(struct arena *a, const struct task_bridge *leftover)
 {
 	if (leftover->is_inherited)
 		return arena_printf(a,
@@ -212,11 +213,11 @@ const char *leftovers_blame(struct arena *a, const struct task_bridge *leftover)
 /* Returns why the engine lacks n. */
 static const char *explain_absence(struct bridges *bridges, const struct task_bridge *n)
 {
-	const struct task_bridge *other = leftovers_find_overlap(bridges, n);
+	const struct task_bridge *other = leftover_bridges_find_overlap(bridges, n);
 	struct arena *a = bridges->step->arena;
 
 	if (other)
-		return leftovers_blame(a, other);
+		return leftover_bridges_blame(a, other);
 	for (struct map_entry *e = map_first(&bridges->all); e; e = map_next(e)) {
 		other = e->value;
 		if (other != n && other->presence != NET_ABSENT &&
@@ -226,7 +227,7 @@ static const char *explain_absence(struct bridges *bridges, const struct task_br
 	return "the engine has not created it yet";
 }
 
-const char *leftovers_explain_wait(struct bridges *bridges, const struct task *t)
+const char *leftover_bridges_explain_wait(struct bridges *bridges, const struct task *t)
 {
 	const struct network_attachment *all = t->networks_attachments.items;
 

@@ -1,4 +1,4 @@
-/* leftovers.h - bridges that the engine still has, although their networks have left. Pure.
+/* leftover_bridges.h - bridges that the engine still has, although their networks have left. Pure.
  *
  * The engine refuses to remove a bridge while any container is in it, and Docker also after it has
  * miscounted them (moby/moby#42119). Such a stuck bridge keeps its name and its subnet:
@@ -7,28 +7,29 @@
  * - A network with the same name and another subnet takes a spare name in the engine.
  * - A network with the same name and layout reuses the bridge, as under Compose.
  * - Any other network in that subnet is refused. */
-#ifndef SB_APPLETS_WORKER_LEFTOVERS_H
-#define SB_APPLETS_WORKER_LEFTOVERS_H
+#ifndef SB_APPLETS_WORKER_BRIDGES_LEFTOVER_BRIDGES_H
+#define SB_APPLETS_WORKER_BRIDGES_LEFTOVER_BRIDGES_H
 #include "applets/worker/bridges/bridges.h"
 
 /* Returns a leftover whose subnet overlaps n's, or NULL. */
-struct task_bridge *leftovers_find_overlap(struct bridges *bridges, const struct task_bridge *n);
+struct task_bridge *leftover_bridges_find_overlap(struct bridges *bridges,
+						  const struct task_bridge *n);
 /* Returns true if no task of this node may have a container in n. */
-bool leftovers_is_vacant(const struct bridges *bridges, const struct task_bridge *n);
+bool leftover_bridges_is_vacant(const struct bridges *bridges, const struct task_bridge *n);
 /* Notes the engine's reason for not removing a vacant bridge. */
-void leftovers_note_stuck(struct bridges *bridges, struct task_bridge *n, const char *why);
+void leftover_bridges_note_stuck(struct bridges *bridges, struct task_bridge *n, const char *why);
 /* Ends that, if n is stuck: it is gone, or in use again. */
-void leftovers_clear_stuck(struct bridges *bridges, struct task_bridge *n);
+void leftover_bridges_clear_stuck(struct bridges *bridges, struct task_bridge *n);
 /* Lets the networks that may do so reuse leftovers. No call may be in progress. */
-void leftovers_reuse(struct bridges *bridges);
+void leftover_bridges_reuse(struct bridges *bridges);
 /* Renews held_subnets, which include the bridges that only the kernel shows, and sets held_ms. */
-void leftovers_review(struct bridges *bridges);
+void leftover_bridges_review(struct bridges *bridges);
 /* Returns the host's routes and held_subnets, valid in this step. */
-struct strings leftovers_add_to_routes(const struct bridges *bridges, struct strings routes);
+struct strings leftover_bridges_add_to_routes(const struct bridges *bridges, struct strings routes);
 /* Returns true if the node has no bridge left that its engine can remove. */
-bool leftovers_are_all_stuck(const struct bridges *bridges);
+bool leftover_bridges_are_all_stuck(const struct bridges *bridges);
 /* Returns, in a, why the leftover keeps a network from being created. */
-const char *leftovers_blame(struct arena *a, const struct task_bridge *leftover);
+const char *leftover_bridges_blame(struct arena *a, const struct task_bridge *leftover);
 /* Returns why one of the task's networks does not exist yet, valid in this step; or NULL. */
-const char *leftovers_explain_wait(struct bridges *bridges, const struct task *t);
+const char *leftover_bridges_explain_wait(struct bridges *bridges, const struct task *t);
 #endif

@@ -22,7 +22,7 @@
 #include "applets/worker/clients/clients.h"
 #include <stdio.h>
 #include <string.h>
-#include "applets/worker/clients/kept_place.h"
+#include "applets/worker/clients/reconnect.h"
 #include "base/id.h"
 #include "base/mem.h"
 #include "codec/json.h"
@@ -65,7 +65,7 @@ struct attach_request {
 	uint32_t looked;		/* how many of `named` are known to be the swarm's */
 	struct strings resting_in;	/* that container's networks, if it is stopped */
 	enum rejoining rejoining;
-	struct kept_place kept;		/* of the container to connect */
+	struct reconnect kept;		/* of the container to connect */
 	int passed;			/* the engine has received the request */
 	/* The engine's request if the client disconnects a container; else its method is NULL. */
 	struct docker_request leave;
@@ -369,7 +369,7 @@ static uint64_t granted_mac(struct attach_requests *attach, struct attach_reques
 		return r->kept.mac;
 	if (!container_mac_is_free(container_mac_parse(text), address))
 		why = "it is not valid, or belongs to another address or a node";
-	else if (r->container ? !kept_place_can_set_mac(attach->bridges) :
+	else if (r->container ? !reconnect_can_set_mac(attach->bridges) :
 				host_networks_has_one_mac(attach->bridges) && !is_first)
 		why = "this engine sets it only when it creates a container in its first network";
 	else
@@ -460,7 +460,7 @@ static void pass_attach(struct attach_requests *attach, struct attach_request *r
 		items[i] = *LIST_AT(&t->spec->networks_attachments, struct network_attachment, 0);
 	}
 	const char *conflict =
-		r->container ? kept_place_find_conflict(&r->kept, a, r->name, items) : NULL;
+		r->container ? reconnect_find_conflict(&r->kept, a, r->name, items) : NULL;
 
 	if (conflict) {
 		refuse_attach(attach, r, 403, conflict);
@@ -612,7 +612,7 @@ static void saw_attached_name(struct attach_requests *attach, struct attach_requ
 	for (uint32_t i = 0; i < c.networks.count && c.state != CONTAINER_RUNNING; i++)
 		r->resting_in = strings_with(&r->arena, &r->resting_in,
 					     arena_str(&r->arena, slice_of(c.networks.items[i])));
-	const char *why = kept_place_decide(&r->kept, &r->arena, attach->bridges, &c,
+	const char *why = reconnect_decide(&r->kept, &r->arena, attach->bridges, &c,
 					    r->wanted.items[0], asked_endpoint(r, 0));
 
 	if (why)

@@ -23,9 +23,9 @@ static const struct task *see_task_here(struct arena *a, const struct worker_tas
 	if (t->spec) {
 		*seen = *t->spec;
 		seen->status = (struct task_status){ .state = t->state, .causes = t->err_causes };
-		if (kept_applies(t)) {
+		if (restartable_applies(t)) {
 			seen->status.run = arena_new(a, sizeof(*seen->status.run));
-			*seen->status.run = t->kept.run;
+			*seen->status.run = t->restart.run;
 		}
 	} else {
 		/* Only the order counts: an assignment removes all tasks without a spec. */

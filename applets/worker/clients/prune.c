@@ -6,7 +6,7 @@
 #include "applets/worker/clients/prune_request.h"
 #include "base/mem.h"
 #include "http/url.h"
-#include "applets/lib/model/kept.h"
+#include "applets/lib/model/persistent.h"
 
 enum {
 	API_PRUNE_ALL = 142, /* from this version on, Docker spares named volumes without `all` */
@@ -218,7 +218,8 @@ static int matches_prune(struct pruner *pruner, const struct json *volume)
 	if (pruner->engine->versions.is_podman)
 		return takes_named_volumes(pruner) ||
 		       !volume_name_is_valid(json_text(pruner->step->arena, volume, "Name"));
-	if (!takes_named_volumes(pruner) && !json_get(json_get(volume, "Labels"), KEPT_IMAGE_LABEL))
+	if (!takes_named_volumes(pruner) &&
+	    !json_get(json_get(volume, "Labels"), PERSISTENT_IMAGE_LABEL))
 		return 0;
 	return slice_is(json_string(json_get(volume, "Driver")), "local") &&
 	       !json_count(json_get(volume, "Options"));

@@ -1,13 +1,13 @@
-/* Decides what a container keeps when it is connected to its network again. See kept_place.h.
+/* Decides what a container keeps when it is connected to its network again. See reconnect.h.
  *
  * Easy to get wrong: Docker before 25 keeps one MAC address with the container. Later versions keep
  * each with its endpoint, and so lose it when the container is disconnected. */
-#include "applets/worker/clients/kept_place.h"
+#include "applets/worker/clients/reconnect.h"
 #include <string.h>
 
 enum { API_CONNECT_MAC = 154 }; /* older engines ignore the MacAddress in a request to connect */
 
-bool kept_place_can_set_mac(const struct bridges *bridges)
+bool reconnect_can_set_mac(const struct bridges *bridges)
 {
 	const struct docker_versions *v = &bridges->engine->versions;
 
@@ -76,9 +76,9 @@ static bool needs_same_address(const struct json *asked, struct slice address, u
 	return ipv4_parse(address, &number) == 0 && fixed_mac == container_mac_derived(number);
 }
 
-const char *kept_place_decide(struct kept_place *out, struct arena *a,
-			      const struct bridges *bridges, const struct container *c,
-			      const char *network, const struct json *asked)
+const char *reconnect_decide(struct reconnect *out, struct arena *a, const struct bridges *bridges,
+			     const struct container *c, const char *network,
+			     const struct json *asked)
 {
 	const struct worker_task *t = find_former_task(bridges, c->id, network);
 
@@ -95,7 +95,7 @@ const char *kept_place_decide(struct kept_place *out, struct arena *a,
 
 	out->mac = find_own_mac(t, c);
 	const bool would_lose_mac =
-		out->mac && out->mac != out->fixed_mac && !kept_place_can_set_mac(bridges);
+		out->mac && out->mac != out->fixed_mac && !reconnect_can_set_mac(bridges);
 
 	if (would_lose_mac && needs_new_endpoint(asked, address, out->mac))
 		return arena_printf(a,
@@ -112,8 +112,8 @@ const char *kept_place_decide(struct kept_place *out, struct arena *a,
 	return NULL;
 }
 
-const char *kept_place_find_conflict(const struct kept_place *kept, struct arena *a,
-				     const char *name, const struct network_attachment *n)
+const char *reconnect_find_conflict(const struct reconnect *kept, struct arena *a, const char *name,
+				    const struct network_attachment *n)
 {
 	char own[IPV4_TEXT_MAX];
 	struct slice rest = slice_of(n->addresses.items[0]);

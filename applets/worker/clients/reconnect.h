@@ -1,13 +1,13 @@
-/* kept_place.h - what a stopped container keeps when a client connects it to a network of the swarm
+/* reconnect.h - what a stopped container keeps when a client connects it to a network of the swarm
  * that it has already: its own MAC address, and its address if the client names that, or its MAC
  * address needs it. Pure. attach.c acts on it. */
-#ifndef SB_APPLETS_WORKER_CLIENTS_KEPT_PLACE_H
-#define SB_APPLETS_WORKER_CLIENTS_KEPT_PLACE_H
+#ifndef SB_APPLETS_WORKER_CLIENTS_RECONNECT_H
+#define SB_APPLETS_WORKER_CLIENTS_RECONNECT_H
 #include "applets/worker/bridges/bridges.h"
 #include "codec/json.h"
 #include "applets/lib/engine/container.h"
 
-struct kept_place {
+struct reconnect {
 	const char *address; /* NULL: it gets a new one */
 	const char *task; /* the id of the task that owns `address` */
 	uint64_t mac; /* the user's own MAC address there, or 0 */
@@ -17,13 +17,13 @@ struct kept_place {
 };
 
 /* Returns true if the engine obeys the MAC address in a request to connect. */
-bool kept_place_can_set_mac(const struct bridges *bridges);
+bool reconnect_can_set_mac(const struct bridges *bridges);
 /* Fills in a zeroed `out`, with texts in a. network: its name or id in the swarm; asked: the
  * client's EndpointConfig, or NULL. Returns why the request is refused, or NULL. */
-const char *kept_place_decide(struct kept_place *out, struct arena *a,
-			      const struct bridges *bridges, const struct container *c,
-			      const char *network, const struct json *asked);
+const char *reconnect_decide(struct reconnect *out, struct arena *a, const struct bridges *bridges,
+			     const struct container *c, const char *network,
+			     const struct json *asked);
 /* Returns why the container with that name cannot have n's address, or NULL. */
-const char *kept_place_find_conflict(const struct kept_place *kept, struct arena *a,
-				     const char *name, const struct network_attachment *n);
+const char *reconnect_find_conflict(const struct reconnect *kept, struct arena *a, const char *name,
+				    const struct network_attachment *n);
 #endif

@@ -2,22 +2,22 @@
 #include "applets/worker/engine/engine.h"
 #include <assert.h>
 
-struct call *call_add(struct worker_engine *engine, enum call_kind kind, void *owner)
+struct engine_request *call_add(struct worker_engine *engine, enum call_kind kind, void *owner)
 {
-	struct call *c = engine->calls;
+	struct engine_request *c = engine->calls;
 
 	while (c->id) {
 		c++;
 		assert(c < engine->calls + WORKER_CALLS_ALL);
 	}
-	*c = (struct call){ .id = ++engine->step->last_id, .kind = kind, .owner = owner };
+	*c = (struct engine_request){ .id = ++engine->step->last_id, .kind = kind, .owner = owner };
 	return c;
 }
 
 uint64_t call_start(struct worker_engine *engine, enum call_kind kind, void *owner,
 		    const struct docker_request *request, int more)
 {
-	struct call *c = call_add(engine, kind, owner);
+	struct engine_request *c = call_add(engine, kind, owner);
 	struct effect_engine_call *x;
 
 	x = &effects_add(engine->step->fx, EFFECT_ENGINE_CALL)->engine_call;
@@ -34,7 +34,7 @@ uint64_t call_start(struct worker_engine *engine, enum call_kind kind, void *own
 	return c->id;
 }
 
-struct call *call_find(struct worker_engine *engine, uint64_t id)
+struct engine_request *call_find(struct worker_engine *engine, uint64_t id)
 {
 	for (size_t i = 0; id && i < WORKER_CALLS_ALL; i++) {
 		if (engine->calls[i].id == id)
@@ -43,19 +43,19 @@ struct call *call_find(struct worker_engine *engine, uint64_t id)
 	return NULL;
 }
 
-struct call call_end(struct worker_engine *engine, struct call *c)
+struct engine_request call_end(struct worker_engine *engine, struct engine_request *c)
 {
-	struct call was = *c;
+	struct engine_request was = *c;
 
 	if (was.kind == CALL_TASK)
 		was.slow ? engine->slow-- : engine->quick--;
-	*c = (struct call){ 0 };
+	*c = (struct engine_request){ 0 };
 	return was;
 }
 
 void call_cancel(struct worker_engine *engine, uint64_t id)
 {
-	struct call *c = call_find(engine, id);
+	struct engine_request *c = call_find(engine, id);
 
 	if (!c)
 		return;

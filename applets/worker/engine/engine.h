@@ -4,9 +4,9 @@
  * cancelled call is ignored. Calls only step/. */
 #ifndef SB_APPLETS_WORKER_ENGINE_H
 #define SB_APPLETS_WORKER_ENGINE_H
-#include "applets/worker/step/context.h"
+#include "applets/worker/step_context.h"
 #include "applets/lib/engine/container.h"
-#include "applets/lib/model/ration.h"
+#include "applets/lib/model/quota.h"
 
 enum {
 	/* Calls that keep the engine busy: more of them would only wait inside the engine (for
@@ -15,9 +15,9 @@ enum {
 	/* Calls that mostly wait: stops, with a grace period each. A further stop begins only when
 	 * one has ended, so this lies above the size of a large project. */
 	WORKER_SLOW_MAX = 256,
-	WORKER_LOGS_MAX = RATION_LOGS_MAX, /* log streams, with one connection each */
-	WORKER_COMMANDS_MAX = RATION_COMMANDS_MAX, /* users' commands, with two calls each */
-	WORKER_ARCHIVES_MAX = RATION_ARCHIVES_MAX, /* of these, archives, with a process each */
+	WORKER_LOGS_MAX = QUOTA_LOGS_MAX, /* log streams, with one connection each */
+	WORKER_COMMANDS_MAX = QUOTA_COMMANDS_MAX, /* users' commands, with two calls each */
+	WORKER_ARCHIVES_MAX = QUOTA_ARCHIVES_MAX, /* of these, archives, with a process each */
 	WORKER_ATTACHES_MAX = 16, /* calls for clients' containers */
 	/* Measurements of tasks at once. An engine before API 1.41 takes a second for each. */
 	WORKER_MEASURES_MAX = 8,
@@ -42,12 +42,12 @@ enum call_kind {
 	CALL_RETAINED,
 	CALL_INFO,
 	CALL_HOST_NETWORKS,
-	CALL_STRAYS,
+	CALL_UNMANAGED,
 	CALL_OLD_CONTAINER,
 	CALL_ARCHIVE, /* a plain connection: to an archive's job, or of a client to the engine */
 };
 
-struct call {
+struct engine_request {
 	uint64_t id;
 	enum call_kind kind;
 	int slow;
@@ -90,7 +90,7 @@ struct worker_engine {
 	struct arena description_arena;
 	struct node_description description;
 	int described;
-	struct call calls[WORKER_CALLS_ALL];
+	struct engine_request calls[WORKER_CALLS_ALL];
 	unsigned quick, slow; /* number of calls for tasks */
 };
 
@@ -103,14 +103,14 @@ uint64_t call_start(struct worker_engine *engine, enum call_kind kind, void *own
 uint64_t call_start_task(struct worker_engine *engine, void *task,
 			 const struct docker_request *request, int is_slow);
 /* Only enters a call into the table. There must be room. */
-struct call *call_add(struct worker_engine *engine, enum call_kind kind, void *owner);
+struct engine_request *call_add(struct worker_engine *engine, enum call_kind kind, void *owner);
 void call_cancel(struct worker_engine *engine, uint64_t id);
 /* Cancels all calls for this owner, which is about to be freed. */
 void call_forget(struct worker_engine *engine, const void *owner);
 /* Returns the call, or NULL if it was cancelled. */
-struct call *call_find(struct worker_engine *engine, uint64_t id);
+struct engine_request *call_find(struct worker_engine *engine, uint64_t id);
 /* Removes an answered call from the table and returns it. */
-struct call call_end(struct worker_engine *engine, struct call *c);
+struct engine_request call_end(struct worker_engine *engine, struct engine_request *c);
 void call_cancel_all(struct worker_engine *engine);
 
 /* ---- engine_state.c: its health and description ---- */

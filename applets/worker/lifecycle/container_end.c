@@ -10,26 +10,26 @@ enum {
 	LOST_EXIT = 255, /* Docker's, for a process that is gone when it starts */
 };
 
-void ends_as_asked(struct lifecycle *life, struct worker_task *t)
+void container_end_as_asked(struct lifecycle *life, struct worker_task *t)
 {
 	group_members_explain_end(t);
 	task_observe(life->tasks, t, TASK_SHUTDOWN);
 	task_to(life->tasks, t, PHASE_DEAD);
 }
 
-void ends_blameless(struct lifecycle *life, struct worker_task *t, const char *why)
+void container_end_blameless(struct lifecycle *life, struct worker_task *t, const char *why)
 {
 	if (!task_has_failed(t))
 		t->err_causes = CAUSE_INTERRUPTED | CAUSE_OTHER;
 	task_fail(life->tasks, t, "%s", why);
 }
 
-void ends_without_container(struct lifecycle *life, struct worker_task *t)
+void container_end_without_container(struct lifecycle *life, struct worker_task *t)
 {
 	twins_await(life->tasks, t);
-	t->kept.run.stays_stopped |= t->kept.run.activity == ACTIVITY_STOPPED;
-	if (task_desired(t) >= TASK_SHUTDOWN || task_has_lost_owner(t) || kept_is_at_rest(t))
-		ends_as_asked(life, t);
+	t->restart.run.stays_stopped |= t->restart.run.activity == ACTIVITY_STOPPED;
+	if (task_desired(t) >= TASK_SHUTDOWN || task_has_lost_owner(t) || restartable_is_at_rest(t))
+		container_end_as_asked(life, t);
 	else
 		task_fail(life->tasks, t, "No such container: %s",
 			  t->spec ? task_name(life->step->arena, t->spec) : t->id);
@@ -41,10 +41,10 @@ static int was_interrupted(const struct lifecycle *life, const struct worker_tas
 	int is_killed = c->exit_code == KILLED_EXIT || c->exit_code == TERMINATED_EXIT;
 	int64_t since = life->engine->since_ns;
 
-	if (context_exit_reason(life->step) == EXIT_REASON_SHUTDOWN &&
-	    (t->is_evicted || t->kept.is_signalled || is_killed))
+	if (step_context_exit_reason(life->step) == EXIT_REASON_SHUTDOWN &&
+	    (t->is_evicted || t->restart.is_signalled || is_killed))
 		return 1;
-	if (t->kept.is_watched || c->out_of_memory)
+	if (t->restart.is_watched || c->out_of_memory)
 		return 0;
 	/* A host without a battery boots with its clock set back, and finds no time server. */
 	if (life->session->is_recalled && (is_killed || c->finished_at > life->step->wall_ns))
@@ -59,23 +59,24 @@ static enum end_kind judge_end(const struct lifecycle *life, const struct worker
 {
 	if (t->unhealthy)
 		return END_UNHEALTHY;
-	if (t->kept.halt != END_UNHEALTHY && was_interrupted(life, t, c))
+	if (t->restart.halt != END_UNHEALTHY && was_interrupted(life, t, c))
 		return END_INTERRUPTED;
-	if (t->kept.halt)
-		return t->kept.halt;
-	return t->kept.is_in_place && (t->kept.is_signalled || c->is_stopped_by_user) ?
+	if (t->restart.halt)
+		return t->restart.halt;
+	return t->restart.is_in_place && (t->restart.is_signalled || c->is_stopped_by_user) ?
 		       END_BY_HAND :
 		       END_OWN;
 }
 
-void ends_note(const struct lifecycle *life, struct worker_task *t, const struct container *c)
+void container_end_note(const struct lifecycle *life, struct worker_task *t,
+			const struct container *c)
 {
-	t->kept.end = judge_end(life, t, c);
-	if (t->kept.end == END_OWN && c->exit_code == KILLED_EXIT && !t->kept.is_signalled)
+	t->restart.end = judge_end(life, t, c);
+	if (t->restart.end == END_OWN && c->exit_code == KILLED_EXIT && !t->restart.is_signalled)
 		t->sigkill_ms = life->step->now_ms;
 }
 
-const char *ends_describe(struct lifecycle *life, const struct container *c)
+const char *container_end_describe(struct lifecycle *life, const struct container *c)
 {
 	const char *more = !c->error && c->out_of_memory ? "out of memory" : c->error;
 
@@ -83,25 +84,26 @@ const char *ends_describe(struct lifecycle *life, const struct container *c)
 			    (long long)c->exit_code, more ? ": " : "", more ? more : "");
 }
 
-void ends_finish(struct lifecycle *life, struct worker_task *t, const struct container *c)
+void container_end_finish(struct lifecycle *life, struct worker_task *t, const struct container *c)
 {
 	/* Its end may be older than the order to stop. */
-	int is_asked =
-		task_desired(t) >= TASK_SHUTDOWN && (t->kept.is_in_place || !kept_is_waiting(t));
+	int is_asked = task_desired(t) >= TASK_SHUTDOWN &&
+		       (t->restart.is_in_place || !restartable_is_waiting(t));
 
-	if (!task_has_failed(t) && !t->kept.is_in_place && t->kept.end == END_ORDERED)
+	if (!task_has_failed(t) && !t->restart.is_in_place && t->restart.end == END_ORDERED)
 		t->err_causes = CAUSE_OWNER_ENDED;
 	if (t->is_evicted)
-		ends_blameless(life, t, life->session->leaving ? LEAVING_TEXT : HOST_SHUTDOWN_TEXT);
-	else if (t->kept.end == END_UNHEALTHY && !t->kept.is_in_place)
+		container_end_blameless(life, t,
+					life->session->leaving ? LEAVING_TEXT : HOST_SHUTDOWN_TEXT);
+	else if (t->restart.end == END_UNHEALTHY && !t->restart.is_in_place)
 		task_fail(life->tasks, t, /* as in Docker's own swarm */
 			  "task: non-zero exit (%d): dockerexec: unhealthy container", KILLED_EXIT);
 	else if (is_asked || task_has_lost_owner(t))
-		ends_as_asked(life, t);
-	else if (t->kept.end == END_INTERRUPTED)
-		ends_blameless(life, t, "its engine or host has stopped");
+		container_end_as_asked(life, t);
+	else if (t->restart.end == END_INTERRUPTED)
+		container_end_blameless(life, t, "its engine or host has stopped");
 	else if (c->exit_code)
-		task_fail(life->tasks, t, "%s", ends_describe(life, c));
+		task_fail(life->tasks, t, "%s", container_end_describe(life, c));
 	else
 		task_observe(life->tasks, t, TASK_COMPLETE);
 	task_to(life->tasks, t, PHASE_DEAD);

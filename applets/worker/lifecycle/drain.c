@@ -31,8 +31,8 @@ int drain_must_wait(struct task_drain *drain, struct worker_task *t)
 	if (drain->session->leaving || t->unhealthy || task_has_failed(t) || !at ||
 	    !at->networks_attachments.count)
 		return 0;
-	if (t->kept.halt && !task_must_stop(t) &&
-	    !(kept_find_wish(t) &&
+	if (t->restart.halt && !task_must_stop(t) &&
+	    !(restartable_find_desired_state(t) &&
 	      data_plane_has_other_open(drain->plane, at->service_id, at->meta.id)))
 		return 0;
 	if (!t->stop_ms) {

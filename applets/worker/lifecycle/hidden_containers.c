@@ -6,7 +6,7 @@
 
 enum { HIDDEN_LOOK_MS = 1000 };
 
-void hidden_ask_processes(struct lifecycle *life)
+void hidden_containers_ask_processes(struct lifecycle *life)
 {
 	struct buf lines;
 
@@ -39,7 +39,7 @@ static void note_living_process(struct lifecycle *life, struct worker_task *t)
 	t->running = t->ran = 1;
 	t->presence = PRESENCE_HIDDEN;
 	if (!task_has_failed(t) && !one_writer_may_write(life->tasks, t))
-		ends_without_container(life, t);
+		container_end_without_container(life, t);
 }
 
 /* A container that only a list lacks may yet come with the engine's disk: PHASE_HELD decides. */
@@ -50,12 +50,12 @@ static void note_ended_process(struct lifecycle *life, struct worker_task *t)
 	t->presence = PRESENCE_KNOWN;
 	bridge_recheck(life->bridges);
 	if (t->phase == PHASE_INSPECT)
-		ends_without_container(life, t);
+		container_end_without_container(life, t);
 	else
 		task_hold(life->tasks, t);
 }
 
-void hidden_take_processes(struct lifecycle *life, struct slice living)
+void hidden_containers_take_processes(struct lifecycle *life, struct slice living)
 {
 	if (life->step->now_ms >= life->look_ms)
 		life->look_ms = life->step->now_ms + HIDDEN_LOOK_MS;

@@ -20,7 +20,7 @@ enum {
 /* Returns the hook that is due, or NULL. Skips hooks that another replica runs. */
 static const struct hook *find_due_hook(struct lifecycle *life, struct worker_task *t)
 {
-	struct hook_progress *p = &t->kept.hook;
+	struct hook_progress *p = &t->restart.hook;
 	const struct list all = hooks_of_spec(life->step->arena, &t->spec->spec).at[p->stage];
 
 	for (; p->index < all.count; p->index++) {
@@ -34,7 +34,7 @@ static const struct hook *find_due_hook(struct lifecycle *life, struct worker_ta
 
 static int begin_hook(struct lifecycle *life, struct worker_task *t)
 {
-	struct hook_progress *p = &t->kept.hook;
+	struct hook_progress *p = &t->restart.hook;
 
 	if (!find_due_hook(life, t))
 		return 0;
@@ -48,25 +48,25 @@ static int begin_hook(struct lifecycle *life, struct worker_task *t)
 
 static int is_stage_wanted(const struct worker_task *t, enum hook_stage stage)
 {
-	const struct task_wish *wish = kept_find_wish(t);
-	int is_stopped = task_must_stop(t) || (wish && wish->kind == WISH_STOP);
+	const struct desired_container *wish = restartable_find_desired_state(t);
+	int is_stopped = task_must_stop(t) || (wish && wish->kind == DESIRED_STOP);
 
-	if (t->kept.is_fenced)
+	if (t->restart.is_fenced)
 		return 0;
 	if (stage == HOOK_PRE_STOP)
-		return (is_stopped || wish) && t->kept.run.activity == ACTIVITY_UP;
+		return (is_stopped || wish) && t->restart.run.activity == ACTIVITY_UP;
 	if (stage == HOOK_POST_START)
-		return t->kept.run.is_in_hook && !task_must_halt(t) &&
-		       !(wish && wish->kind != WISH_START);
-	return !is_stopped && (!t->ran || (wish && wish->kind == WISH_START)) &&
+		return t->restart.run.is_in_hook && !task_must_halt(t) &&
+		       !(wish && wish->kind != DESIRED_START);
+	return !is_stopped && (!t->ran || (wish && wish->kind == DESIRED_START)) &&
 	       !settings_of_container(t->spec->spec.container_spec).is_one_off;
 }
 
 int hook_calls_begin(struct lifecycle *life, struct worker_task *t, enum hook_stage stage)
 {
-	struct hook_progress *p = &t->kept.hook;
+	struct hook_progress *p = &t->restart.hook;
 
-	if (!t->kept.is_in_place || !is_stage_wanted(t, stage))
+	if (!t->restart.is_in_place || !is_stage_wanted(t, stage))
 		return 0;
 	if (p->stage != stage) {
 		*p = (struct hook_progress){ .stage = stage };
@@ -78,23 +78,23 @@ int hook_calls_begin(struct lifecycle *life, struct worker_task *t, enum hook_st
 /* Continues with the next hook, or with the task. */
 static void finish_hook(struct lifecycle *life, struct worker_task *t)
 {
-	struct hook_progress *p = &t->kept.hook;
+	struct hook_progress *p = &t->restart.hook;
 
 	p->index = p->has_failed ? UINT32_MAX : p->index + 1;
 	if (begin_hook(life, t))
 		return;
 	if (p->stage == HOOK_PRE_START && p->has_failed)
 		p->index = 0; /* for the next start */
-	t->kept.run.is_in_hook = 0;
+	t->restart.run.is_in_hook = 0;
 	if (p->stage == HOOK_POST_START || p->has_failed)
 		task_changed(life->tasks, t);
-	task_to(life->tasks, t, p->stage == HOOK_PRE_START ? PHASE_KEPT : PHASE_INSPECT);
+	task_to(life->tasks, t, p->stage == HOOK_PRE_START ? PHASE_RESTARTABLE : PHASE_INSPECT);
 }
 
 static void leave_hook(struct lifecycle *life, struct worker_task *t)
 {
-	if (t->kept.hook.stage == HOOK_PRE_START)
-		t->kept.hook.step = HOOK_REMOVE;
+	if (t->restart.hook.stage == HOOK_PRE_START)
+		t->restart.hook.step = HOOK_REMOVE;
 	else
 		finish_hook(life, t);
 }
@@ -102,18 +102,18 @@ static void leave_hook(struct lifecycle *life, struct worker_task *t)
 /* Only a pre_start's failure changes what happens to the container. */
 static void fail_hook(struct lifecycle *life, struct worker_task *t, int64_t code, const char *why)
 {
-	struct kept *k = &t->kept;
+	struct restart_state *k = &t->restart;
 
 	errmsg_set(&k->hook_error, 0, "hook exited with status %lld (%s[%u])%s%s", (long long)code,
 		   hooks_stage_names[k->hook.stage], k->hook.index, *why ? ": " : "", why);
 	effects_log(life->step->fx, LOG_WARNING, "task %s: %s[%u] has failed with status %lld",
 		    t->id, hooks_stage_names[k->hook.stage], k->hook.index, (long long)code);
-	k->hook_wish = t->spec->wish ? t->spec->wish->serial : 0;
+	k->hook_error_serial = t->spec->wish ? t->spec->wish->serial : 0;
 	k->hook.has_failed = 1;
 	if (k->hook.stage == HOOK_PRE_START) {
 		k->run.activity = ACTIVITY_ENDED;
 		k->run.exit_code = code;
-		k->run.fulfilled = k->hook_wish;
+		k->run.fulfilled = k->hook_error_serial;
 	}
 	leave_hook(life, t);
 }
@@ -215,17 +215,17 @@ void hook_calls_go(struct lifecycle *life, struct worker_task *t)
 	struct docker_request r;
 	struct errmsg msg;
 
-	switch (t->kept.hook.step) {
+	switch (t->restart.hook.step) {
 	case HOOK_EXEC:
 		r = exec_hook_request(a, t, h);
 		break;
 	case HOOK_EXEC_START:
-		r = docker_request(a, "POST", 0, "/exec/%s/start", t->kept.hook.exec);
+		r = docker_request(a, "POST", 0, "/exec/%s/start", t->restart.hook.exec);
 		r.body = SLICE("{}");
 		r.hijacks = 1;
 		break;
 	case HOOK_EXEC_INSPECT:
-		r = docker_request(a, "GET", ANSWER_MS, "/exec/%s/json", t->kept.hook.exec);
+		r = docker_request(a, "GET", ANSWER_MS, "/exec/%s/json", t->restart.hook.exec);
 		break;
 	case HOOK_CLEAR:
 	case HOOK_REMOVE:
@@ -264,7 +264,7 @@ void hook_calls_go(struct lifecycle *life, struct worker_task *t)
 
 void hook_calls_data(struct lifecycle *life, struct worker_task *t, struct slice input)
 {
-	struct hook_progress *p = &t->kept.hook;
+	struct hook_progress *p = &t->restart.hook;
 	enum logmux_stream stream;
 	struct slice piece;
 
@@ -275,13 +275,13 @@ void hook_calls_data(struct lifecycle *life, struct worker_task *t, struct slice
 			arena_printf(life->step->arena, "%s %.*s", p->output, SLICE_ARGS(piece));
 
 		snprintf(p->output, sizeof(p->output), "%s",
-			 kept_one_line(life->tasks, slice_of(all)));
+			 restartable_one_line(life->tasks, slice_of(all)));
 	}
 }
 
 static void take_hook_answer(struct lifecycle *life, struct worker_task *t, struct slice body)
 {
-	struct hook_progress *p = &t->kept.hook;
+	struct hook_progress *p = &t->restart.hook;
 	const struct json *root = NULL;
 
 	(void)json_parse(life->step->arena, body, &root, NULL); /* most answers have none */
@@ -333,7 +333,7 @@ static void take_hook_answer(struct lifecycle *life, struct worker_task *t, stru
 void hook_calls_reply(struct lifecycle *life, struct worker_task *t,
 		      const struct event_engine_reply *ev)
 {
-	struct hook_progress *p = &t->kept.hook;
+	struct hook_progress *p = &t->restart.hook;
 
 	if (p->step == HOOK_CLEAR && ev->status == 409) { /* it is being removed */
 		t->retry_ms = life->step->now_ms + LOOK_AGAIN_MS;
@@ -353,9 +353,9 @@ void hook_calls_reply(struct lifecycle *life, struct worker_task *t,
 
 void hook_calls_review(struct lifecycle *life, struct worker_task *t)
 {
-	struct hook_progress *p = &t->kept.hook;
+	struct hook_progress *p = &t->restart.hook;
 
-	if (p->stage == HOOK_PRE_STOP && life->step->now_ms < p->end_ms && !t->kept.is_fenced) {
+	if (p->stage == HOOK_PRE_STOP && life->step->now_ms < p->end_ms && !t->restart.is_fenced) {
 		worker_retry_at(life->step, p->end_ms);
 		return;
 	}
@@ -366,7 +366,7 @@ void hook_calls_review(struct lifecycle *life, struct worker_task *t)
 	call_cancel(life->engine, t->call);
 	t->call = 0;
 	p->has_failed = 1;
-	if (p->stage == HOOK_PRE_STOP && !t->kept.is_fenced)
+	if (p->stage == HOOK_PRE_STOP && !t->restart.is_fenced)
 		fail_hook(life, t, CANNOT_RUN_EXIT, "it takes too long: raise stop_grace_period");
 	else
 		leave_hook(life, t);

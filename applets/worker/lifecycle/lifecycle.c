@@ -6,7 +6,7 @@
 #include <string.h>
 #include "applets/lib/flags/api_mounts.h"
 #include "applets/lib/engine/podman.h"
-#include "applets/lib/model/kept.h"
+#include "applets/lib/model/persistent.h"
 
 enum { RETRY_FIRST_MS = 250, RETRY_MAX_MS = 10000 };
 #define CHECK_INTERVAL_NS INT64_C(30000000000)	/* the engines' default */
@@ -51,13 +51,13 @@ static void container_vanished(struct lifecycle *life, struct worker_task *t)
 	t->running = 0;
 	t->pid = 0;
 	bridge_recheck(life->bridges);
-	ends_without_container(life, t);
+	container_end_without_container(life, t);
 }
 
 static void held_go(struct lifecycle *life, struct worker_task *t)
 {
 	if (!t->spec && !t->removed) {
-		if ((t->kept.is_fenced || life->step->config.is_clone) && t->running)
+		if ((t->restart.is_fenced || life->step->config.is_clone) && t->running)
 			task_to(life->tasks, t, PHASE_STOP);
 		return;
 	}
@@ -68,14 +68,14 @@ static void held_go(struct lifecycle *life, struct worker_task *t)
 	else if (task_has_failed(t))
 		task_to(life->tasks, t, PHASE_DEAD);
 	else if (task_must_stop(t))
-		ends_as_asked(life, t);
+		container_end_as_asked(life, t);
 	else if (is_attachment(t) && attach_is_wanted(life->attach, t->id))
 		prepare_begin(life, t, NEED_NETWORKS);
 	else if (life->session->is_recalled)
 		return;		/* the engine may yet get its disk with the container */
 	else if (is_attachment(t) || t->state >= TASK_READY || t->ran)
 		container_vanished(life, t);
-	else if (t->spec->level > context_level(life->step))
+	else if (t->spec->level > step_context_level(life->step))
 		task_fail(life->tasks, t,
 			  "this node's swarmbox is too old for the service's settings");
 	else
@@ -87,7 +87,7 @@ static void held_go(struct lifecycle *life, struct worker_task *t)
 static void strip_trial(struct arena *a, struct task *t)
 {
 	t->spec = *(struct task_spec *)model_copy(a, &task_spec_table, &t->spec);
-	const struct labels folders = kept_folders(a, t->spec.container_spec);
+	const struct labels folders = persistent_folders(a, t->spec.container_spec);
 	struct list *mounts = &t->spec.container_spec->mounts;
 	uint32_t count = 0;
 
@@ -96,9 +96,9 @@ static void strip_trial(struct arena *a, struct task *t)
 		int is_data = !m->type || !*m->type || strcmp(m->type, "volume") == 0;
 
 		for (uint32_t k = 0; k < folders.count && m->source; k++) {
-			const char *path = kept_path(folders.items[k].key);
+			const char *path = persistent_path(folders.items[k].key);
 
-			is_data |= path && kept_is_within(m->source, path);
+			is_data |= path && host_path_is_within(m->source, path);
 		}
 		if (!is_data)
 			*LIST_AT(mounts, struct mount, count++) = *m;
@@ -202,9 +202,9 @@ static void inspect_go(struct lifecycle *life, struct worker_task *t)
 	struct docker_request request = container_inspect_request(life->step->arena, name);
 
 	t->again = 0;
-	if (life->engine->versions.is_podman && t->kept.is_in_place && t->kept.died_ms)
+	if (life->engine->versions.is_podman && t->restart.is_in_place && t->restart.died_ms)
 		request = container_podman_inspect_request(life->step->arena, name);
-	request.is_fresh = t->kept.is_signalled && !task_must_halt(t);	/* see ends.c */
+	request.is_fresh = t->restart.is_signalled && !task_must_halt(t);	/* see container_end.c */
 	ask_for_task(life, t, request);
 }
 
@@ -234,7 +234,7 @@ static void saw_running(struct lifecycle *life, struct worker_task *t, const str
 
 	/* Others may wait for the start alone (task_has_begun), and the next daemon compares with
 	 * the process that the managers know. */
-	if (t->pid != c->pid && !t->kept.is_in_place)
+	if (t->pid != c->pid && !t->restart.is_in_place)
 		task_changed(life->tasks, t);
 	if (t->pid && t->pid != c->pid)
 		group_members_owner_restarted(life->tasks, t);
@@ -255,16 +255,16 @@ static void saw_running(struct lifecycle *life, struct worker_task *t, const str
 		memcpy(t->ports.items, c->ports.items, c->ports.count * sizeof(struct port_config));
 	if (!task_has_failed(t))
 		task_observe(life->tasks, t, TASK_STARTING);
-	if (has_closed_socket && t->kept.is_in_place)
-		kept_halt(life->tasks, t, END_ORDERED);
+	if (has_closed_socket && t->restart.is_in_place)
+		restartable_halt(life->tasks, t, END_ORDERED);
 	else if (has_closed_socket)
-		ends_blameless(life, t,
+		container_end_blameless(life, t,
 			       "swarmbox has restarted: the mounted docker.sock is closed");
-	if (t->kept.run.health == CHECKUP_UNHEALTHY && !task_must_stop(t) && !t->kept.is_in_place) {
+	if (t->restart.run.health == HEALTH_STATUS_UNHEALTHY && !task_must_stop(t) && !t->restart.is_in_place) {
 		t->unhealthy = 1;
 		task_changed(life->tasks, t);
 	} else if ((c->health == HEALTH_NONE || c->health == HEALTH_HEALTHY) &&
-		   !t->kept.run.is_in_hook) {
+		   !t->restart.run.is_in_hook) {
 		task_observe(life->tasks, t, TASK_RUNNING);
 	}
 	bridge_check_macs(life->bridges, t, c);
@@ -285,12 +285,12 @@ static void saw_exited(struct lifecycle *life, struct worker_task *t, const stru
 		t->exit_code = c->exit_code;
 	}
 	bridge_recheck(life->bridges);
-	if (!t->kept.end)
-		ends_note(life, t, c);
-	if (restarts_keep(life, t, c))
-		task_to(life->tasks, t, PHASE_KEPT);
+	if (!t->restart.end)
+		container_end_note(life, t, c);
+	if (restarts_handle_end(life, t, c))
+		task_to(life->tasks, t, PHASE_RESTARTABLE);
 	else
-		ends_finish(life, t, c);
+		container_end_finish(life, t, c);
 }
 
 static void attached_go(struct lifecycle *life, struct worker_task *t)
@@ -328,7 +328,7 @@ static void saw_container(struct lifecycle *life, struct worker_task *t, const s
 	}
 	restarts_saw_start(life, t, c);
 	/* After a reboot, old versions of Podman call each container created. */
-	switch (c->state == CONTAINER_CREATED && t->kept.run.started_at ? CONTAINER_EXITED :
+	switch (c->state == CONTAINER_CREATED && t->restart.run.started_at ? CONTAINER_EXITED :
 									  c->state) {
 	case CONTAINER_CREATED:
 		t->running = t->ran = 0;
@@ -351,7 +351,7 @@ static void saw_container(struct lifecycle *life, struct worker_task *t, const s
 static int is_only_prepared(const struct worker_task *t)
 {
 	return t->is_new && t->state < TASK_STARTING && !t->ran && !task_has_failed(t) &&
-	       !task_must_stop(t) && !kept_is_at_rest(t) && !is_attachment(t);
+	       !task_must_stop(t) && !restartable_is_at_rest(t) && !is_attachment(t);
 }
 
 static void inspect_reply(struct lifecycle *life, struct worker_task *t,
@@ -395,7 +395,7 @@ static void connect_go(struct lifecycle *life, struct worker_task *t)
 	const struct list *nets = t->spec ? &t->spec->networks_attachments : NULL;
 
 	if (task_must_stop(t)) {
-		ends_as_asked(life, t);
+		container_end_as_asked(life, t);
 	} else if (t->spec && t->spec->is_trial) {
 		task_to(life->tasks, t, PHASE_READY);
 	} else if (nets && t->attached < nets->count) {
@@ -406,7 +406,7 @@ static void connect_go(struct lifecycle *life, struct worker_task *t)
 			     container_connect_request(life->step->arena, t->container, &n));
 	} else {
 		t->has_stale_network = 0;
-		task_to(life->tasks, t, t->kept.is_in_place ? PHASE_KEPT : PHASE_READY);
+		task_to(life->tasks, t, t->restart.is_in_place ? PHASE_RESTARTABLE : PHASE_READY);
 	}
 }
 
@@ -429,9 +429,9 @@ static void connect_reply(struct lifecycle *life, struct worker_task *t,
 static int cancel_start(struct lifecycle *life, struct worker_task *t)
 {
 	if (task_must_stop(t))
-		ends_as_asked(life, t);
+		container_end_as_asked(life, t);
 	else if (restarts_hold_start(life, t))
-		task_to(life->tasks, t, PHASE_KEPT);
+		task_to(life->tasks, t, PHASE_RESTARTABLE);
 	else if (t->phase == PHASE_START && one_writer_hold_task(life->tasks, t))
 		task_to(life->tasks, t, PHASE_READY);
 	else
@@ -466,10 +466,10 @@ static void start_go(struct lifecycle *life, struct worker_task *t)
 {
 	if (cancel_start(life, t))
 		return;
-	t->kept.halt = END_NONE;
-	t->kept.is_signalled = 0;
-	t->kept.died_ms = 0;
-	t->kept.is_watched = t->is_new = 1;
+	t->restart.halt = END_NONE;
+	t->restart.is_signalled = 0;
+	t->restart.died_ms = 0;
+	t->restart.is_watched = t->is_new = 1;
 	task_observe(life->tasks, t, TASK_STARTING);
 	ask_for_task(life, t, container_start_request(life->step->arena, t->container));
 }
@@ -489,7 +489,7 @@ static void start_reply(struct lifecycle *life, struct worker_task *t,
 	if (!t->ran)
 		task_fail(life->tasks, t, "%s", why);
 	else if (ev->status == 404)	/* a prune has taken the container or its network */
-		ends_blameless(life, t, why);
+		container_end_blameless(life, t, why);
 	else
 		restarts_refused(life, t, why);
 }
@@ -534,7 +534,7 @@ static void stop_go(struct lifecycle *life, struct worker_task *t)
 {
 	struct arena *a = life->step->arena;
 
-	if (t->kept.is_paused && life->engine->versions.is_podman)
+	if (t->restart.is_paused && life->engine->versions.is_podman)
 		ask_for_task(life, t, container_unpause_request(a, t->container));
 	else
 		ask_for_task(life, t, container_stop_request(a, t->container, task_grace_ns(t)));
@@ -616,7 +616,7 @@ const struct wphase_row lifecycle_table[PHASE_COUNT] = {
 	[PHASE_CHECK] = { check_go, check_reply },
 	[PHASE_HOOK] = { hook_calls_go, hook_calls_reply },
 	[PHASE_STOP] = { stop_go, stop_reply },
-	[PHASE_KEPT] = { restarts_kept_go, no_reply },
+	[PHASE_RESTARTABLE] = { restarts_go, no_reply },
 	[PHASE_DEAD] = { dead_go, no_reply },
 	[PHASE_REMOVE] = { remove_go, remove_reply },
 	[PHASE_ATTACHED] = { attached_go, attached_reply },

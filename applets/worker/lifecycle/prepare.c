@@ -183,7 +183,7 @@ void prepare_go(struct lifecycle *life, struct worker_task *t)
 	if (t->writing_files) /* they could not be removed yet */
 		return;
 	if (task_must_stop(t) && !t->is_denied) {
-		ends_as_asked(life, t);
+		container_end_as_asked(life, t);
 		return;
 	}
 	for (; t->need < NEED_NOTHING; t->need++) {

@@ -6,7 +6,7 @@
 #include "applets/worker/lifecycle/lifecycle.h"
 #include <string.h>
 #include "base/timefmt.h"
-#include "applets/lib/model/doing.h"
+#include "applets/lib/model/container_state.h"
 #include "applets/lib/model/settings.h"
 
 /* Docker's back-off: it doubles, and begins again after a run of STEADY_MS. */
@@ -31,27 +31,27 @@ static int is_on_its_own(const struct lifecycle *life)
 /* Returns 1 if no successor can be on its way to another node. */
 static int may_start_again(const struct lifecycle *life, const struct worker_task *t)
 {
-	if (context_exit_reason(life->step) == EXIT_REASON_SHUTDOWN)
+	if (step_context_exit_reason(life->step) == EXIT_REASON_SHUTDOWN)
 		return 0;
 	if (is_on_its_own(life))
 		return t->spec->may_restart_alone;
-	return t->kept.is_in_place && has_manager(life) && !t->spec->is_lost &&
+	return t->restart.is_in_place && has_manager(life) && !t->spec->is_lost &&
 	       !life->engine->gave_up;
 }
 
 static void note_wish_done(struct lifecycle *life, struct worker_task *t)
 {
-	t->kept.run.fulfilled = t->spec->wish->serial;
+	t->restart.run.fulfilled = t->spec->wish->serial;
 	life->tasks->is_awaited = 1;
-	if (t->kept.hook_wish != t->kept.run.fulfilled)
-		t->kept.hook_error.text[0] = '\0';
+	if (t->restart.hook_error_serial != t->restart.run.fulfilled)
+		t->restart.hook_error.text[0] = '\0';
 	t->timestamp = life->step->wall_ns;
 	task_changed(life->tasks, t);
 }
 
 static int is_start_wished(const struct worker_task *t)
 {
-	return kept_find_wish(t) && !in_place_is_stopped(t->spec);
+	return restartable_find_desired_state(t) && !in_place_is_stopped(t->spec);
 }
 
 static void forget_start_error(struct worker_task *t)
@@ -64,7 +64,7 @@ static void forget_start_error(struct worker_task *t)
 
 void restarts_saw_start(struct lifecycle *life, struct worker_task *t, const struct container *c)
 {
-	struct kept *k = &t->kept;
+	struct restart_state *k = &t->restart;
 
 	if (c->started_at == k->run.started_at || c->state == CONTAINER_CREATED)
 		return;
@@ -76,7 +76,7 @@ void restarts_saw_start(struct lifecycle *life, struct worker_task *t, const str
 		k->is_in_place && (is_start_wished(t) || !k->run.started_at) &&
 		hooks_of_spec(life->step->arena, &t->spec->spec).at[HOOK_POST_START].count;
 	/* As in Docker, a start by a user or with the engine begins the count again. */
-	if (is_start_wished(t) || kept_is_at_rest(t) ||
+	if (is_start_wished(t) || restartable_is_at_rest(t) ||
 	    (k->is_in_place && k->end == END_INTERRUPTED))
 		k->run.restarts = k->forgiven = k->backoff_ms = k->paid_ms = 0;
 	/* A start that was under way when the wish came lacks the files that the wish brings. */
@@ -87,21 +87,21 @@ void restarts_saw_start(struct lifecycle *life, struct worker_task *t, const str
 	k->run.started_at = c->started_at;
 	k->run.activity = ACTIVITY_UP;
 	k->run.stays_stopped = 0;
-	k->run.health = c->health == HEALTH_NONE ? CHECKUP_NONE : CHECKUP_STARTING;
+	k->run.health = c->health == HEALTH_NONE ? HEALTH_STATUS_NONE : HEALTH_STATUS_STARTING;
 	k->end = END_NONE;
 	if (c->state == CONTAINER_RUNNING)
-		kept_report(life->tasks, t);
+		restartable_report(life->tasks, t);
 }
 
 void restarts_saw_running(struct lifecycle *life, struct worker_task *t, const struct container *c)
 {
 	static const int checkups[] = {
-		[HEALTH_NONE] = CHECKUP_NONE,
-		[HEALTH_STARTING] = CHECKUP_STARTING,
-		[HEALTH_HEALTHY] = CHECKUP_HEALTHY,
-		[HEALTH_UNHEALTHY] = CHECKUP_UNHEALTHY,
+		[HEALTH_NONE] = HEALTH_STATUS_NONE,
+		[HEALTH_STARTING] = HEALTH_STATUS_STARTING,
+		[HEALTH_HEALTHY] = HEALTH_STATUS_HEALTHY,
+		[HEALTH_UNHEALTHY] = HEALTH_STATUS_UNHEALTHY,
 	};
-	struct kept *k = &t->kept;
+	struct restart_state *k = &t->restart;
 	int activity = c->is_paused ? ACTIVITY_PAUSED : ACTIVITY_UP;
 	/* Docker calls a container unhealthy from a pause until its next check. */
 	int health = c->health == HEALTH_UNHEALTHY && (c->is_paused || !c->failed_checks) ?
@@ -117,8 +117,8 @@ void restarts_saw_running(struct lifecycle *life, struct worker_task *t, const s
 		task_changed(life->tasks, t); /* after a pause it may have no run to tell */
 	k->run.activity = activity;
 	k->run.health = health;
-	errmsg_set(&k->health_output, 0, "%s", kept_one_line(life->tasks, c->check_output));
-	kept_report(life->tasks, t);
+	errmsg_set(&k->health_output, 0, "%s", restartable_one_line(life->tasks, c->check_output));
+	restartable_report(life->tasks, t);
 }
 
 /* past_ms: how much of the pause is over already. */
@@ -126,7 +126,7 @@ static void back_off(struct lifecycle *life, struct worker_task *t, int64_t past
 {
 	const struct restart_policy *p = t->spec->spec.restart_policy;
 	int64_t delay = p && p->delay ? *p->delay : RESTART_DELAY_DEFAULT;
-	struct kept *k = &t->kept;
+	struct restart_state *k = &t->restart;
 
 	k->backoff_ms = k->backoff_ms ? 2 * k->backoff_ms : BACKOFF_FIRST_MS;
 	if (k->backoff_ms > BACKOFF_MAX_MS)
@@ -145,7 +145,7 @@ static void back_off(struct lifecycle *life, struct worker_task *t, int64_t past
 static int take_attempt(struct lifecycle *life, struct worker_task *t)
 {
 	const struct restart_policy *p = t->spec->spec.restart_policy;
-	struct kept *k = &t->kept;
+	struct restart_state *k = &t->restart;
 
 	if (!p || (k->is_in_place && k->end == END_UNHEALTHY))
 		return 1;
@@ -163,39 +163,39 @@ static int take_attempt(struct lifecycle *life, struct worker_task *t)
 /* Returns 1 if the program was cut short, and only a user may start it again. */
 static int must_stay_down(const struct worker_task *t)
 {
-	const enum end_kind end = t->kept.end;
+	const enum end_kind end = t->restart.end;
 
 	return (end == END_INTERRUPTED || end == END_ORDERED) && settings_of_kept(t).restarts_never;
 }
 
 static enum activity plan_after_end(struct lifecycle *life, struct worker_task *t)
 {
-	t->kept.due_ms = 0;
+	t->restart.due_ms = 0;
 	if (settings_of_kept(t).is_one_off)
 		return ACTIVITY_ENDED;
 	/* The last daemon may have stopped it for this wish. */
-	if (kept_find_wish(t) && (t->kept.halt || !t->kept.is_watched))
+	if (restartable_find_desired_state(t) && (t->restart.halt || !t->restart.is_watched))
 		return in_place_is_stopped(t->spec) ? ACTIVITY_STOPPED : ACTIVITY_RESTARTING;
 	/* Not ACTIVITY_ENDED: an exit with 0 at the engine's signal would pass for a completion. */
 	if (must_stay_down(t)) {
-		t->kept.run.stays_stopped = 1;
+		t->restart.run.stays_stopped = 1;
 		return ACTIVITY_STOPPED;
 	}
-	switch (t->kept.end) {
+	switch (t->restart.end) {
 	case END_BY_HAND:
-		t->kept.run.stays_stopped =
-			!doing_returns_with_engine(&t->spec->spec, &t->kept.run);
+		t->restart.run.stays_stopped =
+			!container_state_returns_with_engine(&t->spec->spec, &t->restart.run);
 		return ACTIVITY_STOPPED;
 	case END_INTERRUPTED:
-		return t->spec->is_held && t->kept.is_in_place ? ACTIVITY_HELD :
-								 ACTIVITY_RESTARTING;
+		return t->spec->is_held && t->restart.is_in_place ? ACTIVITY_HELD :
+								    ACTIVITY_RESTARTING;
 	case END_OWN:
 	case END_UNHEALTHY:
 		if (!take_attempt(life, t))
 			return ACTIVITY_ENDED;
-		t->kept.run.restarts++;
+		t->restart.run.restarts++;
 		/* The engine tells of an end only after it has removed the interfaces. */
-		back_off(life, t, (life->step->wall_ns - t->kept.run.ended_at) / MS_NS);
+		back_off(life, t, (life->step->wall_ns - t->restart.run.ended_at) / MS_NS);
 		break;
 	case END_NONE:
 	case END_ORDERED:
@@ -204,53 +204,53 @@ static enum activity plan_after_end(struct lifecycle *life, struct worker_task *
 	return ACTIVITY_RESTARTING;
 }
 
-int restarts_keep(struct lifecycle *life, struct worker_task *t, const struct container *c)
+int restarts_handle_end(struct lifecycle *life, struct worker_task *t, const struct container *c)
 {
-	struct kept *k = &t->kept;
+	struct restart_state *k = &t->restart;
 
 	t->unhealthy = 0; /* `end` has it now */
 	if (c->out_of_memory && k->died_ms && life->engine->versions.is_podman)
 		task_problems_killed(life->tasks, t); /* Podman has no event for that */
-	if (!kept_applies(t) || task_must_stop(t))
+	if (!restartable_applies(t) || task_must_stop(t))
 		return 0;
-	if (!kept_is_waiting(t) && !kept_is_at_rest(t)) {
+	if (!restartable_is_waiting(t) && !restartable_is_at_rest(t)) {
 		k->run.exit_code = c->exit_code;
 		/* Podman has the status 0 for a command that a power cut has ended. */
 		if (k->end == END_INTERRUPTED && !c->exit_code && c->finished_at <= c->started_at)
 			k->run.exit_code = UINT8_MAX;
 		k->run.ended_at =
 			c->finished_at > c->started_at ? c->finished_at : life->step->wall_ns;
-		k->run.health = CHECKUP_NONE;
+		k->run.health = HEALTH_STATUS_NONE;
 		if ((k->run.ended_at - c->started_at) / MS_NS >= STEADY_MS)
 			k->backoff_ms = 0;
 		k->run.activity = (int)plan_after_end(life, t);
 		if (k->is_in_place && k->end == END_OWN && c->exit_code &&
 		    k->run.activity != ACTIVITY_STOPPED)
-			errmsg_set(&t->err, 0, "%s", ends_describe(life, c));
+			errmsg_set(&t->err, 0, "%s", container_end_describe(life, c));
 		life->tasks->is_awaited |= settings_of_kept(t).is_one_off;
-		kept_report(life->tasks, t);
+		restartable_report(life->tasks, t);
 	} else if (k->run.activity == ACTIVITY_ENDED && k->run.exit_code && !t->err.text[0] &&
 		   !k->hook_error.text[0]) { /* the last daemon has seen its end */
-		errmsg_set(&t->err, 0, "%s", ends_describe(life, c));
-		kept_report(life->tasks, t);
+		errmsg_set(&t->err, 0, "%s", container_end_describe(life, c));
+		restartable_report(life->tasks, t);
 	}
 	k->halt = END_NONE;
 	k->run.is_in_hook = 0;
 	t->signalled_ms = t->check_ms = t->stop_ms = t->drain_end_ms = 0;
 	task_observe(life->tasks, t, TASK_STARTING);
-	return k->is_in_place || kept_is_waiting(t);
+	return k->is_in_place || restartable_is_waiting(t);
 }
 
 void restarts_refused(struct lifecycle *life, struct worker_task *t, const char *why)
 {
-	if (t->kept.is_in_place) {
+	if (t->restart.is_in_place) {
 		errmsg_set(&t->err, 0, "%s", why);
 		t->err_causes |= CAUSE_START_REFUSED;
 	}
 	if (is_start_wished(t))
 		note_wish_done(life, t);
 	back_off(life, t, 0);
-	kept_report(life->tasks, t);
+	restartable_report(life->tasks, t);
 	task_to(life->tasks, t, PHASE_INSPECT);
 }
 
@@ -258,28 +258,29 @@ void restarts_refused(struct lifecycle *life, struct worker_task *t, const char 
 
 void restarts_review_running(struct lifecycle *life, struct worker_task *t)
 {
-	const struct task_wish *wish = kept_find_wish(t);
+	const struct desired_container *wish = restartable_find_desired_state(t);
 
-	if (!t->kept.is_in_place || t->kept.halt)
+	if (!t->restart.is_in_place || t->restart.halt)
 		return;
-	if (wish && wish->kind == WISH_START)
+	if (wish && wish->kind == DESIRED_START)
 		note_wish_done(life, t);
 	else if (wish)
-		kept_halt(life->tasks, t, END_ORDERED);
-	if (t->kept.run.health == CHECKUP_UNHEALTHY && t->kept.run.activity == ACTIVITY_UP &&
-	    may_start_again(life, t) && settings_of_kept(t).restarts_unhealthy)
-		kept_halt(life->tasks, t, END_UNHEALTHY);
+		restartable_halt(life->tasks, t, END_ORDERED);
+	if (t->restart.run.health == HEALTH_STATUS_UNHEALTHY &&
+	    t->restart.run.activity == ACTIVITY_UP && may_start_again(life, t) &&
+	    settings_of_kept(t).restarts_unhealthy)
+		restartable_halt(life->tasks, t, END_UNHEALTHY);
 }
 
 /* how: the condition in an entry of task.dependencies. */
 static bool has_come_so_far(const struct worker_task *t, struct slice how)
 {
-	const struct task_run *run = &t->kept.run;
+	const struct task_run *run = &t->restart.run;
 
-	if (!t->running || t->kept.end || slice_is(how, "completed"))
+	if (!t->running || t->restart.end || slice_is(how, "completed"))
 		return false;
-	return how.len || (!run->is_in_hook &&
-			   (run->health == CHECKUP_NONE || run->health == CHECKUP_HEALTHY));
+	return how.len || (!run->is_in_hook && (run->health == HEALTH_STATUS_NONE ||
+						run->health == HEALTH_STATUS_HEALTHY));
 }
 
 /* Returns true if this node is bringing up a task of that service, and none has come so far. */
@@ -296,8 +297,8 @@ static bool is_on_its_way(const struct lifecycle *life, const struct worker_task
 			continue;
 		if (has_come_so_far(o, entry))
 			return false;
-		is_coming |=
-			o->spec->may_restart_alone && !task_must_stop(o) && !kept_is_at_rest(o);
+		is_coming |= o->spec->may_restart_alone && !task_must_stop(o) &&
+			     !restartable_is_at_rest(o);
 	}
 	return is_coming;
 }
@@ -306,11 +307,11 @@ static bool is_on_its_way(const struct lifecycle *life, const struct worker_task
  * tasks. The node waits no longer than the managers do. */
 static bool awaits_dependency(const struct lifecycle *life, const struct worker_task *t)
 {
-	const bool is_held = t->kept.run.activity == ACTIVITY_HELD;
+	const bool is_held = t->restart.run.activity == ACTIVITY_HELD;
 
 	if (!is_on_its_own(life))
 		return is_held && t->spec->is_held;
-	if ((!is_held && t->kept.end != END_INTERRUPTED) ||
+	if ((!is_held && t->restart.end != END_INTERRUPTED) ||
 	    life->step->now_ms - life->engine->up_ms >= HOME_WAIT_NS / MS_NS)
 		return false;
 	for (uint32_t i = 0; i < t->spec->dependencies.count; i++) {
@@ -324,23 +325,24 @@ int restarts_hold_start(const struct lifecycle *life, const struct worker_task *
 {
 	if (!t->spec)
 		return 0;
-	if (kept_is_at_rest(t) || (kept_find_wish(t) && in_place_is_stopped(t->spec)))
+	if (restartable_is_at_rest(t) ||
+	    (restartable_find_desired_state(t) && in_place_is_stopped(t->spec)))
 		return 1;
-	if (t->kept.is_fenced && !life->session->synced)
+	if (t->restart.is_fenced && !life->session->synced)
 		return 1;
 	if (!t->ran)
 		return t->spec->is_lost;
-	return !may_start_again(life, t) || life->step->now_ms < t->kept.due_ms ||
+	return !may_start_again(life, t) || life->step->now_ms < t->restart.due_ms ||
 	       awaits_dependency(life, t);
 }
 
 /* Applies the users' wishes to a container that does not run. */
 static void review_resting(struct lifecycle *life, struct worker_task *t)
 {
-	struct task_run *run = &t->kept.run;
+	struct task_run *run = &t->restart.run;
 	const bool is_temporary = t->spec && t->spec->wish && t->spec->wish->is_temporary;
 
-	if (!kept_find_wish(t)) {
+	if (!restartable_find_desired_state(t)) {
 		if (run->activity != ACTIVITY_STOPPED || run->stays_stopped)
 			return;
 		if (t->ran && settings_of_kept(t).restarts_never)
@@ -348,7 +350,7 @@ static void review_resting(struct lifecycle *life, struct worker_task *t)
 		/* If only the engine has restarted, the command may still be copying the data. */
 		const bool has_booted = run->ended_at < life->step->config.engine_since_ns;
 		const bool returns = t->ran && run->ended_at < life->engine->since_ns &&
-				     doing_returns_with_engine(&t->spec->spec, run);
+				     container_state_returns_with_engine(&t->spec->spec, run);
 
 		if (!returns && !(is_temporary && has_booted))
 			return;
@@ -365,12 +367,12 @@ static void review_resting(struct lifecycle *life, struct worker_task *t)
 		task_observe(life->tasks, t, TASK_READY);
 		note_wish_done(life, t);
 	} else {
-		if (kept_is_at_rest(t)) {
+		if (restartable_is_at_rest(t)) {
 			run->activity = t->ran ? ACTIVITY_RESTARTING : ACTIVITY_UP;
 			run->stays_stopped = 0;
-			t->kept.hook_error.text[0] = '\0';
+			t->restart.hook_error.text[0] = '\0';
 		}
-		t->kept.due_ms = 0;
+		t->restart.due_ms = 0;
 	}
 }
 
@@ -378,28 +380,28 @@ static int is_left_to_managers(const struct lifecycle *life, const struct worker
 {
 	const struct task_run *stored = t->spec->status.run;
 
-	if (context_exit_reason(life->step) == EXIT_REASON_SHUTDOWN &&
-	    kept_outlasts_boot(life->tasks, t))
+	if (step_context_exit_reason(life->step) == EXIT_REASON_SHUTDOWN &&
+	    restartable_outlasts_boot(life->tasks, t))
 		return 0;
-	return !t->kept.is_in_place &&
+	return !t->restart.is_in_place &&
 	       (!t->spec->may_restart_alone ||
 		(has_manager(life) && stored && stored->activity == ACTIVITY_RESTARTING));
 }
 
-void restarts_kept_go(struct lifecycle *life, struct worker_task *t)
+void restarts_go(struct lifecycle *life, struct worker_task *t)
 {
 	if (t->ran && (task_must_stop(t) || is_left_to_managers(life, t))) {
-		t->kept.is_given_up = 1;
+		t->restart.is_given_up = 1;
 		task_to(life->tasks, t, PHASE_INSPECT);
 		return;
 	}
 	if (task_must_stop(t)) {
-		ends_as_asked(life, t);
+		container_end_as_asked(life, t);
 		return;
 	}
 	review_resting(life, t);
-	if (life->step->now_ms < t->kept.due_ms)
-		worker_retry_at(life->step, t->kept.due_ms);
+	if (life->step->now_ms < t->restart.due_ms)
+		worker_retry_at(life->step, t->restart.due_ms);
 	if (!restarts_hold_start(life, t) && !group_members_hold_task(life->tasks, t))
 		prepare_begin(life, t, NEED_NETWORKS);
 }

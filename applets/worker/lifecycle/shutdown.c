@@ -33,7 +33,7 @@ static bool runs_for_service(const struct worker_task *t)
 static bool is_waited_for(const struct lifecycle *life, const struct worker_task *t)
 {
 	return runs_for_service(t) &&
-	       (!t->kept.died_ms || life->step->now_ms < t->kept.died_ms + INSPECTED_MS);
+	       (!t->restart.died_ms || life->step->now_ms < t->restart.died_ms + INSPECTED_MS);
 }
 
 static bool may_write_shared(const struct worker_task *t)
@@ -72,11 +72,11 @@ static void vacate_node(struct lifecycle *life)
 		struct worker_task *t = e->value;
 
 		if (!is_waited_for(life, t) || !may_write_shared(t) ||
-		    kept_outlasts_boot(life->tasks, t))
+		    restartable_outlasts_boot(life->tasks, t))
 			continue;
 		has_writer = true;
-		if (t->kept.is_in_place) {
-			kept_halt(life->tasks, t, END_INTERRUPTED);
+		if (t->restart.is_in_place) {
+			restartable_halt(life->tasks, t, END_INTERRUPTED);
 		} else if (!t->is_evicted) {
 			t->is_evicted = 1;
 			task_changed(life->tasks, t);
@@ -92,8 +92,8 @@ static void limit_inspections(struct lifecycle *life)
 	for (struct map_entry *e = map_first(&life->tasks->all); e; e = map_next(e)) {
 		const struct worker_task *t = e->value;
 
-		if (is_waited_for(life, t) && t->kept.died_ms)
-			worker_retry_at(life->step, t->kept.died_ms + INSPECTED_MS);
+		if (is_waited_for(life, t) && t->restart.died_ms)
+			worker_retry_at(life->step, t->restart.died_ms + INSPECTED_MS);
 	}
 }
 
@@ -101,11 +101,11 @@ void shutdown_run(struct lifecycle *life)
 {
 	if (life->session->leaving)
 		evict_for_leave(life);
-	if (context_exit_reason(life->step) == EXIT_REASON_NONE)
+	if (step_context_exit_reason(life->step) == EXIT_REASON_NONE)
 		return;
 	life->session->news |= !life->session->has_announced_exit;
 	life->session->has_announced_exit = 1;
-	if (context_exit_reason(life->step) != EXIT_REASON_SHUTDOWN)
+	if (step_context_exit_reason(life->step) != EXIT_REASON_SHUTDOWN)
 		return;
 	if (!life->session->is_vacating)
 		vacate_node(life);

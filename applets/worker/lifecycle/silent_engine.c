@@ -21,7 +21,7 @@ static int is_bound_to_volumes(const struct lifecycle *life, const struct worker
 /* Then the engine does not return, and the daemon has only seconds left. */
 static int is_shutting_down(const struct lifecycle *life)
 {
-	return context_exit_reason(life->step) == EXIT_REASON_SHUTDOWN;
+	return step_context_exit_reason(life->step) == EXIT_REASON_SHUTDOWN;
 }
 
 /* Returns 1 if it matters whether the task's process runs. No stop reaches a silent engine, so a
@@ -81,8 +81,8 @@ static int has_container_to_keep(const struct lifecycle *life)
 	for (struct map_entry *e = map_first(&life->tasks->all); e; e = map_next(e)) {
 		const struct worker_task *t = e->value;
 
-		if (is_wanted(t) && t->kept.is_in_place && t->kept.run.started_at &&
-		    !kept_is_at_rest(t))
+		if (is_wanted(t) && t->restart.is_in_place && t->restart.run.started_at &&
+		    !restartable_is_at_rest(t))
 			return 1;
 	}
 	return 0;
@@ -111,8 +111,8 @@ void engine_sync_processes(struct lifecycle *life, struct slice living)
 	for (struct map_entry *e = map_first(&life->tasks->all); e; e = map_next(e)) {
 		struct worker_task *t = e->value;
 
-		if (!is_wanted(t) || t->lives || t->kept.is_in_place ||
-		    (kept_applies(t) && !life->session->is_up))
+		if (!is_wanted(t) || t->lives || t->restart.is_in_place ||
+		    (restartable_applies(t) && !life->session->is_up))
 			continue;
 		if (!count || !t->pid || !life->engine->keeps_containers)
 			t->err_causes = CAUSE_INTERRUPTED | CAUSE_OTHER;

@@ -1,6 +1,6 @@
 /* Applies the manager's assignments, and runs the queued tasks' phases. See lifecycle.h. */
 #include "applets/worker/lifecycle/lifecycle.h"
-#include "applets/worker/lifecycle/awaited.h"
+#include "applets/worker/lifecycle/wait_reason.h"
 
 static void pump_queue(struct lifecycle *life, struct run_queue *q, const unsigned *busy,
 		       unsigned max)
@@ -45,14 +45,14 @@ static void review_waiting_tasks(struct lifecycle *life)
 	for (struct map_entry *e = map_first(&life->tasks->all); e; e = map_next(e)) {
 		struct worker_task *t = e->value;
 
-		if (t->phase == PHASE_KEPT && !kept_is_at_rest(t))
+		if (t->phase == PHASE_RESTARTABLE && !restartable_is_at_rest(t))
 			task_run(life->tasks, t);
 		else if (t->phase == PHASE_HOOK && effects_room(life->step->fx) > EFFECTS_MAX / 2)
 			hook_calls_review(life, t);
 	}
 }
 
-void task_pump(struct lifecycle *life)
+void task_runner_pump(struct lifecycle *life)
 {
 	if (life->engine->state != ENGINE_UP)
 		return;
@@ -62,22 +62,23 @@ void task_pump(struct lifecycle *life)
 	pump_both_queues(life);
 	one_writer_run(life->tasks);
 	pump_both_queues(life);
-	hidden_ask_processes(life);
-	awaited_review(life);
+	hidden_containers_ask_processes(life);
+	wait_reason_review(life);
 }
 
-void runner_take_processes(struct lifecycle *life, struct slice living)
+void task_runner_take_processes(struct lifecycle *life, struct slice living)
 {
 	const enum process_question question = life->question;
 
 	life->question = QUESTION_NONE;
 	if (question == QUESTION_HIDDEN)
-		hidden_take_processes(life, living);
+		hidden_containers_take_processes(life, living);
 	else if (question == QUESTION_SILENT_ENGINE)
 		engine_sync_processes(life, living);
 }
 
-void task_reply(struct lifecycle *life, struct worker_task *t, const struct event_engine_reply *ev)
+void task_runner_reply(struct lifecycle *life, struct worker_task *t,
+		       const struct event_engine_reply *ev)
 {
 	t->call = 0;
 	lifecycle_table[t->phase].reply(life, t, ev);
@@ -128,22 +129,22 @@ static void repeat_end(struct lifecycle *life, const struct worker_task *t)
 		status_usage(life->session, &(struct session_report){ .statuses = { &end, 1 } });
 }
 
-void task_assign(struct lifecycle *life, struct worker_task *t, const struct task *spec)
+void task_runner_assign(struct lifecycle *life, struct worker_task *t, const struct task *spec)
 {
 	int is_new = !t->spec;
 	/* The managers were restored. */
 	int is_forgotten = (t->end_known || t->removed) && !task_is_dead(spec);
-	int was_ending = (t->phase == PHASE_STOP || (t->running && t->kept.is_signalled)) &&
+	int was_ending = (t->phase == PHASE_STOP || (t->running && t->restart.is_signalled)) &&
 			 task_must_stop(t);
 
 	t->generation = life->session->generation;
 	t->removed = life->session->leaving;
-	t->kept.is_fenced = 0;
+	t->restart.is_fenced = 0;
 	group_members_reassign(life->tasks, t, spec);
 	payloads_reassign(t, spec);
 	arena_reset(&t->arena);
 	t->spec = model_copy(&t->arena, &task_table, spec);
-	t->kept.is_in_place = in_place_is_set(&spec->spec) && !spec->job_iteration;
+	t->restart.is_in_place = in_place_is_set(&spec->spec) && !spec->job_iteration;
 	name_networks(life, t);
 	if (is_new) {
 		task_take_over_status(life->tasks, t, &t->spec->status);
@@ -160,8 +161,8 @@ void task_assign(struct lifecycle *life, struct worker_task *t, const struct tas
 	if (t->phase == PHASE_DEAD && !task_has_failed(t))
 		t->phase = PHASE_HELD; /* it was considered a container without a task */
 	/* Restored managers want the task again. Its end must not pass for a `docker stop`. */
-	if (was_ending && t->kept.is_in_place && !task_must_stop(t))
-		kept_halt(life->tasks, t, END_ORDERED);
+	if (was_ending && t->restart.is_in_place && !task_must_stop(t))
+		restartable_halt(life->tasks, t, END_ORDERED);
 	task_observe(life->tasks, t, TASK_ACCEPTED);
 	/* The manager's last status may be outdated: an error of an engine that is back, say. */
 	if (is_new || is_forgotten)

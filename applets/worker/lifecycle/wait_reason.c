@@ -1,10 +1,10 @@
-/* Implements awaited.h.
+/* Implements wait_reason.h.
  *
  * The text follows from the task's phase, and every phase has one: so no wait can lack a cause. */
-#include "applets/worker/lifecycle/awaited.h"
+#include "applets/worker/lifecycle/wait_reason.h"
 #include <stdio.h>
 #include <string.h>
-#include "applets/worker/bridges/leftovers.h"
+#include "applets/worker/bridges/leftover_bridges.h"
 #include "applets/worker/lifecycle/lifecycle.h"
 
 enum {
@@ -45,7 +45,7 @@ static const char *explain_need(struct lifecycle *life, const struct worker_task
 	case NEED_IMAGE:
 		return explain_image_step(life, t);
 	case NEED_NETWORKS:
-		return leftovers_explain_wait(life->bridges, t->spec);
+		return leftover_bridges_explain_wait(life->bridges, t->spec);
 	case NEED_FILES:
 		if (t->writing_files)
 			return "its secrets and configs are being written";
@@ -78,7 +78,7 @@ static const char *explain_phase(struct lifecycle *life, const struct worker_tas
 	case PHASE_CONNECT:
 		return "the engine is connecting its container to its networks";
 	case PHASE_READY:
-	case PHASE_KEPT:
+	case PHASE_RESTARTABLE:
 		return explain_created(life, t);
 	case PHASE_HOOK:
 		return "one of its hooks is running";
@@ -114,7 +114,7 @@ static void review_preparing_task(struct lifecycle *life, struct worker_task *t)
 	task_changed(life->tasks, t);
 }
 
-void awaited_review(struct lifecycle *life)
+void wait_reason_review(struct lifecycle *life)
 {
 	if (life->step->now_ms < life->awaited_ms)
 		return;

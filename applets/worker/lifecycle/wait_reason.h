@@ -1,10 +1,10 @@
-/* awaited.h - tells why a task is still PREPARING. Pure. */
-#ifndef SB_APPLETS_WORKER_AWAITED_H
-#define SB_APPLETS_WORKER_AWAITED_H
+/* wait_reason.h - tells why a task is still PREPARING. Pure. */
+#ifndef SB_APPLETS_WORKER_LIFECYCLE_WAIT_REASON_H
+#define SB_APPLETS_WORKER_LIFECYCLE_WAIT_REASON_H
 
 struct lifecycle;
 
 /* Reports what each task waits for that has been PREPARING for some seconds. Sets no timer: the
  * check of the engine causes a step often enough. */
-void awaited_review(struct lifecycle *life);
+void wait_reason_review(struct lifecycle *life);
 #endif

@@ -1,6 +1,6 @@
-/* Implements rounds.h. A visit is all that one round tries of one service at one node. The visit
+/* Implements connectivity_probes.h. A visit is all that one round tries of one service at one node. The visit
  * with an empty service id tries nothing, and notes that the node's gateway is silent. */
-#include "applets/worker/network/rounds.h"
+#include "applets/worker/network/connectivity_probes.h"
 #include <stdio.h>
 #include <string.h>
 #include "applets/lib/routes/labelled.h"
@@ -63,7 +63,7 @@ struct round_suspect {
 };
 
 struct round_planning {
-	struct rounds *r;
+	struct connectivity_probes *r;
 	const struct data_plane *d;
 	struct map done; /* keys of visits, and "NETWORK-ID NODE-ID" */
 	struct round_visit *visit;
@@ -75,7 +75,7 @@ struct round_planning {
 	uint32_t caller;
 };
 
-void rounds_done(struct rounds *r)
+void connectivity_probes_done(struct connectivity_probes *r)
 {
 	map_done_with_values(&r->suspects);
 	problems_done(&r->problems);
@@ -96,21 +96,21 @@ static struct round_check *add_round_check(struct round_planning *p, enum check_
 {
 	struct round_check *c, **end = &p->visit->checks;
 
-	if (p->r->try_count + tries > p->tries_end)
+	if (p->r->probe_count + tries > p->tries_end)
 		return NULL;
 	c = arena_new(&p->r->arena, sizeof(*c));
-	*c = (struct round_check){ .kind = kind, .what = what, .first = p->r->try_count };
+	*c = (struct round_check){ .kind = kind, .what = what, .first = p->r->probe_count };
 	while (*end)
 		end = &(*end)->next;
 	*end = c;
 	return c;
 }
 
-static void add_round_try(struct rounds *r, struct round_check *c, enum try_kind kind,
-			  struct ip address, uint16_t port)
+static void add_round_try(struct connectivity_probes *r, struct round_check *c,
+			  enum probe_kind kind, struct ip address, uint16_t port)
 {
-	r->tries[r->try_count++] =
-		(struct round_try){ .kind = kind, .address = address, .port = port };
+	r->tries[r->probe_count++] =
+		(struct connectivity_probe){ .kind = kind, .address = address, .port = port };
 	c->count++;
 }
 
@@ -137,7 +137,7 @@ static struct ip find_round_address(const struct round_planning *p, struct ip bo
 static void send_try_as_task(struct round_planning *p, const struct plane_network *n, uint32_t from,
 			     uint64_t from_port)
 {
-	struct round_try *t = &p->r->tries[p->r->try_count - 1];
+	struct connectivity_probe *t = &p->r->tries[p->r->probe_count - 1];
 
 	t->link = n->vxlan[n->is_encrypted ? IP_V4 : ip_family(path_of_visit(p))];
 	t->vxlan_id = is_elsewhere(p->d, p->node) ? 0 : netmap_vxlan_id(n->subnet);
@@ -183,15 +183,15 @@ static void plan_port_check(struct round_planning *p, const struct netmap_port *
 	if (!c)
 		return;
 	while (c->count < tries) {
-		const uint64_t number = p->r->number * ROUND_TRIES_MAX + p->r->try_count;
+		const uint64_t number = p->r->number * ROUND_PROBES_MAX + p->r->probe_count;
 
-		add_round_try(p->r, c, kind == CHECK_CALL ? TRY_SYN : TRY_CONNECT, address,
+		add_round_try(p->r, c, kind == CHECK_CALL ? PROBE_SYN : PROBE_CONNECT, address,
 			      port->published);
 		if (kind == CHECK_CALL)
 			send_try_as_task(p, p->caller_network, p->caller,
 					 CALLING_PORT_FIRST + number % CALLING_PORTS);
 	}
-	add_round_try(p->r, c, TRY_CONNECT, ip_of_v4(task->address), task->port);
+	add_round_try(p->r, c, PROBE_CONNECT, ip_of_v4(task->address), task->port);
 }
 
 /* lb answers 502 for tasks that do not listen, so the tasks are tried directly, in turn. */
@@ -212,7 +212,7 @@ static void plan_backend_check(struct round_planning *p, const struct netmap *ma
 			c = add_round_check(p, CHECK_BACKEND, 1,
 					    arena_printf(&p->r->arena, "%u", port));
 			if (c)
-				add_round_try(p->r, c, TRY_CONNECT, ip_of_v4(t->address), port);
+				add_round_try(p->r, c, PROBE_CONNECT, ip_of_v4(t->address), port);
 			return;
 		}
 	}
@@ -232,7 +232,7 @@ static void plan_listen_check(struct round_planning *p, const struct lb_route *r
 		return;
 	c = add_round_check(p, CHECK_ROUTE, 1, arena_printf(&p->r->arena, "%u", at->port));
 	if (c)
-		add_round_try(p->r, c, TRY_CONNECT, address, at->port);
+		add_round_try(p->r, c, PROBE_CONNECT, address, at->port);
 }
 
 static void plan_route_checks(struct round_planning *p, const struct netmap *map, const char *text)
@@ -282,9 +282,9 @@ static void plan_network_check(struct round_planning *p, const struct netmap_net
 	 * it does not answer the small one after it either. The tunnel may send the full one and
 	 * the next packet as one unit, which a firewall drops as a whole. So the connection comes
 	 * between the datagrams: its packet is repeated. */
-	add_round_try(p->r, c, TRY_FULL, ip_of_v4(task->address), CLOSED_PORT);
-	add_round_try(p->r, c, TRY_CONNECT, ip_of_v4(task->address), CLOSED_PORT);
-	add_round_try(p->r, c, TRY_SMALL, ip_of_v4(task->address), CLOSED_PORT);
+	add_round_try(p->r, c, PROBE_FULL, ip_of_v4(task->address), CLOSED_PORT);
+	add_round_try(p->r, c, PROBE_CONNECT, ip_of_v4(task->address), CLOSED_PORT);
+	add_round_try(p->r, c, PROBE_SMALL, ip_of_v4(task->address), CLOSED_PORT);
 }
 
 static const struct netmap_node *find_round_node(const struct data_plane *d, const char *id)
@@ -310,7 +310,7 @@ static void plan_name_check(struct round_planning *p, const struct netmap_networ
 	c = add_round_check(p, CHECK_NAME, 1, arena_printf(&p->r->arena, "%s", network->name));
 	if (!c)
 		return;
-	add_round_try(p->r, c, TRY_NAME, ip_of_v4(network->gateway), DNS_PORT_OF_TASKS);
+	add_round_try(p->r, c, PROBE_NAME, ip_of_v4(network->gateway), DNS_PORT_OF_TASKS);
 	const uint64_t first_port = p->node == p->own ? OWN_ASKING_PORT_FIRST : ASKING_PORT_FIRST;
 
 	send_try_as_task(p, overlay, asker->address, first_port + p->r->number % ASKING_PORTS);
@@ -319,7 +319,7 @@ static void plan_name_check(struct round_planning *p, const struct netmap_networ
 static bool begin_round_visit(struct round_planning *p, const char *service_id,
 			      const struct netmap_node *node)
 {
-	struct rounds *r = p->r;
+	struct connectivity_probes *r = p->r;
 	const char *key = arena_printf(&r->arena, "%s %s", service_id, node->id);
 
 	if (!is_first_in_round(p, key))
@@ -331,7 +331,7 @@ static bool begin_round_visit(struct round_planning *p, const char *service_id,
 					  .node_id = arena_printf(&r->arena, "%s", node->id) };
 	r->visits = p->visit;
 	p->node = node;
-	p->tries_end = r->try_count + VISIT_TRIES_MAX;
+	p->tries_end = r->probe_count + VISIT_TRIES_MAX;
 	return true;
 }
 
@@ -380,7 +380,7 @@ static void plan_forwarded_check(struct round_planning *p)
 	struct round_check *c = add_round_check(p, CHECK_FORWARDED, 1, "");
 
 	if (c)
-		add_round_try(p->r, c, TRY_CONNECT, path_of_visit(p), TUNNEL_PORT);
+		add_round_try(p->r, c, PROBE_CONNECT, path_of_visit(p), TUNNEL_PORT);
 }
 
 static void plan_service_visit(struct round_planning *p, const struct netmap *map,
@@ -390,7 +390,7 @@ static void plan_service_visit(struct round_planning *p, const struct netmap *ma
 	const bool tries_ports =
 		(map->port_count || map->route_count) && should_try_ports(p, map, node);
 
-	if (map->is_unprobed || p->r->try_count + VISIT_TRIES_MAX > ROUND_TRIES_MAX ||
+	if (map->is_unprobed || p->r->probe_count + VISIT_TRIES_MAX > ROUND_PROBES_MAX ||
 	    !begin_round_visit(p, map->id, node))
 		return;
 	for (uint32_t i = 0; i < map->network_count; i++) {
@@ -462,17 +462,17 @@ static void plan_invitations(struct round_planning *p)
 	for (struct map_entry *e = map_first(&p->d->networks); e; e = map_next(e)) {
 		const struct plane_network *n = e->value;
 
-		if (!n->bridge || (p->r->try_count >= ROUND_TRIES_FRESH && !n->is_ingress))
+		if (!n->bridge || (p->r->probe_count >= ROUND_PROBES_FRESH && !n->is_ingress))
 			continue;
 		for (size_t i = 1;
-		     i <= 2 && i < all->node_count && p->r->try_count < VISIT_TRIES_MAX; i++) {
+		     i <= 2 && i < all->node_count && p->r->probe_count < VISIT_TRIES_MAX; i++) {
 			const uint32_t node = all->nodes[(at - i) % all->node_count].address;
 
-			p->r->tries[p->r->try_count++] =
-				(struct round_try){ .kind = TRY_INVITE,
-						    .link = n->bridge,
-						    .to_mac = gateway_mac(node,
-									  n->is_made_for_tunnel) };
+			p->r->tries[p->r->probe_count++] = (struct connectivity_probe){
+				.kind = PROBE_INVITE,
+				.link = n->bridge,
+				.to_mac = gateway_mac(node, n->is_made_for_tunnel)
+			};
 		}
 	}
 }
@@ -531,7 +531,7 @@ static void plan_suspect_visits(struct round_planning *p)
 				s->tried + pace_fault_rest(p->d, s->rounds - rounds_to_report(s));
 
 		if (record && node && !rests &&
-		    p->r->try_count < ROUND_TRIES_MAX - 2 * VISIT_TRIES_MAX)
+		    p->r->probe_count < ROUND_PROBES_MAX - 2 * VISIT_TRIES_MAX)
 			plan_record_visits(p, record, &node, 1);
 		else if (record && node && *record->id)
 			s->seen = p->r->number; /* it waits */
@@ -558,13 +558,13 @@ static uint32_t choose_round_peers(const struct round_planning *p, const struct 
 
 static void plan_fresh_visits(struct round_planning *p)
 {
-	struct rounds *r = p->r;
+	struct connectivity_probes *r = p->r;
 	struct map_entry *e = map_from(&p->d->records, slice_of(r->next_service));
-	const uint32_t end = r->try_count + ROUND_TRIES_FRESH;
+	const uint32_t end = r->probe_count + ROUND_PROBES_FRESH;
 	const struct netmap_node *peers[3];
 	const uint32_t count = choose_round_peers(p, peers);
 
-	for (size_t n = 0; e && n < SERVICES_OF_ROUND && r->try_count < end; e = map_next(e)) {
+	for (size_t n = 0; e && n < SERVICES_OF_ROUND && r->probe_count < end; e = map_next(e)) {
 		const struct plane_record *record = e->value;
 
 		if (record->change <= r->pace.since)
@@ -573,7 +573,7 @@ static void plan_fresh_visits(struct round_planning *p)
 		n++;
 	}
 	(void)snprintf(r->next_service, sizeof(r->next_service), "%s", e ? e->key.data : "");
-	r->pace.tries += r->try_count;
+	r->pace.tries += r->probe_count;
 	if (!e)
 		pace_end_pass(&r->pace, p->d, p->own);
 }
@@ -589,13 +589,13 @@ static const struct plane_network *find_round_ingress(const struct data_plane *d
 	return NULL;
 }
 
-void rounds_plan(struct rounds *r, const struct data_plane *d)
+void connectivity_probes_plan(struct connectivity_probes *r, const struct data_plane *d)
 {
 	struct round_planning p = { .r = r, .d = d };
 
 	arena_done(&r->arena);
 	r->visits = NULL;
-	r->try_count = 0;
+	r->probe_count = 0;
 	r->number++;
 	p.own = find_round_node(d, d->nodes.node);
 	if (!d->known || d->leaving || !p.own)
@@ -619,8 +619,8 @@ struct round_verdict {
 	const char *detail;
 };
 
-static uint32_t count_outcomes(const struct round_try *tries, uint32_t count,
-			       enum try_outcome outcome)
+static uint32_t count_outcomes(const struct connectivity_probe *tries, uint32_t count,
+			       enum probe_outcome outcome)
 {
 	uint32_t found = 0;
 
@@ -629,20 +629,21 @@ static uint32_t count_outcomes(const struct round_try *tries, uint32_t count,
 	return found;
 }
 
-static bool has_failed_try(const struct round_try *t)
+static bool has_failed_try(const struct connectivity_probe *t)
 {
-	return t->outcome == TRY_UNANSWERED || t->outcome == TRY_REJECTED;
+	return t->outcome == PROBE_UNANSWERED || t->outcome == PROBE_REJECTED;
 }
 
 /* A reset comes from the task, unless a task accepts the direct try. */
-static struct round_verdict judge_port_check(struct rounds *r, const struct round_check *c)
+static struct round_verdict judge_port_check(struct connectivity_probes *r,
+					     const struct round_check *c)
 {
-	const struct round_try *tries = &r->tries[c->first];
-	uint32_t count = c->count - 1, lost = count_outcomes(tries, count, TRY_UNANSWERED);
-	uint32_t rejected = count_outcomes(tries, count, TRY_REJECTED);
+	const struct connectivity_probe *tries = &r->tries[c->first];
+	uint32_t count = c->count - 1, lost = count_outcomes(tries, count, PROBE_UNANSWERED);
+	uint32_t rejected = count_outcomes(tries, count, PROBE_REJECTED);
 
-	if (count_outcomes(tries, count, TRY_REFUSED) == count) {
-		if (tries[count].outcome != TRY_ACCEPTED)
+	if (count_outcomes(tries, count, PROBE_REFUSED) == count) {
+		if (tries[count].outcome != PROBE_ACCEPTED)
 			return (struct round_verdict){ PROBLEM_NOT_LISTENING,
 						       arena_printf(&r->arena, "%u",
 								    tries[count].port) };
@@ -656,9 +657,10 @@ static struct round_verdict judge_port_check(struct rounds *r, const struct roun
 						    lost ? "get no answer" : "are rejected") };
 }
 
-static struct round_verdict judge_round_check(struct rounds *r, const struct round_check *c)
+static struct round_verdict judge_round_check(struct connectivity_probes *r,
+					      const struct round_check *c)
 {
-	const struct round_try *tries = &r->tries[c->first];
+	const struct connectivity_probe *tries = &r->tries[c->first];
 
 	switch (c->kind) {
 	case CHECK_SILENT:
@@ -673,7 +675,7 @@ static struct round_verdict judge_round_check(struct rounds *r, const struct rou
 			return (struct round_verdict){ PROBLEM_ROUTE_UNREACHED, c->what };
 		break;
 	case CHECK_BACKEND:
-		if (tries->outcome == TRY_REFUSED)
+		if (tries->outcome == PROBE_REFUSED)
 			return (struct round_verdict){ PROBLEM_NOT_LISTENING, c->what };
 		break;
 	case CHECK_NAME:
@@ -681,8 +683,8 @@ static struct round_verdict judge_round_check(struct rounds *r, const struct rou
 			return (struct round_verdict){ PROBLEM_DNS_UNREACHED, c->what };
 		break;
 	case CHECK_CALL: /* our rules drop a first refusal, so the task must be known to listen */
-		if (count_outcomes(tries, c->count, TRY_UNANSWERED) == c->count - 1 &&
-		    tries[c->count - 1].outcome == TRY_ACCEPTED)
+		if (count_outcomes(tries, c->count, PROBE_UNANSWERED) == c->count - 1 &&
+		    tries[c->count - 1].outcome == PROBE_ACCEPTED)
 			return (struct round_verdict){
 				PROBLEM_PORT_UNREACHED,
 				arena_printf(&r->arena, "%s: its tasks' connections get no answer",
@@ -692,7 +694,7 @@ static struct round_verdict judge_round_check(struct rounds *r, const struct rou
 	case CHECK_NETWORK:
 		if (has_failed_try(&tries[1]) && has_failed_try(&tries[2]))
 			return (struct round_verdict){ PROBLEM_NETWORK_UNREACHED, c->what };
-		if (tries[0].outcome == TRY_UNANSWERED && tries[2].outcome == TRY_REFUSED)
+		if (tries[0].outcome == PROBE_UNANSWERED && tries[2].outcome == PROBE_REFUSED)
 			return (struct round_verdict){ PROBLEM_FULL_UNREACHED, NULL };
 		break;
 	}
@@ -700,13 +702,14 @@ static struct round_verdict judge_round_check(struct rounds *r, const struct rou
 }
 
 /* The first fault counts. Services publish spare ports, so one listening port is enough. */
-static struct round_verdict judge_round_visit(struct rounds *r, const struct round_visit *v)
+static struct round_verdict judge_round_visit(struct connectivity_probes *r,
+					      const struct round_visit *v)
 {
 	struct round_verdict deaf_port = { PROBLEM_KINDS, NULL }, deaf_route = deaf_port;
 	bool listens = v->leaves_ports;
 
 	for (const struct round_check *c = v->checks; c; c = c->next) {
-		if (c->kind == CHECK_FORWARDED && r->tries[c->first].outcome != TRY_ACCEPTED)
+		if (c->kind == CHECK_FORWARDED && r->tries[c->first].outcome != PROBE_ACCEPTED)
 			break;
 		struct round_verdict verdict = judge_round_check(r, c);
 		struct round_verdict *deaf = c->kind == CHECK_PORT ? &deaf_port : &deaf_route;
@@ -720,7 +723,7 @@ static struct round_verdict judge_round_visit(struct rounds *r, const struct rou
 	return deaf_route.detail || listens ? deaf_route : deaf_port;
 }
 
-static void note_round_verdict(struct rounds *r, const struct round_visit *v,
+static void note_round_verdict(struct connectivity_probes *r, const struct round_visit *v,
 			       struct round_verdict verdict)
 {
 	struct round_suspect *s = map_get(&r->suspects, slice_of(v->key));
@@ -741,7 +744,7 @@ static void note_round_verdict(struct rounds *r, const struct round_visit *v,
 	(void)snprintf(s->detail, sizeof(s->detail), "%s", verdict.detail ? verdict.detail : "");
 }
 
-void rounds_judge(struct rounds *r)
+void connectivity_probes_judge(struct connectivity_probes *r)
 {
 	struct map_entry *e;
 	struct problems found = { .changes = 0 };

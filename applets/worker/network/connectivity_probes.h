@@ -1,8 +1,8 @@
-/* rounds.h - a node tries the other nodes' ports, routes, tasks and dns, a few at a time. Pure.
+/* connectivity_probes.h - a node tries the other nodes' ports, routes, tasks and dns, a few at a time. Pure.
  *
  * This finds faults whose cause no part of swarmbox knows. pace.h says when a pass over the
  * services begins. A pass takes two peers: the next node in the netmap, so that every node is
- * tried, and one more in turn. Each round continues it, until ROUND_TRIES_FRESH tries are planned.
+ * tried, and one more in turn. Each round continues it, until ROUND_PROBES_FRESH tries are planned.
  * What has failed is tried again in the next round, and later less often. It becomes a problem when
  * it has failed ROUNDS_TO_CONFIRM times in a row, and stays until it works or has left the netmap.
  * A node tries its own dns and ports in the name of one of its tasks: the host's own packets are
@@ -17,41 +17,41 @@
  *
  * docs/reference/health.md lists what is tried, with the rules of `health`.
  */
-#ifndef SB_APPLETS_WORKER_NETWORK_ROUNDS_H
-#define SB_APPLETS_WORKER_NETWORK_ROUNDS_H
+#ifndef SB_APPLETS_WORKER_NETWORK_CONNECTIVITY_PROBES_H
+#define SB_APPLETS_WORKER_NETWORK_CONNECTIVITY_PROBES_H
 #include "applets/worker/network/pace.h"
 #include "applets/lib/model/problem.h"
 
 enum {
-	ROUND_TRIES_FRESH = 32,
-	ROUND_TRIES_MAX = 160, /* with the repeated tries, and the rest of the last service */
+	ROUND_PROBES_FRESH = 32,
+	ROUND_PROBES_MAX = 160, /* with the repeated tries, and the rest of the last service */
 	ROUNDS_TO_CONFIRM = 2,
 	ROUNDS_TO_LISTEN = 12, /* a task may need so long to open its ports */
 };
 
-enum try_kind {
-	TRY_CONNECT,
-	TRY_SMALL, /* a datagram, which the task's kernel should refuse */
-	TRY_FULL, /* the same with the size of the path's MTU */
-	TRY_INVITE, /* has no outcome: asks a node to try this one */
+enum probe_kind {
+	PROBE_CONNECT,
+	PROBE_SMALL, /* a datagram, which the task's kernel should refuse */
+	PROBE_FULL, /* the same with the size of the path's MTU */
+	PROBE_INVITE, /* has no outcome: asks a node to try this one */
 	/* These are frames, as if a task here had sent them: */
-	TRY_NAME, /* a question to a node's dns */
-	TRY_SYN, /* the first packet of a connection; any answer counts as accepted */
+	PROBE_NAME, /* a question to a node's dns */
+	PROBE_SYN, /* the first packet of a connection; any answer counts as accepted */
 };
 
-enum try_outcome {
-	TRY_UNANSWERED,
-	TRY_ACCEPTED,
-	TRY_REFUSED, /* by a reset; a datagram: by "port unreachable" */
-	TRY_REJECTED, /* by another ICMP error, or by this host's kernel */
-	TRY_SKIPPED, /* this process could not send it */
+enum probe_outcome {
+	PROBE_UNANSWERED,
+	PROBE_ACCEPTED,
+	PROBE_REFUSED, /* by a reset; a datagram: by "port unreachable" */
+	PROBE_REJECTED, /* by another ICMP error, or by this host's kernel */
+	PROBE_SKIPPED, /* this process could not send it */
 };
 
-struct round_try {
-	enum try_kind kind;
+struct connectivity_probe {
+	enum probe_kind kind;
 	struct ip address;
 	uint16_t port;
-	enum try_outcome outcome; /* the driver sets it */
+	enum probe_outcome outcome; /* the driver sets it */
 	/* Of frames. All nodes have the same gateway address, so only a frame can choose one: */
 	int link; /* the network's VXLAN device */
 	uint32_t vxlan_id; /* not 0: the frame is for this node, and enters by that device */
@@ -62,10 +62,11 @@ struct round_try {
 };
 
 /* Zeroed at first. */
-struct rounds {
-	struct round_try tries[ROUND_TRIES_MAX]; /* read, after rounds_plan */
-	uint32_t try_count;
-	struct problems problems; /* read, after rounds_judge */
+struct connectivity_probes {
+	struct connectivity_probe
+		tries[ROUND_PROBES_MAX]; /* read, after connectivity_probes_plan */
+	uint32_t probe_count;
+	struct problems problems; /* read, after connectivity_probes_judge */
 	struct pass_pace pace;
 	/* private: */
 	struct arena arena; /* of this round */
@@ -75,9 +76,9 @@ struct rounds {
 	char next_service[64];
 };
 
-void rounds_done(struct rounds *r);
-/* Plans the next round. Call rounds_judge before, unless it is the first. */
-void rounds_plan(struct rounds *r, const struct data_plane *d);
+void connectivity_probes_done(struct connectivity_probes *r);
+/* Plans the next round. Call connectivity_probes_judge before, unless it is the first. */
+void connectivity_probes_plan(struct connectivity_probes *r, const struct data_plane *d);
 /* Reads the outcomes of the round, and updates the problems. */
-void rounds_judge(struct rounds *r);
+void connectivity_probes_judge(struct connectivity_probes *r);
 #endif

@@ -142,7 +142,7 @@ static void forget_link(struct data_plane *d, const char *key, const struct link
 	wanted_forget(&d->entries, key);
 	wanted_forget(&d->entries, link->name);
 	repair_link_gone(d, link);
-	routes_forget_link(d, link->index);
+	host_routes_forget_link(d, link->index);
 	link_due(d, link, 1);
 }
 
@@ -212,7 +212,7 @@ void data_plane_links(struct data_plane *d, struct slice messages)
 			paths_note_address(d, &address);
 		if (message.type == NETLINK_WHOLE_LIST)
 			begin_whole_list(d, message.flags, messages);
-		routes_message(d, &message);
+		host_routes_message(d, &message);
 		repair_message(d, &message);
 		if (link_parse(&message, &link) < 0)
 			continue;
@@ -225,7 +225,7 @@ void data_plane_links(struct data_plane *d, struct slice messages)
 		if (known)
 			repair_link(d, known, &link);
 		if (known && known->is_up && !link.is_up)
-			routes_forget_link(d, link.index);
+			host_routes_forget_link(d, link.index);
 		if (known && strcmp(known->name, link.name) != 0)
 			d->ports_due = 1;	/* the name tells whether clients reach it */
 		if (!known) {

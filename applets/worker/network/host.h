@@ -13,15 +13,15 @@ void repair_message(struct data_plane *d, const struct netlink_message *message)
 void repair_network(struct data_plane *d, struct plane_network *n, struct buf *out);
 void repair_done(struct data_plane *d);
 
-/* ---- routes.c ---- */
+/* ---- host_routes.c ---- */
 
-void routes_message(struct data_plane *d, const struct netlink_message *message);
+void host_routes_message(struct data_plane *d, const struct netlink_message *message);
 /* The kernel removes an interface's routes without news: when it is turned off or removed, and with
  * its last address. */
-void routes_forget_link(struct data_plane *d, int index);
-void routes_address_gone(struct data_plane *d, int index);
+void host_routes_forget_link(struct data_plane *d, int index);
+void host_routes_address_gone(struct data_plane *d, int index);
 /* Returns our bridge interfaces that have a route, with its subnet. The texts are in a. */
-struct labels routes_of_bridges(const struct data_plane *d, struct arena *a);
+struct labels host_routes_of_bridges(const struct data_plane *d, struct arena *a);
 /* Returns 0 for the loopback, and for interfaces that come and go with containers and networks. */
 int may_be_parent(const struct link *link);
 

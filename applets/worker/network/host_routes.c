@@ -46,7 +46,7 @@ static int is_private_route(const struct fib_route *route)
 	return 0;
 }
 
-void routes_message(struct data_plane *d, const struct netlink_message *message)
+void host_routes_message(struct data_plane *d, const struct netlink_message *message)
 {
 	struct fib_route route;
 	int is_gone;
@@ -60,7 +60,7 @@ void routes_message(struct data_plane *d, const struct netlink_message *message)
 	d->routes_due = 1;
 }
 
-void routes_forget_link(struct data_plane *d, int index)
+void host_routes_forget_link(struct data_plane *d, int index)
 {
 	struct map_entry *next;
 
@@ -73,7 +73,7 @@ void routes_forget_link(struct data_plane *d, int index)
 	}
 }
 
-void routes_address_gone(struct data_plane *d, int index)
+void host_routes_address_gone(struct data_plane *d, int index)
 {
 	for (struct map_entry *e = map_first(&d->addresses); e; e = map_next(e)) {
 		const struct link_address *a = e->value;
@@ -81,7 +81,7 @@ void routes_address_gone(struct data_plane *d, int index)
 		if (a->index == index && ip_family(a->address) == IP_V4)
 			return;
 	}
-	routes_forget_link(d, index);
+	host_routes_forget_link(d, index);
 }
 
 static const char *subnet_as_text(struct arena *a, uint32_t address, uint32_t bits)
@@ -148,7 +148,7 @@ struct strings data_plane_routes(struct data_plane *d, struct arena *a, struct p
 	return told;
 }
 
-struct labels routes_of_bridges(const struct data_plane *d, struct arena *a)
+struct labels host_routes_of_bridges(const struct data_plane *d, struct arena *a)
 {
 	struct labels all = { NULL, 0 };
 

@@ -40,10 +40,10 @@ static int may_listen_at_name(const struct data_plane *d, const struct plane_rec
 /* Returns the ports at which the task should listen now, or "". */
 static const char *find_awaited_ports(const struct plane_record *r, const struct worker_task *t)
 {
-	const struct task_run *run = &t->kept.run;
-	const int is_well = t->pid > 0 && t->state == TASK_RUNNING &&
-			    run->activity == ACTIVITY_UP &&
-			    (run->health == CHECKUP_NONE || run->health == CHECKUP_HEALTHY);
+	const struct task_run *run = &t->restart.run;
+	const int is_well =
+		t->pid > 0 && t->state == TASK_RUNNING && run->activity == ACTIVITY_UP &&
+		(run->health == HEALTH_STATUS_NONE || run->health == HEALTH_STATUS_HEALTHY);
 
 	return is_well && !task_must_stop(t) ? r->awaited_ports : "";
 }
@@ -84,7 +84,7 @@ static void set_task_refusal(struct worker_kernel *kernel, struct worker_task *t
 	    strcmp(t->refusal.listeners, now->listeners) == 0)
 		return;
 	t->refusal = *now;
-	if (!t->kept.is_report_owed) /* else a crash loop would bypass its budget */
+	if (!t->restart.is_report_owed) /* else a crash loop would bypass its budget */
 		task_changed(kernel->tasks, t);
 }
 

@@ -8,7 +8,7 @@
  */
 #include "applets/worker/network/host.h"
 #include "applets/worker/network/named_ports.h"
-#include "applets/worker/network/switched/oversize.h"
+#include "applets/worker/network/oversize.h"
 #include <stdio.h>
 #include <string.h>
 #include "applets/lib/net/fib.h"

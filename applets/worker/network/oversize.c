@@ -1,5 +1,5 @@
 /* Implements oversize.h. */
-#include "applets/worker/network/switched/oversize.h"
+#include "applets/worker/network/oversize.h"
 #include <endian.h>
 #include <linux/in.h>
 #include <linux/netfilter.h>

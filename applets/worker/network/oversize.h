@@ -6,8 +6,8 @@
  * Path MTU discovery cannot do that job: a VXLAN device's ICMP error does not reach the sender of a
  * translated connection.
  */
-#ifndef SB_APPLETS_WORKER_NETWORK_SWITCHED_OVERSIZE_H
-#define SB_APPLETS_WORKER_NETWORK_SWITCHED_OVERSIZE_H
+#ifndef SB_APPLETS_WORKER_NETWORK_OVERSIZE_H
+#define SB_APPLETS_WORKER_NETWORK_OVERSIZE_H
 #include "applets/worker/network/data_plane.h"
 
 /* Names the chain that lowers the MSS in the current round of rules, if a network needs it. */

@@ -40,7 +40,7 @@ void pace_set_rest(const struct data_plane *d, const struct netmap_node *own,
 /* Returns true if the peer must be asked now. Call it every PACE_TICK_MS. */
 bool pace_asks(struct peer_pace *p, const struct probe_peer *peer, struct pace_tick tick);
 
-/* ---- passes over the services (rounds.h) ---- */
+/* ---- passes over the services (connectivity_probes.h) ---- */
 
 /* Zeroed at first. */
 struct pass_pace {

@@ -30,7 +30,7 @@ void paths_note_address(struct data_plane *d, const struct link_address *a)
 	if (a->gone)
 		repair_address(d, a);
 	if (a->gone && ip_family(a->address) == IP_V4)
-		routes_address_gone(d, a->index);
+		host_routes_address_gone(d, a->index);
 }
 
 const struct link *link_with(const struct data_plane *d, struct ip address)

@@ -157,7 +157,7 @@ void overlay_record(struct data_plane *d, struct plane_record *r, const struct n
 		    struct buf *out);
 
 /* Sets for which network the engine has made the bridge of this one. That is the network itself,
- * unless it reuses the bridge of a removed one (bridges/leftovers.h). */
+ * unless it reuses the bridge of a removed one (bridges/leftover_bridges.h). */
 void data_plane_use_bridge(struct data_plane *d, const char *network_id, const char *made_for);
 
 /* Writes the name of the network's bridge interface. */

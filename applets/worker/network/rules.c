@@ -8,8 +8,8 @@
 #include <stdio.h>
 #include <string.h>
 #include "applets/worker/network/named_ports.h"
-#include "applets/worker/network/single/source.h"
-#include "applets/worker/network/switched/oversize.h"
+#include "applets/worker/network/vip_source.h"
+#include "applets/worker/network/oversize.h"
 
 enum {
 	ZONES = 65536,
@@ -100,7 +100,7 @@ static void want_nodes(struct data_plane *d, struct buf *out)
 	wanted_begin(&d->rules, &d->rules_of_nodes);
 	want_senders(d, out);
 	isolation_networks(d, out);
-	source_want_networks(d, out);
+	vip_source_want_networks(d, out);
 	oversize_clamp_mss(d, out);
 	want_gateways(d, taken, 0, out);
 	if (has_network_for_tunnel(d))
@@ -222,7 +222,7 @@ static void want_self(struct data_plane *d, struct ip task, struct buf *out)
 static void want_network(struct data_plane *d, const struct netmap_network *network,
 			 enum ip_family family, struct buf *out)
 {
-	source_want_tasks(d, network, family, out);
+	vip_source_want_tasks(d, network, family, out);
 	for (uint32_t i = 0; i < network->service_count; i++) {
 		const struct netmap_service *service = &network->services[i];
 

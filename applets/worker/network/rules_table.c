@@ -15,7 +15,7 @@
 #include <linux/netfilter/nf_tables.h>
 #include <linux/rtnetlink.h>
 #include "applets/worker/network/pace.h"
-#include "applets/worker/network/single/source.h"
+#include "applets/worker/network/vip_source.h"
 
 enum {
 	ICMP_REDIRECT = 5,
@@ -411,7 +411,7 @@ void rules_table_add(struct buf *out, struct nft_table table)
 	add_translation(to, "translate", (struct nft_hook){ "nat", NF_INET_PRE_ROUTING, -101 });
 	add_translation(to, "translate_own", (struct nft_hook){ "nat", NF_INET_LOCAL_OUT, -101 });
 	add_masquerade(to);
-	source_add(out, table, "leave");
+	vip_source_add(out, table, "leave");
 	add_refusals(to);
 	add_used_paths(to);
 	isolation_add(out, table, "refuse");

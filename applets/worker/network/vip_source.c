@@ -1,8 +1,8 @@
-/* Implements source.h. A chain that translates sees only a connection's first packet, so a second
+/* Implements vip_source.h. A chain that translates sees only a connection's first packet, so a second
  * chain gives the later frames their MAC address. That chain must not depend on the tasks' flags,
  * which change while connections are open. Nor may it take every translated source for ours: the
  * kernel changes the port of a connection that would otherwise look like another one. */
-#include "applets/worker/network/single/source.h"
+#include "applets/worker/network/vip_source.h"
 #include <linux/netfilter.h>
 #include <linux/netfilter/nf_conntrack_common.h>
 #include <linux/netfilter/nf_tables.h>
@@ -30,7 +30,7 @@ static const struct nft_set bridges[NETWORK_KINDS] = {
 	{ "tunnel_bridges", 0, NFT_TYPE_INTERFACE_PAIR, 0, 2 * NAME_BYTES, 0 },
 };
 
-void source_add(struct buf *out, struct nft_table table, const char *chain)
+void vip_source_add(struct buf *out, struct nft_table table, const char *chain)
 {
 	struct nft_rule rule;
 
@@ -86,7 +86,7 @@ static void add_later_frames_chain(struct data_plane *d, struct nft_table table)
 	}
 }
 
-void source_want_networks(struct data_plane *d, struct buf *out)
+void vip_source_want_networks(struct data_plane *d, struct buf *out)
 {
 	for (struct map_entry *e = map_first(&d->networks); e; e = map_next(e)) {
 		const struct plane_network *n = e->value;
@@ -173,8 +173,8 @@ static void want_service_sources(struct data_plane *d, const struct plane_networ
 		want_address(d, &own_vips, vip, out);
 }
 
-void source_want_tasks(struct data_plane *d, const struct netmap_network *network,
-		       enum ip_family family, struct buf *out)
+void vip_source_want_tasks(struct data_plane *d, const struct netmap_network *network,
+			   enum ip_family family, struct buf *out)
 {
 	const struct plane_network *n = find_overlay(d, network);
 

@@ -1,4 +1,4 @@
-/* source.h - makes a project's single service connect from its virtual IP. Pure.
+/* vip_source.h - makes a project's single service connect from its virtual IP. Pure.
  *
  * Servers admit a client by the address of its name, and proxies resolve a name only once. The
  * virtual IP outlives every task, so the node of a task with NETMAP_SINGLE translates the source of
@@ -11,16 +11,16 @@
  *
  * docs/reference/networks.md has the rules that users see.
  */
-#ifndef SB_APPLETS_WORKER_NETWORK_SINGLE_SOURCE_H
-#define SB_APPLETS_WORKER_NETWORK_SINGLE_SOURCE_H
+#ifndef SB_APPLETS_WORKER_NETWORK_VIP_SOURCE_H
+#define SB_APPLETS_WORKER_NETWORK_VIP_SOURCE_H
 #include "applets/worker/network/data_plane.h"
 #include "applets/lib/net/nft.h"
 
 /* Adds its sets to a new table. chain: translates sources; it gets its last rules. */
-void source_add(struct buf *out, struct nft_table table, const char *chain);
+void vip_source_add(struct buf *out, struct nft_table table, const char *chain);
 /* These name the rules for all networks, and for the tasks of a record in one network and family,
  * in the current round. The second needs a network that reaches other nodes. */
-void source_want_networks(struct data_plane *d, struct buf *out);
-void source_want_tasks(struct data_plane *d, const struct netmap_network *network,
-		       enum ip_family family, struct buf *out);
+void vip_source_want_networks(struct data_plane *d, struct buf *out);
+void vip_source_want_tasks(struct data_plane *d, const struct netmap_network *network,
+			   enum ip_family family, struct buf *out);
 #endif

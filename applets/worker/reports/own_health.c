@@ -8,7 +8,7 @@ enum { REPEATED_FAILURES = 3, RECENT_FAILURE_S = 60 };
 static bool keeps_failing_here(const struct worker_tasks *tasks, const struct worker_task *t)
 {
 	const int64_t recent_ns = tasks->step->wall_ns - RECENT_FAILURE_S * SECOND_NS;
-	const struct task_run *run = &t->kept.run;
+	const struct task_run *run = &t->restart.run;
 	bool is_recent = run->ended_at > recent_ns;
 	uint64_t failures = run->restarts;
 
@@ -28,14 +28,14 @@ static bool keeps_failing_here(const struct worker_tasks *tasks, const struct wo
 /* Returns NULL if the task is as it should be. */
 static const char *trouble_of_task(const struct worker_task *t)
 {
-	const struct task_run *run = &t->kept.run;
+	const struct task_run *run = &t->restart.run;
 
 	if (task_desired(t) != TASK_RUNNING || t->state == TASK_COMPLETE ||
-	    (kept_is_at_rest(t) && (run->activity == ACTIVITY_STOPPED || !run->exit_code)))
+	    (restartable_is_at_rest(t) && (run->activity == ACTIVITY_STOPPED || !run->exit_code)))
 		return NULL;
-	if (t->kept.is_paused)
+	if (t->restart.is_paused)
 		return "is paused";
-	if (t->unhealthy || run->health == CHECKUP_UNHEALTHY)
+	if (t->unhealthy || run->health == HEALTH_STATUS_UNHEALTHY)
 		return "is unhealthy";
 	return t->running && t->state == TASK_RUNNING ? NULL : "is not running";
 }
@@ -45,7 +45,7 @@ static const char *advise_on_task(struct arena *a, const struct worker_task *t)
 {
 	if (!t->container[0])
 		return "See 'swarmbox logs'";
-	return arena_printf(a, "Run 'docker %s %.12s'", t->kept.is_paused ? "unpause" : "logs",
+	return arena_printf(a, "Run 'docker %s %.12s'", t->restart.is_paused ? "unpause" : "logs",
 			    t->container);
 }
 
@@ -62,8 +62,8 @@ uint32_t own_health_judge(const struct worker_tasks *tasks, const struct own_fin
 
 		if (!t->spec || task_is_attachment(t->spec))
 			continue;
-		const bool is_looping = task_desired(t) <= TASK_RUNNING && !kept_is_at_rest(t) &&
-					keeps_failing_here(tasks, t);
+		const bool is_looping = task_desired(t) <= TASK_RUNNING &&
+					!restartable_is_at_rest(t) && keeps_failing_here(tasks, t);
 		const char *trouble = is_looping ? "keeps failing" : trouble_of_task(t);
 		const bool is_starting = t->state < TASK_RUNNING && !t->err.text[0] && !is_looping;
 

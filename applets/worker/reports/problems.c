@@ -14,7 +14,7 @@ static void list_problems(const struct problems *p, struct list *out)
 void problems_report(struct status_reports *status)
 {
 	const struct problems *driver = status->step->config.problems;
-	uint64_t changes = status->step->problems.changes + status->strays->changes +
+	uint64_t changes = status->step->problems.changes + status->unmanaged->changes +
 			   (driver ? driver->changes : 0);
 	struct session_problems all = { .items = { NULL, 0 } };
 
@@ -26,7 +26,7 @@ void problems_report(struct status_reports *status)
 	list_problems(driver, &all.items);
 	all.strays.items =
 		arena_array(status->step->arena, PROBLEMS_OF_NODE_MAX, sizeof(struct problem));
-	list_problems(status->strays, &all.strays);
+	list_problems(status->unmanaged, &all.strays);
 	const int has_any = all.items.count || all.strays.count;
 
 	if (has_any || status->has_sent_problems)

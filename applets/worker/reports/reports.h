@@ -6,7 +6,7 @@
 #ifndef SB_APPLETS_WORKER_REPORTS_H
 #define SB_APPLETS_WORKER_REPORTS_H
 #include "applets/worker/bridges/bridges.h"
-#include "applets/worker/reports/answers.h"
+#include "applets/worker/reports/route_answers.h"
 
 struct status_reports {
 	struct step_context *step;
@@ -16,7 +16,7 @@ struct status_reports {
 	const struct port_errors *ports;
 	const struct worker_kernel *kernel;
 	const struct bridges *bridges;
-	const struct problems *strays; /* `others` of struct strays */
+	const struct problems *unmanaged; /* `others` of struct unmanaged */
 	int description_due;
 	int left; /* this session knows that the node has left */
 	uint64_t problems_sent; /* the changes of all lists that this session knows */
@@ -83,9 +83,9 @@ void old_containers_pump(struct old_containers *old, struct worker_tasks *tasks)
 void old_containers_reply(struct old_containers *old, struct worker_tasks *tasks,
 			  const struct event_engine_reply *ev);
 
-/* ---- strays.c: the containers of Docker's Compose on this node ---- */
+/* ---- unmanaged.c: the containers of Docker's Compose on this node ---- */
 
-struct strays {
+struct unmanaged {
 	int is_current; /* the caller clears it when a user's container may have changed */
 	size_t task_count, stopped_count; /* at the last look; the second: stopped at the engine */
 	uint64_t call;
@@ -94,10 +94,10 @@ struct strays {
 };
 
 /* Lists the engine's containers after a change. */
-void strays_pump(struct strays *strays, struct worker_engine *engine,
-		 const struct worker_tasks *tasks);
-void strays_reply(struct strays *strays, const struct worker_tasks *tasks,
-		  const struct event_engine_reply *ev);
+void unmanaged_pump(struct unmanaged *unmanaged, struct worker_engine *engine,
+		    const struct worker_tasks *tasks);
+void unmanaged_reply(struct unmanaged *unmanaged, const struct worker_tasks *tasks,
+		     const struct event_engine_reply *ev);
 
 /* ---- own_health.c ---- */
 

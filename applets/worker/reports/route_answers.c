@@ -1,5 +1,5 @@
-/* Implements answers.h. lb's counters begin again at 0 when lb restarts. */
-#include "applets/worker/reports/answers.h"
+/* Implements route_answers.h. lb's counters begin again at 0 when lb restarts. */
+#include "applets/worker/reports/route_answers.h"
 #include "applets/lib/routes/route.h"
 #include "base/id.h"
 #include "base/mem.h"
@@ -28,7 +28,7 @@ struct route_record {
 	bool is_known; /* the leader has got the route's past, and gets each further period */
 };
 
-void answers_done(struct route_answers *all)
+void route_answers_done(struct route_answers *all)
 {
 	map_done_with_values(&all->routes);
 	map_done(&all->watched);
@@ -142,7 +142,7 @@ static void forget_removed_routes(struct route_answers *all)
 	}
 }
 
-void answers_count(struct route_answers *all, struct slice lines)
+void route_answers_count(struct route_answers *all, struct slice lines)
 {
 	const bool has_file = lines.len > 0;
 	struct arena scratch;
@@ -165,7 +165,7 @@ void answers_count(struct route_answers *all, struct slice lines)
 
 /* ---- the reports ---- */
 
-void answers_watch(struct route_answers *all, const struct strings *service_ids)
+void route_answers_watch(struct route_answers *all, const struct strings *service_ids)
 {
 	map_done(&all->watched);
 	for (uint32_t i = 0; i < service_ids->count; i++)
@@ -173,9 +173,9 @@ void answers_watch(struct route_answers *all, const struct strings *service_ids)
 	all->has_news = true;
 }
 
-void answers_new_session(struct route_answers *all)
+void route_answers_new_session(struct route_answers *all)
 {
-	answers_watch(all, &(struct strings){});
+	route_answers_watch(all, &(struct strings){});
 	for (struct map_entry *e = map_first(&all->routes); e; e = map_next(e))
 		((struct route_record *)e->value)->is_known = false;
 }
@@ -228,7 +228,7 @@ static void send_route_answers(const struct route_answers *all, struct list *due
 	*due = (struct list){};
 }
 
-void answers_report(struct route_answers *all)
+void route_answers_report(struct route_answers *all)
 {
 	struct list due = {};
 

@@ -1,4 +1,4 @@
-/* answers.h - tells the leader of routes that answer with errors, from lb's counters. Pure.
+/* route_answers.h - tells the leader of routes that answer with errors, from lb's counters. Pure.
  *
  * The node reports a route while it has an error streak here (model/error_streak.h), or while the
  * leader watches its service because of another node's streak. So it sends nothing while all routes
@@ -6,8 +6,8 @@
  *
  * Calls step/ and session/.
  */
-#ifndef SB_APPLETS_WORKER_REPORTS_ANSWERS_H
-#define SB_APPLETS_WORKER_REPORTS_ANSWERS_H
+#ifndef SB_APPLETS_WORKER_REPORTS_ROUTE_ANSWERS_H
+#define SB_APPLETS_WORKER_REPORTS_ROUTE_ANSWERS_H
 #include "applets/worker/session/session.h"
 
 /* Zeroed at first, except for the two pointers. */
@@ -20,13 +20,13 @@ struct route_answers {
 	bool has_news; /* a report may be due */
 };
 
-void answers_done(struct route_answers *all);
+void route_answers_done(struct route_answers *all);
 /* Takes lb's counters, as in EVENT_TRAFFIC. The first reading only sets the baseline. */
-void answers_count(struct route_answers *all, struct slice lines);
+void route_answers_count(struct route_answers *all, struct slice lines);
 /* Replaces the list of the services that the leader watches. */
-void answers_watch(struct route_answers *all, const struct strings *service_ids);
+void route_answers_watch(struct route_answers *all, const struct strings *service_ids);
 /* Forgets that list, and what the leader knows. */
-void answers_new_session(struct route_answers *all);
+void route_answers_new_session(struct route_answers *all);
 /* Sends the reports that are due. */
-void answers_report(struct route_answers *all);
+void route_answers_report(struct route_answers *all);
 #endif

@@ -3,7 +3,7 @@
  * After a pause, a status is sent at once, so that a single task is not delayed. In a burst they
  * are collected, so that a hundred of them need only one message and one commit. */
 #include "applets/worker/reports/reports.h"
-#include "applets/worker/bridges/leftovers.h"
+#include "applets/worker/bridges/leftover_bridges.h"
 #include "applets/worker/tasks/one_writer.h"
 
 enum {
@@ -29,8 +29,8 @@ static void status_of(struct status_reports *status, struct worker_task *t,
 		err = stop;
 	else if (!err && t->state == TASK_RUNNING)
 		err = port_errors_error(status->ports, t, &causes);
-	if (!err && t->kept.hook_error.text[0])
-		err = t->kept.hook_error.text;
+	if (!err && t->restart.hook_error.text[0])
+		err = t->restart.hook_error.text;
 	if (err && !causes)
 		causes = CAUSE_OTHER;
 	if (t->state == TASK_PREPARING && t->is_fetching)
@@ -40,8 +40,8 @@ static void status_of(struct status_reports *status, struct worker_task *t,
 		.status = {
 			.timestamp = t->timestamp, .state = t->state, .message = t->message,
 			.err = err, .port_status = { t->ports }, .causes = causes,
-			.run = kept_tell(status->tasks, t),
-			.restarts_alone = kept_restarts_alone(t),
+			.run = restartable_tell(status->tasks, t),
+			.restarts_alone = restartable_restarts_alone(t),
 		},
 	};
 	if (t->state == TASK_RUNNING &&
@@ -49,8 +49,8 @@ static void status_of(struct status_reports *status, struct worker_task *t,
 		out->status.message = SESSION_STOPPING;
 		out->status.causes |= CAUSE_STOPPING;
 	}
-	if (!task_has_failed(t) && t->kept.run.activity != ACTIVITY_UP) {
-		out->status.message = activity_names[t->kept.run.activity];
+	if (!task_has_failed(t) && t->restart.run.activity != ACTIVITY_UP) {
+		out->status.message = activity_names[t->restart.run.activity];
 		out->status.causes |= CAUSE_STOPPING;
 	}
 	if (t->state == TASK_PREPARING && t->awaited[0])
@@ -118,7 +118,7 @@ static void report_left(struct status_reports *status)
 
 	if (!status->session->leaving || status->left || !status->session->is_up ||
 	    !is_engine_done || status->tasks->all.count ||
-	    !leftovers_are_all_stuck(status->bridges) || !kernel_is_clean(status->kernel))
+	    !leftover_bridges_are_all_stuck(status->bridges) || !kernel_is_clean(status->kernel))
 		return;
 	status->left = 1;
 	status_usage(status->session, &report);
@@ -188,7 +188,7 @@ void status_describe(struct status_reports *status, const struct node_descriptio
 	now.tunnel_key = status->step->config.tunnel_key;
 	if (status->step->config.encryption_obstacle)
 		now.encryption_obstacle = *status->step->config.encryption_obstacle;
-	now.level = context_level(status->step);
+	now.level = step_context_level(status->step);
 	if (status->step->config.program) {
 		now.swarmbox_version = status->step->config.program->version;
 		now.is_on_trial = status->step->config.program->is_on_trial;
@@ -201,7 +201,7 @@ void status_describe(struct status_reports *status, const struct node_descriptio
 		now.devices = *status->step->config.devices;
 	now.has_unfit_disk = status->step->config.problems &&
 			     problems_find(status->step->config.problems, PROBLEM_UNFIT_DISK, NULL);
-	now.routes = leftovers_add_to_routes(status->bridges, status->kernel->routes);
+	now.routes = leftover_bridges_add_to_routes(status->bridges, status->kernel->routes);
 	now.spares_firewall = status->kernel->plane->spared != 0;
 	now.lacks_rules = status->kernel->plane->no_vips ||
 			  problems_find(&status->step->problems, PROBLEM_IPV6_RULES, NULL);

@@ -26,11 +26,12 @@ static bool has_successor_here(const struct worker_tasks *tasks, const struct ta
  * also removed that container, as Compose's "Recreate" does, the task has ended. */
 static bool is_stopped_at_engine(const struct worker_tasks *tasks, const struct worker_task *t)
 {
-	if (t->kept.run.activity != ACTIVITY_STOPPED || !t->spec || t->removed ||
+	if (t->restart.run.activity != ACTIVITY_STOPPED || !t->spec || t->removed ||
 	    in_place_is_stopped(t->spec))
 		return false;
-	return task_desired(t) <= TASK_RUNNING || (t->kept.run.stays_stopped && !t->container[0] &&
-						   !has_successor_here(tasks, t->spec));
+	return task_desired(t) <= TASK_RUNNING ||
+	       (t->restart.run.stays_stopped && !t->container[0] &&
+		!has_successor_here(tasks, t->spec));
 }
 
 static int has_project_task(const struct worker_tasks *tasks, const char *name)
@@ -58,32 +59,32 @@ static void name_beside_tasks(const struct worker_tasks *tasks, const char *name
 	}
 }
 
-void strays_pump(struct strays *strays, struct worker_engine *engine,
-		 const struct worker_tasks *tasks)
+void unmanaged_pump(struct unmanaged *unmanaged, struct worker_engine *engine,
+		    const struct worker_tasks *tasks)
 {
 	struct arena *a = engine->step->arena;
 	const bool has_own = problems_find(&engine->step->problems, PROBLEM_COMPOSE, NULL) != NULL;
 	size_t stopped_count = 0;
 
 	if (engine->state != ENGINE_UP || !tasks->session->settled ||
-	    call_find(engine, strays->call))
+	    call_find(engine, unmanaged->call))
 		return;
 	for (struct map_entry *e = map_first(&tasks->all); e && has_own; e = map_next(e))
 		stopped_count += is_stopped_at_engine(tasks, e->value);
-	const bool have_tasks_changed =
-		strays->task_count != tasks->all.count || strays->stopped_count != stopped_count;
-	const bool has_strays = has_own || strays->others.items.count > 0;
+	const bool have_tasks_changed = unmanaged->task_count != tasks->all.count ||
+					unmanaged->stopped_count != stopped_count;
+	const bool has_strays = has_own || unmanaged->others.items.count > 0;
 
-	strays->task_count = tasks->all.count;
-	strays->stopped_count = stopped_count;
-	if (strays->is_current && !(has_strays && have_tasks_changed))
+	unmanaged->task_count = tasks->all.count;
+	unmanaged->stopped_count = stopped_count;
+	if (unmanaged->is_current && !(has_strays && have_tasks_changed))
 		return;
 	const struct docker_request r =
 		docker_request(a, "GET", LIST_MS, "/containers/json?filters=%s",
 			       docker_escape(a, "{\"label\":[\"" PROJECT_HASH_LABEL "\"]}"));
 
-	strays->is_current = 1;
-	strays->call = call_start(engine, CALL_STRAYS, NULL, &r, 0);
+	unmanaged->is_current = 1;
+	unmanaged->call = call_start(engine, CALL_UNMANAGED, NULL, &r, 0);
 }
 
 /* Returns each project with its containers' names, in order and with blanks between them. A name
@@ -114,8 +115,8 @@ static struct labels gather_by_project(struct arena *a, const struct json *conta
 	return projects;
 }
 
-void strays_reply(struct strays *strays, const struct worker_tasks *tasks,
-		  const struct event_engine_reply *ev)
+void unmanaged_reply(struct unmanaged *unmanaged, const struct worker_tasks *tasks,
+		     const struct event_engine_reply *ev)
 {
 	struct arena *a = tasks->step->arena;
 	struct problems others = { .changes = 0 };
@@ -139,7 +140,7 @@ void strays_reply(struct strays *strays, const struct worker_tasks *tasks,
 	/* The same list must not count as a change, which would be reported. */
 	buf_init(&lines, PROBLEMS_TEXT_MAX);
 	problems_write(&others, &lines);
-	problems_read(&strays->others, buf_slice(&lines));
+	problems_read(&unmanaged->others, buf_slice(&lines));
 	buf_done(&lines);
 	problems_done(&others);
 }

@@ -99,5 +99,5 @@ void usage_traffic(struct usage_meter *meter, struct slice lines)
 	if (meter->is_traffic_due)
 		report_requests(meter, lines);
 	meter->is_traffic_due = false;
-	answers_count(&meter->answers, lines);
+	route_answers_count(&meter->answers, lines);
 }

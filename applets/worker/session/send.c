@@ -6,9 +6,9 @@ static void add_exit_reason(const struct worker_session *session, struct session
 {
 	if (session->leaving)
 		report->node_message = LEAVING_TEXT;
-	else if (context_exit_reason(session->step) == EXIT_REASON_SHUTDOWN)
+	else if (step_context_exit_reason(session->step) == EXIT_REASON_SHUTDOWN)
 		report->node_message = HOST_SHUTDOWN_TEXT;
-	else if (context_exit_reason(session->step) == EXIT_REASON_STOPPED &&
+	else if (step_context_exit_reason(session->step) == EXIT_REASON_STOPPED &&
 		 !session->engine->why.text[0])
 		report->node_message = "its daemon is stopped; its containers keep running";
 	report->gave_up |= session->is_vacating;

@@ -8,7 +8,7 @@
 #include "applets/worker/streams/streams.h"
 #include "applets/worker/transfers/transfers.h"
 #include "base/mem.h"
-#include "applets/lib/model/kept.h"
+#include "applets/lib/model/persistent.h"
 #include "applets/lib/model/volume.h"
 
 struct archive_job {
@@ -27,7 +27,7 @@ struct archive_job *archives_new(const struct session_exec *order)
 	    !name_is_valid(slice_of(order->id)))
 		return NULL;
 	if (x->backup ? x->action != TRANSFER_EXPORT || x->volumes.count :
-			x->volumes.count != 1 || !kept_name_is_valid(x->volumes.items[0]))
+			x->volumes.count != 1 || !persistent_name_is_valid(x->volumes.items[0]))
 		return NULL;
 	j = mem_new(sizeof(*j));
 	arena_init(&j->arena);

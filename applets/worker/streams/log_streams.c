@@ -267,7 +267,7 @@ void log_stream_checked(struct log_streams *logs, const struct event_checked *ev
 	if (ev->why.len)
 		buf_printf(&lines, "failed %.*s\n", SLICE_ARGS(ev->why));
 	buf_add_slice(&lines, ev->lines);
-	context_problems(logs->step, &lines);
+	step_context_problems(logs->step, &lines);
 	base64_encode(buf_slice(&lines), &text);
 	status_log(logs->session,
 		   &(struct session_log){ .id = ev->id, .data = buf_str(&text), .end = 1 });
@@ -423,7 +423,7 @@ void log_stream_hook(struct log_streams *logs, const struct worker_task *t, stru
 		struct log_stream *l = e->value;
 
 		if (l->hook_room_bytes && strcmp(l->order.task_id, t->id) == 0)
-			send_hook_lines(logs, l, t->kept.hook.mux, piece);
+			send_hook_lines(logs, l, t->restart.hook.mux, piece);
 	}
 }
 

@@ -28,14 +28,14 @@ static const char *find_awaited_step(const struct worker_task *t, const struct w
 				     const struct share *share)
 {
 	if (o && share->kind == SHARE_VOLUMES && o->container[0] && o->ran &&
-	    (task_has_failed(o) || kept_is_at_rest(o)))
+	    (task_has_failed(o) || restartable_is_at_rest(o)))
 		return NULL;
 	if (o && o->container[0] && !t->container[0] && in_place_is_stopped(t->spec))
 		return NULL; /* it is only created */
-	if (!o || !o->running || o->state < TASK_STARTING || task_must_halt(o) || o->kept.end)
+	if (!o || !o->running || o->state < TASK_STARTING || task_must_halt(o) || o->restart.end)
 		return "start";
 	if (t->spec->awaits_health &&
-	    (o->state < TASK_RUNNING || o->kept.run.health == CHECKUP_STARTING))
+	    (o->state < TASK_RUNNING || o->restart.run.health == HEALTH_STATUS_STARTING))
 		return "become healthy";
 	return NULL;
 }
@@ -84,8 +84,8 @@ int group_members_hold_task(struct worker_tasks *tasks, struct worker_task *t)
 			return 1;
 		}
 		/* An ordinary start is no fault, and the owner's status tells about it. */
-		if (o && (o->running || kept_is_at_rest(o)) && task_desired(t) >= TASK_RUNNING &&
-		    !task_must_halt(o))
+		if (o && (o->running || restartable_is_at_rest(o)) &&
+		    task_desired(t) >= TASK_RUNNING && !task_must_halt(o))
 			set_waiting_text(tasks, t, word_wait(tasks, share, step));
 		return 1;
 	}
@@ -139,9 +139,10 @@ static void evict_guests_of(struct worker_tasks *tasks, const struct worker_task
 		if ((t->state < TASK_STARTING && !t->running) || task_must_stop(t) ||
 		    !is_in_namespace_of(tasks, t, owner))
 			continue;
-		if (kept_applies(t) && kept_applies(owner) && !task_must_stop(owner)) {
-			if (!t->kept.end || t->phase == PHASE_START || t->phase == PHASE_INSPECT)
-				kept_halt(tasks, t, END_ORDERED);
+		if (restartable_applies(t) && restartable_applies(owner) &&
+		    !task_must_stop(owner)) {
+			if (!t->restart.end || t->phase == PHASE_START || t->phase == PHASE_INSPECT)
+				restartable_halt(tasks, t, END_ORDERED);
 			continue;
 		}
 		t->err_causes = CAUSE_OWNER_ENDED; /* the managers keep that for the next daemon */
@@ -192,7 +193,7 @@ int group_members_may_be_killed(const struct worker_task *t, const struct contai
 {
 	enum { KILLED_EXIT = 137, LOOKS_MAX = 4 }; /* about four seconds */
 
-	return is_guest_task(t) && !task_must_halt(t) && !t->kept.end &&
+	return is_guest_task(t) && !task_must_halt(t) && !t->restart.end &&
 	       c->exit_code == KILLED_EXIT && !c->out_of_memory && t->tries < LOOKS_MAX &&
 	       slice_of(settings_of_container(t->spec->spec.container_spec).shared_pid).len;
 }
@@ -224,9 +225,10 @@ void group_members_explain_end(struct worker_task *t)
 static int is_older_than_owner(struct worker_tasks *tasks, const struct worker_task *t,
 			       const struct worker_task *o)
 {
-	return t->phase == PHASE_RUNNING && !t->is_new && kept_applies(t) &&
-	       o->kept.run.started_at <= tasks->step->wall_ns &&
-	       t->kept.run.started_at < o->kept.run.started_at && is_in_namespace_of(tasks, t, o);
+	return t->phase == PHASE_RUNNING && !t->is_new && restartable_applies(t) &&
+	       o->restart.run.started_at <= tasks->step->wall_ns &&
+	       t->restart.run.started_at < o->restart.run.started_at &&
+	       is_in_namespace_of(tasks, t, o);
 }
 
 static void check_one_guest(struct worker_tasks *tasks, struct worker_task *t)
@@ -235,8 +237,8 @@ static void check_one_guest(struct worker_tasks *tasks, struct worker_task *t)
 		struct worker_task *o = task_get(tasks, slice_of(t->spec->owners.items[i]));
 
 		if (o && is_older_than_owner(tasks, t, o))
-			kept_halt(tasks, t, END_ORDERED);
-		if (!o || !(task_must_halt(o) || o->kept.end))
+			restartable_halt(tasks, t, END_ORDERED);
+		if (!o || !(task_must_halt(o) || o->restart.end))
 			continue;
 		if (!task_must_stop(t))
 			evict_guests_of(tasks, o);

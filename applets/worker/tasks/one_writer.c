@@ -85,7 +85,7 @@ static bool may_be_running(const struct worker_task *t)
 		return t->running;
 	if (!t->ran)
 		return true; /* until it is removed */
-	return t->phase != PHASE_KEPT && t->phase != PHASE_DEAD && t->phase != PHASE_REMOVE;
+	return t->phase != PHASE_RESTARTABLE && t->phase != PHASE_DEAD && t->phase != PHASE_REMOVE;
 }
 
 /* Returns true if the task's container was told to end, for good or for a while, and has not. A
@@ -94,7 +94,7 @@ static bool is_ending(const struct worker_task *t)
 {
 	if (t->presence != PRESENCE_KNOWN)
 		return true;
-	return may_be_running(t) && (task_must_stop(t) || (t->kept.halt && t->running));
+	return may_be_running(t) && (task_must_stop(t) || (t->restart.halt && t->running));
 }
 
 /* ---- the rule ---- */

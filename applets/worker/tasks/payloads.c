@@ -10,7 +10,7 @@
 #include "applets/lib/engine/template.h"
 #include "applets/lib/model/payload.h"
 #include "applets/lib/model/run.h"
-#include "applets/lib/model/sent.h"
+#include "applets/lib/model/projected.h"
 
 struct worker_payload {
 	struct buf data;
@@ -254,7 +254,7 @@ int payloads_write(struct task_payloads *payloads, struct worker_task *t, const 
 	const struct container_spec *c = t->spec->spec.container_spec;
 	uint32_t count = c->secrets.count + c->configs.count;
 	struct task_file *files = arena_array(payloads->step->arena, count + 1, sizeof(*files));
-	const struct list sent = sent_list(payloads->step->arena, c);
+	const struct list sent = projected_list(payloads->step->arena, c);
 	const struct strings users = run_get(payloads->step->arena, &c->labels, RUN_USERNS);
 	int err = fill_files(payloads, t, &c->secrets, files, msg);
 

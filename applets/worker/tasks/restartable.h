@@ -1,8 +1,8 @@
-/* kept.h - what a node knows of a container that it may start again (model/in_place.h). Pure.
+/* restartable.h - what a node knows of a container that it may start again (model/in_place.h). Pure.
  *
  * The managers store `run`, and give it to the node's next daemon. lifecycle/restarts.c decides. */
-#ifndef SB_APPLETS_WORKER_TASKS_KEPT_H
-#define SB_APPLETS_WORKER_TASKS_KEPT_H
+#ifndef SB_APPLETS_WORKER_TASKS_RESTARTABLE_H
+#define SB_APPLETS_WORKER_TASKS_RESTARTABLE_H
 #include "base/err.h"
 #include "docker/logmux.h"
 #include "applets/lib/model/hooks.h"
@@ -46,12 +46,12 @@ struct hook_progress {
 	struct logmux mux;
 };
 
-struct kept {
+struct restart_state {
 	int is_in_place; /* by its spec */
 	int is_given_up; /* the managers replace it, although the node may restart it alone */
 	struct task_run run;
 	struct errmsg health_output, hook_error;
-	uint64_t hook_wish; /* the serial of the last wish at that error */
+	uint64_t hook_error_serial; /* the serial of the last wish at that error */
 	struct hook_progress hook;
 	enum end_kind end;
 	enum end_kind halt; /* why the node now stops the container, to keep it */
@@ -74,24 +74,24 @@ struct worker_task;
 struct worker_tasks;
 
 /* Returns 1 if the task may outlive its container's run. */
-int kept_applies(const struct worker_task *t);
+int restartable_applies(const struct worker_task *t);
 /* Returns 1 if the node starts the container after a boot, even without a manager. */
-int kept_outlasts_boot(const struct worker_tasks *tasks, const struct worker_task *t);
+int restartable_outlasts_boot(const struct worker_tasks *tasks, const struct worker_task *t);
 /* Returns the wish that the node has yet to carry out, or NULL. */
-const struct task_wish *kept_find_wish(const struct worker_task *t);
+const struct desired_container *restartable_find_desired_state(const struct worker_task *t);
 /* Returns 1 if the container waits for its next start. */
-int kept_is_waiting(const struct worker_task *t);
+int restartable_is_waiting(const struct worker_task *t);
 /* Returns 1 if the container stays down until a user starts it. */
-int kept_is_at_rest(const struct worker_task *t);
+int restartable_is_at_rest(const struct worker_task *t);
 /* Returns task_status.restarts_alone. */
-uint64_t kept_restarts_alone(const struct worker_task *t);
+uint64_t restartable_restarts_alone(const struct worker_task *t);
 /* Stops a running container. It starts again, unless a wish says otherwise. */
-void kept_halt(struct worker_tasks *tasks, struct worker_task *t, enum end_kind why);
+void restartable_halt(struct worker_tasks *tasks, struct worker_task *t, enum end_kind why);
 /* Returns the end of a command's output as one line, in the step's arena. */
-const char *kept_one_line(struct worker_tasks *tasks, struct slice output);
+const char *restartable_one_line(struct worker_tasks *tasks, struct slice output);
 /* Reports a change of `run`. After a burst, news waits, so that a crash loop or a flapping check
  * causes about twelve reports a minute. While is_report_owed, call it again at each retry. */
-void kept_report(struct worker_tasks *tasks, struct worker_task *t);
+void restartable_report(struct worker_tasks *tasks, struct worker_task *t);
 /* Returns the run for a status that is sent now, in the step's arena; NULL if it needs none. */
-struct task_run *kept_tell(struct worker_tasks *tasks, struct worker_task *t);
+struct task_run *restartable_tell(struct worker_tasks *tasks, struct worker_task *t);
 #endif

@@ -145,7 +145,7 @@ int task_must_stop(const struct worker_task *t)
 
 int task_must_halt(const struct worker_task *t)
 {
-	return t->kept.halt || task_must_stop(t);
+	return t->restart.halt || task_must_stop(t);
 }
 
 uint32_t task_networks_at_create(const struct worker_tasks *tasks, const struct worker_task *t)
@@ -158,13 +158,13 @@ uint32_t task_networks_at_create(const struct worker_tasks *tasks, const struct 
 int64_t task_grace_ns(const struct worker_task *t)
 {
 	const struct container_spec *s = t->spec ? t->spec->spec.container_spec : NULL;
-	const struct task_wish *wish = kept_find_wish(t);
+	const struct desired_container *wish = restartable_find_desired_state(t);
 	int64_t ns = s ? stop_time_grace_ns(&t->spec->spec) : -1;
 
 	if (wish && wish->timeout)
 		ns = *wish->timeout;
-	if (t->kept.is_fenced && (ns < 0 || ns > t->kept.fence_grace_ns))
-		ns = t->kept.fence_grace_ns;
+	if (t->restart.is_fenced && (ns < 0 || ns > t->restart.fence_grace_ns))
+		ns = t->restart.fence_grace_ns;
 	return ns;
 }
 
@@ -249,7 +249,7 @@ void task_run(struct worker_tasks *tasks, struct worker_task *t)
 
 void task_reconsider(struct worker_tasks *tasks, struct worker_task *t)
 {
-	if (t->call && t->phase == PHASE_CHECK && (task_must_halt(t) || kept_find_wish(t))) {
+	if (t->call && t->phase == PHASE_CHECK && (task_must_halt(t) || restartable_find_desired_state(t))) {
 		call_cancel(tasks->engine, t->call);
 		t->call = 0;
 		t->phase = PHASE_RUNNING;
@@ -298,11 +298,11 @@ void task_take_over_status(struct worker_tasks *tasks, struct worker_task *t,
 			 SLICE_ARGS(slice_of(status->refusal->listeners)));
 	}
 	if (status->run) {
-		t->kept.run = *status->run;
-		t->kept.run.health_output = t->kept.run.hook_error = NULL;
-		errmsg_set(&t->kept.hook_error, 0, "%s",
+		t->restart.run = *status->run;
+		t->restart.run.health_output = t->restart.run.hook_error = NULL;
+		errmsg_set(&t->restart.hook_error, 0, "%s",
 			   status->run->hook_error ? status->run->hook_error : "");
-		errmsg_set(&t->kept.health_output, 0, "%s",
+		errmsg_set(&t->restart.health_output, 0, "%s",
 			   status->run->health_output ? status->run->health_output : "");
 	}
 	if (status->run && status->run->started_at)

@@ -15,8 +15,8 @@ static void end_signalled(struct worker_tasks *tasks, struct worker_task *t)
  * been our own last daemon, so a later end does not count as the operator's stop. */
 static void outlive_signal(struct worker_tasks *tasks, struct worker_task *t)
 {
-	if (t->signalled_ms && t->kept.is_killed && !t->kept.died_ms)
-		t->kept.is_signalled = 0;
+	if (t->signalled_ms && t->restart.is_killed && !t->restart.died_ms)
+		t->restart.is_signalled = 0;
 	end_signalled(tasks, t);
 }
 
@@ -27,8 +27,8 @@ void task_retry(struct worker_tasks *tasks)
 
 		if (t->check_ms && t->phase == PHASE_RUNNING)
 			task_run(tasks, t);
-		if (t->kept.is_report_owed)
-			kept_report(tasks, t);
+		if (t->restart.is_report_owed)
+			restartable_report(tasks, t);
 		twins_review(tasks, t);
 		if (t->signalled_ms > tasks->step->now_ms)
 			worker_retry_at(tasks->step, t->signalled_ms);
@@ -102,9 +102,9 @@ static void note_signal(struct worker_tasks *tasks, struct worker_task *t, int s
 	/* Other signals may ask for a reload. */
 	if (!signal || (signal != SIGTERM && signal != SIGKILL && signal != t->stop_signal))
 		return;
-	t->kept.is_signalled = 1;
-	t->kept.is_killed = signal == SIGKILL;
-	if (t->state != TASK_RUNNING || task_must_stop(t) || t->kept.end)
+	t->restart.is_signalled = 1;
+	t->restart.is_killed = signal == SIGKILL;
+	if (t->state != TASK_RUNNING || task_must_stop(t) || t->restart.end)
 		return;
 	const int64_t grace_ms = task_grace_ns(t) / 1000000;
 	const int64_t wait_ms =
@@ -129,7 +129,7 @@ static void inspect_again(struct worker_tasks *tasks, struct worker_task *t)
 	if (t->call)
 		t->again = t->phase == PHASE_INSPECT;
 	else if (t->phase == PHASE_READY || t->phase == PHASE_RUNNING ||
-		 t->phase == PHASE_CONNECT || t->phase == PHASE_KEPT)
+		 t->phase == PHASE_CONNECT || t->phase == PHASE_RESTARTABLE)
 		task_to(tasks, t, PHASE_INSPECT);
 }
 
@@ -168,13 +168,13 @@ void task_event(struct worker_tasks *tasks, const struct docker_event *event)
 	if (slice_is(event->action, "start")) {
 		end_signalled(tasks, t); /* `docker restart` */
 		started_late(tasks, t);
-		t->kept.is_signalled = 0;
-		t->kept.died_ms = 0;
-		if (!kept_applies(t) || (!t->ran && t->phase != PHASE_KEPT))
+		t->restart.is_signalled = 0;
+		t->restart.died_ms = 0;
+		if (!restartable_applies(t) || (!t->ran && t->phase != PHASE_RESTARTABLE))
 			return;
 	}
 	if (slice_is(event->action, "die"))
-		t->kept.died_ms = tasks->step->now_ms;
+		t->restart.died_ms = tasks->step->now_ms;
 	if (slice_is(event->action, "kill")) {
 		if (!is_before_start(tasks->step, event))
 			note_signal(tasks, t, event->signal);
@@ -215,7 +215,7 @@ static void adopt_container(struct worker_tasks *tasks, const struct container *
 	t->is_sought = 0;
 	t->running = c->state == CONTAINER_RUNNING;
 	if (t->running)
-		t->kept.died_ms = 0; /* we may have missed the event of its start */
+		t->restart.died_ms = 0; /* we may have missed the event of its start */
 	t->ran = c->state != CONTAINER_CREATED;
 	if (tasks->session->settled && t->generation != tasks->session->generation)
 		t->removed = 1;
@@ -245,7 +245,7 @@ void task_events_lost(struct worker_tasks *tasks)
 	for (struct map_entry *e = map_first(&tasks->all); e; e = map_next(e)) {
 		struct worker_task *t = e->value;
 
-		t->queued = t->kept.is_watched = 0;
+		t->queued = t->restart.is_watched = 0;
 		task_hold(tasks, t);
 	}
 }

@@ -9,7 +9,7 @@
 #ifndef SB_APPLETS_WORKER_TASKS_H
 #define SB_APPLETS_WORKER_TASKS_H
 #include "applets/worker/session/session.h"
-#include "applets/worker/tasks/kept.h"
+#include "applets/worker/tasks/restartable.h"
 #include "applets/worker/tasks/twins.h"
 #include "applets/lib/engine/images/image.h"
 #include "applets/lib/engine/own_tags.h"
@@ -34,7 +34,7 @@ enum phase {
 	PHASE_CHECK, /* runs, with a health check in progress: only on Podman */
 	PHASE_HOOK, /* before its start, after it, or before its stop (model/hooks.h) */
 	PHASE_STOP,
-	PHASE_KEPT, /* does not run, and may start later (kept.h) */
+	PHASE_RESTARTABLE, /* does not run, and may start later (restartable.h) */
 	PHASE_DEAD, /* ended; the container may be kept as history */
 	PHASE_REMOVE,
 	PHASE_ATTACHED, /* only keeps a user's container in a network (attach.c) */
@@ -54,7 +54,7 @@ enum image_step {
 };
 
 /* An engine can forget a container without ending it. Unless the presence is known, the task keeps
- * its container's id and pid, and none of its phases runs (lifecycle/hidden.c). */
+ * its container's id and pid, and none of its phases runs (lifecycle/hidden_containers.c). */
 enum task_presence {
 	PRESENCE_KNOWN, /* the engine has the container, or no process is left */
 	PRESENCE_MISSED, /* the engine lacks it, and the kernel has yet to answer */
@@ -108,7 +108,7 @@ struct worker_task {
 	int ran; /* it was running at some time: only then it is kept as history */
 	int is_new; /* this process has created or started it */
 	int is_unverified; /* only the managers say that it runs: inspect before reporting */
-	struct kept kept;
+	struct restart_state restart;
 	struct twins twins;
 	struct task_writes writes;
 	int listed; /* the engine's last list had its container */
@@ -157,7 +157,7 @@ struct worker_task {
 	const char *message; /* a string literal */
 	int is_fetching; /* while it prepares: it wants other nodes' image */
 	uint64_t preparing_ms; /* when it became PREPARING */
-	char awaited[256]; /* as in struct task_status; "": nothing (lifecycle/awaited.c) */
+	char awaited[256]; /* as in struct task_status; "": nothing (lifecycle/wait_reason.c) */
 	struct errmsg err;
 	uint64_t err_causes; /* enum cause; 0 stands for CAUSE_OTHER */
 	struct seen_refusal refusal; /* set by network/listeners.c */

@@ -42,7 +42,7 @@ void twins_saw_removal(const struct worker_tasks *tasks, struct worker_task *t)
 
 void twins_await(struct worker_tasks *tasks, struct worker_task *t)
 {
-	if (t->twins.own[0] && t->kept.is_in_place && !task_must_stop(t))
+	if (t->twins.own[0] && t->restart.is_in_place && !task_must_stop(t))
 		t->twins.awaited_ms = tasks->step->now_ms + TWINS_WAIT_MS;
 	twins_review(tasks, t);
 }
@@ -62,7 +62,7 @@ void twins_inspected(struct worker_tasks *tasks, struct worker_task *t, const st
 	assert(twins_is_other(t, slice_of(t->container)));
 	t->ran = 1; /* else it would be removed before its start */
 	t->running = c->state == CONTAINER_RUNNING;
-	t->kept.is_paused = c->is_paused;
+	t->restart.is_paused = c->is_paused;
 	t->twins.has_run |= c->started_at > 0;
 	task_to(tasks, t, t->running ? PHASE_STOP : PHASE_DEAD);
 }

@@ -1,18 +1,19 @@
-/* Reports the progress and the result of TRANSFER_BACKUP. See duty.h.
+/* Reports the progress and the result of TRANSFER_BACKUP. See transfer_assignment.h.
  *
  * Easy to get wrong: the job runs once, but a leader may lose its result. */
-#include "applets/worker/transfers/duty.h"
+#include "applets/worker/transfers/transfer_assignment.h"
 
 enum { REPORT_REST_BYTES = 4096 }; /* for what a session's report has beside the result */
 
-void backup_duty_repeat(struct duties *duties, struct duty *d, int is_new_session)
+void backup_results_repeat(struct duties *duties, struct transfer_assignment *d, int is_new_session)
 {
 	d->result = model_copy(&duties->arena, &restic_report_table, d->result);
 	if (is_new_session)
 		status_usage(duties->session, &(struct session_report){ .backup = d->result });
 }
 
-void backup_duty_ended(struct duties *duties, struct duty *d, const struct event_transfer_done *ev)
+void backup_results_ended(struct duties *duties, struct transfer_assignment *d,
+			  const struct event_transfer_done *ev)
 {
 	struct arena *a = duties->step->arena;
 	struct restic_report *r = arena_new(a, sizeof(*r));
@@ -28,14 +29,14 @@ void backup_duty_ended(struct duties *duties, struct duty *d, const struct event
 	r->id = d->what->task_id;
 	r->is_over = d->is_over = 1;
 	d->result = r;
-	backup_duty_repeat(duties, d, 1);
+	backup_results_repeat(duties, d, 1);
 	retained_changed(duties->retained); /* it may have loaded an image */
 }
 
-int backup_duty_progress(struct duties *duties, const struct event_engine_data *ev)
+int backup_results_progress(struct duties *duties, const struct event_engine_data *ev)
 {
 	for (struct map_entry *e = map_first(&duties->all); e; e = map_next(e)) {
-		const struct duty *d = e->value;
+		const struct transfer_assignment *d = e->value;
 		struct restic_report r = { .id = d->what->task_id };
 		struct slice lines = ev->body;
 

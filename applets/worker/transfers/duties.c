@@ -6,10 +6,10 @@
  * carries out. A duty that leaves the list loses its job at once: that fences a former home or
  * peer.
  */
-#include "applets/worker/transfers/duty.h"
+#include "applets/worker/transfers/transfer_assignment.h"
 #include <stdio.h>
 #include "base/mem.h"
-#include "applets/lib/model/kept.h"
+#include "applets/lib/model/persistent.h"
 #include "applets/lib/model/tracked.h"
 #include "applets/lib/model/volume.h"
 
@@ -41,20 +41,20 @@ static const char *request_of_transfer(struct duties *duties, const struct trans
 			    x->is_final, x->is_move ? " move" : "");
 }
 
-static unsigned *jobs_like(struct duties *duties, const struct duty *d)
+static unsigned *jobs_like(struct duties *duties, const struct transfer_assignment *d)
 {
 	return &duties->jobs[d->what->action][d->what->image != NULL];
 }
 
 /* Returns 1 if the duty would give its peer all jobs of a kind. That peer may hang. */
-static int would_starve_others(struct duties *duties, const struct duty *d)
+static int would_starve_others(struct duties *duties, const struct transfer_assignment *d)
 {
 	unsigned same = 0;
 
 	if (*jobs_like(duties, d) < JOBS_MAX - 1 || !d->what->peer)
 		return 0;
 	for (struct map_entry *e = map_first(&duties->all); e; e = map_next(e)) {
-		const struct duty *o = e->value;
+		const struct transfer_assignment *o = e->value;
 
 		same += o->job && jobs_like(duties, o) == jobs_like(duties, d) &&
 			slice_is(slice_of(o->what->peer), d->what->peer);
@@ -76,7 +76,7 @@ static int is_task_resting(struct duties *duties, const struct transfer *x)
 {
 	const struct worker_task *t = task_get(duties->tasks, slice_of(x->task_id));
 
-	return t && t->phase == PHASE_KEPT;
+	return t && t->phase == PHASE_RESTARTABLE;
 }
 
 static struct strings list_kept_slots(struct duties *duties)
@@ -84,7 +84,7 @@ static struct strings list_kept_slots(struct duties *duties)
 	struct strings slots = { 0 };
 
 	for (struct map_entry *e = map_first(&duties->all); e; e = map_next(e)) {
-		const char *slot = ((struct duty *)e->value)->what->slot;
+		const char *slot = ((struct transfer_assignment *)e->value)->what->slot;
 
 		if (slot)
 			slots = strings_with(duties->step->arena, &slots,
@@ -93,7 +93,7 @@ static struct strings list_kept_slots(struct duties *duties)
 	return slots;
 }
 
-static void begin_duty(struct duties *duties, struct duty *d, int may_dial)
+static void begin_duty(struct duties *duties, struct transfer_assignment *d, int may_dial)
 {
 	struct effect_transfer *x = &effects_add(duties->step->fx, EFFECT_TRANSFER)->transfer;
 	struct transfer *what = model_copy(duties->step->arena, &transfer_table, d->what);
@@ -105,9 +105,9 @@ static void begin_duty(struct duties *duties, struct duty *d, int may_dial)
 		what->step = d->step;
 	/* Without managers, restarts on older data could catch up with the newest mark. */
 	if (what->action == TRANSFER_CHECK && !duties->session->is_recalled)
-		what->step = !session_is_alone(duties->session) || checks_is_first(duties, d);
+		what->step = !session_is_alone(duties->session) || start_checks_is_first(duties, d);
 	if (what->action == TRANSFER_CHECK)
-		checks_begin(duties, d, what);
+		start_checks_begin(duties, d, what);
 	if (what->action == TRANSFER_REMOVE)
 		what->kept = list_kept_slots(duties);
 	if (d->is_unpacking)
@@ -132,7 +132,7 @@ static void begin_duty(struct duties *duties, struct duty *d, int may_dial)
 	}
 }
 
-static void cancel_duty_job(struct duties *duties, const struct duty *d)
+static void cancel_duty_job(struct duties *duties, const struct transfer_assignment *d)
 {
 	if (!d->job)
 		return;
@@ -156,7 +156,7 @@ static void drop_unlisted(struct duties *duties)
 	int wakes = 0;
 
 	for (struct map_entry *e = map_first(&duties->all), *next; e; e = next) {
-		struct duty *d = e->value;
+		struct transfer_assignment *d = e->value;
 
 		next = map_next(e);
 		if (d->is_listed) {
@@ -165,7 +165,7 @@ static void drop_unlisted(struct duties *duties)
 		}
 		cancel_duty_job(duties, d);
 		if (d->what->is_spare && d->has_failed)
-			problems_clear(&duties->step->problems, PROBLEM_SPARE, d->what->image);
+			problems_clear(&duties->step->problems, PROBLEM_SECOND_COPY, d->what->image);
 		wakes |= d->is_change || d->what->action == TRANSFER_CHECK ||
 			 (d->job && d->what->is_final);
 		mem_free(map_remove(&duties->all, e->key));
@@ -214,7 +214,7 @@ static int is_unlisted_removal(const struct transfer *x)
 static void list_moving_ties(struct duties *duties, const struct transfer *x)
 {
 	for (uint32_t i = 0; x->is_move && i < x->volumes.count; i++) {
-		if (x->action == TRANSFER_SEND && kept_is_tie(x->volumes.items[i]))
+		if (x->action == TRANSFER_SEND && persistent_is_tie(x->volumes.items[i]))
 			volume_report_changed(duties->volumes, 0);
 	}
 }
@@ -229,7 +229,7 @@ void duties_assign(struct duties *duties, const struct list *transfers, int is_n
 	for (uint32_t i = 0; i < transfers->count && !duties->session->leaving; i++) {
 		const struct transfer *x = LIST_AT(transfers, struct transfer, i);
 		struct slice key;
-		struct duty *d;
+		struct transfer_assignment *d;
 
 		if (!is_valid_duty(x))
 			continue;
@@ -263,9 +263,9 @@ void duties_assign(struct duties *duties, const struct list *transfers, int is_n
 		d->what = model_copy(&duties->arena, &transfer_table, x);
 		d->is_listed = 1;
 		if (d->result)
-			backup_duty_repeat(duties, d, is_new_session);
+			backup_results_repeat(duties, d, is_new_session);
 		if (is_fresh)
-			reverse_begin(duties, d);
+			reverse_dial_begin(duties, d);
 	}
 	drop_unlisted(duties);
 	arena_done(&old);
@@ -273,7 +273,7 @@ void duties_assign(struct duties *duties, const struct list *transfers, int is_n
 	retained_assign(duties->retained, transfers);
 	if (!duties->session->is_recalled)
 		duties->alone_ms = 0;
-	reverse_listen(duties);
+	reverse_dial_listen(duties);
 }
 
 void duties_done(struct duties *duties)
@@ -288,7 +288,7 @@ int duties_keep_copy(const struct duties *duties, const char *slot)
 	const int is_move = slice_has_prefix(slice_of(slot), MOVE_FOLDER);
 
 	for (struct map_entry *e = map_first(&duties->all); e; e = map_next(e)) {
-		const struct transfer *x = ((struct duty *)e->value)->what;
+		const struct transfer *x = ((struct transfer_assignment *)e->value)->what;
 
 		if (slice_is(slice_of(x->slot), slot + (is_move ? strlen(MOVE_FOLDER) : 0)) &&
 		    (!is_move || x->is_move || x->action == TRANSFER_RESTORE))
@@ -300,7 +300,7 @@ int duties_keep_copy(const struct duties *duties, const char *slot)
 int duties_copy_task(struct duties *duties, const struct task *t)
 {
 	for (struct map_entry *e = map_first(&duties->all); e; e = map_next(e)) {
-		const struct transfer *x = ((struct duty *)e->value)->what;
+		const struct transfer *x = ((struct transfer_assignment *)e->value)->what;
 
 		if (x->slot && writers_mounts(duties->tasks, t, &x->volumes))
 			return 1;
@@ -316,7 +316,7 @@ int duties_hold_task(struct duties *duties, const struct worker_task *t)
 	if (!t->spec)
 		return 0;
 	for (struct map_entry *e = map_first(&duties->all); e; e = map_next(e)) {
-		const struct duty *d = e->value;
+		const struct transfer_assignment *d = e->value;
 		const struct transfer *x = d->what;
 		int is_next = d->is_change && !d->is_over && !d->has_failed;
 		int is_final = x->action == TRANSFER_SEND && x->is_final;
@@ -334,7 +334,7 @@ int duties_hold_task(struct duties *duties, const struct worker_task *t)
 void duties_volumes(struct duties *duties, struct map *names)
 {
 	for (struct map_entry *e = map_first(&duties->all); e; e = map_next(e)) {
-		const struct transfer *x = ((struct duty *)e->value)->what;
+		const struct transfer *x = ((struct transfer_assignment *)e->value)->what;
 
 		/* A peer has the copy in its own folder, and needs no volume of that name. */
 		if (x->action == TRANSFER_REMOVE || (x->action == TRANSFER_FETCH && !x->is_move))
@@ -347,7 +347,7 @@ void duties_volumes(struct duties *duties, struct map *names)
 void duties_doubt(struct duties *duties)
 {
 	for (struct map_entry *e = map_first(&duties->all); e; e = map_next(e)) {
-		struct duty *d = e->value;
+		struct transfer_assignment *d = e->value;
 
 		if (d->what->action == TRANSFER_CHECK ||
 		    (d->is_change && d->what->action != TRANSFER_REMOVE))
@@ -356,7 +356,7 @@ void duties_doubt(struct duties *duties)
 }
 
 /* A draft is of no single moment, so any container may run or start. */
-static int may_send_now(struct duties *duties, const struct duty *d)
+static int may_send_now(struct duties *duties, const struct transfer_assignment *d)
 {
 	const struct transfer *x = d->what;
 	const struct worker_task *t = task_get(duties->tasks, slice_of(x->task_id));
@@ -367,7 +367,7 @@ static int may_send_now(struct duties *duties, const struct duty *d)
 }
 
 /* A job that is still dialling gives way, unless its direction has worked. */
-static int may_accept(struct duties *duties, const struct duty *d)
+static int may_accept(struct duties *duties, const struct transfer_assignment *d)
 {
 	const int sends = d->what->action == TRANSFER_SEND;
 	const int is_early = duties->step->now_ms < d->due_ms;
@@ -375,10 +375,10 @@ static int may_accept(struct duties *duties, const struct duty *d)
 	if (d->awaits_list)
 		return 0;
 	if (sends ? is_early || !may_send_now(duties, d) :
-		    !reverse_is_needed(duties, d) || (is_early && d->drafts && !d->tries))
+		    !reverse_dial_is_needed(duties, d) || (is_early && d->drafts && !d->tries))
 		return 0;
 	if (d->job)
-		return d->is_dialling && !(sends && reverse_is_needed(duties, d));
+		return d->is_dialling && !(sends && reverse_dial_is_needed(duties, d));
 	return *jobs_like(duties, d) < JOBS_MAX && !would_starve_others(duties, d);
 }
 
@@ -393,7 +393,7 @@ void duties_asked(struct duties *duties, const struct event_transfer_asked *ev)
 	    slice_to_u64(rest, LINEAGE_NUMBER_MAX, &step) < 0)
 		return;
 	for (struct map_entry *e = map_first(&duties->all); e; e = map_next(e)) {
-		struct duty *d = e->value;
+		struct transfer_assignment *d = e->value;
 		const struct transfer *x = d->what;
 
 		if (x->action != action || !slice_equal(ev->node_id, slice_of(x->peer)) ||
@@ -405,7 +405,7 @@ void duties_asked(struct duties *duties, const struct event_transfer_asked *ev)
 			d->step = step;
 			begin_duty(duties, d, 0);
 		}
-		reverse_asked(duties, d);
+		reverse_dial_asked(duties, d);
 		return;
 	}
 }
@@ -461,7 +461,7 @@ static void end_fetching(struct duties *duties, int is_over, int has_image)
 	worker_retry_at(duties->step, duties->step->now_ms);
 }
 
-static void image_job_ended(struct duties *duties, struct duty *d,
+static void image_job_ended(struct duties *duties, struct transfer_assignment *d,
 			    const struct event_transfer_done *ev)
 {
 	struct worker_task *t = task_get(duties->tasks, slice_of(duties->fetcher));
@@ -476,7 +476,7 @@ static void image_job_ended(struct duties *duties, struct duty *d,
 }
 
 /* After a success the leader withdraws the duty; until then a further job finds nothing to do. */
-static void spare_job_ended(struct duties *duties, struct duty *d,
+static void spare_job_ended(struct duties *duties, struct transfer_assignment *d,
 			    const struct event_transfer_done *ev)
 {
 	if (ev->err == 0) {
@@ -490,7 +490,7 @@ static void spare_job_ended(struct duties *duties, struct duty *d,
 	if (ev->err == 0 || (d->failures < SPARE_TRIES && d->tries <= IMAGE_TRIES))
 		return;
 	d->has_failed = 1;
-	problems_set(&duties->step->problems, PROBLEM_SPARE, d->what->image,
+	problems_set(&duties->step->problems, PROBLEM_SECOND_COPY, d->what->image,
 		     arena_str(duties->step->arena, ev->why));
 }
 
@@ -499,7 +499,7 @@ struct list duties_spares(struct duties *duties)
 	struct list all = { 0 };
 
 	for (struct map_entry *e = map_first(&duties->all); e; e = map_next(e)) {
-		const struct duty *d = e->value;
+		const struct transfer_assignment *d = e->value;
 
 		if (!d->what->is_spare || d->what->action != TRANSFER_FETCH ||
 		    all.count == SESSION_IMAGES_MAX / 2)
@@ -523,7 +523,7 @@ static uint64_t cause_of_job(int err)
 	return err < 0 ? (uint64_t)CAUSE_OTHER : 0;
 }
 
-static void volume_job_ended(struct duties *duties, struct duty *d,
+static void volume_job_ended(struct duties *duties, struct transfer_assignment *d,
 			     const struct event_transfer_done *ev)
 {
 	const struct transfer *x = d->what;
@@ -543,7 +543,7 @@ static void volume_job_ended(struct duties *duties, struct duty *d,
 	copied.obstacle = result.len ? arena_str(duties->step->arena, result) : NULL;
 	if (ev->err == 0) {
 		d->tries = 0;
-		d->due_ms = reverse_next_copy_ms(duties, d);
+		d->due_ms = reverse_dial_next_copy_ms(duties, d);
 	}
 	if (ev->err == 0 && copied.is_draft) {
 		uint64_t quick_ms = d->drafts ? QUICK_REDRAFT_MS : QUICK_DRAFT_MS;
@@ -563,7 +563,7 @@ static void volume_job_ended(struct duties *duties, struct duty *d,
 	status_usage(duties->session, &(struct session_report){ .copied = &copied });
 }
 
-static void change_ended(struct duties *duties, struct duty *d,
+static void change_ended(struct duties *duties, struct transfer_assignment *d,
 			 const struct event_transfer_done *ev)
 {
 	struct session_copied copied = { .task_id = d->what->task_id,
@@ -587,7 +587,7 @@ static void change_ended(struct duties *duties, struct duty *d,
 }
 
 /* Neither a greedy peer nor a large volume may keep the task frozen most of the time. */
-static void rest_after_sending(struct duties *duties, struct duty *d, int err)
+static void rest_after_sending(struct duties *duties, struct transfer_assignment *d, int err)
 {
 	uint64_t ms = (duties->step->now_ms - d->started_ms) / 2 + d->what->every_ms / 8;
 
@@ -596,7 +596,7 @@ static void rest_after_sending(struct duties *duties, struct duty *d, int err)
 								 REST_MAX_MS);
 }
 
-static void sending_ended(struct duties *duties, struct duty *d, int err)
+static void sending_ended(struct duties *duties, struct transfer_assignment *d, int err)
 {
 	if (!d->what->is_move || err < 0)
 		rest_after_sending(duties, d, err);
@@ -619,10 +619,10 @@ static void sending_ended(struct duties *duties, struct duty *d, int err)
 		wake_held_tasks(duties);
 }
 
-static void fetching_ended(struct duties *duties, struct duty *d,
+static void fetching_ended(struct duties *duties, struct transfer_assignment *d,
 			   const struct event_transfer_done *ev)
 {
-	const int is_quiet = reverse_ended(duties, d, ev->err);
+	const int is_quiet = reverse_dial_ended(duties, d, ev->err);
 
 	/* No event tells of new files. The leader must know of other data under these names before
 	 * the draft's report, at which it stops the tasks. */
@@ -646,31 +646,31 @@ static void fetching_ended(struct duties *duties, struct duty *d,
 		 d->what->image ? image_job_ended : volume_job_ended)(duties, d, ev);
 }
 
-static void duty_job_ended(struct duties *duties, struct duty *d,
+static void duty_job_ended(struct duties *duties, struct transfer_assignment *d,
 			   const struct event_transfer_done *ev)
 {
 	d->job = 0;
 	--*jobs_like(duties, d);
 	if (d->what->action == TRANSFER_SEND) {
-		if (!reverse_ended(duties, d, ev->err))
+		if (!reverse_dial_ended(duties, d, ev->err))
 			sending_ended(duties, d, ev->err);
 		else if (d->what->is_final)
 			wake_held_tasks(duties);
 	} else if (d->what->action == TRANSFER_FETCH) {
 		fetching_ended(duties, d, ev);
 	} else if (d->what->action == TRANSFER_BACKUP) {
-		backup_duty_ended(duties, d, ev);
+		backup_results_ended(duties, d, ev);
 	} else {
 		volume_report_changed(duties->volumes,
 				      d->what->action != TRANSFER_CHECK || ev->err < 0);
-		(d->is_change ? change_ended : checks_ended)(duties, d, ev);
+		(d->is_change ? change_ended : start_checks_ended)(duties, d, ev);
 	}
 }
 
 void duties_ended(struct duties *duties, const struct event_transfer_done *ev)
 {
 	for (struct map_entry *e = map_first(&duties->all); e; e = map_next(e)) {
-		struct duty *d = e->value;
+		struct transfer_assignment *d = e->value;
 
 		if (d->job == ev->id) {
 			duty_job_ended(duties, d, ev);
@@ -685,7 +685,7 @@ void duties_ended(struct duties *duties, const struct event_transfer_done *ev)
 static int awaits_content(struct duties *duties, const struct worker_task *t)
 {
 	for (struct map_entry *e = map_first(&duties->all); e; e = map_next(e)) {
-		const struct duty *d = e->value;
+		const struct transfer_assignment *d = e->value;
 		const struct transfer *x = d->what;
 
 		if (d->is_change && !d->is_over && x->action != TRANSFER_REMOVE &&
@@ -695,7 +695,7 @@ static int awaits_content(struct duties *duties, const struct worker_task *t)
 	return 0;
 }
 
-static int may_start_job(struct duties *duties, const struct duty *d)
+static int may_start_job(struct duties *duties, const struct transfer_assignment *d)
 {
 	const struct transfer *x = d->what;
 	const struct worker_task *t;
@@ -730,7 +730,7 @@ void duties_pump(struct duties *duties)
 	if (duties->fetcher[0] && (!fetcher || !task_awaits_image(fetcher, IMAGE_STEP_FETCH)))
 		end_fetching(duties, 0, 0);
 	for (struct map_entry *e = map_first(&duties->all); e; e = map_next(e)) {
-		struct duty *d = e->value;
+		struct transfer_assignment *d = e->value;
 
 		if (d->what->image && !d->what->is_spare) {
 			if (strcmp(d->what->task_id, duties->fetcher) != 0)
@@ -743,7 +743,7 @@ void duties_pump(struct duties *duties)
 			d->job = 0;
 		}
 		if (d->what->action == TRANSFER_CHECK)
-			checks_pump(duties, d);
+			start_checks_pump(duties, d);
 		if (d->awaits_list && volume_report_is_sent(duties->volumes, d->checked_id)) {
 			d->awaits_list = 0;
 			volume_job_ended(duties, d, &(struct event_transfer_done){ .err = 0 });

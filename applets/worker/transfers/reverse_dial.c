@@ -1,11 +1,11 @@
 /*
- * Decides when the sender of volumes dials, as it must from behind NAT. See duty.h.
+ * Decides when the sender of volumes dials, as it must from behind NAT. See transfer_assignment.h.
  *
  * A receiver always dials. Only after a failure does it open its cluster port, and a call then
  * replaces its next attempt. A sender calls when the receiver is overdue. Both remember that for
  * the pair of nodes, so that a move's final copy need not find it out while the task is stopped.
  */
-#include "applets/worker/transfers/duty.h"
+#include "applets/worker/transfers/transfer_assignment.h"
 
 enum {
 	CALL_FIRST_MS = 100, /* the other end gets its list at about the same time */
@@ -21,22 +21,22 @@ static struct slice key_of_pair(const struct duties *duties, const struct transf
 		arena_printf(duties->step->arena, "%d %s", x->action, x->peer ? x->peer : ""));
 }
 
-int reverse_is_needed(const struct duties *duties, const struct duty *d)
+int reverse_dial_is_needed(const struct duties *duties, const struct transfer_assignment *d)
 {
 	return d->what->may_reverse && duties->reversed.count &&
 	       map_find(&duties->reversed, key_of_pair(duties, d->what));
 }
 
-void reverse_listen(struct duties *duties)
+void reverse_dial_listen(struct duties *duties)
 {
 	struct effect_transfers *x = &effects_add(duties->step->fx, EFFECT_TRANSFERS)->transfers;
 	struct buf fences;
 
 	buf_init(&fences, JSON_TEXT_MAX);
 	for (struct map_entry *e = map_first(&duties->all); e; e = map_next(e)) {
-		const struct duty *d = e->value;
+		const struct transfer_assignment *d = e->value;
 
-		x->sends |= d->what->action == TRANSFER_SEND || reverse_is_needed(duties, d);
+		x->sends |= d->what->action == TRANSFER_SEND || reverse_dial_is_needed(duties, d);
 		if (d->what->action == TRANSFER_CHECK && d->what->fence_ms)
 			buf_printf(&fences, "%s %ju %ju\n", d->what->task_id, d->what->fence_ms,
 				   duties->alone_ms);
@@ -45,9 +45,10 @@ void reverse_listen(struct duties *duties)
 	buf_done(&fences);
 }
 
-static void note_direction(struct duties *duties, const struct duty *d, int is_reversed)
+static void note_direction(struct duties *duties, const struct transfer_assignment *d,
+			   int is_reversed)
 {
-	if (reverse_is_needed(duties, d) == is_reversed)
+	if (reverse_dial_is_needed(duties, d) == is_reversed)
 		return;
 	if (duties->reversed.count == PAIRS_MAX)
 		map_done(&duties->reversed);
@@ -56,17 +57,17 @@ static void note_direction(struct duties *duties, const struct duty *d, int is_r
 	else
 		(void)map_remove(&duties->reversed, key_of_pair(duties, d->what)); /* no value */
 	if (d->what->action == TRANSFER_FETCH)
-		reverse_listen(duties);
+		reverse_dial_listen(duties);
 }
 
-void reverse_begin(struct duties *duties, struct duty *d)
+void reverse_dial_begin(struct duties *duties, struct transfer_assignment *d)
 {
 	if (d->what->action == TRANSFER_SEND)
 		d->call_ms = duties->step->now_ms +
-			     (reverse_is_needed(duties, d) ? CALL_FIRST_MS : OVERDUE_MS);
+			     (reverse_dial_is_needed(duties, d) ? CALL_FIRST_MS : OVERDUE_MS);
 }
 
-void reverse_asked(struct duties *duties, struct duty *d)
+void reverse_dial_asked(struct duties *duties, struct transfer_assignment *d)
 {
 	d->call_ms = 0;
 	if (d->what->action != TRANSFER_SEND)
@@ -76,7 +77,7 @@ void reverse_asked(struct duties *duties, struct duty *d)
 }
 
 /* The next copy should be complete before this copy is one interval old. */
-uint64_t reverse_next_copy_ms(const struct duties *duties, const struct duty *d)
+uint64_t reverse_dial_next_copy_ms(const struct duties *duties, const struct transfer_assignment *d)
 {
 	const uint64_t every_ms = d->what->every_ms;
 	const uint64_t lead_ms = 2 * (duties->step->now_ms - d->started_ms) + every_ms / 10;
@@ -84,16 +85,16 @@ uint64_t reverse_next_copy_ms(const struct duties *duties, const struct duty *d)
 	return d->started_ms + every_ms - (lead_ms < every_ms / 2 ? lead_ms : every_ms / 2);
 }
 
-static int sender_has_ended(struct duties *duties, struct duty *d, int err)
+static int sender_has_ended(struct duties *duties, struct transfer_assignment *d, int err)
 {
 	const int is_refused = d->is_dialling && (err == ERR_UNAVAILABLE || err == ERR_DENIED);
 
 	if (!d->is_dialling) {
-		reverse_asked(duties, d);
+		reverse_dial_asked(duties, d);
 	} else if (err == 0) {
 		note_direction(duties, d, 1);
 		d->tries = 0;
-		d->call_ms = reverse_next_copy_ms(duties, d);
+		d->call_ms = reverse_dial_next_copy_ms(duties, d);
 	} else if (d->call_ms <= duties->step->now_ms) {
 		d->call_ms = duties->step->now_ms +
 			     worker_backoff(duties->step, ++d->tries, CALL_FIRST_MS,
@@ -102,7 +103,7 @@ static int sender_has_ended(struct duties *duties, struct duty *d, int err)
 	return is_refused;
 }
 
-int reverse_ended(struct duties *duties, struct duty *d, int err)
+int reverse_dial_ended(struct duties *duties, struct transfer_assignment *d, int err)
 {
 	if (!d->what->may_reverse)
 		return 0;

@@ -1,5 +1,5 @@
 /* The gate that each start of a container passes: a job checks the marks of its volumes
- * (model/lineage.h). See duty.h.
+ * (model/lineage.h). See transfer_assignment.h.
  *
  * A task's first start also waits until the managers have stored the new marks, so that it writes
  * nothing that they could overlook. A restart needs no manager.
@@ -7,7 +7,7 @@
  * The job also gives writable folders their release's files (model/tracked.h). A task may outlive a
  * failed release, so a job for only those files runs whenever the managers name others. If the
  * files cannot be brought, the task starts all the same, and that job keeps trying. */
-#include "applets/worker/transfers/duty.h"
+#include "applets/worker/transfers/transfer_assignment.h"
 #include "base/mem.h"
 #include "base/timefmt.h"
 
@@ -19,14 +19,14 @@ enum {
 	FILES_AGAIN_MAX_MS = 30000,
 };
 
-int checks_is_first(struct duties *duties, const struct duty *d)
+int start_checks_is_first(struct duties *duties, const struct transfer_assignment *d)
 {
 	const struct worker_task *t = task_get(duties->tasks, slice_of(d->what->task_id));
 
 	return t && t->state < TASK_STARTING;
 }
 
-void checks_begin(struct duties *duties, struct duty *d, struct transfer *what)
+void start_checks_begin(struct duties *duties, struct transfer_assignment *d, struct transfer *what)
 {
 	const struct worker_task *t = task_get(duties->tasks, slice_of(what->task_id));
 
@@ -37,7 +37,7 @@ void checks_begin(struct duties *duties, struct duty *d, struct transfer *what)
 		what->tracked.count = 0;
 }
 
-static void retry_files(struct duties *duties, struct duty *d, struct slice why)
+static void retry_files(struct duties *duties, struct transfer_assignment *d, struct slice why)
 {
 	if (!d->failures)
 		effects_log(duties->step->fx, LOG_WARNING, "cannot bring a release's files: %.*s",
@@ -46,7 +46,8 @@ static void retry_files(struct duties *duties, struct duty *d, struct slice why)
 		    worker_backoff(duties->step, ++d->failures, CHECK_FIRST_MS, FILES_AGAIN_MAX_MS);
 }
 
-void checks_ended(struct duties *duties, struct duty *d, const struct event_transfer_done *ev)
+void start_checks_ended(struct duties *duties, struct transfer_assignment *d,
+			const struct event_transfer_done *ev)
 {
 	struct worker_task *t = task_get(duties->tasks, slice_of(d->what->task_id));
 	/* The data may return; else the managers replace the task, without blaming it. */
@@ -82,7 +83,7 @@ void checks_ended(struct duties *duties, struct duty *d, const struct event_tran
 	task_fail(duties->tasks, t, "%.*s", SLICE_ARGS(ev->why));
 }
 
-void checks_list(struct duties *duties, struct list *all)
+void start_checks_list(struct duties *duties, struct list *all)
 {
 	struct transfer *items =
 		arena_array(duties->step->arena, all->count + duties->all.count, sizeof(*items));
@@ -91,7 +92,7 @@ void checks_list(struct duties *duties, struct list *all)
 		items[i] = *LIST_AT(all, struct transfer, i);
 	all->items = items;
 	for (struct map_entry *e = map_first(&duties->all); e; e = map_next(e)) {
-		const struct transfer *x = ((struct duty *)e->value)->what;
+		const struct transfer *x = ((struct transfer_assignment *)e->value)->what;
 
 		if (x->action == TRANSFER_CHECK || x->action == TRANSFER_KEEP)
 			model_copy_to(duties->step->arena, &transfer_table, x,
@@ -99,8 +100,8 @@ void checks_list(struct duties *duties, struct list *all)
 	}
 }
 
-/* reverse_listen has written the lines: "TASK-ID FENCE-MS ALONE-MS". */
-void checks_recall_fences(struct duties *duties, struct slice text)
+/* reverse_dial_listen has written the lines: "TASK-ID FENCE-MS ALONE-MS". */
+void start_checks_recall_fences(struct duties *duties, struct slice text)
 {
 	while (text.len) {
 		struct slice line = slice_cut(&text, '\n'), id = slice_cut(&line, ' ');
@@ -110,7 +111,7 @@ void checks_recall_fences(struct duties *duties, struct slice text)
 		if (slice_to_u64(slice_cut(&line, ' '), INT64_MAX / MS_NS, &x->fence_ms) < 0 ||
 		    slice_to_u64(line, INT64_MAX, &duties->alone_ms) < 0)
 			continue;
-		struct duty *d = mem_new(sizeof(*d));
+		struct transfer_assignment *d = mem_new(sizeof(*d));
 
 		d->what = x;
 		mem_free(map_set(&duties->all, id, d));
@@ -118,31 +119,31 @@ void checks_recall_fences(struct duties *duties, struct slice text)
 }
 
 /* The stop begins after half of the time, and may take a quarter. */
-static void fence_task(struct duties *duties, struct duty *d, struct worker_task *t)
+static void fence_task(struct duties *duties, struct transfer_assignment *d, struct worker_task *t)
 {
 	const uint64_t quarter_ms = d->what->fence_ms / 4;
 
 	if (!duties->alone_ms || duties->alone_ms > duties->step->now_ms) {
 		duties->alone_ms = duties->step->now_ms;
-		reverse_listen(duties);
+		reverse_dial_listen(duties);
 	}
 	if (duties->step->now_ms < duties->alone_ms + 2 * quarter_ms) {
 		worker_retry_at(duties->step, duties->alone_ms + 2 * quarter_ms);
 		return;
 	}
-	if (!t->kept.is_fenced)
+	if (!t->restart.is_fenced)
 		worker_retry_at(duties->step, duties->step->now_ms);
-	t->kept.is_fenced = 1; /* until the next assignment */
-	t->kept.fence_grace_ns = (int64_t)quarter_ms * MS_NS;
+	t->restart.is_fenced = 1; /* until the next assignment */
+	t->restart.fence_grace_ns = (int64_t)quarter_ms * MS_NS;
 	if (!t->spec) { /* lifecycle.c stops it; the managers' next word starts it again */
 		if (t->running)
-			kept_halt(duties->tasks, t, END_INTERRUPTED);
+			restartable_halt(duties->tasks, t, END_INTERRUPTED);
 		return;
 	}
-	if (t->call || task_must_halt(t) || (t->kept.is_in_place && !t->running))
+	if (t->call || task_must_halt(t) || (t->restart.is_in_place && !t->running))
 		return;
-	if (t->kept.is_in_place) {
-		kept_halt(duties->tasks, t, END_ORDERED);
+	if (t->restart.is_in_place) {
+		restartable_halt(duties->tasks, t, END_ORDERED);
 	} else {
 		t->err_causes = CAUSE_INTERRUPTED | CAUSE_OTHER;
 		task_fail(duties->tasks, t, "its node was cut off from the managers");
@@ -158,10 +159,10 @@ static void pause_fences(struct duties *duties)
 	if (!duties->alone_ms)
 		return;
 	duties->alone_ms = 0;
-	reverse_listen(duties);
+	reverse_dial_listen(duties);
 }
 
-void checks_pump(struct duties *duties, struct duty *d)
+void start_checks_pump(struct duties *duties, struct transfer_assignment *d)
 {
 	const struct transfer *x = d->what;
 	struct worker_task *t = task_get(duties->tasks, slice_of(x->task_id));
@@ -177,7 +178,7 @@ void checks_pump(struct duties *duties, struct duty *d)
 	if (d->is_for_files)
 		d->due_ms = 0; /* the pause after such a job delays no start */
 	if (!d->is_over || d->is_passed ||
-	    (checks_is_first(duties, d) &&
+	    (start_checks_is_first(duties, d) &&
 	     !volume_report_is_heard(duties->volumes, &x->volumes, d->checked_id)))
 		return;
 	d->is_passed = 1;

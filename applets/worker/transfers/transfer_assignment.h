@@ -1,9 +1,9 @@
-/* duty.h - one entry of the leader's list of transfers, for the files of this folder. Pure. */
-#ifndef SB_APPLETS_WORKER_TRANSFERS_DUTY_H
-#define SB_APPLETS_WORKER_TRANSFERS_DUTY_H
+/* transfer_assignment.h - one entry of the leader's list of transfers, for the files of this folder. Pure. */
+#ifndef SB_APPLETS_WORKER_TRANSFERS_TRANSFER_ASSIGNMENT_H
+#define SB_APPLETS_WORKER_TRANSFERS_TRANSFER_ASSIGNMENT_H
 #include "applets/worker/transfers/transfers.h"
 
-struct duty {
+struct transfer_assignment {
 	const struct transfer *what; /* in duties.arena */
 	struct restic_report *result; /* likewise, of a backup that is over; else NULL */
 	uint64_t job; /* 0: none runs */
@@ -30,36 +30,41 @@ struct duty {
 		call_ms; /* a sender dials then; a receiver waits for that until then. 0: no time */
 };
 
-/* ---- reverse.c: the sender of volumes dials, if the receiver cannot reach it ---- */
+/* ---- reverse_dial.c: the sender of volumes dials, if the receiver cannot reach it ---- */
 
 #define REVERSE_REQUEST "call" /* follows the request and a '+' */
 
 /* Takes a new duty. */
-void reverse_begin(struct duties *duties, struct duty *d);
+void reverse_dial_begin(struct duties *duties, struct transfer_assignment *d);
 /* Returns 1 if this node has last seen that the duty's receiver cannot reach its sender. */
-int reverse_is_needed(const struct duties *duties, const struct duty *d);
+int reverse_dial_is_needed(const struct duties *duties, const struct transfer_assignment *d);
 /* Notes that the other end has dialled. */
-void reverse_asked(struct duties *duties, struct duty *d);
+void reverse_dial_asked(struct duties *duties, struct transfer_assignment *d);
 /* Takes the end of a job that sends or fetches. Returns 1 if it is not worth a report or a rest. */
-int reverse_ended(struct duties *duties, struct duty *d, int err);
+int reverse_dial_ended(struct duties *duties, struct transfer_assignment *d, int err);
 /* Tells the driver whether other nodes may dial this one, and the fences. */
-void reverse_listen(struct duties *duties);
+void reverse_dial_listen(struct duties *duties);
 /* Returns when the next copy should begin, after the job of one. */
-uint64_t reverse_next_copy_ms(const struct duties *duties, const struct duty *d);
+uint64_t reverse_dial_next_copy_ms(const struct duties *duties,
+				   const struct transfer_assignment *d);
 
-/* ---- backup_duty.c: for TRANSFER_BACKUP ---- */
+/* ---- backup_results.c: for TRANSFER_BACKUP ---- */
 
-void backup_duty_ended(struct duties *duties, struct duty *d, const struct event_transfer_done *ev);
+void backup_results_ended(struct duties *duties, struct transfer_assignment *d,
+			  const struct event_transfer_done *ev);
 /* Copies the result to duties.arena, and reports it to a new session. */
-void backup_duty_repeat(struct duties *duties, struct duty *d, int is_new_session);
+void backup_results_repeat(struct duties *duties, struct transfer_assignment *d,
+			   int is_new_session);
 
-/* ---- checks.c: for TRANSFER_CHECK ---- */
+/* ---- start_checks.c: for TRANSFER_CHECK ---- */
 
 /* Completes the order of the duty's next job. */
-void checks_begin(struct duties *duties, struct duty *d, struct transfer *what);
-void checks_ended(struct duties *duties, struct duty *d, const struct event_transfer_done *ev);
+void start_checks_begin(struct duties *duties, struct transfer_assignment *d,
+			struct transfer *what);
+void start_checks_ended(struct duties *duties, struct transfer_assignment *d,
+			const struct event_transfer_done *ev);
 /* Returns 1 if the check is for a task's first start, which waits for the managers. */
-int checks_is_first(struct duties *duties, const struct duty *d);
+int start_checks_is_first(struct duties *duties, const struct transfer_assignment *d);
 /* Lets the task start when it may, and stops it at its fence. Call it after each event. */
-void checks_pump(struct duties *duties, struct duty *d);
+void start_checks_pump(struct duties *duties, struct transfer_assignment *d);
 #endif

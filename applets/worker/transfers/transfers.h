@@ -42,8 +42,8 @@ struct duties {
 	struct pulls *pulls;
 	struct retained *retained;
 	struct volume_report *volumes;
-	struct map all; /* of struct duty */
-	struct map reversed; /* its keys: see reverse.c */
+	struct map all; /* of struct transfer_assignment */
+	struct map reversed; /* its keys: see reverse_dial.c */
 	struct arena arena;
 	unsigned jobs[TRANSFER_ACTIONS][2]; /* how many run: for volumes, for images */
 	char fetcher[WORKER_ID_MAX + 1]; /* id of the task that fetches its image, or "" */
@@ -78,11 +78,11 @@ int duties_keep_copy(const struct duties *duties, const char *slot);
 int duties_is_fetching(const struct duties *duties);
 
 /* Appends the checks and the known marks to a list of struct transfer, for this step. */
-void checks_list(struct duties *duties, struct list *all);
-/* Takes over an earlier process's fences (checks.c), until the first duties_assign. */
-void checks_recall_fences(struct duties *duties, struct slice text);
+void start_checks_list(struct duties *duties, struct list *all);
+/* Takes over an earlier process's fences (start_checks.c), until the first duties_assign. */
+void start_checks_recall_fences(struct duties *duties, struct slice text);
 /* Reports a line of progress, and returns 1, if the data is from the job of a backup. */
-int backup_duty_progress(struct duties *duties, const struct event_engine_data *ev);
+int backup_results_progress(struct duties *duties, const struct event_engine_data *ev);
 
 /* ---- writers.c: the tasks that use volumes ---- */
 

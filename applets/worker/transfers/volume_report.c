@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include "applets/worker/transfers/transfers.h"
 #include "base/mem.h"
-#include "applets/lib/model/kept.h"
+#include "applets/lib/model/persistent.h"
 #include "applets/lib/model/project.h"
 #include "applets/lib/model/volume.h"
 
@@ -193,7 +193,8 @@ static int read_holdings(struct arena *a, const struct event_transfer_done *ev,
 		return errmsg_set(msg, ERR_LIMIT, "it has more than %d: remove some",
 				  VOLUMES_OF_NODE_MAX);
 	for (uint32_t i = 0; i < found.items.count; i++) {
-		if (!kept_name_is_valid(LIST_AT(&found.items, struct session_holding, i)->name))
+		if (!persistent_name_is_valid(
+			    LIST_AT(&found.items, struct session_holding, i)->name))
 			return errmsg_set(msg, ERR_INVALID, "one has an invalid name");
 	}
 	if (found.items.count)
@@ -219,7 +220,7 @@ static int note_holdings(struct volume_report *volumes, const struct session_hol
 			   v->generation, v->is_empty, v->is_shared, v->options, v->step,
 			   v->identity, v->is_behind, v->displaced.count, v->is_off_disk,
 			   v->is_refilled, v->files);
-		buf_printf(&text, "%d %jd\n", v->is_special, v->spare_at);
+		buf_printf(&text, "%d %jd\n", v->is_special, v->replaceable_at);
 		for (uint32_t n = 0; n < v->edited.count; n++)
 			buf_printf(&text, "%s\n", v->edited.items[n]);
 		for (uint32_t n = 0; n < v->tracked.count; n++)
@@ -333,8 +334,8 @@ static void note_missing_mounts(struct volume_report *volumes, struct slice resu
 	problems_read(&found, result);
 	problems_clear(all, PROBLEM_IMAGE_OPTION, NULL);
 	problems_clear(all, PROBLEM_UNSEEN_FOLDER, NULL);
-	problems_clear(all, PROBLEM_GUEST_MOUNT, NULL);
-	problems_clear(all, PROBLEM_GUEST_DATA, NULL);
+	problems_clear(all, PROBLEM_CONTAINER_MOUNT, NULL);
+	problems_clear(all, PROBLEM_MOUNTED_DATA, NULL);
 	problems_clear(all, PROBLEM_DEAD_MOUNT, NULL);
 	for (struct map_entry *e = map_first(&found.items); e; e = map_next(e))
 		problems_add(all, e->value);
@@ -368,13 +369,13 @@ static void list_ended(struct volume_report *volumes, const struct event_transfe
 		put_mark(&volumes->listed, volume_mark_of_holding(v));
 		v->is_behind = !lineage_descends(volume_mark_of_holding(v),
 						 get_mark(&volumes->expected, v->name));
-		if (v->is_empty || kept_path(v->name)) /* no event tells of a folder */
+		if (v->is_empty || persistent_path(v->name)) /* no event tells of a folder */
 			list_again_by(volumes, volumes->step->now_ms + EMPTY_AGAIN_MS);
 	}
 	if (volumes->awaits_files)
 		list_again_by(volumes, volumes->step->now_ms + MISSING_AGAIN_MS);
 	for (struct map_entry *e = map_first(&volumes->expected); e; e = map_next(e)) {
-		if (kept_path(e->key.data) && !map_find(&volumes->listed, e->key))
+		if (persistent_path(e->key.data) && !map_find(&volumes->listed, e->key))
 			list_again_by(volumes, volumes->step->now_ms + EMPTY_AGAIN_MS);
 		if (!lineage_descends(get_mark(&volumes->listed, e->key.data),
 				      get_mark(&volumes->expected, e->key.data)))

@@ -2,7 +2,7 @@
  *
  * Easy to get wrong: a container whose task the leader has not named yet may mount anything. */
 #include "applets/worker/transfers/transfers.h"
-#include "applets/lib/model/kept.h"
+#include "applets/lib/model/persistent.h"
 #include "applets/lib/model/settings.h"
 
 struct strings writers_volumes(struct worker_tasks *tasks, const struct task *t)
@@ -10,7 +10,7 @@ struct strings writers_volumes(struct worker_tasks *tasks, const struct task *t)
 	const struct container_spec *c = t->spec.container_spec;
 	const struct template_node node = task_template_node(tasks->engine);
 	struct arena *a = tasks->step->arena;
-	const struct labels folders = kept_folders(a, c);
+	const struct labels folders = persistent_folders(a, c);
 	struct strings names = { 0 };
 
 	for (uint32_t i = 0; c && i < c->mounts.count; i++) {
@@ -81,7 +81,7 @@ static int has_living_container(const struct worker_task *t)
 static int is_idle_container(const struct worker_task *t)
 {
 	return !t->running && (t->phase == PHASE_CONNECT || t->phase == PHASE_READY ||
-			       t->phase == PHASE_KEPT || t->phase == PHASE_REMOVE);
+			       t->phase == PHASE_RESTARTABLE || t->phase == PHASE_REMOVE);
 }
 
 static int would_disturb_job(const struct transfer *x, const struct worker_task *t)

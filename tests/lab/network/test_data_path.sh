@@ -37,7 +37,7 @@ check "both tasks answer by the service's name" eventually 10 both 1 web
 # So many connections use every source port.
 check "2000 connections" is 2000 x 0 sh -c "curl -s -I 'http://$port/?[1-2000]' | grep -c ^HTTP"
 # The list may repeat an entry while the kernel's table changes. Fields 6 to 9: addresses and ports.
-# The node's tries of its own ports (rounds.h) have one entry, which no client causes.
+# The node's tries of its own ports (connectivity_probes.h) have one entry, which no client causes.
 check "add few outer ones to conntrack" x 1 awk '/src=127.0.0.1 dst=127.0.0.1 sport=252 / { next }
 	$9 == "dport=7789" && !seen[$6, $7, $8]++ { n++ }
 	END { print n; exit n < 2 || n > 128 }' /proc/net/nf_conntrack

@@ -1,6 +1,6 @@
 #!/bin/bash
 # Backups off site at real servers: rest-server, which only appends, and moto with buckets' policies.
-# restic gets its image, its proxy and its authorities as applets/lib/runner/outside_policy.h says.
+# restic gets its image, its proxy and its authorities as applets/lib/runner/tool_policy.h says.
 #
 # SERVERS: some of "rest bucket".
 # shellcheck source=tests/lab/lib.sh

@@ -70,7 +70,8 @@ static const char *digest_on_disk(const struct memfs *fs, const char *path)
 
 static const char *path_in_store(const struct tracked *t, const char *name)
 {
-	return arena_printf(t->arena, "%s/%s", tracked_store(t->arena, t->folder->volume), name);
+	return arena_printf(t->arena, "%s/%s", tracked_object_store(t->arena, t->folder->volume),
+			    name);
 }
 
 static const char *path_in_folder(const struct tracked *t, const char *path)
@@ -95,7 +96,7 @@ static void write_stored(const struct tracked *t, const char *name, struct slice
 static void sweep_stored(const struct tracked *t, const struct map *needed)
 {
 	const struct strings names =
-		memfs_list(t->context, t->arena, tracked_store(t->arena, t->folder->volume));
+		memfs_list(t->context, t->arena, tracked_object_store(t->arena, t->folder->volume));
 
 	for (uint32_t i = 0; i < names.count; i++) {
 		if (!map_find(needed, slice_of(names.items[i])))
@@ -151,7 +152,7 @@ void deliveries_report(const struct host *host, struct session_holding *h)
 {
 	const struct tracked_folder folder = { .volume = h->name };
 
-	if (!computers_disk(host) || !tracked_store(&host->sim->data, h->name))
+	if (!computers_disk(host) || !tracked_object_store(&host->sim->data, h->name))
 		return;
 	struct tracked t = open_store(computers_disk(host), &folder);
 
@@ -162,7 +163,7 @@ void deliveries_report(const struct host *host, struct session_holding *h)
 
 void deliveries_pack_store(const struct host *host, struct content *copied)
 {
-	const char *store = tracked_store(&host->sim->data, copied->name);
+	const char *store = tracked_object_store(&host->sim->data, copied->name);
 
 	if (store && computers_disk(host))
 		copied->store = memfs_pack(computers_disk(host), store);
@@ -171,7 +172,7 @@ void deliveries_pack_store(const struct host *host, struct content *copied)
 void deliveries_unpack_store(const struct host *host, const struct transfer *x,
 			     const struct content *copied)
 {
-	const char *store = tracked_store(&host->sim->data, copied->name);
+	const char *store = tracked_object_store(&host->sim->data, copied->name);
 
 	if (!store || !computers_disk(host))
 		return;

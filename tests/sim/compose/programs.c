@@ -6,7 +6,7 @@
 #include "applets/lib/net/netmap.h"
 #include "computers.h"
 #include "http/url.h"
-#include "applets/lib/model/sent.h"
+#include "applets/lib/model/projected.h"
 
 enum { OUTPUT_MAX = 1 << 20, COMMAND_US = 20 * MS, CRASH_US = 100 * MS, KILLED_EXIT = 137 };
 
@@ -35,17 +35,19 @@ void programs_take_files(struct host *host, const struct effect_task_files *x)
 	for (uint32_t i = 0; i < x->count; i++)
 		memfs_write(fs, arena_printf(a, "%s/%u", folder, i),
 			    arena_str(a, x->files[i].content));
-	for (const struct sent_entry *e = x->sent; e < x->sent + x->sent_count; e++) {
-		const char *text =
-			e->kind == SENT_FILE ? arena_str(a, x->files[e->number].content) : NULL;
+	for (const struct projected_entry *e = x->sent; e < x->sent + x->sent_count; e++) {
+		const char *text = e->kind == PROJECTED_FILE ?
+					   arena_str(a, x->files[e->number].content) :
+					   NULL;
 
-		memfs_write(fs, arena_printf(a, "%s/" SENT_TREE "/%s", folder, e->path), text);
+		memfs_write(fs, arena_printf(a, "%s/" PROJECTED_TREE "/%s", folder, e->path), text);
 	}
-	for (const struct sent_entry *e = x->sent; e < x->sent + x->sent_count; e++) {
-		const char *path = arena_printf(a, "%s/" SENT_TREE "/%s", folder, e->path);
+	for (const struct projected_entry *e = x->sent; e < x->sent + x->sent_count; e++) {
+		const char *path = arena_printf(a, "%s/" PROJECTED_TREE "/%s", folder, e->path);
 
-		if (e->kind == SENT_BIND)
-			memfs_unpack(fs, arena_printf(a, "%s/" SENT_LINK "%u", folder, e->number),
+		if (e->kind == PROJECTED_BIND)
+			memfs_unpack(fs,
+				     arena_printf(a, "%s/" PROJECTED_LINK "%u", folder, e->number),
 				     memfs_pack(fs, path));
 	}
 }

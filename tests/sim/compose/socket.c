@@ -2,7 +2,7 @@
 #include "socket.h"
 #include <string.h>
 #include "applets/manager/router/router.h"
-#include "applets/manager/api/reach.h"
+#include "applets/manager/api/engine_routing.h"
 #include "codec/base64.h"
 #include "computers.h"
 #include "http/url.h"
@@ -82,7 +82,7 @@ static int follow_container(const struct socket_call *x, struct host *host, stru
 	return 0;
 }
 
-static struct host *find_reached_host(struct sim *sim, const struct reach *r)
+static struct host *find_reached_host(struct sim *sim, const struct engine_route *r)
 {
 	for (struct host *host = sim->hosts; host < sim->hosts + HOSTS; host++) {
 		if (r->node_id ? strcmp(host->node_id, r->node_id) == 0 :
@@ -92,7 +92,7 @@ static struct host *find_reached_host(struct sim *sim, const struct reach *r)
 	return NULL;
 }
 
-static int pass_to_node(struct socket_call *x, const struct reach *r)
+static int pass_to_node(struct socket_call *x, const struct engine_route *r)
 {
 	struct sim *sim = x->host->sim;
 	struct host *host = find_reached_host(sim, r);
@@ -168,18 +168,18 @@ static int ask_manager_and_engine(const struct socket_call *x)
 	return err;
 }
 
-static struct reach find_call_reach(const struct socket_call *x)
+static struct engine_route find_call_reach(const struct socket_call *x)
 {
 	const struct manager *m = x->host->manager;
 
 	if (!m)
-		return (struct reach){ 0 };
+		return (struct engine_route){ 0 };
 	if (!computers_disk(x->host) && !slice_has_prefix(x->seen.target, "/nodes/"))
-		return (struct reach){ 0 };
-	return reach_find(
+		return (struct engine_route){ 0 };
+	return engine_routing_find(
 		x->arena,
-		(struct reach_origin){ manager_state(m), x->host->node_id, manager_is_ready(m),
-				       .body = x->seen.body },
+		(struct engine_routing_origin){ manager_state(m), x->host->node_id,
+						manager_is_ready(m), .body = x->seen.body },
 		&(struct http_head){ .method = x->seen.method, .target = x->seen.target });
 }
 
@@ -198,7 +198,7 @@ int socket_exchange(struct host *host, const struct cli_request *r, struct arena
 		return answer_socket_call(&x, 200, SLICE("{}"));
 	if (r->upload && http_path_match(path, "/swarm/exec/{}/input", &id))
 		return feed_in_pieces(&x, id, http_query_bool(query, "raw"));
-	const struct reach reach = find_call_reach(&x);
+	const struct engine_route reach = find_call_reach(&x);
 
 	if (reach.node_id || reach.exec)
 		return pass_to_node(&x, &reach);

@@ -228,9 +228,9 @@ TEST(only_a_port_at_all_addresses_has_a_twin)
 {
 	struct ip twin;
 
-	CHECK(ip_twin(IP_ANY_V4, IPV6_OPEN, &twin) && ip_equal(twin, IP_ANY_V6));
-	CHECK(ip_twin(IP_ANY_V4, IPV6_LOOPBACK, &twin) && ip_equal(twin, IP_LOOPBACK_V6));
-	CHECK(ip_twin(IP_ANY_V6, IPV6_CLOSED, &twin) && ip_equal(twin, IP_ANY_V4));
-	CHECK(!ip_twin(IP_ANY_V4, IPV6_CLOSED, &twin));
-	CHECK(!ip_twin(IP_LOOPBACK_V4, IPV6_OPEN, &twin));
+	CHECK(ip_dual_stack(IP_ANY_V4, IPV6_OPEN, &twin) && ip_equal(twin, IP_ANY_V6));
+	CHECK(ip_dual_stack(IP_ANY_V4, IPV6_LOOPBACK, &twin) && ip_equal(twin, IP_LOOPBACK_V6));
+	CHECK(ip_dual_stack(IP_ANY_V6, IPV6_CLOSED, &twin) && ip_equal(twin, IP_ANY_V4));
+	CHECK(!ip_dual_stack(IP_ANY_V4, IPV6_CLOSED, &twin));
+	CHECK(!ip_dual_stack(IP_LOOPBACK_V4, IPV6_OPEN, &twin));
 }

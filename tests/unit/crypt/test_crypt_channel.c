@@ -11,7 +11,7 @@ enum { CLIENT, SERVER, BYTES_MAX = 1 << 20, NOW_S = 1800000000 };
 
 static struct pair {
 	struct site_cert *cert;
-	struct channel *end[2];
+	struct tls_channel *end[2];
 	struct buf flight[2], text[2]; /* to each end */
 	char name[64];
 } pair;

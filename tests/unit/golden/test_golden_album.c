@@ -100,7 +100,7 @@ static struct slice style;
 
 static struct slice read_released(const struct tracked *t, const char *name)
 {
-	const char *store = strrchr(tracked_store(t->arena, SKIN), '/');
+	const char *store = strrchr(tracked_object_store(t->arena, SKIN), '/');
 
 	return golden_read(arena_printf(t->arena, "25d82f3d/projects/wiki%s/%s", store, name));
 }

@@ -12,7 +12,7 @@
 #include <sys/wait.h>
 #include <sys/xattr.h>
 #include <unistd.h>
-#include "applets/daemon/transfer/copies/steps.h"
+#include "applets/daemon/transfer/copies/copy_steps.h"
 #include "applets/daemon/transfer/job_run.h"
 #include "base/bytes.h"
 #include "codec/tar.h"
@@ -189,7 +189,7 @@ static _Noreturn void pass_stored_copy(void)
 	job_enter_copies(&tested.job);
 	blocks_enter(&tested.blocks);
 	tested.copy.step = lineage_copy_step(0);
-	copy_pass(&tested.copy, blocks_open(&tested.blocks));
+	copy_job_pass(&tested.copy, blocks_open(&tested.blocks));
 	_exit(0);
 }
 

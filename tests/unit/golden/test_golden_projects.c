@@ -92,7 +92,7 @@ TEST(a_released_revision_has_its_author_commit_and_message)
 	begin_projects_test();
 	const struct revision *r = revisions_next(&state, "blog", 3);
 
-	CHECK(r && r->is_on_trial && !r->origin.is_modified);
+	CHECK(r && r->is_baking && !r->origin.is_modified);
 	CHECK_STR(r->by, "ann");
 	CHECK_STR(r->author, "root@h1");
 	CHECK_STR(r->origin.commit, "dfffc08cda7e299d592001c657093cfc865703a1");
@@ -160,9 +160,9 @@ TEST(a_released_plan_has_its_limits_and_its_verdict)
 	begin_projects_test();
 	const struct repository *first = find_released(OBJECT_REPOSITORY, "state");
 
-	CHECK(first && first->plan && first->plan->verdicts.count == 1);
+	CHECK(first && first->plan && first->plan->test_results.count == 1);
 	const struct offsite_settings *settings = &first->plan->settings;
-	const struct offsite_verdict *verdict = first->plan->verdicts.items;
+	const struct offsite_test_result *verdict = first->plan->test_results.items;
 
 	CHECK(settings->upload_rate && *settings->upload_rate == 100 << 20);
 	CHECK_STR(settings->read_share, "5%");

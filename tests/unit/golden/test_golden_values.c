@@ -153,7 +153,7 @@ static uint64_t level_of_copy(uint32_t worker_level)
 	((struct node *)(uintptr_t)state_node_named(&state, "h1"))->description.level = LEVEL_OWN;
 	((struct node *)(uintptr_t)state_node_named(&state, "h2"))->description.level =
 		worker_level;
-	transfers_init(&plan);
+	transfer_plan_init(&plan);
 	plan.state = &state;
 	plan.era = ((const struct volume *)find_by_hashed_name(OBJECT_VOLUME, "data.1"))->era;
 	orders_of_volumes(&plan, &state);
@@ -164,7 +164,7 @@ static uint64_t level_of_copy(uint32_t worker_level)
 		if (LIST_AT(orders, struct transfer, i)->action == TRANSFER_FETCH)
 			level = LIST_AT(orders, struct transfer, i)->level;
 	}
-	transfers_done(&plan);
+	transfer_plan_done(&plan);
 	return level;
 }
 

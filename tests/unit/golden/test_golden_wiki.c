@@ -140,10 +140,10 @@ TEST(a_released_verdict_has_each_services_outcome)
 	begin_wiki_test();
 	const struct repository *first = find_recorded(OBJECT_REPOSITORY, "state");
 
-	CHECK(first && first->plan && first->plan->verdicts.count == 2);
-	const struct offsite_verdict *wiki =
-		LIST_AT(&first->plan->verdicts, struct offsite_verdict, 1);
-	const struct offsite_result *results = wiki->results.items;
+	CHECK(first && first->plan && first->plan->test_results.count == 2);
+	const struct offsite_test_result *wiki =
+		LIST_AT(&first->plan->test_results, struct offsite_test_result, 1);
+	const struct offsite_service_result *results = wiki->results.items;
 
 	CHECK_INT(first->plan->sweep_asked_at, 1798962298300650827);
 	CHECK_INT(wiki->results.count, 2);

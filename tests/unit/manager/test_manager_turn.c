@@ -1,7 +1,7 @@
 /* Nodes' reports and the ends of their sessions, and the changes that result from them. */
 #include <stdlib.h>
 #include <string.h>
-#include "applets/manager/reports.h"
+#include "applets/manager/reports/reports.h"
 #include "base/mem.h"
 #include "manager_root.h"
 #include "unit.h"

@@ -26,7 +26,7 @@ enum { SERVICE_NAMES = sizeof(service_names) / sizeof(*service_names) };
 
 /* ---- the specs ---- */
 
-static void add_setting(struct grammar *g, const struct setting *s)
+static void add_setting(struct grammar *g, const struct label_setting *s)
 {
 	static const char *const by_type[] = {
 		[SETTING_BOOL] = "'true'|'true'|'false'",
@@ -68,7 +68,7 @@ static void add_labels_of(struct grammar *g, enum setting_place place, const cha
 	buf_add_char(&g->text, '{');
 	grammar_add_one_of(g, usual);
 	for (uint64_t left = rng_below(&g->rng, LABELS_MAX); left > 0;) {
-		const struct setting *s = &settings_table[rng_below(&g->rng, count)];
+		const struct label_setting *s = &settings_table[rng_below(&g->rng, count)];
 
 		if (!(s->places & place))
 			continue;

@@ -1,10 +1,10 @@
 /* Backups off site under random faults, with the invariants of tests/sim/bucket.h; their retention;
  * and the state from which a recovery starts. */
 #include <string.h>
-#include "applets/manager/offsite/cover.h"
-#include "applets/manager/offsite/offsite.h"
-#include "applets/manager/offsite/private.h"
-#include "applets/manager/offsite/retention.h"
+#include "applets/manager/backups/coverage.h"
+#include "applets/manager/backups/backup_loop.h"
+#include "applets/manager/backups/private.h"
+#include "applets/manager/backups/retention.h"
 #include "applets/manager/private.h"
 #include "tests/sim/contents.h"
 #include "tests/sim/scenario.h"
@@ -31,7 +31,7 @@ static struct scenario *new_saved_swarm(void)
 
 TEST(backups_and_restores_survive_random_faults)
 {
-	static const char *const wishes[] = {
+	static const char *const requests[] = {
 		"run -d",	    "run -d", "run -d --read-all", "restore -d data",
 		"restore -d pages", "cancel", "verify -d"
 	};
@@ -53,7 +53,7 @@ TEST(backups_and_restores_survive_random_faults)
 			scenario_do(s, arena_printf(a, "the bucket is %s",
 						    buckets[rng_below(&rng, 5)]));
 			scenario_do(s, arena_printf(a, "host1$ swarmbox offsite %s",
-						    wishes[rng_below(&rng, 7)]));
+						    requests[rng_below(&rng, 7)]));
 			scenario_do(s,
 				    arena_printf(a, "after %d ms", 1 + (int)rng_below(&rng, 3000)));
 			scenario_do(s, arena_printf(a, "host%d %s", host, fault[0]));
@@ -81,7 +81,7 @@ TEST(a_year_of_daily_runs_keeps_the_ends_of_days_weeks_and_months)
 
 	arena_init(&a);
 	for (int64_t day = 0; day < 365; day++) {
-		struct offsite_snapshot *n = records_add(&a, &r.snapshots, sizeof(*n));
+		struct offsite_snapshot *n = repository_append(&a, &r.snapshots, sizeof(*n));
 
 		n->run_at = (date_to_days((struct date){ 2026, 1, 1 }) + day) * DAY_NS;
 		time_format(n->run_at, time);
@@ -104,7 +104,7 @@ TEST(the_run_that_a_recovery_has_come_from_stays_for_a_week)
 
 	arena_init(&a);
 	for (int64_t day = 0; day < 10; day++) {
-		struct offsite_snapshot *n = records_add(&a, &r.snapshots, sizeof(*n));
+		struct offsite_snapshot *n = repository_append(&a, &r.snapshots, sizeof(*n));
 
 		n->run_at = plan.run_at = (1 + day) * DAY_NS;
 		n->id = day ? "own" : "inherited";
@@ -164,15 +164,15 @@ TEST(a_recovery_begins_without_hosts_and_holds_each_task)
 	CHECK_INT(recovery_begin(state, &request, &msg), 0);
 	CHECK_INT(state->applied, index);
 	CHECK_INT(state->objects[OBJECT_NODE].count, 1);
-	CHECK_INT(records_plan(state)->recovery->nodes, 4);
-	CHECK_STR(records_plan(state)->settings.destination, "/mnt/moved");
-	CHECK_INT(records_find(state, "service-db")->wishes.count, 2);
+	CHECK_INT(repository_plan(state)->recovery->nodes, 4);
+	CHECK_STR(repository_plan(state)->settings.destination, "/mnt/moved");
+	CHECK_INT(repository_find(state, "service-db")->requests.count, 2);
 	CHECK(!state_node(state, volume_home(state_volume(state, "pages"))->node_id));
 	CHECK_INT(state->objects[OBJECT_TASK].count, 2);
 	for (struct map_entry *e = state_first(state, OBJECT_TASK); e; e = map_next(e)) {
 		const struct task *t = state_entry(e);
 
-		CHECK(!state_node(state, t->node_id) && holds_find(&turn, t).why);
+		CHECK(!state_node(state, t->node_id) && restore_holds_find(&turn, t).why);
 	}
 	scenario_free(s);
 }
@@ -183,12 +183,12 @@ TEST(a_run_that_is_cancelled_before_it_begins_has_failed)
 					     "/swarm/offsite/cancel" };
 	struct scenario *s = new_saved_swarm();
 	const struct state *state = &s->sim->checks.shadow;
-	const int64_t run_at = records_plan(state)->run_at;
+	const int64_t run_at = repository_plan(state)->run_at;
 	int status = 0;
 
 	for (size_t i = 0; i < sizeof(paths) / sizeof(*paths); i++)
 		scenario_ask(s, scenario_host(s, "host1"), "POST", paths[i], "{}", &status);
-	CHECK_INT(records_plan(state)->run_at, run_at);
+	CHECK_INT(repository_plan(state)->run_at, run_at);
 	CHECK(strstr(scenario_do(s, "host1$ swarmbox offsite status"), "the run was cancelled"));
 	scenario_free(s);
 }
@@ -213,9 +213,10 @@ static void settle_offsite_loop(struct scenario *s, const struct node *n)
 		if (i == 0)
 			txn_put(&txn, OBJECT_NODE, n);
 		else
-			offsite_run(&(struct offsite){ n->counted_era, .node_id = n->meta.id },
-				    &(struct pass){ state, &rng, &s->arena, state->time_ns,
-						    .txn = &txn });
+			backup_loop_run(
+				&(struct backup_loop){ n->counted_era, .node_id = n->meta.id },
+				&(struct pass){ state, &rng, &s->arena, state->time_ns,
+						.txn = &txn });
 		if (txn.count && txn_finish(&txn, &entry) == 0)
 			CHECK_INT(state_apply(state, state->applied + 1, entry,
 					      ignore_offsite_change, NULL, NULL),
@@ -239,15 +240,15 @@ TEST(a_dumped_database_returns_on_a_node_that_fits_only_later)
 
 	CHECK_INT(recovery_begin(state, &request, NULL), 0);
 	settle_offsite_loop(s, model_copy(&s->arena, &node_table, state_node(state, id)));
-	CHECK(records_plan(state)->recovery->is_placed);
-	CHECK(strstr(records_find(state, "service-db")->restore_err, "constraints of db:"));
+	CHECK(repository_plan(state)->recovery->is_placed);
+	CHECK(strstr(repository_find(state, "service-db")->restore_err, "constraints of db:"));
 	struct node *n = model_copy(&s->arena, &node_table, state_node(state, id));
 
 	n->spec.labels = labels_with(&s->arena, &n->spec.labels, "disk", "fast");
 	state->time_ns += 60 * SECOND_NS;
-	records_find(state, "service-wiki")->job->node_id = "another"; /* a node has one job */
+	repository_find(state, "service-wiki")->job->node_id = "another"; /* a node has one job */
 	settle_offsite_loop(s, n);
-	const struct offsite_job *job = records_find(state, "service-db")->job;
+	const struct offsite_job *job = repository_find(state, "service-db")->job;
 
 	CHECK(job && job->order.verb == RESTIC_FETCH);
 	CHECK_STR(job->node_id, id);
@@ -296,32 +297,32 @@ TEST(a_recovery_fetches_the_earlier_image_but_can_do_without_it)
 	};
 
 	CHECK_INT(recovery_begin(state, &request, NULL), 0);
-	struct repository *r = records_edit(&s->arena, state, "service-built");
+	struct repository *r = repository_edit(&s->arena, state, "service-built");
 	struct txn txn;
 
 	txn_init(&txn, state->time_ns);
-	struct offsite_pass k = { .turn = &(struct pass){ state, .arena = &s->arena, .txn = &txn },
-				  .state = state,
-				  .arena = &s->arena,
-				  .plan = records_plan(state),
-				  .covered = cover_all(&s->arena, state) };
-	const struct list wishes = r->wishes;
+	struct backup_pass k = { .turn = &(struct pass){ state, .arena = &s->arena, .txn = &txn },
+				 .state = state,
+				 .arena = &s->arena,
+				 .plan = repository_plan(state),
+				 .covered = coverage_all(&s->arena, state) };
+	const struct list requests = r->requests;
 
-	CHECK_INT(wishes.count, 2);
-	for (uint32_t i = 0; i < wishes.count; i++) {
-		struct offsite_wish *w = LIST_AT(&wishes, struct offsite_wish, i);
+	CHECK_INT(requests.count, 2);
+	for (uint32_t i = 0; i < requests.count; i++) {
+		struct restore_request *w = LIST_AT(&requests, struct restore_request, i);
 
-		r->wishes = (struct list){ w, 1 };
+		r->requests = (struct list){ w, 1 };
 		r->restore = (struct offsite_restore){ .phase = RESTORE_SWITCHING };
 		r->job = &(struct offsite_job){ .order.parts = { &w->part, 1 } };
-		restoring_ended(&k, r, &(struct restic_report){ .err = "damaged" });
+		restore_steps_take_result(&k, r, &(struct restic_report){ .err = "damaged" });
 		r->job = NULL;
-		restoring_run(&k, r);
-		CHECK_INT(r->wishes.count, strstr(r->restore_err, "earlier image") ? 0 : 1);
+		restore_steps_next(&k, r);
+		CHECK_INT(r->requests.count, strstr(r->restore_err, "earlier image") ? 0 : 1);
 	}
 	txn_done(&txn);
 	settle_offsite_loop(s, model_copy(&s->arena, &node_table, state_node(state, id)));
-	CHECK(strstr(records_find(state, "service-db")->restore_err, "constraints of db:"));
+	CHECK(strstr(repository_find(state, "service-db")->restore_err, "constraints of db:"));
 	scenario_free(s);
 }
 
@@ -341,19 +342,19 @@ TEST(a_dump_holds_all_services_but_those_that_its_database_starts_after)
 	for (int i = 0; i < 2; i++)
 		((struct service *)state_find_name(state, OBJECT_SERVICE, order[i]))->start_after =
 			(struct strings){ &after[i], 1 };
-	records_find(state, OFFSITE_STATE)->plan->recovery =
+	repository_find(state, OFFSITE_STATE)->plan->recovery =
 		&(struct offsite_recovery){ .is_placed = 1 };
-	struct repository *r = (struct repository *)records_find(state, "service-db");
+	struct repository *r = (struct repository *)repository_find(state, "service-db");
 
-	r->wishes = (struct list){
-		&(struct offsite_wish){ { RESTIC_DUMP, .name = "db" }, .stage = OFFSITE_STAGED }, 1
-	};
+	r->requests = (struct list){ &(struct restore_request){ { RESTIC_DUMP, .name = "db" },
+								.stage = OFFSITE_STAGED },
+				     1 };
 	r->restore.phase = RESTORE_SWITCHING;
 	for (int i = 0; i < 4; i++) {
 		const struct service *each = state_find_name(state, OBJECT_SERVICE, order[i]);
 
-		CHECK_INT(holds_find(&turn, state_service_tasks(state, each->meta.id, &it)).why !=
-				  NULL,
+		CHECK_INT(restore_holds_find(&turn, state_service_tasks(state, each->meta.id, &it))
+					  .why != NULL,
 			  i == 3);
 	}
 	scenario_free(s);
@@ -397,15 +398,15 @@ TEST(a_recovery_cannot_be_cancelled_until_its_dump_is_given_up)
 	const struct state *state = &scenario_host(s, "host1")->manager->state;
 	struct offsite_recovery recovery = { .is_placed = 1 };
 
-	records_find(state, OFFSITE_STATE)->plan->recovery = &recovery;
-	records_find(&s->sim->checks.shadow, OFFSITE_STATE)->plan->recovery = &recovery;
-	((struct repository *)records_find(state, "service-db"))->restore.is_requested = 0;
-	((struct repository *)records_find(&s->sim->checks.shadow, "service-db"))
+	repository_find(state, OFFSITE_STATE)->plan->recovery = &recovery;
+	repository_find(&s->sim->checks.shadow, OFFSITE_STATE)->plan->recovery = &recovery;
+	((struct repository *)repository_find(state, "service-db"))->restore.is_requested = 0;
+	((struct repository *)repository_find(&s->sim->checks.shadow, "service-db"))
 		->restore.is_requested = 0;
 	CHECK(strstr(scenario_do(s, "host1$ swarmbox offsite cancel"), "db would run without"));
 	scenario_do(s, "host1$ swarmbox service update -q --label-rm swarmbox.backup.load db");
-	CHECK(records_plan(state)->recovery);
+	CHECK(repository_plan(state)->recovery);
 	scenario_do(s, "host1$ swarmbox offsite cancel");
-	CHECK(!records_plan(state)->recovery);
+	CHECK(!repository_plan(state)->recovery);
 	scenario_free(s);
 }

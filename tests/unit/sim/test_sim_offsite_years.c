@@ -2,8 +2,8 @@
  * backups' control loop runs; the bucket (tests/sim/bucket.h) answers each job at once. */
 #include <stdlib.h>
 #include <string.h>
-#include "applets/manager/offsite/choice.h"
-#include "applets/manager/offsite/offsite.h"
+#include "applets/manager/backups/restore_plan.h"
+#include "applets/manager/backups/backup_loop.h"
 #include "applets/manager/transfers/transfer_plan.h"
 #include "tests/sim/bucket.h"
 #include "unit.h"
@@ -15,7 +15,7 @@ enum { DAYS = 6, PASSES_MAX = 400, RESULT_BYTES_MAX = 1 << 20, FLEETING_STACKS =
 struct years {
 	struct scenario *s;
 	struct state *state;
-	struct offsite control;
+	struct backup_loop control;
 	struct arena scratch;
 	struct rng rng;
 	int64_t wall_ns, ahead_ns;
@@ -25,7 +25,7 @@ struct years {
 
 static void note_years_change(void *context, const struct change *change)
 {
-	offsite_note(context, change);
+	backup_loop_note(context, change);
 }
 
 static void commit_years_txn(struct years *y, struct txn *txn)
@@ -54,7 +54,7 @@ static void answer_job(struct years *y, struct host *host, const struct transfer
 		  0);
 	report.id = x->task_id;
 	report.is_over = 1;
-	offsite_report(&y->control, y->state, host->node_id, &report);
+	backup_loop_report(&y->control, y->state, host->node_id, &report);
 	buf_done(&text);
 }
 
@@ -65,35 +65,35 @@ static void run_years_pass(struct years *y)
 	struct txn txn;
 
 	txn_init(&txn, y->wall_ns += SECOND_NS);
-	offsite_run(&y->control, &(struct pass){ y->state, &y->rng, &y->scratch, y->wall_ns,
-						 y->ahead_ns, .txn = &txn });
+	backup_loop_run(&y->control, &(struct pass){ y->state, &y->rng, &y->scratch, y->wall_ns,
+						     y->ahead_ns, .txn = &txn });
 	commit_years_txn(y, &txn);
-	transfers_init(&plan);
+	transfer_plan_init(&plan);
 	plan.era = y->control.era;
-	errands_plan(&plan, y->state);
+	backup_jobs_plan(&plan, y->state);
 	const struct list *jobs = map_get(&plan.nodes, slice_of(host->node_id));
 
 	for (uint32_t i = 0; jobs && i < jobs->count; i++)
 		answer_job(y, host, LIST_AT(jobs, struct transfer, i));
-	transfers_done(&plan);
+	transfer_plan_done(&plan);
 	arena_reset(&y->scratch);
 }
 
 static void run_next_hour(struct years *y)
 {
-	const uint64_t serial = records_plan(y->state)->serial;
+	const uint64_t serial = repository_plan(y->state)->serial;
 	int passes = 0;
 
 	y->wall_ns += HOUR_NS - (y->wall_ns - y->ahead_ns) % HOUR_NS;
 	do {
 		run_years_pass(y);
 		CHECK(++passes < PASSES_MAX && !y->s->sim->failed);
-	} while (!unit_failed() && !records_plan(y->state)->ended_at);
-	CHECK_INT(records_plan(y->state)->serial, serial + 1);
+	} while (!unit_failed() && !repository_plan(y->state)->ended_at);
+	CHECK_INT(repository_plan(y->state)->serial, serial + 1);
 	for (struct map_entry *e = state_first(y->state, OBJECT_REPOSITORY); e; e = map_next(e)) {
 		const struct repository *r = state_entry(e);
 
-		CHECK(!r->err && !records_has_failure(r, records_plan(y->state)->run_at));
+		CHECK(!r->err && !repository_has_failure(r, repository_plan(y->state)->run_at));
 	}
 }
 
@@ -122,24 +122,24 @@ static void restore_listed_backup(struct years *y, const struct repository *r,
 				  const struct offsite_snapshot *n)
 {
 	const int is_shop = strcmp(r->name, "stack-shop") == 0 || r->plan;
-	struct choice_query q = { is_shop ? "" : n->names.items[0], is_shop ? "shop" : "", "",
-				  .at_ns = n->run_at };
+	struct restore_query q = { is_shop ? "" : n->names.items[0], is_shop ? "shop" : "", "",
+				   .at_ns = n->run_at };
 	struct errmsg msg = { "" };
-	struct choice choice = { 0 };
+	struct restore_plan choice = { 0 };
 
 	CHECK(bucket_has_part(y->s, n->id,
 			      &(struct restic_part){ n->kind, .name = *n->names.items }));
-	if (r->plan && n->run_at < records_plan(y->state)->since)
+	if (r->plan && n->run_at < repository_plan(y->state)->since)
 		return;
 	q.from = OFFSITE_FROM_EITHER; /* so the dump must be there, too */
-	(void)choice_restore(&y->scratch, y->state, &q, &choice, &msg);
+	(void)restore_plan_build(&y->scratch, y->state, &q, &choice, &msg);
 	CHECK_STR(msg.text, "");
-	CHECK_INT(choice.repository->wishes.count, is_shop ? 3 : 1);
-	for (uint32_t i = 0; i < choice.repository->wishes.count; i++) {
-		const struct offsite_wish *w =
-			LIST_AT(&choice.repository->wishes, struct offsite_wish, i);
+	CHECK_INT(choice.repository->requests.count, is_shop ? 3 : 1);
+	for (uint32_t i = 0; i < choice.repository->requests.count; i++) {
+		const struct restore_request *w =
+			LIST_AT(&choice.repository->requests, struct restore_request, i);
 		const struct offsite_snapshot *own =
-			records_newest(choice.repository, w->part.kind, w->part.name, n->run_at);
+			repository_newest(choice.repository, w->part.kind, w->part.name, n->run_at);
 
 		CHECK(bucket_has_part(y->s, w->snapshot, &w->part) && own->run_at == n->run_at);
 	}
@@ -174,8 +174,8 @@ static void begin_years(struct years *y, const char *options)
 				    options));
 	scenario_do(s, "after 20 s");
 	y->state = &s->sim->checks.shadow;
-	y->control = (struct offsite){ records_plan(y->state)->era,
-				       .node_id = scenario_host(s, "host1")->node_id };
+	y->control = (struct backup_loop){ repository_plan(y->state)->era,
+					   .node_id = scenario_host(s, "host1")->node_id };
 	y->wall_ns = y->state->time_ns;
 	y->fleeting = model_copy(&s->arena, &service_table,
 				 state_find_name(y->state, OBJECT_SERVICE, "preview"));
@@ -205,10 +205,10 @@ static void run_years(const char *options, int is_pruned)
 			restore_listed_backups(&y);
 	}
 	CHECK(!is_pruned || bucket_count(y.s) < 200 + 3 * 24 * 7); /* with a week's expired ones */
-	records_find(y.state, OFFSITE_STATE)->plan->sweep_asked_at = y.wall_ns;
+	repository_find(y.state, OFFSITE_STATE)->plan->sweep_asked_at = y.wall_ns;
 	run_next_hour(&y);
 	CHECK(is_pruned ? bucket_count(y.s) < 200 : bucket_count(y.s) >= days * 24 * 3);
-	offsite_done(&y.control);
+	backup_loop_done(&y.control);
 	arena_done(&y.scratch);
 	scenario_free(y.s);
 }

@@ -1,9 +1,9 @@
 /* A destination's owner: drills, recoveries, and the backup that a recovery chooses. The scenario
  * offsite_owner has the swarm that finds a rival. */
-#include "applets/manager/offsite/private.h"
+#include "applets/manager/backups/private.h"
 #include "applets/manager/private.h"
-#include "applets/backup/offsite/states.h"
-#include "applets/lib/model/origin.h"
+#include "applets/backup/offsite/saved_states.h"
+#include "applets/lib/model/backup_origin.h"
 #include "tests/sim/scenario.h"
 #include "unit.h"
 
@@ -31,7 +31,7 @@ static void mark_as_drill(struct scenario *s)
 				       &s->sim->checks.shadow };
 
 	for (int i = 0; i < 2; i++) {
-		struct repository *r = (struct repository *)records_find(both[i], OFFSITE_STATE);
+		struct repository *r = (struct repository *)repository_find(both[i], OFFSITE_STATE);
 
 		r->checked_at = 0;
 		r->plan->accepted.count = 0;
@@ -96,7 +96,7 @@ TEST(only_a_recovery_with_drill_is_one_when_backups_are_off)
 							  .origins = { &later, 1 } };
 
 		CHECK_INT(recovery_begin(state, &request, NULL), 0);
-		struct repository *r = records_edit(&s->arena, state, OFFSITE_STATE);
+		struct repository *r = repository_edit(&s->arena, state, OFFSITE_STATE);
 
 		r->plan->is_on = 0;
 		CHECK_INT(ownership_judge(r) == OWNERSHIP_DRILL, request.is_drill);
@@ -138,17 +138,17 @@ TEST(a_recovery_chooses_the_owners_last_backup_or_asks)
 
 	arena_init(&a);
 	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
-		struct states_query q = { .at_ns = INT64_MAX, .writer = cases[i].writer };
+		struct saved_states_query q = { .at_ns = INT64_MAX, .writer = cases[i].writer };
 		uint32_t index = 0;
 
 		for (struct slice rest = slice_of(cases[i].tags); rest.len;) {
-			struct restic_origin *o = records_add(&a, &q.origins, sizeof(*o));
+			struct restic_origin *o = repository_append(&a, &q.origins, sizeof(*o));
 
 			for (struct slice tags = slice_cut(&rest, ';'); tags.len;)
-				origin_parse_tag(&a, slice_word(&tags), o);
+				backup_origin_parse_tag(&a, slice_word(&tags), o);
 		}
 		CHECK(!cases[i].at || time_parse(slice_of(cases[i].at), &q.at_ns) == 0);
-		const int err = states_choose(&q, &index, NULL);
+		const int err = saved_states_choose(&q, &index, NULL);
 
 		CHECK_INT(err < 0 ? err : (int)index, cases[i].chosen);
 	}
@@ -157,22 +157,24 @@ TEST(a_recovery_chooses_the_owners_last_backup_or_asks)
 
 TEST(the_limits_of_origins_hide_no_writer)
 {
-	struct restic_origin all[ORIGIN_WRITERS_MAX + 1];
+	struct restic_origin all[BACKUP_ORIGIN_WRITERS_MAX + 1];
 	struct labels accepted = { 0 };
 	struct arena a;
 
 	arena_init(&a);
-	for (int i = 0; i <= ORIGIN_WRITERS_MAX; i++) {
+	for (int i = 0; i <= BACKUP_ORIGIN_WRITERS_MAX; i++) {
 		all[i] = (struct restic_origin){ arena_printf(&a, "w%d", i), .run_at = i + 1 };
-		origin_accept(&a, &accepted, &all[i]);
-		CHECK_INT(origin_is_accepted(&accepted, &all[i]), i < ORIGIN_WRITERS_MAX);
+		backup_origin_accept(&a, &accepted, &all[i]);
+		CHECK_INT(backup_origin_is_accepted(&accepted, &all[i]),
+			  i < BACKUP_ORIGIN_WRITERS_MAX);
 		all[i].writer = i ? "busy" : "rare";
 	}
-	const struct list recent = origin_recent(&a, &(struct list){ all, ORIGIN_WRITERS_MAX + 1 });
+	const struct list recent =
+		backup_origin_recent(&a, &(struct list){ all, BACKUP_ORIGIN_WRITERS_MAX + 1 });
 	const struct restic_origin *kept = recent.items;
 
-	CHECK_INT(recent.count, ORIGIN_RECENT_MAX + 1);
+	CHECK_INT(recent.count, BACKUP_ORIGIN_RECENT_MAX + 1);
 	CHECK_STR(kept[0].writer, "rare");
-	CHECK_INT(kept[ORIGIN_RECENT_MAX].run_at, ORIGIN_WRITERS_MAX + 1);
+	CHECK_INT(kept[BACKUP_ORIGIN_RECENT_MAX].run_at, BACKUP_ORIGIN_WRITERS_MAX + 1);
 	arena_done(&a);
 }

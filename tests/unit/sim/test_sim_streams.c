@@ -1,6 +1,6 @@
 /* Streams of events, and commands in tasks, for the client of a follower in a simulated swarm. */
 #include <string.h>
-#include "applets/manager/api/reach.h"
+#include "applets/manager/api/engine_routing.h"
 #include "docker/logmux.h"
 #include "applets/lib/model/window.h"
 #include "tests/sim/engine_logs.h"
@@ -238,18 +238,18 @@ TEST(only_a_client_that_asks_sends_and_gets_bytes_without_base64)
 	scenario_free(s);
 }
 
-static struct reach_origin origin_at(const char *host)
+static struct engine_routing_origin origin_at(const char *host)
 {
-	return (struct reach_origin){ .state = manager_state(scenario_host(s, host)->manager) };
+	return (struct engine_routing_origin){ .state = manager_state(scenario_host(s, host)->manager) };
 }
 
-static struct reach reach_by(const char *word)
+static struct engine_route reach_by(const char *word)
 {
 	const struct http_head head = { SLICE("GET"), .target =
 		slice_of(arena_printf(&s->arena, "/v1.41/containers/%s/top?a=b", word)) };
 
 	scenario_do(s, "after 20 s");
-	return reach_find(&s->arena, origin_at("host2"), &head);
+	return engine_routing_find(&s->arena, origin_at("host2"), &head);
 }
 
 TEST(composes_name_follows_its_slot_and_two_owners_are_refused)
@@ -281,7 +281,7 @@ static const char *reach_image(const char *host, const char *rest)
 	const struct http_head head = { SLICE("GET"), .target = slice_of(arena_printf(&s->arena,
 		"/nodes/%s/images/%s", scenario_host(s, host)->node_id, rest)) };
 
-	return reach_find(&s->arena, origin_at("host1"), &head).target;
+	return engine_routing_find(&s->arena, origin_at("host1"), &head).target;
 }
 
 TEST(a_nodes_list_of_containers_has_only_the_tasks_of_one_stack)
@@ -292,7 +292,7 @@ TEST(a_nodes_list_of_containers_has_only_the_tasks_of_one_stack)
 		"/nodes/%s/containers/json?stack=a%%22&filters=%%7B%%7D",
 		scenario_host(s, "host2")->node_id)) };
 
-	CHECK_STR(reach_find(&s->arena, origin_at("host1"), &head).target,
+	CHECK_STR(engine_routing_find(&s->arena, origin_at("host1"), &head).target,
 		  "/containers/json?all=1&filters=%7B%22label%22%3A%5B%22com.docker.swarm.task.id"
 		  "%22%2C%22com.docker.stack.namespace%3Da%5C%22%22%5D%7D");
 	scenario_free(s);

@@ -2,7 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "applets/stack/compose/ignore.h"
+#include "applets/stack/compose/images/dockerignore.h"
 #include "applets/stack/load/dotenv.h"
 #include "stack_render.h"
 #include "unit.h"
@@ -296,9 +296,9 @@ TEST(a_dockerignore_matches_as_dockers)
 
 	arena_init(&a);
 	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
-		struct ignore rules = ignore_parse(&a, slice_of(cases[i].rules));
+		struct dockerignore rules = dockerignore_parse(&a, slice_of(cases[i].rules));
 
-		if (ignore_has(&rules, slice_of(cases[i].path)) == cases[i].is_ignored)
+		if (dockerignore_has(&rules, slice_of(cases[i].path)) == cases[i].is_ignored)
 			continue;
 		printf("%s: %s\n", cases[i].rules, cases[i].path);
 		good = 0;

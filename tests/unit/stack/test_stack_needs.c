@@ -59,7 +59,7 @@ TEST(a_key_that_the_table_lacks_needs_its_host)
 					       .keys = yaml_get(yaml_get(tree, "services"), "a") };
 	const struct list needs = needs_find(&a, &(struct needs_project){ .name = "p" }, &service);
 
-	affinity_write(&a, &labelled, &needs);
+	affinity_label_write(&a, &labelled, &needs);
 	CHECK_STR(labelled.labels.items[0].value, "host\t\tplanted: ...\n"
 						  "host\t\tnetworks.*.planted: ...\n"
 						  "host\t\tvolumes.bind.planted: ...");

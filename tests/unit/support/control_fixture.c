@@ -247,7 +247,7 @@ static void put_run(struct world *w, struct txn *txn, const struct task *t)
 	run.started_at = w->now_ns;
 	run.activity = slice_is(image, "once") ? ACTIVITY_ENDED : ACTIVITY_UP;
 	if (slice_is(image, "ill"))
-		run.health = CHECKUP_UNHEALTHY;
+		run.health = HEALTH_STATUS_UNHEALTHY;
 	else if (slice_is(image, "crash"))
 		run.restarts += 3;	/* one report of a crash loop */
 	else if (run.activity == ACTIVITY_UP)

@@ -1,7 +1,7 @@
 /* manager_root.h - a certificate authority for a test's cluster object. Pure. */
 #ifndef SB_UNIT_MANAGER_ROOT_H
 #define SB_UNIT_MANAGER_ROOT_H
-#include "applets/manager/authority/authority.h"
+#include "applets/manager/authority.h"
 
 enum { MANAGER_ROOT_END_S = 4000000000 };	/* 2096 */
 

@@ -1,6 +1,6 @@
 /* Which container of a slot has Compose's name on its node, and where that name leads. */
 #include <stdio.h>
-#include "applets/manager/api/reach.h"
+#include "applets/manager/api/engine_routing.h"
 #include "applets/worker/clients/container_names.h"
 #include "applets/lib/engine/project_labels.h"
 #include "unit.h"
@@ -45,11 +45,11 @@ static const char *reach_at_worker(struct slot_task older, struct slot_task newe
 	arena_init(&a);
 	map_set(&tasks.all, SLICE("t1"), new_slot_task(&a, older, 1));
 	map_set(&tasks.all, SLICE("t2"), new_slot_task(&a, newer, 2));
-	const struct reach_origin origin = { .node_id = "n",
-					     .names = container_names_list(&tasks, &a) };
-	const struct reach r =
-		reach_find(&a, origin,
-			   &(struct http_head){ .method = SLICE("GET"), .target = slice_of(path) });
+	const struct engine_routing_origin origin = { .node_id = "n",
+						      .names = container_names_list(&tasks, &a) };
+	const struct engine_route r = engine_routing_find(
+		&a, origin,
+		&(struct http_head){ .method = SLICE("GET"), .target = slice_of(path) });
 
 	(void)snprintf(target, sizeof(target), "%s", r.node_id ? r.target : "");
 	map_done(&tasks.all);

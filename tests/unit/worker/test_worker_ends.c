@@ -9,12 +9,13 @@ static struct worker_session session;
 #define AFTER  "1970-01-01T00:00:40.5Z"
 #define NEVER  "0001-01-01T00:00:00Z"
 
-static enum end_kind judge_end(struct kept kept, const char *finished, int code, const char *more)
+static enum end_kind judge_end(struct restart_state kept, const char *finished, int code,
+			       const char *more)
 {
 	static struct worker_engine engine = { .since_ns = INT64_C(30000000000) };
 	struct step_context step = { 0 };
 	const struct lifecycle life = { .step = &step, .engine = &engine, .session = &session };
-	struct worker_task t = { .kept = kept };
+	struct worker_task t = { .restart = kept };
 	struct container c;
 	struct arena a;
 
@@ -26,14 +27,14 @@ static enum end_kind judge_end(struct kept kept, const char *finished, int code,
 			     code, more, finished);
 
 	if (container_parse(&a, slice_of(answer), &c, NULL) == 0)
-		ends_note(&life, &t, &c);
+		container_end_note(&life, &t, &c);
 	arena_done(&a);
-	return t.kept.end;
+	return t.restart.end;
 }
 
 TEST(an_unseen_end_before_the_engines_start_is_an_interruption)
 {
-	const struct kept unseen = { .is_in_place = 1, .is_signalled = 1 };
+	const struct restart_state unseen = { .is_in_place = 1, .is_signalled = 1 };
 
 	CHECK_INT(judge_end(unseen, BEFORE, 0, ""), END_INTERRUPTED);
 	CHECK_INT(judge_end(unseen, BEFORE, 1, ""), END_INTERRUPTED);
@@ -44,7 +45,7 @@ TEST(an_unseen_end_before_the_engines_start_is_an_interruption)
 
 TEST(a_job_that_ends_while_only_the_daemon_is_away_has_ended_by_itself)
 {
-	const struct kept unseen = { 0 };
+	const struct restart_state unseen = { 0 };
 
 	CHECK_INT(judge_end(unseen, AFTER, 0, ""), END_OWN);
 	CHECK_INT(judge_end(unseen, AFTER, 1, ""), END_OWN);
@@ -54,13 +55,13 @@ TEST(a_job_that_ends_while_only_the_daemon_is_away_has_ended_by_itself)
 TEST(after_a_boot_without_managers_an_end_in_the_future_is_an_interruption)
 {
 	session.is_recalled = 1;
-	CHECK_INT(judge_end((struct kept){ 0 }, AFTER, 0, ""), END_INTERRUPTED);
+	CHECK_INT(judge_end((struct restart_state){ 0 }, AFTER, 0, ""), END_INTERRUPTED);
 	session.is_recalled = 0;
 }
 
 TEST(a_seen_end_is_the_programs_own_with_any_status)
 {
-	const struct kept seen = { .is_in_place = 1, .is_watched = 1 };
+	const struct restart_state seen = { .is_in_place = 1, .is_watched = 1 };
 
 	CHECK_INT(judge_end(seen, AFTER, 255, ""), END_OWN);
 	CHECK_INT(judge_end(seen, BEFORE, 137, ""), END_OWN);
@@ -68,7 +69,7 @@ TEST(a_seen_end_is_the_programs_own_with_any_status)
 
 TEST(a_stop_by_hand_holds_only_for_a_task_that_restarts_in_place)
 {
-	struct kept seen = { .is_in_place = 1, .is_watched = 1 };
+	struct restart_state seen = { .is_in_place = 1, .is_watched = 1 };
 
 	CHECK_INT(judge_end(seen, AFTER, 0, "\"StoppedByUser\":true,"), END_BY_HAND);
 	seen.is_signalled = 1;
@@ -95,10 +96,10 @@ static uint64_t wait_after_crash(int64_t late_ms, uint64_t last_pause_ms, int64_
 	struct worker_task t = {
 		.spec = &spec,
 		.state = TASK_RUNNING,
-		.kept = { .is_in_place = 1, .end = END_OWN, .backoff_ms = last_pause_ms },
+		.restart = { .is_in_place = 1, .end = END_OWN, .backoff_ms = last_pause_ms },
 	};
 
-	return restarts_keep(&life, &t, &c) ? t.kept.due_ms - step.now_ms : UINT64_MAX;
+	return restarts_handle_end(&life, &t, &c) ? t.restart.due_ms - step.now_ms : UINT64_MAX;
 }
 
 TEST(the_pause_after_a_crash_counts_from_the_programs_end)

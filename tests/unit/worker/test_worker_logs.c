@@ -1,7 +1,7 @@
 /* A node's logs wait for credit, and pause the engine meanwhile. */
 #include <string.h>
 #include "docker/logmux.h"
-#include "applets/lib/model/ration.h"
+#include "applets/lib/model/quota.h"
 #include "unit.h"
 #include "worker_fake.h"
 
@@ -96,12 +96,12 @@ TEST(logs_beyond_the_limit_wait_for_a_place_unless_all_places_follow)
 	for (int follows = 0; follows < 2; follows++) {
 		begin_flow();
 		order_logs((struct session_logs){ .flow = 5, .cancel = 1 });
-		for (uint64_t i = 0; i < RATION_LOGS_MAX + 10; i++)
+		for (uint64_t i = 0; i < QUOTA_LOGS_MAX + 10; i++)
 			order_logs((struct session_logs){
 				.id = 7 + i, .flow = 7, .task_id = "t1", .follow = follows });
-		CHECK_INT(f.call_count, RATION_LOGS_MAX);
+		CHECK_INT(f.call_count, QUOTA_LOGS_MAX);
 		fake_run(&f, 10);
-		CHECK_INT(f.log_ended, RATION_LOGS_MAX + 10);
+		CHECK_INT(f.log_ended, QUOTA_LOGS_MAX + 10);
 		CHECK_INT(f.logs_broken, follows ? 10 : 0);
 		fake_done(&f);
 	}

@@ -11,7 +11,7 @@ struct stray_case {
 	const char *project; /* of Compose's container */
 	enum activity activity;
 	int desired;
-	const struct task_wish *wish;
+	const struct desired_container *wish;
 	int is_removed, has_successor; /* the task's container; the task */
 };
 
@@ -27,14 +27,14 @@ static const char *name_strays(struct stray_case c)
 			     .desired_state = c.desired,
 			     .wish = c.wish };
 	struct task next = { .meta.created_at = 1, .service_id = "s" };
-	struct worker_task t = { .spec = &spec, .kept.run.activity = (int)c.activity };
+	struct worker_task t = { .spec = &spec, .restart.run.activity = (int)c.activity };
 	struct worker_task successor = { .spec = c.has_successor ? &next : NULL };
-	struct strays strays = { .call = 0 };
+	struct unmanaged unmanaged = { .call = 0 };
 	struct buf lines;
 
 	arena_init(&a);
 	t.container[0] = c.is_removed ? '\0' : 'c';
-	t.kept.run.stays_stopped = c.is_removed;
+	t.restart.run.stays_stopped = c.is_removed;
 	spec.service_labels = labels_with(&a, &spec.service_labels, PROJECT_NAME_LABEL, "shop");
 	map_set(&tasks.all, SLICE("t1"), &t);
 	map_set(&tasks.all, SLICE("t2"), &successor);
@@ -42,14 +42,14 @@ static const char *name_strays(struct stray_case c)
 		&a, "[{\"Names\":[\"/own\"],\"Labels\":{\"" PROJECT_NAME_LABEL "\":\"%s\"}}]",
 		c.project ? c.project : "shop");
 
-	strays_reply(&strays, &tasks,
-		     &(struct event_engine_reply){ .status = 200, .body = slice_of(list) });
+	unmanaged_reply(&unmanaged, &tasks,
+			&(struct event_engine_reply){ .status = 200, .body = slice_of(list) });
 	buf_init(&lines, sizeof(text) - 1);
 	problems_write(&step.problems, &lines);
 	memcpy(text, buf_str(&lines), lines.len + 1);
 	buf_done(&lines);
 	problems_done(&step.problems);
-	problems_done(&strays.others);
+	problems_done(&unmanaged.others);
 	map_done(&tasks.all);
 	arena_done(&a);
 	return text;
@@ -82,7 +82,7 @@ TEST(a_task_that_runs_or_that_its_user_has_stopped_is_not_displaced)
 
 	CHECK_STR(name_strays(c), BESIDE);
 	c.activity = ACTIVITY_STOPPED;
-	c.wish = &(struct task_wish){ .serial = 1, .kind = WISH_STOP };
+	c.wish = &(struct desired_container){ .serial = 1, .kind = DESIRED_STOP };
 	CHECK_STR(name_strays(c), BESIDE);
 }
 
@@ -101,18 +101,18 @@ TEST(a_node_without_tasks_leaves_each_project_of_compose_to_the_leader)
 	struct arena a;
 	struct step_context step = { .arena = &a };
 	struct worker_tasks tasks = { .step = &step };
-	struct strays strays = { .call = 0 };
+	struct unmanaged unmanaged = { .call = 0 };
 
 	arena_init(&a);
-	strays_reply(&strays, &tasks, &reply);
-	strays_reply(&strays, &tasks, &reply);
+	unmanaged_reply(&unmanaged, &tasks, &reply);
+	unmanaged_reply(&unmanaged, &tasks, &reply);
 	CHECK_INT(step.problems.items.count, 0);
-	CHECK_INT(strays.others.items.count, 2);
-	CHECK_INT(strays.others.changes, 1);
-	CHECK_STR(problems_find(&strays.others, PROBLEM_COMPOSE, "db web")->detail, "shop");
+	CHECK_INT(unmanaged.others.items.count, 2);
+	CHECK_INT(unmanaged.others.changes, 1);
+	CHECK_STR(problems_find(&unmanaged.others, PROBLEM_COMPOSE, "db web")->detail, "shop");
 	reply.body = SLICE("[]");
-	strays_reply(&strays, &tasks, &reply);
-	CHECK_INT(strays.others.items.count, 0);
-	problems_done(&strays.others);
+	unmanaged_reply(&unmanaged, &tasks, &reply);
+	CHECK_INT(unmanaged.others.items.count, 0);
+	problems_done(&unmanaged.others);
 	arena_done(&a);
 }

@@ -8,7 +8,7 @@
  * Easy to get wrong: the client may stall at any time, so nothing is sent during the capture. An
  * idle volume needs neither a capture nor that folder.
  */
-#include "applets/daemon/transfer/tar_jobs.h"
+#include "applets/daemon/transfer/archives/tar_jobs.h"
 #include <errno.h>
 #include <inttypes.h>
 #include <sys/socket.h>
@@ -16,10 +16,10 @@
 #include <sys/time.h>
 #include <unistd.h>
 #include "applets/daemon/transfer/capture/capture.h"
-#include "applets/daemon/transfer/capture/source.h"
-#include "applets/daemon/transfer/format/tar_tree.h"
-#include "applets/daemon/transfer/format/tar_walk.h"
-#include "applets/daemon/transfer/peer/peer.h"
+#include "applets/daemon/transfer/capture/volume_reader.h"
+#include "applets/daemon/transfer/archives/tar_tree.h"
+#include "applets/daemon/transfer/archives/tar_walk.h"
+#include "applets/daemon/transfer/job/peer.h"
 #include "applets/daemon/transfer/release/release_job.h"
 #include "applets/daemon/transfer/restore/restore.h"
 #include "applets/daemon/transfer/rights.h"
@@ -35,7 +35,7 @@ enum {
 
 enum frame_stream { FRAME_ARCHIVE = 1, FRAME_REMARK = 2 };
 
-static void limit_stalls(struct peer *peer)
+static void limit_stalls(struct peer_connection *peer)
 {
 	const struct timeval limit = { .tv_sec = STALLED_S };
 
@@ -50,7 +50,8 @@ static _Noreturn void lose_client(void)
 	job_fail(ERR_IO, "the connection broke");
 }
 
-static void send_tar_frame(struct peer *peer, enum frame_stream stream, struct slice bytes)
+static void send_tar_frame(struct peer_connection *peer, enum frame_stream stream,
+			   struct slice bytes)
 {
 	unsigned char head[8] = { (unsigned char)stream };
 
@@ -63,7 +64,7 @@ static void send_tar_frame(struct peer *peer, enum frame_stream stream, struct s
 
 /* ---- export ---- */
 
-static void send_when_full(struct peer *peer, struct buf *out, size_t bytes_min)
+static void send_when_full(struct peer_connection *peer, struct buf *out, size_t bytes_min)
 {
 	if (out->failed)
 		job_fail(ERR_LIMIT, "a file has too many attributes");
@@ -73,7 +74,8 @@ static void send_when_full(struct peer *peer, struct buf *out, size_t bytes_min)
 	buf_reset(out);
 }
 
-static void send_tar_archive(struct peer *peer, struct blocks *blocks, struct slice manifest)
+static void send_tar_archive(struct peer_connection *peer, struct blocks *blocks,
+			     struct slice manifest)
 {
 	struct manifest_reader r = blocks_reader(manifest);
 	struct manifest_entry e;
@@ -104,7 +106,7 @@ struct fingerprints {
 };
 
 struct idle_export {
-	struct peer *peer;
+	struct peer_connection *peer;
 	struct tar_walk walk;
 	struct buf out;
 	struct fingerprints sent; /* of all entries */
@@ -131,29 +133,29 @@ static _Noreturn void refuse_changed_volume(void)
 	job_fail(ERR_IO, "the volume has changed during the export: try again");
 }
 
-static void add_fingerprint(void *context, const struct source_file *f)
+static void add_fingerprint(void *context, const struct volume_file *f)
 {
 	struct fingerprints *all = context;
-	struct manifest_entry e = source_describe(all->job, f);
+	struct manifest_entry e = volume_reader_describe(all->job, f);
 	char hash[SHA256_LEN];
 
-	e.numbers[ENTRY_STAMP] = (uint64_t)source_ctime_ns(&f->st);
+	e.numbers[ENTRY_STAMP] = (uint64_t)volume_reader_ctime_ns(&f->st);
 	manifest_hash((struct slice){ (char *)e.numbers, sizeof(e.numbers) }, hash);
 	all->sum += bytes_get_u64(hash);
 	close(f->fd);
 }
 
-static void send_idle_entry(void *context, const struct source_file *f)
+static void send_idle_entry(void *context, const struct volume_file *f)
 {
 	struct idle_export *x = context;
-	struct manifest_entry e = source_describe(x->peer->job, f);
+	struct manifest_entry e = volume_reader_describe(x->peer->job, f);
 
-	source_complete(x->peer->job, f, &e);
+	volume_reader_complete(x->peer->job, f, &e);
 	if (tar_walk_next(&x->walk, &e, &x->out)) {
-		struct source_reader r = source_open(x->peer->job, f, &(uint64_t){ 0 });
+		struct volume_reader r = volume_reader_open(x->peer->job, f, &(uint64_t){ 0 });
 
-		for (struct slice b = source_next(&r); b.len && r.done <= e.numbers[ENTRY_SIZE];
-		     b = source_next(&r)) {
+		for (struct slice b = volume_reader_next(&r);
+		     b.len && r.done <= e.numbers[ENTRY_SIZE]; b = volume_reader_next(&r)) {
 			buf_add_slice(&x->out, b);
 			pass_when_full(x, PIECE_BYTES);
 		}
@@ -166,7 +168,7 @@ static void send_idle_entry(void *context, const struct source_file *f)
 }
 
 /* A container may start meanwhile. The archive gets its end only if nothing has changed. */
-static void pass_idle_folder(struct peer *peer, struct tar_tree *tree, const char *name,
+static void pass_idle_folder(struct peer_connection *peer, struct tar_tree *tree, const char *name,
 			     const char *root)
 {
 	struct idle_export x = { .peer = peer, .sent.job = peer->job, .tree = tree };
@@ -174,8 +176,8 @@ static void pass_idle_folder(struct peer *peer, struct tar_tree *tree, const cha
 
 	tar_walk_init(&x.walk);
 	buf_init(&x.out, OUTPUT_MAX);
-	source_walk(peer->job, name, root, send_idle_entry, &x);
-	source_walk(peer->job, name, root, add_fingerprint, &after);
+	volume_reader_walk(peer->job, name, root, send_idle_entry, &x);
+	volume_reader_walk(peer->job, name, root, add_fingerprint, &after);
 	if (after.sum != x.sent.sum)
 		refuse_changed_volume();
 	tar_write_end(&x.out);
@@ -184,7 +186,8 @@ static void pass_idle_folder(struct peer *peer, struct tar_tree *tree, const cha
 	tar_walk_done(&x.walk);
 }
 
-static void send_idle_volume(struct capture *capture, struct peer *peer, const char *name)
+static void send_idle_volume(struct capture *capture, struct peer_connection *peer,
+			     const char *name)
 {
 	rights_capture(capture->volumes);
 	const char *root = capture_roots(capture)[0];
@@ -193,13 +196,13 @@ static void send_idle_volume(struct capture *capture, struct peer *peer, const c
 	pass_idle_folder(peer, NULL, name, root);
 }
 
-void tar_jobs_send_folder(struct peer *peer, const char *folder)
+void tar_jobs_send_folder(struct peer_connection *peer, const char *folder)
 {
 	limit_stalls(peer);
 	pass_idle_folder(peer, NULL, ".", folder);
 }
 
-void tar_jobs_export(struct capture *capture, struct peer *peer)
+void tar_jobs_export(struct capture *capture, struct peer_connection *peer)
 {
 	struct job *job = capture->job;
 	const char *name = job->order.what->volumes.items[0];
@@ -242,12 +245,12 @@ static enum tar_tree_kind choose_tree_kind(const char *name, const struct job_vo
 	return *name == '/' && !v->exists ? TAR_TREE_EITHER : TAR_TREE_FOLDER;
 }
 
-static void send_remark(struct peer *peer, const char *text)
+static void send_remark(struct peer_connection *peer, const char *text)
 {
 	send_tar_frame(peer, FRAME_REMARK, slice_of(text));
 }
 
-static void tell_omissions(struct peer *peer, const struct tar_tree *t)
+static void tell_omissions(struct peer_connection *peer, const struct tar_tree *t)
 {
 	struct slice wrapper = tar_tree_wrapper(t);
 	struct arena *a = &peer->job->arena;
@@ -270,7 +273,8 @@ static void tell_omissions(struct peer *peer, const struct tar_tree *t)
 					 SLICE_SHOWN(wrapper), peer->job->order.what->strip + 1));
 }
 
-static void receive_tar_archive(struct peer *peer, struct tar_tree *t, struct buf *manifest)
+static void receive_tar_archive(struct peer_connection *peer, struct tar_tree *t,
+				struct buf *manifest)
 {
 	static char bytes[PIECE_BYTES];
 	struct errmsg why = { "" };
@@ -288,7 +292,8 @@ static void receive_tar_archive(struct peer *peer, struct tar_tree *t, struct bu
 		job_fail(err, "%s", why.text);
 }
 
-static void read_source_folder(struct peer *peer, struct tar_tree *t, struct buf *manifest)
+static void read_source_folder(struct peer_connection *peer, struct tar_tree *t,
+			       struct buf *manifest)
 {
 	const char *source = peer->job->order.what->sources.items[0];
 	struct errmsg why = { "" };
@@ -307,7 +312,8 @@ static struct slice store_tar_block(void *context, struct slice block)
 	return blocks_add(blocks, block);
 }
 
-void tar_jobs_stage(struct peer *peer, struct job_volumes *volumes, struct blocks *blocks)
+void tar_jobs_stage(struct peer_connection *peer, struct job_volumes *volumes,
+		    struct blocks *blocks)
 {
 	struct job *job = peer->job;
 	const struct transfer *x = job->order.what;
@@ -340,7 +346,7 @@ void tar_jobs_stage(struct peer *peer, struct job_volumes *volumes, struct block
 	buf_done(&manifest);
 }
 
-void tar_jobs_release(struct peer *peer)
+void tar_jobs_release(struct peer_connection *peer)
 {
 	struct buf out;
 
@@ -351,10 +357,10 @@ void tar_jobs_release(struct peer *peer)
 	buf_done(&out);
 }
 
-void tar_jobs_discard(struct peer *peer, struct job_volumes *volumes)
+void tar_jobs_discard(struct peer_connection *peer, struct job_volumes *volumes)
 {
 	limit_stalls(peer);
-	const struct strings deleted = former_discard(volumes);
+	const struct strings deleted = displaced_discard(volumes);
 
 	for (uint32_t i = 0; i < deleted.count; i++)
 		send_tar_frame(peer, FRAME_ARCHIVE,

@@ -1,6 +1,6 @@
 /* Implements tar_tree.h. A NUL sorts before every other byte, so the sorted names have each folder
  * directly before its content, as the manifest needs it. */
-#include "applets/daemon/transfer/format/tar_tree.h"
+#include "applets/daemon/transfer/archives/tar_tree.h"
 #include <sys/stat.h>
 #include "base/mem_spill.h"
 
@@ -34,7 +34,7 @@ void tar_tree_init(struct tar_tree *t, const struct tar_tree_config *config)
 void tar_tree_done(struct tar_tree *t)
 {
 	tar_read_done(&t->reader);
-	ledger_done(&t->names);
+	append_map_done(&t->names);
 	buf_done(&t->key);
 	buf_done(&t->scratch);
 }
@@ -91,14 +91,14 @@ static void close_open_file(struct tar_tree *t)
 
 static struct tar_node *find_tar_node(const struct tar_tree *t, struct slice key)
 {
-	const struct ledger_entry *e = ledger_find(&t->names, key);
+	const struct append_map_entry *e = append_map_find(&t->names, key);
 
 	return e ? e->value : NULL;
 }
 
 static struct slice keep_tar_bytes(struct tar_tree *t, struct slice bytes)
 {
-	return (struct slice){ ledger_copy(&t->names, bytes), bytes.len };
+	return (struct slice){ append_map_copy(&t->names, bytes), bytes.len };
 }
 
 static struct slice parent_of_key(struct slice key)
@@ -171,7 +171,7 @@ static int charge_tar_name(struct tar_tree *t, struct slice key, uint64_t bytes,
 		return refuse_large_archive(msg);
 	t->manifest_bytes += (size_t)bytes + ENTRY_BYTES_MIN + (key.len ? name_of_key(key).len : 0);
 	t->memory_bytes +=
-		(size_t)bytes + key.len + sizeof(struct tar_node) + sizeof(struct ledger_entry);
+		(size_t)bytes + key.len + sizeof(struct tar_node) + sizeof(struct append_map_entry);
 	if (t->manifest_bytes > t->config.manifest_max ||
 	    t->memory_bytes > TAR_TREE_MEMORY_FACTOR * t->config.manifest_max)
 		return refuse_large_archive(msg);
@@ -181,7 +181,7 @@ static int charge_tar_name(struct tar_tree *t, struct slice key, uint64_t bytes,
 static struct tar_node *new_tar_node(struct tar_tree *t, uint32_t mode)
 {
 	const struct tar_entry *e = &t->reader.entry;
-	struct tar_node *n = ledger_reserve(&t->names, sizeof(*n));
+	struct tar_node *n = append_map_reserve(&t->names, sizeof(*n));
 
 	*n = (struct tar_node){ .mode = mode,
 				.uid = e->uid,
@@ -213,7 +213,7 @@ static int imply_folders(struct tar_tree *t, struct slice key, struct errmsg *ms
 		n = new_tar_node(t, S_IFDIR | (key.len ? IMPLIED_MODE : t->config.mode));
 		n->uid = t->config.uid;
 		n->gid = t->config.gid;
-		ledger_add(&t->names, key)->value = n;
+		append_map_add(&t->names, key)->value = n;
 	}
 	return 0;
 }
@@ -280,7 +280,7 @@ static struct tar_node *node_for_entry(struct tar_tree *t, struct errmsg *msg)
 		n->data = keep_tar_bytes(t, e->link);
 		n->size = e->link.len;
 	} else if (blocks) {
-		n->hashes = ledger_reserve(&t->names, (size_t)blocks * SHA256_LEN);
+		n->hashes = append_map_reserve(&t->names, (size_t)blocks * SHA256_LEN);
 		n->data = (struct slice){ n->hashes, (size_t)blocks * SHA256_LEN };
 		t->open = n;
 	}
@@ -312,7 +312,7 @@ static int take_tar_entry(struct tar_tree *t, struct errmsg *msg)
 	got = imply_folders(t, key, msg);
 	if (got == 0)
 		got = charge_tar_name(t, key, n->attributes.len + n->data.len, msg);
-	ledger_add(&t->names, key)->value = n;
+	append_map_add(&t->names, key)->value = n;
 	t->has_root |= !key.len;
 	return got;
 }
@@ -340,7 +340,7 @@ int tar_tree_feed(struct tar_tree *t, struct slice bytes, struct errmsg *msg)
 /* Gives each hard link its target, and counts each node's names. */
 static int resolve_hard_links(struct tar_tree *t, struct errmsg *msg)
 {
-	for (struct ledger_entry *x = t->names.entries; x < t->names.entries + t->names.count;
+	for (struct append_map_entry *x = t->names.entries; x < t->names.entries + t->names.count;
 	     x++) {
 		struct tar_node *n = x->value;
 
@@ -385,7 +385,7 @@ static void add_tar_node(struct tar_tree *t, struct slice key, const struct tar_
 /* Returns the archive's file if that becomes the volume, else NULL. The names must be sorted. */
 static const struct tar_node *find_single_file(const struct tar_tree *t)
 {
-	const struct ledger_entry *only = t->names.count == 2 ? &t->names.entries[1] : NULL;
+	const struct append_map_entry *only = t->names.count == 2 ? &t->names.entries[1] : NULL;
 	const char *slash = strrchr(t->config.volume, '/');
 
 	if (t->config.kind == TAR_TREE_FOLDER || !slash || !only ||
@@ -409,7 +409,7 @@ int tar_tree_finish(struct tar_tree *t, struct buf *manifest, struct errmsg *msg
 	if (err < 0)
 		return err;
 	close_open_file(t);
-	ledger_sort(&t->names);
+	append_map_sort(&t->names);
 	const struct tar_node *file = find_single_file(t);
 
 	if (!file && t->config.kind == TAR_TREE_FILE)
@@ -427,11 +427,12 @@ int tar_tree_finish(struct tar_tree *t, struct buf *manifest, struct errmsg *msg
 
 struct slice tar_tree_wrapper(const struct tar_tree *t)
 {
-	const struct ledger_entry *first = t->names.count > 1 ? &t->names.entries[1] : NULL;
+	const struct append_map_entry *first = t->names.count > 1 ? &t->names.entries[1] : NULL;
 
 	if (t->has_root || !first || !S_ISDIR(((const struct tar_node *)first->value)->mode))
 		return SLICE("");
-	for (const struct ledger_entry *x = first + 1; x < t->names.entries + t->names.count; x++) {
+	for (const struct append_map_entry *x = first + 1; x < t->names.entries + t->names.count;
+	     x++) {
 		if (depth_of_key(x->key) == 1)
 			return SLICE("");
 	}

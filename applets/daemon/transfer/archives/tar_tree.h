@@ -6,10 +6,10 @@
  *
  * docs/reference/volumes.md has the rules that users see.
  */
-#ifndef SB_APPLETS_TRANSFER_TAR_TREE_H
-#define SB_APPLETS_TRANSFER_TAR_TREE_H
-#include "applets/daemon/transfer/format/ledger.h"
-#include "applets/daemon/transfer/format/manifest.h"
+#ifndef SB_APPLETS_DAEMON_TRANSFER_ARCHIVES_TAR_TREE_H
+#define SB_APPLETS_DAEMON_TRANSFER_ARCHIVES_TAR_TREE_H
+#include "applets/daemon/transfer/manifest/append_map.h"
+#include "applets/daemon/transfer/manifest/manifest.h"
 #include "codec/tar.h"
 
 enum {
@@ -44,7 +44,7 @@ struct tar_tree {
 	/* private: */
 	struct tar_tree_config config;
 	struct tar_reader reader;
-	struct ledger names; /* path, with a NUL before each part -> struct tar_node */
+	struct append_map names; /* path, with a NUL before each part -> struct tar_node */
 	struct buf key, scratch;
 	struct tar_node *open; /* the file whose data is arriving, or NULL */
 	uint64_t filled; /* bytes of that file, so far */

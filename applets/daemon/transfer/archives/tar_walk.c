@@ -1,5 +1,5 @@
 /* Implements tar_walk.h. */
-#include "applets/daemon/transfer/format/tar_walk.h"
+#include "applets/daemon/transfer/archives/tar_walk.h"
 #include <sys/stat.h>
 
 void tar_walk_init(struct tar_walk *w)
@@ -11,7 +11,7 @@ void tar_walk_init(struct tar_walk *w)
 void tar_walk_done(struct tar_walk *w)
 {
 	buf_done(&w->path);
-	ledger_done(&w->links);
+	append_map_done(&w->links);
 }
 
 static void choose_tar_kind(struct tar_walk *w, const struct manifest_entry *e,
@@ -19,7 +19,7 @@ static void choose_tar_kind(struct tar_walk *w, const struct manifest_entry *e,
 {
 	uint8_t key[SHA256_LEN];
 	struct slice file = manifest_link_key(e, key);
-	struct ledger_entry *first = file.len ? ledger_add(&w->links, file) : NULL;
+	struct append_map_entry *first = file.len ? append_map_add(&w->links, file) : NULL;
 	uint64_t mode = e->numbers[ENTRY_MODE];
 
 	if (S_ISLNK(mode)) {
@@ -34,7 +34,7 @@ static void choose_tar_kind(struct tar_walk *w, const struct manifest_entry *e,
 		to->kind = TAR_FILE;
 		to->size = e->numbers[ENTRY_SIZE];
 		if (first)
-			first->value = ledger_copy(&w->links, to->path);
+			first->value = append_map_copy(&w->links, to->path);
 	}
 }
 

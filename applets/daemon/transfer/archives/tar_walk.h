@@ -2,16 +2,16 @@
  *
  * Paths begin with "./", as after `tar -C FOLDER -cf FILE .`.
  */
-#ifndef SB_APPLETS_TRANSFER_TAR_WALK_H
-#define SB_APPLETS_TRANSFER_TAR_WALK_H
-#include "applets/daemon/transfer/format/ledger.h"
-#include "applets/daemon/transfer/format/manifest.h"
+#ifndef SB_APPLETS_DAEMON_TRANSFER_ARCHIVES_TAR_WALK_H
+#define SB_APPLETS_DAEMON_TRANSFER_ARCHIVES_TAR_WALK_H
+#include "applets/daemon/transfer/manifest/append_map.h"
+#include "applets/daemon/transfer/manifest/manifest.h"
 #include "codec/tar.h"
 
 struct tar_walk { /* all private */
 	struct buf path;
 	size_t ends[MANIFEST_DEPTH_MAX + 1]; /* the path's length at each depth */
-	struct ledger links; /* manifest_link_key -> the file's first path */
+	struct append_map links; /* manifest_link_key -> the file's first path */
 };
 
 void tar_walk_init(struct tar_walk *w);

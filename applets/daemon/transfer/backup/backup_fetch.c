@@ -11,21 +11,21 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include "applets/daemon/transfer/backup/backup_job.h"
-#include "applets/daemon/transfer/backup/repository.h"
+#include "applets/daemon/transfer/backup/restic_client.h"
 #include "applets/daemon/transfer/capture/capture.h"
 #include "applets/daemon/transfer/capture/scan.h"
 #include "applets/daemon/transfer/images/image_archive.h"
 #include "applets/daemon/transfer/job/measure.h"
 #include "applets/daemon/transfer/job/own_mount.h"
-#include "applets/daemon/transfer/restore/beside.h"
-#include "applets/daemon/transfer/restore/device.h"
+#include "applets/daemon/transfer/restore/direct_restore.h"
+#include "applets/daemon/transfer/restore/bind_device.h"
 #include "applets/daemon/transfer/restore/single_file.h"
 #include "applets/daemon/transfer/volumes/folders.h"
 #include "applets/lib/engine/images/image.h"
 #include "applets/lib/engine/own_tags.h"
 #include "docker/reference.h"
 #include "io/file.h"
-#include "applets/lib/model/kept.h"
+#include "applets/lib/model/persistent.h"
 
 static const char *pattern_of_path(struct job *job, const char *path)
 {
@@ -62,16 +62,16 @@ static const char *find_fetched_part(struct job *job, const char *folder,
 static void stage_fetched_volumes(struct capture *capture, const char *const *roots,
 				  struct slice no_manifest)
 {
-	struct outline base;
+	struct manifest_index base;
 	struct scan s = { .kind = SCAN_FIRST, .roots = roots, .base = &base };
 
 	job_progress(capture->job, "the files are being stored");
-	if (outline_init(&base, no_manifest) < 0)
+	if (manifest_index_init(&base, no_manifest) < 0)
 		job_fail(ERR_CORRUPT, "invalid manifest");
 	capture->job->owners = (struct owners){ 0 }; /* a backup has the manifest's ids */
 	scan_init(capture->blocks, &s);
 	scan_run(capture, &s);
-	outline_done(&base);
+	manifest_index_done(&base);
 	blocks_commit(capture->blocks, buf_slice(&s.out));
 	buf_done(&s.out);
 }
@@ -141,7 +141,8 @@ static void check_fetch_target(struct job_volumes *volumes, const struct restic_
 		return;
 	job_volumes_check_target(volumes, name);
 	if (part->options.count && !runner_ask(&volumes->job->runner, "/volumes/%s", name, 0))
-		job_volumes_check_target(volumes, device_of_options(volumes->job, &part->options));
+		job_volumes_check_target(volumes,
+					 bind_device_of_options(volumes->job, &part->options));
 	if (*name == '/' && strcmp(name, part->name) != 0 && access(name, F_OK) == 0 &&
 	    !measure_is_empty(name) && !is_followed_volume(volumes->job->order.what, name))
 		job_fail(ERR_EXISTS, "%s has files: choose a new or empty folder", name);
@@ -162,7 +163,7 @@ static const char *enter_fetch_slot(struct capture *capture, const char *slot)
 }
 
 /* paths: in the order's snapshot. */
-static void fetch_paths(struct repository_client *repository, const struct strings *paths,
+static void fetch_paths(struct restic_client *repository, const struct strings *paths,
 			const char *folder)
 {
 	struct job *job = repository->job;
@@ -171,22 +172,22 @@ static void fetch_paths(struct repository_client *repository, const struct strin
 
 	for (uint32_t i = 0; i < paths->count; i++)
 		words = strings_with(&job->arena, &words, pattern_of_path(job, paths->items[i]));
-	repository_run(repository,
-		       "restore --json --no-lock --sparse --target=/fetched --include-xattr=user.* "
-		       "--include-xattr=system.posix* --include-xattr=" CAPTURE_CAPABILITY,
-		       words, (struct labels){ &(struct label){ "/fetched", on_host }, 1 });
+	restic_client_run(
+		repository,
+		"restore --json --no-lock --sparse --target=/fetched --include-xattr=user.* "
+		"--include-xattr=system.posix* --include-xattr=" CAPTURE_CAPABILITY,
+		words, (struct labels){ &(struct label){ "/fetched", on_host }, 1 });
 }
 
 /* Returns the folder for restic's files. */
-static const char *choose_fetch_folder(struct capture *capture,
-				       struct repository_client *repository,
+static const char *choose_fetch_folder(struct capture *capture, struct restic_client *repository,
 				       const struct transfer *x)
 {
 	const struct restic_part *part = x->backup->parts.items;
 	const char *in_slot = enter_fetch_slot(capture, x->slot);
 
-	if (part->may_be_live && kept_path(part->target) && x->backup->parts.count == 1)
-		repository->beside = beside_begin(capture->volumes, part->target);
+	if (part->may_be_live && persistent_path(part->target) && x->backup->parts.count == 1)
+		repository->beside = direct_restore_begin(capture->volumes, part->target);
 	if (!repository->beside)
 		return in_slot;
 	repository->beside_fd =
@@ -194,7 +195,7 @@ static const char *choose_fetch_folder(struct capture *capture,
 	return repository->beside;
 }
 
-void backup_fetch(struct capture *capture, struct repository_client *repository, struct transfer *x,
+void backup_fetch(struct capture *capture, struct restic_client *repository, struct transfer *x,
 		  const char *folder)
 {
 	struct job *job = capture->job;
@@ -221,10 +222,11 @@ void backup_fetch(struct capture *capture, struct repository_client *repository,
 		const struct restic_part *part = LIST_AT(parts, struct restic_part, i);
 
 		if (part->options.count)
-			device_stage_options(job, part->target, &part->options);
+			bind_device_stage_options(job, part->target, &part->options);
 		roots[x->volumes.count] = find_fetched_part(job, folder, part, &st);
 		if (S_ISDIR(st.st_mode) && repository->beside)
-			beside_stage(capture->volumes, part->target, roots[x->volumes.count]);
+			direct_restore_stage(capture->volumes, part->target,
+					     roots[x->volumes.count]);
 		else if (S_ISDIR(st.st_mode))
 			x->volumes = strings_with(a, &x->volumes,
 						  part->target ? part->target : part->name);
@@ -233,16 +235,15 @@ void backup_fetch(struct capture *capture, struct repository_client *repository,
 	}
 	x->generation = ARCHIVE_GENERATION;
 	if (x->slot && is_kept)
-		stage_fetched_volumes(capture, roots, stored_read(job, "").manifest);
+		stage_fetched_volumes(capture, roots, manifest_file_read(job, "").manifest);
 	job_remove_tree(folder);
 }
 
-struct restic_report backup_fetch_copy(struct repository_client *repository,
-				       const struct transfer *x)
+struct restic_report backup_fetch_copy(struct restic_client *repository, const struct transfer *x)
 {
 	struct job *job = repository->job;
 	struct arena *a = &job->arena;
-	const char *folder = backup_trial_folder(job, x);
+	const char *folder = backup_restore_test_folder(job, x);
 	const char *wanted = arena_printf(a, "%s%s", restic_path(a, x->backup->parts.items),
 					  x->backup->inside ? x->backup->inside : "");
 	const char *copy = arena_printf(a, "%s/copy", folder);
@@ -259,7 +260,7 @@ struct restic_report backup_fetch_copy(struct repository_client *repository,
 	return (struct restic_report){ .path = own_mount_path(job, copy) };
 }
 
-const char *backup_fetch_inside(struct capture *capture, struct repository_client *repository,
+const char *backup_fetch_inside(struct capture *capture, struct restic_client *repository,
 				const struct transfer *x)
 {
 	struct job *job = capture->job;

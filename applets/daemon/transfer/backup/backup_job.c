@@ -1,11 +1,11 @@
 /* Implements backup_job_run of backup_job.h. */
 #include "applets/daemon/transfer/backup/backup_job.h"
 #include <assert.h>
-#include "applets/daemon/transfer/backup/repository.h"
+#include "applets/daemon/transfer/backup/restic_client.h"
 #include "applets/daemon/transfer/capture/capture.h"
 #include "applets/daemon/transfer/job/spill.h"
 #include "applets/lib/model/offsite.h"
-#include "applets/lib/model/origin.h"
+#include "applets/lib/model/backup_origin.h"
 
 #define LIST_IDS "list snapshots --no-lock"
 #define LIST_ALL "snapshots --json --no-lock"
@@ -15,17 +15,16 @@ enum {
 	LISTED_MAX = 5000, /* the newest snapshots whose description fits one line of output */
 };
 
-static struct restic_report run_restic_words(struct repository_client *repository,
-					     const char *words)
+static struct restic_report run_restic_words(struct restic_client *repository, const char *words)
 {
-	return repository_run(repository, words, (struct strings){ 0 }, (struct labels){ 0 });
+	return restic_client_run(repository, words, (struct strings){ 0 }, (struct labels){ 0 });
 }
 
 /* `forget` succeeds also if a server refuses to delete a snapshot. With --prune, it would then
  * delete that snapshot's data, and each later check would fail. */
-static void prune_repository(struct repository_client *repository, const struct strings *doomed)
+static void prune_repository(struct restic_client *repository, const struct strings *doomed)
 {
-	repository_run(repository, "forget", *doomed, (struct labels){ 0 });
+	restic_client_run(repository, "forget", *doomed, (struct labels){ 0 });
 	const struct strings left = run_restic_words(repository, LIST_IDS).snapshots;
 
 	for (uint32_t i = 0; i < doomed->count; i++) {
@@ -38,7 +37,7 @@ static void prune_repository(struct repository_client *repository, const struct 
 }
 
 /* `snapshots` omits what it cannot read, and succeeds. count: of those that exist. */
-static struct restic_report list_snapshots(struct repository_client *repository, uint32_t count)
+static struct restic_report list_snapshots(struct restic_client *repository, uint32_t count)
 {
 	struct arena *a = &repository->job->arena;
 	struct restic_report report = run_restic_words(
@@ -53,18 +52,18 @@ static struct restic_report list_snapshots(struct repository_client *repository,
 	return report;
 }
 
-static uint32_t count_snapshots(struct repository_client *repository)
+static uint32_t count_snapshots(struct restic_client *repository)
 {
 	return run_restic_words(repository, LIST_IDS).snapshots.count;
 }
 
 /* A damaged snapshot must not keep new credentials out; the next check names it. */
-static struct restic_report list_recent_origins(struct repository_client *repository)
+static struct restic_report list_recent_origins(struct restic_client *repository)
 {
 	const struct restic_report all = list_snapshots(repository, count_snapshots(repository));
 
-	return (struct restic_report){ .origins = origin_recent(&repository->job->arena,
-								&all.origins) };
+	return (struct restic_report){ .origins = backup_origin_recent(&repository->job->arena,
+								       &all.origins) };
 }
 
 /* An append-only repository keeps more ids than a report can hold. */
@@ -88,7 +87,7 @@ static struct restic_report with_wanted_ids(struct job *job, struct restic_repor
 	return report;
 }
 
-static struct restic_report check_repository(struct repository_client *repository,
+static struct restic_report check_repository(struct restic_client *repository,
 					     const struct restic_order *order)
 {
 	struct job *job = repository->job;
@@ -97,8 +96,8 @@ static struct restic_report check_repository(struct repository_client *repositor
 	if (strcmp(share, RESTIC_NO_SHARE) == 0)
 		run_restic_words(repository, "check");
 	else
-		repository_run(repository, "check --read-data-subset",
-			       (struct strings){ &share, 1 }, (struct labels){ 0 });
+		restic_client_run(repository, "check --read-data-subset",
+				  (struct strings){ &share, 1 }, (struct labels){ 0 });
 	struct restic_report report = run_restic_words(repository, LIST_IDS);
 
 	if (strcmp(order->repository, OFFSITE_STATE) == 0) {
@@ -106,19 +105,19 @@ static struct restic_report check_repository(struct repository_client *repositor
 			list_snapshots(repository, report.snapshots.count);
 
 		report.err = states.err;
-		report.origins = origin_recent(&job->arena, &states.origins);
+		report.origins = backup_origin_recent(&job->arena, &states.origins);
 	}
 	return with_wanted_ids(job, report, &order->snapshots);
 }
 
 static struct restic_report run_restic_verb(struct capture *capture,
-					    struct repository_client *repository,
-					    struct transfer *x, const char *folder)
+					    struct restic_client *repository, struct transfer *x,
+					    const char *folder)
 {
 	switch ((enum restic_verb)x->backup->verb) {
 	case RESTIC_INIT: /* its lock is a write */
 		run_restic_words(repository, "cat config --json");
-		repository_check_unlocking(repository);
+		restic_client_check_unlocking(repository);
 		return list_recent_origins(repository);
 	case RESTIC_SAVE:
 		return backup_save(capture, repository, x, folder);
@@ -157,14 +156,14 @@ static struct transfer *begin_backup_job(struct job *job)
 	x->action = order->verb == RESTIC_FETCH ? TRANSFER_STAGE : TRANSFER_EXPORT;
 	x->volumes = (struct strings){ 0 };
 	job->order.what = x;
-	outside_deadline(order->deadline_ms ? order->deadline_ms : DAY_MS);
+	tool_deadline(order->deadline_ms ? order->deadline_ms : DAY_MS);
 	return x;
 }
 
 static struct restic_report run_with_repository(struct capture *capture, struct transfer *x)
 {
-	struct repository_client repository = { .job = capture->job };
-	const char *folder = repository_open(&repository, capture->volumes);
+	struct restic_client repository = { .job = capture->job };
+	const char *folder = restic_client_open(&repository, capture->volumes);
 
 	capture->job->unfinished = folder;
 	spill_init(capture->job);
@@ -187,9 +186,9 @@ void backup_job_run(struct capture *capture)
 	else if (x->backup->verb == RESTIC_LOAD)
 		backup_load_dump(job, x);
 	else if (x->backup->verb == RESTIC_TAIL)
-		report = backup_trial_tail(job, x);
+		report = backup_restore_test_tail(job, x);
 	else if (x->backup->verb == RESTIC_COPY && !x->backup->snapshots.count)
-		report = backup_trial_copy(job, x);
+		report = backup_restore_test_copy(job, x);
 	else
 		report = run_with_repository(capture, x);
 	buf_init(&text, JSON_TEXT_MAX);
@@ -200,11 +199,11 @@ void backup_job_run(struct capture *capture)
 
 const char *backup_job_fetch_for_client(struct capture *capture)
 {
-	struct repository_client repository = { .job = capture->job };
+	struct restic_client repository = { .job = capture->job };
 	const struct transfer *x = begin_backup_job(capture->job);
 
 	capture->job->progress_fd = -1; /* that connection is for the archive */
-	(void)repository_open(&repository,
-			      capture->volumes); /* the slot's folder takes the files */
+	(void)restic_client_open(&repository,
+				 capture->volumes); /* the slot's folder takes the files */
 	return backup_fetch_inside(capture, &repository, x);
 }

@@ -1,7 +1,7 @@
 /* backup_job.h - carries out TRANSFER_BACKUP (model/restic.h). I/O; an error ends the job (job.h).
  *
- * A backup must open without swarmbox, so restic writes it (repository.h), from plain files of one
- * moment (shadow.h). Calls restore/, images/ and the folders below it.
+ * A backup must open without swarmbox, so restic writes it (restic_client.h), from plain files of one
+ * moment (staging.h). Calls restore/, images/ and the folders below it.
  *
  * The job starts containers, so no sandbox could limit it. Its note is a struct restic_report.
  */
@@ -11,31 +11,30 @@
 
 struct capture;
 struct job;
-struct repository_client;
+struct restic_client;
 
 void backup_job_run(struct capture *capture);
 /* Carries out the fetch of a TRANSFER_EXPORT. Returns a folder that has only the file or folder
  * that the client wants; the daemon removes it. */
 const char *backup_job_fetch_for_client(struct capture *capture);
 
-/* For those functions. x: the job's own order, which these adapt. folder: of repository_open. */
-struct restic_report backup_save(struct capture *capture, struct repository_client *repository,
+/* For those functions. x: the job's own order, which these adapt. folder: of restic_client_open. */
+struct restic_report backup_save(struct capture *capture, struct restic_client *repository,
 				 struct transfer *x, const char *folder);
-void backup_fetch(struct capture *capture, struct repository_client *repository, struct transfer *x,
+void backup_fetch(struct capture *capture, struct restic_client *repository, struct transfer *x,
 		  const char *folder);
-const char *backup_fetch_inside(struct capture *capture, struct repository_client *repository,
+const char *backup_fetch_inside(struct capture *capture, struct restic_client *repository,
 				const struct transfer *x);
 /* RESTIC_COPY from a snapshot. */
-struct restic_report backup_fetch_copy(struct repository_client *repository,
-				       const struct transfer *x);
+struct restic_report backup_fetch_copy(struct restic_client *repository, const struct transfer *x);
 /* These need no repository. */
 struct restic_report backup_save_capture(struct capture *capture, struct transfer *x);
 void backup_load_dump(struct job *job, const struct transfer *x);
-struct restic_report backup_trial_copy(struct job *job, const struct transfer *x);
-struct restic_report backup_trial_tail(struct job *job, const struct transfer *x);
+struct restic_report backup_restore_test_copy(struct job *job, const struct transfer *x);
+struct restic_report backup_restore_test_tail(struct job *job, const struct transfer *x);
 
 /* Returns a new folder for a RESTIC_COPY. The daemon removes it when no duty names its slot. */
-const char *backup_trial_folder(struct job *job, const struct transfer *x);
+const char *backup_restore_test_folder(struct job *job, const struct transfer *x);
 /* Returns the engine's description of the task's container, or NULL. */
 const struct json *backup_load_inspect(struct job *job, const char *task_id);
 

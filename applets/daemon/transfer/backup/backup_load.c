@@ -7,7 +7,7 @@
 #include <signal.h>
 #include <sys/wait.h>
 #include <unistd.h>
-#include "applets/lib/runner/outside.h"
+#include "applets/lib/runner/tool.h"
 #include "applets/daemon/transfer/backup/backup_job.h"
 #include "applets/daemon/transfer/job/job.h"
 #include "applets/daemon/transfer/job/room.h"
@@ -68,7 +68,7 @@ static int passes_probe(struct job *job, const char *task_id, const char *comman
 		signal(SIGALRM, SIG_DFL);
 		alarm(1 +
 		      (unsigned)(now_ms < until_ms ? (until_ms - now_ms) * MS_NS / SECOND_NS : 0));
-		outside_exec(&job->runner, task_id, command, -1, -1);
+		tool_exec(&job->runner, task_id, command, -1, -1);
 		_exit(0);
 	}
 	return waitpid(pid, &status, 0) == pid && status == 0;
@@ -139,7 +139,7 @@ void backup_load_dump(struct job *job, const struct transfer *x)
 	job_check(fsync(job_check(open(".", O_RDONLY), x->slot)), x->slot);
 	begin_watching_room(job, container, dump_fd);
 	job_progress(job, "the load runs");
-	outside_exec(&job->runner, part->task_id, part->command, dump_fd, -1);
+	tool_exec(&job->runner, part->task_id, part->command, dump_fd, -1);
 	alarm(0);
 	sync(); /* the load's program may leave that to the kernel */
 }

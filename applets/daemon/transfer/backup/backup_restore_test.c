@@ -35,7 +35,7 @@ struct copier {
 	int to_fds[COPY_DEPTH_MAX]; /* the copies of the folders that the walk is in */
 };
 
-const char *backup_trial_folder(struct job *job, const struct transfer *x)
+const char *backup_restore_test_folder(struct job *job, const struct transfer *x)
 {
 	static const char *const signs[] = { "claimed", "manifest" };
 	struct arena *a = &job->arena;
@@ -124,9 +124,9 @@ static int visit_original(void *context, const struct dir_entry *e)
 	return !c->with_content;
 }
 
-struct restic_report backup_trial_copy(struct job *job, const struct transfer *x)
+struct restic_report backup_restore_test_copy(struct job *job, const struct transfer *x)
 {
-	const char *to = arena_printf(&job->arena, "%s/copy", backup_trial_folder(job, x));
+	const char *to = arena_printf(&job->arena, "%s/copy", backup_restore_test_folder(job, x));
 	const struct restic_part *part = x->backup->parts.items;
 	struct stat st;
 
@@ -175,7 +175,7 @@ static void append_output(void *context, int fd, struct slice bytes)
 	buf_add(context, bytes.data, bytes.len);
 }
 
-struct restic_report backup_trial_tail(struct job *job, const struct transfer *x)
+struct restic_report backup_restore_test_tail(struct job *job, const struct transfer *x)
 {
 	const struct restic_part *part = x->backup->parts.items;
 	const struct json *container = backup_load_inspect(job, part->task_id);

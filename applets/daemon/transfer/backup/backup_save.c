@@ -8,8 +8,8 @@
 #include <time.h>
 #include <unistd.h>
 #include "applets/daemon/transfer/backup/backup_job.h"
-#include "applets/daemon/transfer/backup/repository.h"
-#include "applets/daemon/transfer/backup/shadow.h"
+#include "applets/daemon/transfer/backup/restic_client.h"
+#include "applets/daemon/transfer/backup/staging.h"
 #include "applets/daemon/transfer/capture/freezer.h"
 #include "applets/daemon/transfer/images/image_archive.h"
 #include "applets/daemon/transfer/job/own_mount.h"
@@ -24,9 +24,9 @@
 #include "io/dir.h"
 #include "io/file.h"
 #include "io/spawn.h"
-#include "applets/lib/model/kept.h"
+#include "applets/lib/model/persistent.h"
 #include "applets/lib/model/offsite.h"
-#include "applets/lib/model/origin.h"
+#include "applets/lib/model/backup_origin.h"
 
 enum { WRITEBACK_S = 60 }; /* writes through mmap change the ctime only once for each writeback */
 
@@ -71,11 +71,11 @@ static const char *find_saved_root(struct job_volumes *volumes, const struct tra
 				   const struct restic_part *part)
 {
 	struct job *job = volumes->job;
-	const char *name = part->name, *path = kept_path(name);
+	const char *name = part->name, *path = persistent_path(name);
 
 	if (path) {
 		job_refuse_unseen(job_check_path(job, path));
-		if (!guests_find(job, AT_FDCWD, path))
+		if (!container_mounts_find(job, AT_FDCWD, path))
 			job_check(access(path, F_OK), path);
 	}
 	if (path && !is_followed(x, name))
@@ -104,7 +104,7 @@ static const char *find_saved_root(struct job_volumes *volumes, const struct tra
  * without it. */
 static int is_left_out(struct job *job, const struct restic_part *part)
 {
-	const char *path = part->kind == RESTIC_VOLUME ? kept_path(part->name) : NULL;
+	const char *path = part->kind == RESTIC_VOLUME ? persistent_path(part->name) : NULL;
 
 	return path && !job_check_path(job, path) && access(path, F_OK) < 0 && errno == ENOENT;
 }
@@ -119,20 +119,20 @@ static int is_disk_absent(struct job_volumes *volumes, const struct transfer *x,
 }
 
 /* A reflink must be on the volume's disk. Nothing is put beside a user's folder. */
-static const char *choose_shadow_folder(struct job_volumes *volumes, const char *name)
+static const char *choose_staging_folder(struct job_volumes *volumes, const char *name)
 {
 	struct job *job = volumes->job;
 	struct arena *a = &job->arena;
-	const char *kept = shadow_keep(job, "shadow", name);
+	const char *kept = staging_keep(job, "shadow", name);
 	const char *root =
-		kept_path(name) ?
+		persistent_path(name) ?
 			NULL :
 			job_volumes_read(volumes, runner_ask(&job->runner, "/volumes/%s", name, 0))
 				.root;
 	const char *folder = arena_printf(a, root ? "%s.backup" : "%s/own", root ? root : kept);
 
 	if (root && symlink(folder, arena_printf(a, "%s/link", kept)) == 0)
-		shadow_keep(job, "shadow", name);
+		staging_keep(job, "shadow", name);
 	return folder;
 }
 
@@ -150,16 +150,17 @@ static struct strings choose_live_folders(struct job_volumes *volumes, const str
 
 		if (!part->may_be_live || *part->name != '/')
 			continue;
-		if (job_check_path(job, part->name) || guests_find(job, AT_FDCWD, part->name))
+		if (job_check_path(job, part->name) ||
+		    container_mounts_find(job, AT_FDCWD, part->name))
 			continue;
 		if (stat(part->name, &st) < 0 || !S_ISDIR(st.st_mode))
 			continue;
-		const char *shadow = choose_shadow_folder(volumes, part->name);
+		const char *staging = choose_staging_folder(volumes, part->name);
 
 		if (x->backup->is_captured)
-			part->is_live = !shadow_is_whole(job, shadow);
+			part->is_live = !staging_is_whole(job, staging);
 		else
-			part->is_live = !shadow_has_room(job, shadow, part->name, &planned_bytes);
+			part->is_live = !staging_has_room(job, staging, part->name, &planned_bytes);
 		if (part->is_live)
 			names = strings_with(&job->arena, &names, part->name);
 	}
@@ -187,15 +188,15 @@ static void capture_single_file(struct capture *capture, struct transfer *x, con
 
 /* Returns what restic must mount. Adds the volume to those of the capture, unless it is live. */
 static const char *plan_saved_volume(struct capture *capture, struct transfer *x,
-				     const struct restic_part *part, const char **shadows,
+				     const struct restic_part *part, const char **stagings,
 				     const char *file)
 {
 	struct job *job = capture->job;
 	const char *root = find_saved_root(capture->volumes, x, part),
-		   *shadow = choose_shadow_folder(capture->volumes, part->name);
+		   *staging = choose_staging_folder(capture->volumes, part->name);
 	struct stat st = { 0 };
 
-	if (root && guests_find(job, AT_FDCWD, root))
+	if (root && container_mounts_find(job, AT_FDCWD, root))
 		st.st_mode = S_IFDIR;
 	else if (root && !part->is_live)
 		job_check(stat(root, &st), root);
@@ -205,14 +206,14 @@ static const char *plan_saved_volume(struct capture *capture, struct transfer *x
 		return own_mount_path(job, file);
 	}
 	if (!S_ISDIR(st.st_mode)) {
-		(void)unlink(arena_printf(&job->arena, "%s/" STORED_COPY, shadow)); /* first */
-		job_remove_tree(shadow);
-		return kept_path(part->name) ? kept_path(part->name) : part->name;
+		(void)unlink(arena_printf(&job->arena, "%s/" STORED_COPY, staging)); /* first */
+		job_remove_tree(staging);
+		return persistent_path(part->name) ? persistent_path(part->name) : part->name;
 	}
-	shadows[x->volumes.count] = shadow;
+	stagings[x->volumes.count] = staging;
 	capture->volumes->items[x->volumes.count].root = root;
 	x->volumes = strings_with(&job->arena, &x->volumes, part->name);
-	return own_mount_path(job, arena_printf(&job->arena, "%s/tree", shadow));
+	return own_mount_path(job, arena_printf(&job->arena, "%s/tree", staging));
 }
 
 static int stop_at_file(void *context, const struct dir_entry *e)
@@ -223,7 +224,7 @@ static int stop_at_file(void *context, const struct dir_entry *e)
 
 /* Returns the saved volumes that have nothing but folders, such as the mount point of another. */
 static struct strings list_empty_volumes(struct capture *capture, const struct transfer *x,
-					 const char *const *shadows, const struct labels *mounts)
+					 const char *const *stagings, const struct labels *mounts)
 {
 	struct arena *a = &capture->job->arena;
 	struct strings empty = { 0 };
@@ -234,10 +235,10 @@ static struct strings list_empty_volumes(struct capture *capture, const struct t
 		if (part->kind != RESTIC_VOLUME || !labels_get(mounts, restic_path(a, part)))
 			continue;
 		const char *root = strings_have(&x->volumes, part->name) ?
-					   arena_printf(a, "%s/tree", shadows[n++]) :
+					   arena_printf(a, "%s/tree", stagings[n++]) :
 					   find_saved_root(capture->volumes, x, part);
 
-		if (*part->name == '/' && guests_find(capture->job, AT_FDCWD, part->name))
+		if (*part->name == '/' && container_mounts_find(capture->job, AT_FDCWD, part->name))
 			continue; /* the node's notice names it, or its part fails */
 		if (root && dir_walk(root, 0, stop_at_file, NULL) == 0)
 			empty = strings_with(a, &empty, part->name);
@@ -293,15 +294,14 @@ static int write_saved_file(struct job *job, const struct restic_part *part, con
 		save_swarm_state(job, job->order.what->backup->password, fd);
 	} else if (part->kind == RESTIC_DUMP) {
 		job_progress(job, "the dump runs");
-		outside_exec(&job->runner, part->task_id, part->command, -1, fd);
+		tool_exec(&job->runner, part->task_id, part->command, -1, fd);
 	} else {
 		const char *image = part->target ? reference_familiar(a, part->target) :
 						   own_tags_reference(a, part->name);
 
 		report->is_absent = !runner_ask(&job->runner, "/images/%s/json", image, 0);
 		report->err = report->is_absent ? "the engine lacks the image" : NULL;
-		if (report->is_absent ||
-		    (part->target && outside_is_in_registry(&job->runner, image)))
+		if (report->is_absent || (part->target && tool_is_in_registry(&job->runner, image)))
 			return 0;
 		image_archive_save(job, image, fd);
 	}
@@ -319,7 +319,7 @@ static int write_saved_file(struct job *job, const struct restic_part *part, con
 static const char *folder_of_capture(struct job *job, const struct restic_part *part)
 {
 	return arena_printf(&job->arena, "%s/own",
-			    shadow_keep(job, "capture", restic_path(&job->arena, part)));
+			    staging_keep(job, "capture", restic_path(&job->arena, part)));
 }
 
 static const char *stamp_of_capture(struct job *job, const struct restic_part *part)
@@ -330,19 +330,20 @@ static const char *stamp_of_capture(struct job *job, const struct restic_part *p
 
 /* Returns a guest that may have data of the folder's, or NULL. Only the folder of the container
  * that has mounted it is expected under a guest. */
-static const struct guest *find_guest_with_data(struct job_volumes *volumes, const char *folder)
+static const struct container_mount *find_guest_with_data(struct job_volumes *volumes,
+							  const char *folder)
 {
 	struct job *job = volumes->job;
-	const struct guest *cover = guests_find(job, AT_FDCWD, folder);
-	const struct list all = guests_list(job);
+	const struct container_mount *cover = container_mounts_find(job, AT_FDCWD, folder);
+	const struct list all = container_mounts_list(job);
 	const char *real = all.count ? file_resolve(&job->arena, folder) : folder;
 
 	if (cover && (cover->may_be_disk || strcmp(cover->bind, real) != 0))
 		return cover;
 	for (uint32_t i = 0; i < all.count; i++) {
-		const struct guest *g = LIST_AT(&all, struct guest, i);
+		const struct container_mount *g = LIST_AT(&all, struct container_mount, i);
 
-		if (kept_is_within(g->path, real) && folders_has_guest_data(volumes, g))
+		if (host_path_is_within(g->path, real) && folders_has_data_in_mount(volumes, g))
 			return g;
 	}
 	return NULL;
@@ -353,7 +354,7 @@ static void note_unread_volume(struct job_volumes *volumes, const struct transfe
 			       const struct restic_part *part, struct restic_report *report)
 {
 	struct arena *a = &volumes->job->arena;
-	const struct guest *g =
+	const struct container_mount *g =
 		*part->name == '/' ? find_guest_with_data(volumes, part->name) : NULL;
 
 	if (g || is_disk_absent(volumes, x, part))
@@ -375,7 +376,7 @@ static struct labels read_parts(struct capture *capture, struct transfer *x, con
 	struct job *job = capture->job;
 	const struct list *parts = &x->backup->parts;
 	struct arena *a = &job->arena;
-	const char **shadows = (const char **)arena_array(a, parts->count, sizeof(*shadows));
+	const char **stagings = (const char **)arena_array(a, parts->count, sizeof(*stagings));
 	const int is_captured = x->backup->is_captured;
 	struct labels mounts = { 0 };
 
@@ -400,14 +401,14 @@ static struct labels read_parts(struct capture *capture, struct transfer *x, con
 			return (struct labels){ 0 };
 		mounts = labels_with(a, &mounts, restic_path(a, part),
 				     part->kind == RESTIC_VOLUME ?
-					     plan_saved_volume(capture, x, part, shadows, file) :
+					     plan_saved_volume(capture, x, part, stagings, file) :
 					     own_mount_path(job, file));
 	}
 	if (x->volumes.count && !is_captured)
-		shadow_volumes(capture, shadows,
-			       &(struct capture_pause){ freeze_present_writers, thaw_same_writers,
-							CAPTURE_RECENT_MAX });
-	report->empty = list_empty_volumes(capture, x, shadows, &mounts);
+		staging_volumes(capture, stagings,
+				&(struct capture_pause){ freeze_present_writers, thaw_same_writers,
+							 CAPTURE_RECENT_MAX });
+	report->empty = list_empty_volumes(capture, x, stagings, &mounts);
 	return mounts;
 }
 
@@ -465,14 +466,15 @@ struct restic_report backup_save_capture(struct capture *capture, struct transfe
 /* restic reads a live folder itself. Its patterns take a backslash before any character. */
 static void exclude_guests(struct job *job, const struct restic_part *part, struct strings *words)
 {
-	const struct list all = guests_list(job);
+	const struct list all = container_mounts_list(job);
 	struct arena *a = &job->arena;
 
-	for (uint32_t i = 0; i < all.count && part->is_live && kept_path(part->name); i++) {
-		const char *folder = file_resolve(a, kept_path(part->name));
-		const char *path = LIST_AT(&all, struct guest, i)->path, *word = "--exclude=";
+	for (uint32_t i = 0; i < all.count && part->is_live && persistent_path(part->name); i++) {
+		const char *folder = file_resolve(a, persistent_path(part->name));
+		const char *path = LIST_AT(&all, struct container_mount, i)->path,
+			   *word = "--exclude=";
 
-		if (!kept_is_within(path, folder) || !path[strlen(folder)])
+		if (!host_path_is_within(path, folder) || !path[strlen(folder)])
 			continue;
 		path = arena_printf(a, "%s%s", restic_path(a, part), path + strlen(folder));
 		for (; *path; path++)
@@ -482,7 +484,7 @@ static void exclude_guests(struct job *job, const struct restic_part *part, stru
 	}
 }
 
-struct restic_report backup_save(struct capture *capture, struct repository_client *repository,
+struct restic_report backup_save(struct capture *capture, struct restic_client *repository,
 				 struct transfer *x, const char *folder)
 {
 	struct job *job = capture->job;
@@ -508,9 +510,10 @@ struct restic_report backup_save(struct capture *capture, struct repository_clie
 		words = strings_with(
 			a, &words, arena_printf(a, "--limit-upload=%ju", order->upload_rate >> 10));
 	time_format(order->run_at, began);
-	report = repository_run(repository,
-				arena_printf(a, "backup --json --tag " ORIGIN_RUN_TAG "%s", began),
-				words, mounts);
+	report = restic_client_run(
+		repository,
+		arena_printf(a, "backup --json --tag " BACKUP_ORIGIN_RUN_TAG "%s", began), words,
+		mounts);
 	if (report.snapshots.count != 1)
 		job_fail(ERR_IO, "restic has named no snapshot: use version 0.18 or later");
 	if (order->is_captured)

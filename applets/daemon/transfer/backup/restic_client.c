@@ -1,18 +1,18 @@
 /*
- * Implements repository.h. DATA/copies/restic.ID has restic's cache, the job's folder, and the file
+ * Implements restic_client.h. DATA/copies/restic.ID has restic's cache, the job's folder, and the file
  * `busy`, which tells that the last run was cut short.
  *
  * Easy to get wrong: each run spends half a second on the password, so `init` and `unlock` run only
  * when they are needed.
  */
-#include "applets/daemon/transfer/backup/repository.h"
+#include "applets/daemon/transfer/backup/restic_client.h"
 #include <fcntl.h>
 #include <limits.h>
 #include <signal.h>
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "applets/daemon/transfer/backup/shadow.h"
+#include "applets/daemon/transfer/backup/staging.h"
 #include "applets/daemon/transfer/job/own_mount.h"
 #include "applets/daemon/transfer/job/room.h"
 #include "applets/daemon/transfer/volumes/marks.h"
@@ -35,7 +35,7 @@ enum restic_status {
 	"-o BatchMode=yes -o ConnectTimeout=20 -o ServerAliveInterval=20 " \
 	"-o LogLevel=ERROR -E /proc/1/fd/2"
 
-static struct strings with_blank_separated(struct repository_client *repository, struct strings all,
+static struct strings with_blank_separated(struct restic_client *repository, struct strings all,
 					   const char *words)
 {
 	for (struct slice rest = slice_of(words); rest.len;)
@@ -44,15 +44,14 @@ static struct strings with_blank_separated(struct repository_client *repository,
 	return all;
 }
 
-static void set_restic_pair(struct repository_client *repository, struct labels *all,
-			    const char *key, const char *value)
+static void set_restic_pair(struct restic_client *repository, struct labels *all, const char *key,
+			    const char *value)
 {
 	if (!labels_get(all, key))
 		*all = labels_with(&repository->job->arena, all, key, value);
 }
 
-static _Noreturn void fail_with_output(struct repository_client *repository, int err,
-				       const char *what)
+static _Noreturn void fail_with_output(struct restic_client *repository, int err, const char *what)
 {
 	const struct restic_output *o = &repository->output;
 	const char *advice =
@@ -64,7 +63,7 @@ static _Noreturn void fail_with_output(struct repository_client *repository, int
 		 *o->last.text ? "; " : "", o->last.text);
 }
 
-static _Noreturn void fail_stuck_run(struct repository_client *repository)
+static _Noreturn void fail_stuck_run(struct restic_client *repository)
 {
 	const struct restic_output *o = &repository->output;
 	const char *advice =
@@ -79,14 +78,14 @@ static _Noreturn void fail_stuck_run(struct repository_client *repository)
 
 static void take_restic_traffic(void *context, uint64_t bytes)
 {
-	struct repository_client *repository = context;
+	struct restic_client *repository = context;
 
 	restic_output_take_traffic(&repository->output, bytes, clock_now_ms());
 }
 
 static void take_restic_line(void *context, enum logmux_stream stream, struct slice line)
 {
-	struct repository_client *repository = context;
+	struct restic_client *repository = context;
 	const uint64_t now_ms = clock_now_ms();
 
 	restic_output_take(&repository->output, stream == LOGMUX_STDERR, line, now_ms);
@@ -105,8 +104,7 @@ static void take_restic_line(void *context, enum logmux_stream stream, struct sl
 		job_progress(repository->job, repository->output.progress.text);
 }
 
-static void describe_destination(struct repository_client *repository,
-				 const struct restic_order *order)
+static void describe_destination(struct restic_client *repository, const struct restic_order *order)
 {
 	struct arena *a = &repository->job->arena;
 	const char *place = order->destination;
@@ -151,7 +149,7 @@ static void describe_destination(struct repository_client *repository,
 	set_restic_pair(repository, &repository->restic.files, "hosts", c.known_hosts);
 }
 
-const char *repository_open(struct repository_client *repository, struct job_volumes *volumes)
+const char *restic_client_open(struct restic_client *repository, struct job_volumes *volumes)
 {
 	struct job *job = repository->job;
 	/* With these options and variables, restic needs half of its usual memory. */
@@ -168,7 +166,7 @@ const char *repository_open(struct repository_client *repository, struct job_vol
 	};
 	const struct restic_order *order = job->order.what->backup;
 	struct arena *a = &job->arena;
-	const char *folder = shadow_keep(
+	const char *folder = staging_keep(
 		job, "restic", arena_printf(a, "%s/%s", order->destination, order->repository));
 	const char *capabilities = restic_is_restore(order->verb) ?
 					   "DAC_OVERRIDE CHOWN FOWNER FSETID SETFCAP MKNOD" :
@@ -182,7 +180,7 @@ const char *repository_open(struct repository_client *repository, struct job_vol
 	job_check(mkdir("own/job", 0700), folder);
 	(void)mkdir("own/cache", 0700); /* it may exist */
 	(void)gethostname(host, HOST_NAME_MAX); /* the folder's identity tells hosts apart, too */
-	repository->restic = (struct outside_program){
+	repository->restic = (struct tool_program){
 		.image = order->image ? order->image : RESTIC_IMAGE,
 		.hostname = arena_printf(a, "%jx-%.40s", marks_identify(volumes, folder), host),
 		.capabilities =
@@ -203,7 +201,7 @@ const char *repository_open(struct repository_client *repository, struct job_vol
 	return arena_printf(a, "%s/own/job", folder);
 }
 
-static int run_restic_once(struct repository_client *repository, struct outside_program p,
+static int run_restic_once(struct restic_client *repository, struct tool_program p,
 			   const char *words, struct strings more)
 {
 	struct job *job = repository->job;
@@ -226,20 +224,20 @@ static int run_restic_once(struct repository_client *repository, struct outside_
 	repository->output =
 		(struct restic_output){ .arena = a,
 					.quiet_max_ms = is_try ? TRY_QUIET_MS : QUIET_MS };
-	return outside_run(&job->runner, &p);
+	return tool_run(&job->runner, &p);
 }
 
 /* A lock of this host is stale if no process has its id, and each container has the same ids.
  * Returns restic's status. */
-static int remove_stale_locks(struct repository_client *repository)
+static int remove_stale_locks(struct restic_client *repository)
 {
-	struct outside_program p = repository->restic;
+	struct tool_program p = repository->restic;
 
 	p.has_other_ids = 1;
 	return run_restic_once(repository, p, "unlock --json", (struct strings){ 0 });
 }
 
-static void begin_locking_run(struct repository_client *repository)
+static void begin_locking_run(struct restic_client *repository)
 {
 	if (faccessat(repository->own_folder_fd, "own/busy", F_OK, 0) == 0)
 		(void)remove_stale_locks(repository); /* the next run tells */
@@ -251,7 +249,7 @@ static void begin_locking_run(struct repository_client *repository)
 	close(busy_fd);
 }
 
-static _Noreturn void explain_restic_status(struct repository_client *repository, int status)
+static _Noreturn void explain_restic_status(struct restic_client *repository, int status)
 {
 	const struct restic_order *order = repository->job->order.what->backup;
 	const struct restic_output failed = repository->output;
@@ -278,8 +276,8 @@ static _Noreturn void explain_restic_status(struct repository_client *repository
 		arena_printf(&repository->job->arena, "restic has failed with status %d", status));
 }
 
-struct restic_report repository_run(struct repository_client *repository, const char *words,
-				    struct strings more, struct labels mounts)
+struct restic_report restic_client_run(struct restic_client *repository, const char *words,
+				       struct strings more, struct labels mounts)
 {
 	const int verb = repository->job->order.what->backup->verb;
 	const int takes_lock = !restic_is_restore(verb) && verb != RESTIC_LIST;
@@ -288,7 +286,7 @@ struct restic_report repository_run(struct repository_client *repository, const 
 		verb == RESTIC_INIT ||
 		(verb == RESTIC_SAVE &&
 		 strcmp(repository->job->order.what->backup->repository, OFFSITE_STATE) != 0);
-	struct outside_program p = repository->restic;
+	struct tool_program p = repository->restic;
 
 	for (uint32_t i = 0; i < mounts.count; i++)
 		set_restic_pair(repository, restic_is_restore(verb) ? &p.writable : &p.readable,
@@ -313,7 +311,7 @@ struct restic_report repository_run(struct repository_client *repository, const 
 	return repository->output.report;
 }
 
-void repository_check_unlocking(struct repository_client *repository)
+void restic_client_check_unlocking(struct restic_client *repository)
 {
 	const int status = remove_stale_locks(repository);
 

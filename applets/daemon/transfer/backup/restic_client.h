@@ -1,13 +1,13 @@
-/* repository.h - runs restic on the repository of the job's order. I/O; an error ends the job.
+/* restic_client.h - runs restic on the repository of the job's order. I/O; an error ends the job.
  *
  * If a file cannot be read, the job deletes its snapshot. At the disk's reserve (room.h), it frees
  * what it has taken. The job has the daemon's rights, and the engine must run as root.
  *
  * docs/reference/restic.md has the rules for locks, and the rights of restic's container.
  */
-#ifndef SB_APPLETS_TRANSFER_REPOSITORY_H
-#define SB_APPLETS_TRANSFER_REPOSITORY_H
-#include "applets/lib/runner/outside.h"
+#ifndef SB_APPLETS_DAEMON_TRANSFER_BACKUP_RESTIC_CLIENT_H
+#define SB_APPLETS_DAEMON_TRANSFER_BACKUP_RESTIC_CLIENT_H
+#include "applets/lib/runner/tool.h"
 #include "applets/daemon/transfer/backup/restic_output.h"
 #include "applets/daemon/transfer/job/job.h"
 #include "applets/lib/model/restic.h"
@@ -15,9 +15,9 @@
 struct job_volumes;
 
 /* The caller zeroes it, and sets `job`. */
-struct repository_client {
+struct restic_client {
 	struct job *job;
-	struct outside_program restic; /* what all runs share */
+	struct tool_program restic; /* what all runs share */
 	struct labels options; /* for their -o */
 	struct restic_output output; /* of the last run */
 	int own_folder_fd;
@@ -26,12 +26,12 @@ struct repository_client {
 };
 
 /* Waits for this host's other jobs with that repository. Returns an empty folder for the job. */
-const char *repository_open(struct repository_client *repository, struct job_volumes *volumes);
+const char *restic_client_open(struct restic_client *repository, struct job_volumes *volumes);
 /* Runs a command, whose fixed words precede `more`; it must succeed. mounts: as in struct
- * outside_program; only a fetch may write to them. Removes stale locks, and creates a missing
+ * tool_program; only a fetch may write to them. Removes stale locks, and creates a missing
  * repository as enum restic_verb says. */
-struct restic_report repository_run(struct repository_client *repository, const char *words,
-				    struct strings more, struct labels mounts);
+struct restic_report restic_client_run(struct restic_client *repository, const char *words,
+				       struct strings more, struct labels mounts);
 /* Fails if the last run's lock stays and cannot be deleted; restic itself only warns of that. */
-void repository_check_unlocking(struct repository_client *repository);
+void restic_client_check_unlocking(struct restic_client *repository);
 #endif

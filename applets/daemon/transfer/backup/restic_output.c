@@ -2,7 +2,7 @@
 #include "applets/daemon/transfer/backup/restic_output.h"
 #include <stdio.h>
 #include "base/timefmt.h"
-#include "applets/lib/model/origin.h"
+#include "applets/lib/model/backup_origin.h"
 
 enum { SNAPSHOT_ID_LEN = 64, MEGABYTE = 1000000, SHOWN_MAX = 200, HEAD_LEN = 60, TAIL_LEN = 137 };
 
@@ -89,7 +89,7 @@ static void append_restic_origin(struct arena *a, struct list *all, const struct
 	(void)time_parse(json_string(json_get(snapshot, "time")), &o.saved_at);
 	o.run_at = o.saved_at;
 	for (const struct json *t = json_first(json_get(snapshot, "tags")); t; t = json_next(t))
-		origin_parse_tag(a, json_string(t), &o);
+		backup_origin_parse_tag(a, json_string(t), &o);
 	all->items = arena_grow(a, all->items, all->count, sizeof(o));
 	*LIST_AT(all, struct restic_origin, all->count++) = o;
 }

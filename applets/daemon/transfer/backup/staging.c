@@ -1,13 +1,13 @@
-/* Implements shadow.h. */
-#include "applets/daemon/transfer/backup/shadow.h"
+/* Implements staging.h. */
+#include "applets/daemon/transfer/backup/staging.h"
 #include <fcntl.h>
 #include <sys/file.h>
 #include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
-#include "applets/daemon/transfer/capture/shadow_pool.h"
-#include "applets/daemon/transfer/format/outline.h"
+#include "applets/daemon/transfer/capture/staging_pool.h"
+#include "applets/daemon/transfer/manifest/manifest_index.h"
 #include "applets/daemon/transfer/job/measure.h"
 #include "applets/daemon/transfer/job/room.h"
 #include "applets/daemon/transfer/job/selinux.h"
@@ -19,7 +19,7 @@
 
 enum { KEPT_S = 7 * 86400 };
 
-const char *shadow_keep(struct job *job, const char *kind, const char *name)
+const char *staging_keep(struct job *job, const char *kind, const char *name)
 {
 	const struct timespec until = { .tv_sec = time(NULL) + KEPT_S };
 	char id[ID_LEN + 1];
@@ -37,14 +37,14 @@ const char *shadow_keep(struct job *job, const char *kind, const char *name)
 	return folder;
 }
 
-int shadow_is_whole(struct job *job, const char *folder)
+int staging_is_whole(struct job *job, const char *folder)
 {
 	return access(arena_printf(&job->arena, "%s/" STORED_COPY, folder), F_OK) == 0;
 }
 
 struct reflink_trial {
 	struct job *job;
-	int shadow_fd;
+	int staging_fd;
 	int has_worked;
 };
 
@@ -53,14 +53,14 @@ static int try_reflink(void *context, const struct dir_entry *e)
 {
 	struct reflink_trial *trial = context;
 
-	if (guests_find(trial->job, e->folder_fd, e->name))
+	if (container_mounts_find(trial->job, e->folder_fd, e->name))
 		return DIR_SKIP;
 	if (e->error || !S_ISREG(e->st.st_mode) || !e->st.st_size)
 		return 0;
 	const int from = openat(e->folder_fd, e->name, O_RDONLY | O_NOFOLLOW | O_NONBLOCK);
-	const int to = openat(trial->shadow_fd, ".", O_WRONLY | O_TMPFILE, 0600);
+	const int to = openat(trial->staging_fd, ".", O_WRONLY | O_TMPFILE, 0600);
 
-	trial->has_worked = from >= 0 && to >= 0 && ioctl(to, SHADOW_POOL_REFLINK, from) == 0;
+	trial->has_worked = from >= 0 && to >= 0 && ioctl(to, STAGING_POOL_REFLINK, from) == 0;
 	if (from >= 0)
 		close(from);
 	if (to >= 0)
@@ -68,7 +68,7 @@ static int try_reflink(void *context, const struct dir_entry *e)
 	return 1;
 }
 
-int shadow_has_room(struct job *job, const char *folder, const char *root, uint64_t *planned_bytes)
+int staging_has_room(struct job *job, const char *folder, const char *root, uint64_t *planned_bytes)
 {
 	const int fd = job_check(open(folder, O_RDONLY | O_DIRECTORY), folder);
 	const uint64_t left_bytes = room_left(job, fd);
@@ -89,7 +89,7 @@ int shadow_has_room(struct job *job, const char *folder, const char *root, uint6
 }
 
 /* The lock lasts until the job ends. */
-static void open_volume_shadow(struct job *job, struct shadow *c, const char *folder)
+static void open_volume_staging(struct job *job, struct staging *c, const char *folder)
 {
 	c->folder = folder;
 	(void)mkdir(folder, 0700); /* it may exist, as may the pool */
@@ -97,7 +97,7 @@ static void open_volume_shadow(struct job *job, struct shadow *c, const char *fo
 	job_check(flock(c->fd, LOCK_EX), folder);
 	(void)mkdirat(c->fd, "pool", 0700);
 	c->pool = job_check(openat(c->fd, "pool", O_RDONLY), folder);
-	c->old = stored_read(job, arena_printf(&job->arena, "%s/" STORED_COPY, folder));
+	c->old = manifest_file_read(job, arena_printf(&job->arena, "%s/" STORED_COPY, folder));
 	if (c->old.is_whole)
 		job_check(unlinkat(c->fd, STORED_COPY, 0), folder);
 	else
@@ -105,7 +105,8 @@ static void open_volume_shadow(struct job *job, struct shadow *c, const char *fo
 	job_check(fsync(c->fd), folder);
 }
 
-static void sweep_shadow_pool(const struct shadow *c, const struct outline *all, uint32_t volume)
+static void sweep_staging_pool(const struct staging *c, const struct manifest_index *all,
+			       uint32_t volume)
 {
 	struct dir d = dir_open_at(c->pool, ".");
 	struct manifest_entry e;
@@ -113,7 +114,7 @@ static void sweep_shadow_pool(const struct shadow *c, const struct outline *all,
 
 	while (dir_next(&d)) {
 		if (slice_to_u64(slice_of(d.name), UINT64_MAX, &inode) == 0 &&
-		    (outline_find(all, volume, inode, &e) == LOOKUP_NONE ||
+		    (manifest_index_find(all, volume, inode, &e) == HASH_INDEX_NONE ||
 		     !S_ISREG(e.numbers[ENTRY_MODE])))
 			job_check(unlinkat(c->pool, d.name, 0), c->folder);
 	}
@@ -121,50 +122,50 @@ static void sweep_shadow_pool(const struct shadow *c, const struct outline *all,
 	close(c->pool);
 }
 
-static void finish_volume_shadow(struct blocks *blocks, struct shadow *c, const struct outline *all,
-				 uint32_t volume)
+static void finish_volume_staging(struct blocks *blocks, struct staging *c,
+				  const struct manifest_index *all, uint32_t volume)
 {
 	struct buf own;
 
 	buf_init(&own, MANIFEST_MAX);
 	buf_add_uint(&own, MANIFEST_HEAD, 0);
-	manifest_append(&own, outline_tree(all, volume));
+	manifest_append(&own, manifest_index_tree(all, volume));
 	const char *tree = arena_printf(&blocks->job->arena, "%s/tree", c->folder);
 	const char *warning = mirror_write(blocks, tree, blocks_reader(buf_slice(&own)),
 					   c->old.manifest, c->pool);
 
 	if (warning)
 		job_fail(ERR_IO, "in the backup, %s", warning);
-	sweep_shadow_pool(c, all, volume);
-	stored_write(c->fd, STORED_COPY, buf_slice(&own));
-	stored_done(&c->old);
+	sweep_staging_pool(c, all, volume);
+	manifest_file_write(c->fd, STORED_COPY, buf_slice(&own));
+	manifest_file_done(&c->old);
 	buf_done(&own);
 }
 
-void shadow_volumes(struct capture *capture, const char *const *folders,
-		    const struct capture_pause *pause)
+void staging_volumes(struct capture *capture, const char *const *folders,
+		     const struct capture_pause *pause)
 {
 	struct job *job = capture->job;
 	const struct strings *names = &job->order.what->volumes;
-	struct outline all;
+	struct manifest_index all;
 	struct buf old;
 
 	buf_init(&old, MANIFEST_MAX);
 	buf_add_uint(&old, MANIFEST_HEAD, 0);
-	capture->shadows = arena_array(&job->arena, names->count, sizeof(*capture->shadows));
-	for (capture->shadow_count = 0; capture->shadow_count < names->count;
-	     capture->shadow_count++) {
-		open_volume_shadow(job, &capture->shadows[capture->shadow_count],
-				   folders[capture->shadow_count]);
+	capture->stagings = arena_array(&job->arena, names->count, sizeof(*capture->stagings));
+	for (capture->staging_count = 0; capture->staging_count < names->count;
+	     capture->staging_count++) {
+		open_volume_staging(job, &capture->stagings[capture->staging_count],
+				    folders[capture->staging_count]);
 		manifest_append(&old,
-				slice_skip(capture->shadows[capture->shadow_count].old.manifest,
+				slice_skip(capture->stagings[capture->staging_count].old.manifest,
 					   MANIFEST_HEAD));
 	}
-	if (outline_init(&all, capture_with(capture, buf_slice(&old), pause)) < 0)
+	if (manifest_index_init(&all, capture_with(capture, buf_slice(&old), pause)) < 0)
 		job_fail(ERR_CORRUPT, "invalid manifest");
 	for (uint32_t i = 0; i < names->count; i++)
-		finish_volume_shadow(capture->blocks, &capture->shadows[i], &all,
-				     outline_volume(&all, names->items[i]));
-	outline_done(&all);
+		finish_volume_staging(capture->blocks, &capture->stagings[i], &all,
+				      manifest_index_volume(&all, names->items[i]));
+	manifest_index_done(&all);
 	buf_done(&old);
 }

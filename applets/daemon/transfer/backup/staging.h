@@ -1,4 +1,4 @@
-/* shadow.h - keeps a volume's files of one moment as plain files, for restic. I/O; an error ends
+/* staging.h - keeps a volume's files of one moment as plain files, for restic. I/O; an error ends
  * the job (job.h).
  *
  *	pool/INODE	each regular file: a reflink if the disk has these, else a copy
@@ -12,20 +12,21 @@
  *
  * docs/reference/restic.md says where a shadow lies, and for how long.
  */
-#ifndef SB_APPLETS_TRANSFER_SHADOW_H
-#define SB_APPLETS_TRANSFER_SHADOW_H
+#ifndef SB_APPLETS_DAEMON_TRANSFER_BACKUP_STAGING_H
+#define SB_APPLETS_DAEMON_TRANSFER_BACKUP_STAGING_H
 #include "applets/daemon/transfer/capture/capture.h"
 
 /* Returns DATA/copies/KIND.ID, with the folder `own` in it. The daemon removes it eight days after
  * this call, with the folders to which it has links. */
-const char *shadow_keep(struct job *job, const char *kind, const char *name);
+const char *staging_keep(struct job *job, const char *kind, const char *name);
 /* Returns 1 if the last capture has left a whole shadow in that folder. */
-int shadow_is_whole(struct job *job, const char *folder);
+int staging_is_whole(struct job *job, const char *folder);
 /* Returns 1 if a shadow of the tree at `root` needs no room, or at most half of what the disk has
  * for it: the rest is for the host's other data. folder: the shadow's, which must exist.
  * planned_bytes: what earlier shadows of the job will add to that disk; it grows by this shadow. */
-int shadow_has_room(struct job *job, const char *folder, const char *root, uint64_t *planned_bytes);
+int staging_has_room(struct job *job, const char *folder, const char *root,
+		     uint64_t *planned_bytes);
 /* Makes the shadows of the order's volumes. folders: one for each, which may be missing. */
-void shadow_volumes(struct capture *capture, const char *const *folders,
-		    const struct capture_pause *pause);
+void staging_volumes(struct capture *capture, const char *const *folders,
+		     const struct capture_pause *pause);
 #endif

@@ -12,7 +12,7 @@
 #include <unistd.h>
 #include "applets/daemon/transfer/job/room.h"
 #include "applets/daemon/transfer/job/spill.h"
-#include "applets/daemon/transfer/peer/peer.h"
+#include "applets/daemon/transfer/job/peer.h"
 #include "base/bytes.h"
 #include "base/mem_spill.h"
 #include "io/clock.h"
@@ -90,7 +90,7 @@ static int parse_block_name(const char *name, char hash[SHA256_LEN])
 
 static size_t *loose_flags(struct blocks *blocks, const char *hash)
 {
-	return &ledger_add(&blocks->loose, (struct slice){ hash, SHA256_LEN })->number;
+	return &append_map_add(&blocks->loose, (struct slice){ hash, SHA256_LEN })->number;
 }
 
 /* Removes the files that are unfinished, or of an unknown format. */
@@ -99,7 +99,7 @@ static void list_stored_blocks(struct blocks *blocks)
 	struct dir d = dir_open(".");
 	char hash[SHA256_LEN];
 
-	ledger_done(&blocks->loose);
+	append_map_done(&blocks->loose);
 	while (dir_next(&d)) {
 		if (strlen(d.name) < 2 * SHA256_LEN || packs_is_name(d.name))
 			continue;
@@ -124,8 +124,8 @@ struct slice blocks_open(struct blocks *blocks)
 	list_stored_blocks(blocks);
 	blocks->synced_ms = clock_now_ms();
 	buf_init(&blocks->unsynced, MANIFEST_MAX);
-	stored_done(&blocks->last);
-	blocks->last = stored_read(job, STORED_COPY);
+	manifest_file_done(&blocks->last);
+	blocks->last = manifest_file_read(job, STORED_COPY);
 	return blocks->last.manifest;
 }
 
@@ -133,8 +133,8 @@ struct slice blocks_open(struct blocks *blocks)
 static unsigned flag_block(struct blocks *blocks, const char *hash, unsigned flags)
 {
 	unsigned found = packs_flag(&blocks->packs, hash, flags);
-	struct ledger_entry *e = found ? NULL :
-				 ledger_find(&blocks->loose, (struct slice){ hash, SHA256_LEN });
+	struct append_map_entry *e = found ? NULL :
+				 append_map_find(&blocks->loose, (struct slice){ hash, SHA256_LEN });
 
 	if (!e || !e->number)
 		return found;
@@ -212,7 +212,7 @@ static void store_block(struct blocks *blocks, const char *hash, struct slice by
 
 	if (flag_block(blocks, hash, 0))
 		return;
-	blocks->has_spare_blocks = 1;
+	blocks->has_unused_blocks = 1;
 	if (!add_to_pack(blocks, hash, bytes)) {
 		int fd = job_check(open(block_name(hash), O_WRONLY | O_CREAT | O_TRUNC, 0600),
 				   job->folder);
@@ -237,7 +237,7 @@ struct slice blocks_add(struct blocks *blocks, struct slice bytes)
 	return (struct slice){ hash, SHA256_LEN };
 }
 
-void blocks_receive(struct peer *peer, struct blocks *blocks, struct slice hashes)
+void blocks_receive(struct peer_connection *peer, struct blocks *blocks, struct slice hashes)
 {
 	for (; hashes.len; hashes = slice_skip(hashes, SHA256_LEN)) {
 		struct slice bytes = peer_receive(peer, MANIFEST_BLOCK);
@@ -301,20 +301,20 @@ static void flag_used_blocks(struct blocks *blocks, struct slice manifest)
 
 void blocks_sweep(struct blocks *blocks, struct slice coming)
 {
-	blocks->has_spare_blocks = 0;
+	blocks->has_unused_blocks = 0;
 	(void)unlink(STORED_DRAFT);	/* it seldom exists */
 	flag_used_blocks(blocks, blocks->last.manifest);
 	if (coming.data != blocks->last.manifest.data)
 		flag_used_blocks(blocks, coming);
 	for (uint32_t i = 0; i < blocks->loose.count; i++) {
-		struct ledger_entry *e = &blocks->loose.entries[i];
+		struct append_map_entry *e = &blocks->loose.entries[i];
 
 		if (e->number && !(e->number & BLOCK_USED))
 			(void)unlink(block_name(e->key.data) + 1);
 		e->number = e->number & BLOCK_USED ? e->number ^ BLOCK_USED : 0;
 	}
 	packs_sweep(&blocks->packs);
-	blocks->has_spare_blocks = coming.data != blocks->last.manifest.data;
+	blocks->has_unused_blocks = coming.data != blocks->last.manifest.data;
 }
 
 void blocks_abandon(struct blocks *blocks, int err)
@@ -325,9 +325,9 @@ void blocks_abandon(struct blocks *blocks, int err)
 	if (err == ERR_FULL && job->is_in_slot && job->order.what->is_move)
 		close(open(STORED_FULL, O_WRONLY | O_CREAT, 0600));
 	/* ERR_TIMEOUT comes from a signal handler. */
-	if (!blocks->has_spare_blocks || may_resume || err == ERR_TIMEOUT)
+	if (!blocks->has_unused_blocks || may_resume || err == ERR_TIMEOUT)
 		return;
-	blocks->has_spare_blocks = 0;
+	blocks->has_unused_blocks = 0;
 	list_stored_blocks(blocks);
 	blocks_sweep(blocks, blocks->last.manifest);
 }
@@ -365,15 +365,15 @@ void blocks_commit(struct blocks *blocks, struct slice manifest)
 
 	blocks_refuse_older(blocks, bytes_get_u64(manifest.data));
 	blocks_sync(blocks);
-	if (blocks->has_spare_blocks || !is_same)
+	if (blocks->has_unused_blocks || !is_same)
 		job_check(fsync(blocks->folder_fd), job->folder);
 	if (is_same)
 		return;
 	blocks_require_room(blocks, manifest, 0);
-	blocks->has_spare_blocks = 0;	/* after an error, the folder may have either manifest */
-	stored_write(blocks->folder_fd, STORED_COPY, manifest);
-	stored_done(&blocks->last);
-	blocks->last = stored_read(job, STORED_COPY);
+	blocks->has_unused_blocks = 0;	/* after an error, the folder may have either manifest */
+	manifest_file_write(blocks->folder_fd, STORED_COPY, manifest);
+	manifest_file_done(&blocks->last);
+	blocks->last = manifest_file_read(job, STORED_COPY);
 	if (!blocks->last.is_whole)
 		job_fail(ERR_IO, "the disk of %s has not kept the manifest", job->folder);
 	blocks_sweep(blocks, blocks->last.manifest);
@@ -383,5 +383,5 @@ void blocks_commit_draft(struct blocks *blocks, struct slice manifest)
 {
 	blocks_sync(blocks);
 	room_require(blocks->job, blocks->folder_fd, manifest.len);
-	stored_write(blocks->folder_fd, STORED_DRAFT, manifest);
+	manifest_file_write(blocks->folder_fd, STORED_DRAFT, manifest);
 }

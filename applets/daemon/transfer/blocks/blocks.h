@@ -9,21 +9,21 @@
 #ifndef SB_APPLETS_TRANSFER_BLOCKS_H
 #define SB_APPLETS_TRANSFER_BLOCKS_H
 #include "applets/daemon/transfer/blocks/packs.h"
-#include "applets/daemon/transfer/format/ledger.h"
+#include "applets/daemon/transfer/manifest/append_map.h"
 #include "applets/daemon/transfer/job/job.h"
-#include "applets/daemon/transfer/job/stored.h"
+#include "applets/daemon/transfer/job/manifest_file.h"
 
-struct peer;
+struct peer_connection;
 
 struct blocks {
 	struct job *job;
-	struct stored last; /* private, as are the following */
-	struct ledger loose; /* the blocks that have a file: hash -> enum block_flag */
+	struct manifest_file last; /* private, as are the following */
+	struct append_map loose; /* the blocks that have a file: hash -> enum block_flag */
 	struct packs packs;
 	struct buf unsynced;
 	int folder_fd;
 	uint64_t synced_ms, short_count, whole_count;
-	int has_spare_blocks; /* it may have some that the last manifest does not use */
+	int has_unused_blocks; /* it may have some that the last manifest does not use */
 };
 
 /* Sets the fields. It opens nothing, and the memory lasts until the job ends. */
@@ -48,7 +48,7 @@ struct slice blocks_read(struct blocks *blocks, const char *hash);
 /* Adds a block, which is durable after blocks_sync. Returns its hash, until the next call. */
 struct slice blocks_add(struct blocks *blocks, struct slice bytes);
 /* Adds these blocks from the next messages. */
-void blocks_receive(struct peer *peer, struct blocks *blocks, struct slice hashes);
+void blocks_receive(struct peer_connection *peer, struct blocks *blocks, struct slice hashes);
 void blocks_sync(struct blocks *blocks);
 /* Removes the draft, and the blocks that are neither in the last manifest nor in this one. */
 void blocks_sweep(struct blocks *blocks, struct slice coming);
@@ -57,7 +57,7 @@ void blocks_refuse_older(struct blocks *blocks, uint64_t generation);
 /* Makes the manifest the last whole one, durably, and removes the blocks that it does not use.
  * Calls blocks_refuse_older. */
 void blocks_commit(struct blocks *blocks, struct slice manifest);
-/* Stores a draft (stored.h), and removes nothing. */
+/* Stores a draft (manifest_file.h), and removes nothing. */
 void blocks_commit_draft(struct blocks *blocks, struct slice manifest);
 /* For job_fail: removes the blocks of a failed copy, unless the next fetch can use them. */
 void blocks_abandon(struct blocks *blocks, int err);

@@ -1,5 +1,5 @@
 /* Implements pack.h. */
-#include "applets/daemon/transfer/format/pack.h"
+#include "applets/daemon/transfer/blocks/pack.h"
 #include "base/bytes.h"
 #include "base/err.h"
 

@@ -6,9 +6,9 @@
  * NAME is 64 random hexadecimal digits. 0.3 wrote "NAME.pack1", whose table has a SHA-256. Each
  * version removes the packs that it cannot read like unused blocks.
  */
-#ifndef SB_APPLETS_TRANSFER_PACK_H
-#define SB_APPLETS_TRANSFER_PACK_H
-#include "applets/daemon/transfer/format/manifest.h"
+#ifndef SB_APPLETS_DAEMON_TRANSFER_BLOCKS_PACK_H
+#define SB_APPLETS_DAEMON_TRANSFER_BLOCKS_PACK_H
+#include "applets/daemon/transfer/manifest/manifest.h"
 
 #define PACK_SUFFIX	  ".pack2"
 #define PACK_FIRST_SUFFIX ".pack1" /* only read */

@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "applets/daemon/transfer/format/pack.h"
+#include "applets/daemon/transfer/blocks/pack.h"
 #include "applets/daemon/transfer/job/room.h"
 #include "base/bytes.h"
 #include "base/mem.h"
@@ -51,8 +51,8 @@ static uint32_t find_packed(struct packs *packs, const char *hash)
 	uint32_t at;
 
 	do
-		at = lookup_next(&packs->hashes, bytes_get_u64(hash), &probes);
-	while (at != LOOKUP_NONE && memcmp(packed_at(packs, at)->hash, hash, SHA256_LEN) != 0);
+		at = hash_index_next(&packs->hashes, bytes_get_u64(hash), &probes);
+	while (at != HASH_INDEX_NONE && memcmp(packed_at(packs, at)->hash, hash, SHA256_LEN) != 0);
 	return at;
 }
 
@@ -83,8 +83,8 @@ static void note_packed(struct packs *packs, const char *hash, uint32_t length, 
 	b.flags = flags | BLOCK_STORED;
 	memcpy(b.hash, hash, SHA256_LEN);
 	add_to_index(packs, &packs->blocks, &b, sizeof(b));
-	if (find_packed(packs, b.hash) == LOOKUP_NONE)
-		lookup_add(&packs->hashes, bytes_get_u64(b.hash), p->first + p->count);
+	if (find_packed(packs, b.hash) == HASH_INDEX_NONE)
+		hash_index_add(&packs->hashes, bytes_get_u64(b.hash), p->first + p->count);
 	p->count++;
 	p->size_bytes += length;
 }
@@ -133,7 +133,7 @@ void packs_open(struct packs *packs, int folder_fd)
 	buf_done(&packs->packs);
 	buf_done(&packs->blocks);
 	buf_done(&packs->table);
-	lookup_done(&packs->hashes);
+	hash_index_done(&packs->hashes);
 	buf_init(&packs->packs, INDEX_MAX);
 	buf_init(&packs->blocks, INDEX_MAX);
 	buf_init(&packs->table, PACK_TAIL_MAX);
@@ -150,7 +150,7 @@ unsigned packs_flag(struct packs *packs, const char *hash, unsigned flags)
 {
 	uint32_t at = find_packed(packs, hash);
 
-	if (at == LOOKUP_NONE)
+	if (at == HASH_INDEX_NONE)
 		return 0;
 	if (flags) /* a write makes the kernel store that page again */
 		packed_at(packs, at)->flags |= flags;

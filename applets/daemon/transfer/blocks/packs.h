@@ -4,8 +4,8 @@
  */
 #ifndef SB_APPLETS_TRANSFER_PACKS_H
 #define SB_APPLETS_TRANSFER_PACKS_H
-#include "applets/daemon/transfer/format/lookup.h"
-#include "applets/daemon/transfer/format/manifest.h"
+#include "applets/daemon/transfer/manifest/hash_index.h"
+#include "applets/daemon/transfer/manifest/manifest.h"
 #include "applets/daemon/transfer/job/job.h"
 
 enum block_flag {
@@ -19,7 +19,7 @@ struct packs {
 	struct job *job;
 	int folder_fd;
 	struct buf packs, blocks; /* arrays of struct pack and struct packed */
-	struct lookup hashes; /* positions in `blocks` */
+	struct hash_index hashes; /* positions in `blocks` */
 	struct buf table; /* of the unfinished pack, which is the last one; else empty */
 	int writing_fd; /* that pack */
 	uint32_t reading; /* 1 + the number of the pack that reading_fd is; 0: none */

@@ -1,7 +1,7 @@
-/* Finds a volume in all of the node's copies. Implements shelf.h.
+/* Finds a volume in all of the node's copies. Implements stored_copies.h.
  *
  * Easy to get wrong: one copy may have several volumes, which share its blocks. */
-#include "applets/daemon/transfer/blocks/shelf.h"
+#include "applets/daemon/transfer/blocks/stored_copies.h"
 #include <fcntl.h>
 #include <sys/file.h>
 #include <unistd.h>
@@ -19,7 +19,7 @@ struct shelved_volume {
 
 struct shelved {
 	const char *slot, *path;
-	struct stored file;
+	struct manifest_file file;
 	struct shelved_volume volumes[SESSION_STORED_VOLUMES_MAX];
 	uint32_t count; /* 0: the folder has no valid copy or draft */
 	uint64_t weight;
@@ -55,21 +55,21 @@ static int next_shelved(struct job *job, struct dir *folders, struct shelved *s)
 {
 	struct arena *a = &job->arena;
 
-	stored_done(&s->file);
+	manifest_file_done(&s->file);
 	do {
 		if (!job_next_name(folders, job->folder))
 			return 0;
 	} while (*folders->name == '.');
 	s->slot = folders->name;
 	s->path = arena_printf(a, "%s/%s", job->folder, folders->name);
-	s->file = stored_read(job, arena_printf(a, "%s/" STORED_COPY, s->path));
+	s->file = manifest_file_read(job, arena_printf(a, "%s/" STORED_COPY, s->path));
 	if (!s->file.is_whole)
-		s->file = stored_read(job, arena_printf(a, "%s/" STORED_DRAFT, s->path));
+		s->file = manifest_file_read(job, arena_printf(a, "%s/" STORED_DRAFT, s->path));
 	list_shelved_volumes(job, s, s->file.manifest);
 	return 1;
 }
 
-void shelf_measure(struct job *job, struct list *sizes)
+void stored_copies_measure(struct job *job, struct list *sizes)
 {
 	struct dir folders = dir_open(job->folder);
 	struct shelved s = { 0 };
@@ -105,7 +105,7 @@ static void remove_shelved(const char *path)
 	close(fd);
 }
 
-void shelf_free(struct job *job, const char *name)
+void stored_copies_free(struct job *job, const char *name)
 {
 	const struct transfer *x = job->order.what;
 	struct dir folders = dir_open(job->folder);

@@ -1,12 +1,12 @@
-/* shelf.h - measures and frees the copies of a volume. I/O; an error ends the job. */
-#ifndef SB_APPLETS_TRANSFER_SHELF_H
-#define SB_APPLETS_TRANSFER_SHELF_H
+/* stored_copies.h - measures and frees the copies of a volume. I/O; an error ends the job. */
+#ifndef SB_APPLETS_DAEMON_TRANSFER_BLOCKS_STORED_COPIES_H
+#define SB_APPLETS_DAEMON_TRANSFER_BLOCKS_STORED_COPIES_H
 #include "applets/lib/model/table.h"
 
 struct job;
 
 /* Adds to `sizes`, by measure_add, the room that the node's copies take for each volume. */
-void shelf_measure(struct job *job, struct list *sizes);
+void stored_copies_measure(struct job *job, struct list *sizes);
 /* Removes the copies that have the volume, unless they are newer or the order keeps them. */
-void shelf_free(struct job *job, const char *name);
+void stored_copies_free(struct job *job, const char *name);
 #endif

@@ -34,19 +34,19 @@ struct passes {
 	int is_same;		/* as the manifest before it */
 };
 
-static void outline_last(const struct passes *c, struct outline *base)
+static void outline_last(const struct passes *c, struct manifest_index *base)
 {
-	if (outline_init(base, c->last) < 0)
+	if (manifest_index_init(base, c->last) < 0)
 		job_fail(ERR_CORRUPT, "invalid manifest");
 }
 
 static void capture_pass(struct passes *c, enum scan_kind kind, int freezes)
 {
-	struct outline base;
+	struct manifest_index base;
 
 	outline_last(c, &base);
 	if (kind == SCAN_CHOSEN)
-		outline_choose(&base, clock_wall_ns(), c->pause->recent_max);
+		manifest_index_choose(&base, clock_wall_ns(), c->pause->recent_max);
 	c->scan = (struct scan){ .kind = kind, .roots = c->roots, .base = &base };
 	scan_init(c->capture->blocks, &c->scan);
 	if (freezes)
@@ -57,7 +57,7 @@ static void capture_pass(struct passes *c, enum scan_kind kind, int freezes)
 	if (freezes)
 		c->pause->thaw(c->capture);
 	c->is_same = manifest_equal(c->last, buf_slice(&c->scan.out));
-	outline_done(&base);
+	manifest_index_done(&base);
 	c->scan.base = NULL;
 	buf_done(&c->capture->newest);
 	c->capture->newest = c->scan.out;
@@ -70,7 +70,7 @@ static int may_exceed_room(const struct passes *c, uint64_t room_bytes)
 	uint64_t used_bytes = 0;
 
 	for (uint32_t i = 0; i < c->capture->job->order.what->volumes.count; i++) {
-		if (!c->roots[i] || guests_find(c->capture->job, AT_FDCWD, c->roots[i]))
+		if (!c->roots[i] || container_mounts_find(c->capture->job, AT_FDCWD, c->roots[i]))
 			continue;
 		int fd = open(c->roots[i], O_PATH | O_CLOEXEC);
 		struct statvfs disk;
@@ -87,7 +87,7 @@ static int may_exceed_room(const struct passes *c, uint64_t room_bytes)
 static void refuse_without_room(const struct passes *c)
 {
 	uint64_t room_bytes = blocks_room(c->capture->blocks);
-	struct outline base;
+	struct manifest_index base;
 
 	if (!may_exceed_room(c, room_bytes))
 		return;
@@ -101,7 +101,7 @@ static void refuse_without_room(const struct passes *c)
 		if (s.needed_bytes <= room_bytes)
 			break;
 	}
-	outline_done(&base);
+	manifest_index_done(&base);
 }
 
 /* Reads while the containers run, until little is left. Returns 1 if no freeze is needed. */

@@ -24,8 +24,8 @@ struct capture {
 	struct buf newest; /* the manifest of the last pass */
 	struct frozen *frozen; /* for freezer.c: the writers' cgroups */
 	uint32_t locked_count; /* of these */
-	struct shadow *shadows; /* for a backup (shadow_pool.h): one for each volume */
-	uint32_t shadow_count;
+	struct staging *stagings; /* for a backup (staging_pool.h): one for each volume */
+	uint32_t staging_count;
 };
 
 struct capture_pause {

@@ -200,7 +200,7 @@ void freezer_freeze(struct capture *capture)
 	alarm(FROZEN_MAX_S);
 	job->is_frozen = 1;
 	/* A FUSE server may be frozen while a process waits for it, such as its health check. */
-	uint32_t looks = guests_list(job).count ? FIRST_LOOKS : UINT32_MAX;
+	uint32_t looks = container_mounts_list(job).count ? FIRST_LOOKS : UINT32_MAX;
 
 	for (; !freeze_within(capture, count, looks); looks += FIRST_LOOKS) {
 		freezer_thaw(job->frozen_link);

@@ -1,4 +1,4 @@
-/* Implements scan.h. A name that has changed is opened only once, as source.h demands. */
+/* Implements scan.h. A name that has changed is opened only once, as volume_reader.h demands. */
 #include "applets/daemon/transfer/capture/scan.h"
 #include <errno.h>
 #include <fcntl.h>
@@ -7,9 +7,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include "applets/daemon/transfer/capture/capture.h"
-#include "applets/daemon/transfer/capture/shadow_pool.h"
-#include "applets/daemon/transfer/capture/source.h"
-#include "applets/daemon/transfer/format/links.h"
+#include "applets/daemon/transfer/capture/staging_pool.h"
+#include "applets/daemon/transfer/capture/volume_reader.h"
+#include "applets/daemon/transfer/manifest/hard_links.h"
 #include "applets/daemon/transfer/job/room.h"
 #include "base/bytes.h"
 #include "base/mem.h"
@@ -36,16 +36,16 @@ struct level {
 struct walk {
 	struct capture *capture;
 	struct scan *scan;
-	uint32_t volume; /* its entry in the base, or LOOKUP_NONE */
+	uint32_t volume; /* its entry in the base, or HASH_INDEX_NONE */
 	dev_t device; /* of its folder */
 	int is_file_in_memory; /* as in struct level, for a volume that is a single file */
-	int pool; /* see shadow_pool */
-	const char *store; /* see source_find_store */
+	int pool; /* see staging_pool */
+	const char *store; /* see volume_reader_find_store */
 	uint32_t depth; /* the number of open levels */
 	struct level levels[MANIFEST_DEPTH_MAX + 1];
 	struct buf data;
-	struct ledger firsts; /* see links_add_entry */
-	struct lookup counted; /* the blocks that SCAN_COUNT has seen */
+	struct append_map firsts; /* see hard_links_add_entry */
+	struct hash_index counted; /* the blocks that SCAN_COUNT has seen */
 	int has_zeros;
 	char zeros_hash[SHA256_LEN]; /* of a whole block of zeros */
 };
@@ -58,7 +58,7 @@ static int matches_stamp(const struct manifest_entry *e, const struct stat *st, 
 {
 	const uint64_t *n = e->numbers;
 
-	return n[ENTRY_STAMP] && n[ENTRY_STAMP] == (uint64_t)source_ctime_ns(st) &&
+	return n[ENTRY_STAMP] && n[ENTRY_STAMP] == (uint64_t)volume_reader_ctime_ns(st) &&
 	       n[ENTRY_INODE] == manifest_inode(of_volume, st->st_dev, st->st_ino) &&
 	       n[ENTRY_MODE] == st->st_mode && n[ENTRY_SIZE] == (uint64_t)st->st_size &&
 	       n[ENTRY_LINKS] == st->st_nlink;
@@ -87,9 +87,9 @@ static void count_block(struct walk *w, struct slice block, char hash[SHA256_LEN
 	uint32_t probes = 0;
 
 	manifest_hash(block, hash);
-	if (lookup_next(&w->counted, bytes_get_u64(hash), &probes) != LOOKUP_NONE)
+	if (hash_index_next(&w->counted, bytes_get_u64(hash), &probes) != HASH_INDEX_NONE)
 		return;
-	lookup_add(&w->counted, bytes_get_u64(hash), 0);
+	hash_index_add(&w->counted, bytes_get_u64(hash), 0);
 	w->scan->needed_bytes +=
 		blocks_have(w->capture->blocks, (struct slice){ hash, SHA256_LEN }) ? 0 : block.len;
 	if (w->scan->needed_bytes > w->scan->room_bytes)
@@ -99,7 +99,7 @@ static void count_block(struct walk *w, struct slice block, char hash[SHA256_LEN
 /* Adds the block's hash to w->data. Comparing is several times as fast as hashing. */
 static void capture_block(struct walk *w, struct slice block, struct slice old_hashes)
 {
-	int is_zeros = block.data == source_zeros().data;
+	int is_zeros = block.data == volume_reader_zeros().data;
 	char hash[SHA256_LEN];
 
 	if (is_zeros && w->has_zeros) {
@@ -121,7 +121,7 @@ static void capture_block(struct walk *w, struct slice block, struct slice old_h
 }
 
 /* Puts the file's hashes into w->data. old: the base's entry of that inode, or zeroed. */
-static void capture_file(struct walk *w, const struct source_file *f,
+static void capture_file(struct walk *w, const struct volume_file *f,
 			 const struct manifest_entry *old, struct manifest_entry *e)
 {
 	struct slice old_hashes = S_ISREG(old->numbers[ENTRY_MODE]) ? old->data : SLICE("");
@@ -137,15 +137,15 @@ static void capture_file(struct walk *w, const struct source_file *f,
 	}
 	if (w->scan->kind == SCAN_COUNT) /* a stamp would cost a sync */
 		e->numbers[ENTRY_STAMP] = 0;
-	struct source_reader r = source_open(w->capture->job, f, &e->numbers[ENTRY_STAMP]);
+	struct volume_reader r = volume_reader_open(w->capture->job, f, &e->numbers[ENTRY_STAMP]);
 
 	w->scan->work++;
 	buf_reset(&w->data);
 	if (w->pool >= 0) {
-		shadow_pool_file(w->capture, w->pool, &r, e, &w->data);
+		staging_pool_file(w->capture, w->pool, &r, e, &w->data);
 	} else {
-		for (struct slice b = source_next(&r); b.len && !w->data.failed;
-		     b = source_next(&r))
+		for (struct slice b = volume_reader_next(&r); b.len && !w->data.failed;
+		     b = volume_reader_next(&r))
 			capture_block(w, b, old_hashes);
 	}
 	if (r.done != *size && w->capture->job->is_frozen)
@@ -162,7 +162,7 @@ static void check_manifest_limits(const struct walk *w)
 		job_fail(ERR_LIMIT, MANIFEST_TOO_LARGE);
 }
 
-/* Takes fd. known: the base's entry if that has the folder's names, else LOOKUP_NONE. */
+/* Takes fd. known: the base's entry if that has the folder's names, else HASH_INDEX_NONE. */
 static void enter_folder(struct walk *w, int fd, dev_t device, const char *name, uint32_t known)
 {
 	struct level *l = &w->levels[w->depth];
@@ -173,14 +173,15 @@ static void enter_folder(struct walk *w, int fd, dev_t device, const char *name,
 		.fd = fd,
 		.device = device,
 		.path_length = w->depth ? l[-1].path_length + 1 + strlen(name) : 0,
-		.is_in_memory = source_is_in_memory(fd),
+		.is_in_memory = volume_reader_is_in_memory(fd),
 	};
 	w->depth++;
-	if (known != LOOKUP_NONE) {
+	if (known != HASH_INDEX_NONE) {
 		l->next = known + 1;
 		l->end = w->scan->base->nodes[known].end;
 		l->has_moved =
-			outline_entry(w->scan->base, known).numbers[ENTRY_DEPTH] + 1 != w->depth;
+			manifest_index_entry(w->scan->base, known).numbers[ENTRY_DEPTH] + 1 !=
+			w->depth;
 		return;
 	}
 	l->names = dir_open_at(fd, ".");
@@ -202,36 +203,36 @@ static void capture_entry(struct walk *w, int fd, const char *name)
 {
 	struct scan *s = w->scan;
 	struct manifest_entry old = { 0 };
-	struct source_file f = { .fd = fd, .depth = w->depth };
+	struct volume_file f = { .fd = fd, .depth = w->depth };
 
 	job_check(fstat(fd, &f.st), name);
 	if (!w->depth) {
-		source_check_top(name, &f.st);
+		volume_reader_check_top(name, &f.st);
 		w->device = f.st.st_dev;
-		w->is_file_in_memory = S_ISREG(f.st.st_mode) && source_is_in_memory(fd);
+		w->is_file_in_memory = S_ISREG(f.st.st_mode) && volume_reader_is_in_memory(fd);
 	}
 	f.volume_device = w->device;
 	f.is_in_memory = is_entry_in_memory(w);
 	(void)snprintf(f.name, sizeof(f.name), "%s", name);
-	struct manifest_entry e = source_describe(w->capture->job, &f);
-	uint32_t known = outline_find(s->base, w->volume, e.numbers[ENTRY_INODE], &old);
+	struct manifest_entry e = volume_reader_describe(w->capture->job, &f);
+	uint32_t known = manifest_index_find(s->base, w->volume, e.numbers[ENTRY_INODE], &old);
 	int is_current = is_entry_current(w, &old, &f.st);
 
 	s->is_unsettled |= !e.numbers[ENTRY_STAMP];
 	if (is_current && s->kind != SCAN_FIRST)
 		e.attributes = old.attributes;
 	else if (s->kind != SCAN_MEASURE)
-		source_complete(w->capture->job, &f, &e);
+		volume_reader_complete(w->capture->job, &f, &e);
 	if (is_current)
 		e.data = old.data;
 	else if (S_ISREG(f.st.st_mode))
 		capture_file(w, &f, &old, &e);
 	if (manifest_keeps(f.st.st_mode))
-		links_add_entry(&s->out, &w->firsts, &e);
+		hard_links_add_entry(&s->out, &w->firsts, &e);
 	check_manifest_limits(w);
 	if (S_ISDIR(f.st.st_mode))
 		enter_folder(w, fd, f.st.st_dev, name,
-			     is_current && s->kind > SCAN_FIRST ? known : LOOKUP_NONE);
+			     is_current && s->kind > SCAN_FIRST ? known : HASH_INDEX_NONE);
 	else
 		close(fd);
 }
@@ -242,7 +243,7 @@ static void assume_tree(struct walk *w, uint32_t known)
 	struct span span = { .from = s->out.len };
 	struct span last = { 0 };
 
-	manifest_append(&s->out, outline_tree(s->base, known));
+	manifest_append(&s->out, manifest_index_tree(s->base, known));
 	span.to = s->out.len;
 	if (s->assumed.len)
 		memcpy(&last, s->assumed.data + s->assumed.len - sizeof(last), sizeof(last));
@@ -264,22 +265,22 @@ static int is_assumed_entry(const struct walk *w, uint32_t known)
 static int keep_hidden_tree(struct walk *w, int fd, const char *file, const char *name,
 			    uint32_t known)
 {
-	const struct guest *g = guests_find(w->capture->job, fd, file);
+	const struct container_mount *g = container_mounts_find(w->capture->job, fd, file);
 	struct manifest_entry e = { 0 };
 
 	if (!g)
 		return 0;
-	if (known != LOOKUP_NONE)
-		e = outline_entry(w->scan->base, known);
+	if (known != HASH_INDEX_NONE)
+		e = manifest_index_entry(w->scan->base, known);
 	if (e.numbers[ENTRY_DEPTH] == w->depth && slice_is(e.name, name)) {
-		manifest_append(&w->scan->out, outline_tree(w->scan->base, known));
+		manifest_append(&w->scan->out, manifest_index_tree(w->scan->base, known));
 	} else {
-		const struct source_file f = {
+		const struct volume_file f = {
 			.st = { .st_mode = S_IFDIR | g->mode, .st_uid = g->uid, .st_gid = g->gid },
 			.depth = w->depth,
 		};
 
-		e = source_describe(w->capture->job, &f);
+		e = volume_reader_describe(w->capture->job, &f);
 		e.name = slice_of(name);
 		manifest_add(&w->scan->out, &e);
 	}
@@ -288,7 +289,7 @@ static int keep_hidden_tree(struct walk *w, int fd, const char *file, const char
 }
 
 /* Adds a name of the open folder. known: the entry that the base probably has for it, or
- * LOOKUP_NONE; old: its content, or NULL. */
+ * HASH_INDEX_NONE; old: its content, or NULL. */
 static void visit_name(struct walk *w, const char *name, uint32_t known, struct manifest_entry *old)
 {
 	const struct level *l = &w->levels[w->depth - 1];
@@ -298,7 +299,7 @@ static void visit_name(struct walk *w, const char *name, uint32_t known, struct 
 	struct stat st;
 	int fd;
 
-	if (l->path_length + 1 + strlen(name) > SOURCE_PATH_MAX)
+	if (l->path_length + 1 + strlen(name) > VOLUME_READER_PATH_MAX)
 		job_fail(ERR_LIMIT, "a path is too long");
 	if (keep_hidden_tree(w, l->fd, name, name, known))
 		return;
@@ -306,7 +307,7 @@ static void visit_name(struct walk *w, const char *name, uint32_t known, struct 
 	    fstatat(l->fd, name, &st, AT_SYMLINK_NOFOLLOW) == 0 && is_entry_current(w, old, &st)) {
 		old->name = slice_of(name);
 		old->numbers[ENTRY_DEPTH] = w->depth;
-		links_add_entry(&w->scan->out, &w->firsts, old);
+		hard_links_add_entry(&w->scan->out, &w->firsts, old);
 		check_manifest_limits(w);
 		return;
 	}
@@ -330,13 +331,13 @@ static void step_by_base(struct walk *w, struct level *l)
 
 	l->next = w->scan->base->nodes[known].end;
 	if (w->store && w->depth == 1 &&
-	    slice_is(outline_entry(w->scan->base, known).name, TRACKED_IN_COPY))
+	    slice_is(manifest_index_entry(w->scan->base, known).name, TRACKED_IN_COPY))
 		return; /* capture_tree has added it */
 	if (!l->has_moved && is_assumed_entry(w, known)) {
 		assume_tree(w, known);
 		return;
 	}
-	old = outline_entry(w->scan->base, known);
+	old = manifest_index_entry(w->scan->base, known);
 	copy_entry_name(&old, name);
 	visit_name(w, name, known, &old);
 }
@@ -345,9 +346,9 @@ static void step_by_listing(struct walk *w, const struct dir *found)
 {
 	uint64_t inode = manifest_inode(w->device, w->levels[w->depth - 1].device, found->inode);
 	struct manifest_entry old;
-	uint32_t known = outline_find(w->scan->base, w->volume, inode, &old);
+	uint32_t known = manifest_index_find(w->scan->base, w->volume, inode, &old);
 
-	if (known == LOOKUP_NONE)
+	if (known == HASH_INDEX_NONE)
 		visit_name(w, found->name, known, NULL);
 	else if (is_assumed_entry(w, known) && old.numbers[ENTRY_DEPTH] == w->depth &&
 		 slice_is(old.name, found->name))
@@ -358,12 +359,12 @@ static void step_by_listing(struct walk *w, const struct dir *found)
 
 static void capture_tree(struct walk *w, const char *name, const char *root)
 {
-	w->pool = shadow_pool(w->capture, slice_of(name));
-	w->volume = outline_volume(w->scan->base, name);
+	w->pool = staging_pool(w->capture, slice_of(name));
+	w->volume = manifest_index_volume(w->scan->base, name);
 	if (keep_hidden_tree(w, AT_FDCWD, root, name, w->volume))
 		return;
 	capture_entry(w, job_check(open(root, O_PATH | O_CLOEXEC), root), name);
-	w->store = w->depth ? source_find_store(w->capture->job, name) : NULL;
+	w->store = w->depth ? volume_reader_find_store(w->capture->job, name) : NULL;
 	if (w->store)
 		capture_entry(w, job_check(open(w->store, O_PATH | O_CLOEXEC), w->store),
 			      TRACKED_IN_COPY);
@@ -377,7 +378,7 @@ static void capture_tree(struct walk *w, const char *name, const char *root)
 		else
 			leave_folder(w, root);
 	}
-	ledger_done(&w->firsts);
+	append_map_done(&w->firsts);
 }
 
 void scan_init(struct blocks *blocks, struct scan *s)
@@ -404,7 +405,7 @@ void scan_run(struct capture *capture, struct scan *s)
 			capture_tree(w, names->items[i], s->roots[i]);
 	}
 	buf_done(&w->data);
-	lookup_done(&w->counted);
+	hash_index_done(&w->counted);
 	mem_free(w);
 }
 
@@ -419,7 +420,7 @@ static int open_volume_root(struct job *job, const struct scan *s, const char *n
 	for (uint32_t i = 0; i < names->count; i++) {
 		if (!s->roots[i] || strcmp(names->items[i], name) != 0)
 			continue;
-		if (guests_find(job, AT_FDCWD, s->roots[i]))
+		if (container_mounts_find(job, AT_FDCWD, s->roots[i]))
 			return HIDDEN_FD;
 		return open(s->roots[i], O_PATH | O_DIRECTORY | O_CLOEXEC);
 	}
@@ -457,7 +458,7 @@ uint32_t scan_doubts(struct job *job, struct scan *s)
 		if (!depth) {
 			folders[depth++] = open_volume_root(job, s, name);
 			device = folders[0] >= 0 && fstat(folders[0], &st) == 0 ? st.st_dev : 0;
-			store = source_find_store(job, name);
+			store = volume_reader_find_store(job, name);
 			continue;
 		}
 		if (store && depth == 1 && strcmp(name, TRACKED_IN_COPY) == 0) {
@@ -465,7 +466,7 @@ uint32_t scan_doubts(struct job *job, struct scan *s)
 			continue;
 		}
 		fd = folders[depth - 1];
-		if (fd >= 0 && guests_find(job, fd, name))
+		if (fd >= 0 && container_mounts_find(job, fd, name))
 			fd = HIDDEN_FD;
 		if (at >= span.from && fd != HIDDEN_FD)
 			doubts += fd < 0 || fstatat(fd, name, &st, AT_SYMLINK_NOFOLLOW) < 0 ||

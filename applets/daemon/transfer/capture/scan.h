@@ -6,7 +6,7 @@
  */
 #ifndef SB_APPLETS_TRANSFER_SCAN_H
 #define SB_APPLETS_TRANSFER_SCAN_H
-#include "applets/daemon/transfer/format/outline.h"
+#include "applets/daemon/transfer/manifest/manifest_index.h"
 
 struct blocks;
 struct capture;
@@ -24,7 +24,7 @@ enum scan_kind {
 struct scan {
 	enum scan_kind kind;
 	const char *const *roots; /* of the order's volumes; NULL: the engine lacks that one */
-	const struct outline *base; /* the earlier manifest */
+	const struct manifest_index *base; /* the earlier manifest */
 	uint64_t room_bytes;
 	struct buf out; /* the new manifest, which the caller frees */
 	uint64_t needed_bytes; /* the result of SCAN_MEASURE */

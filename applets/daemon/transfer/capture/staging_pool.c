@@ -1,5 +1,5 @@
-/* Implements shadow_pool.h. */
-#include "applets/daemon/transfer/capture/shadow_pool.h"
+/* Implements staging_pool.h. */
+#include "applets/daemon/transfer/capture/staging_pool.h"
 #include <fcntl.h>
 #include <stdio.h>
 #include <sys/ioctl.h>
@@ -13,11 +13,11 @@
 
 enum { MEGABYTE = 1000000, XATTR_NAMES_MAX = 64 << 10 };
 
-int shadow_pool(struct capture *capture, struct slice volume)
+int staging_pool(struct capture *capture, struct slice volume)
 {
-	for (uint32_t i = 0; i < capture->shadow_count; i++) {
+	for (uint32_t i = 0; i < capture->staging_count; i++) {
 		if (slice_is(volume, capture->job->order.what->volumes.items[i]))
-			return capture->shadows[i].pool;
+			return capture->stagings[i].pool;
 	}
 	return -1;
 }
@@ -30,38 +30,38 @@ static const char *name_in_pool(const struct manifest_entry *e)
 	return name;
 }
 
-static void require_shadow_room(struct capture *capture, int fd)
+static void require_staging_room(struct capture *capture, int fd)
 {
 	if (room_left(capture->job, fd))
 		return;
 	freezer_release(capture);
 	alarm(0);
-	for (uint32_t i = 0; i < capture->shadow_count; i++)
-		job_remove_tree(capture->shadows[i].folder);
+	for (uint32_t i = 0; i < capture->staging_count; i++)
+		job_remove_tree(capture->stagings[i].folder);
 	job_fail(ERR_FULL, "the node's disk is too full for the files of one moment: make room, or "
 			   "give the service the label swarmbox.backup=live");
 }
 
 /* Writes only the blocks that differ: the task may be frozen. */
-static void update_pool_file(struct capture *capture, int fd, struct source_reader *r,
+static void update_pool_file(struct capture *capture, int fd, struct volume_reader *r,
 			     uint64_t had_bytes)
 {
 	static char present[MANIFEST_BLOCK];
 	static uint64_t read_bytes;
 	struct errmsg progress;
 
-	for (struct slice b = source_next(r); b.len; b = source_next(r)) {
+	for (struct slice b = volume_reader_next(r); b.len; b = volume_reader_next(r)) {
 		off_t at = (off_t)(r->done - b.len);
 
 		read_bytes += b.len;
 		errmsg_set(&progress, 0, "%ju MB captured", read_bytes / MEGABYTE);
 		job_progress(capture->job, progress.text);
-		if ((uint64_t)at >= had_bytes ? b.data == source_zeros().data :
+		if ((uint64_t)at >= had_bytes ? b.data == volume_reader_zeros().data :
 						pread(fd, present, b.len, at) == (ssize_t)b.len &&
 							slice_same(present, b.data, b.len))
 			continue;
 		if (at)
-			require_shadow_room(capture, fd);
+			require_staging_room(capture, fd);
 		for (int n; b.len; b = slice_skip(b, (size_t)n), at += n)
 			n = job_check(pwrite(fd, b.data, b.len, at), "write");
 	}
@@ -69,14 +69,14 @@ static void update_pool_file(struct capture *capture, int fd, struct source_read
 		job_check(ftruncate(fd, (off_t)r->done), "write");
 }
 
-void shadow_pool_file(struct capture *capture, int pool, struct source_reader *r,
-		      const struct manifest_entry *e, struct buf *data)
+void staging_pool_file(struct capture *capture, int pool, struct volume_reader *r,
+		       const struct manifest_entry *e, struct buf *data)
 {
 	static char names[XATTR_NAMES_MAX];
-	const struct source_file *f = r->file;
+	const struct volume_file *f = r->file;
 	char version[SHA256_LEN] = "";
 
-	require_shadow_room(capture, pool);
+	require_staging_room(capture, pool);
 	const int fd = job_check(openat(pool, name_in_pool(e), O_RDWR | O_CREAT, 0600), f->name);
 	const ssize_t length =
 		flistxattr(fd, NULL, 0) > 0 ? flistxattr(fd, names, sizeof(names)) : 0;
@@ -87,7 +87,7 @@ void shadow_pool_file(struct capture *capture, int pool, struct source_reader *r
 	}
 	if (lseek(fd, 0, SEEK_END) > f->st.st_size) /* a reflink shortens no file */
 		job_check(ftruncate(fd, f->st.st_size), f->name);
-	if (ioctl(fd, SHADOW_POOL_REFLINK, r->fd) == 0)
+	if (ioctl(fd, STAGING_POOL_REFLINK, r->fd) == 0)
 		close(r->fd);
 	else
 		update_pool_file(capture, fd, r, (uint64_t)lseek(fd, 0, SEEK_END));
@@ -98,7 +98,7 @@ void shadow_pool_file(struct capture *capture, int pool, struct source_reader *r
 		manifest_append(data, (struct slice){ version, sizeof(version) });
 }
 
-void shadow_pool_link(int pool, const struct manifest_entry *e, const char *path)
+void staging_pool_link(int pool, const struct manifest_entry *e, const char *path)
 {
 	job_check(linkat(pool, name_in_pool(e), AT_FDCWD, path, 0), path);
 }

@@ -1,5 +1,5 @@
-/* Implements source.h, and capture_keeps of capture.h. */
-#include "applets/daemon/transfer/capture/source.h"
+/* Implements volume_reader.h, and capture_keeps of capture.h. */
+#include "applets/daemon/transfer/capture/volume_reader.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -30,10 +30,10 @@ int capture_keeps(const char *attribute)
 	       strcmp(attribute, CAPTURE_CAPABILITY) == 0;
 }
 
-const char *source_find_store(struct job *job, const char *volume)
+const char *volume_reader_find_store(struct job *job, const char *volume)
 {
 	const struct transfer *x = job->order.what;
-	const char *store = tracked_store(&job->arena, volume);
+	const char *store = tracked_object_store(&job->arena, volume);
 	struct stat st;
 
 	if (!store || x->action != TRANSFER_SEND ||
@@ -43,13 +43,13 @@ const char *source_find_store(struct job *job, const char *volume)
 	return lstat(store, &st) == 0 && S_ISDIR(st.st_mode) ? store : NULL;
 }
 
-void source_check_top(const char *volume, const struct stat *st)
+void volume_reader_check_top(const char *volume, const struct stat *st)
 {
 	if (!S_ISDIR(st->st_mode) && !(S_ISREG(st->st_mode) && *volume == '/'))
 		job_fail(ERR_IO, "%s: %s", volume, strerror(ENOTDIR));
 }
 
-int source_is_in_memory(int fd)
+int volume_reader_is_in_memory(int fd)
 {
 	struct statfs disk;
 
@@ -57,16 +57,16 @@ int source_is_in_memory(int fd)
 	return (uint32_t)disk.f_type == TMPFS_MAGIC || (uint32_t)disk.f_type == RAMFS_MAGIC;
 }
 
-int64_t source_ctime_ns(const struct stat *st)
+int64_t volume_reader_ctime_ns(const struct stat *st)
 {
 	return st->st_ctim.tv_sec * SECOND_NS + st->st_ctim.tv_nsec;
 }
 
-struct manifest_entry source_describe(struct job *job, const struct source_file *f)
+struct manifest_entry volume_reader_describe(struct job *job, const struct volume_file *f)
 {
 	const struct stat *st = &f->st;
 	const struct owners *owners = &job->owners;
-	int is_settled = imaxabs(clock_wall_ns() - source_ctime_ns(st)) > SETTLED_NS;
+	int is_settled = imaxabs(clock_wall_ns() - volume_reader_ctime_ns(st)) > SETTLED_NS;
 
 	return (struct manifest_entry){
 		.name = slice_of(f->name),
@@ -76,11 +76,11 @@ struct manifest_entry source_describe(struct job *job, const struct source_file 
 			     (uint64_t)st->st_mtim.tv_sec, (uint64_t)st->st_mtim.tv_nsec,
 			     (uint64_t)st->st_size, st->st_nlink,
 			     manifest_inode(f->volume_device, st->st_dev, st->st_ino),
-			     is_settled ? (uint64_t)source_ctime_ns(st) : 0 },
+			     is_settled ? (uint64_t)volume_reader_ctime_ns(st) : 0 },
 	};
 }
 
-static const char *path_of_source(const struct source_file *f)
+static const char *path_of_source(const struct volume_file *f)
 {
 	static char path[32];
 
@@ -88,7 +88,7 @@ static const char *path_of_source(const struct source_file *f)
 	return path;
 }
 
-void source_complete(struct job *job, const struct source_file *f, struct manifest_entry *e)
+void volume_reader_complete(struct job *job, const struct volume_file *f, struct manifest_entry *e)
 {
 	static char names[ATTRIBUTE_MAX], value[ATTRIBUTE_MAX];
 	static struct buf attributes;
@@ -125,7 +125,7 @@ void source_complete(struct job *job, const struct source_file *f, struct manife
  * A write through mmap alters it only if the page was clean, so the pages are written back first.
  * A write(2) alters it at its beginning, and may last long; SEEK_DATA waits for the inode's lock.
  */
-static int earn_stamp(struct job *job, int fd, const struct source_file *f)
+static int earn_stamp(struct job *job, int fd, const struct volume_file *f)
 {
 	static int64_t synced_ns; /* when the last sync of that file system began; 0: never */
 	static dev_t synced_device;
@@ -137,7 +137,7 @@ static int earn_stamp(struct job *job, int fd, const struct source_file *f)
 		return 1;
 	(void)lseek(fd, 0, SEEK_DATA); /* the position does not matter */
 	if (synced_ns && synced_device == f->st.st_dev &&
-	    source_ctime_ns(&f->st) < synced_ns - SETTLED_NS)
+	    volume_reader_ctime_ns(&f->st) < synced_ns - SETTLED_NS)
 		return 1;
 	if (++sync_count % SINGLE_SYNCS == 0) {
 		int64_t began_ns = clock_wall_ns();
@@ -148,23 +148,24 @@ static int earn_stamp(struct job *job, int fd, const struct source_file *f)
 	return fdatasync(fd) == 0;
 }
 
-struct source_reader source_open(struct job *job, const struct source_file *f, uint64_t *stamp)
+struct volume_reader volume_reader_open(struct job *job, const struct volume_file *f,
+					uint64_t *stamp)
 {
 	int fd = job_check(open(path_of_source(f), O_RDONLY | O_NONBLOCK | O_CLOEXEC), f->name);
 
 	if (*stamp && !earn_stamp(job, fd, f))
 		*stamp = 0;
-	return (struct source_reader){ .file = f, .fd = fd };
+	return (struct volume_reader){ .file = f, .fd = fd };
 }
 
-struct slice source_zeros(void)
+struct slice volume_reader_zeros(void)
 {
 	static char zeros[MANIFEST_BLOCK]; /* as a constant, it would take room in the binary */
 
 	return (struct slice){ zeros, MANIFEST_BLOCK };
 }
 
-static int is_in_hole(struct source_reader *r)
+static int is_in_hole(struct volume_reader *r)
 {
 	if (r->is_after_zeros && r->hole_end <= r->done) {
 		off_t data = lseek(r->fd, (off_t)r->done, SEEK_DATA);
@@ -176,19 +177,19 @@ static int is_in_hole(struct source_reader *r)
 	return r->done + MANIFEST_BLOCK <= r->hole_end;
 }
 
-struct slice source_next(struct source_reader *r)
+struct slice volume_reader_next(struct volume_reader *r)
 {
 	static char bytes[MANIFEST_BLOCK];
 	struct slice block = { bytes, 0 };
 	int has_more = r->done < (uint64_t)r->file->st.st_size && r->done % MANIFEST_BLOCK == 0;
 
 	if (has_more && is_in_hole(r)) {
-		block = source_zeros();
+		block = volume_reader_zeros();
 	} else if (has_more) {
 		block.len = (size_t)job_check(pread(r->fd, bytes, sizeof(bytes), (off_t)r->done),
 					      r->file->name);
-		r->is_after_zeros = slice_equal(block, source_zeros());
-		block = r->is_after_zeros ? source_zeros() : block;
+		r->is_after_zeros = slice_equal(block, volume_reader_zeros());
+		block = r->is_after_zeros ? volume_reader_zeros() : block;
 	}
 	if (!block.len)
 		close(r->fd);
@@ -202,20 +203,20 @@ struct source_visitor {
 	struct job *job;
 	const char *volume;
 	size_t root_length;
-	void (*visit)(void *context, const struct source_file *f);
+	void (*visit)(void *context, const struct volume_file *f);
 	void *context;
-	struct source_file file;
+	struct volume_file file;
 	int is_in_memory[MANIFEST_DEPTH_MAX + 1]; /* of the entries at each depth */
 };
 
 static int visit_source(void *context, const struct dir_entry *e)
 {
 	struct source_visitor *v = context;
-	struct source_file *f = &v->file;
+	struct volume_file *f = &v->file;
 
 	if (e->error == ENOENT && e->depth)
 		return 0;
-	const struct guest *g = guests_find(v->job, e->folder_fd, e->name);
+	const struct container_mount *g = container_mounts_find(v->job, e->folder_fd, e->name);
 
 	if (g && !e->depth)
 		job_fail(ERR_UNSUPPORTED, "a container's mount hides %s: unmount it first",
@@ -225,15 +226,15 @@ static int visit_source(void *context, const struct dir_entry *e)
 	if (g)
 		return DIR_SKIP;
 	job_check_entry(e);
-	if (strlen(e->path + v->root_length) > SOURCE_PATH_MAX)
+	if (strlen(e->path + v->root_length) > VOLUME_READER_PATH_MAX)
 		job_fail(ERR_LIMIT, "a path is too long");
 	if (S_ISDIR(e->st.st_mode)) {
 		if (e->depth == MANIFEST_DEPTH_MAX)
 			job_fail(ERR_LIMIT, "%s: the folders are too deep", e->name);
-		v->is_in_memory[e->depth + 1] = source_is_in_memory(e->fd);
+		v->is_in_memory[e->depth + 1] = volume_reader_is_in_memory(e->fd);
 	} else if (!e->depth) {
-		source_check_top(v->volume, &e->st);
-		v->is_in_memory[0] = source_is_in_memory(e->fd);
+		volume_reader_check_top(v->volume, &e->st);
+		v->is_in_memory[0] = volume_reader_is_in_memory(e->fd);
 	}
 	if (!e->depth)
 		f->volume_device = e->st.st_dev;
@@ -249,8 +250,8 @@ static int visit_source(void *context, const struct dir_entry *e)
 	return 0;
 }
 
-void source_walk(struct job *job, const char *volume, const char *root,
-		 void (*visit)(void *context, const struct source_file *f), void *context)
+void volume_reader_walk(struct job *job, const char *volume, const char *root,
+			void (*visit)(void *context, const struct volume_file *f), void *context)
 {
 	struct source_visitor v = { job, volume, strlen(root), visit, .context = context };
 

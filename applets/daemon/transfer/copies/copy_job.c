@@ -1,17 +1,17 @@
 /*
- * Sends a copy from a slot's folder to that of another node. Implements copy.h, but for moves.
+ * Sends a copy from a slot's folder to that of another node. Implements copy_job.h, but for moves.
  *
  *	receiver	the hash of its manifest
  *	sender		the new manifest; empty if it is the same
  *	receiver	the hashes of the blocks that it lacks
  *	sender		each of these blocks
  */
-#include "applets/daemon/transfer/copies/copy.h"
+#include "applets/daemon/transfer/copies/copy_job.h"
 #include <sys/stat.h>
 #include "applets/daemon/transfer/capture/capture.h"
-#include "applets/daemon/transfer/copies/steps.h"
-#include "applets/daemon/transfer/format/ledger.h"
-#include "applets/daemon/transfer/peer/peer.h"
+#include "applets/daemon/transfer/copies/copy_steps.h"
+#include "applets/daemon/transfer/manifest/append_map.h"
+#include "applets/daemon/transfer/job/peer.h"
 #include "applets/daemon/transfer/restore/restore.h"
 #include "applets/daemon/transfer/rights.h"
 #include "base/bytes.h"
@@ -27,11 +27,11 @@ static struct slice hash_of_manifest(struct slice manifest)
 	return (struct slice){ hash, SHA256_LEN };
 }
 
-void copy_pass(struct copy_job *copy, struct slice manifest)
+void copy_job_pass(struct copy_job *copy, struct slice manifest)
 {
 	const struct slice known = peer_receive(copy->peer, SHA256_LEN);
 
-	steps_send(copy);
+	copy_steps_send(copy);
 	peer_send(copy->peer,
 		  slice_equal(known, hash_of_manifest(manifest)) ? SLICE("") : manifest);
 	struct slice wanted = peer_receive(copy->peer, manifest.len);
@@ -41,7 +41,7 @@ void copy_pass(struct copy_job *copy, struct slice manifest)
 			copy->peer, blocks_read(copy->blocks, wanted.data));
 }
 
-void copy_send(struct copy_job *copy)
+void copy_job_send(struct copy_job *copy)
 {
 	struct job *job = copy->job;
 	const struct transfer *x = job->order.what;
@@ -52,26 +52,26 @@ void copy_send(struct copy_job *copy)
 	manifest = blocks_open(copy->blocks);
 	job_volumes_find(copy->volumes);
 	rights_capture(copy->volumes);
-	steps_meet(copy);
+	copy_steps_meet(copy);
 	blocks_refuse_older(copy->blocks, x->generation);
-	steps_check(copy);
+	copy_steps_check(copy);
 	/* Then the engine has an empty volume in its place, which must not replace the copies. The
 	 * leader will restore that volume. */
 	if (unpack_is_needed(copy->volumes, manifest))
 		job_fail(ERR_NO_VOLUME, "the engine has lost a volume that the last copy has");
 	blocks_sweep(copy->blocks, manifest); /* of a capture that was killed */
 	manifest = capture_volumes(copy->capture, manifest);
-	steps_advance(copy);
+	copy_steps_advance(copy);
 	blocks_commit(copy->blocks, manifest);
 	rights_move_blocks(job);
-	copy_pass(copy, manifest);
+	copy_job_pass(copy, manifest);
 }
 
 /* Lists the blocks that are not stored, and returns the room that they need. */
 static uint64_t list_wanted(struct copy_job *copy, struct slice manifest, struct buf *wanted)
 {
 	struct manifest_reader r = blocks_reader(manifest);
-	struct ledger listed = { 0 };
+	struct append_map listed = { 0 };
 	struct manifest_entry e;
 	uint64_t bytes = 0;
 
@@ -81,13 +81,14 @@ static uint64_t list_wanted(struct copy_job *copy, struct slice manifest, struct
 		while (S_ISREG(e.numbers[ENTRY_MODE]) && e.data.len) {
 			const struct slice hash = { blocks_next_hash(&e.data), SHA256_LEN };
 
-			if (blocks_have(copy->blocks, hash) || ledger_add(&listed, hash)->number++)
+			if (blocks_have(copy->blocks, hash) ||
+			    append_map_add(&listed, hash)->number++)
 				continue;
 			buf_add_slice(wanted, hash);
 			bytes += !e.data.len && tail_bytes ? tail_bytes : MANIFEST_BLOCK;
 		}
 	}
-	ledger_done(&listed);
+	append_map_done(&listed);
 	return bytes;
 }
 
@@ -111,26 +112,26 @@ static unsigned scrub_blocks(struct copy_job *copy, struct slice manifest, size_
 	return count;
 }
 
-struct slice copy_begin_fetch(struct copy_job *copy)
+struct slice copy_job_begin_fetch(struct copy_job *copy)
 {
 	blocks_enter(copy->blocks);
 	peer_connect(copy->peer);
 	rights_move_blocks(copy->job);
-	steps_meet(copy);
+	copy_steps_meet(copy);
 	const struct slice manifest = blocks_open(copy->blocks);
 
 	blocks_refuse_older(copy->blocks, copy->job->order.what->generation);
 	return manifest;
 }
 
-void copy_fetch(struct copy_job *copy)
+void copy_job_fetch(struct copy_job *copy)
 {
-	const struct slice old = copy_begin_fetch(copy);
+	const struct slice old = copy_job_begin_fetch(copy);
 	struct buf wanted;
 	size_t from;
 
 	peer_send(copy->peer, hash_of_manifest(old));
-	steps_receive(copy);
+	copy_steps_receive(copy);
 	struct slice manifest = peer_receive(copy->peer, MANIFEST_MAX);
 	struct buf message = copy->peer->message;
 
@@ -148,7 +149,7 @@ void copy_fetch(struct copy_job *copy)
 	peer_send(copy->peer, buf_slice(&wanted));
 	blocks_receive(copy->peer, copy->blocks, buf_slice(&wanted));
 	buf_done(&wanted);
-	steps_commit(copy);
+	copy_steps_commit(copy);
 	blocks_commit(copy->blocks, manifest);
 	buf_done(&message);
 }

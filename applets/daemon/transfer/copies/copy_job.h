@@ -1,4 +1,4 @@
-/* copy.h - sends a slot's volumes to another node's block store. I/O; an error ends the job.
+/* copy_job.h - sends a slot's volumes to another node's block store. I/O; an error ends the job.
  *
  * The receiver may have most of the data, so it names the blocks that it lacks. A copy is captured
  * first, and then sent; a move streams from the volumes, so its source needs no room. Calls
@@ -6,8 +6,8 @@
  *
  * docs/reference/volumes.md has the rules that users see.
  */
-#ifndef SB_APPLETS_TRANSFER_COPY_H
-#define SB_APPLETS_TRANSFER_COPY_H
+#ifndef SB_APPLETS_DAEMON_TRANSFER_COPIES_COPY_JOB_H
+#define SB_APPLETS_DAEMON_TRANSFER_COPIES_COPY_JOB_H
 #include <stdint.h>
 #include "base/slice.h"
 
@@ -15,12 +15,12 @@ struct blocks;
 struct capture;
 struct job;
 struct job_volumes;
-struct peer;
+struct peer_connection;
 
 /* The caller zeroes it, and sets the pointers. */
 struct copy_job {
 	struct job *job;
-	struct peer *peer;
+	struct peer_connection *peer;
 	struct job_volumes *volumes;
 	struct blocks *blocks;
 	struct capture *capture;
@@ -29,13 +29,13 @@ struct copy_job {
 };
 
 /* Carry out TRANSFER_SEND and TRANSFER_FETCH of volumes, without and with is_move. */
-void copy_send(struct copy_job *copy);
-void copy_fetch(struct copy_job *copy);
-void move_send(struct copy_job *copy);
-void move_fetch(struct copy_job *copy);
+void copy_job_send(struct copy_job *copy);
+void copy_job_fetch(struct copy_job *copy);
+void move_job_send(struct copy_job *copy);
+void move_job_fetch(struct copy_job *copy);
 
-/* The last part of copy_send: gives the receiver what it lacks of that stored copy. */
-void copy_pass(struct copy_job *copy, struct slice manifest);
+/* The last part of copy_job_send: gives the receiver what it lacks of that stored copy. */
+void copy_job_pass(struct copy_job *copy, struct slice manifest);
 /* For a receiver: blocks_enter and blocks_open, with its connection and its rights. */
-struct slice copy_begin_fetch(struct copy_job *copy);
+struct slice copy_job_begin_fetch(struct copy_job *copy);
 #endif

@@ -1,13 +1,13 @@
-/* Implements steps.h. */
-#include "applets/daemon/transfer/copies/steps.h"
-#include "applets/daemon/transfer/job/stored.h"
-#include "applets/daemon/transfer/peer/peer.h"
+/* Implements copy_steps.h. */
+#include "applets/daemon/transfer/copies/copy_steps.h"
+#include "applets/daemon/transfer/job/manifest_file.h"
+#include "applets/daemon/transfer/job/peer.h"
 #include "applets/daemon/transfer/volumes/marks.h"
-#include "applets/daemon/transfer/volumes/spare.h"
+#include "applets/daemon/transfer/volumes/replaceable.h"
 #include "base/bytes.h"
 #include "applets/lib/model/volume.h"
 
-void steps_check(struct copy_job *copy)
+void copy_steps_check(struct copy_job *copy)
 {
 	const struct transfer *x = copy->job->order.what;
 
@@ -21,7 +21,7 @@ void steps_check(struct copy_job *copy)
 	}
 }
 
-void steps_advance(struct copy_job *copy)
+void copy_steps_advance(struct copy_job *copy)
 {
 	const struct transfer *x = copy->job->order.what;
 	uint64_t highest = 0;
@@ -41,13 +41,13 @@ void steps_advance(struct copy_job *copy)
 		else if (marks_write(copy->volumes, place, lineage_copy_step(highest), &why) < 0)
 			job_fail(ERR_IO, "%s", why.text);
 		if (x->is_final && copy->volumes->items[i].is_file)
-			spare_note(copy->volumes, place, place);
+			replaceable_note(copy->volumes, place, place);
 	}
 	if (!x->is_move) /* whose source stores no copy */
-		steps_commit(copy);
+		copy_steps_commit(copy);
 }
 
-void steps_send(struct copy_job *copy)
+void copy_steps_send(struct copy_job *copy)
 {
 	char bytes[sizeof(copy->step)];
 
@@ -64,7 +64,7 @@ static uint64_t receive_step(struct copy_job *copy)
 	return bytes_get_u64(bytes.data);
 }
 
-void steps_meet(struct copy_job *copy)
+void copy_steps_meet(struct copy_job *copy)
 {
 	struct job *job = copy->job;
 	struct effect_transfer *order = &job->order;
@@ -87,7 +87,7 @@ void steps_meet(struct copy_job *copy)
 	}
 }
 
-void steps_receive(struct copy_job *copy)
+void copy_steps_receive(struct copy_job *copy)
 {
 	struct job *job = copy->job;
 
@@ -96,7 +96,7 @@ void steps_receive(struct copy_job *copy)
 				 copy->volumes->obstacle ? copy->volumes->obstacle : "");
 }
 
-void steps_commit(struct copy_job *copy)
+void copy_steps_commit(struct copy_job *copy)
 {
 	struct errmsg why;
 

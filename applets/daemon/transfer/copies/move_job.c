@@ -1,5 +1,5 @@
 /*
- * Streams volumes to their next home (offer.h). Implements the move part of copy.h.
+ * Streams volumes to their next home (move_offer.h). Implements the move part of copy_job.h.
  *
  * Easy to get wrong: while the tasks run, nothing freezes them, so the files are of different
  * moments. The target keeps that as a draft, which never replaces its copy. The final pass reads
@@ -8,10 +8,10 @@
 #include <sys/resource.h>
 #include <unistd.h>
 #include "applets/daemon/transfer/capture/capture.h"
-#include "applets/daemon/transfer/capture/source.h"
-#include "applets/daemon/transfer/copies/steps.h"
-#include "applets/daemon/transfer/format/offer.h"
-#include "applets/daemon/transfer/peer/peer.h"
+#include "applets/daemon/transfer/capture/volume_reader.h"
+#include "applets/daemon/transfer/copies/copy_steps.h"
+#include "applets/daemon/transfer/copies/move_offer.h"
+#include "applets/daemon/transfer/job/peer.h"
 #include "applets/daemon/transfer/restore/restore.h"
 #include "applets/daemon/transfer/rights.h"
 #include "base/mem.h"
@@ -28,7 +28,7 @@ enum {
 struct mover {
 	struct copy_job *copy;
 	struct buf offer;
-	struct source_file files[BATCH_MAX];
+	struct volume_file files[BATCH_MAX];
 	struct manifest_entry entries[BATCH_MAX];
 	uint32_t file_count, files_max;
 	struct slice blocks[WINDOW_BLOCKS]; /* of the offer: in `window`, or zeros */
@@ -64,11 +64,12 @@ static const char *exchange_offer(struct mover *m, uint32_t questions)
 static void exchange_when_full(struct mover *m)
 {
 	if (m->window_used >= WINDOW_BYTES || m->block_count == WINDOW_BLOCKS ||
-	    m->offer.len > OFFER_MAX / 2)
+	    m->offer.len > MOVE_OFFER_MAX / 2)
 		exchange_offer(m, 0);
 }
 
-static void add_offered_entry(struct mover *m, enum offer_kind kind, const struct manifest_entry *e)
+static void add_offered_entry(struct mover *m, enum move_offer_kind kind,
+			      const struct manifest_entry *e)
 {
 	buf_add_char(&m->offer, (char)kind);
 	manifest_add(&m->offer, e);
@@ -76,7 +77,7 @@ static void add_offered_entry(struct mover *m, enum offer_kind kind, const struc
 
 static void add_offered_block(struct mover *m, struct slice block)
 {
-	const int is_zeros = block.data == source_zeros().data;
+	const int is_zeros = block.data == volume_reader_zeros().data;
 	char hash[SHA256_LEN];
 
 	if (!is_zeros) {
@@ -85,26 +86,27 @@ static void add_offered_block(struct mover *m, struct slice block)
 		m->window_used += block.len;
 	}
 	m->blocks[m->block_count++] = block;
-	buf_add_char(&m->offer, OFFER_BLOCK);
+	buf_add_char(&m->offer, MOVE_OFFER_BLOCK);
 	buf_add(&m->offer, is_zeros ? m->zeros_hash : hash, SHA256_LEN);
 	exchange_when_full(m);
 }
 
-static void add_offered_file(struct mover *m, const struct source_file *f, struct manifest_entry e)
+static void add_offered_file(struct mover *m, const struct volume_file *f, struct manifest_entry e)
 {
 	struct job *job = m->copy->job;
 
 	if (S_ISREG(f->st.st_mode)) {
 		if (job->order.what->is_final) /* a stamp would cost a sync */
 			e.numbers[ENTRY_STAMP] = 0;
-		struct source_reader r = source_open(job, f, &e.numbers[ENTRY_STAMP]);
+		struct volume_reader r = volume_reader_open(job, f, &e.numbers[ENTRY_STAMP]);
 
-		for (struct slice block = source_next(&r); block.len; block = source_next(&r))
+		for (struct slice block = volume_reader_next(&r); block.len;
+		     block = volume_reader_next(&r))
 			add_offered_block(m, block);
 		e.numbers[ENTRY_SIZE] = r.done;
 	}
-	source_complete(job, f, &e);
-	add_offered_entry(m, OFFER_ENTRY, &e);
+	volume_reader_complete(job, f, &e);
+	add_offered_entry(m, MOVE_OFFER_ENTRY, &e);
 }
 
 static void offer_batch(struct mover *m)
@@ -114,13 +116,13 @@ static void offer_batch(struct mover *m)
 	char lacks[BATCH_MAX];
 
 	for (uint32_t i = 0; i < count; i++)
-		add_offered_entry(m, OFFER_QUESTION, &entries[i]);
+		add_offered_entry(m, MOVE_OFFER_QUESTION, &entries[i]);
 	memcpy(lacks, exchange_offer(m, count), count);
 	for (uint32_t i = 0; i < count; i++) {
 		if (lacks[i])
 			add_offered_file(m, &m->files[i], entries[i]);
 		else
-			add_offered_entry(m, OFFER_SAME, &entries[i]);
+			add_offered_entry(m, MOVE_OFFER_SAME, &entries[i]);
 		close(m->files[i].fd);
 		exchange_when_full(m);
 	}
@@ -128,12 +130,12 @@ static void offer_batch(struct mover *m)
 }
 
 /* A volume's own entry must precede the questions about its files. */
-static void add_to_batch(void *context, const struct source_file *f)
+static void add_to_batch(void *context, const struct volume_file *f)
 {
 	struct mover *m = context;
 
 	m->files[m->file_count] = *f;
-	m->entries[m->file_count] = source_describe(m->copy->job, &m->files[m->file_count]);
+	m->entries[m->file_count] = volume_reader_describe(m->copy->job, &m->files[m->file_count]);
 	if (++m->file_count >= m->files_max || !f->depth)
 		offer_batch(m);
 }
@@ -156,10 +158,10 @@ struct store_walk {
 	struct stat volume;
 };
 
-static void add_stored_file(void *context, const struct source_file *f)
+static void add_stored_file(void *context, const struct volume_file *f)
 {
 	const struct store_walk *w = context;
-	struct source_file inner = *f;
+	struct volume_file inner = *f;
 
 	inner.depth++;
 	inner.volume_device = w->volume.st_dev;
@@ -168,34 +170,34 @@ static void add_stored_file(void *context, const struct source_file *f)
 
 static void add_volume(struct job *job, const char *name, const char *root, void *sender)
 {
-	const char *store = source_find_store(job, name);
+	const char *store = volume_reader_find_store(job, name);
 	struct store_walk w = { .sender = sender };
 
-	source_walk(job, name, root, add_to_batch, sender);
+	volume_reader_walk(job, name, root, add_to_batch, sender);
 	if (store && stat(root, &w.volume) == 0)
-		source_walk(job, TRACKED_IN_COPY, store, add_stored_file, &w);
+		volume_reader_walk(job, TRACKED_IN_COPY, store, add_stored_file, &w);
 }
 
-void move_send(struct copy_job *copy)
+void move_job_send(struct copy_job *copy)
 {
 	const struct strings names = copy->job->order.what->volumes;
 	struct mover *m = mem_new(sizeof(*m));
 
 	m->copy = copy;
 	m->files_max = widest_batch();
-	buf_init(&m->offer, OFFER_MAX);
-	manifest_hash(source_zeros(), m->zeros_hash);
+	buf_init(&m->offer, MOVE_OFFER_MAX);
+	manifest_hash(volume_reader_zeros(), m->zeros_hash);
 	peer_connect_apart(copy->peer);
 	job_volumes_find(copy->volumes);
 	rights_capture(copy->volumes);
-	steps_meet(copy);
-	steps_check(copy);
+	copy_steps_meet(copy);
+	copy_steps_check(copy);
 	const char **roots = capture_roots(copy->capture);
 
 	if (copy->job->order.what->is_final)
-		steps_advance(copy);
+		copy_steps_advance(copy);
 	rights_stream(copy->volumes);
-	steps_send(copy);
+	copy_steps_send(copy);
 	for (uint32_t i = 0; i < names.count; i++) {
 		if (roots[i])
 			add_volume(copy->job, names.items[i], roots[i], m);
@@ -209,23 +211,23 @@ void move_send(struct copy_job *copy)
 	mem_free(m);
 }
 
-static void receive_offers(struct copy_job *copy, struct offer_reader *r)
+static void receive_offers(struct copy_job *copy, struct move_offer_reader *r)
 {
-	for (struct slice in = peer_receive(copy->peer, OFFER_MAX); in.len;
-	     in = peer_receive(copy->peer, OFFER_MAX)) {
-		int err = offer_take(r, in);
+	for (struct slice in = peer_receive(copy->peer, MOVE_OFFER_MAX); in.len;
+	     in = peer_receive(copy->peer, MOVE_OFFER_MAX)) {
+		int err = move_offer_take(r, in);
 
 		if (err < 0)
 			job_fail(err, err == ERR_LIMIT ? MANIFEST_TOO_LARGE : "invalid manifest");
 		peer_send(copy->peer, buf_slice(&r->answer));
 		blocks_receive(copy->peer, copy->blocks, buf_slice(&r->wanted));
 	}
-	if (!offer_is_whole(r))
+	if (!move_offer_is_whole(r))
 		job_fail(ERR_CORRUPT, "invalid manifest");
 	peer_send(copy->peer, SLICE(""));
 }
 
-/* If the move breaks, shelf.c must know whose blocks these are. */
+/* If the move breaks, stored_copies.c must know whose blocks these are. */
 static void store_empty_draft(struct copy_job *copy, const struct transfer *x)
 {
 	struct buf names;
@@ -247,29 +249,29 @@ static int has_stored_blocks(void *context, struct slice hashes)
 	return blocks_have(blocks, hashes);
 }
 
-void move_fetch(struct copy_job *copy)
+void move_job_fetch(struct copy_job *copy)
 {
 	struct job *job = copy->job;
 	const struct transfer *x = job->order.what;
-	struct outline base;
-	struct offer_reader r = { .base = &base,
-				  .has_blocks = has_stored_blocks,
-				  .context = copy->blocks };
+	struct manifest_index base;
+	struct move_offer_reader r = { .base = &base,
+				       .has_blocks = has_stored_blocks,
+				       .context = copy->blocks };
 
-	ready_note_move(job);
-	const struct slice last = copy_begin_fetch(copy);
-	struct stored draft = stored_read(job, STORED_DRAFT);
+	precopy_note_move(job);
+	const struct slice last = copy_job_begin_fetch(copy);
+	struct manifest_file draft = manifest_file_read(job, STORED_DRAFT);
 
-	if (outline_init(&base, draft.is_whole ? draft.manifest : last) < 0)
+	if (manifest_index_init(&base, draft.is_whole ? draft.manifest : last) < 0)
 		job_fail(ERR_CORRUPT, "invalid manifest");
-	steps_receive(copy);
+	copy_steps_receive(copy);
 	if (!draft.is_whole && last.len == MANIFEST_HEAD)
 		store_empty_draft(copy, x);
-	offer_init(&r, x->generation, MANIFEST_MAX);
+	move_offer_init(&r, x->generation, MANIFEST_MAX);
 	receive_offers(copy, &r);
-	outline_done(&base);
-	stored_done(&draft);
-	steps_commit(copy);
+	manifest_index_done(&base);
+	manifest_file_done(&draft);
+	copy_steps_commit(copy);
 	(x->is_final ? blocks_commit : blocks_commit_draft)(copy->blocks, buf_slice(&r.manifest));
-	offer_done(&r);
+	move_offer_done(&r);
 }

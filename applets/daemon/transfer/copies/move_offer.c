@@ -1,30 +1,30 @@
-/* Implements offer.h. */
-#include "applets/daemon/transfer/format/offer.h"
+/* Implements move_offer.h. */
+#include "applets/daemon/transfer/copies/move_offer.h"
 #include <sys/stat.h>
-#include "applets/daemon/transfer/format/links.h"
+#include "applets/daemon/transfer/manifest/hard_links.h"
 #include "base/err.h"
 
-void offer_init(struct offer_reader *r, uint64_t generation, size_t max)
+void move_offer_init(struct move_offer_reader *r, uint64_t generation, size_t max)
 {
-	r->volume = LOOKUP_NONE;
+	r->volume = HASH_INDEX_NONE;
 	buf_init(&r->manifest, max);
 	buf_init(&r->hashes, max);
-	buf_init(&r->answer, OFFER_MAX);
-	buf_init(&r->wanted, OFFER_MAX);
+	buf_init(&r->answer, MOVE_OFFER_MAX);
+	buf_init(&r->wanted, MOVE_OFFER_MAX);
 	buf_add_uint(&r->manifest, MANIFEST_HEAD, generation);
 }
 
-void offer_done(struct offer_reader *r)
+void move_offer_done(struct move_offer_reader *r)
 {
 	buf_done(&r->manifest);
 	buf_done(&r->hashes);
 	buf_done(&r->answer);
 	buf_done(&r->wanted);
-	ledger_done(&r->firsts);
+	append_map_done(&r->firsts);
 }
 
 /* Returns 1 if the base has the file as it is, and then completes the entry. */
-static int complete_from_base(struct offer_reader *r, struct manifest_entry *e)
+static int complete_from_base(struct move_offer_reader *r, struct manifest_entry *e)
 {
 	uint32_t volume = r->volume;
 	struct manifest_entry old;
@@ -32,8 +32,8 @@ static int complete_from_base(struct offer_reader *r, struct manifest_entry *e)
 	if (!S_ISREG(e->numbers[ENTRY_MODE]) || !e->numbers[ENTRY_STAMP])
 		return 0;
 	if (!e->numbers[ENTRY_DEPTH]) /* the file is a volume itself */
-		volume = outline_volume(r->base, ledger_copy(&r->firsts, e->name));
-	if (outline_find(r->base, volume, e->numbers[ENTRY_INODE], &old) == LOOKUP_NONE)
+		volume = manifest_index_volume(r->base, append_map_copy(&r->firsts, e->name));
+	if (manifest_index_find(r->base, volume, e->numbers[ENTRY_INODE], &old) == HASH_INDEX_NONE)
 		return 0;
 	old.numbers[ENTRY_DEPTH] = e->numbers[ENTRY_DEPTH];
 	if (memcmp(old.numbers, e->numbers, sizeof(old.numbers)) != 0 ||
@@ -45,7 +45,7 @@ static int complete_from_base(struct offer_reader *r, struct manifest_entry *e)
 }
 
 /* A run of equal blocks, as in a hole, travels once. */
-static int take_offered_block(struct offer_reader *r, struct slice *rest)
+static int take_offered_block(struct move_offer_reader *r, struct slice *rest)
 {
 	const struct slice hash = { rest->data, SHA256_LEN };
 
@@ -63,34 +63,34 @@ static int take_offered_block(struct offer_reader *r, struct slice *rest)
 	return r->hashes.failed;
 }
 
-static int take_offered_entry(struct offer_reader *r, int kind, struct slice *rest)
+static int take_offered_entry(struct move_offer_reader *r, int kind, struct slice *rest)
 {
 	struct manifest_entry e;
 
 	if (!manifest_cut(rest, &e))
 		return ERR_CORRUPT;
-	if (kind == OFFER_QUESTION) {
+	if (kind == MOVE_OFFER_QUESTION) {
 		buf_add_char(&r->answer, (char)!complete_from_base(r, &e));
 		return 0;
 	}
-	if (kind == OFFER_ENTRY && S_ISREG(e.numbers[ENTRY_MODE]))
+	if (kind == MOVE_OFFER_ENTRY && S_ISREG(e.numbers[ENTRY_MODE]))
 		e.data = buf_slice(&r->hashes);
-	else if (r->hashes.len || (kind == OFFER_SAME && !complete_from_base(r, &e)))
+	else if (r->hashes.len || (kind == MOVE_OFFER_SAME && !complete_from_base(r, &e)))
 		return ERR_CORRUPT;
 	if (!manifest_may_follow(&r->depth_max, &e))
 		return ERR_CORRUPT;
 	if (!e.numbers[ENTRY_DEPTH]) {
-		ledger_done(&r->firsts);
-		r->volume = outline_volume(r->base, ledger_copy(&r->firsts, e.name));
+		append_map_done(&r->firsts);
+		r->volume = manifest_index_volume(r->base, append_map_copy(&r->firsts, e.name));
 	}
-	links_add_entry(&r->manifest, &r->firsts, &e);
+	hard_links_add_entry(&r->manifest, &r->firsts, &e);
 	buf_reset(&r->hashes);
 	return r->manifest.failed;
 }
 
-int offer_take(struct offer_reader *r, struct slice offer)
+int move_offer_take(struct move_offer_reader *r, struct slice offer)
 {
-	int err = offer.len > OFFER_MAX ? ERR_CORRUPT : 0;
+	int err = offer.len > MOVE_OFFER_MAX ? ERR_CORRUPT : 0;
 
 	buf_reset(&r->answer);
 	buf_reset(&r->wanted);
@@ -98,15 +98,15 @@ int offer_take(struct offer_reader *r, struct slice offer)
 		int kind = (unsigned char)*offer.data;
 
 		offer = slice_skip(offer, 1);
-		if (kind < OFFER_QUESTION || kind > OFFER_ENTRY)
+		if (kind < MOVE_OFFER_QUESTION || kind > MOVE_OFFER_ENTRY)
 			return ERR_CORRUPT;
-		err = kind == OFFER_BLOCK ? take_offered_block(r, &offer) :
-					    take_offered_entry(r, kind, &offer);
+		err = kind == MOVE_OFFER_BLOCK ? take_offered_block(r, &offer) :
+						 take_offered_entry(r, kind, &offer);
 	}
 	return err;
 }
 
-int offer_is_whole(const struct offer_reader *r)
+int move_offer_is_whole(const struct move_offer_reader *r)
 {
 	return r->manifest.len > MANIFEST_HEAD && !r->hashes.len;
 }

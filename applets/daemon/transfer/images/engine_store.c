@@ -1,6 +1,6 @@
-/* Implements depot.h. No engine tells its free room, and only the classic store keeps everything
+/* Implements engine_store.h. No engine tells its free room, and only the classic store keeps everything
  * below DockerRootDir. */
-#include "applets/daemon/transfer/images/depot.h"
+#include "applets/daemon/transfer/images/engine_store.h"
 #include <fcntl.h>
 #include <sys/file.h>
 #include <sys/statvfs.h>
@@ -14,7 +14,7 @@
 #define CONTAINERD_SOCKET "/run/containerd/containerd.sock"
 
 enum {
-	DEPOT_MB = 1 << 20,
+	ENGINE_STORE_MB = 1 << 20,
 	CONTAINERD_CONFIG_MAX = 1 << 20,
 	ABANDON_MS = 10000, /* for the engine to refuse half an archive */
 	BLOCKS_PART = 4, /* unpacked files fill whole blocks, which adds about a quarter */
@@ -28,12 +28,13 @@ static const char *path_on_host(struct job *job, const char *path)
 }
 
 /* Opens the folder, or else `instead`. A container may have either at its own path. */
-static struct depot_disk open_depot_disk(struct job *job, const char *path, const char *instead)
+static struct engine_store_disk open_store_disk(struct job *job, const char *path,
+						const char *instead)
 {
-	struct depot_disk disk = { path, open(path_on_host(job, path), O_PATH) };
+	struct engine_store_disk disk = { path, open(path_on_host(job, path), O_PATH) };
 
 	if (disk.fd < 0)
-		disk = (struct depot_disk){ instead, open(instead, O_PATH) };
+		disk = (struct engine_store_disk){ instead, open(instead, O_PATH) };
 	return disk;
 }
 
@@ -73,17 +74,17 @@ static int has_system_containerd(struct job *job, const struct json *info)
 	return access(path_on_host(job, CONTAINERD_SOCKET), F_OK) == 0;
 }
 
-static enum depot_kind kind_of_engine(const struct json *info)
+static enum engine_store_kind kind_of_engine(const struct json *info)
 {
 	for (const struct json *e = json_first(json_get(info, "DriverStatus")); e;
 	     e = json_next(e)) {
 		if (slice_is(json_string(json_first(e)), "driver-type"))
-			return DEPOT_CONTAINERD;
+			return ENGINE_STORE_CONTAINERD;
 	}
-	return json_get(info, "BuildahVersion") ? DEPOT_PODMAN : DEPOT_CLASSIC;
+	return json_get(info, "BuildahVersion") ? ENGINE_STORE_PODMAN : ENGINE_STORE_CLASSIC;
 }
 
-void depot_init(struct depot *d, struct job *job)
+void engine_store_init(struct engine_store *d, struct job *job)
 {
 	const struct json *info = runner_ask(&job->runner, "/%s", "info", 0);
 	struct arena *a = &job->arena;
@@ -91,31 +92,31 @@ void depot_init(struct depot *d, struct job *job)
 	const char *layers = arena_printf(a, "%s/%s", root, json_text(a, info, "Driver"));
 	const char *archives = arena_printf(a, "%s/tmp", root);
 
-	*d = (struct depot){ .job = job, .kind = kind_of_engine(info) };
-	if (d->kind == DEPOT_PODMAN)
+	*d = (struct engine_store){ .job = job, .kind = kind_of_engine(info) };
+	if (d->kind == ENGINE_STORE_PODMAN)
 		archives = "/var/tmp";
-	else if (d->kind == DEPOT_CONTAINERD && has_system_containerd(job, info))
+	else if (d->kind == ENGINE_STORE_CONTAINERD && has_system_containerd(job, info))
 		archives = layers = read_containerd_root(job);
-	else if (d->kind == DEPOT_CONTAINERD)
+	else if (d->kind == ENGINE_STORE_CONTAINERD)
 		archives = layers = arena_printf(a, "%s/containerd", root);
-	d->layers = open_depot_disk(job, layers, root);
-	d->archives = open_depot_disk(job, archives, root);
+	d->layers = open_store_disk(job, layers, root);
+	d->archives = open_store_disk(job, archives, root);
 	d->lock_fd = job_check(open(job->folder, O_RDONLY | O_CLOEXEC), job->folder);
 }
 
-void depot_done(struct depot *d)
+void engine_store_done(struct engine_store *d)
 {
 	close(d->layers.fd);
 	close(d->archives.fd);
 	close(d->lock_fd);
 }
 
-void depot_begin_turn(const struct depot *d)
+void engine_store_begin_turn(const struct engine_store *d)
 {
 	job_check(flock(d->lock_fd, LOCK_EX), d->job->folder);
 }
 
-void depot_end_turn(const struct depot *d)
+void engine_store_end_turn(const struct engine_store *d)
 {
 	job_check(flock(d->lock_fd, LOCK_UN), d->job->folder);
 }
@@ -128,7 +129,7 @@ static int is_same_disk(int one_fd, int other_fd)
 	return fstatvfs(one_fd, &a) == 0 && fstatvfs(other_fd, &b) == 0 && a.f_blocks == b.f_blocks;
 }
 
-static void require_depot_room(struct job *job, struct depot_disk disk, uint64_t bytes)
+static void require_store_room(struct job *job, struct engine_store_disk disk, uint64_t bytes)
 {
 	const uint64_t left = room_left(job, disk.fd);
 
@@ -136,41 +137,41 @@ static void require_depot_room(struct job *job, struct depot_disk disk, uint64_t
 		job_fail(ERR_FULL,
 			 "the %s disk is almost full: the image needs %ju MB and may take %ju MB; "
 			 "make room on the disk of %s",
-			 room_name_owner(job), (bytes + DEPOT_MB - 1) / DEPOT_MB, left / DEPOT_MB,
-			 disk.path);
+			 room_name_owner(job), (bytes + ENGINE_STORE_MB - 1) / ENGINE_STORE_MB,
+			 left / ENGINE_STORE_MB, disk.path);
 }
 
 /* Podman stores the request, then the archive without its compression, and then each layer. */
-void depot_require_load(const struct depot *d, struct image_cargo cargo)
+void engine_store_require_load(const struct engine_store *d, struct image_totals cargo)
 {
 	const uint64_t archive =
-		d->kind == DEPOT_PODMAN ? 2 * cargo.size + cargo.unpacked : cargo.size;
+		d->kind == ENGINE_STORE_PODMAN ? 2 * cargo.size + cargo.unpacked : cargo.size;
 	const uint64_t files = cargo.unpacked + cargo.unpacked / BLOCKS_PART;
 
-	require_depot_room(d->job, d->layers,
+	require_store_room(d->job, d->layers,
 			   is_same_disk(d->layers.fd, d->archives.fd) ? files + archive : files);
-	require_depot_room(d->job, d->archives, archive);
+	require_store_room(d->job, d->archives, archive);
 }
 
 /* Only containerd's store exports without a temporary copy. Podman makes two. */
-uint64_t depot_require_export(const struct depot *d, const char *id, int other_fd)
+uint64_t engine_store_require_export(const struct engine_store *d, const char *id, int other_fd)
 {
 	uint64_t bytes = 0;
 
-	if (d->kind == DEPOT_CONTAINERD)
+	if (d->kind == ENGINE_STORE_CONTAINERD)
 		return 0;
 	const struct json *about = runner_ask(&d->job->runner, "/images/%s/json", id, 0);
 
 	(void)json_to_u64(json_get(about, "Size"), &bytes); /* else the export fails */
-	bytes += d->kind == DEPOT_PODMAN ? bytes : bytes / 10; /* Size lacks tar's heads */
-	require_depot_room(d->job, d->archives, bytes);
+	bytes += d->kind == ENGINE_STORE_PODMAN ? bytes : bytes / 10; /* Size lacks tar's heads */
+	require_store_room(d->job, d->archives, bytes);
 	return is_same_disk(d->archives.fd, other_fd) ? bytes : 0;
 }
 
 /* ---- archives ---- */
 
 /* Returns the answer's body. Without an answer, returns the reason, and the status is 0. */
-static struct slice call_depot(struct job *job, struct api_client_exchange x, int *status)
+static struct slice call_store(struct job *job, struct api_client_exchange x, int *status)
 {
 	struct api_client engine;
 	struct errmsg why;
@@ -192,7 +193,7 @@ static struct slice call_depot(struct job *job, struct api_client_exchange x, in
 	return answer;
 }
 
-const struct json *depot_inspect(struct job *job, const char *id)
+const struct json *engine_store_inspect(struct job *job, const char *id)
 {
 	const struct http_request request = {
 		.method = SLICE("GET"),
@@ -201,13 +202,14 @@ const struct json *depot_inspect(struct job *job, const char *id)
 	const struct api_client_exchange x = { .request = &request };
 	const struct json *about;
 	int status;
-	const struct slice answer = call_depot(job, x, &status);
+	const struct slice answer = call_store(job, x, &status);
 
 	return status == 200 && json_parse(&job->arena, answer, &about, NULL) == 0 ? about : NULL;
 }
 
-int depot_export(struct job *job, const char *id, int (*take)(void *context, struct slice bytes),
-		 void *context, struct errmsg *msg)
+int engine_store_export(struct job *job, const char *id,
+			int (*take)(void *context, struct slice bytes), void *context,
+			struct errmsg *msg)
 {
 	const struct http_request request = {
 		.method = SLICE("GET"),
@@ -215,7 +217,7 @@ int depot_export(struct job *job, const char *id, int (*take)(void *context, str
 	};
 	const struct api_client_exchange x = { &request, .piece = take, .context = context };
 	int status;
-	const struct slice answer = call_depot(job, x, &status);
+	const struct slice answer = call_store(job, x, &status);
 
 	if (status == 200)
 		return 0;
@@ -223,7 +225,7 @@ int depot_export(struct job *job, const char *id, int (*take)(void *context, str
 			  docker_error(&job->arena, status, answer));
 }
 
-struct depot_reading {
+struct engine_store_reading {
 	struct image_export *export;
 	struct errmsg *msg;
 	int err;
@@ -231,26 +233,26 @@ struct depot_reading {
 
 static int take_surveyed_piece(void *context, struct slice bytes)
 {
-	struct depot_reading *r = context;
+	struct engine_store_reading *r = context;
 
 	if (r->err == 0)
 		r->err = image_export_feed(r->export, bytes, r->msg);
 	return 0;
 }
 
-int depot_survey(struct job *job, const char *id, struct image_export *x, struct image_offer *out,
-		 struct errmsg *msg)
+int engine_store_describe(struct job *job, const char *id, struct image_export *x,
+			  struct image_offer *out, struct errmsg *msg)
 {
-	struct depot_reading r = { x, msg, 0 };
+	struct engine_store_reading r = { x, msg, 0 };
 
-	if (depot_export(job, id, take_surveyed_piece, &r, msg) < 0)
+	if (engine_store_export(job, id, take_surveyed_piece, &r, msg) < 0)
 		return ERR_IO;
 	return r.err < 0 ? r.err : image_export_end(x, out, msg);
 }
 
-const char *depot_load(struct job *job,
-		       int (*give)(void *context, struct buf *out, struct errmsg *msg),
-		       void *context)
+const char *engine_store_load(struct job *job,
+			      int (*give)(void *context, struct buf *out, struct errmsg *msg),
+			      void *context)
 {
 	const struct http_request request = {
 		.method = SLICE("POST"),
@@ -259,12 +261,12 @@ const char *depot_load(struct job *job,
 	};
 	const struct api_client_exchange x = { &request, .upload = give, .context = context };
 	int status;
-	const struct slice answer = call_depot(job, x, &status);
+	const struct slice answer = call_store(job, x, &status);
 
 	return image_load_error(&job->arena, status, answer);
 }
 
-void depot_abandon(struct job *job)
+void engine_store_abandon(struct job *job)
 {
 	if (job->upload)
 		api_client_end_upload(job->upload, ABANDON_MS);
@@ -272,16 +274,16 @@ void depot_abandon(struct job *job)
 
 /* ---- tags ---- */
 
-const char *depot_name(struct job *job, enum own_tag_kind kind, const char *id)
+const char *engine_store_name(struct job *job, enum own_tag_kind kind, const char *id)
 {
 	const char *key = own_tags_of_id(&job->arena, kind, id);
 
 	return key ? own_tags_reference(&job->arena, key) : NULL;
 }
 
-const char *depot_find(struct job *job, enum own_tag_kind kind, const char *id)
+const char *engine_store_find(struct job *job, enum own_tag_kind kind, const char *id)
 {
-	const char *name = depot_name(job, kind, id);
+	const char *name = engine_store_name(job, kind, id);
 	const struct json *about =
 		name ? runner_ask(&job->runner, "/images/%s/json", name, 0) : NULL;
 
@@ -289,21 +291,21 @@ const char *depot_find(struct job *job, enum own_tag_kind kind, const char *id)
 	return about ? json_text(&job->arena, about, "Id") : NULL;
 }
 
-const char *depot_find_borrowed(struct job *job)
+const char *engine_store_find_borrowed(struct job *job)
 {
 	const char *key = job->order.what->lent_key;
 
-	return key ? depot_find(job, OWN_TAG_LENT, own_tags_id(&job->arena, key)) : NULL;
+	return key ? engine_store_find(job, OWN_TAG_LENT, own_tags_id(&job->arena, key)) : NULL;
 }
 
-void depot_tag(struct job *job, const char *image, const char *name)
+void engine_store_tag(struct job *job, const char *image, const char *name)
 {
 	const struct docker_request r = image_tag_request(&job->arena, image, name);
 
 	runner_tell(&job->runner, r.method, r.target, r.body);
 }
 
-void depot_untag(struct job *job, const char *name)
+void engine_store_untag(struct job *job, const char *name)
 {
 	const struct docker_request r = image_remove_request(&job->arena, name);
 

@@ -1,62 +1,63 @@
-/* depot.h - this node's engine as a store of images: its kind, its disks and our tags. I/O; an
+/* engine_store.h - this node's engine as a store of images: its kind, its disks and our tags. I/O; an
  * error ends the job, unless a function returns it. */
-#ifndef SB_APPLETS_TRANSFER_DEPOT_H
-#define SB_APPLETS_TRANSFER_DEPOT_H
+#ifndef SB_APPLETS_DAEMON_TRANSFER_IMAGES_ENGINE_STORE_H
+#define SB_APPLETS_DAEMON_TRANSFER_IMAGES_ENGINE_STORE_H
 #include "applets/daemon/transfer/job/job.h"
 #include "applets/lib/engine/images/image_export.h"
 #include "applets/lib/engine/own_tags.h"
 
-enum { DEPOT_IMAGE_MAX_S = 3600 }; /* for one image, as for a pull */
+enum { ENGINE_STORE_IMAGE_MAX_S = 3600 }; /* for one image, as for a pull */
 
-enum depot_kind { DEPOT_CLASSIC, DEPOT_CONTAINERD, DEPOT_PODMAN };
+enum engine_store_kind { ENGINE_STORE_CLASSIC, ENGINE_STORE_CONTAINERD, ENGINE_STORE_PODMAN };
 
-struct depot_disk {
+struct engine_store_disk {
 	const char *path;
 	int fd; /* -1: this process does not see it */
 };
 
-struct depot {
+struct engine_store {
 	struct job *job;
-	enum depot_kind kind;
-	struct depot_disk layers; /* has the unpacked layers */
-	struct depot_disk archives; /* has an archive while the engine reads or writes it */
+	enum engine_store_kind kind;
+	struct engine_store_disk layers; /* has the unpacked layers */
+	struct engine_store_disk archives; /* has an archive while the engine reads or writes it */
 	int lock_fd; /* private */
 };
 
 /* Opens the disks, so call it before the job is confined. */
-void depot_init(struct depot *d, struct job *job);
-void depot_done(struct depot *d);
+void engine_store_init(struct engine_store *d, struct job *job);
+void engine_store_done(struct engine_store *d);
 /* A node exports or unpacks one image at a time, so that no two count on the same free room. Never
- * wait for another node during a turn. depot_done ends it, too. */
-void depot_begin_turn(const struct depot *d);
-void depot_end_turn(const struct depot *d);
+ * wait for another node during a turn. engine_store_done ends it, too. */
+void engine_store_begin_turn(const struct engine_store *d);
+void engine_store_end_turn(const struct engine_store *d);
 /* Fails with ERR_FULL unless the engine can load these layers. */
-void depot_require_load(const struct depot *d, struct image_cargo cargo);
+void engine_store_require_load(const struct engine_store *d, struct image_totals cargo);
 /* Likewise for an export of that image. Returns how much of other_fd's disk the export takes. */
-uint64_t depot_require_export(const struct depot *d, const char *id, int other_fd);
+uint64_t engine_store_require_export(const struct engine_store *d, const char *id, int other_fd);
 
 /* Returns the engine's description of the image, or NULL after any failure. */
-const struct json *depot_inspect(struct job *job, const char *id);
+const struct json *engine_store_inspect(struct job *job, const char *id);
 /* Gives the image's export to `take`, which returns 0. 0, or ERR_IO with msg. */
-int depot_export(struct job *job, const char *id, int (*take)(void *context, struct slice bytes),
-		 void *context, struct errmsg *msg);
+int engine_store_export(struct job *job, const char *id,
+			int (*take)(void *context, struct slice bytes), void *context,
+			struct errmsg *msg);
 /* Reads that export into x, which is initialized. 0, or an error with msg. */
-int depot_survey(struct job *job, const char *id, struct image_export *x, struct image_offer *out,
-		 struct errmsg *msg);
+int engine_store_describe(struct job *job, const char *id, struct image_export *x,
+			  struct image_offer *out, struct errmsg *msg);
 /* Loads an archive. give: as `upload` in io/api_client.h. Returns the engine's error, or NULL. */
-const char *depot_load(struct job *job,
-		       int (*give)(void *context, struct buf *out, struct errmsg *msg),
-		       void *context);
-/* For a job that fails during depot_load: ends the archive there. The engine then removes what it
+const char *engine_store_load(struct job *job,
+			      int (*give)(void *context, struct buf *out, struct errmsg *msg),
+			      void *context);
+/* For a job that fails during engine_store_load: ends the archive there. The engine then removes what it
  * has stored. After a broken connection, containerd's store would keep that for a day. */
-void depot_abandon(struct job *job);
+void engine_store_abandon(struct job *job);
 
 /* Returns our tag of that kind, or NULL if the id is invalid. */
-const char *depot_name(struct job *job, enum own_tag_kind kind, const char *id);
+const char *engine_store_name(struct job *job, enum own_tag_kind kind, const char *id);
 /* Returns the engine's id of the image that has our tag of that kind, or the id itself; or NULL. */
-const char *depot_find(struct job *job, enum own_tag_kind kind, const char *id);
+const char *engine_store_find(struct job *job, enum own_tag_kind kind, const char *id);
 /* Returns the engine's id of the order's image if the node has borrowed it, or NULL. */
-const char *depot_find_borrowed(struct job *job);
-void depot_tag(struct job *job, const char *image, const char *name);
-void depot_untag(struct job *job, const char *name);
+const char *engine_store_find_borrowed(struct job *job);
+void engine_store_tag(struct job *job, const char *image, const char *name);
+void engine_store_untag(struct job *job, const char *name);
 #endif

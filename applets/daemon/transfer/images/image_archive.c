@@ -1,7 +1,7 @@
 /* Implements image_archive.h. */
 #include "applets/daemon/transfer/images/image_archive.h"
 #include <unistd.h>
-#include "applets/daemon/transfer/images/depot.h"
+#include "applets/daemon/transfer/images/engine_store.h"
 
 enum { MANIFEST_JSON_MAX = 1 << 20, LOADED_PIECE_MAX = 64 << 10 };
 
@@ -76,11 +76,11 @@ static struct image_blob measure_archived_layer(struct job *job, int fd, const c
 	return blob;
 }
 
-static struct image_cargo measure_whole_archive(struct job *job, int fd)
+static struct image_totals measure_whole_archive(struct job *job, int fd)
 {
 	const struct json *about = describe_archived_image(job, fd);
 	const char *config = json_text(&job->arena, about, "Config");
-	struct image_cargo cargo = { 0 };
+	struct image_totals cargo = { 0 };
 
 	(void)seek_archived_file(job, fd, *config ? config : "a configuration"); /* it exists */
 	for (const struct json *l = json_first(json_get(about, "Layers")); l; l = json_next(l)) {
@@ -104,13 +104,14 @@ void image_archive_save(struct job *job, const char *image, int fd)
 {
 	const char zeros[2 * TAR_BLOCK] = { 0 };
 	char end[sizeof(zeros)];
-	struct depot d;
+	struct engine_store d;
 
-	depot_init(&d, job);
-	depot_begin_turn(&d);
-	(void)depot_require_export(&d, image, fd); /* each write checks our own file's room */
+	engine_store_init(&d, job);
+	engine_store_begin_turn(&d);
+	(void)engine_store_require_export(&d, image,
+					  fd); /* each write checks our own file's room */
 	runner_ask(&job->runner, "/images/%s/get", image, fd);
-	depot_done(&d);
+	engine_store_done(&d);
 	if (pread(fd, end, sizeof(end), lseek(fd, 0, SEEK_END) - (off_t)sizeof(end)) !=
 		    sizeof(end) ||
 	    !slice_same(end, zeros, sizeof(end)))
@@ -129,14 +130,14 @@ static int give_archived_piece(void *fd, struct buf *out, struct errmsg *msg)
 
 void image_archive_load(struct job *job, int fd)
 {
-	struct depot d;
+	struct engine_store d;
 
-	depot_init(&d, job);
-	depot_begin_turn(&d);
-	depot_require_load(&d, measure_whole_archive(job, fd));
-	const char *error = depot_load(job, give_archived_piece, &fd);
+	engine_store_init(&d, job);
+	engine_store_begin_turn(&d);
+	engine_store_require_load(&d, measure_whole_archive(job, fd));
+	const char *error = engine_store_load(job, give_archived_piece, &fd);
 
 	if (error)
 		job_fail(ERR_IO, "the engine says: %s", error);
-	depot_done(&d);
+	engine_store_done(&d);
 }

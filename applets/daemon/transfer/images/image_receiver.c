@@ -1,11 +1,11 @@
 /*
- * Implements intake.h.
+ * Implements image_receiver.h.
  *
  * The classic store reuses a layer only above the same layers, and Podman anywhere. containerd's
  * store reuses a blob, but its API shows only diff ids. Mostly it has the sender's blobs, as an
  * archive without layers proves at once. Otherwise an export of its image tells which it has.
  */
-#include "applets/daemon/transfer/images/intake.h"
+#include "applets/daemon/transfer/images/image_receiver.h"
 #include <unistd.h>
 #include "applets/daemon/transfer/rights.h"
 #include "docker/reference.h"
@@ -52,7 +52,7 @@ static struct list list_bases(struct job *job, const struct image_offer *o)
 
 		b->id = json_text(&job->arena, e, "Id");
 		if (own_tags_kind(own_tags_key(name)) != OWN_TAG_LOADING)
-			compare_base(depot_inspect(job, b->id), o, b);
+			compare_base(engine_store_inspect(job, b->id), o, b);
 	}
 	return all;
 }
@@ -109,15 +109,16 @@ static struct image_offer make_probe(struct arena *a, const struct image_offer *
 static int has_senders_blobs(struct job *job, const struct image_offer *o, uint32_t count)
 {
 	const struct image_offer probe = make_probe(&job->arena, o, count);
-	const char *name = depot_name(job, OWN_TAG_LOADING, probe.digest);
+	const char *name = engine_store_name(job, OWN_TAG_LOADING, probe.digest);
 	struct buf archive;
 
 	buf_init(&archive, JSON_TEXT_MAX);
 	image_offer_pack_end(&job->arena, &probe, &archive);
-	const int has = !depot_load(job, give_whole_archive, &archive) && has_all_blobs(job, name);
+	const int has =
+		!engine_store_load(job, give_whole_archive, &archive) && has_all_blobs(job, name);
 
 	buf_done(&archive);
-	depot_untag(job, name);
+	engine_store_untag(job, name);
 	return has;
 }
 
@@ -151,7 +152,7 @@ static int reuse_exported_blobs(struct job *job, const char *id, struct image_of
 	struct errmsg ignored;
 
 	image_export_init(&x, &job->arena);
-	(void)depot_survey(job, id, &x, &own, &ignored); /* else it has no layers */
+	(void)engine_store_describe(job, id, &x, &own, &ignored); /* else it has no layers */
 	image_export_done(&x);
 	for (struct image_layer *l = o->layers; l < o->layers + o->count; l++) {
 		for (uint32_t i = 0; i < own.count && l->travels; i++) {
@@ -168,7 +169,7 @@ static int reuse_exported_blobs(struct job *job, const char *id, struct image_of
 
 /* Returns the engine's id of the offered image if the search finds it, else NULL. A layer of a
  * worker stays only if this engine vouches for it: the offer's digests and sizes may be false. */
-static const char *reuse_layers(const struct depot *d, struct image_offer *o)
+static const char *reuse_layers(const struct engine_store *d, struct image_offer *o)
 {
 	const struct list bases = list_bases(d->job, o);
 	const int is_trusted = !d->job->order.what->peer || d->job->order.what->is_trusted;
@@ -178,7 +179,8 @@ static const char *reuse_layers(const struct depot *d, struct image_offer *o)
 		const struct base *b = LIST_AT(&bases, struct base, n);
 
 		common = b->common > common ? b->common : common;
-		for (uint32_t i = 0; i < o->count && d->kind == DEPOT_PODMAN && is_trusted; i++)
+		for (uint32_t i = 0; i < o->count && d->kind == ENGINE_STORE_PODMAN && is_trusted;
+		     i++)
 			o->layers[i].travels &= !b->has[i];
 	}
 	o->common = common;
@@ -198,41 +200,42 @@ static const char *reuse_layers(const struct depot *d, struct image_offer *o)
 	return NULL;
 }
 
-int intake_plan(const struct depot *d, struct image_offer *o, int reuses)
+int image_receiver_plan(const struct engine_store *d, struct image_offer *o, int reuses)
 {
-	const char *id = depot_find(d->job, OWN_TAG_CONFIG, o->digest);
+	const char *id = engine_store_find(d->job, OWN_TAG_CONFIG, o->digest);
 
-	o->needs_layout = d->kind == DEPOT_CONTAINERD;
+	o->needs_layout = d->kind == ENGINE_STORE_CONTAINERD;
 	for (struct image_layer *l = o->layers; l < o->layers + o->count; l++) {
 		l->travels = 1;
 		if (!*l->blob.digest)
 			o->needs_layout = 0;
 	}
 	/* Without a layout, containerd's store needs each layer's file. */
-	if (!id && reuses && (o->needs_layout || d->kind != DEPOT_CONTAINERD))
+	if (!id && reuses && (o->needs_layout || d->kind != ENGINE_STORE_CONTAINERD))
 		id = reuse_layers(d, o);
 	if (id)
-		depot_tag(d->job, id, depot_name(d->job, OWN_TAG_CONFIG, o->digest));
+		engine_store_tag(d->job, id, engine_store_name(d->job, OWN_TAG_CONFIG, o->digest));
 	else
-		depot_require_load(d, image_offer_cargo(o));
+		engine_store_require_load(d, image_offer_totals(o));
 	return !id;
 }
 
-int intake_settle(const struct depot *d, const struct image_offer *o, int is_loaded)
+int image_receiver_settle(const struct engine_store *d, const struct image_offer *o, int is_loaded)
 {
-	const char *name = depot_name(d->job, OWN_TAG_LOADING, o->digest);
+	const char *name = engine_store_name(d->job, OWN_TAG_LOADING, o->digest);
 	const int is_whole =
-		is_loaded && (d->kind != DEPOT_CONTAINERD || has_all_blobs(d->job, name));
+		is_loaded && (d->kind != ENGINE_STORE_CONTAINERD || has_all_blobs(d->job, name));
 
 	if (is_whole)
-		depot_tag(d->job, name, depot_name(d->job, OWN_TAG_CONFIG, o->digest));
-	depot_untag(d->job, name);
+		engine_store_tag(d->job, name,
+				 engine_store_name(d->job, OWN_TAG_CONFIG, o->digest));
+	engine_store_untag(d->job, name);
 	return is_whole;
 }
 
 /* ---- a client ---- */
 
-static void answer_offer(const struct depot *d, const struct json *offer, uint64_t step,
+static void answer_offer(const struct engine_store *d, const struct json *offer, uint64_t step,
 			 const char *name, struct json_writer *w)
 {
 	struct image_offer o;
@@ -241,27 +244,27 @@ static void answer_offer(const struct depot *d, const struct json *offer, uint64
 	if (image_offer_read(&d->job->arena, offer, &o, &why) < 0)
 		job_fail(ERR_INVALID, "%s", why.text);
 	const int is_whole =
-		step != IMAGE_OFFER_NEW && intake_settle(d, &o, step == IMAGE_OFFER_LOADED);
+		step != IMAGE_OFFER_NEW && image_receiver_settle(d, &o, step == IMAGE_OFFER_LOADED);
 
-	if (!is_whole && intake_plan(d, &o, step == IMAGE_OFFER_NEW)) {
+	if (!is_whole && image_receiver_plan(d, &o, step == IMAGE_OFFER_NEW)) {
 		json_write_key(w, "Offer");
 		image_offer_write(w, &o);
 	} else {
-		depot_tag(d->job, depot_name(d->job, OWN_TAG_CONFIG, o.digest), name);
+		engine_store_tag(d->job, engine_store_name(d->job, OWN_TAG_CONFIG, o.digest), name);
 	}
 }
 
-void intake_answer_client(struct job *job)
+void image_receiver_answer_client(struct job *job)
 {
 	struct arena *a = &job->arena;
 	const struct json *request;
 	struct json_writer w;
 	struct buf answer;
-	struct depot d;
+	struct engine_store d;
 	uint64_t step;
 
-	alarm(DEPOT_IMAGE_MAX_S);
-	depot_init(&d, job);
+	alarm(ENGINE_STORE_IMAGE_MAX_S);
+	engine_store_init(&d, job);
 	rights_load_image(job);
 	if (json_parse(a, slice_of(job->order.request), &request, NULL) < 0 ||
 	    json_to_u64(json_get(request, "Step"), &step) < 0 || step > IMAGE_OFFER_REFUSED ||

@@ -1,20 +1,20 @@
-/* intake.h - what the receiver of an image decides, for a node's and a client's offer alike
+/* image_receiver.h - what the receiver of an image decides, for a node's and a client's offer alike
  * (images/image_offer.h). I/O; an error ends the job.
  *
  * containerd's store loads an image whose layers are missing or damaged. So an image gets its
- * lasting tags only after intake_settle, beginning with OWN_TAG_CONFIG.
+ * lasting tags only after image_receiver_settle, beginning with OWN_TAG_CONFIG.
  */
-#ifndef SB_APPLETS_TRANSFER_INTAKE_H
-#define SB_APPLETS_TRANSFER_INTAKE_H
-#include "applets/daemon/transfer/images/depot.h"
+#ifndef SB_APPLETS_DAEMON_TRANSFER_IMAGES_IMAGE_RECEIVER_H
+#define SB_APPLETS_DAEMON_TRANSFER_IMAGES_IMAGE_RECEIVER_H
+#include "applets/daemon/transfer/images/engine_store.h"
 
 /* Returns 0 if the engine has the image, which then has that tag. Otherwise marks the layers that
  * must travel, checks the room for them, and returns 1. A layer that stays gets the engine's own
  * blob. reuses 0: all travel. */
-int intake_plan(const struct depot *d, struct image_offer *o, int reuses);
+int image_receiver_plan(const struct engine_store *d, struct image_offer *o, int reuses);
 /* Ends a load, which the engine may have refused. Returns 1 if the image is whole, and tags it. */
-int intake_settle(const struct depot *d, const struct image_offer *o, int is_loaded);
+int image_receiver_settle(const struct engine_store *d, const struct image_offer *o, int is_loaded);
 /* The whole job for a request to IMAGE_OFFER_PATH, whose body is the order's `request`. The job's
  * note is the answer. */
-void intake_answer_client(struct job *job);
+void image_receiver_answer_client(struct job *job);
 #endif

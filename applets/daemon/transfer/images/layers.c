@@ -5,7 +5,7 @@
  *	sender		the image's configuration
  *	receiver	a byte for each layer: enum layer_choice
  *	sender		for each layer that travels: its size, u64, then its bytes in pieces. An
- *			empty message says that the next piece is compressed (squeeze.h).
+ *			empty message says that the next piece is compressed (adaptive_gzip.h).
  *
  * If the image is not whole then, the last two steps repeat with all layers. Otherwise the receiver
  * closes the connection, which ends the sender.
@@ -16,15 +16,15 @@
  */
 #include "applets/daemon/transfer/images/layers.h"
 #include <unistd.h>
-#include "applets/daemon/transfer/images/intake.h"
+#include "applets/daemon/transfer/images/image_receiver.h"
 #include "applets/daemon/transfer/images/spool.h"
-#include "applets/daemon/transfer/peer/peer.h"
+#include "applets/daemon/transfer/job/peer.h"
 #include "applets/daemon/transfer/rights.h"
 #include "base/bytes.h"
 #include "applets/lib/engine/images/layer_check.h"
 #include "applets/lib/engine/images/manifest_chain.h"
 #include "docker/reference.h"
-#include "applets/lib/engine/images/squeeze.h"
+#include "applets/lib/engine/images/adaptive_gzip.h"
 #include "io/clock.h"
 #include "io/entropy.h"
 
@@ -38,14 +38,14 @@ enum {
 /* To a sender of 0.7, 1 would mean that it must compress nothing. */
 enum layer_choice { LAYER_STAYS, LAYER_TRAVELS = 2 };
 
-static uint64_t receive_number(struct peer *peer)
+static uint64_t receive_number(struct peer_connection *peer)
 {
 	struct slice bytes = peer_receive(peer, 8);
 
 	return bytes.len == 8 ? bytes_get_u64(bytes.data) : UINT64_MAX;
 }
 
-static void send_number(struct peer *peer, uint64_t n)
+static void send_number(struct peer_connection *peer, uint64_t n)
 {
 	char bytes[8];
 
@@ -58,26 +58,26 @@ static void send_number(struct peer *peer, uint64_t n)
 static const char *find_ordered_image(struct job *job)
 {
 	const struct transfer *x = job->order.what;
-	const char *id = depot_find(job, OWN_TAG_PUSHED, x->image_id ? x->image_id : x->image);
+	const char *id = engine_store_find(job, OWN_TAG_PUSHED, x->image_id ? x->image_id : x->image);
 	struct arena *a = &job->arena;
 
 	/* An image that was built here is not the registry's. */
 	if (x->lent_key &&
 	    (!id || !json_count(json_get(runner_ask(&job->runner, "/images/%s/json", id, 0),
 					 "RepoDigests"))))
-		id = depot_find_borrowed(job);
+		id = engine_store_find_borrowed(job);
 	/* Docker's prune may have left a pulled image only our tag. */
 	if (!id && !x->image_id)
-		id = depot_find(job, OWN_TAG_PULLED, own_tags_id(a, own_tags_of_pull(a, x->image)));
+		id = engine_store_find(job, OWN_TAG_PULLED, own_tags_id(a, own_tags_of_pull(a, x->image)));
 	if (!id)
 		job_fail(ERR_NOT_FOUND, "no such image");
 	if (!x->image_id && x->config &&
-	    slice_is(slice_of(depot_find(job, OWN_TAG_CONFIG, x->config)), id))
+	    slice_is(slice_of(engine_store_find(job, OWN_TAG_CONFIG, x->config)), id))
 		job_fail(ERR_NOT_FOUND, "no other version of the image");
 	return id;
 }
 
-static void send_offer(struct peer *peer, const struct image_offer *o)
+static void send_offer(struct peer_connection *peer, const struct image_offer *o)
 {
 	struct json_writer w;
 	struct buf text;
@@ -90,7 +90,7 @@ static void send_offer(struct peer *peer, const struct image_offer *o)
 	buf_done(&text);
 }
 
-static void receive_choice(struct peer *peer, struct image_offer *o)
+static void receive_choice(struct peer_connection *peer, struct image_offer *o)
 {
 	const struct slice choice = peer_receive(peer, o->count);
 
@@ -100,21 +100,21 @@ static void receive_choice(struct peer *peer, struct image_offer *o)
 		o->layers[i].travels = choice.data[i] != LAYER_STAYS;
 }
 
-static void send_squeezed_piece(struct peer *peer, struct squeeze *q, struct slice piece)
+static void send_squeezed_piece(struct peer_connection *peer, struct adaptive_gzip *q, struct slice piece)
 {
 	const uint64_t before_us = clock_used_us();
 
-	if (squeeze_piece(q, &piece))
+	if (adaptive_gzip_piece(q, &piece))
 		peer_queue(peer, SLICE(""));
 	const uint64_t used_us = clock_used_us() - before_us, begin_us = clock_now_us();
 
 	peer_send(peer, piece);
-	squeeze_note_sent(q, piece.len, used_us, clock_now_us() - begin_us);
+	adaptive_gzip_note_sent(q, piece.len, used_us, clock_now_us() - begin_us);
 }
 
-static void send_layer(struct peer *peer, const struct spool *s, uint32_t index, struct squeeze *q)
+static void send_layer(struct peer_connection *peer, const struct spool *s, uint32_t index, struct adaptive_gzip *q)
 {
-	static char bytes[SQUEEZE_PIECE_MAX];
+	static char bytes[ADAPTIVE_GZIP_PIECE_MAX];
 	const uint64_t size = s->offer.layers[index].blob.size;
 
 	send_number(peer, size);
@@ -129,14 +129,14 @@ static void send_layer(struct peer *peer, const struct spool *s, uint32_t index,
 	}
 }
 
-void layers_send(struct peer *peer)
+void layers_send(struct peer_connection *peer)
 {
 	const char *id = find_ordered_image(peer->job);
-	struct squeeze q;
+	struct adaptive_gzip q;
 	struct spool s;
 
-	squeeze_init(&q);
-	alarm(DEPOT_IMAGE_MAX_S);
+	adaptive_gzip_init(&q);
+	alarm(ENGINE_STORE_IMAGE_MAX_S);
 	spool_init(&s, peer->job, id);
 	send_offer(peer, &s.offer);
 	peer_send(peer, s.offer.config);
@@ -148,21 +148,21 @@ void layers_send(struct peer *peer)
 				send_layer(peer, &s, i, &q);
 		}
 	}
-	squeeze_done(&q);
+	adaptive_gzip_done(&q);
 }
 
 /* ---- the receiver ---- */
 
 struct arrival {
-	struct peer *peer;
-	struct depot depot;
+	struct peer_connection *peer;
+	struct engine_store depot;
 	const struct json *offered;
 	struct image_offer offer;
 	uint32_t index;		/* of the layer that arrives, */
 	uint64_t at;		/* and its bytes so far */
 	struct layer_check *check;	/* of that layer; NULL from a manager */
 	uint64_t unpacked;	/* by the checks of the layers before it */
-	struct squeeze squeeze;
+	struct adaptive_gzip squeeze;
 };
 
 /* Ends the job after so many seconds if its source is a worker, and else at the job's limit. */
@@ -171,7 +171,7 @@ static void limit_worker(struct job *job, unsigned seconds)
 	static uint64_t end_s;
 	uint64_t now_s = clock_now_ms() / 1000;
 
-	end_s = end_s ? end_s : now_s + DEPOT_IMAGE_MAX_S;
+	end_s = end_s ? end_s : now_s + ENGINE_STORE_IMAGE_MAX_S;
 	if (now_s >= end_s)
 		job_fail(ERR_TIMEOUT, "the image takes too long");
 	alarm(job->order.what->is_trusted ? (unsigned)(end_s - now_s) : seconds);
@@ -196,7 +196,7 @@ static void receive_offer(struct arrival *r)
 	if (!x->is_trusted && !x->lent_key &&
 	    !slice_is(slice_of(x->config ? x->config : x->image_id), r->offer.digest))
 		job_fail(ERR_CORRUPT, "the image has the wrong digest");
-	alarm(DEPOT_IMAGE_MAX_S);	/* for the engine */
+	alarm(ENGINE_STORE_IMAGE_MAX_S);	/* for the engine */
 }
 
 static void send_choice(struct arrival *r)
@@ -231,7 +231,7 @@ static void check_workers_piece(struct arrival *r, struct slice data)
 			job_fail(more, "layer %u from the worker %s %s: build or pull the image "
 				 "on a manager",
 				 r->index + 1, job->order.what->peer, why.text);
-		depot_require_load(&r->depot, (struct image_cargo){
+		engine_store_require_load(&r->depot, (struct image_totals){
 			.unpacked = r->unpacked + layer_check_unpacked(r->check) });
 		if (more)	/* our own time does not count against the worker */
 			limit_worker(job, WORKER_MB_S);
@@ -258,7 +258,7 @@ static struct slice receive_layer_bytes(struct arrival *r, uint64_t left)
 	if (bytes.len || r->offer.layers[r->index].blob.packing != IMAGE_PLAIN)
 		return bytes;
 	bytes = peer_receive(r->peer, IMAGE_CONFIG_MAX);
-	if (squeeze_undo(&r->squeeze, max, &bytes) < 0)
+	if (adaptive_gzip_undo(&r->squeeze, max, &bytes) < 0)
 		job_fail(ERR_CORRUPT, "invalid message");
 	return bytes;
 }
@@ -305,10 +305,10 @@ static int give_arrived_piece(void *arrival, struct buf *out, struct errmsg *msg
 		image_offer_pack(&piece, out);
 		return 1;
 	}
-	alarm(DEPOT_IMAGE_MAX_S);
-	depot_begin_turn(&r->depot);
-	depot_require_load(&r->depot, (struct image_cargo){
-		.unpacked = image_offer_cargo(&r->offer).unpacked });
+	alarm(ENGINE_STORE_IMAGE_MAX_S);
+	engine_store_begin_turn(&r->depot);
+	engine_store_require_load(&r->depot, (struct image_totals){
+		.unpacked = image_offer_totals(&r->offer).unpacked });
 	image_offer_pack_end(&r->peer->job->arena, &r->offer, out);
 	return 0;
 }
@@ -348,35 +348,35 @@ static const char *fetch_layers(struct arrival *r, int reuses)
 	/* A manager may push later what it has sent by name: then its manifests are needed. */
 	if (!job->order.what->is_trusted || trusted_digest_of(job->order.what))
 		manifest_chain_follow(&job->arena, o, trusted_digest_of(job->order.what));
-	if (!intake_plan(&r->depot, o, reuses))
+	if (!image_receiver_plan(&r->depot, o, reuses))
 		return NULL;
 	if (!job->order.what->is_spare &&
 	    !slice_is(json_string(json_get(version, "Arch")), o->architecture))
 		job_fail(ERR_UNSUPPORTED, "the image is for %s", o->architecture);
 	send_choice(r);
-	const char *error = depot_load(job, give_arrived_piece, r);
+	const char *error = engine_store_load(job, give_arrived_piece, r);
 
-	depot_end_turn(&r->depot);
+	engine_store_end_turn(&r->depot);
 	while (receive_piece(r, &unread))
 		;	/* the engine has stopped reading */
-	alarm(DEPOT_IMAGE_MAX_S);
-	if (!intake_settle(&r->depot, o, !error))
+	alarm(ENGINE_STORE_IMAGE_MAX_S);
+	if (!image_receiver_settle(&r->depot, o, !error))
 		return error ? arena_printf(&job->arena, "the engine says: %s", error) :
 			       "a layer is damaged: build or pull the image again";
 	job->note = arena_printf(&job->arena,
 				 "image %s: fetched %u of %u layers from %s, %ju bytes",
-				 job->order.what->image, image_offer_cargo(o).count, o->count,
-				 job->order.what->address, image_offer_cargo(o).size);
+				 job->order.what->image, image_offer_totals(o).count, o->count,
+				 job->order.what->address, image_offer_totals(o).size);
 	return NULL;
 }
 
 /* Returns the image's name in the engine. */
-static const char *receive_image(struct peer *peer)
+static const char *receive_image(struct peer_connection *peer)
 {
 	struct arrival r = { .peer = peer };
 
-	squeeze_init(&r.squeeze);
-	depot_init(&r.depot, peer->job);
+	adaptive_gzip_init(&r.squeeze);
+	engine_store_init(&r.depot, peer->job);
 	peer_connect(peer);
 	rights_load_image(peer->job);
 	peer_request(peer);
@@ -384,34 +384,34 @@ static const char *receive_image(struct peer *peer)
 	const char *error = fetch_layers(&r, 1);
 
 	/* A prune may have taken the other layers. */
-	if (error && image_offer_cargo(&r.offer).count < r.offer.count)
+	if (error && image_offer_totals(&r.offer).count < r.offer.count)
 		error = fetch_layers(&r, 0);
-	squeeze_done(&r.squeeze);
+	adaptive_gzip_done(&r.squeeze);
 	if (error)
 		job_fail(ERR_IO, "%s", error);
-	return depot_name(peer->job, OWN_TAG_CONFIG, r.offer.digest);
+	return engine_store_name(peer->job, OWN_TAG_CONFIG, r.offer.digest);
 }
 
 /* A pushed or lent image does not take the name: this host may have built one with that name. */
-void layers_fetch(struct peer *peer)
+void layers_fetch(struct peer_connection *peer)
 {
 	struct job *job = peer->job;
 	const struct transfer *x = job->order.what;
-	const char *pushed = depot_name(job, OWN_TAG_PUSHED, x->image_id), *id;
+	const char *pushed = engine_store_name(job, OWN_TAG_PUSHED, x->image_id), *id;
 	struct arena *a = &job->arena;
 
 	if (!x->peer) {
-		intake_answer_client(job);
+		image_receiver_answer_client(job);
 		return;
 	}
 	if (x->image_id && !pushed)
 		job_fail(ERR_INVALID, "its pushed id is not sha256:HEX: push the image again");
-	id = pushed ? depot_find(job, OWN_TAG_PUSHED, x->image_id) : depot_find_borrowed(job);
+	id = pushed ? engine_store_find(job, OWN_TAG_PUSHED, x->image_id) : engine_store_find_borrowed(job);
 	if (x->lent_key)
 		pushed = own_tags_reference(a, x->lent_key);
 	if (!id)
 		id = receive_image(peer);
-	depot_tag(job, id, pushed ? pushed : own_tags_reference(a, own_tags_of_name(a, x->image)));
+	engine_store_tag(job, id, pushed ? pushed : own_tags_reference(a, own_tags_of_name(a, x->image)));
 	if (!pushed)
-		depot_tag(job, id, reference_familiar(a, x->image));
+		engine_store_tag(job, id, reference_familiar(a, x->image));
 }

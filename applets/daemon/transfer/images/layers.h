@@ -4,17 +4,17 @@
  * the receiver needs. Calls rights.c, peer/, job/ and lib/runner.
  *
  * - The nodes may have different image stores. A version travels to a node once, and
- *   without the layers that the node can reuse (intake.h). On a slow link, layers that the
- *   engine exports plain are compressed (images/squeeze.h).
+ *   without the layers that the node can reuse (image_receiver.h). On a slow link, layers that the
+ *   engine exports plain are compressed (images/adaptive_gzip.h).
  * - An image also comes from workers. The receiver checks each of their layers, and the digest of
  *   a pushed image. Such a worker gets five minutes to begin, and 30 seconds for each MB.
  */
 #ifndef SB_APPLETS_TRANSFER_LAYERS_H
 #define SB_APPLETS_TRANSFER_LAYERS_H
 
-struct peer;
+struct peer_connection;
 
-void layers_send(struct peer *peer);
+void layers_send(struct peer_connection *peer);
 /* An order without a peer is a client's offer. */
-void layers_fetch(struct peer *peer);
+void layers_fetch(struct peer_connection *peer);
 #endif

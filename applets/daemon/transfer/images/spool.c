@@ -25,19 +25,19 @@ static int pass_exported_piece(void *fd, struct slice bytes)
 static _Noreturn void serve_exports(struct job *job, const char *id, int fds[SPOOL_ROUNDS])
 {
 	struct errmsg ignored;
-	struct depot d;
+	struct engine_store d;
 	char byte;
 
 	job_fail_through(NULL, NULL);
-	alarm(DEPOT_IMAGE_MAX_S);
-	depot_init(&d, job);
+	alarm(ENGINE_STORE_IMAGE_MAX_S);
+	engine_store_init(&d, job);
 	rights_load_image(job);
 	for (int i = 0; i < SPOOL_ROUNDS && read(fds[i], &byte, 1) == 1; i++) {
-		depot_begin_turn(&d);
-		(void)depot_require_export(&d, id, -1); /* there is no other disk */
+		engine_store_begin_turn(&d);
+		(void)engine_store_require_export(&d, id, -1); /* there is no other disk */
 		/* The parent notices what is missing. */
-		(void)depot_export(job, id, pass_exported_piece, &fds[i], &ignored);
-		depot_end_turn(&d);
+		(void)engine_store_export(job, id, pass_exported_piece, &fds[i], &ignored);
+		engine_store_end_turn(&d);
 		close(fds[i]);
 	}
 	_exit(0);
@@ -68,25 +68,25 @@ static void start_exporter(struct spool *s, const char *id)
 void spool_init(struct spool *s, struct job *job, const char *id)
 {
 	struct errmsg why;
-	struct depot d;
+	struct engine_store d;
 
 	*s = (struct spool){ .job = job };
 	start_exporter(s, id);
 	s->fd = job_check(open(".", O_RDWR | O_TMPFILE, 0600), job->folder);
-	depot_init(&d, job);
-	depot_begin_turn(&d);
-	s->export_bytes = depot_require_export(&d, id, s->fd);
+	engine_store_init(&d, job);
+	engine_store_begin_turn(&d);
+	s->export_bytes = engine_store_require_export(&d, id, s->fd);
 	rights_save_image(job);
 	image_export_init(&s->export, &job->arena);
-	const int err = depot_survey(job, id, &s->export, &s->offer, &why);
+	const int err = engine_store_describe(job, id, &s->export, &s->offer, &why);
 
-	depot_done(&d);
+	engine_store_done(&d);
 	if (err < 0)
 		job_fail(err, "%s", why.text);
 	image_export_add_manifests(&s->export, &s->offer);
 	/* From this tag the leader learns how nodes can check the image. */
 	if (strcmp(s->offer.digest, id) != 0)
-		depot_tag(job, id, depot_name(job, OWN_TAG_CONFIG, s->offer.digest));
+		engine_store_tag(job, id, engine_store_name(job, OWN_TAG_CONFIG, s->offer.digest));
 	rights_send_image();
 }
 
@@ -108,7 +108,7 @@ static int begin_spooling(struct spool *s)
 	for (uint32_t i = 0; i < o->count; i++)
 		needs_export |= o->layers[i].travels && !o->layers[i].kept.data;
 	room_require(s->job, s->fd,
-		     image_offer_cargo(o).size + (needs_export ? s->export_bytes : 0));
+		     image_offer_totals(o).size + (needs_export ? s->export_bytes : 0));
 	(void)lseek(s->fd, 0, SEEK_SET); /* a file can seek */
 	if (!needs_export)
 		return -1;

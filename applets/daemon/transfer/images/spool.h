@@ -5,7 +5,7 @@
  */
 #ifndef SB_APPLETS_TRANSFER_SPOOL_H
 #define SB_APPLETS_TRANSFER_SPOOL_H
-#include "applets/daemon/transfer/images/depot.h"
+#include "applets/daemon/transfer/images/engine_store.h"
 
 enum { SPOOL_ROUNDS = 2 }; /* a receiver asks for some layers, and perhaps for all */
 

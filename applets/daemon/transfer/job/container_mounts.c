@@ -1,10 +1,10 @@
-/* Implements guests.h. A note has the bind's source, a NUL, and then lines: the folder's identity,
+/* Implements container_mounts.h. A note has the bind's source, a NUL, and then lines: the folder's identity,
  * mode and owners, the number of mounts under the source, and the `key` of each mount under
  * or within it.
  *
  * Easy to get wrong: a mount has another id in each namespace, and systemd gives each start of the
  * daemon a new one. So a note has no ids. */
-#include "applets/daemon/transfer/job/guests.h"
+#include "applets/daemon/transfer/job/container_mounts.h"
 #include <fcntl.h>
 #include <poll.h>
 #include <sys/stat.h>
@@ -14,21 +14,21 @@
 #include "base/path.h"
 #include "io/dir.h"
 #include "io/file.h"
-#include "applets/lib/model/kept.h"
+#include "applets/lib/model/persistent.h"
 #include "applets/lib/model/volume.h"
 
 enum { HAS_MOUNT_ID = 0x1000, MOUNT_ID_AT = 0x90 }; /* statx(2), since Linux 5.8 */
 enum { TABLE_MAX = 64 << 20, PIECE_BYTES = 4096 }; /* a namespace has at most 100,000 mounts */
 
-struct guests_note {
+struct container_mounts_note {
 	const char *file, *source, *keys;
-	struct guest folder; /* its identity, mode and owners */
+	struct container_mount folder; /* its identity, mode and owners */
 	uint64_t under_count;
 };
 
 /* A line of proc_pid_mountinfo(5). */
 struct table_row {
-	struct guest mount;
+	struct container_mount mount;
 	const char *key; /* its device, root and mount point, between two line ends */
 };
 
@@ -85,22 +85,22 @@ static struct list read_mount_table(struct arena *a, int fd)
 	return rows;
 }
 
-static void add_noted_guests(struct job *job, const struct guests_note *note,
+static void add_noted_guests(struct job *job, const struct container_mounts_note *note,
 			     const struct list *rows)
 {
-	struct list *found = &job->guests.found;
+	struct list *found = &job->container_mounts.found;
 	const uint32_t before = found->count;
 	uint64_t under_count = 0;
 	int is_void = 0;
 
 	for (uint32_t i = 0; i < rows->count; i++) {
 		const struct table_row *row = LIST_AT(rows, struct table_row, i);
-		const int is_under = kept_is_within(note->source, row->mount.path);
-		struct guest g = note->folder;
+		const int is_under = host_path_is_within(note->source, row->mount.path);
+		struct container_mount g = note->folder;
 
 		if (strstr(note->keys, row->key)) {
 			under_count += (uint64_t)is_under;
-		} else if (kept_is_within(row->mount.path, note->source) &&
+		} else if (host_path_is_within(row->mount.path, note->source) &&
 			   (is_under || !row->mount.may_be_disk)) {
 			g.bind = note->source;
 			g.may_be_disk = row->mount.may_be_disk;
@@ -110,7 +110,7 @@ static void add_noted_guests(struct job *job, const struct guests_note *note,
 			g.identity = is_under ? g.identity : 0;
 			found->items =
 				arena_grow(&job->arena, found->items, found->count, sizeof(g));
-			*LIST_AT(found, struct guest, found->count++) = g;
+			*LIST_AT(found, struct container_mount, found->count++) = g;
 		} else {
 			is_void |= is_under;
 		}
@@ -121,7 +121,7 @@ static void add_noted_guests(struct job *job, const struct guests_note *note,
 
 static void find_all_guests(struct job *job)
 {
-	struct guests *all = &job->guests;
+	struct container_mounts *all = &job->container_mounts;
 	const uint32_t before = all->found.count;
 	struct arena a;
 
@@ -130,7 +130,7 @@ static void find_all_guests(struct job *job)
 
 	all->found = (struct list){ 0 };
 	for (uint32_t i = 0; i < all->notes.count; i++)
-		add_noted_guests(job, LIST_AT(&all->notes, struct guests_note, i), &rows);
+		add_noted_guests(job, LIST_AT(&all->notes, struct container_mounts_note, i), &rows);
 	all->changes += all->found.count != before;
 	arena_done(&a);
 }
@@ -148,14 +148,15 @@ static int open_mount_table(void)
 	return open("/proc/self/mountinfo", O_RDONLY | O_CLOEXEC);
 }
 
-void guests_begin(struct job *job)
+void container_mounts_begin(struct job *job)
 {
-	struct list *notes = &job->guests.notes;
+	struct list *notes = &job->container_mounts.notes;
 	const char *folder = folder_of_notes(job);
 	struct arena *a = &job->arena;
 
 	for (struct dir d = dir_open(folder); dir_next(&d);) {
-		struct guests_note note = { .file = arena_printf(a, "%s/%s", folder, d.name) };
+		struct container_mounts_note note = { .file = arena_printf(a, "%s/%s", folder,
+									   d.name) };
 		struct buf text;
 
 		buf_init(&text, TABLE_MAX);
@@ -173,35 +174,36 @@ void guests_begin(struct job *job)
 		if (!note.under_count || strlen(d.name) != ID_LEN)
 			continue; /* file_write's temporary file */
 		notes->items = arena_grow(a, notes->items, notes->count, sizeof(note));
-		*LIST_AT(notes, struct guests_note, notes->count++) = note;
+		*LIST_AT(notes, struct container_mounts_note, notes->count++) = note;
 	}
 	if (!notes->count)
 		return;
-	job->guests.table_fd = open_mount_table();
+	job->container_mounts.table_fd = open_mount_table();
 	find_all_guests(job);
 }
 
-struct list guests_list(struct job *job)
+struct list container_mounts_list(struct job *job)
 {
-	struct pollfd changed = { job->guests.table_fd, POLLPRI, 0 };
+	struct pollfd changed = { job->container_mounts.table_fd, POLLPRI, 0 };
 
-	if (job->guests.notes.count && poll(&changed, 1, 0) == 1)
+	if (job->container_mounts.notes.count && poll(&changed, 1, 0) == 1)
 		find_all_guests(job);
-	return job->guests.found;
+	return job->container_mounts.found;
 }
 
 /* Without a mask, FUSE answers to any user, and asks no server. */
-const struct guest *guests_find(struct job *job, int fd, const char *name)
+const struct container_mount *container_mounts_find(struct job *job, int fd, const char *name)
 {
 	const int how = AT_STATX_DONT_SYNC | (fd == AT_FDCWD ? 0 : AT_SYMLINK_NOFOLLOW);
 	struct statx st;
 	uint64_t mount_id;
 
-	if (!guests_list(job).count || statx(fd, name, how | AT_NO_AUTOMOUNT, 0, &st) < 0)
+	if (!container_mounts_list(job).count || statx(fd, name, how | AT_NO_AUTOMOUNT, 0, &st) < 0)
 		return NULL;
 	memcpy(&mount_id, (const char *)&st + MOUNT_ID_AT, sizeof(mount_id));
-	for (uint32_t i = 0; i < job->guests.found.count; i++) {
-		const struct guest *g = LIST_AT(&job->guests.found, struct guest, i);
+	for (uint32_t i = 0; i < job->container_mounts.found.count; i++) {
+		const struct container_mount *g =
+			LIST_AT(&job->container_mounts.found, struct container_mount, i);
 
 		if (st.stx_mask & HAS_MOUNT_ID ?
 			    g->mount_id == mount_id :
@@ -211,18 +213,18 @@ const struct guest *guests_find(struct job *job, int fd, const char *name)
 	return NULL;
 }
 
-const struct guest *guests_find_within(struct job *job, const char *path)
+const struct container_mount *container_mounts_find_within(struct job *job, const char *path)
 {
-	const struct list all = guests_list(job);
+	const struct list all = container_mounts_list(job);
 
 	for (uint32_t i = 0; i < all.count; i++) {
-		if (kept_is_within(LIST_AT(&all, struct guest, i)->path, path))
-			return LIST_AT(&all, struct guest, i);
+		if (host_path_is_within(LIST_AT(&all, struct container_mount, i)->path, path))
+			return LIST_AT(&all, struct container_mount, i);
 	}
 	return NULL;
 }
 
-struct strings guests_shared_binds(struct job *job, const struct json *container)
+struct strings container_mounts_shared_binds(struct job *job, const struct json *container)
 {
 	struct arena *a = &job->arena;
 	struct strings all = { 0 };
@@ -237,9 +239,9 @@ struct strings guests_shared_binds(struct job *job, const struct json *container
 	return all;
 }
 
-void guests_expect(struct job *job, const char *source, uint64_t identity)
+void container_mounts_expect(struct job *job, const char *source, uint64_t identity)
 {
-	if (guests_find_within(job, source))
+	if (container_mounts_find_within(job, source))
 		return;
 	const int fd = job_check(open_mount_table(), "/proc/self/mountinfo");
 	struct arena *a = &job->arena;
@@ -252,7 +254,7 @@ void guests_expect(struct job *job, const char *source, uint64_t identity)
 
 	close(fd);
 	for (uint32_t i = 0; i < rows.count; i++)
-		under_count += (uint32_t)kept_is_within(
+		under_count += (uint32_t)host_path_is_within(
 			source, LIST_AT(&rows, struct table_row, i)->mount.path);
 	buf_init(&text, TABLE_MAX);
 	buf_add(&text, source, strlen(source) + 1);
@@ -262,8 +264,8 @@ void guests_expect(struct job *job, const char *source, uint64_t identity)
 	for (uint32_t i = 0; i < rows.count; i++) {
 		const struct table_row *row = LIST_AT(&rows, struct table_row, i);
 
-		if (kept_is_within(source, row->mount.path) ||
-		    kept_is_within(row->mount.path, source))
+		if (host_path_is_within(source, row->mount.path) ||
+		    host_path_is_within(row->mount.path, source))
 			buf_add_slice(&text, slice_of(row->key));
 	}
 	volume_id(source, id);
@@ -274,18 +276,19 @@ void guests_expect(struct job *job, const char *source, uint64_t identity)
 	buf_done(&text);
 }
 
-void guests_prune(struct job *job)
+void container_mounts_prune(struct job *job)
 {
-	const struct list *notes = &job->guests.notes;
+	const struct list *notes = &job->container_mounts.notes;
 	const struct json *all =
 		notes->count ? runner_ask(&job->runner, "/containers/json?all=%s", "1", 0) : NULL;
 
 	for (uint32_t i = 0; i < notes->count; i++) {
-		const struct guests_note *note = LIST_AT(notes, struct guests_note, i);
-		int is_needed = guests_find_within(job, note->source) != NULL;
+		const struct container_mounts_note *note =
+			LIST_AT(notes, struct container_mounts_note, i);
+		int is_needed = container_mounts_find_within(job, note->source) != NULL;
 
 		for (const struct json *c = json_first(all); c && !is_needed; c = json_next(c)) {
-			const struct strings shared = guests_shared_binds(job, c);
+			const struct strings shared = container_mounts_shared_binds(job, c);
 
 			is_needed = strings_have(&shared, note->source);
 		}
@@ -294,12 +297,13 @@ void guests_prune(struct job *job)
 	}
 }
 
-void guests_forget(struct job *job, const char *folder)
+void container_mounts_forget(struct job *job, const char *folder)
 {
-	for (uint32_t i = 0; i < job->guests.notes.count; i++) {
-		const struct guests_note *note = LIST_AT(&job->guests.notes, struct guests_note, i);
+	for (uint32_t i = 0; i < job->container_mounts.notes.count; i++) {
+		const struct container_mounts_note *note =
+			LIST_AT(&job->container_mounts.notes, struct container_mounts_note, i);
 
-		if (kept_is_within(note->source, file_resolve(&job->arena, folder)))
+		if (host_path_is_within(note->source, file_resolve(&job->arena, folder)))
 			(void)unlink(note->file); /* as above */
 	}
 }

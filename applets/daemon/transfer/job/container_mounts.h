@@ -1,4 +1,4 @@
-/* guests.h - finds the file systems that containers have mounted on their binds. I/O.
+/* container_mounts.h - finds the file systems that containers have mounted on their binds. I/O.
  *
  * Through a bind with shared propagation, a container's mount shows on the host, as rclone's does.
  * Such a *guest* is no data of the folder, and hides what the folder has there. It may outlast its
@@ -13,14 +13,14 @@
  *
  * The guess may be wrong, so a guest that may have data must not go unreported (folders.h).
  */
-#ifndef SB_APPLETS_TRANSFER_JOB_GUESTS_H
-#define SB_APPLETS_TRANSFER_JOB_GUESTS_H
+#ifndef SB_APPLETS_DAEMON_TRANSFER_JOB_CONTAINER_MOUNTS_H
+#define SB_APPLETS_DAEMON_TRANSFER_JOB_CONTAINER_MOUNTS_H
 #include "applets/lib/model/table.h"
 
 struct job;
 struct json;
 
-struct guest {
+struct container_mount {
 	const char *path; /* its mount point */
 	const char *bind; /* the source of the shared bind */
 	int may_be_disk; /* it is neither FUSE nor in memory */
@@ -30,30 +30,31 @@ struct guest {
 };
 
 /* Zeroed, it has no guests. */
-struct guests {
+struct container_mounts {
 	struct list notes; /* private */
-	struct list found; /* struct guest, as of the last call; read it through guests_list */
+	struct list
+		found; /* struct container_mount, as of the last call; read it through container_mounts_list */
 	int table_fd; /* the kernel's table of mounts, if there are notes */
 	uint32_t changes; /* read: of the guests, as far as the calls have seen them */
 };
 
 /* Reads the notes. Comes first in each job; the next three also work in a confined job. */
-void guests_begin(struct job *job);
-/* Returns the present guests, as struct guest. */
-struct list guests_list(struct job *job);
+void container_mounts_begin(struct job *job);
+/* Returns the present guests, as struct container_mount. */
+struct list container_mounts_list(struct job *job);
 /* Returns the guest that has the file of that name in the folder fd, or NULL. Follows a link only
  * with AT_FDCWD. */
-const struct guest *guests_find(struct job *job, int fd, const char *name);
+const struct container_mount *container_mounts_find(struct job *job, int fd, const char *name);
 /* Returns the first guest at or below a path without links, or NULL. */
-const struct guest *guests_find_within(struct job *job, const char *path);
+const struct container_mount *container_mounts_find_within(struct job *job, const char *path);
 
 /* Returns the sources, without links, of the binds with shared propagation in the engine's
  * description of a container. */
-struct strings guests_shared_binds(struct job *job, const struct json *container);
+struct strings container_mounts_shared_binds(struct job *job, const struct json *container);
 /* Notes the host's mounts at such a source, and its identity, unless it has guests already. */
-void guests_expect(struct job *job, const char *source, uint64_t identity);
+void container_mounts_expect(struct job *job, const char *source, uint64_t identity);
 /* Drops the notes of the binds that have neither a guest nor a container. */
-void guests_prune(struct job *job);
+void container_mounts_prune(struct job *job);
 /* Drops the notes within a folder, so that its present mounts count as the host's. */
-void guests_forget(struct job *job, const char *folder);
+void container_mounts_forget(struct job *job, const char *folder);
 #endif

@@ -1,14 +1,14 @@
 /* job.h - what all subjects of a job share: the order, the memory, the engine and the disk. I/O.
  *
  * A job may be killed at any moment, and its data may be larger than the node's memory or disk. So
- * it replaces a file in one step (stored.h), keeps large arrays in files (spill.h), and leaves room
+ * it replaces a file in one step (manifest_file.h), keeps large arrays in files (spill.h), and leaves room
  * on each disk (room.h). An error ends it (job_fail.h). Calls format/ and lib/runner.
  */
 #ifndef SB_APPLETS_TRANSFER_JOB_H
 #define SB_APPLETS_TRANSFER_JOB_H
 #include "applets/lib/runner/job_fail.h"
 #include "applets/lib/runner/runner.h"
-#include "applets/daemon/transfer/job/guests.h"
+#include "applets/daemon/transfer/job/container_mounts.h"
 #include "applets/daemon/transfer/job/owners.h"
 #include "applets/lib/model/lineage.h"
 #include "applets/lib/model/session.h"
@@ -26,9 +26,9 @@ struct job {
 	int progress_fd;		/* a backup's socket to the daemon, or -1 */
 	struct arena arena;
 	struct runner runner;
-	struct guests guests;
+	struct container_mounts container_mounts;
 	const char *unfinished;		/* a folder to remove after a failure, or NULL */
-	struct api_client *upload;	/* see depot_abandon; or NULL */
+	struct api_client *upload;	/* see engine_store_abandon; or NULL */
 	const char *note;		/* for the node's log after a success, or NULL */
 	int is_frozen, is_in_slot;
 	int may_use_reserve;		/* of room.h */

@@ -1,5 +1,5 @@
-/* Implements stored.h. */
-#include "applets/daemon/transfer/job/stored.h"
+/* Implements manifest_file.h. */
+#include "applets/daemon/transfer/job/manifest_file.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -10,10 +10,10 @@
 
 #define UNFINISHED "manifest.tmp"
 
-struct stored stored_read(struct job *job, const char *path)
+struct manifest_file manifest_file_read(struct job *job, const char *path)
 {
 	static const char no_generation[MANIFEST_HEAD];
-	struct stored s = { .manifest = spill_load(job, path) };
+	struct manifest_file s = { .manifest = spill_load(job, path) };
 
 	if (s.manifest.len >= MANIFEST_HEAD + SHA256_LEN) {
 		s.manifest.len -= SHA256_LEN;
@@ -22,14 +22,14 @@ struct stored stored_read(struct job *job, const char *path)
 	if (s.is_whole)
 		return s;
 	spill_unload(s.manifest);
-	return (struct stored){ .manifest = { no_generation, MANIFEST_HEAD } };
+	return (struct manifest_file){ .manifest = { no_generation, MANIFEST_HEAD } };
 }
 
-void stored_done(struct stored *s)
+void manifest_file_done(struct manifest_file *s)
 {
 	if (s->is_whole)
 		spill_unload(s->manifest);
-	*s = (struct stored){ 0 };
+	*s = (struct manifest_file){ 0 };
 }
 
 /* Unlike job_write, it may take the disk's reserve. Returns 0 after an error. */
@@ -47,7 +47,7 @@ static int write_in_pieces(int fd, struct slice bytes)
 	return 1;
 }
 
-void stored_write(int folder_fd, const char *name, struct slice manifest)
+void manifest_file_write(int folder_fd, const char *name, struct slice manifest)
 {
 	int fd = job_check(openat(folder_fd, UNFINISHED, O_WRONLY | O_CREAT | O_TRUNC, 0600), name);
 	char hash[SHA256_LEN];

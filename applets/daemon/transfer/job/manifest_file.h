@@ -1,8 +1,8 @@
-/* stored.h - a manifest as a file, which ends with the manifest's digest. I/O; an error ends the
+/* manifest_file.h - a manifest as a file, which ends with the manifest's digest. I/O; an error ends the
  * job (job.h). */
-#ifndef SB_APPLETS_TRANSFER_STORED_H
-#define SB_APPLETS_TRANSFER_STORED_H
-#include "applets/daemon/transfer/format/manifest.h"
+#ifndef SB_APPLETS_DAEMON_TRANSFER_JOB_MANIFEST_FILE_H
+#define SB_APPLETS_DAEMON_TRANSFER_JOB_MANIFEST_FILE_H
+#include "applets/daemon/transfer/manifest/manifest.h"
 
 struct job;
 
@@ -12,14 +12,14 @@ struct job;
 #define STORED_FULL  "full" /* an empty file: a move has not fitted, so its blocks need not stay */
 #define STORED_STEP  "./step" /* the copy's generation and step, in the format of a mark */
 
-struct stored {
+struct manifest_file {
 	struct slice manifest; /* at least its head */
 	int is_whole; /* 0: the file is missing or damaged */
 };
 
-struct stored stored_read(struct job *job, const char *path);
+struct manifest_file manifest_file_read(struct job *job, const char *path);
 /* Takes a zeroed struct, too. */
-void stored_done(struct stored *s);
+void manifest_file_done(struct manifest_file *s);
 /* Replaces a file in that folder in one step, durably. */
-void stored_write(int folder_fd, const char *name, struct slice manifest);
+void manifest_file_write(int folder_fd, const char *name, struct slice manifest);
 #endif

@@ -28,7 +28,7 @@ static int add_entry_bytes(void *context, const struct dir_entry *e)
 	const struct stat *st = &e->st;
 	struct measured *m = context;
 
-	if (guests_find(m->job, e->folder_fd, e->name))
+	if (container_mounts_find(m->job, e->folder_fd, e->name))
 		return DIR_SKIP;
 	if (!e->depth && !S_ISREG(st->st_mode))
 		return e->error || !S_ISDIR(st->st_mode);

@@ -5,7 +5,7 @@
 #include "base/path.h"
 #include "docker/docker.h"
 #include "applets/lib/io/host_root.h"
-#include "applets/lib/model/kept.h"
+#include "applets/lib/model/persistent.h"
 
 /* Returns the engine's mount through which this process has a path of the data folder, or NULL.
  * *source becomes its path on the host. */
@@ -25,7 +25,7 @@ static const struct json *find_own_mount(struct job *job, const char *path, cons
 			const char *inside = json_text(a, m, "Destination"),
 				   *name = json_text(a, m, "Name");
 
-			if (!kept_is_within(path, inside))
+			if (!host_path_is_within(path, inside))
 				continue;
 			*source =
 				*name ? json_text(a,
@@ -46,7 +46,7 @@ const char *own_mount_path(struct job *job, const char *path)
 	struct arena *a = &job->arena;
 	const char *source = NULL;
 
-	if (!kept_is_within(path, job->folder) ||
+	if (!host_path_is_within(path, job->folder) ||
 	    (access("/.dockerenv", F_OK) < 0 && access("/run/.containerenv", F_OK) < 0))
 		return path;
 	const struct json *m = find_own_mount(job, path, &source);

@@ -1,10 +1,10 @@
 /* Implements peer.h. */
-#include "applets/daemon/transfer/peer/peer.h"
+#include "applets/daemon/transfer/job/peer.h"
 #include <errno.h>
 #include <poll.h>
 #include <sys/wait.h>
 #include <unistd.h>
-#include "applets/daemon/transfer/format/manifest.h"
+#include "applets/daemon/transfer/manifest/manifest.h"
 #include "base/bytes.h"
 #include "base/ip.h"
 #include "base/mem.h"
@@ -23,7 +23,7 @@ enum {
 	HANDSHAKE_STACK_BYTES = 32 << 10, /* BearSSL needs about 4 KB */
 };
 
-static int await_socket(struct peer *peer, int fd, short events)
+static int await_socket(struct peer_connection *peer, int fd, short events)
 {
 	const struct transfer *x = peer->job->order.what;
 	int max_ms = x->action == TRANSFER_FETCH && !x->is_move ? CAPTURE_MS : SILENT_MS;
@@ -32,7 +32,7 @@ static int await_socket(struct peer *peer, int fd, short events)
 				       peer->is_accepted ? max_ms : CHANNEL_SHAKE_MS) > 0;
 }
 
-int peer_put(struct peer *peer, struct slice bytes)
+int peer_put(struct peer_connection *peer, struct slice bytes)
 {
 	while (bytes.len) {
 		ssize_t n = send(peer->fd, bytes.data, bytes.len, MSG_NOSIGNAL);
@@ -46,7 +46,7 @@ int peer_put(struct peer *peer, struct slice bytes)
 }
 
 /* Returns 0 at the socket's end, or after an error. */
-static size_t peer_get(struct peer *peer, char *bytes, size_t size)
+static size_t peer_get(struct peer_connection *peer, char *bytes, size_t size)
 {
 	ssize_t n;
 
@@ -57,7 +57,7 @@ static size_t peer_get(struct peer *peer, char *bytes, size_t size)
 }
 
 /* Sends the records that wait, or else receives some. */
-static void move_records(struct peer *peer)
+static void move_records(struct peer_connection *peer)
 {
 	static char bytes[CHANNEL_READ_BYTES];
 	struct tls *tls = peer->tls;
@@ -87,7 +87,7 @@ static void move_records(struct peer *peer)
 		 why.text[0] ? why.text : "the connection broke");
 }
 
-static void write_plain(struct peer *peer, struct slice text)
+static void write_plain(struct peer_connection *peer, struct slice text)
 {
 	while (text.len) {
 		size_t n = tls_write(peer->tls, text);
@@ -99,7 +99,7 @@ static void write_plain(struct peer *peer, struct slice text)
 	}
 }
 
-static void write_job_frame(struct peer *peer, struct slice head, struct slice body)
+static void write_job_frame(struct peer_connection *peer, struct slice head, struct slice body)
 {
 	char length[FRAMES_HEAD];
 
@@ -109,7 +109,7 @@ static void write_job_frame(struct peer *peer, struct slice head, struct slice b
 	write_plain(peer, body);
 }
 
-static void send_job_frame(struct peer *peer, struct slice head, struct slice body)
+static void send_job_frame(struct peer_connection *peer, struct slice head, struct slice body)
 {
 	write_job_frame(peer, head, body);
 	tls_flush(peer->tls);
@@ -117,17 +117,17 @@ static void send_job_frame(struct peer *peer, struct slice head, struct slice bo
 		move_records(peer);
 }
 
-void peer_send(struct peer *peer, struct slice body)
+void peer_send(struct peer_connection *peer, struct slice body)
 {
 	send_job_frame(peer, (struct slice){ "", 1 }, body);
 }
 
-void peer_queue(struct peer *peer, struct slice body)
+void peer_queue(struct peer_connection *peer, struct slice body)
 {
 	write_job_frame(peer, (struct slice){ "", 1 }, body);
 }
 
-static struct slice read_plain(struct peer *peer, size_t n)
+static struct slice read_plain(struct peer_connection *peer, size_t n)
 {
 	struct buf *b = &peer->message;
 
@@ -145,7 +145,7 @@ static struct slice read_plain(struct peer *peer, size_t n)
 	return buf_slice(b);
 }
 
-static struct slice receive_frame(struct peer *peer, size_t max)
+static struct slice receive_frame(struct peer_connection *peer, size_t max)
 {
 	uint32_t n = bytes_get_u32(read_plain(peer, FRAMES_HEAD).data);
 
@@ -154,7 +154,7 @@ static struct slice receive_frame(struct peer *peer, size_t max)
 	return read_plain(peer, n);
 }
 
-struct slice peer_receive(struct peer *peer, size_t max)
+struct slice peer_receive(struct peer_connection *peer, size_t max)
 {
 	struct slice frame = receive_frame(peer, 1 + (max < ERRMSG_MAX ? ERRMSG_MAX : max));
 	struct slice body = slice_skip(frame, 1);
@@ -167,7 +167,7 @@ struct slice peer_receive(struct peer *peer, size_t max)
 	return body;
 }
 
-void peer_connect(struct peer *peer)
+void peer_connect(struct peer_connection *peer)
 {
 	const struct transfer *x = peer->job->order.what;
 	struct errmsg why = { "invalid address" };
@@ -189,7 +189,7 @@ void peer_connect(struct peer *peer)
 }
 
 /* Signing leaves parts of the key on the stack, below the caller's frame. */
-__attribute__((noinline)) static void forget_node_key(struct peer *peer)
+__attribute__((noinline)) static void forget_node_key(struct peer_connection *peer)
 {
 	char below[HANDSHAKE_STACK_BYTES];
 
@@ -197,7 +197,7 @@ __attribute__((noinline)) static void forget_node_key(struct peer *peer)
 	mem_wipe(peer->identity.key, sizeof(peer->identity.key));
 }
 
-static void open_job_tls(struct peer *peer)
+static void open_job_tls(struct peer_connection *peer)
 {
 	const struct transfer *x = peer->job->order.what;
 	struct tls_config config = { &peer->identity, peer->anchors, peer->anchor_count,
@@ -215,7 +215,7 @@ static void open_job_tls(struct peer *peer)
 		job_fail(ERR_UNAVAILABLE, "another node answers");
 }
 
-void peer_connect_apart(struct peer *peer)
+void peer_connect_apart(struct peer_connection *peer)
 {
 	struct tls_moved moved;
 	struct errmsg why;
@@ -249,7 +249,7 @@ void peer_connect_apart(struct peer *peer)
 	tls_move_in(peer->tls, &moved, arena_new(&peer->job->arena, TLS_BUFFER_FULL));
 }
 
-void peer_request(struct peer *peer)
+void peer_request(struct peer_connection *peer)
 {
 	if (!peer->tls)
 		open_job_tls(peer);
@@ -258,7 +258,7 @@ void peer_request(struct peer *peer)
 	peer->is_accepted = 1;
 }
 
-void peer_begin(struct peer *peer)
+void peer_begin(struct peer_connection *peer)
 {
 	buf_init(&peer->message, MANIFEST_MAX + 1);
 	if (peer->tls) {
@@ -268,7 +268,7 @@ void peer_begin(struct peer *peer)
 	}
 }
 
-void peer_give_up(struct peer *peer, int err, const char *text)
+void peer_give_up(struct peer_connection *peer, int err, const char *text)
 {
 	const struct transfer *x = peer->job->order.what;
 	char unread[ERRMSG_MAX], code = (char)-err;

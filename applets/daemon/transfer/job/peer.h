@@ -7,14 +7,14 @@
  * 0; any other first byte is a negated error code, and the rest says why the sender gives up. A
  * volume's sender that cannot be reached dials instead, and then the receiver accepts.
  */
-#ifndef SB_APPLETS_TRANSFER_PEER_H
-#define SB_APPLETS_TRANSFER_PEER_H
+#ifndef SB_APPLETS_DAEMON_TRANSFER_JOB_PEER_H
+#define SB_APPLETS_DAEMON_TRANSFER_JOB_PEER_H
 #include "applets/daemon/transfer/job/job.h"
 #include "base/slice.h"
 #include "io/channel_config.h"
 
 /* launch.c sets the fields from `identity` to `tls`. */
-struct peer {
+struct peer_connection {
 	struct job *job;
 	struct tls_identity identity; /* to dial; peer_request wipes the key */
 	struct tls_anchor anchors[TLS_ANCHORS_MAX];
@@ -27,20 +27,20 @@ struct peer {
 };
 
 /* Comes first in each job. Accepts the request, if the other end has dialled. */
-void peer_begin(struct peer *peer);
+void peer_begin(struct peer_connection *peer);
 /* After a failure: a sender tells the receiver why it gives up. */
-void peer_give_up(struct peer *peer, int err, const char *text);
+void peer_give_up(struct peer_connection *peer, int err, const char *text);
 /* Dials unless the other end has, and reads nothing yet. Fails with ERR_UNAVAILABLE. */
-void peer_connect(struct peer *peer);
+void peer_connect(struct peer_connection *peer);
 /* Likewise for a job that must keep its rights: a child without any makes the TLS handshake. */
-void peer_connect_apart(struct peer *peer);
+void peer_connect_apart(struct peer_connection *peer);
 /* Then makes that handshake if it is due, sends the request, and waits until it is accepted. */
-void peer_request(struct peer *peer);
-void peer_send(struct peer *peer, struct slice body);
+void peer_request(struct peer_connection *peer);
+void peer_send(struct peer_connection *peer, struct slice body);
 /* Likewise, but the message may wait for the next peer_send. */
-void peer_queue(struct peer *peer, struct slice body);
+void peer_queue(struct peer_connection *peer, struct slice body);
 /* Returns the next message, of at most max bytes; valid until the next call. */
-struct slice peer_receive(struct peer *peer, size_t max);
+struct slice peer_receive(struct peer_connection *peer, size_t max);
 /* Writes to the peer's socket, without TLS. 0, or ERR_IO. */
-int peer_put(struct peer *peer, struct slice bytes);
+int peer_put(struct peer_connection *peer, struct slice bytes);
 #endif

@@ -6,7 +6,7 @@
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "applets/daemon/transfer/format/manifest.h"
+#include "applets/daemon/transfer/manifest/manifest.h"
 #include "applets/daemon/transfer/job/job.h"
 #include "applets/daemon/transfer/job/room.h"
 #include "base/mem.h"

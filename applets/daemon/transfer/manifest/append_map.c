@@ -1,5 +1,5 @@
-/* Implements ledger.h. */
-#include "applets/daemon/transfer/format/ledger.h"
+/* Implements append_map.h. */
+#include "applets/daemon/transfer/manifest/append_map.h"
 #include <stdlib.h>
 #include "base/bytes.h"
 #include "base/mem.h"
@@ -8,36 +8,36 @@
 
 enum { CHUNK_FIRST = 4096, CHUNK_DOUBLED_MAX = 128 << 20 };
 
-struct ledger_chunk {
-	struct ledger_chunk *previous;
+struct append_map_chunk {
+	struct append_map_chunk *previous;
 	size_t count, used; /* of words */
 	uint64_t words[];
 };
 
-void ledger_done(struct ledger *l)
+void append_map_done(struct append_map *l)
 {
 	while (l->chunk) {
-		struct ledger_chunk *c = l->chunk;
+		struct append_map_chunk *c = l->chunk;
 
 		l->chunk = c->previous;
 		mem_free(c);
 	}
 	mem_free(l->entries);
-	lookup_done(&l->positions);
-	*l = (struct ledger){ 0 };
+	hash_index_done(&l->positions);
+	*l = (struct append_map){ 0 };
 }
 
-void *ledger_reserve(struct ledger *l, size_t n)
+void *append_map_reserve(struct append_map *l, size_t n)
 {
 	const size_t count = n / sizeof(uint64_t) + 1;
-	struct ledger_chunk *c = l->chunk;
+	struct append_map_chunk *c = l->chunk;
 
 	if (!c || count > c->count - c->used) {
 		size_t last = c ? c->count * sizeof(uint64_t) : CHUNK_FIRST;
 		size_t size = 2 * (last < CHUNK_DOUBLED_MAX ? last : CHUNK_DOUBLED_MAX) + n;
 
 		c = mem_resize(NULL, sizeof(*c) + size);
-		*c = (struct ledger_chunk){ l->chunk, size / sizeof(uint64_t), 0 };
+		*c = (struct append_map_chunk){ l->chunk, size / sizeof(uint64_t), 0 };
 		l->chunk = c;
 	}
 	mem_passed(n);
@@ -45,9 +45,9 @@ void *ledger_reserve(struct ledger *l, size_t n)
 	return &c->words[c->used - count];
 }
 
-char *ledger_copy(struct ledger *l, struct slice bytes)
+char *append_map_copy(struct append_map *l, struct slice bytes)
 {
-	char *copy = ledger_reserve(l, bytes.len + 1);
+	char *copy = append_map_reserve(l, bytes.len + 1);
 
 	if (bytes.len)
 		memcpy(copy, bytes.data, bytes.len);
@@ -64,45 +64,47 @@ static uint64_t number_of_key(struct slice key)
 	return bytes_get_u64((const char *)hash);
 }
 
-static struct ledger_entry *find_numbered(const struct ledger *l, struct slice key, uint64_t number)
+static struct append_map_entry *find_numbered(const struct append_map *l, struct slice key,
+					      uint64_t number)
 {
 	uint32_t probes = 0, at;
 
 	mem_passed(key.len + sizeof(*l->entries));
 	do
-		at = lookup_next(&l->positions, number, &probes);
-	while (at != LOOKUP_NONE && !slice_equal(l->entries[at].key, key));
-	return at == LOOKUP_NONE ? NULL : &l->entries[at];
+		at = hash_index_next(&l->positions, number, &probes);
+	while (at != HASH_INDEX_NONE && !slice_equal(l->entries[at].key, key));
+	return at == HASH_INDEX_NONE ? NULL : &l->entries[at];
 }
 
-struct ledger_entry *ledger_find(const struct ledger *l, struct slice key)
+struct append_map_entry *append_map_find(const struct append_map *l, struct slice key)
 {
 	return find_numbered(l, key, number_of_key(key));
 }
 
-struct ledger_entry *ledger_add(struct ledger *l, struct slice key)
+struct append_map_entry *append_map_add(struct append_map *l, struct slice key)
 {
 	const uint64_t number = number_of_key(key);
-	struct ledger_entry *e = find_numbered(l, key, number);
+	struct append_map_entry *e = find_numbered(l, key, number);
 
 	if (e)
 		return e;
 	if ((l->count & (l->count - 1)) == 0) /* full at each power of two */
 		l->entries = mem_resize(l->entries, (2 * (size_t)l->count + 1) * sizeof(*e));
-	lookup_add(&l->positions, number, l->count);
-	l->entries[l->count] = (struct ledger_entry){ .key = { ledger_copy(l, key), key.len } };
+	hash_index_add(&l->positions, number, l->count);
+	l->entries[l->count] =
+		(struct append_map_entry){ .key = { append_map_copy(l, key), key.len } };
 	return &l->entries[l->count++];
 }
 
 static int compare_ledger_keys(const void *a, const void *b)
 {
-	return slice_compare(((const struct ledger_entry *)a)->key,
-			     ((const struct ledger_entry *)b)->key);
+	return slice_compare(((const struct append_map_entry *)a)->key,
+			     ((const struct append_map_entry *)b)->key);
 }
 
-void ledger_sort(struct ledger *l)
+void append_map_sort(struct append_map *l)
 {
-	lookup_done(&l->positions);
+	hash_index_done(&l->positions);
 	if (l->count)
 		qsort(l->entries, l->count, sizeof(*l->entries), compare_ledger_keys);
 }

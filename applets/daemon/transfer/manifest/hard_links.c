@@ -1,5 +1,5 @@
-/* Implements links.h. `firsts` maps a file's number to its entry's offset in the manifest. */
-#include "applets/daemon/transfer/format/links.h"
+/* Implements hard_links.h. `firsts` maps a file's number to its entry's offset in the manifest. */
+#include "applets/daemon/transfer/manifest/hard_links.h"
 #include <string.h>
 #include <sys/stat.h>
 
@@ -23,15 +23,16 @@ static int repeat_entry(struct buf *out, size_t offset, const struct manifest_en
 	return 1;
 }
 
-void links_add_entry(struct buf *out, struct ledger *firsts, const struct manifest_entry *e)
+void hard_links_add_entry(struct buf *out, struct append_map *firsts,
+			  const struct manifest_entry *e)
 {
 	const struct slice key = { (const char *)&e->numbers[ENTRY_INODE], sizeof(uint64_t) };
 
 	if (S_ISREG(e->numbers[ENTRY_MODE]) && e->numbers[ENTRY_LINKS] > 1) {
-		const struct ledger_entry *first = ledger_find(firsts, key);
+		const struct append_map_entry *first = append_map_find(firsts, key);
 
 		if (!first)
-			ledger_add(firsts, key)->number = out->len;
+			append_map_add(firsts, key)->number = out->len;
 		else if (repeat_entry(out, first->number, e))
 			return;
 	}

@@ -1,10 +1,11 @@
-/* links.h - the hard links in a volume. Pure. */
-#ifndef SB_APPLETS_TRANSFER_LINKS_H
-#define SB_APPLETS_TRANSFER_LINKS_H
-#include "applets/daemon/transfer/format/ledger.h"
-#include "applets/daemon/transfer/format/manifest.h"
+/* hard_links.h - the hard links in a volume. Pure. */
+#ifndef SB_APPLETS_DAEMON_TRANSFER_MANIFEST_HARD_LINKS_H
+#define SB_APPLETS_DAEMON_TRANSFER_MANIFEST_HARD_LINKS_H
+#include "applets/daemon/transfer/manifest/append_map.h"
+#include "applets/daemon/transfer/manifest/manifest.h"
 
 /* As manifest_add, but a further name of a file repeats its first entry: the file may have changed
  * since, and readers link only equal entries. firsts: empty at the start of each volume. */
-void links_add_entry(struct buf *out, struct ledger *firsts, const struct manifest_entry *e);
+void hard_links_add_entry(struct buf *out, struct append_map *firsts,
+			  const struct manifest_entry *e);
 #endif

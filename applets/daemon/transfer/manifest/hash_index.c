@@ -1,18 +1,18 @@
-/* Implements lookup.h with open addressing and linear probing. */
-#include "applets/daemon/transfer/format/lookup.h"
+/* Implements hash_index.h with open addressing and linear probing. */
+#include "applets/daemon/transfer/manifest/hash_index.h"
 #include <assert.h>
 #include "base/mem.h"
 
 enum { FIRST_SLOTS = 64, SLOTS_MAX = 1 << 30 };
 
-struct lookup_slot {
+struct hash_index_slot {
 	uint32_t tag; /* 0: the slot is free */
 	uint32_t position;
 };
 
 static uint64_t seed;
 
-void lookup_seed(uint64_t random)
+void hash_index_seed(uint64_t random)
 {
 	seed = random;
 }
@@ -26,14 +26,15 @@ static uint32_t tag_of_key(uint64_t key)
 	return tag ? tag : 1;
 }
 
-static struct lookup_slot *slot_of_probe(const struct lookup *l, uint32_t tag, uint32_t probes)
+static struct hash_index_slot *slot_of_probe(const struct hash_index *l, uint32_t tag,
+					     uint32_t probes)
 {
 	uint32_t at = (uint32_t)(((uint64_t)tag * l->capacity) >> 32) + probes;
 
 	return &l->slots[at < l->capacity ? at : at - l->capacity];
 }
 
-static void fill_free_slot(struct lookup *l, struct lookup_slot item)
+static void fill_free_slot(struct hash_index *l, struct hash_index_slot item)
 {
 	uint32_t probes = 0;
 
@@ -43,41 +44,41 @@ static void fill_free_slot(struct lookup *l, struct lookup_slot item)
 	l->count++;
 }
 
-void lookup_done(struct lookup *l)
+void hash_index_done(struct hash_index *l)
 {
 	mem_free(l->slots);
-	*l = (struct lookup){ 0 };
+	*l = (struct hash_index){ 0 };
 }
 
-void lookup_add(struct lookup *l, uint64_t key, uint32_t position)
+void hash_index_add(struct hash_index *l, uint64_t key, uint32_t position)
 {
 	if (l->count >= l->capacity / 4 * 3) {
-		struct lookup old = *l;
+		struct hash_index old = *l;
 
 		assert(old.capacity < SLOTS_MAX);
-		*l = (struct lookup){ .capacity =
-					      old.capacity ? old.capacity / 2 * 3 : FIRST_SLOTS };
+		*l = (struct hash_index){ .capacity = old.capacity ? old.capacity / 2 * 3 :
+								     FIRST_SLOTS };
 		l->slots = mem_new(l->capacity * sizeof(*l->slots));
 		for (uint32_t i = 0; i < old.capacity; i++) {
 			if (old.slots[i].tag)
 				fill_free_slot(l, old.slots[i]);
 		}
-		lookup_done(&old);
+		hash_index_done(&old);
 	}
-	fill_free_slot(l, (struct lookup_slot){ tag_of_key(key), position });
+	fill_free_slot(l, (struct hash_index_slot){ tag_of_key(key), position });
 }
 
-uint32_t lookup_next(const struct lookup *l, uint64_t key, uint32_t *probes)
+uint32_t hash_index_next(const struct hash_index *l, uint64_t key, uint32_t *probes)
 {
 	uint32_t tag = tag_of_key(key);
 
 	while (*probes < l->capacity) {
-		const struct lookup_slot *slot = slot_of_probe(l, tag, (*probes)++);
+		const struct hash_index_slot *slot = slot_of_probe(l, tag, (*probes)++);
 
 		if (!slot->tag)
 			break;
 		if (slot->tag == tag)
 			return slot->position;
 	}
-	return LOOKUP_NONE;
+	return HASH_INDEX_NONE;
 }

@@ -1,5 +1,5 @@
 /* Implements manifest.h. */
-#include "applets/daemon/transfer/format/manifest.h"
+#include "applets/daemon/transfer/manifest/manifest.h"
 #include <sys/stat.h>
 #include "base/bytes.h"
 #include "base/err.h"

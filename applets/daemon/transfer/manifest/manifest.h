@@ -7,8 +7,8 @@
  * node has written the manifest, so the reader trusts nothing in it. This folder has all such
  * formats and their indexes, so that fuzzers reach them. It calls only core.
  */
-#ifndef SB_APPLETS_TRANSFER_MANIFEST_H
-#define SB_APPLETS_TRANSFER_MANIFEST_H
+#ifndef SB_APPLETS_DAEMON_TRANSFER_MANIFEST_MANIFEST_H
+#define SB_APPLETS_DAEMON_TRANSFER_MANIFEST_MANIFEST_H
 #include "base/buf.h"
 #include "crypt/sha256.h"
 

@@ -1,5 +1,5 @@
-/* Implements outline.h. */
-#include "applets/daemon/transfer/format/outline.h"
+/* Implements manifest_index.h. */
+#include "applets/daemon/transfer/manifest/manifest_index.h"
 #include <assert.h>
 #include <sys/stat.h>
 #include "base/mem.h"
@@ -12,14 +12,14 @@ static uint64_t key_of_inode(uint32_t volume, uint64_t inode)
 	return inode ^ (uint64_t)volume << 40;
 }
 
-int outline_init(struct outline *o, struct slice manifest)
+int manifest_index_init(struct manifest_index *o, struct slice manifest)
 {
 	struct manifest_reader r = { slice_skip(manifest, MANIFEST_HEAD), 0 };
 	uint32_t above[MANIFEST_DEPTH_MAX + 1];
 	uint32_t depth = 0;
 	size_t capacity = 0;
 
-	*o = (struct outline){ .manifest = manifest };
+	*o = (struct manifest_index){ .manifest = manifest };
 	for (;; o->count++) {
 		uint32_t offset = (uint32_t)(manifest.len - r.rest.len);
 		struct manifest_entry e;
@@ -30,72 +30,72 @@ int outline_init(struct outline *o, struct slice manifest)
 			capacity = capacity ? 2 * capacity : FIRST_NODES;
 			o->nodes = mem_resize(o->nodes, capacity * sizeof(*o->nodes));
 		}
-		o->nodes[o->count] = (struct outline_node){ .offset = offset };
+		o->nodes[o->count] = (struct manifest_index_node){ .offset = offset };
 		while (depth > (got > 0 ? e.numbers[ENTRY_DEPTH] : 0))
 			o->nodes[above[--depth]].end = o->count;
 		if (got <= 0)
 			return got;
 		above[depth++] = o->count;
 		inode = e.numbers[ENTRY_INODE];
-		if (outline_find(o, above[0], inode, &e) == LOOKUP_NONE)
-			lookup_add(&o->inodes, key_of_inode(above[0], inode), o->count);
+		if (manifest_index_find(o, above[0], inode, &e) == HASH_INDEX_NONE)
+			hash_index_add(&o->inodes, key_of_inode(above[0], inode), o->count);
 	}
 }
 
-void outline_done(struct outline *o)
+void manifest_index_done(struct manifest_index *o)
 {
 	mem_free(o->nodes);
-	lookup_done(&o->inodes);
-	*o = (struct outline){ 0 };
+	hash_index_done(&o->inodes);
+	*o = (struct manifest_index){ 0 };
 }
 
-struct manifest_entry outline_entry(const struct outline *o, uint32_t number)
+struct manifest_entry manifest_index_entry(const struct manifest_index *o, uint32_t number)
 {
 	struct manifest_reader r = { slice_skip(o->manifest, o->nodes[number].offset),
 				     MANIFEST_DEPTH_MAX };
 	struct manifest_entry e;
 	int got = manifest_next(&r, &e);
 
-	assert(got > 0); /* outline_init has read it */
+	assert(got > 0); /* manifest_index_init has read it */
 	return e;
 }
 
-struct slice outline_tree(const struct outline *o, uint32_t number)
+struct slice manifest_index_tree(const struct manifest_index *o, uint32_t number)
 {
-	const struct outline_node *n = &o->nodes[number];
+	const struct manifest_index_node *n = &o->nodes[number];
 
 	return (struct slice){ o->manifest.data + n->offset, o->nodes[n->end].offset - n->offset };
 }
 
-uint32_t outline_volume(const struct outline *o, const char *name)
+uint32_t manifest_index_volume(const struct manifest_index *o, const char *name)
 {
 	for (uint32_t i = 0; i < o->count; i = o->nodes[i].end) {
-		if (slice_is(outline_entry(o, i).name, name))
+		if (slice_is(manifest_index_entry(o, i).name, name))
 			return i;
 	}
-	return LOOKUP_NONE;
+	return HASH_INDEX_NONE;
 }
 
-uint32_t outline_find(const struct outline *o, uint32_t volume, uint64_t inode,
-		      struct manifest_entry *e)
+uint32_t manifest_index_find(const struct manifest_index *o, uint32_t volume, uint64_t inode,
+			     struct manifest_entry *e)
 {
 	uint64_t key = key_of_inode(volume, inode);
 	uint32_t probes = 0;
 
-	while (volume != LOOKUP_NONE) {
-		uint32_t i = lookup_next(&o->inodes, key, &probes);
-		uint32_t end = o->nodes[volume].end; /* 0 during outline_init */
+	while (volume != HASH_INDEX_NONE) {
+		uint32_t i = hash_index_next(&o->inodes, key, &probes);
+		uint32_t end = o->nodes[volume].end; /* 0 during manifest_index_init */
 		struct manifest_entry found;
 
-		if (i == LOOKUP_NONE)
+		if (i == HASH_INDEX_NONE)
 			break;
-		found = outline_entry(o, i);
+		found = manifest_index_entry(o, i);
 		if (found.numbers[ENTRY_INODE] == inode && i >= volume && (!end || i < end)) {
 			*e = found;
 			return i;
 		}
 	}
-	return LOOKUP_NONE;
+	return HASH_INDEX_NONE;
 }
 
 /* Returns the number of bits in the time since the entry's last change. */
@@ -107,14 +107,14 @@ static unsigned age_of_entry(const struct manifest_entry *e, uint64_t now_ns)
 	return ns ? 64 - (unsigned)__builtin_clzll(ns) : 0;
 }
 
-void outline_choose(struct outline *o, int64_t now_ns, uint32_t most)
+void manifest_index_choose(struct manifest_index *o, int64_t now_ns, uint32_t most)
 {
 	uint32_t counts[2][AGES] = { { 0 } }; /* of files, and of folders */
 	uint32_t above[MANIFEST_DEPTH_MAX + 1] = { 0 };
 	unsigned too_old[2] = { 0 };
 
 	for (uint32_t i = 0; i < o->count; i++) {
-		struct manifest_entry e = outline_entry(o, i);
+		struct manifest_entry e = manifest_index_entry(o, i);
 
 		if (e.numbers[ENTRY_STAMP])
 			counts[S_ISDIR(e.numbers[ENTRY_MODE])]
@@ -128,7 +128,7 @@ void outline_choose(struct outline *o, int64_t now_ns, uint32_t most)
 		}
 	}
 	for (uint32_t i = 0; i < o->count; i++) {
-		struct manifest_entry e = outline_entry(o, i);
+		struct manifest_entry e = manifest_index_entry(o, i);
 		uint64_t depth = e.numbers[ENTRY_DEPTH];
 
 		above[depth] = i;

@@ -1,37 +1,37 @@
-/* outline.h - finds a manifest's entries by number and by inode, and chooses those that are likely
+/* manifest_index.h - finds a manifest's entries by number and by inode, and chooses those that are likely
  * to change next. Pure. */
-#ifndef SB_APPLETS_TRANSFER_OUTLINE_H
-#define SB_APPLETS_TRANSFER_OUTLINE_H
-#include "applets/daemon/transfer/format/lookup.h"
-#include "applets/daemon/transfer/format/manifest.h"
+#ifndef SB_APPLETS_DAEMON_TRANSFER_MANIFEST_MANIFEST_INDEX_H
+#define SB_APPLETS_DAEMON_TRANSFER_MANIFEST_MANIFEST_INDEX_H
+#include "applets/daemon/transfer/manifest/hash_index.h"
+#include "applets/daemon/transfer/manifest/manifest.h"
 
-struct outline_node {
+struct manifest_index_node {
 	uint32_t offset; /* of the entry in the manifest */
 	uint32_t end; /* the number of the first entry that is not this one, or below it */
-	uint8_t is_chosen; /* see outline_choose */
+	uint8_t is_chosen; /* see manifest_index_choose */
 };
 
-struct outline {
+struct manifest_index {
 	struct slice manifest; /* read, as are the next two */
-	struct outline_node *nodes; /* one for each entry, and one for the manifest's end */
+	struct manifest_index_node *nodes; /* one for each entry, and one for the manifest's end */
 	uint32_t count; /* of entries */
-	struct lookup inodes; /* private */
+	struct hash_index inodes; /* private */
 };
 
-/* The manifest must outlive the outline. 0, or ERR_CORRUPT; call outline_done in both cases. */
-int outline_init(struct outline *o, struct slice manifest);
-void outline_done(struct outline *o);
+/* The manifest must outlive the outline. 0, or ERR_CORRUPT; call manifest_index_done in both cases. */
+int manifest_index_init(struct manifest_index *o, struct slice manifest);
+void manifest_index_done(struct manifest_index *o);
 /* Returns an entry, which points into the manifest. */
-struct manifest_entry outline_entry(const struct outline *o, uint32_t number);
+struct manifest_entry manifest_index_entry(const struct manifest_index *o, uint32_t number);
 /* Returns the bytes of an entry, and of all entries below it. */
-struct slice outline_tree(const struct outline *o, uint32_t number);
-/* Returns the number of that volume's own entry, or LOOKUP_NONE. */
-uint32_t outline_volume(const struct outline *o, const char *name);
-/* Returns the number of the volume's first entry with that inode, and that entry; or LOOKUP_NONE.
- * `volume` is a result of outline_volume. */
-uint32_t outline_find(const struct outline *o, uint32_t volume, uint64_t inode,
-		      struct manifest_entry *e);
+struct slice manifest_index_tree(const struct manifest_index *o, uint32_t number);
+/* Returns the number of that volume's own entry, or HASH_INDEX_NONE. */
+uint32_t manifest_index_volume(const struct manifest_index *o, const char *name);
+/* Returns the number of the volume's first entry with that inode, and that entry; or HASH_INDEX_NONE.
+ * `volume` is a result of manifest_index_volume. */
+uint32_t manifest_index_find(const struct manifest_index *o, uint32_t volume, uint64_t inode,
+			     struct manifest_entry *e);
 /* Chooses the entries without a stamp; of the others the most recently changed, at most `most`
  * folders and as many files; and the folders above all of these. */
-void outline_choose(struct outline *o, int64_t now_ns, uint32_t most);
+void manifest_index_choose(struct manifest_index *o, int64_t now_ns, uint32_t most);
 #endif

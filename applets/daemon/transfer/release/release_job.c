@@ -11,7 +11,7 @@
 #include "applets/daemon/transfer/release/release_store.h"
 #include "applets/daemon/transfer/release/release_versions.h"
 #include "io/sandbox.h"
-#include "applets/lib/model/kept.h"
+#include "applets/lib/model/persistent.h"
 #include "applets/lib/model/project.h"
 
 #define STAGING "staging"
@@ -118,7 +118,7 @@ static void stage_all_bytes(struct release_job *r)
 
 	for (const struct item *x = r->items; x < r->items + r->head.count; x++) {
 		const int is_stored =
-			r->head.folders.count && kept_is_within(x->e.path, PROJECTS_WRITTEN);
+			r->head.folders.count && host_path_is_within(x->e.path, PROJECTS_WRITTEN);
 
 		if (x->e.has_bytes)
 			needed += is_stored ? 2 * x->e.size : x->e.size;
@@ -205,7 +205,7 @@ static void open_stores(struct release_job *r)
 		const struct tracked_folder *f = LIST_AT(&all, struct tracked_folder, i);
 		const int is_listed = r->head.writes && i < r->head.folders.count;
 
-		if (!kept_is_within(f->volume, r->folder))
+		if (!host_path_is_within(f->volume, r->folder))
 			job_fail(ERR_INVALID, "%s is no folder of the project", f->volume);
 		r->stores[i] =
 			release_store_open(r->job, f, is_listed ? RELEASE_STORE_CREATE : use);
@@ -382,7 +382,7 @@ static void set_aside(struct release_job *r, const struct item *x)
 	close(from);
 	close(to);
 	for (struct item *other = r->items; other < r->items + r->head.count; other++) {
-		if (other->step == RELEASE_REMOVE && kept_is_within(other->e.path, path))
+		if (other->step == RELEASE_REMOVE && host_path_is_within(other->e.path, path))
 			other->step = RELEASE_LEAVE; /* it has gone with that path */
 	}
 }

@@ -9,7 +9,7 @@
 #include "applets/daemon/transfer/job/selinux.h"
 #include "applets/daemon/transfer/release/release_paths.h"
 #include "io/dir.h"
-#include "applets/lib/model/kept.h"
+#include "applets/lib/model/persistent.h"
 #include "applets/lib/model/project.h"
 
 enum { OPEN_FOLDER = O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC };
@@ -23,7 +23,7 @@ struct open_store {
 /* Returns the path below the own folder, or NULL unless it lies below the store's folder. */
 static const char *locate_tracked(const struct open_store *s, const char *path)
 {
-	if (!kept_is_within(path, s->bind) || path[strlen(s->bind)] != '/')
+	if (!host_path_is_within(path, s->bind) || path[strlen(s->bind)] != '/')
 		return NULL;
 	const struct release_entry e = {
 		.name = path, .path = arena_printf(&s->job->arena, PROJECTS_WRITTEN "%s", path + 1)
@@ -174,7 +174,7 @@ struct tracked release_store_open(struct job *job, const struct tracked_folder *
 	struct open_store *s = arena_new(&job->arena, sizeof(*s));
 
 	s->job = job;
-	s->path = tracked_store(&job->arena, folder->volume);
+	s->path = tracked_object_store(&job->arena, folder->volume);
 	s->bind = tracked_path(&job->arena, folder->volume);
 	if (!s->path)
 		job_fail(ERR_INVALID, "the list of folders is invalid");
@@ -214,7 +214,7 @@ void release_store_report(struct job *job, struct session_holding *h)
 {
 	const struct tracked_folder folder = { .volume = h->name };
 
-	if (!tracked_store(&job->arena, h->name))
+	if (!tracked_object_store(&job->arena, h->name))
 		return;
 	struct tracked t = release_store_open(job, &folder, RELEASE_STORE_READ);
 
@@ -226,7 +226,7 @@ void release_store_report(struct job *job, struct session_holding *h)
 
 void release_store_arrive(struct job *job, const char *volume, const char *next)
 {
-	const char *store = tracked_store(&job->arena, volume);
+	const char *store = tracked_object_store(&job->arena, volume);
 	const char *carried = arena_printf(&job->arena, "%s/" TRACKED_IN_COPY, next);
 	struct stat st;
 

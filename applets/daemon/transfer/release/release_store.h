@@ -14,7 +14,7 @@ enum release_store_use {
 	RELEASE_STORE_CREATE, /* likewise, and creates it if it is missing */
 };
 
-/* Opens the store, until the job ends. The folder must have a tracked_store. */
+/* Opens the store, until the job ends. The folder must have a tracked_object_store. */
 struct tracked release_store_open(struct job *job, const struct tracked_folder *folder,
 				  enum release_store_use use);
 /* Gives each of the order's tracked folders the files of its versions. */

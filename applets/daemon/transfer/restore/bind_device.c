@@ -1,5 +1,5 @@
-/* Implements device.h. The staged file has each option's key and value, each ended by a NUL. */
-#include "applets/daemon/transfer/restore/device.h"
+/* Implements bind_device.h. The staged file has each option's key and value, each ended by a NUL. */
+#include "applets/daemon/transfer/restore/bind_device.h"
 #include <unistd.h>
 #include "applets/daemon/transfer/job/selinux.h"
 #include "applets/daemon/transfer/volumes/marks.h"
@@ -9,7 +9,7 @@
 
 enum { OPTIONS_BYTES_MAX = 16 * FILE_PATH_MAX }; /* a path, and some flags of mount(8) */
 
-const char *device_of_options(struct job *job, const struct labels *options)
+const char *bind_device_of_options(struct job *job, const struct labels *options)
 {
 	const char *device = volume_bind_device(options);
 
@@ -26,7 +26,7 @@ static const char *name_options_file(struct job *job, const char *volume)
 	return arena_printf(&job->arena, "options.%s", id);
 }
 
-void device_stage_options(struct job *job, const char *volume, const struct labels *options)
+void bind_device_stage_options(struct job *job, const char *volume, const struct labels *options)
 {
 	struct errmsg why;
 	struct buf text;
@@ -46,7 +46,7 @@ void device_stage_options(struct job *job, const char *volume, const struct labe
 	buf_done(&text);
 }
 
-struct labels device_read_options(struct job *job, const char *volume)
+struct labels bind_device_read_options(struct job *job, const char *volume)
 {
 	const char *path = name_options_file(job, volume);
 	struct labels options = { 0 };
@@ -68,7 +68,7 @@ struct labels device_read_options(struct job *job, const char *volume)
 	return options;
 }
 
-void device_create_folder(struct job_volumes *volumes)
+void bind_device_create_folder(struct job_volumes *volumes)
 {
 	const struct job_volume *v = volumes->items;
 	struct errmsg why;

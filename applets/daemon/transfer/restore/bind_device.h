@@ -1,22 +1,22 @@
-/* device.h - brings back a volume that binds a folder of its host. I/O; an error ends the job.
+/* bind_device.h - brings back a volume that binds a folder of its host. I/O; an error ends the job.
  *
  * A blank host has neither the volume nor its folder. So a fetch leaves the driver's options in its
  * slot, and the job that unpacks the slot creates both. marks.h then replaces the folder.
  */
-#ifndef SB_APPLETS_TRANSFER_DEVICE_H
-#define SB_APPLETS_TRANSFER_DEVICE_H
+#ifndef SB_APPLETS_DAEMON_TRANSFER_RESTORE_BIND_DEVICE_H
+#define SB_APPLETS_DAEMON_TRANSFER_RESTORE_BIND_DEVICE_H
 #include "applets/lib/model/table.h"
 
 struct job;
 struct job_volumes;
 
 /* Returns the folder that the options bind, in the job's arena. Fails if they bind none. */
-const char *device_of_options(struct job *job, const struct labels *options);
+const char *bind_device_of_options(struct job *job, const struct labels *options);
 /* Stores a volume's options durably in the working directory, which is a slot's folder. */
-void device_stage_options(struct job *job, const char *volume, const struct labels *options);
+void bind_device_stage_options(struct job *job, const char *volume, const struct labels *options);
 /* Returns those options, in the job's arena; none if the slot has none for that volume. */
-struct labels device_read_options(struct job *job, const char *volume);
+struct labels bind_device_read_options(struct job *job, const char *volume);
 /* Creates the folder that the order's one volume binds, if it is missing and gets new content.
  * Call job_volumes_find first. */
-void device_create_folder(struct job_volumes *volumes);
+void bind_device_create_folder(struct job_volumes *volumes);
 #endif

@@ -1,13 +1,13 @@
-/* Implements beside.h.
+/* Implements direct_restore.h.
  *
  *	FOLDER.swarmbox-SLOT/files	restic's target
  *	FOLDER.swarmbox-SLOT/tree	the next content, once it is whole
- *	SLOT/beside.ID			a link to FOLDER.swarmbox-SLOT, for ready_sweep
+ *	SLOT/beside.ID			a link to FOLDER.swarmbox-SLOT, for precopy_sweep
  *	SLOT/inode.ID			that of the tree, in the format of a mark
  *
  * Easy to get wrong: the managers may repeat the order with another generation after the tree has
  * taken its place. The inode tells that. */
-#include "applets/daemon/transfer/restore/beside.h"
+#include "applets/daemon/transfer/restore/direct_restore.h"
 #include <fcntl.h>
 #include <stdio.h>
 #include <sys/stat.h>
@@ -43,7 +43,7 @@ static void sync_folder_by(const char *path, int (*sync)(int fd))
 	close(fd);
 }
 
-const char *beside_begin(struct job_volumes *volumes, const char *name)
+const char *direct_restore_begin(struct job_volumes *volumes, const char *name)
 {
 	struct job *job = volumes->job;
 	struct arena *a = &job->arena;
@@ -68,7 +68,7 @@ const char *beside_begin(struct job_volumes *volumes, const char *name)
 	return files;
 }
 
-void beside_stage(struct job_volumes *volumes, const char *name, const char *tree)
+void direct_restore_stage(struct job_volumes *volumes, const char *name, const char *tree)
 {
 	struct job *job = volumes->job;
 	const char *staged = name_staged_tree(job, name);
@@ -82,7 +82,7 @@ void beside_stage(struct job_volumes *volumes, const char *name, const char *tre
 		job_fail(ERR_IO, "%s", why.text);
 }
 
-bool beside_place(struct job_volumes *volumes, const char *name)
+bool direct_restore_place(struct job_volumes *volumes, const char *name)
 {
 	struct job *job = volumes->job;
 	const uint64_t inode = marks_load(volumes, name_in_slot(job, "inode", name)).step;
@@ -98,7 +98,7 @@ bool beside_place(struct job_volumes *volumes, const char *name)
 	rights_restore(volumes);
 	if (volumes->items->root && marks_settle(volumes, volumes->items->root))
 		marks_refuse_newer(volumes, volumes->items->root);
-	const char *root = chores_outdated(volumes, name);
+	const char *root = restore_target_outdated(volumes, name);
 
 	if (!root)
 		return true;

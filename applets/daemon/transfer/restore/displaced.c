@@ -55,7 +55,7 @@ static const char *find_by_inode(const struct strings *all, uint64_t inode)
 	return NULL;
 }
 
-void former_bring_back(struct job_volumes *volumes)
+void displaced_bring_back(struct job_volumes *volumes)
 {
 	struct job *job = volumes->job;
 	const struct transfer *x = job->order.what;
@@ -86,7 +86,7 @@ void former_bring_back(struct job_volumes *volumes)
 	const char *former = noted ? find_by_inode(&all, noted) : NULL;
 
 	former = former ? former : find_first_displaced(&all, since);
-	former = former ? former : chores_make_empty(volumes, v->place);
+	former = former ? former : restore_target_make_empty(volumes, v->place);
 	if (marks_store(volumes, note, inode_of(former), &why) < 0)
 		job_fail(ERR_IO, "%s", why.text);
 	marks_replace_and_delete(volumes, v->place, former);
@@ -144,7 +144,7 @@ static void retire_left_folder(struct job_volumes *volumes, const char *name, co
 /* The engine's volume stays: an ended container, or other old data, may need it. */
 static void empty_left_volume(struct job_volumes *volumes, const char *place)
 {
-	marks_replace_and_delete(volumes, place, chores_make_empty(volumes, place));
+	marks_replace_and_delete(volumes, place, restore_target_make_empty(volumes, place));
 	marks_remove(volumes, place);
 }
 
@@ -170,7 +170,7 @@ static struct strings choose_former(struct job_volumes *volumes, const char *pla
 				    const struct strings *known)
 {
 	const struct strings *named = &volumes->job->order.what->sources;
-	const struct strings all = marks_former(volumes, place, DISPLACED_MAX);
+	const struct strings all = marks_surely_displaced(volumes, place, DISPLACED_MAX);
 	struct strings chosen = { all.items, 0 };
 
 	for (uint32_t i = 0; i < all.count; i++) {
@@ -181,7 +181,7 @@ static struct strings choose_former(struct job_volumes *volumes, const char *pla
 	return chosen;
 }
 
-struct strings former_discard(struct job_volumes *volumes)
+struct strings displaced_discard(struct job_volumes *volumes)
 {
 	const struct transfer *x = volumes->job->order.what;
 	struct stat st;
@@ -208,7 +208,8 @@ struct strings former_discard(struct job_volumes *volumes)
 	if (takes_own)
 		deleted = strings_with(&volumes->job->arena, &deleted, name);
 	if (takes_own && *name == '/') {
-		const struct strings known = marks_former(volumes, v->place, DISPLACED_MAX);
+		const struct strings known =
+			marks_surely_displaced(volumes, v->place, DISPLACED_MAX);
 
 		retire_left_folder(volumes, name, v->place);
 		all = choose_former(volumes, v->place, &known);

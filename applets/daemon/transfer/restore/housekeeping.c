@@ -6,7 +6,7 @@
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "applets/daemon/transfer/blocks/shelf.h"
+#include "applets/daemon/transfer/blocks/stored_copies.h"
 #include "applets/daemon/transfer/job/own_mount.h"
 #include "applets/daemon/transfer/release/release_paths.h"
 #include "applets/daemon/transfer/release/release_store.h"
@@ -16,15 +16,15 @@
 #include "applets/daemon/transfer/rights.h"
 #include "applets/daemon/transfer/volumes/folders.h"
 #include "applets/daemon/transfer/volumes/marks.h"
-#include "applets/daemon/transfer/volumes/spare.h"
+#include "applets/daemon/transfer/volumes/replaceable.h"
 #include "docker/docker.h"
-#include "applets/lib/model/kept.h"
+#include "applets/lib/model/persistent.h"
 #include "applets/lib/model/volume.h"
 
 /* The name becomes a part of a request's path. */
-static const char *check_chore_name(const char *name)
+static const char *check_volume_name(const char *name)
 {
-	if (!kept_name_is_valid(name))
+	if (!persistent_name_is_valid(name))
 		job_fail(ERR_INVALID, "%s: invalid name", name);
 	return name;
 }
@@ -73,7 +73,8 @@ static void require_tie_files(struct job_volumes *volumes)
 		const int files = folders_find_files(volumes, x->filled.items[i]);
 
 		if (files == TIE_UNMOUNTED || (files == TIE_BARE && x->step))
-			job_fail(ERR_NO_VOLUME, "%s has no files", kept_path(x->filled.items[i]));
+			job_fail(ERR_NO_VOLUME, "%s has no files",
+				 persistent_path(x->filled.items[i]));
 	}
 }
 
@@ -89,7 +90,7 @@ static void check_folders(struct job_volumes *volumes)
 			v->exists || *name == '/' ? refuse_earlier_tasks(volumes, name) : NULL;
 
 		starting = own ? own : starting;
-		if (kept_is_tie(name))
+		if (persistent_is_tie(name))
 			folders_require_path(volumes, name);
 		if (*name == '/' && v->exists) {
 			marks_require(volumes, name, v);
@@ -98,10 +99,10 @@ static void check_folders(struct job_volumes *volumes)
 			release_paths_make_top(volumes->job, name);
 		}
 	}
-	folders_expect_guests(volumes, starting);
+	folders_expect_mounts(volumes, starting);
 }
 
-void chores_check(struct job_volumes *volumes)
+void housekeeping_check(struct job_volumes *volumes)
 {
 	struct job *job = volumes->job;
 	const struct transfer *x = job->order.what;
@@ -129,7 +130,7 @@ void chores_check(struct job_volumes *volumes)
 		const char *place = volumes->items[i].place;
 
 		if (place && volumes->items[i].is_file)
-			spare_forget(volumes, place);
+			replaceable_forget(volumes, place);
 		if (place &&
 		    marks_write(volumes, place,
 				marks_of_volume(volumes, &volumes->items[i]).step + x->step,
@@ -140,16 +141,16 @@ void chores_check(struct job_volumes *volumes)
 	release_store_fit(job);
 }
 
-void chores_create(struct job_volumes *volumes, const char *name, const struct labels *labels,
-		   const struct labels *options)
+void restore_target_create(struct job_volumes *volumes, const char *name,
+			   const struct labels *labels, const struct labels *options)
 {
 	struct json_writer writer;
 	struct buf body;
 
-	if (kept_path(name))
+	if (persistent_path(name))
 		folders_create(volumes, name);
-	if (kept_path(name) ||
-	    runner_ask(&volumes->job->runner, "/volumes/%s", check_chore_name(name), 0))
+	if (persistent_path(name) ||
+	    runner_ask(&volumes->job->runner, "/volumes/%s", check_volume_name(name), 0))
 		return;
 	buf_init(&body, DOCKER_BODY_MAX);
 	json_begin(&writer, &body);
@@ -163,7 +164,7 @@ void chores_create(struct job_volumes *volumes, const char *name, const struct l
 	buf_done(&body);
 }
 
-const char *chores_outdated(struct job_volumes *volumes, const char *name)
+const char *restore_target_outdated(struct job_volumes *volumes, const char *name)
 {
 	const struct job_volume *v = job_volumes_get(volumes, name);
 	const char *slash = v->root ? strrchr(v->root, '/') : NULL;
@@ -186,7 +187,7 @@ const char *chores_outdated(struct job_volumes *volumes, const char *name)
 
 /* The engine creates a volume's folder with this mode. A rootless engine owns the folder above.
  * For a dump, the folder stays as its database has needed it. */
-const char *chores_make_empty(struct job_volumes *volumes, const char *root)
+const char *restore_target_make_empty(struct job_volumes *volumes, const char *root)
 {
 	struct job *job = volumes->job;
 	const char *fresh = marks_fresh(volumes, root);
@@ -210,9 +211,9 @@ const char *chores_make_empty(struct job_volumes *volumes, const char *root)
 	return fresh;
 }
 
-void chores_empty(struct job_volumes *volumes, const char *name, const char *root)
+void restore_target_empty(struct job_volumes *volumes, const char *name, const char *root)
 {
-	(void)chores_make_empty(volumes, root); /* marks_replace knows its name */
+	(void)restore_target_make_empty(volumes, root); /* marks_replace knows its name */
 	volumes->job->note = arena_printf(&volumes->job->arena, "volume %s begins empty", name);
 	if (volumes->items->is_file)
 		single_file_replace(volumes, root, NULL);
@@ -220,16 +221,16 @@ void chores_empty(struct job_volumes *volumes, const char *name, const char *roo
 		marks_replace(volumes, root);
 }
 
-void chores_clear(struct job_volumes *volumes)
+void housekeeping_clear(struct job_volumes *volumes)
 {
 	struct job *job = volumes->job;
-	const char *name = check_chore_name(job->order.what->volumes.items[0]);
+	const char *name = check_volume_name(job->order.what->volumes.items[0]);
 	const int is_known_file = folders_is_known_file(volumes, name);
 	struct errmsg why;
 
 	if (is_known_file)
 		folders_expect_file(volumes, name);
-	chores_create(volumes, name, &job->order.what->labels, NULL);
+	restore_target_create(volumes, name, &job->order.what->labels, NULL);
 	job_volumes_find(volumes);
 	rights_restore(volumes);
 	const struct job_volume *v = volumes->items;
@@ -244,8 +245,8 @@ void chores_clear(struct job_volumes *volumes)
 			job_fail(ERR_IO, "%s", why.text);
 		job->note = arena_printf(&job->arena, "volume %s %s, so it keeps its content", name,
 					 *name == '/' ? "is a file" : "has a device");
-	} else if (chores_outdated(volumes, name)) {
-		chores_empty(volumes, name, v->root);
+	} else if (restore_target_outdated(volumes, name)) {
+		restore_target_empty(volumes, name, v->root);
 	}
 }
 
@@ -257,14 +258,14 @@ static int is_ended_task(const struct json *container)
 	       (slice_is(state, "exited") || slice_is(state, "dead") || slice_is(state, "stopped"));
 }
 
-void chores_remove(struct job_volumes *volumes)
+void housekeeping_remove(struct job_volumes *volumes)
 {
 	struct job *job = volumes->job;
-	const char *name = check_chore_name(job->order.what->volumes.items[0]);
+	const char *name = check_volume_name(job->order.what->volumes.items[0]);
 	struct arena *a = &job->arena;
 
-	if (kept_path(name)) {
-		shelf_free(job, name);
+	if (persistent_path(name)) {
+		stored_copies_free(job, name);
 		folders_forget(volumes, name);
 		return;
 	}
@@ -281,7 +282,7 @@ void chores_remove(struct job_volumes *volumes)
 			job_fail(ERR_IN_USE, "another container uses %s: remove %s", name,
 				 job_volumes_user_name(volumes, *c));
 	}
-	shelf_free(job, name); /* first: the order ends when the engine lacks the volume */
+	stored_copies_free(job, name); /* first: the order ends when the engine lacks the volume */
 	if (!volumes->items->exists)
 		return;
 	for (const struct json **c = users; *c; c++) {

@@ -9,9 +9,9 @@
 #include <sys/xattr.h>
 #include <unistd.h>
 #include "applets/daemon/transfer/capture/capture.h"
-#include "applets/daemon/transfer/capture/shadow_pool.h"
-#include "applets/daemon/transfer/format/ledger.h"
-#include "applets/daemon/transfer/format/outline.h"
+#include "applets/daemon/transfer/capture/staging_pool.h"
+#include "applets/daemon/transfer/manifest/append_map.h"
+#include "applets/daemon/transfer/manifest/manifest_index.h"
 #include "base/mem_spill.h"
 
 enum { WRITE_BEHIND_BYTES = 32 * MANIFEST_BLOCK };
@@ -19,18 +19,18 @@ enum { WRITE_BEHIND_BYTES = 32 * MANIFEST_BLOCK };
 /* The current entry, or a folder above it. */
 struct tree_level {
 	struct manifest_entry entry, old;
-	uint32_t kept; /* the number of `old`, or LOOKUP_NONE */
+	uint32_t kept; /* the number of `old`, or HASH_INDEX_NONE */
 	size_t path_length;
 };
 
 struct mirror {
 	struct blocks *blocks;
-	struct outline old; /* is_chosen: the entry stays */
+	struct manifest_index old; /* is_chosen: the entry stays */
 	uint32_t volume;
-	int pool; /* see shadow_pool */
+	int pool; /* see staging_pool */
 	struct tree_level levels[MANIFEST_DEPTH_MAX + 1];
 	char path[PATH_MAX];
-	struct ledger links; /* manifest_link_key -> the file's first path */
+	struct append_map links; /* manifest_link_key -> the file's first path */
 	const char *zeros_hash; /* of the last block of zeros, or NULL */
 	const char *warning;
 };
@@ -59,11 +59,11 @@ static void find_kept_entry(const struct mirror *t, struct tree_level *l)
 	const struct manifest_entry *e = &l->entry;
 	const uint64_t mode = e->numbers[ENTRY_MODE];
 	struct manifest_entry old;
-	uint32_t n = outline_find(&t->old, t->volume, e->numbers[ENTRY_INODE], &old);
+	uint32_t n = manifest_index_find(&t->old, t->volume, e->numbers[ENTRY_INODE], &old);
 
-	l->kept = LOOKUP_NONE;
+	l->kept = HASH_INDEX_NONE;
 	l->old = (struct manifest_entry){ 0 };
-	if (n == LOOKUP_NONE || old.numbers[ENTRY_DEPTH] != e->numbers[ENTRY_DEPTH] ||
+	if (n == HASH_INDEX_NONE || old.numbers[ENTRY_DEPTH] != e->numbers[ENTRY_DEPTH] ||
 	    (l > t->levels && (n <= l[-1].kept || n >= t->old.nodes[l[-1].kept].end)))
 		return;
 	if (!slice_equal(old.name, e->name) || ((old.numbers[ENTRY_MODE] ^ mode) & S_IFMT) ||
@@ -83,13 +83,13 @@ static void remove_outdated(struct mirror *t, struct manifest_reader r)
 		struct tree_level *l = enter_tree_level(t, &e);
 
 		find_kept_entry(t, l);
-		if (l->kept != LOOKUP_NONE && t->old.nodes[l->kept].is_chosen++)
+		if (l->kept != HASH_INDEX_NONE && t->old.nodes[l->kept].is_chosen++)
 			job_fail(ERR_CORRUPT, "invalid manifest");
 	}
 	for (uint32_t i = t->volume; i < t->old.nodes[t->volume].end;) {
-		const struct outline_node *node = &t->old.nodes[i];
+		const struct manifest_index_node *node = &t->old.nodes[i];
 
-		e = outline_entry(&t->old, i);
+		e = manifest_index_entry(&t->old, i);
 		enter_tree_level(t, &e);
 		i = node->is_chosen ? i + 1 : node->end;
 		if (node->is_chosen || unlink(t->path) == 0)
@@ -106,7 +106,7 @@ static void remove_outdated(struct mirror *t, struct manifest_reader r)
 static void write_tree_file(struct mirror *t, const struct tree_level *l)
 {
 	const struct slice hashes = l->entry.data, old = l->old.data;
-	const int flags = l->kept == LOOKUP_NONE ? O_CREAT | O_EXCL : O_NOFOLLOW;
+	const int flags = l->kept == HASH_INDEX_NONE ? O_CREAT | O_EXCL : O_NOFOLLOW;
 	const int fd = job_check(open(t->path, O_WRONLY | flags, 0600), t->path);
 	off_t position = 0;
 
@@ -144,13 +144,13 @@ static int link_tree_file(struct mirror *t, const struct tree_level *l)
 
 	if (!file.len || t->pool >= 0)
 		return 0;
-	struct ledger_entry *first = ledger_add(&t->links, file);
+	struct append_map_entry *first = append_map_add(&t->links, file);
 
 	if (!first->value) {
-		first->value = ledger_copy(&t->links, slice_of(t->path));
+		first->value = append_map_copy(&t->links, slice_of(t->path));
 		return 0;
 	}
-	if (l->kept != LOOKUP_NONE)
+	if (l->kept != HASH_INDEX_NONE)
 		job_check(unlink(t->path), t->path);
 	job_check(link(first->value, t->path), t->path);
 	return 1;
@@ -171,7 +171,7 @@ static void create_tree_entry(struct mirror *t, const struct tree_level *l)
 	} else if (S_ISFIFO(mode)) {
 		job_check(mkfifo(t->path, 0600), t->path);
 	} else if (t->pool >= 0) {
-		shadow_pool_link(t->pool, &l->entry, t->path);
+		staging_pool_link(t->pool, &l->entry, t->path);
 	} else {
 		write_tree_file(t, l);
 	}
@@ -240,7 +240,7 @@ static void set_metadata(struct mirror *t, const struct tree_level *l)
 }
 
 /* Attributes are set again, so that the last job has the warning. In a shadow, restic would then
- * read the file, and only a stamp proves that shadow_pool_file has left it alone. */
+ * read the file, and only a stamp proves that staging_pool_file has left it alone. */
 static int is_entry_unchanged(const struct mirror *t, const struct tree_level *l)
 {
 	const uint64_t stamp = l->entry.numbers[ENTRY_STAMP];
@@ -277,7 +277,7 @@ static void write_tree_entries(struct mirror *t, struct manifest_reader r)
 		find_kept_entry(t, l);
 		if (!is_folder && (link_tree_file(t, l) || is_entry_unchanged(t, l)))
 			continue;
-		if (l->kept == LOOKUP_NONE)
+		if (l->kept == HASH_INDEX_NONE)
 			create_tree_entry(t, l);
 		else if (S_ISREG(e.numbers[ENTRY_MODE]) && t->pool < 0)
 			write_tree_file(t, l);
@@ -291,8 +291,8 @@ static void write_tree_entries(struct mirror *t, struct manifest_reader r)
 	}
 	while (open_count)
 		finish_tree_folder(t, &t->levels[--open_count]);
-	outline_done(&t->old); /* or the sync would write its memory to the disk */
-	ledger_done(&t->links);
+	manifest_index_done(&t->old); /* or the sync would write its memory to the disk */
+	append_map_done(&t->links);
 	if (fd < 0) /* the volume is a single file, and has not changed */
 		fd = job_check(open(t->path, O_RDONLY), t->path);
 	job_check(syncfs(fd), t->path);
@@ -308,10 +308,10 @@ const char *mirror_write(struct blocks *blocks, const char *root, struct manifes
 
 	if (snprintf(t.path, sizeof(t.path), "%s", root) >= PATH_MAX)
 		job_fail(ERR_LIMIT, "a path is too long");
-	if (!blocks_next(&first, &volume) || outline_init(&t.old, old) < 0)
+	if (!blocks_next(&first, &volume) || manifest_index_init(&t.old, old) < 0)
 		job_fail(ERR_CORRUPT, "invalid manifest");
-	t.volume = outline_volume(&t.old, arena_str(&blocks->job->arena, volume.name));
-	if (t.volume != LOOKUP_NONE)
+	t.volume = manifest_index_volume(&t.old, arena_str(&blocks->job->arena, volume.name));
+	if (t.volume != HASH_INDEX_NONE)
 		remove_outdated(&t, from);
 	write_tree_entries(&t, from);
 	return t.warning;

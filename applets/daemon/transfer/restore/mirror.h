@@ -5,14 +5,14 @@
  */
 #ifndef SB_APPLETS_TRANSFER_MIRROR_H
 #define SB_APPLETS_TRANSFER_MIRROR_H
-#include "applets/daemon/transfer/format/manifest.h"
+#include "applets/daemon/transfer/manifest/manifest.h"
 
 struct blocks;
 struct job;
 
 /* Writes, durably, only what differs from `old`: the manifest from which the folder was last
  * written. If that lacks the volume, the folder must not exist. from: at the volume's own entry.
- * pool: as from shadow_pool. Returns a warning, or NULL. */
+ * pool: as from staging_pool. Returns a warning, or NULL. */
 const char *mirror_write(struct blocks *blocks, const char *root, struct manifest_reader from,
 			 struct slice old, int pool);
 /* Gives a file the owner that has these ids in a manifest (owners.h). */

@@ -24,7 +24,7 @@
 #include "io/dir.h"
 #include "io/file.h"
 
-const char *ready_folder(struct job_volumes *volumes, const char *root)
+const char *precopy_folder(struct job_volumes *volumes, const char *root)
 {
 	const char *target = marks_link_target(volumes, root);
 
@@ -32,7 +32,7 @@ const char *ready_folder(struct job_volumes *volumes, const char *root)
 			    target ? "swarmbox-" : "");
 }
 
-void ready_note_move(struct job *job)
+void precopy_note_move(struct job *job)
 {
 	const char *name = arena_printf(&job->arena, MOVE_FOLDER "%s", job->order.what->slot);
 
@@ -60,7 +60,8 @@ static const char *update_ready_tree(struct blocks *blocks, int fd, const char *
 {
 	struct job *job = blocks->job;
 	const char *tree = arena_printf(&job->arena, "%s/tree", folder);
-	struct stored old = stored_read(job, arena_printf(&job->arena, "%s/" STORED_COPY, folder));
+	struct manifest_file old =
+		manifest_file_read(job, arena_printf(&job->arena, "%s/" STORED_COPY, folder));
 
 	if (unlinkat(fd, STORED_COPY, 0) < 0 && old.is_whole)
 		job_check(-1, folder);
@@ -70,19 +71,19 @@ static const char *update_ready_tree(struct blocks *blocks, int fd, const char *
 		job_remove_tree(tree);
 	const char *warning = mirror_write(blocks, tree, from, old.manifest, -1);
 
-	stored_done(&old);
+	manifest_file_done(&old);
 	return warning;
 }
 
-const char *ready_finish(struct job_volumes *volumes, struct blocks *blocks, const char *root,
-			 struct manifest_reader from)
+const char *precopy_finish(struct job_volumes *volumes, struct blocks *blocks, const char *root,
+			   struct manifest_reader from)
 {
-	const char *fresh = marks_fresh(volumes, root), *folder = ready_folder(volumes, root);
+	const char *fresh = marks_fresh(volumes, root), *folder = precopy_folder(volumes, root);
 	int fd = open_ready_folder(folder);
 
 	if (fd < 0)
-		return mirror_write(blocks, fresh, from, stored_read(volumes->job, "").manifest,
-				    -1);
+		return mirror_write(blocks, fresh, from,
+				    manifest_file_read(volumes->job, "").manifest, -1);
 	const char *warning = update_ready_tree(blocks, fd, folder, from);
 
 	job_check(renameat(fd, "tree", AT_FDCWD, fresh), fresh);
@@ -94,15 +95,15 @@ const char *ready_finish(struct job_volumes *volumes, struct blocks *blocks, con
 }
 
 static void prepare_volume(struct job_volumes *volumes, struct blocks *blocks, const char *name,
-			   struct manifest_reader from, struct stored draft)
+			   struct manifest_reader from, struct manifest_file draft)
 {
 	const char *root = job_volumes_get(volumes, name)->root;
 
 	if (root)
-		(void)marks_settle(volumes, root); /* chores_outdated has the error */
-	if (!chores_outdated(volumes, name))
+		(void)marks_settle(volumes, root); /* restore_target_outdated has the error */
+	if (!restore_target_outdated(volumes, name))
 		return;
-	const char *folder = ready_folder(volumes, root);
+	const char *folder = precopy_folder(volumes, root);
 
 	(void)marks_fresh(volumes, root); /* refuses now what it would refuse after the stop */
 	if (access(folder, F_OK) < 0)
@@ -112,9 +113,9 @@ static void prepare_volume(struct job_volumes *volumes, struct blocks *blocks, c
 	if (fd < 0)
 		job_fail(ERR_IO, "%s is in the way: remove it", folder);
 	selinux_copy(root, folder); /* so the stopped tasks need not wait for each file's label */
-	(void)update_ready_tree(blocks, fd, folder, from); /* ready_finish warns again */
+	(void)update_ready_tree(blocks, fd, folder, from); /* precopy_finish warns again */
 	room_require(volumes->job, fd, draft.manifest.len);
-	stored_write(fd, STORED_COPY, draft.manifest);
+	manifest_file_write(fd, STORED_COPY, draft.manifest);
 	volumes->job->unfinished = NULL;
 	close(fd);
 }
@@ -130,28 +131,28 @@ static void create_moving_volumes(struct job_volumes *volumes, struct slice draf
 		if (folders_find_outer(volumes, m->name))
 			continue;
 		single_file_expect(volumes, m->name, draft);
-		chores_create(volumes, m->name, &m->labels, NULL);
+		restore_target_create(volumes, m->name, &m->labels, NULL);
 	}
 	job_volumes_find(volumes);
 	for (uint32_t i = 0; i < x->volumes.count; i++) {
 		const char *root = volumes->items[i].root;
 
 		if (root) /* the link may exist */
-			(void)!symlink(ready_folder(volumes, root),
+			(void)!symlink(precopy_folder(volumes, root),
 				       arena_printf(a, "../" MOVE_FOLDER "%s/%u", x->slot, i));
 	}
 }
 
-void ready_prepare(struct job_volumes *volumes, struct blocks *blocks)
+void precopy_unpack(struct job_volumes *volumes, struct blocks *blocks)
 {
 	struct job *job = volumes->job;
 	const struct transfer *x = job->order.what;
 	struct manifest_entry e;
 
-	ready_note_move(job);
+	precopy_note_move(job);
 	blocks_enter(blocks);
 	(void)blocks_open(blocks); /* the draft is newer */
-	const struct stored draft = stored_read(job, STORED_DRAFT);
+	const struct manifest_file draft = manifest_file_read(job, STORED_DRAFT);
 	struct manifest_reader r = blocks_reader(draft.manifest);
 
 	if (bytes_get_u64(draft.manifest.data) != x->generation)
@@ -184,7 +185,7 @@ static void remove_ready_folders(const char *note)
 	}
 }
 
-void ready_sweep(const char *note, const char *slot_folder)
+void precopy_sweep(const char *note, const char *slot_folder)
 {
 	int fd = open(slot_folder, O_RDONLY | O_DIRECTORY);
 

@@ -6,7 +6,7 @@
  */
 #ifndef SB_APPLETS_TRANSFER_RESTORE_H
 #define SB_APPLETS_TRANSFER_RESTORE_H
-#include "applets/daemon/transfer/format/manifest.h"
+#include "applets/daemon/transfer/manifest/manifest.h"
 #include "applets/lib/model/table.h"
 
 struct blocks;
@@ -21,35 +21,35 @@ const char *unpack_volume_of(struct job *job, const struct manifest_entry *e);
 void unpack_volumes(struct job_volumes *volumes, struct blocks *blocks);
 
 /* Carries out a TRANSFER_RESTORE whose slot is ARCHIVE_FORMER. */
-void former_bring_back(struct job_volumes *volumes);
+void displaced_bring_back(struct job_volumes *volumes);
 /* Carries out TRANSFER_DISCARD, and returns the paths that it has deleted. */
-struct strings former_discard(struct job_volumes *volumes);
+struct strings displaced_discard(struct job_volumes *volumes);
 
-/* Notes in DATA/copies, the working directory, that the slot may need ready_sweep. */
-void ready_note_move(struct job *job);
+/* Notes in DATA/copies, the working directory, that the slot may need precopy_sweep. */
+void precopy_note_move(struct job *job);
 /* Returns the folder in which a move prepares the content of a volume's root. */
-const char *ready_folder(struct job_volumes *volumes, const char *root);
+const char *precopy_folder(struct job_volumes *volumes, const char *root);
 /* Carries out TRANSFER_RESTORE with is_move: unpacks the draft into those folders. */
-void ready_prepare(struct job_volumes *volumes, struct blocks *blocks);
+void precopy_unpack(struct job_volumes *volumes, struct blocks *blocks);
 /* Fills the folder of marks_fresh, from what is ready if possible. Returns a warning, or NULL. */
-const char *ready_finish(struct job_volumes *volumes, struct blocks *blocks, const char *root,
-			 struct manifest_reader from);
+const char *precopy_finish(struct job_volumes *volumes, struct blocks *blocks, const char *root,
+			   struct manifest_reader from);
 /* Outside a job: removes what a move has unpacked, unless a job has the slot's folder. The blocks
  * stay for the next attempt, if they have fitted. */
-void ready_sweep(const char *note, const char *slot_folder);
+void precopy_sweep(const char *note, const char *slot_folder);
 
 /* Creates a volume in the engine, unless it exists. options: of the local driver; may be NULL. */
-void chores_create(struct job_volumes *volumes, const char *name, const struct labels *labels,
-		   const struct labels *options);
+void restore_target_create(struct job_volumes *volumes, const char *name,
+			   const struct labels *labels, const struct labels *options);
 /* Returns the volume's root if it needs the content of the order's generation; NULL if it has that.
  * Fails if the content cannot be replaced. Call marks_settle first. */
-const char *chores_outdated(struct job_volumes *volumes, const char *name);
+const char *restore_target_outdated(struct job_volumes *volumes, const char *name);
 /* Creates the empty folder or file of marks_fresh for the order's one volume, and returns it. */
-const char *chores_make_empty(struct job_volumes *volumes, const char *root);
+const char *restore_target_make_empty(struct job_volumes *volumes, const char *root);
 /* Replaces the content by that. */
-void chores_empty(struct job_volumes *volumes, const char *name, const char *root);
+void restore_target_empty(struct job_volumes *volumes, const char *name, const char *root);
 /* Each carries out the action of its name. */
-void chores_check(struct job_volumes *volumes);
-void chores_clear(struct job_volumes *volumes);
-void chores_remove(struct job_volumes *volumes);
+void housekeeping_check(struct job_volumes *volumes);
+void housekeeping_clear(struct job_volumes *volumes);
+void housekeeping_remove(struct job_volumes *volumes);
 #endif

@@ -8,8 +8,8 @@
 #include "applets/daemon/transfer/restore/restore.h"
 #include "applets/daemon/transfer/volumes/folders.h"
 #include "applets/daemon/transfer/volumes/marks.h"
-#include "applets/daemon/transfer/volumes/spare.h"
-#include "applets/lib/model/kept.h"
+#include "applets/daemon/transfer/volumes/replaceable.h"
+#include "applets/lib/model/persistent.h"
 #include "applets/lib/model/volume.h"
 
 void single_file_expect(struct job_volumes *volumes, const char *name, struct slice manifest)
@@ -22,7 +22,7 @@ void single_file_expect(struct job_volumes *volumes, const char *name, struct sl
 		folders_expect_file(volumes, name);
 }
 
-/* A failed restore returns to the former content (former.c), so an archive always leaves one. */
+/* A failed restore returns to the former content (displaced.c), so an archive always leaves one. */
 void single_file_replace(struct job_volumes *volumes, const char *place,
 			 const struct manifest_entry *e)
 {
@@ -33,15 +33,15 @@ void single_file_replace(struct job_volumes *volumes, const char *place,
 	if (access(place, F_OK) < 0) {
 		/* No former content tells marks_settle of this exchange. If it ends before the
 		 * mark, the file must not pass for the user's. */
-		spare_note(volumes, place, fresh);
+		replaceable_note(volumes, place, fresh);
 		if (!volumes->is_unconfined)
 			(void)selinux_share(fresh); /* else `doctor` names the mount */
 	}
-	if (e && !is_archive && spare_equals(volumes->job, place, e))
+	if (e && !is_archive && replaceable_equals(volumes->job, place, e))
 		marks_replace_and_delete(volumes, place, fresh);
 	else
 		marks_replace(volumes, place);
-	spare_forget(volumes, place);
+	replaceable_forget(volumes, place);
 }
 
 void single_file_copy(struct job *job, const char *from, const char *to)
@@ -83,7 +83,7 @@ int single_file_place(struct job_volumes *volumes, const char *name)
 
 	if (v->root && marks_settle(volumes, v->root))
 		marks_refuse_newer(volumes, v->root);
-	const char *place = chores_outdated(volumes, name);
+	const char *place = restore_target_outdated(volumes, name);
 
 	if (place) {
 		single_file_copy(job, single_file_name(job, name), marks_fresh(volumes, place));

@@ -1,7 +1,7 @@
 /* single_file.h - copies and restores a volume that is one file. I/O; an error ends the job. */
 #ifndef SB_APPLETS_TRANSFER_SINGLE_FILE_H
 #define SB_APPLETS_TRANSFER_SINGLE_FILE_H
-#include "applets/daemon/transfer/format/manifest.h"
+#include "applets/daemon/transfer/manifest/manifest.h"
 
 struct job;
 struct job_volumes;

@@ -3,8 +3,8 @@
 #include "applets/daemon/transfer/blocks/blocks.h"
 #include "applets/daemon/transfer/release/release_store.h"
 #include "applets/daemon/transfer/release/release_versions.h"
-#include "applets/daemon/transfer/restore/beside.h"
-#include "applets/daemon/transfer/restore/device.h"
+#include "applets/daemon/transfer/restore/direct_restore.h"
+#include "applets/daemon/transfer/restore/bind_device.h"
 #include "applets/daemon/transfer/restore/restore.h"
 #include "applets/daemon/transfer/restore/single_file.h"
 #include "applets/daemon/transfer/rights.h"
@@ -53,7 +53,7 @@ static void restore_volume(struct job_volumes *volumes, struct blocks *blocks,
 			   struct manifest_reader from, const char *name, const char *root)
 {
 	struct job *job = volumes->job;
-	const char *warning = ready_finish(volumes, blocks, root, from);
+	const char *warning = precopy_finish(volumes, blocks, root, from);
 	struct manifest_entry top;
 
 	(void)blocks_next(&from, &top); /* the caller has read it */
@@ -100,7 +100,7 @@ static void mark_carried_folder(struct job_volumes *volumes, const char *name)
 
 	job_volumes_find(volumes);
 	rights_mark(volumes);
-	const char *root = chores_outdated(volumes, name);
+	const char *root = restore_target_outdated(volumes, name);
 
 	if (root && marks_write(volumes, root, 0, &why) < 0)
 		job_fail(ERR_IO, "%s", why.text);
@@ -121,15 +121,15 @@ void unpack_volumes(struct job_volumes *volumes, struct blocks *blocks)
 		mark_carried_folder(volumes, name);
 		return;
 	}
-	if (single_file_place(volumes, name) || beside_place(volumes, name))
+	if (single_file_place(volumes, name) || direct_restore_place(volumes, name))
 		return;
 	require_wanted_copy(volumes, manifest);
-	const struct labels options = device_read_options(volumes->job, name);
+	const struct labels options = bind_device_read_options(volumes->job, name);
 
 	single_file_expect(volumes, name, manifest);
-	chores_create(volumes, name, &x->labels, &options);
+	restore_target_create(volumes, name, &x->labels, &options);
 	job_volumes_find(volumes);
-	device_create_folder(volumes);
+	bind_device_create_folder(volumes);
 	rights_restore(volumes);
 	if (volumes->items->root && marks_settle(volumes, volumes->items->root))
 		marks_refuse_newer(volumes, volumes->items->root);
@@ -137,7 +137,7 @@ void unpack_volumes(struct job_volumes *volumes, struct blocks *blocks)
 	for (struct manifest_reader at = r; blocks_next(&r, &e); at = r) {
 		if (!unpack_volume_of(volumes->job, &e))
 			continue;
-		const char *root = chores_outdated(volumes, name);
+		const char *root = restore_target_outdated(volumes, name);
 
 		is_in_copy = 1;
 		if (root)
@@ -146,6 +146,6 @@ void unpack_volumes(struct job_volumes *volumes, struct blocks *blocks)
 	if (!is_in_copy && x->step)
 		job_fail(ERR_NO_COPY, SESSION_COPY_LOST);
 	/* The volume has joined its group after this copy, or its last home never created it. */
-	if (!is_in_copy && chores_outdated(volumes, name))
-		chores_empty(volumes, name, volumes->items->root);
+	if (!is_in_copy && restore_target_outdated(volumes, name))
+		restore_target_empty(volumes, name, volumes->items->root);
 }

@@ -18,8 +18,8 @@
 #include "applets/daemon/transfer/release/release_paths.h"
 #include "applets/daemon/transfer/volumes/disks.h"
 #include "applets/daemon/transfer/volumes/marks.h"
-#include "applets/daemon/transfer/volumes/probe.h"
-#include "applets/daemon/transfer/volumes/spare.h"
+#include "applets/daemon/transfer/volumes/user_path.h"
+#include "applets/daemon/transfer/volumes/replaceable.h"
 #include "base/bytes.h"
 #include "base/path.h"
 #include "base/timefmt.h"
@@ -28,7 +28,7 @@
 #include "io/dir.h"
 #include "io/file.h"
 #include "applets/lib/io/host_root.h"
-#include "applets/lib/model/kept.h"
+#include "applets/lib/model/persistent.h"
 #include "applets/lib/model/project.h"
 #include "applets/lib/model/settings.h"
 
@@ -61,7 +61,7 @@ static int write_folder_record(struct job_volumes *volumes, const char *name, co
 			     FILE_DURABLE, &ignored);
 
 	if (err == 0)
-		err = kept_is_tie(name) ? mkdir(place, 0700) : symlink(name, place);
+		err = persistent_is_tie(name) ? mkdir(place, 0700) : symlink(name, place);
 	close(fd);
 	return err;
 }
@@ -94,14 +94,15 @@ struct job_volume folders_find(struct job_volumes *volumes, const char *name)
 	const int is_expected = strings_have(&volumes->expected_files, name);
 	struct stat st;
 
-	v.unseen = kept_is_tie(name) ? NULL : job_check_path(volumes->job, name);
+	v.unseen = persistent_is_tie(name) ? NULL : job_check_path(volumes->job, name);
 	if (v.unseen)
 		return find_hidden_folder(volumes, name, v);
-	if (lstat(place, &st) < 0 && (kept_is_tie(name) || is_expected || stat(name, &st) == 0))
+	if (lstat(place, &st) < 0 &&
+	    (persistent_is_tie(name) || is_expected || stat(name, &st) == 0))
 		(void)write_folder_record(volumes, name, place); /* another job may be faster */
 	marks_follow_link(volumes, place);
 	v.generation = marks_read(volumes, place);
-	const struct guest *cover = guests_find(volumes->job, AT_FDCWD, place);
+	const struct container_mount *cover = container_mounts_find(volumes->job, AT_FDCWD, place);
 
 	if (cover) {
 		v.is_covered = 1;
@@ -109,7 +110,7 @@ struct job_volume folders_find(struct job_volumes *volumes, const char *name)
 			v.identity = cover->identity;
 		return v;
 	}
-	v.identity = kept_is_tie(name) ? 0 : marks_identify(volumes, place);
+	v.identity = persistent_is_tie(name) ? 0 : marks_identify(volumes, place);
 	if (stat(place, &st) < 0) {
 		v.is_file = is_expected;
 		return is_expected || marks_is_replacing(volumes, place) ? v :
@@ -129,7 +130,7 @@ struct strings folders_names(struct job_volumes *volumes)
 	struct errmsg ignored;
 
 	for (uint32_t i = 0; i < marks->count; i++) {
-		if (kept_path(LIST_AT(marks, struct volume_mark, i)->name))
+		if (persistent_path(LIST_AT(marks, struct volume_mark, i)->name))
 			all = strings_with(a, &all, LIST_AT(marks, struct volume_mark, i)->name);
 	}
 	for (struct dir d = dir_open(volumes->records); job_next_name(&d, volumes->records);) {
@@ -138,7 +139,7 @@ struct strings folders_names(struct job_volumes *volumes)
 		buf_init(&name, FILE_PATH_MAX);
 		if (file_read(arena_printf(a, "%s/%s/name", volumes->records, d.name),
 			      FILE_PATH_MAX - 1, &name, &ignored) == 0 &&
-		    kept_path(buf_str(&name)) && !strings_have(&all, buf_str(&name)))
+		    persistent_path(buf_str(&name)) && !strings_have(&all, buf_str(&name)))
 			all = strings_with(a, &all, arena_str(a, buf_slice(&name)));
 		buf_done(&name);
 	}
@@ -153,26 +154,26 @@ static uint64_t read_noted_disk(struct job_volumes *volumes, const char *name)
 
 static int is_folder_covered(struct job_volumes *volumes, const char *name)
 {
-	return *name == '/' && guests_find(volumes->job, AT_FDCWD, name);
+	return *name == '/' && container_mounts_find(volumes->job, AT_FDCWD, name);
 }
 
 void folders_note_disk(struct job_volumes *volumes, const char *name)
 {
 	if (is_folder_covered(volumes, name))
 		return;
-	const uint64_t disk = disks_identify(volumes->job, kept_path(name));
+	const uint64_t disk = disks_identify(volumes->job, persistent_path(name));
 	char bytes[sizeof(disk)];
 
 	bytes_put(bytes, sizeof(bytes), disk);
 	/* A full disk must not prevent the start. */
-	if (disk != read_noted_disk(volumes, name) && !is_folder_hidden(kept_path(name)))
+	if (disk != read_noted_disk(volumes, name) && !is_folder_hidden(persistent_path(name)))
 		(void)file_write(path_in_record(volumes, name, "disk"),
 				 (struct slice){ bytes, sizeof(bytes) }, 0600, FILE_DURABLE, NULL);
 }
 
 int folders_is_off_disk(struct job_volumes *volumes, const char *name)
 {
-	if (kept_is_tie(name) || !read_noted_disk(volumes, name) ||
+	if (persistent_is_tie(name) || !read_noted_disk(volumes, name) ||
 	    is_folder_covered(volumes, name))
 		return 0;
 	if (is_folder_hidden(name))
@@ -191,7 +192,7 @@ static int look_at_tie(const void *context)
 	const struct tie_look *look = context;
 	struct job_volumes *volumes = look->volumes;
 	struct arena *a = &volumes->job->arena;
-	const char *path = kept_path(look->name);
+	const char *path = persistent_path(look->name);
 	const int is_hidden = is_folder_hidden(path);
 	const char *root = is_hidden ? host_root_path() : "";
 	const char *seen = arena_printf(a, "%s%s", root, path);
@@ -205,7 +206,7 @@ static int look_at_tie(const void *context)
 			ours = strings_with(a, &ours,
 					    arena_printf(a, "%s%s", root, known.items[i]));
 	}
-	if (probe_has_files(a, seen, &ours)) {
+	if (user_path_has_files(a, seen, &ours)) {
 		folders_note_disk(volumes, look->name);
 		return TIE_FILLED;
 	}
@@ -218,10 +219,10 @@ int folders_find_files(struct job_volumes *volumes, const char *name)
 {
 	const int is_list = volumes->job->order.what->action == TRANSFER_LIST;
 
-	if (!kept_is_tie(name) || kept_is_volatile(kept_path(name)))
+	if (!persistent_is_tie(name) || host_path_is_volatile(persistent_path(name)))
 		return TIE_UNKNOWN;
-	return probe_within(is_list ? LIST_LOOK_MS : OTHER_LOOK_MS, look_at_tie,
-			    &(struct tie_look){ volumes, name });
+	return user_path_look_within(is_list ? LIST_LOOK_MS : OTHER_LOOK_MS, look_at_tie,
+				     &(struct tie_look){ volumes, name });
 }
 
 /* The record is that of a tie without a project. It has no name, so the node does not report it. */
@@ -237,7 +238,7 @@ int folders_has_lost_disk(struct job_volumes *volumes, const char *path)
 /* Each boot empties a disk in memory, and nothing can bring those files back. */
 void folders_require_path(struct job_volumes *volumes, const char *name)
 {
-	const char *path = kept_path(name), *above = path;
+	const char *path = persistent_path(name), *above = path;
 	struct statfs disk;
 
 	if (!read_noted_disk(volumes, name) || host_root_find(path, NULL) != ERR_NOT_FOUND)
@@ -267,9 +268,9 @@ const char *folders_find_outer(struct job_volumes *volumes, const char *name)
 {
 	const struct strings all = list_companions(volumes);
 
-	for (uint32_t i = 0; i < all.count && kept_path(name); i++) {
+	for (uint32_t i = 0; i < all.count && persistent_path(name); i++) {
 		if (*all.items[i] == '/' && strcmp(all.items[i], name) != 0 &&
-		    kept_is_within(kept_path(name), all.items[i]))
+		    host_path_is_within(persistent_path(name), all.items[i]))
 			return all.items[i];
 	}
 	return NULL;
@@ -282,7 +283,7 @@ static struct strings list_inner_folders(struct job_volumes *volumes, const char
 	struct strings inner = { 0 };
 
 	for (uint32_t i = 0; i < all.count; i++) {
-		if (kept_is_within(all.items[i], path) && strcmp(all.items[i], path) != 0)
+		if (host_path_is_within(all.items[i], path) && strcmp(all.items[i], path) != 0)
 			inner = strings_with(&volumes->job->arena, &inner, all.items[i]);
 	}
 	return inner;
@@ -294,7 +295,7 @@ int folders_is_carried(struct job_volumes *volumes, const char *name)
 	char real[FILE_PATH_MAX], real_outer[FILE_PATH_MAX];
 
 	return outer && realpath(name, real) && realpath(outer, real_outer) &&
-	       kept_is_within(real, real_outer);
+	       host_path_is_within(real, real_outer);
 }
 
 static int is_users_file(void *context, const struct dir_entry *e)
@@ -302,7 +303,8 @@ static int is_users_file(void *context, const struct dir_entry *e)
 	(void)context;
 	if (e->error)
 		return -1;
-	return !S_ISDIR(e->st.st_mode) && !S_ISLNK(e->st.st_mode) && !kept_is_placeholder(e->name);
+	return !S_ISDIR(e->st.st_mode) && !S_ISLNK(e->st.st_mode) &&
+	       !host_path_is_placeholder(e->name);
 }
 
 static int has_just_changed(void *quiet_ns, const struct dir_entry *e)
@@ -362,21 +364,21 @@ static int may_mount(struct job *job, const struct json *container)
 }
 
 /* A bind of one of the system's paths, such as /, would make a guest of each later disk. */
-void folders_expect_guests(struct job_volumes *volumes, const struct json *container)
+void folders_expect_mounts(struct job_volumes *volumes, const struct json *container)
 {
 	struct job *job = volumes->job;
-	const struct strings shared = guests_shared_binds(job, container);
+	const struct strings shared = container_mounts_shared_binds(job, container);
 
 	if (!shared.count || !may_mount(job, container))
 		return;
 	for (uint32_t i = 0; i < shared.count; i++) {
 		const char *source = shared.items[i];
 
-		if (kept_is_of_system(source) || is_folder_covered(volumes, source))
+		if (host_path_is_of_system(source) || is_folder_covered(volumes, source))
 			continue;
 		const uint64_t identity = disks_identify_folder(job, source);
 
-		guests_expect(job, source, identity == LINEAGE_NO_FOLDER ? 0 : identity);
+		container_mounts_expect(job, source, identity == LINEAGE_NO_FOLDER ? 0 : identity);
 	}
 }
 
@@ -390,7 +392,7 @@ static int is_backup_declined(const struct json *labels, const char *target)
 }
 
 /* Returns 1 for the bind of the container that has mounted the guest, or of a dependent. */
-static int expects_guest(struct arena *a, const struct json *mount, const struct guest *g)
+static int expects_guest(struct arena *a, const struct json *mount, const struct container_mount *g)
 {
 	const char *propagation = json_text(a, mount, "Propagation");
 
@@ -398,7 +400,8 @@ static int expects_guest(struct arena *a, const struct json *mount, const struct
 				   strstr(propagation, "shared") || strstr(propagation, "slave"));
 }
 
-static int writes_to_guest(struct job *job, const struct json *container, const struct guest *g)
+static int writes_to_guest(struct job *job, const struct json *container,
+			   const struct container_mount *g)
 {
 	const struct json *labels = json_get(container, "Labels");
 
@@ -410,9 +413,9 @@ static int writes_to_guest(struct job *job, const struct json *container, const 
 		    expects_guest(&job->arena, m, g) ||
 		    is_backup_declined(labels, json_text(&job->arena, m, "Destination")))
 			continue;
-		if (kept_is_within(source, g->path))
+		if (host_path_is_within(source, g->path))
 			return 1;
-		const struct guest *linked = guests_find(job, AT_FDCWD, source);
+		const struct container_mount *linked = container_mounts_find(job, AT_FDCWD, source);
 
 		if (linked && linked->mount_id == g->mount_id)
 			return 1;
@@ -420,7 +423,7 @@ static int writes_to_guest(struct job *job, const struct json *container, const 
 	return 0;
 }
 
-int folders_has_guest_data(struct job_volumes *volumes, const struct guest *g)
+int folders_has_data_in_mount(struct job_volumes *volumes, const struct container_mount *g)
 {
 	struct job *job = volumes->job;
 	const struct json *all = runner_ask(&job->runner, "/containers/json?all=%s", "0", 0);
@@ -436,7 +439,7 @@ int folders_is_user(struct job_volumes *volumes, const struct json *container, c
 {
 	const struct json *m = json_first(json_get(container, "Mounts"));
 
-	while (m && !kept_is_within(json_text(&volumes->job->arena, m, "Source"), name))
+	while (m && !host_path_is_within(json_text(&volumes->job->arena, m, "Source"), name))
 		m = json_next(m);
 	return m != NULL;
 }
@@ -473,13 +476,13 @@ void folders_create(struct job_volumes *volumes, const char *name)
 
 	job_refuse_unseen(v.unseen);
 	release_paths_make_top(volumes->job, name);
-	if (v.exists || access(kept_path(name), F_OK) == 0)
+	if (v.exists || access(persistent_path(name), F_OK) == 0)
 		return;
-	if (file_mkdirs(kept_path(name), 0755, &why) < 0)
+	if (file_mkdirs(persistent_path(name), 0755, &why) < 0)
 		job_fail(ERR_IO, "%s", why.text);
 	/* That label would close a folder such as /var/www to the host's own services. */
 	if (!volumes->is_unconfined || slice_has_prefix(slice_of(name), PROJECTS_FOLDER "/"))
-		(void)selinux_share(kept_path(name)); /* else `doctor` names the mount */
+		(void)selinux_share(persistent_path(name)); /* else `doctor` names the mount */
 }
 
 void folders_forget(struct job_volumes *volumes, const char *name)
@@ -487,9 +490,9 @@ void folders_forget(struct job_volumes *volumes, const char *name)
 	const char *place = path_in_record(volumes, name, "_data");
 
 	marks_refuse_newer(volumes, place);
-	if (!kept_is_tie(name))
-		guests_forget(volumes->job, name);
-	if (!kept_is_tie(name) && unlink(place) < 0 && errno != ENOENT)
+	if (!persistent_is_tie(name))
+		container_mounts_forget(volumes->job, name);
+	if (!persistent_is_tie(name) && unlink(place) < 0 && errno != ENOENT)
 		job_check(-1, place);
 	job_remove_tree(path_in_record(volumes, name, ""));
 }
@@ -528,11 +531,11 @@ const char *folders_find_fixture(struct job_volumes *volumes, const char *path)
 
 static const char *find_tie_obstacle(struct job_volumes *volumes, const char *name)
 {
-	const char *path = kept_path(name);
+	const char *path = persistent_path(name);
 	const int needs_files = strings_have(&volumes->job->order.what->filled, name);
 	struct errmsg why;
 
-	if (kept_is_volatile(path) && !kept_is_within(path, "/tmp"))
+	if (host_path_is_volatile(path) && !host_path_is_within(path, "/tmp"))
 		return NULL;
 	const int err = host_root_find(path, &why);
 
@@ -560,13 +563,13 @@ static int has_only_members(struct job_volumes *volumes, const char *path)
 		if (marks_covers_content(volumes, path_in_record(volumes, inner.items[i], "_data")))
 			ours = strings_with(&volumes->job->arena, &ours, inner.items[i]);
 	}
-	return inner.count && !probe_has_files(&volumes->job->arena, path, &ours);
+	return inner.count && !user_path_has_files(&volumes->job->arena, path, &ours);
 }
 
 static const char *find_file_obstacle(struct job_volumes *volumes, const char *place,
 				      const char *path)
 {
-	if (!spare_is_in_the_way(volumes, place, path))
+	if (!replaceable_is_in_the_way(volumes, place, path))
 		return NULL;
 	return arena_printf(&volumes->job->arena,
 			    "%s has other content on the target: rename or remove it there", path);
@@ -575,14 +578,14 @@ static const char *find_file_obstacle(struct job_volumes *volumes, const char *p
 /* Returns why the folder or file cannot come to this node, or NULL. */
 static const char *find_folder_obstacle(struct job_volumes *volumes, const char *name)
 {
-	const char *path = kept_path(name), *place = path_in_record(volumes, name, "_data");
+	const char *path = persistent_path(name), *place = path_in_record(volumes, name, "_data");
 	const struct transfer *x = volumes->job->order.what;
 	struct stat st;
 
 	if (folders_find_outer(volumes, name) &&
 	    (!session_is_volume_duty(x) || folders_is_carried(volumes, name)))
 		return NULL; /* the outer folder brings it, or has brought it */
-	if (kept_is_tie(name))
+	if (persistent_is_tie(name))
 		return find_tie_obstacle(volumes, name);
 	/* A restore may only confirm, before a task's start, that the data is here. */
 	const int may_be_start = x->action == TRANSFER_RESTORE && !x->is_move;
@@ -639,7 +642,7 @@ void folders_begin(struct job_volumes *volumes)
 	if (x->action == TRANSFER_SEND && x->is_move)
 		refuse_linked_members(volumes);
 	for (uint32_t i = 0; i < x->volumes.count && arrives; i++) {
-		if (kept_path(x->volumes.items[i]) && !volumes->obstacle)
+		if (persistent_path(x->volumes.items[i]) && !volumes->obstacle)
 			volumes->obstacle = find_folder_obstacle(volumes, x->volumes.items[i]);
 	}
 	if (volumes->obstacle && (x->action == TRANSFER_RESTORE || x->is_move))

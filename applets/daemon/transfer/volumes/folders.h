@@ -1,4 +1,4 @@
-/* folders.h - gives the jobs a user's folder (model/kept.h) in the shape of a volume. I/O.
+/* folders.h - gives the jobs a user's folder (model/persistent.h) in the shape of a volume. I/O.
  *
  * DATA/folders/ID has the files `name` and `disk`, the mark, and `_data`: a symbolic link to the
  * folder, or to a single file. A tie has an empty directory instead, so that it moves without
@@ -14,7 +14,7 @@
  * or a setting that ends the waiting, the task stops at once. If the path leads to another disk,
  * the task waits even after `compose down`.
  *
- * A container's own mount (job/guests.h) replaces nothing: the folder under it keeps its identity.
+ * A container's own mount (job/container_mounts.h) replaces nothing: the folder under it keeps its identity.
  *
  * A folder within another one of its set has no content of its own to unpack. It comes with the
  * outer folder, and then only gets its mark.
@@ -51,10 +51,10 @@ int folders_has_lost_disk(struct job_volumes *volumes, const char *path);
 /* Fails if a tie's path has had files and is missing, because the engine would create it. */
 void folders_require_path(struct job_volumes *volumes, const char *name);
 /* Prepares for the mounts of a container in the engine's list, before its start. */
-void folders_expect_guests(struct job_volumes *volumes, const struct json *container);
+void folders_expect_mounts(struct job_volumes *volumes, const struct json *container);
 /* Returns 1 if a running task writes on or in the guest, and has not declined backups of that. A
  * bind that expects a mount counts only if the guest may be a disk. Asks the engine. */
-int folders_has_guest_data(struct job_volumes *volumes, const struct guest *g);
+int folders_has_data_in_mount(struct job_volumes *volumes, const struct container_mount *g);
 /* Returns another folder that comes with the order, and contains this folder or tie; or NULL. */
 const char *folders_find_outer(struct job_volumes *volumes, const char *name);
 /* Returns 1 if the folder exists within that outer one, and no link leads out of it. */

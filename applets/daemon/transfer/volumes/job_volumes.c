@@ -12,7 +12,7 @@
 #include "docker/docker.h"
 #include "io/file.h"
 #include "applets/lib/io/host_root.h"
-#include "applets/lib/model/kept.h"
+#include "applets/lib/model/persistent.h"
 #include "applets/lib/model/volume.h"
 
 enum { UNMOUNT_LOOKS = 100, UNMOUNT_PAUSE_MS = 100 };
@@ -86,9 +86,9 @@ struct job_volume job_volumes_read(struct job_volumes *volumes, const struct jso
 const struct json **job_volumes_users(struct job_volumes *volumes, const char *name, int all)
 {
 	struct arena *a = &volumes->job->arena;
-	const char *filter =
-		kept_path(name) ? "{}" :
-				  arena_printf(a, "{\"volume\":[\"%s\"]}", docker_escape(a, name));
+	const char *filter = persistent_path(name) ? "{}" :
+						     arena_printf(a, "{\"volume\":[\"%s\"]}",
+								  docker_escape(a, name));
 	const struct json *list = runner_ask(&volumes->job->runner,
 					     all ? "/containers/json?all=1&filters=%s" :
 						   "/containers/json?filters=%s",
@@ -97,7 +97,7 @@ const struct json **job_volumes_users(struct job_volumes *volumes, const char *n
 	size_t count = 0;
 
 	for (const struct json *c = json_first(list); c; c = json_next(c)) {
-		if (!kept_path(name) || folders_is_user(volumes, c, name))
+		if (!persistent_path(name) || folders_is_user(volumes, c, name))
 			users[count++] = c;
 	}
 	return users;
@@ -111,11 +111,11 @@ const char *job_volumes_user_name(struct job_volumes *volumes, const struct json
 			 slice_skip(name, slice_has_prefix(name, "/") ? 1 : 0));
 }
 
-void job_volumes_refuse_guest(struct job *job, const char *folder)
+void job_volumes_refuse_container_mount(struct job *job, const char *folder)
 {
-	const struct guest *g = guests_find(job, AT_FDCWD, folder);
+	const struct container_mount *g = container_mounts_find(job, AT_FDCWD, folder);
 
-	g = g ? g : guests_find_within(job, file_resolve(&job->arena, folder));
+	g = g ? g : container_mounts_find_within(job, file_resolve(&job->arena, folder));
 	if (g)
 		job_fail(ERR_UNSUPPORTED,
 			 "a container has mounted %s, so its folder can neither move nor be "
@@ -162,7 +162,7 @@ const char *job_volumes_find_fixture(struct job_volumes *volumes, const char *na
 {
 	const struct job_volume v = describe_target(volumes, name);
 
-	if (v.device && guests_find(volumes->job, AT_FDCWD, v.device))
+	if (v.device && container_mounts_find(volumes->job, AT_FDCWD, v.device))
 		return NULL; /* that mount ends with its container */
 	return find_fixture_of(volumes, &v);
 }
@@ -175,7 +175,7 @@ void job_volumes_check_target(struct job_volumes *volumes, const char *name)
 
 	job_refuse_unseen(v.device ? folders_check_target(volumes, v.device) : v.unseen);
 	if (v.device)
-		job_volumes_refuse_guest(job, v.device);
+		job_volumes_refuse_container_mount(job, v.device);
 	const char *fixture = find_fixture_of(volumes, &v);
 
 	if (fixture)
@@ -216,7 +216,7 @@ void job_volumes_find(struct job_volumes *volumes)
 
 		if (strstr(name, "{{"))
 			continue; /* the leader cannot evaluate what depends on the node */
-		*v = kept_path(name) ?
+		*v = persistent_path(name) ?
 			     folders_find(volumes, name) :
 			     job_volumes_read(volumes,
 					      runner_ask(&job->runner, "/volumes/%s", name, 0));
@@ -228,7 +228,7 @@ void job_volumes_find(struct job_volumes *volumes)
 			refuse_leftover_mount(job, v);
 		v->user = user ? job_volumes_user_name(volumes, user) : NULL;
 		if (v->root && begins)
-			job_volumes_refuse_guest(job, v->root);
+			job_volumes_refuse_container_mount(job, v->root);
 		if (v->root && (replaces || begins))
 			v->inner_mount =
 				disks_find_inner_mount(job, v->device ? v->device : v->root);

@@ -26,7 +26,7 @@ struct job_volume {
 	int exists;
 	int is_foreign; /* it has a device or a driver, or is neither a folder nor a file */
 	int is_file; /* it is a regular file; or it is missing, and about to become one */
-	int is_covered; /* a container's mount hides its folder (job/guests.h) */
+	int is_covered; /* a container's mount hides its folder (job/container_mounts.h) */
 	/* A running container that mounts it; only for TRANSFER_RESTORE and TRANSFER_CLEAR. */
 	const char *user;
 	const char *inner_mount; /* a mount point below its folder; likewise */
@@ -53,7 +53,7 @@ const char *job_volumes_user_name(struct job_volumes *volumes, const struct json
 void job_volumes_find(struct job_volumes *volumes);
 /* Fails if a container has mounted something on or in the folder. Call it before the job is
  * confined. */
-void job_volumes_refuse_guest(struct job *job, const char *folder);
+void job_volumes_refuse_container_mount(struct job *job, const char *folder);
 /* Fails if the volume has an inner_mount. A move would copy that disk into a plain folder, and
  * new content would carry the mount into the folder that is kept aside, and later deleted. */
 void job_volumes_refuse_mount(const struct job_volume *v);

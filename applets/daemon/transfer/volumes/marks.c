@@ -31,7 +31,7 @@
 #include <unistd.h>
 #include "applets/daemon/transfer/job/measure.h"
 #include "applets/daemon/transfer/job/selinux.h"
-#include "applets/daemon/transfer/job/stored.h"
+#include "applets/daemon/transfer/job/manifest_file.h"
 #include "applets/daemon/transfer/volumes/disks.h"
 #include "base/bytes.h"
 #include "base/timefmt.h"
@@ -232,7 +232,7 @@ struct strings marks_displaced(struct job_volumes *volumes, const char *place, u
 }
 
 /* A generation is a time in ms, so a user's data.before-20240131 has another number of digits. */
-struct strings marks_former(struct job_volumes *volumes, const char *place, uint32_t max)
+struct strings marks_surely_displaced(struct job_volumes *volumes, const char *place, uint32_t max)
 {
 	const struct strings all = marks_displaced(volumes, place, max);
 	struct strings ours = { all.items, 0 };
@@ -331,7 +331,7 @@ int marks_write(struct job_volumes *volumes, const char *place, uint64_t least_s
 	old.name = name_of_place(volumes, place);
 	const struct volume_mark next = { .generation = x->generation,
 					  .step = old.step > least_step ? old.step : least_step,
-					  .line = lineage_next_line(x, old) };
+					  .line = lineage_next(x, old) };
 
 	marks_refuse_newer(volumes, place);
 	if (next.generation != old.generation || next.step != old.step || next.line != old.line)

@@ -46,14 +46,14 @@ int marks_write(struct job_volumes *volumes, const char *place, uint64_t least_s
 /* Returns at most so many paths of the folders with content that was replaced, sorted. */
 struct strings marks_displaced(struct job_volumes *volumes, const char *place, uint32_t max);
 /* The same without the folders that a user may have named so. */
-struct strings marks_former(struct job_volumes *volumes, const char *place, uint32_t max);
+struct strings marks_surely_displaced(struct job_volumes *volumes, const char *place, uint32_t max);
 /* Returns the Unix ns of the mark, which each start and each copy writes; 0: there is no mark. */
 int64_t marks_written_at(struct job_volumes *volumes, const char *place);
 struct marks_history {
 	uint64_t generation; /* 0: not known */
 	int64_t marked_at; /* as marks_written_at; 0: the content is known to have changed since */
 };
-/* Returns the last mark of a content. former: a path of marks_former; NULL: the present content. */
+/* Returns the last mark of a content. former: a path of marks_surely_displaced; NULL: the present content. */
 struct marks_history marks_history(struct job_volumes *volumes, const char *place,
 				   const char *former);
 /* Call it before that content is deleted. */

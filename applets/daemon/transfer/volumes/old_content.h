@@ -1,13 +1,13 @@
 /* old_content.h - tells whether data that no task uses has changed since its last mark. I/O.
  *
- * A node only reports that. The managers decide what may be deleted (manager/api/old_data.h).
+ * A node only reports that. The managers decide what may be deleted (api/volumes/old_data.h).
  */
 #ifndef SB_APPLETS_TRANSFER_OLD_CONTENT_H
 #define SB_APPLETS_TRANSFER_OLD_CONTENT_H
 #include "applets/daemon/transfer/volumes/job_volumes.h"
 
 /* Describes a content of the volume, without its bytes; in the job's arena. It may read all of the
- * content's folders. former: a path of marks_former; NULL: the volume's own content. */
+ * content's folders. former: a path of marks_surely_displaced; NULL: the volume's own content. */
 struct session_content old_content_examine(struct job_volumes *volumes, const char *name,
 					   const char *place, const char *former);
 #endif

@@ -1,11 +1,11 @@
-/* Implements spare.h. The note is _data.spare, in the format of a mark with the time as its step.
+/* Implements replaceable.h. The note is _data.spare, in the format of a mark with the time as its step.
  *
  * Easy to get wrong: a link or a rename changes a file's ctime, so the note has the mtime. */
-#include "applets/daemon/transfer/volumes/spare.h"
+#include "applets/daemon/transfer/volumes/replaceable.h"
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "applets/daemon/transfer/job/stored.h"
+#include "applets/daemon/transfer/job/manifest_file.h"
 #include "applets/daemon/transfer/volumes/marks.h"
 #include "base/path.h"
 #include "base/timefmt.h"
@@ -26,33 +26,34 @@ static int64_t read_file_time(const char *path)
 	return st.st_mtim.tv_sec * SECOND_NS + st.st_mtim.tv_nsec;
 }
 
-void spare_note(struct job_volumes *volumes, const char *place, const char *path)
+void replaceable_note(struct job_volumes *volumes, const char *place, const char *path)
 {
 	const int64_t changed_at = read_file_time(path);
 
-	if (changed_at != spare_read(volumes, place)) /* a full disk must not prevent a move away */
+	if (changed_at !=
+	    replaceable_read(volumes, place)) /* a full disk must not prevent a move away */
 		(void)marks_store(volumes, path_of_note(volumes, place), (uint64_t)changed_at,
 				  NULL);
 }
 
-void spare_forget(struct job_volumes *volumes, const char *place)
+void replaceable_forget(struct job_volumes *volumes, const char *place)
 {
 	(void)unlink(path_of_note(volumes, place)); /* it seldom exists */
 }
 
-int64_t spare_read(struct job_volumes *volumes, const char *place)
+int64_t replaceable_read(struct job_volumes *volumes, const char *place)
 {
 	return (int64_t)marks_load(volumes, path_of_note(volumes, place)).step;
 }
 
-int spare_is_unchanged(struct job_volumes *volumes, const char *place, const char *path)
+int replaceable_is_unchanged(struct job_volumes *volumes, const char *place, const char *path)
 {
-	const int64_t noted = spare_read(volumes, place);
+	const int64_t noted = replaceable_read(volumes, place);
 
 	return noted && noted == read_file_time(path);
 }
 
-int spare_equals(struct job *job, const char *path, const struct manifest_entry *e)
+int replaceable_equals(struct job *job, const char *path, const struct manifest_entry *e)
 {
 	struct stat st;
 
@@ -79,26 +80,27 @@ enum likeness { NOT_STORED, DIFFERENT, EQUAL };
 /* file: a manifest in the order's slot. */
 static enum likeness compare_with_stored(struct job *job, const char *name, const char *file)
 {
-	struct stored copy = stored_read(job, arena_printf(&job->arena, "%s/%s/%s", job->folder,
-							   job->order.what->slot, file));
+	struct manifest_file copy =
+		manifest_file_read(job, arena_printf(&job->arena, "%s/%s/%s", job->folder,
+						     job->order.what->slot, file));
 	enum likeness found = NOT_STORED;
 	struct manifest_entry e;
 
 	if (manifest_find_volume(copy.manifest, name, &e))
-		found = spare_equals(job, name, &e) ? EQUAL : DIFFERENT;
-	stored_done(&copy);
+		found = replaceable_equals(job, name, &e) ? EQUAL : DIFFERENT;
+	manifest_file_done(&copy);
 	return found;
 }
 
-int spare_is_in_the_way(struct job_volumes *volumes, const char *place, const char *name)
+int replaceable_is_in_the_way(struct job_volumes *volumes, const char *place, const char *name)
 {
 	struct job *job = volumes->job;
 	const struct transfer *x = job->order.what;
 	struct stat st;
 
 	/* Without a note, tasks may have written since the mark, as on a home that was lost. */
-	if (spare_read(volumes, place) ? spare_is_unchanged(volumes, place, name) :
-					 marks_covers_content(volumes, place))
+	if (replaceable_read(volumes, place) ? replaceable_is_unchanged(volumes, place, name) :
+					       marks_covers_content(volumes, place))
 		return 0;
 	if (x->action == TRANSFER_FETCH && x->is_move)
 		return 0; /* the job that unpacks its draft comes before the tasks stop, too */
@@ -109,6 +111,6 @@ int spare_is_in_the_way(struct job_volumes *volumes, const char *place, const ch
 
 	if (found == EQUAL &&
 	    file_mkdirs(path_clean(&job->arena, place, SLICE("..")), 0700, NULL) == 0)
-		spare_note(volumes, place, name);
+		replaceable_note(volumes, place, name);
 	return found == DIFFERENT || (found == NOT_STORED && x->action != TRANSFER_FETCH);
 }

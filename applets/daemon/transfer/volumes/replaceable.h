@@ -1,4 +1,4 @@
-/* spare.h - knows whether new content may replace a volume that is a single file. I/O.
+/* replaceable.h - knows whether new content may replace a volume that is a single file. I/O.
  *
  * A file is *spare* if the swarm has had its content elsewhere: the last copy has taken it, or it
  * equals a copy, as in a second checkout of the project. The node notes the file's time then, so a
@@ -6,22 +6,22 @@
  *
  * Each function takes the volume's `place` (job_volumes.h).
  */
-#ifndef SB_APPLETS_TRANSFER_SPARE_H
-#define SB_APPLETS_TRANSFER_SPARE_H
-#include "applets/daemon/transfer/format/manifest.h"
+#ifndef SB_APPLETS_DAEMON_TRANSFER_VOLUMES_REPLACEABLE_H
+#define SB_APPLETS_DAEMON_TRANSFER_VOLUMES_REPLACEABLE_H
+#include "applets/daemon/transfer/manifest/manifest.h"
 #include "applets/daemon/transfer/volumes/job_volumes.h"
 
 /* Notes that the file at `path`, which is or will be the volume, is spare as it is now. */
-void spare_note(struct job_volumes *volumes, const char *place, const char *path);
-void spare_forget(struct job_volumes *volumes, const char *place);
+void replaceable_note(struct job_volumes *volumes, const char *place, const char *path);
+void replaceable_forget(struct job_volumes *volumes, const char *place);
 /* Returns the noted time of the file's last change, in Unix ns; 0: there is no note. */
-int64_t spare_read(struct job_volumes *volumes, const char *place);
+int64_t replaceable_read(struct job_volumes *volumes, const char *place);
 /* Returns 1 if there is a note, and the file at `path` has not changed since. */
-int spare_is_unchanged(struct job_volumes *volumes, const char *place, const char *path);
+int replaceable_is_unchanged(struct job_volumes *volumes, const char *place, const char *path);
 /* Returns 1 if both the path and the entry are regular files, with the same bytes. */
-int spare_equals(struct job *job, const char *path, const struct manifest_entry *e);
+int replaceable_equals(struct job *job, const char *path, const struct manifest_entry *e);
 /* Returns 1 if the file of the volume with this name, its path, keeps the order from bringing that
  * volume. Notes the file if it is spare. A fetch may not have the content to compare yet, and then
  * leaves the answer to the next job. Call it before the job is confined. */
-int spare_is_in_the_way(struct job_volumes *volumes, const char *place, const char *name);
+int replaceable_is_in_the_way(struct job_volumes *volumes, const char *place, const char *name);
 #endif

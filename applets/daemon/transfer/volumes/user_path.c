@@ -1,8 +1,8 @@
-/* Implements probe.h.
+/* Implements user_path.h.
  *
  * Easy to get wrong: only SIGKILL ends a call that waits for an NFS server, and the daemon reads a
  * job's output until each copy of that descriptor is closed. */
-#include "applets/daemon/transfer/volumes/probe.h"
+#include "applets/daemon/transfer/volumes/user_path.h"
 #include <errno.h>
 #include <poll.h>
 #include <signal.h>
@@ -12,7 +12,7 @@
 #include "io/dir.h"
 #include "io/file.h"
 #include "io/spawn.h"
-#include "applets/lib/model/kept.h"
+#include "applets/lib/model/persistent.h"
 #include "applets/lib/model/release.h"
 
 struct probe_walk {
@@ -46,9 +46,9 @@ static int visit_name(struct probe_walk *w, const char *folder, const char *name
 	const char *path = arena_printf(w->arena, "%s/%s", folder, name);
 	struct stat st;
 
-	if (++w->name_count > PROBE_NAMES_MAX)
+	if (++w->name_count > USER_PATH_NAMES_MAX)
 		return 1;
-	if (kept_is_placeholder(name) || is_of_swarm(w, path))
+	if (host_path_is_placeholder(name) || is_of_swarm(w, path))
 		return 0;
 	if (lstat(path, &st) < 0)
 		return errno != ENOENT;
@@ -69,7 +69,7 @@ static int visit_folder(struct probe_walk *w, const char *path)
 	return dir_close(&d) < 0 ? errno != ENOENT : is_over;
 }
 
-int probe_has_files(struct arena *a, const char *path, const struct strings *ours)
+int user_path_has_files(struct arena *a, const char *path, const struct strings *ours)
 {
 	struct probe_walk w = { .arena = a };
 
@@ -82,7 +82,7 @@ int probe_has_files(struct arena *a, const char *path, const struct strings *our
 	return has_files;
 }
 
-int probe_within(int timeout_ms, int (*look)(const void *context), const void *context)
+int user_path_look_within(int timeout_ms, int (*look)(const void *context), const void *context)
 {
 	uint8_t answer = 0;
 	int ends[2];

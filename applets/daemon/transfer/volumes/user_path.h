@@ -1,18 +1,18 @@
-/* probe.h - asks whether a user's path has files, which may lie on any kind of disk. I/O.
+/* user_path.h - asks whether a user's path has files, which may lie on any kind of disk. I/O.
  *
  * The path may have millions of names, or lead to an NFS server that is down.
  */
-#ifndef SB_APPLETS_TRANSFER_PROBE_H
-#define SB_APPLETS_TRANSFER_PROBE_H
+#ifndef SB_APPLETS_DAEMON_TRANSFER_VOLUMES_USER_PATH_H
+#define SB_APPLETS_DAEMON_TRANSFER_VOLUMES_USER_PATH_H
 #include "applets/lib/model/table.h"
 
-enum { PROBE_NAMES_MAX = 5000 }; /* a walk reads so many names in some ms */
+enum { USER_PATH_NAMES_MAX = 5000 }; /* a walk reads so many names in some ms */
 
 /* Returns 0 if the absolute path is missing, or has only folders, sockets and placeholders. The
  * folders in `ours` that lie below it do not count, nor what the swarm has put beside these
- * (marks.c). A tree that has more than PROBE_NAMES_MAX names, or cannot be read, has files. */
-int probe_has_files(struct arena *a, const char *path, const struct strings *ours);
+ * (marks.c). A tree that has more than USER_PATH_NAMES_MAX names, or cannot be read, has files. */
+int user_path_has_files(struct arena *a, const char *path, const struct strings *ours);
 /* Calls `look` in a copy of this process, and returns its result, from 0 to 255; or 0 if it has
  * none after timeout_ms. Call it before the job is confined. */
-int probe_within(int timeout_ms, int (*look)(const void *context), const void *context);
+int user_path_look_within(int timeout_ms, int (*look)(const void *context), const void *context);
 #endif

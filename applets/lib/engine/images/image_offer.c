@@ -167,9 +167,9 @@ void image_offer_measure(struct image_blob *blob, uint64_t at, struct slice data
 		blob->unpacked = ASSUMED_RATIO * blob->size;
 }
 
-struct image_cargo image_offer_cargo(const struct image_offer *o)
+struct image_totals image_offer_totals(const struct image_offer *o)
 {
-	struct image_cargo cargo = { 0 };
+	struct image_totals cargo = { 0 };
 
 	for (const struct image_layer *l = o->layers; l < o->layers + o->count; l++) {
 		if (l->travels || l >= o->layers + o->common)

@@ -92,14 +92,14 @@ enum image_packing image_offer_packing(struct slice start);
 /* Learns a blob's packing and unpacked size from its next bytes. Its size must be set. */
 void image_offer_measure(struct image_blob *blob, uint64_t at, struct slice data);
 
-struct image_cargo {
+struct image_totals {
 	uint32_t count;
 	uint64_t size, unpacked;
 };
 
 /* Returns the sums of the layers that travel. `unpacked` also has the others above the common
  * ones: an engine unpacks a layer again on another base. */
-struct image_cargo image_offer_cargo(const struct image_offer *o);
+struct image_totals image_offer_totals(const struct image_offer *o);
 
 /* These append the receiver's archive: all pieces of the layers that travel, and then its end. */
 void image_offer_pack(const struct image_piece *piece, struct buf *out);

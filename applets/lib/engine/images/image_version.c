@@ -58,7 +58,7 @@ void image_version_correct(struct arena *a, struct container_spec *c, const char
 	c->image = arena_printf(a, "%s@%s", c->image, digest);
 }
 
-struct task_spec image_version_former(struct arena *a, const struct task_spec *task)
+struct task_spec image_version_uncorrected(struct arena *a, const struct task_spec *task)
 {
 	const struct container_spec *now = task->container_spec;
 	struct slice id = slice_of(now ? labels_get(&now->labels, IMAGE_FORMER_LABEL) : NULL);

@@ -23,5 +23,5 @@ void image_version_carry(struct arena *a, const struct service_spec *from, struc
 void image_version_correct(struct arena *a, struct container_spec *c, const char *digest);
 /* Returns the spec as it was before such a correction. Compare these forms, so that a correction
  * replaces no container. */
-struct task_spec image_version_former(struct arena *a, const struct task_spec *task);
+struct task_spec image_version_uncorrected(struct arena *a, const struct task_spec *task);
 #endif

@@ -1,12 +1,12 @@
 /* Implements backup_parts.h. */
-#include "applets/manager/api/backup_parts.h"
+#include "applets/manager/api/backups/backup_parts.h"
 #include "base/timefmt.h"
 
 void backup_parts_write(struct arena *a, struct json_writer *w, const struct state *s,
 			const struct covered *c)
 {
-	const struct backup_standing is = cover_standing(s, c);
-	const enum cover_gap gap = cover_gap(a, s, c);
+	const struct backup_standing is = coverage_standing(s, c);
+	const enum coverage_gap gap = coverage_gap(a, s, c);
 	char time[TIME_TEXT_MAX];
 
 	time_format(is.saved_at, time);
@@ -14,8 +14,8 @@ void backup_parts_write(struct arena *a, struct json_writer *w, const struct sta
 	json_printf(w,
 		    "'Title':%s,'Repository':%s,'SavedAt':%s,'Bytes':%ju,"
 		    "'Omitted':%s,'Err':%s,'RepositoryErr':%s",
-		    cover_title(a, &c->part, c), c->repository, is.saved_at ? time : "", is.bytes,
-		    cover_reasons[c->omission], is.err, is.doubt);
+		    coverage_title(a, &c->part, c), c->repository, is.saved_at ? time : "",
+		    is.bytes, coverage_reasons[c->omission], is.err, is.doubt);
 	if (gap)
 		json_put_str(w, "Gap", gap == GAP_FAILING ? "failing" : "named");
 	if (c->is_outside)

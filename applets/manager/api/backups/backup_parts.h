@@ -1,7 +1,7 @@
 /* backup_parts.h - a part of the backups, as the API's answers describe it. Pure. */
-#ifndef SB_APPLETS_MANAGER_API_BACKUP_PARTS_H
-#define SB_APPLETS_MANAGER_API_BACKUP_PARTS_H
-#include "applets/manager/offsite/cover.h"
+#ifndef SB_APPLETS_MANAGER_API_BACKUPS_BACKUP_PARTS_H
+#define SB_APPLETS_MANAGER_API_BACKUPS_BACKUP_PARTS_H
+#include "applets/manager/backups/coverage.h"
 
 /* Writes {"Title", "Repository", "SavedAt", "Bytes", "Omitted", "Err", "RepositoryErr"}; a text
  * that does not apply is empty. "Gap" ("named" or "failing"), "Outside" (the folder's path),

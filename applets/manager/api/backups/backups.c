@@ -1,16 +1,16 @@
 /* Implements backups.h. */
-#include "applets/manager/api/backups.h"
+#include "applets/manager/api/backups/backups.h"
 #include "applets/manager/api/audit.h"
-#include "applets/manager/api/restore_notes.h"
+#include "applets/manager/api/backups/restore_notes.h"
 #include "applets/manager/api/scope.h"
 #include <string.h>
-#include "applets/manager/authority/authority.h"
-#include "applets/manager/offsite/choice.h"
-#include "applets/manager/offsite/cover.h"
-#include "applets/manager/offsite/offsite.h"
-#include "applets/manager/offsite/ownership.h"
-#include "applets/manager/offsite/retention.h"
-#include "applets/manager/offsite/runs.h"
+#include "applets/manager/authority.h"
+#include "applets/manager/backups/restore_plan.h"
+#include "applets/manager/backups/coverage.h"
+#include "applets/manager/backups/backup_loop.h"
+#include "applets/manager/backups/ownership.h"
+#include "applets/manager/backups/retention.h"
+#include "applets/manager/backups/runs.h"
 #include "base/path.h"
 
 enum { SETTINGS_MAX = 2 * RESTIC_CREDENTIALS_MAX, DEADLINE_DAYS_MAX = 30, UPLOAD_RATE_MIN = 1024 };
@@ -27,7 +27,7 @@ static void name_backup_deed(struct call *c, const char *repository)
 {
 	const char *name = query_text(c, "name");
 
-	c->deed.stack = records_stack(repository);
+	c->deed.stack = repository_stack(repository);
 	c->deed.object = *name ? name : c->deed.stack;
 }
 
@@ -44,16 +44,16 @@ static const char *cancel_other_jobs(struct call *c, int with_restores)
 
 	for (struct map_entry *e = state_first(s, OBJECT_REPOSITORY); e; e = map_next(e)) {
 		const struct repository *stored = state_entry(e);
-		struct repository *r = records_edit(c->turn->arena, s, stored->name);
+		struct repository *r = repository_edit(c->turn->arena, s, stored->name);
 		const int verb = r->job ? r->job->order.verb : RESTIC_FETCH;
 		const char *refusal = NULL;
 
-		if (r->plan || offsite_is_trial(r->name))
+		if (r->plan || offsite_is_restore_test(r->name))
 			continue;
 		if (verb != RESTIC_FETCH && verb != RESTIC_LOAD)
 			r->job = NULL;
-		if (with_restores && (r->wishes.count || r->restore.awaits_services)) {
-			refusal = restoring_cancel(c->turn->arena, s, r);
+		if (with_restores && (r->requests.count || r->restore.awaits_services)) {
+			refusal = restore_steps_cancel(c->turn->arena, s, r);
 			r->restore_at = c->turn->wall_ns;
 		} else if (with_restores) {
 			r->restore_err = NULL; /* the user has seen it */
@@ -78,10 +78,10 @@ static void cancel_run(struct call *c, struct repository *state)
 		return;
 	plan->ended_at = c->turn->wall_ns;
 	plan->outage = NULL;
-	if (plan->trial) /* no failure: the run begins again with the new settings */
+	if (plan->pending) /* no failure: the run begins again with the new settings */
 		return;
 	state->parts.count = 0;
-	*(struct offsite_part *)records_add(c->turn->arena, &state->parts, sizeof(cut)) = cut;
+	*(struct offsite_part *)repository_append(c->turn->arena, &state->parts, sizeof(cut)) = cut;
 	plan->is_retry = 1; /* so that none follows */
 }
 
@@ -131,7 +131,7 @@ static int check_schedule(struct call *c, const char *what, const char *schedule
 static int check_offsite_settings(struct call *c, const struct offsite_settings *set,
 				  struct errmsg *msg)
 {
-	const char *credentials = records_credentials(c->turn->state, set);
+	const char *credentials = repository_credentials(c->turn->state, set);
 	struct restic_credentials read;
 	uint64_t counts[RETENTION_RULES], percent;
 
@@ -161,7 +161,7 @@ static int check_offsite_settings(struct call *c, const struct offsite_settings 
 
 enum api_outcome backups_enable(struct call *c)
 {
-	struct repository *r = records_edit(c->turn->arena, c->turn->state, OFFSITE_STATE);
+	struct repository *r = repository_edit(c->turn->arena, c->turn->state, OFFSITE_STATE);
 	char *key = arena_new(c->turn->arena, UNLOCK_TEXT_LEN + 1);
 	struct offsite_plan first = {
 		.settings = { .schedule = OFFSITE_SCHEDULE,
@@ -194,7 +194,7 @@ enum api_outcome backups_enable(struct call *c)
 	    slice_is(slice_of(r->plan->settings.destination), set.destination))
 		return fail(c, 409, "%s", ownership_drill_text);
 	r->plan->is_wanted |= !r->plan->ended_at;
-	r->plan->trial = &set;
+	r->plan->pending = &set;
 	(void)cancel_other_jobs(c, 0); /* only restores can refuse */
 	cancel_run(c, r);
 	return store_repository(c, r);
@@ -202,13 +202,13 @@ enum api_outcome backups_enable(struct call *c)
 
 enum api_outcome backups_run(struct call *c)
 {
-	struct repository *r = records_edit(c->turn->arena, c->turn->state, OFFSITE_STATE);
+	struct repository *r = repository_edit(c->turn->arena, c->turn->state, OFFSITE_STATE);
 
 	if (ownership_judge(r) == OWNERSHIP_DRILL)
 		return fail(c, 409, "backups are off: %s", ownership_drill_text);
 	if (!r->plan || !r->plan->is_on)
 		return refuse_while_off(c);
-	if (records_is_any_advancing(c->turn->state))
+	if (repository_is_any_advancing(c->turn->state))
 		return fail(c, 409,
 			    "the swarm's data has yet to return: see 'swarmbox offsite status'");
 	if (http_query_bool(c->query, "prune"))
@@ -220,7 +220,7 @@ enum api_outcome backups_run(struct call *c)
 
 enum api_outcome backups_cancel(struct call *c)
 {
-	struct repository *r = records_edit(c->turn->arena, c->turn->state, OFFSITE_STATE);
+	struct repository *r = repository_edit(c->turn->arena, c->turn->state, OFFSITE_STATE);
 	int disables = http_query_bool(c->query, "disable");
 
 	if (disables)
@@ -239,10 +239,10 @@ enum api_outcome backups_cancel(struct call *c)
 
 	if (refusal)
 		return fail(c, 409, "%s", refusal);
-	r->plan->trial_err = r->plan->trial ? "the attempt was cancelled" : NULL;
-	r->plan->trial = NULL;
+	r->plan->pending_err = r->plan->pending ? "the attempt was cancelled" : NULL;
+	r->plan->pending = NULL;
 	cancel_run(c, r);
-	verifying_cancel(r->plan, c->turn->wall_ns);
+	verification_cancel(r->plan, c->turn->wall_ns);
 	r->plan->is_wanted = 0;
 	r->plan->is_on &= !disables;
 	r->plan->recovery = disables ? r->plan->recovery : NULL;
@@ -251,7 +251,7 @@ enum api_outcome backups_cancel(struct call *c)
 
 enum api_outcome backups_key(struct call *c)
 {
-	const struct offsite_plan *plan = records_plan(c->turn->state);
+	const struct offsite_plan *plan = repository_plan(c->turn->state);
 	struct body b;
 
 	if (!plan)
@@ -269,22 +269,22 @@ static const char *name_repository(struct call *c, const char *name)
 	const char *stack = arena_printf(c->turn->arena, "stack-%s", name);
 	const char *service = arena_printf(c->turn->arena, "service-%s", name);
 
-	if (records_find(c->turn->state, stack) ||
-	    cover_services(c->turn->arena, c->turn->state, stack).count)
+	if (repository_find(c->turn->state, stack) ||
+	    coverage_services(c->turn->arena, c->turn->state, stack).count)
 		return stack;
-	return records_find(c->turn->state, name) ? name : service;
+	return repository_find(c->turn->state, name) ? name : service;
 }
 
 enum api_outcome backups_verify(struct call *c)
 {
-	struct repository *r = records_edit(c->turn->arena, c->turn->state, OFFSITE_STATE);
+	struct repository *r = repository_edit(c->turn->arena, c->turn->state, OFFSITE_STATE);
 	const char *name = query_text(c, "name");
 	struct body b;
 
 	if (!r->plan)
 		return refuse_while_off(c);
-	const struct strings names = verifying_choose(c->turn->arena, c->turn->state,
-						      *name ? name_repository(c, name) : NULL);
+	const struct strings names = verification_choose(c->turn->arena, c->turn->state,
+							 *name ? name_repository(c, name) : NULL);
 
 	if (!names.count)
 		return fail(c, 404,
@@ -296,7 +296,7 @@ enum api_outcome backups_verify(struct call *c)
 			    r->plan->recovery ? "the swarm's data has yet to return" :
 						"the last verification is being cleaned up");
 	name_backup_deed(c, *name ? names.items[0] : NULL);
-	verifying_begin(c->turn->arena, r->plan, names, c->turn->wall_ns);
+	verification_begin(c->turn->arena, r->plan, names, c->turn->wall_ns);
 	txn_put(c->turn->txn, OBJECT_REPOSITORY, r);
 	body_begin(&b);
 	json_printf(&b.w, "{'Repository':%s}", *name ? names.items[0] : "");
@@ -307,7 +307,7 @@ enum api_outcome backups_forget(struct call *c)
 {
 	struct arena *a = c->turn->arena;
 	const char *typed = query_text(c, "name"), *name = name_repository(c, typed);
-	struct repository *r = records_edit(a, c->turn->state, name);
+	struct repository *r = repository_edit(a, c->turn->state, name);
 
 	if (!r->meta.version || r->plan ||
 	    !(r->snapshots.count || r->elsewhere.count || r->runs.count))
@@ -315,9 +315,9 @@ enum api_outcome backups_forget(struct call *c)
 			c, 404,
 			"no stack or service named %.255s has a backup: see 'swarmbox offsite ls'",
 			typed);
-	if (cover_services(a, c->turn->state, name).count)
+	if (coverage_services(a, c->turn->state, name).count)
 		return fail(c, 409, "%s is deployed, so its backups stay: remove it first", typed);
-	if (r->wishes.count || r->restore.awaits_services ||
+	if (r->requests.count || r->restore.awaits_services ||
 	    (r->job && r->job->order.verb != RESTIC_PRUNE))
 		return fail(c, 409, "a run or a restore is at work on %s: try again afterwards",
 			    name);
@@ -326,7 +326,7 @@ enum api_outcome backups_forget(struct call *c)
 					  LIST_AT(&r->snapshots, struct offsite_snapshot, i)->id);
 	name_backup_deed(c, name);
 	*r = (struct repository){ r->meta, r->name, .expired = r->expired, .job = r->job };
-	if (data_writers_has_project(c->turn->state, records_stack(r->name)))
+	if (data_writers_has_project(c->turn->state, repository_stack(r->name)))
 		r->forgotten = c->turn->state->applied + 1;
 	return store_repository(c, r);
 }
@@ -337,7 +337,7 @@ enum api_outcome backups_forget(struct call *c)
 static enum api_outcome resume_recovery(struct call *c, const char *text)
 {
 	const struct state *s = c->turn->state;
-	struct repository *r = records_edit(c->turn->arena, s, OFFSITE_STATE);
+	struct repository *r = repository_edit(c->turn->arena, s, OFFSITE_STATE);
 
 	if (!r->plan || !r->plan->recovery)
 		return fail(c, 409, "no recovery waits for nodes");
@@ -348,15 +348,15 @@ static enum api_outcome resume_recovery(struct call *c, const char *text)
 		struct repository *other =
 			model_copy(c->turn->arena, &repository_table, state_entry(e));
 
-		if (records_is_recovering(r->plan, other) && other->restore_err &&
-		    restoring_reopen(s, other))
+		if (repository_is_recovering(r->plan, other) && other->restore_err &&
+		    restore_steps_reopen(s, other))
 			txn_put(c->turn->txn, OBJECT_REPOSITORY, other);
 	}
 	return store_repository(c, r);
 }
 
 /* A run may capture data long after its start. */
-static void limit_query_time(struct call *c, struct choice_query *q, int is_age)
+static void limit_query_time(struct call *c, struct restore_query *q, int is_age)
 {
 	const struct state *s = c->turn->state;
 	const char *stack = arena_printf(c->turn->arena, "stack-%s", q->stack);
@@ -369,14 +369,14 @@ static void limit_query_time(struct call *c, struct choice_query *q, int is_age)
 
 		if (at_ns < q->at_ns &&
 		    (*q->stack ? strcmp(r->name, stack) == 0 :
-				 records_has_name(r, colon ? colon + 1 : q->name)))
+				 repository_has_name(r, colon ? colon + 1 : q->name)))
 			q->at_ns = at_ns;
 	}
 }
 
 /* An age counts from the swarm's time, which may be ahead of all clocks. Returns 0, or -1 after
  * replying with an error. */
-static int read_choice_query(struct call *c, struct choice_query *q)
+static int read_choice_query(struct call *c, struct restore_query *q)
 {
 	const char *at = query_text(c, "at"), *ago = query_text(c, "ago"),
 		   *run = query_text(c, "run");
@@ -384,15 +384,15 @@ static int read_choice_query(struct call *c, struct choice_query *q)
 	uint64_t serial = 0;
 	int64_t ago_ns = 0;
 
-	*q = (struct choice_query){ query_text(c, "name"),
-				    query_text(c, "stack"),
-				    query_text(c, "as"),
-				    INT64_MAX,
-				    http_query_bool(c->query, "services"),
-				    *run != '\0',
-				    .wants_file = *query_text(c, "path") != '\0',
-				    .is_forced = http_query_bool(c->query, "force"),
-				    .skips_shared = http_query_bool(c->query, "skip") };
+	*q = (struct restore_query){ query_text(c, "name"),
+				     query_text(c, "stack"),
+				     query_text(c, "as"),
+				     INT64_MAX,
+				     http_query_bool(c->query, "services"),
+				     *run != '\0',
+				     .wants_file = *query_text(c, "path") != '\0',
+				     .is_forced = http_query_bool(c->query, "force"),
+				     .skips_shared = http_query_bool(c->query, "skip") };
 	const int is_dump = slice_has_prefix(slice_of(q->name), "dump:");
 
 	if (*run && slice_to_u64(slice_of(run), UINT32_MAX, &serial) == 0)
@@ -417,13 +417,13 @@ static int read_choice_query(struct call *c, struct choice_query *q)
 }
 
 /* Returns 0, or -1 after replying with an error. */
-static int choose_restore(struct call *c, struct choice_query *q, struct choice *out)
+static int choose_restore(struct call *c, struct restore_query *q, struct restore_plan *out)
 {
 	struct errmsg msg = { "" };
 
 	if (read_choice_query(c, q) < 0)
 		return -1;
-	const int err = choice_restore(c->turn->arena, c->turn->state, q, out, &msg);
+	const int err = restore_plan_build(c->turn->arena, c->turn->state, q, out, &msg);
 
 	if (err < 0)
 		fail_text(c, err == ERR_NOT_FOUND ? 404 : 409, "", &msg);
@@ -440,7 +440,7 @@ static void write_texts(struct body *b, const char *key, const struct strings *a
 	json_close_array(&b->w);
 }
 
-static void begin_choice(struct body *b, const struct choice *chosen)
+static void begin_choice(struct body *b, const struct restore_plan *chosen)
 {
 	body_begin(b);
 	json_open_object(&b->w);
@@ -451,8 +451,8 @@ static void begin_choice(struct body *b, const struct choice *chosen)
 }
 
 /* This answer goes into the log, so it may lack notes. */
-static void write_choice(struct call *c, struct body *b, const struct choice_query *q,
-			 const struct choice *chosen)
+static void write_choice(struct call *c, struct body *b, const struct restore_query *q,
+			 const struct restore_plan *chosen)
 {
 	const struct strings notes = restore_notes_list(c->turn->arena, c->turn->state, q, chosen);
 	size_t bytes = 0;
@@ -469,8 +469,8 @@ static void write_choice(struct call *c, struct body *b, const struct choice_que
 	json_close_object(&b->w);
 }
 
-static void write_preview(struct call *c, struct body *b, const struct choice_query *q,
-			  const struct choice *chosen)
+static void write_preview(struct call *c, struct body *b, const struct restore_query *q,
+			  const struct restore_plan *chosen)
 {
 	struct arena *a = c->turn->arena;
 	const struct strings notes = restore_notes_list(a, c->turn->state, q, chosen);
@@ -489,8 +489,8 @@ static void write_preview(struct call *c, struct body *b, const struct choice_qu
 
 enum api_outcome backups_preview(struct call *c)
 {
-	struct choice_query q;
-	struct choice chosen;
+	struct restore_query q;
+	struct restore_plan chosen;
 	struct body b;
 
 	if (choose_restore(c, &q, &chosen) < 0)
@@ -501,8 +501,8 @@ enum api_outcome backups_preview(struct call *c)
 
 enum api_outcome backups_bring_back(struct call *c)
 {
-	struct choice_query q;
-	struct choice chosen;
+	struct restore_query q;
+	struct restore_plan chosen;
 	struct body b;
 
 	if (*query_text(c, "nodes"))
@@ -528,13 +528,13 @@ enum api_outcome backups_get(struct call *c)
 	const char *path = query_text(c, "path");
 	struct errmsg msg = { "" };
 	struct restic_order order;
-	struct choice_query q;
+	struct restore_query q;
 
-	if (!records_plan(c->turn->state))
+	if (!repository_plan(c->turn->state))
 		return refuse_while_off(c);
 	if (read_choice_query(c, &q) < 0)
 		return API_REPLIED;
-	const int err = choice_fetch(a, c->turn->state, &q, &order, &msg);
+	const int err = restore_plan_fetch(a, c->turn->state, &q, &order, &msg);
 
 	if (err < 0)
 		return fail_text(c, err == ERR_NOT_FOUND ? 404 : 409, "", &msg);
@@ -542,8 +542,9 @@ enum api_outcome backups_get(struct call *c)
 		return fail(c, 503, "the leader's own node is not ready: see 'swarmbox health'");
 	order.inside = path_clean(a, "/", slice_of(arena_printf(a, "%s/%s", order.inside, path)));
 	order.inside = order.inside[1] ? order.inside : "";
-	order.deadline_ms = (uint64_t)(records_plan(c->turn->state)->settings.deadline_ns / MS_NS);
+	order.deadline_ms =
+		(uint64_t)(repository_plan(c->turn->state)->settings.deadline_ns / MS_NS);
 	name_backup_deed(c, order.repository);
-	errands_complete(a, c->turn->state, &order);
+	backup_jobs_complete(a, c->turn->state, &order);
 	return exec_archive(c, own, &(struct transfer){ TRANSFER_EXPORT, .backup = &order });
 }

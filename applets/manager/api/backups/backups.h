@@ -1,11 +1,11 @@
 /* backups.h - the requests that change the backups off site (model/offsite.h). Pure.
  *
- * Each stores a wish. GET /swarm/offsite (monitor/backup_status.h) tells what became of it.
+ * Each stores a wish. GET /swarm/offsite (health/backup_status.h) tells what became of it.
  *
  * docs/reference/api.md describes these requests.
  */
-#ifndef SB_APPLETS_MANAGER_API_BACKUPS_H
-#define SB_APPLETS_MANAGER_API_BACKUPS_H
+#ifndef SB_APPLETS_MANAGER_API_BACKUPS_BACKUPS_H
+#define SB_APPLETS_MANAGER_API_BACKUPS_BACKUPS_H
 #include "applets/manager/api/private.h"
 
 /* POST /swarm/offsite with struct offsite_settings; those that it lacks stay. */
@@ -19,7 +19,7 @@ enum api_outcome backups_cancel(struct call *c);
 enum api_outcome backups_verify(struct call *c);
 /* POST /swarm/offsite/forget?name=STACK */
 enum api_outcome backups_forget(struct call *c);
-/* POST /swarm/offsite/restore, with the members of struct choice_query: ?name or ?stack, ?as,
+/* POST /swarm/offsite/restore, with the members of struct restore_query: ?name or ?stack, ?as,
  * ?services, ?force, ?skip, and one of ?at=TIME, ?ago=DURATION and ?run=SERIAL. Answers
  * {"Repository", "Notes": [TEXT]}, with "State" if the client must now create the services from
  * that snapshot, and "Shortened" if notes are missing.

@@ -1,20 +1,20 @@
 /* Implements restore_notes.h. */
-#include "applets/manager/api/restore_notes.h"
+#include "applets/manager/api/backups/restore_notes.h"
 #include <string.h>
-#include "applets/manager/offsite/cover.h"
-#include "applets/manager/offsite/runs.h"
-#include "applets/manager/pass/settled.h"
+#include "applets/manager/backups/coverage.h"
+#include "applets/manager/backups/runs.h"
+#include "applets/manager/pass/settled_one_off.h"
 #include "applets/manager/state/mounted.h"
-#include "applets/manager/volumes/facts/bound.h"
-#include "applets/manager/volumes/facts/devices.h"
-#include "applets/manager/volumes/facts/saved.h"
-#include "applets/manager/volumes/facts/saved_secrets.h"
+#include "applets/manager/mounts/pinned.h"
+#include "applets/manager/mounts/bind_volume.h"
+#include "applets/manager/volumes/last_backup.h"
+#include "applets/manager/backups/saved_secrets.h"
 #include "base/timefmt.h"
 
 struct notes {
 	struct arena *arena;
 	const struct state *state;
-	const struct choice *chosen;
+	const struct restore_plan *chosen;
 	struct list covered;
 	struct strings lines;
 };
@@ -28,21 +28,22 @@ static void add_line(struct notes *x, const char *text)
 /* ---- services ---- */
 
 static bool is_stopped_by(struct arena *a, const struct state *state, const struct service *s,
-			  const struct choice *chosen, const struct offsite_wish *w)
+			  const struct restore_plan *chosen, const struct restore_request *w)
 {
-	const bool is_own = strcmp(cover_repository(a, s), chosen->repository->name) == 0;
+	const bool is_own = strcmp(coverage_repository(a, s), chosen->repository->name) == 0;
 
 	if (w->part.kind == RESTIC_DUMP)
 		return is_own;
-	const char *path = devices_path(a, state, NULL, w->part.target);
+	const char *path = bind_volume_path(a, state, NULL, w->part.target);
 	const struct task first = mounted_slot_task(s, 1);
 
 	return mounted_by_service(a, s, w->part.target, NULL) ||
-	       (is_own && path && devices_has_path(a, state, &first, path));
+	       (is_own && path && bind_volume_has_path(a, state, &first, path));
 }
 
 struct list restore_notes_services(struct arena *a, const struct state *state,
-				   const struct choice_query *query, const struct choice *chosen)
+				   const struct restore_query *query,
+				   const struct restore_plan *chosen)
 {
 	struct list all = { 0 };
 
@@ -51,29 +52,30 @@ struct list restore_notes_services(struct arena *a, const struct state *state,
 
 		if (!s->spec.task_template.container_spec || data_writers_settings(s).is_one_off)
 			continue;
-		if (settled_applies(state, s)) /* a migration that a rollback has given up */
+		if (settled_one_off_applies(state,
+					    s)) /* a migration that a rollback has given up */
 			continue;
 		bool is_affected = *query->stack &&
-				   strcmp(cover_repository(a, s), chosen->repository->name) == 0;
+				   strcmp(coverage_repository(a, s), chosen->repository->name) == 0;
 
-		for (uint32_t i = 0; i < chosen->wishes.count && !is_affected; i++)
-			is_affected =
-				is_stopped_by(a, state, s, chosen,
-					      LIST_AT(&chosen->wishes, struct offsite_wish, i));
+		for (uint32_t i = 0; i < chosen->requests.count && !is_affected; i++)
+			is_affected = is_stopped_by(
+				a, state, s, chosen,
+				LIST_AT(&chosen->requests, struct restore_request, i));
 		if (is_affected)
-			*(const struct service **)records_add(a, &all,
-							      sizeof(const struct service *)) = s;
+			*(const struct service **)repository_append(
+				a, &all, sizeof(const struct service *)) = s;
 	}
 	return all;
 }
 
 /* ---- what stays as it is ---- */
 
-static bool is_in_choice(const struct choice *chosen, const char *name)
+static bool is_in_choice(const struct restore_plan *chosen, const char *name)
 {
-	const struct repository wished = { .wishes = chosen->wishes };
+	const struct repository wished = { .requests = chosen->requests };
 
-	return records_find_wish(&wished, RESTIC_VOLUME, name) ||
+	return repository_find_request(&wished, RESTIC_VOLUME, name) ||
 	       strings_have(&chosen->named, name);
 }
 
@@ -81,15 +83,16 @@ static bool is_in_choice(const struct choice *chosen, const char *name)
 static const char *explain_omission(const struct notes *x, const struct covered *c)
 {
 	const struct offsite_snapshot *saved =
-		records_newest(records_find(x->state, c->repository), c->part.kind, c->part.name,
-			       x->chosen->run->run_at);
-	const char *stack = records_stack(c->repository);
+		repository_newest(repository_find(x->state, c->repository), c->part.kind,
+				  c->part.name, x->chosen->run->run_at);
+	const char *stack = repository_stack(c->repository);
 	char time[TIME_TEXT_MAX];
 
 	if (c->omission == OMITS_DUMPED)
 		return "only a dump has its data, and that is not loaded";
 	if (c->omission)
-		return arena_printf(x->arena, "it is not saved (%s)", cover_reasons[c->omission]);
+		return arena_printf(x->arena, "it is not saved (%s)",
+				    coverage_reasons[c->omission]);
 	if (!saved || strcmp(c->repository, x->chosen->repository->name) == 0)
 		return "that backup does not have it";
 	time_format(saved->run_at, time);
@@ -106,7 +109,7 @@ static void note_omission(struct notes *x, const struct covered *c)
 	if (is_in_choice(x->chosen, c->part.name))
 		return;
 	add_line(x, arena_printf(x->arena, "%s stays as it is: %s",
-				 cover_title(x->arena, &c->part, NULL), explain_omission(x, c)));
+				 coverage_title(x->arena, &c->part, NULL), explain_omission(x, c)));
 }
 
 /* Returns true for the stack's data. A host's paths, and what it only reads, are not. */
@@ -129,7 +132,7 @@ static void note_shared_omissions(struct notes *x, const struct service *s)
 
 	for (uint32_t i = 0; i < mounted.count; i++) {
 		const char *name = LIST_AT(&mounted, struct mounted, i)->name;
-		const struct covered *c = cover_find(&x->covered, RESTIC_VOLUME, name);
+		const struct covered *c = coverage_find(&x->covered, RESTIC_VOLUME, name);
 
 		if (c && strcmp(c->repository, x->chosen->repository->name) != 0)
 			note_omission(x, c);
@@ -139,7 +142,7 @@ static void note_shared_omissions(struct notes *x, const struct service *s)
 static void note_omissions(struct notes *x)
 {
 	const struct list services =
-		cover_services(x->arena, x->state, x->chosen->repository->name);
+		coverage_services(x->arena, x->state, x->chosen->repository->name);
 
 	for (uint32_t i = 0; i < x->covered.count; i++) {
 		const struct covered *c = LIST_AT(&x->covered, struct covered, i);
@@ -161,7 +164,7 @@ static void note_unsaved_mounts(struct notes *x)
 						  .name = run->mounts.items[i].value };
 		struct slice key = slice_of(run->mounts.items[i].key);
 		const char *service = arena_str(x->arena, slice_cut(&key, ':'));
-		const struct covered *c = cover_find(&x->covered, part.kind, part.name);
+		const struct covered *c = coverage_find(&x->covered, part.kind, part.name);
 
 		if (runs_find_part(run, part.kind, part.name) ||
 		    runs_find_part(run, RESTIC_DUMP, service))
@@ -183,21 +186,21 @@ static void note_newer_backups(struct notes *x, int64_t at_ns)
 		const struct offsite_run_part *p = LIST_AT(&run->parts, struct offsite_run_part, i);
 		const struct restic_part part = { p->kind, .name = p->name };
 		const struct offsite_snapshot *n =
-			records_newest(x->chosen->repository, p->kind, p->name, at_ns);
+			repository_newest(x->chosen->repository, p->kind, p->name, at_ns);
 
 		if (n && n->run_at > run->run_at)
 			add_line(x,
 				 arena_printf(x->arena,
 					      "%s was saved again after the stack's removal: for "
 					      "that backup, restore it by name",
-					      cover_title(x->arena, &part, NULL)));
+					      coverage_title(x->arena, &part, NULL)));
 	}
 }
 
 /* ---- secrets ---- */
 
 /* Another stack or service has secrets of its own, and a new volume has no service. */
-static void note_secrets(struct notes *x, const struct choice_query *query)
+static void note_secrets(struct notes *x, const struct restore_query *query)
 {
 	const struct list services = restore_notes_services(x->arena, x->state, query, x->chosen);
 	struct list own = { 0 };
@@ -205,9 +208,9 @@ static void note_secrets(struct notes *x, const struct choice_query *query)
 	for (uint32_t i = 0; i < services.count; i++) {
 		const struct service *s = *LIST_AT(&services, const struct service *, i);
 
-		if (strcmp(cover_repository(x->arena, s), x->chosen->repository->name) == 0)
-			*(const struct service **)records_add(x->arena, &own,
-							      sizeof(const struct service *)) = s;
+		if (strcmp(coverage_repository(x->arena, s), x->chosen->repository->name) == 0)
+			*(const struct service **)repository_append(
+				x->arena, &own, sizeof(const struct service *)) = s;
 	}
 	const struct strings lines =
 		saved_secrets_explain(x->arena, x->state, &own, x->chosen->run);
@@ -217,15 +220,16 @@ static void note_secrets(struct notes *x, const struct choice_query *query)
 }
 
 struct strings restore_notes_list(struct arena *a, const struct state *state,
-				  const struct choice_query *query, const struct choice *chosen)
+				  const struct restore_query *query,
+				  const struct restore_plan *chosen)
 {
-	struct notes x = { a, state, chosen, cover_all(a, state), .lines = chosen->notes };
+	struct notes x = { a, state, chosen, coverage_all(a, state), .lines = chosen->notes };
 
 	if (!chosen->run)
 		return x.lines;
 	if (*query->stack)
 		note_omissions(&x);
-	if (*query->stack && !cover_services(a, state, chosen->repository->name).count) {
+	if (*query->stack && !coverage_services(a, state, chosen->repository->name).count) {
 		note_unsaved_mounts(&x);
 		note_newer_backups(&x, query->at_ns);
 	}
@@ -236,7 +240,7 @@ struct strings restore_notes_list(struct arena *a, const struct state *state,
 
 /* ---- old data ---- */
 
-static struct saved_volume find_backup(const struct state *state, const struct offsite_wish *w)
+static struct last_backup find_backup(const struct state *state, const struct restore_request *w)
 {
 	for (struct map_entry *e = state_first(state, OBJECT_REPOSITORY); e; e = map_next(e)) {
 		const struct list *all = &((const struct repository *)state_entry(e))->snapshots;
@@ -245,15 +249,15 @@ static struct saved_volume find_backup(const struct state *state, const struct o
 			const struct offsite_snapshot *n = LIST_AT(all, struct offsite_snapshot, i);
 
 			if (slice_is(slice_of(w->snapshot), n->id))
-				return (struct saved_volume){ NULL, n->run_at, n->node_id };
+				return (struct last_backup){ NULL, n->run_at, n->node_id };
 		}
 	}
-	return (struct saved_volume){ 0 };
+	return (struct last_backup){ 0 };
 }
 
 /* Returns the volumes that get other content for the wish. */
 static struct strings list_replaced(struct arena *a, const struct state *state,
-				    const struct offsite_wish *w)
+				    const struct restore_request *w)
 {
 	if (w->part.kind == RESTIC_VOLUME)
 		return strings_with(a, &(struct strings){ 0 }, w->part.target);
@@ -261,24 +265,25 @@ static struct strings list_replaced(struct arena *a, const struct state *state,
 					  state_find_name(state, OBJECT_SERVICE, w->part.target) :
 					  NULL;
 
-	return s ? cover_emptied(a, state, s) : (struct strings){ 0 };
+	return s ? coverage_emptied(a, state, s) : (struct strings){ 0 };
 }
 
 /* While the home has its data, a restore replaces just that, which is what the user asks for. */
 void restore_notes_ask_about_old_data(struct arena *a, const struct state *state,
-				      struct choice *chosen)
+				      struct restore_plan *chosen)
 {
-	for (uint32_t i = 0; i < chosen->wishes.count; i++) {
-		const struct offsite_wish *w = LIST_AT(&chosen->wishes, struct offsite_wish, i);
+	for (uint32_t i = 0; i < chosen->requests.count; i++) {
+		const struct restore_request *w =
+			LIST_AT(&chosen->requests, struct restore_request, i);
 		const struct strings names = list_replaced(a, state, w);
 
 		for (uint32_t n = 0; n < names.count; n++) {
 			const struct volume *v = state_volume(state, names.items[n]);
 
-			if (!v || (volume_home(v) && !bound_is_lost(state, volume_home(v))))
+			if (!v || (volume_home(v) && !holder_is_lost(state, volume_home(v))))
 				continue;
 			const struct volume_holder *h =
-				saved_find_newer(state, v, find_backup(state, w));
+				last_backup_find_newer(state, v, find_backup(state, w));
 
 			if (!h)
 				continue;
@@ -286,8 +291,8 @@ void restore_notes_ask_about_old_data(struct arena *a, const struct state *state
 				a,
 				"%s has old data of %s that is newer than the backup: 'swarmbox "
 				"volume forget %s --keep %s' continues with that instead",
-				bound_host(state, h), v->name, volume_argument(a, v->name),
-				bound_host(state, h));
+				holder_hostname(state, h), v->name, volume_argument(a, v->name),
+				holder_hostname(state, h));
 
 			chosen->risks = strings_with(a, &chosen->risks, text);
 			chosen->notes = strings_with(a, &chosen->notes, text);

@@ -2,19 +2,21 @@
  *
  * Results are in `a`, or borrowed from the state.
  */
-#ifndef SB_APPLETS_MANAGER_API_RESTORE_NOTES_H
-#define SB_APPLETS_MANAGER_API_RESTORE_NOTES_H
-#include "applets/manager/offsite/choice.h"
+#ifndef SB_APPLETS_MANAGER_API_BACKUPS_RESTORE_NOTES_H
+#define SB_APPLETS_MANAGER_API_BACKUPS_RESTORE_NOTES_H
+#include "applets/manager/backups/restore_plan.h"
 
 /* Returns the choice's notes, and then a line for each secret that has changed since the backup.
  * For a stack, each part of its data that stays as it is has a line, too. */
 struct strings restore_notes_list(struct arena *a, const struct state *state,
-				  const struct choice_query *query, const struct choice *chosen);
+				  const struct restore_query *query,
+				  const struct restore_plan *chosen);
 /* Returns the services that must run afterwards: those that the restore stops, and those of the
  * stack that it names. Each is a const struct service *. */
 struct list restore_notes_services(struct arena *a, const struct state *state,
-				   const struct choice_query *query, const struct choice *chosen);
+				   const struct restore_query *query,
+				   const struct restore_plan *chosen);
 /* Adds a risk for each lost volume of which a host has old data that is newer than the backup. */
 void restore_notes_ask_about_old_data(struct arena *a, const struct state *state,
-				      struct choice *chosen);
+				      struct restore_plan *chosen);
 #endif

@@ -1,6 +1,6 @@
-/* Implements deployed.h. An answer has room for few warnings, so refusals come before notes. */
-#include "applets/manager/api/deployed.h"
-#include "applets/manager/api/route_faults.h"
+/* Implements deploy_routes.h. An answer has room for few warnings, so refusals come before notes. */
+#include "applets/manager/api/services/deploy_routes.h"
+#include "applets/manager/api/services/route_faults.h"
 #include "applets/manager/api/warnings.h"
 #include "applets/manager/migrate/from_level_6.h"
 #include "applets/manager/network/allocate.h"
@@ -15,28 +15,28 @@
 #include "applets/lib/model/payload.h"
 #include "applets/lib/model/settings.h"
 
-const struct route_records *deployed_routes(const struct api_context *turn)
+const struct route_records *deploy_routes_records(const struct api_context *turn)
 {
 	return turn->dispatch ? &turn->dispatch->netmap.routes : NULL;
 }
 
 static const struct route_cache *find_route_cache(const struct call *c)
 {
-	return deployed_routes(c->turn) ? &deployed_routes(c->turn)->cache : NULL;
+	return deploy_routes_records(c->turn) ? &deploy_routes_records(c->turn)->cache : NULL;
 }
 
-const struct traefik_shared *deployed_shared(struct call *c)
+const struct traefik_shared *deploy_routes_shared(struct call *c)
 {
 	if (!c->shared)
-		c->shared = route_records_shared(deployed_routes(c->turn), c->turn->arena,
+		c->shared = route_records_shared(deploy_routes_records(c->turn), c->turn->arena,
 						 c->turn->state);
 	return c->shared;
 }
 
-const struct claims *deployed_claims(struct call *c)
+const struct claims *deploy_routes_claims(struct call *c)
 {
 	if (!c->claims)
-		c->claims = route_records_claims(deployed_routes(c->turn), c->turn->arena,
+		c->claims = route_records_claims(deploy_routes_records(c->turn), c->turn->arena,
 						 c->turn->state);
 	return c->claims;
 }
@@ -105,7 +105,7 @@ static void warn_of_inheriting(struct call *c, const struct service *s,
 
 	if (!stored || !routes->inherited.count)
 		return;
-	labelled_served(c->turn->arena, stored, deployed_shared(c), &before);
+	labelled_served(c->turn->arena, stored, deploy_routes_shared(c), &before);
 	for (uint32_t i = 0; i < routes->inherited.count; i++)
 		if (!strings_have(&before.inherited, routes->inherited.items[i]))
 			warnings_add(c,
@@ -164,7 +164,7 @@ static void warn_of_lost_routes(struct call *c, const struct service *s,
 	const struct labelled after = route_cache_served(find_route_cache(c), &scratch, s, shared);
 
 	if (after.refusal.text[0]) {
-		labelled_served(&scratch, s, deployed_shared(c), &before);
+		labelled_served(&scratch, s, deploy_routes_shared(c), &before);
 		if (before.texts.count > after.texts.count)
 			warnings_add(c, "service %s loses its routes: %s", s->spec.name,
 				     after.refusal.text);
@@ -202,7 +202,7 @@ static const struct claims *warn_of_claims(struct call *c, const struct state *a
 					   const struct traefik_shared *shared,
 					   const struct service *changed)
 {
-	const struct claims_deploy deploy = { c->turn->state, deployed_shared(c), changed };
+	const struct claims_deploy deploy = { c->turn->state, deploy_routes_shared(c), changed };
 	const struct claims *all =
 		claims_settle(c->turn->arena, after, shared, find_route_cache(c), &deploy);
 
@@ -293,11 +293,11 @@ static const struct claims *warn_of_deploy(struct call *c, const struct state *a
 {
 	const struct traefik_shared *shared = routing_shared(c->turn->arena, after, changed);
 
-	if (routing_is_same(shared, deployed_shared(c)))
-		shared = deployed_shared(c); /* the cache of routes knows that pointer */
+	if (routing_is_same(shared, deploy_routes_shared(c)))
+		shared = deploy_routes_shared(c); /* the cache of routes knows that pointer */
 	const struct claims *all = warn_of_claims(c, after, shared, changed);
 	int is_left = !routing_follows_traefik(after);
-	int affects_others = !is_left && shared != deployed_shared(c);
+	int affects_others = !is_left && shared != deploy_routes_shared(c);
 	struct strings notes = { 0 };
 
 	advise_following(c, after, all);
@@ -322,8 +322,8 @@ static const struct claims *warn_of_deploy(struct call *c, const struct state *a
 	return all;
 }
 
-int deployed_check_configs(struct call *c, const struct cluster_spec *swarm,
-			   const struct payload_spec *config)
+int deploy_routes_check_configs(struct call *c, const struct cluster_spec *swarm,
+				const struct payload_spec *config)
 {
 	const struct state *s = c->turn->state;
 	const char *before = settings_of_swarm(&state_cluster(s)->spec).traefik_configs;
@@ -364,7 +364,7 @@ static void warn_of_followed(struct call *c, const struct service *s,
 			     s->spec.name);
 }
 
-void deployed_choose_traefik(struct call *c, struct cluster_spec *swarm)
+void deploy_routes_choose_traefik(struct call *c, struct cluster_spec *swarm)
 {
 	const struct state *state = c->turn->state;
 	const char *stored = labels_get(&state_cluster(state)->spec.labels, TRAEFIK_LABELS_LABEL);
@@ -391,7 +391,7 @@ void deployed_choose_traefik(struct call *c, struct cluster_spec *swarm)
 	warnings_add_all(c, NULL, &notes);
 }
 
-void deployed_keep_routers(const struct service_spec *stored, struct service_spec *spec)
+void deploy_routes_keep_routers(const struct service_spec *stored, struct service_spec *spec)
 {
 	static const struct list none;
 	const struct list *had = stored->endpoint_spec ? &stored->endpoint_spec->ports : &none;
@@ -402,7 +402,8 @@ void deployed_keep_routers(const struct service_spec *stored, struct service_spe
 		spec->stored_routers = stored->stored_routers;
 }
 
-int deployed_is_only_scaled(const struct service_spec *before, const struct service_spec *after)
+int deploy_routes_is_only_scaled(const struct service_spec *before,
+				 const struct service_spec *after)
 {
 	struct service_spec unscaled = *after;
 
@@ -419,7 +420,7 @@ static void claim_and_warn(struct call *c, struct service *service)
 		take_settled_claims(c, warn_of_deploy(c, c->turn->state, service), service);
 }
 
-void deployed_rollback(struct call *c, struct service *service)
+void deploy_routes_of_rollback(struct call *c, struct service *service)
 {
 	if (labelled_has_routes(&service->spec))
 		claim_and_warn(c, service);
@@ -452,8 +453,8 @@ static const char *keep_refused_ports(struct arena *a, const char *ports, const 
 }
 
 /* A version whose update has not completed adds no excuse. A task that serves a port ends one. */
-const char *deployed_excused_ports(const struct call *c, const struct service *before,
-				   const struct service_spec *spec)
+const char *deploy_routes_excused_ports(const struct call *c, const struct service *before,
+					const struct service_spec *spec)
 {
 	const struct state *state = c->before ? c->before : c->turn->state;
 	const char *ports = before && before->excused_ports ? before->excused_ports : "none";
@@ -534,7 +535,7 @@ static void confine_service(struct call *c, const struct service *stored, struct
 {
 	if (service->is_confined || state_level(c->turn->state) < CONFINEMENT_LEVEL)
 		return;
-	if (stored && deployed_is_only_scaled(&stored->spec, &service->spec))
+	if (stored && deploy_routes_is_only_scaled(&stored->spec, &service->spec))
 		return;
 	service->is_confined = 1;
 	/* A batch has released the stored service's ports. */
@@ -552,21 +553,21 @@ static int may_follow_traefik(const struct state *s)
 	return routing_follows_traefik(s) || !routing_has_traefik_choice(&state_cluster(s)->spec);
 }
 
-void deployed_service(struct call *c, const struct service *stored, struct service *service)
+void deploy_routes_of_service(struct call *c, const struct service *stored, struct service *service)
 {
 	const struct state *state = c->turn->state;
 	int has_traefik = traefik_labels_has(&service->spec, "traefik.") ||
 			  (stored && traefik_labels_has(&stored->spec, "traefik."));
 
 	if (!stored)
-		service->excused_ports = deployed_excused_ports(c, NULL, &service->spec);
+		service->excused_ports = deploy_routes_excused_ports(c, NULL, &service->spec);
 	confine_service(c, stored, service);
 	service->may_reverse_copies = settings_of_service(&service->spec).copy_every_ns != 0;
 	int concerns_routers = has_traefik || from_level_6_may_be_traefik(&service->spec);
 
 	if ((!concerns_routers && !labelled_has_routes(&service->spec) &&
 	     !service->endpoint.ports.count) ||
-	    (stored && deployed_is_only_scaled(&stored->spec, &service->spec)))
+	    (stored && deploy_routes_is_only_scaled(&stored->spec, &service->spec)))
 		return;
 	if (concerns_routers)
 		service->has_new_nodes = 1;
@@ -579,7 +580,7 @@ void deployed_service(struct call *c, const struct service *stored, struct servi
 	claim_and_warn(c, service);
 }
 
-void deployed_batch(struct call *c, struct draft *draft)
+void deploy_routes_of_batch(struct call *c, struct draft *draft)
 {
 	const struct claims *all = warn_of_deploy(c, &draft->state, NULL);
 

@@ -1,28 +1,28 @@
-/* Implements wishes.h. A service may have more tasks than a transaction can change, so it stores
- * the wish itself, and orchestrate/keeping.c passes that on. */
-#include "applets/manager/api/wishes.h"
+/* Implements desired_state.h. A service may have more tasks than a transaction can change, so it stores
+ * the wish itself, and orchestrate/in_place_slot.c passes that on. */
+#include "applets/manager/api/services/desired_state.h"
 #include "applets/manager/api/audit.h"
-#include "applets/manager/api/renewal.h"
-#include "applets/manager/pass/current.h"
+#include "applets/manager/api/services/payload_renewal.h"
+#include "applets/manager/pass/current_task.h"
 #include "applets/manager/state/revisions.h"
-#include "applets/lib/model/wishes.h"
+#include "applets/lib/model/desired_state_limits.h"
 
 static uint64_t next_wish_serial(const struct call *c, const struct service *service)
 {
 	const struct state *s = c->before ? c->before : c->turn->state;
-	const struct task_wish *last = service->wish;
+	const struct desired_container *last = service->wish;
 	uint64_t now_ms = (uint64_t)(c->turn->wall_ns / MS_NS);
 	struct state_tasks it;
 
 	for (const struct task *t = state_service_tasks(s, service->meta.id, &it); t;
 	     t = state_tasks_next(&it))
-		last = in_place_newer_wish(last, t->wish);
+		last = in_place_newer_state(last, t->wish);
 	return last && last->serial >= now_ms ? last->serial + 1 : now_ms;
 }
 
-static int read_any_wish(struct call *c, enum wish_kind kind, struct service *service)
+static int read_any_wish(struct call *c, enum desired_action kind, struct service *service)
 {
-	struct task_wish *wish = arena_new(c->turn->arena, sizeof(*wish));
+	struct desired_container *wish = arena_new(c->turn->arena, sizeof(*wish));
 	struct slice timeout = slice_of(query_text(c, "t"));
 	uint64_t seconds = INT32_MAX; /* for Docker's -1, which means no limit */
 
@@ -32,9 +32,10 @@ static int read_any_wish(struct call *c, enum wish_kind kind, struct service *se
 		     SLICE_SHOWN(timeout));
 		return -1;
 	}
-	*wish = (struct task_wish){ .serial = next_wish_serial(c, service), .kind = (int)kind };
-	wish->is_ordered = kind == WISH_START && http_query_bool(c->query, "rerun");
-	wish->is_temporary = kind == WISH_STOP && http_query_bool(c->query, "temporary");
+	*wish = (struct desired_container){ .serial = next_wish_serial(c, service),
+					    .kind = (int)kind };
+	wish->is_ordered = kind == DESIRED_START && http_query_bool(c->query, "rerun");
+	wish->is_temporary = kind == DESIRED_STOP && http_query_bool(c->query, "temporary");
 	if (timeout.len) {
 		wish->timeout = arena_new(c->turn->arena, sizeof(*wish->timeout));
 		*wish->timeout = (int64_t)seconds * SECOND_NS;
@@ -43,13 +44,13 @@ static int read_any_wish(struct call *c, enum wish_kind kind, struct service *se
 	return 0;
 }
 
-int wishes_read(struct call *c, enum wish_kind kind, struct service *service)
+int desired_state_read(struct call *c, enum desired_action kind, struct service *service)
 {
 	if (!in_place_is_set(&service->spec.task_template)) {
 		fail(c, 409,
 		     "service %s does not restart in place, so it has no containers to %s: give "
 		     "it the container label " RESTART_LABEL "=in-place, or scale it",
-		     service->spec.name, wish_names[kind]);
+		     service->spec.name, desired_action_names[kind]);
 		return -1;
 	}
 	return read_any_wish(c, kind, service);
@@ -66,10 +67,11 @@ static int is_job_running(const struct state *s, const struct service *job)
 }
 
 /* A job with a schedule is started between its runs, too: it waits for the next. */
-static int begins_job_run(const struct state *s, const struct service *job, enum wish_kind kind)
+static int begins_job_run(const struct state *s, const struct service *job,
+			  enum desired_action kind)
 {
 	if (is_job_running(s, job))
-		return kind == WISH_RESTART;
+		return kind == DESIRED_RESTART;
 	return !settings_of_service(&job->spec).schedule.is_set;
 }
 
@@ -91,26 +93,26 @@ static void set_job_grace(struct call *c, const struct service *job, int64_t *ti
 
 /* A job keeps no container, so it stores only a stop. A start is a new run. */
 static enum api_outcome wish_for_job(struct call *c, const struct service *stored,
-				     enum wish_kind kind)
+				     enum desired_action kind)
 {
 	struct job_status run = { stored->job_status->iteration + 1, c->turn->wall_ns };
 	struct service job = *stored;
 
-	if (state_level(c->turn->state) < JOB_WISH_LEVEL)
+	if (state_level(c->turn->state) < JOB_DESIRED_STATE_LEVEL)
 		return fail(c, 409, "cannot %s the job %s below level %d: upgrade all managers",
-			    wish_names[kind], job.spec.name, JOB_WISH_LEVEL);
+			    desired_action_names[kind], job.spec.name, JOB_DESIRED_STATE_LEVEL);
 	if (read_any_wish(c, kind, &job) < 0)
 		return API_REPLIED;
-	if (kind != WISH_START && job.wish->timeout)
+	if (kind != DESIRED_START && job.wish->timeout)
 		set_job_grace(c, &job, job.wish->timeout);
-	if (kind != WISH_STOP) {
+	if (kind != DESIRED_STOP) {
 		job.wish = NULL;
 		if (begins_job_run(c->turn->state, stored, kind))
 			job.job_status = &run;
 	}
-	if (kind == WISH_START && is_job_running(c->turn->state, stored))
+	if (kind == DESIRED_START && is_job_running(c->turn->state, stored))
 		txn_put(c->turn->txn, OBJECT_SERVICE, &job);
-	else if (renewal_put_service(c, &job, kind) < 0)
+	else if (payload_renewal_put_service(c, &job, kind) < 0)
 		return API_REPLIED;
 	return reply_later(c, 200, "{}");
 }
@@ -128,7 +130,7 @@ static enum api_outcome wish_for_replica(struct call *c, const struct service *s
 	const struct task place = { .service_id = service->meta.id,
 				    .slot = number,
 				    .node_id = arena_str(c->turn->arena, node) };
-	const struct task *t = current_slot(c->turn->state, &place).current;
+	const struct task *t = current_task_slot(c->turn->state, &place).current;
 
 	if (!t)
 		return fail(c, 404, "service %s has no such replica: see 'swarmbox service ps %s'",
@@ -150,7 +152,7 @@ static int has_started_once(const struct state *s, const struct service *service
 	return t && t->status.state >= TASK_STARTING;
 }
 
-static enum api_outcome store_wish(struct call *c, enum wish_kind kind)
+static enum api_outcome store_wish(struct call *c, enum desired_action kind)
 {
 	const struct service *stored = find_object(c, OBJECT_SERVICE);
 	struct slice slot = slice_of(query_text(c, "slot")), node = slice_of(query_text(c, "node"));
@@ -159,22 +161,22 @@ static enum api_outcome store_wish(struct call *c, enum wish_kind kind)
 	if (!stored)
 		return API_REPLIED;
 	/* `compose down` would wait forever for its first stop, and remove nothing. */
-	if (c->api->config->is_safe_mode && kind != WISH_START)
+	if (c->api->config->is_safe_mode && kind != DESIRED_START)
 		return fail(c, 409,
 			    "the leader runs in safe mode, and stops no container: remove "
 			    "services with 'swarmbox service rm' or 'swarmbox stack rm'");
 	if (stored->job_status && !slot.len && !node.len)
 		return wish_for_job(c, stored, kind);
 	service = *stored;
-	if (wishes_read(c, kind, &service) < 0)
+	if (desired_state_read(c, kind, &service) < 0)
 		return API_REPLIED;
 	if (settings_of_container(stored->spec.task_template.container_spec).is_one_off &&
-	    kind != WISH_STOP && has_started_once(c->turn->state, stored))
+	    kind != DESIRED_STOP && has_started_once(c->turn->state, stored))
 		return fail(c, 409, "service %s runs only once: repeat its 'compose run'",
 			    stored->spec.name);
 	if (slot.len || node.len)
 		return wish_for_replica(c, &service, slot, node);
-	if (renewal_put_service(c, &service, kind) < 0)
+	if (payload_renewal_put_service(c, &service, kind) < 0)
 		return API_REPLIED;
 	return reply_later(c, 200, "{}");
 }
@@ -184,12 +186,13 @@ static int check_several_wishes(struct call *c, const struct json *names)
 {
 	if (c->before)
 		fail(c, 400, "a batch cannot contain this request");
-	else if (state_level(c->turn->state) < WISHES_AT_ONCE_LEVEL)
+	else if (state_level(c->turn->state) < DESIRED_STATES_AT_ONCE_LEVEL)
 		fail(c, 409, "below level %d, name one service in the path: upgrade all managers",
-		     WISHES_AT_ONCE_LEVEL);
+		     DESIRED_STATES_AT_ONCE_LEVEL);
 	else if (json_type(names) != JSON_ARRAY || !json_count(names) ||
-		 json_count(names) > WISHES_AT_ONCE_MAX)
-		fail(c, 400, INVALID_ARGUMENT "Services: give 1 to %d names", WISHES_AT_ONCE_MAX);
+		 json_count(names) > DESIRED_STATES_AT_ONCE_MAX)
+		fail(c, 400, INVALID_ARGUMENT "Services: give 1 to %d names",
+		     DESIRED_STATES_AT_ONCE_MAX);
 	else if (*query_text(c, "slot") || *query_text(c, "node"))
 		fail(c, 400, INVALID_ARGUMENT "for one replica, name its service in the path");
 	else
@@ -211,7 +214,7 @@ static bool is_change_crowded(const struct call *c, const struct service *s)
 	return !txn_has_room(c->turn->txn, changes);
 }
 
-static enum api_outcome store_one_of_several(struct call *c, enum wish_kind kind)
+static enum api_outcome store_one_of_several(struct call *c, enum desired_action kind)
 {
 	const struct service *s = find_object(c, OBJECT_SERVICE);
 
@@ -222,19 +225,19 @@ static enum api_outcome store_one_of_several(struct call *c, enum wish_kind kind
 	if (store_wish(c, kind) != API_PROPOSED)
 		return API_REPLIED;
 	if (is_change_crowded(c, s))
-		return fail(c, WISHES_TOO_LARGE,
+		return fail(c, DESIRED_STATES_TOO_LARGE,
 			    "these services are too large for one change: name fewer, or one in "
 			    "the path");
 	return API_PROPOSED;
 }
 
 /* Each service gets the entry in the audit log that it would get alone. */
-static enum api_outcome store_wishes(struct call *c, enum wish_kind kind)
+static enum api_outcome store_wishes(struct call *c, enum desired_action kind)
 {
 	const struct deed blank = c->deed;
 	const struct json *root;
 
-	static_assert((int)WISHES_AT_ONCE_LEVEL >= (int)TXN_AUDITS_LEVEL);
+	static_assert((int)DESIRED_STATES_AT_ONCE_LEVEL >= (int)TXN_AUDITS_LEVEL);
 	if (c->ref)
 		return store_wish(c, kind);
 	if (read_body(c, &root) < 0 || check_several_wishes(c, json_get(root, "Services")) < 0)
@@ -251,17 +254,17 @@ static enum api_outcome store_wishes(struct call *c, enum wish_kind kind)
 	return API_PROPOSED;
 }
 
-enum api_outcome wishes_stop(struct call *c)
+enum api_outcome desired_state_stop(struct call *c)
 {
-	return store_wishes(c, WISH_STOP);
+	return store_wishes(c, DESIRED_STOP);
 }
 
-enum api_outcome wishes_start(struct call *c)
+enum api_outcome desired_state_start(struct call *c)
 {
-	return store_wishes(c, WISH_START);
+	return store_wishes(c, DESIRED_START);
 }
 
-enum api_outcome wishes_restart(struct call *c)
+enum api_outcome desired_state_restart(struct call *c)
 {
-	return store_wishes(c, WISH_RESTART);
+	return store_wishes(c, DESIRED_RESTART);
 }

@@ -1,18 +1,18 @@
-/* wishes.h - stops, starts and restarts the containers of a service (model/in_place.h). Pure.
+/* desired_state.h - stops, starts and restarts the containers of a service (model/in_place.h). Pure.
  *
  * docs/reference/api.md describes these requests.
  */
-#ifndef SB_APPLETS_MANAGER_API_WISHES_H
-#define SB_APPLETS_MANAGER_API_WISHES_H
+#ifndef SB_APPLETS_MANAGER_API_SERVICES_DESIRED_STATE_H
+#define SB_APPLETS_MANAGER_API_SERVICES_DESIRED_STATE_H
 #include "applets/manager/api/private.h"
 
 /* Gives the service a new wish, with the timeout ?t=SECONDS. Returns 0, or -1 after replying with
  * an error: the timeout is invalid, or the service does not restart in place. */
-int wishes_read(struct call *c, enum wish_kind kind, struct service *service);
+int desired_state_read(struct call *c, enum desired_action kind, struct service *service);
 
 /* POST /services/ID/stop, start and restart. ?slot=N or ?node=ID selects one replica.
  * Without the ID: for all of the body's "Services" in one change, or for none. */
-enum api_outcome wishes_stop(struct call *c);
-enum api_outcome wishes_start(struct call *c);
-enum api_outcome wishes_restart(struct call *c);
+enum api_outcome desired_state_stop(struct call *c);
+enum api_outcome desired_state_start(struct call *c);
+enum api_outcome desired_state_restart(struct call *c);
 #endif

@@ -1,7 +1,7 @@
 /* Checks the group of a new or changed service; see private.h. A request must not add a fault; an
  * existing fault blocks no update. */
 #include "applets/manager/api/private.h"
-#include "applets/manager/api/deployed.h"
+#include "applets/manager/api/services/deploy_routes.h"
 #include "applets/manager/api/warnings.h"
 #include "applets/manager/orchestrate/group_tasks.h"
 #include "applets/manager/state/mounted.h"
@@ -190,7 +190,7 @@ int group_rules_apply(struct call *c, const struct state *after, struct txn *txn
 	const struct group group = group_find(a, after, s);
 	const struct group was = old ? group_find(a, before, old) : (struct group){ .count = 0 };
 	const char *fault = find_group_fault(a, &group);
-	int is_scaled = group.count && old && deployed_is_only_scaled(&old->spec, &s->spec);
+	int is_scaled = group.count && old && deploy_routes_is_only_scaled(&old->spec, &s->spec);
 
 	if (fault && !find_group_fault(a, &was)) {
 		fail(c, 400, INVALID_ARGUMENT "%s", fault);

@@ -1,5 +1,5 @@
 /* Implements guards.h. */
-#include "applets/manager/api/guards.h"
+#include "applets/manager/api/services/guards.h"
 #include "applets/lib/routes/labelled.h"
 #include "applets/lib/routes/service_labels.h"
 #include "http/url.h"

@@ -5,8 +5,8 @@
  *
  * docs/reference/middlewares.md has the rules that users see.
  */
-#ifndef SB_APPLETS_MANAGER_API_GUARDS_H
-#define SB_APPLETS_MANAGER_API_GUARDS_H
+#ifndef SB_APPLETS_MANAGER_API_SERVICES_GUARDS_H
+#define SB_APPLETS_MANAGER_API_SERVICES_GUARDS_H
 #include "applets/manager/api/private.h"
 
 /* Returns true if the request is a stack's rollback or a restore: no rule about routes stops it. */

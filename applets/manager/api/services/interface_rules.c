@@ -1,6 +1,6 @@
-/* Implements interfaces.h. An address that another service has is refused here, because the task
+/* Implements interface_rules.h. An address that another service has is refused here, because the task
  * would wait for it forever. */
-#include "applets/manager/api/interfaces.h"
+#include "applets/manager/api/services/interface_rules.h"
 #include <string.h>
 #include "applets/manager/api/private.h"
 #include "applets/manager/network/allocate.h"
@@ -20,7 +20,7 @@ struct wanted_interface {
 	struct errmsg why;
 };
 
-int interfaces_find_local(struct call *c, struct network_target *target)
+int interface_rules_find_local(struct call *c, struct network_target *target)
 {
 	for (struct map_entry *e = state_first(c->turn->state, OBJECT_NODE); e && target->target;
 	     e = map_next(e)) {
@@ -187,7 +187,7 @@ static int check_wanted_interface(struct wanted_interface *w)
 	return check_other_services(w);
 }
 
-int interfaces_check(struct call *c, const struct service_spec *spec)
+int interface_rules_check(struct call *c, const struct service_spec *spec)
 {
 	const struct network_target *all = spec->task_template.networks.items;
 

@@ -1,6 +1,6 @@
-/* interfaces.h - checks a service's fixed addresses, and finds local networks. Pure. */
-#ifndef SB_APPLETS_MANAGER_API_INTERFACES_H
-#define SB_APPLETS_MANAGER_API_INTERFACES_H
+/* interface_rules.h - checks a service's fixed addresses, and finds local networks. Pure. */
+#ifndef SB_APPLETS_MANAGER_API_SERVICES_INTERFACE_RULES_H
+#define SB_APPLETS_MANAGER_API_SERVICES_INTERFACE_RULES_H
 
 struct call;
 struct network_target;
@@ -8,9 +8,9 @@ struct service_spec;
 
 /* Marks the target as a local network (model/interface.h) if a node has a network of that name.
  * Returns 1 if so. */
-int interfaces_find_local(struct call *c, struct network_target *target);
+int interface_rules_find_local(struct call *c, struct network_target *target);
 /* Checks the options of the spec's attachments, whose targets are ids. A service that the same
  * batch has given a wanted address as its virtual IP gets another. Returns 0, or -1 after replying
  * with an error. */
-int interfaces_check(struct call *c, const struct service_spec *spec);
+int interface_rules_check(struct call *c, const struct service_spec *spec);
 #endif

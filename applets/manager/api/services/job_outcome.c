@@ -1,9 +1,9 @@
 /* Implements job_outcome.h. Under Compose's defaults a server is one-off, too, so such a service
  * gets a report only when it has finished, and not if its end is an outage. */
-#include "applets/manager/api/job_outcome.h"
+#include "applets/manager/api/services/job_outcome.h"
 #include "applets/manager/orchestrate/loops.h"
-#include "applets/manager/pass/finished.h"
-#include "applets/lib/model/doing.h"
+#include "applets/manager/pass/finished_replicas.h"
+#include "applets/lib/model/container_state.h"
 #include "applets/lib/model/settings.h"
 
 static const char *const job_state_names[] = {
@@ -52,7 +52,7 @@ static void weigh_result(struct job_outcome *r, enum job_result result, const st
 {
 	if (result < r->result)
 		return;
-	if (result == r->result && doing_since(t) < doing_since(r->task))
+	if (result == r->result && container_state_since(t) < container_state_since(r->task))
 		return;
 	r->result = result;
 	r->task = t;
@@ -121,7 +121,7 @@ static struct job_outcome report_one_off(const struct api_context *turn, const s
 	const struct conditions all = slots_of_run(turn, s, RUN_PRESENT);
 	struct job_outcome r = begin_report(&all);
 
-	if (finished_find(&look, s, &all).count)
+	if (finished_replicas_find(&look, s, &all).count)
 		return (struct job_outcome){};
 	for (uint32_t i = 0; i < all.count && r.state == JOB_STATE_IDLE; i++) {
 		const struct condition *c = &all.slots[i];
@@ -150,8 +150,8 @@ static void put_failure(struct arena *a, struct json_writer *w, const struct job
 		return;
 	const char *reason = condition_reason_of_task(a, r->task);
 
-	if (doing_last_exit(r->task) > 0)
-		json_put_i64(w, exit_key, doing_last_exit(r->task));
+	if (container_state_last_exit(r->task) > 0)
+		json_put_i64(w, exit_key, container_state_last_exit(r->task));
 	if (reason)
 		json_put_str(w, error_key, reason);
 }
@@ -164,7 +164,7 @@ static void put_api_time(struct json_writer *w, const char *key, int64_t ns)
 	json_put_str(w, key, text);
 }
 
-struct slice job_outcome_member(const struct api_context *turn, const struct service *s)
+struct slice job_outcome_json(const struct api_context *turn, const struct service *s)
 {
 	const struct job_outcome r = job_outcome_of(turn, s);
 	struct json_writer w;
@@ -180,7 +180,7 @@ struct slice job_outcome_member(const struct api_context *turn, const struct ser
 		    r.completed);
 	if (r.task) {
 		json_put_str(&w, "Result", job_result_names[r.result]);
-		put_api_time(&w, "EndedAt", doing_since(r.task));
+		put_api_time(&w, "EndedAt", container_state_since(r.task));
 	}
 	put_failure(turn->arena, &w, &r, "ExitCode", "Error");
 	if (r.next_ns)
@@ -204,7 +204,7 @@ void job_outcome_put_row(const struct api_context *turn, const struct service *s
 	json_put_str(w, "state", job_state_names[r.state]);
 	if (r.task) {
 		json_put_str(w, "result", job_result_names[r.result]);
-		json_put_i64(w, "ended", doing_since(r.task) / MS_NS);
+		json_put_i64(w, "ended", container_state_since(r.task) / MS_NS);
 	}
 	put_failure(turn->arena, w, &r, "exit", "error");
 	if (r.next_ns)

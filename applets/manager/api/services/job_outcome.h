@@ -3,8 +3,8 @@
  * The lists of services, `compose ps`, `health` and the page all ask here. The report follows from
  * the service and its tasks, so nothing of it is stored.
  */
-#ifndef SB_APPLETS_MANAGER_API_JOB_OUTCOME_H
-#define SB_APPLETS_MANAGER_API_JOB_OUTCOME_H
+#ifndef SB_APPLETS_MANAGER_API_SERVICES_JOB_OUTCOME_H
+#define SB_APPLETS_MANAGER_API_SERVICES_JOB_OUTCOME_H
 #include "applets/manager/api/api.h"
 
 enum job_state {
@@ -35,7 +35,7 @@ struct job_outcome {
 struct job_outcome job_outcome_of(const struct api_context *turn, const struct service *s);
 /* Returns the member "SwarmboxJob" of the API as JSON text, in the turn's arena; or the empty slice
  * for a service without a report. */
-struct slice job_outcome_member(const struct api_context *turn, const struct service *s);
+struct slice job_outcome_json(const struct api_context *turn, const struct service *s);
 /* Writes the member "job" of the page's view, unless the service has no report. */
 void job_outcome_put_row(const struct api_context *turn, const struct service *s,
 			 struct json_writer *w);

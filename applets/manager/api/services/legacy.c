@@ -1,6 +1,6 @@
 /* Implements legacy.h. */
-#include "applets/manager/api/legacy.h"
-#include "applets/manager/api/guards.h"
+#include "applets/manager/api/services/legacy.h"
+#include "applets/manager/api/services/guards.h"
 #include "applets/manager/api/level_rise.h"
 #include "applets/manager/state/routing.h"
 #include "applets/lib/routes/traefik/labels.h"

@@ -3,8 +3,8 @@
  * In such a swarm, 0.7 may lead again. It serves Traefik's labels unless the swarm's setting says
  * otherwise, and none of its routes inherits a guard.
  */
-#ifndef SB_APPLETS_MANAGER_API_LEGACY_H
-#define SB_APPLETS_MANAGER_API_LEGACY_H
+#ifndef SB_APPLETS_MANAGER_API_SERVICES_LEGACY_H
+#define SB_APPLETS_MANAGER_API_SERVICES_LEGACY_H
 #include "applets/manager/api/private.h"
 
 /* Checks a spec that a request deploys; a rollback or a restore passes. stored: the service before

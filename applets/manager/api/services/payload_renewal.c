@@ -1,5 +1,5 @@
-/* Implements renewal.h. */
-#include "applets/manager/api/renewal.h"
+/* Implements payload_renewal.h. */
+#include "applets/manager/api/services/payload_renewal.h"
 #include "applets/manager/orchestrate/orchestrator.h"
 #include "applets/lib/model/condition.h"
 
@@ -9,7 +9,7 @@ struct renewal {
 	const struct state *state;
 	struct arena *arena;
 	const struct service *service;
-	enum wish_kind kind;
+	enum desired_action kind;
 	struct strings outdated; /* ids of secrets and configs */
 	const struct payload *fresh; /* their successor, if the state lacks it yet; or NULL */
 };
@@ -72,7 +72,7 @@ static int can_get_files(const struct renewal *r, const struct task *t)
 	if (n && node_level(n) < RENEWAL_LEVEL)
 		return 0;
 	/* A start leaves a running container alone. */
-	if (r->kind == WISH_START)
+	if (r->kind == DESIRED_START)
 		return in_place_is_at_rest(t) || condition_of_task(t) == SLOT_HALTED;
 	return 1;
 }
@@ -135,13 +135,14 @@ static int has_open_update(const struct service *s)
 	       state != UPDATE_ROLLBACK_COMPLETED;
 }
 
-int renewal_put_service(struct call *c, const struct service *service, enum wish_kind kind)
+int payload_renewal_put_service(struct call *c, const struct service *service,
+				enum desired_action kind)
 {
 	struct renewal r = { c->turn->state, c->turn->arena, service, .kind = kind };
 	struct service renewed = *service;
 	struct txn *txn = c->turn->txn;
 
-	if (kind != WISH_STOP && read_outdated_ids(c, &r.outdated) < 0)
+	if (kind != DESIRED_STOP && read_outdated_ids(c, &r.outdated) < 0)
 		return -1;
 	if (!can_renew(&r, txn) || !renew_task_spec(&r, &renewed.spec.task_template)) {
 		txn_put(txn, OBJECT_SERVICE, service);
@@ -168,9 +169,11 @@ static int has_active_job_task(const struct state *state, const struct service *
 	return t != NULL;
 }
 
-int renewal_put_resting(struct call *c, const struct service *service, const struct payload *fresh)
+int payload_renewal_put_resting(struct call *c, const struct service *service,
+				const struct payload *fresh)
 {
-	struct renewal r = { c->turn->state, c->turn->arena, service, WISH_START, .fresh = fresh };
+	struct renewal r = { c->turn->state, c->turn->arena, service, DESIRED_START,
+			     .fresh = fresh };
 	const struct list *used = payload_references(&service->spec.task_template, c->kind);
 	struct service renewed = *service;
 	struct txn *txn = c->turn->txn;

@@ -1,8 +1,8 @@
 /* Implements route_faults.h. A release may rename a route's service, or change its conditions or
  * ports. So a route has several keys: its name, its conditions, and each of these with each port.
  * Revisions store the keys, so their form must stay. */
-#include "applets/manager/api/route_faults.h"
-#include "applets/manager/api/foreign.h"
+#include "applets/manager/api/services/route_faults.h"
+#include "applets/manager/api/redaction.h"
 #include "applets/manager/state/revisions.h"
 #include "applets/lib/routes/keyring.h"
 #include "applets/lib/model/payload.h"
@@ -223,7 +223,7 @@ const char *route_faults_find_ended(struct arena *a, const struct state *s,
 				    const struct strings *keys)
 {
 	const char *fault = NULL;
-	struct foreign foreign;
+	struct redaction foreign;
 	struct map faults;
 
 	if (!keys->count)
@@ -235,8 +235,8 @@ const char *route_faults_find_ended(struct arena *a, const struct state *s,
 	if (!fault)
 		return NULL;
 	/* A login for only this stack may read its history. */
-	foreign_init(&foreign, s, &(struct strings){ &stack, 1 });
-	fault = foreign_hide(&foreign, a, fault);
-	foreign_done(&foreign);
+	redaction_init(&foreign, s, &(struct strings){ &stack, 1 });
+	fault = redaction_hide(&foreign, a, fault);
+	redaction_done(&foreign);
 	return fault;
 }

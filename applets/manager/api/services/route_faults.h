@@ -3,8 +3,8 @@
  * A deploy's warnings, `health` and the verdict on a release ask here. Whether the tasks answer is
  * another question (model/condition.h). state/claims.h says which routes a service gets at all.
  */
-#ifndef SB_APPLETS_MANAGER_API_ROUTE_FAULTS_H
-#define SB_APPLETS_MANAGER_API_ROUTE_FAULTS_H
+#ifndef SB_APPLETS_MANAGER_API_SERVICES_ROUTE_FAULTS_H
+#define SB_APPLETS_MANAGER_API_SERVICES_ROUTE_FAULTS_H
 #include "applets/manager/dispatch/route_records.h"
 #include "applets/manager/state/claims.h"
 

@@ -1,7 +1,7 @@
 /* Reads the spec of a service from a request, adds defaults and checks it. Implements the
  * service_spec part of private.h. */
 #include <string.h>
-#include "applets/manager/api/interfaces.h"
+#include "applets/manager/api/services/interface_rules.h"
 #include "applets/manager/api/private.h"
 #include "applets/manager/api/unapplied.h"
 #include "applets/manager/api/warnings.h"
@@ -180,7 +180,7 @@ static int fill_networks(struct call *c, struct list *targets)
 		if (network_is_engines(t->target) || (t->target && interface_is_local(t)))
 			continue;
 		n = resolve(c, OBJECT_NETWORK, t->target ? t->target : "", &status, &msg);
-		if (!n && status == 404 && interfaces_find_local(c, t))
+		if (!n && status == 404 && interface_rules_find_local(c, t))
 			continue;
 		if (!n) {
 			fail_text(c, status == 404 ? 500 : status, "", &msg);
@@ -227,7 +227,7 @@ int service_spec_read(struct call *c, struct service_spec *spec)
 	if (spec->mode.replicated)
 		*spec->mode.replicated->replicas =
 			autoscale_limit(spec, *spec->mode.replicated->replicas);
-	if (fill_networks(c, &spec->task_template.networks) < 0 || interfaces_check(c, spec) < 0)
+	if (fill_networks(c, &spec->task_template.networks) < 0 || interface_rules_check(c, spec) < 0)
 		return -1;
 	unapplied_service(c, spec);
 	return 0;

@@ -1,31 +1,31 @@
 /* /services. Implements private.h. */
 #include <string.h>
-#include "applets/manager/api/deployed.h"
-#include "applets/manager/api/guards.h"
-#include "applets/manager/api/job_outcome.h"
-#include "applets/manager/api/legacy.h"
+#include "applets/manager/api/services/deploy_routes.h"
+#include "applets/manager/api/services/guards.h"
+#include "applets/manager/api/services/job_outcome.h"
+#include "applets/manager/api/services/legacy.h"
 #include "applets/manager/api/private.h"
 #include "applets/manager/api/audit.h"
-#include "applets/manager/api/placement.h"
-#include "applets/manager/api/sharing.h"
+#include "applets/manager/api/volumes/placement.h"
+#include "applets/manager/api/volumes/sharing.h"
 #include "applets/manager/api/warnings.h"
-#include "applets/manager/api/wishes.h"
+#include "applets/manager/api/services/desired_state.h"
 #include "applets/manager/orchestrate/autoscale.h"
 #include "applets/manager/orchestrate/last_good.h"
 #include "applets/manager/orchestrate/loops.h"
 #include "applets/manager/orchestrate/orchestrator.h"
 #include "applets/manager/placement/constraint.h"
-#include "applets/manager/pass/settled.h"
+#include "applets/manager/pass/settled_one_off.h"
 #include "applets/manager/state/group.h"
-#include "applets/manager/state/kept_specs.h"
+#include "applets/manager/state/retained_specs.h"
 #include "applets/manager/transfers/pushed.h"
-#include "applets/manager/volumes/facts/former_spec.h"
+#include "applets/manager/mounts/former_spec.h"
 #include "applets/manager/volumes/volume_control.h"
 #include "applets/lib/routes/labelled.h"
 #include "base/ascii.h"
 #include "applets/lib/engine/images/image_version.h"
 #include "applets/lib/engine/project_labels.h"
-#include "applets/lib/model/kept.h"
+#include "applets/lib/model/persistent.h"
 
 /* ---- reading ---- */
 
@@ -92,12 +92,12 @@ struct service_counts service_count(const struct state *state, const struct serv
 	const struct conditions all = service_slots(&a, state, s);
 
 	for (const struct condition *c = all.slots; c < all.slots + all.count; c++) {
-		const struct task_wish *wish = in_place_newer_wish(c->task->wish, s->wish);
+		const struct desired_container *wish = in_place_newer_state(c->task->wish, s->wish);
 
 		n.well += c->is == SLOT_READY;
 		if (c->is == SLOT_COMPLETED)
 			n.succeeded += !s->job_status;
-		else if (wish && wish->kind == WISH_STOP)
+		else if (wish && wish->kind == DESIRED_STOP)
 			n.stopped++;
 		else if (c->is == SLOT_RESTING && !s->job_status)
 			resting++;
@@ -144,7 +144,7 @@ static void put_service(struct call *c, struct body *b, const struct service *s,
 
 	if (is_empty)
 		more = join_members(c, SLICE("\"Endpoint\":{\"Spec\":{}}"), more);
-	if (settled_applies(c->turn->state, s))
+	if (settled_one_off_applies(c->turn->state, s))
 		more = join_members(c, SLICE("\"Settled\":true"), more);
 	if (!knows_old_networks(c))
 		shown.spec.networks.count = 0;
@@ -171,7 +171,7 @@ static void write_with_status(struct call *c, struct body *b, const void *object
 {
 	if (is_service_listed(object, f))
 		put_service(c, b, object, join_members(c, status_member(c, object),
-						       job_outcome_member(c->turn, object)));
+						       job_outcome_json(c->turn, object)));
 }
 
 static void write_with_placement(struct call *c, struct body *b, const void *object,
@@ -208,7 +208,7 @@ enum api_outcome service_inspect(struct call *c)
 		service_spec_show_defaults(c->turn->arena, &shown->spec);
 	body_begin(&b);
 	put_service(c, &b, shown,
-		    join_members(c, placement_member(c, s), job_outcome_member(c->turn, s)));
+		    join_members(c, placement_member(c, s), job_outcome_json(c->turn, s)));
 	return body_send(c, 200, &b);
 }
 
@@ -344,8 +344,8 @@ enum api_outcome service_create(struct call *c)
 	service.meta.id = id;
 	if (!service.registry_auth)
 		service.registry_auth = find_inherited_login(c, &service.spec);
-	kept_complete(c->turn->arena, NULL, &service.spec);
-	if (http_query_bool(c->query, "stopped") && wishes_read(c, WISH_STOP, &service) < 0)
+	persistent_complete(c->turn->arena, NULL, &service.spec);
+	if (http_query_bool(c->query, "stopped") && desired_state_read(c, DESIRED_STOP, &service) < 0)
 		return API_REPLIED;
 	if (service_endpoint(c, NULL, &service.spec, &service.endpoint) < 0 ||
 	    check_volumes(c, &service, 1) < 0 || check_group(c, &service) < 0)
@@ -354,7 +354,7 @@ enum api_outcome service_create(struct call *c)
 	    guards_check(c, NULL, &service.spec) < 0)
 		return API_REPLIED;
 	service.job_status = next_run(c, NULL, &service.spec);
-	deployed_service(c, NULL, &service);
+	deploy_routes_of_service(c, NULL, &service);
 	audit_about(c, OBJECT_SERVICE, &service);
 	txn_put(c->turn->txn, OBJECT_SERVICE, &service);
 	return warnings_reply(c, 201, arena_printf(c->turn->arena, "\"ID\":\"%s\"", id));
@@ -399,7 +399,7 @@ static void end_former_push(struct arena *a, const struct service_spec *old,
 static void guess_project_folders(struct call *c, const struct service *stored,
 				  struct service_spec *spec)
 {
-	const struct mount *m = kept_follow_project(c->turn->arena, &stored->spec, spec, NULL);
+	const struct mount *m = persistent_follow_project(c->turn->arena, &stored->spec, spec, NULL);
 
 	if (m)
 		warnings_add(c, "%s keeps the project's folder %s: to change that, use 'swarmbox "
@@ -417,7 +417,7 @@ static void keep_unresolved_digest(struct call *c, const struct service *stored,
 	/* After an update that has paused, tasks may still have that spec. */
 	const struct service_spec *running =
 		stored->update_status && stored->update_status->state == UPDATE_PAUSED ?
-			kept_specs_fallback(stored) : NULL;
+			retained_specs_fallback(stored) : NULL;
 	const int keeps = !stored->registry_auth || *query_text(c, "registryAuth");
 
 	if (!image || strcmp(query_text(c, "unresolved"), image) != 0)
@@ -446,10 +446,10 @@ static int wanted_spec(struct call *c, const struct service *stored, struct serv
 		keep_unresolved_digest(c, stored, &spec->task_template);
 		if (!*query_text(c, "exactBinds"))
 			guess_project_folders(c, stored, spec);
-		kept_complete(c->turn->arena, &stored->spec, spec);
+		persistent_complete(c->turn->arena, &stored->spec, spec);
 		keep_template(c->turn->arena, &stored->spec, spec);
 		autoscale_keep(c->turn->arena, &stored->spec, spec);
-		deployed_keep_routers(&stored->spec, spec);
+		deploy_routes_keep_routers(&stored->spec, spec);
 		return 0;
 	}
 	if (!stored->previous_spec) {
@@ -563,7 +563,7 @@ static int is_awaited_by_update(const struct service *s, const struct task *t)
 		return labelled_has_routes(&s->spec) && (task_is_active(t) || t->replaces) &&
 		       !condition_is_serving(t);
 	return update->state == UPDATE_PAUSED && !update->unprepared &&
-	       labels_get(&s->spec.labels, KEPT_COMPOSE_LABEL) && condition_may_recover(t);
+	       labels_get(&s->spec.labels, PERSISTENT_COMPOSE_LABEL) && condition_may_recover(t);
 }
 
 /* Returns 1 if the update awaits a task that `after` still wants. To begin the update again would
@@ -600,7 +600,7 @@ static void put_unchanged(struct call *c, const struct service *before, struct s
 	service->job_status = before->job_status;
 	service->update_status = state == UPDATE_UPDATING || state == UPDATE_COMPLETED ||
 		keeps_update(c, before, service) ? before->update_status : NULL;
-	/* With the mark of deployed.h, the same spec may need tasks in the ingress network. */
+	/* With the mark of deploy_routes.h, the same spec may need tasks in the ingress network. */
 	if (labelled_needs_ingress(service) != labelled_needs_ingress(before)) {
 		service->spec_version = 0;
 		service->update_status = NULL;
@@ -652,8 +652,8 @@ void service_change(struct call *c, const struct service *stored, const struct s
 	service.update_status = rollback ? &manual : NULL;
 	if (before && !rollback && keeps_update(c, before, &service))
 		service.update_status = before->update_status;
-	if (before && !deployed_is_only_scaled(&before->spec, spec))
-		service.excused_ports = deployed_excused_ports(c, before, spec);
+	if (before && !deploy_routes_is_only_scaled(&before->spec, spec))
+		service.excused_ports = deploy_routes_excused_ports(c, before, spec);
 	txn_put(c->turn->txn, OBJECT_SERVICE, &service);
 }
 
@@ -697,15 +697,15 @@ enum api_outcome service_update(struct call *c)
 	if (!rollback &&
 	    (legacy_check_routes(c, stored, &spec) < 0 || guards_check(c, stored, &spec) < 0))
 		return API_REPLIED;
-	if (http_query_bool(c->query, "rerun") && wishes_read(c, WISH_START, &service) < 0)
+	if (http_query_bool(c->query, "rerun") && desired_state_read(c, DESIRED_START, &service) < 0)
 		return API_REPLIED;
 	service.endpoint = endpoint;
 	if (rollback && c->deed.action)
 		c->deed.action = "service rollback";
 	if (rollback)
-		deployed_rollback(c, &service);
+		deploy_routes_of_rollback(c, &service);
 	else
-		deployed_service(c, stored, &service);
+		deploy_routes_of_service(c, stored, &service);
 	if (c->deed.action)
 		c->deed.service = memcpy(arena_new(c->turn->arena, sizeof(service)), &service,
 					 sizeof(service));

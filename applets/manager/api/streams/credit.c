@@ -1,5 +1,5 @@
 /* Implements credit.h. */
-#include "applets/manager/api/credit.h"
+#include "applets/manager/api/streams/credit.h"
 
 bool credit_count(struct credit *c, size_t size_bytes)
 {

@@ -3,8 +3,8 @@
  * The limit stays one window (model/window.h) ahead of the pieces that have reached their reader.
  * So a slow reader or link stops the sender, and little waits in between.
  */
-#ifndef SB_APPLETS_MANAGER_API_CREDIT_H
-#define SB_APPLETS_MANAGER_API_CREDIT_H
+#ifndef SB_APPLETS_MANAGER_API_STREAMS_CREDIT_H
+#define SB_APPLETS_MANAGER_API_STREAMS_CREDIT_H
 #include <stdbool.h>
 #include "applets/lib/model/window.h"
 

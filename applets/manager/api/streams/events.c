@@ -8,12 +8,12 @@
  * its client lists the objects again. The past (?since=) has no such guarantee, as in Docker.
  */
 #include <string.h>
-#include "applets/manager/api/node_stream.h"
+#include "applets/manager/api/streams/node_stream.h"
 #include "applets/manager/api/private.h"
 #include "applets/manager/api/scope.h"
 #include "base/mem.h"
 #include "base/timefmt.h"
-#include "applets/lib/model/doing.h"
+#include "applets/lib/model/container_state.h"
 #include "applets/lib/model/payload.h"
 
 enum {
@@ -67,9 +67,9 @@ static struct summary summarise_task(struct arena *a, const struct task *t)
 
 	return (struct summary){ task_name(a, t), {
 		task_state_names[t->status.state], task_state_names[task_shown_desire(t)],
-		run ? doing_word(t) : NULL,
+		run ? container_state_word(t) : NULL,
 		run && run->restarts ? arena_printf(a, "%ju", run->restarts) : NULL,
-		run && run->ended_at ? arena_printf(a, "%jd", doing_last_exit(t)) : NULL } };
+		run && run->ended_at ? arena_printf(a, "%jd", container_state_last_exit(t)) : NULL } };
 }
 
 static struct summary summarise_object(struct arena *a, enum object_kind kind, const void *object)
@@ -328,7 +328,7 @@ enum api_outcome events_listen(struct call *c)
 {
 	struct events *all = &c->api->events;
 	struct api_context *turn = c->turn;
-	struct ration share = { .asker = node_stream_asker(query_text(c, "asker")) };
+	struct quota share = { .asker = node_stream_asker(query_text(c, "asker")) };
 	int64_t since_ns = 0, until_ns = 0;
 	struct listener *l;
 	struct filters f;
@@ -342,8 +342,8 @@ enum api_outcome events_listen(struct call *c)
 		return fail(c, 400, "`since` time (%s) cannot be after `until` time (%s)",
 			    query_text(c, "since"), query_text(c, "until"));
 	for (struct map_entry *e = map_first(&all->listeners); e; e = map_next(e))
-		ration_count(&share, ((const struct listener *)e->value)->asker);
-	if (!ration_has_room(&share, LISTENERS_MAX))
+		quota_count(&share, ((const struct listener *)e->value)->asker);
+	if (!quota_has_room(&share, LISTENERS_MAX))
 		return fail(c, 503, "%u event streams are open: end one first", share.taken);
 	l = mem_new(sizeof(*l));
 	*l = (struct listener){ .request = c->from, .since_ns = since_ns, .until_ns = until_ns };

@@ -9,13 +9,13 @@
  */
 #include <stdio.h>
 #include <string.h>
-#include "applets/manager/api/credit.h"
-#include "applets/manager/api/node_stream.h"
+#include "applets/manager/api/streams/credit.h"
+#include "applets/manager/api/streams/node_stream.h"
 #include "applets/manager/api/private.h"
 #include "applets/manager/api/audit.h"
 #include "applets/manager/api/scope.h"
 #include "applets/manager/api/level_rise.h"
-#include "applets/manager/pass/current.h"
+#include "applets/manager/pass/current_task.h"
 #include "applets/lib/model/older.h"
 
 enum { EXECS_MAX = 256 };	/* one step may have to end all, with two effects each */
@@ -190,23 +190,23 @@ static int read_order(struct call *c, const struct table *table, int max, void *
 static int check_exec_room(struct call *c, const struct node *to, int is_archive)
 {
 	const struct address session = assignments_session(c->turn->dispatch, to->meta.id);
-	struct ration swarm = { .asker = node_stream_asker(query_text(c, "asker")) };
-	struct ration node = swarm, archives = swarm;
+	struct quota swarm = { .asker = node_stream_asker(query_text(c, "asker")) };
+	struct quota node = swarm, archives = swarm;
 
 	for (struct map_entry *e = map_first(&c->api->execs); e; e = map_next(e)) {
 		const struct exec *x = e->value;
 
-		ration_count(&swarm, x->way.asker);
+		quota_count(&swarm, x->way.asker);
 		if (!address_equal(&x->way.session, &session))
 			continue;
-		ration_count(&node, x->way.asker);
+		quota_count(&node, x->way.asker);
 		if (is_archive && x->is_archive)
-			ration_count(&archives, x->way.asker);
+			quota_count(&archives, x->way.asker);
 	}
 	/* The node applies its own limits. */
-	if (!ration_has_room(&swarm, EXECS_MAX) ||
-	    (node.by_group && !ration_has_room(&node, RATION_COMMANDS_MAX)) ||
-	    (archives.by_group && !ration_has_room(&archives, RATION_ARCHIVES_MAX))) {
+	if (!quota_has_room(&swarm, EXECS_MAX) ||
+	    (node.by_group && !quota_has_room(&node, QUOTA_COMMANDS_MAX)) ||
+	    (archives.by_group && !quota_has_room(&archives, QUOTA_ARCHIVES_MAX))) {
 		fail(c, 503, "%u commands run in tasks, %u of them for this client: end one first",
 		     swarm.taken, swarm.by_group);
 		return -1;
@@ -351,7 +351,7 @@ static int is_better_task(const struct state *state, const struct task *a, const
 	if (task_is_active(a) != task_is_active(b))
 		return task_is_active(a);
 	if (condition_shares_slot(a, b))
-		return current_slot(state, a).current == a;
+		return current_task_slot(state, a).current == a;
 	return a->status.state != b->status.state ? a->status.state == TASK_RUNNING :
 	       a->slot < b->slot;
 }

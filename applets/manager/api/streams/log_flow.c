@@ -1,5 +1,5 @@
 /* Implements log_flow.h. */
-#include "applets/manager/api/log_flow.h"
+#include "applets/manager/api/streams/log_flow.h"
 #include "applets/manager/api/private.h"
 #include "base/mem.h"
 
@@ -16,22 +16,22 @@ struct log_sender {
 	struct credit credit;
 };
 
-void log_flow_init(struct log_flow *f, struct address client)
+void log_flow_init(struct client_log_flow *f, struct address client)
 {
-	*f = (struct log_flow){ .client = client };
+	*f = (struct client_log_flow){ .client = client };
 	buf_init(&f->queue, SIZE_MAX / 2); /* the credit limits it */
 	f->credit.limit = f->credit.window.size = WINDOW_FIRST;
 	f->credit.window_max = PIECES_MAX;
 	map_init(&f->senders);
 }
 
-void log_flow_done(struct log_flow *f)
+void log_flow_done(struct client_log_flow *f)
 {
 	buf_done(&f->queue);
 	map_done_with_values(&f->senders);
 }
 
-struct log_sender *log_flow_join(struct log_flow *f, struct address session,
+struct log_sender *log_flow_join(struct client_log_flow *f, struct address session,
 				 struct session_logs *order)
 {
 	struct log_sender *from = map_get(&f->senders, address_key(&session));
@@ -55,7 +55,7 @@ static void order_flow(struct effects *fx, const struct log_sender *to, struct s
 	order_node(fx, to->session, &(struct session_order){ .logs = &order });
 }
 
-void log_flow_leave(struct log_flow *f, struct log_sender *from, struct effects *fx)
+void log_flow_leave(struct client_log_flow *f, struct log_sender *from, struct effects *fx)
 {
 	if (--from->logs)
 		return;
@@ -69,23 +69,23 @@ bool log_flow_count(struct log_sender *from, size_t size_bytes)
 	return size_bytes <= LOG_PIECE_MAX && credit_count(&from->credit, size_bytes);
 }
 
-void log_flow_passed(struct log_flow *f, uint64_t pieces, uint64_t now_ms)
+void log_flow_passed(struct client_log_flow *f, uint64_t pieces, uint64_t now_ms)
 {
 	f->passed = pieces < f->credit.pieces ? pieces : f->credit.pieces;
 	(void)credit_renew(&f->credit, f->passed, now_ms); /* log_flow_run reads the limit */
 }
 
-size_t log_flow_waiting_bytes(const struct log_flow *f)
+size_t log_flow_waiting_bytes(const struct client_log_flow *f)
 {
 	return f->queue.len - f->sent_bytes;
 }
 
-bool log_flow_is_delivered(const struct log_flow *f)
+bool log_flow_is_delivered(const struct client_log_flow *f)
 {
 	return !log_flow_waiting_bytes(f) && f->passed == f->credit.pieces;
 }
 
-static void send_queued_pieces(struct log_flow *f, struct effects *fx)
+static void send_queued_pieces(struct client_log_flow *f, struct effects *fx)
 {
 	while (log_flow_waiting_bytes(f) && f->credit.pieces < f->credit.limit) {
 		struct slice piece = slice_skip(buf_slice(&f->queue), f->sent_bytes);
@@ -104,7 +104,7 @@ static void send_queued_pieces(struct log_flow *f, struct effects *fx)
 		buf_done(&f->queue);
 }
 
-static void renew_senders(struct log_flow *f, struct effects *fx, uint64_t now_ms)
+static void renew_senders(struct client_log_flow *f, struct effects *fx, uint64_t now_ms)
 {
 	for (struct map_entry *e = map_first(&f->senders); e; e = map_next(e)) {
 		const uint32_t share = PIECES_MAX / (uint32_t)f->senders.count;
@@ -116,7 +116,7 @@ static void renew_senders(struct log_flow *f, struct effects *fx, uint64_t now_m
 	}
 }
 
-void log_flow_run(struct log_flow *f, struct effects *fx, uint64_t now_ms)
+void log_flow_run(struct client_log_flow *f, struct effects *fx, uint64_t now_ms)
 {
 	send_queued_pieces(f, fx);
 	if (log_flow_waiting_bytes(f) < QUEUE_SHORT_BYTES)

@@ -8,9 +8,9 @@
  * The client may be connected to another manager. The nodes get new credit only while the queue is
  * short, so a client that does not read stops the engines' logs, and nothing else.
  */
-#ifndef SB_APPLETS_MANAGER_API_LOG_FLOW_H
-#define SB_APPLETS_MANAGER_API_LOG_FLOW_H
-#include "applets/manager/api/credit.h"
+#ifndef SB_APPLETS_MANAGER_API_STREAMS_LOG_FLOW_H
+#define SB_APPLETS_MANAGER_API_STREAMS_LOG_FLOW_H
+#include "applets/manager/api/streams/credit.h"
 #include "base/map.h"
 #include "applets/lib/model/session.h"
 #include "applets/lib/step/step.h"
@@ -18,7 +18,7 @@
 /* The logs of one node in a stream: a flow of struct session_logs. */
 struct log_sender;
 
-struct log_flow {
+struct client_log_flow {
 	struct buf queue; /* the owner appends what the client is to get */
 	struct address client; /* private, as all fields below */
 	size_t sent_bytes; /* of the queue */
@@ -27,24 +27,24 @@ struct log_flow {
 	struct map senders; /* by session */
 };
 
-void log_flow_init(struct log_flow *f, struct address client);
+void log_flow_init(struct client_log_flow *f, struct address client);
 /* Frees the memory, and tells neither end. */
-void log_flow_done(struct log_flow *f);
+void log_flow_done(struct client_log_flow *f);
 
 /* Adds the log of an order that has its id, and sets the order's flow and credit. */
-struct log_sender *log_flow_join(struct log_flow *f, struct address session,
+struct log_sender *log_flow_join(struct client_log_flow *f, struct address session,
 				 struct session_logs *order);
 /* Removes a log. The last one of a node frees the sender. fx: NULL if the node cannot be told. */
-void log_flow_leave(struct log_flow *f, struct log_sender *from, struct effects *fx);
+void log_flow_leave(struct client_log_flow *f, struct log_sender *from, struct effects *fx);
 /* Counts a node's piece. Returns false if the node had no credit for it. */
 bool log_flow_count(struct log_sender *from, size_t size_bytes);
 
 /* Takes note that the client has so many pieces; UINT64_MAX: all. */
-void log_flow_passed(struct log_flow *f, uint64_t pieces, uint64_t now_ms);
+void log_flow_passed(struct client_log_flow *f, uint64_t pieces, uint64_t now_ms);
 /* Sends pieces to the client and credit to the nodes, as far as the windows allow. */
-void log_flow_run(struct log_flow *f, struct effects *fx, uint64_t now_ms);
+void log_flow_run(struct client_log_flow *f, struct effects *fx, uint64_t now_ms);
 /* Returns how much of the queue is not sent yet. */
-size_t log_flow_waiting_bytes(const struct log_flow *f);
+size_t log_flow_waiting_bytes(const struct client_log_flow *f);
 /* Returns true if the client has all of the queue. */
-bool log_flow_is_delivered(const struct log_flow *f);
+bool log_flow_is_delivered(const struct client_log_flow *f);
 #endif

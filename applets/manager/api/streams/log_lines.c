@@ -1,6 +1,6 @@
 /* Implements log_lines.h. Most lines are one message within one piece: those are not copied on
  * their way to the output. */
-#include "applets/manager/api/log_lines.h"
+#include "applets/manager/api/streams/log_lines.h"
 #include <string.h>
 #include "base/err.h"
 #include "base/mem.h"

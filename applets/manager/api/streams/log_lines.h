@@ -8,8 +8,8 @@
  *
  * docs/reference/api.md describes what a client gets.
  */
-#ifndef SB_APPLETS_MANAGER_API_LOG_LINES_H
-#define SB_APPLETS_MANAGER_API_LOG_LINES_H
+#ifndef SB_APPLETS_MANAGER_API_STREAMS_LOG_LINES_H
+#define SB_APPLETS_MANAGER_API_STREAMS_LOG_LINES_H
 #include <stdbool.h>
 #include "docker/logmux.h"
 

@@ -8,9 +8,9 @@
  */
 #include <stdio.h>
 #include <string.h>
-#include "applets/manager/api/log_flow.h"
-#include "applets/manager/api/log_lines.h"
-#include "applets/manager/api/node_stream.h"
+#include "applets/manager/api/streams/log_flow.h"
+#include "applets/manager/api/streams/log_lines.h"
+#include "applets/manager/api/streams/node_stream.h"
 #include "applets/manager/api/private.h"
 #include "base/mem.h"
 #include "base/timefmt.h"
@@ -42,7 +42,7 @@ struct stream {
 	struct address request;
 	struct asker asker;
 	struct log_output output;
-	struct log_flow flow;
+	struct client_log_flow flow;
 	uint32_t open;		/* number of parts that have not ended */
 	struct map seen;	/* task id -> struct log_source */
 	int64_t since_ns;	/* the client wants no older lines, */
@@ -437,11 +437,11 @@ static void begin_part(struct api *api, struct api_context *turn, struct stream 
 /* Returns 0, or -1 after replying with an error. */
 static int admit_stream(struct call *c, uint32_t places)
 {
-	struct ration share = { .asker = node_stream_asker(query_text(c, "asker")) };
+	struct quota share = { .asker = node_stream_asker(query_text(c, "asker")) };
 
 	for (struct map_entry *e = map_first(&c->api->log_streams); e; e = map_next(e))
-		ration_count(&share, ((const struct stream *)e->value)->asker);
-	if (ration_has_room(&share, places))
+		quota_count(&share, ((const struct stream *)e->value)->asker);
+	if (quota_has_room(&share, places))
 		return 0;
 	fail(c, 503, "%u log streams are open: end one first", share.taken);
 	return -1;
@@ -458,16 +458,16 @@ static int admit_followed_tasks(struct call *c, const struct sources *from)
 		const struct node *node = state_entry(e);
 		struct address session = assignments_session(c->turn->dispatch, node->meta.id);
 		struct node_stream_walk w = { map_first(&c->api->log_parts), .session = &session };
-		struct ration share = { .asker = asker };
+		struct quota share = { .asker = asker };
 
 		for (uint32_t i = 0; i < from->count && asker.group; i++) {
 			if (task_is_dead(from->tasks[i]) ||
 			    strcmp(from->tasks[i]->node_id, node->meta.id) != 0)
 				continue;
 			for (struct part *p = node_stream_next(&w); p; p = node_stream_next(&w))
-				ration_count(&share, p->way.asker);
-			full = ration_has_room(&share, RATION_LOGS_MAX) ? full : node;
-			ration_count(&share, asker);
+				quota_count(&share, p->way.asker);
+			full = quota_has_room(&share, QUOTA_LOGS_MAX) ? full : node;
+			quota_count(&share, asker);
 		}
 	}
 	if (full)

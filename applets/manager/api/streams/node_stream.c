@@ -1,5 +1,5 @@
 /* Implements node_stream.h. */
-#include "applets/manager/api/node_stream.h"
+#include "applets/manager/api/streams/node_stream.h"
 #include "base/mem.h"
 
 struct asker node_stream_asker(const char *text)

@@ -9,11 +9,11 @@
  *
  * docs/reference/api.md describes the requests and their answers.
  */
-#ifndef SB_APPLETS_MANAGER_API_NODE_STREAM_H
-#define SB_APPLETS_MANAGER_API_NODE_STREAM_H
+#ifndef SB_APPLETS_MANAGER_API_STREAMS_NODE_STREAM_H
+#define SB_APPLETS_MANAGER_API_STREAMS_NODE_STREAM_H
 #include "base/id.h"
 #include "base/map.h"
-#include "applets/lib/model/ration.h"
+#include "applets/lib/model/quota.h"
 #include "applets/lib/step/step.h"
 
 struct node_stream {

@@ -1,9 +1,9 @@
 /* Implements archive.h. Staging may take hours, so the import checks everything again. */
-#include "applets/manager/api/archive.h"
-#include "applets/manager/api/old_data.h"
-#include "applets/manager/api/volume_use.h"
-#include "applets/manager/api/volumes.h"
-#include "applets/manager/volumes/facts/nested.h"
+#include "applets/manager/api/volumes/archive.h"
+#include "applets/manager/api/volumes/old_data.h"
+#include "applets/manager/api/volumes/volume_use.h"
+#include "applets/manager/api/volumes/volumes.h"
+#include "applets/manager/mounts/nested.h"
 #include "applets/lib/model/project.h"
 
 enum { STRIP_MAX = 64 };
@@ -42,13 +42,14 @@ static int check_archive_node(struct call *c, const struct volume *v, const char
 {
 	const struct node *n = state_node(c->turn->state, node_id);
 	const struct volume_holder *h = volume_holder(v, node_id);
-	const char *host = h ? bound_host(c->turn->state, h) : n->description.hostname;
+	const char *host = h ? holder_hostname(c->turn->state, h) : n->description.hostname;
 
 	if (!host)
 		host = node_id;
-	if (kept_is_tie(c->ref))
+	if (persistent_is_tie(c->ref))
 		fail(c, 400, "%s only keeps tasks on its host: they store no data there", c->ref);
-	else if (n && volume_is_file(v) && bound_level(c->turn->state, node_id) < VOLUME_FILE_LEVEL)
+	else if (n && volume_is_file(v) &&
+		 node_query_level(c->turn->state, node_id) < VOLUME_FILE_LEVEL)
 		fail(c, 409, "%s is a single file: first upgrade the managers and %s", c->ref,
 		     host);
 	else if (h && h->is_shared)
@@ -113,7 +114,7 @@ static const char *choose_import_node(struct call *c)
 	const struct service *user;
 	const char *node_id;
 
-	if (!kept_name_is_valid(c->ref)) {
+	if (!persistent_name_is_valid(c->ref)) {
 		fail(c, 400,
 		     "\"%.80s\" is no name for a volume: use letters, digits, '_', '.' and '-'",
 		     c->ref);
@@ -151,7 +152,7 @@ enum api_outcome archive_stage(struct call *c)
 	node_id = choose_import_node(c);
 	if (!node_id)
 		return API_REPLIED;
-	if (*from && kept_path(from) != from)
+	if (*from && persistent_path(from) != from)
 		return fail(c, 400, "from: give an absolute path");
 	x.sources = (struct strings){ &from, *from != '\0' };
 	return begin_archive(c, node_id, &x);
@@ -233,7 +234,7 @@ enum api_outcome archive_discard(struct call *c)
 		return fail(c, 409,
 			    "%s lacks %s, which may lie in old data of %s: bring that back first, "
 			    "or forget it",
-			    host, kept_path(other->name), c->ref);
+			    host, persistent_path(other->name), c->ref);
 	if (!http_query_bool(c->query, "left"))
 		return begin_archive(c, node_id, &x);
 	if (*v->name != '/' || h->standing != HOLDER_LEFT || !h->generation)
@@ -246,7 +247,7 @@ enum api_outcome archive_discard(struct call *c)
 			c->ref);
 	if (other)
 		return fail(c, 409, "%s overlaps %s, which is in use on %s: move that away first",
-			    c->ref, kept_path(other->name), host);
+			    c->ref, persistent_path(other->name), host);
 	x.generation = h->generation;
 	return begin_archive(c, node_id, &x);
 }

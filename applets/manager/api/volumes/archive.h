@@ -5,8 +5,8 @@
  *
  * docs/reference/api.md describes these requests.
  */
-#ifndef SB_APPLETS_MANAGER_API_ARCHIVE_H
-#define SB_APPLETS_MANAGER_API_ARCHIVE_H
+#ifndef SB_APPLETS_MANAGER_API_VOLUMES_ARCHIVE_H
+#define SB_APPLETS_MANAGER_API_VOLUMES_ARCHIVE_H
 #include "applets/manager/api/private.h"
 
 /* POST /swarm/volumes/NAME/export */

@@ -1,14 +1,14 @@
 /* Implements evacuation.h. A project moves as a whole. The volumes of a stack move one set after
  * the other, so they only prefer a common target. */
-#include "applets/manager/api/evacuation.h"
+#include "applets/manager/api/volumes/evacuation.h"
 #include <stdlib.h>
 #include <string.h>
-#include "applets/manager/api/move_targets.h"
-#include "applets/manager/api/placement.h"
-#include "applets/manager/api/volume_use.h"
+#include "applets/manager/api/volumes/move_targets.h"
+#include "applets/manager/api/volumes/placement.h"
+#include "applets/manager/api/volumes/volume_use.h"
 #include "applets/manager/state/revisions.h"
-#include "applets/manager/volumes/affinity/departure.h"
-#include "applets/manager/volumes/affinity/spreading.h"
+#include "applets/manager/project_placement/live_migration.h"
+#include "applets/manager/project_placement/spreading.h"
 #include "applets/manager/volumes/forecast.h"
 
 /* ---- the forecast ---- */
@@ -24,7 +24,7 @@ static void write_fate(struct call *c, struct json_writer *w, const char *key, s
 	json_open_object(w);
 	json_put_str(w, "Fate", names[fate.kind]);
 	if (fate.to)
-		json_put_str(w, "Host", bound_node_name(c->turn->state, fate.to));
+		json_put_str(w, "Host", node_query_name(c->turn->state, fate.to));
 	if (fate.why)
 		json_put_str(w, "Reason", fate.why);
 	json_put_bool(w, "Held", fate.is_held);
@@ -115,24 +115,25 @@ static int is_project_running(const struct evacuation *e, const struct project_d
 
 static enum leaver_rank rank_volume(const struct evacuation *e, const struct volume *v)
 {
-	const char *path = kept_path(v->name);
+	const char *path = persistent_path(v->name);
 
-	if (!kept_is_tie(v->name))
+	if (!persistent_is_tie(v->name))
 		return path ? LEAVER_FOLDER : LEAVER_VOLUME;
 	for (struct map_entry *m = state_first(e->view->state, OBJECT_VOLUME); m; m = map_next(m)) {
 		const struct volume *folder = state_entry(m);
 
 		if (*folder->name == '/' && volume_holder(folder, e->node_id) &&
-		    (kept_is_within(folder->name, path) || kept_is_within(path, folder->name)))
+		    (host_path_is_within(folder->name, path) ||
+		     host_path_is_within(path, folder->name)))
 			return LEAVER_NESTED_TIE;
 	}
 	return LEAVER_TIE;
 }
 
 static enum leaver_rank rank_project(const struct evacuation *e, const struct project_data *data,
-				     enum departure_tie tie)
+				     enum move_role tie)
 {
-	if (tie == DEPARTURE_FOLLOWS)
+	if (tie == MOVE_FOLLOWS)
 		return LEAVER_FOLLOWER;
 	for (uint32_t i = 0; i < data->part_count; i++) {
 		if (rank_volume(e, data->parts[i].volume) == LEAVER_TIE)
@@ -152,9 +153,9 @@ static void list_projects(struct evacuation *e)
 		if (!data || data->is_too_large || strings_have(&seen, data->names.items[0]))
 			continue;
 		seen = strings_with(e->view->arena, &seen, data->names.items[0]);
-		const enum departure_tie tie = departure_find_tie(e->view, data, e->node_id);
+		const enum move_role tie = move_check_find_role(e->view, data, e->node_id);
 
-		if (tie != DEPARTURE_UNTIED)
+		if (tie != MOVE_NOT_NEEDED)
 			add_leaver(e, (struct leaver){ data->names.items[0], data, .stack = "",
 						       .rank = rank_project(e, data, tie),
 						       .is_in_use = is_project_running(e, data) });
@@ -189,7 +190,7 @@ static const char *find_stack(const struct evacuation *e, const struct volume *v
 		if (u->slot <= 1 && revisions_stack_of(u->service))
 			return revisions_stack_of(u->service);
 	}
-	if (kept_path(v->name) && key.len)
+	if (persistent_path(v->name) && key.len)
 		own = arena_str(e->view->arena, slice_cut(&key, ':'));
 	return own && !users.count ? own : "";
 }
@@ -203,7 +204,7 @@ static int is_carried_along(const struct evacuation *e, const struct volume *inn
 	for (struct map_entry *m = state_first(s, OBJECT_VOLUME); m; m = map_next(m)) {
 		const struct volume *v = state_entry(m);
 
-		if (v == inner || *v->name != '/' || !kept_is_within(inner->name, v->name) ||
+		if (v == inner || *v->name != '/' || !host_path_is_within(inner->name, v->name) ||
 		    !volume_holder(v, e->node_id))
 			continue;
 		const struct list users = volume_use_users(e->view->arena, s, v->name);
@@ -230,7 +231,7 @@ static void add_volume(struct evacuation *e, const struct volume *v)
 	const enum leaver_rank rank = rank_volume(e, v);
 	struct leaver *set = find_set(e, v);
 
-	if (!users.count && (kept_is_tie(v->name) || is_carried_along(e, v)))
+	if (!users.count && (persistent_is_tie(v->name) || is_carried_along(e, v)))
 		return;
 	if (!set)
 		set = add_leaver(e, (struct leaver){ v->name, NULL, v, "", .rank = rank });
@@ -240,7 +241,7 @@ static void add_volume(struct evacuation *e, const struct volume *v)
 	}
 	set->rank = rank < set->rank ? rank : set->rank;
 	set->stack = *set->stack ? set->stack : find_stack(e, v);
-	set->is_in_use |= has_bound_user(&users) && bound_is_in_use(e->view->state, v);
+	set->is_in_use |= has_bound_user(&users) && pinned_is_in_use(e->view->state, v);
 }
 
 static int compare_leavers(const void *left, const void *right)
@@ -296,13 +297,13 @@ static void choose_for_project(struct evacuation *e, struct leaver *p)
 {
 	const struct state *s = e->view->state;
 	const struct node *only =
-		state_node(s, departure_find_only_target(e->view, p->data, e->node_id));
+		state_node(s, move_check_find_only_target(e->view, p->data, e->node_id));
 	struct move_search search = e->search;
 
 	search.data = p->data;
 	search.companions = list_companions(e, p);
 	search.emptied = e->node_id;
-	search.preferred = departure_find_preferred(e->view, p->data, e->node_id);
+	search.preferred = move_check_find_preferred(e->view, p->data, e->node_id);
 	if (!only) {
 		p->to = move_targets_choose(e->c, &search, &p->obstacle);
 	} else if (strings_have(&search.avoided, only->meta.id)) {
@@ -408,7 +409,7 @@ enum api_outcome evacuation_rebalance(struct call *c)
 
 		json_open_object(&b.w);
 		json_printf(&b.w, "'Name':%s,'From':%s,'NodeID':%s,'Host':%s", m->project,
-			    bound_node_name(s, m->from), m->to, bound_node_name(s, m->to));
+			    node_query_name(s, m->from), m->to, node_query_name(s, m->to));
 		if (m->hold)
 			json_put_str(&b.w, "Hold", m->hold);
 		json_close_object(&b.w);

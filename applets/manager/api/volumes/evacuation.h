@@ -3,8 +3,8 @@
  * Each request only answers; docs/reference/api.md has the members. A command then makes the moves,
  * one after the other.
  */
-#ifndef SB_APPLETS_MANAGER_API_EVACUATION_H
-#define SB_APPLETS_MANAGER_API_EVACUATION_H
+#ifndef SB_APPLETS_MANAGER_API_VOLUMES_EVACUATION_H
+#define SB_APPLETS_MANAGER_API_VOLUMES_EVACUATION_H
 #include "applets/manager/api/private.h"
 
 /* GET /nodes/NODE/forecast: what a drain and an outage would do (../volumes/forecast.h). */

@@ -1,6 +1,6 @@
 /* Implements loose_replicas.h. */
-#include "applets/manager/api/loose_replicas.h"
-#include "applets/manager/volumes/facts/bound.h"
+#include "applets/manager/api/volumes/loose_replicas.h"
+#include "applets/manager/mounts/pinned.h"
 #include "applets/lib/engine/project_labels.h"
 #include "applets/lib/model/settings.h"
 
@@ -12,8 +12,8 @@ static int is_careful_replica(const struct state *s, const struct task *t)
 	const struct service *service = state_service(s, t->service_id);
 
 	return service && service->spec.mode.replicated && task_is_active(t) &&
-	       t->status.state == TASK_RUNNING && !bound_minds_no_data(s, t) &&
-	       !kept_is_declined(service->spec.task_template.container_spec);
+	       t->status.state == TASK_RUNNING && !pinned_minds_no_data(s, t) &&
+	       !persistent_is_declined(service->spec.task_template.container_spec);
 }
 
 static int writes_volume(struct arena *a, const struct task *t, const struct volume *v)
@@ -33,7 +33,7 @@ static int is_of_project(const struct state *s, const struct task *t)
 static const char *advise_one_volume(struct arena *a, const struct state *s, const struct volume *v,
 				     const struct task *t)
 {
-	if (kept_needs_spread(&state_service(s, t->service_id)->spec))
+	if (persistent_needs_spread(&state_service(s, t->service_id)->spec))
 		return "its settings spread the replicas, so use a volume on NFS, or a constraint";
 	return arena_printf(a,
 			    "to get one volume, run 'swarmbox service scale %s=0', 'swarmbox "
@@ -46,7 +46,7 @@ static const char *advise_one_volume(struct arena *a, const struct state *s, con
 const char *loose_replicas_split(struct arena *a, const struct state *s, const struct volume *v)
 {
 	const struct volume_holder *home = volume_home(v);
-	const char *first = home && bound_writer(s, v, home->node_id) ? home->node_id : NULL;
+	const char *first = home && pinned_writer(s, v, home->node_id) ? home->node_id : NULL;
 	const struct task *apart = NULL;
 	int is_written = home != NULL;
 	struct state_tasks it;
@@ -55,7 +55,7 @@ const char *loose_replicas_split(struct arena *a, const struct state *s, const s
 	     t = state_tasks_next(&it)) {
 		is_written |= writes_volume(a, t, v);
 		if (!is_careful_replica(s, t) || !is_of_project(s, t) ||
-		    bound_to(a, s, t, v->meta.id))
+		    pinned_to(a, s, t, v->meta.id))
 			continue;
 		first = first ? first : t->node_id;
 		if (!apart && !slice_is(slice_of(first), t->node_id))
@@ -66,7 +66,7 @@ const char *loose_replicas_split(struct arena *a, const struct state *s, const s
 	return arena_printf(a,
 			    "volume %s has separate data on %s and %s, as service %s has several "
 			    "replicas: %s; " FOR_A_CACHE,
-			    v->name, bound_node_name(s, first), bound_node_name(s, apart->node_id),
+			    v->name, node_query_name(s, first), node_query_name(s, apart->node_id),
 			    apart->service_name, advise_one_volume(a, s, v, apart));
 }
 
@@ -92,14 +92,15 @@ const char *loose_replicas_left(struct arena *a, const struct state *s, const st
 	const struct volume_holder *all = v->holders.items;
 
 	for (const struct volume_holder *h = all; h < all + v->holders.count; h++) {
-		const int is_of_replicas = h->standing == HOLDER_OWN ||
-					   (h->standing == HOLDER_HOME && !bound_has_task(a, s, v));
+		const int is_of_replicas =
+			h->standing == HOLDER_OWN ||
+			(h->standing == HOLDER_HOME && !pinned_has_task(a, s, v));
 
 		if (!is_of_replicas || !h->is_seen || h->is_empty || h->is_shared ||
-		    !state_node(s, h->node_id) || bound_writer(s, v, h->node_id))
+		    !state_node(s, h->node_id) || pinned_writer(s, v, h->node_id))
 			continue;
 		const struct task *t = find_settled_writer(a, s, v);
-		const char *host = bound_host(s, h);
+		const char *host = holder_hostname(s, h);
 
 		if (!t)
 			return NULL;
@@ -124,11 +125,11 @@ const char *loose_replicas_drained(struct arena *a, const struct state *s, const
 	for (const struct task *t = state_volume_tasks(s, v->meta.id, &it); t;
 	     t = state_tasks_next(&it)) {
 		if (slice_is(slice_of(t->node_id), node_id) && is_careful_replica(s, t) &&
-		    writes_volume(a, t, v) && !bound_to(a, s, t, v->meta.id))
+		    writes_volume(a, t, v) && !pinned_to(a, s, t, v->meta.id))
 			return arena_printf(a,
 					    "the replicas of %s leave their data in volume %s "
 					    "behind on %s: see 'swarmbox health'",
-					    t->service_name, v->name, bound_node_name(s, node_id));
+					    t->service_name, v->name, node_query_name(s, node_id));
 	}
 	return NULL;
 }

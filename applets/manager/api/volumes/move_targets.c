@@ -1,20 +1,20 @@
 /* Implements move_targets.h. */
-#include "applets/manager/api/move_targets.h"
+#include "applets/manager/api/volumes/move_targets.h"
 #include <string.h>
-#include "applets/manager/api/placement.h"
-#include "applets/manager/api/volumes.h"
-#include "applets/manager/volumes/affinity/departure.h"
-#include "applets/manager/volumes/facts/bound.h"
+#include "applets/manager/api/volumes/placement.h"
+#include "applets/manager/api/volumes/volumes.h"
+#include "applets/manager/project_placement/live_migration.h"
+#include "applets/manager/mounts/pinned.h"
 
 static const char *refuse_project(struct pass *view, const struct project_data *data,
 				  const struct node *to, const char *emptied)
 {
-	const char *why = departure_find_obstacle(view, data, to->meta.id, emptied);
+	const char *why = move_check_find_obstacle(view, data, to->meta.id, emptied);
 
 	for (uint32_t i = 0; i < data->part_count && !why; i++) {
-		if (departure_takes_part(view, &data->parts[i], to->meta.id))
-			why = volumes_refuse_move(view->arena, view->state, data->parts[i].volume,
-						  to);
+		if (move_check_takes_part(view, &data->parts[i], to->meta.id))
+			why = move_targets_refuse_volume(view->arena, view->state,
+							 data->parts[i].volume, to);
 	}
 	return why;
 }
@@ -23,7 +23,7 @@ const char *move_targets_refuse(struct call *c, const struct move_search *search
 				const struct node *to)
 {
 	struct pass *view = placement_view(c);
-	const char *why = volumes_refuse_target(view->arena, to);
+	const char *why = move_targets_refuse_node(view->arena, to);
 
 	if (!why && search->data)
 		why = refuse_project(view, search->data, to, search->emptied);
@@ -32,8 +32,9 @@ const char *move_targets_refuse(struct call *c, const struct move_search *search
 				     *LIST_AT(&search->companions, const struct project_data *, i),
 				     to, search->emptied);
 	for (uint32_t i = 0; i < search->volumes.count && !why; i++)
-		why = volumes_refuse_move(view->arena, view->state,
-					  state_volume(view->state, search->volumes.items[i]), to);
+		why = move_targets_refuse_volume(
+			view->arena, view->state,
+			state_volume(view->state, search->volumes.items[i]), to);
 	return why;
 }
 
@@ -77,7 +78,7 @@ const struct node *move_targets_choose(struct call *c, const struct move_search 
 	for (struct map_entry *e = state_first(s, OBJECT_NODE); e; e = map_next(e)) {
 		const struct node *n = state_entry(e);
 
-		if (strings_have(&search->avoided, n->meta.id) || !bound_is_open(n) ||
+		if (strings_have(&search->avoided, n->meta.id) || !node_query_is_open(n) ||
 		    (best && rate_target(s, search, n) <= rate_target(s, search, best)))
 			continue;
 		const char *own = move_targets_refuse(c, search, n);

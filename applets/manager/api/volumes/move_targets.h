@@ -1,9 +1,9 @@
 /* move_targets.h - whether a node can take a project or some volumes, and which node is the best.
  * Pure. Only for the API. Texts are in the call's arena. */
-#ifndef SB_APPLETS_MANAGER_API_MOVE_TARGETS_H
-#define SB_APPLETS_MANAGER_API_MOVE_TARGETS_H
+#ifndef SB_APPLETS_MANAGER_API_VOLUMES_MOVE_TARGETS_H
+#define SB_APPLETS_MANAGER_API_VOLUMES_MOVE_TARGETS_H
 #include "applets/manager/api/private.h"
-#include "applets/manager/volumes/facts/project_data.h"
+#include "applets/manager/mounts/project_data.h"
 
 /* Each member may be zero. Nodes are given by their ids. */
 struct move_search {
@@ -12,7 +12,7 @@ struct move_search {
 	struct strings volumes; /* names of further volumes, each with its set */
 	struct strings avoided;
 	const char *preferred;
-	const char *emptied; /* as in departure_find_obstacle */
+	const char *emptied; /* as in move_check_find_obstacle */
 	struct strings planned; /* a node for each service that earlier moves will bring there */
 };
 

@@ -1,10 +1,10 @@
 /* Implements old_data.h. Easy to get wrong: a move's old data stops being safe when the present
  * data is set back later, as by a restore or a failover. */
-#include "applets/manager/api/old_data.h"
+#include "applets/manager/api/volumes/old_data.h"
 #include <string.h>
-#include "applets/manager/api/volume_use.h"
-#include "applets/manager/offsite/records.h"
-#include "applets/manager/volumes/facts/nested.h"
+#include "applets/manager/api/volumes/volume_use.h"
+#include "applets/manager/backups/repository.h"
+#include "applets/manager/mounts/nested.h"
 #include "applets/lib/model/project.h"
 
 /* One volume's data on one node. */
@@ -19,7 +19,7 @@ struct site {
 int old_data_is_needed(const struct state *s, const struct volume *v)
 {
 	for (struct map_entry *e = state_first(s, OBJECT_REPOSITORY); e; e = map_next(e)) {
-		if (records_find_wish(state_entry(e), RESTIC_VOLUME, v->name))
+		if (repository_find_request(state_entry(e), RESTIC_VOLUME, v->name))
 			return 1;
 	}
 	return v->move || v->arrival || v->import;
@@ -54,7 +54,7 @@ static bool has_checkout(const struct site *x)
 	for (struct map_entry *e = state_first(x->state, OBJECT_PROJECT); e; e = map_next(e)) {
 		const struct project_record *project = state_entry(e);
 
-		if (project->checkout && kept_is_within(project->checkout, v->name))
+		if (project->checkout && host_path_is_within(project->checkout, v->name))
 			return true;
 	}
 	return nested_has_release_files(x->arena, x->state, v->key);
@@ -75,7 +75,7 @@ static enum old_data_verdict judge_moment(const struct site *x, bool is_own)
 	if (old_data_is_needed(s, v) ||
 	    (around && volume_is_missing(volume_holder(around, node_id))))
 		return OLD_DATA_NEEDED;
-	if (is_own && (around || bound_writer(s, v, node_id)))
+	if (is_own && (around || pinned_writer(s, v, node_id)))
 		return OLD_DATA_IN_USE;
 	return OLD_DATA_SAFE;
 }
@@ -101,7 +101,7 @@ static enum old_data_verdict judge_content(const struct site *x, bool is_own,
 		return OLD_DATA_UNMERGED;
 	if (found->state != CONTENT_UNCHANGED)
 		return OLD_DATA_CHANGED;
-	if (!home || bound_is_lost(x->state, home) || !home->is_seen ||
+	if (!home || holder_is_lost(x->state, home) || !home->is_seen ||
 	    (home->is_empty && found->bytes))
 		return OLD_DATA_LAST;
 	return OLD_DATA_SAFE;
@@ -126,7 +126,7 @@ static bool is_own_content_old(const struct site *x)
 
 	if (h->standing == HOLDER_DOOMED)
 		return true;
-	if (h->standing == HOLDER_HOME || h->is_shared || kept_is_tie(x->volume->name) ||
+	if (h->standing == HOLDER_HOME || h->is_shared || persistent_is_tie(x->volume->name) ||
 	    (h->is_empty && !h->generation))
 		return false;
 	if (h->standing == HOLDER_LEFT)
@@ -238,7 +238,7 @@ const char *old_data_advise(struct arena *a, const struct state *s, const struct
 			    const struct old_data *old)
 {
 	const struct volume_holder *h = old->holder;
-	const char *name = volume_argument(a, v->name), *host = bound_host(s, h);
+	const char *name = volume_argument(a, v->name), *host = holder_hostname(s, h);
 
 	if (old->verdict < OLD_DATA_LAST)
 		return NULL;

@@ -9,8 +9,8 @@
  *
  * docs/reference/volumes.md has the rules that users see.
  */
-#ifndef SB_APPLETS_MANAGER_API_OLD_DATA_H
-#define SB_APPLETS_MANAGER_API_OLD_DATA_H
+#ifndef SB_APPLETS_MANAGER_API_VOLUMES_OLD_DATA_H
+#define SB_APPLETS_MANAGER_API_VOLUMES_OLD_DATA_H
 #include "applets/manager/state/state.h"
 #include "applets/manager/volumes/sizes.h"
 

@@ -1,6 +1,6 @@
 /* Implements placement.h. */
-#include "applets/manager/api/placement.h"
-#include "applets/manager/volumes/facts/bound.h"
+#include "applets/manager/api/volumes/placement.h"
+#include "applets/manager/mounts/pinned.h"
 
 struct pass *placement_view(struct call *c)
 {
@@ -23,10 +23,10 @@ struct slice placement_member(struct call *c, const struct service *s)
 	const char *split = affinity_report_split(placement_view(c), s, &is_notice);
 	const struct label texts[] = {
 		{ "HomeID", r.home_id },
-		{ "Home", r.home_id ? bound_node_name(c->turn->state, r.home_id) : NULL },
+		{ "Home", r.home_id ? node_query_name(c->turn->state, r.home_id) : NULL },
 		{ "HomeReason", r.home_reason },
 		{ "FirstReason", r.first_reason },
-		{ "RunsOn", r.runs_on ? bound_node_name(c->turn->state, r.runs_on) : NULL },
+		{ "RunsOn", r.runs_on ? node_query_name(c->turn->state, r.runs_on) : NULL },
 		{ "Hold", r.hold },
 		{ "WayOut", r.way_out },
 		{ "HostNeed", r.host_need },

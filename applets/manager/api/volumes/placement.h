@@ -1,8 +1,8 @@
-/* placement.h - what the API says of a service's place (volumes/affinity/affinity.h). Pure. */
-#ifndef SB_APPLETS_MANAGER_API_PLACEMENT_H
-#define SB_APPLETS_MANAGER_API_PLACEMENT_H
+/* placement.h - what the API says of a service's place (manager/project_placement/affinity.h). Pure. */
+#ifndef SB_APPLETS_MANAGER_API_VOLUMES_PLACEMENT_H
+#define SB_APPLETS_MANAGER_API_VOLUMES_PLACEMENT_H
 #include "applets/manager/api/private.h"
-#include "applets/manager/volumes/affinity/affinity.h"
+#include "applets/manager/project_placement/affinity.h"
 
 /* Returns the view for the questions of affinity.h. One view serves a whole request. */
 struct pass *placement_view(struct call *c);

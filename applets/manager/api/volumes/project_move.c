@@ -1,10 +1,10 @@
 /* Implements project_move.h. Each refusal comes before anything has changed. */
-#include "applets/manager/api/project_move.h"
-#include "applets/manager/api/move_targets.h"
-#include "applets/manager/api/placement.h"
+#include "applets/manager/api/volumes/project_move.h"
+#include "applets/manager/api/volumes/move_targets.h"
+#include "applets/manager/api/volumes/placement.h"
 #include "applets/manager/state/revisions.h"
-#include "applets/manager/volumes/affinity/departure.h"
-#include "applets/manager/volumes/facts/bound.h"
+#include "applets/manager/project_placement/live_migration.h"
+#include "applets/manager/mounts/pinned.h"
 #include "applets/manager/volumes/project_moves.h"
 
 static struct pass writing_turn(struct call *c)
@@ -44,7 +44,7 @@ static uint32_t write_services(struct pass *view, struct json_writer *w,
 		const struct service *s = data->services[i];
 		struct affinity_report report;
 
-		if (!departure_takes_service(view, s, to) || !affinity_report(view, s, &report))
+		if (!move_check_takes_service(view, s, to) || !affinity_report(view, s, &report))
 			continue;
 		names = strings_with(view->arena, &names, s->spec.name);
 		if (report.host_need)
@@ -64,7 +64,7 @@ static uint32_t write_volumes(struct pass *view, struct json_writer *w,
 	for (uint32_t i = 0; data && i < data->part_count; i++) {
 		const char *name = data->parts[i].volume->name;
 
-		if (departure_takes_part(view, &data->parts[i], to) && !kept_is_tie(name))
+		if (move_check_takes_part(view, &data->parts[i], to) && !persistent_is_tie(name))
 			names = strings_with(view->arena, &names, name);
 	}
 	json_put_strings(w, "Volumes", names.items, names.count);
@@ -82,7 +82,7 @@ static enum api_outcome reply_with_target(struct call *c, const char *name,
 	json_put_strings(&b.w, "Projects", data ? data->names.items : &name,
 			 data ? data->names.count : 1);
 	json_printf(&b.w, "'NodeID':%s,'Host':%s,'From':%s", to->meta.id, monitor_node_name(to),
-		    from ? bound_node_name(c->turn->state, from) : "");
+		    from ? node_query_name(c->turn->state, from) : "");
 	const uint32_t services = write_services(placement_view(c), &b.w, data, to->meta.id);
 	const uint32_t volumes = write_volumes(placement_view(c), &b.w, data, to->meta.id);
 
@@ -131,7 +131,7 @@ enum api_outcome project_move_answer(struct call *c, const struct project_move_r
 		return fail(c, 409,
 			    "project %s is already moving to %s: first run 'swarmbox compose -p %s "
 			    "move --cancel'",
-			    name, bound_node_name(s, data->move->to), name);
+			    name, node_query_name(s, data->move->to), name);
 	const char *home_id = affinity_find_home(placement_view(c), name);
 	const struct move_search search = { data, .avoided = { &home_id, home_id != NULL } };
 
@@ -171,9 +171,9 @@ enum api_outcome project_move_post(struct call *c)
 /* ---- the progress ---- */
 
 static const char *describe_step(struct pass *view, const struct project_data *data,
-				 const struct departure *d)
+				 const struct live_migration *d)
 {
-	const char *host = bound_node_name(view->state, d->to);
+	const char *host = node_query_name(view->state, d->to);
 
 	for (uint32_t i = 0; i < data->part_count; i++) {
 		const struct volume *v = data->parts[i].volume;
@@ -185,14 +185,14 @@ static const char *describe_step(struct pass *view, const struct project_data *d
 					    v->move->copy.err);
 	}
 	switch (d->phase) {
-	case DEPARTURE_BLOCKED:
-	case DEPARTURE_PREPARING:
+	case LIVE_MIGRATION_BLOCKED:
+	case LIVE_MIGRATION_PREPARING:
 		return arena_printf(view->arena, "preparing its containers on %s%s", host,
 				    d->has_data ? ", and copying its data" : "");
-	case DEPARTURE_SWITCHING:
+	case LIVE_MIGRATION_SWITCHING:
 		return d->has_data ? "stopping its services, and copying the last changes" :
 				     "replacing its containers";
-	case DEPARTURE_ARRIVED:
+	case LIVE_MIGRATION_ARRIVED:
 		break;
 	}
 	return "";
@@ -214,10 +214,10 @@ enum api_outcome project_move_read(struct call *c)
 	body_begin(&b);
 	json_open_object(&b.w);
 	json_printf(&b.w, "'State':%s,'NodeID':%s,'Host':%s", states[r->move->state], r->move->to,
-		    bound_node_name(view->state, r->move->to));
+		    node_query_name(view->state, r->move->to));
 	if (data && data->move)
 		json_put_str(&b.w, "Step",
-			     describe_step(view, data, departure_of_project(view, data)));
+			     describe_step(view, data, live_migration_of_project(view, data)));
 	if (r->move->err)
 		json_put_str(&b.w, "Err", r->move->err);
 	json_close_object(&b.w);

@@ -6,10 +6,10 @@
  *
  * A project without services only gets its first host.
  */
-#ifndef SB_APPLETS_MANAGER_API_PROJECT_MOVE_H
-#define SB_APPLETS_MANAGER_API_PROJECT_MOVE_H
+#ifndef SB_APPLETS_MANAGER_API_VOLUMES_PROJECT_MOVE_H
+#define SB_APPLETS_MANAGER_API_VOLUMES_PROJECT_MOVE_H
 #include "applets/manager/api/private.h"
-#include "applets/manager/volumes/facts/project_data.h"
+#include "applets/manager/mounts/project_data.h"
 
 struct project_move_request {
 	const char *name;

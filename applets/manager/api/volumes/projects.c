@@ -1,12 +1,12 @@
 /* Implements projects.h. */
-#include "applets/manager/api/projects.h"
-#include "applets/manager/api/placement.h"
-#include "applets/manager/api/volumes.h"
+#include "applets/manager/api/volumes/projects.h"
+#include "applets/manager/api/volumes/placement.h"
+#include "applets/manager/api/volumes/volumes.h"
 #include "applets/manager/placement/constraint.h"
-#include "applets/manager/state/kept_specs.h"
-#include "applets/manager/volumes/facts/unfit_files.h"
-#include "applets/manager/volumes/facts/wanted_files.h"
-#include "applets/lib/model/kept.h"
+#include "applets/manager/state/retained_specs.h"
+#include "applets/manager/mounts/unfit_files.h"
+#include "applets/manager/mounts/wanted_files.h"
+#include "applets/lib/model/persistent.h"
 #include "applets/lib/model/project.h"
 #include "applets/lib/model/release.h"
 
@@ -145,7 +145,7 @@ enum api_outcome projects_files(struct call *c)
 	for (struct map_entry *e = state_first(s, OBJECT_VOLUME); e; e = map_next(e)) {
 		const struct volume *v = state_entry(e);
 
-		if (!kept_is_within(v->name, folder))
+		if (!host_path_is_within(v->name, folder))
 			continue;
 		const struct unfit_files found = unfit_files_of_volume(c->turn->arena, s, v);
 
@@ -205,7 +205,7 @@ static const struct volume *find_changing_volume(const struct state *s, const ch
 	for (struct map_entry *e = state_first(s, OBJECT_VOLUME); e; e = map_next(e)) {
 		const struct volume *v = state_entry(e);
 
-		if (kept_is_within(v->name, folder) && (v->move || v->import || v->arrival))
+		if (host_path_is_within(v->name, folder) && (v->move || v->import || v->arrival))
 			return v;
 	}
 	return NULL;
@@ -225,7 +225,7 @@ static void note_mounted_versions(struct arena *a, const struct container_spec *
 	for (uint32_t i = 0; c && i < c->mounts.count; i++) {
 		const char *source = LIST_AT(&c->mounts, struct mount, i)->source;
 
-		if (source && kept_is_within(source, folder))
+		if (source && host_path_is_within(source, folder))
 			note_version(a, source, versions);
 	}
 }
@@ -235,13 +235,13 @@ static struct strings find_needed_versions(struct call *c, const char *folder)
 {
 	struct arena *a = c->turn->arena;
 	const struct project_record *r = state_project(c->turn->state, c->ref);
-	const struct list specs = kept_specs_all(a, c->turn->state);
+	const struct list specs = retained_specs_all(a, c->turn->state);
 	struct strings versions = { 0 };
 
 	for (uint32_t i = 0; r && i < r->folders.count; i++)
 		note_version(a, r->folders.items[i].value, &versions);
 	for (uint32_t i = 0; i < specs.count; i++) {
-		const struct service_spec *spec = LIST_AT(&specs, struct kept_spec, i)->spec;
+		const struct service_spec *spec = LIST_AT(&specs, struct retained_spec, i)->spec;
 
 		note_mounted_versions(a, spec->task_template.container_spec, folder, &versions);
 		if (slice_is(slice_of(labels_get(&spec->labels, VOLUME_STACK_LABEL)), c->ref))
@@ -297,7 +297,7 @@ enum api_outcome projects_deliver(struct call *c)
 	for (struct map_entry *e = state_first(c->turn->state, OBJECT_VOLUME); e; e = map_next(e)) {
 		const struct volume *v = state_entry(e);
 
-		if (kept_is_within(v->name, folder))
+		if (host_path_is_within(v->name, folder))
 			wanted_files_order(a, c->turn->state, v, n->meta.id, &x.tracked);
 	}
 	return exec_archive(c, n, &x);

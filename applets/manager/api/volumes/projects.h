@@ -10,8 +10,8 @@
  *   its input; `lib/model/release.h` has the format. With `any=1`, another node will do if that
  *   one does not meet the body's `Constraints`.
  */
-#ifndef SB_APPLETS_MANAGER_API_PROJECTS_H
-#define SB_APPLETS_MANAGER_API_PROJECTS_H
+#ifndef SB_APPLETS_MANAGER_API_VOLUMES_PROJECTS_H
+#define SB_APPLETS_MANAGER_API_VOLUMES_PROJECTS_H
 #include "applets/manager/api/private.h"
 
 /* GET /swarm/projects: all records, without their files. */

@@ -1,14 +1,14 @@
 /* Implements sharing.h. Sharing is transitive: a service with two volumes joins the users of both.
  * The state may still have the old version of the service in question, so that one is skipped. */
-#include "applets/manager/api/sharing.h"
+#include "applets/manager/api/volumes/sharing.h"
 #include <string.h>
-#include "applets/manager/api/volume_use.h"
+#include "applets/manager/api/volumes/volume_use.h"
 #include "applets/manager/orchestrate/replace.h"
 #include "applets/manager/placement/constraint.h"
 #include "applets/manager/state/group.h"
-#include "applets/manager/volumes/facts/nested.h"
-#include "applets/manager/volumes/facts/database.h"
-#include "applets/manager/volumes/facts/project_data.h"
+#include "applets/manager/mounts/nested.h"
+#include "applets/manager/mounts/database.h"
+#include "applets/manager/mounts/project_data.h"
 #include "applets/lib/engine/writable.h"
 #include "applets/lib/model/settings.h"
 
@@ -91,8 +91,8 @@ static int has_common_node(const struct state *state, const struct sharers *all,
 	for (struct map_entry *e = state_first(state, OBJECT_NODE); e; e = map_next(e)) {
 		uint32_t i = first;
 
-		while (i < end &&
-		       bound_fits(state, &all->services[i]->spec.task_template, state_entry(e)))
+		while (i < end && node_query_fits(state, &all->services[i]->spec.task_template,
+						  state_entry(e)))
 			i++;
 		if (i == end)
 			return 1;
@@ -165,9 +165,9 @@ static const char *find_conflict(struct arena *a, const struct state *state,
 const char *sharing_stale_folder(struct arena *a, const struct state *state,
 				 const struct service *stored, const struct service_spec *spec)
 {
-	const struct labels all = kept_folders(a, spec->task_template.container_spec);
+	const struct labels all = persistent_folders(a, spec->task_template.container_spec);
 	const struct labels had =
-		stored ? kept_folders(a, stored->spec.task_template.container_spec) :
+		stored ? persistent_folders(a, stored->spec.task_template.container_spec) :
 			 (struct labels){ 0 };
 
 	for (uint32_t i = 0; i < all.count; i++) {
@@ -181,8 +181,9 @@ const char *sharing_stale_folder(struct arena *a, const struct state *state,
 				a,
 				"%s would get old files in %s, because newer ones are on %s: "
 				"first run 'swarmbox volume move %s %s'",
-				spec->name, v->name, bound_host(state, volume_home(newer)),
-				volume_argument(a, newer->name), bound_host(state, volume_home(v)));
+				spec->name, v->name, holder_hostname(state, volume_home(newer)),
+				volume_argument(a, newer->name),
+				holder_hostname(state, volume_home(v)));
 	}
 	return NULL;
 }
@@ -309,7 +310,7 @@ static void warn_of_common_host(struct sharing *sh, const struct service *s)
 {
 	const char *name = find_common_volume(sh, s);
 
-	if (!name || kept_has_folders(s->spec.task_template.container_spec) ||
+	if (!name || persistent_has_folders(s->spec.task_template.container_spec) ||
 	    find_common_volume(sh, state_service(sh->before, s->meta.id)))
 		return;
 	const bool is_copied =
@@ -336,7 +337,7 @@ static int fits_other_user(struct sharing *sh, const struct service *s, const ch
 
 		if (u->is_bound && !u->is_scaled_down &&
 		    strcmp(u->service->meta.id, s->meta.id) != 0 &&
-		    bound_fits(sh->after, &u->service->spec.task_template, n))
+		    node_query_fits(sh->after, &u->service->spec.task_template, n))
 			return 1;
 	}
 	return 0;
@@ -352,14 +353,15 @@ static const char *warn_of_home(struct sharing *sh, const struct service *s,
 
 	if (!n || (h->standing != HOLDER_HOME && h->is_empty) || v->move ||
 	    settings_of_service(&s->spec).copy_every_ns || mounted_may_leave(sh->after) ||
-	    bound_fits(sh->after, &s->spec.task_template, n) || fits_other_user(sh, s, m->name, n))
+	    node_query_fits(sh->after, &s->spec.task_template, n) ||
+	    fits_other_user(sh, s, m->name, n))
 		return NULL;
 	const char *by_hand = volume_use_by_hand(sh->arena, sh->after, v);
 
 	return arena_printf(sh->arena,
 			    "volume %s is on %s, which the constraints of service %s "
 			    "exclude: its task waits until you %s",
-			    m->name, bound_host(sh->after, h), s->spec.name,
+			    m->name, holder_hostname(sh->after, h), s->spec.name,
 			    by_hand ? by_hand : volume_advise_move(sh->arena, NULL, 0, v, "NODE"));
 }
 
@@ -369,23 +371,24 @@ static int has_one_place(const struct state *state, const struct service *s)
 	int count = 0;
 
 	for (struct map_entry *e = state_first(state, OBJECT_NODE); e && count < 2; e = map_next(e))
-		count += bound_fits(state, &s->spec.task_template, state_entry(e));
+		count += node_query_fits(state, &s->spec.task_template, state_entry(e));
 	return count < 2;
 }
 
 static const char *warn_of_unkept(struct sharing *sh, const struct service *s,
 				  const struct mount *m)
 {
-	if (!kept_wants_warning(&s->spec) || mounted_may_leave(sh->after))
+	if (!persistent_wants_warning(&s->spec) || mounted_may_leave(sh->after))
 		return NULL;
-	if (kept_is_nameless(m) && !m->read_only)
-		return arena_printf(sh->arena, KEPT_VOLUME_WARNING, s->spec.name, m->target);
-	if (!kept_bind_name(sh->arena, m) ||
-	    kept_has_folders(s->spec.task_template.container_spec) || has_one_place(sh->after, s))
+	if (persistent_is_nameless(m) && !m->read_only)
+		return arena_printf(sh->arena, PERSISTENT_VOLUME_WARNING, s->spec.name, m->target);
+	if (!persistent_bind_name(sh->arena, m) ||
+	    persistent_has_folders(s->spec.task_template.container_spec) ||
+	    has_one_place(sh->after, s))
 		return NULL;
 	return arena_printf(sh->arena,
 			    "%s may start on another node, without its data if %s is on a local "
-			    "disk: " KEPT_ADVICE,
+			    "disk: " PERSISTENT_ADVICE,
 			    s->spec.name, m->source);
 }
 

@@ -6,8 +6,8 @@
  *
  * `swarmbox stack deploy` can change the constraints of several such services at once.
  */
-#ifndef SB_APPLETS_MANAGER_API_SHARING_H
-#define SB_APPLETS_MANAGER_API_SHARING_H
+#ifndef SB_APPLETS_MANAGER_API_VOLUMES_SHARING_H
+#define SB_APPLETS_MANAGER_API_VOLUMES_SHARING_H
 #include "applets/manager/state/state.h"
 
 struct sharing {

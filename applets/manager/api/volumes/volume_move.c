@@ -1,14 +1,14 @@
 /* POST /swarm/volumes/NAME/move, see volumes.h. The volume's set refuses what would hide data. This
  * file adds the checks that spare the operator a move after which no task could start. */
 #include <string.h>
-#include "applets/manager/api/placement.h"
-#include "applets/manager/api/project_move.h"
-#include "applets/manager/api/volume_use.h"
-#include "applets/manager/api/volumes.h"
+#include "applets/manager/api/volumes/placement.h"
+#include "applets/manager/api/volumes/project_move.h"
+#include "applets/manager/api/volumes/volume_use.h"
+#include "applets/manager/api/volumes/volumes.h"
 
 /* The functions below return why the move is refused, or NULL. */
 
-const char *volumes_refuse_target(struct arena *a, const struct node *to)
+const char *move_targets_refuse_node(struct arena *a, const struct node *to)
 {
 	const char *host = monitor_node_name(to);
 
@@ -36,7 +36,7 @@ static const char *refuse_users(struct arena *a, const struct state *s, const st
 	for (uint32_t i = 0; i < users.count; i++) {
 		const struct volume_user *u = LIST_AT(&users, struct volume_user, i);
 
-		if (bound_fits(s, &u->service->spec.task_template, to))
+		if (node_query_fits(s, &u->service->spec.task_template, to))
 			continue;
 		if (++unfit == users.count || u->is_bound)
 			return arena_printf(a,
@@ -50,7 +50,7 @@ static const char *refuse_users(struct arena *a, const struct state *s, const st
 		struct slice at = slice_of(t->node_id);
 
 		if (task_occupies_node(t) && (slice_is(at, from) || slice_is(at, to->meta.id)) &&
-		    !bound_to(a, s, t, v->meta.id))
+		    !pinned_to(a, s, t, v->meta.id))
 			return arena_printf(a,
 					    "service %s uses %s on %s, and its tasks do not follow "
 					    "a volume: stop them there first",
@@ -60,10 +60,10 @@ static const char *refuse_users(struct arena *a, const struct state *s, const st
 	return NULL;
 }
 
-const char *volumes_refuse_move(struct arena *a, const struct state *s, const struct volume *v,
-				const struct node *to)
+const char *move_targets_refuse_volume(struct arena *a, const struct state *s,
+				       const struct volume *v, const struct node *to)
 {
-	const char *why = volumes_refuse_target(a, to);
+	const char *why = move_targets_refuse_node(a, to);
 
 	if (why)
 		return why;
@@ -83,7 +83,7 @@ static enum api_outcome cancel_move(struct call *c)
 	return reply_later(c, 200, NULL);
 }
 
-enum api_outcome volumes_copy(struct call *c)
+enum api_outcome volume_move_copy_now(struct call *c)
 {
 	if (!volumes_find(c) || !volumes_submit(c, (struct set_event){ .kind = SET_COPY }))
 		return API_REPLIED;
@@ -98,14 +98,14 @@ static enum api_outcome reply_to_move(struct call *c, const struct volume *v, co
 	body_begin(&b);
 	json_open_object(&b.w);
 	json_printf(&b.w, "'NodeID':%s,'Host':%s,'From':%s", to->meta.id, monitor_node_name(to),
-		    bound_host(c->turn->state, volume_source(v)));
+		    holder_hostname(c->turn->state, volume_source(v)));
 	if (!is_stored && !v->move && !v->arrival)
 		json_put_bool(&b.w, "Unchanged", 1);
 	json_close_object(&b.w);
 	return is_stored ? body_later(c, 200, &b) : body_send(c, 200, &b);
 }
 
-enum api_outcome volumes_move(struct call *c)
+enum api_outcome volume_move_post(struct call *c)
 {
 	const struct volume *v = volumes_find(c);
 	const char *trial = query_text(c, "try"), *why;
@@ -132,7 +132,7 @@ enum api_outcome volumes_move(struct call *c)
 	request.to = to;
 	if (data)
 		return project_move_answer(c, &request);
-	why = *trial ? volumes_refuse_move(c->turn->arena, c->turn->state, v, to) : NULL;
+	why = *trial ? move_targets_refuse_volume(c->turn->arena, c->turn->state, v, to) : NULL;
 	if (*trial)
 		return why ? fail(c, 409, "%s", why) : reply_to_move(c, v, to, 0);
 	from = volume_source(v);
@@ -140,7 +140,7 @@ enum api_outcome volumes_move(struct call *c)
 		return reply_to_move(c, v, to, 0);
 	if (from && strcmp(from->node_id, to->meta.id) == 0)
 		return cancel_move(c);
-	why = volumes_refuse_move(c->turn->arena, c->turn->state, v, to);
+	why = move_targets_refuse_volume(c->turn->arena, c->turn->state, v, to);
 	if (why)
 		return fail(c, 409, "%s", why);
 	if (v->move && !v->move->is_automatic)

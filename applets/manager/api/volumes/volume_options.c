@@ -1,8 +1,8 @@
 /* Implements volume_options.h. */
-#include "applets/manager/api/volume_options.h"
+#include "applets/manager/api/volumes/volume_options.h"
 #include <string.h>
 #include "applets/manager/placement/required_volumes.h"
-#include "applets/manager/volumes/facts/bound.h"
+#include "applets/manager/mounts/pinned.h"
 
 enum { SLOTS_COMPARED = 100 }; /* at a deploy: each may cost the evaluation of templates */
 
@@ -73,7 +73,7 @@ static const char *compare_mount(struct arena *a, const struct state *s, const s
 		    (t->node_id && strcmp(t->node_id, h->node_id) != 0) ||
 		    !state_node(s, h->node_id))
 			continue;
-		host = host ? host : bound_host(s, h);
+		host = host ? host : holder_hostname(s, h);
 		count++;
 	}
 	if (!host)
@@ -139,7 +139,7 @@ static const char *name_stranded(struct arena *a, const struct state *s,
 				"volume %s is on the disk of %.64s, not on the storage that "
 				"service %s asks for: save its data with 'swarmbox volume "
 				"export', and remove it on that host",
-				v->name, bound_host(s, h), service->spec.name);
+				v->name, holder_hostname(s, h), service->spec.name);
 	}
 	return NULL;
 }

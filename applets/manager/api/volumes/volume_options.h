@@ -5,8 +5,8 @@
  *
  * docs/reference/volumes.md has the rules that users see.
  */
-#ifndef SB_APPLETS_MANAGER_API_VOLUME_OPTIONS_H
-#define SB_APPLETS_MANAGER_API_VOLUME_OPTIONS_H
+#ifndef SB_APPLETS_MANAGER_API_VOLUMES_VOLUME_OPTIONS_H
+#define SB_APPLETS_MANAGER_API_VOLUMES_VOLUME_OPTIONS_H
 #include "applets/manager/state/state.h"
 
 /* For a deploy: returns a warning for each mount whose volume differs on some node. */

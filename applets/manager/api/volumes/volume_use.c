@@ -1,6 +1,6 @@
 /* Implements volume_use.h. The state does not store a volume's users: each question looks at all
  * services, so it compares texts before it evaluates a template. */
-#include "applets/manager/api/volume_use.h"
+#include "applets/manager/api/volumes/volume_use.h"
 #include <stdlib.h>
 #include <string.h>
 #include "base/timefmt.h"
@@ -13,8 +13,8 @@ static int may_mount(const struct task_spec *spec, const char *name)
 {
 	const struct container_spec *c = spec->container_spec;
 
-	if (kept_path(name))
-		return kept_has_folders(c);
+	if (persistent_path(name))
+		return persistent_has_folders(c);
 	for (uint32_t i = 0; c && i < c->mounts.count; i++) {
 		const char *source = LIST_AT(&c->mounts, struct mount, i)->source;
 		const char *template = source ? strstr(source, "{{") : NULL;
@@ -38,7 +38,7 @@ static int has_plain_mount(const struct task_spec *spec, const char *name)
 {
 	const struct container_spec *c = spec->container_spec;
 
-	for (uint32_t i = 0; c && !kept_path(name) && i < c->mounts.count; i++) {
+	for (uint32_t i = 0; c && !persistent_path(name) && i < c->mounts.count; i++) {
 		if (slice_is(slice_of(LIST_AT(&c->mounts, struct mount, i)->source), name))
 			return 1;
 	}
@@ -138,7 +138,7 @@ const char *volume_use_reason(struct arena *a, const struct state *s, const stru
 
 	if (t && t->status.err)
 		return t->status.err;
-	if (volume_home(v) && v->holders.count == 1 && !bound_is_lost(s, volume_home(v)) &&
+	if (volume_home(v) && v->holders.count == 1 && !holder_is_lost(s, volume_home(v)) &&
 	    !volume_lacks_files(v))
 		return NULL; /* the usual case, without loading the set */
 	return volume_use_ask(a, s, (struct set_event){ SET_WAIT, .volume = v->name }).wait;
@@ -168,7 +168,7 @@ struct task_status volume_use_status(struct arena *a, const struct state *s, con
 	if (!status.run || status.run->activity == ACTIVITY_UP || !task_is_active(t) ||
 	    in_place_is_stopped(t) || in_place_has_ended(t))
 		return status;
-	const struct list all = bound_volumes(a, s, t);
+	const struct list all = pinned_volumes(a, s, t);
 
 	for (uint32_t i = 0; i < all.count; i++) {
 		const struct volume *v = state_volume(s, LIST_AT(&all, struct mounted, i)->name);
@@ -209,7 +209,7 @@ const char *volume_use_state(struct arena *a, const struct state *s, const struc
 
 	for (uint32_t i = 0; i < v->holders.count; i++)
 		doomed += LIST_AT(&v->holders, struct volume_holder, i)->standing == HOLDER_DOOMED;
-	if (bound_question(a, s, v))
+	if (holder_question(a, s, v))
 		return "undecided";
 	if (v->move || (v->arrival && v->arrival->from && !v->import && !v->loss))
 		return "moving";
@@ -221,7 +221,7 @@ const char *volume_use_state(struct arena *a, const struct state *s, const struc
 		return "waiting";
 	if (volume_is_missing(volume_home(v)))
 		return "lost";
-	if (bound_writer(s, v, NULL) || has_running_user(s, v, users))
+	if (pinned_writer(s, v, NULL) || has_running_user(s, v, users))
 		return "in use";
 	return users->count ? "stopped" : "unused";
 }
@@ -230,7 +230,7 @@ const char *volume_use_host(const struct state *s, const struct volume *v, const
 {
 	const struct volume_holder *h = volume_holder(v, node_id);
 
-	return bound_host(s, h ? h : &(struct volume_holder){ .node_id = node_id });
+	return holder_hostname(s, h ? h : &(struct volume_holder){ .node_id = node_id });
 }
 
 /* Returns the members of v's set that have lost their data on the holder's node, v first. Returning
@@ -244,7 +244,7 @@ static const char *name_lost_members(struct arena *a, const struct state *s, con
 		const struct volume *other = state_volume(s, v->set.items[i]);
 		const struct volume_holder *left = volume_holder(other, h->node_id);
 
-		if (other != v && left && bound_has_lost(s, other, left))
+		if (other != v && left && holder_has_lost_writes(s, other, left))
 			names = arena_printf(a, "%s %s", names, volume_argument(a, other->name));
 	}
 	return names;
@@ -262,13 +262,13 @@ const char *volume_use_advise_removal(struct arena *a, const struct volume *v, c
 /* Returns where the data is that the loss has left behind, and what ends the warning. */
 static const char *tell_remains(struct arena *a, const struct state *s, const struct volume *v)
 {
-	const char *force = bound_writer(s, v, NULL) ? " --force" : "";
+	const char *force = pinned_writer(s, v, NULL) ? " --force" : "";
 
 	for (uint32_t i = 0; i < v->holders.count; i++) {
 		const struct volume_holder *h = LIST_AT(&v->holders, struct volume_holder, i);
-		const char *host = bound_host(s, h);
+		const char *host = holder_hostname(s, h);
 
-		if (volume_use_is_left(s, h) && bound_has_lost(s, v, h))
+		if (volume_use_is_left(s, h) && holder_has_lost_writes(s, v, h))
 			return arena_printf(
 				a,
 				"The old data on %s may have newer writes: return to it with "
@@ -292,7 +292,7 @@ static int is_loss_untold(const struct state *s, const struct volume *v)
 	for (uint32_t i = 0; i < v->holders.count; i++) {
 		const struct volume_holder *h = LIST_AT(&v->holders, struct volume_holder, i);
 
-		if (bound_has_lost(s, v, h) && bound_is_up(s, h->node_id))
+		if (holder_has_lost_writes(s, v, h) && node_query_is_up(s, h->node_id))
 			return 0;
 	}
 	return is_loss_by_import(v);
@@ -314,7 +314,7 @@ const char *volume_use_loss(struct arena *a, const struct state *s, const struct
 	const char *cause = arena_printf(a, "%s %s", v->loss->host ? v->loss->host : "its host",
 					 causes[v->loss->cause]);
 	const char *who = users.count ? volume_use_names(a, &users) : "the next task";
-	const char *where = home ? arena_printf(a, " on %s", bound_host(s, home)) : "";
+	const char *where = home ? arena_printf(a, " on %s", holder_hostname(s, home)) : "";
 	const char *from =
 		v->loss->cause == LOSS_FORGOTTEN ? "without that data" : "with an empty volume";
 	char when[TIME_TEXT_MAX];

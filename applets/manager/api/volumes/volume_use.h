@@ -2,9 +2,9 @@
  *
  * Results are in the arena `a`, or borrowed from the state.
  */
-#ifndef SB_APPLETS_MANAGER_API_VOLUME_USE_H
-#define SB_APPLETS_MANAGER_API_VOLUME_USE_H
-#include "applets/manager/volumes/facts/bound.h"
+#ifndef SB_APPLETS_MANAGER_API_VOLUMES_VOLUME_USE_H
+#define SB_APPLETS_MANAGER_API_VOLUMES_VOLUME_USE_H
+#include "applets/manager/mounts/pinned.h"
 #include "applets/manager/volumes/set_store.h"
 
 struct volume_user {

@@ -1,14 +1,14 @@
 /* GET /swarm/volumes. Implements the first part of volumes.h. Viewers of the web page may ask, so
  * no answer has a volume's options: they may contain a password. */
-#include "applets/manager/api/volumes.h"
+#include "applets/manager/api/volumes/volumes.h"
 #include <stdlib.h>
 #include <string.h>
-#include "applets/manager/api/volume_use.h"
-#include "applets/manager/api/backup_parts.h"
-#include "applets/manager/api/old_data.h"
-#include "applets/manager/api/placement.h"
+#include "applets/manager/api/volumes/volume_use.h"
+#include "applets/manager/api/backups/backup_parts.h"
+#include "applets/manager/api/volumes/old_data.h"
+#include "applets/manager/api/volumes/placement.h"
 #include "applets/manager/state/group.h"
-#include "applets/manager/volumes/facts/project_data.h"
+#include "applets/manager/mounts/project_data.h"
 
 const struct volume *volumes_find(struct call *c)
 {
@@ -77,7 +77,7 @@ static const struct volume_holder *sort_holders(struct call *c, const struct vol
 
 	for (uint32_t i = 0; i < v->holders.count; i++) {
 		all[i] = *LIST_AT(&v->holders, struct volume_holder, i);
-		all[i].host = bound_host(c->turn->state, &all[i]);
+		all[i].host = holder_hostname(c->turn->state, &all[i]);
 	}
 	qsort(all, v->holders.count, sizeof(*all), compare_holders);
 	return all;
@@ -106,10 +106,10 @@ static void write_holders(struct call *c, struct json_writer *w, const struct vo
 			json_put_i64(w, "Bytes", bytes);
 		if (h->err)
 			json_put_str(w, "Err", h->err);
-		if (h->spare_at) {
+		if (h->replaceable_at) {
 			char time[TIME_TEXT_MAX];
 
-			time_format(h->spare_at, time);
+			time_format(h->replaceable_at, time);
 			json_put_str(w, "SpareAt", time);
 		}
 		if (h->tracked.count) {
@@ -139,7 +139,7 @@ static void write_old_data(struct call *c, struct json_writer *w, const struct v
 
 		json_open_object(w);
 		json_printf(w, "'NodeID':%s,'Host':%s", old->holder->node_id,
-			    bound_host(s, old->holder));
+			    holder_hostname(s, old->holder));
 		if (old->path)
 			json_put_str(w, "Path", old->path);
 		if (old->bytes >= 0)
@@ -193,11 +193,11 @@ static void write_users(struct json_writer *w, const struct list *users)
 /* These tasks wait and move with the volume, although only their group or a neighbour mounts it. */
 static void write_group_tasks(struct call *c, struct json_writer *w, const struct volume *v)
 {
-	struct bound_tasks it = { .with_followers = 1 };
+	struct pinned_tasks it = { .with_followers = 1 };
 	const struct task *t;
 
 	json_put_array(w, "GroupTaskIDs");
-	while ((t = bound_next(c->turn->arena, c->turn->state, v->meta.id, &it))) {
+	while ((t = pinned_next(c->turn->arena, c->turn->state, v->meta.id, &it))) {
 		if (group_has_volume(&t->group_volumes, v->name))
 			json_write_str(w, t->meta.id);
 	}
@@ -214,14 +214,15 @@ static void write_moving_project(struct call *c, struct json_writer *w, const st
 
 static void write_volume_backup(struct call *c, struct json_writer *w, const struct volume *v)
 {
-	const struct offsite_plan *plan = records_plan(c->turn->state);
+	const struct offsite_plan *plan = repository_plan(c->turn->state);
 
 	if (!plan || !plan->is_on)
 		return;
 	if (!c->covered.count)
-		c->covered = cover_all(c->turn->arena, c->turn->state);
-	const struct covered *part = cover_find(&c->covered, RESTIC_VOLUME,
-						kept_path(v->name) ? kept_path(v->name) : v->name);
+		c->covered = coverage_all(c->turn->arena, c->turn->state);
+	const struct covered *part =
+		coverage_find(&c->covered, RESTIC_VOLUME,
+			      persistent_path(v->name) ? persistent_path(v->name) : v->name);
 
 	json_write_key(w, "Backup");
 	if (part)
@@ -236,7 +237,7 @@ static void write_volume(struct call *c, struct body *b, const struct volume *v,
 	const struct state *s = c->turn->state;
 	struct arena *a = c->turn->arena;
 	const struct volume_holder *home = volume_home(v);
-	const char *question = bound_question(a, s, v);
+	const char *question = holder_question(a, s, v);
 	const char *reason = users->count ? volume_use_reason(a, s, v) : NULL;
 	const char *by_hand = volume_use_by_hand(a, s, v), *loss = volume_use_loss(a, s, v);
 	struct volume shown = *v;
@@ -246,7 +247,8 @@ static void write_volume(struct call *c, struct body *b, const struct volume *v,
 	json_open_object(&more.w);
 	json_put_str(&more.w, "State", volume_use_state(a, s, v, users));
 	if (home)
-		json_printf(&more.w, "'NodeID':%s,'Host':%s", home->node_id, bound_host(s, home));
+		json_printf(&more.w, "'NodeID':%s,'Host':%s", home->node_id,
+			    holder_hostname(s, home));
 	write_users(&more.w, users);
 	write_group_tasks(c, &more.w, v);
 	write_holders(c, &more.w, v);
@@ -287,7 +289,7 @@ static int is_on_listed_node(const struct state *s, const struct volume *v, cons
 		const struct volume_holder *h = LIST_AT(&v->holders, struct volume_holder, i);
 
 		if (filters_exact(f, "node", h->node_id) ||
-		    filters_exact(f, "node", bound_host(s, h)))
+		    filters_exact(f, "node", holder_hostname(s, h)))
 			return 1;
 	}
 	return !filters_have(f, "node");

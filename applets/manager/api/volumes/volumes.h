@@ -1,6 +1,6 @@
 /* volumes.h - the handlers of /swarm/volumes. Pure. Only for the API.
  *
- * /volumes belongs to the engines (reach.h).
+ * /volumes belongs to the engines (engine_routing.h).
  *
  * A volume is a struct volume (model/volume.h), with these members added:
  *
@@ -18,8 +18,8 @@
  *
  * docs/reference/api.md says how requests name a volume.
  */
-#ifndef SB_APPLETS_MANAGER_API_VOLUMES_H
-#define SB_APPLETS_MANAGER_API_VOLUMES_H
+#ifndef SB_APPLETS_MANAGER_API_VOLUMES_VOLUMES_H
+#define SB_APPLETS_MANAGER_API_VOLUMES_VOLUMES_H
 #include "applets/manager/api/private.h"
 #include "applets/manager/volumes/set_store.h"
 
@@ -36,24 +36,24 @@ enum api_outcome volumes_inspect(struct call *c);
  * move has ended when the volume has neither Move nor Arrival; Err says why it has failed.
  * ?try=NODE gives the same refusals, and begins no move. A project's volume takes the project
  * along, with the answers of project_move.h. */
-enum api_outcome volumes_move(struct call *c);
+enum api_outcome volume_move_post(struct call *c);
 /* Return why that node can take nothing, and why v's set cannot move there; or NULL. In a. */
-const char *volumes_refuse_target(struct arena *a, const struct node *to);
-const char *volumes_refuse_move(struct arena *a, const struct state *s, const struct volume *v,
-				const struct node *to);
+const char *move_targets_refuse_node(struct arena *a, const struct node *to);
+const char *move_targets_refuse_volume(struct arena *a, const struct state *s,
+				       const struct volume *v, const struct node *to);
 /* POST /swarm/volumes/NAME/copy: copies the volume to its peer at once. The copy has ended when the
  * volume has no CopyWantedAt; Copy.Err says why it has failed. */
-enum api_outcome volumes_copy(struct call *c);
+enum api_outcome volume_move_copy_now(struct call *c);
 /* POST /swarm/volumes/NAME/forget -> {Text}: gives up the home's data, with ?node=HOST that host's,
  * with ?keep=HOST all others'. ?force=1: also under a running task. ?warnings=1 only clears Loss
  * and Err. */
-enum api_outcome volumes_forget(struct call *c);
+enum api_outcome volume_removal_forget(struct call *c);
 /* DELETE /swarm/volumes/NAME, with ?node=HOST only on that host. The holders vanish, or get an Err.
  * ?spare=HOST,HOST: on all but these hosts, none of which may be the home.
  * ?force=1: also on hosts that are down, and data that no other data has superseded.
  * ?prune=1, with ?node: only if nothing goes with it that a prune spares (old_data.h).
  * 423: a task that uses the data is still stopping, so the client should try again. */
-enum api_outcome volumes_remove(struct call *c);
+enum api_outcome volume_removal_delete(struct call *c);
 
 /* Returns the volume that c->ref names; NULL after replying with an error. */
 const struct volume *volumes_find(struct call *c);

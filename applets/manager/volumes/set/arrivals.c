@@ -5,7 +5,7 @@
 void arrivals_hand_over(struct set_step *x, const char *folder, struct volume_copy copy)
 {
 	const char *from = members_home_id(x->set);
-	const int cause = bound_is_up(x->state, from) ? LOSS_VANISHED : LOSS_FAILOVER;
+	const int cause = node_query_is_up(x->state, from) ? LOSS_VANISHED : LOSS_FAILOVER;
 
 	SET_ASSERT(x, copy.peer && (copy.is_final || members_are_lost(x)));
 	for (uint32_t i = 0; i < x->set->count; i++) {
@@ -21,7 +21,7 @@ void arrivals_hand_over(struct set_step *x, const char *folder, struct volume_co
 	members_begin_generation(x, NULL);
 	members_note_failure(x, NULL);
 	effects_log(x->event->turn->fx, LOG_INFO, "volume %s moves to %s", x->set->members[0]->name,
-		    bound_node_name(x->state, copy.peer));
+		    node_query_name(x->state, copy.peer));
 }
 
 /* Returns 1 if v's arrival lacks the last writes, as in a failover. */
@@ -40,7 +40,7 @@ static void finish_arrival(struct set_step *x, struct volume *v)
 	if (volume_unpacks_import(v) || is_loss_of_arrival(v))
 		members_note_replaced(v);
 	if (volume_unpacks_import(v)) /* no failover may undo it */
-		copies_begin_line(x, v, v->generation);
+		replication_begin_line(x, v, v->generation);
 	else if (is_loss_of_arrival(v) && !v->former) /* a copy that still counts is older */
 		v->line = v->generation; /* earlier copies may have the lost writes */
 	operation_end(x, v);
@@ -83,7 +83,8 @@ static const struct volume_holder *find_lost_writes(const struct set_step *x,
 		if (h->standing != HOLDER_LEFT || h->err || !state_node(x->state, h->node_id))
 			continue;
 		if (slice_is(slice_of(v->arrival->from), h->node_id) ||
-		    (bound_has_lost(x->state, v, h) && !bound_is_up(x->state, h->node_id)))
+		    (holder_has_lost_writes(x->state, v, h) &&
+		     !node_query_is_up(x->state, h->node_id)))
 			return h;
 	}
 	return NULL;
@@ -95,14 +96,14 @@ static void end_import(struct set_step *x, struct volume *v)
 	struct volume_set *set = x->set;
 
 	if (set->lost_at || v->arrival->from)
-		copies_displace(x, v);
+		replication_displace(x, v);
 	v->is_released &= !set->task_count;
 	const struct volume_holder *lost = find_lost_writes(x, v);
 
 	v->loss = lost ? arena_new(x->arena, sizeof(*v->loss)) : NULL;
 	if (lost) /* an import is a failover without a copy: see volume_use_loss */
 		*v->loss = (struct volume_loss){ LOSS_FAILOVER, x->wall_ns,
-						 bound_host(x->state, lost), 0 };
+						 holder_hostname(x->state, lost), 0 };
 }
 
 /* Returns 1 for a failover to a copy from before the former home's generation. That node may have
@@ -135,7 +136,7 @@ static void end_arrivals(struct set_step *x)
 		finish_arrival(x, v);
 	}
 	set->lost_at = 0;
-	copies_outdate(set);
+	replication_outdate(set);
 	members_note_failure(x, NULL);
 }
 
@@ -157,9 +158,9 @@ static void undo_arrivals(struct set_step *x, const char *from, const char *why)
 	}
 	members_begin_generation(x, NULL);
 	members_note_failure(x, arena_printf(x->arena, "the move to %s is undone: %s",
-					     bound_node_name(x->state, target), why));
+					     node_query_name(x->state, target), why));
 	/* The node's own warning tells of that, and ends when it returns. */
-	if (is_failover && state_node(x->state, target) && !bound_is_up(x->state, target))
+	if (is_failover && state_node(x->state, target) && !node_query_is_up(x->state, target))
 		members_note_failure(x, NULL);
 }
 
@@ -231,7 +232,7 @@ static const char *find_hindrance(const struct set_step *x, const struct volume 
  * To empty it after their end would displace their writes. */
 static int is_emptying_too_late(const struct set_step *x, const struct volume *v)
 {
-	return !v->arrival->folder && !bound_has_task(x->arena, x->state, v) &&
+	return !v->arrival->folder && !pinned_has_task(x->arena, x->state, v) &&
 	       members_own_user(x, v, members_home_id(x->set));
 }
 

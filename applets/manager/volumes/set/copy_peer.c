@@ -1,10 +1,10 @@
-/* Implements peers.h. */
-#include "applets/manager/volumes/facts/peers.h"
+/* Implements copy_peer.h. */
+#include "applets/manager/volumes/set/copy_peer.h"
 #include <string.h>
 #include "applets/manager/state/revisions.h"
-#include "applets/manager/volumes/facts/bound.h"
-#include "applets/manager/volumes/facts/project_data.h"
-#include "applets/lib/model/affinity.h"
+#include "applets/manager/mounts/pinned.h"
+#include "applets/manager/mounts/project_data.h"
+#include "applets/lib/model/affinity_label.h"
 #include "applets/lib/model/settings.h"
 
 /* The other copied sets of a project that have the same home. */
@@ -18,7 +18,7 @@ struct kin {
 /* Returns NULL for a service that is placed as in Docker. */
 static const char *project_of(const struct service *s)
 {
-	return s && affinity_is_set(&s->spec) ? revisions_stack_of(s) : NULL;
+	return s && affinity_label_is_set(&s->spec) ? revisions_stack_of(s) : NULL;
 }
 
 static int is_of_kin(const struct state *s, const struct service *other,
@@ -39,7 +39,7 @@ static int is_of_kin(const struct state *s, const struct service *other,
 static void add_to_kin(struct pass *turn, struct kin *k, const struct task *t,
 		       const struct node *home)
 {
-	const struct list all = bound_volumes(turn->arena, turn->state, t);
+	const struct list all = pinned_volumes(turn->arena, turn->state, t);
 	const struct volume *v =
 		all.count ? state_volume(turn->state, LIST_AT(&all, struct mounted, 0)->name) :
 			    NULL;
@@ -86,14 +86,14 @@ static struct kin find_kin(struct pass *turn, const struct node *home,
 	return k;
 }
 
-int peers_must_wait(struct pass *turn, const struct node *home, const struct task *const *tasks,
-		    uint32_t count)
+int copy_peer_must_wait(struct pass *turn, const struct node *home, const struct task *const *tasks,
+			uint32_t count)
 {
 	return find_kin(turn, home, tasks, count).has_changed;
 }
 
-int peers_need_another(const struct pass *turn, const struct task_spec *spec, int64_t wait_ns,
-		       const struct volume_copy *copy, int64_t *wake_ns)
+int copy_peer_must_change(const struct pass *turn, const struct task_spec *spec, int64_t wait_ns,
+			  const struct volume_copy *copy, int64_t *wake_ns)
 {
 	const struct node *n = state_node(turn->state, copy->peer);
 
@@ -101,7 +101,7 @@ int peers_need_another(const struct pass *turn, const struct task_spec *spec, in
 		return 1;
 	const int64_t until = time_after(n->meta.updated_at, wait_ns);
 
-	if (!bound_fits(turn->state, spec, n) || !n->description.transfer_port)
+	if (!node_query_fits(turn->state, spec, n) || !n->description.transfer_port)
 		return 1;
 	if (n->status.state != NODE_DOWN)
 		return n->spec.availability == AVAILABILITY_DRAIN;
@@ -115,7 +115,7 @@ static int may_be_peer(const struct placing *all, const struct candidate *c,
 		       const struct task *const *tasks, uint32_t count)
 {
 	return c && c->unfit == FILTER_NONE && c->node->description.transfer_port &&
-	       bound_all_fit(all->turn->state, tasks, count, c->node);
+	       pinned_all_fit(all->turn->state, tasks, count, c->node);
 }
 
 /* Room for the task counts most; then that the project could fail over whole. */
@@ -125,11 +125,11 @@ static int rate_peer(const struct placing *all, const struct candidate *c, const
 
 	return (int)c->filter * PER_FILTER +
 	       (strings_have(&k->peers, c->node->meta.id) ? HAS_KIN : 0) +
-	       (bound_all_fit(all->turn->state, k->tasks, k->count, c->node) ? FITS_KIN : 0);
+	       (pinned_all_fit(all->turn->state, k->tasks, k->count, c->node) ? FITS_KIN : 0);
 }
 
-void peers_choose(struct placing *all, const struct node *home, const struct task *const *tasks,
-		  uint32_t count, struct volume_copy *copy)
+void copy_peer_choose(struct placing *all, const struct node *home, const struct task *const *tasks,
+		      uint32_t count, struct volume_copy *copy)
 {
 	struct candidate *old = placing_find(all, copy->peer), *best = NULL;
 	const struct kin k = find_kin(all->turn, home, tasks, count);

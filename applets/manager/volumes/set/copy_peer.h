@@ -1,18 +1,18 @@
-/* peers.h - which node should keep a copy. Pure. */
-#ifndef SB_APPLETS_MANAGER_VOLUMES_FACTS_PEERS_H
-#define SB_APPLETS_MANAGER_VOLUMES_FACTS_PEERS_H
+/* copy_peer.h - which node should keep a copy. Pure. */
+#ifndef SB_APPLETS_MANAGER_VOLUMES_SET_COPY_PEER_H
+#define SB_APPLETS_MANAGER_VOLUMES_SET_COPY_PEER_H
 #include "applets/manager/placement/placing.h"
 
 /* Returns 1 if the copy needs another peer. A peer that is down has wait_ns to return; until then,
  * *wake_ns gets the end of that time. */
-int peers_need_another(const struct pass *turn, const struct task_spec *spec, int64_t wait_ns,
-		       const struct volume_copy *copy, int64_t *wake_ns);
+int copy_peer_must_change(const struct pass *turn, const struct task_spec *spec, int64_t wait_ns,
+			  const struct volume_copy *copy, int64_t *wake_ns);
 /* Returns 1 if another set of the tasks' project may have got its peer in this pass. The next pass
  * can then choose the same. */
-int peers_must_wait(struct pass *turn, const struct node *home, const struct task *const *tasks,
-		    uint32_t count);
+int copy_peer_must_wait(struct pass *turn, const struct node *home, const struct task *const *tasks,
+			uint32_t count);
 /* Chooses a peer among the rated nodes, or says in copy->err why no node fits. The constraints of
  * the tasks count, too. The sets of one project and one home prefer the same peer. */
-void peers_choose(struct placing *all, const struct node *home, const struct task *const *tasks,
-		  uint32_t count, struct volume_copy *copy);
+void copy_peer_choose(struct placing *all, const struct node *home, const struct task *const *tasks,
+		      uint32_t count, struct volume_copy *copy);
 #endif

@@ -2,16 +2,16 @@
  * part of private.h. The copies stay as they are meanwhile: they may be all that remains. */
 #include "applets/manager/volumes/set/failover.h"
 #include "applets/manager/state/group.h"
-#include "applets/manager/volumes/facts/users.h"
+#include "applets/manager/mounts/mount_users.h"
 #include "applets/manager/volumes/set/private.h"
 
 static int is_in_copy(const struct set_step *x, const struct volume *v, const struct failover *f)
 {
-	const struct volume_copy *own = bound_whole_copy(x->state, v, x->set->copy);
+	const struct volume_copy *own = whole_copy_find(x->state, v, x->set->copy);
 
 	return own && strcmp(own->peer, f->copy->peer) == 0 &&
-	       strcmp(copies_folder(x->set, v, own), copies_folder(x->set, f->covered, f->copy)) ==
-		       0;
+	       strcmp(replication_folder(x->set, v, own),
+		      replication_folder(x->set, f->covered, f->copy)) == 0;
 }
 
 /* The home's last list may be older than a task's first write, so each task there counts. */
@@ -27,15 +27,15 @@ static const char *find_peer_obstacle(const struct set_step *x, const struct nod
 	/* The home can always unpack its own copy. A move follows if the tasks cannot run there. */
 	const int is_home = peer == members_home(x) && peer->status.state == NODE_READY;
 
-	if (!is_home && !bound_is_open(peer))
+	if (!is_home && !node_query_is_open(peer))
 		return "takes no tasks";
 	if (!is_home && !members_fit(x, peer))
 		return "fails the constraints";
 	for (uint32_t i = 0; i < x->set->count; i++) {
 		const struct volume *v = x->set->members[i];
 
-		if (bound_is_lost(x->state, volume_home(v)) &&
-		    bound_writer(x->state, v, peer->meta.id))
+		if (holder_is_lost(x->state, volume_home(v)) &&
+		    pinned_writer(x->state, v, peer->meta.id))
 			return "still runs a task on a volume of that name";
 	}
 	return NULL;
@@ -50,7 +50,7 @@ const char *failover_judge_age(const struct set_policy *policy, const struct vol
 		return lost_at - copy->copied_at > policy->age_max_ns ?
 			       "the copy is older than " COPY_AGE_LABEL :
 			       NULL;
-	return policy->every_ns && bound_is_copy_old(copy, policy->every_ns, lost_at) ?
+	return policy->every_ns && whole_copy_is_old(copy, policy->every_ns, lost_at) ?
 		       "the copy was already old by then" :
 		       NULL;
 }
@@ -59,7 +59,7 @@ static const char *find_obstacle(const struct set_step *x, struct failover *f)
 {
 	const struct set_policy *policy = &x->set->policy;
 	const struct node *home = members_home(x), *peer = state_node(x->state, f->copy->peer);
-	const char *host = bound_node_name(x->state, f->copy->peer);
+	const char *host = node_query_name(x->state, f->copy->peer);
 	int64_t lost_at = x->set->lost_at;
 	char wait[TIME_TEXT_MAX];
 
@@ -86,8 +86,8 @@ struct failover failover_plan(const struct set_step *x)
 	struct failover f = { .obstacle = "no copy exists" };
 
 	for (uint32_t i = 0; i < set->count && !f.copy; i++) {
-		if (bound_is_lost(x->state, volume_home(set->members[i])))
-			f.copy = bound_whole_copy(x->state, set->members[i], set->copy);
+		if (holder_is_lost(x->state, volume_home(set->members[i])))
+			f.copy = whole_copy_find(x->state, set->members[i], set->copy);
 		f.covered = f.copy ? set->members[i] : NULL;
 	}
 	if (!f.copy)
@@ -95,7 +95,7 @@ struct failover failover_plan(const struct set_step *x)
 	for (uint32_t i = 0; i < set->count && !f.lacking; i++) {
 		const struct volume *v = set->members[i];
 
-		if (bound_is_lost(x->state, volume_home(v)) && !is_in_copy(x, v, &f) &&
+		if (holder_is_lost(x->state, volume_home(v)) && !is_in_copy(x, v, &f) &&
 		    may_have_data(x, v))
 			f.lacking = v;
 	}
@@ -114,7 +114,7 @@ static void fail_over(struct set_step *x, const struct failover *f)
 	SET_ASSERT(x, !f->obstacle && !f->lacking);
 	for (uint32_t i = 0; i < all.count; i++) {
 		struct volume *v = all.members[i];
-		const int is_intact = !bound_is_lost(x->state, volume_home(v));
+		const int is_intact = !holder_is_lost(x->state, volume_home(v));
 
 		if (!is_intact && is_in_copy(x, v, f))
 			continue;
@@ -124,7 +124,7 @@ static void fail_over(struct set_step *x, const struct failover *f)
 		if (!is_intact) /* it was empty, and begins again beside the others */
 			volume_home(v)->standing = HOLDER_LEFT;
 	}
-	arrivals_hand_over(x, copies_folder(set, f->covered, f->copy), *f->copy);
+	arrivals_hand_over(x, replication_folder(set, f->covered, f->copy), *f->copy);
 	if (has_intact && home && home->spec.availability != AVAILABILITY_DRAIN)
 		operation_move(x, x->old_home, 0);
 }
@@ -143,7 +143,7 @@ void failover_run(struct set_step *x)
 {
 	struct volume_set *set = x->set;
 	const struct node *home = members_home(x);
-	const int is_up = bound_is_up(x->state, members_home_id(set));
+	const int is_up = node_query_is_up(x->state, members_home_id(set));
 
 	if (!set->lost_at)
 		set->lost_at = is_up || !home ? x->wall_ns : home->meta.updated_at;
@@ -171,13 +171,13 @@ static int64_t end_of_patience(const struct state *s, const struct task *t, cons
 {
 	const int64_t wait_ns =
 		settings_of_service(&state_service(s, t->service_id)->spec).volume_wait_ns;
-	const int fits = home && bound_fits(s, &t->spec, home);
+	const int fits = home && node_query_fits(s, &t->spec, home);
 
-	if (t->status.state >= TASK_ASSIGNED || (fits && bound_is_open(home)))
+	if (t->status.state >= TASK_ASSIGNED || (fits && node_query_is_open(home)))
 		return 0;
 	if (wait_ns >= 0)
 		return time_after(t->meta.created_at, wait_ns);
-	if (kept_has_folders(t->spec.container_spec))
+	if (persistent_has_folders(t->spec.container_spec))
 		return 0;
 	if (!fits)
 		return t->meta.created_at;
@@ -189,14 +189,14 @@ static int64_t end_of_patience(const struct state *s, const struct task *t, cons
 /* Returns 0 for the volume of a removed service, which the rest of its group has yet to drop. */
 static int is_mounted(const struct set_step *x, const struct volume *v)
 {
-	struct bound_tasks it = { 0 };
+	struct pinned_tasks it = { 0 };
 	const struct task *t;
 
-	while ((t = bound_next(x->arena, x->state, v->meta.id, &it))) {
+	while ((t = pinned_next(x->arena, x->state, v->meta.id, &it))) {
 		if (!group_has_volume(&t->group_volumes, v->name))
 			return 1;
 	}
-	return users_find(x->event->turn, v->name) != NULL;
+	return mount_users_find(x->event->turn, v->name) != NULL;
 }
 
 /* A copy is better than an empty volume. Without one, the swarm's setting alone gives up copied
@@ -206,7 +206,7 @@ void failover_end_waiting(struct set_step *x)
 	struct volume_set *set = x->set;
 	const struct volume_set all = *set;
 	const int is_lost = members_are_lost(x);
-	const int is_missing = is_lost && bound_is_up(x->state, members_home_id(set));
+	const int is_missing = is_lost && node_query_is_up(x->state, members_home_id(set));
 	const struct node *home = is_missing ? NULL : members_home(x);
 	int64_t last = 0, since = INT64_MAX;
 
@@ -237,11 +237,11 @@ void failover_end_waiting(struct set_step *x)
 		struct volume *v = all.members[i];
 
 		if ((is_missing && !volume_is_missing(volume_home(v))) ||
-		    bound_whole_copy(x->state, v, NULL) || !is_mounted(x, v))
+		    whole_copy_find(x->state, v, NULL) || !is_mounted(x, v))
 			continue;
 		members_note_loss(x, v, LOSS_WAITED, 0);
 		v->needs_files = 0;
-		copies_drop(x, v);
+		replication_drop(x, v);
 		x->set = set;
 		volume_home(v)->standing = HOLDER_LEFT;
 	}

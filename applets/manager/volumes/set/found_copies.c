@@ -9,7 +9,7 @@
 
 #define UNNEEDED_NS VOLUME_LOSS_NS /* a copy waits so long for its service to be deployed again */
 
-void found_note(struct set_step *x, struct volume *v)
+void found_copies_note(struct set_step *x, struct volume *v)
 {
 	struct volume_find *all = arena_array(x->arena, v->finds.count + 1, sizeof(*all));
 	uint32_t count = 0;
@@ -47,7 +47,7 @@ static int is_newest_data(const struct set_step *x, const struct volume *v,
 	const struct node *n = home ? state_node(x->state, home->node_id) : NULL;
 
 	if ((n && n->status.state != NODE_DOWN && n->counted_era != x->event->era) ||
-	    volume_is_shared(v) || bound_is_used_on_each_node(x->state, v))
+	    volume_is_shared(v) || pinned_is_used_on_each_node(x->state, v))
 		return 0;
 	for (uint32_t i = 0; i < v->holders.count; i++) {
 		if (all[i].generation >= find->generation)
@@ -63,7 +63,7 @@ static void take_as_copy(struct set_step *x, struct volume *v, const struct volu
 	const int is_on_home = volume_home(v) == volume_holder(v, find->node_id);
 
 	operation_detach(x, v);
-	copies_retire(x);
+	replication_retire(x);
 	v->former = is_on_home ? v->former : NULL;
 	x->set->copy = arena_new(x->arena, sizeof(*x->set->copy));
 	*x->set->copy = (struct volume_copy){ find->generation, find->node_id, find->copied_at,
@@ -111,14 +111,14 @@ static int is_better_copy(const struct set_step *x, const struct volume *v,
 	       find->copied_at > known->copied_at;
 }
 
-void found_judge(struct set_step *x, struct volume *v)
+void found_copies_judge(struct set_step *x, struct volume *v)
 {
 	if (!v->finds.count || x->event->awaited)
 		return;
 	const struct volume_find *best = find_newest_copy(x->state, v, NULL);
 
 	if (best && is_newest_data(x, v, best)) {
-		if (!v->is_released || bound_has_task(x->arena, x->state, v))
+		if (!v->is_released || pinned_has_task(x->arena, x->state, v))
 			miss_source_of_copy(x, v, best);
 		else if (!members_is_due(x, time_after(best->found_at, UNNEEDED_NS)))
 			return;

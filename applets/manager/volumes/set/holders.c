@@ -1,9 +1,9 @@
 /* Which hosts have data of a volume's name. Implements the holders part of private.h. */
 #include "applets/manager/placement/required_volumes.h"
 #include "applets/manager/state/group.h"
-#include "applets/manager/volumes/facts/origins.h"
-#include "applets/manager/volumes/facts/users.h"
-#include "applets/manager/volumes/facts/vanished.h"
+#include "applets/manager/mounts/folder_origin.h"
+#include "applets/manager/mounts/mount_users.h"
+#include "applets/manager/mounts/vanished.h"
 #include "applets/manager/volumes/set/private.h"
 
 /* ---- a node's list ---- */
@@ -15,7 +15,7 @@ static int is_counted_on(struct pass *turn, const struct volume *v, const struct
 	       (v->arrival && slice_is(slice_of(v->arrival->from), h->node_id)) ||
 	       (!volume_home(v) &&
 		((h->standing == HOLDER_UNSORTED && h->generation && !v->is_released) ||
-		 bound_is_awaited(turn->arena, turn->state, v, h)));
+		 holder_is_awaited(turn->arena, turn->state, v, h)));
 }
 
 static void take_holding(const struct volume *v, struct volume_holder *h,
@@ -75,10 +75,11 @@ static int judge_holding(const struct volume *v, const struct set_event *e, stru
 	const int may_begin_anew = v->is_released && !h->err && !is_off_disk;
 	const struct session_holding *in = find_mounted(e->holding);
 	const struct volume_mark found = volume_mark_of_holding(in);
-	const int counts = is_counted_on(turn, v, h), is_folder = kept_path(v->name) != NULL;
+	const int counts = is_counted_on(turn, v, h), is_folder = persistent_path(v->name) != NULL;
 	const int may_have_vanished = is_folder && !is_off_disk;
 	int descends = lineage_descends(found, volume_mark(v, h)) ||
-		       (v->arrival && found.generation >= v->generation) || kept_is_tie(v->name);
+		       (v->arrival && found.generation >= v->generation) ||
+		       persistent_is_tie(v->name);
 
 	if (counts && holders_lacks_file(h) && found.identity != LINEAGE_NO_FOLDER)
 		return 1;
@@ -92,7 +93,7 @@ static int judge_holding(const struct volume *v, const struct set_event *e, stru
 	descends |= is_folder && in && (may_begin_anew || in->is_refilled) &&
 		    found.identity != h->identity;
 	if (counts && may_begin_anew &&
-	    !(is_folder && bound_is_awaited(turn->arena, turn->state, v, h)) && !v->arrival &&
+	    !(is_folder && holder_is_awaited(turn->arena, turn->state, v, h)) && !v->arrival &&
 	    !found.generation && (!descends || (!in && h->is_seen)))
 		return 0; /* the user wants to start afresh */
 	if (counts && !descends) {
@@ -115,13 +116,13 @@ static int judge_holding(const struct volume *v, const struct set_event *e, stru
 		h->device = state_level(turn->state) >= VOLUME_DEVICE_LEVEL ? in->device : NULL;
 		if (state_level(turn->state) >= VOLUME_FILE_LEVEL) {
 			h->is_special = in->is_special;
-			h->spare_at = in->spare_at;
+			h->replaceable_at = in->replaceable_at;
 		}
 		return 1;
 	}
 	/* A task that is on its way creates the volume. */
 	const int stays = h->standing == HOLDER_HOME ||
-			  (!h->is_seen && bound_writer(turn->state, v, h->node_id));
+			  (!h->is_seen && pinned_writer(turn->state, v, h->node_id));
 
 	*h = (struct volume_holder){ h->node_id, h->host, .standing = h->standing };
 	return stays;
@@ -150,7 +151,7 @@ static int has_user(const struct state *s, const struct volume *v)
 /* The home has no data that anybody wants, so its copy and its move end with it. */
 static void drop_home(struct set_step *x, struct volume *v)
 {
-	copies_drop(x, v);
+	replication_drop(x, v);
 	operation_end_move(x);
 	members_drop_holder(v, volume_home(v));
 }
@@ -163,7 +164,7 @@ static void follow_line(struct set_step *x, struct volume *v, const struct volum
 	const uint64_t line = !now->line && is_unknown ? now->generation : now->line;
 
 	if (line > v->line && now->generation <= v->generation && !v->arrival)
-		copies_begin_line(x, v, line);
+		replication_begin_line(x, v, line);
 }
 
 void holders_report(struct set_step *x, struct volume *v)
@@ -182,13 +183,13 @@ void holders_report(struct set_step *x, struct volume *v)
 			x->set->lost_at = x->wall_ns;
 		if ((has_advanced || h.generation > v->generation) && has_user(x->state, v))
 			v->is_released = 0; /* the data has changed for a service that exists */
-		if (kept_path(v->name) && is_home && h.generation < old->generation)
+		if (persistent_path(v->name) && is_home && h.generation < old->generation)
 			members_begin_generation(x, v); /* the new folder must repeat no mark */
 		if (is_home && !v->arrival && old->files == TIE_FILLED && h.files == TIE_BARE)
 			v->needs_files = 0; /* the disk is there: the user has emptied the path */
 		if (is_home)
 			follow_line(x, v, &h);
-		h.host = bound_host(x->state, &h);
+		h.host = holder_hostname(x->state, &h);
 		*members_holder(x, v, h.node_id) = h;
 	} else if (is_home) {
 		v->loss = h.generation ? NULL : v->loss; /* no task has seen it yet */
@@ -209,14 +210,14 @@ static int is_heir_of(const struct state *s, const struct volume *v,
 	if (!is || !heir->is_seen || heir->standing != HOLDER_UNSORTED || old == heir ||
 	    (heir->generation == old->generation && heir->step < old->step))
 		return 0;
-	if (kept_path(v->name) && !heir->generation) /* a new data directory has no marks */
-		return heir->identity == old->identity && !bound_is_up(s, old->node_id) &&
-		       slice_is(slice_of(old->host), bound_host(s, heir));
+	if (persistent_path(v->name) && !heir->generation) /* a new data directory has no marks */
+		return heir->identity == old->identity && !node_query_is_up(s, old->node_id) &&
+		       slice_is(slice_of(old->host), holder_hostname(s, heir));
 	if (old->standing == HOLDER_HOME && heir->generation && heir->generation == v->generation)
 		return 1;
 	return heir->generation == old->generation && old->host &&
-	       slice_is(slice_of(bound_host(s, heir)), old->host) &&
-	       (!was || bound_has_rejoined(was, is));
+	       slice_is(slice_of(holder_hostname(s, heir)), old->host) &&
+	       (!was || node_query_has_rejoined(was, is));
 }
 
 /* Returns 1 if the holder should go: another has taken its place, or its node has left. Data that
@@ -227,7 +228,7 @@ static int pass_on_holder(struct set_step *x, struct volume *v, const struct vol
 	struct volume_holder *all = v->holders.items;
 	int knows_any = 0;
 
-	if (!bound_is_lost(s, old))
+	if (!holder_is_lost(s, old))
 		return 0;
 	for (struct volume_holder *h = all; h < all + v->holders.count; h++) {
 		if (is_heir_of(s, v, old, h)) {
@@ -238,10 +239,10 @@ static int pass_on_holder(struct set_step *x, struct volume *v, const struct vol
 		}
 		knows_any |= h->standing == HOLDER_HOME || state_node(s, h->node_id);
 	}
-	if (bound_is_awaited(x->arena, s, v, old))
+	if (holder_is_awaited(x->arena, s, v, old))
 		return 0;
 	if (!knows_any && old->standing < HOLDER_LEFT &&
-	    (required_volumes_is_needed(x->arena, s, v) || users_strand(x->event->turn, v)))
+	    (required_volumes_is_needed(x->arena, s, v) || mount_users_strand(x->event->turn, v)))
 		return 0; /* else its tasks would get an empty one */
 	return !state_node(s, old->node_id) && old->standing != HOLDER_HOME &&
 	       (old->standing != HOLDER_LEFT || !(knows_any || v->loss));
@@ -257,7 +258,7 @@ static int is_only_promised(const struct state *s, const struct volume *v)
 	     t = state_tasks_next(&it)) {
 		if (group_has_volume(&t->group_volumes, v->name))
 			is_of_group = 1;
-		else if (bound_has_started(t))
+		else if (pinned_has_started(t))
 			return 0;
 	}
 	return is_of_group && v->is_released && !v->loss;
@@ -279,10 +280,10 @@ static int is_home_void(const struct set_step *x, const struct volume *v)
 	    home->err || v->arrival || v->import ||
 	    ((v->former || (set->copy && set->copy->copied_at)) && !v->is_released) ||
 	    n->status.state != NODE_READY || n->counted_era != x->event->era ||
-	    bound_writer(x->state, v, n->meta.id))
+	    pinned_writer(x->state, v, n->meta.id))
 		return 0;
-	if (kept_path(v->name) || volume_name_is_anonymous(v->name))
-		return origins_is_mistaken(x->event->turn, v, cannot_move);
+	if (persistent_path(v->name) || volume_name_is_anonymous(v->name))
+		return folder_origin_is_mistaken(x->event->turn, v, cannot_move);
 	/* A move has stopped the group, which would else choose the same home again. */
 	if (cannot_move || (set->operation.kind != OPERATION_MOVE && is_only_promised(x->state, v)))
 		return 1;
@@ -290,7 +291,7 @@ static int is_home_void(const struct set_step *x, const struct volume *v)
 		has_other_data |= all[i].standing == HOLDER_OWN && !all[i].is_empty;
 	for (const struct task *t = state_volume_tasks(x->state, v->meta.id, &it);
 	     t && has_other_data; t = state_tasks_next(&it))
-		has_other_data = !bound_has_started(t) || strcmp(t->node_id, n->meta.id) != 0;
+		has_other_data = !pinned_has_started(t) || strcmp(t->node_id, n->meta.id) != 0;
 	return has_other_data && !v->loss;
 }
 
@@ -303,7 +304,7 @@ void holders_check(struct set_step *x, struct volume *v)
 			h->standing == HOLDER_DOOMED && r && strcmp(r->ticket, v->meta.id) == 0;
 
 		if (slice_is(slice_of(h->host), h->node_id)) /* its list came with its first name */
-			h->host = bound_host(x->state, h);
+			h->host = holder_hostname(x->state, h);
 		if (has_tried && r->causes) {
 			h->standing = HOLDER_LEFT;
 			h->err = arena_str(x->arena, slice_of(r->err));
@@ -323,7 +324,7 @@ void holders_check(struct set_step *x, struct volume *v)
 	/* Each CI job on a host deletes its checkout, and the next one brings the files again. */
 	const int is_left_checkout = vanished_is_holder(volume_home(v)) && !x->set->copy &&
 				     !v->former && x->set->operation.kind == OPERATION_NONE &&
-				     origins_is_superseded(x->state, v);
+				     folder_origin_is_superseded(x->state, v);
 
 	if (is_left_checkout || is_home_void(x, v))
 		drop_home(x, v);

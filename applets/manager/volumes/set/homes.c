@@ -1,9 +1,9 @@
 /* Decides whose data counts for one volume. Implements the homes part of private.h. */
 #include "applets/manager/state/group.h"
-#include "applets/manager/volumes/facts/origins.h"
-#include "applets/manager/volumes/facts/successor.h"
-#include "applets/manager/volumes/facts/users.h"
-#include "applets/manager/volumes/facts/data_writers.h"
+#include "applets/manager/mounts/folder_origin.h"
+#include "applets/manager/volumes/after_forget.h"
+#include "applets/manager/mounts/mount_users.h"
+#include "applets/manager/mounts/data_writers.h"
 #include "applets/manager/volumes/set/private.h"
 
 /* After a deploy, a node has so long to report that the user had removed the volume. */
@@ -21,7 +21,7 @@ static void note_own_data(struct set_step *x, struct volume *v)
 
 		if (h && (h->standing == HOLDER_UNSORTED || (h->standing == HOLDER_LEFT && runs)) &&
 		    state_service(x->state, t->service_id) &&
-		    !bound_to(x->arena, x->state, t, v->meta.id)) {
+		    !pinned_to(x->arena, x->state, t, v->meta.id)) {
 			members_accept(h);
 			h->standing = HOLDER_OWN;
 		}
@@ -47,7 +47,7 @@ static void follow_marks(struct set_step *x, struct volume *v)
 		    all[i].generation < newest->generation && is_behind)
 			all[i].standing = HOLDER_LEFT;
 	}
-	if (!v->generation && bound_is_in_use(x->state, v))
+	if (!v->generation && pinned_is_in_use(x->state, v))
 		return; /* that task may yet make another node the home */
 	if (newest != home && v->generation)
 		effects_log(x->event->turn->fx, LOG_WARNING,
@@ -57,7 +57,7 @@ static void follow_marks(struct set_step *x, struct volume *v)
 	v->generation = v->since = newest->generation;
 	/* Without a line in the mark, an import may have begun that generation. */
 	v->line = newest->line ? newest->line : newest->generation;
-	copies_drop(x, v);
+	replication_drop(x, v);
 	operation_abandon(x, v);
 	members_set_home(x, v, newest->node_id);
 }
@@ -79,7 +79,7 @@ static void begin_line_at(struct set_step *x, struct volume *v, const char *node
 static void elect_home(struct set_step *x, struct volume *v, const char *node_id)
 {
 	SET_ASSERT(x, !volume_home(v));
-	copies_displace(x, v);
+	replication_displace(x, v);
 	begin_line_at(x, v, node_id);
 	if (v->arrival)
 		operation_end(x, v);
@@ -88,19 +88,19 @@ static void elect_home(struct set_step *x, struct volume *v, const char *node_id
 /* Returns 1 while a service that was scaled down still has several slots on one volume. */
 static int is_scaling_down(const struct set_step *x, const struct volume *v)
 {
-	struct bound_tasks it = { 0 };
+	struct pinned_tasks it = { 0 };
 	const struct task *t;
 	struct map slots;
 	int is_shared = 0;
 
 	map_init(&slots);
-	while (!is_shared && (t = bound_next(x->arena, x->state, v->meta.id, &it))) {
+	while (!is_shared && (t = pinned_next(x->arena, x->state, v->meta.id, &it))) {
 		const uint64_t *other = map_get(&slots, slice_of(t->service_id));
 		const struct service *s = state_service(x->state, t->service_id);
 
 		is_shared = other && *other != t->slot &&
-			    !kept_has_folders(t->spec.container_spec) &&
-			    !kept_stays_together(&s->spec, v->name);
+			    !persistent_has_folders(t->spec.container_spec) &&
+			    !persistent_stays_together(&s->spec, v->name);
 		map_set(&slots, slice_of(t->service_id), (void *)&t->slot);
 	}
 	map_done(&slots);
@@ -139,18 +139,19 @@ static void follow_task(struct set_step *x, struct volume *v, const struct task 
 	if (!task_occupies_node(t) || !n ||
 	    (h && h->standing != HOLDER_UNSORTED && h->standing != HOLDER_OWN))
 		return;
-	if (!h && home && !bound_is_up(s, t->node_id) &&
-	    bound_has_rejoined(n, state_node(s, home->node_id)) &&
-	    slice_is(slice_of(n->description.hostname), bound_host(s, home)))
+	if (!h && home && !node_query_is_up(s, t->node_id) &&
+	    node_query_has_rejoined(n, state_node(s, home->node_id)) &&
+	    slice_is(slice_of(n->description.hostname), holder_hostname(s, home)))
 		return; /* the task's host has joined again, as the home */
 	/* The task has waited in place, and the operator has chosen the data there. */
 	if (!home && h && h->standing == HOLDER_UNSORTED && v->loss &&
-	    v->loss->cause == LOSS_FORGOTTEN && slice_is(slice_of(v->loss->host), bound_host(s, h)))
+	    v->loss->cause == LOSS_FORGOTTEN &&
+	    slice_is(slice_of(v->loss->host), holder_hostname(s, h)))
 		v->loss = NULL;
 	if (home)
 		members_holder(x, v, t->node_id)->standing = HOLDER_UNSORTED;
 	else if (!h && t->awaits_check && t->status.state < TASK_STARTING &&
-		 bound_target(s, v, t, &is_open)) /* its own data has gone meanwhile */
+		 holder_choose(s, v, t, &is_open)) /* its own data has gone meanwhile */
 		members_holder(x, v, t->node_id)->standing = HOLDER_LEFT;
 	else
 		elect_home(x, v, t->node_id);
@@ -159,12 +160,12 @@ static void follow_task(struct set_step *x, struct volume *v, const struct task 
 /* The operator has given the home up, and perhaps chosen other data. */
 static void replace_forgotten(struct set_step *x, struct volume *v)
 {
-	const struct successor next = successor_find(x->state, v, x->set->copy);
+	const struct after_forget next = after_forget_find(x->state, v, x->set->copy);
 	const struct volume_copy *copy = next.copy;
 
 	if (next.holder && next.holder->standing == HOLDER_LEFT) {
 		members_return_home(x, v);
-		copies_displace(x, v);
+		replication_displace(x, v);
 		members_begin_generation(x, v);
 		v->loss = NULL;
 	}
@@ -173,7 +174,7 @@ static void replace_forgotten(struct set_step *x, struct volume *v)
 		elect_home(x, v, next.holder->node_id);
 		v->loss = NULL;
 	} else if (copy) {
-		const char *folder = copies_folder(x->set, v, copy);
+		const char *folder = replication_folder(x->set, v, copy);
 
 		members_note_loss(x, v, LOSS_FORGOTTEN, copy->copied_at);
 		members_set_home(x, v, copy->peer);
@@ -182,9 +183,9 @@ static void replace_forgotten(struct set_step *x, struct volume *v)
 			x, v,
 			(struct volume_arrival){ folder, copy->generation, .step = copy->step });
 	} else if (next.is_open) {
-		copies_displace(x, v);
+		replication_displace(x, v);
 	} else {
-		copies_drop(x, v);
+		replication_drop(x, v);
 	}
 }
 
@@ -192,7 +193,7 @@ static void replace_forgotten(struct set_step *x, struct volume *v)
 static void elect_for_operation(struct set_step *x, struct volume *v)
 {
 	int is_open;
-	const struct volume_holder *only = bound_target(x->state, v, NULL, &is_open);
+	const struct volume_holder *only = holder_choose(x->state, v, NULL, &is_open);
 
 	if (!only && v->holders.count == 1 &&
 	    LIST_AT(&v->holders, struct volume_holder, 0)->standing < HOLDER_LEFT)
@@ -208,12 +209,12 @@ static void elect_for_operation(struct set_step *x, struct volume *v)
 
 static void settle_home(struct set_step *x, struct volume *v)
 {
-	struct bound_tasks it = { 0 };
+	struct pinned_tasks it = { 0 };
 	const struct task *t;
 	int is_open;
 
-	for (int runs = 1; runs >= 0; runs--, it = (struct bound_tasks){ 0 }) {
-		while ((t = bound_next(x->arena, x->state, v->meta.id, &it))) {
+	for (int runs = 1; runs >= 0; runs--, it = (struct pinned_tasks){ 0 }) {
+		while ((t = pinned_next(x->arena, x->state, v->meta.id, &it))) {
 			if (task_occupies_node(t) == runs)
 				follow_task(x, v, t);
 		}
@@ -226,9 +227,9 @@ static void settle_home(struct set_step *x, struct volume *v)
 		replace_forgotten(x, v);
 	/* Only a home is lost, moved or given up. So the data that a task will use becomes the home
 	 * at once, and not only when the task is assigned. */
-	while (!volume_home(v) && (t = bound_next(x->arena, x->state, v->meta.id, &it))) {
+	while (!volume_home(v) && (t = pinned_next(x->arena, x->state, v->meta.id, &it))) {
 		const struct volume_holder *only =
-			t->node_id ? NULL : bound_target(x->state, v, t, &is_open);
+			t->node_id ? NULL : holder_choose(x->state, v, t, &is_open);
 
 		if (only && !x->event->awaited)
 			elect_home(x, v, only->node_id);
@@ -240,16 +241,17 @@ static void settle_home(struct set_step *x, struct volume *v)
 static void follow_origin(struct set_step *x, struct volume *v)
 {
 	struct pass *turn = x->event->turn;
-	const struct service *user = users_find(turn, v->name);
-	const char *node_id = user && !volume_home(v) ? origins_first_home(turn, user, v) : NULL;
+	const struct service *user = mount_users_find(turn, v->name);
+	const char *node_id =
+		user && !volume_home(v) ? folder_origin_first_home(turn, user, v) : NULL;
 	struct volume_holder *all = v->holders.items;
 
 	if (node_id && !x->event->awaited)
 		elect_home(x, v, node_id);
-	if (user || !origins_is_spent(x->state, v))
+	if (user || !folder_origin_is_spent(x->state, v))
 		return;
 	for (uint32_t i = 0; i < v->holders.count; i++) {
-		if (!all[i].err && !bound_writer(x->state, v, all[i].node_id))
+		if (!all[i].err && !pinned_writer(x->state, v, all[i].node_id))
 			all[i].standing = HOLDER_DOOMED;
 	}
 }
@@ -287,8 +289,8 @@ static void follow_user(struct set_step *x, struct volume *v, const struct task 
 	}
 	if (home)
 		take_mount_options(x->arena, v, t);
-	if (kept_key(x->arena, t, v->name))
-		v->key = kept_key(x->arena, t, v->name);
+	if (persistent_key(x->arena, t, v->name))
+		v->key = persistent_key(x->arena, t, v->name);
 }
 
 static void note_mounting_stack(struct set_step *x, struct volume *v, const struct task *t)
@@ -325,19 +327,19 @@ static void check_users(struct set_step *x, struct volume *v)
 			data_writers_note(x->arena, x->state, t, v);
 		if (task_is_active(t))
 			note_mounting_stack(x, v, t);
-		if (bound_has_started(t) && !group_has_volume(&t->group_volumes, v->name))
+		if (pinned_has_started(t) && !group_has_volume(&t->group_volumes, v->name))
 			v->is_released = 0;
 	}
 	if (first) {
 		follow_user(x, v, first);
 		return;
 	}
-	const struct service *user = users_find(x->event->turn, v->name);
+	const struct service *user = mount_users_find(x->event->turn, v->name);
 
 	if (user && v->is_released && work_queue_is_due(x->event->queue, user->meta.id))
 		x->result.wake_ns = x->wall_ns; /* its first task is about to come */
 	else
-		v->is_released = !user && !users_strand(x->event->turn, v);
+		v->is_released = !user && !mount_users_strand(x->event->turn, v);
 }
 
 /* The warning lasts until a task has run without the data, however late it starts, and while the
@@ -353,7 +355,7 @@ static void expire_loss(struct set_step *x, struct volume *v)
 	for (uint32_t i = 0; i < v->holders.count; i++) {
 		const struct node *n = state_node(x->state, all[i].node_id);
 
-		if (n && bound_has_lost(x->state, v, &all[i]) &&
+		if (n && holder_has_lost_writes(x->state, v, &all[i]) &&
 		    (n->status.state == NODE_DOWN ||
 		     x->wall_ns < time_after(n->meta.updated_at, VOLUME_LOSS_NS / 2)))
 			t = NULL;
@@ -394,7 +396,7 @@ static void assume_line(const struct set_step *x, struct volume *v)
 	if (v->line || !volume_home(v) || v->era != x->event->era ||
 	    x->set->operation.kind != OPERATION_NONE || v->err)
 		return;
-	const struct volume_copy *copy = bound_whole_copy(x->state, v, x->set->copy);
+	const struct volume_copy *copy = whole_copy_find(x->state, v, x->set->copy);
 
 	v->line = copy ? copy->generation : volume_home(v)->generation;
 }
@@ -406,15 +408,15 @@ void homes_check(struct set_step *x, struct volume *v)
 		operation_detach(x, v);
 	follow_marks(x, v);
 	note_own_data(x, v);
-	found_judge(x, v);
+	found_copies_judge(x, v);
 	if (v->import && v->import_node && volume_home(v))
 		import_elsewhere(x, v);
 	v->import_node = NULL;
 	if (!is_scaling_down(x, v))
 		settle_home(x, v);
-	if (kept_path(v->name) || volume_name_is_anonymous(v->name))
+	if (persistent_path(v->name) || volume_name_is_anonymous(v->name))
 		follow_origin(x, v);
-	if (kept_is_tie(v->name))
+	if (persistent_is_tie(v->name))
 		ties_check(x, v);
 	check_users(x, v);
 	check_warnings(x, v);
@@ -430,7 +432,7 @@ void homes_choose_first(struct set_step *x, struct volume *v)
 	/* If that node lacks a single file, its engine would create a folder in its place. */
 	const int may_lack_file = volume_is_file(v) && !volume_fixed_kind(v) &&
 				  !(h && h->is_seen) &&
-				  bound_level(x->state, n->meta.id) >= VOLUME_FILE_LEVEL;
+				  node_query_level(x->state, n->meta.id) >= VOLUME_FILE_LEVEL;
 
 	SET_ASSERT(x, !volume_home(v));
 	if (may_lack_file || (h && h->standing >= HOLDER_LEFT && !mounted_may_leave(x->state)))
@@ -447,11 +449,11 @@ static void note_ignored_data(struct set_step *x, struct volume *v)
 	if (home->is_seen ? !home->is_empty : home->generation != 0)
 		return;
 	for (uint32_t i = 0; i < v->holders.count && !v->loss; i++) {
-		if (!volume_is_rival(&all[i]))
+		if (!volume_may_be_newer(&all[i]))
 			continue;
 		v->loss = arena_new(x->arena, sizeof(*v->loss));
 		*v->loss = (struct volume_loss){ LOSS_WAITED, x->wall_ns,
-						 bound_host(x->state, &all[i]), 0 };
+						 holder_hostname(x->state, &all[i]), 0 };
 	}
 }
 
@@ -466,7 +468,7 @@ void homes_start(struct set_step *x, struct volume *v)
 	/* A final copy has all writes until now, however long the volume has rested. */
 	if (x->set->copy && x->set->copy->is_final)
 		x->set->copy->copied_at = x->wall_ns;
-	copies_outdate(x->set);
-	if (bound_minds_no_data(x->state, x->event->task))
+	replication_outdate(x->set);
+	if (pinned_minds_no_data(x->state, x->event->task))
 		note_ignored_data(x, v);
 }

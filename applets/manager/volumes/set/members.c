@@ -20,20 +20,20 @@ int members_are_lost(const struct set_step *x)
 	int is_lost = 0;
 
 	for (uint32_t i = 0; i < x->set->count; i++)
-		is_lost |= bound_is_lost(x->state, volume_home(x->set->members[i]));
+		is_lost |= holder_is_lost(x->state, volume_home(x->set->members[i]));
 	return is_lost;
 }
 
 int members_fit(const struct set_step *x, const struct node *n)
 {
-	return bound_all_fit(x->state, x->set->tasks, x->set->task_count, n);
+	return pinned_all_fit(x->state, x->set->tasks, x->set->task_count, n);
 }
 
 const struct volume *members_too_new(const struct set_step *x, const char *node_id)
 {
 	for (uint32_t i = 0; i < x->set->count; i++) {
 		if (volume_is_file(x->set->members[i]) &&
-		    bound_level(x->state, node_id) < VOLUME_FILE_LEVEL)
+		    node_query_level(x->state, node_id) < VOLUME_FILE_LEVEL)
 			return x->set->members[i];
 	}
 	return NULL;
@@ -44,7 +44,7 @@ const struct task *members_writer(const struct set_step *x)
 	const struct task *t = NULL;
 
 	for (uint32_t i = 0; i < x->set->count && !t; i++)
-		t = bound_writer(x->state, x->set->members[i], members_home_id(x->set));
+		t = pinned_writer(x->state, x->set->members[i], members_home_id(x->set));
 	return t;
 }
 
@@ -64,10 +64,10 @@ const struct task *members_runner(const struct set_step *x)
 	/* A follower prevents a final copy, and a move stops it only after a first copy. */
 	for (uint32_t i = 0; i < set->count; i++) {
 		const struct volume *v = set->members[i];
-		struct bound_tasks it = { .with_followers = 1 };
+		struct pinned_tasks it = { .with_followers = 1 };
 		const struct task *t;
 
-		while ((t = bound_next(x->arena, x->state, v->meta.id, &it))) {
+		while ((t = pinned_next(x->arena, x->state, v->meta.id, &it))) {
 			if (mounted_is_followed(t, v->name) && runs_on_home(set, t))
 				return t;
 		}
@@ -114,7 +114,7 @@ struct volume_holder *members_holder(struct set_step *x, struct volume *v, const
 		memcpy(all, v->holders.items, v->holders.count * sizeof(*all));
 	v->holders.items = all;
 	all[v->holders.count].node_id = node_id;
-	all[v->holders.count].host = bound_node_name(x->state, node_id);
+	all[v->holders.count].host = node_query_name(x->state, node_id);
 	return &all[v->holders.count++];
 }
 
@@ -206,7 +206,7 @@ void members_note_loss(struct set_step *x, struct volume *v, int cause, int64_t 
 	char time[TIME_TEXT_MAX];
 
 	if (home)
-		host = bound_host(x->state, home);
+		host = holder_hostname(x->state, home);
 	v->loss = arena_new(x->arena, sizeof(*v->loss));
 	*v->loss = (struct volume_loss){ cause, x->wall_ns, host, copied_at };
 	time_format(copied_at, time);

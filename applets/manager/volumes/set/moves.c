@@ -1,6 +1,6 @@
 /* The operations MOVE and IMPORT, until the new content can be unpacked. Implements the moves part
  * of private.h. */
-#include "applets/manager/volumes/facts/nested.h"
+#include "applets/manager/mounts/nested.h"
 #include "applets/manager/volumes/set/private.h"
 
 #define MOVE_TRIES_NS (10 * SECOND_NS) /* a move ends when its copies have failed for so long */
@@ -10,7 +10,7 @@ const struct node *moves_find_node(const struct set_step *x)
 	for (struct map_entry *e = state_first(x->state, OBJECT_NODE); e; e = map_next(e)) {
 		const struct node *n = state_entry(e);
 
-		if (bound_is_open(n) && members_fit(x, n) && n != members_home(x))
+		if (node_query_is_open(n) && members_fit(x, n) && n != members_home(x))
 			return n;
 	}
 	return NULL;
@@ -32,11 +32,12 @@ static const struct node *find_automatic_target(const struct set_step *x, const 
 			return NULL;
 	}
 	if (set->copy && (set->task_count || !set->members[0]->is_released))
-		return bound_is_open(peer) && members_fit(x, peer) && peer != home ? peer : NULL;
+		return node_query_is_open(peer) && members_fit(x, peer) && peer != home ? peer :
+											  NULL;
 	for (uint32_t i = 0; i < set->task_count; i++) {
 		const struct service *service = state_service(x->state, set->tasks[i]->service_id);
 
-		fits_one_service |= bound_fits(x->state, &service->spec.task_template, home);
+		fits_one_service |= node_query_fits(x->state, &service->spec.task_template, home);
 	}
 	if (fits || !fits_one_service || set->members[0]->options.count)
 		return NULL;
@@ -49,7 +50,7 @@ static const struct volume *find_rival(const struct volume_set *set, const char 
 	for (uint32_t i = 0; i < set->count; i++) {
 		const struct volume_holder *h = volume_holder(set->members[i], node_id);
 
-		if (h && volume_is_rival(h))
+		if (h && volume_may_be_newer(h))
 			return set->members[i];
 	}
 	return NULL;
@@ -60,9 +61,9 @@ static const char *find_obstacle(const struct set_step *x, const char *node_id)
 {
 	const char *why = NULL;
 
-	if (!bound_is_up(x->state, node_id))
+	if (!node_query_is_up(x->state, node_id))
 		return arena_printf(x->arena, "%s is down",
-				    bound_host(x->state, volume_home(x->set->members[0])));
+				    holder_hostname(x->state, volume_home(x->set->members[0])));
 	for (uint32_t i = 0; i < x->set->count && !why; i++)
 		why = members_own_user(x, x->set->members[i], node_id);
 	return why;
@@ -85,7 +86,7 @@ static const char *find_nesting(const struct set_step *x, const char *node_id)
 			return arena_printf(x->arena,
 					    "all files of %s are in %s, which would stay: move "
 					    "that first",
-					    kept_path(v->name), left->name);
+					    persistent_path(v->name), left->name);
 	}
 	return NULL;
 }
@@ -97,7 +98,7 @@ static const char *advance_move(struct set_step *x, struct volume_move *move)
 	const struct volume *rival = find_rival(x->set, move->to);
 	const char *nesting = find_nesting(x, move->to);
 
-	if (!bound_is_up(x->state, move->to))
+	if (!node_query_is_up(x->state, move->to))
 		return state_node(x->state, move->to) ? "that node is down" :
 							"that node was removed";
 	if (find_obstacle(x, move->to))
@@ -106,11 +107,11 @@ static const char *advance_move(struct set_step *x, struct volume_move *move)
 		return arena_printf(x->arena, "that node has other data named %s", rival->name);
 	if (nesting)
 		return nesting;
-	copies_need_folder(x);
+	replication_need_folder(x);
 	if (!move->copy.peer)
 		members_note_failure(x, NULL);
 	move->copy.peer = move->to;
-	copies_take_reports(x, &move->copy);
+	replication_take_reports(x, &move->copy);
 	if (move->copy.is_final && !members_writer(x)) {
 		arrivals_hand_over(x, x->set->folder, move->copy);
 		return NULL;
@@ -125,7 +126,7 @@ static const char *advance_move(struct set_step *x, struct volume_move *move)
 
 static void undo_move(struct set_step *x, const char *why)
 {
-	const char *host = bound_node_name(x->state, x->set->operation.move.to);
+	const char *host = node_query_name(x->state, x->set->operation.move.to);
 
 	members_note_failure(x, arena_printf(x->arena, "the move to %s is undone: %s", host, why));
 	operation_end_move(x);
@@ -161,8 +162,8 @@ void moves_end_lost(struct set_step *x)
 	if (op->move.copy.peer)
 		(void)advance_move(x, &op->move); /* only a final copy matters now */
 	if (op->kind == OPERATION_MOVE && !op->move.is_automatic)
-		undo_move(x, bound_is_up(x->state, home) ? "its home lacks the data" :
-							   find_obstacle(x, home));
+		undo_move(x, node_query_is_up(x->state, home) ? "its home lacks the data" :
+								find_obstacle(x, home));
 	operation_end_move(x);
 }
 
@@ -176,7 +177,7 @@ void moves_run_imports(struct set_step *x)
 
 		if (err)
 			operation_end(x, v);
-		if (!v->import || bound_writer(x->state, v, home))
+		if (!v->import || pinned_writer(x->state, v, home))
 			continue;
 		if (volume_is_missing(volume_home(v)))
 			set->lost_at = x->wall_ns;

@@ -6,7 +6,7 @@
 #define SB_APPLETS_MANAGER_VOLUMES_SET_PRIVATE_H
 #include <setjmp.h>
 #include <string.h>
-#include "applets/manager/volumes/facts/bound.h"
+#include "applets/manager/mounts/pinned.h"
 #include "applets/manager/volumes/set/volume_set.h"
 #include "applets/lib/model/settings.h"
 
@@ -28,14 +28,14 @@ struct set_step {
 	jmp_buf discard; /* where a failed check ends the step */
 };
 
-/* ---- checks.c ---- */
+/* ---- set_assert.c ---- */
 
 /* Like assert, but may end only the step (volume_set.h). It then does not return to its callers,
  * so these must hold no memory outside the arena. */
-#define SET_ASSERT(x, condition) ((condition) ? (void)0 : checks_fail(x, __FILE__, __LINE__))
-_Noreturn void checks_fail(struct set_step *x, const char *file, int line);
+#define SET_ASSERT(x, condition) ((condition) ? (void)0 : set_assert_fail(x, __FILE__, __LINE__))
+_Noreturn void set_assert_fail(struct set_step *x, const char *file, int line);
 /* Calls `step`. After a failed check, x->result.fault is set, and the rest of x is unusable. */
-void checks_run(struct set_step *x, void (*step)(struct set_step *x));
+void set_assert_run(struct set_step *x, void (*step)(struct set_step *x));
 
 /* ---- operation.c: the only changes of the operation, and of members' parts in it ---- */
 
@@ -96,29 +96,29 @@ int members_must_rest(struct set_step *x);
 /* Returns 1 if the time has come; else asks for a check then. */
 int members_is_due(struct set_step *x, int64_t at_ns);
 
-/* ---- copies.c ---- */
+/* ---- replication.c ---- */
 
 /* Notes what the peer has now. Each check must, whatever else waits: a report is sent once. */
-void copies_follow(struct set_step *x);
+void replication_follow(struct set_step *x);
 /* Follows the policy, and chooses the peer. */
-void copies_keep(struct set_step *x);
+void replication_keep(struct set_step *x);
 /* Applies the reports to the set's copy, or to that of its move. */
-void copies_take_reports(struct set_step *x, struct volume_copy *copy);
-void copies_need_folder(struct set_step *x);
-/* Returns the folder of a copy that bound_whole_copy has returned for v. */
-const char *copies_folder(const struct volume_set *set, const struct volume *v,
-			  const struct volume_copy *copy);
+void replication_take_reports(struct set_step *x, struct volume_copy *copy);
+void replication_need_folder(struct set_step *x);
+/* Returns the folder of a copy that whole_copy_find has returned for v. */
+const char *replication_folder(const struct volume_set *set, const struct volume *v,
+			       const struct volume_copy *copy);
 /* Notes that a task may have written since each copy. */
-void copies_outdate(struct volume_set *set);
+void replication_outdate(struct volume_set *set);
 /* Makes a whole copy the members' former copy, before the set begins another. */
-void copies_retire(struct set_step *x);
+void replication_retire(struct set_step *x);
 /* v has had other content since that generation, so only the other members keep older copies. */
-void copies_begin_line(struct set_step *x, struct volume *v, uint64_t line);
+void replication_begin_line(struct set_step *x, struct volume *v, uint64_t line);
 /* Detaches v, and forgets its copies. */
-void copies_drop(struct set_step *x, struct volume *v);
+void replication_drop(struct set_step *x, struct volume *v);
 /* v continues with other data. Unless a host has all that its copy has, the peer keeps that copy as
  * displaced data. The other members keep it as their former copy. */
-void copies_displace(struct set_step *x, struct volume *v);
+void replication_displace(struct set_step *x, struct volume *v);
 
 /* ---- failover.c ---- */
 
@@ -161,10 +161,10 @@ void holders_check(struct set_step *x, struct volume *v);
 void homes_check(struct set_step *x, struct volume *v);
 void homes_choose_first(struct set_step *x, struct volume *v);
 void homes_start(struct set_step *x, struct volume *v);
-void found_note(struct set_step *x, struct volume *v);
+void found_copies_note(struct set_step *x, struct volume *v);
 /* Once all nodes have reported, makes the newest found copy v's copy. If no node has the data
  * from which it was made, v is lost. */
-void found_judge(struct set_step *x, struct volume *v);
+void found_copies_judge(struct set_step *x, struct volume *v);
 void moves_run(struct set_step *x);
 /* Returns a node other than the home that can take all tasks, or NULL. */
 const struct node *moves_find_node(const struct set_step *x);
@@ -179,10 +179,10 @@ int arrivals_is_failover(const struct volume *v);
 /* Ends an arrival that was over before the managers were restored. With a new generation, the home
  * would unpack the copy again, over all that tasks have written since. */
 void arrivals_end_past(struct set_step *x, struct volume *v);
-void commands_run(struct set_step *x, struct volume *v);
-void waits_explain(struct set_step *x, const struct volume *v);
+void set_commands_run(struct set_step *x, struct volume *v);
+void wait_reason_explain(struct set_step *x, const struct volume *v);
 /* Returns why that holder's data is out of reach, with the ways out. t may be NULL. */
-const char *waits_explain_lost(const struct set_step *x, const struct volume *v,
-			       const struct volume_holder *h, const struct task *t);
-void orders_list(struct set_step *x);
+const char *wait_reason_explain_lost(const struct set_step *x, const struct volume *v,
+				     const struct volume_holder *h, const struct task *t);
+void set_orders_list(struct set_step *x);
 #endif

@@ -2,17 +2,17 @@
  *
  * A new peer or a new member needs a new copy, which takes time and may fail. Until it is whole,
  * each member keeps the last whole copy as its former copy, and a failover uses that. */
-#include "applets/manager/volumes/facts/peers.h"
+#include "applets/manager/volumes/set/copy_peer.h"
 #include "applets/manager/volumes/set/private.h"
 
-const char *copies_folder(const struct volume_set *set, const struct volume *v,
-			  const struct volume_copy *copy)
+const char *replication_folder(const struct volume_set *set, const struct volume *v,
+			       const struct volume_copy *copy)
 {
 	return copy == set->copy ? set->folder : v->former->folder;
 }
 
 /* The name differs from all earlier ones: no two folders of a volume begin at one moment. */
-void copies_need_folder(struct set_step *x)
+void replication_need_folder(struct set_step *x)
 {
 	if (x->set->folder)
 		return;
@@ -24,7 +24,7 @@ void copies_need_folder(struct set_step *x)
 	x->set->folder = id;
 }
 
-void copies_outdate(struct volume_set *set)
+void replication_outdate(struct volume_set *set)
 {
 	if (set->copy)
 		set->copy->is_final = 0;
@@ -34,29 +34,29 @@ void copies_outdate(struct volume_set *set)
 	}
 }
 
-void copies_retire(struct set_step *x)
+void replication_retire(struct set_step *x)
 {
 	const struct volume_set *set = x->set;
 
 	for (uint32_t i = 0; set->copy && i < set->count; i++)
-		set->members[i]->former = bound_former_copy(x->arena, x->state, set->members[i],
-							    set->folder, set->names, set->copy);
+		set->members[i]->former = whole_copy_as_former(x->arena, x->state, set->members[i],
+							       set->folder, set->names, set->copy);
 }
 
-void copies_begin_line(struct set_step *x, struct volume *v, uint64_t line)
+void replication_begin_line(struct set_step *x, struct volume *v, uint64_t line)
 {
 	struct volume_copy *copy = x->set->copy;
 
 	v->line = line;
 	if (copy && copy->generation < line) {
-		copies_retire(x);
+		replication_retire(x);
 		*copy = (struct volume_copy){ .peer = copy->peer };
 	}
 	if (v->former && v->former->copy.generation < line)
 		v->former = NULL;
 }
 
-void copies_drop(struct set_step *x, struct volume *v)
+void replication_drop(struct set_step *x, struct volume *v)
 {
 	operation_detach(x, v);
 	x->set->copy = NULL;
@@ -70,11 +70,11 @@ static void leave_folder(struct volume_set *set)
 	set->folder = NULL;
 }
 
-void copies_displace(struct set_step *x, struct volume *v)
+void replication_displace(struct set_step *x, struct volume *v)
 {
 	const struct volume_holder *all = v->holders.items;
 
-	copies_retire(x);
+	replication_retire(x);
 	const struct volume_former *old = v->former;
 
 	x->set->copy = NULL;
@@ -85,7 +85,7 @@ void copies_displace(struct set_step *x, struct volume *v)
 		return;
 	for (uint32_t i = 0; i < v->holders.count; i++) {
 		if (all[i].generation == old->copy.generation && all[i].step >= old->copy.step &&
-		    !bound_is_lost(x->state, &all[i]) && !all[i].err)
+		    !holder_is_lost(x->state, &all[i]) && !all[i].err)
 			return;
 	}
 	v->displaced = arena_new(x->arena, sizeof(*v->displaced));
@@ -102,7 +102,7 @@ static void learn_mark(struct volume_set *set, const struct job_report *r)
 		members_raise_mark(set->members[i], r->generation, r->step);
 }
 
-void copies_take_reports(struct set_step *x, struct volume_copy *copy)
+void replication_take_reports(struct set_step *x, struct volume_copy *copy)
 {
 	const struct volume *first = x->set->members[0];
 	const char *home = members_home_id(x->set);
@@ -151,15 +151,15 @@ static void take_late_report(struct set_step *x)
 	job_reports_apply(x->arena, r, 0, copy);
 }
 
-void copies_follow(struct set_step *x)
+void replication_follow(struct set_step *x)
 {
 	take_late_report(x);
 	if (x->set->operation.kind == OPERATION_UNPACK)
 		return;
 	if (members_writer(x)) /* also a task that does not follow the volume */
-		copies_outdate(x->set);
+		replication_outdate(x->set);
 	if (x->set->copy)
-		copies_take_reports(x, x->set->copy);
+		replication_take_reports(x, x->set->copy);
 	for (uint32_t i = 0; i < x->set->count; i++) {
 		const struct volume_copy *copy = x->set->copy;
 		struct volume *v = x->set->members[i];
@@ -179,20 +179,20 @@ static void keep_peer(struct set_step *x, const struct node *home, uint32_t coun
 	int64_t wake_ns = 0;
 	struct placing all;
 
-	next.spec = *bound_spec(x->state, &next);
-	if (!peers_need_another(x->event->turn, &next.spec, set->policy.wait_ns, set->copy,
-				&wake_ns) &&
+	next.spec = *pinned_spec(x->state, &next);
+	if (!copy_peer_must_change(x->event->turn, &next.spec, set->policy.wait_ns, set->copy,
+				   &wake_ns) &&
 	    strcmp(peer, home->meta.id) != 0 &&
 	    !job_reports_is_full(x->event->reports, first, peer) &&
-	    bound_all_fit(x->state, set->tasks, count, state_node(x->state, peer))) {
+	    pinned_all_fit(x->state, set->tasks, count, state_node(x->state, peer))) {
 		(void)members_is_due(x, wake_ns); /* only for the next check */
 		return;
 	}
-	if (peers_must_wait(x->event->turn, home, set->tasks, count)) {
+	if (copy_peer_must_wait(x->event->turn, home, set->tasks, count)) {
 		x->result.wake_ns = x->wall_ns;
 		return;
 	}
-	copies_retire(x);
+	replication_retire(x);
 	placing_init(&all, x->event->turn);
 	placing_group(&all, &next);
 	for (struct candidate *c = all.nodes; c < all.nodes + all.node_count; c++) {
@@ -200,10 +200,10 @@ static void keep_peer(struct set_step *x, const struct node *home, uint32_t coun
 		    members_too_new(x, c->node->meta.id))
 			c->filter = FILTER_CLOSED;
 	}
-	peers_choose(&all, home, set->tasks, count, set->copy);
+	copy_peer_choose(&all, home, set->tasks, count, set->copy);
 	if (!set->copy->peer) { /* a full node may get room, and an old one its upgrade */
 		placing_group(&all, &next);
-		peers_choose(&all, home, set->tasks, count, set->copy);
+		copy_peer_choose(&all, home, set->tasks, count, set->copy);
 	}
 	placing_done(&all);
 }
@@ -226,7 +226,7 @@ static int wants_peer(const struct set_step *x)
 
 	if (!set->policy.every_ns || set->task_count)
 		return set->policy.every_ns != 0;
-	if (!bound_whole_copy(x->state, set->members[0], set->copy))
+	if (!whole_copy_find(x->state, set->members[0], set->copy))
 		return set->copy || (has_data(set) && !members_writer(x));
 	return !(set->copy && set->copy->is_final);
 }
@@ -240,7 +240,7 @@ static int is_in_use(const struct set_step *x)
 	return x->set->task_count != 0;
 }
 
-void copies_keep(struct set_step *x)
+void replication_keep(struct set_step *x)
 {
 	struct volume_set *set = x->set;
 	const struct node *home = members_home(x);
@@ -254,7 +254,7 @@ void copies_keep(struct set_step *x)
 	else if (!set->copy && wants_peer(x))
 		set->copy = arena_new(x->arena, sizeof(*set->copy));
 	if (set->copy) {
-		copies_need_folder(x);
+		replication_need_folder(x);
 		if (is_ready && wants_peer(x))
 			keep_peer(x, home, set->policy.copier_count);
 	}

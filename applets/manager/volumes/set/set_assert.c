@@ -12,7 +12,7 @@ void volume_set_discard_failures(void)
 	discards_failed_steps = 1;
 }
 
-void checks_fail(struct set_step *x, const char *file, int line)
+void set_assert_fail(struct set_step *x, const char *file, int line)
 {
 	if (!discards_failed_steps)
 		__assert_fail("SET_ASSERT", file, (uint16_t)line, "volume_set_step");
@@ -25,7 +25,7 @@ void checks_fail(struct set_step *x, const char *file, int line)
 	longjmp(x->discard, 1);
 }
 
-void checks_run(struct set_step *x, void (*step)(struct set_step *x))
+void set_assert_run(struct set_step *x, void (*step)(struct set_step *x))
 {
 	if (setjmp(x->discard) == 0)
 		step(x);

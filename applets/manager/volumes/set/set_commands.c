@@ -2,8 +2,8 @@
  *
  * A command only notes a wish or a choice; the next check acts on it. Refused here is what would
  * hide data or could not finish. The API adds its own guards, such as --force. */
-#include "applets/manager/volumes/facts/nested.h"
-#include "applets/manager/volumes/facts/vanished.h"
+#include "applets/manager/mounts/nested.h"
+#include "applets/manager/mounts/vanished.h"
 #include "applets/manager/volumes/set/private.h"
 
 /* ---- moves ---- */
@@ -12,7 +12,7 @@ static const char *refuse_source(const struct set_step *x, const struct volume *
 {
 	struct arena *a = x->arena;
 	const struct volume_holder *from = volume_source(v);
-	const char *question = bound_question(a, x->state, v);
+	const char *question = holder_question(a, x->state, v);
 
 	if (volume_is_shared(v))
 		return arena_printf(a,
@@ -23,7 +23,7 @@ static const char *refuse_source(const struct set_step *x, const struct volume *
 		return arena_printf(
 			a, "%s %s, so it cannot move: %s", v->name, volume_fixed_kind(v),
 			volume_advise_move(a, x->set->members, x->set->count, v,
-					   bound_node_name(x->state, x->event->node_id)));
+					   node_query_name(x->state, x->event->node_id)));
 	if (question)
 		return question;
 	if (!from)
@@ -31,15 +31,15 @@ static const char *refuse_source(const struct set_step *x, const struct volume *
 				    "%s has no single host whose data counts: choose one with "
 				    "'swarmbox volume forget %s --keep HOST'",
 				    v->name, volume_argument(a, v->name));
-	if (bound_is_lost(x->state, from))
-		return waits_explain_lost(x, v, from, NULL);
+	if (holder_is_lost(x->state, from))
+		return wait_reason_explain_lost(x, v, from, NULL);
 	if (state_node(x->state, from->node_id)->status.state != NODE_READY)
 		return arena_printf(a,
 				    "volume %s is on %s, which is not ready: see 'swarmbox health'",
-				    v->name, bound_host(x->state, from));
+				    v->name, holder_hostname(x->state, from));
 	if (v->arrival || v->import)
 		return arena_printf(a, "%s is still being unpacked on %s: try again afterwards",
-				    v->name, bound_host(x->state, from));
+				    v->name, holder_hostname(x->state, from));
 	return NULL;
 }
 
@@ -53,13 +53,13 @@ static const char *refuse_old_node(const struct set_step *x, const char *node_id
 		x->arena, "%s is a single file, which release 0.7 cannot move: first upgrade %s",
 		file->name,
 		state_level(x->state) < VOLUME_FILE_LEVEL ? "the managers" :
-							    bound_node_name(x->state, node_id));
+							    node_query_name(x->state, node_id));
 }
 
 /* The move replaces what the target has under that name. */
 static const char *refuse_target(const struct set_step *x, const struct volume *v)
 {
-	const char *to = x->event->node_id, *host = bound_node_name(x->state, to);
+	const char *to = x->event->node_id, *host = node_query_name(x->state, to);
 	const struct set_operation *op = &x->set->operation;
 	const struct volume_holder *h = volume_holder(v, to);
 
@@ -67,7 +67,7 @@ static const char *refuse_target(const struct set_step *x, const struct volume *
 		return arena_printf(x->arena,
 				    "%s is already moving to %s: first run 'swarmbox volume "
 				    "move --cancel %s'",
-				    v->name, bound_node_name(x->state, op->move.to),
+				    v->name, node_query_name(x->state, op->move.to),
 				    volume_argument(x->arena, v->name));
 	if (h && h->standing == HOLDER_DOOMED)
 		return arena_printf(x->arena,
@@ -79,7 +79,7 @@ static const char *refuse_target(const struct set_step *x, const struct volume *
 				    "to use those, run 'swarmbox volume forget %s --keep %s'",
 				    v->name, host, nested_carrier(x->state, v, to)->name,
 				    volume_argument(x->arena, v->name), host);
-	if (h == volume_source(v) || !bound_bars_move(x->state, v, h))
+	if (h == volume_source(v) || !holder_bars_move(x->state, v, h))
 		return NULL;
 	return arena_printf(x->arena,
 			    "%s has other data named %s, which may be newer: first give that "
@@ -131,13 +131,13 @@ static const char *cancel_move(struct set_step *x, const struct volume *v)
 
 static const char *want_copy(struct set_step *x, struct volume *v)
 {
-	if (!x->set->copy || !bound_is_up(x->state, x->set->copy->peer))
+	if (!x->set->copy || !node_query_is_up(x->state, x->set->copy->peer))
 		return "no node takes its copy";
 	if (members_are_lost(x) || x->set->operation.kind != OPERATION_NONE)
 		return "it is lost, moving or getting new content";
 	if (members_writer(x) && !members_runner(x))
 		return "its tasks are starting or stopping";
-	copies_outdate(x->set);
+	replication_outdate(x->set);
 	v->copy_wanted_at = x->wall_ns;
 	return NULL;
 }
@@ -147,11 +147,11 @@ static const char *begin_import(struct set_step *x, struct volume *v)
 	const struct volume_holder *home = volume_home(v);
 	const char *node_id = x->event->node_id;
 
-	if (home && strcmp(home->node_id, node_id) != 0 && !bound_is_lost(x->state, home))
+	if (home && strcmp(home->node_id, node_id) != 0 && !holder_is_lost(x->state, home))
 		return arena_printf(x->arena,
 				    "volume %s is on %s: omit --node, or first use 'swarmbox "
 				    "volume forget'",
-				    v->name, bound_host(x->state, home));
+				    v->name, holder_hostname(x->state, home));
 	if (x->set->operation.kind == OPERATION_MOVE || v->import || v->arrival)
 		return arena_printf(x->arena,
 				    "volume %s is moving or getting new content, as from an import "
@@ -175,7 +175,7 @@ static const char *return_to_holder(struct set_step *x, struct volume *v)
 	if (x->set->operation.kind != OPERATION_NONE)
 		return arena_printf(x->arena, "volume %s is moving or getting new content",
 				    v->name);
-	copies_drop(x, v);
+	replication_drop(x, v);
 	members_set_home(x, v, x->event->node_id);
 	members_begin_generation(x, v);
 	v->line = v->generation;
@@ -188,7 +188,7 @@ static void lose_all_hosts(struct set_step *x, struct volume *v)
 {
 	struct volume_holder *home = volume_home(v);
 
-	copies_drop(x, v);
+	replication_drop(x, v);
 	operation_abandon(x, v);
 	v->holders = (struct list){ home, home != NULL };
 	if (home)
@@ -210,14 +210,14 @@ static void inherit_volume(struct set_step *x, struct volume *v)
 
 static void give_up_holder(struct set_step *x, struct volume *v, struct volume_holder *h)
 {
-	if (volume_is_rival(h))
+	if (volume_may_be_newer(h))
 		members_note_failure(x, NULL); /* a move that it has undone may begin again */
 	if (h->standing == HOLDER_HOME) {
 		operation_detach(x, v);
 		v->needs_files = 0;
 		v->loss = arena_new(x->arena, sizeof(*v->loss));
 		*v->loss = (struct volume_loss){ LOSS_FORGOTTEN, x->wall_ns,
-						 bound_host(x->state, h), 0 };
+						 holder_hostname(x->state, h), 0 };
 	}
 	if (h->standing != HOLDER_DOOMED)
 		h->standing = HOLDER_LEFT;
@@ -227,20 +227,20 @@ static const char *keep_holder(struct set_step *x, struct volume *v, struct volu
 {
 	const struct state *s = x->state;
 	/* The answer to the question may be data for which the tasks must wait. */
-	const int is_answer = kept->standing < HOLDER_LEFT && bound_question(x->arena, s, v);
+	const int is_answer = kept->standing < HOLDER_LEFT && holder_question(x->arena, s, v);
 	struct volume_holder *all = v->holders.items;
 
 	if (kept->standing == HOLDER_DOOMED)
 		return arena_printf(x->arena, "%s is deleting that data: choose another host",
-				    bound_host(s, kept));
+				    holder_hostname(s, kept));
 	if (kept->standing != HOLDER_HOME && (members_home(x) || !is_answer) &&
 	    !state_node(s, kept->node_id))
 		return arena_printf(x->arena, "%s was removed: choose another host",
-				    bound_host(s, kept));
+				    holder_hostname(s, kept));
 	if (kept->err && !kept->is_seen && !is_answer)
 		return arena_printf(x->arena,
 				    "%s has no volume %s now: mount its disk, or omit --keep",
-				    bound_host(s, kept), v->name);
+				    holder_hostname(s, kept), v->name);
 	const struct task *t = kept == volume_home(v) ? vanished_find_task(s, v) : NULL;
 
 	if (t)
@@ -270,7 +270,7 @@ static const char *keep_holder(struct set_step *x, struct volume *v, struct volu
 /* A node that has only a copy becomes a holder until it has deleted that. */
 static void add_copy_holder(struct set_step *x, struct volume *v, const char *node_id)
 {
-	if (bound_is_up(x->state, node_id))
+	if (node_query_is_up(x->state, node_id))
 		(void)members_holder(x, v, node_id); /* doomed with the others */
 }
 
@@ -288,7 +288,7 @@ static void remove_copies(struct set_step *x, struct volume *v)
 		unused++;
 	if (unused == x->set->count && !members_are_lost(x))
 		x->set->copy = NULL; /* it has v's data, too */
-	copies_drop(x, v);
+	replication_drop(x, v);
 	v->finds.count = 0;
 	v->displaced = NULL;
 	v->loss = NULL;
@@ -339,12 +339,12 @@ static void expect_other_folder(struct volume_holder *h)
 	h->err = NULL;
 }
 
-void commands_run(struct set_step *x, struct volume *v)
+void set_commands_run(struct set_step *x, struct volume *v)
 {
 	const enum set_event_kind kind = x->event->kind;
 	struct volume_holder *h = volume_holder(v, x->event->node_id);
 
-	if (h && bound_has_lost(x->state, v, h) &&
+	if (h && holder_has_lost_writes(x->state, v, h) &&
 	    (kind == SET_FORGET || kind == SET_KEEP || kind == SET_REMOVE))
 		v->loss = NULL; /* the operator has decided about the data that it names */
 	if (kind == SET_MOVE) {

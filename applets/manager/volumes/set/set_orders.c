@@ -1,7 +1,7 @@
 /* Derives from a set what each node must do with it. Implements the orders part of private.h.
  *
  * A node deletes a copy that no order names, so each copy that may be needed has one. */
-#include "applets/manager/volumes/facts/nested.h"
+#include "applets/manager/mounts/nested.h"
 #include "applets/manager/volumes/set/private.h"
 
 enum { MOVE_EVERY_MS = 2500 }; /* between two attempts of a move's copy, or of a final copy */
@@ -64,8 +64,8 @@ static void order_copy(struct set_step *x, const struct volume_copy *copy)
 	const struct volume *first = set->members[0];
 	const struct task *runner = members_runner(x);
 	const int is_move = copy != set->copy;
-	const uint32_t home_level = bound_level(x->state, members_home_id(set));
-	const uint32_t peer_level = bound_level(x->state, copy->peer);
+	const uint32_t home_level = node_query_level(x->state, members_home_id(set));
+	const uint32_t peer_level = node_query_level(x->state, copy->peer);
 	struct transfer job = {
 		.task_id = runner ? runner->meta.id : job_reports_ticket(x->arena, first),
 		.peer = copy->peer,
@@ -102,7 +102,7 @@ static int list_nested(struct set_step *x, const struct volume *v, struct list *
 	for (uint32_t i = 0; i < x->set->count; i++) {
 		const struct volume *other = x->set->members[i];
 
-		if (!kept_is_tie(v->name) && !is_unpacked(other) &&
+		if (!persistent_is_tie(v->name) && !is_unpacked(other) &&
 		    ties_plan_arrival(x, other) == TIE_NEEDS_FILES)
 			return 0;
 		if (!other->arrival || !v->arrival->folder ||
@@ -133,7 +133,7 @@ static void order_unpacking(struct set_step *x, const struct volume *v)
 				.task_id = v->meta.id,
 				.slot = folder,
 				.restores = v->arrival->generation,
-				.level = bound_level(x->state, n->meta.id),
+				.level = node_query_level(x->state, n->meta.id),
 				.volumes = list_name(x, v),
 				.generation = v->generation,
 				.labels = v->labels };
@@ -153,15 +153,15 @@ static int is_needed(const struct set_step *x, const struct volume *v,
 	if (h->standing >= HOLDER_LEFT)
 		return h->standing == HOLDER_LEFT && v->arrival;
 	return !v->is_released || x->set->operation.kind == OPERATION_MOVE || v->arrival ||
-	       bound_writer(x->state, v, h->node_id) || bound_has_task(x->arena, x->state, v);
+	       pinned_writer(x->state, v, h->node_id) || pinned_has_task(x->arena, x->state, v);
 }
 
 static void order_holder(struct set_step *x, const struct volume *v, const struct volume_holder *h)
 {
 	const struct node *n = state_node(x->state, h->node_id);
-	const uint32_t level = bound_level(x->state, h->node_id);
+	const uint32_t level = node_query_level(x->state, h->node_id);
 
-	if (!n || !(kept_name_is_valid(v->name) ||
+	if (!n || !(persistent_name_is_valid(v->name) ||
 		    (h->standing == HOLDER_DOOMED && volume_name_is_anonymous(v->name))))
 		return;
 	if (h->standing == HOLDER_DOOMED && n->counted_era == x->event->era)
@@ -170,7 +170,7 @@ static void order_holder(struct set_step *x, const struct volume *v, const struc
 				  TRANSFER_REMOVE, v->meta.id, .volumes = list_name(x, v),
 				  .generation = v->generation > h->generation ? v->generation :
 										h->generation,
-				  .level = bound_removes_only_copy(x->state, h) ? level : 0 });
+				  .level = holder_removes_only_copy(x->state, h) ? level : 0 });
 	if (!is_needed(x, v, h))
 		return;
 	struct transfer *keep = add_order(
@@ -192,8 +192,9 @@ static void ask_heirs(struct set_step *x, const struct volume *v)
 	for (struct map_entry *e = state_first(x->state, OBJECT_NODE); e; e = map_next(e)) {
 		const struct node *n = state_entry(e);
 
-		if (!volume_holder(v, n->meta.id) && slice_is(slice_of(n->description.hostname),
-							      bound_host(x->state, volume_home(v))))
+		if (!volume_holder(v, n->meta.id) &&
+		    slice_is(slice_of(n->description.hostname),
+			     holder_hostname(x->state, volume_home(v))))
 			lineage_add(x->arena,
 				    &add_order(x, n->meta.id,
 					       (struct transfer){ .action = TRANSFER_KEEP })
@@ -231,13 +232,13 @@ static void order_member(struct set_step *x, const struct volume *v)
 			  (struct transfer){ .task_id = "former", .slot = v->former->folder });
 	if (v->displaced)
 		order_displaced(x, v);
-	if (home && kept_path(v->name) && !bound_is_up(x->state, home->node_id))
+	if (home && persistent_path(v->name) && !node_query_is_up(x->state, home->node_id))
 		ask_heirs(x, v);
 	if (home && v->arrival && !v->finds.count)
 		order_unpacking(x, v);
 }
 
-void orders_list(struct set_step *x)
+void set_orders_list(struct set_step *x)
 {
 	const struct volume_set *set = x->set;
 	const struct volume_copy *moved = &set->operation.move.copy;

@@ -3,7 +3,7 @@
  *
  * A tie has no content, so a home without its files lacks no data: the set is copied, moves and
  * fails over as before, and only the tasks that mount the path wait. */
-#include "applets/manager/volumes/facts/users.h"
+#include "applets/manager/mounts/mount_users.h"
 #include "applets/manager/volumes/set/private.h"
 
 static int is_mounted_by(const struct list *volumes, const struct volume *v)
@@ -16,11 +16,11 @@ static int is_mounted_by(const struct list *volumes, const struct volume *v)
 /* Returns when swarmbox.volume.wait lets all tasks that mount v start without files; 0: never. */
 static int64_t find_end_of_wait(const struct set_step *x, const struct volume *v)
 {
-	struct bound_tasks it = { 0 };
+	struct pinned_tasks it = { 0 };
 	const struct task *t;
 	int64_t end_ns = 0;
 
-	while ((t = bound_next(x->arena, x->state, v->meta.id, &it))) {
+	while ((t = pinned_next(x->arena, x->state, v->meta.id, &it))) {
 		const struct service *s = state_service(x->state, t->service_id);
 		const int64_t wait_ns = settings_of_service(&s->spec).volume_wait_ns;
 
@@ -38,10 +38,10 @@ static int64_t find_end_of_wait(const struct set_step *x, const struct volume *v
 static int has_overlap(const struct volume_set *set, const struct volume *v, int or_within)
 {
 	for (uint32_t i = 0; i < set->count; i++) {
-		const char *folder = set->members[i]->name, *path = kept_path(v->name);
+		const char *folder = set->members[i]->name, *path = persistent_path(v->name);
 
-		if (*folder == '/' &&
-		    (kept_is_within(path, folder) || (or_within && kept_is_within(folder, path))))
+		if (*folder == '/' && (host_path_is_within(path, folder) ||
+				       (or_within && host_path_is_within(folder, path))))
 			return 1;
 	}
 	return 0;
@@ -61,7 +61,7 @@ void ties_check(struct set_step *x, struct volume *v)
 		return;
 	v->needs_files = 0;
 	effects_log(x->event->turn->fx, LOG_WARNING, "volume %s continues without its files on %s",
-		    v->name, bound_host(x->state, home));
+		    v->name, holder_hostname(x->state, home));
 }
 
 struct strings ties_list_filled(const struct set_step *x)
@@ -79,13 +79,13 @@ struct strings ties_list_filled(const struct set_step *x)
 
 enum tie_arrival ties_plan_arrival(const struct set_step *x, const struct volume *v)
 {
-	if (!kept_is_tie(v->name) || !v->arrival)
+	if (!persistent_is_tie(v->name) || !v->arrival)
 		return TIE_NEEDS_PATH;
 	if (has_overlap(x->set, v, !v->needs_files))
 		return TIE_NEEDS_NOTHING; /* that folder brings the path */
 	if (!arrivals_is_failover(v)) /* a move has checked its target before the tasks stopped */
 		return v->needs_files ? TIE_NEEDS_NOTHING : TIE_NEEDS_PATH;
-	if (users_do_without(x->arena, x->state, &x->set->names, v))
+	if (mount_users_do_without(x->arena, x->state, &x->set->names, v))
 		return TIE_NEEDS_NOTHING;
 	return v->needs_files && !find_end_of_wait(x, v) ? TIE_NEEDS_FILES : TIE_NEEDS_PATH;
 }
@@ -97,14 +97,14 @@ const char *ties_explain(const struct set_step *x, const struct volume *v)
 	if (v->arrival || !volume_lacks_files(v))
 		return NULL;
 	const struct list all = t ? mounted_by_task(x->arena, t) : (struct list){ 0 };
-	const char *host = bound_host(x->state, volume_home(v));
+	const char *host = holder_hostname(x->state, volume_home(v));
 
 	if (t && !is_mounted_by(&all, v))
 		return NULL;
 	return arena_printf(x->arena,
 			    "%s has no files on %s: %s, or accept that with 'swarmbox volume "
 			    "forget %s --keep %s'",
-			    kept_path(v->name), host,
+			    persistent_path(v->name), host,
 			    volume_home(v)->files == TIE_UNMOUNTED ? "mount its disk" :
 								     "copy them there",
 			    volume_argument(x->arena, v->name), host);

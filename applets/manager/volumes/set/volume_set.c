@@ -19,8 +19,8 @@ static int is_copied(const struct volume_set *set)
 
 static void add_limits(struct set_policy *p, const struct service *service)
 {
-	if (bound_wait_ns(service) > p->wait_ns)
-		p->wait_ns = bound_wait_ns(service);
+	if (whole_copy_wait_ns(service) > p->wait_ns)
+		p->wait_ns = whole_copy_wait_ns(service);
 	p->age_max_ns =
 		shorter_limit(p->age_max_ns, settings_of_service(&service->spec).copy_age_max_ns);
 }
@@ -106,7 +106,7 @@ static void unite_members(struct set_step *x)
 	for (uint32_t i = 0; is_restored && i < set->count; i++)
 		arrivals_end_past(x, set->members[i]);
 	if (is_restored)
-		copies_outdate(set);
+		replication_outdate(set);
 	if (is_restored || (differs && !depends_on_copy(x)))
 		members_begin_generation(x, NULL);
 	else if (set->is_regrouped)
@@ -151,7 +151,7 @@ static void check_set(struct set_step *x)
 	part_by_home(x, set, x->old_home);
 	if (x->has_parted)
 		return; /* the next check finds the sets as they are now */
-	copies_follow(x);
+	replication_follow(x);
 	unite_members(x);
 	if (x->event->awaited && set->members[0]->era != era && (set->members[0]->era || era > 1))
 		return;
@@ -164,7 +164,7 @@ static void check_set(struct set_step *x)
 			failover_run(x);
 		} else {
 			if (set->copying != COPYING_LATER)
-				copies_keep(x);
+				replication_keep(x);
 			moves_run(x);
 		}
 		failover_end_waiting(x);
@@ -184,7 +184,7 @@ static void take_command(struct set_step *x, struct volume *v)
 {
 	const int had_loss = v->loss != NULL;
 
-	commands_run(x, v);
+	set_commands_run(x, v);
 	if (had_loss && !v->loss && v->arrival)
 		members_note_replaced(v);
 }
@@ -193,10 +193,10 @@ static void take_event(struct set_step *x, struct volume *v)
 {
 	switch (x->event->kind) {
 	case SET_ORDERS:
-		orders_list(x);
+		set_orders_list(x);
 		break;
 	case SET_WAIT:
-		waits_explain(x, v);
+		wait_reason_explain(x, v);
 		break;
 	case SET_CHECK:
 		check_set(x);
@@ -205,7 +205,7 @@ static void take_event(struct set_step *x, struct volume *v)
 		holders_report(x, v);
 		break;
 	case SET_FOUND:
-		found_note(x, v);
+		found_copies_note(x, v);
 		break;
 	case SET_FIRST_HOME:
 		homes_choose_first(x, v);
@@ -294,7 +294,7 @@ struct set_result volume_set_step(const struct volume_set *set, const struct set
 			      turn->wall_ns, &asked,	  .old_home = members_home_id(set) };
 
 	if (!event->fault)
-		checks_run(&x, run_step);
+		set_assert_run(&x, run_step);
 	const char *fault = event->fault ? event->fault : x.result.fault;
 
 	if (fault)

@@ -23,14 +23,14 @@
  * MOVE and IMPORT also return to NONE, if they fail or are cancelled.
  *
  *	holders.c   what nodes report          homes.c     whose data counts
- *	copies.c    the copy and its peer      found.c     copies after a restore of the managers
+ *	replication.c    the copy and its peer      found_copies.c     copies after a restore of the managers
  *	moves.c     MOVE and IMPORT            arrivals.c  UNPACK
- *	failover.c  a lost home                commands.c  what operators and backups ask for
- *	waits.c     the reason to wait         orders.c    the nodes' jobs
+ *	failover.c  a lost home                set_commands.c  what operators and backups ask for
+ *	wait_reason.c     the reason to wait         set_orders.c    the nodes' jobs
  *	ties.c      paths that must have files
  *
  * A failed check is a bug, which each leader would meet again. So the product only discards that
- * step (checks.c), and the set waits (../set_faults.h). Tests abort.
+ * step (set_assert.c), and the set waits (../set_faults.h). Tests abort.
  *
  * This folder calls only ../facts/, placement/, pass/ and state/.
  *
@@ -44,7 +44,7 @@
 #define SB_APPLETS_MANAGER_VOLUMES_SET_VOLUME_SET_H
 #include "applets/manager/pass/pass.h"
 #include "applets/manager/pass/work_queue.h"
-#include "applets/manager/volumes/facts/job_reports.h"
+#include "applets/manager/volumes/job_reports.h"
 #include "applets/lib/model/session.h"
 
 /* The labels of all services of a set. Of several limits, the limit that loses least holds. */

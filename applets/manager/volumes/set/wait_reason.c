@@ -1,8 +1,8 @@
 /* Why a task must wait for a volume, and what the operator can do. Implements the waits part of
  * private.h. A text names only commands that work for that kind of volume. */
-#include "applets/manager/volumes/facts/project_data.h"
-#include "applets/manager/volumes/facts/saved.h"
-#include "applets/manager/volumes/facts/vanished.h"
+#include "applets/manager/mounts/project_data.h"
+#include "applets/manager/volumes/last_backup.h"
+#include "applets/manager/mounts/vanished.h"
 #include "applets/manager/volumes/set/private.h"
 #include "applets/lib/model/older.h"
 
@@ -23,7 +23,7 @@ static uint32_t count_lost(const struct set_step *x)
 	uint32_t count = 0;
 
 	for (uint32_t i = 0; i < x->set->count; i++)
-		count += bound_is_lost(x->state, volume_home(x->set->members[i])) != 0;
+		count += holder_is_lost(x->state, volume_home(x->set->members[i])) != 0;
 	return count;
 }
 
@@ -42,16 +42,16 @@ static const char *advise_forget(const struct set_step *x, const struct volume *
 	for (uint32_t i = 0; i < 2 * x->set->count; i++) {
 		const struct volume *member = x->set->members[i % x->set->count];
 
-		if (bound_is_lost(x->state, volume_home(member)) &&
-		    !bound_whole_copy(x->state, member, x->set->copy) == (i >= x->set->count))
+		if (holder_is_lost(x->state, volume_home(member)) &&
+		    !whole_copy_find(x->state, member, x->set->copy) == (i >= x->set->count))
 			names = arena_printf(a, "%s%s%s", names, *names ? " " : "",
 					     volume_argument(a, member->name));
 	}
 	if (count_lost(x) > 1)
 		names = arena_printf(a, "%s --node %s", names,
-				     bound_host(x->state, volume_home(v)));
+				     holder_hostname(x->state, volume_home(v)));
 	return arena_printf(a, "go back to the copy on %s with " FORGET,
-			    bound_node_name(x->state, f->copy->peer), names);
+			    node_query_name(x->state, f->copy->peer), names);
 }
 
 /* Returns the ways out so far, followed by the backup if that is newer than the copy, and by old
@@ -59,21 +59,21 @@ static const char *advise_forget(const struct set_step *x, const struct volume *
 static const char *add_backup_advice(const struct set_step *x, const struct volume *v,
 				     const struct failover *f, const char *ways)
 {
-	const struct saved_volume saved = saved_find(x->state, v);
+	const struct last_backup saved = last_backup_find(x->state, v);
 	char time[TIME_TEXT_MAX];
 	const int is_disk = labels_get(&v->options, "device") && !volume_bind_device(&v->options);
 
 	if (!saved.run_at || v->arrival || is_disk ||
 	    (f->copy && !f->lacking && f->copy->copied_at >= saved.run_at))
 		return ways;
-	const struct volume_holder *newer = saved_find_newer(x->state, v, saved);
+	const struct volume_holder *newer = last_backup_find_newer(x->state, v, saved);
 
 	if (newer)
 		ways = arena_printf(x->arena,
 				    "%s, use the old data that is newer than its backup with "
 				    "'swarmbox volume forget %s --keep %s'",
 				    ways, volume_argument(x->arena, v->name),
-				    bound_host(x->state, newer));
+				    holder_hostname(x->state, newer));
 	time_format(saved.run_at, time);
 	return arena_printf(
 		x->arena, "%s, bring back its backup of %.19sZ with 'swarmbox offsite restore %s'",
@@ -87,7 +87,7 @@ static const char *explain_delay(const struct set_step *x, const struct volume *
 	const int64_t patience_ns = x->set->policy.patience_ns;
 	char wait[TIME_TEXT_MAX];
 
-	if (x->set->operation.kind == OPERATION_UNPACK && !bound_is_up(x->state, h->node_id))
+	if (x->set->operation.kind == OPERATION_UNPACK && !node_query_is_up(x->state, h->node_id))
 		return "was unpacking new content";
 	if (h == volume_home(v) && (x->set->copy || f->copy))
 		return f->obstacle ? f->obstacle : v->err;
@@ -97,13 +97,14 @@ static const char *explain_delay(const struct set_step *x, const struct volume *
 	return arena_printf(x->arena, "has %s to return", wait);
 }
 
-const char *waits_explain_lost(const struct set_step *x, const struct volume *v,
-			       const struct volume_holder *h, const struct task *t)
+const char *wait_reason_explain_lost(const struct set_step *x, const struct volume *v,
+				     const struct volume_holder *h, const struct task *t)
 {
 	struct arena *a = x->arena;
-	const int is_home = h == volume_home(v), is_up = bound_is_up(x->state, h->node_id);
+	const int is_home = h == volume_home(v), is_up = node_query_is_up(x->state, h->node_id);
 	const struct failover f = is_home ? failover_plan(x) : (struct failover){ 0 };
-	const char *host = bound_host(x->state, h), *delay = t ? explain_delay(x, v, h, &f) : NULL;
+	const char *host = holder_hostname(x->state, h),
+		   *delay = t ? explain_delay(x, v, h, &f) : NULL;
 	const char *what = is_up			    ? h->err :
 			   state_node(x->state, h->node_id) ? "is down" :
 							      "was removed";
@@ -141,8 +142,8 @@ static const char *explain_vanished(const struct set_step *x, const struct volum
 			    "again, and may lose what it writes there. Put it back, deploy from a "
 			    "checkout that has it, or give it up with 'swarmbox volume forget "
 			    "--force %s'",
-			    v->name, bound_host(x->state, volume_home(v)), survivor->service_name,
-			    volume_argument(x->arena, v->name));
+			    v->name, holder_hostname(x->state, volume_home(v)),
+			    survivor->service_name, volume_argument(x->arena, v->name));
 }
 
 /* The holder's node is up, but cannot take the task. */
@@ -168,7 +169,7 @@ static const char *explain_unfit(const struct set_step *x, const struct volume_s
 	/* The swarm tries that move again by itself, so its failure is why the task still waits. */
 	if (set->copy && v->err)
 		why = arena_printf(a, "%s (%s)", why, v->err);
-	return arena_printf(a, MOUNTS_AWAITED "%s: %s", bound_host(x->state, h), why);
+	return arena_printf(a, MOUNTS_AWAITED "%s: %s", holder_hostname(x->state, h), why);
 }
 
 /* Returns the operation that a task must wait for, or NULL. */
@@ -182,16 +183,16 @@ static const char *explain_operation(const struct set_step *x, const struct volu
 		return NULL;
 	if (op->kind == OPERATION_MOVE)
 		what = arena_printf(x->arena, "copied to %s",
-				    bound_node_name(x->state, op->move.to));
+				    node_query_name(x->state, op->move.to));
 	else if (v->import)
 		what = "imported";
 	else if (v->arrival)
 		what = arena_printf(x->arena, "%s on %s",
 				    v->arrival->folder ? "restored" : "emptied",
-				    bound_node_name(x->state, n->meta.id));
+				    node_query_name(x->state, n->meta.id));
 	else if (op->kind == OPERATION_UNPACK && op->move_to && !v->arrival)
 		what = arena_printf(x->arena, "copied to %s",
-				    bound_node_name(x->state, op->move_to));
+				    node_query_name(x->state, op->move_to));
 	else
 		return NULL;
 	/* The task has ended before the move was ready, which may take long. */
@@ -209,7 +210,7 @@ static const char *explain_operation(const struct set_step *x, const struct volu
 
 static const char *explain_inventory(const struct set_step *x, const struct node *n)
 {
-	const char *host = bound_node_name(x->state, n->meta.id);
+	const char *host = node_query_name(x->state, n->meta.id);
 
 	if (n->counted_era == ERA_UNLISTED)
 		return arena_printf(x->arena,
@@ -241,18 +242,18 @@ static struct hindrance find_hindrance(const struct set_step *x, const struct vo
 	struct hindrance found = { 0 };
 
 	other.set = &asked;
-	if (!bound_is_open(state_node(x->state, to)))
+	if (!node_query_is_open(state_node(x->state, to)))
 		found.weight = CLOSED;
-	if (!bound_all_fit(x->state, set->tasks, set->user_count, state_node(x->state, to)))
+	if (!pinned_all_fit(x->state, set->tasks, set->user_count, state_node(x->state, to)))
 		found.weight |= UNFIT;
 	for (uint32_t i = 0; i < set->count; i++) {
 		const struct volume *v = set->members[i];
 		const struct volume_holder *h = volume_holder(v, to);
 
-		found.first = found.first ? found.first : bound_question(x->arena, x->state, v);
+		found.first = found.first ? found.first : holder_question(x->arena, x->state, v);
 		if (!found.first && volume_is_missing(volume_home(v)))
-			found.first = waits_explain_lost(&other, v, volume_home(v), NULL);
-		if (!found.barred && h != volume_home(v) && bound_bars_move(x->state, v, h))
+			found.first = wait_reason_explain_lost(&other, v, volume_home(v), NULL);
+		if (!found.barred && h != volume_home(v) && holder_bars_move(x->state, v, h))
 			found.barred = v;
 		found.weight |= (found.barred ? BARRED : 0) | (volume_fixed_kind(v) ? FIXED : 0);
 	}
@@ -269,11 +270,11 @@ static const char *explain_apart(const struct set_step *x, const struct set_resu
 	const int is_reversed = there.weight > back.weight;
 	const struct hindrance found = is_reversed ? back : there;
 	const struct set_result *stays = is_reversed ? b : a, *moves = is_reversed ? a : b;
-	const char *host = bound_host(x->state, stays->target), *first = "";
+	const char *host = holder_hostname(x->state, stays->target), *first = "";
 
 	if (found.first)
 		return found.first;
-	if (!bound_is_open(state_node(x->state, stays->target->node_id)))
+	if (!node_query_is_open(state_node(x->state, stays->target->node_id)))
 		return explain_unfit(x, stays->next, stays->member, stays->target);
 	if (found.barred)
 		first = arena_printf(x->arena,
@@ -281,33 +282,33 @@ static const char *explain_apart(const struct set_step *x, const struct set_resu
 				     "%s --node %s', then ",
 				     host, volume_argument(x->arena, found.barred->name), host);
 	return arena_printf(x->arena, MOUNTS_AWAITED "%s, but its volume %s is on %s: %s%s", host,
-			    moves->member->name, bound_host(x->state, moves->target), first,
+			    moves->member->name, holder_hostname(x->state, moves->target), first,
 			    project_data_advise_move(x->event->turn, moves->next->members,
 						     moves->next->count, moves->member,
 						     found.weight & UNFIT ? "NODE" : host));
 }
 
-void waits_explain(struct set_step *x, const struct volume *v)
+void wait_reason_explain(struct set_step *x, const struct volume *v)
 {
 	const struct set_event *e = x->event;
 	struct set_result *r = &x->result;
 	int is_open;
-	const struct volume_holder *h = bound_target(x->state, v, e->task, &is_open);
+	const struct volume_holder *h = holder_choose(x->state, v, e->task, &is_open);
 
 	if (e->awaited && (!volume_home(v) || v->era != e->era))
 		r->wait = explain_inventory(x, e->awaited);
 	else if (e->task)
 		r->wait = explain_operation(x, v);
 	if (!r->wait && (is_open || !e->task))
-		r->wait = bound_question(x->arena, x->state, v);
+		r->wait = holder_question(x->arena, x->state, v);
 	if (!r->wait && !e->task && vanished_find_task(x->state, v))
 		r->wait = explain_vanished(x, v, vanished_find_task(x->state, v));
 	if (!e->task)
 		h = v->arrival ? NULL : volume_home(v);
 	if (r->wait || !h)
 		return;
-	if (bound_is_lost(x->state, h))
-		r->wait = waits_explain_lost(x, v, h, e->task);
+	if (holder_is_lost(x->state, h))
+		r->wait = wait_reason_explain_lost(x, v, h, e->task);
 	else if (e->unfit)
 		r->wait = explain_unfit(x, x->set, v, h);
 	else if (e->beside && strcmp(e->beside->target->node_id, h->node_id) != 0)

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "applets/lib/cli/words.h"
-#include "applets/stack/compose/config/config.h"
+#include "applets/stack/compose/config/compose_config.h"
 #include "applets/lib/flags/mounts.h"
 #include "applets/lib/flags/ports.h"
 #include "base/path.h"
@@ -303,7 +303,7 @@ static void expand_service(const struct rewriter *r, struct yaml *s)
 		{ "sysctls", YAML_MAP, NULL },
 		{ "volumes", YAML_LIST, expand_mount },
 	};
-	const struct member *m = project_member(r->project, s->key);
+	const struct declared_service *m = project_find_key(r->project, s->key);
 
 	for (size_t i = 0; i < sizeof(forms) / sizeof(*forms); i++) {
 		struct yaml *node = yaml_get(s, forms[i].key);

@@ -3,7 +3,7 @@
  * form. */
 
 #include "applets/lib/cli/stream.h"
-#include "applets/stack/compose/config/config.h"
+#include "applets/stack/compose/config/compose_config.h"
 #include "applets/stack/compose/deployed/deployed.h"
 #include "applets/lib/routes/labelled.h"
 #include "applets/stack/load/config.h"
@@ -49,7 +49,7 @@ static struct yaml *resolved_services(const struct project *p)
 	const struct yaml *from = yaml_get(p->stack.tree, "services");
 	struct yaml *all = copy_yaml_node(a, &(struct yaml){ .type = YAML_MAP, .key = from->key });
 	struct yaml **last = &all->first;
-	const struct member *m = p->members;
+	const struct declared_service *m = p->declared;
 
 	for (const struct yaml *s = from->first; s; s = s->next, m++) {
 		struct yaml *one =
@@ -164,7 +164,7 @@ static void write_service_hashes(const struct project *p, const struct yaml *ser
 				 const struct strings *keys, struct buf *out)
 {
 	for (const struct yaml *s = services ? services->first : NULL; s; s = s->next) {
-		const struct member *m = project_member(p, s->key);
+		const struct declared_service *m = project_find_key(p, s->key);
 		const char *key = arena_str(p->cli->arena, s->key);
 		uint8_t hash[SHA256_LEN];
 		char hex[SHA256_HEX];
@@ -221,7 +221,8 @@ static void write_project(const struct project *p, const struct strings *keys, s
 		for (uint32_t i = 0; i < p->stack.profiles.count; i++)
 			buf_printf(out, "%s\n", p->stack.profiles.items[i]);
 	} else if (o->images > 0) {
-		for (const struct member *m = p->members; m < p->members + p->count; m++)
+		for (const struct declared_service *m = p->declared; m < p->declared + p->count;
+		     m++)
 			if (m->is_chosen)
 				buf_printf(out, "%s\n",
 					   labels_get(&m->spec->labels, STACK_IMAGE_LABEL));
@@ -251,7 +252,7 @@ static int save_config(struct cli *cli, const char *path, struct slice text, str
 /* Only warns: the swarm may be newer than this client, and know the label. */
 static void warn_of_ignored_labels(const struct project *p)
 {
-	for (const struct member *m = p->members; m < p->members + p->count; m++) {
+	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
 		struct strings routes = { NULL, 0 };
 		struct errmsg why = { "" };
 
@@ -326,7 +327,7 @@ static int load_shown_project(struct cli *cli, const struct strings *keys, struc
 	return 0;
 }
 
-int config_run(struct cli *cli)
+int compose_config_run(struct cli *cli)
 {
 	const struct config_options *o = cli->options;
 	struct strings keys = project_arguments(cli);

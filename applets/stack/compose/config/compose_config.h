@@ -1,11 +1,11 @@
-/* config.h - what `compose config` makes of a project's merged files. Pure.
+/* compose_config.h - what `compose config` makes of a project's merged files. Pure.
  *
  * All nodes live in the command's arena.
  *
  * docs/reference/projects.md has the rules that users see.
  */
-#ifndef SB_COMPOSE_CONFIG_CONFIG_H
-#define SB_COMPOSE_CONFIG_CONFIG_H
+#ifndef SB_APPLETS_STACK_COMPOSE_CONFIG_COMPOSE_CONFIG_H
+#define SB_APPLETS_STACK_COMPOSE_CONFIG_COMPOSE_CONFIG_H
 #include "applets/stack/compose/private.h"
 #include "codec/yaml.h"
 

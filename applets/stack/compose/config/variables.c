@@ -1,5 +1,5 @@
 /* `compose config --variables`. Of a variable's uses, the first with a default counts. */
-#include "applets/stack/compose/config/config.h"
+#include "applets/stack/compose/config/compose_config.h"
 
 struct used_variable {
 	const char *name, *fallback, *alternate;

@@ -1,19 +1,19 @@
 /* Binds of a project. Under Compose they all lie on one host; a swarm's task may run on another.
- * So the managers keep each bind that does not travel (steps/travel.c), see model/kept.h. Where
+ * So the managers keep each bind that does not travel (data/projection.c), see model/persistent.h. Where
  * they cannot, as for a global service, a constraint does. The project's
  * record says which folder a path stands for. */
 #include <string.h>
 
 #include "applets/lib/cli/node_volumes.h"
-#include "applets/stack/compose/record/record.h"
+#include "applets/stack/compose/data/release_plan.h"
 #include "base/path.h"
 #include "base/timefmt.h"
-#include "applets/lib/model/affinity.h"
-#include "applets/lib/model/kept.h"
+#include "applets/lib/model/affinity_label.h"
+#include "applets/lib/model/persistent.h"
 #include "applets/lib/model/settings.h"
 
 struct keeping {
-	struct record *record;
+	struct release_plan *record;
 	struct project *project;
 	const struct host *host;
 	struct strings written; /* sources of the project's binds with data */
@@ -26,22 +26,22 @@ struct keeping {
 	const char *local_path, *empty_path;
 };
 
-struct mount *binds_mount_of(const struct member *m, const struct stack_bind *b)
+struct mount *project_bind_mount(const struct declared_service *m, const struct stack_bind *b)
 {
 	return LIST_AT(&m->container->mounts, struct mount, b->mount);
 }
 
-struct mount *binds_mount(const struct member *m, uint32_t index)
+struct mount *project_bind_at(const struct declared_service *m, uint32_t index)
 {
-	return binds_mount_of(m, LIST_AT(&m->details->binds, struct stack_bind, index));
+	return project_bind_mount(m, LIST_AT(&m->details->binds, struct stack_bind, index));
 }
 
 /* Returns the id of the node to which an earlier `up` has tied the member, or NULL. A node that was
  * removed does not count, nor this host's former node. */
-static const char *find_tied_node(const struct member *m, const struct host *host)
+static const char *find_tied_node(const struct declared_service *m, const struct host *host)
 {
-	const char *tie = m->stored ? kept_find_constraint(&m->stored->spec, m->spec) : NULL;
-	const char *id = tie ? tie + strlen(KEPT_CONSTRAINT) : NULL;
+	const char *tie = m->stored ? persistent_find_constraint(&m->stored->spec, m->spec) : NULL;
+	const char *id = tie ? tie + strlen(PERSISTENT_CONSTRAINT) : NULL;
 	const struct node *n = objects_find(&host->nodes, id);
 
 	if (!id || strcmp(id, host->node_id) == 0)
@@ -53,11 +53,12 @@ static const char *find_tied_node(const struct member *m, const struct host *hos
 }
 
 /* Keeps a member on the host of its earlier tie, or else on this host. */
-static void tie_member(struct cli *cli, struct member *m, const struct host *host)
+static void tie_member(struct cli *cli, struct declared_service *m, const struct host *host)
 {
 	struct strings *constraints = &m->spec->task_template.placement->constraints;
 	const char *id = find_tied_node(m, host);
-	const char *tie = arena_printf(cli->arena, KEPT_CONSTRAINT "%s", id ? id : host->node_id);
+	const char *tie =
+		arena_printf(cli->arena, PERSISTENT_CONSTRAINT "%s", id ? id : host->node_id);
 
 	m->is_tied = 1;
 	if (!strings_have(constraints, tie))
@@ -80,7 +81,7 @@ static enum presence look_at_source(struct keeping *t, const char *path)
 	if (t->project->edge->list(a, path, &names, NULL) < 0)
 		return PATH_FILLED;
 	for (uint32_t i = 0; i < names.count; i++) {
-		if (!kept_is_placeholder(names.items[i]))
+		if (!host_path_is_placeholder(names.items[i]))
 			return PATH_FILLED;
 	}
 	return PATH_EMPTY;
@@ -94,32 +95,34 @@ static int is_this_host(const struct keeping *t, const char *node_id)
 /* Returns 1 for a path that any host can make for the project, and that holds no data. */
 static int is_hosts_path(const char *path)
 {
-	return kept_is_volatile(path) || kept_is_of_system(path);
+	return host_path_is_volatile(path) || host_path_is_of_system(path);
 }
 
 /* Notes a missing source, which becomes a folder. */
-static int check_bind_source(struct keeping *t, const struct member *m, const struct stack_bind *b)
+static int check_bind_source(struct keeping *t, const struct declared_service *m,
+			     const struct stack_bind *b)
 {
-	const struct mount *bind = binds_mount_of(m, b);
+	const struct mount *bind = project_bind_mount(m, b);
 	const char *source = bind->source;
 	/* The engine creates such a folder, as after each boot. */
 	const int is_engines =
 		b->may_create && !b->is_users && !bind->bind_options && is_hosts_path(source);
 
-	if (kept_is_socket(source))
-		return sources_check_socket(t->record, m, b, t->home, t->msg);
+	if (host_path_is_socket(source))
+		return missing_sources_check_socket(t->record, m, b, t->home, t->msg);
 	if (is_engines || look_at_source(t, source) != PATH_MISSING)
 		return 0;
 	if (!b->may_create)
-		return sources_refuse(b, source, t->msg);
+		return missing_sources_refuse(b, source, t->msg);
 	*t->missing = strings_with(t->project->cli->arena, t->missing, source);
 	return 0;
 }
 
 /* Checks a bind that the managers do not know. */
-static int check_new_bind(struct keeping *t, const struct member *m, const struct stack_bind *b)
+static int check_new_bind(struct keeping *t, const struct declared_service *m,
+			  const struct stack_bind *b)
 {
-	const struct mount *bind = binds_mount_of(m, b);
+	const struct mount *bind = project_bind_mount(m, b);
 
 	if (b->is_users && !t->host->is_here)
 		return errmsg_set(t->msg, ERR_UNSUPPORTED,
@@ -135,7 +138,7 @@ static int check_new_bind(struct keeping *t, const struct member *m, const struc
 			"%s: the service has its folders on node %s: run this command "
 			"there, or copy them here and run 'swarmbox compose down %s' first",
 			b->place, t->tied_to, m->details->key);
-	if (!t->tied_to && m->stored && kept_find_constraint(&m->stored->spec, m->spec) &&
+	if (!t->tied_to && m->stored && persistent_find_constraint(&m->stored->spec, m->spec) &&
 	    (!t->host->is_here || look_at_source(t, bind->source) == PATH_MISSING))
 		return errmsg_set(t->msg, ERR_NOT_FOUND,
 				  "%s: the node that had %s has left: run this command on a host "
@@ -143,14 +146,16 @@ static int check_new_bind(struct keeping *t, const struct member *m, const struc
 				  b->place, bind->source, m->details->key);
 	const int err = is_this_host(t, t->tied_to) ? check_bind_source(t, m, b) : 0;
 
-	if (b->is_users && bind->read_only && !*t->unseen.text && !sources_find_stored(m, bind))
+	if (b->is_users && bind->read_only && !*t->unseen.text &&
+	    !missing_sources_find_stored(m, bind))
 		cli_printf(t->project->cli, CLI_ERR,
 			   "%s runs on %s, because %s does not travel: %s\n", m->details->key,
 			   t->host->name, bind->source, b->why_kept);
 	return err;
 }
 
-const struct json *binds_find_volume(const struct project *p, const char *member, const char *text)
+const struct json *project_volume_find(const struct project *p, const char *member,
+				       const char *text)
 {
 	const struct json *best = NULL;
 
@@ -186,24 +191,25 @@ static const char *resolve_path(const struct keeping *t, const char *path)
 /* Returns 1 if a link leads from the folder to the path: here, or where the project lies. */
 static int lies_apart(const struct keeping *t, const char *path, const char *folder)
 {
-	const char *key = record_key(t->project, path), *outer_key = record_key(t->project, folder);
+	const char *key = project_path_key(t->project, path),
+		   *outer_key = project_path_key(t->project, folder);
 	const char *inner = key ? labels_get(&t->record->folders, key) : NULL;
 	const char *outer = outer_key ? labels_get(&t->record->folders, outer_key) : NULL;
 
-	if (inner && outer && !kept_is_tie(inner) && !kept_is_tie(outer))
-		return !kept_is_within(inner, outer);
-	return !kept_is_within(resolve_path(t, path), resolve_path(t, folder));
+	if (inner && outer && !persistent_is_tie(inner) && !persistent_is_tie(outer))
+		return !host_path_is_within(inner, outer);
+	return !host_path_is_within(resolve_path(t, path), resolve_path(t, folder));
 }
 
 /* Returns the outermost folder with data that contains the path, or NULL. */
 static const char *find_outer_folder(const struct keeping *t, const char *path)
 {
-	const char *outer = binds_find_volume(t->project, "Name", path) ? path : NULL;
+	const char *outer = project_volume_find(t->project, "Name", path) ? path : NULL;
 
 	for (uint32_t i = 0; i < t->written.count; i++) {
 		const char *inner = outer ? outer : path;
 
-		if (kept_is_within(inner, t->written.items[i]) &&
+		if (host_path_is_within(inner, t->written.items[i]) &&
 		    !lies_apart(t, inner, t->written.items[i]))
 			outer = t->written.items[i];
 	}
@@ -220,18 +226,19 @@ static int is_folder_missed(const struct json *v)
  * rollback to another folder, all count. */
 static const char *find_changed_file(const struct keeping *t, const char *key, const char *local)
 {
-	const struct record *r = t->record;
-	const struct place *x = record_path(key) ? places_find(r, local) : NULL;
+	const struct release_plan *r = t->record;
+	const struct bind_root *x =
+		project_path_of_key(key) ? release_plan_find_root(r, local) : NULL;
 	const char *recorded = labels_get(&r->stored.folders, key);
 
 	if (!x)
 		return NULL;
 	const struct labels files =
-		files_within(t->project->cli->arena, &x->files, record_path(key));
+		release_files_within(t->project->cli->arena, &x->files, project_path_of_key(key));
 
 	if (files.count && recorded && !slice_is(slice_of(labels_get(&r->folders, key)), recorded))
 		return files.items[0].key;
-	return files_find_change(r, x, record_path(key));
+	return release_files_find_change(r, x, project_path_of_key(key));
 }
 
 enum left_file { LEFT_UNKNOWN, LEFT_UNCHANGED, LEFT_EDITED };
@@ -242,17 +249,18 @@ static enum left_file look_at_left_file(const struct keeping *t, const struct js
 {
 	const struct project *p = t->project;
 	const struct json *own = node_volumes_holder(v, t->host->node_id);
-	int64_t spare_at = 0;
+	int64_t replaceable_at = 0;
 	struct tar_entry e;
 
 	if (!t->host->is_here || !slice_is(json_string(json_get(v, "Name")), name) ||
-	    time_parse(json_string(json_get(own, "SpareAt")), &spare_at) < 0 ||
+	    time_parse(json_string(json_get(own, "SpareAt")), &replaceable_at) < 0 ||
 	    p->edge->look(p->cli->arena, name, 1, &e, NULL) < 0)
 		return LEFT_UNKNOWN;
-	if (e.mtime_s == spare_at / SECOND_NS)
+	if (e.mtime_s == replaceable_at / SECOND_NS)
 		return LEFT_UNCHANGED;
 	/* Each new checkout writes a release's file again, so only its content tells. */
-	return record_path(key) && labels_get(&t->record->stored.files, record_path(key)) ?
+	return project_path_of_key(key) &&
+			       labels_get(&t->record->stored.files, project_path_of_key(key)) ?
 		       LEFT_UNKNOWN :
 		       LEFT_EDITED;
 }
@@ -262,35 +270,37 @@ static enum left_file look_at_left_file(const struct keeping *t, const struct js
 static int may_exchange(struct keeping *t, const struct json *v, const char *name, const char *key,
 			const char *change)
 {
-	const struct record *r = t->record;
+	const struct release_plan *r = t->record;
 	const char *known = json_text(t->project->cli->arena, v, "Name");
-	const int is_gone = look_at_source(t, kept_path(known)) == PATH_MISSING;
-	const int has_files = look_at_source(t, kept_path(name)) == PATH_FILLED;
+	const int is_gone = look_at_source(t, persistent_path(known)) == PATH_MISSING;
+	const int has_files = look_at_source(t, persistent_path(name)) == PATH_FILLED;
 
-	if (kept_is_tie(known))
+	if (persistent_is_tie(known))
 		return is_gone || has_files;
 	if (is_gone && !is_folder_missed(v) && !json_count(json_get(v, "Users")))
 		return 1;
-	return has_files && !r->is_one_off && record_path(key) &&
-	       release_is_file(labels_get(&r->stored.files, record_path(key))) &&
-	       (is_gone || (change && files_are_pristine(r, known, record_path(key))));
+	return has_files && !r->is_one_off && project_path_of_key(key) &&
+	       release_is_file(labels_get(&r->stored.files, project_path_of_key(key))) &&
+	       (is_gone ||
+		(change && release_files_are_pristine(r, known, project_path_of_key(key))));
 }
 
 /* Returns 1 if the user has moved the known folder to this checkout's path, and says so once. */
 static int follow_moved_folder(struct keeping *t, const char *key, const char *known,
 			       const char *name)
 {
-	struct record *r = t->record;
+	struct release_plan *r = t->record;
 	struct cli *cli = t->project->cli;
 
 	if (strings_have(&r->moved, known))
 		return 1;
-	if (r->options->folders.given || *t->unseen.text || !moved_is_here(r, key))
+	if (r->options->folders.given || *t->unseen.text || !moved_checkout_is_here(r, key))
 		return 0;
 	r->moved = strings_with(cli->arena, &r->moved, known);
-	const struct place *x = places_find(r, record_local(t->project, record_path(key)));
+	const struct bind_root *x =
+		release_plan_find_root(r, project_path_local(t->project, project_path_of_key(key)));
 
-	if (files_has_own_data(r, x, record_path(key)))
+	if (release_files_has_own_data(r, x, project_path_of_key(key)))
 		cli_printf(cli, CLI_ERR, "%s has moved to %s\n", known, name);
 	else
 		cli_printf(cli, CLI_ERR,
@@ -303,17 +313,18 @@ static int follow_moved_folder(struct keeping *t, const char *key, const char *k
 static int check_recorded_folder(struct keeping *t, const struct json *v, const char *local)
 {
 	const char *known = json_text(t->project->cli->arena, v, "Name");
-	const struct record *r = t->record;
-	const struct place *x = places_find(r, local);
-	const enum presence there = look_at_source(t, kept_path(known));
+	const struct release_plan *r = t->record;
+	const struct bind_root *x = release_plan_find_root(r, local);
+	const enum presence there = look_at_source(t, persistent_path(known));
 
 	if (!x || r->options->folders.given || r->is_one_off || there == PATH_FILLED ||
-	    ((there == PATH_EMPTY || is_folder_missed(v)) && !files_find_data(r, x, 0)))
+	    ((there == PATH_EMPTY || is_folder_missed(v)) && !release_files_find_data(r, x, 0)))
 		return 0;
 	return errmsg_set(t->msg, ERR_EXISTS,
 			  "the project has %.100s in %.150s, which is %s: if the data is in this "
 			  "checkout now, add --folders=checkout; or else --folders=keep",
-			  x->path, kept_path(known), there == PATH_EMPTY ? "empty" : "missing");
+			  x->path, persistent_path(known),
+			  there == PATH_EMPTY ? "empty" : "missing");
 }
 
 /* Gives the volume for a folder, or NULL for a new one. name: in this checkout; local: the same,
@@ -324,15 +335,16 @@ static int choose_folder(struct keeping *t, const char *name, const char *local,
 	struct cli *cli = t->project->cli;
 	const struct up_options *o = t->record->options;
 	const char *known = labels_get(&t->record->folders, key);
-	const struct json *had = known ? binds_find_volume(t->project, "Name", known) : NULL;
+	const struct json *had = known ? project_volume_find(t->project, "Name", known) : NULL;
 	const int is_here = had && is_this_host(t, json_text(cli->arena, had, "NodeID"));
 
-	*v = binds_find_volume(t->project, "Name", name);
-	if (!had || !kept_path(name) || (kept_is_tie(known) && !kept_is_tie(name)))
+	*v = project_volume_find(t->project, "Name", name);
+	if (!had || !persistent_path(name) ||
+	    (persistent_is_tie(known) && !persistent_is_tie(name)))
 		return 0;
-	if (is_here &&
-	    strcmp(resolve_path(t, kept_path(known)), resolve_path(t, kept_path(name))) == 0) {
-		(void)look_at_source(t, kept_path(known)); /* only to refuse an unseen path */
+	if (is_here && strcmp(resolve_path(t, persistent_path(known)),
+			      resolve_path(t, persistent_path(name))) == 0) {
+		(void)look_at_source(t, persistent_path(known)); /* only to refuse an unseen path */
 		*v = had;
 		return 0;
 	}
@@ -342,7 +354,7 @@ static int choose_folder(struct keeping *t, const char *name, const char *local,
 	/* A path has one home, so this host's cannot take the place of the same path elsewhere. */
 	const int takes_checkout = o->folders.value == FOLDERS_CHECKOUT && strcmp(known, name) != 0;
 
-	if (takes_checkout && !kept_is_tie(known))
+	if (takes_checkout && !persistent_is_tie(known))
 		cli_printf(cli, CLI_ERR,
 			   "warning: %s takes the place of %s on %s, whose data stays there\n",
 			   name, known, host);
@@ -364,11 +376,11 @@ static int choose_folder(struct keeping *t, const char *name, const char *local,
 		"%.150s has changed, but the project has it in %.150s on %s, which 'up' does not "
 		"write to: add --folders=swarm to give the project a folder of its own, with its "
 		"data; or --keep-host-files",
-		change, kept_path(known), host);
+		change, persistent_path(known), host);
 }
 
 /* own: the name of this checkout's path if that has files, else NULL. */
-static void tell_of_other_folder(const struct keeping *t, const struct member *m,
+static void tell_of_other_folder(const struct keeping *t, const struct declared_service *m,
 				 const struct mount *bind, const struct json *v, const char *own)
 {
 	struct cli *cli = t->project->cli;
@@ -377,28 +389,29 @@ static void tell_of_other_folder(const struct keeping *t, const struct member *m
 				     ", and not the files here: --folders=checkout takes these" :
 				     ", and not the files here: see 'swarmbox volume ls'";
 
-	if (own || !sources_find_stored(m, bind) || !project_has_deployed(t->project, m))
+	if (own || !missing_sources_find_stored(m, bind) || !project_has_deployed(t->project, m))
 		cli_printf(cli, CLI_ERR, "%s uses %s on %s%s\n", m->details->key, bind->source,
 			   json_text(cli->arena, v, "Host"), own ? unused : "");
 }
 
 /* name: the folder's on this host. */
-static int follow_known_folder(struct keeping *t, struct member *m, const struct stack_bind *b,
-			       const char *name, const struct json *v)
+static int follow_known_folder(struct keeping *t, struct declared_service *m,
+			       const struct stack_bind *b, const char *name, const struct json *v)
 {
 	struct cli *cli = t->project->cli;
-	struct mount *bind = binds_mount_of(m, b);
+	struct mount *bind = project_bind_mount(m, b);
 	const char *known = json_text(cli->arena, v, "Name");
 
 	t->home = json_text(cli->arena, v, "NodeID");
-	bind->source = arena_printf(cli->arena, "%s%s", kept_path(known),
-				    bind->source + strlen(kept_path(name)));
-	if (!is_this_host(t, t->home) ||
-	    strcmp(resolve_path(t, kept_path(known)), resolve_path(t, kept_path(name))) != 0)
-		tell_of_other_folder(
-			t, m, bind, v,
-			b->is_users && look_at_source(t, kept_path(name)) == PATH_FILLED ? name :
-											   NULL);
+	bind->source = arena_printf(cli->arena, "%s%s", persistent_path(known),
+				    bind->source + strlen(persistent_path(name)));
+	if (!is_this_host(t, t->home) || strcmp(resolve_path(t, persistent_path(known)),
+						resolve_path(t, persistent_path(name))) != 0)
+		tell_of_other_folder(t, m, bind, v,
+				     b->is_users && look_at_source(t, persistent_path(name)) ==
+							     PATH_FILLED ?
+					     name :
+					     NULL);
 	else if (!json_count(json_get(v, "Users")) && !is_folder_missed(v))
 		return check_bind_source(t, m, b);
 	return 0;
@@ -407,29 +420,29 @@ static int follow_known_folder(struct keeping *t, struct member *m, const struct
 /* Returns 1 if a new bind means the files of a folder or tie, on whichever host these are: they
  * have moved away from here, or this host has none. Two writers of one path stay apart, though:
  * each host may have its own /srv/db. */
-static int means_folder(struct keeping *t, const struct member *m, const struct stack_bind *b,
-			const struct json *v)
+static int means_folder(struct keeping *t, const struct declared_service *m,
+			const struct stack_bind *b, const struct json *v)
 {
 	struct arena *a = t->project->cli->arena;
-	const struct mount *bind = binds_mount_of(m, b);
-	const char *name = json_text(a, v, "Name"), *path = kept_path(name);
+	const struct mount *bind = project_bind_mount(m, b);
+	const char *name = json_text(a, v, "Name"), *path = persistent_path(name);
 	const char *node = json_text(a, v, "NodeID");
 
 	if (!path || !*node || b->is_users ||
-	    !(kept_is_within(bind->source, path) || kept_is_within(path, bind->source)) ||
+	    !(host_path_is_within(bind->source, path) || host_path_is_within(path, bind->source)) ||
 	    t->tied_to || m->details->is_placed || (m->near_node && strcmp(m->near_node, node)))
 		return 0;
-	if (kept_is_tie(name) && !json_count(json_get(v, "Users")))
+	if (persistent_is_tie(name) && !json_count(json_get(v, "Users")))
 		return 0; /* it has neither data nor a service to be with */
 	if (strcmp(node, t->host->node_id) == 0 ||
-	    (node_volumes_holder(v, t->host->node_id) && kept_is_within(bind->source, path)))
+	    (node_volumes_holder(v, t->host->node_id) && host_path_is_within(bind->source, path)))
 		return 1;
 	return (bind->read_only || strcmp(name, bind->source) != 0) &&
 	       (!t->host->is_here || look_at_source(t, bind->source) != PATH_FILLED);
 }
 
 /* Returns the id of the node with such a folder, if possible this host; or NULL. */
-static const char *find_overlapping_home(struct keeping *t, const struct member *m,
+static const char *find_overlapping_home(struct keeping *t, const struct declared_service *m,
 					 const struct stack_bind *b)
 {
 	const char *node = NULL;
@@ -441,11 +454,12 @@ static const char *find_overlapping_home(struct keeping *t, const struct member 
 }
 
 /* Returns 1 if another project has that path on another host: these are two folders. */
-static int is_other_folder(const struct keeping *t, const struct member *m, const struct json *v)
+static int is_other_folder(const struct keeping *t, const struct declared_service *m,
+			   const struct json *v)
 {
 	struct arena *a = t->project->cli->arena;
-	const struct labels had =
-		kept_folders(a, m->stored ? m->stored->spec.task_template.container_spec : NULL);
+	const struct labels had = persistent_folders(
+		a, m->stored ? m->stored->spec.task_template.container_spec : NULL);
 	struct slice key = json_string(json_get(v, "Key"));
 	const char *name = json_text(a, v, "Name");
 
@@ -465,10 +479,10 @@ static int is_folder_in_doubt(struct keeping *t, const struct json *v, const cha
 }
 
 /* A path that is only read means this host's files, even if they have yet to come. */
-static void note_new_path(struct keeping *t, const struct member *m, const struct stack_bind *b,
-			  const char *name)
+static void note_new_path(struct keeping *t, const struct declared_service *m,
+			  const struct stack_bind *b, const char *name)
 {
-	const struct mount *bind = binds_mount_of(m, b);
+	const struct mount *bind = project_bind_mount(m, b);
 	const char *beside = find_overlapping_home(t, m, b);
 
 	if (beside && strcmp(beside, t->host->node_id) != 0) {
@@ -476,7 +490,7 @@ static void note_new_path(struct keeping *t, const struct member *m, const struc
 		t->empty_path = bind->source;
 	} else if (!b->is_users && is_hosts_path(bind->source)) {
 		t->home = beside ? beside : t->home;
-	} else if (beside || !t->host->is_here || kept_is_tie(name) || bind->bind_options ||
+	} else if (beside || !t->host->is_here || persistent_is_tie(name) || bind->bind_options ||
 		   t->record->options->folders.value == FOLDERS_CHECKOUT ||
 		   look_at_source(t, bind->source) == PATH_FILLED) {
 		t->local_path = bind->source;
@@ -491,37 +505,39 @@ static void note_link_target(const struct keeping *t, const char *local, const c
 {
 	const struct project *p = t->project;
 
-	if (!record_key(p, local) || projects_is_own(name) || strcmp(resolve_path(t, local), name))
+	if (!project_path_key(p, local) || projects_is_own(name) ||
+	    strcmp(resolve_path(t, local), name))
 		return;
-	if (!kept_is_within(name, resolve_path(t, p->folder)))
-		record_note(t->record, arena_printf(p->cli->arena, "%s:%s", p->name, name), name);
+	if (!host_path_is_within(name, resolve_path(t, p->folder)))
+		release_plan_note(t->record, arena_printf(p->cli->arena, "%s:%s", p->name, name),
+				  name);
 }
 
 /* Returns 1 if only a constraint can keep the member with this bind, else 0 or an error. */
-static int keep_bind(struct keeping *t, struct member *m, const struct stack_bind *b)
+static int keep_bind(struct keeping *t, struct declared_service *m, const struct stack_bind *b)
 {
 	const struct project *p = t->project;
 	struct arena *a = p->cli->arena;
-	struct mount *bind = binds_mount_of(m, b);
+	struct mount *bind = project_bind_mount(m, b);
 	const char *outer = find_outer_folder(t, bind->source);
 	const char *local = outer ? outer : bind->source, *path = local,
-		   *key = record_key(p, local);
+		   *key = project_path_key(p, local);
 	const struct json *v;
 
 	if (!key || (b->is_passing && !outer))
 		key = strings_have(&t->written, local) ? arena_printf(a, "%s:%s", p->name, local) :
 							 "";
-	if (outer && b->is_users && !binds_find_volume(p, "Name", outer))
+	if (outer && b->is_users && !project_volume_find(p, "Name", outer))
 		path = resolve_path(t, outer);
 	const char *source = arena_printf(a, "%s%s", path, bind->source + strlen(local));
 	const char *name = outer ? path : arena_printf(a, "%s:%s", p->name, source);
-	const struct json *inner = binds_find_volume(p, "Name", source);
+	const struct json *inner = project_volume_find(p, "Name", source);
 
 	if (choose_folder(t, name, local, key, &v) < 0)
 		return errmsg_prefix(t->msg, ERR_EXISTS, "%s", b->place);
 	if (*t->unseen.text)
 		return ERR_UNSUPPORTED;
-	if (m->spec->mode.global || m->spec->mode.global_job || !kept_path(name) ||
+	if (m->spec->mode.global || m->spec->mode.global_job || !persistent_path(name) ||
 	    (is_other_folder(t, m, v) && !means_folder(t, m, b, v)))
 		return check_new_bind(t, m, b) < 0 ? ERR_INVALID : 1;
 	bind->source = source;
@@ -543,36 +559,36 @@ static int keep_bind(struct keeping *t, struct member *m, const struct stack_bin
 	int err = v ? follow_known_folder(t, m, b, name, v) : check_new_bind(t, m, b);
 
 	name = v ? json_text(a, v, "Name") : name;
-	kept_add_folder(a, m->container, name, key);
+	persistent_add_folder(a, m->container, name, key);
 	if (*key)
-		record_note(t->record, key, name);
+		release_plan_note(t->record, key, name);
 	note_link_target(t, local, name);
 	return err;
 }
 
 /* Returns 1 if each node uses its own path. A file that places the service itself means the paths
  * of those nodes, unless the project has kept data there. */
-static int is_of_each_node(const struct keeping *t, const struct member *m,
+static int is_of_each_node(const struct keeping *t, const struct declared_service *m,
 			   const struct stack_bind *b)
 {
 	const struct project *p = t->project;
-	const char *path = binds_mount_of(m, b)->source;
+	const char *path = project_bind_mount(m, b)->source;
 	struct tar_entry e;
 
 	if (b->is_users)
 		return 0;
-	if (kept_is_of_system(path) || kept_is_declined(m->container) || m->spec->mode.global ||
-	    m->spec->mode.global_job)
+	if (host_path_is_of_system(path) || persistent_is_declined(m->container) ||
+	    m->spec->mode.global || m->spec->mode.global_job)
 		return 1;
 	if (m->details->is_placed)
 		return !settings_of_container(m->container).keeps_data &&
-		       !binds_find_volume(p, "Key",
-					  arena_printf(p->cli->arena, "%s:%s", p->name, path));
-	return kept_is_volatile(path) && !kept_is_within(path, "/tmp") &&
+		       !project_volume_find(p, "Key",
+					    arena_printf(p->cli->arena, "%s:%s", p->name, path));
+	return host_path_is_volatile(path) && !host_path_is_within(path, "/tmp") &&
 	       p->edge->look(p->cli->arena, path, 1, &e, NULL) == 0 && e.kind != TAR_FOLDER;
 }
 
-const char *binds_find_home(const struct project *p)
+const char *project_volume_find_node(const struct project *p)
 {
 	for (const struct json *v = json_first(p->volumes); v; v = json_next(v)) {
 		struct slice key = json_string(json_get(v, "Key"));
@@ -584,29 +600,30 @@ const char *binds_find_home(const struct project *p)
 }
 
 /* Notes the files that a bind in a checkout has, and says if a restore has set them back. */
-static void note_checkout_files(const struct keeping *t, const struct place *x, struct member *m,
-				const char *source)
+static void note_checkout_files(const struct keeping *t, const struct bind_root *x,
+				struct declared_service *m, const char *source)
 {
 	struct arena *a = t->project->cli->arena;
-	const char *path = record_path(record_key(t->project, source));
-	const struct labels files = files_within(a, &x->files, path);
+	const char *path = project_path_of_key(project_path_key(t->project, source));
+	const struct labels files = release_files_within(a, &x->files, path);
 
 	if (!files.count)
 		return;
 	m->checkout_files =
 		arena_printf(a, "%s%s%s=%s", m->checkout_files ? m->checkout_files : "",
 			     m->checkout_files ? "," : "", path, release_version(a, path, &files));
-	if (x->is_replaced && !x->is_confirmed && x->member == m && record_locate(t->record, path))
+	if (x->is_replaced && !x->is_confirmed && x->member == m &&
+	    release_plan_locate(t->record, path))
 		cli_printf(
 			t->project->cli, CLI_ERR,
 			"warning: %s was restored, so it may have older files than this release, "
 			"and 'up' writes into no checkout: see 'git status' there\n",
-			record_locate(t->record, path));
+			release_plan_locate(t->record, path));
 }
 
 /* Returns the member's ORIGIN_LABEL. That counts only for new folders, so it stays when the old
  * ones have moved: a new value would make a revision without a release. */
-static const char *name_origin(const struct keeping *t, const struct member *m)
+static const char *name_origin(const struct keeping *t, const struct declared_service *m)
 {
 	if (!m->stored || m->origin != t->home)
 		return m->origin;
@@ -621,7 +638,7 @@ static const char *name_origin(const struct keeping *t, const struct member *m)
 }
 
 /* Sets m->origin: new folders begin beside the member's other data. */
-static int choose_origin(const struct keeping *t, struct member *m)
+static int choose_origin(const struct keeping *t, struct declared_service *m)
 {
 	const struct project *p = t->project;
 
@@ -629,51 +646,54 @@ static int choose_origin(const struct keeping *t, struct member *m)
 	if (t->tied_to)
 		m->origin = t->tied_to;
 	if (t->local_path && m->stored && m->data_node && strcmp(m->data_node, m->origin) != 0)
-		return errmsg_set(t->msg, ERR_EXISTS,
-				  "%s: %s has its data on %s, but would need %.150s of %s: first "
-				  "bring the data there with 'swarmbox volume move'%s",
-				  m->details->place, m->details->key,
-				  neighbours_host(p, m->data_node), t->local_path, t->host->name,
-				  record_key(p, t->local_path) ? ", or add --folders=swarm" : "");
+		return errmsg_set(
+			t->msg, ERR_EXISTS,
+			"%s: %s has its data on %s, but would need %.150s of %s: first "
+			"bring the data there with 'swarmbox volume move'%s",
+			m->details->place, m->details->key, project_volume_host(p, m->data_node),
+			t->local_path, t->host->name,
+			project_path_key(p, t->local_path) ? ", or add --folders=swarm" : "");
 	if (t->empty_path && strcmp(m->origin, t->host->node_id) != 0)
 		cli_printf(p->cli, CLI_ERR, "%s gets %s on %s, beside the other data\n",
-			   m->details->key, t->empty_path, neighbours_host(p, m->origin));
+			   m->details->key, t->empty_path, project_volume_host(p, m->origin));
 	return 0;
 }
 
-static int check_nodes_source(struct keeping *t, const struct member *m, const struct stack_bind *b)
+static int check_nodes_source(struct keeping *t, const struct declared_service *m,
+			      const struct stack_bind *b)
 {
-	const int result = sources_check_own(t->record, m, b, t->home, t->msg);
+	const int result = missing_sources_check_own(t->record, m, b, t->home, t->msg);
 
 	if (result > 0)
 		*t->missing = strings_with(t->project->cli->arena, t->missing,
-					   binds_mount_of(m, b)->source);
+					   project_bind_mount(m, b)->source);
 	return result < 0 ? result : 0;
 }
 
-static int prepare_member_binds(struct keeping *t, struct member *m)
+static int prepare_member_binds(struct keeping *t, struct declared_service *m)
 {
 	struct cli *cli = t->project->cli;
 	const uint32_t missing_before = t->missing->count;
 	int needs_tie = 0;
 
 	t->tied_to = find_tied_node(m, t->host);
-	t->home = m->near_node ? m->near_node : binds_find_home(t->project);
+	t->home = m->near_node ? m->near_node : project_volume_find_node(t->project);
 	if (!t->home && !m->details->is_placed)
-		t->home = neighbours_find_home(t->record);
+		t->home = data_nodes_find_home(t->record);
 	t->local_path = t->empty_path = NULL;
 	for (uint32_t i = 0; i < m->details->binds.count; i++) {
 		const struct stack_bind *b = LIST_AT(&m->details->binds, struct stack_bind, i);
-		const struct place *x = places_find(t->record, binds_mount(m, i)->source);
+		const struct bind_root *x =
+			release_plan_find_root(t->record, project_bind_at(m, i)->source);
 		int result = 0;
 
 		if (x && x->source) {
-			places_mount(t->record, x, m, binds_mount(m, i));
+			own_folder_mount(t->record, x, m, project_bind_at(m, i));
 			t->home = x->node_id;
 		} else if (!is_of_each_node(t, m, b) ||
-			   sources_needs_tie(t->record, m, b, &t->home)) {
+			   missing_sources_needs_tie(t->record, m, b, &t->home)) {
 			if (x)
-				note_checkout_files(t, x, m, binds_mount(m, i)->source);
+				note_checkout_files(t, x, m, project_bind_at(m, i)->source);
 			result = keep_bind(t, m, b);
 		} else {
 			result = check_nodes_source(t, m, b);
@@ -691,48 +711,48 @@ static int prepare_member_binds(struct keeping *t, struct member *m)
 	/* That host's engine makes the new folders. Here they would pass for other data. */
 	if (!needs_tie && !is_this_host(t, m->origin))
 		t->missing->count = missing_before;
-	sources_finish(t->record, m);
-	if (kept_has_folders(m->container))
+	missing_sources_finish(t->record, m);
+	if (persistent_has_folders(m->container))
 		m->spec->labels =
 			labels_with(cli->arena, &m->spec->labels, ORIGIN_LABEL, name_origin(t, m));
 	return 0;
 }
 
-int binds_prepare(struct record *r, struct strings *missing, struct errmsg *msg)
+int binds_prepare(struct release_plan *r, struct strings *missing, struct errmsg *msg)
 {
 	struct project *p = r->project;
 	struct keeping t = { r, p, r->host, .missing = missing, .msg = msg };
 	struct arena *a = p->cli->arena;
 	int err = 0;
 
-	for (const struct member *m = p->members; m < p->members + p->count; m++) {
+	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
 		for (uint32_t i = 0; i < m->details->binds.count; i++) {
 			const struct stack_bind *b =
 				LIST_AT(&m->details->binds, struct stack_bind, i);
-			const struct mount *bind = binds_mount_of(m, b);
+			const struct mount *bind = project_bind_mount(m, b);
 
 			if (!bind->read_only && !b->is_passing && !is_of_each_node(&t, m, b) &&
-			    (b->is_users || !kept_is_volatile(bind->source)))
+			    (b->is_users || !host_path_is_volatile(bind->source)))
 				t.written = strings_with(a, &t.written, bind->source);
 		}
 	}
-	for (struct member *m = p->members; m < p->members + p->count && err == 0; m++)
+	for (struct declared_service *m = p->declared; m < p->declared + p->count && err == 0; m++)
 		err = m->is_chosen ? prepare_member_binds(&t, m) : 0;
 	return err;
 }
 
-void binds_label_checkout(const struct record *r, int is_release)
+void binds_label_checkout(const struct release_plan *r, int is_release)
 {
 	const struct project *p = r->project;
 	struct arena *a = p->cli->arena;
 
-	RECORD_EACH_PLACE(r, x)
+	RELEASE_EACH_ROOT(r, x)
 	{
-		const struct place noted = { .files = x->noted };
+		const struct bind_root noted = { .files = x->noted };
 
-		is_release |= x->is_used && files_find_change(r, &noted, x->path);
+		is_release |= x->is_used && release_files_find_change(r, &noted, x->path);
 	}
-	for (struct member *m = p->members; m < p->members + p->count; m++) {
+	for (struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
 		const char *files = m->checkout_files;
 
 		if (m->stored && (!is_release || r->is_one_off))

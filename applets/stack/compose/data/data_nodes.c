@@ -1,18 +1,18 @@
-/* Finds the host of a member's data. Implements a part of record.h.
+/* Finds the host of a member's data. Implements a part of release_plan.h.
  *
  * A task needs all its mounts on one host, and so do all tasks that share one. A new folder
  * anywhere else would keep them from starting. */
 #include <string.h>
 #include "applets/lib/cli/node_volumes.h"
-#include "applets/stack/compose/record/record.h"
-#include "applets/lib/model/affinity.h"
+#include "applets/stack/compose/data/release_plan.h"
+#include "applets/lib/model/affinity_label.h"
 
 static int has_text(const struct json *object, const char *key, const char *text)
 {
 	return text && slice_is(json_string(json_get(object, key)), text);
 }
 
-const struct json *neighbours_find_volume(const struct project *p, const char *name)
+const struct json *project_volume_named(const struct project *p, const char *name)
 {
 	const struct json *v = json_first(p->volumes);
 
@@ -21,7 +21,7 @@ const struct json *neighbours_find_volume(const struct project *p, const char *n
 	return v;
 }
 
-void neighbours_add_nodes(struct arena *a, const struct json *v, struct strings *nodes)
+void data_nodes_add(struct arena *a, const struct json *v, struct strings *nodes)
 {
 	for (const struct json *h = json_first(json_get(v, "Holders")); h; h = json_next(h)) {
 		const int may_count =
@@ -37,7 +37,8 @@ void neighbours_add_nodes(struct arena *a, const struct json *v, struct strings 
 }
 
 /* After `down`, only the name tells whose an anonymous volume is. */
-void neighbours_add_slots(const struct project *p, const struct member *m, struct strings *nodes)
+void data_nodes_add_slots(const struct project *p, const struct declared_service *m,
+			  struct strings *nodes)
 {
 	struct arena *a = p->cli->arena;
 	const char *prefix = arena_printf(a, "%s.anonymous.", m->spec->name);
@@ -53,11 +54,11 @@ void neighbours_add_slots(const struct project *p, const struct member *m, struc
 				  json_to_u64(json_get(u, "Slot"), &slot) == 0 && slot;
 		}
 		if (is_own)
-			neighbours_add_nodes(a, v, nodes);
+			data_nodes_add(a, v, nodes);
 	}
 }
 
-const char *neighbours_host(const struct project *p, const char *node_id)
+const char *project_volume_host(const struct project *p, const char *node_id)
 {
 	for (const struct json *v = json_first(p->volumes); v; v = json_next(v)) {
 		const struct json *h = node_id ? node_volumes_holder(v, node_id) : NULL;
@@ -69,11 +70,11 @@ const char *neighbours_host(const struct project *p, const char *node_id)
 }
 
 /* Returns the name that the swarm has, or will have, for a mount's data; NULL: it has none. */
-static const char *name_of_data(const struct record *r, const struct mount *m)
+static const char *name_of_data(const struct release_plan *r, const struct mount *m)
 {
 	if (!slice_has_prefix(slice_of(m->source), "/"))
 		return volume_name_is_valid(m->source) ? m->source : NULL;
-	const struct place *x = places_find(r, m->source);
+	const struct bind_root *x = release_plan_find_root(r, m->source);
 
 	if (!x)
 		return labels_get(&r->folders, arena_printf(r->project->cli->arena, "%s:%s",
@@ -86,7 +87,7 @@ static const char *name_of_data(const struct record *r, const struct mount *m)
 }
 
 /* Sets m->data_node, and returns the names of the member's data. */
-static struct strings locate_member(const struct record *r, struct member *m)
+static struct strings locate_member(const struct release_plan *r, struct declared_service *m)
 {
 	const struct project *p = r->project;
 	struct arena *a = p->cli->arena;
@@ -100,8 +101,8 @@ static struct strings locate_member(const struct record *r, struct member *m)
 
 		if (!name)
 			continue;
-		const struct json *v = neighbours_find_volume(p, name);
-		const struct place *x = places_find(r, mount->source);
+		const struct json *v = project_volume_named(p, name);
+		const struct bind_root *x = release_plan_find_root(r, mount->source);
 
 		names = strings_with(a, &names, name);
 		if (x && x->node_id)
@@ -109,16 +110,16 @@ static struct strings locate_member(const struct record *r, struct member *m)
 		else if (json_get(v, "NodeID"))
 			nodes = strings_with(a, &nodes, json_text(a, v, "NodeID"));
 		else
-			neighbours_add_nodes(a, v, &nodes);
+			data_nodes_add(a, v, &nodes);
 	}
-	neighbours_add_slots(p, m, &nodes);
+	data_nodes_add_slots(p, m, &nodes);
 	m->data_node = nodes.count ? nodes.items[0] : NULL;
 	return names;
 }
 
 /* Passes a known node between a member and its data. nodes: name -> node. Returns 1 if that was
  * news. */
-static int share_node(struct member *m, const struct strings *names, struct map *nodes)
+static int share_node(struct declared_service *m, const struct strings *names, struct map *nodes)
 {
 	int is_news = 0;
 
@@ -133,38 +134,38 @@ static int share_node(struct member *m, const struct strings *names, struct map 
 	return is_news;
 }
 
-void neighbours_locate(const struct record *r)
+void data_nodes_locate(const struct release_plan *r)
 {
 	const struct project *p = r->project;
 	struct strings *names = arena_array(p->cli->arena, p->count + 1, sizeof(*names));
 	struct map nodes = { 0 };
 
 	for (uint32_t i = 0; i < p->count; i++) {
-		names[i] = locate_member(r, &p->members[i]);
-		p->members[i].near_node = p->members[i].data_node;
+		names[i] = locate_member(r, &p->declared[i]);
+		p->declared[i].near_node = p->declared[i].data_node;
 	}
 	for (int is_news = 1; is_news;) { /* each round adds a name */
 		is_news = 0;
 		for (uint32_t i = 0; i < p->count; i++)
-			is_news |= share_node(&p->members[i], &names[i], &nodes);
+			is_news |= share_node(&p->declared[i], &names[i], &nodes);
 	}
 	map_done(&nodes);
 }
 
-int neighbours_takes_tasks(const struct host *host, const char *id)
+int data_nodes_takes_tasks(const struct host *host, const char *id)
 {
 	const struct node *n = objects_find(&host->nodes, id);
 
 	return n && objects_is_usable(n);
 }
 
-const char *neighbours_find_home(const struct record *r)
+const char *data_nodes_find_home(const struct release_plan *r)
 {
 	const struct project *p = r->project;
 
-	for (const struct member *m = p->members; m < p->members + p->count; m++) {
-		if (m->data_node && !m->details->is_placed && !kept_needs_spread(m->spec))
-			return neighbours_takes_tasks(r->host, m->data_node) ? m->data_node : NULL;
+	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
+		if (m->data_node && !m->details->is_placed && !persistent_needs_spread(m->spec))
+			return data_nodes_takes_tasks(r->host, m->data_node) ? m->data_node : NULL;
 	}
 	return r->first_home;
 }
@@ -183,24 +184,24 @@ static int is_dropped_file(const struct container_spec *c, const struct mount *h
 			continue;
 		if (projects_version_of(m->source).len ?
 			    strcmp(strrchr(m->source, '/'), strrchr(had->source, '/')) == 0 :
-			    kept_is_within(had->target, m->target))
+			    host_path_is_within(had->target, m->target))
 			return 0;
 	}
 	return 1;
 }
 
 /* The managers say the same, but only as the reason of a waiting task. */
-static void warn_of_two_hosts(const struct project *p, const struct member *m)
+static void warn_of_two_hosts(const struct project *p, const struct declared_service *m)
 {
 	struct arena *a = p->cli->arena;
-	const struct labels folders = kept_folders(a, m->container);
+	const struct labels folders = persistent_folders(a, m->container);
 	const struct json *first = NULL;
 
 	for (const struct json *v = json_first(p->volumes); v; v = json_next(v)) {
 		const char *name = json_text(a, v, "Name");
 
 		if (!json_get(v, "NodeID") ||
-		    !(labels_get(&folders, name) || replicas_mount(m->container, name, 0)))
+		    !(labels_get(&folders, name) || project_mounts_volume(m->container, name, 0)))
 			continue;
 		first = first ? first : v;
 		if (!has_text(v, "NodeID", json_text(a, first, "NodeID")))
@@ -212,7 +213,7 @@ static void warn_of_two_hosts(const struct project *p, const struct member *m)
 	}
 }
 
-static void warn_of_member(const struct record *r, const struct member *m)
+static void warn_of_member(const struct release_plan *r, const struct declared_service *m)
 {
 	const struct project *p = r->project;
 	const struct list *mounts = &m->stored->spec.task_template.container_spec->mounts;
@@ -226,16 +227,16 @@ static void warn_of_member(const struct record *r, const struct member *m)
 				   "has changed that, it remains in %s\n",
 				   m->spec->name, had->target, had->source);
 	}
-	if (!kept_needs_spread(m->spec))
+	if (!persistent_needs_spread(m->spec))
 		warn_of_two_hosts(p, m);
 }
 
 /* The option --folders has its own messages. */
-void neighbours_warn_of_dropped(const struct record *r)
+void data_nodes_warn_of_dropped(const struct release_plan *r)
 {
 	const struct project *p = r->project;
 
-	for (const struct member *m = p->members; m < p->members + p->count; m++) {
+	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
 		if (m->is_chosen && m->stored && r->options->folders.value == FOLDERS_KEEP)
 			warn_of_member(r, m);
 	}

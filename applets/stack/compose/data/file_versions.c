@@ -5,12 +5,12 @@
  * owners must still not count at its next `up`, so OWNERS_LABEL notes how they have differed. */
 #include <string.h>
 
-#include "applets/stack/compose/steps/steps.h"
-#include "applets/stack/compose/wishes.h"
+#include "applets/stack/compose/up/steps.h"
+#include "applets/stack/compose/project/dependency_order.h"
 #include "applets/lib/flags/mounts.h"
 #include "crypt/sha256.h"
 #include "applets/lib/engine/images/image_version.h"
-#include "applets/lib/model/sent.h"
+#include "applets/lib/model/projected.h"
 #include "applets/lib/model/settings.h"
 
 /* On a service: "NODE:HASH" of the checkout in PROJECT_FOLDER_LABEL, or "remote". */
@@ -42,26 +42,27 @@ static const char *hash_of_bytes(struct arena *a, struct slice bytes)
 	return arena_str(a, (struct slice){ hex, HASH_DIGITS_SHOWN });
 }
 
-const char *versions_hash(struct arena *a, const struct table *table, const void *object)
+const char *file_versions_hash(struct arena *a, const struct table *table, const void *object)
 {
 	struct task_spec former;
 
 	if (table == &task_spec_table) {
-		former = image_version_former(a, object);
+		former = image_version_uncorrected(a, object);
 		object = &former;
 	}
 	return hash_of_bytes(a, plan_encode(a, table, object));
 }
 
 /* Returns 1 if the member would keep its hash with this container. */
-static int has_stored_hash(struct arena *a, const struct member *m, struct container_spec *c)
+static int has_stored_hash(struct arena *a, const struct declared_service *m,
+			   struct container_spec *c)
 {
 	const struct task_spec settings = { .container_spec = c,
 					    .resources = m->spec->task_template.resources };
 
 	return m->stored &&
 	       slice_is(slice_of(labels_get(&m->stored->spec.labels, PROJECT_HASH_LABEL)),
-			versions_hash(a, &task_spec_table, &settings));
+			file_versions_hash(a, &task_spec_table, &settings));
 }
 
 static void take_label_from(struct arena *a, struct labels *to, const struct labels *from,
@@ -98,16 +99,16 @@ static uint32_t read_owner_id(const char *text)
 static struct list list_owned_paths(struct arena *a, const struct container_spec *c,
 				    const struct stack_service *details)
 {
-	const struct list tree = sent_list(a, c);
+	const struct list tree = projected_list(a, c);
 	struct list all = { NULL, 0 };
 
 	for (uint32_t i = 0; i < tree.count; i++) {
-		const struct sent_entry *e = LIST_AT(&tree, struct sent_entry, i);
+		const struct projected_entry *e = LIST_AT(&tree, struct projected_entry, i);
 
-		if (e->kind == SENT_FOLDER)
+		if (e->kind == PROJECTED_FOLDER)
 			add_owned_path(a, &all,
-				       (struct owned){ .key = sent_target(e),
-						       .path = sent_target(e),
+				       (struct owned){ .key = projected_target(e),
+						       .path = projected_target(e),
 						       .owner = { e->uid, e->gid, e->mode } });
 	}
 	for (uint32_t i = 0; i < c->mounts.count; i++) {
@@ -128,7 +129,7 @@ static struct list list_owned_paths(struct arena *a, const struct container_spec
 		for (uint32_t i = 0; i < used->count; i++) {
 			const struct payload_reference *r =
 				LIST_AT(used, struct payload_reference, i);
-			const char *in_tree = sent_path_of(c, r);
+			const char *in_tree = projected_path_of(c, r);
 			struct owned one = { .file = r->file };
 
 			if (details && !in_tree &&
@@ -147,17 +148,17 @@ static struct list list_owned_paths(struct arena *a, const struct container_spec
 
 static void store_owners(struct arena *a, struct container_spec *c, const struct list *all)
 {
-	const struct list tree = sent_list(a, c);
+	const struct list tree = projected_list(a, c);
 	const struct owned *folder = all->items;
 	const char *label = NULL;
 
 	for (uint32_t i = 0; i < tree.count; i++) {
-		const struct sent_entry *e = LIST_AT(&tree, struct sent_entry, i);
+		const struct projected_entry *e = LIST_AT(&tree, struct projected_entry, i);
 
-		if (e->kind == SENT_FILE)
+		if (e->kind == PROJECTED_FILE)
 			break;
 		label = label ? arena_printf(a, "%s\n%s", label, e->path) : e->path;
-		if (e->kind == SENT_BIND)
+		if (e->kind == PROJECTED_BIND)
 			continue;
 		const struct owner o = (folder++)->owner;
 
@@ -195,8 +196,8 @@ static struct owner find_kept_owner(const struct owned *one)
 
 /* Sets each `deployed`. Returns a line for each path whose owner or mode differs from the kept
  * one, and the first such path in *first. */
-static const char *compare_owners(struct arena *a, const struct member *m, const struct list *all,
-				  const char **first)
+static const char *compare_owners(struct arena *a, const struct declared_service *m,
+				  const struct list *all, const char **first)
 {
 	struct list had = { NULL, 0 };
 	const char *lines = "";
@@ -227,7 +228,8 @@ static const char *compare_owners(struct arena *a, const struct member *m, const
 
 /* Another computer's ids mean nothing on the hosts. So the service's user gets what it could not
  * read, but only with a new file or user: an unchanged `up` must restart nothing. */
-static void open_to_user(const struct project *p, const struct member *m, const struct list *all)
+static void open_to_user(const struct project *p, const struct declared_service *m,
+			 const struct list *all)
 {
 	const struct slice written = slice_of(m->container->user);
 	const struct slice user =
@@ -261,7 +263,7 @@ static void open_to_user(const struct project *p, const struct member *m, const 
 }
 
 /* Returns 1 if the service is from this checkout, whose owners have changed since. */
-static int has_own_checkout_changed(const struct project *p, const struct member *m,
+static int has_own_checkout_changed(const struct project *p, const struct declared_service *m,
 				    const struct host *host, const char *note)
 {
 	const struct labels *labels = &m->stored->spec.labels;
@@ -279,8 +281,8 @@ static const char *note_owners(struct arena *a, const struct host *host, const c
 }
 
 /* Returns the value for OWNERS_LABEL; NULL: the member has no such file. */
-static const char *settle_owners(const struct project *p, struct member *m, const struct host *host,
-				 int is_forced)
+static const char *settle_owners(const struct project *p, struct declared_service *m,
+				 const struct host *host, int is_forced)
 {
 	struct arena *a = p->cli->arena;
 	const struct list all = list_owned_paths(a, m->container, m->details);
@@ -315,14 +317,15 @@ static const char *settle_owners(const struct project *p, struct member *m, cons
 /* Returns the paths below which the container's secrets are the files of a bind. */
 static struct strings list_bind_tops(struct arena *a, const struct container_spec *c)
 {
-	const struct list tree = sent_list(a, c);
+	const struct list tree = projected_list(a, c);
 	struct strings tops = { NULL, 0 };
 
 	for (uint32_t i = 0; i < tree.count; i++) {
-		const struct sent_entry *e = LIST_AT(&tree, struct sent_entry, i);
+		const struct projected_entry *e = LIST_AT(&tree, struct projected_entry, i);
 
-		if (e->kind == SENT_BIND)
-			tops = strings_with(a, &tops, arena_printf(a, SENT_PREFIX "%s", e->path));
+		if (e->kind == PROJECTED_BIND)
+			tops = strings_with(a, &tops,
+					    arena_printf(a, PROJECTED_PREFIX "%s", e->path));
 	}
 	for (uint32_t i = 0; i < c->mounts.count; i++)
 		if (is_read_only_tmpfs(LIST_AT(&c->mounts, struct mount, i)))
@@ -330,7 +333,8 @@ static struct strings list_bind_tops(struct arena *a, const struct container_spe
 	return tops;
 }
 
-const struct payload_reference *versions_find_file(const struct list *references, const char *path)
+const struct payload_reference *file_versions_find_file(const struct list *references,
+							const char *path)
 {
 	const struct payload_reference *all = references->items;
 
@@ -347,11 +351,12 @@ static int are_references_known(const struct list *references, const struct list
 	for (uint32_t i = 0; i < references->count; i++) {
 		const struct payload_reference *r =
 			LIST_AT(references, struct payload_reference, i);
-		const struct payload_reference *other = versions_find_file(others, r->file->name);
+		const struct payload_reference *other =
+			file_versions_find_file(others, r->file->name);
 		int is_known = other && strcmp(other->name, r->name) == 0;
 
 		for (uint32_t k = 0; k < tops->count && !other; k++)
-			is_known |= kept_is_within(r->file->name, tops->items[k]);
+			is_known |= host_path_is_within(r->file->name, tops->items[k]);
 		if (!is_known)
 			return 0;
 	}
@@ -369,7 +374,7 @@ static int has_known_files(struct arena *a, const struct container_spec *c,
 
 /* Gives the member its deployed files, unless other settings replace its tasks anyway: these may
  * need the new files. */
-static void keep_deployed_files(struct arena *a, struct member *m)
+static void keep_deployed_files(struct arena *a, struct declared_service *m)
 {
 	const struct container_spec *stored = m->stored->spec.task_template.container_spec;
 	const struct container_spec *had = model_copy(a, &container_spec_table, stored);
@@ -392,19 +397,19 @@ static void keep_deployed_files(struct arena *a, struct member *m)
 	m->details->keeps_files = 1;
 }
 
-void versions_prepare(struct project *p, const struct host *host, const struct up_options *o,
-		      const struct member *one_off, const struct list *tasks)
+void file_versions_prepare(struct project *p, const struct host *host, const struct up_options *o,
+			   const struct declared_service *one_off, const struct list *tasks)
 {
 	struct arena *a = p->cli->arena;
 
-	for (struct member *m = p->members; m < p->members + p->count; m++) {
+	for (struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
 		const int is_replaced = m->spec->task_template.force_update != 0;
 
 		if (!m->is_chosen && m != one_off)
 			continue;
 		const char *note = settle_owners(p, m, host, is_replaced && o->force_recreate > 0);
 
-		if (one_off && m != one_off && m->stored && !wishes_all_rest(m->stored, tasks))
+		if (one_off && m != one_off && m->stored && !project_all_rest(m->stored, tasks))
 			keep_deployed_files(a, m);
 		/* The note changes only together with PROJECT_FOLDER_LABEL. */
 		if (!is_replaced && has_stored_hash(a, m, m->container))
@@ -419,9 +424,9 @@ static uint32_t count_constraints(const struct service_spec *spec)
 	return spec->task_template.placement ? spec->task_template.placement->constraints.count : 0;
 }
 
-int versions_check_volumes(const struct project *p, struct errmsg *msg)
+int file_versions_check_volumes(const struct project *p, struct errmsg *msg)
 {
-	for (const struct member *m = p->members; m < p->members + p->count; m++) {
+	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
 		/* A new constraint may choose the host, and so answer the question. */
 		if (!m->is_chosen || m->is_kept || !m->stored ||
 		    count_constraints(m->spec) > count_constraints(&m->stored->spec) ||
@@ -430,7 +435,7 @@ int versions_check_volumes(const struct project *p, struct errmsg *msg)
 			continue;
 		for (uint32_t i = 0; i < m->container->mounts.count; i++) {
 			const char *name = LIST_AT(&m->container->mounts, struct mount, i)->source;
-			const struct json *v = name ? binds_find_volume(p, "Name", name) : NULL;
+			const struct json *v = name ? project_volume_find(p, "Name", name) : NULL;
 			const struct slice question = json_string(json_get(v, "Question"));
 
 			if (question.len)

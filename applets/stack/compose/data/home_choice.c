@@ -1,19 +1,20 @@
-/* Implements homes.h.
+/* Implements home_choice.h.
  *
  * Easy to get wrong: a label that changes makes a revision. So it must depend neither on the
  * manager that answers, nor on the services that the command names. */
-#include "applets/stack/compose/record/homes.h"
+#include "applets/stack/compose/data/home_choice.h"
 #include <string.h>
-#include "applets/lib/cli/ahead.h"
+#include "applets/lib/cli/prefetch.h"
 #include "applets/lib/cli/placement_notes.h"
 #include "applets/lib/flags/needs.h"
-#include "applets/swarm/volume/relocation.h"
+#include "applets/swarm/volume/move_client.h"
 #include "codec/yaml.h"
 #include "applets/lib/model/interface.h"
 #include "applets/lib/model/settings.h"
 
 /* is_final: the member has the settings that its service gets; else that counts as it is. */
-static struct list find_own_needs(const struct project *p, const struct member *m, int is_final)
+static struct list find_own_needs(const struct project *p, const struct declared_service *m,
+				  int is_final)
 {
 	struct arena *a = p->cli->arena;
 	const struct needs_project project = { p->name, .networks = p->stack.networks,
@@ -32,10 +33,10 @@ static struct list find_own_needs(const struct project *p, const struct member *
 	return needs;
 }
 
-static void add_groups_needs(const struct project *p, const struct member *m,
-			     const struct member *one_off, struct list *needs)
+static void add_groups_needs(const struct project *p, const struct declared_service *m,
+			     const struct declared_service *one_off, struct list *needs)
 {
-	for (const struct member *o = p->members; o < p->members + p->count; o++) {
+	for (const struct declared_service *o = p->declared; o < p->declared + p->count; o++) {
 		if (o == m || o->details->group != m->details->group)
 			continue;
 		const struct list theirs = find_own_needs(p, o, o->is_chosen && o != one_off);
@@ -44,14 +45,15 @@ static void add_groups_needs(const struct project *p, const struct member *m,
 	}
 }
 
-int homes_needs_host(struct arena *a, const struct service_spec *spec)
+int home_choice_needs_host(struct arena *a, const struct service_spec *spec)
 {
-	const struct list needs = affinity_read(a, spec);
+	const struct list needs = affinity_label_read(a, spec);
 
-	return affinity_find(&needs, AFFINITY_HOST) || affinity_find(&needs, AFFINITY_NETWORK);
+	return affinity_label_find(&needs, AFFINITY_HOST) ||
+	       affinity_label_find(&needs, AFFINITY_NETWORK);
 }
 
-static const char *choose_origin(const struct member *m, const struct host *host)
+static const char *choose_origin(const struct declared_service *m, const struct host *host)
 {
 	const char *origin = m->stored ? labels_get(&m->stored->spec.labels, ORIGIN_LABEL) : NULL;
 
@@ -59,38 +61,39 @@ static const char *choose_origin(const struct member *m, const struct host *host
 }
 
 /* A service of `stack deploy` has no needs, and runs where it has always run. */
-static int had_host_need(struct arena *a, const struct member *m)
+static int had_host_need(struct arena *a, const struct declared_service *m)
 {
-	return m->stored &&
-	       (!affinity_is_set(&m->stored->spec) || homes_needs_host(a, &m->stored->spec));
+	return m->stored && (!affinity_label_is_set(&m->stored->spec) ||
+			     home_choice_needs_host(a, &m->stored->spec));
 }
 
 /* A fixed address only chooses a first host, and a new label would make a revision. */
-static int has_origin(struct arena *a, const struct member *m)
+static int has_origin(struct arena *a, const struct declared_service *m)
 {
-	if (homes_needs_host(a, m->spec))
+	if (home_choice_needs_host(a, m->spec))
 		return 1;
 	return interface_is_fixed(&m->spec->task_template) &&
 	       (!m->stored || labels_get(&m->stored->spec.labels, ORIGIN_LABEL));
 }
 
-void homes_label(struct project *p, const struct host *host, const struct member *one_off)
+void home_choice_label(struct project *p, const struct host *host,
+		       const struct declared_service *one_off)
 {
 	struct arena *a = p->cli->arena;
 
-	for (struct member *m = p->members; m < p->members + p->count; m++) {
+	for (struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
 		if (!m->is_chosen)
 			continue;
 		struct list needs = find_own_needs(p, m, 1);
 
 		add_groups_needs(p, m, one_off, &needs);
-		if (affinity_is_set(m->spec))
+		if (affinity_label_is_set(m->spec))
 			cli_printf(p->cli, CLI_ERR,
 				   "warning: %s: 'up' replaces the label " NEEDS_LABEL
 				   ": to choose a host, use deploy.placement.constraints\n",
 				   m->details->place);
-		affinity_write(a, m->spec, &needs);
-		if (homes_needs_host(a, m->spec) && !had_host_need(a, m))
+		affinity_label_write(a, m->spec, &needs);
+		if (home_choice_needs_host(a, m->spec) && !had_host_need(a, m))
 			p->new_needs = strings_with(a, &p->new_needs, m->spec->name);
 		if (has_origin(a, m) && !labels_get(&m->spec->labels, ORIGIN_LABEL))
 			m->spec->labels = labels_with(a, &m->spec->labels, ORIGIN_LABEL,
@@ -106,10 +109,10 @@ static const char *path_of_placements(const struct project *p)
 	return cli_path(a, "/services?placement=1&filters=%s", filters);
 }
 
-void homes_announce(const struct project *p, const struct host *host)
+void home_choice_announce(const struct project *p, const struct host *host)
 {
 	if (!host->is_alone)
-		ahead_announce(p->cli, path_of_placements(p));
+		prefetch_announce(p->cli, path_of_placements(p));
 }
 
 /* Returns the project's services with their placement; NULL also if the managers do not answer. */
@@ -133,7 +136,7 @@ static const struct json *find_homed_placement(const struct json *services)
 	return NULL;
 }
 
-const char *homes_find(const struct project *p, const struct host *host)
+const char *home_choice_find(const struct project *p, const struct host *host)
 {
 	const struct json *home =
 		p->service_count ? find_homed_placement(list_placed_services(p, host)) : NULL;
@@ -144,19 +147,19 @@ const char *homes_find(const struct project *p, const struct host *host)
 /* ---- the option --home ---- */
 
 /* The request changes nothing, so a dry run sends it, too. */
-static int try_first_home(struct record *r, struct errmsg *msg)
+static int try_first_home(struct release_plan *r, struct errmsg *msg)
 {
 	const struct project *p = r->project;
 	struct cli real = p->edge->plain;
-	struct relocation trial = { &real, .project = p->name };
+	struct move_client trial = { &real, .project = p->name };
 
-	if (relocation_ask(&trial, RELOCATION_TRY, r->options->home, msg) < 0)
+	if (move_client_ask(&trial, MOVE_CLIENT_TRY, r->options->home, msg) < 0)
 		return errmsg_prefix(msg, ERR_INVALID, "--home");
 	r->first_home = json_text(p->cli->arena, trial.answer, "NodeID");
 	return 0;
 }
 
-int homes_read_choice(struct record *r, struct errmsg *msg)
+int home_choice_read_choice(struct release_plan *r, struct errmsg *msg)
 {
 	const struct project *p = r->project;
 	struct arena *a = p->cli->arena;
@@ -184,16 +187,18 @@ int homes_read_choice(struct record *r, struct errmsg *msg)
 }
 
 /* Returns the id of the node where the member's folders are or would begin, or NULL. */
-static const char *find_folders_node(const struct member *m)
+static const char *find_folders_node(const struct declared_service *m)
 {
-	return m->is_chosen && (m->is_tied || kept_has_folders(m->container)) ? m->origin : NULL;
+	return m->is_chosen && (m->is_tied || persistent_has_folders(m->container)) ? m->origin :
+										      NULL;
 }
 
-int homes_check_choice(const struct record *r, struct errmsg *msg)
+int home_choice_check_choice(const struct release_plan *r, struct errmsg *msg)
 {
 	const struct project *p = r->project;
 
-	for (const struct member *m = p->members; m < p->members + p->count && r->first_home; m++) {
+	for (const struct declared_service *m = p->declared;
+	     m < p->declared + p->count && r->first_home; m++) {
 		const char *node_id = m->data_node ? m->data_node : find_folders_node(m);
 
 		if (!node_id || strcmp(node_id, r->first_home) == 0 || m->details->is_placed ||
@@ -205,7 +210,7 @@ int homes_check_choice(const struct record *r, struct errmsg *msg)
 			"compose move %s'%s",
 			r->options->home, m->details->key, m->data_node ? "its data" : "a folder",
 			strcmp(node_id, r->host->node_id) == 0 ? r->host->name :
-								 neighbours_host(p, node_id),
+								 project_volume_host(p, node_id),
 			r->options->home,
 			m->data_node || !r->host->is_here || r->options->folders.given ?
 				"" :
@@ -214,11 +219,11 @@ int homes_check_choice(const struct record *r, struct errmsg *msg)
 	return 0;
 }
 
-int homes_store_choice(const struct record *r, struct errmsg *msg)
+int home_choice_store_choice(const struct release_plan *r, struct errmsg *msg)
 {
-	struct relocation choice = { r->project->cli, .project = r->project->name };
+	struct move_client choice = { r->project->cli, .project = r->project->name };
 
-	return r->first_home ? relocation_ask(&choice, RELOCATION_BEGIN, r->first_home, msg) : 0;
+	return r->first_home ? move_client_ask(&choice, MOVE_CLIENT_BEGIN, r->first_home, msg) : 0;
 }
 
 /* ---- after the deploy ---- */
@@ -269,7 +274,7 @@ static void tell_of_first_home(const struct project *p, const struct objects *al
 			   p->name, host, why);
 }
 
-void homes_tell(const struct record *r, int is_first)
+void home_choice_tell(const struct release_plan *r, int is_first)
 {
 	const struct project *p = r->project;
 	const struct json *services = p->is_dry ? NULL : list_placed_services(p, r->host);

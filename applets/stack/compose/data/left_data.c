@@ -1,7 +1,7 @@
-/* Implements leftovers.h. engine/dropped.h decides; this file tells it what the project has had. */
-#include "applets/stack/compose/record/leftovers.h"
+/* Implements left_data.h. engine/dropped_data.h decides; this file tells it what the project has had. */
+#include "applets/stack/compose/data/left_data.h"
 #include <string.h>
-#include "applets/lib/engine/dropped.h"
+#include "applets/lib/engine/dropped_data.h"
 
 /* After `down`, only the keys of anonymous volumes tell of the former services. Adds a service for
  * each such volume. */
@@ -13,19 +13,19 @@ static void add_removed_services(const struct project *p, struct list *before)
 	for (const struct json *v = json_first(p->volumes); v; v = json_next(v)) {
 		struct slice target = json_string(json_get(v, "Key"));
 		struct service_spec s = { .name = arena_str(a, slice_cut(&target, ':')) };
-		const struct member *m = project_find(p, s.name);
+		const struct declared_service *m = project_find(p, s.name);
 		const char *name = json_text(a, v, "Name");
 
-		if (kept_path(name) || json_count(json_get(v, "Users")) ||
+		if (persistent_path(name) || json_count(json_get(v, "Users")) ||
 		    (m && (m->stored || !m->is_chosen)) ||
 		    !slice_has_prefix(slice_of(s.name), prefix) ||
 		    strings_have(&p->stack.inactive, s.name + strlen(prefix)))
 			continue;
 		s.task_template.container_spec = arena_new(a, sizeof(struct container_spec));
-		kept_add_mount(a, s.task_template.container_spec,
-			       &(struct mount){ .source = kept_for_slots(a, name, 1),
-						.target = arena_str(a, target) });
-		dropped_add(a, before, &s);
+		persistent_add_mount(a, s.task_template.container_spec,
+				     &(struct mount){ .source = persistent_for_slots(a, name, 1),
+						      .target = arena_str(a, target) });
+		dropped_data_add(a, before, &s);
 	}
 }
 
@@ -39,7 +39,7 @@ static void warn_with_remedy(const struct project *p, const struct service_spec 
 
 	if (!d->heir) {
 		cli_printf(p->cli, CLI_ERR, "warning: %s. %s\n", d->fact,
-			   dropped_advise(a, d->name));
+			   dropped_data_advise(a, d->name));
 		return;
 	}
 	if (image && !slice_is(slice_of(labels_get(&d->user->labels, STACK_IMAGE_LABEL)), image))
@@ -47,7 +47,7 @@ static void warn_with_remedy(const struct project *p, const struct service_spec 
 	cli_printf(p->cli, CLI_ERR,
 		   "warning: %s. %s%s: swarmbox volume export %s | swarmbox volume import %s\n",
 		   d->fact, lead,
-		   neighbours_find_volume(p, d->heir) ? ", in place of what is there" : "",
+		   project_volume_named(p, d->heir) ? ", in place of what is there" : "",
 		   volume_argument(a, d->name), volume_argument(a, d->heir));
 }
 
@@ -56,22 +56,22 @@ static void warn_with_remedy(const struct project *p, const struct service_spec 
 enum former_state { FORMER_CHANGES, FORMER_STAYS, FORMER_IS_GONE };
 
 /* Returns the number of warnings. */
-static int warn_of_former(const struct record *r, const struct dropped_change *change,
+static int warn_of_former(const struct release_plan *r, const struct dropped_change *change,
 			  const struct service_spec *former, enum former_state state)
 {
 	const struct project *p = r->project;
-	const struct list all = dropped_find(p->cli->arena, change, former);
+	const struct list all = dropped_data_find(p->cli->arena, change, former);
 	int count = 0;
 
 	if (project_find(p, former->name))
 		state = FORMER_CHANGES;
 	for (uint32_t i = 0; i < all.count; i++) {
 		const struct dropped *d = LIST_AT(&all, struct dropped, i);
-		const struct json *v = neighbours_find_volume(p, d->name);
+		const struct json *v = project_volume_named(p, d->name);
 
 		if (!v || json_get(v, "File") || strings_have(&r->moved, d->name) ||
 		    (state != FORMER_CHANGES && !d->heir) ||
-		    (state == FORMER_IS_GONE && neighbours_find_volume(p, d->heir)))
+		    (state == FORMER_IS_GONE && project_volume_named(p, d->heir)))
 			continue;
 		warn_with_remedy(p, former, d);
 		count++;
@@ -79,7 +79,7 @@ static int warn_of_former(const struct record *r, const struct dropped_change *c
 	return count;
 }
 
-void leftovers_warn(const struct record *r, int prunes)
+void left_data_warn(const struct release_plan *r, int prunes)
 {
 	const struct project *p = r->project;
 	struct arena *a = p->cli->arena;
@@ -88,16 +88,16 @@ void leftovers_warn(const struct record *r, int prunes)
 
 	if (r->options->folders.value != FOLDERS_KEEP)
 		return; /* that option has its own messages */
-	for (const struct member *m = p->members; m < p->members + p->count; m++) {
+	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
 		if (m->is_chosen)
-			dropped_add(a, &change.after, m->spec);
+			dropped_data_add(a, &change.after, m->spec);
 	}
 	for (const struct service *s = p->services; s < p->services + p->service_count; s++) {
-		const struct member *m = project_find(p, s->spec.name);
+		const struct declared_service *m = project_find(p, s->spec.name);
 
-		dropped_add(a, &change.before, &s->spec);
+		dropped_data_add(a, &change.before, &s->spec);
 		if (m ? !m->is_chosen : strings_have(&p->stack.inactive, project_key_of(p, s)))
-			dropped_add(a, &change.after, &s->spec);
+			dropped_data_add(a, &change.after, &s->spec);
 	}
 	const uint32_t stored = change.before.count;
 

@@ -1,8 +1,8 @@
-/* leftovers.h - names the data that an `up` leaves behind, before it changes anything. Pure. */
-#ifndef SB_APPLETS_COMPOSE_RECORD_LEFTOVERS_H
-#define SB_APPLETS_COMPOSE_RECORD_LEFTOVERS_H
-#include "applets/stack/compose/record/record.h"
+/* left_data.h - names the data that an `up` leaves behind, before it changes anything. Pure. */
+#ifndef SB_APPLETS_STACK_COMPOSE_DATA_LEFT_DATA_H
+#define SB_APPLETS_STACK_COMPOSE_DATA_LEFT_DATA_H
+#include "applets/stack/compose/data/release_plan.h"
 
 /* prunes: the command removes the services that the files lack. */
-void leftovers_warn(const struct record *r, int prunes);
+void left_data_warn(const struct release_plan *r, int prunes);
 #endif

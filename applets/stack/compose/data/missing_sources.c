@@ -1,27 +1,28 @@
-/* What becomes of a bind's source that is missing. Implements that part of record.h.
+/* What becomes of a bind's source that is missing. Implements that part of release_plan.h.
  *
  * Easy to get wrong: a source that is missing here may exist where the task runs, and a running
  * service outlives its source. So only a new bind is refused, and only on its own host. And what
  * goes into a spec must stay there, or the next `up` would replace the tasks for nothing. */
 #include <string.h>
 
-#include "applets/stack/compose/record/homes.h"
-#include "applets/stack/compose/record/record.h"
+#include "applets/stack/compose/data/home_choice.h"
+#include "applets/stack/compose/data/release_plan.h"
 #include "applets/lib/flags/api_mounts.h"
 #include "applets/lib/flags/mounts.h"
-#include "applets/lib/model/affinity.h"
-#include "applets/lib/model/kept.h"
+#include "applets/lib/model/affinity_label.h"
+#include "applets/lib/model/persistent.h"
 #include "applets/lib/model/project.h"
 
 /* The targets of the binds whose source was an empty folder at first, each before a line end. */
 #define PLACEHOLDERS_LABEL "com.docker.compose.bind.placeholders"
 
-static const struct container_spec *stored_container(const struct member *m)
+static const struct container_spec *stored_container(const struct declared_service *m)
 {
 	return m->stored ? m->stored->spec.task_template.container_spec : NULL;
 }
 
-const struct mount *sources_find_stored(const struct member *m, const struct mount *bind)
+const struct mount *missing_sources_find_stored(const struct declared_service *m,
+						const struct mount *bind)
 {
 	const struct container_spec *had = stored_container(m);
 
@@ -36,7 +37,7 @@ const struct mount *sources_find_stored(const struct member *m, const struct mou
 }
 
 /* Returns 1 if this command sees the path as that node's engine does. node_id NULL: this host. */
-static int can_see_source(const struct record *r, const char *node_id, const char *path)
+static int can_see_source(const struct release_plan *r, const char *node_id, const char *path)
 {
 	const struct cli *cli = r->project->cli;
 
@@ -47,11 +48,11 @@ static int can_see_source(const struct record *r, const char *node_id, const cha
 /* Returns 1 if a task may create the path through a bind of a folder around it. */
 static int is_made_by_task(const struct project *p, const char *path)
 {
-	for (const struct member *m = p->members; m < p->members + p->count; m++) {
+	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
 		for (uint32_t i = 0; i < m->details->binds.count; i++) {
-			const struct mount *bind = binds_mount(m, i);
+			const struct mount *bind = project_bind_at(m, i);
 
-			if (!bind->read_only && kept_is_within(path, bind->source) &&
+			if (!bind->read_only && host_path_is_within(path, bind->source) &&
 			    strcmp(path, bind->source) != 0)
 				return 1;
 		}
@@ -59,13 +60,14 @@ static int is_made_by_task(const struct project *p, const char *path)
 	return 0;
 }
 
-int sources_check_socket(const struct record *r, const struct member *m, const struct stack_bind *b,
-			 const char *node_id, struct errmsg *msg)
+int missing_sources_check_socket(const struct release_plan *r, const struct declared_service *m,
+				 const struct stack_bind *b, const char *node_id,
+				 struct errmsg *msg)
 {
-	const struct mount *bind = binds_mount_of(m, b);
+	const struct mount *bind = project_bind_mount(m, b);
 
 	if (!can_see_source(r, node_id, bind->source) ||
-	    !project_is_missing(r->project, bind->source) || sources_find_stored(m, bind) ||
+	    !project_is_missing(r->project, bind->source) || missing_sources_find_stored(m, bind) ||
 	    is_made_by_task(r->project, bind->source))
 		return 0;
 	return errmsg_set(msg, ERR_NOT_FOUND,
@@ -74,7 +76,7 @@ int sources_check_socket(const struct record *r, const struct member *m, const s
 			  b->place, bind->source);
 }
 
-int sources_refuse(const struct stack_bind *b, const char *source, struct errmsg *msg)
+int missing_sources_refuse(const struct stack_bind *b, const char *source, struct errmsg *msg)
 {
 	return errmsg_set(msg, ERR_NOT_FOUND,
 			  "%s: %s does not exist: create it, or set bind.create_host_path",
@@ -87,13 +89,13 @@ static int has_one_replica(const struct service_spec *spec)
 }
 
 /* Returns the id of the node that the member's tasks will use; "" if that is not known. */
-static const char *find_likely_home(const struct record *r, const char *data_node)
+static const char *find_likely_home(const struct release_plan *r, const char *data_node)
 {
-	const char *home = data_node ? data_node : homes_find(r->project, r->host);
+	const char *home = data_node ? data_node : home_choice_find(r->project, r->host);
 
 	if (home)
 		return home;
-	return r->host->is_alone || neighbours_takes_tasks(r->host, r->host->node_id) ?
+	return r->host->is_alone || data_nodes_takes_tasks(r->host, r->host->node_id) ?
 		       r->host->node_id :
 		       "";
 }
@@ -105,21 +107,22 @@ static int is_programs_path(const char *path)
 	       slice_has_prefix(slice_of(path), "/dev/shm/");
 }
 
-int sources_needs_tie(const struct record *r, const struct member *m, const struct stack_bind *b,
-		      const char **home)
+int missing_sources_needs_tie(const struct release_plan *r, const struct declared_service *m,
+			      const struct stack_bind *b, const char **home)
 {
-	const struct mount *bind = binds_mount_of(m, b);
+	const struct mount *bind = project_bind_mount(m, b);
 	struct arena *a = r->project->cli->arena;
 	const char *name = arena_printf(a, "%s:%s", r->project->name, bind->source);
-	const struct labels had = kept_folders(a, stored_container(m));
+	const struct labels had = persistent_folders(a, stored_container(m));
 
-	if (!kept_is_of_system(bind->source) || !b->may_create || kept_is_socket(bind->source) ||
-	    !kept_path(name) || m->details->is_placed || kept_is_declined(m->container) ||
-	    (!has_one_replica(m->spec) && kept_needs_spread(m->spec)))
+	if (!host_path_is_of_system(bind->source) || !b->may_create ||
+	    host_path_is_socket(bind->source) || !persistent_path(name) || m->details->is_placed ||
+	    persistent_is_declined(m->container) ||
+	    (!has_one_replica(m->spec) && persistent_needs_spread(m->spec)))
 		return 0;
-	if (sources_find_stored(m, bind))
+	if (missing_sources_find_stored(m, bind))
 		return labels_get(&had, name) != NULL;
-	if (binds_find_volume(r->project, "Name", name))
+	if (project_volume_find(r->project, "Name", name))
 		return 1;
 	if (!is_programs_path(bind->source) &&
 	    !(r->host->is_here && project_is_missing(r->project, bind->source)))
@@ -134,10 +137,10 @@ int sources_needs_tie(const struct record *r, const struct member *m, const stru
 	return 1;
 }
 
-int sources_check_own(const struct record *r, const struct member *m, const struct stack_bind *b,
-		      const char *home, struct errmsg *msg)
+int missing_sources_check_own(const struct release_plan *r, const struct declared_service *m,
+			      const struct stack_bind *b, const char *home, struct errmsg *msg)
 {
-	const struct mount *bind = binds_mount_of(m, b);
+	const struct mount *bind = project_bind_mount(m, b);
 	const int runs_on_home =
 		!m->details->is_placed &&
 		(has_one_replica(m->spec) || m->spec->mode.global || m->spec->mode.global_job);
@@ -147,9 +150,9 @@ int sources_check_own(const struct record *r, const struct member *m, const stru
 	    !project_is_missing(r->project, bind->source) ||
 	    !can_see_source(r, find_likely_home(r, home), bind->source))
 		return 0;
-	if (kept_is_socket(bind->source))
-		return sources_check_socket(r, m, b, NULL, msg);
-	if (sources_find_stored(m, bind)) {
+	if (host_path_is_socket(bind->source))
+		return missing_sources_check_socket(r, m, b, NULL, msg);
+	if (missing_sources_find_stored(m, bind)) {
 		cli_printf(r->project->cli, CLI_ERR,
 			   "warning: %s: %s is missing, and may have had content: bring it back, "
 			   "or create it empty\n",
@@ -158,42 +161,46 @@ int sources_check_own(const struct record *r, const struct member *m, const stru
 	}
 	if (b->may_create)
 		return 1;
-	return is_made_by_task(r->project, bind->source) ? 0 : sources_refuse(b, bind->source, msg);
+	return is_made_by_task(r->project, bind->source) ?
+		       0 :
+		       missing_sources_refuse(b, bind->source, msg);
 }
 
-static int is_made_by_engine(struct arena *a, const struct member *m, const struct mount *bind)
+static int is_made_by_engine(struct arena *a, const struct declared_service *m,
+			     const struct mount *bind)
 {
 	return bind->bind_options ? bind->bind_options->create_mountpoint :
-				    kept_creates_source(a, &m->container->labels, bind);
+				    persistent_creates_source(a, &m->container->labels, bind);
 }
 
-/* Gives a bind options where kept_creates_source would decide otherwise than the file. Options that
+/* Gives a bind options where persistent_creates_source would decide otherwise than the file. Options that
  * say nothing forbid the creation. A stored bind without such options gets none. */
-static void tell_engine(const struct record *r, const struct member *m, const struct stack_bind *b)
+static void tell_engine(const struct release_plan *r, const struct declared_service *m,
+			const struct stack_bind *b)
 {
 	struct arena *a = r->project->cli->arena;
-	struct mount *bind = binds_mount_of(m, b);
+	struct mount *bind = project_bind_mount(m, b);
 	const char *path = bind->source;
-	const struct mount *old = sources_find_stored(m, bind) ?
-					  kept_find_mount(stored_container(m), bind->target) :
+	const struct mount *old = missing_sources_find_stored(m, bind) ?
+					  persistent_find_mount(stored_container(m), bind->target) :
 					  NULL;
 	struct bind_options o =
 		bind->bind_options ? *bind->bind_options : (struct bind_options){ 0 };
 
-	o.create_mountpoint = b->may_create && !kept_is_socket(path);
-	if ((b->is_users && !kept_is_socket(path)) || projects_version_of(path).len ||
+	o.create_mountpoint = b->may_create && !host_path_is_socket(path);
+	if ((b->is_users && !host_path_is_socket(path)) || projects_version_of(path).len ||
 	    o.create_mountpoint == is_made_by_engine(a, m, bind))
 		return;
 	if (old ? old->bind_options &&
 			    (!bind->bind_options || old->bind_options->create_mountpoint) :
-		  !o.create_mountpoint || kept_is_of_system(path) ||
+		  !o.create_mountpoint || host_path_is_of_system(path) ||
 			    !can_see_source(r, m->origin, path) ||
 			    project_is_missing(r->project, path))
 		mounts_set_bind_options(a, bind, &o);
 }
 
 /* Returns 1 if the container gets, or has got, a folder that a file may replace. */
-static int is_placeholder_bind(const struct record *r, const struct member *m,
+static int is_placeholder_bind(const struct release_plan *r, const struct declared_service *m,
 			       const struct mount *bind, const char *line)
 {
 	const struct container_spec *had = stored_container(m);
@@ -204,7 +211,7 @@ static int is_placeholder_bind(const struct record *r, const struct member *m,
 	struct strings names = { 0 };
 	struct tar_entry e;
 
-	if (sources_find_stored(m, bind))
+	if (missing_sources_find_stored(m, bind))
 		return before && strstr(arena_printf(a, "\n%s", before), line) &&
 		       !(sees && edge->look(a, bind->source, 1, &e, NULL) == 0 &&
 			 e.kind != TAR_FOLDER);
@@ -212,23 +219,24 @@ static int is_placeholder_bind(const struct record *r, const struct member *m,
 			(edge->list(a, bind->source, &names, NULL) == 0 && !names.count));
 }
 
-void sources_finish(const struct record *r, const struct member *m)
+void missing_sources_finish(const struct release_plan *r, const struct declared_service *m)
 {
 	struct arena *a = r->project->cli->arena;
-	const struct labels kept = kept_folders(a, m->container);
+	const struct labels kept = persistent_folders(a, m->container);
 	const char *all = "";
 
 	for (uint32_t i = 0; i < m->details->binds.count; i++) {
 		const struct stack_bind *b = LIST_AT(&m->details->binds, struct stack_bind, i);
-		const struct mount *bind = binds_mount_of(m, b);
+		const struct mount *bind = project_bind_mount(m, b);
 		const char *line = arena_printf(a, "\n%s\n", bind->target);
 		int is_kept = 0;
 
 		for (uint32_t n = 0; n < kept.count; n++)
-			is_kept |= kept_is_within(bind->source, kept_path(kept.items[n].key));
+			is_kept |= host_path_is_within(bind->source,
+						       persistent_path(kept.items[n].key));
 		if (is_kept)
 			tell_engine(r, m, b);
-		if (!projects_is_own(bind->source) && !kept_is_socket(bind->source) &&
+		if (!projects_is_own(bind->source) && !host_path_is_socket(bind->source) &&
 		    is_placeholder_bind(r, m, bind, line))
 			all = arena_printf(a, "%s%s", all, line + 1);
 	}
@@ -237,12 +245,12 @@ void sources_finish(const struct record *r, const struct member *m)
 			labels_with(a, &m->container->labels, PLACEHOLDERS_LABEL, all);
 }
 
-int sources_is_engines(const struct project *p, const char *path)
+int missing_sources_is_engines(const struct project *p, const char *path)
 {
-	for (const struct member *m = p->members; m < p->members + p->count; m++) {
+	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
 		for (uint32_t i = 0; m->is_chosen && i < m->details->binds.count; i++) {
-			if (strcmp(binds_mount(m, i)->source, path) == 0 &&
-			    is_made_by_engine(p->cli->arena, m, binds_mount(m, i)))
+			if (strcmp(project_bind_at(m, i)->source, path) == 0 &&
+			    is_made_by_engine(p->cli->arena, m, project_bind_at(m, i)))
 				return 1;
 		}
 	}

@@ -1,4 +1,4 @@
-/* Finds that the user has moved a checkout's folder on its host. Implements a part of record.h.
+/* Finds that the user has moved a checkout's folder on its host. Implements a part of release_plan.h.
  *
  * Easy to get wrong: a missing folder and a checkout with files are no move. A CI job deletes its
  * checkout, and the next one brings only the release's files. And a folder on an unmounted disk is
@@ -7,9 +7,9 @@
 
 #include "applets/lib/cli/node_volumes.h"
 #include "applets/lib/cli/waiting.h"
-#include "applets/stack/compose/record/record.h"
+#include "applets/stack/compose/data/release_plan.h"
 #include "base/timefmt.h"
-#include "applets/lib/model/doing.h"
+#include "applets/lib/model/container_state.h"
 
 enum {
 	REPORT_WAIT_MS = 90000, /* a node may have to measure large volumes first */
@@ -29,16 +29,17 @@ static int is_path_vacant(const struct project *p, const char *path)
 
 /* Returns the key's place, if its recorded folder is this host's and vacant, and this checkout has
  * that path; else NULL. */
-static const struct place *find_left_place(const struct record *r, const char *key)
+static const struct bind_root *find_left_place(const struct release_plan *r, const char *key)
 {
 	const struct project *p = r->project;
 	const char *known = labels_get(&r->folders, key);
 
-	if (!record_path(key) || !known || kept_is_tie(known) || projects_is_own(known))
+	if (!project_path_of_key(key) || !known || persistent_is_tie(known) ||
+	    projects_is_own(known))
 		return NULL;
-	const struct json *v = binds_find_volume(p, "Name", known);
-	const char *local = record_local(p, record_path(key));
-	const struct place *x = places_find(r, local);
+	const struct json *v = project_volume_find(p, "Name", known);
+	const char *local = project_path_local(p, project_path_of_key(key));
+	const struct bind_root *x = release_plan_find_root(r, local);
 
 	return x && x->is_used && slice_is(json_string(json_get(v, "NodeID")), r->host->node_id) &&
 			       is_path_vacant(p, known) && !project_is_missing(p, local) ?
@@ -53,7 +54,7 @@ static int64_t find_task_use_ns(const struct project *p, const struct task *t)
 	const struct task_run *run = t->status.run;
 	const int64_t recent_ns = p->cli->wall_ns(p->cli) - LIVE_MOVE_S * SECOND_NS;
 
-	if (!task_is_active(t) || !doing_is_up(t))
+	if (!task_is_active(t) || !container_state_is_up(t))
 		return run && run->ended_at ? run->ended_at : t->status.timestamp;
 	return run && run->started_at > recent_ns ? run->started_at : recent_ns;
 }
@@ -77,11 +78,11 @@ static int64_t find_last_use_ns(const struct project *p)
 
 /* A renamed folder is older than the swarm's knowledge of it, and a folder from another disk is
  * younger than its last use. Any other folder is a copy, which may lack the later writes. */
-static int is_older_copy(const struct record *r, const char *key)
+static int is_older_copy(const struct release_plan *r, const char *key)
 {
 	const struct project *p = r->project;
-	const char *local = record_local(p, record_path(key));
-	const struct json *v = binds_find_volume(p, "Name", labels_get(&r->folders, key));
+	const char *local = project_path_local(p, project_path_of_key(key));
+	const struct json *v = project_volume_find(p, "Name", labels_get(&r->folders, key));
 	const int64_t born_ns = p->edge->birth ? (int64_t)p->edge->birth(local) : 0;
 	int64_t known_ns = 0;
 
@@ -93,15 +94,15 @@ static int is_older_copy(const struct record *r, const char *key)
 }
 
 /* One folder's data also speaks for the others that have left, which may never have had any. */
-static int has_data_arrived(const struct record *r)
+static int has_data_arrived(const struct release_plan *r)
 {
 	int has_data = 0;
 
 	for (uint32_t i = 0; i < r->folders.count; i++) {
 		const char *key = r->folders.items[i].key;
-		const struct place *x = find_left_place(r, key);
+		const struct bind_root *x = find_left_place(r, key);
 
-		if (!x || !files_has_own_data(r, x, record_path(key)))
+		if (!x || !release_files_has_own_data(r, x, project_path_of_key(key)))
 			continue;
 		if (is_older_copy(r, key))
 			return 0;
@@ -111,7 +112,7 @@ static int has_data_arrived(const struct record *r)
 }
 
 struct left_folder {
-	const struct record *record;
+	const struct release_plan *record;
 	const char *known, *api_path;
 	int has_vanished; /* its node says that it has left a disk that is still there */
 	int looks; /* that have found an empty folder, and no report */
@@ -138,16 +139,16 @@ static int look_at_left_folder(void *context, struct arena *a, struct errmsg *ms
 	       !slice_is(json_string(json_get(h, "NodeState")), "ready");
 }
 
-int moved_is_here(const struct record *r, const char *key)
+int moved_checkout_is_here(const struct release_plan *r, const char *key)
 {
 	struct cli *cli = r->project->cli;
 	struct left_folder x = { r, .known = labels_get(&r->folders, key) };
-	const struct waiting loop = { cli,
-				      look_at_left_folder,
-				      &x,
-				      .outlasts_elections = 1,
-				      .limit_ms = REPORT_WAIT_MS,
-				      .pause_ms = REPORT_PAUSE_MS };
+	const struct waiting_loop loop = { cli,
+					   look_at_left_folder,
+					   &x,
+					   .outlasts_elections = 1,
+					   .limit_ms = REPORT_WAIT_MS,
+					   .pause_ms = REPORT_PAUSE_MS };
 
 	if (!r->host->is_here || !find_left_place(r, key) || !has_data_arrived(r))
 		return 0;

@@ -1,17 +1,17 @@
-/* Chooses the swarm's own folder for a path of the project. Implements a part of record.h.
+/* Chooses the swarm's own folder for a path of the project. Implements a part of release_plan.h.
  *
  * A path stays where the record has it. A new one goes to the own folder, unless `up` runs in a
  * checkout on a manager, where it has Compose's meaning. Only --folders moves data. */
 #include <string.h>
 #include "applets/lib/cli/node_volumes.h"
-#include "applets/stack/compose/record/record.h"
+#include "applets/stack/compose/data/release_plan.h"
 #include "base/timefmt.h"
 
-struct place *places_find(const struct record *r, const char *local)
+struct bind_root *release_plan_find_root(const struct release_plan *r, const char *local)
 {
-	RECORD_EACH_PLACE(r, x)
+	RELEASE_EACH_ROOT(r, x)
 	{
-		if (kept_is_within(local, x->local))
+		if (host_path_is_within(local, x->local))
 			return x;
 	}
 	return NULL;
@@ -20,9 +20,10 @@ struct place *places_find(const struct record *r, const char *local)
 /* ---- finding them ---- */
 
 /* Returns 1 for a bind in the project that its files have, and not only this `run`. */
-static int is_lasting_bind(const struct project *p, const struct member *m, uint32_t index)
+static int is_lasting_bind(const struct project *p, const struct declared_service *m,
+			   uint32_t index)
 {
-	return record_key(p, binds_mount(m, index)->source) &&
+	return project_path_key(p, project_bind_at(m, index)->source) &&
 	       !LIST_AT(&m->details->binds, struct stack_bind, index)->is_passing;
 }
 
@@ -30,11 +31,11 @@ static int is_lasting_bind(const struct project *p, const struct member *m, uint
  * must show its data, so they lie with it. */
 static const char *find_outermost(const struct project *p, const char *path)
 {
-	for (const struct member *m = p->members; m < p->members + p->count; m++) {
+	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
 		for (uint32_t i = 0; i < m->details->binds.count; i++) {
-			const char *source = binds_mount(m, i)->source;
+			const char *source = project_bind_at(m, i)->source;
 
-			if (is_lasting_bind(p, m, i) && kept_is_within(path, source))
+			if (is_lasting_bind(p, m, i) && host_path_is_within(path, source))
 				path = source;
 		}
 	}
@@ -42,30 +43,32 @@ static const char *find_outermost(const struct project *p, const char *path)
 }
 
 /* Returns the path of a host to which the service has written at that target, or NULL. */
-static const char *find_written_source(const struct member *m, const char *target)
+static const char *find_written_source(const struct declared_service *m, const char *target)
 {
 	const struct container_spec *had =
 		m->stored ? m->stored->spec.task_template.container_spec : NULL;
-	const struct mount *old = had ? kept_find_mount(had, target) : NULL;
+	const struct mount *old = had ? persistent_find_mount(had, target) : NULL;
 
 	return old && !old->read_only && slice_has_prefix(slice_of(old->source), "/") ?
 		       old->source :
 		       NULL;
 }
 
-static int is_kept_source(struct arena *a, const struct member *m, const char *source)
+static int is_kept_source(struct arena *a, const struct declared_service *m, const char *source)
 {
-	const struct labels kept = kept_folders(a, m->stored->spec.task_template.container_spec);
+	const struct labels kept =
+		persistent_folders(a, m->stored->spec.task_template.container_spec);
 
 	for (uint32_t i = 0; i < kept.count; i++) {
-		if (kept_is_within(source, kept_path(kept.items[i].key)))
+		if (host_path_is_within(source, persistent_path(kept.items[i].key)))
 			return 1;
 	}
 	return 0;
 }
 
 /* Returns 1 if the source is a version of the place's file that the record does not have. */
-static int is_other_version(const struct record *r, const struct place *x, const char *source)
+static int is_other_version(const struct release_plan *r, const struct bind_root *x,
+			    const char *source)
 {
 	for (uint32_t i = 0; i < r->folders.count; i++) {
 		if (slice_is(slice_of(source), r->folders.items[i].value))
@@ -82,33 +85,34 @@ static int overlaps_inactive_bind(const struct project *p, const char *local)
 	const struct strings *all = &p->stack.inactive_binds;
 
 	for (uint32_t i = 0; i < all->count; i++) {
-		if (kept_is_within(local, all->items[i]) || kept_is_within(all->items[i], local))
+		if (host_path_is_within(local, all->items[i]) ||
+		    host_path_is_within(all->items[i], local))
 			return 1;
 	}
 	return 0;
 }
 
-static void add_bind(struct record *r, const struct member *m, uint32_t index)
+static void add_bind(struct release_plan *r, const struct declared_service *m, uint32_t index)
 {
 	const struct project *p = r->project;
 	struct arena *a = p->cli->arena;
-	const struct mount *bind = binds_mount(m, index);
+	const struct mount *bind = project_bind_at(m, index);
 	const struct strings *constraints = &m->spec->task_template.placement->constraints;
-	const char *path = record_path(record_key(p, bind->source));
+	const char *path = project_path_of_key(project_path_key(p, bind->source));
 	const char *written = find_written_source(m, bind->target);
-	struct place *x = places_find(r, bind->source);
+	struct bind_root *x = release_plan_find_root(r, bind->source);
 	struct tar_entry e;
 
 	if (!x) {
 		r->places.items = arena_grow(a, r->places.items, r->places.count, sizeof(*x));
-		x = LIST_AT(&r->places, struct place, r->places.count++);
-		*x = (struct place){ .local = find_outermost(p, bind->source) };
-		x->key = record_key(p, x->local);
-		x->path = record_path(x->key);
+		x = LIST_AT(&r->places, struct bind_root, r->places.count++);
+		*x = (struct bind_root){ .local = find_outermost(p, bind->source) };
+		x->key = project_path_key(p, x->local);
+		x->path = project_path_of_key(x->key);
 		x->is_file = p->edge->look(a, x->local, 1, &e, NULL) == 0 && e.kind != TAR_FOLDER;
 		x->is_written = overlaps_inactive_bind(p, x->local);
 	}
-	if (!x->member || (binds_mount_of(x->member, x->bind)->read_only && !bind->read_only)) {
+	if (!x->member || (project_bind_mount(x->member, x->bind)->read_only && !bind->read_only)) {
 		x->member = m;
 		x->bind = LIST_AT(&m->details->binds, struct stack_bind, index);
 	}
@@ -136,10 +140,10 @@ struct past {
 };
 
 /* Returns where the place is by one of the record's folders, or NULL if that does not tell. */
-static const char *infer_root(struct arena *a, const struct place *x, const char *path,
+static const char *infer_root(struct arena *a, const struct bind_root *x, const char *path,
 			      const char *name)
 {
-	if (record_is_within(x->path, path))
+	if (project_path_is_within(x->path, path))
 		return arena_printf(a, "%s%s", name, x->path + strlen(path));
 	const char *below = path + strlen(x->path);
 	const size_t len = strlen(name) - strlen(below);
@@ -153,30 +157,31 @@ static const char *find_own_node(const struct project *p, const char *source)
 {
 	struct arena *a = p->cli->arena;
 	const struct json *v =
-		binds_find_volume(p, "Name",
-				  projects_version_of(source).len ?
-					  projects_folder(a, p->name, "/" PROJECTS_RELEASES) :
-					  source);
+		project_volume_find(p, "Name",
+				    projects_version_of(source).len ?
+					    projects_folder(a, p->name, "/" PROJECTS_RELEASES) :
+					    source);
 
 	return v ? json_text(a, v, "NodeID") : NULL;
 }
 
-static struct past read_past(const struct record *r, const struct place *x)
+static struct past read_past(const struct release_plan *r, const struct bind_root *x)
 {
 	const struct project *p = r->project;
-	struct past past = { .is_own = projects_is_own(record_locate(r, x->path)) };
+	struct past past = { .is_own = projects_is_own(release_plan_locate(r, x->path)) };
 
 	for (const struct label *f = r->folders.items; f < r->folders.items + r->folders.count;
 	     f++) {
-		const char *path = record_path(f->key);
+		const char *path = project_path_of_key(f->key);
 
-		if (!path || !(record_is_within(path, x->path) || record_is_within(x->path, path)))
+		if (!path || !(project_path_is_within(path, x->path) ||
+			       project_path_is_within(x->path, path)))
 			continue;
 		if (projects_is_own(f->value)) {
-			past.is_own |= record_is_within(path, x->path);
+			past.is_own |= project_path_is_within(path, x->path);
 			past.has_own_data |= !projects_version_of(f->value).len;
 			past.own_node = find_own_node(p, f->value);
-		} else if (kept_is_tie(f->value)) {
+		} else if (persistent_is_tie(f->value)) {
 			past.has_tie = 1;
 		} else {
 			const char *root = infer_root(p->cli->arena, x, path, f->value);
@@ -184,21 +189,22 @@ static struct past read_past(const struct record *r, const struct place *x)
 			past.root = !past.data || slice_equal(slice_of(past.root), slice_of(root)) ?
 					    root :
 					    NULL;
-			past.data = binds_find_volume(p, "Name", f->value);
+			past.data = project_volume_find(p, "Name", f->value);
 		}
 	}
-	if (!past.data && !past.is_own && binds_find_volume(p, "Name", x->local))
-		past = (struct past){ .data = binds_find_volume(p, "Name", x->local),
+	if (!past.data && !past.is_own && project_volume_find(p, "Name", x->local))
+		past = (struct past){ .data = project_volume_find(p, "Name", x->local),
 				      .root = x->local };
 	return past;
 }
 
-static int is_asked(const struct record *r, enum folders_choice choice)
+static int is_asked(const struct release_plan *r, enum folders_choice choice)
 {
 	return r->options->folders.given && r->options->folders.value == choice;
 }
 
-static int wants_own_folder(const struct record *r, const struct place *x, const struct past *past)
+static int wants_own_folder(const struct release_plan *r, const struct bind_root *x,
+			    const struct past *past)
 {
 	if (is_asked(r, FOLDERS_CHECKOUT) || is_asked(r, FOLDERS_SWARM))
 		return is_asked(r, FOLDERS_SWARM);
@@ -207,12 +213,13 @@ static int wants_own_folder(const struct record *r, const struct place *x, const
 	if (past->data || x->is_tied)
 		return 0;
 	if (past->has_tie && !x->is_written) /* it has no data to lose */
-		return !r->host->is_here && !r->is_one_off && files_find_change(r, x, x->path);
+		return !r->host->is_here && !r->is_one_off &&
+		       release_files_find_change(r, x, x->path);
 	return !r->host->is_here || r->stored.has_own_folder;
 }
 
 /* Returns 1 if a checkout has had the place's file, and now lacks it or has a folder there. */
-static int is_file_gone(const struct place *x, const struct past *past)
+static int is_file_gone(const struct bind_root *x, const struct past *past)
 {
 	return x->is_file && x->files.count &&
 	       slice_is(json_string(json_get(past->data, "Name")), past->root) &&
@@ -220,8 +227,8 @@ static int is_file_gone(const struct place *x, const struct past *past)
 		slice_is(json_string(json_get(past->data, "State")), "lost"));
 }
 
-static int choose_data_to_adopt(const struct record *r, struct place *x, const struct past *past,
-				struct errmsg *msg)
+static int choose_data_to_adopt(const struct release_plan *r, struct bind_root *x,
+				const struct past *past, struct errmsg *msg)
 {
 	struct arena *a = r->project->cli->arena;
 
@@ -234,7 +241,7 @@ static int choose_data_to_adopt(const struct record *r, struct place *x, const s
 	if (past->data) {
 		x->adopted = is_file_gone(x, past) ? NULL : past->root;
 		x->node_id = json_text(a, past->data, "NodeID");
-	} else if (!past->is_own && r->host->is_here && files_find_data(r, x, 0)) {
+	} else if (!past->is_own && r->host->is_here && release_files_find_data(r, x, 0)) {
 		x->adopted = x->local;
 		x->node_id = r->host->node_id;
 	}
@@ -247,14 +254,14 @@ static int is_folder_empty(struct arena *a, const struct json *v)
 }
 
 /* The checkout may lack a file of data, so the swarm knows best what a place is. */
-static int choose_kind(const struct record *r, struct place *x, struct errmsg *msg)
+static int choose_kind(const struct release_plan *r, struct bind_root *x, struct errmsg *msg)
 {
 	const struct project *p = r->project;
 	const char *was = x->adopted ? x->adopted : labels_get(&r->folders, x->key);
 	const char *digest = labels_get(&r->stored.files, x->path);
 	const int was_file = projects_version_of(was).len ?
 				     !digest || release_is_file(digest) :
-				     was && json_get(binds_find_volume(p, "Name", was), "File");
+				     was && json_get(project_volume_find(p, "Name", was), "File");
 	struct tar_entry e;
 
 	if (!(x->adopted || projects_is_own(was)) || !x->is_written || was_file == x->is_file)
@@ -264,9 +271,9 @@ static int choose_kind(const struct record *r, struct place *x, struct errmsg *m
 		return 0;
 	}
 	if (!projects_version_of(was).len &&
-	    (!binds_find_volume(p, "Name", was) ||
+	    (!project_volume_find(p, "Name", was) ||
 	     (x->is_file && !x->adopted &&
-	      is_folder_empty(p->cli->arena, binds_find_volume(p, "Name", was)))))
+	      is_folder_empty(p->cli->arena, project_volume_find(p, "Name", was)))))
 		return 0;
 	return errmsg_set(msg, ERR_EXISTS,
 			  "%s: %s is a %s here, but a %s in the swarm, and tasks may have written "
@@ -275,7 +282,8 @@ static int choose_kind(const struct record *r, struct place *x, struct errmsg *m
 			  was_file ? "file" : "folder");
 }
 
-static void choose_source(const struct record *r, struct place *x, const struct past *past)
+static void choose_source(const struct release_plan *r, struct bind_root *x,
+			  const struct past *past)
 {
 	const struct project *p = r->project;
 	struct arena *a = p->cli->arena;
@@ -296,7 +304,8 @@ static void choose_source(const struct record *r, struct place *x, const struct 
 		x->source = last; /* a file that git no longer tracks is data now */
 }
 
-static int check_place_pointers(const struct record *r, const struct place *x, struct errmsg *msg)
+static int check_place_pointers(const struct release_plan *r, const struct bind_root *x,
+				struct errmsg *msg)
 {
 	for (uint32_t i = 0; i < x->pointers.count; i++) {
 		const char *path = x->pointers.items[i];
@@ -304,17 +313,18 @@ static int check_place_pointers(const struct record *r, const struct place *x, s
 		const int is_same = release_is_same(had, labels_get(&x->files, path));
 		const enum pointer_past past = is_same ? POINTER_IS_SAME : POINTER_REPLACES;
 
-		if (files_judge_pointer(r->project->cli, path, had ? past : POINTER_IS_NEW,
-					strings_have(&x->bound, path), msg) < 0)
+		if (release_files_judge_pointer(r->project->cli, path, had ? past : POINTER_IS_NEW,
+						strings_have(&x->bound, path), msg) < 0)
 			return errmsg_prefix(msg, ERR_INVALID, "%s", x->bind->place);
 	}
 	return 0;
 }
 
-static int check_own_place(const struct record *r, const struct place *x, struct errmsg *msg)
+static int check_own_place(const struct release_plan *r, const struct bind_root *x,
+			   struct errmsg *msg)
 {
 	const struct project *p = r->project;
-	const struct json *v = binds_find_volume(p, "Name", x->volume);
+	const struct json *v = project_volume_find(p, "Name", x->volume);
 	struct tar_entry e;
 
 	if (x->why_unsent)
@@ -333,26 +343,27 @@ static int check_own_place(const struct record *r, const struct place *x, struct
 			"swarm's folder for %s: use a named volume, or --folders=checkout on "
 			"its host",
 			x->bind->place, x->path);
-	if (!kept_path(x->source))
+	if (!persistent_path(x->source))
 		return errmsg_set(msg, ERR_LIMIT,
 				  "%s: the path is too long for the swarm's folder, or "
 				  "has special characters: rename it",
 				  x->bind->place);
 	if (!v && !x->bind->may_create && p->edge->look(p->cli->arena, x->local, 1, &e, NULL) < 0)
-		return sources_refuse(x->bind, x->local, msg);
+		return missing_sources_refuse(x->bind, x->local, msg);
 	return 0;
 }
 
-static void tell_of_place(const struct record *r, const struct place *x)
+static void tell_of_place(const struct release_plan *r, const struct bind_root *x)
 {
 	struct cli *cli = r->project->cli;
-	const char *change = r->is_one_off ? files_find_change(r, x, x->path) : NULL;
+	const char *change = r->is_one_off ? release_files_find_change(r, x, x->path) : NULL;
 	const int is_told = labels_get(&r->folders, x->key) &&
 			    slice_is(slice_of(r->stored.checkout), r->next.checkout);
 	/* Beside a release's files, the user may have forgotten to add a new one. */
 	const int64_t since_s = is_told ? r->stored.meta.updated_at / SECOND_NS + 1 : 0;
-	const char *data =
-		x->adopted || (is_told && !x->files.count) ? NULL : files_find_data(r, x, since_s);
+	const char *data = x->adopted || (is_told && !x->files.count) ?
+				   NULL :
+				   release_files_find_data(r, x, since_s);
 
 	if (change)
 		cli_printf(cli, CLI_ERR,
@@ -372,7 +383,7 @@ static void tell_of_place(const struct record *r, const struct place *x)
 
 /* binds.c knows a folder by its key. A wider or narrower bind has another one, and would get this
  * checkout's folder. */
-static int check_changed_bind(const struct record *r, const struct place *x,
+static int check_changed_bind(const struct release_plan *r, const struct bind_root *x,
 			      const struct past *past, struct errmsg *msg)
 {
 	const struct project *p = r->project;
@@ -392,7 +403,7 @@ static int check_changed_bind(const struct record *r, const struct place *x,
 }
 
 /* v: its volume, or NULL. */
-static void read_tracked(const struct record *r, struct place *x, const struct json *v)
+static void read_tracked(const struct release_plan *r, struct bind_root *x, const struct json *v)
 {
 	struct arena *a = r->project->cli->arena;
 	const struct json *h = node_volumes_holder(v, x->node_id);
@@ -409,7 +420,7 @@ static void read_tracked(const struct record *r, struct place *x, const struct j
 	}
 }
 
-static int choose_place(struct record *r, struct place *x, struct errmsg *msg)
+static int choose_place(struct release_plan *r, struct bind_root *x, struct errmsg *msg)
 {
 	const struct project *p = r->project;
 	const struct past past = read_past(r, x);
@@ -423,7 +434,7 @@ static int choose_place(struct record *r, struct place *x, struct errmsg *msg)
 	choose_source(r, x, &past);
 	if (check_own_place(r, x, msg) < 0)
 		return ERR_INVALID;
-	const struct json *v = binds_find_volume(p, "Name", x->volume);
+	const struct json *v = project_volume_find(p, "Name", x->volume);
 
 	x->is_new = !v;
 	if (!x->adopted && x->is_written && !labels_get(&r->folders, x->key))
@@ -438,35 +449,36 @@ static int choose_place(struct record *r, struct place *x, struct errmsg *msg)
 		x->node_id = json_text(p->cli->arena, v, "NodeID");
 	read_tracked(r, x, v);
 	tell_of_place(r, x);
-	record_note(r, x->key, x->source);
+	release_plan_note(r, x->key, x->source);
 	return 0;
 }
 
-int places_choose(struct record *r, struct errmsg *msg)
+int own_folder_choose(struct release_plan *r, struct errmsg *msg)
 {
 	const struct project *p = r->project;
 	int has_checkout = 0, has_own = 0;
 
-	for (const struct member *m = p->members; m < p->members + p->count; m++) {
+	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
 		for (uint32_t i = 0; i < m->details->binds.count; i++) {
 			if (is_lasting_bind(p, m, i))
 				add_bind(r, m, i);
 		}
 	}
-	for (const struct member *m = p->members; m < p->members + p->count; m++) {
+	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
 		for (uint32_t i = 0; i < m->details->binds.count && m->is_chosen; i++) {
-			struct place *x = places_find(r, binds_mount(m, i)->source);
+			struct bind_root *x =
+				release_plan_find_root(r, project_bind_at(m, i)->source);
 
 			if (x) /* also for a bind of `run -v` */
 				x->is_used = 1;
 		}
 	}
-	files_list(r);
-	RECORD_EACH_PLACE(r, x)
+	release_files_list(r);
+	RELEASE_EACH_ROOT(r, x)
 	{
 		if (x->is_used && choose_place(r, x, msg) < 0)
 			return ERR_INVALID;
-		x->is_replaced = x->is_used && earlier_is_replaced(r, x);
+		x->is_replaced = x->is_used && past_releases_is_replaced(r, x);
 		has_own |= x->source != NULL;
 		has_checkout |= x->is_used && !x->source;
 	}
@@ -475,7 +487,7 @@ int places_choose(struct record *r, struct errmsg *msg)
 	return 0;
 }
 
-const char *places_list_versions(const struct record *r)
+const char *own_folder_list_versions(const struct release_plan *r)
 {
 	enum {
 		LINES_MAX = 3000
@@ -485,7 +497,7 @@ const char *places_list_versions(const struct record *r)
 
 	if (r->is_one_off)
 		return NULL;
-	RECORD_EACH_PLACE(r, x)
+	RELEASE_EACH_ROOT(r, x)
 	{
 		if (tracked_path(a, x->source) && (x->files.count || x->tracked.count) &&
 		    strlen(lines) + strlen(x->path) < LINES_MAX)
@@ -498,13 +510,13 @@ const char *places_list_versions(const struct record *r)
 /* ---- in a member ---- */
 
 /* A changed file replaces the tasks, as it does in a read-only bind. */
-static void label_files(const struct record *r, const struct place *x, struct member *m,
-			const char *path)
+static void label_files(const struct release_plan *r, const struct bind_root *x,
+			struct declared_service *m, const char *path)
 {
 	struct arena *a = r->project->cli->arena;
 	const int is_recorded = r->is_one_off && labels_get(&r->folders, x->key);
 	const struct labels files =
-		files_within(a, is_recorded ? &r->stored.files : &x->files, path);
+		release_files_within(a, is_recorded ? &r->stored.files : &x->files, path);
 	const char *before = labels_get(&m->container->labels, PROJECTS_FILES_LABEL);
 	const char *entry = tracked_version(a, path, &files);
 	const char *had = m->stored ?
@@ -519,21 +531,22 @@ static void label_files(const struct record *r, const struct place *x, struct me
 			    before ? arena_printf(a, "%s,%s", before, entry) : entry);
 	/* A rollback has restored the label, but not the files; or a restore the reverse. */
 	if (!r->is_one_off && had && strstr(had, entry) &&
-	    ((files_find_change(r, x, path) && !strings_have(&x->tracked, entry)) ||
+	    ((release_files_find_change(r, x, path) && !strings_have(&x->tracked, entry)) ||
 	     (x->is_replaced && x->is_outdated)))
 		m->spec->task_template.force_update = 1;
 }
 
-void places_mount(const struct record *r, const struct place *x, struct member *m,
-		  struct mount *bind)
+void own_folder_mount(const struct release_plan *r, const struct bind_root *x,
+		      struct declared_service *m, struct mount *bind)
 {
 	const struct project *p = r->project;
 	struct arena *a = p->cli->arena;
 	const int is_version = projects_version_of(x->source).len > 0;
 
 	if (!is_version)
-		label_files(r, x, m, record_path(record_key(p, bind->source)));
+		label_files(r, x, m, project_path_of_key(project_path_key(p, bind->source)));
 	bind->source = arena_printf(a, "%s%s", x->source, bind->source + strlen(x->local));
-	kept_add_folder(a, m->container, x->volume,
-			is_version ? arena_printf(a, "%s:." PROJECTS_RELEASES, p->name) : x->key);
+	persistent_add_folder(a, m->container, x->volume,
+			      is_version ? arena_printf(a, "%s:." PROJECTS_RELEASES, p->name) :
+					   x->key);
 }

@@ -1,18 +1,18 @@
-/* What earlier releases have brought to writable folders. Implements a part of record.h.
+/* What earlier releases have brought to writable folders. Implements a part of release_plan.h.
  *
  * A restore, an import or a failover sets a folder back, with the files of some earlier release.
  * The record must not take these for the last release's, nor for the host's own changes. */
 #include <string.h>
-#include "applets/stack/compose/record/record.h"
+#include "applets/stack/compose/data/release_plan.h"
 
 /* About 2,000 files. Older content counts as the host's own, so it is set aside, and not lost. */
 enum { EARLIER_BYTES_MAX = 128 << 10 };
 
 /* Returns `replaced` of the place's volume, in decimal; or NULL. */
-static const char *read_replaced(const struct record *r, const struct place *x)
+static const char *read_replaced(const struct release_plan *r, const struct bind_root *x)
 {
 	const char *name = x->volume ? x->volume : labels_get(&r->next.folders, x->key);
-	const struct json *v = name ? binds_find_volume(r->project, "Name", name) : NULL;
+	const struct json *v = name ? project_volume_find(r->project, "Name", name) : NULL;
 	uint64_t generation;
 
 	if (json_to_u64(json_get(v, "Replaced"), &generation) < 0)
@@ -20,7 +20,7 @@ static const char *read_replaced(const struct record *r, const struct place *x)
 	return arena_printf(r->project->cli->arena, "%ju", generation);
 }
 
-int earlier_is_replaced(const struct record *r, const struct place *x)
+int past_releases_is_replaced(const struct release_plan *r, const struct bind_root *x)
 {
 	const char *now = read_replaced(r, x);
 
@@ -28,7 +28,8 @@ int earlier_is_replaced(const struct record *r, const struct place *x)
 	       !slice_is(slice_of(labels_get(&r->stored.replaced, x->key)), now);
 }
 
-void earlier_note_delivery(const struct record *r, const struct place *x, struct project_record *to)
+void past_releases_note_sync(const struct release_plan *r, const struct bind_root *x,
+			     struct project_record *to)
 {
 	const char *now = read_replaced(r, x);
 
@@ -51,13 +52,14 @@ static void add_entry(struct history *h, const char *entry)
 }
 
 /* A file that has become data loses its past: no later `up` may remove it. */
-void earlier_note_files(const struct record *r, const struct place *x, struct project_record *to)
+void past_releases_note_files(const struct release_plan *r, const struct bind_root *x,
+			      struct project_record *to)
 {
 	struct arena *a = r->project->cli->arena;
 
 	if (!x->source || projects_version_of(x->source).len)
 		return;
-	const struct labels last = files_within(a, &to->files, x->path);
+	const struct labels last = release_files_within(a, &to->files, x->path);
 	struct history h = { .entries.items = (const char **)arena_array(
 				     a, last.count + to->earlier.count + 1, sizeof(char *)) };
 	struct map data = { 0 };
@@ -65,7 +67,7 @@ void earlier_note_files(const struct record *r, const struct place *x, struct pr
 	for (const struct label *f = last.items; f < last.items + last.count; f++) {
 		const char *next = labels_get(&x->noted, f->key);
 
-		if (!next && files_has_become_data(r->project, f))
+		if (!next && release_files_has_become_data(r->project, f))
 			map_set(&data, slice_of(f->key), NULL);
 		else if (*f->value != RELEASE_FOLDER && !release_is_same(next, f->value))
 			add_entry(&h, arena_printf(a, "%s %s", f->value, f->key));
@@ -93,10 +95,10 @@ static void add_digest(struct arena *a, struct map *files, const char *path, str
 				     SLICE_ARGS(digest)));
 }
 
-void earlier_list(const struct record *r, const struct place *x, struct map *files)
+void past_releases_list(const struct release_plan *r, const struct bind_root *x, struct map *files)
 {
 	struct arena *a = r->project->cli->arena;
-	const struct labels last = files_within(a, &r->stored.files, x->path);
+	const struct labels last = release_files_within(a, &r->stored.files, x->path);
 
 	for (const struct label *f = last.items; f < last.items + last.count; f++)
 		add_digest(a, files, f->key, slice_of(f->value));
@@ -104,7 +106,7 @@ void earlier_list(const struct record *r, const struct place *x, struct map *fil
 		struct slice path = slice_of(r->stored.earlier.items[i]);
 		const struct slice digest = slice_cut(&path, ' ');
 
-		if (path.len && record_is_within(path.data, x->path))
+		if (path.len && project_path_is_within(path.data, x->path))
 			add_digest(a, files, path.data, digest);
 	}
 }

@@ -1,72 +1,72 @@
-/* Reads and writes a project's record. Implements a part of record.h.
+/* Reads and writes a project's record. Implements a part of release_plan.h.
  *
  * Easy to get wrong: a rollback or `stack deploy` may give a service another folder
  * without a word to the record. What the services use counts. */
-#include "applets/stack/compose/record/record.h"
+#include "applets/stack/compose/data/release_plan.h"
 #include <string.h>
-#include "applets/stack/compose/record/ownership.h"
+#include "applets/stack/compose/data/volume_owner.h"
 #include "codec/base64.h"
 #include "codec/yaml.h"
 #include "crypt/sha256.h"
 #include "docker/reference.h"
 #include "applets/lib/model/settings.h"
 
-const char *record_key(const struct project *p, const char *path)
+const char *project_path_key(const struct project *p, const char *path)
 {
-	if (!p->folder[1] || !kept_is_within(path, p->folder))
+	if (!p->folder[1] || !host_path_is_within(path, p->folder))
 		return NULL;
 	return arena_printf(p->cli->arena, "%s:.%s", p->name, path + strlen(p->folder));
 }
 
-const char *record_path(const char *key)
+const char *project_path_of_key(const char *key)
 {
 	const char *colon = strchr(key, ':');
 
 	return colon && colon[1] == '.' && (!colon[2] || colon[2] == '/') ? colon + 1 : NULL;
 }
 
-int record_is_within(const char *path, const char *outer)
+int project_path_is_within(const char *path, const char *outer)
 {
 	const size_t n = strlen(outer);
 
 	return strncmp(path, outer, n) == 0 && (!path[n] || path[n] == '/');
 }
 
-int record_is_within_any(const char *path, const struct strings *outer)
+int project_path_is_within_any(const char *path, const struct strings *outer)
 {
 	for (uint32_t i = 0; i < outer->count; i++) {
-		if (record_is_within(path, outer->items[i]))
+		if (project_path_is_within(path, outer->items[i]))
 			return 1;
 	}
 	return 0;
 }
 
-const char *record_local(const struct project *p, const char *path)
+const char *project_path_local(const struct project *p, const char *path)
 {
 	return arena_printf(p->cli->arena, "%s%s", p->folder, path + 1);
 }
 
-const char *record_locate(const struct record *r, const char *path)
+const char *release_plan_locate(const struct release_plan *r, const char *path)
 {
 	const char *found = NULL;
 
 	/* A key comes before those that lie within it. */
 	for (const struct label *f = r->folders.items; f < r->folders.items + r->folders.count;
 	     f++) {
-		const char *outer = record_path(f->key);
+		const char *outer = project_path_of_key(f->key);
 
-		if (outer && record_is_within(path, outer))
-			found = arena_printf(r->project->cli->arena, "%s%s", kept_path(f->value),
-					     path + strlen(outer));
+		if (outer && project_path_is_within(path, outer))
+			found = arena_printf(r->project->cli->arena, "%s%s",
+					     persistent_path(f->value), path + strlen(outer));
 	}
 	return found;
 }
 
-int record_is_live(const struct record *r, const char *path)
+int release_plan_is_live(const struct release_plan *r, const char *path)
 {
 	const struct project *p = r->project;
-	const char *there = r->host->is_here ? record_locate(r, path) : NULL;
-	const char *local = record_local(p, path);
+	const char *there = r->host->is_here ? release_plan_locate(r, path) : NULL;
+	const char *local = project_path_local(p, path);
 
 	return there &&
 	       (strcmp(there, local) == 0 || strcmp(p->edge->resolve(p->cli->arena, there),
@@ -80,23 +80,25 @@ static int is_key_of_project(const struct project *p, const char *key)
 	struct slice rest = slice_of(key);
 
 	return slice_is(slice_cut(&rest, ':'), p->name) &&
-	       (record_path(key) || slice_has_prefix(rest, "/"));
+	       (project_path_of_key(key) || slice_has_prefix(rest, "/"));
 }
 
 /* Returns key -> name. A recorded folder that any service uses wins over other ones. */
-static struct labels find_used_folders(const struct record *r)
+static struct labels find_used_folders(const struct release_plan *r)
 {
 	const struct project *p = r->project;
 	struct arena *a = p->cli->arena;
 	struct labels used = { 0 };
 
 	for (const struct service *s = p->services; s < p->services + p->service_count; s++) {
-		const struct labels own = kept_folders(a, s->spec.task_template.container_spec);
+		const struct labels own =
+			persistent_folders(a, s->spec.task_template.container_spec);
 
 		for (const struct label *f = own.items; f < own.items + own.count; f++) {
 			const char *recorded = labels_get(&r->stored.folders, f->value);
 
-			if (is_key_of_project(p, f->value) && !(recorded && kept_is_tie(f->key)) &&
+			if (is_key_of_project(p, f->value) &&
+			    !(recorded && persistent_is_tie(f->key)) &&
 			    (!labels_get(&used, f->value) || slice_is(slice_of(recorded), f->key)))
 				used = labels_with(a, &used, f->value, f->key);
 		}
@@ -104,7 +106,7 @@ static struct labels find_used_folders(const struct record *r)
 	return used;
 }
 
-static void derive_folders(struct record *r)
+static void derive_folders(struct release_plan *r)
 {
 	const struct project *p = r->project;
 	struct arena *a = p->cli->arena;
@@ -114,8 +116,8 @@ static void derive_folders(struct record *r)
 	for (const struct label *f = used.items; f < used.items + used.count; f++)
 		all = labels_with(a, &all, f->key, f->value);
 	for (const struct label *f = all.items; f < all.items + all.count; f++) {
-		if (kept_path(f->value) &&
-		    (projects_is_own(f->value) || binds_find_volume(p, "Name", f->value)))
+		if (persistent_path(f->value) &&
+		    (projects_is_own(f->value) || project_volume_find(p, "Name", f->value)))
 			r->folders = labels_with(a, &r->folders, f->key, f->value);
 	}
 }
@@ -134,7 +136,7 @@ static const char *read_computer_name(struct cli *cli)
 	return text;
 }
 
-static void describe_checkout(struct record *r)
+static void describe_checkout(struct release_plan *r)
 {
 	const struct project *p = r->project;
 	const struct yaml *services = yaml_get(p->stack.tree, "services");
@@ -179,22 +181,23 @@ static int shares_image(struct arena *a, const struct strings *one, const struct
 }
 
 /* Returns a folder with data that this command would get from the record, or NULL. */
-static const char *find_inherited_folder(const struct record *r)
+static const char *find_inherited_folder(const struct release_plan *r)
 {
 	const struct project *p = r->project;
 
-	for (const struct member *m = p->members; m < p->members + p->count; m++) {
+	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
 		for (uint32_t i = 0; i < m->details->binds.count; i++) {
-			const struct mount *bind = binds_mount(m, i);
-			const char *key = record_key(p, bind->source);
-			const char *there = key ? record_locate(r, record_path(key)) : NULL;
+			const struct mount *bind = project_bind_at(m, i);
+			const char *key = project_path_key(p, bind->source);
+			const char *there =
+				key ? release_plan_locate(r, project_path_of_key(key)) : NULL;
 			struct tar_entry found;
 
 			if (!there || bind->read_only)
 				continue;
 			/* A project that has moved on its host has left nothing there. */
 			if (!r->host->is_here || projects_is_own(there) ||
-			    (!record_is_live(r, record_path(key)) &&
+			    (!release_plan_is_live(r, project_path_of_key(key)) &&
 			     p->edge->look(p->cli->arena, there, 1, &found, NULL) != ERR_NOT_FOUND))
 				return there;
 		}
@@ -209,7 +212,7 @@ static int may_be_one_remote(const char *one, const char *other)
 }
 
 /* Returns one of these volumes that the project has had, as "volume shop_db"; or NULL. */
-static const char *find_inherited_volume(const struct record *r, const struct strings *names)
+static const char *find_inherited_volume(const struct release_plan *r, const struct strings *names)
 {
 	const struct project *p = r->project;
 
@@ -218,7 +221,7 @@ static const char *find_inherited_volume(const struct record *r, const struct st
 	for (const struct json *v = json_first(p->volumes); v; v = json_next(v)) {
 		const char *name = json_text(p->cli->arena, v, "Name");
 
-		if (ownership_lists_volume(names, name) && ownership_has_mounted(p, v))
+		if (volume_owner_lists_volume(names, name) && volume_owner_has_mounted(p, v))
 			return arena_printf(p->cli->arena, "volume %s", name);
 	}
 	return NULL;
@@ -230,12 +233,13 @@ static struct strings list_wanted_volumes(const struct project *p)
 	struct arena *a = p->cli->arena;
 	struct strings names = { 0 };
 
-	for (const struct member *m = p->members; m < p->members + p->count; m++) {
+	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
 		for (uint32_t i = 0; i < m->container->mounts.count; i++) {
 			const struct mount *mount = LIST_AT(&m->container->mounts, struct mount, i);
-			const char *key = kept_anonymous_key(a, m->spec->name, mount->target);
-			const struct json *v =
-				kept_is_nameless(mount) ? binds_find_volume(p, "Key", key) : NULL;
+			const char *key = persistent_anonymous_key(a, m->spec->name, mount->target);
+			const struct json *v = persistent_is_nameless(mount) ?
+						       project_volume_find(p, "Key", key) :
+						       NULL;
 
 			if (v)
 				names = strings_with(a, &names, json_text(a, v, "Name"));
@@ -249,7 +253,7 @@ static struct strings list_wanted_volumes(const struct project *p)
 enum application { APPLICATION_SAME, APPLICATION_IN_DOUBT, APPLICATION_OTHER };
 
 /* Compares this checkout with that of the last `up`. */
-static enum application compare_application(const struct record *r)
+static enum application compare_application(const struct release_plan *r)
 {
 	const struct project *p = r->project;
 	const struct project_record first = r->stored;
@@ -271,7 +275,7 @@ static enum application compare_application(const struct record *r)
 	return APPLICATION_IN_DOUBT;
 }
 
-static const char *describe_origin(const struct record *r)
+static const char *describe_origin(const struct release_plan *r)
 {
 	struct arena *a = r->project->cli->arena;
 	const char *from = arena_printf(a, "%.100s",
@@ -280,7 +284,7 @@ static const char *describe_origin(const struct record *r)
 	return r->stored.computer ? arena_printf(a, "%s on %.64s", from, r->stored.computer) : from;
 }
 
-static int check_application(const struct record *r, struct errmsg *msg)
+static int check_application(const struct release_plan *r, struct errmsg *msg)
 {
 	const struct project *p = r->project;
 	const enum application application = compare_application(r);
@@ -350,7 +354,7 @@ static int get_record(const struct project *p, struct project_record *out, struc
 	return read_record(p, out, &(int){ 0 }, msg);
 }
 
-int record_has_other_origin(const struct record *r, const char *name)
+int project_record_has_other_origin(const struct release_plan *r, const char *name)
 {
 	const struct project other = { .cli = r->project->cli, .name = name };
 	struct errmsg ignored = { "" }; /* then the origin is unknown */
@@ -360,7 +364,7 @@ int record_has_other_origin(const struct record *r, const char *name)
 	       !may_be_one_remote(found.remote, r->checkout.remote);
 }
 
-int record_has_other_computer(const struct project *p)
+int project_record_has_other_computer(const struct project *p)
 {
 	struct errmsg ignored = { "" };
 	struct project_record found;
@@ -370,7 +374,7 @@ int record_has_other_computer(const struct project *p)
 	return found.computer && !slice_is(slice_of(read_computer_name(p->cli)), found.computer);
 }
 
-int record_read(struct record *r, struct errmsg *msg)
+int project_record_read(struct release_plan *r, struct errmsg *msg)
 {
 	if (!r->host->is_here && r->options->folders.given &&
 	    r->options->folders.value == FOLDERS_CHECKOUT)
@@ -389,9 +393,10 @@ int record_read(struct record *r, struct errmsg *msg)
 }
 
 /* A deletion cannot be undone, so a doubt refuses it, unless the user names the project. */
-int record_check_deletion(struct project *p, const struct strings *volumes, struct errmsg *msg)
+int project_record_check_deletion(struct project *p, const struct strings *volumes,
+				  struct errmsg *msg)
 {
-	struct record r = { .project = p };
+	struct release_plan r = { .project = p };
 
 	if (!p->has_files) /* the user has given only the name */
 		return 0;
@@ -422,19 +427,19 @@ int record_check_deletion(struct project *p, const struct strings *volumes, stru
 
 /* ---- writing ---- */
 
-void record_note(struct record *r, const char *key, const char *name)
+void release_plan_note(struct release_plan *r, const char *key, const char *name)
 {
 	struct arena *a = r->project->cli->arena;
 	const struct labels before = r->next.folders;
-	const char *path = record_path(key);
+	const char *path = project_path_of_key(key);
 
 	if (r->is_one_off && labels_get(&r->folders, key))
 		return;
 	/* The own folder has no part elsewhere. */
 	for (uint32_t i = 0; i < before.count && path && projects_is_own(name); i++) {
-		const char *inner = record_path(before.items[i].key);
+		const char *inner = project_path_of_key(before.items[i].key);
 
-		if (inner && record_is_within(inner, path))
+		if (inner && project_path_is_within(inner, path))
 			r->next.folders = labels_without(a, &r->next.folders, before.items[i].key);
 	}
 	r->next.folders = labels_with(a, &r->next.folders, key, name);
@@ -446,7 +451,7 @@ static void replace_paths(struct arena *a, struct strings *all, const char *path
 	struct strings rest = { 0 };
 
 	for (uint32_t i = 0; i < all->count; i++) {
-		if (!record_is_within(all->items[i], path))
+		if (!project_path_is_within(all->items[i], path))
 			rest = strings_with(a, &rest, all->items[i]);
 	}
 	*all = adds ? strings_with(a, &rest, path) : rest;
@@ -454,7 +459,7 @@ static void replace_paths(struct arena *a, struct strings *all, const char *path
 }
 
 /* Replaces what the record has within the place. */
-static void note_files(struct arena *a, const struct place *x, struct project_record *to)
+static void note_files(struct arena *a, const struct bind_root *x, struct project_record *to)
 {
 	const struct labels old = to->files;
 	const struct label *added = x->noted.items, *end = added + x->noted.count;
@@ -464,7 +469,7 @@ static void note_files(struct arena *a, const struct place *x, struct project_re
 	for (const struct label *f = old.items; f < old.items + old.count; f++) {
 		while (added < end && strcmp(added->key, f->key) < 0)
 			to->files.items[to->files.count++] = *added++;
-		if (!record_is_within(f->key, x->path))
+		if (!project_path_is_within(f->key, x->path))
 			to->files.items[to->files.count++] = *f;
 	}
 	while (added < end)
@@ -477,22 +482,24 @@ static void note_files(struct arena *a, const struct place *x, struct project_re
 }
 
 /* Paths that the project has dropped would fill the record. */
-static void drop_unbound_files(const struct record *r, struct project_record *to)
+static void drop_unbound_files(const struct release_plan *r, struct project_record *to)
 {
 	struct arena *a = r->project->cli->arena;
 	const struct strings listed = to->listed;
 
 	for (uint32_t i = 0; i < listed.count && to->files.count > RELEASE_FILES_MAX; i++) {
-		const struct place *x = places_find(r, record_local(r->project, listed.items[i]));
+		const struct bind_root *x =
+			release_plan_find_root(r, project_path_local(r->project, listed.items[i]));
 
 		if (!x || !x->is_used)
-			note_files(a, &(struct place){ listed.items[i], .why_unlisted = "" }, to);
+			note_files(a, &(struct bind_root){ listed.items[i], .why_unlisted = "" },
+				   to);
 	}
 }
 
 static int has_sources_excluded(const struct project *p)
 {
-	for (const struct member *m = p->members; m < p->members + p->count; m++) {
+	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
 		const char *const lists[] = { labels_get(&m->spec->labels, BACKUP_EXCLUDE_LABEL),
 					      labels_get(&m->container->labels,
 							 BACKUP_EXCLUDE_LABEL) };
@@ -512,13 +519,13 @@ static const char *name_of_source(const struct project *p, const char *path)
 {
 	if (strcmp(path, "/dev/stdin") == 0)
 		return "stdin.yaml";
-	if (p->folder[1] && kept_is_within(path, p->folder))
+	if (p->folder[1] && host_path_is_within(path, p->folder))
 		return path + strlen(p->folder) + 1;
 	return arena_printf(p->cli->arena, "outside%s", path);
 }
 
 /* The files travel only if they have changed. */
-static void note_sources(const struct record *r, struct project_record *to)
+static void note_sources(const struct release_plan *r, struct project_record *to)
 {
 	const struct project *p = r->project;
 	struct arena *a = p->cli->arena;
@@ -570,7 +577,7 @@ static struct slice encode_record(struct arena *a, const struct project_record *
 }
 
 /* Returns 1, and takes the new version, if only a move has changed the stored record. */
-static int follow_move(struct record *r)
+static int follow_move(struct release_plan *r)
 {
 	struct project_record now;
 
@@ -585,7 +592,7 @@ static int follow_move(struct record *r)
 	return 1;
 }
 
-static int send_record(struct record *r, const struct project_record *next, const char *query,
+static int send_record(struct release_plan *r, const struct project_record *next, const char *query,
 		       struct errmsg *msg)
 {
 	const struct project *p = r->project;
@@ -600,7 +607,7 @@ static int send_record(struct record *r, const struct project_record *next, cons
 	return err;
 }
 
-int record_save(struct record *r, int is_deployed, struct errmsg *msg)
+int project_record_save(struct release_plan *r, int is_deployed, struct errmsg *msg)
 {
 	const struct project *p = r->project;
 	struct arena *a = p->cli->arena;
@@ -613,17 +620,17 @@ int record_save(struct record *r, int is_deployed, struct errmsg *msg)
 		next = r->stored;
 		next.folders = r->next.folders;
 	}
-	RECORD_EACH_PLACE(r, x)
+	RELEASE_EACH_ROOT(r, x)
 	{
 		const int is_in_place = x->is_delivered && !projects_version_of(x->source).len;
 
 		if (!x->is_used || !(is_deployed || (is_in_place && !x->adopted)) ||
 		    (r->is_one_off && labels_get(&r->folders, x->key)))
 			continue;
-		earlier_note_files(r, x, &next);
+		past_releases_note_files(r, x, &next);
 		note_files(a, x, &next);
 		if (is_deployed)
-			earlier_note_delivery(r, x, &next);
+			past_releases_note_sync(r, x, &next);
 	}
 	drop_unbound_files(r, &next);
 	if (is_deployed && !r->is_one_off)
@@ -645,9 +652,9 @@ int record_save(struct record *r, int is_deployed, struct errmsg *msg)
 	return err < 0 || is_deployed ? err : get_record(p, &r->stored, msg);
 }
 
-void record_drop(struct project *p)
+void project_record_drop(struct project *p)
 {
-	struct record r = { .project = p };
+	struct release_plan r = { .project = p };
 	struct errmsg ignored = { "" }; /* the record merely stays */
 
 	if (get_record(p, &r.stored, &ignored) < 0 || !r.stored.meta.id ||

@@ -1,20 +1,20 @@
 /* Read-only files of the user's travel as secrets, because they may be keys: each node keeps them
- * in memory, and new content replaces the tasks. See model/sent.h. Where that way is closed, a
+ * in memory, and new content replaces the tasks. See model/projected.h. Where that way is closed, a
  * folder becomes an empty tmpfs with its files mounted in it. */
 #include <assert.h>
 #include <string.h>
 
-#include "applets/stack/compose/record/record.h"
-#include "applets/stack/compose/steps/steps.h"
+#include "applets/stack/compose/data/release_plan.h"
+#include "applets/stack/compose/up/steps.h"
 #include "applets/lib/flags/mounts.h"
 #include "applets/lib/flags/payloads.h"
 #include "applets/stack/deploy/send.h"
 #include "base/path.h"
 #include "codec/base64.h"
 #include "crypt/sha256.h"
-#include "applets/lib/model/kept.h"
+#include "applets/lib/model/persistent.h"
 #include "applets/lib/model/project.h"
-#include "applets/lib/model/sent.h"
+#include "applets/lib/model/projected.h"
 #include "applets/lib/model/settings.h"
 
 struct travel {
@@ -97,7 +97,7 @@ static const char *list_pieces(struct travel *t, const char *source, struct list
 /* The name does not depend on where the project lies. */
 static const char *secret_name_of(const struct project *p, const char *path)
 {
-	const char *own = kept_is_within(path, p->folder) ? path + strlen(p->folder) : path;
+	const char *own = host_path_is_within(path, p->folder) ? path + strlen(p->folder) : path;
 	uint8_t hash[SHA256_LEN];
 	char hex[SHA256_HEX];
 
@@ -162,21 +162,21 @@ static void add_empty_folder(struct arena *a, struct list *mounts, const char *t
 }
 
 /* Returns 1 if another mount in the bind's folder hides this path. */
-static int is_hidden_piece(struct arena *a, const struct member *m, const char *top,
+static int is_hidden_piece(struct arena *a, const struct declared_service *m, const char *top,
 			   const char *path)
 {
 	for (uint32_t i = 0; i < m->container->mounts.count; i++) {
 		const char *target = LIST_AT(&m->container->mounts, struct mount, i)->target;
 
 		target = path_clean(a, "/", slice_of(target));
-		if (strlen(target) > strlen(top) && kept_is_within(path, target))
+		if (strlen(target) > strlen(top) && host_path_is_within(path, target))
 			return 1;
 	}
 	return 0;
 }
 
-static void refer_to_piece(struct travel *t, struct member *m, const char *source, const char *top,
-			   const struct piece *piece)
+static void refer_to_piece(struct travel *t, struct declared_service *m, const char *source,
+			   const char *top, const struct piece *piece)
 {
 	struct arena *a = t->project->cli->arena;
 	struct list *secrets = &m->container->secrets;
@@ -200,11 +200,11 @@ static void label_as_file(struct travel *t, const char *path)
 
 		if (strcmp(spec->name, name) == 0)
 			spec->labels = labels_with(t->project->cli->arena, &spec->labels,
-						   SENT_LABEL, "true");
+						   PROJECTED_LABEL, "true");
 	}
 }
 
-static void mount_each_piece(struct travel *t, struct member *m, const struct mount *bind,
+static void mount_each_piece(struct travel *t, struct declared_service *m, const struct mount *bind,
 			     const struct list *pieces, struct list *mounts)
 {
 	struct strings *own = &m->details->from_checkout[PAYLOAD_SECRET];
@@ -240,8 +240,8 @@ static int is_source_live(const struct travel *t, const char *source)
 	return t->host->is_here && (!cli->check_path || cli->check_path(source, NULL) == 0);
 }
 
-static void add_pieces_to_tree(struct travel *t, struct member *m, const struct mount *bind,
-			       const struct list *pieces)
+static void add_pieces_to_tree(struct travel *t, struct declared_service *m,
+			       const struct mount *bind, const struct list *pieces)
 {
 	struct arena *a = t->project->cli->arena;
 	const char *top = arena_printf(a, "%u%s", t->binds++, bind->target);
@@ -252,8 +252,8 @@ static void add_pieces_to_tree(struct travel *t, struct member *m, const struct 
 		const struct tar_entry *e = &piece->entry;
 
 		if (e->kind == TAR_FILE)
-			refer_to_piece(t, m, bind->source, arena_printf(a, SENT_PREFIX "%s", top),
-				       piece);
+			refer_to_piece(t, m, bind->source,
+				       arena_printf(a, PROJECTED_PREFIX "%s", top), piece);
 		else
 			add_label_line(a, &m->container->labels, FILES_LABEL,
 				       arena_printf(a, "%s%s\t%u %u %u", top, piece->below, e->uid,
@@ -275,15 +275,15 @@ static int lacks_mount_point(struct travel *t, const struct mount *bind, const c
 	const char *path = path_clean(a, folder, slice_of(name));
 	struct tar_entry found;
 
-	return kept_is_within(path, bind->target) &&
+	return host_path_is_within(path, bind->target) &&
 	       t->project->edge->look(
 		       a, arena_printf(a, "%s%s", bind->source, path + strlen(bind->target)), 1,
 		       &found, NULL) < 0;
 }
 
 /* The engine cannot create a mount point in a read-only bind. */
-static int fits_in_tree(struct travel *t, const struct member *m, const struct mount *bind,
-			const struct list *pieces)
+static int fits_in_tree(struct travel *t, const struct declared_service *m,
+			const struct mount *bind, const struct list *pieces)
 {
 	const struct container_spec *c = m->container;
 	const struct payload_reference *secrets = c->secrets.items, *configs = c->configs.items;
@@ -306,12 +306,12 @@ static int fits_in_tree(struct travel *t, const struct member *m, const struct m
  * would hide that data. */
 static int has_own_data(const struct project *p, const char *source)
 {
-	const char *key = record_key(p, source);
+	const char *key = project_path_key(p, source);
 	struct arena *a = p->cli->arena;
 
 	for (const struct json *v = json_first(p->volumes); v && key; v = json_next(v)) {
 		if (projects_is_own(json_text(a, v, "Name")) && *json_text(a, v, "Key") &&
-		    kept_is_within(key, json_text(a, v, "Key")))
+		    host_path_is_within(key, json_text(a, v, "Key")))
 			return 1;
 	}
 	return 0;
@@ -322,10 +322,10 @@ static int has_sent_files(const struct container_spec *c, const char *target)
 	for (uint32_t i = 0; i < c->secrets.count; i++) {
 		const struct payload_reference *r =
 			LIST_AT(&c->secrets, struct payload_reference, i);
-		const char *in_tree = sent_path_of(c, r);
+		const char *in_tree = projected_path_of(c, r);
 
 		if (r->file &&
-		    kept_is_within(in_tree ? strchr(in_tree, '/') : r->file->name, target))
+		    host_path_is_within(in_tree ? strchr(in_tree, '/') : r->file->name, target))
 			return 1;
 	}
 	return 0;
@@ -333,15 +333,15 @@ static int has_sent_files(const struct container_spec *c, const char *target)
 
 /* Notes whether the stored service has the bind in the same way. A live source gets its note only
  * with a second node. */
-static void compare_stored_bind(const struct travel *t, struct member *m, const struct mount *bind,
-				int is_live)
+static void compare_stored_bind(const struct travel *t, struct declared_service *m,
+				const struct mount *bind, int is_live)
 {
 	struct arena *a = t->project->cli->arena;
 
 	if (!m->stored ||
 	    !has_sent_files(m->stored->spec.task_template.container_spec, bind->target))
 		return;
-	const struct labels live = sent_sources(a, &m->stored->spec, t->host->node_id);
+	const struct labels live = projected_sources(a, &m->stored->spec, t->host->node_id);
 	const int was_live = labels_get(&live, bind->target) != NULL;
 
 	if (is_live && !was_live) {
@@ -354,7 +354,7 @@ static void compare_stored_bind(const struct travel *t, struct member *m, const 
 
 /* Adds what replaces the bind to the member's secrets and to mounts. Returns why the bind cannot
  * travel, or NULL. */
-static const char *send_bind(struct travel *t, struct member *m, const struct mount *bind,
+static const char *send_bind(struct travel *t, struct declared_service *m, const struct mount *bind,
 			     struct list *mounts)
 {
 	struct arena *a = t->project->cli->arena;
@@ -372,8 +372,8 @@ static const char *send_bind(struct travel *t, struct member *m, const struct mo
 	    m->spec->task_template.restart_policy->condition != RESTART_ANY)
 		return "another service needs it after this one has ended";
 	for (uint32_t i = 0; i < t->written.count; i++)
-		if (kept_is_within(bind->source, t->written.items[i]) ||
-		    kept_is_within(t->written.items[i], bind->source))
+		if (host_path_is_within(bind->source, t->written.items[i]) ||
+		    host_path_is_within(t->written.items[i], bind->source))
 			return arena_printf(a, "a service writes to %s", t->written.items[i]);
 	why = list_pieces(t, bind->source, &pieces);
 	for (uint32_t i = 0; i < pieces.count && !why; i++)
@@ -384,7 +384,7 @@ static const char *send_bind(struct travel *t, struct member *m, const struct mo
 	if (why)
 		return why;
 	for (uint32_t i = 0; i < t->pointers.count; i++)
-		if (kept_is_within(t->pointers.items[i], bind->source))
+		if (host_path_is_within(t->pointers.items[i], bind->source))
 			m->pointers = strings_with(a, &m->pointers, t->pointers.items[i]);
 	const int fits = fits_in_tree(t, m, &plain, &pieces);
 	struct strings *told =
@@ -399,7 +399,7 @@ static const char *send_bind(struct travel *t, struct member *m, const struct mo
 	return NULL;
 }
 
-static void send_member_binds(struct travel *t, struct member *m)
+static void send_member_binds(struct travel *t, struct declared_service *m)
 {
 	struct arena *a = t->project->cli->arena;
 	struct stack_bind *binds = m->details->binds.items;
@@ -426,11 +426,11 @@ static void send_member_binds(struct travel *t, struct member *m)
 	m->details->binds.count = kept;
 }
 
-void travel_prepare(struct project *p, const struct host *host)
+void projection_prepare(struct project *p, const struct host *host)
 {
 	struct travel t = { .project = p, .host = host, .written = p->stack.inactive_binds };
 
-	for (const struct member *m = p->members; m < p->members + p->count; m++) {
+	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
 		const struct stack_bind *binds = m->details->binds.items;
 		const struct mount *mounts = m->container->mounts.items;
 
@@ -442,7 +442,7 @@ void travel_prepare(struct project *p, const struct host *host)
 	}
 	map_init(&t.secrets);
 	/* Also members that are not chosen, so the limits always hit the same binds. */
-	for (struct member *m = p->members; m < p->members + p->count; m++)
+	for (struct declared_service *m = p->declared; m < p->declared + p->count; m++)
 		send_member_binds(&t, m);
 	map_done(&t.secrets);
 }
@@ -473,9 +473,9 @@ static int compare_sent_file(const struct project *p, const char *path, enum poi
 	return 0;
 }
 
-int travel_check(const struct project *p, int is_one_off, struct errmsg *msg)
+int projection_check(const struct project *p, int is_one_off, struct errmsg *msg)
 {
-	for (const struct member *m = p->members; m < p->members + p->count; m++) {
+	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
 		for (uint32_t i = 0; i < m->pointers.count && m->is_chosen; i++) {
 			const char *path = m->pointers.items[i];
 			const int is_bound = strings_have(&m->copied_sources, path) ||
@@ -486,16 +486,16 @@ int travel_check(const struct project *p, int is_one_off, struct errmsg *msg)
 				return ERR_IO;
 			if (is_one_off && m->stored && past != POINTER_IS_NEW)
 				continue; /* `run` uses the files of the last `up` */
-			if (files_judge_pointer(p->cli, path, past, is_bound, msg) < 0)
+			if (release_files_judge_pointer(p->cli, path, past, is_bound, msg) < 0)
 				return errmsg_prefix(msg, ERR_INVALID, "%s", m->details->place);
 		}
 	}
 	return 0;
 }
 
-void travel_tell(const struct project *p, const struct host *host)
+void projection_tell(const struct project *p, const struct host *host)
 {
-	for (const struct member *m = p->members; m < p->members + p->count; m++) {
+	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
 		if (!m->is_chosen || p->is_quiet)
 			continue;
 		for (uint32_t i = 0; i < m->copied_sources.count; i++)
@@ -514,7 +514,7 @@ void travel_tell(const struct project *p, const struct host *host)
 }
 
 /* Another placement alone replaces no container that fits it. */
-static int keeps_copy_readers(const struct member *m)
+static int keeps_copy_readers(const struct declared_service *m)
 {
 	struct task_spec now = m->stored->spec.task_template;
 
@@ -522,9 +522,10 @@ static int keeps_copy_readers(const struct member *m)
 	return model_equal(&task_spec_table, m->copy_readers, &now);
 }
 
-void travel_warn_of_kept_copies(const struct project *p)
+void projection_warn_of_kept_copies(const struct project *p)
 {
-	for (const struct member *m = p->members; m < p->members + p->count && !p->is_dry; m++)
+	for (const struct declared_service *m = p->declared;
+	     m < p->declared + p->count && !p->is_dry; m++)
 		if (m->is_chosen && m->regained_source && m->live_sources.count &&
 		    keeps_copy_readers(m))
 			cli_printf(p->cli, CLI_ERR,

@@ -1,4 +1,4 @@
-/* Tells a release's files from data. Implements a part of record.h.
+/* Tells a release's files from data. Implements a part of release_plan.h.
  *
  * A read-only bind is a release's as a whole. Of a writable one, only what git tracks is; without
  * git, a single file, and what earlier releases have brought. A path under any writable bind counts
@@ -8,12 +8,12 @@
  * from git is the host's change, and the record must not take it for a release. */
 #include <string.h>
 #include "applets/lib/cli/stream.h"
-#include "applets/stack/compose/record/record.h"
+#include "applets/stack/compose/data/release_plan.h"
 #include "applets/stack/deploy/checkout.h"
 #include "base/path.h"
 
 struct lister {
-	const struct record *record;
+	const struct release_plan *record;
 	struct project *project;
 	struct arena *arena;
 	struct strings written; /* paths of the writable binds */
@@ -27,12 +27,12 @@ struct lister {
 	struct errmsg why; /* the first reason against its list */
 };
 
-struct labels files_within(struct arena *a, const struct labels *files, const char *path)
+struct labels release_files_within(struct arena *a, const struct labels *files, const char *path)
 {
 	struct labels part = { arena_array(a, files->count, sizeof(struct label)), 0 };
 
 	for (uint32_t i = 0; i < files->count; i++) {
-		if (record_is_within(files->items[i].key, path))
+		if (project_path_is_within(files->items[i].key, path))
 			part.items[part.count++] = files->items[i];
 	}
 	return part;
@@ -68,8 +68,8 @@ static const char *hash_local_file(const struct project *p, const char *local,
 }
 
 /* A folder may have files that no task reads, such as the sources of its pictures. */
-int files_judge_pointer(struct cli *cli, const char *path, enum pointer_past past, int is_bound,
-			struct errmsg *msg)
+int release_files_judge_pointer(struct cli *cli, const char *path, enum pointer_past past,
+				int is_bound, struct errmsg *msg)
 {
 	const char *text = arena_printf(cli->arena,
 					"%.150s is a Git LFS pointer, so tasks would lack its "
@@ -105,8 +105,8 @@ static const struct tar_entry *add_path(struct lister *l, const char *path, int 
 {
 	struct tar_entry *e = arena_new(l->arena, sizeof(*e));
 	struct errmsg why = { "" };
-	const int err =
-		l->project->edge->look(l->arena, record_local(l->project, path), follows, e, &why);
+	const int err = l->project->edge->look(l->arena, project_path_local(l->project, path),
+					       follows, e, &why);
 
 	if (err < 0 && err != ERR_NOT_FOUND)
 		l->why = why;
@@ -132,12 +132,13 @@ static void add_read_only(struct lister *l, const char *top)
 	queue = strings_with(l->arena, &queue, top);
 	for (uint32_t i = 0; i < queue.count && !is_list_over(l); i++) {
 		const char *path = queue.items[i];
-		const struct tar_entry *e =
-			record_is_within_any(path, &l->written) ? NULL : add_path(l, path, i == 0);
+		const struct tar_entry *e = project_path_is_within_any(path, &l->written) ?
+						    NULL :
+						    add_path(l, path, i == 0);
 		struct strings names = { 0 };
 
 		if (e && e->kind == TAR_FOLDER)
-			(void)l->project->edge->list(l->arena, record_local(l->project, path),
+			(void)l->project->edge->list(l->arena, project_path_local(l->project, path),
 						     &names, &l->why); /* that ends the loop */
 		for (uint32_t k = 0; k < names.count; k++) {
 			if (strcmp(names.items[k], ".git") == 0)
@@ -155,10 +156,11 @@ static const char *resolve_in_project(const struct lister *l, const char *path)
 {
 	const struct project *p = l->project;
 	const char *top = p->edge->resolve(l->arena, p->folder);
-	const char *target = p->edge->resolve(l->arena, record_local(p, path));
+	const char *target = p->edge->resolve(l->arena, project_path_local(p, path));
 
-	return kept_is_within(target, top) ? arena_printf(l->arena, ".%s", target + strlen(top)) :
-					     path;
+	return host_path_is_within(target, top) ?
+		       arena_printf(l->arena, ".%s", target + strlen(top)) :
+		       path;
 }
 
 /* A placeholder is tracked so that its folder exists. */
@@ -167,17 +169,17 @@ static void add_tracked(struct lister *l, const char *top, int is_folder)
 	const char *target = is_folder ? resolve_in_project(l, top) : top;
 
 	for (uint32_t i = 0; i < l->tracked.count && !is_list_over(l); i++) {
-		if (!record_is_within(l->tracked.items[i], target))
+		if (!project_path_is_within(l->tracked.items[i], target))
 			continue;
 		char *path =
 			arena_printf(l->arena, "%s%s", top, l->tracked.items[i] + strlen(target));
 		char *last = strrchr(path, '/');
 
-		if (last && kept_is_placeholder(last + 1))
+		if (last && host_path_is_placeholder(last + 1))
 			*last = '\0';
 		const int is_top = strcmp(path, top) == 0;
 
-		if (record_is_within(path, top) && !(is_top && is_folder))
+		if (project_path_is_within(path, top) && !(is_top && is_folder))
 			(void)add_path(l, path, is_top);
 	}
 }
@@ -185,10 +187,10 @@ static void add_tracked(struct lister *l, const char *top, int is_folder)
 /* Returns 0 if the checkout lacks a folder, and only git could tell that this is meant. */
 static int add_writable(struct lister *l, const char *top)
 {
-	const struct labels brought = files_within(l->arena, &l->record->stored.files, top);
+	const struct labels brought = release_files_within(l->arena, &l->record->stored.files, top);
 	struct tar_entry e;
-	const int exists =
-		l->project->edge->look(l->arena, record_local(l->project, top), 1, &e, NULL) == 0;
+	const int exists = l->project->edge->look(l->arena, project_path_local(l->project, top), 1,
+						  &e, NULL) == 0;
 
 	if (l->has_git) {
 		add_tracked(l, top, !exists || e.kind == TAR_FOLDER);
@@ -207,21 +209,21 @@ static struct strings list_written_paths(const struct project *p)
 {
 	struct strings all = { 0 };
 
-	for (const struct member *m = p->members; m < p->members + p->count; m++) {
+	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
 		for (uint32_t i = 0; i < m->details->binds.count; i++) {
-			const struct mount *bind = binds_mount(m, i);
-			const char *key = record_key(p, bind->source);
+			const struct mount *bind = project_bind_at(m, i);
+			const char *key = project_path_key(p, bind->source);
 
 			if (key && !bind->read_only &&
 			    !LIST_AT(&m->details->binds, struct stack_bind, i)->is_passing)
-				all = strings_with(p->cli->arena, &all, record_path(key));
+				all = strings_with(p->cli->arena, &all, project_path_of_key(key));
 		}
 	}
 	for (uint32_t i = 0; i < p->stack.inactive_binds.count; i++) {
-		const char *key = record_key(p, p->stack.inactive_binds.items[i]);
+		const char *key = project_path_key(p, p->stack.inactive_binds.items[i]);
 
 		if (key)
-			all = strings_with(p->cli->arena, &all, record_path(key));
+			all = strings_with(p->cli->arena, &all, project_path_of_key(key));
 	}
 	return all;
 }
@@ -231,12 +233,13 @@ static const char *find_leaving_link(const struct lister *l, const char *path,
 				     const struct tar_entry *e)
 {
 	const struct project *p = l->project;
-	const char *local = record_local(p, path), *top = p->edge->resolve(l->arena, p->folder);
+	const char *local = project_path_local(p, path),
+		   *top = p->edge->resolve(l->arena, p->folder);
 	const char *above = p->edge->resolve(l->arena, path_clean(l->arena, local, SLICE("..")));
 	const char *target = e->kind == TAR_SYMLINK ? path_clean(l->arena, above, e->link) :
 						      p->edge->resolve(l->arena, local);
 
-	if (kept_is_within(target, top) && !slice_has_prefix(e->link, "/"))
+	if (host_path_is_within(target, top) && !slice_has_prefix(e->link, "/"))
 		return NULL;
 	return arena_printf(l->arena,
 			    "%.150s is a link that leaves the project, to %.150s: put the files in "
@@ -245,11 +248,11 @@ static const char *find_leaving_link(const struct lister *l, const char *path,
 }
 
 /* Returns why a node would lack files of the place that the repository has, or NULL. */
-static const char *find_unknown_files(struct lister *l, const struct place *x)
+static const char *find_unknown_files(struct lister *l, const struct bind_root *x)
 {
 	const struct project *p = l->project;
 
-	if (*l->git_failure.text && files_find_data(l->record, x, 0))
+	if (*l->git_failure.text && release_files_find_data(l->record, x, 0))
 		return arena_printf(l->arena,
 				    "cannot tell the release's files in %.100s from data: %s",
 				    x->path, l->git_failure.text);
@@ -258,13 +261,14 @@ static const char *find_unknown_files(struct lister *l, const struct place *x)
 		struct strings names = { 0 };
 		struct tar_entry e;
 
-		if (!record_is_within(path, x->path) && !record_is_within(x->path, path))
+		if (!project_path_is_within(path, x->path) &&
+		    !project_path_is_within(x->path, path))
 			continue;
-		const int err = p->edge->look(l->arena, record_local(p, path), 0, &e, NULL);
+		const int err = p->edge->look(l->arena, project_path_local(p, path), 0, &e, NULL);
 
 		/* Git calls a deleted file modified. */
 		if (err == ERR_NOT_FOUND && !x->missing &&
-		    !kept_is_placeholder(strrchr(path, '/') + 1) &&
+		    !host_path_is_placeholder(strrchr(path, '/') + 1) &&
 		    !checkout_is_modified(p->cli, p->folder, path + 2, &l->modified))
 			return arena_printf(
 				l->arena,
@@ -273,8 +277,8 @@ static const char *find_unknown_files(struct lister *l, const struct place *x)
 				path);
 		/* The only folders that git lists are such submodules. */
 		if (err == 0 && e.kind == TAR_FOLDER &&
-		    p->edge->list(l->arena, record_local(p, path), &names, NULL) == 0 &&
-		    (!names.count || record_is_within_any(path, &l->written)))
+		    p->edge->list(l->arena, project_path_local(p, path), &names, NULL) == 0 &&
+		    (!names.count || project_path_is_within_any(path, &l->written)))
 			return arena_printf(l->arena,
 					    "the submodule %.150s is %s, so tasks would lack its "
 					    "files: run 'git submodule update --init --recursive'",
@@ -283,7 +287,7 @@ static const char *find_unknown_files(struct lister *l, const struct place *x)
 	return NULL;
 }
 
-static void check_limits(struct lister *l, const struct place *x)
+static void check_limits(struct lister *l, const struct bind_root *x)
 {
 	uint64_t bytes = l->bytes, name_bytes = l->name_bytes;
 
@@ -306,14 +310,14 @@ static void check_limits(struct lister *l, const struct place *x)
 	l->name_bytes = name_bytes;
 }
 
-static void list_place(struct lister *l, struct place *x)
+static void list_place(struct lister *l, struct bind_root *x)
 {
 	const struct strings *bound = &x->bound;
 
 	*l->why.text = '\0';
 	map_init(&l->found);
 	for (uint32_t i = 0; i < bound->count; i++) {
-		if (record_is_within_any(bound->items[i], &l->written)) {
+		if (project_path_is_within_any(bound->items[i], &l->written)) {
 			if (!add_writable(l, bound->items[i]))
 				x->missing = bound->items[i];
 			continue;
@@ -333,10 +337,10 @@ static void list_place(struct lister *l, struct place *x)
 		if (!x->why_unsent && (entry->kind == TAR_SYMLINK || strings_have(bound, path)))
 			x->why_unsent = find_leaving_link(l, path, entry);
 		x->files.items[x->files.count++] =
-			(struct label){ path,
-					hash_local_file(l->project, record_local(l->project, path),
-							entry, &is_pointer, &l->why) };
-		if (is_pointer && !(l->record->is_one_off && record_locate(l->record, path)))
+			(struct label){ path, hash_local_file(l->project,
+							      project_path_local(l->project, path),
+							      entry, &is_pointer, &l->why) };
+		if (is_pointer && !(l->record->is_one_off && release_plan_locate(l->record, path)))
 			x->pointers = strings_with(l->arena, &x->pointers, path);
 	}
 	map_done(&l->found);
@@ -352,15 +356,16 @@ static int may_be_written(struct lister *l, const char *path)
 {
 	const struct project *p = l->project;
 
-	return record_is_within_any(path, &l->written) && record_is_live(l->record, path) &&
+	return project_path_is_within_any(path, &l->written) &&
+	       release_plan_is_live(l->record, path) &&
 	       (!l->has_git || checkout_is_modified(p->cli, p->folder, path + 2, &l->modified) ||
 		checkout_is_unwatched(p->cli, p->folder, path + 2, &l->unwatched));
 }
 
-static void choose_noted_files(struct lister *l, struct place *x)
+static void choose_noted_files(struct lister *l, struct bind_root *x)
 {
-	const struct record *r = l->record;
-	const struct labels last = files_within(l->arena, &r->stored.files, x->path);
+	const struct release_plan *r = l->record;
+	const struct labels last = release_files_within(l->arena, &r->stored.files, x->path);
 
 	if (x->missing && !x->why_unlisted) /* this checkout has nothing to say about the place */
 		x->files = last;
@@ -371,14 +376,14 @@ static void choose_noted_files(struct lister *l, struct place *x)
 		    may_be_written(l, f->key))
 			x->noted = labels_with(l->arena, &x->noted, f->key, f->value);
 	}
-	const int is_recorded = record_is_within_any(x->path, &r->stored.listed);
+	const int is_recorded = project_path_is_within_any(x->path, &r->stored.listed);
 
 	for (const struct label *f = x->files.items; f < x->files.items + x->files.count; f++) {
-		if (!labels_get(&last, f->key) && record_locate(r, f->key))
+		if (!labels_get(&last, f->key) && release_plan_locate(r, f->key))
 			x->is_unsure |= may_be_written(l, f->key) ||
-					(!is_recorded && !record_is_live(r, f->key));
+					(!is_recorded && !release_plan_is_live(r, f->key));
 	}
-	x->is_confirmed = l->has_git && !x->missing && record_is_live(r, x->path);
+	x->is_confirmed = l->has_git && !x->missing && release_plan_is_live(r, x->path);
 	for (uint32_t i = 0; i < x->noted.count && x->is_confirmed; i++)
 		x->is_confirmed = !may_be_written(l, x->noted.items[i].key);
 }
@@ -394,14 +399,14 @@ static void ask_git(struct lister *l)
 		l->tracked.count = 0;
 }
 
-void files_list(struct record *r)
+void release_files_list(struct release_plan *r)
 {
 	struct lister l = { r, r->project, r->project->cli->arena,
 			    .written = list_written_paths(r->project) };
 
 	if (r->places.count)
 		ask_git(&l);
-	RECORD_EACH_PLACE(r, x)
+	RELEASE_EACH_ROOT(r, x)
 	{
 		if (!x->is_used)
 			continue;
@@ -413,13 +418,14 @@ void files_list(struct record *r)
 
 /* ---- comparisons ---- */
 
-const char *files_find_change(const struct record *r, const struct place *x, const char *path)
+const char *release_files_find_change(const struct release_plan *r, const struct bind_root *x,
+				      const char *path)
 {
 	struct arena *a = r->project->cli->arena;
-	const struct labels last = files_within(a, &r->stored.files, path);
-	const struct labels next = files_within(a, &x->files, path);
+	const struct labels last = release_files_within(a, &r->stored.files, path);
+	const struct labels next = release_files_within(a, &x->files, path);
 
-	if (!record_is_within_any(path, &r->stored.listed))
+	if (!project_path_is_within_any(path, &r->stored.listed))
 		return NULL;
 	for (uint32_t i = 0; i < next.count; i++) {
 		if (!slice_is(slice_of(labels_get(&last, next.items[i].key)), next.items[i].value))
@@ -460,7 +466,7 @@ static const char *find_other_file(const struct project *p, const char *folder, 
 			     !since_s || e.mtime_s > since_s))
 			return name;
 		for (uint32_t k = 0; k < names.count; k++) {
-			if (kept_is_placeholder(names.items[k]) ||
+			if (host_path_is_placeholder(names.items[k]) ||
 			    strcmp(names.items[k], ".git") == 0)
 				continue;
 			queue.items = (const char **)arena_grow(a, (void *)queue.items, queue.count,
@@ -472,18 +478,20 @@ static const char *find_other_file(const struct project *p, const char *folder, 
 	return NULL;
 }
 
-const char *files_find_data(const struct record *r, const struct place *x, int64_t since_s)
+const char *release_files_find_data(const struct release_plan *r, const struct bind_root *x,
+				    int64_t since_s)
 {
 	if (!x->is_written)
 		return NULL;
 	return find_other_file(r->project, x->local, x->path, &x->files, 0, since_s);
 }
 
-int files_has_own_data(const struct record *r, const struct place *x, const char *path)
+int release_files_has_own_data(const struct release_plan *r, const struct bind_root *x,
+			       const char *path)
 {
 	const struct project *p = r->project;
 	struct arena *a = p->cli->arena;
-	const char *local = record_local(p, path);
+	const char *local = project_path_local(p, path);
 	struct labels known = x->files;
 	struct tar_entry e;
 
@@ -491,23 +499,23 @@ int files_has_own_data(const struct record *r, const struct place *x, const char
 	    (p->edge->look(a, local, 1, &e, NULL) == 0 && e.kind != TAR_FOLDER && !e.size))
 		return 0;
 	for (uint32_t i = 0; i < p->sources.count; i++) {
-		const char *key = record_key(p, p->sources.items[i].key);
+		const char *key = project_path_key(p, p->sources.items[i].key);
 
 		if (key)
-			known = labels_with(a, &known, record_path(key), "");
+			known = labels_with(a, &known, project_path_of_key(key), "");
 	}
 	return find_other_file(p, local, path, &known, 0, 0) != NULL;
 }
 
-int files_has_become_data(const struct project *p, const struct label *file)
+int release_files_has_become_data(const struct project *p, const struct label *file)
 {
 	struct tar_entry e;
 
-	return p->edge->look(p->cli->arena, record_local(p, file->key), 0, &e, NULL) == 0 &&
+	return p->edge->look(p->cli->arena, project_path_local(p, file->key), 0, &e, NULL) == 0 &&
 	       (e.kind == TAR_FOLDER) == (*file->value == RELEASE_FOLDER);
 }
 
-int files_are_pristine(const struct record *r, const char *folder, const char *path)
+int release_files_are_pristine(const struct release_plan *r, const char *folder, const char *path)
 {
 	return !find_other_file(r->project, folder, path, &r->stored.files, 1, 0);
 }

@@ -1,18 +1,18 @@
-/* Brings a release's files, and a checkout's data, to the own folder. See record.h.
+/* Brings a release's files, and a checkout's data, to the own folder. See release_plan.h.
  *
  * Each node gets its list twice (model/release.h): first to find conflicts and the files that it
  * lacks, before anything is built or changed; then with those files. */
 #include <string.h>
 #include "applets/lib/cli/stream.h"
-#include "applets/stack/compose/record/record.h"
-#include "applets/stack/compose/wishes.h"
-#include "applets/swarm/volume/archive.h"
+#include "applets/stack/compose/data/release_plan.h"
+#include "applets/stack/compose/project/dependency_order.h"
+#include "applets/swarm/volume/volume_tar.h"
 #include "applets/swarm/volume/copy_now.h"
 #include "base/timefmt.h"
 
 /* What one node gets. */
 struct shipment {
-	struct record *record;
+	struct release_plan *record;
 	const char *node_id; /* NULL: the managers choose it */
 	struct list parcels; /* struct parcel */
 	struct strings sources; /* files and folders to adopt */
@@ -33,7 +33,7 @@ enum sharing { SHARING_USUAL, SHARING_PRIVATE, SHARING_OPEN };
 
 struct parcel {
 	struct release_entry e;
-	const struct place *place;
+	const struct bind_root *place;
 	enum sharing sharing;
 };
 
@@ -47,13 +47,15 @@ static const char *below_own_folder(const struct project *p, const char *path)
 /* The checkout's umask must change nothing, so a mode counts only where it differs from the compose
  * file's, as for a key or a folder of uploads. An empty file, such as Traefik's acme.json, is made
  * by hand. */
-static enum sharing find_sharing(const struct record *r, const struct place *x, const char *name)
+static enum sharing find_sharing(const struct release_plan *r, const struct bind_root *x,
+				 const char *name)
 {
 	const struct project *p = r->project;
 	struct arena *a = p->cli->arena;
 	struct tar_entry e;
 
-	if (p->edge->look(a, record_local(p, name), strcmp(name, x->path) == 0, &e, NULL) < 0 ||
+	if (p->edge->look(a, project_path_local(p, name), strcmp(name, x->path) == 0, &e, NULL) <
+		    0 ||
 	    e.kind == TAR_SYMLINK)
 		return SHARING_USUAL;
 	if (e.kind == TAR_FILE && !(e.mode & 077) &&
@@ -62,14 +64,15 @@ static enum sharing find_sharing(const struct record *r, const struct place *x, 
 	return x->is_written && (e.mode & ~r->file_mode & 002) ? SHARING_OPEN : SHARING_USUAL;
 }
 
-static struct release_entry *add_parcel(struct shipment *s, const struct place *x, const char *name,
-					const char *last, const char *next)
+static struct release_entry *add_parcel(struct shipment *s, const struct bind_root *x,
+					const char *name, const char *last, const char *next)
 {
 	const struct project *p = s->record->project;
 	struct arena *a = p->cli->arena;
 	const char *below = name + strlen(x->path);
 	const char *path = arena_printf(a, "%s%s", x->source, below);
-	const char *from = x->other_version ? x->other_version : record_locate(s->record, name);
+	const char *from =
+		x->other_version ? x->other_version : release_plan_locate(s->record, name);
 	struct parcel parcel = { { name, below_own_folder(p, path), .last = last, .next = next },
 				 x,
 				 find_sharing(s->record, x, name) };
@@ -85,7 +88,8 @@ static struct release_entry *add_parcel(struct shipment *s, const struct place *
 	}
 	/* If the file is gone since its digest was made, the node refuses it. */
 	if (next && labels_get(&x->files, name))
-		(void)p->edge->look(a, record_local(p, name), *next != RELEASE_LINK, &e, NULL);
+		(void)p->edge->look(a, project_path_local(p, name), *next != RELEASE_LINK, &e,
+				    NULL);
 	parcel.e.size = e.size;
 	parcel.e.target = e.link.len ? arena_str(a, e.link) : NULL;
 	s->parcels.items = arena_grow(a, s->parcels.items, s->parcels.count, sizeof(parcel));
@@ -94,16 +98,16 @@ static struct release_entry *add_parcel(struct shipment *s, const struct place *
 }
 
 /* Returns the single files within the place that the own folder has had as places of their own. */
-static struct strings list_former_files(const struct record *r, const struct place *x)
+static struct strings list_former_files(const struct release_plan *r, const struct bind_root *x)
 {
 	struct strings all = { 0 };
 
 	for (const struct label *f = r->folders.items; f < r->folders.items + r->folders.count;
 	     f++) {
-		const char *path = record_path(f->key);
+		const char *path = project_path_of_key(f->key);
 
-		if (path && record_is_within(path, x->path) && projects_version_of(f->value).len &&
-		    !labels_get(&r->stored.files, path))
+		if (path && project_path_is_within(path, x->path) &&
+		    projects_version_of(f->value).len && !labels_get(&r->stored.files, path))
 			all = strings_with(r->project->cli->arena, &all, path);
 	}
 	return all;
@@ -111,7 +115,7 @@ static struct strings list_former_files(const struct record *r, const struct pla
 
 /* The engine would create a missing source for root, and cannot create a mount point in a read-only
  * bind. A file of data begins empty, unless the own folder has it elsewhere. */
-static void add_data_paths(struct shipment *s, const struct place *x)
+static void add_data_paths(struct shipment *s, const struct bind_root *x)
 {
 	const struct project *p = s->record->project;
 	struct arena *a = p->cli->arena;
@@ -124,8 +128,9 @@ static void add_data_paths(struct shipment *s, const struct place *x)
 
 		if (labels_get(&x->files, name) || strings_have(&former, name))
 			continue;
-		if (x->is_file || (p->edge->look(a, record_local(p, name), 1, &e, NULL) == 0 &&
-				   e.kind != TAR_FOLDER))
+		if (x->is_file ||
+		    (p->edge->look(a, project_path_local(p, name), 1, &e, NULL) == 0 &&
+		     e.kind != TAR_FOLDER))
 			digest = empty;
 		add_parcel(s, x, name, digest, digest);
 	}
@@ -136,13 +141,14 @@ static void add_data_paths(struct shipment *s, const struct place *x)
 }
 
 /* Returns the digests of what the last `up` has brought to where tasks have the place now. */
-static struct labels list_last_files(const struct record *r, const struct place *x)
+static struct labels list_last_files(const struct release_plan *r, const struct bind_root *x)
 {
-	const struct labels all = files_within(r->project->cli->arena, &r->stored.files, x->path);
+	const struct labels all =
+		release_files_within(r->project->cli->arena, &r->stored.files, x->path);
 	struct labels sure = { all.items, 0 };
 
 	for (uint32_t i = 0; i < all.count && !x->other_version; i++) {
-		if (!record_is_within_any(all.items[i].key, &r->stored.unsure))
+		if (!project_path_is_within_any(all.items[i].key, &r->stored.unsure))
 			sure.items[sure.count++] = all.items[i];
 	}
 	return sure;
@@ -150,7 +156,8 @@ static struct labels list_last_files(const struct record *r, const struct place 
 
 /* Returns 1 if the file stays in its writable folder, and is no bind's own source. A folder that
  * the swarm has forgotten begins afresh. */
-static int is_hosts_to_delete(const struct record *r, const struct place *x, const char *name)
+static int is_hosts_to_delete(const struct release_plan *r, const struct bind_root *x,
+			      const char *name)
 {
 	const char *path =
 		arena_printf(r->project->cli->arena, "%s%s", x->adopted ? x->adopted : x->source,
@@ -159,18 +166,18 @@ static int is_hosts_to_delete(const struct record *r, const struct place *x, con
 	if (x->is_new && !x->adopted && labels_get(&r->folders, x->key))
 		return 0;
 	return !projects_version_of(x->source).len && !strings_have(&x->bound, name) &&
-	       slice_is(slice_of(record_locate(r, name)), path);
+	       slice_is(slice_of(release_plan_locate(r, name)), path);
 }
 
 /* Returns 1 if the release wins a conflict in that place. */
-static int may_replace(const struct record *r, const struct place *x)
+static int may_replace(const struct release_plan *r, const struct bind_root *x)
 {
 	return r->options->replaces_host_files > 0 ||
 	       (x->is_replaced && !projects_version_of(x->source).len);
 }
 
-static struct release_entry *add_file(struct shipment *s, const struct place *x, const char *name,
-				      const char *last, const struct map *earlier)
+static struct release_entry *add_file(struct shipment *s, const struct bind_root *x,
+				      const char *name, const char *last, const struct map *earlier)
 {
 	struct release_entry *e = add_parcel(s, x, name, last, labels_get(&x->files, name));
 
@@ -182,25 +189,25 @@ static struct release_entry *add_file(struct shipment *s, const struct place *x,
 	return e;
 }
 
-static int has_bind_within(const struct place *x, const char *path)
+static int has_bind_within(const struct bind_root *x, const char *path)
 {
 	uint32_t i = 0;
 
-	while (i < x->bound.count && !record_is_within(x->bound.items[i], path))
+	while (i < x->bound.count && !project_path_is_within(x->bound.items[i], path))
 		i++;
 	return i < x->bound.count;
 }
 
 /* Adds a file that the release no longer has to `gone`. Its folders go with their last file, as in
  * a checkout, unless they have data. */
-static void note_removal(const struct project *p, const struct place *x, struct label file,
+static void note_removal(const struct project *p, const struct bind_root *x, struct label file,
 			 struct map *gone)
 {
 	char *path = arena_str(p->cli->arena, slice_of(file.key));
 
 	file.key = path;
 	while (strcmp(path, x->path) != 0 && !labels_get(&x->files, path) &&
-	       !map_find(gone, slice_of(path)) && !files_has_become_data(p, &file)) {
+	       !map_find(gone, slice_of(path)) && !release_files_has_become_data(p, &file)) {
 		map_set(gone, slice_of(path), (void *)file.value);
 		*strrchr(path, '/') = '\0';
 		file.value = RELEASE_OF_FOLDER;
@@ -209,7 +216,7 @@ static void note_removal(const struct project *p, const struct place *x, struct 
 	}
 }
 
-static void add_removals(struct shipment *s, const struct place *x, const struct labels *last,
+static void add_removals(struct shipment *s, const struct bind_root *x, const struct labels *last,
 			 const struct map *earlier)
 {
 	const struct project *p = s->record->project;
@@ -231,9 +238,9 @@ static void add_removals(struct shipment *s, const struct place *x, const struct
 	map_done(&gone);
 }
 
-static void add_place(struct shipment *s, const struct place *x, int is_whole)
+static void add_place(struct shipment *s, const struct bind_root *x, int is_whole)
 {
-	const struct record *r = s->record;
+	const struct release_plan *r = s->record;
 	const struct labels last = list_last_files(r, x);
 	const int is_version = projects_version_of(x->source).len > 0;
 	const int is_moved = !slice_is(slice_of(labels_get(&r->folders, x->key)), x->source);
@@ -247,11 +254,11 @@ static void add_place(struct shipment *s, const struct place *x, int is_whole)
 		s->sources = strings_with(r->project->cli->arena, &s->sources, x->adopted);
 	is_whole = (is_whole && is_version) || x->is_new || is_moved || x->is_replaced ||
 		   x->is_off_record;
-	s->is_due |= x->is_off_record || (!is_version && files_find_change(r, x, x->path));
+	s->is_due |= x->is_off_record || (!is_version && release_files_find_change(r, x, x->path));
 	if ((x->is_new || is_moved || x->is_replaced) && !s->is_trial)
 		add_data_paths(s, x);
 	if (is_set_back)
-		earlier_list(r, x, &earlier);
+		past_releases_list(r, x, &earlier);
 	for (const struct label *f = x->files.items; f < x->files.items + x->files.count; f++) {
 		const char *before = is_set_back ? NULL : labels_get(&last, f->key);
 
@@ -272,7 +279,7 @@ static void add_place(struct shipment *s, const struct place *x, int is_whole)
  * may write; the own folder keeps the host's users out. */
 static void choose_owner(struct parcel *parcel)
 {
-	const struct member *m = parcel->place->member;
+	const struct declared_service *m = parcel->place->member;
 	struct slice group = slice_of(m->container->user);
 
 	if (!group.len)
@@ -330,7 +337,7 @@ static int open_next_file(struct shipment *s, struct errmsg *msg)
 
 	if (!e->has_bytes || !e->size)
 		return 0;
-	s->open = record_local(p, e->name);
+	s->open = project_path_local(p, e->name);
 	const int err = p->cli->stream->open(s->open, CLI_STREAM_READ, &size, msg);
 
 	s->left = err < 0 ? 0 : e->size;
@@ -365,7 +372,7 @@ static int give_piece(void *shipment, size_t max, struct slice *bytes, struct er
  * places. */
 static struct slice describe_shipment(const struct shipment *s)
 {
-	const struct record *r = s->record;
+	const struct release_plan *r = s->record;
 	struct buf text;
 	struct json_writer w;
 
@@ -377,7 +384,7 @@ static struct slice describe_shipment(const struct shipment *s)
 		json_write_str(&w, s->sources.items[i]);
 	json_close_array(&w);
 	json_put_array(&w, "Constraints");
-	RECORD_EACH_PLACE(r, x)
+	RELEASE_EACH_ROOT(r, x)
 	{
 		for (uint32_t i = 0; i < x->constraints.count && x->source && !x->node_id; i++)
 			json_write_str(&w, x->constraints.items[i]);
@@ -401,7 +408,7 @@ static void tell_replaced(const struct shipment *s, const struct parcel *parcel)
 		kept = arena_printf(a, "%s" RELEASE_ASIDE "%ju%s", e->top, s->head.stamp,
 				    e->path + strlen(e->top));
 	cli_printf(p->cli, CLI_ERR, "warning: %s had other content on %s, which is kept in %s%s\n",
-		   e->name, neighbours_host(p, s->node_id),
+		   e->name, project_volume_host(p, s->node_id),
 		   *kept == '/' ? "" : projects_folder(a, p->name, "/"), kept);
 }
 
@@ -420,7 +427,7 @@ static void take_news(struct shipment *s, struct slice lines)
 			continue;
 		struct parcel *parcel = LIST_AT(&s->parcels, struct parcel, i);
 
-		places_find(s->record, parcel->place->local)->is_outdated = 1;
+		release_plan_find_root(s->record, parcel->place->local)->is_outdated = 1;
 		parcel->e.has_bytes |= !has_letter;
 		if (is_replaced && parcel->e.top)
 			tell_replaced(s, parcel);
@@ -428,9 +435,9 @@ static void take_news(struct shipment *s, struct slice lines)
 }
 
 /* Returns the node for the first folder of a project that has no home yet. */
-static const char *find_preferred_node(const struct record *r)
+static const char *find_preferred_node(const struct release_plan *r)
 {
-	const char *home = neighbours_find_home(r);
+	const char *home = data_nodes_find_home(r);
 
 	return home ? home : r->host->node_id;
 }
@@ -439,7 +446,7 @@ static int send_shipment(struct shipment *s, int writes, struct errmsg *msg)
 {
 	const struct project *p = s->record->project;
 	struct buf head, output;
-	struct archive_exchange x = {
+	struct volume_tar_exchange x = {
 		.title = p->name,
 		.path = cli_path(p->cli->arena, "/swarm/projects/%s/files?node=%s&any=%s", p->name,
 				 s->node_id ? s->node_id : find_preferred_node(s->record),
@@ -470,7 +477,7 @@ static int send_shipment(struct shipment *s, int writes, struct errmsg *msg)
 	s->lines = s->next = 0;
 	buf_init(&output, CLI_TEXT_MAX);
 	buf_init(&s->piece, CLI_TEXT_MAX);
-	const int err = archive_exchange(p->cli, &x, msg);
+	const int err = volume_tar_exchange(p->cli, &x, msg);
 
 	if (s->left)
 		(void)p->cli->stream->close(0, NULL); /* it was only read */
@@ -485,19 +492,19 @@ static int send_shipment(struct shipment *s, int writes, struct errmsg *msg)
 /* ---- the check ---- */
 
 /* Returns the id of the node with the project's other data, or NULL. */
-static const char *find_node_for_new(const struct record *r)
+static const char *find_node_for_new(const struct release_plan *r)
 {
-	RECORD_EACH_PLACE(r, x)
+	RELEASE_EACH_ROOT(r, x)
 	{
 		if (x->node_id || (x->source && x->member->near_node))
 			return x->node_id ? x->node_id : x->member->near_node;
 	}
-	const char *home = binds_find_home(r->project);
+	const char *home = project_volume_find_node(r->project);
 
 	return home || !r->project->is_dry ? home : r->first_home; /* a dry run asks no manager */
 }
 
-static struct shipment *find_shipment(struct record *r, const char *node_id)
+static struct shipment *find_shipment(struct release_plan *r, const char *node_id)
 {
 	struct shipment *all = r->shipments.items;
 
@@ -512,7 +519,7 @@ static struct shipment *find_shipment(struct record *r, const char *node_id)
 }
 
 /* If the present version is gone, as with its host, its tasks do not run. */
-static int may_lack_files(const struct place *x, const struct list *tasks)
+static int may_lack_files(const struct bind_root *x, const struct list *tasks)
 {
 	const struct service *s = x->member->stored;
 
@@ -523,26 +530,27 @@ static int may_lack_files(const struct place *x, const struct list *tasks)
 	return 1;
 }
 
-static int is_lost(const struct project *p, const struct place *x)
+static int is_lost(const struct project *p, const struct bind_root *x)
 {
-	return slice_is(json_string(json_get(binds_find_volume(p, "Name", x->volume), "State")),
+	return slice_is(json_string(json_get(project_volume_find(p, "Name", x->volume), "State")),
 			"lost");
 }
 
 /* Lists and checks all places; or only those whose data has just been copied. */
-static int check_places(struct record *r, const struct list *tasks, int is_copied,
+static int check_places(struct release_plan *r, const struct list *tasks, int is_copied,
 			struct errmsg *msg)
 {
 	const char *new_node = find_node_for_new(r);
 	int err = 0;
 
-	RECORD_EACH_PLACE(r, x)
+	RELEASE_EACH_ROOT(r, x)
 	{
 		if (!x->source || (x->adopted && !x->is_file) != is_copied)
 			continue;
 		if (!x->node_id)
 			x->node_id = x->member->near_node ? x->member->near_node : new_node;
-		if (is_lost(r->project, x) && !r->is_one_off && files_find_change(r, x, x->path))
+		if (is_lost(r->project, x) && !r->is_one_off &&
+		    release_files_find_change(r, x, x->path))
 			return errmsg_set(msg, ERR_NOT_FOUND,
 					  "%s is missing, so it cannot take the files of %s: see "
 					  "'swarmbox health'",
@@ -556,7 +564,7 @@ static int check_places(struct record *r, const struct list *tasks, int is_copie
 
 		if (s->parcels.count)
 			err = send_shipment(s, 0, msg);
-		RECORD_EACH_PLACE(r, x)
+		RELEASE_EACH_ROOT(r, x)
 		x->node_id = x->source && !x->node_id ? s->node_id : x->node_id;
 	}
 	return err;
@@ -582,7 +590,7 @@ static const char *find_changed_kind(struct arena *a, const struct labels *one,
 }
 
 /* Checks a place whose files are written where tasks see them. */
-static int check_in_place(struct record *r, const struct place *x, struct errmsg *msg)
+static int check_in_place(struct release_plan *r, const struct bind_root *x, struct errmsg *msg)
 {
 	struct arena *a = r->project->cli->arena;
 	const struct labels last = list_last_files(r, x);
@@ -602,9 +610,9 @@ static int check_in_place(struct record *r, const struct place *x, struct errmsg
 	return trial.parcels.count ? send_shipment(&trial, 0, msg) : 0;
 }
 
-int delivery_check(struct record *r, const struct list *tasks, struct errmsg *msg)
+int release_sync_check(struct release_plan *r, const struct list *tasks, struct errmsg *msg)
 {
-	RECORD_EACH_PLACE(r, x)
+	RELEASE_EACH_ROOT(r, x)
 	{
 		if (x->source && !projects_version_of(x->source).len &&
 		    check_in_place(r, x, msg) < 0)
@@ -615,58 +623,61 @@ int delivery_check(struct record *r, const struct list *tasks, struct errmsg *ms
 
 /* ---- the change ---- */
 
-int delivery_is_visible(const struct record *r)
+int release_sync_is_visible(const struct release_plan *r)
 {
-	RECORD_EACH_PLACE(r, x)
+	RELEASE_EACH_ROOT(r, x)
 	{
-		if (x->adopted ||
-		    (x->source && !x->is_new && !projects_version_of(x->source).len &&
-		     !r->is_one_off && (x->is_outdated || files_find_change(r, x, x->path))))
+		if (x->adopted || (x->source && !x->is_new && !projects_version_of(x->source).len &&
+				   !r->is_one_off &&
+				   (x->is_outdated || release_files_find_change(r, x, x->path))))
 			return 1;
 	}
 	return 0;
 }
 
-static int uses_adopted_data(const struct record *r, const struct service *s)
+static int uses_adopted_data(const struct release_plan *r, const struct service *s)
 {
-	RECORD_EACH_PLACE(r, x)
+	RELEASE_EACH_ROOT(r, x)
 	{
 		if (x->adopted && s->spec.task_template.container_spec &&
-		    kept_has_bind(s->spec.task_template.container_spec, x->adopted))
+		    persistent_has_bind(s->spec.task_template.container_spec, x->adopted))
 			return 1;
 	}
 	return 0;
 }
 
-static int wish_for_adopters(const struct record *r, enum wish_kind kind, struct errmsg *msg)
+static int wish_for_adopters(const struct release_plan *r, enum desired_action kind,
+			     struct errmsg *msg)
 {
 	struct project *p = r->project;
-	struct wishes w = { .project = p, .kind = kind, .is_final = kind == WISH_STOP };
+	struct dependency_order w = { .project = p,
+				      .kind = kind,
+				      .is_final = kind == DESIRED_STOP };
 
 	w.is_temporary = r->options->no_start <= 0;
-	w.goes_on = kind == WISH_START;
+	w.goes_on = kind == DESIRED_START;
 	for (const struct service *s = p->services; s < p->services + p->service_count; s++)
-		if (uses_adopted_data(r, s) && !wishes_is_stopped(s))
-			wishes_add(&w, s);
-	return wishes_finish(&w, msg);
+		if (uses_adopted_data(r, s) && !project_is_stopped(s))
+			dependency_order_add(&w, s);
+	return dependency_order_finish(&w, msg);
 }
 
 /* Lists the writable folders with tracked files. */
 static void list_tracked_folders(struct shipment *s)
 {
-	const struct record *r = s->record;
+	const struct release_plan *r = s->record;
 	struct arena *a = r->project->cli->arena;
 	struct tracked_folder *all = arena_array(a, r->places.count, sizeof(*all));
 	uint32_t count = 0;
 
-	RECORD_EACH_PLACE(r, x)
+	RELEASE_EACH_ROOT(r, x)
 	{
 		struct tracked_folder f = { x->source, .next = x->files };
 
 		if (!tracked_path(a, x->source) || !slice_is(slice_of(x->node_id), s->node_id) ||
 		    is_lost(r->project, x) || (r->is_one_off && labels_get(&r->folders, x->key)))
 			continue;
-		f.last = files_within(a, &r->stored.files, x->path);
+		f.last = release_files_within(a, &r->stored.files, x->path);
 		for (uint32_t i = 0; i < x->bound.count; i++)
 			f.versions = strings_with(a, &f.versions,
 						  tracked_version(a, x->bound.items[i], &x->files));
@@ -679,32 +690,32 @@ static void list_tracked_folders(struct shipment *s)
 /* If the deploy fails, the next `up` must still know what this one has written. */
 static int deliver_shipment(struct shipment *s, struct errmsg *msg)
 {
-	struct record *r = s->record;
+	struct release_plan *r = s->record;
 	int is_in_place = 0;
 
 	list_tracked_folders(s);
 	if (send_shipment(s, 1, msg) < 0)
 		return ERR_IO;
-	RECORD_EACH_PLACE(r, x)
+	RELEASE_EACH_ROOT(r, x)
 	{
 		if (!x->source || !slice_is(slice_of(x->node_id), s->node_id))
 			continue;
 		x->is_delivered = 1;
 		is_in_place |= !projects_version_of(x->source).len;
 	}
-	return is_in_place ? record_save(r, 0, msg) : 0;
+	return is_in_place ? project_record_save(r, 0, msg) : 0;
 }
 
-static int copy_and_send(struct record *r, struct errmsg *msg)
+static int copy_and_send(struct release_plan *r, struct errmsg *msg)
 {
 	const struct project *p = r->project;
 	int err = 0, has_copied = 0;
 
-	RECORD_EACH_PLACE(r, x)
+	RELEASE_EACH_ROOT(r, x)
 	{
 		if (err == 0 && x->adopted && !x->is_file) {
-			err = archive_copy_folder(p->cli, x->node_id, x->adopted, x->volume,
-						  p->is_quiet, msg);
+			err = volume_tar_copy_folder(p->cli, x->node_id, x->adopted, x->volume,
+						     p->is_quiet, msg);
 			has_copied = 1;
 		}
 	}
@@ -720,26 +731,27 @@ static int copy_and_send(struct record *r, struct errmsg *msg)
 	return err;
 }
 
-static void tell_dry_delivery(const struct record *r)
+static void tell_dry_delivery(const struct release_plan *r)
 {
-	RECORD_EACH_PLACE(r, x)
+	RELEASE_EACH_ROOT(r, x)
 	{
 		if (x->adopted)
 			project_tell(r->project, "Folder", x->adopted, "Copied");
-		if (x->source && (x->is_new || x->is_replaced || files_find_change(r, x, x->path)))
+		if (x->source &&
+		    (x->is_new || x->is_replaced || release_files_find_change(r, x, x->path)))
 			project_tell(r->project, "Files", x->path, "Sent");
 	}
 }
 
 /* After a failover, the tasks need the versions that the deploy is about to name. */
-static void copy_new_versions(const struct record *r)
+static void copy_new_versions(const struct release_plan *r)
 {
 	const struct project *p = r->project;
 	struct errmsg why = { "" };
 
-	RECORD_EACH_PLACE(r, x)
+	RELEASE_EACH_ROOT(r, x)
 	{
-		const struct json *copy = json_get(neighbours_find_volume(p, x->volume), "Copy");
+		const struct json *copy = json_get(project_volume_named(p, x->volume), "Copy");
 
 		if (!projects_is_releases(x->volume) || !json_get(copy, "NodeID") ||
 		    (!x->is_outdated &&
@@ -755,16 +767,16 @@ static void copy_new_versions(const struct record *r)
 	}
 }
 
-int delivery_run(struct record *r, struct errmsg *msg)
+int release_sync_run(struct release_plan *r, struct errmsg *msg)
 {
 	if (r->project->is_dry) {
 		tell_dry_delivery(r);
 		return 0;
 	}
-	if (wish_for_adopters(r, WISH_STOP, msg) < 0 || copy_and_send(r, msg) < 0)
+	if (wish_for_adopters(r, DESIRED_STOP, msg) < 0 || copy_and_send(r, msg) < 0)
 		return ERR_IO;
 	copy_new_versions(r);
-	RECORD_EACH_PLACE(r, x)
+	RELEASE_EACH_ROOT(r, x)
 	{
 		if (x->adopted)
 			cli_printf(r->project->cli, CLI_ERR,
@@ -774,12 +786,12 @@ int delivery_run(struct record *r, struct errmsg *msg)
 	return 0;
 }
 
-void delivery_give_up(struct record *r)
+void release_sync_give_up(struct release_plan *r)
 {
 	struct errmsg ignored = { "" }; /* the first error counts */
 
 	if (!r->project->is_dry)
-		(void)wish_for_adopters(r, WISH_START, &ignored);
+		(void)wish_for_adopters(r, DESIRED_START, &ignored);
 	for (uint32_t i = 0; i < r->shipments.count; i++) {
 		const struct shipment *s = LIST_AT(&r->shipments, struct shipment, i);
 		struct shipment back = { r, s->node_id, .head.takes_back = 1 };

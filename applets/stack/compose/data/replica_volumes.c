@@ -1,4 +1,4 @@
-/* Keeps a project's replicas with their named volumes. Implements a part of record.h.
+/* Keeps a project's replicas with their named volumes. Implements a part of release_plan.h.
  *
  * Under Compose, all replicas see the same data. So `up` lists the volumes in TOGETHER_LABEL, even
  * for one replica: any client may scale the service later.
@@ -6,19 +6,19 @@
  * Easy to get wrong: replicas that already have data on several hosts must stay as they are. To
  * gather them would hide a part of that data. */
 #include <string.h>
-#include "applets/stack/compose/record/record.h"
+#include "applets/stack/compose/data/release_plan.h"
 #include "applets/lib/model/settings.h"
 
 /* A member in another's network runs where that one does. */
-static int needs_spread(const struct project *p, const struct member *m)
+static int needs_spread(const struct project *p, const struct declared_service *m)
 {
 	const char *shared = settings_of_container(m->container).shared_network;
-	const struct member *owner = shared ? project_find(p, shared) : NULL;
+	const struct declared_service *owner = shared ? project_find(p, shared) : NULL;
 
-	return kept_needs_spread(m->spec) || (owner && kept_needs_spread(owner->spec));
+	return persistent_needs_spread(m->spec) || (owner && persistent_needs_spread(owner->spec));
 }
 
-int replicas_mount(const struct container_spec *c, const char *name, int writes)
+int project_mounts_volume(const struct container_spec *c, const char *name, int writes)
 {
 	for (uint32_t i = 0; i < c->mounts.count; i++) {
 		const struct mount *m = LIST_AT(&c->mounts, struct mount, i);
@@ -30,22 +30,22 @@ int replicas_mount(const struct container_spec *c, const char *name, int writes)
 }
 
 /* A node's last list may be older than a task's first write, so each task counts as data. */
-static int has_split_data(const struct project *p, const struct member *m,
+static int has_split_data(const struct project *p, const struct declared_service *m,
 			  const struct strings *names, const struct list *tasks)
 {
 	struct arena *a = p->cli->arena;
 	struct strings nodes = { 0 };
 
-	neighbours_add_slots(p, m, &nodes);
+	data_nodes_add_slots(p, m, &nodes);
 	for (uint32_t i = 0; i < names->count; i++) {
-		neighbours_add_nodes(a, neighbours_find_volume(p, names->items[i]), &nodes);
+		data_nodes_add(a, project_volume_named(p, names->items[i]), &nodes);
 		for (uint32_t k = 0; k < tasks->count; k++) {
 			const struct task *t = LIST_AT(tasks, struct task, k);
 			const int is_own =
 				m->stored && strcmp(t->service_id, m->stored->meta.id) == 0;
 
 			if (task_is_active(t) && t->node_id && !strings_have(&nodes, t->node_id) &&
-			    replicas_mount(t->spec.container_spec, names->items[i], !is_own))
+			    project_mounts_volume(t->spec.container_spec, names->items[i], !is_own))
 				nodes = strings_with(a, &nodes, t->node_id);
 		}
 	}
@@ -60,25 +60,26 @@ static struct strings list_stored_volumes(const struct project *p, const char *l
 	for (struct slice rest = slice_of(label); rest.len;) {
 		const char *name = arena_str(p->cli->arena, slice_cut(&rest, ','));
 
-		if (neighbours_find_volume(p, name))
+		if (project_volume_named(p, name))
 			all = strings_with(p->cli->arena, &all, name);
 	}
 	return all;
 }
 
-static void label_member(const struct project *p, struct member *m, const struct list *tasks)
+static void label_member(const struct project *p, struct declared_service *m,
+			 const struct list *tasks)
 {
 	struct arena *a = p->cli->arena;
 	const char *stored =
 		m->stored ? settings_of_service(&m->stored->spec).together_volumes : NULL;
 	struct strings names = list_stored_volumes(p, stored);
-	const int is_together = names.count && !kept_needs_spread(&m->stored->spec);
+	const int is_together = names.count && !persistent_needs_spread(&m->stored->spec);
 	const char *label = "";
 
 	for (uint32_t i = 0; i < m->container->mounts.count; i++) {
 		const struct mount *mount = LIST_AT(&m->container->mounts, struct mount, i);
 
-		if (kept_is_data_volume(mount) && !strings_have(&names, mount->source))
+		if (persistent_is_data_volume(mount) && !strings_have(&names, mount->source))
 			names = strings_with(a, &names, mount->source);
 	}
 	if (needs_spread(p, m) || (!is_together && has_split_data(p, m, &names, tasks)))
@@ -90,11 +91,11 @@ static void label_member(const struct project *p, struct member *m, const struct
 		m->spec->labels = labels_with(a, &m->spec->labels, TOGETHER_LABEL, label);
 }
 
-void replicas_gather(const struct record *r, const struct list *tasks)
+void replica_volumes_gather(const struct release_plan *r, const struct list *tasks)
 {
 	const struct project *p = r->project;
 
-	for (struct member *m = p->members; m < p->members + p->count; m++) {
+	for (struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
 		if (m->is_chosen && !(r->is_one_off && m->stored))
 			label_member(p, m, tasks);
 	}

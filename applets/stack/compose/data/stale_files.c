@@ -1,26 +1,26 @@
 /* Compares the services' files with the checkout's, and delivers the changed ones with a start or
- * restart. Implements a part of verbs.h.
+ * restart. Implements a part of commands.h.
  *
  * Easy to get wrong: under Compose, a container sees the files of the folder that has created it.
  * Another checkout may be older, and would bring a replaced secret back. So it delivers nothing. */
 #include <string.h>
 
-#include "applets/stack/compose/record/record.h"
-#include "applets/stack/compose/steps/steps.h"
-#include "applets/stack/compose/verbs/verbs.h"
-#include "applets/stack/compose/wishes.h"
+#include "applets/stack/compose/data/release_plan.h"
+#include "applets/stack/compose/up/steps.h"
+#include "applets/stack/compose/commands.h"
+#include "applets/stack/compose/project/dependency_order.h"
 #include "applets/stack/deploy/send.h"
 #include "crypt/sha256.h"
-#include "applets/lib/model/sent.h"
+#include "applets/lib/model/projected.h"
 
-struct stale {
+struct stale_files {
 	const struct project *project;
 	const struct list *services; /* const struct service * */
-	enum wish_kind kind;
+	enum desired_action kind;
 	enum { CHECKOUT_NEEDLESS, CHECKOUT_UNKNOWN, CHECKOUT_COMPARED } state;
 	struct list tasks;
 	struct project checkout;
-	struct record record; /* empty unless a service uses the swarm's own folder */
+	struct release_plan record; /* empty unless a service uses the swarm's own folder */
 	struct labels digests[PAYLOAD_KINDS]; /* id of a deployed version -> that of its file */
 	struct strings changed; /* ids among these */
 	struct strings rolled_back; /* those for which a rollback has taken the same file back */
@@ -39,7 +39,7 @@ static void write_nothing(struct cli *cli, int to, struct slice text)
 }
 
 /* Loads the services with their files. Its warnings are those of `up`. */
-static int load_checkout(struct cli *cli, struct stale *x, int has_own_folder)
+static int load_checkout(struct cli *cli, struct stale_files *x, int has_own_folder)
 {
 	static const struct host elsewhere = { .node_id = "", .name = "", .time = "" };
 	static const struct up_options none;
@@ -50,20 +50,20 @@ static int load_checkout(struct cli *cli, struct stale *x, int has_own_folder)
 	cli->write = write_nothing;
 	int err = project_load(cli, PROJECT_WHOLE, &keys, &x->checkout, &ignored);
 
-	x->record = (struct record){ &x->checkout, &elsewhere, &none, .is_one_off = 1 };
+	x->record = (struct release_plan){ &x->checkout, &elsewhere, &none, .is_one_off = 1 };
 	if (err == 0 && has_own_folder)
-		err = record_read(&x->record, &ignored);
+		err = project_record_read(&x->record, &ignored);
 	if (err == 0)
-		travel_prepare(&x->checkout, &elsewhere);
+		projection_prepare(&x->checkout, &elsewhere);
 	for (uint32_t i = 0; i < x->checkout.count && err == 0; i++)
-		x->checkout.members[i].is_chosen = 1;
+		x->checkout.declared[i].is_chosen = 1;
 	if (err == 0 && has_own_folder)
-		(void)places_choose(&x->record, &ignored); /* the places so far still count */
+		(void)own_folder_choose(&x->record, &ignored); /* the places so far still count */
 	cli->write = write;
 	return err;
 }
 
-static const struct stack_payload *find_payload(const struct stale *x, int kind,
+static const struct stack_payload *find_payload(const struct stale_files *x, int kind,
 						const struct payload_reference *r)
 {
 	const struct list *all = &x->checkout.stack.payloads[kind];
@@ -76,7 +76,7 @@ static const struct stack_payload *find_payload(const struct stale *x, int kind,
 }
 
 /* Returns the checkout's data for a reference, or NULL. */
-static const struct stack_payload *find_own_payload(const struct stale *x, int kind,
+static const struct stack_payload *find_own_payload(const struct stale_files *x, int kind,
 						    const struct payload_reference *r)
 {
 	const struct stack_payload *p = find_payload(x, kind, r);
@@ -84,7 +84,7 @@ static const struct stack_payload *find_own_payload(const struct stale *x, int k
 	return p && !p->external ? p : NULL;
 }
 
-static void add_file_digests(struct stale *x, const struct service *s, int kind)
+static void add_file_digests(struct stale_files *x, const struct service *s, int kind)
 {
 	const struct list *used = references_of_kind(s->spec.task_template.container_spec, kind);
 	struct arena *a = x->checkout.cli->arena;
@@ -110,7 +110,7 @@ static void add_listed_ids(struct arena *a, const struct json *array, struct str
 		*ids = strings_with(a, ids, arena_str(a, json_string(e)));
 }
 
-static void ask_for_changes(struct stale *x, int kind)
+static void ask_for_changes(struct stale_files *x, int kind)
 {
 	struct cli_request r = { .method = "POST",
 				 .path = kind == PAYLOAD_SECRET ? "/secrets/compare" :
@@ -137,13 +137,13 @@ static void ask_for_changes(struct stale *x, int kind)
 }
 
 /* Returns 1 if all of the service's tasks read the binds of this checkout themselves. */
-static int reads_originals(struct arena *a, const struct member *m, const struct service *s,
-			   const struct list *tasks)
+static int reads_originals(struct arena *a, const struct declared_service *m,
+			   const struct service *s, const struct list *tasks)
 {
 	for (const struct task *t = NULL; project_next_task(tasks, s, &t);) {
 		if (!task_is_active(t) || !t->node_id)
 			continue;
-		const struct labels sources = sent_sources(a, &s->spec, t->node_id);
+		const struct labels sources = projected_sources(a, &s->spec, t->node_id);
 
 		if (!sources.count)
 			return 0;
@@ -156,16 +156,16 @@ static int reads_originals(struct arena *a, const struct member *m, const struct
 
 /* Returns 1 if the service's containers would see a change of this file under Compose, and do not
  * here. */
-static int is_outdated_file(const struct stale *x, const struct service *s, int kind,
+static int is_outdated_file(const struct stale_files *x, const struct service *s, int kind,
 			    const struct payload_reference *r)
 {
-	const struct member *m = project_find(&x->checkout, s->spec.name);
+	const struct declared_service *m = project_find(&x->checkout, s->spec.name);
 
 	if (!m || !strings_have(&x->changed, r->id))
 		return 0;
 	if (!find_own_payload(x, kind, r)->is_mounted_file)
 		return 0;
-	if (!sent_path_of(s->spec.task_template.container_spec, r))
+	if (!projected_path_of(s->spec.task_template.container_spec, r))
 		return 1;
 	return !reads_originals(x->checkout.cli->arena, m, s, &x->tasks);
 }
@@ -173,13 +173,13 @@ static int is_outdated_file(const struct stale *x, const struct service *s, int 
 static const char *path_in_container(const struct container_spec *c,
 				     const struct payload_reference *r)
 {
-	const char *in_tree = sent_path_of(c, r);
+	const char *in_tree = projected_path_of(c, r);
 
 	return in_tree ? strchr(in_tree, '/') : r->file->name;
 }
 
 /* Returns the path of one of the service's outdated files, or NULL. */
-static const char *find_outdated_file(const struct stale *x, const struct service *s)
+static const char *find_outdated_file(const struct stale_files *x, const struct service *s)
 {
 	const struct container_spec *c = s->spec.task_template.container_spec;
 
@@ -191,11 +191,11 @@ static const char *find_outdated_file(const struct stale *x, const struct servic
 }
 
 /* Returns the path of a changed secret or config of any origin, such as a variable; or NULL. */
-static const char *find_changed_payload(const struct stale *x, const struct container_spec *c)
+static const char *find_changed_payload(const struct stale_files *x, const struct container_spec *c)
 {
 	for (int kind = 0; kind < PAYLOAD_KINDS; kind++)
 		OBJECTS_EACH(payload_reference, r, references_of_kind(c, kind))
-			if (!sent_path_of(c, r) && strings_have(&x->changed, r->id))
+			if (!projected_path_of(c, r) && strings_have(&x->changed, r->id))
 				return r->file->name;
 	return NULL;
 }
@@ -204,31 +204,34 @@ static const char *find_changed_payload(const struct stale *x, const struct cont
 static const char *find_extra_file(struct arena *a, const struct container_spec *c,
 				   const struct container_spec *other)
 {
-	const struct list binds = sent_list(a, other);
+	const struct list binds = projected_list(a, other);
 
 	OBJECTS_EACH(payload_reference, r, &c->secrets) {
-		const char *in_tree = sent_path_of(c, r);
+		const char *in_tree = projected_path_of(c, r);
 
-		if (!in_tree || versions_find_file(&other->secrets, r->file->name))
+		if (!in_tree || file_versions_find_file(&other->secrets, r->file->name))
 			continue;
-		OBJECTS_EACH(sent_entry, bind, &binds)
-			if (bind->kind == SENT_BIND && kept_is_within(in_tree, bind->path))
+		OBJECTS_EACH(projected_entry, bind, &binds)
+			if (bind->kind == PROJECTED_BIND &&
+			    host_path_is_within(in_tree, bind->path))
 				return path_in_container(c, r);
 	}
 	return NULL;
 }
 
 /* Returns a file of the member's binds that the own folder has in another version, or NULL. */
-static const char *find_stale_release(const struct record *r, const struct member *m)
+static const char *find_stale_release(const struct release_plan *r,
+				      const struct declared_service *m)
 {
 	const char *path = NULL;
 
 	for (uint32_t i = 0; i < m->details->binds.count && !path; i++) {
-		const char *source = binds_mount(m, i)->source;
-		const struct place *x = places_find(r, source);
+		const char *source = project_bind_at(m, i)->source;
+		const struct bind_root *x = release_plan_find_root(r, source);
 
 		if (x && x->source)
-			path = files_find_change(r, x, record_path(record_key(r->project, source)));
+			path = release_files_find_change(
+				r, x, project_path_of_key(project_path_key(r->project, source)));
 	}
 	return path;
 }
@@ -242,7 +245,7 @@ static int uses_own_folder(const struct container_spec *c)
 	return 0;
 }
 
-static int is_from_checkout(const struct stale *x, const struct service *s)
+static int is_from_checkout(const struct stale_files *x, const struct service *s)
 {
 	if (x->has_other_computer)
 		return 0;
@@ -251,7 +254,7 @@ static int is_from_checkout(const struct stale *x, const struct service *s)
 }
 
 /* Then the checkout still has the release that has failed. */
-static int is_rolled_back(const struct stale *x, const struct service *s)
+static int is_rolled_back(const struct stale_files *x, const struct service *s)
 {
 	if (x->rolled_back.count)
 		return 1;
@@ -260,8 +263,8 @@ static int is_rolled_back(const struct stale *x, const struct service *s)
 
 /* Returns the path of a file that the service's containers would have in another version under
  * Compose, or NULL. */
-static const char *find_stale_file(const struct stale *x, const struct service *s,
-				   const struct member *m)
+static const char *find_stale_file(const struct stale_files *x, const struct service *s,
+				   const struct declared_service *m)
 {
 	const struct container_spec *had = s->spec.task_template.container_spec;
 	struct arena *a = x->checkout.cli->arena;
@@ -276,18 +279,19 @@ static const char *find_stale_file(const struct stale *x, const struct service *
 }
 
 /* Returns 1 if the checkout has data for each secret and config, or declares it external. */
-static int has_read_all_payloads(const struct stale *x, const struct container_spec *c)
+static int has_read_all_payloads(const struct stale_files *x, const struct container_spec *c)
 {
 	uint32_t missing = 0;
 
 	for (int kind = 0; kind < PAYLOAD_KINDS; kind++)
 		OBJECTS_EACH(payload_reference, r, references_of_kind(c, kind))
-			missing += !sent_path_of(c, r) && !find_payload(x, kind, r);
+			missing += !projected_path_of(c, r) && !find_payload(x, kind, r);
 	return !missing;
 }
 
 /* A deleted file may stand for a revoked secret. */
-static void warn_of_unread_payload(const struct stale *x, const struct service *s, const char *key)
+static void warn_of_unread_payload(const struct stale_files *x, const struct service *s,
+				   const char *key)
 {
 	if (has_read_all_payloads(x, s->spec.task_template.container_spec))
 		return;
@@ -298,9 +302,9 @@ static void warn_of_unread_payload(const struct stale *x, const struct service *
 }
 
 /* Returns the exit status. is_started: the command has started the service's containers. */
-static int report_service_copy(const struct stale *x, const struct service *s, int is_started)
+static int report_service_copy(const struct stale_files *x, const struct service *s, int is_started)
 {
-	const struct member *m = project_find(&x->checkout, s->spec.name);
+	const struct declared_service *m = project_find(&x->checkout, s->spec.name);
 	struct cli *cli = x->checkout.cli;
 
 	if (!m)
@@ -333,7 +337,7 @@ static void note_unchecked_secret(const struct project *p, const struct service 
 	uint32_t i = 0;
 
 	while (i < c->secrets.count &&
-	       (sent_path_of(c, &r[i]) || !slice_has_prefix(slice_of(r[i].name), prefix)))
+	       (projected_path_of(c, &r[i]) || !slice_has_prefix(slice_of(r[i].name), prefix)))
 		i++;
 	if (i < c->secrets.count)
 		cli_printf(p->cli, CLI_ERR,
@@ -342,7 +346,7 @@ static void note_unchecked_secret(const struct project *p, const struct service 
 			   project_key_of(p, s), project_key_of(p, s));
 }
 
-static void compare_with_checkout(struct stale *x)
+static void compare_with_checkout(struct stale_files *x)
 {
 	const struct service *const *all = x->services->items;
 	const struct project *p = x->project;
@@ -364,7 +368,7 @@ static void compare_with_checkout(struct stale *x)
 	    project_tasks(p, p->cli->arena, TASKS_ALL, &x->tasks, &ignored) < 0)
 		return;
 	x->state = CHECKOUT_COMPARED;
-	x->has_other_computer = record_has_other_computer(p);
+	x->has_other_computer = project_record_has_other_computer(p);
 	for (int kind = 0; kind < PAYLOAD_KINDS; kind++) {
 		for (uint32_t i = 0; i < x->services->count; i++)
 			add_file_digests(x, all[i], kind);
@@ -373,23 +377,24 @@ static void compare_with_checkout(struct stale *x)
 	}
 }
 
-struct stale *stale_find(const struct project *p, const struct list *services, enum wish_kind kind)
+struct stale_files *stale_files_find(const struct project *p, const struct list *services,
+				     enum desired_action kind)
 {
-	struct stale *x = arena_new(p->cli->arena, sizeof(*x));
+	struct stale_files *x = arena_new(p->cli->arena, sizeof(*x));
 
-	*x = (struct stale){ .project = p, .services = services, .kind = kind };
+	*x = (struct stale_files){ .project = p, .services = services, .kind = kind };
 	compare_with_checkout(x);
 	return x;
 }
 
 /* A start leaves a running container alone. */
-static int is_started_by_wish(const struct stale *x, const struct service *s)
+static int is_started_by_wish(const struct stale_files *x, const struct service *s)
 {
-	return x->kind == WISH_RESTART || wishes_all_rest(s, &x->tasks);
+	return x->kind == DESIRED_RESTART || project_all_rest(s, &x->tasks);
 }
 
 /* Adds the service's outdated files to a stack, and the ids of their deployed versions. */
-static void add_outdated_files(const struct stale *x, const struct service *s, int kind,
+static void add_outdated_files(const struct stale_files *x, const struct service *s, int kind,
 			       struct stack *files, struct strings *ids)
 {
 	struct arena *a = x->checkout.cli->arena;
@@ -414,7 +419,7 @@ static void add_outdated_files(const struct stale *x, const struct service *s, i
 	}
 }
 
-int stale_send(struct stale *x, struct strings *renewed, struct errmsg *msg)
+int stale_files_send(struct stale_files *x, struct strings *renewed, struct errmsg *msg)
 {
 	const struct service *const *all = x->services->items;
 	struct stack files = { .name = x->project->name };
@@ -432,7 +437,8 @@ int stale_send(struct stale *x, struct strings *renewed, struct errmsg *msg)
 	}
 	if (!ids.count)
 		return 0;
-	if (project_read_swarm(&x->checkout, msg) < 0 || travel_check(&x->checkout, 0, msg) < 0 ||
+	if (project_read_swarm(&x->checkout, msg) < 0 ||
+	    projection_check(&x->checkout, 0, msg) < 0 ||
 	    plan_deploy(cli->arena, &files, 0, &x->checkout.state, &plan, msg) < 0 ||
 	    send_plan(cli, &plan, msg) < 0)
 		return ERR_IO;
@@ -441,7 +447,7 @@ int stale_send(struct stale *x, struct strings *renewed, struct errmsg *msg)
 	return 0;
 }
 
-int stale_report(struct stale *x)
+int stale_files_report(struct stale_files *x)
 {
 	const struct service *const *all = x->services->items;
 	struct errmsg msg = { "" };
@@ -451,7 +457,7 @@ int stale_report(struct stale *x)
 		return cli_failed(x->project->cli, &msg);
 	for (uint32_t i = 0; i < x->services->count; i++) {
 		const struct service *s = all[i];
-		const struct member *m =
+		const struct declared_service *m =
 			x->has_sent ? project_find(&x->checkout, s->spec.name) : NULL;
 		const int is_started = !x->project->is_dry && is_started_by_wish(x, s);
 
@@ -464,10 +470,10 @@ int stale_report(struct stale *x)
 	return status;
 }
 
-void stale_warn(const struct project *p, const struct list *services)
+void stale_files_warn(const struct project *p, const struct list *services)
 {
 	const struct service *const *all = services->items;
-	const struct stale *x = stale_find(p, services, WISH_START);
+	const struct stale_files *x = stale_files_find(p, services, DESIRED_START);
 
 	for (uint32_t i = 0; i < services->count && x->state == CHECKOUT_COMPARED; i++)
 		(void)report_service_copy(x, all[i], 0);

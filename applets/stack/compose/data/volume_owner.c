@@ -1,14 +1,14 @@
-/* Implements ownership.h.
+/* Implements volume_owner.h.
  *
  * Easy to get wrong: "Stacks" begins with level 7, and with a volume's next task. Until then, only
  * the labels of the last mount name a project, and a volume of which each node has its own lacks
  * even those. */
-#include "applets/stack/compose/record/ownership.h"
+#include "applets/stack/compose/data/volume_owner.h"
 #include <string.h>
-#include "applets/lib/cli/ahead.h"
+#include "applets/lib/cli/prefetch.h"
 #include "applets/lib/cli/swarm_level.h"
 
-bool ownership_lists_volume(const struct strings *names, const char *name)
+bool volume_owner_lists_volume(const struct strings *names, const char *name)
 {
 	for (uint32_t i = 0; i < names->count; i++) {
 		const char *own = names->items[i];
@@ -17,7 +17,7 @@ bool ownership_lists_volume(const struct strings *names, const char *name)
 		if (strncmp(own, name, n) != 0)
 			continue;
 		const bool is_anonymous =
-			own[n] && kept_is_anonymous(&(struct mount){ .source = own });
+			own[n] && persistent_is_anonymous(&(struct mount){ .source = own });
 		const bool has_slot = is_anonymous ? name[n] == '.' :
 						     strcmp(own + n, "{{" SLOT_TEMPLATE "}}") == 0;
 		const char *slot = name + n + (is_anonymous && has_slot);
@@ -34,7 +34,7 @@ static struct strings list_declared_volumes(const struct project *p)
 {
 	struct strings names = { 0 };
 
-	for (const struct member *m = p->members; m < p->members + p->count; m++) {
+	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
 		for (uint32_t i = 0; m->is_chosen && i < m->container->mounts.count; i++) {
 			const struct mount *mount = LIST_AT(&m->container->mounts, struct mount, i);
 
@@ -57,7 +57,7 @@ static bool has_any_stack(const struct json *volume)
 	return json_get(volume, "Stacks") || stack_of_last_mount(volume).len;
 }
 
-bool ownership_has_mounted(const struct project *p, const struct json *volume)
+bool volume_owner_has_mounted(const struct project *p, const struct json *volume)
 {
 	const struct slice key = json_string(json_get(volume, "Key"));
 
@@ -88,7 +88,7 @@ static bool is_blank_holder(const struct json *holder)
 	return json_is_true(json_get(holder, "Empty")) && !has_mark(holder);
 }
 
-static bool is_on_this_host(const struct ownership *o, const struct json *holder)
+static bool is_on_this_host(const struct volume_owner *o, const struct json *holder)
 {
 	return slice_is(json_string(json_get(holder, "NodeID")), o->node_id);
 }
@@ -101,7 +101,7 @@ static const char *add_to_list(struct arena *a, const char *list, const char *se
 
 /* ---- deleting ---- */
 
-int ownership_read(const struct project *p, struct ownership *o, struct errmsg *msg)
+int volume_owner_read(const struct project *p, struct volume_owner *o, struct errmsg *msg)
 {
 	struct arena *a = p->cli->arena;
 	const char *path = cli_path(a, "/swarm/projects/%s", p->name), *node_id;
@@ -109,7 +109,7 @@ int ownership_read(const struct project *p, struct ownership *o, struct errmsg *
 	struct list tasks = { 0 };
 
 	project_announce_tasks(p, TASKS_WITH_STAGED);
-	ahead_announce(p->cli, path);
+	prefetch_announce(p->cli, path);
 	if (cli_self(p->cli, &node_id, msg) < 0 ||
 	    project_tasks(p, a, TASKS_WITH_STAGED, &tasks, msg) < 0)
 		return ERR_IO;
@@ -117,15 +117,15 @@ int ownership_read(const struct project *p, struct ownership *o, struct errmsg *
 
 	if (err < 0 && err != ERR_NOT_FOUND)
 		return err;
-	*o = (struct ownership){ .project = p,
-				 .node_id = node_id,
-				 .is_known = err == 0 || p->service_count,
-				 .tasks = tasks };
+	*o = (struct volume_owner){ .project = p,
+				    .node_id = node_id,
+				    .is_known = err == 0 || p->service_count,
+				    .tasks = tasks };
 	return 0;
 }
 
 /* The managers learn only from a node's next report that a task has made a volume there. */
-static bool has_task_on_holder(const struct ownership *o, const char *name,
+static bool has_task_on_holder(const struct volume_owner *o, const char *name,
 			       const struct json *holder)
 {
 	for (uint32_t i = 0; i < o->tasks.count; i++) {
@@ -139,14 +139,15 @@ static bool has_task_on_holder(const struct ownership *o, const char *name,
 		for (uint32_t k = 0; k < c->mounts.count; k++) {
 			const char *source = LIST_AT(&c->mounts, struct mount, k)->source;
 
-			if (source && ownership_lists_volume(&(struct strings){ &source, 1 }, name))
+			if (source &&
+			    volume_owner_lists_volume(&(struct strings){ &source, 1 }, name))
 				return true;
 		}
 	}
 	return false;
 }
 
-static bool has_had_holder(const struct ownership *o, const struct json *volume,
+static bool has_had_holder(const struct volume_owner *o, const struct json *volume,
 			   const struct json *holder)
 {
 	const struct project *p = o->project;
@@ -161,7 +162,7 @@ static bool has_had_holder(const struct ownership *o, const struct json *volume,
 		return false;
 	if (has_standing(holder, HOLDER_OWN) && !has_any_stack(volume))
 		return o->is_known;
-	if (!ownership_has_mounted(p, volume))
+	if (!volume_owner_has_mounted(p, volume))
 		return false;
 	if (is_blank_holder(holder))
 		return true;
@@ -176,7 +177,8 @@ static bool can_spare_hosts(struct cli *cli)
 	return swarm_level_read(cli) >= VOLUME_STACKS_LEVEL;
 }
 
-bool ownership_may_delete(const struct ownership *o, const struct json *volume, const char **spared)
+bool volume_owner_may_delete(const struct volume_owner *o, const struct json *volume,
+			     const char **spared)
 {
 	struct cli *cli = o->project->cli;
 	struct arena *a = cli->arena;
@@ -196,7 +198,7 @@ bool ownership_may_delete(const struct ownership *o, const struct json *volume, 
 		hosts = add_to_list(a, hosts, " and ", json_text(a, h, "Host"));
 	}
 	if (!hosts) /* without holders, a node may still have a copy */
-		return has_own || ownership_has_mounted(o->project, volume);
+		return has_own || volume_owner_has_mounted(o->project, volume);
 	cli_printf(cli, CLI_ERR,
 		   "warning: volume %s stays on %s, where project %s has never mounted it\n", name,
 		   hosts, o->project->name);
@@ -232,7 +234,7 @@ static bool is_chosen_by_operator(const struct json *volume)
 }
 
 /* Returns true if tasks could get the holder's data, and no project has had that data. */
-static bool is_strange_holder(const struct ownership *o, const struct json *volume,
+static bool is_strange_holder(const struct volume_owner *o, const struct json *volume,
 			      const struct json *holder)
 {
 	if (is_on_this_host(o, holder) || is_blank_holder(holder))
@@ -249,7 +251,7 @@ static bool is_strange_holder(const struct ownership *o, const struct json *volu
 	       !(has_mark(holder) && has_any_stack(volume));
 }
 
-const char *ownership_warn_of_takeover(const struct ownership *o)
+const char *volume_owner_warn_of_takeover(const struct volume_owner *o)
 {
 	const struct project *p = o->project;
 	struct arena *a = p->cli->arena;
@@ -259,7 +261,7 @@ const char *ownership_warn_of_takeover(const struct ownership *o)
 	for (const struct json *v = json_first(p->volumes); v; v = json_next(v)) {
 		const char *name = json_text(a, v, "Name"), *hosts = NULL;
 
-		if (!ownership_lists_volume(&declared, name) || is_used_by_project(p, v))
+		if (!volume_owner_lists_volume(&declared, name) || is_used_by_project(p, v))
 			continue;
 		for (const struct json *h = json_first(json_get(v, "Holders")); h;
 		     h = json_next(h)) {

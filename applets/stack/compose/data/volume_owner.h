@@ -1,4 +1,4 @@
-/* ownership.h - whether a project has had the data that a host keeps under a volume's name. Pure.
+/* volume_owner.h - whether a project has had the data that a host keeps under a volume's name. Pure.
  *
  * Compose takes and deletes any volume of the right name, but only on its one host. In a swarm,
  * another host may have that name from Docker's Compose, or from another swarm. So the name
@@ -8,12 +8,12 @@
  *
  * docs/reference/volumes.md has the rules that users see.
  */
-#ifndef SB_COMPOSE_RECORD_OWNERSHIP_H
-#define SB_COMPOSE_RECORD_OWNERSHIP_H
+#ifndef SB_APPLETS_STACK_COMPOSE_DATA_VOLUME_OWNER_H
+#define SB_APPLETS_STACK_COMPOSE_DATA_VOLUME_OWNER_H
 #include <stdbool.h>
 #include "applets/stack/compose/private.h"
 
-struct ownership {
+struct volume_owner {
 	const struct project *project; /* after project_read_swarm */
 	const char *node_id; /* of the manager that answers */
 	bool is_known; /* the swarm has the project's record, or a service of it */
@@ -21,17 +21,17 @@ struct ownership {
 };
 
 /* Returns true if the name is among these, where "data.{{.Task.Slot}}" stands for "data.2", too. */
-bool ownership_lists_volume(const struct strings *names, const char *name);
+bool volume_owner_lists_volume(const struct strings *names, const char *name);
 /* Returns true if the swarm remembers that the project has mounted the volume. */
-bool ownership_has_mounted(const struct project *p, const struct json *volume);
+bool volume_owner_has_mounted(const struct project *p, const struct json *volume);
 
 /* Fills in *o. Call it before the command removes services. */
-int ownership_read(const struct project *p, struct ownership *o, struct errmsg *msg);
+int volume_owner_read(const struct project *p, struct volume_owner *o, struct errmsg *msg);
 /* Returns true if the project may delete the volume, and names the hosts where it stays.
  * *spared: their nodes' ids with commas, for change_options.spared; or NULL. */
-bool ownership_may_delete(const struct ownership *o, const struct json *volume,
-			  const char **spared);
+bool volume_owner_may_delete(const struct volume_owner *o, const struct json *volume,
+			     const char **spared);
 /* Names the data on other hosts that the chosen members would take although no project has had it.
  * Returns that step for cli_require_consent, or NULL. Needs project->volumes, and no tasks. */
-const char *ownership_warn_of_takeover(const struct ownership *o);
+const char *volume_owner_warn_of_takeover(const struct volume_owner *o);
 #endif

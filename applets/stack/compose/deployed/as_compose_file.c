@@ -7,7 +7,7 @@
 #include "applets/stack/compose/deployed/deployed.h"
 #include "applets/stack/import/unload.h"
 #include "codec/yaml.h"
-#include "applets/lib/model/sent.h"
+#include "applets/lib/model/projected.h"
 #include "applets/lib/model/settings.h"
 
 #define ESCAPED_BRACES "{{\"{{\"}}"
@@ -107,13 +107,13 @@ static const char *declare_volume(struct describer *d, const struct mount *v)
 static const char *find_written_source(struct arena *a, const struct container_spec *c,
 				       const char *source)
 {
-	const struct labels folders = kept_folders(a, c);
+	const struct labels folders = persistent_folders(a, c);
 
 	for (const struct label *f = folders.items; f < folders.items + folders.count; f++) {
-		const char *path = kept_path(f->key);
+		const char *path = persistent_path(f->key);
 
-		if (path && record_path(f->value) && kept_is_within(source, path))
-			return arena_printf(a, "%s%s", record_path(f->value),
+		if (path && project_path_of_key(f->value) && host_path_is_within(source, path))
+			return arena_printf(a, "%s%s", project_path_of_key(f->value),
 					    source + strlen(path));
 	}
 	return source;
@@ -146,7 +146,7 @@ static void rename_payloads(struct describer *d, const struct container_spec *c,
 		struct payload_reference r = references[i];
 		const char *name = r.name;
 
-		if (sent_path_of(c, &r))
+		if (projected_path_of(c, &r))
 			continue;
 		if (slice_has_prefix(slice_of(name), prefix))
 			r.name = name + strlen(prefix);
@@ -208,7 +208,8 @@ static const char *declare_network(struct describer *d, const char *target)
 	return key;
 }
 
-static void rename_networks(struct describer *d, const struct member *m, struct list *targets)
+static void rename_networks(struct describer *d, const struct declared_service *m,
+			    struct list *targets)
 {
 	const char *chosen = labels_get(&m->spec->labels, PROJECT_CONTAINER_LABEL);
 	const char *container =
@@ -240,7 +241,7 @@ static const char *find_network_mode(const struct task_spec *t)
 /* ---- Compose's own keys ---- */
 
 /* Returns the value of `restart`; "" for its absence; NULL if only a restart_policy can say it. */
-static const char *word_restart(struct arena *a, const struct member *m)
+static const char *word_restart(struct arena *a, const struct declared_service *m)
 {
 	const struct restart_policy *policy = m->spec->task_template.restart_policy;
 
@@ -257,26 +258,27 @@ static const char *word_restart(struct arena *a, const struct member *m)
 	return settings_of_container(m->container).restarts_always ? "always" : "unless-stopped";
 }
 
-static const char *word_condition(const struct member *m, const char *entry)
+static const char *word_condition(const struct declared_service *m, const char *entry)
 {
 	if (strchr(entry, ':'))
 		return "service_completed_successfully";
 	return strings_have(&m->details->started, entry) ? "service_started" : "service_healthy";
 }
 
-static void put_dependencies(struct describer *d, const struct member *m, struct tree *service)
+static void put_dependencies(struct describer *d, const struct declared_service *m,
+			     struct tree *service)
 {
 	struct arena *a = d->arena;
 
 	for (uint32_t i = 0; i < m->after->count; i++) {
-		const struct member *other = project_find(d->project, m->after->items[i]);
+		const struct declared_service *other = project_find(d->project, m->after->items[i]);
 		struct tree *entry = unload_member(a, unload_member(a, service, "depends_on"),
 						   other->details->key);
 
 		tree_set_text(a, entry, "condition", word_condition(m, m->after->items[i]));
 		if (project_labels_is_optional(m->spec, other->spec->name))
 			tree_set_bool(a, entry, "required", 0);
-		if (wishes_restarts_with(m->stored, other->stored))
+		if (project_restarts_with(m->stored, other->stored))
 			tree_set_bool(a, entry, "restart", 1);
 	}
 }
@@ -298,7 +300,7 @@ static void put_hook(struct arena *a, struct tree *to, const struct hook *h)
 		tree_set_bool(a, to, "per_replica", 1);
 }
 
-static void put_hooks(struct arena *a, const struct member *m, struct tree *service)
+static void put_hooks(struct arena *a, const struct declared_service *m, struct tree *service)
 {
 	const struct hooks hooks = hooks_of_spec(a, &m->spec->task_template);
 
@@ -312,20 +314,21 @@ static void put_hooks(struct arena *a, const struct member *m, struct tree *serv
 	}
 }
 
-static void put_sent_binds(struct arena *a, const struct member *m, struct tree *service)
+static void put_sent_binds(struct arena *a, const struct declared_service *m, struct tree *service)
 {
-	const struct list sent = sent_list(a, m->container);
+	const struct list sent = projected_list(a, m->container);
 	struct strings targets = {};
 
-	OBJECTS_EACH(sent_entry, e, &sent) {
-		if (e->kind == SENT_BIND)
-			targets = strings_with(a, &targets, sent_target(e));
+	OBJECTS_EACH(projected_entry, e, &sent) {
+		if (e->kind == PROJECTED_BIND)
+			targets = strings_with(a, &targets, projected_target(e));
 	}
 	if (targets.count)
 		tree_set_list(a, service, "x-release-files", targets);
 }
 
-static void put_compose_keys(struct describer *d, const struct member *m, struct tree *service)
+static void put_compose_keys(struct describer *d, const struct declared_service *m,
+			     struct tree *service)
 {
 	struct arena *a = d->arena;
 	const char *container = labels_get(&m->spec->labels, PROJECT_CONTAINER_LABEL);
@@ -348,7 +351,7 @@ static void put_compose_keys(struct describer *d, const struct member *m, struct
 /* ---- the file ---- */
 
 /* Returns a copy of the member's spec without what `up` has added, and what other keys say. */
-static struct service_spec *make_written_spec(struct describer *d, const struct member *m)
+static struct service_spec *make_written_spec(struct describer *d, const struct declared_service *m)
 {
 	struct service_spec *spec = model_copy(d->arena, &service_spec_table, m->spec);
 	struct task_spec *t = &spec->task_template;
@@ -368,7 +371,7 @@ static struct service_spec *make_written_spec(struct describer *d, const struct 
 	return spec;
 }
 
-static int describe_member(struct describer *d, struct member *m, struct errmsg *msg)
+static int describe_member(struct describer *d, struct declared_service *m, struct errmsg *msg)
 {
 	struct arena *a = d->arena;
 	const struct slice json = plan_encode(a, &service_spec_table, make_written_spec(d, m));
@@ -397,7 +400,7 @@ int deployed_write_settings(struct project *p, struct errmsg *msg)
 	struct yaml *root = nullptr;
 	struct buf text;
 
-	for (struct member *m = p->members; m < p->members + p->count; m++) {
+	for (struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
 		if (describe_member(&d, m, msg) < 0)
 			return ERR_INVALID;
 	}
@@ -409,7 +412,7 @@ int deployed_write_settings(struct project *p, struct errmsg *msg)
 
 	buf_done(&text);
 	p->stack.tree = root;
-	p->folder = labels_get(&p->members[0].spec->labels, PROJECT_FOLDER_LABEL);
+	p->folder = labels_get(&p->declared[0].spec->labels, PROJECT_FOLDER_LABEL);
 	if (!p->folder)
 		p->folder = p->cli->folder(p->cli);
 	return err < 0 ? err : 0;

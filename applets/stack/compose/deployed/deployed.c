@@ -5,7 +5,7 @@
  * what only the files know. So each member counts as kept, as under `up --no-recreate`. */
 #include <stdlib.h>
 #include "applets/stack/compose/deployed/deployed.h"
-#include "applets/stack/compose/removal/removal.h"
+#include "applets/stack/compose/project/removal_guard.h"
 
 /* A loaded spec has all of these, but another client's need not. */
 static void complete_spec(struct arena *a, struct service_spec *spec)
@@ -25,13 +25,13 @@ static void complete_spec(struct arena *a, struct service_spec *spec)
 	t->force_update = 0;
 }
 
-static struct member make_member(const struct project *p, const struct service *s)
+static struct declared_service make_member(const struct project *p, const struct service *s)
 {
 	struct arena *a = p->cli->arena;
-	struct member m = { .spec = model_copy(a, &service_spec_table, &s->spec),
-			    .details = arena_new(a, sizeof(*m.details)),
-			    .after = arena_new(a, sizeof(*m.after)),
-			    .stored = s };
+	struct declared_service m = { .spec = model_copy(a, &service_spec_table, &s->spec),
+				      .details = arena_new(a, sizeof(*m.details)),
+				      .after = arena_new(a, sizeof(*m.after)),
+				      .stored = s };
 
 	complete_spec(a, m.spec);
 	m.container = m.spec->task_template.container_spec;
@@ -44,13 +44,13 @@ static struct member make_member(const struct project *p, const struct service *
 
 static int compare_members(const void *a, const void *b)
 {
-	const struct member *x = a, *y = b;
+	const struct declared_service *x = a, *y = b;
 
 	return rows_compare_names(x->details->key, y->details->key);
 }
 
 /* A dependency may have been removed since. */
-static void link_dependencies(const struct project *p, const struct member *m)
+static void link_dependencies(const struct project *p, const struct declared_service *m)
 {
 	const struct strings *all = &m->stored->start_after;
 
@@ -82,14 +82,14 @@ int deployed_load(struct cli *cli, const struct strings *keys, struct project *p
 				  "or name its file with -f; 'swarmbox compose ls -a' lists the "
 				  "projects",
 				  p->name);
-	p->members = arena_array(cli->arena, p->service_count, sizeof(*p->members));
+	p->declared = arena_array(cli->arena, p->service_count, sizeof(*p->declared));
 	for (uint32_t i = 0; i < p->service_count; i++)
-		p->members[p->count++] = make_member(p, &p->services[i]);
-	qsort(p->members, p->count, sizeof(*p->members), compare_members);
-	for (const struct member *m = p->members; m < p->members + p->count; m++)
+		p->declared[p->count++] = make_member(p, &p->services[i]);
+	qsort(p->declared, p->count, sizeof(*p->declared), compare_members);
+	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++)
 		link_dependencies(p, m);
 	for (uint32_t i = 0; i < keys->count; i++) {
-		if (!project_member(p, slice_of(keys->items[i])))
+		if (!project_find_key(p, slice_of(keys->items[i])))
 			return refuse_undeployed_key(p, keys->items[i], msg);
 	}
 	return 0;
@@ -101,9 +101,9 @@ void deployed_unname_volumes(struct container_spec *c)
 	uint32_t kept = 0;
 
 	for (uint32_t i = 0; i < c->mounts.count; i++) {
-		if (kept_is_anonymous(&all[i]))
+		if (persistent_is_anonymous(&all[i]))
 			all[i].source = nullptr;
-		if (!kept_is_of_image(&all[i]))
+		if (!persistent_is_of_image(&all[i]))
 			all[kept++] = all[i];
 	}
 	c->mounts.count = kept;
@@ -115,7 +115,7 @@ void deployed_unname_volumes(struct container_spec *c)
 static bool is_dependency_passed_over(const struct project *p, const struct service *s,
 				      const struct strings *keys, const struct list *tasks)
 {
-	if (wishes_pass_over_settled(p, s, keys))
+	if (project_pass_over_settled(p, s, keys))
 		return true;
 	if (!s->update_status || s->update_status->state != UPDATE_PAUSED)
 		return false;
@@ -130,7 +130,7 @@ static void keep_chosen_members(struct up *u, const struct strings *keys, const 
 {
 	const struct project *p = &u->project;
 
-	for (struct member *m = p->members; m < p->members + p->count; m++) {
+	for (struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
 		const bool is_named = strings_have(keys, m->details->key);
 
 		if (is_named)
@@ -151,7 +151,7 @@ int deployed_start(struct up *u, const struct strings *keys)
 
 	if (project_choose(p, keys, u->o.no_deps <= 0, &u->msg) < 0 || up_apply_scales(u) < 0)
 		return cli_failed(p->cli, &u->msg);
-	if (project_scales_down(p) && removal_check(p->cli, &u->msg) < 0)
+	if (project_scales_down(p) && removal_guard_check(p->cli, &u->msg) < 0)
 		return cli_failed(p->cli, &u->msg);
 	project_announce_tasks(p, TASKS_ALL);
 	project_announce_tasks(p, TASKS_SERVING);

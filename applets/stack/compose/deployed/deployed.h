@@ -1,9 +1,9 @@
 /* deployed.h - a project as the swarm runs it, for `run`, `scale` and `config` without a checkout.
  * Pure.
  *
- *	choice.c	decides whether a command takes the folder's files or the deployed project
- *	members.c	makes a project's members of its services, and starts or scales them
- *	settings.c	writes the members as a compose file
+ *	files_or_deployed.c	decides whether a command takes the folder's files or the deployed project
+ *	deployed.c	makes a project's members of its services, and starts or scales them
+ *	as_compose_file.c	writes the members as a compose file
  *
  * The services' specs are the only source, so rollbacks, scaling and `service update` count. The
  * compose and env files that the swarm keeps for backups never leave the managers, and neither do
@@ -13,7 +13,7 @@
  */
 #ifndef SB_COMPOSE_DEPLOYED_DEPLOYED_H
 #define SB_COMPOSE_DEPLOYED_DEPLOYED_H
-#include "applets/stack/compose/up.h"
+#include "applets/stack/compose/up/up.h"
 
 enum deployed_use {
 	DEPLOYED_FOR_READING, /* in doubt, the files count, with a warning */

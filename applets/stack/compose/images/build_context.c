@@ -4,9 +4,9 @@
 #include <string.h>
 
 #include "applets/lib/cli/stream.h"
-#include "applets/stack/compose/ignore.h"
-#include "applets/stack/compose/context.h"
-#include "applets/stack/compose/sending/upload.h"
+#include "applets/stack/compose/images/dockerignore.h"
+#include "applets/stack/compose/images/build_context.h"
+#include "applets/stack/compose/images/upload.h"
 #include "base/path.h"
 #include "codec/base64.h"
 
@@ -18,7 +18,7 @@ struct packer {
 	const char *folder;
 	const char *name; /* of the folder in the archive; NULL for a build */
 	struct slice dockerfile, ignore_text;
-	struct ignore rules;
+	struct dockerignore rules;
 	struct strings stack; /* paths below the folder that are still to come; the last is next */
 	const char *open; /* the file that is being read, or NULL */
 	uint64_t size, left; /* its bytes */
@@ -53,7 +53,7 @@ static int pack_next_entry(struct packer *x, struct buf *out, struct errmsg *msg
 	struct cli *cli = x->project->cli;
 	const char *below = x->stack.items[--x->stack.count];
 	const char *path = arena_printf(cli->arena, "%s%s%s", x->folder, *below ? "/" : "", below);
-	int is_ignored = ignore_has(&x->rules, slice_of(below)), err;
+	int is_ignored = dockerignore_has(&x->rules, slice_of(below)), err;
 	struct tar_entry e;
 	uint64_t size;
 
@@ -131,15 +131,15 @@ static int read_small_file(struct cli *cli, const char *path, struct slice *text
 	return err;
 }
 
-const char *context_dockerfile(struct arena *a, const struct stack_build *b)
+const char *build_context_dockerfile(struct arena *a, const struct stack_build *b)
 {
 	return path_clean(a, b->context, slice_of(b->dockerfile ? b->dockerfile : "Dockerfile"));
 }
 
-int context_read_dockerfile(struct cli *cli, const struct stack_build *b, struct slice *text,
-			    struct errmsg *msg)
+int build_context_read_dockerfile(struct cli *cli, const struct stack_build *b, struct slice *text,
+				  struct errmsg *msg)
 {
-	const char *path = context_dockerfile(cli->arena, b);
+	const char *path = build_context_dockerfile(cli->arena, b);
 
 	if (b->dockerfile_text) {
 		*text = slice_of(b->dockerfile_text);
@@ -159,9 +159,9 @@ static int read_build_files(struct packer *x, const struct stack_build *b, struc
 {
 	struct cli *cli = x->project->cli;
 	struct arena *a = cli->arena;
-	const char *path = context_dockerfile(a, b);
+	const char *path = build_context_dockerfile(a, b);
 	struct slice text;
-	int err = context_read_dockerfile(cli, b, &x->dockerfile, msg);
+	int err = build_context_read_dockerfile(cli, b, &x->dockerfile, msg);
 
 	if (err < 0)
 		return err;
@@ -171,7 +171,7 @@ static int read_build_files(struct packer *x, const struct stack_build *b, struc
 				      msg);
 	if (err < 0 && err != ERR_NOT_FOUND)
 		return err;
-	x->rules = ignore_parse(a, text);
+	x->rules = dockerignore_parse(a, text);
 	x->ignore_text = slice_of(arena_printf(a, "%.*s\n" DOCKERFILE_NAME "\n%s", SLICE_ARGS(text),
 					       err ? IGNORE_NAME "\n" : ""));
 	return 0;
@@ -198,7 +198,7 @@ static void swap_alphabet(char *text, size_t n, const char *from, const char *to
 		text[i] = text[i] == from[0] ? to[0] : text[i] == from[1] ? to[1] : text[i];
 }
 
-int context_decode(struct arena *a, struct slice encoded, struct buf *out)
+int build_context_decode(struct arena *a, struct slice encoded, struct buf *out)
 {
 	char *text = arena_str(a, encoded);
 
@@ -228,7 +228,8 @@ static const char *logins_for_bases(struct cli *cli, struct slice dockerfile)
 		buf_reset(&one);
 		if (image.len)
 			(void)images_login(cli, arena_str(a, image), &query, &ignored);
-		if (!*query || context_decode(a, slice_of(strchr(query, '=') + 1), &one) < 0 ||
+		if (!*query ||
+		    build_context_decode(a, slice_of(strchr(query, '=') + 1), &one) < 0 ||
 		    json_parse(a, buf_slice(&one), &login, NULL) < 0 ||
 		    strings_have(&servers, json_text(a, login, "serveraddress")))
 			continue;
@@ -246,8 +247,8 @@ static const char *logins_for_bases(struct cli *cli, struct slice dockerfile)
 	return header;
 }
 
-int context_build(struct project *p, const struct stack_build *b, const char *query, int quiet,
-		  struct errmsg *msg)
+int build_context_build(struct project *p, const struct stack_build *b, const char *query,
+			int quiet, struct errmsg *msg)
 {
 	struct arena *a = p->cli->arena;
 	struct packer x = { .project = p, .folder = b->context };
@@ -278,8 +279,8 @@ int context_build(struct project *p, const struct stack_build *b, const char *qu
 	return err;
 }
 
-int context_send(struct project *p, struct cli_request *r, const char *path, const char *name,
-		 struct errmsg *msg)
+int build_context_send(struct project *p, struct cli_request *r, const char *path, const char *name,
+		       struct errmsg *msg)
 {
 	struct packer x = { .project = p, .folder = path, .name = name };
 	struct cli_answer answer;

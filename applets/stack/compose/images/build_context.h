@@ -1,15 +1,15 @@
-/* context.h - the files of a build, and of `cp`. Pure. Errors are as in private.h. */
-#ifndef SB_COMPOSE_CONTEXT_H
-#define SB_COMPOSE_CONTEXT_H
+/* build_context.h - the files of a build, and of `cp`. Pure. Errors are as in private.h. */
+#ifndef SB_APPLETS_STACK_COMPOSE_IMAGES_BUILD_CONTEXT_H
+#define SB_APPLETS_STACK_COMPOSE_IMAGES_BUILD_CONTEXT_H
 #include "applets/stack/compose/private.h"
 
 /* Sends r with a tar archive of a file or folder, which has this name there; "": its content. */
-int context_send(struct project *p, struct cli_request *r, const char *path, const char *name,
-		 struct errmsg *msg);
+int build_context_send(struct project *p, struct cli_request *r, const char *path, const char *name,
+		       struct errmsg *msg);
 /* For a build that is not remote: its Dockerfile's path, and its text, which may be inline. */
-const char *context_dockerfile(struct arena *a, const struct stack_build *b);
-int context_read_dockerfile(struct cli *cli, const struct stack_build *b, struct slice *text,
-			    struct errmsg *msg);
+const char *build_context_dockerfile(struct arena *a, const struct stack_build *b);
+int build_context_read_dockerfile(struct cli *cli, const struct stack_build *b, struct slice *text,
+				  struct errmsg *msg);
 /* As base64_decode, also for the alphabet of URLs. */
-int context_decode(struct arena *a, struct slice encoded, struct buf *out);
+int build_context_decode(struct arena *a, struct slice encoded, struct buf *out);
 #endif

@@ -1,13 +1,13 @@
-/* Implements ignore.h. Matching keeps the set of positions in the path that the pattern has reached
+/* Implements dockerignore.h. Matching keeps the set of positions in the path that the pattern has reached
  * so far, so its time is at most the product of both lengths. */
-#include "applets/stack/compose/ignore.h"
+#include "applets/stack/compose/images/dockerignore.h"
 #include <string.h>
 #include "applets/stack/load/load.h"
 #include "base/path.h"
 
-struct ignore ignore_parse(struct arena *a, struct slice text)
+struct dockerignore dockerignore_parse(struct arena *a, struct slice text)
 {
-	struct ignore rules = { .has_exceptions = 0 };
+	struct dockerignore rules = { .has_exceptions = 0 };
 	struct strings *all = &rules.patterns;
 
 	if (slice_has_prefix(text, "\xef\xbb\xbf"))
@@ -76,7 +76,7 @@ static const char *pass_stars(const char *pattern, int is_first, struct slice pa
 
 static int is_matched_by(const char *pattern, struct slice path)
 {
-	uint8_t reached[IGNORE_PATH_MAX + 1];
+	uint8_t reached[DOCKERIGNORE_PATH_MAX + 1];
 	int is_alive = 1;
 
 	memset(reached, 0, path.len + 1);
@@ -103,9 +103,9 @@ static int is_matched_by(const char *pattern, struct slice path)
 	return 0;
 }
 
-int ignore_has(const struct ignore *rules, struct slice path)
+int dockerignore_has(const struct dockerignore *rules, struct slice path)
 {
-	for (uint32_t i = rules->patterns.count; i > 0 && path.len <= IGNORE_PATH_MAX; i--) {
+	for (uint32_t i = rules->patterns.count; i > 0 && path.len <= DOCKERIGNORE_PATH_MAX; i--) {
 		const char *pattern = rules->patterns.items[i - 1];
 
 		if (is_matched_by(pattern + 1, path))

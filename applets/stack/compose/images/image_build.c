@@ -1,11 +1,11 @@
 /* `compose build`. The user's docker has BuildKit, the user's logins and agents, so it builds if it
  * can; its image then goes to the manager's engine (sending/). Else that engine's classic builder
- * gets the folder (context.c). A docker without buildx has a classic builder, too. */
+ * gets the folder (build_context.c). A docker without buildx has a classic builder, too. */
 #include <string.h>
 
 #include "applets/lib/cli/words.h"
-#include "applets/stack/compose/context.h"
-#include "applets/stack/compose/sending/shipment.h"
+#include "applets/stack/compose/images/build_context.h"
+#include "applets/stack/compose/images/image_push.h"
 #include "applets/lib/flags/environment.h"
 #include "base/path.h"
 #include "docker/docker.h"
@@ -179,7 +179,7 @@ static int check_classic_build(struct project *p, const struct stack_build *b,
 				  "for a URL need BuildKit: " GET_BUILDKIT);
 	if (b->is_remote && !b->dockerfile_text)
 		return 0;
-	if (context_read_dockerfile(p->cli, b, text, msg) < 0)
+	if (build_context_read_dockerfile(p->cli, b, text, msg) < 0)
 		return ERR_IO;
 	if (dockerfile_check(*text, b->target, c->kind, &why) < 0)
 		return errmsg_set(msg, ERR_UNSUPPORTED, "%s, which needs BuildKit: " GET_BUILDKIT,
@@ -196,7 +196,7 @@ static const char *find_own_rules(struct project *p, const struct stack_build *b
 
 	if (b->is_remote || b->dockerfile_text)
 		return NULL;
-	const char *rules = arena_printf(a, "%s.dockerignore", context_dockerfile(a, b));
+	const char *rules = arena_printf(a, "%s.dockerignore", build_context_dockerfile(a, b));
 
 	return p->edge->look(a, rules, 1, &unused, &why) == 0 ? rules : NULL;
 }
@@ -221,7 +221,7 @@ static int settle_classic_builder(struct project *p, const struct stack_build *b
 				  "a docker without buildx ignores %s: install buildx, or use "
 				  "--builder manager",
 				  rules);
-	if (rules) { /* context.c applies them */
+	if (rules) { /* build_context.c applies them */
 		*c = (struct chosen_builder){ 0 };
 		return read_managers_builder(p->cli, c, msg);
 	}
@@ -351,7 +351,7 @@ static int bring_to_manager(struct project *p, const char *name, int quiet, stru
 			msg, ERR_NOT_FOUND,
 			"docker lacks %s after its build: choose a builder that loads images",
 			name);
-	return shipment_send(p->cli, name, json_first(all), quiet, msg);
+	return image_push_send(p->cli, name, json_first(all), quiet, msg);
 }
 
 /* BuildKit writes both steps and errors to its standard error. A step's line begins with "#", or as
@@ -491,7 +491,7 @@ static int build_with_manager(struct project *p, const struct stack_build *b,
 	add_json_parameter(a, &query, "buildargs", &b->args, 1);
 	add_json_parameter(a, &query, "labels", &b->labels, 1);
 	add_json_parameter(a, &query, "cachefrom", &b->cache_from, 0);
-	err = context_build(p, b, buf_str(&query), quiet, msg);
+	err = build_context_build(p, b, buf_str(&query), quiet, msg);
 	buf_done(&query);
 	return err;
 }
@@ -695,13 +695,13 @@ static int is_base_settled(struct project *p, const struct stack_build *b)
 {
 	const char *const argv[] = { "docker", "image", "inspect", b->image, NULL };
 
-	for (const struct member *m = p->members; m < p->members + p->count; m++)
+	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++)
 		if (m->details->build == b && m->image)
 			return ask_users_docker(p, argv) != NULL;
 	return 0;
 }
 
-int build_is_foreign(struct project *p, const struct member *m)
+int image_build_is_foreign(struct project *p, const struct declared_service *m)
 {
 	const struct stack_build *b = m->details->build;
 	struct chosen_builder c = { 0 };
@@ -713,8 +713,8 @@ int build_is_foreign(struct project *p, const struct member *m)
 			       json_text(p->cli->arena, m->image, "Architecture"));
 }
 
-int build_member(struct project *p, const struct member *m, const struct build_options *o,
-		 struct errmsg *msg)
+int image_build_service(struct project *p, const struct declared_service *m,
+			const struct build_options *o, struct errmsg *msg)
 {
 	int err = 0;
 
@@ -728,16 +728,16 @@ int build_member(struct project *p, const struct member *m, const struct build_o
 	return err;
 }
 
-int build_chosen(struct project *p, const struct build_options *o, struct errmsg *msg)
+int image_build_chosen(struct project *p, const struct build_options *o, struct errmsg *msg)
 {
 	struct build_options whole = *o;
 	int count = 0;
 
 	whole.is_whole = 1;
-	for (const struct member *m = p->members; m < p->members + p->count; m++) {
+	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
 		if (!m->is_chosen || !m->details->build)
 			continue;
-		if (build_member(p, m, &whole, msg) < 0)
+		if (image_build_service(p, m, &whole, msg) < 0)
 			return ERR_IO;
 		count++;
 	}

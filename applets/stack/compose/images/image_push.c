@@ -1,8 +1,8 @@
-/* Implements shipment.h. */
-#include "applets/stack/compose/sending/shipment.h"
+/* Implements image_push.h. */
+#include "applets/stack/compose/images/image_push.h"
 #include "applets/stack/compose/compose.h"
-#include "applets/stack/compose/sending/upload.h"
-#include "applets/swarm/volume/show.h"
+#include "applets/stack/compose/images/upload.h"
+#include "applets/swarm/volume/volume_show.h"
 #include "applets/lib/engine/images/image.h"
 #include "applets/lib/engine/images/image_export.h"
 
@@ -153,7 +153,7 @@ static int load_archive(struct shipment *s, struct errmsg *msg)
 	struct cli_answer answer;
 
 	s->upload = (struct upload){ s->cli, give_planned_piece, s, s->quiet,
-				     .total_bytes = image_offer_cargo(&s->plan).size };
+				     .total_bytes = image_offer_totals(&s->plan).size };
 	upload_init(&s->upload);
 	buf_reset(&s->answer);
 	const int err = s->cli->exchange(s->cli, &r, s->cli->arena, &answer, msg);
@@ -180,11 +180,11 @@ static int load_chosen_layers(struct shipment *s, const struct json *choice, str
 	memcpy(s->plan.layers, s->offer.layers, s->offer.count * sizeof(*s->plan.layers));
 	if (image_offer_adopt(a, choice, &s->plan, msg) < 0)
 		return ERR_CORRUPT;
-	const struct image_cargo cargo = image_offer_cargo(&s->plan);
+	const struct image_totals cargo = image_offer_totals(&s->plan);
 
 	if (!s->quiet)
 		cli_printf(s->cli, CLI_ERR, "Sending %s to the manager: %u of %u layers, %s\n",
-			   s->name, cargo.count, s->plan.count, show_size(a, cargo.size));
+			   s->name, cargo.count, s->plan.count, volume_show_size(a, cargo.size));
 	s->picker = (struct image_picker){ .offer = &s->plan };
 	tar_read_init(&s->picker.tar);
 	const int step = load_archive(s, msg);
@@ -228,15 +228,15 @@ static int offer_own_image(struct shipment *s, struct errmsg *msg)
 
 		if (err < 0 || !json_get(answer, "Offer"))
 			return err;
-		if (loads == 2 || (loads && image_offer_cargo(&s->plan).count == s->plan.count))
+		if (loads == 2 || (loads && image_offer_totals(&s->plan).count == s->plan.count))
 			break;
 		step = load_chosen_layers(s, json_get(answer, "Offer"), &why);
 	}
 	return errmsg_set(msg, ERR_IO, "%s", why.text);
 }
 
-int shipment_send(struct cli *cli, const char *name, const struct json *own, int quiet,
-		  struct errmsg *msg)
+int image_push_send(struct cli *cli, const char *name, const struct json *own, int quiet,
+		    struct errmsg *msg)
 {
 	struct arena *a = cli->arena;
 	struct shipment s = { cli, cli->edge, name, json_text(a, own, "Id"), .quiet = quiet };

@@ -3,12 +3,12 @@
  * image is named by its digest, any other by its id, which nodes fetch from the manager. */
 #include <string.h>
 
-#include "applets/lib/cli/ahead.h"
+#include "applets/lib/cli/prefetch.h"
 #include "applets/lib/cli/provenance.h"
 #include "applets/lib/cli/registry_auth.h"
 #include "applets/lib/cli/resolve.h"
 #include "applets/stack/compose/private.h"
-#include "applets/stack/deploy/reading.h"
+#include "applets/stack/deploy/stack_reading.h"
 #include "docker/docker.h"
 #include "applets/lib/engine/images/image_flush.h"
 #include "applets/lib/engine/images/image_version.h"
@@ -114,7 +114,7 @@ static const char *path_of_image(struct arena *a, const char *name)
 	return arena_printf(a, "/images/%s/json", name);
 }
 
-int images_inspect(struct project *p, struct member *m, struct errmsg *msg)
+int images_inspect(struct project *p, struct declared_service *m, struct errmsg *msg)
 {
 	struct arena *a = p->cli->arena;
 	const char *path = path_of_image(a, m->container->image);
@@ -186,7 +186,8 @@ static void remove_torn_layers(struct cli *cli, const char *torn, const char *pu
 		       &ignored);
 }
 
-static int pull_member_image(struct project *p, struct member *m, int quiet, struct errmsg *msg)
+static int pull_member_image(struct project *p, struct declared_service *m, int quiet,
+			     struct errmsg *msg)
 {
 	const char *name = m->container->image;
 	const char *torn = ask_for_flush(p->cli, IMAGE_FLUSH_PULLING, name);
@@ -208,7 +209,7 @@ static int pull_member_image(struct project *p, struct member *m, int quiet, str
 	return err < 0 ? err : images_inspect(p, m, msg);
 }
 
-int images_pull(struct project *p, struct member *m, int quiet, struct errmsg *msg)
+int images_pull(struct project *p, struct declared_service *m, int quiet, struct errmsg *msg)
 {
 	project_tell(p, "Image", labels_get(&m->spec->labels, STACK_IMAGE_LABEL), "Pulling");
 	if (!quiet && !p->is_dry)
@@ -217,7 +218,8 @@ int images_pull(struct project *p, struct member *m, int quiet, struct errmsg *m
 }
 
 /* As in Compose, a registry's image spares the build. Usually there is none to pull. */
-static int pull_before_build(struct project *p, struct member *m, int quiet, struct errmsg *msg)
+static int pull_before_build(struct project *p, struct declared_service *m, int quiet,
+			     struct errmsg *msg)
 {
 	if (!quiet && !p->is_dry)
 		cli_printf(p->cli, CLI_ERR, "Asking the registry for %s before building it\n",
@@ -251,7 +253,7 @@ static void forget_known_images(struct engines *all)
 }
 
 /* As images_inspect. */
-static int inspect_image_once(struct project *p, struct member *m, struct engines *all,
+static int inspect_image_once(struct project *p, struct declared_service *m, struct engines *all,
 			      struct errmsg *msg)
 {
 	const char *name = m->container->image;
@@ -264,12 +266,12 @@ static int inspect_image_once(struct project *p, struct member *m, struct engine
 	return err;
 }
 
-static const char *stored_label_of(const struct member *m, const char *key)
+static const char *stored_label_of(const struct declared_service *m, const char *key)
 {
 	return m->stored ? objects_label(&m->stored->spec.labels, key) : "";
 }
 
-static const struct task_spec *stored_with_same_image(const struct member *m)
+static const struct task_spec *stored_with_same_image(const struct declared_service *m)
 {
 	const char *had = m->stored ? labels_get(&m->stored->spec.labels, STACK_IMAGE_LABEL) : NULL;
 
@@ -279,7 +281,8 @@ static const struct task_spec *stored_with_same_image(const struct member *m)
 		       NULL;
 }
 
-static void keep_stored_version(struct arena *a, struct member *m, const struct task_spec *had)
+static void keep_stored_version(struct arena *a, struct declared_service *m,
+				const struct task_spec *had)
 {
 	const char *pushed = settings_of_container(had->container_spec).pushed_image;
 	const char *former = labels_get(&had->container_spec->labels, IMAGE_FORMER_LABEL);
@@ -295,7 +298,7 @@ static void keep_stored_version(struct arena *a, struct member *m, const struct 
 }
 
 /* Asks the registry for the digest and platforms of the member's image. Returns 1 if it answers. */
-static int ask_members_registry(struct project *p, struct member *m)
+static int ask_members_registry(struct project *p, struct declared_service *m)
 {
 	struct task_spec *task = &m->spec->task_template;
 	struct errmsg ignored = { "" };
@@ -309,7 +312,7 @@ static int ask_members_registry(struct project *p, struct member *m)
 }
 
 /* Returns 1 if that container names the engine's image, by one of its digests or by its id. */
-static int has_engines_version(struct arena *a, const struct member *m,
+static int has_engines_version(struct arena *a, const struct declared_service *m,
 			       const struct container_spec *c, int is_built)
 {
 	struct slice digest = slice_of(c->image);
@@ -328,7 +331,7 @@ static int has_engines_version(struct arena *a, const struct member *m,
 }
 
 /* Sets all->origin. is_new: the version is about to be deployed, which is worth more time. */
-static struct provenance_query ask_for_origin(struct project *p, const struct member *m,
+static struct provenance_query ask_for_origin(struct project *p, const struct declared_service *m,
 					      struct engines *all, int is_new)
 {
 	struct provenance_query q = {
@@ -346,7 +349,8 @@ static struct provenance_query ask_for_origin(struct project *p, const struct me
 
 /* Returns 1 if the service names by its id what may be a registry's image. For a name with its own
  * registry, "built" is never final: that registry may get the image. */
-static int is_origin_open(struct arena *a, const struct member *m, const struct container_spec *c)
+static int is_origin_open(struct arena *a, const struct declared_service *m,
+			  const struct container_spec *c)
 {
 	return m->details->has_own_image && !m->details->build &&
 	       settings_of_container(c).pushed_image && task_image_id_of(c) &&
@@ -355,7 +359,7 @@ static int is_origin_open(struct arena *a, const struct member *m, const struct 
 }
 
 /* Gives a kept version its registry's digest. A job would run again for that. */
-static void correct_kept_version(struct project *p, struct member *m, struct engines *all)
+static void correct_kept_version(struct project *p, struct declared_service *m, struct engines *all)
 {
 	struct arena *a = p->cli->arena;
 
@@ -370,7 +374,7 @@ static void correct_kept_version(struct project *p, struct member *m, struct eng
 	m->spec->task_template.placement->platforms = q.platforms;
 }
 
-static void use_image_id(struct arena *a, struct member *m, const char *pushed)
+static void use_image_id(struct arena *a, struct declared_service *m, const char *pushed)
 {
 	struct platform *platform = arena_new(a, sizeof(*platform));
 
@@ -383,7 +387,7 @@ static void use_image_id(struct arena *a, struct member *m, const char *pushed)
 }
 
 /* Names the version that the manager's engine has. */
-static void use_engines_version(struct project *p, struct member *m, struct engines *all)
+static void use_engines_version(struct project *p, struct declared_service *m, struct engines *all)
 {
 	struct arena *a = p->cli->arena;
 	const struct task_spec *had = stored_with_same_image(m);
@@ -413,7 +417,7 @@ static void use_engines_version(struct project *p, struct member *m, struct engi
 }
 
 /* For an image that the manager cannot pull, as of another architecture. why: that error. */
-static int leave_to_nodes(struct project *p, struct member *m, struct errmsg *why)
+static int leave_to_nodes(struct project *p, struct declared_service *m, struct errmsg *why)
 {
 	const char *name = m->container->image;
 
@@ -436,7 +440,7 @@ static const char *entry_of_engine(struct arena *a, const char *node_id, const s
 }
 
 /* Returns this engine's description of the image that the service runs, or NULL. */
-static const struct json *inspect_running_image(struct project *p, const struct member *m)
+static const struct json *inspect_running_image(struct project *p, const struct declared_service *m)
 {
 	const struct container_spec *c = m->stored->spec.task_template.container_spec;
 	const char *name = task_image_id_of(c) ? task_image_id_of(c) : c->image;
@@ -454,7 +458,8 @@ static const struct json *inspect_running_image(struct project *p, const struct 
 
 /* Returns 1 if this engine's image of the member's name has changed since the last deploy. If that
  * deploy has left no entry, the name must have moved on from the running image to a newer one. */
-static int has_engine_changed(struct project *p, const struct member *m, const struct engines *all)
+static int has_engine_changed(struct project *p, const struct declared_service *m,
+			      const struct engines *all)
 {
 	const char *record = stored_label_of(m, IMAGE_ENGINES_LABEL);
 	struct arena *a = p->cli->arena;
@@ -500,8 +505,8 @@ static const char *ask_other_engines(struct project *p, const char *name, struct
 }
 
 /* Returns a new value for IMAGE_ENGINES_LABEL. */
-static const char *survey_engines(struct project *p, const struct member *m, const char *name,
-				  struct engines *all)
+static const char *survey_engines(struct project *p, const struct declared_service *m,
+				  const char *name, struct engines *all)
 {
 	struct arena *a = p->cli->arena;
 	const char *others = map_get(&all->surveys, slice_of(name));
@@ -514,7 +519,7 @@ static const char *survey_engines(struct project *p, const struct member *m, con
 }
 
 /* The record changes only with the version, so that an unchanged `up` changes nothing. */
-static void record_engines(struct project *p, struct member *m, const char *name,
+static void record_engines(struct project *p, struct declared_service *m, const char *name,
 			   struct engines *all)
 {
 	const struct task_spec *had = stored_with_same_image(m);
@@ -529,7 +534,7 @@ static void record_engines(struct project *p, struct member *m, const char *name
 }
 
 /* Returns 1 if the service runs the file's image. `service update --image` leaves the label. */
-static int runs_written_image(struct arena *a, const struct member *m)
+static int runs_written_image(struct arena *a, const struct declared_service *m)
 {
 	const char *image = m->stored->spec.task_template.container_spec->image;
 	const char *written = labels_get(&m->spec->labels, STACK_IMAGE_LABEL);
@@ -542,7 +547,7 @@ static int runs_written_image(struct arena *a, const struct member *m)
 }
 
 /* Returns 1 if the service runs a fixed version of the file's image, with no news here. */
-static int keeps_running_version(struct project *p, const struct member *m,
+static int keeps_running_version(struct project *p, const struct declared_service *m,
 				 const struct engines *all)
 {
 	const struct container_spec *c = m->stored->spec.task_template.container_spec;
@@ -553,7 +558,7 @@ static int keeps_running_version(struct project *p, const struct member *m,
 }
 
 /* Returns 1 if a prune has taken such an image from the only node, so that only a pull can help. */
-static int is_open_version_lost(struct project *p, const struct member *m,
+static int is_open_version_lost(struct project *p, const struct declared_service *m,
 				const struct engines *all)
 {
 	return !m->image && all->nodes.count == 1 &&
@@ -562,7 +567,8 @@ static int is_open_version_lost(struct project *p, const struct member *m,
 }
 
 /* Returns 1 if the engine lacks the member's image, or has it from a pull that was not synced. */
-static int is_image_lacking(struct project *p, const struct member *m, struct engines *all)
+static int is_image_lacking(struct project *p, const struct declared_service *m,
+			    struct engines *all)
 {
 	const char *name = m->container->image;
 
@@ -578,7 +584,7 @@ static int is_image_lacking(struct project *p, const struct member *m, struct en
 
 /* Returns 1 if the period of the member's pull_policy has not passed since the engine has named its
  * image. Compose goes by the same time, which Docker's classic store does not set at a pull. */
-static int is_image_recent(struct cli *cli, const struct member *m)
+static int is_image_recent(struct cli *cli, const struct declared_service *m)
 {
 	const struct json *named = json_get(json_get(m->image, "Metadata"), "LastTagTime");
 	int64_t named_ns;
@@ -588,8 +594,8 @@ static int is_image_recent(struct cli *cli, const struct member *m)
 	return named_ns > cli->wall_ns(cli) - m->details->pull_period_ns;
 }
 
-static int prepare_member_image(struct project *p, struct member *m, const struct up_options *o,
-				struct engines *all, struct errmsg *msg)
+static int prepare_member_image(struct project *p, struct declared_service *m,
+				const struct up_options *o, struct engines *all, struct errmsg *msg)
 {
 	const int has_option = o->pull.given && o->pull.value != PULL_BY_POLICY;
 	int policy = has_option ? (int)o->pull.value : m->details->pull;
@@ -604,7 +610,7 @@ static int prepare_member_image(struct project *p, struct member *m, const struc
 	if (!has_option && is_image_recent(p->cli, m))
 		policy = PULL_MISSING;
 	all->origin = IMAGE_UNSURE;
-	builds |= can_build && build_is_foreign(p, m);
+	builds |= can_build && image_build_is_foreign(p, m);
 	if (!builds && had && policy != PULL_ALWAYS && !is_open_version_lost(p, m, all) &&
 	    ((!m->image && !can_build && runs_written_image(p->cli->arena, m)) ||
 	     keeps_running_version(p, m, all))) {
@@ -625,7 +631,7 @@ static int prepare_member_image(struct project *p, struct member *m, const struc
 	builds |= can_build && !m->image;
 	if (builds || err < 0)
 		all->built = strings_with(p->cli->arena, &all->built, m->container->image);
-	err = builds ? build_member(p, m, &o->build, msg) : 0;
+	err = builds ? image_build_service(p, m, &o->build, msg) : 0;
 	if (builds)
 		forget_known_images(all);
 	if (err == 0 && builds)
@@ -647,7 +653,7 @@ static int prepare_member_image(struct project *p, struct member *m, const struc
 /* The engine's version tells which builder to use, and how to ask a registry. */
 static bool may_need_version(const struct project *p, const struct up_options *o)
 {
-	for (const struct member *m = p->members; m < p->members + p->count; m++)
+	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++)
 		if (m->is_chosen && stored_with_same_image(m) &&
 		    is_origin_open(p->cli->arena, m, m->stored->spec.task_template.container_spec))
 			return true;
@@ -658,11 +664,11 @@ static void announce_images(const struct project *p)
 {
 	struct map seen = {};
 
-	for (const struct member *m = p->members; m < p->members + p->count; m++) {
+	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
 		if (!m->is_chosen || map_find(&seen, slice_of(m->container->image)))
 			continue;
 		map_set(&seen, slice_of(m->container->image), NULL);
-		ahead_announce(p->cli, path_of_image(p->cli->arena, m->container->image));
+		prefetch_announce(p->cli, path_of_image(p->cli->arena, m->container->image));
 	}
 	map_done(&seen);
 }
@@ -675,12 +681,13 @@ int images_prepare(struct project *p, const struct host *host, const struct up_o
 	int err = 0;
 
 	if (may_need_version(p, o))
-		ahead_announce(p->cli, "/version");
+		prefetch_announce(p->cli, "/version");
 	announce_images(p);
-	reading_announce(p->cli, &(struct stack_reading){ p->name, .wanted = &deployed });
+	stack_reading_announce(p->cli, &(struct stack_reading){ p->name, .wanted = &deployed });
 	/* Builds come first: another service may use their image. */
 	for (int has_build = 1; has_build >= 0; has_build--) {
-		for (struct member *m = p->members; m < p->members + p->count && err == 0; m++) {
+		for (struct declared_service *m = p->declared;
+		     m < p->declared + p->count && err == 0; m++) {
 			if (!m->is_chosen || (m->details->build != NULL) != has_build)
 				continue;
 			const char *name = m->container->image;

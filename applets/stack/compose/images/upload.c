@@ -1,7 +1,7 @@
 /* Implements upload.h. */
-#include "applets/stack/compose/sending/upload.h"
+#include "applets/stack/compose/images/upload.h"
 #include "applets/lib/cli/advice.h"
-#include "applets/swarm/volume/show.h"
+#include "applets/swarm/volume/volume_show.h"
 #include "codec/gzip.h"
 
 enum { UPLOAD_TERMINAL_MS = 500, UPLOAD_LOG_MS = 5000 }; /* between two lines of progress */
@@ -38,7 +38,7 @@ static void show_upload(struct upload *u, int is_last)
 	u->shown_ms = cli->now_ms(cli);
 	erase_upload_line(u);
 	u->is_line_open = cli->err_is_tty && !is_last;
-	cli_printf(cli, CLI_ERR, "Sent %s", show_size(cli->arena, u->sent_bytes));
+	cli_printf(cli, CLI_ERR, "Sent %s", volume_show_size(cli->arena, u->sent_bytes));
 	if (!is_last && u->given_bytes < u->total_bytes)
 		cli_printf(cli, CLI_ERR, " (%ju%%)", 100 * u->given_bytes / u->total_bytes);
 	if (!u->is_line_open)

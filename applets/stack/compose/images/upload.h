@@ -1,7 +1,7 @@
 /* upload.h - compresses an archive on its way to the manager's engine, and shows the progress.
  * Pure. Every engine recognizes gzip by itself. */
-#ifndef SB_COMPOSE_UPLOAD_H
-#define SB_COMPOSE_UPLOAD_H
+#ifndef SB_APPLETS_STACK_COMPOSE_IMAGES_UPLOAD_H
+#define SB_APPLETS_STACK_COMPOSE_IMAGES_UPLOAD_H
 #include "applets/lib/cli/cli.h"
 
 struct upload {

@@ -1,12 +1,12 @@
-/* Implements wishes.h. */
-#include "applets/stack/compose/wishes.h"
+/* Implements dependency_order.h. */
+#include "applets/stack/compose/project/dependency_order.h"
 #include <string.h>
 #include "applets/lib/cli/swarm_level.h"
-#include "applets/stack/compose/sending/wish_request.h"
+#include "applets/stack/compose/project/state_request.h"
 #include "applets/lib/model/start_outcome.h"
 #include "applets/lib/model/older.h"
 #include "applets/lib/model/settings.h"
-#include "applets/lib/model/wishes.h"
+#include "applets/lib/model/desired_state_limits.h"
 
 /* With these causes, a task's error says what it waits for. */
 enum {
@@ -84,7 +84,7 @@ static const struct node *find_present_node(struct wish_look *look, const char *
 	return objects_find(&look->nodes, id);
 }
 
-int wishes_depends_on(const struct service *s, const struct service *other)
+int project_depends_on(const struct service *s, const struct service *other)
 {
 	for (uint32_t i = 0; i < s->start_after.count; i++) {
 		struct slice how = slice_of(s->start_after.items[i]);
@@ -95,7 +95,7 @@ int wishes_depends_on(const struct service *s, const struct service *other)
 	return 0;
 }
 
-bool wishes_restarts_with(const struct service *s, const struct service *other)
+bool project_restarts_with(const struct service *s, const struct service *other)
 {
 	for (struct slice rest = slice_of(labels_get(&s->spec.labels, PROJECT_RESTARTS_LABEL));
 	     rest.len;)
@@ -104,14 +104,14 @@ bool wishes_restarts_with(const struct service *s, const struct service *other)
 	return false;
 }
 
-int wishes_apply_to(const struct service *s)
+int dependency_order_applies_to(const struct service *s)
 {
 	return s->job_status || in_place_is_set(&s->spec.task_template);
 }
 
-int wishes_is_stopped(const struct service *s)
+int project_is_stopped(const struct service *s)
 {
-	return s && s->wish && s->wish->kind == WISH_STOP;
+	return s && s->wish && s->wish->kind == DESIRED_STOP;
 }
 
 static bool is_service_settled(const struct project *p, const struct service *s)
@@ -122,8 +122,8 @@ static bool is_service_settled(const struct project *p, const struct service *s)
 	return listed && json_is_true(json_get(objects_json(all, listed), "Settled"));
 }
 
-bool wishes_pass_over_settled(const struct project *p, const struct service *s,
-			      const struct strings *keys)
+bool project_pass_over_settled(const struct project *p, const struct service *s,
+			       const struct strings *keys)
 {
 	const char *key = project_key_of(p, s);
 
@@ -134,7 +134,7 @@ bool wishes_pass_over_settled(const struct project *p, const struct service *s,
 	return true;
 }
 
-int wishes_is_resting(const struct task *t)
+int project_is_resting(const struct task *t)
 {
 	return task_is_dead(t) || !task_is_active(t) || in_place_has_ended(t) ||
 	       (t->status.run ?
@@ -142,25 +142,25 @@ int wishes_is_resting(const struct task *t)
 			in_place_is_stopped(t));
 }
 
-int wishes_all_rest(const struct service *s, const struct list *tasks)
+int project_all_rest(const struct service *s, const struct list *tasks)
 {
 	for (const struct task *t = NULL; project_next_task(tasks, s, &t);)
-		if (!wishes_is_resting(t))
+		if (!project_is_resting(t))
 			return 0;
 	return 1;
 }
 
-int wishes_awaits_start(const struct task *t, const struct list *tasks)
+int project_awaits_start(const struct task *t, const struct list *tasks)
 {
 	if (task_is_active(t))
-		return !task_is_dead(t) && (wishes_is_resting(t) || start_outcome_is_refused(t));
+		return !task_is_dead(t) && (project_is_resting(t) || start_outcome_is_refused(t));
 	const struct task *current = project_slot(tasks, t).current;
 
 	return t->slot && in_place_is_at_rest(t) && current &&
 	       strcmp(current->meta.id, t->meta.id) == 0;
 }
 
-int wishes_exit_code(const struct task *t)
+int project_exit_code(const struct task *t)
 {
 	const struct container_status *c = t->status.container_status;
 
@@ -171,7 +171,7 @@ int wishes_exit_code(const struct task *t)
 	return t->status.state != TASK_COMPLETE;
 }
 
-int wishes_scale(struct cli *cli, const struct service *s, uint64_t replicas, struct errmsg *msg)
+int project_scale(struct cli *cli, const struct service *s, uint64_t replicas, struct errmsg *msg)
 {
 	const char *path = cli_path(cli->arena, "/services/%s", s->meta.id);
 	int err = ERR_STALE;
@@ -190,7 +190,7 @@ int wishes_scale(struct cli *cli, const struct service *s, uint64_t replicas, st
 	return err;
 }
 
-void wishes_add(struct wishes *w, const struct service *s)
+void dependency_order_add(struct dependency_order *w, const struct service *s)
 {
 	struct list *all = &w->entries;
 
@@ -199,7 +199,7 @@ void wishes_add(struct wishes *w, const struct service *s)
 	*LIST_AT(all, struct wish_entry, all->count++) = (struct wish_entry){ .service = s };
 }
 
-int wishes_are_open(const struct wishes *w, const struct service *s)
+int dependency_order_is_open(const struct dependency_order *w, const struct service *s)
 {
 	const struct wish_entry *all = w->entries.items;
 
@@ -209,7 +209,7 @@ int wishes_are_open(const struct wishes *w, const struct service *s)
 	return 0;
 }
 
-static void tell_of_wish(const struct wishes *w, const struct wish_entry *e,
+static void tell_of_wish(const struct dependency_order *w, const struct wish_entry *e,
 			 const struct list *tasks, const char *event)
 {
 	for (const struct task *t = NULL;
@@ -218,8 +218,8 @@ static void tell_of_wish(const struct wishes *w, const struct wish_entry *e,
 			project_tell_task(w->project, e->service, t, event);
 }
 
-int wishes_check_hooks(const struct project *p, const struct service *s, const struct task *t,
-		       struct errmsg *msg)
+int project_check_hooks(const struct project *p, const struct service *s, const struct task *t,
+			struct errmsg *msg)
 {
 	if (!task_is_active(t) || !t->status.run || !t->status.run->hook_error)
 		return 0;
@@ -237,9 +237,9 @@ static int fail_with_task(const struct project *p, const struct service *s, cons
 	if (t->status.err && *t->status.err &&
 	    (!task_has_begun(t) || (t->status.causes & CAUSES_OF_WAIT)))
 		return errmsg_set(msg, ERR_IO, "container %s: %s", name, t->status.err);
-	if (wishes_is_resting(t))
+	if (project_is_resting(t))
 		return errmsg_set(msg, ERR_IO, "container %s exited (%d): see its logs", name,
-				  wishes_exit_code(t));
+				  project_exit_code(t));
 	return errmsg_set(msg, ERR_IO, "container %s is unhealthy: see 'swarmbox health'", name);
 }
 
@@ -251,7 +251,7 @@ static int has_failed_as_dependency(const struct condition *c, int must_complete
 		return condition_has_failed(c);
 	if (c->is == SLOT_VACANT) /* its task may be of an earlier release with the same spec */
 		return in_place_is_at_rest(c->task);
-	return c->is != SLOT_PREPARED && wishes_is_resting(c->task);
+	return c->is != SLOT_PREPARED && project_is_resting(c->task);
 }
 
 /* Returns 1 if a dependency is healthy, or has completed; 0 if it still may, or an error. */
@@ -287,12 +287,12 @@ static int check_dependency(const struct project *p, const struct service *s, in
 }
 
 /* Returns 1 if a container without a check has only just been started by this command. */
-static int is_unsettled(const struct wishes *w, const struct wish_entry *e,
+static int is_unsettled(const struct dependency_order *w, const struct wish_entry *e,
 			const struct list *tasks)
 {
 	const struct task *last = e ? project_last_task(tasks, e->service) : NULL;
 
-	return last && last->status.run && last->status.run->health == CHECKUP_NONE &&
+	return last && last->status.run && last->status.run->health == HEALTH_STATUS_NONE &&
 	       !strings_have(&e->running, last->meta.id) &&
 	       w->project->cli->now_ms(w->project->cli) < e->moved_ms + CONDITION_SETTLE_MS;
 }
@@ -327,7 +327,7 @@ static bool has_entry_failed(const struct wish_entry *e)
 	return e->state == ENTRY_FAILED || e->state == ENTRY_PASSED_OVER;
 }
 
-static void put_off_failure(struct wishes *w, const struct errmsg *msg)
+static void put_off_failure(struct dependency_order *w, const struct errmsg *msg)
 {
 	struct arena *a = w->project->cli->arena;
 
@@ -337,19 +337,19 @@ static void put_off_failure(struct wishes *w, const struct errmsg *msg)
 
 /* Returns true if s gets its wish even after its forerunner has failed. Under Compose, only
  * `restart: true` makes a restart depend on another. */
-static bool can_do_without(const struct wishes *w, const struct service *s,
+static bool can_do_without(const struct dependency_order *w, const struct service *s,
 			   const struct service *forerunner)
 {
-	if (w->kind == WISH_STOP)
+	if (w->kind == DESIRED_STOP)
 		return false;
 	if (project_labels_is_optional(&s->spec, forerunner->spec.name))
 		return true;
-	return w->kind == WISH_RESTART && !wishes_restarts_with(s, forerunner);
+	return w->kind == DESIRED_RESTART && !project_restarts_with(s, forerunner);
 }
 
 /* Returns 1 if the entry's conditions hold, as far as the command is about these services. */
-static int check_conditions(struct wishes *w, struct wish_entry *e, struct wish_look *look,
-			    struct errmsg *msg)
+static int check_conditions(struct dependency_order *w, struct wish_entry *e,
+			    struct wish_look *look, struct errmsg *msg)
 {
 	const struct project *p = w->project;
 	const struct list *tasks = &look->tasks;
@@ -358,7 +358,7 @@ static int check_conditions(struct wishes *w, struct wish_entry *e, struct wish_
 	for (; e->met < e->service->start_after.count; e->met++) {
 		struct slice how = slice_of(e->service->start_after.items[e->met]);
 		struct slice name = slice_cut(&how, ':');
-		const struct member *m = project_find(p, name.data);
+		const struct declared_service *m = project_find(p, name.data);
 		const struct service *s = m && m->is_chosen ? m->stored : NULL;
 		const struct wish_entry *other = NULL;
 
@@ -388,10 +388,10 @@ static int check_conditions(struct wishes *w, struct wish_entry *e, struct wish_
 	return 1;
 }
 
-int wishes_is_hopeless(const struct project *p, const struct service *s, const char *entry,
-		       const struct list *tasks, struct errmsg *msg)
+int dependency_order_is_hopeless(const struct project *p, const struct service *s,
+				 const char *entry, const struct list *tasks, struct errmsg *msg)
 {
-	const struct member *m = project_find(p, entry);
+	const struct declared_service *m = project_find(p, entry);
 
 	if (!m || !m->is_chosen || project_labels_is_optional(&s->spec, m->spec->name))
 		return 0;
@@ -402,15 +402,15 @@ int wishes_is_hopeless(const struct project *p, const struct service *s, const c
 	return check_dependency(p, m->stored, strchr(entry, ':') != NULL, tasks, msg) < 0;
 }
 
-static bool is_forerunner(const struct wishes *w, const struct wish_entry *first,
+static bool is_forerunner(const struct dependency_order *w, const struct wish_entry *first,
 			  const struct wish_entry *second)
 {
-	return w->kind == WISH_STOP ? wishes_depends_on(first->service, second->service) :
-				      wishes_depends_on(second->service, first->service);
+	return w->kind == DESIRED_STOP ? project_depends_on(first->service, second->service) :
+					 project_depends_on(second->service, first->service);
 }
 
 /* Returns an entry that holds e back, for now or for good; or NULL. */
-static const struct wish_entry *find_open_forerunner(const struct wishes *w,
+static const struct wish_entry *find_open_forerunner(const struct dependency_order *w,
 						     const struct wish_entry *e)
 {
 	const struct wish_entry *all = w->entries.items;
@@ -426,13 +426,15 @@ static const struct wish_entry *find_open_forerunner(const struct wishes *w,
 
 /* ---- sending ---- */
 
-static void make_entry_due(const struct wishes *w, struct wish_entry *e, const struct list *tasks)
+static void make_entry_due(const struct dependency_order *w, struct wish_entry *e,
+			   const struct list *tasks)
 {
 	static const char *const events[] = { "Starting", "Stopping", "Restarting" };
 	struct cli *cli = w->project->cli;
 
 	for (const struct task *t = NULL; project_next_task(tasks, e->service, &t);)
-		if (w->kind == WISH_START && !wishes_is_resting(t) && !start_outcome_is_refused(t))
+		if (w->kind == DESIRED_START && !project_is_resting(t) &&
+		    !start_outcome_is_refused(t))
 			e->running = strings_with(cli->arena, &e->running, t->meta.id);
 	e->state = ENTRY_DUE;
 	e->moved_ms = cli->now_ms(cli);
@@ -441,10 +443,10 @@ static void make_entry_due(const struct wishes *w, struct wish_entry *e, const s
 }
 
 /* The deploy has made the wish of a one-off service that runs again. */
-static bool is_wish_deployed(const struct wishes *w, const struct service *s)
+static bool is_wish_deployed(const struct dependency_order *w, const struct service *s)
 {
-	const struct member *m =
-		w->kind == WISH_START ? project_find(w->project, s->spec.name) : NULL;
+	const struct declared_service *m =
+		w->kind == DESIRED_START ? project_find(w->project, s->spec.name) : NULL;
 
 	return m && m->details->is_rerun;
 }
@@ -454,7 +456,7 @@ static int note_sent_wish(struct wish_entry *e, struct wish_look *look, struct e
 	const struct service *now;
 
 	e->state = ENTRY_SENT;
-	if (!wishes_apply_to(e->service))
+	if (!dependency_order_applies_to(e->service))
 		return 0;
 	if (find_present_service(look, e->service, &now, msg) < 0)
 		return ERR_IO;
@@ -464,7 +466,7 @@ static int note_sent_wish(struct wish_entry *e, struct wish_look *look, struct e
 	return 0;
 }
 
-static int send_due_wishes(struct wishes *w, struct wish_look *look, struct errmsg *msg)
+static int send_due_wishes(struct dependency_order *w, struct wish_look *look, struct errmsg *msg)
 {
 	struct wish_entry *const all = w->entries.items, *const end = all + w->entries.count;
 	struct strings ids = {
@@ -474,16 +476,16 @@ static int send_due_wishes(struct wishes *w, struct wish_look *look, struct errm
 	for (const struct wish_entry *e = all; e < end; e++) {
 		if (e->state != ENTRY_DUE)
 			continue;
-		if (!wishes_apply_to(e->service) &&
-		    wishes_scale(w->project->cli, e->service, 0, msg) < 0)
+		if (!dependency_order_applies_to(e->service) &&
+		    project_scale(w->project->cli, e->service, 0, msg) < 0)
 			return ERR_IO;
-		if (wishes_apply_to(e->service) && !is_wish_deployed(w, e->service))
+		if (dependency_order_applies_to(e->service) && !is_wish_deployed(w, e->service))
 			ids.items[ids.count++] = e->service->meta.id;
 	}
-	const struct wish_request request = { w->project->cli, w->kind,	   w->timeout,
-					      w->is_temporary, w->renewed, w->at_once };
+	const struct state_request request = { w->project->cli, w->kind,    w->timeout,
+					       w->is_temporary, w->renewed, w->at_once };
 
-	if (wish_request_send(&request, ids, msg) < 0)
+	if (state_request_send(&request, ids, msg) < 0)
 		return ERR_IO;
 	look->has_services = false;
 	for (struct wish_entry *e = all; e < end; e++)
@@ -499,7 +501,7 @@ static int has_fulfilled_wish(const struct wish_entry *e, const struct task *t)
 	return t->status.run && t->status.run->fulfilled >= e->serial;
 }
 
-static int is_still_stopping(const struct wishes *w, const struct wish_entry *e,
+static int is_still_stopping(const struct dependency_order *w, const struct wish_entry *e,
 			     const struct task *t)
 {
 	if (!in_place_is_set(&t->spec))
@@ -537,8 +539,8 @@ static void tell_of_absent_node(struct wish_look *look, struct wish_entry *e, co
 }
 
 /* Returns 1 if the entry's wish is carried out, 0 if not yet, or an error. */
-static int check_sent_wish(const struct wishes *w, struct wish_entry *e, struct wish_look *look,
-			   struct errmsg *msg)
+static int check_sent_wish(const struct dependency_order *w, struct wish_entry *e,
+			   struct wish_look *look, struct errmsg *msg)
 {
 	const struct service *s = e->service;
 	const struct list *tasks = &look->tasks;
@@ -550,9 +552,9 @@ static int check_sent_wish(const struct wishes *w, struct wish_entry *e, struct 
 	if (looks_at_nodes)
 		e->looked_ms = now_ms;
 	for (const struct task *t = NULL; project_next_task(tasks, s, &t);) {
-		if (has_fulfilled_wish(e, t) && wishes_check_hooks(w->project, s, t, msg) < 0)
+		if (has_fulfilled_wish(e, t) && project_check_hooks(w->project, s, t, msg) < 0)
 			return ERR_IO;
-		if (w->kind == WISH_STOP) {
+		if (w->kind == DESIRED_STOP) {
 			if (!is_still_stopping(w, e, t))
 				continue;
 			is_done = 0;
@@ -570,7 +572,7 @@ static int check_sent_wish(const struct wishes *w, struct wish_entry *e, struct 
 		is_done = 0;
 		if (looks_at_nodes)
 			tell_of_absent_node(look, e, t);
-		if (t->status.err || wishes_is_resting(t))
+		if (t->status.err || project_is_resting(t))
 			stuck = t;
 	}
 	if (!stuck || causes_await_timely_stop(stuck->status.causes))
@@ -603,14 +605,14 @@ static int has_job_stopped(struct wish_look *look, const struct service *job)
 }
 
 /* As check_sent_wish. A job has started with the first task of its run. */
-static int check_job_wish(const struct wishes *w, struct wish_entry *e, struct wish_look *look,
-			  struct errmsg *msg)
+static int check_job_wish(const struct dependency_order *w, struct wish_entry *e,
+			  struct wish_look *look, struct errmsg *msg)
 {
 	const struct service *job = e->service;
 	struct cli *cli = w->project->cli;
 	const struct task *stuck = NULL;
 
-	if (w->kind == WISH_STOP)
+	if (w->kind == DESIRED_STOP)
 		return has_job_stopped(look, job);
 	if (settings_of_service(&job->spec).schedule.is_set)
 		return 1;
@@ -635,7 +637,8 @@ static int check_job_wish(const struct wishes *w, struct wish_entry *e, struct w
 }
 
 /* Returns 1 if a sent wish is still open, else 0 or an error. */
-static int review_sent_entries(struct wishes *w, struct wish_look *look, struct errmsg *msg)
+static int review_sent_entries(struct dependency_order *w, struct wish_look *look,
+			       struct errmsg *msg)
 {
 	struct wish_entry *const all = w->entries.items;
 	int is_busy = 0;
@@ -656,7 +659,7 @@ static int review_sent_entries(struct wishes *w, struct wish_look *look, struct 
 		} else if (result > 0) {
 			e->state = ENTRY_DONE;
 			tell_of_wish(w, e, &look->tasks,
-				     w->kind == WISH_STOP ? "Stopped" : "Started");
+				     w->kind == DESIRED_STOP ? "Stopped" : "Started");
 		}
 		is_busy |= result == 0;
 	}
@@ -665,7 +668,7 @@ static int review_sent_entries(struct wishes *w, struct wish_look *look, struct 
 
 /* Makes the entries due whose turn has come. is_busy: a sent wish is still open. Returns 1 if the
  * command needs another step, else 0 or an error. */
-static int review_waiting_entries(struct wishes *w, struct wish_look *look, bool is_busy,
+static int review_waiting_entries(struct dependency_order *w, struct wish_look *look, bool is_busy,
 				  struct errmsg *msg)
 {
 	struct wish_entry *const all = w->entries.items, *blocked = NULL;
@@ -685,7 +688,7 @@ static int review_waiting_entries(struct wishes *w, struct wish_look *look, bool
 			e->obstacle = forerunner->service;
 			continue;
 		}
-		const bool has_conditions = !w->project->is_dry && w->kind != WISH_STOP;
+		const bool has_conditions = !w->project->is_dry && w->kind != DESIRED_STOP;
 		const int result = has_conditions ? check_conditions(w, e, look, msg) : 1;
 
 		if (result < 0 && !w->goes_on)
@@ -703,7 +706,7 @@ static int review_waiting_entries(struct wishes *w, struct wish_look *look, bool
 	return is_busy || blocked;
 }
 
-static int step_with_tasks(struct wishes *w, struct wish_look *look, struct errmsg *msg)
+static int step_with_tasks(struct dependency_order *w, struct wish_look *look, struct errmsg *msg)
 {
 	int result = review_sent_entries(w, look, msg);
 
@@ -718,7 +721,7 @@ static int step_with_tasks(struct wishes *w, struct wish_look *look, struct errm
 }
 
 /* Names the services that have got no wish, and empties the list. */
-static void end_wishes(struct wishes *w)
+static void end_wishes(struct dependency_order *w)
 {
 	static const char *const participles[] = { "started", "stopped", "restarted" };
 	const struct wish_entry *all = w->entries.items;
@@ -739,7 +742,7 @@ static void end_wishes(struct wishes *w)
 	w->entries.count = 0;
 }
 
-int wishes_step(struct wishes *w, struct errmsg *msg)
+int dependency_order_step(struct dependency_order *w, struct errmsg *msg)
 {
 	struct wish_look look = { .project = w->project };
 
@@ -747,12 +750,12 @@ int wishes_step(struct wishes *w, struct errmsg *msg)
 		return 1;
 	/* After a deploy, a task of an older spec must not stand for its service. */
 	const enum project_which which =
-		w->project->count && w->kind == WISH_START ? TASKS_SERVING : TASKS_ALL;
+		w->project->count && w->kind == DESIRED_START ? TASKS_SERVING : TASKS_ALL;
 
 	if (w->entries.count > 1 && !w->at_once) {
 		project_announce_tasks(w->project, which);
-		w->at_once = swarm_level_read(w->project->cli) >= WISHES_AT_ONCE_LEVEL ?
-				     WISHES_AT_ONCE_MAX :
+		w->at_once = swarm_level_read(w->project->cli) >= DESIRED_STATES_AT_ONCE_LEVEL ?
+				     DESIRED_STATES_AT_ONCE_MAX :
 				     1;
 	}
 	/* Only a deploy's wishes depend on services that get none. */
@@ -773,8 +776,8 @@ int wishes_step(struct wishes *w, struct errmsg *msg)
 
 static int look_at_wishes(void *context, struct arena *unused, struct errmsg *msg)
 {
-	struct wishes *w = context;
-	const int result = wishes_step(w, msg);
+	struct dependency_order *w = context;
+	const int result = dependency_order_step(w, msg);
 
 	(void)unused;
 	if (result == 0 && w->limit_ms &&
@@ -783,9 +786,9 @@ static int look_at_wishes(void *context, struct arena *unused, struct errmsg *ms
 	return result;
 }
 
-int wishes_finish(struct wishes *w, struct errmsg *msg)
+int dependency_order_finish(struct dependency_order *w, struct errmsg *msg)
 {
-	const struct waiting loop = { w->project->cli, look_at_wishes, w, .is_eager = 1 };
+	const struct waiting_loop loop = { w->project->cli, look_at_wishes, w, .is_eager = 1 };
 
 	w->begin_ms = loop.cli->now_ms(loop.cli);
 	const int result = waiting_run(&loop, msg);

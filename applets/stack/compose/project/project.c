@@ -8,7 +8,7 @@
 #include "base/id.h"
 #include "base/path.h"
 #include "codec/yaml.h"
-#include "applets/lib/model/kept.h"
+#include "applets/lib/model/persistent.h"
 #include "codec/base64.h"
 
 struct search {
@@ -269,7 +269,7 @@ static int read_sources(struct search *s, struct stack_source *sources)
 		const char *path = s->files.items[i];
 		int is_input = strcmp(path, "-") == 0;
 
-		if (here[1] && kept_is_within(path, here) && path[strlen(here)])
+		if (here[1] && host_path_is_within(path, here) && path[strlen(here)])
 			path += strlen(here) + 1;
 		buf_reset(&text);
 		err = read_project_file(s, is_input ? "/dev/stdin" : path, &text, s->msg);
@@ -356,11 +356,11 @@ static int choose_project_name(struct search *s, const struct stack_source *sour
 static void list_members(struct project *p)
 {
 	p->count = p->stack.services.count;
-	p->members = arena_array(p->cli->arena, p->count + 1, sizeof(*p->members));
+	p->declared = arena_array(p->cli->arena, p->count + 1, sizeof(*p->declared));
 	for (uint32_t i = 0; i < p->count; i++) {
 		struct service_spec *spec = LIST_AT(&p->stack.services, struct service_spec, i);
 
-		p->members[i] = (struct member){
+		p->declared[i] = (struct declared_service){
 			.spec = spec,
 			.container = spec->task_template.container_spec,
 			.details = LIST_AT(&p->stack.details, struct stack_service, i),
@@ -576,13 +576,13 @@ struct strings project_arguments(const struct cli *cli)
 
 /* ---- members ------------------------------------------------------------------- */
 
-struct member *project_find(const struct project *p, const char *name)
+struct declared_service *project_find(const struct project *p, const char *name)
 {
 	struct slice wanted = { name, strcspn(name, ":") };
 
 	for (uint32_t i = 0; i < p->count; i++)
-		if (slice_is(wanted, p->members[i].spec->name))
-			return &p->members[i];
+		if (slice_is(wanted, p->declared[i].spec->name))
+			return &p->declared[i];
 	return NULL;
 }
 
@@ -593,31 +593,31 @@ int project_choose(struct project *p, const struct strings *keys, int with_depen
 	struct strings known = { arena_array(p->cli->arena, p->count + 1, sizeof(char *)), 0 };
 
 	for (uint32_t i = 0; i < p->count; i++) {
-		known.items[known.count++] = p->members[i].details->key;
-		p->members[i].is_chosen = !keys->count || strings_have(keys, known.items[i]);
-		if (p->members[i].is_chosen && keys->count && with_dependencies)
+		known.items[known.count++] = p->declared[i].details->key;
+		p->declared[i].is_chosen = !keys->count || strings_have(keys, known.items[i]);
+		if (p->declared[i].is_chosen && keys->count && with_dependencies)
 			queue[n++] = i;
 	}
 	for (uint32_t i = 0; i < keys->count; i++)
 		if (!strings_have(&known, keys->items[i]))
 			return project_refuse_key(p, keys->items[i], msg);
 	for (uint32_t i = 0; i < n; i++) {
-		const struct strings *after = p->members[queue[i]].after;
+		const struct strings *after = p->declared[queue[i]].after;
 
 		for (uint32_t k = 0; k < after->count; k++) {
-			struct member *other = project_find(p, after->items[k]);
+			struct declared_service *other = project_find(p, after->items[k]);
 
 			if (!other->is_chosen)
-				queue[n++] = (uint32_t)(other - p->members);
+				queue[n++] = (uint32_t)(other - p->declared);
 			other->is_chosen = 1;
 		}
 	}
 	return 0;
 }
 
-struct member *project_member(const struct project *p, struct slice key)
+struct declared_service *project_find_key(const struct project *p, struct slice key)
 {
-	for (struct member *m = p->members; m < p->members + p->count; m++)
+	for (struct declared_service *m = p->declared; m < p->declared + p->count; m++)
 		if (slice_is(key, m->details->key))
 			return m;
 	return NULL;
@@ -625,7 +625,7 @@ struct member *project_member(const struct project *p, struct slice key)
 
 static int is_key_chosen(const struct project *p, const char *key)
 {
-	const struct member *m = project_member(p, slice_of(key));
+	const struct declared_service *m = project_find_key(p, slice_of(key));
 
 	return m && m->is_chosen;
 }
@@ -664,7 +664,7 @@ int project_has_network(const struct service_spec *spec, const char *network)
 
 static int is_network_chosen(const struct project *p, const char *name)
 {
-	for (const struct member *m = p->members; m < p->members + p->count; m++)
+	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++)
 		if (m->is_chosen && project_has_network(m->spec, name))
 			return 1;
 	return 0;
@@ -673,12 +673,12 @@ static int is_network_chosen(const struct project *p, const char *name)
 static int is_payload_chosen(const struct project *p, int kind, const char *name)
 {
 	for (uint32_t i = 0; i < p->count; i++) {
-		const struct container_spec *c = p->members[i].container;
+		const struct container_spec *c = p->declared[i].container;
 		const struct list *all = kind == PAYLOAD_SECRET ? &c->secrets : &c->configs;
 
-		if (p->members[i].details->keeps_files)
+		if (p->declared[i].details->keeps_files)
 			continue;
-		for (uint32_t k = 0; k < all->count && p->members[i].is_chosen; k++)
+		for (uint32_t k = 0; k < all->count && p->declared[i].is_chosen; k++)
 			if (strcmp(LIST_AT(all, struct payload_reference, k)->name, name) == 0)
 				return 1;
 	}
@@ -704,7 +704,7 @@ struct stack project_chosen_stack(const struct project *p)
 		if (is_network_chosen(p, p->stack.externals.items[i]))
 			s.externals = strings_with(a, &s.externals, p->stack.externals.items[i]);
 	for (uint32_t i = 0; i < p->count; i++) {
-		const struct member *m = &p->members[i];
+		const struct declared_service *m = &p->declared[i];
 
 		if (!m->is_chosen) {
 			s.spared = strings_with(a, &s.spared, m->spec->name);

@@ -1,9 +1,9 @@
 /* Joins a project with its services and tasks in the swarm. See private.h. */
 #include <string.h>
 
-#include "applets/lib/cli/ahead.h"
+#include "applets/lib/cli/prefetch.h"
 #include "applets/stack/compose/private.h"
-#include "applets/stack/deploy/reading.h"
+#include "applets/stack/deploy/stack_reading.h"
 #include "base/id.h"
 #include "base/typos.h"
 #include "codec/yaml.h"
@@ -12,7 +12,7 @@
 static int read_with_namesakes(struct project *p, struct strings keys, struct errmsg *msg)
 {
 	const struct stack_reading r = { p->name, &p->stack, keys, .is_for_changes = p->is_dry };
-	int err = reading_get(p->cli, &r, &p->state, msg);
+	int err = stack_reading_get(p->cli, &r, &p->state, msg);
 
 	return err < 0 ? err : project_take_state(p, msg);
 }
@@ -26,12 +26,12 @@ static const char *path_of_volumes(const struct project *p, struct strings names
 {
 	struct arena *a = p->cli->arena;
 
-	for (const struct member *m = p->members; m < p->members + p->count; m++)
+	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++)
 		OBJECTS_EACH(mount, v, &m->container->mounts)
 			if (slice_is(slice_of(v->type), "volume") && v->source &&
 			    !strings_have(&names, v->source))
 				names = strings_with(a, &names, v->source);
-	return reading_of_volumes(a, p->name, &names);
+	return stack_reading_of_volumes(a, p->name, &names);
 }
 
 int project_read_volumes(struct project *p, const struct strings *names, struct errmsg *msg)
@@ -43,13 +43,13 @@ int project_read_for_up(struct project *p, struct errmsg *msg)
 {
 	struct strings keys = { NULL, 0 };
 
-	ahead_announce(p->cli, "/info");
-	ahead_announce(p->cli, "/nodes");
-	ahead_announce(p->cli, path_of_volumes(p, p->stack.volumes));
-	ahead_announce(p->cli, cli_path(p->cli->arena, "/swarm/projects/%s", p->name));
+	prefetch_announce(p->cli, "/info");
+	prefetch_announce(p->cli, "/nodes");
+	prefetch_announce(p->cli, path_of_volumes(p, p->stack.volumes));
+	prefetch_announce(p->cli, cli_path(p->cli->arena, "/swarm/projects/%s", p->name));
 	project_announce_tasks(p, TASKS_SERVING);
 	keys.items = (const char **)arena_array(p->cli->arena, p->count + 1, sizeof(*keys.items));
-	for (const struct member *m = p->members; m < p->members + p->count; m++) {
+	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
 		if (m->is_chosen)
 			keys.items[keys.count++] = m->details->key;
 	}
@@ -59,10 +59,11 @@ int project_read_for_up(struct project *p, struct errmsg *msg)
 void project_announce_review(const struct project *p, uint64_t revision)
 {
 	if (revision)
-		ahead_announce(p->cli,
-			       cli_path(p->cli->arena, "/swarm/stacks/%s/history", p->name));
+		prefetch_announce(p->cli,
+				  cli_path(p->cli->arena, "/swarm/stacks/%s/history", p->name));
 	if (p->service_count)
-		reading_announce(p->cli, &(struct stack_reading){ p->name, .wanted = &p->stack });
+		stack_reading_announce(p->cli,
+				       &(struct stack_reading){ p->name, .wanted = &p->stack });
 }
 
 int project_take_state(struct project *p, struct errmsg *msg)
@@ -70,14 +71,14 @@ int project_take_state(struct project *p, struct errmsg *msg)
 	struct arena *a = p->cli->arena;
 
 	for (uint32_t i = 0; i < p->count; i++)
-		p->members[i].stored = NULL;
+		p->declared[i].stored = NULL;
 	p->services = arena_array(a, p->state.services.count + 1, sizeof(*p->services));
 	p->service_count = 0;
 	p->one_offs = (struct list){ NULL, 0 };
 	OBJECTS_EACH(service, listed, &p->state.services) {
 		const struct labels *labels = &listed->spec.labels;
 		struct service *s = &p->services[p->service_count];
-		struct member *m;
+		struct declared_service *m;
 
 		if (strcmp(objects_label(labels, STACK_LABEL), p->name) != 0)
 			continue;
@@ -120,7 +121,7 @@ int project_refuse_key(const struct project *p, const char *key, struct errmsg *
 	if (strncmp(key, p->name, n) == 0 && (key[n] == '_' || key[n] == '-'))
 		meant.typed = slice_of(key + n + 1);
 	for (uint32_t i = 0; i < p->count; i++)
-		typos_offer(&meant, slice_of(p->members[i].details->key));
+		typos_offer(&meant, slice_of(p->declared[i].details->key));
 	for (uint32_t i = 0; i < p->service_count; i++)
 		typos_offer(&meant, slice_of(project_key_of(p, &p->services[i])));
 	if (!meant.nearest.len || slice_is(meant.nearest, key))
@@ -190,7 +191,7 @@ uint64_t project_replicas(const struct service_spec *spec)
 
 int project_scales_down(const struct project *p)
 {
-	for (const struct member *m = p->members; m < p->members + p->count; m++)
+	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++)
 		if (m->is_chosen && m->stored &&
 		    project_replicas(m->spec) < project_replicas(&m->stored->spec))
 			return 1;
@@ -227,7 +228,7 @@ static const char *path_of_tasks(const struct project *p, const struct service *
 
 void project_announce_tasks(const struct project *p, enum project_which which)
 {
-	ahead_announce(p->cli, path_of_tasks(p, NULL, p->cli->arena, which));
+	prefetch_announce(p->cli, path_of_tasks(p, NULL, p->cli->arena, which));
 }
 
 int project_tasks(const struct project *p, struct arena *a, enum project_which which,
@@ -341,7 +342,7 @@ void project_tell_task(const struct project *p, const struct service *s, const s
 	project_tell(p, "Container", project_container_name(p, s, t), event);
 }
 
-int project_has_deployed(const struct project *p, const struct member *m)
+int project_has_deployed(const struct project *p, const struct declared_service *m)
 {
 	return m->stored &&
 	       slice_is(slice_of(labels_get(&m->stored->spec.labels, PROJECT_FOLDER_LABEL)),

@@ -1,6 +1,6 @@
-/* Implements removal.h. One host has many addresses, and a local socket may be forwarded to
+/* Implements removal_guard.h. One host has many addresses, and a local socket may be forwarded to
  * another host. So both ends are asked who they are; spelling counts only if one is silent. */
-#include "applets/stack/compose/removal/removal.h"
+#include "applets/stack/compose/project/removal_guard.h"
 #include <string.h>
 #include "applets/lib/cli/registry_auth.h"
 #include "applets/stack/compose/compose.h"
@@ -115,7 +115,7 @@ static int check_docker_address(struct cli *cli, struct errmsg *msg)
 			  is_set ? "unset one of them" : "choose one with --context or --host");
 }
 
-int removal_check(struct cli *cli, struct errmsg *msg)
+int removal_guard_check(struct cli *cli, struct errmsg *msg)
 {
 	const struct compose_edge *edge = cli->edge;
 

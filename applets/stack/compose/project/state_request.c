@@ -1,12 +1,12 @@
-/* Implements wish_request.h. */
-#include "applets/stack/compose/sending/wish_request.h"
-#include "applets/lib/model/wishes.h"
+/* Implements state_request.h. */
+#include "applets/stack/compose/project/state_request.h"
+#include "applets/lib/model/desired_state_limits.h"
 
 /* Returns the end of a request's path, as "stop?t=5". */
-static const char *name_wish_with_query(const struct wish_request *w)
+static const char *name_wish_with_query(const struct state_request *w)
 {
 	struct arena *a = w->cli->arena;
-	const char *text = wish_names[w->kind];
+	const char *text = desired_action_names[w->kind];
 
 	if (w->timeout.given)
 		text = arena_printf(a, "%s?t=%lld", text, (long long)w->timeout.value);
@@ -16,7 +16,7 @@ static const char *name_wish_with_query(const struct wish_request *w)
 }
 
 /* Sends one request for these services. */
-static int post_wish(const struct wish_request *w, struct strings ids, struct cli_answer *answer,
+static int post_wish(const struct state_request *w, struct strings ids, struct cli_answer *answer,
 		     struct errmsg *msg)
 {
 	struct cli *cli = w->cli;
@@ -45,7 +45,7 @@ static int post_wish(const struct wish_request *w, struct strings ids, struct cl
 }
 
 /* Only the managers know how much they store of a service. */
-int wish_request_send(const struct wish_request *w, struct strings rest, struct errmsg *msg)
+int state_request_send(const struct state_request *w, struct strings rest, struct errmsg *msg)
 {
 	uint32_t most = w->at_once ? w->at_once : 1;
 
@@ -56,7 +56,7 @@ int wish_request_send(const struct wish_request *w, struct strings rest, struct 
 
 		if (err == 0)
 			rest = (struct strings){ rest.items + part.count, rest.count - part.count };
-		else if (answer.status == WISHES_TOO_LARGE && part.count > 1)
+		else if (answer.status == DESIRED_STATES_TOO_LARGE && part.count > 1)
 			most = (part.count + 1) / 2;
 		else
 			return err;

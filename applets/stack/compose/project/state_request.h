@@ -1,12 +1,12 @@
-/* wish_request.h - asks the managers to stop, start or restart services. Pure. */
-#ifndef SB_COMPOSE_SENDING_WISH_REQUEST_H
-#define SB_COMPOSE_SENDING_WISH_REQUEST_H
+/* state_request.h - asks the managers to stop, start or restart services. Pure. */
+#ifndef SB_APPLETS_STACK_COMPOSE_PROJECT_STATE_REQUEST_H
+#define SB_APPLETS_STACK_COMPOSE_PROJECT_STATE_REQUEST_H
 #include "applets/lib/cli/cli.h"
 #include "applets/lib/model/task.h"
 
-struct wish_request {
+struct state_request {
 	struct cli *cli;
-	enum wish_kind kind;
+	enum desired_action kind;
 	struct option_number timeout; /* seconds until the kill */
 	bool is_temporary; /* a stop that a reboot ends */
 	struct strings renewed; /* ids of the secrets and configs that a start or restart renews */
@@ -15,5 +15,5 @@ struct wish_request {
 
 /* Sends the wish for the services with the ids in `rest`, in as few requests as the managers take.
  * Returns 0, or the error of cli_call with msg; earlier requests have then had their effect. */
-int wish_request_send(const struct wish_request *w, struct strings rest, struct errmsg *msg);
+int state_request_send(const struct state_request *w, struct strings rest, struct errmsg *msg);
 #endif

@@ -3,11 +3,11 @@
  * would bring it the service's traffic. Without a checkout, it copies the deployed service. */
 #include <string.h>
 
-#include "applets/lib/cli/ahead.h"
+#include "applets/lib/cli/prefetch.h"
 #include "applets/stack/compose/deployed/deployed.h"
-#include "applets/stack/compose/steps/one_host.h"
-#include "applets/stack/compose/up.h"
-#include "applets/stack/compose/verbs/verbs.h"
+#include "applets/stack/compose/up/one_host.h"
+#include "applets/stack/compose/up/up.h"
+#include "applets/stack/compose/commands.h"
 #include "applets/stack/load/dotenv.h"
 #include "codec/yaml.h"
 #include "crypt/sha256.h"
@@ -116,7 +116,8 @@ static void apply_run_command(struct cli *cli, struct container_spec *c, int has
 }
 
 /* With the service's own secrets, a changed file would replace its running tasks. */
-static void own_one_off_payloads(struct project *p, const struct member *m, enum payload_kind kind)
+static void own_one_off_payloads(struct project *p, const struct declared_service *m,
+				 enum payload_kind kind)
 {
 	const struct list *used =
 		kind == PAYLOAD_SECRET ? &m->container->secrets : &m->container->configs;
@@ -139,7 +140,7 @@ static void own_one_off_payloads(struct project *p, const struct member *m, enum
 	}
 }
 
-static void shun_services_traffic(struct arena *a, struct member *m, int uses_aliases)
+static void shun_services_traffic(struct arena *a, struct declared_service *m, int uses_aliases)
 {
 	static const char *const fixed[] = { IP_OPTION, IP6_OPTION, MAC_OPTION };
 	const struct list *networks = &m->spec->task_template.networks;
@@ -156,7 +157,7 @@ static void shun_services_traffic(struct arena *a, struct member *m, int uses_al
 	}
 	for (uint32_t i = 0; i < labels.count; i++) {
 		const char *key = labels.items[i].key;
-		const struct setting *s = settings_find(key, SETTING_OF_CONTAINER);
+		const struct label_setting *s = settings_find(key, SETTING_OF_CONTAINER);
 
 		if ((s && s->type == SETTING_ROUTES) || slice_has_prefix(slice_of(key), "traefik."))
 			m->container->labels = labels_without(a, &m->container->labels, key);
@@ -170,7 +171,7 @@ static void shun_services_traffic(struct arena *a, struct member *m, int uses_al
 	m->spec->endpoint_spec->mode = ENDPOINT_DNSRR;
 }
 
-static void label_one_off(const struct project *p, struct member *m)
+static void label_one_off(const struct project *p, struct declared_service *m)
 {
 	const struct one_off_options *o = p->cli->options;
 	const struct label both[] = {
@@ -219,7 +220,7 @@ static const char *name_one_off(const struct project *p, const char *key)
 }
 
 /* Replicas on several nodes have a volume on each, so the managers cannot choose. */
-static void join_first_replica(const struct up *u, const struct member *m)
+static void join_first_replica(const struct up *u, const struct declared_service *m)
 {
 	struct strings *constraints = &m->spec->task_template.placement->constraints;
 	struct arena *a = u->project.cli->arena;
@@ -234,7 +235,7 @@ static void join_first_replica(const struct up *u, const struct member *m)
 			continue;
 		/* A global service has no first replica, and the volume's home must win. */
 		if (m->stored && m->stored->spec.mode.global &&
-		    binds_find_volume(&u->project, "Name", v->source))
+		    project_volume_find(&u->project, "Name", v->source))
 			return;
 		has_volume = 1;
 	}
@@ -256,9 +257,9 @@ static struct stack make_one_off(struct up *u, const char *name)
 	struct project *p = &u->project;
 	const struct one_off_options *o = p->cli->options;
 	struct arena *a = p->cli->arena;
-	struct member *m = u->one_off;
+	struct declared_service *m = u->one_off;
 
-	for (struct member *other = p->members; other < p->members + p->count; other++)
+	for (struct declared_service *other = p->declared; other < p->declared + p->count; other++)
 		other->is_chosen = other == m;
 	m->spec->name = name;
 	m->spec->mode =
@@ -320,7 +321,8 @@ static int prepare_from_swarm(struct up *u, const struct strings *key, const cha
 {
 	struct project *p = &u->project;
 
-	if (run_deployed_prepare(p, u->one_off, typed, &u->msg) < 0 || check_one_off(u, name) < 0 ||
+	if (one_off_deployed_prepare(p, u->one_off, typed, &u->msg) < 0 ||
+	    check_one_off(u, name) < 0 ||
 	    project_read_volumes(p, &(struct strings){ NULL, 0 }, &u->msg) < 0)
 		return cli_failed(p->cli, &u->msg);
 	project_mute(p, 1);
@@ -330,7 +332,7 @@ static int prepare_from_swarm(struct up *u, const struct strings *key, const cha
 	return status;
 }
 
-int run_one_off(struct cli *cli)
+int compose_run_one_off(struct cli *cli)
 {
 	const struct one_off_options *o = cli->options;
 	struct strings key = project_arguments(cli), env = { NULL, 0 };
@@ -361,8 +363,8 @@ int run_one_off(struct cli *cli)
 	const char *name = name_one_off(p, cli->args[0]);
 
 	p->is_quiet |= o->quiet > 0;
-	u.one_off = project_member(p, slice_of(cli->args[0]));
-	ahead_announce(cli, path_of_namesakes(p, name));
+	u.one_off = project_find_key(p, slice_of(cli->args[0]));
+	prefetch_announce(cli, path_of_namesakes(p, name));
 	status = is_deployed ? prepare_from_swarm(&u, &key, name, typed) :
 			       prepare_from_files(&u, &key, name);
 	if (status != 0 || cli->wait(cli, 0))
@@ -371,5 +373,5 @@ int run_one_off(struct cli *cli)
 	const struct stack stack = make_one_off(&u, name);
 
 	project_tell(p, "Container", name, "Creating");
-	return p->is_dry ? 0 : follow_one_off(p, u.one_off, &stack);
+	return p->is_dry ? 0 : one_off_task_follow(p, u.one_off, &stack);
 }

@@ -1,10 +1,10 @@
-/* Applies the options of `run` to a deployed service. Implements a part of verbs.h.
+/* Applies the options of `run` to a deployed service. Implements a part of commands.h.
  *
  * The loader reads the options over a service that has only an image, so they mean the same as with
  * a checkout. An option is refused if the files could restrict it, or tell where it applies. */
 #include <string.h>
 #include "applets/stack/compose/deployed/deployed.h"
-#include "applets/stack/compose/verbs/verbs.h"
+#include "applets/stack/compose/commands.h"
 
 /* Returns an option that needs the project's files, or NULL. */
 static const char *find_checkout_option(const struct one_off_options *o)
@@ -25,7 +25,7 @@ static const char *find_typed_variable(void *cli, const char *name)
 	return ((struct cli *)cli)->env(cli, name);
 }
 
-static int load_typed(const struct project *p, const struct member *m, struct slice typed,
+static int load_typed(const struct project *p, const struct declared_service *m, struct slice typed,
 		      struct stack *out, struct errmsg *msg)
 {
 	struct cli *cli = p->cli;
@@ -130,7 +130,7 @@ static int add_typed_mount(struct project *p, struct container_spec *c, struct m
 				  "command there, or use a named volume or a pipe",
 				  typed.source, p->name);
 	const struct mount *own = typed.source ? find_volume_by_key(p, typed.source) : nullptr;
-	struct mount *old = kept_find_mount(c, typed.target);
+	struct mount *old = persistent_find_mount(c, typed.target);
 
 	if (own && own->volume_options->subpath)
 		return errmsg_set(msg, ERR_UNSUPPORTED,
@@ -149,7 +149,7 @@ static int add_typed_mount(struct project *p, struct container_spec *c, struct m
 	if (old)
 		*old = typed;
 	else
-		kept_add_mount(p->cli->arena, c, &typed);
+		persistent_add_mount(p->cli->arena, c, &typed);
 	return 0;
 }
 
@@ -167,8 +167,8 @@ static void add_typed_labels(const struct project *p, struct container_spec *c,
 	}
 }
 
-int run_deployed_prepare(struct project *p, struct member *m, struct slice typed,
-			 struct errmsg *msg)
+int one_off_deployed_prepare(struct project *p, struct declared_service *m, struct slice typed,
+			     struct errmsg *msg)
 {
 	const struct one_off_options *o = p->cli->options;
 	struct container_spec *c = m->container;

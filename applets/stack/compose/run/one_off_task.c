@@ -2,8 +2,8 @@
  * attached, so that no output is lost. */
 #include <string.h>
 
-#include "applets/stack/compose/verbs/verbs.h"
-#include "applets/stack/compose/wishes.h"
+#include "applets/stack/compose/commands.h"
+#include "applets/stack/compose/project/dependency_order.h"
 #include "docker/logmux.h"
 #include "applets/lib/model/condition.h"
 
@@ -17,7 +17,7 @@ enum stage { STAGE_CREATED, STAGE_STARTED, STAGE_ENDED };
 struct follower {
 	struct project *project;
 	struct cli *cli;
-	const struct member *member;
+	const struct declared_service *member;
 	const char *path; /* of the service */
 	struct arena look;
 	struct task task; /* in `look`; zero until the task exists */
@@ -121,7 +121,7 @@ static int poll_one_off(void *context, struct arena *unused, struct errmsg *msg)
 
 static int await_one_off(struct follower *f, enum stage stage)
 {
-	const struct waiting loop = { f->cli, poll_one_off, f, .is_eager = 1 };
+	const struct waiting_loop loop = { f->cli, poll_one_off, f, .is_eager = 1 };
 
 	f->stage = stage;
 	f->begin_ms = f->cli->now_ms(f->cli);
@@ -229,7 +229,7 @@ static int attach_to_one_off(struct follower *f)
 		return err;
 	return errmsg_set(&f->msg, ERR_IO,
 			  "the command has exited with %d, but its output may be incomplete",
-			  wishes_exit_code(&f->task));
+			  project_exit_code(&f->task));
 }
 
 /* Runs in the guard's process. */
@@ -279,7 +279,7 @@ static int follow_created_service(struct follower *f)
 	if (err < 0)
 		status = cli_failed(f->cli, &f->msg);
 	else if (is_attached)
-		status = wishes_exit_code(&f->task);
+		status = project_exit_code(&f->task);
 	else
 		cli_printf(f->cli, CLI_OUT, "%s\n", container_of_one_off(f));
 	/* A task that has not started must not start after the error. */
@@ -288,7 +288,8 @@ static int follow_created_service(struct follower *f)
 	return status;
 }
 
-int follow_one_off(struct project *p, const struct member *m, const struct stack *stack)
+int one_off_task_follow(struct project *p, const struct declared_service *m,
+			const struct stack *stack)
 {
 	struct follower f = { .project = p, .cli = p->cli, .member = m };
 	struct plan plan;

@@ -6,19 +6,20 @@
 #include <string.h>
 
 #include "applets/lib/cli/image_volumes.h"
-#include "applets/stack/compose/groups.h"
+#include "applets/stack/compose/up/service_groups.h"
 #include "base/path.h"
 #include "docker/docker.h"
 #include "applets/lib/model/settings.h"
 
-struct member *adopt_member_of(const struct project *p, const struct json *container)
+struct declared_service *takeover_find_service(const struct project *p,
+					       const struct json *container)
 {
 	const struct json *labels = json_get(container, "Labels");
 
 	if (json_get(labels, LABEL_TASK_ID) ||
 	    slice_is(json_string(json_get(labels, PROJECT_ONE_OFF_LABEL)), "True"))
 		return NULL;
-	for (struct member *m = p->members; m < p->members + p->count; m++)
+	for (struct declared_service *m = p->declared; m < p->declared + p->count; m++)
 		if (m->is_chosen &&
 		    slice_is(json_string(json_get(labels, STACK_SERVICE_LABEL)), m->details->key))
 			return m;
@@ -46,7 +47,7 @@ static const char *volume_of_container(struct arena *a, const struct json *c, co
 }
 
 /* Returns the task of the replicas' newest container, if possible an active one; or NULL. */
-static const struct task *find_last_task(struct adoption *t, const struct member *m)
+static const struct task *find_last_task(struct adoption *t, const struct declared_service *m)
 {
 	const struct task *last = NULL;
 	struct errmsg ignored = { "" };
@@ -65,21 +66,22 @@ static const struct task *find_last_task(struct adoption *t, const struct member
 }
 
 /* Returns the volume that the member had at this target, or NULL. last may be NULL. */
-static const char *find_earlier_volume(const struct adoption *t, const struct member *m,
+static const char *find_earlier_volume(const struct adoption *t, const struct declared_service *m,
 				       const struct task *last, const char *target)
 {
 	struct cli *cli = t->project->cli;
 	struct arena *a = cli->arena;
 	const struct mount *old =
-		m->stored ? kept_find_mount(m->stored->spec.task_template.container_spec, target) :
+		m->stored ? persistent_find_mount(m->stored->spec.task_template.container_spec,
+						  target) :
 			    NULL;
 	const struct json *found = NULL;
 	struct errmsg why = { "" };
 
-	if (old && kept_is_anonymous(old))
+	if (old && persistent_is_anonymous(old))
 		return old->source;
 	for (const struct json *c = json_first(t->containers); c; c = json_next(c)) {
-		if (adopt_member_of(t->project, c) == m && volume_of_container(a, c, target))
+		if (takeover_find_service(t->project, c) == m && volume_of_container(a, c, target))
 			return volume_of_container(a, c, target);
 	}
 	if (last &&
@@ -90,11 +92,12 @@ static const char *find_earlier_volume(const struct adoption *t, const struct me
 			   m->details->key, target, why.text);
 	if (volume_of_container(a, found, target))
 		return volume_of_container(a, found, target);
-	found = binds_find_volume(t->project, "Key", kept_anonymous_key(a, m->spec->name, target));
+	found = project_volume_find(t->project, "Key",
+				    persistent_anonymous_key(a, m->spec->name, target));
 	return found ? json_text(a, found, "Name") : NULL;
 }
 
-static void name_one_volume(struct adoption *t, struct member *m, struct mount *v)
+static void name_one_volume(struct adoption *t, struct declared_service *m, struct mount *v)
 {
 	struct cli *cli = t->project->cli;
 	struct arena *a = cli->arena;
@@ -103,24 +106,25 @@ static void name_one_volume(struct adoption *t, struct member *m, struct mount *
 	const uint64_t slot = name && last ? last->slot : 1;
 
 	if (!name)
-		name = kept_anonymous_name(a, m->spec->name, v->target,
-					   t->renews ? cli->wall_ns(cli) : 0);
-	v->source = kept_for_slots(a, name, slot);
+		name = persistent_anonymous_name(a, m->spec->name, v->target,
+						 t->renews ? cli->wall_ns(cli) : 0);
+	v->source = persistent_for_slots(a, name, slot);
 	if (!volume_name_is_anonymous(arena_str(a, (struct slice){ name, strcspn(name, "{") })))
 		return;
 	m->spec->labels = labels_with(a, &m->spec->labels, ORIGIN_LABEL,
 				      json_count(t->containers) ? t->host->node_id : m->origin);
 }
 
-static void add_images_volume(const struct project *p, struct member *m, struct slice path)
+static void add_images_volume(const struct project *p, struct declared_service *m,
+			      struct slice path)
 {
 	const char *target = path_clean(p->cli->arena, "/", path);
 
-	if (!groups_inherits(p, m, target))
+	if (!service_groups_inherits(p, m, target))
 		image_volumes_add(p->cli->arena, m->container, target);
 }
 
-static void name_member_volumes(struct adoption *t, struct member *m)
+static void name_member_volumes(struct adoption *t, struct declared_service *m)
 {
 	const struct json *declared = json_get(json_get(m->image, "Config"), "Volumes");
 	const struct list *had = m->stored ? &m->stored->spec.task_template.container_spec->mounts :
@@ -129,20 +133,20 @@ static void name_member_volumes(struct adoption *t, struct member *m)
 	for (const struct json *e = json_first(declared); e; e = json_next(e))
 		add_images_volume(t->project, m, json_key(e));
 	for (uint32_t i = 0; i < had->count && !m->image; i++)
-		if (kept_is_of_image(LIST_AT(had, struct mount, i)))
+		if (persistent_is_of_image(LIST_AT(had, struct mount, i)))
 			add_images_volume(t->project, m,
 					  slice_of(LIST_AT(had, struct mount, i)->target));
 	for (uint32_t i = 0; i < m->container->mounts.count; i++)
-		if (kept_is_nameless(LIST_AT(&m->container->mounts, struct mount, i)))
+		if (persistent_is_nameless(LIST_AT(&m->container->mounts, struct mount, i)))
 			name_one_volume(t, m, LIST_AT(&m->container->mounts, struct mount, i));
 }
 
-static void warn_of_left_volumes(const struct project *p, const struct member *m)
+static void warn_of_left_volumes(const struct project *p, const struct declared_service *m)
 {
 	const struct list *had = &m->stored->spec.task_template.container_spec->mounts;
 
 	for (uint32_t i = 0; i < had->count; i++)
-		if (kept_is_anonymous(LIST_AT(had, struct mount, i)))
+		if (persistent_is_anonymous(LIST_AT(had, struct mount, i)))
 			cli_printf(p->cli, CLI_ERR,
 				   "warning: with several replicas, each task of %s starts with an "
 				   "empty %s; the data stays in the volume %s\n",
@@ -150,15 +154,15 @@ static void warn_of_left_volumes(const struct project *p, const struct member *m
 				   LIST_AT(had, struct mount, i)->source);
 }
 
-void adopt_volumes(struct project *p, const struct host *host, const struct json *containers,
-		   int renews)
+void anonymous_volumes_name(struct project *p, const struct host *host,
+			    const struct json *containers, int renews)
 {
 	struct adoption t = { p, host, containers, .renews = renews };
 
-	for (struct member *m = p->members; m < p->members + p->count; m++) {
+	for (struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
 		const struct replicated_mode *mode = m->spec->mode.replicated;
 
-		if (kept_is_declined(m->container))
+		if (persistent_is_declined(m->container))
 			continue;
 		if (m->is_chosen && mode)
 			name_member_volumes(&t, m);

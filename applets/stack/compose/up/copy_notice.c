@@ -1,9 +1,9 @@
-/* Implements copy_news.h. A node measures a volume only when it is asked to. */
-#include "applets/stack/compose/steps/copy_news.h"
+/* Implements copy_notice.h. A node measures a volume only when it is asked to. */
+#include "applets/stack/compose/up/copy_notice.h"
 #include <string.h>
 #include "applets/lib/cli/node_volumes.h"
 #include "applets/lib/cli/waiting.h"
-#include "applets/swarm/volume/show.h"
+#include "applets/swarm/volume/volume_show.h"
 #include "applets/lib/model/settings.h"
 
 enum { PATIENCE_MS = 10000 };
@@ -15,16 +15,17 @@ struct copy_news {
 
 static int has_copy_label(const struct project *p)
 {
-	const struct member *m = p->members;
+	const struct declared_service *m = p->declared;
 
-	while (m < p->members + p->count && !labels_get(&m->spec->labels, COPY_LABEL))
+	while (m < p->declared + p->count && !labels_get(&m->spec->labels, COPY_LABEL))
 		m++;
-	return m < p->members + p->count;
+	return m < p->declared + p->count;
 }
 
 static int is_new_part(const struct project *p, const struct json *part)
 {
-	const struct json *v = binds_find_volume(p, "Name", json_text(p->cli->arena, part, "Name"));
+	const struct json *v =
+		project_volume_find(p, "Name", json_text(p->cli->arena, part, "Name"));
 
 	return !json_get(json_get(v, "Copy"), "NodeID");
 }
@@ -78,7 +79,8 @@ static void tell_of_peer(const struct project *p, const struct json *first)
 		if (is_new_part(p, e))
 			names = arena_printf(a, "%s%s%s (%s)", names, *names ? ", " : "",
 					     json_text(a, e, "Name"),
-					     is_measured ? show_size(a, bytes) : "not measured");
+					     is_measured ? volume_show_size(a, bytes) :
+							   "not measured");
 	}
 	if (*names && !p->is_quiet)
 		cli_printf(p->cli, CLI_ERR, "Copying to %s from now on: %s\n", peer, names);
@@ -87,7 +89,8 @@ static void tell_of_peer(const struct project *p, const struct json *first)
 		cli_printf(p->cli, CLI_ERR,
 			   "warning: the copy of %s needs %s, and %s has only %s free: make room "
 			   "there, or name a mount in the label " COPY_EXCLUDE_LABEL "\n",
-			   p->name, show_size(a, needed_bytes), peer, show_size(a, free_bytes));
+			   p->name, volume_show_size(a, needed_bytes), peer,
+			   volume_show_size(a, free_bytes));
 }
 
 /* Returns 1 if no earlier part has the same text as that member. */
@@ -114,10 +117,10 @@ static void tell_of_parts(const struct project *p, const struct json *parts)
 	}
 }
 
-void copy_news_tell(const struct project *p)
+void copy_notice_tell(const struct project *p)
 {
 	struct copy_news x = { p, NULL };
-	const struct waiting loop = { p->cli, look_at_copy, &x, .limit_ms = PATIENCE_MS };
+	const struct waiting_loop loop = { p->cli, look_at_copy, &x, .limit_ms = PATIENCE_MS };
 
 	if (p->is_dry || !has_copy_label(p))
 		return;

@@ -1,12 +1,12 @@
-/* copy_news.h - after a deploy with a copy label, says what the copy has and lacks. Pure.
+/* copy_notice.h - after a deploy with a copy label, says what the copy has and lacks. Pure.
  *
- * The managers give the facts (applets/manager/monitor/projects/project_copy.h).
+ * The managers give the facts (applets/manager/health/project_copy.h).
  */
-#ifndef SB_COMPOSE_STEPS_COPY_NEWS_H
-#define SB_COMPOSE_STEPS_COPY_NEWS_H
+#ifndef SB_APPLETS_STACK_COMPOSE_UP_COPY_NOTICE_H
+#define SB_APPLETS_STACK_COMPOSE_UP_COPY_NOTICE_H
 #include "applets/stack/compose/private.h"
 
 /* Prints on stderr. p->volumes must be from before the deploy. If something is newly copied, waits
  * a few seconds for its size and its peer. */
-void copy_news_tell(const struct project *p);
+void copy_notice_tell(const struct project *p);
 #endif

@@ -1,18 +1,18 @@
-/* Implements fetched.h. Compose makes a folder of a missing source. Here that would replace a
+/* Implements fetched_backup.h. Compose makes a folder of a missing source. Here that would replace a
  * configuration file which the backup has not brought. */
-#include "applets/stack/compose/steps/fetched.h"
-#include "applets/stack/compose/record/record.h"
+#include "applets/stack/compose/up/fetched_backup.h"
+#include "applets/stack/compose/data/release_plan.h"
 #include "base/path.h"
-#include "applets/lib/model/kept.h"
+#include "applets/lib/model/persistent.h"
 #include "applets/lib/model/offsite.h"
 
 static int is_written_by_any(const struct project *p, const char *source)
 {
-	for (const struct member *m = p->members; m < p->members + p->count; m++) {
+	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
 		for (uint32_t i = 0; i < m->details->binds.count; i++) {
-			const struct mount *bind = binds_mount(m, i);
+			const struct mount *bind = project_bind_at(m, i);
 
-			if (!bind->read_only && kept_is_within(source, bind->source))
+			if (!bind->read_only && host_path_is_within(source, bind->source))
 				return 1;
 		}
 	}
@@ -26,13 +26,13 @@ static int had_release_files(const struct project *p, struct slice files, const 
 		const struct slice line = slice_cut(&files, '\n');
 
 		if (slice_has_prefix(line, "./") &&
-		    kept_is_within(path_clean(p->cli->arena, p->folder, line), source))
+		    host_path_is_within(path_clean(p->cli->arena, p->folder, line), source))
 			return 1;
 	}
 	return !is_written_by_any(p, source);
 }
 
-int fetched_check(const struct project *p, struct errmsg *msg)
+int fetched_backup_check(const struct project *p, struct errmsg *msg)
 {
 	struct arena *a = p->cli->arena;
 	const char *path = path_clean(a, p->folder, SLICE(OFFSITE_FETCHED_FILE));
@@ -45,9 +45,10 @@ int fetched_check(const struct project *p, struct errmsg *msg)
 	buf_init(&files, CLI_FILE_MAX);
 	const int err = p->cli->read_file(p->cli, path, CLI_FILE_MAX, &files, msg);
 
-	for (const struct member *m = p->members; m < p->members + p->count && err == 0; m++) {
+	for (const struct declared_service *m = p->declared; m < p->declared + p->count && err == 0;
+	     m++) {
 		for (uint32_t i = 0; i < m->details->binds.count && m->is_chosen; i++) {
-			const char *source = binds_mount(m, i)->source;
+			const char *source = project_bind_at(m, i)->source;
 
 			if (!LIST_AT(&m->details->binds, struct stack_bind, i)->is_users ||
 			    !project_is_missing(p, source) ||

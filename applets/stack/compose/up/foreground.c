@@ -2,9 +2,9 @@
  * dependencies. The logs go on while it starts and stops them. */
 #include <string.h>
 
-#include "applets/stack/compose/record/homes.h"
-#include "applets/stack/compose/steps/one_host.h"
-#include "applets/stack/compose/up.h"
+#include "applets/stack/compose/data/home_choice.h"
+#include "applets/stack/compose/up/one_host.h"
+#include "applets/stack/compose/up/up.h"
 
 struct attachment {
 	struct up *up;
@@ -12,7 +12,7 @@ struct attachment {
 	const struct up_options *o;
 	struct map told; /* ends of tasks, and reasons for waiting */
 	struct strings lines; /* for the end, after the last logs */
-	struct wishes stop;
+	struct dependency_order stop;
 	int must_stop, is_stopping, is_interrupted, status;
 	int is_placed; /* all chosen members have begun */
 };
@@ -39,7 +39,7 @@ static void abort_project(struct attachment *x, int status)
 	x->must_stop = 1;
 }
 
-static int is_member_watched(const struct project *p, const struct member *m)
+static int is_member_watched(const struct project *p, const struct declared_service *m)
 {
 	int is_named = !p->cli->arg_count;
 
@@ -48,9 +48,9 @@ static int is_member_watched(const struct project *p, const struct member *m)
 	return m->is_chosen && is_named;
 }
 
-static int is_completion_awaited(const struct project *p, const struct member *m)
+static int is_completion_awaited(const struct project *p, const struct declared_service *m)
 {
-	for (const struct member *o = p->members; o < p->members + p->count; o++)
+	for (const struct declared_service *o = p->declared; o < p->declared + p->count; o++)
 		for (uint32_t k = 0; k < o->after->count && o->is_chosen; k++)
 			if (strchr(o->after->items[k], ':') &&
 			    project_find(p, o->after->items[k]) == m)
@@ -68,12 +68,12 @@ static const char *name_task_end(struct arena *a, const struct task *t)
 		       NULL;
 }
 
-static void note_task_end(struct attachment *x, struct arena *a, const struct member *m,
+static void note_task_end(struct attachment *x, struct arena *a, const struct declared_service *m,
 			  const struct task *t)
 {
 	const char *name = project_task_name(a, m->details->key, t), *end = name_task_end(a, t);
 	const char *from = x->o->exit_code_from;
-	int code = wishes_exit_code(t), is_decisive = slice_is(slice_of(from), m->details->key);
+	int code = project_exit_code(t), is_decisive = slice_is(slice_of(from), m->details->key);
 	int has_run = t->status.run ? t->status.run->started_at != 0 : task_has_begun(t);
 	int is_watched = is_member_watched(x->project, m);
 
@@ -102,15 +102,15 @@ struct fate {
 	int has_any, is_live, is_pending;
 };
 
-static struct fate look_at_member(struct attachment *x, struct arena *a, const struct member *m,
-				  const struct list *tasks)
+static struct fate look_at_member(struct attachment *x, struct arena *a,
+				  const struct declared_service *m, const struct list *tasks)
 {
 	const struct replicated_mode *mode = m->spec->mode.replicated;
 	struct fate f = { .has_any = mode && mode->replicas && !*mode->replicas };
 
 	for (const struct task *t = NULL; project_next_task(tasks, m->stored, &t);) {
 		f.has_any = 1;
-		f.is_live |= task_is_active(t) && (task_is_dead(t) || !wishes_is_resting(t));
+		f.is_live |= task_is_active(t) && (task_is_dead(t) || !project_is_resting(t));
 		f.is_pending |= task_is_active(t) && t->status.state <= TASK_PENDING;
 		note_task_end(x, a, m, t);
 		if (t->status.err && (t->status.state == TASK_PENDING ||
@@ -121,7 +121,7 @@ static struct fate look_at_member(struct attachment *x, struct arena *a, const s
 			tell_once(x, line, line, CLI_ERR);
 		}
 	}
-	f.is_live |= !f.has_any || wishes_are_open(&x->up->starts, m->stored);
+	f.is_live |= !f.has_any || dependency_order_is_open(&x->up->starts, m->stored);
 	return f;
 }
 
@@ -133,13 +133,14 @@ static void check_dependencies(struct attachment *x, const struct fate *fates,
 	struct errmsg why = { "" };
 
 	for (uint32_t i = 0; i < p->count; i++) {
-		const struct member *m = &p->members[i];
+		const struct declared_service *m = &p->declared[i];
 
 		for (uint32_t k = 0; k < m->after->count && fates[i].is_pending; k++) {
-			const struct member *d = project_find(p, m->after->items[k]);
+			const struct declared_service *d = project_find(p, m->after->items[k]);
 
-			if (d->is_chosen && !wishes_are_open(&x->up->starts, d->stored) &&
-			    wishes_is_hopeless(p, m->stored, m->after->items[k], tasks, &why))
+			if (d->is_chosen && !dependency_order_is_open(&x->up->starts, d->stored) &&
+			    dependency_order_is_hopeless(p, m->stored, m->after->items[k], tasks,
+							 &why))
 				abort_project(x, cli_fail(p->cli, "%s cannot start: %s has failed",
 							  m->details->key, d->details->key));
 		}
@@ -151,9 +152,9 @@ static void begin_project_stop(struct attachment *x, const struct fate *fates)
 	const struct project *p = x->project;
 
 	x->is_stopping = 1;
-	for (const struct member *m = p->members; m < p->members + p->count; m++) {
-		int is_kept = m->stored && wishes_apply_to(m->stored);
-		int is_live = fates[m - p->members].is_live;
+	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
+		int is_kept = m->stored && dependency_order_applies_to(m->stored);
+		int is_live = fates[m - p->declared].is_live;
 
 		if (!is_member_watched(p, m) || (!is_live && !is_kept))
 			continue;
@@ -164,7 +165,7 @@ static void begin_project_stop(struct attachment *x, const struct fate *fates)
 		}
 		if (is_live)
 			cli_printf(p->cli, CLI_ERR, "Stopping %s\n", m->details->key);
-		wishes_add(&x->stop, m->stored);
+		dependency_order_add(&x->stop, m->stored);
 	}
 }
 
@@ -180,17 +181,17 @@ static int look_at_members(struct attachment *x, struct arena *a)
 	if (project_tasks(p, a, TASKS_NEWEST, &tasks, &ignored) < 0)
 		return 1; /* the stream ends, too, if the manager is gone */
 	for (uint32_t i = 0; i < p->count; i++) {
-		if (!p->members[i].is_chosen)
+		if (!p->declared[i].is_chosen)
 			continue;
-		const struct task *last = project_last_task(&tasks, p->members[i].stored);
+		const struct task *last = project_last_task(&tasks, p->declared[i].stored);
 
-		fates[i] = look_at_member(x, a, &p->members[i], &tasks);
+		fates[i] = look_at_member(x, a, &p->declared[i], &tasks);
 		is_placed &= last ? task_has_begun(last) : !fates[i].is_live;
-		has_live |= fates[i].is_live && is_member_watched(p, &p->members[i]);
+		has_live |= fates[i].is_live && is_member_watched(p, &p->declared[i]);
 	}
 	if (is_placed && !x->is_placed) {
 		one_host_warn_of_traefik(p, &x->up->host);
-		homes_tell(&x->up->record, x->up->is_first);
+		home_choice_tell(&x->up->record, x->up->is_first);
 	}
 	x->is_placed |= is_placed;
 	if (!x->must_stop)
@@ -215,7 +216,7 @@ static int is_attachment_over(void *context)
 		(void)x->project->edge->pause(cli, 0); /* the next Ctrl-C ends the process */
 	}
 	if (was_stopping || !x->must_stop)
-		result = wishes_step(was_stopping ? &x->stop : &x->up->starts, &msg);
+		result = dependency_order_step(was_stopping ? &x->stop : &x->up->starts, &msg);
 	if (result < 0) {
 		x->status = cli_failed(cli, &msg);
 		x->must_stop = 1;
@@ -227,7 +228,7 @@ static int is_attachment_over(void *context)
 }
 
 static int is_member_shown(const struct project *p, const struct up_options *o,
-			   const struct member *m)
+			   const struct declared_service *m)
 {
 	if (!m->is_chosen || strings_have(&o->no_attach, m->details->key))
 		return 0;
@@ -237,7 +238,7 @@ static int is_member_shown(const struct project *p, const struct up_options *o,
 	       (!m->details->is_attached || *m->details->is_attached);
 }
 
-int attach_project(struct up *u)
+int foreground_run(struct up *u)
 {
 	struct project *p = &u->project;
 	struct arena *a = p->cli->arena;
@@ -253,15 +254,15 @@ int attach_project(struct up *u)
 	int err;
 
 	(void)p->cli->wait(p->cli, 0); /* from now on, Ctrl-C does not end the process */
-	x.stop = (struct wishes){
-		.project = p, .kind = WISH_STOP, .timeout = u->o.timeout, .is_final = 1
+	x.stop = (struct dependency_order){
+		.project = p, .kind = DESIRED_STOP, .timeout = u->o.timeout, .is_final = 1
 	};
 	map_init(&x.told);
 	/* Ends before this command do not count. */
 	for (uint32_t i = 0; i < u->before.count; i++)
 		map_set(&x.told, slice_of(name_task_end(a, LIST_AT(&u->before, struct task, i))),
 			&x);
-	for (const struct member *m = p->members; m < p->members + p->count; m++) {
+	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
 		if (!is_member_shown(p, x.o, m))
 			continue;
 		project_add_service(p, &shown, m->stored);
@@ -269,7 +270,8 @@ int attach_project(struct up *u)
 	}
 	if (!p->is_quiet)
 		cli_printf(p->cli, CLI_OUT, "Attaching to %s\n", names);
-	err = logs_print(p, &shown, &logs, &(struct logs_watch){ is_attachment_over, &x }, &u->msg);
+	err = compose_logs_print(p, &shown, &logs, &(struct logs_watch){ is_attachment_over, &x },
+				 &u->msg);
 	map_done(&x.told);
 	for (uint32_t i = 0; i < x.lines.count; i++)
 		cli_printf(p->cli, CLI_OUT, "%s\n", x.lines.items[i]);

@@ -1,9 +1,10 @@
-/* Implements checkups.h. */
-#include "applets/stack/compose/steps/checkups.h"
+/* Implements healthchecks.h. */
+#include "applets/stack/compose/up/healthchecks.h"
 #include "codec/yaml.h"
 
 /* The spec cannot tell a missing key from 0s, so the file's tree does. */
-int checkups_check_periods(const struct project *p, const struct member *m, struct errmsg *msg)
+int healthchecks_check_periods(const struct project *p, const struct declared_service *m,
+			       struct errmsg *msg)
 {
 	const struct yaml *service = yaml_get(yaml_get(p->stack.tree, "services"), m->details->key);
 	const struct yaml *check = yaml_get(service, "healthcheck");
@@ -18,7 +19,7 @@ int checkups_check_periods(const struct project *p, const struct member *m, stru
 }
 
 /* An image that only other nodes have may bring a check. Podman has its own place for one. */
-static int is_check_missing(const struct member *m)
+static int is_check_missing(const struct declared_service *m)
 {
 	const struct health_config *own = m->container->healthcheck;
 	const struct json *config = json_get(m->image, "Config");
@@ -31,8 +32,8 @@ static int is_check_missing(const struct member *m)
 	return test.len ? slice_is(test, "NONE") : config != NULL;
 }
 
-int checkups_require(const struct project *p, const struct member *m, int is_optional,
-		     struct errmsg *msg)
+int healthchecks_require(const struct project *p, const struct declared_service *m, int is_optional,
+			 struct errmsg *msg)
 {
 	const struct replicated_mode *mode = m->spec->mode.replicated;
 

@@ -4,9 +4,9 @@
 
 #include "applets/stack/compose/private.h"
 #include "applets/lib/flags/driver_opts.h"
-#include "applets/stack/compose/steps/openings.h"
+#include "applets/stack/compose/up/port_limits.h"
 #include "applets/lib/flags/needs.h"
-#include "applets/stack/deploy/reading.h"
+#include "applets/stack/deploy/stack_reading.h"
 #include "applets/stack/deploy/send.h"
 #include "applets/lib/model/interface.h"
 #include "applets/lib/model/settings.h"
@@ -48,7 +48,7 @@ static void mark_local_network(struct lans *l, const char *name)
 {
 	const struct project *p = l->project;
 
-	for (struct member *m = p->members; m < p->members + p->count; m++) {
+	for (struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
 		const struct list *targets = &m->spec->task_template.networks;
 
 		for (uint32_t i = 0; i < targets->count; i++) {
@@ -89,7 +89,8 @@ static void find_network_drivers(struct lans *l)
 }
 
 /* Returns 1 if both are in a direct network, and in no other network together. */
-static int share_only_a_lan(const struct lans *l, const struct member *a, const struct member *b)
+static int share_only_a_lan(const struct lans *l, const struct declared_service *a,
+			    const struct declared_service *b)
 {
 	const struct list *own = &a->spec->task_template.networks;
 	const struct list *theirs = &b->spec->task_template.networks;
@@ -109,9 +110,10 @@ static int share_only_a_lan(const struct lans *l, const struct member *a, const 
 	return has_lan;
 }
 
-static void warn_of_lan_names(const struct lans *l, const struct member *m)
+static void warn_of_lan_names(const struct lans *l, const struct declared_service *m)
 {
-	for (const struct member *o = l->project->members; o < m && l->nodes.count > 1; o++) {
+	for (const struct declared_service *o = l->project->declared; o < m && l->nodes.count > 1;
+	     o++) {
 		if (!share_only_a_lan(l, m, o))
 			continue;
 		cli_printf(l->project->cli, CLI_ERR,
@@ -128,7 +130,7 @@ static int is_direct_network(const struct lans *l, const char *name)
 }
 
 /* Another manager's engine may have other networks, so the stored service keeps its answer. */
-static void note_local_bridges(const struct lans *l, struct member *m)
+static void note_local_bridges(const struct lans *l, struct declared_service *m)
 {
 	const struct list *targets = &m->spec->task_template.networks;
 	const struct service_spec *had = m->stored ? &m->stored->spec : NULL;
@@ -141,10 +143,10 @@ static void note_local_bridges(const struct lans *l, struct member *m)
 			continue;
 		int is_needed = driver_in_list(a, l->engines, t->target) != NULL;
 
-		if (had && affinity_is_set(had) && project_has_network(had, t->target)) {
-			const struct list stored = affinity_read(a, had);
+		if (had && affinity_label_is_set(had) && project_has_network(had, t->target)) {
+			const struct list stored = affinity_label_read(a, had);
 
-			is_needed = affinity_find(&stored, AFFINITY_NETWORK) != NULL;
+			is_needed = affinity_label_find(&stored, AFFINITY_NETWORK) != NULL;
 		}
 		if (is_needed)
 			needs_add_bridge(a, &m->lan_needs, t->target);
@@ -166,11 +168,11 @@ static struct needs_project describe_networks(const struct lans *l)
 				     .externals = p->stack.externals, .drivers = l->drivers };
 
 	for (uint32_t i = 0; i < p->count; i++)
-		specs[i] = *p->members[i].spec;
+		specs[i] = *p->declared[i].spec;
 	return all;
 }
 
-static void fit_member_to_lans(const struct lans *l, struct member *m)
+static void fit_member_to_lans(const struct lans *l, struct declared_service *m)
 {
 	const struct list *targets = &m->spec->task_template.networks;
 	struct list *ports = &m->spec->endpoint_spec->ports;
@@ -242,7 +244,8 @@ static int needs_nodes_networks(const struct project *p)
 }
 
 /* The loader has checked the options for the declared networks. A local one gets them all. */
-static int check_external_options(const struct lans *l, const struct member *m, struct errmsg *msg)
+static int check_external_options(const struct lans *l, const struct declared_service *m,
+				  struct errmsg *msg)
 {
 	OBJECTS_EACH(network_target, n, &m->spec->task_template.networks) {
 		if (!strings_have(&l->project->stack.externals, n->target))
@@ -254,11 +257,12 @@ static int check_external_options(const struct lans *l, const struct member *m, 
 	return 0;
 }
 
-int lans_prepare(struct project *p, const struct host *host, struct errmsg *msg)
+int host_networks_prepare(struct project *p, const struct host *host, struct errmsg *msg)
 {
 	const struct stack_reading reading = { p->name, .wanted = &p->stack };
 	struct arena *a = p->cli->arena;
-	const char *networks = arena_printf(a, "/networks?%s", reading_of_networks(a, &reading));
+	const char *networks =
+		arena_printf(a, "/networks?%s", stack_reading_of_networks(a, &reading));
 	struct lans l = { .project = p };
 
 	if (needs_nodes_networks(p) &&
@@ -270,7 +274,7 @@ int lans_prepare(struct project *p, const struct host *host, struct errmsg *msg)
 	find_network_drivers(&l);
 	const struct needs_project project = describe_networks(&l);
 
-	for (struct member *m = p->members; m < p->members + p->count; m++) {
+	for (struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
 		if (m->is_chosen && check_external_options(&l, m, msg) < 0)
 			return ERR_UNSUPPORTED;
 		note_local_bridges(&l, m);
@@ -278,5 +282,5 @@ int lans_prepare(struct project *p, const struct host *host, struct errmsg *msg)
 		if (m->is_chosen)
 			fit_member_to_lans(&l, m);
 	}
-	return openings_limit(p, host, l.engines, msg);
+	return port_limits_apply(p, host, l.engines, msg);
 }

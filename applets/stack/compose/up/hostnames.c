@@ -2,7 +2,7 @@
  *
  * The user has changed nothing, so Compose would have kept that container. With another name,
  * a program such as RabbitMQ would not find its data in the volume. */
-#include "applets/stack/compose/steps/steps.h"
+#include "applets/stack/compose/up/steps.h"
 #include "applets/lib/engine/hostname.h"
 
 static int has_writable_mount(const struct container_spec *c)
@@ -17,7 +17,7 @@ static int has_writable_mount(const struct container_spec *c)
 }
 
 /* The first name that a replica is offered counts. */
-static void offer_container_id(struct cli *cli, const struct member *m, struct task heir,
+static void offer_container_id(struct cli *cli, const struct declared_service *m, struct task heir,
 			       const char *id)
 {
 	struct arena *a = cli->arena;
@@ -41,7 +41,8 @@ static int has_started_container(const struct task *t)
 	       slice_of(t->status.container_status->container_id).len;
 }
 
-static int inherit_from_tasks(struct project *p, const struct member *m, struct errmsg *msg)
+static int inherit_from_tasks(struct project *p, const struct declared_service *m,
+			      struct errmsg *msg)
 {
 	struct list tasks;
 
@@ -54,7 +55,7 @@ static int inherit_from_tasks(struct project *p, const struct member *m, struct 
 	return 0;
 }
 
-static void inherit_from_compose(struct project *p, const struct member *m,
+static void inherit_from_compose(struct project *p, const struct declared_service *m,
 				 const struct json *containers)
 {
 	for (const struct json *c = json_first(containers); c; c = json_next(c)) {
@@ -62,13 +63,13 @@ static void inherit_from_compose(struct project *p, const struct member *m,
 			json_get(json_get(c, "Labels"), PROJECT_LABELS "container-number");
 		struct task heir = { 0 };
 
-		if (adopt_member_of(p, c) == m &&
+		if (takeover_find_service(p, c) == m &&
 		    slice_to_u64(json_string(number), REPLICAS_MAX, &heir.slot) == 0 && heir.slot)
 			offer_container_id(p->cli, m, heir, json_text(p->cli->arena, c, "Id"));
 	}
 }
 
-static void keep_inherited_names(struct arena *a, const struct member *m)
+static void keep_inherited_names(struct arena *a, const struct declared_service *m)
 {
 	const struct labels *had = &m->stored->spec.task_template.container_spec->labels;
 
@@ -80,7 +81,7 @@ static void keep_inherited_names(struct arena *a, const struct member *m)
 
 int hostnames_inherit(struct project *p, const struct json *containers, struct errmsg *msg)
 {
-	for (const struct member *m = p->members; m < p->members + p->count; m++) {
+	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
 		if (!m->is_chosen || slice_of(m->container->hostname).len ||
 		    !in_place_is_set(&m->spec->task_template) || !has_writable_mount(m->container))
 			continue;

@@ -2,10 +2,10 @@
  * ports. */
 #include <string.h>
 
-#include "applets/lib/cli/ahead.h"
-#include "applets/stack/compose/steps/steps.h"
+#include "applets/lib/cli/prefetch.h"
+#include "applets/stack/compose/up/steps.h"
 #include "applets/stack/deploy/network_diff.h"
-#include "applets/stack/compose/wishes.h"
+#include "applets/stack/compose/project/dependency_order.h"
 #include "applets/lib/flags/ports.h"
 #include "base/ip.h"
 #include "applets/lib/model/interface.h"
@@ -21,7 +21,7 @@ static const struct service *find_ended_one_off(const struct project *p, const s
 	for (uint32_t i = 0; i < p->one_offs.count; i++) {
 		const struct service *s = LIST_AT(&p->one_offs, struct service, i);
 
-		if (strcmp(s->spec.name, name) == 0 && wishes_all_rest(s, tasks))
+		if (strcmp(s->spec.name, name) == 0 && project_all_rest(s, tasks))
 			return s;
 	}
 	return NULL;
@@ -33,7 +33,7 @@ static const char *add_network_users(const struct project *p, const struct list 
 {
 	OBJECTS_EACH(service, s, &p->state.services) {
 		const char *name = s->spec.name;
-		const struct member *m = project_find(p, name);
+		const struct declared_service *m = project_find(p, name);
 		const struct service *ended = find_ended_one_off(p, tasks, name);
 		int is_user = 0;
 
@@ -131,7 +131,8 @@ static int check_replaceable(struct project *p, const char *id, struct errmsg *m
 			  other);
 }
 
-int rewire_check(struct project *p, const struct strings *changed, int replaces, struct errmsg *msg)
+int network_changes_check(struct project *p, const struct strings *changed, int replaces,
+			  struct errmsg *msg)
 {
 	OBJECTS_EACH(network_spec, want, &p->stack.networks) {
 		const struct json *have = find_outdated_network(p, changed, want);
@@ -158,7 +159,7 @@ static uint64_t count_needed_addresses(const struct project *p, const struct net
 	const bool has_virtual_ips = !interface_is_direct_driver(network->driver);
 	uint64_t count = 0;
 
-	for (const struct member *m = p->members; m < p->members + p->count; m++) {
+	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
 		if (!m->is_chosen && !m->stored)
 			continue;
 		const struct service_spec *spec = m->is_chosen ? m->spec : &m->stored->spec;
@@ -207,8 +208,8 @@ static uint64_t find_network_room(const struct project *p, const struct host *ho
 	return wanted && stored > wanted ? stored : wanted;
 }
 
-int rewire_check_room(const struct project *p, const struct host *host,
-		      const struct strings *changed, struct errmsg *msg)
+int network_changes_check_room(const struct project *p, const struct host *host,
+			       const struct strings *changed, struct errmsg *msg)
 {
 	OBJECTS_EACH(network_spec, want, &p->stack.networks) {
 		const uint64_t room = find_network_room(p, host, changed, want);
@@ -228,7 +229,7 @@ int rewire_check_room(const struct project *p, const struct host *host,
 	return 0;
 }
 
-int rewire_prepare(struct project *p, const struct strings *changed, struct errmsg *msg)
+int network_changes_prepare(struct project *p, const struct strings *changed, struct errmsg *msg)
 {
 	struct arena *a = p->cli->arena;
 
@@ -282,7 +283,7 @@ static int remove_changed_network(struct project *p, const struct network_spec *
 	cli_printf(p->cli, CLI_ERR,
 		   "Network %s has new settings: replacing it and its containers\n", want->name);
 	p->new_network = want->name;
-	if (down_services(p, &users, &(struct down_options){ .is_interim = 1 }) != 0)
+	if (compose_down_services(p, &users, &(struct down_options){ .is_interim = 1 }) != 0)
 		return CLI_FAILED;
 	if (cli_send(p->cli, "DELETE", cli_path(p->cli->arena, "/networks/%s", id), SLICE(""),
 		     &msg) < 0)
@@ -290,7 +291,7 @@ static int remove_changed_network(struct project *p, const struct network_spec *
 	return project_read_swarm(p, &msg) < 0 ? cli_failed(p->cli, &msg) : 0;
 }
 
-int rewire_networks(struct project *p, const struct strings *changed)
+int network_changes_apply(struct project *p, const struct strings *changed)
 {
 	int status = 0;
 
@@ -312,7 +313,7 @@ static const char *find_network_id(const struct project *p, const struct network
 }
 
 /* Returns 1 if the member's new containers would be in a network of the stored service. */
-static int meets_stored_service(const struct project *p, const struct member *m,
+static int meets_stored_service(const struct project *p, const struct declared_service *m,
 				const struct service *s)
 {
 	OBJECTS_EACH(network_target, t, &m->spec->task_template.networks)
@@ -332,12 +333,12 @@ static const char *find_common_network(const struct service_spec *one,
 }
 
 /* Returns the keys of the members whose present containers would lose m, with commas; or "". */
-static const char *list_parted_members(const struct project *p, const struct member *m)
+static const char *list_parted_members(const struct project *p, const struct declared_service *m)
 {
 	const char *keys = "";
 
-	for (const struct member *o = p->members; o < p->members + p->count; o++) {
-		if (o == m || !o->stored || wishes_is_stopped(o->stored))
+	for (const struct declared_service *o = p->declared; o < p->declared + p->count; o++) {
+		if (o == m || !o->stored || project_is_stopped(o->stored))
 			continue;
 		if (!find_common_network(&m->stored->spec, &o->stored->spec))
 			continue;
@@ -348,10 +349,10 @@ static const char *list_parted_members(const struct project *p, const struct mem
 	return keys;
 }
 
-void rewire_warn_of_partings(const struct project *p)
+void network_changes_warn_of_partings(const struct project *p)
 {
-	for (const struct member *m = p->members; m < p->members + p->count; m++) {
-		if (!m->is_chosen || !m->stored || wishes_is_stopped(m->stored))
+	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
+		if (!m->is_chosen || !m->stored || project_is_stopped(m->stored))
 			continue;
 		const char *keys = list_parted_members(p, m);
 
@@ -378,9 +379,10 @@ static int is_port_published(const struct project *p, const struct port_config *
 	return 0;
 }
 
-int rewire_has_busy_port(const struct project *p, const struct host *host)
+int host_ports_has_busy(const struct project *p, const struct host *host)
 {
-	for (const struct member *m = p->members; m < p->members + p->count && host->is_here; m++) {
+	for (const struct declared_service *m = p->declared;
+	     m < p->declared + p->count && host->is_here; m++) {
 		const struct port_config *all = m->spec->endpoint_spec->ports.items;
 
 		for (uint32_t i = 0; i < m->spec->endpoint_spec->ports.count && m->is_chosen; i++)
@@ -394,7 +396,7 @@ int rewire_has_busy_port(const struct project *p, const struct host *host)
 /* name: "80/tcp", or NULL for any. */
 static int has_chosen_port(const struct project *p, const char *name)
 {
-	for (const struct member *m = p->members; m < p->members + p->count; m++) {
+	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
 		const struct port_config *all = m->spec->endpoint_spec->ports.items;
 
 		for (uint32_t i = 0; i < m->spec->endpoint_spec->ports.count && m->is_chosen; i++)
@@ -407,10 +409,10 @@ static int has_chosen_port(const struct project *p, const char *name)
 	return 0;
 }
 
-void rewire_announce_ports(const struct project *p)
+void host_ports_announce(const struct project *p)
 {
 	if (has_chosen_port(p, NULL))
-		ahead_announce(p->cli, "/swarm/health");
+		prefetch_announce(p->cli, "/swarm/health");
 }
 
 struct port_report {
@@ -441,11 +443,11 @@ static int look_at_ports(void *context, struct arena *a, struct errmsg *msg)
 	return (x->problem != NULL) == x->was_busy;
 }
 
-int rewire_check_ports(const struct project *p, const struct host *host, int was_busy)
+int host_ports_check(const struct project *p, const struct host *host, int was_busy)
 {
 	struct port_report x = { p, host, .was_busy = was_busy };
-	const struct waiting loop = { p->cli, look_at_ports, &x, .limit_ms = PORT_REPORT_MS,
-				      .pause_ms = PORT_POLL_MS };
+	const struct waiting_loop loop = { p->cli, look_at_ports, &x, .limit_ms = PORT_REPORT_MS,
+					   .pause_ms = PORT_POLL_MS };
 
 	(void)waiting_run(&loop, &(struct errmsg){ "" }); /* the last report counts */
 	return x.problem ? cli_fail(p->cli, "%s", x.problem) : 0;

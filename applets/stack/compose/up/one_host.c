@@ -1,12 +1,12 @@
 /* Implements one_host.h. */
-#include "applets/stack/compose/steps/one_host.h"
+#include "applets/stack/compose/up/one_host.h"
 #include <string.h>
-#include "applets/stack/compose/record/homes.h"
+#include "applets/stack/compose/data/home_choice.h"
 #include "applets/lib/routes/labelled.h"
 #include "applets/lib/routes/traefik/labels.h"
 #include "applets/lib/flags/taken_ports.h"
-#include "applets/lib/model/affinity.h"
-#include "applets/lib/model/kept.h"
+#include "applets/lib/model/affinity_label.h"
+#include "applets/lib/model/persistent.h"
 #include "applets/lib/model/run.h"
 
 /* ---- eth0 ---- */
@@ -28,7 +28,7 @@ static int was_told_of_eth0(struct arena *a, const struct service *s)
 	       may_configure_network(a, s->spec.task_template.container_spec);
 }
 
-static int asks_for_bridge(const struct member *m)
+static int asks_for_bridge(const struct declared_service *m)
 {
 	const struct list *networks = &m->spec->task_template.networks;
 
@@ -38,7 +38,7 @@ static int asks_for_bridge(const struct member *m)
 
 void one_host_warn_of_eth0(const struct project *p)
 {
-	for (const struct member *m = p->members; m < p->members + p->count; m++) {
+	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
 		const int has_routes = labelled_has_routes(m->spec);
 
 		if (!m->is_chosen || !labelled_joins_ingress(m->spec))
@@ -67,13 +67,14 @@ void one_host_warn_of_eth0(const struct project *p)
 /* A release that the managers judge would fail for ending a route of the project itself. */
 static void guard_own_routes(const struct project *p, struct taken_ports *ports)
 {
-	for (const struct member *m = p->members; m < p->members + p->count; m++)
+	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++)
 		if (m->stored && labelled_has_routes(&m->stored->spec))
 			taken_ports_guard(ports, m->is_chosen ? m->spec : &m->stored->spec);
 }
 
 int one_host_confirm_routes(const struct project *p, const struct up_options *o,
-			    const struct member *one_off, const char **routes, struct errmsg *msg)
+			    const struct declared_service *one_off, const char **routes,
+			    struct errmsg *msg)
 {
 	const bool is_judged = o->wait > 0 || o->rolls_back > 0;
 	struct taken_ports ports = { .cli = p->cli, .stack = p->name };
@@ -81,7 +82,7 @@ int one_host_confirm_routes(const struct project *p, const struct up_options *o,
 
 	for (uint32_t i = 0; i < p->service_count; i++)
 		taken_ports_hold(&ports, &p->services[i].spec);
-	for (const struct member *m = p->members; m < p->members + p->count; m++)
+	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++)
 		if (m->is_chosen)
 			taken_ports_want(&ports, m->details->key, m->spec, m == one_off);
 	if (is_judged)
@@ -100,7 +101,7 @@ int one_host_confirm_routes(const struct project *p, const struct up_options *o,
 /* ---- Traefik ---- */
 
 /* Returns 1 if a Traefik's options give a router to each container without labels. */
-static int has_default_routers(const struct member *m)
+static int has_default_routers(const struct declared_service *m)
 {
 	const struct strings *args = &m->container->args;
 	int reads_containers = 0;
@@ -118,12 +119,13 @@ static int has_default_routers(const struct member *m)
 /* Without any labels, `health` cannot tell which services are meant for visitors. */
 static void warn_of_default_routers(const struct project *p, const struct host *host)
 {
-	const struct member *traefik = NULL;
+	const struct declared_service *traefik = NULL;
 	int may_spread = 0;
 
-	for (const struct member *m = p->members; m < p->members + p->count; m++)
+	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++)
 		traefik = has_default_routers(m) ? m : traefik;
-	for (const struct member *m = p->members; traefik && m < p->members + p->count; m++)
+	for (const struct declared_service *m = p->declared; traefik && m < p->declared + p->count;
+	     m++)
 		may_spread |= m != traefik && m->is_chosen && !m->details->is_placed &&
 			      !m->is_tied &&
 			      (project_replicas(m->spec) > 1 || traefik->details->is_placed);
@@ -214,7 +216,7 @@ static int take_node_room(const struct list *rooms, const struct resource_limits
 }
 
 /* Returns 1 if the member's data is in a volume of Compose's, or in a folder of that host. */
-static int has_data_on_host(const struct member *m)
+static int has_data_on_host(const struct declared_service *m)
 {
 	for (uint32_t i = 0; i < m->container->mounts.count; i++) {
 		const struct mount *one = LIST_AT(&m->container->mounts, struct mount, i);
@@ -226,22 +228,24 @@ static int has_data_on_host(const struct member *m)
 					   slice_of(labels_get(&d->options, "device")))))
 			return 1;
 	}
-	return kept_has_folders(m->container);
+	return persistent_has_folders(m->container);
 }
 
-static int needs_composes_host(struct arena *a, const struct member *m, const struct host *host)
+static int needs_composes_host(struct arena *a, const struct declared_service *m,
+			       const struct host *host)
 {
 	if (host->is_alone || m->is_tied)
 		return 1;
-	if (m->details->is_placed || (project_replicas(m->spec) > 1 && kept_needs_spread(m->spec)))
+	if (m->details->is_placed ||
+	    (project_replicas(m->spec) > 1 && persistent_needs_spread(m->spec)))
 		return 0;
 	return m->spec->mode.global || has_data_on_host(m) ||
-	       (project_replicas(m->spec) <= 1 && homes_needs_host(a, m->spec));
+	       (project_replicas(m->spec) <= 1 && home_choice_needs_host(a, m->spec));
 }
 
 /* Returns 1 if all replicas have got room. keeps: they take it from `rooms`. */
-static int place_member_replicas(struct arena *a, const struct list *rooms, const struct member *m,
-				 const char *only, int keeps)
+static int place_member_replicas(struct arena *a, const struct list *rooms,
+				 const struct declared_service *m, const char *only, int keeps)
 {
 	const struct task task = { .spec = m->spec->task_template };
 	struct list own = { arena_array(a, rooms->count + 1, sizeof(struct node_room)),
@@ -264,7 +268,7 @@ int one_host_check_reservations(const struct project *p, const struct host *host
 	struct list rooms = { NULL, 0 };
 
 	for (uint32_t i = 0; i < ROUNDS * p->count; i++) {
-		const struct member *m = &p->members[i % p->count];
+		const struct declared_service *m = &p->declared[i % p->count];
 		const struct task task = { .spec = m->spec->task_template };
 		const struct resource_limits *wanted = task_reservations(&task);
 		const int round = (int)(i / p->count);

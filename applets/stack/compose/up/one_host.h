@@ -1,7 +1,7 @@
 /* one_host.h - what a compose file expects of its only host, and a swarm does not give by itself.
  * Pure. Results and errors are as in private.h. */
-#ifndef SB_COMPOSE_STEPS_ONE_HOST_H
-#define SB_COMPOSE_STEPS_ONE_HOST_H
+#ifndef SB_APPLETS_STACK_COMPOSE_UP_ONE_HOST_H
+#define SB_APPLETS_STACK_COMPOSE_UP_ONE_HOST_H
 #include "applets/stack/compose/private.h"
 
 /* Warns of chosen members that may configure eth0, or expect the engine's bridge there, although
@@ -11,7 +11,8 @@ void one_host_warn_of_eth0(const struct project *p);
  * run. Returns 0, or an error with msg, also without a yes. one_off: the member of `run`, or NULL.
  * routes: for struct stack_deploy. */
 int one_host_confirm_routes(const struct project *p, const struct up_options *o,
-			    const struct member *one_off, const char **routes, struct errmsg *msg);
+			    const struct declared_service *one_off, const char **routes,
+			    struct errmsg *msg);
 /* Once the tasks have their nodes: warns of services that a Traefik does not see. */
 void one_host_warn_of_traefik(const struct project *p, const struct host *host);
 /* ERR_LIMIT: the nodes lack room for the new members' reservations, which Compose does not sum.

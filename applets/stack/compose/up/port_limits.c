@@ -1,6 +1,6 @@
-/* Implements openings.h. The file describes a network only if it is the project's own. Another
+/* Implements port_limits.h. The file describes a network only if it is the project's own. Another
  * owner's network keeps its settings, and the plan refuses a file that wants other limits. */
-#include "applets/stack/compose/steps/openings.h"
+#include "applets/stack/compose/up/port_limits.h"
 #include <string.h>
 
 #include "applets/lib/cli/swarm_level.h"
@@ -95,7 +95,8 @@ static bool is_preferred_gateway(const struct port_network *a, const struct port
 
 /* Returns the network in which the engine would publish the ports. It is internal only if all are.
  * For a member without networks, it has no name. */
-static struct port_network choose_port_network(const struct openings *o, const struct member *m)
+static struct port_network choose_port_network(const struct openings *o,
+					       const struct declared_service *m)
 {
 	struct port_network best = { .name = NULL };
 
@@ -108,7 +109,7 @@ static struct port_network choose_port_network(const struct openings *o, const s
 	return best;
 }
 
-static bool has_local_network(const struct member *m)
+static bool has_local_network(const struct declared_service *m)
 {
 	OBJECTS_EACH(network_target, target, &m->spec->task_template.networks)
 		if (interface_is_local(target))
@@ -127,7 +128,7 @@ static const char *find_default_binding(const struct openings *o, const struct p
 }
 
 /* To the engine, "0.0.0.0" is the default binding, with both families. */
-static int bind_member_ports(const struct openings *o, const struct member *m,
+static int bind_member_ports(const struct openings *o, const struct declared_service *m,
 			     const struct port_network *network)
 {
 	struct list *ports = &m->spec->endpoint_spec->ports;
@@ -206,7 +207,7 @@ static const char *find_narrowed_reach(struct arena *a, const struct port_config
 }
 
 /* Prints one line for each run of stored ports that close in the same way. */
-static void tell_closed_ports(struct cli *cli, const struct member *m)
+static void tell_closed_ports(struct cli *cli, const struct declared_service *m)
 {
 	struct arena *a = cli->arena;
 	const struct endpoint_spec *stored = m->stored ? m->stored->spec.endpoint_spec : NULL;
@@ -240,7 +241,8 @@ static void tell_closed_ports(struct cli *cli, const struct member *m)
 /* ---- the swarm's level ---- */
 
 /* Refuses a setting of the member that a manager or node of the release before would drop. */
-static int require_limits_level(const struct openings *o, const struct member *m, const char *what)
+static int require_limits_level(const struct openings *o, const struct declared_service *m,
+				const char *what)
 {
 	struct cli *cli = o->project->cli;
 	const struct json *answer;
@@ -268,7 +270,7 @@ static int require_limits_level(const struct openings *o, const struct member *m
 
 /* ---- a member ---- */
 
-static int close_internal_member(const struct openings *o, struct member *m)
+static int close_internal_member(const struct openings *o, struct declared_service *m)
 {
 	struct list *ports = &m->spec->endpoint_spec->ports;
 
@@ -292,7 +294,7 @@ static bool has_port_of_one_family(const struct list *ports)
 	return false;
 }
 
-static int limit_member(const struct openings *o, struct member *m)
+static int limit_member(const struct openings *o, struct declared_service *m)
 {
 	const struct port_network network = choose_port_network(o, m);
 	struct list *ports = &m->spec->endpoint_spec->ports;
@@ -307,20 +309,20 @@ static int limit_member(const struct openings *o, struct member *m)
 	return require_limits_level(o, m, "a port at 0.0.0.0 or [::]");
 }
 
-int openings_limit(const struct project *p, const struct host *host, const struct json *engines,
-		   struct errmsg *msg)
+int port_limits_apply(const struct project *p, const struct host *host, const struct json *engines,
+		      struct errmsg *msg)
 {
 	const struct openings o = { p, host, engines, p->cli->arena, msg };
 	int err = 0;
 
-	for (struct member *m = p->members; m < p->members + p->count && err == 0; m++)
+	for (struct declared_service *m = p->declared; m < p->declared + p->count && err == 0; m++)
 		err = limit_member(&o, m);
 	return err;
 }
 
-void openings_tell(const struct project *p)
+void port_limits_tell(const struct project *p)
 {
-	for (const struct member *m = p->members; m < p->members + p->count; m++) {
+	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
 		if (!m->is_chosen)
 			continue;
 		if (m->has_void_ports)

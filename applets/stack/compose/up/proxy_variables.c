@@ -31,12 +31,12 @@ static void add_proxy(struct project *p, const char *upper, struct slice value)
 	for (char *c = lower; *c; c++)
 		*c = ascii_lower(*c);
 	for (uint32_t i = 0; i < p->count; i++) {
-		add_unless_set(a, &p->members[i].container->env, upper, value);
-		add_unless_set(a, &p->members[i].container->env, lower, value);
+		add_unless_set(a, &p->declared[i].container->env, upper, value);
+		add_unless_set(a, &p->declared[i].container->env, lower, value);
 	}
 }
 
-void proxies_apply(struct project *p)
+void proxy_variables_apply(struct project *p)
 {
 	const char *host = p->cli->env(p->cli, "DOCKER_HOST"), *path;
 	const struct json *root = NULL, *all, *chosen;

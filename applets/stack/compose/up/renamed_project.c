@@ -6,19 +6,19 @@
  * names the project, and the managers only warn. */
 #include <string.h>
 
-#include "applets/stack/compose/record/record.h"
-#include "applets/stack/compose/steps/steps.h"
+#include "applets/stack/compose/data/release_plan.h"
+#include "applets/stack/compose/up/steps.h"
 #include "applets/stack/deploy/renames.h"
 #include "applets/lib/engine/project_labels.h"
 #include "applets/lib/engine/writable.h"
 
 /* A stored service of another project, and the member that has its key. */
 struct namesake {
-	const struct record *record;
+	const struct release_plan *record;
 	struct project *project;
 	const struct host *host;
 	const struct strings *created; /* the folders that this `up` makes */
-	const struct member *member;
+	const struct declared_service *member;
 	struct service_spec spec;
 	const char *stack, *folder; /* of its project */
 };
@@ -86,7 +86,7 @@ static int refuse_new_name(const struct namesake *n, const char *place, int may_
 /* Returns 1 if this project's own checkout has gone, too: then that is the moved one. */
 static int has_moved_itself(const struct namesake *n)
 {
-	const struct member *m = n->member;
+	const struct declared_service *m = n->member;
 	const char *own =
 		m->stored ? labels_get(&m->stored->spec.labels, PROJECT_FOLDER_LABEL) : NULL;
 
@@ -106,25 +106,26 @@ static int check_namesake(const struct namesake *n, struct errmsg *msg)
 		const struct renames_pair pair = {
 			.former = &n->spec,
 			.next = n->member->spec,
-			.former_place = held.items[i],
-			.next_place = find_wanted_place(n, moved ? moved : held.items[i]),
+			.former_data = held.items[i],
+			.next_data = find_wanted_place(n, moved ? moved : held.items[i]),
 			.node_id = moved ? n->host->node_id : NULL,
 		};
 		int collides = 0;
 
-		if (!(moved || is_renamed) || !pair.next_place ||
+		if (!(moved || is_renamed) || !pair.next_data ||
 		    (moved &&
-		     (record_has_other_origin(n->record, n->stack) || has_moved_itself(n))))
+		     (project_record_has_other_origin(n->record, n->stack) || has_moved_itself(n))))
 			continue;
 		if (renames_find_collision(p->cli, &pair, &collides, msg) < 0)
 			return ERR_IO;
 		if (collides)
-			return refuse_new_name(n, pair.next_place, !moved, msg);
+			return refuse_new_name(n, pair.next_data, !moved, msg);
 	}
 	return 0;
 }
 
-int former_name_check(const struct record *r, const struct strings *created, struct errmsg *msg)
+int renamed_project_check(const struct release_plan *r, const struct strings *created,
+			  struct errmsg *msg)
 {
 	struct project *p = r->project;
 	int err = 0;
@@ -132,7 +133,7 @@ int former_name_check(const struct record *r, const struct strings *created, str
 	OBJECTS_EACH(service, s, &p->state.services) {
 		const struct labels *labels = &s->spec.labels;
 		const struct slice key = slice_of(labels_get(labels, STACK_SERVICE_LABEL));
-		struct namesake n = { r, p, r->host, created, .member = project_member(p, key) };
+		struct namesake n = { r, p, r->host, created, .member = project_find_key(p, key) };
 
 		if (!n.member || !n.member->is_chosen)
 			continue;

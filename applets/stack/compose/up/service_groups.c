@@ -1,32 +1,32 @@
-/* Implements groups.h. */
-#include "applets/stack/compose/groups.h"
+/* Implements service_groups.h. */
+#include "applets/stack/compose/up/service_groups.h"
 #include <string.h>
-#include "applets/stack/compose/wishes.h"
+#include "applets/stack/compose/project/dependency_order.h"
 #include "base/path.h"
 #include "applets/lib/model/share.h"
 
-static int is_stopped_member(const struct member *m)
+static int is_stopped_member(const struct declared_service *m)
 {
 	const struct replicated_mode *mode = m->spec->mode.replicated;
 
 	return mode && mode->replicas && !*mode->replicas;
 }
 
-static int has_stopped_owner(const struct project *p, const struct member *m)
+static int has_stopped_owner(const struct project *p, const struct declared_service *m)
 {
-	for (const struct member *o = p->members; o < p->members + p->count; o++) {
+	for (const struct declared_service *o = p->declared; o < p->declared + p->count; o++) {
 		if (is_stopped_member(o) && strings_have(&m->details->owners, o->details->key))
 			return 1;
 	}
 	return 0;
 }
 
-void groups_scale(struct project *p, const struct member *m)
+void service_groups_scale(struct project *p, const struct declared_service *m)
 {
 	/* Each round may stop the guests of a guest. */
 	for (int has_stopped = 1; has_stopped;) {
 		has_stopped = 0;
-		for (struct member *o = p->members; o < p->members + p->count; o++) {
+		for (struct declared_service *o = p->declared; o < p->declared + p->count; o++) {
 			if (o->details->group != m->details->group || !o->spec->mode.replicated ||
 			    is_stopped_member(o) ||
 			    (is_stopped_member(m) && !has_stopped_owner(p, o)))
@@ -51,8 +51,8 @@ static int has_container_named(struct arena *a, const struct service_spec *spec,
 }
 
 /* Sets *found to the one service that has this name, or a container of this name. */
-static int find_outside_owner(const struct project *p, const struct member *m, const char **found,
-			      struct errmsg *msg)
+static int find_outside_owner(const struct project *p, const struct declared_service *m,
+			      const char **found, struct errmsg *msg)
 {
 	struct arena *a = p->cli->arena;
 	struct strings all = { NULL, 0 };
@@ -82,7 +82,7 @@ static int find_outside_owner(const struct project *p, const struct member *m, c
 }
 
 /* Returns 1 if the member has no container, and will get none by itself. */
-static int lacks_container(const struct project *p, const struct member *m)
+static int lacks_container(const struct project *p, const struct declared_service *m)
 {
 	struct arena *a = p->cli->arena;
 	struct errmsg ignored = { "" };
@@ -92,7 +92,7 @@ static int lacks_container(const struct project *p, const struct member *m)
 	if (!m->stored)
 		return 1;
 	if (project_tasks(p, a, TASKS_NEWEST, &tasks, &ignored) < 0 ||
-	    !wishes_all_rest(m->stored, &tasks))
+	    !project_all_rest(m->stored, &tasks))
 		return 0;
 	const struct task *t = project_last_task(&tasks, m->stored);
 	const struct container_status *c = t ? t->status.container_status : NULL;
@@ -103,19 +103,19 @@ static int lacks_container(const struct project *p, const struct member *m)
 			&ignored) == ERR_NOT_FOUND);
 }
 
-int groups_find_outside(struct project *p, struct errmsg *msg)
+int service_groups_find_outside(struct project *p, struct errmsg *msg)
 {
 	static const char *const shared[SHARE_KINDS] = { "network namespace", "PID namespace",
 							 "IPC namespace", "volume" };
 	struct arena *a = p->cli->arena;
 
-	for (struct member *m = p->members; m < p->members + p->count; m++) {
+	for (struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
 		const struct list shares = share_list(a, m->is_chosen ? m->container : NULL);
 		const char *text = NULL;
 
 		for (uint32_t i = 0; i < shares.count; i++) {
 			struct share *s = LIST_AT(&shares, struct share, i);
-			const struct member *owner = project_find(p, s->owner);
+			const struct declared_service *owner = project_find(p, s->owner);
 			int is_further = i && s[-1].kind == s->kind;
 
 			if (owner && !owner->is_chosen && lacks_container(p, owner))
@@ -146,7 +146,7 @@ static int has_mount_at(struct arena *a, const struct container_spec *c, const c
 	return 0;
 }
 
-static int declares_volume_at(struct arena *a, const struct member *m, const char *target)
+static int declares_volume_at(struct arena *a, const struct declared_service *m, const char *target)
 {
 	const struct json *declared = json_get(json_get(m->image, "Config"), "Volumes");
 
@@ -158,13 +158,14 @@ static int declares_volume_at(struct arena *a, const struct member *m, const cha
 	       has_mount_at(a, m->stored->spec.task_template.container_spec, target);
 }
 
-int groups_inherits(const struct project *p, const struct member *m, const char *target)
+int service_groups_inherits(const struct project *p, const struct declared_service *m,
+			    const char *target)
 {
 	struct arena *a = p->cli->arena;
 	struct strings queue = strings_with(a, &(struct strings){ NULL, 0 }, m->spec->name);
 
 	for (uint32_t i = 0; i < queue.count; i++) {
-		const struct member *o = project_find(p, queue.items[i]);
+		const struct declared_service *o = project_find(p, queue.items[i]);
 		const struct list shares = share_list(a, o ? o->container : NULL);
 
 		/* The mounts of another project are not known: the engine decides. */

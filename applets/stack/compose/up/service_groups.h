@@ -1,13 +1,14 @@
-/* groups.h - services of a project that run together (model/share.h). Pure. */
-#ifndef SB_COMPOSE_GROUPS_H
-#define SB_COMPOSE_GROUPS_H
+/* service_groups.h - services of a project that run together (model/share.h). Pure. */
+#ifndef SB_APPLETS_STACK_COMPOSE_UP_SERVICE_GROUPS_H
+#define SB_APPLETS_STACK_COMPOSE_UP_SERVICE_GROUPS_H
 #include "applets/stack/compose/private.h"
 
 /* Gives the other members of m's group the replicas that --scale has given m; 0 only its guests. */
-void groups_scale(struct project *p, const struct member *m);
+void service_groups_scale(struct project *p, const struct declared_service *m);
 /* After project_read_swarm: replaces the names of other projects' containers in the chosen members'
  * labels by the names of their services. ERR_NOT_FOUND with msg: the swarm has no such service. */
-int groups_find_outside(struct project *p, struct errmsg *msg);
+int service_groups_find_outside(struct project *p, struct errmsg *msg);
 /* Returns 1 if the member gets a mount at this absolute path through `volumes_from`. */
-int groups_inherits(const struct project *p, const struct member *m, const char *target);
+int service_groups_inherits(const struct project *p, const struct declared_service *m,
+			    const char *target);
 #endif

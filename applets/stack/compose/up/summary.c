@@ -1,12 +1,12 @@
 /* Implements summary.h. Only the managers know which routes are served, as another stack may own a
  * host. The labels add a route's port and path. */
-#include "applets/stack/compose/steps/summary.h"
-#include "applets/lib/cli/ahead.h"
+#include "applets/stack/compose/up/summary.h"
+#include "applets/lib/cli/prefetch.h"
 #include "applets/stack/compose/private.h"
 #include "applets/lib/routes/labelled.h"
 #include "applets/lib/routes/route.h"
 #include "applets/swarm/volume/outside_folders.h"
-#include "applets/lib/model/kept.h"
+#include "applets/lib/model/persistent.h"
 #include "applets/lib/model/project.h"
 
 #define ROUTES_PATH "/swarm/health?routes=1"
@@ -87,8 +87,8 @@ static const char *address_of_port(struct arena *a, const struct port_config *po
 
 void summary_announce_site(struct cli *cli)
 {
-	ahead_announce(cli, ROUTES_PATH);
-	ahead_announce(cli, NODE_PATH);
+	prefetch_announce(cli, ROUTES_PATH);
+	prefetch_announce(cli, NODE_PATH);
 }
 
 static struct summary_site read_site(struct cli *cli, const char *routes_path)
@@ -138,12 +138,12 @@ static void print_service_addresses(const struct project *p, const struct servic
 /* Most projects have no such bind, and save the requests. */
 static int has_outside_bind(const struct project *p)
 {
-	for (const struct member *m = p->members; m < p->members + p->count; m++) {
+	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
 		for (uint32_t i = 0; i < m->container->mounts.count; i++) {
-			const char *path = kept_bind_name(
+			const char *path = persistent_bind_name(
 				p->cli->arena, LIST_AT(&m->container->mounts, struct mount, i));
 
-			if (path && !kept_is_within(path, p->folder) && !projects_is_own(path))
+			if (path && !host_path_is_within(path, p->folder) && !projects_is_own(path))
 				return 1;
 		}
 	}
@@ -172,9 +172,9 @@ void summary_print(struct project *p)
 	struct errmsg ignored = { "" };
 	uint64_t revision = 0;
 
-	ahead_announce(cli, history);
-	ahead_announce(cli, routes);
-	ahead_announce(cli, NODE_PATH);
+	prefetch_announce(cli, history);
+	prefetch_announce(cli, routes);
+	prefetch_announce(cli, NODE_PATH);
 	if (project_read_swarm(p, &ignored) < 0) /* by now, all ports are chosen */
 		return;
 	for (const struct json *r = json_first(get_if_told(cli, history)); r; r = json_next(r))

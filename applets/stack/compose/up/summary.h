@@ -1,6 +1,6 @@
 /* summary.h - the last lines of `up`, and the addresses that `ls` shows, too. Pure. */
-#ifndef SB_COMPOSE_STEPS_SUMMARY_H
-#define SB_COMPOSE_STEPS_SUMMARY_H
+#ifndef SB_APPLETS_STACK_COMPOSE_UP_SUMMARY_H
+#define SB_APPLETS_STACK_COMPOSE_UP_SUMMARY_H
 #include "applets/lib/model/table.h"
 
 struct cli;
@@ -13,7 +13,7 @@ struct summary_site {
 	const char *node; /* the address of the manager that answers */
 };
 
-/* Lets the requests of summary_read_site travel with the next one (cli/ahead.h). */
+/* Lets the requests of summary_read_site travel with the next one (cli/prefetch.h). */
 void summary_announce_site(struct cli *cli);
 /* Omits what the managers do not tell. */
 struct summary_site summary_read_site(struct cli *cli);

@@ -1,15 +1,15 @@
 /* Takes a project over from Docker's Compose. */
 #include <string.h>
 
-#include "applets/lib/cli/ahead.h"
-#include "applets/stack/compose/record/record.h"
-#include "applets/stack/compose/steps/one_host.h"
-#include "applets/stack/compose/steps/steps.h"
+#include "applets/lib/cli/prefetch.h"
+#include "applets/stack/compose/data/release_plan.h"
+#include "applets/stack/compose/up/one_host.h"
+#include "applets/stack/compose/up/steps.h"
 #include "applets/stack/deploy/race.h"
 #include "applets/stack/deploy/send.h"
 #include "docker/docker.h"
 #include "applets/lib/engine/own_files.h"
-#include "applets/lib/model/kept.h"
+#include "applets/lib/model/persistent.h"
 
 #define SAVED_IMAGE "before-swarmbox"
 
@@ -37,8 +37,8 @@ static const char *path_of_networks(const struct project *p)
 
 void takeover_announce(const struct project *p)
 {
-	ahead_announce(p->cli, path_of_containers(p));
-	ahead_announce(p->cli, path_of_networks(p));
+	prefetch_announce(p->cli, path_of_containers(p));
+	prefetch_announce(p->cli, path_of_networks(p));
 }
 
 static int has_network_named(const struct stack *stack, const char *name)
@@ -130,32 +130,35 @@ int takeover_find(struct project *p, const struct host *host, const struct json 
 }
 
 /* Returns 1 if the project's bind gets the content of that path of the manager. */
-static int continues_source(const struct record *r, const struct mount *bind, const char *former)
+static int continues_source(const struct release_plan *r, const struct mount *bind,
+			    const char *former)
 {
 	const struct project *p = r->project;
 	struct arena *a = p->cli->arena;
 
-	RECORD_EACH_PLACE(r, x)
+	RELEASE_EACH_ROOT(r, x)
 	{
-		if (!x->source || !kept_is_within(bind->source, x->source))
+		if (!x->source || !host_path_is_within(bind->source, x->source))
 			continue;
 		if (x->adopted || (x->is_file && x->files.count))
 			return 1;
-		return r->host->is_here && kept_is_within(former, x->local); /* it has no data */
+		return r->host->is_here &&
+		       host_path_is_within(former, x->local); /* it has no data */
 	}
-	if (!r->host->is_here || !record_key(p, bind->source))
+	if (!r->host->is_here || !project_path_key(p, bind->source))
 		return 1;
 	return strcmp(p->edge->resolve(a, bind->source), p->edge->resolve(a, former)) == 0;
 }
 
-const char *takeover_warn_of_left_folders(const struct record *r, const struct json *containers)
+const char *takeover_warn_of_left_folders(const struct release_plan *r,
+					  const struct json *containers)
 {
 	const struct project *p = r->project;
 	struct arena *a = p->cli->arena;
 	const char *step = NULL;
 
 	for (const struct json *c = json_first(containers); c; c = json_next(c)) {
-		const struct member *m = adopt_member_of(p, c);
+		const struct declared_service *m = takeover_find_service(p, c);
 
 		if (!m || m->stored)
 			continue;
@@ -163,7 +166,7 @@ const char *takeover_warn_of_left_folders(const struct record *r, const struct j
 		     e = json_next(e)) {
 			const char *former = json_text(a, e, "Source");
 			const struct mount *bind =
-				kept_find_mount(m->container, json_text(a, e, "Destination"));
+				persistent_find_mount(m->container, json_text(a, e, "Destination"));
 
 			if (!slice_is(json_string(json_get(e, "Type")), "bind") ||
 			    !json_is_true(json_get(e, "RW")))
@@ -214,8 +217,8 @@ int takeover_remove_networks(struct project *p, const struct labels *networks, s
 	return err;
 }
 
-static int save_own_files(struct project *p, const struct member *m, const struct json *container,
-			  struct errmsg *msg)
+static int save_own_files(struct project *p, const struct declared_service *m,
+			  const struct json *container, struct errmsg *msg)
 {
 	struct arena *a = p->cli->arena;
 	const char *id = json_text(a, container, "Id"), *tag = rows_id(a, id, 0);
@@ -247,7 +250,7 @@ void takeover_remove_containers(struct project *p, const struct json *containers
 	struct arena *a = p->cli->arena;
 
 	for (const struct json *e = json_first(containers); e; e = json_next(e)) {
-		const struct member *m = adopt_member_of(p, e);
+		const struct declared_service *m = takeover_find_service(p, e);
 		struct errmsg msg = { "" };
 
 		if (!m)

@@ -4,19 +4,19 @@
 
 #include "applets/lib/cli/registry_auth.h"
 #include "applets/lib/cli/resolve.h"
-#include "applets/stack/compose/groups.h"
-#include "applets/stack/compose/record/homes.h"
-#include "applets/stack/compose/record/leftovers.h"
-#include "applets/stack/compose/record/ownership.h"
-#include "applets/stack/compose/removal/removal.h"
-#include "applets/stack/compose/steps/checkups.h"
-#include "applets/stack/compose/steps/copy_news.h"
-#include "applets/stack/compose/steps/fetched.h"
-#include "applets/stack/compose/steps/one_host.h"
-#include "applets/stack/compose/steps/openings.h"
-#include "applets/stack/compose/steps/steps.h"
-#include "applets/stack/compose/steps/summary.h"
-#include "applets/stack/compose/up.h"
+#include "applets/stack/compose/up/service_groups.h"
+#include "applets/stack/compose/data/home_choice.h"
+#include "applets/stack/compose/data/left_data.h"
+#include "applets/stack/compose/data/volume_owner.h"
+#include "applets/stack/compose/project/removal_guard.h"
+#include "applets/stack/compose/up/healthchecks.h"
+#include "applets/stack/compose/up/copy_notice.h"
+#include "applets/stack/compose/up/fetched_backup.h"
+#include "applets/stack/compose/up/one_host.h"
+#include "applets/stack/compose/up/port_limits.h"
+#include "applets/stack/compose/up/steps.h"
+#include "applets/stack/compose/up/summary.h"
+#include "applets/stack/compose/up/up.h"
 #include "applets/lib/routes/labelled.h"
 #include "applets/stack/deploy/changes.h"
 #include "applets/stack/deploy/externals.h"
@@ -51,9 +51,9 @@ static const char *find_option_conflict(const struct up_options *o, const struct
 	return history_refuse_message(o->message);
 }
 
-static struct member *find_by_key(struct up *u, struct slice key)
+static struct declared_service *find_by_key(struct up *u, struct slice key)
 {
-	struct member *m = project_member(&u->project, key);
+	struct declared_service *m = project_find_key(&u->project, key);
 
 	if (!m)
 		errmsg_set(&u->msg, 0, "no such service: %.*s", SLICE_SHOWN(key));
@@ -66,7 +66,7 @@ int up_apply_scales(struct up *u)
 
 	for (uint32_t i = 0; i < u->o.scales.count; i++) {
 		struct slice number = slice_of(u->o.scales.items[i]);
-		struct member *m = find_by_key(u, slice_cut(&number, '='));
+		struct declared_service *m = find_by_key(u, slice_cut(&number, '='));
 		uint64_t *replicas = arena_new(a, sizeof(*replicas));
 
 		if (!m)
@@ -88,7 +88,7 @@ int up_apply_scales(struct up *u)
 				"--scale %s: the command leaves that service out: name it",
 				u->o.scales.items[i]);
 		m->spec->mode.replicated->replicas = replicas;
-		groups_scale(&u->project, m);
+		service_groups_scale(&u->project, m);
 	}
 	return u->o.exit_code_from && !find_by_key(u, slice_of(u->o.exit_code_from)) ?
 		       ERR_NOT_FOUND :
@@ -154,7 +154,7 @@ static int has_service_ended(const struct service *s, const struct list *tasks)
 	return project_last_task(tasks, s) != NULL;
 }
 
-static int is_member_changed(const struct member *m)
+static int is_member_changed(const struct declared_service *m)
 {
 	return !m->stored || m->spec->task_template.force_update ||
 	       !slice_equal(slice_of(labels_get(&m->spec->labels, PROJECT_HASH_LABEL)),
@@ -163,15 +163,15 @@ static int is_member_changed(const struct member *m)
 
 static int has_changed_member(const struct project *p)
 {
-	const struct member *m = p->members;
+	const struct declared_service *m = p->declared;
 
-	while (m < p->members + p->count && !(m->is_chosen && is_member_changed(m)))
+	while (m < p->declared + p->count && !(m->is_chosen && is_member_changed(m)))
 		m++;
-	return m < p->members + p->count;
+	return m < p->declared + p->count;
 }
 
 /* Returns 1 if the file has a policy for the service's updates, or if its last update failed. */
-static int must_prove_update(const struct member *m)
+static int must_prove_update(const struct declared_service *m)
 {
 	const struct update_status *last = m->stored->update_status;
 
@@ -180,7 +180,7 @@ static int must_prove_update(const struct member *m)
 }
 
 /* Returns 1 if a container of the stored version may only be slow, as in a long migration. */
-static int may_member_recover(const struct up *u, const struct member *m)
+static int may_member_recover(const struct up *u, const struct declared_service *m)
 {
 	for (const struct task *t = NULL; project_next_task(&u->before, m->stored, &t);)
 		if (condition_may_recover(t))
@@ -189,7 +189,7 @@ static int may_member_recover(const struct up *u, const struct member *m)
 }
 
 /* Returns 1 if a label names a port for a route that the stored service lacks. */
-static int has_new_route_port(const struct member *m)
+static int has_new_route_port(const struct declared_service *m)
 {
 	const struct service_spec *had = &m->stored->spec;
 
@@ -214,7 +214,8 @@ static int choose_restarts(struct up *u, const struct strings *keys)
 			  project_tasks(p, p->cli->arena, TASKS_SERVING, &u->before, &u->msg) :
 			  0;
 
-	for (struct member *m = p->members; m < p->members + p->count && err == 0; m++) {
+	for (struct declared_service *m = p->declared; m < p->declared + p->count && err == 0;
+	     m++) {
 		if (!m->stored || !m->is_chosen)
 			continue;
 		const struct replicated_mode *had = m->stored->spec.mode.replicated;
@@ -229,7 +230,7 @@ static int choose_restarts(struct up *u, const struct strings *keys)
 			u->proving = strings_with(p->cli->arena, &u->proving, m->spec->name);
 		m->is_chosen = !m->is_kept;
 		if (m->is_kept && u->o.no_start <= 0)
-			m->is_kept = !wishes_pass_over_settled(p, m->stored, keys);
+			m->is_kept = !project_pass_over_settled(p, m->stored, keys);
 		m->details->may_recover = may_member_recover(u, m);
 		u->has_new_route |= has_new_route_port(m);
 		m->spec->task_template.force_update =
@@ -243,24 +244,24 @@ static void rerun_awaited_members(struct up *u)
 {
 	const struct project *p = &u->project;
 
-	for (const struct member *m = p->members; m < p->members + p->count; m++) {
+	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
 		for (uint32_t k = 0; k < m->after->count && m->is_chosen && is_member_changed(m);
 		     k++) {
-			const struct member *d = project_find(p, m->after->items[k]);
+			const struct declared_service *d = project_find(p, m->after->items[k]);
 
 			if (!strchr(m->after->items[k], ':') || !d->stored || !d->is_chosen ||
-			    !wishes_all_rest(d->stored, &u->before))
+			    !project_all_rest(d->stored, &u->before))
 				continue;
 			if (in_place_is_set(&d->spec->task_template) && !is_member_changed(d) &&
 			    u->o.no_deps <= 0)
 				d->details->is_rerun = 1;
-			else if (!wishes_is_stopped(d->stored))
+			else if (!project_is_stopped(d->stored))
 				d->spec->task_template.force_update = 1;
 		}
 	}
 }
 
-static int label_kept_member(struct cli *cli, const struct member *m, struct errmsg *msg)
+static int label_kept_member(struct cli *cli, const struct declared_service *m, struct errmsg *msg)
 {
 	const struct slice hooks = plan_encode(cli->arena, &hooks_table, &m->details->hooks);
 	struct labels *labels = &m->container->labels;
@@ -289,9 +290,9 @@ static int choose_stopped_members(struct up *u)
 	struct project *p = &u->project;
 	int begins_stopped = u->o.no_start > 0;
 
-	for (const struct member *m = p->members; m < p->members + p->count; m++)
-		begins_stopped |= (m->is_chosen || m->is_kept) && wishes_is_stopped(m->stored);
-	for (struct member *m = p->members; m < p->members + p->count; m++) {
+	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++)
+		begins_stopped |= (m->is_chosen || m->is_kept) && project_is_stopped(m->stored);
+	for (struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
 		const struct service_mode *mode = &m->spec->mode;
 		struct labels *labels = &m->container->labels;
 
@@ -299,7 +300,7 @@ static int choose_stopped_members(struct up *u)
 			*labels = labels_with(p->cli->arena, labels, RESTART_LABEL, "in-place");
 		if (label_kept_member(p->cli, m, &u->msg) < 0)
 			return ERR_UNSUPPORTED;
-		if (m->is_chosen && checkups_check_periods(p, m, &u->msg) < 0)
+		if (m->is_chosen && healthchecks_check_periods(p, m, &u->msg) < 0)
 			return ERR_INVALID;
 		m->details->is_stopped = begins_stopped && in_place_is_set(&m->spec->task_template);
 		if (u->o.no_start <= 0 || !m->is_chosen || m->details->is_stopped)
@@ -315,7 +316,7 @@ static int choose_stopped_members(struct up *u)
 }
 
 /* The same files in another folder change no service. */
-static void label_member(const struct project *p, struct member *m)
+static void label_member(const struct project *p, struct declared_service *m)
 {
 	const struct task_spec settings = { .container_spec = m->container,
 					    .resources = m->spec->task_template.resources };
@@ -330,7 +331,7 @@ static void label_member(const struct project *p, struct member *m)
 	const char *names = "";
 
 	*labels = labels_with(a, labels, PROJECT_HASH_LABEL,
-			      versions_hash(a, &task_spec_table, &settings));
+			      file_versions_hash(a, &task_spec_table, &settings));
 	for (size_t i = 0; i < sizeof(origin) / sizeof(*origin); i++) {
 		const char *value = is_member_changed(m) ?
 					    origin[i].value :
@@ -353,14 +354,14 @@ static void label_restarts(struct project *p)
 {
 	struct arena *a = p->cli->arena;
 
-	for (struct member *m = p->members; m < p->members + p->count; m++)
+	for (struct declared_service *m = p->declared; m < p->declared + p->count; m++)
 		if (m->is_chosen)
 			label_member(p, m);
-	for (struct member *m = p->members; m < p->members + p->count; m++) {
+	for (struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
 		const char *all = "";
 
 		for (uint32_t k = 0; k < m->details->restarts_with.count; k++) {
-			const struct member *d =
+			const struct declared_service *d =
 				project_find(p, m->details->restarts_with.items[k]);
 			const struct service_spec *spec =
 				d->is_chosen || !d->stored ? d->spec : &d->stored->spec;
@@ -376,17 +377,17 @@ static void label_restarts(struct project *p)
 
 static int prepare_binds(struct up *u)
 {
-	struct record *r = &u->record;
+	struct release_plan *r = &u->record;
 
-	if (travel_check(&u->project, r->is_one_off, &u->msg) < 0 ||
-	    homes_read_choice(r, &u->msg) < 0 || places_choose(r, &u->msg) < 0)
+	if (projection_check(&u->project, r->is_one_off, &u->msg) < 0 ||
+	    home_choice_read_choice(r, &u->msg) < 0 || own_folder_choose(r, &u->msg) < 0)
 		return ERR_INVALID;
-	replicas_gather(r, &u->before);
-	neighbours_locate(r);
-	if (delivery_check(r, &u->before, &u->msg) < 0 ||
+	replica_volumes_gather(r, &u->before);
+	data_nodes_locate(r);
+	if (release_sync_check(r, &u->before, &u->msg) < 0 ||
 	    binds_prepare(r, &u->folders, &u->msg) < 0)
 		return ERR_INVALID;
-	return homes_check_choice(r, &u->msg);
+	return home_choice_check_choice(r, &u->msg);
 }
 
 int up_check(struct up *u, const struct strings *keys)
@@ -399,27 +400,27 @@ int up_check(struct up *u, const struct strings *keys)
 
 	if (p->is_quiet)
 		u->o.quiet_pull = u->o.build.quiet = OPTION_YES;
-	proxies_apply(p);
+	proxy_variables_apply(p);
 	takeover_announce(p);
 	for (uint32_t i = 0; i < p->stack.networks.count; i++)
 		networks[i].labels =
 			labels_with(a, &networks[i].labels, PROJECT_HASH_LABEL,
-				    versions_hash(a, &network_spec_table, &networks[i]));
+				    file_versions_hash(a, &network_spec_table, &networks[i]));
 	if (project_choose(p, keys, u->o.no_deps <= 0, &u->msg) < 0 ||
 	    project_check(p, 1, &u->msg) < 0 || send_check_size(&p->stack, &u->msg) < 0 ||
 	    up_apply_scales(u) < 0 || project_read_for_up(p, &u->msg) < 0 || up_find_host(u) < 0 ||
-	    groups_find_outside(p, &u->msg) < 0 || choose_restarts(u, keys) < 0 ||
+	    service_groups_find_outside(p, &u->msg) < 0 || choose_restarts(u, keys) < 0 ||
 	    choose_stopped_members(u) < 0)
 		return ERR_INVALID;
-	u->record = (struct record){ p, &u->host, &u->o, .is_one_off = u->one_off != NULL };
-	if (fetched_check(p, &u->msg) < 0 || record_read(&u->record, &u->msg) < 0)
+	u->record = (struct release_plan){ p, &u->host, &u->o, .is_one_off = u->one_off != NULL };
+	if (fetched_backup_check(p, &u->msg) < 0 || project_record_read(&u->record, &u->msg) < 0)
 		return ERR_INVALID;
-	travel_prepare(p, &u->host);
+	projection_prepare(p, &u->host);
 	stack = project_chosen_stack(p);
 	if ((u->host.is_here && externals_check_paths(p->cli, &stack, p->folder, &u->msg) < 0) ||
-	    prepare_binds(u) < 0 || lans_prepare(p, &u->host, &u->msg) < 0)
+	    prepare_binds(u) < 0 || host_networks_prepare(p, &u->host, &u->msg) < 0)
 		return ERR_INVALID;
-	homes_label(p, &u->host, u->one_off);
+	home_choice_label(p, &u->host, u->one_off);
 	stack = project_chosen_stack(p);
 	/* The advice to stop Docker's Compose comes last: by then all else is in order. */
 	if (externals_check(p->cli, &stack, &u->msg) < 0 ||
@@ -440,9 +441,9 @@ static int check_awaited_members(struct up *u)
 {
 	const struct project *p = &u->project;
 
-	for (const struct member *m = p->members; m < p->members + p->count; m++)
+	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++)
 		if (m->is_chosen && up_is_awaited(u, m, "") &&
-		    checkups_require(p, m, !up_must_be_healthy(u, m), &u->msg) < 0)
+		    healthchecks_require(p, m, !up_must_be_healthy(u, m), &u->msg) < 0)
 			return ERR_INVALID;
 	return 0;
 }
@@ -451,8 +452,8 @@ static int prepare_project(struct up *u)
 {
 	struct project *p = &u->project;
 
-	if (rewire_check(p, &u->changed_networks, replaces_networks(u), &u->msg) < 0 ||
-	    rewire_check_room(p, &u->host, &u->changed_networks, &u->msg) < 0)
+	if (network_changes_check(p, &u->changed_networks, replaces_networks(u), &u->msg) < 0 ||
+	    network_changes_check_room(p, &u->host, &u->changed_networks, &u->msg) < 0)
 		return ERR_INVALID;
 	int err = images_prepare(p, &u->host, &u->o, &u->msg);
 
@@ -462,17 +463,17 @@ static int prepare_project(struct up *u)
 		return ERR_INVALID;
 	if (u->one_off)
 		u->one_off->is_chosen = 0;
-	adopt_volumes(p, &u->host, u->containers, u->o.renews_volumes > 0);
+	anonymous_volumes_name(p, &u->host, u->containers, u->o.renews_volumes > 0);
 	if (hostnames_inherit(p, u->containers, &u->msg) < 0)
 		return ERR_IO;
-	versions_prepare(p, &u->host, &u->o, u->one_off, &u->before);
-	if (versions_check_volumes(p, &u->msg) < 0)
+	file_versions_prepare(p, &u->host, &u->o, u->one_off, &u->before);
+	if (file_versions_check_volumes(p, &u->msg) < 0)
 		return ERR_INVALID;
 	label_restarts(p);
 	binds_label_checkout(&u->record, has_changed_member(p));
 	if (u->o.no_start <= 0)
 		rerun_awaited_members(u);
-	if (replaces_networks(u) && rewire_prepare(p, &u->changed_networks, &u->msg) < 0)
+	if (replaces_networks(u) && network_changes_prepare(p, &u->changed_networks, &u->msg) < 0)
 		return ERR_INVALID;
 	if (p->is_dry)
 		return 0;
@@ -481,10 +482,11 @@ static int prepare_project(struct up *u)
 		return ERR_INVALID;
 	for (uint32_t i = 0; i < u->folders.count; i++) {
 		err = p->edge->make_folder(u->folders.items[i], &u->msg);
-		if (err < 0 && !(err == ERR_DENIED && sources_is_engines(p, u->folders.items[i])))
+		if (err < 0 &&
+		    !(err == ERR_DENIED && missing_sources_is_engines(p, u->folders.items[i])))
 			return errmsg_prefix(&u->msg, err, "create the folder of a bind yourself");
 	}
-	u->has_busy_port = u->o.no_start <= 0 && rewire_has_busy_port(p, &u->host);
+	u->has_busy_port = u->o.no_start <= 0 && host_ports_has_busy(p, &u->host);
 	return takeover_remove_networks(p, &u->composes_networks, &u->msg);
 }
 
@@ -522,7 +524,7 @@ static int tend_orphans(struct up *u, int removes)
 			   "warning: 'run' has left %u orphan container(s): "
 			   "--remove-orphans removes them\n",
 			   ended.count);
-	return removes ? down_services(p, &ended, &(struct down_options){ 0 }) : 0;
+	return removes ? compose_down_services(p, &ended, &(struct down_options){ 0 }) : 0;
 }
 
 static int print_dry_deploy(struct up *u, const struct stack *stack, int prunes)
@@ -550,24 +552,24 @@ static int print_dry_deploy(struct up *u, const struct stack *stack, int prunes)
 static int stop_changed_members(struct up *u)
 {
 	struct project *p = &u->project;
-	struct wishes stop = { .project = p,
-			       .kind = WISH_STOP,
-			       .timeout = u->o.timeout,
-			       .is_final = 1,
-			       .is_temporary = u->o.no_start <= 0 };
+	struct dependency_order stop = { .project = p,
+					 .kind = DESIRED_STOP,
+					 .timeout = u->o.timeout,
+					 .is_final = 1,
+					 .is_temporary = u->o.no_start <= 0 };
 
-	for (const struct member *m = p->members; m < p->members + p->count; m++) {
+	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
 		if (!m->is_chosen || !m->stored || !is_member_changed(m) ||
 		    !in_place_is_set(&m->stored->spec.task_template))
 			continue;
 		if (u->o.no_start > 0 || (stop.timeout.given && !m->spec->update_config &&
-					  !wishes_all_rest(m->stored, &u->before)))
-			wishes_add(&stop, m->stored);
+					  !project_all_rest(m->stored, &u->before)))
+			dependency_order_add(&stop, m->stored);
 	}
 	if (stop.entries.count && !p->is_dry &&
 	    takeover_rehearse(p, project_removes_orphans(p, u->o.remove_orphans), &u->msg) < 0)
 		return ERR_INVALID;
-	return wishes_finish(&stop, &u->msg);
+	return dependency_order_finish(&stop, &u->msg);
 }
 
 /* A task that the deploy has replaced starts by itself, and must not run twice. */
@@ -578,9 +580,9 @@ static int needs_start_wish(const struct up *u, const struct service *s, const s
 			return 1;
 	for (const struct task *t = NULL; project_next_task(&u->before, s, &t);)
 		if ((task_is_active(t) && in_place_is_stopped(t)) ||
-		    (wishes_awaits_start(t, newest) && project_find_task(newest, t->meta.id)))
+		    (project_awaits_start(t, newest) && project_find_task(newest, t->meta.id)))
 			return in_place_is_set(&s->spec.task_template);
-	return wishes_is_stopped(s);
+	return project_is_stopped(s);
 }
 
 int up_choose_starts(struct up *u)
@@ -593,18 +595,21 @@ int up_choose_starts(struct up *u)
 	up_announce_wait(u);
 	int err = project_read_swarm(p, &u->msg);
 
-	u->starts = (struct wishes){ .project = p, .kind = WISH_START, .is_silent = !p->is_dry };
+	u->starts = (struct dependency_order){ .project = p,
+					       .kind = DESIRED_START,
+					       .is_silent = !p->is_dry };
 	if (err == 0 && u->before.count)
 		err = project_tasks(p, p->cli->arena, TASKS_NEWEST, &newest, &u->msg);
-	for (struct member *m = p->members; m < p->members + p->count && err == 0; m++) {
+	for (struct declared_service *m = p->declared; m < p->declared + p->count && err == 0;
+	     m++) {
 		const struct replicated_mode *mode = m->spec->mode.replicated;
 
 		m->is_chosen = (m->is_chosen || m->is_kept) && m->stored;
 		if (m->is_chosen && m->is_kept && mode && mode->replicas &&
 		    m->stored->spec.mode.replicated && u->o.scales.count)
-			err = wishes_scale(p->cli, m->stored, *mode->replicas, &u->msg);
+			err = project_scale(p->cli, m->stored, *mode->replicas, &u->msg);
 		if (m->is_chosen && u->o.no_start <= 0 && needs_start_wish(u, m->stored, &newest))
-			wishes_add(&u->starts, m->stored);
+			dependency_order_add(&u->starts, m->stored);
 	}
 	return err;
 }
@@ -625,15 +630,16 @@ static int switch_release(struct up *u, const struct stack_deploy *how)
 
 	if (has_changed_member(p))
 		images_flush(p, &u->host);
-	if (delivery_is_visible(&u->record))
+	if (release_sync_is_visible(&u->record))
 		u->stage = UP_DELIVERING;
-	if (homes_store_choice(&u->record, &u->msg) < 0 || delivery_run(&u->record, &u->msg) < 0)
+	if (home_choice_store_choice(&u->record, &u->msg) < 0 ||
+	    release_sync_run(&u->record, &u->msg) < 0)
 		return cli_failed(p->cli, &u->msg);
 	u->stage = UP_SWITCHING;
 	if (stop_changed_members(u) < 0)
 		return cli_failed(p->cli, &u->msg);
 	if (tend_orphans(u, how->prunes) != 0 ||
-	    (replaces_networks(u) && rewire_networks(p, &u->changed_networks) != 0))
+	    (replaces_networks(u) && network_changes_apply(p, &u->changed_networks) != 0))
 		return CLI_FAILED;
 	struct stack stack = project_chosen_stack(p);
 	/* Only the deploy's own lines name the orphans that it removes. */
@@ -654,10 +660,11 @@ static int switch_release(struct up *u, const struct stack_deploy *how)
 static int confirm_takeover(struct up *u)
 {
 	struct project *p = &u->project;
-	const struct ownership owner = { .project = p,
-					 .node_id = u->host.node_id,
-					 .is_known = u->record.stored.meta.id || p->service_count };
-	const char *taking = ownership_warn_of_takeover(&owner);
+	const struct volume_owner owner = { .project = p,
+					    .node_id = u->host.node_id,
+					    .is_known =
+						    u->record.stored.meta.id || p->service_count };
+	const char *taking = volume_owner_warn_of_takeover(&owner);
 	const char *leaving = takeover_warn_of_left_folders(&u->record, u->containers);
 
 	if (p->is_dry)
@@ -677,34 +684,34 @@ int up_deploy(struct up *u)
 	struct stack stack;
 
 	if ((how.prunes || u->o.renews_volumes > 0 || project_scales_down(p)) &&
-	    removal_check(p->cli, &u->msg) < 0)
+	    removal_guard_check(p->cli, &u->msg) < 0)
 		return cli_failed(p->cli, &u->msg);
 	if (confirm_takeover(u) < 0 || prepare_project(u) < 0)
 		return cli_failed(p->cli, &u->msg);
-	leftovers_warn(&u->record, how.prunes);
-	rewire_warn_of_partings(p);
-	neighbours_warn_of_dropped(&u->record);
+	left_data_warn(&u->record, how.prunes);
+	network_changes_warn_of_partings(p);
+	data_nodes_warn_of_dropped(&u->record);
 	stack = project_chosen_stack(p);
 	if (renames_check(p->cli, &stack, &p->state, how.prunes ? NULL : "--remove-orphans",
 			  &u->msg) < 0 ||
-	    former_name_check(&u->record, &u->folders, &u->msg) < 0 ||
-	    (delivery_is_visible(&u->record) && !p->is_dry &&
+	    renamed_project_check(&u->record, &u->folders, &u->msg) < 0 ||
+	    (release_sync_is_visible(&u->record) && !p->is_dry &&
 	     takeover_rehearse(p, how.prunes, &u->msg) < 0))
 		return cli_failed(p->cli, &u->msg);
-	openings_tell(p);
-	how.files = places_list_versions(&u->record);
+	port_limits_tell(p);
+	how.files = own_folder_list_versions(&u->record);
 	if (switch_release(u, &how) != 0) {
-		delivery_give_up(&u->record);
+		release_sync_give_up(&u->record);
 		return CLI_FAILED;
 	}
 	u->stage = UP_SWITCHED;
 	if (u->o.with_logins > 0)
 		registry_auth_warn_of_services(p->cli, &stack.services);
-	travel_tell(p, &u->host);
+	projection_tell(p, &u->host);
 	takeover_remove_containers(p, u->containers);
-	if (record_save(&u->record, 1, &u->msg) < 0 || up_choose_starts(u) < 0)
+	if (project_record_save(&u->record, 1, &u->msg) < 0 || up_choose_starts(u) < 0)
 		return cli_failed(p->cli, &u->msg);
-	travel_warn_of_kept_copies(p);
+	projection_warn_of_kept_copies(p);
 	return 0;
 }
 
@@ -738,16 +745,16 @@ static int run_release(struct cli *cli, struct up *u, const struct strings *keys
 		return status;
 	if (o->detach <= 0 && o->wait <= 0 && o->no_start <= 0 && !p->is_dry) {
 		summary_tell_saved(p, &saved);
-		copy_news_tell(p);
-		return u->has_busy_port && rewire_check_ports(p, &u->host, 1) ? CLI_FAILED :
-										attach_project(u);
+		copy_notice_tell(p);
+		return u->has_busy_port && host_ports_check(p, &u->host, 1) ? CLI_FAILED :
+									      foreground_run(u);
 	}
 	status = up_wait(u);
 	if (status != 0 && cli->is_cut_off)
 		return status;
 	if (!cli->wait(cli, 0)) {
-		homes_tell(&u->record, u->is_first);
-		copy_news_tell(p);
+		home_choice_tell(&u->record, u->is_first);
+		copy_notice_tell(p);
 	}
 	summary_tell_saved(p, &saved);
 	if (o->rolls_back > 0)

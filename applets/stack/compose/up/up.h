@@ -2,11 +2,11 @@
  *
  * docs/reference/projects.md has the rules that users see.
  */
-#ifndef SB_COMPOSE_UP_H
-#define SB_COMPOSE_UP_H
+#ifndef SB_APPLETS_STACK_COMPOSE_UP_UP_H
+#define SB_APPLETS_STACK_COMPOSE_UP_UP_H
 #include "applets/lib/cli/progress.h"
-#include "applets/stack/compose/record/record.h"
-#include "applets/stack/compose/wishes.h"
+#include "applets/stack/compose/data/release_plan.h"
+#include "applets/stack/compose/project/dependency_order.h"
 
 /* How far a release has come. */
 enum up_stage { UP_PREPARING, UP_DELIVERING, UP_SWITCHING, UP_SWITCHED };
@@ -14,10 +14,10 @@ enum up_stage { UP_PREPARING, UP_DELIVERING, UP_SWITCHING, UP_SWITCHED };
 struct up {
 	struct project project; /* loaded as a whole */
 	struct up_options o;
-	struct member *one_off; /* is prepared, but not deployed; or NULL */
+	struct declared_service *one_off; /* is prepared, but not deployed; or NULL */
 	/* The parts fill in the rest, which is at first zero. */
 	struct host host;
-	struct record record;
+	struct release_plan record;
 	enum up_stage stage;
 	const struct json *containers; /* of Docker's Compose */
 	struct labels composes_networks; /* likewise: name -> id */
@@ -31,7 +31,7 @@ struct up {
 	const char *routes; /* as in struct stack_deploy */
 	uint64_t revision; /* that the deploy has made; 0: none */
 	struct list before; /* struct task: the newest ones, before the deploy */
-	struct wishes starts; /* of the services that the deploy has left at rest */
+	struct dependency_order starts; /* of the services that the deploy has left at rest */
 	struct errmsg msg;
 };
 
@@ -52,14 +52,14 @@ void up_announce_wait(const struct up *u);
 /* Starts what rests, and waits for the services. */
 int up_wait(struct up *u);
 /* In place of that, shows the logs until the named services end, or stops them after Ctrl-C. */
-int attach_project(struct up *u);
+int foreground_run(struct up *u);
 /* Runs a whole `up` with other options and arguments. Returns the exit status. */
 int up_services(struct cli *cli, const struct up_options *o, const struct strings *keys);
 /* Returns 1 if another chosen service needs more of this one than its start. suffix: ":completed",
  * or "" for its health. */
-int up_is_awaited(const struct up *u, const struct member *m, const char *suffix);
+int up_is_awaited(const struct up *u, const struct declared_service *m, const char *suffix);
 /* Returns how `up --wait` waits. timeout: in seconds. */
 struct progress_goal up_goal(const struct project *p, const struct option_number *timeout);
 /* Returns 1 if a service awaits the member with service_healthy, and not as an optional one. */
-int up_must_be_healthy(const struct up *u, const struct member *m);
+int up_must_be_healthy(const struct up *u, const struct declared_service *m);
 #endif

@@ -1,46 +1,47 @@
 /* The end of `compose up`: waits for the services, and says what became of each container. */
 #include "applets/lib/cli/stack_look.h"
-#include "applets/stack/compose/record/homes.h"
-#include "applets/stack/compose/steps/one_host.h"
-#include "applets/stack/compose/steps/steps.h"
-#include "applets/stack/compose/up.h"
+#include "applets/stack/compose/data/home_choice.h"
+#include "applets/stack/compose/up/one_host.h"
+#include "applets/stack/compose/up/steps.h"
+#include "applets/stack/compose/up/up.h"
 #include "applets/lib/routes/labelled.h"
 
-static int awaits_member(const struct up *u, const struct member *o, const struct member *m,
-			 const char *entry)
+static int awaits_member(const struct up *u, const struct declared_service *o,
+			 const struct declared_service *m, const char *entry)
 {
 	return (o->is_chosen || o == u->one_off) && strings_have(o->after, entry) &&
 	       !strings_have(&o->details->started, m->spec->name);
 }
 
-int up_is_awaited(const struct up *u, const struct member *m, const char *suffix)
+int up_is_awaited(const struct up *u, const struct declared_service *m, const char *suffix)
 {
 	const struct project *p = &u->project;
 	const char *entry = arena_printf(p->cli->arena, "%s%s", m->spec->name, suffix);
 
-	for (const struct member *o = p->members; o < p->members + p->count; o++)
+	for (const struct declared_service *o = p->declared; o < p->declared + p->count; o++)
 		if (awaits_member(u, o, m, entry))
 			return 1;
 	return 0;
 }
 
-int up_must_be_healthy(const struct up *u, const struct member *m)
+int up_must_be_healthy(const struct up *u, const struct declared_service *m)
 {
 	const struct project *p = &u->project;
 
-	for (const struct member *o = p->members; o < p->members + p->count; o++)
+	for (const struct declared_service *o = p->declared; o < p->declared + p->count; o++)
 		if (awaits_member(u, o, m, m->spec->name) &&
 		    !project_labels_is_optional(o->spec, m->spec->name))
 			return 1;
 	return 0;
 }
 
-static int is_awaited_fully(const struct up *u, const struct member *m)
+static int is_awaited_fully(const struct up *u, const struct declared_service *m)
 {
 	return up_is_awaited(u, m, "") || up_is_awaited(u, m, ":completed");
 }
 
-static void tell_of_member(const struct up *u, const struct member *m, const struct task *t)
+static void tell_of_member(const struct up *u, const struct declared_service *m,
+			   const struct task *t)
 {
 	const struct project *p = &u->project;
 	const struct task *old = project_find_task(&u->before, t->meta.id);
@@ -63,15 +64,15 @@ static void tell_of_member(const struct up *u, const struct member *m, const str
 		project_tell_task(p, m->stored, t, "Restarting");
 	else
 		project_tell_task(p, m->stored, t,
-				  old && !wishes_is_resting(old) ? "Running" : "Started");
+				  old && !project_is_resting(old) ? "Running" : "Started");
 	if ((u->o.wait > 0 || is_awaited_fully(u, m)) &&
-	    (wishes_is_resting(t) || condition_of_task(t) == SLOT_READY))
-		project_tell_task(p, m->stored, t, wishes_is_resting(t) ? "Exited" : "Healthy");
+	    (project_is_resting(t) || condition_of_task(t) == SLOT_READY))
+		project_tell_task(p, m->stored, t, project_is_resting(t) ? "Exited" : "Healthy");
 }
 
 /* Tools that find containers by Compose's labels would take a replaced one for a replica. It stays
  * for its logs unless its successor has started. */
-static void remove_replaced_containers(const struct up *u, const struct member *m,
+static void remove_replaced_containers(const struct up *u, const struct declared_service *m,
 				       const struct task *successor, const struct list *tasks)
 {
 	struct cli *cli = u->project.cli;
@@ -92,11 +93,11 @@ static void remove_replaced_containers(const struct up *u, const struct member *
 }
 
 /* An earlier command has told of the hooks of a task that it has made. */
-static int conclude_task(struct up *u, const struct member *m, const struct task *t,
+static int conclude_task(struct up *u, const struct declared_service *m, const struct task *t,
 			 const struct list *tasks)
 {
 	if (!project_find_task(&u->before, t->meta.id) &&
-	    wishes_check_hooks(&u->project, m->stored, t, &u->msg) < 0)
+	    project_check_hooks(&u->project, m->stored, t, &u->msg) < 0)
 		return ERR_IO;
 	remove_replaced_containers(u, m, t, tasks);
 	if (!u->has_board)
@@ -115,7 +116,7 @@ static void note_dropped_replicas(struct conclusion *x, const struct list *tasks
 {
 	const struct project *p = &x->up->project;
 
-	for (const struct member *m = p->members; m < p->members + p->count; m++)
+	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++)
 		for (const struct task *was = NULL;
 		     m->is_chosen && project_next_task(&x->up->before, m->stored, &was);)
 			if (!project_find_task(tasks, was->meta.id) &&
@@ -143,7 +144,7 @@ static int look_at_members(void *context, struct arena *a, struct errmsg *msg)
 	}
 	if (err == 0)
 		note_dropped_replicas(x, &tasks);
-	for (const struct member *m = p->members; m < p->members + p->count; m++)
+	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++)
 		for (const struct task *t = NULL;
 		     m->is_chosen && project_next_task(&tasks, m->stored, &t);)
 			if (task_is_active(t) && err == 0)
@@ -156,8 +157,8 @@ static int conclude_members(struct up *u)
 {
 	struct cli *cli = u->project.cli;
 	struct conclusion x = { u, cli->now_ms(cli) + STACK_GONE_MS, { .stack = u->project.name } };
-	const int result =
-		waiting_run(&(struct waiting){ cli, look_at_members, &x, .is_eager = 1 }, &u->msg);
+	const int result = waiting_run(
+		&(struct waiting_loop){ cli, look_at_members, &x, .is_eager = 1 }, &u->msg);
 
 	if (result < 0)
 		return cli_failed(cli, &u->msg);
@@ -178,12 +179,12 @@ struct progress_goal up_goal(const struct project *p, const struct option_number
 	};
 }
 
-static int is_only_optional(const struct up *u, const struct member *m)
+static int is_only_optional(const struct up *u, const struct declared_service *m)
 {
 	const struct project *p = &u->project;
 	int is_optional = 0;
 
-	for (const struct member *o = p->members; o < p->members + p->count; o++) {
+	for (const struct declared_service *o = p->declared; o < p->declared + p->count; o++) {
 		for (uint32_t k = 0; k < o->after->count && (o->is_chosen || o == u->one_off);
 		     k++) {
 			if (project_find(p, o->after->items[k]) != m)
@@ -201,8 +202,8 @@ static int is_only_optional(const struct up *u, const struct member *m)
 static int hold_dependents(struct up *u)
 {
 	struct project *p = &u->project;
-	struct wishes stop = {
-		.project = p, .kind = WISH_STOP, .is_silent = 1, .limit_ms = WAITING_STALL_MS
+	struct dependency_order stop = {
+		.project = p, .kind = DESIRED_STOP, .is_silent = 1, .limit_ms = WAITING_STALL_MS
 	};
 	struct strings names = { NULL, 0 };
 	struct list tasks;
@@ -210,7 +211,7 @@ static int hold_dependents(struct up *u)
 
 	if (project_tasks(p, p->cli->arena, TASKS_NEWEST, &tasks, &u->msg) < 0)
 		return CLI_FAILED;
-	for (const struct member *m = p->members; m < p->members + p->count; m++) {
+	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
 		const struct task *last =
 			m->is_chosen ? project_last_task(&tasks, m->stored) : NULL;
 
@@ -218,35 +219,36 @@ static int hold_dependents(struct up *u)
 		    !in_place_is_set(&last->spec) || project_last_task(&u->before, m->stored))
 			continue;
 		for (uint32_t k = 0; k < m->after->count && !has_failed; k++)
-			has_failed = wishes_is_hopeless(p, m->stored, m->after->items[k], &tasks,
-							&u->msg);
+			has_failed = dependency_order_is_hopeless(p, m->stored, m->after->items[k],
+								  &tasks, &u->msg);
 		names = strings_with(p->cli->arena, &names, m->spec->name);
-		wishes_add(&stop, m->stored);
+		dependency_order_add(&stop, m->stored);
 	}
 	if (!has_failed)
 		return CLI_FAILED;
 	const int status = cli_failed(p->cli, &u->msg);
 
-	if (wishes_finish(&stop, &u->msg) == 0) /* the status is the same after an error */
+	if (dependency_order_finish(&stop, &u->msg) ==
+	    0) /* the status is the same after an error */
 		(void)progress_wait(p->cli, names.items, names.count, 1);
 	return status;
 }
 
 /* A container that has restarted may only be between two crashes. */
-static int was_running_well(const struct up *u, const struct member *m)
+static int was_running_well(const struct up *u, const struct declared_service *m)
 {
 	for (const struct task *t = NULL; project_next_task(&u->before, m->stored, &t);)
 		if (task_is_active(t) && t->status.run && t->status.run->restarts)
 			return 0;
-	return !wishes_all_rest(m->stored, &u->before);
+	return !project_all_rest(m->stored, &u->before);
 }
 
 static void announce_conclusion(const struct up *u)
 {
 	project_announce_tasks(&u->project, TASKS_ALL);
 	project_announce_review(&u->project, u->revision);
-	rewire_announce_ports(&u->project);
-	homes_announce(&u->project, &u->host);
+	host_ports_announce(&u->project);
+	home_choice_announce(&u->project, &u->host);
 }
 
 /* The tasks for the conclusion come last, so that they are as new as those of the progress. */
@@ -255,7 +257,7 @@ void up_announce_wait(const struct up *u)
 	const struct project *p = &u->project;
 	uint32_t chosen = 0;
 
-	for (const struct member *m = p->members; m < p->members + p->count; m++)
+	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++)
 		chosen += m->is_chosen || m->is_kept;
 	if (u->revision || u->one_off || p->is_dry || chosen < 2 ||
 	    (u->o.detach <= 0 && u->o.wait <= 0))
@@ -271,10 +273,10 @@ int up_wait(struct up *u)
 	struct progress_goal goal = up_goal(p, &u->o.wait_timeout);
 	struct strings names = { NULL, 0 };
 
-	for (const struct member *m = p->members; m < p->members + p->count; m++) {
+	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
 		if ((m->is_chosen || m == u->one_off) && u->o.no_start <= 0)
 			progress_add_order(a, &goal, m->after);
-		if (!m->is_chosen || (u->o.no_start > 0 && !wishes_is_stopped(m->stored)))
+		if (!m->is_chosen || (u->o.no_start > 0 && !project_is_stopped(m->stored)))
 			continue;
 		names = strings_with(a, &names, m->spec->name);
 		if (up_is_awaited(u, m, "") && u->o.no_start <= 0)
@@ -297,7 +299,7 @@ int up_wait(struct up *u)
 	goal.is_judged = u->o.rolls_back > 0;
 	goal.awaits_ports = u->o.wait > 0 || u->o.rolls_back > 0;
 	u->starts.limit_ms = goal.timeout_ms;
-	if (wishes_finish(&u->starts, &u->msg) < 0)
+	if (dependency_order_finish(&u->starts, &u->msg) < 0)
 		return cli_failed(p->cli, &u->msg);
 	if (p->is_dry || !names.count)
 		return 0;
@@ -311,5 +313,5 @@ int up_wait(struct up *u)
 	announce_conclusion(u);
 	if (conclude_members(u) != 0)
 		return CLI_FAILED;
-	return rewire_check_ports(p, &u->host, u->has_busy_port);
+	return host_ports_check(p, &u->host, u->has_busy_port);
 }

@@ -1,5 +1,5 @@
 /* Spellings of requests at the read-only socket. tests/lab/walk_routes.py tries all routes. */
-#include "applets/daemon/server/reading.h"
+#include "applets/daemon/server/read_only_api.h"
 #include "base/arena.h"
 #include "unit.h"
 
@@ -14,7 +14,7 @@ static int check_reading_get(const char *target, const char *headers)
 	int err = http_parse_request(slice_of(text), 0, &head);
 
 	if (err > 0)
-		err = reading_check(&head, NULL);
+		err = read_only_api_check(&head, NULL);
 	arena_done(&a);
 	return err;
 }

@@ -1,6 +1,6 @@
 /* The lines that a failed command shows of a container that keeps crashing. */
 #include <string.h>
-#include "applets/lib/cli/last_words.h"
+#include "applets/lib/cli/failure_log.h"
 #include "cli_fake.h"
 #include "quotes.h"
 #include "unit.h"
@@ -28,7 +28,7 @@ static const char *show_log(struct arena *a, int of_run, int total)
 	cli_fake_init(&f, answers);
 	f.cli.path = "swarmbox service update";
 	f.cli.command = &(const struct command){ .name = "update" };
-	last_words_print(&f.cli, NULL, "web", "/tasks", 0);
+	failure_log_print(&f.cli, NULL, "web", "/tasks", 0);
 	const char *shown = arena_str(a, buf_slice(&f.err));
 
 	cli_fake_done(&f);

@@ -1,29 +1,29 @@
 /* Which announced reads travel together, and who gets their answers. */
-#include "applets/lib/cli/ahead.h"
+#include "applets/lib/cli/prefetch.h"
 #include "unit.h"
 
 static struct arena arena;
-static struct ahead ahead;
+static struct prefetch ahead;
 static struct cli cli = { .ahead = &ahead };
 
 static void begin_announcing(const char *paths)
 {
 	arena_init(&arena);
-	ahead_init(&ahead);
+	prefetch_init(&ahead);
 	for (struct slice rest = slice_of(paths); rest.len;)
-		ahead_announce(&cli, arena_str(&arena, slice_cut(&rest, ' ')));
+		prefetch_announce(&cli, arena_str(&arena, slice_cut(&rest, ' ')));
 }
 
 static void end_announcing(void)
 {
-	ahead_forget(&ahead);
+	prefetch_forget(&ahead);
 	arena_done(&arena);
 }
 
 /* Returns the targets that follow the path. Each is answered with itself. */
 static const char *depart_with(const char *path)
 {
-	struct http_followers *all = ahead_depart(&ahead, path).followers;
+	struct http_followers *all = prefetch_next_batch(&ahead, path).followers;
 	const char *text = "";
 
 	for (; all && all->answered < all->count; all->answered++) {
@@ -41,7 +41,7 @@ static const char *answer_for(const char *path)
 	const struct cli_request r = { .path = path };
 	struct cli_answer answer;
 
-	return ahead_take(&ahead, &r, &arena, &answer) ? arena_str(&arena, answer.body) : "none";
+	return prefetch_take(&ahead, &r, &arena, &answer) ? arena_str(&arena, answer.body) : "none";
 }
 
 TEST(only_reads_behind_a_read_of_the_state_count_as_confirmed)
@@ -51,13 +51,13 @@ TEST(only_reads_behind_a_read_of_the_state_count_as_confirmed)
 	CHECK_STR(depart_with("/info"),
 		  " /swarm/volumes /nodes /tasks?a=b&confirmed /images/x/json " CLI_SWARM
 		  "&confirmed");
-	ahead_announce(&cli, "/nodes");
+	prefetch_announce(&cli, "/nodes");
 	CHECK_STR(depart_with("/info"), " /nodes?confirmed");
 	ahead.sent.answered = 0;
-	ahead_announce(&cli, "/nodes");
+	prefetch_announce(&cli, "/nodes");
 	CHECK_STR(depart_with("/info"), " /nodes");
-	ahead_forget(&ahead);
-	ahead_announce(&cli, "/nodes");
+	prefetch_forget(&ahead);
+	prefetch_announce(&cli, "/nodes");
 	CHECK_STR(depart_with("/services?stale"), " /nodes");
 	CHECK_STR(depart_with("/services"), "");
 	end_announcing();
@@ -68,12 +68,12 @@ TEST(an_answer_serves_one_request_and_none_after_it_is_forgotten)
 	begin_announcing("/a /b /a /c");
 	CHECK_STR(depart_with("/x"), " /a /b /c");
 	CHECK_STR(answer_for("/a"), "/a");
-	ahead_announce(&cli, "/a");
+	prefetch_announce(&cli, "/a");
 	CHECK_STR(answer_for("/a"), "/a");
 	CHECK_STR(answer_for("/a"), "none");
 	CHECK_STR(depart_with("/a"), "");
 	CHECK_STR(answer_for("/b"), "/b");
-	ahead_forget(&ahead);
+	prefetch_forget(&ahead);
 	CHECK_STR(answer_for("/c"), "none");
 	end_announcing();
 }
@@ -82,9 +82,9 @@ TEST(reads_beyond_the_limit_travel_with_the_next_request)
 {
 	begin_announcing("");
 	for (int i = 0; i < 3; i++)
-		ahead_announce(&cli, arena_printf(&arena, "/%0*d", AHEAD_BYTES_MAX / 2, i));
-	CHECK_INT(ahead_depart(&ahead, "/x").followers->count, 2);
-	CHECK_INT(ahead_depart(&ahead, "/x").followers->count, 1);
+		prefetch_announce(&cli, arena_printf(&arena, "/%0*d", PREFETCH_BYTES_MAX / 2, i));
+	CHECK_INT(prefetch_next_batch(&ahead, "/x").followers->count, 2);
+	CHECK_INT(prefetch_next_batch(&ahead, "/x").followers->count, 1);
 	end_announcing();
 }
 
@@ -97,10 +97,11 @@ TEST(reads_of_containers_travel_beside_each_other_and_with_no_other_read)
 	CHECK_STR(answer_for("/containers/a/top"), "none");
 	CHECK_STR(depart_with("/containers/a/top"), "");
 	CHECK_STR(answer_for("/nodes/n/images/i/json"), "/nodes/n/images/i/json");
-	CHECK(!ahead_depart(&ahead, "/info").is_parallel);
-	for (int i = 0; i <= AHEAD_PARALLEL_MAX; i++)
-		ahead_announce(&cli, arena_printf(&arena, "/containers/%d/stats?stream=0", i));
-	CHECK_INT(ahead_depart(&ahead, "/containers/b/top").followers->count, AHEAD_PARALLEL_MAX);
-	CHECK(ahead_depart(&ahead, "/containers/b/top").is_parallel);
+	CHECK(!prefetch_next_batch(&ahead, "/info").is_parallel);
+	for (int i = 0; i <= PREFETCH_PARALLEL_MAX; i++)
+		prefetch_announce(&cli, arena_printf(&arena, "/containers/%d/stats?stream=0", i));
+	CHECK_INT(prefetch_next_batch(&ahead, "/containers/b/top").followers->count,
+		  PREFETCH_PARALLEL_MAX);
+	CHECK(prefetch_next_batch(&ahead, "/containers/b/top").is_parallel);
 	end_announcing();
 }

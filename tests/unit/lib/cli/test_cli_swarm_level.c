@@ -1,6 +1,6 @@
 /* What a command may send to a swarm below LEVEL_OLDEST, and what the question costs. */
 #include <string.h>
-#include "applets/lib/cli/ahead.h"
+#include "applets/lib/cli/prefetch.h"
 #include "applets/lib/cli/swarm_level.h"
 #include "unit.h"
 
@@ -9,7 +9,7 @@
 	"managers, and then on the workers; or use the swarm's own version"
 
 static struct arena arena;
-static struct ahead ahead;
+static struct prefetch ahead;
 static struct command command;
 static struct cli cli;
 static struct swarm_level known;
@@ -27,9 +27,9 @@ static int exchange_with_manager(struct cli *from, const struct cli_request *r, 
 				 struct cli_answer *answer, struct errmsg *msg)
 {
 	(void)from, (void)msg;
-	if (ahead_take(&ahead, r, a, answer))
+	if (prefetch_take(&ahead, r, a, answer))
 		return 0;
-	struct http_followers *all = ahead_depart(&ahead, r->path).followers;
+	struct http_followers *all = prefetch_next_batch(&ahead, r->path).followers;
 
 	for (; all && all->answered < all->count; all->answered++) {
 		struct http_follower *one = &all->items[all->answered];
@@ -51,7 +51,7 @@ static int exchange_by_level(struct cli *from, const struct cli_request *r, stru
 static void begin_command(const char *answer)
 {
 	arena_init(&arena);
-	ahead_init(&ahead);
+	prefetch_init(&ahead);
 	known = (struct swarm_level){ .exchange = exchange_with_manager };
 	cli = (struct cli){
 		.command = &command, .arena = &arena, .ahead = &ahead, .exchange = exchange_by_level
@@ -62,7 +62,7 @@ static void begin_command(const char *answer)
 
 static void end_command(void)
 {
-	ahead_forget(&ahead);
+	prefetch_forget(&ahead);
 	arena_done(&arena);
 }
 

@@ -149,6 +149,6 @@ TEST(an_offer_needs_room_to_unpack_a_reused_layer_above_a_changed_one)
 	};
 	const struct image_offer offer = { .layers = layers, .count = 3, .common = 1 };
 
-	CHECK_INT(image_offer_cargo(&offer).size, 10);
-	CHECK_INT(image_offer_cargo(&offer).unpacked, 220);
+	CHECK_INT(image_offer_totals(&offer).size, 10);
+	CHECK_INT(image_offer_totals(&offer).unpacked, 220);
 }

@@ -1,12 +1,12 @@
 /* Compresses between nodes only where that pays, and bounds what a worker's piece unpacks to. */
 #include "base/err.h"
 #include "codec/gzip.h"
-#include "applets/lib/engine/images/squeeze.h"
+#include "applets/lib/engine/images/adaptive_gzip.h"
 #include "unit.h"
 
-enum { PIECES = 400, SOCKET_BYTES = 1 << 20, PLAIN_BYTES = PIECES * SQUEEZE_PIECE_MAX };
+enum { PIECES = 400, SOCKET_BYTES = 1 << 20, PLAIN_BYTES = PIECES * ADAPTIVE_GZIP_PIECE_MAX };
 
-static char text[SQUEEZE_PIECE_MAX + 1];
+static char text[ADAPTIVE_GZIP_PIECE_MAX + 1];
 
 struct trip {
 	uint64_t took_us;
@@ -18,13 +18,14 @@ static struct trip send_over_link(uint64_t link_rate, uint64_t zlib_rate)
 {
 	uint64_t now_us = 0, drained_us = 0;
 	struct trip trip = { 0 };
-	struct squeeze q;
+	struct adaptive_gzip q;
 
-	squeeze_init(&q);
+	adaptive_gzip_init(&q);
 	for (int i = 0; i < PIECES; i++) {
-		const bool is_squeezed = squeeze_piece(&q, &(struct slice){ text, 1 });
-		const size_t size = is_squeezed ? SQUEEZE_PIECE_MAX / 2 : SQUEEZE_PIECE_MAX;
-		const uint64_t used_us = is_squeezed ? SQUEEZE_PIECE_MAX / zlib_rate : 0;
+		const bool is_squeezed = adaptive_gzip_piece(&q, &(struct slice){ text, 1 });
+		const size_t size =
+			is_squeezed ? ADAPTIVE_GZIP_PIECE_MAX / 2 : ADAPTIVE_GZIP_PIECE_MAX;
+		const uint64_t used_us = is_squeezed ? ADAPTIVE_GZIP_PIECE_MAX / zlib_rate : 0;
 		const uint64_t full_us = SOCKET_BYTES / link_rate;
 		uint64_t waited_us = 0;
 
@@ -33,10 +34,10 @@ static struct trip send_over_link(uint64_t link_rate, uint64_t zlib_rate)
 		if (drained_us - now_us > full_us) /* Linux wakes a writer when a third is free */
 			waited_us = drained_us - now_us - full_us * 2 / 3;
 		now_us += waited_us;
-		squeeze_note_sent(&q, size, used_us, waited_us);
+		adaptive_gzip_note_sent(&q, size, used_us, waited_us);
 		trip.squeezed += is_squeezed;
 	}
-	squeeze_done(&q);
+	adaptive_gzip_done(&q);
 	trip.took_us = drained_us;
 	return trip;
 }
@@ -64,31 +65,31 @@ TEST(on_no_link_does_compression_cost_more_than_a_moment)
 
 TEST(compressed_pieces_arrive_whole_between_plain_ones)
 {
-	struct squeeze sender, receiver;
+	struct adaptive_gzip sender, receiver;
 	uint32_t noise = 1;
 
-	squeeze_init(&sender);
-	squeeze_init(&receiver);
+	adaptive_gzip_init(&sender);
+	adaptive_gzip_init(&receiver);
 	for (int i = 0; i < 6; i++) {
-		const struct slice plain = { text, i < 4 ? SQUEEZE_PIECE_MAX : 1 };
+		const struct slice plain = { text, i < 4 ? ADAPTIVE_GZIP_PIECE_MAX : 1 };
 		struct slice piece = plain;
 
 		for (size_t n = 0; n < plain.len; n++, noise = noise * 1664525 + 1013904223)
 			text[n] = (char)(noise >> (i ? 24 : 30));
-		CHECK_INT(squeeze_piece(&sender, &piece), i != 2);
+		CHECK_INT(adaptive_gzip_piece(&sender, &piece), i != 2);
 		CHECK(i || piece.len < plain.len / 2);
-		CHECK(i == 2 || squeeze_undo(&receiver, plain.len, &piece) == 0);
+		CHECK(i == 2 || adaptive_gzip_undo(&receiver, plain.len, &piece) == 0);
 		CHECK(slice_equal(piece, plain));
-		squeeze_note_sent(&sender, 0, i == 1 ? 2000000 : 0, 1000000);
+		adaptive_gzip_note_sent(&sender, 0, i == 1 ? 2000000 : 0, 1000000);
 	}
-	squeeze_done(&sender);
-	squeeze_done(&receiver);
+	adaptive_gzip_done(&sender);
+	adaptive_gzip_done(&receiver);
 }
 
 static int undo_forged_piece(size_t size, size_t max, const char *junk)
 {
 	struct gzip *g = gzip_new(GZIP_QUICK);
-	struct squeeze q;
+	struct adaptive_gzip q;
 	struct buf packed;
 
 	buf_init(&packed, 2 * sizeof(text));
@@ -96,10 +97,10 @@ static int undo_forged_piece(size_t size, size_t max, const char *junk)
 	buf_add_str(&packed, junk);
 	struct slice piece = buf_slice(&packed);
 
-	squeeze_init(&q);
-	const int err = squeeze_undo(&q, max, &piece);
+	adaptive_gzip_init(&q);
+	const int err = adaptive_gzip_undo(&q, max, &piece);
 
-	squeeze_done(&q);
+	adaptive_gzip_done(&q);
 	buf_done(&packed);
 	gzip_free(g);
 	return err;

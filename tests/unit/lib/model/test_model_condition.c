@@ -33,7 +33,7 @@ static struct condition judge_slot(const struct task *tasks, size_t n, int64_t s
 
 	if (forward.count != 1 || c.is != other->is || c.task != other->task ||
 	    c.failed != other->failed || c.failures != other->failures ||
-	    c.current != other->current || c.successor != other->successor ||
+	    c.current != other->current || c.replacement != other->replacement ||
 	    c.with_container != other->with_container)
 		c = (struct condition){ .is = SLOT_KINDS };
 	arena_done(&a);
@@ -64,7 +64,8 @@ TEST(an_unhealthy_task_speaks_for_its_slot_until_the_successor_may_start)
 	struct task tasks[] = { make_task(10, TASK_RUNNING, TASK_RUNNING, NULL),
 				make_task(20, TASK_READY, TASK_READY, NULL) };
 
-	tasks[0].status.run = &(struct task_run){ .health = CHECKUP_UNHEALTHY, .started_at = 11 };
+	tasks[0].status.run =
+		&(struct task_run){ .health = HEALTH_STATUS_UNHEALTHY, .started_at = 11 };
 	CHECK_INT(judge_slot(tasks, 2, 0).is, SLOT_UNHEALTHY);
 	tasks[1] = make_task(20, TASK_RUNNING, TASK_STARTING, NULL);
 	CHECK_INT(judge_slot(tasks, 2, 0).is, SLOT_STARTING);
@@ -124,7 +125,7 @@ TEST(a_kept_container_has_the_condition_of_its_activity)
 		enum condition_kind is;
 	} cases[] = {
 		{ { .activity = ACTIVITY_UP }, NULL, SLOT_READY },
-		{ { .health = CHECKUP_STARTING }, NULL, SLOT_STARTING },
+		{ { .health = HEALTH_STATUS_STARTING }, NULL, SLOT_STARTING },
 		{ { .is_in_hook = 1 }, NULL, SLOT_STARTING },
 		{ { .activity = ACTIVITY_PAUSED }, NULL, SLOT_PAUSED },
 		{ { .activity = ACTIVITY_HELD }, NULL, SLOT_PREPARED },
@@ -185,8 +186,8 @@ TEST(the_old_task_stays_current_in_any_state_beside_a_successor_that_does_not_se
 		killed,
 		{ .activity = ACTIVITY_RESTARTING },
 		{ .activity = ACTIVITY_ENDED },
-		{ .health = CHECKUP_STARTING },
-		{ .health = CHECKUP_UNHEALTHY },
+		{ .health = HEALTH_STATUS_STARTING },
+		{ .health = HEALTH_STATUS_UNHEALTHY },
 	};
 	const size_t n = sizeof(runs) / sizeof(*runs);
 
@@ -200,7 +201,7 @@ TEST(the_old_task_stays_current_in_any_state_beside_a_successor_that_does_not_se
 			tasks[1].status.refusal = &deaf;
 			const struct condition c = judge_slot(tasks, 2, 0);
 
-			CHECK(c.current == &tasks[0] && c.successor == &tasks[1]);
+			CHECK(c.current == &tasks[0] && c.replacement == &tasks[1]);
 		}
 	}
 }
@@ -217,10 +218,10 @@ TEST(a_successor_that_serves_is_current_after_the_old_task_or_beside_a_third_rel
 	tasks[0].status.run = &killed;
 	CHECK(judge_slot(tasks, 2, 0).current == &tasks[0]);
 	CHECK(judge_slot(tasks, 3, 0).current == &tasks[1]);
-	CHECK(judge_slot(tasks, 3, 0).successor == &tasks[2]);
+	CHECK(judge_slot(tasks, 3, 0).replacement == &tasks[2]);
 	tasks[0] = make_task(10, TASK_SHUTDOWN, TASK_RUNNING, NULL);
 	CHECK(judge_slot(tasks, 2, 0).current == &tasks[1]);
-	CHECK(!judge_slot(tasks, 2, 0).successor);
+	CHECK(!judge_slot(tasks, 2, 0).replacement);
 }
 
 TEST(a_task_that_was_never_healthy_yields_to_its_successor_unless_that_is_staged)
@@ -231,7 +232,7 @@ TEST(a_task_that_was_never_healthy_yields_to_its_successor_unless_that_is_staged
 	CHECK(judge_slot(tasks, 2, 0).current == &tasks[1]);
 	tasks[1].replaces = "old";
 	CHECK(judge_slot(tasks, 2, 0).current == &tasks[0]);
-	CHECK(judge_slot(tasks, 2, 0).successor == &tasks[1]);
+	CHECK(judge_slot(tasks, 2, 0).replacement == &tasks[1]);
 }
 
 TEST(a_release_that_was_rolled_back_is_not_current_even_after_the_node_is_lost)
@@ -240,7 +241,7 @@ TEST(a_release_that_was_rolled_back_is_not_current_even_after_the_node_is_lost)
 				make_task(20, TASK_SHUTDOWN, TASK_SHUTDOWN, NULL) };
 
 	CHECK(judge_slot(tasks, 2, 0).current == &tasks[0]);
-	CHECK(!judge_slot(tasks, 2, 0).successor);
+	CHECK(!judge_slot(tasks, 2, 0).replacement);
 	tasks[0].meta.updated_at = 30;
 	tasks[0].is_lost = 1;
 	CHECK(judge_slot(tasks, 2, 0).current == &tasks[0]);

@@ -4,7 +4,7 @@
 
 #include "api_fake.h"
 #include "applets/daemon/host/device_list.h"
-#include "applets/manager/placement/needs.h"
+#include "applets/manager/placement/requirements.h"
 #include "applets/manager/placement/constraint.h"
 #include "applets/swarm/service/service.h"
 #include "cli_fake.h"
@@ -289,8 +289,9 @@ TEST(only_a_client_that_knows_swap_removes_it)
 static const char *missing_on(const struct node *n, const char *option, const char *value)
 {
 	struct container_spec c = container_with(option, value);
-	const struct needs needs = needs_read(&a, &(struct task_spec){ .container_spec = &c });
-	const char *missing = needs_missing(&needs, n);
+	const struct requirements needs =
+		requirements_read(&a, &(struct task_spec){ .container_spec = &c });
+	const char *missing = requirements_missing(&needs, n);
 
 	return missing ? missing : "";
 }
@@ -352,7 +353,8 @@ TEST(a_node_fits_if_it_has_the_device_or_its_list_cannot_tell)
 static int is_of_platform(const char *architecture, const char *platform)
 {
 	struct container_spec c = container_with("platform", platform);
-	const struct needs needs = needs_read(&a, &(struct task_spec){ .container_spec = &c });
+	const struct requirements needs =
+		requirements_read(&a, &(struct task_spec){ .container_spec = &c });
 	const struct node n = { .description.platform = { architecture, "linux" } };
 
 	return platforms_match(&needs.platform, &n);

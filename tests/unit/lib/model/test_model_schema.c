@@ -103,7 +103,7 @@ static void list_field(struct schema *s, const struct table *table, const struct
 
 static void add_labels(struct schema *s)
 {
-	for (const struct setting *l = settings_table; l->name; l++) {
+	for (const struct label_setting *l = settings_table; l->name; l++) {
 		list_line(s, l->level,
 			  arena_printf(&s->arena, "label %s%s%s%s%s%s", l->name,
 				       word_of_bit(l->places, SETTING_OF_INTERFACE, " interface"),

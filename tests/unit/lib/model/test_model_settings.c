@@ -49,7 +49,7 @@ TEST(parsed_settings_count_until_a_copy_gets_other_labels)
 
 TEST(a_stored_label_that_cannot_be_read_has_its_default)
 {
-	for (const struct setting *s = settings_table; s->name; s++) {
+	for (const struct label_setting *s = settings_table; s->name; s++) {
 		const struct service_spec spec = { .labels = LABELS({ s->name, "?" }) };
 		const struct node_spec node = { .labels = spec.labels };
 		const struct settings set = settings_of_service(&spec);

@@ -1,17 +1,17 @@
-/* The frames of net/neighbours.h, byte by byte. */
+/* The frames of net/announcement.h, byte by byte. */
 #include <stdio.h>
-#include "applets/lib/net/neighbours.h"
+#include "applets/lib/net/announcement.h"
 #include "unit.h"
 
 static const char *announce_in_hex(const char *text)
 {
-	static char hex[2 * NEIGHBOURS_FRAME_MAX + 1];
-	uint8_t bytes[NEIGHBOURS_FRAME_MAX];
+	static char hex[2 * ANNOUNCEMENT_FRAME_MAX + 1];
+	uint8_t bytes[ANNOUNCEMENT_FRAME_MAX];
 	struct ip address = { { 0 } };
 
 	(void)ip_parse(slice_of(text), &address);
 	const struct slice frame =
-		neighbours_build_announcement((struct mac){ { 2, 1, 2, 3, 4, 5 } }, address, bytes);
+		announcement_build((struct mac){ { 2, 1, 2, 3, 4, 5 } }, address, bytes);
 
 	for (size_t i = 0; i < frame.len; i++)
 		(void)snprintf(hex + 2 * i, 3, "%02x", (uint8_t)frame.data[i]);

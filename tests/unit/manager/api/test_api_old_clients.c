@@ -3,8 +3,8 @@
 #include <string.h>
 #include "api_fake.h"
 #include "applets/lib/cli/author.h"
-#include "applets/lib/model/affinity.h"
-#include "applets/lib/model/kept.h"
+#include "applets/lib/model/affinity_label.h"
+#include "applets/lib/model/persistent.h"
 #include "applets/lib/model/project.h"
 #include "applets/lib/model/settings.h"
 #include "quotes.h"
@@ -12,7 +12,7 @@
 
 #define REFUSAL "this client is too old for the swarm: install swarmbox "
 #define FROM	"?via=user&author=me"
-#define OF_UP	"'" KEPT_COMPOSE_LABEL "':'1'"
+#define OF_UP	"'" PERSISTENT_COMPOSE_LABEL "':'1'"
 #define NEEDS	",'" NEEDS_LABEL "':'nothing'"
 
 static struct api_fake fake;
@@ -45,7 +45,7 @@ static bool is_refusal(const char *message)
 	return slice_has_prefix(slice_of(message), REFUSAL);
 }
 
-static const struct service *deployed_service(void)
+static const struct service *deploy_routes_of_service(void)
 {
 	return state_find_name(&fake.state, OBJECT_SERVICE, "p_a");
 }
@@ -56,9 +56,9 @@ TEST(a_project_without_needs_is_refused_and_changes_nothing)
 	CHECK(is_refusal(deploy_service(FROM, "?after=", OF_UP)));
 	CHECK(is_refusal(deploy_service(FROM "&check=1", "?after=&registryAuth=x", OF_UP)));
 	CHECK(is_refusal(deploy_service(FROM, "", "'com.docker.compose.oneoff':'True'")));
-	CHECK(!deployed_service());
+	CHECK(!deploy_routes_of_service());
 	CHECK_STR(deploy_service(FROM, "?after=", OF_UP NEEDS), "");
-	CHECK(deployed_service());
+	CHECK(deploy_routes_of_service());
 	api_fake_done(&fake);
 }
 
@@ -71,7 +71,8 @@ TEST(an_old_client_may_bring_back_the_services_that_it_has_removed_for_a_network
 	CHECK_STR(deploy_service(FROM, "?after=", OF_UP NEEDS), "");
 	CHECK_STR(api_fake_error(&fake, "POST", "/swarm/batch" FROM "&interim=1", removal), "");
 	CHECK_STR(deploy_service(FROM, "?after=", OF_UP), "");
-	CHECK(deployed_service() && affinity_is_set(&deployed_service()->spec));
+	CHECK(deploy_routes_of_service() &&
+	      affinity_label_is_set(&deploy_routes_of_service()->spec));
 	CHECK_STR(api_fake_error(&fake, "POST", "/swarm/batch" FROM, removal), "");
 	CHECK(is_refusal(deploy_service(FROM, "?after=", OF_UP)));
 	api_fake_done(&fake);
@@ -85,7 +86,7 @@ TEST(a_client_below_the_oldest_level_gets_only_the_open_routes)
 	CHECK(is_refusal(deploy_service(FROM "&client-level=5", "", OF_UP NEEDS)));
 	CHECK(is_refusal(
 		api_fake_error(&fake, "POST", "/swarm/projects/p" FROM "&client-level=5", "{}")));
-	CHECK(!deployed_service());
+	CHECK(!deploy_routes_of_service());
 	CHECK_INT(api_fake_call(&fake, "GET", "/swarm/projects" FROM "&client-level=5", NULL), 200);
 	(void)snprintf(spec, sizeof(spec), "%s", write_spec(OF_UP));
 	CHECK_INT(api_fake_call(&fake, "POST", "/services/create" FROM "&client-level=5", spec),
@@ -109,7 +110,7 @@ TEST(a_project_from_an_old_backup_gets_its_needs_and_its_record)
 {
 	api_fake_init(&fake);
 	CHECK_STR(deploy_service(FROM, "?after=&started=&registryAuth=", OF_UP), "");
-	CHECK_STR(labels_get(&deployed_service()->spec.labels, NEEDS_LABEL),
+	CHECK_STR(labels_get(&deploy_routes_of_service()->spec.labels, NEEDS_LABEL),
 		  "host\t\textra_hosts: h:host-gateway");
 	CHECK(state_project(&fake.state, "p"));
 	api_fake_done(&fake);

@@ -1,6 +1,6 @@
 /* Which services a problem names, and what a login for one of two stacks learns of it. */
 #include <string.h>
-#include "applets/manager/monitor/monitor.h"
+#include "applets/manager/health/monitor.h"
 #include "applets/manager/private.h"
 #include "trio.h"
 #include "unit.h"

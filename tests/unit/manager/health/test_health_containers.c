@@ -1,8 +1,8 @@
 /* What traffic, `health` and the metrics make of containers that restart in place. */
 #include "api_fake.h"
 #include "applets/manager/dispatch/netmap.h"
-#include "applets/manager/monitor/crashes.h"
-#include "applets/manager/monitor/private.h"
+#include "applets/manager/health/crashes.h"
+#include "applets/manager/health/private.h"
 #include "applets/manager/router/router.h"
 #include "codec/metrics.h"
 #include "applets/lib/net/netmap.h"

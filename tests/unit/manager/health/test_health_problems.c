@@ -2,7 +2,7 @@
 #include "api_fake.h"
 #include "applets/lib/model/problem_causes.h"
 #include "unit.h"
-#include "applets/manager/monitor/monitor.h"
+#include "applets/manager/health/monitor.h"
 
 static bool health_shows(const char *part, struct problem *problems, uint32_t count)
 {

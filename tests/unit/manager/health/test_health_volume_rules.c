@@ -1,5 +1,5 @@
 /* What `health` and the metrics say about volumes. */
-#include "applets/manager/monitor/private.h"
+#include "applets/manager/health/private.h"
 #include "applets/manager/router/router.h"
 #include "codec/metrics.h"
 #include "unit.h"

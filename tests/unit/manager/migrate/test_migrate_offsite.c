@@ -1,13 +1,13 @@
 /* What 0.4 has stored of its backups off site, and states that come from old backups. */
-#include "applets/manager/migrate/loaded.h"
-#include "applets/manager/offsite/choice.h"
-#include "applets/manager/offsite/cover.h"
-#include "applets/manager/offsite/offsite.h"
-#include "applets/manager/offsite/ownership.h"
-#include "applets/manager/offsite/retention.h"
-#include "applets/manager/offsite/runs.h"
+#include "applets/manager/migrate/loaded_state.h"
+#include "applets/manager/backups/restore_plan.h"
+#include "applets/manager/backups/coverage.h"
+#include "applets/manager/backups/backup_loop.h"
+#include "applets/manager/backups/ownership.h"
+#include "applets/manager/backups/retention.h"
+#include "applets/manager/backups/runs.h"
 #include "migrated.h"
-#include "applets/lib/model/origin.h"
+#include "applets/lib/model/backup_origin.h"
 #include "unit.h"
 
 #define OF_0_4	"04788534/manager.state"
@@ -31,17 +31,17 @@ static int64_t load_saved(const char *golden)
 	migrated_load(&saved, golden);
 	arena_init(&scratch);
 	unit_after_test(forget_saved);
-	return records_plan(&saved)->run_at;
+	return repository_plan(&saved)->run_at;
 }
 
 static struct repository *edit_saved(const char *name)
 {
-	return records_edit(&scratch, &saved, name);
+	return repository_edit(&scratch, &saved, name);
 }
 
 static void add_snapshot(struct repository *r, int kind, const char *name, int64_t run_at)
 {
-	struct offsite_snapshot *n = records_add(&scratch, &r->snapshots, sizeof(*n));
+	struct offsite_snapshot *n = repository_append(&scratch, &r->snapshots, sizeof(*n));
 
 	*n = (struct offsite_snapshot){ arena_printf(&scratch, "%s@%jd", name, run_at), kind,
 					.run_at = run_at };
@@ -65,14 +65,15 @@ static void add_run(int64_t run_at, const char *volume, bool has_failed)
 /* Returns the time of the snapshot that a restore of NOTES up to then takes for the volume. */
 static int64_t restored_time(int64_t at_ns, const char *volume)
 {
-	const struct choice_query q = { "", "notes", "", .at_ns = at_ns };
-	const struct repository *r = records_find(&saved, NOTES);
+	const struct restore_query q = { "", "notes", "", .at_ns = at_ns };
+	const struct repository *r = repository_find(&saved, NOTES);
 	struct errmsg msg = { "" };
-	struct choice choice;
+	struct restore_plan choice;
 
-	if (choice_restore(&scratch, &saved, &q, &choice, &msg) < 0)
+	if (restore_plan_build(&scratch, &saved, &q, &choice, &msg) < 0)
 		return -1;
-	const struct offsite_wish *w = records_find_wish(choice.repository, RESTIC_VOLUME, volume);
+	const struct restore_request *w =
+		repository_find_request(choice.repository, RESTIC_VOLUME, volume);
 
 	for (uint32_t i = 0; w && i < r->snapshots.count; i++) {
 		const struct offsite_snapshot *n =
@@ -86,8 +87,8 @@ static int64_t restored_time(int64_t at_ns, const char *volume)
 
 static bool is_accepted_at(int64_t run_at)
 {
-	return origin_is_accepted(&records_plan(&saved)->accepted,
-				  &(struct restic_origin){ .run_at = run_at });
+	return backup_origin_is_accepted(&repository_plan(&saved)->accepted,
+					 &(struct restic_origin){ .run_at = run_at });
 }
 
 TEST(a_run_of_0_4_gets_a_record_and_restores_its_stack)
@@ -96,7 +97,7 @@ TEST(a_run_of_0_4_gets_a_record_and_restores_its_stack)
 
 	CHECK_INT(restored_time(INT64_MAX, FOLDER), -1);
 	migrated_run(&saved);
-	const struct repository *r = records_find(&saved, NOTES);
+	const struct repository *r = repository_find(&saved, NOTES);
 	const struct offsite_run *run = r->runs.items;
 
 	CHECK(r->runs.count == 1 && run->parts.count == 2);
@@ -106,7 +107,7 @@ TEST(a_run_of_0_4_gets_a_record_and_restores_its_stack)
 		  state_volume(&saved, FOLDER)->key);
 	CHECK_INT(restored_time(INT64_MAX, FOLDER), run_at);
 	CHECK_INT(restored_time(INT64_MAX, UNNAMED), run_at);
-	CHECK_INT(records_find(&saved, "service-web")->runs.count, 0); /* it has only an image */
+	CHECK_INT(repository_find(&saved, "service-web")->runs.count, 0); /* it has only an image */
 }
 
 TEST(a_failed_run_of_0_4_and_its_retry_take_their_other_parts_from_the_run_before)
@@ -117,7 +118,7 @@ TEST(a_failed_run_of_0_4_and_its_retry_take_their_other_parts_from_the_run_befor
 	add_run(failed, FOLDER, true);
 	add_run(retry, UNNAMED, false);
 	migrated_run(&saved);
-	const struct repository *r = records_find(&saved, NOTES);
+	const struct repository *r = repository_find(&saved, NOTES);
 
 	CHECK(r->runs.count == 3);
 	for (uint32_t i = 0; i < r->runs.count; i++)
@@ -139,7 +140,7 @@ TEST(a_pruning_keeps_a_last_backup_that_two_runs_of_0_4_share)
 	migrated_run(&saved);
 	struct repository *r = edit_saved(NOTES);
 
-	retention_apply(&scratch, r, records_find(&saved, OFFSITE_STATE), (struct list){ 0 });
+	retention_apply(&scratch, r, repository_find(&saved, OFFSITE_STATE), (struct list){ 0 });
 	CHECK_INT(r->expired.count, 0);
 }
 
@@ -188,8 +189,8 @@ TEST(a_recovery_by_0_4_has_taken_over_the_backups_up_to_its_time)
 TEST(a_drill_of_0_4_stays_one)
 {
 	recover_as_0_4(true);
-	CHECK_INT(records_plan(&saved)->accepted.count, 0);
-	CHECK_INT(ownership_judge(records_find(&saved, OFFSITE_STATE)), OWNERSHIP_DRILL);
+	CHECK_INT(repository_plan(&saved)->accepted.count, 0);
+	CHECK_INT(ownership_judge(repository_find(&saved, OFFSITE_STATE)), OWNERSHIP_DRILL);
 }
 
 static void give_job(const char *repository, int verb, struct restic_part part)
@@ -209,8 +210,8 @@ TEST(an_open_run_of_0_4_begins_again)
 	migrated_put(&saved, OBJECT_REPOSITORY, r);
 	give_job(NOTES, RESTIC_SAVE, (struct restic_part){ RESTIC_VOLUME, .name = FOLDER });
 	migrated_run(&saved);
-	CHECK(records_plan(&saved)->ended_at && records_plan(&saved)->is_wanted);
-	CHECK(!records_find(&saved, NOTES)->job);
+	CHECK(repository_plan(&saved)->ended_at && repository_plan(&saved)->is_wanted);
+	CHECK(!repository_find(&saved, NOTES)->job);
 }
 
 TEST(only_a_fetch_that_would_load_its_dump_is_dropped)
@@ -220,14 +221,14 @@ TEST(only_a_fetch_that_would_load_its_dump_is_dropped)
 		 (struct restic_part){ RESTIC_DUMP, "db", .command = "load" });
 	give_job(NOTES, RESTIC_FETCH, (struct restic_part){ RESTIC_VOLUME, .name = FOLDER });
 	migrated_run(&saved);
-	CHECK(!records_find(&saved, "service-db")->job && records_find(&saved, NOTES)->job);
+	CHECK(!repository_find(&saved, "service-db")->job && repository_find(&saved, NOTES)->job);
 }
 
 static enum omission omission_of(const char *name)
 {
-	const struct list all = cover_all(&scratch, &saved);
+	const struct list all = coverage_all(&scratch, &saved);
 
-	return cover_find(&all, RESTIC_VOLUME, name)->omission;
+	return coverage_find(&all, RESTIC_VOLUME, name)->omission;
 }
 
 /* No migration can know the labels of a service that has ended under 0.6. */
@@ -247,7 +248,8 @@ TEST(data_that_0_6_has_left_without_a_service_is_named_unless_its_backups_go_on)
 	struct repository *r = edit_saved("stack-wiki");
 
 	add_snapshot(r, RESTIC_VOLUME, "wiki_keys", run_at);
-	*(struct offsite_part *)records_add(&scratch, &r->parts, sizeof(struct offsite_part)) =
+	*(struct offsite_part *)repository_append(&scratch, &r->parts,
+						  sizeof(struct offsite_part)) =
 		(struct offsite_part){ RESTIC_VOLUME, "wiki_keys", .run_at = run_at };
 	migrated_put(&saved, OBJECT_REPOSITORY, r);
 	CHECK_INT(omission_of("wiki_keys"), OMITS_NOTHING);
@@ -264,7 +266,7 @@ TEST(the_repositories_of_later_releases_stay_as_they_are)
 		migrated_load(&before, releases[i]);
 		migrated_load(&after, releases[i]);
 		migrated_run(&after);
-		CHECK(records_find(&before, NOTES));
+		CHECK(repository_find(&before, NOTES));
 		for (struct map_entry *e = state_first(&before, OBJECT_REPOSITORY); e;
 		     e = map_next(e))
 			CHECK(model_equal(&repository_table, state_entry(e),
@@ -282,9 +284,9 @@ TEST(a_state_from_a_backup_gets_all_that_a_leader_would_convert)
 		migrated_load(&s, releases[i]);
 		const uint64_t applied = s.applied;
 
-		CHECK_INT(loaded_migrate(&s, NULL), 0);
+		CHECK_INT(loaded_state_migrate(&s, NULL), 0);
 		CHECK_INT(s.applied, applied);
-		CHECK(records_find(&s, NOTES)->runs.count);
+		CHECK(repository_find(&s, NOTES)->runs.count);
 		CHECK_INT(migrated_run(&s), 0);
 		state_done(&s);
 	}

@@ -5,8 +5,8 @@
 #include "applets/manager/orchestrate/loops.h"
 #include "codec/base64.h"
 #include "migrated.h"
-#include "applets/lib/model/affinity.h"
-#include "applets/lib/model/kept.h"
+#include "applets/lib/model/affinity_label.h"
+#include "applets/lib/model/persistent.h"
 #include "applets/lib/model/project.h"
 #include "applets/lib/model/settings.h"
 #include "quotes.h"
@@ -71,9 +71,9 @@ static void check_service_is_converted(const struct service *old)
 {
 	const struct service *s = state_service(&state, old->meta.id);
 
-	CHECK(affinity_is_set(&s->spec));
-	CHECK(!s->previous_spec || affinity_is_set(s->previous_spec));
-	CHECK(!s->good_spec || affinity_is_set(s->good_spec));
+	CHECK(affinity_label_is_set(&s->spec));
+	CHECK(!s->previous_spec || affinity_label_is_set(s->previous_spec));
+	CHECK(!s->good_spec || affinity_label_is_set(s->good_spec));
 	CHECK_INT(s->spec_version, old->spec_version);
 	CHECK(model_equal(&task_spec_table, &s->spec.task_template, &old->spec.task_template));
 	CHECK(!difference_is_release(&old->spec, &s->spec));
@@ -98,7 +98,8 @@ TEST(each_old_project_gets_needs_and_a_record_and_keeps_its_tasks)
 				check_service_is_converted(old);
 				count++;
 			} else {
-				CHECK(!affinity_is_set(&state_service(&state, old->meta.id)->spec));
+				CHECK(!affinity_label_is_set(
+					&state_service(&state, old->meta.id)->spec));
 			}
 		}
 		CHECK(count >= 3);
@@ -270,7 +271,7 @@ static void put_tied_service(const struct tie_case *c, const char *node_id)
 {
 	const char *text = arena_printf(
 		&arena,
-		"{'Name':'p_a','Labels':{'" KEPT_COMPOSE_LABEL "':'1','" VOLUME_STACK_LABEL
+		"{'Name':'p_a','Labels':{'" PERSISTENT_COMPOSE_LABEL "':'1','" VOLUME_STACK_LABEL
 		"':'p'},"
 		"'Mode':{%s},'TaskTemplate':{%s,'Placement':{'Constraints':['node.id==%s']}}}",
 		c->mode, c->task, node_id);
@@ -360,8 +361,8 @@ static bool keeps_neighbours(const char *second_host)
 					     .desired_state = TASK_RUNNING,
 					     .status.state = TASK_RUNNING });
 	migrated_run(&state);
-	const struct list needs = affinity_read(&arena, &service_named("p_a")->spec);
-	const bool has_neighbours = affinity_find(&needs, AFFINITY_NEIGHBOURS) != NULL;
+	const struct list needs = affinity_label_read(&arena, &service_named("p_a")->spec);
+	const bool has_neighbours = affinity_label_find(&needs, AFFINITY_NEIGHBOURS) != NULL;
 
 	unload_release();
 	return has_neighbours;

@@ -31,7 +31,7 @@ static struct world *keeping_world(const char *spec)
 static void wish_for_web(struct world *w, int kind)
 {
 	world_pass(w, 1);
-	struct task_wish wish = { .serial = (uint64_t)(w->now_ns / MS_NS), .kind = kind };
+	struct desired_container wish = { .serial = (uint64_t)(w->now_ns / MS_NS), .kind = kind };
 	struct service s = *world_service(w, "web");
 
 	s.wish = &wish;
@@ -76,9 +76,9 @@ TEST(a_stop_and_a_start_replace_no_task)
 {
 	struct world *w = keeping_world(KEPT(2, "a", "", ""));
 
-	wish_for_web(w, WISH_STOP);
+	wish_for_web(w, DESIRED_STOP);
 	CHECK_STR(kept_tasks(w), "t1 stopped t2 stopped ");
-	wish_for_web(w, WISH_START);
+	wish_for_web(w, DESIRED_START);
 	CHECK_STR(kept_tasks(w), "t1 up t2 up ");
 	world_free(w);
 }
@@ -87,7 +87,7 @@ TEST(a_stopped_service_stays_stopped_through_an_update_and_scaling)
 {
 	struct world *w = keeping_world(KEPT(2, "a", "", ""));
 
-	wish_for_web(w, WISH_STOP);
+	wish_for_web(w, DESIRED_STOP);
 	CHECK_INT(update_web(w, KEPT(3, "b", "", UPDATE("\"Order\":\"start-first\""))),
 		  UPDATE_COMPLETED);
 	CHECK_STR(kept_tasks(w), "t3 stopped t4 stopped t5 stopped ");
@@ -98,10 +98,10 @@ TEST(a_stopped_task_of_a_drained_node_moves_at_its_next_start)
 {
 	struct world *w = keeping_world(KEPT(1, "a", "", ""));
 
-	wish_for_web(w, WISH_STOP);
+	wish_for_web(w, DESIRED_STOP);
 	world_node_state(w, "n1", NODE_READY, AVAILABILITY_DRAIN);
 	CHECK_STR(kept_tasks(w), "");
-	wish_for_web(w, WISH_START);
+	wish_for_web(w, DESIRED_START);
 	CHECK_STR(kept_tasks(w), "t2 up ");
 	world_free(w);
 }
@@ -110,7 +110,7 @@ TEST(a_stopped_task_outlasts_the_loss_of_its_node)
 {
 	struct world *w = keeping_world(KEPT(1, "a", "", ""));
 
-	wish_for_web(w, WISH_STOP);
+	wish_for_web(w, DESIRED_STOP);
 	world_node_state(w, "n1", NODE_DOWN, AVAILABILITY_ACTIVE);
 	world_pass(w, 200000);
 	world_node_state(w, "n1", NODE_READY, AVAILABILITY_ACTIVE);
@@ -124,7 +124,7 @@ TEST(a_finished_one_off_runs_again_for_a_start_and_not_for_a_drain)
 
 	world_node_state(w, "n1", NODE_READY, AVAILABILITY_DRAIN);
 	CHECK_INT(w->task_count, 1);
-	wish_for_web(w, WISH_START);
+	wish_for_web(w, DESIRED_START);
 	CHECK_STR(kept_tasks(w), "t2 ended ");
 	world_free(w);
 }
@@ -133,7 +133,7 @@ TEST(a_start_gives_a_rejected_task_one_more_try)
 {
 	struct world *w = keeping_world(KEPT(1, "bad", ONCE, ""));
 
-	wish_for_web(w, WISH_START);
+	wish_for_web(w, DESIRED_START);
 	world_pass(w, 60);
 	CHECK_INT(w->task_count, 2);
 	world_free(w);
@@ -146,9 +146,9 @@ TEST(a_start_does_not_repeat_an_outdated_one_off)
 	world_create(w, "db", KEPT(1, "ill", "", ""), NULL);
 	world_order(w, "web", "db");
 	CHECK_INT(update_web(w, KEPT(1, "once", ONCE ",\"ForceUpdate\":1", "")), UPDATE_UPDATING);
-	wish_for_web(w, WISH_START);
+	wish_for_web(w, DESIRED_START);
 	CHECK(world_task(w, 1)->status.run->started_at == w->start_ns);
-	report_run(w, 2, (struct task_run){ .health = CHECKUP_HEALTHY });
+	report_run(w, 2, (struct task_run){ .health = HEALTH_STATUS_HEALTHY });
 	CHECK_STR(kept_tasks(w), "t2 up t3 ended ");
 	CHECK_INT(world_service(w, "web")->update_status->state, UPDATE_COMPLETED);
 	world_free(w);
@@ -180,7 +180,7 @@ TEST(a_paused_update_completes_when_its_slow_container_gets_healthy)
 	struct world *w = keeping_world(KEPT(1, "a", "", ""));
 
 	CHECK_INT(update_web(w, KEPT(1, "ill", "", "")), UPDATE_PAUSED);
-	report_run(w, 2, (struct task_run){ .health = CHECKUP_HEALTHY });
+	report_run(w, 2, (struct task_run){ .health = HEALTH_STATUS_HEALTHY });
 	CHECK_INT(world_service(w, "web")->update_status->state, UPDATE_COMPLETED);
 	world_free(w);
 }
@@ -190,8 +190,9 @@ TEST(restarts_before_the_first_health_do_not_keep_an_update_paused)
 	struct world *w = keeping_world(KEPT(1, "a", "", ""));
 
 	CHECK_INT(update_web(w, KEPT(1, "ill", "", "")), UPDATE_PAUSED);
-	report_run(w, 2,
-		   (struct task_run){ .health = CHECKUP_HEALTHY, .restarts = 4, .ended_at = 1 });
+	report_run(
+		w, 2,
+		(struct task_run){ .health = HEALTH_STATUS_HEALTHY, .restarts = 4, .ended_at = 1 });
 	CHECK_INT(world_service(w, "web")->update_status->state, UPDATE_COMPLETED);
 	world_free(w);
 }

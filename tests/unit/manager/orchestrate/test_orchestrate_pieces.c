@@ -1,7 +1,7 @@
 /* The leader does the work for many services in pieces, and parses their routes only once. */
 #include "applets/lib/model/settings.h"
 #include "applets/manager/history/history.h"
-#include "applets/manager/monitor/private.h"
+#include "applets/manager/health/private.h"
 #include "applets/manager/router/router.h"
 #include "applets/manager/state/claims.h"
 #include "control_fixture.h"
@@ -87,7 +87,7 @@ TEST(a_pass_leaves_further_services_to_the_next_one)
 TEST(a_pass_judges_only_some_revisions_and_asks_for_the_next_one)
 {
 	struct world *w = begin_crowded_world(0, false);
-	struct verdict_watch watch = {};
+	struct rollout_watch watch = {};
 	uint32_t judged = 0;
 	bool is_due = true;
 	struct txn txn;
@@ -106,7 +106,7 @@ TEST(a_pass_judges_only_some_revisions_and_asks_for_the_next_one)
 	for (int i = 0; i < PASSES_MAX && is_due; i++) {
 		struct pass pass = begin_piece(w, &txn);
 
-		CHECK(!verdict_run(&watch, &pass));
+		CHECK(!rollout_status_run(&watch, &pass));
 		CHECK(txn.count < SERVICES / 2);
 		judged += txn.count;
 		is_due = pass.next_ns == w->now_ns;

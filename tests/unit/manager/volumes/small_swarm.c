@@ -357,7 +357,7 @@ static void mark_disk(struct play *p, struct small_host *host, int v, uint64_t g
 
 	if (holder && !record->arrival)
 		lineage_add(p->arena, &job.marks, volume_mark(record, holder));
-	*d = (struct small_disk){ 1, d->content, generation, step, lineage_next_line(&job, old) };
+	*d = (struct small_disk){ 1, d->content, generation, step, lineage_next(&job, old) };
 }
 
 static void fetch_copy(struct play *p, struct small_host *from, int h, const struct transfer *job)
@@ -496,14 +496,14 @@ static int tend_task(struct play *p)
 	struct task t = *stored;
 
 	if (t.node_id) {
-		const int must_stop = !bound_is_open(state_node(&leader.state, t.node_id)) ||
-				      bound_must_stop(&leader.scratch, &leader.state, &t);
+		const int must_stop = !node_query_is_open(state_node(&leader.state, t.node_id)) ||
+				      eviction_is_required(&leader.scratch, &leader.state, &t);
 
 		if (must_stop)
 			put_task(p, SMALL_NOWHERE);
 		return end_pass(p) || must_stop;
 	}
-	const struct list volumes = bound_volumes(&leader.scratch, &leader.state, &t);
+	const struct list volumes = pinned_volumes(&leader.scratch, &leader.state, &t);
 
 	placing_init(&all, &p->turn);
 	placing_group(&all, &t);

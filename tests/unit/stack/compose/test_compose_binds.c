@@ -1,9 +1,9 @@
 /* Which folder a project gets when it is deployed from a second checkout on the same host. */
 #include <string.h>
 
-#include "applets/stack/compose/record/record.h"
+#include "applets/stack/compose/data/release_plan.h"
 #include "cli_fake.h"
-#include "applets/lib/model/kept.h"
+#include "applets/lib/model/persistent.h"
 #include "quotes.h"
 #include "unit.h"
 
@@ -43,12 +43,12 @@ static void check_second_checkout(const char *file, enum folders_choice choice, 
 					 .binds = { &(struct stack_bind){ .is_users = 1 }, 1 } };
 	struct container_spec c = { .image = "db", .mounts = { &bind, 1 } };
 	struct service_spec spec = { .task_template.container_spec = &c };
-	struct member m = { &spec, &c, &details, .is_chosen = 1 };
+	struct declared_service m = { &spec, &c, &details, .is_chosen = 1 };
 	struct errmsg msg = { "" };
 	struct cli_fake f;
-	struct project p = { &f.cli, &edge, "p", "/new", .members = &m, .count = 1 };
+	struct project p = { &f.cli, &edge, "p", "/new", .declared = &m, .count = 1 };
 	const struct up_options o = { .folders = { .given = 1, .value = choice } };
-	struct record r = { &p, &host, .options = &o };
+	struct release_plan r = { &p, &host, .options = &o };
 
 	cli_fake_init(&f, NULL);
 	const char *known =
@@ -62,7 +62,7 @@ static void check_second_checkout(const char *file, enum folders_choice choice, 
 		{ .request = NULL },
 	};
 	file_in_checkout = file;
-	CHECK_INT(record_read(&r, &msg), 0);
+	CHECK_INT(project_record_read(&r, &msg), 0);
 	CHECK_INT(binds_prepare(&r, &(struct strings){ 0 }, &msg), 0);
 	CHECK_STR(bind.source, source);
 	CHECK(strstr(buf_str(&f.err), said));

@@ -1,5 +1,5 @@
 /* Which replicas `up` must start. */
-#include "applets/stack/compose/wishes.h"
+#include "applets/stack/compose/project/dependency_order.h"
 #include "unit.h"
 
 static struct task replica_with(int desired, struct task_run *run)
@@ -16,7 +16,7 @@ TEST(up_starts_a_container_that_was_killed_or_has_ended)
 	struct task t = replica_with(TASK_RUNNING, &run);
 
 	for (; run.activity <= ACTIVITY_PAUSED; run.activity++)
-		CHECK_INT(wishes_awaits_start(&t, &(struct list){ &t, 1 }),
+		CHECK_INT(project_awaits_start(&t, &(struct list){ &t, 1 }),
 			  run.activity == ACTIVITY_STOPPED || run.activity == ACTIVITY_ENDED);
 }
 
@@ -28,7 +28,7 @@ TEST(up_starts_a_stopped_replica_whose_container_is_gone)
 
 	all[0].meta.id = "old";
 	all[1].meta = (struct meta){ .id = "new", .created_at = 1 };
-	CHECK(!wishes_awaits_start(all, &tasks));
+	CHECK(!project_awaits_start(all, &tasks));
 	all[1].slot = 2;
-	CHECK(wishes_awaits_start(all, &tasks));
+	CHECK(project_awaits_start(all, &tasks));
 }

@@ -1,13 +1,13 @@
 /* What `up` stores of a service's needs, and prints about a project's home. */
 #include <string.h>
 
-#include "applets/stack/compose/record/homes.h"
-#include "applets/stack/compose/steps/copy_news.h"
-#include "applets/stack/compose/record/record.h"
+#include "applets/stack/compose/data/home_choice.h"
+#include "applets/stack/compose/up/copy_notice.h"
+#include "applets/stack/compose/data/release_plan.h"
 #include "applets/stack/deploy/changes.h"
 #include "cli_fake.h"
-#include "applets/lib/model/affinity.h"
-#include "applets/lib/model/kept.h"
+#include "applets/lib/model/affinity_label.h"
+#include "applets/lib/model/persistent.h"
 #include "applets/lib/model/settings.h"
 #include "quotes.h"
 #include "unit.h"
@@ -27,7 +27,7 @@ static int look_at_full_paths(struct arena *a, const char *path, int follows, st
 {
 	(void)a, (void)follows, (void)msg;
 	*out = (struct tar_entry){ .kind = TAR_FOLDER };
-	return strstr(path, "full") || kept_is_of_system(path) ? 0 : ERR_NOT_FOUND;
+	return strstr(path, "full") || host_path_is_of_system(path) ? 0 : ERR_NOT_FOUND;
 }
 
 static int list_one_file(struct arena *a, const char *path, struct strings *names,
@@ -90,40 +90,40 @@ static void begin_deploying(struct deploying *d, const char *file, const char *v
 	(void)stack_load(a, "p", &source, &p->stack, &d->msg); /* the message tells */
 	CHECK_STR(d->msg.text, "");
 	p->count = p->stack.details.count;
-	p->members = arena_array(a, p->count + 1, sizeof(*p->members));
+	p->declared = arena_array(a, p->count + 1, sizeof(*p->declared));
 	for (uint32_t i = 0; i < p->count; i++) {
 		struct service_spec *spec = LIST_AT(&p->stack.services, struct service_spec, i);
 
-		p->members[i] =
-			(struct member){ spec, spec->task_template.container_spec,
-					 LIST_AT(&p->stack.details, struct stack_service, i),
-					 .is_chosen = 1 };
+		p->declared[i] = (struct declared_service){
+			spec, spec->task_template.container_spec,
+			LIST_AT(&p->stack.details, struct stack_service, i), .is_chosen = 1
+		};
 	}
 }
 
 /* Takes the steps of up_check that decide about a service's place. */
 static void label_project(struct deploying *d)
 {
-	struct record r = { &d->p, &d->host, .options = &d->options };
+	struct release_plan r = { &d->p, &d->host, .options = &d->options };
 
-	CHECK_INT(record_read(&r, &d->msg), 0);
-	replicas_gather(&r, &(struct list){ 0 });
-	neighbours_locate(&r);
+	CHECK_INT(project_record_read(&r, &d->msg), 0);
+	replica_volumes_gather(&r, &(struct list){ 0 });
+	data_nodes_locate(&r);
 	CHECK_INT(binds_prepare(&r, &(struct strings){ 0 }, &d->msg), 0);
-	CHECK_INT(lans_prepare(&d->p, &(struct host){ .name = NULL }, &d->msg), 0);
-	homes_label(&d->p, &d->host, NULL);
+	CHECK_INT(host_networks_prepare(&d->p, &(struct host){ .name = NULL }, &d->msg), 0);
+	home_choice_label(&d->p, &d->host, NULL);
 }
 
 static const char *label_of_first(const struct deploying *d, const char *key)
 {
-	const char *value = labels_get(&d->p.members->spec->labels, key);
+	const char *value = labels_get(&d->p.declared->spec->labels, key);
 
 	return value ? value : "";
 }
 
 static const char *tie_of_first(const struct deploying *d)
 {
-	const struct strings *all = &d->p.members->spec->task_template.placement->constraints;
+	const struct strings *all = &d->p.declared->spec->task_template.placement->constraints;
 
 	return all->count ? all->items[0] : "";
 }
@@ -294,9 +294,9 @@ TEST(two_fixed_addresses_are_neighbours_only_of_the_hosts_network)
 				       { AFFINITY_NEIGHBOURS, "address:n2", "" } };
 	const struct list first = { all, 1 };
 
-	CHECK(!affinity_find_shared(&first, &(struct list){ &all[1], 1 }));
-	CHECK(affinity_find_shared(&first, &(struct list){ &all[2], 1 }));
-	CHECK(!affinity_find_shared(&first, &(struct list){ &all[3], 1 }));
+	CHECK(!affinity_label_find_shared(&first, &(struct list){ &all[1], 1 }));
+	CHECK(affinity_label_find_shared(&first, &(struct list){ &all[2], 1 }));
+	CHECK(!affinity_label_find_shared(&first, &(struct list){ &all[3], 1 }));
 }
 
 /* Returns the first service as an `up` on the manager "n2" has stored it; in a. */
@@ -308,7 +308,7 @@ static const struct service *store_from_other_manager(struct arena *a, const cha
 	begin_deploying(&d, file, "[]");
 	d.host = (struct host){ "n2", .name = "h2" };
 	label_project(&d);
-	s->spec = *(struct service_spec *)model_copy(a, &service_spec_table, d.p.members->spec);
+	s->spec = *(struct service_spec *)model_copy(a, &service_spec_table, d.p.declared->spec);
 	cli_fake_done(&d.f);
 	return s;
 }
@@ -320,7 +320,7 @@ TEST(another_manager_keeps_the_origin)
 	struct deploying d;
 
 	begin_deploying(&d, A(GATEWAY), "[]");
-	d.p.members->stored = store_from_other_manager(&d.f.arena, A(GATEWAY));
+	d.p.declared->stored = store_from_other_manager(&d.f.arena, A(GATEWAY));
 	label_project(&d);
 	CHECK_STR(label_of_first(&d, ORIGIN_LABEL), "n2");
 	CHECK_STR(tie_of_first(&d), "");
@@ -332,7 +332,7 @@ TEST(a_manager_without_the_local_bridge_keeps_the_need)
 	struct deploying d;
 
 	begin_deploying(&d, A("network_mode: br"), "[]");
-	d.p.members->stored = store_from_other_manager(&d.f.arena, A("network_mode: br"));
+	d.p.declared->stored = store_from_other_manager(&d.f.arena, A("network_mode: br"));
 	d.answers[1].body =
 		quotes(&d.f.arena, "[{'Description':{'SwarmboxNetworks':{'br':'bridge'}}}]");
 	d.answers[2].body = "[]";
@@ -346,8 +346,8 @@ TEST(a_member_that_the_command_leaves_out_counts_as_it_is_deployed)
 	struct deploying d;
 
 	begin_deploying(&d, AB("network_mode: 'service:b'", "volumes: ['/srv/b:/b']"), "[]");
-	d.p.members[1].is_chosen = 0;
-	d.p.members[1].stored =
+	d.p.declared[1].is_chosen = 0;
+	d.p.declared[1].stored =
 		store_from_other_manager(&d.f.arena, A("volumes: ['/srv/b:/b'], uts: host"));
 	label_project(&d);
 	CHECK_STR(label_of_first(&d, NEEDS_LABEL), HOST("uts: host"));
@@ -363,9 +363,9 @@ TEST(a_stack_over_a_project_has_no_needs_and_keeps_no_further_bind)
 	arena_init(&a);
 	struct service_spec had = store_from_other_manager(&a, A(GATEWAY))->spec;
 
-	had.labels = labels_with(&a, &had.labels, KEPT_COMPOSE_LABEL, "1");
-	kept_complete(&a, &had, &spec);
-	CHECK(affinity_is_set(&had) && !affinity_is_set(&spec));
+	had.labels = labels_with(&a, &had.labels, PERSISTENT_COMPOSE_LABEL, "1");
+	persistent_complete(&a, &had, &spec);
+	CHECK(affinity_label_is_set(&had) && !affinity_label_is_set(&spec));
 	CHECK(!labels_get(&c.labels, KEEP_LABEL));
 	arena_done(&a);
 }
@@ -431,7 +431,7 @@ static void check_told(int is_alone, int is_first, const char *said)
 		.body = quotes(&d.f.arena, arena_printf(&d.f.arena, "[{},%s,%s]", one, one))
 	};
 	d.host.is_alone = is_alone;
-	homes_tell(&(struct record){ &d.p, .host = &d.host }, is_first);
+	home_choice_tell(&(struct release_plan){ &d.p, .host = &d.host }, is_first);
 	CHECK_STR(buf_str(&d.f.err), said);
 	cli_fake_done(&d.f);
 }
@@ -461,7 +461,7 @@ static void check_room_told(const char *free_bytes, const char *said)
 		"GET /swarm/projects/p/copy", 200,
 		.body = quotes(a, arena_printf(a, "{'HasData':true,'Parts':[%s,%s]}", db, files))
 	};
-	copy_news_tell(&d.p);
+	copy_notice_tell(&d.p);
 	CHECK_STR(buf_str(&d.f.err), said);
 	cli_fake_done(&d.f);
 }

@@ -23,8 +23,9 @@ static void check_pull_case(const char *image, const char *torn, int pull_status
 							.placement = &placement } };
 	struct stack_service details = { .place = "web", .has_own_image = 1, .pull = PULL_MISSING };
 	struct strings after = { 0 };
-	struct member member = { &spec, &container, &details, .after = &after, .is_chosen = 1 };
-	struct project p = { .cli = &f.cli, .name = "p", .members = &member, .count = 1 };
+	struct declared_service member = { &spec, &container, &details, .after = &after,
+					   .is_chosen = 1 };
+	struct project p = { .cli = &f.cli, .name = "p", .declared = &member, .count = 1 };
 	const char *sent = "";
 
 	cli_fake_init(&f, NULL);

@@ -1,7 +1,7 @@
 /* Which reservations keep `up` from taking a project over from Compose. Two nodes have 10 bytes. */
 #include <string.h>
 
-#include "applets/stack/compose/steps/one_host.h"
+#include "applets/stack/compose/up/one_host.h"
 #include "cli_fake.h"
 #include "quotes.h"
 #include "unit.h"
@@ -26,11 +26,11 @@ static void check_takeover(const struct wish_for_room *all, int err, const char 
 	struct container_spec containers[MEMBERS_MAX];
 	struct service_spec specs[MEMBERS_MAX];
 	struct mount mounts[MEMBERS_MAX];
-	struct member members[MEMBERS_MAX];
+	struct declared_service members[MEMBERS_MAX];
 	struct stack_service details = { .key = "app", .place = "compose.yml" };
 	struct errmsg msg = { "" };
 	struct cli_fake f;
-	struct project p = { &f.cli, .members = members };
+	struct project p = { &f.cli, .declared = members };
 
 	for (uint32_t i = 0; i < MEMBERS_MAX && all[i].bytes; i++, p.count++) {
 		limits[i] = (struct resource_limits){ .memory_bytes = all[i].bytes };
@@ -42,7 +42,8 @@ static void check_takeover(const struct wish_for_room *all, int err, const char 
 			.task_template = { &containers[i], .resources = &resources[i] },
 			.mode.replicated_job = all[i].is_job ? &job : NULL,
 		};
-		members[i] = (struct member){ &specs[i], &containers[i], &details, .is_chosen = 1 };
+		members[i] = (struct declared_service){ &specs[i], &containers[i], &details,
+							.is_chosen = 1 };
 	}
 	cli_fake_init(&f, NULL);
 	f.answers = (struct fake_answer[]){

@@ -2,7 +2,7 @@
 #include <assert.h>
 #include <string.h>
 
-#include "applets/backup/offsite/revival.h"
+#include "applets/backup/offsite/undelete.h"
 #include "cli_fake.h"
 #include "applets/lib/engine/shared_network.h"
 #include "quotes.h"
@@ -81,7 +81,7 @@ static int returns_as_joined(const char *networks)
 	struct network network = { .meta.id = "proxy",
 				   .spec = *LIST_AT(&shop.networks, struct network_spec, 0) };
 	struct offsite_stack saved = { .services = { &service, 1 }, .networks = { &network, 1 } };
-	const int err = revival_prepare(&fake.cli, &saved, &plan, &msg);
+	const int err = undelete_prepare(&fake.cli, &saved, &plan, &msg);
 	const int is_joined = shared_network_is_joined(&service.spec, "proxy");
 
 	cli_fake_done(&fake);

@@ -1,8 +1,8 @@
 /* The rules about a node's load, and what `health --notify` posts. */
 #include <stdio.h>
 #include "api_fake.h"
-#include "applets/swarm/monitor/commands.h"
-#include "applets/manager/monitor/monitor.h"
+#include "applets/swarm/health/commands.h"
+#include "applets/manager/health/monitor.h"
 #include "cli_fake.h"
 #include "unit.h"
 

@@ -1,5 +1,5 @@
 /* The requests to web hooks. tests/cli/alerts.tests sends them to mocks. */
-#include "applets/swarm/monitor/webhook.h"
+#include "applets/swarm/health/webhook.h"
 #include "applets/lib/model/node.h"
 #include "applets/lib/model/level.h"
 #include "applets/lib/model/settings.h"

@@ -5,7 +5,7 @@
 #include "applets/swarm/service/service.h"
 #include "applets/stack/deploy/send.h"
 #include "applets/swarm/swarm/swarm.h"
-#include "applets/swarm/volume/show.h"
+#include "applets/swarm/volume/volume_show.h"
 #include "applets/swarm/volume/volume.h"
 #include "cli_fake.h"
 #include "quotes.h"
@@ -69,10 +69,10 @@ TEST(sizes_have_dockers_units)
 	struct arena a;
 
 	arena_init(&a);
-	CHECK_STR(show_size(&a, 999), "999B");
-	CHECK_STR(show_size(&a, 999999), "999.9kB");
-	CHECK_STR(show_size(&a, 1000000), "1.0MB");
-	CHECK_STR(show_size(&a, UINT64_MAX), "18.4EB");
+	CHECK_STR(volume_show_size(&a, 999), "999B");
+	CHECK_STR(volume_show_size(&a, 999999), "999.9kB");
+	CHECK_STR(volume_show_size(&a, 1000000), "1.0MB");
+	CHECK_STR(volume_show_size(&a, UINT64_MAX), "18.4EB");
 	arena_done(&a);
 }
 

@@ -3,21 +3,21 @@
 #include <string.h>
 #include "applets/lib/routes/labelled.h"
 #include "applets/worker/network/private.h"
-#include "applets/worker/network/rounds.h"
+#include "applets/worker/network/connectivity_probes.h"
 #include "applets/lib/net/device.h"
 #include "unit.h"
 
 #define HOST(n) (0xc0000200U + (n))
 
 static struct data_plane tried_plane;
-static struct rounds tried;
-static enum try_outcome (*answer_of)(const struct round_try *t);
+static struct connectivity_probes tried;
+static enum probe_outcome (*answer_of)(const struct connectivity_probe *t);
 
 static void begin_rounds(uint32_t own, uint32_t nodes)
 {
 	struct buf text;
 
-	rounds_done(&tried);
+	connectivity_probes_done(&tried);
 	data_plane_init(&tried_plane);
 	buf_init(&text, 1 << 20);
 	buf_printf(&text, "{\"node\":\"N%u\",\"nodes\":[", own);
@@ -47,7 +47,7 @@ static void publish_tried_port(unsigned port, const char *more)
 
 static void end_rounds(void)
 {
-	rounds_done(&tried);
+	connectivity_probes_done(&tried);
 	data_plane_done(&tried_plane);
 }
 
@@ -57,10 +57,10 @@ static const char *play_rounds(int count)
 	struct buf text;
 
 	while (count--) {
-		rounds_plan(&tried, &tried_plane);
-		for (uint32_t i = 0; i < tried.try_count; i++)
+		connectivity_probes_plan(&tried, &tried_plane);
+		for (uint32_t i = 0; i < tried.probe_count; i++)
 			tried.tries[i].outcome = answer_of(&tried.tries[i]);
-		rounds_judge(&tried);
+		connectivity_probes_judge(&tried);
 	}
 	buf_init(&text, PROBLEMS_TEXT_MAX);
 	problems_write(&tried.problems, &text);
@@ -69,26 +69,26 @@ static const char *play_rounds(int count)
 	return lines;
 }
 
-static enum try_outcome accept_each_try(const struct round_try *t)
+static enum probe_outcome accept_each_try(const struct connectivity_probe *t)
 {
 	(void)t;
-	return TRY_ACCEPTED;
+	return PROBE_ACCEPTED;
 }
 
-static enum try_outcome refuse_each_try(const struct round_try *t)
+static enum probe_outcome refuse_each_try(const struct connectivity_probe *t)
 {
 	(void)t;
-	return TRY_REFUSED;
+	return PROBE_REFUSED;
 }
 
-static enum try_outcome drop_at_third_host(const struct round_try *t)
+static enum probe_outcome drop_at_third_host(const struct connectivity_probe *t)
 {
-	return ip_v4(t->address) == HOST(3) && t->port == 8080 ? TRY_UNANSWERED : TRY_ACCEPTED;
+	return ip_v4(t->address) == HOST(3) && t->port == 8080 ? PROBE_UNANSWERED : PROBE_ACCEPTED;
 }
 
-static enum try_outcome reset_at_third_host(const struct round_try *t)
+static enum probe_outcome reset_at_third_host(const struct connectivity_probe *t)
 {
-	return ip_v4(t->address) == HOST(3) ? TRY_REFUSED : TRY_ACCEPTED;
+	return ip_v4(t->address) == HOST(3) ? PROBE_REFUSED : PROBE_ACCEPTED;
 }
 
 TEST(a_port_is_a_problem_from_its_second_failure_until_it_works)
@@ -115,7 +115,7 @@ TEST(a_problem_ends_with_its_service_or_by_the_label)
 	CHECK(*play_rounds(2));
 	publish_tried_port(8080, ",\"unprobed\":true");
 	CHECK_STR(play_rounds(1), "");
-	CHECK_INT(tried.try_count, 0);
+	CHECK_INT(tried.probe_count, 0);
 	publish_tried_port(8080, "");
 	CHECK(*play_rounds(2));
 	data_plane_record(&tried_plane, SLICE("{\"id\":\"S8080\"}"));
@@ -143,10 +143,10 @@ TEST(a_closed_port_of_a_route_is_a_problem)
 	end_rounds();
 }
 
-static enum try_outcome drop_each_try(const struct round_try *t)
+static enum probe_outcome drop_each_try(const struct connectivity_probe *t)
 {
 	(void)t;
-	return TRY_UNANSWERED;
+	return PROBE_UNANSWERED;
 }
 
 #define ROUTE(settings) SLICE("{\"id\":\"R\",\"routes\":[\"port=80\\n" settings "\\n\"]}")
@@ -283,9 +283,9 @@ TEST(a_node_that_is_silent_in_the_tunnel_is_named_instead_of_its_ports)
 	end_rounds();
 }
 
-static enum try_outcome drop_all_at_third_host(const struct round_try *t)
+static enum probe_outcome drop_all_at_third_host(const struct connectivity_probe *t)
 {
-	return ip_v4(t->address) == HOST(3) ? TRY_UNANSWERED : TRY_ACCEPTED;
+	return ip_v4(t->address) == HOST(3) ? PROBE_UNANSWERED : PROBE_ACCEPTED;
 }
 
 TEST(ports_behind_nat_count_only_if_the_router_forwards_the_cluster_port)
@@ -311,7 +311,7 @@ TEST(rounds_stay_small_and_still_reach_each_service_of_a_large_swarm)
 		publish_tried_port(port, "");
 	answer_of = drop_at_third_host;
 	while (rounds < 20 && !*play_rounds(1)) {
-		CHECK(tried.try_count <= ROUND_TRIES_FRESH + 9);
+		CHECK(tried.probe_count <= ROUND_PROBES_FRESH + 9);
 		rounds++;
 	}
 	CHECK(rounds < 20);
@@ -327,7 +327,7 @@ static uint32_t count_tries_in(int rounds)
 
 	while (rounds--) {
 		play_rounds(1);
-		count += tried.try_count;
+		count += tried.probe_count;
 	}
 	return count;
 }
@@ -388,16 +388,16 @@ static unsigned own_questions;
 
 /* Plays conntrack on a busy host, where each answer comes before the next question is sent. The
  * peer's task is dead, so that each round repeats the peer's visit before this node's. */
-static enum try_outcome answer_as_busy_host(const struct round_try *t)
+static enum probe_outcome answer_as_busy_host(const struct connectivity_probe *t)
 {
-	if (t->kind != TRY_NAME)
-		return TRY_UNANSWERED;
+	if (t->kind != PROBE_NAME)
+		return PROBE_UNANSWERED;
 	if (!t->vxlan_id) {
 		answered_port = t->from_port;
-		return TRY_ACCEPTED;
+		return PROBE_ACCEPTED;
 	}
 	own_questions++;
-	return t->from_port == answered_port ? TRY_UNANSWERED : TRY_ACCEPTED;
+	return t->from_port == answered_port ? PROBE_UNANSWERED : PROBE_ACCEPTED;
 }
 
 TEST(a_node_asks_its_own_dns_in_an_encrypted_network_at_the_tunnels_port)

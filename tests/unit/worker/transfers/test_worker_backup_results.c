@@ -7,7 +7,7 @@ static struct rig *begin_backup_job(void)
 	static struct restic_order order = { .verb = RESTIC_SAVE };
 	struct rig *r = rig_new();
 
-	rig_add_duty(r, TRANSFER_BACKUP, "job", "data")->backup = &order;
+	rig_add_transfer(r, TRANSFER_BACKUP, "job", "data")->backup = &order;
 	rig_assign(r);
 	return r;
 }

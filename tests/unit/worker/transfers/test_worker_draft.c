@@ -4,14 +4,14 @@
 
 static void unpack_draft(struct rig *r, const char *volume, int err)
 {
-	struct transfer *x = rig_add_duty(r, TRANSFER_FETCH, NULL, volume);
+	struct transfer *x = rig_add_transfer(r, TRANSFER_FETCH, NULL, volume);
 
 	x->is_move = 1;
 	x->every_ms = SOON_MS;
 	CHECK(rig_end_list(r, ""));
 	rig_assign(r);
-	CHECK(rig_end_duty(r, TRANSFER_FETCH, 0));
-	CHECK(rig_end_duty(r, TRANSFER_RESTORE, err));
+	CHECK(rig_end_transfer(r, TRANSFER_FETCH, 0));
+	CHECK(rig_end_transfer(r, TRANSFER_RESTORE, err));
 }
 
 TEST(a_draft_of_a_named_volume_is_ready_after_the_next_list)
@@ -45,8 +45,8 @@ TEST(a_list_that_hangs_does_not_keep_a_folder_from_moving)
 
 	unpack_draft(r, "/srv/data", 0);
 	rig_advance(r, MINUTE_MS + SOON_MS);
-	CHECK(rig_end_duty(r, TRANSFER_FETCH, 0)); /* after a slow draft, another follows */
-	CHECK(rig_end_duty(r, TRANSFER_RESTORE, 0));
+	CHECK(rig_end_transfer(r, TRANSFER_FETCH, 0)); /* after a slow draft, another follows */
+	CHECK(rig_end_transfer(r, TRANSFER_RESTORE, 0));
 	CHECK_INT(r->drafts, 1);
 	rig_free(r);
 }

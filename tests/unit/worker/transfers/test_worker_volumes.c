@@ -48,7 +48,7 @@ TEST(a_failed_list_is_repeated_and_not_sent)
 {
 	struct rig *r = rig_new();
 
-	CHECK(rig_end_duty(r, TRANSFER_LIST, ERR_IO));
+	CHECK(rig_end_transfer(r, TRANSFER_LIST, ERR_IO));
 	rig_advance(r, SOON_MS);
 	CHECK(rig_end_list(r, "{'Name':'../a'}"));
 	rig_advance(r, SOON_MS);
@@ -118,9 +118,9 @@ TEST(a_list_that_began_before_a_change_ended_is_repeated_and_always_sent)
 
 	CHECK(rig_end_list(r, ""));
 	rig_tell_volume_event(r, "a");
-	rig_add_duty(r, TRANSFER_REMOVE, NULL, "a");
+	rig_add_transfer(r, TRANSFER_REMOVE, NULL, "a");
 	rig_assign(r);
-	CHECK(rig_end_duty(r, TRANSFER_REMOVE, 0));
+	CHECK(rig_end_transfer(r, TRANSFER_REMOVE, 0));
 	CHECK(rig_end_list(r, "{'Name':'a'}"));
 	CHECK(rig_end_list(r, ""));
 	CHECK_STR(buf_str(&r->lists), "\n\n");
@@ -140,7 +140,7 @@ static void end_open_lists(struct rig *r)
 
 static int pass_check(struct rig *r)
 {
-	const int has_ended = rig_end_duty(r, TRANSFER_CHECK, 0);
+	const int has_ended = rig_end_transfer(r, TRANSFER_CHECK, 0);
 
 	end_open_lists(r);
 	return has_ended;
@@ -154,14 +154,14 @@ TEST(a_task_starts_only_after_the_check_of_its_present_generation)
 	r->tasks[0].desired_state = TASK_READY;
 	rig_assign(r);
 	CHECK_INT(r->statuses[0].state, TASK_PREPARING);
-	rig_add_duty(r, TRANSFER_CHECK, "0", "a");
+	rig_add_transfer(r, TRANSFER_CHECK, "0", "a");
 	rig_assign(r);
 	CHECK(pass_check(r));
 	CHECK_INT(r->statuses[0].state, TASK_READY);
 	r->tasks[0].desired_state = TASK_RUNNING;
 	r->duties[0].generation++;
 	rig_assign(r);
-	CHECK(rig_end_duty(r, TRANSFER_CHECK, ERR_IO));
+	CHECK(rig_end_transfer(r, TRANSFER_CHECK, ERR_IO));
 	rig_advance(r, SOON_MS);
 	CHECK_STR(r->states[0], "created");
 	CHECK(pass_check(r));
@@ -175,13 +175,13 @@ TEST(a_task_starts_although_its_releases_files_cannot_be_brought)
 	struct rig *r = rig_new();
 
 	rig_add_task(r, "db", "a")->awaits_check = 1;
-	rig_add_duty(r, TRANSFER_CHECK, "0", "a")->tracked = (struct list){ &folder, 1 };
+	rig_add_transfer(r, TRANSFER_CHECK, "0", "a")->tracked = (struct list){ &folder, 1 };
 	rig_assign(r);
 	for (int i = 0; i < 4; i++) {
 		const struct rig_job *job = rig_open_job(r, TRANSFER_CHECK, 0);
 
 		CHECK(job && job->tracked == (i != 2));
-		CHECK(rig_end_duty(r, TRANSFER_CHECK, i == 2 ? 0 : ERR_FULL));
+		CHECK(rig_end_transfer(r, TRANSFER_CHECK, i == 2 ? 0 : ERR_FULL));
 		end_open_lists(r);
 		rig_advance(r, SOON_MS);
 	}
@@ -195,9 +195,9 @@ TEST(a_list_that_hangs_on_another_folder_delays_a_checked_task_only_for_a_minute
 
 	CHECK(rig_end_list(r, ""));
 	rig_add_task(r, "db", "a")->awaits_check = 1;
-	rig_add_duty(r, TRANSFER_CHECK, "0", "a");
+	rig_add_transfer(r, TRANSFER_CHECK, "0", "a");
 	rig_assign(r);
-	CHECK(rig_end_duty(r, TRANSFER_CHECK, 0));
+	CHECK(rig_end_transfer(r, TRANSFER_CHECK, 0));
 	rig_advance(r, MINUTE_MS - SOON_MS);
 	CHECK_STR(r->states[0], "created");
 	rig_advance(r, 2 * SOON_MS);
@@ -212,9 +212,9 @@ TEST(a_newer_volume_rejects_its_task_and_a_lost_one_lets_it_wait)
 
 		CHECK(rig_end_list(r, ""));
 		rig_add_task(r, "db", "a")->awaits_check = 1;
-		rig_add_duty(r, TRANSFER_CHECK, "0", "a");
+		rig_add_transfer(r, TRANSFER_CHECK, "0", "a");
 		rig_assign(r);
-		CHECK(rig_end_duty(r, TRANSFER_CHECK, is_lost ? ERR_NO_VOLUME : ERR_STALE));
+		CHECK(rig_end_transfer(r, TRANSFER_CHECK, is_lost ? ERR_NO_VOLUME : ERR_STALE));
 		CHECK_INT(r->statuses[0].state, is_lost ? TASK_PREPARING : TASK_REJECTED);
 		CHECK_INT(r->statuses[0].causes, is_lost ? 0 : CAUSE_OTHER);
 		CHECK(rig_end_list(r, ""));
@@ -233,7 +233,7 @@ TEST(a_change_waits_for_running_tasks_and_new_tasks_wait_for_it)
 		rig_add_task(r, "db", "a{{.Task.Slot}}");
 		rig_add_task(r, "other", "b");
 		rig_assign(r);
-		rig_add_duty(r, action, NULL, "a1");
+		rig_add_transfer(r, action, NULL, "a1");
 		rig_assign(r);
 		CHECK(!rig_open_job(r, action, 0));
 		r->tasks[0].desired_state = TASK_SHUTDOWN;
@@ -242,7 +242,7 @@ TEST(a_change_waits_for_running_tasks_and_new_tasks_wait_for_it)
 		rig_add_task(r, "db", "a1");
 		rig_assign(r);
 		CHECK(!r->states[2]);
-		CHECK(rig_end_duty(r, action, 0));
+		CHECK(rig_end_transfer(r, action, 0));
 		CHECK_STR(r->states[2], "running");
 		CHECK(!r->copy_err);
 		rig_free(r);
@@ -260,9 +260,9 @@ TEST(a_change_is_repeated_if_its_volume_is_removed_before_the_leader_knows)
 		struct rig *r = rig_new();
 		struct slice line = slice_of(rig_quote(r, events[i]));
 
-		rig_add_duty(r, TRANSFER_RESTORE, NULL, "a");
+		rig_add_transfer(r, TRANSFER_RESTORE, NULL, "a");
 		rig_assign(r);
-		CHECK(rig_end_duty(r, TRANSFER_RESTORE, 0));
+		CHECK(rig_end_transfer(r, TRANSFER_RESTORE, 0));
 		CHECK(!rig_open_job(r, TRANSFER_RESTORE, 0));
 		rig_step(r, (struct event){ .kind = EVENT_ENGINE_DATA,
 					    .engine_data = { r->events_call, line } });
@@ -276,11 +276,11 @@ TEST(a_failed_change_is_reported_again_to_the_next_leader)
 {
 	struct rig *r = rig_new();
 
-	rig_add_duty(r, TRANSFER_CLEAR, NULL, "a");
+	rig_add_transfer(r, TRANSFER_CLEAR, NULL, "a");
 	for (int i = 0; i < 2; i++) {
 		r->copy_err = NULL;
 		rig_assign(r);
-		CHECK(rig_end_duty(r, TRANSFER_CLEAR, ERR_IN_USE));
+		CHECK(rig_end_transfer(r, TRANSFER_CLEAR, ERR_IN_USE));
 		CHECK_STR(r->copy_err, "why");
 		CHECK(!rig_open_job(r, TRANSFER_CLEAR, 0));
 		rig_open_session(r);
@@ -293,7 +293,7 @@ TEST(a_task_that_expects_its_own_restore_does_not_start)
 	struct rig *r = rig_new();
 
 	rig_add_task(r, "db", "a")->copy = &(struct volume_copy){ .generation = 7 };
-	rig_add_duty(r, TRANSFER_RESTORE, "0", "a");
+	rig_add_transfer(r, TRANSFER_RESTORE, "0", "a");
 	rig_assign(r);
 	CHECK(!rig_open_job(r, TRANSFER_RESTORE, 0));
 	CHECK_INT(r->statuses[0].state, TASK_REJECTED);
@@ -316,12 +316,12 @@ TEST(a_copy_freezes_all_tasks_of_its_volume_and_a_final_copy_awaits_their_end)
 	rig_add_task(r, "db", "a");
 	rig_add_task(r, "backup", "a");
 	rig_add_task(r, "other", "b");
-	rig_add_duty(r, TRANSFER_SEND, "0", "a");
+	rig_add_transfer(r, TRANSFER_SEND, "0", "a");
 	rig_assign(r);
 	CHECK(!ask_for_copy(r, "0 7 0")); /* it lacks the step of the peer's copy */
 	CHECK(ask_for_copy(r, "0 7 0+0"));
 	CHECK_INT(rig_open_job(r, TRANSFER_SEND, 0)->writers, 2);
-	CHECK(rig_end_duty(r, TRANSFER_SEND, 0));
+	CHECK(rig_end_transfer(r, TRANSFER_SEND, 0));
 	r->duties[0].task_id = "ticket";
 	r->duties[0].is_final = 1;
 	for (int i = 0; i < 2; i++) {
@@ -333,7 +333,7 @@ TEST(a_copy_freezes_all_tasks_of_its_volume_and_a_final_copy_awaits_their_end)
 	rig_add_task(r, "backup", "a");
 	rig_assign(r);
 	CHECK(!r->states[3]);
-	CHECK(rig_end_duty(r, TRANSFER_SEND, 0));
+	CHECK(rig_end_transfer(r, TRANSFER_SEND, 0));
 	CHECK_STR(r->states[3], "running");
 	rig_free(r);
 }
@@ -344,7 +344,7 @@ TEST(a_silent_engine_does_not_give_up_a_living_task_with_a_bound_volume)
 		struct rig *r = rig_new();
 
 		rig_add_task(r, "db", "a")->awaits_check = is_bound;
-		rig_add_duty(r, is_bound ? TRANSFER_CHECK : TRANSFER_KEEP, "0", "a");
+		rig_add_transfer(r, is_bound ? TRANSFER_CHECK : TRANSFER_KEEP, "0", "a");
 		rig_assign(r);
 		CHECK_INT(pass_check(r), is_bound);
 		r->is_down = 1;
@@ -379,9 +379,9 @@ static const char *prune_rig(struct rig *r, const char *version, const char *fil
 static void need_two_volumes(struct rig *r)
 {
 	rig_add_task(r, "db", "used");
-	rig_add_duty(r, TRANSFER_KEEP, "", "other");
-	rig_add_duty(r, TRANSFER_KEEP, "", "kept");
-	rig_add_duty(r, TRANSFER_KEEP, "", "another");
+	rig_add_transfer(r, TRANSFER_KEEP, "", "other");
+	rig_add_transfer(r, TRANSFER_KEEP, "", "kept");
+	rig_add_transfer(r, TRANSFER_KEEP, "", "another");
 	rig_assign(r);
 }
 

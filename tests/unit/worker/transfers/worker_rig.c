@@ -264,7 +264,7 @@ int rig_end_list(struct rig *r, const char *items)
 	return rig_end_job(r, rig_open_job(r, TRANSFER_LIST, 0), 0, items);
 }
 
-int rig_end_duty(struct rig *r, int action, int err)
+int rig_end_transfer(struct rig *r, int action, int err)
 {
 	int has_ended = rig_end_job(r, rig_open_job(r, action, 0), err, "why");
 
@@ -291,7 +291,8 @@ struct task *rig_add_task(struct rig *r, const char *service, const char *volume
 	return t;
 }
 
-struct transfer *rig_add_duty(struct rig *r, int action, const char *task_id, const char *volume)
+struct transfer *rig_add_transfer(struct rig *r, int action, const char *task_id,
+				  const char *volume)
 {
 	struct transfer *x = &r->duties[r->duty_count++];
 	char *id = arena_new(&r->arena, ID_LEN + 1);

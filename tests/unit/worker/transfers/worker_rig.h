@@ -62,10 +62,11 @@ struct rig_job *rig_open_job(struct rig *r, int action, int measures);
 /* Returns 0 if there is no job. text: the items of a list, or why it has failed. */
 int rig_end_job(struct rig *r, struct rig_job *job, int err, const char *text);
 int rig_end_list(struct rig *r, const char *items);
-int rig_end_duty(struct rig *r, int action, int err);
+int rig_end_transfer(struct rig *r, int action, int err);
 struct task *rig_add_task(struct rig *r, const char *service, const char *volume);
 /* task_id: NULL for a duty of the volume itself. */
-struct transfer *rig_add_duty(struct rig *r, int action, const char *task_id, const char *volume);
+struct transfer *rig_add_transfer(struct rig *r, int action, const char *task_id,
+				  const char *volume);
 void rig_tell_volume_event(struct rig *r, const char *name);
 void rig_lose_engine(struct rig *r);
 #endif

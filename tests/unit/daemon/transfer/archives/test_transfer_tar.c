@@ -2,8 +2,8 @@
  * of other programs. */
 #include <stdio.h>
 #include <sys/stat.h>
-#include "applets/daemon/transfer/format/tar_tree.h"
-#include "applets/daemon/transfer/format/tar_walk.h"
+#include "applets/daemon/transfer/archives/tar_tree.h"
+#include "applets/daemon/transfer/archives/tar_walk.h"
 #include "unit.h"
 
 enum { TEXT_MAX = 8 << 20, CHECKSUM_AT = 148, TYPE_AT = 156, SIZE_AT = 124 };

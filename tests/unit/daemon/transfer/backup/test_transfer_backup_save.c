@@ -6,7 +6,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 #include "applets/daemon/transfer/backup/backup_job.h"
-#include "applets/daemon/transfer/backup/repository.h"
+#include "applets/daemon/transfer/backup/restic_client.h"
 #include "applets/daemon/transfer/job_run.h"
 #include "io/sock.h"
 #include "scratch.h"
@@ -25,7 +25,7 @@ static _Noreturn void save_test_image(char *folder, int said_fd)
 	tested.job.frozen_link = arena_printf(&tested.job.arena, "%s/frozen", folder);
 	tested.job.runner.engine_path = arena_printf(&tested.job.arena, "%s/engine", folder);
 	dup2(said_fd, STDOUT_FILENO);
-	struct repository_client repository = { .job = &tested.job };
+	struct restic_client repository = { .job = &tested.job };
 
 	backup_save(&tested.capture, &repository, &x, folder);
 	_exit(0);

@@ -6,8 +6,8 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
-#include "applets/daemon/transfer/format/outline.h"
-#include "applets/daemon/transfer/format/pack.h"
+#include "applets/daemon/transfer/manifest/manifest_index.h"
+#include "applets/daemon/transfer/blocks/pack.h"
 #include "applets/daemon/transfer/job_run.h"
 #include "golden.h"
 #include "io/entropy.h"
@@ -370,7 +370,7 @@ static void add_outlined(struct buf *out, uint64_t depth, uint64_t mode, uint64_
 TEST(an_outline_keeps_volumes_apart_and_chooses_recent_entries_with_their_folders)
 {
 	struct manifest_entry e;
-	struct outline o;
+	struct manifest_index o;
 	struct buf out;
 	char chosen[9] = "";
 
@@ -384,15 +384,15 @@ TEST(an_outline_keeps_volumes_apart_and_chooses_recent_entries_with_their_folder
 	add_outlined(&out, 0, S_IFDIR, 1, 2);
 	add_outlined(&out, 1, S_IFREG, 3, 0);
 	add_outlined(&out, 1, S_IFREG, 6, 1);
-	CHECK_INT(outline_init(&o, buf_slice(&out)), 0);
-	CHECK_INT(outline_volume(&o, "second"), 5);
-	CHECK_INT(outline_find(&o, 0, 3, &e), 2);
-	CHECK_INT(outline_find(&o, 5, 3, &e), 6);
-	CHECK_INT(outline_find(&o, 5, 4, &e), LOOKUP_NONE);
-	outline_choose(&o, 1000, 1);
+	CHECK_INT(manifest_index_init(&o, buf_slice(&out)), 0);
+	CHECK_INT(manifest_index_volume(&o, "second"), 5);
+	CHECK_INT(manifest_index_find(&o, 0, 3, &e), 2);
+	CHECK_INT(manifest_index_find(&o, 5, 3, &e), 6);
+	CHECK_INT(manifest_index_find(&o, 5, 4, &e), HASH_INDEX_NONE);
+	manifest_index_choose(&o, 1000, 1);
 	for (uint32_t i = 0; i < o.count; i++)
 		chosen[i] = o.nodes[i].is_chosen ? 'x' : '.';
-	outline_done(&o);
+	manifest_index_done(&o);
 	buf_done(&out);
 	CHECK_STR(chosen, "xxx..xx.");
 }

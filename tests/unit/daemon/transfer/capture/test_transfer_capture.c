@@ -17,8 +17,8 @@
 #include <sys/wait.h>
 #include <sys/xattr.h>
 #include <unistd.h>
-#include "applets/daemon/transfer/backup/shadow.h"
-#include "applets/daemon/transfer/capture/source.h"
+#include "applets/daemon/transfer/backup/staging.h"
+#include "applets/daemon/transfer/capture/volume_reader.h"
 #include "applets/daemon/transfer/job_run.h"
 #include "base/timefmt.h"
 #include "io/clock.h"
@@ -52,7 +52,7 @@ static struct {
 	int freezes;
 	const char *frozen; /* the folder at the last freeze */
 	struct strings lines;
-	int is_in_shadow; /* each file has a further name, in the pool */
+	int is_in_staging; /* each file has a further name, in the pool */
 } now;
 
 static _Noreturn void end_case(const char *why)
@@ -261,7 +261,7 @@ static int describe_visited(const char *path, const struct stat *st, int kind, s
 		close(fd);
 	}
 	REQUIRE(n >= 0);
-	shown.st_nlink = now.is_in_shadow ? 0 : shown.st_nlink;
+	shown.st_nlink = now.is_in_staging ? 0 : shown.st_nlink;
 	add_description(path, &shown, (struct slice){ value, size < 0 ? 0 : (size_t)size },
 			(struct slice){ content, (size_t)n });
 	return 0;
@@ -532,25 +532,25 @@ TEST(a_copy_has_each_write_until_its_last_freeze_and_none_after_it)
 
 /* ---- shadows ---- */
 
-static void make_shadow(const struct capture_pause *pause)
+static void make_staging(const struct capture_pause *pause)
 {
 	tested.job.progress_fd = -1;
-	shadow_volumes(&tested.capture, (const char *[]){ "shadow" }, pause);
+	staging_volumes(&tested.capture, (const char *[]){ "shadow" }, pause);
 }
 
 /* The first shadow comes from another process, whose lock ends with it. */
-static void write_and_shadow(void)
+static void write_and_staging(void)
 {
 	const char *const untouched[] = { "shadow/tree/a/b/idle", "shadow/tree/a/b" };
 	struct stat before[2], after;
 	int status = -1;
 
-	now.is_in_shadow = 1;
+	now.is_in_staging = 1;
 	wait_until_settled();
 	const pid_t child = fork();
 
 	if (child == 0) {
-		make_shadow(&(struct capture_pause){ 0 });
+		make_staging(&(struct capture_pause){ 0 });
 		_exit(0);
 	}
 	REQUIRE(waitpid(child, &status, 0) == child && status == 0);
@@ -558,11 +558,11 @@ static void write_and_shadow(void)
 	if (now.moment == BETWEEN_JOBS)
 		now.way->write();
 	write_into("v/busy", "2");
-	make_shadow(
+	make_staging(
 		&(struct capture_pause){ on_freeze, on_thaw, now.moment == EXPECTED ? CROWD : 0 });
 	for (int i = 0; i < 2 && now.way->write == by_nothing && !is_on_tmpfs("."); i++) {
 		REQUIRE(stat(untouched[i], &after) == 0);
-		REQUIRE(source_ctime_ns(&after) == source_ctime_ns(&before[i]) ||
+		REQUIRE(volume_reader_ctime_ns(&after) == volume_reader_ctime_ns(&before[i]) ||
 			!has_exact_stamps());
 	}
 	REQUIRE(chdir("shadow") == 0 && rename("tree", "v") == 0);
@@ -571,7 +571,7 @@ static void write_and_shadow(void)
 				      describe_folder(), now.frozen));
 }
 
-TEST(a_shadow_has_each_write_until_its_last_freeze_and_leaves_the_rest_untouched)
+TEST(a_staging_has_each_write_until_its_last_freeze_and_leaves_the_rest_untouched)
 {
 	char folder[SCRATCH_PATH];
 	pid_t cases[CASES_MAX];
@@ -581,7 +581,7 @@ TEST(a_shadow_has_each_write_until_its_last_freeze_and_leaves_the_rest_untouched
 	scratch_make(folder);
 	for (now.way = ways; now.way < ways + sizeof(ways) / sizeof(*ways); now.way++) {
 		for (now.moment = BETWEEN_JOBS; now.moment <= AFTER_THAW; now.moment++, count++)
-			cases[count] = fork_case(folder, count, write_and_shadow);
+			cases[count] = fork_case(folder, count, write_and_staging);
 	}
 	for (int i = 0; i < count; i++) {
 		int status = -1;

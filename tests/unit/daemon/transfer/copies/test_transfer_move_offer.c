@@ -1,6 +1,6 @@
 /* What the target of a move makes of offers. */
 #include <sys/stat.h>
-#include "applets/daemon/transfer/format/offer.h"
+#include "applets/daemon/transfer/copies/move_offer.h"
 #include "base/err.h"
 #include "golden.h"
 #include "unit.h"
@@ -12,8 +12,8 @@ static const struct manifest_entry idle = {
 	.name = { "idle", 4 },
 };
 static struct buf offer, earlier;
-static struct outline base;
-static struct offer_reader reader;
+static struct manifest_index base;
+static struct move_offer_reader reader;
 
 static int has_stored_hash(void *context, struct slice hashes)
 {
@@ -23,13 +23,13 @@ static int has_stored_hash(void *context, struct slice hashes)
 
 static void end_offers(void)
 {
-	offer_done(&reader);
-	outline_done(&base);
+	move_offer_done(&reader);
+	manifest_index_done(&base);
 	buf_done(&offer);
 	buf_done(&earlier);
 }
 
-static void put_record(enum offer_kind kind, struct manifest_entry e)
+static void put_record(enum move_offer_kind kind, struct manifest_entry e)
 {
 	buf_add_char(&offer, (char)kind);
 	manifest_add(&offer, &e);
@@ -37,7 +37,7 @@ static void put_record(enum offer_kind kind, struct manifest_entry e)
 
 static void put_block_record(const char *hash)
 {
-	buf_add_char(&offer, OFFER_BLOCK);
+	buf_add_char(&offer, MOVE_OFFER_BLOCK);
 	buf_add(&offer, hash, SHA256_LEN);
 }
 
@@ -47,22 +47,23 @@ static void begin_offers(const char *hash)
 	struct manifest_entry e = idle;
 
 	e.data = (struct slice){ hash, SHA256_LEN };
-	buf_init(&offer, OFFER_MAX);
-	buf_init(&earlier, OFFER_MAX);
+	buf_init(&offer, MOVE_OFFER_MAX);
+	buf_init(&earlier, MOVE_OFFER_MAX);
 	buf_add_uint(&earlier, MANIFEST_HEAD, 1);
 	manifest_add(&earlier, &root);
 	manifest_add(&earlier, &e);
-	put_record(OFFER_ENTRY, root);
+	put_record(MOVE_OFFER_ENTRY, root);
 	unit_after_test(end_offers);
-	CHECK_INT(outline_init(&base, buf_slice(&earlier)), 0);
+	CHECK_INT(manifest_index_init(&base, buf_slice(&earlier)), 0);
 }
 
 static int read_offer(struct slice bytes, size_t max)
 {
-	offer_done(&reader);
-	reader = (struct offer_reader){ .base = &base, .has_blocks = has_stored_hash };
-	offer_init(&reader, 1, max);
-	return offer_take(&reader, (struct slice){ unit_guard(bytes.data, bytes.len), bytes.len });
+	move_offer_done(&reader);
+	reader = (struct move_offer_reader){ .base = &base, .has_blocks = has_stored_hash };
+	move_offer_init(&reader, 1, max);
+	return move_offer_take(&reader,
+			       (struct slice){ unit_guard(bytes.data, bytes.len), bytes.len });
 }
 
 TEST(an_offer_has_its_golden_bytes_and_asks_only_for_new_blocks)
@@ -73,24 +74,24 @@ TEST(an_offer_has_its_golden_bytes_and_asks_only_for_new_blocks)
 	busy.numbers[ENTRY_INODE] = 3;
 	busy.numbers[ENTRY_SIZE] = (uint64_t)3 * MANIFEST_BLOCK;
 	begin_offers(stored_hash);
-	put_record(OFFER_QUESTION, idle);
-	put_record(OFFER_QUESTION, busy);
+	put_record(MOVE_OFFER_QUESTION, idle);
+	put_record(MOVE_OFFER_QUESTION, busy);
 	put_block_record(stored_hash);
 	put_block_record(new_hash);
 	put_block_record(new_hash);
-	put_record(OFFER_ENTRY, busy);
-	put_record(OFFER_SAME, idle);
+	put_record(MOVE_OFFER_ENTRY, busy);
+	put_record(MOVE_OFFER_SAME, idle);
 	const struct slice golden = golden_check("level-3/move.offer", buf_slice(&offer));
 	int whole_count = 0;
 
-	CHECK_INT(read_offer(golden, OFFER_MAX), 0);
+	CHECK_INT(read_offer(golden, MOVE_OFFER_MAX), 0);
 	CHECK(slice_equal(buf_slice(&reader.answer), SLICE("\0\1\0\1\0")));
 	CHECK(slice_equal(buf_slice(&reader.wanted), (struct slice){ new_hash, SHA256_LEN }));
 	CHECK_STR(reader.manifest.data + reader.manifest.len - SHA256_LEN, "stored");
 	CHECK_INT(read_offer(golden, reader.manifest.len - 1), ERR_LIMIT);
 	for (size_t n = 0; n <= golden.len; n++)
-		whole_count += read_offer((struct slice){ golden.data, n }, OFFER_MAX) == 0 &&
-			       offer_is_whole(&reader);
+		whole_count += read_offer((struct slice){ golden.data, n }, MOVE_OFFER_MAX) == 0 &&
+			       move_offer_is_whole(&reader);
 	CHECK_INT(whole_count, 5); /* after each record but a block */
 }
 
@@ -104,8 +105,8 @@ TEST(a_file_with_any_other_number_is_not_the_same)
 
 		e.numbers[i]++;
 		offer.len = start;
-		put_record(OFFER_SAME, e);
-		CHECK_INT(read_offer(buf_slice(&offer), OFFER_MAX), ERR_CORRUPT);
+		put_record(MOVE_OFFER_SAME, e);
+		CHECK_INT(read_offer(buf_slice(&offer), MOVE_OFFER_MAX), ERR_CORRUPT);
 	}
 }
 
@@ -117,20 +118,20 @@ TEST(an_unchanged_file_that_is_a_volume_is_not_read_again)
 	single.name = SLICE("/srv/app.db");
 	single.numbers[ENTRY_DEPTH] = 0;
 	single.numbers[ENTRY_INODE] = 3;
-	put_record(OFFER_QUESTION, single);
-	put_record(OFFER_SAME, single);
+	put_record(MOVE_OFFER_QUESTION, single);
+	put_record(MOVE_OFFER_SAME, single);
 	single.data = (struct slice){ stored_hash, SHA256_LEN };
-	outline_done(&base);
+	manifest_index_done(&base);
 	manifest_add(&earlier, &single);
-	CHECK_INT(outline_init(&base, buf_slice(&earlier)), 0);
-	CHECK_INT(read_offer(buf_slice(&offer), OFFER_MAX), 0);
+	CHECK_INT(manifest_index_init(&base, buf_slice(&earlier)), 0);
+	CHECK_INT(read_offer(buf_slice(&offer), MOVE_OFFER_MAX), 0);
 	CHECK(slice_equal(buf_slice(&reader.answer), SLICE("\0")));
 }
 
 TEST(a_file_whose_block_is_lost_is_read_again)
 {
 	begin_offers(new_hash);
-	put_record(OFFER_QUESTION, idle);
-	CHECK_INT(read_offer(buf_slice(&offer), OFFER_MAX), 0);
+	put_record(MOVE_OFFER_QUESTION, idle);
+	CHECK_INT(read_offer(buf_slice(&offer), MOVE_OFFER_MAX), 0);
 	CHECK(slice_is(buf_slice(&reader.answer), "\1"));
 }

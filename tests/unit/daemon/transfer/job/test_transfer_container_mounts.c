@@ -71,8 +71,8 @@ static uint64_t start_mounter(void)
 	const struct job_volume v = folders_find(&tested.volumes, bound);
 
 	folders_note_disk(&tested.volumes, bound);
-	guests_expect(&tested.job, bound, v.identity);
-	guests_begin(&tested.job);
+	container_mounts_expect(&tested.job, bound, v.identity);
+	container_mounts_begin(&tested.job);
 	return v.identity;
 }
 
@@ -115,11 +115,11 @@ static void mount_late_disks(void)
 	const uint64_t identity = start_mounter();
 
 	REQUIRE(mkdir("v/nas", 0755) == 0 && mount("test", "v/nas", "proc", 0, NULL) == 0);
-	REQUIRE(!guests_list(&tested.job).count);
+	REQUIRE(!container_mounts_list(&tested.job).count);
 	REQUIRE(!folders_find(&tested.volumes, "/mnt/v/nas/sys").is_covered);
 	REQUIRE(mount("test", "v", "proc", 0, NULL) == 0);
 	REQUIRE(folders_find(&tested.volumes, bound).identity == identity);
-	REQUIRE(guests_find(&tested.job, AT_FDCWD, bound)->may_be_disk);
+	REQUIRE(container_mounts_find(&tested.job, AT_FDCWD, bound)->may_be_disk);
 }
 
 TEST(a_later_disk_is_the_hosts_unless_it_lies_directly_on_the_bind)
@@ -197,14 +197,14 @@ static void start_listing_engine(const char *containers)
 /* Returns whether a task with that bind has data in the only guest. labels: members of JSON. */
 static int has_data_with(const char *source, const char *is_writable, const char *labels)
 {
-	const struct list all = guests_list(&tested.job);
+	const struct list all = container_mounts_list(&tested.job);
 
 	start_listing_engine(
 		arena_printf(&tested.job.arena,
 			     "[{\"Labels\":{%s\"com.docker.swarm.task.id\":\"t\"},\"Mounts\":"
 			     "[{\"Source\":\"%s\",\"Destination\":\"/data\",\"RW\":%s}]}]",
 			     labels, source, is_writable));
-	return folders_has_guest_data(&tested.volumes, LIST_AT(&all, struct guest, 0));
+	return folders_has_data_in_mount(&tested.volumes, LIST_AT(&all, struct container_mount, 0));
 }
 
 static void write_into_guest(void)

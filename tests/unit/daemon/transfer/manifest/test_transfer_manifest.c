@@ -2,7 +2,7 @@
 #include <sys/stat.h>
 #include "applets/daemon/transfer/volumes/marks.h"
 #include "base/err.h"
-#include "applets/daemon/transfer/format/links.h"
+#include "applets/daemon/transfer/manifest/hard_links.h"
 #include "unit.h"
 
 /* Reads a volume, a link in it, and this entry, without the last `cut` bytes. Returns the result
@@ -99,24 +99,24 @@ TEST(a_file_that_changes_between_its_names_stays_one_file)
 	struct manifest_entry e = { { 1, S_IFREG, [ENTRY_LINKS] = 2, [ENTRY_INODE] = 257 },
 				    .name = SLICE("one") }, got[3];
 	struct manifest_reader r = { .depth_max = 1 };
-	struct ledger firsts = { 0 };
+	struct append_map firsts = { 0 };
 	struct buf out;
 
 	buf_init(&out, 4096);
-	links_add_entry(&out, &firsts, &e);
+	hard_links_add_entry(&out, &firsts, &e);
 	e.name = SLICE("two");
 	e.numbers[ENTRY_SIZE] = e.numbers[ENTRY_MTIME_S] = 1;
 	e.data = (struct slice){ hash, sizeof(hash) };
-	links_add_entry(&out, &firsts, &e);
+	hard_links_add_entry(&out, &firsts, &e);
 	e.numbers[ENTRY_INODE] = manifest_inode(40, 41, 257);
-	links_add_entry(&out, &firsts, &e);
+	hard_links_add_entry(&out, &firsts, &e);
 	r.rest = buf_slice(&out);
 	for (int i = 0; i < 3; i++)
 		CHECK_INT(manifest_next(&r, &got[i]), 1);
 	CHECK(are_linked(&got[0], &got[1]) && slice_is(got[1].name, "two"));
 	CHECK(!are_linked(&got[0], &got[2]) && slice_equal(got[2].data, e.data));
 	buf_done(&out);
-	ledger_done(&firsts);
+	append_map_done(&firsts);
 }
 
 TEST(a_name_in_the_root_directory_is_known_in_each_spelling)

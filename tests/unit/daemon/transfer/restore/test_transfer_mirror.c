@@ -211,7 +211,7 @@ static int restore_until_killed(struct slice manifest, int calls)
 	if (pid == 0) {
 		if (calls && (ptrace(PTRACE_TRACEME, 0, NULL, NULL) < 0 || raise(SIGSTOP) != 0))
 			_exit(NO_PTRACE);
-		ready_finish(&tested.volumes, &tested.blocks, "t/_data", blocks_reader(manifest));
+		precopy_finish(&tested.volumes, &tested.blocks, "t/_data", blocks_reader(manifest));
 		marks_replace(&tested.volumes, "t/_data");
 		_exit(0);
 	}
@@ -240,7 +240,7 @@ static void kill_at_each_call(struct slice none)
 
 		mirror_write(&tested.blocks, "t/_data", blocks_reader(draft), none, -1);
 		mirror_write(&tested.blocks, "t/_data.ready/tree", blocks_reader(draft), none, -1);
-		stored_write(fd, STORED_COPY, draft);
+		manifest_file_write(fd, STORED_COPY, draft);
 		close(fd);
 		is_killed = restore_until_killed(final, calls);
 		REQUIRE(marks_settle(&tested.volumes, "t/_data"));
@@ -269,7 +269,7 @@ static void copy_huge_hole(struct slice none)
 	write_byte_at("v/sparse", size, 'z');
 	blocks_commit(&tested.blocks,
 		      capture_with(&tested.capture, none, &(struct capture_pause){ 0 }));
-	const struct stored copy = stored_read(&tested.job, STORED_COPY);
+	const struct manifest_file copy = manifest_file_read(&tested.job, STORED_COPY);
 
 	REQUIRE(copy.manifest.len > 32 << 20);
 	mirror_write(&tested.blocks, "tree", blocks_reader(copy.manifest), none, -1);

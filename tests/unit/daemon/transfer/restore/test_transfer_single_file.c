@@ -14,7 +14,7 @@
 #include "applets/daemon/transfer/restore/single_file.h"
 #include "applets/daemon/transfer/volumes/folders.h"
 #include "applets/daemon/transfer/volumes/marks.h"
-#include "applets/daemon/transfer/volumes/spare.h"
+#include "applets/daemon/transfer/volumes/replaceable.h"
 #include "scratch.h"
 #include "unit.h"
 
@@ -96,7 +96,7 @@ static _Noreturn void play_case(const char *folder, void (*run)(void))
 	REQUIRE(chmod(file, MODE) == 0);
 	copy = capture_both(blocks_open(&tested.blocks));
 	blocks_sync(&tested.blocks);
-	stored_write(open(".", O_RDONLY), STORED_COPY, copy);
+	manifest_file_write(open(".", O_RDONLY), STORED_COPY, copy);
 	run();
 	_exit(0);
 }
@@ -133,7 +133,7 @@ static void unpack_copy(const char *place)
 	struct manifest_entry e;
 
 	REQUIRE(manifest_find_volume(copy, file, &e));
-	ready_finish(&tested.volumes, &tested.blocks, place, blocks_reader(copy));
+	precopy_finish(&tested.volumes, &tested.blocks, place, blocks_reader(copy));
 	single_file_replace(&tested.volumes, place, &e);
 }
 
@@ -173,7 +173,7 @@ TEST(a_file_arrives_with_its_mode_and_time_and_no_folder_takes_its_place)
 static void follow_changes(void)
 {
 	const char *tree = path_in_case("tree");
-	const struct slice none = stored_read(&tested.job, "").manifest;
+	const struct slice none = manifest_file_read(&tested.job, "").manifest;
 
 	mirror_write(&tested.blocks, tree, blocks_reader(copy), none, -1);
 	mirror_write(&tested.blocks, tree, blocks_reader(copy), copy, -1);
@@ -217,7 +217,7 @@ static void outdate_same_checkout(void)
 	const struct transfer of_target = order;
 
 	copy = capture_both(copy);
-	stored_write(open(".", O_RDONLY), STORED_COPY, copy);
+	manifest_file_write(open(".", O_RDONLY), STORED_COPY, copy);
 	order = of_target;
 	REQUIRE(rename(path_in_case("aside"), file) == 0 && !has_obstacle());
 	unpack_copy(find_place());
@@ -253,7 +253,7 @@ static void return_to_former_home(void)
 	order.generation++;
 	write_file_at("a task's", EDITED_S);
 	REQUIRE(!has_obstacle()); /* as after a failover */
-	spare_note(&tested.volumes, place, place);
+	replaceable_note(&tested.volumes, place, place);
 	REQUIRE(!has_obstacle()); /* as after a move */
 	write_file_at("an edit", EDITED_S + 1);
 	REQUIRE(has_obstacle());
@@ -290,7 +290,7 @@ static void kill_over_old_file(void)
 		write_file_at("old", EDITED_S);
 		const char *place = find_place();
 
-		spare_note(&tested.volumes, place, place);
+		replaceable_note(&tested.volumes, place, place);
 		is_killed = unpack_until_killed(place, calls);
 		REQUIRE(has_text(file, "old") || has_text(file, "new"));
 		REQUIRE(!has_obstacle() && marks_settle(&tested.volumes, place));
@@ -299,8 +299,10 @@ static void kill_over_old_file(void)
 			REQUIRE(!has_text(path_in_case("shop/app.db.undone-0"), "old"));
 			unpack_copy(place);
 		}
-		REQUIRE(has_text(file, "new") && marks_former(&tested.volumes, place, 3).count);
-		REQUIRE(has_text(marks_former(&tested.volumes, place, 3).items[0], "old"));
+		REQUIRE(has_text(file, "new") &&
+			marks_surely_displaced(&tested.volumes, place, 3).count);
+		REQUIRE(has_text(marks_surely_displaced(&tested.volumes, place, 3).items[0],
+				 "old"));
 	}
 }
 
@@ -322,7 +324,7 @@ static void kill_at_bare_host(void)
 		else
 			REQUIRE(has_text(file, "new") &&
 				(marks_read(&tested.volumes, place) ||
-				 spare_is_unchanged(&tested.volumes, place, file)));
+				 replaceable_is_unchanged(&tested.volumes, place, file)));
 	}
 }
 

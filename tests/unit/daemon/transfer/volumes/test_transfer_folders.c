@@ -5,7 +5,7 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
-#include "applets/daemon/transfer/blocks/shelf.h"
+#include "applets/daemon/transfer/blocks/stored_copies.h"
 #include "applets/daemon/transfer/job_run.h"
 #include "applets/daemon/transfer/volumes/folders.h"
 #include "applets/daemon/transfer/volumes/marks.h"
@@ -121,7 +121,7 @@ static void shelve_copy(const char *slot, const char *volume, uint64_t generatio
 	manifest_add(&b, &(struct manifest_entry){ { 0, S_IFDIR }, .name = SLICE("first") });
 	manifest_add(&b, &(struct manifest_entry){ { 0, S_IFDIR }, .name = slice_of(volume) });
 	REQUIRE(mkdir(slot, 0700) == 0);
-	stored_write(open(slot, O_RDONLY), STORED_COPY, buf_slice(&b));
+	manifest_file_write(open(slot, O_RDONLY), STORED_COPY, buf_slice(&b));
 	buf_done(&b);
 }
 
@@ -133,7 +133,7 @@ static void free_shelved_copies(const char *place)
 	shelve_copy("stays-newer", "data", 8);
 	shelve_copy("stays-other", "other", 7);
 	order.kept = strings_with(&tested.job.arena, &order.kept, "stays-needed");
-	shelf_free(&tested.job, "data");
+	stored_copies_free(&tested.job, "data");
 	REQUIRE(access("gone", F_OK) < 0 && scratch_count(".", "stays", NULL) == 3);
 }
 

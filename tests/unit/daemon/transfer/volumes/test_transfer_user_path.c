@@ -2,13 +2,13 @@
 #include <signal.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "applets/daemon/transfer/volumes/probe.h"
+#include "applets/daemon/transfer/volumes/user_path.h"
 #include "base/arena.h"
 #include "io/file.h"
 #include "scratch.h"
 #include "unit.h"
 
-/* Returns probe_has_files for a new tree with these names, in which "tv" is the swarm's folder. A
+/* Returns user_path_has_files for a new tree with these names, in which "tv" is the swarm's folder. A
  * name that ends in a slash is a folder. */
 static int probe_tree(const char *const *names, int empty_folders)
 {
@@ -30,7 +30,7 @@ static int probe_tree(const char *const *names, int empty_folders)
 	for (int i = 0; i < empty_folders; i++)
 		err |= mkdir(arena_printf(&a, "%s/%d", top, i), 0700);
 	const char *ours = arena_printf(&a, "%s/tv", top);
-	const int has_files = probe_has_files(&a, top, &(struct strings){ &ours, 1 });
+	const int has_files = user_path_has_files(&a, top, &(struct strings){ &ours, 1 });
 
 	arena_done(&a);
 	scratch_remove(top);
@@ -55,7 +55,7 @@ TEST(the_swarms_own_folders_are_no_files_of_the_path_around_them)
 
 TEST(a_walk_ends_in_a_large_tree_and_takes_it_for_filled)
 {
-	CHECK_INT(probe_tree((const char *[]){ NULL }, PROBE_NAMES_MAX + 1), 1);
+	CHECK_INT(probe_tree((const char *[]){ NULL }, USER_PATH_NAMES_MAX + 1), 1);
 }
 
 TEST(a_missing_path_has_no_files_and_a_single_file_counts)
@@ -63,8 +63,8 @@ TEST(a_missing_path_has_no_files_and_a_single_file_counts)
 	struct arena a;
 
 	arena_init(&a);
-	CHECK_INT(probe_has_files(&a, "/proc/self/missing", &(struct strings){ 0 }), 0);
-	CHECK_INT(probe_has_files(&a, "/proc/self/status", &(struct strings){ 0 }), 1);
+	CHECK_INT(user_path_has_files(&a, "/proc/self/missing", &(struct strings){ 0 }), 0);
+	CHECK_INT(user_path_has_files(&a, "/proc/self/status", &(struct strings){ 0 }), 1);
 	arena_done(&a);
 }
 
@@ -77,6 +77,6 @@ static int answer_unless_hung(const void *context)
 
 TEST(a_look_that_hangs_gives_no_answer)
 {
-	CHECK_INT(probe_within(60000, answer_unless_hung, NULL), 7);
-	CHECK_INT(probe_within(1, answer_unless_hung, "hung"), 0);
+	CHECK_INT(user_path_look_within(60000, answer_unless_hung, NULL), 7);
+	CHECK_INT(user_path_look_within(1, answer_unless_hung, "hung"), 0);
 }

@@ -1,7 +1,7 @@
 /* The reader of an engine's log: its messages become whole lines, wherever the pieces end. */
 #include <stdio.h>
 #include <string.h>
-#include "applets/manager/api/log_lines.h"
+#include "applets/manager/api/streams/log_lines.h"
 #include "base/err.h"
 #include "unit.h"
 

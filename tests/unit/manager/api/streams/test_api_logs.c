@@ -5,7 +5,7 @@
 #include "api_fake.h"
 #include "codec/base64.h"
 #include "docker/logmux.h"
-#include "applets/lib/model/ration.h"
+#include "applets/lib/model/quota.h"
 #include "unit.h"
 
 static struct api_fake fake;
@@ -488,8 +488,8 @@ TEST(a_greedy_client_leaves_streams_for_its_group_and_for_others)
 {
 	static const struct { const char *method, *target; int places; } kinds[] = {
 		{ "GET", "/tasks/t1/logs?stdout=1&follow=1&", 96 },
-		{ "GET", "/services/web/logs?stdout=1&follow=1&", RATION_LOGS_MAX / 8 },
-		{ "POST", "/tasks/t1/exec?", RATION_COMMANDS_MAX },
+		{ "GET", "/services/web/logs?stdout=1&follow=1&", QUOTA_LOGS_MAX / 8 },
+		{ "POST", "/tasks/t1/exec?", QUOTA_COMMANDS_MAX },
 		{ "GET", "/events?", 256 },
 	};
 
