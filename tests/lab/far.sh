@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Shared by test_far.sh and tests/bench/far. Sourced after lib.sh.
+# Shared by test_high_latency.sh and tests/bench/far. Sourced after lib.sh.
 
 # project NAME COUNT RUNNING: writes a project with so many services, each with an image of its own on
 # host 1. Only the first RUNNING have a container; the first has a volume, a port and a file.

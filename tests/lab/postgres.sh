@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# PostgreSQL from this machine's programs, for test_database.sh and the soak. Sourced after lib.sh.
+# PostgreSQL from this machine's programs, for test_database_failover.sh and the soak. Sourced after lib.sh.
 PG_BIN=$(dirname "$(printf '%s\n' /usr/lib/postgresql/*/bin/pgbench | tail -n1)")
 
 # postgres_image I...: gives these hosts the image lab/postgres.

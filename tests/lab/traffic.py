@@ -1,4 +1,4 @@
-"""The web server and the clients of test_traffic.sh.
+"""The web server and the clients of test_no_failed_request.sh.
 
     traffic.py serve            answers at port 80, 5 ms after each request, until SIGTERM; then it
                                 closes each connection after the next answer, as good servers do

@@ -299,7 +299,8 @@ class OurTable(Scratch):
 
     def test_ci_runs_what_users_run_and_all_golden_files_and_adds_up(self):
         self.assertEqual(self.run_in_tree(".ci/run"), 0)
-        for name in ["levels", "projects", "moves", "offsite", "prepare", "health", "lost_link"]:
+        for name in ["rolling_upgrade", "remote_releases", "moves", "offsite",
+                     "failed_preparation", "health", "lost_link"]:
             self.assertIn(f"lab-{name}", self.begun())
         for file in TREE.glob("tests/lab/*/test_*.sh"):
             if "tests/golden" in file.read_text():
@@ -308,7 +309,7 @@ class OurTable(Scratch):
         self.assertEqual(self.lines[-1], f"{len(self.calls)} passed, 0 failed")
 
     def test_ci_fails_if_a_part_fails_or_a_users_test_skips(self):
-        for how in [{"SKIPS": "*projects.sh"}, {"SKIPS_ALL": "*levels.sh"},
+        for how in [{"SKIPS": "*remote_releases.sh"}, {"SKIPS_ALL": "*rolling_upgrade.sh"},
                     {"CRASHES": "*=1 unit"}, {"SILENT": "*replay*"}]:
             self.assertEqual(self.run_in_tree(".ci/run", **how), 1, how)
             self.assertRegex(self.lines[-1], r"^\d+ passed, 1 failed$")

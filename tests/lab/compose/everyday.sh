@@ -1,15 +1,15 @@
 # shellcheck shell=bash
-# Runs the projects of shapes/, and compares what their clients get with what they got under Docker's
-# Compose. The test sets COMPOSE and SHAPES, and has a function visit_SHAPE for each. Sourced after lab_begin.
+# Runs the projects of everyday/, and compares what their clients get with what they got under Docker's
+# Compose. The test sets COMPOSE and PROJECTS, and has a function visit_PROJECT for each. Sourced after lab_begin.
 # shellcheck source=tests/lab/dumps.sh
 . "$LAB_TREE/tests/lab/dumps.sh"
 export VERSION=v1
 # shellcheck disable=SC2034 # the tests read it
 IP=$("$LAB" ip 1)
-cp -r "$LAB_TREE/tests/lab/compose/shapes" "$LAB_TMP/shapes"
+cp -r "$LAB_TREE/tests/lab/compose/everyday" "$LAB_TMP/everyday"
 
-theirs() { x 1 "$COMPOSE" -p "$1" -f "$LAB_TMP/shapes/$1.yaml" "${@:2}"; }
-ours() { sb 1 compose -p "$1" -f "$LAB_TMP/shapes/$1.yaml" "${@:2}"; }
+theirs() { x 1 "$COMPOSE" -p "$1" -f "$LAB_TMP/everyday/$1.yaml" "${@:2}"; }
+ours() { sb 1 compose -p "$1" -f "$LAB_TMP/everyday/$1.yaml" "${@:2}"; }
 get() { x 0 curl -fsS -m 3 "$@"; }
 # hosts_of_project NAME: the hosts that run its tasks, each once.
 hosts_of_project() { sb 1 stack ps --format '{{.CurrentState}} {{.Node}}' "$1" | awk '$1 == "Running" { print $NF }' | sort -u | xargs; }
@@ -23,14 +23,14 @@ make_image() {
 
 record() { "visit_$1" >"$LAB_TMP/$1.got" && [ -s "$LAB_TMP/$1.got" ]; }
 is_as_recorded() { eventually 15 is "$(sed "s/^v1$/$VERSION/" "$LAB_TMP/$1.got")" "visit_$1"; }
-# each CMD ARG...: for all shapes at once.
+# each CMD ARG...: for all projects at once.
 each() {
-	local shape jobs=() job status=0
-	for shape in "${SHAPES[@]}"; do
-		"$1" "$shape" "${@:2}" >"$LAB_TMP/$shape.said" 2>&1 || { cat "$LAB_TMP/$shape.said"; false; } &
+	local example jobs=() job status=0
+	for example in "${PROJECTS[@]}"; do
+		"$1" "$example" "${@:2}" >"$LAB_TMP/$example.said" 2>&1 || { cat "$LAB_TMP/$example.said"; false; } &
 		jobs+=($!)
 	done
 	for job in "${jobs[@]}"; do wait "$job" || status=1; done
 	return "$status"
 }
-compare_all() { for shape in "${SHAPES[@]}"; do check "  $shape is as under Compose" is_as_recorded "$shape"; done; }
+compare_all() { for example in "${PROJECTS[@]}"; do check "  $example is as under Compose" is_as_recorded "$example"; done; }

@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2016,SC2034 # containers expand these, and the test reads the variables
-# The project of test_matrix.sh, its operator's checkout, and its clients. Sourced after lib.sh.
+# The project of test_mount_matrix.sh, its operator's checkout, and its clients. Sourced after lib.sh.
 TABLE=$LAB_TREE/tests/lab/compose/matrix.txt
 read -ra SERVICES <<<"${ONLY:-one pair site files db}"
 declare -A PORT=([one]=8081 [pair]=8082 [site]=8083 [files]=8084 [db]=8085)

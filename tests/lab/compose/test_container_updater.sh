@@ -6,8 +6,8 @@
 COMPOSE=''
 pinned_find COMPOSE docker-compose
 lab_begin 2
-# shellcheck source=tests/lab/compose/shapes.sh
-. "$LAB_TREE/tests/lab/compose/shapes.sh"
+# shellcheck source=tests/lab/compose/everyday.sh
+. "$LAB_TREE/tests/lab/compose/everyday.sh"
 
 update() { x "$1" python3 -S "$LAB_TREE/tests/lab/compose/updater.py" updated >"$LAB_TMP/twins"; }
 twins_run() { d "$1" ps -q --no-trunc | grep -Ff "$LAB_TMP/twins"; }
@@ -17,12 +17,12 @@ of_app() { d "$1" ps -aq --filter label=com.docker.compose.service=app | head -n
 check "a swarm" sb 1 init --advertise-addr "$(address 1)"
 check "  with a worker" join 2 --token "$(token 1 worker)" "$(address 1)"
 for by in theirs ours; do
-	echo first >"$LAB_TMP/shapes/key.txt"
+	echo first >"$LAB_TMP/everyday/key.txt"
 	check "$by: up" "$by" updated up -d --wait
 	check "  a row" "$by" updated exec -T db sh -c 'echo tea >/data/row'
 	check "  the updater replaces both containers" update 1
 	check "  the project serves, with its data and secret" answers first
-	echo second >"$LAB_TMP/shapes/key.txt"
+	echo second >"$LAB_TMP/everyday/key.txt"
 	[ $by = theirs ] || break
 	check "  restart" theirs updated restart
 	check "  brings the changed secret" answers second

@@ -1,17 +1,17 @@
 #!/bin/bash
-# Everyday compose files (shapes/) give their clients the same under Docker's Compose, on one node, and
+# Everyday compose files (everyday/) give their clients the same under Docker's Compose, on one node, and
 # after a second node has joined and a release. Where they do not, `up` names a remedy that works.
-# test_shapes_needs.sh has the files that rely on their host.
+# test_everyday_needs.sh has the files that rely on their host.
 # shellcheck source=tests/lab/lib.sh disable=SC2317,SC2329,SC2016
 . "$(dirname "$0")/../lib.sh"
 COMPOSE=''
 pinned_find COMPOSE docker-compose
 pinned_find TRAEFIK traefik
 lab_begin 2
-# shellcheck source=tests/lab/compose/shapes.sh
-. "$LAB_TREE/tests/lab/compose/shapes.sh"
+# shellcheck source=tests/lab/compose/everyday.sh
+. "$LAB_TREE/tests/lab/compose/everyday.sh"
 export TRAEFIK
-SHAPES=(traefik nginx resolver gateway vpn uploads migration loopback hostnet hostport sidecar named)
+PROJECTS=(traefik nginx resolver gateway vpn uploads migration loopback hostnet hostport sidecar named)
 
 container() { d 1 ps -q --filter "label=com.docker.compose.project=$1" --filter "label=com.docker.compose.service=$2"; }
 
@@ -52,13 +52,13 @@ echo "the host" >"$LAB_TMP/index.html"
 check "a program of the host" x 1 busybox httpd -p 11434 -h "$LAB_TMP"
 
 SOCKET=d
-check "Docker's Compose runs all shapes" each theirs up -d
-for shape in "${SHAPES[@]}"; do check "  $shape serves" eventually 15 record "$shape"; done
+check "Docker's Compose runs all projects" each theirs up -d
+for example in "${PROJECTS[@]}"; do check "  $example serves" eventually 15 record "$example"; done
 check "  and removes them" each theirs down -v
 
 SOCKET=api
 check "a swarm of one" sb 1 init --advertise-addr "$(address 1)"
-check "  runs all shapes" each ours up -d
+check "  runs all projects" each ours up -d
 check "  the VPN's clients do not reach the project" exits 28 visit_vpn
 check "  as up has said" has 'eth0 is .*"mode: host", or write eth\+' cat "$LAB_TMP/vpn.said"
 DEVICE='eth*' check "  one remedy" ours vpn up -d
@@ -70,7 +70,7 @@ compare_all
 check "a second node joins" join 2 --token "$(token 1 worker)" "$(address 1)"
 check "  and is ready" eventually 10 has 'h2 +Ready' sb 1 node ls
 VERSION=v2
-check "  a release of all shapes" each ours up -d --rollback-on-failure
+check "  a release of all projects" each ours up -d --rollback-on-failure
 compare_all
 check "  nothing has moved" is 0 running 2
 check "  all is well" eventually 20 sb 1 health
@@ -83,12 +83,12 @@ check "  finds its host" is_as_recorded gateway
 
 check "a new project in Traefik's network gets no warning" not has Traefik ours blog up -d
 check "  and answers" eventually 15 is v2 get -H 'Host: blog.test' "$IP"
-sed -i 's/^    expose:/    deploy: {placement: {constraints: [node.hostname==h2]}}\n&/' "$LAB_TMP/shapes/blog.yaml"
+sed -i 's/^    expose:/    deploy: {placement: {constraints: [node.hostname==h2]}}\n&/' "$LAB_TMP/everyday/blog.yaml"
 unseen='sees only the containers of h1, and blog_app runs on h2: .*\[node.hostname==h1\]'
 check "up names a service that a constraint hides from Traefik" has "$unseen" ours blog up -d
 check "  and so does health" has "$unseen" sb 1 health
-check "  and up in the foreground" says "$unseen" TERM "$LAB" x 1 "$SWARMBOX" compose -p blog -f "$LAB_TMP/shapes/blog.yaml" up
-sed -i 's/hostname==h2/hostname==h1/' "$LAB_TMP/shapes/blog.yaml"
+check "  and up in the foreground" says "$unseen" TERM "$LAB" x 1 "$SWARMBOX" compose -p blog -f "$LAB_TMP/everyday/blog.yaml" up
+sed -i 's/hostname==h2/hostname==h1/' "$LAB_TMP/everyday/blog.yaml"
 check "  the advice ends the warning" not has Traefik ours blog up -d
 check "  and the blog answers" eventually 15 is v2 get -H 'Host: blog.test' "$IP"
 
@@ -117,7 +117,7 @@ check "  runs on the other node" is 1 running 2 --filter label=com.docker.compos
 check "  without it" ours gateway up -d
 check "  the first stays with its host" is 1 running 1 --filter label=com.docker.compose.project=gateway
 
-cat >"$LAB_TMP/shapes/plain.yaml" <<'END'
+cat >"$LAB_TMP/everyday/plain.yaml" <<'END'
 services:
   proxy: {image: lab/box, entrypoint: [sh, -c, "exec httpd -f"], command: [--providers.docker], ports: ["8090:80"], network_mode: bridge}
   app: {image: lab/box}

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Compose files (shapes/) whose containers mount on their binds, or whose sources are missing, give their
+# Compose files (everyday/) whose containers mount on their binds, or whose sources are missing, give their
 # clients the same as under Docker's Compose. Copies and backups leave those mounts alone.
 # shellcheck source=tests/lab/lib.sh disable=SC2317,SC2329,SC2016
 . "$(dirname "$0")/../lib.sh"
@@ -13,10 +13,10 @@ if [ ! -c /dev/fuse ] || ! command -v fusermount3 >/dev/null; then
 	lab_end
 fi
 lab_begin 2
-# shellcheck source=tests/lab/compose/shapes.sh
-. "$LAB_TREE/tests/lab/compose/shapes.sh"
-SHAPES=(rclone covered submount newlog forgotten)
-FILES=("$LAB_TMP/shapes/app.conf" "$LAB_TMP/shapes/read.conf" /srv/host.conf)
+# shellcheck source=tests/lab/compose/everyday.sh
+. "$LAB_TREE/tests/lab/compose/everyday.sh"
+PROJECTS=(rclone covered submount newlog forgotten)
+FILES=("$LAB_TMP/everyday/app.conf" "$LAB_TMP/everyday/read.conf" /srv/host.conf)
 
 need() { check "$@" || lab_end; }
 
@@ -65,19 +65,19 @@ saved_files() {
 	done
 }
 # alone NAME SERVICE: `up` of a project with that one service.
-alone() { echo "services: {app: {image: lab/box, $2}}" >"$LAB_TMP/shapes/$1.yaml" && ours "$1" up -d; }
+alone() { echo "services: {app: {image: lab/box, $2}}" >"$LAB_TMP/everyday/$1.yaml" && ours "$1" up -d; }
 
 need "an image with rclone" rclone_image
 need "each host has its own folders" eval 'own_folders 1 && own_folders 2'
 need "h1 has files and disks" furnish_host
 
-check "Docker's Compose runs all shapes" each theirs up -d --wait
-for shape in "${SHAPES[@]}"; do check "  $shape serves" eventually 15 record "$shape"; done
+check "Docker's Compose runs all projects" each theirs up -d --wait
+for example in "${PROJECTS[@]}"; do check "  $example serves" eventually 15 record "$example"; done
 check "  and removes them" each theirs down -v
 need "  and what it has created goes" x 1 rm -r /var/log/shop /srv/plugins /srv/remote "${FILES[@]}"
 
 need "a swarm of one" sb 1 init --advertise-addr "$(address 1)"
-check "  runs all shapes" each ours up -d --wait
+check "  runs all projects" each ours up -d --wait
 compare_all
 before=$(starts)
 check "health names each mount once" eventually 20 is 3 notices
@@ -105,7 +105,7 @@ check "  and returns" eval 'x 1 mv /var/log/away /var/log/shop && ours newlog up
 
 # ---- ends and starts ----
 
-SHAPES=(rclone covered submount)
+PROJECTS=(rclone covered submount)
 check "a restart" each ours restart
 compare_all
 check "down and up" eval 'each ours down && each ours up -d --wait'

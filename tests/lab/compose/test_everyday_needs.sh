@@ -1,21 +1,21 @@
 #!/bin/bash
-# Compose files (shapes/) that rely on their host, or on their neighbours, give their clients the same as
+# Compose files (everyday/) that rely on their host, or on their neighbours, give their clients the same as
 # under Docker's Compose: after a join, a drain and the host's return; at a first `up` beside an emptier
-# host; and after their data has moved. ONLY names the shapes to run, instead of all.
+# host; and after their data has moved. ONLY names the projects to run, instead of all.
 # shellcheck source=tests/lab/lib.sh disable=SC2317,SC2329,SC2016
 . "$(dirname "$0")/../lib.sh"
 COMPOSE=''
 pinned_find COMPOSE docker-compose
 pinned_find TRAEFIK traefik
 lab_begin 2
-# shellcheck source=tests/lab/compose/shapes.sh
-. "$LAB_TREE/tests/lab/compose/shapes.sh"
+# shellcheck source=tests/lab/compose/everyday.sh
+. "$LAB_TREE/tests/lab/compose/everyday.sh"
 export TRAEFIK
 OF_HOST='hostport dockerhost syslog exporter fixed hostsocket gelf hostdns processes'
 MOVABLE='nested library sockets logs ipc backup readers bindvolume healer five shm within ripper jukebox traefik'
-read -ra SHAPES <<<"${ONLY:-$OF_HOST $MOVABLE}"
+read -ra PROJECTS <<<"${ONLY:-$OF_HOST $MOVABLE}"
 
-is_chosen() { [[ " ${SHAPES[*]} " == *" $1 "* ]]; }
+is_chosen() { [[ " ${PROJECTS[*]} " == *" $1 "* ]]; }
 availability() { sb 1 node update --availability "$@"; }
 
 # ---- the hosts ----
@@ -94,18 +94,18 @@ all() {
 	if is_chosen traefik && [ "$2" = up ]; then "$1" blog "${@:2}"; fi
 }
 split_projects() {
-	local shape
-	for shape in "${SHAPES[@]}"; do has '^h[12]$' hosts_of_project "$shape" >/dev/null || echo "$shape"; done
+	local example
+	for example in "${PROJECTS[@]}"; do has '^h[12]$' hosts_of_project "$example" >/dev/null || echo "$example"; done
 }
 judge() {
 	compare_all
 	check "  each project runs on one host" eventually 15 is '' split_projects
 	check "  all is well" eventually 30 sb 1 health
 }
-# While h1 is drained, a shape that needs it or its files may wait. It must not run elsewhere.
+# While h1 is drained, a example that needs it or its files may wait. It must not run elsewhere.
 strays() {
-	local shape
-	for shape in "$@"; do ! is_chosen "$shape" || [[ $(hosts_of_project "$shape") != *h2* ]] || echo "$shape"; done
+	local example
+	for example in "$@"; do ! is_chosen "$example" || [[ $(hosts_of_project "$example") != *h2* ]] || echo "$example"; done
 }
 
 check "an image with curl" make_image "$(command -v curl)" || lab_end
@@ -113,14 +113,14 @@ check "  for both hosts" eval 'd 1 save lab/apps | d 2 load'
 check "each host has its own folders" eval 'own_folders 1 && own_folders 2' || lab_end
 check "h1 has files and programs" furnish_host || lab_end
 
-PORTS=8130-8131 check "Docker's Compose runs all shapes" all theirs up -d
-for shape in "${SHAPES[@]}"; do check "  $shape serves" eventually 15 record "$shape"; done
+PORTS=8130-8131 check "Docker's Compose runs all projects" all theirs up -d
+for example in "${PROJECTS[@]}"; do check "  $example serves" eventually 15 record "$example"; done
 check "  and removes them" all theirs down -v
 
 # ---- a host is patched ----
 
 check "a swarm of one" sb 1 init --advertise-addr "$(address 1)"
-check "  runs all shapes" all ours up -d
+check "  runs all projects" all ours up -d
 compare_all
 check "a second node joins" join 2 --token "$(token 1 worker)" "$(address 1)"
 check "  and is ready" eventually 10 has 'h2 +Ready' sb 1 node ls
@@ -135,10 +135,10 @@ judge
 
 # ---- first deploys beside an emptier host ----
 
-check "all shapes go" all ours down -v
+check "all projects go" all ours down -v
 check "h1 has other work" sb 1 service create -q --name work --replicas 12 --network none --constraint node.hostname==h1 lab/box
 check "  and h2 has none" eventually 15 is 0 running 2
-check "a first up of all shapes" all ours up -d --wait
+check "a first up of all projects" all ours up -d --wait
 judge
 check "the other work ends" sb 1 service rm work
 
@@ -148,9 +148,9 @@ if is_chosen nested; then
 	check "an inner folder moves, or stays with the outer one" exits '0|1' sb 1 volume move -q /srv/media/tv h2
 	check "  and the player sees new files" is_as_recorded nested
 fi
-# This lifts the needs of a host, so only the other shapes remain.
-for shape in $OF_HOST; do ! is_chosen "$shape" || check "$shape goes" ours "$shape" down; done
-read -ra SHAPES < <(printf '%s\n' "${SHAPES[@]}" | grep -xF "${MOVABLE// /$'\n'}" | xargs)
+# This lifts the needs of a host, so only the other projects remain.
+for example in $OF_HOST; do ! is_chosen "$example" || check "$example goes" ours "$example" down; done
+read -ra PROJECTS < <(printf '%s\n' "${PROJECTS[@]}" | grep -xF "${MOVABLE// /$'\n'}" | xargs)
 # What the first attempt leaves on h2 must not mislead the second.
 for attempt in first second; do
 	check "the $attempt drain with --move-volumes" exits '0|2' availability drain --move-volumes h1

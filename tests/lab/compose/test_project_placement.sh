@@ -4,9 +4,9 @@
 # shellcheck source=tests/lab/lib.sh disable=SC2317,SC2329,SC2016
 . "$(dirname "$0")/../lib.sh"
 lab_begin 3
-# shellcheck source=tests/lab/compose/shapes.sh
-. "$LAB_TREE/tests/lab/compose/shapes.sh"
-cd "$LAB_TMP/shapes" || exit 1
+# shellcheck source=tests/lab/compose/everyday.sh
+. "$LAB_TREE/tests/lab/compose/everyday.sh"
+cd "$LAB_TMP/everyday" || exit 1
 STATELESS=(five_{proxy,app,jobs,cache})
 
 # copy_of_five N ARG...: the same file as another project.

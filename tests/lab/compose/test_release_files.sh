@@ -1,5 +1,5 @@
 #!/bin/bash
-# What test_matrix.sh has no column for: broken releases, foreign content, labels, and a moved checkout.
+# What test_mount_matrix.sh has no column for: broken releases, foreign content, labels, and a moved checkout.
 # shellcheck disable=SC2317 # functions are called through check
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/../lib.sh"

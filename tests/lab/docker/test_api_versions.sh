@@ -4,7 +4,7 @@
 # takes. CLIENTS names clients as PROGRAM[@API VERSION].
 #
 # The engine is the lab's. For an engine that refuses API versions below 1.44, as Docker 29.0 to 29.2:
-#	DOCKER_MIN_API_VERSION=1.44 LAB_ENGINE=DIR tests/lab/run clients
+#	DOCKER_MIN_API_VERSION=1.44 LAB_ENGINE=DIR tests/lab/run api_versions
 . "$(dirname "$0")/../lib.sh"
 
 # Each docker here, and the newest as clients of many ages.

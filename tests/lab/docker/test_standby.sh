@@ -1,6 +1,6 @@
 #!/bin/bash
 # Without a service manager: what outlives the daemon, and swarmbox at Docker's socket.
-# test_outlive.sh and test_docker_socket.sh have the same under systemd.
+# test_traffic_outlives_daemon.sh and test_docker_socket.sh have the same under systemd.
 # shellcheck source=tests/lab/lib.sh disable=SC2317
 . "$(dirname "$0")/../lib.sh"
 lab_begin 1

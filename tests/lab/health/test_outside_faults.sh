@@ -1,7 +1,7 @@
 #!/bin/bash
 # Breaks a swarm from outside. Each time, traffic recovers, or `health` names the node and the true
 # cause within 30 s; and each finding ends with its cause. SHORT=1 omits most ways.
-# test_host_changes.sh has the breaks that change the settings of a host, and test_plain_path.sh those
+# test_host_changes.sh has the breaks that change the settings of a host, and test_vxlan_port.sh those
 # of a swarm that does not encrypt.
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/../lib.sh"

@@ -1,6 +1,6 @@
 #!/bin/bash
 # In a swarm that does not encrypt, `health` and `network doctor` name VXLAN's port, and the tunnel's
-# only for a network with the option. test_breaks.sh has the breaks of a default swarm.
+# only for a network with the option. test_outside_faults.sh has the breaks of a default swarm.
 # shellcheck source=tests/lab/lib.sh disable=SC2317
 . "$(dirname "$0")/../lib.sh"
 lab_begin 2

@@ -1,6 +1,6 @@
 #!/bin/bash
 # `compose up` repairs an image whose pull a power cut has left with an empty file, on both of Docker's stores.
-# The damage is imitated; cluster/test_edge_machine.sh cuts the power of a machine.
+# The damage is imitated; cluster/test_small_machine.sh cuts the power of a machine.
 # shellcheck disable=SC2317,SC2329 # check calls the functions
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/../lib.sh"

@@ -1,4 +1,4 @@
-"""The server, the clients and the chart of test_scale.sh.
+"""The server, the clients and the chart of test_autoscale.sh.
 
     scale.py serve                      answers at port 80, after 10 ms of work for each request
     scale.py ask SECONDS RATE SWARMBOX  sends RATE requests a second to port 8080. Prints a sample

@@ -1,4 +1,4 @@
-// The calls of Dokploy's server (August 2026) through dockerode. test_tools.sh has those of its shell scripts.
+// The calls of Dokploy's server (August 2026) through dockerode. test_swarm_tools.sh has those of its shell scripts.
 const assert = require("assert");
 const { docker, unless, build, manyVariables, main } = require("./client");
 

@@ -1,6 +1,6 @@
 #!/bin/bash
 # Upgrades of three managers and a worker under our systemd unit: by `swarmbox upgrade` under traffic,
-# with broken binaries, and as a package does it. test_levels.sh has the way from the release.
+# with broken binaries, and as a package does it. test_rolling_upgrade.sh has the way from the release.
 # An upgrade does not replace the unit, so the hosts keep that of the last release.
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/../lib.sh"

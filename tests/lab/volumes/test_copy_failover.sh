@@ -1,6 +1,6 @@
 #!/bin/bash
 # A task whose host loses its power continues from the volume's copy. test_copies.sh has shared volumes
-# and full disks, and test_database.sh a real database.
+# and full disks, and test_database_failover.sh a real database.
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/../lib.sh"
 lab_begin 2

@@ -1,5 +1,5 @@
 #!/bin/bash
-# A task runs where its volume's data is, or waits. test_volumes_kept.sh has real databases and outages.
+# A task runs where its volume's data is, or waits. test_databases_keep_rows.sh has real databases and outages.
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/../lib.sh"
 lab_begin 2

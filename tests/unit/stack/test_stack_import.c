@@ -1,4 +1,4 @@
-/* import-swarm. tests/lab/docker/test_import.sh runs it against Docker. */
+/* import-swarm. tests/lab/docker/test_swarm_import.sh runs it against Docker. */
 #include <stdio.h>
 #include <string.h>
 

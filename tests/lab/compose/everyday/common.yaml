@@ -1,4 +1,4 @@
-# The servers of most shapes.
+# The servers of most projects.
 services:
   # Answers with its version.
   app:

@@ -1,4 +1,4 @@
-# For other shapes: mounts a tmpfs at AT, with the file `guest`, and unmounts it at its end.
+# For other projects: mounts a tmpfs at AT, with the file `guest`, and unmounts it at its end.
 services:
   mounter:
     image: lab/box
