@@ -7,23 +7,20 @@
 #	make compile_commands.json	for editors
 #	make deps | clean | help	only the libraries; removes all but those; this text
 #
-# While you work
+# Test (docs/contributing/testing.md); each takes STAGES= to choose among its stages
+#	make check			before a commit; with SINCE=HEAD, only what your edits affect
+#	make gate PART=1|2|3|4		before a release: sanitizers, linters, labs and engines; resumes
+#	make hunt MINUTES=60		in spare time: fresh seeds, fuzzers, planted faults, processors
+#
+# One tool at a time
 #	make dev			build/dev/swarmbox: the same program, which links in a moment
-#	make quick SINCE=HEAD		the tests that the files edited since that commit affect
 #	make ONLY="base http" unit	the unit tests of these layers; compiles only what they need
 #	make unit TESTS=word		those with the word in their name; without TESTS, all
 #	make unit-plain | scenarios	the unit tests without sanitizers; the simulator's scenarios
-#	make sim SEED=7 | SEEDS=1-1000	the simulator; without SEED also its scenarios
+#	make sim KIND=volumes SEED=7	the simulator; SEEDS=1-1000 runs several
 #	make tidy | lint | purity	tools/STYLE; the linters; no system call in pure code
 #	make size | cov			the binary's size by parts; the unit tests' line coverage
 #	make asan			build/asan/swarmbox and build/asan/unit, with sanitizers
-#
-# Before you submit (docs/contributing/testing.md)
-#	make check STAGES=		unit tests, scenarios and real engines; or these stages
-#	make check-more STAGES=		the rest of .ci/run: sanitizers, linters, labs for each promise
-#	make gate PART=1|2|3		before a release: the other labs and engines; resumes
-#	make hunt MINUTES=60		fresh seeds, fuzzers, planted faults, years and soaks
-#	make weekly | check-slow	toolchains, processors and old releases; every stage once
 #	make fuzz SECONDS_EACH=60	every fuzzer (RUNS=3000: the same inputs each time)
 #	make mutate			plants faults, one by one: the simulator must find each
 #	make soak | bench		five nodes under faults and load; the benchmarks
@@ -392,7 +389,7 @@ $(BUILD)/fuzz/%: $(BUILD)/obj/fuzz/tests/fuzz/%.o $(BUILD)/obj/fuzz/libswarmbox.
 	$Q$(FUZZCC) $(SAN) -fsanitize=fuzzer -o $@ $^ $(LIBS)
 
 .PHONY: FORCE all help dev asan unit unit-plain tests-bin purity-bin cov fuzz fuzz-bin sim sim-bin \
-	scenarios mutate tidy lint purity size quick check check-more check-slow gate hunt weekly \
+	scenarios mutate tidy lint purity size check gate hunt \
 	bench-bin lab-bin soak bench deps dist quickstart quickstart-down image man release install uninstall clean
 
 help:
@@ -446,10 +443,10 @@ size: $(BUILD)/swarmbox
 		tools/size $< $<.debug
 
 # tools/check runs the stages of tests/stages.txt. A bare system gets its language first.
-quick check check-more check-slow gate hunt weekly:
+check gate hunt:
 	$Qcommand -v python3 >/dev/null || tools/packages
 	$Q+MAKE='$(MAKE)' BUILD='$(BUILD)' DEPS='$(DEPS)' tools/check $(check_options) $(STAGES)
-quick check-more check-slow weekly: check_options = --$(@:check-%=%)
+check: check_options = $(if $(SINCE),--affected)
 gate: check_options = --gate $(if $(PART),--part $(PART))
 hunt: check_options = --hunt $(if $(MINUTES),--minutes $(MINUTES))
 soak: $(BUILD)/clock/swarmbox

@@ -8,16 +8,17 @@ from pathlib import Path
 PATH = Path("tests/stages.txt")
 LABS = Path("tests/lab")
 PREPARATION = "-"
-CI = ("check", "ci")
-GATE = ("gate1", "gate2", "gate3")
-TIERS = (*CI, *GATE, "hunt", "weekly")
+GATE = ("gate1", "gate2", "gate3", "gate4")
+TIERS = ("check", *GATE, "hunt")
+CI = ("check", "gate1")  # what .ci/run runs
 # The minutes that these tiers may take, one after the other, on a clean clone with two cores.
-BUDGETS: dict[tuple[str, ...], int] = {("check",): 10, CI: 40, **{(part,): 60 for part in GATE}}
+BUDGETS: dict[tuple[str, ...], int] = {
+    ("check",): 10, CI: 40, **{(part,): 60 for part in GATE if part not in CI}}
 CORES = 2
 LABS_PER_CORE = 4
 # The share of the time in which the cores have work. The rest goes to packages and the last labs.
 BUSY = 0.9
-MARKS = {"disk", "skips"}
+MARKS = {"disk", "skips", "weekly"}
 LAB_COMMAND = re.compile(r"((?:\w+=(?:\"[^\"]*\"|\S*)\s+)*)lab\s+(\S+)(?:\s+#.*)?")
 
 
@@ -150,7 +151,7 @@ def record(costs: dict[str, tuple[int, int]]) -> None:
 
 def row_advice(file: Path) -> str:
     test = file.stem.removeprefix("test_")
-    return f"add to {PATH}: lab-{test} gate1 {file.parent.name} ~60 ~20 - lab {test}"
+    return f"add to {PATH}: lab-{test} gate2 {file.parent.name} ~60 ~20 - lab {test}"
 
 
 def mistakes() -> list[str]:
@@ -164,7 +165,7 @@ def mistakes() -> list[str]:
         name = "lab-" + file.stem.removeprefix("test_")
         if name not in table or table[name].file != file:
             found.append(f"{file}: no tier runs it; {row_advice(file)}")
-    budgeted = with_needs(table, of_tiers(table, (*CI, *GATE)))
+    budgeted = with_needs(table, of_tiers(table, ("check", *GATE)))
     for stage in table.values():
         if stage.file and not stage.file.is_file():
             found.append(f"{PATH}:{stage.line}: there is no {stage.file}")

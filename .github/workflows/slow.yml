@@ -1,4 +1,4 @@
-# Once a week: the gate, a hunt, the weekly stages dealt out to four jobs, and the two long soaks.
+# Once a week: the gate, a hunt, the hunt's stages with the mark weekly in four jobs, and the two long soaks.
 name: slow
 on:
   schedule:
@@ -11,7 +11,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [1, 2, 3]
+        part: [2, 3, 4] # .ci/run has the first
     uses: ./.github/workflows/debian.yml
     with:
       name: gate-${{ matrix.part }}
@@ -33,8 +33,8 @@ jobs:
       name: weekly-${{ matrix.part }}
       command: >-
         tools/packages all;
-        stages=$(tools/check --weekly --list | split -n r/${{ matrix.part }}/4 | xargs);
-        make weekly STAGES="$stages"
+        stages=$(tools/check --hunt --list weekly | split -n r/${{ matrix.part }}/4 | xargs);
+        make check STAGES="$stages"
       minutes: 240
   soak:
     uses: ./.github/workflows/debian.yml

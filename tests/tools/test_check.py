@@ -15,10 +15,10 @@ FAKE = """#!/bin/bash
 call="${0#"$TOP"/} $*"
 case $call in
 *"make check") exec tools/check ;;
-*"make check-more") exec tools/check --more ;;
+*"make gate PART=1") exec tools/check --gate --part 1 ;;
 tools/affected*) printf "$AFFECTED"; exit ;;
 tools/packages*) exit "${PACKAGES:-0}" ;;
-*"make weekly "*) echo "${2#STAGES=}"; exit ;;
+*"make check STAGES="*) echo "${2#STAGES=}"; exit ;;
 esac
 echo "$call" >>"$TOP/calls"
 case $call in
@@ -46,10 +46,10 @@ TABLE = """
 build      -     build     9  9 - build all
 engine-26  -     download  1  1 - tools/engines get 26
 docker-cli -     download  1  1 - tools/pinned docker
-lab-two    gate2 year     10 10 - lab two
-lab-one    gate1 web      20 10 - lab one
-sim        ci    code      1  1 - make sim
-tidy       ci    code      1  1 - tools/tidy
+lab-two    gate3 year     10 10 - lab two
+lab-one    gate2 web      20 10 - lab one
+sim        gate1 code      1  1 - make sim
+tidy       gate1 code      1  1 - tools/tidy
 """
 PASS = "echo 1 passed, 0 failed"
 
@@ -85,8 +85,8 @@ class Scratch(unittest.TestCase):
         self.calls = [call.strip() for call in (self.top / "calls").read_text().splitlines()]
         return done.returncode
 
-    def slow(self, stages="lab-one lab-two", **env):
-        return self.run_in_tree(f"tools/check --slow {stages}", **env)
+    def gate(self, stages="lab-one lab-two", **env):
+        return self.run_in_tree(f"tools/check --gate {stages}", **env)
 
     def targets(self):
         return [call.split()[-1] for call in self.calls]
@@ -107,32 +107,33 @@ class SmallTable(Scratch):
         self.add_stages()
 
     def test_each_listed_stage_runs_once_and_then_no_longer(self):
-        self.slow("--list")
+        self.gate("--list")
         names, needs = self.lines, ["build", "engine-26", "docker-cli"]
         self.assertEqual(names, ["lab-two", "lab-one", "sim", "tidy"])
-        self.assertEqual(self.slow(""), 0)
+        self.assertEqual(self.gate(""), 0)
         self.assertCountEqual(self.begun(), names + needs)
-        self.assertEqual(self.slow(""), 0)
+        self.assertEqual(self.gate(""), 0)
         self.assertCountEqual(self.begun(), needs)
         self.assertEqual(self.lines[-1], "7 passed, 0 failed")
 
     def test_the_longest_starts_first_and_after_its_needs(self):
-        self.slow(LAB_JOBS="1")
+        self.gate(LAB_JOBS="1")
         self.assertEqual(self.calls[3:], [ONE, TWO])
 
     def test_labs_run_side_by_side_under_their_own_names_and_builds_in_turn(self):
         self.write("tests/lab/stage", '#!/bin/sh\nmkdir "lab.$LAB_NAME" || exit\n'
                    f"timeout 60 sh -c 'until [ $(ls -d lab.* | wc -l) = 2 ]; do :; done' && {PASS}")
-        self.assertEqual(self.slow(LAB_JOBS="2"), 0)
+        self.assertEqual(self.gate(LAB_JOBS="2"), 0)
         self.add_stages(*(f"{name} - build 1 1 - mkdir b && sleep 0.3 && rmdir b" for name in "ab"))
-        self.assertEqual(self.slow("a b"), 0)
+        self.assertEqual(self.gate("a b"), 0)
 
     def test_parts_subjects_and_words_choose_their_stages(self):
-        self.add_stages("lab-ipv6-one weekly web 1 1 - LAB_IP=6  lab\tone # a note")
+        self.add_stages("lab-ipv6-one hunt web 1 1 weekly LAB_IP=6  lab\tone # a note")
         for command, names in [
-                ("tools/check --gate", "lab-two lab-one"), ("tools/check code", "sim tidy"),
-                ("tools/check --gate --part 2", "lab-two"), ("tools/check --gate web", "lab-one"),
-                ("tools/check --slow lab-ipv6", "lab-ipv6-one"),
+                ("tools/check --gate", "lab-two lab-one sim tidy"),
+                ("tools/check code", "sim tidy"), ("tools/check --hunt weekly", "lab-ipv6-one"),
+                ("tools/check --gate --part 3", "lab-two"), ("tools/check --gate web", "lab-one"),
+                ("tools/check --hunt lab-ipv6", "lab-ipv6-one"),
                 ("tests/lab/run ne.sh", "lab-one"),
                 ("tests/lab/run year/", "lab-two"),
                 ("tests/lab/run --except test_two.sh test_", "lab-one")]:
@@ -146,8 +147,8 @@ class SmallTable(Scratch):
         self.assertEqual(self.lines[-1], "2 passed, 2 failed, 0 skipped")
 
     def test_a_record_has_the_cpu_time_of_the_hosts_and_no_failed_stage(self):
-        self.add_stages(f"new ci code ~1 ~1 - printf '%s000000\\n' 30 12 >$LAB_CPU_FILE; {PASS}",
-                        "bad ci code ~7 ~7 - false")
+        self.add_stages(f"new gate1 code ~1 ~1 - printf '%s000000\\n' 30 12 >$LAB_CPU_FILE; {PASS}",
+                        "bad gate1 code ~7 ~7 - false")
         self.run_in_tree("tools/check --record new bad")
         self.run_in_tree("tools/check --list --format json new bad")
         self.assertEqual([(row["cpu"], row["is_measured"]) for row in json.loads(self.lines[0])],
@@ -166,44 +167,55 @@ class SmallTable(Scratch):
         self.assertEqual(self.calls, [seed])
         self.assertEqual(self.run_in_tree("tools/check --hunt long"), 2)
 
+    def test_a_hunt_runs_a_stage_without_a_seed_once(self):
+        self.add_stages(f"try hunt code 1 1 - echo >>calls; [ $(wc -l <calls) != 3 ] && {PASS}",
+                        f"same hunt code 1 1 weekly {PASS}")
+        self.run_in_tree("tools/check --hunt")
+        self.assertCountEqual(self.begun(), ["same", "try", "try", "try"])
+
+    def test_ci_trusts_no_earlier_pass_of_the_gate(self):
+        self.gate("lab-one")
+        self.gate("lab-one", CI="true")
+        self.assertEqual(self.labs(), [ONE])
+
     def test_bad_names_and_numbers_are_refused_in_one_line(self):
         for command in ["tests/lab/run three", "env LAB_JOBS=0 tools/check", "tools/check --part 1",
-                        "env SEED=x tools/check --hunt", "tools/check --gate --part 2 web"]:
+                        "env SEED=x tools/check --hunt", "tools/check --gate --part 3 web"]:
             self.assertEqual(self.run_in_tree(command), 2)
             self.assertEqual((len(self.lines), self.calls), (1, []))
 
     def test_a_missing_engine_fails_and_its_labs_do_not_start(self):
-        self.assertEqual(self.slow("lab-one", FAILS="tools/engines*"), 1)
+        self.assertEqual(self.gate("lab-one", FAILS="tools/engines*"), 1)
         self.assertIn("SKIP  lab-one: it needs engine-26", self.lines)
 
     def test_two_runs_of_a_stage_each_judge_their_own_output(self):
-        self.add_stages('twice ci code 1 1 - echo ${N:-1} passed, 0 failed; '
+        self.add_stages('twice gate1 code 1 1 - echo ${N:-1} passed, 0 failed; '
                         '[ -n "$N" ] || N=5 tools/check twice >/dev/null')
         self.run_in_tree("tools/check twice")
         self.assertEqual(self.lines[-1], "1 passed, 0 failed")
 
     def test_only_a_failed_stage_runs_again(self):
-        self.assertEqual(self.slow(FAILS=TWO), 1)
+        self.assertEqual(self.gate(FAILS=TWO), 1)
         self.assertEqual(self.lines[-2:], ["failed: lab-two", "5 passed, 2 failed"])
         self.assertIn("lab-two:FAIL  on purpose", self.lines)
-        self.assertEqual(self.slow(), 0)
+        self.assertEqual(self.gate(), 0)
         self.assertEqual(self.labs(), [TWO])
         self.assertEqual(self.lines[-1], "5 passed, 0 failed")
 
     def test_an_interrupted_run_resumes(self):
-        self.assertEqual(self.slow(LAB_JOBS="1", STOPS=TWO), 1)
+        self.assertEqual(self.gate(LAB_JOBS="1", STOPS=TWO), 1)
         self.assertEqual(self.calls[-1], "cleaned")
-        self.assertEqual(self.slow(), 0)
+        self.assertEqual(self.gate(), 0)
         self.assertEqual(self.labs(), [TWO])
 
     def test_a_stage_that_tested_nothing_runs_again(self):
-        self.assertEqual(self.slow(SKIPS_ALL=ONE), 0)
-        self.slow()
+        self.assertEqual(self.gate(SKIPS_ALL=ONE), 0)
+        self.gate()
         self.assertEqual(self.labs(), [ONE])
 
     def test_a_lab_runs_again_only_for_another_binary_test_page_or_compiler(self):
         self.write(FILE_TWO, "cat docs/read.md year/year.py")
-        self.slow()
+        self.gate()
         for name, text, again in [
                 ("run.log", "", []), ("docs/other.md", "", []), ("core/a.c", "/* a comment */", []),
                 ("tests/unit/test_a.c", "", []), ("tools/release/NEWS", "", []),
@@ -214,25 +226,25 @@ class SmallTable(Scratch):
                 ("tests/lab/lib.sh", "", [ONE, TWO]), ("tests/golden/file", "", [ONE, TWO]),
                 ("tools/new", "", [ONE, TWO]), ("Makefile", "", [ONE, TWO])]:
             self.write(name, text)
-            self.slow()
+            self.gate()
             self.assertEqual(self.labs(), again, name)
-        self.slow(CC="clang")
+        self.gate(CC="clang")
         self.assertEqual(self.labs(), [ONE, TWO])
 
     def test_the_other_stages_run_again_for_their_sources(self):
-        self.slow("sim tidy")
+        self.gate("sim tidy")
         for name, again in [("docs/page.md", ["tidy"]), ("core/a.c", ["sim", "tidy"]),
                             ("tests/unit/base/test_a.c", ["tidy"]),
                             ("tests/unit/support/a.c", ["sim", "tidy"]),
                             ("tests/sim/a.c", ["sim", "tidy"])]:
             self.write(name, "")
-            self.slow("sim tidy")
+            self.gate("sim tidy")
             self.assertEqual([n for n in ["sim", "tidy"] if f"-- {n} begins" in self.lines], again)
 
     def test_a_named_stage_builds_only_what_it_needs(self):
-        self.assertEqual(self.slow("tidy"), 0)
+        self.assertEqual(self.gate("tidy"), 0)
         self.assertEqual(self.calls, ["tools/tidy"])
-        self.slow("lab-one")
+        self.gate("lab-one")
         self.assertCountEqual(self.targets(), ["all", "26", "docker", FILE_ONE])
 
 
@@ -248,12 +260,12 @@ class OurTable(Scratch):
         self.assertEqual(self.run_in_tree(f"tools/check lab lab-sanitized {' '.join(names)}"), 0)
         self.assertLessEqual({*names, "lab-stack", "lab-sanitized-stack"}, set(self.begun()))
 
-    def test_make_quick_runs_the_affected_tests_without_the_release(self):
+    def test_make_check_since_runs_the_affected_tests_without_the_release(self):
         affected = "cli unit-plain\\na.c\\n"
-        self.assertEqual(self.run_in_tree("tools/check --quick", AFFECTED=affected), 0)
+        self.assertEqual(self.run_in_tree("tools/check --affected", AFFECTED=affected), 0)
         self.assertCountEqual(self.targets(), ["deps", "sim-bin", f"{self.top}/build/host/swarmbox",
                                                "TESTS=a.c", "tests/cli/run"])
-        self.assertEqual(self.run_in_tree("tools/check --quick", AFFECTED=""), 0)
+        self.assertEqual(self.run_in_tree("tools/check --affected", AFFECTED=""), 0)
         self.assertEqual((self.calls, self.lines), ([], ["0 passed, 0 failed"]))
 
     def test_nothing_runs_without_a_compiler_or_after_a_failed_build(self):
@@ -269,12 +281,12 @@ class OurTable(Scratch):
         for part in re.search(r"part: \[(.*)\]", workflow)[1].split(", "):
             self.run_in_tree("bash -c " + shlex.quote(command.replace("${{ matrix.part }}", part)))
             dealt += self.lines[0].split()
-        self.run_in_tree("tools/check --weekly --list")
+        self.run_in_tree("tools/check --hunt --list weekly")
         self.assertIn("lab-openssl", dealt)
         self.assertCountEqual(dealt, self.lines)
 
     def test_an_unknown_stage_is_refused(self):
-        self.assertEqual(self.slow("tidy lab-three"), 2)
+        self.assertEqual(self.gate("tidy lab-three"), 2)
         self.assertEqual((len(self.lines), self.calls), (1, []))
         self.assertIn("'lab-three' is not a stage", self.lines[0])
 

@@ -122,19 +122,19 @@ class Tidy(unittest.TestCase):
     def test_each_lab_has_a_stage_and_each_tier_fits_its_budget(self):
         self.write("tests/lab/web/test_a.sh", "")
         build = "build - build 60 120 - make\n"
-        good = build + "lab-a gate1 web 10 10 - ENGINE=host lab a\n"
-        self.write("tests/stages.txt", good + "b ci code 9 4000 - x\nc hunt code ~9 ~99999 - x")
+        good = build + "lab-a gate4 web 10 10 - ENGINE=host lab a\n"
+        self.write("tests/stages.txt", good + "b gate1 code 9 4000 - x\nc hunt code ~9 ~99999 - x")
         self.assertEqual(self.tidy().returncode, 0)
         labs = "".join(f"lab-{n} gate2 web 3000 1 - ENGINE=host lab a\n" for n in range(10))
         for table, finding in [
                 (build, "no tier runs it"), (good + labs, "gate2 needs 62.5 minutes of 60"),
-                (good + "b ci code 9 4000 - x\nc check code 9 400 - x", "ci needs 40.7 minutes"),
+                (good + "b gate1 code 9 4000 - x\nc check code 9 400 - x", "gate1 needs 40.7 minutes"),
                 (good + "b gate3 code 3600 1 build x", "gate3 needs 61.0 minutes"),
-                (good + "b ci code ~1 1 - x", "measured cost"), (good + build, "twice"),
+                (good + "b gate1 code ~1 1 - x", "measured cost"), (good + build, "twice"),
                 (good + "b gate2 code ~1 1 - x", "measured cost"),
-                (good + "b ci web 1 1 - ENGINE=host lab b", "no tests/lab/web/test_b.sh"),
-                (good + "b soon code 1 1 - x", "not a tier"), (good + "b ci code 1 - x", "write"),
-                (good + "b ci code 1 1 lab-a x", "must be a build")]:
+                (good + "b gate1 web 1 1 - ENGINE=host lab b", "no tests/lab/web/test_b.sh"),
+                (good + "b soon code 1 1 - x", "not a tier"), (good + "b gate1 code 1 - x", "write"),
+                (good + "b gate1 code 1 1 lab-a x", "must be a build")]:
             self.write("tests/stages.txt", table)
             done = self.tidy()
             self.assertRegex(done.stdout, rf"(?m){finding}.* \[stages\]$")
