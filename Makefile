@@ -15,7 +15,7 @@
 # One tool at a time
 #	make dev			build/dev/swarmbox: the same program, which links in a moment
 #	make ONLY="base http" unit	the unit tests of these layers; compiles only what they need
-#	make unit TESTS=word		those with the word in their name; without TESTS, all
+#	make unit TESTS=word		those with the word in their name, or all; EXCEPT=word omits some
 #	make unit-plain | scenarios	the unit tests without sanitizers; the simulator's scenarios
 #	make sim KIND=volumes SEED=7	the simulator; SEEDS=1-1000 runs several
 #	make tidy | lint | purity	tools/STYLE; the linters; no system call in pure code
@@ -406,10 +406,11 @@ lab-bin: $(BUILD)/swarmbox $(BUILD)/kvload $(BUILD)/attack
 bench-bin: $(BUILD)/agents $(BUILD)/crowd $(BUILD)/placement $(BUILD)/handshake $(BUILD)/steps
 
 unit: $(BUILD)/asan/$(UNIT_PROGRAM)
-	$Qtools/isolate $< $(TESTS)
+	$Qtools/isolate $< $(TESTS) $(addprefix -,$(EXCEPT))
 
+# "make scenarios" plays the scenarios without sanitizers.
 unit-plain: $(BUILD)/host/unit
-	$Qtools/isolate $< $(TESTS)
+	$Qtools/isolate $< $(TESTS) -every_scenario_happens
 
 cov: $(BUILD)/cov/$(UNIT_PROGRAM)
 	$Qfind $(BUILD)/obj/cov -name '*.gcda' -delete

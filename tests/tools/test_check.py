@@ -37,7 +37,7 @@ esac
 FAKED = ["bin/make", "tools/packages", "tools/tidy", "tools/engines", "tools/pinned",
          "tools/release/rebuild", "tests/lab/stage", "tests/lab/previous", "tests/cli/run",
          "tests/tools/run", "tests/sim/mutate", "tools/affected", "build/sim", "build/host/unit",
-         "build/asan/replay", "tools/layers"]
+         "build/asan/replay", "tools/layers", "tools/isolate"]
 REAL = [".ci/run", "tools/check", "tools/stage_table.py", "tools/stage_queue.py", "tools/inputs",
         "tools/stage_run.py", "tests/lab/run", "tests/stages.txt"]
 FILE_ONE, FILE_TWO = "tests/lab/web/test_one.sh", "tests/lab/year/test_two.sh"
@@ -322,6 +322,6 @@ class OurTable(Scratch):
 
     def test_ci_fails_if_a_part_fails_or_a_users_test_skips(self):
         for how in [{"SKIPS": "*remote_releases.sh"}, {"SKIPS_ALL": "*rolling_upgrade.sh"},
-                    {"CRASHES": "*=1 unit"}, {"SILENT": "*replay*"}]:
+                    {"CRASHES": "*/ unit"}, {"SILENT": "*replay*"}]:
             self.assertEqual(self.run_in_tree(".ci/run", **how), 1, how)
             self.assertRegex(self.lines[-1], r"^\d+ passed, 1 failed$")

@@ -164,18 +164,24 @@ static int by_file_and_name(const void *a, const void *b)
 	return order ? order : strcmp(x->name, y->name);
 }
 
+/* A test runs if it has one of the words, or if no word is given. "-WORD" omits tests. */
 static bool matches_arguments(const struct unit_test *t, int argc, char **argv)
 {
 	char label[512];
+	bool has_words = false, is_chosen = false;
 
-	if (argc < 2)
-		return true;
 	snprintf(label, sizeof(label), "%s:%s", t->file, t->name);
 	for (int i = 1; i < argc; i++) {
+		if (argv[i][0] == '-') {
+			if (strstr(label, argv[i] + 1) != NULL)
+				return false;
+			continue;
+		}
+		has_words = true;
 		if (strstr(label, argv[i]) != NULL)
-			return true;
+			is_chosen = true;
 	}
-	return false;
+	return is_chosen || !has_words;
 }
 
 /* Uses only functions that are allowed in a signal handler; prints the name of the test that
