@@ -381,37 +381,37 @@ static struct stored_image *find_own_image(struct host *host, struct arena *a,
 	return image ? image : find_stored_image(host, slice_of(id));
 }
 
-static int move_sim_image(struct host *from, struct host *to, const struct transfer *x,
+static int move_sim_image(struct host *from, struct host *to, const struct transfer_image *x,
 			  struct arena *a)
 {
 	struct stored_image *sent =
-		find_own_image(from, a, OWN_TAG_PUSHED, x->image_id ? x->image_id : x->image);
+		find_own_image(from, a, OWN_TAG_PUSHED, x->id ? x->id : x->name);
 	struct stored_image *got;
 
 	if (x->lent_key && (!sent || !sent->is_pulled))
 		sent = find_stored_image(from, slice_of(own_tags_reference(a, x->lent_key)));
-	if (!sent || (!x->image_id && x->config &&
-		      find_own_image(from, a, OWN_TAG_CONFIG, x->config) == sent))
+	if (!sent ||
+	    (!x->id && x->config && find_own_image(from, a, OWN_TAG_CONFIG, x->config) == sent))
 		return ERR_NOT_FOUND;
 	if (strcmp(sent->id, sent->config) != 0)
 		name_image(from, sent, own_sim_name(a, OWN_TAG_CONFIG, sent->config));
 	if (!x->is_trusted && !x->lent_key &&
-	    !slice_is(slice_of(x->config ? x->config : x->image_id), sent->config))
+	    !slice_is(slice_of(x->config ? x->config : x->id), sent->config))
 		return ERR_CORRUPT;
 	got = find_own_image(to, a, OWN_TAG_CONFIG, sent->config);
 	if (!got) {
 		got = store_image(to, sent->app, sent->version, 1 + to->number);
 		got->is_broken = sent->is_broken;
-		scenario_event(to->sim, "%s fetches %s from %s", to->name, x->image, from->name);
+		scenario_event(to->sim, "%s fetches %s from %s", to->name, x->name, from->name);
 	}
 	name_image(to, got, own_sim_name(a, OWN_TAG_CONFIG, sent->config));
 	if (x->lent_key) {
 		name_image(to, got, own_tags_reference(a, x->lent_key));
-	} else if (x->image_id) {
-		name_image(to, got, own_sim_name(a, OWN_TAG_PUSHED, x->image_id));
+	} else if (x->id) {
+		name_image(to, got, own_sim_name(a, OWN_TAG_PUSHED, x->id));
 	} else {
-		name_image(to, got, own_tags_reference(a, own_tags_of_name(a, x->image)));
-		name_image(to, got, reference_familiar(a, x->image));
+		name_image(to, got, own_tags_reference(a, own_tags_of_name(a, x->name)));
+		name_image(to, got, reference_familiar(a, x->name));
 	}
 	return 0;
 }
@@ -424,7 +424,7 @@ int images_transfer(struct host *from, struct host *to, const struct transfer *x
 	if (to->restore_error)
 		return to->restore_error;
 	arena_init(&a);
-	err = move_sim_image(from, to, x, &a);
+	err = move_sim_image(from, to, transfer_as_image(x), &a);
 	arena_done(&a);
 	return err;
 }

@@ -27,7 +27,8 @@ struct slice older_orders_rewrite(const struct host *host, struct arena *a, stru
 	if (parsed.node)
 		parsed.node->wants_mounts = host->orders_level >= WANTS_MOUNTS_LEVEL;
 	for (uint32_t i = 0; parsed.assign && i < parsed.assign->transfers.count; i++)
-		((struct transfer *)parsed.assign->transfers.items)[i].level = host->orders_level;
+		LIST_AT(&parsed.assign->transfers, struct transfer_message, i)->level =
+			host->orders_level;
 	buf_init(&text, JSON_TEXT_MAX);
 	json_begin(&w, &text);
 	model_encode(&w, &session_order_table, MODEL_STORE, &parsed);

@@ -107,11 +107,11 @@ static void fetch_ends(struct sim *sim, struct happening *h)
 	    !can_transfer(job->sender, job->host) ||
 	    job_of_host(job->sender, job->sender_id)->is_cancelled)
 		err = ERR_IO;
-	else if (job->what->image)
+	else if (job->what->is_image)
 		err = images_transfer(job->sender, job->host, job->what);
 	else
 		err = job_of_host(job->sender, job->sender_id)->err ? ERR_IO : fault_of_job(job);
-	if (!err && !job->what->image)
+	if (!err && !job->what->is_image)
 		err = volume_jobs_receive(job->host, &job->order, job->sent);
 	const char *obstacle = volume_jobs_lack_files(job->host, job->what) ? " no files" : "";
 
@@ -196,11 +196,11 @@ static void begin_sending(struct sim *sim, struct sim_job *job)
 static void call_begins(struct sim *sim, struct happening *h)
 {
 	struct sim_job *job = job_of_host(h->host, h->id), *fetching = dial_job_peer(sim, job);
-	struct transfer *x = model_copy(&sim->data, &transfer_table, job->what);
+	struct transfer *x = transfer_clone(&sim->data, job->what);
 
 	if (!fetching)
 		return;
-	x->step = step_of_copy(fetching->host, x);
+	x->as.copy.receiver_step = step_of_copy(fetching->host, x);
 	job->order.what = x;
 	show_sending(job, fetching->host);
 	begin_sending(sim, job);
@@ -214,7 +214,7 @@ static void local_job_ends(struct sim *sim, struct happening *h)
 	int fault = job->is_cancelled ? ERR_IO : fault_of_job(job), err = 0;
 	struct buf result;
 
-	if (job->what->action == TRANSFER_RESTORE && !job->what->is_move &&
+	if (job->what->action == TRANSFER_RESTORE && !transfer_is_move(job->what) &&
 	    h->host->dies_restoring) {
 		h->host->dies_restoring = 0;
 		host_crash_for(h->host, 1, NEVER_US);
@@ -289,7 +289,7 @@ void transfers_effect(struct host *host, const struct effect_transfer *x)
 		return;
 	job->host = host;
 	job->id = x->id;
-	job->what = model_copy(&sim->data, &transfer_table, x->what);
+	job->what = transfer_clone(&sim->data, x->what);
 	job->order = (struct effect_transfer){ .what = job->what, .measures = x->measures };
 	job->order.request = arena_str(&sim->data, slice_of(x->request));
 	if (x->what->action == TRANSFER_RELEASE)

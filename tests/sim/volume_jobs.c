@@ -44,10 +44,12 @@ static int files_of_tie(const struct host *host, const struct content *c)
 
 int volume_jobs_lack_files(const struct host *host, const struct transfer *x)
 {
-	for (uint32_t i = 0; i < x->filled.count; i++) {
-		const struct content *c = contents_find(host, x->filled.items[i]);
+	const struct strings filled = transfer_filled(x);
 
-		if ((!c || !c->last) && !contents_have_files(host, x->filled.items[i]))
+	for (uint32_t i = 0; i < filled.count; i++) {
+		const struct content *c = contents_find(host, filled.items[i]);
+
+		if ((!c || !c->last) && !contents_have_files(host, filled.items[i]))
 			return 1;
 	}
 	return 0;
@@ -101,7 +103,8 @@ static int has_lost_content(const struct host *host, const struct transfer *x)
 		const char *name = x->volumes.items[i];
 
 		if (!mark_of_content(host, name) &&
-		    (is_current ? content_in_copy(own, name) != NULL : x->is_copied))
+		    (is_current ? content_in_copy(own, name) != NULL :
+				  transfer_as_copy(x)->is_copied))
 			return 1;
 	}
 	return 0;
@@ -111,9 +114,9 @@ int volume_jobs_capture(struct host *host, const struct effect_transfer *job,
 			struct content_copy *sent)
 {
 	const struct transfer *x = job->what;
-	const int is_lost = !x->is_move && has_lost_content(host, x);
+	const int is_lost = !transfer_is_move(x) && has_lost_content(host, x);
 
-	if (has_newer_mark(host, job) || (!x->is_move && has_newer_copy(host, job)))
+	if (has_newer_mark(host, job) || (!transfer_is_move(x) && has_newer_copy(host, job)))
 		return ERR_STALE;
 	if (has_older_mark(host, x) || is_lost)
 		return ERR_NO_VOLUME;
@@ -129,9 +132,9 @@ int volume_jobs_capture(struct host *host, const struct effect_transfer *job,
 	}
 	if (!sent->count)
 		return ERR_IO;
-	if (x->is_final || !x->is_move)
+	if (transfer_is_final(x) || !transfer_is_move(x))
 		advance_marks(host, x, sent);
-	if (!x->is_move)
+	if (!transfer_is_move(x))
 		contents_store(host, x->slot, sent);
 	return 0;
 }
@@ -143,11 +146,11 @@ int volume_jobs_receive(struct host *host, const struct effect_transfer *job,
 		return ERR_STALE;
 	if (copy->generation != job->what->generation)
 		return ERR_CORRUPT;
-	if (job->what->is_move && volume_jobs_lack_files(host, job->what))
+	if (transfer_is_move(job->what) && volume_jobs_lack_files(host, job->what))
 		return ERR_EXISTS;
 	if (host->is_full)
 		return ERR_FULL;
-	if (job->what->is_move && !job->what->is_final)
+	if (transfer_is_move(job->what) && !transfer_is_final(job->what))
 		return 0; /* a draft */
 	judge_received(witness_look(host->sim), host->number, contents_copy(host, job->what->slot),
 		       copy);
@@ -227,7 +230,7 @@ static void list_contents(const struct host *host, const struct effect_transfer 
 	}
 	if (job->measures)
 		all.contents = list_old_contents(&a, host);
-	if (job->what->is_copied)
+	if (transfer_as_list(job->what)->has_copies)
 		all.copies = list_stored(&a, host);
 	json_begin(&w, out);
 	model_encode(&w, &session_holdings_table, MODEL_STORE, &all);
@@ -244,7 +247,7 @@ static int check_marks(struct host *host, const struct transfer *x)
 		if (!volume)
 			continue;
 		raise_mark(host, x, volume);
-		volume->step += x->step;
+		volume->step += transfer_as_check(x)->added_steps;
 	}
 	deliveries_fit(host, x);
 	return 0;
@@ -329,7 +332,8 @@ static void free_copies(struct host *host, const struct transfer *x)
 
 		next = map_next(e);
 		if (!content_in_copy(copy, x->volumes.items[0]) ||
-		    copy->generation > x->generation || strings_have(&x->kept, e->key.data) ||
+		    copy->generation > x->generation ||
+		    strings_have(&transfer_as_remove(x)->kept_slots, e->key.data) ||
 		    slice_has_prefix(e->key, ARCHIVE_FOLDER))
 			continue;
 		scenario_event(host->sim, "%s frees a copy with %s", host->name,
@@ -355,10 +359,13 @@ static int change_content(struct host *host, const struct transfer *x)
 	}
 	if (slice_has_prefix(slice_of(x->slot), ARCHIVE_FORMER))
 		return return_to_former(host, x, name);
-	if (x->action == TRANSFER_RESTORE && (!copy || copy->generation < x->restores))
+	const uint64_t generation = transfer_as_restore(x)->copy_generation;
+	const uint64_t step = transfer_as_restore(x)->copy_step;
+
+	if (x->action == TRANSFER_RESTORE && (!copy || copy->generation < generation))
 		return ERR_NO_COPY;
-	if (x->step && (!content_in_copy(copy, name) ||
-			(copy->generation == x->restores && copy->step < x->step)))
+	if (step &&
+	    (!content_in_copy(copy, name) || (copy->generation == generation && copy->step < step)))
 		return ERR_NO_COPY;
 	return mark_of_content(host, name) == x->generation ? 0 :
 							      replace_content(host, x, name, copy);
@@ -382,8 +389,10 @@ int volume_jobs_discard(struct host *host, const struct transfer *x, struct errm
 
 static int prepare_move(struct host *host, const struct transfer *x)
 {
-	for (uint32_t i = 0; i < x->members.count; i++) {
-		const char *name = LIST_AT(&x->members, struct transfer_member, i)->name;
+	const struct list *members = &transfer_as_restore(x)->members;
+
+	for (uint32_t i = 0; i < members->count; i++) {
+		const char *name = LIST_AT(members, struct transfer_member, i)->name;
 
 		if (contents_are_used(host, name, 1))
 			return ERR_IN_USE;
@@ -412,9 +421,10 @@ int volume_jobs_run(struct host *host, const struct effect_transfer *job, struct
 		return x->action == TRANSFER_CHECK ? ERR_NO_VOLUME : ERR_EXISTS;
 	if (x->action == TRANSFER_CHECK)
 		return check_marks(host, x);
-	if (x->is_move)
+	if (transfer_is_move(x))
 		return prepare_move(host, x);
-	if (x->action == TRANSFER_RESTORE && x->restores && host->restore_error)
+	if (x->action == TRANSFER_RESTORE && transfer_as_restore(x)->copy_generation &&
+	    host->restore_error)
 		return host->restore_error;
 	return change_content(host, x);
 }

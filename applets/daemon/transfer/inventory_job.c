@@ -178,7 +178,7 @@ static struct list list_copies(struct job_volumes *volumes)
 	struct session_stored *all = NULL;
 	uint32_t count = 0;
 
-	if (!job->order.what->is_copied)
+	if (!transfer_as_list(job->order.what)->has_copies)
 		return (struct list){ 0 };
 	for (struct dir d = dir_open(job->folder); job_next_name(&d, job->folder);) {
 		struct session_stored copy;

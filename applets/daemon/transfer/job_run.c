@@ -69,15 +69,16 @@ static void move_data(struct job_run *run)
 {
 	const struct transfer *x = run->job.order.what;
 
-	if (x->action != TRANSFER_SEND || !x->is_move)
+	if (x->action != TRANSFER_SEND || !transfer_is_move(x))
 		job_enter_copies(&run->job);
 	if (x->action == TRANSFER_RESTORE)
-		(x->is_move ? precopy_unpack : unpack_volumes)(&run->volumes, &run->blocks);
+		(transfer_is_move(x) ? precopy_unpack : unpack_volumes)(&run->volumes,
+									&run->blocks);
 	else if (x->action == TRANSFER_STAGE)
 		tar_jobs_stage(&run->peer, &run->volumes, &run->blocks);
-	else if (x->image)
+	else if (x->is_image)
 		(x->action == TRANSFER_SEND ? layers_send : layers_fetch)(&run->peer);
-	else if (x->is_move)
+	else if (transfer_is_move(x))
 		(x->action == TRANSFER_SEND ? move_job_send : move_job_fetch)(&run->copy);
 	else
 		(x->action == TRANSFER_SEND ? copy_job_send : copy_job_fetch)(&run->copy);

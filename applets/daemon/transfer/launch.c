@@ -60,12 +60,13 @@ static void add_order_texts(const struct launch *l, struct buf *out)
 		[TEXT_FROZEN_LINK] = l->frozen_link,
 		[TEXT_ENGINE_PATH] = l->engine_path,
 	};
+	const struct transfer_message message = transfer_to_message(l->order->what);
 	struct json_writer writer;
 	struct buf transfer;
 
 	buf_init(&transfer, ORDER_MAX);
 	json_begin(&writer, &transfer);
-	model_encode(&writer, &transfer_table, MODEL_STORE, l->order->what);
+	model_encode(&writer, &transfer_message_table, MODEL_STORE, &message);
 	texts[TEXT_TRANSFER] = buf_str(&transfer);
 	for (int i = 0; i < TEXTS; i++)
 		manifest_add_string(out, slice_of(texts[i]));
@@ -196,6 +197,7 @@ static int take_order(struct job_run *run, struct order_head *head, struct slice
 	struct transfer *what = arena_new(a, sizeof(*what));
 	struct tls_identity *own = &peer->identity;
 	const char *texts[TEXTS];
+	struct transfer_message message;
 	struct slice text;
 
 	for (int i = 0; i < TEXTS; i++) {
@@ -203,9 +205,10 @@ static int take_order(struct job_run *run, struct order_head *head, struct slice
 			return 0;
 		texts[i] = arena_str(a, text);
 	}
-	if (model_parse(a, &transfer_table, MODEL_STORE, slice_of(texts[TEXT_TRANSFER]), what,
-			NULL) < 0)
+	if (model_parse(a, &transfer_message_table, MODEL_STORE, slice_of(texts[TEXT_TRANSFER]),
+			&message, NULL) < 0)
 		return 0;
+	*what = transfer_from_message(&message);
 	job->order = (struct effect_transfer){
 		.what = what,
 		.request = texts[TEXT_REQUEST],

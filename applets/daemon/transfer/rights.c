@@ -85,9 +85,9 @@ static void limit_to_volumes(struct job_volumes *volumes, int captures)
 	struct job *job = volumes->job;
 	enum { OTHER_FOLDERS = 4 };
 	uint32_t count = job->order.what->volumes.count;
-	const struct list *tracked = &job->order.what->tracked;
+	const struct list tracked = transfer_tracked(job->order.what);
 	struct sandbox_folder *folders = arena_array(
-		&job->arena, 4 * (size_t)count + tracked->count + OTHER_FOLDERS, sizeof(*folders));
+		&job->arena, 4 * (size_t)count + tracked.count + OTHER_FOLDERS, sizeof(*folders));
 	size_t n = 0;
 
 	if (job->is_in_slot)
@@ -107,8 +107,8 @@ static void limit_to_volumes(struct job_volumes *volumes, int captures)
 			folders[n++] =
 				(struct sandbox_folder){ folder_above(job, target), SANDBOX_ALL };
 	}
-	for (uint32_t i = 0; i < tracked->count; i++)
-		n += allow_store(job, LIST_AT(tracked, struct tracked_folder, i)->volume, 0,
+	for (uint32_t i = 0; i < tracked.count; i++)
+		n += allow_store(job, LIST_AT(&tracked, struct tracked_folder, i)->volume, 0,
 				 &folders[n]);
 	if (captures) {
 		folders[n++] = (struct sandbox_folder){ "/proc", SANDBOX_READ };
@@ -177,7 +177,7 @@ void rights_inventory(struct job_volumes *volumes, const struct job_volume *list
 	size_t n = 0;
 
 	folders[n++] = (struct sandbox_folder){ PROJECTS_FOLDER, SANDBOX_READ };
-	if (job->order.what->is_copied || job->order.measures)
+	if (transfer_as_list(job->order.what)->has_copies || job->order.measures)
 		folders[n++] = (struct sandbox_folder){ job->folder, SANDBOX_READ };
 	for (const struct job_volume *v = listed; v < listed + count; v++) {
 		if (!v->place)
@@ -208,7 +208,8 @@ void rights_move_blocks(struct job *job)
 void rights_copy_source(struct job *job)
 {
 	const struct sandbox_folder folders[] = {
-		{ ".", SANDBOX_ALL }, { job->order.what->sources.items[0], SANDBOX_READ }
+		{ ".", SANDBOX_ALL },
+		{ transfer_as_stage(job->order.what)->sources.items[0], SANDBOX_READ }
 	};
 
 	job_refuse_unseen(job_check_path(job, folders[1].path));

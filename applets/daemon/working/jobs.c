@@ -157,7 +157,7 @@ static void claim_archive(const struct jobs *j, const char *slot)
 void jobs_transfer(struct jobs *j, const struct effect_transfer *x)
 {
 	const struct job_process *p = map_get(&j->running, map_id_key(&x->id));
-	int has_archive = x->what && slice_has_prefix(slice_of(x->what->slot), ARCHIVE_FOLDER);
+	int has_archive = x->what && transfer_has_archive(x->what);
 	struct job_process *started;
 	struct tls *tls = NULL;
 	int fd = -1;
@@ -189,7 +189,7 @@ void jobs_transfer(struct jobs *j, const struct effect_transfer *x)
 					     .tls = tls });
 	if (fd >= 0)
 		close(fd);
-	if (x->what->is_move)
+	if (transfer_is_move(x->what))
 		sweep_soon(j);
 	started = map_get(&j->running, map_id_key(&x->id));
 	if (started && x->what->action == TRANSFER_FETCH && x->what->slot)
@@ -223,7 +223,8 @@ static const struct job_process *fork_for_client(struct jobs *j, struct jobs_cli
 
 void jobs_offer(struct jobs *j, struct slice body, struct jobs_client client)
 {
-	const struct transfer what = { .action = TRANSFER_FETCH, .image = "offered" };
+	const struct transfer what = { .action = TRANSFER_FETCH, .is_image = true,
+				       .as.image.name = "offered" };
 	const struct job_process *p = fork_for_client(j, client);
 
 	if (p)

@@ -1,6 +1,6 @@
 /* Implements lineage.h. */
 #include "applets/lib/model/lineage.h"
-#include "applets/lib/model/session.h"
+#include "applets/lib/model/transfer.h"
 #include "model_private.h"
 
 static const struct field mark_fields[] = {
@@ -28,7 +28,11 @@ int lineage_descends(struct volume_mark found, struct volume_mark known)
 
 int lineage_allows(const struct transfer *x, struct volume_mark found)
 {
-	const struct volume_mark copy = { .generation = x->generation, .step = x->step };
+	const bool sends_copy = x->action == TRANSFER_SEND && transfer_is_copy(x);
+	const struct volume_mark copy = {
+		.generation = x->generation,
+		.step = sends_copy ? transfer_as_copy(x)->receiver_step : 0,
+	};
 
 	for (uint32_t i = 0; i < x->marks.count; i++) {
 		const struct volume_mark *known = LIST_AT(&x->marks, struct volume_mark, i);
@@ -36,7 +40,7 @@ int lineage_allows(const struct transfer *x, struct volume_mark found)
 		if (slice_is(slice_of(known->name), found.name) && !lineage_descends(found, *known))
 			return 0;
 	}
-	if (x->action == TRANSFER_SEND && x->step)
+	if (copy.step)
 		return lineage_descends(found, copy);
 	return 1;
 }

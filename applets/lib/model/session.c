@@ -5,58 +5,6 @@
 #include "applets/lib/model/volume.h"
 #include "model_private.h"
 
-static const char *const action_names[] = { "none", "send", "fetch", "restore", "clear", "check",
-					    "remove", "keep", "list", "export", "stage", "backup",
-					    "release", "discard", NULL };
-static const struct field member_fields[] = {
-	ROW(transfer_member, name, "Name", FIELD_STRING, 0),
-	ROW(transfer_member, labels, "Labels", FIELD_LABELS, OMIT),
-	{ 0 },
-};
-static const struct table member_table = {
-	"TransferMember", sizeof(struct transfer_member), TABLE_NO_EXTRA, member_fields,
-};
-
-static const struct field transfer_fields[] = {
-	{ .name = "Action", .kind = FIELD_ENUM, .offset = offsetof(struct transfer, action),
-	  .names = action_names },
-	ROW(transfer, task_id, "TaskID", FIELD_STRING, OMIT),
-	ROW(transfer, peer, "NodeID", FIELD_STRING, OMIT),
-	ROW(transfer, address, "Addr", FIELD_STRING, OMIT),
-	ROW(transfer, image, "Image", FIELD_STRING, OMIT),
-	ROW(transfer, image_id, "ID", FIELD_STRING, OMIT),
-	ROW(transfer, is_trusted, "Trust", FIELD_BOOL, OMIT),
-	ROW(transfer, slot, "Slot", FIELD_STRING, OMIT),
-	ROW(transfer, volumes, "Volumes", FIELD_STRINGS, OMIT),
-	ROW(transfer, generation, "Generation", FIELD_U64, OMIT),
-	ROW(transfer, restores, "Restores", FIELD_U64, OMIT),
-	ROW(transfer, every_ms, "Interval", FIELD_U64, OMIT),
-	ROW(transfer, is_copied, "Copied", FIELD_BOOL, OMIT),
-	ROW(transfer, is_final, "Final", FIELD_BOOL, OMIT),
-	ROW(transfer, labels, "Labels", FIELD_LABELS, OMIT),
-	ROW(transfer, strip, "Strip", FIELD_U64, OMIT),
-	ROW(transfer, config, "Config", FIELD_STRING, OMIT),
-	ROW(transfer, is_spare, "Spare", FIELD_BOOL, OMIT),
-	ROW(transfer, images, "Images", FIELD_STRINGS, OMIT),
-	ROW_TABLE(transfer, marks, "Marks", FIELD_LIST, OMIT, &volume_mark_table),
-	ROW(transfer, level, "Level", FIELD_U64, OMIT),
-	ROW(transfer, step, "Step", FIELD_U64, OMIT),
-	ROW(transfer, is_move, "Move", FIELD_BOOL, OMIT),
-	ROW_TABLE(transfer, members, "Members", FIELD_LIST, OMIT, &member_table),
-	ROW(transfer, may_reverse, "Reverse", FIELD_BOOL, OMIT),
-	ROW(transfer, kept, "Kept", FIELD_STRINGS, OMIT),
-	ROW(transfer, lent_key, "LentKey", FIELD_STRING, OMIT),
-	ROW(transfer, fence_ms, "Fence", FIELD_U64, OMIT),
-	ROW_TABLE(transfer, backup, "Backup", FIELD_POINTER, OMIT, &restic_order_table),
-	ROW(transfer, sources, "Sources", FIELD_STRINGS, OMIT),
-	ROW(transfer, filled, "Filled", FIELD_STRINGS, OMIT),
-	ROW_TABLE(transfer, tracked, "Tracked", FIELD_LIST, OMIT, &tracked_folder_table),
-	{ 0 },
-};
-const struct table transfer_table = {
-	"Transfer", sizeof(struct transfer), TABLE_NO_EXTRA, transfer_fields,
-};
-
 static const struct field holding_fields[] = {
 	ROW(session_holding, name, "Name", FIELD_STRING, 0),
 	ROW(session_holding, generation, "Generation", FIELD_U64, OMIT),
@@ -175,7 +123,8 @@ static const struct field assign_fields[] = {
 	ROW(session_assign, netmap, "Netmap", FIELD_STRINGS, OMIT),
 	ROW(session_assign, netmap_more, "NetmapMore", FIELD_BOOL, OMIT),
 	ROW(session_assign, has_transfers, "HasTransfers", FIELD_BOOL, OMIT),
-	ROW_TABLE(session_assign, transfers, "Transfers", FIELD_LIST, OMIT, &transfer_table),
+	ROW_TABLE(session_assign, transfers, "Transfers", FIELD_LIST, OMIT,
+		  &transfer_message_table),
 	{ 0 },
 };
 static const struct table assign_table = {
@@ -257,7 +206,7 @@ static const struct field session_exec_fields[] = {
 	ROW(session_exec, cancel, "Cancel", FIELD_BOOL, OMIT | FIELD_INTERNAL),
 	ROW_TABLE(session_exec, command, "", FIELD_FLAT, 0, &exec_command_table),
 	ROW_TABLE(session_exec, archive, "Archive", FIELD_POINTER, OMIT | FIELD_INTERNAL,
-		  &transfer_table),
+		  &transfer_message_table),
 	ROW(session_exec, is_engine, "Engine", FIELD_BOOL, OMIT | FIELD_INTERNAL),
 	ROW(session_exec, is_raw, "Raw", FIELD_BOOL, OMIT | FIELD_INTERNAL),
 	ROW(session_exec, data, "Data", FIELD_STRING, OMIT),
@@ -503,15 +452,4 @@ int session_report_fits(struct slice report)
 		}
 	}
 	return report.len + bytes <= SESSION_REPORT_MAX && values <= SESSION_VALUES_MAX;
-}
-
-int session_is_volume_duty(const struct transfer *x)
-{
-	char id[ID_LEN + 1];
-
-	if (x->volumes.count != 1 || (x->action != TRANSFER_RESTORE &&
-	    x->action != TRANSFER_CLEAR && x->action != TRANSFER_REMOVE))
-		return 0;
-	volume_id(x->volumes.items[0], id);
-	return slice_is(slice_of(x->task_id), id);
 }

@@ -14,103 +14,7 @@
 #include "applets/lib/model/problem.h"
 #include "applets/lib/model/restic.h"
 #include "applets/lib/model/task.h"
-
-/*
- * With volumes, task_id names the duty: it is a task's id only if a task takes part. A node refuses
- * each action on data whose mark or copy is newer than `generation`.
- */
-enum transfer_action {
-	TRANSFER_NONE,		/* keep the slot's copy; or: the image's sources are all listed */
-	TRANSFER_SEND, TRANSFER_FETCH,
-	/* Once no container uses the volume: creates it if needed, gives it the content of the copy
-	 * in `slot`, whose generation is at least `restores`, and marks it. A volume that has this
-	 * mark is left alone. The node reports its holdings, or an error in `copied`. */
-	TRANSFER_RESTORE,
-	/* The others have no `slot`. */
-	TRANSFER_CLEAR,		/* like RESTORE, but the volume becomes empty */
-	/* Before a task with awaits_check starts: marks its volumes. The task waits while one of
-	 * them does not descend from its known mark. */
-	TRANSFER_CHECK,
-	TRANSFER_REMOVE,	/* deletes the volume; reported like RESTORE */
-	/* No job: services need `volumes`, so a prune must spare them; or they need `images`. */
-	TRANSFER_KEEP,
-	/* Never sent: the node's own job that lists its holdings; with is_copied, its copies. */
-	TRANSFER_LIST,
-	/* These are no duties: they come in struct session_exec, with one volume. */
-	TRANSFER_EXPORT,	/* the output is a tar archive of the volume */
-	TRANSFER_STAGE,		/* stores the input, a tar archive, as a copy in ARCHIVE_FOLDER */
-	TRANSFER_BACKUP,	/* a duty: runs `backup` once; task_id names the job */
-	/* Like TRANSFER_STAGE: the input is a release (release.h) for the project's own
-	 * folder in `volumes`. The versions in `kept` stay. */
-	TRANSFER_RELEASE,
-	/* Like TRANSFER_EXPORT: deletes the volume's former contents, and a folder
-	 * itself if its mark has `generation`. With `sources`, it takes only those paths, and only
-	 * if all are CONTENT_UNCHANGED; the volume's name stands for its own content. The output is
-	 * a line for each deleted path. */
-	TRANSFER_DISCARD,
-	TRANSFER_ACTIONS,
-};
-
-/* A volume that the target of a move must create. */
-struct transfer_member {
-	const char *name;
-	struct labels labels;
-};
-
-/* A node's part in moving a task's image or volumes. It has either `image` or `volumes`. */
-struct transfer {
-	int action;		/* enum transfer_action */
-	const char *task_id;
-	const char *peer;	/* id of the node at the other end */
-	const char *address;	/* "ADDRESS:PORT" of that node, for an end that may dial */
-	const char *image, *image_id;	/* image_id: see task_image_id */
-	int is_trusted;		/* the image's sender is a manager */
-	const char *slot;	/* the folder of the copies */
-	struct strings volumes;	/* their names in the engine */
-	uint64_t generation, restores;	/* as in struct volume_copy */
-	int is_copied;		/* the peer has a whole copy */
-	uint64_t every_ms;
-	int is_final;		/* the tasks have ended, and the next task has no node */
-	struct labels labels;	/* for a volume that the node must create */
-	uint64_t strip;		/* TRANSFER_STAGE removes so many parts from each path */
-	/* Paths on the node: for TRANSFER_STAGE a folder that takes the place of the input, for
-	 * TRANSFER_RELEASE the files that it may copy. */
-	struct strings sources;
-	/* The digest of an image's configuration, or NULL. With image_id: a worker must send that
-	 * image, if it differs from the id. Without: the receiver already has that image. */
-	const char *config;
-	const char *lent_key;	/* the only tag that the receiver gives the image, or NULL */
-	int is_spare;		/* a pushed image's second copy; task_id is its key */
-	struct strings images;	/* TRANSFER_KEEP: keys of engine/own_tags.h */
-	/* struct volume_mark: the newest known state of the node's volumes. The leader sends them
-	 * with TRANSFER_KEEP, and the node passes them on to its other jobs. */
-	struct list marks;
-	/* That the swarm and all nodes of the job have; a node of 0.7 needs it. TRANSFER_REMOVE has
-	 * it only for a node with nothing but a copy, which must then report the removal. */
-	uint64_t level;
-	/* TRANSFER_RESTORE: the least of the copy, beside `restores`. The node sets the others:
-	 * for TRANSFER_SEND that of the peer's copy, for TRANSFER_CHECK what the marks gain. */
-	uint64_t step;
-	/* The peer is to become the home. Unless is_final, it gets only a draft, which it unpacks
-	 * beside the volumes by a TRANSFER_RESTORE of its own. */
-	int is_move;
-	/* struct transfer_member, for that job. Also for the TRANSFER_RESTORE of a
-	 * folder or tie: the set's other folders that come from the same copy. */
-	struct list members;
-	int may_reverse;	/* the receiver may listen, and the sender dial */
-	struct strings kept;	/* TRANSFER_REMOVE: the node sets the slots that its duties need */
-	uint64_t fence_ms;	/* TRANSFER_CHECK: the task may run so long without a session */
-	struct restic_order *backup;
-	/* The ties (persistent.h) whose paths must have files on this node. In TRANSFER_KEEP: those that
-	 * have none yet. */
-	struct strings filled;
-	/* struct tracked_folder (tracked.h). TRANSFER_CHECK gives them their files, also without
-	 * `volumes`; for TRANSFER_RELEASE, all of the project's on this node. */
-	struct list tracked;
-};
-
-/* Returns 1 for a valid RESTORE, CLEAR or REMOVE: task_id is the id of its volume. */
-int session_is_volume_duty(const struct transfer *x);
+#include "applets/lib/model/transfer.h"
 
 enum { SESSION_TRANSFERS_MAX = 2000 };	/* of one node: they travel in one message */
 
@@ -237,7 +141,7 @@ struct session_assign {
 	int netmap_more;	/* the next message continues these records; tasks come after the
 				 * last one */
 	int has_transfers;	/* the next field replaces the last list, as with `complete` */
-	struct list transfers;	/* struct transfer */
+	struct list transfers;	/* struct transfer_message */
 };
 
 /* The data of a secret or config, sent before the first task that uses it. The agent keeps it in
@@ -285,12 +189,6 @@ enum {
 	EXEC_REQUEST_MAX = 128 << 10,	/* bytes of a client's struct session_exec */
 };
 
-/* The folder of an archive's job in DATA/copies; the id of its struct session_exec follows. */
-#define ARCHIVE_FOLDER "archive."
-/* Followed by a generation. This name is no folder: its import brings back what the
- * first import after that generation has displaced, and deletes the present content. */
-#define ARCHIVE_FORMER ARCHIVE_FOLDER "before-"
-#define MOVE_FOLDER "move."	/* before a slot, in DATA/copies: a move to this node has begun */
 enum {
 	ARCHIVE_GENERATION = 1,		/* of a staged copy */
 	ARCHIVE_PIECE_MAX = 192 << 10,	/* bytes of input in one request: each is a round trip */
@@ -305,7 +203,7 @@ struct session_exec {
 	uint64_t credit;	/* how many pieces of output the agent may send in all */
 	int cancel;		/* the client has disconnected */
 	struct exec_command command;
-	struct transfer *archive;	/* internal */
+	struct transfer_message *archive;	/* internal */
 	int is_engine;		/* internal: input and output are a connection to the engine */
 	int is_raw;		/* internal: both ends may send `bytes` in place of `data` */
 	const char *data;	/* base64 of standard input */
@@ -511,6 +409,6 @@ struct slice session_cut_bytes(struct slice *message);
 extern const struct table session_order_table, session_report_table, session_node_table;
 extern const struct table exec_command_table, session_exec_table, session_output_table;
 extern const struct table session_upgrade_table, session_logs_table;
-extern const struct table transfer_table, session_holding_table, session_holdings_table;
+extern const struct table session_holding_table, session_holdings_table;
 extern const struct table session_images_table;
 #endif

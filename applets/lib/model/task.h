@@ -150,7 +150,7 @@ struct task {
 	uint64_t level;		/* internal: what its node must have (model/level.h); 0: any */
 	/* internal: the swarm's default when the task was created, if its spec has no driver */
 	const struct driver_config *log_driver;
-	int awaits_check;	/* internal: it starts only after TRANSFER_CHECK (session.h) */
+	int awaits_check;	/* internal: it starts only after TRANSFER_CHECK (transfer.h) */
 	const struct desired_container *wish;	/* NULL: no user has stopped or started its slot */
 	/* Internal: its node was down, and it may yet be replaced elsewhere. The node leaves its
 	 * container alone, and starts it only with may_restart_alone. */

@@ -27,7 +27,7 @@ struct volume_writer { /* a running container */
 
 struct effect_transfer { /* start a job, which EVENT_TRANSFER_DONE ends */
 	uint64_t id;
-	const struct transfer *what; /* model/session.h; NULL: cancel the job */
+	const struct transfer *what; /* model/transfer.h; NULL: cancel the job */
 	const char *request; /* for the sender; of TRANSFER_LIST, the engine's root folder */
 	const struct volume_writer *writers; /* freeze them while the volumes are read */
 	uint32_t writer_count;

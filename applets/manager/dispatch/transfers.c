@@ -98,7 +98,7 @@ void transfers_run(struct assignments *d, const struct state *s,
 	for (struct map_entry *e = map_first(&p->nodes); e; e = map_next(e)) {
 		const struct list *was = map_remove(&old.nodes, e->key);
 
-		if (!was || !model_equal_lists(&transfer_table, was, e->value))
+		if (!was || !model_equal_lists(&transfer_message_table, was, e->value))
 			changed(d, e->key);
 	}
 	for (struct map_entry *e = map_first(&old.nodes); e; e = map_next(e))

@@ -241,18 +241,18 @@ static struct transfer transfer_of_image(const struct service *service,
 					 const struct task_spec *task)
 {
 	const struct container_spec *spec = task->container_spec;
-	struct transfer x = { .image = spec->image, .image_id = task_image_id_of(spec) };
+	struct transfer_image image = { .name = spec->image, .id = task_image_id_of(spec) };
 
-	if (service && x.image_id)
-		x.config = labels_get(&service->image_configs, x.image_id);
-	return x;
+	if (service && image.id)
+		image.config = labels_get(&service->image_configs, image.id);
+	return (struct transfer){ .is_image = true, .as.image = image };
 }
 
 /* A worker that has yet to report to this leader has the image of each task that it has run. */
 static void add_worker_sources(struct transfer_plan *p, const struct state *s, const struct task *t,
 			       const struct transfer *x, const struct strings *managers)
 {
-	const char *key = own_tags_of_id(&p->arena, OWN_TAG_PUSHED, x->image_id);
+	const char *key = own_tags_of_id(&p->arena, OWN_TAG_PUSHED, transfer_as_image(x)->id);
 	struct state_tasks it;
 	const struct task *o = state_service_tasks(s, t->service_id, &it);
 	uint64_t arrival = 0;
@@ -265,7 +265,7 @@ static void add_worker_sources(struct transfer_plan *p, const struct state *s, c
 	}
 	for (int i = 0; o && i < SOURCE_LOOKS && count < SOURCE_WORKERS; i++) {
 		if (o->running_at && o->running_at <= t->meta.created_at &&
-		    slice_is(slice_of(task_image_id(o)), x->image_id) &&
+		    slice_is(slice_of(task_image_id(o)), transfer_as_image(x)->id) &&
 		    !strings_have(managers, o->node_id) && !report_of_node(p, o->node_id))
 			count += transfer_plan_add_both(p, *x, state_node(s, o->node_id),
 							t->node_id);
@@ -286,7 +286,7 @@ static void add_lenders(struct transfer_plan *p, const struct state *s, const st
 		const struct node *n = o->running_at ? state_node(s, o->node_id) : NULL;
 
 		if (!n || strings_have(&asked, o->node_id) ||
-		    strcmp(o->spec.container_spec->image, x->image) != 0)
+		    strcmp(o->spec.container_spec->image, transfer_as_image(x)->name) != 0)
 			continue;
 		asked = strings_with(&p->arena, &asked, o->node_id);
 		count += transfer_plan_add_both(p, *x, n, t->node_id);
@@ -299,22 +299,23 @@ void pushed_plan_fetch(struct transfer_plan *p, const struct state *s, const str
 		       const struct strings *managers)
 {
 	struct transfer x = transfer_of_image(state_service(s, t->service_id), &t->spec);
-	const char *name = x.image_id ? NULL : own_tags_of_spec(&p->arena, t->spec.container_spec);
+	struct transfer_image *image = &x.as.image;
+	const char *name = image->id ? NULL : own_tags_of_spec(&p->arena, t->spec.container_spec);
 	const struct holding *copy = held_image(report_of_node(p, t->node_id), name);
 
 	x.task_id = t->meta.id;
 	transfer_plan_add(p, t->node_id, &x);
-	if (x.image_id)
+	if (image->id)
 		add_worker_sources(p, s, t, &x, managers);
 	else if (!copy)
-		x.lent_key = own_tags_of_loan(&p->arena, t->service_id, &t->spec);
-	if (x.lent_key && own_tags_trusts_workers(&t->spec))
+		image->lent_key = own_tags_of_loan(&p->arena, t->service_id, &t->spec);
+	if (image->lent_key && own_tags_trusts_workers(&t->spec))
 		add_lenders(p, s, t, &x, managers);
 	if (name)
-		x.lent_key = NULL;
+		image->lent_key = NULL;
 	if (copy)
-		x.config = copy->config;
-	x.is_trusted = 1;
+		image->config = copy->config;
+	image->is_trusted = true;
 	for (uint32_t i = 0; i < managers->count; i++) {
 		if (!copy || !held_image(report_of_node(p, managers->items[i]), name))
 			transfer_plan_add_both(p, x, state_node(s, managers->items[i]), t->node_id);
@@ -410,8 +411,8 @@ static void plan_spare(struct transfer_plan *p, const struct state *s, const cha
 	struct transfer x = transfer_of_image(need->service, &need->spec->task_template);
 
 	x.task_id = key;
-	x.is_spare = 1;
-	x.is_trusted = strings_have(managers, source->meta.id);
+	x.as.image.is_second_copy = true;
+	x.as.image.is_trusted = strings_have(managers, source->meta.id);
 	for (struct map_entry *e = map_first(&p->pushed->nodes); e; e = map_next(e)) {
 		const struct node *n = state_node(s, e->key.data);
 		const struct holding *h = holding_of(e->value, key);
@@ -437,17 +438,18 @@ static void plan_kept_images(struct transfer_plan *p, const struct map_entry *no
 {
 	const struct pushed_node *n = node->value;
 	struct transfer x = { .action = TRANSFER_KEEP, .task_id = "images" };
+	struct strings *images = &x.as.keep.images;
 
 	for (struct map_entry *e = map_first(&n->holdings); e; e = map_next(e)) {
 		if (image_needs_has(&p->needs, e->key))
-			add_kept_image(&p->arena, &x.images, arena_str(&p->arena, e->key));
+			add_kept_image(&p->arena, images, arena_str(&p->arena, e->key));
 	}
 	for (struct map_entry *e = map_first(&p->needs.pushed); e && is_manager; e = map_next(e)) {
-		if (!map_find(&n->holdings, e->key) && x.images.count < KEEP_MAX)
-			add_kept_image(&p->arena, &x.images, arena_str(&p->arena, e->key));
+		if (!map_find(&n->holdings, e->key) && images->count < KEEP_MAX)
+			add_kept_image(&p->arena, images, arena_str(&p->arena, e->key));
 	}
-	strings_sort(&x.images);
-	if (x.images.count)
+	strings_sort(images);
+	if (images->count)
 		transfer_plan_add(p, node->key.data, &x);
 }
 

@@ -30,9 +30,11 @@ void transfer_plan_add(struct transfer_plan *p, const char *node_id, const struc
 	}
 	if (l->count >= SESSION_TRANSFERS_MAX && x->action < TRANSFER_RESTORE)
 		return; /* the health rule "copy" names such slots */
-	l->items = arena_grow(&p->arena, l->items, l->count, sizeof(*x));
-	*LIST_AT(l, struct transfer, l->count++) =
-		*(struct transfer *)model_copy(&p->arena, &transfer_table, x);
+	const struct transfer_message message = transfer_to_message(x);
+
+	l->items = arena_grow(&p->arena, l->items, l->count, sizeof(message));
+	model_copy_to(&p->arena, &transfer_message_table, &message,
+		      LIST_AT(l, struct transfer_message, l->count++));
 }
 
 static uint32_t shared_level(const struct state *s, const struct node *a, const struct node *b)
@@ -57,12 +59,13 @@ int transfer_plan_add_both(struct transfer_plan *p, struct transfer x, const str
 		return 0;
 	if (node_is_older(from) || node_is_older(fetcher))
 		return 0;
-	if (x.image)
+	if (x.is_image)
 		x.level = shared_level(p->state, from, fetcher);
 	x.action = TRANSFER_SEND;
 	x.peer = to;
-	if (x.may_reverse && fetcher->status.state == NODE_READY &&
-	    fetcher->description.transfer_port && ip_is_set(netmap_cluster_address(from, fetcher)))
+	if (!x.is_image && transfer_as_copy(&x)->may_reverse &&
+	    fetcher->status.state == NODE_READY && fetcher->description.transfer_port &&
+	    ip_is_set(netmap_cluster_address(from, fetcher)))
 		x.address = ip_format_port(netmap_cluster_address(from, fetcher),
 					   (uint16_t)fetcher->description.transfer_port, text);
 	transfer_plan_add(p, from->meta.id, &x);

@@ -11,7 +11,7 @@
 #include "applets/manager/transfers/image_needs.h"
 
 struct transfer_plan {
-	struct map nodes; /* read: node id -> struct list of struct transfer */
+	struct map nodes; /* read: node id -> struct list of struct transfer_message */
 	int is_due; /* call transfers_run */
 	uint64_t era; /* set: see struct node */
 	const struct pushed *pushed; /* set; NULL: no node holds images */

@@ -24,6 +24,7 @@ void orders_of_task(struct transfer_plan *p, struct pass *view, const struct tas
 	struct transfer x = { .action = TRANSFER_CHECK,
 			      .task_id = t->meta.id,
 			      .level = node_query_level(s, t->node_id) };
+	struct transfer_check *check = &x.as.check;
 
 	if (!all.count && !t->awaits_check)
 		return;
@@ -37,15 +38,15 @@ void orders_of_task(struct transfer_plan *p, struct pass *view, const struct tas
 		if (!home || v->era != p->era ||
 		    (t->awaits_check && volume_is_missing(volume_holder(v, t->node_id))))
 			return;
-		wanted_files_order(&p->arena, s, v, t->node_id, &x.tracked);
+		wanted_files_order(&p->arena, s, v, t->node_id, &check->tracked);
 		if (strcmp(home->node_id, t->node_id) != 0 || !persistent_name_is_valid(v->name) ||
 		    group_has_volume(&t->group_volumes, v->name))
 			continue;
-		if (v->copy && !x.fence_ms)
-			x.fence_ms = find_fence_ms(view, v);
+		if (v->copy && !check->fence_ms)
+			check->fence_ms = find_fence_ms(view, v);
 		x.volumes = strings_with(&p->arena, &x.volumes, v->name);
 		if (v->needs_files)
-			x.filled = strings_with(&p->arena, &x.filled, v->name);
+			check->filled = strings_with(&p->arena, &check->filled, v->name);
 		if (v->generation > x.generation)
 			x.generation = v->generation;
 	}
@@ -67,8 +68,11 @@ static void merge_keep(struct arena *a, struct map *kept, const struct set_order
 			arena_grow(a, all->volumes.items, all->volumes.count, sizeof(char *));
 		all->volumes.items[all->volumes.count++] = o->job.volumes.items[i];
 	}
-	for (uint32_t i = 0; i < o->job.filled.count; i++)
-		all->filled = strings_with(a, &all->filled, o->job.filled.items[i]);
+	const struct strings *ties = &transfer_as_keep(&o->job)->awaited_ties;
+	struct transfer_keep *keep = &all->as.keep;
+
+	for (uint32_t i = 0; i < ties->count; i++)
+		keep->awaited_ties = strings_with(a, &keep->awaited_ties, ties->items[i]);
 	for (uint32_t i = 0; i < o->job.marks.count; i++)
 		lineage_add(a, &all->marks, *LIST_AT(&o->job.marks, struct volume_mark, i));
 }

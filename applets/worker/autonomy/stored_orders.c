@@ -66,12 +66,12 @@ static struct list list_lasting_duties(const struct autonomy *a, struct strings 
 
 	start_checks_list(a->duties, &all);
 	for (uint32_t i = 0; i < all.count; i++) {
-		const struct transfer *x = LIST_AT(&all, struct transfer, i);
+		const struct transfer_message *x = LIST_AT(&all, struct transfer_message, i);
 
 		if (x->action == TRANSFER_CHECK && x->fence_ms)
 			*fenced = strings_with(a->step->arena, fenced, x->task_id);
 		else
-			*LIST_AT(&all, struct transfer, count++) = *x;
+			*LIST_AT(&all, struct transfer_message, count++) = *x;
 	}
 	return (struct list){ all.items, count };
 }

@@ -71,7 +71,12 @@ void retained_assign(struct retained *retained, const struct list *transfers)
 
 	map_init(&retained->needed);
 	for (uint32_t i = 0; i < transfers->count; i++) {
-		const struct strings *keys = &LIST_AT(transfers, struct transfer, i)->images;
+		const struct transfer x =
+			transfer_from_message(LIST_AT(transfers, struct transfer_message, i));
+
+		if (x.action != TRANSFER_KEEP)
+			continue;
+		const struct strings *keys = &transfer_as_keep(&x)->images;
 
 		for (uint32_t n = 0; n < keys->count; n++) {
 			struct slice key = slice_of(keys->items[n]);

@@ -54,7 +54,7 @@ struct retained {
 };
 
 void retained_done(struct retained *retained);
-/* Takes the keys of TRANSFER_KEEP from the leader's list of struct transfer. */
+/* Takes the keys of TRANSFER_KEEP from the leader's list of struct transfer_message. */
 void retained_assign(struct retained *retained, const struct list *transfers);
 /* Gives our tag to a pushed image that the engine knows only by its id. */
 void retained_hold(struct retained *retained, const char *id);

@@ -12,7 +12,8 @@ enum { PATIENCE_MS = 5000 }; /* a leader stores our level sooner, and ends most 
 static bool has_older_transfer(const struct session_assign *assign)
 {
 	for (uint32_t i = 0; i < assign->transfers.count; i++) {
-		const uint64_t level = LIST_AT(&assign->transfers, struct transfer, i)->level;
+		const uint64_t level =
+			LIST_AT(&assign->transfers, struct transfer_message, i)->level;
 
 		if (level && level < LEVEL_OLDEST)
 			return true;

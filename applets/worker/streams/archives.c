@@ -19,7 +19,8 @@ struct archive_job {
 
 struct archive_job *archives_new(const struct session_exec *order)
 {
-	const struct transfer *x = order->archive;
+	const struct transfer ordered = transfer_from_message(order->archive);
+	const struct transfer *x = &ordered;
 	struct archive_job *j;
 
 	if ((x->action != TRANSFER_EXPORT && x->action != TRANSFER_STAGE &&
@@ -31,18 +32,15 @@ struct archive_job *archives_new(const struct session_exec *order)
 		return NULL;
 	j = mem_new(sizeof(*j));
 	arena_init(&j->arena);
-	x = model_copy(&j->arena, &transfer_table, x);
+	x = transfer_clone(&j->arena, x);
 	j->what =
 		(struct transfer){ .action = x->action,
 				   .task_id = arena_str(&j->arena, slice_of(order->id)),
 				   .slot = arena_printf(&j->arena, ARCHIVE_FOLDER "%s", order->id),
 				   .volumes = x->volumes,
 				   .generation = x->generation,
-				   .sources = x->sources,
-				   .kept = x->kept,
-				   .tracked = x->tracked,
-				   .strip = x->strip,
-				   .backup = x->backup };
+				   .backup = x->backup,
+				   .as = x->as };
 	return j;
 }
 
@@ -86,9 +84,9 @@ void archives_start(struct worker_tasks *tasks, struct archive_job *j, uint64_t 
 							   writers->count, sizeof(*writers->items));
 		writers->items[writers->count++] = arena_str(&j->arena, e->key);
 	}
-	effects_add(tasks->step->fx, EFFECT_TRANSFER)->transfer = (struct effect_transfer){
-		.id = id, .what = model_copy(tasks->step->arena, &transfer_table, &j->what)
-	};
+	effects_add(tasks->step->fx, EFFECT_TRANSFER)->transfer =
+		(struct effect_transfer){ .id = id,
+					  .what = transfer_clone(tasks->step->arena, &j->what) };
 }
 
 int archives_has_new_writer(struct worker_tasks *tasks, const struct archive_job *j)

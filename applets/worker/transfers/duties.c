@@ -38,12 +38,12 @@ enum {
 static const char *request_of_transfer(struct duties *duties, const struct transfer *x)
 {
 	return arena_printf(duties->step->arena, "%s %ju %d%s", x->task_id, x->generation,
-			    x->is_final, x->is_move ? " move" : "");
+			    transfer_is_final(x), transfer_is_move(x) ? " move" : "");
 }
 
 static unsigned *jobs_like(struct duties *duties, const struct transfer_assignment *d)
 {
-	return &duties->jobs[d->what->action][d->what->image != NULL];
+	return &duties->jobs[d->what->action][d->what->is_image];
 }
 
 /* Returns 1 if the duty would give its peer all jobs of a kind. That peer may hang. */
@@ -64,12 +64,13 @@ static int would_starve_others(struct duties *duties, const struct transfer_assi
 
 static int is_draft_duty(const struct transfer *x)
 {
-	return x->is_move && !x->is_final;
+	return transfer_is_move(x) && !transfer_is_final(x);
 }
 
 static int freezes_writers(const struct transfer *x)
 {
-	return x->action == TRANSFER_SEND && x->slot && !x->is_final && !x->is_move;
+	return x->action == TRANSFER_SEND && x->slot && !transfer_is_final(x) &&
+	       !transfer_is_move(x);
 }
 
 static int is_task_resting(struct duties *duties, const struct transfer *x)
@@ -96,22 +97,19 @@ static struct strings list_kept_slots(struct duties *duties)
 static void begin_duty(struct duties *duties, struct transfer_assignment *d, int may_dial)
 {
 	struct effect_transfer *x = &effects_add(duties->step->fx, EFFECT_TRANSFER)->transfer;
-	struct transfer *what = model_copy(duties->step->arena, &transfer_table, d->what);
+	struct transfer *what = transfer_clone(duties->step->arena, d->what);
 
 	for (uint32_t i = 0; i < what->volumes.count; i++)
 		lineage_add(duties->step->arena, &what->marks,
 			    volume_report_known(duties->volumes, what->volumes.items[i]));
-	if (what->action == TRANSFER_SEND)
-		what->step = d->step;
-	/* Without managers, restarts on older data could catch up with the newest mark. */
-	if (what->action == TRANSFER_CHECK && !duties->session->is_recalled)
-		what->step = !session_is_alone(duties->session) || start_checks_is_first(duties, d);
+	if (what->action == TRANSFER_SEND && transfer_is_copy(what))
+		what->as.copy.receiver_step = d->step;
 	if (what->action == TRANSFER_CHECK)
 		start_checks_begin(duties, d, what);
 	if (what->action == TRANSFER_REMOVE)
-		what->kept = list_kept_slots(duties);
+		what->as.remove.kept_slots = list_kept_slots(duties);
 	if (d->is_unpacking)
-		what->action = TRANSFER_RESTORE;
+		*what = transfer_to_precopy(what);
 	else
 		d->started_ms = duties->step->now_ms;
 	what->address = may_dial ? what->address : NULL;
@@ -164,17 +162,18 @@ static void drop_unlisted(struct duties *duties)
 			continue;
 		}
 		cancel_duty_job(duties, d);
-		if (d->what->is_spare && d->has_failed)
-			problems_clear(&duties->step->problems, PROBLEM_SECOND_COPY, d->what->image);
+		if (transfer_is_second_copy(d->what) && d->has_failed)
+			problems_clear(&duties->step->problems, PROBLEM_SECOND_COPY,
+				       transfer_as_image(d->what)->name);
 		wakes |= d->is_change || d->what->action == TRANSFER_CHECK ||
-			 (d->job && d->what->is_final);
+			 (d->job && transfer_is_final(d->what));
 		mem_free(map_remove(&duties->all, e->key));
 	}
 	if (wakes)
 		wake_held_tasks(duties);
 }
 
-static int is_valid_duty(const struct transfer *x)
+static int is_valid_duty(const struct transfer_message *x, int is_change)
 {
 	if (x->action == TRANSFER_KEEP)
 		return !x->image;
@@ -183,22 +182,24 @@ static int is_valid_duty(const struct transfer *x)
 	if (x->action == TRANSFER_CHECK)
 		return x->task_id && !x->image;
 	if (x->action == TRANSFER_RESTORE)
-		return session_is_volume_duty(x) && !x->image && x->slot;
+		return is_change && !x->image && x->slot;
 	if (x->action == TRANSFER_CLEAR || x->action == TRANSFER_REMOVE)
-		return session_is_volume_duty(x) && !x->image;
+		return is_change && !x->image;
 	return x->action != TRANSFER_LIST && x->task_id && !x->image != !x->slot;
 }
 
 /* Workers come before managers, unless they only lend. index: in the leader's list. */
-static struct slice key_of_duty(struct duties *duties, const struct transfer *x, uint32_t index)
+static struct slice key_of_duty(struct duties *duties, const struct transfer_message *x,
+				uint32_t index)
 {
+	const struct transfer what = transfer_from_message(x);
 	struct arena *a = duties->step->arena;
 
 	if (x->action == TRANSFER_KEEP)
 		return slice_of(arena_printf(a, "keep %u", index));
 	return slice_of(arena_printf(a, "%d %d %s %s %s %ju",
 				     x->lent_key && !x->is_trusted ? 2 : x->is_trusted, x->action,
-				     request_of_transfer(duties, x), x->peer ? x->peer : "",
+				     request_of_transfer(duties, &what), x->peer ? x->peer : "",
 				     x->slot ? x->slot : "", x->restores));
 }
 
@@ -213,7 +214,7 @@ static int is_unlisted_removal(const struct transfer *x)
 /* What a move demands of its target depends on the files that its ties have here now. */
 static void list_moving_ties(struct duties *duties, const struct transfer *x)
 {
-	for (uint32_t i = 0; x->is_move && i < x->volumes.count; i++) {
+	for (uint32_t i = 0; transfer_is_move(x) && i < x->volumes.count; i++) {
 		if (x->action == TRANSFER_SEND && persistent_is_tie(x->volumes.items[i]))
 			volume_report_changed(duties->volumes, 0);
 	}
@@ -227,40 +228,42 @@ void duties_assign(struct duties *duties, const struct list *transfers, int is_n
 		return;
 	arena_init(&duties->arena);
 	for (uint32_t i = 0; i < transfers->count && !duties->session->leaving; i++) {
-		const struct transfer *x = LIST_AT(transfers, struct transfer, i);
+		const struct transfer_message *m = LIST_AT(transfers, struct transfer_message, i);
+		const struct transfer listed = transfer_from_message(m), *x = &listed;
+		const struct list tracked = transfer_tracked(x);
 		struct slice key;
 		struct transfer_assignment *d;
 
-		if (!is_valid_duty(x))
+		if (!is_valid_duty(m, transfer_changes_volume(x)))
 			continue;
-		key = key_of_duty(duties, x, i);
+		key = key_of_duty(duties, m, i);
 		d = map_get(&duties->all, key);
 		if (!d) {
 			d = mem_new(sizeof(*d));
-			d->is_change = session_is_volume_duty(x);
+			d->is_change = transfer_changes_volume(x);
 			map_set(&duties->all, key, d);
 			list_moving_ties(duties, x);
 		}
 		if (d->what && (x->action == TRANSFER_CHECK || x->action == TRANSFER_REMOVE) &&
-		    !model_equal(&transfer_table, d->what, x))
+		    !transfer_equal(d->what, x))
 			d->is_over = 0;
-		if (x->tracked.count &&
-		    !(d->what &&
-		      model_equal_lists(&tracked_folder_table, &d->what->tracked, &x->tracked))) {
+		const struct list had = d->what ? transfer_tracked(d->what) : (struct list){ 0 };
+
+		if (tracked.count && !model_equal_lists(&tracked_folder_table, &had, &tracked)) {
 			cancel_duty_job(duties, d);	/* it would bring other files */
 			d->job = 0;
 			d->needs_files = 1;
 		}
 		if (is_new_session && is_unlisted_removal(x))
 			d->is_over = 0;		/* the last leader may have lost the report */
-		int is_fresh = !d->what || is_new_session || d->what->every_ms != x->every_ms;
+		int is_fresh = !d->what || is_new_session ||
+			       transfer_interval_ms(d->what) != transfer_interval_ms(x);
 
 		if (is_fresh)
-			d->due_ms = x->action != TRANSFER_FETCH ?
-					    0 :
-					    duties->step->now_ms +
-						    (x->is_spare ? SPARE_FIRST_MS : FIRST_TRY_MS);
-		d->what = model_copy(&duties->arena, &transfer_table, x);
+			d->due_ms = x->action != TRANSFER_FETCH ? 0 :
+				    duties->step->now_ms +
+				    (transfer_is_second_copy(x) ? SPARE_FIRST_MS : FIRST_TRY_MS);
+		d->what = transfer_clone(&duties->arena, x);
 		d->is_listed = 1;
 		if (d->result)
 			backup_results_repeat(duties, d, is_new_session);
@@ -291,7 +294,7 @@ int duties_keep_copy(const struct duties *duties, const char *slot)
 		const struct transfer *x = ((struct transfer_assignment *)e->value)->what;
 
 		if (slice_is(slice_of(x->slot), slot + (is_move ? strlen(MOVE_FOLDER) : 0)) &&
-		    (!is_move || x->is_move || x->action == TRANSFER_RESTORE))
+		    (!is_move || transfer_is_move(x) || x->action == TRANSFER_RESTORE))
 			return 1;
 	}
 	return !duties->session->settled;
@@ -319,7 +322,7 @@ int duties_hold_task(struct duties *duties, const struct worker_task *t)
 		const struct transfer_assignment *d = e->value;
 		const struct transfer *x = d->what;
 		int is_next = d->is_change && !d->is_over && !d->has_failed;
-		int is_final = x->action == TRANSFER_SEND && x->is_final;
+		int is_final = x->action == TRANSFER_SEND && transfer_is_final(x);
 		int is_busy = d->job && (d->is_change || is_final);
 
 		if (x->action == TRANSFER_CHECK && strcmp(x->task_id, t->id) == 0)
@@ -337,7 +340,8 @@ void duties_volumes(struct duties *duties, struct map *names)
 		const struct transfer *x = ((struct transfer_assignment *)e->value)->what;
 
 		/* A peer has the copy in its own folder, and needs no volume of that name. */
-		if (x->action == TRANSFER_REMOVE || (x->action == TRANSFER_FETCH && !x->is_move))
+		if (x->action == TRANSFER_REMOVE ||
+		    (x->action == TRANSFER_FETCH && !transfer_is_move(x)))
 			continue;
 		for (uint32_t i = 0; i < x->volumes.count; i++)
 			map_set(names, slice_of(x->volumes.items[i]), duties);
@@ -386,7 +390,8 @@ void duties_asked(struct duties *duties, const struct event_transfer_asked *ev)
 {
 	struct slice rest = ev->request;
 	const struct slice request = slice_cut(&rest, '+');
-	const int action = slice_is(rest, REVERSE_REQUEST) ? TRANSFER_FETCH : TRANSFER_SEND;
+	const enum transfer_action action =
+		slice_is(rest, REVERSE_REQUEST) ? TRANSFER_FETCH : TRANSFER_SEND;
 	uint64_t step = 0; /* of the receiver's copy */
 
 	if (rest.len && action == TRANSFER_SEND &&
@@ -490,7 +495,7 @@ static void spare_job_ended(struct duties *duties, struct transfer_assignment *d
 	if (ev->err == 0 || (d->failures < SPARE_TRIES && d->tries <= IMAGE_TRIES))
 		return;
 	d->has_failed = 1;
-	problems_set(&duties->step->problems, PROBLEM_SECOND_COPY, d->what->image,
+	problems_set(&duties->step->problems, PROBLEM_SECOND_COPY, transfer_as_image(d->what)->name,
 		     arena_str(duties->step->arena, ev->why));
 }
 
@@ -501,7 +506,7 @@ struct list duties_spares(struct duties *duties)
 	for (struct map_entry *e = map_first(&duties->all); e; e = map_next(e)) {
 		const struct transfer_assignment *d = e->value;
 
-		if (!d->what->is_spare || d->what->action != TRANSFER_FETCH ||
+		if (!transfer_is_second_copy(d->what) || d->what->action != TRANSFER_FETCH ||
 		    all.count == SESSION_IMAGES_MAX / 2)
 			continue;
 		all.items = arena_grow(duties->step->arena, all.items, all.count,
@@ -531,7 +536,7 @@ static void volume_job_ended(struct duties *duties, struct transfer_assignment *
 	struct session_copied copied = { .task_id = x->task_id,
 					 .generation = x->generation,
 					 .age_ms = took_ms,
-					 .is_final = x->is_final,
+					 .is_final = transfer_is_final(x),
 					 .is_draft = is_draft_duty(x),
 					 .err = arena_str(duties->step->arena, ev->why),
 					 .causes = cause_of_job(ev->err) };
@@ -589,7 +594,8 @@ static void change_ended(struct duties *duties, struct transfer_assignment *d,
 /* Neither a greedy peer nor a large volume may keep the task frozen most of the time. */
 static void rest_after_sending(struct duties *duties, struct transfer_assignment *d, int err)
 {
-	uint64_t ms = (duties->step->now_ms - d->started_ms) / 2 + d->what->every_ms / 8;
+	uint64_t ms =
+		(duties->step->now_ms - d->started_ms) / 2 + transfer_interval_ms(d->what) / 8;
 
 	d->due_ms = duties->step->now_ms + (err == ERR_TIMEOUT ? TOO_SLOW_MS :
 					    ms < REST_MAX_MS   ? ms :
@@ -598,7 +604,7 @@ static void rest_after_sending(struct duties *duties, struct transfer_assignment
 
 static void sending_ended(struct duties *duties, struct transfer_assignment *d, int err)
 {
-	if (!d->what->is_move || err < 0)
+	if (!transfer_is_move(d->what) || err < 0)
 		rest_after_sending(duties, d, err);
 	if (!d->what->slot)
 		return;
@@ -615,7 +621,7 @@ static void sending_ended(struct duties *duties, struct transfer_assignment *d, 
 		if (!volume_report_known(duties->volumes, d->what->volumes.items[i]).generation)
 			d->has_marked = 0;
 	}
-	if (d->what->is_final)
+	if (transfer_is_final(d->what))
 		wake_held_tasks(duties);
 }
 
@@ -638,12 +644,13 @@ static void fetching_ended(struct duties *duties, struct transfer_assignment *d,
 	}
 	d->due_ms = duties->step->now_ms +
 		    worker_backoff(duties->step, ++d->tries, FIRST_TRY_MS,
-				   ev->err == ERR_DENIED ? AGAIN_MAX_MS : d->what->every_ms);
-	if (d->what->image && ev->err != ERR_DENIED)
+				   ev->err == ERR_DENIED ? AGAIN_MAX_MS :
+							   transfer_interval_ms(d->what));
+	if (d->what->is_image && ev->err != ERR_DENIED)
 		retained_changed(duties->retained);
 	if (!is_quiet && !d->awaits_list)
-		(d->what->is_spare ? spare_job_ended :
-		 d->what->image ? image_job_ended : volume_job_ended)(duties, d, ev);
+		(transfer_is_second_copy(d->what) ? spare_job_ended :
+		 d->what->is_image ? image_job_ended : volume_job_ended)(duties, d, ev);
 }
 
 static void duty_job_ended(struct duties *duties, struct transfer_assignment *d,
@@ -654,7 +661,7 @@ static void duty_job_ended(struct duties *duties, struct transfer_assignment *d,
 	if (d->what->action == TRANSFER_SEND) {
 		if (!reverse_dial_ended(duties, d, ev->err))
 			sending_ended(duties, d, ev->err);
-		else if (d->what->is_final)
+		else if (transfer_is_final(d->what))
 			wake_held_tasks(duties);
 	} else if (d->what->action == TRANSFER_FETCH) {
 		fetching_ended(duties, d, ev);
@@ -701,9 +708,10 @@ static int may_start_job(struct duties *duties, const struct transfer_assignment
 	const struct worker_task *t;
 
 	if (d->job || d->is_over || d->awaits_list ||
-	    *jobs_like(duties, d) >= (x->image ? 1 : JOBS_MAX))
+	    *jobs_like(duties, d) >= (x->is_image ? 1 : JOBS_MAX))
 		return 0;
-	if (x->is_spare && (duties->fetcher[0] || duties->engine->state != ENGINE_UP))
+	if (transfer_is_second_copy(x) &&
+	    (duties->fetcher[0] || duties->engine->state != ENGINE_UP))
 		return 0;
 	if (x->action == TRANSFER_SEND)
 		return x->address && x->slot && may_send_now(duties, d);
@@ -732,7 +740,7 @@ void duties_pump(struct duties *duties)
 	for (struct map_entry *e = map_first(&duties->all); e; e = map_next(e)) {
 		struct transfer_assignment *d = e->value;
 
-		if (d->what->image && !d->what->is_spare) {
+		if (d->what->is_image && !transfer_is_second_copy(d->what)) {
 			if (strcmp(d->what->task_id, duties->fetcher) != 0)
 				continue;
 			is_answered = 1;

@@ -21,9 +21,14 @@ static struct slice key_of_pair(const struct duties *duties, const struct transf
 		arena_printf(duties->step->arena, "%d %s", x->action, x->peer ? x->peer : ""));
 }
 
+static bool may_reverse(const struct transfer_assignment *d)
+{
+	return transfer_is_copy(d->what) && transfer_as_copy(d->what)->may_reverse;
+}
+
 int reverse_dial_is_needed(const struct duties *duties, const struct transfer_assignment *d)
 {
-	return d->what->may_reverse && duties->reversed.count &&
+	return may_reverse(d) && duties->reversed.count &&
 	       map_find(&duties->reversed, key_of_pair(duties, d->what));
 }
 
@@ -37,9 +42,9 @@ void reverse_dial_listen(struct duties *duties)
 		const struct transfer_assignment *d = e->value;
 
 		x->sends |= d->what->action == TRANSFER_SEND || reverse_dial_is_needed(duties, d);
-		if (d->what->action == TRANSFER_CHECK && d->what->fence_ms)
-			buf_printf(&fences, "%s %ju %ju\n", d->what->task_id, d->what->fence_ms,
-				   duties->alone_ms);
+		if (d->what->action == TRANSFER_CHECK && transfer_as_check(d->what)->fence_ms)
+			buf_printf(&fences, "%s %ju %ju\n", d->what->task_id,
+				   transfer_as_check(d->what)->fence_ms, duties->alone_ms);
 	}
 	x->fences = slice_of(arena_str(duties->step->arena, buf_slice(&fences)));
 	buf_done(&fences);
@@ -73,13 +78,13 @@ void reverse_dial_asked(struct duties *duties, struct transfer_assignment *d)
 	if (d->what->action != TRANSFER_SEND)
 		return;
 	note_direction(duties, d, 0);
-	d->call_ms = duties->step->now_ms + d->what->every_ms + OVERDUE_MS;
+	d->call_ms = duties->step->now_ms + transfer_interval_ms(d->what) + OVERDUE_MS;
 }
 
 /* The next copy should be complete before this copy is one interval old. */
 uint64_t reverse_dial_next_copy_ms(const struct duties *duties, const struct transfer_assignment *d)
 {
-	const uint64_t every_ms = d->what->every_ms;
+	const uint64_t every_ms = transfer_interval_ms(d->what);
 	const uint64_t lead_ms = 2 * (duties->step->now_ms - d->started_ms) + every_ms / 10;
 
 	return d->started_ms + every_ms - (lead_ms < every_ms / 2 ? lead_ms : every_ms / 2);
@@ -98,14 +103,15 @@ static int sender_has_ended(struct duties *duties, struct transfer_assignment *d
 	} else if (d->call_ms <= duties->step->now_ms) {
 		d->call_ms = duties->step->now_ms +
 			     worker_backoff(duties->step, ++d->tries, CALL_FIRST_MS,
-					    is_refused ? CALL_AGAIN_MAX_MS : d->what->every_ms);
+					    is_refused ? CALL_AGAIN_MAX_MS :
+							 transfer_interval_ms(d->what));
 	}
 	return is_refused;
 }
 
 int reverse_dial_ended(struct duties *duties, struct transfer_assignment *d, int err)
 {
-	if (!d->what->may_reverse)
+	if (!may_reverse(d))
 		return 0;
 	if (d->what->action == TRANSFER_SEND)
 		return sender_has_ended(duties, d, err);

@@ -8,6 +8,7 @@
  * failed release, so a job for only those files runs whenever the managers name others. If the
  * files cannot be brought, the task starts all the same, and that job keeps trying. */
 #include "applets/worker/transfers/transfer_assignment.h"
+#include <assert.h>
 #include "base/mem.h"
 #include "base/timefmt.h"
 
@@ -29,12 +30,18 @@ int start_checks_is_first(struct duties *duties, const struct transfer_assignmen
 void start_checks_begin(struct duties *duties, struct transfer_assignment *d, struct transfer *what)
 {
 	const struct worker_task *t = task_get(duties->tasks, slice_of(what->task_id));
+	struct transfer_check *check = &what->as.check;
 
+	assert(what->action == TRANSFER_CHECK);
+	/* Without managers, restarts on older data could catch up with the newest mark. */
+	if (!duties->session->is_recalled)
+		check->added_steps =
+			!session_is_alone(duties->session) || start_checks_is_first(duties, d);
 	d->is_for_files = t->phase != PHASE_READY;
 	if (d->is_for_files)
-		what->volumes = what->filled = (struct strings){ 0 };
+		what->volumes = check->filled = (struct strings){ 0 };
 	else if (d->skips_files)
-		what->tracked.count = 0;
+		check->tracked.count = 0;
 }
 
 static void retry_files(struct duties *duties, struct transfer_assignment *d, struct slice why)
@@ -61,8 +68,9 @@ void start_checks_ended(struct duties *duties, struct transfer_assignment *d,
 		return;
 	}
 	d->needs_files |= d->skips_files;
-	d->skips_files = !d->skips_files && d->what->tracked.count && d->tries + 1 >= FILES_TRIES &&
-			 ev->err < 0 && ev->err != ERR_NO_VOLUME && ev->err != ERR_STALE;
+	d->skips_files = !d->skips_files && transfer_as_check(d->what)->tracked.count &&
+			 d->tries + 1 >= FILES_TRIES && ev->err < 0 && ev->err != ERR_NO_VOLUME &&
+			 ev->err != ERR_STALE;
 	d->is_over = ev->err == 0;
 	d->is_passed = 0;
 	d->checked_id = duties->step->last_id;
@@ -85,18 +93,18 @@ void start_checks_ended(struct duties *duties, struct transfer_assignment *d,
 
 void start_checks_list(struct duties *duties, struct list *all)
 {
-	struct transfer *items =
+	struct transfer_message *items =
 		arena_array(duties->step->arena, all->count + duties->all.count, sizeof(*items));
 
 	for (uint32_t i = 0; i < all->count; i++)
-		items[i] = *LIST_AT(all, struct transfer, i);
+		items[i] = *LIST_AT(all, struct transfer_message, i);
 	all->items = items;
 	for (struct map_entry *e = map_first(&duties->all); e; e = map_next(e)) {
 		const struct transfer *x = ((struct transfer_assignment *)e->value)->what;
 
 		if (x->action == TRANSFER_CHECK || x->action == TRANSFER_KEEP)
-			model_copy_to(duties->step->arena, &transfer_table, x,
-				      &items[all->count++]);
+			items[all->count++] =
+				transfer_to_message(transfer_clone(duties->step->arena, x));
 	}
 }
 
@@ -108,7 +116,8 @@ void start_checks_recall_fences(struct duties *duties, struct slice text)
 		struct transfer *x = arena_new(&duties->arena, sizeof(*x));
 
 		*x = (struct transfer){ TRANSFER_CHECK, .task_id = arena_str(&duties->arena, id) };
-		if (slice_to_u64(slice_cut(&line, ' '), INT64_MAX / MS_NS, &x->fence_ms) < 0 ||
+		if (slice_to_u64(slice_cut(&line, ' '), INT64_MAX / MS_NS, &x->as.check.fence_ms) <
+			    0 ||
 		    slice_to_u64(line, INT64_MAX, &duties->alone_ms) < 0)
 			continue;
 		struct transfer_assignment *d = mem_new(sizeof(*d));
@@ -121,7 +130,7 @@ void start_checks_recall_fences(struct duties *duties, struct slice text)
 /* The stop begins after half of the time, and may take a quarter. */
 static void fence_task(struct duties *duties, struct transfer_assignment *d, struct worker_task *t)
 {
-	const uint64_t quarter_ms = d->what->fence_ms / 4;
+	const uint64_t quarter_ms = transfer_as_check(d->what)->fence_ms / 4;
 
 	if (!duties->alone_ms || duties->alone_ms > duties->step->now_ms) {
 		duties->alone_ms = duties->step->now_ms;
@@ -169,7 +178,7 @@ void start_checks_pump(struct duties *duties, struct transfer_assignment *d)
 
 	if (older_swarm_is_seen(duties->session))
 		pause_fences(duties);
-	else if (!duties->session->synced && x->fence_ms && t)
+	else if (!duties->session->synced && transfer_as_check(x)->fence_ms && t)
 		fence_task(duties, d, t);
 	if (!t || t->phase != PHASE_READY) {
 		d->is_over = 0; /* a check serves one start */

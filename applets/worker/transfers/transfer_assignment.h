@@ -15,7 +15,7 @@ struct transfer_assignment {
 	int has_marked; /* a job has sent the volumes, and so has marked them */
 	int has_failed; /* the last report had an error, which says more than a
 					 * refusal */
-	uint64_t step; /* for its next job, see struct transfer */
+	uint64_t step; /* receiver_step of its next job */
 	uint64_t checked_id; /* each job with a higher id has begun after the last check or draft */
 	int needs_rest; /* it copies a stopped container's volumes, and ends when that starts */
 	int is_passed; /* with is_over: the check's task may start */

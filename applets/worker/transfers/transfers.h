@@ -53,7 +53,7 @@ struct duties {
 
 /* ---- duties.c: images and volumes between nodes ---- */
 
-/* Replaces the list of struct transfer, which is copied. */
+/* Replaces the list of struct transfer_message, which is copied. */
 void duties_assign(struct duties *duties, const struct list *transfers, int is_new_session);
 /* Asks for the image of a task at IMAGE_STEP_FETCH, unless another task is fetching. */
 void duties_fetch(struct duties *duties, struct worker_task *t);
@@ -77,7 +77,7 @@ int duties_keep_copy(const struct duties *duties, const char *slot);
 /* Returns 1 while a job fetches an image. */
 int duties_is_fetching(const struct duties *duties);
 
-/* Appends the checks and the known marks to a list of struct transfer, for this step. */
+/* Appends the checks and the known marks to a list of struct transfer_message, for this step. */
 void start_checks_list(struct duties *duties, struct list *all);
 /* Takes over an earlier process's fences (start_checks.c), until the first duties_assign. */
 void start_checks_recall_fences(struct duties *duties, struct slice text);
@@ -103,7 +103,7 @@ void writers_list(struct worker_tasks *tasks, const struct worker_task *first,
 void volume_report_done(struct volume_report *volumes);
 /* Begins the reports of a session; 0 when a session begins or ends. */
 void volume_report_want(struct volume_report *volumes, int is_wanted);
-/* Takes the known marks from the leader's list of struct transfer. */
+/* Takes the known marks from the leader's list of struct transfer_message. */
 void volume_report_assign(struct volume_report *volumes, const struct list *transfers);
 /* Returns the newest mark that the managers know of this volume; zeros: none. */
 struct volume_mark volume_report_known(const struct volume_report *volumes, const char *name);

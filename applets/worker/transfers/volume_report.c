@@ -72,10 +72,12 @@ void volume_report_assign(struct volume_report *volumes, const struct list *tran
 	map_init(&volumes->known);
 	volumes->awaits_files = 0;
 	for (uint32_t i = 0; i < transfers->count; i++) {
-		const struct transfer *x = LIST_AT(transfers, struct transfer, i);
-		const struct list *marks = &x->marks;
+		const struct transfer x =
+			transfer_from_message(LIST_AT(transfers, struct transfer_message, i));
+		const struct list *marks = &x.marks;
 
-		volumes->awaits_files |= x->action == TRANSFER_KEEP && x->filled.count;
+		if (x.action == TRANSFER_KEEP && transfer_as_keep(&x)->awaited_ties.count)
+			volumes->awaits_files = 1;
 		for (uint32_t n = 0; n < marks->count; n++) {
 			const struct volume_mark *mark = LIST_AT(marks, struct volume_mark, n);
 			struct volume_mark *was = map_remove(&old, slice_of(mark->name));
@@ -413,7 +415,7 @@ static uint64_t begin_list(struct volume_report *volumes, int measures)
 
 	/* Only managers that were restored need the copies, and they begin a new session. */
 	*what = (struct transfer){ TRANSFER_LIST, "",
-				   .is_copied = !measures && !volumes->has_sent_copies };
+				   .as.list.has_copies = !measures && !volumes->has_sent_copies };
 	if (!measures)
 		map_done_with_values(&volumes->expected);
 	for (struct map_entry *e = map_first(&volumes->known); e; e = map_next(e)) {

@@ -86,7 +86,8 @@ static int is_idle_container(const struct worker_task *t)
 
 static int would_disturb_job(const struct transfer *x, const struct worker_task *t)
 {
-	if (x->action == TRANSFER_SEND && !x->is_final) /* it freezes the running containers */
+	if (x->action == TRANSFER_SEND &&
+	    !transfer_is_final(x)) /* it freezes the running containers */
 		return !is_idle_container(t) && !(t->running && t->pid > 0);
 	return x->action == TRANSFER_SEND || x->action == TRANSFER_REMOVE || !is_idle_container(t);
 }

@@ -140,9 +140,11 @@ static struct tracked open_store(struct memfs *fs, const struct tracked_folder *
 
 void deliveries_fit(const struct host *host, const struct transfer *x)
 {
-	for (uint32_t i = 0; i < x->tracked.count && computers_disk(host); i++) {
+	const struct list tracked = transfer_tracked(x);
+
+	for (uint32_t i = 0; i < tracked.count && computers_disk(host); i++) {
 		struct tracked t = open_store(computers_disk(host),
-					      LIST_AT(&x->tracked, struct tracked_folder, i));
+					      LIST_AT(&tracked, struct tracked_folder, i));
 
 		tracked_fit(&t);
 	}
@@ -189,7 +191,7 @@ void deliveries_unpack_store(const struct host *host, const struct transfer *x,
 
 static void open_stores(struct delivery *d, const struct transfer *x)
 {
-	const struct list all = tracked_list(d->arena, &d->head, &x->tracked);
+	const struct list all = tracked_list(d->arena, &d->head, &transfer_as_release(x)->tracked);
 
 	d->stores = arena_array(d->arena, all.count + 1, sizeof(*d->stores));
 	d->stores_end = d->stores + all.count;
@@ -292,8 +294,8 @@ int deliveries_run(struct host *host, const struct transfer *x, struct slice inp
 			tracked_begin(t, &d.head);
 		write_delivery(&d, out);
 		for (struct tracked *t = d.stores; t < d.stores_end; t++)
-			tracked_finish(t, &x->kept);
-		prune_delivered(&d, x->kept);
+			tracked_finish(t, &transfer_as_release(x)->kept_versions);
+		prune_delivered(&d, transfer_as_release(x)->kept_versions);
 	} else {
 		report_needs(&d, out);
 	}

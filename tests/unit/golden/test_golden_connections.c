@@ -270,7 +270,9 @@ static void with_bench(void (*test)(void))
 
 static void transfer_image(void)
 {
-	const struct transfer x = { .image = "shop", .is_trusted = 1, .level = 6 };
+	const struct transfer x = { .is_image = true,
+				    .level = 6,
+				    .as.image = { .name = "shop", .is_trusted = true } };
 	struct slice loaded;
 
 	CHECK_INT(run_transfer(x, "image-level-6"), 0);
@@ -286,7 +288,9 @@ TEST(an_images_transfer_has_its_golden_bytes)
 
 static void transfer_no_image(void)
 {
-	CHECK_INT(run_transfer((struct transfer){ .image = "none" }, "refusal"), ERR_NOT_FOUND);
+	CHECK_INT(run_transfer((struct transfer){ .is_image = true, .as.image.name = "none" },
+			       "refusal"),
+		  ERR_NOT_FOUND);
 }
 
 TEST(a_senders_refusal_has_its_golden_bytes)
@@ -320,7 +324,7 @@ static struct transfer order_for_copy(void)
 	return (struct transfer){ .slot = "slot.1",
 				  .volumes = { &volume, 1 },
 				  .generation = mark.len >= 8 ? bytes_get_u64(mark.data) : 0,
-				  .is_final = 1 };
+				  .as.copy.is_final = true };
 }
 
 static void transfer_copy(void)
@@ -406,6 +410,7 @@ static void restore_from(const char *node)
 	int status = -1;
 
 	x.action = TRANSFER_RESTORE;
+	x.as.restore = (struct transfer_restore){};
 	CHECK(waitpid(fork_test_job(&x, node, NULL), &status, 0) > 0);
 	CHECK_INT(status, 0);
 	check_restored_files();
@@ -525,7 +530,7 @@ static void check_holding(const struct list *items, const struct volume_mark *ma
 
 static void list_marked_data(void)
 {
-	const struct transfer x = { .action = TRANSFER_LIST, .is_copied = 1 };
+	const struct transfer x = { .action = TRANSFER_LIST, .as.list.has_copies = true };
 	const struct slice mark = golden_read(marked->mark);
 	struct session_holdings got;
 	int status = -1;
@@ -563,7 +568,7 @@ static uint64_t start_in_line(uint64_t generation, uint64_t line)
 	const char *name = "data.1";
 	const struct transfer list = { .action = TRANSFER_LIST };
 	struct transfer check = { TRANSFER_CHECK, "task1", .volumes = { &name, 1 },
-				  .generation = generation, .step = 1 };
+				  .generation = generation, .as.check.added_steps = 1 };
 	struct session_holdings got = { .more = 0 };
 	int status = -1;
 

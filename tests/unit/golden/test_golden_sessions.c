@@ -90,7 +90,7 @@ static void check_all_kinds_seen(const struct table *table)
 /* clang-format off */
 static void check_assignments(void)
 {
-	struct transfer transfers[TRANSFER_RESTORE + 1] = {
+	struct transfer_message transfers[TRANSFER_RESTORE + 1] = {
 		{ .action = TRANSFER_NONE, .slot = "service1.1", .is_copied = 1 },
 		{ .action = TRANSFER_SEND, .task_id = "task1", .peer = "node2",
 		  .slot = "service1.1", .volumes = TEXTS("data.1", "logs.1"), .generation = 7,
@@ -107,7 +107,7 @@ static void check_assignments(void)
 		.networks = list_objects(OBJECT_NETWORK),
 		.transfers = { transfers, TRANSFER_RESTORE + 1 } });
 	ORDER("assign-changes", .assign = &(struct session_assign){
-		.has_transfers = 1, .transfers = { (struct transfer[]){
+		.has_transfers = 1, .transfers = { (struct transfer_message[]){
 		{ .action = TRANSFER_CLEAR, .task_id = "volume1", .volumes = TEXTS("data"),
 		  .generation = 9, .labels = { &(struct label){ "team", "shop" }, 1 } },
 		{ .action = TRANSFER_CHECK, .task_id = "task1", .volumes = TEXTS("data", "logs"),
@@ -115,10 +115,10 @@ static void check_assignments(void)
 		{ .action = TRANSFER_REMOVE, .task_id = "volume2", .volumes = TEXTS("old") },
 		{ .action = TRANSFER_KEEP, .task_id = "keep", .volumes = TEXTS("data") } }, 4 } });
 	ORDER("assign-images", .assign = &(struct session_assign){
-		.has_transfers = 1, .transfers = { (struct transfer[]){
+		.has_transfers = 1, .transfers = { (struct transfer_message[]){
 		{ .action = TRANSFER_SEND, .task_id = "pushed-00", .peer = "node2",
 		  .image = "shop:1", .image_id = "sha256:00", .config = "sha256:01",
-		  .is_spare = 1 },
+		  .is_second_copy = 1 },
 		{ .action = TRANSFER_KEEP, .task_id = "images", .images = TEXTS("pushed-00") } },
 		2 } });
 	ORDER("assign-more", .assign = &(struct session_assign){
@@ -161,14 +161,14 @@ static void check_orders_of_level_5(void)
 
 	ORDER("node-mounts", .node = &(struct session_node){ .wants_mounts = 1 });
 	ORDER("assign-trial", .assign = &(struct session_assign){
-		.has_transfers = 1, .transfers = { (struct transfer[]){
+		.has_transfers = 1, .transfers = { (struct transfer_message[]){
 		{ .action = TRANSFER_BACKUP, .task_id = "job1", .slot = "trial1", .level = 5,
 		  .backup = &(struct restic_order){ RESTIC_COPY, .parts = { &folder, 1 } } },
 		{ .action = TRANSFER_BACKUP, .task_id = "job2", .level = 5,
 		  .backup = &(struct restic_order){ RESTIC_TAIL, .parts = { &trial, 1 } } } },
 		2 } });
 	ORDER("exec-discard", .exec = &(struct session_exec){
-		.id = "exec1", .archive = &(struct transfer){
+		.id = "exec1", .archive = &(struct transfer_message){
 		.action = TRANSFER_DISCARD, .volumes = TEXTS("data"), .generation = 9 } });
 }
 
@@ -179,7 +179,7 @@ static void check_orders_of_level_6(void)
 		.next = { &(struct label){ "./skin/style", "f02" }, 1 } };
 
 	ORDER("assign-tracked", .assign = &(struct session_assign){
-		.has_transfers = 1, .transfers = { &(struct transfer){
+		.has_transfers = 1, .transfers = { &(struct transfer_message){
 		.action = TRANSFER_CHECK, .task_id = "task1", .level = 6,
 		.filled = TEXTS("/srv/photos"), .tracked = { &folder, 1 } }, 1 } });
 	ORDER("exec-raw", .exec = &(struct session_exec){

@@ -161,8 +161,8 @@ static uint64_t level_of_copy(uint32_t worker_level)
 		map_get(&plan.nodes, slice_of(state_node_named(&state, "h2")->meta.id));
 
 	for (uint32_t i = 0; orders && i < orders->count; i++) {
-		if (LIST_AT(orders, struct transfer, i)->action == TRANSFER_FETCH)
-			level = LIST_AT(orders, struct transfer, i)->level;
+		if (LIST_AT(orders, struct transfer_message, i)->action == TRANSFER_FETCH)
+			level = LIST_AT(orders, struct transfer_message, i)->level;
 	}
 	transfer_plan_done(&plan);
 	return level;

@@ -73,8 +73,12 @@ static void run_years_pass(struct years *y)
 	backup_jobs_plan(&plan, y->state);
 	const struct list *jobs = map_get(&plan.nodes, slice_of(host->node_id));
 
-	for (uint32_t i = 0; jobs && i < jobs->count; i++)
-		answer_job(y, host, LIST_AT(jobs, struct transfer, i));
+	for (uint32_t i = 0; jobs && i < jobs->count; i++) {
+		const struct transfer x =
+			transfer_from_message(LIST_AT(jobs, struct transfer_message, i));
+
+		answer_job(y, host, &x);
+	}
 	transfer_plan_done(&plan);
 	arena_reset(&y->scratch);
 }

@@ -270,7 +270,8 @@ static void tell_omissions(struct peer_connection *peer, const struct tar_tree *
 					 "everything is in the folder %.*s: if that is the volume "
 					 "itself, import again with --strip-components %" PRIu64
 					 "\n",
-					 SLICE_SHOWN(wrapper), peer->job->order.what->strip + 1));
+					 SLICE_SHOWN(wrapper),
+					 transfer_as_stage(peer->job->order.what)->strip + 1));
 }
 
 static void receive_tar_archive(struct peer_connection *peer, struct tar_tree *t,
@@ -295,7 +296,7 @@ static void receive_tar_archive(struct peer_connection *peer, struct tar_tree *t
 static void read_source_folder(struct peer_connection *peer, struct tar_tree *t,
 			       struct buf *manifest)
 {
-	const char *source = peer->job->order.what->sources.items[0];
+	const char *source = transfer_as_stage(peer->job->order.what)->sources.items[0];
 	struct errmsg why = { "" };
 
 	pass_idle_folder(peer, t, source, arena_printf(&peer->job->arena, "%s/.", source));
@@ -317,11 +318,12 @@ void tar_jobs_stage(struct peer_connection *peer, struct job_volumes *volumes,
 {
 	struct job *job = peer->job;
 	const struct transfer *x = job->order.what;
+	const struct transfer_stage *stage = transfer_as_stage(x);
 	struct tar_tree *t = arena_new(&job->arena, sizeof(*t));
 	struct tar_tree_config config = { .volume = x->volumes.items[0],
 					  .generation = ARCHIVE_GENERATION,
 					  .manifest_max = MANIFEST_MAX,
-					  .strip = x->strip,
+					  .strip = stage->strip,
 					  .mode = NEW_VOLUME_MODE,
 					  .store = store_tar_block,
 					  .keeps = capture_keeps,
@@ -335,11 +337,11 @@ void tar_jobs_stage(struct peer_connection *peer, struct job_volumes *volumes,
 						  volumes->items->unseen);
 	take_present_owner(volumes, &config);
 	config.kind = choose_tree_kind(config.volume, volumes->items);
-	(x->sources.count ? rights_copy_source : rights_move_blocks)(job);
+	(stage->sources.count ? rights_copy_source : rights_move_blocks)(job);
 	(void)blocks_open(blocks); /* the folder is new */
 	tar_tree_init(t, &config);
 	buf_init(&manifest, MANIFEST_MAX);
-	(x->sources.count ? read_source_folder : receive_tar_archive)(peer, t, &manifest);
+	(stage->sources.count ? read_source_folder : receive_tar_archive)(peer, t, &manifest);
 	tell_omissions(peer, t);
 	tar_tree_done(t);
 	blocks_commit(blocks, buf_slice(&manifest));

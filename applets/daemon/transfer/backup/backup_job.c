@@ -147,7 +147,7 @@ static struct restic_report run_restic_verb(struct capture *capture,
 /* Returns the job's own copy of its order. */
 static struct transfer *begin_backup_job(struct job *job)
 {
-	struct transfer *x = model_copy(&job->arena, &transfer_table, job->order.what);
+	struct transfer *x = transfer_clone(&job->arena, job->order.what);
 	const struct restic_order *order = x->backup;
 
 	if (!order->destination || !order->repository || !order->password)

@@ -322,7 +322,7 @@ void blocks_abandon(struct blocks *blocks, int err)
 	struct job *job = blocks->job;
 	int may_resume = job->order.what->action == TRANSFER_FETCH && err != ERR_FULL;
 
-	if (err == ERR_FULL && job->is_in_slot && job->order.what->is_move)
+	if (err == ERR_FULL && job->is_in_slot && transfer_is_move(job->order.what))
 		close(open(STORED_FULL, O_WRONLY | O_CREAT, 0600));
 	/* ERR_TIMEOUT comes from a signal handler. */
 	if (!blocks->has_unused_blocks || may_resume || err == ERR_TIMEOUT)

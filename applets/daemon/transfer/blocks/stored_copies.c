@@ -112,7 +112,8 @@ void stored_copies_free(struct job *job, const char *name)
 	struct shelved s = { 0 };
 
 	while (next_shelved(job, &folders, &s)) {
-		if (has_shelved_volume(&s, name) && !strings_have(&x->kept, s.slot) &&
+		if (has_shelved_volume(&s, name) &&
+		    !strings_have(&transfer_as_remove(x)->kept_slots, s.slot) &&
 		    !slice_has_prefix(slice_of(s.slot), ARCHIVE_FOLDER) &&
 		    bytes_get_u64(s.file.manifest.data) <= x->generation)
 			remove_shelved(s.path);

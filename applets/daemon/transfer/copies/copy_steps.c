@@ -40,10 +40,10 @@ void copy_steps_advance(struct copy_job *copy)
 			copy->step = 0;
 		else if (marks_write(copy->volumes, place, lineage_copy_step(highest), &why) < 0)
 			job_fail(ERR_IO, "%s", why.text);
-		if (x->is_final && copy->volumes->items[i].is_file)
+		if (transfer_as_copy(x)->is_final && copy->volumes->items[i].is_file)
 			replaceable_note(copy->volumes, place, place);
 	}
-	if (!x->is_move) /* whose source stores no copy */
+	if (!transfer_as_copy(x)->is_move) /* whose source stores no copy */
 		copy_steps_commit(copy);
 }
 
@@ -68,7 +68,7 @@ void copy_steps_meet(struct copy_job *copy)
 {
 	struct job *job = copy->job;
 	struct effect_transfer *order = &job->order;
-	struct transfer *x = model_copy(&job->arena, &transfer_table, order->what);
+	struct transfer *x = transfer_clone(&job->arena, order->what);
 	const uint64_t step = x->action == TRANSFER_FETCH ?
 				      marks_step_of_copy(copy->volumes, ".", x->generation) :
 				      0;
@@ -82,7 +82,7 @@ void copy_steps_meet(struct copy_job *copy)
 		peer_request(copy->peer);
 	} else if (!copy->peer->is_accepted) {
 		peer_request(copy->peer);
-		x->step = receive_step(copy);
+		x->as.copy.receiver_step = receive_step(copy);
 		order->what = x;
 	}
 }

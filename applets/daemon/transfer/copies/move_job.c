@@ -96,7 +96,7 @@ static void add_offered_file(struct mover *m, const struct volume_file *f, struc
 	struct job *job = m->copy->job;
 
 	if (S_ISREG(f->st.st_mode)) {
-		if (job->order.what->is_final) /* a stamp would cost a sync */
+		if (transfer_as_copy(job->order.what)->is_final) /* a stamp would cost a sync */
 			e.numbers[ENTRY_STAMP] = 0;
 		struct volume_reader r = volume_reader_open(job, f, &e.numbers[ENTRY_STAMP]);
 
@@ -194,7 +194,7 @@ void move_job_send(struct copy_job *copy)
 	copy_steps_check(copy);
 	const char **roots = capture_roots(copy->capture);
 
-	if (copy->job->order.what->is_final)
+	if (transfer_as_copy(copy->job->order.what)->is_final)
 		copy_steps_advance(copy);
 	rights_stream(copy->volumes);
 	copy_steps_send(copy);
@@ -272,6 +272,9 @@ void move_job_fetch(struct copy_job *copy)
 	manifest_index_done(&base);
 	manifest_file_done(&draft);
 	copy_steps_commit(copy);
-	(x->is_final ? blocks_commit : blocks_commit_draft)(copy->blocks, buf_slice(&r.manifest));
+	if (transfer_as_copy(x)->is_final)
+		blocks_commit(copy->blocks, buf_slice(&r.manifest));
+	else
+		blocks_commit_draft(copy->blocks, buf_slice(&r.manifest));
 	move_offer_done(&r);
 }

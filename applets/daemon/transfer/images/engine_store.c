@@ -293,7 +293,7 @@ const char *engine_store_find(struct job *job, enum own_tag_kind kind, const cha
 
 const char *engine_store_find_borrowed(struct job *job)
 {
-	const char *key = job->order.what->lent_key;
+	const char *key = transfer_as_image(job->order.what)->lent_key;
 
 	return key ? engine_store_find(job, OWN_TAG_LENT, own_tags_id(&job->arena, key)) : NULL;
 }

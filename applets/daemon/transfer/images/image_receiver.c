@@ -172,7 +172,8 @@ static int reuse_exported_blobs(struct job *job, const char *id, struct image_of
 static const char *reuse_layers(const struct engine_store *d, struct image_offer *o)
 {
 	const struct list bases = list_bases(d->job, o);
-	const int is_trusted = !d->job->order.what->peer || d->job->order.what->is_trusted;
+	const int is_trusted =
+		!d->job->order.what->peer || transfer_as_image(d->job->order.what)->is_trusted;
 	uint32_t common = 0;
 
 	for (uint32_t n = 0; n < bases.count; n++) {

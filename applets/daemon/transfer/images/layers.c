@@ -53,12 +53,17 @@ static void send_number(struct peer_connection *peer, uint64_t n)
 	peer_send(peer, (struct slice){ bytes, 8 });
 }
 
+static const struct transfer_image *ordered_image(const struct job *job)
+{
+	return transfer_as_image(job->order.what);
+}
+
 /* ---- the sender ---- */
 
 static const char *find_ordered_image(struct job *job)
 {
-	const struct transfer *x = job->order.what;
-	const char *id = engine_store_find(job, OWN_TAG_PUSHED, x->image_id ? x->image_id : x->image);
+	const struct transfer_image *x = ordered_image(job);
+	const char *id = engine_store_find(job, OWN_TAG_PUSHED, x->id ? x->id : x->name);
 	struct arena *a = &job->arena;
 
 	/* An image that was built here is not the registry's. */
@@ -67,11 +72,11 @@ static const char *find_ordered_image(struct job *job)
 					 "RepoDigests"))))
 		id = engine_store_find_borrowed(job);
 	/* Docker's prune may have left a pulled image only our tag. */
-	if (!id && !x->image_id)
-		id = engine_store_find(job, OWN_TAG_PULLED, own_tags_id(a, own_tags_of_pull(a, x->image)));
+	if (!id && !x->id)
+		id = engine_store_find(job, OWN_TAG_PULLED, own_tags_id(a, own_tags_of_pull(a, x->name)));
 	if (!id)
 		job_fail(ERR_NOT_FOUND, "no such image");
-	if (!x->image_id && x->config &&
+	if (!x->id && x->config &&
 	    slice_is(slice_of(engine_store_find(job, OWN_TAG_CONFIG, x->config)), id))
 		job_fail(ERR_NOT_FOUND, "no other version of the image");
 	return id;
@@ -174,13 +179,13 @@ static void limit_worker(struct job *job, unsigned seconds)
 	end_s = end_s ? end_s : now_s + ENGINE_STORE_IMAGE_MAX_S;
 	if (now_s >= end_s)
 		job_fail(ERR_TIMEOUT, "the image takes too long");
-	alarm(job->order.what->is_trusted ? (unsigned)(end_s - now_s) : seconds);
+	alarm(ordered_image(job)->is_trusted ? (unsigned)(end_s - now_s) : seconds);
 }
 
 static void receive_offer(struct arrival *r)
 {
 	struct job *job = r->peer->job;
-	const struct transfer *x = job->order.what;
+	const struct transfer_image *x = ordered_image(job);
 	struct arena *a = &job->arena;
 	struct errmsg why;
 	struct slice text;
@@ -194,7 +199,7 @@ static void receive_offer(struct arrival *r)
 	if (image_offer_init(a, text, &r->offer, &why) < 0)
 		job_fail(ERR_CORRUPT, "%s", why.text);
 	if (!x->is_trusted && !x->lent_key &&
-	    !slice_is(slice_of(x->config ? x->config : x->image_id), r->offer.digest))
+	    !slice_is(slice_of(x->config ? x->config : x->id), r->offer.digest))
 		job_fail(ERR_CORRUPT, "the image has the wrong digest");
 	alarm(ENGINE_STORE_IMAGE_MAX_S);	/* for the engine */
 }
@@ -217,7 +222,7 @@ static void begin_arriving_layer(struct arrival *r, struct image_layer *l)
 	if (receive_number(r->peer) != l->blob.size)
 		job_fail(ERR_CORRUPT, "invalid message");
 	limit_worker(r->peer->job, WORKER_MB_S);
-	r->check = r->peer->job->order.what->is_trusted ? NULL : layer_check_new(l);
+	r->check = ordered_image(r->peer->job)->is_trusted ? NULL : layer_check_new(l);
 }
 
 static void check_workers_piece(struct arrival *r, struct slice data)
@@ -314,12 +319,12 @@ static int give_arrived_piece(void *arrival, struct buf *out, struct errmsg *msg
 }
 
 /* Returns the digest by which a manager or a registry has named the image, or NULL. */
-static const char *trusted_digest_of(const struct transfer *x)
+static const char *trusted_digest_of(const struct transfer_image *x)
 {
-	const char *at = strchr(x->image, '@');
+	const char *at = strchr(x->name, '@');
 
-	if (x->image_id)
-		return x->image_id;
+	if (x->id)
+		return x->id;
 	return at ? at + 1 : NULL;
 }
 
@@ -343,14 +348,14 @@ static const char *fetch_layers(struct arrival *r, int reuses)
 
 	if (image_offer_adopt(&job->arena, r->offered, o, &why) < 0)
 		job_fail(ERR_CORRUPT, "%s", why.text);
-	if (!job->order.what->is_trusted)
+	if (!ordered_image(job)->is_trusted)
 		salt_layer_names(o);
 	/* A manager may push later what it has sent by name: then its manifests are needed. */
-	if (!job->order.what->is_trusted || trusted_digest_of(job->order.what))
-		manifest_chain_follow(&job->arena, o, trusted_digest_of(job->order.what));
+	if (!ordered_image(job)->is_trusted || trusted_digest_of(ordered_image(job)))
+		manifest_chain_follow(&job->arena, o, trusted_digest_of(ordered_image(job)));
 	if (!image_receiver_plan(&r->depot, o, reuses))
 		return NULL;
-	if (!job->order.what->is_spare &&
+	if (!ordered_image(job)->is_second_copy &&
 	    !slice_is(json_string(json_get(version, "Arch")), o->architecture))
 		job_fail(ERR_UNSUPPORTED, "the image is for %s", o->architecture);
 	send_choice(r);
@@ -365,7 +370,7 @@ static const char *fetch_layers(struct arrival *r, int reuses)
 			       "a layer is damaged: build or pull the image again";
 	job->note = arena_printf(&job->arena,
 				 "image %s: fetched %u of %u layers from %s, %ju bytes",
-				 job->order.what->image, image_offer_totals(o).count, o->count,
+				 ordered_image(job)->name, image_offer_totals(o).count, o->count,
 				 job->order.what->address, image_offer_totals(o).size);
 	return NULL;
 }
@@ -396,22 +401,22 @@ static const char *receive_image(struct peer_connection *peer)
 void layers_fetch(struct peer_connection *peer)
 {
 	struct job *job = peer->job;
-	const struct transfer *x = job->order.what;
-	const char *pushed = engine_store_name(job, OWN_TAG_PUSHED, x->image_id), *id;
+	const struct transfer_image *x = ordered_image(job);
+	const char *pushed = engine_store_name(job, OWN_TAG_PUSHED, x->id), *id;
 	struct arena *a = &job->arena;
 
-	if (!x->peer) {
+	if (!job->order.what->peer) {
 		image_receiver_answer_client(job);
 		return;
 	}
-	if (x->image_id && !pushed)
+	if (x->id && !pushed)
 		job_fail(ERR_INVALID, "its pushed id is not sha256:HEX: push the image again");
-	id = pushed ? engine_store_find(job, OWN_TAG_PUSHED, x->image_id) : engine_store_find_borrowed(job);
+	id = pushed ? engine_store_find(job, OWN_TAG_PUSHED, x->id) : engine_store_find_borrowed(job);
 	if (x->lent_key)
 		pushed = own_tags_reference(a, x->lent_key);
 	if (!id)
 		id = receive_image(peer);
-	engine_store_tag(job, id, pushed ? pushed : own_tags_reference(a, own_tags_of_name(a, x->image)));
+	engine_store_tag(job, id, pushed ? pushed : own_tags_reference(a, own_tags_of_name(a, x->name)));
 	if (!pushed)
-		engine_store_tag(job, id, reference_familiar(a, x->image));
+		engine_store_tag(job, id, reference_familiar(a, x->name));
 }

@@ -26,7 +26,7 @@ enum {
 static int await_socket(struct peer_connection *peer, int fd, short events)
 {
 	const struct transfer *x = peer->job->order.what;
-	int max_ms = x->action == TRANSFER_FETCH && !x->is_move ? CAPTURE_MS : SILENT_MS;
+	int max_ms = x->action == TRANSFER_FETCH && !transfer_is_move(x) ? CAPTURE_MS : SILENT_MS;
 
 	return errno == EAGAIN && poll(&(struct pollfd){ fd, events, 0 }, 1,
 				       peer->is_accepted ? max_ms : CHANNEL_SHAKE_MS) > 0;

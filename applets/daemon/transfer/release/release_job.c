@@ -139,7 +139,7 @@ static void stage_all_bytes(struct release_job *r)
 
 static int find_source_fd(const struct release_job *r, const char *path)
 {
-	const struct strings *sources = &r->job->order.what->sources;
+	const struct strings *sources = &transfer_as_release(r->job->order.what)->sources;
 
 	for (uint32_t i = 0; i < sources->count; i++) {
 		if (strcmp(sources->items[i], path) == 0)
@@ -195,7 +195,8 @@ static _Noreturn void refuse_conflicts(struct release_job *r)
 static void open_stores(struct release_job *r)
 {
 	struct arena *a = &r->job->arena;
-	const struct list all = tracked_list(a, &r->head, &r->job->order.what->tracked);
+	const struct list all =
+		tracked_list(a, &r->head, &transfer_as_release(r->job->order.what)->tracked);
 	const enum release_store_use use =
 		r->head.writes ? RELEASE_STORE_CHANGE : RELEASE_STORE_READ;
 
@@ -418,7 +419,7 @@ static void write_release(struct release_job *r)
 					      x->step == RELEASE_CARRY && x->has_own_content);
 	}
 	for (struct tracked *t = r->stores; t < r->stores_end; t++)
-		tracked_finish(t, &r->job->order.what->kept);
+		tracked_finish(t, &transfer_as_release(r->job->order.what)->kept_versions);
 	job_remove_tree(staging);
 	job_check(syncfs(r->top_fd), r->folder);
 }
@@ -427,7 +428,7 @@ static void write_release(struct release_job *r)
 static void prune_versions(struct release_job *r)
 {
 	struct arena *a = &r->job->arena;
-	struct strings kept = r->job->order.what->kept;
+	struct strings kept = transfer_as_release(r->job->order.what)->kept_versions;
 
 	for (const struct item *x = r->items; x < r->items + r->head.count; x++) {
 		const char *path = arena_printf(a, "%s/%s", r->folder, x->e.path);
@@ -468,25 +469,25 @@ static void open_own_folder(struct release_job *r)
 
 void release_job_run(struct job *job, int input_fd, struct buf *out)
 {
-	const struct transfer *x = job->order.what;
+	const struct strings *sources = &transfer_as_release(job->order.what)->sources;
 	struct release_job *r = arena_new(&job->arena, sizeof(*r));
 	struct sandbox_folder *folders =
-		arena_array(&job->arena, x->sources.count + 1, sizeof(*folders));
+		arena_array(&job->arena, sources->count + 1, sizeof(*folders));
 
 	r->job = job;
-	r->folder = x->volumes.items[0];
+	r->folder = job->order.what->volumes.items[0];
 	r->input_fd = input_fd;
-	folders[x->sources.count] = (struct sandbox_folder){ r->folder, SANDBOX_ALL };
-	r->source_fds = arena_array(&job->arena, x->sources.count, sizeof(int));
-	for (uint32_t i = 0; i < x->sources.count; i++) {
-		const char *path = x->sources.items[i];
+	folders[sources->count] = (struct sandbox_folder){ r->folder, SANDBOX_ALL };
+	r->source_fds = arena_array(&job->arena, sources->count, sizeof(int));
+	for (uint32_t i = 0; i < sources->count; i++) {
+		const char *path = sources->items[i];
 
 		job_refuse_unseen(job_check_path(job, path));
 		r->source_fds[i] = job_check(open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC), path);
 		folders[i] = (struct sandbox_folder){ path, SANDBOX_READ };
 	}
 	open_own_folder(r);
-	sandbox_limit_files(folders, x->sources.count + 1);
+	sandbox_limit_files(folders, sources->count + 1);
 	sandbox_confine(SANDBOX_STORE | SANDBOX_ANY_OWNER | SANDBOX_CAPTURE | SANDBOX_RESTORE);
 	read_list(r);
 	if (r->head.takes_back) {

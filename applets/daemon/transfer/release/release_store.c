@@ -197,11 +197,11 @@ static void close_store(const struct tracked *t)
 
 void release_store_fit(struct job *job)
 {
-	const struct list *all = &job->order.what->tracked;
+	const struct list all = transfer_tracked(job->order.what);
 
 	job->may_use_reserve = 1; /* the services may be down until the files are back */
-	for (uint32_t i = 0; i < all->count; i++) {
-		struct tracked t = release_store_open(job, LIST_AT(all, struct tracked_folder, i),
+	for (uint32_t i = 0; i < all.count; i++) {
+		struct tracked t = release_store_open(job, LIST_AT(&all, struct tracked_folder, i),
 						      RELEASE_STORE_CHANGE);
 
 		if (access(t.folder->volume, F_OK) == 0)
@@ -232,7 +232,7 @@ void release_store_arrive(struct job *job, const char *volume, const char *next)
 
 	if (!store)
 		return;
-	if (slice_has_prefix(slice_of(job->order.what->slot), ARCHIVE_FOLDER)) {
+	if (transfer_has_archive(job->order.what)) {
 		const struct tracked_folder folder = { .volume = volume };
 		struct tracked t = release_store_open(job, &folder, RELEASE_STORE_CHANGE);
 

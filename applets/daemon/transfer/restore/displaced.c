@@ -169,7 +169,7 @@ static void require_unchanged(struct job_volumes *volumes, const char *place, co
 static struct strings choose_former(struct job_volumes *volumes, const char *place,
 				    const struct strings *known)
 {
-	const struct strings *named = &volumes->job->order.what->sources;
+	const struct strings *named = &transfer_as_discard(volumes->job->order.what)->paths;
 	const struct strings all = marks_surely_displaced(volumes, place, DISPLACED_MAX);
 	struct strings chosen = { all.items, 0 };
 
@@ -195,15 +195,16 @@ struct strings displaced_discard(struct job_volumes *volumes)
 	struct strings all = choose_former(volumes, v->place, NULL);
 	struct strings deleted = all;
 	/* A prune may have deleted a folder together with the folder around it. */
-	const int takes_own = x->generation && (!x->sources.count || inode_of(v->place));
+	const int takes_own =
+		x->generation && (!transfer_as_discard(x)->paths.count || inode_of(v->place));
 	const char *name = x->volumes.items[0];
 
 	for (uint32_t i = 0; i < all.count; i++) {
 		refuse_busy_path(volumes, all.items[i], all.items[i]);
-		if (x->sources.count)
+		if (transfer_as_discard(x)->paths.count)
 			require_unchanged(volumes, v->place, all.items[i]);
 	}
-	if (takes_own && x->sources.count)
+	if (takes_own && transfer_as_discard(x)->paths.count)
 		require_unchanged(volumes, v->place, NULL);
 	if (takes_own)
 		deleted = strings_with(&volumes->job->arena, &deleted, name);

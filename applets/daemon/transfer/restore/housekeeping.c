@@ -67,12 +67,12 @@ static const struct json *refuse_earlier_tasks(struct job_volumes *volumes, cons
  * without them, which has no step, stops only at a missing disk. */
 static void require_tie_files(struct job_volumes *volumes)
 {
-	const struct transfer *x = volumes->job->order.what;
+	const struct transfer_check *x = transfer_as_check(volumes->job->order.what);
 
 	for (uint32_t i = 0; i < x->filled.count; i++) {
 		const int files = folders_find_files(volumes, x->filled.items[i]);
 
-		if (files == TIE_UNMOUNTED || (files == TIE_BARE && x->step))
+		if (files == TIE_UNMOUNTED || (files == TIE_BARE && x->added_steps))
 			job_fail(ERR_NO_VOLUME, "%s has no files",
 				 persistent_path(x->filled.items[i]));
 	}
@@ -111,7 +111,7 @@ void housekeeping_check(struct job_volumes *volumes)
 	job_volumes_find(volumes);
 	require_tie_files(volumes);
 	check_folders(volumes);
-	if (x->tracked.count)
+	if (transfer_as_check(x)->tracked.count)
 		rights_fit(volumes);
 	else
 		rights_mark(volumes);
@@ -131,10 +131,10 @@ void housekeeping_check(struct job_volumes *volumes)
 
 		if (place && volumes->items[i].is_file)
 			replaceable_forget(volumes, place);
-		if (place &&
-		    marks_write(volumes, place,
-				marks_of_volume(volumes, &volumes->items[i]).step + x->step,
-				&why) < 0)
+		if (place && marks_write(volumes, place,
+					 marks_of_volume(volumes, &volumes->items[i]).step +
+						 transfer_as_check(x)->added_steps,
+					 &why) < 0)
 			job->note = arena_printf(&job->arena, "cannot mark the volume %s: %s",
 						 x->volumes.items[i], why.text);
 	}
@@ -191,7 +191,7 @@ const char *restore_target_make_empty(struct job_volumes *volumes, const char *r
 {
 	struct job *job = volumes->job;
 	const char *fresh = marks_fresh(volumes, root);
-	const int is_for_dump = slice_has_prefix(slice_of(job->order.what->slot), ARCHIVE_FOLDER);
+	const int is_for_dump = transfer_has_archive(job->order.what);
 	const char *target = marks_link_target(volumes, root);
 	struct stat model;
 
@@ -230,7 +230,7 @@ void housekeeping_clear(struct job_volumes *volumes)
 
 	if (is_known_file)
 		folders_expect_file(volumes, name);
-	restore_target_create(volumes, name, &job->order.what->labels, NULL);
+	restore_target_create(volumes, name, &transfer_as_restore(job->order.what)->labels, NULL);
 	job_volumes_find(volumes);
 	rights_restore(volumes);
 	const struct job_volume *v = volumes->items;

@@ -125,8 +125,9 @@ static void create_moving_volumes(struct job_volumes *volumes, struct slice draf
 	const struct transfer *x = volumes->job->order.what;
 	struct arena *a = &volumes->job->arena;
 
-	for (uint32_t i = 0; i < x->members.count; i++) {
-		const struct transfer_member *m = LIST_AT(&x->members, struct transfer_member, i);
+	for (uint32_t i = 0; i < transfer_as_restore(x)->members.count; i++) {
+		const struct transfer_member *m =
+			LIST_AT(&transfer_as_restore(x)->members, struct transfer_member, i);
 
 		if (folders_find_outer(volumes, m->name))
 			continue;

@@ -26,8 +26,7 @@ void single_file_expect(struct job_volumes *volumes, const char *name, struct sl
 void single_file_replace(struct job_volumes *volumes, const char *place,
 			 const struct manifest_entry *e)
 {
-	const int is_archive =
-		slice_has_prefix(slice_of(volumes->job->order.what->slot), ARCHIVE_FOLDER);
+	const int is_archive = transfer_has_archive(volumes->job->order.what);
 	const char *fresh = marks_fresh(volumes, place);
 
 	if (access(place, F_OK) < 0) {

@@ -36,7 +36,7 @@ int unpack_is_needed(struct job_volumes *volumes, struct slice manifest)
 	if (bytes_get_u64(manifest.data) != x->generation) {
 		for (uint32_t i = 0; i < x->volumes.count; i++) {
 			if (!is_marked(volumes, x->volumes.items[i]))
-				return x->is_copied;
+				return transfer_as_copy(x)->is_copied;
 		}
 		return 0;
 	}
@@ -73,10 +73,11 @@ static void restore_volume(struct job_volumes *volumes, struct blocks *blocks,
 /* Fails with ERR_NO_COPY if the copy is older than the order's step. */
 static void require_copy_step(struct job_volumes *volumes)
 {
-	const struct transfer *x = volumes->job->order.what;
-	const struct volume_mark wanted = { .generation = x->restores, .step = x->step };
+	const struct transfer_restore *x = transfer_as_restore(volumes->job->order.what);
+	const struct volume_mark wanted = { .generation = x->copy_generation,
+					    .step = x->copy_step };
 
-	if (x->step && !lineage_descends(marks_load(volumes, STORED_STEP), wanted))
+	if (wanted.step && !lineage_descends(marks_load(volumes, STORED_STEP), wanted))
 		job_fail(ERR_NO_COPY, SESSION_COPY_LOST);
 }
 
@@ -84,12 +85,13 @@ static void require_copy_step(struct job_volumes *volumes)
 static void require_wanted_copy(struct job_volumes *volumes, struct slice manifest)
 {
 	const struct transfer *x = volumes->job->order.what;
+	const uint64_t oldest = transfer_as_restore(x)->copy_generation;
 	uint64_t generation = bytes_get_u64(manifest.data);
 
 	if (generation > x->generation)
 		job_fail(ERR_STALE, "this node has a newer copy than the managers know");
 	require_copy_step(volumes);
-	if (generation < (x->restores ? x->restores : x->generation))
+	if (generation < (oldest ? oldest : x->generation))
 		job_fail(ERR_NO_COPY, SESSION_COPY_LOST);
 }
 
@@ -127,7 +129,7 @@ void unpack_volumes(struct job_volumes *volumes, struct blocks *blocks)
 	const struct labels options = bind_device_read_options(volumes->job, name);
 
 	single_file_expect(volumes, name, manifest);
-	restore_target_create(volumes, name, &x->labels, &options);
+	restore_target_create(volumes, name, &transfer_as_restore(x)->labels, &options);
 	job_volumes_find(volumes);
 	bind_device_create_folder(volumes);
 	rights_restore(volumes);
@@ -143,7 +145,7 @@ void unpack_volumes(struct job_volumes *volumes, struct blocks *blocks)
 		if (root)
 			restore_volume(volumes, blocks, at, name, root);
 	}
-	if (!is_in_copy && x->step)
+	if (!is_in_copy && transfer_as_restore(x)->copy_step)
 		job_fail(ERR_NO_COPY, SESSION_COPY_LOST);
 	/* The volume has joined its group after this copy, or its last home never created it. */
 	if (!is_in_copy && restore_target_outdated(volumes, name))

@@ -258,9 +258,13 @@ static struct strings list_companions(struct job_volumes *volumes)
 	const struct transfer *x = volumes->job->order.what;
 	struct strings all = x->volumes;
 
-	for (uint32_t i = 0; i < x->members.count && !x->is_move; i++)
+	if (x->action != TRANSFER_RESTORE && x->action != TRANSFER_CLEAR)
+		return all;
+	const struct transfer_restore *restore = transfer_as_restore(x);
+
+	for (uint32_t i = 0; i < restore->members.count && !restore->is_precopy; i++)
 		all = strings_with(&volumes->job->arena, &all,
-				   LIST_AT(&x->members, struct transfer_member, i)->name);
+				   LIST_AT(&restore->members, struct transfer_member, i)->name);
 	return all;
 }
 
@@ -532,7 +536,8 @@ const char *folders_find_fixture(struct job_volumes *volumes, const char *path)
 static const char *find_tie_obstacle(struct job_volumes *volumes, const char *name)
 {
 	const char *path = persistent_path(name);
-	const int needs_files = strings_have(&volumes->job->order.what->filled, name);
+	const struct strings filled = transfer_filled(volumes->job->order.what);
+	const int needs_files = strings_have(&filled, name);
 	struct errmsg why;
 
 	if (host_path_is_volatile(path) && !host_path_is_within(path, "/tmp"))
@@ -583,12 +588,12 @@ static const char *find_folder_obstacle(struct job_volumes *volumes, const char 
 	struct stat st;
 
 	if (folders_find_outer(volumes, name) &&
-	    (!session_is_volume_duty(x) || folders_is_carried(volumes, name)))
+	    (!transfer_changes_volume(x) || folders_is_carried(volumes, name)))
 		return NULL; /* the outer folder brings it, or has brought it */
 	if (persistent_is_tie(name))
 		return find_tie_obstacle(volumes, name);
 	/* A restore may only confirm, before a task's start, that the data is here. */
-	const int may_be_start = x->action == TRANSFER_RESTORE && !x->is_move;
+	const int may_be_start = x->action == TRANSFER_RESTORE && !transfer_is_move(x);
 	const char *unseen = may_be_start && !is_folder_hidden(path) ?
 				     NULL :
 				     folders_check_target(volumes, path);
@@ -631,20 +636,19 @@ void folders_begin(struct job_volumes *volumes)
 	const struct transfer *x = job->order.what;
 	const char *copies = job->folder, *slash = strrchr(copies, '/');
 	char here[FILE_PATH_MAX];
-	int arrives = x->action == TRANSFER_RESTORE ?
-			      !slice_has_prefix(slice_of(x->slot), ARCHIVE_FOLDER) :
-			      x->action == TRANSFER_FETCH;
+	int arrives = x->action == TRANSFER_RESTORE ? !transfer_has_archive(x) :
+						      x->action == TRANSFER_FETCH;
 
 	volumes->records = arena_printf(&job->arena, "%.*s" DATADIR_FOLDERS,
 					slash ? (int)(slash + 1 - copies) : 0, copies);
 	if (*volumes->records != '/' && getcwd(here, sizeof(here)))
 		volumes->records = arena_printf(&job->arena, "%s/%s", here, volumes->records);
-	if (x->action == TRANSFER_SEND && x->is_move)
+	if (x->action == TRANSFER_SEND && transfer_is_move(x))
 		refuse_linked_members(volumes);
 	for (uint32_t i = 0; i < x->volumes.count && arrives; i++) {
 		if (persistent_path(x->volumes.items[i]) && !volumes->obstacle)
 			volumes->obstacle = find_folder_obstacle(volumes, x->volumes.items[i]);
 	}
-	if (volumes->obstacle && (x->action == TRANSFER_RESTORE || x->is_move))
+	if (volumes->obstacle && (x->action == TRANSFER_RESTORE || transfer_is_move(x)))
 		job_fail(ERR_EXISTS, "%s", volumes->obstacle);
 }

@@ -43,7 +43,7 @@ static const char *read_bind_device(struct arena *a, const struct json *about)
 /* A move or a failover must not replace a user's folder that merely has the volume's name. */
 static int unpacks_archive(const struct transfer *x)
 {
-	return x->action == TRANSFER_RESTORE && slice_has_prefix(slice_of(x->slot), ARCHIVE_FOLDER);
+	return x->action == TRANSFER_RESTORE && transfer_has_archive(x);
 }
 
 struct job_volume job_volumes_read(struct job_volumes *volumes, const struct json *about)
@@ -203,7 +203,7 @@ void job_volumes_find(struct job_volumes *volumes)
 	const struct transfer *x = job->order.what;
 	const int replaces = x->action == TRANSFER_RESTORE || x->action == TRANSFER_CLEAR;
 	const int begins =
-		x->action == TRANSFER_STAGE || (x->action == TRANSFER_SEND && x->is_move);
+		x->action == TRANSFER_STAGE || (x->action == TRANSFER_SEND && transfer_is_move(x));
 
 	if (replaces && selinux_is_on())
 		volumes->is_unconfined = !docker_has_security_option(

@@ -102,12 +102,13 @@ int replaceable_is_in_the_way(struct job_volumes *volumes, const char *place, co
 	if (replaceable_read(volumes, place) ? replaceable_is_unchanged(volumes, place, name) :
 					       marks_covers_content(volumes, place))
 		return 0;
-	if (x->action == TRANSFER_FETCH && x->is_move)
+	if (x->action == TRANSFER_FETCH && transfer_is_move(x))
 		return 0; /* the job that unpacks its draft comes before the tasks stop, too */
 	const enum likeness found =
 		stat(name, &st) == 0 && !st.st_size ?
 			EQUAL :
-			compare_with_stored(job, name, x->is_move ? STORED_DRAFT : STORED_COPY);
+			compare_with_stored(job, name,
+					    transfer_is_move(x) ? STORED_DRAFT : STORED_COPY);
 
 	if (found == EQUAL &&
 	    file_mkdirs(path_clean(&job->arena, place, SLICE("..")), 0700, NULL) == 0)

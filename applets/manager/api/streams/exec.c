@@ -294,6 +294,7 @@ static enum api_outcome begin_exec(struct call *c, const struct task *t)
 enum api_outcome exec_archive(struct call *c, const struct node *node, struct transfer *job)
 {
 	const char *host = node->description.hostname ? node->description.hostname : node->meta.id;
+	struct transfer_message message = transfer_to_message(job);
 	struct exec *x;
 	struct body b;
 
@@ -303,7 +304,7 @@ enum api_outcome exec_archive(struct call *c, const struct node *node, struct tr
 		return API_RECORD;
 	x = open_exec(c, node);
 	x->is_archive = 1;
-	order_exec(c->turn->fx, x, &(struct session_exec){ .archive = job });
+	order_exec(c->turn->fx, x, &(struct session_exec){ .archive = &message });
 	body_begin(&b);
 	json_printf(&b.w, "%s", host);
 	reply_first_line(c, x, arena_printf(c->turn->arena, ",\"NodeID\":\"%s\",\"Host\":%s",

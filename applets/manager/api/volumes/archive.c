@@ -147,14 +147,14 @@ enum api_outcome archive_stage(struct call *c)
 	struct transfer x = { .action = TRANSFER_STAGE };
 	const char *strip = query_text(c, "strip"), *from = query_text(c, "from"), *node_id;
 
-	if (*strip && slice_to_u64(slice_of(strip), STRIP_MAX, &x.strip) < 0)
+	if (*strip && slice_to_u64(slice_of(strip), STRIP_MAX, &x.as.stage.strip) < 0)
 		return fail(c, 400, "the number of components to strip must be 0 to %d", STRIP_MAX);
 	node_id = choose_import_node(c);
 	if (!node_id)
 		return API_REPLIED;
 	if (*from && persistent_path(from) != from)
 		return fail(c, 400, "from: give an absolute path");
-	x.sources = (struct strings){ &from, *from != '\0' };
+	x.as.stage.sources = (struct strings){ &from, *from != '\0' };
 	return begin_archive(c, node_id, &x);
 }
 
@@ -184,6 +184,7 @@ static enum api_outcome prune_paths(struct call *c, const struct volume *v,
 	struct arena *a = c->turn->arena;
 	const struct list all = old_data_list(a, c->turn->state, &c->api->sizes, v);
 	struct transfer x = { .action = TRANSFER_DISCARD };
+	struct strings *paths = &x.as.discard.paths;
 	const struct json *root;
 
 	if (read_body(c, &root) < 0)
@@ -195,12 +196,12 @@ static enum api_outcome prune_paths(struct call *c, const struct volume *v,
 		if (!old || old->verdict != OLD_DATA_SAFE)
 			return fail(c, 409, "%s",
 				    old ? old_data_explain(old) : "it is no longer old data");
-		if (!strings_have(&x.sources, *path ? path : v->name))
-			x.sources = strings_with(a, &x.sources, *path ? path : v->name);
+		if (!strings_have(paths, *path ? path : v->name))
+			*paths = strings_with(a, paths, *path ? path : v->name);
 		if (!*path)
 			x.generation = h->generation;
 	}
-	if (!x.sources.count)
+	if (!paths->count)
 		return fail(c, 400, "Paths: name the old data, with \"\" for the volume's own");
 	return begin_archive(c, h->node_id, &x);
 }

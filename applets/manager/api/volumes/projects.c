@@ -269,11 +269,11 @@ enum api_outcome projects_deliver(struct call *c)
 	struct errmsg msg = { "" };
 	struct placement placement = { 0 };
 	const struct json *root;
-	struct transfer wished;
+	struct transfer_message wished;
 
 	if (check_project(c) < 0 || read_body(c, &root) < 0)
 		return API_REPLIED;
-	if (model_decode(a, &transfer_table, MODEL_API, root, &wished, &msg) < 0)
+	if (model_decode(a, &transfer_message_table, MODEL_API, root, &wished, &msg) < 0)
 		return fail_text(c, 400, INVALID_ARGUMENT, &msg);
 	for (const struct json *e = json_first(json_get(root, "Constraints")); e;
 	     e = json_next(e)) {
@@ -289,8 +289,8 @@ enum api_outcome projects_deliver(struct call *c)
 	const struct node *n = choose_folder_node(c, &placement);
 	struct transfer x = { .action = TRANSFER_RELEASE,
 			      .volumes = { &folder, 1 },
-			      .sources = wished.sources,
-			      .kept = find_needed_versions(c, folder) };
+			      .as.release.sources = wished.sources,
+			      .as.release.kept_versions = find_needed_versions(c, folder) };
 
 	if (!n)
 		return API_REPLIED;
@@ -298,7 +298,7 @@ enum api_outcome projects_deliver(struct call *c)
 		const struct volume *v = state_entry(e);
 
 		if (host_path_is_within(v->name, folder))
-			wanted_files_order(a, c->turn->state, v, n->meta.id, &x.tracked);
+			wanted_files_order(a, c->turn->state, v, n->meta.id, &x.as.release.tracked);
 	}
 	return exec_archive(c, n, &x);
 }

@@ -72,19 +72,19 @@ static void order_copy(struct set_step *x, const struct volume_copy *copy)
 		.slot = set->folder,
 		.volumes = set->names,
 		.generation = first->generation,
-		.is_copied = copy->copied_at != 0,
-		.is_final = !members_writer(x),
+		.as.copy = { .is_copied = copy->copied_at != 0, .is_final = !members_writer(x) },
 		.level = peer_level < home_level ? peer_level : home_level,
 	};
+	struct transfer_copy *how = &job.as.copy;
 
-	job.every_ms = is_move || !runner ? MOVE_EVERY_MS : find_interval_ms(set);
-	job.is_move = is_move;
-	job.may_reverse = set->operation.kind == OPERATION_MOVE || set->policy.may_reverse;
-	if (job.is_move)
-		job.members = list_members(x);
-	job.filled = ties_list_filled(x);
-	if (!copy->is_final && (runner || job.is_final) && job.every_ms && may_copy(set) &&
-	    (!first->era || first->era == x->event->era || job.is_final))
+	how->every_ms = is_move || !runner ? MOVE_EVERY_MS : find_interval_ms(set);
+	how->is_move = is_move;
+	how->may_reverse = set->operation.kind == OPERATION_MOVE || set->policy.may_reverse;
+	if (how->is_move)
+		how->members = list_members(x);
+	how->filled = ties_list_filled(x);
+	if (!copy->is_final && (runner || how->is_final) && how->every_ms && may_copy(set) &&
+	    (!first->era || first->era == x->event->era || how->is_final))
 		job.action = TRANSFER_SEND;
 	add_order(x, members_home_id(set), job);
 }
@@ -132,16 +132,16 @@ static void order_unpacking(struct set_step *x, const struct volume *v)
 	struct transfer job = { .action = folder ? TRANSFER_RESTORE : TRANSFER_CLEAR,
 				.task_id = v->meta.id,
 				.slot = folder,
-				.restores = v->arrival->generation,
 				.level = node_query_level(x->state, n->meta.id),
 				.volumes = list_name(x, v),
 				.generation = v->generation,
-				.labels = v->labels };
+				.as.restore = { .copy_generation = v->arrival->generation,
+						.labels = v->labels } };
 
-	job.step = folder ? v->arrival->step : 0;
+	job.as.restore.copy_step = folder ? v->arrival->step : 0;
 	if (need == TIE_NEEDS_FILES)
-		job.filled = job.volumes;
-	if (list_nested(x, v, &job.members))
+		job.as.restore.filled = job.volumes;
+	if (list_nested(x, v, &job.as.restore.members))
 		add_order(x, n->meta.id, job);
 }
 
@@ -183,7 +183,7 @@ static void order_holder(struct set_step *x, const struct volume *v, const struc
 		mark.identity = LINEAGE_NO_FOLDER; /* so the node creates no folder there */
 	lineage_add(x->arena, &keep->marks, mark);
 	if (h == volume_home(v) && volume_lacks_files(v))
-		keep->filled = keep->volumes;
+		keep->as.keep.awaited_ties = keep->volumes;
 }
 
 /* Asks a lost home's host for the folder, if it has joined again: it may have lost its marks. */
@@ -209,12 +209,15 @@ static void order_displaced(struct set_step *x, const struct volume *v)
 	const struct volume_find *copy = v->displaced;
 	const struct volume_holder *h = volume_holder(v, copy->node_id);
 	const int unpacks = volume_home(v) && !v->arrival && (!h || h->standing == HOLDER_LEFT);
+	struct transfer job = { unpacks ? TRANSFER_RESTORE : TRANSFER_NONE, v->meta.id,
+				.slot = copy->folder, .volumes = list_name(x, v),
+				.generation = copy->generation };
 
-	add_order(x, copy->node_id,
-		  (struct transfer){ unpacks ? TRANSFER_RESTORE : TRANSFER_NONE, v->meta.id,
-				     .slot = copy->folder, .volumes = list_name(x, v),
-				     .generation = copy->generation,
-				     .restores = copy->generation });
+	if (unpacks)
+		job.as.restore.copy_generation = copy->generation;
+	else
+		job.as.copy.restores = copy->generation;
+	add_order(x, copy->node_id, job);
 }
 
 static void order_member(struct set_step *x, const struct volume *v)

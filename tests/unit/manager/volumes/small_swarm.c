@@ -329,8 +329,8 @@ static void report_job(struct play *p, int h, const struct transfer *job, struct
 {
 	in.task_id = job->task_id;
 	in.generation = job->generation;
-	in.is_final = job->is_final;
-	in.is_draft = job->is_move && !job->is_final;
+	in.is_final = transfer_is_final(job);
+	in.is_draft = transfer_is_move(job) && !transfer_is_final(job);
 	in.err = in.causes ? "it has failed" : NULL;
 	copies_report(&leader.control, &leader.state, small_host_names[h], &in, p->w->wall_ns);
 }
@@ -368,11 +368,11 @@ static void fetch_copy(struct play *p, struct small_host *from, int h, const str
 	for (uint32_t i = 0; i < job->volumes.count; i++) {
 		const int v = volume_of(job->volumes.items[i]);
 
-		p->w->hosts[h].disks[v].exists |= job->is_move;
+		p->w->hosts[h].disks[v].exists |= transfer_is_move(job);
 		copy.volumes[v] = from->disks[v];
 		highest = from->disks[v].step > highest ? from->disks[v].step : highest;
 	}
-	if (job->is_move && !job->is_final) {
+	if (transfer_is_move(job) && !transfer_is_final(job)) {
 		report_job(p, h, job, (struct session_copied){ 0 });
 		return;
 	}
@@ -382,7 +382,7 @@ static void fetch_copy(struct play *p, struct small_host *from, int h, const str
 			mark_disk(p, from, v, copy.generation, copy.step);
 	}
 	store_copy(p, &p->w->hosts[h], copy);
-	if (!job->is_move)
+	if (!transfer_is_move(job))
 		store_copy(p, from, copy);
 	report_job(p, h, job, (struct session_copied){ .step = copy.step });
 	write_volumes(p->w);
@@ -397,10 +397,14 @@ static void change_volume(struct play *p, int h, const struct transfer *job)
 	if (job->action == TRANSFER_REMOVE) {
 		host->disks[v] = (struct small_disk){ 0 };
 		report_job(p, h, job, (struct session_copied){ 0 });
-	} else if (job->slot &&
-		   (!copy || copy->generation < job->restores ||
-		    (job->step && (!copy->volumes[v].exists || (copy->generation == job->restores &&
-								copy->step < job->step))))) {
+		return;
+	}
+	const uint64_t generation = transfer_as_restore(job)->copy_generation;
+	const uint64_t step = transfer_as_restore(job)->copy_step;
+
+	if (job->slot && (!copy || copy->generation < generation ||
+			  (step && (!copy->volumes[v].exists ||
+				    (copy->generation == generation && copy->step < step))))) {
 		report_job(p, h, job, (struct session_copied){ .causes = CAUSE_COPY_LOST });
 	} else if (host->disks[v].generation < job->generation) {
 		host->disks[v] = (struct small_disk){ 1, copy ? copy->volumes[v].content : 0,

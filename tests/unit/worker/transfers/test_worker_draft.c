@@ -4,7 +4,7 @@
 
 static void unpack_draft(struct rig *r, const char *volume, int err)
 {
-	struct transfer *x = rig_add_transfer(r, TRANSFER_FETCH, NULL, volume);
+	struct transfer_message *x = rig_add_transfer(r, TRANSFER_FETCH, NULL, volume);
 
 	x->is_move = 1;
 	x->every_ms = SOON_MS;

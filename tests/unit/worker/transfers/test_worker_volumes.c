@@ -515,7 +515,7 @@ TEST(a_prune_waits_for_the_first_assignment)
 /* Returns the id of the job and of its connection; 0 if none has started. */
 static uint64_t order_rig_archive(struct rig *r, const char *id, int action)
 {
-	struct transfer x = { .action = action };
+	struct transfer_message x = { .action = action };
 	int before = r->job_count;
 
 	x.volumes = strings_with(&r->arena, &x.volumes, "a");

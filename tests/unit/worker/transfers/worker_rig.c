@@ -127,7 +127,7 @@ static void take_rig_effect(struct rig *r, const struct effect *e)
 	if (e->kind == EFFECT_TRANSFER && x->what)
 		r->jobs[r->job_count++] =
 			(struct rig_job){ x->id, x->what->action, x->measures, x->writer_count,
-					  x->what->tracked.count };
+					  transfer_tracked(x->what).count };
 	if (e->kind == EFFECT_TRANSFER && !x->what)
 		r->cancelled_job = x->id;
 	if (e->kind == EFFECT_REPLY) {
@@ -291,16 +291,16 @@ struct task *rig_add_task(struct rig *r, const char *service, const char *volume
 	return t;
 }
 
-struct transfer *rig_add_transfer(struct rig *r, int action, const char *task_id,
-				  const char *volume)
+struct transfer_message *rig_add_transfer(struct rig *r, int action, const char *task_id,
+					  const char *volume)
 {
-	struct transfer *x = &r->duties[r->duty_count++];
+	struct transfer_message *x = &r->duties[r->duty_count++];
 	char *id = arena_new(&r->arena, ID_LEN + 1);
 
 	volume_id(volume, id);
-	*x = (struct transfer){ .action = action,
-				.task_id = task_id ? task_id : id,
-				.generation = 7 };
+	*x = (struct transfer_message){ .action = action,
+					.task_id = task_id ? task_id : id,
+					.generation = 7 };
 	x->volumes = strings_with(&r->arena, &x->volumes, volume);
 	if (action <= TRANSFER_RESTORE)
 		x->slot = "db.1";

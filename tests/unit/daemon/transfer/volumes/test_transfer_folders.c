@@ -132,7 +132,8 @@ static void free_shelved_copies(const char *place)
 	shelve_copy("stays-needed", "data", 7);
 	shelve_copy("stays-newer", "data", 8);
 	shelve_copy("stays-other", "other", 7);
-	order.kept = strings_with(&tested.job.arena, &order.kept, "stays-needed");
+	order.as.remove.kept_slots =
+		strings_with(&tested.job.arena, &order.as.remove.kept_slots, "stays-needed");
 	stored_copies_free(&tested.job, "data");
 	REQUIRE(access("gone", F_OK) < 0 && scratch_count(".", "stays", NULL) == 3);
 }

@@ -1,0 +1,232 @@
+/* transfer.h - what a node must do with an image or with volumes. Pure.
+ *
+ * The leader gives each node a list of transfers, a client's command sends a single one, and the
+ * worker hands each to a job (daemon/transfer/job_run.h).
+ *
+ * All actions travel as the same JSON object, struct transfer_message, in which one member means
+ * different things to different actions. So only the code that sends, stores or receives a transfer
+ * sees the message. All other code has struct transfer: what the actions share, and a struct for
+ * the one action. Read that struct only through transfer_as_*, which assert the action.
+ */
+#ifndef SB_MODEL_TRANSFER_H
+#define SB_MODEL_TRANSFER_H
+#include "applets/lib/model/table.h"
+
+struct restic_order;
+
+/* The folder of an archive's job in DATA/copies; the id of its struct session_exec follows. */
+#define ARCHIVE_FOLDER "archive."
+/* Followed by a generation. This name is no folder: its import brings back what the
+ * first import after that generation has displaced, and deletes the present content. */
+#define ARCHIVE_FORMER ARCHIVE_FOLDER "before-"
+#define MOVE_FOLDER    "move." /* before a slot, in DATA/copies: a move to this node has begun */
+
+/* A node refuses each action on data whose mark or copy is newer than the transfer's generation. */
+enum transfer_action {
+	/* These three have struct transfer_image or struct transfer_copy. */
+	TRANSFER_NONE, /* keep the slot's copy; or: the image's sources are all listed */
+	TRANSFER_SEND,
+	TRANSFER_FETCH,
+	/* Once no container uses the volume: creates it if needed, gives it the content of the copy
+	 * in `slot`, and marks it. A volume that has this mark is left alone. The node reports its
+	 * holdings, or an error in struct session_copied. */
+	TRANSFER_RESTORE,
+	TRANSFER_CLEAR, /* like TRANSFER_RESTORE, with the same struct, but empties the volume */
+	/* Before a task with awaits_check starts: marks its volumes. The task waits while one of
+	 * them does not descend from its known mark. */
+	TRANSFER_CHECK,
+	TRANSFER_REMOVE, /* deletes the volume; reported like TRANSFER_RESTORE */
+	TRANSFER_KEEP, /* no job: services need `volumes` or images, so a prune spares them */
+	TRANSFER_LIST, /* never sent: the node's own job that lists its holdings */
+	/* These two come in struct session_exec, with one volume. */
+	TRANSFER_EXPORT, /* sends a tar archive of the volume, or of what `backup` fetches */
+	TRANSFER_STAGE, /* stores the input, a tar archive, as a copy in ARCHIVE_FOLDER */
+	TRANSFER_BACKUP, /* runs `backup` once */
+	/* Like TRANSFER_STAGE: the input is a release (release.h) for the project's own folder in
+	 * `volumes`. */
+	TRANSFER_RELEASE,
+	/* Like TRANSFER_EXPORT: deletes the volume's displaced contents, and its own content if its
+	 * mark has `generation`. The output is a line for each deleted path. */
+	TRANSFER_DISCARD,
+};
+
+enum { TRANSFER_ACTIONS = TRANSFER_DISCARD + 1 };
+
+/* A volume that arrives together with others. */
+struct transfer_member {
+	const char *name;
+	struct labels labels; /* to create it with */
+};
+
+struct transfer_image {
+	const char *name;
+	const char *id; /* see task_image_id; may be NULL */
+	/* The digest of the image's configuration, or NULL. With `id`: a worker must send that
+	 * image, if it differs from the id. Without: the receiver already has that image. */
+	const char *config;
+	const char *lent_key; /* the only tag that the receiver gives the image, or NULL */
+	bool is_trusted; /* the sender is a manager */
+	bool is_second_copy; /* of a pushed image, for no task; task_id is the image's key */
+};
+
+/* The copy of a set of volumes, from their home to the folder `slot` of another node. */
+struct transfer_copy {
+	uint64_t every_ms;
+	bool is_copied; /* the receiver has a whole copy */
+	bool is_final; /* the tasks have ended, and the next task has no node */
+	/* The receiver is to become the home. Unless is_final, it gets only a draft, which it
+	 * unpacks beside the volumes (transfer_to_precopy). */
+	bool is_move;
+	bool may_reverse; /* the receiver may listen, and the sender dial */
+	struct list members; /* struct transfer_member: the volumes that a move's target creates */
+	struct strings filled; /* see transfer_filled */
+	uint64_t receiver_step; /* of the receiver's copy; the sending node sets it */
+	uint64_t restores; /* as for a restore that is put off; only tells two transfers apart */
+};
+
+struct transfer_restore {
+	uint64_t copy_generation, copy_step; /* the oldest copy that will do */
+	struct labels labels; /* for a volume that the node must create */
+	/* struct transfer_member. For a folder or tie: the set's other folders that come from the
+	 * same copy. With is_precopy: the volumes to create. */
+	struct list members;
+	struct strings filled; /* see transfer_filled */
+	bool is_precopy; /* unpacks a move's draft beside the volumes, and replaces nothing */
+};
+
+struct transfer_check {
+	uint64_t fence_ms; /* the task may run so long without a session; 0: forever */
+	uint64_t added_steps; /* what the marks gain; the node sets it */
+	struct strings filled; /* see transfer_filled */
+	/* struct tracked_folder (tracked.h). They get their files, also without `volumes`. */
+	struct list tracked;
+};
+
+struct transfer_remove {
+	struct strings kept_slots; /* the copies that other transfers need; the node sets them */
+};
+
+struct transfer_keep {
+	struct strings images; /* keys of engine/own_tags.h */
+	struct strings awaited_ties; /* whose paths must have files, and have none yet */
+};
+
+struct transfer_list {
+	bool has_copies; /* the list also has the node's copies */
+};
+
+struct transfer_stage {
+	uint64_t strip; /* so many parts are removed from each path */
+	struct strings sources; /* a folder on the node that takes the input's place, or none */
+};
+
+struct transfer_release {
+	struct strings sources; /* paths on the node from which it may copy files */
+	struct strings kept_versions;
+	struct list tracked; /* struct tracked_folder: all of the project's on this node */
+};
+
+struct transfer_discard {
+	/* None: all. Else it takes only these, and only if all are CONTENT_UNCHANGED. The volume's
+	 * name stands for its own content. */
+	struct strings paths;
+};
+
+union transfer_details {
+	struct transfer_image image;
+	struct transfer_copy copy;
+	struct transfer_restore restore;
+	struct transfer_check check;
+	struct transfer_remove remove;
+	struct transfer_keep keep;
+	struct transfer_list list;
+	struct transfer_stage stage;
+	struct transfer_release release;
+	struct transfer_discard discard;
+};
+
+/* It borrows all that it points to. */
+struct transfer {
+	enum transfer_action action;
+	const char *task_id; /* names the transfer; it is a task's id only if a task takes part */
+	bool is_image; /* with the first three actions: `as` has an image, and no copy */
+	/* That the swarm and all nodes of the job have; a node of 0.7 needs it. TRANSFER_REMOVE has
+	 * it only for a node with nothing but a copy, which must then report the removal. */
+	uint64_t level;
+	const char *peer; /* id of the node at the other end, or NULL */
+	const char *address; /* "ADDRESS:PORT" of that node, for an end that may dial; else NULL */
+	const char *slot; /* the job's folder in DATA/copies, or NULL */
+	struct strings volumes; /* their names in the engine */
+	uint64_t generation; /* as in struct volume_copy */
+	/* struct volume_mark: the newest known state of the node's volumes. The leader sends them
+	 * with TRANSFER_KEEP, and the node passes them on to its other jobs. */
+	struct list marks;
+	struct restic_order *backup; /* if the job runs restic; else NULL */
+	union {
+		/* An initializer that omits a union zeroes only its first member. */
+		char zeros[sizeof(union transfer_details)];
+		union transfer_details as;
+	};
+};
+
+/* Each returns the struct of x's action, and asserts that x has that action. */
+const struct transfer_image *transfer_as_image(const struct transfer *x);
+const struct transfer_copy *transfer_as_copy(const struct transfer *x);
+const struct transfer_restore *transfer_as_restore(const struct transfer *x);
+const struct transfer_check *transfer_as_check(const struct transfer *x);
+const struct transfer_remove *transfer_as_remove(const struct transfer *x);
+const struct transfer_keep *transfer_as_keep(const struct transfer *x);
+const struct transfer_list *transfer_as_list(const struct transfer *x);
+const struct transfer_stage *transfer_as_stage(const struct transfer *x);
+const struct transfer_release *transfer_as_release(const struct transfer *x);
+const struct transfer_discard *transfer_as_discard(const struct transfer *x);
+
+/* ---- questions to a transfer of any action ---- */
+
+/* Returns true if x has struct transfer_copy. */
+bool transfer_is_copy(const struct transfer *x);
+/* Returns true for a copy with is_final. */
+bool transfer_is_final(const struct transfer *x);
+/* Returns true for a copy with is_move, and for the restore that unpacks its draft. */
+bool transfer_is_move(const struct transfer *x);
+/* Returns true for an image with is_second_copy. */
+bool transfer_is_second_copy(const struct transfer *x);
+/* Returns true if the slot is an archive's, from a client or from a backup. */
+bool transfer_has_archive(const struct transfer *x);
+/* Returns true for a valid restore, clearing or removal: task_id is the id of its one volume. */
+bool transfer_changes_volume(const struct transfer *x);
+/* Returns a copy's every_ms; 0 for the other actions. */
+uint64_t transfer_interval_ms(const struct transfer *x);
+/* Returns the ties (persistent.h) whose paths must have files on this node, or the job fails. */
+struct strings transfer_filled(const struct transfer *x);
+/* Returns the folders whose release files the job writes, as struct tracked_folder. */
+struct list transfer_tracked(const struct transfer *x);
+
+/* Returns the restore that unpacks the draft which this move's fetch has stored. */
+struct transfer transfer_to_precopy(const struct transfer *fetch);
+/* Returns a deep copy in a. */
+struct transfer *transfer_clone(struct arena *a, const struct transfer *x);
+bool transfer_equal(const struct transfer *a, const struct transfer *b);
+
+/* ---- as it is sent and stored ---- */
+
+/* The members of all actions. The two functions below say which is which. */
+struct transfer_message {
+	int action; /* enum transfer_action */
+	const char *task_id, *peer, *address, *slot;
+	const char *image, *image_id, *config, *lent_key;
+	uint64_t level, generation, restores, step, every_ms, fence_ms, strip;
+	int is_trusted, is_second_copy, is_copied, is_final, is_move, may_reverse;
+	struct strings volumes, images, sources, kept, filled;
+	struct list marks, members, tracked;
+	struct labels labels;
+	struct restic_order *backup;
+};
+
+extern const struct table transfer_message_table;
+
+/* Both results borrow what the argument points to. A message may have any members: those of other
+ * actions are dropped. */
+struct transfer transfer_from_message(const struct transfer_message *m);
+struct transfer_message transfer_to_message(const struct transfer *x);
+#endif
