@@ -3,22 +3,27 @@
  * A handler reads the state and either replies at once, or fills a transaction and replies when
  * that has been applied. Texts and status codes are Docker's.
  *
- *	call.c          replies, errors, parts of a request
- *	services.c tasks.c nodes.c networks.c payloads.c system.c    one noun each
- *	service_spec.c  reads specs and adds defaults; validate.c checks them
- *	filters.c       ?filters=; listing.c: long lists, in pieces
- *	certificate.c   nodes that want to join; logs.c: log streams
- *	events.c        the stream of changes; exec.c: commands in tasks
- *	node_stream.c   what logs and commands share: the way from a node to a client
- *	level_rise.c    what keeps the swarm's level down
- *	volumes.c       the volumes of all hosts; volume_use.c: their users and states
- *	volume_move.c volume_removal.c    their changes; sharing.c: what a deploy means for them
- *	containers.c    which of the engine's containers are tasks; engine_routing.c: and where they are
- *	audit.c         who has done what; scope.c: what a login for some stacks may reach
- *	kv.c            /v1/kv/, like Consul's; kv_watch.c: reads that wait for a change
+ * Calls go one way, from the top of this list to its end:
  *
- * ../router/ has the routes, and ../monitor/ further handlers. This folder calls neither; it calls
- * orchestrate/ and the folders below that.
+ *	system.c swarm_settings.c swarm_join.c certificate.c    /info, /swarm, nodes that join
+ *	nodes.c tasks.c networks.c payloads.c                   one noun each
+ *	containers.c engine_routing.c    the tasks' containers, and the node that answers for one
+ *	kv.c kv_watch.c   /v1/kv/, like Consul's, and the reads that wait for a change
+ *	services/         reads, checks and stores services
+ *	unapplied.c       warns of settings that have no effect
+ *	volumes/          the volumes of all hosts, and what a deploy means for them
+ *	backups/          the backups off site
+ *	streams/          logs, commands in tasks, and events
+ *	autonomous.c quorum.c level_rise.c encryption_rules.c   rules that several handlers apply
+ *	lookup.c          finds the object that a request names
+ *	audit.c           who has done what
+ *	listing.c filters.c near.c       long lists, in pieces
+ *	warnings.c redaction.c scope.c   warnings, and what a login for some stacks may see
+ *	service_status.c managers.c      counts a service's slots, and the managers
+ *	call.c            replies, errors, parts of a request
+ *
+ * ../router/ has the routes, and ../history/, ../health/ and ../web/ further handlers. This folder
+ * calls none of them; it calls orchestrate/ and the folders below that.
  */
 #ifndef SB_APPLETS_MANAGER_API_H
 #define SB_APPLETS_MANAGER_API_H

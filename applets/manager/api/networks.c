@@ -506,15 +506,6 @@ static int needs_ingress(const struct endpoint *endpoint)
 	return 0;
 }
 
-int check_ingress(struct call *c, const struct endpoint *endpoint)
-{
-	if (!needs_ingress(endpoint) || ingress_network(c->turn->state))
-		return 0;
-	fail(c, 400, FAILED_PRECONDITION "service needs ingress network, but no ingress network "
-	     "is present");
-	return -1;
-}
-
 static int service_names_network(const struct service_spec *spec, const struct network *n)
 {
 	const struct list *targets = &spec->task_template.networks;

@@ -9,68 +9,6 @@
 #include "applets/lib/model/affinity_label.h"
 #include "applets/lib/model/older.h"
 
-const struct api_manager *api_manager_find(const struct api_context *turn, const char *node_id)
-{
-	const struct api_manager *found = NULL;
-
-	for (uint32_t i = 0; i < turn->manager_count; i++) {
-		const struct api_manager *m = &turn->managers[i];
-
-		if (strcmp(m->node_id, node_id) == 0 && (!found || m->votes))
-			found = m;
-	}
-	return found;
-}
-
-void count_managers(const struct api_context *turn, int *all, int *reachable)
-{
-	*all = *reachable = 0;
-	for (uint32_t i = 0; i < turn->manager_count; i++) {
-		const struct api_manager *m = &turn->managers[i];
-
-		if (api_manager_find(turn, m->node_id) != m)
-			continue;
-		++*all;
-		*reachable += m->reachable;
-	}
-}
-
-int api_has_majority(const struct api_context *turn)
-{
-	int all, reachable;
-
-	count_managers(turn, &all, &reachable);
-	return !all || reachable > all / 2;	/* a worker knows no managers */
-}
-
-const char *managers_away(const struct api_context *turn)
-{
-	const char *away = "";
-
-	for (uint32_t i = 0; i < turn->manager_count; i++) {
-		const struct api_manager *m = &turn->managers[i];
-
-		if (!m->reachable && api_manager_find(turn, m->node_id) == m)
-			away = arena_printf(turn->arena, "%s%s%s%s", away, *away ? ", " : "",
-					    m->addr, level_rise_is_behind(turn, m) ?
-					    " (its swarmbox is too old: upgrade it)" : "");
-	}
-	return away;
-}
-
-void api_no_leader(const struct api_context *turn, struct address request)
-{
-	const char *away = managers_away(turn);
-
-	if (turn->lacks_level) {
-		api_error(turn->fx, request, 503, "%s", level_rise_lacking(turn));
-		return;
-	}
-	api_error(turn->fx, request, 503, "The swarm does not have a leader. It's possible that "
-		  "too few managers are online. Make sure more than half of the managers are "
-		  "online.%s%s", *away ? " These do not answer: " : "", away);
-}
-
 /* Adds Raft's view of a manager, which the state does not contain. */
 static void write_node(struct call *c, struct body *b, const struct node *stored)
 {

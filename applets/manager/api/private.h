@@ -1,10 +1,7 @@
-/* private.h - shared by the API's handlers. Pure. Only for api/, monitor/ and router/.
+/* private.h - shared by the API's handlers. Pure. Only for api/ and the folders above it.
  *
  * A handler gets a call. It either replies (the reply_* and fail functions return API_REPLIED, so a
  * handler can end with `return fail(...)`), or fills call->turn->txn and ends with reply_later.
- *
- * Two files call each other both ways: services.c checks the secrets and configs that a service
- * uses (payloads.c), and changed content is a change of the services that use it.
  */
 #ifndef SB_APPLETS_MANAGER_API_PRIVATE_H
 #define SB_APPLETS_MANAGER_API_PRIVATE_H
@@ -63,6 +60,11 @@ struct call {
 	const struct json *body;
 };
 
+static inline const char *text_or(const char *text, const char *other)
+{
+	return text && *text ? text : other;
+}
+
 /* ---- call.c: replies ---- */
 
 /* Replies with {"message": ...}. */
@@ -103,6 +105,19 @@ int is_outside(const struct call *c);
 
 /* Returns 1 for an object that remains only until its last task has ended. */
 int is_going(enum object_kind kind, const void *object);
+/* Reads the request's body. Returns 0, or -1 after replying with an error. */
+int read_body(struct call *c, const struct json **root);
+/* Compares ?version= with the stored version. Returns 0, or -1 after replying with an error. */
+int check_version(struct call *c, const char *noun, uint64_t stored);
+/* Returns a query parameter, or "". In the arena. */
+const char *query_text(struct call *c, const char *name);
+/* Returns the node's hostname, or else its id. */
+const char *monitor_node_name(const struct node *n);
+/* Returns the stack that an object with these labels belongs to, or NULL. */
+const char *monitor_stack(const struct labels *labels);
+
+/* ---- lookup.c ---- */
+
 /* Returns the object that c->ref names, and makes it the deed's. NULL after replying with an error,
  * also if the author may not reach it (scope.h). */
 const void *find_object(struct call *c, enum object_kind kind);
@@ -112,14 +127,15 @@ const char *find_whole_name(const struct call *c, enum object_kind kind, const c
 /* Like find_object for any text, but without a reply: NULL with *status and msg. */
 const void *resolve(struct call *c, enum object_kind kind, const char *ref, int *status,
 		    struct errmsg *msg);
-/* Reads the request's body. Returns 0, or -1 after replying with an error. */
-int read_body(struct call *c, const struct json **root);
-/* Compares ?version= with the stored version. Returns 0, or -1 after replying with an error. */
-int check_version(struct call *c, const char *noun, uint64_t stored);
-/* Returns a query parameter, or "". In the arena. */
-const char *query_text(struct call *c, const char *name);
-/* Returns the node's hostname, or else its id. */
-const char *monitor_node_name(const struct node *n);
+
+/* ---- managers.c, quorum.c ---- */
+
+/* Returns the leader among the managers, or NULL. */
+const struct api_manager *monitor_leader(const struct api_context *turn);
+/* Counts the nodes that are managers, and those that are reachable. */
+void count_managers(const struct api_context *turn, int *all, int *reachable);
+/* Returns the addresses of the managers that do not answer, as "A, B". In the turn's arena. */
+const char *managers_away(const struct api_context *turn);
 
 /* ---- filters.c ---- */
 
@@ -229,18 +245,12 @@ int service_endpoint(struct call *c, const struct service *old,
 /* Adds the defaults that `docker service inspect` shows for missing values (insertDefaults). */
 void service_spec_show_defaults(struct arena *a, struct service_spec *spec);
 
-/* ---- networks.c ---- */
-
-/* Checks that the ingress network exists if the ports need it: an operator may have removed it.
- * Returns 0, or -1 after replying with an error. */
-int check_ingress(struct call *c, const struct endpoint *endpoint);
-
 /* ---- containers.c ---- */
 
 /* Returns the query for the engine's part of container_tasks. In a. */
 struct slice containers_engines_query(struct arena *a, struct slice query);
 
-/* ---- services.c ---- */
+/* ---- service_status.c ---- */
 
 struct service_counts {
 	uint64_t running, desired, completed;	/* as in Docker's ServiceStatus */
@@ -259,6 +269,13 @@ struct service_counts service_count(const struct state *state, const struct serv
 /* Returns "replicated", "global", "replicated-job" or "global-job". */
 const char *service_mode_name(const struct service *s);
 
+/* ---- service_change.c ---- */
+
+/* A job runs when it is created, and once more after each change of what it runs; with a schedule
+ * only if the client forces it. Returns the status of that run; for other services NULL. stored:
+ * the service before the change, or NULL. */
+struct job_status *service_next_run(struct call *c, const struct service *stored,
+				    const struct service_spec *spec);
 /* Puts a changed service. rollback: a user wants the previous spec back. */
 void service_change(struct call *c, const struct service *stored, const struct service_spec *spec,
 		    const struct endpoint *endpoint, int rollback);
@@ -277,7 +294,7 @@ void service_change(struct call *c, const struct service *stored, const struct s
 int group_rules_apply(struct call *c, const struct state *after, struct txn *txn,
 		      struct service *s);
 
-/* ---- payloads.c ---- */
+/* ---- payload_references.c ---- */
 
 /* Replaces references to secrets and configs that are gone by those with the same name, then does
  * the same as check_payloads. */
@@ -396,14 +413,13 @@ enum api_outcome network_prune(struct call *c);
 enum api_outcome container_begin(struct call *c);
 /* Only for requests with the filter is-task, or with one for a label of Compose. */
 enum api_outcome container_tasks(struct call *c);
-/* Counts the nodes that are managers, and those that are reachable. */
-void count_managers(const struct api_context *turn, int *all, int *reachable);
-/* Returns the addresses of the managers that do not answer, as "A, B". In the turn's arena. */
-const char *managers_away(const struct api_context *turn);
 enum api_outcome kv_read(struct call *c);
 enum api_outcome kv_write(struct call *c);
 enum api_outcome kv_delete(struct call *c);
 enum api_outcome kv_method(struct call *c);
+/* Returns 0, or -1 after replying with an error.
+ * stored: the labels of the spec that this one replaces; NULL for a new swarm. */
+int swarm_check_spec(struct call *c, struct cluster_spec *spec, const struct labels *stored);
 /* Writes the cluster as /swarm and /info show it; with_tokens: with the join tokens. */
 void write_cluster(struct call *c, struct body *b, const struct cluster *cluster, int with_tokens);
 #endif

@@ -72,20 +72,6 @@ void monitor_stopped(struct monitor *m, const struct state *state,
 	}
 }
 
-const char *monitor_stack(const struct labels *labels)
-{
-	return labels_get(labels, "com.docker.stack.namespace");
-}
-
-const struct api_manager *monitor_leader(const struct api_context *turn)
-{
-	for (uint32_t i = 0; i < turn->manager_count; i++) {
-		if (turn->managers[i].leader)
-			return &turn->managers[i];
-	}
-	return NULL;
-}
-
 static uintptr_t restarts_of(const struct monitor *m, const char *service_id)
 {
 	return (uintptr_t)map_get(&m->restarts, slice_of(service_id));

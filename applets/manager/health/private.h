@@ -16,10 +16,6 @@ struct load_history {
 
 /* Returns the load that a ready node has reported, or NULL. */
 const struct load_history *monitor_load_of(const struct monitor *m, const struct node *n);
-/* Returns the stack that an object with these labels belongs to, or NULL. */
-const char *monitor_stack(const struct labels *labels);
-/* Returns the leader among the managers, or NULL. */
-const struct api_manager *monitor_leader(const struct api_context *turn);
 /* GET /metrics/targets: all nodes, for Prometheus' http_sd_configs. With ?shard=1, only this
  * manager's part of them. */
 enum api_outcome monitor_targets(struct call *c);

@@ -233,6 +233,17 @@ int service_spec_read(struct call *c, struct service_spec *spec)
 	return 0;
 }
 
+/* Checks that the ingress network exists if the ports need it: an operator may have removed it.
+ * Returns 0, or -1 after replying with an error. */
+static int check_ingress(struct call *c, const struct endpoint *endpoint)
+{
+	if (!needs_ingress(endpoint) || ingress_network(c->turn->state))
+		return 0;
+	fail(c, 400, FAILED_PRECONDITION "service needs ingress network, but no ingress network "
+	     "is present");
+	return -1;
+}
+
 int service_endpoint(struct call *c, const struct service *old,
 		     const struct service_spec *spec, struct endpoint *endpoint)
 {

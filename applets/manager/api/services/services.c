@@ -11,7 +11,6 @@
 #include "applets/manager/api/warnings.h"
 #include "applets/manager/api/services/desired_state.h"
 #include "applets/manager/orchestrate/autoscale.h"
-#include "applets/manager/orchestrate/last_good.h"
 #include "applets/manager/orchestrate/loops.h"
 #include "applets/manager/orchestrate/orchestrator.h"
 #include "applets/manager/placement/constraint.h"
@@ -21,101 +20,12 @@
 #include "applets/manager/transfers/pushed.h"
 #include "applets/manager/mounts/former_spec.h"
 #include "applets/manager/volumes/volume_control.h"
-#include "applets/lib/routes/labelled.h"
 #include "base/ascii.h"
 #include "applets/lib/engine/images/image_version.h"
 #include "applets/lib/engine/project_labels.h"
 #include "applets/lib/model/persistent.h"
 
 /* ---- reading ---- */
-
-const char *service_mode_name(const struct service *s)
-{
-	const struct service_mode *m = &s->spec.mode;
-
-	return m->replicated ? "replicated" : m->global ? "global" :
-	       m->replicated_job ? "replicated-job" : "global-job";
-}
-
-int service_task_is_early(const struct state *state, const struct task *t)
-{
-	const struct node *n =
-		!t->slot && t->status.state < TASK_ASSIGNED ? state_node(state, t->node_id) : NULL;
-
-	return n && n->status.state == NODE_UNKNOWN;
-}
-
-/* Returns 1 if a slot that has neither completed nor been stopped should run. A global service is
- * due where its task has failed for good, too. */
-static int is_slot_due(const struct state *state, const struct condition *c)
-{
-	const struct node *node = c->task->slot ? NULL : state_node(state, c->task->node_id);
-
-	if (task_is_active(c->task))
-		return !service_task_is_early(state, c->task);
-	return c->is == SLOT_FAILED && node && node->spec.availability == AVAILABILITY_ACTIVE &&
-	       node->status.state != NODE_DOWN;
-}
-
-struct conditions service_slots(struct arena *a, const struct state *state, const struct service *s)
-{
-	struct conditions all;
-	struct state_tasks it;
-
-	condition_init(&all, a, s, state_tasks_of(state, OBJECT_SERVICE, s->meta.id)->tasks.count,
-		       0);
-	for (const struct task *t = state_service_tasks(state, s->meta.id, &it); t;
-	     t = state_tasks_next(&it)) {
-		if (task_is_of_run(s, t))
-			condition_add(&all, t);
-	}
-	return all;
-}
-
-struct service_counts service_count(const struct state *state, const struct service *s)
-{
-	const struct service_mode *m = &s->spec.mode;
-	struct service_counts n = { 0 };
-	struct state_tasks it;
-	struct arena a;
-	uint64_t resting = 0;	/* slots between two runs */
-
-	for (const struct task *t = state_service_tasks(state, s->meta.id, &it); t;
-	     t = state_tasks_next(&it)) {
-		n.active += task_is_active(t) != 0;
-		n.running += t->status.state == TASK_RUNNING && task_is_active(t) &&
-			     (!t->status.run || t->status.run->activity == ACTIVITY_UP);
-		n.completed += s->job_status && t->status.state == TASK_COMPLETE &&
-			       task_is_of_run(s, t);
-	}
-	arena_init(&a);
-	const struct conditions all = service_slots(&a, state, s);
-
-	for (const struct condition *c = all.slots; c < all.slots + all.count; c++) {
-		const struct desired_container *wish = in_place_newer_state(c->task->wish, s->wish);
-
-		n.well += c->is == SLOT_READY;
-		if (c->is == SLOT_COMPLETED)
-			n.succeeded += !s->job_status;
-		else if (wish && wish->kind == DESIRED_STOP)
-			n.stopped++;
-		else if (c->is == SLOT_RESTING && !s->job_status)
-			resting++;
-		else
-			n.due += is_slot_due(state, c) && (!s->job_status || c->is != SLOT_FAILED);
-	}
-	arena_done(&a);
-	n.desired = m->replicated ? *m->replicated->replicas :
-		    m->replicated_job ? *m->replicated_job->max_concurrent : n.active;
-	if (!m->replicated)
-		return n;
-	/* After a scale down, the slots that rest may be those that are about to go. */
-	const uint64_t slots = all.count > n.desired ? all.count : n.desired;
-
-	n.due = slots - n.succeeded - n.stopped - resting;
-	n.due = n.due < n.desired ? n.due : n.desired;
-	return n;
-}
 
 static struct slice status_member(struct call *c, const struct service *s)
 {
@@ -262,28 +172,6 @@ static int read_registry_auth(struct call *c, const char **auth)
 	return 0;
 }
 
-/* A job runs when it is created, and once more after each change of what it runs; with a schedule
- * only if the client forces it. Returns the status of that run; for other services NULL. stored:
- * the service before the change, or NULL. */
-static struct job_status *next_run(struct call *c, const struct service *stored,
-				   const struct service_spec *spec)
-{
-	struct job_status *run;
-
-	if (!spec->mode.replicated_job && !spec->mode.global_job)
-		return NULL;
-	if (stored && (settings_of_service(spec).schedule.is_set ?
-		       stored->spec.task_template.force_update == spec->task_template.force_update :
-		       model_equal(&task_spec_table, &stored->spec.task_template,
-				   &spec->task_template) &&
-		       model_equal(&service_mode_table, &stored->spec.mode, &spec->mode)))
-		return stored->job_status;
-	run = arena_new(c->turn->arena, sizeof(*run));
-	run->iteration = stored ? stored->job_status->iteration + 1 : 0;
-	run->last_execution = c->turn->wall_ns;
-	return run;
-}
-
 /* Checks what the service means for its volumes; a batch does so after its last part. Returns 0, or
  * -1 after replying with an error. */
 static int check_volumes(struct call *c, const struct service *s, int may_refuse)
@@ -353,7 +241,7 @@ enum api_outcome service_create(struct call *c)
 	if (legacy_check_routes(c, NULL, &service.spec) < 0 ||
 	    guards_check(c, NULL, &service.spec) < 0)
 		return API_REPLIED;
-	service.job_status = next_run(c, NULL, &service.spec);
+	service.job_status = service_next_run(c, NULL, &service.spec);
 	deploy_routes_of_service(c, NULL, &service);
 	audit_about(c, OBJECT_SERVICE, &service);
 	txn_put(c->turn->txn, OBJECT_SERVICE, &service);
@@ -540,121 +428,6 @@ static int check_global_platforms(struct call *c, const struct service_spec *old
 	     "has: build or choose one for the nodes' processor", new->name,
 	     SLICE_SHOWN(slice_of(first->os)), SLICE_SHOWN(slice_of(first->architecture)));
 	return -1;
-}
-
-static int is_rotation_open(const struct call *c, const struct service *s)
-{
-	int is_updated = s->spec.mode.global ||
-			 (s->spec.mode.replicated && *s->spec.mode.replicated->replicas);
-	int state = s->update_status ? s->update_status->state :
-		    is_updated ? UPDATE_UPDATING : UPDATE_NONE;
-
-	return (state == UPDATE_UPDATING || state == UPDATE_PAUSED) &&
-	       payload_is_rotating(c->before ? c->before : c->turn->state, s);
-}
-
-/* Returns 1 if the service's update waits until t serves its route, or has paused for a project's
- * container that may yet recover. */
-static int is_awaited_by_update(const struct service *s, const struct task *t)
-{
-	const struct update_status *update = s->update_status;
-
-	if (update->state == UPDATE_UPDATING)
-		return labelled_has_routes(&s->spec) && (task_is_active(t) || t->replaces) &&
-		       !condition_is_serving(t);
-	return update->state == UPDATE_PAUSED && !update->unprepared &&
-	       labels_get(&s->spec.labels, PERSISTENT_COMPOSE_LABEL) && condition_may_recover(t);
-}
-
-/* Returns 1 if the update awaits a task that `after` still wants. To begin the update again would
- * take that slot for done. */
-static int keeps_update(const struct call *c, const struct service *before,
-			const struct service *after)
-{
-	struct pass look = { .state = c->before ? c->before : c->turn->state,
-			     .arena = c->turn->arena };
-	const struct service_pass sc = { .turn = &look, .service = after };
-	struct state_tasks it;
-
-	if (!before->update_status)
-		return 0;
-	for (const struct task *t = state_service_tasks(look.state, before->meta.id, &it); t;
-	     t = state_tasks_next(&it)) {
-		if (is_awaited_by_update(before, t) && !task_is_dirty(&sc, t) &&
-		    !task_is_dirty(&(struct service_pass){ .turn = &look, .service = before }, t))
-			return 1;
-	}
-	return 0;
-}
-
-/* Puts a service that keeps the spec of `before`, and so its way back. As in Docker, the request
- * resumes a paused update, and ends the report of a rollback. */
-static void put_unchanged(struct call *c, const struct service *before, struct service *service)
-{
-	int state = before->update_status ? before->update_status->state : UPDATE_NONE;
-
-	service->spec_version = before->spec_version;
-	service->previous_spec = before->previous_spec;
-	last_good_keep(before, service);
-	service->replaces_spec = 0;
-	service->job_status = before->job_status;
-	service->update_status = state == UPDATE_UPDATING || state == UPDATE_COMPLETED ||
-		keeps_update(c, before, service) ? before->update_status : NULL;
-	/* With the mark of deploy_routes.h, the same spec may need tasks in the ingress network. */
-	if (labelled_needs_ingress(service) != labelled_needs_ingress(before)) {
-		service->spec_version = 0;
-		service->update_status = NULL;
-	}
-	/* A batch leaves out what is equal after its last part (draft_write). */
-	if (c->before || !model_equal(&service_table, before, service))
-		txn_put(c->turn->txn, OBJECT_SERVICE, service);
-}
-
-/* An earlier request of the same batch may have changed the service, too: then the spec before the
- * batch is the one to return to. */
-void service_change(struct call *c, const struct service *stored, const struct service_spec *spec,
-		    const struct endpoint *endpoint, int rollback)
-{
-	const struct service *before = state_service(c->before ? c->before : c->turn->state,
-						     stored->meta.id);
-	struct service_spec previous = before ? before->spec : stored->spec;
-	struct service service = *stored;
-	struct update_status manual = {
-		.state = UPDATE_ROLLBACK_STARTED, .started_at = c->turn->wall_ns,
-		.message = "manually requested rollback",
-	};
-
-	service.spec = *spec;
-	service.endpoint = *endpoint;
-	if (!model_equal(&service_spec_table, spec, &previous)) {
-		service.spec_version = 0;
-	} else if (before && !rollback) {
-		put_unchanged(c, before, &service);
-		return;
-	} else if (before) {
-		service.spec_version = before->spec_version;
-	}
-	service.previous_spec = &previous;
-	service.replaces_spec = 1;
-	service.rebalancing_since = 0;
-	if (!in_place_is_set(&spec->task_template))
-		service.wish = NULL;
-	/* The way back leads to the last content that has worked. */
-	if (!rollback && is_rotation_open(c, before ? before : stored)) {
-		service.previous_spec = (before ? before : stored)->previous_spec;
-		service.replaces_spec = 0;
-	}
-	if (before)
-		last_good_pass_on(&(struct pass){ .state = c->before ? c->before : c->turn->state,
-						  .arena = c->turn->arena,
-						  .wall_ns = c->turn->wall_ns }, before, &service);
-	service.job_status = next_run(c, stored, spec);
-	service.update_status = rollback ? &manual : NULL;
-	if (before && !rollback && keeps_update(c, before, &service))
-		service.update_status = before->update_status;
-	if (before && !deploy_routes_is_only_scaled(&before->spec, spec))
-		service.excused_ports = deploy_routes_excused_ports(c, before, spec);
-	txn_put(c->turn->txn, OBJECT_SERVICE, &service);
 }
 
 /* A node that is cut off cannot learn that its task may now be replaced elsewhere. */

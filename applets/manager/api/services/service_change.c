@@ -1,0 +1,143 @@
+/* Stores a changed service: its versions, the specs to which it may return, and what becomes of a
+ * running update. Implements the service_change part of private.h. */
+#include "applets/manager/api/private.h"
+#include "applets/manager/api/services/deploy_routes.h"
+#include "applets/manager/orchestrate/last_good.h"
+#include "applets/manager/orchestrate/loops.h"
+#include "applets/manager/orchestrate/orchestrator.h"
+#include "applets/lib/routes/labelled.h"
+#include "applets/lib/model/persistent.h"
+
+struct job_status *service_next_run(struct call *c, const struct service *stored,
+				    const struct service_spec *spec)
+{
+	struct job_status *run;
+
+	if (!spec->mode.replicated_job && !spec->mode.global_job)
+		return NULL;
+	if (stored && (settings_of_service(spec).schedule.is_set ?
+		       stored->spec.task_template.force_update == spec->task_template.force_update :
+		       model_equal(&task_spec_table, &stored->spec.task_template,
+				   &spec->task_template) &&
+		       model_equal(&service_mode_table, &stored->spec.mode, &spec->mode)))
+		return stored->job_status;
+	run = arena_new(c->turn->arena, sizeof(*run));
+	run->iteration = stored ? stored->job_status->iteration + 1 : 0;
+	run->last_execution = c->turn->wall_ns;
+	return run;
+}
+
+static int is_rotation_open(const struct call *c, const struct service *s)
+{
+	int is_updated = s->spec.mode.global ||
+			 (s->spec.mode.replicated && *s->spec.mode.replicated->replicas);
+	int state = s->update_status ? s->update_status->state :
+		    is_updated ? UPDATE_UPDATING : UPDATE_NONE;
+
+	return (state == UPDATE_UPDATING || state == UPDATE_PAUSED) &&
+	       payload_is_rotating(c->before ? c->before : c->turn->state, s);
+}
+
+/* Returns 1 if the service's update waits until t serves its route, or has paused for a project's
+ * container that may yet recover. */
+static int is_awaited_by_update(const struct service *s, const struct task *t)
+{
+	const struct update_status *update = s->update_status;
+
+	if (update->state == UPDATE_UPDATING)
+		return labelled_has_routes(&s->spec) && (task_is_active(t) || t->replaces) &&
+		       !condition_is_serving(t);
+	return update->state == UPDATE_PAUSED && !update->unprepared &&
+	       labels_get(&s->spec.labels, PERSISTENT_COMPOSE_LABEL) && condition_may_recover(t);
+}
+
+/* Returns 1 if the update awaits a task that `after` still wants. To begin the update again would
+ * take that slot for done. */
+static int keeps_update(const struct call *c, const struct service *before,
+			const struct service *after)
+{
+	struct pass look = { .state = c->before ? c->before : c->turn->state,
+			     .arena = c->turn->arena };
+	const struct service_pass sc = { .turn = &look, .service = after };
+	struct state_tasks it;
+
+	if (!before->update_status)
+		return 0;
+	for (const struct task *t = state_service_tasks(look.state, before->meta.id, &it); t;
+	     t = state_tasks_next(&it)) {
+		if (is_awaited_by_update(before, t) && !task_is_dirty(&sc, t) &&
+		    !task_is_dirty(&(struct service_pass){ .turn = &look, .service = before }, t))
+			return 1;
+	}
+	return 0;
+}
+
+/* Puts a service that keeps the spec of `before`, and so its way back. As in Docker, the request
+ * resumes a paused update, and ends the report of a rollback. */
+static void put_unchanged(struct call *c, const struct service *before, struct service *service)
+{
+	int state = before->update_status ? before->update_status->state : UPDATE_NONE;
+
+	service->spec_version = before->spec_version;
+	service->previous_spec = before->previous_spec;
+	last_good_keep(before, service);
+	service->replaces_spec = 0;
+	service->job_status = before->job_status;
+	service->update_status = state == UPDATE_UPDATING || state == UPDATE_COMPLETED ||
+		keeps_update(c, before, service) ? before->update_status : NULL;
+	/* With the mark of deploy_routes.h, the same spec may need tasks in the ingress network. */
+	if (labelled_needs_ingress(service) != labelled_needs_ingress(before)) {
+		service->spec_version = 0;
+		service->update_status = NULL;
+	}
+	/* A batch leaves out what is equal after its last part (draft_write). */
+	if (c->before || !model_equal(&service_table, before, service))
+		txn_put(c->turn->txn, OBJECT_SERVICE, service);
+}
+
+/* An earlier request of the same batch may have changed the service, too: then the spec before the
+ * batch is the one to return to. */
+void service_change(struct call *c, const struct service *stored, const struct service_spec *spec,
+		    const struct endpoint *endpoint, int rollback)
+{
+	const struct service *before = state_service(c->before ? c->before : c->turn->state,
+						     stored->meta.id);
+	struct service_spec previous = before ? before->spec : stored->spec;
+	struct service service = *stored;
+	struct update_status manual = {
+		.state = UPDATE_ROLLBACK_STARTED, .started_at = c->turn->wall_ns,
+		.message = "manually requested rollback",
+	};
+
+	service.spec = *spec;
+	service.endpoint = *endpoint;
+	if (!model_equal(&service_spec_table, spec, &previous)) {
+		service.spec_version = 0;
+	} else if (before && !rollback) {
+		put_unchanged(c, before, &service);
+		return;
+	} else if (before) {
+		service.spec_version = before->spec_version;
+	}
+	service.previous_spec = &previous;
+	service.replaces_spec = 1;
+	service.rebalancing_since = 0;
+	if (!in_place_is_set(&spec->task_template))
+		service.wish = NULL;
+	/* The way back leads to the last content that has worked. */
+	if (!rollback && is_rotation_open(c, before ? before : stored)) {
+		service.previous_spec = (before ? before : stored)->previous_spec;
+		service.replaces_spec = 0;
+	}
+	if (before)
+		last_good_pass_on(&(struct pass){ .state = c->before ? c->before : c->turn->state,
+						  .arena = c->turn->arena,
+						  .wall_ns = c->turn->wall_ns }, before, &service);
+	service.job_status = service_next_run(c, stored, spec);
+	service.update_status = rollback ? &manual : NULL;
+	if (before && !rollback && keeps_update(c, before, &service))
+		service.update_status = before->update_status;
+	if (before && !deploy_routes_is_only_scaled(&before->spec, spec))
+		service.excused_ports = deploy_routes_excused_ports(c, before, spec);
+	txn_put(c->turn->txn, OBJECT_SERVICE, &service);
+}
