@@ -33,6 +33,7 @@
 #include "applets/manager/request_list.h"
 #include "applets/manager/reports/reports.h"
 #include "applets/manager/router/router.h"
+#include "applets/manager/web/web.h"
 #include "crypt/token.h"
 
 enum {

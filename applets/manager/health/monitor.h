@@ -1,17 +1,14 @@
-/* monitor.h - the part of the API that shows the swarm to people and to monitoring programs. Pure.
+/* monitor.h - shows the swarm's health to people and to monitoring programs. Pure.
  *
- *	monitor.c	keeps what the state lacks: the nodes' load, counts of restarts; metrics
- *	view.c		GET /swarm/view: a summary of everything, then the differences
- *	health.c	GET /swarm/health: what is wrong now; with service_rules.c, volume_rules.c
- *	errors/		routes that answer nearly only with errors
- *	activity.c	the tasks' usage and the last changes, for the web page
+ *	health.c	GET /swarm/health: what is wrong now; it applies the files named *_rules.c
+ *	monitor.c	keeps what the state lacks: the nodes' load and problems
+ *	crashes.c, degraded.c, failing_routes.c    remember since when something has gone wrong
+ *	metrics.c	the swarm's metrics, and the targets for Prometheus
  *	catalog.c	GET /v1/catalog/, /v1/health/: services and tasks, like Consul's
- *	acts.c		POST /swarm/act/: the few changes that the web page may make
- *	logins.c	/swarm/logins: the logins of the web page
  *
- * monitor.c passes changes on to view.c and catalog.c, which read its names and loads.
+ * ../observers.c passes the state's changes on to this folder and to ../web/.
  * Nothing in struct monitor is replicated: a new leader begins a new history of the load.
- * This folder calls api/ and the folders below that.
+ * This folder calls history/, api/ and the folders below them.
  *
  * These rules of `health` give notices:
  *
@@ -83,16 +80,4 @@ void monitor_stopped(struct monitor *m, const struct state *state,
 void monitor_usage(struct monitor *m, const struct session_usage *usage, uint64_t now_ms);
 /* Writes the metrics of the swarm as a whole. */
 void monitor_metrics(const struct monitor *m, const struct state *state, struct metrics *out);
-/* For the leader's pass: stores new dates for the logins that its clock has gone back behind. The
- * swarm's time, which measures their age until then, stands still while no manager runs. */
-void logins_follow_clock(const struct api_context *turn);
-
-/* The client of a view has received all pieces so far, or has disconnected. Both ignore other
- * requests. */
-void view_sent(struct monitor *m, struct address request);
-void view_gone(struct monitor *m, struct address request);
-/* Returns the earlier of deadline_ms and the time when view_run is due; 0 = never. */
-uint64_t view_deadline(const struct monitor *m, uint64_t deadline_ms);
-/* Sends the pieces that are due, as many as one timer step may. */
-void view_run(struct api *api, struct api_context *turn);
 #endif

@@ -16,7 +16,7 @@
 #include "applets/manager/history/history.h"
 #include "applets/manager/migrate/migrate.h"
 #include "applets/manager/health/backup_status.h"
-#include "applets/manager/health/private.h"
+#include "applets/manager/web/private.h"
 #include "applets/manager/health/project_copy.h"
 #include "applets/manager/router/old_clients.h"
 #include "applets/manager/router/stack_images.h"

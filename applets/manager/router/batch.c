@@ -14,7 +14,7 @@
 #include "applets/manager/api/warnings.h"
 #include "applets/manager/history/history.h"
 #include "applets/manager/migrate/old_projects.h"
-#include "applets/manager/health/private.h"
+#include "applets/manager/web/private.h"
 #include "applets/manager/router/old_clients.h"
 #include "applets/manager/router/router.h"
 #include "applets/manager/state/draft.h"

@@ -3,7 +3,7 @@
  *
  * Easy to get wrong: looking at a service must not change how it scales. The autoscaler takes each
  * report, so a service that scales by usage gets no further measurements. */
-#include "applets/manager/health/private.h"
+#include "applets/manager/web/private.h"
 #include <string.h>
 #include "base/mem.h"
 #include "applets/lib/model/container_state.h"

@@ -1,6 +1,6 @@
 /* POST /swarm/act/, see private.h. An act cannot name an image, a mount or a role: so the page's
  * operators need no right to Docker's updates, which give root on every host. */
-#include "applets/manager/health/private.h"
+#include "applets/manager/web/private.h"
 
 /* Runs Docker's update with this spec, and so with all of its checks. */
 static enum api_outcome update_as_client(struct call *c, const struct service *s,

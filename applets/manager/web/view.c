@@ -5,7 +5,7 @@
  * when it has received the last one. So a slow viewer skips versions, and costs one piece of
  * memory.
  */
-#include "applets/manager/health/private.h"
+#include "applets/manager/web/private.h"
 #include <stdio.h>
 #include "applets/manager/state/mounted.h"
 #include "applets/manager/api/services/deploy_routes.h"

@@ -1,0 +1,183 @@
+/* Writes the swarm's metrics, and the targets for Prometheus. Implements parts of monitor.h and
+ * private.h. */
+#include <stdio.h>
+#include "applets/manager/health/private.h"
+#include "applets/manager/health/backup_status.h"
+#include "applets/manager/mounts/pinned.h"
+#include "codec/metrics.h"
+#include "applets/lib/model/container_state.h"
+
+/* kind: nodes or tasks. */
+static void write_states(const struct state *state, enum object_kind kind,
+			 const char *const *names, struct metrics *out)
+{
+	int64_t counts[TASK_ORPHANED + 1] = { 0 };
+
+	for (struct map_entry *e = state_first(state, kind); e; e = map_next(e)) {
+		const struct task *t = state_entry(e);
+		const struct node *n = state_entry(e);
+
+		counts[kind == OBJECT_TASK ? t->status.state : n->status.state]++;
+	}
+	for (int i = 0; names[i]; i++)
+		metrics_sample(out, counts[i], "state", names[i]);
+}
+
+static void write_service_metrics(const struct monitor *m, const struct state *state,
+				  struct metrics *out)
+{
+	enum { DESIRED, RUNNING, COMPLETED, RESTARTS, UPDATE, FAMILIES };
+	static const char *const families[FAMILIES] = {
+		"swarm_service_replicas_desired gauge Tasks that should run.",
+		"swarm_service_replicas_running gauge Tasks that run and are healthy.",
+		"swarm_service_replicas_completed gauge Tasks of the last run that have succeeded.",
+		"swarm_task_restarts_total counter Tasks that ended without an order.",
+		"swarm_service_update_state gauge State of the last roll-out.",
+	};
+
+	for (int i = 0; i < FAMILIES; i++) {
+		metrics_family(out, families[i]);
+		for (struct map_entry *e = state_first(state, OBJECT_SERVICE); e; e = map_next(e)) {
+			const struct service *s = state_entry(e);
+			int update = s->update_status ? s->update_status->state : UPDATE_NONE;
+			uint64_t value = i == RESTARTS ? restarts_of(m, s->meta.id) : 1;
+
+			/* Unlike in Docker's status, a job that has ended wants no tasks. */
+			if (i == DESIRED)
+				value = s->spec.mode.replicated ?
+					*s->spec.mode.replicated->replicas :
+					service_count(state, s).active;
+			if (i == RUNNING)
+				value = service_count(state, s).running;
+			if (i == COMPLETED && !task_may_succeed(s))
+				continue;
+			if (i == COMPLETED)
+				value = s->job_status ? service_count(state, s).completed :
+							service_count(state, s).succeeded;
+			metrics_sample(out, (int64_t)value,
+				       i == UPDATE ? "service stack state" : "service stack",
+				       s->spec.name, monitor_stack(&s->spec.labels),
+				       update ? update_state_names[update] : "none");
+		}
+	}
+}
+
+static void write_exit_metrics(const struct state *state, struct metrics *out)
+{
+	int count = 0;
+
+	for (struct map_entry *e = state_first(state, OBJECT_SERVICE); e; e = map_next(e)) {
+		const struct service *s = state_entry(e);
+		const struct task *last = NULL;
+		struct state_tasks it;
+
+		for (const struct task *t = state_service_tasks(state, s->meta.id, &it); t;
+		     t = state_tasks_next(&it)) {
+			if (t->status.run && task_is_active(t) &&
+			    t->status.run->ended_at > (last ? last->status.run->ended_at : 0))
+				last = t;
+		}
+		if (!last)
+			continue;
+		if (!count++)
+			metrics_family(out, "swarm_service_last_exit_code gauge Of the last end of "
+				       "a kept container.");
+		metrics_sample(out, container_state_last_exit(last), "service stack", s->spec.name,
+			       monitor_stack(&s->spec.labels));
+	}
+}
+
+static void write_copy_metrics(const struct state *state, struct metrics *out)
+{
+	struct arena scratch;
+	int count = 0;
+
+	arena_init(&scratch);
+	for (struct map_entry *e = state_first(state, OBJECT_TASK); e; e = map_next(e)) {
+		const struct task *t = state_entry(e);
+		const struct volume_copy *copy;
+		char slot[24];
+
+		arena_reset(&scratch);
+		copy = task_is_active(t) ? pinned_copy(&scratch, state, t, 1) : NULL;
+		if (!copy)
+			continue;
+		if (!count++)
+			metrics_family(out, "swarm_volume_copy_timestamp_seconds gauge Of the last "
+				       "whole copy; 0: none.");
+		snprintf(slot, sizeof(slot), "%ju", t->slot);
+		metrics_sample(out, copy->copied_at > 0 ? copy->copied_at / 1000 : 0,
+			       "service slot", t->service_name, slot);
+	}
+	arena_done(&scratch);
+}
+
+/* Docker's gauges end in _total, which the conventions allow only without a type. */
+void monitor_metrics(const struct monitor *m, const struct state *state, struct metrics *out)
+{
+	static const char *const totals[OBJECT_KINDS] = {
+		[OBJECT_SERVICE] = "swarm_manager_services_total untyped Services.",
+		[OBJECT_NETWORK] = "swarm_manager_networks_total untyped Networks.",
+		[OBJECT_SECRET] = "swarm_manager_secrets_total untyped Secrets.",
+		[OBJECT_CONFIG] = "swarm_manager_configs_total untyped Configs.",
+	};
+
+	for (int kind = 0; kind < OBJECT_KINDS; kind++) {
+		if (totals[kind])
+			metrics_single(out, totals[kind], (int64_t)state->objects[kind].count);
+	}
+	metrics_family(out, "swarm_manager_nodes gauge Nodes in each state.");
+	write_states(state, OBJECT_NODE, node_state_names, out);
+	metrics_family(out, "swarm_manager_tasks_total untyped Tasks in each state.");
+	write_states(state, OBJECT_TASK, task_state_names, out);
+	write_service_metrics(m, state, out);
+	write_exit_metrics(state, out);
+	write_copy_metrics(state, out);
+	backup_status_metrics(state, out);
+	node_problems_metrics(&m->problems, state, out);
+}
+
+/* Each node is in the shard of one manager. The leader has the sessions, so it takes all nodes that
+ * cannot answer themselves. */
+static bool is_in_own_shard(const struct call *c, const struct node *n)
+{
+	const char *own_id = c->api->config->node_id;
+	const struct api_manager *leader = monitor_leader(c->turn);
+	const struct api_manager *manager = api_manager_find(c->turn, n->meta.id);
+
+	if (strcmp(n->meta.id, own_id) == 0)
+		return true;
+	if (!leader || !slice_is(slice_of(leader->node_id), own_id))
+		return false;
+	return !manager || !manager->reachable;
+}
+
+/* This manager's own metrics need no leader. Prometheus keeps the last targets of a lost manager,
+ * and the label `via` keeps their `up` apart from that of their successors. */
+enum api_outcome monitor_targets(struct call *c)
+{
+	const char *address = query_text(c, "address");
+	const bool is_shard = *query_text(c, "shard") != '\0';
+	struct body b;
+
+	body_begin(&b);
+	json_open_array(&b.w);
+	for (struct map_entry *e = state_first(c->turn->state, OBJECT_NODE); e; e = map_next(e)) {
+		const struct node *n = state_entry(e);
+
+		if (is_shard && !is_in_own_shard(c, n))
+			continue;
+		json_open_object(&b.w);
+		json_printf(&b.w, "'targets':[%s]", address);
+		json_put_object(&b.w, "labels");
+		json_printf(&b.w, "'instance':%s,'__metrics_path__':%s", monitor_node_name(n),
+			    strcmp(n->meta.id, c->api->config->node_id) == 0 ? "/metrics" :
+			    arena_printf(c->turn->arena, "/nodes/%s/metrics", n->meta.id));
+		if (is_shard)
+			json_put_str(&b.w, "via", c->api->config->hostname);
+		json_close_object(&b.w);
+		json_close_object(&b.w);
+	}
+	json_close_array(&b.w);
+	return body_send(c, 200, &b);
+}
