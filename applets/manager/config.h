@@ -1,7 +1,8 @@
-/* config.h - how a manager was started. Pure. This folder calls no other part of the manager. */
+/* config.h - how a manager was started. Pure. */
 #ifndef SB_APPLETS_MANAGER_CONFIG_H
 #define SB_APPLETS_MANAGER_CONFIG_H
 #include "crypt/seal.h"
+#include "applets/lib/model/level.h"
 #include "applets/lib/model/table.h"
 #include "raft/raft.h"
 
@@ -54,4 +55,10 @@ struct manager_config {		/* all borrowed for the manager's life */
 	 * no assignment. The nodes keep their containers as they do without a manager. */
 	int is_safe_mode;
 };
+
+/* Returns the level of the manager's binary (model/level.h). */
+static inline uint32_t manager_level(const struct manager_config *config)
+{
+	return config->level ? config->level : LEVEL_OWN;
+}
 #endif

@@ -22,11 +22,6 @@
 #include "base/mem.h"
 #include "raft/record.h"
 
-uint32_t manager_level(const struct manager_config *config)
-{
-	return config->level ? config->level : LEVEL_OWN;
-}
-
 static uint32_t log_level(const struct manager *m)
 {
 	uint32_t applied = state_data_level(&m->state);

@@ -103,8 +103,6 @@ int manager_only_reads(const struct manager *m);
 /* Returns 1 while the state may be older than that of the process before this one. Until then its
  * commit index must not be stored for the next EVENT_START. */
 int manager_is_behind(const struct manager *m);
-/* Returns the level of the manager's binary (model/level.h). */
-uint32_t manager_level(const struct manager_config *config);
 /* Returns the applied state; for tests/sim, which compares it. Borrowed until the next step. */
 const struct state *manager_state(const struct manager *m);
 /* Returns the leader's clock, at a time of this host's monotonic clock and wall clock. */

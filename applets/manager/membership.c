@@ -69,16 +69,6 @@ void membership_init(struct manager *m)
 
 /* ---- connections ---------------------------------------------------------------- */
 
-/* Returns the index of a connected peer in v->up, or up_count. */
-struct peer_up *membership_peer(const struct manager *m, uint64_t peer)
-{
-	for (uint32_t i = 0; i < m->members.up_count; i++) {
-		if (m->members.up[i].id == peer)
-			return (struct peer_up *)(uintptr_t)&m->members.up[i];
-	}
-	return NULL;
-}
-
 int membership_is_up(const struct manager *m, uint64_t peer)
 {
 	return membership_peer(m, peer) != NULL;

@@ -11,7 +11,7 @@
  *	outdated.c     ends the leadership of an old copy of the first manager
  *	snapshots.c    snapshots: our own, from the leader, for followers
  *	unlock_key.c   what the data folder's key is sealed with
- *	step.c         what all of these use
+ *	step.c         what all of these use; it calls none of them
  *
  * manager.c calls the others, and they call it back for one reason: after calling Raft, they let
  * manager.c carry out its decisions (step_take, step_propose). requests.c also passes on a
@@ -241,7 +241,8 @@ struct step {
 
 /* Returns the update for the next call of Raft. */
 struct raft_update *step_update(struct step *s);
-void step_api_turn(struct step *s, struct api_context *turn, struct txn *txn);
+/* Returns the entry of a connected manager, or NULL. */
+struct peer_up *membership_peer(const struct manager *m, uint64_t peer);
 /* Returns 1 if the state has everything that the API needs. */
 int step_is_set_up(const struct manager *m);
 /* Returns 1 if we may answer for the swarm: we lead, can write the log, and are not handing over
@@ -291,6 +292,7 @@ void leadership_free(struct manager *m);
 
 /* ---- requests.c, serving.c ---- */
 
+void step_api_turn(struct step *s, struct api_context *turn, struct txn *txn);
 void requests_request(struct step *s);
 void requests_gone(struct step *s, uint64_t id);
 void requests_sent(struct step *s, uint64_t id);
@@ -348,8 +350,6 @@ void sessions_done(struct manager *m);
 void membership_init(struct manager *m);
 void membership_up(struct step *s, uint64_t peer);
 void membership_down(struct step *s, uint64_t peer);
-/* Returns the entry of a connected manager, or NULL. */
-struct peer_up *membership_peer(const struct manager *m, uint64_t peer);
 int membership_is_up(const struct manager *m, uint64_t peer);
 /* Returns the current standing of a peer (peer_message.h). */
 enum standing membership_standing(const struct manager *m, uint64_t peer);

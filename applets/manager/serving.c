@@ -7,6 +7,34 @@
 #include "applets/manager/api/level_rise.h"
 #include "base/bytes.h"
 
+void step_api_turn(struct step *s, struct api_context *turn, struct txn *txn)
+{
+	struct manager *m = s->m;
+
+	*turn = (struct api_context){
+		.state = &m->state,
+		.dispatch = m->lead ? &m->lead->assignments : NULL,
+		.offsite = m->lead ? &m->lead->offsite : NULL,
+		.set_faults = m->lead ? &m->lead->orchestrator.volumes.faults : NULL,
+		.returning = m->lead ? &m->lead->returning : NULL,
+		.rng = &m->rng,
+		.arena = &m->scratch,
+		.fx = s->fx,
+		.now_ms = s->ev->now_ms,
+		.wall_ns = s->ev->wall_ns,
+		.clock_ns = s->ev->wall_ns - m->ahead_ns,
+		.leader_clock = clocks_read(s),
+		.managers = m->members.list,
+		.manager_count = m->members.count,
+		.ready = m->leaving.deadline_ms == 0 && step_is_set_up(m),
+		.disk_error = m->disk_error,
+		.lacks_level = levels_lacking(m),
+		.is_behind = manager_is_behind(m),
+		.txn = txn,
+		.next_index = m->raft.base_index + m->raft.count + 1,
+	};
+}
+
 /* One step may commit all of them, and then has to answer each. */
 enum { PROPOSED_MAX = EFFECTS_MAX / 2 };
 

@@ -32,32 +32,14 @@ int step_is_alone(const struct manager *m)
 	return m->raft.config.count == 1 && raft_member(&m->raft, m->raft.id);
 }
 
-void step_api_turn(struct step *s, struct api_context *turn, struct txn *txn)
+/* Returns the index of a connected peer in v->up, or up_count. */
+struct peer_up *membership_peer(const struct manager *m, uint64_t peer)
 {
-	struct manager *m = s->m;
-
-	*turn = (struct api_context){
-		.state = &m->state,
-		.dispatch = m->lead ? &m->lead->assignments : NULL,
-		.offsite = m->lead ? &m->lead->offsite : NULL,
-		.set_faults = m->lead ? &m->lead->orchestrator.volumes.faults : NULL,
-		.returning = m->lead ? &m->lead->returning : NULL,
-		.rng = &m->rng,
-		.arena = &m->scratch,
-		.fx = s->fx,
-		.now_ms = s->ev->now_ms,
-		.wall_ns = s->ev->wall_ns,
-		.clock_ns = s->ev->wall_ns - m->ahead_ns,
-		.leader_clock = clocks_read(s),
-		.managers = m->members.list,
-		.manager_count = m->members.count,
-		.ready = m->leaving.deadline_ms == 0 && step_is_set_up(m),
-		.disk_error = m->disk_error,
-		.lacks_level = levels_lacking(m),
-		.is_behind = manager_is_behind(m),
-		.txn = txn,
-		.next_index = m->raft.base_index + m->raft.count + 1,
-	};
+	for (uint32_t i = 0; i < m->members.up_count; i++) {
+		if (m->members.up[i].id == peer)
+			return (struct peer_up *)(uintptr_t)&m->members.up[i];
+	}
+	return NULL;
 }
 
 void step_set_peers(struct step *s, const struct raft_config *c)

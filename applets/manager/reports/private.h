@@ -1,0 +1,54 @@
+/* private.h - the parts of reports.h. Pure. Only for this folder. */
+#ifndef SB_APPLETS_MANAGER_REPORTS_PRIVATE_H
+#define SB_APPLETS_MANAGER_REPORTS_PRIVATE_H
+#include "applets/manager/reports/reports.h"
+
+/* A change that does not fit into any transaction would block all others. */
+static inline int is_too_long(const struct table *table, const void *news, size_t max)
+{
+	struct json_writer w;
+	struct buf text;
+	int failed;
+
+	buf_init(&text, max);
+	json_begin(&w, &text);
+	model_encode(&w, table, MODEL_STORE, news);
+	failed = text.failed;
+	buf_done(&text);
+	return failed;
+}
+
+/* Each part notes what agents report, writes it into the pass's transaction, and forgets it once
+ * the state has it. The functions named _note return as reports_report. */
+
+int task_statuses_note(struct reports *t, const struct state *s, const char *node_id,
+		       const struct list *statuses);
+void task_statuses_write(struct reports *t, const struct state *s, struct txn *txn,
+			 int64_t now_ns);
+void task_statuses_settle(struct reports *t, const struct state *s);
+void task_statuses_done(struct reports *t);
+
+int node_liveness_note(struct reports *t, const struct state *s, const char *node_id,
+		       const struct session_report *report);
+/* Marks nodes as down whose grace period is over. */
+void node_liveness_expire(struct reports *t, const struct state *s, uint64_t now_ms);
+/* Managers' addresses come from Raft's configuration, not from reports, and may have changed. */
+void node_liveness_check_managers(struct reports *t, const struct api_context *view);
+void node_liveness_write(struct reports *t, const struct api_context *view,
+			 const struct manager_config *config, uint64_t now_ms);
+void node_liveness_settle(struct reports *t, const struct api_context *view,
+			  const struct manager_config *config);
+void node_liveness_done(struct reports *t);
+
+/* Returns how many attachments the node has, or has asked for. */
+uint32_t attachments_count(const struct reports *t, const struct state *s, const char *node_id);
+int attachments_note(struct reports *t, const struct state *s, const char *node_id,
+		     const struct task *in);
+void attachments_write(struct reports *t, const struct api_context *view);
+void attachments_settle(struct reports *t, const struct state *s);
+void attachments_done(struct reports *t);
+
+/* Ends the rotation of the root certificate once every node has reported the new one. */
+void root_rotation_end(struct reports *t, const struct api_context *view,
+		       const struct manager_config *config);
+#endif
