@@ -68,7 +68,7 @@ void monitor_note(struct api *api, const struct state *state, const struct chang
 	const uint64_t ends = service_id ? crashes_note(&m->crashes, change) : 0;
 
 	degraded_note(&m->shortfalls, state, change,
-			map_get(&m->absences, slice_of(change->node_id)));
+		      map_get(&m->absences, slice_of(change->node_id)));
 	view_note(m, change->kind, change->id);
 	if (service_id)
 		view_note(m, OBJECT_SERVICE, service_id);

@@ -255,8 +255,8 @@ static int has_other_address(const struct state *state, const struct agent_sessi
 	       ip_parse(slice_of(n->status.addr), &known) == 0 && !ip_equal(known, r->address);
 }
 
-/* Serves a new session, unless another host may be its node (dispatch/duplicate_sessions.h). A new leader first
- * gives the host at the node's known address the time to connect. */
+/* Serves a new session, unless another host may be its node (dispatch/duplicate_sessions.h). A new
+ * leader first gives the host at the node's known address the time to connect. */
 static void admit_session(struct step *s, struct agent_session *r)
 {
 	const struct leadership *lead = s->m->lead;
@@ -301,7 +301,8 @@ static void open_session(struct step *s, struct agent_session *r, struct ip addr
 /* The winner's reports were ignored, so it must open a new session. */
 static void let_rival_win(struct step *s)
 {
-	const struct duplicate_session *winner = duplicate_sessions_next(&s->m->lead->assignments.rivals);
+	const struct duplicate_session *winner =
+		duplicate_sessions_next(&s->m->lead->assignments.rivals);
 
 	if (!winner || winner->until_ms > s->ev->now_ms)
 		return;
@@ -700,7 +701,8 @@ static int is_stale(const struct manager *m)
 
 uint64_t sessions_deadline_ms(const struct manager *m)
 {
-	const struct duplicate_session *next = m->lead ? duplicate_sessions_next(&m->lead->assignments.rivals) : NULL;
+	const struct duplicate_session *next =
+		m->lead ? duplicate_sessions_next(&m->lead->assignments.rivals) : NULL;
 	uint64_t due_ms = step_sooner(is_stale(m) ? m->sessions.next_ms : 0, m->sessions.alone_ms);
 
 	due_ms = step_sooner(due_ms, next ? next->until_ms : 0);

@@ -31,7 +31,8 @@ enum cause {
 	/* A task waits for the end of a container that may write to its volume or folder. */
 	CAUSE_WRITER_AWAITED = 1 << 12,
 	CAUSE_STOP_HANGS = 1 << 13, /* that container, or else the task's own, does not stop */
-	/* The scheduler's: it waits for the host or the neighbours that it needs (affinity_label.h). */
+	/* The scheduler's: it waits for the host or the neighbours that it needs
+	 * (affinity_label.h). */
 	CAUSE_HOST_NEEDED = 1 << 14,
 	/* Another program has removed an ended task's container, and has started a copy of it. The
 	 * node has stopped that copy. */

@@ -1,4 +1,4 @@
-/* desired_state_limits.h - the limits of one request that stops, starts or restarts several services. Pure. */
+/* desired_state_limits.h - the limits of a request that stops or starts several services. Pure. */
 #ifndef SB_APPLETS_LIB_MODEL_DESIRED_STATE_LIMITS_H
 #define SB_APPLETS_LIB_MODEL_DESIRED_STATE_LIMITS_H
 

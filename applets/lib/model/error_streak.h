@@ -1,7 +1,7 @@
 /* error_streak.h - a time in which a route has answered nearly only with 5xx. Pure.
  *
- * Each node follows its own lb (worker/reports/route_answers.h), and the leader follows the sum of all
- * nodes (applets/manager/health/failing_routes.h). Both use these rules.
+ * Each node follows its own lb (worker/reports/route_answers.h), and the leader follows the sum of
+ * all nodes (applets/manager/health/failing_routes.h). Both use these rules.
  *
  * docs/reference/health.md has the rules that users see.
  */

@@ -54,13 +54,6 @@ int in_place_never_repeats(const struct task_spec *spec)
 	       settings_of_container(c).restarts_never;
 }
 
-int in_place_is_cut_short(const struct task *t)
-{
-	if (task_is_active(t) || task_ended_by_itself(t))
-		return 0;
-	return t->status.state >= TASK_ASSIGNED && !t->replaces && in_place_never_repeats(&t->spec);
-}
-
 const struct desired_container *in_place_newer_state(const struct desired_container *a,
 						     const struct desired_container *b)
 {
@@ -81,15 +74,6 @@ int in_place_has_ended(const struct task *t)
 {
 	return t->status.run && t->status.run->activity == ACTIVITY_ENDED &&
 	       (!in_place_is_pending(t) || in_place_is_stopped(t));
-}
-
-int in_place_is_at_rest(const struct task *t)
-{
-	/* A job's next run needs no user. */
-	if (!t->job_iteration && in_place_is_cut_short(t))
-		return 1;
-	return in_place_is_stopped(t) || in_place_has_ended(t) ||
-	       (t->status.run && t->status.run->stays_stopped && !in_place_is_pending(t));
 }
 
 int in_place_is_well(const struct task *t)

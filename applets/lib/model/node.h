@@ -108,7 +108,8 @@ struct node {
 	 * ends when the managers return to a backup, or continue without their majority.
 	 * See also ERA_UNLISTED (applets/manager/mounts/pinned.h). */
 	uint64_t counted_era;
-	/* Internal: during this drain, services that need the host may leave (model/affinity_label.h). */
+	/* Internal: during this drain, services that need the host may leave
+	 * (model/affinity_label.h). */
 	int lifts_needs;
 };
 

@@ -539,6 +539,23 @@ static const struct table job_status_table = {
 	"JobStatus", sizeof(struct job_status), TABLE_NO_EXTRA, job_status_fields,
 };
 
+static const struct field copy_fields[] = {
+	ROW(volume_copy, generation, "Generation", FIELD_U64, 0),
+	ROW(volume_copy, peer, "NodeID", FIELD_STRING, OMIT),
+	ROW(volume_copy, copied_at, "CopiedAt", FIELD_TIME, OMIT),
+	ROW(volume_copy, err, "Err", FIELD_STRING, OMIT),
+	ROW(volume_copy, is_final, "Final", FIELD_BOOL, OMIT),
+	ROW(volume_copy, is_only, "Only", FIELD_BOOL, OMIT),
+	ROW(volume_copy, lost_at, "LostAt", FIELD_TIME, OMIT),
+	ROW(volume_copy, restores, "Restores", FIELD_U64, OMIT),
+	ROW(volume_copy, step, "Step", FIELD_U64, OMIT | FIELD_INTERNAL),
+	ROW(volume_copy, obstacle, "Obstacle", FIELD_STRING, OMIT),
+	{ 0 },
+};
+const struct table volume_copy_table = {
+	"VolumeCopy", sizeof(struct volume_copy), TABLE_NO_EXTRA, copy_fields,
+};
+
 static const struct field service_fields[] = {
 	ROW_TABLE(service, meta, NULL, FIELD_FLAT, 0, &meta_table),
 	ROW_TABLE(service, spec, "Spec", FIELD_STRUCT, 0, &service_spec_table),

@@ -371,7 +371,7 @@ struct service {
 	struct job_status *job_status;	/* of a job, else NULL */
 	/* Unix ns when a user asked to spread the tasks evenly; 0: that has ended */
 	int64_t rebalancing_since;
-	const struct desired_container *wish;	/* the last for all its tasks (in_place.h), or NULL */
+	const struct desired_container *wish;	/* the last for all tasks (in_place.h), or NULL */
 	/* Only migrations read these two: for slots 1, 2, ... that scaling has removed, the id of
 	 * the node with their volume, or "" */
 	struct strings homes;

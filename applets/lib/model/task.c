@@ -94,23 +94,6 @@ static const struct table attachment_table = {
 	"NetworkAttachment", sizeof(struct network_attachment), TABLE_NO_EXTRA, attachment_fields,
 };
 
-static const struct field copy_fields[] = {
-	ROW(volume_copy, generation, "Generation", FIELD_U64, 0),
-	ROW(volume_copy, peer, "NodeID", FIELD_STRING, OMIT),
-	ROW(volume_copy, copied_at, "CopiedAt", FIELD_TIME, OMIT),
-	ROW(volume_copy, err, "Err", FIELD_STRING, OMIT),
-	ROW(volume_copy, is_final, "Final", FIELD_BOOL, OMIT),
-	ROW(volume_copy, is_only, "Only", FIELD_BOOL, OMIT),
-	ROW(volume_copy, lost_at, "LostAt", FIELD_TIME, OMIT),
-	ROW(volume_copy, restores, "Restores", FIELD_U64, OMIT),
-	ROW(volume_copy, step, "Step", FIELD_U64, OMIT | FIELD_INTERNAL),
-	ROW(volume_copy, obstacle, "Obstacle", FIELD_STRING, OMIT),
-	{ 0 },
-};
-const struct table volume_copy_table = {
-	"VolumeCopy", sizeof(struct volume_copy), TABLE_NO_EXTRA, copy_fields,
-};
-
 static const struct field failures_fields[] = {
 	ROW(node_failures, node_id, "NodeID", FIELD_STRING, OMIT),
 	ROW(node_failures, count, "Count", FIELD_U64, OMIT),

@@ -2,7 +2,7 @@
 #include "applets/manager/api/autonomous.h"
 #include <string.h>
 #include "applets/manager/api/warnings.h"
-#include "applets/manager/orchestrate/in_place_slot.h"
+#include "applets/manager/orchestrate/autonomy.h"
 #include "applets/manager/orchestrate/loops.h"
 
 #define THEFT_WARNING \

@@ -1,4 +1,4 @@
-/* encryption_rules.h - what the API refuses about the swarm's encryption (model/encryption.h). Pure.
+/* encryption_rules.h - what the API refuses about encryption (model/encryption.h). Pure.
  *
  * All nodes switch their path at once, and a node that missed the switch would reach no other.
  * So each node must be ready and able, and the client must have had them check both paths

@@ -496,16 +496,6 @@ enum api_outcome network_create(struct call *c)
 
 /* ---- removing ---- */
 
-static int needs_ingress(const struct endpoint *endpoint)
-{
-	for (uint32_t i = 0; i < endpoint->ports.count; i++) {
-		if (LIST_AT(&endpoint->ports, struct port_config, i)->publish_mode ==
-		    PUBLISH_INGRESS)
-			return 1;
-	}
-	return 0;
-}
-
 static int service_names_network(const struct service_spec *spec, const struct network *n)
 {
 	const struct list *targets = &spec->task_template.networks;
@@ -523,7 +513,7 @@ static int uses_network(const struct service *s, const struct network *n)
 	int state = s->update_status ? s->update_status->state : UPDATE_NONE;
 
 	if (n->spec.ingress)
-		return needs_ingress(&s->endpoint) || labelled_needs_ingress(s);
+		return ingress_is_needed(&s->endpoint) || labelled_needs_ingress(s);
 	return service_names_network(&s->spec, n) ||
 	       (state == UPDATE_UPDATING && s->previous_spec &&
 		service_names_network(retained_specs_fallback(s), n));

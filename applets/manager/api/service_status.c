@@ -5,8 +5,10 @@ const char *service_mode_name(const struct service *s)
 {
 	const struct service_mode *m = &s->spec.mode;
 
-	return m->replicated ? "replicated" : m->global ? "global" :
-	       m->replicated_job ? "replicated-job" : "global-job";
+	return m->replicated	 ? "replicated" :
+	       m->global	 ? "global" :
+	       m->replicated_job ? "replicated-job" :
+				   "global-job";
 }
 
 int service_task_is_early(const struct state *state, const struct task *t)
@@ -50,15 +52,15 @@ struct service_counts service_count(const struct state *state, const struct serv
 	struct service_counts n = { 0 };
 	struct state_tasks it;
 	struct arena a;
-	uint64_t resting = 0;	/* slots between two runs */
+	uint64_t resting = 0; /* slots between two runs */
 
 	for (const struct task *t = state_service_tasks(state, s->meta.id, &it); t;
 	     t = state_tasks_next(&it)) {
 		n.active += task_is_active(t) != 0;
 		n.running += t->status.state == TASK_RUNNING && task_is_active(t) &&
 			     (!t->status.run || t->status.run->activity == ACTIVITY_UP);
-		n.completed += s->job_status && t->status.state == TASK_COMPLETE &&
-			       task_is_of_run(s, t);
+		n.completed +=
+			s->job_status && t->status.state == TASK_COMPLETE && task_is_of_run(s, t);
 	}
 	arena_init(&a);
 	const struct conditions all = service_slots(&a, state, s);
@@ -77,8 +79,9 @@ struct service_counts service_count(const struct state *state, const struct serv
 			n.due += is_slot_due(state, c) && (!s->job_status || c->is != SLOT_FAILED);
 	}
 	arena_done(&a);
-	n.desired = m->replicated ? *m->replicated->replicas :
-		    m->replicated_job ? *m->replicated_job->max_concurrent : n.active;
+	n.desired = m->replicated     ? *m->replicated->replicas :
+		    m->replicated_job ? *m->replicated_job->max_concurrent :
+					n.active;
 	if (!m->replicated)
 		return n;
 	/* After a scale down, the slots that rest may be those that are about to go. */

@@ -1,7 +1,7 @@
 /* failing_routes.h - sums the answers of the routes that fail at some node. Pure.
  *
- * A node reports a route by itself only during an error streak (worker/reports/route_answers.h). The
- * leader then orders all nodes to watch that service, so the sum has their good answers, too.
+ * A node reports a route by itself only during an error streak (worker/reports/route_answers.h).
+ * The leader then orders all nodes to watch that service, so the sum has their good answers, too.
  * Nothing of this is in the log: a new leader learns the streaks' ages from the nodes.
  *
  * Calls dispatch/ and state/.

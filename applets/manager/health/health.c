@@ -206,7 +206,8 @@ static void judge_binary(struct findings *f, const struct node *n)
 					node_level(n) : 0;
 	const char *missed = autonomous_missed(f->turn, n);
 	const char *too_old = level ? level_rise_excludes(f->turn, level) : NULL;
-	const char *lacks = n->status.state == NODE_DOWN ? NULL : version_rules_unit_lacks(f->turn, n);
+	const char *lacks =
+		n->status.state == NODE_DOWN ? NULL : version_rules_unit_lacks(f->turn, n);
 
 	if (missed)
 		add_problem(f, NOTICE, "behind", "node %s is behind: %s. Check that host's link",

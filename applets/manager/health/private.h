@@ -46,7 +46,8 @@ struct payload;
  * "routes": [{"service", "route", "host", "certificates": [{"secret", "expires"}]}]. */
 void route_certificates_write(struct call *c, struct json_writer *w);
 /* Returns the names of the secrets with the route's chains for a host, in the route's arena. */
-struct strings route_certificates_chains(const struct state *state, struct lb_route *route, const char *host);
+struct strings route_certificates_chains(const struct state *state, struct lb_route *route,
+					 const char *host);
 /* Returns those of keyring_names without which all of the route's hosts work, likewise. */
 struct strings route_certificates_spare_secrets(const struct state *state, struct lb_route *route);
 /* Returns when a secret's first certificate expires, in Unix milliseconds. 0: it lacks one, or is

@@ -4,7 +4,7 @@
 
 #define DAY_NS (86400 * SECOND_NS)
 
-enum { NOTICE_DAYS = 14 };	/* before a token expires */
+enum { NOTICE_DAYS = 14 }; /* before a token expires */
 
 void logins_judge(const struct volume_rules *rules, const char **object)
 {
@@ -23,9 +23,12 @@ void logins_judge(const struct volume_rules *rules, const char **object)
 			continue;
 		*object = arena_printf(a, "%.*s", WEB_ID_LEN, l->hash);
 		time_format(ends_ns, time);
-		rules->found(rules->context, HEALTH_NOTICE, "token", arena_printf(a,
-			"the token %s is in use, and expires at %.19sZ: make another with "
-			"'swarmbox web token', then run 'swarmbox web rm %s'", l->name, time,
-			*object));
+		rules->found(
+			rules->context, HEALTH_NOTICE, "token",
+			arena_printf(
+				a,
+				"the token %s is in use, and expires at %.19sZ: make another with "
+				"'swarmbox web token', then run 'swarmbox web rm %s'",
+				l->name, time, *object));
 	}
 }

@@ -8,7 +8,7 @@
 #define SB_APPLETS_MANAGER_HISTORY_BLAME_H
 #include "applets/manager/orchestrate/last_good.h"
 
-/* Like last_good_bake_status, without the failures that have another cause. While that cause lasts, the
- * version neither fails nor works, so its revisions keep their outcomes. */
+/* Like last_good_bake_status, without the failures that have another cause. While that cause lasts,
+ * the version neither fails nor works, so its revisions keep their outcomes. */
 struct bake_status blame_bake_status(struct pass *turn, const struct service *s, int64_t since_ns);
 #endif

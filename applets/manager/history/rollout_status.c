@@ -12,7 +12,7 @@
 #include "applets/manager/api/services/deploy_routes.h"
 #include "applets/manager/api/services/route_faults.h"
 #include "applets/manager/history/blame.h"
-#include "applets/manager/orchestrate/in_place_slot.h"
+#include "applets/manager/orchestrate/autonomy.h"
 #include "applets/manager/orchestrate/loops.h"
 #include "applets/lib/routes/labelled.h"
 #include "applets/lib/engine/project_labels.h"

@@ -80,6 +80,8 @@ int pools_virtual_ips(struct pools *p, struct service *service, struct errmsg *m
 int service_has_ingress(const struct service *service);
 /* Returns the ingress network, or NULL. */
 const struct network *ingress_network(const struct state *s);
+/* Returns 1 if the endpoint publishes a port in that network. */
+int ingress_is_needed(const struct endpoint *endpoint);
 
 /* Sets ADDRESS_LABEL of a new node, if the text is an address. */
 void netmap_set_address(struct arena *a, struct node *node, struct slice text);

@@ -25,3 +25,13 @@ const struct network *ingress_network(const struct state *s)
 	}
 	return NULL;
 }
+
+int ingress_is_needed(const struct endpoint *endpoint)
+{
+	for (uint32_t i = 0; i < endpoint->ports.count; i++) {
+		if (LIST_AT(&endpoint->ports, struct port_config, i)->publish_mode ==
+		    PUBLISH_INGRESS)
+			return 1;
+	}
+	return 0;
+}

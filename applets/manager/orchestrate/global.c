@@ -1,7 +1,7 @@
 /* Global services and jobs: one task on each eligible node. Implements the global part of
  * loops.h. */
 #include "applets/manager/orchestrate/group_tasks.h"
-#include "applets/manager/orchestrate/in_place_slot.h"
+#include "applets/manager/orchestrate/autonomy.h"
 #include "applets/manager/placement/constraint.h"
 
 static int is_eligible(const struct service_pass *sc, const struct node *n)

@@ -47,6 +47,10 @@ const struct task *group_tasks_find(struct group_place at, const struct group_me
 /* Returns the staged task of a member's slot, also a failed one, while the task that it replaces
  * should run; else NULL. Places have no staged tasks. member: an index. */
 const struct task *group_tasks_staged(const struct group_view *v, uint32_t member, uint64_t slot);
+/* Returns 1 if the task has ended, and has left a container whose volumes a guest can use. */
+int group_tasks_has_left_container(const struct task *t);
+/* Returns 1 if a task of the place finds no room beside t, and has asked the group to move. */
+int group_tasks_is_asked_to_move(struct group_place at, const struct task *t);
 /* Returns 1 if an owner's task has a node, and a guest can join it. t may be NULL. */
 int group_tasks_can_lend(const struct task *t, int must_run);
 /* Returns 1 if a task must leave because an owner's task has ended, or its place moves. v may be
@@ -58,16 +62,14 @@ int group_tasks_is_counted(const struct group_member *m);
  * (manager/project_placement/affinity.h). v may be NULL. before: the volumes of its slot so far. */
 struct list group_tasks_volumes(struct pass *turn, const struct group_view *v, const struct task *t,
 				const struct list *before);
+/* Appends a copy of the mount with this source to such a list, unless that has the volume. */
+void group_tasks_add_volume(struct arena *a, struct list *to, const struct mount *m,
+			    const char *name);
 
 /* These take a service pass, whose `group` may be NULL. */
 
 /* Returns what the tasks of all members leave on their nodes. */
 enum local_data group_tasks_data(const struct service_pass *sc);
-/* Starts a task in a slot that has ended for good, if the group needs that. Else brings the tasks'
- * group_volumes up to date. Call it before restart_slot. */
-void group_tasks_tend_slot(struct service_pass *sc, struct slot *slot);
-/* Gives a replicated service the lead's slots. Returns 0 if it must choose its own. */
-int group_tasks_follow_lead(struct service_pass *sc);
 /* Returns 1 if a task of the slot's place is on the home of its volume. */
 int group_tasks_is_at_home(const struct service_pass *sc, const struct slot *slot);
 /* Returns 1 if the node fits the owners of a global service. */

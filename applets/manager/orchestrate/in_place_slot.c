@@ -1,18 +1,10 @@
-/*
- * Implements in_place_slot.h.
- *
- * Easy to get wrong: a node that is cut off keeps its permission to restart a task. So only a
- * user's change may end the reason for it, never the managers' own doing, such as a rollback.
- */
+/* Implements in_place_slot.h. */
 #include "applets/manager/orchestrate/in_place_slot.h"
 #include "applets/manager/backups/backup_loop.h"
-#include <string.h>
-#include "applets/manager/orchestrate/group_tasks.h"
-#include "applets/manager/placement/constraint.h"
-#include "applets/manager/state/dependencies.h"
-#include "applets/manager/state/retained_specs.h"
+#include "applets/manager/orchestrate/autonomy.h"
+#include "applets/manager/orchestrate/loops.h"
 #include "applets/manager/project_placement/affinity.h"
-#include "applets/manager/mounts/pinned.h"
+#include "applets/manager/state/dependencies.h"
 
 static int state_of_update(const struct service *s)
 {
@@ -104,128 +96,6 @@ static void lift_stop(struct service_pass *sc, struct slot *slot, const struct t
 	txn_put(sc->turn->txn, OBJECT_SERVICE, &service);
 }
 
-/* ---- restarts without a manager ---- */
-
-static int is_held_by_data(struct pass *turn, const struct service_spec *spec, const struct task *t)
-{
-	const struct state *s = turn->state;
-	struct task next = *t;
-	int is_held = 0;
-
-	next.spec = spec->task_template;
-	if (!mounted_has_any(&next) || mounted_may_leave(s))
-		return 0;
-	const struct settings set = settings_of_service(spec);
-	const struct list all = mounted_by_task(turn->arena, &next);
-
-	for (uint32_t i = 0; i < all.count; i++) {
-		const struct mounted *m = LIST_AT(&all, struct mounted, i);
-		const struct volume *v = state_find(s, OBJECT_VOLUME, m->id);
-
-		if (!mounted_is_bound(s, spec, m) || !volume_home(v) || m->is_followed)
-			continue;
-		if (v->copy || v->former || v->move || v->arrival)
-			return 0;
-		/* Until a task has used a volume, the managers may choose another home. */
-		is_held |= strcmp(volume_home(v)->node_id, t->node_id) == 0 &&
-			   (!v->is_released || (t->running_at && !m->is_of_group));
-	}
-	return is_held && !set.copy_every_ns && set.volume_wait_ns < 0;
-}
-
-int autonomy_applies(const struct state *s, const struct node *n)
-{
-	return n && state_cluster(s) && node_is_autonomous(n, &state_cluster(s)->spec);
-}
-
-/* t: the task whose volumes count, or NULL. */
-static int is_tied_by_spec(struct pass *turn, const struct service_spec *spec, const struct node *n,
-			   const struct task *t)
-{
-	const struct placement *placement = spec->task_template.placement;
-
-	return constraint_names_node(turn->state, placement, n) ||
-	       (placement && autonomy_applies(turn->state, n) &&
-		constraint_labels_single_out(turn->state, placement, n)) ||
-	       (t && is_held_by_data(turn, spec, t));
-}
-
-static int is_tied_by_service(struct pass *turn, const struct service *s, const struct node *n,
-			      const struct task *t)
-{
-	int may_return = state_of_update(s) == UPDATE_UPDATING ||
-			 (state_of_update(s) == UPDATE_PAUSED && s->good_version);
-	const struct service_spec *fallback = may_return ? retained_specs_fallback(s) : NULL;
-
-	if (affinity_holds(turn, s, n) && (!fallback || affinity_may_hold(turn->arena, fallback)))
-		return 1;
-	return is_tied_by_spec(turn, &s->spec, n, t) &&
-	       (!fallback || is_tied_by_spec(turn, fallback, n, t));
-}
-
-int in_place_slot_may_restart_alone(const struct service_pass *sc, const struct task *t)
-{
-	const struct node *n = state_node(sc->turn->state, t->node_id);
-
-	if (!n || t->job_iteration)
-		return 0;
-	for (uint32_t i = 1; sc->group && i < sc->group->group.count; i++) {
-		const struct group_member *m = &sc->group->group.members[i];
-
-		if (group_tasks_is_counted(m) && is_tied_by_service(sc->turn, m->service, n, NULL))
-			return 1;
-	}
-	return !t->slot || is_tied_by_service(sc->turn, sc->service, n, t);
-}
-
-int autonomy_is_absent(const struct state *s, const struct node *n)
-{
-	return n && n->status.state == NODE_DOWN && n->spec.availability != AVAILABILITY_DRAIN &&
-	       autonomy_applies(s, n);
-}
-
-static int has_any_active_task(const struct state *s, const char *service_id)
-{
-	struct state_tasks it;
-	const struct task *t = state_service_tasks(s, service_id, &it);
-
-	while (t && !task_is_active(t))
-		t = state_tasks_next(&it);
-	return t != NULL;
-}
-
-const struct node *autonomy_awaited_node(struct pass *turn, const struct service *s,
-					 const struct task *t)
-{
-	const struct state *state = turn->state;
-	struct service_pass sc = { .turn = turn, .service = s };
-
-	if (!s || s->job_status || task_is_dead(t))
-		return NULL;
-	if (!t->slot) {
-		const struct node *n = state_node(state, t->node_id);
-
-		return autonomy_is_absent(state, n) && !has_any_active_task(state, s->meta.id) &&
-				       constraints_match(state, s->spec.task_template.placement,
-							 n) ?
-			       n :
-			       NULL;
-	}
-	if (t->status.state > TASK_PENDING || !t->status.err || !task_is_active(t))
-		return NULL;
-	struct task there = *t;
-
-	for (struct map_entry *e = state_first(state, OBJECT_NODE); e; e = map_next(e)) {
-		if (!autonomy_is_absent(state, state_entry(e)))
-			continue;
-		sc.group = sc.group ? sc.group : group_tasks_view(turn, s);
-		there.node_id = e->key.data;
-		if (in_place_slot_may_restart_alone(&sc, &there))
-			return state_entry(e);
-	}
-	return NULL;
-}
-
 /* ---- all three ---- */
 
 static int must_be_held(struct service_pass *sc, const struct task *t)
@@ -278,7 +148,7 @@ void in_place_slot_reconcile(struct service_pass *sc, struct slot *slot)
 		}
 		if (sc->settings.needs && !task_is_dirty(sc, t))
 			affinity_mark(sc->turn, &changed);
-		changed.may_restart_alone = in_place_slot_may_restart_alone(sc, t);
+		changed.may_restart_alone = autonomy_may_restart_alone(sc, t);
 		changed.is_held = must_be_held(sc, t);
 		changed.dependencies = dependencies_of_task(sc->turn->state, sc->service, &changed,
 							    sc->turn->arena);

@@ -1,5 +1,4 @@
-/* in_place_slot.h - what a node must know to keep a task (model/in_place.h): the user's wish, whether it
- * may restart the task alone, and whether the task waits for other services. Pure.
+/* in_place_slot.h - tends tasks that restart in place (model/in_place.h). Pure.
  *
  * A slot rests if a user has stopped it, or if its container has ended for good. If its task must
  * leave its node, it gets no successor until the next wish to start.
@@ -21,15 +20,6 @@ int in_place_slot_is_at_rest(const struct slot *slot);
 /* Returns 1 if a wish to start, or a twin (CAUSE_TWIN), needs a new task, because the slot's last
  * task is gone. */
 int in_place_slot_needs_task(struct service_pass *sc, const struct slot *slot);
-/* Returns task.may_restart_alone for a task of the service. */
-int in_place_slot_may_restart_alone(const struct service_pass *sc, const struct task *t);
-/* Return 1 for an autonomous node, and for such a node while it is down. n: may be NULL. */
-int autonomy_applies(const struct state *s, const struct node *n);
-int autonomy_is_absent(const struct state *s, const struct node *n);
-/* Returns the absent node for which a task of the service waits, or NULL. The task has no node
- * yet, and can get no other; or it is global, and no node runs its service. Roll-outs skip it. */
-const struct node *autonomy_awaited_node(struct pass *turn, const struct service *s,
-					 const struct task *t);
 /* Brings the slot's tasks up to date. Call it after all loops that replace tasks. */
 void in_place_slot_reconcile(struct service_pass *sc, struct slot *slot);
 #endif

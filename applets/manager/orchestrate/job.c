@@ -46,11 +46,6 @@ void job_scale(struct service_pass *sc)
 	}
 }
 
-int job_is_stopped(const struct service *s)
-{
-	return s->job_status && s->wish && s->wish->kind == DESIRED_STOP;
-}
-
 /* ---- schedules ---- */
 
 /* Returns when the last run ended, or its service changed. *is_running: 1 if that run has not

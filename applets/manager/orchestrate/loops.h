@@ -36,8 +36,6 @@ int slot_is_occupied(const struct service_pass *sc, const struct slot *slot);
 void replicated_scale(struct service_pass *sc);
 void global_scale(struct service_pass *sc);
 void job_scale(struct service_pass *sc);
-/* Returns 1 for a job that a user has stopped: it gets no task, and its schedule rests. */
-int job_is_stopped(const struct service *s);
 /* For a job with a schedule: begins its next run when it is due. Returns 0 if the job has not run
  * yet: it must not start. */
 int job_schedule(struct service_pass *sc);

@@ -1,6 +1,7 @@
 /* Creates a slot's next task. Implements a part of loops.h. */
 #include "applets/manager/orchestrate/group_tasks.h"
 #include "applets/manager/orchestrate/in_place_slot.h"
+#include "applets/manager/orchestrate/autonomy.h"
 #include "applets/manager/orchestrate/last_good.h"
 #include "applets/manager/pass/predecessors.h"
 #include "applets/manager/placement/placing.h"
@@ -115,7 +116,7 @@ static struct task *make_slot_task(struct service_pass *sc, const struct slot *s
 	if (old)
 		return t;
 	t->wish = in_place_is_set(&t->spec) ? in_place_slot_desired_state(sc, slot) : NULL;
-	t->may_restart_alone = in_place_slot_may_restart_alone(sc, t);
+	t->may_restart_alone = autonomy_may_restart_alone(sc, t);
 	t->is_held = sc->service->start_after.count &&
 		     (follows_outage(sc, slot) || live_migration_of_service(sc->turn, sc->service));
 	return t;

@@ -1,6 +1,7 @@
 /* Chooses the services to check, and calls the control loops in order. Implements orchestrator.h.
  */
 #include "applets/manager/orchestrate/orchestrator.h"
+#include "applets/manager/orchestrate/group_slots.h"
 #include "applets/manager/orchestrate/group_tasks.h"
 #include "applets/manager/orchestrate/in_place_slot.h"
 #include "applets/manager/orchestrate/last_good.h"
@@ -212,7 +213,7 @@ static uint32_t run_service(struct orchestrator *c, struct service_pass *sc, con
 	}
 	for (uint32_t i = 0; i < sc->slot_count; i++) {
 		lost_tasks_settle(sc, &sc->slots[i]);
-		group_tasks_tend_slot(sc, &sc->slots[i]);
+		group_slots_reconcile(sc, &sc->slots[i]);
 		restart_slot(sc, &sc->slots[i]);
 		replace_run(sc, &sc->slots[i]);
 	}

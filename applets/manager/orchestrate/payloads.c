@@ -129,7 +129,8 @@ int payload_is_rotating(const struct state *s, const struct service *service)
 
 	for (size_t i = 0; i < 2 && service->previous_spec; i++) {
 		const struct list *before =
-			payload_references(&retained_specs_fallback(service)->task_template, kinds[i]);
+			payload_references(&retained_specs_fallback(service)->task_template,
+					   kinds[i]);
 
 		for (uint32_t k = 0; k < before->count; k++) {
 			const struct payload_reference *r =

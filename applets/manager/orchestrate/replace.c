@@ -6,6 +6,7 @@
 #include <assert.h>
 #include "applets/manager/orchestrate/group_tasks.h"
 #include "applets/manager/orchestrate/in_place_slot.h"
+#include "applets/manager/orchestrate/autonomy.h"
 #include "applets/manager/orchestrate/lost_tasks.h"
 #include "applets/manager/pass/predecessors.h"
 #include "applets/manager/pass/stop_order.h"

@@ -14,8 +14,8 @@
  *
  * A task that must leave its node is replaced in the same way, but stops at the latest after
  * REPLACE_LEAVE_NS, unless the target of its data is not ready (eviction_awaits_target), or its
- * project is not (manager/project_placement/live_migration.h). Its dependents stop first (pass/stop_order.h). A
- * task that its node does not start gets a staged rival on another node.
+ * project is not (manager/project_placement/live_migration.h). Its dependents stop first
+ * (pass/stop_order.h). A task that its node does not start gets a staged rival on another node.
  *
  * If a successor cannot be prepared, UpdateStatus.Unprepared has the cause.
  *

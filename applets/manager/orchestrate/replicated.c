@@ -1,5 +1,6 @@
 /* Replicated services: as many numbered slots as replicas. Implements replicated_scale of
  * loops.h. */
+#include "applets/manager/orchestrate/group_slots.h"
 #include "applets/manager/orchestrate/group_tasks.h"
 #include "applets/manager/project_placement/affinity.h"
 #include "applets/manager/mounts/pinned.h"
@@ -152,7 +153,7 @@ void replicated_scale(struct service_pass *sc)
 		}
 	}
 	sc->slot_count = left;
-	if (group_tasks_follow_lead(sc))
+	if (group_slots_follow_lead(sc))
 		return;
 	if (occupied <= wanted)
 		scale_up(sc, wanted - occupied);

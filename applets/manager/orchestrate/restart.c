@@ -64,7 +64,8 @@ int slot_is_occupied(const struct service_pass *sc, const struct slot *slot)
 	const struct task *newest = slot->tasks[0];
 
 	assert(slot->count > 0);
-	if (slot->busy || slot_active(slot) || lost_tasks_find(slot) || in_place_slot_is_at_rest(slot))
+	if (slot->busy || slot_active(slot) || lost_tasks_find(slot) ||
+	    in_place_slot_is_at_rest(slot))
 		return 1;
 	if (settled_one_off_applies(sc->turn->state, sc->service))
 		return 1;
@@ -344,7 +345,8 @@ void restart_slot(struct service_pass *sc, struct slot *slot)
 			stop_task(sc, slot, t);
 		else if (task_is_dead(t) || is_misplaced(sc, slot, t))
 			replace_task(sc, slot, t);
-		else if (awaits_retry(slot, t) && settled_one_off_applies(sc->turn->state, sc->service))
+		else if (awaits_retry(slot, t) &&
+			 settled_one_off_applies(sc->turn->state, sc->service))
 			stop_task(sc, slot, t);
 		else if (t != newest ? is_relieved(sc, slot, t) : is_overtaken(sc, slot, t))
 			stop_relieved_task(sc, slot, t);

@@ -2,7 +2,7 @@
  * part of loops.h. */
 #include "applets/manager/orchestrate/loops.h"
 #include "applets/manager/dispatch/assignments.h"
-#include "applets/manager/orchestrate/in_place_slot.h"
+#include "applets/manager/orchestrate/autonomy.h"
 #include "applets/manager/orchestrate/last_good.h"
 #include "applets/manager/state/revisions.h"
 #include "applets/manager/project_placement/live_migration.h"
@@ -49,7 +49,8 @@ static int has_settled(struct service_pass *sc, const struct task *t)
 {
 	const int64_t end_ns = time_after(condition_ready_since(t), CONDITION_SETTLE_MS * MS_NS);
 
-	if (!t->status.run || t->status.run->health != HEALTH_STATUS_NONE || sc->turn->wall_ns >= end_ns)
+	if (!t->status.run || t->status.run->health != HEALTH_STATUS_NONE ||
+	    sc->turn->wall_ns >= end_ns)
 		return 1;
 	service_pass_wake(sc, end_ns);
 	return 0;

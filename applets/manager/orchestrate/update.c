@@ -21,6 +21,7 @@
 #include "applets/manager/orchestrate/autoscale.h"
 #include "applets/manager/orchestrate/group_tasks.h"
 #include "applets/manager/orchestrate/in_place_slot.h"
+#include "applets/manager/orchestrate/autonomy.h"
 #include "applets/manager/orchestrate/last_good.h"
 #include "applets/manager/orchestrate/lost_tasks.h"
 #include "applets/manager/orchestrate/orchestrator.h"
@@ -200,7 +201,8 @@ static int has_much_to_lose(const struct slot *slot)
 	const struct task *t = slot_active(slot);
 
 	return is_serving(slot) || (t && t->status.state == TASK_RUNNING && t->status.run &&
-				    container_state_is_up(t) && t->status.run->health == HEALTH_STATUS_STARTING);
+				    container_state_is_up(t) &&
+				    t->status.run->health == HEALTH_STATUS_STARTING);
 }
 
 /* Returns 1 if the slot's task is starting, as after the loss of a node, and has neither failed

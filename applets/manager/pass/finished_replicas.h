@@ -1,4 +1,4 @@
-/* finished_replicas.h - finds replicas that are down until a user starts them, against all intent. Pure.
+/* finished_replicas.h - finds replicas that should run, but stay down until a user acts. Pure.
  *
  * Their restart policy is obeyed, so no other rule sees a failure: a program that never repeats
  * was interrupted (model/in_place.h), or a server has exited with 0.

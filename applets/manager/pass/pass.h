@@ -33,7 +33,7 @@ struct pass {
 	const struct node *awaited;	/* private, at first zero: see inventory_awaited */
 	int knows_awaited;
 	struct volume_users *volume_users;	/* likewise: see manager/mounts/mount_users.h */
-	struct project_services *project_services;	/* likewise: see manager/project_placement/affinity.h */
+	struct project_services *project_services;	/* likewise: see project_placement/ */
 	struct project_data *projects;	/* likewise: see manager/mounts/project_data.h */
 	struct set_faults *set_faults;	/* the leader's; NULL outside its loops */
 };

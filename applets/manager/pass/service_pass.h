@@ -56,6 +56,8 @@ void slot_drop(struct service_pass *sc, struct slot *slot);
 void reap_slot(struct service_pass *sc, struct slot *slot);
 /* Returns a task of the service's current spec, without an id and a slot. */
 struct task service_pass_task(const struct service_pass *sc);
+/* Returns 1 for a job that a user has stopped: it gets no task, and its schedule rests. */
+int job_is_stopped(const struct service *s);
 /* Returns 1 if the task's container runs and should, healthy or not. */
 int task_is_working(const struct task *t);
 /* Returns the newest task that should run, or NULL. */

@@ -295,6 +295,11 @@ struct task service_pass_task(const struct service_pass *sc)
 	return t;
 }
 
+int job_is_stopped(const struct service *s)
+{
+	return s->job_status && s->wish && s->wish->kind == DESIRED_STOP;
+}
+
 int task_is_working(const struct task *t)
 {
 	return task_is_active(t) && !task_is_dead(t) && task_has_begun(t) &&

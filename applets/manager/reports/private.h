@@ -23,8 +23,7 @@ static inline int is_too_long(const struct table *table, const void *news, size_
 
 int task_statuses_note(struct reports *t, const struct state *s, const char *node_id,
 		       const struct list *statuses);
-void task_statuses_write(struct reports *t, const struct state *s, struct txn *txn,
-			 int64_t now_ns);
+void task_statuses_write(struct reports *t, const struct state *s, struct txn *txn, int64_t now_ns);
 void task_statuses_settle(struct reports *t, const struct state *s);
 void task_statuses_done(struct reports *t);
 

@@ -308,7 +308,8 @@ static int is_engines_list(const struct asked *asked)
 			   memmem(q.data, q.len, PROJECT_LABELS, strlen(PROJECT_LABELS))));
 }
 
-/* A client reaches other engines only as engine_routing.h allows, and writes no records of its own. */
+/* A client reaches other engines only as engine_routing.h allows, and writes no records of its
+ * own. */
 static int is_daemons_own(const struct route *r)
 {
 	return r->run == exec_engine || r->run == audit_note || r->run == logins_note_use;

@@ -1,7 +1,7 @@
 /* mounted.h - the volumes that a task leaves on its node's disk. Pure.
  *
- * Binds and anonymous volumes are among them only if the service keeps them (model/persistent.h); other
- * drivers, NFS, CIFS and volumes named after a task's id never are.
+ * Binds and anonymous volumes are among them only if the service keeps them (model/persistent.h);
+ * other drivers, NFS, CIFS and volumes named after a task's id never are.
  * A name that depends on the node keeps that part of its template: no engine has such a
  * volume, but its home is known like any other.
  */

@@ -112,8 +112,8 @@ static void put_route_row(const struct state *state, struct json_writer *w, stru
 	json_write_key(w, "chains");	/* for each host, or for all if it names none */
 	json_open_array(w);
 	for (uint32_t i = 0; i < route->set.host.count || i == 0; i++) {
-		struct strings chains = route_certificates_chains(state, route, route->set.host.count ?
-						      route->set.host.items[i] : "*");
+		struct strings chains = route_certificates_chains(state, route,
+			route->set.host.count ? route->set.host.items[i] : "*");
 
 		json_write_strings(w, chains.items, chains.count);
 	}

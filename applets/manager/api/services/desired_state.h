@@ -1,4 +1,4 @@
-/* desired_state.h - stops, starts and restarts the containers of a service (model/in_place.h). Pure.
+/* desired_state.h - stops, starts and restarts a service's containers (model/in_place.h). Pure.
  *
  * docs/reference/api.md describes these requests.
  */

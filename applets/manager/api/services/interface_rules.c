@@ -1,5 +1,5 @@
-/* Implements interface_rules.h. An address that another service has is refused here, because the task
- * would wait for it forever. */
+/* Implements interface_rules.h. An address that another service has is refused here, because the
+ * task would wait for it forever. */
 #include "applets/manager/api/services/interface_rules.h"
 #include <string.h>
 #include "applets/manager/api/private.h"

@@ -3,6 +3,7 @@
 #include <string.h>
 #include "applets/manager/api/private.h"
 #include "applets/manager/api/warnings.h"
+#include "applets/manager/orchestrate/orchestrator.h"
 #include "applets/lib/model/payload.h"
 
 /* Also fills in the id if it is missing: Docker's clients look it up, ours do not. */

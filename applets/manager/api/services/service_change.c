@@ -15,11 +15,12 @@ struct job_status *service_next_run(struct call *c, const struct service *stored
 
 	if (!spec->mode.replicated_job && !spec->mode.global_job)
 		return NULL;
-	if (stored && (settings_of_service(spec).schedule.is_set ?
-		       stored->spec.task_template.force_update == spec->task_template.force_update :
-		       model_equal(&task_spec_table, &stored->spec.task_template,
-				   &spec->task_template) &&
-		       model_equal(&service_mode_table, &stored->spec.mode, &spec->mode)))
+	if (stored &&
+	    (settings_of_service(spec).schedule.is_set ?
+		     stored->spec.task_template.force_update == spec->task_template.force_update :
+		     model_equal(&task_spec_table, &stored->spec.task_template,
+				 &spec->task_template) &&
+			     model_equal(&service_mode_table, &stored->spec.mode, &spec->mode)))
 		return stored->job_status;
 	run = arena_new(c->turn->arena, sizeof(*run));
 	run->iteration = stored ? stored->job_status->iteration + 1 : 0;
@@ -32,7 +33,8 @@ static int is_rotation_open(const struct call *c, const struct service *s)
 	int is_updated = s->spec.mode.global ||
 			 (s->spec.mode.replicated && *s->spec.mode.replicated->replicas);
 	int state = s->update_status ? s->update_status->state :
-		    is_updated ? UPDATE_UPDATING : UPDATE_NONE;
+		    is_updated	     ? UPDATE_UPDATING :
+				       UPDATE_NONE;
 
 	return (state == UPDATE_UPDATING || state == UPDATE_PAUSED) &&
 	       payload_is_rotating(c->before ? c->before : c->turn->state, s);
@@ -84,7 +86,9 @@ static void put_unchanged(struct call *c, const struct service *before, struct s
 	service->replaces_spec = 0;
 	service->job_status = before->job_status;
 	service->update_status = state == UPDATE_UPDATING || state == UPDATE_COMPLETED ||
-		keeps_update(c, before, service) ? before->update_status : NULL;
+						 keeps_update(c, before, service) ?
+					 before->update_status :
+					 NULL;
 	/* With the mark of deploy_routes.h, the same spec may need tasks in the ingress network. */
 	if (labelled_needs_ingress(service) != labelled_needs_ingress(before)) {
 		service->spec_version = 0;
@@ -100,12 +104,13 @@ static void put_unchanged(struct call *c, const struct service *before, struct s
 void service_change(struct call *c, const struct service *stored, const struct service_spec *spec,
 		    const struct endpoint *endpoint, int rollback)
 {
-	const struct service *before = state_service(c->before ? c->before : c->turn->state,
-						     stored->meta.id);
+	const struct service *before =
+		state_service(c->before ? c->before : c->turn->state, stored->meta.id);
 	struct service_spec previous = before ? before->spec : stored->spec;
 	struct service service = *stored;
 	struct update_status manual = {
-		.state = UPDATE_ROLLBACK_STARTED, .started_at = c->turn->wall_ns,
+		.state = UPDATE_ROLLBACK_STARTED,
+		.started_at = c->turn->wall_ns,
 		.message = "manually requested rollback",
 	};
 
@@ -132,7 +137,8 @@ void service_change(struct call *c, const struct service *stored, const struct s
 	if (before)
 		last_good_pass_on(&(struct pass){ .state = c->before ? c->before : c->turn->state,
 						  .arena = c->turn->arena,
-						  .wall_ns = c->turn->wall_ns }, before, &service);
+						  .wall_ns = c->turn->wall_ns },
+				  before, &service);
 	service.job_status = service_next_run(c, stored, spec);
 	service.update_status = rollback ? &manual : NULL;
 	if (before && !rollback && keeps_update(c, before, &service))

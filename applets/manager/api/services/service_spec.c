@@ -227,7 +227,8 @@ int service_spec_read(struct call *c, struct service_spec *spec)
 	if (spec->mode.replicated)
 		*spec->mode.replicated->replicas =
 			autoscale_limit(spec, *spec->mode.replicated->replicas);
-	if (fill_networks(c, &spec->task_template.networks) < 0 || interface_rules_check(c, spec) < 0)
+	if (fill_networks(c, &spec->task_template.networks) < 0 ||
+	    interface_rules_check(c, spec) < 0)
 		return -1;
 	unapplied_service(c, spec);
 	return 0;
@@ -237,7 +238,7 @@ int service_spec_read(struct call *c, struct service_spec *spec)
  * Returns 0, or -1 after replying with an error. */
 static int check_ingress(struct call *c, const struct endpoint *endpoint)
 {
-	if (!needs_ingress(endpoint) || ingress_network(c->turn->state))
+	if (!ingress_is_needed(endpoint) || ingress_network(c->turn->state))
 		return 0;
 	fail(c, 400, FAILED_PRECONDITION "service needs ingress network, but no ingress network "
 	     "is present");

@@ -233,7 +233,8 @@ enum api_outcome service_create(struct call *c)
 	if (!service.registry_auth)
 		service.registry_auth = find_inherited_login(c, &service.spec);
 	persistent_complete(c->turn->arena, NULL, &service.spec);
-	if (http_query_bool(c->query, "stopped") && desired_state_read(c, DESIRED_STOP, &service) < 0)
+	if (http_query_bool(c->query, "stopped") &&
+	    desired_state_read(c, DESIRED_STOP, &service) < 0)
 		return API_REPLIED;
 	if (service_endpoint(c, NULL, &service.spec, &service.endpoint) < 0 ||
 	    check_volumes(c, &service, 1) < 0 || check_group(c, &service) < 0)
@@ -287,7 +288,8 @@ static void end_former_push(struct arena *a, const struct service_spec *old,
 static void guess_project_folders(struct call *c, const struct service *stored,
 				  struct service_spec *spec)
 {
-	const struct mount *m = persistent_follow_project(c->turn->arena, &stored->spec, spec, NULL);
+	const struct mount *m =
+		persistent_follow_project(c->turn->arena, &stored->spec, spec, NULL);
 
 	if (m)
 		warnings_add(c, "%s keeps the project's folder %s: to change that, use 'swarmbox "
@@ -470,7 +472,8 @@ enum api_outcome service_update(struct call *c)
 	if (!rollback &&
 	    (legacy_check_routes(c, stored, &spec) < 0 || guards_check(c, stored, &spec) < 0))
 		return API_REPLIED;
-	if (http_query_bool(c->query, "rerun") && desired_state_read(c, DESIRED_START, &service) < 0)
+	if (http_query_bool(c->query, "rerun") &&
+	    desired_state_read(c, DESIRED_START, &service) < 0)
 		return API_REPLIED;
 	service.endpoint = endpoint;
 	if (rollback && c->deed.action)

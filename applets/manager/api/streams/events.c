@@ -69,7 +69,8 @@ static struct summary summarise_task(struct arena *a, const struct task *t)
 		task_state_names[t->status.state], task_state_names[task_shown_desire(t)],
 		run ? container_state_word(t) : NULL,
 		run && run->restarts ? arena_printf(a, "%ju", run->restarts) : NULL,
-		run && run->ended_at ? arena_printf(a, "%jd", container_state_last_exit(t)) : NULL } };
+		run && run->ended_at ?
+			arena_printf(a, "%jd", container_state_last_exit(t)) : NULL } };
 }
 
 static struct summary summarise_object(struct arena *a, enum object_kind kind, const void *object)

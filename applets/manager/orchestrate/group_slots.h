@@ -1,0 +1,14 @@
+/* group_slots.h - creates and removes the tasks of a group's member (group_tasks.h). Pure.
+ *
+ * The service pass's `group` may be NULL.
+ */
+#ifndef SB_APPLETS_MANAGER_ORCHESTRATE_GROUP_SLOTS_H
+#define SB_APPLETS_MANAGER_ORCHESTRATE_GROUP_SLOTS_H
+#include "applets/manager/pass/service_pass.h"
+
+/* Starts a task in a slot that has ended for good, if the group needs that. Else brings the tasks'
+ * group_volumes up to date. Call it before restart_slot. */
+void group_slots_reconcile(struct service_pass *sc, struct slot *slot);
+/* Gives a replicated service the lead's slots. Returns 0 if it must choose its own. */
+int group_slots_follow_lead(struct service_pass *sc);
+#endif
