@@ -618,12 +618,10 @@ static void receive_parallel_read(struct api_client *c, struct http_follower *on
 	hang_up(c);
 }
 
-static int exchange_in_parallel(struct api_client *c, struct api_client_exchange *x,
-				uint64_t deadline_ms, struct errmsg *msg)
+/* Sends the followers that lack an answer, each on a connection of its own. */
+static void send_parallel_reads(const struct api_client *c, struct api_client *others,
+				const struct http_followers *all, uint64_t deadline_ms)
 {
-	struct http_followers *all = x->followers;
-	struct api_client *others = arena_array(all->arena, all->count, sizeof(*others));
-
 	for (uint32_t i = 0; i < all->count; i++) {
 		const struct http_request request = {
 			.method = SLICE("GET"), .target = all->items[i].target,
@@ -631,13 +629,46 @@ static int exchange_in_parallel(struct api_client *c, struct api_client_exchange
 		};
 
 		api_client_init_web(&others[i], c->host, c->web);
-		send_parallel_read(&others[i], &request, deadline_ms);
+		if (!all->items[i].status)
+			send_parallel_read(&others[i], &request, deadline_ms);
 	}
-	const int err = exchange_in_turn(c, x, deadline_ms, msg);
+}
 
-	for (all->answered = 0; all->answered < all->count; all->answered++)
-		receive_parallel_read(&others[all->answered], &all->items[all->answered],
-				      all->arena, deadline_ms);
+/* Returns how many followers have an answer now. */
+static uint32_t receive_parallel_reads(struct api_client *others, struct http_followers *all,
+				       uint64_t deadline_ms)
+{
+	uint32_t count = 0;
+
+	for (uint32_t i = 0; i < all->count; i++) {
+		receive_parallel_read(&others[i], &all->items[i], all->arena, deadline_ms);
+		count += all->items[i].status != 0;
+	}
+	return count;
+}
+
+/* A server refuses the requests beyond a client's quota, and the first request may be among them.
+ * So all failed requests go again, together, for as long as a round brings a new answer. */
+static int exchange_in_parallel(struct api_client *c, struct api_client_exchange *x,
+				uint64_t deadline_ms, struct errmsg *msg)
+{
+	struct http_followers *all = x->followers;
+	struct api_client *others = arena_array(all->arena, all->count, sizeof(*others));
+	uint32_t answers = 0, before;
+	int err = 0, has_first = 0;
+
+	do {
+		before = answers;
+		send_parallel_reads(c, others, all, deadline_ms);
+		if (!has_first) {
+			buf_reset(x->body);
+			err = exchange_in_turn(c, x, deadline_ms, msg);
+			has_first = err == 0 && x->status < 500;
+		}
+		answers = receive_parallel_reads(others, all, deadline_ms) + (uint32_t)has_first;
+	} while (answers > before && answers <= all->count &&
+		 (!deadline_ms || clock_now_ms() < deadline_ms));
+	all->answered = all->count;
 	return err;
 }
 

@@ -57,8 +57,9 @@ struct api_client_exchange {
 	 * silence of this length. 0: never. */
 	uint64_t idle_ms;
 	struct http_followers *followers;	/* see http_fetch_follow; or NULL */
-	/* Each follower has a connection of its own, so all are under way at once. All count as
-	 * answered then, and a failed follower has the status 0. */
+	/* Each follower has a connection of its own, so all are under way at once. Those that
+	 * fail go again while others succeed; so does the request, which must be a GET without
+	 * `piece`. All count as answered then, and a failed follower has the status 0. */
 	bool is_parallel;
 };
 

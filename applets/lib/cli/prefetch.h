@@ -16,8 +16,10 @@
 /* Bytes of requests in one round trip. They must fit into the socket, because the server reads no
  * further request while its answer waits. */
 enum { PREFETCH_BYTES_MAX = 48 << 10 };
-/* Further connections at once. A process gets 96 of a node's 128 streams (model/quota.h). */
-enum { PREFETCH_PARALLEL_MAX = 63 };
+/* Further connections at once: with the first, three quarters of the 512 questions that a daemon
+ * has for its engine. Of the streams to other nodes, a process gets fewer (model/quota.h), and the
+ * refused reads go in a further round (io/api_client.h). */
+enum { PREFETCH_PARALLEL_MAX = 383 };
 
 /* The reads that travel with a request, as in struct api_client_exchange. */
 struct prefetch_batch {

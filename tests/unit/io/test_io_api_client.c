@@ -286,3 +286,61 @@ TEST(parallel_reads_are_under_way_at_once_and_a_failed_one_has_no_answer)
 	arena_done(&a);
 	stop_server(&s);
 }
+
+/* Takes all open requests, and admits only two of them in each round. Its answer is the round. */
+static void serve_two_at_once(int listener)
+{
+	char request[4096];
+	int fds[5];
+
+	for (int round = 1, open = 5; open > 0; round++, open -= 2) {
+		for (int i = 0; i < open; i++) {
+			wait_readable(listener);
+			fds[i] = sock_accept(listener);
+			wait_readable(fds[i]);
+			if (read(fds[i], request, sizeof(request)) <= 0)
+				_exit(1);
+		}
+		for (int i = 0; i < open; i++)
+			dprintf(fds[i], "HTTP/1.1 %d X\r\nConnection: close\r\n"
+				"Content-Length: 1\r\n\r\n%d", i < 2 ? 200 : 503, round);
+	}
+	_exit(0);
+}
+
+TEST(parallel_reads_beyond_a_quota_go_again_together)
+{
+	struct http_follower items[] = { { .target = SLICE("/a") }, { .target = SLICE("/b") },
+					 { .target = SLICE("/c") }, { .target = SLICE("/d") } };
+	struct errmsg msg = { "" };
+	struct api_server s;
+	struct api_client c;
+	struct arena a;
+	struct buf body;
+	struct http_followers all = { items, 4, .arena = &a };
+	struct api_client_exchange x = { .request = &get, .timeout_ms = 60000, .body = &body,
+					 .followers = &all, .is_parallel = true };
+
+	scratch_make(s.folder);
+	snprintf(s.host, sizeof(s.host), "unix://%s", scratch_file(s.folder, "s"));
+	const int listener = sock_listen_unix(s.host + strlen("unix://"), 0600, &msg);
+
+	s.pid = fork();
+	if (s.pid == 0)
+		serve_two_at_once(listener);
+	close(listener);
+	arena_init(&a);
+	buf_init(&body, 100);
+	api_client_init(&c, s.host);
+	CHECK_INT(api_client_exchange(&c, &x, &msg), 0);
+	CHECK_INT(x.status, 200);
+	CHECK_STR(buf_str(&body), "3");
+	for (int i = 0; i < 4; i++) {
+		CHECK_INT(items[i].status, 200);
+		CHECK(slice_is(items[i].body, i < 2 ? "1" : "2"));
+	}
+	api_client_done(&c);
+	buf_done(&body);
+	arena_done(&a);
+	stop_server(&s);
+}
