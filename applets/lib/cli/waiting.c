@@ -6,15 +6,25 @@ enum {
 	EAGER_PAUSE_MIN_MS = 5,
 	EAGER_PAUSE_MAX_MS = 40,
 	EAGER_SHARE = 25, /* a pause is that part of the time so far */
+	/* A look costs the manager and the command about 0.1 ms for each task. An engine that stops
+	 * many containers needs all processors, so the looks get a tenth of one. */
+	EAGER_PAUSE_PER_TASK_MS = 1,
 };
 
-static int pause_eagerly(struct cli *cli, uint64_t begin_ms)
+static uint64_t limit_to(uint64_t ms, uint64_t max_ms)
 {
-	const uint64_t waited_ms = cli->now_ms(cli) - begin_ms;
-	const uint64_t ms = EAGER_PAUSE_MIN_MS + waited_ms / EAGER_SHARE;
-	const uint64_t max_ms = waited_ms < EAGER_MS ? EAGER_PAUSE_MAX_MS : WAITING_PAUSE_MAX_MS;
+	return ms < max_ms ? ms : max_ms;
+}
 
-	return cli->wait(cli, ms < max_ms ? ms : max_ms);
+static int pause_eagerly(const struct waiting_loop *w, uint64_t begin_ms)
+{
+	const uint64_t waited_ms = w->cli->now_ms(w->cli) - begin_ms;
+	const uint64_t max_ms = waited_ms < EAGER_MS ? EAGER_PAUSE_MAX_MS : WAITING_PAUSE_MAX_MS;
+	const uint64_t ms = limit_to(EAGER_PAUSE_MIN_MS + waited_ms / EAGER_SHARE, max_ms);
+	const uint64_t min_ms =
+		limit_to((uint64_t)w->task_count * EAGER_PAUSE_PER_TASK_MS, WAITING_PAUSE_MAX_MS);
+
+	return w->cli->wait(w->cli, ms > min_ms ? ms : min_ms);
 }
 
 int waiting_run(const struct waiting_loop *w, struct errmsg *msg)
@@ -33,7 +43,7 @@ int waiting_run(const struct waiting_loop *w, struct errmsg *msg)
 		else if (w->outlasts_elections && cli->now_ms(cli) < answered_ms + WAITING_STALL_MS)
 			result = 0;
 		if (result != 0 || (w->limit_ms && cli->now_ms(cli) >= begin_ms + w->limit_ms) ||
-		    (w->is_eager ? pause_eagerly(cli, begin_ms) :
+		    (w->is_eager ? pause_eagerly(w, begin_ms) :
 				   cli->wait(cli, w->pause_ms ? w->pause_ms : pause_ms)))
 			break;
 		pause_ms =

@@ -241,8 +241,12 @@ static int look_at_remains(void *context, struct arena *a, struct errmsg *msg)
 int stack_wait_until_gone(struct cli *cli, const struct stack_removal *r)
 {
 	struct wait_for_end w = { cli, r, .begin_ms = cli->now_ms(cli) };
-	const struct waiting_loop loop = { cli, look_at_remains, &w, .outlasts_elections = 1,
-					   .is_eager = 1 };
+	const struct waiting_loop loop = { cli,
+					   look_at_remains,
+					   &w,
+					   .outlasts_elections = 1,
+					   .is_eager = 1,
+					   .task_count = r->tasks.count };
 	struct errmsg msg = { "" };
 
 	map_init(&w.tasks);

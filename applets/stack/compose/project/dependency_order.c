@@ -788,7 +788,9 @@ static int look_at_wishes(void *context, struct arena *unused, struct errmsg *ms
 
 int dependency_order_finish(struct dependency_order *w, struct errmsg *msg)
 {
-	const struct waiting_loop loop = { w->project->cli, look_at_wishes, w, .is_eager = 1 };
+	const struct waiting_loop loop = { w->project->cli, look_at_wishes, w, .is_eager = 1,
+					   .task_count =
+						   w->kind == DESIRED_STOP ? w->entries.count : 0 };
 
 	w->begin_ms = loop.cli->now_ms(loop.cli);
 	const int result = waiting_run(&loop, msg);
