@@ -55,7 +55,7 @@ static int is_watched(const struct progress *p)
 static int has_own_reason(const struct progress *p)
 {
 	return p->update == UPDATE_UPDATING && *p->message &&
-	       strcmp(p->message, "update in progress") != 0;
+	       strcmp(p->message, UPDATE_USUAL_MESSAGE) != 0;
 }
 
 int progress_is_done(const struct progress *p)

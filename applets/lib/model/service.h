@@ -325,6 +325,9 @@ enum update_state {
 
 extern const char *const update_state_names[];
 
+/* Docker's message for UPDATE_UPDATING. Any other message of that state says what it waits for. */
+#define UPDATE_USUAL_MESSAGE "update in progress"
+
 struct update_status {
 	int state;		/* enum update_state */
 	int64_t started_at, completed_at;

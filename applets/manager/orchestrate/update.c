@@ -639,7 +639,7 @@ static void put_begin(struct update *u)
 {
 	struct service changed = *u->scene->service;
 
-	put_status(u, &changed, UPDATE_UPDATING, "update in progress");
+	put_status(u, &changed, UPDATE_UPDATING, UPDATE_USUAL_MESSAGE);
 }
 
 /* Returns 1 if the task serves, and nothing speaks against it. A user's start or a boot lets a
