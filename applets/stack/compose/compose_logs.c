@@ -135,47 +135,88 @@ static int read_log_time(struct cli *cli, const char *text, int64_t *ns, struct 
 		       0;
 }
 
-int compose_logs_print(struct project *p, const struct list *services, const struct logs_options *o,
-		       const struct logs_watch *watch, struct errmsg *msg)
+/* Returns the path of the services' stream. Sets the printer's width, and gives the filters that
+ * select the services' tasks. */
+static const char *choose_stream(struct printer *x, const struct list *services, const char *since,
+				 struct strings *filters)
 {
-	struct printer x = { .project = p, .o = o, .watch = watch };
-	struct log_reader reader = { p->cli, &x, begin_project_line, .is_over = is_watch_over };
+	const struct project *p = x->project;
 	struct arena *a = p->cli->arena;
-	struct strings filters = { NULL, 0 };
-	const char *ids = "", *since = "", *path;
-	int err;
+	const char *ids = "";
 
-	if ((o->since && cli_time(p->cli, o->since, &since, msg) < 0) ||
-	    (o->until && read_log_time(p->cli, o->until, &x.until_ns, msg) < 0))
-		return ERR_INVALID;
 	for (uint32_t i = 0; i < services->count; i++) {
 		const struct service *s = *LIST_AT(services, const struct service *, i);
 		size_t width = strlen(name_of_writer(p, s, &(struct task){ .slot = 1 }));
 
 		ids = arena_printf(a, "%s%s%s", ids, i ? "," : "", s->meta.id);
-		filters = strings_with(a, &filters, arena_printf(a, "service=%s", s->meta.id));
-		x.width = width > x.width ? width : x.width;
+		*filters = strings_with(a, filters, arena_printf(a, "service=%s", s->meta.id));
+		x->width = width > x->width ? width : x->width;
 	}
-	(void)project_tasks(p, a, TASKS_ALL, &x.tasks,
-			    msg); /* name_writer asks for a missing task */
-	if (o->follow > 0 && !watch)
-		absent_logs_warn(p->cli, &filters);
-	path = cli_path(a, "/swarm/logs?services=%s&since=%s&tail=%s", ids, since,
-			o->tail ? o->tail : "");
-	if (o->follow > 0 && !watch && !p->cli->arg_count)
-		path = arena_printf(a, "%s&project=%s", path, p->name);
-	err = log_reader_print(&reader, path, o->follow > 0, msg);
-	if (err == 0 && o->follow <= 0 && !watch)
-		absent_logs_warn(p->cli, &filters);
-	if (err == 0 && watch && !x.is_over)
-		err = errmsg_set(msg, ERR_UNAVAILABLE, "%s",
-				 p->cli->has_lost_output ? "the logs cannot be printed" :
-							   "the manager has ended the logs");
-	/* A task's last lines may still be on their way. */
-	if (err == 0 && watch && !p->cli->wait(p->cli, 0)) {
-		x.is_repeat = 1;
-		(void)log_reader_print(&reader, path, false, msg); /* the containers may be gone */
+	return cli_path(a, "/swarm/logs?services=%s&since=%s&tail=%s", ids, since,
+			x->o->tail ? x->o->tail : "");
+}
+
+/* For `logs`: the warning about absent nodes comes last, unless the stream has no end. */
+static int print_requested(struct printer *x, struct log_reader *reader, const char *path,
+			   const struct strings *filters, struct errmsg *msg)
+{
+	struct cli *cli = x->project->cli;
+
+	if (x->o->follow <= 0) {
+		const int err = log_reader_print(reader, path, false, msg);
+
+		if (err == 0)
+			absent_logs_warn(cli, filters);
+		return err;
 	}
+	absent_logs_warn(cli, filters);
+	/* Without names of services, the project's later services join the stream. */
+	if (!cli->arg_count)
+		path = arena_printf(cli->arena, "%s&project=%s", path, x->project->name);
+	return log_reader_print(reader, path, true, msg);
+}
+
+/* For a command in the foreground: only its watch may end the stream. */
+static int print_watched(struct printer *x, struct log_reader *reader, const char *path,
+			 struct errmsg *msg)
+{
+	struct cli *cli = x->project->cli;
+	const int err = log_reader_print(reader, path, x->o->follow > 0, msg);
+
+	if (err < 0)
+		return err;
+	if (!x->is_over)
+		return errmsg_set(msg, ERR_UNAVAILABLE, "%s",
+				  cli->has_lost_output ? "the logs cannot be printed" :
+							 "the manager has ended the logs");
+	/* After Ctrl-C, the user waits for no further line. */
+	if (cli->wait(cli, 0))
+		return 0;
+	/* A task's last lines may still be on their way, so the log is read once more. */
+	x->is_repeat = 1;
+	(void)log_reader_print(reader, path, false, msg); /* the containers may be gone */
+	return 0;
+}
+
+int compose_logs_print(struct project *p, const struct list *services, const struct logs_options *o,
+		       const struct logs_watch *watch, struct errmsg *msg)
+{
+	struct printer x = { .project = p, .o = o, .watch = watch };
+	struct log_reader reader = { p->cli, &x, begin_project_line, .is_over = is_watch_over };
+	struct strings filters = {};
+	const char *since = "";
+
+	if (o->since && cli_time(p->cli, o->since, &since, msg) < 0)
+		return ERR_INVALID;
+	if (o->until && read_log_time(p->cli, o->until, &x.until_ns, msg) < 0)
+		return ERR_INVALID;
+	const char *path = choose_stream(&x, services, since, &filters);
+
+	/* After an error, name_writer asks for each task. */
+	(void)project_tasks(p, p->cli->arena, TASKS_ALL, &x.tasks, msg);
+	const int err = watch ? print_watched(&x, &reader, path, msg) :
+				print_requested(&x, &reader, path, &filters, msg);
+
 	log_reader_done(&reader);
 	return err;
 }
