@@ -1,5 +1,5 @@
-/* Implements prefetch.h. A read costs the manager a round trip with the other managers, too. Once that
- * has confirmed its state, the state is new enough for all reads until a change or a pause. */
+/* Implements prefetch.h. A read costs the manager a round trip with the other managers, too. Once
+ * that has confirmed its state, the state is new enough for all reads until a change or a pause. */
 #include "applets/lib/cli/prefetch.h"
 #include <string.h>
 #include "http/url.h"
@@ -76,7 +76,8 @@ bool prefetch_take(struct prefetch *h, const struct cli_request *r, struct arena
 	return false;
 }
 
-/* Returns true for a read that the manager passes to a node's engine (manager/api/engine_routing.h). */
+/* Returns true for a read that the manager passes to a node's engine
+ * (manager/api/engine_routing.h). */
 static bool is_read_of_node(const char *target)
 {
 	struct slice query = slice_of(target), parts[2];

@@ -3,8 +3,8 @@
  * Such managers would ignore a part of what we send, so no change and none of our own routes may
  * reach them. Docker's reads and removals stay open, and so does all that an upgrade needs.
  *
- * The question for the level travels behind the command's first read (prefetch.h). Only a command that
- * begins with a change waits for it, and the manager then answers without asking the others.
+ * The question for the level travels behind the command's first read (prefetch.h). Only a command
+ * that begins with a change waits for it, and the manager then answers without asking the others.
  */
 #ifndef SB_APPLETS_CLI_SWARM_LEVEL_H
 #define SB_APPLETS_CLI_SWARM_LEVEL_H

@@ -217,7 +217,8 @@ static void fill_task_row(struct arena *a, const struct line *l, const struct ta
 	row[VERSION_COLUMN] = arena_str(a, image_version_short(t->spec.container_spec));
 	row[COPY_COLUMN] = "";
 	row[RESTARTS_COLUMN] = t->status.run ? arena_printf(a, "%ju", t->status.run->restarts) : "";
-	row[EXIT_COLUMN] = container_state_last_exit(t) < 0 ? "" : arena_printf(a, "%jd", container_state_last_exit(t));
+	row[EXIT_COLUMN] = container_state_last_exit(t) < 0 ? "" :
+			   arena_printf(a, "%jd", container_state_last_exit(t));
 	if (!t->copy || !task_is_active(t))
 		return;
 	row[COPY_COLUMN] = copy_cell(a, list, t->copy);

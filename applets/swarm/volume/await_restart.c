@@ -1,5 +1,5 @@
-/* Implements await_restart.h. The failures that the replaced data has caused are still listed, and must
- * not count. */
+/* Implements await_restart.h. The failures that the replaced data has caused are still listed, and
+ * must not count. */
 #include "applets/swarm/volume/await_restart.h"
 #include "applets/lib/cli/progress.h"
 #include "applets/swarm/volume/volume_show.h"
