@@ -1,6 +1,7 @@
 /* `swarmbox top`: shows GET /swarm/view in a terminal. Each refresh turns the objects into rows of
  * text; keys only choose, sort and filter these rows. */
 #include <stdlib.h>
+#include "applets/lib/model/health_answer.h"
 #include "applets/swarm/health/commands.h"
 #include "base/map.h"
 #include "base/timefmt.h"
@@ -117,15 +118,15 @@ static void describe_top_task(struct arena *a, const struct json *o, const char 
 				 json_text(a, o, "image"), json_text(a, o, "id"), ago, error);
 }
 
-static void describe_health(struct top *t, const struct json *health)
+static void describe_health(struct top *t, const struct json *object)
 {
-	const struct json *problems = json_get(health, "problems"), *p = json_first(problems);
 	struct arena *a = &t->arena;
+	const struct health_answer health = health_answer_decode(a, object);
+	const struct problem_answer *p = health.problems.count ? health.problems.items : NULL;
 
-	t->status_look = !p ? GREEN : strcmp(json_text(a, health, "status"), "ok") ? RED : YELLOW;
-	t->status = !p ? arena_printf(a, "All is well: %s.", json_text(a, health, "summary")) :
-		arena_printf(a, "Problem 1 of %zu: %s", json_count(problems),
-			     json_text(a, p, "text"));
+	t->status_look = !p ? GREEN : health.summary.status != SEVERITY_OK ? RED : YELLOW;
+	t->status = !p ? arena_printf(a, "All is well: %s.", health.summary.text) :
+		arena_printf(a, "Problem 1 of %u: %s", health.problems.count, p->text);
 }
 
 /* names: id -> name of the nodes and services so far. */

@@ -1,7 +1,7 @@
 /* Implements offsite_status.h. */
 #include "applets/backup/offsite/offsite_status.h"
 #include <string.h>
-#include "applets/lib/cli/node_volumes.h"
+#include "applets/lib/cli/volume_ref.h"
 #include "applets/lib/cli/waiting.h"
 #include "applets/backup/offsite/verify_report.h"
 #include "applets/stack/deploy/send.h"
@@ -15,7 +15,7 @@ enum { POLL_MS = 250, PROGRESS_MS = 5000 };
 
 const char *offsite_status_volume_name(struct cli *cli, const char *typed)
 {
-	struct slice name = slice_of(node_volumes_ref(cli, cli->arena, typed));
+	struct slice name = slice_of(volume_ref_of(cli, cli->arena, typed));
 
 	return http_url_decode(cli->arena, name, &name) < 0 ? typed : name.data;
 }

@@ -2,6 +2,8 @@
 #include "applets/daemon/managing/local_node.h"
 #include "applets/manager/health/private.h"
 #include "applets/worker/worker.h"
+#include "applets/lib/model/answer.h"
+#include "applets/lib/model/health_answer.h"
 #include "applets/lib/model/problem_causes.h"
 
 struct local_findings {
@@ -10,16 +12,18 @@ struct local_findings {
 	enum problem_severity worst;
 };
 
-static const char *const local_severities[] = { "notice", "warning", "critical" };
-
 static void add_local_problem(void *context, enum problem_severity severity, const char *rule,
 			      const char *subject, const char *text)
 {
 	struct local_findings *f = context;
+	const struct problem_answer problem = { .severity = (int)health_answer_severity(severity),
+						.rule = rule,
+						.object = f->node_id ? f->node_id : "",
+						.subject = subject ? subject : "",
+						.text = text };
 
 	f->worst = severity > f->worst ? severity : f->worst;
-	json_printf(&f->body.w, "{'severity':%s,'rule':%s,'object':%s,'subject':%s,'text':%s}",
-		    local_severities[severity], rule, f->node_id, subject, text);
+	model_encode(&f->body.w, &health_answer_problem_table, MODEL_API, &problem);
 }
 
 static void add_reported_problems(struct local_findings *f, const struct worker *w, struct arena *a)
@@ -63,12 +67,15 @@ void local_health_answer(struct call *c, const struct worker *w)
 		add_local_problem(&f, PROBLEM_WARNING, "managers", "", lost);
 	add_reported_problems(&f, w, a);
 	uint32_t tasks = worker_judge(w, &(struct own_findings){ a, add_local_problem, &f });
+	const struct health_summary summary = {
+		.level = manager_level(config),
+		.status = (int)health_answer_status(f.worst),
+		.text = arena_printf(a, "this worker, with %u task%s", tasks,
+				     tasks == 1 ? "" : "s"),
+	};
 
 	json_close_array(&f.body.w);
-	json_put_u64(&f.body.w, "level", manager_level(config));
-	json_printf(&f.body.w, "'status':%s,'summary':%s",
-		    f.worst == PROBLEM_NOTICE ? "ok" : local_severities[f.worst],
-		    arena_printf(a, "this worker, with %u task%s", tasks, tasks == 1 ? "" : "s"));
+	model_encode_members(&f.body.w, &health_answer_summary_table, &summary);
 	json_close_object(&f.body.w);
 	(void)body_send(c, 200, &f.body); /* it always replies */
 }

@@ -3,6 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 #include "applets/lib/cli/node_volumes.h"
+#include "applets/lib/model/answer.h"
+#include "applets/lib/model/move_answer.h"
 #include "applets/lib/cli/placement_notes.h"
 #include "applets/lib/cli/waiting.h"
 #include "base/map.h"
@@ -32,8 +34,8 @@ struct moves {
 	unsigned held;		/* draining: tasks that wait for one of them */
 	unsigned kept;		/* draining: tasks that run on, because such a volume cannot move */
 	struct strings needy;	/* draining: ids of the services that wait for a host, in `look` */
-	/* draining: the managers' forecast for the node, in `look`; NULL: it was not needed */
-	const struct json *forecast;
+	/* draining: the managers' forecast for the node, in `look`; empty: it was not needed */
+	struct list forecast;	/* struct forecast_answer */
 	unsigned blocked;	/* draining: tasks whose project cannot leave */
 	const char *runs_on;	/* rebalancing: the node of a task that should run, in `look` */
 	uint64_t copying_ms;	/* draining: when a volume was last on its way */
@@ -209,30 +211,31 @@ static void read_forecast(struct moves *m, int is_down)
 {
 	const struct cli_request r = { .path = cli_path(&m->look, "/nodes/%s/forecast",
 							m->subject) };
+	const struct json *answer = NULL;
 
 	if (is_down || !(m->volumes.copied || m->volumes.moving) ||
-	    cli_call_shown(m->cli, &r, &m->look, &m->forecast, &(struct errmsg){ "" }) < 0)
-		m->forecast = NULL;
+	    cli_call_shown(m->cli, &r, &m->look, &answer, &(struct errmsg){ "" }) < 0)
+		answer = NULL;
+	m->forecast = answer_decode_list(&m->look, &move_answer_forecast_table, answer);
 }
 
-/* Returns the member Drain of a service that leaves only with its project; else NULL. */
-static const struct json *find_departure(const struct json *s)
+/* Returns the drain's outlook for a service that leaves only with its project; else NULL. */
+static const struct outlook *find_departure(const struct forecast_answer *s)
 {
-	return json_is_true(json_get(s, "WithProject")) ? json_get(s, "Drain") : NULL;
+	return s->is_with_project ? &s->drain : NULL;
 }
 
-static const struct json *find_departure_of_task(const struct moves *m, const struct task *t)
+static const struct outlook *find_departure_of_task(const struct moves *m, const struct task *t)
 {
-	const struct json *s = task_is_active(t) ? json_first(m->forecast) : NULL;
-
-	while (s && !slice_equal(json_string(json_get(s, "ServiceID")), slice_of(t->service_id)))
-		s = json_next(s);
-	return find_departure(s);
+	OBJECTS_EACH(forecast_answer, s, &m->forecast)
+		if (task_is_active(t) && slice_is(slice_of(t->service_id), s->service_id))
+			return find_departure(s);
+	return NULL;
 }
 
-static int is_blocked(const struct json *departure)
+static int is_blocked(const struct outlook *departure)
 {
-	return slice_is(json_string(json_get(departure, "Fate")), "blocked");
+	return departure && departure->kind == OUTLOOK_BLOCKED;
 }
 
 static int poll_drain(struct moves *m)
@@ -258,7 +261,7 @@ static int poll_drain(struct moves *m)
 					      &all);
 		if (n < 0 && n != ERR_NOT_FOUND)
 			return n;
-		const struct json *departure = find_departure_of_task(m, t);
+		const struct outlook *departure = find_departure_of_task(m, t);
 
 		if (is_blocked(departure)) {
 			m->blocked++;
@@ -305,8 +308,8 @@ static void print_blocked_projects(struct moves *m)
 {
 	struct strings told = { 0 };
 
-	for (const struct json *s = json_first(m->forecast); s; s = json_next(s)) {
-		const char *why = json_text(&m->look, find_departure(s), "Reason");
+	OBJECTS_EACH(forecast_answer, s, &m->forecast) {
+		const char *why = s->drain.reason;
 
 		if (!is_blocked(find_departure(s)) || strings_have(&told, why))
 			continue;

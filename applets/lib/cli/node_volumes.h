@@ -4,12 +4,13 @@
 #ifndef SB_APPLETS_CLI_NODE_VOLUMES_H
 #define SB_APPLETS_CLI_NODE_VOLUMES_H
 #include "applets/lib/cli/cli.h"
+#include "applets/lib/model/table.h"
 
 struct task;
 
 /* The volumes of a drained node at one moment. */
 struct node_volumes {
-	const struct json *volumes; /* private */
+	struct list volumes; /* private: struct volume_answer */
 	const char *node_id; /* private */
 	unsigned count; /* whose home the node is, and that services need */
 	unsigned moving; /* that are leaving it, or being unpacked on their new node */
@@ -28,13 +29,4 @@ int node_volumes_holds(const struct node_volumes *s, const struct task *t);
 void node_volumes_print(struct cli *cli, const struct node_volumes *s);
 /* After `node rm`: prints on stderr what stays on the host. s: from before the removal. */
 void node_volumes_print_removed(struct cli *cli, const struct node_volumes *s);
-/* Returns what stands for a volume's name among the arguments of cli_path. A relative path, such
- * as "./data", "data/" or "..", begins in the working directory. */
-const char *node_volumes_ref(struct cli *cli, struct arena *a, const char *name);
-
-enum { NODE_VOLUMES_MEASURE_MS = 3000 };
-
-/* Has the nodes list and measure the volumes at that path of the API, and waits at most so long for
- * them. Returns 0, or an error of cli_get. */
-int node_volumes_measure(struct cli *cli, const char *path);
 #endif

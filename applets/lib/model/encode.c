@@ -4,6 +4,7 @@
  */
 #include <assert.h>
 #include "base/timefmt.h"
+#include "applets/lib/model/answer.h"
 #include "model_private.h"
 
 static void encode_members(struct json_writer *w, const struct table *table, enum model_form form,
@@ -168,6 +169,11 @@ static void encode_members(struct json_writer *w, const struct table *table, enu
 			json_write_plain_key(w, f->name);
 		encode_field(w, f, form, at);
 	}
+}
+
+void model_encode_members(struct json_writer *w, const struct table *table, const void *in)
+{
+	encode_members(w, table, MODEL_API, in);
 }
 
 void model_field_text(struct buf *out, const struct field *f, const void *at)

@@ -24,6 +24,8 @@
 #include "applets/manager/backups/repository.h"
 #include "applets/manager/orchestrate/in_place_slot.h"
 #include "applets/manager/mounts/unfit_files.h"
+#include "applets/lib/model/answer.h"
+#include "applets/lib/model/health_answer.h"
 #include "applets/lib/model/older.h"
 #include "applets/lib/model/container_state.h"
 #include "applets/lib/model/payload.h"
@@ -42,7 +44,6 @@ enum {
 };
 
 enum severity { NOTICE = HEALTH_NOTICE, WARNING = HEALTH_WARNING, CRITICAL = HEALTH_CRITICAL };
-static const char *const severity_names[] = { "notice", "warning", "critical" };
 
 struct findings {
 	const struct api_context *turn;
@@ -102,20 +103,23 @@ static void write_problem(struct findings *f, enum severity severity, const char
 	if (!f->affected.names.count && !is_object_shown(f))
 		return;
 	f->run->counts[severity]++;
-	json_open_object(f->w);
-	json_printf(f->w, "'severity':%s,'rule':%s,'object':%s", severity_names[severity], rule,
-		    n || is_object_shown(f) ? f->object : "");
-	if (n)	/* alerts tell such problems apart by their subject, too */
-		json_put_str(f->w, "subject", redaction_hide_name(&f->foreign, a, n->subject));
-	json_put_str(f->w, "text", redaction_hide(&f->foreign, a, text));
-	json_put_array(f->w, "services");
+	struct strings services = { arena_array(a, f->affected.names.count + 1, sizeof(char *)), 0 };
+	const struct problem_answer problem = {
+		.severity = (int)health_answer_severity((enum problem_severity)severity),
+		.rule = rule,
+		.object = f->object && (n || is_object_shown(f)) ? f->object : "",
+		/* Alerts tell the problems of one node apart by their subject, too. */
+		.subject = n ? redaction_hide_name(&f->foreign, a, n->subject) : NULL,
+		.text = redaction_hide(&f->foreign, a, text),
+		.services = &services,
+	};
+
 	for (struct map_entry *e = map_first(&f->affected.names); e; e = map_next(e)) {
-		json_write_string(f->w, e->key);
+		services.items[services.count++] = arena_str(a, e->key);
 		if (++f->run->name_count >= NAMES_MAX)
 			break;
 	}
-	json_close_array(f->w);
-	json_close_object(f->w);
+	model_encode(f->w, &health_answer_problem_table, MODEL_API, &problem);
 }
 
 __attribute__((format(printf, 4, 5)))
@@ -608,18 +612,21 @@ void health_run_end(const struct health_run *run, struct call *c, struct json_wr
 	const struct api_manager *leader = monitor_leader(c->turn);
 	const struct state *state = c->turn->state;
 	const size_t nodes = state->objects[OBJECT_NODE].count, services = run->shown_services;
+	const struct health_summary summary = {
+		.level = state_level(state),
+		.status = run->counts[CRITICAL] ? SEVERITY_CRITICAL :
+			  run->counts[WARNING] ? SEVERITY_WARNING : SEVERITY_OK,
+		.text = arena_printf(c->turn->arena, "%zu node%s, %zu service%s", nodes,
+				     nodes == 1 ? "" : "s", services, services == 1 ? "" : "s"),
+		.leader = leader ? leader->node_id : "",
+	};
 
-	json_put_u64(w, "level", state_level(state));
-	json_printf(w, "'status':%s,'summary':%s,'leader':%s",
-		    run->counts[CRITICAL] ? "critical" : run->counts[WARNING] ? "warning" : "ok",
-		    arena_printf(c->turn->arena, "%zu node%s, %zu service%s", nodes,
-				 nodes == 1 ? "" : "s", services, services == 1 ? "" : "s"),
-		    leader ? leader->node_id : "");
+	model_encode_members(w, &health_answer_summary_table, &summary);
 }
 
 /* ---- the request ---- */
 
-struct health_answer {
+struct health_request {
 	struct health_run run;
 	bool has_routes;
 };
@@ -627,7 +634,7 @@ struct health_answer {
 /* The problems are the list. The answer's other members are the text after it. */
 static int write_health_piece(struct call *c, struct listing *l)
 {
-	struct health_answer *answer = l->context;
+	struct health_request *answer = l->context;
 	struct body rest;
 
 	if (!health_run_continue(&answer->run, c, &l->body.w))
@@ -656,7 +663,7 @@ enum api_outcome health_read(struct call *c)
 		return body_send(c, 200, &b);
 	}
 	struct listing *l = listing_new(c, write_health_piece);
-	struct health_answer *answer = arena_new(&l->arena, sizeof(*answer));
+	struct health_request *answer = arena_new(&l->arena, sizeof(*answer));
 
 	answer->has_routes = *query_text(c, "routes") != '\0';
 	health_run_begin(&answer->run, &l->arena, c);

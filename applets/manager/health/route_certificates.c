@@ -10,6 +10,7 @@
 #include "codec/base64.h"
 #include "crypt/site.h"
 #include "crypt/web.h"
+#include "applets/lib/model/health_answer.h"
 #include "applets/lib/model/payload.h"
 
 int64_t route_certificates_expiry_ms(const struct payload *secret)
@@ -90,18 +91,21 @@ struct strings route_certificates_spare_secrets(const struct state *state, struc
 	return strings_with(a, &spare, KEYRING_THUMBPRINT);
 }
 
-static void put_route_host(struct call *c, struct json_writer *w, struct lb_route *route,
-			   const char *host)
+static void put_route_host(struct call *c, struct json_writer *w, const struct service *s,
+			   struct lb_route *route, const char *host)
 {
 	struct strings chains = route_certificates_chains(c->turn->state, route, host);
+	struct certificate_answer *all = arena_array(&route->arena, chains.count + 1, sizeof(*all));
+	const struct route_answer answer = {
+		s->spec.name, route->set.name ? route->set.name : "", host, { all, chains.count }
+	};
 
-	json_printf(w, "'route':%s,'host':%s", route->set.name, host);
-	json_put_array(w, "certificates");
 	for (uint32_t i = 0; i < chains.count; i++)
-		json_printf(w, "{'secret':%s,'expires':%jd}", chains.items[i],
-			    route_certificates_expiry_ms(state_find_name(
-				    c->turn->state, OBJECT_SECRET, chains.items[i])));
-	json_close_array(w);
+		all[i] = (struct certificate_answer){
+			chains.items[i], route_certificates_expiry_ms(state_find_name(
+						 c->turn->state, OBJECT_SECRET, chains.items[i]))
+		};
+	model_encode(w, &health_answer_route_table, MODEL_API, &answer);
 }
 
 static void put_service_routes(struct call *c, struct json_writer *w, const struct service *s)
@@ -112,13 +116,9 @@ static void put_service_routes(struct call *c, struct json_writer *w, const stru
 	for (uint32_t i = 0; i < by->served.count; i++) {
 		if (claims_parse_route(by, by->served.items[i], &route) < 0)
 			continue;
-		for (uint32_t k = 0; k < route->set.host.count || k == 0; k++) {
-			json_open_object(w);
-			json_put_str(w, "service", s->spec.name);
-			put_route_host(c, w, route,
+		for (uint32_t k = 0; k < route->set.host.count || k == 0; k++)
+			put_route_host(c, w, s, route,
 				       route->set.host.count ? route->set.host.items[k] : "*");
-			json_close_object(w);
-		}
 		route_free(route);
 	}
 }

@@ -16,28 +16,26 @@ static int cancel_move(const struct project *p)
 	return 0;
 }
 
-static void print_list(const struct move_client *r, const char *member)
+static void print_list(const struct move_client *r, const char *title, struct strings all)
 {
-	const struct strings all = move_client_list(r, member);
-
 	for (uint32_t i = 0; i < all.count; i++)
 		cli_printf(r->cli, CLI_OUT, "%s%s%s",
-			   i ? ", " : arena_printf(r->cli->arena, "  %s: ", member), all.items[i],
+			   i ? ", " : arena_printf(r->cli->arena, "  %s: ", title), all.items[i],
 			   i + 1 == all.count ? "\n" : "");
 }
 
 static void print_trial(const struct move_client *r)
 {
 	struct cli *cli = r->cli;
-	const char *host = json_text(cli->arena, r->answer, "Host");
+	const char *host = r->answer.host;
 
-	if (json_is_true(json_get(r->answer, "Unchanged"))) {
+	if (r->answer.is_unchanged) {
 		cli_printf(cli, CLI_OUT, "%s has nothing to move to %s\n", r->project, host);
 		return;
 	}
 	cli_printf(cli, CLI_OUT, "%s would move to %s\n", r->project, host);
-	print_list(r, "Services");
-	print_list(r, "Volumes");
+	print_list(r, "Services", r->answer.services);
+	print_list(r, "Volumes", r->answer.volumes);
 	move_client_warn(r);
 }
 
@@ -46,12 +44,13 @@ static int move_to_node(const struct project *p, const char *node)
 	struct cli *cli = p->cli;
 	const struct move_options *o = cli->options;
 	struct cli real = p->edge->plain; /* a trial is a POST that changes nothing */
-	struct move_client r = { &real, p->name, o->detach > 0, o->quiet > 0 || p->is_quiet, NULL };
+	struct move_client r = { &real, p->name, o->detach > 0,
+				 .is_quiet = o->quiet > 0 || p->is_quiet };
 	struct errmsg msg = { "" };
 
 	if (move_client_ask(&r, MOVE_CLIENT_TRY, node, &msg) < 0)
 		return cli_failed(cli, &msg);
-	if (!json_is_true(json_get(r.answer, "Deployed")))
+	if (!r.answer.is_deployed)
 		return cli_fail(cli,
 				"project %s has no services: see 'swarmbox compose ls'. For a new "
 				"one, run 'up --home %s'",
@@ -66,9 +65,7 @@ static int move_to_node(const struct project *p, const char *node)
 
 	if (move_client_run(&r, node, &msg) < 0)
 		return cli_failed(cli, &msg);
-	const struct strings told = move_client_list(&r, "Services");
-
-	placement_notes_warn_left(cli, &before, &told);
+	placement_notes_warn_left(cli, &before, &r.answer.services);
 	return 0;
 }
 

@@ -3,6 +3,7 @@
 #include "applets/stack/compose/ls_columns.h"
 #include "applets/lib/cli/prefetch.h"
 #include "applets/lib/cli/placement_notes.h"
+#include "applets/lib/cli/volume_query.h"
 #include "applets/stack/compose/private.h"
 #include "applets/swarm/volume/volume_show.h"
 #include "base/timefmt.h"
@@ -20,11 +21,11 @@ void ls_columns_announce(struct cli *cli)
 
 struct ls_columns_source ls_columns_read(struct cli *cli)
 {
-	struct ls_columns_source source = { summary_read_site(cli), NULL, NULL };
+	struct ls_columns_source source = { .site = summary_read_site(cli) };
 	struct errmsg ignored = { "" };
 
-	if (cli_get(cli, cli->arena, VOLUMES_PATH, &source.volumes, &ignored) < 0)
-		source.volumes = NULL;
+	/* After an error, the list is empty. */
+	(void)volume_query_list(cli, cli->arena, VOLUMES_PATH, &source.volumes, &ignored);
 	if (cli_get(cli, cli->arena, BACKUPS_PATH, &source.backups, &ignored) < 0)
 		source.backups = NULL;
 	return source;
@@ -53,41 +54,36 @@ static const char *format_moment(struct arena *a, int64_t at_ns)
 }
 
 /* Returns true if the volume has data that the project's tasks follow. */
-static bool is_data_of(const struct project *p, const struct json *volume)
+static bool is_data_of(const struct project *p, const struct volume_answer *v)
 {
-	for (const struct json *u = json_first(json_get(volume, "Users")); u; u = json_next(u)) {
-		const struct slice id = json_string(json_get(u, "ServiceID"));
-
+	OBJECTS_EACH(user_answer, u, &v->users) {
 		for (uint32_t i = 0; i < p->service_count; i++) {
-			if (slice_is(id, p->services[i].meta.id))
-				return json_is_true(json_get(u, "Bound")) &&
-				       !persistent_is_tie(json_text(p->cli->arena, volume, "Name"));
+			if (strcmp(u->service_id, p->services[i].meta.id) == 0)
+				return u->is_pinned && !persistent_is_tie(v->stored.name);
 		}
 	}
 	return false;
 }
 
-static void find_copy(const struct project *p, const struct json *volumes, struct ls_columns *facts)
+static void find_copy(const struct project *p, const struct list *volumes, struct ls_columns *facts)
 {
 	struct arena *a = p->cli->arena;
 	int64_t oldest_ns = INT64_MAX;
 	bool lacks_some = false;
 
-	for (const struct json *e = json_first(volumes); e; e = json_next(e)) {
-		struct shown_volume s = { .json = e };
-
-		if (!is_data_of(p, e))
+	OBJECTS_EACH(volume_answer, v, volumes) {
+		if (!is_data_of(p, v))
 			continue;
-		objects_decode(a, &volume_table, e, &s.v);
-		const bool is_former = s.v.former && !(s.v.copy && s.v.copy->copied_at);
-		const struct volume_copy *copy = is_former ? &s.v.former->copy : s.v.copy;
+		const struct volume *stored = &v->stored;
+		const bool is_former = stored->former && !(stored->copy && stored->copy->copied_at);
+		const struct volume_copy *copy = is_former ? &stored->former->copy : stored->copy;
 
 		lacks_some |= !copy;
 		if (!copy || copy->copied_at >= oldest_ns)
 			continue;
 		oldest_ns = copy->copied_at;
-		facts->copy = volume_show_copy(p->cli, &s);
-		facts->copy_host = json_text(a, e, is_former ? "FormerCopyHost" : "CopyHost");
+		facts->copy = volume_show_copy(p->cli, v);
+		facts->copy_host = is_former ? v->former_copy_host : v->copy_host;
 		facts->copied_at = format_moment(a, oldest_ns);
 	}
 	if (lacks_some && *facts->copy)
@@ -133,7 +129,7 @@ struct ls_columns ls_columns_find(const struct project *p, const struct ls_colum
 				facts.addresses = strings_with(a, &facts.addresses, own.items[n]);
 		}
 	}
-	find_copy(p, source->volumes, &facts);
+	find_copy(p, &source->volumes, &facts);
 	find_backup(p, source->backups, &facts);
 	return facts;
 }

@@ -13,7 +13,8 @@
 /* The answers about all projects. */
 struct ls_columns_source {
 	struct summary_site site;
-	const struct json *volumes, *backups; /* each may be NULL */
+	struct list volumes; /* struct volume_answer */
+	const struct json *backups; /* may be NULL */
 };
 
 /* No text is NULL. A time is in RFC 3339, or "". */

@@ -2,6 +2,8 @@
  * the node some time to report that. */
 #include "applets/stack/deploy/externals.h"
 #include <string.h>
+#include "applets/lib/cli/objects.h"
+#include "applets/lib/cli/volume_query.h"
 #include "applets/lib/cli/waiting.h"
 #include "applets/lib/flags/engine_limits.h"
 #include "applets/lib/model/persistent.h"
@@ -44,18 +46,17 @@ struct external {
 static int look_at_external(void *context, struct arena *a, struct errmsg *msg)
 {
 	const struct external *x = context;
-	const struct json *v = NULL;
-	const int err = cli_get(x->cli, a, cli_path(a, "/swarm/volumes/%s", x->name), &v, msg);
+	struct volume_answer v;
+	const int err =
+		volume_query_get(x->cli, a, cli_path(a, "/swarm/volumes/%s", x->name), &v, msg);
 
 	if (err < 0 && err != ERR_NOT_FOUND)
 		return err;
-	if (json_get(v, "CopyHost") || json_get(v, "Arrival"))
+	if (*v.copy_host || v.stored.arrival)
 		return 1;
-	for (const struct json *h = json_first(json_get(v, "Holders")); h; h = json_next(h)) {
-		if (json_is_true(json_get(h, "Seen")) &&
-		    !slice_is(json_string(json_get(h, "Standing")), "doomed"))
+	OBJECTS_EACH(holder_answer, h, &v.holders)
+		if (h->is_seen && h->standing != HOLDER_DOOMED)
 			return 1;
-	}
 	return x->cli->now_ms(x->cli) < x->end_ms ? 0 : ERR_NOT_FOUND;
 }
 

@@ -3,7 +3,8 @@
 #include <string.h>
 #include "applets/lib/cli/author.h"
 #include "applets/lib/cli/failure_log.h"
-#include "applets/lib/cli/node_volumes.h"
+#include "applets/lib/cli/volume_query.h"
+#include "applets/lib/cli/volume_ref.h"
 #include "applets/lib/cli/progress.h"
 #include "applets/lib/cli/wording.h"
 #include "applets/stack/deploy/send.h"
@@ -488,8 +489,8 @@ static void refresh_versions(struct cli *cli, const char *stack)
 	const char *name = projects_folder(a, stack, "/" PROJECTS_RELEASES);
 
 	/* Most stacks have no such volume, and a deploy token may not ask. */
-	(void)node_volumes_measure(
-		cli, cli_path(a, "/swarm/volumes/%s", node_volumes_ref(cli, a, name)));
+	(void)volume_query_measure(cli, volume_ref_path(cli, a, name), VOLUME_QUERY_MEASURE_MS,
+				   nullptr);
 }
 
 /* Names the revisions that a rollback without a number would skip. The rollback reports an error

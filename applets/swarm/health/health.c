@@ -7,10 +7,13 @@
  * to. Managers without a leader all post: none of them knows whether another can.
  */
 #include "applets/lib/cli/advice.h"
+#include "applets/lib/cli/objects.h"
 #include "applets/lib/cli/rows.h"
 #include "applets/swarm/health/commands.h"
 #include "applets/swarm/health/webhook.h"
 #include "base/timefmt.h"
+#include "applets/lib/model/answer.h"
+#include "applets/lib/model/health_answer.h"
 #include "applets/lib/model/node.h"
 #include "applets/lib/model/settings.h"
 
@@ -33,11 +36,27 @@ struct health_options {
 struct health {
 	struct arena arena;
 	struct slice text;
-	const struct json *root;	/* NULL: not asked yet */
+	struct health_answer answer;	/* zeroed: not asked yet */
 	int wants_routes;
 	int is_for_swarm;		/* its alerts go to the swarm's own hook */
 	uint32_t retry_after_s;		/* as the hook has asked at the last post */
 };
+
+/* After an error, the answer is empty. */
+static int parse_health(struct health *h, struct slice text, struct errmsg *msg)
+{
+	const struct json *root = NULL;
+	const int err = cli_parse_shown(&h->arena, text, &root, msg);
+
+	h->answer = health_answer_decode(&h->arena, root);
+	return err;
+}
+
+/* Returns the leader's id, or "". */
+static const char *leader_of(const struct health *h)
+{
+	return h->answer.summary.leader ? h->answer.summary.leader : "";
+}
 
 /* Without a leader, takes what the manager here knows. */
 static int ask_health(struct cli *cli, struct health *h, struct errmsg *msg)
@@ -53,22 +72,17 @@ static int ask_health(struct cli *cli, struct health *h, struct errmsg *msg)
 	if (err < 0)
 		return err;
 	h->text = answer.body;
-	return cli_parse_shown(&h->arena, answer.body, &h->root, msg);
+	return parse_health(h, answer.body, msg);
 }
 
-static const struct json *first_problem(const struct health *h)
-{
-	return json_first(json_get(h->root, "problems"));
-}
-
-static const char *show_expiry(struct arena *a, const struct json *certificate)
+static const char *show_expiry(struct arena *a, const struct certificate_answer *certificate)
 {
 	char date[TIME_TEXT_MAX] = "missing";
-	int64_t ms;
+	const int64_t ms = certificate->expires_ms;
 
-	if (json_to_i64(json_get(certificate, "expires"), &ms) == 0 && ms > 0)
+	if (ms > 0)
 		time_format(ms < INT64_MAX / MS_NS ? ms * MS_NS : INT64_MAX, date);
-	return certificate ? arena_str(a, slice_of(date)) : "";
+	return arena_str(a, slice_of(date));
 }
 
 static void print_routes(struct cli *cli, struct health *h)
@@ -77,23 +91,25 @@ static void print_routes(struct cli *cli, struct health *h)
 		{ "HOST", "host" }, { "SERVICE", "service" }, { "ROUTE", "route" },
 		{ "CERTIFICATE", "secret" }, { "EXPIRES", "expires" },
 	};
-	enum { SECRET = 3, EXPIRES, WIDTH };
+	enum { HOST, SERVICE, ROUTE, SECRET, EXPIRES, WIDTH };
 	struct rows rows;
 	struct buf text;
 
 	rows_init(&rows, &h->arena, columns, WIDTH);
-	for (const struct json *r = json_first(json_get(h->root, "routes")); r; r = json_next(r)) {
-		const struct json *c = json_first(json_get(r, "certificates"));
+	OBJECTS_EACH(route_answer, r, &h->answer.routes) {
+		const struct certificate_answer *all = r->certificates.items;
 
-		do {
+		for (uint32_t i = 0; i == 0 || i < r->certificates.count; i++) {
 			const char **cells = rows_add(&rows);
 
-			for (int i = 0; i <= SECRET; i++)
-				cells[i] =
-					json_text(&h->arena, i < SECRET ? r : c, columns[i].field);
-			cells[EXPIRES] = show_expiry(&h->arena, c);
-			c = c ? json_next(c) : NULL;
-		} while (c);
+			cells[HOST] = r->host;
+			cells[SERVICE] = r->service;
+			cells[ROUTE] = r->route;
+			if (!r->certificates.count)
+				continue;
+			cells[SECRET] = all[i].secret;
+			cells[EXPIRES] = show_expiry(&h->arena, &all[i]);
+		}
 	}
 	buf_init(&text, CLI_TEXT_MAX);
 	buf_add_char(&text, '\n');
@@ -104,77 +120,67 @@ static void print_routes(struct cli *cli, struct health *h)
 
 static int print_health(struct cli *cli, struct health *h, int is_json)
 {
-	const char *status = json_text(&h->arena, h->root, "status");
+	const int status = h->answer.summary.status;
 	const char *at_boot = cli->out_is_tty ? advice_no_service(cli) : NULL;
 
 	if (is_json)
 		cli->write(cli, CLI_OUT, h->text);
 	else if (at_boot)
 		cli_printf(cli, CLI_OUT, "%-10s%s\n", "notice", at_boot);
-	else if (!first_problem(h))
-		cli_printf(cli, CLI_OUT, "All is well: %s.\n",
-			   json_text(&h->arena, h->root, "summary"));
-	for (const struct json *p = first_problem(h); p && !is_json; p = json_next(p))
-		cli_printf(cli, CLI_OUT, "%-10s%s\n", json_text(&h->arena, p, "severity"),
-			   json_text(&h->arena, p, "text"));
+	else if (!h->answer.problems.count)
+		cli_printf(cli, CLI_OUT, "All is well: %s.\n", h->answer.summary.text);
+	OBJECTS_EACH(problem_answer, p, &h->answer.problems)
+		if (!is_json)
+			cli_printf(cli, CLI_OUT, "%-10s%s\n",
+				   answer_name(&h->arena, p->severity_text), p->text);
 	if (h->wants_routes && !is_json)
 		print_routes(cli, h);
-	return strcmp(status, "ok") == 0 ? 0 :
-	       strcmp(status, "warning") == 0 ? EXIT_WARNING : EXIT_CRITICAL;
+	return status == SEVERITY_OK ? 0 :
+	       status == SEVERITY_WARNING ? EXIT_WARNING : EXIT_CRITICAL;
 }
 
 /* ---- web hooks ---- */
 
-static int is_same_member(const struct json *a, const struct json *b, const char *key)
+static int is_alert(const struct problem_answer *p)
 {
-	return slice_equal(json_string(json_get(a, key)), json_string(json_get(b, key)));
-}
-
-static int is_alert(const struct json *problem)
-{
-	return !slice_is(json_string(json_get(problem, "severity")), "notice");
+	return p->severity != SEVERITY_NOTICE;
 }
 
 /* Returns the problem of h that has this rule and the object of `like`; or NULL. */
-static const struct json *find_problem(const struct health *h, const struct json *like,
-				       struct slice rule)
+static const struct problem_answer *find_problem(const struct health *h,
+						 const struct problem_answer *like,
+						 const char *rule)
 {
-	const struct json *p = first_problem(h);
-
-	while (p && !(is_same_member(p, like, "object") &&
-		      (!json_get(p, "subject") || is_same_member(p, like, "subject")) &&
-		      slice_equal(json_string(json_get(p, "rule")), rule)))
-		p = json_next(p);
-	return p;
+	OBJECTS_EACH(problem_answer, p, &h->answer.problems)
+		if (strcmp(p->object, like->object) == 0 && strcmp(p->rule, rule) == 0 &&
+		    (!p->subject || slice_is(slice_of(like->subject), p->subject)))
+			return p;
+	return NULL;
 }
 
 /* A worker's health has no such member. */
 static int lacks_leader(const struct health *h)
 {
-	const struct json *leader = json_get(h->root, "leader");
-
-	return leader && !json_string(leader).len;
+	return h->answer.summary.leader && !*h->answer.summary.leader;
 }
 
 enum news { NEW, RESOLVED, OPEN, NEWS };
 
 /* Returns the news about a present problem, or about a posted one; NEWS: none. An alert remains
  * open as a notice, and while its end cannot be known: without a leader, or without its node. */
-static enum news judge_news(const struct json *p, int is_posted, const struct health *told,
-			    const struct health *now)
+static enum news judge_news(const struct problem_answer *p, int is_posted,
+			    const struct health *told, const struct health *now)
 {
-	const struct json *same = find_problem(is_posted ? now : told, p,
-					       json_string(json_get(p, "rule")));
+	const struct problem_answer *same = find_problem(is_posted ? now : told, p, p->rule);
 
-	if (now->is_for_swarm && slice_is(json_string(json_get(p, "rule")), "alerts"))
+	if (now->is_for_swarm && strcmp(p->rule, "alerts") == 0)
 		return NEWS;	/* it would be over when it arrives */
 	if (!is_posted)
-		return !is_alert(p) ? NEWS : is_same_member(p, same, "severity") &&
-		       is_same_member(told->root, now->root, "leader") ? OPEN : NEW;
+		return !is_alert(p) ? NEWS : same && same->severity == p->severity &&
+		       strcmp(leader_of(told), leader_of(now)) == 0 ? OPEN : NEW;
 	if (same)
 		return is_alert(same) ? NEWS : OPEN;
-	return find_problem(now, p, SLICE("node")) ||
-	       lacks_leader(now) ? OPEN : RESOLVED;
+	return find_problem(now, p, "node") || lacks_leader(now) ? OPEN : RESOLVED;
 }
 
 /* Writes the alerts of one kind as a member, and the changes also as lines of text. */
@@ -185,17 +191,16 @@ static void put_alerts(struct json_writer *w, enum news kind, const struct healt
 
 	json_put_array(w, keys[kind]);
 	for (int is_posted = 0; is_posted < 2; is_posted++) {
-		const struct json *p = first_problem(is_posted ? told : now);
+		const struct health *h = is_posted ? told : now;
 
-		for (; p; p = json_next(p)) {
+		OBJECTS_EACH(problem_answer, p, &h->answer.problems) {
 			enum news news = judge_news(p, is_posted, told, now);
 
 			if (news == kind || (news == NEW && kind == OPEN))
-				json_write_node(w, p);
+				json_write_node(w, p->json);
 			if (news == kind && kind != OPEN)
 				buf_printf(text, "%s: %s\n", is_posted ? keys[kind] :
-					   json_text(&now->arena, p, "severity"),
-					   json_text(&now->arena, p, "text"));
+					   answer_name(&now->arena, p->severity_text), p->text);
 		}
 	}
 	json_close_array(w);
@@ -206,7 +211,7 @@ static int find_swarm_hook(struct cli *cli, struct health *now, struct hook_mess
 			   struct errmsg *msg)
 {
 	struct arena *a = &now->arena;
-	const char *leader = json_text(a, now->root, "leader");
+	const char *leader = leader_of(now);
 	const struct json *swarm;
 	struct cluster cluster;
 	int err = cli_get(cli, a, "/info?scope=swarm", &swarm, msg);
@@ -239,8 +244,11 @@ static int post_alerts(struct cli *cli, enum alerts_order order, struct health *
 	if (err < 0 || (err > 0 && order != ALERTS_TRIAL))
 		return err < 0 ? err : 0;
 	m.text = json_string(json_get(root, "text"));
-	for (const struct json *p = json_first(json_get(root, "new")); p; p = json_next(p))
-		m.is_critical |= slice_is(json_string(json_get(p, "severity")), "critical");
+	const struct list news = answer_decode_list(&now->arena, &health_answer_problem_table,
+						    json_get(root, "new"));
+
+	OBJECTS_EACH(problem_answer, p, &news)
+		m.is_critical |= p->severity == SEVERITY_CRITICAL;
 	err = webhook_post(cli->edge, &now->arena, &m, msg);
 	now->retry_after_s = m.retry_after_s < RETRY_MAX_S ? m.retry_after_s : RETRY_MAX_S;
 	return err;
@@ -258,11 +266,10 @@ static int post_trial(struct cli *cli, enum alerts_order order, const struct hea
 	json_begin(&w, &body);
 	json_open_object(&w);
 	json_printf(&w, "'trial':true,'new':[],'resolved':[],'text':%s,'leader':%s", TRIAL_TEXT,
-		    json_text(&now->arena, now->root, "leader"));
+		    leader_of(now));
 	json_put_array(&w, "problems");
-	for (const struct json *p = json_first(json_get(told->root, "problems")); p;
-	     p = json_next(p))
-		json_write_node(&w, p);
+	OBJECTS_EACH(problem_answer, p, &told->answer.problems)
+		json_write_node(&w, p->json);
 	json_close_array(&w);
 	json_close_object(&w);
 	err = post_alerts(cli, order, now, buf_slice(&body), msg);
@@ -286,7 +293,7 @@ static int write_alert_changes(struct health *told, struct health *now, struct b
 	for (size_t i = 0; i < text.len; i++)
 		text.data[i] = strchr("<[@", text.data[i]) ? '?' : text.data[i];
 	json_put_slice(&w, "text", slice_trim(buf_slice(&text)));
-	json_put_str(&w, "leader", json_text(&now->arena, now->root, "leader"));
+	json_put_str(&w, "leader", leader_of(now));
 	json_close_object(&w);
 	differs = text.len > 0;
 	buf_done(&text);
@@ -320,9 +327,8 @@ static int post_due_alerts(struct cli *cli, struct notifier *n, struct errmsg *m
 	if (err == 0 && n->rounds > 1) {
 		/* The body has the form of a health, with the open alerts. */
 		arena_done(&n->told.arena);
-		n->told.root = NULL;
 		n->rounds = 0;
-		err = cli_parse_shown(&n->told.arena, buf_slice(&body), &n->told.root, msg);
+		err = parse_health(&n->told, buf_slice(&body), msg);
 	}
 	buf_done(&body);
 	return err;
@@ -383,7 +389,7 @@ static int try_alert(struct cli *cli, int is_for_swarm)
 {
 	const struct cli_request ask = { .method = "POST", .path = ALERTS_TRIAL_PATH,
 					 .timeout_ms = TRIAL_MS };
-	struct health none = { .root = NULL };
+	struct health none = { .wants_routes = 0 };
 	struct errmsg msg = { "" };
 	struct cli_answer answer;
 	int err = is_for_swarm ? cli_call(cli, &ask, cli->arena, &answer, &msg) :

@@ -2,20 +2,26 @@
 #include "applets/swarm/node/drain.h"
 #include <string.h>
 #include "applets/lib/cli/moves.h"
-#include "applets/lib/cli/node_volumes.h"
+#include "applets/lib/cli/objects.h"
+#include "applets/lib/cli/volume_query.h"
+#include "applets/lib/cli/volume_ref.h"
 #include "applets/lib/cli/waiting.h"
 #include "applets/swarm/volume/move_client.h"
+#include "applets/lib/model/answer.h"
 #include "applets/lib/model/persistent.h"
 
-/* query: begins with the path's last part. */
+/* Reads a list of the table's struct, which is empty after an error. query: begins with the path's
+ * last part. */
 static int ask_managers(struct cli *cli, const char *node, const char *query,
-			const struct json **answer, struct errmsg *msg)
+			const struct table *table, struct list *all, struct errmsg *msg)
 {
 	struct arena *a = cli->arena;
 	const struct cli_request r = { .path = arena_printf(
 					       a, "%s/%s", cli_path(a, "/nodes/%s", node), query) };
-	const int err = cli_call_shown(cli, &r, a, answer, msg);
+	const struct json *array = nullptr;
+	const int err = cli_call_shown(cli, &r, a, &array, msg);
 
+	*all = answer_decode_list(a, table, err < 0 ? nullptr : array);
 	return err != ERR_NOT_FOUND ?
 		       err :
 		       errmsg_set(msg, err,
@@ -44,106 +50,93 @@ static int print_rows(struct cli *cli, const struct rows *rows, const char *form
 /* ---- the forecast ---- */
 
 static const struct {
-	const char *name, *in_drain, *in_outage;
-} fates[] = {
-	{ "stops", "stops", "stops" },
-	{ "blocked", "runs on", "stops" },
-	{ "moves", "moves to ", "fails over to " },
-	{ "elsewhere", "goes on elsewhere", "goes on elsewhere" },
+	const char *in_drain, *in_outage;
+} outlook_words[OUTLOOK_KINDS] = {
+	[OUTLOOK_STOPS] = { "stops", "stops" },
+	[OUTLOOK_BLOCKED] = { "runs on", "stops" },
+	[OUTLOOK_MOVES] = { "moves to ", "fails over to " },
+	[OUTLOOK_ELSEWHERE] = { "goes on elsewhere", "goes on elsewhere" },
 };
-enum { FATES = sizeof(fates) / sizeof(*fates) };
 
-static int has_fate(const struct json *fate, const char *name)
+static const char *describe_outlook(struct arena *a, const struct outlook *o, bool is_outage)
 {
-	return slice_is(json_string(json_get(fate, "Fate")), name);
+	if (o->kind == OUTLOOK_OTHER)
+		return answer_name(a, o->kind_text);
+	return arena_printf(a, "%s%s",
+			    is_outage ? outlook_words[o->kind].in_outage :
+					outlook_words[o->kind].in_drain,
+			    o->host);
 }
 
-static const char *describe_fate(struct arena *a, const struct json *fate, int is_outage)
+struct list drain_read_forecast(struct cli *cli, const char *node)
 {
-	for (size_t i = 0; i < FATES; i++) {
-		if (has_fate(fate, fates[i].name))
-			return arena_printf(a, "%s%s",
-					    is_outage ? fates[i].in_outage : fates[i].in_drain,
-					    json_text(a, fate, "Host"));
-	}
-	return json_text(a, fate, "Fate");
+	struct errmsg ignored = { "" };
+	struct list all;
+
+	/* A drain needs no forecast. */
+	(void)ask_managers(cli, node, "forecast", &move_answer_forecast_table, &all, &ignored);
+	return all;
 }
 
-const struct json *drain_read_forecast(struct cli *cli, const char *node)
+static bool is_same_outlook(const struct outlook *a, const struct outlook *b)
 {
-	struct errmsg ignored = { "" }; /* a drain needs no forecast */
-	const struct json *all = NULL;
-
-	return ask_managers(cli, node, "forecast", &all, &ignored) < 0 ? NULL : all;
+	return a->kind == b->kind && strcmp(a->host, b->host) == 0 &&
+	       strcmp(a->reason, b->reason) == 0;
 }
 
-static int is_same_fate(const struct json *a, const struct json *b)
-{
-	static const char *const members[] = { "Fate", "Host", "Reason" };
-	int is_same = 1;
-
-	for (size_t i = 0; i < sizeof(members) / sizeof(*members); i++)
-		is_same &= slice_equal(json_string(json_get(json_get(a, "Drain"), members[i])),
-				       json_string(json_get(json_get(b, "Drain"), members[i])));
-	return is_same;
-}
-
-/* Prints one line for all services with the fate of s, if s is the first of them. */
-static void tell_fate(struct cli *cli, const struct json *forecast, const struct json *s)
+/* Prints one line for all services that fare like s in the drain, if s is the first of them. */
+static void tell_outlook(struct cli *cli, struct list forecast, const struct forecast_answer *s)
 {
 	struct arena *a = cli->arena;
-	const char *why = json_text(a, json_get(s, "Drain"), "Reason"), *names = "";
+	const char *why = s->drain.reason, *names = "";
 
-	for (const struct json *o = json_first(forecast); o; o = json_next(o)) {
-		if (!is_same_fate(o, s))
+	OBJECTS_EACH(forecast_answer, other, &forecast) {
+		if (!is_same_outlook(&other->drain, &s->drain))
 			continue;
-		if (!*names && o != s)
+		if (!*names && other != s)
 			return;
-		names = arena_printf(a, "%s%s%s", names, *names ? ", " : "",
-				     json_text(a, o, "Name"));
+		names = arena_printf(a, "%s%s%s", names, *names ? ", " : "", other->name);
 	}
-	cli_printf(cli, CLI_ERR, "%s: %s%s%s%s\n", describe_fate(a, json_get(s, "Drain"), 0), names,
+	cli_printf(cli, CLI_ERR, "%s: %s%s%s%s\n", describe_outlook(a, &s->drain, false), names,
 		   *why ? " (" : "", why, *why ? ")" : "");
 }
 
-static void advise_moving(struct cli *cli, const struct json *forecast)
+static void advise_moving(struct cli *cli, struct list forecast)
 {
-	const struct json *s = json_first(forecast);
+	bool is_any_held = false;
 
-	while (s && !json_is_true(json_get(json_get(s, "Drain"), "Held")))
-		s = json_next(s);
-	if (s)
+	OBJECTS_EACH(forecast_answer, s, &forecast)
+		is_any_held |= s->drain.is_held != 0;
+	if (is_any_held)
 		cli_printf(cli, CLI_ERR,
 			   "With --move-volumes, a drain takes the data and the pinned services "
 			   "along.\n");
 }
 
-void drain_tell(struct cli *cli, const struct json *forecast)
+static bool is_uneventful(struct list forecast)
 {
-	const struct json *s = json_first(forecast);
+	OBJECTS_EACH(forecast_answer, s, &forecast)
+		if (s->drain.kind != OUTLOOK_ELSEWHERE || *s->drain.reason)
+			return false;
+	return true;
+}
 
-	while (s && has_fate(json_get(s, "Drain"), "elsewhere") &&
-	       !json_get(json_get(s, "Drain"), "Reason"))
-		s = json_next(s);
-	if (!s)
+void drain_tell(struct cli *cli, struct list forecast)
+{
+	if (is_uneventful(forecast))
 		return;
-	for (size_t i = 0; i < FATES; i++) {
-		for (s = json_first(forecast); s; s = json_next(s)) {
-			if (has_fate(json_get(s, "Drain"), fates[i].name))
-				tell_fate(cli, forecast, s);
-		}
-	}
+	for (int kind = OUTLOOK_STOPS; kind < OUTLOOK_KINDS; kind++)
+		OBJECTS_EACH(forecast_answer, s, &forecast)
+			if (s->drain.kind == kind)
+				tell_outlook(cli, forecast, s);
 	advise_moving(cli, forecast);
 }
 
-void drain_tell_rest(struct cli *cli, const struct json *forecast)
+void drain_tell_rest(struct cli *cli, struct list forecast)
 {
-	for (const struct json *s = json_first(forecast); s; s = json_next(s)) {
-		const struct json *fate = json_get(s, "Drain");
-
-		if (has_fate(fate, "stops") && !json_is_true(json_get(fate, "Held")))
-			tell_fate(cli, forecast, s);
-	}
+	OBJECTS_EACH(forecast_answer, s, &forecast)
+		if (s->drain.kind == OUTLOOK_STOPS && !s->drain.is_held)
+			tell_outlook(cli, forecast, s);
 }
 
 static const char *join_reasons(struct arena *a, const char *drain, const char *outage)
@@ -162,21 +155,19 @@ int drain_print_forecast(struct cli *cli, const char *node_id, const char *forma
 							{ "REASON", "Reason" } };
 	struct arena *a = cli->arena;
 	struct errmsg msg = { "" };
-	const struct json *all = NULL;
+	struct list all;
 	struct rows rows;
 
-	if (ask_managers(cli, node_id, "forecast", &all, &msg) < 0)
+	if (ask_managers(cli, node_id, "forecast", &move_answer_forecast_table, &all, &msg) < 0)
 		return cli_failed(cli, &msg);
 	rows_init(&rows, a, columns, COLUMNS);
-	for (const struct json *s = json_first(all); s; s = json_next(s)) {
-		const struct json *drain = json_get(s, "Drain"), *outage = json_get(s, "Outage");
+	OBJECTS_EACH(forecast_answer, s, &all) {
 		const char **row = rows_add(&rows);
 
-		row[NAME] = json_text(a, s, "Name");
-		row[DRAIN] = describe_fate(a, drain, 0);
-		row[OUTAGE] = describe_fate(a, outage, 1);
-		row[REASON] = join_reasons(a, json_text(a, drain, "Reason"),
-					   json_text(a, outage, "Reason"));
+		row[NAME] = s->name;
+		row[DRAIN] = describe_outlook(a, &s->drain, false);
+		row[OUTAGE] = describe_outlook(a, &s->outage, true);
+		row[REASON] = join_reasons(a, s->drain.reason, s->outage.reason);
 	}
 	const int status = print_rows(cli, &rows, format);
 
@@ -187,9 +178,15 @@ int drain_print_forecast(struct cli *cli, const char *node_id, const char *forma
 
 /* ---- the moves ---- */
 
-static int is_in_the_way(const struct json *move)
+static bool has_target(const struct planned_move *move)
 {
-	return json_get(move, "Obstacle") && json_is_true(json_get(move, "InUse"));
+	return *move->node_id != '\0';
+}
+
+/* What no service uses may stay on the drained node. */
+static bool is_in_the_way(const struct planned_move *move)
+{
+	return !has_target(move) && move->is_in_use;
 }
 
 int drain_print_moves(struct cli *cli, const char *node_id, const char *format)
@@ -199,18 +196,20 @@ int drain_print_moves(struct cli *cli, const char *node_id, const char *format)
 		{ "NAME", "Name" }, { "KIND", "Kind" }, { "TO", "Host" }, { "OBSTACLE", "Obstacle" }
 	};
 	struct errmsg msg = { "" };
-	const struct json *all = NULL;
+	struct list all;
 	struct rows rows;
 	int is_blocked = 0;
 
-	if (ask_managers(cli, node_id, "moves", &all, &msg) < 0)
+	if (ask_managers(cli, node_id, "moves", &move_answer_planned_table, &all, &msg) < 0)
 		return cli_failed(cli, &msg);
 	rows_init(&rows, cli->arena, columns, COLUMNS);
-	for (const struct json *move = json_first(all); move; move = json_next(move)) {
+	OBJECTS_EACH(planned_move, move, &all) {
 		const char **row = rows_add(&rows);
 
-		for (int i = 0; i < COLUMNS; i++)
-			row[i] = json_text(cli->arena, move, columns[i].field);
+		row[NAME] = move->name;
+		row[KIND] = answer_name(cli->arena, move->kind_text);
+		row[HOST] = move->host;
+		row[OBSTACLE] = move->obstacle;
 		is_blocked |= is_in_the_way(move);
 	}
 	const int status = print_rows(cli, &rows, format);
@@ -218,20 +217,20 @@ int drain_print_moves(struct cli *cli, const char *node_id, const char *format)
 	return status == 0 && is_blocked ? MOVES_DATA_STAYS : status;
 }
 
-static void tell_obstacle(struct cli *cli, const struct json *move, const char *why)
+static void tell_obstacle(struct cli *cli, const struct planned_move *move, const char *why)
 {
-	cli_printf(cli, CLI_ERR, "%s: cannot move: %s\n", json_text(cli->arena, move, "Name"), why);
+	cli_printf(cli, CLI_ERR, "%s: cannot move: %s\n", move->name, why);
 }
 
 int drain_try_moves(struct cli *cli, const char *node_id, struct errmsg *msg)
 {
-	const struct json *all = NULL;
-	int result = ask_managers(cli, node_id, "moves", &all, msg);
+	struct list all;
+	int result = ask_managers(cli, node_id, "moves", &move_answer_planned_table, &all, msg);
 
-	for (const struct json *m = result < 0 ? NULL : json_first(all); m; m = json_next(m)) {
+	OBJECTS_EACH(planned_move, m, &all) {
 		if (!is_in_the_way(m))
 			continue;
-		tell_obstacle(cli, m, json_text(cli->arena, m, "Obstacle"));
+		tell_obstacle(cli, m, m->obstacle);
 		result = 1;
 	}
 	return result;
@@ -242,32 +241,29 @@ struct awaited_set {
 	const char *name, *path, *node_id;
 };
 
-static void print_moved_set(struct cli *cli, const char *name, const struct json *v)
+static void print_moved_set(struct cli *cli, const char *name, const struct volume_answer *v)
 {
-	const char *host = json_text(cli->arena, v, "Host");
-
-	cli_printf(cli, CLI_ERR, "%s: is on %s\n", name, host);
-	for (const struct json *m = json_first(json_get(v, "Group")); m; m = json_next(m)) {
-		const char *other = arena_str(cli->arena, json_string(m));
+	cli_printf(cli, CLI_ERR, "%s: is on %s\n", name, v->host);
+	for (uint32_t i = 0; i < v->stored.set.count; i++) {
+		const char *other = v->stored.set.items[i];
 
 		if (strcmp(other, name) != 0 && !persistent_is_tie(other))
-			cli_printf(cli, CLI_ERR, "%s: is on %s\n", other, host);
+			cli_printf(cli, CLI_ERR, "%s: is on %s\n", other, v->host);
 	}
 }
 
 static int look_at_set(void *context, struct arena *a, struct errmsg *msg)
 {
 	const struct awaited_set *x = context;
-	const struct json *v = NULL;
-	const int err = cli_get(x->cli, a, x->path, &v, msg);
+	struct volume_answer v;
+	const int err = volume_query_get(x->cli, a, x->path, &v, msg);
 
-	if (err < 0 || json_get(v, "Move") || json_get(v, "Arrival"))
+	if (err < 0 || v.stored.move || v.stored.arrival)
 		return err;
-	if (!slice_is(json_string(json_get(v, "NodeID")), x->node_id))
+	if (strcmp(v.node_id, x->node_id) != 0)
 		return errmsg_set(msg, ERR_EXISTS, "%s",
-				  json_get(v, "Err") ? json_text(a, v, "Err") :
-						       "the move was cancelled");
-	print_moved_set(x->cli, x->name, v);
+				  v.stored.err ? v.stored.err : "the move was cancelled");
+	print_moved_set(x->cli, x->name, &v);
 	return 1;
 }
 
@@ -275,9 +271,7 @@ static int look_at_set(void *context, struct arena *a, struct errmsg *msg)
 static int move_set(struct cli *cli, const char *name, const char *to, struct errmsg *msg)
 {
 	struct arena *a = cli->arena;
-	struct awaited_set x = { cli, name,
-				 cli_path(a, "/swarm/volumes/%s", node_volumes_ref(cli, a, name)),
-				 to };
+	struct awaited_set x = { cli, name, volume_ref_path(cli, a, name), to };
 	const struct waiting_loop loop = { cli, look_at_set, &x, .outlasts_elections = 1,
 					   .pause_ms = WAITING_PAUSE_MAX_MS };
 	const int err = cli_send(cli, "POST", arena_printf(a, "%s/move?node=%s", x.path, to),
@@ -294,63 +288,70 @@ static int move_set(struct cli *cli, const char *name, const char *to, struct er
 }
 
 /* Returns as move_client_run. */
-static int make_move(struct cli *cli, const struct json *move, struct strings *told,
+static int make_move(struct cli *cli, const struct planned_move *move, struct strings *told,
 		     struct errmsg *msg)
 {
-	struct arena *a = cli->arena;
-	struct move_client r = { cli, .project = json_text(a, move, "Name") };
-	const char *to = json_text(a, move, "NodeID");
+	struct move_client r = { cli, .project = move->name };
 
-	if (!slice_is(json_string(json_get(move, "Kind")), "project"))
-		return move_set(cli, r.project, to, msg);
-	const int err = move_client_run(&r, to, msg);
-	const struct strings services = move_client_list(&r, "Services");
+	if (move->kind != PLANNED_PROJECT)
+		return move_set(cli, move->name, move->node_id, msg);
+	const int err = move_client_run(&r, move->node_id, msg);
 
-	for (uint32_t i = 0; i < services.count; i++)
-		*told = strings_with(a, told, services.items[i]);
+	for (uint32_t i = 0; i < r.answer.services.count; i++)
+		*told = strings_with(cli->arena, told, r.answer.services.items[i]);
 	return err;
 }
 
-static const char *key_of_move(struct arena *a, const struct json *move)
+static const char *key_of_move(struct arena *a, const struct planned_move *move)
 {
-	return arena_printf(a, "%s %s", json_text(a, move, "Kind"), json_text(a, move, "Name"));
+	return arena_printf(a, "%d %s", move->kind, move->name);
 }
 
-/* Each round ends a move's turn, or rules out a node for it. */
+static const struct planned_move *find_next_move(struct arena *a, const struct list *all,
+						 const struct strings *done)
+{
+	OBJECTS_EACH(planned_move, move, all)
+		if (!strings_have(done, key_of_move(a, move)))
+			return move;
+	return nullptr;
+}
+
+/* Each round ends a move's turn, or rules out a node for it. The later targets depend on the
+ * earlier moves, so each round asks the managers again. */
 int drain_move_all(struct cli *cli, const char *node_id, struct strings *told, struct errmsg *msg)
 {
 	struct arena *a = cli->arena;
-	struct strings done = { 0 };
-	const char *avoided = "", *failure = NULL; /* of the present move */
+	struct strings done = {};
+	const char *avoided = "", *failure = nullptr; /* of the present move */
 
 	for (;;) {
-		const struct json *move = NULL;
+		struct list all;
 		int err = ask_managers(cli, node_id, arena_printf(a, "moves?avoid=%s", avoided),
-				       &move, msg);
+				       &move_answer_planned_table, &all, msg);
+		const struct planned_move *move = find_next_move(a, &all, &done);
 
-		move = err < 0 ? NULL : json_first(move);
-		while (move && strings_have(&done, key_of_move(a, move)))
-			move = json_next(move);
 		if (!move)
 			return err;
-		if (json_get(move, "Obstacle")) {
-			tell_obstacle(cli, move,
-				      failure ? failure : json_text(a, move, "Obstacle"));
+		if (!has_target(move)) {
+			tell_obstacle(cli, move, failure ? failure : move->obstacle);
 		} else {
 			if (failure)
 				cli_printf(cli, CLI_ERR, "%s: trying another node, because %s\n",
-					   json_text(a, move, "Name"), failure);
+					   move->name, failure);
 			err = make_move(cli, move, told, msg);
 		}
 		if (is_in_the_way(move))
 			return 1;
-		if (err < 0 && err != ERR_EXISTS)
+		/* The target has refused the move, or the move was undone. */
+		if (err == ERR_EXISTS) {
+			failure = arena_str(a, slice_of(msg->text));
+			avoided = arena_printf(a, "%s%s,", avoided, move->node_id);
+			continue;
+		}
+		if (err < 0)
 			return err;
-		failure = err < 0 ? arena_str(a, slice_of(msg->text)) : NULL;
-		avoided = err < 0 ?
-				  arena_printf(a, "%s%s,", avoided, json_text(a, move, "NodeID")) :
-				  "";
-		if (err == 0)
-			done = strings_with(a, &done, key_of_move(a, move));
+		done = strings_with(a, &done, key_of_move(a, move));
+		avoided = "";
+		failure = nullptr;
 	}
 }

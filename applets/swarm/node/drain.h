@@ -6,13 +6,15 @@
 #ifndef SB_APPLETS_NODE_DRAIN_H
 #define SB_APPLETS_NODE_DRAIN_H
 #include "applets/lib/cli/cli.h"
+#include "applets/lib/model/table.h"
 
-/* Returns the forecast for the node, in the command's arena; NULL if the managers give none. */
-const struct json *drain_read_forecast(struct cli *cli, const char *node);
+/* Returns the forecast for the node, in the command's arena: struct forecast_answer
+ * (model/move_answer.h). It is empty if the managers give none. */
+struct list drain_read_forecast(struct cli *cli, const char *node);
 /* Prints that on stderr, unless all services just go on elsewhere. */
-void drain_tell(struct cli *cli, const struct json *forecast);
+void drain_tell(struct cli *cli, struct list forecast);
 /* Prints only what stops although the drain has --move-volumes. */
-void drain_tell_rest(struct cli *cli, const struct json *forecast);
+void drain_tell_rest(struct cli *cli, struct list forecast);
 /* Both print a table for --dry-run, and return the exit status. format may be NULL. */
 int drain_print_forecast(struct cli *cli, const char *node_id, const char *format);
 int drain_print_moves(struct cli *cli, const char *node_id, const char *format);

@@ -186,7 +186,7 @@ static struct node_volumes prepare_removal(struct cli *cli, const char *name, co
 	struct removed_node x = { cli, .name = name };
 	const struct waiting_loop loop = { cli, look_at_demotion, &x, .limit_ms = WAITING_STALL_MS,
 				      .pause_ms = WAITING_PAUSE_MAX_MS };
-	struct node_volumes volumes = { NULL };
+	struct node_volumes volumes = { 0 };
 	struct errmsg ignored = { "" };
 
 	if (waiting_run(&loop, &ignored) < 0)
@@ -367,7 +367,7 @@ static int evacuate_node(struct cli *cli, const struct update_options *o, const 
 /* Returns an exit status. */
 static int drain_plainly(struct cli *cli, const struct update_options *o, const char *node_id)
 {
-	const struct json *forecast = drain_read_forecast(cli, node_id);
+	const struct list forecast = drain_read_forecast(cli, node_id);
 	struct errmsg msg = { "" };
 
 	if (change_one_node(cli, cli->args[0], o, &msg) < 0)

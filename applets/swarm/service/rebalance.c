@@ -1,6 +1,8 @@
 /* Implements rebalance.h. */
 #include "applets/swarm/service/rebalance.h"
 #include "applets/lib/cli/moves.h"
+#include "applets/lib/cli/objects.h"
+#include "applets/lib/model/answer.h"
 #include "applets/swarm/volume/move_client.h"
 
 #define PLAN_PATH "/swarm/rebalance"
@@ -18,33 +20,34 @@ const struct option rebalance_rows[] = {
 static int write_plan(struct cli *cli, const struct json *array, enum rows_form form,
 		      struct buf *out, struct errmsg *msg)
 {
-	enum { COLUMNS = 4 };
+	enum { PROJECT, FROM, TO, HOLD, COLUMNS };
 	static const struct column columns[COLUMNS] = { { "PROJECT", "Name" },
 							{ "FROM", "From" },
 							{ "TO", "Host" },
 							{ "ONLY BY HAND, BECAUSE", "Hold" } };
+	const struct list plan =
+		answer_decode_list(cli->arena, &move_answer_rebalance_table, array);
 	struct rows rows;
 
 	(void)msg;
 	rows_init(&rows, cli->arena, columns, COLUMNS);
-	for (const struct json *move = json_first(array); move; move = json_next(move)) {
+	OBJECTS_EACH(rebalance_move, move, &plan) {
 		const char **row = rows_add(&rows);
 
-		for (int i = 0; i < COLUMNS; i++)
-			row[i] = json_text(cli->arena, move, columns[i].field);
+		row[PROJECT] = move->project;
+		row[FROM] = move->from;
+		row[TO] = move->host;
+		row[HOLD] = move->hold;
 	}
 	rows_write(&rows, form, out);
 	return 0;
 }
 
-static void advise_move(struct cli *cli, const struct json *move)
+static void advise_move(struct cli *cli, const struct rebalance_move *move)
 {
-	struct arena *a = cli->arena;
-	const char *name = json_text(a, move, "Name");
-
 	cli_printf(cli, CLI_ERR,
 		   "%s stays, because %s. For an even spread: swarmbox compose -p %s move %s\n",
-		   name, json_text(a, move, "Hold"), name, json_text(a, move, "Host"));
+		   move->project, move->hold, move->project, move->host);
 }
 
 /* A move that is undone leaves its project as it was, so the others go on. */
@@ -52,21 +55,23 @@ static int spread_projects(struct cli *cli, const struct rebalance_options *o)
 {
 	struct arena *a = cli->arena;
 	struct errmsg msg = { "" };
-	const struct json *plan = NULL;
+	const struct json *array = NULL;
 	unsigned moved = 0;
 	int status = 0;
 
-	if (cli_call_shown(cli, &(struct cli_request){ .path = PLAN_PATH }, a, &plan, &msg) < 0)
+	if (cli_call_shown(cli, &(struct cli_request){ .path = PLAN_PATH }, a, &array, &msg) < 0)
 		return cli_failed(cli, &msg);
-	for (const struct json *move = json_first(plan); move; move = json_next(move)) {
-		struct move_client r = { cli, json_text(a, move, "Name"), o->detach == OPTION_YES,
+	const struct list plan = answer_decode_list(a, &move_answer_rebalance_table, array);
+
+	OBJECTS_EACH(rebalance_move, move, &plan) {
+		struct move_client r = { cli, move->project, o->detach == OPTION_YES,
 					 .is_quiet = o->rows.quiet == OPTION_YES };
 
-		if (json_get(move, "Hold")) {
+		if (*move->hold) {
 			advise_move(cli, move);
 			continue;
 		}
-		const int err = move_client_run(&r, json_text(a, move, "NodeID"), &msg);
+		const int err = move_client_run(&r, move->node_id, &msg);
 
 		moved += err == 0;
 		if (err < 0)

@@ -1,7 +1,10 @@
 /* Implements move_client.h. */
 #include "applets/swarm/volume/move_client.h"
 #include <string.h>
+#include "applets/lib/cli/objects.h"
 #include "applets/lib/cli/waiting.h"
+#include "applets/lib/model/answer.h"
+#include "applets/lib/model/project.h"
 #include "applets/swarm/volume/await_restart.h"
 #include "base/timefmt.h"
 
@@ -9,7 +12,7 @@ enum { REMINDER_MS = 30000 }; /* between two lines about the same step */
 
 struct watched_move {
 	const struct move_client *r;
-	const char *path, *node_id, *host;
+	const char *path;
 	const char *step; /* the last that was shown */
 	uint64_t begin_ms, told_ms;
 };
@@ -22,33 +25,25 @@ int move_client_ask(struct move_client *r, enum move_client_request request, con
 		.method = "POST",
 		.path = cli_path(a, "/swarm/projects/%s/move?node=%s", r->project, node),
 	};
+	const struct json *answer = nullptr;
 
 	if (!*node) /* the managers would choose one */
 		return errmsg_set(msg, ERR_INVALID, "the node's name is empty");
 	if (request == MOVE_CLIENT_TRY)
 		post.path = arena_printf(a, "%s&try=1", post.path);
-	return cli_call_shown(r->cli, &post, a, &r->answer, msg);
-}
+	const int err = cli_call_shown(r->cli, &post, a, &answer, msg);
 
-struct strings move_client_list(const struct move_client *r, const char *member)
-{
-	struct arena *a = r->cli->arena;
-	struct strings all = { 0 };
-
-	for (const struct json *e = json_first(json_get(r->answer, member)); e; e = json_next(e))
-		all = strings_with(a, &all, arena_str(a, json_string(e)));
-	return all;
+	if (err == 0)
+		answer_decode(a, &move_answer_project_table, answer, &r->answer);
+	return err;
 }
 
 void move_client_warn(const struct move_client *r)
 {
-	struct arena *a = r->cli->arena;
-
-	for (const struct json *e = json_first(json_get(r->answer, "Needs")); e; e = json_next(e))
+	OBJECTS_EACH(need_answer, n, &r->answer.needs)
 		cli_printf(r->cli, CLI_ERR,
 			   "warning: service %s has \"%s\": check that this works on %s\n",
-			   json_text(a, e, "Service"), json_text(a, e, "Need"),
-			   json_text(a, r->answer, "Host"));
+			   n->service, n->need, r->answer.host);
 }
 
 static void tell_step(struct watched_move *w, const char *step)
@@ -75,28 +70,30 @@ static void tell_step(struct watched_move *w, const char *step)
 static int look_at_move(void *context, struct arena *a, struct errmsg *msg)
 {
 	struct watched_move *w = context;
-	const struct json *move = NULL;
+	const struct move_client *r = w->r;
+	const struct json *answer = nullptr;
+	struct move_progress move;
 	const int err =
-		cli_call_shown(w->r->cli, &(struct cli_request){ .path = w->path }, a, &move, msg);
-	const struct slice state = json_string(json_get(move, "State"));
+		cli_call_shown(r->cli, &(struct cli_request){ .path = w->path }, a, &answer, msg);
 
 	if (err < 0)
 		return err;
-	if (!slice_is(json_string(json_get(move, "NodeID")), w->node_id))
+	answer_decode(a, &move_answer_progress_table, answer, &move);
+	if (strcmp(move.node_id, r->answer.node_id) != 0)
 		return errmsg_set(msg, ERR_STALE, "another command has sent project %s to %s",
-				  w->r->project, json_text(a, move, "Host"));
-	if (slice_is(state, "failed"))
-		return errmsg_set(msg, ERR_EXISTS, "project %s has not moved to %s: %s",
-				  w->r->project, w->host, json_text(a, move, "Err"));
-	tell_step(w, json_text(a, move, "Step"));
-	return slice_is(state, "moved");
+				  r->project, move.host);
+	if (move.state == PROJECT_NOT_MOVED)
+		return errmsg_set(msg, ERR_EXISTS, "project %s has not moved to %s: %s", r->project,
+				  r->answer.host, move.err);
+	tell_step(w, move.step);
+	return move.state == PROJECT_MOVED;
 }
 
-static void tell_arrival(const struct move_client *r, const char *host)
+static void tell_arrival(const struct move_client *r)
 {
-	const char *from = json_text(r->cli->arena, r->answer, "From");
+	const char *from = r->answer.from, *host = r->answer.host;
 
-	if (json_count(json_get(r->answer, "Volumes")) && *from && strcmp(from, host) != 0)
+	if (r->answer.volumes.count && *from && strcmp(from, host) != 0)
 		cli_printf(r->cli, CLI_ERR,
 			   "%s: is on %s. Old data remains on %s, and edits there do not count: "
 			   "see 'swarmbox volume prune'\n",
@@ -105,10 +102,10 @@ static void tell_arrival(const struct move_client *r, const char *host)
 		cli_printf(r->cli, CLI_ERR, "%s: is on %s\n", r->project, host);
 }
 
-static void tell_unchanged(const struct move_client *r, const char *host)
+static void tell_unchanged(const struct move_client *r)
 {
-	if (slice_is(json_string(json_get(r->answer, "From")), host))
-		cli_printf(r->cli, CLI_ERR, "%s: is already on %s\n", r->project, host);
+	if (strcmp(r->answer.from, r->answer.host) == 0)
+		cli_printf(r->cli, CLI_ERR, "%s: is already on %s\n", r->project, r->answer.host);
 	else
 		cli_printf(r->cli, CLI_ERR,
 			   "%s: nothing moves, because its services spread, have constraints or "
@@ -120,16 +117,11 @@ int move_client_follow(const struct move_client *r, struct errmsg *msg)
 {
 	struct cli *cli = r->cli;
 	struct arena *a = cli->arena;
-	struct watched_move w = { r,
-				  cli_path(a, "/swarm/projects/%s/move", r->project),
-				  json_text(a, r->answer, "NodeID"),
-				  json_text(a, r->answer, "Host"),
-				  .step = "",
+	struct watched_move w = { r, cli_path(a, "/swarm/projects/%s/move", r->project), .step = "",
 				  .begin_ms = cli->now_ms(cli) };
 	const struct waiting_loop loop = { cli, look_at_move, &w, .outlasts_elections = 1 };
-	const struct strings projects = move_client_list(r, "Projects");
-	const struct strings services = move_client_list(r, "Services");
-	const int is_unchanged = json_is_true(json_get(r->answer, "Unchanged"));
+	const struct strings projects = r->answer.projects;
+	const int is_unchanged = r->answer.is_unchanged;
 
 	move_client_warn(r);
 	for (uint32_t i = 0; i < projects.count && !r->is_quiet && !is_unchanged; i++) {
@@ -146,12 +138,12 @@ int move_client_follow(const struct move_client *r, struct errmsg *msg)
 			"--cancel' ends that)",
 			r->project);
 	if (result > 0 && is_unchanged && !r->is_quiet)
-		tell_unchanged(r, w.host);
+		tell_unchanged(r);
 	if (result < 0 || is_unchanged || r->detaches)
 		return result < 0 ? result : 0;
 	if (!r->is_quiet)
-		tell_arrival(r, w.host);
-	await_restart_of_services(cli, &services, r->is_quiet);
+		tell_arrival(r);
+	await_restart_of_services(cli, &r->answer.services, r->is_quiet);
 	return 0;
 }
 

@@ -1,20 +1,22 @@
 /* move_client.h - moves a project, for each command that does so. Pure.
  *
- * The managers check, choose and carry out (applets/manager/api/volumes/project_move.h). These functions
- * ask, watch and tell; Ctrl-C ends only the watching. A move may take hours and outlive a leader.
+ * The managers check, choose and carry out (applets/manager/api/volumes/project_move.h). These
+ * functions ask, watch and tell; Ctrl-C ends only the watching. A move may take hours and outlive a
+ * leader.
  *
  * docs/reference/projects.md has the rules that users see.
  */
 #ifndef SB_APPLETS_SWARM_VOLUME_MOVE_CLIENT_H
 #define SB_APPLETS_SWARM_VOLUME_MOVE_CLIENT_H
 #include "applets/lib/cli/cli.h"
+#include "applets/lib/model/move_answer.h"
 
 struct move_client {
 	struct cli *cli;
 	const char *project;
 	int detaches;
 	int is_quiet; /* only warnings are printed */
-	const struct json *answer; /* of the managers, after move_client_ask */
+	struct move_answer answer; /* of the managers, after move_client_ask; else zeroed */
 };
 
 enum move_client_request { MOVE_CLIENT_TRY, MOVE_CLIENT_BEGIN };
@@ -29,6 +31,4 @@ void move_client_warn(const struct move_client *r);
 int move_client_follow(const struct move_client *r, struct errmsg *msg);
 /* Begins a move, and follows it. Returns as these two. */
 int move_client_run(struct move_client *r, const char *node, struct errmsg *msg);
-/* Returns the strings of one of the answer's lists, such as "Services". */
-struct strings move_client_list(const struct move_client *r, const char *member);
 #endif

@@ -1,6 +1,7 @@
 /* Implements outside_folders.h. A node measures a folder only once it has a task for it. */
 #include "applets/swarm/volume/outside_folders.h"
-#include "applets/lib/cli/node_volumes.h"
+#include "applets/lib/cli/volume_query.h"
+#include "applets/lib/cli/volume_ref.h"
 #include "applets/lib/cli/waiting.h"
 #include "applets/swarm/volume/volume_show.h"
 #include "applets/lib/model/settings.h"
@@ -57,20 +58,19 @@ struct strings outside_folders_list(struct cli *cli, const char *stack)
 static void ask_for_size(struct cli *cli, struct arena *a, struct outside_folder *folder)
 {
 	const char *path =
-		cli_path(a, "/swarm/volumes/%s?measure=1", node_volumes_ref(cli, a, folder->path));
+		cli_path(a, "/swarm/volumes/%s?measure=1", volume_ref_of(cli, a, folder->path));
 	struct errmsg ignored = { "" };
-	const struct json *v = NULL;
-	uint64_t bytes = 0;
+	struct volume_answer v;
 
-	if (cli_get(cli, a, path, &v, &ignored) < 0)
+	if (volume_query_get(cli, a, path, &v, &ignored) < 0)
 		return;
-	const struct json *home = node_volumes_holder(v, json_text(a, v, "NodeID"));
+	const struct holder_answer *home = volume_answer_home(&v);
 
-	if (json_to_u64(json_get(home, "Bytes"), &bytes) == 0)
-		folder->size = arena_printf(cli->arena, "%s on %s", volume_show_size(a, bytes),
-					    json_text(a, v, "Host"));
-	else if (json_get(v, "File"))
-		folder->size = arena_printf(cli->arena, "a file on %s", json_text(a, v, "Host"));
+	if (home && home->bytes)
+		folder->size = arena_printf(cli->arena, "%s on %s",
+					    volume_show_size(a, *home->bytes), v.host);
+	else if (v.is_file)
+		folder->size = arena_printf(cli->arena, "a file on %s", v.host);
 	folder->is_awaited = !folder->size;
 }
 

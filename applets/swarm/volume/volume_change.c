@@ -1,8 +1,9 @@
-/* Implements volume_change.h. A move may take hours and outlive a leader, so its watch has no time limit
- * and bears a minute without an answer. */
+/* Implements volume_change.h. A move may take hours and outlive a leader, so its watch has no time
+ * limit and bears a minute without an answer. */
 #include "applets/swarm/volume/volume_change.h"
 #include <string.h>
-#include "applets/lib/cli/node_volumes.h"
+#include "applets/lib/cli/volume_query.h"
+#include "applets/lib/cli/volume_ref.h"
 #include "applets/lib/cli/placement_notes.h"
 #include "applets/lib/cli/progress.h"
 #include "applets/swarm/volume/volume_tar.h"
@@ -10,6 +11,7 @@
 #include "applets/swarm/volume/await_restart.h"
 #include "applets/swarm/volume/volume_show.h"
 #include "base/timefmt.h"
+#include "applets/lib/model/answer.h"
 #include "applets/lib/model/persistent.h"
 #include "applets/lib/model/project.h"
 
@@ -20,8 +22,9 @@ struct watch {
 	const char *name;
 	const char *node_id, *host; /* of a move's target */
 	struct strings others; /* the volumes that move with it */
-	/* Gets NULL if the volume is gone. Returns as a look of struct waiting_loop, with w->msg. */
-	int (*judge)(struct watch *w, struct arena *a, const struct shown_volume *s);
+	/* Gets NULL if the volume is gone. Returns as a look of struct waiting_loop, with
+	 * w->msg. */
+	int (*judge)(struct watch *w, struct arena *a, const struct volume_answer *v);
 	const char *removal; /* the path of the request that deletes the volume */
 	uint64_t begin_ms, told_ms;
 	struct errmsg told, msg;
@@ -49,10 +52,10 @@ static void tell_step(struct watch *w, const char *text)
 static int look_at_volume(void *context, struct arena *a, struct errmsg *msg)
 {
 	struct watch *w = context;
-	struct shown_volume s;
-	const int err = volume_show_read(w->cli, a, w->name, &s, msg);
+	struct volume_answer v;
+	const int err = volume_query_named(w->cli, a, w->name, &v, msg);
 
-	return err < 0 && err != ERR_NOT_FOUND ? err : w->judge(w, a, err == 0 ? &s : NULL);
+	return err < 0 && err != ERR_NOT_FOUND ? err : w->judge(w, a, err == 0 ? &v : NULL);
 }
 
 static int watch_volume(struct watch *w)
@@ -70,8 +73,8 @@ static int watch_volume(struct watch *w)
 	return result <= 0 ? cli_failed(w->cli, &w->msg) : 0;
 }
 
-static int post_wish(struct cli *cli, const char *path, const struct json **answer,
-		     struct errmsg *msg)
+static int post_request(struct cli *cli, const char *path, const struct json **answer,
+			struct errmsg *msg)
 {
 	const struct cli_request r = { .method = "POST", .path = path };
 	struct cli_answer got;
@@ -87,9 +90,9 @@ static int post_wish(struct cli *cli, const char *path, const struct json **answ
 
 /* ---- move ---- */
 
-static const char *describe_move(struct watch *w, struct arena *a, const struct shown_volume *s)
+static const char *describe_move(struct watch *w, struct arena *a, const struct volume_answer *v)
 {
-	const struct volume_copy *copy = &s->v.move->copy;
+	const struct volume_copy *copy = &v->stored.move->copy;
 
 	if (copy->err && *copy->err)
 		return arena_printf(a, "a copy has failed, trying again: %s", copy->err);
@@ -112,27 +115,27 @@ static void note_others(struct watch *w, const struct volume *v)
 	}
 }
 
-static int judge_move(struct watch *w, struct arena *a, const struct shown_volume *s)
+static int judge_move(struct watch *w, struct arena *a, const struct volume_answer *v)
 {
-	const struct volume_holder *home = s ? volume_home(&s->v) : NULL;
-	int is_there = home && slice_is(slice_of(home->node_id), w->node_id);
+	const struct holder_answer *home = volume_answer_home(v);
+	int is_there = home && strcmp(home->node_id, w->node_id) == 0;
 
-	if (!s)
+	if (!v)
 		return errmsg_set(&w->msg, ERR_IO, "%s has vanished", w->name);
-	if (s->v.move && slice_is(slice_of(s->v.move->to), w->node_id)) {
-		note_others(w, &s->v);
-		tell_step(w, describe_move(w, a, s));
+	if (v->stored.move && slice_is(slice_of(v->stored.move->to), w->node_id)) {
+		note_others(w, &v->stored);
+		tell_step(w, describe_move(w, a, v));
 		return 0;
 	}
-	if (is_there && s->v.arrival) {
+	if (is_there && v->stored.arrival) {
 		tell_step(w, arena_printf(a, "unpacking on %s", w->host));
 		return 0;
 	}
 	if (is_there)
 		return 1;
 	return errmsg_set(&w->msg, ERR_IO, "%s %s%s: %s", w->name,
-			  home ? "stays on " : "has not moved", json_text(a, s->json, "Host"),
-			  s->v.err ? s->v.err : "the move was cancelled");
+			  home ? "stays on " : "has not moved", v->host,
+			  v->stored.err ? v->stored.err : "the move was cancelled");
 }
 
 static void tell_moved(struct cli *cli, const char *name, const char *to, const char *from)
@@ -140,7 +143,7 @@ static void tell_moved(struct cli *cli, const char *name, const char *to, const 
 	if (persistent_is_tie(name))
 		cli_printf(cli, CLI_ERR, "%s: is on %s. The old folder remains on %s\n", name, to,
 			   from);
-	else if (strchr(name, '/') && !projects_is_own(node_volumes_ref(cli, cli->arena, name)))
+	else if (strchr(name, '/') && !projects_is_own(volume_ref_of(cli, cli->arena, name)))
 		cli_printf(
 			cli, CLI_ERR,
 			"%s: is on %s. Old data remains on %s, and edits there do not count: "
@@ -175,25 +178,22 @@ static int follow_move(struct watch *w, const char *from, const struct objects *
 }
 
 /* Likewise, if the managers have answered with the move of the volume's project. */
-static int follow_project(struct watch *w, const struct json *answer,
+static int follow_project(struct watch *w, const struct move_answer *answer,
 			  const struct objects *services)
 {
 	struct cli *cli = w->cli;
 	const struct volume_change_options *o = cli->options;
-	const struct move_client r = {
-		cli, arena_str(cli->arena, json_string(json_first(json_get(answer, "Projects")))),
-		o->detach == OPTION_YES, o->quiet == OPTION_YES, answer
-	};
-	const struct strings told = move_client_list(&r, "Services");
+	const struct move_client r = { cli, answer->projects.items[0], o->detach == OPTION_YES,
+				       o->quiet == OPTION_YES, *answer };
 
-	if (!json_is_true(json_get(answer, "Unchanged")))
+	if (!answer->is_unchanged)
 		tell_step(w,
 			  arena_printf(cli->arena, "belongs to project %s, which moves as a whole",
 				       r.project));
 	if (move_client_follow(&r, &w->msg) < 0)
 		return cli_failed(cli, &w->msg);
 	if (!r.detaches)
-		placement_notes_warn_left(cli, services, &told);
+		placement_notes_warn_left(cli, services, &answer->services);
 	return 0;
 }
 
@@ -204,26 +204,28 @@ int volume_change_move(struct cli *cli)
 	int cancels = o->cancel == OPTION_YES, status = 0;
 	struct arena *a = cli->arena;
 	const struct json *answer = NULL;
+	struct move_answer move;
 
 	if (cli->arg_count != (cancels ? 1 : 2))
 		return cli_usage(cli, cancels ? "--cancel takes no node" : "the node is missing");
 	const struct objects services = cancels ? (struct objects){ 0 } : placement_notes_read(cli);
 
-	if (post_wish(cli,
-		      cancels ? cli_path(a, "/swarm/volumes/%s/move?cancel=1",
-					 node_volumes_ref(cli, a, w.name)) :
-				cli_path(a, "/swarm/volumes/%s/move?node=%s",
-					 node_volumes_ref(cli, a, w.name), cli->args[1]),
-		      &answer, &w.msg) < 0)
+	if (post_request(cli,
+			 cancels ? cli_path(a, "/swarm/volumes/%s/move?cancel=1",
+					    volume_ref_of(cli, a, w.name)) :
+				   cli_path(a, "/swarm/volumes/%s/move?node=%s",
+					    volume_ref_of(cli, a, w.name), cli->args[1]),
+			 &answer, &w.msg) < 0)
 		return cli_failed(cli, &w.msg);
-	w.node_id = json_text(a, answer, "NodeID");
-	w.host = json_text(a, answer, "Host");
-	if (json_get(answer, "Projects"))
-		status = follow_project(&w, answer, &services);
-	else if (json_is_true(json_get(answer, "Unchanged")))
+	answer_decode(a, &move_answer_project_table, answer, &move);
+	w.node_id = move.node_id;
+	w.host = move.host;
+	if (move.projects.count)
+		status = follow_project(&w, &move, &services);
+	else if (move.is_unchanged)
 		tell_step(&w, arena_printf(a, "is already on %s", w.host));
 	else if (*w.node_id)
-		status = follow_move(&w, json_text(a, answer, "From"), &services);
+		status = follow_move(&w, move.from, &services);
 	if (status == 0)
 		cli_printf(cli, CLI_OUT, "%s\n", w.name);
 	return status;
@@ -242,9 +244,9 @@ static int forget_volume(struct cli *cli, const char *name, struct errmsg *msg)
 		value = o->warnings == OPTION_YES ? "1" : "0";
 	}
 	const char *path = cli_path(cli->arena, "/swarm/volumes/%s/forget?force=%s&%s=%s",
-				    node_volumes_ref(cli, cli->arena, name),
+				    volume_ref_of(cli, cli->arena, name),
 				    o->force == OPTION_YES ? "1" : "0", key, value);
-	const int err = post_wish(cli, path, &answer, msg);
+	const int err = post_request(cli, path, &answer, msg);
 	const char *text = json_text(cli->arena, answer, "Text");
 
 	if (err < 0)
@@ -260,12 +262,12 @@ int volume_change_forget(struct cli *cli)
 {
 	const struct volume_change_options *o = cli->options;
 	struct errmsg msg = { "" };
-	struct shown_volume known;
+	struct volume_answer known;
 
 	if (!!o->node + !!o->keep + (o->warnings == OPTION_YES) > 1)
 		return cli_usage(cli, "--node, --keep and --warnings cannot be combined");
 	for (int i = 0; i < cli->arg_count && cli->arg_count > 1; i++) {
-		if (volume_show_read(cli, cli->arena, cli->args[i], &known, &msg) < 0)
+		if (volume_query_named(cli, cli->arena, cli->args[i], &known, &msg) < 0)
 			return cli_failed(cli, &msg);
 	}
 	for (int i = 0; i < cli->arg_count; i++) {
@@ -278,7 +280,7 @@ int volume_change_forget(struct cli *cli)
 /* ---- rm ---- */
 
 /* Returns 1 if the holder is one of those that the command has addressed. */
-static int is_addressed(const struct volume_change_options *o, const struct volume_holder *h)
+static int is_addressed(const struct volume_change_options *o, const struct holder_answer *h)
 {
 	if (o->spared)
 		return !strstr(o->spared, h->node_id);
@@ -286,20 +288,19 @@ static int is_addressed(const struct volume_change_options *o, const struct volu
 	       slice_has_prefix(slice_of(h->node_id), o->node);
 }
 
-static int judge_removal(struct watch *w, struct arena *a, const struct shown_volume *s)
+static int judge_removal(struct watch *w, struct arena *a, const struct volume_answer *v)
 {
-	const struct json *shown = s ? json_first(json_get(s->json, "Holders")) : NULL;
-	const struct volume_holder *busy = NULL, *failed = NULL;
+	const struct holder_answer *busy = NULL, *failed = NULL;
 	const char *later = "";
 
-	for (uint32_t i = 0; shown; i++, shown = json_next(shown)) {
-		const struct volume_holder *h = LIST_AT(&s->v.holders, struct volume_holder, i);
-
+	if (!v)
+		return 1;
+	OBJECTS_EACH(holder_answer, h, &v->holders) {
 		if (!is_addressed(w->cli->options, h))
 			continue;
 		if (h->standing != HOLDER_DOOMED)
-			failed = h->err ? h : failed;
-		else if (slice_is(json_string(json_get(shown, "NodeState")), "ready"))
+			failed = *h->err ? h : failed;
+		else if (h->node_state == HOLDER_NODE_READY)
 			busy = h;
 		else
 			later = arena_printf(a, "%s%s%s", later, *later ? ", " : "", h->host);
@@ -342,9 +343,9 @@ static int remove_volume(struct cli *cli, const char *name)
 					   .pause_ms = WAITING_PAUSE_MAX_MS };
 
 	w.removal = o->node ? cli_path(cli->arena, "/swarm/volumes/%s?force=%s&node=%s",
-				       node_volumes_ref(cli, cli->arena, name), force, o->node) :
+				       volume_ref_of(cli, cli->arena, name), force, o->node) :
 			      cli_path(cli->arena, "/swarm/volumes/%s?force=%s",
-				       node_volumes_ref(cli, cli->arena, name), force);
+				       volume_ref_of(cli, cli->arena, name), force);
 	if (o->spared)
 		w.removal = arena_printf(cli->arena, "%s&spare=%s", w.removal, o->spared);
 	if (waiting_run(&loop, &w.msg) <= 0)
@@ -367,7 +368,7 @@ static int collect_output(void *context, struct slice bytes, struct errmsg *msg)
 }
 
 /* with_folder: also deletes the folder that was left behind. Returns an exit status. */
-static int discard_on_host(struct cli *cli, const char *path, const struct volume_holder *h,
+static int discard_on_host(struct cli *cli, const char *path, const struct holder_answer *h,
 			   int with_folder)
 {
 	struct errmsg msg = { "" };
@@ -395,7 +396,7 @@ static int discard_on_host(struct cli *cli, const char *path, const struct volum
 }
 
 /* Unlike is_addressed, it takes no host for another whose id begins with the given name. */
-static int is_named_host(const struct volume_change_options *o, const struct volume_holder *h)
+static int is_named_host(const struct volume_change_options *o, const struct holder_answer *h)
 {
 	return !o->node || slice_is_nocase(slice_of(h->host), o->node) ||
 	       slice_is(slice_of(h->node_id), o->node);
@@ -405,23 +406,20 @@ static int remove_former(struct cli *cli, const char *name)
 {
 	const struct volume_change_options *o = cli->options;
 	struct arena *a = cli->arena;
-	const char *path = cli_path(a, "/swarm/volumes/%s", node_volumes_ref(cli, a, name));
+	const char *path = volume_ref_path(cli, a, name);
 	struct errmsg msg = { "" };
-	struct shown_volume s;
+	struct volume_answer v;
 	int status = 0, hosts = 0;
 
-	(void)node_volumes_measure(cli, path); /* the next request has the error */
-	if (volume_show_read(cli, a, name, &s, &msg) < 0)
+	/* The next request has the error. */
+	(void)volume_query_measure(cli, path, VOLUME_QUERY_MEASURE_MS, nullptr);
+	if (volume_query_named(cli, a, name, &v, &msg) < 0)
 		return cli_failed(cli, &msg);
-	const struct json *shown = json_first(json_get(s.json, "Holders"));
-
-	for (uint32_t i = 0; shown; i++, shown = json_next(shown)) {
-		const struct volume_holder *h = LIST_AT(&s.v.holders, struct volume_holder, i);
+	OBJECTS_EACH(holder_answer, h, &v.holders) {
 		const int is_left = o->node && h->standing == HOLDER_LEFT;
-		const int with_folder = is_left && *s.v.name == '/';
+		const int with_folder = is_left && *v.stored.name == '/';
 
-		if (!is_named_host(o, h) ||
-		    slice_is(json_string(json_get(shown, "NodeState")), "removed"))
+		if (!is_named_host(o, h) || h->node_state == HOLDER_NODE_REMOVED)
 			continue;
 		hosts++;
 		if ((h->displaced.count || with_folder) &&

@@ -1,6 +1,6 @@
 /* volume_change.h - `volume move`, `forget` and `rm`. Pure.
  *
- * The API checks and stores a wish, and the leader carries it out. The commands watch the volume
+ * The API checks and stores a request, and the leader carries it out. The commands watch the volume
  * until then; Ctrl-C ends only the watching.
  *
  * docs/reference/volumes.md has the rules that users see.

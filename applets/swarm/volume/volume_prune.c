@@ -1,14 +1,14 @@
-/* Implements volume_prune.h. Easy to get wrong: a folder may lie within another, and to delete it first
- * would change that. So the parts are sorted by their volumes' names. */
+/* Implements volume_prune.h. Easy to get wrong: a folder may lie within another, and to delete it
+ * first would change that. So the parts are sorted by their volumes' names. */
 #include "applets/swarm/volume/volume_prune.h"
 #include <stdlib.h>
 #include <string.h>
-#include "applets/lib/cli/node_volumes.h"
+#include "applets/lib/cli/objects.h"
+#include "applets/lib/cli/volume_query.h"
+#include "applets/lib/cli/volume_ref.h"
 #include "applets/lib/cli/waiting.h"
 #include "applets/swarm/volume/volume_tar.h"
 #include "applets/swarm/volume/volume_show.h"
-
-#define VOLUMES_PATH "/swarm/volumes"
 
 const struct option volume_prune_options[] = {
 	{ "dry-run", 0, OPTION_FLAG, NULL, NULL, "Only list what would be deleted and spared",
@@ -21,7 +21,7 @@ const struct option volume_prune_options[] = {
 
 enum outcome { OUTCOME_SAFE, OUTCOME_SPARED, OUTCOME_DELETED, OUTCOME_FAILED };
 
-/* An entry of a volume's "OldData". A text that is absent is "". */
+/* A struct old_data_answer, with its volume and what has become of it. */
 struct part {
 	const char *volume, *node_id, *host, *path, *reason, *advice;
 	const char *size;
@@ -33,38 +33,20 @@ struct pruning {
 	struct cli *cli;
 	struct part *parts;
 	size_t count;
-	const char *query; /* of the next list */
 };
 
 /* ---- the list ---- */
 
-static int look_at_sizes(void *context, struct arena *a, struct errmsg *msg)
-{
-	struct pruning *p = context;
-	const struct json *all = NULL;
-	const int err = cli_get(p->cli, a, arena_printf(a, VOLUMES_PATH "%s", p->query), &all, msg);
-
-	p->query = "";
-	for (const struct json *v = json_first(all); v; v = json_next(v)) {
-		if (json_is_true(json_get(v, "Measuring")))
-			return 0;
-	}
-	return err < 0 ? err : 1;
-}
-
-static void add_part(struct pruning *p, const struct json *volume, const struct json *old)
+static void add_part(struct pruning *p, const char *volume, const struct old_data_answer *old)
 {
 	struct arena *a = p->cli->arena;
-	struct part part = { json_text(a, volume, "Name"),
-			     json_text(a, old, "NodeID"),
-			     json_text(a, old, "Host"),
-			     json_text(a, old, "Path"),
-			     json_text(a, old, "Spared"),
-			     json_text(a, old, "Advice"),
-			     .size = "" };
+	struct part part = { volume,	  old->node_id, old->host, old->path,
+			     old->spared, old->advice,	.size = "" };
 
-	if (json_to_u64(json_get(old, "Bytes"), &part.bytes) == 0)
+	if (old->bytes) {
+		part.bytes = *old->bytes;
 		part.size = volume_show_size(a, part.bytes);
+	}
 	part.outcome = *part.reason ? OUTCOME_SPARED : OUTCOME_SAFE;
 	p->parts = arena_grow(a, p->parts, p->count, sizeof(part));
 	p->parts[p->count++] = part;
@@ -84,21 +66,20 @@ static int compare_parts(const void *left, const void *right)
 static int read_parts(struct pruning *p, struct errmsg *msg)
 {
 	struct cli *cli = p->cli;
-	const struct waiting_loop loop = { cli, look_at_sizes, p, .limit_ms = WAITING_STALL_MS };
-	const struct json *all = NULL;
-	int err = waiting_run(&loop, msg);
+	struct list all = {};
+	int err = volume_query_measure(cli, VOLUME_QUERY_ALL, WAITING_STALL_MS, msg);
 
-	if (err >= 0 && cli->wait(cli, 0))
+	if (err == 0 && cli->wait(cli, 0))
 		err = errmsg_set(msg, ERR_UNAVAILABLE, "interrupted");
-	if (err >= 0)
-		err = cli_get(cli, cli->arena, VOLUMES_PATH, &all, msg);
-	for (const struct json *v = json_first(all); v; v = json_next(v)) {
-		if (!json_get(v, "OldData"))
+	if (err == 0)
+		err = volume_query_list(cli, cli->arena, VOLUME_QUERY_ALL, &all, msg);
+	OBJECTS_EACH(volume_answer, v, &all) {
+		if (!v->old_data)
 			return errmsg_set(msg, ERR_UNSUPPORTED,
 					  "the managers are too old for this command: run "
 					  "'swarmbox upgrade'");
-		for (const struct json *e = json_first(json_get(v, "OldData")); e; e = json_next(e))
-			add_part(p, v, e);
+		OBJECTS_EACH(old_data_answer, old, v->old_data)
+			add_part(p, v->stored.name, old);
 	}
 	if (p->count)
 		qsort(p->parts, p->count, sizeof(*p->parts), compare_parts);
@@ -190,7 +171,7 @@ static int ignore_output(void *context, struct slice bytes, struct errmsg *msg)
 static int discard_part(struct cli *cli, const struct part *x, struct errmsg *msg)
 {
 	struct arena *a = cli->arena;
-	const char *path = cli_path(a, VOLUMES_PATH "/%s", node_volumes_ref(cli, a, x->volume));
+	const char *path = volume_ref_path(cli, a, x->volume);
 	struct json_writer w;
 	struct buf body;
 
@@ -218,9 +199,10 @@ struct removal {
 static int look_at_removal(void *context, struct arena *a, struct errmsg *msg)
 {
 	const struct removal *r = context;
-	struct shown_volume s;
-	const int err = volume_show_read(r->cli, a, r->part->volume, &s, msg);
-	const struct volume_holder *h = err == 0 ? volume_holder(&s.v, r->part->node_id) : NULL;
+	struct volume_answer v;
+	const int err = volume_query_named(r->cli, a, r->part->volume, &v, msg);
+	const struct holder_answer *h =
+		err == 0 ? volume_answer_holder(&v, r->part->node_id) : NULL;
 
 	return !h || h->standing != HOLDER_DOOMED;
 }
@@ -228,8 +210,8 @@ static int look_at_removal(void *context, struct arena *a, struct errmsg *msg)
 /* The data is gone, so it is no failure if the managers or the engine keep the empty volume. */
 static void remove_empty_volume(struct cli *cli, const struct part *x)
 {
-	const char *path = cli_path(cli->arena, VOLUMES_PATH "/%s?node=%s&prune=1",
-				    node_volumes_ref(cli, cli->arena, x->volume), x->node_id);
+	const char *path = cli_path(cli->arena, VOLUME_QUERY_ALL "/%s?node=%s&prune=1",
+				    volume_ref_of(cli, cli->arena, x->volume), x->node_id);
 	struct removal removal = { cli, x };
 	const struct waiting_loop loop = { cli, look_at_removal, &removal,
 					   .limit_ms = WAITING_STALL_MS };
@@ -268,7 +250,7 @@ static int delete_parts(struct pruning *p)
 int volume_prune_run(struct cli *cli)
 {
 	const struct volume_prune_options *o = cli->options;
-	struct pruning p = { cli, .query = "?measure=1" };
+	struct pruning p = { .cli = cli };
 	struct errmsg msg = { "" };
 	enum rows_form form;
 	const char *size;

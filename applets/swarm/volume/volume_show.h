@@ -1,25 +1,16 @@
-/* volume_show.h - `volume ls` and `volume inspect`, and a volume as the API shows it. Pure.
+/* volume_show.h - `volume ls` and `volume inspect`, and their words for a volume. Pure.
  *
  * docs/reference/volumes.md has the rules that users see.
  */
 #ifndef SB_APPLETS_SWARM_VOLUME_VOLUME_SHOW_H
 #define SB_APPLETS_SWARM_VOLUME_VOLUME_SHOW_H
 #include "applets/lib/cli/cli.h"
-#include "applets/lib/model/volume.h"
-
-/* An object of GET /swarm/volumes (applets/manager/api/volumes/volumes.h). */
-struct shown_volume {
-	struct volume v;
-	const struct json *json; /* with the members that the API adds */
-};
+#include "applets/lib/model/volume_answer.h"
 
 /* The commands. Their options are struct rows_options and struct inspect_options. */
 int volume_show_list(struct cli *cli);
 int volume_show_details(struct cli *cli);
 
-/* Reads one volume into a. Errors as cli_get: ERR_NOT_FOUND for an unknown name. */
-int volume_show_read(struct cli *cli, struct arena *a, const char *name, struct shown_volume *out,
-		     struct errmsg *msg);
 /* Returns the names of the services that use the volume or the rest of its set, in the command's
  * arena; none if the volume cannot be read. */
 struct strings volume_show_users_of_set(struct cli *cli, const char *name);
@@ -27,7 +18,7 @@ struct strings volume_show_users_of_set(struct cli *cli, const char *name);
  * cause of ERR_NOT_FOUND. Else returns 0 and leaves msg as it is. */
 int volume_show_check_version(struct cli *cli, struct errmsg *msg);
 /* Returns the peer and the age of the volume's copy; "" if it is not copied. */
-const char *volume_show_copy(struct cli *cli, const struct shown_volume *s);
+const char *volume_show_copy(struct cli *cli, const struct volume_answer *v);
 /* Returns the age of a backup as the API has it, or why there is none; "" for NULL. */
 const char *volume_show_backup(struct cli *cli, const struct json *backup);
 /* Returns "12.3MB", as docker writes sizes; in a. */

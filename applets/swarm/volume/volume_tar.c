@@ -7,7 +7,8 @@
  */
 #include "applets/swarm/volume/volume_tar.h"
 #include "applets/lib/cli/feed.h"
-#include "applets/lib/cli/node_volumes.h"
+#include "applets/lib/cli/volume_query.h"
+#include "applets/lib/cli/volume_ref.h"
 #include "applets/lib/cli/stream.h"
 #include "applets/lib/cli/waiting.h"
 #include "applets/swarm/volume/await_restart.h"
@@ -266,7 +267,7 @@ static int export_archive(struct archive_run *x)
 
 	tar_read_init(&x->reader);
 	err = run_archive_job(x, cli_path(cli->arena, "/swarm/volumes/%s/export?node=%s",
-					  node_volumes_ref(cli, cli->arena, x->volume), node));
+					  volume_ref_of(cli, cli->arena, x->volume), node));
 	/* The end marker comes last, so whatever fails after it takes nothing from the archive. */
 	if (x->is_written && tar_read_end(&x->reader, err < 0 ? NULL : &x->why) == 0)
 		err = 0;
@@ -309,16 +310,16 @@ int volume_tar_export_run(struct cli *cli)
 static int look_at_import(void *context, struct arena *a, struct errmsg *msg)
 {
 	const struct archive_run *x = context;
-	struct shown_volume s;
-	const int err = volume_show_read(x->cli, a, x->volume, &s, msg);
+	struct volume_answer v;
+	const int err = volume_query_named(x->cli, a, x->volume, &v, msg);
 
 	if (err < 0)
 		return err;
-	if (!s.v.import && !s.v.arrival)
-		return s.v.err ? errmsg_set(msg, ERR_INVALID, "%s", s.v.err) : 1;
-	const struct json *h = node_volumes_holder(s.json, x->node_id);
+	if (!v.stored.import && !v.stored.arrival)
+		return v.stored.err ? errmsg_set(msg, ERR_INVALID, "%s", v.stored.err) : 1;
+	const struct holder_answer *h = volume_answer_holder(&v, x->node_id);
 
-	if (slice_is(json_string(json_get(h, "NodeState")), "down"))
+	if (h && h->node_state == HOLDER_NODE_DOWN)
 		return errmsg_set(
 			msg, ERR_IO,
 			"%s is down, and has the old or the new content, never a mix: when "
@@ -349,7 +350,7 @@ static int import_staged(struct archive_run *x, struct errmsg *msg)
 	const int err =
 		cli_send(cli, "POST",
 			 cli_path(cli->arena, "/swarm/volumes/%s/import?node=%s&staged=%s",
-				  node_volumes_ref(cli, cli->arena, x->volume), x->node_id, x->id),
+				  volume_ref_of(cli, cli->arena, x->volume), x->node_id, x->id),
 			 SLICE(""), msg);
 
 	if (err < 0)
@@ -371,10 +372,9 @@ int volume_tar_import_run(struct cli *cli)
 	if (err < 0)
 		return err == ERR_INVALID ? cli_usage(cli, "%s", x.why.text) :
 					    cli_failed(cli, &x.why);
-	err = run_archive_job(&x,
-			      cli_path(a, "/swarm/volumes/%s/stage?node=%s&strip=%s",
-				       node_volumes_ref(cli, a, x.volume), o->node ? o->node : "",
-				       arena_printf(a, "%jd", (intmax_t)o->strip.value)));
+	err = run_archive_job(&x, cli_path(a, "/swarm/volumes/%s/stage?node=%s&strip=%s",
+					   volume_ref_of(cli, a, x.volume), o->node ? o->node : "",
+					   arena_printf(a, "%jd", (intmax_t)o->strip.value)));
 	(void)cli->stream->close(0, NULL); /* it was only read */
 	if (err < 0)
 		return cli_fail(cli, "%s%s", x.why.text, x.id ? "; the volume is unchanged" : "");
@@ -405,7 +405,7 @@ int volume_tar_copy_folder(struct cli *cli, const char *node_id, const char *fro
 	const struct volume_tar_options o = { .quiet = is_quiet };
 	struct archive_run x = { cli, &o, volume, .imports = 1, .is_copy = 1 };
 	const char *path = cli_path(cli->arena, "/swarm/volumes/%s/stage?node=%s&from=%s",
-				    node_volumes_ref(cli, cli->arena, volume), node_id, from);
+				    volume_ref_of(cli, cli->arena, volume), node_id, from);
 
 	if (run_archive_job(&x, path) < 0)
 		return errmsg_set(msg, ERR_IO, "cannot copy %s: %s", from, x.why.text);

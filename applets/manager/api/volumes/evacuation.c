@@ -3,6 +3,7 @@
 #include "applets/manager/api/volumes/evacuation.h"
 #include <stdlib.h>
 #include <string.h>
+#include "applets/lib/model/move_answer.h"
 #include "applets/manager/api/volumes/move_targets.h"
 #include "applets/manager/api/volumes/placement.h"
 #include "applets/manager/api/volumes/volume_use.h"
@@ -13,22 +14,17 @@
 
 /* ---- the forecast ---- */
 
-static void write_fate(struct call *c, struct json_writer *w, const char *key, struct fate fate)
+static struct outlook describe_fate(const struct state *s, struct fate fate)
 {
-	static const char *const names[] = { [FATE_ELSEWHERE] = "elsewhere",
-					     [FATE_MOVES] = "moves",
-					     [FATE_RUNS_ON] = "blocked",
-					     [FATE_STOPS] = "stops" };
+	static const enum outlook_kind kinds[] = { [FATE_ELSEWHERE] = OUTLOOK_ELSEWHERE,
+						   [FATE_MOVES] = OUTLOOK_MOVES,
+						   [FATE_RUNS_ON] = OUTLOOK_BLOCKED,
+						   [FATE_STOPS] = OUTLOOK_STOPS };
 
-	json_write_key(w, key);
-	json_open_object(w);
-	json_put_str(w, "Fate", names[fate.kind]);
-	if (fate.to)
-		json_put_str(w, "Host", node_query_name(c->turn->state, fate.to));
-	if (fate.why)
-		json_put_str(w, "Reason", fate.why);
-	json_put_bool(w, "Held", fate.is_held);
-	json_close_object(w);
+	return (struct outlook){ .kind = (int)kinds[fate.kind],
+				 .host = fate.to ? node_query_name(s, fate.to) : nullptr,
+				 .reason = fate.why,
+				 .is_held = fate.is_held };
 }
 
 enum api_outcome evacuation_forecast(struct call *c)
@@ -44,14 +40,12 @@ enum api_outcome evacuation_forecast(struct call *c)
 	json_open_array(&b.w);
 	for (uint32_t i = 0; i < all.count; i++) {
 		const struct forecast *f = LIST_AT(&all, struct forecast, i);
+		const struct forecast_answer answer = { f->service->meta.id, f->service->spec.name,
+							describe_fate(c->turn->state, f->drain),
+							describe_fate(c->turn->state, f->outage),
+							f->is_with_project };
 
-		json_open_object(&b.w);
-		json_printf(&b.w, "'ServiceID':%s,'Name':%s", f->service->meta.id,
-			    f->service->spec.name);
-		write_fate(c, &b.w, "Drain", f->drain);
-		write_fate(c, &b.w, "Outage", f->outage);
-		json_put_bool(&b.w, "WithProject", f->is_with_project);
-		json_close_object(&b.w);
+		model_encode(&b.w, &move_answer_forecast_table, MODEL_API, &answer);
 	}
 	json_close_array(&b.w);
 	return body_send(c, 200, &b);
@@ -352,14 +346,17 @@ static void choose_for_set(struct evacuation *e, struct leaver *set)
 
 static void write_leaver(struct json_writer *w, const struct leaver *x)
 {
-	json_open_object(w);
-	json_printf(w, "'Kind':%s,'Name':%s", x->data ? "project" : "volume", x->name);
-	json_put_bool(w, "InUse", x->is_in_use);
-	if (x->to)
-		json_printf(w, "'NodeID':%s,'Host':%s", x->to->meta.id, monitor_node_name(x->to));
-	else
-		json_put_str(w, "Obstacle", x->obstacle);
-	json_close_object(w);
+	struct planned_move move = { .kind = x->data ? PLANNED_PROJECT : PLANNED_VOLUME,
+				     .name = x->name,
+				     .is_in_use = x->is_in_use };
+
+	if (x->to) {
+		move.node_id = x->to->meta.id;
+		move.host = monitor_node_name(x->to);
+	} else {
+		move.obstacle = x->obstacle ? x->obstacle : "";
+	}
+	model_encode(w, &move_answer_planned_table, MODEL_API, &move);
 }
 
 enum api_outcome evacuation_moves(struct call *c)
@@ -406,13 +403,10 @@ enum api_outcome evacuation_rebalance(struct call *c)
 	json_open_array(&b.w);
 	for (uint32_t i = 0; i < all.count; i++) {
 		const struct spreading_move *m = LIST_AT(&all, struct spreading_move, i);
+		const struct rebalance_move move = { m->project, node_query_name(s, m->from), m->to,
+						     node_query_name(s, m->to), m->hold };
 
-		json_open_object(&b.w);
-		json_printf(&b.w, "'Name':%s,'From':%s,'NodeID':%s,'Host':%s", m->project,
-			    node_query_name(s, m->from), m->to, node_query_name(s, m->to));
-		if (m->hold)
-			json_put_str(&b.w, "Hold", m->hold);
-		json_close_object(&b.w);
+		model_encode(&b.w, &move_answer_rebalance_table, MODEL_API, &move);
 	}
 	json_close_array(&b.w);
 	return body_send(c, 200, &b);

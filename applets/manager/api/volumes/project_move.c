@@ -1,5 +1,6 @@
 /* Implements project_move.h. Each refusal comes before anything has changed. */
 #include "applets/manager/api/volumes/project_move.h"
+#include "applets/lib/model/move_answer.h"
 #include "applets/manager/api/volumes/move_targets.h"
 #include "applets/manager/api/volumes/placement.h"
 #include "applets/manager/state/revisions.h"
@@ -33,62 +34,61 @@ static enum api_outcome cancel_move(struct call *c, const char *name,
 	return reply_later(c, 200, NULL);
 }
 
-/* Writes the members Services and Needs. Returns the number of services. data may be NULL. */
-static uint32_t write_services(struct pass *view, struct json_writer *w,
-			       const struct project_data *data, const char *to)
+/* Adds the services that go to the answer's target, and their needs. */
+static void add_services(struct pass *view, const struct project_data *data,
+			 struct move_answer *out)
 {
-	struct strings names = { 0 };
+	struct need_answer *needs =
+		arena_array(view->arena, data->service_count + 1, sizeof(*needs));
 
-	json_put_array(w, "Needs");
-	for (uint32_t i = 0; data && i < data->service_count; i++) {
+	out->needs.items = needs;
+	for (uint32_t i = 0; i < data->service_count; i++) {
 		const struct service *s = data->services[i];
 		struct affinity_report report;
 
-		if (!move_check_takes_service(view, s, to) || !affinity_report(view, s, &report))
+		if (!move_check_takes_service(view, s, out->node_id) ||
+		    !affinity_report(view, s, &report))
 			continue;
-		names = strings_with(view->arena, &names, s->spec.name);
+		out->services = strings_with(view->arena, &out->services, s->spec.name);
 		if (report.host_need)
-			json_printf(w, "{'Service':%s,'Need':%s}", s->spec.name, report.host_need);
+			needs[out->needs.count++] =
+				(struct need_answer){ s->spec.name, report.host_need };
 	}
-	json_close_array(w);
-	json_put_strings(w, "Services", names.items, names.count);
-	return names.count;
 }
 
-/* Likewise for Volumes. */
-static uint32_t write_volumes(struct pass *view, struct json_writer *w,
-			      const struct project_data *data, const char *to)
+/* Likewise for the volumes. */
+static void add_volumes(struct pass *view, const struct project_data *data, struct move_answer *out)
 {
-	struct strings names = { 0 };
-
-	for (uint32_t i = 0; data && i < data->part_count; i++) {
+	for (uint32_t i = 0; i < data->part_count; i++) {
 		const char *name = data->parts[i].volume->name;
 
-		if (move_check_takes_part(view, &data->parts[i], to) && !persistent_is_tie(name))
-			names = strings_with(view->arena, &names, name);
+		if (move_check_takes_part(view, &data->parts[i], out->node_id) &&
+		    !persistent_is_tie(name))
+			out->volumes = strings_with(view->arena, &out->volumes, name);
 	}
-	json_put_strings(w, "Volumes", names.items, names.count);
-	return names.count;
 }
 
 static enum api_outcome reply_with_target(struct call *c, const char *name,
 					  const struct project_data *data, const struct node *to)
 {
-	const char *from = data && data->move ? NULL : affinity_find_home(placement_view(c), name);
+	const bool is_moving = data && data->move;
+	const char *from = is_moving ? NULL : affinity_find_home(placement_view(c), name);
+	struct move_answer answer = {
+		.projects = data ? data->names : (struct strings){ &name, 1 },
+		.node_id = to->meta.id,
+		.host = monitor_node_name(to),
+		.from = from ? node_query_name(c->turn->state, from) : "",
+		.is_deployed = data != NULL,
+	};
 	struct body b;
 
+	if (data) {
+		add_services(placement_view(c), data, &answer);
+		add_volumes(placement_view(c), data, &answer);
+	}
+	answer.is_unchanged = !answer.services.count && !answer.volumes.count && !is_moving;
 	body_begin(&b);
-	json_open_object(&b.w);
-	json_put_strings(&b.w, "Projects", data ? data->names.items : &name,
-			 data ? data->names.count : 1);
-	json_printf(&b.w, "'NodeID':%s,'Host':%s,'From':%s", to->meta.id, monitor_node_name(to),
-		    from ? node_query_name(c->turn->state, from) : "");
-	const uint32_t services = write_services(placement_view(c), &b.w, data, to->meta.id);
-	const uint32_t volumes = write_volumes(placement_view(c), &b.w, data, to->meta.id);
-
-	json_put_bool(&b.w, "Deployed", data != NULL);
-	json_put_bool(&b.w, "Unchanged", !services && !volumes && !(data && data->move));
-	json_close_object(&b.w);
+	model_encode(&b.w, &move_answer_project_table, MODEL_API, &answer);
 	return c->turn->txn->count ? body_later(c, 200, &b) : body_send(c, 200, &b);
 }
 
@@ -200,9 +200,6 @@ static const char *describe_step(struct pass *view, const struct project_data *d
 
 enum api_outcome project_move_read(struct call *c)
 {
-	static const char *const states[] = { [PROJECT_MOVING] = "moving",
-					      [PROJECT_MOVED] = "moved",
-					      [PROJECT_NOT_MOVED] = "failed" };
 	const struct project_record *r = state_project(c->turn->state, c->ref);
 	struct pass *view = placement_view(c);
 	struct body b;
@@ -210,16 +207,14 @@ enum api_outcome project_move_read(struct call *c)
 	if (!r || !r->move)
 		return fail(c, 404, "project %.80s has no move", c->ref);
 	struct project_data *data = project_data_find(view, c->ref);
+	struct move_progress progress = { .state = r->move->state,
+					  .node_id = r->move->to,
+					  .host = node_query_name(view->state, r->move->to),
+					  .err = r->move->err };
 
-	body_begin(&b);
-	json_open_object(&b.w);
-	json_printf(&b.w, "'State':%s,'NodeID':%s,'Host':%s", states[r->move->state], r->move->to,
-		    node_query_name(view->state, r->move->to));
 	if (data && data->move)
-		json_put_str(&b.w, "Step",
-			     describe_step(view, data, live_migration_of_project(view, data)));
-	if (r->move->err)
-		json_put_str(&b.w, "Err", r->move->err);
-	json_close_object(&b.w);
+		progress.step = describe_step(view, data, live_migration_of_project(view, data));
+	body_begin(&b);
+	model_encode(&b.w, &move_answer_progress_table, MODEL_API, &progress);
 	return body_send(c, 200, &b);
 }

@@ -2,6 +2,7 @@
  * file adds the checks that spare the operator a move after which no task could start. */
 #include <string.h>
 #include "applets/manager/api/volumes/placement.h"
+#include "applets/lib/model/move_answer.h"
 #include "applets/manager/api/volumes/project_move.h"
 #include "applets/manager/api/volumes/volume_use.h"
 #include "applets/manager/api/volumes/volumes.h"
@@ -93,15 +94,16 @@ enum api_outcome volume_move_copy_now(struct call *c)
 static enum api_outcome reply_to_move(struct call *c, const struct volume *v, const struct node *to,
 				      int is_stored)
 {
+	const struct move_answer answer = {
+		.node_id = to->meta.id,
+		.host = monitor_node_name(to),
+		.from = holder_hostname(c->turn->state, volume_source(v)),
+		.is_unchanged = !is_stored && !v->move && !v->arrival,
+	};
 	struct body b;
 
 	body_begin(&b);
-	json_open_object(&b.w);
-	json_printf(&b.w, "'NodeID':%s,'Host':%s,'From':%s", to->meta.id, monitor_node_name(to),
-		    holder_hostname(c->turn->state, volume_source(v)));
-	if (!is_stored && !v->move && !v->arrival)
-		json_put_bool(&b.w, "Unchanged", 1);
-	json_close_object(&b.w);
+	model_encode(&b.w, &move_answer_volume_table, MODEL_API, &answer);
 	return is_stored ? body_later(c, 200, &b) : body_send(c, 200, &b);
 }
 

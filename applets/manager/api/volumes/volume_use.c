@@ -202,28 +202,28 @@ int volume_use_is_left(const struct state *s, const struct volume_holder *h)
 	return h->standing == HOLDER_LEFT && !h->is_shared && state_node(s, h->node_id);
 }
 
-const char *volume_use_state(struct arena *a, const struct state *s, const struct volume *v,
-			     const struct list *users)
+enum volume_state volume_use_state(struct arena *a, const struct state *s, const struct volume *v,
+				   const struct list *users)
 {
 	uint32_t doomed = 0;
 
 	for (uint32_t i = 0; i < v->holders.count; i++)
 		doomed += LIST_AT(&v->holders, struct volume_holder, i)->standing == HOLDER_DOOMED;
 	if (holder_question(a, s, v))
-		return "undecided";
+		return VOLUME_STATE_UNDECIDED;
 	if (v->move || (v->arrival && v->arrival->from && !v->import && !v->loss))
-		return "moving";
+		return VOLUME_STATE_MOVING;
 	if (v->arrival || v->import)
-		return "restoring";
+		return VOLUME_STATE_RESTORING;
 	if (doomed && doomed == v->holders.count)
-		return "removing";
+		return VOLUME_STATE_REMOVING;
 	if (volume_use_waiter(s, v))
-		return "waiting";
+		return VOLUME_STATE_WAITING;
 	if (volume_is_missing(volume_home(v)))
-		return "lost";
+		return VOLUME_STATE_LOST;
 	if (pinned_writer(s, v, NULL) || has_running_user(s, v, users))
-		return "in use";
-	return users->count ? "stopped" : "unused";
+		return VOLUME_STATE_IN_USE;
+	return users->count ? VOLUME_STATE_STOPPED : VOLUME_STATE_UNUSED;
 }
 
 const char *volume_use_host(const struct state *s, const struct volume *v, const char *node_id)

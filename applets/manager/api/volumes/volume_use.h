@@ -4,6 +4,7 @@
  */
 #ifndef SB_APPLETS_MANAGER_API_VOLUMES_VOLUME_USE_H
 #define SB_APPLETS_MANAGER_API_VOLUMES_VOLUME_USE_H
+#include "applets/lib/model/volume_answer.h"
 #include "applets/manager/mounts/pinned.h"
 #include "applets/manager/volumes/set_store.h"
 
@@ -37,10 +38,8 @@ const char *volume_use_reason(struct arena *a, const struct state *s, const stru
 const char *volume_use_by_hand(struct arena *a, const struct state *s, const struct volume *v);
 /* Returns 1 if the holder has data that no task will use again. */
 int volume_use_is_left(const struct state *s, const struct volume_holder *h);
-/* Returns "undecided", "moving", "restoring", "removing", "waiting", "in use", "stopped" or
- * "unused". */
-const char *volume_use_state(struct arena *a, const struct state *s, const struct volume *v,
-			     const struct list *users);
+enum volume_state volume_use_state(struct arena *a, const struct state *s, const struct volume *v,
+				   const struct list *users);
 /* Returns v->loss as a sentence: who continues from what, and where the newer data is. NULL:
  * there is nothing to tell. */
 const char *volume_use_loss(struct arena *a, const struct state *s, const struct volume *v);

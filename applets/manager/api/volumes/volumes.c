@@ -3,6 +3,7 @@
 #include "applets/manager/api/volumes/volumes.h"
 #include <stdlib.h>
 #include <string.h>
+#include "applets/lib/model/volume_answer.h"
 #include "applets/manager/api/volumes/volume_use.h"
 #include "applets/manager/api/backups/backup_parts.h"
 #include "applets/manager/api/volumes/old_data.h"
@@ -83,152 +84,168 @@ static const struct volume_holder *sort_holders(struct call *c, const struct vol
 	return all;
 }
 
-static void write_holders(struct call *c, struct json_writer *w, const struct volume *v)
+/* Returns a size for an answer, in the arena; NULL for a size that is not known. */
+static uint64_t *hold_size(struct call *c, int64_t bytes)
 {
-	const struct sizes *sizes = &c->api->sizes;
-	const struct volume_holder *all = sort_holders(c, v);
+	if (bytes < 0)
+		return nullptr;
+	uint64_t *held = arena_new(c->turn->arena, sizeof(*held));
 
-	json_put_array(w, "Holders");
-	for (uint32_t i = 0; i < v->holders.count; i++) {
-		const struct volume_holder *h = &all[i];
-		const struct node *n = state_node(c->turn->state, h->node_id);
-		int64_t bytes = sizes_find(sizes, h->node_id, v->name);
-
-		json_open_object(w);
-		json_printf(w,
-			    "'NodeID':%s,'Host':%s,'NodeState':%s,'Standing':%s,'Generation':%ju",
-			    h->node_id, h->host, n ? node_state_names[n->status.state] : "removed",
-			    holder_standing_names[h->standing], h->generation);
-		json_put_bool(w, "Seen", h->is_seen);
-		json_put_bool(w, "Empty", h->is_empty);
-		json_put_bool(w, "Shared", h->is_shared);
-		if (bytes >= 0)
-			json_put_i64(w, "Bytes", bytes);
-		if (h->err)
-			json_put_str(w, "Err", h->err);
-		if (h->replaceable_at) {
-			char time[TIME_TEXT_MAX];
-
-			time_format(h->replaceable_at, time);
-			json_put_str(w, "SpareAt", time);
-		}
-		if (h->tracked.count) {
-			json_put_strings(w, "Tracked", h->tracked.items, h->tracked.count);
-			json_put_bool(w, "HasChangedFiles", h->edited.count > 0);
-		}
-		if (h->displaced.count) {
-			json_put_strings(w, "Displaced", h->displaced.items, h->displaced.count);
-			if (sizes_find_former(sizes, h->node_id, v->name))
-				json_printf(w, "'FormerBytes':%ju",
-					    sizes_find_former(sizes, h->node_id, v->name));
-		}
-		json_close_object(w);
-	}
-	json_close_array(w);
+	*held = (uint64_t)bytes;
+	return held;
 }
 
-static void write_old_data(struct call *c, struct json_writer *w, const struct volume *v)
+static struct holder_answer describe_holder(struct call *c, const struct volume *v,
+					    const struct volume_holder *h)
+{
+	const struct sizes *sizes = &c->api->sizes;
+	const uint64_t former =
+		h->displaced.count ? sizes_find_former(sizes, h->node_id, v->name) : 0;
+	struct holder_answer out = {
+		.node_id = h->node_id,
+		.host = h->host,
+		.node_state = (int)volume_answer_node_state(state_node(c->turn->state, h->node_id)),
+		.standing = h->standing,
+		.generation = h->generation,
+		.is_seen = h->is_seen,
+		.is_empty = h->is_empty,
+		.is_shared = h->is_shared,
+		.bytes = hold_size(c, sizes_find(sizes, h->node_id, v->name)),
+		.err = h->err,
+		.replaceable_at = h->replaceable_at,
+		.tracked = h->tracked,
+		.displaced = h->displaced,
+	};
+
+	if (h->tracked.count) {
+		out.has_changed_files = arena_new(c->turn->arena, sizeof(*out.has_changed_files));
+		*out.has_changed_files = h->edited.count > 0;
+	}
+	if (former) {
+		out.former_bytes = arena_new(c->turn->arena, sizeof(*out.former_bytes));
+		*out.former_bytes = former;
+	}
+	return out;
+}
+
+static struct list list_holders(struct call *c, const struct volume *v)
+{
+	const struct volume_holder *sorted = sort_holders(c, v);
+	struct holder_answer *all = arena_array(c->turn->arena, v->holders.count + 1, sizeof(*all));
+
+	for (uint32_t i = 0; i < v->holders.count; i++)
+		all[i] = describe_holder(c, v, &sorted[i]);
+	return (struct list){ all, v->holders.count };
+}
+
+static struct list list_old_data(struct call *c, const struct volume *v)
 {
 	const struct state *s = c->turn->state;
-	const struct list all = old_data_list(c->turn->arena, s, &c->api->sizes, v);
+	const struct list found = old_data_list(c->turn->arena, s, &c->api->sizes, v);
+	struct old_data_answer *all = arena_array(c->turn->arena, found.count + 1, sizeof(*all));
 
-	json_put_array(w, "OldData");
-	for (uint32_t i = 0; i < all.count; i++) {
-		const struct old_data *old = LIST_AT(&all, struct old_data, i);
-		const char *advice = old_data_advise(c->turn->arena, s, v, old);
+	for (uint32_t i = 0; i < found.count; i++) {
+		const struct old_data *old = LIST_AT(&found, struct old_data, i);
 
-		json_open_object(w);
-		json_printf(w, "'NodeID':%s,'Host':%s", old->holder->node_id,
-			    holder_hostname(s, old->holder));
-		if (old->path)
-			json_put_str(w, "Path", old->path);
-		if (old->bytes >= 0)
-			json_put_i64(w, "Bytes", old->bytes);
-		if (old->verdict != OLD_DATA_SAFE)
-			json_put_str(w, "Spared", old_data_explain(old));
-		if (advice)
-			json_put_str(w, "Advice", advice);
-		json_close_object(w);
+		all[i] = (struct old_data_answer){
+			.node_id = old->holder->node_id,
+			.host = holder_hostname(s, old->holder),
+			.path = old->path,
+			.bytes = hold_size(c, old->bytes),
+			.spared = old->verdict != OLD_DATA_SAFE ? old_data_explain(old) : nullptr,
+			.advice = old_data_advise(c->turn->arena, s, v, old),
+		};
 	}
-	json_close_array(w);
+	return (struct list){ all, found.count };
 }
 
 /* Any node may still have a copy. */
-static void write_stored_bytes(struct call *c, struct json_writer *w, const struct volume *v)
+static void add_stored_bytes(struct call *c, const struct volume *v, struct volume_answer *out)
 {
 	const struct sizes *sizes = &c->api->sizes;
 	int64_t sum = 0;
-	int is_measuring = 0;
 
 	for (struct map_entry *e = state_first(c->turn->state, OBJECT_NODE); e; e = map_next(e)) {
 		const struct node *n = state_entry(e);
 		int64_t bytes = sizes_find_stored(sizes, n->meta.id, v->name);
 
 		sum = bytes > INT64_MAX - sum ? INT64_MAX : sum + bytes;
-		is_measuring |= n->status.state == NODE_READY &&
-				sizes_is_awaited(sizes, n->meta.id, c->turn->now_ms) &&
-				stores_volume(n, v);
+		out->is_measuring |= n->status.state == NODE_READY &&
+				     sizes_is_awaited(sizes, n->meta.id, c->turn->now_ms) &&
+				     stores_volume(n, v);
 	}
-	json_put_bool(w, "Measuring", is_measuring);
 	if (sum)
-		json_put_i64(w, "ExtraBytes", sum);
+		out->extra_bytes = hold_size(c, sum);
 }
 
-static void write_users(struct json_writer *w, const struct list *users)
+static struct list list_users(struct arena *a, const struct list *users)
 {
-	json_put_array(w, "Users");
+	struct user_answer *all = arena_array(a, users->count + 1, sizeof(*all));
+
 	for (uint32_t i = 0; i < users->count; i++) {
 		const struct volume_user *u = LIST_AT(users, struct volume_user, i);
 
-		json_open_object(w);
-		json_printf(w, "'ServiceID':%s,'Name':%s,'Slot':%ju", u->service->meta.id,
-			    u->service->spec.name, u->slot);
-		json_put_bool(w, "Bound", u->is_bound);
-		json_put_bool(w, "ScaledDown", u->is_scaled_down);
-		json_close_object(w);
+		all[i] = (struct user_answer){ u->service->meta.id, u->service->spec.name, u->slot,
+					       u->is_bound, u->is_scaled_down };
 	}
-	json_close_array(w);
+	return (struct list){ all, users->count };
 }
 
-/* These tasks wait and move with the volume, although only their group or a neighbour mounts it. */
-static void write_group_tasks(struct call *c, struct json_writer *w, const struct volume *v)
+static struct strings list_group_tasks(struct call *c, const struct volume *v)
 {
 	struct pinned_tasks it = { .with_followers = 1 };
+	struct arena *a = c->turn->arena;
+	struct strings ids = {};
 	const struct task *t;
 
-	json_put_array(w, "GroupTaskIDs");
-	while ((t = pinned_next(c->turn->arena, c->turn->state, v->meta.id, &it))) {
+	while ((t = pinned_next(a, c->turn->state, v->meta.id, &it))) {
 		if (group_has_volume(&t->group_volumes, v->name))
-			json_write_str(w, t->meta.id);
+			ids = strings_with(a, &ids, t->meta.id);
 	}
-	json_close_array(w);
+	return ids;
 }
 
-static void write_moving_project(struct call *c, struct json_writer *w, const struct volume *v)
-{
-	const struct project_data *data = project_data_moving_with(placement_view(c), v);
-
-	if (data)
-		json_put_str(w, "MovesWith", data->names.items[0]);
-}
-
-static void write_volume_backup(struct call *c, struct json_writer *w, const struct volume *v)
+static struct slice describe_backup(struct call *c, const struct volume *v)
 {
 	const struct offsite_plan *plan = repository_plan(c->turn->state);
+	struct body b;
 
 	if (!plan || !plan->is_on)
-		return;
+		return (struct slice){};
 	if (!c->covered.count)
 		c->covered = coverage_all(c->turn->arena, c->turn->state);
 	const struct covered *part =
 		coverage_find(&c->covered, RESTIC_VOLUME,
 			      persistent_path(v->name) ? persistent_path(v->name) : v->name);
 
-	json_write_key(w, "Backup");
+	body_begin(&b);
 	if (part)
-		backup_parts_write(c->turn->arena, w, c->turn->state, part);
+		backup_parts_write(c->turn->arena, &b.w, c->turn->state, part);
 	else
-		json_printf(w, "{'Omitted':%s}", "no service writes to it");
+		json_printf(&b.w, "{'Omitted':%s}", "no service writes to it");
+	const struct slice text = arena_copy(c->turn->arena, buf_slice(&b.text));
+
+	buf_done(&b.text);
+	return text;
+}
+
+static void add_host_names(const struct state *s, const struct volume *v, struct volume_answer *out)
+{
+	const struct volume_holder *home = volume_home(v);
+
+	if (home) {
+		out->node_id = home->node_id;
+		out->host = holder_hostname(s, home);
+	}
+	if (v->copy && v->copy->peer)
+		out->copy_host = volume_use_host(s, v, v->copy->peer);
+	else if (v->finds.count)
+		out->copy_host =
+			volume_use_host(s, v, LIST_AT(&v->finds, struct volume_find, 0)->node_id);
+	if (v->move && v->move->to)
+		out->move_host = volume_use_host(s, v, v->move->to);
+	if (v->former)
+		out->former_copy_host = volume_use_host(s, v, v->former->copy.peer);
 }
 
 static void write_volume(struct call *c, struct body *b, const struct volume *v,
@@ -236,51 +253,28 @@ static void write_volume(struct call *c, struct body *b, const struct volume *v,
 {
 	const struct state *s = c->turn->state;
 	struct arena *a = c->turn->arena;
-	const struct volume_holder *home = volume_home(v);
-	const char *question = holder_question(a, s, v);
-	const char *reason = users->count ? volume_use_reason(a, s, v) : NULL;
-	const char *by_hand = volume_use_by_hand(a, s, v), *loss = volume_use_loss(a, s, v);
-	struct volume shown = *v;
-	struct body more;
+	const struct project_data *project = project_data_moving_with(placement_view(c), v);
+	struct list old_data = list_old_data(c, v);
+	struct volume_answer answer = {
+		.stored = *v,
+		.state = (int)volume_use_state(a, s, v, users),
+		.users = list_users(a, users),
+		.group_tasks = list_group_tasks(c, v),
+		.holders = list_holders(c, v),
+		.old_data = &old_data,
+		.backup = describe_backup(c, v),
+		.question = holder_question(a, s, v),
+		.reason = users->count ? volume_use_reason(a, s, v) : nullptr,
+		.move_by_hand = volume_use_by_hand(a, s, v),
+		.moves_with = project ? project->names.items[0] : nullptr,
+		.is_file = volume_is_file(v),
+		.loss_text = volume_use_loss(a, s, v),
+	};
 
-	body_begin(&more);
-	json_open_object(&more.w);
-	json_put_str(&more.w, "State", volume_use_state(a, s, v, users));
-	if (home)
-		json_printf(&more.w, "'NodeID':%s,'Host':%s", home->node_id,
-			    holder_hostname(s, home));
-	write_users(&more.w, users);
-	write_group_tasks(c, &more.w, v);
-	write_holders(c, &more.w, v);
-	write_stored_bytes(c, &more.w, v);
-	write_old_data(c, &more.w, v);
-	write_volume_backup(c, &more.w, v);
-	if (v->copy && v->copy->peer)
-		json_put_str(&more.w, "CopyHost", volume_use_host(s, v, v->copy->peer));
-	else if (v->finds.count)
-		json_put_str(
-			&more.w, "CopyHost",
-			volume_use_host(s, v, LIST_AT(&v->finds, struct volume_find, 0)->node_id));
-	if (v->move && v->move->to)
-		json_put_str(&more.w, "MoveHost", volume_use_host(s, v, v->move->to));
-	if (question)
-		json_put_str(&more.w, "Question", question);
-	if (reason)
-		json_put_str(&more.w, "Reason", reason);
-	if (by_hand)
-		json_put_str(&more.w, "MoveByHand", by_hand);
-	write_moving_project(c, &more.w, v);
-	if (volume_is_file(v))
-		json_printf(&more.w, "'File':true");
-	if (v->former)
-		json_put_str(&more.w, "FormerCopyHost",
-			     volume_use_host(s, v, v->former->copy.peer));
-	if (loss)
-		json_put_str(&more.w, "LossText", loss);
-	shown.holders.count = 0;
-	body_object(b, &volume_table, &shown, slice_skip(buf_slice(&more.text), 1));
-	b->text.failed |= more.text.failed;
-	buf_done(&more.text);
+	answer.stored.holders = (struct list){};
+	add_stored_bytes(c, v, &answer);
+	add_host_names(s, v, &answer);
+	model_encode(&b->w, &volume_answer_table, MODEL_API, &answer);
 }
 
 static int is_on_listed_node(const struct state *s, const struct volume *v, const struct filters *f)

@@ -2,19 +2,7 @@
  *
  * /volumes belongs to the engines (engine_routing.h).
  *
- * A volume is a struct volume (model/volume.h), with these members added:
- *
- *	State		see volume_use_state
- *	NodeID, Host	its home; absent without one
- *	Users		[{ServiceID, Name, Slot, Bound, ScaledDown}], see struct volume_user
- *	Holders[]	NodeState: that of the node, or "removed"; Bytes and FormerBytes
- *	OldData		[{NodeID, Host, Path, Bytes, Spared, Advice}], see old_data.h. A prune may
- *			delete those without Spared
- *	File		true: a bind of a single file. Its holders may have SpareAt
- *	Measuring	true: a holder has yet to answer ?measure
- *	CopyHost, FormerCopyHost, MoveHost	the hostnames of Copy, FormerCopy and Move.To
- *	Question, LossText	sentences for the operator; absent if there is nothing to say
- *	Reason, MoveByHand	likewise: see volume_use_reason and volume_use_by_hand
+ * The answer for a volume is a struct volume_answer (model/volume_answer.h).
  *
  * docs/reference/api.md says how requests name a volume.
  */

@@ -155,7 +155,7 @@ static int try_first_home(struct release_plan *r, struct errmsg *msg)
 
 	if (move_client_ask(&trial, MOVE_CLIENT_TRY, r->options->home, msg) < 0)
 		return errmsg_prefix(msg, ERR_INVALID, "--home");
-	r->first_home = json_text(p->cli->arena, trial.answer, "NodeID");
+	r->first_home = trial.answer.node_id;
 	return 0;
 }
 

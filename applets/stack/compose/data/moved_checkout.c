@@ -6,6 +6,8 @@
 #include <string.h>
 
 #include "applets/lib/cli/node_volumes.h"
+#include "applets/lib/cli/volume_query.h"
+#include "applets/lib/cli/volume_ref.h"
 #include "applets/lib/cli/waiting.h"
 #include "applets/stack/compose/data/release_plan.h"
 #include "base/timefmt.h"
@@ -123,7 +125,7 @@ static int look_at_left_folder(void *context, struct arena *a, struct errmsg *ms
 	struct left_folder *x = context;
 	const struct project *p = x->record->project;
 	const struct json *v = NULL;
-	int err = node_volumes_measure(p->cli, x->api_path);
+	int err = volume_query_measure(p->cli, x->api_path, VOLUME_QUERY_MEASURE_MS, nullptr);
 
 	if (err == 0)
 		err = cli_get(p->cli, a, x->api_path, &v, msg);
@@ -152,8 +154,8 @@ int moved_checkout_is_here(const struct release_plan *r, const char *key)
 
 	if (!r->host->is_here || !find_left_place(r, key) || !has_data_arrived(r))
 		return 0;
-	x.api_path = cli_path(cli->arena, "/swarm/volumes/%s",
-			      node_volumes_ref(cli, cli->arena, x.known));
+	x.api_path =
+		cli_path(cli->arena, "/swarm/volumes/%s", volume_ref_of(cli, cli->arena, x.known));
 	(void)waiting_run(&loop, &(struct errmsg){ "" }); /* without a report, the user is asked */
 	return x.has_vanished;
 }

@@ -1,7 +1,7 @@
 /* Implements copy_notice.h. A node measures a volume only when it is asked to. */
 #include "applets/stack/compose/up/copy_notice.h"
 #include <string.h>
-#include "applets/lib/cli/node_volumes.h"
+#include "applets/lib/cli/volume_ref.h"
 #include "applets/lib/cli/waiting.h"
 #include "applets/swarm/volume/volume_show.h"
 #include "applets/lib/model/settings.h"
@@ -51,7 +51,7 @@ static int look_at_copy(void *context, struct arena *scratch, struct errmsg *msg
 		return err < 0 ? err : 1;
 	if (!unmeasured)
 		return !lacks_peer;
-	const char *ref = node_volumes_ref(cli, scratch, json_text(scratch, unmeasured, "Name"));
+	const char *ref = volume_ref_of(cli, scratch, json_text(scratch, unmeasured, "Name"));
 
 	return cli_get(cli, scratch, cli_path(scratch, "/swarm/volumes/%s?measure=1", ref),
 		       &ignored, msg);

@@ -1,6 +1,7 @@
 /* `swarmbox volume`, and what other commands say about volumes. */
 #include "applets/lib/cli/moves.h"
-#include "applets/lib/cli/node_volumes.h"
+#include "applets/lib/cli/volume_query.h"
+#include "applets/lib/cli/volume_ref.h"
 #include "applets/swarm/node/node.h"
 #include "applets/swarm/service/service.h"
 #include "applets/stack/deploy/send.h"
@@ -123,7 +124,8 @@ TEST(the_list_sums_a_hosts_old_data_and_names_the_prune_only_on_a_terminal)
 		ALWAYS("GET /swarm/volumes",
 		       "[{\"Name\":\"a\",\"OldData\":[{\"NodeID\":\"n1\",\"Bytes\":1000},"
 		       "{\"NodeID\":\"n1\",\"Bytes\":500}],\"Holders\":"
-		       "[{\"NodeID\":\"n1\",\"Host\":\"h1\",\"NodeState\":\"ready\"}]}]"),
+		       "[{\"NodeID\":\"n1\",\"Host\":\"h1\",\"NodeState\":\"ready\","
+		       "\"Standing\":\"left\"}]}]"),
 		{ .request = NULL },
 	};
 
@@ -147,7 +149,7 @@ TEST(the_list_waits_for_sizes_but_not_for_long)
 	expect_end(0, "7B\n", "");
 	run_fake(volume_commands, "ls --format {{.Name}}",
 		 ANSWERS(ALWAYS("GET /swarm/volumes", "[{'Name':'a','Measuring':true}]")));
-	CHECK(f.now_ms >= NODE_VOLUMES_MEASURE_MS && f.now_ms < NODE_VOLUMES_MEASURE_MS + 1000);
+	CHECK(f.now_ms >= VOLUME_QUERY_MEASURE_MS && f.now_ms < VOLUME_QUERY_MEASURE_MS + 1000);
 	expect_end(0, "a\n", "");
 }
 
@@ -385,11 +387,11 @@ TEST(each_spelling_of_a_path_names_the_same_folder)
 			{ .request = "GET /swarm/projects", .status = 200, .body = "[]" },
 			{ .request = NULL },
 		};
-		CHECK_STR(node_volumes_ref(&f.cli, &f.arena, spellings[i]),
+		CHECK_STR(volume_ref_of(&f.cli, &f.arena, spellings[i]),
 			  cli_path(&f.arena, "%s", "/srv/shop/data"));
 	}
-	CHECK_STR(node_volumes_ref(&f.cli, &f.arena, "data"), "data");
-	CHECK_STR(node_volumes_ref(&f.cli, &f.arena, "shop:/run/x"),
+	CHECK_STR(volume_ref_of(&f.cli, &f.arena, "data"), "data");
+	CHECK_STR(volume_ref_of(&f.cli, &f.arena, "shop:/run/x"),
 		  cli_path(&f.arena, "%s", "shop:/run/x"));
 	cli_fake_done(&f);
 }

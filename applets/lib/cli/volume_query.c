@@ -1,0 +1,78 @@
+/* Implements volume_query.h. */
+#include "applets/lib/cli/volume_query.h"
+#include "applets/lib/cli/objects.h"
+#include "applets/lib/cli/volume_ref.h"
+#include "applets/lib/cli/waiting.h"
+
+int volume_query_get(struct cli *cli, struct arena *a, const char *path, struct volume_answer *out,
+		     struct errmsg *msg)
+{
+	const struct json *object = nullptr;
+	const int err = cli_get(cli, a, path, &object, msg);
+
+	volume_answer_decode(a, object, out);
+	return err;
+}
+
+int volume_query_list(struct cli *cli, struct arena *a, const char *path, struct list *out,
+		      struct errmsg *msg)
+{
+	const struct json *array = nullptr;
+	const int err = cli_get(cli, a, path, &array, msg);
+
+	*out = volume_answer_decode_list(a, array);
+	return err;
+}
+
+int volume_query_named(struct cli *cli, struct arena *a, const char *name,
+		       struct volume_answer *out, struct errmsg *msg)
+{
+	const struct cli_request r = { .path = volume_ref_path(cli, a, name) };
+	const struct json *object = nullptr;
+	const int err = cli_call_shown(cli, &r, a, &object, msg);
+
+	volume_answer_decode(a, object, out);
+	return err;
+}
+
+struct measurement {
+	struct cli *cli;
+	const char *path, *query; /* only the first request has a query */
+};
+
+/* answer: a volume, or an array of them. */
+static bool is_any_measuring(struct arena *a, const struct json *answer)
+{
+	if (json_type(answer) != JSON_ARRAY) {
+		struct volume_answer v;
+
+		volume_answer_decode(a, answer, &v);
+		return v.is_measuring;
+	}
+	const struct list all = volume_answer_decode_list(a, answer);
+
+	OBJECTS_EACH(volume_answer, v, &all)
+		if (v->is_measuring)
+			return true;
+	return false;
+}
+
+static int look_at_measurement(void *context, struct arena *a, struct errmsg *msg)
+{
+	struct measurement *m = context;
+	const struct json *answer = nullptr;
+	const int err =
+		cli_get(m->cli, a, arena_printf(a, "%s%s", m->path, m->query), &answer, msg);
+
+	m->query = "";
+	return err < 0 ? err : !is_any_measuring(a, answer);
+}
+
+int volume_query_measure(struct cli *cli, const char *path, uint64_t limit_ms, struct errmsg *msg)
+{
+	struct measurement m = { cli, path, "?measure=1" };
+	const struct waiting_loop loop = { cli, look_at_measurement, &m, .limit_ms = limit_ms };
+	const int result = waiting_run(&loop, msg ? msg : &(struct errmsg){ "" });
+
+	return result < 0 ? result : 0;
+}

@@ -1,0 +1,49 @@
+/* Implements volume_ref.h. */
+#include "applets/lib/cli/volume_ref.h"
+#include "applets/lib/model/persistent.h"
+#include "applets/lib/model/project.h"
+#include "base/path.h"
+
+/* Returns the folder for which a path stands in the checkout of a project's last `up`, or the path
+ * itself. */
+static const char *follow_project(struct cli *cli, struct arena *a, const char *path)
+{
+	struct errmsg ignored = { "" }; /* the command that follows reports the error */
+	const struct json *all = NULL;
+	const char *found = NULL;
+
+	if (cli_get(cli, a, "/swarm/projects", &all, &ignored) < 0)
+		return path;
+	for (const struct json *p = json_first(all); p; p = json_next(p)) {
+		const char *checkout = json_text(a, p, "Checkout");
+
+		if (!checkout[0] || !host_path_is_within(path, checkout))
+			continue;
+		const char *key =
+			arena_printf(a, "%s:.%s", json_text(a, p, "Name"), path + strlen(checkout));
+		const char *name = json_text(a, json_get(p, "Folders"), key);
+
+		if (*name != '/' || projects_version_of(name).len)
+			continue;
+		if (found && strcmp(found, name) != 0)
+			return path; /* two projects have come from that checkout */
+		found = name;
+	}
+	return found ? found : path;
+}
+
+const char *volume_ref_of(struct cli *cli, struct arena *a, const char *name)
+{
+	if (!*name) /* no route has an empty name, and no volume has this one */
+		return "''";
+	if (*name != '.' && name[strcspn(name, "/:")] != '/')
+		return persistent_path(name) ? cli_path(a, "%s", name) : name;
+	const char *path = path_clean(a, *name == '/' ? "" : cli->folder(cli), slice_of(name));
+
+	return cli_path(a, "%s", *name == '/' ? path : follow_project(cli, a, path));
+}
+
+const char *volume_ref_path(struct cli *cli, struct arena *a, const char *name)
+{
+	return cli_path(a, "/swarm/volumes/%s", volume_ref_of(cli, a, name));
+}

@@ -1,0 +1,68 @@
+/* health_answer.h - the answer of GET /swarm/health. Pure.
+ *
+ * The leader writes a large swarm's answer in pieces, so the problems, the routes and the summary
+ * each have a table. A worker answers in the same form, about itself. answer.h has the rules for
+ * absent strings and open enums; the strings that may stay NULL here say so.
+ */
+#ifndef SB_MODEL_HEALTH_ANSWER_H
+#define SB_MODEL_HEALTH_ANSWER_H
+#include "applets/lib/model/problem.h"
+#include "applets/lib/model/table.h"
+
+/* An open enum, for a problem and for the whole answer. */
+enum answer_severity {
+	SEVERITY_OTHER,
+	SEVERITY_OK, /* only of the whole answer: it has nothing worse than notices */
+	SEVERITY_NOTICE, /* only of a problem; this and the next two are enum problem_severity */
+	SEVERITY_WARNING,
+	SEVERITY_CRITICAL,
+};
+
+/* Its rule, object and subject identify a problem, whose text may change. */
+struct problem_answer {
+	struct slice severity_text;
+	int severity; /* enum answer_severity */
+	const char *rule;
+	const char *object; /* an id, or "" */
+	const char *subject; /* of what a node has reported; NULL for the other problems */
+	const char *text;
+	struct strings *services; /* the names of those that it affects; NULL from a worker */
+	const struct json *json; /* after decoding: all of it, which a web hook gets unchanged */
+};
+
+struct certificate_answer {
+	const char *secret;
+	int64_t expires_ms; /* Unix time; 0: the secret has no certificate */
+};
+
+/* One host of a route that the managers serve. */
+struct route_answer {
+	const char *service, *route;
+	const char *host; /* "*": any */
+	struct list certificates; /* struct certificate_answer */
+};
+
+struct health_summary {
+	uint64_t level; /* of the swarm (level.h) */
+	struct slice status_text;
+	int status; /* enum answer_severity */
+	const char *text; /* "3 nodes, 12 services" */
+	const char *leader; /* its node's id; "": there is none; NULL from a worker */
+};
+
+/* Zeroed, it has no problems and no routes. */
+struct health_answer {
+	struct list problems; /* struct problem_answer */
+	struct list routes; /* struct route_answer; only with ?routes=1 */
+	struct health_summary summary;
+};
+
+extern const struct table health_answer_problem_table, health_answer_route_table,
+	health_answer_summary_table;
+
+/* Return the severity of a problem, and the status of an answer whose worst problem that is. */
+enum answer_severity health_answer_severity(enum problem_severity severity);
+enum answer_severity health_answer_status(enum problem_severity worst);
+/* Decodes into a, and never fails. The result borrows from the object, which may be NULL. */
+struct health_answer health_answer_decode(struct arena *a, const struct json *object);
+#endif

@@ -1,0 +1,87 @@
+/* move_answer.h - the managers' answers about moves of projects and volumes, and about drains.
+ * Pure.
+ *
+ * answer.h has the rules for absent strings and open enums. A `host` is a node's hostname.
+ */
+#ifndef SB_MODEL_MOVE_ANSWER_H
+#define SB_MODEL_MOVE_ANSWER_H
+#include "applets/lib/model/table.h"
+
+/* A service with a setting that is not known to work on the target. */
+struct need_answer {
+	const char *service, *need;
+};
+
+/* POST /swarm/projects/NAME/move, and POST /swarm/volumes/NAME/move. A volume that moves by itself
+ * has only `node_id`, `host`, `from` and `is_unchanged`. */
+struct move_answer {
+	struct strings projects; /* that share data, and so move together */
+	const char *node_id, *host; /* the target */
+	const char *from; /* the host of the data until now; "" if there is none, or it moves */
+	struct list needs; /* struct need_answer */
+	struct strings services, volumes; /* names of what moves */
+	int is_deployed; /* the project has services; else the request chooses its first host */
+	int is_unchanged; /* nothing moves */
+};
+/* The project's table reads both answers. */
+extern const struct table move_answer_project_table, move_answer_volume_table;
+
+/* GET /swarm/projects/NAME/move */
+struct move_progress {
+	int state; /* enum project_move_state; a name that is not known counts as moving */
+	const char *node_id, *host; /* the target */
+	const char *step; /* what happens now, in words */
+	const char *err; /* why the project has not moved */
+};
+extern const struct table move_answer_progress_table;
+
+/* An open enum, in the order in which a drain tells of its outcomes. */
+enum outlook_kind {
+	OUTLOOK_OTHER,
+	OUTLOOK_STOPS,
+	OUTLOOK_BLOCKED, /* only in a drain: the service should move, cannot, and runs on */
+	OUTLOOK_MOVES, /* with its data; in an outage, to its copy */
+	OUTLOOK_ELSEWHERE, /* another node gets a new task */
+	OUTLOOK_KINDS,
+};
+
+/* What becomes of a service if its node is drained, or dies. */
+struct outlook {
+	struct slice kind_text;
+	int kind; /* enum outlook_kind */
+	const char *host; /* for OUTLOOK_MOVES */
+	const char *reason;
+	int is_held; /* by data or a need that an operator's move would take along */
+};
+
+/* An element of GET /nodes/NODE/forecast. */
+struct forecast_answer {
+	const char *service_id, *name;
+	struct outlook drain, outage;
+	int is_with_project; /* in a drain, the service waits until its whole project can leave */
+};
+extern const struct table move_answer_forecast_table;
+
+/* An open enum. */
+enum planned_kind { PLANNED_OTHER, PLANNED_PROJECT, PLANNED_VOLUME };
+
+/* An element of GET /nodes/NODE/moves: something that must leave the node. */
+struct planned_move {
+	struct slice kind_text;
+	int kind; /* enum planned_kind */
+	const char *name; /* of the project, or of one volume of a set */
+	int is_in_use;
+	const char *node_id, *host; /* the target; absent if no node can take it */
+	const char *obstacle; /* why none can */
+};
+extern const struct table move_answer_planned_table;
+
+/* An element of GET /swarm/rebalance. */
+struct rebalance_move {
+	const char *project;
+	const char *from; /* a host */
+	const char *node_id, *host; /* the target */
+	const char *hold; /* why only an operator may make this move */
+};
+extern const struct table move_answer_rebalance_table;
+#endif

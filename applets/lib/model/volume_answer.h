@@ -1,0 +1,109 @@
+/* volume_answer.h - a volume as GET /swarm/volumes shows it. Pure.
+ *
+ * That is the stored record (volume.h), and what the manager computes for it from the services, the
+ * nodes and their last measurement. applets/manager/api/volumes/volumes.c fills it in. answer.h has
+ * the rules for absent strings and open enums; they do not apply to `stored`.
+ */
+#ifndef SB_MODEL_VOLUME_ANSWER_H
+#define SB_MODEL_VOLUME_ANSWER_H
+#include "applets/lib/model/volume.h"
+
+/* An open enum. Of several states, a volume has the first. */
+enum volume_state {
+	VOLUME_STATE_OTHER,
+	VOLUME_STATE_UNDECIDED, /* the operator must say whose data counts */
+	VOLUME_STATE_MOVING,
+	VOLUME_STATE_RESTORING, /* its home unpacks an import or a copy */
+	VOLUME_STATE_REMOVING, /* all holders must delete it */
+	VOLUME_STATE_WAITING, /* a task waits for its data */
+	VOLUME_STATE_LOST, /* its home lacks the data */
+	VOLUME_STATE_IN_USE,
+	VOLUME_STATE_STOPPED, /* it has users, and none of them runs */
+	VOLUME_STATE_UNUSED,
+};
+
+/* An open enum: the state of a holder's node (enum node_state), which may have been removed. */
+enum holder_node {
+	HOLDER_NODE_OTHER,
+	HOLDER_NODE_UNKNOWN,
+	HOLDER_NODE_DOWN,
+	HOLDER_NODE_READY,
+	HOLDER_NODE_DISCONNECTED,
+	HOLDER_NODE_REMOVED,
+};
+
+/* A service that mounts the volume, or would after scaling up. */
+struct user_answer {
+	const char *service_id, *name;
+	uint64_t slot; /* 0: all slots have this volume */
+	int is_pinned; /* its tasks run where the data is */
+	int is_scaled_down; /* the service does not have that slot now, or has no replicas */
+};
+
+/* A struct volume_holder, which explains the members without a comment. */
+struct holder_answer {
+	const char *node_id;
+	const char *host; /* the node's present hostname */
+	struct slice node_state_text;
+	int node_state; /* enum holder_node */
+	int standing; /* enum holder_standing; a name that is not known counts as unsorted */
+	uint64_t generation;
+	int is_seen, is_empty, is_shared;
+	uint64_t *bytes; /* NULL: not measured */
+	const char *err;
+	int64_t replaceable_at;
+	struct strings tracked;
+	int *has_changed_files; /* only with `tracked` */
+	struct strings displaced;
+	uint64_t *former_bytes; /* of `displaced`; NULL: none were measured */
+};
+
+/* Data that no task will use again (applets/manager/api/volumes/old_data.h). */
+struct old_data_answer {
+	const char *node_id, *host;
+	const char *path; /* of a displaced folder; absent for the holder's own content */
+	uint64_t *bytes; /* NULL: not measured */
+	const char *spared; /* why a prune does not delete it; absent if a prune does */
+	const char *advice; /* how the operator deletes it all the same */
+};
+
+struct volume_answer {
+	struct volume stored; /* without its holders */
+	struct slice state_text;
+	int state; /* enum volume_state */
+	const char *node_id, *host; /* of its home; absent without one */
+	struct list users; /* struct user_answer, sorted by name */
+	/* Ids of the tasks that wait and move with the volume, although only their group or a
+	 * neighbour mounts it. */
+	struct strings group_tasks;
+	struct list holders; /* struct holder_answer, sorted by host */
+	int is_measuring; /* a node has yet to answer ?measure */
+	uint64_t *extra_bytes; /* of its copies and displaced folders on all hosts; NULL: none */
+	struct list *old_data; /* struct old_data_answer; NULL from a manager of 0.7 */
+	struct slice backup; /* JSON; empty while backups are off */
+	const char *copy_host, *move_host; /* the hostnames for stored.copy and stored.move */
+	const char *question; /* what the operator must decide, as a sentence */
+	const char *reason; /* why tasks wait for it, or would, with the ways out */
+	const char *move_by_hand; /* what the operator does if its set cannot move */
+	const char *moves_with; /* the project that it moves with, as a whole */
+	int is_file; /* it is a bind of a single file */
+	const char *former_copy_host; /* the hostname for stored.former */
+	const char *loss_text; /* stored.loss as a sentence */
+};
+
+/* For encoding only. */
+extern const struct table volume_answer_table;
+
+struct node;
+/* Returns the state for the node of a holder. n NULL: it was removed. */
+enum holder_node volume_answer_node_state(const struct node *n);
+
+/* Both decode into a, and never fail. stored.name is never NULL. The JSON may be NULL. */
+void volume_answer_decode(struct arena *a, const struct json *object, struct volume_answer *out);
+struct list volume_answer_decode_list(struct arena *a, const struct json *array);
+
+/* Return the holder on that node, and the holder that is the home; or NULL. v may be NULL. */
+const struct holder_answer *volume_answer_holder(const struct volume_answer *v,
+						 const char *node_id);
+const struct holder_answer *volume_answer_home(const struct volume_answer *v);
+#endif
