@@ -1,6 +1,6 @@
 /* `swarmbox audit`: lists who has done what, from GET /swarm/audit. */
 #include "applets/lib/cli/author.h"
-#include "applets/swarm/health/commands.h"
+#include "applets/swarm/commands.h"
 
 enum { DAYS_MAX = 10000 };
 

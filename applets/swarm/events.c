@@ -1,6 +1,6 @@
 /* `swarmbox events`: prints the stream of GET /events. */
 #include "applets/lib/cli/format.h"
-#include "applets/swarm/health/commands.h"
+#include "applets/swarm/commands.h"
 #include "base/timefmt.h"
 
 struct events_options {

@@ -1,5 +1,5 @@
-/* Implements logs.h. */
-#include "applets/swarm/logs.h"
+/* `swarmbox logs` and `log-level`: show and control the log of this node's daemon. */
+#include "applets/swarm/commands.h"
 
 #define WHERE_ELSE \
 	"the log of a daemon that has ended is in /run/swarmbox/swarmbox.log, or in the " \

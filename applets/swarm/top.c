@@ -2,7 +2,7 @@
  * text; keys only choose, sort and filter these rows. */
 #include <stdlib.h>
 #include "applets/lib/model/health_answer.h"
-#include "applets/swarm/health/commands.h"
+#include "applets/swarm/commands.h"
 #include "base/map.h"
 #include "base/timefmt.h"
 

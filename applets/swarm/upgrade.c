@@ -1,7 +1,7 @@
 /* Implements upgrade.h. The swarm stores nothing about an upgrade's progress: each node finishes or
  * undoes its own change (program.h), and the same command continues with the
  * rest. */
-#include "applets/swarm/upgrade.h"
+#include "applets/swarm/commands.h"
 #include <string.h>
 #include "applets/lib/cli/waiting.h"
 #include "applets/swarm/swarm/swarm.h"

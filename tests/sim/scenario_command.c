@@ -24,7 +24,7 @@
 #include "applets/swarm/service/service.h"
 #include "applets/stack/deploy/commands.h"
 #include "applets/swarm/swarm/swarm.h"
-#include "applets/swarm/upgrade.h"
+#include "applets/swarm/commands.h"
 #include "applets/swarm/volume/volume.h"
 #include "applets/swarm/health/commands.h"
 #include "applets/web/web.h"

@@ -1,10 +1,10 @@
-/* commands.h - `swarmbox audit`, `health`, `events` and `top`. Pure. */
+/* commands.h - `swarmbox health`, and the alerts that it posts for the daemon. Pure. */
 #ifndef SB_APPLETS_SWARM_HEALTH_COMMANDS_H
 #define SB_APPLETS_SWARM_HEALTH_COMMANDS_H
 #include "applets/lib/cli/cli.h"
 #include "http/remote.h"
 
-extern const struct command audit_commands[], health_commands[], events_commands[], top_commands[];
+extern const struct command health_commands[];
 
 /* POST: this manager sends a trial alert. 200, or 502 with the hook's reason. */
 #define ALERTS_TRIAL_PATH "/v1/alerts/trial"

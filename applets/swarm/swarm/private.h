@@ -17,7 +17,7 @@ struct swarm_edit {
 };
 
 /*
- * update.c: reads the swarm's spec and sends it back with the edits (ended by section = NULL);
+ * change.c: reads the swarm's spec and sends it back with the edits (ended by section = NULL);
  * repeats that if another update came in between. *before (may be NULL): the swarm before the
  * change. Errors as cli_call.
  */

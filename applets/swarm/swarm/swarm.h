@@ -1,4 +1,4 @@
-/* swarm.h - the commands `swarmbox info`, `leave` and `swarm ...`. Pure. */
+/* swarm.h - the commands `swarmbox swarm ...` and `leave`. Pure. */
 #ifndef SB_APPLETS_SWARM_SWARM_H
 #define SB_APPLETS_SWARM_SWARM_H
 #include "applets/lib/cli/cli.h"
@@ -12,5 +12,5 @@
 /* Keeps the swarm's level from rising (model/level.h). Errors as cli_call. */
 int swarm_hold_level(struct cli *cli, struct errmsg *msg);
 
-extern const struct command swarm_commands[], swarm_leave_commands[], swarm_info_commands[];
+extern const struct command swarm_commands[], swarm_leave_commands[];
 #endif
