@@ -5,7 +5,7 @@
 #include "docker/logmux.h"
 #include "applets/lib/model/task.h"
 
-enum { LAST_WORDS_MS = 5000, LAST_LINE_MAX = 1000, LINES_SHOWN = 40, LINES_READ = 300 };
+enum { ANSWER_MS = 5000, LAST_LINE_MAX = 1000, LINES_SHOWN = 40, LINES_READ = 300 };
 
 /* Returns 2 for a task that has failed, 1 if it may never have been well, else 0. */
 static int rank_troubled_task(const struct task *t, int64_t since_ns)
@@ -25,7 +25,7 @@ static int rank_troubled_task(const struct task *t, int64_t since_ns)
 
 static struct slice get_briefly(struct cli *cli, const char *path)
 {
-	const struct cli_request request = { .path = path, .timeout_ms = LAST_WORDS_MS };
+	const struct cli_request request = { .path = path, .timeout_ms = ANSWER_MS };
 	struct errmsg ignored = { "" };
 	struct cli_answer answer;
 

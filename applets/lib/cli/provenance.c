@@ -152,7 +152,7 @@ enum image_origin provenance_find(struct provenance *p, struct provenance_query 
 	found = image_describe(a, q->about, q->name, provenance_store(p));
 	q->digest = strchr(found.with_digest, '@') + 1;
 	const int status = ask_once_for_digest(p, q, found.with_digest);
-	/* The verdict is stored, and a user's repository on Docker Hub may just be private. */
+	/* The result is stored, and a user's repository on Docker Hub may just be private. */
 	const int may_be_private =
 		(status == 401 || status == 403) && strchr(reference_familiar(a, q->name), '/');
 

@@ -223,8 +223,8 @@ static int remove_project_images(const struct project *p, const struct strings *
 	return status;
 }
 
-/* Returns 1 if s must stay until one of these services is removed. Wishes keep the order by
- * themselves, if all services take them. */
+/* Returns 1 if s must stay until one of these services is removed. If all services stop in
+ * place, their stops keep the order already. */
 static int has_running_dependent(const struct list *services, const struct service *s)
 {
 	const struct service *const *all = services->items;

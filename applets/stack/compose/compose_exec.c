@@ -1,4 +1,13 @@
-/* `compose exec` and `attach` (Engine API: ContainerExec, ExecStart, ContainerAttach). */
+/* `compose exec` and `attach` (Engine API: ContainerExec, ExecStart, ContainerAttach).
+ *
+ * `service exec` shares the options and the terminal's handling with this file, but sends its
+ * command through the leader (swarm/service/exec.c). Neither route can replace the other:
+ *
+ * - The leader chooses the task, starts the command only when the audit log has it, and needs one
+ *   round trip. Docker's requests take four, and do not wait for the audit log.
+ * - Only Docker's requests have --privileged and `attach`. On the manager's own node, their bytes
+ *   go straight to the engine, and a change of the leader does not end them.
+ */
 #include "applets/stack/compose/project_containers.h"
 #include "applets/stack/compose/project/dependency_order.h"
 #include "applets/swarm/service/service.h"
@@ -7,7 +16,7 @@
 
 enum { EXIT_MS = 10000 }; /* the engine may end the output before the command */
 
-struct entered {
+struct engine_stream {
 	struct cli *cli;
 	struct exec_command command;
 	const char *path; /* "/exec/ID" or "/containers/ID" */
@@ -19,7 +28,7 @@ struct entered {
 	struct errmsg msg;
 };
 
-static void resize_entered(struct entered *x)
+static void resize_terminal(struct engine_stream *x)
 {
 	struct errmsg ignored = { "" }; /* the command may have ended */
 	uint64_t height, width;
@@ -31,20 +40,20 @@ static void resize_entered(struct entered *x)
 			       SLICE(""), &ignored);
 }
 
-static int pass_entered_input(void *context, struct slice bytes, int is_end)
+static int pass_stream_input(void *context, struct slice bytes, int is_end)
 {
-	struct entered *x = context;
+	struct engine_stream *x = context;
 
 	if (bytes.len || is_end)
 		return x->cli->send(x->cli, bytes) < 0;
-	resize_entered(x);
+	resize_terminal(x);
 	return 0;
 }
 
-static int take_entered_output(void *context, struct slice bytes)
+static int take_stream_output(void *context, struct slice bytes)
 {
-	struct entered *x = context;
-	const struct cli_input input = { pass_entered_input, x, x->command.attach_stdin,
+	struct engine_stream *x = context;
+	const struct cli_input input = { pass_stream_input, x, x->command.attach_stdin,
 					 x->command.tty };
 	enum logmux_stream stream;
 	struct slice part;
@@ -52,7 +61,7 @@ static int take_entered_output(void *context, struct slice bytes)
 
 	if (!x->is_attached) {
 		x->is_attached = 1;
-		resize_entered(x);
+		resize_terminal(x);
 		x->err = x->cli->pass_input(x->cli, &input, &x->msg);
 		if (x->pass_signals)
 			x->pass_signals();
@@ -67,7 +76,7 @@ static int take_entered_output(void *context, struct slice bytes)
 
 static int look_at_exit(void *context, struct arena *a, struct errmsg *msg)
 {
-	struct entered *x = context;
+	struct engine_stream *x = context;
 	const struct json *state;
 	const int err = cli_get(x->cli, a, arena_printf(a, "%s/json", x->path), &state, msg);
 
@@ -77,7 +86,7 @@ static int look_at_exit(void *context, struct arena *a, struct errmsg *msg)
 	       json_to_i64(json_get(state, "ExitCode"), &x->exit_code) == 0;
 }
 
-static int await_exit_status(struct entered *x)
+static int await_exit_status(struct engine_stream *x)
 {
 	const struct waiting_loop loop = { x->cli, look_at_exit, x, .is_eager = 1,
 					   .limit_ms = EXIT_MS };
@@ -89,14 +98,14 @@ static int await_exit_status(struct entered *x)
 			cli_fail(x->cli, "the output has ended, but not the command");
 }
 
-static int start_entered(struct entered *x, const struct session_exec *order)
+static int start_exec(struct engine_stream *x, const struct session_exec *order)
 {
 	struct cli *cli = x->cli;
 	struct cli_request r = { .method = "POST",
 				 .path = arena_printf(cli->arena, "%s/start", x->path),
 				 .body = SLICE("{}"),
 				 .hijacks = 1,
-				 .piece = take_entered_output,
+				 .piece = take_stream_output,
 				 .context = x };
 	struct cli_answer answer;
 
@@ -115,7 +124,7 @@ static int start_entered(struct entered *x, const struct session_exec *order)
 	return x->err < 0 || !x->is_attached ? cli_failed(cli, &x->msg) : await_exit_status(x);
 }
 
-static int create_entered(struct entered *x, const struct chosen_container *in)
+static int create_exec(struct engine_stream *x, const struct chosen_container *in)
 {
 	const struct containers_options *o = x->cli->options;
 	struct arena *a = x->cli->arena;
@@ -158,18 +167,20 @@ int compose_exec_run(struct cli *cli)
 		project_tell(&c.project, "Container", c.items->name, "Executed");
 		return 0;
 	}
-	struct entered x = { .cli = cli, .command = order.command, .has_tty = order.command.tty };
+	struct engine_stream x = { .cli = cli,
+				   .command = order.command,
+				   .has_tty = order.command.tty };
 
 	x.command.attach_stdout = x.command.attach_stderr = !x.command.detach;
-	if (create_entered(&x, c.items) < 0)
+	if (create_exec(&x, c.items) < 0)
 		return cli_failed(cli, &x.msg);
-	return start_entered(&x, &order);
+	return start_exec(&x, &order);
 }
 
 /* Runs in the guard's process. */
 static void signal_attached(void *context, int signal)
 {
-	struct entered *x = context;
+	struct engine_stream *x = context;
 
 	if (signal) /* the container may have ended */
 		(void)cli_send(x->cli, "POST",
@@ -194,7 +205,7 @@ int compose_exec_attach(struct cli *cli)
 	const struct container_spec *spec = c.items->task->spec.container_spec;
 	const struct compose_edge *edge = cli->edge;
 	const int reads = spec->open_stdin && o->no_stdin <= 0;
-	struct entered x = {
+	struct engine_stream x = {
 		.cli = cli,
 		.path = c.items->path,
 		.has_tty = spec->tty,
@@ -208,7 +219,7 @@ int compose_exec_attach(struct cli *cli)
 			a, "%s/attach?stream=1&stdout=1&stderr=1&stdin=%d%s", x.path, reads,
 			o->detach_keys ? cli_path(a, "&detachKeys=%s", o->detach_keys) : ""),
 		.hijacks = 1,
-		.piece = take_entered_output,
+		.piece = take_stream_output,
 		.context = &x,
 	};
 

@@ -40,7 +40,7 @@ struct containers {
 };
 
 /* Gives the running containers of these services, or of all without keys; with --index only that
- * replica's. A successor is never among them. kinds: of enum containers_kind. */
+ * replica's. A replacement is never among them. kinds: of enum containers_kind. */
 int project_containers_find(struct cli *cli, const struct strings *keys, unsigned kinds,
 			    struct containers *c);
 /* Gives them again for the project in c, as they are now. A key without a service is no error. */

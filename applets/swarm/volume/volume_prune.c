@@ -29,7 +29,7 @@ struct part {
 	enum outcome outcome;
 };
 
-struct pruning {
+struct prune_run {
 	struct cli *cli;
 	struct part *parts;
 	size_t count;
@@ -37,7 +37,7 @@ struct pruning {
 
 /* ---- the list ---- */
 
-static void add_part(struct pruning *p, const char *volume, const struct old_data_answer *old)
+static void add_part(struct prune_run *p, const char *volume, const struct old_data_answer *old)
 {
 	struct arena *a = p->cli->arena;
 	struct part part = { volume,	  old->node_id, old->host, old->path,
@@ -63,7 +63,7 @@ static int compare_parts(const void *left, const void *right)
 }
 
 /* The managers spare the data of a node that has not answered in time. */
-static int read_parts(struct pruning *p, struct errmsg *msg)
+static int read_parts(struct prune_run *p, struct errmsg *msg)
 {
 	struct cli *cli = p->cli;
 	struct list all = {};
@@ -87,7 +87,7 @@ static int read_parts(struct pruning *p, struct errmsg *msg)
 }
 
 /* Returns how many parts have that outcome, and gives their size. */
-static size_t sum_parts(const struct pruning *p, enum outcome outcome, const char **size)
+static size_t sum_parts(const struct prune_run *p, enum outcome outcome, const char **size)
 {
 	uint64_t bytes = 0;
 	size_t count = 0;
@@ -103,7 +103,7 @@ static size_t sum_parts(const struct pruning *p, enum outcome outcome, const cha
 }
 
 /* form: ROWS_TABLE has only the parts that are safe to delete. */
-static int print_parts(const struct pruning *p, enum rows_form form, int to, struct errmsg *msg)
+static int print_parts(const struct prune_run *p, enum rows_form form, int to, struct errmsg *msg)
 {
 	enum { TABLE_COLUMNS = 4, BYTES = 4, COLUMNS = 8 };
 	static const struct column columns[COLUMNS] = {
@@ -147,7 +147,7 @@ static const char *name_part(struct arena *a, const struct part *x)
 			    *x->path ? ", in " : "", x->path);
 }
 
-static void tell_spared(const struct pruning *p)
+static void tell_spared(const struct prune_run *p)
 {
 	struct arena *a = p->cli->arena;
 
@@ -222,7 +222,7 @@ static void remove_empty_volume(struct cli *cli, const struct part *x)
 }
 
 /* Returns the exit status. After Ctrl-C, nothing further is deleted. */
-static int delete_parts(struct pruning *p)
+static int delete_parts(struct prune_run *p)
 {
 	struct cli *cli = p->cli;
 	int status = 0;
@@ -250,7 +250,7 @@ static int delete_parts(struct pruning *p)
 int volume_prune_run(struct cli *cli)
 {
 	const struct volume_prune_options *o = cli->options;
-	struct pruning p = { .cli = cli };
+	struct prune_run p = { .cli = cli };
 	struct errmsg msg = { "" };
 	enum rows_form form;
 	const char *size;
