@@ -56,7 +56,7 @@ static void note_slot_error(struct arena *a, const struct condition *c, struct p
 	}
 }
 
-/* A prepared replacement is waited for through its restart delay, but not a task that has failed. */
+/* A command waits through the restart delay of a prepared replacement, but not of a failed task. */
 static int is_slot_moving(const struct condition *c)
 {
 	if (c->is == SLOT_RESTARTING || c->is == SLOT_PUT_OFF)

@@ -22,8 +22,7 @@ struct waiting_loop {
 	int outlasts_elections; /* ignores ERR_UNAVAILABLE for WAITING_STALL_MS */
 	uint64_t limit_ms; /* gives up after so long; 0: never */
 	uint64_t pause_ms; /* between two looks; 0: it grows up to WAITING_PAUSE_MAX_MS */
-	uint32_t
-		task_count; /* about so many tasks does an eager look read; many make it pause longer */
+	uint32_t task_count; /* that a look reads; with many, an eager loop pauses longer */
 };
 
 /* Returns 1 when the waiting is over, 0 after Ctrl-C or the limit, or the error of a look. */
