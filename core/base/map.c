@@ -156,6 +156,40 @@ static void widen_map_page(struct map *m, struct map_page *p)
 	upper->first = upper->slots[0];
 }
 
+static struct map_entry *new_map_entry(struct slice key, void *value, struct map_entry *next)
+{
+	struct map_entry *e = mem_resize(NULL, sizeof(*e) + key.len + 1);
+
+	*e = (struct map_entry){ value, { e->text, key.len }, next };
+	if (key.len)
+		memcpy(e->text, key.data, key.len);
+	e->text[key.len] = '\0';
+	return e;
+}
+
+struct map map_copy(const struct map *m)
+{
+	struct map copy = { .count = m->count };
+	struct map_entry *last = NULL;
+
+	for (size_t i = 0; i < m->page_count; i++) {
+		const struct map_page *from = &m->pages[i];
+		struct map_page *to = insert_map_page(&copy, i, from->capacity);
+
+		for (; to->count < from->count; to->count++) {
+			const struct map_slot *s = &from->slots[to->count];
+			struct map_entry *e = new_map_entry(s->entry->key, s->entry->value, NULL);
+
+			to->slots[to->count] = (struct map_slot){ s->prefix, e };
+			if (last)
+				last->next = e;
+			last = e;
+		}
+		to->first = to->slots[0];
+	}
+	return copy;
+}
+
 void *map_set(struct map *m, struct slice key, void *value)
 {
 	struct map_place at = find_map_place(m, key);
@@ -168,11 +202,7 @@ void *map_set(struct map *m, struct slice key, void *value)
 		e->value = value;
 		return old;
 	}
-	e = mem_resize(NULL, sizeof(*e) + key.len + 1);
-	*e = (struct map_entry){ value, { e->text, key.len }, map_first(m) };
-	if (key.len)
-		memcpy(e->text, key.data, key.len);
-	e->text[key.len] = '\0';
+	e = new_map_entry(key, value, map_first(m));
 	if (!p)
 		p = insert_map_page(m, 0, PAGE_SLOTS_MIN);
 	if (at.count) {

@@ -37,6 +37,8 @@ void map_init(struct map *m);
 void map_done(struct map *m);
 /* Frees the entries, and each value with mem_free. */
 void map_done_with_values(struct map *m);
+/* Returns a map with the same keys and values. */
+struct map map_copy(const struct map *m);
 /* Returns the value, or NULL. */
 void *map_get(const struct map *m, struct slice key);
 struct map_entry *map_find(const struct map *m, struct slice key);

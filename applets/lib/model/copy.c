@@ -116,7 +116,7 @@ void model_copy_to(struct arena *a, const struct table *table, const void *in, v
 /* Compares texts; NULL equals "", because the API does not distinguish them. */
 static int equal_text(const char *a, const char *b)
 {
-	return strcmp(a ? a : "", b ? b : "") == 0;
+	return a == b || strcmp(a ? a : "", b ? b : "") == 0;
 }
 
 static int equal_strings(const struct strings *a, const struct strings *b)
@@ -217,6 +217,8 @@ int model_equal(const struct table *table, const void *a, const void *b)
 {
 	const char *x = a, *y = b;
 
+	if (a == b)
+		return 1;
 	for (const struct field *f = table->fields; f->name || f->table; f++) {
 		if (!equal_field(f, x + f->offset, y + f->offset))
 			return 0;

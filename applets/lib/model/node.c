@@ -252,7 +252,7 @@ static const struct table task_defaults_table = {
 
 static const struct field cluster_spec_fields[] = {
 	ROW(cluster_spec, name, "Name", FIELD_STRING, OMIT),
-	ROW(cluster_spec, labels, "Labels", FIELD_LABELS, 0),
+	ROW_PARSED_LABELS(cluster_spec, 0),
 	ROW_TABLE(cluster_spec, orchestration, "Orchestration", FIELD_STRUCT, 0,
 		  &orchestration_table),
 	ROW_TABLE(cluster_spec, raft, "Raft", FIELD_STRUCT, 0, &raft_table),

@@ -155,6 +155,7 @@ struct task_defaults {
 
 struct cluster_spec {
 	const char *name;	/* "default" */
+	const struct parsed_settings *parsed;	/* private to model/settings.h; may be NULL */
 	struct labels labels;
 	struct orchestration_config orchestration;
 	struct raft_settings raft;

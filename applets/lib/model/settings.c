@@ -463,6 +463,11 @@ void settings_parse_container(struct arena *a, struct container_spec *spec)
 		spec->parsed = parse_settings(a, &spec->labels, SETTING_OF_CONTAINER);
 }
 
+void settings_parse_swarm(struct arena *a, struct cluster_spec *spec)
+{
+	spec->parsed = parse_settings(a, &spec->labels, SETTING_OF_SWARM);
+}
+
 /* A shallow copy of a spec may have got other labels. parsed may be NULL. */
 static bool is_parsed_from(const struct parsed_settings *parsed, const struct labels *labels)
 {
@@ -507,6 +512,8 @@ uint32_t settings_heartbeat_ms(const struct cluster *cluster, const struct node 
 
 struct settings settings_of_swarm(const struct cluster_spec *spec)
 {
+	if (is_parsed_from(spec->parsed, &spec->labels))
+		return spec->parsed->values;
 	return read_all_settings(&spec->labels, SETTING_OF_SWARM);
 }
 

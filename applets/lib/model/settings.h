@@ -274,6 +274,7 @@ struct settings settings_of_swarm(const struct cluster_spec *spec);
  * The first includes the service's container. Only the managers' state calls them. */
 void settings_parse_service(struct arena *a, struct service_spec *spec);
 void settings_parse_container(struct arena *a, struct container_spec *spec); /* may be NULL */
+void settings_parse_swarm(struct arena *a, struct cluster_spec *spec); /* for settings_of_swarm */
 /* Returns the node's heartbeat, or else the swarm's: from HEARTBEAT_USUAL_MS to HEARTBEAT_MAX_MS of
  * model/node.h. Both may be NULL. */
 uint32_t settings_heartbeat_ms(const struct cluster *cluster, const struct node *node);

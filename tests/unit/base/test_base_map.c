@@ -94,6 +94,29 @@ TEST(map_against_a_model)
 	CHECK(!map_first(&m));
 }
 
+TEST(a_copy_of_a_map_changes_without_its_original)
+{
+	static struct model model, copied;
+	struct map m, copy;
+	struct rng r;
+
+	rng_init(&r, 6);
+	map_init(&m);
+	for (int round = 0; round < 20 && !unit_failed(); round++) {
+		copy = map_copy(&m);
+		copied = model;
+		check_map_order(&copy, &copied);
+		for (int i = 0; i < 100; i++) {
+			random_operation(&m, &model, &r);
+			random_operation(&copy, &copied, &r);
+		}
+		check_map_order(&m, &model);
+		check_map_order(&copy, &copied);
+		map_done(&copy);
+	}
+	map_done(&m);
+}
+
 TEST(map_of_odd_keys)
 {
 	struct slice nul = { "a\0b", 3 }, empty = { NULL, 0 };
