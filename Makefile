@@ -376,8 +376,7 @@ $(BUILD)/handshake: $(call obj,host,tests/bench/handshake.c tests/unit/support/d
 $(BUILD)/steps: $(call obj,host,tests/bench/steps.c $(filter-out tests/sim/main.c,$(SIM))) \
 		$(BUILD)/obj/host/libswarmbox.a
 	$(call say,LD,$@)
-	$Q$(HOSTCC) -Wl,--wrap=manager_step,--wrap=check_derived_step \
-		-Wl,--wrap=judge_look,--wrap=judge_read_health -o $@ $^ $(LIBS)
+	$Q$(HOSTCC) -Wl,--wrap=manager_step,--wrap=check_derived_step -o $@ $^ $(LIBS)
 $(BUILD)/agents $(BUILD)/crowd $(BUILD)/placement: $(BUILD)/%: \
 		$(BUILD)/obj/release/tests/bench/%.o $(BUILD)/obj/release/libswarmbox.a
 	$(call say,LD,$@)

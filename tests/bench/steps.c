@@ -44,11 +44,11 @@ static void note_bench_step(double took_ms)
 void __real_manager_step(struct manager *m, const struct event *ev, struct effects *fx);
 void __wrap_manager_step(struct manager *m, const struct event *ev, struct effects *fx);
 void __wrap_check_derived_step(struct host *host, bool has_committed);
-void __wrap_judge_look(struct judge *j);
-void __wrap_judge_read_health(struct judge *j);
 
 void __wrap_manager_step(struct manager *m, const struct event *ev, struct effects *fx)
 {
+	/* The simulator's lists have tiny pieces. Its hosts own their configs. */
+	((struct manager_config *)m->config)->list_piece_bytes = 0;
 	const double begin_ms = read_cpu_ms();
 
 	__real_manager_step(m, ev, fx);
@@ -58,16 +58,8 @@ void __wrap_manager_step(struct manager *m, const struct event *ev, struct effec
 		note_bench_step(took_ms);
 }
 
-/* These checks read all services at each step or second, which would take hours here. */
+/* This check reads all services at each step, which would take hours here. */
 void __wrap_check_derived_step(struct host *, bool)
-{
-}
-
-void __wrap_judge_look(struct judge *)
-{
-}
-
-void __wrap_judge_read_health(struct judge *)
 {
 }
 /* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */

@@ -249,10 +249,10 @@ static void show_new_copy(struct sim *sim, const struct volume *old, const struc
 
 void witness_changed(struct sim *sim, const struct change *change)
 {
-	if (!sim->witness->is_dismissed) {
-		check_affinity_changed(sim, change);
-		check_wholes_changed(sim, change);
-	}
+	if (sim->witness->is_dismissed)
+		return;
+	check_affinity_changed(sim, change);
+	check_wholes_changed(sim, change);
 	if (change->kind == OBJECT_TASK) {
 		const struct task *old = change->old, *t = change->object;
 

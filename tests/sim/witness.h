@@ -14,7 +14,8 @@ enum { WITNESS_WHOLES_LEVEL = 7 }; /* from which a deploy makes a project a whol
 
 void witness_init(struct sim *sim);
 void witness_done(struct sim *sim);
-/* Ignores the judge in a run whose specs it cannot read. The simulator's own checks stay. */
+/* Does without the judge in a run whose specs it cannot read, or that has too many services for it.
+ * The simulator's own checks stay. */
 void witness_dismiss(struct sim *sim);
 
 /* Return the judge for an event: as it is, or after it has looked at the present world. */
