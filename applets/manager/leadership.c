@@ -61,6 +61,7 @@ void leadership_free(struct manager *m)
 	m->lead = NULL;
 	if (!lead)
 		return;
+	requests_drop_batch(lead);
 	map_done(&lead->returning);
 	reports_done(&lead->reports);
 	assignments_done(&lead->assignments);
@@ -247,6 +248,7 @@ static void run_pass(struct step *s)
 	if (!may_run_pass(s) || !is_pass_due(s))
 		return;
 	lead->pass_due = 0;
+	lead->owes_assignments = state_is_large(&m->state);
 	step_api_turn(s, &view, NULL);
 	reports_settle(&lead->reports, &view, m->config, &m->state);
 	txn_init(&txn, s->ev->wall_ns);
@@ -283,6 +285,18 @@ static int may_assign(const struct manager *m)
 	return m->leaving.deadline_ms == 0 && !m->lead->is_migrating && !m->config->is_safe_mode;
 }
 
+static void run_assignments(struct step *s)
+{
+	struct manager *m = s->m;
+
+	if (!may_assign(m))
+		return;
+	assignments_run(&m->lead->assignments, &m->state, s->fx);
+	sessions_prove(s);
+}
+
+/* In a large swarm, a step does one thing: it applies changes, or runs a pass or a piece of a
+ * batch, or sends assignments. These get their turn after each pass and each piece. */
 void leadership_run(struct step *s)
 {
 	enum { CHANGES_PER_STEP = 100 };	/* about a millisecond to apply them */
@@ -292,22 +306,32 @@ void leadership_run(struct step *s)
 	if (!m->lead)
 		return;
 	requests_reads(s);
-	must_wait = m->lead->changes > CHANGES_PER_STEP || m->lead->has_report;
+	must_wait = m->lead->changes > (state_is_large(&m->state) ? 0 : CHANGES_PER_STEP) ||
+		    m->lead->has_report;
 	m->lead->has_report = 0;
 	m->lead->changes = 0;
 	/* The timer's step follows at once. Before it, a large change gets its reply, and the loop
 	 * reads more reports: with a pass for each report, thousands of agents would wait. */
 	if (must_wait)
 		return;
+	if (m->lead->owes_assignments && assignments_is_due(&m->lead->assignments)) {
+		m->lead->owes_assignments = false;
+		run_assignments(s);
+		return;
+	}
+	m->lead->owes_assignments = false;
+	if (m->lead->batch && s->ev->kind == EVENT_TIMER) {
+		m->lead->owes_assignments = true;
+		requests_continue(s);
+		return;
+	}
 	run_migration(s);
 	if (m->lead->users_first)
 		requests_held(s);
 	run_pass(s);
 	requests_held(s);
-	if (may_assign(m)) {
-		assignments_run(&m->lead->assignments, &m->state, s->fx);
-		sessions_prove(s);
-	}
+	if (!m->lead->owes_assignments)
+		run_assignments(s);
 }
 
 uint64_t leadership_deadline_ms(const struct step *s)
@@ -317,7 +341,7 @@ uint64_t leadership_deadline_ms(const struct step *s)
 
 	if (!lead)
 		return 0;
-	if (may_assign(m) && assignments_is_due(&lead->assignments))
+	if (lead->batch || (may_assign(m) && assignments_is_due(&lead->assignments)))
 		return s->ev->now_ms;
 	if (!may_migrate(m) && !may_run_pass(s))
 		return 0;

@@ -123,6 +123,8 @@ static void note_change(void *context, const struct change *change)
 	struct manager *m = context;
 
 	m->members.purge_due |= change->kind == OBJECT_NODE;
+	if (m->lead)	/* its draft borrows the objects */
+		requests_drop_batch(m->lead);
 	api_changed(&m->api, change);
 	monitor_note(&m->api, &m->state, change, change->time_ns >= m->started_ns);
 	if (m->lead && !m->config->is_safe_mode)	/* a new leader checks all objects anyway */

@@ -153,9 +153,12 @@ struct leadership {
 	uint64_t began_ms;
 	uint64_t user_index;		/* index of a user's unfinished transaction; 0 = none */
 	uint64_t own_index;		/* index of our own unfinished transaction; 0 = none */
+	struct batch *batch;		/* of the first held request, while it is being checked */
+	struct request_id batch_id;	/* that request */
 	int users_first;		/* the last transaction was our own: users come first now */
 	int pass_due;			/* something has changed since the control loops ran */
 	uint32_t changes;		/* objects that this step has changed */
+	bool owes_assignments;		/* the next step is theirs, if they are due */
 	int has_report;			/* this step has read an agent's report */
 	uint64_t pass_ms;		/* when the control loops must run in any case; 0 = no
 					 * need */
@@ -168,10 +171,11 @@ struct leadership {
 	uint64_t away_id, away_ms;	/* a disconnected learner, and when to remove it */
 };
 
-/* Returns 1 if a transaction, a user's or our own, is in the log but not applied yet. */
+/* Returns 1 if a transaction, a user's or our own, is being checked, or is in the log but not
+ * applied yet. */
 static inline int leadership_has_txn(const struct leadership *lead)
 {
-	return lead->own_index || lead->user_index;
+	return lead->own_index || lead->user_index || lead->batch;
 }
 
 /* The unlock key that seals the data folder, and the entry from which on the state is newer than
@@ -309,6 +313,10 @@ void requests_local(struct step *s);
  * room. requests_may_go returns 1 if one of them can run. */
 void requests_held(struct step *s);
 int requests_may_go(const struct step *s);
+/* Runs the next piece of the leader's batch, which must exist. */
+void requests_continue(struct step *s);
+/* Frees the leader's batch, if it has one. A request that is still held then begins again. */
+void requests_drop_batch(struct leadership *lead);
 /* We are no longer the leader: forwards all requests to the next one. */
 void requests_lost(struct step *s);
 /* Sends requests that wait for a leader, and refuses those that waited too long. */

@@ -3,6 +3,7 @@
  * requests of private.h. requests.c brings each request to the right manager. */
 #include "applets/manager/serving.h"
 #include <assert.h>
+#include <string.h>
 #include "applets/manager/api/audit.h"
 #include "applets/manager/api/level_rise.h"
 #include "base/bytes.h"
@@ -154,10 +155,17 @@ static void tell_index(struct step *s, struct request *r)
 	request_list_end(&s->m->requests, r);
 }
 
+void requests_drop_batch(struct leadership *lead)
+{
+	batch_free(lead->batch);
+	lead->batch = NULL;
+}
+
 void serving_run(struct step *s, struct request *r)
 {
 	int is_txn = r->kind == API_CHANGE;
 	struct step one = *s;
+	enum api_outcome outcome;
 	struct api_context turn;
 	struct txn txn;
 
@@ -175,11 +183,17 @@ void serving_run(struct step *s, struct request *r)
 	step_api_turn(&one, &turn, is_txn ? &txn : NULL);
 	turn.manager = r->from.manager;
 	turn.request_id = r->uid;
+	if (is_txn && step_is_leader(s))
+		turn.batch = &s->m->lead->batch;
 	if (r->is_recorded)
 		turn.recording = RECORDING_DONE;
 	else if (s->m->lead && !s->m->disk_error)
 		turn.recording = RECORDING_DUE;
-	switch (api_request(&s->m->api, &turn, &r->ev.request)) {
+	outcome = api_request(&s->m->api, &turn, &r->ev.request);
+	switch (outcome) {
+	case API_UNFINISHED:
+		s->m->lead->batch_id = r->uid;
+		break;
 	case API_WAITS:
 	case API_REPLIED:
 		serving_finish(&one, r);
@@ -201,6 +215,8 @@ void serving_run(struct step *s, struct request *r)
 	}
 	if (is_txn)
 		txn_done(&txn);
+	if (turn.batch && outcome != API_UNFINISHED && s->m->lead)
+		requests_drop_batch(s->m->lead);
 }
 
 static void read_later(struct step *s, struct request *r)
@@ -300,6 +316,18 @@ void requests_held(struct step *s)
 {
 	while (requests_may_go(s) && effects_room(s->fx) > EFFECTS_MAX / 2)
 		serving_lead(s, s->m->requests.stages[REQUEST_HELD].first);
+}
+
+/* The client may have left, or the leadership may be about to end. */
+void requests_continue(struct step *s)
+{
+	struct request *r = s->m->requests.stages[REQUEST_HELD].first;
+	struct leadership *lead = s->m->lead;
+
+	if (r && memcmp(&r->uid, &lead->batch_id, sizeof(r->uid)) == 0 && step_is_leader(s))
+		serving_run(s, r);
+	else
+		requests_drop_batch(lead);
 }
 
 void requests_applied(struct step *s, uint64_t index, int err, const struct errmsg *msg)

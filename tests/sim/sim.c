@@ -536,6 +536,12 @@ void sim_pass(struct sim *sim, uint64_t us)
 	run_until(sim, sim->now_us + us);
 }
 
+void sim_pass_one(struct sim *sim)
+{
+	if (!sim->failed && sim->heap_count)
+		run_next(sim);
+}
+
 void sim_done(struct sim *sim)
 {
 	for (int i = 0; i < HOSTS; i++)

@@ -503,6 +503,8 @@ void sim_run(struct sim *sim);
 /* Prepares hosts that do not run yet, without faults and users, for a scenario. */
 void sim_begin(struct sim *sim);
 void sim_pass(struct sim *sim, uint64_t us);
+/* Lets only the next thing happen, also if others are due at the same time. */
+void sim_pass_one(struct sim *sim);
 void sim_done(struct sim *sim);
 /* Schedules an event in delay_us; copies ev, which may be NULL. */
 struct happening *sim_at(struct sim *sim, uint64_t delay_us,

@@ -58,6 +58,7 @@ enum {
 #define API_IN_A_SWARM "This node is already part of a swarm. Use \"docker swarm leave\" to " \
 	"leave this swarm and join another one."
 
+struct batch;
 struct listing;
 
 /* Unfinished long lists, which are sent in pieces. */
@@ -76,6 +77,15 @@ enum {
 	LISTINGS_MAX = 256,
 };
 
+/* What the pieces of long answers have found out about projects: see listing_resume_view. */
+struct kept_view {
+	struct pass *view;	/* read: in the arena; NULL: there is none */
+	uint64_t applied;	/* read: the view must not be used for a later state */
+	uint64_t began_ms;	/* private */
+	struct arena arena;	/* read only its size */
+	uint64_t freed_bytes;	/* read and set: the former views' sizes, a measure of work */
+};
+
 enum { EVENTS_KEPT = 256 };	/* for ?since=, as many as Docker keeps */
 
 struct events {			/* all private */
@@ -92,6 +102,7 @@ struct events {			/* all private */
 struct api {
 	const struct manager_config *config;	/* private */
 	struct listings listings;	/* private */
+	struct kept_view placement;
 	struct map log_streams;	/* private: request -> its log stream */
 	struct map log_parts;	/* private: id -> one task's part of a stream */
 	uint64_t log_last;	/* private: id of the newest part */
@@ -112,6 +123,7 @@ enum api_outcome {
 			 * independent, so several may be under way. api_applied replies when it is
 			 * applied */
 	API_RECORD,	/* turn->audit must be committed; then the request runs again */
+	API_UNFINISHED,	/* the request must run again in a later step, with the same *turn->batch */
 	API_WAITS,	/* the request waits for a change or a node; a later step replies */
 	API_LEAVE,	/* the client asked this node to leave: the manager does so, then replies
 			 * with 200 */
@@ -157,6 +169,10 @@ struct api_context {
 				 * requests are served */
 	uint64_t manager;	/* whose client sent the request (struct address); 0 = ours */
 	struct txn *txn;	/* for changes */
+	/* NULL: the request must end in this step. Else it may store its progress there, which is
+	 * NULL at first. The caller frees that with batch_free after the last run, or as soon as an
+	 * object of the state changes. */
+	struct batch **batch;
 	int is_batch;		/* out: the changes are a whole deploy */
 	const struct revision *rollback;	/* out: the start of a rollback's revision */
 	uint64_t next_index;	/* index of the log entry that will contain the change */

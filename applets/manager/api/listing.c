@@ -10,6 +10,7 @@
 #include "applets/manager/api/near.h"
 #include "applets/manager/api/private.h"
 #include "applets/manager/api/scope.h"
+#include "applets/manager/pass/pass.h"
 #include "base/mem.h"
 
 enum {
@@ -208,6 +209,50 @@ void api_listings(struct api *api, struct api_context *turn)
 	}
 }
 
+/* ---- the view that pieces share ---- */
+
+void listing_release_view(struct api *api)
+{
+	struct kept_view *kept = &api->placement;
+
+	kept->view = NULL;
+	kept->freed_bytes += kept->arena.used;
+	arena_done(&kept->arena);
+}
+
+/* The view points into the state's objects, which only a log entry or a snapshot frees. Both raise
+ * the state's `applied`. */
+static bool is_current_view(const struct kept_view *kept, const struct api_context *turn)
+{
+	enum { AGE_MAX_MS = 1000, BYTES_MAX = 4 << 20 };
+
+	return kept->view && kept->view->state == turn->state &&
+	       kept->applied == turn->state->applied && kept->arena.used < BYTES_MAX &&
+	       turn->now_ms < kept->began_ms + AGE_MAX_MS;
+}
+
+void listing_resume_view(struct call *c)
+{
+	struct kept_view *kept = &c->api->placement;
+
+	if (!is_current_view(kept, c->turn)) {
+		listing_release_view(c->api);
+		kept->view = arena_new(&kept->arena, sizeof(*kept->view));
+		*kept->view = (struct pass){ c->turn->state, .arena = &kept->arena };
+		kept->applied = c->turn->state->applied;
+		kept->began_ms = c->turn->now_ms;
+	}
+	kept->view->wall_ns = c->turn->wall_ns;
+	c->placement = kept->view;
+}
+
+void listing_pause_view(struct call *c, bool has_more)
+{
+	c->placement = NULL;
+	if (!has_more)
+		listing_release_view(c->api);
+}
+
 /* ---- lists of objects ---- */
 
 static bool is_within_listing(const struct listing *l, const struct state *s, enum object_kind kind,
@@ -230,6 +275,7 @@ static int write_objects(struct call *c, struct listing *l)
 	const enum object_kind kind = l->owner ? OBJECT_TASK : l->kind;
 	struct map_entry *e = map_from(objects, (struct slice){ l->after, l->after_len });
 
+	listing_resume_view(c);
 	while (e && listing_has_room(l)) {
 		if (is_within_listing(l, s, kind, state_entry(e)))
 			l->object(c, &l->body, state_entry(e), &l->filters);
@@ -238,6 +284,7 @@ static int write_objects(struct call *c, struct listing *l)
 		memcpy(l->after, e->key.data, l->after_len);
 		e = map_next(e);
 	}
+	listing_pause_view(c, e != NULL);
 	return e != NULL;
 }
 

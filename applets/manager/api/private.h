@@ -58,6 +58,8 @@ struct call {
 	const struct state *before;	/* the state without the batch's changes */
 	const char *about;		/* precedes each error text */
 	const struct json *body;
+	uint64_t claim_turn;		/* claims_next_turn of `before` */
+	struct pools *pools;		/* of the draft: see allocate_first_virtual_ips */
 };
 
 static inline const char *text_or(const char *text, const char *other)
@@ -205,6 +207,12 @@ struct listing {
 };
 
 struct listing *listing_new(struct call *c, listing_write *write);
+/* For a piece of a long answer: makes the view of the earlier pieces the call's placement_view, if
+ * the state is still the same. Else each piece would study a whole project. */
+void listing_resume_view(struct call *c);
+/* Ends the piece, and takes the view from the call. Frees the view unless more pieces follow. */
+void listing_pause_view(struct call *c, bool has_more);
+void listing_release_view(struct api *api);
 /* Returns 1 if the piece has room for one more element. To be called exactly once before each
  * element. */
 int listing_has_room(struct listing *l);

@@ -23,6 +23,7 @@
 #include "applets/manager/health/volume_rules.h"
 #include "applets/manager/backups/repository.h"
 #include "applets/manager/orchestrate/in_place_slot.h"
+#include "applets/manager/state/revisions.h"
 #include "applets/manager/mounts/unfit_files.h"
 #include "applets/lib/model/answer.h"
 #include "applets/lib/model/health_answer.h"
@@ -474,30 +475,30 @@ static void judge_last_part(struct findings *f, const void *)
 /* Each part judges all objects of a kind. The problems are listed in this order. */
 static const struct health_part {
 	enum object_kind kind;
-	uint32_t cost;	/* of one object, in about 2 us */
+	uint32_t cost;	/* of one object, or one service of a revision; in about 2 us */
 	void (*judge)(struct findings *f, const void *object);
 } health_parts[] = {
 	{ OBJECT_CLUSTER, 0, judge_swarm_part },
 	{ OBJECT_SERVICE, 8, judge_service_part },
-	{ OBJECT_SERVICE, 1, judge_present_image_part },
+	{ OBJECT_SERVICE, 2, judge_present_image_part },
 	{ OBJECT_REVISION, 2, judge_revision_part },
 	{ OBJECT_SERVICE, 1, judge_former_image_part },
-	{ OBJECT_SERVICE, 1, judge_route_part },
+	{ OBJECT_SERVICE, 2, judge_route_part },
 	{ OBJECT_CLUSTER, 0, judge_traffic_part },
-	{ OBJECT_VOLUME, 2, judge_volume_part },
+	{ OBJECT_VOLUME, 4, judge_volume_part },
 	{ OBJECT_CLUSTER, 0, judge_last_part },
 };
 enum { HEALTH_PARTS = sizeof(health_parts) / sizeof(*health_parts) };
 
 /* ---- an evaluation ---- */
 
-/* Each piece studies the projects that it meets. So the list has groups of whole stacks, each
- * sorted by id, and after each group an empty id. */
+/* After a change of the state, a piece studies the projects that it meets again. So the list has
+ * groups of whole stacks, each sorted by id. */
 static struct strings list_services_by_stack(struct arena *a, const struct state *state)
 {
 	const struct stacks *stacks = &state->stacks;
 	const size_t count = state->objects[OBJECT_SERVICE].count;
-	struct strings ids = { arena_array(a, 2 * count, sizeof(*ids.items)), 0 };
+	struct strings ids = { arena_array(a, count, sizeof(*ids.items)), 0 };
 	struct stacks_cursor it;
 	uint32_t first = 0;	/* of the present group */
 
@@ -509,7 +510,6 @@ static struct strings list_services_by_stack(struct arena *a, const struct state
 		if (name && ids.count - first < SERVICES_TOGETHER)
 			continue;
 		strings_sort(&(struct strings){ ids.items + first, ids.count - first });
-		ids.items[ids.count++] = "";
 		first = ids.count;
 	}
 	return ids;
@@ -529,23 +529,14 @@ static struct strings list_part_objects(const struct health_run *run, const stru
 	return ids;
 }
 
-static bool is_within_group(const struct health_run *run)
-{
-	if (health_parts[run->part].judge != judge_service_part)
-		return false;
-	return run->next > 0 && *run->ids.items[run->next - 1] != '\0';
-}
-
 static void judge_next_objects(struct findings *f)
 {
 	struct health_run *run = f->run;
 	const struct state *state = f->turn->state;
 
-	for (uint32_t cost = 0; run->part < HEALTH_PARTS;) {
+	for (uint32_t cost = 0; run->part < HEALTH_PARTS && cost < PIECE_COST;) {
 		const struct health_part *part = &health_parts[run->part];
 
-		if (cost >= PIECE_COST && !is_within_group(run))
-			return;
 		if (run->next == 0)
 			run->ids = list_part_objects(run, state);
 		if (run->next == run->ids.count) {
@@ -556,9 +547,11 @@ static void judge_next_objects(struct findings *f)
 		f->object = run->ids.items[run->next++];
 		const void *object = state_find(state, part->kind, f->object);
 
-		if (object)	/* else it ends a group, or was removed after an earlier piece */
-			part->judge(f, object);
-		cost += part->cost;
+		if (!object)	/* it was removed after an earlier piece */
+			continue;
+		part->judge(f, object);
+		cost += part->cost * (part->kind == OBJECT_REVISION ?
+				      ((const struct revision *)object)->services.count : 1);
 	}
 }
 
@@ -593,6 +586,7 @@ bool health_run_continue(struct health_run *run, struct call *c, struct json_wri
 			      .is_recovering = repository_is_any_advancing(state) };
 
 	c->author.stacks = run->stacks;
+	listing_resume_view(c);
 	f.volumes = (struct volume_rules){ c->turn, add_volume_problem, &f, run->stacks, &f.also,
 					   placement_view(c) };
 	f.images = (struct image_search){ &f.volumes, &f.object, run->arena,
@@ -604,6 +598,7 @@ bool health_run_continue(struct health_run *run, struct call *c, struct json_wri
 	image_rules_done(&f.images);
 	affected_done(&f.affected);
 	redaction_done(&f.foreign);
+	listing_pause_view(c, run->part < HEALTH_PARTS);
 	return run->part == HEALTH_PARTS;
 }
 

@@ -2,7 +2,7 @@
  *
  * The rules read every service and volume, which for 1,000 services takes too long for one step. So
  * an evaluation lists the objects at its beginning, and each step judges some of them as they are
- * then. A stack's services are judged together. Up to about 70 services, one piece is enough.
+ * then. Up to about 60 services, one piece is enough.
  */
 #ifndef SB_APPLETS_MANAGER_HEALTH_HEALTH_RUN_H
 #define SB_APPLETS_MANAGER_HEALTH_HEALTH_RUN_H

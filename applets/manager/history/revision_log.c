@@ -47,7 +47,11 @@ static void describe_transaction(const struct call *c, const struct revision *la
 				 struct revision *r)
 {
 	const struct api_context *turn = c->turn;
+	struct map changes = {}; /* sorts them: labels_with would copy all for each service */
 
+	for (uint32_t i = 0; i < r->changes.count; i++)
+		map_set(&changes, slice_of(r->changes.items[i].key),
+			(void *)r->changes.items[i].value);
 	for (struct map_entry *e = map_first(&turn->txn->services); e; e = map_next(e)) {
 		const struct service *old = state_service(turn->state, e->key.data);
 		const struct service *now = is_in_stack(e->value, r->stack) ? e->value : NULL;
@@ -64,9 +68,14 @@ static void describe_transaction(const struct call *c, const struct revision *la
 		if (!*what && is_followed(c, r) && now && !now->spec_version)
 			what = "restarted";
 		if (*what && (turn->is_batch || strcmp(what, "replicas") != 0))
-			r->changes = labels_with(turn->arena, &r->changes,
-						 (now ? now : old)->spec.name, what);
+			map_set(&changes, slice_of((now ? now : old)->spec.name), (void *)what);
 	}
+	r->changes.items = arena_array(turn->arena, changes.count, sizeof(*r->changes.items));
+	r->changes.count = 0;
+	for (struct map_entry *e = map_first(&changes); e; e = map_next(e))
+		r->changes.items[r->changes.count++] =
+			(struct label){ arena_str(turn->arena, e->key), e->value };
+	map_done(&changes);
 }
 
 static int continues_deploy(const struct revision *last, const struct revision *r)

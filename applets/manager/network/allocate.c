@@ -781,13 +781,30 @@ int pools_virtual_ips(struct pools *p, struct service *service, struct errmsg *m
 	return kept != wanted.count || kept != had.count;
 }
 
+void allocate_first_virtual_ips(struct pools *p, const struct service_spec *spec,
+				struct endpoint *endpoint)
+{
+	const struct list *targets = &spec->task_template.networks;
+	struct service service = { .spec = *spec, .endpoint = *endpoint };
+	bool has_options = false;	/* such as a fixed address, which moves others' addresses */
+	int result;
+
+	for (uint32_t i = 0; i < targets->count; i++)
+		has_options |= LIST_AT(targets, struct network_target, i)->driver_opts.count > 0;
+	if (has_options)
+		pools_free(p);
+	result = pools_virtual_ips(p, &service, NULL);
+	if (result > 0)
+		*endpoint = service.endpoint;
+	if (has_options || result < 0)
+		pools_free(p);
+}
+
 void allocate_virtual_ips(const struct state *s, struct arena *a, const struct service_spec *spec,
 			  struct endpoint *endpoint)
 {
-	struct service service = { .spec = *spec, .endpoint = *endpoint };
 	struct pools pools = { .state = s, .arena = a };
 
-	if (pools_virtual_ips(&pools, &service, NULL) > 0)
-		*endpoint = service.endpoint;
+	allocate_first_virtual_ips(&pools, spec, endpoint);
 	pools_free(&pools);
 }

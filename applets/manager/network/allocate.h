@@ -66,7 +66,12 @@ struct address_use allocate_use(const struct state *s, struct arena *a, const st
 struct pools;
 /* The addresses in use, read from the state when a network is first needed. In a. */
 struct pools *pools_new(const struct state *s, struct arena *a);
+/* Afterwards p is as new. */
 void pools_free(struct pools *p);
+/* As allocate_virtual_ips, for one of many new services. p stays valid if the state gets only this
+ * service; after any other change, call pools_free. */
+void allocate_first_virtual_ips(struct pools *p, const struct service_spec *spec,
+				struct endpoint *endpoint);
 /*
  * Fills t->networks_attachments of a task without any. Returns 0; ERR_NOT_FOUND (a network is
  * missing) or ERR_LIMIT (no free address) with msg: then it reserves nothing.

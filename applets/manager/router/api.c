@@ -56,7 +56,7 @@ static const struct route routes[] = {
 	{ "GET", "/swarm/check", swarm_check, API_AGENTS, NULL },
 	{ "GET", "/swarm/unlockkey", swarm_unlock_key, API_KEY, "swarm unlock-key" },
 	{ "POST", "/swarm/unlock", swarm_unlock, API_HERE, "swarm unlock" },
-	{ "POST", "/swarm/batch", batch_run, API_CHANGE, "stack deploy" },
+	{ "POST", "/swarm/batch", batch_post, API_CHANGE, "stack deploy" },
 	{ "GET", "/swarm/stacks/{}/history", revision_log_list, API_READ, NULL },
 	{ "POST", "/swarm/stacks/{}/images", stack_images_set, API_CHANGE, "stack set-image" },
 	{ "POST", "/swarm/stacks/{}/rollback", rollback_run, API_CHANGE, "stack rollback" },
@@ -179,6 +179,7 @@ void api_init(struct api *api, const struct manager_config *config)
 void api_done(struct api *api)
 {
 	listings_done(&api->listings);
+	listing_release_view(api);
 	logs_done(api);
 	exec_done(api);
 	events_done(&api->events);

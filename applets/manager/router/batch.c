@@ -5,7 +5,14 @@
  *
  * Each request is checked by its own handler, against a draft that has the changes of the earlier
  * ones. The answer says for each request whether its object has kept its settings:
- * {"Unchanged":[false]}, with "Warnings" if it has any. Implements batch_run of router.h. */
+ * {"Unchanged":[false]}, with "Warnings" if it has any.
+ *
+ * A large batch takes several steps: the leader keeps it, and repeats the request until it has its
+ * outcome. Meanwhile the leader begins no other transaction, so the objects stay as they are. The
+ * call and its arena last only for one step; what the next step needs is in struct batch.
+ *
+ * Implements the batch part of router.h. */
+#include <assert.h>
 #include "applets/manager/api/services/deploy_routes.h"
 #include "applets/manager/api/redaction.h"
 #include "applets/manager/api/private.h"
@@ -15,25 +22,48 @@
 #include "applets/manager/history/history.h"
 #include "applets/manager/migrate/old_projects.h"
 #include "applets/manager/web/private.h"
+#include "applets/manager/network/allocate.h"
 #include "applets/manager/router/old_clients.h"
 #include "applets/manager/router/router.h"
+#include "applets/manager/state/claims.h"
 #include "applets/manager/state/draft.h"
 #include "applets/manager/state/group.h"
 #include "applets/lib/engine/shared_network.h"
+#include "base/mem.h"
 
 /* Memory for all parts. A part of some bytes may copy a large service, or all of them, and the
  * largest change that fits into a log entry needs half of this. */
 enum { BATCH_BYTES_MAX = 64 << 20 };
 
-static int is_batch_over(const struct call *c, const struct draft *draft, size_t used_before)
-{
-	return c->turn->arena->used - used_before + draft->arena.used > BATCH_BYTES_MAX;
-}
+enum { PARTS_PER_STEP = 25 };	/* at up to 100 us each */
 
-static enum api_outcome run_part(struct call *c, struct draft *draft, const struct json *part)
+enum batch_stage {
+	BATCH_BEGIN,
+	BATCH_PARTS,	/* runs each request */
+	BATCH_CHECK,	/* checks the rules for which only the last state counts */
+	BATCH_ROUTES,	/* settles the routes' claims */
+	BATCH_WRITE,	/* writes the transaction */
+	BATCH_DONE,
+};
+
+struct batch {
+	enum batch_stage stage;
+	struct arena arena;
+	const struct json *parts, *next_part;
+	uint32_t part_count;	/* of those that have run */
+	size_t used_bytes;	/* that they have taken from the steps' arenas and from this one */
+	struct draft *draft;
+	struct pools *pools;
+	uint64_t claim_turn;
+	struct strings warnings;	/* the call's, between two steps */
+};
+
+static enum api_outcome run_part(struct call *c, struct batch *b, const struct json *part)
 {
+	const struct map *services = &b->draft->state.objects[OBJECT_SERVICE];
+	const size_t service_count = services->count;
 	struct api_context turn = *c->turn;
-	struct txn txn = { .draft = draft };
+	struct txn txn = { .draft = b->draft };
 	struct arena *a = c->turn->arena;
 	struct event_request request = {
 		.id = c->request->id,
@@ -43,13 +73,15 @@ static enum api_outcome run_part(struct call *c, struct draft *draft, const stru
 	struct call one = {
 		.api = c->api, .turn = &turn, .request = &request, .from = c->from,
 		.before = c->turn->state, .about = json_text(a, part, "About"),
-		.body = json_get(part, "Body"),
+		.body = json_get(part, "Body"), .claim_turn = b->claim_turn, .pools = b->pools,
 	};
 	enum api_outcome outcome;
 
-	turn.state = &draft->state;
+	turn.state = &b->draft->state;
 	turn.txn = &txn;
 	outcome = call_run(&one);
+	if (services->count <= service_count)	/* the part has created no service */
+		pools_free(b->pools);
 	warnings_add_all(c, one.about, &one.warnings);
 	return outcome;
 }
@@ -246,7 +278,6 @@ static enum api_outcome reply_to_batch(struct call *c, struct draft *draft,
 				       const struct json *parts)
 {
 	struct arena *a = c->turn->arena;
-	struct sharing sh = { .arena = a, .before = c->turn->state, .after = &draft->state };
 	const char *text;
 	struct body b;
 
@@ -254,13 +285,6 @@ static enum api_outcome reply_to_batch(struct call *c, struct draft *draft,
 		       sizeof("{'Revision':4294967295,'Noted':false,'Unchanged':[],'Warnings':}\n")
 		       < ENTRY_BODY_MAX,
 		       "the answer must fit");
-	if (check_shared_volumes(c, draft, &sh) < 0)
-		return API_REPLIED;
-	logins_warn_of_tokens(c, &draft->state);
-	if (!c->ref)	/* else it is a release or a rollback itself */
-		warn_of_undone_releases(c, draft);
-	warnings_add_all(c, NULL, &sh.warnings);
-	deploy_routes_of_batch(c, draft);
 	draft_write(draft, c->turn->txn);
 	write_spared_services(c, draft, parts);
 	if (!c->ref)
@@ -278,14 +302,10 @@ static enum api_outcome reply_to_batch(struct call *c, struct draft *draft,
 	return warnings_reply(c, 200, text);
 }
 
-static enum api_outcome reply_to_check(struct call *c, const struct draft *draft)
+static enum api_outcome reply_to_check(struct call *c)
 {
-	struct arena *a = c->turn->arena;
-	struct sharing sh = { .arena = a, .before = c->turn->state, .after = &draft->state };
 	struct body b;
 
-	if (check_shared_volumes(c, draft, &sh) < 0)
-		return API_REPLIED;
 	body_begin(&b);
 	json_write_raw(&b.w, SLICE("{}"));
 	return body_send(c, 200, &b);
@@ -351,55 +371,199 @@ static void convert_revived_services(struct call *c, struct draft *draft)
 	}
 }
 
-enum api_outcome batch_apply(struct call *c, struct draft *draft, const struct json *requests)
+/* ---- the stages: each returns API_PROPOSED, unless it has replied ---- */
+
+static void begin_parts(struct call *c, struct batch *b)
+{
+	uint32_t count = 0;
+
+	if (!b->draft) {
+		b->draft = arena_new(&b->arena, sizeof(*b->draft));
+		draft_begin(b->draft, c->turn->state);
+	}
+	b->pools = pools_new(&b->draft->state, &b->arena);
+	b->claim_turn = claims_next_turn(c->turn->state);
+	b->next_part = json_first(b->parts);
+	for (const struct json *part = b->next_part; part && count <= TXN_CHANGES_MAX;
+	     part = json_next(part), count++)
+		release_ports(c->turn->arena, b->draft, part);
+}
+
+static bool has_more_parts(const struct batch *b)
+{
+	return b->next_part && b->part_count <= TXN_CHANGES_MAX;
+}
+
+static enum api_outcome run_some_parts(struct call *c, struct batch *b)
+{
+	const int is_rehearsal = http_query_bool(c->query, "check");
+	struct arena *a = c->turn->arena;
+
+	for (int i = 0; i < PARTS_PER_STEP && has_more_parts(b); i++) {
+		const size_t used_before = a->used + b->arena.used;
+		const enum api_outcome outcome = run_part(c, b, b->next_part);
+
+		if (outcome != API_PROPOSED)
+			return outcome;
+		if (is_rehearsal)
+			drop_removed_network(a, b->draft, b->next_part);
+		b->next_part = json_next(b->next_part);
+		b->part_count++;
+		b->used_bytes += a->used + b->arena.used - used_before;
+		if (b->used_bytes + b->draft->arena.used > BATCH_BYTES_MAX)
+			return fail(c, 413, "the changes need more than %d bytes of memory",
+				    BATCH_BYTES_MAX);
+	}
+	return API_PROPOSED;
+}
+
+static enum api_outcome check_whole_batch(struct call *c, struct batch *b)
+{
+	struct draft *draft = b->draft;
+	struct sharing sh = { .arena = c->turn->arena, .before = c->turn->state,
+			      .after = &draft->state };
+
+	convert_revived_services(c, draft);
+	if (check_groups(c, draft) < 0 || check_shared_networks(c, draft) < 0)
+		return API_REPLIED;
+	if (b->part_count > TXN_CHANGES_MAX || draft->changed.count > TXN_CHANGES_MAX)
+		return fail(c, 413, "one request cannot change more than %d objects",
+			    TXN_CHANGES_MAX);
+	if (check_shared_volumes(c, draft, &sh) < 0)
+		return API_REPLIED;
+	if (http_query_bool(c->query, "check"))
+		return reply_to_check(c);
+	logins_warn_of_tokens(c, &draft->state);
+	if (!c->ref)	/* else it is a release or a rollback itself */
+		warn_of_undone_releases(c, draft);
+	warnings_add_all(c, NULL, &sh.warnings);
+	return API_PROPOSED;
+}
+
+static enum api_outcome run_batch_stage(struct call *c, struct batch *b)
 {
 	enum api_outcome outcome = API_PROPOSED;
-	size_t used_before = c->turn->arena->used;
-	const int is_rehearsal = http_query_bool(c->query, "check");
-	uint32_t parts = 0;
 
 	c->turn->is_batch = 1;
-	for (const struct json *part = json_first(requests);
-	     part && parts <= TXN_CHANGES_MAX; part = json_next(part), parts++)
-		release_ports(c->turn->arena, draft, part);
-	parts = 0;
-	for (const struct json *part = json_first(requests);
-	     part && outcome == API_PROPOSED && parts <= TXN_CHANGES_MAX; part = json_next(part)) {
-		outcome = run_part(c, draft, part);
-		parts++;
-		if (is_rehearsal)
-			drop_removed_network(c->turn->arena, draft, part);
-		if (outcome == API_PROPOSED && is_batch_over(c, draft, used_before))
-			outcome = fail(c, 413, "the changes need more than %d bytes of memory",
-				       BATCH_BYTES_MAX);
+	switch (b->stage) {
+	case BATCH_BEGIN:
+		begin_parts(c, b);
+		break;
+	case BATCH_PARTS:
+		outcome = run_some_parts(c, b);
+		break;
+	case BATCH_CHECK:
+		outcome = check_whole_batch(c, b);
+		break;
+	case BATCH_ROUTES:
+		deploy_routes_of_batch(c, b->draft);
+		break;
+	case BATCH_WRITE:
+		outcome = reply_to_batch(c, b->draft, b->parts);
+		break;
+	case BATCH_DONE:
+		assert(0);
 	}
-	if (outcome == API_PROPOSED)
-		convert_revived_services(c, draft);
-	if (outcome == API_PROPOSED &&
-	    (check_groups(c, draft) < 0 || check_shared_networks(c, draft) < 0))
-		outcome = API_REPLIED;
-	if (outcome == API_PROPOSED &&
-	    (parts > TXN_CHANGES_MAX || draft->changed.count > TXN_CHANGES_MAX))
-		outcome = fail(c, 413, "one request cannot change more than %d objects",
-			       TXN_CHANGES_MAX);
-	if (outcome == API_PROPOSED && is_rehearsal)
-		outcome = reply_to_check(c, draft);
-	if (outcome == API_PROPOSED)
-		outcome = reply_to_batch(c, draft, requests);
+	if (outcome != API_PROPOSED)
+		b->stage = BATCH_DONE;
+	else if (!has_more_parts(b) || b->stage == BATCH_BEGIN)
+		b->stage++;
 	return outcome;
+}
+
+/* ---- the callers ---- */
+
+static enum api_outcome run_all_stages(struct call *c, struct batch *b)
+{
+	enum api_outcome outcome = API_PROPOSED;
+
+	while (b->stage != BATCH_DONE)
+		outcome = run_batch_stage(c, b);
+	return outcome;
+}
+
+enum api_outcome batch_apply(struct call *c, struct draft *draft, const struct json *requests)
+{
+	struct batch b = { .parts = requests, .draft = draft };
+	const enum api_outcome outcome = run_all_stages(c, &b);
+
+	pools_free(b.pools);
+	arena_done(&b.arena);
+	return outcome;
+}
+
+void batch_free(struct batch *b)
+{
+	if (!b)
+		return;
+	if (b->draft) {
+		pools_free(b->pools);
+		draft_done(b->draft);
+	}
+	arena_done(&b->arena);
+	mem_free(b);
+}
+
+/* Returns NULL after replying with an error. */
+static struct batch *read_batch(struct call *c)
+{
+	struct batch *b = mem_new(sizeof(*b));
+	struct arena *of_step = c->turn->arena;
+	const struct json *root;
+	int err;
+
+	c->turn->arena = &b->arena;
+	err = read_body(c, &root);
+	c->turn->arena = of_step;
+	if (err < 0 || revision_log_check_origin(c) < 0 ||
+	    old_clients_check_batch(c, json_get(root, "Requests")) < 0) {
+		batch_free(b);
+		return NULL;
+	}
+	b->parts = json_get(root, "Requests");
+	return b;
 }
 
 enum api_outcome batch_run(struct call *c)
 {
-	enum api_outcome outcome;
-	const struct json *root;
-	struct draft draft;
+	struct batch *b = read_batch(c);
+	const enum api_outcome outcome = b ? run_all_stages(c, b) : API_REPLIED;
 
-	if (read_body(c, &root) < 0 || revision_log_check_origin(c) < 0 ||
-	    old_clients_check_batch(c, json_get(root, "Requests")) < 0)
-		return API_REPLIED;
-	draft_begin(&draft, c->turn->state);
-	outcome = batch_apply(c, &draft, json_get(root, "Requests"));
-	draft_done(&draft);
+	batch_free(b);
 	return outcome;
+}
+
+static bool needs_several_steps(const struct call *c, const struct batch *b)
+{
+	uint32_t count = 0;
+
+	for (const struct json *part = json_first(b->parts); part; part = json_next(part))
+		count++;
+	return count > 2 * PARTS_PER_STEP || state_is_large(c->turn->state);
+}
+
+/* A call only appends to its warnings. */
+static enum api_outcome pause_batch(struct call *c, struct batch *b)
+{
+	for (uint32_t i = b->warnings.count; i < c->warnings.count; i++)
+		b->warnings = strings_with(&b->arena, &b->warnings, c->warnings.items[i]);
+	return API_UNFINISHED;
+}
+
+enum api_outcome batch_post(struct call *c)
+{
+	struct batch *b = c->turn->batch ? *c->turn->batch : NULL;
+	enum api_outcome outcome;
+
+	if (!c->turn->batch)
+		return batch_run(c);
+	if (b) {
+		c->warnings = b->warnings;
+		outcome = run_batch_stage(c, b);
+		return b->stage == BATCH_DONE ? outcome : pause_batch(c, b);
+	}
+	b = *c->turn->batch = read_batch(c);
+	if (!b)
+		return API_REPLIED;
+	return needs_several_steps(c, b) ? pause_batch(c, b) : run_all_stages(c, b);
 }

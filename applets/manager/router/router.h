@@ -88,7 +88,12 @@ void audit_event_begin(struct call *c, const char *pattern, const char *action);
 void audit_event_name_batch(struct call *c, const struct draft *draft);
 /* Records or logs the deed. first_effect: the number of effects before the handler ran. */
 void audit_event_end(struct call *c, enum api_outcome outcome, uint32_t first_effect);
+/* Runs the batch in the request's body. The first may return API_UNFINISHED; the second takes one
+ * step. */
+enum api_outcome batch_post(struct call *c);
 enum api_outcome batch_run(struct call *c);
+/* b may be NULL. Reads no object of the state. */
+void batch_free(struct batch *b);
 /* Runs an array of requests against a draft of the call's state, and proposes that draft. */
 enum api_outcome batch_apply(struct call *c, struct draft *draft, const struct json *requests);
 enum api_outcome rollback_run(struct call *c);

@@ -553,6 +553,7 @@ static void finish_claimant(const struct settling *x, struct claims *all, struct
 		}
 		route_free(route);
 	}
+	by->asked = by->routes.texts;
 	by->routes.texts = texts;
 	if (by->routes.router_guard) /* it is the key of a label */
 		by->routes.router_guard = arena_str(x->arena, slice_of(by->routes.router_guard));

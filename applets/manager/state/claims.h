@@ -35,6 +35,7 @@ struct claims_ports {
 struct claimant {
 	const char *id;
 	struct labelled routes; /* also those that lb leaves to Traefik */
+	struct strings asked; /* the texts of its labels, before other stacks' claims change them */
 	struct strings served; /* the texts without those, for the nodes */
 	struct claims_ports ports; /* of `served` */
 	struct labels claims; /* for the service to store */

@@ -14,29 +14,26 @@ static int draft_has(enum object_kind kind)
 	return kind != OBJECT_NODE && kind != OBJECT_TASK && kind != OBJECT_REVISION;
 }
 
-static void copy_map(struct map *to, const struct map *from)
-{
-	map_init(to);
-	for (struct map_entry *e = map_first(from); e; e = map_next(e))
-		map_set(to, e->key, e->value);
-}
-
 void draft_begin(struct draft *d, const struct state *base)
 {
 	*d = (struct draft){ .state = *base, .base = base };
 	arena_init(&d->arena);
 	map_init(&d->changed);
-	copy_map(&d->state.ports, &base->ports);
-	copy_map(&d->state.guests, &base->guests);
-	copy_map(&d->state.routed, &base->routed);
-	copy_map(&d->state.stacks.members, &base->stacks.members);
-	copy_map(&d->state.stacks.sharers, &base->stacks.sharers);
-	copy_map(&d->state.stacks.watchers, &base->stacks.watchers);
+	d->state.kv = (struct kv){ 0 };
+	d->state.recent = (struct recent){ 0 };
+	d->state.audit = (struct audit_log){ 0 };
+	d->state.ports = map_copy(&base->ports);
+	d->state.guests = map_copy(&base->guests);
+	d->state.routed = map_copy(&base->routed);
+	d->state.definers = map_copy(&base->definers);
+	d->state.stacks.members = map_copy(&base->stacks.members);
+	d->state.stacks.sharers = map_copy(&base->stacks.sharers);
+	d->state.stacks.watchers = map_copy(&base->stacks.watchers);
 	for (int kind = 0; kind < OBJECT_KINDS; kind++) {
 		if (!draft_has(kind))
 			continue;
-		copy_map(&d->state.objects[kind], &base->objects[kind]);
-		copy_map(&d->state.names[kind], &base->names[kind]);
+		d->state.objects[kind] = map_copy(&base->objects[kind]);
+		d->state.names[kind] = map_copy(&base->names[kind]);
 	}
 }
 
@@ -51,6 +48,7 @@ void draft_done(struct draft *d)
 	map_done(&d->state.ports);
 	map_done(&d->state.guests);
 	map_done(&d->state.routed);
+	map_done(&d->state.definers);
 	stacks_done(&d->state.stacks);
 	map_done(&d->changed);
 	arena_done(&d->arena);
@@ -65,9 +63,35 @@ static void note_drafted(struct draft *d, enum object_kind kind, const char *id)
 	map_set(&d->changed, slice_of(id), c);
 }
 
+/* Most services of a deploy keep their specs, which the copy then shares with the present version.
+ * That belongs to the base or to the arena, and so lasts as long as the draft. */
+static struct object *copy_drafted_service(struct draft *d, const struct service *s)
+{
+	const struct service *had = state_service(&d->state, s->meta.id);
+	struct service rest = *s, *copy;
+	struct object *o;
+
+	if (!had || s->previous_spec != had->previous_spec || s->good_spec != had->good_spec ||
+	    s->reserve_spec != had->reserve_spec ||
+	    !model_equal(&service_spec_table, &had->spec, &s->spec))
+		return object_copy(&d->arena, OBJECT_SERVICE, s);
+	rest.spec = (struct service_spec){ 0 };
+	rest.previous_spec = rest.good_spec = rest.reserve_spec = NULL;
+	o = arena_new(&d->arena, sizeof(*o) + sizeof(*copy));
+	o->kind = OBJECT_SERVICE;
+	copy = (void *)o->data;
+	model_copy_to(&d->arena, &service_table, &rest, copy);
+	copy->spec = had->spec;
+	copy->previous_spec = had->previous_spec;
+	copy->good_spec = had->good_spec;
+	copy->reserve_spec = had->reserve_spec;
+	return o;
+}
+
 void draft_put(struct draft *d, enum object_kind kind, const void *object)
 {
-	struct object *o = object_copy(&d->arena, kind, object);
+	struct object *o = kind == OBJECT_SERVICE ? copy_drafted_service(d, object) :
+						    object_copy(&d->arena, kind, object);
 
 	note_drafted(d, kind, ((const struct meta *)object)->id);
 	/* The old object belongs to the base or to the arena. */

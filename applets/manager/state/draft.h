@@ -2,7 +2,8 @@
  *
  * The API checks each request of a batch against a draft that contains the changes of the earlier
  * ones, and then proposes all of them as one transaction. A draft shares the objects of its state,
- * which must not change before draft_done.
+ * and must not be read or changed after one of them has changed there. Other entries may be applied
+ * meanwhile: a draft has no key-value store, no audit log and no recent requests.
  *
  * draft.c and txn.c call each other both ways: a handler fills a transaction in either case, which
  * passes its changes on to the draft if it has one, and the finished draft is written as another.

@@ -113,7 +113,7 @@ const struct traefik_shared *routing_drafted(struct arena *a, const struct state
 	shared->certificate = arena_str(a, slice_of(set.traefik_cert));
 	shared->acme = arena_str(a, slice_of(set.traefik_acme));
 	share_all_configs(a, s, set.traefik_configs, draft, shared);
-	for (struct map_entry *e = state_first_routed(s); e; e = map_next(e))
+	for (struct map_entry *e = state_first_definer(s); e; e = map_next(e))
 		if (!changed || !slice_is(e->key, changed->meta.id))
 			share_service(a, s, state_entry(e), shared);
 	if (changed)

@@ -9,6 +9,8 @@
 #include "applets/manager/state/mounted.h"
 #include "applets/manager/state/revisions.h"
 #include "applets/lib/routes/labelled.h"
+#include "applets/lib/routes/service_labels.h"
+#include "applets/lib/routes/traefik/labels.h"
 #include "base/mem.h"
 #include "applets/lib/net/netmap.h"
 #include "applets/lib/model/offsite.h"
@@ -112,6 +114,8 @@ struct object *object_copy(struct arena *a, enum object_kind kind, const void *d
 	model_copy_to(a, object_table(kind), data, o->data);
 	if (kind == OBJECT_SERVICE)
 		settings_parse_service(a, &((struct service *)o->data)->spec);
+	if (kind == OBJECT_CLUSTER)
+		settings_parse_swarm(a, &((struct cluster *)o->data)->spec);
 	return o;
 }
 
@@ -135,6 +139,8 @@ static struct object *pack_object(struct state *s, enum object_kind kind, void *
 		size += RUNNING_BYTES;
 	if (kind == OBJECT_SERVICE)
 		size += 2 * sizeof(struct parsed_settings);
+	if (kind == OBJECT_CLUSTER)
+		size += sizeof(struct parsed_settings);
 	arena_init_sized(&arena, sizeof(*o) + (size > shared_size ? size - shared_size : 0));
 	o = object_copy(&arena, kind, data);
 	o->arena = arena;
@@ -211,6 +217,7 @@ void state_done(struct state *s)
 	map_done(&s->ports);
 	map_done(&s->guests);
 	map_done(&s->routed);
+	map_done(&s->definers);
 	stacks_done(&s->stacks);
 	free_task_groups(&s->service_tasks);
 	free_task_groups(&s->volume_tasks);
@@ -386,19 +393,49 @@ static void index_ports(struct state *s, struct object *o, int add)
 	}
 }
 
+/* Must hold for each service that adds something to routing_shared. */
+static bool is_definer(const struct service_spec *spec)
+{
+	for (uint32_t i = 0; service_labels_at(spec, i); i++) {
+		const char *key = service_labels_at(spec, i)->key;
+
+		if (labelled_key_ends(key, ".forward-auth") ||
+		    labelled_key_ends(key, ".forwardauth.address"))
+			return true;
+	}
+	return traefik_labels_has(spec, "traefik.http.");
+}
+
 static void index_routed(struct state *s, struct object *o, int add)
 {
 	const struct service *service = (void *)o->data;
+	const struct slice id = slice_of(service->meta.id);
 
-	if (!add)
-		map_remove(&s->routed, slice_of(service->meta.id));
-	else if (labelled_affects_routes(&service->spec))
-		map_set(&s->routed, slice_of(service->meta.id), o);
+	if (!add) {
+		map_remove(&s->routed, id);
+		map_remove(&s->definers, id);
+	} else if (labelled_affects_routes(&service->spec)) {
+		map_set(&s->routed, id, o);
+		if (is_definer(&service->spec))
+			map_set(&s->definers, id, o);
+	}
 }
 
 struct map_entry *state_first_routed(const struct state *s)
 {
 	return map_first(&s->routed);
+}
+
+struct map_entry *state_first_definer(const struct state *s)
+{
+	return map_first(&s->definers);
+}
+
+bool state_is_large(const struct state *s)
+{
+	enum { SERVICES_FEW = 100 };
+
+	return s->objects[OBJECT_SERVICE].count > SERVICES_FEW;
 }
 
 /* A key is the owner's name, a NUL, and the guest's id. */

@@ -80,6 +80,7 @@ struct state {
 	struct map ports;	/* private: published port and service id -> service object */
 	struct map guests;	/* read only its count: see state_guests */
 	struct map routed;	/* read only its count: see state_first_routed */
+	struct map definers;	/* private: see state_first_definer */
 	struct stacks stacks;	/* read */
 	struct map service_tasks;	/* read: service id -> struct task_group */
 	struct map node_tasks;		/* read: node id -> struct task_group */
@@ -157,6 +158,11 @@ const void *state_entry(const struct map_entry *e);
 struct map_entry *state_service_from(const struct state *s, const char *name);
 /* Like state_first, for the services of labelled_affects_routes (lib/routes/labelled.h). */
 struct map_entry *state_first_routed(const struct state *s);
+/* Likewise for those among them that may define a middleware or name a server for forward-auth. */
+struct map_entry *state_first_definer(const struct state *s);
+/* Returns true if the swarm has so many services that a look at each of them is enough work for one
+ * step of the leader. */
+bool state_is_large(const struct state *s);
 
 /* Visits the tasks of one service or node, or those that mount a volume, sorted by task id. */
 struct state_tasks {

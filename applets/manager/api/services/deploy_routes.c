@@ -114,14 +114,38 @@ static void warn_of_inheriting(struct call *c, const struct service *s,
 				     s->spec.name, routes->inherited.items[i]);
 }
 
+/* A service, and what its labels ask for. */
+struct asked_routes {
+	const struct service *service;
+	struct labelled routes;
+};
+
+static struct asked_routes read_asked_routes(struct call *c, const struct service *s,
+					     const struct traefik_shared *shared)
+{
+	return (struct asked_routes){ s, route_cache_served(find_route_cache(c), c->turn->arena, s,
+							    shared) };
+}
+
+/* Returns the same without parsing a new service's labels again. */
+static struct asked_routes find_asked_routes(const struct claims *all, const struct service *s)
+{
+	const struct claimant *by = claims_find(all, s->meta.id);
+	struct asked_routes asked = { s, by->routes };
+
+	asked.routes.texts = by->asked;
+	return asked;
+}
+
 /* is_left: lb leaves Traefik's labels to Traefik. */
-static void warn_of_routes(struct call *c, const struct state *after, const struct service *s,
+static void warn_of_routes(struct call *c, const struct state *after, struct asked_routes asked,
 			   const struct traefik_shared *shared, int is_left, struct strings *notes)
 {
+	const struct service *s = asked.service;
 	const char *obstacle = find_routing_obstacle(after, &s->spec);
 	struct arena *a = c->turn->arena;
 	struct errmsg why = { "" };
-	const struct labelled routes = route_cache_served(find_route_cache(c), a, s, shared);
+	const struct labelled routes = asked.routes;
 	const char *idle = labelled_find_idle_guard(a, &s->spec, is_left ? NULL : shared, &routes);
 	const char *stranger = auth_server_find_stranger(a, after, &s->spec);
 
@@ -302,12 +326,14 @@ static const struct claims *warn_of_deploy(struct call *c, const struct state *a
 
 	advise_following(c, after, all);
 	if (changed)
-		warn_of_routes(c, after, changed, shared, is_left, &notes);
+		warn_of_routes(c, after, read_asked_routes(c, changed, shared), shared, is_left,
+			       &notes);
 	for (struct map_entry *e = state_first_routed(after); e; e = map_next(e)) {
 		const struct service *s = state_entry(e);
 
 		if (is_of_batch(c, after, s))
-			warn_of_routes(c, after, s, shared, is_left, &notes);
+			warn_of_routes(c, after, find_asked_routes(all, s), shared, is_left,
+				       &notes);
 		else if (affects_others && s->has_traefik_routes &&
 			 !(changed && slice_is(e->key, changed->meta.id)))
 			warn_of_lost_routes(c, s, shared);
@@ -356,7 +382,7 @@ static void warn_of_followed(struct call *c, const struct service *s,
 	if (!traefik_labels_has(&s->spec, "traefik."))
 		return;
 	if (s->has_traefik_routes || find_routing_obstacle(state, &s->spec))
-		warn_of_routes(c, state, s, shared, 0, notes);
+		warn_of_routes(c, state, read_asked_routes(c, s, shared), shared, 0, notes);
 	else if (traefik_labels_need_ingress(&s->spec))
 		warnings_add(c,
 			     "service %s: lb has not read its labels for Traefik: deploy the "
@@ -415,7 +441,7 @@ int deploy_routes_is_only_scaled(const struct service_spec *before,
 static void claim_and_warn(struct call *c, struct service *service)
 {
 	if (labelled_has_routes(&service->spec))
-		service->claim_turn = claims_next_turn(c->before ? c->before : c->turn->state);
+		service->claim_turn = c->before ? c->claim_turn : claims_next_turn(c->turn->state);
 	if (!c->before)
 		take_settled_claims(c, warn_of_deploy(c, c->turn->state, service), service);
 }

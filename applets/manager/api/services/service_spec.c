@@ -259,7 +259,10 @@ int service_endpoint(struct call *c, const struct service *old,
 		endpoint->spec = *spec->endpoint_spec;
 	err = allocate_ports(c->turn->state, c->turn->arena, old, spec, endpoint, &msg);
 	if (err == 0) {
-		allocate_virtual_ips(c->turn->state, c->turn->arena, spec, endpoint);
+		if (c->pools && !old)
+			allocate_first_virtual_ips(c->pools, spec, endpoint);
+		else
+			allocate_virtual_ips(c->turn->state, c->turn->arena, spec, endpoint);
 		return check_ingress(c, endpoint);
 	}
 	if (err == ERR_LIMIT)

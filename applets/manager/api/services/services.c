@@ -256,17 +256,24 @@ static int same_mode(const struct service_mode *a, const struct service_mode *b)
 	       (a->replicated_job != NULL) == (b->replicated_job != NULL);
 }
 
-/* Keeps the stored task template if the new one differs only by naming defaults, as docker-py sends
- * them (insertDefaults): then no task needs to be replaced. */
-static void keep_template(struct arena *a, const struct service_spec *stored,
-			  struct service_spec *spec)
+static bool is_equal_with_defaults(struct arena *a, const struct service_spec *stored,
+				   const struct service_spec *spec)
 {
 	struct service_spec *old = model_copy(a, &service_spec_table, stored);
 	struct service_spec *new = model_copy(a, &service_spec_table, spec);
 
 	service_spec_show_defaults(a, old);
 	service_spec_show_defaults(a, new);
-	if (model_equal(&task_spec_table, &old->task_template, &new->task_template))
+	return model_equal(&task_spec_table, &old->task_template, &new->task_template);
+}
+
+/* Keeps the stored task template if the new one differs only by naming defaults, as docker-py sends
+ * them (insertDefaults): then no task needs to be replaced. */
+static void keep_template(struct arena *a, const struct service_spec *stored,
+			  struct service_spec *spec)
+{
+	if (model_equal(&task_spec_table, &stored->task_template, &spec->task_template) ||
+	    is_equal_with_defaults(a, stored, spec))
 		spec->task_template = stored->task_template;
 }
 

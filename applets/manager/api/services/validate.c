@@ -295,6 +295,15 @@ static int has_no_new_setting(const struct labels *labels, const struct labels *
 	return 1;
 }
 
+/* No rule reads the networks, which a request may name otherwise than the stored spec does. */
+static bool is_same_for_rules(const struct service_spec *old, const struct service_spec *spec)
+{
+	struct service_spec renamed = *spec;
+
+	renamed.task_template.networks = old->task_template.networks;
+	return model_equal(&service_spec_table, old, &renamed);
+}
+
 /* A rule that the stored spec breaks, too, blocks only an update that brings a new setting. */
 static int check_settings(struct call *c, const struct service_spec *spec, struct errmsg *msg)
 {
@@ -313,6 +322,8 @@ static int check_settings(struct call *c, const struct service_spec *spec, struc
 	if (container && settings_check(&container->labels, SETTING_OF_CONTAINER,
 			old ? &old->task_template.container_spec->labels : NULL, &why) < 0)
 		return INVALID(msg, "%s", why.text);
+	if (old && container && is_same_for_rules(old, spec))
+		return 0;
 	for (size_t i = 0; i < sizeof(rules) / sizeof(*rules); i++) {
 		if (rules[i](a, spec, &why) < 0 &&
 		    !(old && container && rules[i](a, old, NULL) < 0 &&

@@ -451,13 +451,16 @@ static const char *warn_of_twin(struct sharing *sh, const struct service *s,
 	    settings_of_container(s->spec.task_template.container_spec).is_one_off)
 		return NULL;
 	arena_init(&scratch);
-	for (struct map_entry *e = state_first(sh->after, OBJECT_SERVICE); e && !text;
+	for (struct map_entry *e = state_first(sh->before, OBJECT_SERVICE); e && !text;
 	     e = map_next(e)) {
-		const struct service *o = state_entry(e);
+		const struct service *o = state_service(sh->after, e->key.data);
+
+		if (!o)
+			continue;
 		const struct strings theirs = writable_of_service(&scratch, &o->spec);
 		const char *place = writable_find_common(places, &theirs);
 
-		if (place && state_service(sh->before, o->meta.id) && !o->job_status &&
+		if (place && !o->job_status &&
 		    writable_is_same_program(&scratch, &s->spec.task_template,
 					     &o->spec.task_template))
 			text = arena_printf(
