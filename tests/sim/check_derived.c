@@ -1,5 +1,6 @@
 /* Implements check_derived.h. */
 #include "check_derived.h"
+#include "applets/manager/api/volumes/placement.h"
 #include "applets/manager/private.h"
 #include "applets/manager/state/claims.h"
 #include "applets/lib/model/settings.h"
@@ -26,7 +27,8 @@ static void check_image_needs(struct host *host, const struct transfer_plan *pla
 
 	if (!plan->has_read)
 		return;
-	image_needs_read(&fresh, &host->manager->state);
+	while (!image_needs_read(&fresh, &host->manager->state))
+		;
 	if (!are_equal_maps(&fresh.pushed, &plan->needs.pushed) ||
 	    !are_equal_maps(&fresh.others, &plan->needs.others))
 		sim_fail(host->sim, "%s has lost count of the needed images", host->name);
@@ -47,7 +49,7 @@ static bool are_equal_claimants(const struct claimant *a, const struct claimant 
 		second = second->next;
 	}
 	return !first && !second && are_equal_texts(a->id, b->id) &&
-	       strings_equal(&a->served, &b->served) &&
+	       strings_equal(&a->asked, &b->asked) && strings_equal(&a->served, &b->served) &&
 	       strings_equal(&a->routes.texts, &b->routes.texts) &&
 	       strings_equal(&a->routes.notes, &b->routes.notes) &&
 	       strings_equal(&a->routes.own_notes, &b->routes.own_notes) &&
@@ -78,6 +80,21 @@ static void check_claims(struct host *host, const struct route_records *routes)
 	arena_done(&a);
 }
 
+/* The claims above read the same index on both sides. */
+static void check_definers(struct host *host)
+{
+	const struct state *s = &host->manager->state;
+	struct state unindexed = *s;
+	struct arena a;
+
+	unindexed.definers = s->routed;
+	arena_init(&a);
+	if (!routing_is_same(routing_shared(&a, s, nullptr),
+			     routing_shared(&a, &unindexed, nullptr)))
+		sim_fail(host->sim, "%s overlooks a service that defines middlewares", host->name);
+	arena_done(&a);
+}
+
 /* Compares bytes, because both parses begin with zeros, and their texts are the same labels'. */
 static bool is_freshly_parsed(const struct parsed_settings *kept,
 			      const struct parsed_settings *fresh)
@@ -101,11 +118,22 @@ static bool has_parsed_settings(struct arena *a, const struct service_spec *kept
 	       (!kept_container || is_freshly_parsed(kept_container->parsed, container.parsed));
 }
 
+static bool has_parsed_swarm(struct arena *a, const struct cluster_spec *kept)
+{
+	struct cluster_spec fresh = { .labels = kept->labels };
+
+	settings_parse_swarm(a, &fresh);
+	return is_freshly_parsed(kept->parsed, fresh.parsed);
+}
+
 static void check_settings(struct host *host)
 {
+	const struct cluster *cluster = state_cluster(&host->manager->state);
 	struct arena a;
 
 	arena_init(&a);
+	if (cluster && !has_parsed_swarm(&a, &cluster->spec))
+		sim_fail(host->sim, "%s has not parsed the swarm's present settings", host->name);
 	for (struct map_entry *e = state_first(&host->manager->state, OBJECT_SERVICE); e;
 	     e = map_next(e)) {
 		const struct service *s = state_entry(e);
@@ -118,14 +146,46 @@ static void check_settings(struct host *host)
 	arena_done(&a);
 }
 
+static bool are_equal_reports(const struct affinity_report *a, const struct affinity_report *b)
+{
+	return are_equal_texts(a->home_id, b->home_id) &&
+	       are_equal_texts(a->home_reason, b->home_reason) &&
+	       are_equal_texts(a->runs_on, b->runs_on) && are_equal_texts(a->hold, b->hold) &&
+	       are_equal_texts(a->needed_id, b->needed_id) && a->is_away == b->is_away &&
+	       a->has_neighbours == b->has_neighbours;
+}
+
+/* Each fresh answer costs a study of its project, so this asks only for one service of few. */
+static void check_kept_view(struct host *host)
+{
+	const struct kept_view *kept = &host->manager->api.placement;
+	const struct state *s = &host->manager->state;
+	const struct map_entry *e = state_first(s, OBJECT_SERVICE);
+	struct affinity_report of_kept = {}, of_fresh = {};
+	struct arena a = {};
+
+	if (!e || state_is_large(s) || !kept->view || kept->applied != s->applied)
+		return;
+	struct pass fresh = { s, .arena = &a, .wall_ns = kept->view->wall_ns };
+
+	if (affinity_report(kept->view, state_entry(e), &of_kept) !=
+		    affinity_report(&fresh, state_entry(e), &of_fresh) ||
+	    !are_equal_reports(&of_kept, &of_fresh))
+		sim_fail(host->sim, "%s has an outdated view of the projects", host->name);
+	arena_done(&a);
+}
+
 void check_derived_step(struct host *host, bool has_committed)
 {
-	const struct leadership *lead = host->manager->lead;
+	struct manager *m = host->manager;
 
-	work_bytes += host->manager->scratch.used;
-	if (!lead || !has_committed)
+	work_bytes += m->scratch.used + m->api.placement.freed_bytes;
+	m->api.placement.freed_bytes = 0;
+	check_kept_view(host);
+	if (!m->lead || !has_committed)
 		return;
-	check_image_needs(host, &lead->assignments.transfers);
-	check_claims(host, &lead->assignments.netmap.routes);
+	check_image_needs(host, &m->lead->assignments.transfers);
+	check_claims(host, &m->lead->assignments.netmap.routes);
+	check_definers(host);
 	check_settings(host);
 }

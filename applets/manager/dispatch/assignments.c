@@ -26,8 +26,10 @@ enum {
 	EFFECTS_SPARE = 64,
 	/* Bytes of secrets, configs and the netmap in one step; the rest follows in the next. */
 	PAYLOADS_PER_RUN = 2 << 20,
-	/* Bytes and records of the netmap in one message, but always one record. */
-	NETMAP_PIECE = 256 * 1024, NETMAP_PIECE_RECORDS = 1000,
+	/* Bytes of the netmap in one message, but always one record. */
+	NETMAP_PIECE = 256 * 1024,
+	/* Encoding a task or a record takes as long as so many of these bytes, beyond its own. */
+	TASK_COST = 16 << 10, RECORD_COST = 4 << 10,
 	/* So many removed records may wait in memory, and as many as there are others. */
 	NETMAP_REMOVED_MAX = 100,
 	/* Sessions served in one step; the others follow in the next. A new leader gets thousands
@@ -322,7 +324,7 @@ struct message {
 	struct task *tasks;		/* room for SESSION_TASKS_MAX, or all that changed */
 	struct network *networks;	/* room for all networks */
 	struct effects *fx;
-	size_t *payload_bytes;		/* bytes sent in this step */
+	size_t *payload_bytes;		/* bytes sent in this step, with the costs */
 };
 
 static uintptr_t uses_of(const struct recipient *s, const char *network_id)
@@ -452,6 +454,7 @@ static void tell_task(struct message *m, const struct task *t)
 	else if (told && told->orders == flags_to_tell(t) && told->wish == wish)
 		return;
 	m->tasks[m->assign.tasks.count++] = *t;
+	*m->payload_bytes += TASK_COST;
 	if (!told) {
 		const struct list *has = &t->networks_attachments;
 
@@ -569,7 +572,7 @@ static void tell_record(const struct assignments *d, struct message *m,
 	}
 	list->items = arena_grow(m->arena, list->items, list->count, sizeof(*list->items));
 	list->items[list->count] = text ? text : netmap_text(r, s->node_id, m->arena);
-	*m->payload_bytes += strlen(list->items[list->count++]);
+	*m->payload_bytes += RECORD_COST + strlen(list->items[list->count++]);
 }
 
 /* Adds the records that are newer than the last ones sent. Returns 1 if others must follow in the
@@ -577,9 +580,10 @@ static void tell_record(const struct assignments *d, struct message *m,
 static int fill_netmap(const struct assignments *d, struct message *m)
 {
 	const struct netmap_record *r = netmap_after(&d->netmap, m->session->netmap_version);
-	size_t end = *m->payload_bytes + NETMAP_PIECE;
+	const size_t end = *m->payload_bytes + NETMAP_PIECE;
 
-	while (r && *m->payload_bytes < end && m->assign.netmap.count < NETMAP_PIECE_RECORDS) {
+	while (r && *m->payload_bytes < end + m->assign.netmap.count * (size_t)RECORD_COST &&
+	       *m->payload_bytes <= PAYLOADS_PER_RUN) {
 		tell_record(d, m, r);
 		r = netmap_next(r, &m->session->netmap_version);
 	}
@@ -694,11 +698,13 @@ void assignments_run(struct assignments *d, const struct state *state, struct ef
 	if (d->nodes.count == 0)
 		return;
 	netmap_run(&d->netmap, state);
-	if (d->transfers.is_due)
-		transfers_run(d, state, note_transfers);
 	if (d->netmap.version != known)
 		mark_all(d, d->netmap.keyring_version != keyring);
 	if (netmap_is_due(&d->netmap))	/* a node must not stop a task that a record still has */
+		return;
+	if (d->transfers.is_due)
+		transfers_run(d, state, note_transfers);
+	if (d->transfers.is_due)
 		return;
 	for (uint32_t i = 0; i < SESSIONS_PER_RUN && d->first_due; i++) {
 		struct recipient *s = d->first_due;

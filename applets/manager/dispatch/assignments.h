@@ -36,7 +36,8 @@ struct assignments {
 };
 
 void transfers_note(struct transfer_plan *p, const struct change *change);
-/* Computes d->transfers again, and names each node whose list differs. */
+/* Computes d->transfers again, and names each node whose list differs. A new leader may need
+ * several calls: is_due stays set until the last. */
 void transfers_run(struct assignments *d, const struct state *s,
 		   void (*changed)(struct assignments *d, struct slice node_id));
 

@@ -101,7 +101,7 @@ const struct traefik_shared *route_records_shared(const struct route_records *r,
 const struct claims *route_records_claims(const struct route_records *r, struct arena *a,
 					  const struct state *s)
 {
-	if (r && r->state == s && !r->is_due)
+	if (r && r->state == s && !r->is_shared_due && !r->are_claims_due)
 		return r->claims;
 	return claims_settle(a, s, route_records_shared(r, a, s), r ? &r->cache : NULL, NULL);
 }
@@ -140,11 +140,18 @@ static uint32_t parse_some_routes(struct route_records *r, const struct state *s
 void route_records_renew(struct route_records *r, const struct state *s, struct map *due)
 {
 	renew_shared(r, s);
-	if (r->are_claims_due && parse_some_routes(r, s) == PARSED_PER_STEP)
+	if (!r->are_claims_due) {
+		r->is_due = 0;
 		return;
-	if (r->are_claims_due)
-		renew_all_claims(r, s, due);
-	r->is_due = r->are_claims_due = 0;
+	}
+	/* In a large swarm, parsing and settling each take whole steps. */
+	const bool is_large = state_is_large(s);
+
+	if (parse_some_routes(r, s) >= (is_large ? PARSED_PER_STEP / 4 : PARSED_PER_STEP))
+		return;
+	renew_all_claims(r, s, due);
+	r->are_claims_due = 0;
+	r->is_due = is_large;
 }
 
 static int is_awaited_route(const struct lb_route *route)

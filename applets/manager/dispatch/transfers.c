@@ -36,8 +36,7 @@ void transfers_note(struct transfer_plan *p, const struct change *change)
 
 	if (t)
 		note_transfer_task(p, change->id, change->object);
-	if (p->has_read)
-		image_needs_note(&p->needs, change);
+	image_needs_note(&p->needs, change);
 	if (pushed_is_affected(p, change))
 		p->is_due = p->has_images = 1;
 	p->is_due |= change->kind == OBJECT_VOLUME || change->kind == OBJECT_REPOSITORY ||
@@ -63,8 +62,6 @@ static void plan_transfers(struct transfer_plan *p, const struct state *s,
 
 	for (struct map_entry *e = state_first(s, OBJECT_TASK); e && !p->has_read; e = map_next(e))
 		note_transfer_task(p, e->key.data, state_entry(e));
-	if (!p->has_read)
-		image_needs_read(&p->needs, s);
 	pushed_plan_copies(p, s, managers);
 	p->has_read = 1;
 	map_init(&fetchers);
@@ -88,8 +85,11 @@ static void plan_transfers(struct transfer_plan *p, const struct state *s,
 void transfers_run(struct assignments *d, const struct state *s,
 		   void (*changed)(struct assignments *d, struct slice node_id))
 {
-	struct transfer_plan *p = &d->transfers, old = *p;
+	struct transfer_plan *p = &d->transfers, old;
 
+	if (!image_needs_read(&p->needs, s))
+		return;
+	old = *p;
 	map_init(&p->nodes);
 	arena_init(&p->arena);
 	p->state = s;

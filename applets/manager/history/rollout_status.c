@@ -20,7 +20,7 @@
 #define STALL_NS      (600 * SECOND_NS)
 #define UNDO_DELAY_NS SECOND_NS /* a waiting client reads the failed task's log meanwhile */
 
-enum { JUDGED_PER_PASS = 250 }; /* services; but a revision is always judged as a whole */
+enum { JUDGED_PER_PASS = 100 }; /* services; but a revision is always judged as a whole */
 
 struct hearing {
 	struct pass *turn;

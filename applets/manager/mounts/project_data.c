@@ -30,16 +30,40 @@ static const char *project_of(const struct service *s)
 		       NULL;
 }
 
-/* Returns const struct service *; none if the project is no whole yet. Under `--volumes leave` it
- * never is: a service would not follow its volume to the project's next host. */
-static struct list list_services(struct pass *turn, const char *project)
+/* Returns what the names of the project's services begin with, for state_service_from. */
+static const char *make_name_prefix(struct arena *a, const char *project)
 {
-	char *prefix = arena_str(turn->arena, slice_of(arena_printf(turn->arena, "%s_", project)));
-	struct list all = { 0 };
-	int is_whole = 0;
+	char *prefix = arena_printf(a, "%s_", project);
 
 	for (char *c = prefix; *c; c++)
 		*c = ascii_lower(*c);
+	return prefix;
+}
+
+/* Under `--volumes leave` no project is a whole: a service would not follow its volume to the
+ * project's next host. */
+bool project_data_exists(struct pass *turn, const char *project)
+{
+	const char *prefix = make_name_prefix(turn->arena, project);
+
+	for (struct map_entry *e = state_service_from(turn->state, prefix);
+	     e && slice_has_prefix(e->key, prefix); e = map_next(e)) {
+		const struct service *s = state_entry(e);
+
+		if (s->is_confined && slice_is(slice_of(project_of(s)), project))
+			return !mounted_may_leave(turn->state);
+	}
+	return false;
+}
+
+/* Returns const struct service *; none if the project is no whole yet. */
+static struct list list_services(struct pass *turn, const char *project)
+{
+	const char *prefix = make_name_prefix(turn->arena, project);
+	struct list all = { 0 };
+
+	if (!project_data_exists(turn, project))
+		return all;
 	for (struct map_entry *e = state_service_from(turn->state, prefix);
 	     e && slice_has_prefix(e->key, prefix); e = map_next(e)) {
 		const struct service *s = state_entry(e);
@@ -48,9 +72,8 @@ static struct list list_services(struct pass *turn, const char *project)
 			continue;
 		all.items = arena_grow(turn->arena, all.items, all.count, sizeof(void *));
 		*LIST_AT(&all, const struct service *, all.count++) = s;
-		is_whole |= s->is_confined;
 	}
-	return is_whole && !mounted_may_leave(turn->state) ? all : (struct list){ 0 };
+	return all;
 }
 
 /* Returns the names of the projects that may have v. */
@@ -91,6 +114,9 @@ int project_data_is_placed(struct pass *turn, const struct service *s)
 static void add_uses(struct pass *turn, const struct service *s, struct list *uses)
 {
 	const struct list all = mounted_by_slot(turn->arena, s, 1);
+
+	if (!all.count)
+		return;
 	const int has_replicas =
 		group_replicas(s) > 1 || labels_get(&s->spec.labels, AUTOSCALE_LABEL);
 	const int slots_spread =

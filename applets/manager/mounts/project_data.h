@@ -46,6 +46,8 @@ struct project_data {
 };
 
 struct project_data *project_data_find(struct pass *turn, const char *name);
+/* Returns true if project_data_find has a result. It studies no service. */
+bool project_data_exists(struct pass *turn, const char *project);
 /* s may be NULL. */
 struct project_data *project_data_of_service(struct pass *turn, const struct service *s);
 /* Returns the data of which v is a part. v may be NULL. */

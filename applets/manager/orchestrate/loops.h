@@ -80,6 +80,7 @@ int payloads_run(struct pass *turn);
 /* ---- schedule.c ---- */
 
 struct volume_control;
-/* Gives waiting tasks addresses and nodes. Returns 1 if some must wait for the next pass. */
+/* Gives waiting tasks addresses and nodes. Returns 1 if some must wait for the next pass. After
+ * some services it pauses, and sets queue->next_waiting: then the next pass must call it, too. */
 int schedule_run(struct work_queue *queue, struct volume_control *volumes, struct pass *turn);
 #endif

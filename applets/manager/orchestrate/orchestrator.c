@@ -16,7 +16,7 @@
 #include "applets/lib/model/offsite.h"
 
 /* Checked in one pass, some ms of work; but a service is always checked as a whole. */
-enum { TASKS_PER_TURN = 4000, SERVICES_PER_TURN = 100 };
+enum { TASKS_PER_TURN = 4000, SERVICES_PER_TURN = 50 };
 
 void orchestrator_init(struct orchestrator *c)
 {
@@ -449,7 +449,7 @@ void orchestrator_run(struct orchestrator *c, struct pass *turn)
 		}
 	}
 	run_services(c, turn);
-	if (c->queue.placeable || turn->unwritten)
+	if (c->queue.placeable || *c->queue.next_waiting || turn->unwritten)
 		c->queue.placeable = schedule_run(&c->queue, &c->volumes, turn);
 	if (turn->unwritten)
 		forget_unwritten(c, turn);
@@ -462,6 +462,7 @@ void orchestrator_run(struct orchestrator *c, struct pass *turn)
 	run_networks(c, turn);
 	run_when_due(turn, payloads_run, &c->payloads_due, &c->payloads_ns);
 	run_when_due(turn, newcomers_run, &c->newcomers_due, &c->newcomers_ns);
-	if (c->queue.placeable || c->networks_due || c->payloads_due || c->newcomers_due)
+	if (c->queue.placeable || *c->queue.next_waiting || c->networks_due || c->payloads_due ||
+	    c->newcomers_due)
 		turn->next_ns = turn->wall_ns;
 }

@@ -16,11 +16,13 @@
 #include "applets/lib/model/condition.h"
 #include "applets/lib/model/interface.h"
 #include "applets/lib/model/persistent.h"
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 /* Of struct placing in one pass, some ms of work; the next pass places the other tasks. */
 enum { LOOKS_MAX = 300000 };
+enum { SERVICES_PER_RUN = 25 };	/* with waiting tasks, at up to 100 us each */
 
 struct scheduler {
 	struct pass *turn;
@@ -29,6 +31,7 @@ struct scheduler {
 	struct placing nodes;		/* all 0 until a task waits */
 	struct pools *pools;
 	int has_written;
+	bool has_handovers;		/* see predecessors_may_hand_over; set with `nodes` */
 	/* For the current group: */
 	struct group_needs members;
 	const struct live_migration *live_migration;	/* of the service, or NULL */
@@ -438,15 +441,19 @@ static int place_tasks(struct scheduler *p, const struct task **list, uint32_t c
 {
 	const struct state *s = p->turn->state;
 
-	if (!p->nodes.turn)
+	if (!p->nodes.turn) {
 		placing_init(&p->nodes, p->turn);
+		p->has_handovers = predecessors_may_hand_over(s);
+	}
 	if (!give_virtual_ips(p, list[0]->service_id) ||
 	    lost_tasks_are_back(s, list[0]->service_id))
 		return 1;
 	index_slot_tasks(p, list[0]->service_id);
-	p->live_migration = live_migration_of_service(p->turn, state_service(s, list[0]->service_id));
+	p->live_migration =
+		live_migration_of_service(p->turn, state_service(s, list[0]->service_id));
 	p->too_early = start_order_first(p->turn, state_service(s, list[0]->service_id));
-	p->handover = predecessors_explain_handover(p->turn, state_service(s, list[0]->service_id));
+	p->handover = !p->has_handovers ? NULL :
+		predecessors_explain_handover(p->turn, state_service(s, list[0]->service_id));
 	p->not_back = start_order_again(p->turn, state_service(s, list[0]->service_id));
 	for (uint32_t i = 0, before = p->turn->txn->count; i < count; i++) {
 		int begins_group = i == 0 || list[i]->spec_version != list[i - 1]->spec_version;
@@ -482,16 +489,26 @@ static void write_new_tasks(struct scheduler *p)
 int schedule_run(struct work_queue *queue, struct volume_control *volumes, struct pass *turn)
 {
 	struct scheduler p = { .turn = turn, .queue = queue, .volumes = volumes };
-	struct map_entry *e = map_first(&queue->waiting);
-	int must_repeat = 0;
+	struct map_entry *e = map_from(&queue->waiting, slice_of(queue->next_waiting));
+	/* A change during a pause concerns the services before it, too. */
+	int must_repeat = *queue->next_waiting && queue->placeable;
+	uint32_t services = 0;
 
+	*queue->next_waiting = '\0';
 	p.pools = pools_new(turn->state, turn->arena);
 	while (e && may_place_more(&p) && !has_written_enough(&p)) {
 		struct slice key = e->key;
 		const char *service_id = arena_str(turn->arena, slice_cut(&key, ' '));
 		uint32_t count;
-		const struct task **list = waiting_tasks(&p, &e, &count);
+		const struct task **list;
 
+		if (services == SERVICES_PER_RUN) {
+			snprintf(queue->next_waiting, sizeof(queue->next_waiting), "%s",
+				 service_id);
+			break;
+		}
+		list = waiting_tasks(&p, &e, &count);
+		services += count > 0;
 		if (count)
 			must_repeat |= place_tasks(&p, list, count);
 		else	/* if it must wait, the service changes, and so gets another check */
@@ -503,5 +520,5 @@ int schedule_run(struct work_queue *queue, struct volume_control *volumes, struc
 	placing_done(&p.nodes);
 	map_done(&p.staged);
 	map_done(&p.former);
-	return e || must_repeat;
+	return (e && !*queue->next_waiting) || must_repeat;
 }

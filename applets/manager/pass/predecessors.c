@@ -90,17 +90,33 @@ static int is_writing_at(const struct pass *turn, const struct service *s, const
 	return writable_has(&held, place);
 }
 
+/* Returns the service of a task that has mounts, and runs on with an earlier spec; else NULL. */
+static const struct service *find_updated_owner(const struct state *state, const struct task *t)
+{
+	if (!t->spec.container_spec || !t->spec.container_spec->mounts.count || !task_is_active(t))
+		return NULL;
+	const struct service *own = state_service(state, t->service_id);
+
+	return own && own->spec_version != t->spec_version ? own : NULL;
+}
+
+bool predecessors_may_hand_over(const struct state *state)
+{
+	for (struct map_entry *e = state_first(state, OBJECT_TASK); e; e = map_next(e)) {
+		if (find_updated_owner(state, state_entry(e)))
+			return true;
+	}
+	return false;
+}
+
 /* Returns the place that t, an outdated task of another service, hands over to s; or NULL. */
 static const char *find_handed_place(const struct pass *turn, const struct service *s,
 				     const struct strings *wanted, const struct task *t)
 {
+	const struct service *own = find_updated_owner(turn->state, t);
 	struct arena *a = turn->arena;
 
-	if (!t->spec.container_spec || !t->spec.container_spec->mounts.count || !task_is_active(t))
-		return NULL;
-	const struct service *own = state_service(turn->state, t->service_id);
-
-	if (!own || own == s || own->spec_version == t->spec_version)
+	if (!own || own == s)
 		return NULL;
 	const struct strings held = writable_of_task(a, t, &any);
 	const char *place = writable_find_common(wanted, &held);

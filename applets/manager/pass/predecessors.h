@@ -23,6 +23,8 @@ const struct task *predecessors_find_removed(const struct pass *turn, const stru
  * folder over to it, and that service's old task runs on until its successor is prepared. This wait
  * has no limit. s may be NULL. */
 const char *predecessors_explain_handover(const struct pass *turn, const struct service *s);
+/* Returns false if that function gives NULL for each service. It costs as much as one call. */
+bool predecessors_may_hand_over(const struct state *state);
 /* Returns 1 if such a task has no prepared successor, so that its service may yet fail to hand the
  * volume over. The old tasks of s must then run on, too. */
 int predecessors_may_keep_volume(const struct pass *turn, const struct service *s);

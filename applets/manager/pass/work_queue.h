@@ -5,12 +5,14 @@
  */
 #ifndef SB_APPLETS_MANAGER_PASS_WORK_QUEUE_H
 #define SB_APPLETS_MANAGER_PASS_WORK_QUEUE_H
+#include "base/id.h"
 #include "base/map.h"
 
 struct work_queue {
 	struct map services; /* ids of services to check -> int64_t: when, wall ns; 0 = at once */
 	struct map waiting; /* "SERVICE TASK", ids: the task may need an address or a node */
 	int placeable; /* something changed that may allow placing a waiting task */
+	char next_waiting[ID_LEN + 1]; /* the service at which the scheduler has paused, or "" */
 };
 
 void work_queue_init(struct work_queue *q);

@@ -204,7 +204,7 @@ const struct project_home *project_home_find(struct pass *turn, const struct pro
 			home->is_firm = i != HOME_SITE;
 			home->has_data = i == HOME_DATA;
 			home->gathers =
-				home_rules[i].gathers && project_data_find(turn, r->project);
+				home_rules[i].gathers && project_data_exists(turn, r->project);
 		}
 		if (node_query_is_open(state_node(turn->state, node_id)))
 			home->refuge_id = node_id;

@@ -1,6 +1,8 @@
 /* Implements image_needs.h. */
 #include "applets/manager/transfers/image_needs.h"
 #include <assert.h>
+#include <stdio.h>
+#include <string.h>
 #include "applets/manager/state/retained_specs.h"
 #include "applets/lib/engine/own_tags.h"
 
@@ -82,14 +84,30 @@ static void replace_needs(struct image_needs *x, struct list before, struct list
 	arena_done(&a);
 }
 
-void image_needs_read(struct image_needs *x, const struct state *s)
+bool image_needs_read(struct image_needs *x, const struct state *s)
 {
+	enum { SPECS_PER_CALL = 250 }; /* at about 5 us each; but an object is counted as a whole */
+	struct list specs = {};
 	struct arena a;
 
 	arena_init(&a);
-	image_needs_done(x);
-	replace_needs(x, (struct list){}, retained_specs_all(&a, s));
+	while (x->kind < OBJECT_KINDS && specs.count < SPECS_PER_CALL) {
+		const struct map_entry *e = map_from(&s->objects[x->kind], slice_of(x->next));
+
+		for (; e && specs.count < SPECS_PER_CALL; e = map_next(e))
+			retained_specs_add_object(&a, x->kind, state_entry(e), &specs);
+		(void)snprintf(x->next, sizeof(x->next), "%s", e ? e->key.data : "");
+		if (!e)
+			x->kind++;
+	}
+	replace_needs(x, (struct list){}, specs);
 	arena_done(&a);
+	return x->kind == OBJECT_KINDS;
+}
+
+static bool is_counted_object(const struct image_needs *x, const struct change *change)
+{
+	return change->kind == x->kind ? strcmp(change->id, x->next) < 0 : change->kind < x->kind;
 }
 
 void image_needs_note(struct image_needs *x, const struct change *change)
@@ -97,6 +115,8 @@ void image_needs_note(struct image_needs *x, const struct change *change)
 	struct list before = {}, after = {};
 	struct arena a;
 
+	if (!is_counted_object(x, change))
+		return;
 	arena_init(&a);
 	retained_specs_add_object(&a, change->kind, change->old, &before);
 	retained_specs_add_object(&a, change->kind, change->object, &after);

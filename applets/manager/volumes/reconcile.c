@@ -4,7 +4,7 @@
 #include "applets/manager/mounts/mount_users.h"
 #include "applets/manager/volumes/private.h"
 
-enum { VOLUMES_PER_PASS = 40 };
+enum { VOLUMES_PER_PASS = 20 };
 
 static void note_task_volumes(struct volume_control *c, const struct task *t)
 {

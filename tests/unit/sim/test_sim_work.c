@@ -4,15 +4,18 @@
 #include <string.h>
 #include "tests/sim/check_derived.h"
 #include "tests/sim/scenario.h"
+#include "tests/sim/witness.h"
 #include "unit.h"
 
 enum { FEW = 30, MANY = 300, GROWTH_MAX = 12, OTHERS = 10 };
 
-static struct scenario *begin_measured_swarm(void)
+/* The judge's work grows with the cube of a project. */
+static struct scenario *begin_swarm_of(const char *nodes)
 {
 	struct scenario *s = scenario_new(0);
 
-	scenario_do(s, "a swarm of 1 manager");
+	witness_dismiss(s->sim);
+	scenario_do(s, arena_printf(&s->arena, "a swarm of %s", nodes));
 	scenario_do(s, "events are not shown");
 	return s;
 }
@@ -79,18 +82,25 @@ static void check_work_limit(const char *what, uint64_t work, uint64_t limit)
 }
 
 static const char *const measured_commands[] = {
-	"compose up -d", "compose up -d", "health",	  "service update -d --env-add A=b shop_s1",
-	"compose stop",	 "compose start", "compose down",
+	"compose up -d",
+	"compose up -d",
+	"health",
+	"/services?placement=1", /* in many pieces, which must not each study the project */
+	"service update -d --env-add A=b shop_s1",
+	"compose stop",
+	"compose start",
+	"compose down",
 };
 enum { COMMANDS = sizeof(measured_commands) / sizeof(*measured_commands) };
 
 static void measure_project(int services, uint64_t work[COMMANDS])
 {
-	struct scenario *s = begin_measured_swarm();
+	struct scenario *s = begin_swarm_of("1 manager");
 
 	write_measured_project(s, "shop", services, false);
 	for (int i = 0; i < COMMANDS; i++)
-		work[i] = measure_command(s, measured_commands[i]);
+		work[i] = *measured_commands[i] == '/' ? measure_request(s, measured_commands[i]) :
+							 measure_command(s, measured_commands[i]);
 	scenario_free(s);
 }
 
@@ -104,9 +114,21 @@ TEST(ten_times_the_services_cost_about_ten_times_the_work)
 		check_work_limit(measured_commands[i], many[i], GROWTH_MAX * few[i]);
 }
 
+TEST(an_unchanged_up_costs_far_less_than_the_first)
+{
+	struct scenario *s = begin_swarm_of("1 manager");
+
+	write_measured_project(s, "shop", FEW, true);
+	const uint64_t first = measure_command(s, "compose up -d");
+
+	scenario_do(s, "after 10 s");
+	check_work_limit("up", measure_command(s, "compose up -d"), 2 * first / 5);
+	scenario_free(s);
+}
+
 static uint64_t measure_view(int services, bool has_routes)
 {
-	struct scenario *s = begin_measured_swarm();
+	struct scenario *s = begin_swarm_of("1 manager");
 
 	write_measured_project(s, "shop", services, has_routes);
 	measure_command(s, "compose up -d");
@@ -123,7 +145,7 @@ TEST(a_view_does_not_settle_the_routes_again)
 
 TEST(a_question_about_one_project_studies_no_other)
 {
-	struct scenario *s = begin_measured_swarm();
+	struct scenario *s = begin_swarm_of("1 manager");
 
 	write_measured_project(s, "shop", 3, false);
 	measure_command(s, "compose up -d");
@@ -164,10 +186,8 @@ static void check_whole_health(struct scenario *s, const char *host, const char 
 
 TEST(health_in_pieces_names_each_problem_once_at_any_manager_and_in_a_view)
 {
-	struct scenario *s = scenario_new(0);
+	struct scenario *s = begin_swarm_of("2 managers");
 
-	scenario_do(s, "a swarm of 2 managers");
-	scenario_do(s, "events are not shown");
 	for (int i = 0; i < 3; i++) {
 		write_measured_project(s, arena_printf(&s->arena, "p%d", i), 150, false);
 		measure_command(s, "compose up -d");

@@ -1,4 +1,4 @@
-/* Implements deploy_routes.h. An answer has room for few warnings, so refusals come before notes. */
+/* Implements deploy_routes.h. An answer has room for few warnings, so refusals come first. */
 #include "applets/manager/api/services/deploy_routes.h"
 #include "applets/manager/api/services/route_faults.h"
 #include "applets/manager/api/warnings.h"

@@ -289,10 +289,12 @@ TEST(many_tasks_come_in_pieces)
 	w->quiet = 1;
 	world_create(w, "web", SERVICE(1000, "a", "", ""), NULL);
 	assignments_up(&w->dispatch, address_here(7), "n1");
-	run_dispatch(w, 7, &m);
-	CHECK_INT(m.messages, 2);
-	CHECK_INT(m.full, 1);
-	CHECK_INT(m.last.tasks.count, 500);
+	for (uint32_t step = 1; step <= 8; step++) {
+		run_dispatch(w, 7, &m);
+		CHECK_INT(m.messages, step);
+		CHECK(m.last.tasks.count <= 130);
+	}
+	CHECK_INT(m.full, 7);
 	CHECK_INT(m.netmaps, 1);
 	check_mirror(w, "n1", &m);
 	mirror_done(&m);
@@ -343,7 +345,8 @@ TEST(a_large_netmap_comes_in_pieces_before_the_tasks)
 	}
 	world_create(w, "web", SERVICE(1, "a", "", ""), NULL);
 	assignments_up(&w->dispatch, address_here(7), "n1");
-	run_dispatch(w, 7, &m);
+	for (int step = 0; step < 20 && assignments_is_due(&w->dispatch); step++)
+		run_dispatch(w, 7, &m);
 	CHECK(m.netmaps >= 2);
 	CHECK_INT(m.full, m.netmaps - 1);
 	CHECK_INT(m.last.tasks.count, 1);

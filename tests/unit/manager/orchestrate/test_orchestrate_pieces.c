@@ -84,6 +84,54 @@ TEST(a_pass_leaves_further_services_to_the_next_one)
 	world_free(w);
 }
 
+TEST(tasks_that_fit_nowhere_are_tried_in_pieces_and_then_left_alone)
+{
+	struct world *w = begin_crowded_world(1, false);
+	struct txn txn;
+
+	for (int round = 0; round < 2; round++) {
+		struct node node = *state_node(&w->state, "n1");
+		bool is_due = true;
+
+		node.spec.availability = round ? AVAILABILITY_ACTIVE : AVAILABILITY_PAUSE;
+		txn_init(&txn, w->now_ns);
+		txn_put(&txn, OBJECT_NODE, &node);
+		apply_piece(w, &txn);
+		for (int i = 0; i < 3 * SERVICES && is_due; i++) {
+			struct pass pass = begin_piece(w, &txn);
+
+			effects_reset(&w->fx);
+			orchestrator_run(&w->control, &pass);
+			CHECK(txn.count <= SERVICES / 6);
+			is_due = txn.count || pass.next_ns == w->now_ns;
+			apply_piece(w, &txn);
+		}
+		CHECK(!is_due);
+	}
+	CHECK_INT(state_tasks_of(&w->state, OBJECT_NODE, "n1")->load.active, SERVICES);
+	world_free(w);
+}
+
+TEST(needed_images_are_counted_rightly_while_services_change)
+{
+	struct world *w = begin_crowded_world(0, false);
+	struct image_needs *needs = &w->dispatch.transfers.needs, fresh = {};
+	struct txn txn;
+
+	CHECK(!image_needs_read(needs, &w->state));
+	txn_init(&txn, w->now_ns);
+	for (struct map_entry *e = state_first(&w->state, OBJECT_SERVICE); map_next(e);
+	     e = map_next(e))
+		txn_remove(&txn, OBJECT_SERVICE, e->key.data,
+			   ((const struct service *)state_entry(e))->meta.version);
+	apply_piece(w, &txn);
+	CHECK_INT(needs->others.count, 0);
+	CHECK(image_needs_read(needs, &w->state) && image_needs_read(&fresh, &w->state));
+	CHECK(fresh.others.count > 0 && needs->others.count == fresh.others.count);
+	image_needs_done(&fresh);
+	world_free(w);
+}
+
 TEST(a_pass_judges_only_some_revisions_and_asks_for_the_next_one)
 {
 	struct world *w = begin_crowded_world(0, false);
@@ -124,7 +172,8 @@ TEST(a_node_hears_nothing_until_all_pieces_of_the_netmap_are_ready)
 
 	assignments_up(&w->dispatch, address_here(1), "n1");
 	effects_reset(&w->fx);
-	for (int i = 0; i < PASSES_MAX && netmap_is_due(feed); i++) {
+	for (int i = 0; i < PASSES_MAX && (netmap_is_due(feed) || w->dispatch.transfers.is_due);
+	     i++) {
 		const size_t parsed = feed->routes.cache.services.count;
 		const uint32_t published = feed->published;
 
