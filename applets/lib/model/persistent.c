@@ -1,4 +1,5 @@
-/* Implements persistent.h. Any client may write the labels, so a line without a valid name is skipped. */
+/* Implements persistent.h. Any client may write the labels, so a line without a valid name is
+ * skipped. */
 #include "applets/lib/model/persistent.h"
 #include <string.h>
 #include "crypt/sha256.h"
@@ -7,7 +8,7 @@
 
 #define ANONYMOUS_PART ".anonymous."
 
-/* ---- paths ---- */
+/* ---- names ---- */
 
 static struct slice without_end_slashes(const char *path)
 {
@@ -56,68 +57,6 @@ int persistent_name_is_valid(const char *name)
 	       persistent_path(name);
 }
 
-int host_path_is_within(const char *path, const char *folder)
-{
-	size_t n = strlen(folder);
-
-	return strncmp(path, folder, n) == 0 && (n == 1 || !path[n] || path[n] == '/');
-}
-
-static int is_within_any(const char *path, const char *const *folders)
-{
-	while (*folders && !host_path_is_within(path, *folders))
-		folders++;
-	return *folders != NULL;
-}
-
-int host_path_is_of_system(const char *path)
-{
-	static const char *const folders[] = {
-		"/dev",
-		"/proc",
-		"/sys",
-		"/var/log",
-		"/var/lib/docker",
-		"/var/lib/containers",
-		"/lib/modules",
-		"/etc/localtime",
-		"/etc/timezone",
-		"/etc/machine-id",
-		"/etc/os-release",
-		"/etc/ssl/certs",
-		"/usr/share/zoneinfo",
-		NULL,
-	};
-	static const char *const in_run[] = {
-		"/containerd", "/dbus",	   "/docker", "/log",  "/netns", "/podman",
-		"/swarmbox",   "/systemd", "/udev",   "/user", "/utmp",	 NULL,
-	};
-
-	if (!host_path_is_within(path, "/run") && !host_path_is_within(path, "/var/run"))
-		return !path[1] || is_within_any(path, folders);
-	path = strstr(path, "/run") + strlen("/run");
-	return !*path || strstr(path, ".sock") || strstr(path, ".lock") ||
-	       is_within_any(path, in_run);
-}
-
-int host_path_is_volatile(const char *path)
-{
-	static const char *const folders[] = { "/run", "/var/run", "/tmp", NULL };
-
-	return is_within_any(path, folders) && !host_path_is_within(path, "/run/media");
-}
-
-int host_path_is_socket(const char *path)
-{
-	const char *name = strrchr(path, '/') + 1, *end = strrchr(name, '.');
-
-	if (end && (strcmp(end, ".sock") == 0 || strcmp(end, ".socket") == 0))
-		return 1;
-	return slice_has_prefix(slice_of(name), ".s.PGSQL.") ||
-	       (host_path_is_of_system(path) &&
-		(strcmp(name, "socket") == 0 || strcmp(name, "system_bus_socket") == 0));
-}
-
 /* ---- folders ---- */
 
 static int is_path_bind(const struct mount *m)
@@ -132,11 +71,6 @@ static int is_data_bind(const struct mount *m)
 	       !host_path_is_of_system(m->source) &&
 	       (!host_path_is_volatile(m->source) ||
 		slice_has_prefix(slice_of(m->source), "/tmp/"));
-}
-
-int host_path_is_placeholder(const char *name)
-{
-	return !strcmp(name, ".gitkeep") || !strcmp(name, ".gitignore") || !strcmp(name, ".keep");
 }
 
 const char *persistent_bind_name(struct arena *a, const struct mount *m)

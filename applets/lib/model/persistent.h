@@ -11,8 +11,9 @@
  * A volume's key says what it was used as: "shop:./data" or "shop_db:/var/lib/mysql". By that a
  * deploy finds it again, also from another folder and after the service was removed.
  *
- * KEEP_LABEL keeps all writable binds. FOLDERS_LABEL lists the kept ones instead, a line for each:
- * the name, and perhaps a tab and the key. Results are in `a`, or borrowed from the arguments.
+ * KEEP_LABEL keeps all writable binds. FOLDERS_LABEL lists the persistent ones instead, a line for
+ * each: the name, and perhaps a tab and the key. Results are in `a`, or borrowed from the
+ * arguments.
  *
  * Docker's client sends only absolute paths. So in its `stack deploy` over a project, any source
  * that ends in `/data` is taken for `./data`, with a warning.
@@ -21,6 +22,7 @@
  */
 #ifndef SB_APPLETS_LIB_MODEL_PERSISTENT_H
 #define SB_APPLETS_LIB_MODEL_PERSISTENT_H
+#include "applets/lib/model/host_path.h"
 #include "applets/lib/model/volume.h"
 
 /* On a volume that the image declares, and the user does not. */
@@ -41,15 +43,6 @@ const char *persistent_path(const char *name);
 int persistent_is_tie(const char *name);
 /* Returns 1 for the name of a volume of any kind. name may be NULL. */
 int persistent_name_is_valid(const char *name);
-/* Returns 1 if the path is that folder, or lies below it. Both are absolute. */
-int host_path_is_within(const char *path, const char *folder);
-/* Return 1 for a path that each host has of its own, and for a path that a boot may empty. */
-int host_path_is_of_system(const char *path);
-int host_path_is_volatile(const char *path);
-/* Returns 1 if the name at the end of an absolute path is that of a socket. */
-int host_path_is_socket(const char *path);
-/* Returns 1 for the name of a file that only makes Git store a folder, in the place of the data. */
-int host_path_is_placeholder(const char *name);
 
 /* Returns the name of the folder if the mount is a bind that may have data, else NULL. */
 const char *persistent_bind_name(struct arena *a, const struct mount *m);
