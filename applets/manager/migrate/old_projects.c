@@ -1,11 +1,13 @@
-/* The needs of an old project's services. Implements a part of old_projects.h.
+/* Implements old_projects.h.
  *
  * Easy to get wrong: a constraint on a node's id may be the user's own, or may keep a service with
- * data that the swarm does not know. Those stay. */
+ * data that the swarm does not know. Those stay. And replicas that have data on several hosts must
+ * stay as they are. */
 #include "applets/manager/migrate/old_projects.h"
 #include <string.h>
 #include "applets/lib/flags/needs.h"
 #include "codec/base64.h"
+#include "docker/reference.h"
 #include "applets/lib/engine/project_labels.h"
 #include "applets/lib/model/interface.h"
 #include "applets/lib/model/persistent.h"
@@ -123,7 +125,7 @@ static const char *find_tie(const struct service_spec *spec)
 	return p->constraints.items[0] + strlen(PERSISTENT_CONSTRAINT);
 }
 
-static bool is_kept_path(const struct labels *folders, const char *path)
+static bool is_persistent_path(const struct labels *folders, const char *path)
 {
 	for (uint32_t i = 0; i < folders->count; i++) {
 		if (host_path_is_within(path, persistent_path(folders->items[i].key)))
@@ -133,7 +135,7 @@ static bool is_kept_path(const struct labels *folders, const char *path)
 }
 
 /* Returns true if only a constraint keeps the container with one of its mounts. */
-static bool has_unkept_mount(struct arena *a, const struct container_spec *c)
+static bool has_transient_mount(struct arena *a, const struct container_spec *c)
 {
 	const struct labels folders = persistent_folders(a, c);
 
@@ -143,7 +145,7 @@ static bool has_unkept_mount(struct arena *a, const struct container_spec *c)
 		if (volume_name_is_anonymous(source))
 			return true;
 		if (slice_has_prefix(slice_of(source), "/") && !host_path_is_of_system(source) &&
-		    !is_kept_path(&folders, source))
+		    !is_persistent_path(&folders, source))
 			return true;
 	}
 	return false;
@@ -158,13 +160,13 @@ static bool has_hosts_gateway(const struct container_spec *c)
 	return false;
 }
 
-enum verdict { FILES_UNKNOWN, FILES_NAME_A_NODE, FILES_NAME_NO_NODE };
+enum search_result { FILES_UNKNOWN, FILES_NAME_A_NODE, FILES_NAME_NO_NODE };
 
 /* Searches the compose and env files of the project's last `up`. */
-static enum verdict search_files(const struct conversion *x)
+static enum search_result search_files(const struct conversion *x)
 {
 	const struct project_record *r = state_project(x->state, x->project.name);
-	enum verdict found = FILES_UNKNOWN;
+	enum search_result found = FILES_UNKNOWN;
 	const struct json *files = NULL;
 	struct buf all, one;
 
@@ -193,9 +195,9 @@ static bool is_tie_replaced(const struct conversion *x, const struct service_spe
 		return false;
 	if (!affinity_label_find(needs, AFFINITY_NETWORK) && !has_hosts_gateway(c))
 		return false;
-	if (has_unkept_mount(x->arena, c))
+	if (has_transient_mount(x->arena, c))
 		return false;
-	const enum verdict files = search_files(x);
+	const enum search_result files = search_files(x);
 
 	if (files != FILES_UNKNOWN)
 		return files == FILES_NAME_NO_NODE;
@@ -381,7 +383,7 @@ bool old_projects_convert(struct arena *a, const struct state *s, const struct r
 }
 
 /* *spec may be NULL. */
-static bool convert_kept_spec(struct arena *a, const struct state *s, struct service_spec **spec)
+static bool convert_stored_spec(struct arena *a, const struct state *s, struct service_spec **spec)
 {
 	if (!*spec)
 		return false;
@@ -403,9 +405,9 @@ struct service *old_projects_convert_service(struct arena *a, const struct state
 	/* Its tasks tell of that host, too, but it may have none. */
 	if (find_tie(&stored->spec) && !find_tie(&service->spec))
 		service->needed_host = find_tie(&stored->spec);
-	is_changed |= convert_kept_spec(a, s, &service->previous_spec);
-	is_changed |= convert_kept_spec(a, s, &service->good_spec);
-	is_changed |= convert_kept_spec(a, s, &service->reserve_spec);
+	is_changed |= convert_stored_spec(a, s, &service->previous_spec);
+	is_changed |= convert_stored_spec(a, s, &service->good_spec);
+	is_changed |= convert_stored_spec(a, s, &service->reserve_spec);
 	return is_changed ? service : NULL;
 }
 
@@ -438,4 +440,192 @@ bool old_projects_is_same_release(const struct service_spec *a, const struct ser
 
 	arena_done(&scratch);
 	return is_same;
+}
+
+/* ---- the volumes with which replicas stay ---- */
+
+static void add_node(struct arena *a, struct strings *nodes, const char *id)
+{
+	if (id && !strings_have(nodes, id))
+		*nodes = strings_with(a, nodes, id);
+}
+
+/* Adds the nodes that have, or may have, data of that volume. */
+static void add_volumes_nodes(struct arena *a, const struct volume *v, struct strings *nodes)
+{
+	for (uint32_t i = 0; v && i < v->holders.count; i++) {
+		const struct volume_holder *h = LIST_AT(&v->holders, struct volume_holder, i);
+		const bool is_open = h->standing == HOLDER_OWN ||
+				     (h->standing == HOLDER_UNSORTED && !volume_home(v));
+
+		if (!h->is_shared && (h->standing == HOLDER_HOME || (is_open && !h->is_empty)))
+			add_node(a, nodes, h->node_id);
+	}
+}
+
+static bool mounts_one_of(const struct container_spec *c, const struct strings *names)
+{
+	for (uint32_t i = 0; c && i < c->mounts.count; i++) {
+		const char *source = LIST_AT(&c->mounts, struct mount, i)->source;
+
+		if (source && strings_have(names, source))
+			return true;
+	}
+	return false;
+}
+
+/* A node's last list may be older than a task's first write, so each task counts as data. */
+static bool has_split_data(struct arena *a, const struct state *s, const struct service *service,
+			   const struct strings *names)
+{
+	const char *own_prefix = arena_printf(a, "%s.anonymous.", service->spec.name);
+	struct strings nodes = { 0 };
+
+	for (struct map_entry *e = state_first(s, OBJECT_VOLUME); e; e = map_next(e)) {
+		const struct volume *v = state_entry(e);
+
+		if (strings_have(names, v->name) || slice_has_prefix(slice_of(v->name), own_prefix))
+			add_volumes_nodes(a, v, &nodes);
+	}
+	for (struct map_entry *e = state_first(s, OBJECT_TASK); e; e = map_next(e)) {
+		const struct task *t = state_entry(e);
+
+		if (task_is_active(t) && mounts_one_of(t->spec.container_spec, names))
+			add_node(a, &nodes, t->node_id);
+	}
+	return nodes.count > 1;
+}
+
+static bool needs_spread(const struct state *s, const struct service_spec *spec)
+{
+	const char *name = share_network_owner(spec->task_template.container_spec);
+	const struct service *owner = name ? state_find_name(s, OBJECT_SERVICE, name) : NULL;
+
+	return persistent_needs_spread(spec) || (owner && persistent_needs_spread(&owner->spec));
+}
+
+const char *old_projects_list_volumes(struct arena *a, const struct state *s,
+				      const struct service *service)
+{
+	const struct service_spec *spec = &service->spec;
+	struct strings names = { 0 };
+	const char *label = NULL;
+
+	if (!old_projects_lacks_needs(spec) || labels_get(&spec->labels, TOGETHER_LABEL) ||
+	    needs_spread(s, spec))
+		return NULL;
+	const struct list *mounts = &spec->task_template.container_spec->mounts;
+
+	for (uint32_t i = 0; i < mounts->count; i++) {
+		const struct mount *m = LIST_AT(mounts, struct mount, i);
+
+		if (persistent_is_data_volume(m) && !strings_have(&names, m->source))
+			names = strings_with(a, &names, m->source);
+	}
+	if (!names.count || has_split_data(a, s, service, &names))
+		return NULL;
+	strings_sort(&names);
+	for (uint32_t i = 0; i < names.count; i++)
+		label = label ? arena_printf(a, "%s,%s", label, names.items[i]) : names.items[i];
+	return label;
+}
+
+/* ---- the record of a project of 0.3 or 0.4 ---- */
+
+#define IMAGE_LABEL "com.docker.stack.image"
+
+const char *old_projects_of_volume(struct arena *a, const struct volume *v)
+{
+	struct slice path = slice_of(v->key);
+	const char *name = arena_str(a, slice_cut(&path, ':'));
+	const bool is_path =
+		slice_is(path, ".") || slice_has_prefix(path, "./") || slice_has_prefix(path, "/");
+
+	if (!volume_home(v)) /* a record ends with the last home of its folders */
+		return NULL;
+	return is_path && persistent_path(v->name) && projects_name_is_valid(name) ? name : NULL;
+}
+
+/* Of several folders with one key, the one in use has the data, or else the newest. */
+static bool is_better_folder(const struct volume *v, const struct volume *other)
+{
+	if (!other)
+		return true;
+	if (v->is_released != other->is_released)
+		return other->is_released;
+	return v->meta.created_at > other->meta.created_at;
+}
+
+static void add_folders_of_volumes(struct arena *a, const struct state *s, struct project_record *r)
+{
+	for (struct map_entry *e = state_first(s, OBJECT_VOLUME); e; e = map_next(e)) {
+		const struct volume *v = state_entry(e);
+
+		if (!slice_is(slice_of(old_projects_of_volume(a, v)), r->name))
+			continue;
+		const char *known = labels_get(&r->folders, v->key);
+
+		if (is_better_folder(v, known ? state_volume(s, known) : NULL))
+			r->folders = labels_with(a, &r->folders, v->key, v->name);
+	}
+}
+
+static void add_folders_of_service(struct arena *a, const struct service_spec *spec,
+				   struct project_record *r)
+{
+	const struct labels used = persistent_folders(a, spec->task_template.container_spec);
+	const char *prefix = arena_printf(a, "%s:", r->name);
+
+	for (const struct label *f = used.items; f < used.items + used.count; f++) {
+		const bool hides_folder =
+			persistent_is_tie(f->key) && labels_get(&r->folders, f->value);
+
+		if (slice_has_prefix(slice_of(f->value), prefix) && !hides_folder)
+			r->folders = labels_with(a, &r->folders, f->value, f->key);
+	}
+}
+
+/* An image that is named after its service says nothing of the application. */
+static void add_image(struct arena *a, const struct service_spec *spec, struct project_record *r)
+{
+	const char *image = labels_get(&spec->labels, IMAGE_LABEL);
+	const char *key = labels_get(&spec->labels, PROJECT_SERVICE_LABEL);
+
+	if (!image)
+		return;
+	const char *repository = arena_str(a, reference_repository(image));
+	const bool is_built =
+		key && strcmp(repository, arena_printf(a, "%s-%s", r->name, key)) == 0;
+
+	if (!is_built && !strings_have(&r->images, repository))
+		r->images = strings_with(a, &r->images, repository);
+}
+
+struct project_record *old_projects_derive_record(struct arena *a, const struct state *s,
+						  const char *name)
+{
+	uint64_t newest_version = 0;
+
+	if (!projects_name_is_valid(name) || state_project(s, name))
+		return NULL;
+	struct project_record *r = arena_new(a, sizeof(*r));
+	char *id = arena_new(a, ID_LEN + 1);
+
+	volume_id(name, id);
+	*r = (struct project_record){ .meta.id = id, .name = name };
+	add_folders_of_volumes(a, s, r);
+	for (struct map_entry *e = state_first(s, OBJECT_SERVICE); e; e = map_next(e)) {
+		const struct service *service = state_entry(e);
+		const char *checkout = labels_get(&service->spec.labels, PROJECT_FOLDER_LABEL);
+
+		if (!slice_is(slice_of(old_projects_of_spec(&service->spec)), name))
+			continue;
+		add_folders_of_service(a, &service->spec, r);
+		add_image(a, &service->spec, r);
+		if (checkout && service->spec_version >= newest_version) {
+			r->checkout = checkout;
+			newest_version = service->spec_version;
+		}
+	}
+	return r;
 }
