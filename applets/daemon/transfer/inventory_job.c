@@ -117,7 +117,7 @@ static void look_at_volume(struct job_volumes *volumes, const struct job_volume 
 	h->generation = mark.generation;
 	h->step = mark.step;
 	h->identity = mark.identity;
-	h->line = mark.line;
+	h->line = mark.lineage;
 	h->is_special = v->is_foreign && persistent_path(h->name);
 	if (!v->root)
 		return;

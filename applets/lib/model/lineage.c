@@ -8,7 +8,7 @@ static const struct field mark_fields[] = {
 	ROW(volume_mark, generation, "Generation", FIELD_U64, OMIT),
 	ROW(volume_mark, step, "Step", FIELD_U64, OMIT),
 	ROW(volume_mark, identity, "Identity", FIELD_U64, OMIT),
-	ROW(volume_mark, line, "Line", FIELD_U64, OMIT),
+	ROW(volume_mark, lineage, "Line", FIELD_U64, OMIT),
 	{ 0 },
 };
 const struct table volume_mark_table = { "VolumeMark", sizeof(struct volume_mark), TABLE_NO_EXTRA,
@@ -45,16 +45,16 @@ int lineage_allows(const struct transfer *x, struct volume_mark found)
 	return 1;
 }
 
-/* Restored managers may not know the newest line, so a mark never returns to an earlier one. */
+/* Restored managers may not know the newest lineage, so a mark never returns to an earlier one. */
 uint64_t lineage_next(const struct transfer *x, struct volume_mark found)
 {
 	for (uint32_t i = 0; i < x->marks.count; i++) {
 		const struct volume_mark *known = LIST_AT(&x->marks, struct volume_mark, i);
 
-		if (known->line && slice_is(slice_of(known->name), found.name))
-			return known->line > found.line ? known->line : found.line;
+		if (known->lineage && slice_is(slice_of(known->name), found.name))
+			return known->lineage > found.lineage ? known->lineage : found.lineage;
 	}
-	return found.generation == x->generation ? found.line : 0;
+	return found.generation == x->generation ? found.lineage : 0;
 }
 
 void lineage_add(struct arena *a, struct list *marks, struct volume_mark mark)

@@ -6,8 +6,8 @@
  * A generation is one unbroken stay on one home (volume.h). Within it, each start and each copy
  * adds to the step. So a disk that was set back has a lower mark, and an empty one has none.
  *
- * A line is the generations that continue one content; an import or a loss begins a new line. A
- * mark names its line, so that restored managers know which older copies are of the same data.
+ * A lineage is the generations that continue one content; an import or a loss begins a new lineage.
+ * A mark names its lineage, so that restored managers know which older copies are of the same data.
  */
 #ifndef SB_MODEL_LINEAGE_H
 #define SB_MODEL_LINEAGE_H
@@ -26,7 +26,7 @@ struct volume_mark {
 	/* Tells one folder from another, where no mark lies on the data's disk: the volume binds a
 	 * folder, is a link, or has no mark yet. Else 0. */
 	uint64_t identity;
-	uint64_t line; /* its first generation; 0: not known */
+	uint64_t lineage; /* its first generation; 0: not known */
 };
 
 extern const struct table volume_mark_table;
@@ -37,7 +37,7 @@ struct transfer;
 /* Returns 1 if a job may use the volume with this mark: it descends from the order's, and for a
  * sender from the receiver's copy. */
 int lineage_allows(const struct transfer *x, struct volume_mark found);
-/* Returns the line that a job writes when it raises the mark `found` of that volume. */
+/* Returns the lineage that a job writes when it raises the mark `found` of that volume. */
 uint64_t lineage_next(const struct transfer *x, struct volume_mark found);
 /* Adds a mark to a list that only this function has filled. */
 void lineage_add(struct arena *a, struct list *marks, struct volume_mark mark);

@@ -21,7 +21,7 @@ static const struct field holder_fields[] = {
 	ROW(volume_holder, generation, "Generation", FIELD_U64, OMIT),
 	ROW(volume_holder, step, "Step", FIELD_U64, OMIT | FIELD_INTERNAL),
 	ROW(volume_holder, identity, "Identity", FIELD_U64, OMIT | FIELD_INTERNAL),
-	ROW(volume_holder, line, "Line", FIELD_U64, OMIT | FIELD_INTERNAL),
+	ROW(volume_holder, lineage, "Line", FIELD_U64, OMIT | FIELD_INTERNAL),
 	ROW(volume_holder, store, "Store", FIELD_U64, OMIT | FIELD_INTERNAL),
 	ROW(volume_holder, is_seen, "Seen", FIELD_BOOL, OMIT),
 	ROW(volume_holder, is_empty, "Empty", FIELD_BOOL, OMIT),
@@ -103,7 +103,7 @@ static const struct field volume_fields[] = {
 	ROW_TABLE(volume, holders, "Holders", FIELD_LIST, OMIT, &volume_holder_table),
 	ROW(volume, generation, "Generation", FIELD_U64, OMIT),
 	ROW(volume, since, "Since", FIELD_U64, OMIT | FIELD_INTERNAL),
-	ROW(volume, line, "Line", FIELD_U64, OMIT | FIELD_INTERNAL),
+	ROW(volume, lineage, "Line", FIELD_U64, OMIT | FIELD_INTERNAL),
 	ROW(volume, era, "Era", FIELD_U64, OMIT | FIELD_INTERNAL),
 	ROW(volume, turn, "Turn", FIELD_U64, OMIT | FIELD_INTERNAL),
 	ROW(volume, set, "Group", FIELD_STRINGS, OMIT),
@@ -377,7 +377,7 @@ struct volume_mark volume_mark(const struct volume *v, const struct volume_holde
 {
 	return (struct volume_mark){ v->name, h->generation, h->step,
 				     v->is_released && volume_is_blank(h) ? 0 : h->identity,
-				     h->standing == HOLDER_HOME ? v->line : 0 };
+				     h->standing == HOLDER_HOME ? v->lineage : 0 };
 }
 
 struct volume_mark volume_mark_of_holding(const struct session_holding *in)

@@ -48,7 +48,8 @@ enum holder_standing {
 	HOLDER_DOOMED, /* the node must delete it */
 };
 
-/* What a node finds at the path of a tie (persistent.h). The swarm's own folders there do not count. */
+/* What a node finds at the path of a tie (persistent.h). The swarm's own folders there do not
+ * count. */
 enum tie_files {
 	TIE_UNKNOWN, /* it is no tie, a boot empties it, or the node cannot tell */
 	TIE_FILLED,
@@ -61,7 +62,7 @@ struct volume_holder {
 	const char *host; /* its hostname */
 	int standing; /* enum holder_standing */
 	/* Its mark. While the swarm counts on this data, the newest that is known. */
-	uint64_t generation, step, identity, line;
+	uint64_t generation, step, identity, lineage;
 	int is_seen; /* the node has reported the volume; 0: a task will create it */
 	int is_empty;
 	int is_shared; /* its engine keeps the data elsewhere: another driver, NFS, CIFS */
@@ -141,7 +142,7 @@ struct volume {
 	uint64_t generation; /* 0: it has never had a home */
 	uint64_t since; /* this state has given all generations from here on; older ones may fork */
 	/* The generation with which its content began; earlier copies are of other data. */
-	uint64_t line;
+	uint64_t lineage;
 	uint64_t era; /* see struct node; of the last generation */
 	uint64_t turn; /* log index at which a task was last assigned to it */
 	struct strings set; /* names of the volumes that move with it, sorted, with its own */
@@ -151,7 +152,8 @@ struct volume {
 	struct volume_former *former; /* may be NULL */
 	struct list finds; /* struct volume_find, one for each node, until they are judged */
 	struct volume_move *move; /* NULL: it stays */
-	const char *import; /* a user's wish: the home's folder in DATA/copies with new content */
+	const char
+		*import; /* a user's request: the home's folder in DATA/copies with new content */
 	const char *import_node; /* id of the node with that folder, if it replaces a lost home */
 	/* A copy that is newer than the data with which the operator continues. Its node unpacks
 	 * it, as data that was left behind. */

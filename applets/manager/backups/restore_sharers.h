@@ -17,8 +17,8 @@ struct restore_sharers {
 	const struct offsite_run *run;
 };
 
-/* Returns a sentence for each volume or folder that others may use, among those that the wish for a
- * volume or for a service's dump changes. kind: enum restic_kind. */
+/* Returns a sentence for each volume or folder that others may use, among those that the request
+ * for a volume or for a service's dump changes. kind: enum restic_kind. */
 struct strings restore_sharers_explain(const struct restore_sharers *x, int kind,
 				       const char *target);
 /* Returns 1 if a service of the stack mounts the volume or folder. */

@@ -28,7 +28,8 @@ static int has_new_content(const struct backup_pass *k, const struct restore_req
 
 	if (!v || !home || strcmp(home->node_id, w->node_id) != 0)
 		return 0;
-	return v->line ? v->line > w->generation : !v->err && home->generation > w->generation;
+	return v->lineage ? v->lineage > w->generation :
+			    !v->err && home->generation > w->generation;
 }
 
 /* ---- new content ---- */

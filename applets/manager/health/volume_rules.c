@@ -7,7 +7,7 @@
 #include "applets/manager/api/volumes/volume_use.h"
 #include "applets/manager/state/revisions.h"
 #include "applets/manager/project_placement/affinity.h"
-#include "applets/manager/project_placement/live_migration.h"
+#include "applets/manager/project_placement/move_check.h"
 #include "applets/manager/volumes/last_backup.h"
 #include "applets/manager/mounts/folder_origin.h"
 #include "applets/manager/mounts/mount_users.h"
@@ -411,45 +411,93 @@ static void judge_released(const struct volume_rules *r, const struct volume *v)
 			      name, v->name, v->name));
 }
 
-void volume_rules_volume(const struct volume_rules *r, const struct volume *v)
+/* What keeps tasks from the volume's data. */
+enum data_trouble {
+	DATA_FINE, /* or a waiting task has the reason as its error */
+	DATA_UNDECIDED,
+	DATA_VANISHED_UNDER_TASK, /* a task still runs on a folder that is gone */
+	DATA_ONLY_IN_COPY, /* the folder is gone, and its project uses another */
+	DATA_MISSING,
+	DATA_LACKS_FILES, /* of a tie */
+};
+
+static bool is_only_in_copy(const struct state *s, const struct volume *v)
+{
+	if (!vanished_is_holder(volume_home(v)))
+		return false;
+	if (!v->copy && !v->former)
+		return false;
+	return folder_origin_is_superseded(s, v);
+}
+
+static enum data_trouble classify_data(const struct volume_rules *r, const struct volume *v,
+				       bool is_undecided)
+{
+	const struct state *s = r->turn->state;
+	enum data_trouble trouble = DATA_FINE;
+
+	if (is_undecided && !volume_use_waiter(s, v))
+		return DATA_UNDECIDED;
+	if (vanished_find_task(s, v))
+		return DATA_VANISHED_UNDER_TASK;
+	if (is_only_in_copy(s, v))
+		return DATA_ONLY_IN_COPY;
+	/* New content is on its way. */
+	if (v->arrival)
+		return DATA_FINE;
+	if (volume_is_missing(volume_home(v)) || is_loss_hidden(r, v))
+		trouble = DATA_MISSING;
+	else if (volume_lacks_files(v) && !v->is_released)
+		trouble = DATA_LACKS_FILES;
+	if (trouble != DATA_FINE && volume_use_waiter(s, v))
+		return DATA_FINE;
+	return trouble;
+}
+
+static void judge_data(const struct volume_rules *r, const struct volume *v, bool is_undecided)
 {
 	const struct state *s = r->turn->state;
 	struct arena *a = r->turn->arena;
-	const char *question = holder_question(a, s, v), *loss = volume_use_loss(a, s, v);
-	const struct volume_holder *home = volume_home(v);
 
-	/* A task that waits has the reason as its error. */
-	if (question && !volume_use_waiter(s, v))
+	switch (classify_data(r, v, is_undecided)) {
+	case DATA_FINE:
+		break;
+	case DATA_UNDECIDED:
 		r->found(r->context, HEALTH_WARNING, "volume-choice", volume_use_reason(a, s, v));
-	else if (vanished_find_task(s, v))
+		break;
+	case DATA_VANISHED_UNDER_TASK:
 		r->found(r->context, HEALTH_WARNING, "volume-missing",
 			 volume_use_ask(a, s, (struct set_event){ SET_WAIT, .volume = v->name })
 				 .wait);
-	else if (vanished_is_holder(home) && (v->copy || v->former) &&
-		 folder_origin_is_superseded(s, v))
+		break;
+	case DATA_ONLY_IN_COPY:
 		r->found(r->context, HEALTH_NOTICE, "volume-missing",
 			 arena_printf(a,
 				      "volume %s is gone, and its project uses another folder: "
 				      "'swarmbox volume rm %s' deletes its last copy",
 				      v->name, volume_argument(a, v->name)));
-	else if ((volume_is_missing(home) || is_loss_hidden(r, v)) && !v->arrival &&
-		 !volume_use_waiter(s, v))
+		break;
+	case DATA_MISSING:
 		r->found(r->context,
-			 pinned_writer(s, v, home->node_id) ? HEALTH_CRITICAL : HEALTH_WARNING,
+			 pinned_writer(s, v, volume_home(v)->node_id) ? HEALTH_CRITICAL :
+									HEALTH_WARNING,
 			 "volume-missing", volume_use_reason(a, s, v));
-	else if (volume_lacks_files(v) && !v->arrival && !v->is_released &&
-		 !volume_use_waiter(s, v))
+		break;
+	case DATA_LACKS_FILES:
 		r->found(r->context, HEALTH_WARNING, "volume-missing", volume_use_reason(a, s, v));
-	if (v->holders.count > 1 && !volume_is_shared(v) && !question)
-		judge_replicas(r, v);
-	if (v->is_released && home && !home->is_empty)
-		judge_released(r, v);
-	if (loss)
-		r->found(r->context, HEALTH_WARNING, "volume-loss", loss);
+		break;
+	}
+}
+
+/* Finds a move whose copies fail, or else the last move, import or failover if that has failed. */
+static void judge_failure(const struct volume_rules *r, const struct volume *v)
+{
+	struct arena *a = r->turn->arena;
+
 	if (v->move && v->move->copy.err)
 		r->found(r->context, HEALTH_WARNING, "volume-move",
 			 arena_printf(a, "volume %s cannot be copied to %s%s", v->name,
-				      volume_use_host(s, v, v->move->to),
+				      volume_use_host(r->turn->state, v, v->move->to),
 				      give_peer_reason(r, v->move->copy.err)));
 	else if (v->err && r->turn->wall_ns - v->failed_at < FAILURE_SHOWN_NS)
 		r->found(r->context, HEALTH_WARNING, "volume-move",
@@ -458,7 +506,37 @@ void volume_rules_volume(const struct volume_rules *r, const struct volume *v)
 				 "volume %s%s. 'swarmbox volume forget %s --warnings' ends this "
 				 "warning",
 				 v->name, give_reason(r, v->err), volume_argument(a, v->name)));
-	if (v->copy && !v->copy->is_final && !v->move && !v->arrival && (!home || home->is_seen))
+}
+
+static bool may_lack_last_copy(const struct volume *v)
+{
+	const struct volume_holder *home = volume_home(v);
+
+	if (!v->copy || v->copy->is_final)
+		return false;
+	/* The set gets its next copy afterwards. */
+	if (v->move || v->arrival)
+		return false;
+	/* A home that has never had the volume has nothing to copy. */
+	return !home || home->is_seen;
+}
+
+void volume_rules_volume(const struct volume_rules *r, const struct volume *v)
+{
+	const struct state *s = r->turn->state;
+	const bool is_undecided = holder_question(r->turn->arena, s, v) != NULL;
+	const char *loss = volume_use_loss(r->turn->arena, s, v);
+	const struct volume_holder *home = volume_home(v);
+
+	judge_data(r, v, is_undecided);
+	if (v->holders.count > 1 && !volume_is_shared(v) && !is_undecided)
+		judge_replicas(r, v);
+	if (v->is_released && home && !home->is_empty)
+		judge_released(r, v);
+	if (loss)
+		r->found(r->context, HEALTH_WARNING, "volume-loss", loss);
+	judge_failure(r, v);
+	if (may_lack_last_copy(v))
 		judge_last_copy(r, v);
 }
 

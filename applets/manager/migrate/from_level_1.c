@@ -6,7 +6,7 @@
 
 /* ---- volumes ----
  *
- * Level 1 stored no volumes. Each task passed its slot's home and copy on to its successor, and a
+ * Level 1 stored no volumes. Each task passed its slot's home and copy on to its replacement, and a
  * service kept those of its stopped slots. A node listed nothing, and unpacked a copy only for the
  * task that needed it. Such a node may stay without a session for days, so the state lacks what it
  * has done since its last report. */
@@ -76,7 +76,7 @@ static bool has_unpacked(const struct task *t)
 	return t->running_at || (task_ended_by_itself(t) && !has_failed_to_unpack(t));
 }
 
-/* Returns what the task would have passed on to its successor. */
+/* Returns what the task would have passed on to its replacement. */
 static struct slot_data find_slot_data(const struct task *t)
 {
 	struct slot_data d = { .home = t->home };
@@ -313,7 +313,7 @@ static void complete_volume(const struct state *s, struct volume *v)
 		v->arrival = NULL;
 		if (home->generation < v->generation) {
 			home->generation = v->generation;
-			home->step = home->identity = home->line = 0;
+			home->step = home->identity = home->lineage = 0;
 		}
 	}
 	if (v->arrival || home->is_seen || home->generation || !v->copy || !v->copy->copied_at)

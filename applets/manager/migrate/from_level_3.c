@@ -77,8 +77,8 @@ static void prepend_run(struct arena *a, struct repository *r, const struct offs
 }
 
 /* Of the records that share a snapshot, only one gets its volume's key. A pruning would else take
- * that snapshot for its own successor, and delete it. If the repository's object is full, the parts
- * of the oldest runs return only by their names. */
+ * that snapshot for its own replacement, and delete it. If the repository's object is full, the
+ * parts of the oldest runs return only by their names. */
 static void add_run_records(struct pass *turn, struct repository *r)
 {
 	int64_t keyed_from = INT64_MAX;
@@ -140,7 +140,7 @@ static int64_t find_accepted_time(const struct repository *r)
 	/* A recovery has taken over without a note of what it found. */
 	if (plan->is_recovered && r->checked_at < plan->run_at)
 		return plan->ended_at;
-	/* The error may be a rival, which the next check must find again. */
+	/* The error may name another writer, which the next check must find again. */
 	if (r->err || r->checked_at > plan->run_at)
 		return r->checked_at;
 	return plan->run_at;

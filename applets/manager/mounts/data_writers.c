@@ -85,14 +85,15 @@ int data_writers_is_hosts_path(const char *path)
 	return host_path_is_of_system(path) || host_path_is_socket(path);
 }
 
-/* Returns the volume or folder with a writable mount's data, or NULL. kept: struct mounted. */
-static const char *name_written_data(struct arena *a, const struct list *kept,
+/* Returns the volume or folder with a writable mount's data, or NULL. persistent: struct
+ * mounted. */
+static const char *name_written_data(struct arena *a, const struct list *persistent,
 				     const struct mount *m)
 {
 	if (m->read_only || !slice_of(m->source).len)
 		return NULL;
-	for (uint32_t i = 0; i < kept->count; i++) {
-		const struct mounted *one = LIST_AT(kept, struct mounted, i);
+	for (uint32_t i = 0; i < persistent->count; i++) {
+		const struct mounted *one = LIST_AT(persistent, struct mounted, i);
 
 		if (strcmp(m->source, one->mount->source) == 0 ||
 		    (*m->source == '/' && host_path_is_within(m->source, one->mount->source)))
@@ -104,12 +105,12 @@ static const char *name_written_data(struct arena *a, const struct list *kept,
 struct labels data_writers_mounts(struct arena *a, const struct service *s, uint64_t slot)
 {
 	const struct container_spec *c = s->spec.task_template.container_spec;
-	const struct list kept = mounted_by_slot(a, s, slot);
+	const struct list persistent = mounted_by_slot(a, s, slot);
 	struct labels all = { 0 };
 
 	for (uint32_t i = 0; c && i < c->mounts.count; i++) {
 		const struct mount *m = LIST_AT(&c->mounts, struct mount, i);
-		const char *name = name_written_data(a, &kept, m);
+		const char *name = name_written_data(a, &persistent, m);
 
 		if (name)
 			all = labels_with(a, &all,
@@ -217,12 +218,12 @@ void data_writers_note(struct arena *a, const struct state *state, const struct 
 	if (!writer || !volume_name_is_valid(project) ||
 	    (v->writers.count >= WRITERS_MAX && !data_writers_include(v, s)))
 		return;
-	const struct list kept = mounted_by_slot(a, s, t->slot);
-	const struct mounted *own = mounted_find(&kept, v->name);
+	const struct list persistent = mounted_by_slot(a, s, t->slot);
+	const struct mounted *own = mounted_find(&persistent, v->name);
 
 	for (uint32_t i = 0; own && i < c->mounts.count; i++) {
 		const char *name =
-			name_written_data(a, &kept, LIST_AT(&c->mounts, struct mount, i));
+			name_written_data(a, &persistent, LIST_AT(&c->mounts, struct mount, i));
 
 		if (!slice_is(slice_of(name), v->name))
 			continue;

@@ -12,10 +12,11 @@
 #include "applets/lib/model/project.h"
 #include "applets/lib/model/settings.h"
 
-/* Returns the service's newest task that has told its volumes, or has run without any; or NULL. */
+/* Returns the service's newest task that has told its volumes, or has run without any; or
+ * nullptr. */
 static const struct task *find_telling_task(const struct state *state, const struct service *s)
 {
-	const struct task *last = NULL;
+	const struct task *last = nullptr;
 	struct state_tasks it;
 
 	for (const struct task *t = state_service_tasks(state, s->meta.id, &it); t;
@@ -34,7 +35,7 @@ struct strings database_undeclared(struct arena *a, const struct state *state,
 {
 	const struct container_spec *c = s->spec.task_template.container_spec;
 	const struct task *t = find_telling_task(state, s);
-	struct strings paths = { 0 };
+	struct strings paths = {};
 
 	for (uint32_t i = 0; t && i < t->status.container_status->anonymous.count; i++) {
 		const char *path = t->status.container_status->anonymous.items[i];
@@ -57,7 +58,7 @@ int database_has_release_files(struct arena *a, const struct state *state, const
 
 static struct strings list_image_volumes(struct arena *a, const struct task *t, const char *known)
 {
-	struct strings all = { 0 };
+	struct strings all = {};
 
 	if (t && t->status.container_status->image_volumes.count)
 		return t->status.container_status->image_volumes;
@@ -70,7 +71,7 @@ static struct strings list_image_volumes(struct arena *a, const struct task *t, 
 static struct strings list_variable_paths(struct arena *a, const struct container_spec *c,
 					  const char *prefix)
 {
-	struct strings all = { 0 };
+	struct strings all = {};
 
 	for (uint32_t i = 0; i < c->env.count; i++) {
 		if (!slice_has_prefix(slice_of(c->env.items[i]), prefix))
@@ -152,7 +153,7 @@ static int is_server_folder(const struct container_spec *c, const char *target)
 const struct mount *database_find_mount(const struct service *s)
 {
 	const struct container_spec *c = s->spec.task_template.container_spec;
-	const struct mount *first = NULL;
+	const struct mount *first = nullptr;
 
 	for (uint32_t i = 0; c && i < c->mounts.count; i++) {
 		const struct mount *m = LIST_AT(&c->mounts, struct mount, i);
@@ -165,7 +166,7 @@ const struct mount *database_find_mount(const struct service *s)
 			return m;
 		first = first ? first : m;
 	}
-	return first && data_writers_settings(s).backup_dump ? first : NULL;
+	return first && data_writers_settings(s).backup_dump ? first : nullptr;
 }
 
 /* ---- the mounts ---- */
@@ -173,7 +174,7 @@ const struct mount *database_find_mount(const struct service *s)
 struct written_mount {
 	const struct mount *mount;
 	const char *target;
-	const char *name; /* of its volume, or of the kept folder around it; NULL: it has none */
+	const char *name; /* of its volume, or of the persistent folder around it; or nullptr */
 };
 
 static const char *name_written_mount(struct arena *a, const struct task *t, const struct mount *m)
@@ -200,7 +201,7 @@ static struct list list_written_mounts(struct arena *a, const struct state *stat
 	for (uint32_t i = 0; i < mounts->count; i++) {
 		const struct mount *m = LIST_AT(mounts, struct mount, i);
 		const char *name = name_written_mount(a, &t, m);
-		const struct volume *v = name ? state_volume(state, name) : NULL;
+		const struct volume *v = name ? state_volume(state, name) : nullptr;
 		const int is_of_host = name && *name == '/' && !persistent_bind_name(a, m);
 
 		if (!m->read_only && !is_of_host && !(v && volume_is_file(v)) &&
@@ -223,48 +224,107 @@ static int is_path_in_mount(const char *path, const char *target, const struct s
 	return host_path_is_within(path, target);
 }
 
+/* What tells where a service's database lies. All paths are in its container. */
+struct data_paths {
+	struct strings of_image; /* the image's VOLUMEs */
+	struct strings undeclared; /* those of them whose content ends with the task */
+	struct strings pgdata; /* that variable */
+	/* PostgreSQL does not set itself up beside an old WAL, wherever that lies. */
+	struct strings wal;
+	bool has_match; /* a mount of the user's overlaps a VOLUME */
+	bool is_in_mount; /* PGDATA lies in a mount; without it, a mount lies in a VOLUME */
+};
+
+static bool holds_data_path(const struct data_paths *paths, const struct written_mount *m)
+{
+	if (paths->pgdata.count)
+		return is_path_in_mount(paths->pgdata.items[0], m->target, &paths->undeclared);
+	if (is_below_any_path(m->target, &paths->undeclared))
+		return false;
+	return is_below_any_path(m->target, &paths->of_image);
+}
+
+static void match_mounts(struct data_paths *paths, const struct list *mounts)
+{
+	for (uint32_t i = 0; i < mounts->count; i++) {
+		const struct written_mount *m = LIST_AT(mounts, struct written_mount, i);
+
+		if (!persistent_is_of_image(m->mount) &&
+		    overlaps_any_path(m->target, &paths->of_image))
+			paths->has_match = true;
+		if (holds_data_path(paths, m))
+			paths->is_in_mount = true;
+	}
+}
+
+enum mount_role {
+	MOUNT_UNRELATED,
+	MOUNT_RULED_OUT, /* it might have the data, but a mounted PGDATA lies elsewhere */
+	MOUNT_NEEDED,
+};
+
+static enum mount_role classify_mount(struct arena *a, const struct state *state,
+				      const struct service *s, const struct data_paths *paths,
+				      const struct written_mount *m)
+{
+	if (overlaps_any_path(m->target, &paths->of_image))
+		return MOUNT_NEEDED;
+	if (overlaps_any_path(m->target, &paths->pgdata) ||
+	    overlaps_any_path(m->target, &paths->wal))
+		return MOUNT_NEEDED;
+	/* The user has mounted the image's own place for the data. */
+	if (paths->has_match)
+		return MOUNT_UNRELATED;
+	/* A tmpfs, for example. */
+	if (!m->name && !persistent_is_nameless(m->mount))
+		return MOUNT_UNRELATED;
+	/* The folder has the project's code or configuration. */
+	if (m->name && database_has_release_files(a, state, s, m->name))
+		return MOUNT_UNRELATED;
+	return paths->pgdata.count && paths->is_in_mount ? MOUNT_RULED_OUT : MOUNT_NEEDED;
+}
+
 struct database database_find(struct arena *a, const struct state *state, const struct service *s,
 			      const char *known)
 {
 	const struct container_spec *c = s->spec.task_template.container_spec;
 	const struct task *last = find_telling_task(state, s);
-	const struct strings of_image = list_image_volumes(a, last, known);
-	const struct strings undeclared = database_undeclared(a, state, s);
-	/* PostgreSQL does not set itself up beside an old WAL, wherever that lies. */
-	const struct strings wal = list_variable_paths(a, c, "POSTGRES_INITDB_");
-	const struct strings pgdata = list_variable_paths(a, c, "PGDATA=");
 	const struct list mounts = list_written_mounts(a, state, s, last);
-	const struct written_mount *all = mounts.items, *end = all + mounts.count;
-	struct database db = { .pgdata = pgdata.count ? pgdata.items[0] : NULL };
-	int has_match = 0, is_in_mount = 0;
+	struct data_paths paths = {
+		.of_image = list_image_volumes(a, last, known),
+		.undeclared = database_undeclared(a, state, s),
+		.pgdata = list_variable_paths(a, c, "PGDATA="),
+		.wal = list_variable_paths(a, c, "POSTGRES_INITDB_"),
+	};
+	struct database db = { .pgdata = paths.pgdata.count ? paths.pgdata.items[0] : nullptr };
 
-	for (const struct written_mount *m = all; m < end; m++) {
-		has_match |= !persistent_is_of_image(m->mount) &&
-			     overlaps_any_path(m->target, &of_image);
-		if (db.pgdata)
-			is_in_mount |= is_path_in_mount(db.pgdata, m->target, &undeclared);
-		else if (!is_below_any_path(m->target, &undeclared))
-			is_in_mount |= is_below_any_path(m->target, &of_image);
-	}
-	for (const struct written_mount *m = all; m < end; m++) {
-		const int is_named = overlaps_any_path(m->target, &of_image) ||
-				     overlaps_any_path(m->target, &pgdata) ||
-				     overlaps_any_path(m->target, &wal);
+	match_mounts(&paths, &mounts);
+	for (uint32_t i = 0; i < mounts.count; i++) {
+		const struct written_mount *m = LIST_AT(&mounts, struct written_mount, i);
 
-		if (!is_named && (has_match || !(m->name || persistent_is_nameless(m->mount)) ||
-				  (m->name && database_has_release_files(a, state, s, m->name))))
-			continue;
-		if (m->name)
-			db.volumes = strings_with(a, &db.volumes, m->name);
-		if (!is_named && db.pgdata && is_in_mount)
-			continue;
-		if (m->name)
-			db.needed = strings_with(a, &db.needed, m->name);
-		else
-			db.unkept = m->target;
+		switch (classify_mount(a, state, s, &paths, m)) {
+		case MOUNT_UNRELATED:
+			break;
+		case MOUNT_RULED_OUT:
+			if (m->name)
+				db.volumes = strings_with(a, &db.volumes, m->name);
+			break;
+		case MOUNT_NEEDED:
+			if (m->name) {
+				db.volumes = strings_with(a, &db.volumes, m->name);
+				db.needed = strings_with(a, &db.needed, m->name);
+			} else {
+				db.unkept = m->target;
+			}
+			break;
+		}
 	}
 	/* An image may declare further VOLUMEs, such as MongoDB's for a configuration server. */
-	if (!is_in_mount && (db.pgdata || undeclared.count))
-		db.unkept = db.pgdata ? db.pgdata : undeclared.items[0];
+	if (paths.is_in_mount)
+		return db;
+	if (db.pgdata)
+		db.unkept = db.pgdata;
+	else if (paths.undeclared.count)
+		db.unkept = paths.undeclared.items[0];
 	return db;
 }

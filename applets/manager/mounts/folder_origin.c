@@ -13,9 +13,9 @@ static const struct node *find_last_user(struct pass *turn, const struct service
 
 	for (const struct task *t = state_service_tasks(turn->state, s->meta.id, &it); t;
 	     t = state_tasks_next(&it)) {
-		const struct list kept = mounted_by_task(turn->arena, t);
+		const struct list persistent = mounted_by_task(turn->arena, t);
 
-		if (pinned_has_started(t) && !mounted_find(&kept, name) &&
+		if (pinned_has_started(t) && !mounted_find(&persistent, name) &&
 		    (!persistent_path(name) ||
 		     persistent_has_bind(t->spec.container_spec, persistent_path(name))) &&
 		    (!last || t->meta.created_at > last->meta.created_at))
@@ -36,9 +36,9 @@ const char *folder_origin_first_home(struct pass *turn, const struct service *s,
 {
 	const struct node *n = find_origin(turn, s, v->name);
 	const struct volume_holder *h = n ? volume_holder(v, n->meta.id) : NULL;
-	int is_open;
+	bool is_undecided = false;
 
-	if (!n || holder_choose(turn->state, v, NULL, &is_open) || is_open ||
+	if (!n || holder_choose(turn->state, v, NULL, &is_undecided) || is_undecided ||
 	    (h && h->standing >= HOLDER_LEFT && (v->loss || !persistent_is_tie(v->name))) ||
 	    (v->generation && v->loss && !node_query_is_open(n)))
 		return NULL;

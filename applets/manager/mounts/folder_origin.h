@@ -1,6 +1,7 @@
 /* folder_origin.h - the first home of folders, ties and the engines' anonymous volumes. Pure.
  *
- * No node reports these unasked (model/persistent.h), so they begin where their service has come from.
+ * No node reports these unasked (model/persistent.h), so they begin where their service has come
+ * from.
  */
 #ifndef SB_APPLETS_MANAGER_MOUNTS_FOLDER_ORIGIN_H
 #define SB_APPLETS_MANAGER_MOUNTS_FOLDER_ORIGIN_H

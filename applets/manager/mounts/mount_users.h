@@ -10,12 +10,12 @@
 int mount_users_have_data(const struct service *s);
 /* Returns one of the services that mount the volume in any slot, or NULL. */
 const struct service *mount_users_find(struct pass *turn, const char *name);
-/* Returns the task that each such service would get, if that is bound to the volume:
+/* Returns the task that each such service would get, if that is pinned to the volume:
  * const struct task *, in the turn's arena. */
 struct list mount_users_tasks(struct pass *turn, const char *name);
 /* Returns 1 if the volume has data that a service's mount of NFS or another driver would strand. */
 int mount_users_strand(struct pass *turn, const struct volume *v);
-/* Returns 1 if a task that is bound to one of these volumes does not mount the tie. */
+/* Returns 1 if a task that is pinned to one of these volumes does not mount the tie. */
 int mount_users_do_without(struct arena *a, const struct state *s, const struct strings *set,
 			   const struct volume *tie);
 #endif

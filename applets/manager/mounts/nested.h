@@ -1,4 +1,4 @@
-/* nested.h - what else lies in a kept folder: other folders, and a release's files. Pure.
+/* nested.h - what else lies in a persistent folder: other folders, and a release's files. Pure.
  *
  * A project that widens or narrows a bind has two folders, one within the other. Each has its own
  * home, so after a move, the inner one's data exists twice.

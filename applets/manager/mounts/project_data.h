@@ -4,9 +4,9 @@
  * both. A copy or a move of one of them alone would split the project.
  *
  * The design. While a project is copied or moves, all of its data on one host is one set
- * (../set/volume_set.h). No task is bound to more than it mounts, so an import or a restore stops
- * only that volume's users. Projects that mount the same volume count as one. Two kinds of data
- * stay out of the project's copy:
+ * (volumes/set/volume_set.h). No task is pinned to more than it mounts, so an import or a restore
+ * stops only that volume's users. Projects that mount the same volume count as one. Two kinds of
+ * data stay out of the project's copy:
  *
  *	spared	a label excludes it; or it lies outside the project or cannot move, and none of its
  *		own services asks for copies. It is a set of its own, except during a move
@@ -41,7 +41,7 @@ struct project_data {
 	int is_copied; /* a service asks for copies */
 	int is_too_large; /* it has more parts than a set can have, so they stay single */
 	const struct project_move *move; /* the move under way, or NULL */
-	struct live_migration *live_migration; /* private to ../affinity/departure.c */
+	struct live_migration *live_migration; /* private to project_placement/live_migration.c */
 	struct project_data *next; /* private */
 };
 

@@ -17,18 +17,18 @@ static const char *find_unfit_bind(struct arena *a, struct strings wanted, struc
 {
 	for (uint32_t i = 0; i < present.count; i++) {
 		const char *bind = tracked_bind(a, present.items[i]);
-		int is_bound = 0, fits = 0;
+		int is_mounted = 0, fits = 0;
 
 		for (uint32_t k = 0; k < wanted.count; k++) {
 			const char *other = tracked_bind(a, wanted.items[k]);
 
-			is_bound |= strcmp(bind, other) == 0;
+			is_mounted |= strcmp(bind, other) == 0;
 			if (strcmp(bind, other) == 0)
 				fits |= strings_have(&present, wanted.items[k]);
 			else
 				fits |= host_path_is_within(other, bind);
 		}
-		if (is_bound && !fits)
+		if (is_mounted && !fits)
 			return bind;
 	}
 	return NULL;

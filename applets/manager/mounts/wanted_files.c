@@ -115,12 +115,12 @@ static struct labels find_files(struct arena *a, const struct state *s, const ch
 	     now = stacks_next(&it)) {
 		if (!slice_is(slice_of(revisions_stack_of(now)), project))
 			continue;
-		const struct labels kept =
+		const struct labels persistent =
 			persistent_folders(a, now->spec.task_template.container_spec);
 		const struct service *old = revisions_namesake(newest, now);
 
-		for (uint32_t i = 0; i < kept.count; i++)
-			*folders = strings_with(a, folders, kept.items[i].key);
+		for (uint32_t i = 0; i < persistent.count; i++)
+			*folders = strings_with(a, folders, persistent.items[i].key);
 		if (!files.count) /* a revision that names no files */
 			add_gained(a, NULL, now, &gained);
 		else if (old)
@@ -138,26 +138,26 @@ static int is_in_folder(struct arena *a, const char *version, const char *folder
 }
 
 /* Returns the present `files`, without the folders that no service binds. */
-static struct labels find_bound_files(struct arena *a, const struct state *s, const char *project)
+static struct labels find_mounted_files(struct arena *a, const struct state *s, const char *project)
 {
 	struct strings folders = { 0 };
 	const struct labels all = find_files(a, s, project, &folders);
-	struct labels bound = { 0 };
+	struct labels mounted = { 0 };
 
 	for (uint32_t i = 0; i < all.count; i++) {
 		for (uint32_t k = 0; k < folders.count; k++) {
 			if (is_in_folder(a, all.items[i].key, folders.items[k]))
-				bound = labels_with(a, &bound, all.items[i].key,
-						    all.items[i].value);
+				mounted = labels_with(a, &mounted, all.items[i].key,
+						      all.items[i].value);
 		}
 	}
-	return bound;
+	return mounted;
 }
 
 int wanted_files_revise(struct arena *a, const struct state *s, const struct map *changed,
-			struct slice delivered, struct revision *r)
+			struct slice synced, struct revision *r)
 {
-	const struct labels before = find_bound_files(a, s, r->stack);
+	const struct labels before = find_mounted_files(a, s, r->stack);
 	const struct revision *target =
 		state_find(s, OBJECT_REVISION, revisions_id(a, r->stack, r->restores));
 	struct strings gained = { 0 }, named = { 0 };
@@ -172,8 +172,8 @@ int wanted_files_revise(struct arena *a, const struct state *s, const struct map
 		is_rollback |= !now->spec_version && now->update_status &&
 			       now->update_status->state == UPDATE_ROLLBACK_STARTED;
 	}
-	while (delivered.len)
-		named = strings_with(a, &named, arena_str(a, slice_cut(&delivered, '\n')));
+	while (synced.len)
+		named = strings_with(a, &named, arena_str(a, slice_cut(&synced, '\n')));
 	r->files = before;
 	overlay_versions(a, &r->files, list_outermost(a, gained),
 			 is_rollback ? "" : arena_printf(a, "%ju", s->applied));

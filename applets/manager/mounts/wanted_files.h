@@ -15,9 +15,9 @@
 void wanted_files_of_spec(struct arena *a, const struct service_spec *spec,
 			  struct strings *versions);
 /* Sets the `files` of a new revision, and returns 1 if they differ from the present ones. changed:
- * the `services` of its transaction. delivered: the versions that `up` names, one in each line. */
+ * the `services` of its transaction. synced: the versions that `up` names, one in each line. */
 int wanted_files_revise(struct arena *a, const struct state *s, const struct map *changed,
-			struct slice delivered, struct revision *r);
+			struct slice synced, struct revision *r);
 
 /* The next three take a volume that has a tracked_path. */
 

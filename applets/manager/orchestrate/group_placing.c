@@ -259,10 +259,11 @@ static const char *find_data_node(const struct joining *j, int *is_clear)
 	for (uint32_t i = 0; i < volumes.count; i++) {
 		const struct volume *v =
 			state_find(s, OBJECT_VOLUME, LIST_AT(&volumes, struct mounted, i)->id);
-		int is_open;
-		const struct volume_holder *h = holder_choose(s, v, j->task, &is_open);
+		bool is_undecided = false;
+		const struct volume_holder *h = holder_choose(s, v, j->task, &is_undecided);
 
-		if (is_open || (v && v->move) || (h && node_id && strcmp(node_id, h->node_id) != 0))
+		if (is_undecided || (v && v->move) ||
+		    (h && node_id && strcmp(node_id, h->node_id) != 0))
 			*is_clear = 0;
 		node_id = h ? h->node_id : node_id;
 	}

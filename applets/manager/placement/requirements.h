@@ -1,7 +1,7 @@
 /* requirements.h - what a task's options (model/run.h) and networks demand of its node. Pure.
  *
  * A waiting task starts within seconds after its device is plugged in. A running task stays when
- * its device vanishes; its successor goes where the device is then.
+ * its device vanishes; its replacement goes where the device is then.
  */
 #ifndef SB_APPLETS_MANAGER_PLACEMENT_REQUIREMENTS_H
 #define SB_APPLETS_MANAGER_PLACEMENT_REQUIREMENTS_H

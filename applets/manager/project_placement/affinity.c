@@ -1,13 +1,8 @@
-/* The node for a new task, and where a running task belongs. Implements a part of affinity.h. */
+/* Chooses the node for a new task of a project, and says what holds a service there. Implements a
+ * part of affinity.h. */
 #include "applets/manager/pass/service_pass.h"
 #include "applets/manager/project_placement/private.h"
 #include "applets/lib/engine/project_labels.h"
-
-static struct project_service *resident_of(struct pass *turn, const struct task *t)
-{
-	return t->slot ? project_service_find(turn, state_service(turn->state, t->service_id)) :
-			 NULL;
-}
 
 /* ---- a node that the task must have ---- */
 
@@ -22,7 +17,7 @@ static const char *describe_closed(const struct node *n)
 	return n->status.state == NODE_DOWN ? "that node is down" : "that node is not ready";
 }
 
-/* other: the neighbour that is there; NULL: the task needs the host itself. */
+/* other: the neighbour that is there; nullptr: the task needs the host itself. */
 static struct affinity_choice require_node(const struct placing *all,
 					   const struct project_service *r, const char *node_id,
 					   const struct project_service *other)
@@ -33,7 +28,7 @@ static struct affinity_choice require_node(const struct placing *all,
 	if (c && c->filter == FILTER_NONE)
 		return (struct affinity_choice){ .node = c };
 	const char *what =
-		is_closed ? describe_closed(c ? c->node : NULL) : placing_explain(all, c, 1);
+		is_closed ? describe_closed(c ? c->node : nullptr) : placing_explain(all, c, 1);
 
 	return (struct affinity_choice){
 		.why = other ? affinity_report_neighbour(all->turn, r, other, what) :
@@ -55,7 +50,7 @@ static uint32_t count_fitting_data(struct pass *turn, const struct project_servi
 	return count;
 }
 
-/* Returns a number that is higher for a better node. wanted may be NULL. */
+/* Returns a number that is higher for a better node. wanted may be nullptr. */
 static uint64_t rate_candidate(struct pass *turn, struct project_service *r,
 			       const struct candidate *c, const char *wanted)
 {
@@ -78,7 +73,7 @@ static const struct candidate *choose_best(const struct placing *all, struct pro
 
 	if (placing_is_usable(best) && neighbours_find(all->turn, r)->count == 1)
 		return best;
-	best = NULL;
+	best = nullptr;
 	for (const struct candidate *c = all->nodes; c < all->nodes + all->node_count; c++) {
 		if (c->filter != FILTER_NONE)
 			continue;
@@ -91,28 +86,6 @@ static const struct candidate *choose_best(const struct placing *all, struct pro
 		}
 	}
 	return best;
-}
-
-static int fits_party(struct pass *turn, struct project_service *r, const char *node_id)
-{
-	const struct neighbours *p = neighbours_find(turn, r);
-
-	return neighbours_count_fitting(turn, p, node_id) == p->count;
-}
-
-/* Returns 1 if r's neighbours will come along by themselves when r goes to that node. */
-static int would_follow(struct pass *turn, struct project_service *r, const char *node_id)
-{
-	const struct neighbours *p = neighbours_find(turn, r);
-
-	for (uint32_t i = 0; i < p->count; i++) {
-		const struct project_service *o = p->members[i];
-
-		if (o != r && (o->group.count || project_service_pin(turn->state, o) ||
-			       mounted_data(&o->service->spec.task_template) != DATA_NONE))
-			return 0;
-	}
-	return fits_party(turn, r, node_id);
 }
 
 /* Returns until when the single services wait for a home that is down; 0: they do not. */
@@ -132,9 +105,10 @@ static int64_t find_end_of_wait(struct pass *turn, const struct project_service 
 
 int affinity_has_waited(struct service_pass *sc)
 {
-	const struct task *t = sc->settings.needs && sc->slot_count ? slot_active(sc->slots) : NULL;
+	const struct task *t =
+		sc->settings.needs && sc->slot_count ? slot_active(sc->slots) : nullptr;
 	const struct project_service *r =
-		t && !t->node_id ? project_service_find(sc->turn, sc->service) : NULL;
+		t && !t->node_id ? project_service_find(sc->turn, sc->service) : nullptr;
 	const int64_t end_ns = r ? find_end_of_wait(sc->turn, r) : 0;
 
 	if (sc->turn->wall_ns < end_ns)
@@ -157,37 +131,55 @@ static struct affinity_choice await_home(struct pass *turn, const struct project
 	};
 }
 
+/* Returns true if a need of a host that the task is the first to have must be met on the home. */
+static bool must_need_home(const struct placing *all, struct project_service *r,
+			   const char *home_id)
+{
+	const struct candidate *home = placing_find(all, home_id);
+
+	if (!project_service_needs_host(r))
+		return false;
+	if (!home || home->unfit != FILTER_NONE)
+		return false;
+	/* The operator is emptying that node. */
+	if (project_service_is_lifted(all->turn->state, home_id))
+		return false;
+	return neighbours_all_fit(all->turn, r, home_id);
+}
+
 /* For a task that nothing holds so far. */
 static struct affinity_choice choose_freely(const struct placing *all, struct project_service *r,
-					    const struct task *t, const struct candidate *kept)
+					    const struct task *t, const struct candidate *usual)
 {
 	struct pass *turn = all->turn;
 	const struct project_home *home = project_home_find(turn, r);
-	const struct candidate *at_home = placing_find(all, home->node_id);
-	const int is_alone = neighbours_find(turn, r)->count == 1;
-	const int has_new_need = r->host_need && !r->needed_id && !t->home;
+	const bool is_alone = neighbours_find(turn, r)->count == 1;
+	const bool has_new_need = r->host_need && !r->needed_id && !t->home;
+	const bool returns_home = home->gathers && r->is_single &&
+				  placing_is_usable(placing_find(all, home->node_id));
 
-	if (has_new_need && project_service_needs_host(r) && at_home &&
-	    at_home->unfit == FILTER_NONE &&
-	    !project_service_is_lifted(turn->state, home->node_id) &&
-	    fits_party(turn, r, home->node_id))
-		return require_node(all, r, home->node_id, NULL);
-	if (kept && !(home->gathers && r->is_single && placing_is_usable(at_home)))
-		return (struct affinity_choice){ .node = NULL };
+	if (has_new_need && must_need_home(all, r, home->node_id))
+		return require_node(all, r, home->node_id, nullptr);
+	/* It stays on its last node. */
+	if (usual && !returns_home)
+		return (struct affinity_choice){ .node = nullptr };
+	/* The home with the project's data may only be rebooting. */
 	if (turn->wall_ns < find_end_of_wait(turn, r))
 		return await_home(turn, r);
-	if (has_new_need && !home->refuge_id) /* a constraint only narrows its nodes */
+	/* It prefers the host that it was deployed to. A constraint only narrows its nodes. */
+	if (has_new_need && !home->refuge_id)
 		return (struct affinity_choice){
 			.node = choose_best(all, r, settings_of_service(&r->service->spec).origin)
 		};
+	/* Replicas that need nothing spread, as in Docker. */
 	if (is_alone && !r->is_single && !r->host_need && !r->volumes.count)
-		return (struct affinity_choice){ .node = NULL };
+		return (struct affinity_choice){ .node = nullptr };
 	return (struct affinity_choice){ .node = choose_best(all, r, home->refuge_id) };
 }
 
 /* Clients reach a service in the host's network at that host's address. So it begins on the home,
  * even if a constraint keeps a neighbour away from there. */
-static int is_bound_for_home(struct pass *turn, struct project_service *r)
+static int must_begin_on_home(struct pass *turn, struct project_service *r)
 {
 	const char *home_id = project_home_find(turn, r)->node_id;
 
@@ -195,11 +187,12 @@ static int is_bound_for_home(struct pass *turn, struct project_service *r)
 	    r->needed_id)
 		return 0;
 	return node_query_is_open(state_node(turn->state, home_id)) &&
-	       project_service_fits(turn, r, home_id) && !fits_party(turn, r, home_id);
+	       project_service_fits(turn, r, home_id) && !neighbours_all_fit(turn, r, home_id);
 }
 
 /* Returns 1 if rebalance.c has sent the task to its move_to. */
-static int is_sent(struct pass *turn, const struct project_service *r, const struct task *t)
+static int is_rebalanced_away(struct pass *turn, const struct project_service *r,
+			      const struct task *t)
 {
 	const char *home_id = project_home_find(turn, r)->node_id;
 
@@ -208,7 +201,7 @@ static int is_sent(struct pass *turn, const struct project_service *r, const str
 	return is_same_node(t->move_to, home_id) && !project_service_is_fixed(turn->state, r);
 }
 
-/* The project's successors are all tried on one node. */
+/* The project's replacements are all tried on one node. */
 static struct affinity_choice require_target(const struct placing *all,
 					     const struct live_migration *d)
 {
@@ -220,50 +213,144 @@ static struct affinity_choice require_target(const struct placing *all,
 					 .causes = placing_causes(c, c ? 1 : 0) };
 }
 
-struct affinity_choice affinity_choose(const struct placing *all, const struct task *t,
-				       const struct candidate *kept)
+/* What decides a new task's node. The first that applies counts. */
+enum deciding_rule {
+	BY_LIVE_MIGRATION, /* it is staged for its project's next host */
+	BY_VOLUMES, /* ../volumes/pinning.c decides */
+	BY_NOTHING_POSSIBLE, /* it needs one host, and follows data on another */
+	BY_REBALANCING,
+	BY_NEEDED_HOST,
+	BY_HOME_ADDRESS, /* see must_begin_on_home */
+	BY_NEIGHBOUR,
+	BY_OTHER_REPLICAS,
+	BY_PREFERENCE, /* see choose_freely */
+};
+
+/* pin: the host that the service needs, or nullptr. followed: the node of the data that it
+ * follows. */
+static bool is_left_behind(const struct state *s, const struct project_service *r, const char *pin,
+			   const char *followed)
+{
+	if (!pin || is_same_node(pin, followed))
+		return false;
+	/* The operator has asked it to follow. */
+	if (r->service->rebalancing_since)
+		return false;
+	/* `--move-volumes` moves the data first, and drains the node afterwards. */
+	return !state_node(s, pin)->lifts_needs;
+}
+
+/* beside: a neighbour that has a place already, or nullptr. */
+static bool may_follow_rebalancing(const struct placing *all, const struct project_service *r,
+				   const struct task *t, const struct project_service *beside)
+{
+	const struct state *s = all->turn->state;
+
+	if (!is_rebalanced_away(all->turn, r, t))
+		return false;
+	if (!placing_is_usable(placing_find(all, t->move_to)))
+		return false;
+	/* Only a need of its own counts for more than a neighbour that cannot come along. */
+	return project_service_pin(s, r) || !beside || !project_service_is_fixed(s, beside);
+}
+
+/* Returns true if the task is the first to need a host, and its neighbours will come there. */
+static bool leads_neighbours(struct pass *turn, struct project_service *r)
+{
+	if (!project_service_needs_host(r) || r->needed_id)
+		return false;
+	return neighbours_would_follow(turn, r, project_home_find(turn, r)->node_id);
+}
+
+static bool must_join(const struct state *s, const struct task *t,
+		      const struct project_service *beside)
+{
+	if (node_query_is_open(state_node(s, project_service_place(s, beside))))
+		return true;
+	/* A task waits for a neighbour's closed node, unless an operator has given its service's
+	 * data up so that it runs again. */
+	return !t->home;
+}
+
+/* volumes: those to which the task is pinned. */
+static enum deciding_rule classify_task(const struct placing *all, struct project_service *r,
+					const struct task *t, const struct list *volumes)
 {
 	struct pass *turn = all->turn;
 	const struct state *s = turn->state;
-	struct project_service *r = resident_of(turn, t);
-	const struct list volumes = r ? pinned_volumes(turn->arena, s, t) : (struct list){ 0 };
-	const struct live_migration *d = r ? live_migration_of_service(turn, r->service) : NULL;
+	const struct live_migration *d = live_migration_of_service(turn, r->service);
 
-	if (d && t->replaces && live_migration_takes(d, state_task(s, t->replaces)))
-		return require_target(all, d);
-	if (!r || project_service_locate(s, &volumes, 0))
-		return (struct affinity_choice){ .node = NULL };
-	const char *pin = project_service_pin(s, r),
-		   *followed = project_service_locate(s, &volumes, 1);
-	const struct project_service *other = neighbours_beside(turn, r);
-	const int is_held = other && project_service_is_fixed(s, other);
+	if (t->replaces && live_migration_takes(d, state_task(s, t->replaces)))
+		return BY_LIVE_MIGRATION;
+	/* Its own data counts for more than any need. */
+	if (project_service_locate(s, volumes, 0))
+		return BY_VOLUMES;
+	const char *pin = project_service_pin(s, r);
+	const char *followed = project_service_locate(s, volumes, 1);
+	const struct project_service *beside = neighbours_beside(turn, r);
 
-	/* `--move-volumes` moves the data first, and drains the node afterwards. */
-	if (pin && followed && !is_same_node(pin, followed) && !r->service->rebalancing_since &&
-	    !state_node(s, pin)->lifts_needs)
-		return (struct affinity_choice){ .why = affinity_report_left_behind(turn, r,
-										    &volumes),
-						 .causes = CAUSE_HOME_AWAITED | CAUSE_HOST_NEEDED };
-	/* In a drain, the volumes' rules would prepare it where the data is about to go. */
-	if (followed && (!is_same_node(pin, followed) || node_query_is_open(state_node(s, pin))))
-		return (struct affinity_choice){ .node = NULL };
-	if (is_sent(turn, r, t) && placing_is_usable(placing_find(all, t->move_to)) &&
-	    (pin || !is_held))
-		return (struct affinity_choice){ .node = placing_find(all, t->move_to) };
+	if (followed) {
+		if (is_left_behind(s, r, pin, followed))
+			return BY_NOTHING_POSSIBLE;
+		/* It follows the data, unless it needs the closed host that has it. In a drain, the
+		 * volumes' rules would prepare it where the data is about to go. */
+		if (!is_same_node(pin, followed) || node_query_is_open(state_node(s, pin)))
+			return BY_VOLUMES;
+	}
+	if (may_follow_rebalancing(all, r, t, beside))
+		return BY_REBALANCING;
 	if (pin)
-		return require_node(all, r, pin, NULL);
-	if (is_bound_for_home(turn, r))
-		return require_node(all, r, project_home_find(turn, r)->node_id, NULL);
-	if (other && project_service_needs_host(r) && !r->needed_id &&
-	    would_follow(turn, r, project_home_find(turn, r)->node_id))
-		return choose_freely(all, r, t, kept);
-	/* An operator has given this service's data up, so that it runs again. */
-	if (other &&
-	    !(t->home && !node_query_is_open(state_node(s, project_service_place(s, other)))))
-		return require_node(all, r, project_service_place(s, other), other);
+		return BY_NEEDED_HOST;
+	if (must_begin_on_home(turn, r))
+		return BY_HOME_ADDRESS;
+	if (beside && leads_neighbours(turn, r))
+		return BY_PREFERENCE;
+	if (beside && must_join(s, t, beside))
+		return BY_NEIGHBOUR;
+	/* Replicas with neighbours stay on one node. */
 	if (r->has_replicas && r->site_id && neighbours_find(turn, r)->count > 1)
+		return BY_OTHER_REPLICAS;
+	return BY_PREFERENCE;
+}
+
+struct affinity_choice affinity_choose(const struct placing *all, const struct task *t,
+				       const struct candidate *usual)
+{
+	struct pass *turn = all->turn;
+	const struct state *s = turn->state;
+	struct project_service *r = project_service_of_task(turn, t);
+
+	if (!r)
+		return (struct affinity_choice){ .node = nullptr };
+	const struct list volumes = pinned_volumes(turn->arena, s, t);
+
+	switch (classify_task(all, r, t, &volumes)) {
+	case BY_LIVE_MIGRATION:
+		return require_target(all, live_migration_of_service(turn, r->service));
+	case BY_NOTHING_POSSIBLE:
+		return (struct affinity_choice){
+			.why = affinity_report_left_behind(turn, r, &volumes),
+			.causes = CAUSE_HOME_AWAITED | CAUSE_HOST_NEEDED,
+		};
+	case BY_REBALANCING:
+		return (struct affinity_choice){ .node = placing_find(all, t->move_to) };
+	case BY_NEEDED_HOST:
+		return require_node(all, r, project_service_pin(s, r), nullptr);
+	case BY_HOME_ADDRESS:
+		return require_node(all, r, project_home_find(turn, r)->node_id, nullptr);
+	case BY_NEIGHBOUR: {
+		const struct project_service *beside = neighbours_beside(turn, r);
+
+		return require_node(all, r, project_service_place(s, beside), beside);
+	}
+	case BY_OTHER_REPLICAS:
 		return (struct affinity_choice){ .node = choose_best(all, r, r->site_id) };
-	return choose_freely(all, r, t, kept);
+	case BY_PREFERENCE:
+		return choose_freely(all, r, t, usual);
+	case BY_VOLUMES:
+		break;
+	}
+	return (struct affinity_choice){ .node = nullptr };
 }
 
 /* ---- the task's marks ---- */
@@ -274,7 +361,8 @@ static int remembers_host(struct pass *turn, struct project_service *r, const st
 {
 	if (r->host_need && (!t->follows_home || is_same_node(t->node_id, r->needed_id)))
 		return 0;
-	return project_service_may_be_pinned(turn->state, r) && would_follow(turn, r, r->needed_id);
+	return project_service_may_be_pinned(turn->state, r) &&
+	       neighbours_would_follow(turn, r, r->needed_id);
 }
 
 static void mark_at_node(struct pass *turn, struct project_service *r, struct task *t)
@@ -284,13 +372,13 @@ static void mark_at_node(struct pass *turn, struct project_service *r, struct ta
 		t->follows_home = 1;
 		return;
 	}
-	t->needed_host = r->host_need ? t->node_id : NULL;
+	t->needed_host = r->host_need ? t->node_id : nullptr;
 	t->follows_home = !project_service_needs_host(r);
 }
 
 void affinity_note_assigned(struct pass *turn, struct task *t)
 {
-	struct project_service *r = resident_of(turn, t);
+	struct project_service *r = project_service_of_task(turn, t);
 
 	if (!r)
 		return;
@@ -317,7 +405,7 @@ static const char *find_needed_host(struct pass *turn, const struct project_serv
 	return r->needed_id;
 }
 
-static int is_party_rebalanced(struct pass *turn, struct project_service *r)
+static int is_neighbour_rebalanced(struct pass *turn, struct project_service *r)
 {
 	const struct neighbours *p = neighbours_find(turn, r);
 	uint32_t i = 0;
@@ -331,7 +419,7 @@ static int is_party_rebalanced(struct pass *turn, struct project_service *r)
  * once an operator rebalances a neighbour. */
 void affinity_mark(struct pass *turn, struct task *t)
 {
-	struct project_service *r = resident_of(turn, t);
+	struct project_service *r = project_service_of_task(turn, t);
 
 	if (!r)
 		return;
@@ -339,7 +427,7 @@ void affinity_mark(struct pass *turn, struct task *t)
 		t->needed_host = t->needed_host ? t->needed_host : find_needed_host(turn, r);
 		return;
 	}
-	const int is_rebalanced = is_party_rebalanced(turn, r);
+	const int is_rebalanced = is_neighbour_rebalanced(turn, r);
 	const int stays_apart =
 		!t->follows_home && !is_rebalanced && neighbours_apart(turn, r, t->node_id);
 	const int has_come_home = !t->follows_home && !stays_apart &&
@@ -357,7 +445,7 @@ const char *affinity_held_on(struct pass *turn, const struct service *s)
 {
 	const struct project_service *r = project_service_find(turn, s);
 
-	return r ? project_service_pin(turn->state, r) : NULL;
+	return r ? project_service_pin(turn->state, r) : nullptr;
 }
 
 int affinity_is_in_place(struct pass *turn, const struct service *s)
@@ -410,66 +498,64 @@ int affinity_is_confined(struct pass *turn, const struct service *s)
 	return r && (project_service_needs_host(r) || neighbours_find(turn, r)->count > 1);
 }
 
-static const char *find_destination(struct pass *turn, struct project_service *r,
-				    const struct task *t, int is_asked)
+const char *affinity_find_home(struct pass *turn, const char *project)
 {
-	const struct state *s = turn->state;
-	const struct project_service *apart = neighbours_apart(turn, r, t->node_id);
-	const struct project_service *beside = neighbours_beside(turn, r);
-	const char *pin = project_service_pin(s, r);
+	const struct project_service *first = project_service_first(turn, project);
 
-	if (apart)
-		return project_service_place(s, apart);
-	if (pin && !is_same_node(pin, t->node_id)) /* its successor is prepared there */
-		return pin;
-	if (pin || !r->is_single || (beside && project_service_is_fixed(s, beside)))
-		return NULL;
+	return first ? project_home_find(turn, first)->node_id : nullptr;
+}
+
+/* ---- changes ---- */
+
+static const char *home_of_volume(const struct volume *v)
+{
+	return volume_home(v) ? volume_home(v)->node_id : "";
+}
+
+static int has_volume_moved(const struct volume *old, const struct volume *v)
+{
+	return strcmp(home_of_volume(old), home_of_volume(v)) != 0 ||
+	       (old && v && old->arrival && !v->arrival);
+}
+
+static int is_settled_task(const struct task *t)
+{
+	return t && (t->follows_home || t->needed_host) && task_is_active(t) &&
+	       task_occupies_node(t);
+}
+
+int affinity_is_affected(const struct change *change)
+{
+	const struct service *old = change->old, *s = change->object;
+
+	if (change->kind == OBJECT_VOLUME)
+		return has_volume_moved(change->old, change->object);
+	if (change->kind == OBJECT_TASK)
+		return is_settled_task(change->old) != is_settled_task(change->object);
+	return change->kind == OBJECT_SERVICE &&
+	       ((old && affinity_label_is_set(&old->spec)) ||
+		(s && affinity_label_is_set(&s->spec))) &&
+	       (!old || !s || old->spec_version != s->spec_version);
+}
+
+static int is_away_from_home(struct pass *turn, const struct project_service *r)
+{
 	const struct project_home *home = project_home_find(turn, r);
 
-	if (!is_same_node(home->node_id, neighbours_home(turn, r->neighbours)->node_id))
-		return NULL;
-	return (is_asked || home->gathers) && would_follow(turn, r, home->node_id) ? home->node_id :
-										     NULL;
+	return r->is_single && r->site_id && home->gathers &&
+	       !is_same_node(r->site_id, home->node_id);
 }
 
-/* The neighbour's place is its target by now, although it may serve here for long. */
-static int is_neighbour_preparing(struct pass *turn, struct project_service *r)
+uint32_t affinity_wake(struct pass *turn, const char *project, struct work_queue *queue)
 {
-	const struct neighbours *p = neighbours_find(turn, r);
+	struct project_service *first = project_service_first(turn, project);
 
-	for (uint32_t i = 0; i < p->count; i++) {
-		const struct live_migration *d =
-			live_migration_of_service(turn, p->members[i]->service);
-
-		if (d && d->phase <= LIVE_MIGRATION_PREPARING)
-			return 1;
+	if (!first)
+		return 0;
+	for (struct project_service *r = first; r < first->end; r++) {
+		if (project_service_study(turn, r)->has_group_volumes ||
+		    neighbours_find(turn, r)->count > 1 || is_away_from_home(turn, r))
+			work_queue_add(queue, r->service->meta.id);
 	}
-	return 0;
-}
-
-static bool has_other_open_node(const struct state *s, const char *node_id)
-{
-	const struct map_entry *e = state_first(s, OBJECT_NODE);
-
-	while (e && (!node_query_is_open(state_entry(e)) || is_same_node(e->key.data, node_id)))
-		e = map_next(e);
-	return e != NULL;
-}
-
-const char *affinity_destination(struct pass *turn, const struct task *t, int is_asked)
-{
-	if (!(t->follows_home || is_asked) || !has_other_open_node(turn->state, t->node_id))
-		return NULL;
-	struct project_service *r = resident_of(turn, t);
-
-	if (!r || !t->node_id || !r->service->spec.mode.replicated || r->is_one_off ||
-	    r->group.count || mounted_has_any(t) || live_migration_of_service(turn, r->service))
-		return NULL;
-	if (is_neighbour_preparing(turn, r))
-		return NULL;
-	const char *to = find_destination(turn, r, t, is_asked);
-
-	return node_query_is_open(state_node(turn->state, to)) && !is_same_node(to, t->node_id) ?
-		       to :
-		       NULL;
+	return (uint32_t)(first->end - first);
 }

@@ -3,37 +3,39 @@
  * The problem. The services of a compose file may rely on their host, and on each other's files, in
  * more ways than any list has. And a project on three hosts fails with each.
  *
- * The design. `compose up` stores each service's needs (model/affinity_label.h), and these files answer
- * every question about them, from the state alone. The first of these that applies decides a
+ * The design. `compose up` stores each service's needs (model/affinity_label.h), and these files
+ * answer every question about them, from the state alone. The first of these that applies decides a
  * task's node:
  *
- *	1. its data		as for any service: ../set/volume_set.h. A copy or a move takes the
- *				service along, whatever else it needs of its host
+ *	1. its data		as for any service: volumes/set/volume_set.h. A copy or a move takes
+ *				the service along, whatever else it needs of its host
  *	2. its host		where it has first run with that need (task.needed_host)
  *	3. its neighbours	the services with which it shares something
  *	4. its last node	while that is fit
  *	5. its project's home	only a preference, and only for a single replica or a job
  *
- * Once a project is a whole (../facts/project_data.h), its home comes before the last node. Its
+ * Once a project is a whole (mounts/project_data.h), its home comes before the last node. Its
  * single services then wait for a home with data that is down, and return to it by themselves.
  *
- * Neighbours need no mechanism of their own where they have data. Each task is also bound to the
+ * Neighbours need no mechanism of their own where they have data. Each task is also pinned to the
  * others' volumes (task.group_volumes), so all are one set, and wait and move together. But a set
  * that fails over must not come to depend on a set that does not: the latter's tasks only follow
  * its volumes (struct mounted), and wait if they cannot.
  *
  * A project's home is not stored, so it follows the data without anyone's help.
  *
- *	project_service.c	the services with needs, and where each one is
- *	project_home.c		a project's home
- *	data_rank.c		whose data leads among neighbours
- *	neighbours.c	who runs together, and the volumes that this adds to a task
- *	affinity.c	the node for a new task, and where a running task belongs
- *	affinity_report.c	the same in words
- *	live_migration.c	a project that leaves its host (live_migration.h); move_check.c: why it cannot
+ *	affinity.c              the node for a new task
+ *	affinity_destination.c  where a running task belongs
+ *	affinity_report.c       both in words
+ *	project_home.c          a project's home
+ *	project_service.c       the services with needs, and where each one is
+ *	neighbours.c            who runs together, and the volumes that this adds to a task
+ *	data_rank.c             whose data leads among neighbours
+ *	live_migration.c        a project that leaves its host; move_check.c: why it cannot
+ *	spreading.c             the moves that even the nodes out again
  *
  * A service without the label gets NULL, 0 or an empty result from each function. Results are in
- * the turn's arena. This folder calls only ../facts/, placement/, pass/ and state/.
+ * the turn's arena. This folder calls only mounts/, placement/, pass/ and state/.
  *
  * docs/reference/placement.md has the rules that users see.
  */
@@ -51,10 +53,10 @@ struct affinity_choice {
 	uint64_t causes;
 };
 
-/* Chooses among the nodes as they are rated for t. kept: the node that t gets without these rules,
+/* Chooses among the nodes as they are rated for t. usual: the node that t gets without these rules,
  * because its slot is there or was sent there; or NULL. */
 struct affinity_choice affinity_choose(const struct placing *all, const struct task *t,
-				       const struct candidate *kept);
+				       const struct candidate *usual);
 /* Returns 1 if the service's task has waited long enough for a lost home. Else checks the service
  * again in time. */
 int affinity_has_waited(struct service_pass *sc);
@@ -81,7 +83,7 @@ int affinity_is_confined(struct pass *turn, const struct service *s);
  * by an operator's rebalancing. */
 const char *affinity_destination(struct pass *turn, const struct task *t, int is_asked);
 /* Adds the neighbours' volumes to those of t's group (struct mount). before: what t, or else the
- * last task of its slot, is bound to so far. */
+ * last task of its slot, is pinned to so far. */
 void neighbours_add_volumes(struct pass *turn, const struct task *t, const struct list *before,
 			    struct list *volumes);
 /* Returns 1 if the change may concern other services than its own. */

@@ -1,5 +1,6 @@
-/* Says what decides a service's node. Implements the reports of affinity.h, and the explain part of
- * private.h. A waiting task, a drain, `health`, `inspect` and the page all get these words. */
+/* Says what decides a service's node. Implements the reports of affinity.h, and the affinity_report
+ * part of private.h. A waiting task, a drain, `health`, `inspect` and the page all get these
+ * words. */
 #include "applets/manager/project_placement/private.h"
 
 static const char *hold_of_host(struct pass *turn, const struct project_service *r,

@@ -1,4 +1,4 @@
-/* Whose data leads among neighbours. Implements the ranks part of private.h.
+/* Whose data leads among neighbours. Implements the data_rank part of private.h.
  *
  * Data of one rank becomes one set. Data of a lower rank only follows, so it never hinders the
  * failover of a copy. */

@@ -1,4 +1,4 @@
-/* The phase of a project that leaves its host. Implements the first part of live_migration.h. */
+/* The phase of a project that leaves its host. Implements live_migration.h. */
 #include "applets/manager/pass/service_pass.h"
 #include "applets/manager/project_placement/private.h"
 
@@ -6,15 +6,6 @@
 #define PLACING_PATIENCE_NS (2 * SECOND_NS)
 
 /* ---- who goes along ---- */
-
-int project_service_is_with_home(struct pass *turn, const struct project_service *r)
-{
-	if (!r || r->is_one_off || project_data_is_placed(turn, r->service))
-		return 0;
-	if (r->volumes.count || r->is_single)
-		return 1;
-	return project_service_needs_host(r) && !r->has_loose_data;
-}
 
 /* The data of a service with a constraint moves only if the operator's command has included it. */
 static int has_moving_data(const struct state *s, const struct project_service *r)
@@ -39,17 +30,6 @@ static int is_free_group(struct pass *turn, const struct project_service *r, con
 			return 0;
 	}
 	return project_service_fits(turn, r, to);
-}
-
-int neighbours_is_held_by_other_project(struct pass *turn, const struct project_service *r,
-					const char *to)
-{
-	const struct project_service *lead =
-		neighbours_lead(turn, project_service_find(turn, r->service));
-
-	return lead && lead->first != r->first && !r->volumes.count &&
-	       project_service_is_fixed(turn->state, lead) &&
-	       !is_same_node(project_service_place(turn->state, lead), to);
 }
 
 static int goes_along(struct pass *turn, const struct live_migration *d,
@@ -166,7 +146,7 @@ static int find_target(struct pass *turn, const struct project_data *data, struc
 
 /* What the tasks and the volumes have reached. */
 struct progress {
-	int lacks_successor, lacks_copy;
+	int lacks_replacement, lacks_copy;
 	int has_old_task, has_old_data;
 };
 
@@ -178,8 +158,8 @@ static void note_failure(struct live_migration *d, const char *text, int64_t fro
 	d->failure_ns = from_ns;
 }
 
-static void note_failed_successor(struct pass *turn, struct live_migration *d, const struct task *t,
-				  int64_t from_ns)
+static void note_failed_replacement(struct pass *turn, struct live_migration *d,
+				    const struct task *t, int64_t from_ns)
 {
 	note_failure(d,
 		     arena_printf(turn->arena, "service %s cannot run there: %.400s",
@@ -188,11 +168,11 @@ static void note_failed_successor(struct pass *turn, struct live_migration *d, c
 		     from_ns);
 }
 
-/* Returns 1 if t has a successor on the target: a prepared task, or a task that starts first. */
-static int judge_successors(struct pass *turn, struct live_migration *d, const struct task *t)
+/* Returns 1 if t has a replacement on the target: a prepared task, or a task that starts first. */
+static int judge_replacements(struct pass *turn, struct live_migration *d, const struct task *t)
 {
 	struct state_tasks it;
-	int has_successor = 0;
+	int has_replacement = 0;
 
 	for (const struct task *o = state_service_tasks(turn->state, t->service_id, &it); o;
 	     o = state_tasks_next(&it)) {
@@ -200,16 +180,16 @@ static int judge_successors(struct pass *turn, struct live_migration *d, const s
 		    o->meta.created_at < d->since_ns)
 			continue;
 		if (task_ended_badly(o))
-			note_failed_successor(turn, d, o, 0);
+			note_failed_replacement(turn, d, o, 0);
 		else if (o->status.state == TASK_PENDING && o->status.err)
-			note_failed_successor(turn, d, o,
-					      time_after(o->status.timestamp, PLACING_PATIENCE_NS));
+			note_failed_replacement(
+				turn, d, o, time_after(o->status.timestamp, PLACING_PATIENCE_NS));
 		else if (o->replaces)
-			has_successor |= task_is_prepared(o) && is_same_node(o->node_id, d->to);
+			has_replacement |= task_is_prepared(o) && is_same_node(o->node_id, d->to);
 		else
-			has_successor |= task_is_active(o);
+			has_replacement |= task_is_active(o);
 	}
-	return has_successor;
+	return has_replacement;
 }
 
 static void judge_tasks(struct pass *turn, struct live_migration *d, const struct service *s,
@@ -225,24 +205,11 @@ static void judge_tasks(struct pass *turn, struct live_migration *d, const struc
 		p->has_old_task |= !(t->status.causes & CAUSE_STOP_HANGS);
 		if (s->job_status || in_place_never_repeats(&t->spec) || !task_is_working(t))
 			continue;
-		p->lacks_successor |= !judge_successors(turn, d, t);
+		p->lacks_replacement |= !judge_replacements(turn, d, t);
 	}
 }
 
 /* ---- the data ---- */
-
-const struct task *move_check_find_one_off(struct pass *turn, const struct volume *v)
-{
-	struct state_tasks it;
-
-	for (const struct task *t = state_volume_tasks(turn->state, v->meta.id, &it); t;
-	     t = state_tasks_next(&it)) {
-		if (!task_has_ended(turn, t) &&
-		    settings_of_container(t->spec.container_spec).is_one_off)
-			return t;
-	}
-	return NULL;
-}
 
 static void judge_part(struct pass *turn, struct live_migration *d, const struct project_data *data,
 		       const struct project_part *part, struct progress *p)
@@ -288,8 +255,8 @@ static void judge_live_migration(struct pass *turn, const struct project_data *d
 	}
 	for (uint32_t i = 0; i < data->part_count && !d->is_return; i++)
 		judge_part(turn, d, data, &data->parts[i], &p);
-	d->is_prepared = !p.lacks_successor;
-	if (p.lacks_successor || p.lacks_copy)
+	d->is_prepared = !p.lacks_replacement;
+	if (p.lacks_replacement || p.lacks_copy)
 		return;
 	d->phase = p.has_old_task || p.has_old_data ? LIVE_MIGRATION_SWITCHING :
 						      LIVE_MIGRATION_ARRIVED;

@@ -1,4 +1,4 @@
-/* What keeps a project from leaving its host whole. Implements the second part of live_migration.h. */
+/* What keeps a project from leaving its host whole. Implements move_check.h. */
 #include "applets/manager/pass/service_pass.h"
 #include "applets/manager/project_placement/private.h"
 #include "applets/lib/model/session.h"
@@ -12,6 +12,19 @@ static const char *find_home_id(struct pass *turn, const struct service *s)
 }
 
 /* ---- a move ---- */
+
+const struct task *move_check_find_one_off(struct pass *turn, const struct volume *v)
+{
+	struct state_tasks it;
+
+	for (const struct task *t = state_volume_tasks(turn->state, v->meta.id, &it); t;
+	     t = state_tasks_next(&it)) {
+		if (!task_has_ended(turn, t) &&
+		    settings_of_container(t->spec.container_spec).is_one_off)
+			return t;
+	}
+	return NULL;
+}
 
 /* Returns 1 if the project would be split if the service stayed on that node. */
 static int must_leave_with_project(struct pass *turn, const struct project_service *r,

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include "applets/manager/project_placement/private.h"
 
-/* ---- the party ---- */
+/* ---- who runs together ---- */
 
 /* To gather replicas that have a volume on each node would hide data. */
 static int may_join(struct pass *turn, struct project_service *r)
@@ -81,7 +81,7 @@ static int compare_members(const void *left, const void *right)
 	return strcmp((*a)->service->spec.name, (*b)->service->spec.name);
 }
 
-/* The service of a `compose run` joins a party, but the party does not know it. */
+/* The service of a `compose run` has neighbours, but they do not count it. */
 const struct neighbours *neighbours_find(struct pass *turn, struct project_service *r)
 {
 	if (r->neighbours)
@@ -123,19 +123,41 @@ const struct affinity_need *neighbours_reason(const struct project_service *r,
 	return direct ? direct : affinity_label_find(&r->needs, AFFINITY_NEIGHBOURS);
 }
 
+/* ---- whose home counts ---- */
+
+/* Other projects follow a watcher, so the oldest watcher must follow none of them. chosen: a
+ * service whose project's home counts as firm, or NULL. */
+static int64_t rate_claim(struct pass *turn, const struct project_service *r,
+			  const struct project_service *chosen)
+{
+	if (project_service_is_watcher(r))
+		return INT64_MAX - r->service->meta.created_at;
+	if (!r->is_single)
+		return 0;
+	return 1 + (project_home_find(turn, r)->is_firm || (chosen && chosen->first == r->first));
+}
+
+static const struct project_service *find_claimant(struct pass *turn, const struct neighbours *p,
+						   const struct project_service *chosen)
+{
+	const struct project_service *best = p->members[0];
+
+	for (uint32_t i = 1; i < p->count; i++) {
+		const int64_t lead =
+			rate_claim(turn, p->members[i], chosen) - rate_claim(turn, best, chosen);
+
+		if (lead > 0 || (lead == 0 && project_service_precedes(p->members[i], best)))
+			best = p->members[i];
+	}
+	return best;
+}
+
+const struct project_home *neighbours_home(struct pass *turn, const struct neighbours *p)
+{
+	return project_home_find(turn, find_claimant(turn, p, NULL));
+}
+
 /* ---- who leads ---- */
-
-const char *project_service_place(const struct state *s, const struct project_service *r)
-{
-	if (r->data_id)
-		return r->data_id;
-	return project_service_pin(s, r) ? project_service_pin(s, r) : r->site_id;
-}
-
-int project_service_is_fixed(const struct state *s, const struct project_service *r)
-{
-	return r->data_id || project_service_pin(s, r);
-}
 
 /* Each member must arrive at the same order, or two of them would swap their nodes without end. */
 static uint64_t rate_lead(struct pass *turn, const struct neighbours *p, struct project_service *r)
@@ -196,7 +218,7 @@ const struct project_service *neighbours_apart(struct pass *turn, struct project
 	if (lead != r)
 		return is_same_node(project_service_place(turn->state, lead), node_id) ? NULL :
 											 lead;
-	/* The lead's place is that of its newest task: another replica, or a staged successor. */
+	/* The lead's place is that of its newest task: another replica, or a staged replacement. */
 	if (!is_same_node(project_service_place(turn->state, r), node_id) &&
 	    neighbours_beside(turn, r))
 		return neighbours_beside(turn, r);
@@ -210,6 +232,60 @@ const struct project_service *neighbours_apart(struct pass *turn, struct project
 			return o;
 	}
 	return NULL;
+}
+
+const struct project_service *neighbours_find_objector(struct pass *turn, struct project_service *r,
+						       const char *to)
+{
+	const struct project_service *lead = neighbours_lead(turn, r);
+
+	if (!lead || project_service_is_fixed(turn->state, lead))
+		return NULL;
+	const struct neighbours *p = r->neighbours;
+	const int fits_here = neighbours_count_fitting(turn, p, r->site_id) == p->count;
+
+	for (uint32_t i = 0; i < p->count && fits_here; i++) {
+		if (!project_service_fits(turn, p->members[i], to))
+			return p->members[i];
+	}
+	const struct project_service *claimant = find_claimant(turn, p, r);
+	const struct project_home *home = project_home_find(turn, claimant);
+
+	if (claimant->first == r->first || !home->gathers || is_same_node(home->node_id, to))
+		return NULL;
+	return claimant;
+}
+
+int neighbours_is_held_by_other_project(struct pass *turn, const struct project_service *r,
+					const char *to)
+{
+	const struct project_service *lead =
+		neighbours_lead(turn, project_service_find(turn, r->service));
+
+	return lead && lead->first != r->first && !r->volumes.count &&
+	       project_service_is_fixed(turn->state, lead) &&
+	       !is_same_node(project_service_place(turn->state, lead), to);
+}
+
+int neighbours_all_fit(struct pass *turn, struct project_service *r, const char *node_id)
+{
+	const struct neighbours *p = neighbours_find(turn, r);
+
+	return neighbours_count_fitting(turn, p, node_id) == p->count;
+}
+
+int neighbours_would_follow(struct pass *turn, struct project_service *r, const char *node_id)
+{
+	const struct neighbours *p = neighbours_find(turn, r);
+
+	for (uint32_t i = 0; i < p->count; i++) {
+		const struct project_service *o = p->members[i];
+
+		if (o != r && (o->group.count || project_service_pin(turn->state, o) ||
+			       mounted_data(&o->service->spec.task_template) != DATA_NONE))
+			return 0;
+	}
+	return neighbours_all_fit(turn, r, node_id);
 }
 
 /* ---- volumes ---- */
@@ -247,7 +323,7 @@ static int may_gain_volume(const struct lending *x, const struct volume *v)
 	return is_same_node(volume_home(v)->node_id, x->node_id) && !(x->has_node && v->arrival);
 }
 
-/* A task that is bound to data without a copy could not fail over with the rest. */
+/* A task that is pinned to data without a copy could not fail over with the rest. */
 static int is_spared(struct pass *turn, const struct volume *v)
 {
 	const struct project_data *data = project_data_of_volume(turn, v);
@@ -344,59 +420,4 @@ void neighbours_add_volumes(struct pass *turn, const struct task *t, const struc
 		if (volumes->count > count)
 			return;
 	}
-}
-
-/* ---- changes ---- */
-
-static const char *home_of_volume(const struct volume *v)
-{
-	return volume_home(v) ? volume_home(v)->node_id : "";
-}
-
-static int has_volume_moved(const struct volume *old, const struct volume *v)
-{
-	return strcmp(home_of_volume(old), home_of_volume(v)) != 0 ||
-	       (old && v && old->arrival && !v->arrival);
-}
-
-static int is_settled_task(const struct task *t)
-{
-	return t && (t->follows_home || t->needed_host) && task_is_active(t) &&
-	       task_occupies_node(t);
-}
-
-int affinity_is_affected(const struct change *change)
-{
-	const struct service *old = change->old, *s = change->object;
-
-	if (change->kind == OBJECT_VOLUME)
-		return has_volume_moved(change->old, change->object);
-	if (change->kind == OBJECT_TASK)
-		return is_settled_task(change->old) != is_settled_task(change->object);
-	return change->kind == OBJECT_SERVICE &&
-	       ((old && affinity_label_is_set(&old->spec)) ||
-		(s && affinity_label_is_set(&s->spec))) &&
-	       (!old || !s || old->spec_version != s->spec_version);
-}
-
-static int is_away_from_home(struct pass *turn, const struct project_service *r)
-{
-	const struct project_home *home = project_home_find(turn, r);
-
-	return r->is_single && r->site_id && home->gathers &&
-	       !is_same_node(r->site_id, home->node_id);
-}
-
-uint32_t affinity_wake(struct pass *turn, const char *project, struct work_queue *queue)
-{
-	struct project_service *first = project_service_first(turn, project);
-
-	if (!first)
-		return 0;
-	for (struct project_service *r = first; r < first->end; r++) {
-		if (project_service_study(turn, r)->has_group_volumes ||
-		    neighbours_find(turn, r)->count > 1 || is_away_from_home(turn, r))
-			work_queue_add(queue, r->service->meta.id);
-	}
-	return (uint32_t)(first->end - first);
 }

@@ -1,12 +1,12 @@
 /* private.h - shared by the files of this folder (affinity.h has the list). Pure. */
 #ifndef SB_APPLETS_MANAGER_PROJECT_PLACEMENT_PRIVATE_H
 #define SB_APPLETS_MANAGER_PROJECT_PLACEMENT_PRIVATE_H
-#include <stdbool.h>
 #include <string.h>
 #include "applets/manager/placement/placing.h"
 #include "applets/manager/state/group.h"
 #include "applets/manager/project_placement/affinity.h"
 #include "applets/manager/project_placement/live_migration.h"
+#include "applets/manager/project_placement/move_check.h"
 #include "applets/manager/mounts/pinned.h"
 #include "applets/lib/model/affinity_label.h"
 #include "applets/lib/model/settings.h"
@@ -43,7 +43,7 @@ struct project_service {
 	const char *project;
 	const struct project_move *move; /* the operator's last choice of its host, or NULL */
 	struct list needs; /* struct affinity_need */
-	/* Its project's residents, which lie side by side, sorted by name. */
+	/* Its project's services, which lie side by side, sorted by name. */
 	struct project_service *first, *end;
 	struct project_home *home; /* of `first`; NULL until project_home_find */
 	struct neighbours *neighbours; /* NULL until neighbours_find */
@@ -98,9 +98,9 @@ static inline bool is_same_node(const char *a, const char *b)
 /* ---- project_service.c ---- */
 
 struct project_services *project_service_of_pass(struct pass *turn);
-/* Returns the first resident of that project, or NULL. */
+/* Returns the first service of that project, or NULL. */
 struct project_service *project_service_first(struct pass *turn, const char *project);
-/* Returns the first resident of the project after r's, or NULL. r NULL: of the first project. */
+/* Returns the first service of the project after r's, or NULL. r NULL: of the first project. */
 struct project_service *project_service_next_project(struct pass *turn,
 						     const struct project_service *r);
 /* Returns the swarm's struct sharer, sorted by what they share. */
@@ -109,7 +109,7 @@ const struct list *project_service_sharers(struct pass *turn);
 const struct list *project_service_watchers(struct pass *turn);
 /* Returns 1 if a comes first, by project and name. */
 bool project_service_precedes(const struct project_service *a, const struct project_service *b);
-/* Returns the studied resident, or NULL. s may be NULL. */
+/* Returns the studied service, or NULL. s may be NULL. */
 struct project_service *project_service_find(struct pass *turn, const struct service *s);
 /* Returns 1 for a single container that sees the containers of its host. */
 int project_service_is_watcher(const struct project_service *r);
@@ -134,6 +134,14 @@ int project_service_fits(struct pass *turn, const struct project_service *r, con
 /* Returns the node of the first of these volumes (struct mounted) that has data, or NULL.
  * followed: 1 judges by the volumes that the task only follows, 0 by the others. */
 const char *project_service_locate(const struct state *s, const struct list *volumes, int followed);
+/* Returns the node of r's data, else of its pin, else its site; or NULL. */
+const char *project_service_place(const struct state *s, const struct project_service *r);
+/* Returns 1 if that place is more than a site. */
+int project_service_is_fixed(const struct state *s, const struct project_service *r);
+/* Returns 1 if the service belongs on its project's home. r may be NULL. */
+int project_service_is_with_home(struct pass *turn, const struct project_service *r);
+/* Returns project_service_find for the service of a task with a slot; else NULL. */
+struct project_service *project_service_of_task(struct pass *turn, const struct task *t);
 
 /* ---- project_home.c ---- */
 
@@ -144,26 +152,14 @@ const char *project_home_vote(struct pass *turn, const struct project_service *r
 /* Returns the service with the engine's socket that r follows by HOME_WATCHER, or NULL. */
 const struct project_service *project_home_find_watcher(struct pass *turn,
 							const struct project_service *r);
-/* Returns the one home that counts for neighbours of several projects. */
-const struct project_home *neighbours_home(struct pass *turn, const struct neighbours *p);
-/* Returns the neighbour for whose sake r would leave that node again, although neither has data or
- * a need of its host: it cannot run there, or its project's home counts. Else NULL. */
-const struct project_service *neighbours_find_objector(struct pass *turn, struct project_service *r,
-						       const char *to);
 /* Lets project_home_find judge the project again. */
 void project_home_forget(struct project_service *r);
 
-/* ---- live_migration.c, move_check.c ---- */
+/* ---- move_check.c ---- */
 
-/* Returns 1 if the service belongs on its project's home. r may be NULL. */
-int project_service_is_with_home(struct pass *turn, const struct project_service *r);
-/* Returns 1 if another project's data or need keeps a service without data away from that node. On
- * the home, that forbids a move; elsewhere the service stays behind. */
-int neighbours_is_held_by_other_project(struct pass *turn, const struct project_service *r,
-					const char *to);
 /* Returns a task of `compose run` that may write to v, or NULL. */
 const struct task *move_check_find_one_off(struct pass *turn, const struct volume *v);
-/* Returns `obstacle` for a departure from a drained node. */
+/* Returns `obstacle` for a live migration from a drained node. */
 const char *move_check_find_drain_obstacle(struct pass *turn, const struct project_data *data,
 					   const struct live_migration *d);
 
@@ -172,22 +168,18 @@ const char *move_check_find_drain_obstacle(struct pass *turn, const struct proje
 /* Of two neighbours, the one of lower rank goes to the other. */
 enum { RANK_MOVABLE, RANK_PINNED, RANK_DATA, RANK_EXPENDABLE_DATA, RANK_COPIED_DATA };
 
-/* Returns at least RANK_DATA. r has its party. */
+/* Returns at least RANK_DATA. r has its `neighbours`. */
 uint32_t data_rank_find(struct pass *turn, struct project_service *r);
 /* Returns 1 if a folder of one lies within a folder of the other. */
 int data_rank_are_nested(const struct project_service *a, const struct project_service *b);
 
 /* ---- neighbours.c ---- */
 
-/* Returns r's party, of which r is a member. */
+/* Returns r with its neighbours, theirs, and so on. */
 const struct neighbours *neighbours_find(struct pass *turn, struct project_service *r);
 /* Returns how many of its members the node fits. */
 uint32_t neighbours_count_fitting(struct pass *turn, const struct neighbours *p,
 				  const char *node_id);
-/* Returns the node of a member's data, else of its pin, else its site; or NULL. */
-const char *project_service_place(const struct state *s, const struct project_service *r);
-/* Returns 1 if that place is more than a site. */
-int project_service_is_fixed(const struct state *s, const struct project_service *r);
 /* Returns the member, perhaps r itself, whose place r should have. NULL: r has no neighbours, or
  * no member has a place that fits r. */
 const struct project_service *neighbours_lead(struct pass *turn, struct project_service *r);
@@ -199,6 +191,20 @@ const struct project_service *neighbours_apart(struct pass *turn, struct project
 /* Returns the need for which r runs with the other member. */
 const struct affinity_need *neighbours_reason(const struct project_service *r,
 					      const struct project_service *other);
+/* Returns the one home that counts for neighbours of several projects. */
+const struct project_home *neighbours_home(struct pass *turn, const struct neighbours *p);
+/* Returns the neighbour for whose sake r would leave that node again, although neither has data or
+ * a need of its host: it cannot run there, or its project's home counts. Else NULL. */
+const struct project_service *neighbours_find_objector(struct pass *turn, struct project_service *r,
+						       const char *to);
+/* Returns 1 if another project's data or need keeps a service without data away from that node. On
+ * the home, that forbids a move; elsewhere the service stays behind. */
+int neighbours_is_held_by_other_project(struct pass *turn, const struct project_service *r,
+					const char *to);
+/* Returns 1 if the node fits r and all its neighbours. */
+int neighbours_all_fit(struct pass *turn, struct project_service *r, const char *node_id);
+/* Returns 1 if r's neighbours will come along by themselves when r goes to that node. */
+int neighbours_would_follow(struct pass *turn, struct project_service *r, const char *node_id);
 
 /* ---- affinity_report.c ---- */
 
@@ -215,7 +221,7 @@ const char *affinity_report_host(struct pass *turn, const struct project_service
 const char *affinity_report_neighbour(struct pass *turn, const struct project_service *r,
 				      const struct project_service *other, const char *what);
 /* Returns why a task waits for the host that it needs, which the volumes that it follows have left.
- * volumes: its bound ones. */
+ * volumes: those to which it is pinned. */
 const char *affinity_report_left_behind(struct pass *turn, struct project_service *r,
 					const struct list *volumes);
 #endif

@@ -1,4 +1,4 @@
-/* A project's home. Implements the home part of private.h.
+/* A project's home. Implements the project_home part of private.h.
  *
  * Easy to get wrong: tasks move to the home, and the home depends on where tasks are. So each rule
  * must give the same node after such a move, and no two projects may follow each other. */
@@ -210,67 +210,6 @@ const struct project_home *project_home_find(struct pass *turn, const struct pro
 			home->refuge_id = node_id;
 	}
 	return home;
-}
-
-const char *affinity_find_home(struct pass *turn, const char *project)
-{
-	const struct project_service *first = project_service_first(turn, project);
-
-	return first ? project_home_find(turn, first)->node_id : NULL;
-}
-
-/* Other projects follow a watcher, so the oldest watcher must follow none of them. chosen: a
- * resident whose project's home counts as firm, or NULL. */
-static int64_t rate_claim(struct pass *turn, const struct project_service *r,
-			  const struct project_service *chosen)
-{
-	if (project_service_is_watcher(r))
-		return INT64_MAX - r->service->meta.created_at;
-	if (!r->is_single)
-		return 0;
-	return 1 + (project_home_find(turn, r)->is_firm || (chosen && chosen->first == r->first));
-}
-
-static const struct project_service *find_claimant(struct pass *turn, const struct neighbours *p,
-						   const struct project_service *chosen)
-{
-	const struct project_service *best = p->members[0];
-
-	for (uint32_t i = 1; i < p->count; i++) {
-		const int64_t lead =
-			rate_claim(turn, p->members[i], chosen) - rate_claim(turn, best, chosen);
-
-		if (lead > 0 || (lead == 0 && project_service_precedes(p->members[i], best)))
-			best = p->members[i];
-	}
-	return best;
-}
-
-const struct project_home *neighbours_home(struct pass *turn, const struct neighbours *p)
-{
-	return project_home_find(turn, find_claimant(turn, p, NULL));
-}
-
-const struct project_service *neighbours_find_objector(struct pass *turn, struct project_service *r,
-						       const char *to)
-{
-	const struct project_service *lead = neighbours_lead(turn, r);
-
-	if (!lead || project_service_is_fixed(turn->state, lead))
-		return NULL;
-	const struct neighbours *p = r->neighbours;
-	const int fits_here = neighbours_count_fitting(turn, p, r->site_id) == p->count;
-
-	for (uint32_t i = 0; i < p->count && fits_here; i++) {
-		if (!project_service_fits(turn, p->members[i], to))
-			return p->members[i];
-	}
-	const struct project_service *claimant = find_claimant(turn, p, r);
-	const struct project_home *home = project_home_find(turn, claimant);
-
-	if (claimant->first == r->first || !home->gathers || is_same_node(home->node_id, to))
-		return NULL;
-	return claimant;
 }
 
 void project_home_forget(struct project_service *r)

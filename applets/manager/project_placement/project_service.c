@@ -1,4 +1,4 @@
-/* The services with needs, and where each one is. Implements the residents part of private.h.
+/* The services with needs, and where each one is. Implements the project_service part of private.h.
  *
  * A pass lists a project at the first question about it. */
 #include <stdlib.h>
@@ -122,7 +122,7 @@ struct project_service *project_service_next_project(struct pass *turn,
 	return NULL;
 }
 
-static int compare_to_resident(const void *name, const void *r)
+static int compare_to_service(const void *name, const void *r)
 {
 	return strcmp(name, ((const struct project_service *)r)->service->spec.name);
 }
@@ -135,7 +135,7 @@ static struct project_service *find_unstudied(struct pass *turn, const struct se
 	if (!all)
 		return NULL;
 	return bsearch(s->spec.name, all, (size_t)(all->end - all), sizeof(*all),
-		       compare_to_resident);
+		       compare_to_service);
 }
 
 struct project_service *project_service_find(struct pass *turn, const struct service *s)
@@ -274,7 +274,7 @@ static int is_wanted_task(const struct task *t)
 	return task_is_active(t) || (t->replaces && t->desired_state == TASK_READY);
 }
 
-/* The newest task knows the host. But a successor that has failed leaves the old task running. */
+/* The newest task knows the host. But a replacement that has failed leaves the old task running. */
 static int knows_host_better(const struct task *t, const struct task *other)
 {
 	if (other && is_wanted_task(t) != is_wanted_task(other))
@@ -293,7 +293,7 @@ static int draws_replicas(const struct project_service *r, const struct task *t)
 	       model_equal(&task_spec_table, &wanted, &t->spec);
 }
 
-/* Returns 1 for a successor that was meant for the target of a move that has failed. */
+/* Returns 1 for a replacement that was meant for the target of a move that has failed. */
 static int is_of_failed_move(const struct project_move *move, const struct task *t)
 {
 	if (!move || move->state != PROJECT_NOT_MOVED || t->meta.created_at > move->at)
@@ -363,9 +363,9 @@ const char *project_service_locate(const struct state *s, const struct list *vol
 	for (uint32_t i = 0; i < volumes->count; i++) {
 		const struct mounted *m = LIST_AT(volumes, struct mounted, i);
 		const struct volume *v = state_find(s, OBJECT_VOLUME, m->id);
-		int is_open;
+		bool is_undecided = false;
 		const struct volume_holder *h =
-			volume_home(v) ? volume_home(v) : holder_choose(s, v, NULL, &is_open);
+			volume_home(v) ? volume_home(v) : holder_choose(s, v, NULL, &is_undecided);
 
 		if (h && m->is_followed == followed)
 			return h->node_id;
@@ -433,4 +433,31 @@ int project_service_fits(struct pass *turn, const struct project_service *r, con
 	for (uint32_t i = 1; i < r->group.count && fits; i++)
 		fits = fits_service(turn, r->group.members[i].service, n);
 	return fits;
+}
+
+const char *project_service_place(const struct state *s, const struct project_service *r)
+{
+	if (r->data_id)
+		return r->data_id;
+	return project_service_pin(s, r) ? project_service_pin(s, r) : r->site_id;
+}
+
+int project_service_is_fixed(const struct state *s, const struct project_service *r)
+{
+	return r->data_id || project_service_pin(s, r);
+}
+
+int project_service_is_with_home(struct pass *turn, const struct project_service *r)
+{
+	if (!r || r->is_one_off || project_data_is_placed(turn, r->service))
+		return 0;
+	if (r->volumes.count || r->is_single)
+		return 1;
+	return project_service_needs_host(r) && !r->has_loose_data;
+}
+
+struct project_service *project_service_of_task(struct pass *turn, const struct task *t)
+{
+	return t->slot ? project_service_find(turn, state_service(turn->state, t->service_id)) :
+			 NULL;
 }

@@ -7,6 +7,7 @@
 #include "applets/manager/state/group.h"
 #include "applets/manager/project_placement/affinity.h"
 #include "applets/manager/project_placement/live_migration.h"
+#include "applets/manager/project_placement/move_check.h"
 #include "applets/manager/mounts/pinned.h"
 #include "applets/manager/volumes/set/failover.h"
 #include "applets/manager/volumes/set_store.h"

@@ -1,7 +1,7 @@
 /* forecast.h - what a drain or the loss of a node would do to its services. Pure.
  *
- * The answer asks the rules that will decide (project_placement/live_migration.h, set/failover.h), and adds none.
- * It assumes that all other nodes stay as they are. Results are in the turn's arena.
+ * The answer asks the rules that will decide (project_placement/live_migration.h, set/failover.h),
+ * and adds none. It assumes that all other nodes stay as they are. Results are in the turn's arena.
  */
 #ifndef SB_APPLETS_MANAGER_VOLUMES_FORECAST_H
 #define SB_APPLETS_MANAGER_VOLUMES_FORECAST_H

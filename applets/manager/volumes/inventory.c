@@ -69,13 +69,13 @@ static void add_stored_copy(struct node_list *l, const struct session_stored *in
 	if (in->age_ms < (uint64_t)(wall_ns / MS_NS))
 		find.copied_at = wall_ns - (int64_t)in->age_ms * MS_NS;
 	l->copy_names += in->volumes.count;
-	struct volume_find *kept = model_copy(&l->copies_arena, &volume_find_table, &find);
+	struct volume_find *saved = model_copy(&l->copies_arena, &volume_find_table, &find);
 
 	for (uint32_t i = 0; i < in->volumes.count; i++) {
 		struct slice name = slice_of(in->volumes.items[i]);
 
-		if (volume_find_is_newer(kept, map_get(&l->copies, name)))
-			map_set(&l->copies, name, kept);
+		if (volume_find_is_newer(saved, map_get(&l->copies, name)))
+			map_set(&l->copies, name, saved);
 	}
 }
 
@@ -368,4 +368,16 @@ const struct node *inventory_awaited(struct volume_control *c, struct pass *turn
 		}
 	}
 	return turn->awaited;
+}
+
+struct set_event inventory_event(struct volume_control *c, struct pass *turn,
+				 enum set_event_kind kind, const char *volume)
+{
+	return (struct set_event){ kind,
+				   turn,
+				   volume,
+				   .era = c->era,
+				   .awaited = inventory_awaited(c, turn),
+				   .reports = &c->reports,
+				   .queue = c->queue };
 }

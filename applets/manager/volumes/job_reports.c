@@ -24,20 +24,20 @@ void job_reports_done(struct job_reports *all)
 void job_reports_add(struct job_reports *all, const char *id, const char *node_id,
 		     const struct job_report *r, int is_full, int64_t wall_ns)
 {
-	struct job_report *kept = mem_new(sizeof(*kept));
+	struct job_report *saved = mem_new(sizeof(*saved));
 	char key[KEY_MAX];
 
-	*kept = *r;
-	struct job_report *last = map_set(&all->last, write_key(key, id, node_id), kept);
+	*saved = *r;
+	struct job_report *last = map_set(&all->last, write_key(key, id, node_id), saved);
 
 	/* The state may lack the last report yet, whose mark a later failure must not hide. */
 	if (last && r->causes && last->generation == r->generation && last->step > r->step)
-		kept->step = last->step;
+		saved->step = last->step;
 	/* Nor may it hide a whole copy. The next attempt reports the failure again. */
 	if (last && !last->causes && r->causes && !(r->causes & CAUSE_COPY_LOST) &&
 	    last->generation == r->generation && strcmp(last->ticket, id) != 0 &&
 	    strcmp(r->ticket, id) != 0)
-		*kept = *last;
+		*saved = *last;
 	mem_free(last);
 	if (wall_ns >= all->full_until_ns) {
 		map_done(&all->full);

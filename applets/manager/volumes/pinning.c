@@ -16,7 +16,7 @@ static const struct volume *volume_at(const struct state *s, const struct list *
 
 /* The tasks that must run on one node with a new task, because their volumes connect them. A
  * service that was deployed at the same time may have no task yet. */
-struct party {
+struct companions {
 	const struct task **tasks; /* the first is the new one */
 	uint32_t count;
 	struct strings volumes;
@@ -24,7 +24,7 @@ struct party {
 };
 
 /* A task without an id is only planned, and adds nothing to another of its service. */
-static void add_to_party(struct arena *a, struct party *p, const struct task *t)
+static void add_companion(struct arena *a, struct companions *p, const struct task *t)
 {
 	for (uint32_t i = 0; i < p->count; i++) {
 		if (strcmp(p->tasks[i]->service_id, t->service_id) == 0 &&
@@ -35,17 +35,17 @@ static void add_to_party(struct arena *a, struct party *p, const struct task *t)
 	p->tasks[p->count++] = t;
 }
 
-static void add_volume_to_party(struct pass *turn, struct party *p, const struct task *t,
-				const struct mounted *m)
+static void add_shared_volume(struct pass *turn, struct companions *p, const struct task *t,
+			      const struct mounted *m)
 {
 	const struct volume *v = state_find(turn->state, OBJECT_VOLUME, m->id);
 	const struct list planned =
-		m->is_of_slot ? (struct list){ 0 } : mount_users_tasks(turn, m->name);
-	struct pinned_tasks it = { 0 };
+		m->is_of_slot ? (struct list){} : mount_users_tasks(turn, m->name);
+	struct pinned_tasks it = {};
 	const struct task *other;
-	int is_open;
-	const struct volume_holder *h = holder_choose(turn->state, v, t, &is_open);
-	const char *anchor = h ? h->node_id : NULL;
+	bool is_undecided = false;
+	const struct volume_holder *h = holder_choose(turn->state, v, t, &is_undecided);
+	const char *anchor = h ? h->node_id : nullptr;
 
 	p->volumes = strings_with(turn->arena, &p->volumes, m->name);
 	if (!h && (persistent_path(m->name) || volume_name_is_anonymous(m->name)))
@@ -54,23 +54,23 @@ static void add_volume_to_party(struct pass *turn, struct party *p, const struct
 	if (anchor)
 		p->anchors = strings_with(turn->arena, &p->anchors, anchor);
 	while ((other = pinned_next(turn->arena, turn->state, m->id, &it)))
-		add_to_party(turn->arena, p, other);
+		add_companion(turn->arena, p, other);
 	for (uint32_t i = 0; i < planned.count; i++)
-		add_to_party(turn->arena, p, *LIST_AT(&planned, const struct task *, i));
+		add_companion(turn->arena, p, *LIST_AT(&planned, const struct task *, i));
 }
 
-static struct party find_party(struct pass *turn, const struct task *t)
+static struct companions find_companions(struct pass *turn, const struct task *t)
 {
-	struct party p = { .count = 0 };
+	struct companions p = { .count = 0 };
 
-	add_to_party(turn->arena, &p, t);
+	add_companion(turn->arena, &p, t);
 	for (uint32_t i = 0; i < p.count && p.volumes.count < SET_MEMBERS_MAX; i++) {
 		const struct list all = pinned_volumes(turn->arena, turn->state, p.tasks[i]);
 
 		for (uint32_t n = 0; n < all.count; n++) {
 			if (!strings_have(&p.volumes, LIST_AT(&all, struct mounted, n)->name))
-				add_volume_to_party(turn, &p, p.tasks[i],
-						    LIST_AT(&all, struct mounted, n));
+				add_shared_volume(turn, &p, p.tasks[i],
+						  LIST_AT(&all, struct mounted, n));
 		}
 	}
 	return p;
@@ -114,18 +114,18 @@ static int is_beside_project(const struct state *s, const struct task *t,
 	return 1;
 }
 
-/* Prefers a node that fits the whole party, and then a host of its other volumes. */
+/* Prefers a node that fits all companions, and then a host of its other volumes. */
 static struct candidate *choose_first_home(struct placing *all, const struct task *t,
 					   const struct list *volumes)
 {
 	enum { BESIDE_PROJECT = 4, HAS_OTHERS = 8, FITS_OTHERS = 16 };
 	const struct state *s = all->turn->state;
-	const struct party p = find_party(all->turn, t);
-	struct candidate *best = NULL, *prepared = placing_find(all, t->move_to);
+	const struct companions p = find_companions(all->turn, t);
+	struct candidate *best = nullptr, *prepared = placing_find(all, t->move_to);
 	int best_rating = 0, is_known = 0;
 
 	for (uint32_t i = 0; i < volumes->count; i++)
-		is_known |= volume_at(s, volumes, i) != NULL;
+		is_known |= volume_at(s, volumes, i) != nullptr;
 	if (p.count == 1 && !is_known)
 		return prepared && prepared->filter == FILTER_NONE ? prepared : placing_best(all);
 	for (struct candidate *c = all->nodes; c < all->nodes + all->node_count; c++) {
@@ -163,7 +163,7 @@ static struct pinning start_task(struct set_store *r, struct set_event event, st
 {
 	const struct state *s = r->turn->state;
 	const struct node *n = to->node;
-	struct set_result last = { 0 };
+	struct set_result last = {};
 	int is_ready = 1;
 
 	event.node_id = n->meta.id;
@@ -182,9 +182,9 @@ static struct pinning start_task(struct set_store *r, struct set_event event, st
 			t->awaits_check = 1;
 	}
 	if (last.fault)
-		return (struct pinning){ NULL, last.fault, CAUSE_HOME_AWAITED };
+		return (struct pinning){ nullptr, last.fault, CAUSE_HOME_AWAITED };
 	(void)set_store_write(r); /* with the task, in one transaction */
-	return (struct pinning){ .node = is_ready ? to : NULL };
+	return (struct pinning){ .node = is_ready ? to : nullptr };
 }
 
 /* Returns 1 if reconcile.c has seen all sets as they are, and the transaction has room for them. */
@@ -208,15 +208,16 @@ static int are_sets_checked(const struct volume_control *c, struct set_store *r,
 static struct pinning keep_waiting(struct placing *all, const struct set_result *answer)
 {
 	const struct candidate *c =
-		answer->target ? placing_find(all, answer->target->node_id) : NULL;
+		answer->target ? placing_find(all, answer->target->node_id) : nullptr;
 
-	return (struct pinning){ NULL, answer->wait,
+	return (struct pinning){ nullptr, answer->wait,
 				 CAUSE_HOME_AWAITED |
 					 (answer->target ? placing_causes(c, c ? 1 : 0) : 0) };
 }
 
-/* A staged task gives its new folders no home, but its real successor will. So the trial must meet
- * them where they begin, or the old task would stop in vain. first: for a volume with a home. */
+/* A staged task gives its new folders no home, but its real replacement will. So the preflight must
+ * meet them where they begin, or the old task would stop in vain. first: for a volume with a
+ * home. */
 static struct pinning place_staged_task(struct placing *all, const struct task *t,
 					const struct list *volumes, const struct set_result *first,
 					struct candidate *to)
@@ -232,7 +233,7 @@ static struct pinning place_staged_task(struct placing *all, const struct task *
 			persistent_path(v->name) ?
 				folder_origin_first_home(all->turn, state_service(s, t->service_id),
 							 v) :
-				NULL;
+				nullptr;
 		struct candidate *there = placing_find(all, origin);
 
 		if (!there || there == to)
@@ -249,7 +250,7 @@ static struct pinning place_staged_task(struct placing *all, const struct task *
 							      first->next->count, first->member,
 							      host));
 		why = arena_printf(a, "it needs %s of %s: %s", persistent_path(v->name), host, why);
-		return (struct pinning){ NULL, why, CAUSE_HOME_AWAITED };
+		return (struct pinning){ nullptr, why, CAUSE_HOME_AWAITED };
 	}
 	return (struct pinning){ .node = to };
 }
@@ -257,7 +258,7 @@ static struct pinning place_staged_task(struct placing *all, const struct task *
 static struct pinning place_task(struct set_store *r, struct set_event event, struct placing *all,
 				 struct task *t, const struct list *volumes)
 {
-	struct set_result first = { .target = NULL };
+	struct set_result first = { .target = nullptr };
 
 	for (uint32_t i = 0; i < volumes->count; i++) {
 		const struct set_result answer = submit_for(r, event, volumes, i);
@@ -265,7 +266,7 @@ static struct pinning place_task(struct set_store *r, struct set_event event, st
 		if (answer.wait)
 			return keep_waiting(all, &answer);
 		first = first.target ? first : answer;
-		event.beside = first.target ? &first : NULL;
+		event.beside = first.target ? &first : nullptr;
 	}
 	struct candidate *to = first.target ? placing_find(all, first.target->node_id) :
 					      choose_first_home(all, t, volumes);
@@ -275,7 +276,7 @@ static struct pinning place_task(struct set_store *r, struct set_event event, st
 	if (to && to->filter == FILTER_NONE)
 		return start_task(r, event, t, volumes, to);
 	if (!first.target)
-		return (struct pinning){ NULL, placing_explain(all, all->nodes, all->node_count),
+		return (struct pinning){ nullptr, placing_explain(all, all->nodes, all->node_count),
 					 placing_causes(all->nodes, all->node_count) };
 	event.volume = first.member->name;
 	event.unfit = placing_explain(all, to, 1);
@@ -287,7 +288,7 @@ static struct pinning place_task(struct set_store *r, struct set_event event, st
 static int suits_other_users(struct pass *turn, const struct volume *v, const struct task *t,
 			     const struct node *n)
 {
-	struct pinned_tasks it = { 0 };
+	struct pinned_tasks it = {};
 	const struct task *other;
 
 	while ((other = pinned_next(turn->arena, turn->state, v->meta.id, &it))) {
@@ -306,7 +307,7 @@ static int suits_other_users(struct pass *turn, const struct volume *v, const st
 static struct candidate *find_common_node(struct placing *all, const struct volume *v,
 					  const struct task *t)
 {
-	struct candidate *best = NULL;
+	struct candidate *best = nullptr;
 
 	for (struct candidate *c = all->nodes; c < all->nodes + all->node_count; c++) {
 		if (c->filter == FILTER_NONE && (!best || placing_is_better(all, c, best)) &&
@@ -332,8 +333,61 @@ static int unites_volumes(struct placing *all, const struct list *volumes,
 	return 1;
 }
 
+/* Returns the node to which v would move by itself, or nullptr. */
+static struct candidate *find_automatic_target(const struct placing *all, const struct volume *v)
+{
+	if (v->move && v->move->is_automatic)
+		return placing_find(all, v->move->to);
+	return v->copy ? placing_find(all, v->copy->peer) : nullptr;
+}
+
+/* How a volume will leave a home that cannot take the staged task, once the old task has
+ * stopped. */
+enum next_home {
+	NEXT_HOME_NONE,
+	NEXT_HOME_OF_PROJECT, /* its project migrates */
+	NEXT_HOME_OF_COPY, /* it follows its copy, or a move that has begun */
+	NEXT_HOME_COMMON, /* it needs a node that fits all its services */
+};
+
+static bool may_follow_copy(struct placing *all, const struct task *t, const struct list *volumes,
+			    const struct volume *v, const struct candidate *home)
+{
+	const struct candidate *to = find_automatic_target(all, v);
+
+	/* The volume has no reason to leave. */
+	if (home->node->spec.availability != AVAILABILITY_DRAIN && home->unfit == FILTER_NONE)
+		return false;
+	if (!to || to->filter != FILTER_NONE)
+		return false;
+	return suits_other_users(all->turn, v, t, to->node) &&
+	       unites_volumes(all, volumes, home, to);
+}
+
+static enum next_home classify_next_home(struct placing *all, const struct task *t,
+					 const struct list *volumes, const struct volume *v,
+					 const struct candidate *home)
+{
+	const struct state *s = all->turn->state;
+
+	if (v->move && t->move_to && slice_is(slice_of(v->move->to), t->move_to))
+		return NEXT_HOME_OF_PROJECT;
+	if (may_follow_copy(all, t, volumes, v, home))
+		return NEXT_HOME_OF_COPY;
+	/* Only a constraint or a platform sends a volume to any other node. */
+	if (home->unfit != FILTER_CONSTRAINT && home->unfit != FILTER_PLATFORM)
+		return NEXT_HOME_NONE;
+	/* Without a copy or a second service, it waits for the operator's move. */
+	if (!v->copy && !pinned_has_other_service(s, v, t))
+		return NEXT_HOME_NONE;
+	/* The task will leave its data behind. */
+	if (pinned_minds_no_data(s, t))
+		return NEXT_HOME_NONE;
+	return NEXT_HOME_COMMON;
+}
+
 /* Returns the node for a staged task that its volumes' home cannot take, if they will follow the
- * task or stay behind once its predecessor has stopped; else NULL. */
+ * task or stay behind once its predecessor has stopped; else nullptr. */
 static struct candidate *foresee_next_home(struct placing *all, const struct task *t,
 					   const struct list *volumes)
 {
@@ -342,37 +396,33 @@ static struct candidate *foresee_next_home(struct placing *all, const struct tas
 	for (uint32_t i = 0; i < volumes->count; i++) {
 		const struct volume *v = volume_at(s, volumes, i);
 		const struct candidate *home =
-			volume_home(v) ? placing_find(all, volume_home(v)->node_id) : NULL;
+			volume_home(v) ? placing_find(all, volume_home(v)->node_id) : nullptr;
 
 		if (!home)
 			continue;
-		if (v->move && t->move_to && slice_is(slice_of(v->move->to), t->move_to))
-			return placing_find(all, t->move_to); /* its project departs */
-		const char *next = v->move && v->move->is_automatic ? v->move->to :
-				   v->copy			    ? v->copy->peer :
-								      NULL;
-		struct candidate *c = placing_find(all, next);
-		const int is_drained = home->node->spec.availability == AVAILABILITY_DRAIN;
+		switch (classify_next_home(all, t, volumes, v, home)) {
+		case NEXT_HOME_NONE:
+			break;
+		case NEXT_HOME_OF_PROJECT:
+			return placing_find(all, t->move_to);
+		case NEXT_HOME_OF_COPY:
+			return find_automatic_target(all, v);
+		case NEXT_HOME_COMMON: {
+			struct candidate *c = find_common_node(all, v, t);
 
-		if ((is_drained || home->unfit != FILTER_NONE) && c && c->filter == FILTER_NONE &&
-		    suits_other_users(all->turn, v, t, c->node) &&
-		    unites_volumes(all, volumes, home, c))
-			return c;
-		if ((home->unfit != FILTER_CONSTRAINT && home->unfit != FILTER_PLATFORM) ||
-		    !(v->copy || pinned_has_other_service(s, v, t)) || pinned_minds_no_data(s, t))
-			continue;
-		c = find_common_node(all, v, t);
-		return c && unites_volumes(all, volumes, home, c) ? c : NULL;
+			return c && unites_volumes(all, volumes, home, c) ? c : nullptr;
+		}
+		}
 	}
-	return pinned_minds_no_data(s, t) ? placing_best(all) : NULL;
+	return pinned_minds_no_data(s, t) ? placing_best(all) : nullptr;
 }
 
 struct pinning pinning_place(struct volume_control *c, struct placing *all, struct task *t,
 			     const struct list *volumes)
 {
-	struct set_event event = volume_control_event(c, all->turn, SET_WAIT, NULL);
+	struct set_event event = inventory_event(c, all->turn, SET_WAIT, nullptr);
 	struct set_store r = { .turn = all->turn };
-	struct pinning result = { .node = NULL };
+	struct pinning result = { .node = nullptr };
 
 	event.task = t;
 	if (are_sets_checked(c, &r, event, volumes))
@@ -386,7 +436,7 @@ struct pinning pinning_place(struct volume_control *c, struct placing *all, stru
 const char *pinning_find_slot_home(const struct service_pass *sc, const struct slot *slot)
 {
 	if (sc->data == DATA_NONE || slot->number == 0)
-		return NULL;
+		return nullptr;
 	for (uint32_t i = 0; i < slot->count; i++) {
 		const struct task *t = slot->tasks[i];
 
@@ -397,7 +447,7 @@ const char *pinning_find_slot_home(const struct service_pass *sc, const struct s
 		if (task_is_active(t) && task_occupies_node(t))
 			return t->node_id; /* it may start at any moment */
 	}
-	return NULL;
+	return nullptr;
 }
 
 int pinning_is_home_being_freed(const struct state *s, const struct task *t)

@@ -12,7 +12,7 @@ struct pinning {
 	uint64_t causes;
 };
 
-/* Decides where a task with these bound volumes runs, and writes what follows for the volumes. */
+/* Decides where a task with these pinned volumes runs, and writes what follows for the volumes. */
 struct pinning pinning_place(struct volume_control *c, struct placing *all, struct task *t,
 			     const struct list *volumes);
 /* Returns the id of the node where the slot last ran with local data, or NULL. */

@@ -7,11 +7,15 @@
 #include "applets/lib/model/settings.h"
 
 /* Checks all volumes at that time; 0: never. */
-void volume_control_wake(struct volume_control *c, int64_t at_ns);
-/* Returns an event with all that only the leader knows. */
-struct set_event volume_control_event(struct volume_control *c, struct pass *turn,
-				      enum set_event_kind kind, const char *volume);
+static inline void volume_control_wake(struct volume_control *c, int64_t at_ns)
+{
+	if (at_ns && (!c->all_due_ns || at_ns < c->all_due_ns))
+		c->all_due_ns = at_ns;
+}
 
+/* Returns an event with all that only the leader knows. */
+struct set_event inventory_event(struct volume_control *c, struct pass *turn,
+				 enum set_event_kind kind, const char *volume);
 /* Writes what nodes have reported. Returns 1 if more must follow in the next pass. */
 int inventory_run(struct volume_control *c, struct pass *turn);
 /* Returns 1 if the node has sent a whole list that inventory_run has yet to write. */

@@ -2,6 +2,7 @@
 #include "applets/manager/volumes/project_moves.h"
 #include <string.h>
 #include "applets/manager/project_placement/live_migration.h"
+#include "applets/manager/project_placement/move_check.h"
 #include "applets/manager/volumes/private.h"
 
 static void store_move(struct pass *turn, const char *name, struct project_move move)
@@ -73,7 +74,7 @@ static int is_drained(const struct node *n)
 	return n && n->spec.availability == AVAILABILITY_DRAIN;
 }
 
-/* Returns 1 if the change may begin a departure. */
+/* Returns 1 if the change may begin a live migration. */
 static int may_begin_live_migration(const struct change *change)
 {
 	const struct volume *old = change->old, *v = change->object;
@@ -186,7 +187,7 @@ static void tend_record(struct project_moves *m, struct volume_control *c, struc
 						  "the project was removed" });
 }
 
-/* Nothing else tells a service without data that its successor is no longer wanted. */
+/* Nothing else tells a service without data that its replacement is no longer wanted. */
 static void wake_moved_projects(struct volume_control *c, struct pass *turn)
 {
 	for (struct map_entry *e = state_first(turn->state, OBJECT_PROJECT); e; e = map_next(e)) {

@@ -1,8 +1,8 @@
 /* project_moves.h - an operator's move of a project, from the command to its result. Pure.
  *
  * The command stores the target in the project's record, and begins the move of its volumes in the
- * same transaction. project_placement/live_migration.h then leads the tasks. The loop here ends the move: when
- * all has arrived, or for all parts at once when one of them has failed.
+ * same transaction. project_placement/live_migration.h then leads the tasks. The loop here ends the
+ * move: when all has arrived, or for all parts at once when one of them has failed.
  *
  * The record keeps the target afterwards. A project without data or running tasks begins there.
  */
@@ -28,7 +28,7 @@ struct project_moves {
 
 /* Notes a change; with NULL, that anything may have changed. */
 void project_moves_note(struct project_moves *m, const struct change *change);
-/* Ends the moves that are over, and makes the services and volumes of all departures due. Returns
- * when it must run again although nothing changes; 0: never. */
+/* Ends the moves that are over, and makes the services and volumes of all live migrations due.
+ * Returns when it must run again although nothing changes; 0: never. */
 int64_t project_moves_run(struct project_moves *m, struct volume_control *c, struct pass *turn);
 #endif

@@ -115,7 +115,7 @@ static void check_volume(struct volume_control *c, struct pass *turn, const char
 	    inventory_is_unread(c, v->move->copy.peer))
 		return;
 	const struct set_result result =
-		set_store_submit(&r, volume_control_event(c, turn, SET_CHECK, name));
+		set_store_submit(&r, inventory_event(c, turn, SET_CHECK, name));
 
 	volume_control_wake(c, result.wake_ns);
 	if (result.fault)

@@ -14,10 +14,10 @@
 
 /* ---- the members ---- */
 
-/* Adds the volume to the set if it has the same home. v may be NULL. */
+/* Adds the volume to the set if it has the same home. v may be nullptr. */
 static void add_member(struct set_store *r, struct volume_set *set, const struct volume *v)
 {
-	const struct volume_holder *home = set->count ? volume_home(set->members[0]) : NULL;
+	const struct volume_holder *home = set->count ? volume_home(set->members[0]) : nullptr;
 	uint32_t i = 0;
 
 	if (!v || set->count == SET_MEMBERS_MAX || map_find(&r->sets, slice_of(v->name)) ||
@@ -35,10 +35,10 @@ static void add_member(struct set_store *r, struct volume_set *set, const struct
 }
 
 /* Returns 1 if a project keeps the volume apart from those that are copied. */
-static int is_kept_apart(struct pass *turn, const struct volume *v)
+static int is_held_apart(struct pass *turn, const struct volume *v)
 {
 	const struct project_data *data = project_data_of_volume(turn, v);
-	const struct project_part *part = data ? project_data_part(data, v->name) : NULL;
+	const struct project_part *part = data ? project_data_part(data, v->name) : nullptr;
 
 	return project_data_is_spared(data, part) && !project_data_is_in_set(data, part);
 }
@@ -46,7 +46,7 @@ static int is_kept_apart(struct pass *turn, const struct volume *v)
 /* Like add_member, when the set is formed again. */
 static void join_member(struct set_store *r, struct volume_set *set, const struct volume *v)
 {
-	if (v && is_kept_apart(r->turn, v) == is_kept_apart(r->turn, set->members[0]))
+	if (v && is_held_apart(r->turn, v) == is_held_apart(r->turn, set->members[0]))
 		add_member(r, set, v);
 }
 
@@ -84,11 +84,11 @@ static void add_tasks(struct set_store *r, struct volume_set *set, int by_tasks)
 {
 	struct arena *a = r->turn->arena;
 	const struct state *s = r->turn->state;
-	struct strings projects = { 0 };
+	struct strings projects = {};
 	const struct task *t;
 
 	for (uint32_t i = 0; i < set->count; i++) {
-		struct pinned_tasks it = { 0 };
+		struct pinned_tasks it = {};
 
 		if (by_tasks)
 			add_project_parts(r, set, set->members[i], &projects);
@@ -199,7 +199,7 @@ static void add_labelled(struct arena *a, struct volume_set *set, const struct p
 /* Adds what the members' projects say about the copy and about a drain. */
 static void load_projects(struct pass *turn, struct volume_set *set, enum set_event_kind kind)
 {
-	const struct project_data *last = NULL;
+	const struct project_data *last = nullptr;
 	uint32_t spared = 0;
 
 	for (uint32_t i = 0; i < set->count; i++) {
@@ -213,7 +213,7 @@ static void load_projects(struct pass *turn, struct volume_set *set, enum set_ev
 		last = data;
 		add_labelled(turn->arena, set, data);
 		const struct live_migration *d =
-			kind == SET_CHECK ? live_migration_of_project(turn, data) : NULL;
+			kind == SET_CHECK ? live_migration_of_project(turn, data) : nullptr;
 
 		set->is_held_back |= d && d->from && !d->is_return && !d->is_prepared;
 	}
@@ -221,7 +221,7 @@ static void load_projects(struct pass *turn, struct volume_set *set, enum set_ev
 		set->copying = spared == set->count ? COPYING_NEVER : COPYING_LATER;
 }
 
-/* Returns 1 if the volume's copy is no longer needed. v may be NULL. */
+/* Returns 1 if the volume's copy is no longer needed. v may be nullptr. */
 static int is_dropped(struct pass *turn, const struct volume *v)
 {
 	return !v ||
@@ -262,8 +262,8 @@ static void load_copies(struct pass *turn, struct volume_set *set, int by_tasks)
 		set->names.items[i] = set->members[i]->name;
 	const int keeps_folder = !by_tasks || may_keep_folder(turn, set);
 
-	set->folder = keeps_folder ? first->folder : NULL;
-	set->copy = keeps_folder ? first->copy : NULL;
+	set->folder = keeps_folder ? first->folder : nullptr;
+	set->copy = keeps_folder ? first->copy : nullptr;
 	for (uint32_t i = 0; i < set->count; i++) {
 		struct volume *v = set->members[i];
 
@@ -274,7 +274,7 @@ static void load_copies(struct pass *turn, struct volume_set *set, int by_tasks)
 		set->is_regrouped |= !keeps_folder && v->folder;
 		if (!keeps_folder && v->copy)
 			v->former = is_dropped(turn, v) ?
-					    NULL :
+					    nullptr :
 					    whole_copy_as_former(turn->arena, turn->state, v,
 								 v->folder, v->set, v->copy);
 	}
@@ -283,27 +283,28 @@ static void load_copies(struct pass *turn, struct volume_set *set, int by_tasks)
 /* A volume that has just joined the set lacks the move of the others. */
 static void load_operation(struct volume_set *set)
 {
-	const struct volume_move *move = NULL;
+	const struct volume_move *move = nullptr;
 	int has_arrival = 0, has_import = 0, is_same_set = 1;
 
 	for (uint32_t i = 0; i < set->count; i++) {
 		struct volume *v = set->members[i];
 
 		move = !move && v->move && v->move->to ? v->move : move;
-		has_arrival |= v->arrival != NULL;
-		has_import |= v->import != NULL;
+		has_arrival |= v->arrival != nullptr;
+		has_import |= v->import != nullptr;
 		is_same_set &= strings_equal(&v->set, &set->names) && !set->is_regrouped;
 	}
 	if (has_arrival)
-		set->operation = (struct set_operation){
-			OPERATION_UNPACK, .move_to = move && !move->is_automatic ? move->to : NULL
-		};
+		set->operation =
+			(struct set_operation){ OPERATION_UNPACK,
+						.move_to = move && !move->is_automatic ? move->to :
+											 nullptr };
 	else if (has_import)
 		set->operation = (struct set_operation){ .kind = OPERATION_IMPORT };
 	else if (move)
 		set->operation = (struct set_operation){ OPERATION_MOVE, .move = *move };
 	if (set->operation.kind == OPERATION_MOVE && !is_same_set)
-		set->operation.move.copy = (struct volume_copy){ 0 };
+		set->operation.move.copy = (struct volume_copy){};
 }
 
 /* Only the leader's check regroups the volumes. A waiting task must see the same sets. */
@@ -330,11 +331,11 @@ static struct volume_set *load_set(struct set_store *r, const struct set_event *
 		add_tasks(r, set, 0);
 	if (by_tasks || (event->kind == SET_ORDERS && set->members[0]->copy))
 		load_projects(turn, set, event->kind);
-	set->policy = volume_set_policy(turn->state, set);
+	set->policy = set_policy_find(turn->state, set);
 	add_stopped_users(turn, set,
 			  event->kind == SET_CHECK || (event->kind == SET_WAIT && event->task));
 	if (set->user_count > set->task_count)
-		set->policy = volume_set_policy(turn->state, set);
+		set->policy = set_policy_find(turn->state, set);
 	load_copies(turn, set, by_tasks);
 	load_operation(set);
 	return set;
@@ -358,11 +359,11 @@ const struct volume_set *set_store_find(struct set_store *r, const struct set_ev
 		struct volume *v = set->members[i];
 
 		if (r->turn->txn && txn_touches(r->turn->txn, OBJECT_VOLUME, v->meta.id))
-			return NULL;
-		v->set = (struct strings){ 0 };
-		v->folder = NULL;
-		v->copy = NULL;
-		v->move = NULL;
+			return nullptr;
+		v->set = (struct strings){};
+		v->folder = nullptr;
+		v->copy = nullptr;
+		v->move = nullptr;
 	}
 	keep_set(r, set);
 	return set;
@@ -373,7 +374,7 @@ struct set_result set_store_submit(struct set_store *r, struct set_event event)
 	const struct volume_set *set = set_store_find(r, &event);
 
 	if (!set)
-		return (struct set_result){ 0 };
+		return (struct set_result){};
 	event.turn = r->turn;
 	event.fault = set_faults_find(r->turn, set);
 	const struct set_result result = volume_set_step(set, &event);
@@ -388,34 +389,77 @@ struct set_result set_store_submit(struct set_store *r, struct set_event event)
 
 /* ---- storing ---- */
 
+/* Returns the set's move as each record repeats it, or zeros. */
+static struct volume_move find_stored_move(const struct set_operation *op)
+{
+	switch (op->kind) {
+	case OPERATION_MOVE:
+		return op->move;
+	case OPERATION_UNPACK:
+		return (struct volume_move){ .to = op->move_to };
+	case OPERATION_NONE:
+	case OPERATION_IMPORT:
+		break;
+	}
+	return (struct volume_move){};
+}
+
+/* Returns `lost_at` for v's former copy. An intact volume may count as a set of its own, whose
+ * check would clear the time again. */
+static int64_t find_former_lost_at(const struct state *s, const struct volume_set *set,
+				   const struct volume *v)
+{
+	const bool is_intact = !v->arrival && volume_home(v) && !holder_is_lost(s, volume_home(v));
+
+	return is_intact ? 0 : set->lost_at;
+}
+
+static bool needs_record(struct pass *turn, const struct volume *v)
+{
+	if (v->holders.count || v->finds.count)
+		return true;
+	/* Its warning has yet to end. */
+	if (v->loss)
+		return true;
+	/* A task's next generation must exceed the last. */
+	return v->generation && pinned_has_task(turn->arena, turn->state, v);
+}
+
+static void write_record(struct pass *turn, const struct volume *v)
+{
+	const struct volume *stored = state_find(turn->state, OBJECT_VOLUME, v->meta.id);
+
+	if (!needs_record(turn, v)) {
+		if (stored)
+			txn_remove(turn->txn, OBJECT_VOLUME, v->meta.id, v->meta.version);
+		return;
+	}
+	if (!stored || !model_equal(&volume_table, v, stored))
+		txn_put(turn->txn, OBJECT_VOLUME, v);
+}
+
 static void store_member(struct pass *turn, const struct volume_set *set, struct volume v)
 {
-	const struct volume *stored = state_find(turn->state, OBJECT_VOLUME, v.meta.id);
-	const struct set_operation *op = &set->operation;
-	struct volume_move move = op->kind == OPERATION_MOVE ? op->move : (struct volume_move){ 0 };
-	struct volume_former former = v.former ? *v.former : (struct volume_former){ 0 };
-	struct volume_copy copy = set->copy ? *set->copy : (struct volume_copy){ 0 };
-	const int is_in_place = v.former && set->is_regrouped && !set->folder;
-	const int is_intact =
-		!v.arrival && volume_home(&v) && !holder_is_lost(turn->state, volume_home(&v));
+	struct volume_move move = find_stored_move(&set->operation);
+	struct volume_former former = v.former ? *v.former : (struct volume_former){};
+	struct volume_copy copy = set->copy ? *set->copy : (struct volume_copy){};
 
-	move.to = op->kind == OPERATION_UNPACK ? op->move_to : move.to;
 	copy.lost_at = set->lost_at;
-	/* An intact volume may count as a set of its own, whose check clears the time again. */
-	former.copy.lost_at = is_intact ? 0 : set->lost_at;
-	v.move = move.to ? &move : NULL;
-	v.set = is_in_place ? former.volumes : set->names;
-	v.folder = is_in_place ? former.folder : set->folder;
-	v.copy = is_in_place ? &former.copy : set->copy ? &copy : NULL;
-	v.former = v.former && !is_in_place ? &former : NULL;
-	/* A task's next generation must exceed the last. */
-	if (v.holders.count || v.loss || v.finds.count ||
-	    (v.generation && pinned_has_task(turn->arena, turn->state, &v))) {
-		if (!stored || !model_equal(&volume_table, &v, stored))
-			txn_put(turn->txn, OBJECT_VOLUME, &v);
-	} else if (stored) {
-		txn_remove(turn->txn, OBJECT_VOLUME, v.meta.id, v.meta.version);
+	former.copy.lost_at = find_former_lost_at(turn->state, set, &v);
+	v.move = move.to ? &move : nullptr;
+	if (v.former && set->is_regrouped && !set->folder) {
+		/* The set has begun no new copy, so the former copy stays in that copy's place. */
+		v.set = former.volumes;
+		v.folder = former.folder;
+		v.copy = &former.copy;
+		v.former = nullptr;
+	} else {
+		v.set = set->names;
+		v.folder = set->folder;
+		v.copy = set->copy ? &copy : nullptr;
+		v.former = v.former ? &former : nullptr;
 	}
+	write_record(turn, &v);
 }
 
 uint32_t set_store_write(struct set_store *r)

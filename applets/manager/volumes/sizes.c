@@ -120,11 +120,11 @@ static void add_contents(struct map *contents, const struct list *items)
 
 		if (in->bytes > INT64_MAX || !persistent_name_is_valid(in->name))
 			continue;
-		struct session_content *kept = mem_new(sizeof(*kept));
+		struct session_content *saved = mem_new(sizeof(*saved));
 
-		*kept = *in;
-		kept->name = kept->ending = NULL; /* the key has them */
-		mem_free(map_set(contents, key_of_content(&a, in->name, in->ending), kept));
+		*saved = *in;
+		saved->name = saved->ending = NULL; /* the key has them */
+		mem_free(map_set(contents, key_of_content(&a, in->name, in->ending), saved));
 	}
 	arena_done(&a);
 }

@@ -22,27 +22,9 @@ void volume_control_all(struct volume_control *c)
 	c->next_volume[0] = '\0';
 }
 
-void volume_control_wake(struct volume_control *c, int64_t at_ns)
-{
-	if (at_ns && (!c->all_due_ns || at_ns < c->all_due_ns))
-		c->all_due_ns = at_ns;
-}
-
 int64_t volume_control_deadline_ns(struct volume_control *c, int64_t wall_ns)
 {
 	if (c->faults.texts.count)
 		volume_control_wake(c, time_after(wall_ns, SET_FAULTS_RETRY_NS));
 	return c->all_due_ns;
-}
-
-struct set_event volume_control_event(struct volume_control *c, struct pass *turn,
-				      enum set_event_kind kind, const char *volume)
-{
-	return (struct set_event){ kind,
-				   turn,
-				   volume,
-				   .era = c->era,
-				   .awaited = inventory_awaited(c, turn),
-				   .reports = &c->reports,
-				   .queue = c->queue };
 }

@@ -2,15 +2,14 @@
  *
  * set/volume_set.h has the design, and makes every decision. The files here bring it the events:
  *
- *	set_store.c  loads and stores the sets; set_faults.c: the sets that wait after a bug
- *	reconcile.c  checks the volumes that a change or a timer has made due
- *	inventory.c  sorts the nodes' lists of volumes; copies.c: their reports of jobs
- *	pinning.c    asks where a task with local data can start, and chooses a first home
- *	orders.c     adds the nodes' jobs to the plan of transfers
- *	affinity/    keeps a project on one host, and adds its neighbours to the sets
- *	facts/       questions that only read the state
+ *	set_store.c      loads and stores the sets; set_faults.c: the sets that wait after a bug
+ *	reconcile.c      checks the volumes that a change or a timer has made due
+ *	inventory.c      sorts the nodes' lists of volumes; copies.c: their reports of jobs
+ *	pinning.c        asks where a task with local data can start, and chooses a first home
+ *	orders.c         adds the nodes' jobs to the plan of transfers
+ *	project_moves.c  ends an operator's move of a project; forecast.c: what a drain would do
  *
- * This folder calls only placement/, transfers/, pass/ and state/.
+ * This folder calls only project_placement/, mounts/, placement/, transfers/, pass/ and state/.
  */
 #ifndef SB_APPLETS_MANAGER_VOLUMES_VOLUME_CONTROL_H
 #define SB_APPLETS_MANAGER_VOLUMES_VOLUME_CONTROL_H

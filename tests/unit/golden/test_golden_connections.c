@@ -497,18 +497,21 @@ static const struct marks_case {
 	{ "5f01a2f4/volume.generation",
 	  "5f01a2f4/manager",
 	  "5f01a2f4/copy",
-	  { "data.1", .generation = 0x1a2d423d7a1, .step = 65536, .line = 0x1a2d423d7a1 },
-	  { "/root/notes/data", .generation = 0x1a2d4277a42, .step = 5, .line = 0x1a2d4240e12 } },
+	  { "data.1", .generation = 0x1a2d423d7a1, .step = 65536, .lineage = 0x1a2d423d7a1 },
+	  { "/root/notes/data", .generation = 0x1a2d4277a42, .step = 5,
+	    .lineage = 0x1a2d4240e12 } },
 	{ "6b0127b3/volume.generation",
 	  "6b0127b3/manager",
 	  "6b0127b3/copy",
-	  { "data.1", .generation = 0x1a2da7ea9b2, .step = 65536, .line = 0x1a2da7ea9b2 },
-	  { "/root/notes/data", .generation = 0x1a2da85ec9b, .step = 5, .line = 0x1a2da7ecc56 } },
+	  { "data.1", .generation = 0x1a2da7ea9b2, .step = 65536, .lineage = 0x1a2da7ea9b2 },
+	  { "/root/notes/data", .generation = 0x1a2da85ec9b, .step = 5,
+	    .lineage = 0x1a2da7ecc56 } },
 	{ "25d82f3d/volume.generation",
 	  "25d82f3d/manager",
 	  "25d82f3d/copy",
-	  { "data.1", .generation = 0x1a2e5925717, .step = 65536, .line = 0x1a2e5925717 },
-	  { "/root/notes/data", .generation = 0x1a2e59672b4, .step = 5, .line = 0x1a2e59267f4 } },
+	  { "data.1", .generation = 0x1a2e5925717, .step = 65536, .lineage = 0x1a2e5925717 },
+	  { "/root/notes/data", .generation = 0x1a2e59672b4, .step = 5,
+	    .lineage = 0x1a2e59267f4 } },
 };
 static const struct marks_case *marked;
 
@@ -524,7 +527,7 @@ static void check_holding(const struct list *items, const struct volume_mark *ma
 	CHECK_STR(found->name, name);
 	CHECK_INT(found->generation, mark->generation);
 	CHECK_INT(found->step, mark->step);
-	CHECK_INT(found->line, mark->line);
+	CHECK_INT(found->line, mark->lineage);
 	CHECK_INT(found->is_off_disk, *name == '/' && !has_disk_of_lab());
 }
 
@@ -572,7 +575,7 @@ static uint64_t start_in_line(uint64_t generation, uint64_t line)
 	struct session_holdings got = { .more = 0 };
 	int status = -1;
 
-	lineage_add(&bench.arena, &check.marks, (struct volume_mark){ name, .line = line });
+	lineage_add(&bench.arena, &check.marks, (struct volume_mark){ name, .lineage = line });
 	if (waitpid(fork_test_job(&check, "sender", NULL), &status, 0) < 0 || status != 0 ||
 	    unlink(bench_path("said")) < 0 ||
 	    waitpid(fork_test_job(&list, "sender", NULL), &status, 0) < 0 ||

@@ -84,7 +84,7 @@ TEST(a_released_own_folder_has_its_key_and_its_line)
 
 	CHECK(v != NULL);
 	CHECK_STR(v->key, "blog:./uploads");
-	CHECK_INT(v->line, 0x1a2d42449ef);
+	CHECK_INT(v->lineage, 0x1a2d42449ef);
 }
 
 TEST(a_released_revision_has_its_author_commit_and_message)

@@ -149,7 +149,7 @@ struct volume_mark marks_load(struct job_volumes *volumes, const char *path)
 
 	return (struct volume_mark){ .generation = bytes_get_u64(bytes),
 				     .step = bytes_get_u64(bytes + NUMBER_BYTES),
-				     .line = has_line ? bytes_get_u64(bytes + LINE_AT) : 0 };
+				     .lineage = has_line ? bytes_get_u64(bytes + LINE_AT) : 0 };
 }
 
 uint64_t marks_read(struct job_volumes *volumes, const char *place)
@@ -278,13 +278,13 @@ void marks_refuse_newer(struct job_volumes *volumes, const char *place)
 
 static int store_mark(const char *path, struct volume_mark mark, struct errmsg *msg)
 {
-	const size_t size = mark.line ? MARK_BYTES : mark.step ? LINE_AT : NUMBER_BYTES;
+	const size_t size = mark.lineage ? MARK_BYTES : mark.step ? LINE_AT : NUMBER_BYTES;
 	char bytes[MARK_BYTES];
 	int fd = mark.step ? open(path, O_WRONLY) : -1;
 
 	bytes_put(bytes, NUMBER_BYTES, mark.generation);
 	bytes_put(bytes + NUMBER_BYTES, NUMBER_BYTES, mark.step);
-	bytes_put(bytes + LINE_AT, NUMBER_BYTES, mark.line);
+	bytes_put(bytes + LINE_AT, NUMBER_BYTES, mark.lineage);
 	bytes_put(bytes + LINE_FOR_AT, NUMBER_BYTES, mark.generation);
 	if (fd >= 0) { /* a write within one sector is atomic, and needs no room */
 		int is_written = write(fd, bytes, size) == (ssize_t)size && fsync(fd) == 0;
@@ -331,10 +331,11 @@ int marks_write(struct job_volumes *volumes, const char *place, uint64_t least_s
 	old.name = name_of_place(volumes, place);
 	const struct volume_mark next = { .generation = x->generation,
 					  .step = old.step > least_step ? old.step : least_step,
-					  .line = lineage_next(x, old) };
+					  .lineage = lineage_next(x, old) };
 
 	marks_refuse_newer(volumes, place);
-	if (next.generation != old.generation || next.step != old.step || next.line != old.line)
+	if (next.generation != old.generation || next.step != old.step ||
+	    next.lineage != old.lineage)
 		err = store_mark(path, next, msg);
 	if (lock_fd >= 0)
 		close(lock_fd);

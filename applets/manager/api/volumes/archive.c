@@ -93,14 +93,14 @@ enum api_outcome archive_export(struct call *c)
 
 /* Returns a service that has a volume of that name on each node, or NULL. The leader does not stop
  * its tasks for an import. */
-static const struct service *find_unbound_user(struct call *c)
+static const struct service *find_unpinned_user(struct call *c)
 {
 	struct list users = volume_use_users(c->turn->arena, c->turn->state, c->ref);
 
 	for (uint32_t i = 0; i < users.count; i++) {
 		const struct volume_user *u = LIST_AT(&users, struct volume_user, i);
 
-		if (!u->is_bound && !u->is_scaled_down)
+		if (!u->is_pinned && !u->is_scaled_down)
 			return u->service;
 	}
 	return NULL;
@@ -123,7 +123,7 @@ static const char *choose_import_node(struct call *c)
 	node_id = choose_archive_node(c, v);
 	if (!node_id)
 		return NULL;
-	user = find_unbound_user(c);
+	user = find_unpinned_user(c);
 	const struct set_event event = { SET_IMPORT, .volume = c->ref, node_id,
 					 .folder = ARCHIVE_FOLDER };
 	const char *refusal = volume_use_ask(c->turn->arena, c->turn->state, event).refusal;
@@ -193,7 +193,7 @@ static enum api_outcome prune_paths(struct call *c, const struct volume *v,
 		const char *path = arena_str(a, json_string(e));
 		const struct old_data *old = old_data_find(&all, h, path);
 
-		if (!old || old->verdict != OLD_DATA_SAFE)
+		if (!old || old->safety != OLD_DATA_SAFE)
 			return fail(c, 409, "%s",
 				    old ? old_data_explain(old) : "it is no longer old data");
 		if (!strings_have(paths, *path ? path : v->name))

@@ -14,7 +14,7 @@ enum api_outcome archive_export(struct call *c);
 /* POST /swarm/volumes/NAME/stage, also with ?strip: the node stores the input as a copy, or
  * with ?from that folder of its own. Changes neither the volume nor the swarm's state. */
 enum api_outcome archive_stage(struct call *c);
-/* POST /swarm/volumes/NAME/import?staged=ID: stores the wish to replace the volume's content by
+/* POST /swarm/volumes/NAME/import?staged=ID: stores the request to replace the volume's content by
  * that copy. */
 enum api_outcome archive_import(struct call *c);
 /* POST /swarm/volumes/NAME/discard?node=NODE: answers like an export, with TRANSFER_DISCARD. With

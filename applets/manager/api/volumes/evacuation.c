@@ -8,7 +8,7 @@
 #include "applets/manager/api/volumes/placement.h"
 #include "applets/manager/api/volumes/volume_use.h"
 #include "applets/manager/state/revisions.h"
-#include "applets/manager/project_placement/live_migration.h"
+#include "applets/manager/project_placement/move_check.h"
 #include "applets/manager/project_placement/spreading.h"
 #include "applets/manager/volumes/forecast.h"
 
@@ -161,11 +161,11 @@ static int is_at_home_on(const struct volume *v, const char *node_id)
 	return volume_home(v) && volume_home(v) == volume_holder(v, node_id);
 }
 
-static int has_bound_user(const struct list *users)
+static int has_pinned_user(const struct list *users)
 {
 	uint32_t i = 0;
 
-	while (i < users->count && !LIST_AT(users, struct volume_user, i)->is_bound)
+	while (i < users->count && !LIST_AT(users, struct volume_user, i)->is_pinned)
 		i++;
 	return i < users->count;
 }
@@ -203,7 +203,7 @@ static int is_carried_along(const struct evacuation *e, const struct volume *inn
 			continue;
 		const struct list users = volume_use_users(e->view->arena, s, v->name);
 
-		if (has_bound_user(&users))
+		if (has_pinned_user(&users))
 			return 1;
 	}
 	return 0;
@@ -235,7 +235,7 @@ static void add_volume(struct evacuation *e, const struct volume *v)
 	}
 	set->rank = rank < set->rank ? rank : set->rank;
 	set->stack = *set->stack ? set->stack : find_stack(e, v);
-	set->is_in_use |= has_bound_user(&users) && pinned_is_in_use(e->view->state, v);
+	set->is_in_use |= has_pinned_user(&users) && pinned_is_in_use(e->view->state, v);
 }
 
 static int compare_leavers(const void *left, const void *right)

@@ -13,6 +13,6 @@ enum api_outcome evacuation_forecast(struct call *c);
  * with its target or its obstacle. ?avoid=ID,ID rules out targets. The later targets depend on the
  * earlier moves, so a command asks again after each. */
 enum api_outcome evacuation_moves(struct call *c);
-/* GET /swarm/rebalance: the moves of ../volumes/affinity/spreading.h. */
+/* GET /swarm/rebalance: the moves of project_placement/spreading.h. */
 enum api_outcome evacuation_rebalance(struct call *c);
 #endif

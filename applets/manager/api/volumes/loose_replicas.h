@@ -1,9 +1,9 @@
 /* loose_replicas.h - names the data of replicas that do not follow their volume. Pure.
  *
- * Such replicas use whatever their node has under that name (manager/mounts/pinned.h). So their data
- * may be split between nodes, or stay behind on a node that has no replica. A service whose labels
- * say that it needs no data, as for a cache, does not count. Each function returns a sentence in
- * `a`, or NULL.
+ * Such replicas use whatever their node has under that name (manager/mounts/pinned.h). So their
+ * data may be split between nodes, or stay behind on a node that has no replica. A service whose
+ * labels say that it needs no data, as for a cache, does not count. Each function returns a
+ * sentence in `a`, or NULL.
  */
 #ifndef SB_APPLETS_MANAGER_API_VOLUMES_LOOSE_REPLICAS_H
 #define SB_APPLETS_MANAGER_API_VOLUMES_LOOSE_REPLICAS_H

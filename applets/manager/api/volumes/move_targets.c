@@ -2,9 +2,77 @@
 #include "applets/manager/api/volumes/move_targets.h"
 #include <string.h>
 #include "applets/manager/api/volumes/placement.h"
-#include "applets/manager/api/volumes/volumes.h"
-#include "applets/manager/project_placement/live_migration.h"
+#include "applets/manager/api/volumes/volume_use.h"
+#include "applets/manager/project_placement/move_check.h"
 #include "applets/manager/mounts/pinned.h"
+
+const char *move_targets_refuse_node(struct arena *a, const struct node *to)
+{
+	const char *host = monitor_node_name(to);
+
+	if (to->status.state != NODE_READY)
+		return arena_printf(a, "%s is %s: start it, or choose another node", host,
+				    to->status.state == NODE_DOWN ? "down" : "not ready");
+	if (to->spec.availability != AVAILABILITY_ACTIVE)
+		return arena_printf(
+			a,
+			"%s is %s, so no task could start there: first run 'swarmbox node "
+			"update --availability active %s'",
+			host, to->spec.availability == AVAILABILITY_DRAIN ? "drained" : "paused",
+			host);
+	return NULL;
+}
+
+static const char *refuse_users(struct arena *a, const struct state *s, const struct volume *v,
+				const struct node *to)
+{
+	const struct list users = volume_use_users(a, s, v->name);
+	const char *from = volume_source(v)->node_id;
+	struct state_tasks it;
+	uint32_t unfit = 0;
+
+	for (uint32_t i = 0; i < users.count; i++) {
+		const struct volume_user *u = LIST_AT(&users, struct volume_user, i);
+
+		if (node_query_fits(s, &u->service->spec.task_template, to))
+			continue;
+		if (++unfit == users.count || u->is_pinned)
+			return arena_printf(a,
+					    "%s does not meet the constraints or platforms of "
+					    "service %s, which uses %s: change them first, or "
+					    "choose another node",
+					    monitor_node_name(to), u->service->spec.name, v->name);
+	}
+	for (const struct task *t = state_volume_tasks(s, v->meta.id, &it); t;
+	     t = state_tasks_next(&it)) {
+		struct slice at = slice_of(t->node_id);
+
+		if (task_occupies_node(t) && (slice_is(at, from) || slice_is(at, to->meta.id)) &&
+		    !pinned_to(a, s, t, v->meta.id))
+			return arena_printf(a,
+					    "service %s uses %s on %s, and its tasks do not follow "
+					    "a volume: stop them there first",
+					    t->service_name, v->name,
+					    volume_use_host(s, v, t->node_id));
+	}
+	return NULL;
+}
+
+const char *move_targets_refuse_volume(struct arena *a, const struct state *s,
+				       const struct volume *v, const struct node *to)
+{
+	const char *why = move_targets_refuse_node(a, to);
+
+	if (why)
+		return why;
+	const struct set_result r = volume_use_ask(
+		a, s, (struct set_event){ SET_MOVE, .volume = v->name, to->meta.id });
+
+	why = r.refusal;
+	for (uint32_t i = 0; !why && i < r.next->count; i++)
+		why = refuse_users(a, s, r.next->members[i], to);
+	return why;
+}
 
 static const char *refuse_project(struct pass *view, const struct project_data *data,
 				  const struct node *to, const char *emptied)

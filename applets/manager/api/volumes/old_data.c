@@ -25,23 +25,48 @@ int old_data_is_needed(const struct state *s, const struct volume *v)
 	return v->move || v->arrival || v->import;
 }
 
-/* Returns true if only whole moves lie between that generation and the present data. A folder has
- * the folders within it, too. */
+/* A folder has the folders within it, too. */
+static bool is_inner_folder_replaced(const struct site *x, uint64_t generation)
+{
+	if (*x->volume->name != '/')
+		return false;
+	for (struct map_entry *e = state_first(x->state, OBJECT_VOLUME); e; e = map_next(e)) {
+		const struct volume *inner = state_entry(e);
+
+		if (inner->replaced > generation && nested_is_within(inner, x->volume))
+			return true;
+	}
+	return false;
+}
+
+/* Returns true if an import, a loss or a restore of the managers lies between that generation and
+ * the present data. */
+static bool is_set_back_since(const struct volume *v, uint64_t generation)
+{
+	/* The present content has begun later. */
+	if (generation < v->lineage)
+		return true;
+	/* An import, a failover or the operator has replaced the content since. */
+	if (generation < v->replaced)
+		return true;
+	/* Generations from before a restore of the managers may have forked. */
+	return generation < v->since;
+}
+
+/* Returns true if only whole moves lie between that generation and the present data. */
 static bool is_continued(const struct site *x, uint64_t generation)
 {
 	const struct volume *v = x->volume;
 
-	if (!v->line || generation < v->line || generation < v->replaced || generation < v->since ||
-	    generation >= v->generation)
+	/* Without a lineage, nothing tells where the present content has begun. */
+	if (!v->lineage)
 		return false;
-	for (struct map_entry *e = *v->name == '/' ? state_first(x->state, OBJECT_VOLUME) : NULL; e;
-	     e = map_next(e)) {
-		const struct volume *inner = state_entry(e);
-
-		if (inner->replaced > generation && nested_is_within(inner, v))
-			return false;
-	}
-	return true;
+	/* The data is not older than the present data. */
+	if (generation >= v->generation)
+		return false;
+	if (is_set_back_since(v, generation))
+		return false;
+	return !is_inner_folder_replaced(x, generation);
 }
 
 /* Returns true if `up` needs files in the folder. */
@@ -60,78 +85,141 @@ static bool has_checkout(const struct site *x)
 	return nested_has_release_files(x->arena, x->state, v->key);
 }
 
-/* Returns what speaks against deleting, whatever the content is. */
-static enum old_data_verdict judge_moment(const struct site *x, bool is_own)
+/* Returns what speaks against deleting now, whatever the content is. is_own: as in
+ * judge_content. */
+static enum old_data_safety judge_moment(const struct site *x, bool is_own)
 {
 	const struct state *s = x->state;
 	const struct volume *v = x->volume;
 	const char *node_id = x->holder->node_id;
-	const struct volume *around = nested_overlap(s, v, node_id);
+	const struct volume *overlap = nested_overlap(s, v, node_id);
 
 	if (x->holder->standing == HOLDER_DOOMED)
 		return OLD_DATA_DOOMED;
 	if (state_node(s, node_id)->status.state != NODE_READY)
 		return OLD_DATA_AWAY;
-	if (old_data_is_needed(s, v) ||
-	    (around && volume_is_missing(volume_holder(around, node_id))))
+	/* A move, an import or a restore that fails returns to the old data. */
+	if (old_data_is_needed(s, v))
 		return OLD_DATA_NEEDED;
-	if (is_own && (around || pinned_writer(s, v, node_id)))
+	/* A folder within or around this one lacks its data there, which may be in the old data. */
+	if (overlap && volume_is_missing(volume_holder(overlap, node_id)))
+		return OLD_DATA_NEEDED;
+	/* No task can reach a content that was set aside. */
+	if (!is_own)
+		return OLD_DATA_SAFE;
+	/* The files are also those of another folder, whose data counts. */
+	if (overlap)
+		return OLD_DATA_IN_USE;
+	if (pinned_writer(s, v, node_id))
 		return OLD_DATA_IN_USE;
 	return OLD_DATA_SAFE;
 }
 
-/* The one decision. found: what the node has told of the content, or NULL. */
-static enum old_data_verdict judge_content(const struct site *x, bool is_own,
-					   const struct session_content *found)
+/* Returns what the state alone says against deleting the holder's own content. */
+static enum old_data_safety judge_own_content(const struct site *x)
 {
-	const struct volume_holder *h = x->holder, *home = volume_home(x->volume);
-	const enum old_data_verdict moment = judge_moment(x, is_own);
-
-	if (moment != OLD_DATA_SAFE)
-		return moment;
-	if (is_own && (h->standing != HOLDER_LEFT || !is_continued(x, h->generation)))
+	/* Only data that the swarm has left behind is of known order. */
+	if (x->holder->standing != HOLDER_LEFT)
 		return OLD_DATA_UNMERGED;
-	if ((is_own && has_checkout(x)) || (found && found->state == CONTENT_CHECKOUT))
+	if (!is_continued(x, x->holder->generation))
+		return OLD_DATA_UNMERGED;
+	if (has_checkout(x))
 		return OLD_DATA_CHECKOUT;
-	if (!found || found->state == CONTENT_UNKNOWN ||
-	    (is_own && found->generation != h->generation) ||
-	    node_level(state_node(x->state, h->node_id)) < SESSION_CONTENTS_LEVEL)
-		return OLD_DATA_UNKNOWN;
-	if (!is_continued(x, found->generation))
-		return OLD_DATA_UNMERGED;
-	if (found->state != CONTENT_UNCHANGED)
-		return OLD_DATA_CHANGED;
-	if (!home || holder_is_lost(x->state, home) || !home->is_seen ||
-	    (home->is_empty && found->bytes))
-		return OLD_DATA_LAST;
 	return OLD_DATA_SAFE;
 }
 
+/* Returns what the node's report says against deleting. */
+static enum old_data_safety judge_report(const struct site *x, bool is_own,
+					 const struct session_content *found)
+{
+	if (!found || found->state == CONTENT_UNKNOWN)
+		return OLD_DATA_UNKNOWN;
+	if (found->state == CONTENT_CHECKOUT)
+		return OLD_DATA_CHECKOUT;
+	/* The report is about other data than the holder has now. */
+	if (is_own && found->generation != x->holder->generation)
+		return OLD_DATA_UNKNOWN;
+	/* The node's present release is too old for such a report. */
+	if (node_level(state_node(x->state, x->holder->node_id)) < SESSION_CONTENTS_LEVEL)
+		return OLD_DATA_UNKNOWN;
+	if (!is_continued(x, found->generation))
+		return OLD_DATA_UNMERGED;
+	/* Someone has written there after the swarm's last copy. */
+	if (found->state != CONTENT_UNCHANGED)
+		return OLD_DATA_CHANGED;
+	return OLD_DATA_SAFE;
+}
+
+/* Returns true if the old content may be all that is left of the volume. */
+static bool may_be_last(const struct site *x, const struct session_content *found)
+{
+	const struct volume_holder *home = volume_home(x->volume);
+
+	if (!home || !home->is_seen)
+		return true;
+	if (holder_is_lost(x->state, home))
+		return true;
+	/* Something has emptied the present data. */
+	return home->is_empty && found->bytes;
+}
+
+/* Decides whether a prune may delete one content: only if nothing speaks against that.
+ *
+ * is_own: it is the holder's volume itself, and not a content that was set aside there. found: what
+ * the node has told of the content, or nullptr. */
+static enum old_data_safety judge_content(const struct site *x, bool is_own,
+					  const struct session_content *found)
+{
+	enum old_data_safety safety = judge_moment(x, is_own);
+
+	if (safety == OLD_DATA_SAFE && is_own)
+		safety = judge_own_content(x);
+	if (safety == OLD_DATA_SAFE)
+		safety = judge_report(x, is_own, found);
+	if (safety == OLD_DATA_SAFE && may_be_last(x, found))
+		safety = OLD_DATA_LAST;
+	return safety;
+}
+
 /* Returns true if the volume has users, and none has a volume on each node. */
-static bool has_only_bound_users(const struct site *x)
+static bool has_only_pinned_users(const struct site *x)
 {
 	const struct list users = volume_use_users(x->arena, x->state, x->volume->name);
 
 	for (uint32_t i = 0; i < users.count; i++) {
-		if (!LIST_AT(&users, struct volume_user, i)->is_bound)
+		if (!LIST_AT(&users, struct volume_user, i)->is_pinned)
 			return false;
 	}
 	return users.count > 0;
 }
 
-/* After a task has run there, the last report may be too old to call the volume empty. */
+/* Returns true if no task will use the holder's volume again. */
 static bool is_own_content_old(const struct site *x)
 {
 	const struct volume_holder *h = x->holder;
 
 	if (h->standing == HOLDER_DOOMED)
 		return true;
-	if (h->standing == HOLDER_HOME || h->is_shared || persistent_is_tie(x->volume->name) ||
-	    (h->is_empty && !h->generation))
+	/* The host has no content: its driver keeps that elsewhere, or a tie has none. */
+	if (h->is_shared || persistent_is_tie(x->volume->name))
 		return false;
-	if (h->standing == HOLDER_LEFT)
-		return true;
-	return volume_home(x->volume) && (h->standing != HOLDER_OWN || has_only_bound_users(x));
+	/* After a task has run there, the last report may be too old to call the volume empty. */
+	if (volume_is_blank(h))
+		return false;
+	switch ((enum holder_standing)h->standing) {
+	case HOLDER_HOME:
+		return false;
+	case HOLDER_UNSORTED:
+		/* Without a home, it may become the data that counts. */
+		return volume_home(x->volume) != nullptr;
+	case HOLDER_OWN:
+		/* Replicas that have a volume on each node would use it again. */
+		return volume_home(x->volume) && has_only_pinned_users(x);
+	case HOLDER_LEFT:
+	case HOLDER_DOOMED:
+		break;
+	}
+	return true;
 }
 
 /* Returns the end of a replaced content's path, such as ".before-12.2". */
@@ -147,8 +235,8 @@ static const char *find_ending(const char *path)
 static void add_part(const struct site *x, const char *path, struct list *all)
 {
 	const char *node_id = x->holder->node_id, *name = x->volume->name;
-	const struct session_content *found = sizes_find_content(x->arena, x->sizes, node_id, name,
-								 path ? find_ending(path) : NULL);
+	const struct session_content *found = sizes_find_content(
+		x->arena, x->sizes, node_id, name, path ? find_ending(path) : nullptr);
 	const int64_t own_bytes = path ? -1 : sizes_find(x->sizes, node_id, name);
 
 	all->items = arena_grow(x->arena, all->items, all->count, sizeof(struct old_data));
@@ -160,31 +248,48 @@ static void add_part(const struct site *x, const char *path, struct list *all)
 static void add_holder(const struct site *x, struct list *all)
 {
 	if (is_own_content_old(x))
-		add_part(x, NULL, all);
+		add_part(x, nullptr, all);
 	for (uint32_t i = 0; i < x->holder->displaced.count; i++)
 		add_part(x, x->holder->displaced.items[i], all);
+}
+
+/* Returns true if the node keeps an ended container that mounts the volume. */
+static bool has_retained_container(const struct site *x)
+{
+	struct state_tasks it;
+
+	for (const struct task *t = state_node_tasks(x->state, x->holder->node_id, &it); t;
+	     t = state_tasks_next(&it)) {
+		if (t->retention != RETENTION_KEPT)
+			continue;
+		const struct list mounts = mounted_by_task(x->arena, t);
+
+		if (mounted_find(&mounts, x->volume->name))
+			return true;
+	}
+	return false;
 }
 
 int old_data_may_remove(struct arena *a, const struct state *s, const struct sizes *sizes,
 			const struct volume *v, const struct volume_holder *h)
 {
-	struct list all = { 0 };
-	struct state_tasks it;
+	const struct site x = { a, s, sizes, v, h };
+	struct list all = {};
 
-	if (!state_node(s, h->node_id) || h->standing != HOLDER_LEFT || h->is_shared ||
-	    h->displaced.count >= VOLUME_DISPLACED_MAX) /* the node names no more */
+	if (!state_node(s, h->node_id) || h->standing != HOLDER_LEFT)
 		return 0;
-	for (const struct task *t = state_node_tasks(s, h->node_id, &it); t;
-	     t = state_tasks_next(&it)) {
-		const struct list mounts =
-			t->retention == RETENTION_KEPT ? mounted_by_task(a, t) : (struct list){ 0 };
-
-		if (mounted_find(&mounts, v->name))
-			return 0;
-	}
-	add_holder(&(struct site){ a, s, sizes, v, h }, &all);
+	/* The driver may delete the data for all hosts. */
+	if (h->is_shared)
+		return 0;
+	/* The node names no more contents than that, so it may have others. */
+	if (h->displaced.count >= VOLUME_DISPLACED_MAX)
+		return 0;
+	/* The container would go with the volume. */
+	if (has_retained_container(&x))
+		return 0;
+	add_holder(&x, &all);
 	for (uint32_t i = 0; i < all.count; i++) {
-		if (LIST_AT(&all, struct old_data, i)->verdict != OLD_DATA_SAFE)
+		if (LIST_AT(&all, struct old_data, i)->safety != OLD_DATA_SAFE)
 			return 0;
 	}
 	return 1;
@@ -193,7 +298,7 @@ int old_data_may_remove(struct arena *a, const struct state *s, const struct siz
 struct list old_data_list(struct arena *a, const struct state *s, const struct sizes *sizes,
 			  const struct volume *v)
 {
-	struct list all = { 0 };
+	struct list all = {};
 
 	for (uint32_t i = 0; i < v->holders.count; i++) {
 		const struct volume_holder *h = LIST_AT(&v->holders, struct volume_holder, i);
@@ -213,13 +318,13 @@ const struct old_data *old_data_find(const struct list *all, const struct volume
 		if (old->holder == h && slice_equal(slice_of(old->path), slice_of(path)))
 			return old;
 	}
-	return NULL;
+	return nullptr;
 }
 
 const char *old_data_explain(const struct old_data *old)
 {
 	static const char *const reasons[] = {
-		[OLD_DATA_SAFE] = NULL,
+		[OLD_DATA_SAFE] = nullptr,
 		[OLD_DATA_DOOMED] = "it is being deleted already",
 		[OLD_DATA_AWAY] = "its host is not ready",
 		[OLD_DATA_NEEDED] = "a move or a restore may still need it",
@@ -231,7 +336,7 @@ const char *old_data_explain(const struct old_data *old)
 		[OLD_DATA_UNKNOWN] = "its host cannot tell whether the present data has all of it",
 	};
 
-	return reasons[old->verdict];
+	return reasons[old->safety];
 }
 
 const char *old_data_advise(struct arena *a, const struct state *s, const struct volume *v,
@@ -240,8 +345,8 @@ const char *old_data_advise(struct arena *a, const struct state *s, const struct
 	const struct volume_holder *h = old->holder;
 	const char *name = volume_argument(a, v->name), *host = holder_hostname(s, h);
 
-	if (old->verdict < OLD_DATA_LAST)
-		return NULL;
+	if (old->safety < OLD_DATA_LAST)
+		return nullptr;
 	if (old->path)
 		return arena_printf(a, "'swarmbox volume rm %s --node %s --old-data'", name, host);
 	if (h->standing != HOLDER_LEFT)

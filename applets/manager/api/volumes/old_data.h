@@ -14,7 +14,7 @@
 #include "applets/manager/state/state.h"
 #include "applets/manager/volumes/sizes.h"
 
-enum old_data_verdict {
+enum old_data_safety {
 	OLD_DATA_SAFE,
 	OLD_DATA_DOOMED, /* its node has the order to delete it */
 	OLD_DATA_AWAY, /* its node is not ready */
@@ -31,7 +31,7 @@ struct old_data {
 	const struct volume_holder *holder;
 	const char *path; /* one of the holder's `displaced`; NULL: the holder's own content */
 	int64_t bytes; /* -1: not known */
-	enum old_data_verdict verdict;
+	enum old_data_safety safety;
 };
 
 /* Returns the volume's old data on all nodes of the swarm: struct old_data, in a. */

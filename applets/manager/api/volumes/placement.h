@@ -1,4 +1,4 @@
-/* placement.h - what the API says of a service's place (manager/project_placement/affinity.h). Pure. */
+/* placement.h - what the API says of a service's place (project_placement/affinity.h). Pure. */
 #ifndef SB_APPLETS_MANAGER_API_VOLUMES_PLACEMENT_H
 #define SB_APPLETS_MANAGER_API_VOLUMES_PLACEMENT_H
 #include "applets/manager/api/private.h"

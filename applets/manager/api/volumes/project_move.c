@@ -5,6 +5,7 @@
 #include "applets/manager/api/volumes/placement.h"
 #include "applets/manager/state/revisions.h"
 #include "applets/manager/project_placement/live_migration.h"
+#include "applets/manager/project_placement/move_check.h"
 #include "applets/manager/mounts/pinned.h"
 #include "applets/manager/volumes/project_moves.h"
 
@@ -146,7 +147,7 @@ enum api_outcome project_move_answer(struct call *c, const struct project_move_r
 			    why);
 	struct pass turn = writing_turn(c);
 
-	if (!request->is_trial)
+	if (!request->is_dry_run)
 		project_moves_begin(&turn, name, data, to->meta.id);
 	return reply_with_target(c, name, data, to);
 }
@@ -154,7 +155,7 @@ enum api_outcome project_move_answer(struct call *c, const struct project_move_r
 enum api_outcome project_move_post(struct call *c)
 {
 	struct project_move_request request = { .name = c->ref,
-						.is_trial = http_query_bool(c->query, "try"),
+						.is_dry_run = http_query_bool(c->query, "try"),
 						.cancels = http_query_bool(c->query, "cancel") };
 	const char *ref = query_text(c, "node");
 	struct errmsg msg = { "" };

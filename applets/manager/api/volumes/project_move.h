@@ -14,7 +14,7 @@
 struct project_move_request {
 	const char *name;
 	const struct node *to; /* NULL: the managers choose */
-	int is_trial, cancels;
+	int is_dry_run, cancels;
 };
 
 enum api_outcome project_move_post(struct call *c);

@@ -78,7 +78,7 @@ static void find_sharers(struct arena *a, const struct state *state, const struc
 		for (uint32_t k = 0; k < users.count; k++) {
 			const struct volume_user *u = LIST_AT(&users, struct volume_user, k);
 
-			if (u->is_bound)
+			if (u->is_pinned)
 				add_sharer(a, state, all, u, name);
 		}
 	}
@@ -335,7 +335,7 @@ static int fits_other_user(struct sharing *sh, const struct service *s, const ch
 	for (uint32_t i = 0; i < users.count; i++) {
 		const struct volume_user *u = LIST_AT(&users, struct volume_user, i);
 
-		if (u->is_bound && !u->is_scaled_down &&
+		if (u->is_pinned && !u->is_scaled_down &&
 		    strcmp(u->service->meta.id, s->meta.id) != 0 &&
 		    node_query_fits(sh->after, &u->service->spec.task_template, n))
 			return 1;

@@ -1,6 +1,6 @@
 /* sharing.h - what a new or changed service means for its volumes. Pure.
  *
- * Services that are bound to one volume, or form a group, run on one node, so one node must meet
+ * Services that are pinned to one volume, or form a group, run on one node, so one node must meet
  * all their constraints. A request must not add such a conflict; an existing conflict blocks no
  * update.
  *

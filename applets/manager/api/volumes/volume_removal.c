@@ -10,9 +10,9 @@
 
 /* Returns the holder with that node id or hostname, or a prefix of the id; NULL after replying
  * with an error. A host that has joined again has two holders: the name means the present node.
- * is_kept: a node that has the data without listing it counts, too. */
+ * is_chosen: a node that has the data without listing it counts, too. */
 static const struct volume_holder *resolve_holder(struct call *c, const struct volume *v,
-						  const char *ref, int is_kept)
+						  const char *ref, int is_chosen)
 {
 	enum { BY_PREFIX = 1, BY_OLD_NAME, BY_NAME, BY_ID };
 	const struct state *s = c->turn->state;
@@ -36,7 +36,8 @@ static const struct volume_holder *resolve_holder(struct call *c, const struct v
 	}
 	const struct node *n = state_node(s, ref) ? state_node(s, ref) : state_node_named(s, ref);
 
-	if (!found && is_kept && n && (volume_fixed_kind(v) || nested_carrier(s, v, n->meta.id))) {
+	if (!found && is_chosen && n &&
+	    (volume_fixed_kind(v) || nested_carrier(s, v, n->meta.id))) {
 		found = arena_new(c->turn->arena, sizeof(*found));
 		found->node_id = n->meta.id;
 		return found;
@@ -70,12 +71,18 @@ static const struct task *find_displaced_task(const struct state *s, const struc
 {
 	for (uint32_t i = 0; i < stored->holders.count; i++) {
 		const struct volume_holder *h = LIST_AT(&stored->holders, struct volume_holder, i);
-		const struct task *t = pinned_writer(s, stored, h->node_id);
 		const struct node *n = state_node(s, h->node_id);
 
-		if (h->standing < HOLDER_LEFT &&
-		    volume_holder(next, h->node_id)->standing == HOLDER_LEFT && t &&
-		    task_is_active(t) && n && n->status.state == NODE_READY && !h->err)
+		if (h->standing >= HOLDER_LEFT)
+			continue;
+		if (volume_holder(next, h->node_id)->standing != HOLDER_LEFT)
+			continue;
+		/* The data is out of reach, which is what the command is for. */
+		if (h->err || !n || n->status.state != NODE_READY)
+			continue;
+		const struct task *t = pinned_writer(s, stored, h->node_id);
+
+		if (t && task_is_active(t))
 			return t;
 	}
 	return NULL;
@@ -85,26 +92,31 @@ static const char *tell_what_follows(struct arena *a, const struct state *s, con
 				     const char *who)
 {
 	const struct after_forget next = after_forget_find(s, v, state_volume(s, v->name)->copy);
-	const struct volume_copy *copy = next.copy;
 	char when[TIME_TEXT_MAX];
 
 	if (pinned_is_used_on_each_node(s, v) && !pinned_has_task(a, s, v))
 		return arena_printf(a, "%s will go on with the data of its other hosts.", who);
-	if (next.is_open)
+	switch (next.kind) {
+	case AFTER_FORGET_UNDECIDED:
 		return arena_printf(a,
 				    "Several hosts still have data of unknown order: choose with "
 				    "'swarmbox volume forget %s --keep HOST'.",
 				    volume_argument(a, v->name));
-	if (next.holder)
+	case AFTER_FORGET_CHOSEN_HOLDER:
+	case AFTER_FORGET_FORMER_HOME:
+	case AFTER_FORGET_REPLICAS_DATA:
 		return arena_printf(a, "%s will use the data on %s.", who,
 				    holder_hostname(s, next.holder));
-	if (!copy && (volume_is_file(v) || volume_fixed_kind(state_volume(s, v->name))))
+	case AFTER_FORGET_COPY:
+		time_format(next.copy->copied_at / SECOND_NS * SECOND_NS, when);
+		return arena_printf(a, "%s will continue on %s, from the copy of %s.", who,
+				    volume_use_host(s, v, next.copy->peer), when);
+	case AFTER_FORGET_EMPTY:
+		break;
+	}
+	if (volume_is_file(v) || volume_fixed_kind(state_volume(s, v->name)))
 		return arena_printf(a, "%s will use what the next host has.", who);
-	if (!copy)
-		return arena_printf(a, "%s will start with an empty volume.", who);
-	time_format(copy->copied_at / SECOND_NS * SECOND_NS, when);
-	return arena_printf(a, "%s will continue on %s, from the copy of %s.", who,
-			    volume_use_host(s, v, copy->peer), when);
+	return arena_printf(a, "%s will start with an empty volume.", who);
 }
 
 static enum api_outcome reply_to_forget(struct call *c, const struct volume *v,
@@ -147,60 +159,94 @@ static enum api_outcome reply_to_forget(struct call *c, const struct volume *v,
 	return body_later(c, 200, &b);
 }
 
-static int has_bound_user(const struct list *users)
+static int has_pinned_user(const struct list *users)
 {
 	for (uint32_t i = 0; i < users->count; i++) {
-		if (LIST_AT(users, struct volume_user, i)->is_bound)
+		if (LIST_AT(users, struct volume_user, i)->is_pinned)
 			return 1;
 	}
 	return 0;
 }
 
-enum api_outcome volume_removal_forget(struct call *c)
+/* Returns true if tasks write to v there, and none of its services follows a home. node_id NULL: on
+ * any node. */
+static bool is_used_without_home(const struct state *s, const struct volume *v,
+				 const struct list *users, const char *node_id)
 {
-	const struct volume *v = volumes_find(c);
-	const char *node = NULL, *keep = NULL;
-	int ends_warnings = http_query_bool(c->query, "warnings");
-	const struct volume_holder *h;
-	struct list users;
+	if (!users->count || has_pinned_user(users))
+		return false;
+	/* The operator can still give up a home that lacks its data. */
+	if (volume_is_missing(volume_home(v)))
+		return false;
+	return pinned_writer(s, v, node_id) != NULL;
+}
 
-	if (!v || read_host_parameter(c, "node", &node) < 0 ||
-	    read_host_parameter(c, "keep", &keep) < 0)
-		return API_REPLIED;
-	if (!!*node + !!*keep + !!ends_warnings > 1)
-		return fail(c, 400, "node, keep and warnings exclude each other");
-	if (ends_warnings) {
-		if (!volumes_submit(c, (struct set_event){ .kind = SET_END_WARNINGS }))
-			return API_REPLIED;
-		return reply_later(c, 200, "{}");
-	}
-	users = volume_use_users(c->turn->arena, c->turn->state, v->name);
-	h = *node || *keep ? resolve_holder(c, v, *node ? node : keep, *keep) : volume_source(v);
-	if (!h && (*node || *keep))
-		return API_REPLIED;
-	if (users.count && !has_bound_user(&users) &&
-	    pinned_writer(c->turn->state, v, *node ? h->node_id : NULL) &&
-	    !volume_is_missing(volume_home(v)))
+enum forget_kind {
+	FORGET_SOURCE, /* the data that counts */
+	FORGET_NODE,
+	FORGET_OTHERS, /* all but one node's */
+};
+
+/* h: the holder that the request names; for FORGET_SOURCE, it may be NULL. */
+static enum api_outcome forget_data(struct call *c, const struct volume *v, enum forget_kind kind,
+				    const struct volume_holder *h)
+{
+	struct arena *a = c->turn->arena;
+	const struct state *s = c->turn->state;
+	const struct list users = volume_use_users(a, s, v->name);
+
+	if (is_used_without_home(s, v, &users, kind == FORGET_NODE ? h->node_id : NULL))
 		return fail(c, 409, "the tasks of %s do not follow %s: each uses what its node has",
-			    volume_use_names(c->turn->arena, &users), v->name);
+			    volume_use_names(a, &users), v->name);
 	if (!h)
 		return fail(c, 409,
 			    "%s has no single host whose data counts: name one with --node or "
 			    "--keep",
 			    v->name);
-	const struct set_event event = { *keep ? SET_KEEP : SET_FORGET, .volume = v->name,
-					 h->node_id };
-	const struct set_result trial = volume_use_ask(c->turn->arena, c->turn->state, event);
-	const struct task *t = find_displaced_task(c->turn->state, v, trial.member);
+	const struct set_event event = { kind == FORGET_OTHERS ? SET_KEEP : SET_FORGET,
+					 .volume = v->name, h->node_id };
+	const struct set_result dry_run = volume_use_ask(a, s, event);
 
-	if (trial.refusal)
-		return fail(c, 409, "%s", trial.refusal);
+	if (dry_run.refusal)
+		return fail(c, 409, "%s", dry_run.refusal);
+	const struct task *t = find_displaced_task(s, v, dry_run.member);
+
 	if (t && !http_query_bool(c->query, "force"))
 		return fail(c, 409,
 			    "service %s is running on the data on %s: --force stops it there",
-			    t->service_name, volume_use_host(c->turn->state, v, t->node_id));
-	v = volumes_submit(c, event);
-	return v ? reply_to_forget(c, v, &users) : API_REPLIED;
+			    t->service_name, volume_use_host(s, v, t->node_id));
+	const struct volume *next = volumes_submit(c, event);
+
+	return next ? reply_to_forget(c, next, &users) : API_REPLIED;
+}
+
+static enum api_outcome forget_warnings(struct call *c)
+{
+	if (!volumes_submit(c, (struct set_event){ .kind = SET_END_WARNINGS }))
+		return API_REPLIED;
+	return reply_later(c, 200, "{}");
+}
+
+enum api_outcome volume_removal_forget(struct call *c)
+{
+	const struct volume *v = volumes_find(c);
+	const bool ends_warnings = http_query_bool(c->query, "warnings");
+	const char *node = NULL, *keep = NULL;
+
+	if (!v || read_host_parameter(c, "node", &node) < 0 ||
+	    read_host_parameter(c, "keep", &keep) < 0)
+		return API_REPLIED;
+	if (!!*node + !!*keep + ends_warnings > 1)
+		return fail(c, 400, "node, keep and warnings exclude each other");
+	if (ends_warnings)
+		return forget_warnings(c);
+	if (!*node && !*keep)
+		return forget_data(c, v, FORGET_SOURCE, volume_source(v));
+	const struct volume_holder *h = resolve_holder(c, v, *node ? node : keep, *keep);
+
+	if (!h)
+		return API_REPLIED;
+	return forget_data(c, v, *node ? FORGET_NODE : FORGET_OTHERS, h);
 }
 
 /* ---- rm ---- */

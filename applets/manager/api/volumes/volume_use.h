@@ -11,7 +11,7 @@
 struct volume_user {
 	const struct service *service;
 	uint64_t slot; /* 0: all slots have this volume */
-	int is_bound; /* its tasks run where the data is */
+	int is_pinned; /* its tasks run where the data is */
 	int is_scaled_down; /* the service does not have that slot now, or has no replicas */
 };
 

@@ -152,7 +152,7 @@ static struct list list_old_data(struct call *c, const struct volume *v)
 			.host = holder_hostname(s, old->holder),
 			.path = old->path,
 			.bytes = hold_size(c, old->bytes),
-			.spared = old->verdict != OLD_DATA_SAFE ? old_data_explain(old) : nullptr,
+			.spared = old->safety != OLD_DATA_SAFE ? old_data_explain(old) : nullptr,
 			.advice = old_data_advise(c->turn->arena, s, v, old),
 		};
 	}
@@ -186,7 +186,7 @@ static struct list list_users(struct arena *a, const struct list *users)
 		const struct volume_user *u = LIST_AT(users, struct volume_user, i);
 
 		all[i] = (struct user_answer){ u->service->meta.id, u->service->spec.name, u->slot,
-					       u->is_bound, u->is_scaled_down };
+					       u->is_pinned, u->is_scaled_down };
 	}
 	return (struct list){ all, users->count };
 }

@@ -25,10 +25,6 @@ enum api_outcome volumes_inspect(struct call *c);
  * ?try=NODE gives the same refusals, and begins no move. A project's volume takes the project
  * along, with the answers of project_move.h. */
 enum api_outcome volume_move_post(struct call *c);
-/* Return why that node can take nothing, and why v's set cannot move there; or NULL. In a. */
-const char *move_targets_refuse_node(struct arena *a, const struct node *to);
-const char *move_targets_refuse_volume(struct arena *a, const struct state *s,
-				       const struct volume *v, const struct node *to);
 /* POST /swarm/volumes/NAME/copy: copies the volume to its peer at once. The copy has ended when the
  * volume has no CopyWantedAt; Copy.Err says why it has failed. */
 enum api_outcome volume_move_copy_now(struct call *c);

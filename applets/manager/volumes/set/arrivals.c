@@ -1,5 +1,11 @@
 /* The operation UNPACK: the home gets its content before a task starts. Implements the arrivals
- * part of private.h. All members end together, so that all can return to their former home. */
+ * part of private.h.
+ *
+ * The problem. The new home may fail to unpack, or fail altogether, after the swarm has chosen it.
+ *
+ * The design. An arrival names the former home, which keeps its data meanwhile. No task starts
+ * until all members are unpacked, so all can return there without a loss. classify_failure decides
+ * what follows a failure. */
 #include "applets/manager/volumes/set/private.h"
 
 void arrivals_hand_over(struct set_step *x, const char *folder, struct volume_copy copy)
@@ -18,150 +24,231 @@ void arrivals_hand_over(struct set_step *x, const char *folder, struct volume_co
 			members_note_loss(x, v, cause, copy.copied_at);
 		members_set_home(x, v, copy.peer);
 	}
-	members_begin_generation(x, NULL);
-	members_note_failure(x, NULL);
+	members_begin_generation(x, nullptr);
+	members_note_failure(x, nullptr);
 	effects_log(x->event->turn->fx, LOG_INFO, "volume %s moves to %s", x->set->members[0]->name,
 		    node_query_name(x->state, copy.peer));
 }
 
-/* Returns 1 if v's arrival lacks the last writes, as in a failover. */
-static int is_loss_of_arrival(const struct volume *v)
+/* Returns true if v's arrival lacks the last writes, as in a failover. */
+static bool is_loss_of_arrival(const struct volume *v)
 {
-	return v->loss && !(v->arrival->loss && v->arrival->loss->at == v->loss->at);
+	const struct volume_loss *before = v->arrival->loss;
+
+	if (!v->loss)
+		return false;
+	return !before || before->at != v->loss->at;
 }
 
-int arrivals_is_failover(const struct volume *v)
+bool arrivals_is_failover(const struct volume *v)
 {
 	return v->arrival->from && is_loss_of_arrival(v);
 }
 
+/* A node marks a volume with the new generation when it has unpacked all of it. */
+bool arrivals_is_unpacked(const struct volume *v)
+{
+	return !v->arrival || volume_home(v)->generation >= v->generation;
+}
+
+/* ---- success ---- */
+
 static void finish_arrival(struct set_step *x, struct volume *v)
 {
-	if (volume_unpacks_import(v) || is_loss_of_arrival(v))
+	SET_ASSERT(x, v->arrival && arrivals_is_unpacked(v));
+	if (volume_unpacks_import(v)) {
 		members_note_replaced(v);
-	if (volume_unpacks_import(v)) /* no failover may undo it */
-		replication_begin_line(x, v, v->generation);
-	else if (is_loss_of_arrival(v) && !v->former) /* a copy that still counts is older */
-		v->line = v->generation; /* earlier copies may have the lost writes */
+		/* No failover may undo the import. */
+		replication_begin_lineage(x, v, v->generation);
+	} else if (is_loss_of_arrival(v)) {
+		members_note_replaced(v);
+		/* Earlier copies may have the lost writes, and must not count. But a former copy is
+		 * older than the loss, and still counts. */
+		if (!v->former)
+			v->lineage = v->generation;
+	}
 	operation_end(x, v);
 }
 
 void arrivals_end_past(struct set_step *x, struct volume *v)
 {
-	if (v->arrival && volume_home(v)->generation >= v->generation)
+	if (v->arrival && arrivals_is_unpacked(v))
 		finish_arrival(x, v);
 }
 
-/* What a node has made of an arrival. */
-struct progress {
-	int is_done;
-	const char *err;
-	uint64_t causes;
-};
-
-static struct progress progress_of(const struct set_step *x, const struct volume *v)
-{
-	const struct volume_holder *home = volume_home(v);
-	const struct job_report *r = job_reports_find(x->event->reports, v, home->node_id);
-	struct progress p = { .is_done = !v->arrival || home->generation >= v->generation };
-
-	if (r && r->causes && strcmp(r->ticket, v->meta.id) == 0) {
-		p.err = arena_str(x->arena, slice_of(r->err));
-		p.causes = r->causes;
-	}
-	return p;
-}
-
 /* Returns the holder with writes that only a lost home has had, unless the operator may have looked
- * at them before the import; or NULL. */
+ * at them before the import; or nullptr. */
 static const struct volume_holder *find_lost_writes(const struct set_step *x,
 						    const struct volume *v)
 {
 	const struct volume_holder *all = v->holders.items;
 
 	for (const struct volume_holder *h = all; h < all + v->holders.count; h++) {
-		if (h->standing != HOLDER_LEFT || h->err || !state_node(x->state, h->node_id))
+		if (h->standing != HOLDER_LEFT)
 			continue;
-		if (slice_is(slice_of(v->arrival->from), h->node_id) ||
-		    (holder_has_lost_writes(x->state, v, h) &&
-		     !node_query_is_up(x->state, h->node_id)))
+		/* The data is gone, or out of reach for good. */
+		if (h->err || !state_node(x->state, h->node_id))
+			continue;
+		/* This import has replaced that home. */
+		if (slice_is(slice_of(v->arrival->from), h->node_id))
+			return h;
+		/* An earlier loss has replaced it, and it is still away. */
+		if (holder_has_lost_writes(x->state, v, h) &&
+		    !node_query_is_up(x->state, h->node_id))
 			return h;
 	}
-	return NULL;
+	return nullptr;
 }
 
-/* A lost home's copy may be newer than the archive. */
 static void end_import(struct set_step *x, struct volume *v)
 {
-	struct volume_set *set = x->set;
-
-	if (set->lost_at || v->arrival->from)
+	/* A lost home's copy may be newer than the archive. */
+	if (x->set->lost_at || v->arrival->from)
 		replication_displace(x, v);
-	v->is_released &= !set->task_count;
+	if (x->set->task_count)
+		v->is_released = false;
 	const struct volume_holder *lost = find_lost_writes(x, v);
 
-	v->loss = lost ? arena_new(x->arena, sizeof(*v->loss)) : NULL;
-	if (lost) /* an import is a failover without a copy: see volume_use_loss */
-		*v->loss = (struct volume_loss){ LOSS_FAILOVER, x->wall_ns,
-						 holder_hostname(x->state, lost), 0 };
+	v->loss = nullptr;
+	/* An import is a failover without a copy: see volume_use_loss. */
+	if (lost)
+		members_note_left_data(x, v, LOSS_FAILOVER, lost);
 }
 
-/* Returns 1 for a failover to a copy from before the former home's generation. That node may have
- * received a newer copy in the same folder, which the next copy must not replace. */
-static int is_behind_last_move(const struct volume *v)
+/* Returns true for a failover to a copy from before the former home's generation. */
+static bool is_behind_last_move(const struct volume *v)
 {
 	const struct volume_holder *from = volume_holder(v, v->arrival->from);
 
 	return from && is_loss_of_arrival(v) && v->arrival->generation < from->generation;
 }
 
-static void end_arrivals(struct set_step *x)
+static void end_arrival(struct set_step *x, struct volume *v)
 {
 	struct volume_set *set = x->set;
 	const char *home = members_home_id(set);
 
-	for (uint32_t i = 0; i < set->count; i++) {
-		struct volume *v = set->members[i];
+	if (volume_unpacks_import(v))
+		end_import(x, v);
+	else if (set->copy && slice_is(slice_of(set->copy->peer), home))
+		*set->copy = (struct volume_copy){ .peer = v->arrival->from }; /* the two swap */
+	/* The former home may have a newer copy in this folder, which no copy must replace. */
+	if (set->copy && !set->copy->copied_at && is_behind_last_move(v))
+		set->folder = nullptr;
+	/* A copy on the home is no protection. */
+	if (v->former && strcmp(v->former->copy.peer, home) == 0)
+		v->former = nullptr;
+	finish_arrival(x, v);
+}
 
-		if (!v->arrival)
-			continue;
-		if (volume_unpacks_import(v))
-			end_import(x, v);
-		else if (set->copy && slice_is(slice_of(set->copy->peer), home))
-			*set->copy = (struct volume_copy){ .peer = v->arrival->from };
-		if (set->copy && !set->copy->copied_at && is_behind_last_move(v))
-			set->folder = NULL;
-		if (v->former && strcmp(v->former->copy.peer, home) == 0)
-			v->former = NULL;
-		finish_arrival(x, v);
+static void end_arrivals(struct set_step *x)
+{
+	struct volume_set *set = x->set;
+
+	for (uint32_t i = 0; i < set->count; i++) {
+		if (set->members[i]->arrival)
+			end_arrival(x, set->members[i]);
 	}
+	SET_ASSERT(x, set->operation.kind != OPERATION_UNPACK);
 	set->lost_at = 0;
 	replication_outdate(set);
-	members_note_failure(x, NULL);
+	members_note_failure(x, nullptr);
+}
+
+/* ---- failure ---- */
+
+struct unpack_error {
+	const char *text; /* nullptr: there is none */
+	bool is_hopeless; /* the home was removed, or has lost the copy */
+};
+
+/* Returns why the home will not finish v's arrival, although it has reported no error; or
+ * nullptr. */
+static const char *find_hindrance(const struct set_step *x, const struct volume *v)
+{
+	const struct node *home = members_home(x);
+
+	if (!home)
+		return "that node was removed";
+	const bool is_down = home->status.state == NODE_DOWN;
+	const char *user = members_own_user(x, v, home->meta.id);
+
+	/* Without a former home to return to, the set waits for this one. */
+	if (is_down && state_node(x->state, v->arrival->from))
+		return "that node is down";
+	if (user)
+		return arena_printf(x->arena, "%s, and its task there must end first", user);
+	if (is_down)
+		return nullptr;
+	/* These end with their first failure. */
+	if (volume_unpacks_import(v) || v->arrival->from)
+		return nullptr;
+	/* Any other is tried again, and its last failure counts until then. */
+	return v->err;
+}
+
+static struct unpack_error find_error(const struct set_step *x, const struct volume *v)
+{
+	const struct job_report *r =
+		job_reports_find(x->event->reports, v, volume_home(v)->node_id);
+	const bool is_removed = !members_home(x);
+
+	if (r && r->causes && strcmp(r->ticket, v->meta.id) == 0)
+		return (struct unpack_error){ arena_str(x->arena, slice_of(r->err)),
+					      is_removed || (r->causes & CAUSE_COPY_LOST) };
+	return (struct unpack_error){ find_hindrance(x, v), is_removed };
+}
+
+enum failure_kind {
+	FAILURE_OF_IMPORT, /* the content from before the import counts again */
+	FAILURE_OF_MOVE, /* also of a failover: the set returns to its former home */
+	FAILURE_FOR_GOOD, /* there is no way back, and nothing left to unpack */
+	FAILURE_FIRST, /* there is no way back, so the home will try again */
+	FAILURE_REPEATED,
+};
+
+static enum failure_kind classify_failure(const struct set_step *x, const struct volume *v,
+					  bool is_hopeless)
+{
+	const char *from = v->arrival->from;
+
+	if (volume_unpacks_import(v))
+		return FAILURE_OF_IMPORT;
+	if (from && state_node(x->state, from))
+		return FAILURE_OF_MOVE;
+	/* A removed home is the last hope: its host may join again. */
+	if (is_hopeless)
+		return from ? FAILURE_OF_MOVE : FAILURE_FOR_GOOD;
+	return v->err ? FAILURE_REPEATED : FAILURE_FIRST;
 }
 
 static void undo_arrivals(struct set_step *x, const char *from, const char *why)
 {
 	const char *target = members_home_id(x->set);
-	int is_failover = 0;
+	const bool is_target_down =
+		state_node(x->state, target) && !node_query_is_up(x->state, target);
+	bool is_failover = false;
 
 	operation_end_move(x);
 	for (uint32_t i = 0; i < x->set->count; i++) {
 		struct volume *v = x->set->members[i];
 
+		/* The member has joined the set since, and its data is on the target. */
 		if (!v->arrival || !slice_is(slice_of(v->arrival->from), from))
-			continue; /* it has joined the set since, and its data is on the target */
-		is_failover |= is_loss_of_arrival(v);
-		if (v->loss && strcmp(from, target) != 0) /* else the copy may be unpacked */
+			continue;
+		if (is_loss_of_arrival(v))
+			is_failover = true;
+		/* The loss is undone, too. But a home may have unpacked its own copy already. */
+		if (v->loss && strcmp(from, target) != 0)
 			v->loss = v->arrival->loss;
 		members_return_home(x, v);
 	}
-	members_begin_generation(x, NULL);
+	members_begin_generation(x, nullptr);
 	members_note_failure(x, arena_printf(x->arena, "the move to %s is undone: %s",
 					     node_query_name(x->state, target), why));
 	/* The node's own warning tells of that, and ends when it returns. */
-	if (is_failover && state_node(x->state, target) && !node_query_is_up(x->state, target))
-		members_note_failure(x, NULL);
+	if (is_failover && is_target_down)
+		members_note_failure(x, nullptr);
 }
 
 /* The home no longer has the copy in that folder. */
@@ -175,93 +262,94 @@ static void forget_home_copy(struct volume_set *set, const char *folder)
 	for (uint32_t i = 0; i < set->count; i++) {
 		const struct volume_former *old = set->members[i]->former;
 
-		if (old && strcmp(old->copy.peer, home) == 0 &&
-		    slice_is(slice_of(folder), old->folder))
-			set->members[i]->former = NULL;
+		if (!old || strcmp(old->copy.peer, home) != 0)
+			continue;
+		if (slice_is(slice_of(folder), old->folder))
+			set->members[i]->former = nullptr;
 	}
 }
 
-static void fail_arrival(struct set_step *x, struct volume *v, const struct progress *p)
+static void fail_arrival(struct set_step *x, struct volume *v, struct unpack_error error)
 {
-	const char *from = v->arrival->from;
-	const int is_hopeless = !members_home(x) || (p->causes & CAUSE_COPY_LOST);
-
-	if (is_hopeless)
+	SET_ASSERT(x, v->arrival && error.text);
+	if (error.is_hopeless)
 		forget_home_copy(x->set, v->arrival->folder);
-	if (volume_unpacks_import(v)) {
-		if (from)
+	switch (classify_failure(x, v, error.is_hopeless)) {
+	case FAILURE_OF_IMPORT:
+		if (v->arrival->from)
 			members_return_home(x, v);
 		else
 			operation_end(x, v);
-		members_note_failure(x,
-				     arena_printf(x->arena, "the import has failed: %s", p->err));
-	} else if (from && (is_hopeless || state_node(x->state, from))) {
-		undo_arrivals(x, from, p->err);
-	} else if (is_hopeless) {
-		members_raise_mark(v, v->generation, 0);
+		members_note_failure(
+			x, arena_printf(x->arena, "the import has failed: %s", error.text));
+		SET_ASSERT(x, !v->arrival && !v->import);
+		break;
+	case FAILURE_OF_MOVE:
+		undo_arrivals(x, v->arrival->from, error.text);
+		SET_ASSERT(x, !v->arrival);
+		break;
+	case FAILURE_FOR_GOOD:
+		/* No data has this mark, so the tasks wait until the operator decides. */
+		members_raise_mark(x, v, v->generation, 0);
 		volume_home(v)->err = MISSING_GONE;
-		v->loss = NULL;
+		v->loss = nullptr;
 		operation_end(x, v);
-	} else if (!v->err) {
-		members_note_failure(x, p->err);
+		SET_ASSERT(x, members_is_lost(x, v));
+		break;
+	case FAILURE_FIRST:
+		members_note_failure(x, error.text);
 		(void)members_must_rest(x); /* only for the next check */
-	} else if (!members_must_rest(x)) {
-		members_note_failure(x, p->err);
-		members_begin_generation(x, NULL); /* the node takes that for a new job */
+		break;
+	case FAILURE_REPEATED:
+		if (members_must_rest(x))
+			break;
+		members_note_failure(x, error.text);
+		members_begin_generation(x, nullptr); /* the node takes that for a new job */
+		break;
 	}
 }
 
-/* Returns why the home will not finish v's arrival, although it has reported no error; or NULL. */
-static const char *find_hindrance(const struct set_step *x, const struct volume *v)
+/* Returns true if v's tasks no longer follow it, and have started before the node has emptied it.
+ * To empty it after their end would displace their writes. */
+static bool is_emptying_too_late(const struct set_step *x, const struct volume *v)
 {
-	const struct node *home = members_home(x);
-
-	if (!home)
-		return "that node was removed";
-	const int is_down = home->status.state == NODE_DOWN;
-	const char *user = members_own_user(x, v, home->meta.id);
-
-	if (is_down && state_node(x->state, v->arrival->from))
-		return "that node is down";
-	if (user)
-		return arena_printf(x->arena, "%s, and its task there must end first", user);
-	return volume_unpacks_import(v) || v->arrival->from || is_down ? NULL : v->err;
+	if (!v->arrival || v->arrival->folder)
+		return false;
+	if (pinned_has_task(x->arena, x->state, v))
+		return false;
+	return members_own_user(x, v, members_home_id(x->set)) != nullptr;
 }
 
-/* Returns 1 if v's tasks no longer follow it, and have started before the node has emptied it.
- * To empty it after their end would displace their writes. */
-static int is_emptying_too_late(const struct set_step *x, const struct volume *v)
+static bool are_all_unpacked(const struct volume_set *set)
 {
-	return !v->arrival->folder && !pinned_has_task(x->arena, x->state, v) &&
-	       members_own_user(x, v, members_home_id(x->set));
+	for (uint32_t i = 0; i < set->count; i++) {
+		if (!arrivals_is_unpacked(set->members[i]))
+			return false;
+	}
+	return true;
 }
 
 void arrivals_run(struct set_step *x)
 {
 	const struct volume_set *set = x->set;
-	uint32_t done = 0;
 
-	while (done < set->count && progress_of(x, set->members[done]).is_done)
-		done++;
-	if (done == set->count) {
+	if (are_all_unpacked(set)) {
 		end_arrivals(x);
 		return;
 	}
 	for (uint32_t i = 0; i < set->count; i++) {
-		struct volume *v = set->members[i];
-
-		if (v->arrival && is_emptying_too_late(x, v))
-			operation_end(x, v);
+		if (is_emptying_too_late(x, set->members[i]))
+			operation_end(x, set->members[i]);
 	}
-	for (uint32_t i = done; i < set->count; i++) {
+	for (uint32_t i = 0; i < set->count; i++) {
 		struct volume *v = set->members[i];
-		struct progress p = progress_of(x, v);
 
-		if (p.is_done)
+		if (arrivals_is_unpacked(v))
 			continue;
-		p.err = p.err ? p.err : find_hindrance(x, v);
-		if (p.err) {
-			fail_arrival(x, v, &p);
+		const struct unpack_error error = find_error(x, v);
+
+		if (error.text) {
+			fail_arrival(x, v, error);
 			return;
 		}
 	}

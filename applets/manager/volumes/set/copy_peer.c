@@ -15,10 +15,10 @@ struct kin {
 	int has_changed; /* in this pass, so the state may not have a peer that was chosen */
 };
 
-/* Returns NULL for a service that is placed as in Docker. */
+/* Returns nullptr for a service that is placed as in Docker. */
 static const char *project_of(const struct service *s)
 {
-	return s && affinity_label_is_set(&s->spec) ? revisions_stack_of(s) : NULL;
+	return s && affinity_label_is_set(&s->spec) ? revisions_stack_of(s) : nullptr;
 }
 
 static int is_of_kin(const struct state *s, const struct service *other,
@@ -42,7 +42,7 @@ static void add_to_kin(struct pass *turn, struct kin *k, const struct task *t,
 	const struct list all = pinned_volumes(turn->arena, turn->state, t);
 	const struct volume *v =
 		all.count ? state_volume(turn->state, LIST_AT(&all, struct mounted, 0)->name) :
-			    NULL;
+			    nullptr;
 
 	if (!v || !volume_home(v) || volume_home(v) != volume_holder(v, home->meta.id))
 		return;
@@ -70,7 +70,7 @@ static struct kin find_kin(struct pass *turn, const struct node *home,
 	int has_project = 0;
 
 	for (uint32_t i = 0; i < count; i++)
-		has_project |= project_of(state_service(s, tasks[i]->service_id)) != NULL;
+		has_project |= project_of(state_service(s, tasks[i]->service_id)) != nullptr;
 	for (struct map_entry *e = state_first(s, OBJECT_SERVICE); e && has_project;
 	     e = map_next(e)) {
 		const struct service *other = state_entry(e);
@@ -131,7 +131,7 @@ static int rate_peer(const struct placing *all, const struct candidate *c, const
 void copy_peer_choose(struct placing *all, const struct node *home, const struct task *const *tasks,
 		      uint32_t count, struct volume_copy *copy)
 {
-	struct candidate *old = placing_find(all, copy->peer), *best = NULL;
+	struct candidate *old = placing_find(all, copy->peer), *best = nullptr;
 	const struct kin k = find_kin(all->turn, home, tasks, count);
 	int best_rating = 0;
 

@@ -1,107 +1,190 @@
-/* What follows when the home is down, removed, or lacks the newest data. Implements the failover
- * part of private.h. The copies stay as they are meanwhile: they may be all that remains. */
+/* Decides whether tasks may continue from a copy when their home is lost. Implements failover.h,
+ * and the failover part of private.h.
+ *
+ * The problem. The home is down, was removed, or lacks the newest data. A start on the copy ends
+ * the outage, but gives up all writes since that copy, and the home may only be rebooting.
+ *
+ * The design. classify_failover has all conditions under which the swarm uses a copy unasked. Until
+ * they hold, the tasks wait, and the copies stay as they are: they may be all that remains. The
+ * operator can always choose the copy, with `volume forget` (../after_forget.h). */
 #include "applets/manager/volumes/set/failover.h"
-#include "applets/manager/state/group.h"
-#include "applets/manager/mounts/mount_users.h"
 #include "applets/manager/volumes/set/private.h"
 
-static int is_in_copy(const struct set_step *x, const struct volume *v, const struct failover *f)
+/* ---- the copy ---- */
+
+/* Returns true if the whole copy of v is the copy that f would use. */
+static bool is_in_copy(const struct set_step *x, const struct volume *v, const struct failover *f)
 {
 	const struct volume_copy *own = whole_copy_find(x->state, v, x->set->copy);
 
-	return own && strcmp(own->peer, f->copy->peer) == 0 &&
-	       strcmp(replication_folder(x->set, v, own),
+	if (!own || strcmp(own->peer, f->copy->peer) != 0)
+		return false;
+	return strcmp(replication_folder(x->set, v, own),
 		      replication_folder(x->set, f->covered, f->copy)) == 0;
 }
 
 /* The home's last list may be older than a task's first write, so each task there counts. */
-static int may_have_data(const struct set_step *x, const struct volume *v)
+static bool may_have_data(const struct set_step *x, const struct volume *v)
 {
 	const struct volume_holder *home = volume_home(v);
 
 	return members_had_task(x, v) || !volume_is_blank(home) || home->err;
 }
 
-static const char *find_peer_obstacle(const struct set_step *x, const struct node *peer)
+/* Returns a lost member that may have data, and that f's copy lacks; or nullptr. */
+static const struct volume *find_lacking(const struct set_step *x, const struct failover *f)
 {
-	/* The home can always unpack its own copy. A move follows if the tasks cannot run there. */
-	const int is_home = peer == members_home(x) && peer->status.state == NODE_READY;
-
-	if (!is_home && !node_query_is_open(peer))
-		return "takes no tasks";
-	if (!is_home && !members_fit(x, peer))
-		return "fails the constraints";
 	for (uint32_t i = 0; i < x->set->count; i++) {
 		const struct volume *v = x->set->members[i];
 
-		if (holder_is_lost(x->state, volume_home(v)) &&
-		    pinned_writer(x->state, v, peer->meta.id))
-			return "still runs a task on a volume of that name";
+		if (!members_is_lost(x, v))
+			continue;
+		if (!is_in_copy(x, v, f) && may_have_data(x, v))
+			return v;
 	}
-	return NULL;
+	return nullptr;
 }
 
 const char *failover_judge_age(const struct set_policy *policy, const struct volume_copy *copy,
 			       int64_t lost_at)
 {
+	/* No task has run since a final copy, so it lacks nothing at any age. */
 	if (copy->is_final)
-		return NULL;
-	if (policy->age_max_ns)
-		return lost_at - copy->copied_at > policy->age_max_ns ?
-			       "the copy is older than " COPY_AGE_LABEL :
-			       NULL;
-	return policy->every_ns && whole_copy_is_old(copy, policy->every_ns, lost_at) ?
-		       "the copy was already old by then" :
-		       NULL;
+		return nullptr;
+	/* The user's limit counts alone. */
+	if (policy->age_max_ns) {
+		if (lost_at - copy->copied_at > policy->age_max_ns)
+			return "the copy is older than " COPY_AGE_LABEL;
+		return nullptr;
+	}
+	/* Without one, the limit is the age at which `health` warns. */
+	if (policy->every_ns && whole_copy_is_old(copy, policy->every_ns, lost_at))
+		return "the copy was already old by then";
+	return nullptr;
 }
 
-static const char *find_obstacle(const struct set_step *x, struct failover *f)
+/* ---- the decision ---- */
+
+/* Returns since when the home is lost, also before failover_run has stored that. */
+static int64_t find_lost_at(const struct set_step *x)
 {
-	const struct set_policy *policy = &x->set->policy;
-	const struct node *home = members_home(x), *peer = state_node(x->state, f->copy->peer);
-	const char *host = node_query_name(x->state, f->copy->peer);
-	int64_t lost_at = x->set->lost_at;
-	char wait[TIME_TEXT_MAX];
+	const struct node *home = members_home(x);
 
-	if (!lost_at)
-		lost_at = home ? home->meta.updated_at : x->wall_ns;
-	if (f->lacking)
-		return arena_printf(x->arena, "the copy on %s lacks volume %s", host,
-				    f->lacking->name);
-	if (failover_judge_age(policy, f->copy, lost_at))
-		return failover_judge_age(policy, f->copy, lost_at);
-	if (home && !f->copy->is_final && x->wall_ns < time_after(lost_at, policy->wait_ns)) {
-		f->until_ns = time_after(lost_at, policy->wait_ns);
-		duration_format(f->until_ns - lost_at, wait);
-		return arena_printf(x->arena, "has %s to return", wait);
+	if (x->set->lost_at)
+		return x->set->lost_at;
+	return home ? home->meta.updated_at : x->wall_ns;
+}
+
+static int64_t find_end_of_wait(const struct set_step *x)
+{
+	return time_after(find_lost_at(x), x->set->policy.wait_ns);
+}
+
+static bool is_worth_waiting(const struct set_step *x, const struct volume_copy *copy)
+{
+	/* The operator has removed the home. */
+	if (!members_home(x))
+		return false;
+	/* The home has nothing that a final copy lacks. */
+	if (copy->is_final)
+		return false;
+	return x->wall_ns < find_end_of_wait(x);
+}
+
+static bool has_writer_on(const struct set_step *x, const struct node *n)
+{
+	for (uint32_t i = 0; i < x->set->count; i++) {
+		const struct volume *v = x->set->members[i];
+
+		if (members_is_lost(x, v) && pinned_writer(x->state, v, n->meta.id))
+			return true;
 	}
-	const char *why = find_peer_obstacle(x, peer);
+	return false;
+}
 
-	return why ? arena_printf(x->arena, "%s, which has the copy, %s", host, why) : NULL;
+/* Decides whether the copy may be used. f has its `copy` and `lacking`. */
+static enum failover_state classify_failover(const struct set_step *x, const struct failover *f)
+{
+	/* A whole copy must exist, on a node of the swarm (mounts/whole_copy.h). */
+	if (!f->copy)
+		return FAILOVER_NO_COPY;
+	/* It must have each lost volume that may have data: they are of use only together. */
+	if (f->lacking)
+		return FAILOVER_COPY_INCOMPLETE;
+	/* It must have been recent when the home was lost. */
+	if (failover_judge_age(&x->set->policy, f->copy, find_lost_at(x)))
+		return FAILOVER_COPY_TOO_OLD;
+	/* The home has the time of swarmbox.copy.wait to return with the last writes. */
+	if (is_worth_waiting(x, f->copy))
+		return FAILOVER_HOME_MAY_RETURN;
+	const struct node *peer = state_node(x->state, f->copy->peer);
+	/* The home can always unpack its own copy. A move follows if the tasks cannot run there. */
+	const bool is_own_copy = peer == members_home(x) && peer->status.state == NODE_READY;
+
+	/* Any other node must be ready and active. */
+	if (!is_own_copy && !node_query_is_open(peer))
+		return FAILOVER_PEER_CLOSED;
+	/* It must also meet the constraints of all tasks. */
+	if (!is_own_copy && !members_fit(x, peer))
+		return FAILOVER_PEER_UNFIT;
+	/* The copy replaces the node's volume of that name, so no task may be using that. */
+	if (has_writer_on(x, peer))
+		return FAILOVER_PEER_BUSY;
+	return FAILOVER_READY;
 }
 
 struct failover failover_plan(const struct set_step *x)
 {
-	const struct volume_set *set = x->set;
-	struct failover f = { .obstacle = "no copy exists" };
+	struct failover f = {};
 
-	for (uint32_t i = 0; i < set->count && !f.copy; i++) {
-		if (holder_is_lost(x->state, volume_home(set->members[i])))
-			f.copy = whole_copy_find(x->state, set->members[i], set->copy);
-		f.covered = f.copy ? set->members[i] : NULL;
-	}
-	if (!f.copy)
-		return f;
-	for (uint32_t i = 0; i < set->count && !f.lacking; i++) {
-		const struct volume *v = set->members[i];
+	for (uint32_t i = 0; i < x->set->count && !f.copy; i++) {
+		const struct volume *v = x->set->members[i];
 
-		if (holder_is_lost(x->state, volume_home(v)) && !is_in_copy(x, v, &f) &&
-		    may_have_data(x, v))
-			f.lacking = v;
+		if (members_is_lost(x, v))
+			f.copy = whole_copy_find(x->state, v, x->set->copy);
+		if (f.copy)
+			f.covered = v;
 	}
-	f.obstacle = find_obstacle(x, &f);
+	if (f.copy)
+		f.lacking = find_lacking(x, &f);
+	f.state = classify_failover(x, &f);
 	return f;
 }
+
+static const char *explain_peer(const struct set_step *x, const struct failover *f, const char *why)
+{
+	return arena_printf(x->arena, "%s, which has the copy, %s",
+			    node_query_name(x->state, f->copy->peer), why);
+}
+
+const char *failover_explain(const struct set_step *x, const struct failover *f)
+{
+	char wait[TIME_TEXT_MAX];
+
+	switch (f->state) {
+	case FAILOVER_NO_COPY:
+		return "no copy exists";
+	case FAILOVER_COPY_INCOMPLETE:
+		return arena_printf(x->arena, "the copy on %s lacks volume %s",
+				    node_query_name(x->state, f->copy->peer), f->lacking->name);
+	case FAILOVER_COPY_TOO_OLD:
+		return failover_judge_age(&x->set->policy, f->copy, find_lost_at(x));
+	case FAILOVER_HOME_MAY_RETURN:
+		duration_format(find_end_of_wait(x) - find_lost_at(x), wait);
+		return arena_printf(x->arena, "has %s to return", wait);
+	case FAILOVER_PEER_CLOSED:
+		return explain_peer(x, f, "takes no tasks");
+	case FAILOVER_PEER_UNFIT:
+		return explain_peer(x, f, "fails the constraints");
+	case FAILOVER_PEER_BUSY:
+		return explain_peer(x, f, "still runs a task on a volume of that name");
+	case FAILOVER_READY:
+		break;
+	}
+	return nullptr;
+}
+
+/* ---- the failover ---- */
 
 /* If the home still has some members, the peer unpacks the others, which then move back. */
 static void fail_over(struct set_step *x, const struct failover *f)
@@ -109,28 +192,29 @@ static void fail_over(struct set_step *x, const struct failover *f)
 	struct volume_set *set = x->set;
 	const struct volume_set all = *set;
 	const struct node *home = members_home(x);
-	int has_intact = 0;
+	bool has_intact = false;
 
-	SET_ASSERT(x, !f->obstacle && !f->lacking);
+	SET_ASSERT(x, f->state == FAILOVER_READY && !f->lacking);
 	for (uint32_t i = 0; i < all.count; i++) {
 		struct volume *v = all.members[i];
-		const int is_intact = !holder_is_lost(x->state, volume_home(v));
+		const bool is_intact = !members_is_lost(x, v);
 
 		if (!is_intact && is_in_copy(x, v, f))
 			continue;
 		operation_detach(x, v);
 		x->set = set;
-		has_intact |= is_intact;
-		if (!is_intact) /* it was empty, and begins again beside the others */
+		if (is_intact)
+			has_intact = true;
+		else /* it was empty, and begins again beside the others */
 			volume_home(v)->standing = HOLDER_LEFT;
 	}
 	arrivals_hand_over(x, replication_folder(set, f->covered, f->copy), *f->copy);
 	if (has_intact && home && home->spec.availability != AVAILABILITY_DRAIN)
-		operation_move(x, x->old_home, 0);
+		operation_move(x, x->old_home, false);
 }
 
-/* Returns 1 if the home had lost some members while it was up, and still had others. */
-static int was_partly_lost(const struct volume_set *set)
+/* Returns true if the home had lost some members while it was up, and still had others. */
+static bool was_partly_lost(const struct volume_set *set)
 {
 	uint32_t missing = 0;
 
@@ -139,110 +223,60 @@ static int was_partly_lost(const struct volume_set *set)
 	return missing && missing < set->count;
 }
 
-void failover_run(struct set_step *x)
+static void note_lost_at(struct set_step *x)
 {
 	struct volume_set *set = x->set;
 	const struct node *home = members_home(x);
-	const int is_up = node_query_is_up(x->state, members_home_id(set));
 
+	/* The home lacks data or was removed, and no record tells since when. */
+	if (!home || home->status.state != NODE_DOWN) {
+		if (!set->lost_at)
+			set->lost_at = x->wall_ns;
+		return;
+	}
 	if (!set->lost_at)
-		set->lost_at = is_up || !home ? x->wall_ns : home->meta.updated_at;
-	/* Now the other members are lost, too, and the home has its whole time to return. */
-	if (home && !is_up && set->lost_at < home->meta.updated_at && was_partly_lost(set))
 		set->lost_at = home->meta.updated_at;
-	if (home && is_up && set->copy && set->copy->copied_at &&
-	    !state_node(x->state, set->copy->peer))
-		set->copy->peer = home->meta.id; /* a sender keeps what it has sent */
-	if (!set->task_count)
+	/* Now the other members are lost, too, and the home has its whole time to return. */
+	if (set->lost_at < home->meta.updated_at && was_partly_lost(set))
+		set->lost_at = home->meta.updated_at;
+}
+
+/* A sender keeps what it has sent. So a home that is up can stand in for a peer that is gone. */
+static void fall_back_to_own_copy(struct set_step *x)
+{
+	struct volume_copy *copy = x->set->copy;
+
+	if (!copy || !copy->copied_at)
+		return;
+	if (state_node(x->state, copy->peer))
+		return;
+	if (node_query_is_up(x->state, members_home_id(x->set)))
+		copy->peer = members_home(x)->meta.id;
+}
+
+void failover_run(struct set_step *x)
+{
+	note_lost_at(x);
+	fall_back_to_own_copy(x);
+	/* No writes are given up while no task needs the data. */
+	if (!x->set->task_count)
 		return;
 	const struct failover f = failover_plan(x);
 
-	if (f.obstacle)
-		(void)members_is_due(x, f.until_ns); /* only for the next check */
-	else if (!members_must_rest(x))
-		fail_over(x, &f);
-}
-
-/* ---- starting without the data ---- */
-
-/* Returns when the waiting task may start without its data, if the set's policy allows that at all;
- * 0: never. home NULL: it cannot help. */
-static int64_t end_of_patience(const struct state *s, const struct task *t, const struct node *home)
-{
-	const int64_t wait_ns =
-		settings_of_service(&state_service(s, t->service_id)->spec).volume_wait_ns;
-	const int fits = home && node_query_fits(s, &t->spec, home);
-
-	if (t->status.state >= TASK_ASSIGNED || (fits && node_query_is_open(home)))
-		return 0;
-	if (wait_ns >= 0)
-		return time_after(t->meta.created_at, wait_ns);
-	if (persistent_has_folders(t->spec.container_spec))
-		return 0;
-	if (!fits)
-		return t->meta.created_at;
-	if (home->status.state != NODE_DOWN || home->spec.availability == AVAILABILITY_DRAIN)
-		return 0;
-	return time_after(home->meta.updated_at, HOME_WAIT_NS);
-}
-
-/* Returns 0 for the volume of a removed service, which the rest of its group has yet to drop. */
-static int is_mounted(const struct set_step *x, const struct volume *v)
-{
-	struct pinned_tasks it = { 0 };
-	const struct task *t;
-
-	while ((t = pinned_next(x->arena, x->state, v->meta.id, &it))) {
-		if (!group_has_volume(&t->group_volumes, v->name))
-			return 1;
-	}
-	return mount_users_find(x->event->turn, v->name) != NULL;
-}
-
-/* A copy is better than an empty volume. Without one, the swarm's setting alone gives up copied
- * data only when it is gone. */
-void failover_end_waiting(struct set_step *x)
-{
-	struct volume_set *set = x->set;
-	const struct volume_set all = *set;
-	const int is_lost = members_are_lost(x);
-	const int is_missing = is_lost && node_query_is_up(x->state, members_home_id(set));
-	const struct node *home = is_missing ? NULL : members_home(x);
-	int64_t last = 0, since = INT64_MAX;
-
-	if (!set->task_count || set->operation.kind != OPERATION_NONE ||
-	    (set->copy && (set->copy->copied_at || (home && set->policy.patience_ns < 0))))
-		return;
-	for (uint32_t i = 0; i < all.count; i++) {
-		if (all.members[i]->former && !is_lost)
-			return;
-	}
-	for (uint32_t i = 0; i < set->task_count; i++) {
-		const int64_t end = end_of_patience(x->state, set->tasks[i], home);
-
-		if (!end)
-			return;
-		last = end > last ? end : last;
-		since = set->tasks[i]->meta.created_at < since ? set->tasks[i]->meta.created_at :
-								 since;
-	}
-	/* A stopped service may need the data for longer. */
-	if (set->policy.patience_ns < 0 ?
-		    !mounted_may_leave(x->state) :
-		    !members_is_due(x, time_after(since, set->policy.patience_ns)))
-		return;
-	if (!members_is_due(x, last) || (!is_missing && !moves_find_node(x)))
-		return;
-	for (uint32_t i = 0; i < all.count; i++) {
-		struct volume *v = all.members[i];
-
-		if ((is_missing && !volume_is_missing(volume_home(v))) ||
-		    whole_copy_find(x->state, v, NULL) || !is_mounted(x, v))
-			continue;
-		members_note_loss(x, v, LOSS_WAITED, 0);
-		v->needs_files = 0;
-		replication_drop(x, v);
-		x->set = set;
-		volume_home(v)->standing = HOLDER_LEFT;
+	switch (f.state) {
+	case FAILOVER_READY:
+		if (!members_must_rest(x))
+			fail_over(x, &f);
+		break;
+	case FAILOVER_HOME_MAY_RETURN:
+		set_step_wake(x, find_end_of_wait(x));
+		break;
+	case FAILOVER_NO_COPY:
+	case FAILOVER_COPY_INCOMPLETE:
+	case FAILOVER_COPY_TOO_OLD:
+	case FAILOVER_PEER_CLOSED:
+	case FAILOVER_PEER_UNFIT:
+	case FAILOVER_PEER_BUSY:
+		break; /* only a change of the state ends these */
 	}
 }

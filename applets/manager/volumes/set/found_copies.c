@@ -1,5 +1,5 @@
-/* Judges the copies that nodes report after the managers were restored. Implements the found part
- * of private.h.
+/* Judges the copies that nodes report after the managers were restored. Implements the found_copies
+ * part of private.h.
  *
  * The backup may name the wrong peer, or no copy at all, and the newest data may exist only as a
  * copy. Easy to get wrong: a volume with a mark is newer than each copy of that generation, so
@@ -11,12 +11,13 @@
 
 void found_copies_note(struct set_step *x, struct volume *v)
 {
+	const struct volume_find *old = v->finds.items;
 	struct volume_find *all = arena_array(x->arena, v->finds.count + 1, sizeof(*all));
 	uint32_t count = 0;
 
 	for (uint32_t i = 0; i < v->finds.count; i++) {
-		all[count] = *LIST_AT(&v->finds, struct volume_find, i);
-		count += !slice_is(slice_of(all[count].node_id), x->event->node_id);
+		if (!slice_is(slice_of(old[i].node_id), x->event->node_id))
+			all[count++] = old[i];
 	}
 	if (x->event->find)
 		all[count++] = *(struct volume_find *)model_copy(x->arena, &volume_find_table,
@@ -24,63 +25,77 @@ void found_copies_note(struct set_step *x, struct volume *v)
 	v->finds = (struct list){ all, count };
 }
 
-/* Returns the newest copy on a node of the swarm, or NULL. other_than: a node's id, or NULL. */
+/* Returns the newest copy on a node of the swarm, or nullptr. other_than: a node's id, or
+ * nullptr. */
 static const struct volume_find *find_newest_copy(const struct state *s, const struct volume *v,
 						  const char *other_than)
 {
-	const struct volume_find *all = v->finds.items, *best = NULL;
+	const struct volume_find *all = v->finds.items, *best = nullptr;
 
-	for (uint32_t i = 0; i < v->finds.count; i++) {
-		if (state_node(s, all[i].node_id) && all[i].volumes.count &&
-		    !slice_is(slice_of(other_than), all[i].node_id) &&
-		    volume_find_is_newer(&all[i], best))
-			best = &all[i];
+	for (const struct volume_find *find = all; find < all + v->finds.count; find++) {
+		if (!state_node(s, find->node_id) || !find->volumes.count)
+			continue;
+		if (slice_is(slice_of(other_than), find->node_id))
+			continue;
+		if (volume_find_is_newer(find, best))
+			best = find;
 	}
 	return best;
 }
 
-/* Returns 1 if the copy is the newest data that the swarm can have. */
-static int is_newest_data(const struct set_step *x, const struct volume *v,
-			  const struct volume_find *find)
+/* Returns true if the copy is the newest data that the swarm can have. */
+static bool is_newest_data(const struct set_step *x, const struct volume *v,
+			   const struct volume_find *find)
 {
 	const struct volume_holder *home = volume_home(v), *all = v->holders.items;
-	const struct node *n = home ? state_node(x->state, home->node_id) : NULL;
+	const struct node *n = home ? state_node(x->state, home->node_id) : nullptr;
 
-	if ((n && n->status.state != NODE_DOWN && n->counted_era != x->event->era) ||
-	    volume_is_shared(v) || pinned_is_used_on_each_node(x->state, v))
-		return 0;
+	/* The home is up, and its list is yet to come. */
+	if (n && n->status.state != NODE_DOWN && n->counted_era != x->event->era)
+		return false;
+	/* Tasks no longer follow one host's data. */
+	if (volume_is_shared(v) || pinned_is_used_on_each_node(x->state, v))
+		return false;
+	/* A host has the data from which the copy was made, or later data. */
 	for (uint32_t i = 0; i < v->holders.count; i++) {
 		if (all[i].generation >= find->generation)
-			return 0;
+			return false;
 	}
+	if (find->generation > v->generation)
+		return true;
 	/* Without a home, the state has given its own generation up. */
-	return find->generation > v->generation || (home && find->generation == v->generation);
+	return home && find->generation == v->generation;
 }
 
 /* Makes the found copy v's own. A copy that is on the home leaves the last one as the former. */
 static void take_as_copy(struct set_step *x, struct volume *v, const struct volume_find *find)
 {
-	const int is_on_home = volume_home(v) == volume_holder(v, find->node_id);
+	const bool is_on_home = volume_home(v) == volume_holder(v, find->node_id);
 
 	operation_detach(x, v);
 	replication_retire(x);
-	v->former = is_on_home ? v->former : NULL;
+	if (!is_on_home)
+		v->former = nullptr;
 	x->set->copy = arena_new(x->arena, sizeof(*x->set->copy));
 	*x->set->copy = (struct volume_copy){ find->generation, find->node_id, find->copied_at,
 					      .step = find->step };
 	x->set->folder = find->folder;
 	x->set->names = find->volumes;
+	/* No known host has had the data since. */
 	if (is_on_home && !x->old_home)
-		x->set->lost_at = find->copied_at; /* no known host has had the data since */
+		x->set->lost_at = find->copied_at;
 }
 
-/* No host has the data from which the copy was made. */
+/* No host has the data from which the copy was made. So v gets a home that lacks its data, and
+ * failover.c decides whether tasks may use the copy. */
 static void miss_source_of_copy(struct set_step *x, struct volume *v,
 				const struct volume_find *find)
 {
 	struct volume_holder *all = v->holders.items;
 
+	SET_ASSERT(x, find->generation >= v->generation);
 	operation_abandon(x, v);
+	/* Each mark is older than the copy. */
 	for (uint32_t i = 0; i < v->holders.count; i++) {
 		if (all[i].standing == HOLDER_UNSORTED && all[i].generation)
 			all[i].standing = HOLDER_LEFT;
@@ -88,56 +103,91 @@ static void miss_source_of_copy(struct set_step *x, struct volume *v,
 	if (!volume_home(v))
 		members_set_home(x, v, find->node_id);
 	volume_home(v)->err = volume_home(v)->is_seen ? MISSING_OLDER : MISSING_GONE;
-	members_raise_mark(v, find->generation, find->step);
+	members_raise_mark(x, v, find->generation, find->step);
 	v->generation = v->since = find->generation;
+	SET_ASSERT(x, holder_is_lost(x->state, volume_home(v)));
 }
 
-/* Returns 1 if the copy continues the home's data, and is better than the copy that v has. */
-static int is_better_copy(const struct set_step *x, const struct volume *v,
-			  const struct volume_find *find)
+/* Returns the last whole copy that the state names, or nullptr. */
+static const struct volume_copy *find_known_copy(const struct volume_set *set,
+						 const struct volume *v)
 {
-	const struct volume_copy *known = x->set->copy;
+	if (set->copy && set->copy->copied_at)
+		return set->copy;
+	return v->former ? &v->former->copy : nullptr;
+}
 
-	if (!find || find->generation < v->line || (v->arrival && (v->arrival->from || v->import)))
-		return 0;
-	if (!known || !known->copied_at)
-		known = v->former ? &v->former->copy : NULL;
+/* Returns true if the copy continues the home's data, and is better than the copy that v has. find
+ * may be nullptr. */
+static bool is_better_copy(const struct set_step *x, const struct volume *v,
+			   const struct volume_find *find)
+{
+	const struct volume_copy *known = find_known_copy(x->set, v);
+
+	if (!find)
+		return false;
+	/* The copy is of content that an import or a loss has replaced since. */
+	if (find->generation < v->lineage)
+		return false;
+	/* A move or an import is replacing the content now. */
+	if (v->arrival && (v->arrival->from || v->import))
+		return false;
+	/* Without a lineage, a copy of an earlier generation may be of data that was given up. It
+	 * counts only if nothing else is left. */
+	if (!known && !v->lineage && find->generation < v->generation)
+		return volume_is_missing(volume_home(v));
 	if (!known)
-		return v->line || find->generation >= v->generation ||
-		       volume_is_missing(volume_home(v));
+		return true;
 	if (find->generation != known->generation)
 		return find->generation > known->generation;
-	return !state_node(x->state, known->peer) || find->step > known->step ||
-	       find->copied_at > known->copied_at;
+	/* The known copy is out of reach. */
+	if (!state_node(x->state, known->peer))
+		return true;
+	return find->step > known->step || find->copied_at > known->copied_at;
+}
+
+/* best: the newest found copy, or nullptr. */
+static void take_better_copies(struct set_step *x, struct volume *v, const struct volume_find *best)
+{
+	const struct volume_holder *home = volume_home(v);
+	const struct volume_find *on_peer =
+		home ? find_newest_copy(x->state, v, home->node_id) : nullptr;
+	/* A sender keeps what it has sent, which helps only a home that lacks the data. */
+	const bool takes_own =
+		volume_is_missing(home) && best != on_peer && is_better_copy(x, v, best);
+	/* A copy of an earlier generation than the home's own may be of data that was given up. */
+	const bool is_peer_behind = takes_own && on_peer && on_peer->generation != best->generation;
+
+	if (!is_peer_behind && is_better_copy(x, v, on_peer))
+		take_as_copy(x, v, on_peer);
+	if (takes_own)
+		take_as_copy(x, v, best);
 }
 
 void found_copies_judge(struct set_step *x, struct volume *v)
 {
-	if (!v->finds.count || x->event->awaited)
+	if (!v->finds.count)
 		return;
-	const struct volume_find *best = find_newest_copy(x->state, v, NULL);
+	/* A node that has yet to report may have the volume itself. */
+	if (x->event->awaited)
+		return;
+	const struct volume_find *best = find_newest_copy(x->state, v, nullptr);
 
 	if (best && is_newest_data(x, v, best)) {
-		if (!v->is_released || pinned_has_task(x->arena, x->state, v))
+		const bool is_needed = !v->is_released || pinned_has_task(x->arena, x->state, v);
+
+		if (is_needed)
 			miss_source_of_copy(x, v, best);
-		else if (!members_is_due(x, time_after(best->found_at, UNNEEDED_NS)))
+		else if (!set_step_is_due(x, time_after(best->found_at, UNNEEDED_NS)))
 			return;
 	}
 	const struct volume_holder *home = volume_home(v);
-	const struct volume_find *other =
-		home ? find_newest_copy(x->state, v, home->node_id) : NULL;
 
+	/* The copy shows that the home has had its mark. */
 	if (home && best && best->generation == home->generation) {
-		members_raise_mark(v, best->generation, best->step);
+		members_raise_mark(x, v, best->generation, best->step);
 		arrivals_end_past(x, v);
 	}
-	const int takes_own =
-		volume_is_missing(home) && best != other && is_better_copy(x, v, best);
-
-	/* A copy of an earlier generation than the home's own may be of data that was given up. */
-	if (is_better_copy(x, v, other) && (!takes_own || other->generation == best->generation))
-		take_as_copy(x, v, other);
-	if (takes_own)
-		take_as_copy(x, v, best);
-	v->finds = (struct list){ 0 };
+	take_better_copies(x, v, best);
+	v->finds = (struct list){};
 }

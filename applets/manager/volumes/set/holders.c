@@ -1,40 +1,281 @@
-/* Which hosts have data of a volume's name. Implements the holders part of private.h. */
-#include "applets/manager/placement/required_volumes.h"
-#include "applets/manager/state/group.h"
+/* Keeps a volume's list of holders: the hosts that have data of its name. Implements the holders
+ * part of private.h.
+ *
+ * The problem. A node lists what its engine has now. That may be less than the swarm counts on: a
+ * prune has deleted the volume, its disk is not mounted, or a snapshot has set it back. Or the user
+ * has deleted it on purpose, to start afresh. To take a loss for such a request would start a
+ * database empty.
+ *
+ * The design. While tasks may need a holder's data, its mark (model/lineage.h) never goes back. A
+ * list with less only sets the holder's `err`, and the tasks wait. classify_listing decides what a
+ * list means. classify_home decides when a home is given up without an operator's command. */
 #include "applets/manager/mounts/folder_origin.h"
 #include "applets/manager/mounts/mount_users.h"
 #include "applets/manager/mounts/vanished.h"
+#include "applets/manager/placement/required_volumes.h"
+#include "applets/manager/state/group.h"
 #include "applets/manager/volumes/set/private.h"
 
-/* ---- a node's list ---- */
+/* ---- what a node's list means ---- */
 
-/* Returns 1 if tasks may yet need the holder's data, so that its mark must never go back. */
-static int is_counted_on(struct pass *turn, const struct volume *v, const struct volume_holder *h)
+/* One node's report about one volume, beside what the swarm has known. */
+struct listing {
+	struct pass *turn;
+	const struct volume *volume;
+	struct volume_holder known; /* for a new holder, only its node_id is set */
+	const struct session_holding *listed; /* nullptr: the node lacks the volume */
+	struct volume_mark mark; /* of `listed`, else zeros */
+	uint64_t store; /* of the list */
+	bool is_folder;
+	bool is_off_disk; /* the node looks at another disk than before */
+	bool is_counted_on; /* tasks may yet need the known data */
+};
+
+enum listing_kind {
+	LISTING_PRESENT, /* the node has data, and the holder stands for that from now on */
+	LISTING_NOT_CREATED, /* the node lacks a volume that a task has yet to create */
+	LISTING_ABSENT, /* the node lacks a volume that no task needs */
+	/* Only for data that tasks may need: */
+	LISTING_FILE_AWAITED, /* the operator has yet to copy a single file there */
+	LISTING_OTHER_DISK, /* the volume has the known mark, but is empty and on another disk */
+	LISTING_DELETED_BY_USER, /* the next task may start afresh */
+	LISTING_MISSING, /* the data is gone, older or replaced: tasks must wait */
+};
+
+static bool is_counted_on(struct pass *turn, const struct volume *v, const struct volume_holder *h)
 {
-	return h->standing == HOLDER_HOME ||
-	       (v->arrival && slice_is(slice_of(v->arrival->from), h->node_id)) ||
-	       (!volume_home(v) &&
-		((h->standing == HOLDER_UNSORTED && h->generation && !v->is_released) ||
-		 holder_is_awaited(turn->arena, turn->state, v, h)));
+	if (h->standing == HOLDER_HOME)
+		return true;
+	/* A move that fails returns to the former home. */
+	if (v->arrival && slice_is(slice_of(v->arrival->from), h->node_id))
+		return true;
+	if (volume_home(v))
+		return false;
+	/* Without a home, marked data may become the home of a service that exists. */
+	if (h->standing == HOLDER_UNSORTED && h->generation && !v->is_released)
+		return true;
+	return holder_is_awaited(turn->arena, turn->state, v, h);
 }
 
-static void take_holding(const struct volume *v, struct volume_holder *h,
-			 const struct session_holding *in)
+/* Returns the holding, unless the node lists a folder only to say that its disk is missing. */
+static const struct session_holding *find_mounted(const struct session_holding *in)
 {
-	/* A home that is away keeps its mark, and its host may return as another node. */
-	const struct volume_holder *home = volume_home(v);
-	int is_older = in->generation >= v->since && in->generation < v->generation &&
-		       !(home && home->generation == in->generation);
+	return in && in->is_off_disk && !in->identity ? nullptr : in;
+}
 
-	is_older |= v->displaced && in->generation == v->displaced->generation;
-	if ((!h->host || in->generation > h->generation) && h->standing != HOLDER_HOME &&
-	    (!is_older || h->standing != HOLDER_DOOMED))
-		h->standing = is_older ? HOLDER_LEFT : HOLDER_UNSORTED;
+static bool is_off_disk(const struct volume_holder *known, const struct set_event *e)
+{
+	if (e->holding && e->holding->is_off_disk)
+		return true;
+	/* The engine keeps its volumes in another place than at the last list. */
+	return known->store && e->store && known->store != e->store;
+}
+
+static struct listing read_listing(const struct volume *v, const struct set_event *e)
+{
+	const struct volume_holder *known = volume_holder(v, e->node_id);
+	struct listing l = {
+		.turn = e->turn,
+		.volume = v,
+		.known = known ? *known : (struct volume_holder){ .node_id = e->node_id },
+		.listed = find_mounted(e->holding),
+		.store = e->store,
+		.is_folder = persistent_path(v->name) != nullptr,
+	};
+
+	l.mark = volume_mark_of_holding(l.listed);
+	l.is_off_disk = is_off_disk(&l.known, e);
+	l.is_counted_on = is_counted_on(e->turn, v, &l.known);
+	return l;
+}
+
+/* Returns true if a change of the data counts as the user's will: no service uses the volume, and
+ * no fault explains the change. */
+static bool may_begin_anew(const struct listing *l)
+{
+	if (!l->volume->is_released)
+		return false;
+	/* Data that was missing before stays missing. */
+	if (l->known.err)
+		return false;
+	return !l->is_off_disk;
+}
+
+static bool has_expected_mark(const struct listing *l)
+{
+	const struct volume *v = l->volume;
+
+	if (lineage_descends(l->mark, volume_mark(v, &l->known)))
+		return true;
+	/* The node has unpacked the new content. */
+	if (v->arrival && l->mark.generation >= v->generation)
+		return true;
+	/* A tie has no content that it could lose. */
+	return persistent_is_tie(v->name);
+}
+
+/* A folder keeps its mark when the user replaces it, so only its identity tells. */
+static bool is_replaced_by_user(const struct listing *l)
+{
+	if (!l->is_folder || !l->listed)
+		return false;
+	if (l->mark.identity == l->known.identity)
+		return false;
+	return may_begin_anew(l) || l->listed->is_refilled;
+}
+
+/* Returns true if the listed data may take the place of the known data. */
+static bool continues_known_data(const struct listing *l)
+{
+	return has_expected_mark(l) || is_replaced_by_user(l);
+}
+
+/* A first start may mark a new volume on one disk, and after a crash on another. The marks are then
+ * alike, but the first volume has stayed empty. */
+static bool is_empty_on_other_disk(const struct listing *l)
+{
+	if (!l->is_off_disk)
+		return false;
+	/* A folder's identity tells its disks apart. */
+	if (l->is_folder)
+		return false;
+	if (!l->listed || !l->listed->is_empty)
+		return false;
+	if (l->known.is_empty)
+		return false;
+	if (!l->known.generation || l->listed->generation != l->known.generation)
+		return false;
+	return has_expected_mark(l);
+}
+
+static bool is_deleted_by_user(const struct listing *l)
+{
+	if (!may_begin_anew(l))
+		return false;
+	/* A missing folder may have been carried to another host, so a task must not start without
+	 * it. */
+	if (l->is_folder && holder_is_awaited(l->turn->arena, l->turn->state, l->volume, &l->known))
+		return false;
+	/* The swarm itself is replacing the content. */
+	if (l->volume->arrival)
+		return false;
+	/* Marked data was set back, and not deleted. */
+	if (l->mark.generation)
+		return false;
+	/* The node has listed the volume before, and no longer does. */
+	if (!l->listed && l->known.is_seen)
+		return true;
+	return !continues_known_data(l);
+}
+
+bool holders_lacks_file(const struct volume_holder *h)
+{
+	return h->identity == LINEAGE_NO_FOLDER && h->err && !h->generation && !h->is_seen;
+}
+
+static enum listing_kind classify_listing(const struct listing *l)
+{
+	const struct volume_holder *known = &l->known;
+
+	if (l->is_counted_on) {
+		/* Only a file ends the wait for a file. A folder in its place does not. */
+		if (holders_lacks_file(known) && l->mark.identity != LINEAGE_NO_FOLDER)
+			return LISTING_FILE_AWAITED;
+		if (is_empty_on_other_disk(l))
+			return LISTING_OTHER_DISK;
+		if (is_deleted_by_user(l))
+			return LISTING_DELETED_BY_USER;
+		if (!continues_known_data(l))
+			return LISTING_MISSING;
+	}
+	if (l->listed)
+		return LISTING_PRESENT;
+	/* A home is chosen before its first task creates the volume. */
+	if (known->standing == HOLDER_HOME)
+		return LISTING_NOT_CREATED;
+	/* On any other node, a task that is on its way creates it, too. */
+	if (!known->is_seen && pinned_writer(l->turn->state, l->volume, known->node_id))
+		return LISTING_NOT_CREATED;
+	return LISTING_ABSENT;
+}
+
+/* ---- the holder after a list ---- */
+
+/* Returns the holder's `err` for LISTING_MISSING. */
+static const char *explain_missing(const struct listing *l)
+{
+	const bool is_other_folder = l->mark.identity != l->known.identity;
+
+	/* The folder's disk is there, so someone has deleted or moved it (mounts/vanished.h). */
+	if (l->is_folder && !l->is_off_disk) {
+		if (!l->listed)
+			return VANISHED_GONE;
+		if (l->listed->is_empty && is_other_folder)
+			return VANISHED_BARE;
+	}
+	/* The node itself does not find the mark too low: a peer's report of a copy may have
+	 * overtaken this list. */
+	if (l->listed && !l->listed->is_behind && !is_other_folder)
+		return l->known.err;
+	if (!l->mark.generation)
+		return MISSING_GONE;
+	return is_other_folder ? MISSING_OTHER : MISSING_OLDER;
+}
+
+/* Returns true if the swarm has continued with other data after that generation. */
+static bool is_superseded(const struct volume *v, uint64_t generation)
+{
+	const struct volume_holder *home = volume_home(v);
+
+	/* The operator has chosen other data than this copy. */
+	if (v->displaced && generation == v->displaced->generation)
+		return true;
+	/* Generations from before a restore of the managers may have forked. */
+	if (generation < v->since)
+		return false;
+	/* A home that is away keeps its mark, and its host may return as another node. */
+	if (home && home->generation == generation)
+		return false;
+	return generation < v->generation;
+}
+
+/* Returns the holder's standing for LISTING_PRESENT. */
+static int sort_listed_data(const struct listing *l)
+{
+	const struct volume_holder *known = &l->known;
+
+	if (known->standing == HOLDER_HOME)
+		return HOLDER_HOME;
+	/* Data is sorted when it is first listed, and again only when it has a newer mark. */
+	if (known->host && l->listed->generation <= known->generation)
+		return known->standing;
+	/* Data of unknown order is spared, also if its node was to delete the volume. */
+	if (!is_superseded(l->volume, l->listed->generation))
+		return HOLDER_UNSORTED;
+	return known->standing == HOLDER_DOOMED ? HOLDER_DOOMED : HOLDER_LEFT;
+}
+
+/* Returns true if `err` says why the node could not delete this very data. */
+static bool has_failed_removal(const struct listing *l)
+{
+	if (l->is_counted_on)
+		return false;
+	return !volume_is_missing(&l->known) && continues_known_data(l);
+}
+
+static void take_listed_data(const struct listing *l, struct volume_holder *h)
+{
+	const struct session_holding *in = l->listed;
+	const uint32_t level = state_level(l->turn->state);
+
+	h->standing = sort_listed_data(l);
+	if (!has_failed_removal(l))
+		h->err = nullptr;
 	h->generation = in->generation;
 	h->step = in->step;
 	h->identity = in->identity;
-	h->line = in->line;
-	h->is_seen = 1;
+	h->lineage = in->line;
+	h->is_seen = true;
 	h->is_empty = in->is_empty;
 	h->is_shared = in->is_shared;
 	h->options = in->options;
@@ -42,290 +283,442 @@ static void take_holding(const struct volume *v, struct volume_holder *h,
 	h->edited = in->edited;
 	h->tracked = in->tracked;
 	h->files = in->files;
+	h->store = l->store;
+	h->device = level >= VOLUME_DEVICE_LEVEL ? in->device : nullptr;
+	if (level >= VOLUME_FILE_LEVEL) {
+		h->is_special = in->is_special;
+		h->replaceable_at = in->replaceable_at;
+	}
 }
 
-/* Returns the holding, unless the node lists a folder only to say that its disk is missing. */
-static const struct session_holding *find_mounted(const struct session_holding *in)
+/* Gives the node's holder as the event's list leaves it. Returns false if the holder ends. */
+static bool apply_listing(const struct volume *v, const struct set_event *e,
+			  struct volume_holder *h)
 {
-	return in && in->is_off_disk && !in->identity ? NULL : in;
-}
+	const struct listing l = read_listing(v, e);
 
-int holders_lacks_file(const struct volume_holder *h)
-{
-	return h->identity == LINEAGE_NO_FOLDER && h->err && !h->generation && !h->is_seen;
-}
-
-/* A first start may mark a new volume on one disk, and after a crash on another. The marks are then
- * alike, but the first volume has stayed empty. */
-static int is_empty_twin(const struct volume_holder *h, const struct session_holding *in)
-{
-	return in && in->is_empty && !h->is_empty && h->generation &&
-	       in->generation == h->generation;
-}
-
-/* Gives the node's holder as the report leaves it. Returns 0 if the holder ends. */
-static int judge_holding(const struct volume *v, const struct set_event *e, struct volume_holder *h)
-{
-	struct pass *turn = e->turn;
-	const struct volume_holder *old = volume_holder(v, e->node_id);
-
-	*h = old ? *old : (struct volume_holder){ .node_id = e->node_id };
-	const int is_off_disk = (e->holding && e->holding->is_off_disk) ||
-				(h->store && e->store && h->store != e->store);
-	const int may_begin_anew = v->is_released && !h->err && !is_off_disk;
-	const struct session_holding *in = find_mounted(e->holding);
-	const struct volume_mark found = volume_mark_of_holding(in);
-	const int counts = is_counted_on(turn, v, h), is_folder = persistent_path(v->name) != NULL;
-	const int may_have_vanished = is_folder && !is_off_disk;
-	int descends = lineage_descends(found, volume_mark(v, h)) ||
-		       (v->arrival && found.generation >= v->generation) ||
-		       persistent_is_tie(v->name);
-
-	if (counts && holders_lacks_file(h) && found.identity != LINEAGE_NO_FOLDER)
-		return 1;
-	if (counts && is_off_disk && !is_folder && descends && is_empty_twin(h, in)) {
+	*h = l.known;
+	switch (classify_listing(&l)) {
+	case LISTING_ABSENT:
+	case LISTING_DELETED_BY_USER:
+		return false;
+	case LISTING_PRESENT:
+		take_listed_data(&l, h);
+		break;
+	case LISTING_NOT_CREATED:
+		*h = (struct volume_holder){ h->node_id, h->host, .standing = h->standing };
+		break;
+	case LISTING_FILE_AWAITED:
+		break;
+	case LISTING_OTHER_DISK:
 		h->err = MISSING_OTHER;
-		h->is_seen = 1;
-		return 1;
+		h->is_seen = true;
+		break;
+	case LISTING_MISSING:
+		h->err = explain_missing(&l);
+		h->is_seen = l.listed != nullptr;
+		if (h->err)
+			h->is_empty = false;
+		break;
 	}
-	/* A folder keeps its mark when the user replaces it. A missing folder may have been
-	 * carried to another host, so a task must not start without it. */
-	descends |= is_folder && in && (may_begin_anew || in->is_refilled) &&
-		    found.identity != h->identity;
-	if (counts && may_begin_anew &&
-	    !(is_folder && holder_is_awaited(turn->arena, turn->state, v, h)) && !v->arrival &&
-	    !found.generation && (!descends || (!in && h->is_seen)))
-		return 0; /* the user wants to start afresh */
-	if (counts && !descends) {
-		/* A peer's report of a copy may have overtaken this list. */
-		if (!in || in->is_behind || found.identity != h->identity)
-			h->err = !found.generation	       ? MISSING_GONE :
-				 found.identity == h->identity ? MISSING_OLDER :
-								 MISSING_OTHER;
-		if (may_have_vanished && (!in || (in->is_empty && found.identity != h->identity)))
-			h->err = in ? VANISHED_BARE : VANISHED_GONE;
-		h->is_seen = in != NULL;
-		h->is_empty &= !h->err;
-		return 1;
-	}
-	if (counts || !descends || volume_is_missing(h))
-		h->err = NULL;
-	if (in) {
-		take_holding(v, h, in);
-		h->store = e->store;
-		h->device = state_level(turn->state) >= VOLUME_DEVICE_LEVEL ? in->device : NULL;
-		if (state_level(turn->state) >= VOLUME_FILE_LEVEL) {
-			h->is_special = in->is_special;
-			h->replaceable_at = in->replaceable_at;
-		}
-		return 1;
-	}
-	/* A task that is on its way creates the volume. */
-	const int stays = h->standing == HOLDER_HOME ||
-			  (!h->is_seen && pinned_writer(turn->state, v, h->node_id));
-
-	*h = (struct volume_holder){ h->node_id, h->host, .standing = h->standing };
-	return stays;
+	return true;
 }
 
-int holders_agree(const struct volume *v, const struct set_event *event)
+bool holders_agree(const struct volume *v, const struct set_event *event)
 {
 	const struct volume_holder *old = volume_holder(v, event->node_id);
-	struct volume_holder h;
+	struct volume_holder next;
 
 	if (!old)
 		return v->holders.count >= VOLUME_HOLDERS_MAX || !find_mounted(event->holding);
-	return judge_holding(v, event, &h) && model_equal(&volume_holder_table, old, &h);
+	return apply_listing(v, event, &next) && model_equal(&volume_holder_table, old, &next);
 }
 
-static int has_user(const struct state *s, const struct volume *v)
+/* ---- the volume after a list ---- */
+
+static bool has_user(const struct state *s, const struct volume *v)
 {
 	struct state_tasks it;
 	const struct task *t = state_volume_tasks(s, v->meta.id, &it);
 
 	while (t && !state_service(s, t->service_id))
 		t = state_tasks_next(&it);
-	return t != NULL;
+	return t != nullptr;
+}
+
+/* old may be nullptr. */
+static bool has_new_writes(const struct volume *v, const struct volume_holder *old,
+			   const struct volume_holder *next)
+{
+	if (next->generation > v->generation)
+		return true;
+	if (!old || old != volume_home(v))
+		return false;
+	return next->step > old->step || next->generation > old->generation;
 }
 
 /* The home has no data that anybody wants, so its copy and its move end with it. */
 static void drop_home(struct set_step *x, struct volume *v)
 {
+	SET_ASSERT(x, volume_home(v));
 	replication_drop(x, v);
 	operation_end_move(x);
-	members_drop_holder(v, volume_home(v));
+	members_drop_holder(x, v, volume_home(v));
 }
 
 /* A disk that was away during a restore of the managers may have content that they never knew. */
-static void follow_line(struct set_step *x, struct volume *v, const struct volume_holder *now)
+static void follow_lineage(struct set_step *x, struct volume *v, const struct volume_holder *next)
 {
-	const int is_unknown =
-		now->generation > volume_home(v)->generation && now->generation < v->since;
-	const uint64_t line = !now->line && is_unknown ? now->generation : now->line;
+	const bool is_unknown =
+		next->generation > volume_home(v)->generation && next->generation < v->since;
+	uint64_t lineage = next->lineage;
 
-	if (line > v->line && now->generation <= v->generation && !v->arrival)
-		replication_begin_line(x, v, line);
+	/* Without a lineage in the mark, an import may have begun that generation. */
+	if (!lineage && is_unknown)
+		lineage = next->generation;
+	if (lineage <= v->lineage)
+		return;
+	/* The next check follows a mark that is newer than the state, with its lineage. */
+	if (next->generation > v->generation)
+		return;
+	/* The end of an arrival sets the lineage. */
+	if (v->arrival)
+		return;
+	replication_begin_lineage(x, v, lineage);
+}
+
+/* next: the home as its list leaves it. */
+static void follow_home(struct set_step *x, struct volume *v, const struct volume_holder *next)
+{
+	const struct volume_holder *old = volume_home(v);
+	const bool is_newly_missing = volume_is_missing(next) && !volume_is_missing(old);
+	const bool is_emptied = old->files == TIE_FILLED && next->files == TIE_BARE;
+
+	SET_ASSERT(x, next->standing == HOLDER_HOME);
+	/* One more member is lost, and the home has its whole time to bring it back. */
+	if (x->set->lost_at && is_newly_missing)
+		x->set->lost_at = x->wall_ns;
+	/* The user has replaced the folder, and the new folder must repeat no mark. */
+	if (persistent_path(v->name) && next->generation < old->generation)
+		members_begin_generation(x, v);
+	/* The tie's disk is there, so the user has emptied the path. */
+	if (is_emptied && !v->arrival)
+		v->needs_files = false;
+	follow_lineage(x, v, next);
+}
+
+static void end_holder(struct set_step *x, struct volume *v, struct volume_holder *h)
+{
+	if (h != volume_home(v)) {
+		members_drop_holder(x, v, h);
+		return;
+	}
+	/* The warning of a loss stays only if no task has seen that loss yet. */
+	if (h->generation)
+		v->loss = nullptr;
+	drop_home(x, v);
 }
 
 void holders_report(struct set_step *x, struct volume *v)
 {
-	struct volume_holder *old = volume_holder(v, x->event->node_id), h;
-	const int is_home = old && old == volume_home(v);
+	struct volume_holder *old = volume_holder(v, x->event->node_id);
+	struct volume_holder next;
 
 	if (holders_agree(v, x->event))
 		return;
-	if (judge_holding(v, x->event, &h)) {
-		const int has_advanced =
-			is_home && (h.step > old->step || h.generation > old->generation);
-
-		/* One more member is lost, and the home has its whole time to bring it back. */
-		if (is_home && x->set->lost_at && volume_is_missing(&h) && !volume_is_missing(old))
-			x->set->lost_at = x->wall_ns;
-		if ((has_advanced || h.generation > v->generation) && has_user(x->state, v))
-			v->is_released = 0; /* the data has changed for a service that exists */
-		if (persistent_path(v->name) && is_home && h.generation < old->generation)
-			members_begin_generation(x, v); /* the new folder must repeat no mark */
-		if (is_home && !v->arrival && old->files == TIE_FILLED && h.files == TIE_BARE)
-			v->needs_files = 0; /* the disk is there: the user has emptied the path */
-		if (is_home)
-			follow_line(x, v, &h);
-		h.host = holder_hostname(x->state, &h);
-		*members_holder(x, v, h.node_id) = h;
-	} else if (is_home) {
-		v->loss = h.generation ? NULL : v->loss; /* no task has seen it yet */
-		drop_home(x, v);
-	} else if (old) {
-		members_drop_holder(v, old);
+	if (!apply_listing(v, x->event, &next)) {
+		if (old)
+			end_holder(x, v, old);
+		return;
 	}
+	/* The data has changed for a service that exists. */
+	if (has_new_writes(v, old, &next) && has_user(x->state, v))
+		v->is_released = false;
+	if (old && old == volume_home(v))
+		follow_home(x, v, &next);
+	next.host = holder_hostname(x->state, &next);
+	*members_holder(x, v, next.node_id) = next;
 }
 
 /* ---- holders that end ---- */
 
-/* Returns 1 if `heir` is the data of `old`, whose host or disk has come to another node. */
-static int is_heir_of(const struct state *s, const struct volume *v,
-		      const struct volume_holder *old, const struct volume_holder *heir)
+/* Returns true if `heir` is the data of `old`, whose host or disk has come to another node. */
+static bool is_heir_of(const struct state *s, const struct volume *v,
+		       const struct volume_holder *old, const struct volume_holder *heir)
 {
 	const struct node *was = state_node(s, old->node_id), *is = state_node(s, heir->node_id);
 
-	if (!is || !heir->is_seen || heir->standing != HOLDER_UNSORTED || old == heir ||
-	    (heir->generation == old->generation && heir->step < old->step))
-		return 0;
-	if (persistent_path(v->name) && !heir->generation) /* a new data directory has no marks */
-		return heir->identity == old->identity && !node_query_is_up(s, old->node_id) &&
-		       slice_is(slice_of(old->host), holder_hostname(s, heir));
+	if (old == heir)
+		return false;
+	/* An heir is a node of the swarm, which has listed data that has no standing yet. */
+	if (!is || !heir->is_seen || heir->standing != HOLDER_UNSORTED)
+		return false;
+	/* The disk was set back. */
+	if (heir->generation == old->generation && heir->step < old->step)
+		return false;
+	const bool has_same_name = slice_is(slice_of(old->host), holder_hostname(s, heir));
+
+	/* A folder's mark lies in the node's data directory, which a new node begins afresh. */
+	if (persistent_path(v->name) && !heir->generation)
+		return has_same_name && heir->identity == old->identity &&
+		       !node_query_is_up(s, old->node_id);
+	/* Only the home's disk has the present generation, on whichever host it is now. */
 	if (old->standing == HOLDER_HOME && heir->generation && heir->generation == v->generation)
-		return 1;
-	return heir->generation == old->generation && old->host &&
-	       slice_is(slice_of(holder_hostname(s, heir)), old->host) &&
-	       (!was || node_query_has_rejoined(was, is));
+		return true;
+	/* Other data must have the same mark, on the same host. */
+	if (heir->generation != old->generation)
+		return false;
+	if (!old->host || !has_same_name)
+		return false;
+	return !was || node_query_has_rejoined(was, is);
 }
 
-/* Returns 1 if the holder should go: another has taken its place, or its node has left. Data that
- * was left behind is remembered, for the day when its host joins again. */
-static int pass_on_holder(struct set_step *x, struct volume *v, const struct volume_holder *old)
+/* Gives the standing of a lost holder to its heir. Returns false if it has none. */
+static bool pass_to_heir(struct set_step *x, struct volume *v, const struct volume_holder *old)
+{
+	struct volume_holder *all = v->holders.items;
+
+	for (struct volume_holder *h = all; h < all + v->holders.count; h++) {
+		if (!is_heir_of(x->state, v, old, h))
+			continue;
+		SET_ASSERT(x, h->standing == HOLDER_UNSORTED);
+		/* The operator's order to delete was meant for the former node. */
+		h->standing = old->standing == HOLDER_DOOMED ? HOLDER_LEFT : old->standing;
+		if (v->arrival && slice_is(slice_of(v->arrival->from), old->node_id))
+			v->arrival->from = h->node_id;
+		return true;
+	}
+	return false;
+}
+
+/* Returns true if v has a home, or a holder on a node of the swarm. */
+static bool has_present_holder(const struct state *s, const struct volume *v)
+{
+	const struct volume_holder *all = v->holders.items;
+
+	for (uint32_t i = 0; i < v->holders.count; i++) {
+		if (all[i].standing == HOLDER_HOME || state_node(s, all[i].node_id))
+			return true;
+	}
+	return false;
+}
+
+/* Returns true if the swarm must remember a holder whose node was removed. */
+static bool is_worth_remembering(const struct set_step *x, const struct volume *v,
+				 const struct volume_holder *h)
 {
 	const struct state *s = x->state;
-	struct volume_holder *all = v->holders.items;
-	int knows_any = 0;
 
-	if (!holder_is_lost(s, old))
-		return 0;
-	for (struct volume_holder *h = all; h < all + v->holders.count; h++) {
-		if (is_heir_of(s, v, old, h)) {
-			h->standing = old->standing == HOLDER_DOOMED ? HOLDER_LEFT : old->standing;
-			if (v->arrival && slice_is(slice_of(v->arrival->from), old->node_id))
-				v->arrival->from = h->node_id;
-			return 1;
-		}
-		knows_any |= h->standing == HOLDER_HOME || state_node(s, h->node_id);
-	}
-	if (holder_is_awaited(x->arena, s, v, old))
-		return 0;
-	if (!knows_any && old->standing < HOLDER_LEFT &&
-	    (required_volumes_is_needed(x->arena, s, v) || mount_users_strand(x->event->turn, v)))
-		return 0; /* else its tasks would get an empty one */
-	return !state_node(s, old->node_id) && old->standing != HOLDER_HOME &&
-	       (old->standing != HOLDER_LEFT || !(knows_any || v->loss));
+	if (h->standing == HOLDER_HOME)
+		return true;
+	if (holder_is_awaited(x->arena, s, v, h))
+		return true;
+	if (h->standing == HOLDER_DOOMED)
+		return false;
+	/* Its host may join again, and its old data must then not pass for unknown data. */
+	if (h->standing == HOLDER_LEFT)
+		return has_present_holder(s, v) || v->loss;
+	if (has_present_holder(s, v))
+		return false;
+	/* Without the last holder, tasks that need an existing volume would get an empty one. */
+	return required_volumes_is_needed(x->arena, s, v) || mount_users_strand(x->event->turn, v);
 }
 
-/* Returns 1 if a group has chosen the home, and the member that mounts the volume never started. */
-static int is_only_promised(const struct state *s, const struct volume *v)
+/* Takes a node's report about the order to delete. Returns true if that ends the holder. */
+static bool take_removal_report(struct set_step *x, const struct volume *v, struct volume_holder *h)
+{
+	if (h->standing != HOLDER_DOOMED)
+		return false;
+	const struct job_report *r = job_reports_find(x->event->reports, v, h->node_id);
+
+	if (!r || strcmp(r->ticket, v->meta.id) != 0)
+		return false;
+	/* The node could not delete the data, which so remains as old data. */
+	if (r->causes) {
+		h->standing = HOLDER_LEFT;
+		h->err = arena_str(x->arena, slice_of(r->err));
+		return false;
+	}
+	/* A holder that the node lists ends with the next list. */
+	return volume_name_is_anonymous(v->name) || !h->is_seen;
+}
+
+static void check_holder(struct set_step *x, struct volume *v, struct volume_holder *h)
+{
+	/* Its list came before its node had a name. */
+	if (slice_is(slice_of(h->host), h->node_id))
+		h->host = holder_hostname(x->state, h);
+	if (take_removal_report(x, v, h)) {
+		members_drop_holder(x, v, h);
+		return;
+	}
+	if (!holder_is_lost(x->state, h))
+		return;
+	if (pass_to_heir(x, v, h)) {
+		members_drop_holder(x, v, h);
+		return;
+	}
+	if (!state_node(x->state, h->node_id) && !is_worth_remembering(x, v, h))
+		members_drop_holder(x, v, h);
+}
+
+/* Returns true if the displaced copy's node has unpacked it as old data, or was removed. */
+static bool is_displaced_copy_settled(const struct state *s, const struct volume *v)
+{
+	const struct volume_holder *h = volume_holder(v, v->displaced->node_id);
+
+	if (!state_node(s, v->displaced->node_id))
+		return true;
+	if (!h || h->standing == HOLDER_HOME)
+		return false;
+	return h->generation >= v->displaced->generation;
+}
+
+/* ---- a home that is given up ---- */
+
+enum home_kind {
+	HOME_WANTED, /* it may have data, or it does no harm */
+	HOME_OF_DELETED_CHECKOUT, /* the folder is gone, and its project uses another */
+	/* These have never had the volume: */
+	HOME_GUESSED_WRONGLY, /* the scheduler has chosen a host that lacks the folder */
+	HOME_BLOCKING_MOVE, /* a move fails, because it finds nothing to copy */
+	HOME_ONLY_PROMISED, /* a group has chosen it for a member that never started */
+	HOME_HIDING_DATA, /* tasks would start empty there, although other hosts have data */
+};
+
+/* Each CI job on a host deletes its checkout, and the next one brings the files again. */
+static bool is_deleted_checkout(const struct set_step *x, const struct volume *v)
+{
+	if (!vanished_is_holder(volume_home(v)))
+		return false;
+	/* A copy would end with the home, and may be all that is left of the folder. */
+	if (x->set->copy || v->former)
+		return false;
+	if (x->set->operation.kind != OPERATION_NONE)
+		return false;
+	return folder_origin_is_superseded(x->state, v);
+}
+
+/* Returns true if the swarm is sure that the home has never had the volume. */
+static bool is_home_void(const struct set_step *x, const struct volume *v)
+{
+	const struct volume_holder *home = volume_home(v);
+	const struct node *n = state_node(x->state, home->node_id);
+	const struct volume_copy *copy = x->set->copy;
+
+	/* Only a node that answers can tell what it lacks. */
+	if (!n || n->status.state != NODE_READY)
+		return false;
+	/* After a restore of the managers, it must have sent its list again. */
+	if (n->counted_era != x->event->era)
+		return false;
+	/* So must all other nodes, and their copies must have been judged. */
+	if (x->event->awaited || v->finds.count)
+		return false;
+	/* The node has listed the volume, has marked it, or has lost it. */
+	if (home->is_seen || home->generation || home->err)
+		return false;
+	/* Content is on its way there. */
+	if (v->arrival || v->import)
+		return false;
+	/* A copy shows that there has been data, which a service still wants. */
+	const bool has_copy = v->former || (copy && copy->copied_at);
+
+	if (has_copy && !v->is_released)
+		return false;
+	/* The node's list may lag behind its tasks. */
+	return !pinned_writer(x->state, v, n->meta.id);
+}
+
+/* Returns true if a group has chosen the home, and the member that mounts v has never started. */
+static bool is_only_promised(const struct state *s, const struct volume *v)
 {
 	struct state_tasks it;
-	int is_of_group = 0;
+	bool is_of_group = false;
 
 	for (const struct task *t = state_volume_tasks(s, v->meta.id, &it); t;
 	     t = state_tasks_next(&it)) {
 		if (group_has_volume(&t->group_volumes, v->name))
-			is_of_group = 1;
+			is_of_group = true;
 		else if (pinned_has_started(t))
-			return 0;
+			return false;
 	}
 	return is_of_group && v->is_released && !v->loss;
 }
 
-/* Returns 1 if the home has no volume, and staying there would harm: a move finds nothing to copy,
- * or other hosts have data. A node's report may lag behind its tasks, so they count, too. */
-static int is_home_void(const struct set_step *x, const struct volume *v)
+static bool has_data_of_replicas(const struct volume *v)
 {
-	const struct volume_set *set = x->set;
-	const struct volume_holder *home = volume_home(v), *all = v->holders.items;
-	const struct node *n = home ? state_node(x->state, home->node_id) : NULL;
-	const int cannot_move =
-		set->operation.kind == OPERATION_MOVE && set->operation.move.copy.err;
-	struct state_tasks it;
-	int has_other_data = 0;
+	const struct volume_holder *all = v->holders.items;
 
-	if (!n || v->finds.count || x->event->awaited || home->is_seen || home->generation ||
-	    home->err || v->arrival || v->import ||
-	    ((v->former || (set->copy && set->copy->copied_at)) && !v->is_released) ||
-	    n->status.state != NODE_READY || n->counted_era != x->event->era ||
-	    pinned_writer(x->state, v, n->meta.id))
-		return 0;
+	for (uint32_t i = 0; i < v->holders.count; i++) {
+		if (all[i].standing == HOLDER_OWN && !all[i].is_empty)
+			return true;
+	}
+	return false;
+}
+
+static bool has_started_on_home(const struct state *s, const struct volume *v)
+{
+	struct state_tasks it;
+
+	for (const struct task *t = state_volume_tasks(s, v->meta.id, &it); t;
+	     t = state_tasks_next(&it)) {
+		if (pinned_has_started(t) && strcmp(t->node_id, volume_home(v)->node_id) == 0)
+			return true;
+	}
+	return false;
+}
+
+/* v has a home. */
+static enum home_kind classify_home(const struct set_step *x, const struct volume *v)
+{
+	const struct set_operation *op = &x->set->operation;
+	const bool is_moving = op->kind == OPERATION_MOVE;
+	const bool cannot_move = is_moving && op->move.copy.err;
+
+	if (is_deleted_checkout(x, v))
+		return HOME_OF_DELETED_CHECKOUT;
+	if (!is_home_void(x, v))
+		return HOME_WANTED;
+	/* No node lists these unasked, so only a task or a move shows that the guess was wrong. */
 	if (persistent_path(v->name) || volume_name_is_anonymous(v->name))
-		return folder_origin_is_mistaken(x->event->turn, v, cannot_move);
-	/* A move has stopped the group, which would else choose the same home again. */
-	if (cannot_move || (set->operation.kind != OPERATION_MOVE && is_only_promised(x->state, v)))
-		return 1;
-	for (uint32_t i = 0; i < v->holders.count; i++)
-		has_other_data |= all[i].standing == HOLDER_OWN && !all[i].is_empty;
-	for (const struct task *t = state_volume_tasks(x->state, v->meta.id, &it);
-	     t && has_other_data; t = state_tasks_next(&it))
-		has_other_data = !pinned_has_started(t) || strcmp(t->node_id, n->meta.id) != 0;
-	return has_other_data && !v->loss;
+		return folder_origin_is_mistaken(x->event->turn, v, cannot_move) ?
+			       HOME_GUESSED_WRONGLY :
+			       HOME_WANTED;
+	if (cannot_move)
+		return HOME_BLOCKING_MOVE;
+	/* Not during a move: that has stopped the group, which would choose the same home again. */
+	if (!is_moving && is_only_promised(x->state, v))
+		return HOME_ONLY_PROMISED;
+	if (!has_data_of_replicas(v))
+		return HOME_WANTED;
+	/* A task may have written there since the node's last list. */
+	if (has_started_on_home(x->state, v))
+		return HOME_WANTED;
+	/* The operator or a label has decided that the tasks begin empty. */
+	if (v->loss)
+		return HOME_WANTED;
+	return HOME_HIDING_DATA;
 }
 
 void holders_check(struct set_step *x, struct volume *v)
 {
-	for (uint32_t i = v->holders.count; i-- > 0;) {
-		struct volume_holder *h = LIST_AT(&v->holders, struct volume_holder, i);
-		const struct job_report *r = job_reports_find(x->event->reports, v, h->node_id);
-		const int has_tried =
-			h->standing == HOLDER_DOOMED && r && strcmp(r->ticket, v->meta.id) == 0;
-
-		if (slice_is(slice_of(h->host), h->node_id)) /* its list came with its first name */
-			h->host = holder_hostname(x->state, h);
-		if (has_tried && r->causes) {
-			h->standing = HOLDER_LEFT;
-			h->err = arena_str(x->arena, slice_of(r->err));
-		}
-		if ((has_tried && !r->causes &&
-		     (volume_name_is_anonymous(v->name) || !h->is_seen)) ||
-		    pass_on_holder(x, v, h))
-			members_drop_holder(v, h);
-	}
-	const struct volume_holder *keeper =
-		v->displaced ? volume_holder(v, v->displaced->node_id) : NULL;
-
-	if (v->displaced && (!state_node(x->state, v->displaced->node_id) ||
-			     (keeper && keeper->standing != HOLDER_HOME &&
-			      keeper->generation >= v->displaced->generation)))
-		v->displaced = NULL;
-	/* Each CI job on a host deletes its checkout, and the next one brings the files again. */
-	const int is_left_checkout = vanished_is_holder(volume_home(v)) && !x->set->copy &&
-				     !v->former && x->set->operation.kind == OPERATION_NONE &&
-				     folder_origin_is_superseded(x->state, v);
-
-	if (is_left_checkout || is_home_void(x, v))
+	/* Backwards, because the last holder takes the place of a holder that ends. */
+	for (uint32_t i = v->holders.count; i-- > 0;)
+		check_holder(x, v, LIST_AT(&v->holders, struct volume_holder, i));
+	if (v->displaced && is_displaced_copy_settled(x->state, v))
+		v->displaced = nullptr;
+	if (!volume_home(v))
+		return;
+	switch (classify_home(x, v)) {
+	case HOME_WANTED:
+		break;
+	case HOME_OF_DELETED_CHECKOUT:
+	case HOME_GUESSED_WRONGLY:
+	case HOME_BLOCKING_MOVE:
+	case HOME_ONLY_PROMISED:
+	case HOME_HIDING_DATA:
 		drop_home(x, v);
+		break;
+	}
 }

@@ -1,15 +1,96 @@
-/* Decides whose data counts for one volume. Implements the homes part of private.h. */
-#include "applets/manager/state/group.h"
+/* Decides which holder is a volume's home: whose data counts. Implements the homes part of
+ * private.h.
+ *
+ * The problem. Several hosts may have data of one name, and the managers may have returned to a
+ * backup that names the wrong one. A wrong home hides the newest data behind older data.
+ *
+ * The design. A home stays until one of these replaces it: a newer mark after a restore of the
+ * managers (follow_marks), the operator (replace_forgotten), or an arrival (arrivals.c). A volume
+ * without a home takes the node of a task that runs, or else the only holder that can be meant
+ * (mounts/holder.h). If several can, it stays without a home, and the operator is asked. */
 #include "applets/manager/mounts/folder_origin.h"
-#include "applets/manager/volumes/after_forget.h"
 #include "applets/manager/mounts/mount_users.h"
-#include "applets/manager/mounts/data_writers.h"
+#include "applets/manager/volumes/after_forget.h"
 #include "applets/manager/volumes/set/private.h"
 
-/* After a deploy, a node has so long to report that the user had removed the volume. */
-#define AFRESH_NS (10 * SECOND_NS)
+/* ---- marks that are newer than the state ---- */
 
-/* Tasks that have a volume on each node make their nodes' data their own. */
+/* Returns the holder whose mark is newer than v's generation and all others; or nullptr.
+ *
+ * Another node than the home counts only while the state may be behind. A node could otherwise draw
+ * tasks away from their data by a false report. */
+static const struct volume_holder *find_newer_mark(const struct volume *v, bool is_behind)
+{
+	const struct volume_holder *all = v->holders.items, *home = volume_home(v);
+	const struct volume_holder *newest = nullptr;
+
+	for (const struct volume_holder *h = all; h < all + v->holders.count; h++) {
+		const bool counts = h == home || (is_behind && h->standing == HOLDER_UNSORTED);
+
+		if (counts && h->generation > (newest ? newest->generation : v->generation))
+			newest = h;
+	}
+	return newest;
+}
+
+/* Data without a mark stays unsorted: nothing tells its order. */
+static void leave_older_marks(struct volume *v, uint64_t generation)
+{
+	struct volume_holder *all = v->holders.items;
+
+	for (struct volume_holder *h = all; h < all + v->holders.count; h++) {
+		if (h->standing != HOLDER_UNSORTED)
+			continue;
+		if (h->generation && h->generation < generation)
+			h->standing = HOLDER_LEFT;
+	}
+}
+
+static void follow_marks(struct set_step *x, struct volume *v)
+{
+	/* The managers were restored, or have never known the volume. */
+	const bool is_behind = v->era != x->event->era || !v->generation;
+	const struct volume_holder *newest = find_newer_mark(v, is_behind);
+
+	if (!newest)
+		return;
+	if (is_behind)
+		leave_older_marks(v, newest->generation);
+	/* The task that runs may yet make another node the home. */
+	if (!v->generation && pinned_is_in_use(x->state, v))
+		return;
+	if (newest != volume_home(v) && v->generation)
+		effects_log(x->event->turn->fx, LOG_WARNING,
+			    "volume %s: %s has newer data than the managers knew of, and is its "
+			    "home now",
+			    v->name, newest->host);
+	SET_ASSERT(x, newest->generation > v->generation);
+	v->generation = v->since = newest->generation;
+	/* Without a lineage in the mark, an import may have begun that generation. */
+	v->lineage = newest->lineage ? newest->lineage : newest->generation;
+	replication_drop(x, v);
+	operation_abandon(x, v);
+	members_set_home(x, v, newest->node_id);
+}
+
+/* ---- tasks that have a volume on each node ---- */
+
+/* Returns true if the task's use makes the holder's data that of its node's replicas. */
+static bool claims_as_own(const struct set_step *x, const struct volume *v, const struct task *t,
+			  const struct volume_holder *h)
+{
+	const bool runs = task_is_active(t) && task_occupies_node(t);
+
+	if (h->standing != HOLDER_UNSORTED && h->standing != HOLDER_LEFT)
+		return false;
+	/* Only a task that runs brings old data back into use. */
+	if (h->standing == HOLDER_LEFT && !runs)
+		return false;
+	if (!state_service(x->state, t->service_id))
+		return false;
+	return !pinned_to(x->arena, x->state, t, v->meta.id);
+}
+
 static void note_own_data(struct set_step *x, struct volume *v)
 {
 	struct state_tasks it;
@@ -17,61 +98,24 @@ static void note_own_data(struct set_step *x, struct volume *v)
 	for (const struct task *t = state_volume_tasks(x->state, v->meta.id, &it); t;
 	     t = state_tasks_next(&it)) {
 		struct volume_holder *h = volume_holder(v, t->node_id);
-		const int runs = task_is_active(t) && task_occupies_node(t);
 
-		if (h && (h->standing == HOLDER_UNSORTED || (h->standing == HOLDER_LEFT && runs)) &&
-		    state_service(x->state, t->service_id) &&
-		    !pinned_to(x->arena, x->state, t, v->meta.id)) {
-			members_accept(h);
-			h->standing = HOLDER_OWN;
-		}
+		if (!h || !claims_as_own(x, v, t, h))
+			continue;
+		members_accept(h);
+		h->standing = HOLDER_OWN;
 	}
 }
 
-/* The newest mark wins, unless the state is known to be newer than all marks: a node could
- * otherwise draw tasks away from their data by a false report. */
-static void follow_marks(struct set_step *x, struct volume *v)
-{
-	struct volume_holder *all = v->holders.items, *home = volume_home(v), *newest = NULL;
-	const int is_behind = v->era != x->event->era || !v->generation;
-
-	for (uint32_t i = 0; i < v->holders.count; i++) {
-		if ((&all[i] == home || (is_behind && all[i].standing == HOLDER_UNSORTED)) &&
-		    all[i].generation > (newest ? newest->generation : v->generation))
-			newest = &all[i];
-	}
-	if (!newest)
-		return;
-	for (uint32_t i = 0; i < v->holders.count; i++) {
-		if (all[i].standing == HOLDER_UNSORTED && all[i].generation &&
-		    all[i].generation < newest->generation && is_behind)
-			all[i].standing = HOLDER_LEFT;
-	}
-	if (!v->generation && pinned_is_in_use(x->state, v))
-		return; /* that task may yet make another node the home */
-	if (newest != home && v->generation)
-		effects_log(x->event->turn->fx, LOG_WARNING,
-			    "volume %s: %s has newer data than the managers knew of, and is its "
-			    "home now",
-			    v->name, newest->host);
-	v->generation = v->since = newest->generation;
-	/* Without a line in the mark, an import may have begun that generation. */
-	v->line = newest->line ? newest->line : newest->generation;
-	replication_drop(x, v);
-	operation_abandon(x, v);
-	members_set_home(x, v, newest->node_id);
-}
-
-/* ---- a volume without a home ---- */
+/* ---- a new home ---- */
 
 /* Makes whatever that node has the volume's content. */
-static void begin_line_at(struct set_step *x, struct volume *v, const char *node_id)
+static void begin_lineage_at(struct set_step *x, struct volume *v, const char *node_id)
 {
-	const int had_home = v->generation != 0;
+	const bool had_home = v->generation != 0;
 
 	members_set_home(x, v, node_id);
 	members_begin_generation(x, v);
-	v->line = v->generation;
+	v->lineage = v->generation;
 	if (had_home)
 		members_note_replaced(v);
 }
@@ -80,304 +124,318 @@ static void elect_home(struct set_step *x, struct volume *v, const char *node_id
 {
 	SET_ASSERT(x, !volume_home(v));
 	replication_displace(x, v);
-	begin_line_at(x, v, node_id);
+	begin_lineage_at(x, v, node_id);
 	if (v->arrival)
 		operation_end(x, v);
 }
 
-/* Returns 1 while a service that was scaled down still has several slots on one volume. */
-static int is_scaling_down(const struct set_step *x, const struct volume *v)
-{
-	struct pinned_tasks it = { 0 };
-	const struct task *t;
-	struct map slots;
-	int is_shared = 0;
+/* ---- what a pinned task's node means ---- */
 
-	map_init(&slots);
-	while (!is_shared && (t = pinned_next(x->arena, x->state, v->meta.id, &it))) {
-		const uint64_t *other = map_get(&slots, slice_of(t->service_id));
-		const struct service *s = state_service(x->state, t->service_id);
+enum task_place {
+	TASK_PLACE_SETTLED, /* the task has no node, or the data there has its standing */
+	TASK_PLACE_LAST_NODE, /* it waits for data that its slot has had before the swarm knew v */
+	TASK_PLACE_BESIDE_HOME, /* it is on another node than the home */
+	TASK_PLACE_EMPTIED, /* its node has lost the data before its start, and another has some */
+	TASK_PLACE_NEW_HOME, /* it is on a node, and v has no home */
+};
 
-		is_shared = other && *other != t->slot &&
-			    !persistent_has_folders(t->spec.container_spec) &&
-			    !persistent_stays_together(&s->spec, v->name);
-		map_set(&slots, slice_of(t->service_id), (void *)&t->slot);
-	}
-	map_done(&slots);
-	return is_shared;
-}
-
-/* Returns 1 if a waiting task needs the data on its slot's last node. That node says nothing about
- * a volume that the service has gained since. */
-static int needs_last_node(const struct state *s, const struct volume *v, const struct task *t)
+/* Returns true if a waiting task needs the data on its slot's last node. */
+static bool needs_last_node(const struct state *s, const struct volume *v, const struct task *t)
 {
 	const struct volume_holder *h = volume_holder(v, t->home);
 	const struct node *n = state_node(s, t->home);
 
+	/* The swarm knows better once the volume has had a home. */
+	if (v->generation || volume_home(v))
+		return false;
 	if (t->node_id || !t->home)
-		return 0;
+		return false;
 	if (h)
 		return h->standing < HOLDER_LEFT;
+	/* A node whose list lacks the volume has none: the service has gained the mount since. */
 	if (n)
 		return !n->counted_era;
 	return (t->status.causes & CAUSE_HOME_AWAITED) != 0;
 }
 
-/* A task that runs stays. If it is not on the home, its data is of unknown order. */
-static void follow_task(struct set_step *x, struct volume *v, const struct task *t)
+/* Returns true if the host of the node n has joined again, and is the home under its new id. */
+static bool has_rejoined_as_home(const struct state *s, const struct node *n,
+				 const struct volume_holder *home)
 {
-	const struct state *s = x->state;
+	if (node_query_is_up(s, n->meta.id))
+		return false;
+	if (!node_query_has_rejoined(n, state_node(s, home->node_id)))
+		return false;
+	return slice_is(slice_of(n->description.hostname), holder_hostname(s, home));
+}
+
+static enum task_place classify_task_place(const struct state *s, const struct volume *v,
+					   const struct task *t)
+{
 	const struct volume_holder *h = volume_holder(v, t->node_id), *home = volume_home(v);
 	const struct node *n = state_node(s, t->node_id);
-	int is_open;
+	bool is_undecided = false;
 
-	if (!v->generation && !home && needs_last_node(s, v, t)) {
+	if (needs_last_node(s, v, t))
+		return TASK_PLACE_LAST_NODE;
+	if (!task_occupies_node(t) || !n)
+		return TASK_PLACE_SETTLED;
+	/* On the home all is well, and on old data the task must stop (mounts/eviction.h). */
+	if (h && h->standing != HOLDER_UNSORTED && h->standing != HOLDER_OWN)
+		return TASK_PLACE_SETTLED;
+	if (home && !h && has_rejoined_as_home(s, n, home))
+		return TASK_PLACE_SETTLED;
+	if (home)
+		return TASK_PLACE_BESIDE_HOME;
+	if (h)
+		return TASK_PLACE_NEW_HOME;
+	/* The node lists no data. That is too late to matter for a task that may have started. */
+	if (!t->awaits_check || t->status.state >= TASK_STARTING)
+		return TASK_PLACE_NEW_HOME;
+	return holder_choose(s, v, t, &is_undecided) ? TASK_PLACE_EMPTIED : TASK_PLACE_NEW_HOME;
+}
+
+static bool is_forgotten(const struct volume *v)
+{
+	return v->loss && v->loss->cause == LOSS_FORGOTTEN;
+}
+
+/* Returns true if the operator has chosen the data of the former home again. h may be nullptr. */
+static bool is_chosen_again(const struct state *s, const struct volume *v,
+			    const struct volume_holder *h)
+{
+	if (!h || h->standing != HOLDER_UNSORTED)
+		return false;
+	return is_forgotten(v) && slice_is(slice_of(v->loss->host), holder_hostname(s, h));
+}
+
+/* A task that runs stays where it is. */
+static void follow_task(struct set_step *x, struct volume *v, const struct task *t)
+{
+	switch (classify_task_place(x->state, v, t)) {
+	case TASK_PLACE_SETTLED:
+		break;
+	case TASK_PLACE_LAST_NODE:
+		SET_ASSERT(x, !volume_home(v));
 		members_set_home(x, v, t->home);
 		members_begin_generation(x, v);
-		return;
-	}
-	if (!task_occupies_node(t) || !n ||
-	    (h && h->standing != HOLDER_UNSORTED && h->standing != HOLDER_OWN))
-		return;
-	if (!h && home && !node_query_is_up(s, t->node_id) &&
-	    node_query_has_rejoined(n, state_node(s, home->node_id)) &&
-	    slice_is(slice_of(n->description.hostname), holder_hostname(s, home)))
-		return; /* the task's host has joined again, as the home */
-	/* The task has waited in place, and the operator has chosen the data there. */
-	if (!home && h && h->standing == HOLDER_UNSORTED && v->loss &&
-	    v->loss->cause == LOSS_FORGOTTEN &&
-	    slice_is(slice_of(v->loss->host), holder_hostname(s, h)))
-		v->loss = NULL;
-	if (home)
+		break;
+	case TASK_PLACE_BESIDE_HOME:
+		/* Both nodes may have writes now, so the operator must choose. */
 		members_holder(x, v, t->node_id)->standing = HOLDER_UNSORTED;
-	else if (!h && t->awaits_check && t->status.state < TASK_STARTING &&
-		 holder_choose(s, v, t, &is_open)) /* its own data has gone meanwhile */
+		SET_ASSERT(x, volume_home(v));
+		break;
+	case TASK_PLACE_EMPTIED:
+		/* That standing stops the task, and its replacement goes to the data. */
 		members_holder(x, v, t->node_id)->standing = HOLDER_LEFT;
-	else
+		break;
+	case TASK_PLACE_NEW_HOME:
+		/* The task has waited in place, and has lost nothing. */
+		if (is_chosen_again(x->state, v, volume_holder(v, t->node_id)))
+			v->loss = nullptr;
 		elect_home(x, v, t->node_id);
+		break;
+	}
+}
+
+/* on_nodes: the tasks that occupy a node, or else the others. */
+static void follow_tasks(struct set_step *x, struct volume *v, bool on_nodes)
+{
+	struct pinned_tasks it = {};
+	const struct task *t;
+
+	while ((t = pinned_next(x->arena, x->state, v->meta.id, &it))) {
+		if (task_occupies_node(t) == on_nodes)
+			follow_task(x, v, t);
+	}
+}
+
+/* ---- a volume without a home ---- */
+
+/* Returns true if v has had a home, and something must take its place. */
+static bool has_given_up_home(const struct set_step *x, const struct volume *v)
+{
+	if (volume_home(v))
+		return false;
+	/* These belong to the former home. */
+	if (x->set->copy || v->former || v->arrival)
+		return true;
+	/* A move that the operator has begun since chooses its own source. */
+	return is_forgotten(v) && x->set->operation.kind != OPERATION_MOVE;
+}
+
+static void continue_from_copy(struct set_step *x, struct volume *v, const struct volume_copy *copy)
+{
+	const char *folder = replication_folder(x->set, v, copy);
+
+	SET_ASSERT(x, !volume_home(v));
+	members_note_loss(x, v, LOSS_FORGOTTEN, copy->copied_at);
+	members_set_home(x, v, copy->peer);
+	members_begin_generation(x, v);
+	operation_unpack(x, v,
+			 (struct volume_arrival){ folder, copy->generation, .step = copy->step });
 }
 
 /* The operator has given the home up, and perhaps chosen other data. */
 static void replace_forgotten(struct set_step *x, struct volume *v)
 {
 	const struct after_forget next = after_forget_find(x->state, v, x->set->copy);
-	const struct volume_copy *copy = next.copy;
 
-	if (next.holder && next.holder->standing == HOLDER_LEFT) {
+	switch (next.kind) {
+	case AFTER_FORGET_FORMER_HOME:
 		members_return_home(x, v);
 		replication_displace(x, v);
 		members_begin_generation(x, v);
-		v->loss = NULL;
-	}
-	operation_abandon(x, v);
-	if (next.holder && next.holder->standing == HOLDER_UNSORTED) {
-		elect_home(x, v, next.holder->node_id);
-		v->loss = NULL;
-	} else if (copy) {
-		const char *folder = replication_folder(x->set, v, copy);
-
-		members_note_loss(x, v, LOSS_FORGOTTEN, copy->copied_at);
-		members_set_home(x, v, copy->peer);
-		members_begin_generation(x, v);
-		operation_unpack(
-			x, v,
-			(struct volume_arrival){ folder, copy->generation, .step = copy->step });
-	} else if (next.is_open) {
-		replication_displace(x, v);
-	} else {
+		v->loss = nullptr;
+		operation_abandon(x, v);
 		replication_drop(x, v);
+		break;
+	case AFTER_FORGET_CHOSEN_HOLDER:
+		operation_abandon(x, v);
+		elect_home(x, v, next.holder->node_id);
+		v->loss = nullptr;
+		break;
+	case AFTER_FORGET_COPY:
+		operation_abandon(x, v);
+		continue_from_copy(x, v, next.copy);
+		break;
+	case AFTER_FORGET_UNDECIDED:
+		operation_abandon(x, v);
+		replication_displace(x, v);
+		break;
+	case AFTER_FORGET_REPLICAS_DATA:
+	case AFTER_FORGET_EMPTY:
+		operation_abandon(x, v);
+		replication_drop(x, v);
+		break;
+	}
+}
+
+/* Only a home is lost, moved or given up. So the data that a task will use becomes the home at
+ * once, and not only when the task is assigned. */
+static void elect_for_waiting_task(struct set_step *x, struct volume *v)
+{
+	struct pinned_tasks it = {};
+	const struct task *t;
+	bool is_undecided = false;
+
+	/* A node that has yet to report may have newer data. */
+	if (x->event->awaited)
+		return;
+	while ((t = pinned_next(x->arena, x->state, v->meta.id, &it))) {
+		if (t->node_id)
+			continue;
+		const struct volume_holder *only = holder_choose(x->state, v, t, &is_undecided);
+
+		if (only) {
+			elect_home(x, v, only->node_id);
+			return;
+		}
 	}
 }
 
 /* A move or an import needs a home, also if no task does. */
 static void elect_for_operation(struct set_step *x, struct volume *v)
 {
-	int is_open;
-	const struct volume_holder *only = holder_choose(x->state, v, NULL, &is_open);
+	const struct volume_holder *all = v->holders.items;
+	bool is_undecided = false;
+	const struct volume_holder *only = holder_choose(x->state, v, nullptr, &is_undecided);
 
-	if (!only && v->holders.count == 1 &&
-	    LIST_AT(&v->holders, struct volume_holder, 0)->standing < HOLDER_LEFT)
-		only = v->holders.items;
+	/* A single holder will do even if it is empty. */
+	if (!only && v->holders.count == 1 && all[0].standing < HOLDER_LEFT)
+		only = &all[0];
 	if (only) {
 		elect_home(x, v, only->node_id);
 		return;
 	}
 	operation_abandon(x, v);
-	v->err = is_open ? "several hosts have data of that name" : "no host has its data";
+	v->err = is_undecided ? "several hosts have data of that name" : "no host has its data";
 	v->failed_at = x->wall_ns;
 }
 
 static void settle_home(struct set_step *x, struct volume *v)
 {
-	struct pinned_tasks it = { 0 };
-	const struct task *t;
-	int is_open;
-
-	for (int runs = 1; runs >= 0; runs--, it = (struct pinned_tasks){ 0 }) {
-		while ((t = pinned_next(x->arena, x->state, v->meta.id, &it))) {
-			if (task_occupies_node(t) == runs)
-				follow_task(x, v, t);
-		}
-	}
-	if (volume_home(v) && !v->generation) /* a command has made it */
+	/* The tasks that have a node come first: they may be writing. */
+	follow_tasks(x, v, true);
+	follow_tasks(x, v, false);
+	/* A command has made this home. */
+	if (volume_home(v) && !v->generation)
 		members_begin_generation(x, v);
-	if (!volume_home(v) && (x->set->copy || v->former || v->arrival ||
-				(v->loss && v->loss->cause == LOSS_FORGOTTEN &&
-				 x->set->operation.kind != OPERATION_MOVE)))
+	if (has_given_up_home(x, v))
 		replace_forgotten(x, v);
-	/* Only a home is lost, moved or given up. So the data that a task will use becomes the home
-	 * at once, and not only when the task is assigned. */
-	while (!volume_home(v) && (t = pinned_next(x->arena, x->state, v->meta.id, &it))) {
-		const struct volume_holder *only =
-			t->node_id ? NULL : holder_choose(x->state, v, t, &is_open);
-
-		if (only && !x->event->awaited)
-			elect_home(x, v, only->node_id);
-	}
+	if (!volume_home(v))
+		elect_for_waiting_task(x, v);
 	if (!volume_home(v) && x->set->operation.kind != OPERATION_NONE)
 		elect_for_operation(x, v);
+}
+
+/* Returns true if the replicas of the task's service share one host for v's sake. */
+static bool keeps_replicas_together(const struct state *s, const struct volume *v,
+				    const struct task *t)
+{
+	return persistent_has_folders(t->spec.container_spec) ||
+	       persistent_stays_together(&state_service(s, t->service_id)->spec, v->name);
+}
+
+/* Returns true while a service that was scaled down still has several slots on one volume. Which of
+ * them remains decides the home. */
+static bool is_scaling_down(const struct set_step *x, const struct volume *v)
+{
+	struct pinned_tasks it = {};
+	const struct task *t;
+	struct map slots;
+	bool is_shared = false;
+
+	map_init(&slots);
+	while (!is_shared && (t = pinned_next(x->arena, x->state, v->meta.id, &it))) {
+		const uint64_t *other = map_get(&slots, slice_of(t->service_id));
+
+		if (other && *other != t->slot)
+			is_shared = !keeps_replicas_together(x->state, v, t);
+		map_set(&slots, slice_of(t->service_id), (void *)&t->slot);
+	}
+	map_done(&slots);
+	return is_shared;
+}
+
+/* ---- folders, ties and anonymous volumes, which no node lists unasked ---- */
+
+static void remove_spent_tie(struct set_step *x, struct volume *v)
+{
+	struct volume_holder *all = v->holders.items;
+
+	/* A tie has no content, so nothing of the user's is deleted. */
+	SET_ASSERT(x, persistent_is_tie(v->name));
+	for (struct volume_holder *h = all; h < all + v->holders.count; h++) {
+		if (!h->err && !pinned_writer(x->state, v, h->node_id))
+			h->standing = HOLDER_DOOMED;
+	}
 }
 
 static void follow_origin(struct set_step *x, struct volume *v)
 {
 	struct pass *turn = x->event->turn;
 	const struct service *user = mount_users_find(turn, v->name);
-	const char *node_id =
-		user && !volume_home(v) ? folder_origin_first_home(turn, user, v) : NULL;
-	struct volume_holder *all = v->holders.items;
 
-	if (node_id && !x->event->awaited)
+	if (!user) {
+		if (folder_origin_is_spent(x->state, v))
+			remove_spent_tie(x, v);
+		return;
+	}
+	if (volume_home(v))
+		return;
+	/* A node that has yet to report may have newer data. */
+	if (x->event->awaited)
+		return;
+	const char *node_id = folder_origin_first_home(turn, user, v);
+
+	if (node_id)
 		elect_home(x, v, node_id);
-	if (user || !folder_origin_is_spent(x->state, v))
-		return;
-	for (uint32_t i = 0; i < v->holders.count; i++) {
-		if (!all[i].err && !pinned_writer(x->state, v, all[i].node_id))
-			all[i].standing = HOLDER_DOOMED;
-	}
 }
 
-/* ---- users and warnings ---- */
+/* ---- one member's check ---- */
 
-static void take_mount_options(struct arena *a, struct volume *v, const struct task *t)
-{
-	const struct list all = mounted_by_task(a, t);
-	const struct mounted *m = mounted_find(&all, v->name);
-	const struct volume_options *o = m ? m->mount->volume_options : NULL;
-
-	if (!o)
-		return;
-	v->labels = o->labels;
-	v->options = o->driver ? o->driver->options : (struct labels){ 0 };
-}
-
-/* A volume stays released until a task has run on it again, or has waited for AFRESH_NS: the report
- * that a user has removed it may arrive after the new service. A backup does not tell whether a
- * task has run since. */
-static void follow_user(struct set_step *x, struct volume *v, const struct task *t)
-{
-	const struct volume_holder *home = volume_home(v);
-	const struct node *n = home ? state_node(x->state, home->node_id) : NULL;
-
-	if (home && v->era && v->era != x->event->era)
-		v->is_released = 0;
-	if (v->is_released && n && n->status.state == NODE_READY && home->is_seen &&
-	    !home->is_empty && !t->node_id) {
-		const int64_t from = t->meta.created_at > n->meta.updated_at ? t->meta.created_at :
-									       n->meta.updated_at;
-
-		v->is_released = !members_is_due(x, time_after(from, AFRESH_NS));
-	}
-	if (home)
-		take_mount_options(x->arena, v, t);
-	if (persistent_key(x->arena, t, v->name))
-		v->key = persistent_key(x->arena, t, v->name);
-}
-
-static void note_mounting_stack(struct set_step *x, struct volume *v, const struct task *t)
-{
-	const struct service *s = state_service(x->state, t->service_id);
-	const char *stack = labels_get(&s->spec.labels, VOLUME_STACK_LABEL);
-
-	if (state_level(x->state) < VOLUME_STACKS_LEVEL)
-		return;
-	if (!volume_name_is_valid(stack) || strings_have(&v->stacks, stack))
-		return;
-	if (!t->node_id || group_has_volume(&t->group_volumes, v->name))
-		return;
-	v->stacks = strings_with(x->arena, &v->stacks, stack);
-	/* The first stack stays: it has most likely made the volume. */
-	if (v->stacks.count > VOLUME_STACKS_MAX) {
-		v->stacks.items[1] = v->stacks.items[0];
-		v->stacks = (struct strings){ v->stacks.items + 1, VOLUME_STACKS_MAX };
-	}
-}
-
-static void check_users(struct set_step *x, struct volume *v)
-{
-	const struct task *first = NULL;
-	struct state_tasks it;
-
-	for (const struct task *t = state_volume_tasks(x->state, v->meta.id, &it); t;
-	     t = state_tasks_next(&it)) {
-		if (!state_service(x->state, t->service_id))
-			continue;
-		if (task_is_active(t) && (!first || strcmp(t->service_id, first->service_id) < 0))
-			first = t;
-		if (task_is_active(t) && t->node_id && !t->replaces && volume_home(v))
-			data_writers_note(x->arena, x->state, t, v);
-		if (task_is_active(t))
-			note_mounting_stack(x, v, t);
-		if (pinned_has_started(t) && !group_has_volume(&t->group_volumes, v->name))
-			v->is_released = 0;
-	}
-	if (first) {
-		follow_user(x, v, first);
-		return;
-	}
-	const struct service *user = mount_users_find(x->event->turn, v->name);
-
-	if (user && v->is_released && work_queue_is_due(x->event->queue, user->meta.id))
-		x->result.wake_ns = x->wall_ns; /* its first task is about to come */
-	else
-		v->is_released = !user && !mount_users_strand(x->event->turn, v);
-}
-
-/* The warning lasts until a task has run without the data, however late it starts, and while the
- * former home is away, or has only just returned: it may have the newest writes. */
-static void expire_loss(struct set_step *x, struct volume *v)
-{
-	const struct volume_holder *all = v->holders.items;
-	struct state_tasks it;
-	const struct task *t = state_volume_tasks(x->state, v->meta.id, &it);
-
-	while (t && t->running_at < v->loss->at)
-		t = state_tasks_next(&it);
-	for (uint32_t i = 0; i < v->holders.count; i++) {
-		const struct node *n = state_node(x->state, all[i].node_id);
-
-		if (n && holder_has_lost_writes(x->state, v, &all[i]) &&
-		    (n->status.state == NODE_DOWN ||
-		     x->wall_ns < time_after(n->meta.updated_at, VOLUME_LOSS_NS / 2)))
-			t = NULL;
-	}
-	if (t || v->is_released)
-		v->loss = NULL;
-	else
-		v->loss->at = x->wall_ns;
-}
-
-static void check_warnings(struct set_step *x, struct volume *v)
-{
-	if (v->loss && x->wall_ns >= time_after(v->loss->at, VOLUME_LOSS_NS))
-		expire_loss(x, v);
-	if (v->loss)
-		(void)members_is_due(x,
-				     time_after(v->loss->at, VOLUME_LOSS_NS)); /* for that check */
-	if (v->err && members_is_due(x, time_after(v->failed_at, VOLUME_LOSS_NS)))
-		v->err = NULL;
-}
-
-/* The lost home stays in reserve until the archive is unpacked. */
+/* The lost home's data stays until the archive is unpacked: a failed import returns to it. */
 static void import_elsewhere(struct set_step *x, struct volume *v)
 {
 	const char *from = volume_home(v)->node_id;
@@ -389,55 +447,78 @@ static void import_elsewhere(struct set_step *x, struct volume *v)
 			 (struct volume_arrival){ v->import, ARCHIVE_GENERATION, .from = from });
 }
 
-/* A home that a task's last node, a found copy or a mark has given may lack a line. That begins
+/* A home that a task's last node, a found copy or a mark has given may lack a lineage. That begins
  * with the oldest data that counts. */
-static void assume_line(const struct set_step *x, struct volume *v)
+static void assume_lineage(const struct set_step *x, struct volume *v)
 {
-	if (v->line || !volume_home(v) || v->era != x->event->era ||
-	    x->set->operation.kind != OPERATION_NONE || v->err)
+	if (v->lineage || !volume_home(v))
+		return;
+	/* Restored managers may yet learn the lineage from a mark. */
+	if (v->era != x->event->era)
+		return;
+	/* During an operation, and after one has failed, it is open which data counts. */
+	if (x->set->operation.kind != OPERATION_NONE || v->err)
 		return;
 	const struct volume_copy *copy = whole_copy_find(x->state, v, x->set->copy);
 
-	v->line = copy ? copy->generation : volume_home(v)->generation;
+	v->lineage = copy ? copy->generation : volume_home(v)->generation;
 }
 
 void homes_check(struct set_step *x, struct volume *v)
 {
 	holders_check(x, v);
-	if (!volume_home(v) || volume_home(v) != volume_holder(v, x->old_home))
+	/* All members of a set have one home. */
+	if (!members_has_home_at(v, x->old_home))
 		operation_detach(x, v);
 	follow_marks(x, v);
 	note_own_data(x, v);
 	found_copies_judge(x, v);
 	if (v->import && v->import_node && volume_home(v))
 		import_elsewhere(x, v);
-	v->import_node = NULL;
+	v->import_node = nullptr;
 	if (!is_scaling_down(x, v))
 		settle_home(x, v);
 	if (persistent_path(v->name) || volume_name_is_anonymous(v->name))
 		follow_origin(x, v);
 	if (persistent_is_tie(v->name))
 		ties_check(x, v);
-	check_users(x, v);
-	check_warnings(x, v);
-	assume_line(x, v);
+	in_use_check(x, v);
+	expiry_check(x, v);
+	assume_lineage(x, v);
 }
 
 /* ---- the scheduler's choices ---- */
 
+/* If the node lacks a single file, its engine would create a folder in its place. */
+static bool may_lack_file(const struct set_step *x, const struct volume *v, const char *node_id)
+{
+	const struct volume_holder *h = volume_holder(v, node_id);
+
+	if (!volume_is_file(v))
+		return false;
+	/* The swarm cannot create a socket or a pipe. */
+	if (volume_fixed_kind(v))
+		return false;
+	if (h && h->is_seen)
+		return false;
+	return node_query_level(x->state, node_id) >= VOLUME_FILE_LEVEL;
+}
+
+/* Under `--volumes leave`, a task uses whatever its node has, as in Docker. */
+static bool must_set_old_data_aside(const struct set_step *x, const struct volume_holder *h)
+{
+	return h && h->standing >= HOLDER_LEFT && !mounted_may_leave(x->state);
+}
+
 void homes_choose_first(struct set_step *x, struct volume *v)
 {
-	const struct node *n = state_node(x->state, x->event->node_id);
-	const struct volume_holder *h = volume_holder(v, n->meta.id);
-	/* If that node lacks a single file, its engine would create a folder in its place. */
-	const int may_lack_file = volume_is_file(v) && !volume_fixed_kind(v) &&
-				  !(h && h->is_seen) &&
-				  node_query_level(x->state, n->meta.id) >= VOLUME_FILE_LEVEL;
+	const char *node_id = state_node(x->state, x->event->node_id)->meta.id;
 
 	SET_ASSERT(x, !volume_home(v));
-	if (may_lack_file || (h && h->standing >= HOLDER_LEFT && !mounted_may_leave(x->state)))
-		operation_unpack(x, v, (struct volume_arrival){ .folder = NULL });
-	begin_line_at(x, v, n->meta.id);
+	/* An arrival without a folder has the node make an empty volume or file. */
+	if (may_lack_file(x, v, node_id) || must_set_old_data_aside(x, volume_holder(v, node_id)))
+		operation_unpack(x, v, (struct volume_arrival){ .folder = nullptr });
+	begin_lineage_at(x, v, node_id);
 	v->era = x->event->era;
 }
 
@@ -445,15 +526,15 @@ void homes_choose_first(struct set_step *x, struct volume *v)
 static void note_ignored_data(struct set_step *x, struct volume *v)
 {
 	const struct volume_holder *home = volume_home(v), *all = v->holders.items;
+	const bool has_data = home->is_seen ? !home->is_empty : home->generation != 0;
 
-	if (home->is_seen ? !home->is_empty : home->generation != 0)
+	if (has_data || v->loss)
 		return;
-	for (uint32_t i = 0; i < v->holders.count && !v->loss; i++) {
-		if (!volume_may_be_newer(&all[i]))
-			continue;
-		v->loss = arena_new(x->arena, sizeof(*v->loss));
-		*v->loss = (struct volume_loss){ LOSS_WAITED, x->wall_ns,
-						 holder_hostname(x->state, &all[i]), 0 };
+	for (const struct volume_holder *h = all; h < all + v->holders.count; h++) {
+		if (volume_may_be_newer(h)) {
+			members_note_left_data(x, v, LOSS_WAITED, h);
+			return;
+		}
 	}
 }
 

@@ -7,7 +7,7 @@ const char *members_home_id(const struct volume_set *set)
 {
 	const struct volume_holder *home = volume_home(set->members[0]);
 
-	return home ? home->node_id : NULL;
+	return home ? home->node_id : nullptr;
 }
 
 const struct node *members_home(const struct set_step *x)
@@ -15,16 +15,26 @@ const struct node *members_home(const struct set_step *x)
 	return state_node(x->state, members_home_id(x->set));
 }
 
-int members_are_lost(const struct set_step *x)
+bool members_has_home_at(const struct volume *v, const char *node_id)
 {
-	int is_lost = 0;
-
-	for (uint32_t i = 0; i < x->set->count; i++)
-		is_lost |= holder_is_lost(x->state, volume_home(x->set->members[i]));
-	return is_lost;
+	return volume_home(v) && volume_home(v) == volume_holder(v, node_id);
 }
 
-int members_fit(const struct set_step *x, const struct node *n)
+bool members_is_lost(const struct set_step *x, const struct volume *v)
+{
+	return holder_is_lost(x->state, volume_home(v));
+}
+
+bool members_are_lost(const struct set_step *x)
+{
+	for (uint32_t i = 0; i < x->set->count; i++) {
+		if (members_is_lost(x, x->set->members[i]))
+			return true;
+	}
+	return false;
+}
+
+bool members_fit(const struct set_step *x, const struct node *n)
 {
 	return pinned_all_fit(x->state, x->set->tasks, x->set->task_count, n);
 }
@@ -36,19 +46,19 @@ const struct volume *members_too_new(const struct set_step *x, const char *node_
 		    node_query_level(x->state, node_id) < VOLUME_FILE_LEVEL)
 			return x->set->members[i];
 	}
-	return NULL;
+	return nullptr;
 }
 
 const struct task *members_writer(const struct set_step *x)
 {
-	const struct task *t = NULL;
+	const struct task *t = nullptr;
 
 	for (uint32_t i = 0; i < x->set->count && !t; i++)
 		t = pinned_writer(x->state, x->set->members[i], members_home_id(x->set));
 	return t;
 }
 
-static int runs_on_home(const struct volume_set *set, const struct task *t)
+static bool runs_on_home(const struct volume_set *set, const struct task *t)
 {
 	return t->status.state == TASK_RUNNING && strcmp(t->node_id, members_home_id(set)) == 0;
 }
@@ -64,7 +74,7 @@ const struct task *members_runner(const struct set_step *x)
 	/* A follower prevents a final copy, and a move stops it only after a first copy. */
 	for (uint32_t i = 0; i < set->count; i++) {
 		const struct volume *v = set->members[i];
-		struct pinned_tasks it = { .with_followers = 1 };
+		struct pinned_tasks it = { .with_followers = true };
 		const struct task *t;
 
 		while ((t = pinned_next(x->arena, x->state, v->meta.id, &it))) {
@@ -72,17 +82,26 @@ const struct task *members_runner(const struct set_step *x)
 				return t;
 		}
 	}
-	return NULL;
+	return nullptr;
 }
 
-int members_had_task(const struct set_step *x, const struct volume *v)
+bool members_had_task(const struct set_step *x, const struct volume *v)
 {
 	struct state_tasks it;
 	const struct task *t = state_volume_tasks(x->state, v->meta.id, &it);
 
 	while (t && !slice_is(slice_of(t->node_id), volume_home(v)->node_id))
 		t = state_tasks_next(&it);
-	return t != NULL;
+	return t != nullptr;
+}
+
+static bool is_task_of_set(const struct volume_set *set, const struct task *t)
+{
+	for (uint32_t i = 0; i < set->task_count; i++) {
+		if (set->tasks[i] == t)
+			return true;
+	}
+	return false;
 }
 
 const char *members_own_user(const struct set_step *x, const struct volume *v, const char *node_id)
@@ -91,17 +110,17 @@ const char *members_own_user(const struct set_step *x, const struct volume *v, c
 
 	for (const struct task *t = state_volume_tasks(x->state, v->meta.id, &it); t;
 	     t = state_tasks_next(&it)) {
-		uint32_t n = 0;
-
-		while (n < x->set->task_count && x->set->tasks[n] != t)
-			n++;
-		if (n == x->set->task_count && task_is_active(t) && task_occupies_node(t) &&
-		    strcmp(t->node_id, node_id) == 0 && state_service(x->state, t->service_id) &&
-		    !mounted_is_followed(t, v->name))
+		/* The set's tasks and their followers stop when the data must change. */
+		if (is_task_of_set(x->set, t) || mounted_is_followed(t, v->name))
+			continue;
+		/* The task will end by itself. */
+		if (!task_is_active(t) || !state_service(x->state, t->service_id))
+			continue;
+		if (task_occupies_node(t) && strcmp(t->node_id, node_id) == 0)
 			return arena_printf(x->arena, "service %s uses it on each node",
 					    t->service_name);
 	}
-	return NULL;
+	return nullptr;
 }
 
 struct volume_holder *members_holder(struct set_step *x, struct volume *v, const char *node_id)
@@ -118,18 +137,21 @@ struct volume_holder *members_holder(struct set_step *x, struct volume *v, const
 	return &all[v->holders.count++];
 }
 
-void members_drop_holder(struct volume *v, struct volume_holder *h)
+void members_drop_holder(struct set_step *x, struct volume *v, struct volume_holder *h)
 {
-	*h = *LIST_AT(&v->holders, struct volume_holder, --v->holders.count);
+	struct volume_holder *all = v->holders.items;
+
+	SET_ASSERT(x, h >= all && h < all + v->holders.count);
+	*h = all[--v->holders.count];
 }
 
 void members_accept(struct volume_holder *h)
 {
 	if (!h->err)
 		return;
-	h->generation = h->step = h->identity = h->line = 0;
-	h->is_empty = 0;
-	h->err = NULL;
+	h->generation = h->step = h->identity = h->lineage = 0;
+	h->is_empty = false;
+	h->err = nullptr;
 }
 
 void members_set_home(struct set_step *x, struct volume *v, const char *node_id)
@@ -141,14 +163,17 @@ void members_set_home(struct set_step *x, struct volume *v, const char *node_id)
 	if (old)
 		old->standing = HOLDER_LEFT;
 	h->standing = HOLDER_HOME;
+	SET_ASSERT(x, members_has_home_at(v, node_id));
 }
 
 void members_return_home(struct set_step *x, struct volume *v)
 {
-	const int is_gone = !volume_holder(v, v->arrival->from);
+	SET_ASSERT(x, v->arrival && v->arrival->from);
+	const bool is_gone = !volume_holder(v, v->arrival->from);
 	struct volume_holder *h = members_holder(x, v, v->arrival->from);
 
-	h->standing = HOLDER_UNSORTED; /* it must still have the data that it had */
+	/* It must still have the data that it had, so members_set_home must not accept a loss. */
+	h->standing = HOLDER_UNSORTED;
 	if (is_gone) {
 		h->generation = v->arrival->generation;
 		h->err = MISSING_GONE;
@@ -157,15 +182,16 @@ void members_return_home(struct set_step *x, struct volume *v)
 	operation_end(x, v);
 }
 
-void members_raise_mark(struct volume *v, uint64_t generation, uint64_t step)
+void members_raise_mark(struct set_step *x, struct volume *v, uint64_t generation, uint64_t step)
 {
 	struct volume_holder *home = volume_home(v);
 
+	SET_ASSERT(x, home);
 	if (lineage_descends(volume_mark(v, home),
 			     (struct volume_mark){ .generation = generation, .step = step }))
 		return;
 	if (home->generation != generation)
-		home->line = 0;
+		home->lineage = 0;
 	home->generation = generation;
 	home->step = step;
 }
@@ -189,8 +215,10 @@ void members_begin_generation(struct set_step *x, struct volume *v)
 	for (uint32_t i = 0; i < count; i++)
 		next = generation_after(all[i], next);
 	for (uint32_t i = 0; i < count; i++) {
+		SET_ASSERT(x, next > all[i]->generation);
 		all[i]->generation = next;
-		all[i]->since = all[i]->since ? all[i]->since : next;
+		if (!all[i]->since)
+			all[i]->since = next;
 	}
 }
 
@@ -202,7 +230,7 @@ void members_note_replaced(struct volume *v)
 void members_note_loss(struct set_step *x, struct volume *v, int cause, int64_t copied_at)
 {
 	const struct volume_holder *home = volume_home(v);
-	const char *host = v->loss ? v->loss->host : NULL, *start = "empty";
+	const char *host = v->loss ? v->loss->host : nullptr, *start = "empty";
 	char time[TIME_TEXT_MAX];
 
 	if (home)
@@ -217,6 +245,13 @@ void members_note_loss(struct set_step *x, struct volume *v, int cause, int64_t 
 		    host ? host : "its node", start);
 }
 
+void members_note_left_data(struct set_step *x, struct volume *v, int cause,
+			    const struct volume_holder *h)
+{
+	v->loss = arena_new(x->arena, sizeof(*v->loss));
+	*v->loss = (struct volume_loss){ cause, x->wall_ns, holder_hostname(x->state, h), 0 };
+}
+
 void members_note_failure(struct set_step *x, const char *err)
 {
 	for (uint32_t i = 0; i < x->set->count; i++) {
@@ -228,21 +263,16 @@ void members_note_failure(struct set_step *x, const char *err)
 			    x->set->members[0]->name, err);
 }
 
-int members_must_rest(struct set_step *x)
+bool members_must_rest(struct set_step *x)
 {
-	int must_rest = 0;
+	bool must_rest = false;
 
+	/* Each member's time counts for the next check, so the loop does not end early. */
 	for (uint32_t i = 0; i < x->set->count; i++) {
 		const struct volume *v = x->set->members[i];
 
-		must_rest |= v->err && !members_is_due(x, time_after(v->failed_at, RETRY_NS));
+		if (v->err && !set_step_is_due(x, time_after(v->failed_at, RETRY_NS)))
+			must_rest = true;
 	}
 	return must_rest;
-}
-
-int members_is_due(struct set_step *x, int64_t at_ns)
-{
-	if (x->wall_ns < at_ns && (!x->result.wake_ns || at_ns < x->result.wake_ns))
-		x->result.wake_ns = at_ns;
-	return x->wall_ns >= at_ns;
 }

@@ -1,51 +1,21 @@
 /* The operations MOVE and IMPORT, until the new content can be unpacked. Implements the moves part
- * of private.h. */
+ * of private.h.
+ *
+ * The problem. A move should stop the tasks only briefly, must lose no write, and must not replace
+ * other data on its target.
+ *
+ * The design. The target gets a draft while the tasks run. Then they stop (mounts/eviction.h), and
+ * only a final copy, made with no task on the home, changes the home. Until then, any obstacle
+ * undoes the move, and the tasks start again where they were. */
 #include "applets/manager/mounts/nested.h"
 #include "applets/manager/volumes/set/private.h"
 
 #define MOVE_TRIES_NS (10 * SECOND_NS) /* a move ends when its copies have failed for so long */
 
-const struct node *moves_find_node(const struct set_step *x)
-{
-	for (struct map_entry *e = state_first(x->state, OBJECT_NODE); e; e = map_next(e)) {
-		const struct node *n = state_entry(e);
+/* ---- obstacles ---- */
 
-		if (node_query_is_open(n) && members_fit(x, n) && n != members_home(x))
-			return n;
-	}
-	return NULL;
-}
-
-/* Returns the node to which the swarm moves the set by itself, or NULL. A copied set leaves a
- * node that is drained or unfit; services that share a volume need a node that fits them all. */
-static const struct node *find_automatic_target(const struct set_step *x, const struct node *home)
-{
-	const struct volume_set *set = x->set;
-	const struct node *peer = set->copy ? state_node(x->state, set->copy->peer) : NULL;
-	const int fits = members_fit(x, home);
-	int fits_one_service = 0;
-
-	if ((fits && home->spec.availability != AVAILABILITY_DRAIN) || set->is_held_back)
-		return NULL;
-	for (uint32_t i = 0; i < set->count; i++) {
-		if (volume_fixed_kind(set->members[i]))
-			return NULL;
-	}
-	if (set->copy && (set->task_count || !set->members[0]->is_released))
-		return node_query_is_open(peer) && members_fit(x, peer) && peer != home ? peer :
-											  NULL;
-	for (uint32_t i = 0; i < set->task_count; i++) {
-		const struct service *service = state_service(x->state, set->tasks[i]->service_id);
-
-		fits_one_service |= node_query_fits(x->state, &service->spec.task_template, home);
-	}
-	if (fits || !fits_one_service || set->members[0]->options.count)
-		return NULL;
-	return moves_find_node(x);
-}
-
-/* Returns a member of whose name that node has other data, which may be newer; or NULL. */
-static const struct volume *find_rival(const struct volume_set *set, const char *node_id)
+/* Returns a member of whose name that node has other data, which may be newer; or nullptr. */
+static const struct volume *find_other_data(const struct volume_set *set, const char *node_id)
 {
 	for (uint32_t i = 0; i < set->count; i++) {
 		const struct volume_holder *h = volume_holder(set->members[i], node_id);
@@ -53,23 +23,30 @@ static const struct volume *find_rival(const struct volume_set *set, const char 
 		if (h && volume_may_be_newer(h))
 			return set->members[i];
 	}
-	return NULL;
+	return nullptr;
 }
 
-/* Returns why the set's data on that node cannot be replaced or taken away now, or NULL. */
-static const char *find_obstacle(const struct set_step *x, const char *node_id)
+/* Returns why a task keeps the node from replacing or giving up its data, or nullptr. */
+static const char *find_own_user(const struct set_step *x, const char *node_id)
 {
-	const char *why = NULL;
+	const char *why = nullptr;
 
-	if (!node_query_is_up(x->state, node_id))
-		return arena_printf(x->arena, "%s is down",
-				    holder_hostname(x->state, volume_home(x->set->members[0])));
 	for (uint32_t i = 0; i < x->set->count && !why; i++)
 		why = members_own_user(x, x->set->members[i], node_id);
 	return why;
 }
 
-/* Returns why the folders within or around the members keep the set from that node, or NULL. */
+/* Returns why the home's data cannot be replaced or taken away now, or nullptr. */
+static const char *find_home_obstacle(const struct set_step *x)
+{
+	const struct volume_holder *home = volume_home(x->set->members[0]);
+
+	if (!node_query_is_up(x->state, home->node_id))
+		return arena_printf(x->arena, "%s is down", holder_hostname(x->state, home));
+	return find_own_user(x, home->node_id);
+}
+
+/* Returns why the folders within or around the members keep the set from that node, or nullptr. */
 static const char *find_nesting(const struct set_step *x, const char *node_id)
 {
 	const struct volume_set *set = x->set;
@@ -88,68 +65,194 @@ static const char *find_nesting(const struct set_step *x, const char *node_id)
 					    "that first",
 					    persistent_path(v->name), left->name);
 	}
-	return NULL;
+	return nullptr;
 }
 
-/* Returns why the move has failed, or NULL. Each move takes its own final copy: a container outside
- * the swarm may have written since the peer's. */
+/* Returns why that node cannot take the set's data now, or nullptr. */
+static const char *find_target_obstacle(const struct set_step *x, const char *to)
+{
+	if (!state_node(x->state, to))
+		return "that node was removed";
+	if (!node_query_is_up(x->state, to))
+		return "that node is down";
+	const char *user = find_own_user(x, to);
+
+	if (user)
+		return user;
+	const struct volume *other = find_other_data(x->set, to);
+
+	if (other)
+		return arena_printf(x->arena, "that node has other data named %s", other->name);
+	return find_nesting(x, to);
+}
+
+/* ---- moves that the swarm begins by itself ---- */
+
+static bool can_take_tasks(const struct set_step *x, const struct node *n)
+{
+	return node_query_is_open(n) && members_fit(x, n) && n != members_home(x);
+}
+
+const struct node *moves_find_node(const struct set_step *x)
+{
+	for (struct map_entry *e = state_first(x->state, OBJECT_NODE); e; e = map_next(e)) {
+		if (can_take_tasks(x, state_entry(e)))
+			return state_entry(e);
+	}
+	return nullptr;
+}
+
+static bool has_fixed_member(const struct volume_set *set)
+{
+	for (uint32_t i = 0; i < set->count; i++) {
+		if (volume_fixed_kind(set->members[i]))
+			return true;
+	}
+	return false;
+}
+
+static bool fits_any_service(const struct set_step *x, const struct node *n)
+{
+	for (uint32_t i = 0; i < x->set->task_count; i++) {
+		const struct service *s = state_service(x->state, x->set->tasks[i]->service_id);
+
+		if (node_query_fits(x->state, &s->spec.task_template, n))
+			return true;
+	}
+	return false;
+}
+
+enum move_reason {
+	MOVE_NO_REASON,
+	MOVE_TO_COPY, /* a copied set leaves a node that is drained, or fails a constraint */
+	MOVE_TO_COMMON_NODE, /* services that share a volume need a node that fits them all */
+};
+
+static enum move_reason classify_reason(const struct set_step *x)
+{
+	const struct volume_set *set = x->set;
+	const struct node *home = members_home(x);
+	const bool fits = members_fit(x, home);
+	const bool is_used = set->task_count || !set->members[0]->is_released;
+
+	/* The tasks can stay. */
+	if (fits && home->spec.availability != AVAILABILITY_DRAIN)
+		return MOVE_NO_REASON;
+	/* A project leaves its host whole, or not at all. */
+	if (set->is_held_back)
+		return MOVE_NO_REASON;
+	if (has_fixed_member(set))
+		return MOVE_NO_REASON;
+	if (set->copy && is_used)
+		return MOVE_TO_COPY;
+	/* Without a copy, a drain moves nothing. */
+	if (fits)
+		return MOVE_NO_REASON;
+	/* Nor does a constraint, unless the services disagree about the home. */
+	if (!fits_any_service(x, home))
+		return MOVE_NO_REASON;
+	/* The driver's options may mean something else on another host. */
+	if (set->members[0]->options.count)
+		return MOVE_NO_REASON;
+	return MOVE_TO_COMMON_NODE;
+}
+
+/* Returns the node to which the swarm moves the set by itself, or nullptr. */
+static const struct node *find_automatic_target(const struct set_step *x)
+{
+	const struct node *to = nullptr;
+
+	switch (classify_reason(x)) {
+	case MOVE_NO_REASON:
+		break;
+	case MOVE_TO_COPY:
+		to = state_node(x->state, x->set->copy->peer);
+		break;
+	case MOVE_TO_COMMON_NODE:
+		to = moves_find_node(x);
+		break;
+	}
+	if (!can_take_tasks(x, to))
+		return nullptr;
+	/* Only the operator gives up data that may be newer. */
+	if (find_other_data(x->set, to->meta.id))
+		return nullptr;
+	if (members_too_new(x, members_home_id(x->set)) || members_too_new(x, to->meta.id))
+		return nullptr;
+	return to;
+}
+
+/* ---- a move under way ---- */
+
+/* Returns why the move has failed, or nullptr. */
 static const char *advance_move(struct set_step *x, struct volume_move *move)
 {
-	const struct volume *rival = find_rival(x->set, move->to);
-	const char *nesting = find_nesting(x, move->to);
+	const char *obstacle = find_target_obstacle(x, move->to);
 
-	if (!node_query_is_up(x->state, move->to))
-		return state_node(x->state, move->to) ? "that node is down" :
-							"that node was removed";
-	if (find_obstacle(x, move->to))
-		return find_obstacle(x, move->to);
-	if (rival)
-		return arena_printf(x->arena, "that node has other data named %s", rival->name);
-	if (nesting)
-		return nesting;
+	SET_ASSERT(x, x->set->operation.kind == OPERATION_MOVE);
+	if (obstacle)
+		return obstacle;
 	replication_need_folder(x);
+	/* The copying begins, so the last failure is over. */
 	if (!move->copy.peer)
-		members_note_failure(x, NULL);
+		members_note_failure(x, nullptr);
 	move->copy.peer = move->to;
 	replication_take_reports(x, &move->copy);
+	/* Each move takes its own final copy: a container outside the swarm may have written since
+	 * the peer's. */
 	if (move->copy.is_final && !members_writer(x)) {
 		arrivals_hand_over(x, x->set->folder, move->copy);
-		return NULL;
+		return nullptr;
 	}
-	if (!move->copy.err || !move->failed_at)
-		move->failed_at = move->copy.err ? x->wall_ns : 0;
-	if (!move->failed_at || move->is_automatic)
-		return NULL;
-	return members_is_due(x, time_after(move->failed_at, MOVE_TRIES_NS)) ? move->copy.err :
-									       NULL;
+	if (!move->copy.err) {
+		move->failed_at = 0;
+		return nullptr;
+	}
+	if (!move->failed_at)
+		move->failed_at = x->wall_ns;
+	/* The swarm tries its own move for as long as the reason lasts. */
+	if (move->is_automatic)
+		return nullptr;
+	if (!set_step_is_due(x, time_after(move->failed_at, MOVE_TRIES_NS)))
+		return nullptr;
+	return move->copy.err;
 }
 
 static void undo_move(struct set_step *x, const char *why)
 {
 	const char *host = node_query_name(x->state, x->set->operation.move.to);
 
+	SET_ASSERT(x, x->set->operation.kind == OPERATION_MOVE);
 	members_note_failure(x, arena_printf(x->arena, "the move to %s is undone: %s", host, why));
 	operation_end_move(x);
+}
+
+/* wanted: of find_automatic_target. */
+static bool is_move_obsolete(const struct volume_set *set, const struct node *wanted)
+{
+	const struct volume_move *move = &set->operation.move;
+
+	/* The swarm's own move ends with its reason. */
+	if (move->is_automatic)
+		return !wanted || strcmp(wanted->meta.id, move->to) != 0;
+	/* The operator's move ends when the set is there. */
+	return strcmp(move->to, members_home_id(set)) == 0;
 }
 
 void moves_run(struct set_step *x)
 {
 	struct set_operation *op = &x->set->operation;
-	const char *home = members_home_id(x->set), *err = find_obstacle(x, home);
-	const struct node *wanted = err ? NULL : find_automatic_target(x, members_home(x));
+	const char *err = find_home_obstacle(x);
+	const struct node *wanted = err ? nullptr : find_automatic_target(x);
 
-	if (wanted && (find_rival(x->set, wanted->meta.id) || members_too_new(x, home) ||
-		       members_too_new(x, wanted->meta.id)))
-		wanted = NULL;
-	if (op->kind == OPERATION_MOVE &&
-	    (op->move.is_automatic ? !wanted || strcmp(wanted->meta.id, op->move.to) != 0 :
-				     strcmp(op->move.to, home) == 0))
+	if (op->kind == OPERATION_MOVE && is_move_obsolete(x->set, wanted))
 		operation_end_move(x);
 	if (op->kind == OPERATION_NONE && wanted && !members_must_rest(x))
-		operation_move(x, wanted->meta.id, 1);
+		operation_move(x, wanted->meta.id, true);
 	if (op->kind != OPERATION_MOVE)
 		return;
-	err = err ? err : advance_move(x, &op->move);
+	if (!err)
+		err = advance_move(x, &op->move);
 	if (err)
 		undo_move(x, err);
 }
@@ -157,37 +260,57 @@ void moves_run(struct set_step *x)
 void moves_end_lost(struct set_step *x)
 {
 	struct set_operation *op = &x->set->operation;
-	const char *home = members_home_id(x->set);
+	const bool is_up = node_query_is_up(x->state, members_home_id(x->set));
 
 	if (op->move.copy.peer)
 		(void)advance_move(x, &op->move); /* only a final copy matters now */
+	/* An operator waits for the result of that move. */
 	if (op->kind == OPERATION_MOVE && !op->move.is_automatic)
-		undo_move(x, node_query_is_up(x->state, home) ? "its home lacks the data" :
-								find_obstacle(x, home));
+		undo_move(x, is_up ? "its home lacks the data" : find_home_obstacle(x));
 	operation_end_move(x);
+	SET_ASSERT(x, op->kind != OPERATION_MOVE);
+}
+
+/* ---- imports ---- */
+
+static void unpack_import(struct set_step *x, struct volume *v)
+{
+	struct volume_set *set = x->set;
+	const bool awaits_first_copy = set->copy && !set->copy->copied_at;
+
+	/* The end of the import then keeps the copy, which may be newer than the archive. */
+	if (volume_is_missing(volume_home(v)))
+		set->lost_at = x->wall_ns;
+	/* The report of that copy may be on the way, and names the generation that ends now. */
+	if (awaits_first_copy && set->operation.kind == OPERATION_IMPORT)
+		set->copy->generation = v->generation;
+	operation_unpack(x, v,
+			 (struct volume_arrival){ v->import, .generation = ARCHIVE_GENERATION });
+	members_begin_generation(x, nullptr);
+}
+
+static void fail_imports(struct set_step *x, const char *why)
+{
+	for (uint32_t i = 0; i < x->set->count; i++)
+		operation_end(x, x->set->members[i]);
+	SET_ASSERT(x, x->set->operation.kind == OPERATION_NONE);
+	members_note_failure(x, arena_printf(x->arena, "the import has failed: %s", why));
 }
 
 void moves_run_imports(struct set_step *x)
 {
-	struct volume_set *set = x->set;
-	const char *home = members_home_id(set), *err = find_obstacle(x, home);
+	const char *err = find_home_obstacle(x);
 
-	for (uint32_t i = 0; i < set->count; i++) {
-		struct volume *v = set->members[i];
-
-		if (err)
-			operation_end(x, v);
-		if (!v->import || pinned_writer(x->state, v, home))
-			continue;
-		if (volume_is_missing(volume_home(v)))
-			set->lost_at = x->wall_ns;
-		if (set->copy && !set->copy->copied_at && set->operation.kind == OPERATION_IMPORT)
-			set->copy->generation = v->generation; /* its report may be on the way */
-		operation_unpack(
-			x, v,
-			(struct volume_arrival){ v->import, .generation = ARCHIVE_GENERATION });
-		members_begin_generation(x, NULL);
+	if (err) {
+		fail_imports(x, err);
+		return;
 	}
-	members_note_failure(x,
-			     err ? arena_printf(x->arena, "the import has failed: %s", err) : NULL);
+	for (uint32_t i = 0; i < x->set->count; i++) {
+		struct volume *v = x->set->members[i];
+
+		/* The volume's tasks must end first. */
+		if (v->import && !pinned_writer(x->state, v, members_home_id(x->set)))
+			unpack_import(x, v);
+	}
+	members_note_failure(x, nullptr);
 }

@@ -20,23 +20,35 @@ static void enter_operation(struct set_step *x, struct volume_set *set, struct s
 static void continue_operation(struct set_step *x, struct volume_set *set)
 {
 	const struct set_operation last = set->operation;
-	int has_import = 0;
+	struct set_operation next = { .kind = OPERATION_NONE };
+	bool has_import = false;
 
 	for (uint32_t i = 0; i < set->count; i++) {
 		if (set->members[i]->arrival)
 			return;
-		has_import |= set->members[i]->import != NULL;
+		if (set->members[i]->import)
+			has_import = true;
 	}
-	if (last.kind == OPERATION_UNPACK && has_import)
-		enter_operation(x, set, (struct set_operation){ .kind = OPERATION_IMPORT });
-	else if (last.kind == OPERATION_UNPACK && last.move_to)
-		enter_operation(x, set,
-				(struct set_operation){ OPERATION_MOVE, .move.to = last.move_to });
-	else if (last.kind == OPERATION_UNPACK || (last.kind == OPERATION_IMPORT && !has_import))
-		enter_operation(x, set, (struct set_operation){ .kind = OPERATION_NONE });
+	switch (last.kind) {
+	case OPERATION_NONE:
+	case OPERATION_MOVE:
+		return;
+	case OPERATION_IMPORT:
+		if (has_import)
+			return;
+		break;
+	case OPERATION_UNPACK:
+		/* Another member's import has waited for this one, or else a move has. */
+		if (has_import)
+			next.kind = OPERATION_IMPORT;
+		else if (last.move_to)
+			next = (struct set_operation){ OPERATION_MOVE, .move.to = last.move_to };
+		break;
+	}
+	enter_operation(x, set, next);
 }
 
-void operation_move(struct set_step *x, const char *to, int is_automatic)
+void operation_move(struct set_step *x, const char *to, bool is_automatic)
 {
 	const struct volume_move move = { .to = to, .is_automatic = is_automatic };
 
@@ -49,7 +61,7 @@ void operation_move(struct set_step *x, const char *to, int is_automatic)
 void operation_end_move(struct set_step *x)
 {
 	if (x->set->operation.kind == OPERATION_UNPACK)
-		x->set->operation.move_to = NULL;
+		x->set->operation.move_to = nullptr;
 	else if (x->set->operation.kind == OPERATION_MOVE)
 		enter_operation(x, x->set, (struct set_operation){ .kind = OPERATION_NONE });
 }
@@ -69,14 +81,14 @@ void operation_unpack(struct set_step *x, struct volume *v, struct volume_arriva
 	*v->arrival = arrival;
 	if (x->set->operation.kind != OPERATION_UNPACK)
 		enter_operation(x, x->set,
-				(struct set_operation){ OPERATION_UNPACK, .move_to = NULL });
+				(struct set_operation){ OPERATION_UNPACK, .move_to = nullptr });
 }
 
 void operation_end(struct set_step *x, struct volume *v)
 {
 	if (!v->arrival || volume_unpacks_import(v))
-		v->import = NULL;
-	v->arrival = NULL;
+		v->import = nullptr;
+	v->arrival = nullptr;
 	continue_operation(x, x->set);
 }
 
@@ -86,7 +98,7 @@ void operation_detach(struct set_step *x, struct volume *v)
 	struct volume_set *rest = x->set;
 	const struct volume_set all = *rest;
 
-	x->has_parted = 1;
+	x->has_parted = true;
 	if (all.count == 1)
 		return;
 	rest->members = arena_array(x->arena, all.count, sizeof(struct volume *));
@@ -101,7 +113,7 @@ void operation_detach(struct set_step *x, struct volume *v)
 	*x->set = all;
 	x->set->members = &rest->members[rest->count];
 	x->set->count = 1;
-	x->set->copy = all.copy ? model_copy(x->arena, &volume_copy_table, all.copy) : NULL;
+	x->set->copy = all.copy ? model_copy(x->arena, &volume_copy_table, all.copy) : nullptr;
 	operation_end_move(x);
 	continue_operation(x, x->set);
 	continue_operation(x, rest);
@@ -111,6 +123,7 @@ void operation_abandon(struct set_step *x, struct volume *v)
 {
 	operation_detach(x, v);
 	operation_end_move(x);
-	v->import = NULL;
+	v->import = nullptr;
 	operation_end(x, v);
+	SET_ASSERT(x, x->set->operation.kind == OPERATION_NONE);
 }

@@ -6,7 +6,10 @@
 #define SB_APPLETS_MANAGER_VOLUMES_SET_PRIVATE_H
 #include <setjmp.h>
 #include <string.h>
+#include "applets/manager/mounts/holder.h"
 #include "applets/manager/mounts/pinned.h"
+#include "applets/manager/mounts/whole_copy.h"
+#include "applets/manager/placement/node_query.h"
 #include "applets/manager/volumes/set/volume_set.h"
 #include "applets/lib/model/settings.h"
 
@@ -22,24 +25,38 @@ struct set_step {
 	struct arena *arena;
 	int64_t wall_ns;
 	struct volume_set *set;
-	const char *old_home; /* id of the home before the step, or NULL */
-	int has_parted; /* a member has left the set, or has a copy of its own now */
+	const char *old_home; /* id of the home before the step, or nullptr */
+	bool has_parted; /* a member has left the set, or has a copy of its own now */
 	struct set_result result;
 	jmp_buf discard; /* where a failed check ends the step */
 };
+
+/* Asks for the next check at that time, unless that is past. */
+static inline void set_step_wake(struct set_step *x, int64_t at_ns)
+{
+	if (x->wall_ns < at_ns && (!x->result.wake_ns || at_ns < x->result.wake_ns))
+		x->result.wake_ns = at_ns;
+}
+
+/* Returns true if the time has come; else asks for a check then. */
+static inline bool set_step_is_due(struct set_step *x, int64_t at_ns)
+{
+	set_step_wake(x, at_ns);
+	return x->wall_ns >= at_ns;
+}
 
 /* ---- set_assert.c ---- */
 
 /* Like assert, but may end only the step (volume_set.h). It then does not return to its callers,
  * so these must hold no memory outside the arena. */
 #define SET_ASSERT(x, condition) ((condition) ? (void)0 : set_assert_fail(x, __FILE__, __LINE__))
-_Noreturn void set_assert_fail(struct set_step *x, const char *file, int line);
+[[noreturn]] void set_assert_fail(struct set_step *x, const char *file, int line);
 /* Calls `step`. After a failed check, x->result.fault is set, and the rest of x is unusable. */
 void set_assert_run(struct set_step *x, void (*step)(struct set_step *x));
 
 /* ---- operation.c: the only changes of the operation, and of members' parts in it ---- */
 
-void operation_move(struct set_step *x, const char *to, int is_automatic);
+void operation_move(struct set_step *x, const char *to, bool is_automatic);
 /* Ends a move, also the move after an UNPACK. */
 void operation_end_move(struct set_step *x);
 void operation_import(struct set_step *x, struct volume *v, const char *folder);
@@ -53,28 +70,31 @@ void operation_abandon(struct set_step *x, struct volume *v);
 
 /* ---- members.c ---- */
 
-/* Return the id of the set's home, or NULL; and that node, or NULL if it was removed. */
+/* Return the id of the set's home, or nullptr; and that node, or nullptr if it was removed. */
 const char *members_home_id(const struct volume_set *set);
 const struct node *members_home(const struct set_step *x);
-/* Returns 1 if the home is down or removed, or lacks a member's newest data. */
-int members_are_lost(const struct set_step *x);
-/* Returns 1 if the node meets the constraints of all tasks. n may be NULL. */
-int members_fit(const struct set_step *x, const struct node *n);
+/* Returns true if that node is v's home. node_id may be nullptr. */
+bool members_has_home_at(const struct volume *v, const char *node_id);
+/* Return true if the home is down or removed, or lacks the newest data of v; of any member. */
+bool members_is_lost(const struct set_step *x, const struct volume *v);
+bool members_are_lost(const struct set_step *x);
+/* Returns true if the node meets the constraints of all tasks. n may be nullptr. */
+bool members_fit(const struct set_step *x, const struct node *n);
 /* Returns a member that is a single file, if the node or the swarm is too old to move or copy that;
- * else NULL. */
+ * else nullptr. */
 const struct volume *members_too_new(const struct set_step *x, const char *node_id);
-/* Returns a task on the home that may write to a member, or NULL. */
+/* Returns a task on the home that may write to a member, or nullptr. */
 const struct task *members_writer(const struct set_step *x);
-/* Returns one of the set's tasks that runs on the home, else such a follower; or NULL. */
+/* Returns one of the set's tasks that runs on the home, else such a follower; or nullptr. */
 const struct task *members_runner(const struct set_step *x);
-/* Returns 1 if the state has a task of v on its home, even an ended task. */
-int members_had_task(const struct set_step *x, const struct volume *v);
-/* Returns why the node cannot give up or replace its data of v's name, or NULL. */
+/* Returns true if the state has a task of v on its home, even an ended task. */
+bool members_had_task(const struct set_step *x, const struct volume *v);
+/* Returns why the node cannot give up or replace its data of v's name, or nullptr. */
 const char *members_own_user(const struct set_step *x, const struct volume *v, const char *node_id);
 /* Returns the node's holder, which is new and unsorted if v had none. Other pointers to holders
  * become invalid. */
 struct volume_holder *members_holder(struct set_step *x, struct volume *v, const char *node_id);
-void members_drop_holder(struct volume *v, struct volume_holder *h);
+void members_drop_holder(struct set_step *x, struct volume *v, struct volume_holder *h);
 /* Lets the holder stand for whatever its node has now, if it stood for missing data. */
 void members_accept(struct volume_holder *h);
 /* Makes that node the home. An earlier home's data is left behind. */
@@ -82,19 +102,20 @@ void members_set_home(struct set_step *x, struct volume *v, const char *node_id)
 /* Likewise for the home from before v's arrival, which ends. */
 void members_return_home(struct set_step *x, struct volume *v);
 /* Notes that the home has had this mark, if it is newer than the known one. */
-void members_raise_mark(struct volume *v, uint64_t generation, uint64_t step);
-/* Gives v, or with NULL all members, a generation above all that the members have had. */
+void members_raise_mark(struct set_step *x, struct volume *v, uint64_t generation, uint64_t step);
+/* Gives v, or with nullptr all members, a generation above all that the members have had. */
 void members_begin_generation(struct set_step *x, struct volume *v);
 /* Notes that v's present generation does not continue the content that tasks have had. */
 void members_note_replaced(struct volume *v);
 /* Notes that tasks will continue without the data of the present home, if there is one. */
 void members_note_loss(struct set_step *x, struct volume *v, int cause, int64_t copied_at);
-/* err NULL: forgets the last failure. */
+/* Notes that tasks go on without that holder's data, and without a copy. Logs nothing. */
+void members_note_left_data(struct set_step *x, struct volume *v, int cause,
+			    const struct volume_holder *h);
+/* err nullptr: forgets the last failure. */
 void members_note_failure(struct set_step *x, const char *err);
-/* Returns 1 if the last failure is too recent for another attempt. */
-int members_must_rest(struct set_step *x);
-/* Returns 1 if the time has come; else asks for a check then. */
-int members_is_due(struct set_step *x, int64_t at_ns);
+/* Returns true if the last failure is too recent for another attempt. */
+bool members_must_rest(struct set_step *x);
 
 /* ---- replication.c ---- */
 
@@ -113,7 +134,7 @@ void replication_outdate(struct volume_set *set);
 /* Makes a whole copy the members' former copy, before the set begins another. */
 void replication_retire(struct set_step *x);
 /* v has had other content since that generation, so only the other members keep older copies. */
-void replication_begin_line(struct set_step *x, struct volume *v, uint64_t line);
+void replication_begin_lineage(struct set_step *x, struct volume *v, uint64_t lineage);
 /* Detaches v, and forgets its copies. */
 void replication_drop(struct set_step *x, struct volume *v);
 /* v continues with other data. Unless a host has all that its copy has, the peer keeps that copy as
@@ -122,19 +143,30 @@ void replication_displace(struct set_step *x, struct volume *v);
 
 /* ---- failover.c ---- */
 
+/* Whether the tasks may continue from a copy, or the first reason why not. */
+enum failover_state {
+	FAILOVER_NO_COPY,
+	FAILOVER_COPY_INCOMPLETE,
+	FAILOVER_COPY_TOO_OLD,
+	FAILOVER_HOME_MAY_RETURN,
+	FAILOVER_PEER_CLOSED,
+	FAILOVER_PEER_UNFIT,
+	FAILOVER_PEER_BUSY,
+	FAILOVER_READY,
+};
+
 struct failover {
-	const struct volume *covered; /* the first lost member with a copy; NULL: none has one */
+	enum failover_state state;
+	const struct volume *covered; /* the first lost member with a copy; nullptr: none has one */
 	const struct volume_copy *copy; /* that copy */
-	const struct volume *lacking; /* a member with data that this copy lacks, or NULL */
-	const char *obstacle; /* why the tasks cannot continue from it now, or NULL */
-	int64_t until_ns; /* when the obstacle ends by itself; 0: it does not */
+	const struct volume *lacking; /* a member with data that this copy lacks, or nullptr */
 };
 
 struct failover failover_plan(const struct set_step *x);
+/* Returns the state in words; nullptr for FAILOVER_READY. */
+const char *failover_explain(const struct set_step *x, const struct failover *f);
 /* For a set whose members are lost. */
 void failover_run(struct set_step *x);
-/* Gives up data for which the tasks have waited as long as their settings demand. */
-void failover_end_waiting(struct set_step *x);
 
 /* ---- ties.c: v is any member ---- */
 
@@ -147,13 +179,14 @@ void ties_check(struct set_step *x, struct volume *v);
 struct strings ties_list_filled(const struct set_step *x);
 /* Returns TIE_NEEDS_PATH also if v is no tie, or does not arrive. */
 enum tie_arrival ties_plan_arrival(const struct set_step *x, const struct volume *v);
-/* Returns why the event's task waits for v's files, with the ways out; or NULL. */
+/* Returns why the event's task waits for v's files, with the ways out; or nullptr. */
 const char *ties_explain(const struct set_step *x, const struct volume *v);
 
 /* ---- the other files, by their names ---- */
 
-/* Returns 1 if the operator has named the holder for a socket or pipe that it has yet to list. */
-int holders_lacks_file(const struct volume_holder *h);
+/* Returns true if the operator has named the holder for a socket or pipe that it has yet to
+ * list. */
+bool holders_lacks_file(const struct volume_holder *h);
 void holders_report(struct set_step *x, struct volume *v);
 /* Follows hosts that have joined again, and drops the holders that have ended. */
 void holders_check(struct set_step *x, struct volume *v);
@@ -161,12 +194,17 @@ void holders_check(struct set_step *x, struct volume *v);
 void homes_check(struct set_step *x, struct volume *v);
 void homes_choose_first(struct set_step *x, struct volume *v);
 void homes_start(struct set_step *x, struct volume *v);
+/* Keeps v's `is_released`, and what v remembers of its users. */
+void in_use_check(struct set_step *x, struct volume *v);
+void expiry_check(struct set_step *x, struct volume *v);
+/* Gives up data for which the tasks have waited as long as their settings demand. */
+void empty_start_run(struct set_step *x);
 void found_copies_note(struct set_step *x, struct volume *v);
 /* Once all nodes have reported, makes the newest found copy v's copy. If no node has the data
  * from which it was made, v is lost. */
 void found_copies_judge(struct set_step *x, struct volume *v);
 void moves_run(struct set_step *x);
-/* Returns a node other than the home that can take all tasks, or NULL. */
+/* Returns a node other than the home that can take all tasks, or nullptr. */
 const struct node *moves_find_node(const struct set_step *x);
 /* Ends a move whose home is lost. If the target has its final copy, that is unpacked. */
 void moves_end_lost(struct set_step *x);
@@ -174,14 +212,17 @@ void moves_run_imports(struct set_step *x);
 /* Makes the node with this copy the home. Unless the copy is final, the last writes are lost. */
 void arrivals_hand_over(struct set_step *x, const char *folder, struct volume_copy copy);
 void arrivals_run(struct set_step *x);
-/* Returns 1 if v arrives from a copy in place of a lost home, to which it may yet return. */
-int arrivals_is_failover(const struct volume *v);
+/* Returns true if v arrives from a copy in place of a lost home, to which it may yet return. */
+bool arrivals_is_failover(const struct volume *v);
+/* Returns true if the home has unpacked v, or v has no arrival. */
+bool arrivals_is_unpacked(const struct volume *v);
 /* Ends an arrival that was over before the managers were restored. With a new generation, the home
  * would unpack the copy again, over all that tasks have written since. */
 void arrivals_end_past(struct set_step *x, struct volume *v);
-void set_commands_run(struct set_step *x, struct volume *v);
+/* Returns the refusal, or nullptr. */
+const char *set_commands_run(struct set_step *x, struct volume *v);
 void wait_reason_explain(struct set_step *x, const struct volume *v);
-/* Returns why that holder's data is out of reach, with the ways out. t may be NULL. */
+/* Returns why that holder's data is out of reach, with the ways out. t may be nullptr. */
 const char *wait_reason_explain_lost(const struct set_step *x, const struct volume *v,
 				     const struct volume_holder *h, const struct task *t);
 void set_orders_list(struct set_step *x);

@@ -1,9 +1,14 @@
-/* A set's copy on a peer. Implements the copies part of private.h.
+/* Keeps a set's copy on a peer. Implements the replication part of private.h.
  *
- * A new peer or a new member needs a new copy, which takes time and may fail. Until it is whole,
- * each member keeps the last whole copy as its former copy, and a failover uses that. */
+ * The problem. A new peer or a new member needs a new copy, which takes time and may fail, and the
+ * home may be lost meanwhile. And a report about a copy may arrive long after that copy was made.
+ *
+ * The design. Until the new copy is whole, each member keeps the last whole copy as its former
+ * copy, and a failover uses that. classify_report decides which reports count. */
 #include "applets/manager/volumes/set/copy_peer.h"
 #include "applets/manager/volumes/set/private.h"
+
+/* ---- the folder, and copies that end ---- */
 
 const char *replication_folder(const struct volume_set *set, const struct volume *v,
 			       const struct volume_copy *copy)
@@ -27,10 +32,10 @@ void replication_need_folder(struct set_step *x)
 void replication_outdate(struct volume_set *set)
 {
 	if (set->copy)
-		set->copy->is_final = 0;
+		set->copy->is_final = false;
 	for (uint32_t i = 0; i < set->count; i++) {
 		if (set->members[i]->former)
-			set->members[i]->former->copy.is_final = 0;
+			set->members[i]->former->copy.is_final = false;
 	}
 }
 
@@ -43,51 +48,65 @@ void replication_retire(struct set_step *x)
 							       set->folder, set->names, set->copy);
 }
 
-void replication_begin_line(struct set_step *x, struct volume *v, uint64_t line)
+void replication_begin_lineage(struct set_step *x, struct volume *v, uint64_t lineage)
 {
 	struct volume_copy *copy = x->set->copy;
 
-	v->line = line;
-	if (copy && copy->generation < line) {
+	v->lineage = lineage;
+	if (copy && copy->generation < lineage) {
 		replication_retire(x);
 		*copy = (struct volume_copy){ .peer = copy->peer };
 	}
-	if (v->former && v->former->copy.generation < line)
-		v->former = NULL;
+	if (v->former && v->former->copy.generation < lineage)
+		v->former = nullptr;
 }
 
 void replication_drop(struct set_step *x, struct volume *v)
 {
 	operation_detach(x, v);
-	x->set->copy = NULL;
-	v->former = NULL;
+	/* The other members keep their copy. */
+	SET_ASSERT(x, x->set->count == 1);
+	x->set->copy = nullptr;
+	v->former = nullptr;
 }
 
 /* No new copy may replace the copy in the set's folder. */
 static void leave_folder(struct volume_set *set)
 {
-	set->is_regrouped |= set->folder != NULL;
-	set->folder = NULL;
+	if (set->folder)
+		set->is_regrouped = true;
+	set->folder = nullptr;
+}
+
+/* Returns true if a host within reach has all that the copy has. */
+static bool is_copy_redundant(const struct state *s, const struct volume *v,
+			      const struct volume_copy *copy)
+{
+	const struct volume_holder *all = v->holders.items;
+
+	for (const struct volume_holder *h = all; h < all + v->holders.count; h++) {
+		if (h->generation != copy->generation || h->step < copy->step)
+			continue;
+		if (!holder_is_lost(s, h) && !h->err)
+			return true;
+	}
+	return false;
 }
 
 void replication_displace(struct set_step *x, struct volume *v)
 {
-	const struct volume_holder *all = v->holders.items;
-
 	replication_retire(x);
 	const struct volume_former *old = v->former;
 
-	x->set->copy = NULL;
-	v->former = NULL;
+	x->set->copy = nullptr;
+	v->former = nullptr;
+	/* The other members' former copy is in that folder. */
 	if (x->set->count > 1)
 		leave_folder(x->set);
 	if (!old || !state_node(x->state, old->copy.peer))
 		return;
-	for (uint32_t i = 0; i < v->holders.count; i++) {
-		if (all[i].generation == old->copy.generation && all[i].step >= old->copy.step &&
-		    !holder_is_lost(x->state, &all[i]) && !all[i].err)
-			return;
-	}
+	if (is_copy_redundant(x->state, v, &old->copy))
+		return;
 	v->displaced = arena_new(x->arena, sizeof(*v->displaced));
 	*v->displaced = (struct volume_find){ old->copy.peer, old->folder,
 					      .generation = old->copy.generation,
@@ -95,11 +114,52 @@ void replication_displace(struct set_step *x, struct volume *v)
 	leave_folder(x->set);
 }
 
-/* A copy's step shows that the home has had that mark. r may be NULL. */
-static void learn_mark(struct volume_set *set, const struct job_report *r)
+/* ---- reports ---- */
+
+enum report_kind {
+	REPORT_IRRELEVANT,
+	REPORT_FAILURE,
+	REPORT_COPY, /* the node has a whole copy, but tasks may have written since */
+	REPORT_FINAL_COPY, /* no task has run since that copy */
+};
+
+/* Returns true for a report about the node's own volume of that name, such as its removal. */
+static bool is_about_own_volume(const struct job_report *r, const struct volume *first)
 {
-	for (uint32_t i = 0; r && r->step && i < set->count; i++)
-		members_raise_mark(set->members[i], r->generation, r->step);
+	return strcmp(r->ticket, first->meta.id) == 0;
+}
+
+/* is_move: the report comes from a move's target, and not from the peer. */
+static enum report_kind classify_report(const struct set_step *x, const struct job_report *r,
+					bool is_move)
+{
+	const struct volume *first = x->set->members[0];
+	/* A task has been placed since that final copy. */
+	const bool is_overtaken =
+		r->is_final && strcmp(r->ticket, job_reports_ticket(x->arena, first)) != 0;
+
+	if (r->causes)
+		return is_overtaken ? REPORT_IRRELEVANT : REPORT_FAILURE;
+	if (is_about_own_volume(r, first))
+		return REPORT_IRRELEVANT;
+	/* Such a copy is still good for a failover, but a move needs a new one. */
+	if (is_overtaken)
+		return is_move ? REPORT_IRRELEVANT : REPORT_COPY;
+	/* A task that does not follow the volume may be writing to it. */
+	if (r->is_final)
+		return members_writer(x) ? REPORT_COPY : REPORT_FINAL_COPY;
+	/* A move's draft is no copy for a failover. And after a plain copy, a move's target is not
+	 * ready for the tasks' stop. */
+	if (r->is_draft != is_move)
+		return REPORT_IRRELEVANT;
+	return REPORT_COPY;
+}
+
+/* A copy's step shows that the home has had that mark. r may be nullptr. */
+static void learn_mark(struct set_step *x, const struct job_report *r)
+{
+	for (uint32_t i = 0; r && r->step && i < x->set->count; i++)
+		members_raise_mark(x, x->set->members[i], r->generation, r->step);
 }
 
 void replication_take_reports(struct set_step *x, struct volume_copy *copy)
@@ -108,24 +168,40 @@ void replication_take_reports(struct set_step *x, struct volume_copy *copy)
 	const char *home = members_home_id(x->set);
 	const struct job_report *r = job_reports_find(x->event->reports, first, copy->peer);
 
-	learn_mark(x->set, r);
-	learn_mark(x->set, job_reports_find(x->event->reports, first, home));
+	learn_mark(x, r);
+	learn_mark(x, job_reports_find(x->event->reports, first, home));
 	if (!r)
 		return;
-	/* A task has been placed since that last copy, which is still good for a failover. */
-	const int is_overtaken =
-		r->is_final && strcmp(r->ticket, job_reports_ticket(x->arena, first)) != 0;
+	const enum report_kind kind = classify_report(x, r, copy != x->set->copy);
 
-	if (is_overtaken && (r->causes || copy != x->set->copy))
-		return;
-	if (!r->causes && strcmp(r->ticket, first->meta.id) == 0)
-		return; /* the peer has removed its own volume of that name */
-	/* A draft is no copy, and after a copy the target is not ready for the tasks' stop. */
-	if (!r->causes && !r->is_final && r->is_draft != (copy != x->set->copy))
-		return;
-	if (!r->causes && !copy->is_final)
-		copy->generation = r->generation;
-	job_reports_apply(x->arena, r, r->is_final && !is_overtaken && !members_writer(x), copy);
+	switch (kind) {
+	case REPORT_IRRELEVANT:
+		break;
+	case REPORT_FAILURE:
+		job_reports_apply(x->arena, r, false, copy);
+		break;
+	case REPORT_COPY:
+	case REPORT_FINAL_COPY:
+		if (!copy->is_final)
+			copy->generation = r->generation;
+		job_reports_apply(x->arena, r, kind == REPORT_FINAL_COPY, copy);
+		break;
+	}
+}
+
+/* Returns true if a copy of that generation is of all members' present content. */
+static bool continues_members(const struct volume_set *set, uint64_t generation)
+{
+	for (uint32_t i = 0; i < set->count; i++) {
+		const struct volume *v = set->members[i];
+
+		if (generation < v->lineage)
+			return false;
+		/* The member has another home by now. */
+		if (v->arrival && !volume_unpacks_import(v))
+			return false;
+	}
+	return true;
 }
 
 /* Counts a first copy whose report the generation of an import has overtaken. */
@@ -134,21 +210,30 @@ static void take_late_report(struct set_step *x)
 	const struct volume *first = x->set->members[0];
 	struct volume_copy *copy = x->set->copy;
 
-	if (!copy || copy->copied_at || copy->generation == first->generation)
+	if (!copy || copy->copied_at)
+		return;
+	/* A report of the present generation is not late. */
+	if (copy->generation == first->generation)
 		return;
 	const struct job_report *r =
 		job_reports_get(x->event->reports, first->meta.id, copy->generation, copy->peer);
 
-	if (!r || r->causes || r->is_draft || strcmp(r->ticket, first->meta.id) == 0)
+	if (!r || r->causes)
 		return;
-	for (uint32_t i = 0; i < x->set->count; i++) {
-		const struct volume *v = x->set->members[i];
+	if (r->is_draft || is_about_own_volume(r, first))
+		return;
+	if (!continues_members(x->set, r->generation))
+		return;
+	learn_mark(x, r);
+	job_reports_apply(x->arena, r, false, copy);
+}
 
-		if (r->generation < v->line || (v->arrival && !volume_unpacks_import(v)))
-			return;
-	}
-	learn_mark(x->set, r);
-	job_reports_apply(x->arena, r, 0, copy);
+/* Returns true if the request of `volume copy` for v is met, or cannot be. copy may be nullptr. */
+static bool is_request_over(const struct volume *v, const struct volume_copy *copy)
+{
+	if (!copy || copy->err)
+		return true;
+	return copy->is_final || copy->copied_at >= v->copy_wanted_at;
 }
 
 void replication_follow(struct set_step *x)
@@ -156,114 +241,175 @@ void replication_follow(struct set_step *x)
 	take_late_report(x);
 	if (x->set->operation.kind == OPERATION_UNPACK)
 		return;
-	if (members_writer(x)) /* also a task that does not follow the volume */
+	/* Each task on the home counts, also if it does not follow the volume. */
+	if (members_writer(x))
 		replication_outdate(x->set);
 	if (x->set->copy)
 		replication_take_reports(x, x->set->copy);
 	for (uint32_t i = 0; i < x->set->count; i++) {
-		const struct volume_copy *copy = x->set->copy;
-		struct volume *v = x->set->members[i];
-
-		if (!copy || copy->err || copy->is_final || copy->copied_at >= v->copy_wanted_at)
-			v->copy_wanted_at = 0;
+		if (is_request_over(x->set->members[i], x->set->copy))
+			x->set->members[i]->copy_wanted_at = 0;
 	}
 }
 
-/* A peer reads the data, and may have to run the first `count` tasks. */
-static void keep_peer(struct set_step *x, const struct node *home, uint32_t count)
+/* ---- the peer ---- */
+
+/* next: a task of the set. *wake_ns: as in copy_peer_must_change. */
+static bool may_keep_peer(const struct set_step *x, const struct task *next, int64_t *wake_ns)
+{
+	const struct volume_set *set = x->set;
+	const char *peer = set->copy->peer;
+
+	if (copy_peer_must_change(x->event->turn, &next->spec, set->policy.wait_ns, set->copy,
+				  wake_ns))
+		return false;
+	/* A copy on the home would be lost with it. */
+	if (strcmp(peer, members_home_id(set)) == 0)
+		return false;
+	if (job_reports_is_full(x->event->reports, set->members[0], peer))
+		return false;
+	/* A peer reads the data, and may have to run the tasks. */
+	return pinned_all_fit(x->state, set->tasks, set->policy.copier_count,
+			      state_node(x->state, peer));
+}
+
+static void choose_peer(struct set_step *x, const struct task *next)
 {
 	struct volume_set *set = x->set;
-	const struct volume *first = set->members[0];
-	const char *peer = set->copy->peer;
-	struct task next = *set->tasks[0];
-	int64_t wake_ns = 0;
+	const struct node *home = members_home(x);
 	struct placing all;
 
-	next.spec = *pinned_spec(x->state, &next);
-	if (!copy_peer_must_change(x->event->turn, &next.spec, set->policy.wait_ns, set->copy,
-				   &wake_ns) &&
-	    strcmp(peer, home->meta.id) != 0 &&
-	    !job_reports_is_full(x->event->reports, first, peer) &&
-	    pinned_all_fit(x->state, set->tasks, count, state_node(x->state, peer))) {
-		(void)members_is_due(x, wake_ns); /* only for the next check */
-		return;
-	}
-	if (copy_peer_must_wait(x->event->turn, home, set->tasks, count)) {
-		x->result.wake_ns = x->wall_ns;
-		return;
-	}
 	replication_retire(x);
 	placing_init(&all, x->event->turn);
-	placing_group(&all, &next);
+	placing_group(&all, next);
 	for (struct candidate *c = all.nodes; c < all.nodes + all.node_count; c++) {
-		if (job_reports_is_full(x->event->reports, first, c->node->meta.id) ||
-		    members_too_new(x, c->node->meta.id))
+		if (job_reports_is_full(x->event->reports, set->members[0], c->node->meta.id))
+			c->filter = FILTER_CLOSED;
+		if (members_too_new(x, c->node->meta.id))
 			c->filter = FILTER_CLOSED;
 	}
-	copy_peer_choose(&all, home, set->tasks, count, set->copy);
-	if (!set->copy->peer) { /* a full node may get room, and an old one its upgrade */
-		placing_group(&all, &next);
-		copy_peer_choose(&all, home, set->tasks, count, set->copy);
+	copy_peer_choose(&all, home, set->tasks, set->policy.copier_count, set->copy);
+	/* No other node fits. A full node may get room, and an old one its upgrade. */
+	if (!set->copy->peer) {
+		placing_group(&all, next);
+		copy_peer_choose(&all, home, set->tasks, set->policy.copier_count, set->copy);
 	}
 	placing_done(&all);
 }
 
-static int has_data(const struct volume_set *set)
+static void keep_peer(struct set_step *x)
 {
-	uint32_t seen = 0, filled = 0;
+	const struct volume_set *set = x->set;
+	struct task next = *set->tasks[0];
+	int64_t wake_ns = 0;
 
-	for (uint32_t i = 0; i < set->count; i++) {
-		seen += volume_home(set->members[i])->is_seen != 0;
-		filled += !volume_home(set->members[i])->is_empty;
-	}
-	return seen == set->count && filled;
+	next.spec = *pinned_spec(x->state, &next);
+	if (may_keep_peer(x, &next, &wake_ns))
+		set_step_wake(x, wake_ns);
+	else if (copy_peer_must_wait(x->event->turn, members_home(x), set->tasks,
+				     set->policy.copier_count))
+		x->result.wake_ns = x->wall_ns;
+	else
+		choose_peer(x, &next);
 }
 
-/* A stopped set needs a peer only for the copy of its last writes. */
-static int wants_peer(const struct set_step *x)
+/* ---- the policy ---- */
+
+/* Returns true if the home has listed all members, and one of them is not empty. */
+static bool has_data(const struct volume_set *set)
+{
+	bool is_filled = false;
+
+	for (uint32_t i = 0; i < set->count; i++) {
+		const struct volume_holder *home = volume_home(set->members[i]);
+
+		if (!home->is_seen)
+			return false;
+		if (!home->is_empty)
+			is_filled = true;
+	}
+	return is_filled;
+}
+
+static bool wants_peer(const struct set_step *x)
 {
 	const struct volume_set *set = x->set;
 
-	if (!set->policy.every_ns || set->task_count)
-		return set->policy.every_ns != 0;
-	if (!whole_copy_find(x->state, set->members[0], set->copy))
-		return set->copy || (has_data(set) && !members_writer(x));
-	return !(set->copy && set->copy->is_final);
+	/* No service asks for copies. */
+	if (!set->policy.every_ns)
+		return false;
+	if (set->task_count)
+		return true;
+	/* A stopped set needs a peer only for the copy of its last writes. */
+	if (whole_copy_find(x->state, set->members[0], set->copy))
+		return !set->copy || !set->copy->is_final;
+	/* Its first copy has begun. */
+	if (set->copy)
+		return true;
+	return has_data(set) && !members_writer(x);
 }
 
-static int is_in_use(const struct set_step *x)
+static bool is_in_use(const struct set_step *x)
 {
-	for (uint32_t i = 0; i < x->set->count && !x->set->task_count; i++) {
+	if (x->set->task_count)
+		return true;
+	for (uint32_t i = 0; i < x->set->count; i++) {
 		if (members_own_user(x, x->set->members[i], members_home_id(x->set)))
-			return 1;
+			return true;
 	}
-	return x->set->task_count != 0;
+	return false;
+}
+
+/* Returns true if the user has switched the copies off, so that all of them end. */
+static bool are_copies_unwanted(const struct set_step *x)
+{
+	if (x->set->policy.every_ns)
+		return false;
+	/* A home that does not answer may be about to fail. */
+	if (members_home(x)->status.state != NODE_READY)
+		return false;
+	/* Unused volumes keep their last copy: no service is there to ask for it. */
+	return is_in_use(x);
+}
+
+static bool is_former_copy_spent(const struct set_step *x, const struct volume_former *former)
+{
+	const struct volume_copy *copy = x->set->copy;
+
+	if (!state_node(x->state, former->copy.peer))
+		return true;
+	/* Only a whole copy on another host than the home replaces it. */
+	if (!copy || !copy->copied_at)
+		return false;
+	return !slice_is(slice_of(copy->peer), members_home_id(x->set));
 }
 
 void replication_keep(struct set_step *x)
 {
 	struct volume_set *set = x->set;
-	const struct node *home = members_home(x);
-	const int is_ready = home->status.state == NODE_READY;
-	const int is_unwanted = is_ready && !set->policy.every_ns && is_in_use(x);
 
+	SET_ASSERT(x, members_home(x));
 	set->lost_at = 0;
-	if (is_unwanted ||
-	    (set->copy && !set->policy.every_ns && !state_node(x->state, set->copy->peer)))
-		set->copy = NULL;
-	else if (!set->copy && wants_peer(x))
+	if (are_copies_unwanted(x)) {
+		set->copy = nullptr;
+		for (uint32_t i = 0; i < set->count; i++)
+			set->members[i]->former = nullptr;
+		return;
+	}
+	/* The last copy has gone with its peer, and no service asks for another. */
+	if (set->copy && !set->policy.every_ns && !state_node(x->state, set->copy->peer))
+		set->copy = nullptr;
+	if (!set->copy && wants_peer(x))
 		set->copy = arena_new(x->arena, sizeof(*set->copy));
 	if (set->copy) {
 		replication_need_folder(x);
-		if (is_ready && wants_peer(x))
-			keep_peer(x, home, set->policy.copier_count);
+		if (members_home(x)->status.state == NODE_READY && wants_peer(x))
+			keep_peer(x);
 	}
 	for (uint32_t i = 0; i < set->count; i++) {
 		struct volume *v = set->members[i];
 
-		if (is_unwanted || (v->former && !state_node(x->state, v->former->copy.peer)) ||
-		    (set->copy && set->copy->copied_at &&
-		     !slice_is(slice_of(set->copy->peer), home->meta.id)))
-			v->former = NULL;
+		if (v->former && is_former_copy_spent(x, v->former))
+			v->former = nullptr;
 	}
 }

@@ -1,15 +1,15 @@
-/* Ends a step whose check has failed. Implements the checks part of private.h.
+/* Ends a step whose check has failed. Implements the set_assert part of private.h.
  *
  * A step changes only its own copy of the set, in an arena. So it can be dropped at any point, and
  * no code runs on with a broken precondition. */
 #include <assert.h>
 #include "applets/manager/volumes/set/private.h"
 
-static int discards_failed_steps;
+static bool discards_failed_steps;
 
 void volume_set_discard_failures(void)
 {
-	discards_failed_steps = 1;
+	discards_failed_steps = true;
 }
 
 void set_assert_fail(struct set_step *x, const char *file, int line)

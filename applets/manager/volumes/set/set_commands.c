@@ -1,7 +1,7 @@
-/* What operators and backups ask for. Implements the commands part of private.h.
+/* What operators and backups ask for. Implements the set_commands part of private.h.
  *
- * A command only notes a wish or a choice; the next check acts on it. Refused here is what would
- * hide data or could not finish. The API adds its own guards, such as --force. */
+ * A command only notes a request or a choice; the next check acts on it. Refused here is what
+ * would hide data or could not finish. The API adds its own guards, such as --force. */
 #include "applets/manager/mounts/nested.h"
 #include "applets/manager/mounts/vanished.h"
 #include "applets/manager/volumes/set/private.h"
@@ -32,7 +32,7 @@ static const char *refuse_source(const struct set_step *x, const struct volume *
 				    "'swarmbox volume forget %s --keep HOST'",
 				    v->name, volume_argument(a, v->name));
 	if (holder_is_lost(x->state, from))
-		return wait_reason_explain_lost(x, v, from, NULL);
+		return wait_reason_explain_lost(x, v, from, nullptr);
 	if (state_node(x->state, from->node_id)->status.state != NODE_READY)
 		return arena_printf(a,
 				    "volume %s is on %s, which is not ready: see 'swarmbox health'",
@@ -40,7 +40,7 @@ static const char *refuse_source(const struct set_step *x, const struct volume *
 	if (v->arrival || v->import)
 		return arena_printf(a, "%s is still being unpacked on %s: try again afterwards",
 				    v->name, holder_hostname(x->state, from));
-	return NULL;
+	return nullptr;
 }
 
 static const char *refuse_old_node(const struct set_step *x, const char *node_id)
@@ -48,7 +48,7 @@ static const char *refuse_old_node(const struct set_step *x, const char *node_id
 	const struct volume *file = members_too_new(x, node_id);
 
 	if (!file)
-		return NULL;
+		return nullptr;
 	return arena_printf(
 		x->arena, "%s is a single file, which release 0.7 cannot move: first upgrade %s",
 		file->name,
@@ -80,31 +80,44 @@ static const char *refuse_target(const struct set_step *x, const struct volume *
 				    v->name, host, nested_carrier(x->state, v, to)->name,
 				    volume_argument(x->arena, v->name), host);
 	if (h == volume_source(v) || !holder_bars_move(x->state, v, h))
-		return NULL;
+		return nullptr;
 	return arena_printf(x->arena,
 			    "%s has other data named %s, which may be newer: first give that "
 			    "up with 'swarmbox volume forget %s --node %s'",
 			    host, v->name, volume_argument(x->arena, v->name), host);
 }
 
+static const char *refuse_member(const struct set_step *x, const struct volume *v)
+{
+	const char *why = refuse_source(x, v);
+
+	return why ? why : refuse_target(x, v);
+}
+
+static const char *refuse_move(const struct set_step *x, const struct volume *v)
+{
+	/* The volume that the operator has named speaks first. */
+	const char *why = refuse_member(x, v);
+
+	for (uint32_t i = 0; i < x->set->count && !why; i++)
+		why = refuse_member(x, x->set->members[i]);
+	if (!why)
+		why = refuse_old_node(x, volume_source(v)->node_id);
+	if (!why)
+		why = refuse_old_node(x, x->event->node_id);
+	return why;
+}
+
 static const char *begin_move(struct set_step *x, struct volume *v)
 {
-	const char *why = NULL;
+	const char *why = refuse_move(x, v);
 
-	for (uint32_t i = 0; i <= x->set->count && !why; i++) {
-		const struct volume *member = i ? x->set->members[i - 1] : v;
-
-		why = refuse_source(x, member);
-		why = why ? why : refuse_target(x, member);
-	}
-	why = why ? why : refuse_old_node(x, volume_source(v)->node_id);
-	why = why ? why : refuse_old_node(x, x->event->node_id);
 	if (why)
 		return why;
 	operation_end_move(x);
-	operation_move(x, x->event->node_id, 0);
-	members_note_failure(x, NULL);
-	return NULL;
+	operation_move(x, x->event->node_id, false);
+	members_note_failure(x, nullptr);
+	return nullptr;
 }
 
 static const char *cancel_move(struct set_step *x, const struct volume *v)
@@ -124,7 +137,7 @@ static const char *cancel_move(struct set_step *x, const struct volume *v)
 				    "constraint: undo that to end the move",
 				    v->name);
 	operation_end_move(x);
-	return NULL;
+	return nullptr;
 }
 
 /* ---- new content ---- */
@@ -139,7 +152,7 @@ static const char *want_copy(struct set_step *x, struct volume *v)
 		return "its tasks are starting or stopping";
 	replication_outdate(x->set);
 	v->copy_wanted_at = x->wall_ns;
-	return NULL;
+	return nullptr;
 }
 
 static const char *begin_import(struct set_step *x, struct volume *v)
@@ -161,11 +174,13 @@ static const char *begin_import(struct set_step *x, struct volume *v)
 		members_holder(x, v, node_id)->standing = HOLDER_HOME;
 	else if (strcmp(home->node_id, node_id) != 0)
 		v->import_node = node_id;
-	v->is_released &= v->meta.version != 0;
-	v->err = NULL;
+	/* A volume that the import creates is meant for a service. */
+	if (!v->meta.version)
+		v->is_released = false;
+	v->err = nullptr;
 	v->failed_at = 0;
 	operation_import(x, v, x->event->folder);
-	return NULL;
+	return nullptr;
 }
 
 /* The present home and its copies have only what the import has brought. */
@@ -178,9 +193,9 @@ static const char *return_to_holder(struct set_step *x, struct volume *v)
 	replication_drop(x, v);
 	members_set_home(x, v, x->event->node_id);
 	members_begin_generation(x, v);
-	v->line = v->generation;
-	v->loss = NULL;
-	return NULL;
+	v->lineage = v->generation;
+	v->loss = nullptr;
+	return nullptr;
 }
 
 /* Only the home's name remains, for the restore that follows. */
@@ -190,11 +205,11 @@ static void lose_all_hosts(struct set_step *x, struct volume *v)
 
 	replication_drop(x, v);
 	operation_abandon(x, v);
-	v->holders = (struct list){ home, home != NULL };
+	v->holders = (struct list){ home, home != nullptr };
 	if (home)
 		home->node_id = x->event->node_id;
-	v->displaced = NULL;
-	v->import_node = NULL;
+	v->displaced = nullptr;
+	v->import_node = nullptr;
 	v->finds.count = 0;
 }
 
@@ -208,63 +223,90 @@ static void inherit_volume(struct set_step *x, struct volume *v)
 
 /* ---- giving data up ---- */
 
+/* The node keeps the data, as old data. */
 static void give_up_holder(struct set_step *x, struct volume *v, struct volume_holder *h)
 {
+	/* A move that this data has undone may begin again. */
 	if (volume_may_be_newer(h))
-		members_note_failure(x, NULL); /* a move that it has undone may begin again */
+		members_note_failure(x, nullptr);
 	if (h->standing == HOLDER_HOME) {
 		operation_detach(x, v);
-		v->needs_files = 0;
-		v->loss = arena_new(x->arena, sizeof(*v->loss));
-		*v->loss = (struct volume_loss){ LOSS_FORGOTTEN, x->wall_ns,
-						 holder_hostname(x->state, h), 0 };
+		v->needs_files = false;
+		members_note_left_data(x, v, LOSS_FORGOTTEN, h);
 	}
 	if (h->standing != HOLDER_DOOMED)
 		h->standing = HOLDER_LEFT;
 }
 
-static const char *keep_holder(struct set_step *x, struct volume *v, struct volume_holder *kept)
+static bool is_removed_for_good(const struct set_step *x, const struct volume_holder *chosen,
+				bool is_answer)
 {
-	const struct state *s = x->state;
-	/* The answer to the question may be data for which the tasks must wait. */
-	const int is_answer = kept->standing < HOLDER_LEFT && holder_question(x->arena, s, v);
-	struct volume_holder *all = v->holders.items;
+	if (state_node(x->state, chosen->node_id))
+		return false;
+	/* A home stays the home, and tasks wait until its host joins again. */
+	if (chosen->standing == HOLDER_HOME)
+		return false;
+	/* The operator may choose that wait, too, unless the swarm still has the home's node. */
+	return !is_answer || members_home(x);
+}
 
-	if (kept->standing == HOLDER_DOOMED)
+/* is_answer: the volume is undecided, and the holder is not old data. */
+static const char *refuse_keeping(const struct set_step *x, const struct volume *v,
+				  const struct volume_holder *chosen, bool is_answer)
+{
+	const char *host = holder_hostname(x->state, chosen);
+
+	if (chosen->standing == HOLDER_DOOMED)
 		return arena_printf(x->arena, "%s is deleting that data: choose another host",
-				    holder_hostname(s, kept));
-	if (kept->standing != HOLDER_HOME && (members_home(x) || !is_answer) &&
-	    !state_node(s, kept->node_id))
-		return arena_printf(x->arena, "%s was removed: choose another host",
-				    holder_hostname(s, kept));
-	if (kept->err && !kept->is_seen && !is_answer)
+				    host);
+	if (is_removed_for_good(x, chosen, is_answer))
+		return arena_printf(x->arena, "%s was removed: choose another host", host);
+	/* The answer to the question may be data for which the tasks must wait. */
+	if (chosen->err && !chosen->is_seen && !is_answer)
 		return arena_printf(x->arena,
-				    "%s has no volume %s now: mount its disk, or omit --keep",
-				    holder_hostname(s, kept), v->name);
-	const struct task *t = kept == volume_home(v) ? vanished_find_task(s, v) : NULL;
+				    "%s has no volume %s now: mount its disk, or omit --keep", host,
+				    v->name);
+	const struct task *t = chosen == volume_home(v) ? vanished_find_task(x->state, v) : nullptr;
 
 	if (t)
 		return arena_printf(x->arena,
 				    "service %s still runs on the former %s: stop it first",
 				    t->service_name, v->name);
-	const int needs_file = volume_is_file(v) && !kept->is_seen;
-	const int is_special = needs_file && volume_fixed_kind(v);
+	return nullptr;
+}
+
+/* Leaves the chosen holder as the only data that counts. The next check makes it the home. */
+static const char *keep_holder(struct set_step *x, struct volume *v, struct volume_holder *chosen)
+{
+	const bool is_answer =
+		chosen->standing < HOLDER_LEFT && holder_question(x->arena, x->state, v);
+	const char *why = refuse_keeping(x, v, chosen, is_answer);
+
+	if (why)
+		return why;
+	const bool needs_file = volume_is_file(v) && !chosen->is_seen;
+	const bool is_special = needs_file && volume_fixed_kind(v);
+	/* The operator takes what the node has now, in place of the data that it lacks. */
+	const bool accepts_loss = chosen->err && !is_answer;
+	struct volume_holder *all = v->holders.items;
 
 	for (struct volume_holder *h = all; h < all + v->holders.count; h++) {
-		if (h != kept || (h->err && !is_answer))
+		if (h != chosen || accepts_loss)
 			give_up_holder(x, v, h);
 	}
-	v->needs_files = 0;
-	if (!is_answer)
-		members_accept(kept);
-	if (kept->standing != HOLDER_HOME)
-		kept->standing = HOLDER_UNSORTED;
-	if (needs_file) { /* until the node lists it: an engine would create a folder there */
-		kept->identity = LINEAGE_NO_FOLDER;
-		kept->is_special = is_special;
-		kept->err = MISSING_FILE;
+	v->needs_files = false;
+	if (accepts_loss)
+		members_accept(chosen);
+	if (chosen->standing != HOLDER_HOME)
+		chosen->standing = HOLDER_UNSORTED;
+	/* Tasks wait until the node lists the file: an engine would create a folder there. */
+	if (needs_file) {
+		chosen->identity = LINEAGE_NO_FOLDER;
+		chosen->is_special = is_special;
+		chosen->err = MISSING_FILE;
 	}
-	return NULL;
+	SET_ASSERT(x, !volume_home(v) || volume_home(v) == chosen);
+	return nullptr;
 }
 
 /* A node that has only a copy becomes a holder until it has deleted that. */
@@ -272,6 +314,15 @@ static void add_copy_holder(struct set_step *x, struct volume *v, const char *no
 {
 	if (node_query_is_up(x->state, node_id))
 		(void)members_holder(x, v, node_id); /* doomed with the others */
+}
+
+static bool are_all_released(const struct volume_set *set)
+{
+	for (uint32_t i = 0; i < set->count; i++) {
+		if (!set->members[i]->is_released)
+			return false;
+	}
+	return true;
 }
 
 static void remove_copies(struct set_step *x, struct volume *v)
@@ -282,19 +333,16 @@ static void remove_copies(struct set_step *x, struct volume *v)
 		add_copy_holder(x, v, v->former->copy.peer);
 	if (v->displaced)
 		add_copy_holder(x, v, v->displaced->node_id);
-	uint32_t unused = 0;
-
-	while (unused < x->set->count && x->set->members[unused]->is_released)
-		unused++;
-	if (unused == x->set->count && !members_are_lost(x))
-		x->set->copy = NULL; /* it has v's data, too */
+	/* The other members' copy has v's data, too. So it goes, unless one of them may need it. */
+	if (are_all_released(x->set) && !members_are_lost(x))
+		x->set->copy = nullptr;
 	replication_drop(x, v);
 	v->finds.count = 0;
-	v->displaced = NULL;
-	v->loss = NULL;
+	v->displaced = nullptr;
+	v->loss = nullptr;
 }
 
-static int is_removed_from(const struct set_event *event, const char *node_id)
+static bool is_removed_from(const struct set_event *event, const char *node_id)
 {
 	return event->node_id ? strcmp(node_id, event->node_id) == 0 :
 				!strings_have(&event->spared, node_id);
@@ -303,9 +351,9 @@ static int is_removed_from(const struct set_event *event, const char *node_id)
 /* The data that is spared has never been theirs. */
 static void forget_users(struct volume *v)
 {
-	v->project = NULL;
-	v->writers = v->labels = v->options = (struct labels){ 0 };
-	v->stacks = (struct strings){ 0 };
+	v->project = nullptr;
+	v->writers = v->labels = v->options = (struct labels){};
+	v->stacks = (struct strings){};
 }
 
 static void remove_data(struct set_step *x, struct volume *v)
@@ -323,7 +371,7 @@ static void remove_data(struct set_step *x, struct volume *v)
 			if (!state_node(x->state, all[i].node_id))
 				continue; /* out of reach */
 			all[i].standing = HOLDER_DOOMED;
-			all[i].err = NULL;
+			all[i].err = nullptr;
 		}
 		all[count++] = all[i];
 	}
@@ -336,48 +384,84 @@ static void expect_other_folder(struct volume_holder *h)
 	if (!h || !h->is_seen)
 		return;
 	h->identity = 0;
-	h->err = NULL;
+	h->err = nullptr;
 }
 
-void set_commands_run(struct set_step *x, struct volume *v)
+/* ---- the commands ---- */
+
+static void end_warnings(struct volume *v)
 {
-	const enum set_event_kind kind = x->event->kind;
+	v->loss = nullptr;
+	v->err = nullptr;
+	v->failed_at = 0;
+}
+
+/* The warning of a loss ends when the operator decides about the data that it names. h may be
+ * nullptr. */
+static void settle_loss(const struct set_step *x, struct volume *v, const struct volume_holder *h)
+{
+	if (h && holder_has_lost_writes(x->state, v, h))
+		v->loss = nullptr;
+}
+
+/* No node lists what the operator has copied by hand, or what has come within another folder. */
+static bool may_have_unlisted_data(const struct set_step *x, const struct volume *v)
+{
+	return volume_fixed_kind(v) || nested_carrier(x->state, v, x->event->node_id);
+}
+
+const char *set_commands_run(struct set_step *x, struct volume *v)
+{
+	static const char no_holder[] =
+		"that node has no volume of this name: see 'swarmbox volume ls'";
 	struct volume_holder *h = volume_holder(v, x->event->node_id);
 
-	if (h && holder_has_lost_writes(x->state, v, h) &&
-	    (kind == SET_FORGET || kind == SET_KEEP || kind == SET_REMOVE))
-		v->loss = NULL; /* the operator has decided about the data that it names */
-	if (kind == SET_MOVE) {
-		x->result.refusal = begin_move(x, v);
-	} else if (kind == SET_CANCEL) {
-		x->result.refusal = cancel_move(x, v);
-	} else if (kind == SET_COPY) {
-		x->result.refusal = want_copy(x, v);
-	} else if (kind == SET_IMPORT) {
-		x->result.refusal = begin_import(x, v);
-	} else if (!h && (kind == SET_FORGET || kind == SET_RETURN ||
-			  (kind == SET_KEEP && !volume_fixed_kind(v) &&
-			   !nested_carrier(x->state, v, x->event->node_id)))) {
-		x->result.refusal =
-			"that node has no volume of this name: see 'swarmbox volume ls'";
-	} else if (kind == SET_RETURN) {
-		x->result.refusal = return_to_holder(x, v);
-	} else if (kind == SET_FORGET) {
+	switch (x->event->kind) {
+	case SET_MOVE:
+		return begin_move(x, v);
+	case SET_CANCEL:
+		return cancel_move(x, v);
+	case SET_COPY:
+		return want_copy(x, v);
+	case SET_IMPORT:
+		return begin_import(x, v);
+	case SET_RETURN:
+		return h ? return_to_holder(x, v) : no_holder;
+	case SET_FORGET:
+		if (!h)
+			return no_holder;
+		settle_loss(x, v, h);
 		give_up_holder(x, v, h);
-	} else if (kind == SET_KEEP) { /* no node lists what the operator has copied by hand */
-		x->result.refusal = keep_holder(x, v, members_holder(x, v, x->event->node_id));
-	} else if (kind == SET_REMOVE) {
+		return nullptr;
+	case SET_KEEP:
+		if (!h && !may_have_unlisted_data(x, v))
+			return no_holder;
+		settle_loss(x, v, h);
+		return keep_holder(x, v, members_holder(x, v, x->event->node_id));
+	case SET_END_WARNINGS:
+		end_warnings(v);
+		return nullptr;
+	case SET_REMOVE:
+		settle_loss(x, v, h);
 		remove_data(x, v);
-	} else if (kind == SET_RECOVER) {
+		return nullptr;
+	case SET_RECOVER:
 		lose_all_hosts(x, v);
-	} else if (kind == SET_INHERIT) {
+		return nullptr;
+	case SET_INHERIT:
 		inherit_volume(x, v);
-	} else if (kind == SET_CARRIED) {
+		return nullptr;
+	case SET_CARRIED:
 		expect_other_folder(h);
-	} else {
-		SET_ASSERT(x, kind == SET_END_WARNINGS);
-		v->loss = NULL;
-		v->err = NULL;
-		v->failed_at = 0;
+		return nullptr;
+	case SET_ORDERS:
+	case SET_WAIT:
+	case SET_CHECK:
+	case SET_HOLDING:
+	case SET_FOUND:
+	case SET_FIRST_HOME:
+	case SET_START:
+		break;
 	}
+	set_assert_fail(x, __FILE__, __LINE__); /* the event is no command */
 }

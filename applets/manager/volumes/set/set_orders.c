@@ -178,7 +178,7 @@ static void order_holder(struct set_step *x, const struct volume *v, const struc
 	struct volume_mark mark = volume_mark(v, h);
 
 	if (v->arrival)
-		mark.line = 0;
+		mark.lineage = 0;
 	if (v->arrival && !mark.identity && volume_is_file(v))
 		mark.identity = LINEAGE_NO_FOLDER; /* so the node creates no folder there */
 	lineage_add(x->arena, &keep->marks, mark);

@@ -6,7 +6,7 @@
 #include "applets/manager/mounts/mount_users.h"
 #include "applets/manager/volumes/set/private.h"
 
-static int is_mounted_by(const struct list *volumes, const struct volume *v)
+static bool is_mounted_by(const struct list *volumes, const struct volume *v)
 {
 	const struct mounted *m = mounted_find(volumes, v->name);
 
@@ -16,7 +16,7 @@ static int is_mounted_by(const struct list *volumes, const struct volume *v)
 /* Returns when swarmbox.volume.wait lets all tasks that mount v start without files; 0: never. */
 static int64_t find_end_of_wait(const struct set_step *x, const struct volume *v)
 {
-	struct pinned_tasks it = { 0 };
+	struct pinned_tasks it = {};
 	const struct task *t;
 	int64_t end_ns = 0;
 
@@ -34,39 +34,51 @@ static int64_t find_end_of_wait(const struct set_step *x, const struct volume *v
 	return end_ns;
 }
 
-/* Returns 1 if a member's folder lies around v's path; with or_within, also for one within it. */
-static int has_overlap(const struct volume_set *set, const struct volume *v, int or_within)
+/* Returns true if a member's folder lies around v's path; with or_within, also for one within
+ * it. */
+static bool has_overlap(const struct volume_set *set, const struct volume *v, bool or_within)
 {
-	for (uint32_t i = 0; i < set->count; i++) {
-		const char *folder = set->members[i]->name, *path = persistent_path(v->name);
+	const char *path = persistent_path(v->name);
 
-		if (*folder == '/' && (host_path_is_within(path, folder) ||
-				       (or_within && host_path_is_within(folder, path))))
-			return 1;
+	for (uint32_t i = 0; i < set->count; i++) {
+		const char *folder = set->members[i]->name;
+
+		if (*folder != '/')
+			continue;
+		if (host_path_is_within(path, folder))
+			return true;
+		if (or_within && host_path_is_within(folder, path))
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 void ties_check(struct set_step *x, struct volume *v)
 {
 	const struct volume_holder *home = volume_home(v);
 
-	if (v->arrival && has_overlap(x->set, v, 0))
-		v->needs_files = 0; /* that folder brings whatever the path has */
-	else if (home && !v->arrival && home->files == TIE_FILLED)
-		v->needs_files = 1;
-	const int64_t end_ns = !v->arrival && volume_lacks_files(v) ? find_end_of_wait(x, v) : 0;
-
-	if (!end_ns || !members_is_due(x, end_ns))
+	if (v->arrival) {
+		/* A folder around the path brings whatever the path has. */
+		if (has_overlap(x->set, v, false))
+			v->needs_files = false;
 		return;
-	v->needs_files = 0;
+	}
+	if (home && home->files == TIE_FILLED)
+		v->needs_files = true;
+	if (!volume_lacks_files(v))
+		return;
+	const int64_t end_ns = find_end_of_wait(x, v);
+
+	if (!end_ns || !set_step_is_due(x, end_ns))
+		return;
+	v->needs_files = false;
 	effects_log(x->event->turn->fx, LOG_WARNING, "volume %s continues without its files on %s",
 		    v->name, holder_hostname(x->state, home));
 }
 
 struct strings ties_list_filled(const struct set_step *x)
 {
-	struct strings all = { 0 };
+	struct strings all = {};
 
 	for (uint32_t i = 0; i < x->set->count; i++) {
 		const struct volume *v = x->set->members[i];
@@ -81,13 +93,19 @@ enum tie_arrival ties_plan_arrival(const struct set_step *x, const struct volume
 {
 	if (!persistent_is_tie(v->name) || !v->arrival)
 		return TIE_NEEDS_PATH;
+	/* Another member's folder brings the path. */
 	if (has_overlap(x->set, v, !v->needs_files))
-		return TIE_NEEDS_NOTHING; /* that folder brings the path */
-	if (!arrivals_is_failover(v)) /* a move has checked its target before the tasks stopped */
+		return TIE_NEEDS_NOTHING;
+	/* A move has checked its target's files before the tasks stopped. */
+	if (!arrivals_is_failover(v))
 		return v->needs_files ? TIE_NEEDS_NOTHING : TIE_NEEDS_PATH;
+	/* The tasks that do not mount the path must not lose their failover for its sake. */
 	if (mount_users_do_without(x->arena, x->state, &x->set->names, v))
 		return TIE_NEEDS_NOTHING;
-	return v->needs_files && !find_end_of_wait(x, v) ? TIE_NEEDS_FILES : TIE_NEEDS_PATH;
+	if (!v->needs_files)
+		return TIE_NEEDS_PATH;
+	/* Labels may let the tasks start without the files. */
+	return find_end_of_wait(x, v) ? TIE_NEEDS_PATH : TIE_NEEDS_FILES;
 }
 
 const char *ties_explain(const struct set_step *x, const struct volume *v)
@@ -95,12 +113,12 @@ const char *ties_explain(const struct set_step *x, const struct volume *v)
 	const struct task *t = x->event->task;
 
 	if (v->arrival || !volume_lacks_files(v))
-		return NULL;
-	const struct list all = t ? mounted_by_task(x->arena, t) : (struct list){ 0 };
+		return nullptr;
+	const struct list all = t ? mounted_by_task(x->arena, t) : (struct list){};
 	const char *host = holder_hostname(x->state, volume_home(v));
 
 	if (t && !is_mounted_by(&all, v))
-		return NULL;
+		return nullptr;
 	return arena_printf(x->arena,
 			    "%s has no files on %s: %s, or accept that with 'swarmbox volume "
 			    "forget %s --keep %s'",

@@ -22,17 +22,26 @@
  *
  * MOVE and IMPORT also return to NONE, if they fail or are cancelled.
  *
- *	holders.c   what nodes report          homes.c     whose data counts
- *	replication.c    the copy and its peer      found_copies.c     copies after a restore of the managers
- *	moves.c     MOVE and IMPORT            arrivals.c  UNPACK
- *	failover.c  a lost home                set_commands.c  what operators and backups ask for
- *	wait_reason.c     the reason to wait         set_orders.c    the nodes' jobs
- *	ties.c      paths that must have files
+ * Each decision has one place:
+ *
+ *	holders.c       what a node's list means, and when a home is given up unasked
+ *	homes.c         whose data counts, and which is old
+ *	replication.c   which peer has the copy, and which reports count; copy_peer.c chooses it
+ *	failover.c      when tasks may continue from the copy
+ *	empty_start.c   when tasks may start without their data
+ *	moves.c         MOVE and IMPORT; arrivals.c: UNPACK, and the way back
+ *	found_copies.c  which copies count after a restore of the managers
+ *	ties.c          when a path must have files
+ *	set_commands.c  what operators and backups ask for
+ *	set_orders.c    the nodes' jobs; wait_reason.c: why a task waits
+ *	set_policy.c    the services' labels; in_use.c: whether any service uses a volume
+ *	expiry.c        when a warning ends
  *
  * A failed check is a bug, which each leader would meet again. So the product only discards that
  * step (set_assert.c), and the set waits (../set_faults.h). Tests abort.
  *
- * This folder calls only ../facts/, placement/, pass/ and state/.
+ * This folder calls only mounts/, placement/, pass/ and state/, and three files beside it:
+ * after_forget.c, job_reports.c and last_backup.c.
  *
  * A full peer is replaced if another node fits, and its copy stays usable until the new copy is
  * whole. Under `--volumes leave`, `health` warns if a slot's volume is left behind. After a restore
@@ -55,7 +64,7 @@ struct set_policy {
 	int64_t fence_ns; /* the shortest wait of a fenced service; 0: none is fenced */
 	int64_t patience_ns; /* until tasks may start without their data; -1: never */
 	uint32_t copier_count; /* so many of the set's tasks decide about copies */
-	int may_reverse; /* the sender of a copy may dial */
+	bool may_reverse; /* the sender of a copy may dial */
 };
 
 enum operation_kind { OPERATION_NONE, OPERATION_MOVE, OPERATION_IMPORT, OPERATION_UNPACK };
@@ -65,11 +74,11 @@ struct set_operation {
 	enum operation_kind kind;
 	union {
 		struct volume_move move; /* MOVE */
-		const char *move_to; /* UNPACK: the set then moves to this node; or NULL */
+		const char *move_to; /* UNPACK: the set then moves to this node; or nullptr */
 	};
 };
 
-/* What a project says about the copy of a set (../facts/project_data.h). */
+/* What a project says about the copy of a set (mounts/project_data.h). */
 enum set_copying {
 	COPYING_BY_LABELS,
 	COPYING_NEVER, /* all members are spared */
@@ -81,19 +90,19 @@ struct volume_set {
 	 * its holders and its former copy. Their `set`, `folder`, `copy` and `move` are unused. */
 	struct volume **members;
 	uint32_t count;
-	/* First the task_count tasks that should run and are bound to a member. Where their
+	/* First the task_count tasks that should run and are pinned to a member. Where their
 	 * labels may matter, a task for each of the members' other services follows. */
 	const struct task **tasks;
 	uint32_t task_count, user_count;
 	struct list labelled; /* const struct service *: a project's, whose labels all count */
 	enum set_copying copying;
-	int is_held_back; /* its project is not ready to follow a drain */
+	bool is_held_back; /* its project is not ready to follow a drain */
 	struct set_policy policy;
 	struct strings names; /* of the volumes that are copied together */
-	const char *folder; /* of the copy, in each node's DATA/copies; NULL: none has begun */
-	struct volume_copy *copy; /* NULL: the set is not copied */
+	const char *folder; /* of the copy, in each node's DATA/copies; nullptr: none has begun */
+	struct volume_copy *copy; /* nullptr: the set is not copied */
 	int64_t lost_at; /* Unix ns since when the home is lost; 0: it is not */
-	int is_regrouped; /* the members had another folder, whose late reports must not count */
+	bool is_regrouped; /* the members had another folder, whose late reports must not count */
 	struct set_operation operation;
 	struct volume_set *parted; /* in a result: the next set that has split off */
 };
@@ -104,8 +113,8 @@ enum set_event_kind {
 	SET_WAIT, /* where can `task` start, or why must it wait? Without a task: what is amiss? */
 	/* From the leader's loops: */
 	SET_CHECK, /* the time, the nodes, the tasks or the reports have changed */
-	SET_HOLDING, /* the node lists the volume as `holding`; NULL: it lacks the volume */
-	SET_FOUND, /* after a restore of the managers, the node has the copy `find`; NULL: none */
+	SET_HOLDING, /* the node lists the volume as `holding`; nullptr: it lacks the volume */
+	SET_FOUND, /* after a restore of the managers, the node has the copy `find`, or none */
 	SET_FIRST_HOME, /* the scheduler has chosen the node for a volume without a home */
 	SET_START, /* the scheduler gives `task` the node, as SET_WAIT has allowed */
 	/* From operators and backups. They may be refused. */
@@ -134,16 +143,16 @@ struct set_event {
 	const struct session_holding *holding;
 	uint64_t store; /* of the list with that holding */
 	const struct volume_find *find;
-	/* SET_WAIT, both perhaps NULL: the answer for an earlier volume of the task, and why the
+	/* SET_WAIT, both perhaps nullptr: the answer for an earlier volume of the task, and why the
 	 * scheduler cannot use the node of this one. */
 	const struct set_result *beside;
 	const char *unfit;
 	/* What only the leader knows. Commands need none of it. */
 	uint64_t era; /* see struct node */
-	const struct node *awaited; /* may hold data that the state does not know; or NULL */
+	const struct node *awaited; /* may hold data that the state does not know; or nullptr */
 	const struct job_reports *reports;
 	const struct work_queue *queue;
-	const char *fault; /* of an earlier step, which this step only repeats; or NULL */
+	const char *fault; /* of an earlier step, which this step only repeats; or nullptr */
 };
 
 /* A job for a node. If it names a peer, that node gets the job's other end. */
@@ -158,8 +167,9 @@ struct set_result {
 	const struct volume *member; /* the event's volume, in that set or in a parted one */
 	const char *refusal; /* of a command, with what to do; then nothing has changed */
 	struct list orders; /* SET_ORDERS: struct set_order */
-	const char *wait; /* SET_WAIT: the reason and its ways out; NULL: there is none */
-	const struct volume_holder *target; /* SET_WAIT: the task needs this data; NULL: any node */
+	const char *wait; /* SET_WAIT: the reason and its ways out; nullptr: there is none */
+	const struct volume_holder
+		*target; /* SET_WAIT: the task needs this data; nullptr: any node */
 	int64_t wake_ns; /* SET_CHECK: check again then; 0: only after a change */
 	const char *fault; /* a check has failed; `refusal` and `wait` have this text, too */
 };
@@ -169,7 +179,7 @@ struct set_result volume_set_step(const struct volume_set *set, const struct set
 void volume_set_discard_failures(void);
 
 /* Returns the policy of the set's tasks, while its members still have their stored `copy`. */
-struct set_policy volume_set_policy(const struct state *s, const struct volume_set *set);
-/* Returns 1 if a SET_HOLDING would not change v. Most lists repeat what the swarm knows. */
-int holders_agree(const struct volume *v, const struct set_event *event);
+struct set_policy set_policy_find(const struct state *s, const struct volume_set *set);
+/* Returns true if a SET_HOLDING would not change v. Most lists repeat what the swarm knows. */
+bool holders_agree(const struct volume *v, const struct set_event *event);
 #endif

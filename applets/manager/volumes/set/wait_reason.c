@@ -1,5 +1,5 @@
-/* Why a task must wait for a volume, and what the operator can do. Implements the waits part of
- * private.h. A text names only commands that work for that kind of volume. */
+/* Why a task must wait for a volume, and what the operator can do. Implements the wait_reason part
+ * of private.h. A text names only commands that work for that kind of volume. */
 #include "applets/manager/mounts/project_data.h"
 #include "applets/manager/volumes/last_backup.h"
 #include "applets/manager/mounts/vanished.h"
@@ -23,8 +23,22 @@ static uint32_t count_lost(const struct set_step *x)
 	uint32_t count = 0;
 
 	for (uint32_t i = 0; i < x->set->count; i++)
-		count += holder_is_lost(x->state, volume_home(x->set->members[i])) != 0;
+		count += members_is_lost(x, x->set->members[i]);
 	return count;
+}
+
+/* Appends the lost members that have a whole copy, or those that lack one. */
+static const char *add_lost_names(const struct set_step *x, const char *names, bool with_copy)
+{
+	for (uint32_t i = 0; i < x->set->count; i++) {
+		const struct volume *v = x->set->members[i];
+		const bool has_copy = whole_copy_find(x->state, v, x->set->copy) != nullptr;
+
+		if (members_is_lost(x, v) && has_copy == with_copy)
+			names = arena_printf(x->arena, "%s%s%s", names, *names ? " " : "",
+					     volume_argument(x->arena, v->name));
+	}
+	return names;
 }
 
 /* Names all lost members with the copy: tasks must not get some from the copy, and the others from
@@ -33,25 +47,30 @@ static const char *advise_forget(const struct set_step *x, const struct volume *
 				 const struct failover *f)
 {
 	struct arena *a = x->arena;
-	const char *names = "";
 
 	if (!f->copy || (v->arrival && !volume_unpacks_import(v)))
 		return arena_printf(a, "give up the data with " FORGET,
 				    volume_argument(a, v->name));
 	/* Those without a copy come last: once they are given up, the rest fails over by itself. */
-	for (uint32_t i = 0; i < 2 * x->set->count; i++) {
-		const struct volume *member = x->set->members[i % x->set->count];
+	const char *names = add_lost_names(x, add_lost_names(x, "", true), false);
 
-		if (holder_is_lost(x->state, volume_home(member)) &&
-		    !whole_copy_find(x->state, member, x->set->copy) == (i >= x->set->count))
-			names = arena_printf(a, "%s%s%s", names, *names ? " " : "",
-					     volume_argument(a, member->name));
-	}
 	if (count_lost(x) > 1)
 		names = arena_printf(a, "%s --node %s", names,
 				     holder_hostname(x->state, volume_home(v)));
 	return arena_printf(a, "go back to the copy on %s with " FORGET,
 			    node_query_name(x->state, f->copy->peer), names);
+}
+
+static bool is_backup_useful(const struct volume *v, const struct failover *f, int64_t run_at)
+{
+	if (!run_at || v->arrival)
+		return false;
+	/* No restore fills a device that the volume mounts. */
+	if (labels_get(&v->options, "device") && !volume_bind_device(&v->options))
+		return false;
+	if (!f->copy || f->lacking)
+		return true;
+	return f->copy->copied_at < run_at;
 }
 
 /* Returns the ways out so far, followed by the backup if that is newer than the copy, and by old
@@ -61,10 +80,8 @@ static const char *add_backup_advice(const struct set_step *x, const struct volu
 {
 	const struct last_backup saved = last_backup_find(x->state, v);
 	char time[TIME_TEXT_MAX];
-	const int is_disk = labels_get(&v->options, "device") && !volume_bind_device(&v->options);
 
-	if (!saved.run_at || v->arrival || is_disk ||
-	    (f->copy && !f->lacking && f->copy->copied_at >= saved.run_at))
+	if (!is_backup_useful(v, f, saved.run_at))
 		return ways;
 	const struct volume_holder *newer = last_backup_find_newer(x->state, v, saved);
 
@@ -80,7 +97,7 @@ static const char *add_backup_advice(const struct set_step *x, const struct volu
 		ways, time, volume_argument(x->arena, saved.name));
 }
 
-/* Returns what keeps the swarm from continuing by itself, or NULL. */
+/* Returns what keeps the swarm from continuing by itself, or nullptr. */
 static const char *explain_delay(const struct set_step *x, const struct volume *v,
 				 const struct volume_holder *h, const struct failover *f)
 {
@@ -90,9 +107,10 @@ static const char *explain_delay(const struct set_step *x, const struct volume *
 	if (x->set->operation.kind == OPERATION_UNPACK && !node_query_is_up(x->state, h->node_id))
 		return "was unpacking new content";
 	if (h == volume_home(v) && (x->set->copy || f->copy))
-		return f->obstacle ? f->obstacle : v->err;
+		return f->state == FAILOVER_READY ? v->err : failover_explain(x, f);
+	/* The tasks wait without end (empty_start.c). */
 	if (patience_ns < 0 && !(mounted_may_leave(x->state) && state_node(x->state, h->node_id)))
-		return NULL;
+		return nullptr;
 	duration_format(patience_ns >= 0 ? patience_ns : HOME_WAIT_NS, wait);
 	return arena_printf(x->arena, "has %s to return", wait);
 }
@@ -101,10 +119,10 @@ const char *wait_reason_explain_lost(const struct set_step *x, const struct volu
 				     const struct volume_holder *h, const struct task *t)
 {
 	struct arena *a = x->arena;
-	const int is_home = h == volume_home(v), is_up = node_query_is_up(x->state, h->node_id);
-	const struct failover f = is_home ? failover_plan(x) : (struct failover){ 0 };
+	const bool is_home = h == volume_home(v), is_up = node_query_is_up(x->state, h->node_id);
+	const struct failover f = is_home ? failover_plan(x) : (struct failover){};
 	const char *host = holder_hostname(x->state, h),
-		   *delay = t ? explain_delay(x, v, h, &f) : NULL;
+		   *delay = t ? explain_delay(x, v, h, &f) : nullptr;
 	const char *what = is_up			    ? h->err :
 			   state_node(x->state, h->node_id) ? "is down" :
 							      "was removed";
@@ -172,40 +190,69 @@ static const char *explain_unfit(const struct set_step *x, const struct volume_s
 	return arena_printf(a, MOUNTS_AWAITED "%s: %s", holder_hostname(x->state, h), why);
 }
 
-/* Returns the operation that a task must wait for, or NULL. */
+static const char *explain_work(const struct set_step *x, const char *what, const char *err)
+{
+	return arena_printf(x->arena, "its volume is being %s%s%s", what, err ? ": " : "",
+			    err ? err : "");
+}
+
+static const char *describe_copying(const struct set_step *x, const char *to)
+{
+	return arena_printf(x->arena, "copied to %s", node_query_name(x->state, to));
+}
+
+static const char *explain_move(const struct set_step *x, const struct volume *v)
+{
+	const struct volume_move *move = &x->set->operation.move;
+	const char *what = describe_copying(x, move->to);
+
+	/* The task has ended before the operator's move was ready, which may take long. */
+	if (!move->is_automatic && !move->copy.copied_at && !v->loss)
+		what = arena_printf(x->arena, "%s ('swarmbox volume move --cancel %s' ends that)",
+				    what, volume_argument(x->arena, v->name));
+	return explain_work(x, what, move->copy.err);
+}
+
+/* v has an arrival, and no import. */
+static const char *explain_arrival(const struct set_step *x, const struct volume *v)
+{
+	const char *what =
+		arena_printf(x->arena, "%s on %s", v->arrival->folder ? "restored" : "emptied",
+			     node_query_name(x->state, members_home_id(x->set)));
+	const char *err = v->err;
+
+	/* Nothing can undo this arrival, so the swarm tries it again without end. */
+	if (err && v->arrival->folder && !v->arrival->from)
+		err = arena_printf(x->arena, "%s; wait, or give up the data with " FORGET, err,
+				   volume_argument(x->arena, v->name));
+	return explain_work(x, what, err);
+}
+
+/* Returns the operation that a task must wait for, or nullptr. */
 static const char *explain_operation(const struct set_step *x, const struct volume *v)
 {
 	const struct set_operation *op = &x->set->operation;
-	const struct node *n = members_home(x);
-	const char *err = op->kind == OPERATION_MOVE ? op->move.copy.err : v->err, *what;
 
-	if (!n || n->status.state == NODE_DOWN)
-		return NULL;
-	if (op->kind == OPERATION_MOVE)
-		what = arena_printf(x->arena, "copied to %s",
-				    node_query_name(x->state, op->move.to));
-	else if (v->import)
-		what = "imported";
-	else if (v->arrival)
-		what = arena_printf(x->arena, "%s on %s",
-				    v->arrival->folder ? "restored" : "emptied",
-				    node_query_name(x->state, n->meta.id));
-	else if (op->kind == OPERATION_UNPACK && op->move_to && !v->arrival)
-		what = arena_printf(x->arena, "copied to %s",
-				    node_query_name(x->state, op->move_to));
-	else
-		return NULL;
-	/* The task has ended before the move was ready, which may take long. */
-	if (op->kind == OPERATION_MOVE && !op->move.is_automatic && !op->move.copy.copied_at &&
-	    !v->loss)
-		what = arena_printf(x->arena, "%s ('swarmbox volume move --cancel %s' ends that)",
-				    what, volume_argument(x->arena, v->name));
-	/* Nothing can undo this arrival, so the swarm tries it again without end. */
-	if (err && v->arrival && v->arrival->folder && !v->arrival->from && !v->import)
-		err = arena_printf(x->arena, "%s; wait, or give up the data with " FORGET, err,
-				   volume_argument(x->arena, v->name));
-	return arena_printf(x->arena, "its volume is being %s%s%s", what, err ? ": " : "",
-			    err ? err : "");
+	/* The lost home is the better reason. */
+	if (!node_query_is_up(x->state, members_home_id(x->set)))
+		return nullptr;
+	switch (op->kind) {
+	case OPERATION_NONE:
+		break;
+	case OPERATION_MOVE:
+		return explain_move(x, v);
+	case OPERATION_IMPORT:
+	case OPERATION_UNPACK:
+		if (v->import)
+			return explain_work(x, "imported", v->err);
+		if (v->arrival)
+			return explain_arrival(x, v);
+		/* Another member arrives, and then the whole set moves. */
+		if (op->kind == OPERATION_UNPACK && op->move_to)
+			return explain_work(x, describe_copying(x, op->move_to), v->err);
+		break;
+	}
+	return nullptr;
 }
 
 static const char *explain_inventory(const struct set_step *x, const struct node *n)
@@ -230,8 +277,8 @@ enum { BARRED = 1, CLOSED = 2, FIXED = 4, UNFIT = 8 };
 /* What speaks against moving a set to a node. */
 struct hindrance {
 	int weight; /* a sum of the above */
-	const char *first; /* the operator must settle this member's state first; or NULL */
-	const struct volume *barred; /* the node has other data of this member's name; or NULL */
+	const char *first; /* the operator must settle this member's state first; or nullptr */
+	const struct volume *barred; /* the node has other data of this member's name; or nullptr */
 };
 
 static struct hindrance find_hindrance(const struct set_step *x, const struct volume_set *set,
@@ -239,7 +286,7 @@ static struct hindrance find_hindrance(const struct set_step *x, const struct vo
 {
 	struct volume_set asked = *set;
 	struct set_step other = *x;
-	struct hindrance found = { 0 };
+	struct hindrance found = {};
 
 	other.set = &asked;
 	if (!node_query_is_open(state_node(x->state, to)))
@@ -252,7 +299,7 @@ static struct hindrance find_hindrance(const struct set_step *x, const struct vo
 
 		found.first = found.first ? found.first : holder_question(x->arena, x->state, v);
 		if (!found.first && volume_is_missing(volume_home(v)))
-			found.first = wait_reason_explain_lost(&other, v, volume_home(v), NULL);
+			found.first = wait_reason_explain_lost(&other, v, volume_home(v), nullptr);
 		if (!found.barred && h != volume_home(v) && holder_bars_move(x->state, v, h))
 			found.barred = v;
 		found.weight |= (found.barred ? BARRED : 0) | (volume_fixed_kind(v) ? FIXED : 0);
@@ -267,7 +314,7 @@ static const char *explain_apart(const struct set_step *x, const struct set_resu
 {
 	const struct hindrance there = find_hindrance(x, b->next, a->target->node_id);
 	const struct hindrance back = find_hindrance(x, a->next, b->target->node_id);
-	const int is_reversed = there.weight > back.weight;
+	const bool is_reversed = there.weight > back.weight;
 	const struct hindrance found = is_reversed ? back : there;
 	const struct set_result *stays = is_reversed ? b : a, *moves = is_reversed ? a : b;
 	const char *host = holder_hostname(x->state, stays->target), *first = "";
@@ -288,33 +335,63 @@ static const char *explain_apart(const struct set_step *x, const struct set_resu
 						     found.weight & UNFIT ? "NODE" : host));
 }
 
-void wait_reason_explain(struct set_step *x, const struct volume *v)
+/* Returns true if a node that has yet to report may have newer data of v. */
+static bool must_await_inventory(const struct set_event *e, const struct volume *v)
+{
+	if (!e->awaited)
+		return false;
+	return !volume_home(v) || v->era != e->era;
+}
+
+/* Returns why the event's task cannot start on that holder's data, or nullptr. */
+static const char *explain_holder(const struct set_step *x, const struct volume *v,
+				  const struct volume_holder *h)
 {
 	const struct set_event *e = x->event;
-	struct set_result *r = &x->result;
-	int is_open;
-	const struct volume_holder *h = holder_choose(x->state, v, e->task, &is_open);
 
-	if (e->awaited && (!volume_home(v) || v->era != e->era))
-		r->wait = explain_inventory(x, e->awaited);
-	else if (e->task)
-		r->wait = explain_operation(x, v);
-	if (!r->wait && (is_open || !e->task))
-		r->wait = holder_question(x->arena, x->state, v);
-	if (!r->wait && !e->task && vanished_find_task(x->state, v))
-		r->wait = explain_vanished(x, v, vanished_find_task(x->state, v));
-	if (!e->task)
-		h = v->arrival ? NULL : volume_home(v);
-	if (r->wait || !h)
-		return;
 	if (holder_is_lost(x->state, h))
-		r->wait = wait_reason_explain_lost(x, v, h, e->task);
-	else if (e->unfit)
-		r->wait = explain_unfit(x, x->set, v, h);
-	else if (e->beside && strcmp(e->beside->target->node_id, h->node_id) != 0)
-		r->wait =
-			explain_apart(x, e->beside, &(struct set_result){ x->set, v, .target = h });
-	else
-		r->wait = ties_explain(x, v);
-	r->target = h;
+		return wait_reason_explain_lost(x, v, h, e->task);
+	if (e->unfit)
+		return explain_unfit(x, x->set, v, h);
+	if (e->beside && strcmp(e->beside->target->node_id, h->node_id) != 0)
+		return explain_apart(x, e->beside, &(struct set_result){ x->set, v, .target = h });
+	return ties_explain(x, v);
+}
+
+/* Sets the result's `wait`, or returns the holder whose data the event's task needs, or nullptr. */
+static const struct volume_holder *find_target_of_task(struct set_step *x, const struct volume *v)
+{
+	bool is_undecided = false;
+	const struct volume_holder *h = holder_choose(x->state, v, x->event->task, &is_undecided);
+
+	x->result.wait = explain_operation(x, v);
+	if (!x->result.wait && is_undecided)
+		x->result.wait = holder_question(x->arena, x->state, v);
+	return h;
+}
+
+/* The same without a task, for what is amiss. */
+static const struct volume_holder *find_target_of_volume(struct set_step *x, const struct volume *v)
+{
+	const struct task *survivor = vanished_find_task(x->state, v);
+
+	x->result.wait = holder_question(x->arena, x->state, v);
+	if (!x->result.wait && survivor)
+		x->result.wait = explain_vanished(x, v, survivor);
+	return v->arrival ? nullptr : volume_home(v);
+}
+
+void wait_reason_explain(struct set_step *x, const struct volume *v)
+{
+	if (must_await_inventory(x->event, v)) {
+		x->result.wait = explain_inventory(x, x->event->awaited);
+		return;
+	}
+	const struct volume_holder *h =
+		x->event->task ? find_target_of_task(x, v) : find_target_of_volume(x, v);
+
+	if (x->result.wait || !h)
+		return;
+	x->result.wait = explain_holder(x, v, h);
+	x->result.target = h;
 }

@@ -222,7 +222,7 @@ TEST(a_copy_of_level_1_serves_a_failover)
 	store_task(RUNS_ON("n1") ",'VolumeCopy':{'Generation':40,'NodeID':'n2'," COPY_TIME "}");
 	lead_migrated();
 	CHECK_STR(find_place(), "n1");
-	CHECK_INT(find_data()->line, 40);
+	CHECK_INT(find_data()->lineage, 40);
 	upgrade_node("n1", 40);
 	upgrade_node("n2", 0);
 	world_node_state(w, "n1", NODE_DOWN, AVAILABILITY_ACTIVE);

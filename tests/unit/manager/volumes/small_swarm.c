@@ -182,8 +182,7 @@ static int end_pass(struct play *p)
 static int submit_event(struct play *p, int volume, struct set_event event)
 {
 	begin_pass(p);
-	const struct set_event known =
-		volume_control_event(&leader.control, &p->turn, event.kind, NULL);
+	const struct set_event known = inventory_event(&leader.control, &p->turn, event.kind, NULL);
 
 	event.volume = small_volume_names[volume];
 	event.era = known.era;
@@ -349,7 +348,7 @@ static void mark_disk(struct play *p, struct small_host *host, int v, uint64_t g
 		      uint64_t step)
 {
 	struct small_disk *d = &host->disks[v];
-	const struct volume_mark old = { small_volume_names[v], d->generation, .line = d->line };
+	const struct volume_mark old = { small_volume_names[v], d->generation, .lineage = d->line };
 	const struct volume *record = small_swarm_record(p->w, v);
 	const struct volume_holder *holder =
 		record ? volume_holder(record, small_host_names[host - p->w->hosts]) : NULL;

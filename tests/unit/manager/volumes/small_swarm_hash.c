@@ -87,7 +87,7 @@ static void add_record(struct hasher *h, const struct volume *v)
 {
 	add_mark(h, v->generation, 0);
 	add_relative(h, GENERATION, v->since);
-	add_relative(h, GENERATION, v->line);
+	add_relative(h, GENERATION, v->lineage);
 	add_number(h, v->era + 4 * v->set.count + 16 * v->finds.count + 128U * !v->is_released);
 	add_number(h,
 		   v->loss ? 1 + (uint64_t)v->loss->cause + 8 * number_of_text(v->loss->host) : 0);

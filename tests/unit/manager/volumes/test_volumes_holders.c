@@ -52,8 +52,8 @@ static void check_with_report(const struct node *home, const struct volume_set *
 }
 
 /* A copy of generation 5 is reported while an import is unpacked. The volume's content has begun
- * with `line`. */
-static void report_copy_late(uint64_t line, int must_count)
+ * with `lineage`. */
+static void report_copy_late(uint64_t lineage, int must_count)
 {
 	const struct node n = { .meta.id = "home",
 				.status.state = NODE_READY,
@@ -64,7 +64,7 @@ static void report_copy_late(uint64_t line, int must_count)
 			    .name = "data",
 			    .holders = { &holder, 1 },
 			    .generation = 9,
-			    .line = line,
+			    .lineage = lineage,
 			    .era = 1,
 			    .import = "archive",
 			    .arrival = &(struct volume_arrival){ .folder = "archive" } };

@@ -1,0 +1,318 @@
+/* Implements holder.h. */
+#include "applets/manager/mounts/holder.h"
+#include "applets/manager/mounts/pinned.h"
+#include "applets/manager/placement/node_query.h"
+#include "applets/manager/state/group.h"
+
+/* ---- one holder ---- */
+
+const char *holder_hostname(const struct state *s, const struct volume_holder *h)
+{
+	const struct node *n = state_node(s, h->node_id);
+
+	if (n && slice_of(n->description.hostname).len)
+		return n->description.hostname;
+	return h->host ? h->host : h->node_id;
+}
+
+bool holder_is_lost(const struct state *s, const struct volume_holder *h)
+{
+	return h && (!node_query_is_up(s, h->node_id) || volume_is_missing(h));
+}
+
+bool holder_has_lost_writes(const struct state *s, const struct volume *v,
+			    const struct volume_holder *h)
+{
+	if (!v->loss || h->standing != HOLDER_LEFT)
+		return false;
+	/* A host from which the data has vanished has those writes only once it is back there. */
+	if (v->loss->cause == LOSS_VANISHED && (!h->generation || h->err))
+		return false;
+	return slice_is(slice_of(v->loss->host), holder_hostname(s, h));
+}
+
+bool holder_bars_move(const struct state *s, const struct volume *v, const struct volume_holder *h)
+{
+	if (!h || volume_is_blank(h))
+		return false;
+	if (h->standing == HOLDER_DOOMED)
+		return false;
+	/* Old data may be replaced, unless it has writes that the home lacks. */
+	if (h->standing == HOLDER_LEFT)
+		return holder_has_lost_writes(s, v, h);
+	return true;
+}
+
+bool holder_removes_only_copy(const struct state *s, const struct volume_holder *h)
+{
+	return h->standing == HOLDER_DOOMED && !h->is_seen && !h->generation &&
+	       state_node(s, h->node_id);
+}
+
+/* ---- the contenders ---- */
+
+/* Returns true if the home has no data as far as the swarm knows. */
+static bool is_home_empty(const struct state *s, const struct volume *v)
+{
+	const struct volume_holder *home = volume_home(v);
+	const struct node *n = state_node(s, home->node_id);
+
+	if (v->arrival || volume_is_missing(home))
+		return false;
+	if (home->is_seen)
+		return home->is_empty;
+	/* The node has not listed the volume, which tells nothing before its first list. */
+	return v->is_released || (n && n->counted_era != ERA_UNLISTED);
+}
+
+static bool may_have_written(const struct volume *v, const struct task *t)
+{
+	/* The task does not mount the volume. */
+	if (group_has_volume(&t->group_volumes, v->name))
+		return false;
+	return t->running_at || task_has_begun(t) || task_has_succeeded(t);
+}
+
+/* Returns true if there is no home, or if the home has never had data. */
+static bool is_unwritten(const struct state *s, const struct volume *v)
+{
+	const struct volume_holder *home = volume_home(v);
+	struct state_tasks it;
+
+	if (!home)
+		return true;
+	if (!is_home_empty(s, v))
+		return false;
+	/* The node's last list may be older than a task's writes. */
+	for (const struct task *t = state_volume_tasks(s, v->meta.id, &it); t;
+	     t = state_tasks_next(&it)) {
+		if (slice_is(slice_of(t->node_id), home->node_id) && may_have_written(v, t))
+			return false;
+	}
+	return true;
+}
+
+/* Returns true if the holder may have the newest data. */
+static bool is_contender(const struct state *s, const struct volume *v,
+			 const struct volume_holder *h)
+{
+	if (h->standing == HOLDER_HOME)
+		return true;
+	/* Data of unknown order. */
+	if (volume_may_be_newer(h))
+		return true;
+	if (h->standing != HOLDER_OWN)
+		return false;
+	if (h->is_empty || h->is_shared)
+		return false;
+	/* What replicas have written counts until a home has data of its own. */
+	return is_unwritten(s, v);
+}
+
+bool holder_is_awaited(struct arena *a, const struct state *s, const struct volume *v,
+		       const struct volume_holder *h)
+{
+	return is_contender(s, v, h) && pinned_has_task(a, s, v);
+}
+
+bool holder_is_under_task(struct arena *a, const struct state *s, const struct task *t)
+{
+	const struct list all = t->node_id ? pinned_volumes(a, s, t) : (struct list){};
+
+	for (uint32_t i = 0; i < all.count; i++) {
+		const struct volume *v = state_volume(s, LIST_AT(&all, struct mounted, i)->name);
+		const struct volume_holder *h = volume_holder(v, t->node_id);
+
+		if (h && (volume_home(v) ? h == volume_home(v) : is_contender(s, v, h)))
+			return true;
+	}
+	return false;
+}
+
+/* ---- the choice ---- */
+
+/* A node that was removed may return with any labels. */
+static bool may_run_at(const struct state *s, const struct task *t, const struct volume_holder *h)
+{
+	const struct node *n = state_node(s, h->node_id);
+
+	return !t || !n || node_query_fits(s, &t->spec, n);
+}
+
+/* Replicas claim a home's data as soon as it is left. The task must not wait for it again. */
+static bool is_waited_out(const struct state *s, const struct volume *v, const struct task *t,
+			  const struct volume_holder *h)
+{
+	if (h->standing != HOLDER_OWN)
+		return false;
+	if (!v->loss || v->loss->cause != LOSS_WAITED)
+		return false;
+	if (!pinned_minds_no_data(s, t))
+		return false;
+	/* Data that the task can use at once is still better than none. */
+	return !may_run_at(s, t, h) || !node_query_is_open(state_node(s, h->node_id));
+}
+
+struct contenders {
+	uint32_t count;
+	const struct volume_holder *newest; /* by its mark */
+	bool has_unsorted; /* one of them has data of unknown order */
+	uint32_t fitting_count; /* so many meet the task's constraints */
+	const struct volume_holder *fitting; /* one of those, if possible on an open node */
+};
+
+static struct contenders find_contenders(const struct state *s, const struct volume *v,
+					 const struct task *t)
+{
+	struct contenders found = {};
+
+	for (uint32_t i = 0; v && i < v->holders.count; i++) {
+		const struct volume_holder *h = LIST_AT(&v->holders, struct volume_holder, i);
+
+		if (!is_contender(s, v, h) || is_waited_out(s, v, t, h))
+			continue;
+		found.count++;
+		if (!found.newest || h->generation >= found.newest->generation)
+			found.newest = h;
+		if (volume_may_be_newer(h))
+			found.has_unsorted = true;
+		if (!may_run_at(s, t, h))
+			continue;
+		found.fitting_count++;
+		if (!found.fitting || !node_query_is_open(state_node(s, found.fitting->node_id)))
+			found.fitting = h;
+	}
+	return found;
+}
+
+/* Returns true if the marks show that a task has run on other data since it last ran on the
+ * fitting data. A constraint then does not make that data count. */
+static bool is_fitting_outdated(const struct volume *v, const struct contenders *c)
+{
+	if (volume_home(v) || !c->fitting)
+		return false;
+	if (c->newest->standing != HOLDER_UNSORTED)
+		return false;
+	return c->fitting->generation < c->newest->generation;
+}
+
+enum choice_kind {
+	CHOICE_BEST_GUESS, /* the operator need not be asked */
+	CHOICE_BY_CONSTRAINTS,
+	CHOICE_UNDECIDED,
+};
+
+static enum choice_kind classify_choice(const struct state *s, const struct volume *v,
+					const struct task *t, const struct contenders *c)
+{
+	const struct volume_holder *home = volume_home(v);
+	const bool is_home_contested = home && c->has_unsorted;
+
+	if (c->count <= 1)
+		return CHOICE_BEST_GUESS;
+	/* A label or the swarm's setting says that any data will do. */
+	if (pinned_minds_no_data(s, t))
+		return CHOICE_BEST_GUESS;
+	/* Replicas keep writing on each node, so no choice would last. */
+	if (t && !is_home_contested && pinned_is_used_on_each_node(s, v))
+		return CHOICE_BEST_GUESS;
+	/* Constraints answer the question only if they admit exactly one contender. */
+	if (c->fitting_count != 1)
+		return CHOICE_UNDECIDED;
+	if (!home)
+		return CHOICE_BY_CONSTRAINTS;
+	/* They are no reason to start beside the home: no mark guards that data. */
+	if (c->fitting != home)
+		return CHOICE_UNDECIDED;
+	/* Nor to start empty while another host has data. */
+	if (is_home_empty(s, v))
+		return CHOICE_UNDECIDED;
+	return CHOICE_BY_CONSTRAINTS;
+}
+
+const struct volume_holder *holder_choose(const struct state *s, const struct volume *v,
+					  const struct task *t, bool *is_undecided)
+{
+	struct contenders c = find_contenders(s, v, t);
+
+	if (is_fitting_outdated(v, &c)) {
+		c.fitting = nullptr;
+		c.fitting_count = 0;
+	}
+	*is_undecided = false;
+	switch (classify_choice(s, v, t, &c)) {
+	case CHOICE_BEST_GUESS:
+		if (volume_home(v))
+			return volume_home(v);
+		return c.fitting ? c.fitting : c.newest;
+	case CHOICE_BY_CONSTRAINTS:
+		return c.fitting;
+	case CHOICE_UNDECIDED:
+		*is_undecided = true;
+		break;
+	}
+	return nullptr;
+}
+
+/* ---- the question ---- */
+
+/* Returns the way out if t's service and another seem to mean two volumes by one name; else "". */
+static const char *advise_parting(struct arena *a, const struct state *s, const struct volume *v,
+				  const struct task *t)
+{
+	if (!volume_home(v) || may_run_at(s, t, volume_home(v)))
+		return "";
+	if (!pinned_has_other_service(s, v, t) || persistent_path(v->name))
+		return "";
+	return arena_printf(a,
+			    ". To keep both, run 'swarmbox volume export %s --node HOST', import "
+			    "that under a new name, and mount it in service %s",
+			    volume_argument(a, v->name), t->service_name);
+}
+
+static const char *describe_contender(struct arena *a, const struct state *s,
+				      const struct volume_holder *h, bool is_home)
+{
+	if (is_home)
+		return arena_printf(a, "%s (last used)", holder_hostname(s, h));
+	if (!state_node(s, h->node_id))
+		return arena_printf(a, "%s (removed)", holder_hostname(s, h));
+	return holder_hostname(s, h);
+}
+
+static const char *name_contenders(struct arena *a, const struct state *s, const struct volume *v)
+{
+	enum { NAMED_MAX = 8 };
+	const char *hosts = nullptr;
+	uint32_t named = 0;
+
+	for (uint32_t i = 0; i < v->holders.count; i++) {
+		const struct volume_holder *h = LIST_AT(&v->holders, struct volume_holder, i);
+
+		if (!is_contender(s, v, h))
+			continue;
+		if (named++ == NAMED_MAX)
+			return arena_printf(a, "%s and others", hosts);
+		const char *host = describe_contender(a, s, h, h == volume_home(v));
+
+		hosts = hosts ? arena_printf(a, "%s and %s", hosts, host) : host;
+	}
+	return hosts;
+}
+
+const char *holder_question(struct arena *a, const struct state *s, const struct volume *v)
+{
+	struct pinned_tasks it = {};
+	const struct task *t = nullptr;
+	bool is_undecided = false;
+
+	while (!is_undecided && (t = pinned_next(a, s, v->meta.id, &it)))
+		(void)holder_choose(s, v, t, &is_undecided); /* only the question matters */
+	if (!is_undecided)
+		return nullptr;
+	return arena_printf(a,
+			    "volume %s has data on %s, and it is not known which is newer: choose "
+			    "with 'swarmbox volume forget %s --keep HOST'%s",
+			    v->name, name_contenders(a, s, v), volume_argument(a, v->name),
+			    advise_parting(a, s, v, t));
+}

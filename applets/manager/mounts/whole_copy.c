@@ -1,0 +1,56 @@
+/* Implements whole_copy.h. */
+#include "applets/manager/mounts/whole_copy.h"
+#include "applets/manager/placement/node_query.h"
+#include "applets/lib/model/settings.h"
+
+/* copy may be nullptr. */
+static bool is_whole(const struct state *s, const struct volume_copy *copy)
+{
+	return copy && copy->copied_at && state_node(s, copy->peer);
+}
+
+static bool is_on_home(const struct volume *v, const struct volume_copy *copy)
+{
+	return volume_home(v) && volume_home(v) == volume_holder(v, copy->peer);
+}
+
+const struct volume_copy *whole_copy_find(const struct state *s, const struct volume *v,
+					  const struct volume_copy *copy)
+{
+	const struct volume_copy *former =
+		v->former && state_node(s, v->former->copy.peer) ? &v->former->copy : nullptr;
+
+	if (!is_whole(s, copy))
+		return former;
+	/* The home's own copy is the newest, but of no use while that node is down. */
+	if (former && is_on_home(v, copy) && !node_query_is_up(s, copy->peer))
+		return former;
+	return copy;
+}
+
+struct volume_former *whole_copy_as_former(struct arena *a, const struct state *s,
+					   const struct volume *v, const char *folder,
+					   struct strings volumes, const struct volume_copy *copy)
+{
+	if (!folder || !is_whole(s, copy))
+		return v->former;
+	/* A copy on the home would be lost with it, so an older copy elsewhere is worth more. */
+	if (v->former && is_on_home(v, copy))
+		return v->former;
+	return model_copy(a, &volume_former_table,
+			  &(struct volume_former){ folder, volumes, *copy });
+}
+
+/* A copy may be late by one interval; after an error, only by the grace period. */
+bool whole_copy_is_old(const struct volume_copy *copy, int64_t every_ns, int64_t at_ns)
+{
+	return (at_ns - COPY_GRACE_NS - copy->copied_at) / (copy->err ? 1 : 2) > every_ns;
+}
+
+int64_t whole_copy_wait_ns(const struct service *s)
+{
+	if (!labels_get(&s->spec.labels, COPY_LABEL) &&
+	    !labels_get(&s->spec.labels, COPY_WAIT_LABEL))
+		return 0;
+	return settings_of_service(&s->spec).copy_wait_ns;
+}

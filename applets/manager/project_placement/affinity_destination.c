@@ -1,0 +1,68 @@
+/* Where a running task without data belongs: with its neighbours, on the host that it needs, or on
+ * its project's home. Implements affinity_destination of affinity.h. */
+#include "applets/manager/project_placement/private.h"
+
+static const char *find_destination(struct pass *turn, struct project_service *r,
+				    const struct task *t, int is_asked)
+{
+	const struct state *s = turn->state;
+	const struct project_service *apart = neighbours_apart(turn, r, t->node_id);
+	const struct project_service *beside = neighbours_beside(turn, r);
+	const char *pin = project_service_pin(s, r);
+
+	if (apart)
+		return project_service_place(s, apart);
+	if (pin && !is_same_node(pin, t->node_id)) /* its replacement is prepared there */
+		return pin;
+	if (pin || !r->is_single || (beside && project_service_is_fixed(s, beside)))
+		return nullptr;
+	const struct project_home *home = project_home_find(turn, r);
+
+	if (!is_same_node(home->node_id, neighbours_home(turn, r->neighbours)->node_id))
+		return nullptr;
+	return (is_asked || home->gathers) && neighbours_would_follow(turn, r, home->node_id) ?
+		       home->node_id :
+		       nullptr;
+}
+
+/* The neighbour's place is its target by now, although it may serve here for long. */
+static int is_neighbour_preparing(struct pass *turn, struct project_service *r)
+{
+	const struct neighbours *p = neighbours_find(turn, r);
+
+	for (uint32_t i = 0; i < p->count; i++) {
+		const struct live_migration *d =
+			live_migration_of_service(turn, p->members[i]->service);
+
+		if (d && d->phase <= LIVE_MIGRATION_PREPARING)
+			return 1;
+	}
+	return 0;
+}
+
+static bool has_other_open_node(const struct state *s, const char *node_id)
+{
+	const struct map_entry *e = state_first(s, OBJECT_NODE);
+
+	while (e && (!node_query_is_open(state_entry(e)) || is_same_node(e->key.data, node_id)))
+		e = map_next(e);
+	return e != nullptr;
+}
+
+const char *affinity_destination(struct pass *turn, const struct task *t, int is_asked)
+{
+	if (!(t->follows_home || is_asked) || !has_other_open_node(turn->state, t->node_id))
+		return nullptr;
+	struct project_service *r = project_service_of_task(turn, t);
+
+	if (!r || !t->node_id || !r->service->spec.mode.replicated || r->is_one_off ||
+	    r->group.count || mounted_has_any(t) || live_migration_of_service(turn, r->service))
+		return nullptr;
+	if (is_neighbour_preparing(turn, r))
+		return nullptr;
+	const char *to = find_destination(turn, r, t, is_asked);
+
+	return node_query_is_open(state_node(turn->state, to)) && !is_same_node(to, t->node_id) ?
+		       to :
+		       nullptr;
+}

@@ -1,0 +1,132 @@
+/* Notes whether and how services use a volume. Implements the in_use part of private.h.
+ *
+ * Easy to get wrong: `is_released` lets a volume that vanishes pass for the user's request to start
+ * afresh (holders.c). So it ends as soon as a task may have written. */
+#include "applets/manager/mounts/data_writers.h"
+#include "applets/manager/mounts/mount_users.h"
+#include "applets/manager/state/group.h"
+#include "applets/manager/volumes/set/private.h"
+
+/* After a deploy, a node has so long to report that the user had removed the volume. */
+#define AFRESH_NS (10 * SECOND_NS)
+
+static void take_mount_options(struct arena *a, struct volume *v, const struct task *t)
+{
+	const struct list all = mounted_by_task(a, t);
+	const struct mounted *m = mounted_find(&all, v->name);
+	const struct volume_options *o = m ? m->mount->volume_options : nullptr;
+
+	if (!o)
+		return;
+	v->labels = o->labels;
+	v->options = o->driver ? o->driver->options : (struct labels){};
+}
+
+/* Returns true if a released volume counts as used, although the task has yet to run on it. */
+static bool is_claimed_by(struct set_step *x, const struct volume *v, const struct task *t)
+{
+	const struct volume_holder *home = volume_home(v);
+
+	if (!home)
+		return false;
+	/* A backup of the managers does not tell whether a task has run since. */
+	if (v->era && v->era != x->event->era)
+		return true;
+	/* The task's start will tell. */
+	if (t->node_id)
+		return false;
+	const struct node *n = state_node(x->state, home->node_id);
+
+	/* Only a node that answers can report that the user has removed the volume. */
+	if (!n || n->status.state != NODE_READY)
+		return false;
+	if (!home->is_seen || home->is_empty)
+		return false;
+	/* That report may arrive after the new service. */
+	const int64_t from_ns =
+		t->meta.created_at > n->meta.updated_at ? t->meta.created_at : n->meta.updated_at;
+
+	return set_step_is_due(x, time_after(from_ns, AFRESH_NS));
+}
+
+static void follow_user(struct set_step *x, struct volume *v, const struct task *t)
+{
+	const char *key = persistent_key(x->arena, t, v->name);
+
+	if (v->is_released && is_claimed_by(x, v, t))
+		v->is_released = false;
+	if (volume_home(v))
+		take_mount_options(x->arena, v, t);
+	if (key)
+		v->key = key;
+}
+
+static void note_mounting_stack(struct set_step *x, struct volume *v, const struct task *t)
+{
+	const struct service *s = state_service(x->state, t->service_id);
+	const char *stack = labels_get(&s->spec.labels, VOLUME_STACK_LABEL);
+
+	if (state_level(x->state) < VOLUME_STACKS_LEVEL)
+		return;
+	if (!volume_name_is_valid(stack) || strings_have(&v->stacks, stack))
+		return;
+	if (!t->node_id || group_has_volume(&t->group_volumes, v->name))
+		return;
+	v->stacks = strings_with(x->arena, &v->stacks, stack);
+	/* The first stack stays: it has most likely made the volume. */
+	if (v->stacks.count > VOLUME_STACKS_MAX) {
+		v->stacks.items[1] = v->stacks.items[0];
+		v->stacks = (struct strings){ v->stacks.items + 1, VOLUME_STACKS_MAX };
+	}
+}
+
+/* t should run. */
+static void note_active_task(struct set_step *x, struct volume *v, const struct task *t)
+{
+	/* A staged task writes nothing yet. */
+	if (t->node_id && !t->replaces && volume_home(v))
+		data_writers_note(x->arena, x->state, t, v);
+	note_mounting_stack(x, v, t);
+}
+
+/* For a volume without a task that should run. */
+static void follow_services(struct set_step *x, struct volume *v)
+{
+	const struct service *user = mount_users_find(x->event->turn, v->name);
+
+	if (!user) {
+		/* A service that mounts that name by another driver would strand the data. */
+		v->is_released = !mount_users_strand(x->event->turn, v);
+		return;
+	}
+	/* The service's first task is about to come, and is_claimed_by then decides. */
+	if (v->is_released && work_queue_is_due(x->event->queue, user->meta.id)) {
+		x->result.wake_ns = x->wall_ns;
+		return;
+	}
+	v->is_released = false;
+}
+
+void in_use_check(struct set_step *x, struct volume *v)
+{
+	const struct task *first = nullptr; /* by its service's id, so that each check agrees */
+	struct state_tasks it;
+
+	for (const struct task *t = state_volume_tasks(x->state, v->meta.id, &it); t;
+	     t = state_tasks_next(&it)) {
+		if (!state_service(x->state, t->service_id))
+			continue;
+		if (task_is_active(t)) {
+			note_active_task(x, v, t);
+			if (!first || strcmp(t->service_id, first->service_id) < 0)
+				first = t;
+		}
+		/* A task that is pinned only for its group's sake does not mount the volume. */
+		if (pinned_has_started(t) && !group_has_volume(&t->group_volumes, v->name))
+			v->is_released = false;
+	}
+	if (first)
+		follow_user(x, v, first);
+	else
+		follow_services(x, v);
+}
