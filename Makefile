@@ -186,6 +186,14 @@ define_applets/lib/model/version.c = -DSB_VERSION='"$(VERSION)"'
 define_applets/web/files.c = -DSB_PAGE='"$(BUILD)/obj/page.h"'
 define_applets/lib/cli/service_file.c = -DSB_SYSTEMD='$(call unit_text,swarmbox.service)' \
 	-DSB_OPENRC='$(call unit_text,openrc)' -DSB_PROCD='$(call unit_text,procd)'
+# Shell scripts without comments, likewise.
+script_text = $(shell tools/embed --script $(1))
+FIREWALL_SCRIPTS := $(addprefix applets/daemon/network/firewall,_nft.sh _iptables.sh .sh)
+define_applets/daemon/network/firewall.c = -DSB_FIREWALL='$(call script_text,$(FIREWALL_SCRIPTS))'
+define_applets/machine/script.c = \
+	-DSB_INSTALL_ENGINE='$(call script_text,applets/machine/install_engine.sh)' \
+	-DSB_CONFIGURE_ENGINE='$(call script_text,applets/machine/configure_engine.sh)' \
+	-DSB_SWARM_NODE='$(call script_text,applets/machine/swarm_node.sh)'
 
 obj = $(patsubst %.c,$(BUILD)/obj/$(1)/%.o,$(2))
 
@@ -203,6 +211,8 @@ $(BUILD)/obj/$(1)/%.o: %.c $(LIBS_READY) $(BUILD)/obj/flags_$(1)
 $(BUILD)/obj/$(1)/applets/lib/model/version.o: $(BUILD)/obj/version
 $(BUILD)/obj/$(1)/applets/web/files.o: $(BUILD)/obj/page.h
 $(BUILD)/obj/$(1)/applets/lib/cli/service_file.o: $(wildcard tools/units/*)
+$(BUILD)/obj/$(1)/applets/daemon/network/firewall.o: tools/embed $(FIREWALL_SCRIPTS)
+$(BUILD)/obj/$(1)/applets/machine/script.o: tools/embed $(wildcard applets/machine/*.sh)
 $(BUILD)/obj/$(1)/libswarmbox.a: $(call obj,$(1),$(filter $(or $(parts_$(1)),%), \
 		$(filter-out $(MAIN),$(CORE) $(APPLETS)))) \
 		$(BUILD)/obj/members
@@ -296,7 +306,8 @@ release:
 # ---- editors -------------------------------------------------------------------
 
 # For clangd and its like: how each file is compiled. No file needs to be built before.
-compile_commands.json: how = $(HOSTCC) $(BASE) $(WARN) $(patsubst %,-DSB_%=__FILE__,VERSION SYSTEMD OPENRC PROCD) $(LIBS_INCLUDE)
+compile_commands.json: texts = VERSION SYSTEMD OPENRC PROCD FIREWALL INSTALL_ENGINE CONFIGURE_ENGINE SWARM_NODE
+compile_commands.json: how = $(HOSTCC) $(BASE) $(WARN) $(texts:%=-DSB_%=__FILE__) $(LIBS_INCLUDE)
 compile_commands.json: FORCE
 	$Qseparator='['; for f in $(CORE) $(OPENSSL) $(APPLETS) $(sort $(UNIT) $(wildcard tests/*/*.c)); do \
 		printf '%s\n{"directory": "%s", "file": "%s", "command": "%s"}' "$$separator" \

@@ -3,12 +3,12 @@
 #define SB_MACHINE_SCRIPT_H
 #include "applets/machine/machine.h"
 
-/* Functions in POSIX sh: script_engine installs an engine; script_setup follows it and configures
- * the engine. Variables precede them, and a call follows them. */
-extern const char script_engine[], script_setup[];
-
-/* Exists from the script's line "@restart" until the host has started again. */
-#define SCRIPT_RESTARTS "/run/machine-new-kernel"
+/* Functions in POSIX sh, from install_engine.sh, configure_engine.sh and swarm_node.sh. Each needs
+ * those before it. Variables precede them, and a call follows them. So the shell reads all of a
+ * script before it starts: a broken connection cannot leave an incomplete line to execute.
+ *
+ * Lines for the user begin with "== ", values for us with "@". */
+extern const char script_engine[], script_setup[], script_node[];
 
 /* Returns the value of the script's variable `addresses`, quoted, in m's arena. */
 const char *script_addresses(struct machine *m);

@@ -20,115 +20,6 @@
 
 enum { STEP_MS = 180000, LINE_BYTES = 3072, SCRIPT_MAX = 2 * BINARY_MAX };
 
-/* The service manager starts and stops the daemon, with the files of service_file.h: run_step
- * puts them into $systemd_file and $openrc_file. */
-static const char functions[] =
-"program=/usr/local/bin/swarmbox\n"
-/* Flatcar's /usr is read-only. */
-"[ -w /usr/local ] || program=/opt/bin/swarmbox\n"
-"is_node() { [ -e /var/lib/swarmbox/node.json ]; }\n"
-"links() { $program --install -s ${program%/*}; }\n"
-"identify() {\n"
-"	echo \"@processor $(uname -m)\"\n"
-"	is_node || echo @outside yes\n"
-"	[ -f $program ] || return 0\n"
-"	echo \"@sum $(sha256sum $program | cut -d ' ' -f 1)\"\n"
-"	echo \"@version $($program --version 2>/dev/null | cut -d ' ' -f 2)\"\n"
-"	! grep -qs '" VERSION_OPENSSL_PATTERN "' $program /var/lib/swarmbox/swarmbox ||\n"
-"		echo @openssl yes\n"
-"}\n"
-/* Gives a service file the program's path, and the API a port with the engine's certificate. */
-"adapt() {\n"
-"	d=/etc/docker\n"
-"	tls=\"--tlscacert $d/ca.pem --tlscert $d/server.pem --tlskey $d/server-key.pem\"\n"
-"	echo \"$1\" | sed \"s,/usr/local/bin/swarmbox,$program,\n"
-"		s,manager,& --host tcp://0.0.0.0:" SWARM_API_PORT " $tls,\"\n"
-"}\n"
-"service() {\n"
-"	if has_systemd; then\n"
-"		put /etc/systemd/system/swarmbox.service 644 \"$(adapt \"$systemd_file\")\"\n"
-"		systemctl -q enable swarmbox\n"
-"	else\n"
-"		put /etc/init.d/swarmbox 755 \"$(adapt \"$openrc_file\")\"\n"
-"		rc-update -q add swarmbox default\n"
-"	fi\n"
-"	start swarmbox\n"
-"}\n"
-/* node NAME WORD...: names the host, and runs `swarmbox WORD...` unless it already is a node.
- * 4790 is VXLAN inside the tunnel: firewalld sees it there, and our own rules drop it elsewhere. */
-"node() {\n"
-"	echo $1 | tee /etc/hostname >/proc/sys/kernel/hostname\n"
-"	grep -qw $1 /etc/hosts || echo 127.0.1.1 $1 >>/etc/hosts\n"
-"	shift\n"
-"	links\n"
-"	allow 2377/tcp 2377/udp " SWARM_API_PORT "/tcp 4789/udp 4790/udp\n"
-"	service\n"
-"	for n in $(seq 100); do $program info >/dev/null 2>&1 && break; sleep 0.2; done\n"
-"	$program info >/dev/null || die 'the service swarmbox does not start'\n"
-"	is_node || $program \"$@\"\n"
-"	echo \"@node $($program info --format '{{.Swarm.NodeID}}')\"\n"
-"}\n"
-/* Prints the id and the role of the node that the host already is. It may be restarting. A stopped
- * node starts without the service, which opens a port, and later takes over. */
-"standing() {\n"
-"	is_node || return 0\n"
-"	$program info >/dev/null 2>&1 || $program manager --foreground=false >/dev/null 2>&1 || :\n"
-"	for n in $(seq 100); do\n"
-"		set -- $($program info --format '{{.Swarm.LocalNodeState}} {{.Swarm.NodeID}} "
-"{{if .Swarm.Cluster}}manager{{else}}worker{{end}}' 2>/dev/null)\n"
-"		[ \"${1:-}\" != active ] || { echo \"@node $2\"; echo \"@role $3\"; return; }\n"
-"		sleep 0.2\n"
-"	done\n"
-"	die \"it has a node whose state is ${1:-stopped}: see 'swarmbox health' there\"\n"
-"}\n"
-"knows() { $program node inspect \"$1\" >/dev/null 2>&1 || echo @stranger yes; }\n"
-/* release ID: a demoted manager can be removed when the others have agreed. */
-"release() {\n"
-"	$program node demote \"$1\" >/dev/null 2>&1 || :\n"
-"	for n in $(seq 50); do\n"
-"		why=$($program node rm --force \"$1\" 2>&1) && return\n"
-"		case $why in *'not found'*) return ;; esac\n"
-"		sleep 0.2\n"
-"	done\n"
-"	die \"$why\"\n"
-"}\n"
-/* Prints the IPv6 address of a manager whose own is IPv4. A new node reports it within seconds. */
-"second() {\n"
-"	for n in $(seq 25); do\n"
-"		a=$($program node inspect -f '{{.Description.SwarmboxSecondAddress}}' self) || :\n"
-"		case $a in *:*) echo \"@second $a\" && return ;; esac\n"
-"		sleep 0.2\n"
-"	done\n"
-"}\n"
-/* A custom image may leave the private interface without its address. */
-"holds() { grep -qFw \"$1\" /proc/net/fib_trie || echo @lacking yes; }\n"
-/* Prints each node as ID=ADDRESS, and whether the swarm encrypts. */
-"survey() {\n"
-"	ids=$($program node ls -q)\n"
-"	nodes=$($program node inspect -f '{{.ID}}={{.Status.Addr}}' $ids)\n"
-"	echo @nodes $nodes\n"
-"	echo @encrypts $($program info --format "
-"'{{index .Swarm.Cluster.Spec.Labels \"swarmbox.encryption\"}}')\n"
-"}\n"
-/* arrived ID ADDRESS: waits until the managers have the node at that address. */
-"arrived() {\n"
-"	for n in $(seq 300); do\n"
-"		a=$($program node inspect -f '{{.Status.State}} {{.Status.Addr}}"
-"{{with .ManagerStatus}} {{.Addr}}{{end}}' \"$1\" 2>&1) || :\n"
-"		case $a in \"ready $2\"|\"ready $2 $2:\"*) return ;; esac\n"
-"		sleep 0.2\n"
-"	done\n"
-"	die \"the node has not come back at $2: $a\"\n"
-"}\n"
-"token() {\n"
-"	is_node || { echo @outside yes; exit; }\n"
-"	for n in $(seq 50); do\n"
-"		t=$($program swarm join-token -q \"$1\" 2>&1) && echo \"@token $t\" && return\n"
-"		sleep 0.2\n"
-"	done\n"
-"	die \"$t\"\n"
-"}\n";
-
 /* The values that a script reports in lines that begin with '@'. */
 struct report {
 	struct machine *machine;
@@ -173,9 +64,11 @@ static int run_step(struct machine *m, const char *end, struct report *report, s
 	buf_printf(&text, "addresses=%s\n", script_addresses(m));
 	buf_printf(&text, "systemd_file=%s\n", quote_service_file(m->arena, INIT_SYSTEMD));
 	buf_printf(&text, "openrc_file=%s\n", quote_service_file(m->arena, INIT_OPENRC));
+	buf_add_str(&text, "api_port=" SWARM_API_PORT "\n");
+	buf_add_str(&text, "openssl_pattern='" VERSION_OPENSSL_PATTERN "'\n");
 	buf_add_str(&text, script_engine);
 	buf_add_str(&text, script_setup);
-	buf_add_str(&text, functions);
+	buf_add_str(&text, script_node);
 	buf_add_str(&text, end);
 	script.text = buf_slice(&text);
 	err = ssh_run(m, &script, msg);
@@ -221,8 +114,9 @@ static int install_program(struct machine *m, const struct report *host, struct 
 	int err;
 
 	buf_init(&program, BINARY_MAX);
-	err = release_download_read(m, (struct release_build){ host->processor, *host->openssl != 0 },
-			   binaries, &program, msg);
+	err = release_download_read(m,
+		(struct release_build){ host->processor, *host->openssl != 0 },
+		binaries, &program, msg);
 	if (err == ERR_NOT_FOUND && strcmp(host->version, version_text) == 0) {
 		buf_done(&program);
 		return 0;

@@ -1,5 +1,6 @@
 /* Opens the host's firewalls for the swarm's networks, reports what they allow, and keeps the
- * kernel's settings that tasks need. Implements the firewall part of network.h. */
+ * kernel's settings that tasks need. Implements the firewall part of network.h. The rules are in
+ * firewall.sh, whose text the Makefile defines as SB_FIREWALL. */
 #include <fcntl.h>
 #include <netinet/in.h>
 #include <stdio.h>
@@ -11,7 +12,6 @@
 #include "applets/daemon/host/child_output.h"
 #include "applets/daemon/host/in_image.h"
 #include "applets/daemon/network/network.h"
-#include "applets/daemon/network/nft_scripts.h"
 #include "io/file.h"
 #include "io/log.h"
 #include "applets/lib/net/device.h"
@@ -25,110 +25,27 @@ enum {
 	/* conntrack forgets a half-closed connection after 60 s, and with it the way back for a
 	 * late answer. kube-proxy sets the same time. */
 	CLOSE_WAIT_S = 3600,
-	NO_IPTABLES = 3, /* the script's exit status */
+	NO_IPTABLES = 3, /* an exit status of firewall.sh */
 };
 
 #define IP_FORWARD	"ipv4/ip_forward"
 #define IPV6_FORWARD	"ipv6/conf/all/forwarding"
 #define CLOSE_WAIT	"netfilter/nf_conntrack_tcp_timeout_close_wait"
-#define HAS_DOCKER	"-N DOCKER-USER\n"
+#define HAS_DOCKER	"-N DOCKER-USER"
 #define IS_REFUSED	"firewall-cmd is refused"
 #define IPV6_REFUSED	"ip6tables is refused"
 #define APPARMOR_OPTION "--security-opt apparmor=unconfined"
 
 /* clang-format off */
-/*
- * Docker drops what is forwarded to a container from elsewhere, and so do hosts whose FORWARD
- * policy is DROP. An accept in a table of our own does not help, as a drop in any table is final.
- * DOCKER-USER is the chain that Docker leaves to others; without Docker the rules stand in FORWARD.
- * They come after the user's own rules, before a closing RETURN. The iptables program knows which
- * of the kernel's two kinds of tables the engine uses. It waits 10 s at most for another program
- * that changes rules.
- */
-#define EACH_RULE "for match in '-o sb-+ -m conntrack --ctstate DNAT' " \
-	"'-i sb-+ -m conntrack --ctstate DNAT'; do "
-/* Our own table drops what passes from one network to another. */
-#define WITHIN "-i sb-+ -o sb-+ -j ACCEPT"
-/* The first release's rule for that, which the nft program prints and cannot load. */
-#define BRIDGED "-i sb-+ -m physdev --physdev-is-bridged -j ACCEPT"
-/* Containers send their DNS questions to this node, and other nodes the decrypted packets of
- * encrypted networks. */
-#define EACH_OWN_RULE "for match in '-i sb-+ -p udp --dport 53' '-i sb-+ -p tcp --dport 53' " \
-	"'-i " TUNNEL_INTERFACE " -p udp'; do "
-/* Docker's rules for connections to the outside return only with its restart, and with its nftables
- * backend FORWARD lacks them. These stand in for them, at the end of FORWARD. */
-#define EACH_LAST_RULE "for match in '-i sb-+ ! -o sb-+' " \
-	"'-o sb-+ -m conntrack --ctstate RELATED,ESTABLISHED'; do "
-
-static const char closing_script[] =
-	"exec >/dev/null; (eval \"$4\"); "
-	"t() { $T -w 10 \"$@\" 2>/dev/null; }; for T in iptables ip6tables; do "
-	EACH_RULE "for chain in DOCKER-USER FORWARD; do "
-	"while t -D $chain $match -j ACCEPT; do :; done; done; done; "
-	"t -D DOCKER-USER " BRIDGED "; t -D FORWARD " BRIDGED "; t -D FORWARD " WITHIN "; "
-	EACH_LAST_RULE "while t -D FORWARD $match -j ACCEPT; do :; done; done; "
-	EACH_OWN_RULE "while t -D INPUT $match -j ACCEPT; do :; done; done; done; "
-	"[ -e /run/firewalld ] && "
-	"firewall-cmd -q --zone=trusted --remove-interface=" TUNNEL_INTERFACE "; exit 0";
-
-/* Prints the rules of net/firewall.h. $1: not empty if Docker has used iptables before. $2: the
- * node's two interfaces. $3: not empty if a network has IPv6. $4: see nft_scripts.h. */
-static const char opening_script[] =
-	/* SELinux lets iptables write to a pipe, but not to the file that takes our output. */
-	"T=iptables; t() { o=$($T -w 10 \"$@\") && printf %s \"${o:+$o\n}\"; }; interfaces=$2; "
-	/* Adds a rule at the end of FORWARD, but before what logs or refuses all the rest. */
-	"append() { n=$(t -S FORWARD | grep '^-A' | grep -nE -m1 '^-A FORWARD "
-	"(-m comment --comment (\"[^\"]*\"|[^ ]*) )?"
-	"-j (REJECT|DROP|ufw-after-logging-forward)( |$)'); "
-	"if [ -n \"$n\" ]; then t -I FORWARD ${n%%:*} \"$@\"; else t -A FORWARD \"$@\"; fi; }; "
-	"xml() { cat /etc/firewalld/services/$1.xml || cat /usr/lib/firewalld/services/$1.xml; }; "
-	/* firewalld rejects in a table of its own. Our rules guard the tunnel's interface. The
-	 * folder outlives firewalld. */
-	"firewalld() { [ -e /run/firewalld ] || return 0; "
-	"default=$(firewall-cmd --get-default-zone) && zones=$(firewall-cmd --list-all-zones) || "
-	"{ grep -qsx firewalld /proc/[0-9]*/comm && echo " IS_REFUSED "; return 0; }; "
-	"firewall-cmd -q --zone=trusted --add-interface=" TUNNEL_INTERFACE "; "
-	"echo \"firewalld $default $interfaces\"; echo \"$zones\"; "
-	"for s in $(echo \"$zones\" | sed -n 's/^ *services://p; "
-	"s/.* service name=\"\\([^\"]*\\)\".*/\\1/p' | tr ' ' '\\n' | sort -u); do "
-	"echo \"service: $s\"; for part in $s $(xml $s | "
-	"sed -n 's/.*<include service=\"\\([^\"]*\\)\".*/\\1/p'); do "
-	"xml $part; echo; done; done; }; "
-	/* The module has bridged packets pass netfilter. */
-	"modprobe -q br_netfilter >/dev/null; "
-	/* A table may change between its listing and our rules. */
-	"(eval \"$4\") || (eval \"$4\") || exit 1; "
-	"command -v iptables >/dev/null || { firewalld; exit 3; }; "
-	EACH_OWN_RULE "t -C INPUT $match -j ACCEPT || t -I INPUT $match -j ACCEPT || exit 1; done; "
-	"forward() { chain=DOCKER-USER; j='FORWARD -j DOCKER-USER'; "
-	"if ! t -S $chain >/dev/null; then chain=FORWARD; "
-	/* Without the jump, the engine may be moving it just now. */
-	"elif ! t -C $j; then sleep 1; t -C $j || t -I $j; "
-	/* Engines before 27.4 that restart while containers run put another chain first. The engine
-	 * moves that jump, too, and adds one if it finds none: so it must move in one step. */
-	"elif t -S FORWARD | grep -m1 'j DOCKER' | grep -qv 'j DOCKER-USER'; then "
-	"m() { printf '*filter\\n-D %s\\n-I %s\\nCOMMIT\\n' \"$j\" \"$j\" | "
-	"$T-restore -w 10 -n >/dev/null; }; "
-	"m || { sleep 1; m; } || { t -D $j; t -I $j; }; fi; "
-	EACH_RULE "t -C $chain $match -j ACCEPT && continue; "
-	"last=$(t -S $chain | grep -c '^-A'); "
-	"if [ $chain = FORWARD ]; then last=1; "
-	"elif ! t -S $chain | tail -n 1 | grep -q 'j RETURN$'; then last=$((last + 1)); fi; "
-	"t -I $chain $last $match -j ACCEPT || exit 1; done; "
-	"how='t -I FORWARD'; "
-	"if [ $chain$1 != FORWARD ]; then how=append; printf -- '" HAS_DOCKER "'; fi; "
-	EACH_LAST_RULE "t -C FORWARD $match -j ACCEPT || append $match -j ACCEPT || exit 1; done; "
-	"t -C FORWARD " WITHIN " || $how " WITHIN " || exit 1; t -D $chain " BRIDGED "; "
-	"return 0; }; forward \"$1\"; "
-	"[ -n \"$3\" ] && command -v ip6tables >/dev/null && "
-	"{ (T=ip6tables; forward '') >/dev/null || echo " IPV6_REFUSED "; }; "
-	/* Clients come by the interface of the default route, or else by the node's. */
-	"clients() { while read -r name to _ _ _ _ _ mask _; do "
-	"[ $to$mask = 0000000000000000 ] && echo $name && return; done </proc/net/route; "
-	"echo ${interfaces%% *}; }; "
-	"t -S ufw-user-input && t -S INPUT | grep '^-P' && "
-	"echo \"" FIREWALL_CLIENTS "$(clients)\" && "
-	"T=ip6tables && t -S ufw6-user-input; firewalld";
+/* The constants that firewall.sh shares with the C code, and then that script. */
+static const char firewall_script[] =
+	"TUNNEL_INTERFACE='" TUNNEL_INTERFACE "'\n"
+	"PODMAN_CHAIN='" FIREWALL_PODMAN_CHAIN "'\n"
+	"CLIENTS='" FIREWALL_CLIENTS "'\n"
+	"HAS_DOCKER='" HAS_DOCKER "'\n"
+	"IS_REFUSED='" IS_REFUSED "'\n"
+	"IPV6_REFUSED='" IPV6_REFUSED "'\n"
+	SB_FIREWALL;
 /* clang-format on */
 
 /* Raises a setting of the kernel. Returns 1 if it was lower, 0 if not, or an error with msg. */
@@ -284,7 +201,7 @@ static void on_firewall_done(struct loop_child *c, int status)
 
 	buf_init(&rules, RULES_MAX);
 	(void)child_output_end(f->output, &rules); /* then no closed port is named */
-	f->has_seen_docker |= slice_has_prefix(buf_slice(&rules), HAS_DOCKER);
+	f->has_seen_docker |= slice_has_prefix(buf_slice(&rules), HAS_DOCKER "\n");
 	if (in_image() && strstr(buf_str(&rules), IS_REFUSED "\n"))
 		problems_set(f->problems, PROBLEM_IMAGE_OPTION, APPARMOR_OPTION, "firewalld");
 	else
@@ -312,12 +229,12 @@ void firewall_set(struct daemon_firewall *f, int families)
 	char interfaces[ADDRESS_INTERFACES_MAX];
 	const char *argv[] = { "sh",
 			       "-c",
-			       families ? opening_script : closing_script,
+			       firewall_script,
 			       "sh",
+			       families ? "open" : "close",
 			       f->has_seen_docker ? "docker" : "",
 			       interfaces,
 			       families == IP_FAMILIES ? "ipv6" : "",
-			       families ? nft_scripts_open : nft_scripts_close,
 			       NULL };
 
 	f->has_ipv6 = families == IP_FAMILIES;
