@@ -27,12 +27,6 @@ enum { LOG_WAITING_MAX = 1 << 20 };
 
 static const char kind_names[][8] = { "http", "tcp", "udp", "https", "metrics", "control" };
 
-void lb_wake_by(struct lb_app *app, struct loop_timer *t, uint64_t deadline_ms)
-{
-	if (!t->place || t->deadline_ms > deadline_ms)
-		loop_timer_set(&app->loop, t, deadline_ms);
-}
-
 /* slot: the port's listener or its twin. */
 static void stop_accepting(struct lb_app *app, void **slot)
 {
@@ -417,6 +411,7 @@ static int init_lb_app(struct lb_app *app, struct errmsg *msg)
 	app->tick = (struct loop_timer){ .call = on_lb_tick, .context = app };
 	app->check = (struct loop_timer){ .call = lb_run_checks, .context = app };
 	app->no_sleep.call = stay_awake;
+	lb_init_jobs(app);
 	relay_init_host(app);
 	app->control = (struct lb_port){ .at.kind = LB_CONTROL, .pool = pool_new() };
 	app->has_stats = 1;

@@ -159,8 +159,6 @@ struct lb_listener {
 
 extern const struct command lb_commands[];
 int lb_main(int argc, char **argv);
-/* Sets the timer, unless it is already set to an earlier time. */
-void lb_wake_by(struct lb_app *app, struct loop_timer *t, uint64_t deadline_ms);
 
 /* ---- main_config.c: flags, the file, the netmap, secrets ---- */
 
@@ -201,7 +199,12 @@ void lb_judge_protection(struct lb_app *app);
 void lb_start_checker(struct lb_app *app);
 void lb_confine_checker(struct lb_app *app);
 
-/* ---- main_clients.c: accepting, and limits ---- */
+/* ---- main_accept.c ---- */
+
+/* Handles an event of a listener for connections. */
+void lb_accept(struct loop_watch *w, uint32_t events);
+
+/* ---- main_clients.c: the list of connections, and limits ---- */
 
 /* The first member of each kind of connection. */
 struct lb_client {
@@ -218,8 +221,6 @@ struct lb_client {
 	int is_counted;				/* in app->sources */
 };
 
-/* Handles an event of a listener for connections. */
-void lb_accept(struct loop_watch *w, uint32_t events);
 /* lb_enter completes c as a copy of `from`, and counts the connection until lb_leave. */
 void lb_enter(struct lb_client *c, const struct lb_client *from, void (*cut)(struct lb_client *c),
 	const uint64_t *moved_ms);
@@ -228,6 +229,8 @@ void lb_leave(struct lb_client *c);
 int lb_make_room(struct lb_app *app, const struct lb_port *port, uint32_t source);
 /* Closes connections of the addresses that hold most of app->held, until it is below its limit. */
 void lb_free_memory(struct lb_app *app);
+/* Changes the number of connections from the client's address to its port, and returns it. */
+intptr_t lb_count_source(const struct lb_client *c, int change);
 /* Changes the number of streams that the client's address has at its port, without the first one of
  * each connection, and returns it. */
 intptr_t lb_count_streams(const struct lb_client *c, int change);
@@ -241,8 +244,11 @@ void lb_add_origin(const struct lb_route *route, struct origin *from, int fd, st
 /* Counts a finished request or connection, and logs it. pool: NULL if it had no route. */
 void lb_account(struct lb_client *c, struct lb_pool *pool, struct lb_access *a);
 
-/* ---- relay.c: jobs ---- */
+/* ---- deferred_jobs.c ---- */
 
+void lb_init_jobs(struct lb_app *app);
+/* Sets the timer, unless it is already set to an earlier time. */
+void lb_wake_by(struct lb_app *app, struct loop_timer *t, uint64_t deadline_ms);
 /* Lets the job run before the loop sleeps, unless it already waits. lb_cancel takes that back. */
 void lb_defer(struct lb_app *app, struct lb_job *job);
 void lb_cancel(struct lb_job *job);

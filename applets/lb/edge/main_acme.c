@@ -367,7 +367,8 @@ static void order_for_host(struct kept_host *h)
 		a.told_s = k->lego.told_s;
 	} else {
 		/* For a successor, if this process ends now. */
-		acme_renewal_count(&h->renewal, a.now_s, 0, h->cert ? site_cert_age_s(h->cert, 100) : 0);
+		acme_renewal_count(&h->renewal, a.now_s, 0,
+				   h->cert ? site_cert_age_s(h->cert, 100) : 0);
 		err = get_certificate(h, &a, &pem, &binding);
 	}
 	if (err != ERR_MORE)

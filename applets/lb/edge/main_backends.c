@@ -1,5 +1,6 @@
 /* Connections to backends: the streams of exchanges on them, idle connections for later requests,
  * and those of health checks. */
+#include "applets/lb/edge/http_wire.h"
 #include "applets/lb/edge/relay.h"
 #include "base/mem.h"
 #include "io/log.h"
@@ -154,7 +155,7 @@ static void on_shared_event(struct loop_watch *w, uint32_t events)
 static int move_shared_frames(struct lb_upstream *u)
 {
 	struct wire *w = &u->wire;
-	int got = relay_feed(u->app, w, u->http2), has_data;
+	int got = http_wire_feed(u->app, w, u->http2), has_data;
 
 	if (got == ERR_CORRUPT)
 		return tell_tls_fault(u, channel_fault(w->tls));
@@ -168,7 +169,7 @@ static int move_shared_frames(struct lb_upstream *u)
 		return tell_tls_fault(u, "it does not offer HTTP/2");
 	if (!http2_owned(u->http2) && (!u->is_reusable || u->backend->gone))
 		http2_finish(u->http2);
-	got |= relay_flush(u->app, w, u->http2, &has_data);
+	got |= http_wire_flush(u->app, w, u->http2, &has_data);
 	if (w->broken && !w->readable)
 		return ERR_UNAVAILABLE;
 	if (http2_is_over(u->http2))
@@ -224,7 +225,7 @@ static int read_from_upstream(struct http_stream *stream, struct http_piece *pie
 	int n;
 
 	if (u->has_head)
-		return relay_read_more(u->app, &u->wire, &u->reader, piece);
+		return http_wire_read_more(u->app, &u->wire, &u->reader, piece);
 	*piece = (struct http_piece){ 0 };
 	n = wire_read(u->app, &u->wire, &in);
 	if (n == ERR_CORRUPT)
@@ -249,7 +250,7 @@ static int read_from_upstream(struct http_stream *stream, struct http_piece *pie
 	}
 	/* A server that answers early may not read the rest of the request. */
 	u->is_reusable &= u->reader.keeps_alive && u->is_asked;
-	return relay_read_body(u->app, &u->wire, &u->reader, in, piece);
+	return http_wire_read_body(u->app, &u->wire, &u->reader, in, piece);
 }
 
 static void write_to_upstream(struct http_stream *stream, const struct http_piece *piece)

@@ -7,6 +7,7 @@
  * timer. A client that closes after one quick request never enters epoll.
  */
 #include <poll.h>
+#include "applets/lb/edge/http_wire.h"
 #include "applets/lb/edge/relay.h"
 #include "base/mem.h"
 #include "io/sock.h"
@@ -159,7 +160,7 @@ static void leave_multiplexing(struct visitor *v, enum lb_reason reason, enum ph
 {
 	int has_data;
 
-	(void)relay_flush(v->client.app, &v->wire, v->http2, &has_data);
+	(void)http_wire_flush(v->client.app, &v->wire, v->http2, &has_data);
 	end_multiplexing(v, reason, next);
 	wire_send(v->client.app, &v->wire, SLICE(""), 1);
 }
@@ -167,7 +168,8 @@ static void leave_multiplexing(struct visitor *v, enum lb_reason reason, enum ph
 static int step_multiplexed(struct visitor *v)
 {
 	struct lb_app *app = v->client.app;
-	int got = v->wire.out_len ? 0 : relay_feed(app, &v->wire, v->http2), has_data = 0, has_more;
+	int got = v->wire.out_len ? 0 : http_wire_feed(app, &v->wire, v->http2);
+	int has_data = 0, has_more;
 
 	app->totals.errors[LB_FLOOD] += got == ERR_LIMIT;
 	app->totals.errors[LB_BAD_REQUEST] += got == ERR_INVALID;
@@ -178,7 +180,7 @@ static int step_multiplexed(struct visitor *v)
 	}
 	if (!v->client.port->listener)
 		http2_drain(v->http2);
-	has_more = relay_flush(app, &v->wire, v->http2, &has_data);
+	has_more = http_wire_flush(app, &v->wire, v->http2, &has_data);
 	accept_visitor_streams(v);	/* unless the flush has reset them */
 	if (has_data || (v->has_streams && !v->wire.out_len))
 		v->since_ms = visitor_now(v);
@@ -199,7 +201,7 @@ static int read_from_visitor(struct http_stream *stream, struct http_piece *piec
 
 	if (s->reader.is_done && s->is_tunnel)
 		http1_read_tunnel(&s->reader);
-	got = relay_read_more(v->client.app, &v->wire, &s->reader, piece);
+	got = http_wire_read_more(v->client.app, &v->wire, &s->reader, piece);
 	if (got > 0)
 		v->since_ms = visitor_now(v);
 	if (v->wire.out_len)
@@ -338,7 +340,7 @@ static int read_visitor_head(struct visitor *v)
 	}
 	s = open_visitor_stream(v, &reader);
 	s->version = first.head->version;
-	n = relay_read_body(app, &v->wire, &s->reader, slice_skip(in, (size_t)n), &first);
+	n = http_wire_read_body(app, &v->wire, &s->reader, slice_skip(in, (size_t)n), &first);
 	relay_begin(v->relay, &s->stream, &first, n < 0 ? LB_BAD_REQUEST : LB_FINE);
 	return 1;
 }

@@ -10,7 +10,7 @@
 
 struct wire {
 	struct loop_watch watch;	/* the owner sets call, context and fd */
-	struct tls_channel *tls;		/* or NULL; see wire_accept_tls and wire_connect_tls */
+	struct tls_channel *tls;	/* or NULL; see wire_accept_tls and wire_connect_tls */
 	struct lb_signing *signing;	/* private, as the next three: it waits for the signer */
 	uint32_t source;		/* of its client */
 	uint32_t tls_bytes;		/* its part of app->held */

@@ -1,10 +1,4 @@
-/*
- * Implements relay.h, and the jobs of main.h.
- *
- * An event of a socket only notes what has happened, and defers the jobs that wait for it. Jobs run
- * before the loop sleeps, one after the other. So no job frees what a caller above it still uses,
- * and a connection with many streams sends all their frames at once.
- */
+/* Implements relay.h. Each relay runs as a job (deferred_jobs.c), never within an event. */
 #include "applets/lb/edge/relay.h"
 #include "applets/lb/tls/site_certificates.h"
 #include "applets/lb/middleware/middleware.h"
@@ -13,46 +7,9 @@
 #define CHALLENGES "/.well-known/acme-challenge/"
 
 enum {
-	ROUNDS_MAX = 8, /* runs of one job in an iteration of the loop */
-	FRAMES_BYTES = 64 << 10, /* of HTTP/2 in one send */
 	SPARES_MAX = 256, /* freed relays kept, */
 	SPARE_BYTES = 4096, /* each with buffers of this size at most */
 };
-
-/* ---- jobs: a ring through app->jobs ---- */
-
-void lb_defer(struct lb_app *app, struct lb_job *job)
-{
-	if (job->next)
-		return;
-	job->next = &app->jobs;
-	job->previous = app->jobs.previous;
-	job->previous->next = app->jobs.previous = job;
-}
-
-void lb_cancel(struct lb_job *job)
-{
-	if (!job->next)
-		return;
-	job->next->previous = job->previous;
-	job->previous->next = job->next;
-	job->next = NULL;
-}
-
-void lb_run_jobs(struct lb_app *app)
-{
-	for (int round = 0; round < ROUNDS_MAX && app->jobs.next != &app->jobs; round++) {
-		lb_defer(app, &app->round_end);
-		for (;;) {
-			struct lb_job *job = app->jobs.next;
-
-			lb_cancel(job);
-			if (job == &app->round_end)
-				break;
-			job->run(job->context);
-		}
-	}
-}
 
 /* ---- relays ---- */
 
@@ -147,60 +104,6 @@ void relay_cut(struct lb_relay *r, enum lb_reason reason)
 	free_relay(r);
 }
 
-int relay_read_body(struct lb_app *app, struct wire *w, struct http1_reader *reader,
-		    struct slice in, struct http_piece *piece)
-{
-	struct buf *copy = &app->http1.bytes;
-	int err = http1_read_body(reader, &in, &app->http1, piece);
-
-	if (w->in_len && !copy->len && piece->data.len) { /* wire_keep moves kept bytes */
-		buf_add_slice(copy, piece->data);
-		piece->data = buf_slice(copy);
-	}
-	wire_keep(app, w, in, 0);
-	return err < 0 || copy->failed ? ERR_INVALID : 1;
-}
-
-int relay_read_more(struct lb_app *app, struct wire *w, struct http1_reader *reader,
-		    struct http_piece *piece)
-{
-	struct slice in;
-	int got = wire_read(app, w, &in);
-
-	*piece = (struct http_piece){ 0 };
-	if (got == ERR_UNAVAILABLE && reader->body.kind == HTTP_BODY_CLOSE) {
-		reader->is_done = 1;
-		piece->is_last = 1;
-		return 1;
-	}
-	if (got <= 0)
-		return got < 0 ? ERR_UNAVAILABLE : 0;
-	return relay_read_body(app, w, reader, in, piece);
-}
-
-int relay_feed(struct lb_app *app, struct wire *w, struct http2 *h)
-{
-	struct slice in;
-	int got = wire_read(app, w, &in), err;
-
-	if (got <= 0)
-		return got;
-	err = http2_feed(h, in, loop_now_ms(&app->loop));
-	wire_keep(app, w, SLICE(""), 0);
-	return err < 0 ? err : 1;
-}
-
-int relay_flush(struct lb_app *app, struct wire *w, struct http2 *h, int *has_data)
-{
-	if (w->out_len)
-		return 0;
-	buf_reset(&app->out);
-	*has_data = http2_produce(h, &app->out, FRAMES_BYTES);
-	if (app->out.len)
-		wire_send(app, w, buf_slice(&app->out), 0);
-	return app->out.len >= FRAMES_BYTES || w->broken;
-}
-
 /* ---- what exchanges need of the process ---- */
 
 static void answer_with_text(struct lb_exchange *x, int status, struct buf *text)
@@ -259,7 +162,6 @@ static void account_exchange(struct lb_exchange *x, struct lb_access *access)
 
 void relay_init_host(struct lb_app *app)
 {
-	app->jobs.next = app->jobs.previous = &app->jobs;
 	app->host = (struct exchange_host){
 		.router = &app->lb.router,
 		.middlewares = middleware_table,

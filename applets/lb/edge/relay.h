@@ -37,18 +37,6 @@ void relay_begin(struct lb_relay *r, struct http_stream *stream, const struct ht
 		 enum lb_reason fault);
 /* Ends the exchange and the relay at once. */
 void relay_cut(struct lb_relay *r, enum lb_reason reason);
-/* Like http1_read_body, for bytes from wire_read; also calls wire_keep. Returns 1, or an error. */
-int relay_read_body(struct lb_app *app, struct wire *w, struct http1_reader *reader,
-		    struct slice in, struct http_piece *piece);
-/* Reads the body's next piece from the wire, as `read` of applets/lb/http/stream.h. */
-int relay_read_more(struct lb_app *app, struct wire *w, struct http1_reader *reader,
-		    struct http_piece *piece);
-
-/* These move bytes between a wire and its connection of HTTP/2. relay_feed returns 1 after new
- * bytes, 0 without, or an error of wire_read or http2_feed. relay_flush returns 1 if it should be
- * called again, and sets *has_data if it has sent some of a body. */
-int relay_feed(struct lb_app *app, struct wire *w, struct http2 *h);
-int relay_flush(struct lb_app *app, struct wire *w, struct http2 *h, int *has_data);
 
 /* trust.c: begins TLS on a new wire to a backend, as the route says. Call trust_release for
  * *trust, which may stay NULL, after wire_close. Errors as wire_connect_tls. */

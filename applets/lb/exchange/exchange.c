@@ -316,31 +316,91 @@ static int choose_backend(struct lb_exchange *x)
 	return 1;
 }
 
+/* What a failed try says about its backend. */
+enum failed_try {
+	TRY_WAS_STALE, /* nothing: the server has closed a connection that was used before */
+	TRY_HANGS, /* the backend answers no request */
+	TRY_WAS_NOT_SENT, /* the backend takes no connection */
+	TRY_HAS_STALLED, /* nothing: a response that has begun may have no news */
+	TRY_HAS_FAILED, /* the backend has taken the request, and has failed at that one */
+};
+
+static bool is_stale_connection(const struct lb_exchange *x, enum lb_reason reason, unsigned state)
+{
+	/* A server may close an unused connection at any time (RFC 9112 9.3.1). */
+	if (reason != LB_BACKEND_GONE || !(state & STREAM_REUSED) || x->status)
+		return false;
+	/* With HTTP/2 it says which requests it has not seen (RFC 9113 8.7). */
+	return x->tries < (state & STREAM_SENT ? SENDS_MAX : REFUSALS_MAX);
+}
+
+static bool is_backend_hanging(const struct lb_exchange *x, enum lb_reason reason)
+{
+	if (reason != LB_SLOW_BACKEND || x->status)
+		return false;
+	/* A request that has failed at another backend may itself be the cause. */
+	if (x->sends)
+		return false;
+	/* If the backend answers others, then only this request is slow. */
+	return x->backend->down || x->backend->answered_ms < (x->since_ms + x->now_ms) / 2;
+}
+
+/* state: of the stream to the backend. */
+static enum failed_try classify_failed_try(const struct lb_exchange *x, enum lb_reason reason,
+					   unsigned state)
+{
+	if (is_stale_connection(x, reason, state))
+		return TRY_WAS_STALE;
+	if (is_backend_hanging(x, reason))
+		return TRY_HANGS;
+	if (!(state & STREAM_SENT))
+		return TRY_WAS_NOT_SENT;
+	return x->status && reason == LB_SLOW_BACKEND ? TRY_HAS_STALLED : TRY_HAS_FAILED;
+}
+
+/* For a request that a backend has got: returns true if another backend may get it, too. Counts
+ * the backends that may have worked on it. */
+static bool take_further_send(struct lb_exchange *x, enum lb_reason reason, enum failed_try failure)
+{
+	struct http_stream *client = x->caller.stream;
+
+	if (!is_repeatable(x))
+		return false;
+	if (failure == TRY_WAS_STALE)
+		return true;
+	/* A backend that is slow or answers badly is no reason to ask another. */
+	if (reason != LB_BACKEND_GONE && failure != TRY_HANGS)
+		return false;
+	if (++x->sends >= SENDS_MAX)
+		return false;
+	/* No client waits for the answer. */
+	return !client->kind->has_hung_up || !client->kind->has_hung_up(client);
+}
+
 /* Ends a try. The next step chooses another backend, if the request can do no harm there. */
 static void fail_try(struct lb_exchange *x, enum lb_reason reason)
 {
-	struct lb_backend *b = x->backend;
-	struct http_stream *client = x->caller.stream;
-	unsigned state = state_of_stream(x->upstream);
-	int was_sent = (state & STREAM_SENT) != 0;
-	/* A server may close an unused connection at any time (RFC 9112 9.3.1). With HTTP/2 it
-	 * says which requests it has not seen (RFC 9113 8.7). */
-	int is_stale = (state & STREAM_REUSED) && reason == LB_BACKEND_GONE && !x->status &&
-		       x->tries < (was_sent ? SENDS_MAX : REFUSALS_MAX);
-	/* If the backend answers others, then only this request is slow. */
-	int hangs = reason == LB_SLOW_BACKEND && !x->status && !x->sends &&
-		    (b->down || b->answered_ms < (x->since_ms + x->now_ms) / 2);
-	int may_repeat = is_repeatable(x) && (reason == LB_BACKEND_GONE || hangs);
+	const unsigned state = state_of_stream(x->upstream);
+	const enum failed_try failure = classify_failed_try(x, reason, state);
+	const bool was_sent = (state & STREAM_SENT) != 0;
+	/* Any request that no backend has got may go to the next, if lb still has all of it. */
+	const bool may_repeat = was_sent ? take_further_send(x, reason, failure) : x->has_all_sent;
 
-	if (was_sent && may_repeat && !is_stale)
-		may_repeat = ++x->sends < SENDS_MAX &&
-			     !(client->kind->has_hung_up && client->kind->has_hung_up(client));
 	x->failure = was_sent || reason == LB_BACKEND_TLS ? reason : LB_UNREACHABLE;
-	if (hangs || (!was_sent && !is_stale))
-		pool_failed(x->pool, b, x->now_ms);
-	else if (!is_stale && !(x->status && reason == LB_SLOW_BACKEND)) /* or has no news */
-		pool_answered(x->pool, b, 0, x->now_ms);
-	if (x->status || (was_sent ? !may_repeat : !x->has_all_sent))
+	switch (failure) {
+	case TRY_HANGS:
+	case TRY_WAS_NOT_SENT:
+		pool_failed(x->pool, x->backend, x->now_ms);
+		break;
+	case TRY_HAS_FAILED:
+		pool_answered(x->pool, x->backend, 0, x->now_ms);
+		break;
+	case TRY_WAS_STALE:
+	case TRY_HAS_STALLED:
+		break;
+	}
+	/* A client that has the head of one response cannot get another. */
+	if (x->status || !may_repeat)
 		exchange_refuse(x, reason);
 	else
 		leave_backend(x, STREAM_ABORT);
@@ -359,47 +419,77 @@ static void clean_request_trailers(const struct lb_exchange *x, struct http_mess
 		(void)rewrite_fields(trailers, 0);
 }
 
+/* Returns true if lb keeps this piece of the body for a further try. state: of the upstream. */
+static bool may_keep_piece(const struct lb_exchange *x, const struct http_piece *piece,
+			   unsigned state)
+{
+	/* The route asks for the whole body before the first try. */
+	if (x->is_buffering)
+		return true;
+	/* Only HTTP/2 refuses a request after a part of its body, and only before a response. */
+	if (!(state & STREAM_SHARED) || x->status)
+		return false;
+	return !piece->trailers && x->body.len + piece->data.len <= EXCHANGE_REPLAY_MAX;
+}
+
+/* Each byte of an upload earns time, so a client cannot keep a request with a byte a minute. */
+static void note_upload_progress(struct lb_exchange *x, size_t bytes)
+{
+	x->written_ms = x->now_ms;
+	x->since_ms += bytes * BYTE_MS;
+	/* No time is saved up. After the body, and in a tunnel, the limit begins again. */
+	if (x->since_ms > x->now_ms || x->is_up_done || x->is_tunnel)
+		x->since_ms = x->now_ms;
+}
+
+/* state: of the upstream. */
+static void take_body_piece(struct lb_exchange *x, const struct http_piece *piece, unsigned state)
+{
+	x->body_bytes += piece->data.len;
+	/* The bytes of a tunnel are no body. */
+	if (x->body_max && x->body_bytes > x->body_max && !x->is_tunnel) {
+		exchange_refuse(x, LB_LARGE_BODY);
+		return;
+	}
+	if (piece->trailers)
+		clean_request_trailers(x, piece->trailers);
+	if (!may_keep_piece(x, piece, state))
+		x->has_all_sent = 0;
+	if (x->has_all_sent) {
+		buf_add_slice(&x->body, piece->data);
+		count_exchange_bytes(x);
+	}
+	x->is_up_done = (uint8_t)piece->is_last;
+	if (!x->is_buffering)
+		x->upstream->kind->write(x->upstream, piece);
+	note_upload_progress(x, piece->data.len);
+}
+
 static int pass_request_body(struct lb_exchange *x)
 {
 	struct http_piece piece;
-	unsigned state;
-	int got;
 
+	/* After "101 Switching Protocols", the client's further bytes pass like a second body. */
 	if (x->is_up_done && x->status == 101 && !x->is_tunnel) {
 		x->is_tunnel = 1;
 		x->is_up_done = 0;
 	}
-	state = x->is_up_done ? STREAM_BLOCKED : state_of_stream(x->upstream);
+	if (x->is_up_done)
+		return 0;
+	const unsigned state = state_of_stream(x->upstream);
+
 	if (state & (STREAM_BLOCKED | STREAM_BROKEN))
 		return 0;
-	got = x->caller.stream->kind->read(x->caller.stream, &piece);
+	const int got = x->caller.stream->kind->read(x->caller.stream, &piece);
+
+	if (got == 0)
+		return 0;
 	if (got == ERR_INVALID)
 		exchange_refuse(x, LB_BAD_REQUEST);
 	else if (got < 0)
 		close_exchange(x, LB_CLIENT_GONE, STREAM_ABORT);
-	if (got <= 0 || (!piece.data.len && !piece.is_last))
-		return got != 0;
-	x->body_bytes += piece.data.len;
-	if (x->body_max && x->body_bytes > x->body_max && !x->is_tunnel) {
-		exchange_refuse(x, LB_LARGE_BODY);
-		return 1;
-	}
-	if (piece.trailers)
-		clean_request_trailers(x, piece.trailers);
-	if (!x->is_buffering)
-		x->has_all_sent &= (state & STREAM_SHARED) && !x->status && !piece.trailers &&
-				   x->body.len + piece.data.len <= EXCHANGE_REPLAY_MAX;
-	if (x->has_all_sent) {
-		buf_add_slice(&x->body, piece.data);
-		count_exchange_bytes(x);
-	}
-	x->is_up_done = (uint8_t)piece.is_last;
-	if (!x->is_buffering)
-		x->upstream->kind->write(x->upstream, &piece);
-	x->written_ms = x->now_ms;
-	x->since_ms += piece.data.len * BYTE_MS;
-	if (x->since_ms > x->now_ms || x->is_up_done || x->is_tunnel)
-		x->since_ms = x->now_ms;
+	else if (piece.data.len || piece.is_last)
+		take_body_piece(x, &piece, state);
 	return 1;
 }
 
@@ -488,32 +578,99 @@ static int step_forward(struct lb_exchange *x)
 
 /* ---- time limits ---- */
 
+/* What an exchange waits for. */
+enum wait_kind {
+	WAIT_FOR_CLIENT, /* to send a body that lb buffers, or to take the response */
+	WAIT_FOR_UPLOAD, /* the backend has the head, and would take more of the body */
+	WAIT_IN_QUEUE,
+	WAIT_BRIEFLY, /* for a connection, while there is another backend */
+	WAIT_FOR_CONNECTION, /* until the request is sent */
+	WAIT_FOR_HEAD,
+	WAIT_FOR_BODY,
+};
+
+/* Returns true if lb soon passes on to another backend, instead of waiting for this one. state: of
+ * the upstream, as in the next functions. */
+static bool may_pass_backend(const struct lb_exchange *x, unsigned state)
+{
+	const struct option_number limit = x->pool->route->set.connect_timeout;
+
+	if ((state & STREAM_CONNECTED) || !x->choice.others)
+		return false;
+	/* A route's own limit counts. */
+	return !limit.given && limit.value == route_default.set.connect_timeout.value;
+}
+
+static bool awaits_upload(const struct lb_exchange *x, unsigned state)
+{
+	/* The backend must be able to take more. */
+	if (!(state & STREAM_SENT) || (state & STREAM_BLOCKED))
+		return false;
+	return !x->is_up_done && !x->status;
+}
+
+static enum wait_kind classify_wait(const struct lb_exchange *x, unsigned state)
+{
+	if (x->is_buffering || (state_of_stream(x->caller.stream) & STREAM_BLOCKED))
+		return WAIT_FOR_CLIENT;
+	if (!x->upstream)
+		return WAIT_IN_QUEUE;
+	if (awaits_upload(x, state))
+		return WAIT_FOR_UPLOAD;
+	if (may_pass_backend(x, state))
+		return WAIT_BRIEFLY;
+	if (!(state & STREAM_SENT))
+		return WAIT_FOR_CONNECTION;
+	return x->status ? WAIT_FOR_BODY : WAIT_FOR_HEAD;
+}
+
+/* A call of gRPC has its own deadline, and may be silent in both directions. */
+static bool is_grpc_call(const struct lb_exchange *x, unsigned state)
+{
+	return (x->seen & REWRITE_GRPC) && (state & STREAM_SHARED);
+}
+
+/* Calls, tunnels and streams of events have no limit, unless the route gives one. */
+static int64_t limit_of_silence(const struct lb_exchange *x, unsigned state)
+{
+	const struct option_number idle = x->pool->route->set.idle_timeout;
+	const bool is_open_tunnel = x->status == 101 && !x->is_up_done && !x->is_down_done;
+	const bool has_events = x->status && (x->seen & REWRITE_EVENTS);
+
+	if (idle.given)
+		return idle.value;
+	return is_grpc_call(x, state) || is_open_tunnel || has_events ? ENDLESS_MS : idle.value;
+}
+
 /* Returns how long the present wait may last, and whose fault it is afterwards. */
 static int64_t limit_of_exchange(const struct lb_exchange *x, enum lb_reason *reason)
 {
 	const struct lb_settings *s = &x->pool->route->set;
-	unsigned state = state_of_stream(x->upstream);
-	/* A call of gRPC has its own deadline, and may be silent in both directions. */
-	int is_call = (x->seen & REWRITE_GRPC) && (state & STREAM_SHARED);
-	int is_open_tunnel = x->status == 101 && !x->is_up_done && !x->is_down_done;
-	int may_rest = is_call || is_open_tunnel || (x->status && (x->seen & REWRITE_EVENTS));
-	int64_t idle_ms = may_rest && !s->idle_timeout.given ? ENDLESS_MS : s->idle_timeout.value;
+	const unsigned state = state_of_stream(x->upstream);
 
-	*reason = LB_SLOW_CLIENT;
-	if (x->is_buffering || (state_of_stream(x->caller.stream) & STREAM_BLOCKED))
+	*reason = LB_SLOW_BACKEND;
+	switch (classify_wait(x, state)) {
+	case WAIT_FOR_CLIENT:
+		*reason = LB_SLOW_CLIENT;
 		return s->idle_timeout.value;
-	if ((state & STREAM_SENT) && !(state & STREAM_BLOCKED) && !x->is_up_done && !x->status)
-		return idle_ms;
-	*reason = x->upstream ? LB_SLOW_BACKEND : LB_BUSY;
-	if (x->upstream && !(state & STREAM_CONNECTED) && x->choice.others &&
-	    !s->connect_timeout.given &&
-	    s->connect_timeout.value == route_default.set.connect_timeout.value)
+	case WAIT_FOR_UPLOAD:
+		*reason = LB_SLOW_CLIENT;
+		return limit_of_silence(x, state);
+	case WAIT_IN_QUEUE:
+		*reason = LB_BUSY;
+		break;
+	case WAIT_BRIEFLY:
 		return LB_PASS_MS;
-	if (x->upstream && !(state & STREAM_SENT))
+	case WAIT_FOR_CONNECTION:
 		return s->connect_timeout.value;
-	if (x->status)
-		return idle_ms;
-	return is_call && !s->response_timeout.given ? ENDLESS_MS : s->response_timeout.value;
+	case WAIT_FOR_HEAD:
+		if (is_grpc_call(x, state) && !s->response_timeout.given)
+			return ENDLESS_MS;
+		break;
+	case WAIT_FOR_BODY:
+		return limit_of_silence(x, state);
+	}
+	return s->response_timeout.value;
 }
 
 /* During an upload, only the time that the backend has taken is given back. With HTTP/2 each piece
@@ -530,6 +687,17 @@ static void note_stream_progress(struct lb_exchange *x, struct http_stream *s)
 	x->written_ms = x->now_ms;
 }
 
+/* Returns true if a waiting request should leave a backend that has gone down meanwhile. */
+static bool should_leave_backend(const struct lb_exchange *x)
+{
+	if (!x->backend->down || x->was_down)
+		return false;
+	/* It has its response, or is already at its second backend. */
+	if (x->status || x->sends)
+		return false;
+	return x->choice.others && is_repeatable(x);
+}
+
 /* Acts on a time limit that has passed. Returns the time of the next look. */
 static uint64_t watch_exchange(struct lb_exchange *x)
 {
@@ -537,9 +705,7 @@ static uint64_t watch_exchange(struct lb_exchange *x)
 	uint64_t at_ms = x->since_ms + (uint64_t)limit_of_exchange(x, &reason);
 	int is_late = at_ms <= x->now_ms;
 
-	if (reason == LB_SLOW_BACKEND &&
-	    (is_late || (x->backend->down && !x->was_down && !x->status && is_repeatable(x) &&
-			 x->choice.others && !x->sends))) {
+	if (reason == LB_SLOW_BACKEND && (is_late || should_leave_backend(x))) {
 		/* The backend may still work on a request that has timed out. */
 		x->has_all_sent &= !is_late || !(state_of_stream(x->upstream) & STREAM_SENT);
 		fail_try(x, reason);

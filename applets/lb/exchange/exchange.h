@@ -1,7 +1,8 @@
 /* exchange.h - a request and its response, apart from their connections. Pure.
  *
- * Routing, middlewares, the queue, retries and time limits exist here once, for all versions of
- * HTTP. Both ends are streams (applets/lb/http/stream.h) of messages (applets/lb/http/message.h).
+ * Client and backend may each speak HTTP/1.1 or HTTP/2, and each may fail or stall at any point.
+ * So that routing, middlewares, the queue, retries and time limits exist only once, both ends are
+ * streams (applets/lb/http/stream.h) of messages (applets/lb/http/message.h).
  *
  *   client                                                                        backend
  *   stream --> route --> request hooks --> queue --> try, try again ----------->  stream
@@ -10,10 +11,13 @@
  *      |                   v     another pool                                        |
  *      +---- body hooks <--+-- response hooks <--------------------------------------+
  *
- * The hooks are described in exchange_hooks.h. The edge gives an exchange its first piece, and calls
- * exchange_run after each `wake` and at the time that the last call has returned.
+ * The hooks are described in exchange_hooks.h. The edge gives an exchange its first piece, and
+ * calls exchange_run after each `wake` and at the time that the last call has returned.
  *
  * This folder may call routing/, report/ and http/.
+ *
+ * In exchange.c, classify_failed_try decides what a failure says about the backend, and
+ * take_further_send whether a request is repeated. classify_wait chooses the time limit.
  *
  * A request that is repeated gets a new time limit. docs/reference/load-balancer.md says which
  * requests are repeated, and when a backend counts as failed.

@@ -1,8 +1,9 @@
-/* exchange_hooks.h - how an exchange calls the middlewares, whose table it gets from the edge. Pure.
+/* exchange_hooks.h - how an exchange calls the middlewares, whose table it gets from the edge.
+ * Pure.
  *
  * It calls the hooks of all rows in the table's order, for each request that passes
- * exchange_hooks_may_apply. A hook looks at x->pool->route to see whether it applies, and keeps no pointer
- * to the route. Any hook may be NULL.
+ * exchange_hooks_may_apply. A hook looks at x->pool->route to see whether it applies, and keeps no
+ * pointer to the route. Any hook may be NULL.
  */
 #ifndef SB_APPLETS_LB_EXCHANGE_EXCHANGE_HOOKS_H
 #define SB_APPLETS_LB_EXCHANGE_EXCHANGE_HOOKS_H

@@ -5,12 +5,77 @@
  * A stream has two holders, its owner and nghttp2, and is freed when both have let go. Callbacks of
  * nghttp2 only store and wake: they never call into an owner's logic.
  */
-#include "http2_private.h"
+#include "applets/lb/http/http2.h"
+#include <nghttp2/nghttp2.h>
 #include <stdlib.h>
 #include "base/err.h"
 #include "base/mem.h"
 
+/* For SYSTEM_LIBS=1 on Debian 12. The later names differ only in not using ssize_t. */
+#if NGHTTP2_VERSION_NUM < 0x013c00
+#define nghttp2_ssize				     ssize_t
+#define nghttp2_data_provider2			     nghttp2_data_provider
+#define nghttp2_session_callbacks_set_send_callback2 nghttp2_session_callbacks_set_send_callback
+#define nghttp2_session_mem_recv2		     nghttp2_session_mem_recv
+#define nghttp2_submit_request2			     nghttp2_submit_request
+#define nghttp2_submit_response2		     nghttp2_submit_response
+#endif
+
+/* Of HTTP2_BUDGET. */
 enum {
+	COST_FRAME = 1,
+	COST_RESET = 10,
+	COST_LARGE_HEAD = 100,
+	GAIN_DATA = 4,
+	GAIN_RESPONSE = 10,
+	GAIN_EVERY_MS = 2,
+};
+
+struct http2_stream {
+	struct http_stream stream;
+	struct http2_shared *shared;
+	struct http2 *connection; /* NULL: it has ended */
+	struct http2_stream *next, *previous; /* in the connection; next: or among the spares */
+	size_t in_at, out_at; /* bytes of `in` and `out` that are used up */
+	size_t held;
+	size_t dropped; /* bytes of the request that came after the whole response */
+	uint64_t begin_ms; /* the connection's budget_ms then */
+	int32_t id;
+	int error; /* for `read`, once is_closed */
+	uint32_t heads_waiting; /* submitted, and not produced yet */
+	uint8_t is_owned, is_closed; /* is_closed: nghttp2 has let go */
+	uint8_t has_interim, has_head, has_trailers; /* received, and not read yet */
+	uint8_t is_in_begun, is_in_done, is_in_read; /* the final head; the end; the end is read */
+	uint8_t is_out_begun, is_out_done; /* the same two, written */
+	uint8_t is_refusal; /* a response with a status from 300 */
+	uint8_t is_deferred, is_wide, is_too_large;
+	uint8_t is_head_request, is_sent, is_reused;
+	/* A spare keeps these. */
+	struct http_message interim, head, trailers, out_trailers;
+	struct buf in, out;
+};
+
+struct http2 {
+	struct http2_config config;
+	nghttp2_session *session;
+	struct http2_stream *first, *last;
+	struct http2_stream *first_new; /* a server: it and all after it wait for http2_accept */
+	uint32_t open, owned, wide; /* numbers of streams */
+	struct http_message reading; /* the block of fields that is arriving */
+	struct buf cookies; /* its crumbs, joined (RFC 9113 8.2.3) */
+	size_t reading_bytes;
+	uint32_t reading_fields;
+	struct buf *out; /* during http2_produce */
+	size_t enough;
+	int64_t budget;
+	uint64_t budget_ms;
+	int error; /* of http2_feed: nghttp2 may only be freed */
+	uint8_t has_told_error, is_connected, has_heard, is_draining, is_finishing;
+	uint8_t has_moved; /* during http2_produce */
+};
+
+enum {
+	FRAME_HEAD_BYTES = 9,
 	SESSION_BYTES = 28 << 10, /* of nghttp2, with its frame buffer and both header tables */
 	CONNECTION_WINDOW = 1 << 30,
 	BODY_MAX = 4 * HTTP2_WIDE_WINDOW, /* of a buffer; windows and owners stay below it */
@@ -31,7 +96,8 @@ static size_t bytes_of_h2_stream(const struct http2_stream *s)
 	       s->out_trailers.bytes.capacity + s->in.capacity + s->out.capacity;
 }
 
-void http2_count_stream(struct http2_stream *s)
+/* Updates the stream's part of `held`, after a buffer has grown. */
+static void count_h2_stream(struct http2_stream *s)
 {
 	size_t now = 2 * sizeof(*s) + bytes_of_h2_stream(s); /* nghttp2 has a struct, too */
 
@@ -104,13 +170,14 @@ static void free_h2_stream(struct http2_stream *s)
 	shared->spare_count++;
 }
 
-void http2_wake_owner(const struct http2_stream *s)
+static void wake_h2_owner(const struct http2_stream *s)
 {
 	if (s->is_owned && s->stream.wake)
 		s->stream.wake(s->stream.owner);
 }
 
-void http2_close_stream(struct http2_stream *s, int error)
+/* Notes that nghttp2 has let go of the stream; frees it unless it has an owner. */
+static void close_h2_stream(struct http2_stream *s, int error)
 {
 	if (!s->is_closed) {
 		s->is_closed = 1;
@@ -118,22 +185,24 @@ void http2_close_stream(struct http2_stream *s, int error)
 		s->connection->open--;
 	}
 	if (s->is_owned)
-		http2_wake_owner(s);
+		wake_h2_owner(s);
 	else
 		free_h2_stream(s);
 }
 
-struct http2 *http2_find_connection(const struct http2_stream *s)
+/* Returns the connection, if nghttp2 still has the stream and works; else NULL. */
+static struct http2 *find_h2_connection(const struct http2_stream *s)
 {
 	return s->is_closed || s->connection->error ? NULL : s->connection;
 }
 
-void http2_reset(struct http2 *h, int32_t id, uint32_t code)
+static void reset_h2_stream(struct http2 *h, int32_t id, uint32_t code)
 {
 	(void)nghttp2_submit_rst_stream(h->session, NGHTTP2_FLAG_NONE, id, code); /* has memory */
 }
 
-void http2_append(struct buf *b, size_t *at, struct slice bytes)
+/* Appends to a buffer whose first *at bytes are used up. */
+static void append_h2_bytes(struct buf *b, size_t *at, struct slice bytes)
 {
 	if (*at && *at >= b->len - *at) {
 		buf_consume(b, *at);
@@ -144,7 +213,7 @@ void http2_append(struct buf *b, size_t *at, struct slice bytes)
 
 /* ---- receiving ---- */
 
-void http2_gain(struct http2 *h, int64_t n)
+static void gain_budget(struct http2 *h, int64_t n)
 {
 	h->budget = h->budget + n < HTTP2_BUDGET ? h->budget + n : HTTP2_BUDGET;
 }
@@ -160,7 +229,7 @@ static int on_h2_frame_begins(nghttp2_session *session, const nghttp2_frame_hd *
 {
 	(void)session;
 	if (head->type == NGHTTP2_DATA && head->length)
-		http2_gain(context, GAIN_DATA);
+		gain_budget(context, GAIN_DATA);
 	return spend_budget(context, COST_FRAME);
 }
 
@@ -266,7 +335,7 @@ static void take_h2_fields(struct http2 *h, struct http2_stream *s, int is_end)
 		message_done(m);
 		buf_done(&h->cookies);
 	}
-	http2_count_stream(s);
+	count_h2_stream(s);
 }
 
 static int on_h2_frame(nghttp2_session *session, const nghttp2_frame *frame, void *context)
@@ -291,14 +360,14 @@ static int on_h2_frame(nghttp2_session *session, const nghttp2_frame *frame, voi
 		h->first_new = h->first_new ? h->first_new : s;
 		(void)nghttp2_session_set_stream_user_data(session, id, s); /* it is open */
 	} else if (s && has_fields && (is_reading_too_much(h) || has_wrong_status(h, s))) {
-		http2_reset(h, id, NGHTTP2_PROTOCOL_ERROR);
+		reset_h2_stream(h, id, NGHTTP2_PROTOCOL_ERROR);
 		s = NULL;
 	}
 	if (s && has_fields)
 		take_h2_fields(h, s, is_end);
 	if (s) {
 		s->is_in_done = is_end != 0;
-		http2_wake_owner(s);
+		wake_h2_owner(s);
 	}
 	return spend_budget(h, has_fields && is_reading_too_much(h) ? COST_LARGE_HEAD : 0);
 }
@@ -309,7 +378,7 @@ static void drop_late_data(struct http2 *h, struct http2_stream *s, size_t n)
 	s->dropped += n;
 	if (s->dropped > (size_t)2 * HTTP2_WIDE_WINDOW &&
 	    nghttp2_session_get_stream_local_close(h->session, s->id) == 1)
-		http2_reset(h, s->id, NGHTTP2_NO_ERROR);
+		reset_h2_stream(h, s->id, NGHTTP2_NO_ERROR);
 	else
 		(void)nghttp2_session_consume_stream(h->session, s->id, n); /* has memory */
 }
@@ -327,9 +396,9 @@ static int on_h2_data(nghttp2_session *session, uint8_t flags, int32_t id, const
 		drop_late_data(context, s, len);
 		return 0;
 	}
-	http2_append(&s->in, &s->in_at, (struct slice){ (const char *)data, len });
-	http2_count_stream(s);
-	http2_wake_owner(s);
+	append_h2_bytes(&s->in, &s->in_at, (struct slice){ (const char *)data, len });
+	count_h2_stream(s);
+	wake_h2_owner(s);
 	return s->in.failed ? NGHTTP2_ERR_CALLBACK_FAILURE : 0;
 }
 
@@ -340,7 +409,7 @@ static int on_h2_stream_closed(nghttp2_session *session, int32_t id, uint32_t co
 
 	/* The next frame finds out if the budget is spent. */
 	if (s && s->is_out_begun)
-		http2_gain(h, GAIN_RESPONSE);
+		gain_budget(h, GAIN_RESPONSE);
 	else if (!s || h->budget_ms - s->begin_ms < PATIENT_MS)
 		(void)spend_budget(h, COST_RESET);
 	if (!s)
@@ -351,14 +420,14 @@ static int on_h2_stream_closed(nghttp2_session *session, int32_t id, uint32_t co
 	} else {
 		s->is_reused = 0; /* the server has seen the request */
 	}
-	http2_close_stream(s, code == NGHTTP2_PROTOCOL_ERROR ? ERR_INVALID : ERR_UNAVAILABLE);
+	close_h2_stream(s, code == NGHTTP2_PROTOCOL_ERROR ? ERR_INVALID : ERR_UNAVAILABLE);
 	return 0;
 }
 
 /* Lets the peer send as much again as the owner has read. */
 static void open_h2_window(struct http2_stream *s, size_t n)
 {
-	struct http2 *h = http2_find_connection(s);
+	struct http2 *h = find_h2_connection(s);
 
 	if (!h || s->is_in_done || !n)
 		return;
@@ -420,16 +489,269 @@ static void end_h2_stream(struct http_stream *stream, enum stream_end how)
 	if (s->is_closed)
 		free_h2_stream(s);
 	else if (h && !h->error && !h->config.is_server)
-		http2_reset(h, s->id, NGHTTP2_CANCEL);
+		reset_h2_stream(h, s->id, NGHTTP2_CANCEL);
 	else if (h && !h->error && how == STREAM_ABORT)
-		http2_reset(h, s->id, NGHTTP2_INTERNAL_ERROR);
+		reset_h2_stream(h, s->id, NGHTTP2_INTERNAL_ERROR);
 	else if (h && !h->error && !s->is_in_done)
 		drop_late_data(h, s, s->in.len - s->in_at);
 }
 
+/* ---- sending ----
+ *
+ * A piece waits in its stream until nghttp2 has a window for it, and then goes straight to the
+ * caller's buffer. */
+
+static void add_h2_field(struct buf *list, struct slice name, struct slice value)
+{
+	nghttp2_nv field = { (uint8_t *)name.data, (uint8_t *)value.data, name.len, value.len,
+			     NGHTTP2_NV_FLAG_NONE };
+
+	buf_add(list, &field, sizeof(field));
+}
+
+static struct buf *begin_h2_fields(struct http2 *h)
+{
+	struct buf *list = &h->config.shared->fields;
+
+	if (!list->max)
+		buf_init(list, MESSAGE_BYTES_MAX * sizeof(nghttp2_nv));
+	buf_reset(list);
+	return list;
+}
+
+/* Completes a list with the message's fields. nghttp2 copies them, with names in lower case. */
+static size_t end_h2_fields(struct buf *list, const struct http_message *m)
+{
+	for (struct http_field f = { 0 }; message_next(m, &f);)
+		add_h2_field(list, f.name, f.value);
+	return list->len / sizeof(nghttp2_nv);
+}
+
+/* Tells nghttp2 the size of the next DATA frame; on_h2_send_data copies it. */
+/* tidy: params: the type is nghttp2's */
+static nghttp2_ssize offer_h2_data(nghttp2_session *session, int32_t id, uint8_t *unused,
+				   size_t room, uint32_t *flags, nghttp2_data_source *source,
+				   void *context)
+{
+	struct http2_stream *s = source->ptr;
+	size_t left = s->out.len - s->out_at;
+
+	(void)unused;
+	*flags = NGHTTP2_DATA_FLAG_NO_COPY;
+	s->is_deferred = !left && !s->is_out_done;
+	if (s->is_deferred)
+		return NGHTTP2_ERR_DEFERRED;
+	if (left > room || !s->is_out_done)
+		return (nghttp2_ssize)(left < room ? left : room);
+	*flags |= NGHTTP2_DATA_FLAG_EOF;
+	if (s->out_trailers.bytes.len) {
+		struct buf *list = begin_h2_fields(context);
+		size_t count = end_h2_fields(list, &s->out_trailers);
+
+		if (count && nghttp2_submit_trailer(session, id, (void *)list->data, count) == 0) {
+			*flags |= NGHTTP2_DATA_FLAG_NO_END_STREAM;
+			s->heads_waiting++;
+		}
+	}
+	return (nghttp2_ssize)left;
+}
+
+static int on_h2_send_data(nghttp2_session *session, nghttp2_frame *frame, const uint8_t *head,
+			   size_t len, nghttp2_data_source *source, void *context)
+{
+	struct http2_stream *s = source->ptr;
+	struct http2 *h = context;
+
+	(void)session;
+	(void)frame;
+	buf_add(h->out, head, FRAME_HEAD_BYTES);
+	if (len)
+		buf_add(h->out, s->out.data + s->out_at, len);
+	s->out_at += len;
+	s->stream.has_moved = h->has_moved = 1;
+	gain_budget(h, GAIN_DATA);
+	wake_h2_owner(s);
+	return h->out->len < h->enough ? 0 : NGHTTP2_ERR_PAUSE;
+}
+
+static nghttp2_ssize on_h2_send(nghttp2_session *session, const uint8_t *data, size_t len,
+				int flags, void *context)
+{
+	struct http2 *h = context;
+
+	(void)session;
+	(void)flags;
+	if (h->out->len >= h->enough)
+		return NGHTTP2_ERR_WOULDBLOCK;
+	buf_add(h->out, data, len);
+	return (nghttp2_ssize)len;
+}
+
+/* From here on, the peer may get a part of the frame, and act on it. */
+static int before_h2_frame_sent(nghttp2_session *session, const nghttp2_frame *frame, void *context)
+{
+	struct http2_stream *s = nghttp2_session_get_stream_user_data(session, frame->hd.stream_id);
+
+	(void)context;
+	if (!s || frame->hd.type != NGHTTP2_HEADERS)
+		return 0;
+	s->heads_waiting--;
+	s->is_sent = 1;
+	s->stream.has_moved = 1;
+	if (!s->is_out_done)
+		wake_h2_owner(s);
+	return 0;
+}
+
+static int on_h2_frame_sent(nghttp2_session *session, const nghttp2_frame *frame, void *context)
+{
+	struct http2 *h = context;
+	const struct http2_stream *s;
+
+	/* Its answer shows that the client has seen the GOAWAY. nghttp2 sends pings first. */
+	if (frame->hd.type == NGHTTP2_GOAWAY && h->is_draining && !h->is_finishing)
+		(void)nghttp2_submit_ping(session, NGHTTP2_FLAG_NONE, NULL); /* has memory */
+	if (!h->config.is_server || frame->hd.type > NGHTTP2_HEADERS ||
+	    !(frame->hd.flags & NGHTTP2_FLAG_END_STREAM))
+		return 0;
+	/* After a whole response, the client can stop its upload (RFC 9113 8.1). After a refusal it
+	 * does so by itself, and curl 7.88 loses the response to a reset (drop_late_data). */
+	s = nghttp2_session_get_stream_user_data(session, frame->hd.stream_id);
+	if (s && !s->is_in_done && !s->is_refusal)
+		reset_h2_stream(h, s->id, NGHTTP2_NO_ERROR);
+	return 0;
+}
+
+static int on_h2_frame_not_sent(nghttp2_session *session, const nghttp2_frame *frame, int error,
+				void *context)
+{
+	(void)session;
+	if (frame->hd.type == NGHTTP2_HEADERS && error == NGHTTP2_ERR_FRAME_SIZE_ERROR &&
+	    frame->headers.cat != NGHTTP2_HCAT_REQUEST)
+		reset_h2_stream(context, frame->hd.stream_id, NGHTTP2_INTERNAL_ERROR);
+	return 0;
+}
+
+static void begin_request_fields(const struct http2 *h, const struct http_message *m,
+				 struct buf *list)
+{
+	struct slice authority = message_part(m, HTTP_AUTHORITY);
+
+	add_h2_field(list, SLICE(":method"), message_part(m, HTTP_METHOD));
+	add_h2_field(list, SLICE(":scheme"), slice_of(h->config.is_secure ? "https" : "http"));
+	add_h2_field(list, SLICE(":authority"), authority.len ? authority : SLICE("localhost"));
+	add_h2_field(list, SLICE(":path"), message_part(m, HTTP_TARGET));
+	if (m->wants_trailers)
+		add_h2_field(list, SLICE("te"), SLICE("trailers"));
+}
+
+/* Returns the result of nghttp2: negative if it has not taken the head. */
+static int32_t submit_h2_head(struct http2_stream *s, const struct http_message *m, int has_data)
+{
+	struct http2 *h = s->connection;
+	nghttp2_data_provider2 provider = { .source.ptr = s, .read_callback = offer_h2_data };
+	const nghttp2_data_provider2 *data = has_data ? &provider : NULL;
+	char status[] = { (char)('0' + m->status / 100), (char)('0' + m->status / 10 % 10),
+			  (char)('0' + m->status % 10) };
+	char length[20], *digit = length + sizeof(length);
+	struct buf *list = begin_h2_fields(h);
+	int is_interim = m->status && m->status < 200;
+	size_t count;
+
+	if (m->status)
+		add_h2_field(list, SLICE(":status"), (struct slice){ status, sizeof(status) });
+	else
+		begin_request_fields(h, m, list);
+	if (m->has_length && !is_interim && m->status != 204) {
+		for (uint64_t n = m->length; n || digit == length + sizeof(length); n /= 10)
+			*--digit = (char)('0' + n % 10);
+		add_h2_field(list, SLICE("content-length"),
+			     (struct slice){ digit, (size_t)(length + sizeof(length) - digit) });
+	}
+	count = end_h2_fields(list, m);
+	s->heads_waiting++;
+	if (is_interim)
+		return nghttp2_submit_headers(h->session, NGHTTP2_FLAG_NONE, s->id, NULL,
+					      (void *)list->data, count, NULL);
+	s->is_out_begun = 1;
+	s->is_refusal = m->status >= 300;
+	if (m->status)
+		return nghttp2_submit_response2(h->session, s->id, (void *)list->data, count, data);
+	s->is_head_request = (uint8_t)slice_is(message_part(m, HTTP_METHOD), "HEAD");
+	s->id = nghttp2_submit_request2(h->session, NULL, (void *)list->data, count, data, s);
+	return s->id;
+}
+
+/* The `write` of a stream. */
+static void send_h2_piece(struct http_stream *stream, const struct http_piece *piece)
+{
+	struct http2_stream *s = (struct http2_stream *)stream;
+	struct http2 *h = find_h2_connection(s);
+	int has_data = piece->data.len || !piece->is_last || piece->trailers, err = 0;
+
+	if (!h)
+		return;
+	if (piece->head)
+		err = submit_h2_head(s, piece->head, has_data);
+	if (!piece->head || !piece->head->status || piece->head->status >= 200) {
+		append_h2_bytes(&s->out, &s->out_at, piece->data);
+		if (piece->trailers)
+			buf_add_slice(&s->out_trailers.bytes, buf_slice(&piece->trailers->bytes));
+		s->is_out_done = (uint8_t)piece->is_last;
+		count_h2_stream(s);
+	}
+	if (s->id <= 0)
+		close_h2_stream(s, ERR_UNAVAILABLE);
+	else if (err < 0 || s->out.failed)
+		reset_h2_stream(h, s->id, NGHTTP2_INTERNAL_ERROR);
+	else if (s->is_deferred)
+		(void)nghttp2_session_resume_data(h->session, s->id); /* it is deferred */
+	s->is_deferred = 0;
+	h->config.wake(h->config.context);
+}
+
+static void set_sending_callbacks(nghttp2_session_callbacks *calls)
+{
+	nghttp2_session_callbacks_set_send_callback2(calls, on_h2_send);
+	nghttp2_session_callbacks_set_send_data_callback(calls, on_h2_send_data);
+	nghttp2_session_callbacks_set_before_frame_send_callback(calls, before_h2_frame_sent);
+	nghttp2_session_callbacks_set_on_frame_send_callback(calls, on_h2_frame_sent);
+	nghttp2_session_callbacks_set_on_frame_not_send_callback(calls, on_h2_frame_not_sent);
+}
+
+/* After an error nghttp2 sends nothing, so this writes the GOAWAY (RFC 9113 6.8). */
+static void tell_h2_error(struct http2 *h, struct buf *out)
+{
+	uint32_t last = (uint32_t)nghttp2_session_get_last_proc_stream_id(h->session);
+	uint32_t code = h->error == ERR_LIMIT ? NGHTTP2_ENHANCE_YOUR_CALM : NGHTTP2_PROTOCOL_ERROR;
+
+	buf_add(out, (uint8_t[FRAME_HEAD_BYTES]){ 0, 0, 8, NGHTTP2_GOAWAY }, FRAME_HEAD_BYTES);
+	buf_add_uint(out, 4, __builtin_bswap32(last));
+	buf_add_uint(out, 4, __builtin_bswap32(code));
+	h->has_told_error = 1;
+}
+
+int http2_produce(struct http2 *h, struct buf *out, size_t enough)
+{
+	h->out = out;
+	h->enough = enough;
+	h->has_moved = 0;
+	if (!h->error && nghttp2_session_send(h->session) < 0)
+		h->error = ERR_INVALID;
+	if (h->error && !h->has_told_error)
+		tell_h2_error(h, out);
+	h->out = NULL;
+	/* The connection is the bottleneck: a stream that waits for its turn has not stalled. */
+	for (struct http2_stream *s = h->first; s && out->len >= enough; s = s->next)
+		s->stream.has_moved |=
+			s->out_at < s->out.len && !s->is_closed && !h->error &&
+			nghttp2_session_get_stream_remote_window_size(h->session, s->id) > 0;
+	return h->has_moved;
+}
+
 static const struct http_stream_kind http2_kind = {
 	.read = read_h2_stream,
-	.write = http2_send_piece,
+	.write = send_h2_piece,
 	.state = state_of_h2_stream,
 	.end = end_h2_stream,
 };
@@ -454,7 +776,7 @@ static void open_h2_session(struct http2 *h)
 	nghttp2_session_callbacks_set_on_frame_recv_callback(calls, on_h2_frame);
 	nghttp2_session_callbacks_set_on_data_chunk_recv_callback(calls, on_h2_data);
 	nghttp2_session_callbacks_set_on_stream_close_callback(calls, on_h2_stream_closed);
-	http2_send_set_callbacks(calls);
+	set_sending_callbacks(calls);
 	nghttp2_option_set_no_auto_window_update(options, 1);
 	nghttp2_option_set_no_closed_streams(options, 1);
 	nghttp2_option_set_no_rfc9113_leading_and_trailing_ws_validation(options, 1);
@@ -497,7 +819,7 @@ void http2_free(struct http2 *h, int error)
 		s->connection = NULL;
 		s->error = s->is_closed ? s->error : error;
 		s->is_closed = 1;
-		http2_close_stream(s, error);
+		close_h2_stream(s, error);
 	}
 	*h->config.shared->held -= SESSION_BYTES;
 	message_done(&h->reading);
@@ -525,7 +847,7 @@ int http2_feed(struct http2 *h, struct slice bytes, uint64_t now_ms)
 
 	if (h->error)
 		return h->error;
-	http2_gain(h, earned < HTTP2_BUDGET ? (int64_t)earned : HTTP2_BUDGET);
+	gain_budget(h, earned < HTTP2_BUDGET ? (int64_t)earned : HTTP2_BUDGET);
 	h->budget_ms += earned * GAIN_EVERY_MS;
 	n = nghttp2_session_mem_recv2(h->session, (const uint8_t *)bytes.data, bytes.len);
 	if (n < 0 &&
@@ -619,4 +941,23 @@ struct http_stream *http2_request(struct http2 *h)
 	s->is_reused = h->has_heard;
 	h->owned++;
 	return &s->stream;
+}
+
+size_t http2_weigh_stream(const struct http_stream *stream)
+{
+	return ((const struct http2_stream *)stream)->held;
+}
+
+size_t http2_weigh(const struct http2 *h, size_t (*weigh_owner)(const void *owner))
+{
+	size_t bytes = h->reading.bytes.capacity + h->cookies.capacity;
+
+	for (const struct http2_stream *s = h->first; s; s = s->next)
+		bytes += s->held + (s->is_owned ? weigh_owner(s->stream.owner) : 0);
+	return bytes;
+}
+
+int http2_has_new(const struct http2 *h)
+{
+	return h->first_new != NULL;
 }

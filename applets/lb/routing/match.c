@@ -25,29 +25,59 @@ static int cut_path_char(struct slice *path, unsigned how)
 	return how & ANY_CASE ? ascii_lower((char)c) : c;
 }
 
-/* Returns how much of the path the route's path covers, or -1. With ANY_CASE, its own length. */
+/* Returns true if the path only has the letters of a raw prefix in another case, and goes on with
+ * the same word. rest: what follows the prefix. */
+static bool is_other_word(struct slice prefix, struct slice path, struct slice rest, unsigned how)
+{
+	if (!ascii_is_alnum(prefix.data[prefix.len - 1]))
+		return false;
+	/* An encoded prefix cannot be compared byte by byte. */
+	if (strchr(prefix.data, '%'))
+		return false;
+	if (!ascii_is_alnum((char)cut_path_char(&rest, how)))
+		return false;
+	return path.len <= prefix.len || !slice_same(path.data, prefix.data, prefix.len);
+}
+
+/* Returns true if a route's path may end before `rest`. */
+static bool may_end_before(struct slice rest, unsigned how)
+{
+	/* A backend that ignores the case may ignore a final slash, too. */
+	if (how & EXACT)
+		return !rest.len || ((how & ANY_CASE) && slice_is(rest, "/"));
+	const int next = cut_path_char(&rest, how);
+
+	/* A prefix ends with a segment, whose parameters do not count. */
+	return next == '/' || (next == ';' && !(how & LITERAL));
+}
+
+/* Returns how much of the path the route's path covers, or -1. With ANY_CASE, its own length. A
+ * route's path that ends with '*' is a raw prefix, which may end within a segment. */
 static int compare_route_path(struct slice own, struct slice path, unsigned how)
 {
-	int is_raw = own.data[own.len - 1] == '*', is_same = 1, own_len, n;
+	const char last = own.data[own.len - 1];
+	const bool is_raw = last == '*';
+	const bool ignores_slash = last == '/' && (how & (EXACT | ANY_CASE)) != EXACT;
+	const struct slice prefix = { own.data, own.len - (is_raw || ignores_slash) };
+	/* Then the path's end stands for a slash. */
+	const bool may_be_shorter = (how & ANY_CASE) || !(is_raw || (how & EXACT));
 	struct slice rest = path;
-	const char *start = own.data;
 
-	own.len -= is_raw || (own.data[own.len - 1] == '/' && (how & (EXACT | ANY_CASE)) != EXACT);
-	own_len = (int)own.len;
-	own.len += (size_t)is_raw; /* with its star, "/.*" does not end with a segment "." */
-	while (is_same && own.len > (size_t)is_raw)
-		is_same = (rest.len || !(is_raw || (how & EXACT)) || (how & ANY_CASE)) &&
-			  cut_path_char(&own, how) == cut_path_char(&rest, how);
-	n = how & ANY_CASE ? own_len : (int)(path.len - rest.len);
-	if (how & EXACT)
-		is_same &= !rest.len || ((how & ANY_CASE) && slice_is(rest, "/"));
-	else if (!is_raw)
-		is_same &= memchr("/;", cut_path_char(&rest, how), how & LITERAL ? 1 : 2) != NULL;
-	else if ((how & WORDS) && is_same && ascii_is_alnum(start[own_len - 1]) &&
-		 !strchr(start, '%') && ascii_is_alnum((char)cut_path_char(&rest, how)))
-		is_same =
-			path.len > (size_t)own_len && slice_same(path.data, start, (size_t)own_len);
-	return is_same ? n : -1;
+	/* The star stays, so that "/.*" does not end with a segment ".". */
+	own.len = prefix.len + is_raw;
+	while (own.len > (size_t)is_raw) {
+		if (!rest.len && !may_be_shorter)
+			return -1;
+		if (cut_path_char(&own, how) != cut_path_char(&rest, how))
+			return -1;
+	}
+	if (is_raw && !(how & EXACT)) {
+		if ((how & WORDS) && is_other_word(prefix, path, rest, how))
+			return -1;
+	} else if (!may_end_before(rest, how)) {
+		return -1;
+	}
+	return (int)(how & ANY_CASE ? prefix.len : path.len - rest.len);
 }
 
 static int match_path_list(const struct strings *paths, struct slice path, unsigned how)

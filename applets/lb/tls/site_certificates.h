@@ -1,4 +1,5 @@
-/* site_certificates.h - the certificates of lb's routes: which a client gets, and their dates. Pure.
+/* site_certificates.h - the certificates of lb's routes: which a client gets, and their dates.
+ * Pure.
  *
  * This folder chooses by the name that a client asks for. It calls no other folder of lb.
  *

@@ -1,4 +1,5 @@
-/* Tests of applets/lb/acme/acme_renewal.h and certificates.h; lab/balancer/automatic.py tests orders. */
+/* Tests of applets/lb/acme/acme_renewal.h and certificates.h; lab/balancer/automatic.py tests
+ * orders. */
 #include <string.h>
 #include "applets/lb/tls/site_certificates.h"
 #include "applets/lb/acme/acme_renewal.h"
