@@ -9,7 +9,7 @@
 #define AUTHORITY  "acme-url,acme-eab,acme-profile"
 /* These concern the whole port, or would get past the guards. */
 #define OWNERS_ALONE "trust,accept-proxy,client-limit,header-timeout,http2"
-#define KEPT_IN_POOL \
+#define OWN_IN_POOL \
 	"name,mode,host,port,weight,backup,backend-protocol,backend-ca,backend-name," \
 	"backend-verify,request-header,request-header-secret," ROUTE_GUEST "," ROUTE_ASKER
 
@@ -217,43 +217,105 @@ static int is_owners_setting(const char *family, const struct labels *owners, in
 		has_route_line(owners, strcmp(family, "redirect") == 0 ? "certificate" : family));
 }
 
-const char *guest_route_adapt(struct arena *a, const struct lb_route *guest,
-			      const struct lb_route *owner, struct strings *lost)
+/* A guest while it is fitted to its owner. */
+struct adaptation {
+	const struct lb_route *guest, *owner;
+	struct labels own, owners; /* their lines */
+	bool is_pooled; /* both have the same conditions, so the guest only adds backends */
+	bool with_tls; /* the guest gets the owner's certificate */
+};
+
+/* Returns true if the owner's setting of that family takes the place of the guest's. */
+static bool is_imposed(const struct adaptation *d, const char *family)
 {
-	struct labels own = list_route_lines(a, guest), owners = list_route_lines(a, owner);
-	int is_pooled = strcmp(guest->match, owner->match) == 0;
-	int with_tls = !is_pooled && needs_owners_certificate(&guest->set, &owner->set);
-	int fits = (guest->set.passthrough > 0) == (owner->set.passthrough > 0) &&
-		   guest->set.mode.value == owner->set.mode.value;
-	struct buf text;
+	if (!is_owners_setting(family, &d->owners, d->with_tls))
+		return false;
+	/* A guest may be stricter than the owner. */
+	return !has_lower_limit(family, &d->guest->set, &d->owner->set);
+}
 
-	buf_init(&text, ROUTE_TEXT_MAX);
-	remove_owners_headers(&owner->set.request_header, &text);
-	remove_owners_headers(&owner->set.request_header_secret, &text);
-	for (const struct label *l = own.items; l < own.items + own.count; l++) {
-		int yields = is_owners_setting(l->key, &owners, with_tls) &&
-			     !has_lower_limit(l->key, &guest->set, &owner->set);
+enum guest_line {
+	GUEST_LINE_APPLIES,
+	GUEST_LINE_IS_IDLE, /* it stays in the text, but the pool has the owner's settings */
+	GUEST_LINE_YIELDS, /* to the owner's lines */
+};
 
-		yields |= http_list_has(SLICE(ADDING), l->key) && has_route_line(&owners, l->value);
-		if (!yields)
-			buf_printf(&text, "%s\n", l->value);
-		yields |= is_pooled && !http_list_has(SLICE(KEPT_IN_POOL), l->key);
-		if (!yields || has_route_line(&owners, l->value))
+static enum guest_line classify_guest_line(const struct adaptation *d, const struct label *l)
+{
+	if (is_imposed(d, l->key))
+		return GUEST_LINE_YIELDS;
+	/* Such lines add up, so one of both routes must not count twice. */
+	if (http_list_has(SLICE(ADDING), l->key) && has_route_line(&d->owners, l->value))
+		return GUEST_LINE_YIELDS;
+	if (d->is_pooled && !http_list_has(SLICE(OWN_IN_POOL), l->key))
+		return GUEST_LINE_IS_IDLE;
+	return GUEST_LINE_APPLIES;
+}
+
+/* Appends the guest's lines that stay, and names the settings without an effect in *lost. Returns
+ * false if the guest would lose its protection. */
+static bool write_guests_lines(struct arena *a, const struct adaptation *d, struct buf *text,
+			       struct strings *lost)
+{
+	bool is_protected = true;
+
+	for (const struct label *l = d->own.items; l < d->own.items + d->own.count; l++) {
+		const enum guest_line fate = classify_guest_line(d, l);
+
+		if (fate != GUEST_LINE_YIELDS)
+			buf_printf(text, "%s\n", l->value);
+		/* A line that the owner has, too, is not lost. */
+		if (fate == GUEST_LINE_APPLIES || has_route_line(&d->owners, l->value))
 			continue;
-		fits &= !http_list_has(SLICE(PROTECTING), l->key);
+		if (http_list_has(SLICE(PROTECTING), l->key))
+			is_protected = false;
 		if (!strings_have(lost, l->key))
 			*lost = strings_with(a, lost, l->key);
 	}
-	for (const struct label *l = owners.items; l < owners.items + owners.count; l++) {
-		if (http_list_has(SLICE(PROTECTING), l->key) && has_route_line(&own, l->key))
-			fits &= has_route_line(&own, l->value);
-		if ((is_owners_setting(l->key, &owners, with_tls) &&
-		     !has_lower_limit(l->key, &guest->set, &owner->set)) ||
-		    http_list_has(SLICE(ADDING), l->key) ||
-		    (with_tls && !has_route_line(&own, "listen-tls") &&
-		     strcmp(l->key, "listen-tls") == 0))
-			buf_printf(&text, "%s\n", l->value);
+	return is_protected;
+}
+
+static bool is_lent_to_guest(const struct adaptation *d, const char *family)
+{
+	if (is_imposed(d, family) || http_list_has(SLICE(ADDING), family))
+		return true;
+	/* The owner's certificate comes with its port, unless the guest names one. */
+	return d->with_tls && strcmp(family, "listen-tls") == 0 && !has_route_line(&d->own, family);
+}
+
+/* Appends the owner's lines that the guest gets. Returns false if the guest has a protection of the
+ * same family, which the owner's lines would widen. */
+static bool write_owners_lines(const struct adaptation *d, struct buf *text)
+{
+	bool is_protected = true;
+
+	for (const struct label *l = d->owners.items; l < d->owners.items + d->owners.count; l++) {
+		if (http_list_has(SLICE(PROTECTING), l->key) && has_route_line(&d->own, l->key) &&
+		    !has_route_line(&d->own, l->value))
+			is_protected = false;
+		if (is_lent_to_guest(d, l->key))
+			buf_printf(text, "%s\n", l->value);
 	}
+	return is_protected;
+}
+
+const char *guest_route_adapt(struct arena *a, const struct lb_route *guest,
+			      const struct lb_route *owner, struct strings *lost)
+{
+	struct adaptation d = { .guest = guest, .owner = owner };
+	bool fits = (guest->set.passthrough > 0) == (owner->set.passthrough > 0) &&
+		    guest->set.mode.value == owner->set.mode.value;
+	struct buf text;
+
+	d.own = list_route_lines(a, guest);
+	d.owners = list_route_lines(a, owner);
+	d.is_pooled = strcmp(guest->match, owner->match) == 0;
+	d.with_tls = !d.is_pooled && needs_owners_certificate(&guest->set, &owner->set);
+	buf_init(&text, ROUTE_TEXT_MAX);
+	remove_owners_headers(&owner->set.request_header, &text);
+	remove_owners_headers(&owner->set.request_header_secret, &text);
+	fits &= write_guests_lines(a, &d, &text, lost);
+	fits &= write_owners_lines(&d, &text);
 	const char *result = fits && !text.failed ? arena_str(a, buf_slice(&text)) : NULL;
 
 	buf_done(&text);
@@ -282,7 +344,7 @@ int guest_route_can_lend(struct arena *a, const struct lb_route *owner, const ch
 }
 
 /* One owner's settings on their way to an heir. */
-struct bequest {
+struct inheritance {
 	struct arena *arena;
 	struct inheriting_route *heir;
 	const struct lb_route *owner;
@@ -291,7 +353,7 @@ struct bequest {
 	struct buf before, after; /* around the heir's text, as a later line overrides */
 };
 
-static int takes_owners_tls(const struct bequest *b)
+static int takes_owners_tls(const struct inheritance *b)
 {
 	const struct lb_route *route = b->heir->route;
 
@@ -302,7 +364,7 @@ static int takes_owners_tls(const struct bequest *b)
 	return guest_route_shares_port(route, b->owner) || !has_route_line(&b->own, "listen");
 }
 
-static int is_inherited_family(const struct bequest *b, const char *family)
+static int is_inherited_family(const struct inheritance *b, const char *family)
 {
 	if (strings_have(&b->heir->dropped, family))
 		return 0;
@@ -328,14 +390,14 @@ static int has_whole_family(const struct labels *lines, const struct labels *of,
 	return 1;
 }
 
-static void note_inherited_family(const struct bequest *b, const char *family)
+static void note_inherited_family(const struct inheritance *b, const char *family)
 {
 	if (!strings_have(&b->heir->inherited, family))
 		b->heir->inherited = strings_with(b->arena, &b->heir->inherited, family);
 }
 
 /* Returns 0 if another owner has lent other protection of that family. */
-static int inherit_line(struct bequest *b, const struct label *l)
+static int inherit_line(struct inheritance *b, const struct label *l)
 {
 	const int has_family = has_route_line(&b->has, l->key);
 
@@ -364,7 +426,7 @@ static int has_header_line(const struct strings *lines, const char *line)
 	return 0;
 }
 
-static void inherit_header_removals(struct bequest *b, const struct strings *lines)
+static void inherit_header_removals(struct inheritance *b, const struct strings *lines)
 {
 	const struct lb_settings *set = &b->heir->route->set;
 	const size_t len = b->before.len;
@@ -382,7 +444,7 @@ static void inherit_header_removals(struct bequest *b, const struct strings *lin
 const char *guest_route_inherit(struct arena *a, struct inheriting_route *heir,
 				const struct lb_route *owner)
 {
-	struct bequest b = { .arena = a, .heir = heir, .owner = owner };
+	struct inheritance b = { .arena = a, .heir = heir, .owner = owner };
 	const char *text = NULL;
 	int fits = 1;
 

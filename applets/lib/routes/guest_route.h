@@ -1,11 +1,17 @@
 /* guest_route.h - a route at a host that another route had first. Pure.
  *
+ * Two stacks may name one host, and a longer path wins. So a second stack could take requests from
+ * the first, without the first one's password. The route that had the host first is its *owner*,
+ * and each later one a *guest* (applets/manager/state/claims.h decides). This file rewrites a
+ * guest's text, so that it opens nothing that the owner protects.
+ *
  * With the conditions of the owner's route, a guest only adds backends to that route's pool, and
  * keeps its own request headers. With other conditions, it gets the owner's guards, TLS and rules
- * for browsers. applets/manager/state/claims.h decides who is a guest.
+ * for browsers.
  *
- * An heir is a guest in its owner's service, as inherited_guards.h decides. One author has written both
- * routes, so the heir keeps its own settings, and may drop the owner's.
+ * Within one service, a route *inherits* from an owner instead (inherited_guards.h decides), and is
+ * called its heir. One author has written both routes, so the heir keeps its own settings, and may
+ * drop the owner's.
  *
  * docs/reference/load-balancer.md has the rules that users see.
  */

@@ -1,5 +1,6 @@
-/* Implements inherited_guards.h. The comparison must find each case in which lb's match_route prefers the
- * heir. It does not read further conditions, so a route may inherit more than it needs. */
+/* Implements inherited_guards.h. The comparison must find each case in which lb's match_route
+ * prefers the heir. It does not read further conditions, so a route may inherit more than it
+ * needs. */
 #include "applets/lib/routes/inherited_guards.h"
 #include "applets/lib/routes/guest_route.h"
 
@@ -13,7 +14,7 @@ struct fits {
 	enum fit best, worst;
 };
 
-struct sibling {
+struct own_route {
 	uint32_t index; /* in the list of texts */
 	struct lb_route *own;
 	struct lb_route *route; /* with what it inherits; NULL: it is closed */
@@ -22,9 +23,9 @@ struct sibling {
 	uint64_t lineage; /* likewise the route itself, its owners, and theirs */
 };
 
-struct family {
+struct own_routes {
 	const struct label_join *j;
-	struct sibling items[LABELLED_ROUTES_MAX];
+	struct own_route items[LABELLED_ROUTES_MAX];
 	uint32_t count;
 };
 
@@ -150,7 +151,7 @@ static bool has_usual_port(const struct lb_route *route)
 }
 
 /* A route with its own port and no host is like a published port. */
-static bool do_ports_meet(const struct sibling *s, const struct sibling *owner)
+static bool do_ports_meet(const struct own_route *s, const struct own_route *owner)
 {
 	if (guest_route_shares_port(s->own, owner->own))
 		return true;
@@ -159,7 +160,7 @@ static bool do_ports_meet(const struct sibling *s, const struct sibling *owner)
 	return owner->is_first && s->own->set.host.count && owner->own->set.host.count;
 }
 
-static bool is_heir_of(const struct sibling *s, const struct sibling *owner)
+static bool is_heir_of(const struct own_route *s, const struct own_route *owner)
 {
 	const struct lb_settings *own = &s->own->set, *other = &owner->own->set;
 	const bool have_priorities = own->priority.given && other->priority.given;
@@ -201,14 +202,15 @@ static bool covers_route(const struct lb_route *outer, const struct lb_route *in
 
 /* ---- all routes ---- */
 
-static bool has_owner_at(const struct sibling *s, uint32_t i)
+static bool has_owner_at(const struct own_route *s, uint32_t i)
 {
 	return s->owners >> i & 1;
 }
 
-static void family_init(struct family *f, const struct label_join *j, const struct strings *texts)
+static void family_init(struct own_routes *f, const struct label_join *j,
+			const struct strings *texts)
 {
-	*f = (struct family){ .j = j };
+	*f = (struct own_routes){ .j = j };
 	for (uint32_t i = 0; i < texts->count && f->count < LABELLED_ROUTES_MAX; i++) {
 		struct lb_route *route = NULL;
 
@@ -216,34 +218,34 @@ static void family_init(struct family *f, const struct label_join *j, const stru
 			continue;
 		if (route_parse(texts->items[i], &route, NULL) < 0)
 			continue;
-		f->items[f->count++] = (struct sibling){
+		f->items[f->count++] = (struct own_route){
 			.index = i,
 			.own = route,
 			.route = route,
 			.is_first = slice_is(slice_of(j->spec->name), route->set.name),
 		};
 	}
-	for (struct sibling *s = f->items; s < f->items + f->count; s++)
+	for (struct own_route *s = f->items; s < f->items + f->count; s++)
 		for (uint32_t i = 0; i < f->count; i++)
 			s->owners |= (uint64_t)is_heir_of(s, &f->items[i]) << i;
 	for (uint32_t i = 0; i < f->count; i++)
 		f->items[i].lineage = f->items[i].owners | (uint64_t)1 << i;
 	for (uint32_t i = 0; i < f->count; i++) /* Warshall's transitive closure */
-		for (struct sibling *s = f->items; s < f->items + f->count; s++)
+		for (struct own_route *s = f->items; s < f->items + f->count; s++)
 			s->lineage |= s->lineage >> i & 1 ? f->items[i].lineage : 0;
 }
 
-static void replace_sibling_route(struct sibling *s, struct lb_route *route)
+static void replace_parsed_route(struct own_route *s, struct lb_route *route)
 {
 	if (s->route != s->own)
 		route_free(s->route);
 	s->route = route;
 }
 
-static void family_done(struct family *f)
+static void family_done(struct own_routes *f)
 {
-	for (struct sibling *s = f->items; s < f->items + f->count; s++) {
-		replace_sibling_route(s, NULL);
+	for (struct own_route *s = f->items; s < f->items + f->count; s++) {
+		replace_parsed_route(s, NULL);
 		route_free(s->own);
 	}
 }
@@ -261,7 +263,8 @@ int inherited_guards_is_drop(struct arena *a, const struct label *l)
 	       !slice_trim(slice_of(l->value)).len && family_of_drop(a, l);
 }
 
-static bool is_label_of(const struct label_join *j, const struct label *l, const struct sibling *s)
+static bool is_label_of(const struct label_join *j, const struct label *l,
+			const struct own_route *s)
 {
 	const struct slice prefix = { l->key, (size_t)(strrchr(l->key, '.') + 1 - l->key) };
 	const char *name = label_join_route_name(j->arena, j->spec, arena_str(j->arena, prefix));
@@ -270,7 +273,8 @@ static bool is_label_of(const struct label_join *j, const struct label *l, const
 }
 
 /* Returns true if one of the route's owners has these settings, or one of their owners. */
-static bool may_inherit_family(const struct family *f, const struct sibling *s, const char *family)
+static bool may_inherit_family(const struct own_routes *f, const struct own_route *s,
+			       const char *family)
 {
 	for (uint32_t i = 0; i < f->count; i++)
 		if (s->lineage >> i & 1 && &f->items[i] != s &&
@@ -279,9 +283,9 @@ static bool may_inherit_family(const struct family *f, const struct sibling *s, 
 	return false;
 }
 
-static bool has_guard_to_drop(const struct family *f, const struct label *l)
+static bool has_guard_to_drop(const struct own_routes *f, const struct label *l)
 {
-	for (const struct sibling *s = f->items; s < f->items + f->count; s++)
+	for (const struct own_route *s = f->items; s < f->items + f->count; s++)
 		if (is_label_of(f->j, l, s))
 			return may_inherit_family(f, s, family_of_drop(f->j->arena, l));
 	return false;
@@ -290,7 +294,7 @@ static bool has_guard_to_drop(const struct family *f, const struct label *l)
 int inherited_guards_check_drops(const struct label_join *j, const struct strings *texts,
 				 struct errmsg *msg)
 {
-	struct family f;
+	struct own_routes f;
 	int err = 0;
 
 	if (!j->drops.count)
@@ -309,10 +313,10 @@ int inherited_guards_check_drops(const struct label_join *j, const struct string
 /* ---- inheritance ---- */
 
 /* Returns true if a nearer owner stands between the route and the owner at `place`. */
-static bool is_owner_hidden(const struct family *f, const struct sibling *s, uint32_t place)
+static bool is_owner_hidden(const struct own_routes *f, const struct own_route *s, uint32_t place)
 {
 	for (uint32_t i = 0; i < f->count; i++) {
-		const struct sibling *nearer = &f->items[i];
+		const struct own_route *nearer = &f->items[i];
 
 		if (!has_owner_at(s, i) || !nearer->is_settled || !nearer->route)
 			continue;
@@ -345,8 +349,8 @@ static const char *join_setting_names(struct arena *a, const struct strings *nam
 	return all;
 }
 
-static void inherit_from_owner(const struct label_join *j, struct sibling *s,
-			       const struct sibling *owner, struct strings dropped)
+static void inherit_from_owner(const struct label_join *j, struct own_route *s,
+			       const struct own_route *owner, struct strings dropped)
 {
 	struct inheriting_route heir = { .own = s->own, .route = s->route, .dropped = dropped };
 	struct lb_route *route = parse_inherited(j->arena, &heir, owner->route);
@@ -358,7 +362,7 @@ static void inherit_from_owner(const struct label_join *j, struct sibling *s,
 		heir.inherited = (struct strings){ 0 };
 		route = parse_inherited(j->arena, &heir, owner->route);
 	}
-	replace_sibling_route(s, route);
+	replace_parsed_route(s, route);
 	if (!route)
 		j->out->unguarded = arena_printf(
 			j->arena,
@@ -372,7 +376,7 @@ static void inherit_from_owner(const struct label_join *j, struct sibling *s,
 				     join_setting_names(j->arena, &heir.inherited), lender));
 }
 
-static void settle_sibling(const struct family *f, struct sibling *s)
+static void settle_route(const struct own_routes *f, struct own_route *s)
 {
 	const struct label_join *j = f->j;
 	struct strings dropped = { 0 };
@@ -381,7 +385,7 @@ static void settle_sibling(const struct family *f, struct sibling *s)
 		if (is_label_of(j, l, s))
 			dropped = strings_with(j->arena, &dropped, family_of_drop(j->arena, l));
 	for (uint32_t i = 0; i < f->count && s->route; i++) {
-		struct sibling owner = f->items[i];
+		struct own_route owner = f->items[i];
 
 		if (!has_owner_at(s, i) || is_owner_hidden(f, s, i))
 			continue;
@@ -393,17 +397,17 @@ static void settle_sibling(const struct family *f, struct sibling *s)
 }
 
 /* Owners come first, as their lineages are shorter. */
-static void settle_all_siblings(struct family *f)
+static void settle_all_routes(struct own_routes *f)
 {
 	for (uint32_t length = 1; length <= f->count; length++)
-		for (struct sibling *s = f->items; s < f->items + f->count; s++)
+		for (struct own_route *s = f->items; s < f->items + f->count; s++)
 			if ((uint32_t)__builtin_popcountll(s->lineage) == length)
-				settle_sibling(f, s);
+				settle_route(f, s);
 }
 
 /* A closed route keeps its requests, which a wider route would serve without its guards. Returns
  * NULL for a route that passes TLS through, and so has no requests. */
-static const char *finish_sibling(struct arena *a, const struct sibling *s)
+static const char *finish_route(struct arena *a, const struct own_route *s)
 {
 	if (s->route)
 		return arena_str(a, slice_of(s->route->text));
@@ -414,7 +418,7 @@ void inherited_guards_apply(const struct label_join *j)
 {
 	struct strings *texts = &j->out->texts;
 	uint32_t kept = 0;
-	struct family f;
+	struct own_routes f;
 
 	if (texts->count < 2)
 		return;
@@ -423,12 +427,12 @@ void inherited_guards_apply(const struct label_join *j)
 	for (uint32_t round = 0; round < f.count; round++) {
 		const uint32_t known = j->out->inherited.count;
 
-		settle_all_siblings(&f);
+		settle_all_routes(&f);
 		if (j->out->inherited.count == known)
 			break;
 	}
-	for (const struct sibling *s = f.items; s < f.items + f.count; s++)
-		texts->items[s->index] = finish_sibling(j->arena, s);
+	for (const struct own_route *s = f.items; s < f.items + f.count; s++)
+		texts->items[s->index] = finish_route(j->arena, s);
 	family_done(&f);
 	for (uint32_t i = 0; i < texts->count; i++)
 		if (texts->items[i])

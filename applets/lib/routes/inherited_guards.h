@@ -1,9 +1,10 @@
 /* inherited_guards.h - which of a service's own HTTP routes inherit the guards of which. Pure.
  *
  * A route must not open what another route of its service protects. So it is that route's heir
- * (guest_route.h) if it can win some of that route's requests, whatever the two are named. The first
- * route also lends its guards to the same paths at other ports and further hosts. Where owners are
- * nested, the nearest one counts, as it has inherited or dropped the guards of the others.
+ * (guest_route.h) if it can win some of that route's requests, whatever the two are named. The
+ * first route also lends its guards to the same paths at other ports and further hosts. Where
+ * owners are nested, the nearest one counts, as it has inherited or dropped the guards of the
+ * others.
  *
  * Traefik's routers neither inherit nor lend here: see label_join.h.
  * docs/reference/load-balancer.md has the rules that users see.

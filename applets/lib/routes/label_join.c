@@ -338,39 +338,73 @@ static int has_open_router_to(const struct label_join *j, const char *port)
 	return 0;
 }
 
-/* Names the group's labels that have no effect, or another than their writer expects. */
-static void name_idle_labels(const struct label_join *j, const char *prefix, int has_route,
-			     int is_lent)
+/* What has become of a group of labels. */
+enum group_use {
+	GROUP_IS_UNUSED,
+	GROUP_IS_LENT, /* only routers have its settings */
+	GROUP_HAS_ROUTE,
+	GROUP_IS_MISNAMED, /* it has a route for all hosts, but seems meant for another route */
+};
+
+/* is_lent: a router has taken the group. */
+static enum group_use classify_group(const struct label_join *j, const char *prefix, int has_route,
+				     int is_lent)
+{
+	const char *port = labels_get(&j->all, arena_printf(j->arena, "%sport", prefix));
+
+	if (!has_route)
+		return is_lent ? GROUP_IS_LENT : GROUP_IS_UNUSED;
+	/* It guards a router, too, or there is no other route to mean. */
+	if (is_lent || j->out->texts.count <= 1)
+		return GROUP_HAS_ROUTE;
+	/* It says which requests it wants. */
+	if (count_choosing_labels(j, prefix))
+		return GROUP_HAS_ROUTE;
+	/* A port of its own shows that it is meant as a route, unless a router opens that port. */
+	return !port || has_open_router_to(j, port) ? GROUP_IS_MISNAMED : GROUP_HAS_ROUTE;
+}
+
+static bool differs_in_container(const struct label_join *j, const char *key)
 {
 	const struct container_spec *c = j->spec->task_template.container_spec;
-	const char *port = labels_get(&j->all, arena_printf(j->arena, "%sport", prefix));
-	int is_stray = has_route && !is_lent && j->out->texts.count > 1 &&
-		       !count_choosing_labels(j, prefix) && (!port || has_open_router_to(j, port));
+	const char *outer = labels_get(&j->spec->labels, key);
+	const char *inner = c ? labels_get(&c->labels, key) : NULL;
 
+	return outer && inner && strcmp(outer, inner) != 0;
+}
+
+/* Returns why a label has no effect, or another than its writer expects; NULL if it applies. */
+static const char *explain_idle_label(const struct label_join *j, const struct label *l,
+				      enum group_use use)
+{
+	if (differs_in_container(j, l->key))
+		return "of the container has no effect, as the service has another value: keep one";
+	if (use == GROUP_IS_UNUSED)
+		return j->is_joined ? "applies to no route" : "applies to no route: deploy again";
+	if (use == GROUP_IS_MISNAMED && is_guard_label(l))
+		return "applies to no route but a new one for all hosts: "
+		       "give it the name of a route or router";
+	/* Guards apply at once, and the other labels after a deploy. */
+	if (is_guard_label(l) || j->is_joined)
+		return NULL;
+	/* Until then, those apply that have made the group's own route. */
+	if (use != GROUP_IS_LENT && labels_get(&j->read, l->key))
+		return NULL;
+	return "has no effect: deploy again";
+}
+
+static void name_idle_labels(const struct label_join *j, const char *prefix, enum group_use use)
+{
 	for (uint32_t i = 0; i < j->all.count; i++) {
 		const struct label *l = &j->all.items[i];
 
 		if (!setting_in_group(l, prefix))
 			continue;
-		const char *outer = labels_get(&j->spec->labels, l->key);
-		const char *inner = c ? labels_get(&c->labels, l->key) : NULL;
+		const char *why = explain_idle_label(j, l, use);
 
-		if (outer && inner && strcmp(outer, inner) != 0)
-			name_unapplied_label(j, l,
-					     "of the container has no effect, as the "
-					     "service has another value: keep one");
-		else if (!has_route && !is_lent)
-			name_unapplied_label(j, l,
-					     j->is_joined ? "applies to no route" :
-							    "applies to no route: deploy again");
-		else if (is_stray && is_guard_label(l))
-			name_unapplied_label(j, l,
-					     "applies to no route but a new one for all hosts: "
-					     "give it the name of a route or router");
-		else if (!j->is_joined && !is_guard_label(l) &&
-			 !(has_route && labels_get(&j->read, l->key)))
-			name_unapplied_label(j, l, "has no effect: deploy again");
-		else if (!has_route && is_guard_label(l))
+		if (why)
+			name_unapplied_label(j, l, why);
+		else if (use == GROUP_IS_LENT && is_guard_label(l))
 			j->out->router_guard = l->key;
 	}
 }
@@ -395,7 +429,9 @@ static void apply_label_group(const struct label_join *j, const char *prefix,
 		texts->items[kept++] = text;
 	}
 	texts->count = kept;
-	name_idle_labels(j, prefix, has_route, lend_to_routers(j, prefix));
+	const int is_lent = lend_to_routers(j, prefix);
+
+	name_idle_labels(j, prefix, classify_group(j, prefix, has_route, is_lent));
 }
 
 /* ---- the guards of routers, for own routes ---- */

@@ -1,4 +1,9 @@
-/* label_join.h - makes one set of routes from a service's labels of both kinds and both places. Pure.
+/* label_join.h - makes one set of routes from a service's labels of both kinds and both places.
+ * Pure.
+ *
+ * A service may have Traefik's labels and swarmbox's, and either on the service or on its
+ * container. A password in one set of labels must not be lost, or bypassed by a route of another.
+ * So each group of swarmbox's labels becomes a route, or is lent to routers, or is named as idle.
  *
  * A group is the labels of one prefix, such as "swarmbox.http.api.". A guard is a setting that
  * turns requests away. Guards always apply, or are named; all else that is joined here waits for a

@@ -20,13 +20,6 @@ struct conversion {
 	struct errmsg why; /* the first error */
 };
 
-int labelled_key_ends(const char *key, const char *end)
-{
-	size_t len = strlen(key), n = strlen(end);
-
-	return len >= n && slice_same_nocase(key + len - n, end, n);
-}
-
 int labelled_is_route_key(const char *key)
 {
 	const struct label_setting *s = settings_find(key, SETTING_OF_SERVICE);

@@ -4,8 +4,8 @@
  * swarmbox.MODE.NAME.KEY is a setting of a further route. Traefik's routers become routes, too, but
  * only if lb can do all that they say: a route without its password check would be an open door.
  * traefik/router.h converts them in a service with has_traefik_routes; another service has only its
- * spec's stored_routers. label_join.h makes one set of both kinds. In a service with is_confined, its
- * own routes then inherit each other's guards (inherited_guards.h).
+ * spec's stored_routers. label_join.h makes one set of both kinds. In a service with is_confined,
+ * its own routes then inherit each other's guards (inherited_guards.h).
  */
 #ifndef SB_APPLETS_ROUTES_LABELLED_H
 #define SB_APPLETS_ROUTES_LABELLED_H
@@ -33,7 +33,13 @@ struct labelled {
 };
 
 /* Returns 1 if a label's key has this end, in any case. */
-int labelled_key_ends(const char *key, const char *end);
+static inline int labelled_key_ends(const char *key, const char *end)
+{
+	size_t len = strlen(key), n = strlen(end);
+
+	return len >= n && slice_same_nocase(key + len - n, end, n);
+}
+
 /* Returns the labels of the service, or those of its container if only they have swarmbox's labels
  * for routes: Compose files have two keys "labels", and people use both. */
 const struct labels *labelled_first_place(const struct service_spec *spec);

@@ -99,10 +99,10 @@ static int has_set_byte(const uint8_t *set, int byte)
 static void add_byte_range(const struct compilation *c, uint8_t *set, int first, int last)
 {
 	for (int byte = first; byte <= last; byte++) {
-		int has_twin = (c->flags & PATTERN_NOCASE) && ascii_is_letter((char)byte);
+		int has_two_cases = (c->flags & PATTERN_NOCASE) && ascii_is_letter((char)byte);
 
 		set[byte >> 3] |= (uint8_t)(1 << (byte & 7));
-		if (has_twin)
+		if (has_two_cases)
 			set[(byte ^ 0x20) >> 3] |= (uint8_t)(1 << (byte & 7));
 	}
 }
@@ -219,9 +219,9 @@ static void compile_pattern_atom(struct compilation *c)
 	else
 		byte = read_pattern_char(c, set);
 	if (byte >= 0) {
-		int has_twin = (c->flags & PATTERN_NOCASE) && ascii_is_letter((char)byte);
+		int has_two_cases = (c->flags & PATTERN_NOCASE) && ascii_is_letter((char)byte);
 
-		emit_instruction(c, OP_BYTE, byte, has_twin ? byte ^ 0x20 : byte);
+		emit_instruction(c, OP_BYTE, byte, has_two_cases ? byte ^ 0x20 : byte);
 		return;
 	}
 	emit_instruction(c, OP_SET, (int)p->set_count, 0);
@@ -435,7 +435,7 @@ struct way_back {
 	int32_t pc, at;
 };
 
-struct search {
+struct pattern_search {
 	const struct pattern *p;
 	struct slice text;
 	uint8_t *tried; /* a row for each place in the text, with a bit for each branch */
@@ -446,23 +446,24 @@ struct search {
 	int32_t marks[2 * PATTERN_GROUPS_MAX]; /* starts and ends of the groups, or -1 */
 };
 
-static void open_pattern_search(struct search *s, const struct pattern *p, struct slice text)
+static void open_pattern_search(struct pattern_search *s, const struct pattern *p,
+				struct slice text)
 {
 	int fits;
 
-	*s = (struct search){ .p = p, .text = text, .row_bytes = p->branch_count / 8 + 1 };
+	*s = (struct pattern_search){ .p = p, .text = text, .row_bytes = p->branch_count / 8 + 1 };
 	fits = text.len < TRIED_BITS_MAX / 8 / s->row_bytes;
 	s->tried = mem_new(fits ? (text.len + 1) * s->row_bytes : 0);
 	s->steps_left = fits ? PATTERN_STEPS_MAX : 0;
 }
 
-static void close_pattern_search(struct search *s)
+static void close_pattern_search(struct pattern_search *s)
 {
 	mem_free(s->tried);
 	mem_free(s->ways);
 }
 
-static void push_way_back(struct search *s, int32_t pc, int32_t at)
+static void push_way_back(struct pattern_search *s, int32_t pc, int32_t at)
 {
 	if (s->way_count == s->way_room) {
 		s->way_room = 2 * s->way_room + 128;
@@ -483,7 +484,7 @@ static int is_at_place(struct slice text, size_t at, int place)
 }
 
 /* Follows the first choices. Returns 1 at a match, and 0 at a failure or without steps. */
-static int follow_way(struct search *s, int32_t pc, int32_t at)
+static int follow_way(struct pattern_search *s, int32_t pc, int32_t at)
 {
 	for (int goes_on = 1; goes_on && s->steps_left > 0; s->steps_left--) {
 		const struct instruction *in = &s->p->code[pc];
@@ -526,7 +527,7 @@ static int follow_way(struct search *s, int32_t pc, int32_t at)
 
 /* Finds the first match from that place on, and leaves it in s->marks. Returns 1, 0 or
  * ERR_LIMIT. What an earlier search has tried beyond its match's end has failed, and stays so. */
-static int find_next_match(struct search *s, size_t from)
+static int find_next_match(struct pattern_search *s, size_t from)
 {
 	if (s->steps_left <= 0)
 		return ERR_LIMIT;
@@ -549,7 +550,7 @@ static int find_next_match(struct search *s, size_t from)
 
 int pattern_matches(const struct pattern *p, struct slice text)
 {
-	struct search s;
+	struct pattern_search s;
 	int found;
 
 	open_pattern_search(&s, p, text);
@@ -558,7 +559,7 @@ int pattern_matches(const struct pattern *p, struct slice text)
 	return found;
 }
 
-static struct slice find_group_text(const struct search *s, struct slice name)
+static struct slice find_group_text(const struct pattern_search *s, struct slice name)
 {
 	uint64_t number = 0;
 
@@ -572,7 +573,7 @@ static struct slice find_group_text(const struct search *s, struct slice name)
 			       (size_t)(s->marks[2 * number + 1] - s->marks[2 * number]) };
 }
 
-static void expand_replacement(struct search *s, struct slice rest, struct buf *out)
+static void expand_replacement(struct pattern_search *s, struct slice rest, struct buf *out)
 {
 	s->steps_left -= (int32_t)(rest.len & 0xfffff);
 	for (buf_add_slice(out, slice_cut(&rest, '$')); rest.data;
@@ -597,7 +598,7 @@ int pattern_replace(const struct pattern *p, struct slice text, struct slice rep
 {
 	size_t copied = 0;
 	int found = 1, has_matched = 0;
-	struct search s;
+	struct pattern_search s;
 
 	text = text.len ? text : SLICE("");
 	open_pattern_search(&s, p, text);

@@ -525,20 +525,56 @@ static void describe_match(struct lb_route *r)
 	buf_done(&text);
 }
 
-static int complete_route(struct lb_route *r, struct errmsg *msg)
+static int check_passthrough(const struct lb_settings *s, struct errmsg *msg)
 {
-	const struct option *first = route_options + ROUTE_PROCESS_OPTIONS;
-	struct lb_settings *s = &r->set;
-	const char *why = find_contradiction(s);
-	int err = why ? errmsg_set(msg, ERR_INVALID, "%s", why) : 0;
+	if (s->passthrough <= 0)
+		return 0;
+	if (find_setting_of_requests(s))
+		return errmsg_set(msg, ERR_INVALID, "%s: cannot apply with passthrough, as lb sees "
+				  "no request", find_setting_of_requests(s));
+	if (s->check && *s->check == '/')
+		return errmsg_set(msg, ERR_INVALID, "check: must be tcp with passthrough");
+	return 0;
+}
 
-	if (err == 0 && s->passthrough > 0 && find_setting_of_requests(s))
-		err = errmsg_set(msg, ERR_INVALID, "%s: cannot apply with passthrough, as lb sees "
-				 "no request", find_setting_of_requests(s));
-	if (err == 0 && s->passthrough > 0 && s->check && *s->check == '/')
-		err = errmsg_set(msg, ERR_INVALID, "check: must be tcp with passthrough");
+static void add_default_ports(struct lb_route *r)
+{
+	struct lb_settings *s = &r->set;
+
+	/* Passthrough has no plain port, so this comes first. */
 	if (s->passthrough > 0 && !s->listen_tls.count)
 		s->listen_tls = strings_with(&r->arena, &s->listen_tls, ":443");
+	/* A route that names only ports with TLS gets port 80 only if ACME needs it. */
+	if (!s->listen.count && (!s->listen_tls.count || subjects_need_http(s)))
+		s->listen = strings_with(&r->arena, &s->listen, ":80");
+	if (!s->listen_tls.count && s->certificate.count)
+		s->listen_tls = strings_with(&r->arena, &s->listen_tls, ":443");
+}
+
+/* Checks and takes each setting's values: first the numbers, then the texts. */
+static int take_route_values(struct lb_route *r, struct errmsg *msg)
+{
+	const struct option *first = route_options + ROUTE_PROCESS_OPTIONS;
+	int err = 0;
+
+	for (const struct option *o = first; o->name && err == 0; o++)
+		if (o->kind == OPTION_COUNT || o->kind == OPTION_DURATION || o->kind == OPTION_SIZE)
+			err = take_route_number(r, o, msg);
+	for (const struct option *o = first; o->name && err == 0; o++)
+		if (o->kind == OPTION_STRING || o->kind == OPTION_LIST)
+			err = take_route_texts(r, o, msg);
+	return err;
+}
+
+/* Refuses settings that contradict each other, fills in the defaults, and parses the values. */
+static int complete_route(struct lb_route *r, struct errmsg *msg)
+{
+	struct lb_settings *s = &r->set;
+	const char *why = find_contradiction(s);
+	int err = why ? errmsg_set(msg, ERR_INVALID, "%s", why) : check_passthrough(s, msg);
+
+	if (err < 0)
+		return err;
 	if (has_backend_tls(s))
 		r->backend_tls = (route_hash(slice_of(s->backend_ca)) * 31 +
 				  route_hash(slice_of(s->backend_name))) << 2 |
@@ -546,16 +582,8 @@ static int complete_route(struct lb_route *r, struct errmsg *msg)
 	if (!s->name)
 		s->name = "default";
 	r->is_router = s->priority.given && !s->mode.given && strstr(s->name, LABELLED_TRAEFIK);
-	if (!s->listen.count && (!s->listen_tls.count || subjects_need_http(s)))
-		s->listen = strings_with(&r->arena, &s->listen, ":80");
-	if (!s->listen_tls.count && s->certificate.count)
-		s->listen_tls = strings_with(&r->arena, &s->listen_tls, ":443");
-	for (const struct option *o = first; o->name && err == 0; o++)
-		if (o->kind == OPTION_COUNT || o->kind == OPTION_DURATION || o->kind == OPTION_SIZE)
-			err = take_route_number(r, o, msg);
-	for (const struct option *o = first; o->name && err == 0; o++)
-		if (o->kind == OPTION_STRING || o->kind == OPTION_LIST)
-			err = take_route_texts(r, o, msg);
+	add_default_ports(r);
+	err = take_route_values(r, msg);
 	if (err == 0)
 		err = subjects_complete(r, msg);
 	if (err == 0)

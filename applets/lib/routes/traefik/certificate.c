@@ -56,34 +56,62 @@ static int write_acme_settings(const struct traefik_certificate *c, const struct
 	return err;
 }
 
+/* What the labels and the swarm's settings offer a router. */
+struct certificate_sources {
+	const char *secret; /* with a certificate, or NULL */
+	bool asks_for_acme; /* by a resolver, or by the default certificate */
+	bool has_dns; /* a DNS provider, which can prove wildcards */
+	struct strings domains; /* of tls.domains */
+};
+
+/* Returns true if lb orders a certificate by ACME. */
+static bool must_order(const struct traefik_certificate *c, const struct certificate_sources *s)
+{
+	/* swarmbox's own labels for the router decide. */
+	if (c->own)
+		return !s->secret;
+	if (c->own_dns || c->own_domain)
+		return true;
+	/* With a DNS provider, tls.domains is an order even without a resolver. */
+	if (s->has_dns && s->domains.count)
+		return true;
+	if (!s->asks_for_acme)
+		return false;
+	if (s->has_dns)
+		return c->hosts->count || traefik_acme_has(c->shared->acme, "domain");
+	/* Without a DNS provider, lb can prove only the rule's hosts, and no wildcard. */
+	if (!c->hosts->count || has_wildcard_name(c->hosts))
+		return false;
+	/* The default secret then stands in for a wildcard of tls.domains. */
+	return !s->secret || !has_wildcard_name(&s->domains);
+}
+
 int traefik_certificate_write(struct arena *a, struct traefik_certificate *c, struct buf *text,
 			      struct errmsg *msg)
 {
-	const char *usual = c->own ? c->own : arena_str(a, slice_of(c->shared->certificate));
-	const char *secret = *usual && strcmp(usual, ROUTE_ACME) != 0 ? usual : NULL;
-	const int has_dns = c->own_dns || traefik_acme_has(c->shared->acme, "dns");
-	int orders = c->has_resolver || (*usual && !secret), err = 0;
-	struct strings domains = { 0 };
+	const char *named = c->own ? c->own : arena_str(a, slice_of(c->shared->certificate));
+	const bool names_acme = strcmp(named, ROUTE_ACME) == 0;
+	struct certificate_sources s = {
+		.secret = *named && !names_acme ? named : NULL,
+		.asks_for_acme = c->has_resolver || names_acme,
+		.has_dns = c->own_dns || traefik_acme_has(c->shared->acme, "dns"),
+	};
+	int err = 0;
 
-	traefik_acme_domains(a, c->options, &domains);
-	if (has_dns)
-		borrow_shared_domains(a, c, &domains);
-	if (c->own || c->own_dns || c->own_domain)
-		orders = !c->own || !secret;
-	else if (has_dns)
-		orders = domains.count || (orders && (c->hosts->count ||
-						      traefik_acme_has(c->shared->acme, "domain")));
-	else
-		orders &= c->hosts->count && !has_wildcard_name(c->hosts) &&
-			  !(secret && has_wildcard_name(&domains));
-	if (orders && !has_dns) {
-		borrow_shared_domains(a, c, &domains);
-		c->note = name_unordered_domain(a, &domains, c->hosts);
-		domains.count = 0;
+	traefik_acme_domains(a, c->options, &s.domains);
+	if (s.has_dns)
+		borrow_shared_domains(a, c, &s.domains);
+	const bool orders = must_order(c, &s);
+
+	/* Then the domains only serve for a warning. */
+	if (orders && !s.has_dns) {
+		borrow_shared_domains(a, c, &s.domains);
+		c->note = name_unordered_domain(a, &s.domains, c->hosts);
+		s.domains.count = 0;
 	}
 	if (orders)
-		err = write_acme_settings(c, &domains, text, msg);
-	if (secret && err == 0)
-		err = route_add(text, SLICE("certificate"), slice_of(secret), msg);
-	return err < 0 ? err : orders || secret;
+		err = write_acme_settings(c, &s.domains, text, msg);
+	if (s.secret && err == 0)
+		err = route_add(text, SLICE("certificate"), slice_of(s.secret), msg);
+	return err < 0 ? err : orders || s.secret;
 }

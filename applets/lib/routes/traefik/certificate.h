@@ -1,5 +1,9 @@
 /* certificate.h - chooses the certificates of a router's route. Pure.
  *
+ * Traefik takes certificates from resolvers and files in its static configuration, which labels do
+ * not show. So the swarm's settings stand in for that, and must_order in certificate.c decides
+ * between ACME and a secret.
+ *
  * As in Traefik, the names in one router's tls.domains also serve the hosts of other routers.
  *
  * With the swarm's dns=, a router without Host needs tls.domains, domain= or the default secret.

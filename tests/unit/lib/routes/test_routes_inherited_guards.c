@@ -21,20 +21,20 @@ static struct {
 	struct errmsg refusal;
 } t;
 
-static void end_siblings_test(void)
+static void end_inheritance_test(void)
 {
 	router_done(&t.router);
 	arena_done(&t.arena);
 }
 
-static void begin_siblings_test(void)
+static void begin_inheritance_test(void)
 {
 	arena_init(&t.arena);
 	router_init(&t.router);
-	unit_after_test(end_siblings_test);
+	unit_after_test(end_inheritance_test);
 }
 
-static void load_sibling_routes(int is_deployed)
+static void load_own_routes(int is_deployed)
 {
 	struct traefik_shared shared = { 0 };
 
@@ -49,7 +49,7 @@ static void load_sibling_routes(int is_deployed)
 }
 
 /* labels: with blanks between them, and without "swarmbox.http."; '~' stands for a blank. */
-static void deploy_siblings(const char *labels)
+static void deploy_own_routes(const char *labels)
 {
 	static struct port_config port = { .target_port = 8 };
 	static struct endpoint_spec endpoint = { .ports = { &port, 1 } };
@@ -70,10 +70,10 @@ static void deploy_siblings(const char *labels)
 	}
 	t.refusal = (struct errmsg){ "" };
 	(void)labelled_routes(&t.arena, spec, &(struct strings){ 0 }, &t.refusal); /* sets it */
-	load_sibling_routes(1);
+	load_own_routes(1);
 }
 
-static const struct lb_pool *find_sibling_pool(const char *host, const char *path, uint16_t port)
+static const struct lb_pool *find_route_pool(const char *host, const char *path, uint16_t port)
 {
 	struct lb_question q = { .host = slice_of(host), .path = slice_of(path), .at.port = port };
 	struct http_message request;
@@ -90,9 +90,9 @@ static const struct lb_pool *find_sibling_pool(const char *host, const char *pat
 }
 
 /* Returns the text of the route that gets the request at port 80. */
-static const char *find_sibling_text(const char *host, const char *path)
+static const char *find_route_text(const char *host, const char *path)
 {
-	const struct lb_pool *p = find_sibling_pool(host, path, HTTP_PORT);
+	const struct lb_pool *p = find_route_pool(host, path, HTTP_PORT);
 
 	return p ? p->route->text : "";
 }
@@ -108,15 +108,15 @@ static const char *find_named_text(const char *name)
 
 TEST(a_further_route_has_the_password_only_after_a_deploy)
 {
-	begin_siblings_test();
-	deploy_siblings(LOCKED API);
-	CHECK(strstr(find_sibling_text("a.test", "/api/x"), "name=s.api\n"));
-	CHECK(strstr(find_sibling_text("a.test", "/api/x"), ANN));
+	begin_inheritance_test();
+	deploy_own_routes(LOCKED API);
+	CHECK(strstr(find_route_text("a.test", "/api/x"), "name=s.api\n"));
+	CHECK(strstr(find_route_text("a.test", "/api/x"), ANN));
 	CHECK_INT(t.routes.inherited.count, 1);
 	CHECK_STR(t.routes.inherited.items[0], "route s.api inherits basic-auth from route s");
-	load_sibling_routes(0);
-	CHECK(strstr(find_sibling_text("a.test", "/api/x"), "name=s.api\n"));
-	CHECK(!strstr(find_sibling_text("a.test", "/api/x"), ANN));
+	load_own_routes(0);
+	CHECK(strstr(find_route_text("a.test", "/api/x"), "name=s.api\n"));
+	CHECK(!strstr(find_route_text("a.test", "/api/x"), ANN));
 }
 
 TEST(a_further_route_inherits_and_drops_each_kind_of_guard)
@@ -141,16 +141,16 @@ TEST(a_further_route_inherits_and_drops_each_kind_of_guard)
 		{ "request-header", "X-User:ann", "X-User:" },
 	};
 
-	begin_siblings_test();
+	begin_inheritance_test();
 	for (size_t i = 0; i < sizeof(guards) / sizeof(*guards); i++) {
 		const char *key = guards[i][0], *value = guards[i][2] ? guards[i][2] : guards[i][1];
 		const char *labels =
 			arena_printf(&t.arena, API "host=a.test %s=%s", key, guards[i][1]);
 
-		deploy_siblings(labels);
+		deploy_own_routes(labels);
 		CHECK(strstr(find_named_text("s.api"),
 			     arena_printf(&t.arena, "%s=%s\n", key, value)));
-		deploy_siblings(arena_printf(&t.arena, "%s api.%s=", labels, key));
+		deploy_own_routes(arena_printf(&t.arena, "%s api.%s=", labels, key));
 		CHECK_STR(t.refusal.text, "");
 		CHECK_STR(find_named_text("s.api"),
 			  "port=8\nname=s.api\nmode=http\nhost=a.test\npath=/api\n");
@@ -159,10 +159,10 @@ TEST(a_further_route_inherits_and_drops_each_kind_of_guard)
 
 TEST(a_route_keeps_its_own_guard_and_gets_the_others)
 {
-	begin_siblings_test();
-	deploy_siblings(LOCKED API "basic-auth-realm=x allow=::1 body-limit=1k "
-				   "response-header=A:1 api.response-header=A:2 "
-				   "api.body-limit=9k api.basic-auth-users=" BOB);
+	begin_inheritance_test();
+	deploy_own_routes(LOCKED API "basic-auth-realm=x allow=::1 body-limit=1k "
+				     "response-header=A:1 api.response-header=A:2 "
+				     "api.body-limit=9k api.basic-auth-users=" BOB);
 	const char *text = find_named_text("s.api");
 
 	CHECK(strstr(text, BOB) && !strstr(text, ANN) && !strstr(text, "realm"));
@@ -191,12 +191,12 @@ TEST(a_route_inherits_whatever_the_names_hosts_and_ports_are)
 		"host=a allow=::1 m.host=a,b m.path=/m api.host=b api.path=/m/x",
 	};
 
-	begin_siblings_test();
+	begin_inheritance_test();
 	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
-		deploy_siblings(cases[i]);
+		deploy_own_routes(cases[i]);
 		CHECK_STR(strstr(find_named_text("s.api"), "allow=::1\n") ? "" : cases[i], "");
 	}
-	deploy_siblings("host=a.test path=/api z.host=a.test z.allow=::1");
+	deploy_own_routes("host=a.test path=/api z.host=a.test z.allow=::1");
 	CHECK(strstr(find_named_text("s"), "allow=::1\n"));
 }
 
@@ -212,9 +212,9 @@ TEST(a_route_that_takes_no_guarded_request_inherits_nothing)
 		"z.host=a.test z.listen=:8443 z.allow=::1 " API,
 	};
 
-	begin_siblings_test();
+	begin_inheritance_test();
 	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
-		deploy_siblings(cases[i]);
+		deploy_own_routes(cases[i]);
 		CHECK(*find_named_text("s.api"));
 		CHECK_STR(t.routes.inherited.count ? cases[i] : "", "");
 	}
@@ -223,47 +223,47 @@ TEST(a_route_that_takes_no_guarded_request_inherits_nothing)
 TEST(the_nearest_of_nested_routes_lends_its_guards)
 {
 #define INNER "a.host=a.test a.path=/api/x "
-	begin_siblings_test();
-	deploy_siblings(LOCKED API INNER "allow=::1 api.basic-auth-users=" BOB);
+	begin_inheritance_test();
+	deploy_own_routes(LOCKED API INNER "allow=::1 api.basic-auth-users=" BOB);
 	CHECK(strstr(find_named_text("s.a"), BOB) && !strstr(find_named_text("s.a"), ANN));
 	CHECK(strstr(find_named_text("s.a"), "allow=::1\n"));
-	deploy_siblings(LOCKED API INNER "api.basic-auth=");
+	deploy_own_routes(LOCKED API INNER "api.basic-auth=");
 	CHECK(!strstr(find_named_text("s.a"), ANN));
-	deploy_siblings(LOCKED API INNER "api.basic-auth= api.method=GET");
+	deploy_own_routes(LOCKED API INNER "api.basic-auth= api.method=GET");
 	CHECK(strstr(find_named_text("s.a"), ANN));
 }
 
 TEST(a_route_with_two_different_passwords_to_inherit_is_closed)
 {
 #define TWO LOCKED "b.host=b.test b.basic-auth-users=" BOB " api.host=a.test,b.test api.path=/api "
-	begin_siblings_test();
-	deploy_siblings(TWO "api.allow=::/0");
+	begin_inheritance_test();
+	deploy_own_routes(TWO "api.allow=::/0");
 	CHECK(strstr(t.routes.unguarded, "route s.api is closed"));
-	const struct lb_route *closed = find_sibling_pool("b.test", "/api", HTTP_PORT)->route;
+	const struct lb_route *closed = find_route_pool("b.test", "/api", HTTP_PORT)->route;
 
 	CHECK_STR(closed->set.name, "s.api");
 	CHECK(closed->allow.count == 1 && !route_network(&closed->allow, IP_LOOPBACK_V6));
-	deploy_siblings(TWO "api.basic-auth=users");
+	deploy_own_routes(TWO "api.basic-auth=users");
 	CHECK(!t.routes.unguarded && !strstr(find_named_text("s.api"), "allow"));
 }
 
 TEST(a_route_gets_the_lowest_limit_of_its_owners)
 {
-	begin_siblings_test();
-	deploy_siblings("host=a.test body-limit=2k client-rate=1 b.host=b.test b.body-limit=1k "
-			"b.client-rate=2 api.host=a.test,b.test api.path=/api");
-	const struct lb_settings *set = &find_sibling_pool("a.test", "/api", HTTP_PORT)->route->set;
+	begin_inheritance_test();
+	deploy_own_routes("host=a.test body-limit=2k client-rate=1 b.host=b.test b.body-limit=1k "
+			  "b.client-rate=2 api.host=a.test,b.test api.path=/api");
+	const struct lb_settings *set = &find_route_pool("a.test", "/api", HTTP_PORT)->route->set;
 
 	CHECK(set->body_limit.value == 1024 && set->client_rate.value == 1);
 }
 
 TEST(an_inherited_password_travels_with_the_owners_tls)
 {
-	begin_siblings_test();
-	deploy_siblings(LOCKED API "certificate=site listen-tls=:443");
-	CHECK_STR(find_sibling_pool("a.test", "/api", HTTPS_PORT)->route->set.name, "s.api");
-	CHECK(!find_sibling_pool("a.test", "/api", HTTP_PORT));
-	deploy_siblings(LOCKED API "certificate=site redirect=false api.certificate=own");
+	begin_inheritance_test();
+	deploy_own_routes(LOCKED API "certificate=site listen-tls=:443");
+	CHECK_STR(find_route_pool("a.test", "/api", HTTPS_PORT)->route->set.name, "s.api");
+	CHECK(!find_route_pool("a.test", "/api", HTTP_PORT));
+	deploy_own_routes(LOCKED API "certificate=site redirect=false api.certificate=own");
 	CHECK(!strstr(find_named_text("s.api"), "site"));
 	CHECK(!strstr(find_named_text("s.api"), "redirect"));
 }
@@ -271,10 +271,10 @@ TEST(an_inherited_password_travels_with_the_owners_tls)
 TEST(tls_does_not_pass_through_a_password_unless_the_route_drops_it)
 {
 #define PASSING LOCKED "hsts=max-age=9 api.host=a.test api.passthrough=true "
-	begin_siblings_test();
-	deploy_siblings(PASSING);
+	begin_inheritance_test();
+	deploy_own_routes(PASSING);
 	CHECK(!*find_named_text("s.api") && strstr(t.routes.unguarded, "route s.api is closed"));
-	deploy_siblings(PASSING "api.basic-auth=");
+	deploy_own_routes(PASSING "api.basic-auth=");
 	CHECK(*find_named_text("s.api") && !t.routes.unguarded);
 }
 
@@ -289,28 +289,28 @@ TEST(an_empty_guard_with_nothing_to_drop_is_refused)
 		"traefik.enable=true traefik.http.routers.r.rule=Host(`a`) allow=::1 r.allow=",
 	};
 
-	begin_siblings_test();
+	begin_inheritance_test();
 	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
-		deploy_siblings(cases[i]);
+		deploy_own_routes(cases[i]);
 		CHECK_STR(strstr(t.refusal.text, "is empty, but") ? "" : cases[i], "");
 	}
-	deploy_siblings(LOCKED API "api.basic-auth-realm=");
+	deploy_own_routes(LOCKED API "api.basic-auth-realm=");
 	CHECK(*t.refusal.text);
 }
 
 TEST(a_router_inherits_nothing_from_another_router)
 {
 #define R "traefik.http.routers."
-	begin_siblings_test();
-	deploy_siblings("traefik.enable=true " R "all.rule=Host(`a`) " R "all.middlewares=m " R
-			"open.rule=Host(`a`)~&&~Path(`/ping`) "
-			"traefik.http.middlewares.m.ipallowlist.sourcerange=::1");
-	CHECK(strstr(find_sibling_text("a", "/"), "allow=::1"));
-	CHECK(strstr(find_sibling_text("a", "/ping"), "name=s.open"));
-	CHECK(!strstr(find_sibling_text("a", "/ping"), "allow"));
+	begin_inheritance_test();
+	deploy_own_routes("traefik.enable=true " R "all.rule=Host(`a`) " R "all.middlewares=m " R
+			  "open.rule=Host(`a`)~&&~Path(`/ping`) "
+			  "traefik.http.middlewares.m.ipallowlist.sourcerange=::1");
+	CHECK(strstr(find_route_text("a", "/"), "allow=::1"));
+	CHECK(strstr(find_route_text("a", "/ping"), "name=s.open"));
+	CHECK(!strstr(find_route_text("a", "/ping"), "allow"));
 }
 
-static const char *draw_sibling_labels(struct rng *rng, const char *name)
+static const char *draw_route_labels(struct rng *rng, const char *name)
 {
 	static const char *const choices[][8] = {
 		{ "port=8", "host=a.test", "host=*.test", "host=a.test,b.test", "host=b.test",
@@ -337,26 +337,26 @@ TEST(no_further_route_opens_a_request_that_a_guarded_route_would_take)
 	uint32_t guarded = 0;
 	struct rng rng;
 
-	begin_siblings_test();
+	begin_inheritance_test();
 	for (uint64_t seed = 1; seed <= SEEDS; seed++) {
 		bool is_guarded[REQUESTS];
 
 		rng_init(&rng, seed);
 		const char *labels =
 			arena_printf(&t.arena, "%s%sallow=::1 ",
-				     draw_sibling_labels(&rng, names[seed % 3]), names[seed % 3]);
+				     draw_route_labels(&rng, names[seed % 3]), names[seed % 3]);
 
-		deploy_siblings(labels);
+		deploy_own_routes(labels);
 		for (int i = 0; i < REQUESTS; i++)
 			is_guarded[i] =
-				find_sibling_pool(hosts[i % HOSTS], paths[i / HOSTS], HTTP_PORT);
+				find_route_pool(hosts[i % HOSTS], paths[i / HOSTS], HTTP_PORT);
 		labels = arena_printf(&t.arena, "%s%s%s", labels,
-				      draw_sibling_labels(&rng, names[(seed + 1) % 3]),
-				      draw_sibling_labels(&rng, names[(seed + 2) % 3]));
-		deploy_siblings(labels);
+				      draw_route_labels(&rng, names[(seed + 1) % 3]),
+				      draw_route_labels(&rng, names[(seed + 2) % 3]));
+		deploy_own_routes(labels);
 		for (int i = 0; i < REQUESTS; i++) {
 			const struct lb_pool *p =
-				find_sibling_pool(hosts[i % HOSTS], paths[i / HOSTS], HTTP_PORT);
+				find_route_pool(hosts[i % HOSTS], paths[i / HOSTS], HTTP_PORT);
 
 			guarded += is_guarded[i];
 			CHECK_STR(is_guarded[i] && !p->guard ? labels : "", "");
