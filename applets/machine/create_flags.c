@@ -1,4 +1,4 @@
-/* Implements create_flags.h, and create_command of commands.h. */
+/* Implements create_flags.h. */
 #include "applets/machine/create_flags.h"
 
 #include <stddef.h>
@@ -108,7 +108,8 @@ static const char *describe_setting(struct arena *a, const struct setting *s)
 	return text;
 }
 
-const struct command *create_command(struct arena *a, const struct driver *driver)
+const struct command *create_flags_command(struct arena *a, const struct command *row,
+					   const struct driver *driver)
 {
 	static const enum option_kind kinds[] = {
 		[SETTING_TEXT] = OPTION_STRING, [SETTING_NUMBER] = OPTION_COUNT,
@@ -139,9 +140,7 @@ const struct command *create_command(struct arena *a, const struct driver *drive
 			NULL,
 		};
 	}
-	for (const struct command *from = machine_commands; from->name; from++)
-		if (from->run == create_run)
-			*c = *from;
+	*c = *row;
 	c->options = o;
 	c->size = offset_of(count);
 	return c;
@@ -210,31 +209,53 @@ static int read_switch(const union value *v, const char *variable)
 	return strcmp(variable, "0") != 0 && strcmp(variable, "false") != 0 ? 1 : -1;
 }
 
+static const char *path_of_setting(struct machine *m, const struct setting *s)
+{
+	return strchr(s->key, '.') ? s->key : arena_printf(m->arena, "Driver.%s", s->key);
+}
+
+/* flag, variable: their texts, or NULL. An empty flag counts, but no empty variable. */
+static void take_text(struct cli *cli, struct machine *m, const struct setting *s, const char *flag,
+		      const char *variable)
+{
+	const char *text = flag || !slice_of(variable).len ? flag : variable;
+
+	if (!(s->flags & SETTING_SECRET)) {
+		if (text)
+			tree_set_text(m->arena, m->config, path_of_setting(m, s), text);
+	} else if (text) {
+		take_secret(cli, m, s, text);
+	} else if (m->secrets->first) {
+		driver_set_text(m, s->key, ""); /* it belonged to the earlier secret */
+	}
+}
+
+/* Returns the flags' values as "a,b"; without a flag, the variable, which may be NULL. */
+static const char *join_words(struct arena *a, struct strings flags, const char *variable)
+{
+	const struct strings items = gather_items(a, flags, NULL);
+	const char *text = flags.count ? "" : variable;
+
+	for (uint32_t i = 0; i < items.count; i++)
+		text = arena_printf(a, "%s%s%s", text, i ? "," : "", items.items[i]);
+	return text;
+}
+
 /* Stores a setting from its flag, or else from the environment. */
 static void take_setting(struct cli *cli, struct machine *m, const struct setting *s,
 			 const union value *v)
 {
-	const char *path =
-		strchr(s->key, '.') ? s->key : arena_printf(m->arena, "Driver.%s", s->key);
+	const char *path = path_of_setting(m, s);
 	const char *text = variable_for(cli, m, s);
 	struct strings items;
 	int64_t number;
 
 	switch (s->kind) {
 	case SETTING_TEXT:
-		text = v->text ? v->text : text && *text ? text : NULL;
-		if (text && (s->flags & SETTING_SECRET))
-			take_secret(cli, m, s, text);
-		else if (text)
-			tree_set_text(m->arena, m->config, path, text);
-		else if ((s->flags & SETTING_SECRET) && m->secrets->first)
-			driver_set_text(m, s->key, ""); /* it belonged to the earlier secret */
+		take_text(cli, m, s, v->text, text);
 		break;
 	case SETTING_WORDS:
-		items = gather_items(m->arena, v->list, NULL);
-		text = v->list.count ? "" : text;
-		for (uint32_t i = 0; i < items.count; i++)
-			text = arena_printf(m->arena, "%s%s%s", text, i ? "," : "", items.items[i]);
+		text = join_words(m->arena, v->list, text);
 		if (text)
 			tree_set_text(m->arena, m->config, path, text);
 		break;

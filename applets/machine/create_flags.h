@@ -3,6 +3,9 @@
 #define SB_MACHINE_CREATE_FLAGS_H
 #include "applets/machine/commands.h"
 
+/* Returns a copy of the row of `create`, in a, with a flag for each setting. driver may be NULL. */
+const struct command *create_flags_command(struct arena *a, const struct command *row,
+					   const struct driver *driver);
 /* Stores the settings that are the same for all names of the command. */
 void create_flags_take(struct cli *cli, struct machine *m);
 /* Stores the settings that differ for the name number `index`. Errors of host_values_take. */

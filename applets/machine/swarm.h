@@ -18,8 +18,8 @@ enum {
 };
 
 /* Copies swarmbox to the host, if it has another one; a node restarts with it. Without a binary for
- * its processor, a host may keep its own of this version. binaries and errors: as release_download_read.
- * Errors of ssh_run. */
+ * its processor, a host may keep its own of this version. binaries and errors: as
+ * release_download_read. Errors of ssh_run. */
 int swarm_install(struct machine *m, struct strings binaries, struct errmsg *msg);
 /* Does the same for a machine that will be a node of this swarm, and forgets a swarm that its host
  * has left. ERR_EXISTS with msg, and no change, if the store has it in another swarm. */

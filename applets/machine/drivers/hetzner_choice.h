@@ -1,7 +1,7 @@
 /* hetzner_choice.h - chooses a server's type, location and image at Hetzner. Pure.
  *
  * The settings "Type" and "Location" are the user's, and are never overridden. What is ordered has
- * members of its own, so that --resume can tell a choice from a wish.
+ * members of its own, so that --resume can tell its own choice from the user's.
  *
  * docs/reference/machines.md has the rules that users see.
  */
