@@ -1,6 +1,6 @@
 /* clients.h - the requests of local clients that the worker answers instead of the engine. Pure.
  *
- * Each request gets one answer, also if the engine fails. Calls step/, engine/, session/,
+ * Each request gets one answer, also if the engine fails. Calls step_context.h, engine/, session/,
  * tasks/, bridges/ and transfers/. */
 #ifndef SB_APPLETS_WORKER_CLIENTS_H
 #define SB_APPLETS_WORKER_CLIENTS_H
@@ -71,8 +71,6 @@ void prune_reply(struct pruner *pruner, const struct event_engine_reply *ev);
 /* After losing the engine: refuses a request that has begun. */
 void prune_lost(struct pruner *pruner);
 void prune_done(struct pruner *pruner);
-/* Closes the answer's object with the reclaimed space, sends and frees it, and ends the prune. */
-void prune_send_answer(struct pruner *pruner, struct json_writer *writer, struct buf *text);
 /* Takes the leader's answer to the question of a prune of images (image_prune.c). */
 void image_prune_needed(struct pruner *pruner, const struct session_needed *needed);
 

@@ -1,21 +1,21 @@
 /* Takes a client's prune of containers, and spares those with RETENTION_KEPT. See prune_request.h.
  *
- * No filter lets the engine spare several containers. So this file lists the ended ones, and
- * removes them one by one. The engine itself gets the prune if there is nothing to spare. */
+ * The engine itself gets the prune if there is nothing to spare. */
 #include "applets/worker/clients/prune_request.h"
-#include "base/timefmt.h"
 #include "applets/lib/engine/project_labels.h"
 
-/* Without the assignments, any container of a project's task may be a kept one. */
 static bool is_spared(const struct pruner *pruner, const struct json *container)
 {
 	const struct json *labels = json_get(container, "Labels");
 	const struct slice id = json_string(json_get(labels, LABEL_TASK_ID));
 	const struct worker_task *t = id.len ? task_get(pruner->tasks, id) : NULL;
 
-	if (t && !t->spec && !pruner->session->settled)
+	if (!t)
+		return false;
+	/* Without the assignments, any container of a project's task may have to stay. */
+	if (!t->spec && !pruner->session->settled)
 		return json_get(labels, PROJECT_NAME_LABEL) != NULL;
-	return t && task_keeps_container(t);
+	return task_keeps_container(t);
 }
 
 static bool may_spare_any(const struct pruner *pruner)
@@ -57,12 +57,9 @@ static void choose_containers(struct pruner *pruner, const struct json *all)
 
 	p->bytes = arena_array(&p->arena, json_count(all) + 1, sizeof(*p->bytes));
 	for (const struct json *c = json_first(all); c; c = json_next(c)) {
-		uint64_t created_s = 0;
-
-		(void)json_to_u64(json_get(c, "Created"), &created_s); /* else it is old */
-		if (!has_ended(c) || is_spared(pruner, c) ||
-		    (int64_t)created_s > p->until_ns / SECOND_NS ||
-		    !prune_request_matches_labels(pruner, c))
+		if (!has_ended(c) || is_spared(pruner, c))
+			continue;
+		if (!prune_request_is_old(pruner, c) || !prune_request_matches_labels(pruner, c))
 			continue;
 		(void)json_to_u64(json_get(c, "SizeRw"), &p->bytes[p->chosen.count]); /* or none */
 		p->chosen = strings_with(&p->arena, &p->chosen, json_text(&p->arena, c, "Id"));
@@ -79,7 +76,7 @@ static void answer_client(struct pruner *pruner)
 	json_begin(&writer, &text);
 	json_open_object(&writer);
 	json_put_strings(&writer, "ContainersDeleted", removed->items, removed->count);
-	prune_send_answer(pruner, &writer, &text);
+	prune_request_answer(pruner, &writer, &text);
 }
 
 /* The engine refuses to remove a container that has started meanwhile. */

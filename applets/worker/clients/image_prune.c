@@ -1,11 +1,10 @@
 /* Answers a client's POST /images/prune, and spares the images that services need, now or for a
- * rollback. See clients.h.
+ * rollback. See prune_request.h.
  *
  * No filter lets the engine spare an image by its name, and its prune takes even a used image's
  * further names. So this file chooses by the engine's rules, and removes each name. It never
  * forces a removal: the engine then keeps an image that a new container has begun to use. */
 #include "applets/worker/clients/prune_request.h"
-#include "base/timefmt.h"
 #include "applets/lib/engine/images/image.h"
 #include "applets/lib/engine/own_tags.h"
 
@@ -87,36 +86,62 @@ static int is_spared_name(struct pruner *pruner, struct slice name)
 					a, arena_str(a, slice_after(name, LOCAL_PREFIX)))));
 }
 
+/* Returns true if a container or a service needs the image by its id. */
+static bool is_spared_id(struct pruner *pruner, struct slice digits, const char *id)
+{
+	const struct map *spared = &pruner->prune->spared;
+	const char *key = own_tags_of_id(pruner->step->arena, OWN_TAG_PUSHED, id);
+
+	/* Of a malformed id, the node cannot tell. */
+	if (!key)
+		return true;
+	return map_find(spared, digits) || map_find(spared, slice_of(key));
+}
+
+/* Only dangling=false lets the prune take an image that has a tag. */
+static bool takes_tagged_images(const struct pruner *pruner)
+{
+	const struct json *dangling = json_get(pruner->prune->filters, "dangling");
+
+	return dangling && prune_request_truth(dangling) == 0;
+}
+
+/* Adds the names in one of an image's lists. Returns false if the swarm needs one of them. */
+static bool add_unneeded_names(struct pruner *pruner, const struct json *list,
+			       struct strings *names)
+{
+	struct arena *a = &pruner->prune->arena;
+
+	for (const struct json *e = json_first(list); e; e = json_next(e)) {
+		if (slice_has_prefix(json_string(e), "<none>"))
+			continue;
+		if (is_spared_name(pruner, json_string(e)))
+			return false;
+		*names = strings_with(a, names, arena_str(a, json_string(e)));
+	}
+	return true;
+}
+
 /* Returns the names by which to remove the image; none if it stays. */
 static struct strings names_to_remove(struct pruner *pruner, const struct json *image)
 {
-	static const char *const lists[] = { "RepoTags", "RepoDigests" };
-	const struct json *dangling = json_get(pruner->prune->filters, "dangling");
 	const struct slice digits = digits_of_image(json_get(image, "Id"));
-	struct prune *p = pruner->prune;
-	const char *id = arena_printf(&p->arena, "sha256:%.*s", SLICE_ARGS(digits));
-	const char *key = own_tags_of_id(pruner->step->arena, OWN_TAG_PUSHED, id);
+	struct arena *a = &pruner->prune->arena;
+	const char *id = arena_printf(a, "sha256:%.*s", SLICE_ARGS(digits));
+	const struct strings stays = { 0 };
 	struct strings names = { 0 };
-	uint64_t created_s = 0;
 
-	(void)json_to_u64(json_get(image, "Created"), &created_s); /* else it is old */
-	if (!key || map_find(&p->spared, digits) || map_find(&p->spared, slice_of(key)) ||
-	    (int64_t)created_s > p->until_ns / SECOND_NS ||
-	    !prune_request_matches_labels(pruner, image))
-		return names;
-	for (int is_digest = 0; is_digest < 2; is_digest++) {
-		for (const struct json *e = json_first(json_get(image, lists[is_digest])); e;
-		     e = json_next(e)) {
-			if (slice_has_prefix(json_string(e), "<none>"))
-				continue;
-			if (is_spared_name(pruner, json_string(e)) ||
-			    (!is_digest && (!dangling || prune_request_truth(dangling))))
-				return (struct strings){ 0 };
-			names = strings_with(&p->arena, &names,
-					     arena_str(&p->arena, json_string(e)));
-		}
-	}
-	return names.count ? names : strings_with(&p->arena, &names, id);
+	if (is_spared_id(pruner, digits, id))
+		return stays;
+	if (!prune_request_is_old(pruner, image) || !prune_request_matches_labels(pruner, image))
+		return stays;
+	if (!add_unneeded_names(pruner, json_get(image, "RepoTags"), &names))
+		return stays;
+	if (names.count && !takes_tagged_images(pruner))
+		return stays;
+	if (!add_unneeded_names(pruner, json_get(image, "RepoDigests"), &names))
+		return stays;
+	return names.count ? names : strings_with(a, &names, id);
 }
 
 /* The engine lists the newest image first, so an image goes before its base. */
@@ -169,7 +194,7 @@ static void answer_image_prune(struct pruner *pruner)
 			json_write_node(&writer, e);
 	}
 	json_close_array(&writer);
-	prune_send_answer(pruner, &writer, &text);
+	prune_request_answer(pruner, &writer, &text);
 }
 
 /* Without the query, the engine also deletes the nameless images below this one. */

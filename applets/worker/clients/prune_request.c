@@ -19,6 +19,15 @@ void prune_request_refuse(struct pruner *pruner, int status, const char *why)
 	prune_done(pruner);
 }
 
+void prune_request_answer(struct pruner *pruner, struct json_writer *writer, struct buf *text)
+{
+	json_put_u64(writer, "SpaceReclaimed", pruner->prune->reclaimed_bytes);
+	json_close_object(writer);
+	client_reply_json(pruner->step, pruner->prune->client, 200, buf_slice(text));
+	buf_done(text);
+	prune_done(pruner);
+}
+
 /* Large volumes may take any time, and a timeout would count as a silent engine. */
 void prune_request_call(struct pruner *pruner, const char *method, const char *target)
 {
@@ -126,6 +135,14 @@ int prune_request_read_until(struct pruner *pruner)
 	return ERR_INVALID;
 }
 
+bool prune_request_is_old(const struct pruner *pruner, const struct json *object)
+{
+	uint64_t created_s = 0;
+
+	(void)json_to_u64(json_get(object, "Created"), &created_s); /* else it is old */
+	return (int64_t)created_s <= pruner->prune->until_ns / SECOND_NS;
+}
+
 /* Docker spares what has all labels of `label!`, and Podman what has any. */
 int prune_request_matches_labels(struct pruner *pruner, const struct json *object)
 {
@@ -133,6 +150,9 @@ int prune_request_matches_labels(struct pruner *pruner, const struct json *objec
 	const struct json *spared = json_get(pruner->prune->filters, "label!");
 	size_t sparing = count_filter_labels(pruner, object, spared);
 
-	return count_filter_labels(pruner, object, wanted) == json_count(wanted) &&
-	       (!sparing || (!pruner->engine->versions.is_podman && sparing < json_count(spared)));
+	if (count_filter_labels(pruner, object, wanted) != json_count(wanted))
+		return 0;
+	if (!sparing)
+		return 1;
+	return !pruner->engine->versions.is_podman && sparing < json_count(spared);
 }

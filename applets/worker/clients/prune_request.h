@@ -1,8 +1,11 @@
 /* prune_request.h - what the prunes of volumes, images and containers share: filters, calls and
  * answers. Pure.
  *
- * A prune spares what services need. So a node refuses a prune of volumes while it is locked, or
- * has not heard from the managers since its start. For a prune of images it asks the leader.
+ * An engine prunes whatever no container uses. But a service between two tasks still needs its
+ * volumes, and a rollback its images, and no filter lets the engine spare them by name. So the node
+ * takes a client's prune itself. It waits until it knows what the swarm needs (prune.c), lists the
+ * engine's objects, chooses by the engine's own rules, and removes them one by one (a file for each
+ * kind). If it cannot learn what is needed, it refuses the prune.
  *
  * docs/reference/volumes.md and images.md have the rules that users see.
  */
@@ -10,12 +13,14 @@
 #define SB_APPLETS_WORKER_CLIENTS_PRUNE_REQUEST_H
 #include "applets/worker/clients/clients.h"
 
+enum prune_kind { PRUNE_OF_VOLUMES, PRUNE_OF_IMAGES, PRUNE_OF_CONTAINERS };
+
 struct prune {
 	struct arena arena; /* owns all that follows */
 	uint64_t client;
 	uint64_t end_ms; /* of the wait; also the id of the question to the leader */
 	int version; /* of the API in the request; 0: none */
-	int is_of_images, is_of_containers; /* neither: of volumes */
+	enum prune_kind kind;
 	const struct json *filters;
 	enum { PRUNE_WAIT, PRUNE_USERS, PRUNE_LIST, PRUNE_MEASURE, PRUNE_REMOVE } step;
 	struct strings chosen; /* names; of an image, all of its names in a row */
@@ -33,6 +38,8 @@ struct prune {
 
 /* Answers with an error or REPLY_BY_ENGINE, and ends the prune. */
 void prune_request_refuse(struct pruner *pruner, int status, const char *why);
+/* Ends the open JSON object with the reclaimed bytes, sends it, frees text, and ends the prune. */
+void prune_request_answer(struct pruner *pruner, struct json_writer *writer, struct buf *text);
 /* Calls the engine; prune_reply gets the answer. */
 void prune_request_call(struct pruner *pruner, const char *method, const char *target);
 /* Returns the text of one of a filter's values. */
@@ -44,8 +51,16 @@ int prune_request_truth(const struct json *filter);
 const char *prune_request_find_bad_filter(struct pruner *pruner, const char *flag, int has_until);
 /* Sets until_ns from a duration before now, Unix seconds, a time or a day. 0 or ERR_INVALID. */
 int prune_request_read_until(struct pruner *pruner);
+/* Returns true if the filter `until` lets the prune take this image or container. */
+bool prune_request_is_old(const struct pruner *pruner, const struct json *object);
 /* Returns 1 if the filters `label` and `label!` let the prune take this object. */
 int prune_request_matches_labels(struct pruner *pruner, const struct json *object);
+
+/* ---- node_volume_prune.c ---- */
+
+/* Call it once the assignments have come. */
+void node_volume_prune_begin(struct pruner *pruner);
+void node_volume_prune_reply(struct pruner *pruner, const struct event_engine_reply *ev);
 
 /* ---- container_prune.c ---- */
 

@@ -112,18 +112,18 @@ const char *reconnect_decide(struct reconnect *out, struct arena *a, const struc
 	return NULL;
 }
 
-const char *reconnect_find_conflict(const struct reconnect *kept, struct arena *a, const char *name,
-				    const struct network_attachment *n)
+const char *reconnect_find_conflict(const struct reconnect *place, struct arena *a,
+				    const char *name, const struct network_attachment *n)
 {
 	char own[IPV4_TEXT_MAX];
 	struct slice rest = slice_of(n->addresses.items[0]);
 
-	if (kept->fixed_mac != container_mac_derived((uint32_t)kept->fixed_mac))
+	if (place->fixed_mac != container_mac_derived((uint32_t)place->fixed_mac))
 		return NULL;
-	if (strcmp(kept->first_network, n->network.spec.name) != 0)
+	if (strcmp(place->first_network, n->network.spec.name) != 0)
 		return NULL;
-	ipv4_format((uint32_t)kept->fixed_mac, own);
-	if (container_mac_is_free(kept->fixed_mac, rest.data))
+	ipv4_format((uint32_t)place->fixed_mac, own);
+	if (container_mac_is_free(place->fixed_mac, rest.data))
 		return NULL;
 	if (slice_is(slice_cut(&rest, '/'), own))
 		return NULL;

@@ -24,6 +24,6 @@ const char *reconnect_decide(struct reconnect *out, struct arena *a, const struc
 			     const struct container *c, const char *network,
 			     const struct json *asked);
 /* Returns why the container with that name cannot have n's address, or NULL. */
-const char *reconnect_find_conflict(const struct reconnect *kept, struct arena *a, const char *name,
-				    const struct network_attachment *n);
+const char *reconnect_find_conflict(const struct reconnect *place, struct arena *a,
+				    const char *name, const struct network_attachment *n);
 #endif

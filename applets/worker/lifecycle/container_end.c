@@ -35,37 +35,52 @@ void container_end_without_container(struct lifecycle *life, struct worker_task 
 			  t->spec ? task_name(life->step->arena, t->spec) : t->id);
 }
 
-static int was_interrupted(const struct lifecycle *life, const struct worker_task *t,
-			   const struct container *c)
+/* Returns true if the container has ended with its engine or its host. */
+static bool was_interrupted(const struct lifecycle *life, const struct worker_task *t,
+			    const struct container *c)
 {
-	int is_killed = c->exit_code == KILLED_EXIT || c->exit_code == TERMINATED_EXIT;
-	int64_t since = life->engine->since_ns;
+	const bool is_killed = c->exit_code == KILLED_EXIT || c->exit_code == TERMINATED_EXIT;
+	const bool has_got_signal = t->is_evicted || t->restart.is_signalled || is_killed;
+	const int64_t since = life->engine->since_ns;
 
-	if (step_context_exit_reason(life->step) == EXIT_REASON_SHUTDOWN &&
-	    (t->is_evicted || t->restart.is_signalled || is_killed))
-		return 1;
-	if (t->restart.is_watched || c->out_of_memory)
-		return 0;
+	/* While the host shuts down, each signal comes from that. */
+	if (step_context_exit_reason(life->step) == EXIT_REASON_SHUTDOWN && has_got_signal)
+		return true;
+	/* The engine has sent events throughout the run, so it has not stopped. */
+	if (t->restart.is_watched)
+		return false;
+	if (c->out_of_memory)
+		return false;
 	/* A host without a battery boots with its clock set back, and finds no time server. */
 	if (life->session->is_recalled && (is_killed || c->finished_at > life->step->wall_ns))
-		return 1;
+		return true;
+	if (c->exit_code == LOST_EXIT)
+		return true;
 	/* Podman notes no end for a container that ran when the power failed. */
-	return c->exit_code == LOST_EXIT || c->state == CONTAINER_CREATED ||
-	       (c->started_at && c->started_at < since && (c->finished_at <= since || is_killed));
+	if (c->state == CONTAINER_CREATED)
+		return true;
+	/* The present engine has started it. */
+	if (!c->started_at || c->started_at >= since)
+		return false;
+	/* It has ended before the engine's start, or that start has killed it. */
+	return c->finished_at <= since || is_killed;
 }
 
 static enum end_kind judge_end(const struct lifecycle *life, const struct worker_task *t,
 			       const struct container *c)
 {
-	if (t->unhealthy)
+	/* The node's stop of an unhealthy container counts even if the engine has stopped, too. */
+	if (t->unhealthy || t->restart.halt == END_UNHEALTHY)
 		return END_UNHEALTHY;
-	if (t->restart.halt != END_UNHEALTHY && was_interrupted(life, t, c))
+	if (was_interrupted(life, t, c))
 		return END_INTERRUPTED;
+	/* The node itself has stopped it. */
 	if (t->restart.halt)
 		return t->restart.halt;
-	return t->restart.is_in_place && (t->restart.is_signalled || c->is_stopped_by_user) ?
-		       END_BY_HAND :
-		       END_OWN;
+	/* In Docker's swarm, `docker stop` is an end like any other. */
+	if (!t->restart.is_in_place)
+		return END_OWN;
+	return t->restart.is_signalled || c->is_stopped_by_user ? END_BY_HAND : END_OWN;
 }
 
 void container_end_note(const struct lifecycle *life, struct worker_task *t,

@@ -48,18 +48,26 @@ static int begin_hook(struct lifecycle *life, struct worker_task *t)
 
 static int is_stage_wanted(const struct worker_task *t, enum hook_stage stage)
 {
-	const struct desired_container *wish = restartable_find_desired_state(t);
-	int is_stopped = task_must_stop(t) || (wish && wish->kind == DESIRED_STOP);
+	const struct desired_container *desired = restartable_find_desired_state(t);
+	const bool is_start_desired = desired && desired->kind == DESIRED_START;
+	const bool is_stop_desired = desired && desired->kind == DESIRED_STOP;
 
+	/* A copy of its volumes may take over on another node, so nothing may write to them. */
 	if (t->restart.is_fenced)
 		return 0;
+	/* pre_stop precedes a stop for good and a user's order, if the container can run it. */
 	if (stage == HOOK_PRE_STOP)
-		return (is_stopped || wish) && t->restart.run.activity == ACTIVITY_UP;
+		return (task_must_stop(t) || desired) && t->restart.run.activity == ACTIVITY_UP;
+	/* post_start ends when the container must stop or restart. */
 	if (stage == HOOK_POST_START)
 		return t->restart.run.is_in_hook && !task_must_halt(t) &&
-		       !(wish && wish->kind != DESIRED_START);
-	return !is_stopped && (!t->ran || (wish && wish->kind == DESIRED_START)) &&
-	       !settings_of_container(t->spec->spec.container_spec).is_one_off;
+		       (!desired || is_start_desired);
+	if (task_must_stop(t) || is_stop_desired)
+		return 0;
+	/* pre_start precedes the first start and a user's, but no restart. */
+	if (t->ran && !is_start_desired)
+		return 0;
+	return !settings_of_container(t->spec->spec.container_spec).is_one_off;
 }
 
 int hook_calls_begin(struct lifecycle *life, struct worker_task *t, enum hook_stage stage)

@@ -1,7 +1,7 @@
 /* The phases of a task: each makes an engine call and handles the answer. Every call may be
  * repeated after a crash, or after the engine disappeared in the middle of it; engine_sync.c then
  * finds out what the engine has done. */
-#include "applets/worker/lifecycle/lifecycle.h"
+#include "applets/worker/lifecycle/restarts.h"
 #include <stdio.h>
 #include <string.h>
 #include "applets/lib/flags/api_mounts.h"
@@ -204,7 +204,8 @@ static void inspect_go(struct lifecycle *life, struct worker_task *t)
 	t->again = 0;
 	if (life->engine->versions.is_podman && t->restart.is_in_place && t->restart.died_ms)
 		request = container_podman_inspect_request(life->step->arena, name);
-	request.is_fresh = t->restart.is_signalled && !task_must_halt(t);	/* see container_end.c */
+	/* see container_end.c */
+	request.is_fresh = t->restart.is_signalled && !task_must_halt(t);
 	ask_for_task(life, t, request);
 }
 
@@ -260,7 +261,8 @@ static void saw_running(struct lifecycle *life, struct worker_task *t, const str
 	else if (has_closed_socket)
 		container_end_blameless(life, t,
 			       "swarmbox has restarted: the mounted docker.sock is closed");
-	if (t->restart.run.health == HEALTH_STATUS_UNHEALTHY && !task_must_stop(t) && !t->restart.is_in_place) {
+	if (t->restart.run.health == HEALTH_STATUS_UNHEALTHY && !task_must_stop(t) &&
+	    !t->restart.is_in_place) {
 		t->unhealthy = 1;
 		task_changed(life->tasks, t);
 	} else if ((c->health == HEALTH_NONE || c->health == HEALTH_HEALTHY) &&

@@ -69,7 +69,8 @@ void lifecycle_create(struct lifecycle *life, struct worker_task *t);
 void task_runner_assign(struct lifecycle *life, struct worker_task *t, const struct task *spec);
 /* Runs queued tasks as long as there is room. */
 void task_runner_pump(struct lifecycle *life);
-void task_runner_reply(struct lifecycle *life, struct worker_task *t, const struct event_engine_reply *ev);
+void task_runner_reply(struct lifecycle *life, struct worker_task *t,
+		       const struct event_engine_reply *ev);
 /* Handles EVENT_PROCESSES. */
 void task_runner_take_processes(struct lifecycle *life, struct slice living);
 
@@ -88,8 +89,6 @@ void prepare_begin(struct lifecycle *life, struct worker_task *t, enum need firs
 void prepare_go(struct lifecycle *life, struct worker_task *t);
 void prepare_reply(struct lifecycle *life, struct worker_task *t,
 		   const struct event_engine_reply *ev);
-/* Sets t->why, and returns NEED_FAILS. */
-enum readiness prepare_refuse(struct worker_task *t, const char *why);
 /* Answer for NEED_IMAGE, and take the engine's answer for it. */
 enum readiness task_image_need(struct lifecycle *life, struct worker_task *t);
 void task_image_reply(struct lifecycle *life, struct worker_task *t,
@@ -105,30 +104,14 @@ void container_end_as_asked(struct lifecycle *life, struct worker_task *t);
 void container_end_blameless(struct lifecycle *life, struct worker_task *t, const char *why);
 /* Ends a task whose container the engine does not have. */
 void container_end_without_container(struct lifecycle *life, struct worker_task *t);
-/* Sets kept.end to why the container has ended, never END_NONE, and notes the time of a kill that
+/* Sets restart.end to why the container has ended, never END_NONE, and notes the time of a kill that
  * may have been for lack of memory. */
-void container_end_note(const struct lifecycle *life, struct worker_task *t, const struct container *c);
+void container_end_note(const struct lifecycle *life, struct worker_task *t,
+			const struct container *c);
 /* Returns the error text for an exit status other than 0, in the step's arena. */
 const char *container_end_describe(struct lifecycle *life, const struct container *c);
-/* Ends the task with its container, by kept.end. */
+/* Ends the task with its container, by restart.end. */
 void container_end_finish(struct lifecycle *life, struct worker_task *t, const struct container *c);
-
-/* ---- restarts.c: stops and starts the same container (tasks/restartable.h) ---- */
-
-/* Notes a start since the last inspection, by us or by hand. */
-void restarts_saw_start(struct lifecycle *life, struct worker_task *t, const struct container *c);
-/* Notes the health and the pauses of a running container. */
-void restarts_saw_running(struct lifecycle *life, struct worker_task *t, const struct container *c);
-/* Returns 1 if the task outlives this end of its container, and plans the next start. */
-int restarts_handle_end(struct lifecycle *life, struct worker_task *t, const struct container *c);
-/* Plans another attempt after the engine has refused a restart. */
-void restarts_refused(struct lifecycle *life, struct worker_task *t, const char *why);
-/* Halts a running container if a wish or its health asks for that. */
-void restarts_review_running(struct lifecycle *life, struct worker_task *t);
-/* Returns 1 if the container must wait in PHASE_RESTARTABLE. */
-int restarts_hold_start(const struct lifecycle *life, const struct worker_task *t);
-/* Runs that phase. A restart needs all prerequisites but the image, like the first start. */
-void restarts_go(struct lifecycle *life, struct worker_task *t);
 
 /* ---- hook_calls.c: runs a task's hooks ---- */
 
@@ -160,12 +143,13 @@ void shutdown_run(struct lifecycle *life);
 /* Returns how far the host's shutdown has come. */
 enum shutdown_stage shutdown_progress(const struct lifecycle *life);
 
-/* ---- hidden_containers.c: containers that run, although the engine lacks them (enum task_presence) ---- */
+/* ---- hidden_containers.c: containers that run, although the engine lacks them (enum
+ * task_presence) ---- */
 
 /* Asks the kernel about each missed container at once, and about the hidden ones every second. */
 void hidden_containers_ask_processes(struct lifecycle *life);
 /* Takes the answer. A task that may write to a volume or folder ends with its process, so that no
- * node starts a successor before. Any other task ends at once. */
+ * node starts a replacement before. Any other task ends at once. */
 void hidden_containers_take_processes(struct lifecycle *life, struct slice living);
 
 /* ---- silent_engine.c: tasks without an engine ---- */

@@ -10,7 +10,7 @@
 
 enum { PAYLOAD_TRIES = 8, VOLUME_TRIES = 2 };
 
-enum readiness prepare_refuse(struct worker_task *t, const char *why)
+static enum readiness refuse_need(struct worker_task *t, const char *why)
 {
 	errmsg_set(&t->why, 0, "%s", why);
 	return NEED_FAILS;
@@ -52,11 +52,11 @@ static enum readiness need_networks(struct lifecycle *life, struct worker_task *
 
 		host_networks_describe(life->bridges, n);
 		if (i && n->mac && n->has_one_mac)
-			return prepare_refuse(t, "a second MAC address needs Docker 25 or later");
+			return refuse_need(t, "a second MAC address needs Docker 25 or later");
 		if (got < 0)
-			return prepare_refuse(
-				t, arena_printf(life->step->arena,
-						"network %s is not known on this node", name));
+			return refuse_need(t, arena_printf(life->step->arena,
+							   "network %s is not known on this node",
+							   name));
 		if (!n->is_local)
 			bridge_describe(t, n, have);
 		missing += !got;
@@ -66,8 +66,8 @@ static enum readiness need_networks(struct lifecycle *life, struct worker_task *
 	const struct data_plane *plane = life->bridges->plane;
 
 	if (plane->no_vips && !plane->accepted_tables && needs_own_rules(life, t->spec))
-		return prepare_refuse(t, "its route would give it a way out of its internal "
-					 "networks, as this node lacks nftables or VXLAN");
+		return refuse_need(t, "its route would give it a way out of its internal "
+				      "networks, as this node lacks nftables or VXLAN");
 	return NEED_IS_READY;
 }
 
@@ -89,9 +89,9 @@ static enum readiness need_files(struct lifecycle *life, struct worker_task *t)
 		return NEED_WAITS;
 	}
 	if (err == ERR_NOT_FOUND)
-		return prepare_refuse(t, "its secrets have not arrived from the managers");
+		return refuse_need(t, "its secrets have not arrived from the managers");
 	if (err < 0)
-		return prepare_refuse(t, msg.text);
+		return refuse_need(t, msg.text);
 	t->tries = 0;
 	return NEED_WAITS;
 }
@@ -115,7 +115,7 @@ static enum readiness need_volumes(struct lifecycle *life, struct worker_task *t
 	const struct template_node node = task_template_node(life->engine);
 	struct docker_request request;
 
-	if (t->container[0] || t->spec->is_trial) /* it was kept, or mounts none */
+	if (t->container[0] || t->spec->is_trial) /* it restarts, or mounts none */
 		return NEED_IS_READY;
 	if (duties_hold_task(life->duties, t) || group_members_hold_task(life->tasks, t)) {
 		t->mounts_ready = 0; /* a duty or a prune may remove a volume meanwhile */

@@ -1,9 +1,10 @@
-/* Decides when the same container stops and starts again. See lifecycle.h.
+/* Implements await_restart.h.
  *
  * Easy to get wrong: a session seems alive for some seconds after its link has failed. So a task of
  * Docker's rule that the node may restart alone ends only when the managers have answered the
  * report of its container's end. */
-#include "applets/worker/lifecycle/lifecycle.h"
+#include "applets/worker/lifecycle/restarts.h"
+#include <assert.h>
 #include <string.h>
 #include "base/timefmt.h"
 #include "applets/lib/model/container_state.h"
@@ -12,7 +13,7 @@
 /* Docker's back-off: it doubles, and begins again after a run of STEADY_MS. */
 enum { BACKOFF_FIRST_MS = 100, BACKOFF_MAX_MS = 60000, STEADY_MS = 10000 };
 
-static struct settings settings_of_kept(const struct worker_task *t)
+static struct settings settings_of_task(const struct worker_task *t)
 {
 	return settings_of_container(t->spec->spec.container_spec);
 }
@@ -28,18 +29,26 @@ static int is_on_its_own(const struct lifecycle *life)
 	return session_is_alone(life->session) || life->session->is_recalled;
 }
 
-/* Returns 1 if no successor can be on its way to another node. */
+/* Returns 1 if no replacement can be on its way to another node. */
 static int may_start_again(const struct lifecycle *life, const struct worker_task *t)
 {
+	/* The managers replace the tasks of a host that shuts down. */
 	if (step_context_exit_reason(life->step) == EXIT_REASON_SHUTDOWN)
 		return 0;
+	/* Without a manager, only their earlier grant says that no other node takes the task. */
 	if (is_on_its_own(life))
 		return t->spec->may_restart_alone;
-	return t->restart.is_in_place && has_manager(life) && !t->spec->is_lost &&
-	       !life->engine->gave_up;
+	/* With a manager, any other task gets a replacement. */
+	if (!t->restart.is_in_place)
+		return 0;
+	/* The spec may be outdated until the assignments are complete. */
+	if (!has_manager(life))
+		return 0;
+	/* The managers have given the task up, or the node has asked them to. */
+	return !t->spec->is_lost && !life->engine->gave_up;
 }
 
-static void note_wish_done(struct lifecycle *life, struct worker_task *t)
+static void note_desired_state_reached(struct lifecycle *life, struct worker_task *t)
 {
 	t->restart.run.fulfilled = t->spec->wish->serial;
 	life->tasks->is_awaited = 1;
@@ -49,7 +58,7 @@ static void note_wish_done(struct lifecycle *life, struct worker_task *t)
 	task_changed(life->tasks, t);
 }
 
-static int is_start_wished(const struct worker_task *t)
+static int is_start_desired(const struct worker_task *t)
 {
 	return restartable_find_desired_state(t) && !in_place_is_stopped(t->spec);
 }
@@ -62,6 +71,27 @@ static void forget_start_error(struct worker_task *t)
 
 /* ---- news from the engine ---- */
 
+/* Returns true if a user or the engine's own start has started the container. */
+static bool is_fresh_start(const struct worker_task *t)
+{
+	if (is_start_desired(t))
+		return true;
+	/* Only `docker start` brings back a container that was at rest. */
+	if (restartable_is_at_rest(t))
+		return true;
+	return t->restart.is_in_place && t->restart.end == END_INTERRUPTED;
+}
+
+/* As in Compose, post_start follows the first start and those that a user orders. */
+static bool is_post_start_due(const struct lifecycle *life, const struct worker_task *t)
+{
+	if (!t->restart.is_in_place)
+		return false;
+	if (t->restart.run.started_at && !is_start_desired(t))
+		return false;
+	return hooks_of_spec(life->step->arena, &t->spec->spec).at[HOOK_POST_START].count > 0;
+}
+
 void restarts_saw_start(struct lifecycle *life, struct worker_task *t, const struct container *c)
 {
 	struct restart_state *k = &t->restart;
@@ -72,16 +102,13 @@ void restarts_saw_start(struct lifecycle *life, struct worker_task *t, const str
 	if (k->run.started_at)
 		group_members_owner_restarted(life->tasks, t);
 	k->hook = (struct hook_progress){ 0 };
-	k->run.is_in_hook =
-		k->is_in_place && (is_start_wished(t) || !k->run.started_at) &&
-		hooks_of_spec(life->step->arena, &t->spec->spec).at[HOOK_POST_START].count;
-	/* As in Docker, a start by a user or with the engine begins the count again. */
-	if (is_start_wished(t) || restartable_is_at_rest(t) ||
-	    (k->is_in_place && k->end == END_INTERRUPTED))
+	k->run.is_in_hook = is_post_start_due(life, t);
+	/* As in Docker, such a start begins the count of restarts again. */
+	if (is_fresh_start(t))
 		k->run.restarts = k->forgiven = k->backoff_ms = k->paid_ms = 0;
-	/* A start that was under way when the wish came lacks the files that the wish brings. */
-	if (is_start_wished(t) && !t->has_outdated_files)
-		note_wish_done(life, t);
+	/* A start that was under way when the desired state came lacks that state's files. */
+	if (is_start_desired(t) && !t->has_outdated_files)
+		note_desired_state_reached(life, t);
 	if (k->is_in_place && !task_has_failed(t))
 		forget_start_error(t);
 	k->run.started_at = c->started_at;
@@ -95,7 +122,7 @@ void restarts_saw_start(struct lifecycle *life, struct worker_task *t, const str
 
 void restarts_saw_running(struct lifecycle *life, struct worker_task *t, const struct container *c)
 {
-	static const int checkups[] = {
+	static const int statuses[] = {
 		[HEALTH_NONE] = HEALTH_STATUS_NONE,
 		[HEALTH_STARTING] = HEALTH_STATUS_STARTING,
 		[HEALTH_HEALTHY] = HEALTH_STATUS_HEALTHY,
@@ -106,7 +133,7 @@ void restarts_saw_running(struct lifecycle *life, struct worker_task *t, const s
 	/* Docker calls a container unhealthy from a pause until its next check. */
 	int health = c->health == HEALTH_UNHEALTHY && (c->is_paused || !c->failed_checks) ?
 			     k->run.health :
-			     checkups[c->health];
+			     statuses[c->health];
 
 	k->is_watched = 1;
 	k->is_paused = c->is_paused;
@@ -147,17 +174,25 @@ static int take_attempt(struct lifecycle *life, struct worker_task *t)
 	const struct restart_policy *p = t->spec->spec.restart_policy;
 	struct restart_state *k = &t->restart;
 
-	if (!p || (k->is_in_place && k->end == END_UNHEALTHY))
+	if (!p)
 		return 1;
-	if (p->condition == RESTART_NONE ||
-	    (p->condition == RESTART_ON_FAILURE && !t->exit_code && k->end == END_OWN))
+	/* The node has stopped it only because the service asks for a restart when unhealthy. */
+	if (k->is_in_place && k->end == END_UNHEALTHY)
+		return 1;
+	if (p->condition == RESTART_NONE)
 		return 0;
+	const bool has_succeeded = k->end == END_OWN && !t->exit_code;
+
+	if (p->condition == RESTART_ON_FAILURE && has_succeeded)
+		return 0;
+	/* Only the restarts within the policy's window count. */
 	if (p->window && *p->window > 0 && life->step->now_ms >= k->window_ms) {
 		k->window_ms = life->step->now_ms + (uint64_t)(*p->window / MS_NS);
 		k->forgiven = k->run.restarts;
 	}
-	return !p->max_attempts ||
-	       t->spec->attempts_used + k->run.restarts - k->forgiven < p->max_attempts;
+	if (!p->max_attempts)
+		return 1;
+	return t->spec->attempts_used + k->run.restarts - k->forgiven < p->max_attempts;
 }
 
 /* Returns 1 if the program was cut short, and only a user may start it again. */
@@ -165,15 +200,17 @@ static int must_stay_down(const struct worker_task *t)
 {
 	const enum end_kind end = t->restart.end;
 
-	return (end == END_INTERRUPTED || end == END_ORDERED) && settings_of_kept(t).restarts_never;
+	return (end == END_INTERRUPTED || end == END_ORDERED) && settings_of_task(t).restarts_never;
 }
 
+/* Decides what follows the end of a container: a restart now or later, or none. */
 static enum activity plan_after_end(struct lifecycle *life, struct worker_task *t)
 {
 	t->restart.due_ms = 0;
-	if (settings_of_kept(t).is_one_off)
+	/* A `compose run` never runs twice. */
+	if (settings_of_task(t).is_one_off)
 		return ACTIVITY_ENDED;
-	/* The last daemon may have stopped it for this wish. */
+	/* This daemon has stopped it for the desired state, or the last daemon may have. */
 	if (restartable_find_desired_state(t) && (t->restart.halt || !t->restart.is_watched))
 		return in_place_is_stopped(t->spec) ? ACTIVITY_STOPPED : ACTIVITY_RESTARTING;
 	/* Not ACTIVITY_ENDED: an exit with 0 at the engine's signal would pass for a completion. */
@@ -204,6 +241,49 @@ static enum activity plan_after_end(struct lifecycle *life, struct worker_task *
 	return ACTIVITY_RESTARTING;
 }
 
+/* What the inspection of a container that does not run tells the node. */
+enum end_news {
+	END_IS_NEW,
+	END_LACKS_TEXT, /* the last daemon has seen a final failure, whose text is not stored */
+	END_IS_KNOWN,
+};
+
+static enum end_news classify_end_news(const struct worker_task *t)
+{
+	const struct restart_state *k = &t->restart;
+
+	/* Noting an end makes the container wait or rest. */
+	if (!restartable_is_waiting(t) && !restartable_is_at_rest(t))
+		return END_IS_NEW;
+	/* Only a final failure needs a text. */
+	if (k->run.activity != ACTIVITY_ENDED || !k->run.exit_code)
+		return END_IS_KNOWN;
+	return t->err.text[0] || k->hook_error.text[0] ? END_IS_KNOWN : END_LACKS_TEXT;
+}
+
+static void note_new_end(struct lifecycle *life, struct worker_task *t, const struct container *c)
+{
+	struct restart_state *k = &t->restart;
+	const bool has_end_time = c->finished_at > c->started_at;
+	const bool has_crashed = k->end == END_OWN && c->exit_code;
+
+	k->run.exit_code = c->exit_code;
+	/* Podman has the status 0 for a command that a power cut has ended. */
+	if (k->end == END_INTERRUPTED && !c->exit_code && !has_end_time)
+		k->run.exit_code = UINT8_MAX;
+	k->run.ended_at = has_end_time ? c->finished_at : life->step->wall_ns;
+	k->run.health = HEALTH_STATUS_NONE;
+	if ((k->run.ended_at - c->started_at) / MS_NS >= STEADY_MS)
+		k->backoff_ms = 0;
+	k->run.activity = (int)plan_after_end(life, t);
+	assert(restartable_is_waiting(t) || restartable_is_at_rest(t));
+	/* A task that restarts in place does not fail, so only its status tells of a crash. */
+	if (k->is_in_place && has_crashed && k->run.activity != ACTIVITY_STOPPED)
+		errmsg_set(&t->err, 0, "%s", container_end_describe(life, c));
+	life->tasks->is_awaited |= settings_of_task(t).is_one_off;
+	restartable_report(life->tasks, t);
+}
+
 int restarts_handle_end(struct lifecycle *life, struct worker_task *t, const struct container *c)
 {
 	struct restart_state *k = &t->restart;
@@ -213,31 +293,22 @@ int restarts_handle_end(struct lifecycle *life, struct worker_task *t, const str
 		task_problems_killed(life->tasks, t); /* Podman has no event for that */
 	if (!restartable_applies(t) || task_must_stop(t))
 		return 0;
-	if (!restartable_is_waiting(t) && !restartable_is_at_rest(t)) {
-		k->run.exit_code = c->exit_code;
-		/* Podman has the status 0 for a command that a power cut has ended. */
-		if (k->end == END_INTERRUPTED && !c->exit_code && c->finished_at <= c->started_at)
-			k->run.exit_code = UINT8_MAX;
-		k->run.ended_at =
-			c->finished_at > c->started_at ? c->finished_at : life->step->wall_ns;
-		k->run.health = HEALTH_STATUS_NONE;
-		if ((k->run.ended_at - c->started_at) / MS_NS >= STEADY_MS)
-			k->backoff_ms = 0;
-		k->run.activity = (int)plan_after_end(life, t);
-		if (k->is_in_place && k->end == END_OWN && c->exit_code &&
-		    k->run.activity != ACTIVITY_STOPPED)
-			errmsg_set(&t->err, 0, "%s", container_end_describe(life, c));
-		life->tasks->is_awaited |= settings_of_kept(t).is_one_off;
-		restartable_report(life->tasks, t);
-	} else if (k->run.activity == ACTIVITY_ENDED && k->run.exit_code && !t->err.text[0] &&
-		   !k->hook_error.text[0]) { /* the last daemon has seen its end */
+	switch (classify_end_news(t)) {
+	case END_IS_NEW:
+		note_new_end(life, t, c);
+		break;
+	case END_LACKS_TEXT:
 		errmsg_set(&t->err, 0, "%s", container_end_describe(life, c));
 		restartable_report(life->tasks, t);
+		break;
+	case END_IS_KNOWN:
+		break;
 	}
 	k->halt = END_NONE;
 	k->run.is_in_hook = 0;
 	t->signalled_ms = t->check_ms = t->stop_ms = t->drain_end_ms = 0;
 	task_observe(life->tasks, t, TASK_STARTING);
+	/* Any other task ends with a container that will not start again. */
 	return k->is_in_place || restartable_is_waiting(t);
 }
 
@@ -247,8 +318,8 @@ void restarts_refused(struct lifecycle *life, struct worker_task *t, const char 
 		errmsg_set(&t->err, 0, "%s", why);
 		t->err_causes |= CAUSE_START_REFUSED;
 	}
-	if (is_start_wished(t))
-		note_wish_done(life, t);
+	if (is_start_desired(t))
+		note_desired_state_reached(life, t);
 	back_off(life, t, 0);
 	restartable_report(life->tasks, t);
 	task_to(life->tasks, t, PHASE_INSPECT);
@@ -256,19 +327,30 @@ void restarts_refused(struct lifecycle *life, struct worker_task *t, const char 
 
 /* ---- what to do next ---- */
 
+static bool needs_restart_for_health(const struct lifecycle *life, const struct worker_task *t)
+{
+	if (t->restart.run.health != HEALTH_STATUS_UNHEALTHY)
+		return false;
+	/* A user has paused it. */
+	if (t->restart.run.activity != ACTIVITY_UP)
+		return false;
+	/* An unhealthy container is better than none: stop it only if it may start again. */
+	if (!may_start_again(life, t))
+		return false;
+	return settings_of_task(t).restarts_unhealthy;
+}
+
 void restarts_review_running(struct lifecycle *life, struct worker_task *t)
 {
-	const struct desired_container *wish = restartable_find_desired_state(t);
+	const struct desired_container *desired = restartable_find_desired_state(t);
 
 	if (!t->restart.is_in_place || t->restart.halt)
 		return;
-	if (wish && wish->kind == DESIRED_START)
-		note_wish_done(life, t);
-	else if (wish)
+	if (desired && desired->kind == DESIRED_START)
+		note_desired_state_reached(life, t); /* it runs already */
+	else if (desired)
 		restartable_halt(life->tasks, t, END_ORDERED);
-	if (t->restart.run.health == HEALTH_STATUS_UNHEALTHY &&
-	    t->restart.run.activity == ACTIVITY_UP && may_start_again(life, t) &&
-	    settings_of_kept(t).restarts_unhealthy)
+	if (needs_restart_for_health(life, t))
 		restartable_halt(life->tasks, t, END_UNHEALTHY);
 }
 
@@ -311,8 +393,10 @@ static bool awaits_dependency(const struct lifecycle *life, const struct worker_
 
 	if (!is_on_its_own(life))
 		return is_held && t->spec->is_held;
-	if ((!is_held && t->restart.end != END_INTERRUPTED) ||
-	    life->step->now_ms - life->engine->up_ms >= HOME_WAIT_NS / MS_NS)
+	/* A restart after a crash waits for no dependency. */
+	if (!is_held && t->restart.end != END_INTERRUPTED)
+		return false;
+	if (life->step->now_ms - life->engine->up_ms >= HOME_WAIT_NS / MS_NS)
 		return false;
 	for (uint32_t i = 0; i < t->spec->dependencies.count; i++) {
 		if (is_on_its_way(life, t, slice_of(t->spec->dependencies.items[i])))
@@ -325,71 +409,138 @@ int restarts_hold_start(const struct lifecycle *life, const struct worker_task *
 {
 	if (!t->spec)
 		return 0;
-	if (restartable_is_at_rest(t) ||
-	    (restartable_find_desired_state(t) && in_place_is_stopped(t->spec)))
+	/* Only a user starts a container that was stopped, or has ended for good. */
+	if (restartable_is_at_rest(t))
 		return 1;
+	/* A user's stop is pending. */
+	if (restartable_find_desired_state(t) && in_place_is_stopped(t->spec))
+		return 1;
+	/* A copy of its volumes may have taken over on another node: only the managers know. */
 	if (t->restart.is_fenced && !life->session->synced)
 		return 1;
+	/* A first start is the managers' own order, unless they have given the task up since. */
 	if (!t->ran)
 		return t->spec->is_lost;
-	return !may_start_again(life, t) || life->step->now_ms < t->restart.due_ms ||
-	       awaits_dependency(life, t);
+	if (!may_start_again(life, t))
+		return 1;
+	/* It backs off after a crash. */
+	if (life->step->now_ms < t->restart.due_ms)
+		return 1;
+	return awaits_dependency(life, t);
 }
 
-/* Applies the users' wishes to a container that does not run. */
+static bool is_stop_temporary(const struct worker_task *t)
+{
+	return t->spec && t->spec->wish && t->spec->wish->is_temporary;
+}
+
+/* Returns true if a stopped container starts again without a user's order. */
+static bool is_stop_over(const struct lifecycle *life, const struct worker_task *t)
+{
+	const struct task_run *run = &t->restart.run;
+
+	if (run->activity != ACTIVITY_STOPPED || run->stays_stopped)
+		return false;
+	/* Only a user may repeat such a program. */
+	if (t->ran && settings_of_task(t).restarts_never)
+		return false;
+	/* As with Docker's `restart: always`, a stop lasts until the engine's next start. */
+	const bool has_engine_restarted = t->ran && run->ended_at < life->engine->since_ns;
+
+	if (has_engine_restarted && container_state_returns_with_engine(&t->spec->spec, run))
+		return true;
+	/* A temporary stop lasts until the host boots. If only the engine has restarted, the
+	 * command that has ordered the stop may still be copying the data. */
+	return is_stop_temporary(t) && run->ended_at < life->step->config.engine_since_ns;
+}
+
+/* What a container needs that does not run. */
+enum resting_change {
+	RESTING_UNCHANGED,
+	RESTING_STOP_IS_OVER,
+	RESTING_STAYS_DOWN, /* which fulfils the pending desired state */
+	RESTING_STARTS, /* for the pending desired state, which only the start fulfils */
+};
+
+static enum resting_change classify_resting(const struct lifecycle *life,
+					    const struct worker_task *t)
+{
+	if (!restartable_find_desired_state(t))
+		return is_stop_over(life, t) ? RESTING_STOP_IS_OVER : RESTING_UNCHANGED;
+	if (in_place_is_stopped(t->spec))
+		return RESTING_STAYS_DOWN;
+	/* A `compose run` never runs twice. */
+	if (t->ran && settings_of_task(t).is_one_off)
+		return RESTING_STAYS_DOWN;
+	return RESTING_STARTS;
+}
+
+static void mark_stopped(const struct lifecycle *life, struct worker_task *t)
+{
+	struct task_run *run = &t->restart.run;
+
+	/* A final end and its exit code stay. */
+	if (run->activity == ACTIVITY_ENDED)
+		return;
+	run->activity = ACTIVITY_STOPPED;
+	forget_start_error(t);
+	/* Only a later start of the engine ends this stop. */
+	if ((t->ran || is_stop_temporary(t)) && run->ended_at < life->engine->since_ns)
+		run->ended_at = life->engine->since_ns;
+}
+
 static void review_resting(struct lifecycle *life, struct worker_task *t)
 {
 	struct task_run *run = &t->restart.run;
-	const bool is_temporary = t->spec && t->spec->wish && t->spec->wish->is_temporary;
 
-	if (!restartable_find_desired_state(t)) {
-		if (run->activity != ACTIVITY_STOPPED || run->stays_stopped)
-			return;
-		if (t->ran && settings_of_kept(t).restarts_never)
-			return;
-		/* If only the engine has restarted, the command may still be copying the data. */
-		const bool has_booted = run->ended_at < life->step->config.engine_since_ns;
-		const bool returns = t->ran && run->ended_at < life->engine->since_ns &&
-				     container_state_returns_with_engine(&t->spec->spec, run);
-
-		if (!returns && !(is_temporary && has_booted))
-			return;
+	switch (classify_resting(life, t)) {
+	case RESTING_UNCHANGED:
+		break;
+	case RESTING_STOP_IS_OVER:
+		assert(run->activity == ACTIVITY_STOPPED);
 		run->activity = t->ran ? ACTIVITY_HELD : ACTIVITY_UP;
 		task_changed(life->tasks, t);
-	} else if (in_place_is_stopped(t->spec) || (t->ran && settings_of_kept(t).is_one_off)) {
-		if (run->activity != ACTIVITY_ENDED) {
-			run->activity = ACTIVITY_STOPPED;
-			forget_start_error(t);
-			/* Only a later start of the engine ends this stop. */
-			if ((t->ran || is_temporary) && run->ended_at < life->engine->since_ns)
-				run->ended_at = life->engine->since_ns;
-		}
+		break;
+	case RESTING_STAYS_DOWN:
+		mark_stopped(life, t);
 		task_observe(life->tasks, t, TASK_READY);
-		note_wish_done(life, t);
-	} else {
+		note_desired_state_reached(life, t);
+		assert(restartable_is_at_rest(t) && !restartable_find_desired_state(t));
+		break;
+	case RESTING_STARTS:
 		if (restartable_is_at_rest(t)) {
 			run->activity = t->ran ? ACTIVITY_RESTARTING : ACTIVITY_UP;
 			run->stays_stopped = 0;
 			t->restart.hook_error.text[0] = '\0';
 		}
-		t->restart.due_ms = 0;
+		t->restart.due_ms = 0; /* a user's start does not back off */
+		assert(!restartable_is_at_rest(t));
+		break;
 	}
 }
 
+/* Returns 1 if the task ends, so that the managers create the next one. */
 static int is_left_to_managers(const struct lifecycle *life, const struct worker_task *t)
 {
 	const struct task_run *stored = t->spec->status.run;
+	const bool is_shutting_down = step_context_exit_reason(life->step) == EXIT_REASON_SHUTDOWN;
 
-	if (step_context_exit_reason(life->step) == EXIT_REASON_SHUTDOWN &&
-	    restartable_outlasts_boot(life->tasks, t))
+	/* An autonomous node starts it after the boot, perhaps without a manager. */
+	if (is_shutting_down && restartable_outlasts_boot(life->tasks, t))
 		return 0;
-	return !t->restart.is_in_place &&
-	       (!t->spec->may_restart_alone ||
-		(has_manager(life) && stored && stored->activity == ACTIVITY_RESTARTING));
+	if (t->restart.is_in_place)
+		return 0;
+	/* The managers have withdrawn their grant. */
+	if (!t->spec->may_restart_alone)
+		return 1;
+	/* They have stored the report of its end, so the link to them works. */
+	return has_manager(life) && stored && stored->activity == ACTIVITY_RESTARTING;
 }
 
 void restarts_go(struct lifecycle *life, struct worker_task *t)
 {
+	assert(t->phase == PHASE_RESTARTABLE);
+	/* The inspection then ends the task, with its container's exit code. */
 	if (t->ran && (task_must_stop(t) || is_left_to_managers(life, t))) {
 		t->restart.is_given_up = 1;
 		task_to(life->tasks, t, PHASE_INSPECT);

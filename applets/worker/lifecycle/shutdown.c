@@ -71,8 +71,10 @@ static void vacate_node(struct lifecycle *life)
 	for (struct map_entry *e = map_first(&life->tasks->all); e; e = map_next(e)) {
 		struct worker_task *t = e->value;
 
-		if (!is_waited_for(life, t) || !may_write_shared(t) ||
-		    restartable_outlasts_boot(life->tasks, t))
+		if (!is_waited_for(life, t) || !may_write_shared(t))
+			continue;
+		/* No other node replaces such a task, so no second writer can start. */
+		if (restartable_outlasts_boot(life->tasks, t))
 			continue;
 		has_writer = true;
 		if (t->restart.is_in_place) {

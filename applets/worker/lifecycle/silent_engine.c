@@ -1,4 +1,9 @@
-/* Decides what happens to the tasks while the engine does not answer. See lifecycle.h. */
+/* Decides what happens to the tasks while the engine does not answer. See lifecycle.h.
+ *
+ * A silent engine may be restarting or dead, and its containers may run on without it. Replacing a
+ * task that still runs gives two of it, and waiting for a dead engine leaves the service down. So
+ * after ENGINE_GRACE_MS the node asks the kernel which processes live, and classify_silence chooses
+ * between giving up all tasks, and failing only those whose process has ended. */
 #include "applets/worker/lifecycle/lifecycle.h"
 
 enum {
@@ -13,7 +18,7 @@ static int is_wanted(const struct worker_task *t)
 	       !task_is_attachment(t->spec);
 }
 
-static int is_bound_to_volumes(const struct lifecycle *life, const struct worker_task *t)
+static int is_pinned_to_volumes(const struct lifecycle *life, const struct worker_task *t)
 {
 	return t->spec->awaits_check || duties_copy_task(life->duties, t->spec);
 }
@@ -28,8 +33,11 @@ static int is_shutting_down(const struct lifecycle *life)
  * task that was told to end still writes to its volumes. */
 static int is_watched(const struct lifecycle *life, const struct worker_task *t)
 {
-	return is_wanted(t) ||
-	       (t->spec && t->running && (is_bound_to_volumes(life, t) || is_shutting_down(life)));
+	if (is_wanted(t))
+		return 1;
+	if (!t->spec || !t->running)
+		return 0;
+	return is_pinned_to_volumes(life, t) || is_shutting_down(life);
 }
 
 void silent_engine_ask_processes(struct lifecycle *life)
@@ -54,9 +62,9 @@ void silent_engine_ask_processes(struct lifecycle *life)
 	buf_done(&lines);
 }
 
-/* Marks the tasks whose process still runs. Returns their number. Sets *is_bound if such a task is
- * bound to its volumes. */
-static uint32_t mark_living(struct lifecycle *life, struct slice living, int *is_bound)
+/* Marks the tasks whose process still runs. Returns their number. Sets *is_pinned if such a task is
+ * pinned to its volumes. */
+static uint32_t mark_living(struct lifecycle *life, struct slice living, int *is_pinned)
 {
 	uint32_t count = 0;
 
@@ -69,7 +77,7 @@ static uint32_t mark_living(struct lifecycle *life, struct slice living, int *is
 		if (!t || !is_watched(life, t))
 			continue;
 		t->lives = 1;
-		*is_bound |= is_bound_to_volumes(life, t);
+		*is_pinned |= is_pinned_to_volumes(life, t);
 		count++;
 	}
 	return count;
@@ -88,35 +96,73 @@ static int has_container_to_keep(const struct lifecycle *life)
 	return 0;
 }
 
+enum silence {
+	SILENCE_IS_BORNE, /* the node keeps its tasks, except those whose process has ended */
+	SILENCE_IS_FINAL, /* other nodes should run all of them */
+};
+
+/* living: how many tasks still have a process. is_pinned: such a task has volumes here. */
+static enum silence classify_silence(const struct lifecycle *life, uint32_t living, int is_pinned)
+{
+	const uint64_t silence_ms = life->step->now_ms - life->engine->silent_ms;
+
+	/* After so long even living tasks are replaced. But a task with volumes cannot be stopped
+	 * now: a move would lose all its writes since the last copy. */
+	if (silence_ms >= ENGINE_GRACE_LIVE_MS && !is_pinned)
+		return SILENCE_IS_FINAL;
+	if (living)
+		return SILENCE_IS_BORNE;
+	/* Nothing runs. Only an engine that may still be restarting is worth a wait. */
+	if (silence_ms >= ENGINE_RESTART_MS || is_shutting_down(life))
+		return SILENCE_IS_FINAL;
+	return has_container_to_keep(life) ? SILENCE_IS_BORNE : SILENCE_IS_FINAL;
+}
+
+static bool must_fail_without_engine(const struct lifecycle *life, const struct worker_task *t)
+{
+	if (!is_wanted(t) || t->lives)
+		return false;
+	/* The same container starts again when the engine is back. */
+	if (t->restart.is_in_place)
+		return false;
+	/* So does a container with may_restart_alone, while no manager could replace it. */
+	return !restartable_applies(t) || life->session->is_up;
+}
+
+static void fail_ended_tasks(struct lifecycle *life, uint32_t living)
+{
+	for (struct map_entry *e = map_first(&life->tasks->all); e; e = map_next(e)) {
+		struct worker_task *t = e->value;
+
+		if (!must_fail_without_engine(life, t))
+			continue;
+		/* The program is to blame only if it ran, and others have outlived the engine. */
+		if (!living || !t->pid || !life->engine->keeps_containers)
+			t->err_causes = CAUSE_INTERRUPTED | CAUSE_OTHER;
+		task_fail(life->tasks, t, "its process has ended, and the %s",
+			  life->engine->why.text);
+	}
+}
+
 void engine_sync_processes(struct lifecycle *life, struct slice living)
 {
-	uint64_t silence_ms = life->step->now_ms - life->engine->silent_ms;
-	uint32_t count;
-	int is_bound = 0;
-	int awaits_restart = silence_ms < ENGINE_RESTART_MS && has_container_to_keep(life) &&
-			     !is_shutting_down(life);
+	int is_pinned = 0;
 
 	if (life->engine->state != ENGINE_DOWN)
 		return; /* the engine answers again, and is more reliable */
-	count = mark_living(life, living, &is_bound);
-	/* That task cannot be stopped now: a move would lose all its writes since the last copy. */
-	if ((count == 0 && !awaits_restart) || (silence_ms >= ENGINE_GRACE_LIVE_MS && !is_bound)) {
+	const uint64_t silence_ms = life->step->now_ms - life->engine->silent_ms;
+	const uint32_t count = mark_living(life, living, &is_pinned);
+
+	switch (classify_silence(life, count, is_pinned)) {
+	case SILENCE_IS_BORNE:
+		fail_ended_tasks(life, count);
+		break;
+	case SILENCE_IS_FINAL:
 		effects_log(life->step->fx, LOG_WARNING,
 			    "the engine has been silent for %llu s: other "
 			    "nodes should run this node's tasks",
 			    (unsigned long long)silence_ms / 1000);
 		life->engine->gave_up = life->session->news = 1;
-		return;
-	}
-	for (struct map_entry *e = map_first(&life->tasks->all); e; e = map_next(e)) {
-		struct worker_task *t = e->value;
-
-		if (!is_wanted(t) || t->lives || t->restart.is_in_place ||
-		    (restartable_applies(t) && !life->session->is_up))
-			continue;
-		if (!count || !t->pid || !life->engine->keeps_containers)
-			t->err_causes = CAUSE_INTERRUPTED | CAUSE_OTHER;
-		task_fail(life->tasks, t, "its process has ended, and the %s",
-			  life->engine->why.text);
+		break;
 	}
 }

@@ -24,8 +24,10 @@ static enum readiness look_for_image(struct lifecycle *life, struct worker_task 
 	const char *image = image_to_inspect(life, t);
 
 	task_observe(life->tasks, t, TASK_PREPARING);
-	if (!image || !*image)
-		return prepare_refuse(t, "the service names no image");
+	if (!image || !*image) {
+		errmsg_set(&t->why, 0, "the service names no image");
+		return NEED_FAILS;
+	}
 	const struct docker_request request = image_inspect_request(life->step->arena, image);
 
 	t->call = call_start_task(life->engine, t, &request, 0);

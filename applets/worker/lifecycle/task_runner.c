@@ -39,7 +39,7 @@ static void pump_both_queues(struct lifecycle *life)
 		 effects_room(life->step->fx) >= EFFECTS_MAX / 4);
 }
 
-/* Any event may end these waits: the timer, a session, a wish or an owner's start. */
+/* Any event may end these waits: the timer, a session, a desired state or an owner's start. */
 static void review_waiting_tasks(struct lifecycle *life)
 {
 	for (struct map_entry *e = map_first(&life->tasks->all); e; e = map_next(e)) {
@@ -111,6 +111,19 @@ static int has_had_image(const struct task *t)
 	       (t->running_at || (c && slice_of(c->container_id).len));
 }
 
+/* Returns true if the managers believe that a container runs which this node does not have. */
+static bool is_end_unreported(const struct lifecycle *life, const struct worker_task *t)
+{
+	/* Only the engine's list shows what is missing. */
+	if (life->engine->state != ENGINE_UP)
+		return false;
+	if (!t->spec->spec.container_spec)
+		return false;
+	if (t->container[0] && t->presence != PRESENCE_MISSED)
+		return false;
+	return t->spec->status.state == TASK_RUNNING && task_is_active(t->spec);
+}
+
 /* A leaving node forgets a task with its container, and the report of that end may have been lost
  * with a session. */
 static void repeat_end(struct lifecycle *life, const struct worker_task *t)
@@ -123,20 +136,44 @@ static void repeat_end(struct lifecycle *life, const struct worker_task *t)
 			    .causes = CAUSE_INTERRUPTED | CAUSE_OTHER },
 	};
 
-	if (life->engine->state == ENGINE_UP && t->spec->spec.container_spec &&
-	    (!t->container[0] || t->presence == PRESENCE_MISSED) &&
-	    t->spec->status.state == TASK_RUNNING && task_is_active(t->spec))
+	if (is_end_unreported(life, t))
 		status_usage(life->session, &(struct session_report){ .statuses = { &end, 1 } });
 }
 
-void task_runner_assign(struct lifecycle *life, struct worker_task *t, const struct task *spec)
-{
-	int is_new = !t->spec;
-	/* The managers were restored. */
-	int is_forgotten = (t->end_known || t->removed) && !task_is_dead(spec);
-	int was_ending = (t->phase == PHASE_STOP || (t->running && t->restart.is_signalled)) &&
-			 task_must_stop(t);
+/* How an assigned spec relates to what this node knows of the task. */
+enum assignment_news {
+	ASSIGNED_FIRST, /* to this process */
+	ASSIGNED_ORPHANED, /* the managers have ended it, as they do with a dead node's tasks */
+	ASSIGNED_AGAIN,
+};
 
+static enum assignment_news classify_assignment(const struct worker_task *t,
+						const struct task *spec)
+{
+	if (!t->spec)
+		return ASSIGNED_FIRST;
+	return task_is_dead(spec) && !task_has_failed(t) ? ASSIGNED_ORPHANED : ASSIGNED_AGAIN;
+}
+
+/* Returns true if the node has begun to stop the container for good. */
+static bool is_final_stop_under_way(const struct worker_task *t)
+{
+	if (!task_must_stop(t))
+		return false;
+	return t->phase == PHASE_STOP || (t->running && t->restart.is_signalled);
+}
+
+/* Returns true if the managers have stored the task's end, with all that the node knows of it. */
+static bool is_end_stored(const struct worker_task *t)
+{
+	if (!task_is_dead(t->spec))
+		return false;
+	/* A twin appears after the end, and the managers need that cause, too. */
+	return !(t->err_causes & CAUSE_TWIN) || (t->spec->status.causes & CAUSE_TWIN);
+}
+
+static void replace_spec(struct lifecycle *life, struct worker_task *t, const struct task *spec)
+{
 	t->generation = life->session->generation;
 	t->removed = life->session->leaving;
 	t->restart.is_fenced = 0;
@@ -146,18 +183,31 @@ void task_runner_assign(struct lifecycle *life, struct worker_task *t, const str
 	t->spec = model_copy(&t->arena, &task_table, spec);
 	t->restart.is_in_place = in_place_is_set(&spec->spec) && !spec->job_iteration;
 	name_networks(life, t);
-	if (is_new) {
+}
+
+void task_runner_assign(struct lifecycle *life, struct worker_task *t, const struct task *spec)
+{
+	const enum assignment_news news = classify_assignment(t, spec);
+	/* Managers that were restored from a backup may want an ended task again. */
+	const bool is_forgotten = (t->end_known || t->removed) && !task_is_dead(spec);
+	const bool was_ending = is_final_stop_under_way(t);
+
+	replace_spec(life, t, spec);
+	switch (news) {
+	case ASSIGNED_FIRST:
 		task_take_over_status(life->tasks, t, &t->spec->status);
 		if (has_had_image(t->spec))
 			pulls_served(life->pulls, t);
 		if (life->session->leaving)
 			repeat_end(life, t);
-	} else if (task_is_dead(t->spec) && !task_has_failed(t)) {
-		/* The manager has orphaned it, as it does with the tasks of a dead node. */
+		break;
+	case ASSIGNED_ORPHANED:
 		t->state = t->spec->status.state;
+		break;
+	case ASSIGNED_AGAIN:
+		break;
 	}
-	t->end_known =
-		task_is_dead(t->spec) && !(t->err_causes & ~spec->status.causes & CAUSE_TWIN);
+	t->end_known = is_end_stored(t);
 	if (t->phase == PHASE_DEAD && !task_has_failed(t))
 		t->phase = PHASE_HELD; /* it was considered a container without a task */
 	/* Restored managers want the task again. Its end must not pass for a `docker stop`. */
@@ -165,7 +215,7 @@ void task_runner_assign(struct lifecycle *life, struct worker_task *t, const str
 		restartable_halt(life->tasks, t, END_ORDERED);
 	task_observe(life->tasks, t, TASK_ACCEPTED);
 	/* The manager's last status may be outdated: an error of an engine that is back, say. */
-	if (is_new || is_forgotten)
+	if (news == ASSIGNED_FIRST || is_forgotten)
 		task_changed(life->tasks, t);
 	if (!t->spec->spec.container_spec && !task_has_failed(t) && !task_is_attachment(spec))
 		task_fail(life->tasks, t, "the task has no container specification");

@@ -23,21 +23,54 @@ static int is_in_namespace_of(struct worker_tasks *tasks, const struct worker_ta
 	return share_needs_running(&shares, owner->spec->service_name);
 }
 
-/* Returns what the owner has yet to do for the guest, or NULL. */
+/* Returns true if the owner's container exists, has run, and does not start again by itself. */
+static bool has_finished(const struct worker_task *o)
+{
+	return o->container[0] && o->ran && (task_has_failed(o) || restartable_is_at_rest(o));
+}
+
+/* Returns true if the owner's container runs, and is not about to stop. */
+static bool is_up_to_stay(const struct worker_task *o)
+{
+	return o->running && o->state >= TASK_STARTING && !task_must_halt(o) && !o->restart.end;
+}
+
+/* Returns what the owner has yet to do for the guest, or NULL. o: NULL if it is not known yet. */
 static const char *find_awaited_step(const struct worker_task *t, const struct worker_task *o,
 				     const struct share *share)
 {
-	if (o && share->kind == SHARE_VOLUMES && o->container[0] && o->ran &&
-	    (task_has_failed(o) || restartable_is_at_rest(o)))
-		return NULL;
-	if (o && o->container[0] && !t->container[0] && in_place_is_stopped(t->spec))
-		return NULL; /* it is only created */
-	if (!o || !o->running || o->state < TASK_STARTING || task_must_halt(o) || o->restart.end)
+	if (!o)
 		return "start";
-	if (t->spec->awaits_health &&
-	    (o->state < TASK_RUNNING || o->restart.run.health == HEALTH_STATUS_STARTING))
+	/* A container's volumes can be shared after its end. */
+	if (share->kind == SHARE_VOLUMES && has_finished(o))
+		return NULL;
+	/* A stopped guest is only created, which needs only the owner's container. */
+	if (o->container[0] && !t->container[0] && in_place_is_stopped(t->spec))
+		return NULL;
+	if (!is_up_to_stay(o))
+		return "start";
+	if (!t->spec->awaits_health)
+		return NULL;
+	if (o->state < TASK_RUNNING || o->restart.run.health == HEALTH_STATUS_STARTING)
 		return "become healthy";
 	return NULL;
+}
+
+/* Returns true if an owner that the managers still keep has ended, and its container is gone. */
+static bool has_lost_container(const struct worker_task *o)
+{
+	if (o->phase != PHASE_DEAD || o->container[0])
+		return false;
+	return o->state != TASK_REJECTED && task_desired(o) < TASK_REMOVE;
+}
+
+/* Returns true if the guest's status should name its wait. An ordinary start or stop of the owner
+ * is no fault, and the owner's status tells about it. */
+static bool is_wait_worth_telling(const struct worker_task *t, const struct worker_task *o)
+{
+	if (task_desired(t) < TASK_RUNNING || task_must_halt(o))
+		return false;
+	return o->running || restartable_is_at_rest(o);
 }
 
 static const char *word_wait(struct worker_tasks *tasks, const struct share *share,
@@ -76,16 +109,16 @@ int group_members_hold_task(struct worker_tasks *tasks, struct worker_task *t)
 			return 1; /* if it turns out to have restarted, its guests are stopped */
 		if (!step)
 			continue;
-		if (o && o->phase == PHASE_DEAD && !o->container[0] && o->state != TASK_REJECTED &&
-		    task_desired(o) < TASK_REMOVE && !share_needs_running(&shares, share->owner)) {
+		if (!o)
+			return 1;
+		/* The guest shares only volumes, which have gone with that container. */
+		if (has_lost_container(o) && !share_needs_running(&shares, share->owner)) {
 			t->err_causes = CAUSE_OWNER_ENDED;
 			task_fail(tasks, t, "the container of service %s was removed",
 				  share->owner);
 			return 1;
 		}
-		/* An ordinary start is no fault, and the owner's status tells about it. */
-		if (o && (o->running || restartable_is_at_rest(o)) &&
-		    task_desired(t) >= TASK_RUNNING && !task_must_halt(o))
+		if (is_wait_worth_telling(t, o))
 			set_waiting_text(tasks, t, word_wait(tasks, share, step));
 		return 1;
 	}
@@ -131,16 +164,25 @@ const struct task *group_members_addressee(struct worker_tasks *tasks, const str
 	return t;
 }
 
+static bool has_started(const struct worker_task *t)
+{
+	return t->state >= TASK_STARTING || t->running;
+}
+
+/* Stops each guest that has started in the owner's namespaces. */
 static void evict_guests_of(struct worker_tasks *tasks, const struct worker_task *owner)
 {
 	for (struct map_entry *e = map_first(&tasks->all); e; e = map_next(e)) {
 		struct worker_task *t = e->value;
 
-		if ((t->state < TASK_STARTING && !t->running) || task_must_stop(t) ||
-		    !is_in_namespace_of(tasks, t, owner))
+		if (!has_started(t) || task_must_stop(t))
 			continue;
+		if (!is_in_namespace_of(tasks, t, owner))
+			continue;
+		/* If both containers will start again, the guest keeps its task. */
 		if (restartable_applies(t) && restartable_applies(owner) &&
 		    !task_must_stop(owner)) {
+			/* A guest that has ended needs no stop, unless it may be starting again. */
 			if (!t->restart.end || t->phase == PHASE_START || t->phase == PHASE_INSPECT)
 				restartable_halt(tasks, t, END_ORDERED);
 			continue;
@@ -172,8 +214,7 @@ void group_members_owner_restarted(struct worker_tasks *tasks, struct worker_tas
 void group_members_reassign(struct worker_tasks *tasks, struct worker_task *t,
 			    const struct task *next)
 {
-	if (!is_guest_task(t) || (t->state < TASK_STARTING && !t->running) ||
-	    t->phase == PHASE_DEAD)
+	if (!is_guest_task(t) || !has_started(t) || t->phase == PHASE_DEAD)
 		return;
 	const struct list shares = share_list(tasks->step->arena, t->spec->spec.container_spec);
 
@@ -193,8 +234,15 @@ int group_members_may_be_killed(const struct worker_task *t, const struct contai
 {
 	enum { KILLED_EXIT = 137, LOOKS_MAX = 4 }; /* about four seconds */
 
-	return is_guest_task(t) && !task_must_halt(t) && !t->restart.end &&
-	       c->exit_code == KILLED_EXIT && !c->out_of_memory && t->tries < LOOKS_MAX &&
+	if (!is_guest_task(t))
+		return 0;
+	/* The node knows another reason for this end. */
+	if (task_must_halt(t) || t->restart.end || c->out_of_memory)
+		return 0;
+	if (t->tries >= LOOKS_MAX)
+		return 0;
+	/* The kernel kills all processes of a PID namespace whose first process has ended. */
+	return c->exit_code == KILLED_EXIT &&
 	       slice_of(settings_of_container(t->spec->spec.container_spec).shared_pid).len;
 }
 
@@ -220,14 +268,16 @@ void group_members_explain_end(struct worker_task *t)
 	errmsg_set(&t->err, 0, "the container whose namespaces it shared has ended");
 }
 
-/* Returns 1 if the last daemon has ended between the restarts of an owner and its guest. A start
- * in the future tells no order: the clock was set back since. */
+/* Returns 1 if the last daemon has ended between the restarts of an owner and its guest. */
 static int is_older_than_owner(struct worker_tasks *tasks, const struct worker_task *t,
 			       const struct worker_task *o)
 {
-	return t->phase == PHASE_RUNNING && !t->is_new && restartable_applies(t) &&
-	       o->restart.run.started_at <= tasks->step->wall_ns &&
-	       t->restart.run.started_at < o->restart.run.started_at &&
+	if (t->phase != PHASE_RUNNING || t->is_new || !restartable_applies(t))
+		return 0;
+	/* A start in the future tells no order: the clock was set back since. */
+	if (o->restart.run.started_at > tasks->step->wall_ns)
+		return 0;
+	return t->restart.run.started_at < o->restart.run.started_at &&
 	       is_in_namespace_of(tasks, t, o);
 }
 

@@ -79,22 +79,38 @@ bool one_writer_may_write(struct worker_tasks *tasks, struct worker_task *t)
 
 static bool may_be_running(const struct worker_task *t)
 {
-	if (!t->container[0] || (t->spec && (task_is_attachment(t->spec) || t->spec->is_trial)))
+	if (!t->container[0])
 		return false;
-	if (t->running || !t->spec)
+	/* Of a container without an assignment, the node knows only the engine's word. */
+	if (!t->spec)
 		return t->running;
+	/* The container is a user's own. */
+	if (task_is_attachment(t->spec))
+		return false;
+	/* The container of a preflight never starts. */
+	if (t->spec->is_trial)
+		return false;
+	if (t->running)
+		return true;
+	/* The engine may yet carry out its first start, until the container is removed. */
 	if (!t->ran)
-		return true; /* until it is removed */
+		return true;
+	/* Only in these phases is no restart under way. */
 	return t->phase != PHASE_RESTARTABLE && t->phase != PHASE_DEAD && t->phase != PHASE_REMOVE;
 }
 
-/* Returns true if the task's container was told to end, for good or for a while, and has not. A
- * container that the engine has lost counts alike. */
+/* Returns true if the task's container was told to end, for good or for a while, and has not. */
 static bool is_ending(const struct worker_task *t)
 {
+	/* The engine has lost the container, whose process may run on. */
 	if (t->presence != PRESENCE_KNOWN)
 		return true;
-	return may_be_running(t) && (task_must_stop(t) || (t->restart.halt && t->running));
+	if (!may_be_running(t))
+		return false;
+	if (task_must_stop(t))
+		return true;
+	/* The node stops it to start it again later. */
+	return t->restart.halt && t->running;
 }
 
 /* ---- the rule ---- */
@@ -120,30 +136,49 @@ static bool runs_same_program(struct worker_tasks *tasks, const struct worker_ta
 	return writable_is_same_program(tasks->step->arena, &a->spec->spec, &b->spec->spec);
 }
 
-/* Returns true if the operator wants `other` to exist beside the starting task. A project that is
- * stopped may be making way for another. */
+/* Returns true if the operator wants `other` to exist beside the starting task. */
 static bool stays_beside(const struct worker_task *other, const struct worker_task *starting)
 {
-	if (other == starting || task_desired(other) >= TASK_SHUTDOWN || task_has_failed(other) ||
-	    other->spec->replaces || is_one_off_task(other) || is_one_off_task(starting))
+	if (other == starting)
 		return false;
-	return !in_place_is_stopped(other->spec) || is_of_same_project(other->spec, starting->spec);
+	/* It ends, or has ended. */
+	if (task_desired(other) >= TASK_SHUTDOWN || task_has_failed(other))
+		return false;
+	/* It only takes the place of another task. */
+	if (other->spec->replaces)
+		return false;
+	/* A `compose run` says nothing about which services share a place. */
+	if (is_one_off_task(other) || is_one_off_task(starting))
+		return false;
+	/* A project that is stopped may be making way for another. */
+	if (in_place_is_stopped(other->spec))
+		return is_of_same_project(other->spec, starting->spec);
+	return true;
 }
 
+static bool is_of_same_service(const struct worker_task *a, const struct worker_task *b)
+{
+	return strcmp(a->spec->service_id, b->spec->service_id) == 0;
+}
+
+/* The exemption: returns true if the ending task's service has another task here that writes to the
+ * place, and stays. */
 static bool is_shared_anyway(struct worker_tasks *tasks, const struct worker_task *starting,
 			     const struct worker_task *ending, const char *place)
 {
-	/* A service whose name has gone to another program does not speak for its former one. */
-	const bool is_heir = strcmp(starting->spec->service_id, ending->spec->service_id) != 0 &&
-			     runs_same_program(tasks, starting, ending);
+	const bool is_renamed =
+		!is_of_same_service(starting, ending) && runs_same_program(tasks, starting, ending);
 
 	for (struct map_entry *e = map_first(&tasks->all); e; e = map_next(e)) {
 		struct worker_task *other = e->value;
 
-		if (!other->spec ||
-		    strcmp(other->spec->service_id, ending->spec->service_id) != 0 ||
-		    !stays_beside(other, starting) ||
-		    (is_heir && !runs_same_program(tasks, other, ending)))
+		if (!other->spec || !is_of_same_service(other, ending))
+			continue;
+		if (!stays_beside(other, starting))
+			continue;
+		/* After a rename, the old name may belong to another program. That program does not
+		 * show that the renamed one can share the place. */
+		if (is_renamed && !runs_same_program(tasks, other, ending))
 			continue;
 		const struct strings *places = find_places(tasks, other);
 
@@ -162,6 +197,20 @@ static bool has_any_folder(const struct strings *places)
 	return false;
 }
 
+/* Two paths may lead to one folder, by a link or after `mv`. Returns true if the starting task may
+ * have the ending one's folders under other paths: it is a project's same program, started new. */
+static bool may_have_same_folders(struct worker_tasks *tasks, const struct worker_task *starting,
+				  const struct worker_task *ending)
+{
+	if (starting->ran)
+		return false;
+	if (!has_any_folder(&starting->writes.places))
+		return false;
+	if (!is_of_same_project(starting->spec, ending->spec))
+		return false;
+	return runs_same_program(tasks, starting, ending);
+}
+
 /* Returns the place for which the starting task must wait for the ending one, or NULL. */
 static const char *find_contested_place(struct worker_tasks *tasks,
 					const struct worker_task *starting,
@@ -170,18 +219,17 @@ static const char *find_contested_place(struct worker_tasks *tasks,
 	const struct strings *wanted = &starting->writes.places, *held = find_places(tasks, ending);
 
 	assert(wanted->count > 0);
+	/* A container with unknown places may write anywhere. */
 	if (!held)
 		return wanted->items[0];
-	/* Two paths may lead to one folder, by a link or after `mv`. */
-	const bool may_have_moved = !starting->ran && has_any_folder(wanted) &&
-				    is_of_same_project(starting->spec, ending->spec) &&
-				    runs_same_program(tasks, starting, ending);
+	const bool may_have_moved = may_have_same_folders(tasks, starting, ending);
 
 	for (uint32_t k = 0; k < held->count; k++) {
 		const char *place =
 			writable_find_common(wanted, &(struct strings){ &held->items[k], 1 });
+		const bool is_folder = *held->items[k] == '/';
 
-		if (!place && may_have_moved && *held->items[k] == '/')
+		if (!place && may_have_moved && is_folder)
 			place = held->items[k];
 		if (place && !is_shared_anyway(tasks, starting, ending, place))
 			return place;
@@ -210,8 +258,11 @@ bool one_writer_hold_task(struct worker_tasks *tasks, struct worker_task *t)
 {
 	const struct strings *places = find_places(tasks, t);
 
-	if (!places || !places->count)
-		return !places;
+	/* It shares the volumes of a task that the node does not know yet. */
+	if (!places)
+		return true;
+	if (!places->count)
+		return false;
 	for (struct map_entry *e = map_first(&tasks->all); e; e = map_next(e)) {
 		struct worker_task *other = e->value;
 
@@ -221,7 +272,7 @@ bool one_writer_hold_task(struct worker_tasks *tasks, struct worker_task *t)
 		}
 	}
 	set_awaited(tasks, t, NULL);
-	/* The order that ends its predecessor may be in the next message. */
+	/* The assignments are incomplete: the order that ends the task before it may follow. */
 	return tasks->session->is_partial && !t->ran;
 }
 
@@ -242,6 +293,15 @@ static const char *name_container(struct arena *a, const struct worker_task *t)
 	return t->spec ? task_name(a, t->spec) : arena_printf(a, "%.12s", t->container);
 }
 
+/* Returns how long a stop may take before it counts as hanging. */
+static uint64_t longest_stop_ms(struct worker_tasks *tasks, const struct worker_task *t)
+{
+	if (!t->spec)
+		return STOP_UNASSIGNED_MS;
+	return stop_time_whole_ms(tasks->step->arena, &t->spec->spec, task_grace_ns(t)) +
+	       stop_time_longer_drain_ms(t->spec);
+}
+
 static enum stop_pace time_stop(struct worker_tasks *tasks, struct worker_task *t)
 {
 	const uint64_t now_ms = tasks->step->now_ms;
@@ -252,12 +312,10 @@ static enum stop_pace time_stop(struct worker_tasks *tasks, struct worker_task *
 		return t->presence == PRESENCE_HIDDEN ? PACE_HIDDEN : PACE_USUAL;
 	}
 	/* Its time begins when its guests have ended, and the engine has room for the call. */
-	if (!w->slow_ms || t->awaits_guests || (t->phase == PHASE_STOP && t->queued))
-		w->hang_ms =
-			now_ms + (t->spec ? stop_time_whole_ms(tasks->step->arena, &t->spec->spec,
-							       task_grace_ns(t)) +
-						    stop_time_longer_drain_ms(t->spec) :
-					    STOP_UNASSIGNED_MS);
+	const bool is_postponed = t->awaits_guests || (t->phase == PHASE_STOP && t->queued);
+
+	if (!w->slow_ms || is_postponed)
+		w->hang_ms = now_ms + longest_stop_ms(tasks, t);
 	if (!w->slow_ms)
 		w->slow_ms = now_ms + STOP_SLOW_MS;
 	if (now_ms >= w->hang_ms)

@@ -20,9 +20,9 @@ int restartable_outlasts_boot(const struct worker_tasks *tasks, const struct wor
 
 const struct desired_container *restartable_find_desired_state(const struct worker_task *t)
 {
-	const struct desired_container *wish = t->restart.is_in_place ? t->spec->wish : NULL;
+	const struct desired_container *desired = t->restart.is_in_place ? t->spec->wish : NULL;
 
-	return wish && wish->serial > t->restart.run.fulfilled ? wish : NULL;
+	return desired && desired->serial > t->restart.run.fulfilled ? desired : NULL;
 }
 
 int restartable_is_waiting(const struct worker_task *t)

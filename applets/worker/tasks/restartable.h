@@ -1,6 +1,10 @@
-/* restartable.h - what a node knows of a container that it may start again (model/in_place.h). Pure.
+/* restartable.h - what a node knows of a container that it may start again. Pure.
  *
- * The managers store `run`, and give it to the node's next daemon. lifecycle/restarts.c decides. */
+ * Such a task outlives its container's runs (model/in_place.h), and so must outlive the daemon,
+ * too. The managers store `run`, and give it to the node's next daemon. Each report is a write on
+ * all managers, so a container that keeps changing has a budget of reports.
+ *
+ * lifecycle/restarts.h decides about stops and starts. */
 #ifndef SB_APPLETS_WORKER_TASKS_RESTARTABLE_H
 #define SB_APPLETS_WORKER_TASKS_RESTARTABLE_H
 #include "base/err.h"
@@ -14,7 +18,7 @@ enum end_kind {
 	END_NONE,
 	END_OWN,
 	END_UNHEALTHY, /* the node has stopped it for its health check */
-	END_ORDERED, /* the node has stopped it for a wish, or to start it again */
+	END_ORDERED, /* the node has stopped it for a desired state, or to start it again */
 	END_BY_HAND, /* `docker stop` or `docker kill` */
 	END_INTERRUPTED, /* with its engine or host */
 };
@@ -51,7 +55,7 @@ struct restart_state {
 	int is_given_up; /* the managers replace it, although the node may restart it alone */
 	struct task_run run;
 	struct errmsg health_output, hook_error;
-	uint64_t hook_error_serial; /* the serial of the last wish at that error */
+	uint64_t hook_error_serial; /* the serial of the last desired state at that error */
 	struct hook_progress hook;
 	enum end_kind end;
 	enum end_kind halt; /* why the node now stops the container, to keep it */
@@ -77,7 +81,7 @@ struct worker_tasks;
 int restartable_applies(const struct worker_task *t);
 /* Returns 1 if the node starts the container after a boot, even without a manager. */
 int restartable_outlasts_boot(const struct worker_tasks *tasks, const struct worker_task *t);
-/* Returns the wish that the node has yet to carry out, or NULL. */
+/* Returns the desired state that the node has yet to carry out, or NULL. */
 const struct desired_container *restartable_find_desired_state(const struct worker_task *t);
 /* Returns 1 if the container waits for its next start. */
 int restartable_is_waiting(const struct worker_task *t);
@@ -85,7 +89,7 @@ int restartable_is_waiting(const struct worker_task *t);
 int restartable_is_at_rest(const struct worker_task *t);
 /* Returns task_status.restarts_alone. */
 uint64_t restartable_restarts_alone(const struct worker_task *t);
-/* Stops a running container. It starts again, unless a wish says otherwise. */
+/* Stops a running container. It starts again, unless a desired state says otherwise. */
 void restartable_halt(struct worker_tasks *tasks, struct worker_task *t, enum end_kind why);
 /* Returns the end of a command's output as one line, in the step's arena. */
 const char *restartable_one_line(struct worker_tasks *tasks, struct slice output);

@@ -249,7 +249,8 @@ void task_run(struct worker_tasks *tasks, struct worker_task *t)
 
 void task_reconsider(struct worker_tasks *tasks, struct worker_task *t)
 {
-	if (t->call && t->phase == PHASE_CHECK && (task_must_halt(t) || restartable_find_desired_state(t))) {
+	if (t->call && t->phase == PHASE_CHECK &&
+	    (task_must_halt(t) || restartable_find_desired_state(t))) {
 		call_cancel(tasks->engine, t->call);
 		t->call = 0;
 		t->phase = PHASE_RUNNING;

@@ -1,5 +1,5 @@
 /* Tells a program's own end from an end with its engine or host, by the engine's answer. */
-#include "applets/worker/lifecycle/lifecycle.h"
+#include "applets/worker/lifecycle/restarts.h"
 #include "base/timefmt.h"
 #include "unit.h"
 
