@@ -674,7 +674,7 @@ static void wire_large_parts(struct daemon *d)
 	d->own_problems.problems = &d->problems;
 	d->own_problems.working = &d->working;
 	d->own_problems.helpers = &d->helpers;
-	d->own_problems.tries.probe = &d->network.probe;
+	d->own_problems.prober.probe = &d->network.probe;
 	d->managing.disk.loop = &d->loop;
 	d->managing.disk.config = d->config;
 	d->managing.disk.queue = &d->queue;
@@ -776,7 +776,7 @@ int daemon_run(struct daemon_config *config)
 	arena_init(&d->arena);
 	daemon_inherit_ready(config);
 	err = program_init(&d->program, &msg);
-	d->helpers.is_on_trial = d->program.told.is_on_trial;
+	d->helpers.is_trial_boot = d->program.told.is_trial_boot;
 	d->helpers.api_is_new = helpers_is_api_new(&d->helpers, clients_has_inherited());
 	err = err < 0 ? err : prepare_daemon(d, &msg);
 	if (err < 0)

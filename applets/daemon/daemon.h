@@ -4,7 +4,8 @@
  *
  * - events/: the queue of events for manager and worker.
  * - server/, api/: the API's sockets; whether the manager, the engine or the daemon answers a
- *   request. engine_proxy.c carries one to another node's engine, and authors.c finds who has sent it.
+ *   request. engine_proxy.c carries one to another node's engine, and authors.c finds who has sent
+ * it.
  * - managing/: all calls of the manager: its log on the disk, other managers, backups, the page's
  *   port. releases.c carries out a deploy token's request, and compose_runs.c the page's commands
  *   for a project.

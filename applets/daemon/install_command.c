@@ -226,7 +226,7 @@ static int write_host_file(struct installation *in, const char *path, struct sli
 static int find_installed_binary(struct installation *in, struct slice own)
 {
 	struct buf other;
-	const char *rival = NULL;
+	const char *differing = NULL;
 
 	buf_init(&other, BINARY_MAX);
 	for (const char *const *folder = in->system->folders; *folder && !in->folder; folder++) {
@@ -237,16 +237,16 @@ static int find_installed_binary(struct installation *in, struct slice own)
 			continue;
 		if (slice_equal(buf_slice(&other), own) && access(path, X_OK) == 0)
 			in->folder = *folder;
-		else if (!rival)
-			rival = path;
+		else if (!differing)
+			differing = path;
 	}
 	buf_done(&other);
-	if (in->folder || !rival)
+	if (in->folder || !differing)
 		return in->folder ? 0 : ERR_NOT_FOUND;
 	return errmsg_set(&in->msg, ERR_EXISTS,
 			  "%s is another binary: run this command with it, or remove it; 'swarmbox "
 			  "upgrade' changes a node's version",
-			  rival);
+			  differing);
 }
 
 /* Takes the first folder that is writable; the error names the last. */

@@ -26,6 +26,7 @@
 #include "applets/daemon/host/detached.h"
 #include "applets/daemon/host/docker_socket.h"
 #include "applets/daemon/host/engine_socket.h"
+#include "applets/daemon/host/same_file.h"
 #include "applets/daemon/node/own_node.h"
 #include "applets/daemon/store/node_file.h"
 #include "applets/daemon/processes/program.h"
@@ -276,7 +277,7 @@ static const char *name_own_program(struct arena *a)
 		struct slice folder = slice_cut(&rest, ':');
 		const char *found = arena_printf(a, "%.*s/swarmbox", SLICE_ARGS(folder));
 
-		if (engine_socket_is_same(found, path))
+		if (same_file(found, path))
 			return "swarmbox";
 	}
 	return words_quote(a, path);

@@ -44,8 +44,8 @@ enum shutdown_stage {
 struct worker_program {
 	const char *version;
 	uint32_t level; /* 0: LEVEL_OWN; the simulator also runs older binaries */
-	int is_changing; /* it starts, stops for an upgrade, or is on trial */
-	int is_on_trial, has_openssl;
+	int is_changing; /* it starts, stops for an upgrade, or makes its trial boot */
+	int is_trial_boot, has_openssl;
 	enum exit_reason exit_reason;
 	uint32_t installed_level; /* as in struct node_description, like the next */
 	struct strings unit_lacks;

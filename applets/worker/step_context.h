@@ -1,5 +1,5 @@
-/* step_context.h - what every part of the worker gets: the configuration, the current step's time and
- * effects, random numbers and the timer. Pure.
+/* step_context.h - what every part of the worker gets: the configuration, the current step's time
+ * and effects, random numbers and the timer. Pure.
  *
  * Calls no other part. */
 #ifndef SB_APPLETS_WORKER_STEP_CONTEXT_H

@@ -20,8 +20,8 @@
  *   named_ports.c leads these to a server that listens at its name.
  * - tasks/: the table of tasks, their groups and secrets. one_writer.c keeps a task off the volumes
  *   of an ending container.
- * - session/, engine/, step/: the session with the leader; calls to the engine; time, effects and
- *   retries.
+ * - session/, engine/, step_context.h: the session with the leader; calls to the engine; time,
+ *   effects and retries.
  */
 #ifndef SB_APPLETS_WORKER_H
 #define SB_APPLETS_WORKER_H

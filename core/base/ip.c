@@ -58,14 +58,14 @@ struct ip ip_client(struct ip a)
 	return ip_family(a) == IP_V4 ? a : keep_first_bits(a, 64);
 }
 
-bool ip_dual_stack(struct ip a, enum ipv6_reach reach, struct ip *twin)
+bool ip_dual_stack(struct ip a, enum ipv6_reach reach, struct ip *second)
 {
 	if (ip_is_set(a) || (ip_family(a) == IP_V4 && reach == IPV6_CLOSED))
 		return false;
 	if (ip_family(a) == IP_V6)
-		*twin = IP_ANY_V4;
+		*second = IP_ANY_V4;
 	else
-		*twin = reach == IPV6_OPEN ? IP_ANY_V6 : IP_LOOPBACK_V6;
+		*second = reach == IPV6_OPEN ? IP_ANY_V6 : IP_LOOPBACK_V6;
 	return true;
 }
 

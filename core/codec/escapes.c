@@ -15,12 +15,13 @@ enum token_kind {
 	TOKEN_UNFINISHED, /* the next bytes decide; without them, the first byte is unsafe */
 };
 
-struct token {
+struct escape_token {
 	enum token_kind kind;
 	size_t len;
 };
 
-static const struct token unsafe_byte = { TOKEN_UNSAFE, 1 }, unfinished = { TOKEN_UNFINISHED, 1 };
+static const struct escape_token unsafe_byte = { TOKEN_UNSAFE, 1 },
+				 unfinished = { TOKEN_UNFINISHED, 1 };
 
 /* Finds "concealed" among the parameters of SGR. After 38, 48 or 58, an 8 may be part of a colour:
  * 5;INDEX or 2;RED;GREEN;BLUE. */
@@ -45,7 +46,7 @@ static bool has_concealment(struct slice parameters)
 }
 
 /* Reads a control sequence (ECMA-48, 5.4). The text begins with ESC. */
-static struct token measure_sequence(struct slice text)
+static struct escape_token measure_sequence(struct slice text)
 {
 	bool is_numeric = true;
 
@@ -60,16 +61,16 @@ static struct token measure_sequence(struct slice text)
 			break;
 		if (c == 'm' && is_numeric &&
 		    !has_concealment((struct slice){ text.data + 2, n - 2 }))
-			return (struct token){ TOKEN_COLOUR, n + 1 };
+			return (struct escape_token){ TOKEN_COLOUR, n + 1 };
 		if (c >= '@')
-			return (struct token){ TOKEN_SEQUENCE, n + 1 };
+			return (struct escape_token){ TOKEN_SEQUENCE, n + 1 };
 		is_numeric = is_numeric && c >= '0' && c <= ';';
 	}
 	return unsafe_byte;
 }
 
 /* A terminal may take a stray byte, or an overlong form (RFC 3629, 3), for a C1 control. */
-static struct token measure_character(struct slice text)
+static struct escape_token measure_character(struct slice text)
 {
 	const uint8_t *c = (const uint8_t *)text.data;
 	const size_t n = c[0] < 0x80 ? 1 : c[0] < 0xe0 ? 2 : c[0] < 0xf0 ? 3 : 4;
@@ -86,23 +87,24 @@ static struct token measure_character(struct slice text)
 	const bool is_no_character = (c[0] == 0xed && c[1] > 0x9f) || (c[0] == 0xf4 && c[1] > 0x8f);
 
 	if (is_overlong || is_no_character || slice_control(text))
-		return (struct token){ TOKEN_UNSAFE, n };
-	return (struct token){ TOKEN_TEXT, n };
+		return (struct escape_token){ TOKEN_UNSAFE, n };
+	return (struct escape_token){ TOKEN_TEXT, n };
 }
 
-static struct token measure_token(struct slice text)
+static struct escape_token measure_token(struct slice text)
 {
 	switch (text.data[0]) {
 	case '\033':
 		return measure_sequence(text);
 	case '\t':
-		return (struct token){ TOKEN_TEXT, 1 };
+		return (struct escape_token){ TOKEN_TEXT, 1 };
 	case '\n':
-		return (struct token){ TOKEN_LINE_END, 1 };
+		return (struct escape_token){ TOKEN_LINE_END, 1 };
 	case '\r':
 		if (text.len == 1)
 			return unfinished;
-		return text.data[1] == '\n' ? (struct token){ TOKEN_LINE_END, 2 } : unsafe_byte;
+		return text.data[1] == '\n' ? (struct escape_token){ TOKEN_LINE_END, 2 } :
+					      unsafe_byte;
 	default:
 		return measure_character(text);
 	}
@@ -118,7 +120,7 @@ static void end_colours(struct escapes *e, struct buf *out)
 static void release_held(struct escapes *e, bool is_end, struct buf *out)
 {
 	while (e->held_len) {
-		const struct token t = measure_token((struct slice){ e->held, e->held_len });
+		const struct escape_token t = measure_token((struct slice){ e->held, e->held_len });
 		const struct slice bytes = { e->held, t.len };
 
 		if (t.kind == TOKEN_UNFINISHED && !is_end)

@@ -76,16 +76,16 @@ enum {
 	SPARE_MAX = 2 << 20, /* bytes */
 };
 
-struct block {
+struct openssl_block {
 	size_t size; /* after the head */
-	struct block *next;
+	struct openssl_block *next;
 };
 
-static _Thread_local struct block *spare_blocks[SIZES];
+static _Thread_local struct openssl_block *spare_blocks[SIZES];
 static _Thread_local size_t spare_bytes;
 
 /* Rounds *size up, and returns the list for it, or NULL. */
-static struct block **find_spare_list(size_t *size)
+static struct openssl_block **find_spare_list(size_t *size)
 {
 	size_t step = *size <= SMALL_MAX ? SMALL_STEP : LARGE_STEP,
 	       steps = (*size + step - 1) / step;
@@ -98,7 +98,7 @@ static struct block **find_spare_list(size_t *size)
 
 static void *take_block(size_t size, const char *file, int line)
 {
-	struct block **list = find_spare_list(&size), *b = list ? *list : NULL;
+	struct openssl_block **list = find_spare_list(&size), *b = list ? *list : NULL;
 
 	(void)file;
 	(void)line;
@@ -114,16 +114,16 @@ static void *take_block(size_t size, const char *file, int line)
 	return (char *)b + BLOCK_HEAD;
 }
 
-static struct block *head_of_block(void *p)
+static struct openssl_block *head_of_block(void *p)
 {
-	return (struct block *)p - 1;
+	return (struct openssl_block *)p - 1;
 }
 
-_Static_assert(sizeof(struct block) == BLOCK_HEAD, "for 64 bits, with malloc's alignment");
+_Static_assert(sizeof(struct openssl_block) == BLOCK_HEAD, "for 64 bits, with malloc's alignment");
 
 static void return_block(void *p, const char *file, int line)
 {
-	struct block **list = p ? find_spare_list(&head_of_block(p)->size) : NULL;
+	struct openssl_block **list = p ? find_spare_list(&head_of_block(p)->size) : NULL;
 
 	(void)file;
 	(void)line;

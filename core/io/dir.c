@@ -22,7 +22,7 @@ enum {
 };
 
 /* struct linux_dirent64 of getdents(2) */
-struct record {
+struct kernel_entry {
 	uint64_t inode, offset;
 	uint16_t size;
 	uint8_t type;
@@ -60,7 +60,7 @@ static int read_records(struct dir *d)
 int dir_next(struct dir *d)
 {
 	while (d->records && (d->at < d->end || read_records(d))) {
-		const struct record *r = (const void *)(d->records + d->at);
+		const struct kernel_entry *r = (const void *)(d->records + d->at);
 
 		d->at += r->size;
 		d->name = r->name;

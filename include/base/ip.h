@@ -96,8 +96,8 @@ struct ip ip_client(struct ip a);
 enum ipv6_reach { IPV6_CLOSED, IPV6_LOOPBACK, IPV6_OPEN };
 
 /* Returns true if a port at this address also listens in the other family, and sets that address:
- * "::" has "0.0.0.0" as its twin, and "0.0.0.0" has "::" or "::1". */
-bool ip_dual_stack(struct ip a, enum ipv6_reach reach, struct ip *twin);
+ * "::" has "0.0.0.0" as its second address, and "0.0.0.0" has "::" or "::1". */
+bool ip_dual_stack(struct ip a, enum ipv6_reach reach, struct ip *second);
 
 /* Parses "192.0.2.1", "2001:DB8::1", "[2001:db8::1]" or "::ffff:192.0.2.1", which is IPv4 (RFC
  * 4291, 2.2). 0, or ERR_INVALID: also for a zone, and for IPv4 with a leading zero. */

@@ -166,7 +166,7 @@ int versions_boot(struct host *host)
 	if (host->binary.is_on_trial)
 		sim_at_host(host, 1, sim_between(sim, 50, 1000) * MS, end_trial, NULL);
 	host->config.level = host->program.level = host->binary.level;
-	host->program.is_on_trial = host->binary.is_on_trial;
+	host->program.is_trial_boot = host->binary.is_on_trial;
 	if (host->binary.level > host->binary.top_level)
 		host->binary.top_level = host->binary.level;
 	if (!host->binary.is_on_trial && host->binary.level > host->binary.settled_level)

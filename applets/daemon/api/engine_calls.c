@@ -149,7 +149,8 @@ static struct engine_route find_request_reach(struct engine_calls *c, struct are
 	return managing_reach(c->managing, a, head, origin);
 }
 
-static struct engine_route reach_anew(struct engine_calls *c, struct engine_question *q, struct slice list)
+static struct engine_route reach_anew(struct engine_calls *c, struct engine_question *q,
+				      struct slice list)
 {
 	const struct http_head head = { .method = q->method, .target = q->target };
 
@@ -323,7 +324,8 @@ static void remove_far_volume(struct engine_calls *c, struct engine_question *q)
 					       .request = { q->id, q->method, q->asked } });
 }
 
-static void continue_creation(struct engine_calls *c, struct engine_question *q, struct engine_route r)
+static void continue_creation(struct engine_calls *c, struct engine_question *q,
+			      struct engine_route r)
 {
 	struct event_request request = { q->id, q->method, q->target, NETVIEW_REWRITTEN, r.body };
 
@@ -604,7 +606,8 @@ int engine_calls_hold(struct engine_calls *c, uint64_t id, const struct http_hea
 		return 1;
 	}
 	*r = find_request_reach(c, &q->arena, head, SLICE(""), SLICE(""));
-	const struct proxied_exec *exec = r->exec ? engine_proxy_find_exec(&c->proxy, r->exec) : NULL;
+	const struct proxied_exec *exec =
+		r->exec ? engine_proxy_find_exec(&c->proxy, r->exec) : NULL;
 
 	if (exec)
 		r->node_id = arena_str(&q->arena, slice_of(exec->node_id));

@@ -8,6 +8,7 @@
 #include <unistd.h>
 #include "applets/daemon/api/api.h"
 #include "applets/daemon/host/engine_socket.h"
+#include "applets/daemon/host/same_file.h"
 #include "applets/daemon/node/own_node.h"
 #include "applets/daemon/processes/processes.h"
 #include "http/url.h"
@@ -88,14 +89,14 @@ int engine_choice_check(struct engine_choice *e, struct slice target, const char
 				  "--engine: must be an absolute path of at most 107 bytes");
 	const char *text = arena_str(e->arena, named);
 
-	if (engine_socket_is_same(text, c->api_path))
+	if (same_file(text, c->api_path))
 		return errmsg_set(msg, ERR_INVALID,
 				  "--engine unix://%s: this is swarmbox's own socket: name the "
 				  "engine's",
 				  text);
 	/* At its next start the daemon would return to its own option. */
 	if (c->engine_origin == ORIGIN_OPTION && strcmp(text, c->engine_path) != 0 &&
-	    !engine_socket_is_same(text, c->engine_path))
+	    !same_file(text, c->engine_path))
 		return errmsg_set(msg, ERR_IN_USE,
 				  "a daemon runs already, with --engine unix://%s: stop it first, "
 				  "or omit --engine",

@@ -1,5 +1,5 @@
 /* Implements engine_proxy.h. The manager may reply during a call to it. So replies only change a
- * passage's fields, and its timer does the rest. */
+ * proxied request's fields, and its timer does the rest. */
 #include "applets/daemon/api/engine_proxy.h"
 #include <errno.h>
 #include <poll.h>
@@ -19,7 +19,7 @@
 enum { WAITING_MAX = WINDOW_MAX * SESSION_REPORT_MAX }; /* the leader allows less */
 enum { LOOK_MS = 1000 };
 
-struct passage {
+struct proxied_request {
 	struct engine_proxy *all;
 	int client;
 	struct loop_watch watch;
@@ -59,7 +59,7 @@ static void remember_exec(struct engine_proxy *all, const struct proxied_exec *e
 		all->execs[all->exec_count++ % ENGINE_PROXY_EXECS_MAX] = *exec;
 }
 
-static void read_created_exec(struct passage *p, struct arena *a)
+static void read_created_exec(struct proxied_request *p, struct arena *a)
 {
 	struct slice rest = buf_slice(&p->answer.out);
 	const struct json *body = NULL;
@@ -70,7 +70,7 @@ static void read_created_exec(struct passage *p, struct arena *a)
 }
 
 /* why: NULL if the engine has closed the connection. */
-static void end_passage(struct passage *p, int status, const char *why)
+static void end_proxied(struct proxied_request *p, int status, const char *why)
 {
 	if (p->has_ended)
 		return;
@@ -83,7 +83,7 @@ static void end_passage(struct passage *p, int status, const char *why)
 		remember_exec(p->all, &p->exec);
 }
 
-static void free_passage(struct passage *p)
+static void free_proxied(struct proxied_request *p)
 {
 	(void)map_remove(&p->all->requests, map_id_key(&p->request));
 	(void)map_remove(&p->all->requests, map_id_key(&p->input_request));
@@ -93,17 +93,18 @@ static void free_passage(struct passage *p)
 	mem_free(p);
 }
 
-static void close_passage(struct passage *p)
+static void close_proxied(struct proxied_request *p)
 {
 	struct event_queue *queue = p->all->queue;
 	const uint64_t request = p->request;
 
-	free_passage(p);
+	free_proxied(p);
 	event_queue_gone(queue, request);
 }
 
 /* id: NULL if the answer does not matter. */
-static void post_for_passage(struct passage *p, uint64_t *id, const char *target, struct slice body)
+static void post_to_manager(struct proxied_request *p, uint64_t *id, const char *target,
+			    struct slice body)
 {
 	struct event ev = { .kind = EVENT_REQUEST };
 
@@ -118,7 +119,7 @@ static void post_for_passage(struct passage *p, uint64_t *id, const char *target
 
 /* Replaces `in` by its part of the request's body, and notes its end. The relay writes a whole head
  * at once. Returns false if the request is malformed or cut off. */
-static bool unwrap_feed(struct passage *p, struct slice *in)
+static bool unwrap_feed(struct proxied_request *p, struct slice *in)
 {
 	static char body[WINDOW_PIECE_MAX]; /* memmove within the input is several times slower */
 	struct slice rest = *in, piece;
@@ -147,7 +148,7 @@ static bool unwrap_feed(struct passage *p, struct slice *in)
 
 /* One request at a time waits until the node has written all input so far. Meanwhile a window of
  * further pieces goes ahead. */
-static void post_input_piece(struct passage *p, struct slice bytes)
+static void post_input_piece(struct proxied_request *p, struct slice bytes)
 {
 	const bool is_ahead = p->input_request != 0;
 	char target[sizeof("/swarm/exec/?number=18446744073709551615&ahead=1") + ID_LEN];
@@ -169,12 +170,12 @@ static void post_input_piece(struct passage *p, struct slice bytes)
 		session_add_bytes(&body, bytes);
 	snprintf(target, sizeof(target), "/swarm/exec/%s?number=%ju&ahead=%d", p->stream,
 		 (uintmax_t)++p->inputs, is_ahead);
-	post_for_passage(p, is_ahead ? NULL : &p->input_request, target, buf_slice(&body));
+	post_to_manager(p, is_ahead ? NULL : &p->input_request, target, buf_slice(&body));
 	buf_done(&body);
 }
 
 /* Returns true if it has sent a piece. */
-static bool pass_clients_input(struct passage *p)
+static bool pass_clients_input(struct proxied_request *p)
 {
 	static char bytes[WINDOW_PIECE_MAX];
 
@@ -187,7 +188,7 @@ static bool pass_clients_input(struct passage *p)
 	if (n < 0 && (p->input_request || !p->ahead))
 		return false;
 	if (n >= 0 && p->is_feed && !unwrap_feed(p, &piece)) {
-		end_passage(p, 400, "the request's body is malformed or incomplete");
+		end_proxied(p, 400, "the request's body is malformed or incomplete");
 		loop_timer_set(p->all->loop, &p->timer, loop_now_ms(p->all->loop));
 		return false;
 	}
@@ -198,7 +199,7 @@ static bool pass_clients_input(struct passage *p)
 
 /* A client that has left looks like the end of its input. A silent command would then keep its
  * place among the node's few. */
-static bool has_client_left(struct passage *p)
+static bool has_client_left(struct proxied_request *p)
 {
 	if (!p->has_all_input || p->input_request)
 		return false;
@@ -208,7 +209,7 @@ static bool has_client_left(struct passage *p)
 
 /* To close a socket with unread input would reset it, and `docker exec -i` would fail after all its
  * output. So a whole answer ends with a half-close. Returns false once the client has closed. */
-static bool await_clients_close(struct passage *p)
+static bool await_clients_close(struct proxied_request *p)
 {
 	char dropped[1 << 14];
 
@@ -220,9 +221,9 @@ static bool await_clients_close(struct passage *p)
 	return n > 0 || (n < 0 && errno == EAGAIN);
 }
 
-static void continue_passage(struct loop_timer *timer)
+static void continue_proxied(struct loop_timer *timer)
 {
-	struct passage *p = timer->context;
+	struct proxied_request *p = timer->context;
 	struct buf *out = &p->answer.out;
 	/* The client must not learn of an instance before we do. */
 	const size_t due = p->creates_exec && !p->has_ended ? 0 : out->len - p->sent;
@@ -234,7 +235,7 @@ static void continue_passage(struct loop_timer *timer)
 	if (p->is_whole && !out->len && await_clients_close(p))
 		return;
 	if ((n < 0 && errno != EAGAIN) || (p->has_ended && !out->len) || has_client_left(p)) {
-		close_passage(p);
+		close_proxied(p);
 		return;
 	}
 	if (p->owes_credit && n == (ssize_t)due) {
@@ -245,30 +246,30 @@ static void continue_passage(struct loop_timer *timer)
 		;
 }
 
-static void on_passage_event(struct loop_watch *w, uint32_t events)
+static void on_proxied_event(struct loop_watch *w, uint32_t events)
 {
-	struct passage *p = w->context;
+	struct proxied_request *p = w->context;
 
 	if (events & (EPOLLHUP | EPOLLERR))
-		close_passage(p);
+		close_proxied(p);
 	else
-		continue_passage(&p->timer);
+		continue_proxied(&p->timer);
 }
 
-/* Returns NULL, or a passage and the other end of its socket. */
-static struct passage *new_passage(struct engine_proxy *all, int client, int *other)
+/* Returns NULL, or a proxied request and the other end of its socket. */
+static struct proxied_request *new_proxied(struct engine_proxy *all, int client, int *other)
 {
 	int pair[2];
 
 	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, pair) < 0)
 		return NULL;
-	struct passage *p = mem_new(sizeof(*p));
+	struct proxied_request *p = mem_new(sizeof(*p));
 
-	*p = (struct passage){ .all = all,
-			       .client = client,
-			       .watch = { .call = on_passage_event, .context = p },
-			       .timer = { .call = continue_passage, .context = p },
-			       .window.size = WINDOW_FIRST };
+	*p = (struct proxied_request){ .all = all,
+				       .client = client,
+				       .watch = { .call = on_proxied_event, .context = p },
+				       .timer = { .call = continue_proxied, .context = p },
+				       .window.size = WINDOW_FIRST };
 	if (loop_watch(all->loop, &p->watch, pair[0], EPOLLIN | EPOLLOUT | (uint32_t)EPOLLET) < 0) {
 		close(pair[0]);
 		close(pair[1]);
@@ -295,13 +296,13 @@ struct slice engine_proxy_fed_command(struct slice method, struct slice target)
 int engine_proxy_open_feed(struct engine_proxy *all, struct slice command, int client)
 {
 	int other;
-	struct passage *p = new_passage(all, client, &other);
+	struct proxied_request *p = new_proxied(all, client, &other);
 
 	if (!p)
 		return ERR_LIMIT;
 	p->is_feed = true;
 	snprintf(p->stream, sizeof(p->stream), "%.*s", SLICE_ARGS(command));
-	p->request = api_server_draw(all->server); /* never sent: it lists the passage */
+	p->request = api_server_draw(all->server); /* never sent: it lists the proxied request */
 	map_set(&all->requests, map_id_key(&p->request), p);
 	return other;
 }
@@ -311,7 +312,7 @@ int engine_proxy_open(struct engine_proxy *all, const struct engine_route *to, i
 	char target[sizeof("/nodes//engine?raw=1") + ID_LEN];
 	struct buf marked;
 	int other;
-	struct passage *p = new_passage(all, client, &other);
+	struct proxied_request *p = new_proxied(all, client, &other);
 
 	if (!p)
 		return ERR_LIMIT;
@@ -321,13 +322,13 @@ int engine_proxy_open(struct engine_proxy *all, const struct engine_route *to, i
 	snprintf(target, sizeof(target), "/nodes/%s/engine?raw=1", p->exec.node_id);
 	buf_init(&marked, ERRMSG_MAX);
 	(void)asker_mark(all->port, client, slice_of(target), &marked); /* it is a stream */
-	post_for_passage(p, &p->request, buf_str(&marked), SLICE(""));
+	post_to_manager(p, &p->request, buf_str(&marked), SLICE(""));
 	buf_done(&marked);
 	return other;
 }
 
 /* Each piece of the leader's answer is one line, a struct session_output, and any raw bytes. */
-static void take_passage_line(struct passage *p, struct slice piece)
+static void take_answer_line(struct proxied_request *p, struct slice piece)
 {
 	const struct slice line = slice_cut(&piece, '\n');
 	struct session_output output = { .id = NULL };
@@ -340,7 +341,7 @@ static void take_passage_line(struct passage *p, struct slice piece)
 	if (model_parse(&a, &session_output_table, MODEL_STORE, line, &output, &ignored) < 0 ||
 	    base64_decode(slice_of(output.data), &bytes) < 0 ||
 	    relayed_feed(&p->answer, piece.len ? piece : buf_slice(&bytes)) < 0)
-		end_passage(p, 502, "the answer of the task's node is not valid");
+		end_proxied(p, 502, "the answer of the task's node is not valid");
 	if (output.id && !p->stream[0]) {
 		snprintf(p->stream, sizeof(p->stream), "%s", output.id);
 		p->is_raw = feed_is_raw(&a, line);
@@ -348,15 +349,15 @@ static void take_passage_line(struct passage *p, struct slice piece)
 	if (output.end && p->creates_exec)
 		read_created_exec(p, &a);
 	if (output.end)
-		end_passage(p, 503, output.err);
+		end_proxied(p, 503, output.err);
 	p->owes_credit = true;
 	buf_done(&bytes);
 	arena_done(&a);
 }
 
-static struct passage *wake_passage(struct engine_proxy *all, uint64_t id)
+static struct proxied_request *wake_proxied(struct engine_proxy *all, uint64_t id)
 {
-	struct passage *p = map_get(&all->requests, map_id_key(&id));
+	struct proxied_request *p = map_get(&all->requests, map_id_key(&id));
 
 	if (p)
 		loop_timer_set(all->loop, &p->timer, loop_now_ms(all->loop));
@@ -365,7 +366,7 @@ static struct passage *wake_passage(struct engine_proxy *all, uint64_t id)
 
 int engine_proxy_take_reply(struct engine_proxy *all, const struct effect_reply *x)
 {
-	struct passage *p = wake_passage(all, x->to.id);
+	struct proxied_request *p = wake_proxied(all, x->to.id);
 	struct arena a;
 
 	if (!p)
@@ -381,30 +382,30 @@ int engine_proxy_take_reply(struct engine_proxy *all, const struct effect_reply 
 	if (is_input && x->status == 404 && !p->is_feed) /* the output tells how it has ended */
 		p->has_all_input = true;
 	else if (x->status >= 300)
-		end_passage(p, x->status, docker_error(&a, x->status, x->body));
+		end_proxied(p, x->status, docker_error(&a, x->status, x->body));
 	else if (!is_input)
-		take_passage_line(p, x->body);
+		take_answer_line(p, x->body);
 	else if (p->is_feed && p->has_all_input && !p->ahead)
-		end_passage(p, 200, "the command has all its input");
+		end_proxied(p, 200, "the command has all its input");
 	arena_done(&a);
 	return 1;
 }
 
 int engine_proxy_take_piece(struct engine_proxy *all, const struct effect_reply_chunk *x)
 {
-	struct passage *p = wake_passage(all, x->to.id);
+	struct proxied_request *p = wake_proxied(all, x->to.id);
 
 	if (p && x->broken)
-		end_passage(p, 503, "the connection to the swarm's leader broke");
+		end_proxied(p, 503, "the connection to the swarm's leader broke");
 	else if (p && !p->has_ended)
-		take_passage_line(p, x->body);
+		take_answer_line(p, x->body);
 	return p != NULL;
 }
 
 void engine_proxy_close_all(struct engine_proxy *all)
 {
 	while (all->requests.count)
-		free_passage(map_first(&all->requests)->value);
+		free_proxied(map_first(&all->requests)->value);
 	mem_free(all->execs);
 	all->execs = NULL;
 	all->exec_count = 0;

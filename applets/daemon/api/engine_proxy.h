@@ -1,10 +1,11 @@
-/* engine_proxy.h - carries one request and its answer between a socket and another node's engine. I/O.
+/* engine_proxy.h - carries one request and its answer between a socket and another node's engine.
+ * I/O.
  *
- * A passage is a client of this node's manager: it opens POST /nodes/ID/engine, whose bytes travel
+ * The proxy is a client of this node's manager: it opens POST /nodes/ID/engine, whose bytes travel
  * like those of a command in a task, with the same flow control. The node is not trusted: its
  * answer always ends the client's connection, or it would receive the client's next request.
  *
- * A passage also turns the body of POST /swarm/exec/ID/input into that command's input.
+ * The proxy also turns the body of POST /swarm/exec/ID/input into that command's input.
  */
 #ifndef SB_APPLETS_DAEMON_API_ENGINE_PROXY_H
 #define SB_APPLETS_DAEMON_API_ENGINE_PROXY_H
@@ -24,7 +25,8 @@ struct engine_proxy {
 	struct api_server *server;
 	struct event_queue *queue;
 	const struct tls_port *port; /* of the API */
-	struct map requests; /* private, as all below: id of a request to the manager -> passage */
+	/* private: */
+	struct map requests; /* id of a request to the manager -> struct proxied_request */
 	struct proxied_exec *execs; /* a ring, or NULL */
 	uint64_t exec_count;
 };
@@ -36,9 +38,9 @@ int engine_proxy_open(struct engine_proxy *all, const struct engine_route *to, i
 struct slice engine_proxy_fed_command(struct slice method, struct slice target);
 /* Returns a socket that takes that request, or ERR_LIMIT. client: as above. */
 int engine_proxy_open_feed(struct engine_proxy *all, struct slice command, int client);
-/* Returns an instance that a passage has created, or NULL. */
+/* Returns an instance that the proxy has created, or NULL. */
 const struct proxied_exec *engine_proxy_find_exec(const struct engine_proxy *all, const char *id);
-/* Take the manager's replies. Return 0 for a reply that belongs to no passage. */
+/* Take the manager's replies. Return 0 for a reply that belongs to no proxied request. */
 int engine_proxy_take_reply(struct engine_proxy *all, const struct effect_reply *x);
 int engine_proxy_take_piece(struct engine_proxy *all, const struct effect_reply_chunk *x);
 void engine_proxy_close_all(struct engine_proxy *all);

@@ -1,6 +1,6 @@
 /*
- * Merges the manager's events (applets/manager/api/streams/events.c) with the engine's into one stream for
- * a client. Implements the event_merge part of api.h.
+ * Merges the manager's events (applets/manager/api/streams/events.c) with the engine's into one
+ * stream for a client. Implements the event_merge part of api.h.
  *
  * Easy to get wrong: many clients parse each HTTP chunk as one event. Writing a chunk may report
  * that the client is gone, which frees the stream.

@@ -35,8 +35,6 @@ void doctor_check_kernel(struct buf *found);
  * of the daemon. */
 void doctor_check_selinux(struct arena *a, const char *path, const char *api_path,
 			  struct buf *found);
-/* Returns the answer to a GET at that socket; NULL after any failure. */
-const struct json *doctor_ask_for(struct arena *a, const char *path, const char *target);
 /* The applet. The daemon's arguments: DOCTOR_OF_DAEMON, the netmap file, "TASK-ID PID ..." (running
  * containers of this node) and the managers' addresses; then the exit status is 0, also if it finds
  * problems. */

@@ -148,25 +148,14 @@ static const char *find_engine_address(struct cli *cli, struct errmsg *msg)
 	return arena_printf(cli->arena, "unix://%s", path ? path : c->engine_path);
 }
 
-const struct json *doctor_ask_for(struct arena *a, const char *path, const char *target)
-{
-	const struct json *root = NULL;
-	struct errmsg ignored = { "" };
-	struct slice body;
-
-	if (daemon_client_get(path, a, target, &body, &ignored) == 200)
-		(void)json_parse(a, body, &root, NULL);
-	return root;
-}
-
 /* Only Podman's own route shows its limit, as a Size such as "30MB", "0B" or "-1B". */
 static int has_unlimited_log(struct arena *a, const char *path, const char *id)
 {
 	const char *target = arena_printf(a, "/v4.0.0/libpod/containers/%s/json", id);
-	const struct json *log = doctor_ask_for(a, path, target);
+	const struct json *log = daemon_client_json(path, a, target);
 
 	if (!log)
-		log = doctor_ask_for(a, path, strstr(target, "/containers/"));
+		log = daemon_client_json(path, a, strstr(target, "/containers/"));
 	log = json_get(json_get(log, "HostConfig"), "LogConfig");
 	return strstr(json_text(a, log, "Type"), "-file") && *json_text(a, log, "Size") <= '0' &&
 	       !json_get(json_get(log, "Config"), "max-size");
@@ -175,7 +164,7 @@ static int has_unlimited_log(struct arena *a, const char *path, const char *id)
 static void check_engine_settings(struct arena *a, const char *path, struct slice info,
 				  struct buf *found)
 {
-	const struct json *root = NULL, *all = doctor_ask_for(a, path, "/containers/json");
+	const struct json *root = NULL, *all = daemon_client_json(path, a, "/containers/json");
 
 	(void)json_parse(a, info, &root, NULL);	/* or it says nothing */
 	if (json_get(root, "MemoryLimit") && !json_is_true(json_get(root, "MemoryLimit")))
@@ -206,7 +195,7 @@ static void advise_docker_socket(struct cli *cli, const char *engine_path)
 	if (in_image() || stat(engine_path, &engine) < 0 ||
 	    stat(DAEMON_DOCKER_SOCKET, &dockers) < 0 || engine.st_dev != dockers.st_dev ||
 	    engine.st_ino != dockers.st_ino ||
-	    !json_first(doctor_ask_for(cli->arena, find_api_path(cli), target)))
+	    !json_first(daemon_client_json(find_api_path(cli), cli->arena, target)))
 		return;
 	cli_printf(cli, CLI_ERR,
 		   "advice: Docker's own Compose reaches the bare engine here, and can stop the "

@@ -5,6 +5,7 @@
 #include <sys/xattr.h>
 #include <unistd.h>
 #include "applets/daemon/doctor/doctor.h"
+#include "applets/daemon/host/daemon_client.h"
 #include "docker/docker.h"
 #include "applets/lib/engine/project_labels.h"
 #include "io/file.h"
@@ -98,20 +99,20 @@ void doctor_check_selinux(struct arena *a, const char *path, const char *api_pat
 			  struct buf *found)
 {
 	if (*read_selinux_file(a, "enforce") != '1' ||
-	    !docker_has_security_option(doctor_ask_for(a, path, "/info"), "name=selinux"))
+	    !docker_has_security_option(daemon_client_json(path, a, "/info"), "name=selinux"))
 		return;
-	const struct json *c = json_first(doctor_ask_for(a, path, "/containers/json"));
+	const struct json *c = json_first(daemon_client_json(path, a, "/containers/json"));
 
 	for (; c; c = json_next(c)) {
 		const char *service = json_text(a, json_get(c, "Labels"), LABEL_SERVICE_NAME);
 		const char *target = arena_printf(a, "/containers/%s/json", json_text(a, c, "Id"));
-		const struct json *whole = *service ? doctor_ask_for(a, path, target) : NULL;
+		const struct json *whole = *service ? daemon_client_json(path, a, target) : NULL;
 
 		check_selinux_mounts(a, service, json_text(a, whole, "ProcessLabel"), whole, found);
 	}
 	if (strstr(ask_selinux(a, "create", SELINUX_CONTAINER, SELINUX_SHARED), ":s0:c"))
 		buf_add_str(found, "selinux_range\n");
-	c = json_first(doctor_ask_for(a, api_path, "/services?status=true"));
+	c = json_first(daemon_client_json(api_path, a, "/services?status=true"));
 	for (; c; c = json_next(c)) {
 		/* tidy: typed: objects.h asks $SWARMBOX_HOST, which may be another host */
 		const struct json *spec = json_get(c, "Spec");

@@ -28,28 +28,28 @@ int daemon_client_ask(const char *path, struct arena *a, const struct http_reque
 	return err < 0 ? err : x.status;
 }
 
-/* Returns the daemon's answer to /info, in a; NULL after any failure. */
-static const struct json *read_daemon_info(const char *path, struct arena *a)
+const struct json *daemon_client_json(const char *path, struct arena *a, const char *target)
 {
-	const struct json *info;
+	const struct json *root;
 	struct errmsg ignored;
 	struct slice body;
 
-	if (daemon_client_get(path, a, "/info?scope=swarm", &body, &ignored) != 200)
+	if (daemon_client_get(path, a, target, &body, &ignored) != 200)
 		return NULL;
-	return json_parse(a, body, &info, NULL) == 0 ? info : NULL;
+	return json_parse(a, body, &root, NULL) == 0 ? root : NULL;
 }
 
 int daemon_client_has_node(const char *path, struct arena *a)
 {
-	const struct json *swarm = json_get(read_daemon_info(path, a), "Swarm");
+	const struct json *swarm =
+		json_get(daemon_client_json(path, a, "/info?scope=swarm"), "Swarm");
 
 	return json_string(json_get(swarm, "NodeID")).len > 0;
 }
 
 int daemon_client_is_older(const char *path, struct arena *a)
 {
-	const struct json *info = read_daemon_info(path, a);
+	const struct json *info = daemon_client_json(path, a, "/info?scope=swarm");
 
 	return info && !json_get(json_get(info, "Swarmbox"), "Level");
 }

@@ -10,12 +10,15 @@ int daemon_client_is_served(const char *path);
  * 0.6 and before do not. */
 #define DAEMON_ALIVE_PATH "%s/daemon.alive"
 struct http_request;
+struct json;
 /* Send a request, or a GET, to a unix socket. Return the HTTP status with *answer in a, or an error
  * of api_client_exchange with msg. */
 int daemon_client_ask(const char *path, struct arena *a, const struct http_request *request,
 		      uint64_t timeout_ms, struct slice *answer, struct errmsg *msg);
 int daemon_client_get(const char *path, struct arena *a, const char *target, struct slice *answer,
 		      struct errmsg *msg);
+/* Returns the answer to a GET, in a; NULL after any failure. */
+const struct json *daemon_client_json(const char *path, struct arena *a, const char *target);
 /* Returns 1 if the daemon answers, and is in a swarm. */
 int daemon_client_has_node(const char *path, struct arena *a);
 /* Returns 1 if the daemon answers, and its binary is below level 7, which names its level. */

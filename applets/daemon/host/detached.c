@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 #include "applets/daemon/host/engine_socket.h"
+#include "applets/daemon/host/same_file.h"
 #include "applets/daemon/host/service_manager.h"
 #include "io/clock.h"
 #include "io/log.h"
@@ -109,8 +110,7 @@ int detached_take_over(struct daemon_config *c, struct arena *a, struct errmsg *
 
 	if (!other.pid)
 		return 0;
-	if (strcmp(other.data_dir, c->data_dir) != 0 &&
-	    !engine_socket_is_same(other.data_dir, c->data_dir))
+	if (strcmp(other.data_dir, c->data_dir) != 0 && !same_file(other.data_dir, c->data_dir))
 		return errmsg_set(msg, ERR_IN_USE,
 				  "the daemon with pid %d has another data folder, %s: to let the "
 				  "service take over, run 'swarmbox daemon install'",

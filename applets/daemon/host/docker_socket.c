@@ -10,7 +10,7 @@
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
-#include "applets/daemon/host/engine_socket.h"
+#include "applets/daemon/host/same_file.h"
 #include "applets/daemon/host/standby_link.h"
 #include "applets/daemon/store/datadir.h"
 
@@ -52,20 +52,20 @@ void docker_socket_forget(const struct daemon_config *c)
 static void name_link_target(const struct daemon_config *c, char target[STANDBY_PATH_MAX])
 {
 	size_t n = strlen("/run/");
-	bool is_beside = strncmp(c->api_path, "/run/", n) == 0 &&
-			 engine_socket_is_same("/run", DOCKER_SOCKET_FOLDER);
+	bool is_beside =
+		strncmp(c->api_path, "/run/", n) == 0 && same_file("/run", DOCKER_SOCKET_FOLDER);
 
 	standby_path(c->api_path + (is_beside ? n : 0), STANDBY_HARD_LINK, target);
 }
 
 bool docker_socket_is_ours(const struct daemon_config *c)
 {
-	char kept[STANDBY_PATH_MAX];
+	char hard_link[STANDBY_PATH_MAX];
 	char target[STANDBY_PATH_MAX] = "";
 
-	name_link_target(c, kept);
+	name_link_target(c, hard_link);
 	return readlink(DAEMON_DOCKER_SOCKET, target, sizeof(target) - 1) > 0 &&
-	       strcmp(target, kept) == 0;
+	       strcmp(target, hard_link) == 0;
 }
 
 static bool uses_dockers_socket(const struct daemon_config *c)
@@ -104,14 +104,14 @@ static void keep_engine_group(const struct stat *fresh)
 
 static int take_docker_socket(const struct daemon_config *c, struct errmsg *msg)
 {
-	char kept[STANDBY_PATH_MAX];
+	char hard_link[STANDBY_PATH_MAX];
 	struct stat found;
 
-	name_link_target(c, kept);
+	name_link_target(c, hard_link);
 	if (docker_socket_is_ours(c))
 		return 0;
 	if (lstat(DAEMON_DOCKER_SOCKET, &found) < 0) {
-		if (uses_dockers_socket(c) || symlink(kept, DAEMON_DOCKER_SOCKET) == 0)
+		if (uses_dockers_socket(c) || symlink(hard_link, DAEMON_DOCKER_SOCKET) == 0)
 			return 0;
 		return fail_docker_socket(msg);
 	}
@@ -120,7 +120,7 @@ static int take_docker_socket(const struct daemon_config *c, struct errmsg *msg)
 	if ((found.st_mode & 0777) == 0)
 		return 0; /* dockerd is about to set the group and the mode */
 	(void)unlink(DOCKER_SOCKET_NEXT); /* of an interrupted attempt */
-	if (symlink(kept, DOCKER_SOCKET_NEXT) < 0 ||
+	if (symlink(hard_link, DOCKER_SOCKET_NEXT) < 0 ||
 	    syscall(SYS_renameat2, AT_FDCWD, DOCKER_SOCKET_NEXT, AT_FDCWD, DAEMON_DOCKER_SOCKET,
 		    EXCHANGE_NAMES) < 0)
 		return fail_docker_socket(msg);

@@ -3,10 +3,10 @@
 #include "applets/daemon/host/engine_socket.h"
 #include <stdio.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 #include "applets/daemon/host/daemon_client.h"
 #include "applets/daemon/host/docker_socket.h"
+#include "applets/daemon/host/same_file.h"
 #include "applets/daemon/store/node_file.h"
 #include "codec/json.h"
 #include "docker/docker.h"
@@ -28,21 +28,12 @@ static void set_engine_socket(struct daemon_config *c, const char *path, enum en
 	docker_socket_follow(c, docker_socket_is_ours(c));
 }
 
-int engine_socket_is_same(const char *a, const char *b)
-{
-	struct stat first;
-	struct stat second;
-
-	return stat(a, &first) == 0 && stat(b, &second) == 0 && first.st_dev == second.st_dev &&
-	       first.st_ino == second.st_ino;
-}
-
 /* Returns 1 if a later socket of the list is the same. The node then stores that one: installing
  * Docker replaces the link. */
 static int is_link_to_later(const char *path, size_t index)
 {
 	for (size_t i = index + 1; i < USUAL_SOCKETS; i++) {
-		if (engine_socket_is_same(path, usual_sockets[i]))
+		if (same_file(path, usual_sockets[i]))
 			return 1;
 	}
 	return 0;
@@ -54,7 +45,7 @@ void engine_socket_search(struct daemon_config *c)
 		const char *path =
 			i == 0 && docker_socket_is_ours(c) ? DOCKER_SOCKET_MOVED : usual_sockets[i];
 
-		if (engine_socket_is_same(path, c->api_path) || is_link_to_later(path, i) ||
+		if (same_file(path, c->api_path) || is_link_to_later(path, i) ||
 		    !daemon_client_is_served(path))
 			continue;
 		set_engine_socket(c, path, ORIGIN_FOUND);
@@ -205,7 +196,7 @@ void engine_socket_tell(const struct daemon_config *c, struct arena *a)
 		return;
 	if (is_named && strcmp(path, c->engine_path) != 0 &&
 	    strcmp(path, engine_socket_absolute(a, c->engine_path)) != 0 &&
-	    !engine_socket_is_same(path, c->engine_path))
+	    !same_file(path, c->engine_path))
 		(void)output_printf(
 			OUTPUT_ERR,
 			"warning: the running daemon ignored --engine, and uses unix://%s: "

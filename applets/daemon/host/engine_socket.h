@@ -25,8 +25,6 @@ int engine_socket_save(const struct daemon_config *c, const struct datadir *dir,
 		       struct errmsg *msg);
 /* Returns the path, with the working directory in front if it is relative. In a. */
 const char *engine_socket_absolute(struct arena *a, const char *path);
-/* Returns 1 if both paths lead to the same file. */
-int engine_socket_is_same(const char *a, const char *b);
 /* Returns the engine's socket as the daemon at api_path names it, in a. NULL: no daemon answers. */
 const char *engine_socket_of_daemon(const char *api_path, struct arena *a);
 /* Returns 0 if an engine answers at the path, else ERR_UNAVAILABLE with the address and why. */

@@ -5,7 +5,7 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
-#include "applets/daemon/host/engine_socket.h"
+#include "applets/daemon/host/same_file.h"
 #include "applets/daemon/host/standby_link.h"
 #include "io/sock.h"
 
@@ -56,17 +56,17 @@ enum standby_word standby_ask(const char *api_path, enum standby_word request, i
 
 int standby_link(const char *api_path, struct errmsg *msg)
 {
-	char kept[STANDBY_PATH_MAX];
+	char hard_link[STANDBY_PATH_MAX];
 
-	standby_path(api_path, STANDBY_HARD_LINK, kept);
+	standby_path(api_path, STANDBY_HARD_LINK, hard_link);
 	if (strlen(api_path) + strlen(STANDBY_CONTROL) > SOCK_PATH_MAX)
 		return errmsg_set(msg, ERR_LIMIT, "%s: the path is too long", api_path);
-	/* A version that has failed its trial may have removed the first name. */
-	if (engine_socket_is_same(api_path, kept) || link(kept, api_path) == 0)
+	/* A version that has failed its trial boot may have removed the first name. */
+	if (same_file(api_path, hard_link) || link(hard_link, api_path) == 0)
 		return 0;
-	(void)unlink(kept); /* of a socket that is dead */
-	if (link(api_path, kept) < 0)
-		return errmsg_set(msg, file_code(errno), "%s: %s", kept, strerror(errno));
+	(void)unlink(hard_link); /* of a socket that is dead */
+	if (link(api_path, hard_link) < 0)
+		return errmsg_set(msg, file_code(errno), "%s: %s", hard_link, strerror(errno));
 	return 1;
 }
 

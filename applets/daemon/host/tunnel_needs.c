@@ -5,7 +5,7 @@
 #include <fcntl.h>
 #include <net/if.h>
 #include <unistd.h>
-#include "applets/daemon/host/in_image.h"
+#include "applets/lib/io/host_root.h"
 #include "applets/lib/io/netlink.h"
 #include "io/sock.h"
 #include "applets/lib/net/device.h"
@@ -102,7 +102,7 @@ const char *tunnel_needs_obstacle(enum tunnel_lack lack)
 	case TUNNEL_LACKS_VXLAN:
 		return "its kernel lacks VXLAN: run 'modprobe vxlan' there";
 	case TUNNEL_LACKS_DEVICE:
-		if (in_image())
+		if (host_root_is_apart())
 			return "it has neither WireGuard nor /dev/net/tun: start its container "
 			       "with --device /dev/net/tun";
 		return "it has neither WireGuard nor /dev/net/tun: run 'modprobe wireguard' or "

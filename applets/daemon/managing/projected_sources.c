@@ -1,5 +1,5 @@
-/* Implements projected_sources.h. The engine resolves a link at each start, so only the kernel's list of a
- * process's mounts tells what a running task reads. */
+/* Implements projected_sources.h. The engine resolves a link at each start, so only the kernel's
+ * list of a process's mounts tells what a running task reads. */
 #include "applets/daemon/managing/projected_sources.h"
 #include <limits.h>
 #include <stdio.h>

@@ -1,4 +1,5 @@
-/* projected_sources.h - the sources of sent files (model/projected.h) that this manager's host has. I/O.
+/* projected_sources.h - the sources of projected files (model/projected.h) that this manager's host
+ * has. I/O.
  *
  * A task of this node starts with the source itself, unless that is gone, is hidden from the
  * node's container, or has changed and the service was rolled back. A task whose folder is deleted

@@ -50,11 +50,11 @@ void own_problems_gather(struct own_problems *own, bool is_alone)
 	for (size_t i = 0; i < WATCHED_HELPERS; i++)
 		read_helper_problems(own, helpers[i], &own->pulses[i], &lines);
 	if (is_alone)
-		prober_done(&own->tries);
+		prober_done(&own->prober);
 	else
-		prober_next_round(&own->tries, own->loop, worker_plane(own->working->worker));
+		prober_next_round(&own->prober, own->loop, worker_plane(own->working->worker));
 	problems_write(own->problems, &lines);
-	problems_write(&own->tries.rounds.problems, &lines);
+	problems_write(&own->prober.probes.problems, &lines);
 	problems_read(&own->all, buf_slice(&lines));
 	if (is_alone)
 		problems_clear(&own->all, PROBLEM_HANDSHAKE, NULL);
@@ -64,7 +64,7 @@ void own_problems_gather(struct own_problems *own, bool is_alone)
 
 void own_problems_done(struct own_problems *own)
 {
-	prober_done(&own->tries);
+	prober_done(&own->prober);
 	problems_done(&own->all);
 	problems_done(own->problems);
 }

@@ -1,4 +1,4 @@
-/* own_problems.h - gathers the problems of the daemon, its helpers and its tries of other nodes
+/* own_problems.h - gathers the problems of the daemon, its helpers and its probes of other nodes
  * (model/problem.h), and ends a helper that hangs. I/O. */
 #ifndef SB_APPLETS_DAEMON_METRICS_OWN_PROBLEMS_H
 #define SB_APPLETS_DAEMON_METRICS_OWN_PROBLEMS_H
@@ -13,7 +13,7 @@ struct own_problems {
 	struct helpers *helpers;
 	struct problems all; /* for worker_config, as the next */
 	const char *encryption_obstacle;
-	struct prober tries; /* private, as the following */
+	struct prober prober; /* private, as the following */
 	bool has_checked_tunnel;
 	struct helper_pulse {
 		uint64_t beats;
@@ -21,7 +21,7 @@ struct own_problems {
 	} pulses[WATCHED_HELPERS];
 };
 
-/* Call it every SESSION_LOAD_MS. is_alone: no leader answers, so failed tries would only blame a
+/* Call it every SESSION_LOAD_MS. is_alone: no leader answers, so failed probes would only blame a
  * firewall for the lost link, or for an outdated netmap. */
 void own_problems_gather(struct own_problems *own, bool is_alone);
 void own_problems_done(struct own_problems *own);

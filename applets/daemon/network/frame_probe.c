@@ -36,8 +36,8 @@ static uint16_t sum_header_words(const uint8_t *header, size_t size, uint32_t su
 }
 
 /* Returns the frame's size. */
-static size_t build_try_frame(const struct connectivity_probe *t,
-			      uint8_t frame[QUESTION_FRAME_BYTES])
+static size_t build_probe_frame(const struct connectivity_probe *t,
+				uint8_t frame[QUESTION_FRAME_BYTES])
 {
 	const size_t size = t->kind == PROBE_SYN ? SYN_FRAME_BYTES : QUESTION_FRAME_BYTES;
 	struct ether_header ethernet = { .ether_type = htons(ETH_P_IP) };
@@ -77,7 +77,7 @@ static size_t build_try_frame(const struct connectivity_probe *t,
 }
 
 /* Lets pass the frame itself, and its answer: to the task, and for a name from that node. */
-static int filter_try_frames(int fd, const struct connectivity_probe *t)
+static int filter_probe_frames(int fd, const struct connectivity_probe *t)
 {
 	const uint8_t *mac = t->to_mac.bytes;
 	uint32_t mac_end =
@@ -127,11 +127,11 @@ int frame_probe_send(const struct connectivity_probe *t)
 					    .sll_ifindex = t->vxlan_id ? 0 : t->link };
 	int fd = socket(AF_PACKET, SOCK_RAW | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 	uint8_t frame[QUESTION_FRAME_BYTES] = { 0 };
-	const size_t size = build_try_frame(t, frame);
+	const size_t size = build_probe_frame(t, frame);
 
 	if (fd < 0)
 		return -1;
-	if (filter_try_frames(fd, t) == 0 &&
+	if (filter_probe_frames(fd, t) == 0 &&
 	    bind(fd, (const struct sockaddr *)&device, sizeof(device)) == 0 &&
 	    (t->vxlan_id ? send_to_own_vxlan(t, frame, size) : send(fd, frame, size, 0) > 0))
 		return fd;

@@ -1,4 +1,4 @@
-/* frame_probe.h - tries a node's dns or port in a task's name, by a frame in its network. I/O. */
+/* frame_probe.h - probes a node's dns or port in a task's name, by a frame in its network. I/O. */
 #ifndef SB_APPLETS_DAEMON_NETWORK_FRAME_PROBE_H
 #define SB_APPLETS_DAEMON_NETWORK_FRAME_PROBE_H
 #include "applets/worker/network/connectivity_probes.h"

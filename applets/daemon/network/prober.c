@@ -11,17 +11,17 @@
 
 enum { UDP_HEADERS = 20 + 8, DATAGRAM_MAX = 9000 };
 
-struct open_try {
+struct open_probe {
 	struct loop_watch watch;
 	struct prober *all;
-	struct connectivity_probe *try;
+	struct connectivity_probe *probe;
 };
 
-static void close_open_try(struct open_try *o)
+static void close_open_probe(struct open_probe *o)
 {
 	int fd = o->watch.fd;
 
-	if (o->try->kind < PROBE_NAME) {
+	if (o->probe->kind < PROBE_NAME) {
 		loop_close(o->all->loop, &o->watch);
 		return;
 	}
@@ -36,25 +36,26 @@ static bool has_icmp_error(int fd)
 	return recv(fd, &byte, 1, MSG_ERRQUEUE | MSG_DONTWAIT) >= 0;
 }
 
-static void on_try_answered(struct loop_watch *w, uint32_t events)
+static void on_probe_answered(struct loop_watch *w, uint32_t events)
 {
-	struct open_try *o = w->context;
+	struct open_probe *o = w->context;
 	socklen_t size = sizeof(int);
 	int error = 0;
 
 	(void)events;
 	(void)getsockopt(w->fd, SOL_SOCKET, SO_ERROR, &error, &size); /* it is a socket */
 	if (!error)
-		o->try->outcome = PROBE_ACCEPTED;
-	else if (error == ECONNRESET || (error == ECONNREFUSED &&
-					 (o->try->kind != PROBE_CONNECT || !has_icmp_error(w->fd))))
-		o->try->outcome = PROBE_REFUSED;
+		o->probe->outcome = PROBE_ACCEPTED;
+	else if (error == ECONNRESET ||
+		 (error == ECONNREFUSED &&
+		  (o->probe->kind != PROBE_CONNECT || !has_icmp_error(w->fd))))
+		o->probe->outcome = PROBE_REFUSED;
 	else
-		o->try->outcome = PROBE_REJECTED;
-	close_open_try(o);
+		o->probe->outcome = PROBE_REJECTED;
+	close_open_probe(o);
 }
 
-/* Without these options a try still works, but a task may notice it. */
+/* Without these options a probe still works, but a task may notice it. */
 static void keep_handshake_open(int fd)
 {
 	const struct linger reset = { 1, 0 };
@@ -66,7 +67,7 @@ static void keep_handshake_open(int fd)
 	(void)setsockopt(fd, IPPROTO_IPV6, IPV6_RECVERR, &on, sizeof(on));
 }
 
-static bool send_try_datagram(int fd, enum probe_kind kind)
+static bool send_probe_datagram(int fd, enum probe_kind kind)
 {
 	static const char zeros[DATAGRAM_MAX];
 	socklen_t size = sizeof(int);
@@ -80,34 +81,34 @@ static bool send_try_datagram(int fd, enum probe_kind kind)
 
 static void on_frame_seen(struct loop_watch *w, uint32_t events)
 {
-	struct open_try *o = w->context;
+	struct open_probe *o = w->context;
 
 	(void)events;
-	o->try->outcome = frame_probe_read(w->fd);
-	if (o->try->outcome != PROBE_UNANSWERED)
-		close_open_try(o);
+	o->probe->outcome = frame_probe_read(w->fd);
+	if (o->probe->outcome != PROBE_UNANSWERED)
+		close_open_probe(o);
 }
 
 /* A frame for this node counts only when it was seen in its network: a firewall may close the port
  * of VXLAN, which a single node does not need. */
-static enum probe_outcome begin_name_try(struct open_try *o)
+static enum probe_outcome begin_frame_probe(struct open_probe *o)
 {
-	int fd = frame_probe_send(o->try);
+	int fd = frame_probe_send(o->probe);
 
 	o->watch.call = on_frame_seen;
 	if (fd >= 0 && loop_watch(o->all->loop, &o->watch, fd, EPOLLIN) == 0)
-		return o->try->vxlan_id ? PROBE_SKIPPED : PROBE_UNANSWERED;
+		return o->probe->vxlan_id ? PROBE_SKIPPED : PROBE_UNANSWERED;
 	if (fd >= 0)
 		close(fd);
 	return PROBE_SKIPPED;
 }
 
-static enum probe_outcome begin_one_try(struct open_try *o)
+static enum probe_outcome begin_socket_probe(struct open_probe *o)
 {
-	const struct connectivity_probe *try = o->try;
-	const union sock_address to = sock_address_of(try->address, try->port);
-	bool is_stream = try->kind == PROBE_CONNECT;
-	int fd = sock_open(ip_family(try->address), is_stream ? SOCK_STREAM : SOCK_DGRAM);
+	const struct connectivity_probe *probe = o->probe;
+	const union sock_address to = sock_address_of(probe->address, probe->port);
+	bool is_stream = probe->kind == PROBE_CONNECT;
+	int fd = sock_open(ip_family(probe->address), is_stream ? SOCK_STREAM : SOCK_DGRAM);
 	enum probe_outcome outcome = PROBE_SKIPPED;
 
 	if (fd < 0)
@@ -115,7 +116,7 @@ static enum probe_outcome begin_one_try(struct open_try *o)
 	if (is_stream)
 		keep_handshake_open(fd);
 	if ((connect(fd, &to.any, sock_address_size(&to)) < 0 && errno != EINPROGRESS) ||
-	    (!is_stream && !send_try_datagram(fd, try->kind)))
+	    (!is_stream && !send_probe_datagram(fd, probe->kind)))
 		outcome = errno == ECONNREFUSED ? PROBE_REFUSED : PROBE_REJECTED;
 	else if (loop_watch(o->all->loop, &o->watch, fd, is_stream ? EPOLLOUT : EPOLLIN) == 0)
 		return PROBE_UNANSWERED;
@@ -123,11 +124,11 @@ static enum probe_outcome begin_one_try(struct open_try *o)
 	return outcome;
 }
 
-static void end_open_tries(struct prober *t)
+static void end_open_probes(struct prober *t)
 {
-	for (uint32_t i = 0; t->open && i < t->rounds.probe_count; i++) {
+	for (uint32_t i = 0; t->open && i < t->probes.probe_count; i++) {
 		if (t->open[i].watch.events)
-			close_open_try(&t->open[i]);
+			close_open_probe(&t->open[i]);
 	}
 	mem_free(t->open);
 	t->open = NULL;
@@ -135,10 +136,10 @@ static void end_open_tries(struct prober *t)
 
 void prober_next_round(struct prober *t, struct loop *l, const struct data_plane *d)
 {
-	struct connectivity_probes *r = &t->rounds;
+	struct connectivity_probes *r = &t->probes;
 
 	t->loop = l;
-	end_open_tries(t);
+	end_open_probes(t);
 	connectivity_probes_judge(r);
 	if (d->nodes.node_count > 1 && data_plane_is_needed(d))
 		(void)probe_listen(t->probe, l, NULL); /* else only invitations are lost */
@@ -148,23 +149,23 @@ void prober_next_round(struct prober *t, struct loop *l, const struct data_plane
 	if (r->probe_count)
 		t->open = mem_new(r->probe_count * sizeof(*t->open));
 	for (uint32_t i = 0; i < r->probe_count; i++) {
-		struct open_try *o = &t->open[i];
+		struct open_probe *o = &t->open[i];
 
-		*o = (struct open_try){ { .call = on_try_answered, .context = o },
-					t,
-					&r->tries[i] };
-		if (o->try->kind == PROBE_INVITE)
-			probe_invite(t->probe, o->try->link, o->try->to_mac);
-		else if (o->try->kind >= PROBE_NAME)
-			o->try->outcome = begin_name_try(o);
+		*o = (struct open_probe){ { .call = on_probe_answered, .context = o },
+					  t,
+					  &r->probes[i] };
+		if (o->probe->kind == PROBE_INVITE)
+			probe_invite(t->probe, o->probe->link, o->probe->to_mac);
+		else if (o->probe->kind >= PROBE_NAME)
+			o->probe->outcome = begin_frame_probe(o);
 		else
-			o->try->outcome = begin_one_try(o);
+			o->probe->outcome = begin_socket_probe(o);
 	}
 }
 
 void prober_done(struct prober *t)
 {
-	end_open_tries(t);
+	end_open_probes(t);
 	frame_probe_done(&t->names);
-	connectivity_probes_done(&t->rounds);
+	connectivity_probes_done(&t->probes);
 }

@@ -1,4 +1,4 @@
-/* prober.h - carries out the tries of applets/worker/network/connectivity_probes.h. I/O. */
+/* prober.h - carries out the probes of applets/worker/network/connectivity_probes.h. I/O. */
 #ifndef SB_APPLETS_DAEMON_NETWORK_PROBER_H
 #define SB_APPLETS_DAEMON_NETWORK_PROBER_H
 #include "applets/daemon/network/frame_probe.h"
@@ -7,13 +7,13 @@
 /* Zeroed at first. */
 struct prober {
 	struct probe *probe; /* set by the caller: it carries the invitations */
-	struct connectivity_probes rounds; /* read: its problems */
-	struct open_try *open; /* private, as the following */
+	struct connectivity_probes probes; /* read: its problems */
+	struct open_probe *open; /* private, as the following */
 	struct loop *loop;
 	struct frame_sockets names;
 };
 
-/* Judges the last round, whose tries have had their time, and begins the next. */
+/* Judges the last round, whose probes have had their time, and begins the next. */
 void prober_next_round(struct prober *t, struct loop *l, const struct data_plane *d);
 void prober_done(struct prober *t);
 #endif

@@ -3,31 +3,31 @@
 #include <unistd.h>
 #include "io/sock.h"
 
-int dual_stack_follow(struct loop *l, const struct loop_watch *first, struct loop_watch *twin,
+int dual_stack_follow(struct loop *l, const struct loop_watch *first, struct loop_watch *second,
 		      enum ipv6_reach reach, struct errmsg *msg)
 {
 	const union sock_address at = sock_own_end(first->events ? first->fd : -1);
-	const union sock_address now = sock_own_end(twin->events ? twin->fd : -1);
+	const union sock_address now = sock_own_end(second->events ? second->fd : -1);
 	struct ip wanted = IP_ANY_V6;
 	const bool is_wanted =
 		first->events && ip_dual_stack(sock_address_ip(&at.any), reach, &wanted);
 	int fd, err;
 
-	if (twin->events && is_wanted && ip_equal(sock_address_ip(&now.any), wanted))
+	if (second->events && is_wanted && ip_equal(sock_address_ip(&now.any), wanted))
 		return 0;
-	if (twin->events)
-		loop_close(l, twin);
+	if (second->events)
+		loop_close(l, second);
 	if (!is_wanted)
 		return 0;
 	fd = sock_bind_ahead(wanted, sock_address_port(&at), 1, msg);
 	if (fd < 0)
 		return fd == ERR_UNSUPPORTED ? 0 : fd;
-	*twin = (struct loop_watch){ .call = first->call,
-				     .context = first->context,
-				     .lane = first->lane };
+	*second = (struct loop_watch){ .call = first->call,
+				       .context = first->context,
+				       .lane = first->lane };
 	sock_nodelay(fd);
 	sock_keepalive(fd);
-	err = loop_watch(l, twin, fd, first->events);
+	err = loop_watch(l, second, fd, first->events);
 	if (err == 0)
 		return 0;
 	close(fd);
@@ -35,10 +35,10 @@ int dual_stack_follow(struct loop *l, const struct loop_watch *first, struct loo
 }
 
 /* A listener that cannot be changed stays as it was. */
-void dual_stack_rewatch(struct loop *l, struct loop_watch *first, struct loop_watch *twin,
+void dual_stack_rewatch(struct loop *l, struct loop_watch *first, struct loop_watch *second,
 			uint32_t events)
 {
 	(void)loop_rewatch(l, first, events);
-	if (twin->events)
-		(void)loop_rewatch(l, twin, events);
+	if (second->events)
+		(void)loop_rewatch(l, second, events);
 }

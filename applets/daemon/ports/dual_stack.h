@@ -1,19 +1,19 @@
 /* dual_stack.h - the second listener of a port that answers in both families. I/O.
  *
  * A socket has one family (sock.h). So IPv6 can be opened and closed while IPv4 goes on, and a host
- * without IPv6 needs no special case. ip_dual_stack says which ports have a twin.
+ * without IPv6 needs no special case. ip_dual_stack says which ports have a second listener.
  */
 #ifndef SB_APPLETS_DAEMON_PORTS_DUAL_STACK_H
 #define SB_APPLETS_DAEMON_PORTS_DUAL_STACK_H
 #include "base/ip.h"
 #include "io/loop.h"
 
-/* Opens, moves or closes the twin of a TCP listener. The twin gets the callback, the lane and the
- * events of `first`, and is closed if `first` is not registered. 0, also on a host without that
+/* Opens, moves or closes the second listener of a TCP port. It gets the callback, the lane and
+ * the events of `first`, and is closed if `first` is not registered. 0, also on a host without that
  * family; or an error of sock_bind_ahead or loop_watch. */
-int dual_stack_follow(struct loop *l, const struct loop_watch *first, struct loop_watch *twin,
+int dual_stack_follow(struct loop *l, const struct loop_watch *first, struct loop_watch *second,
 		      enum ipv6_reach reach, struct errmsg *msg);
 /* Changes the events of both. */
-void dual_stack_rewatch(struct loop *l, struct loop_watch *first, struct loop_watch *twin,
+void dual_stack_rewatch(struct loop *l, struct loop_watch *first, struct loop_watch *second,
 			uint32_t events);
 #endif

@@ -6,8 +6,8 @@
 #include "io/sock.h"
 
 /* As in lb, only a port that should be open to IPv6 clients is a problem. */
-static void note_failed_twin(struct ports *p, const struct loop_watch *first, enum ipv6_reach reach,
-			     const char *why, bool is_retry)
+static void note_failed_listener(struct ports *p, const struct loop_watch *first,
+				 enum ipv6_reach reach, const char *why, bool is_retry)
 {
 	const union sock_address at = sock_own_end(first->fd);
 	const bool is_ipv6 = ip_family(sock_address_ip(&at.any)) == IP_V4;
@@ -21,7 +21,7 @@ static void note_failed_twin(struct ports *p, const struct loop_watch *first, en
 			   is_ipv6 ? "IPv6" : "IPv4", why);
 }
 
-static void open_twins(struct ports *p, bool is_retry)
+static void open_second_listeners(struct ports *p, bool is_retry)
 {
 	const bool is_open = p->is_open;
 	/* The setting must not cut off the nodes that need IPv6. */
@@ -33,22 +33,22 @@ static void open_twins(struct ports *p, bool is_retry)
 
 	problems_clear(p->problems, PROBLEM_IPV6_PORT, NULL);
 	if (cluster_port_reach(&p->cluster, nodes, &why) < 0)
-		note_failed_twin(p, &p->cluster.listener, nodes, why.text, is_retry);
+		note_failed_listener(p, &p->cluster.listener, nodes, why.text, is_retry);
 	if (tls_port_reach(&p->page, clients, &why) < 0)
-		note_failed_twin(p, &p->page.listener, clients, why.text, is_retry);
+		note_failed_listener(p, &p->page.listener, clients, why.text, is_retry);
 	if (tls_port_reach(&p->api, clients, &why) < 0)
-		note_failed_twin(p, &p->api.listener, clients, why.text, is_retry);
+		note_failed_listener(p, &p->api.listener, clients, why.text, is_retry);
 }
 
 void ports_open_dual_stack(struct ports *p)
 {
-	open_twins(p, false);
+	open_second_listeners(p, false);
 }
 
 void ports_retry_dual_stack(struct ports *p)
 {
 	if (problems_find(p->problems, PROBLEM_IPV6_PORT, NULL))
-		open_twins(p, true);
+		open_second_listeners(p, true);
 }
 
 void ports_set_ipv6(struct ports *p, bool is_open, bool has_ipv6_peers)

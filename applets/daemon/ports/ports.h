@@ -20,8 +20,8 @@ struct ports {
 	bool is_open, has_ipv6_peers; /* of ports_set_ipv6 */
 };
 
-/* Gives the cluster port, the page and the API's port their twins (dual_stack.h). Call it after one of
- * them was opened. A failure is logged, and may set PROBLEM_IPV6_PORT. */
+/* Gives the cluster port, the page and the API's port their second listeners (dual_stack.h). Call
+ * it after one of them was opened. A failure is logged, and may set PROBLEM_IPV6_PORT. */
 void ports_open_dual_stack(struct ports *p);
 /* Does that again, without the log, while that problem exists. Call it every SESSION_LOAD_MS. */
 void ports_retry_dual_stack(struct ports *p);

@@ -7,7 +7,7 @@
 #include <unistd.h>
 #include "applets/daemon/events/events.h"
 #include "applets/daemon/host/docker_socket.h"
-#include "applets/daemon/host/engine_socket.h"
+#include "applets/daemon/host/same_file.h"
 #include "applets/daemon/host/in_image.h"
 #include "applets/daemon/processes/processes.h"
 #include "applets/daemon/processes/standby.h"
@@ -22,7 +22,7 @@ enum { TAKE_TRIES = 50, TAKE_AGAIN_MS = 10 };
 /* In a container, all processes end with the first. */
 static bool may_have_standby(const struct helpers *h)
 {
-	return h->config->api_path[0] == '/' && !getenv(HOST_ROOT_IN_IMAGE) && !h->is_on_trial;
+	return h->config->api_path[0] == '/' && !getenv(HOST_ROOT_IN_IMAGE) && !h->is_trial_boot;
 }
 
 int helpers_is_api_new(const struct helpers *h, int has_listener)
@@ -46,10 +46,10 @@ void helpers_check_api(struct helpers *h)
 	(void)unlink(note);
 }
 
-static bool take_kept_listener(struct helpers *h)
+static bool take_standbys_listener(struct helpers *h)
 {
 	const char *path = h->config->api_path;
-	char kept[STANDBY_PATH_MAX];
+	char hard_link[STANDBY_PATH_MAX];
 	int fd = -1;
 
 	for (int i = 0;
@@ -57,8 +57,8 @@ static bool take_kept_listener(struct helpers *h)
 		(void)poll(NULL, 0, TAKE_AGAIN_MS);
 	if (fd < 0)
 		return false;
-	standby_path(path, STANDBY_HARD_LINK, kept);
-	if (engine_socket_is_same(kept, path) || link(kept, path) == 0)
+	standby_path(path, STANDBY_HARD_LINK, hard_link);
+	if (same_file(hard_link, path) || link(hard_link, path) == 0)
 		return api_server_adopt(h->server, SERVER_UNIX, fd, NULL) == 0;
 	close(fd);
 	return false;
@@ -69,7 +69,7 @@ int helpers_listen(struct helpers *h, struct errmsg *msg)
 	/* A background daemon's helpers belong to a login, and lack the unit's limits. */
 	h->lb.is_outdated = h->acme.is_outdated = h->dns.is_outdated = h->tunnel.is_outdated =
 		h->standby.is_outdated = h->config->has_taken_over;
-	if (may_have_standby(h) && take_kept_listener(h))
+	if (may_have_standby(h) && take_standbys_listener(h))
 		return 0;
 	int err = api_server_listen(h->server, h->config->api_path, 0660, msg);
 
@@ -122,10 +122,10 @@ static int start_standby_process(struct helpers *h, struct errmsg *msg)
 static int keep_api_socket(struct helpers *h, struct errmsg *msg)
 {
 	struct daemon_config *c = h->config;
-	char kept[STANDBY_PATH_MAX];
+	char hard_link[STANDBY_PATH_MAX];
 
-	standby_path(c->api_path, STANDBY_HARD_LINK, kept);
-	if (h->queue->began || docker_socket_is_wanted(c) || access(kept, F_OK) == 0) {
+	standby_path(c->api_path, STANDBY_HARD_LINK, hard_link);
+	if (h->queue->began || docker_socket_is_wanted(c) || access(hard_link, F_OK) == 0) {
 		int err = start_standby_process(h, msg);
 
 		if (err < 0)
@@ -144,7 +144,7 @@ void helpers_keep_api(struct helpers *h)
 
 int helpers_docker_socket(struct helpers *h, bool is_wanted, struct errmsg *msg)
 {
-	if (h->is_on_trial)
+	if (h->is_trial_boot)
 		return errmsg_set(msg, ERR_UNSUPPORTED, "an upgrade is running: try again");
 	if (!may_have_standby(h))
 		return errmsg_set(msg, ERR_UNSUPPORTED,
@@ -224,7 +224,7 @@ void helpers_leave(struct helpers *h, enum stop_reason reason)
 		helper_process_end(h->config->run_dir, "lb");
 		helper_process_end(h->config->run_dir, "acme");
 	}
-	if (reason == STOP_FAILURE && h->is_on_trial)
+	if (reason == STOP_FAILURE && h->is_trial_boot)
 		return; /* the socket is the previous version's */
 	if (docker_socket_is_ours(h->config) &&
 	    standby_ask(h->config->api_path, STANDBY_ASK, NULL) == STANDBY_SILENT)

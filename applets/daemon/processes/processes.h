@@ -32,7 +32,7 @@ struct helpers {
 	struct helper_process lb, acme, dns, tunnel, standby;
 	struct arena standby_arena; /* of its arguments */
 	int api_is_new; /* running tasks may mount an earlier socket of the API */
-	bool is_on_trial; /* this program (program.h) */
+	bool is_trial_boot; /* of this program (program.h) */
 };
 
 /* Returns 1 if running containers may mount a socket that is dead. has_listener: the previous

@@ -168,7 +168,7 @@ int program_init(struct program *p, struct errmsg *msg)
 	p->timer = (struct loop_timer){ .call = stop_for_next, .context = p };
 	p->told.version = version_text;
 	p->told.is_changing = 1;
-	p->told.is_on_trial = getenv(ON_TRIAL) != NULL;
+	p->told.is_trial_boot = getenv(ON_TRIAL) != NULL;
 	p->told.has_openssl = channel_has_openssl();
 	p->told.unit_lacks = unit_lacks(p->arena);
 	if (getenv(INSTALLED_PATH) &&
@@ -183,14 +183,14 @@ int program_init(struct program *p, struct errmsg *msg)
 		log_printf(LOG_ERROR, "the upgrade failed: %s", p->told.failure.text);
 	}
 	(void)unsetenv(FAILURE);
-	return p->told.is_on_trial ? check_previous(p, msg) : 0;
+	return p->told.is_trial_boot ? check_previous(p, msg) : 0;
 }
 
 int program_check_data(const struct program *p, struct errmsg *msg)
 {
 	const uint32_t level = level_of_number(p->node->dir.level);
 
-	if (!p->told.is_on_trial || !p->node->is_manager || level >= LEVEL_OLDEST)
+	if (!p->told.is_trial_boot || !p->node->is_manager || level >= LEVEL_OLDEST)
 		return 0;
 	return errmsg_set(msg, ERR_UNSUPPORTED, "the swarm has level %u, and this version needs "
 			  "level %u: 'swarmbox health' says what keeps the level down", level,
@@ -199,7 +199,7 @@ int program_check_data(const struct program *p, struct errmsg *msg)
 
 void program_tell_ready(const struct program *p)
 {
-	if (!p->told.is_on_trial)
+	if (!p->told.is_trial_boot)
 		daemon_tell(p->process, "ready\n");
 }
 

@@ -11,6 +11,7 @@
 #include <unistd.h>
 #include "applets/daemon/host/docker_socket.h"
 #include "applets/daemon/host/engine_socket.h"
+#include "applets/daemon/host/same_file.h"
 #include "applets/daemon/node/own_node.h"
 #include "applets/daemon/processes/helper_process.h"
 #include "applets/daemon/processes/program.h"
@@ -230,14 +231,14 @@ static void end_with_helpers(struct standby *k)
 static bool end_if_needless(struct standby *k)
 {
 	struct daemon_config *c = k->config;
-	char kept[STANDBY_PATH_MAX];
+	char hard_link[STANDBY_PATH_MAX];
 
-	standby_path(c->api_path, STANDBY_HARD_LINK, kept);
+	standby_path(c->api_path, STANDBY_HARD_LINK, hard_link);
 	k->missing_ticks = access(program_installed_path(), F_OK) < 0 ? k->missing_ticks + 1 : 0;
-	if (access(c->api_path, F_OK) == 0 && !engine_socket_is_same(c->api_path, kept)) {
+	if (access(c->api_path, F_OK) == 0 && !same_file(c->api_path, hard_link)) {
 		/* That daemon is of a version without a standby, and takes the helpers over. */
 		loop_stop(&k->loop);
-	} else if (access(kept, F_OK) < 0) {
+	} else if (access(hard_link, F_OK) < 0) {
 		end_with_helpers(k);
 	} else if (k->missing_ticks >= MISSING_TICKS) {
 		log_printf(LOG_INFO, "standby: swarmbox is uninstalled: its processes end");

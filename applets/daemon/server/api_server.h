@@ -68,7 +68,8 @@ struct api_server_handler {
 	struct asker (*identify)(void *context, int fd);
 };
 
-/* The listeners. SERVER_READING is a unix socket that refuses what read_only_api.h does not list. */
+/* The listeners. SERVER_READING is a unix socket that refuses what read_only_api.h does not
+ * list. */
 enum { SERVER_UNIX, SERVER_READING, SERVER_TCP, SERVER_LISTENERS };
 
 struct api_server {		/* all private */

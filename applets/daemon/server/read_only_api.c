@@ -1,5 +1,5 @@
-/* Implements read_only_api.h. Only a path in its normal form passes, so that the manager and the engine
- * find the same route as this file. */
+/* Implements read_only_api.h. Only a path in its normal form passes, so that the manager and the
+ * engine find the same route as this file. */
 #include "applets/daemon/server/read_only_api.h"
 #include "applets/lib/routes/redact.h"
 #include "http/url.h"

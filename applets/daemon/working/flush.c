@@ -47,20 +47,20 @@ static int take_flush_step(struct arena *a, const struct flush_folders *folders,
 	sha256(reference_repository(name), hash);
 	sha256_hex(hash, hex);
 	const char *note = arena_printf(a, "%s/.pull.%s", folders->copies, hex);
-	const char *twin = arena_printf(a, "%s/.pull.%s", folders->run, hex);
+	const char *volatile_note = arena_printf(a, "%s/.pull.%s", folders->run, hex);
 
 	if (step == IMAGE_FLUSH_RELEASE)
 		sync_disk_of(name);
 	if (step >= IMAGE_FLUSH_PULLED)
 		sync_engines_disks(folders);
 	if (step == IMAGE_FLUSH_PULLED && unlink(note) == 0) {
-		(void)unlink(twin); /* a boot may have removed it */
+		(void)unlink(volatile_note); /* a boot may have removed it */
 		sync_disk_of(folders->copies);
 	}
-	if ((access(twin, F_OK) < 0 && file_read(note, FILE_PATH_MAX, torn, NULL) == 0) ||
+	if ((access(volatile_note, F_OK) < 0 && file_read(note, FILE_PATH_MAX, torn, NULL) == 0) ||
 	    step != IMAGE_FLUSH_PULLING)
 		return 0;
-	const int err = file_write(twin, SLICE(""), 0600, FILE_VOLATILE, msg);
+	const int err = file_write(volatile_note, SLICE(""), 0600, FILE_VOLATILE, msg);
 
 	return err < 0 ? err : file_write(note, slice_of(name), 0600, FILE_DURABLE, msg);
 }

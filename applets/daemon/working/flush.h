@@ -1,7 +1,7 @@
 /* flush.h - answers a request to IMAGE_FLUSH_PATH (images/image_flush.h). I/O.
  *
- * The note of a pull lies among the copies, under a name that their sweeps skip. It has a twin in
- * the run folder, which a boot empties.
+ * The note of a pull lies among the copies, under a name that their sweeps skip. It has a volatile
+ * copy in the run folder, which a boot empties.
  */
 #ifndef SB_DAEMON_WORKING_FLUSH_H
 #define SB_DAEMON_WORKING_FLUSH_H

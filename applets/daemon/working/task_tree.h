@@ -1,4 +1,4 @@
-/* task_tree.h - the tree and the links of a task's sent files (model/projected.h). I/O. */
+/* task_tree.h - the tree and the links of a task's projected files (model/projected.h). I/O. */
 #ifndef SB_APPLETS_DAEMON_WORKING_TASK_TREE_H
 #define SB_APPLETS_DAEMON_WORKING_TASK_TREE_H
 #include "applets/daemon/transfer/job/owners.h"

@@ -7,8 +7,9 @@
  *	/srv/shop/data		the source of a bind, or the device of a volume
  *	:/export/db		the device of a volume on NFS
  *
- * A bind of the host's own paths, such as the engine's socket, does not count (host_path_is_of_system).
- * Symbolic links are not followed. All results are in `a`, or borrowed from the arguments.
+ * A bind of the host's own paths, such as the engine's socket, does not count
+ * (host_path_is_of_system). Symbolic links are not followed. All results are in `a`, or borrowed
+ * from the arguments.
  */
 #ifndef SB_DOCKER_WRITABLE_H
 #define SB_DOCKER_WRITABLE_H

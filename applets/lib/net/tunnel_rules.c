@@ -50,7 +50,8 @@ static void add_leak_guard(struct buf *out)
 	nft_rule_end(&rule);
 }
 
-/* The daemon tries its own node's dns and ports in a task's name (worker/network/connectivity_probes.h). */
+/* The daemon tries its own node's dns and ports in a task's name
+ * (worker/network/connectivity_probes.h). */
 static void add_own_tries(struct buf *out)
 {
 	const char loopback[IFNAMSIZ] = "lo";

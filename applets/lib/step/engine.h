@@ -75,7 +75,7 @@ struct effect_task_files {
 	const struct task_file *files;
 	uint32_t count;		/* 0: remove the task's files; no event answers this */
 	struct slice service_id;
-	const struct projected_entry *sent;	/* model/projected.h: where some of the files belong */
+	const struct projected_entry *sent;	/* model/projected.h: where some files belong */
 	uint32_t sent_count;
 	int has_host_users;	/* the container is outside the engine's user namespace */
 };

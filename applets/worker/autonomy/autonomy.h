@@ -5,9 +5,9 @@
  * complete, so the worker removes nothing on its word.
  *
  * A change of these tasks is stored before the engine hears of it: an old release must not return
- * on the data of its successor. Other changes have a budget of writes.
+ * on the data of its replacement. Other changes have a budget of writes.
  *
- * Calls step/, and reads tasks/, network/, bridges/ and transfers/.
+ * Calls step_context.h, and reads tasks/, network/, bridges/ and transfers/.
  *
  * docs/reference/nodes.md has the rules that users see.
  */

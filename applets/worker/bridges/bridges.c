@@ -13,38 +13,6 @@ enum { NET_EARLIER_TRIES = 5, NET_RETRY_FIRST_MS = 250, NET_RETRY_MAX_MS = 10000
 enum { NET_FORWARDING_TRIES = 5 };	/* the firewall's script may be running */
 enum { NET_FORERUNNER_TRIES = 7 };	/* longer than the usual grace period of a stop */
 
-struct task_bridge *bridge_get(struct bridges *bridges, struct slice id)
-{
-	return map_get(&bridges->all, id);
-}
-
-struct task_bridge *bridge_find_labelled(struct bridges *bridges, const char *network_id)
-{
-	for (struct map_entry *e = map_first(&bridges->all); e; e = map_next(e)) {
-		struct task_bridge *n = e->value;
-
-		if (strcmp(n->made_for, network_id) == 0 && strcmp(n->id, network_id) != 0)
-			return n;
-	}
-	return bridge_get(bridges, slice_of(network_id));
-}
-
-int bridge_is_assigned(const struct task_bridge *n)
-{
-	return n->spec && !n->removed;
-}
-
-const struct task_bridge *bridge_find_named(const struct bridges *bridges, struct slice name)
-{
-	for (struct map_entry *e = map_first(&bridges->all); e; e = map_next(e)) {
-		const struct task_bridge *n = e->value;
-
-		if (bridge_is_assigned(n) && slice_is(name, n->spec->spec.name))
-			return n;
-	}
-	return NULL;
-}
-
 static struct task_bridge *bridge_add(struct bridges *bridges, struct slice id, struct slice name)
 {
 	struct task_bridge *n = bridge_get(bridges, id);
@@ -98,22 +66,6 @@ void bridge_remove(struct bridges *bridges, struct task_bridge *n)
 {
 	n->removed = 1;
 	bridges->is_due = 1;
-}
-
-int bridge_has_task(const struct task_bridge *n, const struct task *t)
-{
-	const struct list *nets = &t->networks_attachments;
-
-	for (uint32_t i = 0; i < nets->count; i++) {
-		if (strcmp(LIST_AT(nets, struct network_attachment, i)->network.id, n->id) == 0)
-			return 1;
-	}
-	return 0;
-}
-
-const char *bridge_shown_name(const struct task_bridge *n)
-{
-	return n->spec ? n->spec->spec.name : n->name;
 }
 
 static struct mtu_review review_mtu(const struct bridges *bridges, const struct task_bridge *n)
@@ -330,7 +282,9 @@ static void bridge_gone(struct bridges *bridges, struct task_bridge *n)
 	bridges->held_ms = bridges->step->now_ms + ENGINE_CHECK_MS;
 }
 
-void bridge_take_over(struct bridges *bridges, struct task_bridge *n, struct task_bridge *leftover)
+/* Gives n the bridge of a leftover, and frees that. */
+static void bridge_take_over(struct bridges *bridges, struct task_bridge *n,
+			     struct task_bridge *leftover)
 {
 	n->name = arena_str(&n->arena, slice_of(leftover->name));
 	n->retry_ms = 0;
@@ -417,7 +371,8 @@ static int create_bridge(struct bridges *bridges, struct task_bridge *n)
 		worker_retry_at(bridges->step, n->retry_ms);
 		return 0;
 	}
-	const char *why = leftover ? leftover_bridges_blame(a, leftover) : find_host_conflict(bridges, n);
+	const char *why =
+		leftover ? leftover_bridges_blame(a, leftover) : find_host_conflict(bridges, n);
 
 	if (why) {
 		bridge_refused(bridges, n, why);
@@ -509,6 +464,21 @@ static int next_bridge_call(struct bridges *bridges, struct task_bridge *n)
 	return 0;
 }
 
+/* No call may be in progress. */
+static void reuse_leftovers(struct bridges *bridges)
+{
+	for (struct map_entry *e = map_first(&bridges->all); e; e = map_next(e)) {
+		struct task_bridge *n = e->value;
+		struct task_bridge *leftover = leftover_bridges_find_reusable(bridges, n);
+
+		if (!leftover)
+			continue;
+		effects_log(bridges->step->fx, LOG_INFO,
+			    "network %s reuses the bridge of its predecessor", n->spec->spec.name);
+		bridge_take_over(bridges, n, leftover);
+	}
+}
+
 void bridge_pump(struct bridges *bridges)
 {
 	struct map_entry *e, *after;
@@ -519,7 +489,7 @@ void bridge_pump(struct bridges *bridges)
 		leftover_bridges_review(bridges);
 	if (!bridges->is_due)
 		return;
-	leftover_bridges_reuse(bridges);
+	reuse_leftovers(bridges);
 	for (e = map_first(&bridges->all); e; e = after) {
 		after = map_next(e);
 		if (next_bridge_call(bridges, e->value))
@@ -757,20 +727,6 @@ void bridge_adopt(struct bridges *bridges, const struct list *found)
 	}
 	host_networks_set(bridges, found);
 	bridges->is_due = 1;
-}
-
-void bridge_describe(struct worker_task *t, struct network_attachment *n,
-		     const struct task_bridge *bridge)
-{
-	const struct list *config = bridge->spec ? &bridge->spec->spec.ipam.config : NULL;
-	struct slice gateway;
-
-	if (!slice_is(slice_of(n->network.spec.name), bridge->name))
-		n->network.spec.name = arena_str(&t->arena, slice_of(bridge->name));
-	if (!config || !config->count || n->gateway || n->is_outside)
-		return;
-	gateway = slice_of(LIST_AT(config, struct ipam_config, 0)->gateway);
-	n->gateway = arena_str(&t->arena, slice_cut(&gateway, '/'));
 }
 
 void bridge_recheck(struct bridges *bridges)

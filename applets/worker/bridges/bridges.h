@@ -1,7 +1,7 @@
 /* bridges.h - the swarm's networks in the engine, and what a container needs to join them. Pure.
  *
  * A task that waits for a network is queued when that exists, or fails with the reason. Calls
- * step/, engine/, tasks/ and network/. */
+ * step_context.h, engine/, tasks/ and network/. */
 #ifndef SB_APPLETS_WORKER_BRIDGES_H
 #define SB_APPLETS_WORKER_BRIDGES_H
 #include "applets/worker/bridges/host_networks.h"
@@ -68,7 +68,7 @@ struct bridges {
 	uint64_t held_ms; /* when to renew them */
 };
 
-/* ---- bridges.c: creates and removes networks ---- */
+/* ---- bridge_lookup.c ---- */
 
 struct task_bridge *bridge_get(struct bridges *bridges, struct slice id);
 /* Returns the network whose bridge has this id in its label, or NULL. */
@@ -80,6 +80,13 @@ const char *bridge_shown_name(const struct task_bridge *n);
 int bridge_is_assigned(const struct task_bridge *n);
 /* Returns 1 if the task has an address in the network. */
 int bridge_has_task(const struct task_bridge *n, const struct task *t);
+/* Fills in what the engine's calls need: the network's name in the engine, and its gateway, where
+ * dns answers. */
+void bridge_describe(struct worker_task *t, struct network_attachment *n,
+		     const struct task_bridge *bridge);
+
+/* ---- bridges.c: creates and removes networks ---- */
+
 void bridge_assign(struct bridges *bridges, const struct network *spec);
 void bridge_remove(struct bridges *bridges, struct task_bridge *n);
 /* Returns 1 if the network exists, 0 if it will be created, ERR_NOT_FOUND if it is unknown. */
@@ -98,15 +105,9 @@ void bridge_event(struct bridges *bridges, const struct docker_event *event);
 /* Every few seconds: lists the networks whose MTU is too large among the node's problems, and
  * renews the unused ones whose MTU is outdated. */
 void bridge_review_mtus(struct bridges *bridges);
-/* Gives n the bridge of a leftover, and frees that. */
-void bridge_take_over(struct bridges *bridges, struct task_bridge *n, struct task_bridge *leftover);
 void bridge_pump(struct bridges *bridges);
 void bridge_reply(struct bridges *bridges, struct task_bridge *n,
 		  const struct event_engine_reply *ev);
-/* Fills in what the engine's calls need: the network's name in the engine, and its gateway, where
- * dns answers. */
-void bridge_describe(struct worker_task *t, struct network_attachment *n,
-		     const struct task_bridge *bridge);
 /* Returns the list for kernel_run, valid in this step; empty unless kernel_is_rebuild_due. */
 struct list bridge_expected(struct bridges *bridges);
 /* Informs the tasks that wait for the network: it exists (err NULL), or cannot be created. */

@@ -1,4 +1,5 @@
-/* Keeps bridges that the engine cannot remove out of the way of new networks. See leftover_bridges.h.
+/* Keeps bridges that the engine cannot remove out of the way of new networks. See
+ * leftover_bridges.h.
  *
  * Easy to get wrong: the engine also refuses a removal while one of our own containers is left.
  * That ends by itself, and is no problem. */
@@ -175,21 +176,14 @@ static bool may_reuse(const struct bridges *bridges, const struct task_bridge *n
 	return leftover->is_stuck || has_containers(bridges, n);
 }
 
-void leftover_bridges_reuse(struct bridges *bridges)
+struct task_bridge *leftover_bridges_find_reusable(struct bridges *bridges,
+						   const struct task_bridge *n)
 {
-	for (struct map_entry *e = map_first(&bridges->all); e; e = map_next(e)) {
-		struct task_bridge *n = e->value;
+	if (!bridge_is_assigned(n) || n->presence == NET_PRESENT)
+		return NULL;
+	struct task_bridge *leftover = leftover_bridges_find_overlap(bridges, n);
 
-		if (!bridge_is_assigned(n) || n->presence == NET_PRESENT)
-			continue;
-		struct task_bridge *leftover = leftover_bridges_find_overlap(bridges, n);
-
-		if (!leftover || !may_reuse(bridges, n, leftover))
-			continue;
-		effects_log(bridges->step->fx, LOG_INFO,
-			    "network %s reuses the bridge of its predecessor", n->spec->spec.name);
-		bridge_take_over(bridges, n, leftover);
-	}
+	return leftover && may_reuse(bridges, n, leftover) ? leftover : NULL;
 }
 
 /* ---- words for tasks ---- */

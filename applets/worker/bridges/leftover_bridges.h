@@ -20,8 +20,9 @@ bool leftover_bridges_is_vacant(const struct bridges *bridges, const struct task
 void leftover_bridges_note_stuck(struct bridges *bridges, struct task_bridge *n, const char *why);
 /* Ends that, if n is stuck: it is gone, or in use again. */
 void leftover_bridges_clear_stuck(struct bridges *bridges, struct task_bridge *n);
-/* Lets the networks that may do so reuse leftovers. No call may be in progress. */
-void leftover_bridges_reuse(struct bridges *bridges);
+/* Returns the leftover whose bridge n may take over, or NULL. */
+struct task_bridge *leftover_bridges_find_reusable(struct bridges *bridges,
+						   const struct task_bridge *n);
 /* Renews held_subnets, which include the bridges that only the kernel shows, and sets held_ms. */
 void leftover_bridges_review(struct bridges *bridges);
 /* Returns the host's routes and held_subnets, valid in this step. */

@@ -1,7 +1,7 @@
 /* engine.h - what is known of the engine, and the calls to it that are in progress. Pure.
  *
  * Each kind of call has its own maximum, so the table has room for every part. The answer to a
- * cancelled call is ignored. Calls only step/. */
+ * cancelled call is ignored. Calls only step_context.h. */
 #ifndef SB_APPLETS_WORKER_ENGINE_H
 #define SB_APPLETS_WORKER_ENGINE_H
 #include "applets/worker/step_context.h"

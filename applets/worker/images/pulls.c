@@ -16,7 +16,7 @@
 enum {
 	REVIEW_BUSY_MS = 1000, /* while an attempt runs, or a problem is open */
 	REVIEW_IDLE_MS = 60000,
-	/* A failing task's successor may go to another node, and return later. */
+	/* A failing task's replacement may go to another node, and return later. */
 	FORGET_MS = 3 * PULLS_AGAIN_MAX_MS,
 	ARCHITECTURE_SIZE = 16,
 	SPEC_TEXT_MAX = 2 * DOCKER_BODY_MAX,

@@ -2,7 +2,7 @@
  *
  * A missing image is pulled. A tag that the engine has is pulled again when a service's tasks
  * get a new specification, unless the pull would replace an image that was made on this host.
- * Calls step/, engine/ and tasks/.
+ * Calls step_context.h, engine/ and tasks/.
  *
  * Podman and containerd's image store do not prove that an image was pulled. Unless swarmbox has
  * pulled it, the node first asks the registry for that image's digest, and pulls the tag only if
@@ -66,7 +66,7 @@ void pulls_done(struct pulls *p);
 int pulls_is_current(struct pulls *pulls, struct worker_task *t, enum image_origin origin);
 /* For a task at IMAGE_STEP_PULL. Starts an attempt if one is needed and allowed. */
 enum pull_outcome pulls_ask(struct pulls *pulls, struct worker_task *t);
-/* Notes that the task has got its image, perhaps from an earlier process: its successors with the
+/* Notes that the task has got its image, perhaps from an earlier process: its replacements with the
  * same specification keep what the engine has. */
 void pulls_served(struct pulls *pulls, const struct worker_task *t);
 /* Rejects a task that has got its image from nowhere, and reports that as a problem. If a

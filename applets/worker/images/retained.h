@@ -3,7 +3,7 @@
  *
  * The node tells the leader which of them it has, and the leader answers with the images
  * services need (TRANSFER_KEEP). The node tags these, and removes its other tags after a while.
- * The engine deletes an image with its last tag, unless a container uses it. Calls step/,
+ * The engine deletes an image with its last tag, unless a container uses it. Calls step_context.h,
  * engine/ and session/, and reads tasks/.
  *
  * docs/reference/images.md has the rules that users see.

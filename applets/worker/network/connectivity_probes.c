@@ -1,5 +1,6 @@
-/* Implements connectivity_probes.h. A visit is all that one round tries of one service at one node. The visit
- * with an empty service id tries nothing, and notes that the node's gateway is silent. */
+/* Implements connectivity_probes.h. A visit is all that one round probes of one service at one
+ * node. The visit with an empty service id probes nothing, and notes that the node's gateway is
+ * silent. */
 #include "applets/worker/network/connectivity_probes.h"
 #include <stdio.h>
 #include <string.h>
@@ -22,10 +23,10 @@ enum {
 	CALLING_PORT_FIRST = 61000, /* likewise for TCP; above those that Linux chooses */
 	CALLING_PORTS = 4096,
 	PORTS_OF_VISIT = 4, /* the service's first ones */
-	TASKS_OF_PORT = 8, /* with more tasks, a port gets one try */
-	VISIT_TRIES_MAX = 56,
+	TASKS_OF_PORT = 8, /* with more tasks, a port gets one probe */
+	VISIT_PROBES_MAX = 56,
 	SUSPECTS_MAX = 32,
-	SERVICES_OF_ROUND = 64, /* also those without anything to try cost their parsing */
+	SERVICES_OF_ROUND = 64, /* also those without anything to probe cost their parsing */
 };
 
 enum check_kind {
@@ -44,7 +45,7 @@ struct round_check {
 	enum check_kind kind;
 	const char *what; /* for the problem's detail */
 	bool is_encrypted;
-	uint32_t first, count; /* its tries; the last of a port goes straight to a task */
+	uint32_t first, count; /* its probes; the last of a port goes straight to a task */
 };
 
 struct round_visit {
@@ -57,7 +58,7 @@ struct round_visit {
 struct round_suspect {
 	uint32_t rounds; /* in a row, with this kind */
 	uint64_t seen; /* the number of the last one */
-	uint64_t tried; /* the same without the rounds in which it has waited */
+	uint64_t probed; /* the same without the rounds in which it has waited */
 	enum problem_kind kind;
 	char subject[PROBLEM_SUBJECT_MAX], detail[PROBLEM_DETAIL_MAX];
 };
@@ -68,7 +69,7 @@ struct round_planning {
 	struct map done; /* keys of visits, and "NETWORK-ID NODE-ID" */
 	struct round_visit *visit;
 	const struct netmap_node *own, *node;
-	uint32_t tries_end;
+	uint32_t probes_end;
 	bool has_traefik;
 	const struct plane_network *ingress; /* NULL: no service uses it */
 	const struct plane_network *caller_network; /* NULL: no task here can call a port */
@@ -90,13 +91,13 @@ static bool is_first_in_round(struct round_planning *p, const char *key)
 	return !map_set(&p->done, slice_of(key), p);
 }
 
-/* Returns NULL if the visit has no room for so many tries. */
+/* Returns NULL if the visit has no room for so many probes. */
 static struct round_check *add_round_check(struct round_planning *p, enum check_kind kind,
-					   uint32_t tries, const char *what)
+					   uint32_t probes, const char *what)
 {
 	struct round_check *c, **end = &p->visit->checks;
 
-	if (p->r->probe_count + tries > p->tries_end)
+	if (p->r->probe_count + probes > p->probes_end)
 		return NULL;
 	c = arena_new(&p->r->arena, sizeof(*c));
 	*c = (struct round_check){ .kind = kind, .what = what, .first = p->r->probe_count };
@@ -106,10 +107,10 @@ static struct round_check *add_round_check(struct round_planning *p, enum check_
 	return c;
 }
 
-static void add_round_try(struct connectivity_probes *r, struct round_check *c,
-			  enum probe_kind kind, struct ip address, uint16_t port)
+static void add_probe(struct connectivity_probes *r, struct round_check *c, enum probe_kind kind,
+		      struct ip address, uint16_t port)
 {
-	r->tries[r->probe_count++] =
+	r->probes[r->probe_count++] =
 		(struct connectivity_probe){ .kind = kind, .address = address, .port = port };
 	c->count++;
 }
@@ -133,11 +134,11 @@ static struct ip find_round_address(const struct round_planning *p, struct ip bo
 	return IP_ANY_V4;
 }
 
-/* Makes the last try a frame from a task here to the visited node. */
-static void send_try_as_task(struct round_planning *p, const struct plane_network *n, uint32_t from,
-			     uint64_t from_port)
+/* Makes the last probe a frame from a task here to the visited node. */
+static void send_probe_as_task(struct round_planning *p, const struct plane_network *n,
+			       uint32_t from, uint64_t from_port)
 {
-	struct connectivity_probe *t = &p->r->tries[p->r->probe_count - 1];
+	struct connectivity_probe *t = &p->r->probes[p->r->probe_count - 1];
 
 	t->link = n->vxlan[n->is_encrypted ? IP_V4 : ip_family(path_of_visit(p))];
 	t->vxlan_id = is_elsewhere(p->d, p->node) ? 0 : netmap_vxlan_id(n->subnet);
@@ -161,7 +162,7 @@ static void plan_port_check(struct round_planning *p, const struct netmap_port *
 						 find_round_address(p, port->address);
 	const struct netmap_backend *task = NULL;
 	struct round_check *c;
-	uint32_t tries = 0;
+	uint32_t probes = 0;
 
 	if (!ip_only_allows(port->only, ip_family(address)))
 		address = IP_ANY_V4;
@@ -171,30 +172,30 @@ static void plan_port_check(struct round_planning *p, const struct netmap_port *
 		if (b->closed || is_silent_in_ingress(p, b->node))
 			continue;
 		task = b;
-		tries++;
+		probes++;
 	}
-	tries = tries > TASKS_OF_PORT ? 1 : tries;
+	probes = probes > TASKS_OF_PORT ? 1 : probes;
 	p->visit->leaves_ports |= !ip_is_set(address);
 	if (!task || !ip_is_set(address))
 		return;
-	c = add_round_check(p, kind, tries + 1,
+	c = add_round_check(p, kind, probes + 1,
 			    arena_printf(&p->r->arena, "port %u of service %s", port->published,
 					 port->service));
 	if (!c)
 		return;
-	while (c->count < tries) {
+	while (c->count < probes) {
 		const uint64_t number = p->r->number * ROUND_PROBES_MAX + p->r->probe_count;
 
-		add_round_try(p->r, c, kind == CHECK_CALL ? PROBE_SYN : PROBE_CONNECT, address,
-			      port->published);
+		add_probe(p->r, c, kind == CHECK_CALL ? PROBE_SYN : PROBE_CONNECT, address,
+			  port->published);
 		if (kind == CHECK_CALL)
-			send_try_as_task(p, p->caller_network, p->caller,
-					 CALLING_PORT_FIRST + number % CALLING_PORTS);
+			send_probe_as_task(p, p->caller_network, p->caller,
+					   CALLING_PORT_FIRST + number % CALLING_PORTS);
 	}
-	add_round_try(p->r, c, PROBE_CONNECT, ip_of_v4(task->address), task->port);
+	add_probe(p->r, c, PROBE_CONNECT, ip_of_v4(task->address), task->port);
 }
 
-/* lb answers 502 for tasks that do not listen, so the tasks are tried directly, in turn. */
+/* lb answers 502 for tasks that do not listen, so the tasks are probed directly, in turn. */
 static void plan_backend_check(struct round_planning *p, const struct netmap *map, uint16_t port)
 {
 	for (uint32_t i = 0; port && i < map->network_count; i++) {
@@ -212,7 +213,7 @@ static void plan_backend_check(struct round_planning *p, const struct netmap *ma
 			c = add_round_check(p, CHECK_BACKEND, 1,
 					    arena_printf(&p->r->arena, "%u", port));
 			if (c)
-				add_round_try(p->r, c, PROBE_CONNECT, ip_of_v4(t->address), port);
+				add_probe(p->r, c, PROBE_CONNECT, ip_of_v4(t->address), port);
 			return;
 		}
 	}
@@ -232,7 +233,7 @@ static void plan_listen_check(struct round_planning *p, const struct lb_route *r
 		return;
 	c = add_round_check(p, CHECK_ROUTE, 1, arena_printf(&p->r->arena, "%u", at->port));
 	if (c)
-		add_round_try(p->r, c, PROBE_CONNECT, address, at->port);
+		add_probe(p->r, c, PROBE_CONNECT, address, at->port);
 }
 
 static void plan_route_checks(struct round_planning *p, const struct netmap *map, const char *text)
@@ -282,9 +283,9 @@ static void plan_network_check(struct round_planning *p, const struct netmap_net
 	 * it does not answer the small one after it either. The tunnel may send the full one and
 	 * the next packet as one unit, which a firewall drops as a whole. So the connection comes
 	 * between the datagrams: its packet is repeated. */
-	add_round_try(p->r, c, PROBE_FULL, ip_of_v4(task->address), CLOSED_PORT);
-	add_round_try(p->r, c, PROBE_CONNECT, ip_of_v4(task->address), CLOSED_PORT);
-	add_round_try(p->r, c, PROBE_SMALL, ip_of_v4(task->address), CLOSED_PORT);
+	add_probe(p->r, c, PROBE_FULL, ip_of_v4(task->address), CLOSED_PORT);
+	add_probe(p->r, c, PROBE_CONNECT, ip_of_v4(task->address), CLOSED_PORT);
+	add_probe(p->r, c, PROBE_SMALL, ip_of_v4(task->address), CLOSED_PORT);
 }
 
 static const struct netmap_node *find_round_node(const struct data_plane *d, const char *id)
@@ -310,10 +311,10 @@ static void plan_name_check(struct round_planning *p, const struct netmap_networ
 	c = add_round_check(p, CHECK_NAME, 1, arena_printf(&p->r->arena, "%s", network->name));
 	if (!c)
 		return;
-	add_round_try(p->r, c, PROBE_NAME, ip_of_v4(network->gateway), DNS_PORT_OF_TASKS);
+	add_probe(p->r, c, PROBE_NAME, ip_of_v4(network->gateway), DNS_PORT_OF_TASKS);
 	const uint64_t first_port = p->node == p->own ? OWN_ASKING_PORT_FIRST : ASKING_PORT_FIRST;
 
-	send_try_as_task(p, overlay, asker->address, first_port + p->r->number % ASKING_PORTS);
+	send_probe_as_task(p, overlay, asker->address, first_port + p->r->number % ASKING_PORTS);
 }
 
 static bool begin_round_visit(struct round_planning *p, const char *service_id,
@@ -331,7 +332,7 @@ static bool begin_round_visit(struct round_planning *p, const char *service_id,
 					  .node_id = arena_printf(&r->arena, "%s", node->id) };
 	r->visits = p->visit;
 	p->node = node;
-	p->tries_end = r->probe_count + VISIT_TRIES_MAX;
+	p->probes_end = r->probe_count + VISIT_PROBES_MAX;
 	return true;
 }
 
@@ -347,7 +348,7 @@ static bool has_plain_path(const struct round_planning *p, const struct netmap_n
 	return !is_node_behind_nat(node) && !is_node_behind_nat(p->own);
 }
 
-/* Returns true if the service has a port that only this node can try. */
+/* Returns true if the service has a port that only this node can probe. */
 static bool has_local_port(const struct data_plane *d, const struct netmap *map)
 {
 	for (uint32_t i = 0; i < map->port_count && i < PORTS_OF_VISIT; i++) {
@@ -361,8 +362,8 @@ static bool has_local_port(const struct data_plane *d, const struct netmap *map)
 	return false;
 }
 
-static bool should_try_ports(const struct round_planning *p, const struct netmap *map,
-			     const struct netmap_node *node)
+static bool should_probe_ports(const struct round_planning *p, const struct netmap *map,
+			       const struct netmap_node *node)
 {
 	if (node == p->own) /* a node leaves its ports to the others */
 		return p->d->nodes.node_count == 1 || has_local_port(p->d, map);
@@ -380,38 +381,60 @@ static void plan_forwarded_check(struct round_planning *p)
 	struct round_check *c = add_round_check(p, CHECK_FORWARDED, 1, "");
 
 	if (c)
-		add_round_try(p->r, c, PROBE_CONNECT, path_of_visit(p), TUNNEL_PORT);
+		add_probe(p->r, c, PROBE_CONNECT, path_of_visit(p), TUNNEL_PORT);
 }
 
-static void plan_service_visit(struct round_planning *p, const struct netmap *map,
-			       const struct netmap_node *node)
+static void plan_network_checks(struct round_planning *p, const struct netmap *map)
 {
-	const bool is_own = node == p->own, is_plain = has_plain_path(p, node);
-	const bool tries_ports =
-		(map->port_count || map->route_count) && should_try_ports(p, map, node);
+	/* A plain network does not reach a node behind NAT, which is no fault. */
+	const bool reaches_plainly = p->node == p->own || has_plain_path(p, p->node);
 
-	if (map->is_unprobed || p->r->probe_count + VISIT_TRIES_MAX > ROUND_PROBES_MAX ||
-	    !begin_round_visit(p, map->id, node))
-		return;
 	for (uint32_t i = 0; i < map->network_count; i++) {
-		if (!is_plain && !is_own && !map->networks[i].encrypted)
+		if (!reaches_plainly && !map->networks[i].encrypted)
 			continue;
 		plan_network_check(p, &map->networks[i]);
 		plan_name_check(p, &map->networks[i]);
 	}
-	if (tries_ports && !is_own && is_node_behind_nat(node))
-		plan_forwarded_check(p);
+}
+
+/* from_host: this host itself connects to the ports, as a client would. */
+static void plan_port_checks(struct round_planning *p, const struct netmap *map, bool from_host)
+{
+	/* A node calls its own ports in the name of one of its tasks. */
+	const bool from_task = p->node == p->own && p->caller_network;
+
 	for (uint32_t i = 0; i < map->port_count && i < PORTS_OF_VISIT; i++) {
 		const struct netmap_port *port = &map->ports[i];
 
 		if (port->protocol != NETMAP_TCP)
 			continue;
-		if (tries_ports)
+		if (from_host)
 			plan_port_check(p, port, CHECK_PORT);
-		if (is_own && p->caller_network && !ip_is_set(port->address))
+		/* A task calls its gateway, where only a port at all addresses is open. */
+		if (from_task && !ip_is_set(port->address))
 			plan_port_check(p, port, CHECK_CALL);
 	}
-	for (uint32_t i = 0; tries_ports && i < map->route_count; i++)
+}
+
+static void plan_service_visit(struct round_planning *p, const struct netmap *map,
+			       const struct netmap_node *node)
+{
+	const bool is_public = map->port_count || map->route_count;
+	const bool from_host = is_public && should_probe_ports(p, map, node);
+
+	if (map->is_unprobed)
+		return;
+	/* The round has no room for a whole visit. */
+	if (p->r->probe_count + VISIT_PROBES_MAX > ROUND_PROBES_MAX)
+		return;
+	/* It has made this visit already, for a suspect. */
+	if (!begin_round_visit(p, map->id, node))
+		return;
+	plan_network_checks(p, map);
+	if (from_host && node != p->own && is_node_behind_nat(node))
+		plan_forwarded_check(p);
+	plan_port_checks(p, map, from_host);
+	for (uint32_t i = 0; from_host && i < map->route_count; i++)
 		plan_route_checks(p, map, map->routes[i]);
 }
 
@@ -453,7 +476,7 @@ static void choose_round_caller(struct round_planning *p)
 	}
 }
 
-/* Only other nodes see what this host's rules do to their packets: asks the two that try it. */
+/* Only other nodes see what this host's rules do to their packets: asks the two that probe it. */
 static void plan_invitations(struct round_planning *p)
 {
 	const struct netmap *all = &p->d->nodes;
@@ -465,10 +488,10 @@ static void plan_invitations(struct round_planning *p)
 		if (!n->bridge || (p->r->probe_count >= ROUND_PROBES_FRESH && !n->is_ingress))
 			continue;
 		for (size_t i = 1;
-		     i <= 2 && i < all->node_count && p->r->probe_count < VISIT_TRIES_MAX; i++) {
+		     i <= 2 && i < all->node_count && p->r->probe_count < VISIT_PROBES_MAX; i++) {
 			const uint32_t node = all->nodes[(at - i) % all->node_count].address;
 
-			p->r->tries[p->r->probe_count++] = (struct connectivity_probe){
+			p->r->probes[p->r->probe_count++] = (struct connectivity_probe){
 				.kind = PROBE_INVITE,
 				.link = n->bridge,
 				.to_mac = gateway_mac(node, n->is_made_for_tunnel)
@@ -528,10 +551,10 @@ static void plan_suspect_visits(struct round_planning *p)
 		const bool rests =
 			!p->r->pace.is_passing && s->rounds > rounds_to_report(s) &&
 			p->r->number <=
-				s->tried + pace_fault_rest(p->d, s->rounds - rounds_to_report(s));
+				s->probed + pace_fault_rest(p->d, s->rounds - rounds_to_report(s));
 
 		if (record && node && !rests &&
-		    p->r->probe_count < ROUND_PROBES_MAX - 2 * VISIT_TRIES_MAX)
+		    p->r->probe_count < ROUND_PROBES_MAX - 2 * VISIT_PROBES_MAX)
 			plan_record_visits(p, record, &node, 1);
 		else if (record && node && *record->id)
 			s->seen = p->r->number; /* it waits */
@@ -573,7 +596,7 @@ static void plan_fresh_visits(struct round_planning *p)
 		n++;
 	}
 	(void)snprintf(r->next_service, sizeof(r->next_service), "%s", e ? e->key.data : "");
-	r->pace.tries += r->probe_count;
+	r->pace.probes += r->probe_count;
 	if (!e)
 		pace_end_pass(&r->pace, p->d, p->own);
 }
@@ -614,120 +637,120 @@ void connectivity_probes_plan(struct connectivity_probes *r, const struct data_p
 
 /* ---- judging ---- */
 
-struct round_verdict {
+struct round_finding {
 	enum problem_kind kind; /* PROBLEM_KINDS: all is well */
 	const char *detail;
 };
 
-static uint32_t count_outcomes(const struct connectivity_probe *tries, uint32_t count,
+static uint32_t count_outcomes(const struct connectivity_probe *probes, uint32_t count,
 			       enum probe_outcome outcome)
 {
 	uint32_t found = 0;
 
 	for (uint32_t i = 0; i < count; i++)
-		found += tries[i].outcome == outcome;
+		found += probes[i].outcome == outcome;
 	return found;
 }
 
-static bool has_failed_try(const struct connectivity_probe *t)
+static bool has_probe_failed(const struct connectivity_probe *t)
 {
 	return t->outcome == PROBE_UNANSWERED || t->outcome == PROBE_REJECTED;
 }
 
-/* A reset comes from the task, unless a task accepts the direct try. */
-static struct round_verdict judge_port_check(struct connectivity_probes *r,
+/* A reset comes from the task, unless a task accepts the direct probe. */
+static struct round_finding judge_port_check(struct connectivity_probes *r,
 					     const struct round_check *c)
 {
-	const struct connectivity_probe *tries = &r->tries[c->first];
-	uint32_t count = c->count - 1, lost = count_outcomes(tries, count, PROBE_UNANSWERED);
-	uint32_t rejected = count_outcomes(tries, count, PROBE_REJECTED);
+	const struct connectivity_probe *probes = &r->probes[c->first];
+	uint32_t count = c->count - 1, lost = count_outcomes(probes, count, PROBE_UNANSWERED);
+	uint32_t rejected = count_outcomes(probes, count, PROBE_REJECTED);
 
-	if (count_outcomes(tries, count, PROBE_REFUSED) == count) {
-		if (tries[count].outcome != PROBE_ACCEPTED)
-			return (struct round_verdict){ PROBLEM_NOT_LISTENING,
+	if (count_outcomes(probes, count, PROBE_REFUSED) == count) {
+		if (probes[count].outcome != PROBE_ACCEPTED)
+			return (struct round_finding){ PROBLEM_NOT_LISTENING,
 						       arena_printf(&r->arena, "%u",
-								    tries[count].port) };
+								    probes[count].port) };
 		rejected = count;
 	}
 	if (!lost && !rejected)
-		return (struct round_verdict){ PROBLEM_KINDS, NULL };
-	return (struct round_verdict){ PROBLEM_PORT_UNREACHED,
+		return (struct round_finding){ PROBLEM_KINDS, NULL };
+	return (struct round_finding){ PROBLEM_PORT_UNREACHED,
 				       arena_printf(&r->arena, "%s: %s connections %s", c->what,
 						    lost + rejected < count ? "some" : "its",
 						    lost ? "get no answer" : "are rejected") };
 }
 
-static struct round_verdict judge_round_check(struct connectivity_probes *r,
+static struct round_finding judge_round_check(struct connectivity_probes *r,
 					      const struct round_check *c)
 {
-	const struct connectivity_probe *tries = &r->tries[c->first];
+	const struct connectivity_probe *probes = &r->probes[c->first];
 
 	switch (c->kind) {
 	case CHECK_SILENT:
-		return (struct round_verdict){ c->is_encrypted ? PROBLEM_ENCRYPTED : PROBLEM_UDP,
+		return (struct round_finding){ c->is_encrypted ? PROBLEM_ENCRYPTED : PROBLEM_UDP,
 					       NULL };
 	case CHECK_FORWARDED:
 		break;
 	case CHECK_PORT:
 		return judge_port_check(r, c);
 	case CHECK_ROUTE: /* if nothing listens there, that node's lb says why */
-		if (has_failed_try(tries))
-			return (struct round_verdict){ PROBLEM_ROUTE_UNREACHED, c->what };
+		if (has_probe_failed(probes))
+			return (struct round_finding){ PROBLEM_ROUTE_UNREACHED, c->what };
 		break;
 	case CHECK_BACKEND:
-		if (tries->outcome == PROBE_REFUSED)
-			return (struct round_verdict){ PROBLEM_NOT_LISTENING, c->what };
+		if (probes->outcome == PROBE_REFUSED)
+			return (struct round_finding){ PROBLEM_NOT_LISTENING, c->what };
 		break;
 	case CHECK_NAME:
-		if (has_failed_try(tries))
-			return (struct round_verdict){ PROBLEM_DNS_UNREACHED, c->what };
+		if (has_probe_failed(probes))
+			return (struct round_finding){ PROBLEM_DNS_UNREACHED, c->what };
 		break;
 	case CHECK_CALL: /* our rules drop a first refusal, so the task must be known to listen */
-		if (count_outcomes(tries, c->count, PROBE_UNANSWERED) == c->count - 1 &&
-		    tries[c->count - 1].outcome == PROBE_ACCEPTED)
-			return (struct round_verdict){
+		if (count_outcomes(probes, c->count, PROBE_UNANSWERED) == c->count - 1 &&
+		    probes[c->count - 1].outcome == PROBE_ACCEPTED)
+			return (struct round_finding){
 				PROBLEM_PORT_UNREACHED,
 				arena_printf(&r->arena, "%s: its tasks' connections get no answer",
 					     c->what)
 			};
 		break;
 	case CHECK_NETWORK:
-		if (has_failed_try(&tries[1]) && has_failed_try(&tries[2]))
-			return (struct round_verdict){ PROBLEM_NETWORK_UNREACHED, c->what };
-		if (tries[0].outcome == PROBE_UNANSWERED && tries[2].outcome == PROBE_REFUSED)
-			return (struct round_verdict){ PROBLEM_FULL_UNREACHED, NULL };
+		if (has_probe_failed(&probes[1]) && has_probe_failed(&probes[2]))
+			return (struct round_finding){ PROBLEM_NETWORK_UNREACHED, c->what };
+		if (probes[0].outcome == PROBE_UNANSWERED && probes[2].outcome == PROBE_REFUSED)
+			return (struct round_finding){ PROBLEM_FULL_UNREACHED, NULL };
 		break;
 	}
-	return (struct round_verdict){ PROBLEM_KINDS, NULL };
+	return (struct round_finding){ PROBLEM_KINDS, NULL };
 }
 
 /* The first fault counts. Services publish spare ports, so one listening port is enough. */
-static struct round_verdict judge_round_visit(struct connectivity_probes *r,
+static struct round_finding judge_round_visit(struct connectivity_probes *r,
 					      const struct round_visit *v)
 {
-	struct round_verdict deaf_port = { PROBLEM_KINDS, NULL }, deaf_route = deaf_port;
+	struct round_finding deaf_port = { PROBLEM_KINDS, NULL }, deaf_route = deaf_port;
 	bool listens = v->leaves_ports;
 
 	for (const struct round_check *c = v->checks; c; c = c->next) {
-		if (c->kind == CHECK_FORWARDED && r->tries[c->first].outcome != PROBE_ACCEPTED)
+		if (c->kind == CHECK_FORWARDED && r->probes[c->first].outcome != PROBE_ACCEPTED)
 			break;
-		struct round_verdict verdict = judge_round_check(r, c);
-		struct round_verdict *deaf = c->kind == CHECK_PORT ? &deaf_port : &deaf_route;
+		struct round_finding finding = judge_round_check(r, c);
+		struct round_finding *deaf = c->kind == CHECK_PORT ? &deaf_port : &deaf_route;
 
-		if (verdict.kind != PROBLEM_KINDS && verdict.kind != PROBLEM_NOT_LISTENING)
-			return verdict;
-		if (verdict.kind == PROBLEM_NOT_LISTENING && !deaf->detail)
-			*deaf = verdict;
-		listens |= c->kind == CHECK_PORT && verdict.kind == PROBLEM_KINDS;
+		if (finding.kind != PROBLEM_KINDS && finding.kind != PROBLEM_NOT_LISTENING)
+			return finding;
+		if (finding.kind == PROBLEM_NOT_LISTENING && !deaf->detail)
+			*deaf = finding;
+		listens |= c->kind == CHECK_PORT && finding.kind == PROBLEM_KINDS;
 	}
 	return deaf_route.detail || listens ? deaf_route : deaf_port;
 }
 
-static void note_round_verdict(struct connectivity_probes *r, const struct round_visit *v,
-			       struct round_verdict verdict)
+static void note_round_finding(struct connectivity_probes *r, const struct round_visit *v,
+			       struct round_finding finding)
 {
 	struct round_suspect *s = map_get(&r->suspects, slice_of(v->key));
-	bool is_of_service = verdict.kind == PROBLEM_NOT_LISTENING;
+	bool is_of_service = finding.kind == PROBLEM_NOT_LISTENING;
 
 	/* Such services must leave room for faults of the network. */
 	if (!s && r->suspects.count < (is_of_service ? SUSPECTS_MAX / 4 : SUSPECTS_MAX)) {
@@ -737,11 +760,11 @@ static void note_round_verdict(struct connectivity_probes *r, const struct round
 	if (!s)
 		return;
 	s->rounds = (s->kind == PROBLEM_NOT_LISTENING) == is_of_service ? s->rounds + 1 : 1;
-	s->kind = verdict.kind;
-	s->seen = s->tried = r->number;
+	s->kind = finding.kind;
+	s->seen = s->probed = r->number;
 	(void)snprintf(s->subject, sizeof(s->subject), "%s",
 		       is_of_service ? v->service_id : v->node_id); /* an id fits */
-	(void)snprintf(s->detail, sizeof(s->detail), "%s", verdict.detail ? verdict.detail : "");
+	(void)snprintf(s->detail, sizeof(s->detail), "%s", finding.detail ? finding.detail : "");
 }
 
 void connectivity_probes_judge(struct connectivity_probes *r)
@@ -750,10 +773,10 @@ void connectivity_probes_judge(struct connectivity_probes *r)
 	struct problems found = { .changes = 0 };
 
 	for (const struct round_visit *v = r->visits; v; v = v->next) {
-		struct round_verdict verdict = judge_round_visit(r, v);
+		struct round_finding finding = judge_round_visit(r, v);
 
-		if (verdict.kind != PROBLEM_KINDS)
-			note_round_verdict(r, v, verdict);
+		if (finding.kind != PROBLEM_KINDS)
+			note_round_finding(r, v, finding);
 	}
 	for (e = map_first(&r->suspects); e;) {
 		const struct round_suspect *s = e->value;

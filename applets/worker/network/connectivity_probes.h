@@ -1,21 +1,27 @@
-/* connectivity_probes.h - a node tries the other nodes' ports, routes, tasks and dns, a few at a time. Pure.
+/* connectivity_probes.h - a node probes the other nodes' ports, routes, tasks and dns, a few at a
+ * time. Pure.
  *
- * This finds faults whose cause no part of swarmbox knows. pace.h says when a pass over the
- * services begins. A pass takes two peers: the next node in the netmap, so that every node is
- * tried, and one more in turn. Each round continues it, until ROUND_PROBES_FRESH tries are planned.
- * What has failed is tried again in the next round, and later less often. It becomes a problem when
- * it has failed ROUNDS_TO_CONFIRM times in a row, and stays until it works or has left the netmap.
- * A node tries its own dns and ports in the name of one of its tasks: the host's own packets are
+ * A firewall, a cloud's filter or a small MTU can break traffic while every task runs, and no part
+ * of swarmbox knows the cause. So each node sends probes as a client would, and reports those that
+ * keep failing. This file plans and judges them in rounds; daemon/network/prober.h sends them.
+ *
+ * pace.h says when a pass over the services begins. A pass takes two peers: the next node in the
+ * netmap, so that every node is probed, and one more in turn. Each round continues the pass, until
+ * ROUND_PROBES_FRESH probes are planned. What has failed is probed again in the next round, and
+ * later less often. It becomes a problem when it has failed ROUNDS_TO_CONFIRM times in a row, and
+ * stays until it works or has left the netmap.
+ *
+ * A node probes its own dns and ports in the name of one of its tasks: the host's own packets are
  * not forwarded, so they pass firewalls that stop all others.
- * A node itself tries the ports at its other addresses, such as 127.0.0.1. No UDP port is tried:
+ * A node itself probes the ports at its other addresses, such as 127.0.0.1. No UDP port is probed:
  * the program would get the datagram, and need not answer.
  *
- * No task notices a try: a connection is reset before its handshake is complete. A published port
- * gets as many tries as it has tasks, so each task is tried and the clients' order stays.
+ * No task notices a probe: a connection is reset before its handshake is complete. A published port
+ * gets as many probes as it has tasks, so each task is probed and the clients' order stays.
  *
- * Ports in host mode are not tried, because the engine serves them.
+ * Ports in host mode are not probed, because the engine serves them.
  *
- * docs/reference/health.md lists what is tried, with the rules of `health`.
+ * docs/reference/health.md lists what is probed, with the rules of `health`.
  */
 #ifndef SB_APPLETS_WORKER_NETWORK_CONNECTIVITY_PROBES_H
 #define SB_APPLETS_WORKER_NETWORK_CONNECTIVITY_PROBES_H
@@ -24,7 +30,7 @@
 
 enum {
 	ROUND_PROBES_FRESH = 32,
-	ROUND_PROBES_MAX = 160, /* with the repeated tries, and the rest of the last service */
+	ROUND_PROBES_MAX = 160, /* with the repeated probes, and the rest of the last service */
 	ROUNDS_TO_CONFIRM = 2,
 	ROUNDS_TO_LISTEN = 12, /* a task may need so long to open its ports */
 };
@@ -33,7 +39,7 @@ enum probe_kind {
 	PROBE_CONNECT,
 	PROBE_SMALL, /* a datagram, which the task's kernel should refuse */
 	PROBE_FULL, /* the same with the size of the path's MTU */
-	PROBE_INVITE, /* has no outcome: asks a node to try this one */
+	PROBE_INVITE, /* has no outcome: asks a node to probe this one */
 	/* These are frames, as if a task here had sent them: */
 	PROBE_NAME, /* a question to a node's dns */
 	PROBE_SYN, /* the first packet of a connection; any answer counts as accepted */
@@ -64,7 +70,7 @@ struct connectivity_probe {
 /* Zeroed at first. */
 struct connectivity_probes {
 	struct connectivity_probe
-		tries[ROUND_PROBES_MAX]; /* read, after connectivity_probes_plan */
+		probes[ROUND_PROBES_MAX]; /* read, after connectivity_probes_plan */
 	uint32_t probe_count;
 	struct problems problems; /* read, after connectivity_probes_judge */
 	struct pass_pace pace;

@@ -208,8 +208,12 @@ void data_plane_links(struct data_plane *d, struct slice messages)
 	char key[16];
 
 	while (netlink_next(&messages, &message)) {
-		if (link_parse_address(&message, &address) == 0)
-			paths_note_address(d, &address);
+		if (link_parse_address(&message, &address) == 0 &&
+		    paths_note_address(d, &address)) {
+			repair_address(d, &address);
+			if (ip_family(address.address) == IP_V4)
+				host_routes_address_gone(d, address.index);
+		}
 		if (message.type == NETLINK_WHOLE_LIST)
 			begin_whole_list(d, message.flags, messages);
 		host_routes_message(d, &message);

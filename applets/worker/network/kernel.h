@@ -1,6 +1,6 @@
 /* kernel.h - gives the kernel, lb and dns what data_plane.h has computed. Pure.
  *
- * Repeats whatever was refused, as long as it is needed. Calls step/ and tasks/. */
+ * Repeats whatever was refused, as long as it is needed. Calls step_context.h and tasks/. */
 #ifndef SB_APPLETS_WORKER_KERNEL_H
 #define SB_APPLETS_WORKER_KERNEL_H
 #include "applets/worker/network/data_plane.h"

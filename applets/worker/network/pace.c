@@ -1,6 +1,6 @@
 /* Implements pace.h. A gigabyte a month is 386 bytes a second, of which the session takes 280. A
- * question and its answer have 184 bytes, and a try about 400. The tunnel doubles both, and adds a
- * handshake of 324 bytes at most every two minutes. */
+ * question and its answer have 184 bytes, and a probe about 400. The tunnel doubles both, and adds
+ * a handshake of 324 bytes at most every two minutes. */
 #include "applets/worker/network/pace.h"
 #include "applets/lib/model/session.h"
 
@@ -10,9 +10,9 @@ enum {
 	BEATS_OF_PEER = 2, /* for each other node */
 	REST_MAX_MS = 24 * 3600 * 1000,
 	SILENCE_PARTS = 8, /* a silent peer rests for this part of its silence */
-	BEATS_OF_TRY = 5, /* all nodes together make one try in this time */
+	BEATS_OF_PROBE = 5, /* all nodes together make one probe in this time */
 	FAULT_BEATS_MAX = 120,
-	ROUNDS_ALONE = 3, /* the tries of a swarm's only node do not leave its host */
+	ROUNDS_ALONE = 3, /* the probes of a swarm's only node do not leave its host */
 };
 
 /* Returns the heartbeat that the netmap states for a node, in ms. */
@@ -57,7 +57,7 @@ bool pace_asks(struct peer_pace *p, const struct probe_peer *peer, struct pace_t
 	return asks;
 }
 
-/* A try at a published port may end on any node, so the longest heartbeat counts. */
+/* A probe at a published port may end on any node, so the longest heartbeat counts. */
 static uint64_t rounds_of_heartbeat(const struct data_plane *d)
 {
 	uint64_t longest_ms = 0;
@@ -70,7 +70,7 @@ static uint64_t rounds_of_heartbeat(const struct data_plane *d)
 	return longest_ms / SESSION_LOAD_MS;
 }
 
-/* Returns a number that changes with what the tries depend on in the record of the nodes. That
+/* Returns a number that changes with what the probes depend on in the record of the nodes. That
  * record also changes with each new key of a tunnel. */
 static uint64_t digest_neighbours(const struct data_plane *d, const struct netmap_node *own)
 {
@@ -107,9 +107,9 @@ bool pace_begin_round(struct pass_pace *p, const struct data_plane *d,
 
 void pace_end_pass(struct pass_pace *p, const struct data_plane *d, const struct netmap_node *own)
 {
-	/* After a change all nodes have tried at once. From then on they take turns. */
+	/* After a change all nodes have probed at once. From then on they take turns. */
 	const uint64_t nodes = p->turn ? d->nodes.node_count : (uint64_t)(own - d->nodes.nodes) + 1;
-	const uint64_t rest = p->tries * BEATS_OF_TRY * rounds_of_heartbeat(d) * nodes;
+	const uint64_t rest = p->probes * BEATS_OF_PROBE * rounds_of_heartbeat(d) * nodes;
 
 	p->is_passing = false;
 	if (!p->since)

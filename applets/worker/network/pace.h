@@ -1,7 +1,7 @@
-/* pace.h - when a node tries the others: after changes and failures, and rarely otherwise. Pure.
+/* pace.h - when a node probes the others: after changes and failures, and rarely otherwise. Pure.
  *
  * The rests grow with the heartbeat and with the number of nodes. So an idle node's traffic does
- * not grow with the swarm, even if all others try that one node.
+ * not grow with the swarm, even if all others probe that one node.
  *
  * Whatever the heartbeat, each change of a service or of the host's firewall costs some tens of KB.
  *
@@ -44,8 +44,8 @@ bool pace_asks(struct peer_pace *p, const struct probe_peer *peer, struct pace_t
 
 /* Zeroed at first. */
 struct pass_pace {
-	bool is_invited; /* set by the caller: the rules of a node that we try have changed */
-	uint64_t tries; /* of this pass; the caller counts them */
+	bool is_invited; /* set by the caller: the rules of a node that we probe have changed */
+	uint64_t probes; /* of this pass; the caller counts them */
 	bool is_passing; /* read, as the next two */
 	uint64_t since; /* the pass takes the records with a later change */
 	uint32_t turn; /* counts the passes in a row that no change has caused */
@@ -58,6 +58,6 @@ bool pace_begin_round(struct pass_pace *p, const struct data_plane *d,
 		      const struct netmap_node *own);
 /* Ends the pass. After one over all services, the rest begins. */
 void pace_end_pass(struct pass_pace *p, const struct data_plane *d, const struct netmap_node *own);
-/* Returns how many rounds a fault rests that was tried so often since it became a problem. */
+/* Returns how many rounds a fault rests that was probed so often since it became a problem. */
 uint64_t pace_fault_rest(const struct data_plane *d, uint64_t repeats);
 #endif

@@ -11,7 +11,7 @@ enum {
 
 /* ---- the host's addresses ---- */
 
-void paths_note_address(struct data_plane *d, const struct link_address *a)
+bool paths_note_address(struct data_plane *d, const struct link_address *a)
 {
 	const struct slice key = ip_packed(&a->address);
 	const struct link_address *known = map_get(&d->addresses, key);
@@ -19,7 +19,7 @@ void paths_note_address(struct data_plane *d, const struct link_address *a)
 	const int is_same = known && known->index == a->index && known->is_lasting == a->is_lasting;
 
 	if (ip_is_link_local(a->address) || (is_same && !a->gone))
-		return;
+		return false;
 	if (a->gone)
 		mem_free(map_remove(&d->addresses, key));
 	else
@@ -27,10 +27,7 @@ void paths_note_address(struct data_plane *d, const struct link_address *a)
 	d->paths_due = d->ports_due = d->routes_due = 1;
 	if (ip_equal(a->address, own_address_in(d, ip_family(a->address))))
 		networks_due(d);
-	if (a->gone)
-		repair_address(d, a);
-	if (a->gone && ip_family(a->address) == IP_V4)
-		host_routes_address_gone(d, a->index);
+	return a->gone;
 }
 
 const struct link *link_with(const struct data_plane *d, struct ip address)

@@ -138,7 +138,8 @@ static inline struct ip address_in(const struct ip_subnet *ipv6, enum ip_family 
 
 /* ---- paths.c ---- */
 
-void paths_note_address(struct data_plane *d, const struct link_address *a);
+/* Returns true if the host has lost an address that counts. */
+bool paths_note_address(struct data_plane *d, const struct link_address *a);
 /* Reads d->nodes. Returns 1 if this node's addresses have changed. */
 int paths_note_nodes(struct data_plane *d);
 /* Returns the interface with the address, or NULL. */

@@ -1,7 +1,7 @@
-/* Implements vip_source.h. A chain that translates sees only a connection's first packet, so a second
- * chain gives the later frames their MAC address. That chain must not depend on the tasks' flags,
- * which change while connections are open. Nor may it take every translated source for ours: the
- * kernel changes the port of a connection that would otherwise look like another one. */
+/* Implements vip_source.h. A chain that translates sees only a connection's first packet, so a
+ * second chain gives the later frames their MAC address. That chain must not depend on the tasks'
+ * flags, which change while connections are open. Nor may it take every translated source for ours:
+ * the kernel changes the port of a connection that would otherwise look like another one. */
 #include "applets/worker/network/vip_source.h"
 #include <linux/netfilter.h>
 #include <linux/netfilter/nf_conntrack_common.h>

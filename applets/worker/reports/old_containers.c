@@ -1,4 +1,4 @@
-/* Names the kept containers that have files outside their volumes. See reports.h.
+/* Names the retained containers that have files outside their volumes. See reports.h.
  *
  * Such a container has ended, so one look is enough. Only one call runs at a time: the engine
  * compares all files of the container with its image. */

@@ -1,8 +1,8 @@
 /* reports.h - tells the leader the tasks' statuses and usage, and the node's description and
  * problems. Pure.
  *
- * Each new session gets all but the usage again. Calls step/, engine/, session/ and tasks/, and
- * reads network/ and bridges/. */
+ * Each new session gets all but the usage again. Calls step_context.h, engine/, session/ and
+ * tasks/, and reads network/ and bridges/. */
 #ifndef SB_APPLETS_WORKER_REPORTS_H
 #define SB_APPLETS_WORKER_REPORTS_H
 #include "applets/worker/bridges/bridges.h"

@@ -4,7 +4,7 @@
  * leader watches its service because of another node's streak. So it sends nothing while all routes
  * work, or have no traffic. The streaks outlast lb and the session: a new leader learns their age.
  *
- * Calls step/ and session/.
+ * Calls step_context.h and session/.
  */
 #ifndef SB_APPLETS_WORKER_REPORTS_ROUTE_ANSWERS_H
 #define SB_APPLETS_WORKER_REPORTS_ROUTE_ANSWERS_H

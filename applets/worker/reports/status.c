@@ -191,7 +191,7 @@ void status_describe(struct status_reports *status, const struct node_descriptio
 	now.level = step_context_level(status->step);
 	if (status->step->config.program) {
 		now.swarmbox_version = status->step->config.program->version;
-		now.is_on_trial = status->step->config.program->is_on_trial;
+		now.is_on_trial = status->step->config.program->is_trial_boot;
 		now.has_openssl = status->step->config.program->has_openssl;
 		now.is_stopped = status->step->config.program->exit_reason == EXIT_REASON_STOPPED;
 		now.installed_level = status->step->config.program->installed_level;

@@ -10,7 +10,7 @@ static const char *project_of_task(const struct worker_task *t)
 	return t->spec ? labels_get(&t->spec->service_labels, PROJECT_NAME_LABEL) : NULL;
 }
 
-static bool has_successor_here(const struct worker_tasks *tasks, const struct task *t)
+static bool has_replacement_here(const struct worker_tasks *tasks, const struct task *t)
 {
 	for (struct map_entry *e = map_first(&tasks->all); e; e = map_next(e)) {
 		const struct task *o = ((const struct worker_task *)e->value)->spec;
@@ -31,7 +31,7 @@ static bool is_stopped_at_engine(const struct worker_tasks *tasks, const struct 
 		return false;
 	return task_desired(t) <= TASK_RUNNING ||
 	       (t->restart.run.stays_stopped && !t->container[0] &&
-		!has_successor_here(tasks, t->spec));
+		!has_replacement_here(tasks, t->spec));
 }
 
 static int has_project_task(const struct worker_tasks *tasks, const char *name)
@@ -73,11 +73,11 @@ void unmanaged_pump(struct unmanaged *unmanaged, struct worker_engine *engine,
 		stopped_count += is_stopped_at_engine(tasks, e->value);
 	const bool have_tasks_changed = unmanaged->task_count != tasks->all.count ||
 					unmanaged->stopped_count != stopped_count;
-	const bool has_strays = has_own || unmanaged->others.items.count > 0;
+	const bool has_unmanaged = has_own || unmanaged->others.items.count > 0;
 
 	unmanaged->task_count = tasks->all.count;
 	unmanaged->stopped_count = stopped_count;
-	if (unmanaged->is_current && !(has_strays && have_tasks_changed))
+	if (unmanaged->is_current && !(has_unmanaged && have_tasks_changed))
 		return;
 	const struct docker_request r =
 		docker_request(a, "GET", LIST_MS, "/containers/json?filters=%s",

@@ -1,7 +1,7 @@
 /* session.h - the session with the leader, and how much of the assignments has arrived. Pure.
  *
- * Sends each report at once; nothing waits here for the next session. Calls only step/, and
- * reads engine/. */
+ * Sends each report at once; nothing waits here for the next session. Calls only step_context.h,
+ * and reads engine/. */
 #ifndef SB_APPLETS_WORKER_SESSION_H
 #define SB_APPLETS_WORKER_SESSION_H
 #include "applets/worker/engine/engine.h"

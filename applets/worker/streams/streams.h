@@ -1,6 +1,6 @@
 /* streams.h - bytes that pass the session: logs, commands, archives and a new binary. Pure.
  *
- * No stream outlives its session. Calls step/, engine/, session/, tasks/ and
+ * No stream outlives its session. Calls step_context.h, engine/, session/, tasks/ and
  * transfers/writers.c. */
 #ifndef SB_APPLETS_WORKER_STREAMS_H
 #define SB_APPLETS_WORKER_STREAMS_H

@@ -224,13 +224,13 @@ TEST(a_client_is_a_64_bit_prefix_unless_a_translator_stands_for_ipv4)
 	CHECK_STR(client_text("64:ff9b::1:192.0.2.7"), "64:ff9b::");
 }
 
-TEST(only_a_port_at_all_addresses_has_a_twin)
+TEST(only_a_port_at_all_addresses_is_dual_stack)
 {
-	struct ip twin;
+	struct ip second;
 
-	CHECK(ip_dual_stack(IP_ANY_V4, IPV6_OPEN, &twin) && ip_equal(twin, IP_ANY_V6));
-	CHECK(ip_dual_stack(IP_ANY_V4, IPV6_LOOPBACK, &twin) && ip_equal(twin, IP_LOOPBACK_V6));
-	CHECK(ip_dual_stack(IP_ANY_V6, IPV6_CLOSED, &twin) && ip_equal(twin, IP_ANY_V4));
-	CHECK(!ip_dual_stack(IP_ANY_V4, IPV6_CLOSED, &twin));
-	CHECK(!ip_dual_stack(IP_LOOPBACK_V4, IPV6_OPEN, &twin));
+	CHECK(ip_dual_stack(IP_ANY_V4, IPV6_OPEN, &second) && ip_equal(second, IP_ANY_V6));
+	CHECK(ip_dual_stack(IP_ANY_V4, IPV6_LOOPBACK, &second) && ip_equal(second, IP_LOOPBACK_V6));
+	CHECK(ip_dual_stack(IP_ANY_V6, IPV6_CLOSED, &second) && ip_equal(second, IP_ANY_V4));
+	CHECK(!ip_dual_stack(IP_ANY_V4, IPV6_CLOSED, &second));
+	CHECK(!ip_dual_stack(IP_LOOPBACK_V4, IPV6_OPEN, &second));
 }

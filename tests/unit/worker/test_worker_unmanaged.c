@@ -7,16 +7,16 @@
 #define BESIDE	  "compose own\tshop\n"
 #define DISPLACED BESIDE "displaced shop_db\tshop\n"
 
-struct stray_case {
+struct unmanaged_case {
 	const char *project; /* of Compose's container */
 	enum activity activity;
 	int desired;
 	const struct desired_container *wish;
-	int is_removed, has_successor; /* the task's container; the task */
+	int is_removed, has_replacement; /* the task's container; the task */
 };
 
 /* Returns the problems of a node with a task of shop_db. */
-static const char *name_strays(struct stray_case c)
+static const char *name_unmanaged(struct unmanaged_case c)
 {
 	static char text[256];
 	struct arena a;
@@ -28,7 +28,7 @@ static const char *name_strays(struct stray_case c)
 			     .wish = c.wish };
 	struct task next = { .meta.created_at = 1, .service_id = "s" };
 	struct worker_task t = { .spec = &spec, .restart.run.activity = (int)c.activity };
-	struct worker_task successor = { .spec = c.has_successor ? &next : NULL };
+	struct worker_task replacement = { .spec = c.has_replacement ? &next : NULL };
 	struct unmanaged unmanaged = { .call = 0 };
 	struct buf lines;
 
@@ -37,7 +37,7 @@ static const char *name_strays(struct stray_case c)
 	t.restart.run.stays_stopped = c.is_removed;
 	spec.service_labels = labels_with(&a, &spec.service_labels, PROJECT_NAME_LABEL, "shop");
 	map_set(&tasks.all, SLICE("t1"), &t);
-	map_set(&tasks.all, SLICE("t2"), &successor);
+	map_set(&tasks.all, SLICE("t2"), &replacement);
 	const char *list = arena_printf(
 		&a, "[{\"Names\":[\"/own\"],\"Labels\":{\"" PROJECT_NAME_LABEL "\":\"%s\"}}]",
 		c.project ? c.project : "shop");
@@ -57,36 +57,36 @@ static const char *name_strays(struct stray_case c)
 
 TEST(a_task_that_is_stopped_beside_a_container_of_compose_is_displaced)
 {
-	struct stray_case c = { .activity = ACTIVITY_STOPPED, .desired = TASK_RUNNING };
+	struct unmanaged_case c = { .activity = ACTIVITY_STOPPED, .desired = TASK_RUNNING };
 
-	CHECK_STR(name_strays(c), DISPLACED);
+	CHECK_STR(name_unmanaged(c), DISPLACED);
 	CHECK_INT(problem_words("displaced")->severity, PROBLEM_CRITICAL);
 	c.project = "blog";
-	CHECK_STR(name_strays(c), "");
+	CHECK_STR(name_unmanaged(c), "");
 }
 
-TEST(a_task_whose_container_compose_has_removed_is_displaced_until_it_has_a_successor)
+TEST(a_task_whose_container_compose_has_removed_is_displaced_until_it_has_a_replacement)
 {
-	struct stray_case c = { .activity = ACTIVITY_STOPPED, .desired = TASK_SHUTDOWN };
+	struct unmanaged_case c = { .activity = ACTIVITY_STOPPED, .desired = TASK_SHUTDOWN };
 
-	CHECK_STR(name_strays(c), BESIDE);
+	CHECK_STR(name_unmanaged(c), BESIDE);
 	c.is_removed = 1;
-	CHECK_STR(name_strays(c), DISPLACED);
-	c.has_successor = 1;
-	CHECK_STR(name_strays(c), BESIDE);
+	CHECK_STR(name_unmanaged(c), DISPLACED);
+	c.has_replacement = 1;
+	CHECK_STR(name_unmanaged(c), BESIDE);
 }
 
 TEST(a_task_that_runs_or_that_its_user_has_stopped_is_not_displaced)
 {
-	struct stray_case c = { .activity = ACTIVITY_UP, .desired = TASK_RUNNING };
+	struct unmanaged_case c = { .activity = ACTIVITY_UP, .desired = TASK_RUNNING };
 
-	CHECK_STR(name_strays(c), BESIDE);
+	CHECK_STR(name_unmanaged(c), BESIDE);
 	c.activity = ACTIVITY_STOPPED;
 	c.wish = &(struct desired_container){ .serial = 1, .kind = DESIRED_STOP };
-	CHECK_STR(name_strays(c), BESIDE);
+	CHECK_STR(name_unmanaged(c), BESIDE);
 }
 
-#define STRAY(name, project, more) \
+#define LISTED(name, project, more) \
 	"{\"Names\":[\"/" name "\"],\"Labels\":{\"" PROJECT_NAME_LABEL "\":\"" project "\"" more \
 	"}}"
 
@@ -94,9 +94,10 @@ TEST(a_node_without_tasks_leaves_each_project_of_compose_to_the_leader)
 {
 	struct event_engine_reply reply = {
 		.status = 200,
-		.body = SLICE("[" STRAY("web", "shop", "") "," STRAY("app", "blog", "") "," STRAY(
-			"db", "shop", "") "," STRAY("t", "shop",
-						    ",\"" LABEL_TASK_ID "\":\"t\"") "]"),
+		.body = SLICE(
+			"[" LISTED("web", "shop", "") "," LISTED("app", "blog", "") "," LISTED(
+				"db", "shop", "") "," LISTED("t", "shop",
+							     ",\"" LABEL_TASK_ID "\":\"t\"") "]"),
 	};
 	struct arena a;
 	struct step_context step = { .arena = &a };

@@ -1,4 +1,4 @@
-/* Which ports, routes and tasks a node tries, and what it concludes. */
+/* Which ports, routes and tasks a node probes, and what it concludes. */
 #include <stdio.h>
 #include <string.h>
 #include "applets/lib/routes/labelled.h"
@@ -10,14 +10,14 @@
 #define HOST(n) (0xc0000200U + (n))
 
 static struct data_plane tried_plane;
-static struct connectivity_probes tried;
+static struct connectivity_probes probed;
 static enum probe_outcome (*answer_of)(const struct connectivity_probe *t);
 
 static void begin_rounds(uint32_t own, uint32_t nodes)
 {
 	struct buf text;
 
-	connectivity_probes_done(&tried);
+	connectivity_probes_done(&probed);
 	data_plane_init(&tried_plane);
 	buf_init(&text, 1 << 20);
 	buf_printf(&text, "{\"node\":\"N%u\",\"nodes\":[", own);
@@ -47,7 +47,7 @@ static void publish_tried_port(unsigned port, const char *more)
 
 static void end_rounds(void)
 {
-	connectivity_probes_done(&tried);
+	connectivity_probes_done(&probed);
 	data_plane_done(&tried_plane);
 }
 
@@ -57,13 +57,13 @@ static const char *play_rounds(int count)
 	struct buf text;
 
 	while (count--) {
-		connectivity_probes_plan(&tried, &tried_plane);
-		for (uint32_t i = 0; i < tried.probe_count; i++)
-			tried.tries[i].outcome = answer_of(&tried.tries[i]);
-		connectivity_probes_judge(&tried);
+		connectivity_probes_plan(&probed, &tried_plane);
+		for (uint32_t i = 0; i < probed.probe_count; i++)
+			probed.probes[i].outcome = answer_of(&probed.probes[i]);
+		connectivity_probes_judge(&probed);
 	}
 	buf_init(&text, PROBLEMS_TEXT_MAX);
-	problems_write(&tried.problems, &text);
+	problems_write(&probed.problems, &text);
 	(void)snprintf(lines, sizeof(lines), "%s", buf_str(&text));
 	buf_done(&text);
 	return lines;
@@ -115,7 +115,7 @@ TEST(a_problem_ends_with_its_service_or_by_the_label)
 	CHECK(*play_rounds(2));
 	publish_tried_port(8080, ",\"unprobed\":true");
 	CHECK_STR(play_rounds(1), "");
-	CHECK_INT(tried.probe_count, 0);
+	CHECK_INT(probed.probe_count, 0);
 	publish_tried_port(8080, "");
 	CHECK(*play_rounds(2));
 	data_plane_record(&tried_plane, SLICE("{\"id\":\"S8080\"}"));
@@ -186,7 +186,7 @@ TEST(a_port_with_an_address_is_tried_where_it_is_open)
 	publish_bound_port("127.0.0.1");
 	CHECK_STR(play_rounds(2),
 		  "port_unreached N1\tport 8090 of service web: its connections get no answer\n");
-	CHECK_INT(ip_v4(tried.tries[0].address), 0x7f000001);
+	CHECK_INT(ip_v4(probed.probes[0].address), 0x7f000001);
 	publish_bound_port("198.51.100.1");
 	CHECK_STR(play_rounds(2), "");
 	end_rounds();
@@ -311,7 +311,7 @@ TEST(rounds_stay_small_and_still_reach_each_service_of_a_large_swarm)
 		publish_tried_port(port, "");
 	answer_of = drop_at_third_host;
 	while (rounds < 20 && !*play_rounds(1)) {
-		CHECK(tried.probe_count <= ROUND_PROBES_FRESH + 9);
+		CHECK(probed.probe_count <= ROUND_PROBES_FRESH + 9);
 		rounds++;
 	}
 	CHECK(rounds < 20);
@@ -327,7 +327,7 @@ static uint32_t count_tries_in(int rounds)
 
 	while (rounds--) {
 		play_rounds(1);
-		count += tried.probe_count;
+		count += probed.probe_count;
 	}
 	return count;
 }
@@ -358,12 +358,12 @@ TEST(a_changed_service_is_tried_at_once_and_all_after_a_change_of_rules)
 	CHECK_INT(count_tries_in(3), 3);
 	publish_tried_port(8081, "");
 	CHECK_INT(count_tries_in(1), 3);
-	CHECK_INT(tried.tries[0].port, 8081);
+	CHECK_INT(probed.probes[0].port, 8081);
 	publish_tried_port(8081, "");
 	CHECK_INT(count_tries_in(3), 0);
 	tried_plane.rules_change = ++tried_plane.changes;
 	CHECK_INT(count_tries_in(3), 6);
-	tried.pace.is_invited = true;
+	probed.pace.is_invited = true;
 	CHECK_INT(count_tries_in(3), 6);
 	end_rounds();
 }
@@ -378,7 +378,7 @@ TEST(a_lasting_fault_is_tried_rarely_and_stays_a_problem_meanwhile)
 		CHECK(*play_rounds(1));
 	CHECK(count_tries_in(720) < 100);
 	answer_of = accept_each_try;
-	tried.pace.is_invited = true;
+	probed.pace.is_invited = true;
 	CHECK_STR(play_rounds(1), "");
 	end_rounds();
 }
@@ -413,7 +413,7 @@ TEST(a_node_asks_its_own_dns_in_an_encrypted_network_at_the_tunnels_port)
 	((struct plane_network *)map_get(&tried_plane.networks, SLICE("NET")))->bridge = 1;
 	answer_of = drop_each_try;
 	CHECK_STR(play_rounds(2), "dns_unreached N1\tshop\n");
-	CHECK_INT(tried.tries[0].vxlan_port, TUNNEL_VXLAN_PORT);
+	CHECK_INT(probed.probes[0].vxlan_port, TUNNEL_VXLAN_PORT);
 	end_rounds();
 }
 
@@ -431,7 +431,7 @@ TEST(a_peers_answer_does_not_divert_the_question_to_the_own_dns)
 	((struct plane_network *)map_get(&tried_plane.networks, SLICE("NET")))->bridge = 1;
 	answer_of = answer_as_busy_host;
 	for (int i = 0; i < 40; i++) {
-		tried.pace.is_invited = true; /* a crashing replica begins a pass as often */
+		probed.pace.is_invited = true; /* a crashing replica begins a pass as often */
 		CHECK(!strstr(play_rounds(1), "dns_unreached"));
 	}
 	CHECK_INT(own_questions, 40);
