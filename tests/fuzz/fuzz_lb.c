@@ -142,7 +142,8 @@ static void fuzz_swarm_settings(struct slice in, struct arena *a, const struct l
 		const struct lb_route *guest = ((struct lb_member *)e->value)->route;
 
 		owner = owner ? owner : guest;
-		fuzz_require(guest_route_overlaps(guest, owner) == guest_route_overlaps(owner, guest));
+		fuzz_require(guest_route_overlaps(guest, owner) ==
+			     guest_route_overlaps(owner, guest));
 		text = guest_route_adapt(a, guest, owner, &(struct strings){ 0 });
 		if (!text || route_parse(text, &route, NULL) < 0)
 			continue;

@@ -45,7 +45,8 @@ static bool may_end_before(struct slice rest, unsigned how)
 	/* A backend that ignores the case may ignore a final slash, too. */
 	if (how & EXACT)
 		return !rest.len || ((how & ANY_CASE) && slice_is(rest, "/"));
-	const int next = cut_path_char(&rest, how);
+	/* The cast drops the mark of an encoded character: "%2F" ends a segment, too. */
+	const uint8_t next = (uint8_t)cut_path_char(&rest, how);
 
 	/* A prefix ends with a segment, whose parameters do not count. */
 	return next == '/' || (next == ';' && !(how & LITERAL));

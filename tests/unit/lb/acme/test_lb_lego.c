@@ -1,4 +1,5 @@
-/* Tests of applets/lb/acme/lego.h and routes/subjects.h; test_wildcard_certificates.sh runs lego. */
+/* Tests of applets/lb/acme/lego.h and routes/subjects.h; test_wildcard_certificates.sh runs
+ * lego. */
 #include <stdio.h>
 #include "applets/lb/acme/lego.h"
 #include "applets/lib/routes/keyring.h"

@@ -1,6 +1,7 @@
 /* What keeps clients from a protected route: routing, the queue of passwords, and settings. */
 #include "applets/lb/middleware/access.h"
 #include "applets/lb/middleware/passwords.h"
+#include "applets/lb/routing/match.h"
 #include "unit.h"
 
 #define LOCKED "allow=10.0.0.1\n"
@@ -103,6 +104,14 @@ TEST(an_exception_from_protection_must_be_spelt_plainly)
 	CHECK_STR(route_targets("h", "/pub /pub/A;%2f /x.css /ping /ping/ /PUB"), "bbcdaa");
 	CHECK_STR(route_targets("h", "/pub;x //pub /%70ub /pub%2fx /pub/%252e%252e/x /x;.css"),
 		  "??????");
+}
+
+TEST(a_prefix_that_is_stripped_leaves_an_encoded_slash_after_it)
+{
+	const struct strings prefixes = { (const char *[]){ "/api" }, 1 };
+
+	CHECK_INT(match_prefixes(&prefixes, SLICE("/api%2F%2Fx")), 4);
+	CHECK_INT(match_prefixes(&prefixes, SLICE("/api%2Dx")), -1);
 }
 
 TEST(a_negated_path_protects_all_other_spellings)
