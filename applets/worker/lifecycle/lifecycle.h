@@ -104,8 +104,8 @@ void container_end_as_asked(struct lifecycle *life, struct worker_task *t);
 void container_end_blameless(struct lifecycle *life, struct worker_task *t, const char *why);
 /* Ends a task whose container the engine does not have. */
 void container_end_without_container(struct lifecycle *life, struct worker_task *t);
-/* Sets restart.end to why the container has ended, never END_NONE, and notes the time of a kill that
- * may have been for lack of memory. */
+/* Sets restart.end to why the container has ended, never END_NONE, and notes the time of a kill
+ * that may have been for lack of memory. */
 void container_end_note(const struct lifecycle *life, struct worker_task *t,
 			const struct container *c);
 /* Returns the error text for an exit status other than 0, in the step's arena. */
