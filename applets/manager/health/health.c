@@ -13,7 +13,7 @@
 #include "applets/manager/api/volumes/placement.h"
 #include "applets/manager/api/scope.h"
 #include "applets/manager/health/affected.h"
-#include "applets/manager/health/backup_status.h"
+#include "applets/manager/health/backup_rules.h"
 #include "applets/manager/health/health_run.h"
 #include "applets/manager/health/identity_rules.h"
 #include "applets/manager/health/image_rules.h"
@@ -469,7 +469,7 @@ static void judge_last_part(struct findings *f, const void *)
 	volume_rules_faults(&f->volumes, &f->object);
 	logins_judge(&f->volumes, &f->object);
 	f->is_for_all = 1;	/* these rules look only at the reader's stacks */
-	backup_status_judge(&f->volumes, &f->object);
+	backup_rules_judge(&f->volumes, &f->object);
 }
 
 /* Each part judges all objects of a kind. The problems are listed in this order. */

@@ -2,7 +2,7 @@
  * private.h. */
 #include <stdio.h>
 #include "applets/manager/health/private.h"
-#include "applets/manager/health/backup_status.h"
+#include "applets/manager/health/backup_rules.h"
 #include "applets/manager/mounts/pinned.h"
 #include "codec/metrics.h"
 #include "applets/lib/model/container_state.h"
@@ -133,7 +133,7 @@ void monitor_metrics(const struct monitor *m, const struct state *state, struct 
 	write_service_metrics(m, state, out);
 	write_exit_metrics(state, out);
 	write_copy_metrics(state, out);
-	backup_status_metrics(state, out);
+	backup_rules_metrics(state, out);
 	node_problems_metrics(&m->problems, state, out);
 }
 

@@ -15,7 +15,7 @@
 #include "applets/manager/api/services/desired_state.h"
 #include "applets/manager/history/history.h"
 #include "applets/manager/migrate/migrate.h"
-#include "applets/manager/health/backup_status.h"
+#include "applets/manager/health/backup_rules.h"
 #include "applets/manager/web/private.h"
 #include "applets/manager/health/project_copy.h"
 #include "applets/manager/router/old_clients.h"

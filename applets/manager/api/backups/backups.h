@@ -1,6 +1,6 @@
 /* backups.h - the requests that change the backups off site (model/offsite.h). Pure.
  *
- * Each stores a wish. GET /swarm/offsite (health/backup_status.h) tells what became of it.
+ * Each stores a wish. GET /swarm/offsite (health/backup_rules.h) tells what became of it.
  *
  * docs/reference/api.md describes these requests.
  */

@@ -1,5 +1,5 @@
-/* Implements backup_status.h. */
-#include "applets/manager/health/backup_status.h"
+/* Implements backup_rules.h. */
+#include "applets/manager/health/backup_rules.h"
 #include "applets/manager/api/backups/backup_parts.h"
 #include "applets/manager/api/scope.h"
 #include "applets/manager/api/volumes/volume_use.h"
@@ -420,7 +420,7 @@ static void judge_repository(const struct volume_rules *rules, const struct offs
 					  r->name, test_result->err));
 }
 
-void backup_status_judge(const struct volume_rules *rules, const char **object)
+void backup_rules_judge(const struct volume_rules *rules, const char **object)
 {
 	const struct state *s = rules->turn->state;
 	const struct offsite_plan *plan = repository_plan(s);
@@ -477,7 +477,7 @@ static void write_verification_metrics(const struct offsite_plan *plan, struct m
 	}
 }
 
-void backup_status_metrics(const struct state *s, struct metrics *out)
+void backup_rules_metrics(const struct state *s, struct metrics *out)
 {
 	enum { COVERED, SAVED, FAILED, FAMILIES };
 	static const char *const families[FAMILIES] = {
