@@ -1,0 +1,89 @@
+/* offsite_answers.h - the API's answers about the backups off site. Pure.
+ *
+ * The managers encode these structs, and the commands decode them. None of them is stored. After
+ * decoding, a text is "" if the answer lacks it, unless its comment allows NULL.
+ */
+#ifndef SB_APPLETS_LIB_MODEL_OFFSITE_ANSWERS_H
+#define SB_APPLETS_LIB_MODEL_OFFSITE_ANSWERS_H
+#include "applets/lib/model/offsite.h"
+
+/* What an omitted part means for a run. */
+enum offsite_gap {
+	GAP_NONE, /* the part is saved, a label has decided, or it has no lasting data */
+	GAP_NAMED, /* the run is not complete */
+	GAP_FAILING, /* likewise, and the user expects the data to be saved: the command fails */
+};
+
+/* A volume, folder, dump or image, or the state; also if the backups omit it. */
+struct offsite_part_status {
+	const char *title, *repository;
+	const char *saved_at; /* of its last whole backup, in RFC 3339; "": never */
+	const uint64_t *bytes; /* of that backup; NULL for a volume that the backups do not know */
+	const char *omitted; /* why; "": runs save it */
+	const char *err, *repository_err; /* of its last attempt; of its repository's last check */
+	int gap; /* enum offsite_gap */
+	const char *outside; /* the path of a folder outside its project, or NULL */
+	int is_loose; /* a folder that is no volume */
+	int is_dumped; /* a dump has the volume's newest data */
+	const char *excused; /* why only that dump was saved, or NULL */
+	int is_empty, had_files; /* as in struct offsite_part */
+	const char *obstacle; /* to a restore in place, or NULL */
+};
+
+struct offsite_repository_status {
+	const char *name;
+	const char *activity, *progress; /* of its job, or what its restore waits for */
+	uint64_t
+		restoring; /* the number of things that a restore has requested; 0: there is none */
+	const char *restore_err, *err; /* the second: of its last check or pruning */
+	int is_reverting; /* a failed restore brings the former data back */
+	struct strings warnings; /* of its last restore */
+};
+
+/* GET /swarm/offsite. It has no key or credentials. */
+struct offsite_status {
+	struct offsite_plan plan;
+	const char *next_run; /* in RFC 3339; "" while backups are off */
+	const char *drill; /* what a drill says of itself; NULL in any other swarm */
+	struct list parts; /* struct offsite_part_status */
+	struct list repositories; /* struct offsite_repository_status */
+};
+
+/* POST /swarm/offsite/restore, and its preview by GET. */
+struct offsite_restore_answer {
+	const char *repository; /* whose services get the data */
+	int knows_from; /* always 1: a client of 0.7 asks for it */
+	const char
+		*state; /* id of the snapshot from which the client creates the services, or NULL */
+	struct strings notes;
+	int is_shortened; /* only the preview has all notes */
+	/* These are NULL except in a preview, and also in that of 0.7: */
+	const struct strings *shared, *risks; /* the notes for which the POST needs ?yes=1 */
+	const struct strings *services; /* the names of those that must run afterwards */
+};
+
+/* POST /swarm/offsite/verify */
+struct offsite_verify_answer {
+	const char *repository; /* "": all */
+};
+
+/* GET /swarm/offsite/key */
+struct offsite_key_answer {
+	const char *key;
+};
+
+extern const struct table offsite_status_table, offsite_part_status_table;
+extern const struct table offsite_restore_answer_table, offsite_verify_answer_table;
+extern const struct table offsite_key_answer_table;
+
+/* Decodes an answer by one of these tables, into a. A newer manager's unknown member or value
+ * counts as absent. json may be NULL. */
+void offsite_answers_read(struct arena *a, const struct table *table, const struct json *json,
+			  void *out);
+/* The same for a status with its lists. A gap of an unknown kind counts as GAP_NAMED. 0, or
+ * ERR_INVALID with msg if the answer has no plan. */
+int offsite_answers_read_status(struct arena *a, const struct json *json,
+				struct offsite_status *out, struct errmsg *msg);
+/* Returns part->saved_at in Unix ns; 0: never. */
+int64_t offsite_answers_saved_ns(const struct offsite_part_status *part);
+#endif
