@@ -1,7 +1,7 @@
-/* Reads one stack from a saved state. Implements saved_stack_read of backups/backup_loop.h. */
+/* Reads one stack from a saved state. Implements saved_stack_read of backups/recovery.h. */
 #include <string.h>
 #include "applets/manager/backups/coverage.h"
-#include "applets/manager/backups/backup_loop.h"
+#include "applets/manager/backups/recovery.h"
 #include "applets/manager/state/revisions.h"
 #include "applets/lib/model/payload.h"
 #include "applets/lib/model/project.h"

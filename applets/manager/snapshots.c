@@ -6,6 +6,7 @@
  * state while it stores them, and switches to that state when all of it is durable.
  */
 #include <assert.h>
+#include "applets/manager/backups/recovery.h"
 #include "applets/manager/migrate/loaded_state.h"
 #include "applets/manager/private.h"
 

@@ -14,7 +14,7 @@
 #include "applets/lib/cli/terminal.h"
 #include "applets/daemon/host/address.h"
 #include "applets/daemon/host/engine_socket.h"
-#include "applets/manager/backups/backup_loop.h"
+#include "applets/manager/backups/recovery.h"
 #include "applets/backup/offsite/commands.h"
 #include "applets/backup/offsite/download.h"
 #include "applets/backup/offsite/saved_states.h"

@@ -14,9 +14,10 @@
 #define OFFSITE_SCHEDULE "0 3 * * *"
 #define OFFSITE_KEEP	 "last=3,daily=7,weekly=4,monthly=6"
 
-/* The service that `verify` starts. The names of its volumes begin with that and a dot. */
+/* The service of a restore test, which `verify` starts. The names of its volumes begin with that
+ * and a dot. */
 #define RESTORE_TEST_SERVICE	"swarmbox-trial"
-#define RESTORE_TEST_REPOSITORY "service-" RESTORE_TEST_SERVICE /* has its wishes */
+#define RESTORE_TEST_REPOSITORY "service-" RESTORE_TEST_SERVICE /* has its requests */
 #define OFFSITE_UNVERIFIED	"the backup is not verified, as no service has started on its data"
 /* With a volume's title. */
 #define OFFSITE_EMPTIED "%s had files, and was now saved without any"
@@ -46,12 +47,11 @@ struct offsite_settings {
 	const char *keep; /* like OFFSITE_KEEP */
 	int64_t deadline_ns; /* of each job */
 	int *is_append_only; /* the swarm deletes nothing there */
-	int takes_over; /* only in a trial: the swarm accepts all backups that it finds */
+	int takes_over; /* only in pending settings: the swarm accepts all backups that it finds */
 	int wants_new_key; /* likewise: the destination gets a key of its own, */
 	const char *new_key; /* which is this one */
 	uint64_t *upload_rate; /* of each job, in bytes a second; NULL or 0: unlimited */
-	const char
-		*read_share; /* of the data that a run reads back, as "5%"; NULL: all in 30 days */
+	const char *read_share; /* of the data that a run reads, as "5%"; NULL: all in 30 days */
 	const char *verify_schedule; /* like `schedule`; NULL: only on request */
 };
 
@@ -77,7 +77,7 @@ struct offsite_service_result {
 	const char *service;
 	int outcome; /* enum offsite_outcome */
 	const char *reason; /* a sentence; NULL if it has passed */
-	struct strings lines; /* the last output of a trial that has not passed */
+	struct strings lines; /* the last output of a test that has not passed */
 };
 
 /* How `verify` has last gone for one repository. */
@@ -88,8 +88,7 @@ struct offsite_test_result {
 	struct strings untried; /* sentences: what it could not try, and why */
 	int64_t succeeded_at; /* the last time; 0: never */
 	struct list results; /* struct offsite_service_result */
-	struct labels
-		passed; /* a service -> the digest of the settings with which it last passed */
+	struct labels passed; /* a service -> the digest of its settings when it last passed */
 	struct strings empty; /* titles of the volumes whose backup has no files */
 };
 
@@ -107,10 +106,10 @@ enum restore_test_stage {
 	RESTORE_TEST_READS_OUTPUT, /* after that: its node reads its last lines */
 };
 
-/* What a trial gets in the place of a bind. */
+/* What a test gets in the place of a bind. */
 struct offsite_copy {
 	const char *source; /* of the bind */
-	const char *path; /* on the trial's host; NULL: there is no copy */
+	const char *path; /* on the test's host; NULL: there is no copy */
 	const char *flaw; /* why it is missing or empty, or NULL */
 	int is_from_backup;
 };
@@ -126,7 +125,7 @@ struct offsite_verification {
 	int stage; /* enum restore_test_stage */
 	const char *node_id; /* that has the copies, or NULL */
 	struct list copies; /* struct offsite_copy */
-	const char *digest; /* of the settings with which its trial has begun */
+	const char *digest; /* of the settings with which its test has begun */
 	int is_second; /* it was tried on its volumes, and now gets its dump */
 	int is_dry_run; /* VERIFY_PARTS begins with a dry run of the restore */
 };
@@ -135,10 +134,10 @@ struct offsite_verification {
 struct offsite_plan {
 	int is_on;
 	struct offsite_settings settings;
-	struct offsite_settings *pending; /* they replace the settings if their destination works */
-	const char *pending_err;
+	struct offsite_settings *pending; /* the next settings, if their destination works */
+	const char *pending_err; /* why the last pending settings were refused, or NULL */
 	const char *key; /* the recovery key, SWMKEY-1-... */
-	uint64_t era; /* see struct node; the jobs and wishes of another era are void */
+	uint64_t era; /* see struct node; the jobs and requests of another era are void */
 	int64_t since; /* older snapshots may have gone to another destination */
 	int64_t run_at, ended_at; /* of the last run; ended_at 0: it goes on */
 	uint64_t serial; /* of that run, from 1; 0: none has had a number yet */
@@ -151,8 +150,7 @@ struct offsite_plan {
 	const char
 		*writer; /* the swarm's name at the destination (model/backup_origin.h), or NULL */
 	struct labels accepted; /* as in struct restic_origin */
-	const char *
-		foreign_writer; /* a writer with a backup that is not accepted; NULL: none was found */
+	const char *foreign_writer; /* of a backup there that is not accepted, or NULL */
 	struct offsite_verification *verification; /* NULL: none goes on */
 	int64_t verify_from; /* when the last one began; the next scheduled one follows that */
 	int is_verify_cancelled; /* the last one */
@@ -252,7 +250,7 @@ enum restore_phase {
 	RESTORE_STUCK, /* there was none, so the services stay held */
 };
 
-/* What a repository's wishes share. */
+/* What a repository's requests share. */
 struct offsite_restore {
 	int phase; /* enum restore_phase */
 	const char *source; /* the repository that has the snapshots; NULL: this one */
@@ -269,12 +267,11 @@ struct repository {
 	struct list parts; /* struct offsite_part */
 	struct list snapshots; /* struct offsite_snapshot, the oldest first */
 	struct list runs; /* struct offsite_run, likewise */
-	struct list
-		elsewhere; /* snapshots of an earlier destination, to which the swarm may return */
+	struct list elsewhere; /* snapshots of an earlier destination, which may count again */
 	struct strings expired; /* ids of snapshots that are yet to be deleted */
 	struct offsite_job *job;
 	/* run_at of the last attempts. The state's checked_at counts only a check that has found
-	 * no rival: the backups up to then are the swarm's own, or were taken over. */
+	 * no foreign writer: the backups up to then are the swarm's own, or were taken over. */
 	int64_t checked_at, pruned_at;
 	uint64_t checks; /* that have succeeded */
 	int reads_all; /* until a check succeeds */
@@ -285,8 +282,7 @@ struct repository {
 	int64_t restore_at; /* of the last step of a restore, or of its failure */
 	struct strings restore_warnings; /* of the last restore */
 	int64_t swept_at; /* run_at of the last run that has deleted the expired snapshots */
-	struct labels
-		image_volumes; /* a service -> its image's VOLUMEs at its last dump, as lines */
+	struct labels image_volumes; /* a service -> its VOLUMEs at its last dump, as lines */
 	/* The log index of `offsite forget`. Only later tasks count as writers. */
 	uint64_t forgotten;
 };
@@ -307,7 +303,7 @@ extern const char *const offsite_outcome_names[];
 int offsite_parse_from(const char *text, enum offsite_from *out, struct errmsg *msg);
 /* Returns OFFSITE_UNTRIED if nothing has failed, but no service has started on its data. */
 enum offsite_outcome offsite_outcome_of(const struct offsite_test_result *v);
-/* Returns the volume or the service that a wish is for. */
+/* Returns the volume or the service that a request is for. */
 const char *offsite_target(const struct restore_request *w);
 /* Returns 1 for the name of RESTORE_TEST_SERVICE, of one of its volumes, or of its repository. */
 int offsite_is_restore_test(const char *name);

@@ -32,7 +32,7 @@ enum restic_verb {
 	RESTIC_CAPTURE, /* keeps the parts as they are now, for a RESTIC_SAVE with is_captured */
 	RESTIC_LOAD, /* gives the dump in the job's slot to the command, at most once */
 	RESTIC_PROBE, /* only opens the repository, to tell whether the destination works */
-	/* For a trial of `verify`: */
+	/* For a restore test: */
 	/* Leaves a file or folder in the job's slot, where a container can bind it. With a
 	 * snapshot, that is `inside` of the part. Else it is the host's path in the part's name; a
 	 * folder then has its content only with is_live. */
@@ -92,7 +92,7 @@ struct restic_order {
 	const char *inside; /* a copy, or a client's fetch: the path in its part, "" or "/a/b" */
 };
 
-/* A node repeats a job's last report in each session, until the leader withdraws the duty. */
+/* A node repeats a job's last report in each session, until the leader withdraws the assignment. */
 struct restic_report {
 	const char *id; /* the transfer's task_id */
 	int is_over;

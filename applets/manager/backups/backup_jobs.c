@@ -1,10 +1,78 @@
-/* The repositories' jobs. Implements the errands parts of private.h and backup_loop.h. */
+/* Implements backup_jobs.h. */
+#include "applets/manager/backups/backup_jobs.h"
+#include <string.h>
 #include <assert.h>
 #include "applets/manager/backups/private.h"
 #include "applets/manager/transfers/transfer_plan.h"
 #include "applets/manager/mounts/bind_volume.h"
 #include "applets/lib/model/older.h"
 #include "applets/lib/model/session.h"
+#include "base/mem.h"
+
+/* ---- reports ---- */
+
+struct job_report {
+	struct arena arena;
+	struct restic_report report;
+};
+
+static void free_job_report(struct job_report *n)
+{
+	if (n)
+		arena_done(&n->arena);
+	mem_free(n);
+}
+
+void backup_jobs_drop_report(struct backup_loop *c, const char *repository_id)
+{
+	free_job_report(map_remove(&c->reports, slice_of(repository_id)));
+}
+
+void backup_jobs_drop_reports(struct backup_loop *c)
+{
+	for (struct map_entry *e = map_first(&c->reports); e; e = map_next(e))
+		free_job_report(e->value);
+	map_done(&c->reports);
+}
+
+bool backup_jobs_keep_report(struct backup_loop *c, const struct state *s, const char *node_id,
+			     const struct restic_report *in)
+{
+	bool is_kept = false;
+
+	for (struct map_entry *e = state_first(s, OBJECT_REPOSITORY); e; e = map_next(e)) {
+		const struct repository *r = state_entry(e);
+
+		if (!r->job || !slice_is(slice_of(in->id), r->job->id))
+			continue;
+		/* Only the job's own node can report on it. */
+		if (strcmp(r->job->node_id, node_id) != 0)
+			continue;
+		struct job_report *n = mem_new(sizeof(*n));
+
+		arena_init(&n->arena);
+		model_copy_to(&n->arena, &restic_report_table, in, &n->report);
+		if (in->err)
+			n->report.err = arena_printf(
+				&n->arena, "%s: %.300s",
+				holder_hostname(s, &(struct volume_holder){ .node_id = node_id }),
+				in->err);
+		free_job_report(map_set(&c->reports, e->key, n));
+		is_kept = true;
+	}
+	return is_kept;
+}
+
+const struct restic_report *backup_jobs_last_report(const struct backup_loop *c,
+						    const struct repository *r)
+{
+	const struct job_report *n =
+		c && r->job ? map_get(&c->reports, slice_of(r->meta.id)) : nullptr;
+
+	return n && strcmp(n->report.id, r->job->id) == 0 ? &n->report : nullptr;
+}
+
+/* ---- jobs ---- */
 
 const char *backup_jobs_obstacle(const struct backup_pass *k, const char *node_id)
 {
@@ -21,29 +89,50 @@ const char *backup_jobs_obstacle(const struct backup_pass *k, const char *node_i
 	return NULL;
 }
 
-/* A reported mark alone makes a home, too, while the managers know of none in their era. */
+/* Returns true if the managers have given the volume's data or a task on it to that node. A
+ * reported mark alone makes a home, too, while the managers know of none in their era. */
+static bool was_given_volume(const struct backup_pass *k, const struct repository *r,
+			     const struct volume *v, struct slice node_id)
+{
+	struct state_tasks it;
+
+	/* They have assigned a task to the volume in this era. */
+	if (v->turn && v->era == k->control->era)
+		return true;
+	/* They have moved the volume, or imported into it. */
+	if (v->generation > v->since && (v->turn || !v->era))
+		return true;
+	for (const struct task *t = state_volume_tasks(k->state, v->meta.id, &it); t;
+	     t = state_tasks_next(&it)) {
+		if (slice_equal(node_id, slice_of(t->node_id)))
+			return true;
+	}
+	/* A node that has made one of the snapshots knows the password already. */
+	for (uint32_t i = 0; i < r->snapshots.count; i++) {
+		if (slice_equal(
+			    node_id,
+			    slice_of(LIST_AT(&r->snapshots, struct offsite_snapshot, i)->node_id)))
+			return true;
+	}
+	return false;
+}
+
 const char *backup_jobs_distrust(const struct backup_pass *k, const struct repository *r,
 				 const struct volume *v)
 {
 	const struct volume_holder *home = volume_home(v);
-	struct state_tasks it;
 
-	if (!v || !home || !node_query_is_up(k->state, home->node_id) || k->plan->recovery ||
-	    state_node(k->state, home->node_id)->spec.role == ROLE_MANAGER)
-		return NULL;
-	const struct slice id = slice_of(home->node_id);
-	const int was_assigned = v->turn && v->era == k->control->era;
-	const int was_moved_or_filled = v->generation > v->since && (v->turn || !v->era);
-	int is_trusted = was_assigned || was_moved_or_filled;
-
-	for (const struct task *t = state_volume_tasks(k->state, v->meta.id, &it); t;
-	     t = state_tasks_next(&it))
-		is_trusted |= slice_equal(id, slice_of(t->node_id));
-	for (uint32_t i = 0; i < r->snapshots.count; i++)
-		is_trusted |= slice_equal(
-			id, slice_of(LIST_AT(&r->snapshots, struct offsite_snapshot, i)->node_id));
-	if (is_trusted)
-		return NULL;
+	/* Without a home that is up, no job goes there. */
+	if (!v || !home || !node_query_is_up(k->state, home->node_id))
+		return nullptr;
+	/* In a recovery, the managers choose the homes. */
+	if (k->plan->recovery)
+		return nullptr;
+	/* A manager has the recovery key. */
+	if (state_node(k->state, home->node_id)->spec.role == ROLE_MANAGER)
+		return nullptr;
+	if (was_given_volume(k, r, v, slice_of(home->node_id)))
+		return nullptr;
 	return arena_printf(k->arena,
 			    "%s reports it, but has run no task on it: start its service%s",
 			    holder_hostname(k->state, home),
@@ -101,6 +190,8 @@ const struct restic_report *backup_jobs_result(const struct backup_pass *k,
 	return silent->err ? silent : NULL;
 }
 
+/* ---- the nodes' transfers ---- */
+
 void backup_jobs_complete(struct arena *a, const struct state *s, struct restic_order *order)
 {
 	const struct offsite_plan *plan = repository_plan(s);
@@ -124,8 +215,8 @@ static void add_snapshot_ids(struct arena *a, const struct list *snapshots, stru
 	}
 }
 
-/* Returns the slot with the copies for the present trial, or NULL. */
-static const char *name_trial_slot(struct arena *a, const struct state *s)
+/* Returns the slot with the copies for the present test, or NULL. */
+static const char *name_test_slot(struct arena *a, const struct state *s)
 {
 	const struct offsite_verification *v = repository_plan(s)->verification;
 
@@ -176,7 +267,7 @@ static void plan_backup_job(struct transfer_plan *p, const struct state *s,
 		if (dump)
 			x.slot = dump->folder;
 		else if (order.verb == RESTIC_COPY)
-			x.slot = name_trial_slot(&p->arena, s);
+			x.slot = name_test_slot(&p->arena, s);
 		else if (order.verb == RESTIC_FETCH && part->kind <= RESTIC_DUMP)
 			x.slot = arena_printf(&p->arena, ARCHIVE_FOLDER "%s", r->job->id);
 		else if (part->kind == RESTIC_VOLUME)
@@ -190,7 +281,7 @@ void backup_jobs_plan(struct transfer_plan *p, const struct state *s)
 	if (!repository_plan(s) || repository_plan(s)->era != p->era)
 		return;
 	const struct offsite_verification *v = repository_plan(s)->verification;
-	const char *slot = name_trial_slot(&p->arena, s);
+	const char *slot = name_test_slot(&p->arena, s);
 
 	if (slot && v->copies.count)
 		transfer_plan_add(p, v->node_id,

@@ -1,28 +1,22 @@
-/* The schedule, and the jobs' results. Implements backup_loop.h. */
+/* Implements backup_loop.h. */
+#include "applets/manager/backups/backup_loop.h"
+#include <assert.h>
 #include <string.h>
+#include "applets/manager/backups/backup_jobs.h"
+#include "applets/manager/backups/backup_run.h"
+#include "applets/manager/backups/maintenance.h"
+#include "applets/manager/backups/ownership.h"
 #include "applets/manager/backups/private.h"
-#include "base/mem.h"
+#include "applets/manager/backups/recovery.h"
+#include "applets/manager/backups/restore_steps.h"
+#include "applets/manager/backups/verification.h"
 
 #define RETRY_NS (35 * MINUTE_NS) /* after a failure, once; a dead host's lock lasts 30 minutes */
 #define PENDING_SETTINGS_NS (2 * MINUTE_NS) /* with the pull of restic's image */
 
-struct job_news {
-	struct arena arena;
-	struct restic_report report;
-};
-
-static void free_job_news(struct job_news *n)
-{
-	if (n)
-		arena_done(&n->arena);
-	mem_free(n);
-}
-
 void backup_loop_done(struct backup_loop *c)
 {
-	for (struct map_entry *e = map_first(&c->reports); e; e = map_next(e))
-		free_job_news(e->value);
-	map_done(&c->reports);
+	backup_jobs_drop_reports(c);
 }
 
 void backup_loop_note(struct backup_loop *c, const struct change *change)
@@ -30,7 +24,7 @@ void backup_loop_note(struct backup_loop *c, const struct change *change)
 	const struct repository *r = change->object;
 
 	if (change->kind == OBJECT_REPOSITORY && (!r || !r->job))
-		free_job_news(map_remove(&c->reports, slice_of(change->id)));
+		backup_jobs_drop_report(c, change->id);
 	if (change->kind == OBJECT_REPOSITORY || change->kind == OBJECT_VOLUME)
 		c->wake_ns = 0;
 }
@@ -38,62 +32,151 @@ void backup_loop_note(struct backup_loop *c, const struct change *change)
 void backup_loop_report(struct backup_loop *c, const struct state *s, const char *node_id,
 			const struct restic_report *in)
 {
+	if (backup_jobs_keep_report(c, s, node_id, in) && in->is_over)
+		c->wake_ns = 0;
+}
+
+/* ---- new settings ---- */
+
+/* New settings count only after restic has opened their destination. */
+static void begin_settings_test(struct backup_pass *k, struct repository *r)
+{
+	const int64_t given_ns = r->plan->pending->deadline_ns;
+	const int64_t deadline_ns = given_ns < PENDING_SETTINGS_NS ? given_ns : PENDING_SETTINGS_NS;
+
+	backup_jobs_begin(k, r, k->control->node_id,
+			  (struct restic_order){ RESTIC_INIT,
+						 .deadline_ms = (uint64_t)(deadline_ns / MS_NS) });
+}
+
+static void adopt_pending_settings(struct backup_pass *k, struct offsite_plan *plan)
+{
+	const struct offsite_settings old = plan->settings, next = *plan->pending;
+	const int64_t now = k->turn->wall_ns;
+
+	/* Earlier snapshots do not count at a new destination. Nor do they after a takeover,
+	 * because the other swarm may have pruned them. */
+	if (next.takes_over || !slice_is(slice_of(old.destination), next.destination))
+		plan->since = now;
+	/* A swarm without a backup that counts does not wait for the schedule. */
+	if (!plan->is_on || plan->since == now)
+		plan->is_wanted = 1;
+	/* New rules of retention do not wait for the weekly sweep. */
+	if (strcmp(old.keep, next.keep) != 0)
+		plan->sweep_asked_at = now;
+	/* A new schedule of verifications counts from now. */
+	if (!plan->verification &&
+	    !slice_equal(slice_of(old.verify_schedule), slice_of(next.verify_schedule)))
+		plan->verify_from = now;
+	if (next.new_key)
+		plan->key = next.new_key;
+	plan->is_on = 1;
+	plan->settings = next;
+	plan->settings.takes_over = plan->settings.wants_new_key = 0;
+	plan->settings.new_key = nullptr;
+	repository_store_credentials(k->state, k->turn->txn, &plan->settings);
+}
+
+static void end_settings_test(struct backup_pass *k, struct repository *r,
+			      const struct restic_report *in)
+{
+	const char *err = in->err ? in->err : ownership_check_pending(k, r, &in->origins);
+
+	if (!err)
+		adopt_pending_settings(k, r->plan);
+	r->plan->pending_err = err;
+	r->plan->pending = nullptr;
+}
+
+/* ---- the schedule ---- */
+
+static bool has_any_failure(const struct state *s, int64_t run_at)
+{
 	for (struct map_entry *e = state_first(s, OBJECT_REPOSITORY); e; e = map_next(e)) {
 		const struct repository *r = state_entry(e);
 
-		if (!r->job || !slice_is(slice_of(in->id), r->job->id) ||
-		    strcmp(r->job->node_id, node_id) != 0)
-			continue;
-		struct job_news *n = mem_new(sizeof(*n));
-
-		arena_init(&n->arena);
-		model_copy_to(&n->arena, &restic_report_table, in, &n->report);
-		if (in->err)
-			n->report.err = arena_printf(
-				&n->arena, "%s: %.300s",
-				holder_hostname(s, &(struct volume_holder){ .node_id = node_id }),
-				in->err);
-		free_job_news(map_set(&c->reports, e->key, n));
-		c->wake_ns = in->is_over ? 0 : c->wake_ns;
+		if (r->err || repository_has_failure(r, run_at))
+			return true;
 	}
+	return false;
 }
 
-const struct restic_report *backup_jobs_last_report(const struct backup_loop *c,
-						    const struct repository *r)
+/* Returns true if the last run is repeated before the next scheduled one. */
+static bool needs_retry(const struct pass *turn, const struct offsite_plan *plan,
+			int64_t scheduled_ns)
 {
-	const struct job_news *n = c && r->job ? map_get(&c->reports, slice_of(r->meta.id)) : NULL;
-
-	return n && strcmp(n->report.id, r->job->id) == 0 ? &n->report : NULL;
+	/* A run is repeated only once. */
+	if (plan->is_retry)
+		return false;
+	/* The scheduled run serves as well, if it is due by then. */
+	if (scheduled_ns <= plan->ended_at + RETRY_NS || scheduled_ns <= turn->wall_ns)
+		return false;
+	return has_any_failure(turn->state, plan->run_at);
 }
 
-/* A takeover saves all parts again, because the other swarm may have pruned them. */
-static void end_settings_trial(struct backup_pass *k, struct repository *r,
-			       const struct restic_report *in)
+/* Returns when the next run begins. A schedule means the clock's hours, as that of a job. */
+static int64_t find_next_run(const struct pass *turn, const struct offsite_plan *plan,
+			     int *is_retry)
+{
+	const int64_t ahead = (turn->ahead_ns + MINUTE_NS / 2) / MINUTE_NS * MINUTE_NS;
+	const int64_t next = repository_next_run(&plan->settings, plan->ended_at - ahead);
+
+	*is_retry = 0;
+	if (!plan->is_on)
+		return INT64_MAX;
+	if (plan->is_wanted)
+		return plan->run_at + 1;
+	if (next == INT64_MAX)
+		return INT64_MAX;
+	*is_retry = needs_retry(turn, plan, next + ahead);
+	return *is_retry ? plan->ended_at + RETRY_NS : next + ahead;
+}
+
+static void begin_run(struct backup_pass *k, struct repository *r, int is_retry)
 {
 	struct offsite_plan *plan = r->plan;
-	const char *err = in->err ? in->err : ownership_check_pending(k, r, &in->origins);
-	const char *verify = plan->settings.verify_schedule;
 
-	if (!err && (plan->pending->takes_over ||
-		     !slice_is(slice_of(plan->settings.destination), plan->pending->destination)))
-		plan->since = k->turn->wall_ns;
-	if (!err) {
-		plan->is_wanted |= !plan->is_on || plan->since == k->turn->wall_ns;
-		plan->is_on = 1;
-		if (strcmp(plan->settings.keep, plan->pending->keep) != 0)
-			plan->sweep_asked_at = k->turn->wall_ns;
-		plan->settings = *plan->pending;
-		plan->key = plan->pending->new_key ? plan->pending->new_key : plan->key;
-		plan->settings.takes_over = plan->settings.wants_new_key = 0;
-		plan->settings.new_key = NULL;
-		if (!plan->verification &&
-		    !slice_equal(slice_of(verify), slice_of(plan->settings.verify_schedule)))
-			plan->verify_from = k->turn->wall_ns;
-		repository_store_credentials(k->state, k->turn->txn, &plan->settings);
-	}
-	plan->pending_err = err;
-	plan->pending = NULL;
+	ownership_close_run(r);
+	plan->run_at = k->turn->wall_ns;
+	plan->serial++;
+	plan->ended_at = 0;
+	plan->is_retry = is_retry;
+	plan->reads_all = plan->wants_all_read;
+	plan->is_wanted = plan->wants_all_read = plan->is_recovered = plan->is_probed = 0;
+	plan->outage = NULL;
 }
+
+/* r: the state's repository, without a job. */
+static void advance_plan(struct backup_pass *k, struct repository *r)
+{
+	struct offsite_plan *plan = r->plan;
+	const bool awaits_hosts = plan->recovery && !plan->recovery->is_placed;
+	int is_retry = 0;
+
+	assert(!r->job);
+	if (plan->pending) {
+		begin_settings_test(k, r);
+		return;
+	}
+	/* A recovery ends when it has its hosts, and no data has yet to return. */
+	if (plan->recovery && (awaits_hosts || k->is_restoring))
+		recovery_place(k, plan->recovery);
+	else
+		plan->recovery = nullptr;
+	/* A run ends when no repository has work left. */
+	if (!plan->ended_at) {
+		plan->ended_at = k->is_running ? 0 : k->turn->wall_ns;
+		return;
+	}
+	/* A recovery holds up the runs only while it advances: one stack that cannot return must
+	 * not leave all others without backups. */
+	if (awaits_hosts || k->is_advancing)
+		return;
+	if (find_next_run(k->turn, plan, &is_retry) <= k->turn->wall_ns)
+		begin_run(k, r, is_retry);
+}
+
+/* ---- a pass ---- */
 
 static void follow_job(struct backup_pass *k, struct repository *r)
 {
@@ -103,7 +186,7 @@ static void follow_job(struct backup_pass *k, struct repository *r)
 		return;
 	switch ((enum restic_verb)r->job->order.verb) {
 	case RESTIC_INIT:
-		end_settings_trial(k, r, in);
+		end_settings_test(k, r, in);
 		break;
 	case RESTIC_FETCH:
 	case RESTIC_LOAD:
@@ -127,73 +210,6 @@ static void follow_job(struct backup_pass *k, struct repository *r)
 	r->job = NULL;
 }
 
-/* Returns when the next run begins. A schedule means the clock's hours, as that of a job. */
-static int64_t find_next_run(const struct pass *turn, const struct offsite_plan *plan,
-			     int *is_retry)
-{
-	const int64_t ahead = (turn->ahead_ns + MINUTE_NS / 2) / MINUTE_NS * MINUTE_NS;
-	int64_t next = repository_next_run(&plan->settings, plan->ended_at - ahead);
-
-	*is_retry = 0;
-	if (!plan->is_on || plan->is_wanted || next == INT64_MAX)
-		return plan->is_on && plan->is_wanted ? plan->run_at + 1 : INT64_MAX;
-	for (struct map_entry *e = state_first(turn->state, OBJECT_REPOSITORY); e;
-	     e = map_next(e)) {
-		const struct repository *r = state_entry(e);
-
-		*is_retry |= r->err || repository_has_failure(r, plan->run_at);
-	}
-	*is_retry &= !plan->is_retry && next + ahead > plan->ended_at + RETRY_NS &&
-		     next + ahead > turn->wall_ns;
-	return *is_retry ? plan->ended_at + RETRY_NS : next + ahead;
-}
-
-static void begin_run(struct backup_pass *k, struct repository *r, int is_retry)
-{
-	struct offsite_plan *plan = r->plan;
-
-	ownership_close_run(r);
-	plan->run_at = k->turn->wall_ns;
-	plan->serial++;
-	plan->ended_at = 0;
-	plan->is_retry = is_retry;
-	plan->reads_all = plan->wants_all_read;
-	plan->is_wanted = plan->wants_all_read = plan->is_recovered = plan->is_probed = 0;
-	plan->outage = NULL;
-}
-
-/* r: the state's repository, without a job. A recovery holds up the runs only while it advances:
- * one stack that cannot return must not leave all others without backups. */
-static void advance_plan(struct backup_pass *k, struct repository *r)
-{
-	struct offsite_plan *plan = r->plan;
-	int is_retry = 0;
-
-	if (plan->pending) {
-		backup_jobs_begin(
-			k, r, k->control->node_id,
-			(struct restic_order){
-				RESTIC_INIT,
-				.deadline_ms = (uint64_t)((plan->pending->deadline_ns <
-									   PENDING_SETTINGS_NS ?
-								   plan->pending->deadline_ns :
-								   PENDING_SETTINGS_NS) /
-							  MS_NS) });
-		return;
-	}
-	const int was_placed = !plan->recovery || plan->recovery->is_placed;
-
-	if (plan->recovery && (!was_placed || k->is_restoring))
-		recovery_place(k, plan->recovery);
-	else
-		plan->recovery = NULL;
-	if (!plan->ended_at)
-		plan->ended_at = k->is_running ? 0 : k->turn->wall_ns;
-	else if (was_placed && !k->is_advancing &&
-		 find_next_run(k->turn, plan, &is_retry) <= k->turn->wall_ns)
-		begin_run(k, r, is_retry);
-}
-
 /* Managers that have returned to an older state must not repeat a restore. */
 static void enter_era(struct backup_pass *k, struct repository *r)
 {
@@ -210,13 +226,36 @@ static void enter_era(struct backup_pass *k, struct repository *r)
 	}
 }
 
-static int is_repository_spent(const struct backup_pass *k, const struct repository *r)
+/* Returns true if the repository's object no longer tells anything, and can be removed. */
+static bool is_repository_spent(const struct backup_pass *k, const struct repository *r)
 {
-	return !r->plan && !r->parts.count && !r->snapshots.count && !r->elsewhere.count &&
-	       !r->runs.count && !r->expired.count && !r->requests.count && !r->job &&
-	       !r->restore.awaits_services &&
-	       !(r->forgotten && data_writers_has_project(k->state, repository_stack(r->name))) &&
-	       !(r->restore_err && k->turn->wall_ns < r->restore_at + OFFSITE_SHOWN_NS);
+	if (r->plan || r->job || repository_has_restore(r))
+		return false;
+	if (r->parts.count || r->runs.count)
+		return false;
+	if (r->snapshots.count || r->elsewhere.count || r->expired.count)
+		return false;
+	/* Without the record of `offsite forget`, the project's volumes would be saved again. */
+	if (r->forgotten && data_writers_has_project(k->state, repository_stack(r->name)))
+		return false;
+	/* The user has some time to see why a restore has failed. */
+	return !r->restore_err || k->turn->wall_ns >= r->restore_at + OFFSITE_SHOWN_NS;
+}
+
+static void step_repository(struct backup_pass *k, struct repository *r)
+{
+	const bool awaits_hosts = k->plan->recovery && !k->plan->recovery->is_placed;
+
+	if (repository_has_restore(r) && !awaits_hosts)
+		restore_steps_next(k, r);
+	k->is_restoring |= repository_is_recovering(k->plan, r);
+	k->is_advancing |= repository_is_advancing(k->plan, r);
+	if (!k->plan->ended_at)
+		backup_run_step(k, r);
+	if (r->job)
+		follow_job(k, r);
+	else if (r->plan)
+		advance_plan(k, r);
 }
 
 /* Returns 0 if the transaction is full. */
@@ -227,21 +266,10 @@ static int run_repository(struct backup_pass *k, const char *name)
 
 	if (!txn_has_room(k->turn->txn, 3))
 		return 0;
-	if (k->plan->era != k->control->era) {
+	if (k->plan->era != k->control->era)
 		enter_era(k, r);
-	} else {
-		if ((r->requests.count || r->restore.awaits_services) &&
-		    (!k->plan->recovery || k->plan->recovery->is_placed))
-			restore_steps_next(k, r);
-		k->is_restoring |= repository_is_recovering(k->plan, r);
-		k->is_advancing |= repository_is_advancing(k->plan, r);
-		if (!k->plan->ended_at)
-			backup_run_step(k, r);
-		if (r->job)
-			follow_job(k, r);
-		else if (r->plan)
-			advance_plan(k, r);
-	}
+	else
+		step_repository(k, r);
 	if (is_repository_spent(k, r)) {
 		if (stored)
 			txn_remove(k->turn->txn, OBJECT_REPOSITORY, r->meta.id, r->meta.version);
@@ -263,7 +291,7 @@ static int64_t find_next_work(const struct backup_pass *k)
 	for (struct map_entry *e = state_first(k->state, OBJECT_REPOSITORY); e; e = map_next(e)) {
 		const struct repository *r = state_entry(e);
 
-		if (r->requests.count || r->restore.awaits_services)
+		if (repository_has_restore(r))
 			return 0;
 	}
 	const int64_t run = find_next_run(k->turn, plan, &is_retry), verify = verification_next(k);

@@ -1,9 +1,12 @@
-/* A run's saves in one repository. Implements the saving part of private.h.
- *
- * Easy to get wrong: the node of a job learns the repository's password. So it is a manager, or the
- * managers have given it the stack's data or task. */
+/* Implements backup_run.h. */
+#include "applets/manager/backups/backup_run.h"
+#include <assert.h>
 #include <string.h>
-#include "applets/manager/backups/private.h"
+#include "applets/manager/backups/backup_jobs.h"
+#include "applets/manager/backups/capture_order.h"
+#include "applets/manager/backups/dumps.h"
+#include "applets/manager/backups/maintenance.h"
+#include "applets/manager/backups/ownership.h"
 #include "applets/manager/backups/runs.h"
 #include "applets/manager/mounts/bind_volume.h"
 #include "applets/manager/backups/saved_secrets.h"
@@ -41,31 +44,31 @@ static void close_part(struct backup_pass *k, struct offsite_part *p, const char
 /* ---- sources ---- */
 
 /* Where a part can be saved. Neither: there is nothing to save. */
-struct source {
+struct part_source {
 	const char *node_id, *err;
 };
 
-static struct source find_volume_source(const struct backup_pass *k, const struct volume *v)
+static struct part_source find_volume_source(const struct backup_pass *k, const struct volume *v)
 {
 	const struct volume_holder *home = volume_home(v);
 
 	if (v && holder_question(k->arena, k->state, v))
-		return (struct source){ .err = "several hosts have data of that name" };
+		return (struct part_source){ .err = "several hosts have data of that name" };
 	if (!v || !home)
-		return (struct source){ 0 };
+		return (struct part_source){ 0 };
 	if (v->import || v->arrival)
-		return (struct source){ .err = "it was getting new content" };
+		return (struct part_source){ .err = "it was getting new content" };
 	if (volume_is_missing(home))
-		return (struct source){ .err = arena_printf(k->arena, "%s %s",
-							    holder_hostname(k->state, home),
-							    home->err) };
-	return (struct source){ .node_id =
-					home->is_seen || !v->is_released ? home->node_id : NULL };
+		return (struct part_source){ .err = arena_printf(k->arena, "%s %s",
+								 holder_hostname(k->state, home),
+								 home->err) };
+	return (struct part_source){ .node_id = home->is_seen || !v->is_released ? home->node_id :
+										   NULL };
 }
 
 /* A recovery loads the image on a manager, so a worker's comes last. t may be NULL. */
-static struct source find_image_source(const struct backup_pass *k, const struct task *t,
-				       const struct offsite_part *p, int is_earlier)
+static struct part_source find_image_source(const struct backup_pass *k, const struct task *t,
+					    const struct offsite_part *p, int is_earlier)
 {
 	const struct node *best = NULL;
 	int best_rank = 0;
@@ -81,44 +84,55 @@ static struct source find_image_source(const struct backup_pass *k, const struct
 		}
 	}
 	if (best)
-		return (struct source){ .node_id = best->meta.id };
-	if (is_earlier ||
-	    (own_tags_kind(slice_of(p->name)) != OWN_TAG_PUSHED && (!t || p->is_needless)))
-		return (struct source){ 0 };
-	return (struct source){ .err = "neither a manager nor its task's node has it" };
+		return (struct part_source){ .node_id = best->meta.id };
+	/* An image that only a rollback needs may be gone. */
+	if (is_earlier)
+		return (struct part_source){ 0 };
+	/* So may an image that was not pushed, if no task has run on it, or a registry had it. */
+	if (own_tags_kind(slice_of(p->name)) != OWN_TAG_PUSHED && (!t || p->is_needless))
+		return (struct part_source){ 0 };
+	return (struct part_source){ .err = "neither a manager nor its task's node has it" };
 }
 
-static struct source find_part_source(const struct backup_pass *k, const struct covered *c,
-				      const struct offsite_part *p)
+static struct part_source find_part_source(const struct backup_pass *k, const struct covered *c,
+					   const struct offsite_part *p)
 {
 	const struct task *t = coverage_task(k->state, c->service, p->kind == RESTIC_DUMP);
 
 	if (p->kind == RESTIC_STATE)
-		return (struct source){ .node_id = k->control->node_id };
+		return (struct part_source){ .node_id = k->control->node_id };
 	if (p->kind == RESTIC_OWN_IMAGE)
 		return find_image_source(k, t, p, c->earlier != NULL);
 	if (p->kind == RESTIC_VOLUME && !c->is_loose)
 		return find_volume_source(k, state_volume(k->state, p->name));
-	return (struct source){ t ? t->node_id : NULL,
-				t ? NULL : "its service has no task that runs" };
+	return (struct part_source){ t ? t->node_id : NULL,
+				     t ? NULL : "its service has no task that runs" };
 }
 
-/* Returns 1 if the part is a pushed image, which never changes, and has a snapshot. One without a
- * serial number was saved without a look at its layers. */
-static int is_saved_already(const struct backup_pass *k, const struct repository *r,
-			    const struct covered *c, const struct offsite_part *p)
+/* Returns true if the part is a pushed image, which never changes, and has a sound snapshot. */
+static bool is_saved_already(const struct backup_pass *k, const struct repository *r,
+			     const struct covered *c, const struct offsite_part *p)
 {
+	if (p->kind != RESTIC_OWN_IMAGE || c->part.target)
+		return false;
 	const struct offsite_snapshot *last = repository_newest(r, p->kind, p->name, INT64_MAX);
 
-	return p->kind == RESTIC_OWN_IMAGE && !c->part.target && last &&
-	       last->run_at >= k->plan->since && !r->err && !p->err && last->serial;
+	/* A snapshot from before `since` may be at another destination. */
+	if (!last || last->run_at < k->plan->since)
+		return false;
+	/* After a failure, the snapshot may be damaged. */
+	if (r->err || p->err)
+		return false;
+	/* One without a serial number was saved without a look at its layers. */
+	return last->serial != 0;
 }
 
-static struct source check_part_source(const struct backup_pass *k, const struct repository *r,
-				       const struct covered *c, const struct offsite_part *p)
+static struct part_source check_part_source(const struct backup_pass *k, const struct repository *r,
+					    const struct covered *c, const struct offsite_part *p)
 {
-	struct source from = p->captured_on ? (struct source){ .node_id = p->captured_on } :
-					      find_part_source(k, c, p);
+	struct part_source from = p->captured_on ?
+					  (struct part_source){ .node_id = p->captured_on } :
+					  find_part_source(k, c, p);
 
 	if (!from.node_id)
 		return from;
@@ -146,7 +160,7 @@ static const char *find_dump_beside(const struct backup_pass *k, const struct co
 	if (!c || !c->service || c->part.kind != RESTIC_VOLUME ||
 	    !data_writers_settings(c->service).backup_dump)
 		return NULL;
-	const struct strings emptied = coverage_emptied(k->arena, k->state, c->service);
+	const struct strings emptied = dumps_emptied(k->arena, k->state, c->service);
 
 	return strings_have(&emptied, c->part.name) ? c->service->spec.name : NULL;
 }
@@ -175,6 +189,7 @@ static struct offsite_run_part note_volume(struct backup_pass *k, const struct r
 	const struct volume *v = state_volume(k->state, p->name);
 	const char *dump = find_dump_beside(k, c);
 
+	/* A volume's failure is excused if this run has a dump of its data. */
 	if (p->err && dump && time_of_last_save(r, RESTIC_DUMP, dump) == p->run_at) {
 		p->excused = p->err;
 		p->err = NULL;
@@ -187,16 +202,29 @@ static struct offsite_run_part note_volume(struct backup_pass *k, const struct r
 	return part;
 }
 
-/* run: has its volumes already. Those without files show that the data lies elsewhere. A snapshot
- * without captured_at does not tell. */
+/* Returns true if the run has the volume's files as they were at one moment. */
+static bool is_captured_whole(const struct backup_pass *k, const struct repository *r,
+			      const struct offsite_run *run, const char *name)
+{
+	const struct offsite_run_part *saved = runs_find_part(run, RESTIC_VOLUME, name);
+	const struct offsite_snapshot *n = saved ? runs_snapshot(r, run, saved) : nullptr;
+
+	/* A snapshot without captured_at does not tell. */
+	if (!n || !n->captured_at)
+		return false;
+	if (repository_part(r, RESTIC_VOLUME, name)->err)
+		return false;
+	return !coverage_find(&k->covered, RESTIC_VOLUME, name)->part.is_live;
+}
+
+/* run: has its volumes already. Those without files show that the data lies elsewhere. */
 static struct offsite_run_part note_dump(struct backup_pass *k, const struct repository *r,
 					 const struct covered *c, const struct offsite_run *run)
 {
 	struct offsite_part *p = repository_part(r, RESTIC_DUMP, c->part.name);
-	const struct strings emptied = coverage_emptied(k->arena, k->state, c->service);
+	const struct strings emptied = dumps_emptied(k->arena, k->state, c->service);
 	const struct database db = coverage_database(k->arena, k->state, c->service);
-	const struct strings substitutes =
-		coverage_dump_substitutes(k->arena, k->state, c->service);
+	const struct strings substitutes = dumps_substitutes(k->arena, k->state, c->service);
 	int is_whole = !db.unkept, has_files = 0;
 
 	p->replaces = (struct strings){ 0 };
@@ -208,10 +236,8 @@ static struct offsite_run_part note_dump(struct backup_pass *k, const struct rep
 	for (uint32_t i = 0; i < db.needed.count && is_whole; i++) {
 		const char *name = db.needed.items[i];
 		const struct offsite_run_part *saved = runs_find_part(run, RESTIC_VOLUME, name);
-		const struct offsite_snapshot *n = saved ? runs_snapshot(r, run, saved) : NULL;
 
-		is_whole = n && n->captured_at && !repository_part(r, RESTIC_VOLUME, name)->err &&
-			   !coverage_find(&k->covered, RESTIC_VOLUME, name)->part.is_live;
+		is_whole = is_captured_whole(k, r, run, name);
 		has_files |= saved && !saved->is_empty && strings_have(&substitutes, name);
 	}
 	return (struct offsite_run_part){ p->kind, p->name, .has_volumes = is_whole && has_files,
@@ -241,6 +267,7 @@ static void note_run(struct backup_pass *k, struct repository *r)
 			p->captured_on = NULL;
 			p->asked.count = 0;
 		}
+		/* The run is whole without a part that had nothing to save, or was excused. */
 		if (p->run_at != run.run_at || !(p->is_needless || p->excused))
 			*(struct offsite_run_part *)repository_append(k->arena, &run.parts,
 								      sizeof(part)) = part;
@@ -275,12 +302,12 @@ static const char *find_restore_obstacle(const struct backup_pass *k, const stru
 	return NULL;
 }
 
-/* Ends the part if it needs no job. Else adds it to `pending`. */
+/* Ends the part if it needs no job. Else adds it to `unsaved`. */
 static void sort_part(struct backup_pass *k, struct repository *r, const struct covered *c,
-		      struct list *pending)
+		      struct list *unsaved)
 {
 	struct offsite_part *p = need_part(k, r, &c->part);
-	const struct source from = check_part_source(k, r, c, p);
+	const struct part_source from = check_part_source(k, r, c, p);
 	/* The upload of a huge folder must not hold up the others, nor pass their deadline. */
 	const int is_apart = p->asked.count || (c->is_outside && p->captured_on);
 
@@ -289,13 +316,14 @@ static void sort_part(struct backup_pass *k, struct repository *r, const struct 
 	else if (from.err || !from.node_id)
 		close_part(k, p, from.err, !from.err);
 	else
-		*(struct pending *)repository_append(k->arena, pending, sizeof(struct pending)) =
-			(struct pending){ c, from.node_id, p->captured_on != NULL,
-					  is_apart ? name_group(k, c) : NULL };
+		*(struct unsaved_part *)repository_append(k->arena, unsaved,
+							  sizeof(struct unsaved_part)) =
+			(struct unsaved_part){ c, from.node_id, p->captured_on != NULL,
+					       is_apart ? name_group(k, c) : NULL };
 }
 
 static void begin_single_save(struct backup_pass *k, struct repository *r,
-			      const struct pending *next)
+			      const struct unsaved_part *next)
 {
 	struct restic_order order = capture_order_new(k, RESTIC_SAVE);
 	struct restic_part part = next->covered->part;
@@ -326,37 +354,81 @@ static int awaits_database(const struct backup_pass *k, const struct covered *c)
 	return 0;
 }
 
-/* Returns 1 if the run has yet to save a part of the repository. Images come after the data. */
-static int save_repository(struct backup_pass *k, struct repository *r)
+/* What becomes of a part that the run has yet to close. */
+enum part_step {
+	PART_LATER,
+	PART_FAILS_FOR_RESTORE,
+	PART_AWAITS_DATABASE, /* and all other parts wait with it */
+	PART_IS_DUE,
+};
+
+/* restore: from find_restore_obstacle. has_due_data: an earlier volume or dump needs a job. */
+static enum part_step classify_open_part(const struct backup_pass *k, const struct repository *r,
+					 const struct covered *c, const char *restore,
+					 bool has_due_data)
+{
+	const struct offsite_part *p = repository_part(r, c->part.kind, c->part.name);
+	const bool is_data = p->kind <= RESTIC_DUMP;
+
+	/* The job may be for this part. The attempts of a failed restore hold up no run. */
+	if (r->job && !r->restore_err)
+		return PART_LATER;
+	/* A stack that waits for its data has nothing to save. */
+	if (restore && r->restore_err)
+		return PART_FAILS_FOR_RESTORE;
+	/* Data from after a restore would not fit to the parts that were read before. */
+	if (restore && is_data && !p->captured_on)
+		return PART_FAILS_FOR_RESTORE;
+	if (!p->captured_on && awaits_database(k, c))
+		return PART_AWAITS_DATABASE;
+	/* A restore goes first. */
+	if (r->requests.count || r->job)
+		return PART_LATER;
+	/* Images come after the data. */
+	return is_data || !has_due_data ? PART_IS_DUE : PART_LATER;
+}
+
+/* Returns true if the run has yet to save a part of the repository. */
+static bool save_repository(struct backup_pass *k, struct repository *r)
 {
 	const char *restore = find_restore_obstacle(k, r);
-	struct list data = { 0 }, rest = { 0 };
-	int is_open = 0, must_wait = 0;
+	struct list data = {}, rest = {};
+	bool is_open = false, must_wait = false;
 
 	for (uint32_t i = 0; i < k->covered.count; i++) {
 		const struct covered *c = LIST_AT(&k->covered, struct covered, i);
-		struct offsite_part *p = is_to_be_saved(r, c) ? need_part(k, r, &c->part) : NULL;
 
-		if (!p || p->run_at == k->plan->run_at)
+		if (!is_to_be_saved(r, c))
 			continue;
-		is_open = 1;
-		if (r->job && !r->restore_err)
+		struct offsite_part *p = need_part(k, r, &c->part);
+
+		if (p->run_at == k->plan->run_at)
 			continue;
-		if (restore && (r->restore_err || (p->kind <= RESTIC_DUMP && !p->captured_on)))
+		is_open = true;
+		switch (classify_open_part(k, r, c, restore, data.count > 0)) {
+		case PART_LATER:
+			break;
+		case PART_FAILS_FOR_RESTORE:
 			close_part(k, p, restore, 0);
-		else if (!p->captured_on && awaits_database(k, c))
-			must_wait = 1;
-		else if (!r->requests.count && !r->job && (p->kind <= RESTIC_DUMP || !data.count))
+			break;
+		case PART_AWAITS_DATABASE:
+			must_wait = true;
+			break;
+		case PART_IS_DUE:
 			sort_part(k, r, c, p->kind <= RESTIC_DUMP ? &data : &rest);
+			break;
+		}
 	}
 	if (must_wait)
-		return 1;
+		return true;
 	if (data.count)
 		capture_order_begin_next(k, r, &data);
 	else if (rest.count)
 		begin_single_save(k, r, rest.items);
 	return is_open;
 }
+
+/* ---- results ---- */
 
 /* Returns a time after the job's last look at live data. */
 static int64_t find_capture_time(const struct backup_pass *k, const struct repository *r,
@@ -425,53 +497,113 @@ static const char *explain_uncaptured(struct backup_pass *k, const struct offsit
 			    p->name);
 }
 
-/* A folder without its disk fails alone. The snapshot does not count for that folder, so its last
- * backup stays the newest. */
+/* Returns why the save has failed, or NULL. */
+static const char *find_save_error(const struct restic_report *in, int kind)
+{
+	static const char unnamed[] = "its node has named no snapshot";
+
+	if (in->err)
+		return in->err;
+	/* Only an image needs no snapshot: a registry may have it. */
+	if (!in->snapshots.count)
+		return kind == RESTIC_OWN_IMAGE ? nullptr : unnamed;
+	const char *id = in->snapshots.items[0];
+
+	return strspn(id, "0123456789abcdef") == RESTIC_ID_LEN && !id[RESTIC_ID_LEN] ? nullptr :
+										       unnamed;
+}
+
+/* What a save has come to for one of its parts. */
+enum save_result {
+	SAVE_UNMOUNTED, /* the folder or its disk is absent; it fails alone */
+	SAVE_NOT_ON_NODE, /* another node is asked for the image */
+	SAVE_FAILED,
+	SAVE_READ_LIVE, /* it is saved, but no label has accepted a live read */
+	SAVE_NEEDLESS, /* a registry has the image */
+	SAVE_DONE,
+};
+
+/* err: from find_save_error. */
+static enum save_result classify_save(const struct restic_report *in, const char *err, int kind,
+				      const char *name)
+{
+	if (strings_have(&in->unmounted, name))
+		return SAVE_UNMOUNTED;
+	if (kind == RESTIC_OWN_IMAGE && in->is_absent)
+		return SAVE_NOT_ON_NODE;
+	if (err)
+		return SAVE_FAILED;
+	if (strings_have(&in->uncaptured, name))
+		return SAVE_READ_LIVE;
+	return in->snapshots.count ? SAVE_DONE : SAVE_NEEDLESS;
+}
+
+/* Returns false if the snapshot does not count for the part, whose last backup stays the newest. */
+static bool take_saved_part(struct backup_pass *k, const struct repository *r,
+			    struct offsite_part *p, const struct restic_report *in, const char *err)
+{
+	const struct restic_part *first = r->job->order.parts.items;
+	const char *reported = labels_get(&in->doubts, p->name);
+	const char *doubt = reported ? arena_printf(k->arena, "%.300s", reported) : nullptr;
+
+	switch (classify_save(in, err, first->kind, p->name)) {
+	case SAVE_UNMOUNTED:
+		close_part(k, p,
+			   doubt ? doubt :
+				   "it or its disk is absent: mount the disk, or put a "
+				   "file into the folder to do without",
+			   0);
+		return false;
+	case SAVE_NOT_ON_NODE:
+		p->asked = strings_with(k->arena, &p->asked, r->job->node_id);
+		break;
+	case SAVE_FAILED:
+		close_part(k, p, err, 0);
+		break;
+	case SAVE_READ_LIVE:
+		close_part(k, p, explain_uncaptured(k, p), 0);
+		break;
+	case SAVE_NEEDLESS:
+		close_part(k, p, nullptr, 1);
+		break;
+	case SAVE_DONE:
+		close_part(k, p, nullptr, 0);
+		break;
+	}
+	p->doubt = doubt;
+	p->is_empty = strings_have(&in->empty, p->name);
+	p->had_files = p->is_empty && was_saved_with_files(r, p->name);
+	return true;
+}
+
 static void take_save(struct backup_pass *k, struct repository *r, const struct restic_report *in)
 {
 	const struct restic_part *parts = r->job->order.parts.items;
-	const char *id = in->snapshots.count ? in->snapshots.items[0] : NULL, *err = in->err;
-	struct offsite_snapshot made = { id,
-					 parts->kind,
+	const char *err = find_save_error(in, parts->kind);
+	struct offsite_snapshot made = { .id = in->snapshots.count ? in->snapshots.items[0] :
+								     nullptr,
+					 .kind = parts->kind,
 					 .run_at = k->plan->run_at,
 					 .node_id = r->job->node_id,
 					 .bytes = in->bytes,
 					 .added_bytes = in->added_bytes,
 					 .is_partial = r->plan && k->is_partial,
 					 .serial = k->plan->serial };
-	int is_image = parts->kind == RESTIC_OWN_IMAGE;
 
 	if (parts->kind <= RESTIC_DUMP)
 		made.captured_at = find_capture_time(k, r, in);
-	if (!err &&
-	    (id ? strspn(id, "0123456789abcdef") != RESTIC_ID_LEN || id[RESTIC_ID_LEN] : !is_image))
-		err = "its node has named no snapshot";
 	for (uint32_t i = 0; i < r->job->order.parts.count; i++) {
 		struct offsite_part *p = need_part(k, r, &parts[i]);
-		const char *doubt = labels_get(&in->doubts, p->name);
 
-		if (strings_have(&in->unmounted, p->name)) {
-			close_part(k, p,
-				   doubt ? arena_printf(k->arena, "%.300s", doubt) :
-					   "it or its disk is absent: mount the disk, or put a "
-					   "file into the folder to do without",
-				   0);
-			continue;
-		}
-		made.names = strings_with(k->arena, &made.names, p->name);
-		if (is_image && in->is_absent)
-			p->asked = strings_with(k->arena, &p->asked, r->job->node_id);
-		else if (!err && strings_have(&in->uncaptured, p->name))
-			close_part(k, p, explain_uncaptured(k, p), 0);
-		else
-			close_part(k, p, err, !err && !id);
-		p->doubt = doubt ? arena_printf(k->arena, "%.300s", doubt) : NULL;
-		p->is_empty = strings_have(&in->empty, p->name);
-		p->had_files = p->is_empty && was_saved_with_files(r, p->name);
+		if (take_saved_part(k, r, p, in, err))
+			made.names = strings_with(k->arena, &made.names, p->name);
 	}
-	if (id && !err && !made.names.count)
-		r->expired = strings_with(k->arena, &r->expired, id);
-	else if (id && !err)
+	if (err || !made.id)
+		return;
+	/* A snapshot that counts for no part only takes room. */
+	if (!made.names.count)
+		r->expired = strings_with(k->arena, &r->expired, made.id);
+	else
 		*(struct offsite_snapshot *)repository_append(k->arena, &r->snapshots,
 							      sizeof(made)) = made;
 }
@@ -498,13 +630,24 @@ static void take_capture(struct backup_pass *k, struct repository *r,
 void backup_run_take_result(struct backup_pass *k, struct repository *r,
 			    const struct restic_report *in)
 {
-	if (r->job->order.verb == RESTIC_PROBE)
+	const int verb = r->job->order.verb;
+
+	assert(verb == RESTIC_PROBE || verb == RESTIC_CAPTURE || verb == RESTIC_SAVE);
+	if (verb == RESTIC_PROBE) {
 		r->plan->outage = in->err;
-	else if (r->job->order.verb == RESTIC_CAPTURE && !in->err)
+		return;
+	}
+	if (verb == RESTIC_CAPTURE && !in->err) {
 		take_capture(k, r, in);
-	else if (!in->err || !set_groups_apart(k, r))
-		take_save(k, r, in);
+		return;
+	}
+	/* The parts of a failed job stay open if they can be tried in smaller jobs. */
+	if (in->err && set_groups_apart(k, r))
+		return;
+	take_save(k, r, in);
 }
+
+/* ---- the steps of a run ---- */
 
 /* If the destination itself fails, each further part would only wait for the same error. */
 static void probe_destination(struct backup_pass *k, struct repository *r)
@@ -519,26 +662,87 @@ static void probe_destination(struct backup_pass *k, struct repository *r)
 									    PROBE_MS });
 }
 
+/* Where a repository stands in the run. */
+enum run_stage {
+	RUN_IS_OVER,
+	RUN_WAITS, /* for a job, or for the state's repository */
+	RUN_SKIPS_MAINTENANCE, /* the next run checks the repository */
+	RUN_MAINTAINS,
+};
+
+/* Returns true once the run has saved the state, or has failed to. */
+static bool is_state_closed(const struct backup_pass *k, const struct repository *state)
+{
+	const struct offsite_part *last = repository_part(state, RESTIC_STATE, OFFSITE_SWARM);
+
+	return last && last->run_at == k->plan->run_at;
+}
+
+/* The state's snapshot lists those of all other repositories. So it waits for them, and they save
+ * nothing beside it. */
+static bool is_turn_to_save(const struct backup_pass *k, const struct repository *r,
+			    const struct repository *state)
+{
+	return r->plan ? !k->is_saving : !state->job;
+}
+
+/* has_state: from is_state_closed, before this step. */
+static enum run_stage classify_run_stage(const struct backup_pass *k, const struct repository *r,
+					 const struct repository *state, bool has_state)
+{
+	if (r->pruned_at == k->plan->run_at)
+		return RUN_IS_OVER;
+	/* A repository that is not stored, and has nothing to save, needs no maintenance. */
+	if (!r->meta.version && !r->parts.count)
+		return RUN_IS_OVER;
+	if (!has_state)
+		return RUN_WAITS;
+	/* A restore reads the snapshots, and may last long. */
+	if (r->requests.count)
+		return RUN_SKIPS_MAINTENANCE;
+	if (r->job)
+		return RUN_WAITS;
+	/* The states that stay decide which other snapshots are needed. */
+	if (!r->plan && state->pruned_at != k->plan->run_at)
+		return RUN_WAITS;
+	return RUN_MAINTAINS;
+}
+
+static void take_saving_step(struct backup_pass *k, struct repository *r,
+			     const struct repository *state, bool has_state)
+{
+	if (!has_state && is_turn_to_save(k, r, state)) {
+		if (!r->plan)
+			note_run(k, r);
+		k->is_saving |= save_repository(k, r);
+	}
+	k->is_saving |= r->job && r->job->order.verb == RESTIC_SAVE;
+	k->is_partial |= repository_has_failure(r, k->plan->run_at);
+	if (has_state || !r->plan || r->job)
+		return;
+	/* After the run's first failure, the state's repository tests the destination. */
+	if (k->is_partial && !r->plan->is_probed)
+		probe_destination(k, r);
+}
+
 void backup_run_step(struct backup_pass *k, struct repository *r)
 {
 	const struct repository *state = r->plan ? r : repository_find(k->state, OFFSITE_STATE);
-	const struct offsite_part *last = repository_part(state, RESTIC_STATE, OFFSITE_SWARM);
-	int has_state = last && last->run_at == k->plan->run_at;
-	int may_save = !has_state && (r->plan ? !k->is_saving : !state->job);
+	const bool has_state = is_state_closed(k, state);
 
-	if (may_save && !r->plan)
-		note_run(k, r);
-	if (may_save)
-		k->is_saving |= save_repository(k, r);
-	k->is_saving |= r->job && r->job->order.verb == RESTIC_SAVE;
-	k->is_partial |= repository_has_failure(r, k->plan->run_at);
-	if (r->plan && k->is_partial && !has_state && !r->plan->is_probed && !r->job)
-		probe_destination(k, r);
-	if (r->pruned_at == k->plan->run_at || (!r->meta.version && !r->parts.count))
+	assert(!k->plan->ended_at);
+	take_saving_step(k, r, state, has_state);
+	switch (classify_run_stage(k, r, state, has_state)) {
+	case RUN_IS_OVER:
 		return;
-	k->is_running = 1;
-	if (has_state && r->requests.count)
-		r->pruned_at = k->plan->run_at; /* the next run checks it */
-	else if (has_state && !r->job && (r->plan || state->pruned_at == k->plan->run_at))
+	case RUN_WAITS:
+		break;
+	case RUN_SKIPS_MAINTENANCE:
+		r->pruned_at = k->plan->run_at;
+		break;
+	case RUN_MAINTAINS:
 		maintenance_step(k, r, state);
+		break;
+	}
+	k->is_running = 1;
 }

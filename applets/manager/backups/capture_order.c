@@ -1,14 +1,10 @@
-/* The order in which a run reads a repository's volumes and dumps. Implements the moment part of
- * private.h.
- *
- * An application writes a file, and then the row that names it. If the file is read first, a
- * restore has the row without the file. So one step captures all volumes of a host together,
- * dependencies come before the services that need them, and uploads wait for the last capture. */
+/* Implements capture_order.h. A step is the parts that one job reads together. */
+#include "applets/manager/backups/capture_order.h"
 #include <assert.h>
 #include <string.h>
-#include "applets/manager/backups/private.h"
 #include "applets/lib/model/backup_origin.h"
 #include "applets/lib/model/session.h"
+#include "applets/manager/backups/backup_jobs.h"
 
 struct restic_order capture_order_new(const struct backup_pass *k, enum restic_verb verb)
 {
@@ -21,20 +17,25 @@ struct restic_order capture_order_new(const struct backup_pass *k, enum restic_v
 	return order;
 }
 
-static int is_same_step(const struct pending *a, const struct pending *b)
+static bool is_same_step(const struct unsaved_part *a, const struct unsaved_part *b)
 {
-	return a == b ||
-	       (a->covered->part.kind == RESTIC_VOLUME && b->covered->part.kind == RESTIC_VOLUME &&
-		a->is_captured == b->is_captured && strcmp(a->node_id, b->node_id) == 0 &&
-		slice_equal(slice_of(a->apart), slice_of(b->apart)));
+	if (a == b)
+		return true;
+	/* Each dump is a step of its own. */
+	if (a->covered->part.kind != RESTIC_VOLUME || b->covered->part.kind != RESTIC_VOLUME)
+		return false;
+	if (a->is_captured != b->is_captured || strcmp(a->node_id, b->node_id) != 0)
+		return false;
+	return slice_equal(slice_of(a->apart), slice_of(b->apart));
 }
 
 /* The services that use a part, and those that these start after. */
-struct place {
+struct part_users {
 	struct strings users, needs;
 };
 
-static void add_part_user(const struct backup_pass *k, const struct service *s, struct place *p)
+static void add_part_user(const struct backup_pass *k, const struct service *s,
+			  struct part_users *p)
 {
 	if (!s || strings_have(&p->users, s->spec.name))
 		return;
@@ -45,11 +46,11 @@ static void add_part_user(const struct backup_pass *k, const struct service *s, 
 		p->needs = strings_with(k->arena, &p->needs, all.items[i]);
 }
 
-static struct place find_place(const struct backup_pass *k, const struct covered *c)
+static struct part_users find_part_users(const struct backup_pass *k, const struct covered *c)
 {
 	const struct volume *v =
 		c->part.kind == RESTIC_VOLUME ? state_volume(k->state, c->part.name) : NULL;
-	struct place p = { 0 };
+	struct part_users p = { 0 };
 	struct state_tasks it;
 
 	add_part_user(k, c->service, &p);
@@ -59,7 +60,7 @@ static struct place find_place(const struct backup_pass *k, const struct covered
 	return p;
 }
 
-static int is_dependent(const struct place *p, const struct place *on)
+static int is_dependent(const struct part_users *p, const struct part_users *on)
 {
 	for (uint32_t i = 0; i < on->users.count; i++) {
 		if (strings_have(&p->needs, on->users.items[i]))
@@ -71,22 +72,22 @@ static int is_dependent(const struct place *p, const struct place *on)
 /* Returns, for each part, 1 if another step has yet to capture a part that it depends on. */
 static int *find_waiting_parts(const struct backup_pass *k, const struct list *list)
 {
-	const struct pending *all = list->items;
-	struct place *places = arena_array(k->arena, list->count, sizeof(*places));
+	const struct unsaved_part *all = list->items;
+	struct part_users *users = arena_array(k->arena, list->count, sizeof(*users));
 	int *waits = arena_array(k->arena, list->count, sizeof(*waits));
 
 	for (uint32_t i = 0; i < list->count; i++)
-		places[i] = find_place(k, all[i].covered);
+		users[i] = find_part_users(k, all[i].covered);
 	for (uint32_t i = 0; i < list->count; i++) {
 		for (uint32_t n = 0; n < list->count && !all[i].is_captured; n++)
 			waits[i] |= !all[n].is_captured && !is_same_step(&all[i], &all[n]) &&
-				    is_dependent(&places[i], &places[n]);
+				    is_dependent(&users[i], &users[n]);
 	}
 	return waits;
 }
 
 /* The lowest comes first: a database, then the others, then each folder outside the project. */
-static int rank_step(const struct pending *p)
+static int rank_step(const struct unsaved_part *p)
 {
 	if (!p->apart)
 		return 1;
@@ -94,9 +95,9 @@ static int rank_step(const struct pending *p)
 }
 
 /* Returns the part whose step is uploaded next. All are captured. */
-static const struct pending *choose_upload(const struct list *list)
+static const struct unsaved_part *choose_upload(const struct list *list)
 {
-	const struct pending *all = list->items;
+	const struct unsaved_part *all = list->items;
 
 	for (uint32_t i = 0; i < list->count; i++) {
 		if (!all[i].covered->is_outside)
@@ -108,9 +109,9 @@ static const struct pending *choose_upload(const struct list *list)
 /* Returns a part of the step to capture next, or NULL. A step in which no part waits is best, and
  * of those a dump, then a database. Else the dependencies lead from a host to another and back, and
  * that host's parts are divided. If each part waits, they share volumes in a circle. */
-static const struct pending *choose_capture(const struct list *list, const int *waits)
+static const struct unsaved_part *choose_capture(const struct list *list, const int *waits)
 {
-	const struct pending *all = list->items, *best = NULL;
+	const struct unsaved_part *all = list->items, *best = NULL;
 	int best_rank = 0;
 
 	for (uint32_t i = 0; i < list->count; i++) {
@@ -133,7 +134,7 @@ static const struct pending *choose_capture(const struct list *list, const int *
 void capture_order_begin_next(struct backup_pass *k, struct repository *r, const struct list *list)
 {
 	const int *waits = find_waiting_parts(k, list);
-	const struct pending *all = list->items, *next = choose_capture(list, waits);
+	const struct unsaved_part *all = list->items, *next = choose_capture(list, waits);
 	struct list parts = { 0 };
 	int has_captured = 0, has_outside = 0;
 

@@ -2,16 +2,37 @@
 #include "applets/manager/backups/coverage.h"
 #include <stdlib.h>
 #include <string.h>
-#include "applets/manager/backups/runs.h"
+#include "applets/lib/model/persistent.h"
 #include "applets/manager/pass/current_task.h"
 #include "applets/manager/state/retained_specs.h"
 #include "applets/manager/mounts/pinned.h"
 #include "applets/manager/mounts/bind_volume.h"
-#include "applets/manager/backups/swaps.h"
 #include "applets/manager/mounts/vanished.h"
 #include "base/path.h"
 #include "applets/lib/engine/own_tags.h"
-#include "applets/lib/model/project.h"
+
+#define ACCEPT "; accept that with the label " BACKUP_EXCLUDE_LABEL
+
+const char *const coverage_reasons[] = {
+	[OMITS_DUMPED] = "a dump takes its place",
+	[OMITS_EXCLUDED] = "a label excludes it",
+	[OMITS_HOSTS_PATH] = "it belongs to the host",
+	[OMITS_UNUSED] = "no service writes to it",
+	[OMITS_UNCLAIMED] = "its service's labels are unknown: run that service once",
+	[OMITS_UNFOLLOWED] = ("each node has its own" ACCEPT),
+	[OMITS_FOLDER] = ("a bind that tasks do not follow needs the label " BACKUP_INCLUDE_LABEL),
+	[OMITS_NAMELESS] = ("it ends with its task, without the label " KEEP_LABEL),
+	[OMITS_OF_TASK] = "each task has its own",
+	[OMITS_REMOTE] = ("its data is on other storage" ACCEPT),
+	[OMITS_SHARDS] = "each replica has its own volumes, which are saved instead",
+	[OMITS_OF_IMAGE] = "the image's VOLUME ends with its task: mount a volume at that path",
+	[OMITS_HIDDEN] = ("the image's VOLUME lies outside the mount above it, and ends with its "
+			  "task: copy its data out, and mount a volume at exactly that path"),
+	[OMITS_UNTIL_DEPLOY] = "its next 'up' or deploy adds it, unless a label excludes it",
+	[OMITS_DESTINATION] = ("the backups lie in it, so bind only the folders beside them, "
+			       "or name it in the label " BACKUP_EXCLUDE_LABEL),
+	[OMITS_OTHER_HOST] = "only that path of another host is saved: give each host its own path",
+};
 
 struct coverage_scan {
 	struct arena *arena;
@@ -23,6 +44,8 @@ struct coverage_scan {
 	struct strings dumped; /* its volumes that are not saved beside its dump */
 	int omits_all; /* instead: each volume that a dump can stand for */
 };
+
+/* ---- a repository's services ---- */
 
 const char *coverage_repository(struct arena *a, const struct service *s)
 {
@@ -84,13 +107,18 @@ struct strings coverage_dependencies(struct arena *a, const struct state *state,
 	return all;
 }
 
-/* The lowest counts. A volume belongs to its writer, also if other services read it. */
+/* ---- one entry for each part ---- */
+
+/* Of several services' entries for one part, the lowest rank counts. The order is: a writer saves
+ * it, a writer has a dump in its place, a reader saves it, it waits for a deploy; and then the
+ * other omissions as their enum has them, a writer's before a reader's. */
 static int rank_of_covered(const struct covered *c)
 {
 	if (c->omission == OMITS_UNTIL_DEPLOY)
 		return 3 * OMITS_DUMPED + 2;
-	return 3 * (int)(!c->omission && c->is_only_read ? OMITS_DUMPED : c->omission) +
-	       c->is_only_read;
+	if (!c->omission && c->is_only_read)
+		return 3 * OMITS_DUMPED + 1;
+	return 3 * (int)c->omission + c->is_only_read;
 }
 
 /* Returns the id of the node with a folder, or NULL. */
@@ -108,7 +136,10 @@ static const char *find_folder_node(const struct coverage_scan *y, const struct 
  * omitted; that is never one which tasks follow. */
 static int omit_second_host(struct coverage_scan *y, struct covered *known, struct covered c)
 {
-	if (!(known->is_loose || c.is_loose) || known->omission || c.omission || !c.service)
+	/* A folder that tasks follow has only one host. */
+	if (!known->is_loose && !c.is_loose)
+		return 0;
+	if (known->omission || c.omission || !c.service)
 		return 0;
 	const char *first = find_folder_node(y, known), *second = find_folder_node(y, &c);
 
@@ -150,9 +181,12 @@ static void add_covered(struct coverage_scan *y, struct covered c)
 	const int order = rank_of_covered(&c) - rank_of_covered(known);
 
 	c.part.is_live = known->part.is_live |= c.part.is_live;
+	/* Between equal ranks, the first repository by name gets the part. */
 	if (c.service && (order ? order : strcmp(c.repository, known->repository)) < 0)
 		*known = c;
 }
+
+/* ---- the data of a service ---- */
 
 static int is_in_label(const struct coverage_scan *y, const char *list, const char *name,
 		       const char *source)
@@ -160,8 +194,7 @@ static int is_in_label(const struct coverage_scan *y, const char *list, const ch
 	return data_writers_is_listed(y->arena, y->service, list, name, source);
 }
 
-/* Returns 1 if one task's dump cannot stand for the data of the others. */
-static int has_several_shards(const struct service *s)
+int coverage_has_shards(const struct service *s)
 {
 	return mounted_data(&s->spec.task_template) == DATA_OF_SLOT && s->spec.mode.replicated &&
 	       *s->spec.mode.replicated->replicas > 1;
@@ -175,8 +208,12 @@ static int is_within_dump(const struct coverage_scan *y, const struct covered *c
 	const struct volume *v = state_volume(y->state, c->part.name);
 	int is_bound_whole = *c->part.name != '/';
 
-	if (!y->set.backup_dump || has_several_shards(y->service) || c->is_loose ||
-	    c->is_only_read || (v && volume_is_file(v)))
+	if (!y->set.backup_dump || coverage_has_shards(y->service))
+		return 0;
+	/* A load must be able to empty it, as a volume of its own. */
+	if (c->is_loose || c->is_only_read)
+		return 0;
+	if (v && volume_is_file(v))
 		return 0;
 	for (uint32_t i = 0; i < mounts->count && *c->part.name == '/'; i++) {
 		const char *path = persistent_bind_name(y->arena, LIST_AT(mounts, struct mount, i));
@@ -189,21 +226,35 @@ static int is_within_dump(const struct coverage_scan *y, const struct covered *c
 	return is_bound_whole;
 }
 
+/* Returns whether the service's labels omit a volume or folder. c->omission: what holds without
+ * labels. is_included: its label for that names the part. */
+static enum omission judge_labels(const struct coverage_scan *y, const struct covered *c,
+				  const char *source, bool is_included)
+{
+	/* An exclusion wins over all else. */
+	if (y->set.backup_mode == BACKUP_OFF)
+		return OMITS_EXCLUDED;
+	if (is_in_label(y, y->set.backup_exclude, c->part.name, source))
+		return OMITS_EXCLUDED;
+	/* A label adds any outside folder, but no data that a backup cannot reach. */
+	if (is_included)
+		return c->is_outside ? OMITS_NOTHING : c->omission;
+	/* A volume that binds one of the host's own folders needs that label. */
+	if (bind_volume_is_of_host(y->arena, y->state, c->part.name))
+		return OMITS_HOSTS_PATH;
+	if (c->omission || !is_within_dump(y, c))
+		return c->omission;
+	/* A database's files are saved beside its dump, unless a label asks for the dump alone. */
+	return y->omits_all || strings_have(&y->dumped, c->part.name) ? OMITS_DUMPED :
+									OMITS_NOTHING;
+}
+
 /* Adds a volume or folder; c.omission is what holds without labels. */
 static void add_labelled(struct coverage_scan *y, struct covered c, const char *source)
 {
-	int is_included = is_in_label(y, y->set.backup_include, c.part.name, source);
+	const bool is_included = is_in_label(y, y->set.backup_include, c.part.name, source);
 
-	if (y->set.backup_mode == BACKUP_OFF ||
-	    is_in_label(y, y->set.backup_exclude, c.part.name, source))
-		c.omission = OMITS_EXCLUDED;
-	else if (is_included && c.is_outside)
-		c.omission = OMITS_NOTHING;
-	else if (!is_included && bind_volume_is_of_host(y->arena, y->state, c.part.name))
-		c.omission = OMITS_HOSTS_PATH;
-	else if (!is_included && !c.omission && is_within_dump(y, &c) &&
-		 (y->omits_all || strings_have(&y->dumped, c.part.name)))
-		c.omission = OMITS_DUMPED;
+	c.omission = judge_labels(y, &c, source, is_included);
 	c.is_only_read &= !is_included;
 	c.part.is_live = data_writers_accepts_live(y->arena, y->service, c.part.name, source);
 	add_covered(y, c);
@@ -240,7 +291,7 @@ static void scan_mounted(struct coverage_scan *y, const struct mounted *m,
 		add_labelled(y, c, key ? c.part.name : m->mount->source);
 }
 
-/* A bind within a kept folder is saved with that, unless only the outer folder is omitted. */
+/* A bind within a volume's folder is saved with that, unless only the outer folder is omitted. */
 static void scan_inner_bind(struct coverage_scan *y, const struct mount *m, const char *outer)
 {
 	const char *path = persistent_bind_name(y->arena, m);
@@ -283,41 +334,79 @@ static int is_in_memory(const struct driver_config *driver)
 	return slice_is(slice_of(labels_get(&driver->options, "type")), "tmpfs");
 }
 
-/* For a mount that the swarm does not keep. */
+/* For a bind that is no volume of its own. */
+static void scan_bind(struct coverage_scan *y, const struct mount *m, const struct labels *folders)
+{
+	const struct service_mode *mode = &y->service->spec.mode;
+	const bool is_single =
+		mode->replicated_job || (mode->replicated && *mode->replicated->replicas <= 1);
+	struct covered c = { .part.name = m->source, .is_loose = 1, .is_only_read = m->read_only };
+
+	for (uint32_t i = 0; i < folders->count; i++) {
+		if (*folders->items[i].key == '/' &&
+		    host_path_is_within(m->source, folders->items[i].key)) {
+			scan_inner_bind(y, m, folders->items[i].key);
+			return;
+		}
+	}
+	/* A bind that could not be a volume counts only if a label names it. */
+	if (!persistent_bind_name(y->arena, m) &&
+	    !is_in_label(y, y->set.backup_include, m->source, m->source))
+		return;
+	c.is_outside = is_single || folders->count;
+	c.omission = judge_loose(y, m->source, c.is_outside);
+	add_labelled(y, c, c.part.name);
+}
+
+enum mount_class {
+	MOUNT_ANONYMOUS,
+	MOUNT_OF_HOST_PATH,
+	MOUNT_OF_TASK, /* its name has the task's */
+	MOUNT_OF_DRIVER,
+	MOUNT_WITHOUT_ENTRY, /* it is in memory, or scan_mounted has it */
+};
+
+static enum mount_class classify_mount(const struct mount *m)
+{
+	if (persistent_is_nameless(m))
+		return MOUNT_ANONYMOUS;
+	if (persistent_path(m->source))
+		return MOUNT_OF_HOST_PATH;
+	const bool names_task =
+		m->source && (strstr(m->source, ".Task.ID") || strstr(m->source, ".Task.Name"));
+
+	if (names_task && !m->read_only)
+		return MOUNT_OF_TASK;
+	if (!volume_name_is_valid(m->source))
+		return MOUNT_WITHOUT_ENTRY;
+	if (!m->volume_options || !m->volume_options->driver)
+		return MOUNT_WITHOUT_ENTRY;
+	return is_in_memory(m->volume_options->driver) ? MOUNT_WITHOUT_ENTRY : MOUNT_OF_DRIVER;
+}
+
+/* For a mount that is no volume of the swarm. */
 static void scan_other_mount(struct coverage_scan *y, const struct mount *m,
 			     const struct labels *folders)
 {
-	const struct service_mode *mode = &y->service->spec.mode;
-	int is_single =
-		mode->replicated_job || (mode->replicated && *mode->replicated->replicas <= 1);
-	struct covered c = { .part.name = m->source,
-			     .omission = OMITS_REMOTE,
-			     .is_only_read = m->read_only };
+	struct covered c = { .part.name = m->source, .is_only_read = m->read_only };
 
-	if (persistent_is_nameless(m)) {
+	switch (classify_mount(m)) {
+	case MOUNT_ANONYMOUS:
 		c.part.name = persistent_anonymous_key(y->arena, y->service->spec.name, m->target);
 		c.omission = is_in_label(y, y->set.backup_exclude, m->target, c.part.name) ?
 				     OMITS_EXCLUDED :
 				     OMITS_NAMELESS;
-	} else if (persistent_path(m->source)) {
-		for (uint32_t i = 0; i < folders->count; i++) {
-			if (*folders->items[i].key == '/' &&
-			    host_path_is_within(m->source, folders->items[i].key)) {
-				scan_inner_bind(y, m, folders->items[i].key);
-				return;
-			}
-		}
-		if (!persistent_bind_name(y->arena, m) &&
-		    !is_in_label(y, y->set.backup_include, m->source, m->source))
-			return;
-		c.is_outside = is_single || folders->count;
-		c.omission = judge_loose(y, m->source, c.is_outside);
-		c.is_loose = 1;
-	} else if (m->source && !m->read_only &&
-		   (strstr(m->source, ".Task.ID") || strstr(m->source, ".Task.Name"))) {
+		break;
+	case MOUNT_OF_HOST_PATH:
+		scan_bind(y, m, folders);
+		return;
+	case MOUNT_OF_TASK:
 		c.omission = OMITS_OF_TASK;
-	} else if (!volume_name_is_valid(m->source) || !m->volume_options ||
-		   !m->volume_options->driver || is_in_memory(m->volume_options->driver)) {
+		break;
+	case MOUNT_OF_DRIVER:
+		c.omission = OMITS_REMOTE;
+		break;
+	case MOUNT_WITHOUT_ENTRY:
 		return;
 	}
 	add_labelled(y, c, c.part.name);
@@ -351,9 +440,8 @@ struct database coverage_database(struct arena *a, const struct state *state,
 	return database_find(a, state, s, r ? labels_get(&r->image_volumes, s->spec.name) : NULL);
 }
 
-/* Returns the volumes that have nothing but the database's data. */
-static struct strings list_plain_data(struct arena *a, const struct state *state,
-				      const struct service *s)
+struct strings coverage_plain_data(struct arena *a, const struct state *state,
+				   const struct service *s)
 {
 	const struct strings all = coverage_database(a, state, s).volumes;
 	struct strings plain = { 0 };
@@ -394,8 +482,9 @@ static void scan_service(struct coverage_scan *y, const struct service *s)
 	const struct strings undeclared = database_undeclared(a, y->state, s);
 	uint64_t slot = 0;
 
-	y->dumped = y->set.backup_dump && y->set.is_dump_only ? list_plain_data(a, y->state, s) :
-								(struct strings){ 0 };
+	y->dumped = y->set.backup_dump && y->set.is_dump_only ?
+			    coverage_plain_data(a, y->state, s) :
+			    (struct strings){ 0 };
 	for (uint32_t i = 0; i < undeclared.count; i++)
 		scan_image_volume(y, undeclared.items[i]);
 	for (uint32_t i = 0; i < all.count; i++)
@@ -417,11 +506,13 @@ static void scan_service(struct coverage_scan *y, const struct service *s)
 		add_covered(y,
 			    (struct covered){ .part = { RESTIC_DUMP, s->spec.name,
 							.command = y->set.backup_dump },
-					      .omission = has_several_shards(s) ? OMITS_SHARDS :
-										  OMITS_NOTHING });
+					      .omission = coverage_has_shards(s) ? OMITS_SHARDS :
+										   OMITS_NOTHING });
 	if (!is_in_label(y, y->set.backup_exclude, "image", "image"))
 		scan_images(y);
 }
+
+/* ---- volumes without a service ---- */
 
 static int is_outside_folder(const struct volume *v)
 {
@@ -443,10 +534,21 @@ static int is_confined_project(struct arena *a, const struct state *state, const
 }
 
 /* A volume stays covered after its last service, until it is replaced or its node is removed. */
-static int is_still_kept(const struct coverage_scan *y, const struct volume *v)
+static int still_exists(const struct coverage_scan *y, const struct volume *v)
 {
 	return state_node(y->state, volume_home(v)->node_id) &&
 	       !data_writers_have_replaced(y->arena, y->state, v);
+}
+
+static bool stays_saved(const struct coverage_scan *y, const struct repository *r,
+			const struct volume *v)
+{
+	if (bind_volume_is_of_host(y->arena, y->state, v->name))
+		return false;
+	/* Its data is on the way back. */
+	if (repository_find_request(r, RESTIC_VOLUME, v->name))
+		return true;
+	return still_exists(y, v) && data_writers_claim(v) != CLAIM_EXCLUDED;
 }
 
 /* Adds the volumes without a service that the repository has saved so far. */
@@ -456,15 +558,13 @@ static void scan_unused(struct coverage_scan *y, const struct repository *r)
 	for (uint32_t i = 0; i < r->parts.count; i++) {
 		const struct offsite_part *p = LIST_AT(&r->parts, struct offsite_part, i);
 		const struct volume *v =
-			p->kind == RESTIC_VOLUME ? state_volume(y->state, p->name) : NULL;
+			p->kind == RESTIC_VOLUME ? state_volume(y->state, p->name) : nullptr;
 
-		if (!v || !volume_home(v) ||
-		    map_find(&y->found, key_of_covered(y, p->kind, p->name)))
+		if (!v || !volume_home(v))
 			continue;
-		if (bind_volume_is_of_host(y->arena, y->state, p->name))
+		if (map_find(&y->found, key_of_covered(y, p->kind, p->name)))
 			continue;
-		if (repository_find_request(r, p->kind, p->name) ||
-		    (is_still_kept(y, v) && data_writers_claim(v) != CLAIM_EXCLUDED))
+		if (stays_saved(y, r, v))
 			add_covered(y, (struct covered){ .part.name = p->name,
 							 .is_outside = is_outside_folder(v),
 							 .part.is_live = data_writers_claim(v) ==
@@ -480,41 +580,90 @@ static int may_overrule(const struct volume *v, const struct covered *known)
 	return known->omission == OMITS_EXCLUDED && !data_writers_include(v, known->service);
 }
 
+/* Returns true if no backup wants the volume, whatever its writers have asked. project: its own, or
+ * NULL; y->repository is that project's. */
+static bool is_given_up(const struct coverage_scan *y, const struct volume *v, const char *project)
+{
+	const struct repository *r = repository_find(y->state, y->repository);
+
+	if (!project || !still_exists(y, v))
+		return true;
+	/* Its home does not have the data. */
+	if (volume_is_shared(v) || vanished_is_holder(volume_home(v)))
+		return true;
+	/* No task has got it since `offsite forget`. */
+	return r && v->turn < r->forgotten;
+}
+
+/* Returns what the labels of the volume's former writers mean for it. */
+static enum omission judge_claim(const struct coverage_scan *y, const struct volume *v)
+{
+	const enum writer_claim claim = data_writers_claim(v);
+	const bool has_no_label = claim == CLAIM_OUTSIDE || claim == CLAIM_NONE;
+
+	if (!is_outside_folder(v) && bind_volume_is_of_host(y->arena, y->state, v->name))
+		return OMITS_HOSTS_PATH;
+	/* An outside folder of the host's own is saved only on request. */
+	if (is_outside_folder(v) && has_no_label && data_writers_is_hosts_path(v->name))
+		return OMITS_HOSTS_PATH;
+	switch (claim) {
+	case CLAIM_LIVE:
+	case CLAIM_SAVED:
+		break;
+	case CLAIM_EXCLUDED:
+		return OMITS_EXCLUDED;
+	case CLAIM_OUTSIDE:
+		return is_confined_project(y->arena, y->state, y->repository) ? OMITS_NOTHING :
+										OMITS_UNTIL_DEPLOY;
+	case CLAIM_NONE:
+		return OMITS_UNCLAIMED;
+	}
+	return OMITS_NOTHING;
+}
+
 /* Adds any other volume, as its former writers have asked. A service that only reads a volume
  * cannot exclude it against them. */
 static void scan_written(struct coverage_scan *y, const struct volume *v)
 {
-	static const enum omission omissions[] = {
-		[CLAIM_EXCLUDED] = OMITS_EXCLUDED,
-		[CLAIM_OUTSIDE] = OMITS_UNTIL_DEPLOY,
-		[CLAIM_NONE] = OMITS_UNCLAIMED,
-	};
 	struct covered *known = map_get(&y->found, key_of_covered(y, RESTIC_VOLUME, v->name));
 
 	if (known && !may_overrule(v, known))
 		return;
-	const enum writer_claim claim = data_writers_claim(v);
 	const char *project = data_writers_project(y->arena, v);
-	struct covered c = { .part = { .name = v->name, .is_live = claim == CLAIM_LIVE },
-			     .is_outside = is_outside_folder(v),
-			     .omission = omissions[claim] };
+	struct covered c = { .part = { .name = v->name,
+				       .is_live = data_writers_claim(v) == CLAIM_LIVE },
+			     .is_outside = is_outside_folder(v) };
 
 	y->repository = project ? arena_printf(y->arena, "stack-%s", project) : "";
-	const struct repository *r = repository_find(y->state, y->repository);
-
-	if (c.is_outside ? c.omission > OMITS_UNUSED && data_writers_is_hosts_path(v->name) :
-			   bind_volume_is_of_host(y->arena, y->state, v->name))
-		c.omission = OMITS_HOSTS_PATH;
-	else if (claim == CLAIM_OUTSIDE && is_confined_project(y->arena, y->state, y->repository))
-		c.omission = OMITS_NOTHING;
-	if (!project || !is_still_kept(y, v) || volume_is_shared(v) ||
-	    vanished_is_holder(volume_home(v)) || (r && v->turn < r->forgotten)) {
+	c.omission = judge_claim(y, v);
+	if (is_given_up(y, v, project)) {
 		c.omission = OMITS_UNUSED;
 		y->repository = "";
 	}
 	if (known && !c.omission && strcmp(known->repository, y->repository) == 0)
 		known->omission = OMITS_NOTHING;
 	add_covered(y, c);
+}
+
+/* ---- all parts ---- */
+
+/* Returns the part with what follows from the place of its folder. */
+static struct covered place_folder(struct arena *a, const struct state *s, const struct covered *c)
+{
+	const struct offsite_plan *plan = repository_plan(s);
+	const char *destination = plan ? plan->settings.destination : nullptr;
+	struct covered placed = *c;
+
+	if (c->part.kind != RESTIC_VOLUME || *c->part.name != '/')
+		return placed;
+	placed.is_outside |=
+		data_writers_lies_outside(a, s, repository_stack(c->repository), c->part.name);
+	if (!placed.is_outside || c->omission)
+		return placed;
+	/* A folder around the destination is never saved into it. */
+	if (destination && host_path_is_within(destination, c->part.name))
+		placed.omission = c->service ? OMITS_DESTINATION : OMITS_UNUSED;
+	return placed;
 }
 
 struct list coverage_all(struct arena *a, const struct state *s)
@@ -544,14 +693,13 @@ struct list coverage_all(struct arena *a, const struct state *s)
 	}
 	all.items = arena_array(a, y.found.count, sizeof(struct covered));
 	for (struct map_entry *e = map_first(&y.found); e; e = map_next(e))
-		*LIST_AT(&all, struct covered, all.count++) = coverage_place(a, s, e->value);
+		*LIST_AT(&all, struct covered, all.count++) = place_folder(a, s, e->value);
 	map_done(&y.found);
 	return all;
 }
 
-/* Returns the volumes that a load may empty, as far as labels and other services are concerned. */
-static struct strings list_replaceable(struct arena *a, const struct state *state,
-				       const struct service *s)
+struct strings coverage_replaceable(struct arena *a, const struct state *state,
+				    const struct service *s)
 {
 	const struct task *t = coverage_task(state, s, 0);
 	const struct list all = mounted_by_slot(a, s, t && t->slot ? t->slot : 1);
@@ -576,141 +724,6 @@ static struct strings list_replaceable(struct arena *a, const struct state *stat
 	}
 	map_done(&y.found);
 	return names;
-}
-
-int coverage_can_load(const struct service *s)
-{
-	const struct replicated_mode *mode = s ? s->spec.mode.replicated : NULL;
-
-	return s && data_writers_settings(s).backup_load && !(mode && !*mode->replicas) &&
-	       !has_several_shards(s);
-}
-
-static struct strings list_common(struct arena *a, struct strings all, struct strings others)
-{
-	struct strings names = { 0 };
-
-	for (uint32_t i = 0; i < all.count; i++) {
-		if (strings_have(&others, all.items[i]))
-			names = strings_with(a, &names, all.items[i]);
-	}
-	return names;
-}
-
-struct strings coverage_emptied(struct arena *a, const struct state *state, const struct service *s)
-{
-	const struct strings all = list_replaceable(a, state, s);
-
-	return all.count ? list_common(a, all, list_plain_data(a, state, s)) : all;
-}
-
-struct strings coverage_lost_for_dump(struct arena *a, const struct state *state,
-				      const struct service *s)
-{
-	const struct strings all = list_replaceable(a, state, s);
-	struct strings names = { 0 };
-
-	for (uint32_t i = 0; i < all.count; i++) {
-		const struct volume_holder *home = volume_home(state_volume(state, all.items[i]));
-
-		if (home && !state_node(state, home->node_id))
-			names = strings_with(a, &names, all.items[i]);
-	}
-	return names;
-}
-
-struct strings coverage_dump_substitutes(struct arena *a, const struct state *state,
-					 const struct service *s)
-{
-	return list_common(a, list_replaceable(a, state, s), coverage_database(a, state, s).needed);
-}
-
-const char *coverage_why_dump(struct arena *a, const struct state *state, const struct service *s,
-			      const struct offsite_run_part *dump, const struct offsite_run *saved,
-			      enum offsite_from from)
-{
-	const struct database db = coverage_database(a, state, s);
-	const struct strings emptied = coverage_emptied(a, state, s);
-	const int is_asked = from == OFFSITE_FROM_VOLUMES;
-	const struct strings *needed = is_asked && emptied.count ? &emptied : &db.needed;
-
-	if (db.unkept)
-		return arena_printf(a, "no volume keeps its %s", db.unkept);
-	for (uint32_t i = 0; i < needed->count; i++) {
-		const struct restic_part part = { RESTIC_VOLUME, .name = needed->items[i] };
-
-		if (!runs_find_part(saved, RESTIC_VOLUME, part.name))
-			return arena_printf(a, "that backup lacks %s",
-					    coverage_title(a, &part, NULL));
-	}
-	if (is_asked && needed->count)
-		return NULL;
-	if (!coverage_dump_substitutes(a, state, s).count)
-		return "it has no volume that is only for the dump's data";
-	if (!dump->has_volumes)
-		return "its saved volumes are empty, live or incomplete";
-	for (uint32_t i = 0; i < saved->parts.count; i++) {
-		const struct offsite_run_part *p =
-			LIST_AT(&saved->parts, struct offsite_run_part, i);
-
-		if (slice_is(slice_of(p->dump), dump->name) && !p->is_empty &&
-		    !strings_have(&db.volumes, p->name))
-			return arena_printf(a, "it no longer has its data in %s", p->name);
-	}
-	return slice_equal(slice_of(db.pgdata), slice_of(dump->pgdata)) ? NULL :
-									  "its PGDATA has changed";
-}
-
-/* Returns 1 if a service of the stack can write to anything in that folder. */
-static int is_written_by_stack(struct arena *a, const struct state *state, const char *repository,
-			       const char *folder)
-{
-	const struct list services = coverage_services(a, state, repository);
-
-	for (uint32_t i = 0; i < services.count; i++) {
-		const struct service *s = *LIST_AT(&services, const struct service *, i);
-		const struct list *mounts = &s->spec.task_template.container_spec->mounts;
-
-		for (uint32_t n = 0; n < mounts->count; n++) {
-			const struct mount *m = LIST_AT(mounts, struct mount, n);
-			const char *path = m->read_only ? NULL : persistent_bind_name(a, m);
-
-			if (path && (host_path_is_within(path, folder) ||
-				     host_path_is_within(folder, path)))
-				return 1;
-		}
-	}
-	return 0;
-}
-
-int coverage_is_release_folder(struct arena *a, const struct state *state, const char *stack,
-			       const struct covered *c)
-{
-	const char *name = c->part.name;
-
-	if (!c->service || *name != '/' || projects_is_own(name) ||
-	    is_written_by_stack(a, state, c->repository, name))
-		return 0;
-	/* After a recovery, it is a kept folder without a tie. */
-	return state_volume(state, arena_printf(a, "%s:%s", stack, name)) ||
-	       database_has_release_files(a, state, c->service, name);
-}
-
-int coverage_is_unused_root(struct arena *a, const struct state *s, const char *repository,
-			    const struct offsite_run *run, const struct offsite_run_part *part,
-			    const struct covered *c)
-{
-	const char *path = part->key ? strstr(part->key, ":.") : NULL;
-
-	if (!path || path[strspn(path, ":./")])
-		return 0;
-	const struct volume *v = state_volume(s, part->name);
-
-	if (coverage_services(a, s, repository).count)
-		return !c || !c->service;
-	const int knows_users = run->mounts.count || (v && v->writers.count);
-
-	return knows_users && !swaps_has_volume(&run->mounts, part->name);
 }
 
 static int compare_covered(const void *left, const void *right)
@@ -738,66 +751,81 @@ int coverage_is_saved(const struct list *all, const struct restic_part *part)
 	return c && !c->omission;
 }
 
-enum coverage_gap coverage_gap(struct arena *a, const struct state *s, const struct covered *c)
+/* ---- what users are told ---- */
+
+enum offsite_gap coverage_gap(struct arena *a, const struct state *s, const struct covered *c)
 {
-	if (c->omission >= OMITS_UNTIL_DEPLOY)
+	switch (c->omission) {
+	case OMITS_NOTHING:
+	case OMITS_DUMPED:
+	case OMITS_EXCLUDED:
+	case OMITS_HOSTS_PATH:
+	case OMITS_UNUSED:
+	case OMITS_NAMELESS:
+	case OMITS_OF_TASK:
+	case OMITS_SHARDS:
+	case OMITS_OF_IMAGE:
+		break;
+	case OMITS_UNCLAIMED:
+	case OMITS_UNFOLLOWED:
+	case OMITS_FOLDER:
+	case OMITS_REMOTE:
+		if (c->is_only_read)
+			break;
+		/* A project's user expects all that its services write to be saved. */
+		if (is_confined_project(a, s, c->repository))
+			return GAP_FAILING;
+		/* Without a service, the volume may be of Docker's Compose. */
+		return coverage_services(a, s, c->repository).count ? GAP_NAMED : GAP_NONE;
+	case OMITS_UNTIL_DEPLOY:
+	case OMITS_OTHER_HOST:
+	case OMITS_HIDDEN:
+	case OMITS_DESTINATION:
 		return coverage_services(a, s, c->repository).count ? GAP_FAILING : GAP_NAMED;
-	if (c->omission <= OMITS_UNUSED || c->omission >= OMITS_NAMELESS || c->is_only_read)
-		return GAP_NONE;
-	if (is_confined_project(a, s, c->repository))
-		return GAP_FAILING;
-	/* Without a service, the volume may be of Docker's Compose. */
-	return coverage_services(a, s, c->repository).count ? GAP_NAMED : GAP_NONE;
-}
-
-const char *coverage_replacement(const struct list *all, const struct state *state,
-				 const char *repository, const struct offsite_run_part *part)
-{
-	const struct covered *own = coverage_find(all, part->kind, part->name);
-
-	for (uint32_t i = 0; i < all->count && part->key && !(own && own->service); i++) {
-		const struct covered *c = LIST_AT(all, struct covered, i);
-		const struct volume *v = state_volume(state, c->part.name);
-
-		if (c->part.kind == RESTIC_VOLUME && c->service && v &&
-		    strcmp(c->repository, repository) == 0 && slice_is(slice_of(v->key), part->key))
-			return c->part.name;
 	}
-	return part->name;
+	return GAP_NONE;
 }
 
-/* Returns a name or key of the stack as the other stack would have it; NULL if it is not the
- * stack's own. text may be NULL. */
-static const char *rename_for_target(struct arena *a, const char *stack, const char *as,
-				     const char *text)
+const char *coverage_title(struct arena *a, const struct restic_part *part, const struct covered *c)
 {
-	const size_t n = strlen(stack);
-
-	if (!text || strncmp(text, stack, n) != 0 || (text[n] != '_' && text[n] != ':'))
-		return NULL;
-	return arena_printf(a, "%s%s", as, text + n);
+	if (part->kind == RESTIC_STATE)
+		return "the swarm's state";
+	if (c && c->earlier)
+		return arena_printf(a, "earlier image %.*s", VOLUME_NAME_MAX, c->earlier);
+	if (part->kind == RESTIC_OWN_IMAGE)
+		return arena_printf(a, "image %.*s", VOLUME_NAME_MAX,
+				    c ? c->service->spec.task_template.container_spec->image :
+				    part->alias ? part->alias :
+						  part->name);
+	return arena_printf(a, "%s %s",
+			    *part->name == '/' ? "folder" : restic_kind_names[part->kind],
+			    part->name);
 }
 
-const char *coverage_counterpart(struct arena *a, const struct list *all, const struct state *state,
-				 const char *stack, const char *as,
-				 const struct offsite_run_part *part)
+struct backup_standing coverage_standing(const struct state *s, const struct covered *c)
 {
-	const char *repository = arena_printf(a, "stack-%s", as);
-	const char *name = rename_for_target(a, stack, as, part->name);
-	const char *key = rename_for_target(a, stack, as, part->key);
+	const struct repository *r = c->omission ? NULL : repository_find(s, c->repository);
+	const struct offsite_part *p = repository_part(r, c->part.kind, c->part.name);
+	const struct offsite_snapshot *last =
+		repository_newest(r, c->part.kind, c->part.name, INT64_MAX);
+	struct backup_standing is = { .doubt = r ? r->err : NULL };
 
-	if (part->kind == RESTIC_DUMP)
-		return name;
-	for (uint32_t i = 0; i < all->count; i++) {
-		const struct covered *c = LIST_AT(all, struct covered, i);
-		const struct volume *v = state_volume(state, c->part.name);
-
-		if (c->part.kind == RESTIC_VOLUME && c->service &&
-		    strcmp(c->repository, repository) == 0 &&
-		    strcmp(c->part.name, part->name) != 0 &&
-		    ((name && strcmp(name, c->part.name) == 0) ||
-		     (key && v && slice_is(slice_of(v->key), key))))
-			return c->part.name;
+	if (p) {
+		is.err = p->err;
+		is.obstacle = p->doubt;
+		is.is_needless = p->is_needless;
+		is.is_empty = p->is_empty;
+		is.had_files = p->had_files;
+		is.excused = p->excused;
 	}
-	return NULL;
+	is.is_dumped = c->omission == OMITS_DUMPED ||
+		       (c->part.kind == RESTIC_VOLUME && repository_dump_for(r, c->part.name));
+	if (is.err && repository_plan(s)->outage)
+		is.err = repository_plan(s)->outage;
+	if (last) {
+		is.saved_at =
+			c->part.kind == RESTIC_OWN_IMAGE && p && !p->err ? p->run_at : last->run_at;
+		is.bytes = last->bytes;
+	}
+	return is;
 }

@@ -1,9 +1,12 @@
-/* Checks and prunes one repository at the end of a run. Implements the tending part of private.h.
+/* Implements maintenance.h.
  *
  * Easy to get wrong: a snapshot that a check misses may be at an earlier destination, or on a disk
  * that is not mounted. So its record only leaves the list, until a later check finds it. */
+#include "applets/manager/backups/maintenance.h"
+#include <assert.h>
 #include <string.h>
-#include "applets/manager/backups/private.h"
+#include "applets/manager/backups/backup_jobs.h"
+#include "applets/manager/backups/ownership.h"
 #include "applets/manager/backups/retention.h"
 #include "applets/manager/backups/runs.h"
 
@@ -203,12 +206,22 @@ static void expire_snapshots(struct backup_pass *k, struct repository *r,
 }
 
 /* A repository that has got nothing, such as a removed stack's, would else lengthen every run. */
-static int needs_check(struct backup_pass *k, const struct repository *r,
-		       const struct repository *state)
+static bool needs_check(struct backup_pass *k, const struct repository *r,
+			const struct repository *state)
 {
-	if (has_new_snapshot(k, r) || r->err || k->plan->reads_all ||
-	    r->checked_at < k->plan->since || k->plan->run_at - r->checked_at >= READ_ALL_NS)
-		return 1;
+	const struct offsite_plan *plan = k->plan;
+
+	/* A run checks once, and only if it has saved the state. */
+	if (r->checked_at == plan->run_at || repository_has_failure(state, plan->run_at))
+		return false;
+	if (!r->snapshots.count && !r->elsewhere.count)
+		return false;
+	if (has_new_snapshot(k, r) || r->err || plan->reads_all)
+		return true;
+	/* The last check was at another destination, or is too old. */
+	if (r->checked_at < plan->since || plan->run_at - r->checked_at >= READ_ALL_NS)
+		return true;
+	/* No snapshot expires without a check. */
 	struct repository *pruned = model_copy(k->arena, &repository_table, r);
 
 	expire_snapshots(k, pruned, state);
@@ -230,41 +243,72 @@ static int is_being_read(const struct backup_pass *k, const struct repository *r
 	return v && v->repositories.count && strcmp(v->repositories.items[0], r->name) == 0;
 }
 
-/* Deleting takes half of restic's runs. The state's snapshots cannot wait, because a recovery lists
- * them without the managers. `offsite forget` clears swept_at. */
-static int is_sweep_due(const struct backup_pass *k, const struct repository *r)
+/* Returns true if this run may expire the repository's snapshots, and delete expired ones. */
+static bool may_prune(const struct backup_pass *k, const struct repository *r,
+		      const struct repository *state)
 {
-	return r->plan || k->plan->run_at - r->swept_at >= SWEEP_NS ||
-	       r->swept_at < k->plan->sweep_asked_at || r->expired.count >= EXPIRED_MAX ||
-	       !maintenance_has_room(r);
+	/* Without this run's state, a recovery needs the older snapshots. */
+	if (repository_has_failure(state, k->plan->run_at))
+		return false;
+	/* After a failed check or sweep, the newer snapshots may be damaged. */
+	if (r->err)
+		return false;
+	/* A part has failed. But a full object must shrink, or no later run could save. */
+	if (repository_has_failure(r, k->plan->run_at) && maintenance_has_room(r))
+		return false;
+	/* Another swarm may need these snapshots. */
+	if (ownership_judge(state) != OWNERSHIP_PROVEN)
+		return false;
+	/* A recovery can still choose an expired state until that is deleted. */
+	if (!r->plan && state->expired.count)
+		return false;
+	return !is_being_read(k, r);
+}
+
+/* Deleting takes half of restic's runs, so expired snapshots wait for a weekly sweep. */
+static bool is_sweep_due(const struct backup_pass *k, const struct repository *r)
+{
+	if (!r->expired.count)
+		return false;
+	/* The state's snapshots cannot wait, because a recovery lists them without the managers. */
+	if (r->plan)
+		return true;
+	/* `offsite forget` clears swept_at, so its snapshots do not wait either. */
+	if (k->plan->run_at - r->swept_at >= SWEEP_NS)
+		return true;
+	/* The user has asked with --prune, or has changed --keep. */
+	if (r->swept_at < k->plan->sweep_asked_at)
+		return true;
+	return r->expired.count >= EXPIRED_MAX || !maintenance_has_room(r);
 }
 
 void maintenance_step(struct backup_pass *k, struct repository *r, const struct repository *state)
 {
 	const int64_t run_at = k->plan->run_at;
 	const int *is_append_only = k->plan->settings.is_append_only;
-	int is_good = !repository_has_failure(state, run_at);
 
+	assert(!r->job && !r->requests.count && r->pruned_at != run_at);
 	drop_former_parts(k, r);
+	/* A new repository's first week begins now. */
 	if (!r->swept_at && !r->expired.count && !r->checked_at)
 		r->swept_at = run_at;
+	/* An earlier run's error was about snapshots that are gone. */
 	if (!r->snapshots.count && r->checked_at != run_at)
-		r->err = NULL;
-	if (is_good && r->checked_at != run_at && (r->snapshots.count || r->elsewhere.count) &&
-	    needs_check(k, r, state)) {
+		r->err = nullptr;
+	if (needs_check(k, r, state)) {
 		begin_check(k, r);
 		return;
 	}
-	is_good &= !r->err && (!repository_has_failure(r, run_at) || !maintenance_has_room(r));
-	is_good &= ownership_judge(state) == OWNERSHIP_PROVEN;
-	is_good &= r->plan || !state->expired.count; /* a recovery may still choose those states */
-	is_good &= !is_being_read(k, r);
-	if (is_good && r->checked_at == run_at)
+	const bool is_prunable = may_prune(k, r, state);
+
+	/* Snapshots expire only after this run's check has read the repository. */
+	if (is_prunable && r->checked_at == run_at)
 		expire_snapshots(k, r, state);
 	runs_drop_spent(r, state);
+	/* An append-only destination keeps expired snapshots; only their records go. */
 	if (is_append_only && *is_append_only)
 		r->expired.count = 0;
-	if (is_good && r->expired.count && is_sweep_due(k, r))
+	if (is_prunable && is_sweep_due(k, r))
 		backup_jobs_begin(k, r, k->control->node_id,
 				  (struct restic_order){ RESTIC_PRUNE, .snapshots = r->expired });
 	else

@@ -25,8 +25,11 @@ enum ownership ownership_judge(const struct repository *r)
 	/* A drill has not even taken over the backup that it has come from. */
 	if (plan->is_recovered && !plan->is_on && r->checked_at < plan->run_at)
 		return OWNERSHIP_DRILL;
-	return !plan->foreign_writer && r->checked_at == plan->run_at ? OWNERSHIP_PROVEN :
-									OWNERSHIP_UNPROVEN;
+	/* Only a takeover or a new destination clears a foreign writer. */
+	if (plan->foreign_writer)
+		return OWNERSHIP_UNPROVEN;
+	/* Each run must look again, after it has saved its own state. */
+	return r->checked_at == plan->run_at ? OWNERSHIP_PROVEN : OWNERSHIP_UNPROVEN;
 }
 
 /* ---- whose a backup is ---- */
@@ -44,24 +47,29 @@ static int is_listed_run(const struct repository *r, const struct restic_origin 
 	return n && n->run_at == o->run_at;
 }
 
-/* Returns the writer of a backup that is not accepted, or NULL. A swarm that was copied with its
- * disks has this one's name. */
-static const char *find_foreign_writer(const struct repository *r, const struct list *origins)
+static bool is_accepted_backup(const struct repository *r, const struct restic_origin *o)
 {
 	const struct offsite_plan *plan = r->plan;
+	const bool is_of_own_run = o->run_at <= r->checked_at || o->run_at == plan->run_at;
 
+	/* The name alone proves nothing: a swarm that was copied with its disks has it, too. */
+	if (has_own_name(plan, o) && is_of_own_run)
+		return true;
+	return is_listed_run(r, o) || backup_origin_is_accepted(&plan->accepted, o);
+}
+
+/* Returns the writer of a backup that is not accepted, or NULL. */
+static const char *find_foreign_writer(const struct repository *r, const struct list *origins)
+{
 	for (uint32_t i = origins->count; i-- > 0;) {
 		const struct restic_origin *o = LIST_AT(origins, struct restic_origin, i);
-		const int is_of_own_run = o->run_at <= r->checked_at || o->run_at == plan->run_at;
 
-		if (slice_is(slice_of(plan->foreign_writer), backup_origin_name(o)))
-			return plan->foreign_writer;
-		if ((has_own_name(plan, o) && is_of_own_run) || is_listed_run(r, o))
-			continue;
-		if (!backup_origin_is_accepted(&plan->accepted, o))
+		if (slice_is(slice_of(r->plan->foreign_writer), backup_origin_name(o)))
+			return r->plan->foreign_writer;
+		if (!is_accepted_backup(r, o))
 			return backup_origin_name(o);
 	}
-	return NULL;
+	return nullptr;
 }
 
 /* Returns 1 if this swarm has saved there, or if that is its present destination at another
@@ -167,25 +175,60 @@ void ownership_checked(const struct backup_pass *k, struct repository *r,
 	}
 }
 
+/* What the destination of the pending settings is to this swarm. */
+enum destination_kind {
+	DESTINATION_TAKEN_OVER,
+	DESTINATION_OF_ORIGINAL, /* this swarm is a drill */
+	DESTINATION_PRESENT,
+	DESTINATION_EMPTY,
+	DESTINATION_FOREIGN,
+	DESTINATION_OWN, /* an earlier one, or the present one at another address */
+};
+
+static enum destination_kind classify_destination(const struct backup_pass *k,
+						  const struct repository *r,
+						  const struct list *origins)
+{
+	const struct offsite_plan *plan = r->plan;
+
+	if (plan->pending->takes_over)
+		return DESTINATION_TAKEN_OVER;
+	if (origins->count && ownership_judge(r) == OWNERSHIP_DRILL)
+		return DESTINATION_OF_ORIGINAL;
+	if (slice_is(slice_of(plan->settings.destination), plan->pending->destination))
+		return DESTINATION_PRESENT;
+	if (!origins->count)
+		return DESTINATION_EMPTY;
+	if (find_foreign_writer(r, origins))
+		return DESTINATION_FOREIGN;
+	/* Managers that were restored may be a copy, whose original saves at that destination. */
+	if (k->control->era > 1 && !is_familiar_destination(r, origins))
+		return DESTINATION_FOREIGN;
+	return DESTINATION_OWN;
+}
+
 const char *ownership_check_pending(const struct backup_pass *k, struct repository *r,
 				    const struct list *origins)
 {
-	struct offsite_plan *plan = r->plan;
-	const int may_be_copy = k->control->era > 1;
-
-	if (plan->pending->takes_over) {
+	switch (classify_destination(k, r, origins)) {
+	case DESTINATION_TAKEN_OVER:
 		ownership_take_over(k->arena, r, origins);
-		return NULL;
-	}
-	if (origins->count && ownership_judge(r) == OWNERSHIP_DRILL)
+		break;
+	case DESTINATION_OF_ORIGINAL:
 		return ownership_drill_text;
-	if (slice_is(slice_of(plan->settings.destination), plan->pending->destination))
-		return NULL;
-	if (origins->count && (find_foreign_writer(r, origins) ||
-			       (may_be_copy && !is_familiar_destination(r, origins))))
+	case DESTINATION_PRESENT:
+		break;
+	case DESTINATION_EMPTY:
+		r->plan->foreign_writer = r->err = nullptr;
+		break;
+	case DESTINATION_FOREIGN:
 		return "that destination has backups of another swarm: choose an empty one, or add "
 		       "--take-over if that swarm saves there no more";
-	if (plan->foreign_writer || !origins->count)
-		plan->foreign_writer = r->err = NULL;
-	return NULL;
+	case DESTINATION_OWN:
+		/* A foreign writer, and the error that names it, stay behind. Other errors hold. */
+		if (r->plan->foreign_writer)
+			r->plan->foreign_writer = r->err = nullptr;
+		break;
+	}
+	return nullptr;
 }

@@ -1,12 +1,16 @@
 /* ownership.h - whether this swarm may write to its destination, and prune there. Pure.
  *
- * The snapshots of the state tell who saves at a destination, however it is spelled
- * (model/backup_origin.h). A run lists them after it has saved its own. So of two swarms that run at the
- * same time, at least one sees the other before it prunes.
+ * The problem. A recovered or copied swarm has the original's key and destination, and the original
+ * may still run. Each would prune the snapshots that the other needs, and they cannot talk.
+ *
+ * The design. Each snapshot of the state names its writer, and the other writers' backups that this
+ * one has accepted as its own past (model/backup_origin.h). A run lists these snapshots after it
+ * has saved its own. If it finds a backup that it has not accepted, that is of a foreign writer:
+ * the swarm still saves, but prunes nothing until the operator takes the destination over. So of
+ * two swarms that run at the same time, at least one sees the other before it prunes. A recovery
+ * accepts only the backups that exist at that moment; a drill accepts none, and only reads.
  *
  * `r` is always the state's repository, and `origins` are its struct restic_origin.
- *
- * A recovery takes over only the backups that exist at that moment.
  *
  * docs/reference/backups.md has the rules that users see.
  */
@@ -16,7 +20,7 @@
 
 enum ownership {
 	OWNERSHIP_DRILL, /* the swarm may only read */
-	OWNERSHIP_UNPROVEN, /* it may save; the present run has found a rival, or has not looked */
+	OWNERSHIP_UNPROVEN, /* it may save; the run has found a foreign writer, or not looked */
 	OWNERSHIP_PROVEN, /* that run may also prune, in all repositories */
 };
 
@@ -35,10 +39,11 @@ void ownership_close_run(struct repository *r);
 struct backup_pass;
 /* Returns the tags for a snapshot of the state, and first draws a name if the swarm has none. */
 struct strings ownership_sign(const struct backup_pass *k, struct repository *r);
-/* Takes the result of a successful check. Sets r->err if there is a rival. */
+/* Takes the result of a successful check. Sets r->err if there is a foreign writer. */
 void ownership_checked(const struct backup_pass *k, struct repository *r,
 		       const struct list *origins);
-/* Takes the result of a successful trial. Returns why its settings are refused, or NULL. */
+/* Takes what the destination of plan->pending has. Returns why those settings are refused, or
+ * NULL. */
 const char *ownership_check_pending(const struct backup_pass *k, struct repository *r,
 				    const struct list *origins);
 #endif

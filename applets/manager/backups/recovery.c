@@ -1,8 +1,12 @@
-/* The return of a swarm on blank hosts. Implements the recovery parts of backup_loop.h and private.h.
+/* Implements recovery.h.
  *
  * Easy to get wrong: the first manager has the id of a lost node, but may be any host. So all that
  * was on that node gets another id, as if it had been removed like the rest. */
+#include "applets/manager/backups/recovery.h"
 #include <string.h>
+#include "applets/manager/backups/backup_jobs.h"
+#include "applets/manager/backups/dumps.h"
+#include "applets/manager/backups/ownership.h"
 #include "applets/manager/backups/private.h"
 #include "applets/manager/backups/retention.h"
 #include "applets/manager/backups/runs.h"
@@ -77,7 +81,7 @@ static const char *find_load_command(const struct service *s)
 	return data_writers_settings(s).backup_load;
 }
 
-/* r has the wishes for the database's dump and for its volumes; only one of them may stay. */
+/* r has the requests for the database's dump and for its volumes; only one of them may stay. */
 static void choose_database_way(struct rewriting *w, struct repository *r, const struct service *db)
 {
 	struct arena *a = &w->arena;
@@ -86,27 +90,31 @@ static void choose_database_way(struct rewriting *w, struct repository *r, const
 	const struct offsite_run *run = runs_choose_for_dump(r, name, INT64_MAX);
 	const struct offsite_run saved =
 		run ? runs_list_volumes(a, r, run) : (struct offsite_run){ 0 };
-	const struct strings emptied = coverage_emptied(a, w->state, db);
-	const char *why = coverage_why_dump(a, w->state, db,
-					    run ? runs_find_part(run, RESTIC_DUMP, name) :
-						  &(struct offsite_run_part){ 0 },
-					    &saved, from);
+	const struct strings emptied = dumps_emptied(a, w->state, db);
+	const char *why = dumps_why_needed(a, w->state, db,
+					   run ? runs_find_part(run, RESTIC_DUMP, name) :
+						 &(struct offsite_run_part){ 0 },
+					   &saved, from);
 
 	why = from == OFFSITE_FROM_DUMP ? "--from says so" : why;
-	for (uint32_t i = 0; why && i < emptied.count; i++)
-		repository_drop_request(r, RESTIC_VOLUME, emptied.items[i]);
-	if (!why && (from == OFFSITE_FROM_VOLUMES || !emptied.count))
-		repository_drop_request(r, RESTIC_DUMP, name);
-	else if (!why)
+	if (why) {
+		for (uint32_t i = 0; i < emptied.count; i++)
+			repository_drop_request(r, RESTIC_VOLUME, emptied.items[i]);
+		if (w->request->notes)
+			buf_printf(w->request->notes,
+				   "%s returns from its dump: %s; " DUMPS_CAVEAT "\n", name, why);
+		return;
+	}
+	/* The dump stays as a spare, if the user allows that and it could replace the volumes. */
+	if (from != OFFSITE_FROM_VOLUMES && emptied.count)
 		repository_find_request(r, RESTIC_DUMP, name)->is_spare = 1;
-	if (w->request->notes && why)
-		buf_printf(w->request->notes,
-			   "%s returns from its dump: %s; " COVERAGE_DUMP_CAVEAT "\n", name, why);
-	else if (w->request->notes)
+	else
+		repository_drop_request(r, RESTIC_DUMP, name);
+	if (w->request->notes)
 		buf_printf(w->request->notes, "%s returns from its volumes\n", name);
 }
 
-/* Names each wished volume whose newest data is in a dump that nothing loads. */
+/* Names each requested volume whose newest data is in a dump that nothing loads. */
 static void warn_of_newer_dumps(const struct rewriting *w, const struct repository *r)
 {
 	char volume_time[TIME_TEXT_MAX], dump_time[TIME_TEXT_MAX];
@@ -129,7 +137,19 @@ static void warn_of_newer_dumps(const struct rewriting *w, const struct reposito
 	}
 }
 
-static void wish_all_back(struct rewriting *w, struct repository *r, const struct list *covered)
+/* Returns true if the recovery brings the part back from r, in case that has a snapshot of it. */
+static bool is_to_return(const struct rewriting *w, const struct repository *r,
+			 const struct covered *c)
+{
+	if (c->omission || strcmp(c->repository, r->name) != 0)
+		return false;
+	/* A registry has the image, or the volume had no data yet. */
+	if (coverage_standing(w->state, c).is_needless)
+		return false;
+	return c->part.kind != RESTIC_DUMP || find_load_command(c->service);
+}
+
+static void request_all_parts(struct rewriting *w, struct repository *r, const struct list *covered)
 {
 	r->job = NULL;
 	r->requests.count = r->restore_warnings.count = 0;
@@ -146,9 +166,7 @@ static void wish_all_back(struct rewriting *w, struct repository *r, const struc
 		const struct offsite_snapshot *last =
 			repository_newest(r, c->part.kind, c->part.name, INT64_MAX);
 
-		if (!last || c->omission || coverage_standing(w->state, c).is_needless ||
-		    strcmp(c->repository, r->name) != 0 ||
-		    (c->part.kind == RESTIC_DUMP && !find_load_command(c->service)))
+		if (!last || !is_to_return(w, r, c))
 			continue;
 		repository_request(&w->arena, r, &c->part, last);
 		if (c->part.kind == RESTIC_DUMP) /* the volumes sort first */
@@ -179,7 +197,7 @@ static void rewrite_objects(struct rewriting *w, enum object_kind kind,
 		} else {
 			const struct list covered = coverage_all(&scratch, w->state);
 
-			wish_all_back(w, object, &covered);
+			request_all_parts(w, object, &covered);
 		}
 		if (kind == OBJECT_NODE && strcmp(meta->id, w->request->node_id) != 0)
 			txn_remove(&w->txn, kind, meta->id, meta->version);

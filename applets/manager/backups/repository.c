@@ -1,4 +1,4 @@
-/* Implements repository.h. */
+/* Implements restic_client.h. */
 #include "applets/manager/backups/repository.h"
 #include <stdio.h>
 #include <string.h>
@@ -173,19 +173,27 @@ void repository_drop_request(struct repository *r, int kind, const char *target)
 	memmove(w, w + 1, (size_t)(all + r->requests.count - w) * sizeof(*w));
 }
 
+/* had: the stored request for the same target, or NULL. */
+static bool is_same_request(const struct restore_request *had, const struct restore_request *w)
+{
+	if (!had || strcmp(had->snapshot, w->snapshot) != 0)
+		return false;
+	/* A spare dump that has come into use is still the same request. */
+	return w->part.kind != RESTIC_DUMP || w->is_spare == (had->is_spare || had->is_fallback);
+}
+
 int repository_has_requests(const struct repository *r, const struct list *requests)
 {
 	for (uint32_t i = 0; i < requests->count; i++) {
 		const struct restore_request *w = LIST_AT(requests, struct restore_request, i);
-		const struct restore_request *had =
-			repository_find_request(r, w->part.kind, w->part.target);
 
-		if (!had || strcmp(had->snapshot, w->snapshot) != 0 ||
-		    (w->part.kind == RESTIC_DUMP &&
-		     w->is_spare != (had->is_spare || had->is_fallback)))
+		if (!is_same_request(repository_find_request(r, w->part.kind, w->part.target), w))
 			return 0;
 	}
-	return r->requests.count && (!r->restore_err || r->restore.phase == RESTORE_REVERTING);
+	if (!r->requests.count)
+		return 0;
+	/* A restore that has failed is at work only while it brings the former data back. */
+	return !r->restore_err || r->restore.phase == RESTORE_REVERTING;
 }
 
 void repository_drop_other_requests(const struct offsite_plan *plan, struct repository *r,
@@ -204,6 +212,11 @@ void repository_drop_other_requests(const struct offsite_plan *plan, struct repo
 			all[count++] = all[i];
 	}
 	r->requests.count = count;
+}
+
+bool repository_has_restore(const struct repository *r)
+{
+	return r->requests.count || r->restore.awaits_services;
 }
 
 int repository_is_recovering(const struct offsite_plan *plan, const struct repository *r)

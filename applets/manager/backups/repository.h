@@ -1,4 +1,4 @@
-/* repository.h - questions to the repositories' objects. Pure.
+/* restic_client.h - queries on the repositories' objects, and changes of a copy. Pure.
  *
  * Results are borrowed from the arguments, or in `a`. A repository to look into may be NULL.
  */
@@ -35,22 +35,25 @@ struct offsite_test_result *repository_test_result(const struct offsite_plan *pl
 struct repository *repository_edit(struct arena *a, const struct state *s, const char *name);
 /* Moves the list to `a`, and returns a new, zeroed last element. */
 void *repository_append(struct arena *a, struct list *list, size_t size);
-/* Adds the wish for a part of that snapshot, in the place of an earlier one. Returns it. */
+/* Adds the request for a part of that snapshot, in the place of an earlier one. Returns it. */
 struct restore_request *repository_request(struct arena *a, struct repository *r,
 					   const struct restic_part *part,
 					   const struct offsite_snapshot *from);
-/* Removes the wish for that target, if there is one. */
+/* Removes the request for that target, if there is one. */
 void repository_drop_request(struct repository *r, int kind, const char *target);
-/* Returns the wish for that volume, service or image, or NULL. */
+/* Returns the request for that volume, service or image, or NULL. */
 struct restore_request *repository_find_request(const struct repository *r, int kind,
 						const char *target);
 /* Returns 1 if the repository is at work on all these struct restore_request. */
 int repository_has_requests(const struct repository *r, const struct list *requests);
-/* Removes the wishes for data that are not among these: an earlier attempt may have chosen another
- * run. A recovery keeps its volumes, or a task would wait for data that nothing brings back. */
+/* Removes the requests for data that are not among these: an earlier attempt may have chosen
+ * another run. A recovery keeps its volumes, or a task would wait for data that nothing brings
+ * back. */
 void repository_drop_other_requests(const struct offsite_plan *plan, struct repository *r,
 				    const struct list *requests);
-/* Returns 1 if the repository's wishes are those of a recovery. */
+/* Returns true while a restore goes on there, or is stuck. */
+bool repository_has_restore(const struct repository *r);
+/* Returns 1 if the repository's requests are those of a recovery. */
 int repository_is_recovering(const struct offsite_plan *plan, const struct repository *r);
 /* Returns 1 if they are, and have not failed so far. */
 int repository_is_advancing(const struct offsite_plan *plan, const struct repository *r);

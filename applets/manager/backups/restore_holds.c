@@ -1,17 +1,16 @@
-/* Which tasks a restore keeps from running. Implements the holds parts of backup_loop.h and private.h.
- *
- * No task may see a part of the old data beside a part of the new. So the users of the volumes wait
- * until all are replaced. While a dump is loaded, any service of the stack may be a client of the
- * database: only that runs, with its dependencies and its group. */
+/* Implements restore_holds.h. */
+#include "applets/manager/backups/restore_holds.h"
 #include <string.h>
-#include "applets/manager/backups/private.h"
+#include "applets/manager/backups/dumps.h"
 #include "applets/manager/state/group.h"
+#include "applets/manager/mounts/pinned.h"
 #include "applets/manager/mounts/bind_volume.h"
 
-#define SEE_STATUS ": see 'swarmbox offsite status'"
+#define SEE_STATUS    ": see 'swarmbox offsite status'"
+#define YET_TO_RETURN "its data has yet to return from the backup" SEE_STATUS
 
-/* What one repository's wishes mean for one task. */
-struct stake {
+/* What one repository's requests mean for one task. */
+struct task_stake {
 	int is_own; /* the task's service belongs to the repository */
 	int mounts_target;
 	int serves_dump; /* it is a database that gets a dump, or such a database needs it */
@@ -52,11 +51,12 @@ static int uses_target_path(const struct pass *turn, const struct repository *r,
 	return path && bind_volume_has_path(turn->arena, turn->state, t, path);
 }
 
-static struct stake find_stake(const struct pass *turn, const struct repository *r,
-			       const struct service *s, const struct task *t)
+static struct task_stake find_stake(const struct pass *turn, const struct repository *r,
+				    const struct service *s, const struct task *t)
 {
 	const struct list mounted = mounted_by_task(turn->arena, t);
-	struct stake is = { .is_own = strcmp(coverage_repository(turn->arena, s), r->name) == 0 };
+	struct task_stake is = { .is_own = strcmp(coverage_repository(turn->arena, s), r->name) ==
+					   0 };
 
 	for (uint32_t i = 0; i < r->requests.count; i++) {
 		const struct restore_request *w = LIST_AT(&r->requests, struct restore_request, i);
@@ -82,20 +82,32 @@ static struct stake find_stake(const struct pass *turn, const struct repository 
 	return is;
 }
 
-static int is_held_by(const struct repository *r, const struct stake *is, int is_blank)
+/* Returns true while a stack without data has yet to get any of it. */
+static bool awaits_first_data(const struct repository *r, const struct task_stake *is)
 {
-	const int phase = r->restore.phase;
-	const int is_unsettled = is->awaits_volume || phase >= RESTORE_REVERTING;
+	if (r->restore.awaits_services)
+		return true;
+	return r->restore.phase == RESTORE_FETCHING && (is->awaits_fetch || is->awaits_dump);
+}
 
-	if (phase == RESTORE_FETCHING && !is_blank)
-		return 0;
-	if (is->is_own && is_blank &&
-	    (is_unsettled || r->restore.awaits_services ||
-	     (phase == RESTORE_FETCHING && (is->awaits_fetch || is->awaits_dump))))
-		return 1;
+/* is_blank: the repository's services have no data to run on. */
+static bool is_held_by(const struct repository *r, const struct task_stake *is, bool is_blank)
+{
+	const bool is_unsettled = is->awaits_volume || r->restore.phase >= RESTORE_REVERTING;
+
+	/* A fetch changes nothing, so services with data run on. */
+	if (r->restore.phase == RESTORE_FETCHING && !is_blank)
+		return false;
+	/* A stack without data waits as a whole. */
+	if (is->is_own && is_blank && (is_unsettled || awaits_first_data(r, is)))
+		return true;
+	/* The users of any target wait until all volumes have their content. */
 	if (is->mounts_target && is_unsettled)
-		return 1;
-	return (is->is_own || is->mounts_target) && is->has_dump && !is->serves_dump;
+		return true;
+	if (!is->has_dump || is->serves_dump)
+		return false;
+	/* Beside a dump, any other of these may be a client of the database. */
+	return is->is_own || is->mounts_target;
 }
 
 /* The container of a `compose run` is its user's business, and may be for a repair. It only must
@@ -109,49 +121,56 @@ static const struct service *find_held_service(const struct state *state,
 
 	if (!s || !t->spec.container_spec)
 		return NULL;
-	return !data_writers_settings(s).is_one_off ||
-			       (is_replacing && t->status.state < TASK_ASSIGNED) ?
-		       s :
-		       NULL;
+	if (!data_writers_settings(s).is_one_off)
+		return s;
+	return is_replacing && t->status.state < TASK_ASSIGNED ? s : nullptr;
+}
+
+static struct restore_hold describe_hold(const struct repository *r, const struct task *t,
+					 const struct task_stake *is, bool is_blank)
+{
+	const bool has_switched = r->restore.phase != RESTORE_FETCHING;
+	const bool lacks_data = is_blank || r->restore.phase == RESTORE_STUCK;
+
+	return (struct restore_hold){
+		.why = lacks_data ? YET_TO_RETURN : "its stack's data is being restored" SEE_STATUS,
+		.must_stop = has_switched && !in_place_is_at_rest(t),
+		.must_rest = has_switched && !is->serves_dump,
+	};
 }
 
 struct restore_hold restore_holds_find(const struct pass *turn, const struct task *t)
 {
 	const struct offsite_plan *plan = repository_plan(turn->state);
-	int awaits_dump = 0, serves_dump = 0;
+	bool awaits_dump = false, serves_dump = false;
 
 	if (!plan)
-		return (struct restore_hold){ 0 };
+		return (struct restore_hold){};
 	for (struct map_entry *e = state_first(turn->state, OBJECT_REPOSITORY); e;
 	     e = map_next(e)) {
 		const struct repository *r = state_entry(e);
-		const struct service *s = r->requests.count || r->restore.awaits_services ?
-						  find_held_service(turn->state, r, t) :
-						  NULL;
+		const struct service *s =
+			repository_has_restore(r) ? find_held_service(turn->state, r, t) : nullptr;
 
 		if (!s)
 			continue;
-		const struct stake is = find_stake(turn, r, s, t);
-		const int is_blank = repository_is_recovering(plan, r) || r->restore.is_blank;
+		const struct task_stake is = find_stake(turn, r, s, t);
+		const bool is_blank = repository_is_recovering(plan, r) || r->restore.is_blank;
 
 		if (is_held_by(r, &is, is_blank))
-			return (struct restore_hold){
-				is_blank || r->restore.phase == RESTORE_STUCK ?
-					"its data has yet to return from the backup" SEE_STATUS :
-					"its stack's data is being restored" SEE_STATUS,
-				r->restore.phase != RESTORE_FETCHING && !in_place_is_at_rest(t),
-				r->restore.phase != RESTORE_FETCHING && !is.serves_dump
-			};
+			return describe_hold(r, t, &is, is_blank);
 		awaits_dump |= is.awaits_dump && repository_is_advancing(plan, r);
 		serves_dump |= is.serves_dump;
 	}
-	/* In a recovery, other stacks may be clients, too. But a failure holds none of them. */
-	if (plan->recovery && state_service(turn->state, t->service_id) &&
-	    (!plan->recovery->is_placed || (awaits_dump && !serves_dump)))
-		return (struct restore_hold){
-			.why = "its data has yet to return from the backup" SEE_STATUS
-		};
-	return (struct restore_hold){ 0 };
+	if (!plan->recovery || !state_service(turn->state, t->service_id))
+		return (struct restore_hold){};
+	/* In a recovery, no task starts before the lost hosts have their heirs. */
+	if (!plan->recovery->is_placed)
+		return (struct restore_hold){ .why = YET_TO_RETURN };
+	/* Other stacks may be a database's clients, too. But a failed restore holds none of
+	 * them. */
+	return (struct restore_hold){ .why = awaits_dump && !serves_dump ? YET_TO_RETURN :
+									   nullptr };
 }
 
 const struct task *restore_holds_find_running(const struct pass *turn, const struct repository *r)
@@ -163,7 +182,7 @@ const struct task *restore_holds_find_running(const struct pass *turn, const str
 		if (!s || !task_occupies_node(t) || !node_query_is_up(turn->state, t->node_id) ||
 		    in_place_is_at_rest(t))
 			continue;
-		const struct stake is = find_stake(turn, r, s, t);
+		const struct task_stake is = find_stake(turn, r, s, t);
 
 		if (is_held_by(r, &is, r->restore.is_blank))
 			return t;
@@ -181,18 +200,21 @@ int restore_holds_check_databases(struct arena *a, const struct state *s,
 		if (w->part.kind != RESTIC_DUMP || !db)
 			continue;
 		const struct list mounted = mounted_by_slot(a, db, 1);
-		const struct strings emptied = coverage_emptied(a, s, db);
-		const struct strings gone = coverage_lost_for_dump(a, s, db);
+		const struct strings emptied = dumps_emptied(a, s, db);
+		const struct strings gone = dumps_lost_volumes(a, s, db);
 
 		for (uint32_t n = 0; n < mounted.count; n++) {
 			const char *name = LIST_AT(&mounted, struct mounted, n)->name;
 			const struct restic_part part = { RESTIC_VOLUME, .name = name };
 			const struct volume *v = state_volume(s, name);
 
-			if (v && holder_is_lost(s, volume_home(v)) &&
-			    !strings_have(&emptied, name) &&
-			    (w->is_spare || !strings_have(&gone, name)) &&
-			    !repository_find_request(r, RESTIC_VOLUME, name))
+			if (!v || !holder_is_lost(s, volume_home(v)))
+				continue;
+			/* The load gives it a new, empty home. */
+			if (strings_have(&emptied, name) ||
+			    (!w->is_spare && strings_have(&gone, name)))
+				continue;
+			if (!repository_find_request(r, RESTIC_VOLUME, name))
 				return errmsg_set(msg, ERR_INVALID,
 						  "%s also needs %s, which is lost and not in this "
 						  "backup: start its node, or give it up with "

@@ -1,7 +1,19 @@
-/* restore_plan.h - what a user's request brings back from the backups, and where to. Pure.
+/* restore_plan.h - what a user's restore sets back, and where. Pure.
  *
- * A stack gets exactly the parts of one run (runs.h). If one of them cannot return, the request is
- * refused before anything changes. Results are in `a`, or borrowed from the state.
+ * The problem. A user names a stack or a part, and a time. The stack may have changed since: it has
+ * other volumes, shares some with other stacks, or has a newer release. And a database has both
+ * volumes and a dump, of which only one may return.
+ *
+ * The design. This module turns the query into one request for each part, with its target, and into
+ * notes for the user; restore_steps.h carries the requests out. A stack gets exactly the parts of
+ * one run (runs.h). Each of them returns, or stays as it is with a note; if neither is right, the
+ * whole restore is refused before anything changes. Three functions have the rules:
+ *
+ *	classify_name      whether a name means a volume or a dump
+ *	classify_database  whether a database returns from its volumes or from its dump
+ *	classify_part      whether a part of a stack's run returns
+ *
+ * Results are in `a`, or borrowed from the state.
  */
 #ifndef SB_APPLETS_MANAGER_BACKUPS_RESTORE_PLAN_H
 #define SB_APPLETS_MANAGER_BACKUPS_RESTORE_PLAN_H
@@ -19,16 +31,16 @@ struct restore_query {
 	enum offsite_from from;
 	int is_forced; /* a stack returns although a service has swapped a volume since */
 	int skips_shared; /* a stack returns without the data that others may use */
-	int is_dry_run; /* the repository gets no wishes, so no other restore is in the way */
+	int is_dry_run; /* the repository gets no requests, so no other restore is in the way */
 };
 
 struct restore_plan {
-	struct repository *repository; /* a copy of the target's, with the new wishes */
+	struct repository *repository; /* a copy of the target's, with the new requests */
 	struct strings notes; /* for the user */
 	const char *state; /* id of the snapshot with the services to create, or NULL */
 	const struct offsite_run *run; /* that the data comes from, or NULL */
 	struct list requests; /* struct restore_request, of this request alone */
-	struct strings named; /* the volumes without a wish that the notes account for */
+	struct strings named; /* the volumes without a request that the notes account for */
 	/* The notes to which the user must agree: who else may use the data that is set back
 	 * (manager/backups/restore_sharers.h), and what a dump may cost. */
 	struct strings shared, risks;

@@ -1,23 +1,12 @@
-/* Fulfils a repository's wishes. Implements the restoring parts of private.h and backup_loop.h.
- *
- *	FETCHING ---> SWITCHING ---> the end
- *	   |              |
- *	   |              v
- *	   |          REVERTING ---> the end, with the former data
- *	   v              |
- *	 STUCK <----------+          there is no former data
- *
- * All parts are fetched while the services run, so a damaged backup changes nothing. Then the
- * services are held (restore_holds.c), the volumes are replaced, and each dump is loaded into volumes that
- * begin empty. Any failure after that, also a power cut, brings the former content back.
- * A recovery is never stuck: it fetches again, after ever longer pauses.
- *
- * In a recovery, and with OFFSITE_FROM_EITHER, a database that gets its volumes keeps its dump as a
- * spare. SWITCHING then lasts until it has started. If it does not, its volumes are replaced once
- * more, by empty ones for that dump. */
+/* Implements restore_steps.h. */
+#include "applets/manager/backups/restore_steps.h"
 #include <assert.h>
 #include <string.h>
-#include "applets/manager/backups/private.h"
+#include "applets/manager/backups/backup_jobs.h"
+#include "applets/manager/backups/dumps.h"
+#include "applets/manager/backups/recovery.h"
+#include "applets/manager/backups/restore_holds.h"
+#include "applets/manager/backups/restore_volumes.h"
 #include "applets/manager/pass/current_task.h"
 #include "applets/manager/mounts/bind_volume.h"
 #include "applets/lib/model/condition.h"
@@ -47,9 +36,9 @@ static void end_restore(struct repository *r)
 	r->restore = (struct offsite_restore){ 0 };
 }
 
-/* Returns the first wish of that kind and stage, or NULL. A spare dump and an image that has failed
- * do not count. */
-static struct restore_request *find_wish_at(const struct repository *r, int kind, int stage)
+/* Returns the first request of that kind and stage, or NULL. A spare dump and an image that has
+ * failed do not count. */
+static struct restore_request *find_request_at(const struct repository *r, int kind, int stage)
 {
 	for (uint32_t i = 0; i < r->requests.count; i++) {
 		struct restore_request *w = LIST_AT(&r->requests, struct restore_request, i);
@@ -68,45 +57,62 @@ static const struct service *find_database(const struct backup_pass *k,
 
 /* ---- failures ---- */
 
+/* Returns true for a part that is back, and that no revert has touched, as it had no former
+ * data. */
+static bool stays_restored(const struct restore_request *w)
+{
+	if (w->stage != OFFSITE_RESTORED || w->part.kind == RESTIC_DUMP)
+		return false;
+	return !w->had_data && !w->lost_home && !w->is_fallback;
+}
+
+/* Returns the request as it was before its first step. A fallback to the dump is taken back. */
+static struct restore_request renew_request(const struct restore_request *w)
+{
+	const bool was_spare = w->is_spare || (w->is_fallback && w->part.kind == RESTIC_DUMP);
+
+	return (struct restore_request){ w->part, w->snapshot, .node_id = w->node_id,
+					 .is_emptied = w->is_emptied && !w->is_fallback,
+					 .is_spare = was_spare };
+}
+
 /* Wants again all that a further attempt must repeat. */
 static void enter_stuck(struct repository *r)
 {
 	struct restore_request *all = r->requests.items;
-	const int has_switched = r->restore.phase != RESTORE_FETCHING;
+	const bool has_switched = r->restore.phase != RESTORE_FETCHING;
 	uint32_t count = 0;
 
 	enter_phase(r, RESTORE_STUCK);
 	for (uint32_t i = 0; i < r->requests.count; i++) {
-		const int is_kept = all[i].stage == OFFSITE_RESTORED &&
-				    all[i].part.kind != RESTIC_DUMP && !all[i].had_data &&
-				    !all[i].lost_home && !all[i].is_fallback;
-		const int was_spare =
-			all[i].is_spare || (all[i].is_fallback && all[i].part.kind == RESTIC_DUMP);
-
-		if (has_switched && !is_kept)
-			all[i] = (struct restore_request){ all[i].part, all[i].snapshot,
-							   .node_id = all[i].node_id,
-							   .is_emptied = all[i].is_emptied &&
-									 !all[i].is_fallback,
-							   .is_spare = was_spare };
+		if (has_switched && !stays_restored(&all[i]))
+			all[i] = renew_request(&all[i]);
+		/* The next switch finds the volumes to empty again. */
 		if (!all[i].is_emptied)
 			all[count++] = all[i];
 	}
 	r->requests.count = count;
 }
 
-/* Returns 1 if the services would start on volumes that are empty, or that have only a part of the
- * backup; or on data into which a dump has gone. */
-static int lacks_former_data(const struct repository *r)
+/* Returns true if the step that the request has taken cannot be undone. */
+static bool is_irreversible(const struct restore_request *w)
+{
+	/* A dump has gone into the present data. */
+	if (w->part.kind == RESTIC_DUMP)
+		return w->had_data;
+	if (w->part.kind != RESTIC_VOLUME || w->part.is_only_checked)
+		return false;
+	/* A volume was filled that had no data anywhere. */
+	return w->stage >= OFFSITE_RESTORED && !w->had_data && !w->lost_home;
+}
+
+/* Returns true if the services would start on volumes that are empty, or that have only a part of
+ * the backup. */
+static bool lacks_former_data(const struct repository *r)
 {
 	for (uint32_t i = 0; i < r->requests.count; i++) {
-		const struct restore_request *w = LIST_AT(&r->requests, struct restore_request, i);
-
-		if (w->part.kind == RESTIC_VOLUME && !w->part.is_only_checked &&
-		    w->stage >= OFFSITE_RESTORED && !w->had_data && !w->lost_home)
-			return 1;
-		if (w->part.kind == RESTIC_DUMP && w->had_data)
-			return 1;
+		if (is_irreversible(LIST_AT(&r->requests, struct restore_request, i)))
+			return true;
 	}
 	return r->restore.is_blank;
 }
@@ -140,6 +146,7 @@ static void fail_restore(struct backup_pass *k, struct repository *r, struct res
 
 	w->stage = OFFSITE_WANTED;
 	r->restore_at = k->turn->wall_ns;
+	/* An image that fails holds up no data. */
 	if (shown.kind == RESTIC_OWN_IMAGE) {
 		w->err = text;
 		return;
@@ -160,6 +167,7 @@ static void wait_or_fail(struct backup_pass *k, struct repository *r, struct res
 {
 	const int64_t since = k->turn->wall_ns - PATIENCE_NS;
 
+	/* A recovery's patience begins only when it has its hosts. */
 	if (r->restore_at < since && (!k->plan->recovery || k->plan->recovery->until < since))
 		fail_restore(k, r, w, err);
 }
@@ -177,9 +185,9 @@ static const char *choose_volume_node(const struct backup_pass *k, const char *n
 	return recovery_choose_node(k, home ? home->node_id : former, s);
 }
 
-/* Returns the service whose constraints count for the wish, or NULL. */
-static const struct service *find_wish_user(const struct backup_pass *k,
-					    const struct restore_request *w)
+/* Returns the service whose constraints count for the request, or NULL. */
+static const struct service *find_request_user(const struct backup_pass *k,
+					       const struct restore_request *w)
 {
 	const struct covered *c = coverage_find(&k->covered, RESTIC_VOLUME, offsite_target(w));
 
@@ -191,19 +199,23 @@ static const struct service *find_wish_user(const struct backup_pass *k,
 }
 
 /* Returns NULL if no node fits. */
-static const char *choose_wish_node(const struct backup_pass *k, const struct restore_request *w)
+static const char *choose_request_node(const struct backup_pass *k, const struct restore_request *w)
 {
+	/* The leader takes images, and the parts that are only read. */
 	if (w->part.kind == RESTIC_OWN_IMAGE || (w->part.is_only_checked && !w->part.is_dry_run))
 		return k->control->node_id;
-	const struct service *s = find_wish_user(k, w);
+	const struct service *s = find_request_user(k, w);
 	const struct covered *c = coverage_find(&k->covered, w->part.kind, offsite_target(w));
 	const struct strings emptied = w->part.kind == RESTIC_DUMP && s ?
-					       coverage_emptied(k->arena, k->state, s) :
+					       dumps_emptied(k->arena, k->state, s) :
 					       (struct strings){ 0 };
 	const struct task *t = coverage_task(k->state, s, 0);
 
+	/* A dump goes to the node of the volumes that it fills. */
 	if (emptied.count)
 		return choose_volume_node(k, emptied.items[0], w->node_id, s);
+	/* A volume goes to its home. A folder that is no volume goes to its task, like any other
+	 * dump. */
 	if (w->part.kind == RESTIC_VOLUME && !(c && c->is_loose && t))
 		return choose_volume_node(k, w->part.target, w->node_id, s);
 	return t && node_query_is_up(k->state, t->node_id) ? t->node_id :
@@ -212,7 +224,7 @@ static const char *choose_wish_node(const struct backup_pass *k, const struct re
 
 static const char *explain_no_node(const struct backup_pass *k, const struct restore_request *w)
 {
-	const struct service *s = find_wish_user(k, w);
+	const struct service *s = find_request_user(k, w);
 
 	if (!s)
 		return "no manager is ready for it";
@@ -274,33 +286,47 @@ static bool is_fetched_beside(const struct backup_pass *k, const struct restic_p
 	return c && c->is_outside;
 }
 
+/* Returns why the part cannot be fetched to that node, or NULL. node_id: NULL if none fits. */
+static const char *find_fetch_obstacle(const struct backup_pass *k, const struct repository *r,
+				       const struct restore_request *w, const char *node_id)
+{
+	const char *err = node_id ? backup_jobs_obstacle(k, node_id) : explain_no_node(k, w);
+
+	if (err)
+		return err;
+	/* A part that is only read needs no target, unless its dry run is to test just that. */
+	if (w->part.kind == RESTIC_VOLUME && (!w->part.is_only_checked || w->part.is_dry_run))
+		return find_volume_obstacle(k, r, node_id, w->part.target);
+	if (w->part.kind == RESTIC_DUMP && !w->part.is_only_checked)
+		return find_dump_obstacle(k, w);
+	return nullptr;
+}
+
 static void begin_fetch(struct backup_pass *k, struct repository *r, struct restore_request *w)
 {
-	const char *node_id = choose_wish_node(k, w);
-	const char *err = node_id ? backup_jobs_obstacle(k, node_id) : explain_no_node(k, w);
+	const char *node_id = choose_request_node(k, w);
+	const char *err = find_fetch_obstacle(k, r, w, node_id);
 	const struct covered *c = coverage_find(&k->covered, w->part.kind, w->part.name);
 	struct restic_part part = w->part;
 
-	if (!err && part.kind == RESTIC_VOLUME && (!part.is_only_checked || part.is_dry_run))
-		err = find_volume_obstacle(k, r, node_id, part.target);
-	if (!err && part.is_dry_run &&
-	    node_query_level(k->state, node_id) < OFFSITE_DRY_RUN_LEVEL) {
-		w->stage = OFFSITE_RESTORED; /* that node cannot tell */
+	assert(w->stage == OFFSITE_WANTED);
+	if (err) {
+		fail_restore(k, r, w, err);
 		return;
 	}
-	if (!err && part.kind == RESTIC_DUMP && !part.is_only_checked)
-		err = find_dump_obstacle(k, w);
+	/* An older node cannot make a dry run, so that counts as passed. */
+	if (part.is_dry_run && node_query_level(k->state, node_id) < OFFSITE_DRY_RUN_LEVEL) {
+		w->stage = OFFSITE_RESTORED;
+		return;
+	}
 	if (part.kind == RESTIC_OWN_IMAGE && c && !c->earlier)
 		part.alias = c->service->spec.task_template.container_spec->image;
-	part.may_be_live = !err && node_query_level(k->state, node_id) >= RESTIC_LIVE_LEVEL &&
+	part.may_be_live = node_query_level(k->state, node_id) >= RESTIC_LIVE_LEVEL &&
 			   is_fetched_beside(k, &part);
-	part.command = NULL; /* a recovery's wish has the dump's own */
-	if (err)
-		fail_restore(k, r, w, err);
-	else
-		backup_jobs_begin(k, r, node_id,
-				  (struct restic_order){ RESTIC_FETCH, .parts = { &part, 1 },
-							 .snapshots = { &w->snapshot, 1 } });
+	part.command = nullptr; /* a recovery's request has the dump's own */
+	backup_jobs_begin(k, r, node_id,
+			  (struct restic_order){ RESTIC_FETCH, .parts = { &part, 1 },
+						 .snapshots = { &w->snapshot, 1 } });
 }
 
 /* A stack that returns also needs the images of the services that the client has created. */
@@ -334,13 +360,13 @@ static void await_services(struct backup_pass *k, struct repository *r)
 
 /* ---- switching ---- */
 
-/* Returns a staged wish whose volume has moved to another node meanwhile, or NULL. */
-static struct restore_request *find_moved_wish(const struct backup_pass *k,
-					       const struct repository *r)
+/* Returns a staged request whose volume has moved to another node meanwhile, or NULL. */
+static struct restore_request *find_moved_request(const struct backup_pass *k,
+						  const struct repository *r)
 {
 	for (uint32_t i = 0; i < r->requests.count; i++) {
 		struct restore_request *w = LIST_AT(&r->requests, struct restore_request, i);
-		const char *node_id = w->stage == OFFSITE_STAGED ? choose_wish_node(k, w) : NULL;
+		const char *node_id = w->stage == OFFSITE_STAGED ? choose_request_node(k, w) : NULL;
 
 		if (node_id && strcmp(node_id, w->node_id) != 0)
 			return w;
@@ -355,8 +381,8 @@ static void add_restore_warning(struct backup_pass *k, struct repository *r, con
 }
 
 /* An import of the dump's folder, which has no files of any volume, empties one. */
-static void wish_volume_empty(struct backup_pass *k, struct repository *r,
-			      const struct restore_request *dump, const char *name)
+static void request_empty_volume(struct backup_pass *k, struct repository *r,
+				 const struct restore_request *dump, const char *name)
 {
 	struct restore_request *w = repository_find_request(r, RESTIC_VOLUME, name);
 
@@ -375,22 +401,22 @@ static void wish_volume_empty(struct backup_pass *k, struct repository *r,
 }
 
 /* A backup of 0.5 lacks the database's other folders. After their host, it would wait for them. */
-static void wish_volumes_empty(struct backup_pass *k, struct repository *r, uint32_t index)
+static void request_empty_volumes(struct backup_pass *k, struct repository *r, uint32_t index)
 {
 	const struct restore_request dump = *LIST_AT(&r->requests, struct restore_request, index);
 	const struct service *db = find_database(k, &dump);
 
 	if (!db)
 		return;
-	const struct strings names = coverage_emptied(k->arena, k->state, db);
-	const struct strings lost = coverage_lost_for_dump(k->arena, k->state, db);
+	const struct strings names = dumps_emptied(k->arena, k->state, db);
+	const struct strings lost = dumps_lost_volumes(k->arena, k->state, db);
 
 	for (uint32_t i = 0; i < names.count; i++)
-		wish_volume_empty(k, r, &dump, names.items[i]);
+		request_empty_volume(k, r, &dump, names.items[i]);
 	for (uint32_t i = 0; i < lost.count; i++) {
 		if (repository_find_request(r, RESTIC_VOLUME, lost.items[i]))
 			continue;
-		wish_volume_empty(k, r, &dump, lost.items[i]);
+		request_empty_volume(k, r, &dump, lost.items[i]);
 		add_restore_warning(
 			k, r,
 			arena_printf(k->arena,
@@ -405,7 +431,7 @@ static void begin_switch(struct backup_pass *k, struct repository *r)
 		const struct restore_request *w = LIST_AT(&r->requests, struct restore_request, i);
 
 		if (w->part.kind == RESTIC_DUMP && w->stage == OFFSITE_STAGED)
-			wish_volumes_empty(k, r, i);
+			request_empty_volumes(k, r, i);
 	}
 	enter_phase(r, RESTORE_SWITCHING);
 	r->restore_at = k->turn->wall_ns;
@@ -447,6 +473,7 @@ static void load_dump(struct backup_pass *k, struct repository *r, struct restor
 	const char *reason = last ? condition_reason_of_task(k->arena, last) : NULL;
 	const char *err = backup_jobs_obstacle(k, w->node_id);
 
+	assert(r->restore.phase == RESTORE_SWITCHING && w->stage == OFFSITE_STAGED);
 	err = err ? err : find_dump_obstacle(k, w);
 	if (err) {
 		fail_restore(k, r, w, err);
@@ -467,7 +494,7 @@ static void load_dump(struct backup_pass *k, struct repository *r, struct restor
 					    .command = data_writers_settings(db).backup_load,
 					    .probe = data_writers_settings(db).backup_dump };
 
-		w->had_data = !coverage_emptied(k->arena, k->state, db).count;
+		w->had_data = !dumps_emptied(k->arena, k->state, db).count;
 		backup_jobs_begin_now(k, r, w->node_id,
 				      (struct restic_order){ RESTIC_LOAD, .parts = { &part, 1 } });
 	}
@@ -495,44 +522,78 @@ static struct condition find_start(const struct backup_pass *k, const struct rep
 	return all.count ? all.slots[0] : (struct condition){ 0 };
 }
 
-/* Only a program that has run says something about its volumes: a missing image does not. */
+/* What a database has shown about its restored volumes. */
+enum database_start {
+	START_IS_OPEN,
+	START_HAS_PASSED,
+	START_TELLS_NOTHING, /* the volumes stay, with a warning */
+	START_HAS_FAILED, /* it gets its dump */
+};
+
+/* t: the task that has failed, else the present one; or NULL. */
+static enum database_start classify_start(const struct backup_pass *k, const struct repository *r,
+					  const struct service *db, const struct condition *c,
+					  const struct task *t)
+{
+	const struct health_config *check = db->spec.task_template.container_spec->healthcheck;
+	const int64_t settle_ns = check && check->test.count > 1 ? SETTLE_NS : UNCHECKED_SETTLE_NS;
+	const bool is_late = k->turn->wall_ns > r->restore_at + PATIENCE_NS;
+	const bool has_failed = c->failures >= STARTS_MAX || c->is >= SLOT_PUT_OFF;
+
+	/* It must stay ready for a while. */
+	if (c->is == SLOT_READY)
+		return k->turn->wall_ns >= condition_ready_since(c->task) + settle_ns ?
+			       START_HAS_PASSED :
+			       START_IS_OPEN;
+	if (!has_failed && !is_late)
+		return START_IS_OPEN;
+	/* Only a program that has run says something about its volumes: a missing image does
+	 * not. */
+	if (!t || !pinned_has_started(t))
+		return START_TELLS_NOTHING;
+	/* Nor does a database that was stopped. */
+	if (c->is == SLOT_STOPPED || c->is == SLOT_HALTED)
+		return START_TELLS_NOTHING;
+	return START_HAS_FAILED;
+}
+
+/* w: the database's spare dump. */
 static void judge_start(struct backup_pass *k, struct repository *r, struct restore_request *w,
 			const struct service *db)
 {
 	const struct condition c = find_start(k, r, db);
-	const struct health_config *check = db->spec.task_template.container_spec->healthcheck;
-	const int64_t settle_ns = check && check->test.count > 1 ? SETTLE_NS : UNCHECKED_SETTLE_NS;
-	const int is_late = k->turn->wall_ns > r->restore_at + PATIENCE_NS;
-	const int has_failed = c.failures >= STARTS_MAX || c.is >= SLOT_PUT_OFF;
 	const struct task *t = c.failed ? c.failed : c.task;
-	const char *reason = t ? condition_reason(k->arena, &c) : NULL;
+	const char *reason = t ? condition_reason(k->arena, &c) : nullptr;
 
-	if (c.is == SLOT_READY) {
-		if (k->turn->wall_ns >= condition_ready_since(c.task) + settle_ns)
-			w->stage = OFFSITE_RESTORED;
-		return;
-	}
-	if (!has_failed && !is_late)
-		return;
+	assert(w->is_spare && w->stage != OFFSITE_RESTORED);
 	reason = reason ? reason : "it is not healthy";
-	if (!t || !pinned_has_started(t) || c.is == SLOT_STOPPED || c.is == SLOT_HALTED) {
+	switch (classify_start(k, r, db, &c, t)) {
+	case START_IS_OPEN:
+		break;
+	case START_HAS_PASSED:
+		w->stage = OFFSITE_RESTORED;
+		break;
+	case START_TELLS_NOTHING:
 		w->stage = OFFSITE_RESTORED;
 		add_restore_warning(
 			k, r,
 			arena_printf(k->arena,
 				     "%s has its volumes again, but has not run on them: %.200s",
 				     db->spec.name, reason));
-		return;
+		break;
+	case START_HAS_FAILED:
+		w->is_spare = 0;
+		w->is_fallback = 1;
+		add_restore_warning(
+			k, r,
+			arena_printf(
+				k->arena,
+				"%s did not start on its restored volumes (%.200s), so it got "
+				"its dump, which may lack other databases, users and settings. "
+				"The restored files stay beside the volumes",
+				db->spec.name, reason));
+		break;
 	}
-	w->is_spare = 0;
-	w->is_fallback = 1;
-	add_restore_warning(
-		k, r,
-		arena_printf(k->arena,
-			     "%s did not start on its restored volumes (%.200s), so it got "
-			     "its dump, which may lack other databases, users and settings. "
-			     "The restored files stay beside the volumes",
-			     db->spec.name, reason));
 }
 
 /* Returns 1 while a database has yet to start on its volumes, or has just failed to. */
@@ -544,8 +605,10 @@ static int await_starts(struct backup_pass *k, struct repository *r)
 		struct restore_request *w = LIST_AT(&r->requests, struct restore_request, i);
 		const struct service *db = w->is_spare ? find_database(k, w) : NULL;
 
-		if (!db || w->stage == OFFSITE_RESTORED ||
-		    !coverage_emptied(k->arena, k->state, db).count || !coverage_can_load(db))
+		if (!db || w->stage == OFFSITE_RESTORED)
+			continue;
+		/* The start decides nothing if the dump could not take the place of the volumes. */
+		if (!dumps_emptied(k->arena, k->state, db).count || !dumps_can_load(db))
 			continue;
 		judge_start(k, r, w, db);
 		is_open |= w->stage != OFFSITE_RESTORED;
@@ -578,7 +641,7 @@ static struct restore_request *choose_next_dump(const struct backup_pass *k,
 		if (!must_wait)
 			return w;
 	}
-	return find_wish_at(r, RESTIC_DUMP, OFFSITE_WANTED);
+	return find_request_at(r, RESTIC_DUMP, OFFSITE_WANTED);
 }
 
 /* ---- the phases ---- */
@@ -621,9 +684,10 @@ static void finish_restore(struct backup_pass *k, struct repository *r)
 
 static void run_switch(struct backup_pass *k, struct repository *r)
 {
-	struct restore_request *next = find_wish_at(r, RESTIC_VOLUME, OFFSITE_STAGED);
+	struct restore_request *next = find_request_at(r, RESTIC_VOLUME, OFFSITE_STAGED);
 	const struct task *running = next ? restore_holds_find_running(k->turn, r) : NULL;
 
+	/* No volume is replaced before all held tasks have ended. */
 	if (running) {
 		wait_or_fail(k, r, next,
 			     arena_printf(k->arena, "%s has not stopped", running->service_name));
@@ -635,9 +699,10 @@ static void run_switch(struct backup_pass *k, struct repository *r)
 	}
 	const struct import_outcome result = restore_volumes_import(k, r);
 
-	if (result.wish)
-		(result.may_pass ? wait_or_fail : fail_restore)(k, r, result.wish, result.why);
-	if (result.wish || next || find_wish_at(r, RESTIC_VOLUME, OFFSITE_IMPORTING))
+	if (result.request)
+		(result.may_pass ? wait_or_fail : fail_restore)(k, r, result.request, result.why);
+	/* Dumps wait until all volumes are in place. */
+	if (result.request || next || find_request_at(r, RESTIC_VOLUME, OFFSITE_IMPORTING))
 		return;
 	const int awaits_start = await_starts(k, r);
 	struct restore_request *dump = choose_next_dump(k, r);
@@ -652,14 +717,14 @@ static void run_switch(struct backup_pass *k, struct repository *r)
 
 static void run_fetch(struct backup_pass *k, struct repository *r)
 {
-	struct restore_request *w = find_wish_at(r, RESTIC_VOLUME, OFFSITE_WANTED);
+	struct restore_request *w = find_request_at(r, RESTIC_VOLUME, OFFSITE_WANTED);
 
-	w = w ? w : find_wish_at(r, RESTIC_DUMP, OFFSITE_WANTED);
-	w = w ? w : find_wish_at(r, RESTIC_OWN_IMAGE, OFFSITE_WANTED);
+	w = w ? w : find_request_at(r, RESTIC_DUMP, OFFSITE_WANTED);
+	w = w ? w : find_request_at(r, RESTIC_OWN_IMAGE, OFFSITE_WANTED);
 	if (w)
 		begin_fetch(k, r, w);
-	else if (find_moved_wish(k, r))
-		find_moved_wish(k, r)->stage = OFFSITE_WANTED;
+	else if (find_moved_request(k, r))
+		find_moved_request(k, r)->stage = OFFSITE_WANTED;
 	else
 		begin_switch(k, r);
 }
@@ -701,8 +766,10 @@ static int rest_or_reopen(struct backup_pass *k, struct repository *r)
 	const int64_t pause_ns = RETRY_NS << (failures < DOUBLINGS_MAX ? failures : DOUBLINGS_MAX);
 	const char *err = r->restore_err;
 
-	if (!repository_is_recovering(k->plan, r) || !err ||
-	    r->restore.phase == RESTORE_SWITCHING || r->restore.phase == RESTORE_REVERTING)
+	if (!repository_is_recovering(k->plan, r) || !err)
+		return 0;
+	/* Volumes that are being replaced, or undone, cannot wait. */
+	if (r->restore.phase == RESTORE_SWITCHING || r->restore.phase == RESTORE_REVERTING)
 		return 0;
 	if (k->turn->wall_ns < r->restore_at + pause_ns)
 		return 1;
@@ -715,7 +782,7 @@ void restore_steps_next(struct backup_pass *k, struct repository *r)
 {
 	if (r->job || rest_or_reopen(k, r))
 		return;
-	switch (r->restore.phase) {
+	switch ((enum restore_phase)r->restore.phase) {
 	case RESTORE_FETCHING:
 		if (r->restore.awaits_services)
 			await_services(k, r);
@@ -728,8 +795,7 @@ void restore_steps_next(struct backup_pass *k, struct repository *r)
 	case RESTORE_REVERTING:
 		run_revert(k, r);
 		break;
-	default:
-		assert(r->restore.phase == RESTORE_STUCK);
+	case RESTORE_STUCK:
 		if (!map_find(&k->deployed, slice_of(r->name)))
 			end_restore(r); /* it holds nothing */
 		break;
@@ -759,39 +825,65 @@ void restore_steps_take_result(struct backup_pass *k, struct repository *r,
 	r->restore_err = NULL;
 	r->restore_at = k->turn->wall_ns;
 	if (is_staged && w->is_fallback)
-		wish_volumes_empty(k, r,
-				   (uint32_t)(w - (struct restore_request *)r->requests.items));
+		request_empty_volumes(k, r,
+				      (uint32_t)(w - (struct restore_request *)r->requests.items));
 }
 
 void restore_steps_abandon(struct repository *r)
 {
-	if (r->restore.phase == RESTORE_SWITCHING)
+	switch ((enum restore_phase)r->restore.phase) {
+	case RESTORE_FETCHING:
+		/* Nothing has changed, so services that have data run on. */
+		if (r->restore.is_blank)
+			enter_stuck(r);
+		else
+			end_restore(r);
+		break;
+	case RESTORE_SWITCHING:
 		enter_phase(r, RESTORE_REVERTING);
-	if (r->restore.phase == RESTORE_FETCHING && !r->restore.is_blank)
-		end_restore(r);
-	else if (r->restore.phase != RESTORE_STUCK)
 		enter_stuck(r);
+		break;
+	case RESTORE_REVERTING:
+		enter_stuck(r);
+		break;
+	case RESTORE_STUCK:
+		break;
+	}
+	assert(r->restore.phase == RESTORE_STUCK || !r->requests.count);
 }
 
 const char *restore_steps_cancel(struct arena *a, const struct state *s, struct repository *r)
 {
-	if (r->restore.phase == RESTORE_REVERTING)
-		return restore_volumes_is_blocked(s, r) ?
-			       arena_printf(
-				       a,
-				       "the former data of %s is on a node that is down: start "
-				       "that node, or run the restore again",
-				       r->name) :
-			       NULL;
-	if (r->job && (r->job->order.verb == RESTIC_FETCH || r->job->order.verb == RESTIC_LOAD))
-		r->job = NULL;
-	r->restore_err = r->restore.phase == RESTORE_STUCK ? NULL : "a restore was cancelled";
-	if (r->restore.phase == RESTORE_SWITCHING)
+	static const char cancelled[] = "a restore was cancelled";
+
+	switch ((enum restore_phase)r->restore.phase) {
+	case RESTORE_FETCHING:
+		r->restore_err = cancelled;
+		/* Services without data start only after a second cancel, except in a recovery. */
+		if (r->restore.is_blank && !repository_is_recovering(repository_plan(s), r))
+			enter_stuck(r);
+		else
+			end_restore(r);
+		break;
+	case RESTORE_SWITCHING:
+		r->restore_err = cancelled;
 		enter_phase(r, RESTORE_REVERTING);
-	else if (r->restore.phase == RESTORE_FETCHING && r->restore.is_blank &&
-		 !repository_is_recovering(repository_plan(s), r))
-		enter_stuck(r);
-	else
+		break;
+	case RESTORE_REVERTING:
+		/* The former data is on its way back, which is all that a cancel could do. */
+		if (!restore_volumes_is_blocked(s, r))
+			return nullptr;
+		return arena_printf(a,
+				    "the former data of %s is on a node that is down: start "
+				    "that node, or run the restore again",
+				    r->name);
+	case RESTORE_STUCK:
+		/* The user lets the services start as they are. */
+		r->restore_err = nullptr;
 		end_restore(r);
-	return NULL;
+		break;
+	}
+	if (r->job && (r->job->order.verb == RESTIC_FETCH || r->job->order.verb == RESTIC_LOAD))
+		r->job = nullptr;
+	return nullptr;
 }

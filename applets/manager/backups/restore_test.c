@@ -4,6 +4,7 @@
  * says anything about the backup. */
 #include "applets/manager/backups/restore_test.h"
 #include <string.h>
+#include "applets/manager/backups/backup_jobs.h"
 #include "applets/manager/backups/runs.h"
 #include "applets/manager/backups/restore_test_spec.h"
 #include "applets/manager/pass/current_task.h"
@@ -11,7 +12,7 @@
 
 enum {
 	UNTRIED_MAX = 20,
-	STORED_LINES_MAX = 300, /* of all verdicts, which lie in one object */
+	STORED_LINES_MAX = 300, /* of all test results, which lie in one object */
 	TAIL_MS = 30000,
 };
 
@@ -43,7 +44,7 @@ void restore_test_begin_requests(struct verifier *x, int is_blank)
 
 /* ---- results ---- */
 
-static struct condition find_trial_slot(const struct verifier *x)
+static struct condition find_test_slot(const struct verifier *x)
 {
 	return current_task_slot(x->k->state,
 				 &(struct task){ .service_id = x->v->service_id, .slot = 1 });
@@ -53,22 +54,22 @@ static void begin_reading_lines(struct verifier *x, const struct task *t)
 {
 	struct restic_part part = { RESTIC_DUMP, RESTORE_TEST_SERVICE, .task_id = t->meta.id };
 
-	x->requests->job = NULL; /* the wishes stay, so that no further task starts */
+	x->requests->job = NULL; /* the requests stay, so that no further task starts */
 	backup_jobs_begin_now(x->k, x->requests, t->node_id,
 			      (struct restic_order){ RESTIC_TAIL, .deadline_ms = TAIL_MS,
 						     .parts = { &part, 1 } });
 	x->v->stage = RESTORE_TEST_READS_OUTPUT;
 }
 
-/* Returns the present trial's key in the verdict's `passed`. */
+/* Returns the present test's key in the test result's `passed`. */
 static const char *key_of_pass(const struct verifier *x)
 {
 	return arena_printf(x->k->arena, "%s%s", x->v->services.items[0],
 			    x->v->is_second ? " dump" : "");
 }
 
-/* Returns 1 in the trial of a dump, if that of the same service's volumes has passed. */
-static int has_first_trial_passed(const struct verifier *x)
+/* Returns 1 in the test of a dump, if that of the same service's volumes has passed. */
+static int has_first_test_passed(const struct verifier *x)
 {
 	const struct list *all = &x->v->test_result.results;
 
@@ -77,14 +78,14 @@ static int has_first_trial_passed(const struct verifier *x)
 		       OFFSITE_PASSED;
 }
 
-/* A service has passed only if both of its trials have. */
+/* A service has passed only if both of its tests have. */
 static void add_result(struct verifier *x, const struct offsite_service_result *result)
 {
 	struct list *all = &x->v->test_result.results;
 
 	if (x->v->is_second && result->outcome == OFFSITE_PASSED)
 		return;
-	if (has_first_trial_passed(x))
+	if (has_first_test_passed(x))
 		all->count--;
 	*(struct offsite_service_result *)repository_append(x->k->arena, all, sizeof(*result)) =
 		*result;
@@ -93,12 +94,12 @@ static void add_result(struct verifier *x, const struct offsite_service_result *
 /* reason: NULL only for OFFSITE_PASSED. */
 static void end_service(struct verifier *x, enum offsite_outcome outcome, const char *reason)
 {
-	if (reason && has_first_trial_passed(x))
+	if (reason && has_first_test_passed(x))
 		reason = arena_printf(x->k->arena, "%s; its volumes have passed", reason);
 	struct offsite_test_result *test_result = &x->v->test_result;
 	const struct offsite_service_result result = { x->v->services.items[0], (int)outcome,
 						       .reason = reason };
-	const struct task *t = find_trial_slot(x).with_container;
+	const struct task *t = find_test_slot(x).with_container;
 	struct arena *a = x->k->arena;
 
 	add_result(x, &result);
@@ -128,7 +129,7 @@ static void end_without_data(struct verifier *x, const char *what)
 				 x->v->services.items[0], what));
 }
 
-/* What a trial lacks excuses its failure, unless it has passed without that before. */
+/* What a test lacks excuses its failure, unless it has passed without that before. */
 static void end_failed_start(struct verifier *x, const struct restore_test_spec *t,
 			     const char *reason)
 {
@@ -155,7 +156,7 @@ static void end_failed_start(struct verifier *x, const struct restore_test_spec 
 						 "service that is not in its depends_on"));
 }
 
-static uint32_t count_verdict_lines(const struct offsite_test_result *v)
+static uint32_t count_result_lines(const struct offsite_test_result *v)
 {
 	uint32_t count = 0;
 
@@ -172,13 +173,13 @@ static void take_last_lines(struct verifier *x)
 	const struct list *results = &x->v->test_result.results;
 	struct offsite_service_result *result =
 		LIST_AT(results, struct offsite_service_result, results->count - 1);
-	uint32_t stored = count_verdict_lines(&x->v->test_result);
+	uint32_t stored = count_result_lines(&x->v->test_result);
 	struct arena *a = x->k->arena;
 
 	if (x->requests->job && !in)
 		return;
 	for (uint32_t i = 0; i < x->plan->test_results.count; i++)
-		stored += count_verdict_lines(
+		stored += count_result_lines(
 			LIST_AT(&x->plan->test_results, struct offsite_test_result, i));
 	/* Half of the room is for failures alone. */
 	const int has_room = stored < (result->outcome == OFFSITE_FAILED ? STORED_LINES_MAX :
@@ -250,8 +251,8 @@ static int has_saved_copy(const struct verifier *x, const struct restore_test_sp
 	return 0;
 }
 
-static void deploy_trial(struct verifier *x, const struct service *s,
-			 const struct restore_test_spec *t)
+static void deploy_test(struct verifier *x, const struct service *s,
+			const struct restore_test_spec *t)
 {
 	struct backup_pass *k = x->k;
 
@@ -281,8 +282,8 @@ static void deploy_trial(struct verifier *x, const struct service *s,
 	x->v->step_at = k->turn->wall_ns;
 }
 
-static void prepare_trial(struct verifier *x, const struct service *s,
-			  const struct restore_test_spec *t)
+static void prepare_test(struct verifier *x, const struct service *s,
+			 const struct restore_test_spec *t)
 {
 	if (x->requests->job) {
 		const struct restic_report *in = backup_jobs_result(x->k, x->requests);
@@ -300,7 +301,7 @@ static void prepare_trial(struct verifier *x, const struct service *s,
 			return;
 		}
 	}
-	deploy_trial(x, s, t);
+	deploy_test(x, s, t);
 }
 
 /* ---- the start ---- */
@@ -326,8 +327,8 @@ static int is_awaited_to_end(const struct verifier *x, const struct service *s)
 	return 0;
 }
 
-static int has_passed_trial(const struct verifier *x, const struct service *s,
-			    const struct restore_test_spec *test, const struct task *t)
+static int has_passed_test(const struct verifier *x, const struct service *s,
+			   const struct restore_test_spec *test, const struct task *t)
 {
 	const struct health_config *check = t->spec.container_spec->healthcheck;
 	const int has_proof = (check && check->test.count > 1) ||
@@ -367,8 +368,8 @@ static int can_verify_stack(const struct verifier *x, const struct service *s)
 	return !has_server || is_data_server(x, s);
 }
 
-static void end_passed_trial(struct verifier *x, const struct service *s,
-			     const struct restore_test_spec *t)
+static void end_passed_test(struct verifier *x, const struct service *s,
+			    const struct restore_test_spec *t)
 {
 	for (uint32_t i = 0; i < t->binds.count; i++) {
 		const struct restore_test_bind *b = LIST_AT(&t->binds, struct restore_test_bind, i);
@@ -385,15 +386,15 @@ static void end_passed_trial(struct verifier *x, const struct service *s,
 	end_service(x, OFFSITE_PASSED, NULL);
 }
 
-static void follow_trial(struct verifier *x, const struct service *s,
-			 const struct restore_test_spec *test)
+static void follow_test(struct verifier *x, const struct service *s,
+			const struct restore_test_spec *test)
 {
 	struct backup_pass *k = x->k;
-	const struct task *t = find_trial_slot(x).current;
+	const struct task *t = find_test_slot(x).current;
 	const enum condition_kind is = t ? condition_of_task(t) : SLOT_VACANT;
 	const char *reason = t ? condition_reason_of_task(k->arena, t) : NULL;
 	const int is_restored = !x->requests->requests.count;
-	const int has_passed = is_restored && t && has_passed_trial(x, s, test, t);
+	const int has_passed = is_restored && t && has_passed_test(x, s, test, t);
 	const int64_t since =
 		x->requests->restore_at > x->v->step_at ? x->requests->restore_at : x->v->step_at;
 
@@ -407,7 +408,7 @@ static void follow_trial(struct verifier *x, const struct service *s,
 	else if (has_passed && test->gap)
 		end_without_data(x, test->gap);
 	else if (has_passed)
-		end_passed_trial(x, s, test);
+		end_passed_test(x, s, test);
 	else if (is >= SLOT_STOPPED && !x->requests->job)
 		end_failed_start(x, test, reason ? reason : "it has ended");
 	else if (is_restored && k->turn->wall_ns > since + PATIENCE_NS)
@@ -441,7 +442,7 @@ void restore_test_begin(struct verifier *x)
 	x->v->node_id = restore_test_spec_node(x->k, s);
 	const struct restore_test_spec t = restore_test_spec_build(x->k, s, x->run, x->v);
 
-	prepare_trial(x, s, &t);
+	prepare_test(x, s, &t);
 }
 
 void restore_test_step(struct verifier *x)
@@ -457,7 +458,7 @@ void restore_test_step(struct verifier *x)
 	const struct restore_test_spec t = restore_test_spec_build(x->k, s, x->run, x->v);
 
 	if (x->v->stage == RESTORE_TEST_COPIES)
-		prepare_trial(x, s, &t);
+		prepare_test(x, s, &t);
 	else
-		follow_trial(x, s, &t);
+		follow_test(x, s, &t);
 }

@@ -1,8 +1,15 @@
-/* restore_test.h - tries one service on its backup, for verification.c. Pure.
+/* restore_test.h - starts one service on its backup, for verification.c. Pure.
  *
- *	RESTORE_TEST_COPIES ---> RESTORE_TEST_RUNS ---> RESTORE_TEST_READS_OUTPUT, unless it has passed
+ * The problem. Only the service's own program can tell whether its data is sound. But in a test it
+ * lacks its network and its neighbours, so it may fail on good data, too.
  *
- * Each way ends with the service's result in the verdict, and with VERIFY_CLEAN.
+ * The design. An isolated stand-in (restore_test_spec.h) gets the backup by a real restore. If it
+ * runs, the service has passed. If not, the service is untried when the stand-in lacks something,
+ * and has never passed without that; else it has failed. Users see such a test as a "trial".
+ *
+ *	RESTORE_TEST_COPIES ---> RESTORE_TEST_RUNS ---> RESTORE_TEST_READS_OUTPUT, unless it passes
+ *
+ * Each way ends with the service's entry in the test result, and with VERIFY_CLEAN.
  */
 #ifndef SB_APPLETS_MANAGER_BACKUPS_RESTORE_TEST_H
 #define SB_APPLETS_MANAGER_BACKUPS_RESTORE_TEST_H
@@ -11,7 +18,8 @@
 struct verifier {
 	struct backup_pass *k;
 	struct offsite_plan *plan; /* a copy, like the next two */
-	/* Until its verdict has ended, any succeeded_at there says that a service has passed. */
+	/* Until its test result has ended, any succeeded_at there says that a service has
+	 * passed. */
 	struct offsite_verification *v;
 	struct repository *requests; /* RESTORE_TEST_REPOSITORY */
 	const struct repository *source; /* that is being verified; may be NULL */
@@ -23,10 +31,10 @@ void restore_test_begin(struct verifier *x);
 /* Takes the next step within VERIFY_SERVICE. */
 void restore_test_step(struct verifier *x);
 
-/* Empties the wishes, for a restore from the source. is_blank: as in struct offsite_restore. */
+/* Empties the requests, for a restore from the source. is_blank: as in struct offsite_restore. */
 void restore_test_begin_requests(struct verifier *x, int is_blank);
-/* Adds a sentence about something that was not tried to the verdict. */
+/* Adds a sentence about something that was not tried to the test result. */
 void restore_test_note(struct verifier *x, const char *text);
-/* Enters VERIFY_CLEAN. err: a failure for the verdict, or NULL. */
+/* Enters VERIFY_CLEAN. err: a failure for the test result, or NULL. */
 void restore_test_end_step(struct verifier *x, const char *err);
 #endif

@@ -1,4 +1,5 @@
-/* Decides which of a service's rights its trial gets. Implements restore_test_rights_copy of restore_test_spec.h.
+/* Decides which of a service's rights its test gets. Implements restore_test_rights_copy of
+ * restore_test_spec.h.
  *
  * Easy to get wrong: a setting that is present may grant nothing. Each service of a compose file
  * has empty privileges, and no-new-privileges only takes rights away. */
@@ -59,7 +60,7 @@ static const char *copy_capabilities(struct arena *a, const struct container_spe
 	return lacks;
 }
 
-/* Engines accept only settings of the container's own namespaces. The trial has no interface. */
+/* Engines accept only settings of the container's own namespaces. The test has no interface. */
 static const char *copy_sysctls(struct arena *a, const struct container_spec *from,
 				struct container_spec *to)
 {

@@ -4,6 +4,7 @@
  * file copies the settings that it knows to be harmless, instead of removing those that are not. */
 #include "applets/manager/backups/restore_test_spec.h"
 #include <string.h>
+#include "applets/manager/backups/dumps.h"
 #include "applets/manager/backups/runs.h"
 #include "applets/manager/pass/service_pass.h"
 #include "applets/manager/state/group.h"
@@ -14,7 +15,7 @@
 #include "applets/lib/model/project.h"
 #include "applets/lib/model/run.h"
 
-enum { LAST_TO_SURVIVE = 1000 }; /* if memory runs out, the kernel kills the trial first */
+enum { LAST_TO_SURVIVE = 1000 }; /* if memory runs out, the kernel kills the test first */
 
 static const char *const harmless_labels[] = {
 	PUSHED_LABEL,	      FILES_LABEL,	     RUN_PREFIX "shm-size",
@@ -22,24 +23,24 @@ static const char *const harmless_labels[] = {
 	RUN_PREFIX "relabel",
 };
 
-struct builder {
+struct test_builder {
 	const struct backup_pass *k;
 	struct arena *arena;
 	const struct service *original;
 	struct task first; /* as the original's slot 1 has it */
 	const struct offsite_run *run;
 	const struct offsite_verification *v;
-	struct container_spec *container; /* of the trial */
+	struct container_spec *container; /* of the test */
 	int has_empty_volume;
 	struct restore_test_spec test;
 };
 
-static void note_lack(struct builder *b, const char *what)
+static void note_lack(struct test_builder *b, const char *what)
 {
 	b->test.lacks = b->test.lacks ? b->test.lacks : what;
 }
 
-static void note_gap(struct builder *b, const char *what)
+static void note_gap(struct test_builder *b, const char *what)
 {
 	b->test.gap = what;
 	note_lack(b, what);
@@ -47,8 +48,8 @@ static void note_gap(struct builder *b, const char *what)
 
 /* ---- other services ---- */
 
-/* What a one-time step has done to saved data is in the backup, so the trial does not lack it. */
-static int is_step_done(const struct builder *b, const struct service *step)
+/* What a one-time step has done to saved data is in the backup, so the test does not lack it. */
+static int is_step_done(const struct test_builder *b, const struct service *step)
 {
 	const char *awaited = arena_printf(b->arena, "%s:completed", step->spec.name);
 
@@ -58,7 +59,7 @@ static int is_step_done(const struct builder *b, const struct service *step)
 
 /* Nearly each service has a network. So that excuses only a job, and a service whose network leads
  * to another stack, which depends_on cannot name. */
-static void note_lacking_services(struct builder *b)
+static void note_lacking_services(struct test_builder *b)
 {
 	const struct service *s = b->original;
 	const struct state *state = b->k->state;
@@ -93,19 +94,19 @@ static void note_lacking_services(struct builder *b)
 
 /* ---- mounts ---- */
 
-static int gets_saved_files(const struct builder *b, const char *name)
+static int gets_saved_files(const struct test_builder *b, const char *name)
 {
 	return runs_find_part(b->run, RESTIC_VOLUME, name) && !strings_have(&b->test.emptied, name);
 }
 
 /* why may be NULL. */
-static const char *describe_mount(struct builder *b, const struct mount *m, const char *why)
+static const char *describe_mount(struct test_builder *b, const struct mount *m, const char *why)
 {
 	return arena_printf(b->arena, why ? "what it mounts at %s (%s)" : "what it mounts at %s",
 			    m->target, why);
 }
 
-static void add_scratch_mount(struct builder *b, const struct mount *m, const char *name)
+static void add_scratch_mount(struct test_builder *b, const struct mount *m, const char *name)
 {
 	const struct volume_options *had = m->volume_options;
 	struct volume_options *options = arena_new(b->arena, sizeof(*options));
@@ -125,7 +126,7 @@ static void add_scratch_mount(struct builder *b, const struct mount *m, const ch
 }
 
 /* A volume that no backup has would also be empty after a real loss, so that is no excuse. */
-static void copy_volume_mount(struct builder *b, const struct mount *m, const char *name)
+static void copy_volume_mount(struct test_builder *b, const struct mount *m, const char *name)
 {
 	const struct covered *c = coverage_find(&b->k->covered, RESTIC_VOLUME, name);
 
@@ -169,7 +170,7 @@ static int is_system_setting(const char *path)
 }
 
 /* If a restore empties nothing for the dump, any writable folder may have the database. */
-static int may_get_dump(const struct builder *b, const char *source)
+static int may_get_dump(const struct test_builder *b, const char *source)
 {
 	const struct strings *emptied = &b->test.emptied;
 
@@ -183,46 +184,92 @@ int restore_test_spec_is_too_large(const struct backup_pass *k, const struct off
 	return c && c->is_outside && c->part.is_live;
 }
 
-static void copy_bind(struct builder *b, const struct mount *m, const char *source)
-{
-	const struct volume *kept = state_volume(b->k->state, source);
-	const struct offsite_copy *copy = restore_test_spec_find_copy(b->v, source);
-	const struct restore_test_bind bind = {
-		source,
-		strings_have(&b->test.emptied, source) ? NULL : find_saved_folder(b->run, source),
-		!m->read_only, !m->read_only && may_get_dump(b, source)
-	};
-	const int is_kept_folder = kept && !volume_is_file(kept);
+/* What the test gets in the place of a bind. */
+enum bind_supply {
+	SUPPLY_EMPTY_VOLUME, /* its backup may be larger than the node's disk */
+	SUPPLY_RESTORED_VOLUME,
+	SUPPLY_COPY, /* from the backup if that has the path, else from the host */
+};
 
-	if (bind.part && strcmp(bind.part->name, source) == 0 && !(kept && volume_is_file(kept)) &&
-	    restore_test_spec_is_too_large(b->k, bind.part)) {
-		add_scratch_mount(b, m, arena_printf(b->arena, ":%s", m->target));
-		note_lack(b, describe_mount(b, m, "it is read live, and may be huge"));
-		return;
-	}
-	if (is_kept_folder && bind.part && strcmp(bind.part->name, source) == 0) {
-		add_scratch_mount(b, m, source);
-		return;
-	}
-	if (!host_path_is_of_system(source) || is_system_setting(source) ||
-	    slice_has_prefix(slice_of(source), "/var/log/"))
+/* v: the volume of that path, or NULL. */
+static enum bind_supply classify_bind(const struct test_builder *b,
+				      const struct restore_test_bind *bind, const struct volume *v)
+{
+	/* A restore fills only whole parts. */
+	if (!bind->part || strcmp(bind->part->name, bind->source) != 0)
+		return SUPPLY_COPY;
+	/* A volume cannot stand for a single file. */
+	if (v && volume_is_file(v))
+		return SUPPLY_COPY;
+	if (restore_test_spec_is_too_large(b->k, bind->part))
+		return SUPPLY_EMPTY_VOLUME;
+	/* Only a volume's record tells that the path is a folder. */
+	return v ? SUPPLY_RESTORED_VOLUME : SUPPLY_COPY;
+}
+
+/* Of the operating system's files, only settings and logs are copied. */
+static bool may_copy_path(const char *path)
+{
+	return !host_path_is_of_system(path) || is_system_setting(path) ||
+	       slice_has_prefix(slice_of(path), "/var/log/");
+}
+
+/* is_folder: the swarm knows that the path is one, so an empty volume can stand for it. */
+static void mount_copy(struct test_builder *b, const struct mount *m,
+		       const struct restore_test_bind *bind, bool is_folder)
+{
+	const struct offsite_copy *copy = restore_test_spec_find_copy(b->v, bind->source);
+	const bool has_copy = copy && copy->path;
+
+	if (may_copy_path(bind->source))
 		*(struct restore_test_bind *)repository_append(b->arena, &b->test.binds,
-							       sizeof(bind)) = bind;
-	if (copy && copy->path)
+							       sizeof(*bind)) = *bind;
+	if (has_copy)
 		persistent_add_mount(b->arena, b->container,
 				     &(struct mount){ "bind", copy->path, m->target,
 						      .read_only = m->read_only });
-	else if (is_kept_folder)
-		add_scratch_mount(b, m, source);
-	if ((copy && copy->path && (!copy->flaw || is_kept_folder)) || is_system_setting(source))
+	else if (is_folder)
+		add_scratch_mount(b, m, bind->source);
+	/* A volume's folder that begins empty would do so in a real restore, too. */
+	if (has_copy && (!copy->flaw || is_folder))
 		return;
-	if (bind.part && bind.is_written)
+	/* The image has its own. */
+	if (is_system_setting(bind->source))
+		return;
+	/* Without its saved data, even a start says nothing. Anything else only excuses a
+	 * failure. */
+	if (bind->part && bind->is_written)
 		note_gap(b, describe_mount(b, m, "its node has made no copy"));
 	else
-		note_lack(b, describe_mount(b, m, copy ? copy->flaw : NULL));
+		note_lack(b, describe_mount(b, m, copy ? copy->flaw : nullptr));
 }
 
-static void copy_mounts(struct builder *b)
+static void copy_bind(struct test_builder *b, const struct mount *m, const char *source)
+{
+	const struct volume *v = state_volume(b->k->state, source);
+	const bool is_emptied = strings_have(&b->test.emptied, source);
+	const struct restore_test_bind bind = {
+		.source = source,
+		.part = is_emptied ? nullptr : find_saved_folder(b->run, source),
+		.is_written = !m->read_only,
+		.is_for_dump = !m->read_only && may_get_dump(b, source),
+	};
+
+	switch (classify_bind(b, &bind, v)) {
+	case SUPPLY_EMPTY_VOLUME:
+		add_scratch_mount(b, m, arena_printf(b->arena, ":%s", m->target));
+		note_lack(b, describe_mount(b, m, "it is read live, and may be huge"));
+		break;
+	case SUPPLY_RESTORED_VOLUME:
+		add_scratch_mount(b, m, source);
+		break;
+	case SUPPLY_COPY:
+		mount_copy(b, m, &bind, v && !volume_is_file(v));
+		break;
+	}
+}
+
+static void copy_mounts(struct test_builder *b)
 {
 	const struct list *mounts = &b->first.spec.container_spec->mounts;
 
@@ -245,7 +292,7 @@ static void copy_mounts(struct builder *b)
 }
 
 /* Notes the service's data that is newer than the backup, and a dump that nothing can load. */
-static void note_gaps(struct builder *b)
+static void note_gaps(struct test_builder *b)
 {
 	for (uint32_t i = 0; i < b->k->covered.count; i++) {
 		const struct covered *c = LIST_AT(&b->k->covered, struct covered, i);
@@ -266,7 +313,7 @@ static void note_gaps(struct builder *b)
 /* ---- the service ---- */
 
 /* A program may store its data under its host name, or call itself by any of its names. */
-static void copy_names(struct builder *b)
+static void copy_names(struct test_builder *b)
 {
 	const struct list *networks = &b->first.spec.networks;
 	const struct strings *extra = &b->first.spec.container_spec->hosts;
@@ -339,7 +386,7 @@ const char *restore_test_spec_node(const struct backup_pass *k, const struct ser
 	return t && node_query_is_open(state_node(k->state, t->node_id)) ? t->node_id : NULL;
 }
 
-static struct placement *copy_placement(const struct builder *b)
+static struct placement *copy_placement(const struct test_builder *b)
 {
 	const struct placement *from = b->first.spec.placement;
 	const char *node_id =
@@ -367,8 +414,8 @@ static struct labels build_labels(struct arena *a, const struct service *s)
 	return all;
 }
 
-/* The first trial goes the way that a restore would. */
-static void choose_trial_way(struct builder *b)
+/* The first test goes the way that a restore would. */
+static void choose_test_way(struct test_builder *b)
 {
 	const struct service *s = b->original;
 	const struct state *state = b->k->state;
@@ -380,10 +427,10 @@ static void choose_trial_way(struct builder *b)
 		b->arena, repository_find(state, b->v->repositories.items[0]), b->run);
 
 	b->test.takes_dump = b->v->is_second ||
-			     coverage_why_dump(b->arena, state, s, dump, &saved, OFFSITE_FROM_BEST);
+			     dumps_why_needed(b->arena, state, s, dump, &saved, OFFSITE_FROM_BEST);
 	b->test.has_second = !b->test.takes_dump && data_writers_settings(s).backup_load;
 	if (b->test.takes_dump)
-		b->test.emptied = coverage_emptied(b->arena, state, s);
+		b->test.emptied = dumps_emptied(b->arena, state, s);
 }
 
 struct restore_test_spec restore_test_spec_build(const struct backup_pass *k,
@@ -397,9 +444,10 @@ struct restore_test_spec restore_test_spec_build(const struct backup_pass *k,
 	static struct network_target no_network = { .target = "none" };
 	const struct task_spec *from = &s->spec.task_template;
 	struct resources *resources = arena_new(k->arena, sizeof(*resources));
-	struct builder b = { k,	     k->arena,
-			     s,	     .run = run,
-			     .v = v, .container = copy_container(k->arena, from->container_spec) };
+	struct test_builder b = {
+		k,	    k->arena, s,
+		.run = run, .v = v,   .container = copy_container(k->arena, from->container_spec)
+	};
 
 	b.first = mounted_slot_task(s, 1);
 	b.test.service = (struct service){ .meta.id = v->service_id ? v->service_id : "",
@@ -413,7 +461,7 @@ struct restore_test_spec restore_test_spec_build(const struct backup_pass *k,
 				   .networks = { &no_network, 1 }, .runtime = from->runtime },
 		.mode.replicated = &single
 	};
-	choose_trial_way(&b);
+	choose_test_way(&b);
 	copy_names(&b);
 	/* These come first: they change while the settings stay, and so must change the digest. */
 	note_gaps(&b);
@@ -446,7 +494,7 @@ const char *restore_test_spec_digest(struct arena *a, const struct service *s,
 	struct json_writer w;
 	struct buf text;
 
-	c.mounts = original->mounts; /* the trial's have new names each time */
+	c.mounts = original->mounts; /* the test's have new names each time */
 	spec.task_template.container_spec = &c;
 	spec.task_template.placement = NULL;
 	buf_init(&text, JSON_TEXT_MAX);

@@ -1,7 +1,10 @@
-/* restore_test_spec.h - the stand-in that `verify` starts for a service, and what that lacks. Pure.
+/* restore_test_spec.h - the stand-in that a restore test starts for a service. Pure.
  *
- * A trial can reach neither live data nor anything outside its container. It gets scratch volumes
- * for volumes and for whole saved folders, and a copy of each other bind.
+ * The problem. A second instance of a service could write to live data, or act on the world.
+ *
+ * The design. The stand-in has no network, and only the rights that end at its container. It gets
+ * scratch volumes for volumes and for whole saved folders, and a copy of each other bind. What it
+ * so lacks is recorded, because that may be why it does not start.
  *
  * Results are in the pass's arena, or borrowed from the arguments.
  */
@@ -9,7 +12,7 @@
 #define SB_APPLETS_MANAGER_BACKUPS_RESTORE_TEST_SPEC_H
 #include "applets/manager/backups/private.h"
 
-/* A file or folder of which the trial needs a copy. */
+/* A file or folder of which the test needs a copy. */
 struct restore_test_bind {
 	const char *source;
 	const struct offsite_run_part *part; /* that has it; NULL: only its host has it */
@@ -21,13 +24,13 @@ struct restore_test_spec {
 	struct service service;
 	struct labels volumes; /* the name of a volume or folder -> that of its scratch volume */
 	struct list binds; /* struct restore_test_bind */
-	/* What the original has and the trial has not, as in "service db"; or NULL. Nothing else
+	/* What the original has and the test has not, as in "service db"; or NULL. Nothing else
 	 * excuses a failed start. */
 	const char *lacks;
-	const char *gap; /* data of the service that the backup cannot give the trial, or NULL */
+	const char *gap; /* data of the service that the backup cannot give the test, or NULL */
 	int takes_dump; /* else it starts on its volumes */
 	struct strings emptied; /* for that dump */
-	int has_second; /* a trial with its dump follows */
+	int has_second; /* a test with its dump follows */
 };
 
 /* v: has the new service's id, and the copies so far. */
@@ -35,9 +38,9 @@ struct restore_test_spec restore_test_spec_build(const struct backup_pass *k,
 						 const struct service *s,
 						 const struct offsite_run *run,
 						 const struct offsite_verification *v);
-/* Returns the id of the node on which the trial should run, or NULL for any. */
+/* Returns the id of the node on which the test should run, or NULL for any. */
 const char *restore_test_spec_node(const struct backup_pass *k, const struct service *s);
-/* Returns the name under which a restore brings the part to the trial, or NULL. */
+/* Returns the name under which a restore brings the part to the test, or NULL. */
 const char *restore_test_spec_target(const struct restore_test_spec *t, const struct service *s,
 				     const struct offsite_run_part *part);
 /* Returns 1 for a folder outside the project that is read live. It may be larger than the node's
@@ -47,7 +50,7 @@ int restore_test_spec_is_too_large(const struct backup_pass *k,
 /* Returns the verification's copy of a bind's source, or NULL. */
 struct offsite_copy *restore_test_spec_find_copy(const struct offsite_verification *v,
 						 const char *source);
-/* Returns a digest of all settings that may decide whether the trial starts. */
+/* Returns a digest of all settings that may decide whether the test starts. */
 const char *restore_test_spec_digest(struct arena *a, const struct service *s,
 				     const struct restore_test_spec *t);
 

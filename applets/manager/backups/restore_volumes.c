@@ -1,15 +1,15 @@
-/* Replaces a restore's volumes, and brings their former content back. Implements the switching part
- * of private.h. The volumes' one function does both, as imports. */
+/* Implements restore_volumes.h. */
+#include "applets/manager/backups/restore_volumes.h"
 #include <assert.h>
 #include <string.h>
-#include "applets/manager/backups/private.h"
+#include "applets/manager/backups/backup_jobs.h"
 #include "applets/manager/mounts/bind_volume.h"
 #include "applets/manager/volumes/set_store.h"
 #include "applets/lib/model/session.h"
 
 #define REVERT_PAUSE_NS (10 * SECOND_NS) /* after an attempt that has failed */
 
-static struct set_event import_of_wish(const struct restore_request *w)
+static struct set_event import_of_request(const struct restore_request *w)
 {
 	return (struct set_event){ SET_IMPORT, .volume = w->part.target, w->node_id,
 				   .folder = w->folder };
@@ -34,7 +34,7 @@ static int has_new_content(const struct backup_pass *k, const struct restore_req
 
 /* ---- new content ---- */
 
-/* Returns true if the volume's data has the path of the wish's target, or lies below it. */
+/* Returns true if the volume's data has the path of the request's target, or lies below it. */
 static bool is_carried_by(const struct backup_pass *k, const struct restore_request *w,
 			  const char *around, const struct volume *v)
 {
@@ -70,7 +70,7 @@ static bool accept_inner_folders(struct backup_pass *k, const struct repository 
 	return is_done;
 }
 
-/* A failed import has changed nothing, so its wish is wanted again. */
+/* A failed import has changed nothing, so its request is wanted again. */
 static struct import_outcome follow_imports(struct backup_pass *k, struct repository *r)
 {
 	struct import_outcome failed = { 0 };
@@ -87,7 +87,7 @@ static struct import_outcome follow_imports(struct backup_pass *k, struct reposi
 			continue;
 		r->restore_at = k->turn->wall_ns;
 		w->stage = has_new_content(k, w) ? OFFSITE_RESTORED : OFFSITE_WANTED;
-		if (w->stage == OFFSITE_WANTED && !failed.wish)
+		if (w->stage == OFFSITE_WANTED && !failed.request)
 			failed = (struct import_outcome){
 				w, v && v->err ? v->err : "its import was ended", 0
 			};
@@ -120,7 +120,7 @@ static int awaits_outer_folder(const struct backup_pass *k, const struct reposit
 
 static struct import_outcome check_import(struct backup_pass *k, struct restore_request *w)
 {
-	const char *refusal = set_store_ask(k->turn, import_of_wish(w)).refusal;
+	const char *refusal = set_store_ask(k->turn, import_of_request(w)).refusal;
 
 	if (backup_jobs_obstacle(k, w->node_id))
 		return (struct import_outcome){ w, backup_jobs_obstacle(k, w->node_id), 0 };
@@ -133,6 +133,7 @@ static void note_former_content(const struct backup_pass *k, const struct reposi
 	const struct volume_holder *home = volume_home(state_volume(k->state, w->part.target));
 	const struct covered *c = coverage_find(&k->covered, RESTIC_VOLUME, w->part.target);
 
+	/* A recovery has no former content, and a fallback keeps that of its first import. */
 	if (repository_is_recovering(k->plan, r) || w->is_fallback)
 		return;
 	if (home && strcmp(home->node_id, w->node_id) != 0)
@@ -152,10 +153,10 @@ static struct import_outcome begin_imports(struct backup_pass *k, struct reposit
 	for (uint32_t i = 0; i < r->requests.count && is_ready; i++) {
 		if (!is_volume_at(&all[i], OFFSITE_STAGED))
 			continue;
-		const struct set_event event = import_of_wish(&all[i]);
+		const struct set_event event = import_of_request(&all[i]);
 
 		result = check_import(k, &all[i]);
-		is_ready = !result.wish && set_store_find(&sets, &event);
+		is_ready = !result.request && set_store_find(&sets, &event);
 	}
 	for (uint32_t i = 0;
 	     i < r->requests.count && is_ready &&
@@ -167,7 +168,7 @@ static struct import_outcome begin_imports(struct backup_pass *k, struct reposit
 		    awaits_outer_folder(k, r, w, OFFSITE_RESTORED))
 			continue;
 		note_former_content(k, r, w);
-		w->generation = set_store_submit(&sets, import_of_wish(w)).member->generation;
+		w->generation = set_store_submit(&sets, import_of_request(w)).member->generation;
 		w->stage = OFFSITE_IMPORTING;
 	}
 	(void)set_store_write(&sets); /* follow_imports reads the outcome */
@@ -185,9 +186,10 @@ static int has_volume_at(const struct repository *r, int stage)
 
 struct import_outcome restore_volumes_import(struct backup_pass *k, struct repository *r)
 {
+	assert(r->restore.phase == RESTORE_SWITCHING);
 	const struct import_outcome failed = follow_imports(k, r);
 
-	if (failed.wish || has_volume_at(r, OFFSITE_IMPORTING))
+	if (failed.request || has_volume_at(r, OFFSITE_IMPORTING))
 		return failed;
 	return begin_imports(k, r);
 }
@@ -210,37 +212,87 @@ static int submit_if_free(struct backup_pass *k, struct set_event event)
 	return result.next && !result.refusal;
 }
 
+/* How a volume gets its former content again. */
+enum revert_way {
+	REVERT_IMPOSSIBLE, /* no node has that content */
+	REVERT_BY_HOME, /* the node that has it becomes the home again */
+	REVERT_IS_DONE,
+	REVERT_WAITS,
+	REVERT_BY_IMPORT, /* of the folder that the restore's import has left */
+};
+
+static bool has_tried_revert(const struct restore_request *w)
+{
+	return slice_has_prefix(slice_of(w->folder), ARCHIVE_FORMER);
+}
+
+/* v may be NULL. former: id of the node with the former content. */
+static enum revert_way classify_revert(const struct backup_pass *k, const struct repository *r,
+				       const struct restore_request *w, const struct volume *v,
+				       const char *former)
+{
+	const struct volume_holder *home = volume_home(v);
+
+	if (!v || !home || !volume_holder(v, former))
+		return REVERT_IMPOSSIBLE;
+	/* A removed node cannot import. A lost home needs no import. */
+	if (!w->lost_home && !state_node(k->state, former))
+		return REVERT_IMPOSSIBLE;
+	/* The restore has chosen another node, or a failover has since. */
+	if (strcmp(home->node_id, former) != 0)
+		return REVERT_BY_HOME;
+	/* The restore has never touched a lost home's data. */
+	if (w->lost_home)
+		return REVERT_IS_DONE;
+	if (!node_query_is_up(k->state, former))
+		return REVERT_WAITS;
+	if (has_tried_revert(w) && k->turn->wall_ns < r->restore_at + REVERT_PAUSE_NS)
+		return REVERT_WAITS;
+	return REVERT_BY_IMPORT;
+}
+
+static void import_former_content(struct backup_pass *k, struct restore_request *w,
+				  const struct volume *v)
+{
+	struct restore_request next = *w;
+
+	/* After a fallback, the former content is that from before the first of two imports. */
+	if (!has_tried_revert(w))
+		next.folder = arena_printf(k->arena, ARCHIVE_FORMER "%ju",
+					   w->is_fallback ? w->first_generation : w->generation);
+	next.generation = v->generation;
+	next.stage = OFFSITE_REVERTING;
+	if (submit_if_free(k, import_of_request(&next)))
+		*w = next;
+}
+
 static void begin_revert(struct backup_pass *k, struct repository *r, struct restore_request *w)
 {
 	const struct volume *v = state_volume(k->state, w->part.target);
-	const struct volume_holder *home = volume_home(v);
 	const char *former = w->lost_home ? w->lost_home : w->node_id;
-	const int can_revert = w->lost_home || state_node(k->state, former);
 
-	if (!v || !home || !volume_holder(v, former) || !can_revert) {
+	assert(must_revert(w));
+	switch (classify_revert(k, r, w, v, former)) {
+	case REVERT_IMPOSSIBLE:
 		w->stage = OFFSITE_REVERTED;
 		w->had_data = 0; /* so the services stay held */
-		w->lost_home = NULL;
-	} else if (strcmp(home->node_id, former) != 0) { /* also after a failover in between */
-		const struct set_event event = { SET_RETURN, .volume = v->name, former };
-
-		if (submit_if_free(k, event) && w->lost_home)
+		w->lost_home = nullptr;
+		break;
+	case REVERT_BY_HOME:
+		/* Any other node than a lost home still needs its import. */
+		if (submit_if_free(k,
+				   (struct set_event){ SET_RETURN, .volume = v->name, former }) &&
+		    w->lost_home)
 			w->stage = OFFSITE_REVERTED;
-	} else if (w->lost_home) {
+		break;
+	case REVERT_IS_DONE:
 		w->stage = OFFSITE_REVERTED;
-	} else if (node_query_is_up(k->state, former) &&
-		   (!slice_has_prefix(slice_of(w->folder), ARCHIVE_FORMER) ||
-		    k->turn->wall_ns >= r->restore_at + REVERT_PAUSE_NS)) {
-		struct restore_request next = *w;
-
-		if (!slice_has_prefix(slice_of(w->folder), ARCHIVE_FORMER))
-			next.folder =
-				arena_printf(k->arena, ARCHIVE_FORMER "%ju",
-					     w->is_fallback ? w->first_generation : w->generation);
-		next.generation = v->generation;
-		next.stage = OFFSITE_REVERTING;
-		if (submit_if_free(k, import_of_wish(&next)))
-			*w = next;
+		break;
+	case REVERT_WAITS:
+		break;
+	case REVERT_BY_IMPORT:
+		import_former_content(k, w, v);
+		break;
 	}
 }
 
@@ -251,6 +303,33 @@ static int is_reverted_with_outer(const struct backup_pass *k, const struct repo
 	return awaits_outer_folder(k, r, w, -1);
 }
 
+/* Takes the next step on the request's way back. */
+static void step_revert(struct backup_pass *k, struct repository *r, struct restore_request *w)
+{
+	const struct volume *v =
+		w->part.kind == RESTIC_VOLUME ? state_volume(k->state, w->part.target) : nullptr;
+	const bool is_importing = v && v->import;
+
+	/* A fallback that has not got far still has the content of its first import. */
+	if (v && w->is_fallback && w->stage <= OFFSITE_STAGED)
+		w->stage = OFFSITE_RESTORED;
+	/* The import of the former content has ended. If it has failed, it is repeated. */
+	if (is_volume_at(w, OFFSITE_REVERTING) && !is_importing) {
+		if (!has_new_content(k, w))
+			w->stage = OFFSITE_RESTORED;
+		else if (accept_inner_folders(k, r, w))
+			w->stage = OFFSITE_REVERTED;
+		r->restore_at = k->turn->wall_ns;
+		return;
+	}
+	if (!must_revert(w))
+		return;
+	if (is_reverted_with_outer(k, r, w))
+		w->stage = OFFSITE_REVERTED;
+	else
+		begin_revert(k, r, w);
+}
+
 int restore_volumes_revert(struct backup_pass *k, struct repository *r)
 {
 	int is_done = 1;
@@ -259,23 +338,8 @@ int restore_volumes_revert(struct backup_pass *k, struct repository *r)
 	(void)follow_imports(k, r); /* the restore has its error already */
 	for (uint32_t i = 0; i < r->requests.count; i++) {
 		struct restore_request *w = LIST_AT(&r->requests, struct restore_request, i);
-		const struct volume *v = w->part.kind == RESTIC_VOLUME ?
-						 state_volume(k->state, w->part.target) :
-						 NULL;
 
-		if (v && w->is_fallback && w->stage <= OFFSITE_STAGED)
-			w->stage = OFFSITE_RESTORED; /* by its first import */
-		if (is_volume_at(w, OFFSITE_REVERTING) && !(v && v->import)) {
-			if (!has_new_content(k, w))
-				w->stage = OFFSITE_RESTORED;
-			else if (accept_inner_folders(k, r, w))
-				w->stage = OFFSITE_REVERTED;
-			r->restore_at = k->turn->wall_ns;
-		} else if (must_revert(w) && is_reverted_with_outer(k, r, w)) {
-			w->stage = OFFSITE_REVERTED;
-		} else if (must_revert(w)) {
-			begin_revert(k, r, w);
-		}
+		step_revert(k, r, w);
 		is_done &= !must_revert(w) && !is_volume_at(w, OFFSITE_IMPORTING) &&
 			   !is_volume_at(w, OFFSITE_REVERTING);
 	}

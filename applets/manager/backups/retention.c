@@ -1,5 +1,6 @@
 /* Implements retention.h. Periods are those of UTC, and weeks begin on Monday. */
 #include "applets/manager/backups/retention.h"
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 #include "applets/manager/backups/coverage.h"
@@ -48,6 +49,8 @@ int retention_parse_share(const char *text, uint64_t *percent, struct errmsg *ms
 	return 0;
 }
 
+/* ---- the state's snapshots ---- */
+
 static int64_t period_of_run(int rule, int64_t at_ns)
 {
 	const int64_t hours = at_ns / (3600 * SECOND_NS), days = hours / 24;
@@ -59,22 +62,28 @@ static int64_t period_of_run(int rule, int64_t at_ns)
 	return periods[rule];
 }
 
-static void keep_by_rules(const struct repository *r, int only_whole, int *stays)
+/* Each rule keeps the newest run of each of its last periods. */
+static void keep_by_rules(const struct repository *r, bool only_whole, bool *stays)
 {
 	const struct offsite_snapshot *all = r->snapshots.items;
 	uint64_t counts[RETENTION_RULES];
 
-	if (retention_parse(r->plan->settings.keep, counts, NULL) < 0)
+	/* Rules that cannot be read delete nothing. */
+	if (retention_parse(r->plan->settings.keep, counts, nullptr) < 0)
 		counts[0] = UINT64_MAX;
 	for (int rule = 0; rule < RETENTION_RULES; rule++) {
 		int64_t last = -1;
 
 		for (uint32_t i = r->snapshots.count; counts[rule] && i-- > 0;) {
-			if ((only_whole && all[i].is_partial) ||
-			    period_of_run(rule, all[i].run_at) == last)
+			const int64_t period = period_of_run(rule, all[i].run_at);
+
+			if (only_whole && all[i].is_partial)
 				continue;
-			last = period_of_run(rule, all[i].run_at);
-			stays[i] = 1;
+			/* A newer run stands for this period. */
+			if (period == last)
+				continue;
+			last = period;
+			stays[i] = true;
 			counts[rule]--;
 		}
 	}
@@ -82,7 +91,7 @@ static void keep_by_rules(const struct repository *r, int only_whole, int *stays
 
 /* Keeps the run that a recovery has come from until it is a week old: the original may still live,
  * and have no other. A recovery's `since` follows right after that run. */
-static void keep_recovered_run(const struct repository *r, int *stays)
+static void keep_recovered_run(const struct repository *r, bool *stays)
 {
 	const struct offsite_snapshot *all = r->snapshots.items;
 	const struct offsite_plan *plan = r->plan;
@@ -173,7 +182,7 @@ struct list retention_pin(struct arena *a, const struct state *s)
 	return times;
 }
 
-static void keep_pinned_runs(const struct repository *r, struct list pinned, int *stays)
+static void keep_pinned_runs(const struct repository *r, struct list pinned, bool *stays)
 {
 	const struct offsite_snapshot *all = r->snapshots.items;
 
@@ -182,6 +191,17 @@ static void keep_pinned_runs(const struct repository *r, struct list pinned, int
 			stays[i] |= all[i].run_at == *LIST_AT(&pinned, int64_t, n);
 	}
 }
+
+static void keep_states(const struct repository *r, struct list pinned, bool *stays)
+{
+	assert(r->plan);
+	keep_by_rules(r, false, stays);
+	keep_by_rules(r, true, stays);
+	keep_recovered_run(r, stays);
+	keep_pinned_runs(r, pinned, stays);
+}
+
+/* ---- the other repositories' snapshots ---- */
 
 /* Returns the first snapshot after n of a dump that stands for that volume, or NULL. */
 static const struct offsite_snapshot *find_replacing_dump(const struct repository *r,
@@ -194,22 +214,24 @@ static const struct offsite_snapshot *find_replacing_dump(const struct repositor
 	const int64_t failed_at = own && (own->excused || own->err) ? own->run_at : 0;
 
 	for (const struct offsite_snapshot *later = n; later < end; later++) {
+		if (later->kind != RESTIC_DUMP || later->run_at <= n->run_at)
+			continue;
 		const struct offsite_part *dump =
-			later->kind == RESTIC_DUMP && later->run_at > n->run_at ?
-				repository_part(r, RESTIC_DUMP, later->names.items[0]) :
-				NULL;
+			repository_part(r, RESTIC_DUMP, later->names.items[0]);
 
+		if (!dump || !strings_have(&dump->replaces, volume))
+			continue;
 		/* While runs still try to save the volume, it has more than the dump. */
-		if (dump && strings_have(&dump->replaces, volume) && failed_at < dump->run_at)
+		if (failed_at < dump->run_at)
 			return later;
 	}
-	return NULL;
+	return nullptr;
 }
 
 /* Returns the first snapshot after n of a volume that was used in that one's place, or NULL. */
-static const struct offsite_snapshot *find_successor_snapshot(const struct repository *r,
-							      const struct offsite_snapshot *n,
-							      const char *volume)
+static const struct offsite_snapshot *find_replacing_volume(const struct repository *r,
+							    const struct offsite_snapshot *n,
+							    const char *volume)
 {
 	const struct offsite_run_part *own = NULL;
 
@@ -228,50 +250,62 @@ static const struct offsite_snapshot *find_successor_snapshot(const struct repos
 	return NULL;
 }
 
-/* next: the part's next snapshot, or NULL. An image serves only the states that name it. */
-static int is_snapshot_needed(const struct offsite_snapshot *n, const struct offsite_snapshot *next,
-			      const struct repository *r, const struct repository *state)
+/* next: the part's next snapshot, or that of the part which has taken its place; or NULL. */
+static bool is_snapshot_needed(const struct offsite_snapshot *n,
+			       const struct offsite_snapshot *next, const struct repository *r,
+			       const struct repository *state)
 {
-	const struct offsite_part *image =
-		n->kind == RESTIC_OWN_IMAGE ? repository_part(r, n->kind, n->names.items[0]) : NULL;
+	const struct offsite_part *image = n->kind == RESTIC_OWN_IMAGE ?
+						   repository_part(r, n->kind, n->names.items[0]) :
+						   nullptr;
 
+	/* A part's last snapshot stays. Only an image is known to serve no state after the last run
+	 * that has named it. */
 	if (!next && !image)
-		return 1;
+		return true;
+	/* Any other stays for a state from the time in which it was the part's newest. */
 	const struct offsite_snapshot *user = repository_newest(
 		state, RESTIC_STATE, OFFSITE_SWARM, next ? next->run_at - 1 : image->run_at);
 
 	return user && user->run_at >= n->run_at;
 }
 
-void retention_apply(struct arena *a, struct repository *r, const struct repository *state,
-		     struct list pinned)
+/* A snapshot stays if any of its parts is needed. */
+static void keep_needed_parts(struct arena *a, const struct repository *r,
+			      const struct repository *state, bool *stays)
 {
 	struct offsite_snapshot *all = r->snapshots.items;
-	int *stays = arena_array(a, r->snapshots.count + 1, sizeof(*stays));
-	struct map next = { 0 };
-	uint32_t count = 0;
+	struct map next = {}; /* a part's kind and name -> its next snapshot */
 
-	if (r->plan) {
-		keep_by_rules(r, 0, stays);
-		keep_by_rules(r, 1, stays);
-		keep_recovered_run(r, stays);
-		keep_pinned_runs(r, pinned, stays);
-	}
-	for (uint32_t i = r->snapshots.count; !r->plan && i-- > 0;) {
+	assert(!r->plan);
+	for (uint32_t i = r->snapshots.count; i-- > 0;) {
 		for (uint32_t n = 0; n < all[i].names.count; n++) {
-			const char *key =
-				arena_printf(a, "%d%s", all[i].kind, all[i].names.items[n]);
+			const char *name = all[i].names.items[n];
+			const char *key = arena_printf(a, "%d%s", all[i].kind, name);
 			const struct offsite_snapshot *later =
 				map_set(&next, slice_of(key), &all[i]);
 
 			if (!later && all[i].kind == RESTIC_VOLUME)
-				later = find_replacing_dump(r, &all[i], all[i].names.items[n]);
+				later = find_replacing_dump(r, &all[i], name);
 			if (!later && all[i].kind == RESTIC_VOLUME)
-				later = find_successor_snapshot(r, &all[i], all[i].names.items[n]);
+				later = find_replacing_volume(r, &all[i], name);
 			stays[i] |= is_snapshot_needed(&all[i], later, r, state);
 		}
 	}
 	map_done(&next);
+}
+
+void retention_apply(struct arena *a, struct repository *r, const struct repository *state,
+		     struct list pinned)
+{
+	struct offsite_snapshot *all = r->snapshots.items;
+	bool *stays = arena_array(a, r->snapshots.count + 1, sizeof(*stays));
+	uint32_t count = 0;
+
+	if (r->plan)
+		keep_states(r, pinned, stays);
+	else
+		keep_needed_parts(a, r, state, stays);
 	for (uint32_t i = 0; i < r->snapshots.count; i++) {
 		if (stays[i])
 			all[count++] = all[i];

@@ -1,9 +1,15 @@
 /* retention.h - which snapshots stay. Pure.
  *
- * The user's rules choose among the snapshots of the state. Each of these keeps what a recovery
- * from it needs: the last snapshot of each part up to its run. The last snapshot of a volume or a
- * dump stays until `offsite forget`, unless a dump or another volume has taken its place. Runs
- * with a failure never push out a whole one.
+ * The problem. Each stack has its own repository, and a part may fail in some runs. If each
+ * repository applied the user's rules by itself, a state could stay while its data goes.
+ *
+ * The design. The user's rules choose only among the snapshots of the state. They apply twice, to
+ * all runs and to the whole ones, so runs with a failure never push out a whole one. Each state
+ * that stays then keeps what a recovery from it needs: the last snapshot of each part up to its
+ * run. The last snapshot of a volume or a dump stays until `offsite forget`, unless a dump or
+ * another volume has taken its place.
+ *
+ * maintenance.h decides whether a run may apply these rules.
  */
 #ifndef SB_APPLETS_MANAGER_BACKUPS_RETENTION_H
 #define SB_APPLETS_MANAGER_BACKUPS_RETENTION_H

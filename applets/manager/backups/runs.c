@@ -156,17 +156,23 @@ int64_t runs_time_of_serial(const struct state *s, uint64_t serial)
 	return 0;
 }
 
+static bool is_anything_left_of(const struct offsite_run *run, const struct repository *r,
+				const struct repository *state)
+{
+	/* A run without data has only its services, which are in the state's snapshot. */
+	if (!run->parts.count)
+		return has_data_of_run(&state->snapshots, run->run_at);
+	return has_data_of_run(&r->snapshots, run->run_at) ||
+	       has_data_of_run(&r->elsewhere, run->run_at);
+}
+
 void runs_drop_spent(struct repository *r, const struct repository *state)
 {
 	struct offsite_run *all = r->runs.items;
 	uint32_t count = 0;
 
 	for (uint32_t i = 0; i < r->runs.count; i++) {
-		const int64_t run_at = all[i].run_at;
-
-		if (all[i].parts.count ? has_data_of_run(&r->snapshots, run_at) ||
-						 has_data_of_run(&r->elsewhere, run_at) :
-					 has_data_of_run(&state->snapshots, run_at))
+		if (is_anything_left_of(&all[i], r, state))
 			all[count++] = all[i];
 	}
 	r->runs.count = count;

@@ -1,9 +1,5 @@
-/* Tries the way back. Implements the verifying parts of private.h and backup_loop.h.
- *
- * A verification uses what a real restore would: for each service with data it deploys a stand-in
- * (restore_test.h), and wishes the backup into that. The wishes belong to RESTORE_TEST_REPOSITORY, and
- * name only scratch volumes. All that is left of a step is in the state, so a new leader cleans up
- * after an earlier one. */
+/* Implements verification.h. */
+#include "applets/manager/backups/verification.h"
 #include <string.h>
 #include "applets/manager/backups/restore_plan.h"
 #include "applets/manager/backups/runs.h"
@@ -11,7 +7,7 @@
 #include "applets/manager/backups/restore_test.h"
 #include "applets/manager/volumes/set_store.h"
 
-enum { EMPTY_MAX = 20 }; /* volumes that a verdict names; all verdicts lie in one object */
+enum { EMPTY_MAX = 20 }; /* volumes that a test result names; all test results lie in one object */
 
 struct strings verification_choose(struct arena *a, const struct state *s, const char *repository)
 {
@@ -21,10 +17,14 @@ struct strings verification_choose(struct arena *a, const struct state *s, const
 	for (uint32_t i = 0; i < covered.count; i++) {
 		const struct covered *c = LIST_AT(&covered, struct covered, i);
 
-		if (!c->omission && (c->service || coverage_services(a, s, c->repository).count) &&
-		    !coverage_standing(s, c).is_needless &&
-		    (!repository || strcmp(repository, c->repository) == 0) &&
-		    !strings_have(&names, c->repository))
+		if (c->omission || coverage_standing(s, c).is_needless)
+			continue;
+		if (repository && strcmp(repository, c->repository) != 0)
+			continue;
+		/* A removed stack has no service to start. */
+		if (!c->service && !coverage_services(a, s, c->repository).count)
+			continue;
+		if (!strings_have(&names, c->repository))
 			names = strings_with(a, &names, c->repository);
 	}
 	strings_sort(&names);
@@ -76,9 +76,9 @@ void verification_cancel(struct offsite_plan *plan, int64_t wall_ns)
 	enter_step(v, VERIFY_CLEAN, wall_ns);
 }
 
-/* ---- wishes ---- */
+/* ---- requests ---- */
 
-/* How the trials use a part of the backup. */
+/* How the tests use a part of the backup. */
 enum part_use { PART_UNUSED, PART_BOUND, PART_RESTORED };
 
 static void add_service_to_try(struct verifier *x, const struct service *s)
@@ -117,7 +117,7 @@ static enum part_use add_part_users(struct verifier *x, const struct list *servi
 }
 
 /* A bind may take only a piece of its part, so that part is read here, too. */
-static void wish_data_checked(struct verifier *x)
+static void request_data_checks(struct verifier *x)
 {
 	struct arena *a = x->k->arena;
 	const struct list services = coverage_services(a, x->k->state, x->source->name);
@@ -160,7 +160,7 @@ static void wish_data_checked(struct verifier *x)
 }
 
 /* Also names what the backup is too old for, and data that only seems to be in it. */
-static void wish_images_checked(struct verifier *x)
+static void request_image_checks(struct verifier *x)
 {
 	struct arena *a = x->k->arena;
 
@@ -205,7 +205,7 @@ static int has_data_to_save(const struct verifier *x)
 	return 0;
 }
 
-/* Returns the earlier verdict's digests, for the services that still exist. */
+/* Returns the earlier test result's digests, for the services that still exist. */
 static struct labels recall_passes(const struct verifier *x)
 {
 	const struct offsite_test_result *known =
@@ -227,13 +227,13 @@ static void begin_reading(struct verifier *x)
 {
 	restore_test_begin_requests(x, 0);
 	if (x->run)
-		wish_data_checked(x);
-	wish_images_checked(x);
+		request_data_checks(x);
+	request_image_checks(x);
 	x->v->is_dry_run = 0;
 	enter_step(x->v, VERIFY_PARTS, x->k->turn->wall_ns);
 }
 
-/* Notes a refusal, and else wishes a dry run for each volume that the restore would replace. */
+/* Notes a refusal, and else requests a dry run for each volume that the restore would replace. */
 static void ask_for_restore(struct verifier *x, const char *stack, const char *name)
 {
 	struct arena *a = x->k->arena;
@@ -242,7 +242,7 @@ static void ask_for_restore(struct verifier *x, const char *stack, const char *n
 	struct restore_plan chosen = { 0 };
 	const int err = restore_plan_build(a, x->k->state, &query, &chosen, &why);
 
-	/* A backup with nothing to restore is judged by its trials. */
+	/* A backup with nothing to restore is judged by its tests. */
 	if (err < 0 && err != ERR_NOT_FOUND && !x->v->test_result.err)
 		x->v->test_result.err = arena_printf(a, "a restore would be refused: %s", why.text);
 	if (state_level(x->k->state) < OFFSITE_DRY_RUN_LEVEL)
@@ -259,7 +259,7 @@ static void ask_for_restore(struct verifier *x, const char *stack, const char *n
 }
 
 /* A scratch volume takes any data. So the code of a real restore is asked about the originals: here
- * for what the managers refuse, and by the wishes for what their nodes refuse. */
+ * for what the managers refuse, and by the requests for what their nodes refuse. */
 static void begin_dry_run(struct verifier *x)
 {
 	const char *stack = repository_stack(x->source->name);
@@ -282,7 +282,7 @@ static void begin_dry_run(struct verifier *x)
 	enter_step(x->v, VERIFY_PARTS, x->k->turn->wall_ns);
 }
 
-/* The trials follow a refusal, too: the operator must know whether the data is whole. */
+/* The tests follow a refusal, too: the operator must know whether the data is whole. */
 static void end_parts(struct verifier *x)
 {
 	if (!x->v->is_dry_run) {
@@ -324,8 +324,8 @@ static void begin_repository(struct verifier *x)
 	}
 }
 
-/* Returns 1 while a node that is up has a task of the trial. */
-static int has_trial_task(const struct verifier *x)
+/* Returns 1 while a node that is up has a task of the test. */
+static int has_test_task(const struct verifier *x)
 {
 	struct state_tasks it;
 
@@ -361,7 +361,7 @@ static const struct volume *remove_scratch_volumes(struct backup_pass *k)
 	return left;
 }
 
-/* Returns 1 when nothing of the trial is left, or waiting is useless. */
+/* Returns 1 when nothing of the test is left, or waiting is useless. */
 static int clean_up(struct verifier *x)
 {
 	struct backup_pass *k = x->k;
@@ -372,7 +372,7 @@ static int clean_up(struct verifier *x)
 	*x->requests = (struct repository){ x->requests->meta, .name = x->requests->name };
 	if (s && !txn_touches(k->turn->txn, OBJECT_SERVICE, s->meta.id))
 		txn_remove(k->turn->txn, OBJECT_SERVICE, s->meta.id, s->meta.version);
-	if (s || (x->v->service_id && has_trial_task(x) && !is_late))
+	if (s || (x->v->service_id && has_test_task(x) && !is_late))
 		return 0;
 	const struct volume *left = remove_scratch_volumes(k);
 
@@ -402,7 +402,7 @@ static void end_repository(struct verifier *x)
 					    .step_at = x->k->turn->wall_ns };
 }
 
-/* The verdicts of removed stacks would pile up. */
+/* The test results of removed stacks would pile up. */
 static void end_verification(struct verifier *x)
 {
 	struct offsite_test_result *all = x->plan->test_results.items;
@@ -498,7 +498,7 @@ int verification_step(struct backup_pass *k)
 	if (v->test_result.run_at)
 		x.run = runs_choose(k->state, x.source, v->test_result.run_at);
 	take_step(&x);
-	const int has_new_wishes = store_if_changed(k, x.requests);
+	const int has_new_requests = store_if_changed(k, x.requests);
 
-	return store_if_changed(k, state) || has_new_wishes;
+	return store_if_changed(k, state) || has_new_requests;
 }

@@ -1,7 +1,7 @@
 /* Derives from the state which node may fetch what from which other node. Implements the transfers
  * part of assignments.h. */
 #include "applets/manager/dispatch/assignments.h"
-#include "applets/manager/backups/backup_loop.h"
+#include "applets/manager/backups/backup_jobs.h"
 #include "applets/manager/pass/pass.h"
 #include "applets/manager/state/mounted.h"
 #include "applets/manager/transfers/pushed.h"

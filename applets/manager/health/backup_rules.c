@@ -1,232 +1,12 @@
 /* Implements backup_rules.h. */
 #include "applets/manager/health/backup_rules.h"
-#include "applets/manager/api/backups/backup_parts.h"
-#include "applets/manager/api/scope.h"
-#include "applets/manager/api/volumes/volume_use.h"
+#include "applets/manager/api/backups/backup_status.h"
 #include "applets/manager/backups/coverage.h"
-#include "applets/manager/backups/backup_loop.h"
 #include "applets/manager/backups/ownership.h"
 #include "codec/metrics.h"
 
 #define HOUR_NS	  (3600 * SECOND_NS) /* a backup may be so late */
-#define SLOW_NS	  (30 * SECOND_NS) /* for the start of a database */
-#define WARNED_NS (24 * HOUR_NS) /* the other stacks of a recovery may take long */
 #define RUN_AGAIN ". 'swarmbox offsite run' tries again"
-
-static int is_readable(const struct strings *stacks, const char *repository)
-{
-	return scope_allows(stacks, repository_stack(repository));
-}
-
-/* Returns what a login for some stacks may know of the plan: the schedule, and the verifications
- * of its own stacks. */
-static struct offsite_plan limit_plan(struct call *c, const struct offsite_plan *plan)
-{
-	const struct offsite_settings *set = &plan->settings;
-	struct offsite_plan shown = {
-		.is_on = plan->is_on,
-		.settings = { .schedule = set->schedule, .zone = set->zone, .keep = set->keep },
-		.run_at = plan->run_at,
-		.ended_at = plan->ended_at,
-		.serial = plan->serial,
-	};
-
-	for (uint32_t i = 0; i < plan->test_results.count; i++) {
-		const struct offsite_test_result *v =
-			LIST_AT(&plan->test_results, struct offsite_test_result, i);
-
-		if (is_readable(&c->author.stacks, v->repository))
-			*(struct offsite_test_result *)repository_append(
-				c->turn->arena, &shown.test_results, sizeof(*v)) = *v;
-	}
-	return shown;
-}
-
-static const char *describe_backup_job(const struct api_context *turn, const struct repository *r,
-				       const struct list *all)
-{
-	static const char *const verbs[] = {
-		[RESTIC_INIT] = "opening",	[RESTIC_SAVE] = "saving",
-		[RESTIC_LIST] = "listing",	[RESTIC_FETCH] = "fetching",
-		[RESTIC_PRUNE] = "pruning",	[RESTIC_CHECK] = "checking",
-		[RESTIC_CAPTURE] = "capturing", [RESTIC_LOAD] = "loading",
-		[RESTIC_PROBE] = "opening",	[RESTIC_COPY] = "copying",
-		[RESTIC_TAIL] = "reading",
-	};
-	const struct restic_order *order = &r->job->order;
-	const struct restic_part *p = order->parts.items;
-
-	const char *what =
-		order->parts.count ?
-			coverage_title(turn->arena, p, coverage_find(all, p->kind, p->name)) :
-			arena_printf(turn->arena, "repository %s", r->name);
-
-	if (order->verb == RESTIC_COPY)
-		what = arena_printf(turn->arena, "%s%s", p->name,
-				    order->inside ? order->inside : "");
-	if (order->verb == RESTIC_TAIL)
-		what = "the trial's last lines";
-	if (order->verb == RESTIC_LOAD && strcmp(p->name, p->target) != 0)
-		what = arena_printf(turn->arena, "%s into %s", what, p->target);
-	if (order->parts.count > 1)
-		what = arena_printf(turn->arena, "%s and %u more", what, order->parts.count - 1);
-	const int is_dry_run = order->parts.count && p->is_dry_run;
-
-	return arena_printf(turn->arena, "%s %s on %s",
-			    is_dry_run ? "checking the place of" : verbs[order->verb], what,
-			    volume_use_host(turn->state, NULL, r->job->node_id));
-}
-
-/* Returns what a restore waits for between its jobs, or "". */
-static const char *describe_restore(const struct api_context *turn, const struct repository *r)
-{
-	const struct restore_request *dump = NULL;
-
-	if (r->restore.awaits_services)
-		return arena_printf(turn->arena, "waiting for the services of %s", r->name);
-	if (r->restore.phase == RESTORE_REVERTING)
-		return arena_printf(turn->arena, "bringing the former data of %s back", r->name);
-	for (uint32_t i = 0; i < r->requests.count && r->restore.phase == RESTORE_SWITCHING; i++) {
-		const struct restore_request *w = LIST_AT(&r->requests, struct restore_request, i);
-
-		if (w->stage == OFFSITE_RESTORED || w->part.kind == RESTIC_OWN_IMAGE)
-			continue;
-		if (w->part.kind == RESTIC_VOLUME)
-			return offsite_is_restore_test(r->name) ?
-				       "" :
-				       "putting the data in place, while its services are held";
-		dump = dump ? dump : w;
-	}
-	if (!dump)
-		return "";
-	const char *db = offsite_is_restore_test(r->name) ? dump->part.name : offsite_target(dump);
-	const char *text =
-		arena_printf(turn->arena, "waiting until %s %s%s", db,
-			     dump->is_spare ? "runs on its volumes" : "can take its dump",
-			     dump->is_fallback ? ", as it did not start on its volumes" : "");
-
-	if (offsite_is_restore_test(r->name) || turn->wall_ns < r->restore_at + SLOW_NS ||
-	    coverage_task(turn->state, state_find_name(turn->state, OBJECT_SERVICE, db), 1))
-		return text;
-	return arena_printf(turn->arena,
-			    "%s; it is not up: see 'swarmbox service logs %s', or give up with "
-			    "'swarmbox offsite cancel'",
-			    text, db);
-}
-
-/* Returns the restore's failure with what has come of it, or "". */
-static const char *explain_failed_restore(const struct api_context *turn,
-					  const struct repository *r)
-{
-	const struct offsite_plan *plan = repository_plan(turn->state);
-
-	if (!r->restore_err || offsite_is_restore_test(r->name) ||
-	    (!r->requests.count && turn->wall_ns >= r->restore_at + OFFSITE_SHOWN_NS))
-		return "";
-	if (r->restore.phase != RESTORE_STUCK || repository_is_recovering(plan, r))
-		return r->restore_err;
-	return arena_printf(turn->arena,
-			    "%s; the services wait, as they have no data to go back to: restore "
-			    "again, perhaps with --at, or start them as they are with 'swarmbox "
-			    "offsite cancel'",
-			    r->restore_err);
-}
-
-/* Returns what a restore that has succeeded must tell. */
-static struct strings list_restore_warnings(const struct api_context *turn,
-					    const struct repository *r)
-{
-	const int is_recent = turn->wall_ns < r->restore_at + WARNED_NS;
-
-	return is_recent && r->restore.phase == RESTORE_FETCHING ? r->restore_warnings :
-								   (struct strings){ 0 };
-}
-
-static void write_repository_status(struct call *c, struct json_writer *w,
-				    const struct repository *r, const struct list *all)
-{
-	const struct restic_report *news = backup_jobs_last_report(c->turn->offsite, r);
-	const struct strings warnings = list_restore_warnings(c->turn, r);
-
-	json_open_object(w);
-	json_printf(w, "'Name':%s,'Doing':%s,'Progress':%s,'Restoring':%d,'RestoreErr':%s,'Err':%s",
-		    r->name,
-		    r->job ? describe_backup_job(c->turn, r, all) : describe_restore(c->turn, r),
-		    news ? news->progress : "",
-		    (int)r->requests.count + (r->restore.awaits_services != 0),
-		    explain_failed_restore(c->turn, r), r->err);
-	if (r->restore.phase == RESTORE_REVERTING)
-		json_put_bool(w, "Reverting", 1);
-	if (warnings.count)
-		json_put_strings(w, "Warnings", warnings.items, warnings.count);
-	json_close_object(w);
-}
-
-enum api_outcome backup_status_read(struct call *c)
-{
-	const struct state *s = c->turn->state;
-	const struct offsite_plan off = { 0 },
-				  *plan = repository_plan(s) ? repository_plan(s) : &off;
-	const struct list all = coverage_all(c->turn->arena, s);
-	const struct offsite_plan shown = c->author.stacks.count ? limit_plan(c, plan) : *plan;
-	char next[TIME_TEXT_MAX];
-	struct body b;
-
-	body_begin(&b);
-	json_open_object(&b.w);
-	json_write_key(&b.w, "Plan");
-	model_encode(&b.w, &offsite_plan_table, MODEL_API, &shown);
-	time_format(repository_next_run(&plan->settings, c->turn->clock_ns), next);
-	json_put_str(&b.w, "NextRun", plan->is_on ? next : NULL);
-	if (ownership_judge(repository_find(s, OFFSITE_STATE)) == OWNERSHIP_DRILL)
-		json_put_str(&b.w, "Drill", ownership_drill_text);
-	json_put_array(&b.w, "Parts");
-	for (uint32_t i = 0; i < all.count; i++) {
-		const struct covered *part = LIST_AT(&all, struct covered, i);
-
-		if (is_readable(&c->author.stacks, part->repository) &&
-		    (part->part.kind != RESTIC_OWN_IMAGE ||
-		     !coverage_standing(s, part).is_needless))
-			backup_parts_write(c->turn->arena, &b.w, s, part);
-	}
-	json_close_array(&b.w);
-	json_put_array(&b.w, "Repositories");
-	for (struct map_entry *e = state_first(s, OBJECT_REPOSITORY); e; e = map_next(e))
-		if (is_readable(&c->author.stacks,
-				((const struct repository *)state_entry(e))->name))
-			write_repository_status(c, &b.w, state_entry(e), &all);
-	json_close_array(&b.w);
-	json_close_object(&b.w);
-	return body_send(c, 200, &b);
-}
-
-/* Jobs and wishes have the commands of dumps, which the page must not show (routes/redact.h). */
-static void write_pages_repository(struct call *c, struct body *b, const void *object,
-				   const struct filters *f)
-{
-	const struct repository *r = object;
-	const struct repository shown = { r->meta, r->name, .snapshots = r->snapshots,
-					  .runs = r->runs };
-
-	(void)c;
-	(void)f;
-	model_encode(&b->w, &repository_table, MODEL_API, &shown);
-}
-
-static void write_listed_repository(struct call *c, struct body *b, const void *object,
-				    const struct filters *f)
-{
-	(void)c;
-	(void)f;
-	model_encode(&b->w, &repository_table, MODEL_API, object);
-}
-
-enum api_outcome backup_status_list(struct call *c)
-{
-	return listing_of(c, OBJECT_REPOSITORY, &(struct filters){ 0 },
-			  c->author.via == AUTHOR_LOGIN ? write_pages_repository :
-							  write_listed_repository);
-}
 
 /* Returns 1 if two times of the schedule have passed since the part's last backup. */
 static int is_backup_old(const struct offsite_plan *plan, const struct backup_standing *is,
@@ -344,7 +124,7 @@ static void judge_backup_parts(const struct volume_rules *rules, const struct of
 		const struct covered *c = LIST_AT(&all, struct covered, i);
 		const struct repository *r = repository_find(rules->turn->state, c->repository);
 
-		if (!is_readable(&rules->stacks, c->repository))
+		if (!backup_status_is_readable(&rules->stacks, c->repository))
 			continue;
 		*object = c->part.name;
 		if (!r || !r->requests.count || !r->restore_err) /* else the restore is the cause */
@@ -385,7 +165,7 @@ static void judge_repository(const struct volume_rules *rules, const struct offs
 			     const struct repository *r)
 {
 	const struct offsite_test_result *test_result = repository_test_result(plan, r->name);
-	const char *restore = explain_failed_restore(rules->turn, r);
+	const char *restore = backup_status_restore_error(rules->turn, r);
 	struct arena *a = rules->turn->arena;
 
 	if (r->plan && plan->recovery)
@@ -401,7 +181,7 @@ static void judge_repository(const struct volume_rules *rules, const struct offs
 				       restore);
 	if (*restore)
 		rules->found(rules->context, HEALTH_WARNING, "restore", restore);
-	for (uint32_t i = 0; i < list_restore_warnings(rules->turn, r).count; i++)
+	for (uint32_t i = 0; i < backup_status_restore_warnings(rules->turn, r).count; i++)
 		rules->found(rules->context, HEALTH_NOTICE, "restore",
 			     r->restore_warnings.items[i]);
 	if (!test_result || !plan->is_on ||
@@ -432,7 +212,7 @@ void backup_rules_judge(const struct volume_rules *rules, const char **object)
 	for (struct map_entry *e = state_first(s, OBJECT_REPOSITORY); e; e = map_next(e)) {
 		const struct repository *r = state_entry(e);
 
-		if (!is_readable(&rules->stacks, r->name))
+		if (!backup_status_is_readable(&rules->stacks, r->name))
 			continue;
 		*object = r->meta.id;
 		judge_repository(rules, plan, r);

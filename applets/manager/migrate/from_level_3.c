@@ -1,6 +1,6 @@
 /* Converts what 0.4 has stored. Implements steps_from_level_3 of steps.h. */
 #include "applets/manager/migrate/steps.h"
-#include "applets/manager/backups/backup_loop.h"
+#include "applets/manager/backups/maintenance.h"
 #include "applets/manager/backups/ownership.h"
 #include "applets/manager/backups/runs.h"
 #include "applets/lib/model/backup_origin.h"

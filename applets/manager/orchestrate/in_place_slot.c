@@ -1,6 +1,6 @@
 /* Implements in_place_slot.h. */
 #include "applets/manager/orchestrate/in_place_slot.h"
-#include "applets/manager/backups/backup_loop.h"
+#include "applets/manager/backups/restore_holds.h"
 #include "applets/manager/orchestrate/autonomy.h"
 #include "applets/manager/orchestrate/loops.h"
 #include "applets/manager/project_placement/affinity.h"

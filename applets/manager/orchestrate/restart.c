@@ -6,7 +6,7 @@
  * counted from the slot's stored tasks that did so. The reaper keeps MaxAttempts + 1 of them, so
  * the count stays correct.
  */
-#include "applets/manager/backups/backup_loop.h"
+#include "applets/manager/backups/restore_holds.h"
 #include "applets/manager/orchestrate/group_tasks.h"
 #include "applets/manager/orchestrate/in_place_slot.h"
 #include "applets/manager/orchestrate/last_good.h"

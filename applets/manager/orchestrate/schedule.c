@@ -3,7 +3,7 @@
  *
  * Writes both in one change where possible, and handles the tasks of one service together.
  */
-#include "applets/manager/backups/backup_loop.h"
+#include "applets/manager/backups/restore_holds.h"
 #include "applets/manager/network/allocate.h"
 #include "applets/manager/orchestrate/group_placing.h"
 #include "applets/manager/orchestrate/lost_tasks.h"

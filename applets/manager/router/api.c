@@ -3,6 +3,7 @@
 #include <string.h>
 #include "applets/manager/api/volumes/archive.h"
 #include "applets/manager/api/audit.h"
+#include "applets/manager/api/backups/backup_status.h"
 #include "applets/manager/api/backups/backups.h"
 #include "applets/manager/api/level_rise.h"
 #include "applets/manager/api/payload_versions.h"
@@ -15,7 +16,6 @@
 #include "applets/manager/api/services/desired_state.h"
 #include "applets/manager/history/history.h"
 #include "applets/manager/migrate/migrate.h"
-#include "applets/manager/health/backup_rules.h"
 #include "applets/manager/web/private.h"
 #include "applets/manager/health/project_copy.h"
 #include "applets/manager/router/old_clients.h"

@@ -2,6 +2,7 @@
  * backups' control loop runs; the bucket (tests/sim/bucket.h) answers each job at once. */
 #include <stdlib.h>
 #include <string.h>
+#include "applets/manager/backups/backup_jobs.h"
 #include "applets/manager/backups/restore_plan.h"
 #include "applets/manager/backups/backup_loop.h"
 #include "applets/manager/transfers/transfer_plan.h"

@@ -1,6 +1,8 @@
 /* A destination's owner: drills, recoveries, and the backup that a recovery chooses. The scenario
  * offsite_owner has the swarm that finds a rival. */
+#include "applets/manager/backups/ownership.h"
 #include "applets/manager/backups/private.h"
+#include "applets/manager/backups/recovery.h"
 #include "applets/manager/private.h"
 #include "applets/backup/offsite/saved_states.h"
 #include "applets/lib/model/backup_origin.h"

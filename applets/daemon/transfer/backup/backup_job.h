@@ -1,7 +1,7 @@
 /* backup_job.h - carries out TRANSFER_BACKUP (model/restic.h). I/O; an error ends the job (job.h).
  *
- * A backup must open without swarmbox, so restic writes it (restic_client.h), from plain files of one
- * moment (staging.h). Calls restore/, images/ and the folders below it.
+ * A backup must open without swarmbox, so restic writes it (restic_client.h), from plain files of
+ * one moment (staging.h). Calls restore/, images/ and the folders below it.
  *
  * The job starts containers, so no sandbox could limit it. Its note is a struct restic_report.
  */
@@ -33,7 +33,8 @@ void backup_load_dump(struct job *job, const struct transfer *x);
 struct restic_report backup_restore_test_copy(struct job *job, const struct transfer *x);
 struct restic_report backup_restore_test_tail(struct job *job, const struct transfer *x);
 
-/* Returns a new folder for a RESTIC_COPY. The daemon removes it when no duty names its slot. */
+/* Returns a new folder for a RESTIC_COPY. The daemon removes it when no assignment names its
+ * slot. */
 const char *backup_restore_test_folder(struct job *job, const struct transfer *x);
 /* Returns the engine's description of the task's container, or NULL. */
 const struct json *backup_load_inspect(struct job *job, const char *task_id);

@@ -1,7 +1,7 @@
 /* Gives a staged dump to its database. Implements backup_load_dump of backup_job.h.
  *
- * Easy to get wrong: a node repeats a duty after a restart. A second load would meet the rows of
- * the first, and many programs then succeed with each row twice. */
+ * Easy to get wrong: a node repeats an assignment after a restart. A second load would meet the
+ * rows of the first, and many programs then succeed with each row twice. */
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>

@@ -1,4 +1,4 @@
-/* Serves a trial of `verify`. Implements the backup_trial functions of backup_job.h.
+/* Serves a restore test. Implements the backup_restore_test functions of backup_job.h.
  *
  * Easy to get wrong: a task may change a folder while root copies it. So each name is opened below
  * its open folder, and no link is followed. */
@@ -47,7 +47,7 @@ const char *backup_restore_test_folder(struct job *job, const struct transfer *x
 
 	job_enter_copies(job);
 	(void)mkdir(slot, 0700); /* an earlier copy may have made it */
-	/* With these, the daemon keeps the slot exactly as long as a duty names it. */
+	/* With these, the daemon keeps the slot exactly as long as an assignment names it. */
 	for (size_t i = 0; i < sizeof(signs) / sizeof(*signs); i++)
 		close(job_check(creat(arena_printf(a, "%s/%s", slot, signs[i]), 0600), slot));
 	job_remove_tree(folder);

@@ -137,7 +137,8 @@ static const char *choose_staging_folder(struct job_volumes *volumes, const char
 }
 
 /* Sets is_live of each folder that may be live and has no room for a capture. Returns their names.
- * An upload follows the choice of its capture, which has removed the shadows of these folders. */
+ * An upload follows the choice of its capture, which has removed the staging copies of these
+ * folders. */
 static struct strings choose_live_folders(struct job_volumes *volumes, const struct transfer *x)
 {
 	struct job *job = volumes->job;

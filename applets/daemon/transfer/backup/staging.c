@@ -42,7 +42,7 @@ int staging_is_whole(struct job *job, const char *folder)
 	return access(arena_printf(&job->arena, "%s/" STORED_COPY, folder), F_OK) == 0;
 }
 
-struct reflink_trial {
+struct reflink_probe {
 	struct job *job;
 	int staging_fd;
 	int has_worked;
@@ -51,16 +51,16 @@ struct reflink_trial {
 /* Ends the walk at the first file with content. */
 static int try_reflink(void *context, const struct dir_entry *e)
 {
-	struct reflink_trial *trial = context;
+	struct reflink_probe *probe = context;
 
-	if (container_mounts_find(trial->job, e->folder_fd, e->name))
+	if (container_mounts_find(probe->job, e->folder_fd, e->name))
 		return DIR_SKIP;
 	if (e->error || !S_ISREG(e->st.st_mode) || !e->st.st_size)
 		return 0;
 	const int from = openat(e->folder_fd, e->name, O_RDONLY | O_NOFOLLOW | O_NONBLOCK);
-	const int to = openat(trial->staging_fd, ".", O_WRONLY | O_TMPFILE, 0600);
+	const int to = openat(probe->staging_fd, ".", O_WRONLY | O_TMPFILE, 0600);
 
-	trial->has_worked = from >= 0 && to >= 0 && ioctl(to, STAGING_POOL_REFLINK, from) == 0;
+	probe->has_worked = from >= 0 && to >= 0 && ioctl(to, STAGING_POOL_REFLINK, from) == 0;
 	if (from >= 0)
 		close(from);
 	if (to >= 0)
@@ -72,11 +72,11 @@ int staging_has_room(struct job *job, const char *folder, const char *root, uint
 {
 	const int fd = job_check(open(folder, O_RDONLY | O_DIRECTORY), folder);
 	const uint64_t left_bytes = room_left(job, fd);
-	struct reflink_trial trial = { job, fd, .has_worked = 0 };
+	struct reflink_probe probe = { job, fd, .has_worked = 0 };
 
-	(void)dir_walk(root, DIR_FOLLOW_TOP, try_reflink, &trial); /* the trial has the result */
+	(void)dir_walk(root, DIR_FOLLOW_TOP, try_reflink, &probe); /* the probe has the result */
 	close(fd);
-	if (trial.has_worked || left_bytes == UINT64_MAX)
+	if (probe.has_worked || left_bytes == UINT64_MAX)
 		return 1;
 	const uint64_t needed_bytes = measure_bytes(job, root);
 	const uint64_t present_bytes = measure_bytes(job, folder);

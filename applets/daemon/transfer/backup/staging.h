@@ -5,12 +5,13 @@
  *	tree/		the volume's folders, with hard links to those files
  *	manifest	describes both; it is missing while they change
  *
- * The capture (capture.h) fills the pool in place of blocks. A shadow stays for the next backup,
- * and its unchanged files stay untouched, so that restic does not read them again.
+ * The capture (capture.h) fills the pool in place of blocks. A staging copy stays for the next
+ * backup, and its unchanged files stay untouched, so that restic does not read them again.
  *
- * A bind of a single file is copied whole each time. A backup of live files deletes the shadow.
+ * A bind of a single file is copied whole each time. A backup of live files deletes the staging
+ * copy.
  *
- * docs/reference/restic.md says where a shadow lies, and for how long.
+ * docs/reference/restic.md says where a staging copy lies, and for how long.
  */
 #ifndef SB_APPLETS_DAEMON_TRANSFER_BACKUP_STAGING_H
 #define SB_APPLETS_DAEMON_TRANSFER_BACKUP_STAGING_H
@@ -19,14 +20,15 @@
 /* Returns DATA/copies/KIND.ID, with the folder `own` in it. The daemon removes it eight days after
  * this call, with the folders to which it has links. */
 const char *staging_keep(struct job *job, const char *kind, const char *name);
-/* Returns 1 if the last capture has left a whole shadow in that folder. */
+/* Returns 1 if the last capture has left a whole staging copy in that folder. */
 int staging_is_whole(struct job *job, const char *folder);
-/* Returns 1 if a shadow of the tree at `root` needs no room, or at most half of what the disk has
- * for it: the rest is for the host's other data. folder: the shadow's, which must exist.
- * planned_bytes: what earlier shadows of the job will add to that disk; it grows by this shadow. */
+/* Returns 1 if a staging copy of the tree at `root` needs no room, or at most half of what the disk
+ * has for it: the rest is for the host's other data. folder: the staging copy's, which must exist.
+ * planned_bytes: what earlier staging copies of the job will add to that disk; it grows by this
+ * staging copy. */
 int staging_has_room(struct job *job, const char *folder, const char *root,
 		     uint64_t *planned_bytes);
-/* Makes the shadows of the order's volumes. folders: one for each, which may be missing. */
+/* Makes the staging copies of the order's volumes. folders: one for each, which may be missing. */
 void staging_volumes(struct capture *capture, const char *const *folders,
 		     const struct capture_pause *pause);
 #endif

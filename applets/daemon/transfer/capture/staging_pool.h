@@ -1,5 +1,5 @@
-/* staging_pool.h - puts a volume's files into the pool of its shadow (staging.h), in place of blocks.
- * I/O; an error ends the job. */
+/* staging_pool.h - puts a volume's files into the pool of its staging copy (staging.h), in place of
+ * blocks. I/O; an error ends the job. */
 #ifndef SB_APPLETS_DAEMON_TRANSFER_CAPTURE_STAGING_POOL_H
 #define SB_APPLETS_DAEMON_TRANSFER_CAPTURE_STAGING_POOL_H
 #include "applets/daemon/transfer/capture/volume_reader.h"

@@ -3,9 +3,10 @@
 #define SB_APPLETS_MANAGER_API_BACKUPS_BACKUP_PARTS_H
 #include "applets/manager/backups/coverage.h"
 
-/* Writes {"Title", "Repository", "SavedAt", "Bytes", "Omitted", "Err", "RepositoryErr"}; a text
- * that does not apply is empty. "Gap" ("named" or "failing"), "Outside" (the folder's path),
- * "Loose", "Dumped", "Obstacle", "Excused", "Empty" and "HadFiles" are there only if they apply. */
+/* Returns the part's status. Its texts are in a, or borrowed from the state. */
+struct offsite_part_status backup_parts_describe(struct arena *a, const struct state *s,
+						 const struct covered *c);
+/* Writes that status. */
 void backup_parts_write(struct arena *a, struct json_writer *w, const struct state *s,
 			const struct covered *c);
 #endif

@@ -5,12 +5,15 @@
 #include "applets/manager/api/scope.h"
 #include <string.h>
 #include "applets/manager/authority.h"
+#include "applets/manager/backups/backup_jobs.h"
+#include "applets/manager/backups/recovery.h"
 #include "applets/manager/backups/restore_plan.h"
 #include "applets/manager/backups/coverage.h"
-#include "applets/manager/backups/backup_loop.h"
 #include "applets/manager/backups/ownership.h"
+#include "applets/manager/backups/restore_steps.h"
 #include "applets/manager/backups/retention.h"
 #include "applets/manager/backups/runs.h"
+#include "applets/manager/backups/verification.h"
 #include "base/path.h"
 
 enum { SETTINGS_MAX = 2 * RESTIC_CREDENTIALS_MAX, DEADLINE_DAYS_MAX = 30, UPLOAD_RATE_MIN = 1024 };
@@ -22,8 +25,8 @@ static enum api_outcome refuse_while_off(struct call *c)
 		    "backups are off: turn them on with 'swarmbox offsite enable DESTINATION'");
 }
 
-/* Makes what the client has named the deed's object. */
-static void name_backup_deed(struct call *c, const char *repository)
+/* Makes what the client has named the audit event's object. */
+static void name_audit_object(struct call *c, const char *repository)
 {
 	const char *name = query_text(c, "name");
 
@@ -52,7 +55,7 @@ static const char *cancel_other_jobs(struct call *c, int with_restores)
 			continue;
 		if (verb != RESTIC_FETCH && verb != RESTIC_LOAD)
 			r->job = NULL;
-		if (with_restores && (r->requests.count || r->restore.awaits_services)) {
+		if (with_restores && repository_has_restore(r)) {
 			refusal = restore_steps_cancel(c->turn->arena, s, r);
 			r->restore_at = c->turn->wall_ns;
 		} else if (with_restores) {
@@ -259,7 +262,8 @@ enum api_outcome backups_key(struct call *c)
 	if (!audit_admit(c, "shown"))
 		return API_RECORD;
 	body_begin(&b);
-	json_printf(&b.w, "{'Key':%s}", plan->key);
+	model_encode(&b.w, &offsite_key_answer_table, MODEL_API,
+		     &(struct offsite_key_answer){ plan->key });
 	return body_send(c, 200, &b);
 }
 
@@ -295,11 +299,12 @@ enum api_outcome backups_verify(struct call *c)
 		return fail(c, 409, "%s: try again afterwards",
 			    r->plan->recovery ? "the swarm's data has yet to return" :
 						"the last verification is being cleaned up");
-	name_backup_deed(c, *name ? names.items[0] : NULL);
+	name_audit_object(c, *name ? names.items[0] : NULL);
 	verification_begin(c->turn->arena, r->plan, names, c->turn->wall_ns);
 	txn_put(c->turn->txn, OBJECT_REPOSITORY, r);
 	body_begin(&b);
-	json_printf(&b.w, "{'Repository':%s}", *name ? names.items[0] : "");
+	model_encode(&b.w, &offsite_verify_answer_table, MODEL_API,
+		     &(struct offsite_verify_answer){ *name ? names.items[0] : "" });
 	return body_later(c, 202, &b);
 }
 
@@ -317,14 +322,13 @@ enum api_outcome backups_forget(struct call *c)
 			typed);
 	if (coverage_services(a, c->turn->state, name).count)
 		return fail(c, 409, "%s is deployed, so its backups stay: remove it first", typed);
-	if (r->requests.count || r->restore.awaits_services ||
-	    (r->job && r->job->order.verb != RESTIC_PRUNE))
+	if (repository_has_restore(r) || (r->job && r->job->order.verb != RESTIC_PRUNE))
 		return fail(c, 409, "a run or a restore is at work on %s: try again afterwards",
 			    name);
 	for (uint32_t i = 0; i < r->snapshots.count; i++)
 		r->expired = strings_with(a, &r->expired,
 					  LIST_AT(&r->snapshots, struct offsite_snapshot, i)->id);
-	name_backup_deed(c, name);
+	name_audit_object(c, name);
 	*r = (struct repository){ r->meta, r->name, .expired = r->expired, .job = r->job };
 	if (data_writers_has_project(c->turn->state, repository_stack(r->name)))
 		r->forgotten = c->turn->state->applied + 1;
@@ -376,7 +380,7 @@ static void limit_query_time(struct call *c, struct restore_query *q, int is_age
 
 /* An age counts from the swarm's time, which may be ahead of all clocks. Returns 0, or -1 after
  * replying with an error. */
-static int read_choice_query(struct call *c, struct restore_query *q)
+static int read_restore_query(struct call *c, struct restore_query *q)
 {
 	const char *at = query_text(c, "at"), *ago = query_text(c, "ago"),
 		   *run = query_text(c, "run");
@@ -421,7 +425,7 @@ static int choose_restore(struct call *c, struct restore_query *q, struct restor
 {
 	struct errmsg msg = { "" };
 
-	if (read_choice_query(c, q) < 0)
+	if (read_restore_query(c, q) < 0)
 		return -1;
 	const int err = restore_plan_build(c->turn->arena, c->turn->state, q, out, &msg);
 
@@ -432,59 +436,53 @@ static int choose_restore(struct call *c, struct restore_query *q, struct restor
 	return err < 0 ? -1 : 0;
 }
 
-static void write_texts(struct body *b, const char *key, const struct strings *all)
+static struct offsite_restore_answer describe_plan(struct call *c, const struct restore_query *q,
+						   const struct restore_plan *chosen)
 {
-	json_put_array(&b->w, key);
-	for (uint32_t i = 0; i < all->count; i++)
-		json_write_str(&b->w, all->items[i]);
-	json_close_array(&b->w);
-}
-
-static void begin_choice(struct body *b, const struct restore_plan *chosen)
-{
-	body_begin(b);
-	json_open_object(&b->w);
-	json_put_str(&b->w, "Repository", chosen->repository->name);
-	json_put_bool(&b->w, "KnowsFrom", 1); /* a client of 0.7 asks for it */
-	if (chosen->state)
-		json_put_str(&b->w, "State", chosen->state);
+	return (struct offsite_restore_answer){
+		.repository = chosen->repository->name,
+		.knows_from = 1,
+		.state = chosen->state,
+		.notes = restore_notes_list(c->turn->arena, c->turn->state, q, chosen),
+	};
 }
 
 /* This answer goes into the log, so it may lack notes. */
-static void write_choice(struct call *c, struct body *b, const struct restore_query *q,
-			 const struct restore_plan *chosen)
+static void write_short_answer(struct call *c, struct body *b, const struct restore_query *q,
+			       const struct restore_plan *chosen)
 {
-	const struct strings notes = restore_notes_list(c->turn->arena, c->turn->state, q, chosen);
+	struct offsite_restore_answer answer = describe_plan(c, q, chosen);
 	size_t bytes = 0;
 
-	begin_choice(b, chosen);
-	json_put_array(&b->w, "Notes");
-	for (uint32_t i = 0; i < notes.count && bytes < NOTES_BYTES_MAX; i++) {
-		bytes += strlen(notes.items[i]) + sizeof("\"\",");
-		json_write_str(&b->w, bytes < NOTES_BYTES_MAX ? notes.items[i] : "and more");
+	for (uint32_t i = 0; i < answer.notes.count; i++) {
+		bytes += strlen(answer.notes.items[i]) + sizeof("\"\",");
+		if (bytes < NOTES_BYTES_MAX)
+			continue;
+		answer.notes = strings_with(c->turn->arena,
+					    &(struct strings){ answer.notes.items, i }, "and more");
+		answer.is_shortened = 1;
+		break;
 	}
-	json_close_array(&b->w);
-	if (bytes >= NOTES_BYTES_MAX)
-		json_put_bool(&b->w, "Shortened", 1);
-	json_close_object(&b->w);
+	body_begin(b);
+	model_encode(&b->w, &offsite_restore_answer_table, MODEL_API, &answer);
 }
 
 static void write_preview(struct call *c, struct body *b, const struct restore_query *q,
 			  const struct restore_plan *chosen)
 {
 	struct arena *a = c->turn->arena;
-	const struct strings notes = restore_notes_list(a, c->turn->state, q, chosen);
+	struct offsite_restore_answer answer = describe_plan(c, q, chosen);
 	const struct list services = restore_notes_services(a, c->turn->state, q, chosen);
+	struct strings names = {};
 
-	begin_choice(b, chosen);
-	write_texts(b, "Notes", &notes);
-	write_texts(b, "Shared", &chosen->shared);
-	write_texts(b, "Risks", &chosen->risks);
-	json_put_array(&b->w, "Services");
 	for (uint32_t i = 0; i < services.count; i++)
-		json_write_str(&b->w, (*LIST_AT(&services, const struct service *, i))->spec.name);
-	json_close_array(&b->w);
-	json_close_object(&b->w);
+		names = strings_with(a, &names,
+				     (*LIST_AT(&services, const struct service *, i))->spec.name);
+	answer.shared = &chosen->shared;
+	answer.risks = &chosen->risks;
+	answer.services = &names;
+	body_begin(b);
+	model_encode(&b->w, &offsite_restore_answer_table, MODEL_API, &answer);
 }
 
 enum api_outcome backups_preview(struct call *c)
@@ -514,10 +512,10 @@ enum api_outcome backups_bring_back(struct call *c)
 	if (questions->count && !http_query_bool(c->query, "yes"))
 		return fail(c, 409, "%s; that needs a yes: add --yes, with swarmbox 0.8 or later",
 			    questions->items[0]);
-	name_backup_deed(c, chosen.repository->name);
+	name_audit_object(c, chosen.repository->name);
 	chosen.repository->restore_at = c->turn->wall_ns;
 	txn_put(c->turn->txn, OBJECT_REPOSITORY, chosen.repository);
-	write_choice(c, &b, &q, &chosen);
+	write_short_answer(c, &b, &q, &chosen);
 	return body_later(c, 202, &b);
 }
 
@@ -532,7 +530,7 @@ enum api_outcome backups_get(struct call *c)
 
 	if (!repository_plan(c->turn->state))
 		return refuse_while_off(c);
-	if (read_choice_query(c, &q) < 0)
+	if (read_restore_query(c, &q) < 0)
 		return API_REPLIED;
 	const int err = restore_plan_fetch(a, c->turn->state, &q, &order, &msg);
 
@@ -544,7 +542,7 @@ enum api_outcome backups_get(struct call *c)
 	order.inside = order.inside[1] ? order.inside : "";
 	order.deadline_ms =
 		(uint64_t)(repository_plan(c->turn->state)->settings.deadline_ns / MS_NS);
-	name_backup_deed(c, order.repository);
+	name_audit_object(c, order.repository);
 	backup_jobs_complete(a, c->turn->state, &order);
 	return exec_archive(c, own, &(struct transfer){ TRANSFER_EXPORT, .backup = &order });
 }

@@ -1,6 +1,7 @@
 /* backups.h - the requests that change the backups off site (model/offsite.h). Pure.
  *
- * Each stores a wish. GET /swarm/offsite (health/backup_rules.h) tells what became of it.
+ * Each stores a request for the leader's loop. GET /swarm/offsite (backup_status.h) tells what
+ * became of it. model/offsite_answers.h has the answers.
  *
  * docs/reference/api.md describes these requests.
  */
@@ -15,22 +16,19 @@ enum api_outcome backups_run(struct call *c);
 /* POST /swarm/offsite/cancel[?disable=1]: ends the run, the restores, a verification and a
  * recovery. */
 enum api_outcome backups_cancel(struct call *c);
-/* POST /swarm/offsite/verify[?name=STACK]: {"Repository"}, which is empty for all. */
+/* POST /swarm/offsite/verify[?name=STACK]: struct offsite_verify_answer */
 enum api_outcome backups_verify(struct call *c);
 /* POST /swarm/offsite/forget?name=STACK */
 enum api_outcome backups_forget(struct call *c);
 /* POST /swarm/offsite/restore, with the members of struct restore_query: ?name or ?stack, ?as,
  * ?services, ?force, ?skip, and one of ?at=TIME, ?ago=DURATION and ?run=SERIAL. Answers
- * {"Repository", "Notes": [TEXT]}, with "State" if the client must now create the services from
- * that snapshot, and "Shortened" if notes are missing.
- * With ?nodes=N instead, a recovery waits only for so many. */
+ * struct offsite_restore_answer. With ?nodes=N instead, a recovery waits only for so many. */
 enum api_outcome backups_bring_back(struct call *c);
-/* GET of the same: only the answer, with all notes. "Shared" and "Risks" repeat those for which
- * the POST needs ?yes=1, and "Services" names those that must run afterwards. */
+/* GET of the same: a preview, which changes nothing. */
 enum api_outcome backups_preview(struct call *c);
 /* POST /swarm/offsite/get, with ?name and perhaps ?path, or ?stack, and the time as above. Answers
  * like the export of a volume. The archive has a folder with that one file or folder. */
 enum api_outcome backups_get(struct call *c);
-/* GET /swarm/offsite/key: {"Key"} */
+/* GET /swarm/offsite/key: struct offsite_key_answer */
 enum api_outcome backups_key(struct call *c);
 #endif

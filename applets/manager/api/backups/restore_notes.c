@@ -2,6 +2,7 @@
 #include "applets/manager/api/backups/restore_notes.h"
 #include <string.h>
 #include "applets/manager/backups/coverage.h"
+#include "applets/manager/backups/dumps.h"
 #include "applets/manager/backups/runs.h"
 #include "applets/manager/pass/settled_one_off.h"
 #include "applets/manager/state/mounted.h"
@@ -71,11 +72,11 @@ struct list restore_notes_services(struct arena *a, const struct state *state,
 
 /* ---- what stays as it is ---- */
 
-static bool is_in_choice(const struct restore_plan *chosen, const char *name)
+static bool is_in_plan(const struct restore_plan *chosen, const char *name)
 {
-	const struct repository wished = { .requests = chosen->requests };
+	const struct repository requested = { .requests = chosen->requests };
 
-	return repository_find_request(&wished, RESTIC_VOLUME, name) ||
+	return repository_find_request(&requested, RESTIC_VOLUME, name) ||
 	       strings_have(&chosen->named, name);
 }
 
@@ -106,7 +107,7 @@ static const char *explain_omission(const struct notes *x, const struct covered 
 
 static void note_omission(struct notes *x, const struct covered *c)
 {
-	if (is_in_choice(x->chosen, c->part.name))
+	if (is_in_plan(x->chosen, c->part.name))
 		return;
 	add_line(x, arena_printf(x->arena, "%s stays as it is: %s",
 				 coverage_title(x->arena, &c->part, NULL), explain_omission(x, c)));
@@ -255,7 +256,7 @@ static struct last_backup find_backup(const struct state *state, const struct re
 	return (struct last_backup){ 0 };
 }
 
-/* Returns the volumes that get other content for the wish. */
+/* Returns the volumes that get other content for the request. */
 static struct strings list_replaced(struct arena *a, const struct state *state,
 				    const struct restore_request *w)
 {
@@ -265,7 +266,7 @@ static struct strings list_replaced(struct arena *a, const struct state *state,
 					  state_find_name(state, OBJECT_SERVICE, w->part.target) :
 					  NULL;
 
-	return s ? coverage_emptied(a, state, s) : (struct strings){ 0 };
+	return s ? dumps_emptied(a, state, s) : (struct strings){ 0 };
 }
 
 /* While the home has its data, a restore replaces just that, which is what the user asks for. */

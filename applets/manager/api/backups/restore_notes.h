@@ -6,7 +6,7 @@
 #define SB_APPLETS_MANAGER_API_BACKUPS_RESTORE_NOTES_H
 #include "applets/manager/backups/restore_plan.h"
 
-/* Returns the choice's notes, and then a line for each secret that has changed since the backup.
+/* Returns the plan's notes, and then a line for each secret that has changed since the backup.
  * For a stack, each part of its data that stays as it is has a line, too. */
 struct strings restore_notes_list(struct arena *a, const struct state *state,
 				  const struct restore_query *query,

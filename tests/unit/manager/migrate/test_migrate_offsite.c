@@ -2,7 +2,7 @@
 #include "applets/manager/migrate/loaded_state.h"
 #include "applets/manager/backups/restore_plan.h"
 #include "applets/manager/backups/coverage.h"
-#include "applets/manager/backups/backup_loop.h"
+#include "applets/manager/backups/recovery.h"
 #include "applets/manager/backups/ownership.h"
 #include "applets/manager/backups/retention.h"
 #include "applets/manager/backups/runs.h"

@@ -1,0 +1,240 @@
+/* Implements backup_status.h. */
+#include "applets/manager/api/backups/backup_status.h"
+#include "applets/manager/api/backups/backup_parts.h"
+#include "applets/manager/api/scope.h"
+#include "applets/manager/backups/backup_jobs.h"
+#include "applets/manager/backups/ownership.h"
+#include "applets/manager/mounts/pinned.h"
+
+#define SLOW_NS	  (30 * SECOND_NS) /* for the start of a database */
+#define WARNED_NS (SECOND_NS * 3600 * 24) /* the other stacks of a recovery may take long */
+
+int backup_status_is_readable(const struct strings *stacks, const char *repository)
+{
+	return scope_allows(stacks, repository_stack(repository));
+}
+
+/* Returns what a login for some stacks may know of the plan: the schedule, and the verifications
+ * of its own stacks. */
+static struct offsite_plan limit_plan(struct call *c, const struct offsite_plan *plan)
+{
+	const struct offsite_settings *set = &plan->settings;
+	struct offsite_plan shown = {
+		.is_on = plan->is_on,
+		.settings = { .schedule = set->schedule, .zone = set->zone, .keep = set->keep },
+		.run_at = plan->run_at,
+		.ended_at = plan->ended_at,
+		.serial = plan->serial,
+	};
+
+	for (uint32_t i = 0; i < plan->test_results.count; i++) {
+		const struct offsite_test_result *v =
+			LIST_AT(&plan->test_results, struct offsite_test_result, i);
+
+		if (backup_status_is_readable(&c->author.stacks, v->repository))
+			*(struct offsite_test_result *)repository_append(
+				c->turn->arena, &shown.test_results, sizeof(*v)) = *v;
+	}
+	return shown;
+}
+
+static const char *describe_backup_job(const struct api_context *turn, const struct repository *r,
+				       const struct list *all)
+{
+	static const char *const verbs[] = {
+		[RESTIC_INIT] = "opening",	[RESTIC_SAVE] = "saving",
+		[RESTIC_LIST] = "listing",	[RESTIC_FETCH] = "fetching",
+		[RESTIC_PRUNE] = "pruning",	[RESTIC_CHECK] = "checking",
+		[RESTIC_CAPTURE] = "capturing", [RESTIC_LOAD] = "loading",
+		[RESTIC_PROBE] = "opening",	[RESTIC_COPY] = "copying",
+		[RESTIC_TAIL] = "reading",
+	};
+	const struct restic_order *order = &r->job->order;
+	const struct restic_part *p = order->parts.items;
+
+	const char *what =
+		order->parts.count ?
+			coverage_title(turn->arena, p, coverage_find(all, p->kind, p->name)) :
+			arena_printf(turn->arena, "repository %s", r->name);
+
+	if (order->verb == RESTIC_COPY)
+		what = arena_printf(turn->arena, "%s%s", p->name,
+				    order->inside ? order->inside : "");
+	if (order->verb == RESTIC_TAIL)
+		what = "the trial's last lines";
+	if (order->verb == RESTIC_LOAD && strcmp(p->name, p->target) != 0)
+		what = arena_printf(turn->arena, "%s into %s", what, p->target);
+	if (order->parts.count > 1)
+		what = arena_printf(turn->arena, "%s and %u more", what, order->parts.count - 1);
+	const int is_dry_run = order->parts.count && p->is_dry_run;
+
+	return arena_printf(turn->arena, "%s %s on %s",
+			    is_dry_run ? "checking the place of" : verbs[order->verb], what,
+			    node_query_name(turn->state, r->job->node_id));
+}
+
+/* Returns what a restore waits for between its jobs, or "". */
+static const char *describe_restore(const struct api_context *turn, const struct repository *r)
+{
+	const struct restore_request *dump = NULL;
+
+	if (r->restore.awaits_services)
+		return arena_printf(turn->arena, "waiting for the services of %s", r->name);
+	if (r->restore.phase == RESTORE_REVERTING)
+		return arena_printf(turn->arena, "bringing the former data of %s back", r->name);
+	for (uint32_t i = 0; i < r->requests.count && r->restore.phase == RESTORE_SWITCHING; i++) {
+		const struct restore_request *w = LIST_AT(&r->requests, struct restore_request, i);
+
+		if (w->stage == OFFSITE_RESTORED || w->part.kind == RESTIC_OWN_IMAGE)
+			continue;
+		if (w->part.kind == RESTIC_VOLUME)
+			return offsite_is_restore_test(r->name) ?
+				       "" :
+				       "putting the data in place, while its services are held";
+		dump = dump ? dump : w;
+	}
+	if (!dump)
+		return "";
+	const char *db = offsite_is_restore_test(r->name) ? dump->part.name : offsite_target(dump);
+	const char *text =
+		arena_printf(turn->arena, "waiting until %s %s%s", db,
+			     dump->is_spare ? "runs on its volumes" : "can take its dump",
+			     dump->is_fallback ? ", as it did not start on its volumes" : "");
+
+	if (offsite_is_restore_test(r->name) || turn->wall_ns < r->restore_at + SLOW_NS ||
+	    coverage_task(turn->state, state_find_name(turn->state, OBJECT_SERVICE, db), 1))
+		return text;
+	return arena_printf(turn->arena,
+			    "%s; it is not up: see 'swarmbox service logs %s', or give up with "
+			    "'swarmbox offsite cancel'",
+			    text, db);
+}
+
+const char *backup_status_restore_error(const struct api_context *turn, const struct repository *r)
+{
+	const struct offsite_plan *plan = repository_plan(turn->state);
+
+	if (!r->restore_err || offsite_is_restore_test(r->name) ||
+	    (!r->requests.count && turn->wall_ns >= r->restore_at + OFFSITE_SHOWN_NS))
+		return "";
+	if (r->restore.phase != RESTORE_STUCK || repository_is_recovering(plan, r))
+		return r->restore_err;
+	return arena_printf(turn->arena,
+			    "%s; the services wait, as they have no data to go back to: restore "
+			    "again, perhaps with --at, or start them as they are with 'swarmbox "
+			    "offsite cancel'",
+			    r->restore_err);
+}
+
+struct strings backup_status_restore_warnings(const struct api_context *turn,
+					      const struct repository *r)
+{
+	const int is_recent = turn->wall_ns < r->restore_at + WARNED_NS;
+
+	return is_recent && r->restore.phase == RESTORE_FETCHING ? r->restore_warnings :
+								   (struct strings){ 0 };
+}
+
+static struct offsite_repository_status describe_repository(const struct api_context *turn,
+							    const struct repository *r,
+							    const struct list *all)
+{
+	const struct restic_report *report = backup_jobs_last_report(turn->offsite, r);
+
+	return (struct offsite_repository_status){
+		.name = r->name,
+		.activity = r->job ? describe_backup_job(turn, r, all) : describe_restore(turn, r),
+		.progress = report && report->progress ? report->progress : "",
+		.restoring = r->requests.count + (r->restore.awaits_services != 0),
+		.restore_err = backup_status_restore_error(turn, r),
+		.err = r->err ? r->err : "",
+		.is_reverting = r->restore.phase == RESTORE_REVERTING,
+		.warnings = backup_status_restore_warnings(turn, r),
+	};
+}
+
+/* all: from coverage_all, as in the next function. */
+static struct list list_repository_statuses(struct call *c, const struct list *all)
+{
+	const struct state *s = c->turn->state;
+	struct offsite_repository_status *items = arena_array(
+		c->turn->arena, s->objects[OBJECT_REPOSITORY].count + 1, sizeof(*items));
+	uint32_t count = 0;
+
+	for (struct map_entry *e = state_first(s, OBJECT_REPOSITORY); e; e = map_next(e)) {
+		const struct repository *r = state_entry(e);
+
+		if (backup_status_is_readable(&c->author.stacks, r->name))
+			items[count++] = describe_repository(c->turn, r, all);
+	}
+	return (struct list){ items, count };
+}
+
+static struct list list_part_statuses(struct call *c, const struct list *all)
+{
+	const struct state *s = c->turn->state;
+	struct offsite_part_status *items = arena_array(c->turn->arena, all->count, sizeof(*items));
+	uint32_t count = 0;
+
+	for (uint32_t i = 0; i < all->count; i++) {
+		const struct covered *part = LIST_AT(all, struct covered, i);
+
+		if (!backup_status_is_readable(&c->author.stacks, part->repository))
+			continue;
+		/* An image that a registry has is no part of the backups. */
+		if (part->part.kind == RESTIC_OWN_IMAGE && coverage_standing(s, part).is_needless)
+			continue;
+		items[count++] = backup_parts_describe(c->turn->arena, s, part);
+	}
+	return (struct list){ items, count };
+}
+
+enum api_outcome backup_status_read(struct call *c)
+{
+	const struct state *s = c->turn->state;
+	const struct offsite_plan off = {}, *plan = repository_plan(s) ? repository_plan(s) : &off;
+	const struct list all = coverage_all(c->turn->arena, s);
+	const bool is_drill = ownership_judge(repository_find(s, OFFSITE_STATE)) == OWNERSHIP_DRILL;
+	char next[TIME_TEXT_MAX];
+	const struct offsite_status status = {
+		.plan = c->author.stacks.count ? limit_plan(c, plan) : *plan,
+		.next_run = plan->is_on ? next : "",
+		.drill = is_drill ? ownership_drill_text : nullptr,
+		.parts = list_part_statuses(c, &all),
+		.repositories = list_repository_statuses(c, &all),
+	};
+	struct body b;
+
+	time_format(repository_next_run(&plan->settings, c->turn->clock_ns), next);
+	body_begin(&b);
+	model_encode(&b.w, &offsite_status_table, MODEL_API, &status);
+	return body_send(c, 200, &b);
+}
+
+/* Jobs and requests have the commands of dumps, which the page must not show (routes/redact.h). */
+static void write_pages_repository(struct call *c, struct body *b, const void *object,
+				   const struct filters *f)
+{
+	const struct repository *r = object;
+	const struct repository shown = { r->meta, r->name, .snapshots = r->snapshots,
+					  .runs = r->runs };
+
+	(void)c;
+	(void)f;
+	model_encode(&b->w, &repository_table, MODEL_API, &shown);
+}
+
+static void write_listed_repository(struct call *c, struct body *b, const void *object,
+				    const struct filters *f)
+{
+	(void)c;
+	(void)f;
+	model_encode(&b->w, &repository_table, MODEL_API, object);
+}
+
+enum api_outcome backup_status_list(struct call *c)
+{
+	return listing_of(c, OBJECT_REPOSITORY, &(struct filters){ 0 },
+			  c->author.via == AUTHOR_LOGIN ? write_pages_repository :
+							  write_listed_repository);
+}

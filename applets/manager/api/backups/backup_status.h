@@ -1,0 +1,22 @@
+/* backup_status.h - the requests that show the backups off site. Pure.
+ *
+ * No answer has a key or credentials.
+ */
+#ifndef SB_APPLETS_MANAGER_API_BACKUPS_BACKUP_STATUS_H
+#define SB_APPLETS_MANAGER_API_BACKUPS_BACKUP_STATUS_H
+#include "applets/manager/api/private.h"
+#include "applets/lib/model/offsite_answers.h"
+
+/* GET /swarm/offsite: struct offsite_status */
+enum api_outcome backup_status_read(struct call *c);
+/* GET /swarm/offsite/repositories: [struct repository] */
+enum api_outcome backup_status_list(struct call *c);
+
+/* Returns 1 if a login for these stacks may know of the repository. */
+int backup_status_is_readable(const struct strings *stacks, const char *repository);
+/* Returns the restore's failure with what has come of it, or "". */
+const char *backup_status_restore_error(const struct api_context *turn, const struct repository *r);
+/* Returns what a restore that has succeeded must tell. */
+struct strings backup_status_restore_warnings(const struct api_context *turn,
+					      const struct repository *r);
+#endif

@@ -1,0 +1,48 @@
+/* backup_jobs.h - gives the repositories' jobs to the nodes, and keeps their reports. Pure.
+ *
+ * A repository's object stores its one job, so a new leader sends the same job again. Reports are
+ * only in the leader's memory; a node repeats its last one in each session.
+ *
+ * The node of a job learns the repository's password. So it must be a manager, or the managers must
+ * have given it the stack's data or task before.
+ */
+#ifndef SB_APPLETS_MANAGER_BACKUPS_BACKUP_JOBS_H
+#define SB_APPLETS_MANAGER_BACKUPS_BACKUP_JOBS_H
+#include "applets/manager/backups/backup_loop.h"
+
+struct backup_pass;
+struct transfer_plan;
+
+/* Returns why the node can run no job, or NULL. */
+const char *backup_jobs_obstacle(const struct backup_pass *k, const char *node_id);
+/* Returns why the volume's home must not learn r's password, or NULL. v may be NULL. */
+const char *backup_jobs_distrust(const struct backup_pass *k, const struct repository *r,
+				 const struct volume *v);
+/* Notes that the job's node is busy. */
+void backup_jobs_count(struct backup_pass *k, const struct offsite_job *job);
+/* Gives r a job, unless r or the node has one. A restore waits for no dump or load, which may hang.
+ * Copies the order. */
+void backup_jobs_begin(struct backup_pass *k, struct repository *r, const char *node_id,
+		       struct restic_order order);
+/* Likewise for a job that must not wait for the node's others. r must have none. */
+void backup_jobs_begin_now(struct backup_pass *k, struct repository *r, const char *node_id,
+			   struct restic_order order);
+/* Returns the result of r's job, also if its node is lost; NULL while the job goes on. */
+const struct restic_report *backup_jobs_result(const struct backup_pass *k,
+					       const struct repository *r);
+
+/* Adds the nodes' jobs to their transfers. No other code gives a node a password. */
+void backup_jobs_plan(struct transfer_plan *p, const struct state *s);
+/* Adds the destination, and the password of order->repository. New texts are in a. */
+void backup_jobs_complete(struct arena *a, const struct state *s, struct restic_order *order);
+
+/* Copies the report of a node's job. Returns false if that node does not have the job. */
+bool backup_jobs_keep_report(struct backup_loop *c, const struct state *s, const char *node_id,
+			     const struct restic_report *in);
+/* Returns the last report of the repository's job, or NULL. c may be NULL. */
+const struct restic_report *backup_jobs_last_report(const struct backup_loop *c,
+						    const struct repository *r);
+/* Each frees reports: that of the repository with this id, if it has one, or all. */
+void backup_jobs_drop_report(struct backup_loop *c, const char *repository_id);
+void backup_jobs_drop_reports(struct backup_loop *c);
+#endif

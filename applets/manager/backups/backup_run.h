@@ -1,0 +1,20 @@
+/* backup_run.h - saves the parts of one repository in the present run. Pure.
+ *
+ * The problem. A run saves many parts on many hosts. One host that is down must not cost the other
+ * parts their backup, and yet that run must not count as whole.
+ *
+ * The design. The repository lists each part that the run should save (struct offsite_run), and
+ * closes each one with a snapshot or with an error. Volumes and dumps come first, in the order of
+ * capture_order.h, then images. The state is saved after all other repositories, so its snapshot
+ * lists theirs. Maintenance follows (maintenance.h).
+ */
+#ifndef SB_APPLETS_MANAGER_BACKUPS_BACKUP_RUN_H
+#define SB_APPLETS_MANAGER_BACKUPS_BACKUP_RUN_H
+#include "applets/manager/backups/private.h"
+
+/* Takes the present run's next step. Call it for the state's repository last. */
+void backup_run_step(struct backup_pass *k, struct repository *r);
+/* Takes the result of r's job: a capture, a save or a probe. */
+void backup_run_take_result(struct backup_pass *k, struct repository *r,
+			    const struct restic_report *in);
+#endif

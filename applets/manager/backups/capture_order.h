@@ -1,0 +1,28 @@
+/* capture_order.h - the order in which a run reads a repository's volumes and dumps. Pure.
+ *
+ * The problem. An application writes a file, and then the row that names it. If the file is read
+ * first, a restore has the row without the file.
+ *
+ * The design. A capture keeps a part's data on its host, for a later upload. One job captures all
+ * volumes of a host together, dependencies come before the services that need them, and uploads
+ * wait for the last capture.
+ */
+#ifndef SB_APPLETS_MANAGER_BACKUPS_CAPTURE_ORDER_H
+#define SB_APPLETS_MANAGER_BACKUPS_CAPTURE_ORDER_H
+#include "applets/manager/backups/private.h"
+
+/* A part that the run has yet to save. */
+struct unsaved_part {
+	const struct covered *covered;
+	const char *node_id;
+	int is_captured;
+	/* NULL, or the database or outside folder that shares no job with other parts. */
+	const char *apart;
+};
+
+/* Begins the next job for a repository's volumes and dumps. list: struct unsaved_part, not
+ * empty. */
+void capture_order_begin_next(struct backup_pass *k, struct repository *r, const struct list *list);
+/* Returns an order of the present run, without parts. */
+struct restic_order capture_order_new(const struct backup_pass *k, enum restic_verb verb);
+#endif

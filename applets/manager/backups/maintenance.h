@@ -1,0 +1,22 @@
+/* maintenance.h - checks and prunes one repository at the end of a run. Pure.
+ *
+ * The problem. Old snapshots must go, but a deletion cannot be undone. The newer snapshots may be
+ * damaged or incomplete, and another swarm or a restore may need the old ones.
+ *
+ * The design. Deleting has three steps, and each may be left to a later run. A check reads the
+ * repository. If nothing forbids pruning (may_prune), retention.h moves snapshots to r->expired.
+ * About once a week, a sweep makes restic delete these. The state's repository goes first, because
+ * its snapshots decide which of the others are needed.
+ */
+#ifndef SB_APPLETS_MANAGER_BACKUPS_MAINTENANCE_H
+#define SB_APPLETS_MANAGER_BACKUPS_MAINTENANCE_H
+#include "applets/manager/backups/private.h"
+
+/* Checks and prunes, once the run has saved the state. state: its repository, or r itself. */
+void maintenance_step(struct backup_pass *k, struct repository *r, const struct repository *state);
+/* Takes the result of r's job: a check or a sweep. */
+void maintenance_take_result(struct backup_pass *k, struct repository *r,
+			     const struct restic_report *in);
+/* Returns 1 if the repository's object can list one more run. */
+int maintenance_has_room(const struct repository *r);
+#endif

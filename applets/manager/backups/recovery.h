@@ -1,0 +1,45 @@
+/* recovery.h - the return of a swarm on blank hosts. Pure.
+ *
+ * The problem. The saved state names nodes that no longer exist, and tasks that would start on
+ * empty volumes.
+ *
+ * The design. Before any manager starts from that state, recovery_begin marks all hosts as lost,
+ * and adds a restore request for each saved part; these hold the tasks. The leader then gives each
+ * lost host an heir among the new nodes, and restore_steps.h brings the data there.
+ */
+#ifndef SB_APPLETS_MANAGER_BACKUPS_RECOVERY_H
+#define SB_APPLETS_MANAGER_BACKUPS_RECOVERY_H
+#include "applets/manager/backups/repository.h"
+
+struct backup_pass;
+
+struct recovery_request {
+	struct offsite_settings settings; /* the destination, credentials and image from now on */
+	const char *node_id; /* of the manager that has saved the state */
+	const char *snapshot; /* that it has come from */
+	int is_drill; /* backups stay off */
+	uint64_t nodes; /* 0: as many as before */
+	int64_t wall_ns;
+	struct list origins; /* struct restic_origin, of all states at the destination */
+	enum offsite_from from;
+	/* Set to whether the original may still run: its schedule has not missed two runs since the
+	 * destination's last backup. May be NULL. */
+	int *original_may_run;
+	struct buf *notes; /* gets a line about each database with a dump; may be NULL */
+};
+
+/* Changes a saved state, after the migrations and before a manager starts from it. 0, or
+ * ERR_INVALID with msg. */
+int recovery_begin(struct state *s, const struct recovery_request *request, struct errmsg *msg);
+/* Waits for the new hosts, and lets them take the places of the lost ones. Call it until all
+ * data is back: a service's constraints may fit a node only later. */
+void recovery_place(struct backup_pass *k, struct offsite_recovery *recovery);
+/* Returns the id of the node for data that was on `former`; NULL: none fits. s may be NULL. */
+const char *recovery_choose_node(const struct backup_pass *k, const char *former,
+				 const struct service *s);
+/* Returns the name of a service that would be empty if the recovery ended now, or NULL. */
+const char *recovery_awaited_dump(struct arena *a, const struct state *state);
+
+/* Copies a stack's objects from a saved state into a. The migrations must have run on it. */
+struct offsite_stack saved_stack_read(struct arena *a, const struct state *s, const char *stack);
+#endif

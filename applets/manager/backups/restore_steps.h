@@ -1,0 +1,43 @@
+/* restore_steps.h - carries out a repository's restore requests. Pure.
+ *
+ * The problem. A restore replaces live data, on several hosts, and any step can fail. The services
+ * must end up with all of the backup or with all of their former data, and never run on a mix.
+ *
+ * The design. These are the only changes of phase; enter_phase asserts them:
+ *
+ *	FETCHING ---> SWITCHING ---> the end
+ *	 ^ |              |
+ *	 | |              v
+ *	 | |          REVERTING ---> the end, with the former data
+ *	 | v              |
+ *	STUCK <-----------+          there is no former data
+ *
+ * All parts are fetched while the services run, so a damaged backup changes nothing. Then the
+ * services are held (restore_holds.h), the volumes are replaced, and each dump is loaded into
+ * volumes that begin empty. Any failure after that, also a power cut, brings the former content
+ * back. A stuck restore waits for the user; a recovery fetches again, after ever longer pauses.
+ *
+ * In a recovery, and with OFFSITE_FROM_EITHER, a database that gets its volumes keeps its dump as a
+ * spare. SWITCHING then lasts until it has started. If it does not, its volumes are replaced once
+ * more, by empty ones for that dump.
+ */
+#ifndef SB_APPLETS_MANAGER_BACKUPS_RESTORE_STEPS_H
+#define SB_APPLETS_MANAGER_BACKUPS_RESTORE_STEPS_H
+#include "applets/manager/backups/repository.h"
+
+struct backup_pass;
+
+/* Takes the restore's next step. In this header, r is a copy that the caller stores. */
+void restore_steps_next(struct backup_pass *k, struct repository *r);
+/* Takes the result of r's job: a fetch or a load. */
+void restore_steps_take_result(struct backup_pass *k, struct repository *r,
+			       const struct restic_report *in);
+/* Ends the restore for a user; what it has replaced returns first. Returns why that is refused, or
+ * NULL. */
+const char *restore_steps_cancel(struct arena *a, const struct state *s, struct repository *r);
+/* Makes a failed restore ready for further requests. Returns 0 if it is still at work. */
+int restore_steps_reopen(const struct state *s, struct repository *r);
+/* Ends the restore, although nothing is known of its volumes. If it may have changed them, their
+ * services stay held. */
+void restore_steps_abandon(struct repository *r);
+#endif

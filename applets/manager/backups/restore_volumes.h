@@ -1,0 +1,26 @@
+/* restore_volumes.h - replaces a restore's volumes, and brings their former content back. Pure.
+ *
+ * Both are imports, which volume_set_step carries out. An import leaves the former content beside
+ * the volume, so a second import undoes it. A volume's request goes through these stages:
+ *
+ *	WANTED --> STAGED --> IMPORTING --> RESTORED <--> REVERTING --> REVERTED
+ *	  ^                       |             |                          ^
+ *	  +------- failed --------+             +---- needs no import -----+
+ */
+#ifndef SB_APPLETS_MANAGER_BACKUPS_RESTORE_VOLUMES_H
+#define SB_APPLETS_MANAGER_BACKUPS_RESTORE_VOLUMES_H
+#include "applets/manager/backups/private.h"
+
+struct import_outcome {
+	struct restore_request *request; /* that has failed, or must wait; NULL: none */
+	const char *why;
+	int may_pass; /* waiting may help */
+};
+
+/* Follows the imports of r's volumes, and begins those that are staged if none goes on. */
+struct import_outcome restore_volumes_import(struct backup_pass *k, struct repository *r);
+/* Brings the former content of r's volumes back. Returns 1 when that is done. */
+int restore_volumes_revert(struct backup_pass *k, struct repository *r);
+/* Returns 1 if that waits for a node that is down. */
+int restore_volumes_is_blocked(const struct state *s, const struct repository *r);
+#endif
