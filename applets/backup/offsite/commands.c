@@ -47,13 +47,15 @@ static int post_offsite(struct cli *cli, const char *path, struct slice body)
 
 static int print_offsite_key(struct cli *cli, const char *repository, const char *before)
 {
-	const struct json *answer = NULL;
+	const struct json *json = NULL;
+	struct offsite_key_answer answer;
 	struct errmsg msg = { "" };
 
-	if (cli_get(cli, cli->arena, "/swarm/offsite/key", &answer, &msg) < 0)
+	if (cli_get(cli, cli->arena, "/swarm/offsite/key", &json, &msg) < 0)
 		return cli_failed(cli, &msg);
+	offsite_answers_read(cli->arena, &offsite_key_answer_table, json, &answer);
 	cli_printf(cli, CLI_OUT, "%s%s\n", before,
-		   offsite_password(cli->arena, json_text(cli->arena, answer, "Key"), repository));
+		   offsite_password(cli->arena, answer.key, repository));
 	return 0;
 }
 
@@ -132,6 +134,7 @@ static int run_offsite_verify(struct cli *cli)
 							      "/swarm/offsite/verify?name=%s",
 							      cli->arg_count ? cli->args[0] : "") };
 	const struct json *root = NULL;
+	struct offsite_verify_answer answer;
 	struct errmsg msg = { "" };
 	enum rows_form form;
 
@@ -139,9 +142,8 @@ static int run_offsite_verify(struct cli *cli)
 		return cli_usage(cli, "%s", msg.text);
 	if (cli_call_shown(cli, &request, cli->arena, &root, &msg) < 0)
 		return cli_failed(cli, &msg);
-	return offsite_status_await(cli, GOAL_VERIFY,
-				    cli->arg_count ? json_text(cli->arena, root, "Repository") :
-						     NULL);
+	offsite_answers_read(cli->arena, &offsite_verify_answer_table, root, &answer);
+	return offsite_status_await(cli, GOAL_VERIFY, cli->arg_count ? answer.repository : NULL);
 }
 
 static int run_offsite_forget(struct cli *cli)
@@ -182,12 +184,106 @@ static int tell_recovery_joins(struct cli *cli, const struct offsite_recovery *r
 	return 0;
 }
 
-static int run_offsite_recover(struct cli *cli)
+/* Names the data that has not returned as of the chosen run. */
+static void warn_of_unsaved_parts(struct cli *cli, const struct offsite_status *s)
+{
+	for (uint32_t i = 0; i < s->parts.count; i++) {
+		const struct offsite_part_status *p =
+			LIST_AT(&s->parts, struct offsite_part_status, i);
+		const bool has_backup = *p->saved_at || p->is_dumped;
+
+		if (has_backup && !*p->err)
+			continue;
+		cli_printf(cli, CLI_ERR, "warning: the last run has not saved %s: %s%s\n", p->title,
+			   p->omitted, p->err);
+		if (*p->saved_at)
+			cli_printf(cli, CLI_ERR,
+				   "note: it is as of %.19sZ; 'swarmbox offsite restore --stack' "
+				   "with that --at makes its stack's other data fit\n",
+				   p->saved_at);
+	}
+}
+
+/* Waits until the data is back, and the services run. Returns the exit status, as do the next. */
+static int follow_recovery(struct cli *cli, const struct offsite_status *s)
+{
+	if (offsite_status_follow(cli, GOAL_RESTORE, nullptr))
+		return CLI_FAILED;
+	if (s->drill)
+		cli_printf(cli, CLI_ERR, "note: %s\n", s->drill);
+	warn_of_unsaved_parts(cli, s);
+	return offsite_restore_judge(cli, nullptr, nullptr);
+}
+
+static bool has_come_from_backup(const struct offsite_plan *plan)
+{
+	return plan->is_recovered || plan->recovery;
+}
+
+static int refuse_other_swarm(struct cli *cli)
+{
+	return cli_fail(cli,
+			"this host is in a swarm: use a blank host, or 'swarmbox offsite restore'");
+}
+
+/* For a host without a running manager, and for --list. */
+static int begin_recovery(struct cli *cli, const struct offsite_settings *set, int64_t at_ns)
 {
 	const struct offsite_options *o = cli->options;
 	const struct offsite_edge *edge = cli->edge;
-	struct errmsg msg = { "" }, outside = { "" };
-	struct offsite_status s = { 0 };
+	struct offsite_status s = {};
+	struct errmsg msg = { "" };
+
+	if (!set->destination)
+		return cli_usage(cli, "a DESTINATION is needed");
+	if (edge->recover(cli, set, at_ns, &msg) < 0)
+		return cli_failed(cli, &msg);
+	if (o->list == OPTION_YES)
+		return 0;
+	if (offsite_status_fetch(cli, cli->arena, &s, &msg) < 0)
+		return cli_failed(cli, &msg);
+	/* The user must join the other hosts first, and then runs this command again. */
+	if (s.plan.recovery && s.plan.recovery->nodes > 1)
+		return tell_recovery_joins(cli, s.plan.recovery);
+	return has_come_from_backup(&s.plan) ? follow_recovery(cli, &s) : refuse_other_swarm(cli);
+}
+
+/* For a host whose manager runs. Options that could only have counted at the start are refused. */
+static int resume_recovery(struct cli *cli, const struct offsite_status *s, int64_t at_ns)
+{
+	const struct offsite_options *o = cli->options;
+	const struct offsite_recovery *recovery = s->plan.recovery;
+	const bool has_missed_drill = o->drill == OPTION_YES && s->plan.is_on;
+
+	if (!has_come_from_backup(&s->plan))
+		return refuse_other_swarm(cli);
+	if (s->plan.run_at > at_ns || has_missed_drill)
+		return cli_fail(cli, "this swarm has returned without that --at or --drill: use a "
+				     "blank host, or 'swarmbox offsite restore --at' or 'disable'");
+	if (o->writer)
+		return cli_fail(cli, "this swarm has returned already: omit --writer to see its "
+				     "progress, or use a blank host");
+	if (o->from)
+		return cli_fail(cli, "this swarm has returned already: omit --from to see its "
+				     "progress, or use 'swarmbox offsite restore --from'");
+	/* This request also makes the managers repeat failed steps at once. */
+	if (recovery) {
+		const int64_t nodes = o->nodes.given ? o->nodes.value : (int64_t)recovery->nodes;
+
+		if (post_offsite(
+			    cli,
+			    arena_printf(cli->arena, "/swarm/offsite/restore?nodes=%jd", nodes),
+			    SLICE("")))
+			return CLI_FAILED;
+	}
+	return follow_recovery(cli, s);
+}
+
+static int run_offsite_recover(struct cli *cli)
+{
+	const struct offsite_options *o = cli->options;
+	struct errmsg msg = { "" }, no_manager = { "" };
+	struct offsite_status s = {};
 	struct offsite_settings set;
 	int64_t at_ns = 0;
 
@@ -196,59 +292,9 @@ static int run_offsite_recover(struct cli *cli)
 	if (offsite_restore_read_time(cli, &at_ns, &msg) < 0 ||
 	    read_offsite_settings(cli, &set, &msg) < 0)
 		return cli_failed(cli, &msg);
-	const int is_blank =
-		o->list == OPTION_YES || offsite_status_fetch(cli, cli->arena, &s, &outside) < 0;
-
-	if (is_blank) {
-		if (!set.destination)
-			return cli_usage(cli, "a DESTINATION is needed");
-		if (edge->recover(cli, &set, at_ns, &msg) < 0 ||
-		    (o->list != OPTION_YES && offsite_status_fetch(cli, cli->arena, &s, &msg) < 0))
-			return cli_failed(cli, &msg);
-		if (o->list == OPTION_YES)
-			return 0;
-		if (s.plan.recovery && s.plan.recovery->nodes > 1)
-			return tell_recovery_joins(cli, s.plan.recovery);
-	}
-	if (!s.plan.is_recovered && !s.plan.recovery)
-		return cli_fail(
-			cli,
-			"this host is in a swarm: use a blank host, or 'swarmbox offsite restore'");
-	if (!is_blank && (s.plan.run_at > at_ns || (o->drill == OPTION_YES && s.plan.is_on)))
-		return cli_fail(cli, "this swarm has returned without that --at or --drill: use a "
-				     "blank host, or 'swarmbox offsite restore --at' or 'disable'");
-	if (!is_blank && o->writer)
-		return cli_fail(cli, "this swarm has returned already: omit --writer to see its "
-				     "progress, or use a blank host");
-	if (!is_blank && o->from)
-		return cli_fail(cli, "this swarm has returned already: omit --from to see its "
-				     "progress, or use 'swarmbox offsite restore --from'");
-	if (!is_blank && s.plan.recovery &&
-	    post_offsite(
-		    cli,
-		    arena_printf(cli->arena, "/swarm/offsite/restore?nodes=%jd",
-				 o->nodes.given ? o->nodes.value : (int64_t)s.plan.recovery->nodes),
-		    SLICE("")))
-		return CLI_FAILED;
-	if (offsite_status_follow(cli, GOAL_RESTORE, NULL))
-		return CLI_FAILED;
-	if (json_get(s.json, "Drill"))
-		cli_printf(cli, CLI_ERR, "note: %s\n", json_text(cli->arena, s.json, "Drill"));
-	for (const struct json *p = json_first(json_get(s.json, "Parts")); p; p = json_next(p)) {
-		const char *saved_at = json_text(cli->arena, p, "SavedAt");
-
-		if ((*saved_at || json_get(p, "Dumped")) && !*json_text(cli->arena, p, "Err"))
-			continue;
-		cli_printf(cli, CLI_ERR, "warning: the last run has not saved %s: %s%s\n",
-			   json_text(cli->arena, p, "Title"), json_text(cli->arena, p, "Omitted"),
-			   json_text(cli->arena, p, "Err"));
-		if (*saved_at)
-			cli_printf(cli, CLI_ERR,
-				   "note: it is as of %.19sZ; 'swarmbox offsite restore --stack' "
-				   "with that --at makes its stack's other data fit\n",
-				   saved_at);
-	}
-	return offsite_restore_judge(cli, NULL, NULL);
+	if (o->list == OPTION_YES || offsite_status_fetch(cli, cli->arena, &s, &no_manager) < 0)
+		return begin_recovery(cli, &set, at_ns);
+	return resume_recovery(cli, &s, at_ns);
 }
 
 #define OPTION(name, letter, kind, member, placeholder, usual, help) \

@@ -1,12 +1,12 @@
 /* commands.h - `swarmbox offsite`: backups by restic (model/offsite.h). Pure.
  *
- * The managers do the work. A command stores a wish and follows it, so it can be run again.
+ * The managers do the work. A command stores a request and follows it, so it can be run again.
  */
 #ifndef SB_APPLETS_OFFSITE_COMMANDS_H
 #define SB_APPLETS_OFFSITE_COMMANDS_H
 #include "applets/lib/cli/cli.h"
 #include "applets/lib/cli/extract.h"
-#include "applets/lib/model/offsite.h"
+#include "applets/lib/model/offsite_answers.h"
 
 struct offsite_options {
 	struct rows_options rows;

@@ -278,12 +278,16 @@ static int open_saved_stack(struct cli *cli, const char *path, const char *name,
 			    struct offsite_stack *out, struct errmsg *msg)
 {
 	static struct backup b;
-	const struct json *answer = NULL;
+	const struct json *json = NULL;
+	struct offsite_key_answer answer;
 	struct folder folder;
 	struct seal_key key;
-	int err = cli_get(cli, cli->arena, "/swarm/offsite/key", &answer, msg);
+	int err = cli_get(cli, cli->arena, "/swarm/offsite/key", &json, msg);
 
-	if (err == 0 && unlock_parse(json_string(json_get(answer, "Key")), &key) < 0)
+	if (err < 0)
+		return err;
+	offsite_answers_read(cli->arena, &offsite_key_answer_table, json, &answer);
+	if (unlock_parse(slice_of(answer.key), &key) < 0)
 		err = errmsg_set(msg, ERR_CORRUPT, "the managers have sent no recovery key");
 	if (err == 0)
 		err = backup_open_path(&b, path, &key, cli->arena, &folder, msg);

@@ -51,33 +51,35 @@ static int build_time_query(struct cli *cli, const char **query, struct errmsg *
 }
 
 static int ask_for_restore(struct cli *cli, const char *method, const char *query,
-			   const struct json **answer, struct errmsg *msg)
+			   struct offsite_restore_answer *answer, struct errmsg *msg)
 {
 	const struct cli_request request = {
 		.method = method,
 		.path = arena_printf(cli->arena, "/swarm/offsite/restore?%s", query)
 	};
+	const struct json *json = nullptr;
+	const int err = cli_call_shown(cli, &request, cli->arena, &json, msg);
 
-	return cli_call_shown(cli, &request, cli->arena, answer, msg);
+	if (err == 0)
+		offsite_answers_read(cli->arena, &offsite_restore_answer_table, json, answer);
+	return err;
 }
 
-static struct strings read_texts(struct cli *cli, const struct json *answer, const char *key)
+/* texts may be NULL. */
+static struct strings texts_or_none(const struct strings *texts)
 {
-	struct strings all = { 0 };
-
-	for (const struct json *e = json_first(json_get(answer, key)); e; e = json_next(e))
-		all = strings_with(cli->arena, &all, arena_str(cli->arena, json_string(e)));
-	return all;
+	return texts ? *texts : (struct strings){};
 }
 
 /* Shows what needs a yes, and asks for it. 0, or ERR_DENIED with msg. */
-static int require_consent(struct cli *cli, const struct json *preview, struct errmsg *msg)
+static int require_consent(struct cli *cli, const struct offsite_restore_answer *preview,
+			   struct errmsg *msg)
 {
 	const struct offsite_options *o = cli->options;
-	const struct strings shared = read_texts(cli, preview, "Shared");
-	const struct strings risks = read_texts(cli, preview, "Risks");
+	const struct strings shared = texts_or_none(preview->shared);
+	const struct strings risks = texts_or_none(preview->risks);
 
-	if (o->skips_shared == OPTION_YES && !json_get(preview, "Shared"))
+	if (o->skips_shared == OPTION_YES && !preview->shared)
 		return errmsg_set(msg, ERR_DENIED,
 				  "the managers are too old for --skip-shared: run 'swarmbox "
 				  "upgrade', or restore the parts by name");
@@ -97,9 +99,9 @@ static int require_consent(struct cli *cli, const struct json *preview, struct e
 			  refusal.text);
 }
 
-/* The restore's wish holds the services from their first moment, so it comes before them. */
-static int revive_stack(struct cli *cli, const char *query, const struct json **answer,
-			struct errmsg *msg)
+/* The restore's request holds the services from their first moment, so it comes before them. */
+static int undelete_stack(struct cli *cli, const char *query, struct offsite_restore_answer *answer,
+			  struct errmsg *msg)
 {
 	const struct offsite_options *o = cli->options;
 	const struct offsite_edge *edge = cli->edge;
@@ -122,19 +124,20 @@ static int revive_stack(struct cli *cli, const char *query, const struct json **
 }
 
 /* Only what the user has seen has a yes: the managers refuse a question that has come up since. */
-static int begin_restore(struct cli *cli, const char *query, const struct json *preview,
-			 const struct json **answer, struct errmsg *msg)
+static int begin_restore(struct cli *cli, const char *query,
+			 const struct offsite_restore_answer *preview,
+			 struct offsite_restore_answer *answer, struct errmsg *msg)
 {
 	const struct offsite_options *o = cli->options;
 	const int err = require_consent(cli, preview, msg);
 
 	if (err < 0)
 		return err;
-	if (o->agrees == OPTION_YES || json_count(json_get(preview, "Shared")) ||
-	    json_count(json_get(preview, "Risks")))
+	if (o->agrees == OPTION_YES || texts_or_none(preview->shared).count ||
+	    texts_or_none(preview->risks).count)
 		query = arena_printf(cli->arena, "%s&yes=1", query);
-	if (json_get(preview, "State"))
-		return revive_stack(cli, query, answer, msg);
+	if (preview->state)
+		return undelete_stack(cli, query, answer, msg);
 	return ask_for_restore(cli, "POST", query, answer, msg);
 }
 
@@ -154,17 +157,16 @@ int offsite_restore_judge(struct cli *cli, const struct strings *names, const ch
 	return 0;
 }
 
-/* The answer lacks the services that the client has created since, and a manager of 0.7 names no
+/* The preview lacks the services that the client has created since, and a manager of 0.7 names no
  * service. */
-static int judge_answer(struct cli *cli, const struct json *answer)
+static int judge_previewed_services(struct cli *cli, const struct offsite_restore_answer *preview)
 {
-	struct slice owner = json_string(json_get(answer, "Repository"));
+	struct slice owner = slice_of(preview->repository);
 	const bool is_stack = slice_is(slice_cut(&owner, '-'), "stack");
 	const char *name = arena_str(cli->arena, owner);
-	const struct strings named = read_texts(cli, answer, "Services");
 
-	if (json_get(answer, "Services") && !json_get(answer, "State"))
-		return offsite_restore_judge(cli, &named, NULL);
+	if (preview->services && !preview->state)
+		return offsite_restore_judge(cli, preview->services, NULL);
 	return offsite_restore_judge(cli, is_stack ? NULL : &(struct strings){ &name, 1 }, name);
 }
 
@@ -183,7 +185,7 @@ static const char *build_subject_query(struct cli *cli)
 int offsite_restore_run(struct cli *cli)
 {
 	const struct offsite_options *o = cli->options;
-	const struct json *preview = NULL, *answer = NULL;
+	struct offsite_restore_answer preview = {}, answer = {};
 	struct arena *a = cli->arena;
 	struct errmsg msg = { "" };
 	const char *time = NULL;
@@ -200,18 +202,17 @@ int offsite_restore_run(struct cli *cli)
 					 o->force == OPTION_YES ? "&force=1" : "");
 
 	if (ask_for_restore(cli, "GET", query, &preview, &msg) < 0 ||
-	    begin_restore(cli, query, preview, &answer, &msg) < 0)
+	    begin_restore(cli, query, &preview, &answer, &msg) < 0)
 		return cli_failed(cli, &msg);
-	const struct json *notes =
-		json_get(json_get(answer, "Shortened") ? preview : answer, "Notes");
+	const struct strings notes = answer.is_shortened ? preview.notes : answer.notes;
 
-	for (const struct json *e = json_first(notes); e; e = json_next(e))
-		cli_printf(cli, CLI_OUT, "%.*s\n", SLICE_ARGS(json_string(e)));
+	for (uint32_t i = 0; i < notes.count; i++)
+		cli_printf(cli, CLI_OUT, "%s\n", notes.items[i]);
 	if (o->detach == OPTION_YES)
 		return 0;
-	if (offsite_status_follow(cli, GOAL_RESTORE, json_text(a, answer, "Repository")))
+	if (offsite_status_follow(cli, GOAL_RESTORE, answer.repository))
 		return CLI_FAILED;
-	return judge_answer(cli, preview);
+	return judge_previewed_services(cli, &preview);
 }
 
 static int get_sources(struct cli *cli, const char *time, struct errmsg *msg)

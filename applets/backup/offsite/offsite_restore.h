@@ -1,4 +1,5 @@
-/* offsite_restore.h - the commands that bring data back into a running swarm, or to this computer. Pure. */
+/* offsite_restore.h - the commands that bring data back into a running swarm, or to this computer.
+ * Pure. */
 #ifndef SB_APPLETS_BACKUP_OFFSITE_OFFSITE_RESTORE_H
 #define SB_APPLETS_BACKUP_OFFSITE_OFFSITE_RESTORE_H
 #include "applets/backup/offsite/commands.h"

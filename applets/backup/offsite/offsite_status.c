@@ -4,7 +4,7 @@
 #include "applets/lib/cli/volume_ref.h"
 #include "applets/lib/cli/waiting.h"
 #include "applets/backup/offsite/verify_report.h"
-#include "applets/stack/deploy/send.h"
+#include "applets/lib/model/answer.h"
 #include "applets/swarm/volume/volume_show.h"
 #include "base/map.h"
 #include "base/timefmt.h"
@@ -12,6 +12,7 @@
 #include "applets/lib/model/settings.h"
 
 enum { POLL_MS = 250, PROGRESS_MS = 5000 };
+enum { GOAL_IS_OPEN = -1 }; /* in the place of an exit status */
 
 const char *offsite_status_volume_name(struct cli *cli, const char *typed)
 {
@@ -24,124 +25,176 @@ int offsite_status_fetch(struct cli *cli, struct arena *a, struct offsite_status
 			 struct errmsg *msg)
 {
 	const struct cli_request request = { .path = "/swarm/offsite" };
-	const int err = cli_call_shown(cli, &request, a, &out->json, msg);
+	const struct json *json = nullptr;
+	const int err = cli_call_shown(cli, &request, a, &json, msg);
 
-	return err < 0 ? err :
-			 model_decode(a, &offsite_plan_table, MODEL_API,
-				      json_get(out->json, "Plan"), &out->plan, msg);
+	return err < 0 ? err : offsite_answers_read_status(a, json, out, msg);
 }
 
-/* Prints "NAME: TEXT" for each element of the list that has a text. Returns 1 if any has. */
-static int tell_each_text(struct cli *cli, const struct json *list, const char *name,
-			  const char *text)
+static const struct offsite_part_status *part_at(const struct offsite_status *s, uint32_t i)
 {
-	int has_any = 0;
+	return LIST_AT(&s->parts, struct offsite_part_status, i);
+}
 
-	for (const struct json *e = json_first(list); e; e = json_next(e)) {
-		if (json_string(json_get(e, text)).len)
-			has_any = cli_fail(cli, "%s: %s", json_text(cli->arena, e, name),
-					   json_text(cli->arena, e, text));
-	}
-	return has_any;
+static const struct offsite_repository_status *repository_at(const struct offsite_status *s,
+							     uint32_t i)
+{
+	return LIST_AT(&s->repositories, struct offsite_repository_status, i);
+}
+
+/* only: the name of the repository that matters; NULL: all do. */
+static bool is_meant(const struct offsite_repository_status *r, const char *only)
+{
+	return !only || strcmp(r->name, only) == 0;
+}
+
+/* ---- the end of the work ---- */
+
+/* Prints "NAME: TEXT" as an error, unless the text is empty. Returns the exit status. */
+static int tell_if_failed(struct cli *cli, const char *name, const char *text)
+{
+	return *text ? cli_fail(cli, "%s: %s", name, text) : 0;
 }
 
 /* Names the data that the run lacks, although no part has failed. Returns the exit status. */
-static int tell_run_gap(struct cli *cli, const struct json *part)
+static int tell_run_gap(struct cli *cli, const struct offsite_part_status *p)
 {
-	const char *title = json_text(cli->arena, part, "Title");
-	const char *reason = json_text(cli->arena, part, "Omitted");
-
-	if (json_get(part, "Excused"))
+	if (p->excused)
 		return cli_fail(cli,
 				"%s was saved only as a dump: %s; if that is enough, add the "
 				"label " BACKUP_DUMP_ONLY_LABEL "=true",
-				title, json_text(cli->arena, part, "Excused"));
-	if (slice_is(json_string(json_get(part, "Gap")), "failing"))
-		return cli_fail(cli, "the backup lacks %s: %s", title, reason);
-	if (json_get(part, "Gap"))
-		cli_printf(cli, CLI_ERR, "warning: the backup lacks %s: %s\n", title, reason);
+				p->title, p->excused);
+	switch ((enum offsite_gap)p->gap) {
+	case GAP_NONE:
+		break;
+	case GAP_NAMED:
+		cli_printf(cli, CLI_ERR, "warning: the backup lacks %s: %s\n", p->title,
+			   p->omitted);
+		break;
+	case GAP_FAILING:
+		return cli_fail(cli, "the backup lacks %s: %s", p->title, p->omitted);
+	}
 	return 0;
 }
 
 /* Returns the exit status. */
 static int tell_run_result(struct cli *cli, const struct offsite_status *s)
 {
-	const struct json *parts = json_get(s->json, "Parts");
 	const struct offsite_options *o = cli->options;
-	int status = 0, has_gap = 0;
+	bool has_gap = false;
+	int status = 0;
 
 	if (s->plan.outage)
 		return cli_fail(cli, "the destination does not work: %s", s->plan.outage);
-	for (const struct json *p = json_first(parts); p; p = json_next(p)) {
-		if (json_get(p, "Obstacle"))
+	for (uint32_t i = 0; i < s->parts.count; i++) {
+		const struct offsite_part_status *p = part_at(s, i);
+
+		if (p->obstacle)
 			cli_printf(cli, CLI_ERR,
 				   "warning: %s is saved, but could not be restored in place: %s\n",
-				   json_text(cli->arena, p, "Title"),
-				   json_text(cli->arena, p, "Obstacle"));
-		if (json_get(p, "HadFiles"))
-			cli_printf(cli, CLI_ERR, "warning: " OFFSITE_EMPTIED "\n",
-				   json_text(cli->arena, p, "Title"));
+				   p->title, p->obstacle);
+		if (p->had_files)
+			cli_printf(cli, CLI_ERR, "warning: " OFFSITE_EMPTIED "\n", p->title);
 		status |= tell_run_gap(cli, p);
-		has_gap |= json_get(p, "Gap") != NULL;
+		has_gap |= p->gap != GAP_NONE;
 	}
-	status |= tell_each_text(cli, parts, "Title", "Err");
-	status |= tell_each_text(cli, json_get(s->json, "Repositories"), "Name", "Err");
+	for (uint32_t i = 0; i < s->parts.count; i++)
+		status |= tell_if_failed(cli, part_at(s, i)->title, part_at(s, i)->err);
+	for (uint32_t i = 0; i < s->repositories.count; i++)
+		status |= tell_if_failed(cli, repository_at(s, i)->name, repository_at(s, i)->err);
 	if (!status && o->rows.quiet != OPTION_YES)
 		cli_printf(cli, CLI_OUT, "%s\n",
 			   has_gap ? "All other data is saved." : "The backup is complete.");
 	return status;
 }
 
-/* only: the repository that matters, or NULL. */
+/* only: as for is_meant, also in the next functions. */
 static void tell_restore_warnings(struct cli *cli, const struct offsite_status *s, const char *only)
 {
-	for (const struct json *r = json_first(json_get(s->json, "Repositories")); r;
-	     r = json_next(r)) {
-		if (!only || slice_is(json_string(json_get(r, "Name")), only))
-			send_print_warnings(cli, r);
+	for (uint32_t i = 0; i < s->repositories.count; i++) {
+		const struct offsite_repository_status *r = repository_at(s, i);
+
+		for (uint32_t n = 0; is_meant(r, only) && n < r->warnings.count; n++)
+			cli_printf(cli, CLI_ERR, "warning: %s\n", r->warnings.items[n]);
 	}
 }
 
-/* Returns the exit status, or -1 while the work goes on. */
-static int judge_offsite_goal(struct cli *cli, const struct offsite_status *s,
-			      enum offsite_goal goal, const char *repository)
+enum restore_progress { RESTORE_GOES_ON, RESTORE_HAS_FAILED, RESTORE_IS_DONE };
+
+static enum restore_progress classify_restores(const struct offsite_status *s, const char *only)
 {
-	const struct json *all = json_get(s->json, "Repositories");
-	const struct json *failed =
-		NULL; /* the others' restores go on, so the command waits for them */
-	int is_restoring = 0;
+	bool has_failed = false;
 
-	if (goal == GOAL_SETTINGS && !s->plan.pending)
-		return s->plan.pending_err ?
-			       cli_fail(cli, "%s; nothing has changed", s->plan.pending_err) :
-			       0;
-	if (goal == GOAL_RUN && !s->plan.is_wanted && s->plan.ended_at)
-		return tell_run_result(cli, s);
-	if (goal == GOAL_VERIFY && !s->plan.verification)
-		return verify_report_tell(cli, &s->plan, repository);
-	for (const struct json *r = json_first(all); r && goal == GOAL_RESTORE; r = json_next(r)) {
-		uint64_t requests = 0;
+	for (uint32_t i = 0; i < s->repositories.count; i++) {
+		const struct offsite_repository_status *r = repository_at(s, i);
 
-		if (repository && !slice_is(json_string(json_get(r, "Name")), repository))
+		if (!is_meant(r, only))
 			continue;
-		if (json_string(json_get(r, "RestoreErr")).len && !json_get(r, "Reverting"))
-			failed = r;
-		else
-			is_restoring |=
-				json_to_u64(json_get(r, "Restoring"), &requests) == 0 && requests;
+		/* A failure counts once the former data is back, and all other restores have
+		 * ended. */
+		if (*r->restore_err && !r->is_reverting)
+			has_failed = true;
+		else if (r->restoring)
+			return RESTORE_GOES_ON;
 	}
-	if (goal != GOAL_RESTORE || is_restoring)
-		return -1;
-	if (!failed)
-		return !repository && s->plan.recovery ? -1 : 0;
-	for (const struct json *r = json_first(all); r; r = json_next(r)) {
-		if (r == failed || (!repository && json_string(json_get(r, "RestoreErr")).len))
-			(void)cli_fail(
-				cli, "%s%s", json_text(cli->arena, r, "RestoreErr"),
-				!repository && s->plan.recovery ? "; the swarm keeps trying" : "");
+	if (has_failed)
+		return RESTORE_HAS_FAILED;
+	/* The managers say when a recovery is over. */
+	return !only && s->plan.recovery ? RESTORE_GOES_ON : RESTORE_IS_DONE;
+}
+
+/* Returns the exit status, or GOAL_IS_OPEN. */
+static int judge_restores(struct cli *cli, const struct offsite_status *s, const char *only)
+{
+	const char *outlook = !only && s->plan.recovery ? "; the swarm keeps trying" : "";
+
+	switch (classify_restores(s, only)) {
+	case RESTORE_GOES_ON:
+		return GOAL_IS_OPEN;
+	case RESTORE_IS_DONE:
+		return 0;
+	case RESTORE_HAS_FAILED:
+		break;
+	}
+	for (uint32_t i = 0; i < s->repositories.count; i++) {
+		const struct offsite_repository_status *r = repository_at(s, i);
+
+		if (is_meant(r, only) && *r->restore_err)
+			(void)cli_fail(cli, "%s%s", r->restore_err,
+				       outlook); /* it gives CLI_FAILED */
 	}
 	return CLI_FAILED;
 }
+
+/* Returns the exit status, or GOAL_IS_OPEN. */
+static int judge_offsite_goal(struct cli *cli, const struct offsite_status *s,
+			      enum offsite_goal goal, const char *only)
+{
+	const struct offsite_plan *plan = &s->plan;
+
+	switch (goal) {
+	case GOAL_SETTINGS:
+		if (plan->pending)
+			break;
+		return plan->pending_err ?
+			       cli_fail(cli, "%s; nothing has changed", plan->pending_err) :
+			       0;
+	case GOAL_RUN:
+		/* A run that is still wanted has yet to begin. */
+		if (plan->is_wanted || !plan->ended_at)
+			break;
+		return tell_run_result(cli, s);
+	case GOAL_RESTORE:
+		return judge_restores(cli, s, only);
+	case GOAL_VERIFY:
+		if (plan->verification)
+			break;
+		return verify_report_tell(cli, plan, only);
+	}
+	return GOAL_IS_OPEN;
+}
+
+/* ---- the progress ---- */
 
 /* told: the lines so far, which are not repeated. only: the repository that matters, or NULL. */
 static void tell_backup_jobs(struct cli *cli, struct arena *a, const struct offsite_status *s,
@@ -163,14 +216,13 @@ static void tell_backup_jobs(struct cli *cli, struct arena *a, const struct offs
 	    (!only || offsite_is_restore_test(only)) &&
 	    !map_set(told, slice_of(v->services.items[0]), cli))
 		cli_printf(cli, CLI_ERR, "trying service %s\n", v->services.items[0]);
-	for (const struct json *r = json_first(json_get(s->json, "Repositories")); r;
-	     r = json_next(r)) {
-		const char *progress = with_progress ? json_text(a, r, "Progress") : "";
-		const char *line = arena_printf(a, "%s%s%s", json_text(a, r, "Doing"),
-						*progress ? ": " : "", progress);
+	for (uint32_t i = 0; i < s->repositories.count; i++) {
+		const struct offsite_repository_status *r = repository_at(s, i);
+		const char *progress = with_progress ? r->progress : "";
+		const char *line =
+			arena_printf(a, "%s%s%s", r->activity, *progress ? ": " : "", progress);
 
-		if (*line && (!only || slice_is(json_string(json_get(r, "Name")), only)) &&
-		    !map_set(told, slice_of(line), cli))
+		if (*line && is_meant(r, only) && !map_set(told, slice_of(line), cli))
 			cli_printf(cli, CLI_ERR, "%s\n", line);
 	}
 }
@@ -181,7 +233,7 @@ struct followed_goal {
 	const char *repository;
 	struct map told;
 	uint64_t looks;
-	int status; /* the exit status; negative while the goal is open */
+	int status; /* the exit status, or GOAL_IS_OPEN */
 };
 
 static int look_at_goal(void *context, struct arena *a, struct errmsg *msg)
@@ -197,9 +249,9 @@ static int look_at_goal(void *context, struct arena *a, struct errmsg *msg)
 		tell_backup_jobs(x->cli, a, &s, only, &x->told,
 				 ++x->looks % (PROGRESS_MS / POLL_MS) == 0);
 	x->status = judge_offsite_goal(x->cli, &s, x->goal, x->repository);
-	if (x->status >= 0 && x->goal == GOAL_RESTORE)
+	if (x->status != GOAL_IS_OPEN && x->goal == GOAL_RESTORE)
 		tell_restore_warnings(x->cli, &s, x->repository);
-	return x->status >= 0;
+	return x->status != GOAL_IS_OPEN;
 }
 
 int offsite_status_follow(struct cli *cli, enum offsite_goal goal, const char *repository)
@@ -226,6 +278,22 @@ int offsite_status_await(struct cli *cli, enum offsite_goal goal, const char *re
 
 /* ---- lists ---- */
 
+/* Returns the gravest thing to say of the part, or "". */
+static const char *explain_part(struct arena *a, const struct offsite_part_status *p)
+{
+	if (p->excused)
+		return arena_printf(a, "saved only as a dump: %s", p->excused);
+	if (*p->err)
+		return p->err;
+	if (*p->omitted)
+		return p->omitted;
+	if (*p->repository_err)
+		return "its repository has a warning: see below";
+	if (p->obstacle)
+		return p->obstacle;
+	return p->is_empty ? "its backup is empty" : "";
+}
+
 static int write_backup_parts(struct cli *cli, const struct json *answer, enum rows_form form,
 			      struct buf *out, struct errmsg *msg)
 {
@@ -236,31 +304,22 @@ static int write_backup_parts(struct cli *cli, const struct json *answer, enum r
 							{ "REASON", "Reason" },
 							{ "VERIFIED", "Verified" } };
 	struct arena *a = cli->arena;
-	struct offsite_plan plan;
+	struct offsite_status s;
 	struct rows rows;
 
-	if (model_decode(a, &offsite_plan_table, MODEL_API, json_get(answer, "Plan"), &plan, msg) <
-	    0)
+	if (offsite_answers_read_status(a, answer, &s, msg) < 0)
 		return ERR_INVALID;
 	rows_init(&rows, a, columns, COLUMNS);
-	for (const struct json *p = json_first(json_get(answer, "Parts")); p; p = json_next(p)) {
+	for (uint32_t i = 0; i < s.parts.count; i++) {
+		const struct offsite_part_status *p = part_at(&s, i);
 		const char **row = rows_add(&rows);
 
-		row[WHAT] = json_text(a, p, "Title");
-		row[REPOSITORY] = json_text(a, p, "Repository");
-		row[BACKUP] = volume_show_backup(cli, p);
-		row[REASON] = json_text(a, p, *json_text(a, p, "Err") ? "Err" : "Omitted");
-		if (!*row[REASON] && *json_text(a, p, "RepositoryErr"))
-			row[REASON] = "its repository has a warning: see below";
-		if (!*row[REASON])
-			row[REASON] = json_text(a, p, "Obstacle");
-		if (json_get(p, "Excused"))
-			row[REASON] = arena_printf(a, "saved only as a dump: %s",
-						   json_text(a, p, "Excused"));
-		if (!*row[REASON] && json_get(p, "Empty"))
-			row[REASON] = "its backup is empty";
-		if (!*json_text(a, p, "Omitted"))
-			row[VERIFIED] = verify_report_age(cli, &plan, row[REPOSITORY]);
+		row[WHAT] = p->title;
+		row[REPOSITORY] = p->repository;
+		row[BACKUP] = volume_show_part(cli, p);
+		row[REASON] = explain_part(a, p);
+		if (!*p->omitted)
+			row[VERIFIED] = verify_report_age(cli, &s.plan, p->repository);
 	}
 	rows_write(&rows, form, out);
 	return 0;
@@ -269,18 +328,16 @@ static int write_backup_parts(struct cli *cli, const struct json *answer, enum r
 static void print_offsite_plan(struct cli *cli, const struct offsite_status *s)
 {
 	const struct offsite_settings *set = &s->plan.settings;
-	const char *drill = json_text(cli->arena, s->json, "Drill");
 
-	if (*drill)
-		cli_printf(cli, CLI_OUT, "Backups are off: %s.\n", drill);
+	if (s->drill)
+		cli_printf(cli, CLI_OUT, "Backups are off: %s.\n", s->drill);
 	else if (!s->plan.is_on)
 		cli_printf(cli, CLI_OUT,
 			   "Backups are off: see 'swarmbox offsite enable --help'.\n");
 	else
 		cli_printf(cli, CLI_OUT,
 			   "Destination: %s\nSchedule:    %s, next at %s\nKeep:        %s\n",
-			   set->destination, set->schedule,
-			   json_text(cli->arena, s->json, "NextRun"), set->keep);
+			   set->destination, set->schedule, s->next_run, set->keep);
 	if (s->plan.is_on && set->verify_schedule)
 		cli_printf(cli, CLI_OUT, "Verify:      %s\n", set->verify_schedule);
 	if (s->plan.is_on && set->upload_rate)
@@ -309,14 +366,24 @@ int offsite_status_show(struct cli *cli)
 
 	tell_backup_jobs(cli, cli->arena, &s, NULL, &told, 1);
 	map_done(&told);
-	(void)tell_each_text(cli, json_get(s.json, "Repositories"), "Name",
-			     "Err"); /* `health` judges */
-	(void)tell_each_text(cli, json_get(s.json, "Repositories"), "Name", "RestoreErr");
+	/* These errors leave the exit status to `health`. */
+	for (uint32_t i = 0; i < s.repositories.count; i++)
+		(void)tell_if_failed(cli, repository_at(&s, i)->name, repository_at(&s, i)->err);
+	for (uint32_t i = 0; i < s.repositories.count; i++)
+		(void)tell_if_failed(cli, repository_at(&s, i)->name,
+				     repository_at(&s, i)->restore_err);
 	tell_restore_warnings(cli, &s, NULL);
 	for (uint32_t i = 0; i < s.plan.test_results.count; i++)
 		verify_report_explain(
 			cli, LIST_AT(&s.plan.test_results, struct offsite_test_result, i), "note");
 	return status;
+}
+
+/* json: the same snapshot. A newer manager may name a kind that the enum lacks. */
+static const char *name_snapshot_kind(struct arena *a, const struct offsite_snapshot *n,
+				      const struct json *json)
+{
+	return n->is_partial ? "state (a part failed)" : json_text(a, json, "Kind");
 }
 
 static int write_backup_list(struct cli *cli, const struct json *array, enum rows_form form,
@@ -336,12 +403,14 @@ static int write_backup_list(struct cli *cli, const struct json *array, enum row
 
 	rows_init(&rows, a, columns, COLUMNS);
 	for (const struct json *e = json_first(array); e; e = json_next(e)) {
-		if (model_decode(a, &repository_table, MODEL_API, e, &r, msg) < 0)
+		/* A value of a newer manager counts as absent. */
+		if (model_decode_answer(a, &repository_table, e, &r, msg) < 0 && !r.name)
 			return ERR_INVALID;
+		const struct json *json = json_first(json_get(e, "Snapshots"));
 		int is_listed = !name || slice_is(slice_of(r.name), name) ||
 				slice_is(slice_of(r.name), arena_printf(a, "stack-%s", name));
 
-		for (uint32_t i = 0; i < r.snapshots.count; i++) {
+		for (uint32_t i = 0; json && i < r.snapshots.count; i++, json = json_next(json)) {
 			const struct offsite_snapshot *n =
 				LIST_AT(&r.snapshots, struct offsite_snapshot, i);
 
@@ -353,8 +422,7 @@ static int write_backup_list(struct cli *cli, const struct json *array, enum row
 			row[ID] = rows_id(a, n->id, 0);
 			row[TIME] = arena_printf(a, "%.19sZ", time);
 			row[REPOSITORY] = r.name;
-			row[KIND] = n->is_partial ? "state (a part failed)" :
-						    restic_kind_names[n->kind];
+			row[KIND] = name_snapshot_kind(a, n, json);
 			for (uint32_t k = 0; k < n->names.count; k++)
 				row[NAMES] = arena_printf(a, "%s%s%s", row[NAMES], k ? ", " : "",
 							  n->names.items[k]);

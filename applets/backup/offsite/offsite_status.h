@@ -3,17 +3,11 @@
 #define SB_APPLETS_BACKUP_OFFSITE_OFFSITE_STATUS_H
 #include "applets/backup/offsite/commands.h"
 
-/* The answer to GET /swarm/offsite. */
-struct offsite_status {
-	struct offsite_plan plan;
-	const struct json *json;
-};
-
 enum offsite_goal { GOAL_SETTINGS, GOAL_RUN, GOAL_RESTORE, GOAL_VERIFY };
 
 /* Returns the volume that the user means: "./data" is a path. */
 const char *offsite_status_volume_name(struct cli *cli, const char *typed);
-/* Errors as cli_get. */
+/* Sends GET /swarm/offsite. Errors as cli_get. */
 int offsite_status_fetch(struct cli *cli, struct arena *a, struct offsite_status *out,
 			 struct errmsg *msg);
 /* Shows the progress until that work has ended, and then its failures. repository: of a restore or

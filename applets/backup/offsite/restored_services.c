@@ -11,7 +11,7 @@ enum {
 	SILENT_MS = 3000, /* before a service that is not up gets a line */
 };
 
-enum standing {
+enum service_standing {
 	STANDING_DOWN, /* it may still come up */
 	STANDING_UP,
 	STANDING_ENDED, /* only a user starts it again */
@@ -20,7 +20,7 @@ enum standing {
 
 struct judged_service {
 	const char *name, *path, *tasks_path;
-	enum standing is;
+	enum service_standing is;
 	uint64_t up_ms; /* since when it has been up without a failure */
 	bool was_seen, has_failed, is_told;
 	bool lacks_nodes; /* it is up, but some replicas wait */
@@ -54,7 +54,8 @@ static uint64_t count_working(const struct progress *p)
 	return p->running + p->slots[SLOT_RESTING] + left_by_user;
 }
 
-static enum standing judge_service(const struct progress_look *look, const struct progress *p)
+static enum service_standing judge_service(const struct progress_look *look,
+					   const struct progress *p)
 {
 	const uint64_t working = count_working(p);
 	const bool fits_no_node = look->service.spec.mode.global && !look->tasks.count;
@@ -147,7 +148,7 @@ static int look_at_services(void *context, struct arena *a, struct errmsg *msg)
 	return !is_open || idle_ms >= WAITING_STALL_MS + (is_settling ? PROGRESS_STABLE_MS : 0);
 }
 
-static int tell_verdict(const struct judgement *x, const struct judged_service *s)
+static int tell_outcome(const struct judgement *x, const struct judged_service *s)
 {
 	const char *separator = *s->reason.text ? ": " : "";
 
@@ -184,7 +185,7 @@ int restored_services_require(struct cli *cli, const struct strings *names, bool
 		return cli_fail(cli, "the data is back, but its services are not known to run: %s",
 				result < 0 ? msg.text : "see 'swarmbox health'");
 	for (uint32_t i = 0; i < x.count; i++)
-		status |= tell_verdict(&x, &x.all[i]);
+		status |= tell_outcome(&x, &x.all[i]);
 	return status;
 }
 

@@ -1,8 +1,8 @@
 /* saved_states.h - lists a destination's saved states, and chooses one for `offsite recover`. Pure.
  *
  * The choice is the last backup of the writer that has accepted those of all others
- * (model/backup_origin.h). If there is no such writer, only the operator knows which swarm was the real
- * one.
+ * (model/backup_origin.h). If there is no such writer, only the operator knows which swarm was the
+ * real one.
  *
  * docs/reference/backups.md has the rules that users see.
  */

@@ -1,5 +1,5 @@
-/* Implements verify_report.h. A stored verdict may have no results of single services, so its own
- * sentences must be enough. */
+/* Implements verify_report.h. A stored test result may have no results of single services, so its
+ * own sentences must be enough. */
 #include "applets/backup/offsite/verify_report.h"
 #include <string.h>
 #include "applets/lib/cli/rows.h"
@@ -25,7 +25,7 @@ void verify_report_explain(struct cli *cli, const struct offsite_test_result *v,
 	}
 }
 
-static void print_verdict(struct cli *cli, const struct offsite_test_result *v)
+static void print_test_result(struct cli *cli, const struct offsite_test_result *v)
 {
 	const struct rows_options *o = cli->options;
 	char time[TIME_TEXT_MAX];
@@ -56,7 +56,7 @@ static void print_verdict(struct cli *cli, const struct offsite_test_result *v)
 enum { REPOSITORY, SERVICE, OUTCOME, REASON, COLUMNS };
 
 /* The repository's own row has no service. */
-static void add_verdict_rows(struct rows *rows, const struct offsite_test_result *v)
+static void add_result_rows(struct rows *rows, const struct offsite_test_result *v)
 {
 	const struct offsite_service_result whole = { "", (int)offsite_outcome_of(v),
 						      .reason = v->err };
@@ -73,7 +73,7 @@ static void add_verdict_rows(struct rows *rows, const struct offsite_test_result
 	}
 }
 
-static int print_verdict_rows(struct cli *cli, const struct rows *rows)
+static int print_result_rows(struct cli *cli, const struct rows *rows)
 {
 	const struct rows_options *typed = cli->options, o = { .format = typed->format };
 	struct errmsg msg = { "" };
@@ -113,12 +113,12 @@ int verify_report_tell(struct cli *cli, const struct offsite_plan *plan, const c
 		has_any = 1;
 		has_failed |= v->err != NULL;
 		has_untried |= offsite_outcome_of(v) == OFFSITE_UNTRIED;
-		print_verdict(cli, v);
-		add_verdict_rows(&rows, v);
+		print_test_result(cli, v);
+		add_result_rows(&rows, v);
 	}
 	if (!has_any || plan->is_verify_cancelled)
 		return cli_fail(cli, "the verification was cancelled");
-	if (print_verdict_rows(cli, &rows) || has_failed)
+	if (print_result_rows(cli, &rows) || has_failed)
 		return CLI_FAILED;
 	return has_untried ? STATUS_UNTRIED : 0;
 }

@@ -8,6 +8,7 @@
 #include "applets/lib/cli/volume_query.h"
 #include "applets/lib/cli/volume_ref.h"
 #include "applets/lib/model/answer.h"
+#include "applets/lib/model/offsite_answers.h"
 #include "base/timefmt.h"
 #include "applets/lib/model/persistent.h"
 
@@ -258,13 +259,21 @@ const char *volume_show_copy(struct cli *cli, const struct volume_answer *v)
 
 const char *volume_show_backup(struct cli *cli, const struct json *backup)
 {
-	struct arena *a = cli->arena;
-	int is_failing = *json_text(a, backup, "Err") || *json_text(a, backup, "RepositoryErr");
-	int64_t at_ns = 0;
+	struct offsite_part_status part;
 
-	if (!backup || *json_text(a, backup, "Omitted"))
+	offsite_answers_read(cli->arena, &offsite_part_status_table, backup, &part);
+	return volume_show_part(cli, backup ? &part : nullptr);
+}
+
+const char *volume_show_part(struct cli *cli, const struct offsite_part_status *backup)
+{
+	struct arena *a = cli->arena;
+
+	if (!backup || *backup->omitted)
 		return backup ? "not covered" : "";
-	(void)time_parse(json_string(json_get(backup, "SavedAt")), &at_ns); /* "": none */
+	const bool is_failing = *backup->err || *backup->repository_err;
+	const int64_t at_ns = offsite_answers_saved_ns(backup);
+
 	return arena_printf(a, "%s%s", at_ns ? rows_ago(a, at_ns, cli->wall_ns(cli)) : "none yet",
 			    is_failing ? " (failing)" : "");
 }
