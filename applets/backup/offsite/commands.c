@@ -53,7 +53,7 @@ static int print_offsite_key(struct cli *cli, const char *repository, const char
 
 	if (cli_get(cli, cli->arena, "/swarm/offsite/key", &json, &msg) < 0)
 		return cli_failed(cli, &msg);
-	offsite_answers_read(cli->arena, &offsite_key_answer_table, json, &answer);
+	answer_decode(cli->arena, &offsite_key_answer_table, json, &answer);
 	cli_printf(cli, CLI_OUT, "%s%s\n", before,
 		   offsite_password(cli->arena, answer.key, repository));
 	return 0;
@@ -142,7 +142,7 @@ static int run_offsite_verify(struct cli *cli)
 		return cli_usage(cli, "%s", msg.text);
 	if (cli_call_shown(cli, &request, cli->arena, &root, &msg) < 0)
 		return cli_failed(cli, &msg);
-	offsite_answers_read(cli->arena, &offsite_verify_answer_table, root, &answer);
+	answer_decode(cli->arena, &offsite_verify_answer_table, root, &answer);
 	return offsite_status_await(cli, GOAL_VERIFY, cli->arg_count ? answer.repository : NULL);
 }
 
@@ -209,7 +209,7 @@ static int follow_recovery(struct cli *cli, const struct offsite_status *s)
 {
 	if (offsite_status_follow(cli, GOAL_RESTORE, nullptr))
 		return CLI_FAILED;
-	if (s->drill)
+	if (*s->drill)
 		cli_printf(cli, CLI_ERR, "note: %s\n", s->drill);
 	warn_of_unsaved_parts(cli, s);
 	return offsite_restore_judge(cli, nullptr, nullptr);

@@ -286,7 +286,7 @@ static int open_saved_stack(struct cli *cli, const char *path, const char *name,
 
 	if (err < 0)
 		return err;
-	offsite_answers_read(cli->arena, &offsite_key_answer_table, json, &answer);
+	answer_decode(cli->arena, &offsite_key_answer_table, json, &answer);
 	if (unlock_parse(slice_of(answer.key), &key) < 0)
 		err = errmsg_set(msg, ERR_CORRUPT, "the managers have sent no recovery key");
 	if (err == 0)

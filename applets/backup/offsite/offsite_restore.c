@@ -61,7 +61,7 @@ static int ask_for_restore(struct cli *cli, const char *method, const char *quer
 	const int err = cli_call_shown(cli, &request, cli->arena, &json, msg);
 
 	if (err == 0)
-		offsite_answers_read(cli->arena, &offsite_restore_answer_table, json, answer);
+		answer_decode(cli->arena, &offsite_restore_answer_table, json, answer);
 	return err;
 }
 
@@ -136,7 +136,7 @@ static int begin_restore(struct cli *cli, const char *query,
 	if (o->agrees == OPTION_YES || texts_or_none(preview->shared).count ||
 	    texts_or_none(preview->risks).count)
 		query = arena_printf(cli->arena, "%s&yes=1", query);
-	if (preview->state)
+	if (*preview->state)
 		return undelete_stack(cli, query, answer, msg);
 	return ask_for_restore(cli, "POST", query, answer, msg);
 }
@@ -165,7 +165,7 @@ static int judge_previewed_services(struct cli *cli, const struct offsite_restor
 	const bool is_stack = slice_is(slice_cut(&owner, '-'), "stack");
 	const char *name = arena_str(cli->arena, owner);
 
-	if (preview->services && !preview->state)
+	if (preview->services && !*preview->state)
 		return offsite_restore_judge(cli, preview->services, NULL);
 	return offsite_restore_judge(cli, is_stack ? NULL : &(struct strings){ &name, 1 }, name);
 }

@@ -4,7 +4,6 @@
 #include "applets/lib/cli/volume_ref.h"
 #include "applets/lib/cli/waiting.h"
 #include "applets/backup/offsite/verify_report.h"
-#include "applets/lib/model/answer.h"
 #include "applets/swarm/volume/volume_show.h"
 #include "base/map.h"
 #include "base/timefmt.h"
@@ -59,7 +58,7 @@ static int tell_if_failed(struct cli *cli, const char *name, const char *text)
 /* Names the data that the run lacks, although no part has failed. Returns the exit status. */
 static int tell_run_gap(struct cli *cli, const struct offsite_part_status *p)
 {
-	if (p->excused)
+	if (*p->excused)
 		return cli_fail(cli,
 				"%s was saved only as a dump: %s; if that is enough, add the "
 				"label " BACKUP_DUMP_ONLY_LABEL "=true",
@@ -89,7 +88,7 @@ static int tell_run_result(struct cli *cli, const struct offsite_status *s)
 	for (uint32_t i = 0; i < s->parts.count; i++) {
 		const struct offsite_part_status *p = part_at(s, i);
 
-		if (p->obstacle)
+		if (*p->obstacle)
 			cli_printf(cli, CLI_ERR,
 				   "warning: %s is saved, but could not be restored in place: %s\n",
 				   p->title, p->obstacle);
@@ -281,7 +280,7 @@ int offsite_status_await(struct cli *cli, enum offsite_goal goal, const char *re
 /* Returns the gravest thing to say of the part, or "". */
 static const char *explain_part(struct arena *a, const struct offsite_part_status *p)
 {
-	if (p->excused)
+	if (*p->excused)
 		return arena_printf(a, "saved only as a dump: %s", p->excused);
 	if (*p->err)
 		return p->err;
@@ -289,7 +288,7 @@ static const char *explain_part(struct arena *a, const struct offsite_part_statu
 		return p->omitted;
 	if (*p->repository_err)
 		return "its repository has a warning: see below";
-	if (p->obstacle)
+	if (*p->obstacle)
 		return p->obstacle;
 	return p->is_empty ? "its backup is empty" : "";
 }
@@ -316,7 +315,7 @@ static int write_backup_parts(struct cli *cli, const struct json *answer, enum r
 
 		row[WHAT] = p->title;
 		row[REPOSITORY] = p->repository;
-		row[BACKUP] = volume_show_part(cli, p);
+		row[BACKUP] = volume_show_backup(cli, p);
 		row[REASON] = explain_part(a, p);
 		if (!*p->omitted)
 			row[VERIFIED] = verify_report_age(cli, &s.plan, p->repository);
@@ -329,7 +328,7 @@ static void print_offsite_plan(struct cli *cli, const struct offsite_status *s)
 {
 	const struct offsite_settings *set = &s->plan.settings;
 
-	if (s->drill)
+	if (*s->drill)
 		cli_printf(cli, CLI_OUT, "Backups are off: %s.\n", s->drill);
 	else if (!s->plan.is_on)
 		cli_printf(cli, CLI_OUT,

@@ -1,6 +1,5 @@
 /* Implements offsite_answers.h. The order of the rows is that of the answers. */
 #include "applets/lib/model/offsite_answers.h"
-#include "applets/lib/model/answer.h"
 #include "base/timefmt.h"
 #include "model_private.h"
 
@@ -97,45 +96,28 @@ const struct table offsite_key_answer_table = { "OffsiteKeyAnswer",
 						sizeof(struct offsite_key_answer), TABLE_NO_EXTRA,
 						key_answer_fields };
 
-/* Sets each absent text to "", unless its row lets the answer omit it. */
-static void fill_absent_texts(const struct table *table, void *object)
-{
-	for (const struct field *f = table->fields; f->name; f++) {
-		if (f->kind != FIELD_STRING || (f->flags & OMIT))
-			continue;
-		const char **text = (const char **)((char *)object + f->offset);
-
-		if (!*text)
-			*text = "";
-	}
-}
-
-void offsite_answers_read(struct arena *a, const struct table *table, const struct json *json,
-			  void *out)
-{
-	(void)model_decode_answer(a, table, json, out, nullptr); /* it fills *out anyway */
-	fill_absent_texts(table, out);
-}
-
 int offsite_answers_read_status(struct arena *a, const struct json *json,
 				struct offsite_status *out, struct errmsg *msg)
 {
 	const struct json *plan = json_get(json, "Plan");
 
-	offsite_answers_read(a, &offsite_status_table, json, out);
+	(void)model_decode_answer(a, &offsite_status_table, json, out, nullptr); /* it fills *out */
+	out->next_run = out->next_run ? out->next_run : "";
+	out->drill = out->drill ? out->drill : "";
 	const struct json *part = json_first(json_get(json, "Parts"));
 
 	for (uint32_t i = 0; i < out->parts.count; i++, part = part ? json_next(part) : nullptr) {
 		struct offsite_part_status *p = LIST_AT(&out->parts, struct offsite_part_status, i);
 
-		fill_absent_texts(&offsite_part_status_table, p);
+		answer_fill_strings(&offsite_part_status_table, p);
 		/* Else a run with a gap of a newer kind would be called complete. */
 		if (p->gap == GAP_NONE && json_get(part, "Gap"))
 			p->gap = GAP_NAMED;
 	}
 	for (uint32_t i = 0; i < out->repositories.count; i++)
-		fill_absent_texts(&repository_status_table,
-				  LIST_AT(&out->repositories, struct offsite_repository_status, i));
+		answer_fill_strings(
+			&repository_status_table,
+			LIST_AT(&out->repositories, struct offsite_repository_status, i));
 	if (plan && json_type(plan) == JSON_OBJECT)
 		return 0;
 	return model_decode(a, &offsite_plan_table, MODEL_API, plan, &out->plan, msg);

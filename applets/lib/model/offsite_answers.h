@@ -1,10 +1,11 @@
 /* offsite_answers.h - the API's answers about the backups off site. Pure.
  *
- * The managers encode these structs, and the commands decode them. None of them is stored. After
- * decoding, a text is "" if the answer lacks it, unless its comment allows NULL.
+ * The managers encode these structs, and the commands decode them. None of them is stored.
+ * answer.h has the rule for absent strings; it does not apply to the plan.
  */
 #ifndef SB_APPLETS_LIB_MODEL_OFFSITE_ANSWERS_H
 #define SB_APPLETS_LIB_MODEL_OFFSITE_ANSWERS_H
+#include "applets/lib/model/answer.h"
 #include "applets/lib/model/offsite.h"
 
 /* What an omitted part means for a run. */
@@ -22,12 +23,12 @@ struct offsite_part_status {
 	const char *omitted; /* why; "": runs save it */
 	const char *err, *repository_err; /* of its last attempt; of its repository's last check */
 	int gap; /* enum offsite_gap */
-	const char *outside; /* the path of a folder outside its project, or NULL */
+	const char *outside; /* the path of a folder outside its project */
 	int is_loose; /* a folder that is no volume */
 	int is_dumped; /* a dump has the volume's newest data */
-	const char *excused; /* why only that dump was saved, or NULL */
+	const char *excused; /* why only that dump was saved */
 	int is_empty, had_files; /* as in struct offsite_part */
-	const char *obstacle; /* to a restore in place, or NULL */
+	const char *obstacle; /* to a restore in place */
 };
 
 struct offsite_repository_status {
@@ -44,7 +45,7 @@ struct offsite_repository_status {
 struct offsite_status {
 	struct offsite_plan plan;
 	const char *next_run; /* in RFC 3339; "" while backups are off */
-	const char *drill; /* what a drill says of itself; NULL in any other swarm */
+	const char *drill; /* what a drill says of itself */
 	struct list parts; /* struct offsite_part_status */
 	struct list repositories; /* struct offsite_repository_status */
 };
@@ -53,8 +54,7 @@ struct offsite_status {
 struct offsite_restore_answer {
 	const char *repository; /* whose services get the data */
 	int knows_from; /* always 1: a client of 0.7 asks for it */
-	const char
-		*state; /* id of the snapshot from which the client creates the services, or NULL */
+	const char *state; /* id of the snapshot from which the client must create the services */
 	struct strings notes;
 	int is_shortened; /* only the preview has all notes */
 	/* These are NULL except in a preview, and also in that of 0.7: */
@@ -76,11 +76,7 @@ extern const struct table offsite_status_table, offsite_part_status_table;
 extern const struct table offsite_restore_answer_table, offsite_verify_answer_table;
 extern const struct table offsite_key_answer_table;
 
-/* Decodes an answer by one of these tables, into a. A newer manager's unknown member or value
- * counts as absent. json may be NULL. */
-void offsite_answers_read(struct arena *a, const struct table *table, const struct json *json,
-			  void *out);
-/* The same for a status with its lists. A gap of an unknown kind counts as GAP_NAMED. 0, or
+/* Decodes a status into a, like answer_decode. A gap of an unknown kind counts as GAP_NAMED. 0, or
  * ERR_INVALID with msg if the answer has no plan. */
 int offsite_answers_read_status(struct arena *a, const struct json *json,
 				struct offsite_status *out, struct errmsg *msg);

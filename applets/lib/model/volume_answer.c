@@ -91,7 +91,7 @@ static const struct field computed_fields[] = {
 	ROW(volume_answer, is_measuring, "Measuring", FIELD_BOOL, 0),
 	ROW(volume_answer, extra_bytes, "ExtraBytes", FIELD_U64_OPT, 0),
 	ROW_TABLE(volume_answer, old_data, "OldData", FIELD_POINTER, 0, &old_data_list_table),
-	ROW(volume_answer, backup, "Backup", FIELD_RAW, 0),
+	ROW_TABLE(volume_answer, backup, "Backup", FIELD_POINTER, 0, &offsite_part_status_table),
 	ROW(volume_answer, copy_host, "CopyHost", FIELD_STRING, 0),
 	ROW(volume_answer, move_host, "MoveHost", FIELD_STRING, 0),
 	ROW(volume_answer, question, "Question", FIELD_STRING, 0),

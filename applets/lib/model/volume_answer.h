@@ -6,6 +6,7 @@
  */
 #ifndef SB_MODEL_VOLUME_ANSWER_H
 #define SB_MODEL_VOLUME_ANSWER_H
+#include "applets/lib/model/offsite_answers.h"
 #include "applets/lib/model/volume.h"
 
 /* An open enum. Of several states, a volume has the first. */
@@ -80,7 +81,7 @@ struct volume_answer {
 	int is_measuring; /* a node has yet to answer ?measure */
 	uint64_t *extra_bytes; /* of its copies and displaced folders on all hosts; NULL: none */
 	struct list *old_data; /* struct old_data_answer; NULL from a manager of 0.7 */
-	struct slice backup; /* JSON; empty while backups are off */
+	const struct offsite_part_status *backup; /* NULL while backups are off */
 	const char *copy_host, *move_host; /* the hostnames for stored.copy and stored.move */
 	const char *question; /* what the operator must decide, as a sentence */
 	const char *reason; /* why tasks wait for it, or would, with the ways out */

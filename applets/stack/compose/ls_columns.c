@@ -1,6 +1,7 @@
 /* Implements ls_columns.h. A project is only as safe as its least safe part, so the oldest copy
  * and the oldest backup stand for all. */
 #include "applets/stack/compose/ls_columns.h"
+#include <string.h>
 #include "applets/lib/cli/prefetch.h"
 #include "applets/lib/cli/placement_notes.h"
 #include "applets/lib/cli/volume_query.h"
@@ -26,8 +27,10 @@ struct ls_columns_source ls_columns_read(struct cli *cli)
 
 	/* After an error, the list is empty. */
 	(void)volume_query_list(cli, cli->arena, VOLUMES_PATH, &source.volumes, &ignored);
-	if (cli_get(cli, cli->arena, BACKUPS_PATH, &source.backups, &ignored) < 0)
-		source.backups = NULL;
+	const struct json *backups = nullptr;
+
+	if (cli_get(cli, cli->arena, BACKUPS_PATH, &backups, &ignored) == 0)
+		(void)offsite_answers_read_status(cli->arena, backups, &source.backups, &ignored);
 	return source;
 }
 
@@ -90,26 +93,27 @@ static void find_copy(const struct project *p, const struct list *volumes, struc
 		facts->copy = arena_printf(a, "%s (in part)", facts->copy);
 }
 
-static void find_backup(const struct project *p, const struct json *backups,
+static void find_backup(const struct project *p, const struct offsite_status *backups,
 			struct ls_columns *facts)
 {
 	struct arena *a = p->cli->arena;
 	const char *repository = arena_printf(a, "stack-%s", p->name);
-	const struct json *oldest = NULL;
+	const struct offsite_part_status *oldest = NULL;
 	int64_t oldest_ns = INT64_MAX;
 
-	for (const struct json *e = json_first(json_get(backups, "Parts")); e; e = json_next(e)) {
-		int64_t at_ns = 0;
+	for (uint32_t i = 0; i < backups->parts.count; i++) {
+		const struct offsite_part_status *e =
+			LIST_AT(&backups->parts, struct offsite_part_status, i);
+		const int64_t at_ns = offsite_answers_saved_ns(e);
 
-		(void)time_parse(json_string(json_get(e, "SavedAt")), &at_ns); /* "": none */
-		if (!slice_is(json_string(json_get(e, "Repository")), repository) ||
-		    json_string(json_get(e, "Omitted")).len || at_ns >= oldest_ns ||
-		    json_is_true(json_get(e, "Empty")))
+		if (strcmp(e->repository, repository) != 0 || at_ns >= oldest_ns)
+			continue;
+		if (*e->omitted || e->is_empty)
 			continue;
 		oldest = e;
 		oldest_ns = at_ns;
 	}
-	if (!oldest_ns && !json_is_true(json_get(json_get(backups, "Plan"), "On")))
+	if (!oldest_ns && !backups->plan.is_on)
 		oldest = NULL; /* none will come */
 	facts->backup = volume_show_backup(p->cli, oldest);
 	facts->saved_at = format_moment(a, oldest ? oldest_ns : 0);
@@ -130,6 +134,6 @@ struct ls_columns ls_columns_find(const struct project *p, const struct ls_colum
 		}
 	}
 	find_copy(p, &source->volumes, &facts);
-	find_backup(p, source->backups, &facts);
+	find_backup(p, &source->backups, &facts);
 	return facts;
 }

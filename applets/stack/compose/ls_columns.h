@@ -5,6 +5,7 @@
  */
 #ifndef SB_APPLETS_STACK_COMPOSE_LS_COLUMNS_H
 #define SB_APPLETS_STACK_COMPOSE_LS_COLUMNS_H
+#include "applets/lib/model/offsite_answers.h"
 #include "applets/stack/compose/up/summary.h"
 
 /* The request for the services, with which a project knows its home. */
@@ -14,7 +15,7 @@
 struct ls_columns_source {
 	struct summary_site site;
 	struct list volumes; /* struct volume_answer */
-	const struct json *backups; /* may be NULL */
+	struct offsite_status backups; /* zeroed if the request has failed */
 };
 
 /* No text is NULL. A time is in RFC 3339, or "". */

@@ -1,5 +1,6 @@
 /* Implements outside_folders.h. A node measures a folder only once it has a task for it. */
 #include "applets/swarm/volume/outside_folders.h"
+#include <string.h>
 #include "applets/lib/cli/volume_query.h"
 #include "applets/lib/cli/volume_ref.h"
 #include "applets/lib/cli/waiting.h"
@@ -26,21 +27,24 @@ static struct outside_folders fetch_saved_folders(struct cli *cli, const char *s
 	const char *repository = stack ? arena_printf(a, "stack-%s", stack) : NULL;
 	struct outside_folders all = { .cli = cli };
 	struct errmsg ignored = { "" };
-	const struct json *status = NULL;
+	const struct json *json = NULL;
+	struct offsite_status status;
 
-	if (cli_get(cli, a, "/swarm/offsite", &status, &ignored) < 0)
+	if (cli_get(cli, a, "/swarm/offsite", &json, &ignored) < 0)
 		return all;
-	if (!json_is_true(json_get(json_get(status, "Plan"), "On")))
+	if (offsite_answers_read_status(a, json, &status, &ignored) < 0 || !status.plan.is_on)
 		return all;
-	for (const struct json *p = json_first(json_get(status, "Parts")); p; p = json_next(p)) {
-		if (!json_get(p, "Outside") || json_string(json_get(p, "Omitted")).len)
+	for (uint32_t i = 0; i < status.parts.count; i++) {
+		const struct offsite_part_status *p =
+			LIST_AT(&status.parts, struct offsite_part_status, i);
+
+		if (!*p->outside || *p->omitted)
 			continue;
-		if (repository && !slice_is(json_string(json_get(p, "Repository")), repository))
+		if (repository && strcmp(p->repository, repository) != 0)
 			continue;
 		all.items = arena_grow(a, all.items, all.count, sizeof(*all.items));
 		all.items[all.count++] =
-			(struct outside_folder){ .path = json_text(a, p, "Outside"),
-						 .is_awaited = !json_get(p, "Loose") };
+			(struct outside_folder){ .path = p->outside, .is_awaited = !p->is_loose };
 	}
 	return all;
 }

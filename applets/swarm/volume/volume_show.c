@@ -8,7 +8,6 @@
 #include "applets/lib/cli/volume_query.h"
 #include "applets/lib/cli/volume_ref.h"
 #include "applets/lib/model/answer.h"
-#include "applets/lib/model/offsite_answers.h"
 #include "base/timefmt.h"
 #include "applets/lib/model/persistent.h"
 
@@ -257,15 +256,7 @@ const char *volume_show_copy(struct cli *cli, const struct volume_answer *v)
 			    failing);
 }
 
-const char *volume_show_backup(struct cli *cli, const struct json *backup)
-{
-	struct offsite_part_status part;
-
-	offsite_answers_read(cli->arena, &offsite_part_status_table, backup, &part);
-	return volume_show_part(cli, backup ? &part : nullptr);
-}
-
-const char *volume_show_part(struct cli *cli, const struct offsite_part_status *backup)
+const char *volume_show_backup(struct cli *cli, const struct offsite_part_status *backup)
 {
 	struct arena *a = cli->arena;
 
@@ -281,13 +272,11 @@ const char *volume_show_part(struct cli *cli, const struct offsite_part_status *
 static void fill_volume_row(struct cli *cli, const struct volume_answer *v, const char **row)
 {
 	struct arena *a = cli->arena;
-	const struct json *backup = nullptr;
 
-	(void)json_parse(a, v->backup, &backup, nullptr); /* absent while backups are off */
 	row[NAME] = v->stored.name;
 	row[USERS] = name_users(a, v);
 	row[COPY] = volume_show_copy(cli, v);
-	row[BACKUP] = volume_show_backup(cli, backup);
+	row[BACKUP] = volume_show_backup(cli, v->backup);
 	row[STATE] = answer_name(a, v->state_text);
 	if (v->stored.move && v->state == VOLUME_STATE_MOVING)
 		row[STATE] = arena_printf(a, "moving to %s", v->move_host);
@@ -345,7 +334,7 @@ static unsigned count_columns(const struct list *volumes, enum rows_form form)
 	if (form != ROWS_TABLE)
 		return COLUMNS;
 	OBJECTS_EACH(volume_answer, v, volumes)
-		if (v->backup.len)
+		if (v->backup)
 			return BACKUP + 1;
 	return BACKUP;
 }

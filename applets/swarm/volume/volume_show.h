@@ -20,9 +20,7 @@ int volume_show_check_version(struct cli *cli, struct errmsg *msg);
 /* Returns the peer and the age of the volume's copy; "" if it is not copied. */
 const char *volume_show_copy(struct cli *cli, const struct volume_answer *v);
 /* Returns the age of a backup as the API has it, or why there is none; "" for NULL. */
-const char *volume_show_backup(struct cli *cli, const struct json *backup);
-struct offsite_part_status;
-const char *volume_show_part(struct cli *cli, const struct offsite_part_status *backup);
+const char *volume_show_backup(struct cli *cli, const struct offsite_part_status *backup);
 /* Returns "12.3MB", as docker writes sizes; in a. */
 const char *volume_show_size(struct arena *a, uint64_t bytes);
 #endif

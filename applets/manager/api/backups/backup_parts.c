@@ -30,11 +30,3 @@ struct offsite_part_status backup_parts_describe(struct arena *a, const struct s
 		.obstacle = is.obstacle,
 	};
 }
-
-void backup_parts_write(struct arena *a, struct json_writer *w, const struct state *s,
-			const struct covered *c)
-{
-	const struct offsite_part_status part = backup_parts_describe(a, s, c);
-
-	model_encode(w, &offsite_part_status_table, MODEL_API, &part);
-}

@@ -6,7 +6,4 @@
 /* Returns the part's status. Its texts are in a, or borrowed from the state. */
 struct offsite_part_status backup_parts_describe(struct arena *a, const struct state *s,
 						 const struct covered *c);
-/* Writes that status. */
-void backup_parts_write(struct arena *a, struct json_writer *w, const struct state *s,
-			const struct covered *c);
 #endif

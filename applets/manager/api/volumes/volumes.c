@@ -205,28 +205,24 @@ static struct strings list_group_tasks(struct call *c, const struct volume *v)
 	return ids;
 }
 
-static struct slice describe_backup(struct call *c, const struct volume *v)
+static const struct offsite_part_status *describe_backup(struct call *c, const struct volume *v)
 {
 	const struct offsite_plan *plan = repository_plan(c->turn->state);
-	struct body b;
 
 	if (!plan || !plan->is_on)
-		return (struct slice){};
+		return nullptr;
 	if (!c->covered.count)
 		c->covered = coverage_all(c->turn->arena, c->turn->state);
 	const struct covered *part =
 		coverage_find(&c->covered, RESTIC_VOLUME,
 			      persistent_path(v->name) ? persistent_path(v->name) : v->name);
+	struct offsite_part_status *status = arena_new(c->turn->arena, sizeof(*status));
 
-	body_begin(&b);
 	if (part)
-		backup_parts_write(c->turn->arena, &b.w, c->turn->state, part);
+		*status = backup_parts_describe(c->turn->arena, c->turn->state, part);
 	else
-		json_printf(&b.w, "{'Omitted':%s}", "no service writes to it");
-	const struct slice text = arena_copy(c->turn->arena, buf_slice(&b.text));
-
-	buf_done(&b.text);
-	return text;
+		status->omitted = coverage_reasons[OMITS_UNUSED];
+	return status;
 }
 
 static void add_host_names(const struct state *s, const struct volume *v, struct volume_answer *out)

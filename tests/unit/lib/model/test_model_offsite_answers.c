@@ -93,10 +93,10 @@ TEST(a_restore_preview_tells_empty_lists_from_those_that_an_older_manager_lacks)
 	const struct table *table = &offsite_restore_answer_table;
 	struct offsite_restore_answer answer;
 
-	offsite_answers_read(&arena, table, parse_answer(older), &answer);
+	answer_decode(&arena, table, parse_answer(older), &answer);
 	CHECK(!answer.shared && !answer.risks && !answer.services);
 	CHECK_STR(encode_answer(table, &answer), older);
-	offsite_answers_read(&arena, table, parse_answer(newer), &answer);
-	CHECK(answer.shared && !answer.state);
+	answer_decode(&arena, table, parse_answer(newer), &answer);
+	CHECK(answer.shared && !*answer.state);
 	CHECK_STR(encode_answer(table, &answer), newer);
 }
