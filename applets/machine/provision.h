@@ -1,6 +1,6 @@
 /* provision.h - turns a host into a Docker host: engine, certificates, daemon options. Pure.
  *
- * One shell script over one SSH connection does everything (script.c), on Debian, Ubuntu, Raspberry
+ * One shell script over one SSH connection does everything (script.h), on Debian, Ubuntu, Raspberry
  * Pi OS, Fedora, the RHEL family, Amazon Linux, Alpine, Arch, SUSE and Flatcar. It only writes what
  * differs, so a second run changes nothing and restarts nothing. Where the driver has cloud-init,
  * that has already installed the engine.

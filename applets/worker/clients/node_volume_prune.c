@@ -212,7 +212,7 @@ void node_volume_prune_reply(struct pruner *pruner, const struct event_engine_re
 		break;
 	case PRUNE_WAIT:
 	case PRUNE_USERS:
-		assert(!"a prune of volumes makes no call in these steps");
+		assert(false); /* a prune of volumes makes no call in these steps */
 	}
 	remove_next_volume(pruner);
 }
