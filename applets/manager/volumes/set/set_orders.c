@@ -1,4 +1,4 @@
-/* Derives from a set what each node must do with it. Implements the orders part of private.h.
+/* Derives from a set what each node must do with it. Implements the set_orders part of private.h.
  *
  * A node deletes a copy that no order names, so each copy that may be needed has one. */
 #include "applets/manager/mounts/nested.h"
@@ -23,17 +23,50 @@ static struct strings list_name(struct set_step *x, const struct volume *v)
 	return (struct strings){ name, 1 };
 }
 
-/* Returns 1 if a new copy would have all volumes of the folder, with their newest data. */
-static int may_copy(const struct volume_set *set)
+/* ---- copies ---- */
+
+/* Returns true if a new copy would have all volumes of the folder, with their newest data. */
+static bool may_copy(const struct volume_set *set)
 {
+	/* The copy would replace that of a volume which has left the set. */
+	if (set->count != set->names.count)
+		return false;
 	for (uint32_t i = 0; i < set->count; i++) {
 		const struct volume *v = set->members[i];
 
-		if (v->arrival || v->finds.count || v->generation != set->members[0]->generation ||
-		    volume_is_missing(volume_home(v)))
-			return 0;
+		/* The home lacks the content, for now or for good. */
+		if (v->arrival || volume_is_missing(volume_home(v)))
+			return false;
+		/* A copy that a node has found may be newer than the home's data. */
+		if (v->finds.count)
+			return false;
+		/* A copy has one generation. */
+		if (v->generation != set->members[0]->generation)
+			return false;
 	}
-	return set->count == set->names.count;
+	return true;
+}
+
+/* has_runner: a task runs on the home. how: of the order. */
+static bool must_send(const struct set_step *x, const struct volume_copy *copy, bool has_runner,
+		      const struct transfer_copy *how)
+{
+	const struct volume *first = x->set->members[0];
+	const bool is_restored = first->era && first->era != x->event->era;
+
+	/* Nothing has been written since the last copy. */
+	if (copy->is_final)
+		return false;
+	/* A task is starting or stopping. */
+	if (!has_runner && !how->is_final)
+		return false;
+	/* No service asks for copies. */
+	if (!how->every_ms)
+		return false;
+	/* Restored managers copy under a task only once the set has a generation of their era. */
+	if (is_restored && !how->is_final)
+		return false;
+	return may_copy(x->set);
 }
 
 static struct list list_members(struct set_step *x)
@@ -63,7 +96,7 @@ static void order_copy(struct set_step *x, const struct volume_copy *copy)
 	const struct volume_set *set = x->set;
 	const struct volume *first = set->members[0];
 	const struct task *runner = members_runner(x);
-	const int is_move = copy != set->copy;
+	const bool is_move = copy != set->copy;
 	const uint32_t home_level = node_query_level(x->state, members_home_id(set));
 	const uint32_t peer_level = node_query_level(x->state, copy->peer);
 	struct transfer job = {
@@ -80,44 +113,73 @@ static void order_copy(struct set_step *x, const struct volume_copy *copy)
 	how->every_ms = is_move || !runner ? MOVE_EVERY_MS : find_interval_ms(set);
 	how->is_move = is_move;
 	how->may_reverse = set->operation.kind == OPERATION_MOVE || set->policy.may_reverse;
-	if (how->is_move)
+	if (is_move)
 		how->members = list_members(x);
 	how->filled = ties_list_filled(x);
-	if (!copy->is_final && (runner || how->is_final) && how->every_ms && may_copy(set) &&
-	    (!first->era || first->era == x->event->era || how->is_final))
+	if (must_send(x, copy, runner != nullptr, how))
 		job.action = TRANSFER_SEND;
 	add_order(x, members_home_id(set), job);
 }
 
-static int is_unpacked(const struct volume *v)
+static void order_copies(struct set_step *x)
 {
-	return !v->arrival || volume_home(v)->generation >= v->generation;
+	const struct volume_set *set = x->set;
+	const struct volume_copy *at_target = &set->operation.move.copy;
+
+	if (!members_home_id(set) || !set->folder)
+		return;
+	const bool is_moving = set->operation.kind == OPERATION_MOVE && at_target->peer;
+
+	if (is_moving)
+		order_copy(x, at_target);
+	if (!set->copy)
+		return;
+	/* A move to the peer writes to the same folder, so it takes the place of the copies. */
+	if (is_moving && slice_is(slice_of(set->copy->peer), at_target->peer))
+		return;
+	order_copy(x, set->copy);
 }
 
-/* Lists the folders within and around v that come from the same copy. Returns 0 if v must wait: an
- * outer folder replaces all that lies within it, and a failover that lacks a tie's files would
- * unpack the other members again at each attempt. */
-static int list_nested(struct set_step *x, const struct volume *v, struct list *nested)
+/* ---- arrivals ---- */
+
+static bool comes_from_same_copy(const struct volume *v, const struct volume *other)
 {
+	if (!other->arrival || !v->arrival->folder)
+		return false;
+	return slice_is(slice_of(other->arrival->folder), v->arrival->folder);
+}
+
+/* Returns true if the home must unpack the other member before v. */
+static bool must_come_after(const struct set_step *x, const struct volume *v,
+			    const struct volume *other)
+{
+	if (arrivals_is_unpacked(other))
+		return false;
+	/* A failover that lacks a tie's files would unpack the rest again at each attempt. */
+	if (!persistent_is_tie(v->name) && ties_plan_arrival(x, other) == TIE_NEEDS_FILES)
+		return true;
+	/* An outer folder replaces all that lies within it. */
+	return comes_from_same_copy(v, other) && nested_is_within(v, other);
+}
+
+/* Returns the folders within and around v that come from the same copy: struct transfer_member. */
+static struct list list_nested(struct set_step *x, const struct volume *v)
+{
+	struct list all = {};
+
 	for (uint32_t i = 0; i < x->set->count; i++) {
 		const struct volume *other = x->set->members[i];
 
-		if (!persistent_is_tie(v->name) && !is_unpacked(other) &&
-		    ties_plan_arrival(x, other) == TIE_NEEDS_FILES)
-			return 0;
-		if (!other->arrival || !v->arrival->folder ||
-		    !slice_is(slice_of(other->arrival->folder), v->arrival->folder))
+		if (!comes_from_same_copy(v, other))
 			continue;
-		if (nested_is_within(v, other) && !is_unpacked(other))
-			return 0;
 		if (!nested_is_within(v, other) && !nested_is_within(other, v))
 			continue;
-		nested->items = arena_grow(x->arena, nested->items, nested->count,
-					   sizeof(struct transfer_member));
-		*LIST_AT(nested, struct transfer_member, nested->count++) =
+		all.items =
+			arena_grow(x->arena, all.items, all.count, sizeof(struct transfer_member));
+		*LIST_AT(&all, struct transfer_member, all.count++) =
 			(struct transfer_member){ .name = other->name };
 	}
-	return 1;
+	return all;
 }
 
 static void order_unpacking(struct set_step *x, const struct volume *v)
@@ -126,9 +188,13 @@ static void order_unpacking(struct set_step *x, const struct volume *v)
 
 	if (!n)
 		return;
+	for (uint32_t i = 0; i < x->set->count; i++) {
+		if (must_come_after(x, v, x->set->members[i]))
+			return;
+	}
 	const enum tie_arrival need = ties_plan_arrival(x, v);
 	/* A tie has no content, so to clear it differs only in that the node checks no path. */
-	const char *folder = need == TIE_NEEDS_NOTHING ? NULL : v->arrival->folder;
+	const char *folder = need == TIE_NEEDS_NOTHING ? nullptr : v->arrival->folder;
 	struct transfer job = { .action = folder ? TRANSFER_RESTORE : TRANSFER_CLEAR,
 				.task_id = v->meta.id,
 				.slot = folder,
@@ -141,65 +207,94 @@ static void order_unpacking(struct set_step *x, const struct volume *v)
 	job.as.restore.copy_step = folder ? v->arrival->step : 0;
 	if (need == TIE_NEEDS_FILES)
 		job.as.restore.filled = job.volumes;
-	if (list_nested(x, v, &job.as.restore.members))
-		add_order(x, n->meta.id, job);
+	job.as.restore.members = list_nested(x, v);
+	add_order(x, n->meta.id, job);
 }
 
-/* Returns 1 if a prune must spare the holder's data. A volume is still released while the first
- * task of a new service waits for it. */
-static int is_needed(const struct set_step *x, const struct volume *v,
-		     const struct volume_holder *h)
+/* ---- what the holders keep and delete ---- */
+
+/* Returns true if the engine's prune must spare the holder's data. */
+static bool is_needed(const struct set_step *x, const struct volume *v,
+		      const struct volume_holder *h)
 {
-	if (h->standing >= HOLDER_LEFT)
-		return h->standing == HOLDER_LEFT && v->arrival;
-	return !v->is_released || x->set->operation.kind == OPERATION_MOVE || v->arrival ||
-	       pinned_writer(x->state, v, h->node_id) || pinned_has_task(x->arena, x->state, v);
+	if (h->standing == HOLDER_DOOMED)
+		return false;
+	/* An arrival that fails returns to old data. */
+	if (v->arrival)
+		return true;
+	if (h->standing == HOLDER_LEFT)
+		return false;
+	if (!v->is_released)
+		return true;
+	if (x->set->operation.kind == OPERATION_MOVE)
+		return true;
+	/* The task of a removed service has yet to end. */
+	if (pinned_writer(x->state, v, h->node_id))
+		return true;
+	/* A volume is still released while the first task of a new service waits for it. */
+	return pinned_has_task(x->arena, x->state, v);
 }
 
-static void order_holder(struct set_step *x, const struct volume *v, const struct volume_holder *h)
+static void order_keeping(struct set_step *x, const struct volume *v, const struct volume_holder *h)
 {
-	const struct node *n = state_node(x->state, h->node_id);
-	const uint32_t level = node_query_level(x->state, h->node_id);
-
-	if (!n || !(persistent_name_is_valid(v->name) ||
-		    (h->standing == HOLDER_DOOMED && volume_name_is_anonymous(v->name))))
-		return;
-	if (h->standing == HOLDER_DOOMED && n->counted_era == x->event->era)
-		add_order(x, h->node_id,
-			  (struct transfer){
-				  TRANSFER_REMOVE, v->meta.id, .volumes = list_name(x, v),
-				  .generation = v->generation > h->generation ? v->generation :
-										h->generation,
-				  .level = holder_removes_only_copy(x->state, h) ? level : 0 });
-	if (!is_needed(x, v, h))
-		return;
 	struct transfer *keep = add_order(
 		x, h->node_id, (struct transfer){ TRANSFER_KEEP, .volumes = list_name(x, v) });
 	struct volume_mark mark = volume_mark(v, h);
 
+	/* The end of the arrival sets the lineage. */
 	if (v->arrival)
 		mark.lineage = 0;
+	/* The node must create no folder in a single file's place. */
 	if (v->arrival && !mark.identity && volume_is_file(v))
-		mark.identity = LINEAGE_NO_FOLDER; /* so the node creates no folder there */
+		mark.identity = LINEAGE_NO_FOLDER;
 	lineage_add(x->arena, &keep->marks, mark);
 	if (h == volume_home(v) && volume_lacks_files(v))
 		keep->as.keep.awaited_ties = keep->volumes;
 }
 
+static void order_removal(struct set_step *x, const struct volume *v, const struct volume_holder *h)
+{
+	struct transfer job = { TRANSFER_REMOVE, v->meta.id, .volumes = list_name(x, v) };
+
+	SET_ASSERT(x, h->standing == HOLDER_DOOMED);
+	/* Restored managers delete nothing before they have the node's list: it may have newer data
+	 * than the operator has given up. */
+	if (state_node(x->state, h->node_id)->counted_era != x->event->era)
+		return;
+	job.generation = v->generation > h->generation ? v->generation : h->generation;
+	if (holder_removes_only_copy(x->state, h))
+		job.level = node_query_level(x->state, h->node_id);
+	add_order(x, h->node_id, job);
+}
+
+static void order_holder(struct set_step *x, const struct volume *v, const struct volume_holder *h)
+{
+	if (!state_node(x->state, h->node_id))
+		return;
+	const bool is_named = persistent_name_is_valid(v->name);
+
+	if (h->standing == HOLDER_DOOMED && (is_named || volume_name_is_anonymous(v->name)))
+		order_removal(x, v, h);
+	if (is_named && is_needed(x, v, h))
+		order_keeping(x, v, h);
+}
+
 /* Asks a lost home's host for the folder, if it has joined again: it may have lost its marks. */
 static void ask_heirs(struct set_step *x, const struct volume *v)
 {
+	const char *host = holder_hostname(x->state, volume_home(v));
+
 	for (struct map_entry *e = state_first(x->state, OBJECT_NODE); e; e = map_next(e)) {
 		const struct node *n = state_entry(e);
 
-		if (!volume_holder(v, n->meta.id) &&
-		    slice_is(slice_of(n->description.hostname),
-			     holder_hostname(x->state, volume_home(v))))
-			lineage_add(x->arena,
-				    &add_order(x, n->meta.id,
-					       (struct transfer){ .action = TRANSFER_KEEP })
-					     ->marks,
-				    (struct volume_mark){ .name = v->name });
+		if (volume_holder(v, n->meta.id))
+			continue;
+		if (!slice_is(slice_of(n->description.hostname), host))
+			continue;
+		struct transfer *keep =
+			add_order(x, n->meta.id, (struct transfer){ .action = TRANSFER_KEEP });
+
+		lineage_add(x->arena, &keep->marks, (struct volume_mark){ .name = v->name });
 	}
 }
 
@@ -208,15 +303,17 @@ static void order_displaced(struct set_step *x, const struct volume *v)
 {
 	const struct volume_find *copy = v->displaced;
 	const struct volume_holder *h = volume_holder(v, copy->node_id);
-	const int unpacks = volume_home(v) && !v->arrival && (!h || h->standing == HOLDER_LEFT);
-	struct transfer job = { unpacks ? TRANSFER_RESTORE : TRANSFER_NONE, v->meta.id,
-				.slot = copy->folder, .volumes = list_name(x, v),
-				.generation = copy->generation };
+	const bool is_settled = volume_home(v) && !v->arrival;
+	const bool is_name_free = !h || h->standing == HOLDER_LEFT;
+	struct transfer job = { TRANSFER_NONE, v->meta.id, .slot = copy->folder,
+				.volumes = list_name(x, v), .generation = copy->generation };
 
-	if (unpacks)
+	if (is_settled && is_name_free) {
+		job.action = TRANSFER_RESTORE;
 		job.as.restore.copy_generation = copy->generation;
-	else
+	} else {
 		job.as.copy.restores = copy->generation;
+	}
 	add_order(x, copy->node_id, job);
 }
 
@@ -235,25 +332,18 @@ static void order_member(struct set_step *x, const struct volume *v)
 			  (struct transfer){ .task_id = "former", .slot = v->former->folder });
 	if (v->displaced)
 		order_displaced(x, v);
-	if (home && persistent_path(v->name) && !node_query_is_up(x->state, home->node_id))
+	if (!home)
+		return;
+	if (persistent_path(v->name) && !node_query_is_up(x->state, home->node_id))
 		ask_heirs(x, v);
-	if (home && v->arrival && !v->finds.count)
+	/* A copy that a node has found may show that the arrival is long over. */
+	if (v->arrival && !v->finds.count)
 		order_unpacking(x, v);
 }
 
 void set_orders_list(struct set_step *x)
 {
-	const struct volume_set *set = x->set;
-	const struct volume_copy *moved = &set->operation.move.copy;
-
-	for (uint32_t i = 0; i < set->count; i++)
-		order_member(x, set->members[i]);
-	if (!members_home_id(set) || !set->folder)
-		return;
-	if (set->operation.kind != OPERATION_MOVE || !moved->peer)
-		moved = NULL;
-	if (moved)
-		order_copy(x, moved);
-	if (set->copy && !(moved && slice_is(slice_of(set->copy->peer), moved->peer)))
-		order_copy(x, set->copy);
+	for (uint32_t i = 0; i < x->set->count; i++)
+		order_member(x, x->set->members[i]);
+	order_copies(x);
 }
