@@ -120,6 +120,7 @@ static void add_uses(struct pass *turn, const struct service *s, struct list *us
 	const int has_replicas =
 		group_replicas(s) > 1 || labels_get(&s->spec.labels, AUTOSCALE_LABEL);
 	const int slots_spread =
+		/* NOLINTNEXTLINE(clang-analyzer-core.NullDereference): each service exists */
 		has_replicas && !persistent_has_folders(s->spec.task_template.container_spec);
 
 	for (uint32_t i = 0; i < all.count; i++) {

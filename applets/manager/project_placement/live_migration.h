@@ -10,7 +10,7 @@
  *
  *	BLOCKED		a part cannot follow a drain. All tasks run on
  *	PREPARING	all tasks run on. Each gets a staged replacement on the target, like any
- *			task that must leave its node (orchestrate/replace.h), and the data is copied
+ *			task that must leave its node (orchestrate/replace.h); the data is copied
  *	SWITCHING	all is ready. The tasks stop, dependents first (pass/stop_order.h), and
  *			the last changes follow. The replacements wait for that
  *	ARRIVED		the replacements start, dependencies first

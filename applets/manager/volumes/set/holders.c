@@ -9,6 +9,7 @@
  * The design. While tasks may need a holder's data, its mark (model/lineage.h) never goes back. A
  * list with less only sets the holder's `err`, and the tasks wait. classify_listing decides what a
  * list means. classify_home decides when a home is given up without an operator's command. */
+#include <assert.h>
 #include "applets/manager/mounts/folder_origin.h"
 #include "applets/manager/mounts/mount_users.h"
 #include "applets/manager/mounts/vanished.h"
@@ -268,6 +269,7 @@ static void take_listed_data(const struct listing *l, struct volume_holder *h)
 	const struct session_holding *in = l->listed;
 	const uint32_t level = state_level(l->turn->state);
 
+	assert(in);
 	h->standing = sort_listed_data(l);
 	if (!has_failed_removal(l))
 		h->err = nullptr;

@@ -14,14 +14,14 @@
 
 /* ---- obstacles ---- */
 
-/* Returns a member of whose name that node has other data, which may be newer; or nullptr. */
-static const struct volume *find_other_data(const struct volume_set *set, const char *node_id)
+/* Returns a member's name under which that node has other data that may be newer; or nullptr. */
+static const char *find_other_data(const struct volume_set *set, const char *node_id)
 {
 	for (uint32_t i = 0; i < set->count; i++) {
 		const struct volume_holder *h = volume_holder(set->members[i], node_id);
 
 		if (h && volume_may_be_newer(h))
-			return set->members[i];
+			return set->members[i]->name;
 	}
 	return nullptr;
 }
@@ -79,10 +79,10 @@ static const char *find_target_obstacle(const struct set_step *x, const char *to
 
 	if (user)
 		return user;
-	const struct volume *other = find_other_data(x->set, to);
+	const char *other = find_other_data(x->set, to);
 
 	if (other)
-		return arena_printf(x->arena, "that node has other data named %s", other->name);
+		return arena_printf(x->arena, "that node has other data named %s", other);
 	return find_nesting(x, to);
 }
 
@@ -172,7 +172,7 @@ static const struct node *find_automatic_target(const struct set_step *x)
 		to = moves_find_node(x);
 		break;
 	}
-	if (!can_take_tasks(x, to))
+	if (!to || !can_take_tasks(x, to))
 		return nullptr;
 	/* Only the operator gives up data that may be newer. */
 	if (find_other_data(x->set, to->meta.id))
