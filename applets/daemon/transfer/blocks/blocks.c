@@ -198,12 +198,8 @@ static int add_to_pack(struct blocks *blocks, const char *hash, struct slice byt
 
 	if (is_early && blocks->loose.count < LOOSE_MAX)
 		return 0;
-	if (packs_add(&blocks->packs, hash, bytes))
-		return 1;
-	if (blocks->job->is_frozen)
-		return 0;
-	packs_sync(&blocks->packs);
-	return packs_add(&blocks->packs, hash, bytes);
+	packs_add(&blocks->packs, hash, bytes);
+	return 1;
 }
 
 static void store_block(struct blocks *blocks, const char *hash, struct slice bytes)

@@ -16,6 +16,7 @@
 #define INDEX_MAX (4 * MANIFEST_MAX) /* bytes; two manifests name fewer blocks */
 
 enum { NAME_LENGTH = 2 * (size_t)SHA256_LEN + sizeof(PACK_SUFFIX) - 1 };
+enum { WRITE_BEHIND_BLOCKS = 16 };
 
 struct packed {
 	char hash[SHA256_LEN];
@@ -143,6 +144,7 @@ void packs_open(struct packs *packs, int folder_fd)
 			read_pack_table(packs, d.name, tail);
 	}
 	mem_free(tail);
+	packs->durable_count = count_packs(packs);
 	job_check(dir_close(&d), packs->job->folder);
 }
 
@@ -160,7 +162,7 @@ unsigned packs_flag(struct packs *packs, const char *hash, unsigned flags)
 static struct slice read_packed(struct packs *packs, const struct packed *b, char *bytes)
 {
 	if (packs->reading != b->pack + 1) {
-		int is_finished = !packs->table.len || b->pack + 1 < count_packs(packs);
+		const bool is_finished = b->pack < packs->durable_count;
 
 		if (packs->reading)
 			close(packs->reading_fd);
@@ -192,37 +194,60 @@ static void begin_pack(struct packs *packs)
 				      packs->job->folder);
 }
 
-int packs_add(struct packs *packs, const char *hash, struct slice bytes)
+/* Lets the disk work while further blocks are hashed. That may wait, so a frozen job leaves it. */
+static void start_writeback(struct packs *packs)
 {
-	if (!packs->table.len)
-		begin_pack(packs);
-	if (pack_at(packs, count_packs(packs) - 1)->count == PACK_BLOCKS_MAX ||
-	    pack_at(packs, count_packs(packs) - 1)->size_bytes + bytes.len > PACK_BYTES_MAX)
-		return 0;
-	pack_add_row(&packs->table, hash, (uint32_t)bytes.len);
-	job_write(packs->job, packs->writing_fd, bytes);
-	if (!packs->job->is_frozen && bytes.len == MANIFEST_BLOCK &&
-	    pack_at(packs, count_packs(packs) - 1)->count % 16 ==
-		    0) /* the disk works while others are hashed */
+	if (!packs->job->is_frozen) /* after an error, packs_sync does it all */
 		(void)sync_file_range(packs->writing_fd, 0, 0, SYNC_FILE_RANGE_WRITE);
-	note_packed(packs, hash, (uint32_t)bytes.len, BLOCK_NEW);
-	return 1;
 }
 
+static void end_pack(struct packs *packs)
+{
+	pack_end_table(&packs->table);
+	job_write(packs->job, packs->writing_fd, buf_slice(&packs->table));
+	start_writeback(packs);
+	buf_reset(&packs->table);
+	job_check(close(packs->writing_fd), packs->job->folder);
+}
+
+static bool has_room_in_pack(const struct pack *p, struct slice bytes)
+{
+	return p->count < PACK_BLOCKS_MAX && p->size_bytes + bytes.len <= PACK_BYTES_MAX;
+}
+
+void packs_add(struct packs *packs, const char *hash, struct slice bytes)
+{
+	if (packs->table.len && !has_room_in_pack(pack_at(packs, count_packs(packs) - 1), bytes))
+		end_pack(packs);
+	if (!packs->table.len)
+		begin_pack(packs);
+	pack_add_row(&packs->table, hash, (uint32_t)bytes.len);
+	job_write(packs->job, packs->writing_fd, bytes);
+	if (bytes.len == MANIFEST_BLOCK &&
+	    pack_at(packs, count_packs(packs) - 1)->count % WRITE_BEHIND_BLOCKS == 0)
+		start_writeback(packs);
+	note_packed(packs, hash, (uint32_t)bytes.len, BLOCK_NEW);
+}
+
+/* Two rounds, so that all packs share one commit of the file system's journal. */
 void packs_sync(struct packs *packs)
 {
-	struct job *job = packs->job;
-	const char *name;
+	const char *folder = packs->job->folder;
 
-	if (!packs->table.len)
-		return;
-	name = pack_at(packs, count_packs(packs) - 1)->name;
-	pack_end_table(&packs->table);
-	job_write(job, packs->writing_fd, buf_slice(&packs->table));
-	job_check(fdatasync(packs->writing_fd), job->folder);
-	job_check(rename(name, name + 1), job->folder);
-	close(packs->writing_fd);
-	buf_reset(&packs->table);
+	if (packs->table.len)
+		end_pack(packs);
+	for (uint32_t i = packs->durable_count; i < count_packs(packs); i++) {
+		const int fd =
+			job_check(open(pack_at(packs, i)->name, O_WRONLY | O_CLOEXEC), folder);
+
+		job_check(fdatasync(fd), folder);
+		close(fd);
+	}
+	for (; packs->durable_count < count_packs(packs); packs->durable_count++) {
+		const char *name = pack_at(packs, packs->durable_count)->name;
+
+		job_check(rename(name, name + 1), folder);
+	}
 }
 
 /* ---- removing blocks ---- */
@@ -255,7 +280,7 @@ static void copy_kept(struct packs *packs, const struct pack *p)
 			b.flags & BLOCK_USED ? read_packed(packs, &b, bytes) : SLICE("");
 
 		if (block.len)
-			(void)packs_add(packs, b.hash, block); /* they all fitted */
+			packs_add(packs, b.hash, block);
 	}
 	packs_sync(packs);
 	job_check(fsync(packs->folder_fd), packs->job->folder);

@@ -1,6 +1,7 @@
 /* packs.h - the packs (pack.h) in the working directory, for blocks.c. I/O; an error ends the job.
  *
  * A pack's name begins with "+" until the pack is whole and durable. After that it never changes.
+ * Only packs_sync waits for the disk, so that the disk writes one pack while the job fills the next.
  */
 #ifndef SB_APPLETS_TRANSFER_PACKS_H
 #define SB_APPLETS_TRANSFER_PACKS_H
@@ -20,13 +21,14 @@ struct packs {
 	int folder_fd;
 	struct buf packs, blocks; /* arrays of struct pack and struct packed */
 	struct hash_index hashes; /* positions in `blocks` */
-	struct buf table; /* of the unfinished pack, which is the last one; else empty */
+	uint32_t durable_count; /* the first so many packs have their final names */
+	struct buf table; /* of the pack that takes blocks, which is the last one; else empty */
 	int writing_fd; /* that pack */
 	uint32_t reading; /* 1 + the number of the pack that reading_fd is; 0: none */
 	int reading_fd;
 };
 
-/* Reads the packs' tables, and removes packs with a damaged table. Forgets an unfinished pack.
+/* Reads the packs' tables, and removes packs with a damaged table. Forgets unfinished packs.
  * folder_fd: the working directory, which must stay open. */
 void packs_open(struct packs *packs, int folder_fd);
 /* Returns 1 for the name of a finished pack. */
@@ -35,9 +37,9 @@ int packs_is_name(const char *name);
 unsigned packs_flag(struct packs *packs, const char *hash, unsigned flags);
 /* Reads such a block into MANIFEST_BLOCK bytes. Returns it; empty if it cannot be read. */
 struct slice packs_read(struct packs *packs, const char *hash, char *bytes);
-/* Adds a block. Returns 0 if the pack is full: call packs_sync first. */
-int packs_add(struct packs *packs, const char *hash, struct slice bytes);
-/* Finishes the pack. Its name is durable after a sync of the folder. */
+/* Adds a block to the last unfinished pack, or to a new one if that is full. */
+void packs_add(struct packs *packs, const char *hash, struct slice bytes);
+/* Finishes all packs. Their names are durable after a sync of the folder. */
 void packs_sync(struct packs *packs);
 /* Removes the packs without a used block. If there is room, rewrites those of which more than a
  * quarter is unused. No pack may be unfinished. */

@@ -264,6 +264,20 @@ TEST(a_full_pack_is_followed_by_another)
 	CHECK_INT(run_on_blocks(job_reads, 0, LOOSE + PACK_BLOCKS_MAX + 1), 0);
 }
 
+static void job_reads_before_a_sync(void)
+{
+	add_numbered_blocks();
+	job_reads();
+}
+
+TEST(a_full_pack_counts_for_its_own_job_at_once_and_for_others_only_after_a_sync)
+{
+	make_block_folder();
+	CHECK_INT(run_on_blocks(job_reads_before_a_sync, 0, LOOSE + PACK_BLOCKS_MAX + 1), 0);
+	CHECK_INT(run_on_blocks(job_reads, LOOSE, LOOSE + 1), ERR_NOT_FOUND);
+	CHECK_INT(count_by_ending(PACK_SUFFIX, NULL), 0);
+}
+
 TEST(a_pack_shrinks_and_goes_with_its_blocks)
 {
 	size_t whole;
