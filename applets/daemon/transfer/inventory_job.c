@@ -14,7 +14,7 @@
 #include "applets/daemon/transfer/job/own_mount.h"
 #include "applets/daemon/transfer/release/release_store.h"
 #include "applets/daemon/transfer/release/release_versions.h"
-#include "applets/daemon/transfer/restore/restore.h"
+#include "applets/daemon/transfer/restore/precopy.h"
 #include "applets/daemon/transfer/rights.h"
 #include "applets/daemon/transfer/volumes/disks.h"
 #include "applets/daemon/transfer/volumes/folders.h"

@@ -7,7 +7,10 @@
 #include "applets/daemon/transfer/images/engine_store.h"
 #include "applets/daemon/transfer/images/layers.h"
 #include "applets/daemon/transfer/job/room.h"
-#include "applets/daemon/transfer/restore/restore.h"
+#include "applets/daemon/transfer/restore/displaced.h"
+#include "applets/daemon/transfer/restore/housekeeping.h"
+#include "applets/daemon/transfer/restore/precopy.h"
+#include "applets/daemon/transfer/restore/unpack.h"
 #include "applets/daemon/transfer/inventory_job.h"
 #include "applets/daemon/transfer/archives/tar_jobs.h"
 #include "applets/daemon/transfer/volumes/folders.h"
@@ -65,52 +68,101 @@ static void make_absolute(struct job *job, const char **path)
 		*path = arena_printf(&job->arena, "%s/%s", folder, *path);
 }
 
-static void move_data(struct job_run *run)
+static void send_data(struct job_run *run)
 {
 	const struct transfer *x = run->job.order.what;
 
-	if (x->action != TRANSFER_SEND || !transfer_is_move(x))
-		job_enter_copies(&run->job);
-	if (x->action == TRANSFER_RESTORE)
-		(transfer_is_move(x) ? precopy_unpack : unpack_volumes)(&run->volumes,
-									&run->blocks);
-	else if (x->action == TRANSFER_STAGE)
-		tar_jobs_stage(&run->peer, &run->volumes, &run->blocks);
-	else if (x->is_image)
-		(x->action == TRANSFER_SEND ? layers_send : layers_fetch)(&run->peer);
-	else if (transfer_is_move(x))
-		(x->action == TRANSFER_SEND ? move_job_send : move_job_fetch)(&run->copy);
+	if (transfer_is_move(x)) { /* its source stores nothing */
+		move_job_send(&run->copy);
+		return;
+	}
+	job_enter_copies(&run->job);
+	if (x->is_image)
+		layers_send(&run->peer);
 	else
-		(x->action == TRANSFER_SEND ? copy_job_send : copy_job_fetch)(&run->copy);
+		copy_job_send(&run->copy);
+}
+
+static void fetch_data(struct job_run *run)
+{
+	const struct transfer *x = run->job.order.what;
+
+	job_enter_copies(&run->job);
+	if (x->is_image)
+		layers_fetch(&run->peer);
+	else if (transfer_is_move(x))
+		move_job_fetch(&run->copy);
+	else
+		copy_job_fetch(&run->copy);
+}
+
+static void restore_data(struct job_run *run)
+{
+	const struct transfer *x = run->job.order.what;
+
+	if (slice_has_prefix(slice_of(x->slot), ARCHIVE_FORMER)) {
+		displaced_bring_back(&run->volumes);
+		return;
+	}
+	job_enter_copies(&run->job);
+	if (transfer_as_restore(x)->is_precopy)
+		precopy_unpack(&run->volumes, &run->blocks);
+	else
+		unpack_volumes(&run->volumes, &run->blocks);
+}
+
+static void export_data(struct job_run *run)
+{
+	if (run->job.order.what->backup)
+		tar_jobs_send_folder(&run->peer, backup_job_fetch_for_client(&run->capture));
+	else
+		tar_jobs_export(&run->capture, &run->peer);
 }
 
 static void run_action(struct job_run *run)
 {
-	const struct transfer *x = run->job.order.what;
-
-	if (x->action == TRANSFER_CLEAR)
+	switch (run->job.order.what->action) {
+	case TRANSFER_SEND:
+		send_data(run);
+		break;
+	case TRANSFER_FETCH:
+		fetch_data(run);
+		break;
+	case TRANSFER_RESTORE:
+		restore_data(run);
+		break;
+	case TRANSFER_CLEAR:
 		housekeeping_clear(&run->volumes);
-	else if (x->action == TRANSFER_RESTORE &&
-		 slice_has_prefix(slice_of(x->slot), ARCHIVE_FORMER))
-		displaced_bring_back(&run->volumes);
-	else if (x->action == TRANSFER_CHECK)
+		break;
+	case TRANSFER_CHECK:
 		housekeeping_check(&run->volumes);
-	else if (x->action == TRANSFER_REMOVE)
+		break;
+	case TRANSFER_REMOVE:
 		housekeeping_remove(&run->volumes);
-	else if (x->action == TRANSFER_LIST)
+		break;
+	case TRANSFER_LIST:
 		inventory_job_run(&run->volumes);
-	else if (x->action == TRANSFER_EXPORT && x->backup)
-		tar_jobs_send_folder(&run->peer, backup_job_fetch_for_client(&run->capture));
-	else if (x->action == TRANSFER_EXPORT)
-		tar_jobs_export(&run->capture, &run->peer);
-	else if (x->action == TRANSFER_RELEASE)
-		tar_jobs_release(&run->peer);
-	else if (x->action == TRANSFER_DISCARD)
-		tar_jobs_discard(&run->peer, &run->volumes);
-	else if (x->action == TRANSFER_BACKUP)
+		break;
+	case TRANSFER_EXPORT:
+		export_data(run);
+		break;
+	case TRANSFER_STAGE:
+		job_enter_copies(&run->job);
+		tar_jobs_stage(&run->peer, &run->volumes, &run->blocks);
+		break;
+	case TRANSFER_BACKUP:
 		backup_job_run(&run->capture);
-	else
-		move_data(run);
+		break;
+	case TRANSFER_RELEASE:
+		tar_jobs_release(&run->peer);
+		break;
+	case TRANSFER_DISCARD:
+		tar_jobs_discard(&run->peer, &run->volumes);
+		break;
+	case TRANSFER_NONE:
+	case TRANSFER_KEEP:
+		job_fail(ERR_INVALID, "that transfer has no job");
+	}
 }
 
 void job_run(struct job_run *run)

@@ -17,7 +17,7 @@
 #include "applets/daemon/transfer/capture/freezer.h"
 #include "applets/daemon/transfer/job/job.h"
 #include "applets/daemon/transfer/launch.h"
-#include "applets/daemon/transfer/restore/restore.h"
+#include "applets/daemon/transfer/restore/precopy.h"
 #include "base/mem.h"
 #include "io/dir.h"
 #include "io/log.h"

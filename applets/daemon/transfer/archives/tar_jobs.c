@@ -21,7 +21,7 @@
 #include "applets/daemon/transfer/archives/tar_walk.h"
 #include "applets/daemon/transfer/job/peer.h"
 #include "applets/daemon/transfer/release/release_job.h"
-#include "applets/daemon/transfer/restore/restore.h"
+#include "applets/daemon/transfer/restore/discard.h"
 #include "applets/daemon/transfer/rights.h"
 #include "applets/daemon/transfer/volumes/folders.h"
 #include "base/bytes.h"
@@ -362,7 +362,7 @@ void tar_jobs_release(struct peer_connection *peer)
 void tar_jobs_discard(struct peer_connection *peer, struct job_volumes *volumes)
 {
 	limit_stalls(peer);
-	const struct strings deleted = displaced_discard(volumes);
+	const struct strings deleted = discard_run(volumes);
 
 	for (uint32_t i = 0; i < deleted.count; i++)
 		send_tar_frame(peer, FRAME_ARCHIVE,

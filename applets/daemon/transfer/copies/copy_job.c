@@ -12,7 +12,7 @@
 #include "applets/daemon/transfer/copies/copy_steps.h"
 #include "applets/daemon/transfer/manifest/append_map.h"
 #include "applets/daemon/transfer/job/peer.h"
-#include "applets/daemon/transfer/restore/restore.h"
+#include "applets/daemon/transfer/restore/unpack.h"
 #include "applets/daemon/transfer/rights.h"
 #include "base/bytes.h"
 #include "io/entropy.h"

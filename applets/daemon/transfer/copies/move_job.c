@@ -12,7 +12,7 @@
 #include "applets/daemon/transfer/copies/copy_steps.h"
 #include "applets/daemon/transfer/copies/move_offer.h"
 #include "applets/daemon/transfer/job/peer.h"
-#include "applets/daemon/transfer/restore/restore.h"
+#include "applets/daemon/transfer/restore/precopy.h"
 #include "applets/daemon/transfer/rights.h"
 #include "base/mem.h"
 #include "applets/lib/model/tracked.h"

@@ -1,17 +1,14 @@
-/* The jobs that move no data: they check, clear and remove volumes. Implements the chores part of
- * restore.h.
+/* Implements housekeeping.h.
  *
  * Easy to get wrong: swarmbox may run in a container that does not see the engine's folders. A
  * check must then let the task start, and nothing may count as lost. */
-#include <fcntl.h>
-#include <sys/stat.h>
+#include "applets/daemon/transfer/restore/housekeeping.h"
 #include <unistd.h>
 #include "applets/daemon/transfer/blocks/stored_copies.h"
 #include "applets/daemon/transfer/job/own_mount.h"
 #include "applets/daemon/transfer/release/release_paths.h"
 #include "applets/daemon/transfer/release/release_store.h"
-#include "applets/daemon/transfer/restore/mirror.h"
-#include "applets/daemon/transfer/restore/restore.h"
+#include "applets/daemon/transfer/restore/restore_target.h"
 #include "applets/daemon/transfer/restore/single_file.h"
 #include "applets/daemon/transfer/rights.h"
 #include "applets/daemon/transfer/volumes/folders.h"
@@ -20,14 +17,6 @@
 #include "docker/docker.h"
 #include "applets/lib/model/persistent.h"
 #include "applets/lib/model/volume.h"
-
-/* The name becomes a part of a request's path. */
-static const char *check_volume_name(const char *name)
-{
-	if (!persistent_name_is_valid(name))
-		job_fail(ERR_INVALID, "%s: invalid name", name);
-	return name;
-}
 
 static struct slice label_of_container(const struct json *container, const char *key)
 {
@@ -141,77 +130,7 @@ void housekeeping_check(struct job_volumes *volumes)
 	release_store_fit(job);
 }
 
-void restore_target_create(struct job_volumes *volumes, const char *name,
-			   const struct labels *labels, const struct labels *options)
-{
-	struct json_writer writer;
-	struct buf body;
-
-	if (persistent_path(name))
-		folders_create(volumes, name);
-	if (persistent_path(name) ||
-	    runner_ask(&volumes->job->runner, "/volumes/%s", check_volume_name(name), 0))
-		return;
-	buf_init(&body, DOCKER_BODY_MAX);
-	json_begin(&writer, &body);
-	json_open_object(&writer);
-	json_put_str(&writer, "Name", name);
-	model_write_labels(&writer, "Labels", labels);
-	if (options && options->count)
-		model_write_labels(&writer, "DriverOpts", options);
-	json_close_object(&writer);
-	runner_tell(&volumes->job->runner, "POST", "/volumes/create", buf_slice(&body));
-	buf_done(&body);
-}
-
-const char *restore_target_outdated(struct job_volumes *volumes, const char *name)
-{
-	const struct job_volume *v = job_volumes_get(volumes, name);
-	const char *slash = v->root ? strrchr(v->root, '/') : NULL;
-
-	job_refuse_unseen(v->unseen);
-	if (!slash)
-		job_fail(ERR_IO, "the volume does not exist");
-	if (access(arena_str(&volumes->job->arena,
-			     (struct slice){ v->root, (size_t)(slash - v->root) }),
-		   F_OK) < 0)
-		job_fail(ERR_UNSUPPORTED,
-			 "swarmbox cannot see %s: mount the engine's volumes there", v->root);
-	if (marks_read(volumes, v->root) == volumes->job->order.what->generation)
-		return NULL;
-	if (v->user)
-		job_fail(ERR_IN_USE, "another container uses %s: stop %s", name, v->user);
-	job_volumes_refuse_mount(v);
-	return v->root;
-}
-
-/* The engine creates a volume's folder with this mode. A rootless engine owns the folder above.
- * For a dump, the folder stays as its database has needed it. */
-const char *restore_target_make_empty(struct job_volumes *volumes, const char *root)
-{
-	struct job *job = volumes->job;
-	const char *fresh = marks_fresh(volumes, root);
-	const int is_for_dump = transfer_has_archive(job->order.what);
-	const char *target = marks_link_target(volumes, root);
-	struct stat model;
-
-	if (volumes->items->is_file)
-		close(job_check(open(fresh, O_WRONLY | O_CREAT | O_EXCL, 0600), fresh));
-	else
-		job_check(mkdir(fresh, 0700), fresh);
-	if (!is_for_dump || stat(target ? target : root, &model) < 0) {
-		const int front = (int)(strrchr(fresh, '/') + 1 - fresh);
-
-		job_check(stat(arena_printf(&job->arena, "%.*s", front, fresh), &model), fresh);
-		model.st_mode = volumes->items->is_file ? 0644 : 0755;
-	}
-	mirror_set_owner(job, fresh, model.st_uid, model.st_gid);
-	job_check(chmod(fresh, model.st_mode & 07777), fresh);
-	job_check(fsync(job_check(open(fresh, O_RDONLY), fresh)), fresh);
-	return fresh;
-}
-
-void restore_target_empty(struct job_volumes *volumes, const char *name, const char *root)
+void housekeeping_empty(struct job_volumes *volumes, const char *name, const char *root)
 {
 	(void)restore_target_make_empty(volumes, root); /* marks_replace knows its name */
 	volumes->job->note = arena_printf(&volumes->job->arena, "volume %s begins empty", name);
@@ -221,11 +140,23 @@ void restore_target_empty(struct job_volumes *volumes, const char *name, const c
 		marks_replace(volumes, root);
 }
 
+/* Returns true if the content is the user's own, which the swarm never empties. */
+static bool must_keep_content(const struct job_volume *v, bool is_known_file)
+{
+	/* A device or a driver's storage was there before the volume. */
+	if (v->is_foreign)
+		return true;
+	/* A single file that exists may be a program's settings. */
+	if (is_known_file || v->is_file)
+		return access(v->place, F_OK) == 0;
+	return false;
+}
+
 void housekeeping_clear(struct job_volumes *volumes)
 {
 	struct job *job = volumes->job;
-	const char *name = check_volume_name(job->order.what->volumes.items[0]);
-	const int is_known_file = folders_is_known_file(volumes, name);
+	const char *name = restore_target_check_name(job->order.what->volumes.items[0]);
+	const bool is_known_file = folders_is_known_file(volumes, name);
 	struct errmsg why;
 
 	if (is_known_file)
@@ -234,19 +165,17 @@ void housekeeping_clear(struct job_volumes *volumes)
 	job_volumes_find(volumes);
 	rights_restore(volumes);
 	const struct job_volume *v = volumes->items;
-	int is_seen = v->place && marks_settle(volumes, v->place);
+	const bool is_seen = v->place && marks_settle(volumes, v->place);
 
 	if (is_seen)
 		marks_refuse_newer(volumes, v->place);
-	/* Its device is the user's, and so may be a single file: a program's settings, say. */
-	if (is_seen &&
-	    (v->is_foreign || ((is_known_file || v->is_file) && access(v->place, F_OK) == 0))) {
+	if (is_seen && must_keep_content(v, is_known_file)) {
 		if (marks_write(volumes, v->place, 0, &why) < 0)
 			job_fail(ERR_IO, "%s", why.text);
 		job->note = arena_printf(&job->arena, "volume %s %s, so it keeps its content", name,
 					 *name == '/' ? "is a file" : "has a device");
 	} else if (restore_target_outdated(volumes, name)) {
-		restore_target_empty(volumes, name, v->root);
+		housekeeping_empty(volumes, name, v->root);
 	}
 }
 
@@ -261,9 +190,10 @@ static int is_ended_task(const struct json *container)
 void housekeeping_remove(struct job_volumes *volumes)
 {
 	struct job *job = volumes->job;
-	const char *name = check_volume_name(job->order.what->volumes.items[0]);
+	const char *name = restore_target_check_name(job->order.what->volumes.items[0]);
 	struct arena *a = &job->arena;
 
+	/* A user's folder is never deleted. */
 	if (persistent_path(name)) {
 		stored_copies_free(job, name);
 		folders_forget(volumes, name);
@@ -277,6 +207,7 @@ void housekeeping_remove(struct job_volumes *volumes)
 	rights_remove(job);
 	const struct json **users = job_volumes_users(volumes, name, 1);
 
+	/* The containers of ended tasks go with the volume. Any other container keeps it. */
 	for (const struct json **c = users; *c && volumes->items->exists; c++) {
 		if (!is_ended_task(*c))
 			job_fail(ERR_IN_USE, "another container uses %s: remove %s", name,

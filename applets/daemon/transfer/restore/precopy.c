@@ -1,10 +1,11 @@
 /*
- * Unpacks a move's draft while the task still runs. Implements the ready part of restore.h.
+ * Implements precopy.h.
  *
  *	_data.ready/tree	beside each volume's folder: its files so far
  *	_data.ready/manifest	describes that tree; it is missing while the tree changes
  *	DATA/copies/move.SLOT/	links to these folders, so that the daemon finds what is left
  */
+#include "applets/daemon/transfer/restore/precopy.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -15,7 +16,7 @@
 #include "applets/daemon/transfer/job/room.h"
 #include "applets/daemon/transfer/job/selinux.h"
 #include "applets/daemon/transfer/restore/mirror.h"
-#include "applets/daemon/transfer/restore/restore.h"
+#include "applets/daemon/transfer/restore/restore_target.h"
 #include "applets/daemon/transfer/restore/single_file.h"
 #include "applets/daemon/transfer/rights.h"
 #include "applets/daemon/transfer/volumes/folders.h"
@@ -40,7 +41,7 @@ void precopy_note_move(struct job *job)
 }
 
 /* Locks the folder. Returns -1 if it is missing, or another user's, as beside a link's target. */
-static int open_ready_folder(const char *path)
+static int open_precopy_folder(const char *path)
 {
 	int fd = open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW);
 	struct stat st;
@@ -55,8 +56,8 @@ static int open_ready_folder(const char *path)
 	return fd;
 }
 
-static const char *update_ready_tree(struct blocks *blocks, int fd, const char *folder,
-				     struct manifest_reader from)
+static const char *update_precopy_tree(struct blocks *blocks, int fd, const char *folder,
+				       struct manifest_reader from)
 {
 	struct job *job = blocks->job;
 	const char *tree = arena_printf(&job->arena, "%s/tree", folder);
@@ -79,12 +80,12 @@ const char *precopy_finish(struct job_volumes *volumes, struct blocks *blocks, c
 			   struct manifest_reader from)
 {
 	const char *fresh = marks_fresh(volumes, root), *folder = precopy_folder(volumes, root);
-	int fd = open_ready_folder(folder);
+	int fd = open_precopy_folder(folder);
 
 	if (fd < 0)
 		return mirror_write(blocks, fresh, from,
 				    manifest_file_read(volumes->job, "").manifest, -1);
-	const char *warning = update_ready_tree(blocks, fd, folder, from);
+	const char *warning = update_precopy_tree(blocks, fd, folder, from);
 
 	job_check(renameat(fd, "tree", AT_FDCWD, fresh), fresh);
 	job_check(fsync(fd), folder);
@@ -108,12 +109,12 @@ static void prepare_volume(struct job_volumes *volumes, struct blocks *blocks, c
 	(void)marks_fresh(volumes, root); /* refuses now what it would refuse after the stop */
 	if (access(folder, F_OK) < 0)
 		job_check(mkdir(folder, 0700), folder);
-	int fd = open_ready_folder(folder);
+	int fd = open_precopy_folder(folder);
 
 	if (fd < 0)
 		job_fail(ERR_IO, "%s is in the way: remove it", folder);
 	selinux_copy(root, folder); /* so the stopped tasks need not wait for each file's label */
-	(void)update_ready_tree(blocks, fd, folder, from); /* precopy_finish warns again */
+	(void)update_precopy_tree(blocks, fd, folder, from); /* precopy_finish warns again */
 	room_require(volumes->job, fd, draft.manifest.len);
 	manifest_file_write(fd, STORED_COPY, draft.manifest);
 	volumes->job->unfinished = NULL;
@@ -161,7 +162,7 @@ void precopy_unpack(struct job_volumes *volumes, struct blocks *blocks)
 	create_moving_volumes(volumes, draft.manifest);
 	rights_restore(volumes);
 	for (struct manifest_reader at = r; blocks_next(&r, &e); at = r) {
-		const char *name = unpack_volume_of(job, &e);
+		const char *name = restore_target_of(job, &e);
 
 		if (name && !folders_find_outer(volumes, name))
 			prepare_volume(volumes, blocks, name, at, draft);
@@ -169,12 +170,12 @@ void precopy_unpack(struct job_volumes *volumes, struct blocks *blocks)
 }
 
 /* The manifest goes first: a later move must not trust half a tree. */
-static void remove_ready_folders(const char *note)
+static void remove_precopy_folders(const char *note)
 {
 	for (struct dir d = dir_open(note); dir_next(&d);) {
 		char path[FILE_PATH_MAX + 1] = "";
 		int fd = readlinkat(d.fd, d.name, path, FILE_PATH_MAX) > 0 ?
-				 open_ready_folder(path) :
+				 open_precopy_folder(path) :
 				 -1;
 
 		if (fd < 0)
@@ -186,14 +187,23 @@ static void remove_ready_folders(const char *note)
 	}
 }
 
+/* Returns true if the slot has only the blocks of a move that has not fitted on the disk. */
+static bool has_only_unfit_blocks(int slot_fd)
+{
+	if (unlinkat(slot_fd, STORED_FULL, 0) < 0)
+		return false;
+	/* A whole copy stays, and so does one that may be there. */
+	return faccessat(slot_fd, STORED_COPY, F_OK, 0) < 0 && errno == ENOENT;
+}
+
 void precopy_sweep(const char *note, const char *slot_folder)
 {
-	int fd = open(slot_folder, O_RDONLY | O_DIRECTORY);
+	const int fd = open(slot_folder, O_RDONLY | O_DIRECTORY);
+	const bool is_in_use = fd >= 0 && flock(fd, LOCK_EX | LOCK_NB) < 0;
 
-	if (fd < 0 || flock(fd, LOCK_EX | LOCK_NB) == 0) {
-		remove_ready_folders(note);
-		if (fd >= 0 && unlinkat(fd, STORED_FULL, 0) == 0 &&
-		    faccessat(fd, STORED_COPY, F_OK, 0) < 0 && errno == ENOENT)
+	if (!is_in_use) {
+		remove_precopy_folders(note);
+		if (fd >= 0 && has_only_unfit_blocks(fd))
 			job_remove_tree(slot_folder);
 		job_remove_tree(note);
 	}

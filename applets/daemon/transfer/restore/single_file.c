@@ -5,7 +5,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include "applets/daemon/transfer/job/selinux.h"
-#include "applets/daemon/transfer/restore/restore.h"
+#include "applets/daemon/transfer/restore/restore_target.h"
 #include "applets/daemon/transfer/volumes/folders.h"
 #include "applets/daemon/transfer/volumes/marks.h"
 #include "applets/daemon/transfer/volumes/replaceable.h"
@@ -22,21 +22,31 @@ void single_file_expect(struct job_volumes *volumes, const char *name, struct sl
 		folders_expect_file(volumes, name);
 }
 
-/* A failed restore returns to the former content (displaced.c), so an archive always leaves one. */
+/* Returns true if nothing is lost when the present file is deleted for that entry of a copy. */
+static bool is_present_file_redundant(struct job *job, const char *place,
+				      const struct manifest_entry *e)
+{
+	if (!e)
+		return false;
+	/* A failed restore returns to the displaced content (displaced.h), so it needs one. */
+	if (transfer_has_archive(job->order.what))
+		return false;
+	return replaceable_equals(job, place, e);
+}
+
 void single_file_replace(struct job_volumes *volumes, const char *place,
 			 const struct manifest_entry *e)
 {
-	const int is_archive = transfer_has_archive(volumes->job->order.what);
 	const char *fresh = marks_fresh(volumes, place);
 
 	if (access(place, F_OK) < 0) {
-		/* No former content tells marks_settle of this exchange. If it ends before the
+		/* No displaced content tells marks_settle of this exchange. If it ends before the
 		 * mark, the file must not pass for the user's. */
 		replaceable_note(volumes, place, fresh);
 		if (!volumes->is_unconfined)
 			(void)selinux_share(fresh); /* else `doctor` names the mount */
 	}
-	if (e && !is_archive && replaceable_equals(volumes->job, place, e))
+	if (is_present_file_redundant(volumes->job, place, e))
 		marks_replace_and_delete(volumes, place, fresh);
 	else
 		marks_replace(volumes, place);

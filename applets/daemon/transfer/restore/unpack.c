@@ -1,24 +1,20 @@
-/* Writes the last whole copy into the volumes. Implements the unpack part of restore.h. */
+/* Writes the last whole copy into the volumes. Implements unpack.h. */
+#include "applets/daemon/transfer/restore/unpack.h"
 #include <sys/stat.h>
 #include "applets/daemon/transfer/blocks/blocks.h"
 #include "applets/daemon/transfer/release/release_store.h"
 #include "applets/daemon/transfer/release/release_versions.h"
 #include "applets/daemon/transfer/restore/direct_restore.h"
 #include "applets/daemon/transfer/restore/bind_device.h"
-#include "applets/daemon/transfer/restore/restore.h"
+#include "applets/daemon/transfer/restore/housekeeping.h"
+#include "applets/daemon/transfer/restore/precopy.h"
+#include "applets/daemon/transfer/restore/restore_target.h"
 #include "applets/daemon/transfer/restore/single_file.h"
 #include "applets/daemon/transfer/rights.h"
 #include "applets/daemon/transfer/volumes/folders.h"
 #include "applets/daemon/transfer/volumes/marks.h"
 #include "base/bytes.h"
 #include "applets/lib/model/project.h"
-
-const char *unpack_volume_of(struct job *job, const struct manifest_entry *e)
-{
-	const char *name = e->numbers[ENTRY_DEPTH] ? NULL : arena_str(&job->arena, e->name);
-
-	return name && strings_have(&job->order.what->volumes, name) ? name : NULL;
-}
 
 static int is_marked(struct job_volumes *volumes, const char *volume)
 {
@@ -41,7 +37,7 @@ int unpack_is_needed(struct job_volumes *volumes, struct slice manifest)
 		return 0;
 	}
 	while (blocks_next(&r, &e)) {
-		const char *name = unpack_volume_of(volumes->job, &e);
+		const char *name = restore_target_of(volumes->job, &e);
 
 		if (name && !is_marked(volumes, name))
 			return 1;
@@ -137,7 +133,7 @@ void unpack_volumes(struct job_volumes *volumes, struct blocks *blocks)
 		marks_refuse_newer(volumes, volumes->items->root);
 	r = blocks_reader(manifest);
 	for (struct manifest_reader at = r; blocks_next(&r, &e); at = r) {
-		if (!unpack_volume_of(volumes->job, &e))
+		if (!restore_target_of(volumes->job, &e))
 			continue;
 		const char *root = restore_target_outdated(volumes, name);
 
@@ -149,5 +145,5 @@ void unpack_volumes(struct job_volumes *volumes, struct blocks *blocks)
 		job_fail(ERR_NO_COPY, SESSION_COPY_LOST);
 	/* The volume has joined its group after this copy, or its last home never created it. */
 	if (!is_in_copy && restore_target_outdated(volumes, name))
-		restore_target_empty(volumes, name, volumes->items->root);
+		housekeeping_empty(volumes, name, volumes->items->root);
 }

@@ -9,6 +9,8 @@
 #define SB_APPLETS_TRANSFER_MARKS_H
 #include "applets/daemon/transfer/volumes/job_volumes.h"
 
+enum { MARKS_DISPLACED_MAX = 10000 }; /* that a job looks at; each move or import adds one */
+
 /* Reads a file with a mark; zeros if it is missing. */
 struct volume_mark marks_load(struct job_volumes *volumes, const char *path);
 /* Returns the step of the copy of this generation in that folder; 0: it has none. */

@@ -13,7 +13,7 @@
 #include "applets/daemon/transfer/job/spill.h"
 #include "applets/daemon/transfer/job_run.h"
 #include "applets/daemon/transfer/restore/mirror.h"
-#include "applets/daemon/transfer/restore/restore.h"
+#include "applets/daemon/transfer/restore/precopy.h"
 #include "applets/daemon/transfer/volumes/marks.h"
 #include "base/bytes.h"
 #include "base/rng.h"

@@ -10,7 +10,7 @@
 #include <unistd.h>
 #include "applets/daemon/transfer/job_run.h"
 #include "applets/daemon/transfer/restore/mirror.h"
-#include "applets/daemon/transfer/restore/restore.h"
+#include "applets/daemon/transfer/restore/precopy.h"
 #include "applets/daemon/transfer/restore/single_file.h"
 #include "applets/daemon/transfer/volumes/folders.h"
 #include "applets/daemon/transfer/volumes/marks.h"

@@ -1,0 +1,20 @@
+/* discard.h - deletes a volume's old data. I/O; an error ends the job.
+ *
+ * Old data is what new content has displaced (marks.h), and the content that a move or a failover
+ * has left behind. The managers decide what may go, but people and containers may have used it
+ * since the node's last report. So the job makes all its checks before it deletes anything:
+ *
+ * - Nothing goes that a running container uses, or that has a mount point in it.
+ * - The volume's own content goes only if its mark has the order's generation. A user's folder must
+ *   also be provably untouched since that mark.
+ * - An order that names paths, as a prune does, fails if one of them has changed.
+ */
+#ifndef SB_APPLETS_TRANSFER_RESTORE_DISCARD_H
+#define SB_APPLETS_TRANSFER_RESTORE_DISCARD_H
+#include "base/strings.h"
+
+struct job_volumes;
+
+/* Carries out TRANSFER_DISCARD, and returns the paths that it has deleted. */
+struct strings discard_run(struct job_volumes *volumes);
+#endif

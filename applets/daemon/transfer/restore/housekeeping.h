@@ -1,0 +1,20 @@
+/* housekeeping.h - the jobs that move no data: they check, clear and remove volumes. I/O; an error
+ * ends the job.
+ *
+ * Each of them first refuses a volume whose mark is newer than the order: the managers that gave
+ * the order do not know that data.
+ */
+#ifndef SB_APPLETS_TRANSFER_RESTORE_HOUSEKEEPING_H
+#define SB_APPLETS_TRANSFER_RESTORE_HOUSEKEEPING_H
+
+struct job_volumes;
+
+/* Carries out TRANSFER_CHECK. Fails unless each volume descends from its newest known mark. */
+void housekeeping_check(struct job_volumes *volumes);
+/* Carries out TRANSFER_CLEAR. A user's device or single file keeps its content. */
+void housekeeping_clear(struct job_volumes *volumes);
+/* Carries out TRANSFER_REMOVE. A user's folder is only forgotten. */
+void housekeeping_remove(struct job_volumes *volumes);
+/* Gives the order's one volume an empty content. root: from restore_target_outdated. */
+void housekeeping_empty(struct job_volumes *volumes, const char *name, const char *root);
+#endif

@@ -1,0 +1,27 @@
+/* precopy.h - unpacks a move's draft while the tasks still run. I/O; an error ends the job.
+ *
+ * The tasks stand still during a move's last copy and its unpacking. So the target first unpacks a
+ * draft, which is of no single moment, into a folder beside each volume. After the last copy, it
+ * only writes the differences into that folder, which then takes the volume's place.
+ */
+#ifndef SB_APPLETS_TRANSFER_RESTORE_PRECOPY_H
+#define SB_APPLETS_TRANSFER_RESTORE_PRECOPY_H
+#include "applets/daemon/transfer/manifest/manifest.h"
+
+struct blocks;
+struct job;
+struct job_volumes;
+
+/* Notes in DATA/copies, the working directory, that the slot may need precopy_sweep. */
+void precopy_note_move(struct job *job);
+/* Returns the folder in which a move prepares the content of a volume's root. */
+const char *precopy_folder(struct job_volumes *volumes, const char *root);
+/* Carries out a TRANSFER_RESTORE with is_precopy: unpacks the draft into those folders. */
+void precopy_unpack(struct job_volumes *volumes, struct blocks *blocks);
+/* Fills the folder of marks_fresh, from that folder if there is one. Returns a warning, or NULL. */
+const char *precopy_finish(struct job_volumes *volumes, struct blocks *blocks, const char *root,
+			   struct manifest_reader from);
+/* Outside a job: removes what a move has unpacked, unless a job has the slot's folder. The blocks
+ * stay for the next attempt, if they have fitted. */
+void precopy_sweep(const char *note, const char *slot_folder);
+#endif
