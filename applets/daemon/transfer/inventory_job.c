@@ -22,6 +22,7 @@
 #include "applets/daemon/transfer/volumes/old_content.h"
 #include "applets/daemon/transfer/volumes/user_path.h"
 #include "applets/daemon/transfer/volumes/replaceable.h"
+#include "applets/daemon/transfer/volumes/volume_users.h"
 #include "base/bytes.h"
 #include "base/timefmt.h"
 #include "io/clock.h"
@@ -239,7 +240,7 @@ static void add_guest_problems(struct job_volumes *volumes, struct problems *fou
 
 		if (user_path_look_within(GUEST_LOOK_MS, is_mount_dead, g->path))
 			kind = PROBLEM_DEAD_MOUNT;
-		else if (folders_has_data_in_mount(volumes, g))
+		else if (volume_users_write_to_mount(volumes->job, g))
 			kind = PROBLEM_MOUNTED_DATA;
 		problems_set(found, kind, g->path, g->bind);
 	}

@@ -14,6 +14,7 @@
 #include "applets/daemon/transfer/inventory_job.h"
 #include "applets/daemon/transfer/archives/tar_jobs.h"
 #include "applets/daemon/transfer/volumes/folders.h"
+#include "applets/daemon/transfer/volumes/obstacles.h"
 #include "crypt/seal.h"
 #include "io/entropy.h"
 #include "io/file.h"
@@ -179,6 +180,7 @@ void job_run(struct job_run *run)
 	hash_index_seed(seed);
 	container_mounts_begin(&run->job);
 	folders_begin(&run->volumes);
+	obstacles_check(&run->volumes);
 	room_init(&run->job);
 	peer_begin(&run->peer);
 	run_action(run);

@@ -17,6 +17,7 @@
 #include "applets/daemon/transfer/restore/single_file.h"
 #include "applets/daemon/transfer/volumes/folders.h"
 #include "applets/daemon/transfer/volumes/marks.h"
+#include "applets/daemon/transfer/volumes/volume_users.h"
 #include "base/timefmt.h"
 #include "applets/lib/engine/own_tags.h"
 #include "docker/reference.h"
@@ -344,7 +345,8 @@ static const struct container_mount *find_guest_with_data(struct job_volumes *vo
 	for (uint32_t i = 0; i < all.count; i++) {
 		const struct container_mount *g = LIST_AT(&all, struct container_mount, i);
 
-		if (host_path_is_within(g->path, real) && folders_has_data_in_mount(volumes, g))
+		if (host_path_is_within(g->path, real) &&
+		    volume_users_write_to_mount(volumes->job, g))
 			return g;
 	}
 	return NULL;

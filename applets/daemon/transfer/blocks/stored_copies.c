@@ -12,23 +12,23 @@
 
 enum { WEIGHT_BYTES = 4096 };
 
-struct shelved_volume {
+struct slot_volume {
 	const char *name;
 	uint64_t weight; /* its files' sizes, in WEIGHT_BYTES */
 };
 
-struct shelved {
+struct stored_slot {
 	const char *slot, *path;
 	struct manifest_file file;
-	struct shelved_volume volumes[SESSION_STORED_VOLUMES_MAX];
+	struct slot_volume volumes[SESSION_STORED_VOLUMES_MAX];
 	uint32_t count; /* 0: the folder has no valid copy or draft */
 	uint64_t weight;
 };
 
-static void list_shelved_volumes(struct job *job, struct shelved *s, struct slice manifest)
+static void list_slot_volumes(struct job *job, struct stored_slot *s, struct slice manifest)
 {
 	struct manifest_reader r = blocks_reader(manifest);
-	struct shelved_volume *v = s->volumes;
+	struct slot_volume *v = s->volumes;
 	struct manifest_entry e;
 
 	s->weight = s->count = 0;
@@ -40,7 +40,7 @@ static void list_shelved_volumes(struct job *job, struct shelved *s, struct slic
 		}
 		if (!e.numbers[ENTRY_DEPTH]) {
 			v = &s->volumes[s->count++];
-			*v = (struct shelved_volume){ arena_str(&job->arena, e.name), 0 };
+			*v = (struct slot_volume){ arena_str(&job->arena, e.name), 0 };
 		}
 		const uint64_t weight =
 			1 + (uint64_t)(uint32_t)(e.numbers[ENTRY_SIZE] / WEIGHT_BYTES);
@@ -51,7 +51,7 @@ static void list_shelved_volumes(struct job *job, struct shelved *s, struct slic
 }
 
 /* Replaces *s, which is zeroed at first, by the next folder. Returns 0 at the end. */
-static int next_shelved(struct job *job, struct dir *folders, struct shelved *s)
+static int next_slot(struct job *job, struct dir *folders, struct stored_slot *s)
 {
 	struct arena *a = &job->arena;
 
@@ -65,26 +65,26 @@ static int next_shelved(struct job *job, struct dir *folders, struct shelved *s)
 	s->file = manifest_file_read(job, arena_printf(a, "%s/" STORED_COPY, s->path));
 	if (!s->file.is_whole)
 		s->file = manifest_file_read(job, arena_printf(a, "%s/" STORED_DRAFT, s->path));
-	list_shelved_volumes(job, s, s->file.manifest);
+	list_slot_volumes(job, s, s->file.manifest);
 	return 1;
 }
 
 void stored_copies_measure(struct job *job, struct list *sizes)
 {
 	struct dir folders = dir_open(job->folder);
-	struct shelved s = { 0 };
+	struct stored_slot s = { 0 };
 
-	while (next_shelved(job, &folders, &s)) {
+	while (next_slot(job, &folders, &s)) {
 		const uint64_t bytes = s.count ? measure_bytes(job, s.path) : 0;
 
-		for (const struct shelved_volume *v = s.volumes; v < s.volumes + s.count; v++)
+		for (const struct slot_volume *v = s.volumes; v < s.volumes + s.count; v++)
 			measure_add(job, sizes, v->name,
 				    bytes / s.weight * v->weight +
 					    bytes % s.weight * v->weight / s.weight);
 	}
 }
 
-static int has_shelved_volume(const struct shelved *s, const char *name)
+static int has_slot_volume(const struct stored_slot *s, const char *name)
 {
 	for (uint32_t i = 0; i < s->count; i++) {
 		if (strcmp(s->volumes[i].name, name) == 0)
@@ -93,7 +93,7 @@ static int has_shelved_volume(const struct shelved *s, const char *name)
 	return 0;
 }
 
-static void remove_shelved(const char *path)
+static void remove_slot(const char *path)
 {
 	int fd = open(path, O_RDONLY | O_DIRECTORY);
 
@@ -105,17 +105,25 @@ static void remove_shelved(const char *path)
 	close(fd);
 }
 
+static bool may_remove_slot(const struct transfer *x, const struct stored_slot *s)
+{
+	/* Another transfer needs the copy, perhaps for its other volumes. */
+	if (strings_have(&transfer_as_remove(x)->kept_slots, s->slot))
+		return false;
+	/* An archive that waits for its import is no copy of the removed volume. */
+	if (slice_has_prefix(slice_of(s->slot), ARCHIVE_FOLDER))
+		return false;
+	/* The managers that order the removal do not know a newer copy. */
+	return bytes_get_u64(s->file.manifest.data) <= x->generation;
+}
+
 void stored_copies_free(struct job *job, const char *name)
 {
-	const struct transfer *x = job->order.what;
 	struct dir folders = dir_open(job->folder);
-	struct shelved s = { 0 };
+	struct stored_slot s = { 0 };
 
-	while (next_shelved(job, &folders, &s)) {
-		if (has_shelved_volume(&s, name) &&
-		    !strings_have(&transfer_as_remove(x)->kept_slots, s.slot) &&
-		    !slice_has_prefix(slice_of(s.slot), ARCHIVE_FOLDER) &&
-		    bytes_get_u64(s.file.manifest.data) <= x->generation)
-			remove_shelved(s.path);
+	while (next_slot(job, &folders, &s)) {
+		if (has_slot_volume(&s, name) && may_remove_slot(job->order.what, &s))
+			remove_slot(s.path);
 	}
 }

@@ -16,6 +16,7 @@
 #include "applets/daemon/transfer/capture/freezer.h"
 #include "applets/daemon/transfer/capture/scan.h"
 #include "applets/daemon/transfer/volumes/marks.h"
+#include "applets/daemon/transfer/volumes/volume_users.h"
 #include "io/clock.h"
 
 enum {
@@ -209,7 +210,7 @@ int capture_find_writers(struct capture *capture)
 	order->writer_count = 0;
 	for (uint32_t i = 0; i < names->count; i++) {
 		for (const struct json **c =
-			     job_volumes_users(capture->volumes, names->items[i], 0);
+			     volume_users_list(capture->volumes->job, names->items[i], 0);
 		     *c; c++) {
 			struct volume_writer w = { .container = json_text(a, *c, "Id") };
 			const struct json *state = json_get(

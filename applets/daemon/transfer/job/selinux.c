@@ -5,7 +5,7 @@
 #include <string.h>
 #include <sys/xattr.h>
 #include <unistd.h>
-#include "applets/daemon/transfer/job/job.h"
+#include "applets/lib/runner/job_fail.h"
 #include "io/dir.h"
 #include "io/file.h"
 
@@ -90,7 +90,8 @@ void selinux_copy(const char *model, const char *path)
 static int label_entry(void *context, const struct dir_entry *e)
 {
 	(void)context;
-	job_check_entry(e);
+	if (e->error)
+		job_fail(ERR_IO, "%s: %s", e->path, strerror(e->error));
 	return set_label(e->path);
 }
 

@@ -121,6 +121,22 @@ static void stage_tracked(const struct tracked *t, struct label file, int above)
 	close(fd);
 }
 
+/* Removes what has the name, and returns false if that has failed. present: its digest, or NULL. */
+static bool clear_name(int above, const char *name, const char *present, bool is_renamed_over)
+{
+	if (!present)
+		return true;
+	/* A folder stays if it has data. */
+	if (*present == RELEASE_FOLDER) {
+		(void)unlinkat(above, name, AT_REMOVEDIR);
+		return true;
+	}
+	/* A rename replaces a file in one step, so that no task finds it missing. */
+	if (is_renamed_over)
+		return true;
+	return unlinkat(above, name, 0) == 0;
+}
+
 static int put_tracked(const struct tracked *t, struct label file, const char *present)
 {
 	const struct open_store *s = t->context;
@@ -150,12 +166,11 @@ static int put_tracked(const struct tracked *t, struct label file, const char *p
 		return 0;
 	if (is_stored)
 		stage_tracked(t, file, above);
-	int is_done = slice_equal(slice_of(look_at_tracked(t, file.key)), slice_of(present));
+	/* A task may have changed the file since the store has decided. Then the task's file stays. */
+	bool is_done = slice_equal(slice_of(look_at_tracked(t, file.key)), slice_of(present));
 
-	if (is_done && present && *present == RELEASE_FOLDER)
-		(void)unlinkat(above, name, AT_REMOVEDIR); /* it stays if it has data */
-	else if (is_done && present && !is_stored)
-		is_done = unlinkat(above, name, 0) == 0;
+	if (is_done)
+		is_done = clear_name(above, name, present, is_stored);
 	if (is_done && is_stored)
 		is_done = renameat(above, RELEASE_PATHS_PART, above, name) == 0;
 	else if (is_done && file.value)

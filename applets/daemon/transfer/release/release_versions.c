@@ -101,6 +101,17 @@ static int has_changed(void *folder, const struct dir_entry *e)
 	return e->error || (!S_ISDIR(e->st.st_mode) && written_ns(&e->st) > written_ns(folder));
 }
 
+static bool may_prune_version(struct version *v, const struct strings *kept)
+{
+	if (strings_have(kept, v->name))
+		return false;
+	/* Another client may have written it for a deploy that is still to come. */
+	if (written_ns(&v->folder) + FRESH_S * SECOND_NS >= clock_wall_ns())
+		return false;
+	/* A file that a task has changed is data, and so may be one that cannot be read. */
+	return dir_walk(v->path, 0, has_changed, &v->folder) == 0;
+}
+
 void release_versions_prune(struct job *job, const char *releases, const struct strings *kept)
 {
 	const struct list all = list_versions(&job->arena, releases);
@@ -108,9 +119,7 @@ void release_versions_prune(struct job *job, const char *releases, const struct 
 	for (uint32_t i = 0; i < all.count; i++) {
 		struct version *v = LIST_AT(&all, struct version, i);
 
-		if (!strings_have(kept, v->name) &&
-		    written_ns(&v->folder) + FRESH_S * SECOND_NS < clock_wall_ns() &&
-		    dir_walk(v->path, 0, has_changed, &v->folder) == 0)
+		if (may_prune_version(v, kept))
 			job_remove_tree(v->path);
 	}
 }
@@ -148,15 +157,15 @@ static void share_restored_file(struct job *job, int next_fd, const struct list 
 				const struct version *v)
 {
 	for (uint32_t i = 0; i < all->count; i++) {
-		const struct version *twin = LIST_AT(all, struct version, i);
+		const struct version *sharer = LIST_AT(all, struct version, i);
 		struct stat st;
 
-		if (!twin->file || twin->of_file.st_ino != v->of_file.st_ino ||
-		    !release_is_file(release_paths_look(job, next_fd, twin->file, &st)) ||
+		if (!sharer->file || sharer->of_file.st_ino != v->of_file.st_ino ||
+		    !release_is_file(release_paths_look(job, next_fd, sharer->file, &st)) ||
 		    st.st_ino == v->of_file.st_ino)
 			continue;
 		job_check(unlinkat(next_fd, v->file, 0), v->file);
-		job_check(linkat(next_fd, twin->file, next_fd, v->file, 0), v->file);
+		job_check(linkat(next_fd, sharer->file, next_fd, v->file, 0), v->file);
 		return;
 	}
 }

@@ -8,6 +8,7 @@
 #include "applets/daemon/transfer/volumes/disks.h"
 #include "applets/daemon/transfer/volumes/marks.h"
 #include "applets/daemon/transfer/volumes/old_content.h"
+#include "applets/daemon/transfer/volumes/volume_users.h"
 #include "applets/lib/model/project.h"
 #include "io/dir.h"
 
@@ -26,14 +27,14 @@ static bool exists_at(const char *path)
 /* name: of the volume with that path, or the path itself. */
 static void refuse_busy_path(struct job_volumes *volumes, const char *name, const char *path)
 {
-	const struct json *user = *job_volumes_users(volumes, name, 0);
+	const struct json *user = *volume_users_list(volumes->job, name, 0);
 	const char *mount = disks_is_mount_point(volumes->job, path) ?
 				    path :
 				    disks_find_inner_mount(volumes->job, path);
 
 	if (user)
 		job_fail(ERR_IN_USE, "a container uses %s: stop %s", name,
-			 job_volumes_user_name(volumes, user));
+			 volume_users_name(volumes->job, user));
 	if (mount)
 		job_fail(ERR_IN_USE, "%s is a mount point: unmount it first", mount);
 }

@@ -14,6 +14,7 @@
 #include "applets/daemon/transfer/volumes/folders.h"
 #include "applets/daemon/transfer/volumes/marks.h"
 #include "applets/daemon/transfer/volumes/replaceable.h"
+#include "applets/daemon/transfer/volumes/volume_users.h"
 #include "docker/docker.h"
 #include "applets/lib/model/persistent.h"
 #include "applets/lib/model/volume.h"
@@ -28,7 +29,7 @@ static struct slice label_of_container(const struct json *container, const char 
  * container of the order's task, or NULL. */
 static const struct json *refuse_earlier_tasks(struct job_volumes *volumes, const char *name)
 {
-	const struct json **users = job_volumes_users(volumes, name, 1);
+	const struct json **users = volume_users_list(volumes->job, name, 1);
 	const struct json *starting = NULL;
 
 	for (const struct json **c = users; *c; c++) {
@@ -47,7 +48,7 @@ static const struct json *refuse_earlier_tasks(struct job_volumes *volumes, cons
 			job_fail(ERR_IN_USE,
 				 "a task of this host's earlier node still uses %s: there, run "
 				 "'docker stop %s'",
-				 name, job_volumes_user_name(volumes, *c));
+				 name, volume_users_name(volumes->job, *c));
 	}
 	return starting;
 }
@@ -88,7 +89,7 @@ static void check_folders(struct job_volumes *volumes)
 			release_paths_make_top(volumes->job, name);
 		}
 	}
-	folders_expect_mounts(volumes, starting);
+	volume_users_expect_mounts(volumes->job, starting);
 }
 
 void housekeeping_check(struct job_volumes *volumes)
@@ -205,13 +206,13 @@ void housekeeping_remove(struct job_volumes *volumes)
 	if (volumes->items->place)
 		marks_refuse_newer(volumes, volumes->items->place);
 	rights_remove(job);
-	const struct json **users = job_volumes_users(volumes, name, 1);
+	const struct json **users = volume_users_list(volumes->job, name, 1);
 
 	/* The containers of ended tasks go with the volume. Any other container keeps it. */
 	for (const struct json **c = users; *c && volumes->items->exists; c++) {
 		if (!is_ended_task(*c))
 			job_fail(ERR_IN_USE, "another container uses %s: remove %s", name,
-				 job_volumes_user_name(volumes, *c));
+				 volume_users_name(volumes->job, *c));
 	}
 	stored_copies_free(job, name); /* first: the order ends when the engine lacks the volume */
 	if (!volumes->items->exists)

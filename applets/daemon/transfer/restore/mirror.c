@@ -54,24 +54,42 @@ static struct tree_level *enter_tree_level(struct mirror *t, const struct manife
 
 /* ---- what stays ---- */
 
+/* n: the number of `old`, which has the inode of l's entry. */
+static bool has_same_path(const struct mirror *t, const struct tree_level *l,
+			  const struct manifest_entry *old, uint32_t n)
+{
+	if (old->numbers[ENTRY_DEPTH] != l->entry.numbers[ENTRY_DEPTH])
+		return false;
+	if (!slice_equal(old->name, l->entry.name))
+		return false;
+	if (l == t->levels)
+		return true;
+	/* It must lie in the folder that has stayed above it. No number is above HASH_INDEX_NONE. */
+	return n > l[-1].kept && n < t->old.nodes[l[-1].kept].end;
+}
+
+/* Returns true if writing blocks and metadata can turn one entry into the other. */
+static bool may_update_in_place(const struct manifest_entry *old, const struct manifest_entry *e)
+{
+	if ((old->numbers[ENTRY_MODE] ^ e->numbers[ENTRY_MODE]) & S_IFMT)
+		return false;
+	/* set_metadata removes no attribute. */
+	if (!slice_equal(old->attributes, e->attributes))
+		return false;
+	/* A symbolic link cannot get another target. */
+	return !S_ISLNK(e->numbers[ENTRY_MODE]) || slice_equal(old->data, e->data);
+}
+
 static void find_kept_entry(const struct mirror *t, struct tree_level *l)
 {
-	const struct manifest_entry *e = &l->entry;
-	const uint64_t mode = e->numbers[ENTRY_MODE];
 	struct manifest_entry old;
-	uint32_t n = manifest_index_find(&t->old, t->volume, e->numbers[ENTRY_INODE], &old);
+	const uint32_t n =
+		manifest_index_find(&t->old, t->volume, l->entry.numbers[ENTRY_INODE], &old);
+	const bool stays = n != HASH_INDEX_NONE && has_same_path(t, l, &old, n) &&
+			   may_update_in_place(&old, &l->entry);
 
-	l->kept = HASH_INDEX_NONE;
-	l->old = (struct manifest_entry){ 0 };
-	if (n == HASH_INDEX_NONE || old.numbers[ENTRY_DEPTH] != e->numbers[ENTRY_DEPTH] ||
-	    (l > t->levels && (n <= l[-1].kept || n >= t->old.nodes[l[-1].kept].end)))
-		return;
-	if (!slice_equal(old.name, e->name) || ((old.numbers[ENTRY_MODE] ^ mode) & S_IFMT) ||
-	    !slice_equal(old.attributes, e->attributes) ||
-	    (S_ISLNK(mode) && !slice_equal(old.data, e->data)))
-		return;
-	l->kept = n;
-	l->old = old;
+	l->kept = stays ? n : HASH_INDEX_NONE;
+	l->old = stays ? old : (struct manifest_entry){};
 }
 
 static void remove_outdated(struct mirror *t, struct manifest_reader r)
@@ -239,8 +257,8 @@ static void set_metadata(struct mirror *t, const struct tree_level *l)
 		  path);
 }
 
-/* Attributes are set again, so that the last job has the warning. In a shadow, restic would then
- * read the file, and only a stamp proves that staging_pool_file has left it alone. */
+/* Attributes are set again, so that the last job has the warning. In a staging copy, restic would
+ * then read the file, and only a stamp proves that staging_pool_file has left it alone. */
 static int is_entry_unchanged(const struct mirror *t, const struct tree_level *l)
 {
 	const uint64_t stamp = l->entry.numbers[ENTRY_STAMP];

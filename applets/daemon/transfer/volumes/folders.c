@@ -13,24 +13,21 @@
 #include <sys/statfs.h>
 #include <unistd.h>
 #include "applets/daemon/store/datadir.h"
-#include "applets/daemon/transfer/job/measure.h"
 #include "applets/daemon/transfer/job/selinux.h"
 #include "applets/daemon/transfer/release/release_paths.h"
 #include "applets/daemon/transfer/volumes/disks.h"
 #include "applets/daemon/transfer/volumes/marks.h"
 #include "applets/daemon/transfer/volumes/user_path.h"
-#include "applets/daemon/transfer/volumes/replaceable.h"
+#include "applets/daemon/transfer/volumes/volume_users.h"
 #include "base/bytes.h"
 #include "base/path.h"
 #include "base/timefmt.h"
-#include "docker/docker.h"
 #include "io/clock.h"
 #include "io/dir.h"
 #include "io/file.h"
 #include "applets/lib/io/host_root.h"
 #include "applets/lib/model/persistent.h"
 #include "applets/lib/model/project.h"
-#include "applets/lib/model/settings.h"
 
 enum { QUIET_MS = 3000 }; /* without a change, after which a copy or a build counts as finished */
 /* For a look at a tie's path. All starts on the node wait for the list, but a disk may sleep. */
@@ -42,6 +39,11 @@ static const char *path_in_record(struct job_volumes *volumes, const char *name,
 
 	volume_id(name, id);
 	return arena_printf(&volumes->job->arena, "%s/%s/%s", volumes->records, id, file);
+}
+
+const char *folders_place(struct job_volumes *volumes, const char *name)
+{
+	return path_in_record(volumes, name, "_data");
 }
 
 /* `_data` comes last, so a record that has it is whole. Jobs take turns, because they share
@@ -66,7 +68,7 @@ static int write_folder_record(struct job_volumes *volumes, const char *name, co
 	return err;
 }
 
-static int is_folder_hidden(const char *path)
+int folders_is_hidden(const char *path)
 {
 	return host_root_check(path, NULL) == ERR_UNSUPPORTED;
 }
@@ -89,7 +91,7 @@ static struct job_volume find_hidden_folder(struct job_volumes *volumes, const c
 
 struct job_volume folders_find(struct job_volumes *volumes, const char *name)
 {
-	const char *place = path_in_record(volumes, name, "_data");
+	const char *place = folders_place(volumes, name);
 	struct job_volume v = { .place = place, .root = place, .exists = 1 };
 	const int is_expected = strings_have(&volumes->expected_files, name);
 	struct stat st;
@@ -166,7 +168,7 @@ void folders_note_disk(struct job_volumes *volumes, const char *name)
 
 	bytes_put(bytes, sizeof(bytes), disk);
 	/* A full disk must not prevent the start. */
-	if (disk != read_noted_disk(volumes, name) && !is_folder_hidden(persistent_path(name)))
+	if (disk != read_noted_disk(volumes, name) && !folders_is_hidden(persistent_path(name)))
 		(void)file_write(path_in_record(volumes, name, "disk"),
 				 (struct slice){ bytes, sizeof(bytes) }, 0600, FILE_DURABLE, NULL);
 }
@@ -176,7 +178,7 @@ int folders_is_off_disk(struct job_volumes *volumes, const char *name)
 	if (persistent_is_tie(name) || !read_noted_disk(volumes, name) ||
 	    is_folder_covered(volumes, name))
 		return 0;
-	if (is_folder_hidden(name))
+	if (folders_is_hidden(name))
 		return host_root_find(name, NULL) == ERR_NOT_FOUND;
 	return read_noted_disk(volumes, name) != disks_identify(volumes->job, name);
 }
@@ -193,7 +195,7 @@ static int look_at_tie(const void *context)
 	struct job_volumes *volumes = look->volumes;
 	struct arena *a = &volumes->job->arena;
 	const char *path = persistent_path(look->name);
-	const int is_hidden = is_folder_hidden(path);
+	const int is_hidden = folders_is_hidden(path);
 	const char *root = is_hidden ? host_root_path() : "";
 	const char *seen = arena_printf(a, "%s%s", root, path);
 	const struct strings known = folders_names(volumes);
@@ -280,8 +282,7 @@ const char *folders_find_outer(struct job_volumes *volumes, const char *name)
 	return NULL;
 }
 
-/* Returns the folders that come with the order, and lie within that path. */
-static struct strings list_inner_folders(struct job_volumes *volumes, const char *path)
+struct strings folders_list_inner(struct job_volumes *volumes, const char *path)
 {
 	const struct strings all = list_companions(volumes);
 	struct strings inner = { 0 };
@@ -345,107 +346,8 @@ void folders_judge_replacement(struct job_volumes *volumes, const struct job_vol
 	int64_t quiet_ns = clock_wall_ns() - QUIET_MS * MS_NS;
 
 	h->is_empty = has_files == 0;
-	h->is_refilled = has_files == 1 && !*job_volumes_users(volumes, h->name, 0) &&
+	h->is_refilled = has_files == 1 && !*volume_users_list(volumes->job, h->name, 0) &&
 			 dir_walk(top, 0, has_just_changed, &quiet_ns) == 0;
-}
-
-static int may_mount(struct job *job, const struct json *container)
-{
-	const struct json *host_config =
-		json_get(runner_ask(&job->runner, "/containers/%s/json",
-				    json_text(&job->arena, container, "Id"), 0),
-			 "HostConfig");
-	int may = json_is_true(json_get(host_config, "Privileged"));
-
-	for (const struct json *c = json_first(json_get(host_config, "CapAdd")); c;
-	     c = json_next(c)) {
-		const struct slice name = json_string(c);
-
-		may |= slice_is(name, "CAP_SYS_ADMIN") || slice_is(name, "SYS_ADMIN") ||
-		       slice_is(name, "ALL");
-	}
-	return may;
-}
-
-/* A bind of one of the system's paths, such as /, would make a guest of each later disk. */
-void folders_expect_mounts(struct job_volumes *volumes, const struct json *container)
-{
-	struct job *job = volumes->job;
-	const struct strings shared = container_mounts_shared_binds(job, container);
-
-	if (!shared.count || !may_mount(job, container))
-		return;
-	for (uint32_t i = 0; i < shared.count; i++) {
-		const char *source = shared.items[i];
-
-		if (host_path_is_of_system(source) || is_folder_covered(volumes, source))
-			continue;
-		const uint64_t identity = disks_identify_folder(job, source);
-
-		container_mounts_expect(job, source, identity == LINEAGE_NO_FOLDER ? 0 : identity);
-	}
-}
-
-static int is_backup_declined(const struct json *labels, const char *target)
-{
-	for (struct slice rest = json_string(json_get(labels, BACKUP_EXCLUDE_LABEL)); rest.len;) {
-		if (slice_is(slice_trim(slice_cut(&rest, ',')), target))
-			return 1;
-	}
-	return slice_is(json_string(json_get(labels, BACKUP_LABEL)), "off");
-}
-
-/* Returns 1 for the bind of the container that has mounted the guest, or of a dependent. */
-static int expects_guest(struct arena *a, const struct json *mount, const struct container_mount *g)
-{
-	const char *propagation = json_text(a, mount, "Propagation");
-
-	return !g->may_be_disk && (strcmp(json_text(a, mount, "Source"), g->bind) == 0 ||
-				   strstr(propagation, "shared") || strstr(propagation, "slave"));
-}
-
-static int writes_to_guest(struct job *job, const struct json *container,
-			   const struct container_mount *g)
-{
-	const struct json *labels = json_get(container, "Labels");
-
-	for (const struct json *m = json_first(json_get(container, "Mounts")); m;
-	     m = json_next(m)) {
-		const char *source = json_text(&job->arena, m, "Source");
-
-		if (!json_is_true(json_get(m, "RW")) || !json_get(labels, LABEL_TASK_ID) ||
-		    expects_guest(&job->arena, m, g) ||
-		    is_backup_declined(labels, json_text(&job->arena, m, "Destination")))
-			continue;
-		if (host_path_is_within(source, g->path))
-			return 1;
-		const struct container_mount *linked = container_mounts_find(job, AT_FDCWD, source);
-
-		if (linked && linked->mount_id == g->mount_id)
-			return 1;
-	}
-	return 0;
-}
-
-int folders_has_data_in_mount(struct job_volumes *volumes, const struct container_mount *g)
-{
-	struct job *job = volumes->job;
-	const struct json *all = runner_ask(&job->runner, "/containers/json?all=%s", "0", 0);
-
-	for (const struct json *c = json_first(all); c; c = json_next(c)) {
-		if (writes_to_guest(job, c, g))
-			return 1;
-	}
-	return 0;
-}
-
-int folders_is_user(struct job_volumes *volumes, const struct json *container, const char *name)
-{
-	const struct json *m = json_first(json_get(container, "Mounts"));
-
-	while (m && !host_path_is_within(json_text(&volumes->job->arena, m, "Source"), name))
-		m = json_next(m);
-	return m != NULL;
 }
 
 int folders_is_known_file(struct job_volumes *volumes, const char *name)
@@ -491,7 +393,7 @@ void folders_create(struct job_volumes *volumes, const char *name)
 
 void folders_forget(struct job_volumes *volumes, const char *name)
 {
-	const char *place = path_in_record(volumes, name, "_data");
+	const char *place = folders_place(volumes, name);
 
 	marks_refuse_newer(volumes, place);
 	if (!persistent_is_tie(name))
@@ -533,122 +435,14 @@ const char *folders_find_fixture(struct job_volumes *volumes, const char *path)
 	return NULL;
 }
 
-static const char *find_tie_obstacle(struct job_volumes *volumes, const char *name)
-{
-	const char *path = persistent_path(name);
-	const struct strings filled = transfer_filled(volumes->job->order.what);
-	const int needs_files = strings_have(&filled, name);
-	struct errmsg why;
-
-	if (host_path_is_volatile(path) && !host_path_is_within(path, "/tmp"))
-		return NULL;
-	const int err = host_root_find(path, &why);
-
-	if (err == ERR_NOT_FOUND && !needs_files && list_inner_folders(volumes, path).count)
-		return NULL;
-	if (err == ERR_NOT_FOUND)
-		return arena_printf(&volumes->job->arena,
-				    "its tasks use %s, which the target lacks: copy it there",
-				    path);
-	if (err == 0 && needs_files && folders_find_files(volumes, name) >= TIE_BARE)
-		return arena_printf(&volumes->job->arena,
-				    "its tasks read %s, which has no files on the target: copy "
-				    "them there, or mount their disk",
-				    path);
-	return err < 0 ? arena_str(&volumes->job->arena, slice_of(why.text)) : NULL;
-}
-
-/* Returns 1 if all files in the folder are in the order's inner folders, and of the swarm. */
-static int has_only_members(struct job_volumes *volumes, const char *path)
-{
-	const struct strings inner = list_inner_folders(volumes, path);
-	struct strings ours = { 0 };
-
-	for (uint32_t i = 0; i < inner.count; i++) {
-		if (marks_covers_content(volumes, path_in_record(volumes, inner.items[i], "_data")))
-			ours = strings_with(&volumes->job->arena, &ours, inner.items[i]);
-	}
-	return inner.count && !user_path_has_files(&volumes->job->arena, path, &ours);
-}
-
-static const char *find_file_obstacle(struct job_volumes *volumes, const char *place,
-				      const char *path)
-{
-	if (!replaceable_is_in_the_way(volumes, place, path))
-		return NULL;
-	return arena_printf(&volumes->job->arena,
-			    "%s has other content on the target: rename or remove it there", path);
-}
-
-/* Returns why the folder or file cannot come to this node, or NULL. */
-static const char *find_folder_obstacle(struct job_volumes *volumes, const char *name)
-{
-	const char *path = persistent_path(name), *place = path_in_record(volumes, name, "_data");
-	const struct transfer *x = volumes->job->order.what;
-	struct stat st;
-
-	if (folders_find_outer(volumes, name) &&
-	    (!transfer_changes_volume(x) || folders_is_carried(volumes, name)))
-		return NULL; /* the outer folder brings it, or has brought it */
-	if (persistent_is_tie(name))
-		return find_tie_obstacle(volumes, name);
-	/* A restore may only confirm, before a task's start, that the data is here. */
-	const int may_be_start = x->action == TRANSFER_RESTORE && !transfer_is_move(x);
-	const char *unseen = may_be_start && !is_folder_hidden(path) ?
-				     NULL :
-				     folders_check_target(volumes, path);
-
-	if (unseen || access(path, F_OK) < 0 || measure_is_empty(path))
-		return unseen;
-	marks_follow_link(volumes, place);
-	if (projects_is_own(path) || marks_is_replacing(volumes, place) ||
-	    (x->action == TRANSFER_RESTORE && marks_read(volumes, place) == x->generation))
-		return NULL;
-	/* What the swarm itself has left is renamed when the new content comes. */
-	if (stat(path, &st) == 0 && S_ISREG(st.st_mode))
-		return find_file_obstacle(volumes, place, path);
-	if (marks_covers_content(volumes, place) || has_only_members(volumes, path))
-		return NULL;
-	return arena_printf(&volumes->job->arena,
-			    "%s has files on the target: rename or remove it there", path);
-}
-
-/* The outer folder would bring only the link. */
-static void refuse_linked_members(struct job_volumes *volumes)
-{
-	const struct strings *names = &volumes->job->order.what->volumes;
-
-	for (uint32_t i = 0; i < names->count; i++) {
-		const char *name = names->items[i], *outer = folders_find_outer(volumes, name);
-
-		if (outer && *name == '/' && access(name, F_OK) == 0 &&
-		    !folders_is_carried(volumes, name))
-			job_fail(ERR_UNSUPPORTED,
-				 "a link leads from %s to %s, so they cannot move together: let "
-				 "the service mount the link's target",
-				 outer, name);
-	}
-}
-
 void folders_begin(struct job_volumes *volumes)
 {
 	struct job *job = volumes->job;
-	const struct transfer *x = job->order.what;
 	const char *copies = job->folder, *slash = strrchr(copies, '/');
 	char here[FILE_PATH_MAX];
-	int arrives = x->action == TRANSFER_RESTORE ? !transfer_has_archive(x) :
-						      x->action == TRANSFER_FETCH;
 
 	volumes->records = arena_printf(&job->arena, "%.*s" DATADIR_FOLDERS,
 					slash ? (int)(slash + 1 - copies) : 0, copies);
 	if (*volumes->records != '/' && getcwd(here, sizeof(here)))
 		volumes->records = arena_printf(&job->arena, "%s/%s", here, volumes->records);
-	if (x->action == TRANSFER_SEND && transfer_is_move(x))
-		refuse_linked_members(volumes);
-	for (uint32_t i = 0; i < x->volumes.count && arrives; i++) {
-		if (persistent_path(x->volumes.items[i]) && !volumes->obstacle)
-			volumes->obstacle = find_folder_obstacle(volumes, x->volumes.items[i]);
-	}
-	if (volumes->obstacle && (x->action == TRANSFER_RESTORE || transfer_is_move(x)))
-		job_fail(ERR_EXISTS, "%s", volumes->obstacle);
 }

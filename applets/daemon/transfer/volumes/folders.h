@@ -14,7 +14,8 @@
  * or a setting that ends the waiting, the task stops at once. If the path leads to another disk,
  * the task waits even after `compose down`.
  *
- * A container's own mount (job/container_mounts.h) replaces nothing: the folder under it keeps its identity.
+ * A container's own mount (job/container_mounts.h) replaces nothing: the folder under it keeps its
+ * identity.
  *
  * A folder within another one of its set has no content of its own to unpack. It comes with the
  * outer folder, and then only gets its mark.
@@ -27,9 +28,12 @@
 
 struct session_holding;
 
-/* Comes first in each job. Fails if the order would bring a folder to where it cannot go. For
- * a copy, that is only the job's `obstacle`. */
+/* Comes first in each job. */
 void folders_begin(struct job_volumes *volumes);
+/* Returns the folder's `place` (job_volumes.h), which may not exist yet. */
+const char *folders_place(struct job_volumes *volumes, const char *name);
+/* Returns 1 if the node runs in a container that does not see this path of the host. */
+int folders_is_hidden(const char *path);
 /* Returns the names that this node has seen or that the order asks for. */
 struct strings folders_names(struct job_volumes *volumes);
 /* A folder that is hidden from the node's container is `unseen`, and has no root. It exists only if
@@ -50,13 +54,10 @@ int folders_find_files(struct job_volumes *volumes, const char *name);
 int folders_has_lost_disk(struct job_volumes *volumes, const char *path);
 /* Fails if a tie's path has had files and is missing, because the engine would create it. */
 void folders_require_path(struct job_volumes *volumes, const char *name);
-/* Prepares for the mounts of a container in the engine's list, before its start. */
-void folders_expect_mounts(struct job_volumes *volumes, const struct json *container);
-/* Returns 1 if a running task writes on or in the guest, and has not declined backups of that. A
- * bind that expects a mount counts only if the guest may be a disk. Asks the engine. */
-int folders_has_data_in_mount(struct job_volumes *volumes, const struct container_mount *g);
 /* Returns another folder that comes with the order, and contains this folder or tie; or NULL. */
 const char *folders_find_outer(struct job_volumes *volumes, const char *name);
+/* Returns the folders that come with the order, and lie within that path. */
+struct strings folders_list_inner(struct job_volumes *volumes, const char *path);
 /* Returns 1 if the folder exists within that outer one, and no link leads out of it. */
 int folders_is_carried(struct job_volumes *volumes, const char *name);
 /* If the managers know another folder of h's name, says in h whether this one is empty but for
@@ -64,8 +65,6 @@ int folders_is_carried(struct job_volumes *volumes, const char *name);
  * on the former folder. */
 void folders_judge_replacement(struct job_volumes *volumes, const struct job_volume *v,
 			       struct session_holding *h);
-/* Returns 1 if a container of the engine's list binds the folder, or something below it. */
-int folders_is_user(struct job_volumes *volumes, const struct json *container, const char *name);
 /* Returns 1 if the managers know the path as a single file. */
 int folders_is_known_file(struct job_volumes *volumes, const char *name);
 /* Prepares for a single file at that path. If the path is missing, it stays so: only the folders

@@ -8,6 +8,7 @@
 #include "applets/daemon/transfer/volumes/disks.h"
 #include "applets/daemon/transfer/volumes/folders.h"
 #include "applets/daemon/transfer/volumes/marks.h"
+#include "applets/daemon/transfer/volumes/volume_users.h"
 #include "base/path.h"
 #include "docker/docker.h"
 #include "io/file.h"
@@ -80,35 +81,6 @@ struct job_volume job_volumes_read(struct job_volumes *volumes, const struct jso
 		v.unseen = v.unseen ? v.unseen : folders_check_target(volumes, v.device);
 	}
 	return v;
-}
-
-/* For a path, the engine's filter misses binds below it, and matches mounts' targets. */
-const struct json **job_volumes_users(struct job_volumes *volumes, const char *name, int all)
-{
-	struct arena *a = &volumes->job->arena;
-	const char *filter = persistent_path(name) ? "{}" :
-						     arena_printf(a, "{\"volume\":[\"%s\"]}",
-								  docker_escape(a, name));
-	const struct json *list = runner_ask(&volumes->job->runner,
-					     all ? "/containers/json?all=1&filters=%s" :
-						   "/containers/json?filters=%s",
-					     filter, 0);
-	const struct json **users = arena_array(a, json_count(list) + 1, sizeof(*users));
-	size_t count = 0;
-
-	for (const struct json *c = json_first(list); c; c = json_next(c)) {
-		if (!persistent_path(name) || folders_is_user(volumes, c, name))
-			users[count++] = c;
-	}
-	return users;
-}
-
-const char *job_volumes_user_name(struct job_volumes *volumes, const struct json *container)
-{
-	struct slice name = json_string(json_first(json_get(container, "Names")));
-
-	return arena_str(&volumes->job->arena,
-			 slice_skip(name, slice_has_prefix(name, "/") ? 1 : 0));
 }
 
 void job_volumes_refuse_container_mount(struct job *job, const char *folder)
@@ -184,7 +156,7 @@ void job_volumes_check_target(struct job_volumes *volumes, const char *name)
 	job_volumes_refuse_mount(&v);
 }
 
-/* The engine would give the next container that mount, which leads to the former content. */
+/* The engine would give the next container that mount, which leads to the displaced content. */
 static void refuse_leftover_mount(struct job *job, const struct job_volume *v)
 {
 	/* Podman unmounts a volume a moment after its container's end. */
@@ -197,45 +169,89 @@ static void refuse_leftover_mount(struct job *job, const struct job_volume *v)
 			 v->device, v->place);
 }
 
+/* What a job does with its volumes, as far as that decides what it must learn about them. */
+enum volume_purpose {
+	PURPOSE_READ, /* reads, marks or removes them */
+	PURPOSE_PREPARE, /* the first job of an import or a move: refuses now, while the tasks run */
+	PURPOSE_REPLACE, /* gives them other content, unless they have that already */
+};
+
+static enum volume_purpose classify_purpose(const struct transfer *x)
+{
+	if (x->action == TRANSFER_RESTORE || x->action == TRANSFER_CLEAR)
+		return PURPOSE_REPLACE;
+	if (x->action == TRANSFER_STAGE)
+		return PURPOSE_PREPARE;
+	if (x->action == TRANSFER_SEND && transfer_is_move(x))
+		return PURPOSE_PREPARE;
+	return PURPOSE_READ;
+}
+
+static struct job_volume find_one_volume(struct job_volumes *volumes, const char *name)
+{
+	if (persistent_path(name))
+		return folders_find(volumes, name);
+	return job_volumes_read(volumes, runner_ask(&volumes->job->runner, "/volumes/%s", name, 0));
+}
+
+static const char *find_inner_mount(struct job *job, const struct job_volume *v)
+{
+	return v->root ? disks_find_inner_mount(job, v->device ? v->device : v->root) : NULL;
+}
+
+static void refuse_any_mount(struct job *job, struct job_volume *v)
+{
+	if (v->root)
+		job_volumes_refuse_container_mount(job, v->root);
+	v->inner_mount = find_inner_mount(job, v);
+	job_volumes_refuse_mount(v);
+}
+
+/* Only notes these: the content may need no replacing (restore_target_outdated). */
+static void note_hindrances(struct job *job, const char *name, struct job_volume *v)
+{
+	const struct json *user = v->place ? *volume_users_list(job, name, 0) : NULL;
+
+	/* A container may also bind the volume's folder of the host directly. */
+	if (!user && v->device)
+		user = *volume_users_list(job, v->device, 0);
+	if (user)
+		v->user = volume_users_name(job, user);
+	else if (v->device && v->root)
+		refuse_leftover_mount(job, v);
+	v->inner_mount = find_inner_mount(job, v);
+	/* A container's mount on the folder itself is as much in the way as one inside it. */
+	if (v->is_covered)
+		v->inner_mount = name;
+}
+
 void job_volumes_find(struct job_volumes *volumes)
 {
 	struct job *job = volumes->job;
-	const struct transfer *x = job->order.what;
-	const int replaces = x->action == TRANSFER_RESTORE || x->action == TRANSFER_CLEAR;
-	const int begins =
-		x->action == TRANSFER_STAGE || (x->action == TRANSFER_SEND && transfer_is_move(x));
+	const struct strings *names = &job->order.what->volumes;
+	const enum volume_purpose purpose = classify_purpose(job->order.what);
 
-	if (replaces && selinux_is_on())
+	if (purpose == PURPOSE_REPLACE && selinux_is_on())
 		volumes->is_unconfined = !docker_has_security_option(
 			runner_ask(&job->runner, "/info%s", "", 0), "name=selinux");
-	volumes->items = arena_array(&job->arena, x->volumes.count, sizeof(*volumes->items));
-	for (uint32_t i = 0; i < x->volumes.count; i++) {
-		const char *name = x->volumes.items[i];
+	volumes->items = arena_array(&job->arena, names->count, sizeof(*volumes->items));
+	for (uint32_t i = 0; i < names->count; i++) {
 		struct job_volume *v = &volumes->items[i];
-		const struct json *user = NULL;
 
-		if (strstr(name, "{{"))
-			continue; /* the leader cannot evaluate what depends on the node */
-		*v = persistent_path(name) ?
-			     folders_find(volumes, name) :
-			     job_volumes_read(volumes,
-					      runner_ask(&job->runner, "/volumes/%s", name, 0));
-		if (v->place && replaces)
-			user = *job_volumes_users(volumes, name, 0);
-		if (v->device && replaces && !user)
-			user = *job_volumes_users(volumes, v->device, 0);
-		if (v->device && v->root && !user)
-			refuse_leftover_mount(job, v);
-		v->user = user ? job_volumes_user_name(volumes, user) : NULL;
-		if (v->root && begins)
-			job_volumes_refuse_container_mount(job, v->root);
-		if (v->root && (replaces || begins))
-			v->inner_mount =
-				disks_find_inner_mount(job, v->device ? v->device : v->root);
-		if (v->is_covered && replaces)
-			v->inner_mount = name;
-		if (begins) /* an import or a move, before it stops a task */
-			job_volumes_refuse_mount(v);
+		/* The leader cannot evaluate a name that depends on the node. */
+		if (strstr(names->items[i], "{{"))
+			continue;
+		*v = find_one_volume(volumes, names->items[i]);
+		switch (purpose) {
+		case PURPOSE_READ:
+			break;
+		case PURPOSE_PREPARE:
+			refuse_any_mount(job, v);
+			break;
+		case PURPOSE_REPLACE:
+			note_hindrances(job, names->items[i], v);
+			break;
+		}
 	}
 }
 

@@ -45,10 +45,6 @@ struct job_volumes {
 
 /* Reads the engine's description of a volume; about may be NULL. */
 struct job_volume job_volumes_read(struct job_volumes *volumes, const struct json *about);
-/* Returns the containers that mount the volume, all or the running ones, and then NULL. */
-const struct json **job_volumes_users(struct job_volumes *volumes, const char *name, int all);
-/* Returns the name of a container in that list. */
-const char *job_volumes_user_name(struct job_volumes *volumes, const struct json *container);
 /* Asks the engine about all of the order's volumes, while the job may still do so. */
 void job_volumes_find(struct job_volumes *volumes);
 /* Fails if a container has mounted something on or in the folder. Call it before the job is

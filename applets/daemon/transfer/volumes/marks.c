@@ -12,14 +12,14 @@
  *	_data.before-NUMBER	the last content, after the exchange
  *	_data.mark.before-NUMBER	that content's generation, and the time of its last mark
  *	_data.edited-NUMBER	the host's files that a release has replaced (model/release.h)
- *	_data.return-NUMBER	which content a failed restore has returned to (../restore/former.c)
+ *	_data.return-NUMBER	which content a failed restore has returned to (restore/displaced.h)
  *
  * If _data is a symbolic link, it stays one: the three folders are then beside its target. That
  * place is the user's, so there the first two end in .swarmbox-new and .swarmbox-old. The same
  * holds for the folder that a volume binds. A user's single file is replaced in the same way, but
  * the exchange never vacates its path: an engine would create a folder there.
  *
- * Easy to get wrong: a job may end at any step, and its duty may never return. Renaming the next
+ * Easy to get wrong: a job may end at any step, and its order may never return. Renaming the next
  * mark decides the exchange: marks_settle undoes it before that, and finishes it afterwards.
  */
 #include "applets/daemon/transfer/volumes/marks.h"
@@ -203,6 +203,20 @@ void marks_require(struct job_volumes *volumes, const char *name, const struct j
 		 found.generation ? "newest data of the " : "", name);
 }
 
+/* end: what follows the content's name. All three kinds have the same length. */
+static bool is_displaced_ending(struct slice end)
+{
+	const size_t kind_length = strlen(".before-");
+	const bool has_kind = slice_has_prefix(end, ".before-") ||
+			      slice_has_prefix(end, ".undone-") ||
+			      slice_has_prefix(end, RELEASE_ASIDE);
+
+	if (!has_kind)
+		return false;
+	/* The user may have a folder such as data.before-upgrade. */
+	return strspn(end.data + kind_length, "0123456789.") == end.len - kind_length;
+}
+
 struct strings marks_displaced(struct job_volumes *volumes, const char *place, uint32_t max)
 {
 	struct strings all = { 0 };
@@ -218,11 +232,7 @@ struct strings marks_displaced(struct job_volumes *volumes, const char *place, u
 			continue;
 		const struct slice end = slice_of(d.name + strlen(name + 1));
 
-		/* The user may have a folder such as data.before-upgrade. */
-		if ((slice_has_prefix(end, ".before-") || slice_has_prefix(end, ".undone-") ||
-		     slice_has_prefix(end, RELEASE_ASIDE)) &&
-		    strspn(end.data + strlen(".before-"), "0123456789.") ==
-			    end.len - strlen(".before-"))
+		if (is_displaced_ending(end))
 			all = strings_with(&volumes->job->arena, &all,
 					   path_beside(volumes, content, end.data + 1));
 	}
@@ -237,6 +247,7 @@ struct strings marks_surely_displaced(struct job_volumes *volumes, const char *p
 	const struct strings all = marks_displaced(volumes, place, max);
 	struct strings ours = { all.items, 0 };
 
+	/* Users put nothing beside the folder of an engine's volume. */
 	if (!all.count || !marks_link_target(volumes, place))
 		return all;
 	const char *mark = arena_printf(&volumes->job->arena, "%ju", marks_read(volumes, place));
@@ -264,10 +275,16 @@ int marks_covers_content(struct job_volumes *volumes, const char *place)
 {
 	const int64_t marked_at = marks_written_at(volumes, place);
 
-	if (!marked_at || dir_birth(place) > (uint64_t)marked_at)
+	/* The swarm has never used this place. */
+	if (!marked_at)
 		return 0;
-	return !has_name(arena_printf(&volumes->job->arena, "%s/.git", place)) ||
-	       !measure_is_newer(place, marked_at);
+	/* The user has put another folder or file there since. */
+	if (dir_birth(place) > (uint64_t)marked_at)
+		return 0;
+	/* People work in a checkout, so any later change there may be theirs. */
+	if (has_name(arena_printf(&volumes->job->arena, "%s/.git", place)))
+		return !measure_is_newer(place, marked_at);
+	return 1;
 }
 
 void marks_refuse_newer(struct job_volumes *volumes, const char *place)
@@ -390,28 +407,28 @@ static const char *keep_aside(struct job_volumes *volumes, const char *place, co
 	return aside;
 }
 
-const char *marks_ending(struct job_volumes *volumes, const char *place, const char *former)
+const char *marks_ending(struct job_volumes *volumes, const char *place, const char *displaced)
 {
-	return former + strlen(content_folder(volumes, place));
+	return displaced + strlen(content_folder(volumes, place));
 }
 
 static const char *path_of_history(struct job_volumes *volumes, const char *place,
-				   const char *former)
+				   const char *displaced)
 {
 	return arena_printf(&volumes->job->arena, "%s.mark%s", place,
-			    marks_ending(volumes, place, former));
+			    marks_ending(volumes, place, displaced));
 }
 
 /* The folder's own time tells of a removed file, and of another folder in its place. Only the
  * present content can be asked for it: to keep a folder aside changes that time. */
 struct marks_history marks_history(struct job_volumes *volumes, const char *place,
-				   const char *former)
+				   const char *displaced)
 {
 	struct stat top;
 
-	if (former) {
+	if (displaced) {
 		const struct volume_mark noted =
-			marks_load(volumes, path_of_history(volumes, place, former));
+			marks_load(volumes, path_of_history(volumes, place, displaced));
 
 		return (struct marks_history){ noted.generation, (int64_t)noted.step };
 	}
@@ -422,9 +439,9 @@ struct marks_history marks_history(struct job_volumes *volumes, const char *plac
 	return (struct marks_history){ marks_read(volumes, place), is_touched ? 0 : marked_at };
 }
 
-void marks_forget_history(struct job_volumes *volumes, const char *place, const char *former)
+void marks_forget_history(struct job_volumes *volumes, const char *place, const char *displaced)
 {
-	(void)unlink(path_of_history(volumes, place, former)); /* it may have none */
+	(void)unlink(path_of_history(volumes, place, displaced)); /* it may have none */
 }
 
 void marks_retire(struct job_volumes *volumes, const char *place)
@@ -439,6 +456,36 @@ void marks_remove(struct job_volumes *volumes, const char *place)
 	sync_parent(volumes, place);
 }
 
+/* How far an interrupted exchange_content has come. */
+enum exchange_state {
+	EXCHANGE_NONE,
+	EXCHANGE_LINKED, /* a single file has its second name, and nothing else has happened */
+	EXCHANGE_UNDECIDED, /* the last content has left its place, but the mark is still its own */
+	EXCHANGE_DECIDED, /* the new content has its mark, but the last one no lasting name */
+};
+
+static enum exchange_state classify_exchange(const char *content, const char *old, const char *next)
+{
+	if (is_same_file(old, content))
+		return EXCHANGE_LINKED;
+	if (!has_name(old))
+		return EXCHANGE_NONE;
+	return has_name(next) ? EXCHANGE_UNDECIDED : EXCHANGE_DECIDED;
+}
+
+static void undo_exchange(struct job_volumes *volumes, const char *place, const char *old)
+{
+	const char *content = content_folder(volumes, place);
+
+	/* Another program's container may have written to the new content since. */
+	keep_aside(volumes, place, content, "undone");
+	job_check(rename(old, content), content);
+	volumes->job->note = arena_printf(
+		&volumes->job->arena,
+		"%s has its earlier content again: replacing it was interrupted", place);
+	sync_parent(volumes, content);
+}
+
 int marks_settle(struct job_volumes *volumes, const char *place)
 {
 	const char *content = content_folder(volumes, place);
@@ -447,20 +494,18 @@ int marks_settle(struct job_volumes *volumes, const char *place)
 
 	if (!lock_place(volumes, place))
 		return 0;
-	if (is_same_file(old, content)) {
+	switch (classify_exchange(content, old, next)) {
+	case EXCHANGE_NONE:
+		break;
+	case EXCHANGE_LINKED:
 		job_check(unlink(old), old);
-	} else if (has_name(old) && has_name(next)) {
-		/* Another program's container may have written to the new content since. */
-		keep_aside(volumes, place, content, "undone");
-		job_check(rename(old, content), content);
-		volumes->job->note =
-			arena_printf(&volumes->job->arena,
-				     "%s has its earlier content again: replacing it was "
-				     "interrupted",
-				     place);
-		sync_parent(volumes, content);
-	} else if (has_name(old)) {
+		break;
+	case EXCHANGE_UNDECIDED:
+		undo_exchange(volumes, place, old);
+		break;
+	case EXCHANGE_DECIDED:
 		keep_aside(volumes, place, old, "before");
+		break;
 	}
 	if (has_name(content)) /* else a disk with an unfinished exchange may be unmounted */
 		(void)unlink(next); /* it seldom exists */
@@ -541,8 +586,8 @@ void marks_replace(struct job_volumes *volumes, const char *place)
 				 &ignored);
 }
 
-void marks_replace_and_delete(struct job_volumes *volumes, const char *place, const char *former)
+void marks_replace_and_delete(struct job_volumes *volumes, const char *place, const char *displaced)
 {
-	job_remove_tree(exchange_content(volumes, place, former));
+	job_remove_tree(exchange_content(volumes, place, displaced));
 	sync_parent(volumes, content_folder(volumes, place));
 }

@@ -1,7 +1,13 @@
 /* marks.h - keeps a volume's generation, and replaces its content. I/O; an error ends the job.
  *
- * A container starts only on data with the newest mark, also for a restart in place or without a
- * manager.
+ * Several hosts may have data under one volume's name, and a disk may be set back. So each volume
+ * has a mark beside its folder (model/lineage.h). A container starts only on data with the newest
+ * mark, also for a restart in place or without a manager.
+ *
+ * Content and mark must change together, though a job may end at any step. So new content is built
+ * beside the volume (marks_fresh), and exchanged by renames (marks_replace), of which that of the
+ * mark decides. The next job undoes or finishes the exchange (marks_settle). The last content stays
+ * beside the volume as *displaced* content, until a user discards it.
  *
  * docs/reference/volumes.md has the rules for a `_data` that is a symbolic link.
  */
@@ -55,17 +61,18 @@ struct marks_history {
 	uint64_t generation; /* 0: not known */
 	int64_t marked_at; /* as marks_written_at; 0: the content is known to have changed since */
 };
-/* Returns the last mark of a content. former: a path of marks_surely_displaced; NULL: the present content. */
+/* Returns the last mark of a content. displaced: a path of marks_surely_displaced; NULL: the
+ * present content. */
 struct marks_history marks_history(struct job_volumes *volumes, const char *place,
-				   const char *former);
+				   const char *displaced);
 /* Call it before that content is deleted. */
-void marks_forget_history(struct job_volumes *volumes, const char *place, const char *former);
+void marks_forget_history(struct job_volumes *volumes, const char *place, const char *displaced);
 /* Returns the end of that path after the name of the present content, such as ".before-12". */
-const char *marks_ending(struct job_volumes *volumes, const char *place, const char *former);
+const char *marks_ending(struct job_volumes *volumes, const char *place, const char *displaced);
 /* Returns 1 if the place has a mark, and its content was not created later. A checkout of git must
  * also be unchanged since. Call it before the job is confined. */
 int marks_covers_content(struct job_volumes *volumes, const char *place);
-/* Makes the content a former content, and leaves nothing in its place. */
+/* Makes the content a displaced content, and leaves nothing in its place. */
 void marks_retire(struct job_volumes *volumes, const char *place);
 /* Removes the mark, as if the swarm had never used the volume. */
 void marks_remove(struct job_volumes *volumes, const char *place);
@@ -80,6 +87,7 @@ const char *marks_fresh(struct job_volumes *volumes, const char *place);
 /* Makes that folder, which must be durable, the volume's content, of the order's generation. Keeps
  * the earlier content beside it, and takes its SELinux label. */
 void marks_replace(struct job_volumes *volumes, const char *place);
-/* Likewise, but the content comes from `former`, beside the present one, which is deleted. */
-void marks_replace_and_delete(struct job_volumes *volumes, const char *place, const char *former);
+/* Likewise, but the content comes from `displaced`, beside the present one, which is deleted. */
+void marks_replace_and_delete(struct job_volumes *volumes, const char *place,
+			      const char *displaced);
 #endif

@@ -25,17 +25,18 @@ static enum content_state find_state(struct job_volumes *volumes, const char *na
 }
 
 struct session_content old_content_examine(struct job_volumes *volumes, const char *name,
-					   const char *place, const char *former)
+					   const char *place, const char *displaced)
 {
-	const struct marks_history past = marks_history(volumes, place, former);
+	const struct marks_history past = marks_history(volumes, place, displaced);
 	/* To remove such a volume leaves the link's target. */
-	const bool is_link = !former && *name != '/' && marks_link_target(volumes, place);
+	const bool is_link = !displaced && *name != '/' && marks_link_target(volumes, place);
 
 	return (struct session_content){
 		.name = name,
-		.ending = former ? marks_ending(volumes, place, former) : NULL,
+		.ending = displaced ? marks_ending(volumes, place, displaced) : NULL,
 		.generation = past.generation,
 		.state = is_link ? CONTENT_UNKNOWN :
-				   (int)find_state(volumes, name, former ? former : place, past),
+				   (int)find_state(volumes, name, displaced ? displaced : place,
+						   past),
 	};
 }

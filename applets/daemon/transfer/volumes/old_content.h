@@ -7,7 +7,8 @@
 #include "applets/daemon/transfer/volumes/job_volumes.h"
 
 /* Describes a content of the volume, without its bytes; in the job's arena. It may read all of the
- * content's folders. former: a path of marks_surely_displaced; NULL: the volume's own content. */
+ * content's folders. displaced: a path of marks_surely_displaced; NULL: the volume's own
+ * content. */
 struct session_content old_content_examine(struct job_volumes *volumes, const char *name,
-					   const char *place, const char *former);
+					   const char *place, const char *displaced);
 #endif

@@ -1,4 +1,4 @@
-/* Implements replaceable.h. The note is _data.spare, in the format of a mark with the time as its step.
+/* Implements replaceable.h. The note is _data.spare, a mark whose step is the time.
  *
  * Easy to get wrong: a link or a rename changes a file's ctime, so the note has the mtime. */
 #include "applets/daemon/transfer/volumes/replaceable.h"
@@ -92,26 +92,46 @@ static enum likeness compare_with_stored(struct job *job, const char *name, cons
 	return found;
 }
 
+/* Returns true if the file is as the swarm has left it. */
+static bool is_left_by_swarm(struct job_volumes *volumes, const char *place, const char *name)
+{
+	if (replaceable_read(volumes, place))
+		return replaceable_is_unchanged(volumes, place, name);
+	/* Without a note, tasks may have written since the mark, as on a home that was lost. */
+	return marks_covers_content(volumes, place);
+}
+
+/* Compares the file with the one that the order brings. */
+static enum likeness compare_with_coming(struct job *job, const char *name)
+{
+	struct stat st;
+
+	/* With an empty file, nothing is lost. */
+	if (stat(name, &st) == 0 && !st.st_size)
+		return EQUAL;
+	return compare_with_stored(job, name,
+				   transfer_is_move(job->order.what) ? STORED_DRAFT : STORED_COPY);
+}
+
 int replaceable_is_in_the_way(struct job_volumes *volumes, const char *place, const char *name)
 {
 	struct job *job = volumes->job;
 	const struct transfer *x = job->order.what;
-	struct stat st;
 
-	/* Without a note, tasks may have written since the mark, as on a home that was lost. */
-	if (replaceable_read(volumes, place) ? replaceable_is_unchanged(volumes, place, name) :
-					       marks_covers_content(volumes, place))
+	if (is_left_by_swarm(volumes, place, name))
 		return 0;
+	/* The job that unpacks a move's draft decides, and it comes before the tasks stop, too. */
 	if (x->action == TRANSFER_FETCH && transfer_is_move(x))
-		return 0; /* the job that unpacks its draft comes before the tasks stop, too */
-	const enum likeness found =
-		stat(name, &st) == 0 && !st.st_size ?
-			EQUAL :
-			compare_with_stored(job, name,
-					    transfer_is_move(x) ? STORED_DRAFT : STORED_COPY);
-
-	if (found == EQUAL &&
-	    file_mkdirs(path_clean(&job->arena, place, SLICE("..")), 0700, NULL) == 0)
-		replaceable_note(volumes, place, name);
-	return found == DIFFERENT || (found == NOT_STORED && x->action != TRANSFER_FETCH);
+		return 0;
+	switch (compare_with_coming(job, name)) {
+	case EQUAL:
+		if (file_mkdirs(path_clean(&job->arena, place, SLICE("..")), 0700, NULL) == 0)
+			replaceable_note(volumes, place, name);
+		return 0;
+	case NOT_STORED:
+		return x->action != TRANSFER_FETCH; /* a fetch is about to bring it */
+	case DIFFERENT:
+		break;
+	}
+	return 1;
 }

@@ -1,6 +1,7 @@
 /* replaceable.h - knows whether new content may replace a volume that is a single file. I/O.
  *
- * A file is *spare* if the swarm has had its content elsewhere: the last copy has taken it, or it
+ * Such a file is often a program's settings, which the user edits, so its mark proves little. It is
+ * *replaceable* if the swarm has had its content elsewhere: the last copy has taken it, or it
  * equals a copy, as in a second checkout of the project. The node notes the file's time then, so a
  * later edit shows. A task's start ends the note.
  *
@@ -11,7 +12,7 @@
 #include "applets/daemon/transfer/manifest/manifest.h"
 #include "applets/daemon/transfer/volumes/job_volumes.h"
 
-/* Notes that the file at `path`, which is or will be the volume, is spare as it is now. */
+/* Notes that the file at `path`, which is or will be the volume, is replaceable as it is. */
 void replaceable_note(struct job_volumes *volumes, const char *place, const char *path);
 void replaceable_forget(struct job_volumes *volumes, const char *place);
 /* Returns the noted time of the file's last change, in Unix ns; 0: there is no note. */
@@ -21,7 +22,7 @@ int replaceable_is_unchanged(struct job_volumes *volumes, const char *place, con
 /* Returns 1 if both the path and the entry are regular files, with the same bytes. */
 int replaceable_equals(struct job *job, const char *path, const struct manifest_entry *e);
 /* Returns 1 if the file of the volume with this name, its path, keeps the order from bringing that
- * volume. Notes the file if it is spare. A fetch may not have the content to compare yet, and then
- * leaves the answer to the next job. Call it before the job is confined. */
+ * volume. Notes the file if it is replaceable. A fetch may not have the content to compare yet, and
+ * then leaves the answer to the next job. Call it before the job is confined. */
 int replaceable_is_in_the_way(struct job_volumes *volumes, const char *place, const char *name);
 #endif

@@ -16,6 +16,7 @@
 #include "applets/daemon/transfer/volumes/disks.h"
 #include "applets/daemon/transfer/volumes/folders.h"
 #include "applets/daemon/transfer/volumes/marks.h"
+#include "applets/daemon/transfer/volumes/volume_users.h"
 #include "io/file.h"
 #include "io/sandbox.h"
 #include "io/sock.h"
@@ -204,7 +205,7 @@ static int has_data_with(const char *source, const char *is_writable, const char
 			     "[{\"Labels\":{%s\"com.docker.swarm.task.id\":\"t\"},\"Mounts\":"
 			     "[{\"Source\":\"%s\",\"Destination\":\"/data\",\"RW\":%s}]}]",
 			     labels, source, is_writable));
-	return folders_has_data_in_mount(&tested.volumes, LIST_AT(&all, struct container_mount, 0));
+	return volume_users_write_to_mount(&tested.job, LIST_AT(&all, struct container_mount, 0));
 }
 
 static void write_into_guest(void)

@@ -14,6 +14,7 @@
 #include "applets/daemon/transfer/restore/single_file.h"
 #include "applets/daemon/transfer/volumes/folders.h"
 #include "applets/daemon/transfer/volumes/marks.h"
+#include "applets/daemon/transfer/volumes/obstacles.h"
 #include "applets/daemon/transfer/volumes/replaceable.h"
 #include "scratch.h"
 #include "unit.h"
@@ -77,6 +78,7 @@ static void become_target(void)
 	REQUIRE(mkdir(path_in_case("shop"), 0755) == 0);
 	tested.volumes.expected_files.count = 0;
 	folders_begin(&tested.volumes);
+	obstacles_check(&tested.volumes);
 }
 
 static _Noreturn void play_case(const char *folder, void (*run)(void))
@@ -143,6 +145,7 @@ static int has_obstacle(void)
 	tested.volumes.obstacle = NULL;
 	order.action = TRANSFER_FETCH;
 	folders_begin(&tested.volumes);
+	obstacles_check(&tested.volumes);
 	order.action = TRANSFER_RESTORE;
 	const int has = tested.volumes.obstacle != NULL;
 
@@ -237,6 +240,7 @@ static void meet_other_files(void)
 	write_file_at("now", EDITED_S + 1);
 	REQUIRE(has_obstacle());
 	folders_begin(&tested.volumes);
+	obstacles_check(&tested.volumes);
 }
 
 TEST(other_content_is_an_obstacle_but_an_empty_file_is_none)

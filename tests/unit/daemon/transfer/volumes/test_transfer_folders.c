@@ -9,6 +9,7 @@
 #include "applets/daemon/transfer/job_run.h"
 #include "applets/daemon/transfer/volumes/folders.h"
 #include "applets/daemon/transfer/volumes/marks.h"
+#include "applets/daemon/transfer/volumes/volume_users.h"
 #include "quotes.h"
 #include "scratch.h"
 #include "applets/lib/model/volume.h"
@@ -100,11 +101,11 @@ static void judge_binds(const char *place)
 
 	(void)place;
 	REQUIRE(json_parse(&tested.job.arena, slice_of(text), &c, NULL) == 0);
-	REQUIRE(folders_is_user(&tested.volumes, c, "/srv/shop/db") &&
-		folders_is_user(&tested.volumes, c, "/srv/shop"));
-	REQUIRE(!folders_is_user(&tested.volumes, c, "/data") &&
-		!folders_is_user(&tested.volumes, c, "/srv/sh"));
-	REQUIRE(!folders_is_user(&tested.volumes, c, "shop:/srv/shop"));
+	REQUIRE(volume_users_binds(&tested.job, c, "/srv/shop/db") &&
+		volume_users_binds(&tested.job, c, "/srv/shop"));
+	REQUIRE(!volume_users_binds(&tested.job, c, "/data") &&
+		!volume_users_binds(&tested.job, c, "/srv/sh"));
+	REQUIRE(!volume_users_binds(&tested.job, c, "shop:/srv/shop"));
 }
 
 TEST(a_container_uses_a_folder_by_the_source_of_a_bind_and_not_by_its_target)

@@ -1,0 +1,183 @@
+/* Implements obstacles.h. */
+#include "applets/daemon/transfer/volumes/obstacles.h"
+#include <sys/stat.h>
+#include <unistd.h>
+#include "applets/daemon/transfer/job/measure.h"
+#include "applets/daemon/transfer/volumes/folders.h"
+#include "applets/daemon/transfer/volumes/marks.h"
+#include "applets/daemon/transfer/volumes/replaceable.h"
+#include "applets/daemon/transfer/volumes/user_path.h"
+#include "applets/lib/io/host_root.h"
+#include "applets/lib/model/persistent.h"
+#include "applets/lib/model/project.h"
+
+/* What lies at the path to which a folder or a single file is to come. */
+enum occupant {
+	OCCUPANT_NONE,
+	OCCUPANT_WANTED, /* the content that the order brings */
+	OCCUPANT_SWARMS, /* other content of the swarm: it is displaced when the new one comes */
+	OCCUPANT_USERS_FILE,
+	OCCUPANT_USERS_FOLDER,
+};
+
+static const char *find_tie_obstacle(struct job_volumes *volumes, const char *name)
+{
+	const char *path = persistent_path(name);
+	const struct strings filled = transfer_filled(volumes->job->order.what);
+	const int needs_files = strings_have(&filled, name);
+	struct errmsg why;
+
+	if (host_path_is_volatile(path) && !host_path_is_within(path, "/tmp"))
+		return NULL;
+	const int err = host_root_find(path, &why);
+
+	/* The folders that arrive within the path will create it. */
+	if (err == ERR_NOT_FOUND && !needs_files && folders_list_inner(volumes, path).count)
+		return NULL;
+	if (err == ERR_NOT_FOUND)
+		return arena_printf(&volumes->job->arena,
+				    "its tasks use %s, which the target lacks: copy it there",
+				    path);
+	if (err == 0 && needs_files && folders_find_files(volumes, name) >= TIE_BARE)
+		return arena_printf(&volumes->job->arena,
+				    "its tasks read %s, which has no files on the target: copy "
+				    "them there, or mount their disk",
+				    path);
+	return err < 0 ? arena_str(&volumes->job->arena, slice_of(why.text)) : NULL;
+}
+
+/* Returns 1 if all files in the folder are in the order's inner folders, and of the swarm. */
+static int has_only_members(struct job_volumes *volumes, const char *path)
+{
+	const struct strings inner = folders_list_inner(volumes, path);
+	struct strings ours = { 0 };
+
+	for (uint32_t i = 0; i < inner.count; i++) {
+		if (marks_covers_content(volumes, folders_place(volumes, inner.items[i])))
+			ours = strings_with(&volumes->job->arena, &ours, inner.items[i]);
+	}
+	return inner.count && !user_path_has_files(&volumes->job->arena, path, &ours);
+}
+
+static enum occupant classify_occupant(struct job_volumes *volumes, const char *path)
+{
+	const struct transfer *x = volumes->job->order.what;
+	const char *place = folders_place(volumes, path);
+	struct stat st;
+
+	if (access(path, F_OK) < 0 || measure_is_empty(path))
+		return OCCUPANT_NONE;
+	marks_follow_link(volumes, place);
+	/* Only the swarm puts files into a project's own folder. */
+	if (projects_is_own(path))
+		return OCCUPANT_SWARMS;
+	/* An earlier job has passed this check, and has begun to exchange the content. */
+	if (marks_is_replacing(volumes, place))
+		return OCCUPANT_SWARMS;
+	/* The managers repeat a restore until they hear of its mark. */
+	if (x->action == TRANSFER_RESTORE && marks_read(volumes, place) == x->generation)
+		return OCCUPANT_WANTED;
+	/* A single file may be replaced if the swarm has its content elsewhere. */
+	if (stat(path, &st) == 0 && S_ISREG(st.st_mode))
+		return replaceable_is_in_the_way(volumes, place, path) ? OCCUPANT_USERS_FILE :
+									 OCCUPANT_SWARMS;
+	/* The folder is the one that had the data during an earlier stay on this host. */
+	if (marks_covers_content(volumes, place))
+		return OCCUPANT_SWARMS;
+	/* It is merely the folder above such folders. */
+	if (has_only_members(volumes, path))
+		return OCCUPANT_SWARMS;
+	return OCCUPANT_USERS_FOLDER;
+}
+
+/* Returns true if another folder of the order brings this one, or has brought it. */
+static bool comes_with_outer(struct job_volumes *volumes, const char *name)
+{
+	if (!folders_find_outer(volumes, name))
+		return false;
+	/* A restore of this folder alone follows that of the outer one, which may have lacked it. */
+	if (transfer_changes_volume(volumes->job->order.what))
+		return folders_is_carried(volumes, name);
+	return true;
+}
+
+/* Returns the refusal if the node's container does not see what the job needs, else NULL. */
+static const char *find_unseen_target(struct job_volumes *volumes, const char *path)
+{
+	const struct transfer *x = volumes->job->order.what;
+	const bool may_be_start = x->action == TRANSFER_RESTORE && !transfer_is_move(x);
+
+	/* Such a restore may only confirm that the data is here, which needs no folder above. */
+	if (may_be_start && !folders_is_hidden(path))
+		return NULL;
+	return folders_check_target(volumes, path);
+}
+
+/* Returns why the folder, file or tie cannot come to this node, or NULL. */
+static const char *find_obstacle(struct job_volumes *volumes, const char *name)
+{
+	struct arena *a = &volumes->job->arena;
+
+	if (comes_with_outer(volumes, name))
+		return NULL;
+	if (persistent_is_tie(name))
+		return find_tie_obstacle(volumes, name);
+	const char *unseen = find_unseen_target(volumes, name);
+
+	if (unseen)
+		return unseen;
+	switch (classify_occupant(volumes, name)) {
+	case OCCUPANT_NONE:
+	case OCCUPANT_WANTED:
+	case OCCUPANT_SWARMS:
+		break;
+	case OCCUPANT_USERS_FILE:
+		return arena_printf(
+			a, "%s has other content on the target: rename or remove it there", name);
+	case OCCUPANT_USERS_FOLDER:
+		return arena_printf(a, "%s has files on the target: rename or remove it there",
+				    name);
+	}
+	return NULL;
+}
+
+/* The outer folder would bring only the link. */
+static void refuse_linked_members(struct job_volumes *volumes)
+{
+	const struct strings *names = &volumes->job->order.what->volumes;
+
+	for (uint32_t i = 0; i < names->count; i++) {
+		const char *name = names->items[i], *outer = folders_find_outer(volumes, name);
+
+		if (outer && *name == '/' && access(name, F_OK) == 0 &&
+		    !folders_is_carried(volumes, name))
+			job_fail(ERR_UNSUPPORTED,
+				 "a link leads from %s to %s, so they cannot move together: let "
+				 "the service mount the link's target",
+				 outer, name);
+	}
+}
+
+/* Returns true if the job brings another node's data. */
+static bool brings_copy(const struct transfer *x)
+{
+	if (x->action == TRANSFER_RESTORE)
+		return !transfer_has_archive(x);
+	return x->action == TRANSFER_FETCH;
+}
+
+void obstacles_check(struct job_volumes *volumes)
+{
+	const struct transfer *x = volumes->job->order.what;
+
+	if (x->action == TRANSFER_SEND && transfer_is_move(x))
+		refuse_linked_members(volumes);
+	if (!brings_copy(x))
+		return;
+	for (uint32_t i = 0; i < x->volumes.count && !volumes->obstacle; i++) {
+		if (persistent_path(x->volumes.items[i]))
+			volumes->obstacle = find_obstacle(volumes, x->volumes.items[i]);
+	}
+	if (volumes->obstacle && (x->action == TRANSFER_RESTORE || transfer_is_move(x)))
+		job_fail(ERR_EXISTS, "%s", volumes->obstacle);
+}
