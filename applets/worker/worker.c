@@ -453,7 +453,9 @@ static void engine_reply(struct worker *w, const struct event_engine_reply *ev)
 	case CALL_UNMANAGED: unmanaged_reply(&w->unmanaged, &w->tasks, ev); break;
 	case CALL_OLD_CONTAINER: old_containers_reply(&w->unmanaged.old, &w->tasks, ev); break;
 	case CALL_PULL: pulls_reply(&w->pulls, c.owner, ev); break;
-	case CALL_RETAINED: retained_reply(&w->retained, ev, duties_is_fetching(&w->duties)); break;
+	case CALL_RETAINED:
+		retained_reply(&w->retained, ev, transfer_jobs_is_fetching(&w->duties));
+		break;
 	case CALL_ARCHIVE:
 	case CALL_HOST_NETWORKS:
 	case CALL_INFO:
@@ -491,7 +493,7 @@ static void transfer_ended(struct worker *w, const struct event_transfer_done *e
 	if (commands_job_ended(&w->commands, ev))
 		volume_report_changed(&w->volumes, 0);	/* it may have been a delivery */
 	else
-		duties_ended(&w->duties, ev);
+		transfer_jobs_ended(&w->duties, ev);
 }
 
 static void take_client_request(struct worker *w, const struct event_request *ev)
@@ -590,12 +592,12 @@ static void continue_work(struct worker *w)
 	log_stream_pump(&w->logs);
 	unmanaged_pump(&w->unmanaged, &w->engine, &w->tasks);
 	old_containers_pump(&w->unmanaged.old, &w->tasks);
-	duties_pump(&w->duties);
+	transfer_jobs_pump(&w->duties);
 	volume_report_pump(&w->volumes);
 	host_networks_pump(&w->bridges);
 	retained_pump(&w->retained);
 	if (retained_is_report_due(&w->retained))
-		retained_report(&w->retained, duties_spares(&w->duties));
+		retained_report(&w->retained, image_transfers_second_copies(&w->duties));
 	bridge_pump(&w->bridges);
 	engine_sync_settled(w);
 	autonomy_save(&w->autonomy, false);
@@ -668,7 +670,7 @@ void worker_step(struct worker *w, const struct event *ev, struct effects *fx)
 		kernel_firewall(&w->kernel, &ev->firewall);
 		break;
 	case EVENT_CHECKED: log_stream_checked(&w->logs, &ev->checked, w->plane.is_blocked); break;
-	case EVENT_TRANSFER_ASKED: duties_asked(&w->duties, &ev->transfer_asked); break;
+	case EVENT_TRANSFER_ASKED: transfer_jobs_asked(&w->duties, &ev->transfer_asked); break;
 	case EVENT_TRANSFER_DONE: transfer_ended(w, &ev->transfer_done); break;
 	case EVENT_REQUEST: take_client_request(w, &ev->request); break;
 	case EVENT_STORED: autonomy_stored(&w->autonomy, ev->stored.why); break;
@@ -740,7 +742,7 @@ uint32_t worker_judge(const struct worker *w, const struct own_findings *f)
 
 int worker_keeps_copy(const struct worker *w, const char *slot)
 {
-	return duties_keep_copy(&w->duties, slot);
+	return volume_transfers_keep_copy(&w->duties, slot);
 }
 
 enum shutdown_stage worker_shutdown_stage(const struct worker *w)

@@ -31,7 +31,7 @@ static int takes_named_volumes(const struct pruner *pruner)
 static void find_needed_volumes(struct pruner *pruner, struct map *needed)
 {
 	map_init(needed);
-	duties_volumes(pruner->duties, needed);
+	volume_transfers_needed(pruner->duties, needed);
 	for (struct map_entry *e = map_first(&pruner->tasks->all); e; e = map_next(e)) {
 		const struct worker_task *t = e->value;
 		struct strings names = { 0 };

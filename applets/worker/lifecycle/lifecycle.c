@@ -456,7 +456,7 @@ static void ready_go(struct lifecycle *life, struct worker_task *t)
 		task_fail(life->tasks, t, "it was assigned to this node's former swarmbox");
 		return;
 	}
-	if (duties_hold_task(life->duties, t) || group_members_hold_task(life->tasks, t))
+	if (volume_transfers_hold_task(life->duties, t) || group_members_hold_task(life->tasks, t))
 		return;
 	task_observe(life->tasks, t, TASK_READY);
 	if (!awaits_writer && task_desired(t) >= TASK_RUNNING &&

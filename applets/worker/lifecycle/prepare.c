@@ -117,7 +117,8 @@ static enum readiness need_volumes(struct lifecycle *life, struct worker_task *t
 
 	if (t->container[0] || t->spec->is_trial) /* it restarts, or mounts none */
 		return NEED_IS_READY;
-	if (duties_hold_task(life->duties, t) || group_members_hold_task(life->tasks, t)) {
+	if (volume_transfers_hold_task(life->duties, t) ||
+	    group_members_hold_task(life->tasks, t)) {
 		t->mounts_ready = 0; /* a duty or a prune may remove a volume meanwhile */
 		return NEED_WAITS;
 	}

@@ -20,7 +20,7 @@ static int is_wanted(const struct worker_task *t)
 
 static int is_pinned_to_volumes(const struct lifecycle *life, const struct worker_task *t)
 {
-	return t->spec->awaits_check || duties_copy_task(life->duties, t->spec);
+	return t->spec->awaits_check || volume_transfers_copy_task(life->duties, t->spec);
 }
 
 /* Then the engine does not return, and the daemon has only seconds left. */

@@ -125,7 +125,7 @@ enum readiness task_image_need(struct lifecycle *life, struct worker_task *t)
 		ask_registry(life, t);
 		return NEED_WAITS;
 	case IMAGE_STEP_FETCH:
-		duties_fetch(life->duties, t);
+		image_transfers_fetch(life->duties, t);
 		return NEED_WAITS;
 	case IMAGE_STEP_COMPARE:
 		look_at_running_image(life, t);

@@ -34,7 +34,7 @@ static const char *explain_image_step(struct lifecycle *life, const struct worke
 /* Returns NULL if neither its volumes nor its owners hold the task. */
 static const char *explain_hold(struct lifecycle *life, const struct worker_task *t)
 {
-	if (duties_hold_task(life->duties, t))
+	if (volume_transfers_hold_task(life->duties, t))
 		return "its volumes are being checked, copied or restored";
 	return group_members_explain_wait(life->tasks, t);
 }

@@ -48,7 +48,7 @@ enum need { NEED_IMAGE, NEED_NETWORKS, NEED_FILES, NEED_VOLUMES, NEED_NOTHING };
 enum image_step {
 	IMAGE_STEP_LOOK, /* asks whether the engine has it */
 	IMAGE_STEP_PULL, /* waits for a registry (pulls.h) */
-	IMAGE_STEP_FETCH, /* waits for another node (duties.c) */
+	IMAGE_STEP_FETCH, /* waits for another node (image_transfers.c) */
 	IMAGE_STEP_COMPARE, /* asks which processor the image of the running version names */
 	IMAGE_STEP_DONE,
 };

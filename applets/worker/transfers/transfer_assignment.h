@@ -1,7 +1,19 @@
-/* transfer_assignment.h - one entry of the leader's list of transfers, for the files of this folder. Pure. */
+/* transfer_assignment.h - one entry of the leader's list of transfers, as its node keeps it; for
+ * the files of this folder. Pure.
+ *
+ * The leader repeats its whole list after each change, and a job may fail or take hours. So the
+ * node keeps this state for each entry, and starts one job after another until the entry is over or
+ * leaves the list. Calls go one way: from duties.c, which keeps the list, to transfer_jobs.c, which
+ * decides when a job starts, to the files for each kind of job.
+ */
 #ifndef SB_APPLETS_WORKER_TRANSFERS_TRANSFER_ASSIGNMENT_H
 #define SB_APPLETS_WORKER_TRANSFERS_TRANSFER_ASSIGNMENT_H
 #include "applets/worker/transfers/transfers.h"
+
+enum {
+	FIRST_TRY_MS = 100, /* the other end gets its list at about the same time */
+	SECOND_COPY_MS = 1000, /* a task may bring a second copy meanwhile, or a holder report it */
+};
 
 struct transfer_assignment {
 	const struct transfer *what; /* in duties.arena */
@@ -13,8 +25,7 @@ struct transfer_assignment {
 	int is_listed, is_over;
 	int is_change; /* restores, clears or removes a volume, without a task */
 	int has_marked; /* a job has sent the volumes, and so has marked them */
-	int has_failed; /* the last report had an error, which says more than a
-					 * refusal */
+	int has_failed; /* the last report had an error, which says more than a refusal */
 	uint64_t step; /* receiver_step of its next job */
 	uint64_t checked_id; /* each job with a higher id has begun after the last check or draft */
 	int needs_rest; /* it copies a stopped container's volumes, and ends when that starts */
@@ -26,17 +37,56 @@ struct transfer_assignment {
 	int awaits_list; /* a draft is unpacked, and its report waits for a list after checked_id */
 	unsigned drafts; /* that the target has unpacked */
 	int is_dialling; /* the job has not accepted its connection */
-	uint64_t
-		call_ms; /* a sender dials then; a receiver waits for that until then. 0: no time */
+	/* A sender dials then; a receiver waits for that until then. 0: no time. */
+	uint64_t call_ms;
 };
+
+/* ---- transfer_jobs.c ---- */
+
+/* Returns the text by which both ends name the transfer, for this step. */
+const char *transfer_jobs_request(struct duties *duties, const struct transfer *x);
+/* Cancels the job, if one runs. The caller clears d->job, or drops the assignment. */
+void transfer_jobs_cancel(struct duties *duties, const struct transfer_assignment *d);
+
+/* ---- image_transfers.c ---- */
+
+/* Ends the turn of the task that fetches, and runs the tasks that have waited for it. */
+void image_transfers_end_fetch(struct duties *duties, int is_over, int has_image);
+/* Ends that turn when the task has had no source for too long. is_answered: the leader's list has
+ * an entry for the task. */
+void image_transfers_await_sources(struct duties *duties, const struct worker_task *fetcher,
+				   int is_answered);
+/* Take the end of a fetch for a task, and of a fetch of a second copy. */
+void image_transfers_fetch_ended(struct duties *duties, struct transfer_assignment *d,
+				 const struct event_transfer_done *ev);
+void image_transfers_copy_ended(struct duties *duties, struct transfer_assignment *d,
+				const struct event_transfer_done *ev);
+
+/* ---- volume_transfers.c ---- */
+
+/* Returns 1 for a move's copy that is not the last. */
+int volume_transfers_is_draft(const struct transfer *x);
+/* Returns 1 for a removal that only a report of its own can confirm. */
+int volume_transfers_reports_removal(const struct transfer *x);
+/* Runs the tasks that volume_transfers_hold_task may have held. */
+void volume_transfers_wake_tasks(struct duties *duties);
+/* Returns 1 while a volume of the task has yet to be restored or cleared. */
+int volume_transfers_await_content(struct duties *duties, const struct worker_task *t);
+/* Takes the end of a job that sends volumes or an image. */
+void volume_transfers_send_ended(struct duties *duties, struct transfer_assignment *d, int err);
+/* Take the end of a fetch of volumes, and of a job with is_change. */
+void volume_transfers_fetch_ended(struct duties *duties, struct transfer_assignment *d,
+				  const struct event_transfer_done *ev);
+void volume_transfers_change_ended(struct duties *duties, struct transfer_assignment *d,
+				   const struct event_transfer_done *ev);
 
 /* ---- reverse_dial.c: the sender of volumes dials, if the receiver cannot reach it ---- */
 
 #define REVERSE_REQUEST "call" /* follows the request and a '+' */
 
-/* Takes a new duty. */
+/* Takes a new assignment. */
 void reverse_dial_begin(struct duties *duties, struct transfer_assignment *d);
-/* Returns 1 if this node has last seen that the duty's receiver cannot reach its sender. */
+/* Returns 1 if this node has last seen that the receiver cannot reach its sender. */
 int reverse_dial_is_needed(const struct duties *duties, const struct transfer_assignment *d);
 /* Notes that the other end has dialled. */
 void reverse_dial_asked(struct duties *duties, struct transfer_assignment *d);
@@ -58,7 +108,7 @@ void backup_results_repeat(struct duties *duties, struct transfer_assignment *d,
 
 /* ---- start_checks.c: for TRANSFER_CHECK ---- */
 
-/* Completes the order of the duty's next job. */
+/* Completes the order of the next job. */
 void start_checks_begin(struct duties *duties, struct transfer_assignment *d,
 			struct transfer *what);
 void start_checks_ended(struct duties *duties, struct transfer_assignment *d,

@@ -34,6 +34,7 @@ struct volume_report {
 	uint64_t listed_id;
 };
 
+/* The node's transfer assignments. */
 struct duties {
 	struct step_context *step;
 	const struct worker_engine *engine;
@@ -51,31 +52,42 @@ struct duties {
 	uint64_t alone_ms; /* since when fenced tasks have had no manager; 0: they have one */
 };
 
-/* ---- duties.c: images and volumes between nodes ---- */
+/* ---- duties.c: the leader's list ---- */
 
 /* Replaces the list of struct transfer_message, which is copied. */
 void duties_assign(struct duties *duties, const struct list *transfers, int is_new_session);
-/* Asks for the image of a task at IMAGE_STEP_FETCH, unless another task is fetching. */
-void duties_fetch(struct duties *duties, struct worker_task *t);
-/* Returns the second copies that this node should get: struct session_image, for this step. */
-struct list duties_spares(struct duties *duties);
-void duties_asked(struct duties *duties, const struct event_transfer_asked *ev);
-void duties_ended(struct duties *duties, const struct event_transfer_done *ev);
-/* Returns 1 if the task must not create or start its container yet; duties.c then runs it again. */
-int duties_hold_task(struct duties *duties, const struct worker_task *t);
-/* Returns 1 if the swarm copies a volume of the task. */
-int duties_copy_task(struct duties *duties, const struct task *t);
-/* Adds the names of the volumes that the swarm needs here to the map, as its keys. */
-void duties_volumes(struct duties *duties, struct map *names);
 /* Repeats the checks and restores that are still listed: the engine may have lost volumes. */
 void duties_doubt(struct duties *duties);
-/* Starts the jobs that are due. */
-void duties_pump(struct duties *duties);
 void duties_done(struct duties *duties);
-/* Returns 1 if the swarm may need this node's copy in that folder. */
-int duties_keep_copy(const struct duties *duties, const char *slot);
+
+/* ---- transfer_jobs.c: when jobs start ---- */
+
+void transfer_jobs_asked(struct duties *duties, const struct event_transfer_asked *ev);
+void transfer_jobs_ended(struct duties *duties, const struct event_transfer_done *ev);
+/* Starts the jobs that are due. */
+void transfer_jobs_pump(struct duties *duties);
 /* Returns 1 while a job fetches an image. */
-int duties_is_fetching(const struct duties *duties);
+int transfer_jobs_is_fetching(const struct duties *duties);
+
+/* ---- image_transfers.c: images from other nodes ---- */
+
+/* Asks for the image of a task at IMAGE_STEP_FETCH, unless another task is fetching. */
+void image_transfers_fetch(struct duties *duties, struct worker_task *t);
+/* Returns the second copies that this node should get: struct session_image, for this step. */
+struct list image_transfers_second_copies(struct duties *duties);
+
+/* ---- volume_transfers.c: what the transfers of volumes mean for tasks and for prunes ---- */
+
+/* Returns 1 if the task must not create or start its container yet. The task is run again later. */
+int volume_transfers_hold_task(struct duties *duties, const struct worker_task *t);
+/* Returns 1 if the swarm copies a volume of the task. */
+int volume_transfers_copy_task(struct duties *duties, const struct task *t);
+/* Adds the names of the volumes that the swarm needs here to the map, as its keys. */
+void volume_transfers_needed(struct duties *duties, struct map *names);
+/* Returns 1 if the swarm may need this node's copy in that folder. */
+int volume_transfers_keep_copy(const struct duties *duties, const char *slot);
+
+/* ---- start_checks.c and backup_results.c ---- */
 
 /* Appends the checks and the known marks to a list of struct transfer_message, for this step. */
 void start_checks_list(struct duties *duties, struct list *all);
@@ -92,7 +104,7 @@ struct strings writers_volumes(struct worker_tasks *tasks, const struct task *t)
 int writers_mounts(struct worker_tasks *tasks, const struct task *t, const struct strings *names);
 /* Returns 1 if another task of its service may have taken over the task's anonymous volume. */
 int writers_has_heir(struct worker_tasks *tasks, const struct worker_task *t);
-/* Returns 1 if a container of another task is in the way of a job with the duty's volumes. */
+/* Returns 1 if a container of another task is in the way of a job with the transfer's volumes. */
 int writers_block(struct worker_tasks *tasks, const struct transfer *x);
 /* Sets the containers that a copy must freeze, with `first` in front. */
 void writers_list(struct worker_tasks *tasks, const struct worker_task *first,
@@ -120,7 +132,7 @@ void volume_report_measure(struct volume_report *volumes);
 void volume_report_changed(struct volume_report *volumes, int must_send);
 /* Handles an engine's event about a volume. */
 void volume_report_event(struct volume_report *volumes, struct slice name);
-/* Handles EVENT_TRANSFER_DONE. Returns 0 for the job of a duty. */
+/* Handles EVENT_TRANSFER_DONE. Returns 0 for the job of an assignment. */
 int volume_report_ended(struct volume_report *volumes, const struct event_transfer_done *ev);
 /* Starts the jobs that are due. */
 void volume_report_pump(struct volume_report *volumes);

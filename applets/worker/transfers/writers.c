@@ -1,4 +1,4 @@
-/* Finds the tasks that use a duty's volumes, by the volumes' names. See transfers.h.
+/* Finds the tasks that use a transfer's volumes, by the volumes' names. See transfers.h.
  *
  * Easy to get wrong: a container whose task the leader has not named yet may mount anything. */
 #include "applets/worker/transfers/transfers.h"

@@ -1,0 +1,244 @@
+/* Holds tasks back while their volumes change, and reports the jobs with volumes to the leader. See
+ * transfer_assignment.h. */
+#include "applets/worker/transfers/transfer_assignment.h"
+#include "applets/lib/model/volume.h"
+
+enum {
+	QUIET_TRIES = 20, /* refusals that are not worth a report */
+	REST_MAX_MS = 20000, /* between two captures */
+	TOO_SLOW_MS = 300000, /* after a capture that froze the task for too long */
+	CHANGE_AGAIN_MS = 2500, /* the leader withdraws a failed one, if it gets the report */
+	CHANGE_AGAIN_MAX_MS = 60000,
+	QUICK_DRAFT_MS = 5000, /* during a slower one, so much has changed that another follows */
+	QUICK_REDRAFT_MS = 600000, /* likewise for a later one, which mostly looks at files */
+	LONG_DRAFT_MS = 60000,
+	DRAFTS_MAX = 3,
+};
+
+int volume_transfers_is_draft(const struct transfer *x)
+{
+	return transfer_is_move(x) && !transfer_is_final(x);
+}
+
+/* The list of volumes cannot show that a copy or an anonymous volume is gone, so a report must.
+ * The leader gives a removal a `level` if the node has only a copy. */
+int volume_transfers_reports_removal(const struct transfer *x)
+{
+	return x->action == TRANSFER_REMOVE &&
+	       (x->level || volume_name_is_anonymous(x->volumes.items[0]));
+}
+
+void volume_transfers_wake_tasks(struct duties *duties)
+{
+	for (struct map_entry *e = map_first(&duties->tasks->all); e; e = map_next(e)) {
+		struct worker_task *t = e->value;
+
+		if (task_awaits(t, NEED_VOLUMES) || t->phase == PHASE_READY)
+			task_run(duties->tasks, t);
+	}
+}
+
+/* The note of a move is needed until its data is in the volumes. */
+static bool needs_move_note(const struct transfer *x)
+{
+	return transfer_is_move(x) || x->action == TRANSFER_RESTORE;
+}
+
+int volume_transfers_keep_copy(const struct duties *duties, const char *slot)
+{
+	const bool is_move_note = slice_has_prefix(slice_of(slot), MOVE_FOLDER);
+	const char *name = is_move_note ? slot + strlen(MOVE_FOLDER) : slot;
+
+	for (struct map_entry *e = map_first(&duties->all); e; e = map_next(e)) {
+		const struct transfer *x = ((struct transfer_assignment *)e->value)->what;
+
+		if (!slice_is(slice_of(x->slot), name))
+			continue;
+		if (!is_move_note || needs_move_note(x))
+			return 1;
+	}
+	/* Without the leader's whole list, any copy may be needed. */
+	return !duties->session->settled;
+}
+
+int volume_transfers_copy_task(struct duties *duties, const struct task *t)
+{
+	for (struct map_entry *e = map_first(&duties->all); e; e = map_next(e)) {
+		const struct transfer *x = ((struct transfer_assignment *)e->value)->what;
+
+		if (x->slot && writers_mounts(duties->tasks, t, &x->volumes))
+			return 1;
+	}
+	return 0;
+}
+
+static bool is_held_by(struct duties *duties, const struct transfer_assignment *d,
+		       const struct task *t)
+{
+	const struct transfer *x = d->what;
+	const bool sends_final = x->action == TRANSFER_SEND && transfer_is_final(x);
+
+	/* A job replaces the volumes' content, or reads their last state on this node. */
+	if (d->job && (d->is_change || sends_final))
+		return writers_mounts(duties->tasks, t, &x->volumes);
+	/* Of the others, only a change that is still to come holds tasks, and not after a
+	 * failure. */
+	if (!d->is_change || d->is_over || d->has_failed)
+		return false;
+	if (!writers_mounts(duties->tasks, t, &x->volumes))
+		return false;
+	/* A change that waits for a running task holds no other task: that may be its
+	 * replacement. */
+	return !writers_block(duties->tasks, x);
+}
+
+int volume_transfers_hold_task(struct duties *duties, const struct worker_task *t)
+{
+	if (!t->spec)
+		return 0;
+	int is_checked = !t->spec->awaits_check;
+
+	for (struct map_entry *e = map_first(&duties->all); e; e = map_next(e)) {
+		const struct transfer_assignment *d = e->value;
+
+		if (d->what->action == TRANSFER_CHECK && strcmp(d->what->task_id, t->id) == 0)
+			is_checked = d->is_over && d->is_passed;
+		if (is_held_by(duties, d, t->spec))
+			return 1;
+	}
+	/* A container starts only after its check has passed (start_checks.c). */
+	return t->phase == PHASE_READY && !is_checked;
+}
+
+/* Returns 1 if the marks of a check would hide that the volumes still need their content. */
+int volume_transfers_await_content(struct duties *duties, const struct worker_task *t)
+{
+	for (struct map_entry *e = map_first(&duties->all); e; e = map_next(e)) {
+		const struct transfer_assignment *d = e->value;
+		const struct transfer *x = d->what;
+
+		if (d->is_change && !d->is_over && x->action != TRANSFER_REMOVE &&
+		    writers_mounts(duties->tasks, t->spec, &x->volumes))
+			return 1;
+	}
+	return 0;
+}
+
+void volume_transfers_needed(struct duties *duties, struct map *names)
+{
+	for (struct map_entry *e = map_first(&duties->all); e; e = map_next(e)) {
+		const struct transfer *x = ((struct transfer_assignment *)e->value)->what;
+
+		/* A peer has the copy in its own folder, and needs no volume of that name. */
+		if (x->action == TRANSFER_REMOVE ||
+		    (x->action == TRANSFER_FETCH && !transfer_is_move(x)))
+			continue;
+		for (uint32_t i = 0; i < x->volumes.count; i++)
+			map_set(names, slice_of(x->volumes.items[i]), duties);
+	}
+}
+
+static uint64_t cause_of_job(int err)
+{
+	if (err == ERR_NO_COPY || err == ERR_NO_VOLUME)
+		return err == ERR_NO_COPY ? CAUSE_COPY_LOST : CAUSE_VOLUME_LOST;
+	return err < 0 ? (uint64_t)CAUSE_OTHER : 0;
+}
+
+void volume_transfers_fetch_ended(struct duties *duties, struct transfer_assignment *d,
+				  const struct event_transfer_done *ev)
+{
+	const struct transfer *x = d->what;
+	uint64_t took_ms = duties->step->now_ms - d->started_ms;
+	struct session_copied copied = { .task_id = x->task_id,
+					 .generation = x->generation,
+					 .age_ms = took_ms,
+					 .is_final = transfer_is_final(x),
+					 .is_draft = volume_transfers_is_draft(x),
+					 .err = arena_str(duties->step->arena, ev->why),
+					 .causes = cause_of_job(ev->err) };
+	struct slice result = ev->result;
+
+	copied.is_full = ev->err == ERR_FULL;
+	if (ev->err == 0) /* a draft has no result */
+		(void)slice_to_u64(slice_cut(&result, ' '), LINEAGE_NUMBER_MAX, &copied.step);
+	copied.obstacle = result.len ? arena_str(duties->step->arena, result) : NULL;
+	if (ev->err == 0) {
+		d->tries = 0;
+		d->due_ms = reverse_dial_next_copy_ms(duties, d);
+	}
+	if (ev->err == 0 && copied.is_draft) {
+		uint64_t quick_ms = d->drafts ? QUICK_REDRAFT_MS : QUICK_DRAFT_MS;
+
+		if (++d->drafts < DRAFTS_MAX && took_ms > quick_ms && !d->has_failed)
+			return;
+		/* The tasks stop now, and an unpacking that their end cancels would be lost. */
+		d->due_ms = duties->step->now_ms + TOO_SLOW_MS;
+	}
+	if (ev->err == ERR_DENIED && (d->tries < QUIET_TRIES || d->has_failed))
+		return;
+	/* A report would end the move, although its next job continues where this job broke. */
+	if (ev->err == ERR_IO && copied.is_draft && took_ms > LONG_DRAFT_MS &&
+	    ++d->failures <= DRAFTS_MAX)
+		return;
+	d->has_failed = ev->err < 0;
+	status_usage(duties->session, &(struct session_report){ .copied = &copied });
+}
+
+void volume_transfers_change_ended(struct duties *duties, struct transfer_assignment *d,
+				   const struct event_transfer_done *ev)
+{
+	struct session_copied copied = { .task_id = d->what->task_id,
+					 .generation = d->what->generation,
+					 .err = arena_str(duties->step->arena, ev->why),
+					 .causes = cause_of_job(ev->err) };
+
+	d->is_over = ev->err == 0;
+	volume_transfers_wake_tasks(duties);
+	if (d->is_over && volume_transfers_reports_removal(d->what))
+		status_usage(duties->session,
+			     &(struct session_report){ .copied = &(struct session_copied){
+							       .task_id = copied.task_id,
+							       .generation = copied.generation } });
+	if (d->is_over || duties->engine->state != ENGINE_UP)
+		return; /* the engine's failure is not the volume's */
+	d->has_failed = 1;
+	d->due_ms = duties->step->now_ms +
+		    worker_backoff(duties->step, ++d->tries, CHANGE_AGAIN_MS, CHANGE_AGAIN_MAX_MS);
+	status_usage(duties->session, &(struct session_report){ .copied = &copied });
+}
+
+/* Neither a greedy peer nor a large volume may keep the task frozen most of the time. */
+static void rest_after_sending(struct duties *duties, struct transfer_assignment *d, int err)
+{
+	uint64_t ms =
+		(duties->step->now_ms - d->started_ms) / 2 + transfer_interval_ms(d->what) / 8;
+
+	d->due_ms = duties->step->now_ms + (err == ERR_TIMEOUT ? TOO_SLOW_MS :
+					    ms < REST_MAX_MS   ? ms :
+								 REST_MAX_MS);
+}
+
+void volume_transfers_send_ended(struct duties *duties, struct transfer_assignment *d, int err)
+{
+	if (!transfer_is_move(d->what) || err < 0)
+		rest_after_sending(duties, d, err);
+	if (!d->what->slot)
+		return;
+	if (err == ERR_NO_VOLUME && d->step) /* the managers may not know the peer's copy */
+		status_usage(duties->session,
+			     &(struct session_report){
+				     .copied = &(struct session_copied){
+					     d->what->task_id, d->what->generation,
+					     .causes = CAUSE_VOLUME_LOST, .step = d->step } });
+	if (err < 0 || !d->has_marked) /* the peer reports each further step */
+		volume_report_changed(duties->volumes, 0);
+	d->has_marked = err == 0;
+	/* A copy has no step while one of its volumes does not exist yet. */
+	for (uint32_t i = 0; i < d->what->volumes.count; i++) {
+		if (!volume_report_known(duties->volumes, d->what->volumes.items[i]).generation)
+			d->has_marked = 0;
+	}
+	if (transfer_is_final(d->what))
+		volume_transfers_wake_tasks(duties);
+}
