@@ -34,7 +34,7 @@
 #include "applets/lib/model/volume.h"
 
 enum { NICEST = 19 };
-enum { GUEST_LOOK_MS = 100 }; /* a dead mount answers at once, and all starts wait for the list */
+enum { MOUNT_LOOK_MS = 100 }; /* a dead mount answers at once, and all starts wait for the list */
 
 /* Returns 1 if the managers count on the node's data of that name. */
 static int is_volume_kept(const struct job *job, const char *name)
@@ -95,11 +95,12 @@ static struct list measure_stored(struct job_volumes *volumes, const struct job_
 				measure_bytes(job, precopy_folder(volumes, listed[i].root)) :
 				0;
 		const uint32_t index = sizes.count;
-		const uint64_t former = measure_contents(volumes, &listed[i], &items[i], contents);
+		const uint64_t displaced =
+			measure_contents(volumes, &listed[i], &items[i], contents);
 
-		measure_add(job, &sizes, items[i].name, bytes + former);
+		measure_add(job, &sizes, items[i].name, bytes + displaced);
 		if (index < sizes.count)
-			LIST_AT(&sizes, struct session_holding, index)->former_bytes = former;
+			LIST_AT(&sizes, struct session_holding, index)->former_bytes = displaced;
 	}
 	stored_copies_measure(job, &sizes);
 	return sizes;
@@ -229,7 +230,7 @@ static int is_mount_dead(const void *path)
 	return statfs(path, &(struct statfs){ 0 }) < 0 && errno == ENOTCONN;
 }
 
-static void add_guest_problems(struct job_volumes *volumes, struct problems *found)
+static void add_container_mounts(struct job_volumes *volumes, struct problems *found)
 {
 	struct job *job = volumes->job;
 	const struct list all = container_mounts_list(job);
@@ -238,7 +239,7 @@ static void add_guest_problems(struct job_volumes *volumes, struct problems *fou
 		const struct container_mount *g = LIST_AT(&all, struct container_mount, i);
 		enum problem_kind kind = PROBLEM_CONTAINER_MOUNT;
 
-		if (user_path_look_within(GUEST_LOOK_MS, is_mount_dead, g->path))
+		if (user_path_look_within(MOUNT_LOOK_MS, is_mount_dead, g->path))
 			kind = PROBLEM_DEAD_MOUNT;
 		else if (volume_users_write_to_mount(volumes->job, g))
 			kind = PROBLEM_MOUNTED_DATA;
@@ -270,7 +271,7 @@ static const char *list_mount_problems(struct job_volumes *volumes, const struct
 		else if (err < 0)
 			problems_set(&found, PROBLEM_UNSEEN_FOLDER, name, option);
 	}
-	add_guest_problems(volumes, &found);
+	add_container_mounts(volumes, &found);
 	buf_init(&lines, PROBLEMS_TEXT_MAX);
 	problems_write(&found, &lines);
 	const char *text = arena_str(a, buf_slice(&lines));

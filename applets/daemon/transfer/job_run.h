@@ -4,19 +4,18 @@
  * its memory. So each order gets a job: a process that blocks, gives up rights as it goes on
  * (rights.h), and ends at its first error. Only this file joins the subjects of the folders.
  *
- * inventory_job.c lists the node's volumes, and tar_jobs.c exports and imports them. Each folder calls
- * only those below it.
+ * inventory_job.c lists the node's volumes. Each folder calls only those below it.
  *
  * - backup/: saves and fetches with restic.
- * - release/: writes a release's files into a project's own folder.
+ * - archives/: exports and imports volumes as tar archives, for a client.
  * - copies/, images/: sends volumes, for a copy or a move, and images to another node.
- * - restore/: writes a copy into volumes; checks, clears and removes them.
+ * - restore/: gives volumes new content; checks and removes them, and deletes old data.
  * - capture/: reads volumes as they are at one moment, with a short freeze of their writers.
  * - blocks/: the block store: a slot's last whole copy.
- * - volumes/, peer/: finds volumes and users' folders, and keeps their marks; the connection to the
- *   other node.
- * - job/: the order; limits of memory and disk.
- * - format/: manifests, packs, offers and tar archives, as pure code.
+ * - volumes/: finds volumes and users' folders, and keeps their marks.
+ * - release/: writes a release's files into a project's own folder.
+ * - job/: the order, the connection to the other node, and the host's disks, mounts and owners.
+ * - manifest/: describes the files of volumes at one moment, as pure code.
  */
 #ifndef SB_APPLETS_TRANSFER_JOB_RUN_H
 #define SB_APPLETS_TRANSFER_JOB_RUN_H

@@ -14,7 +14,7 @@
 enum {
 	SOURCE_WORKERS = 2, /* asked for a pushed image before the managers */
 	SOURCE_LOOKS = 64, /* tasks of the service in which to look for workers without a report */
-	SPARE_TARGETS_MAX = 3, /* nodes that try to get the second copy; all but one have failed */
+	COPY_TARGETS_MAX = 3, /* nodes that try to get the second copy; all but one have failed */
 	KEEP_MAX = 2 * SESSION_IMAGES_MAX, /* keys for one node: they travel in one message */
 };
 
@@ -343,8 +343,8 @@ static int closeness_to_image(const struct state *s, const struct node *n,
 }
 
 /* The node that has begun keeps its turn. Managers are trusted with all images. */
-static int rank_spare_target(const struct state *s, const struct node *n, const struct holding *h,
-			     const struct retained_spec *need)
+static int rank_copy_target(const struct state *s, const struct node *n, const struct holding *h,
+			    const struct retained_spec *need)
 {
 	int closeness = closeness_to_image(s, n, need);
 
@@ -357,7 +357,7 @@ static int rank_spare_target(const struct state *s, const struct node *n, const 
 	return closeness ? 3 : 1 + (n->spec.availability != AVAILABILITY_DRAIN);
 }
 
-static int can_hold_spare(const struct node *n, const struct node *source)
+static int can_hold_copy(const struct node *n, const struct node *source)
 {
 	return n && n != source && n->status.state == NODE_READY &&
 	       slice_equal(slice_of(n->description.platform.architecture),
@@ -374,7 +374,7 @@ static const struct node *find_sole_holder(const struct transfer_plan *p, const 
 	if (!source || next_holder(p, s, key, &arrival))
 		return NULL;
 	for (struct map_entry *e = map_first(&p->pushed->nodes); e; e = map_next(e)) {
-		if (can_hold_spare(state_node(s, e->key.data), source))
+		if (can_hold_copy(state_node(s, e->key.data), source))
 			return source;
 	}
 	return NULL;
@@ -397,8 +397,8 @@ static void find_pushed_specs(struct arena *a, const struct state *s, struct map
 
 /* Nodes that have failed keep trying, and their problem stays open, until two nodes hold the
  * image. specs: empty, or from find_pushed_specs. */
-static void plan_spare(struct transfer_plan *p, const struct state *s, const char *key,
-		       struct map *specs, const struct strings *managers)
+static void plan_second_copy(struct transfer_plan *p, const struct state *s, const char *key,
+			     struct map *specs, const struct strings *managers)
 {
 	const struct node *source = find_sole_holder(p, s, key), *best = NULL;
 	int failed = 0, best_rank = 0;
@@ -418,18 +418,18 @@ static void plan_spare(struct transfer_plan *p, const struct state *s, const cha
 		const struct holding *h = holding_of(e->value, key);
 		int rank;
 
-		if (!can_hold_spare(n, source))
+		if (!can_hold_copy(n, source))
 			continue;
 		if (h && h->state == IMAGE_FAILED) {
-			failed += failed < SPARE_TARGETS_MAX &&
+			failed += failed < COPY_TARGETS_MAX &&
 				  transfer_plan_add_both(p, x, source, n->meta.id);
 			continue;
 		}
-		rank = rank_spare_target(s, n, h, need);
+		rank = rank_copy_target(s, n, h, need);
 		best = rank > best_rank ? n : best;
 		best_rank = rank > best_rank ? rank : best_rank;
 	}
-	if (best && failed < SPARE_TARGETS_MAX)
+	if (best && failed < COPY_TARGETS_MAX)
 		transfer_plan_add_both(p, x, source, best->meta.id);
 }
 
@@ -474,7 +474,7 @@ void pushed_plan_copies(struct transfer_plan *p, const struct state *s,
 		return;
 	p->has_images = has_named_holding(p->pushed) || p->needs.pushed.count;
 	for (struct map_entry *e = map_first(&p->needs.pushed); e; e = map_next(e))
-		plan_spare(p, s, e->key.data, &specs, managers);
+		plan_second_copy(p, s, e->key.data, &specs, managers);
 	map_done(&specs);
 	for (struct map_entry *e = map_first(&p->pushed->nodes); e && p->has_images;
 	     e = map_next(e))

@@ -134,7 +134,7 @@ static unsigned flag_block(struct blocks *blocks, const char *hash, unsigned fla
 {
 	unsigned found = packs_flag(&blocks->packs, hash, flags);
 	struct append_map_entry *e = found ? NULL :
-				 append_map_find(&blocks->loose, (struct slice){ hash, SHA256_LEN });
+		append_map_find(&blocks->loose, (struct slice){ hash, SHA256_LEN });
 
 	if (!e || !e->number)
 		return found;

@@ -2,7 +2,7 @@
  *
  * A copy must be whole after any crash, and the next one should write only what has changed. So a
  * copy is a manifest that names blocks by their digests. The blocks become durable first, and then
- * the manifest is replaced. Calls peer/, job/ and format/.
+ * the manifest is replaced. Calls job/ and manifest/.
  *
  * Equal blocks count once, but up to a quarter of the files that hold them may be unused.
  */

@@ -1,7 +1,8 @@
 /* packs.h - the packs (pack.h) in the working directory, for blocks.c. I/O; an error ends the job.
  *
  * A pack's name begins with "+" until the pack is whole and durable. After that it never changes.
- * Only packs_sync waits for the disk, so that the disk writes one pack while the job fills the next.
+ * Only packs_sync waits for the disk, so that the disk writes one pack while the job fills the
+ * next.
  */
 #ifndef SB_APPLETS_TRANSFER_PACKS_H
 #define SB_APPLETS_TRANSFER_PACKS_H

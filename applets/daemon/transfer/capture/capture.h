@@ -2,7 +2,7 @@
  *
  * A database's files are only usable if all are of one moment, but its container may stand still
  * only briefly. So a capture reads while the writers run, and freezes them for the last changes.
- * Calls blocks/, volumes/, job/, format/ and lib/runner.
+ * Calls blocks/, volumes/, job/, manifest/ and lib/runner.
  *
  * After the thaw, the capture checks that no other file has changed meanwhile, and otherwise tries
  * again.

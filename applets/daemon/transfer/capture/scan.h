@@ -17,7 +17,7 @@ enum scan_kind {
 	SCAN_COUNT, /* stores no block: fails if the new blocks exceed `room_bytes` */
 	SCAN_FIRST, /* also lists each folder, and stores again the blocks that are lost */
 	SCAN_ALL, /* looks at each entry */
-	SCAN_CHOSEN, /* assumes that the entries are unchanged which the outline has not chosen */
+	SCAN_CHOSEN, /* assumes that the entries are unchanged which the index has not chosen */
 };
 
 /* The caller zeroes it, and sets the fields up to `room_bytes`. */

@@ -1,4 +1,5 @@
-/* volume_reader.h - reads the files of a volume that may be in use. I/O; an error ends the job (job.h).
+/* volume_reader.h - reads the files of a volume that may be in use. I/O; an error ends the job
+ * (job.h).
  *
  * A container may replace any name by a link or a device at any time. So a name is opened once,
  * with O_PATH, and everything else goes through that descriptor.
@@ -47,8 +48,8 @@ struct volume_reader {
 /* Opens a regular file. Clears *stamp unless each write that the reader misses alters the ctime. */
 struct volume_reader volume_reader_open(struct job *job, const struct volume_file *f,
 					uint64_t *stamp);
-/* Returns the next block, valid until the next call; a whole block of zeros is volume_reader_zeros. At the
- * end it returns nothing, and closes the file. */
+/* Returns the next block, valid until the next call; a whole block of zeros is volume_reader_zeros.
+ * At the end it returns nothing, and closes the file. */
 struct slice volume_reader_next(struct volume_reader *r);
 struct slice volume_reader_zeros(void);
 /* Returns the path of the store that the job sends with this volume, as TRACKED_IN_COPY

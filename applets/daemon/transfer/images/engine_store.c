@@ -1,5 +1,5 @@
-/* Implements engine_store.h. No engine tells its free room, and only the classic store keeps everything
- * below DockerRootDir. */
+/* Implements engine_store.h. No engine tells its free room, and only the classic store keeps
+ * everything below DockerRootDir. */
 #include "applets/daemon/transfer/images/engine_store.h"
 #include <fcntl.h>
 #include <sys/file.h>
@@ -231,7 +231,7 @@ struct engine_store_reading {
 	int err;
 };
 
-static int take_surveyed_piece(void *context, struct slice bytes)
+static int take_described_piece(void *context, struct slice bytes)
 {
 	struct engine_store_reading *r = context;
 
@@ -245,7 +245,7 @@ int engine_store_describe(struct job *job, const char *id, struct image_export *
 {
 	struct engine_store_reading r = { x, msg, 0 };
 
-	if (engine_store_export(job, id, take_surveyed_piece, &r, msg) < 0)
+	if (engine_store_export(job, id, take_described_piece, &r, msg) < 0)
 		return ERR_IO;
 	return r.err < 0 ? r.err : image_export_end(x, out, msg);
 }

@@ -1,5 +1,5 @@
-/* engine_store.h - this node's engine as a store of images: its kind, its disks and our tags. I/O; an
- * error ends the job, unless a function returns it. */
+/* engine_store.h - this node's engine as a store of images: its kind, its disks and our tags. I/O;
+ * an error ends the job, unless a function returns it. */
 #ifndef SB_APPLETS_DAEMON_TRANSFER_IMAGES_ENGINE_STORE_H
 #define SB_APPLETS_DAEMON_TRANSFER_IMAGES_ENGINE_STORE_H
 #include "applets/daemon/transfer/job/job.h"
@@ -48,8 +48,8 @@ int engine_store_describe(struct job *job, const char *id, struct image_export *
 const char *engine_store_load(struct job *job,
 			      int (*give)(void *context, struct buf *out, struct errmsg *msg),
 			      void *context);
-/* For a job that fails during engine_store_load: ends the archive there. The engine then removes what it
- * has stored. After a broken connection, containerd's store would keep that for a day. */
+/* For a job that fails during engine_store_load: ends the archive there. The engine then removes
+ * what it has stored. After a broken connection, containerd's store would keep that for a day. */
 void engine_store_abandon(struct job *job);
 
 /* Returns our tag of that kind, or NULL if the id is invalid. */

@@ -73,7 +73,8 @@ static const char *find_ordered_image(struct job *job)
 		id = engine_store_find_borrowed(job);
 	/* Docker's prune may have left a pulled image only our tag. */
 	if (!id && !x->id)
-		id = engine_store_find(job, OWN_TAG_PULLED, own_tags_id(a, own_tags_of_pull(a, x->name)));
+		id = engine_store_find(job, OWN_TAG_PULLED,
+				       own_tags_id(a, own_tags_of_pull(a, x->name)));
 	if (!id)
 		job_fail(ERR_NOT_FOUND, "no such image");
 	if (!x->id && x->config &&
@@ -105,7 +106,8 @@ static void receive_choice(struct peer_connection *peer, struct image_offer *o)
 		o->layers[i].travels = choice.data[i] != LAYER_STAYS;
 }
 
-static void send_squeezed_piece(struct peer_connection *peer, struct adaptive_gzip *q, struct slice piece)
+static void send_squeezed_piece(struct peer_connection *peer, struct adaptive_gzip *q,
+				struct slice piece)
 {
 	const uint64_t before_us = clock_used_us();
 
@@ -117,7 +119,8 @@ static void send_squeezed_piece(struct peer_connection *peer, struct adaptive_gz
 	adaptive_gzip_note_sent(q, piece.len, used_us, clock_now_us() - begin_us);
 }
 
-static void send_layer(struct peer_connection *peer, const struct spool *s, uint32_t index, struct adaptive_gzip *q)
+static void send_layer(struct peer_connection *peer, const struct spool *s, uint32_t index,
+		       struct adaptive_gzip *q)
 {
 	static char bytes[ADAPTIVE_GZIP_PIECE_MAX];
 	const uint64_t size = s->offer.layers[index].blob.size;
@@ -411,12 +414,14 @@ void layers_fetch(struct peer_connection *peer)
 	}
 	if (x->id && !pushed)
 		job_fail(ERR_INVALID, "its pushed id is not sha256:HEX: push the image again");
-	id = pushed ? engine_store_find(job, OWN_TAG_PUSHED, x->id) : engine_store_find_borrowed(job);
+	id = pushed ? engine_store_find(job, OWN_TAG_PUSHED, x->id) :
+		      engine_store_find_borrowed(job);
 	if (x->lent_key)
 		pushed = own_tags_reference(a, x->lent_key);
 	if (!id)
 		id = receive_image(peer);
-	engine_store_tag(job, id, pushed ? pushed : own_tags_reference(a, own_tags_of_name(a, x->name)));
+	engine_store_tag(job, id,
+			 pushed ? pushed : own_tags_reference(a, own_tags_of_name(a, x->name)));
 	if (!pushed)
 		engine_store_tag(job, id, reference_familiar(a, x->name));
 }

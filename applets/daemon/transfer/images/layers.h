@@ -1,7 +1,7 @@
 /* layers.h - moves an image from one engine to another. I/O; an error ends the job.
  *
  * An image may be in no registry. So a node exports it from its engine, and sends the layers that
- * the receiver needs. Calls rights.c, peer/, job/ and lib/runner.
+ * the receiver needs. Calls rights.c, job/ and lib/runner.
  *
  * - The nodes may have different image stores. A version travels to a node once, and
  *   without the layers that the node can reuse (image_receiver.h). On a slow link, layers that the

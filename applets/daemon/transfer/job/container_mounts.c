@@ -1,6 +1,6 @@
-/* Implements container_mounts.h. A note has the bind's source, a NUL, and then lines: the folder's identity,
- * mode and owners, the number of mounts under the source, and the `key` of each mount under
- * or within it.
+/* Implements container_mounts.h. A note has the bind's source, a NUL, and then lines: the folder's
+ * identity, mode and owners, the number of mounts under the source, and the `key` of each mount
+ * under or within it.
  *
  * Easy to get wrong: a mount has another id in each namespace, and systemd gives each start of the
  * daemon a new one. So a note has no ids. */
@@ -41,7 +41,7 @@ static uint64_t cut_number(struct slice *rest, char end)
 }
 
 /* Returns 1 for the types that containers usually mount. Not for fuseblk, which is a disk. */
-static int is_usual_guest(struct slice type)
+static int is_containers_type(struct slice type)
 {
 	return slice_is(type, "fuse") || slice_has_prefix(type, "fuse.") ||
 	       slice_is(type, "tmpfs") || slice_is(type, "ramfs");
@@ -57,7 +57,7 @@ static struct table_row parse_row(struct arena *a, struct slice line)
 
 	while (line.len && !slice_is(slice_cut(&line, ' '), "-"))
 		continue; /* the options and the optional fields */
-	row.mount.may_be_disk = !is_usual_guest(slice_cut(&line, ' '));
+	row.mount.may_be_disk = !is_containers_type(slice_cut(&line, ' '));
 	row.mount.path = path_unescape(a, point);
 	row.mount.device = slice_is(root, "/") ? makedev((unsigned)high, (unsigned)low) : 0;
 	row.key = arena_printf(a, "\n%ju:%ju %.*s %.*s\n", high, low, SLICE_ARGS(root),
@@ -85,8 +85,8 @@ static struct list read_mount_table(struct arena *a, int fd)
 	return rows;
 }
 
-static void add_noted_guests(struct job *job, const struct container_mounts_note *note,
-			     const struct list *rows)
+static void add_mounts_of_note(struct job *job, const struct container_mounts_note *note,
+			       const struct list *rows)
 {
 	struct list *found = &job->container_mounts.found;
 	const uint32_t before = found->count;
@@ -119,7 +119,7 @@ static void add_noted_guests(struct job *job, const struct container_mounts_note
 		found->count = before;
 }
 
-static void find_all_guests(struct job *job)
+static void find_container_mounts(struct job *job)
 {
 	struct container_mounts *all = &job->container_mounts;
 	const uint32_t before = all->found.count;
@@ -130,7 +130,8 @@ static void find_all_guests(struct job *job)
 
 	all->found = (struct list){ 0 };
 	for (uint32_t i = 0; i < all->notes.count; i++)
-		add_noted_guests(job, LIST_AT(&all->notes, struct container_mounts_note, i), &rows);
+		add_mounts_of_note(job, LIST_AT(&all->notes, struct container_mounts_note, i),
+				   &rows);
 	all->changes += all->found.count != before;
 	arena_done(&a);
 }
@@ -179,7 +180,7 @@ void container_mounts_begin(struct job *job)
 	if (!notes->count)
 		return;
 	job->container_mounts.table_fd = open_mount_table();
-	find_all_guests(job);
+	find_container_mounts(job);
 }
 
 struct list container_mounts_list(struct job *job)
@@ -187,7 +188,7 @@ struct list container_mounts_list(struct job *job)
 	struct pollfd changed = { job->container_mounts.table_fd, POLLPRI, 0 };
 
 	if (job->container_mounts.notes.count && poll(&changed, 1, 0) == 1)
-		find_all_guests(job);
+		find_container_mounts(job);
 	return job->container_mounts.found;
 }
 

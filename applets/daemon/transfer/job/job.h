@@ -1,8 +1,8 @@
 /* job.h - what all subjects of a job share: the order, the memory, the engine and the disk. I/O.
  *
  * A job may be killed at any moment, and its data may be larger than the node's memory or disk. So
- * it replaces a file in one step (manifest_file.h), keeps large arrays in files (spill.h), and leaves room
- * on each disk (room.h). An error ends it (job_fail.h). Calls format/ and lib/runner.
+ * it replaces a file in one step (manifest_file.h), keeps large arrays in files (spill.h), and
+ * leaves room on each disk (room.h). An error ends it (job_fail.h). Calls manifest/ and lib/runner.
  */
 #ifndef SB_APPLETS_TRANSFER_JOB_H
 #define SB_APPLETS_TRANSFER_JOB_H

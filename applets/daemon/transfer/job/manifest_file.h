@@ -1,5 +1,5 @@
-/* manifest_file.h - a manifest as a file, which ends with the manifest's digest. I/O; an error ends the
- * job (job.h). */
+/* manifest_file.h - a manifest as a file, which ends with the manifest's digest. I/O; an error ends
+ * the job (job.h). */
 #ifndef SB_APPLETS_DAEMON_TRANSFER_JOB_MANIFEST_FILE_H
 #define SB_APPLETS_DAEMON_TRANSFER_JOB_MANIFEST_FILE_H
 #include "applets/daemon/transfer/manifest/manifest.h"

@@ -1,6 +1,6 @@
 /* peer.h - a job's connection to the job of another node. I/O; an error ends the job.
  *
- * Data should not pass the daemons, so two jobs share a TLS connection. Calls job/ and format/.
+ * Data should not pass the daemons, so two jobs share a TLS connection. Calls manifest/.
  *
  * The receiver dials the sender's cluster port and sends its request (codec/frames.h). The sender
  * closes the connection, or accepts with an empty message. A message is a frame whose first byte is

@@ -18,7 +18,7 @@ enum {
 	FULL_HEAP_MAX = 64 << 20, /* either, if the disk takes no such file */
 	TRIM_BYTES = 4 << 20,
 	FROZEN_TRIM_BYTES = 16 << 20,
-	REGIONS_MAX = 128, /* a ledger of the largest size has about 40 */
+	REGIONS_MAX = 128, /* the largest append_map has about 40 */
 };
 
 static struct region {

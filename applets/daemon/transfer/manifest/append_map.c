@@ -96,7 +96,7 @@ struct append_map_entry *append_map_add(struct append_map *l, struct slice key)
 	return &l->entries[l->count++];
 }
 
-static int compare_ledger_keys(const void *a, const void *b)
+static int compare_entry_keys(const void *a, const void *b)
 {
 	return slice_compare(((const struct append_map_entry *)a)->key,
 			     ((const struct append_map_entry *)b)->key);
@@ -106,5 +106,5 @@ void append_map_sort(struct append_map *l)
 {
 	hash_index_done(&l->positions);
 	if (l->count)
-		qsort(l->entries, l->count, sizeof(*l->entries), compare_ledger_keys);
+		qsort(l->entries, l->count, sizeof(*l->entries), compare_entry_keys);
 }

@@ -23,7 +23,7 @@ struct append_map {
 	struct append_map_chunk *chunk;
 };
 
-/* Frees the memory, and leaves the ledger empty. */
+/* Frees the memory, and leaves the map empty. */
 void append_map_done(struct append_map *l);
 /* Returns the key's entry, valid until the next append_map_add; or NULL. */
 struct append_map_entry *append_map_find(const struct append_map *l, struct slice key);

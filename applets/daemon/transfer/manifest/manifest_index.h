@@ -1,5 +1,5 @@
-/* manifest_index.h - finds a manifest's entries by number and by inode, and chooses those that are likely
- * to change next. Pure. */
+/* manifest_index.h - finds a manifest's entries by number and by inode, and chooses those that are
+ * likely to change next. Pure. */
 #ifndef SB_APPLETS_DAEMON_TRANSFER_MANIFEST_MANIFEST_INDEX_H
 #define SB_APPLETS_DAEMON_TRANSFER_MANIFEST_MANIFEST_INDEX_H
 #include "applets/daemon/transfer/manifest/hash_index.h"
@@ -18,7 +18,8 @@ struct manifest_index {
 	struct hash_index inodes; /* private */
 };
 
-/* The manifest must outlive the outline. 0, or ERR_CORRUPT; call manifest_index_done in both cases. */
+/* The manifest must outlive the index. 0, or ERR_CORRUPT; call manifest_index_done in both
+ * cases. */
 int manifest_index_init(struct manifest_index *o, struct slice manifest);
 void manifest_index_done(struct manifest_index *o);
 /* Returns an entry, which points into the manifest. */
@@ -27,8 +28,8 @@ struct manifest_entry manifest_index_entry(const struct manifest_index *o, uint3
 struct slice manifest_index_tree(const struct manifest_index *o, uint32_t number);
 /* Returns the number of that volume's own entry, or HASH_INDEX_NONE. */
 uint32_t manifest_index_volume(const struct manifest_index *o, const char *name);
-/* Returns the number of the volume's first entry with that inode, and that entry; or HASH_INDEX_NONE.
- * `volume` is a result of manifest_index_volume. */
+/* Returns the number of the volume's first entry with that inode, and that entry; or
+ * HASH_INDEX_NONE. `volume` is a result of manifest_index_volume. */
 uint32_t manifest_index_find(const struct manifest_index *o, uint32_t volume, uint64_t inode,
 			     struct manifest_entry *e);
 /* Chooses the entries without a stamp; of the others the most recently changed, at most `most`

@@ -3,7 +3,7 @@
  * The client may be killed, the disk may fill up, and a container may have put a link anywhere. So
  * the job first stores all bytes in the folder `staging`, then decides about every entry
  * (model/release.h), and only then renames them. No path is followed through a link
- * (release_paths.h). Calls job/ and format/.
+ * (release_paths.h). Calls job/ and manifest/.
  */
 #ifndef SB_APPLETS_TRANSFER_RELEASE_JOB_H
 #define SB_APPLETS_TRANSFER_RELEASE_JOB_H

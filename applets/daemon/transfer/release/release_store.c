@@ -166,7 +166,8 @@ static int put_tracked(const struct tracked *t, struct label file, const char *p
 		return 0;
 	if (is_stored)
 		stage_tracked(t, file, above);
-	/* A task may have changed the file since the store has decided. Then the task's file stays. */
+	/* A task may have changed the file since the store has decided. Then the task's file
+	 * stays. */
 	bool is_done = slice_equal(slice_of(look_at_tracked(t, file.key)), slice_of(present));
 
 	if (is_done)

@@ -108,7 +108,7 @@ static bool may_prune_version(struct version *v, const struct strings *kept)
 	/* Another client may have written it for a deploy that is still to come. */
 	if (written_ns(&v->folder) + FRESH_S * SECOND_NS >= clock_wall_ns())
 		return false;
-	/* A file that a task has changed is data, and so may be one that cannot be read. */
+	/* A file that a task has changed is data, and an unreadable file may be. */
 	return dir_walk(v->path, 0, has_changed, &v->folder) == 0;
 }
 

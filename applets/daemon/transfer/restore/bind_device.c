@@ -1,4 +1,5 @@
-/* Implements bind_device.h. The staged file has each option's key and value, each ended by a NUL. */
+/* Implements bind_device.h. The staged file has each option's key and value, each ended by a
+ * NUL. */
 #include "applets/daemon/transfer/restore/bind_device.h"
 #include <unistd.h>
 #include "applets/daemon/transfer/job/selinux.h"

@@ -1,5 +1,5 @@
-/* direct_restore.h - restores a folder that may be larger than the node's own disk. I/O; an error ends the
- * job (job.h).
+/* direct_restore.h - restores a folder that may be larger than the node's own disk. I/O; an error
+ * ends the job (job.h).
  *
  * restic writes the files beside the folder, and a rename puts them in its place. So they need room
  * only once, and only on the folder's disk. The working directory is the slot's folder.

@@ -66,7 +66,8 @@ static bool is_left_folder(struct job_volumes *volumes, const char *place)
 	return marks_covers_content(volumes, place);
 }
 
-/* The folder first gets the name of a displaced content, so that half of it never passes for data. */
+/* The folder first gets the name of a displaced content, so that half of it never passes for
+ * data. */
 static void retire_left_folder(struct job_volumes *volumes, const char *name, const char *place)
 {
 	/* People do not work in a project's own folder. */

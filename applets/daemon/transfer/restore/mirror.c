@@ -64,7 +64,8 @@ static bool has_same_path(const struct mirror *t, const struct tree_level *l,
 		return false;
 	if (l == t->levels)
 		return true;
-	/* It must lie in the folder that has stayed above it. No number is above HASH_INDEX_NONE. */
+	/* It must lie in the folder that has stayed above it. No number is above
+	 * HASH_INDEX_NONE. */
 	return n > l[-1].kept && n < t->old.nodes[l[-1].kept].end;
 }
 

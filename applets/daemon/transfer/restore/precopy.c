@@ -192,7 +192,7 @@ static bool has_only_unfit_blocks(int slot_fd)
 {
 	if (unlinkat(slot_fd, STORED_FULL, 0) < 0)
 		return false;
-	/* A whole copy stays, and so does one that may be there. */
+	/* The slot stays if it has a whole copy, or may have. */
 	return faccessat(slot_fd, STORED_COPY, F_OK, 0) < 0 && errno == ENOENT;
 }
 

@@ -9,8 +9,8 @@ struct job_volumes;
 /* Calls folders_expect_file if the manifest has the volume as a single file; or if it lacks the
  * volume, and the managers know it as one. */
 void single_file_expect(struct job_volumes *volumes, const char *name, struct slice manifest);
-/* As marks_replace, for a file. Keeps no displaced content that equals the entry of a copy, which may
- * be NULL. */
+/* As marks_replace, for a file. Keeps no displaced content that equals the entry of a copy, which
+ * may be NULL. */
 void single_file_replace(struct job_volumes *volumes, const char *place,
 			 const struct manifest_entry *e);
 /* Returns the name under which a backup's fetch stages that volume in a slot's folder. */

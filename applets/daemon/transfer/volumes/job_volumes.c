@@ -172,7 +172,7 @@ static void refuse_leftover_mount(struct job *job, const struct job_volume *v)
 /* What a job does with its volumes, as far as that decides what it must learn about them. */
 enum volume_purpose {
 	PURPOSE_READ, /* reads, marks or removes them */
-	PURPOSE_PREPARE, /* the first job of an import or a move: refuses now, while the tasks run */
+	PURPOSE_PREPARE, /* the first job of an import or a move: refuses while the tasks run */
 	PURPOSE_REPLACE, /* gives them other content, unless they have that already */
 };
 

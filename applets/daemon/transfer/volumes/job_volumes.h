@@ -2,7 +2,7 @@
  *
  * A confined job cannot ask the engine, and the engine may have lost or replaced a volume. So a job
  * finds all folders first, and trusts only the mark beside each (marks.h). A user's folder gets the
- * same shape (folders.h). Calls job/, format/ and lib/runner.
+ * same shape (folders.h). Calls job/, manifest/ and lib/runner.
  */
 #ifndef SB_APPLETS_TRANSFER_JOB_VOLUMES_H
 #define SB_APPLETS_TRANSFER_JOB_VOLUMES_H

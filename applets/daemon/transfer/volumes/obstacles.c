@@ -27,6 +27,7 @@ static const char *find_tie_obstacle(struct job_volumes *volumes, const char *na
 	const int needs_files = strings_have(&filled, name);
 	struct errmsg why;
 
+	/* Programs fill such a path after each boot, but nothing fills /tmp. */
 	if (host_path_is_volatile(path) && !host_path_is_within(path, "/tmp"))
 		return NULL;
 	const int err = host_root_find(path, &why);
@@ -81,7 +82,7 @@ static enum occupant classify_occupant(struct job_volumes *volumes, const char *
 	if (stat(path, &st) == 0 && S_ISREG(st.st_mode))
 		return replaceable_is_in_the_way(volumes, place, path) ? OCCUPANT_USERS_FILE :
 									 OCCUPANT_SWARMS;
-	/* The folder is the one that had the data during an earlier stay on this host. */
+	/* This very folder had the data during an earlier stay on this host. */
 	if (marks_covers_content(volumes, place))
 		return OCCUPANT_SWARMS;
 	/* It is merely the folder above such folders. */
@@ -95,7 +96,8 @@ static bool comes_with_outer(struct job_volumes *volumes, const char *name)
 {
 	if (!folders_find_outer(volumes, name))
 		return false;
-	/* A restore of this folder alone follows that of the outer one, which may have lacked it. */
+	/* A restore of this folder alone follows that of the outer one, which may have lacked
+	 * it. */
 	if (transfer_changes_volume(volumes->job->order.what))
 		return folders_is_carried(volumes, name);
 	return true;

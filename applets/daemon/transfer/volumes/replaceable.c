@@ -101,7 +101,7 @@ static bool is_left_by_swarm(struct job_volumes *volumes, const char *place, con
 	return marks_covers_content(volumes, place);
 }
 
-/* Compares the file with the one that the order brings. */
+/* Compares the file with the coming content. */
 static enum likeness compare_with_coming(struct job *job, const char *name)
 {
 	struct stat st;

@@ -1,4 +1,5 @@
-/* adaptive_gzip.h - compresses pieces of layers between two nodes, while their link is the limit. Pure.
+/* adaptive_gzip.h - compresses pieces of layers between two nodes, while their link is the limit.
+ * Pure.
  *
  * The compressed pieces form one gzip stream without an end; the others pass it by. A connection
  * begins with compression, so that the layers of a usual release shrink on any link. After a few

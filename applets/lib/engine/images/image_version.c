@@ -62,22 +62,22 @@ struct task_spec image_version_uncorrected(struct arena *a, const struct task_sp
 {
 	const struct container_spec *now = task->container_spec;
 	struct slice id = slice_of(now ? labels_get(&now->labels, IMAGE_FORMER_LABEL) : NULL);
-	struct task_spec former = *task;
+	struct task_spec uncorrected = *task;
 
 	if (!now || !id.len)
-		return former;
+		return uncorrected;
 	struct slice digest = slice_of(now->image);
 	const struct slice name = slice_cut(&digest, '@');
 
 	/* The label outlives `service update --image`. */
 	if (!digest.len || !slice_equal(slice_cut(&id, '@'), digest))
-		return former;
-	struct container_spec *c = former.container_spec = arena_new(a, sizeof(*c));
+		return uncorrected;
+	struct container_spec *c = uncorrected.container_spec = arena_new(a, sizeof(*c));
 
 	*c = *now;
 	c->image = arena_str(a, name);
 	c->labels = labels_without(a, &c->labels, IMAGE_FORMER_LABEL);
 	c->labels = labels_with(a, &c->labels, PUSHED_LABEL,
 				arena_printf(a, "%s@%.*s", c->image, SLICE_ARGS(id)));
-	return former;
+	return uncorrected;
 }

@@ -39,7 +39,7 @@ static void mount_with_file(const char *path)
 }
 
 /* Returns the job's error code. */
-static int run_guest_case(void (*run)(void))
+static int run_mount_case(void (*run)(void))
 {
 	char folder[SCRATCH_PATH];
 	int status = -1;
@@ -92,7 +92,7 @@ static void cover_folder(void)
 
 TEST(a_folder_keeps_its_identity_under_a_containers_mount)
 {
-	CHECK_INT(run_guest_case(cover_folder), 0);
+	CHECK_INT(run_mount_case(cover_folder), 0);
 }
 
 static void exchange_disk(void)
@@ -105,9 +105,9 @@ static void exchange_disk(void)
 	REQUIRE(folders_find(&tested.volumes, bound).identity != identity);
 }
 
-TEST(a_mount_in_the_place_of_a_vanished_disk_is_no_guest)
+TEST(a_mount_in_the_place_of_a_vanished_disk_is_no_containers)
 {
-	CHECK_INT(run_guest_case(exchange_disk), 0);
+	CHECK_INT(run_mount_case(exchange_disk), 0);
 }
 
 /* proc stands for each type that is neither FUSE nor in memory. */
@@ -125,7 +125,7 @@ static void mount_late_disks(void)
 
 TEST(a_later_disk_is_the_hosts_unless_it_lies_directly_on_the_bind)
 {
-	CHECK_INT(run_guest_case(mount_late_disks), 0);
+	CHECK_INT(run_mount_case(mount_late_disks), 0);
 }
 
 /* Returns the names in a new copy, with a blank before each. */
@@ -172,7 +172,7 @@ static void copy_around_mounts(void)
 
 TEST(a_copy_omits_a_containers_mount_and_keeps_what_that_hides)
 {
-	CHECK_INT(run_guest_case(copy_around_mounts), 0);
+	CHECK_INT(run_mount_case(copy_around_mounts), 0);
 }
 
 /* Stands for an engine with these containers, for one request. */
@@ -195,7 +195,7 @@ static void start_listing_engine(const char *containers)
 	_exit(0);
 }
 
-/* Returns whether a task with that bind has data in the only guest. labels: members of JSON. */
+/* Returns whether a task with that bind has data in the only mount. labels: members of JSON. */
 static int has_data_with(const char *source, const char *is_writable, const char *labels)
 {
 	const struct list all = container_mounts_list(&tested.job);
@@ -208,7 +208,7 @@ static int has_data_with(const char *source, const char *is_writable, const char
 	return volume_users_write_to_mount(&tested.job, LIST_AT(&all, struct container_mount, 0));
 }
 
-static void write_into_guest(void)
+static void write_into_mount(void)
 {
 	(void)start_mounter();
 	REQUIRE(mkdir("v/nas", 0755) == 0 && symlink("v/nas", "link") == 0);
@@ -226,9 +226,9 @@ static void write_into_guest(void)
 	REQUIRE(has_data_with("/mnt/v/db", "true", ""));
 }
 
-TEST(a_guest_has_data_if_another_task_writes_there)
+TEST(a_containers_mount_has_data_if_another_task_writes_there)
 {
-	CHECK_INT(run_guest_case(write_into_guest), 0);
+	CHECK_INT(run_mount_case(write_into_mount), 0);
 }
 
 static void supply_file(void)
@@ -252,7 +252,7 @@ static void supply_file(void)
 
 TEST(a_file_may_take_the_place_of_a_folder)
 {
-	CHECK_INT(run_guest_case(supply_file), 0);
+	CHECK_INT(run_mount_case(supply_file), 0);
 }
 
 static void refuse_any_case(void)
@@ -284,8 +284,8 @@ static void lose_tied_disk(void)
 
 TEST(a_path_that_has_had_files_is_not_created_again)
 {
-	const int may_mount = run_guest_case(refuse_any_case) < 0;
+	const int may_mount = run_mount_case(refuse_any_case) < 0;
 
-	CHECK_INT(run_guest_case(start_with_new_path), 0);
-	CHECK_INT(run_guest_case(lose_tied_disk), may_mount ? ERR_NOT_FOUND : 0);
+	CHECK_INT(run_mount_case(start_with_new_path), 0);
+	CHECK_INT(run_mount_case(lose_tied_disk), may_mount ? ERR_NOT_FOUND : 0);
 }

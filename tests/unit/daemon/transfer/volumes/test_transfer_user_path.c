@@ -8,8 +8,8 @@
 #include "scratch.h"
 #include "unit.h"
 
-/* Returns user_path_has_files for a new tree with these names, in which "tv" is the swarm's folder. A
- * name that ends in a slash is a folder. */
+/* Returns user_path_has_files for a new tree with these names, in which "tv" is the swarm's folder.
+ * A name that ends in a slash is a folder. */
 static int probe_tree(const char *const *names, int empty_folders)
 {
 	char top[SCRATCH_PATH];
