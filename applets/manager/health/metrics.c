@@ -4,6 +4,7 @@
 #include "applets/manager/health/private.h"
 #include "applets/manager/health/backup_rules.h"
 #include "applets/manager/mounts/pinned.h"
+#include "base/mem.h"
 #include "codec/metrics.h"
 #include "applets/lib/model/container_state.h"
 
@@ -23,10 +24,39 @@ static void write_states(const struct state *state, enum object_kind kind,
 		metrics_sample(out, counts[i], "state", names[i]);
 }
 
+enum { FAMILY_DESIRED, FAMILY_RUNNING, FAMILY_COMPLETED, FAMILY_RESTARTS, FAMILY_UPDATE, FAMILIES };
+
+/* The text is sorted by family, but each service is read only once. */
+struct service_samples {
+	const char *name, *stack, *update;
+	uint64_t values[FAMILIES];
+	bool may_complete;
+};
+
+static struct service_samples read_service_samples(const struct monitor *m,
+						   const struct state *state,
+						   const struct service *s)
+{
+	const struct replicated_mode *replicated = s->spec.mode.replicated;
+	const int update = s->update_status ? s->update_status->state : UPDATE_NONE;
+	const struct service_counts n = service_count(state, s);
+
+	return (struct service_samples){
+		s->spec.name, monitor_stack(&s->spec.labels),
+		update ? update_state_names[update] : "none",
+		/* Unlike in Docker's status, a job that has ended wants no tasks. */
+		{ [FAMILY_DESIRED] = replicated ? *replicated->replicas : n.active,
+		  [FAMILY_RUNNING] = n.running,
+		  [FAMILY_COMPLETED] = s->job_status ? n.completed : n.succeeded,
+		  [FAMILY_RESTARTS] = restarts_of(m, s->meta.id),
+		  [FAMILY_UPDATE] = 1 },
+		task_may_succeed(s),
+	};
+}
+
 static void write_service_metrics(const struct monitor *m, const struct state *state,
 				  struct metrics *out)
 {
-	enum { DESIRED, RUNNING, COMPLETED, RESTARTS, UPDATE, FAMILIES };
 	static const char *const families[FAMILIES] = {
 		"swarm_service_replicas_desired gauge Tasks that should run.",
 		"swarm_service_replicas_running gauge Tasks that run and are healthy.",
@@ -34,32 +64,22 @@ static void write_service_metrics(const struct monitor *m, const struct state *s
 		"swarm_task_restarts_total counter Tasks that ended without an order.",
 		"swarm_service_update_state gauge State of the last roll-out.",
 	};
+	struct service_samples *all = mem_new(state->objects[OBJECT_SERVICE].count * sizeof(*all));
+	struct service_samples *end = all;
 
+	for (struct map_entry *e = state_first(state, OBJECT_SERVICE); e; e = map_next(e))
+		*end++ = read_service_samples(m, state, state_entry(e));
 	for (int i = 0; i < FAMILIES; i++) {
 		metrics_family(out, families[i]);
-		for (struct map_entry *e = state_first(state, OBJECT_SERVICE); e; e = map_next(e)) {
-			const struct service *s = state_entry(e);
-			int update = s->update_status ? s->update_status->state : UPDATE_NONE;
-			uint64_t value = i == RESTARTS ? restarts_of(m, s->meta.id) : 1;
-
-			/* Unlike in Docker's status, a job that has ended wants no tasks. */
-			if (i == DESIRED)
-				value = s->spec.mode.replicated ?
-					*s->spec.mode.replicated->replicas :
-					service_count(state, s).active;
-			if (i == RUNNING)
-				value = service_count(state, s).running;
-			if (i == COMPLETED && !task_may_succeed(s))
+		for (const struct service_samples *x = all; x < end; x++) {
+			if (i == FAMILY_COMPLETED && !x->may_complete)
 				continue;
-			if (i == COMPLETED)
-				value = s->job_status ? service_count(state, s).completed :
-							service_count(state, s).succeeded;
-			metrics_sample(out, (int64_t)value,
-				       i == UPDATE ? "service stack state" : "service stack",
-				       s->spec.name, monitor_stack(&s->spec.labels),
-				       update ? update_state_names[update] : "none");
+			metrics_sample(out, (int64_t)x->values[i],
+				       i == FAMILY_UPDATE ? "service stack state" : "service stack",
+				       x->name, x->stack, x->update);
 		}
 	}
+	mem_free(all);
 }
 
 static void write_exit_metrics(const struct state *state, struct metrics *out)
