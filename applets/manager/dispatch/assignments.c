@@ -29,7 +29,7 @@ enum {
 	/* Bytes of the netmap in one message, but always one record. */
 	NETMAP_PIECE = 256 * 1024,
 	/* Encoding a task or a record takes as long as so many of these bytes, beyond its own. */
-	TASK_COST = 16 << 10, RECORD_COST = 4 << 10,
+	TASK_COST = 16 << 10, RECORD_COST = 7 << 10,
 	/* So many removed records may wait in memory, and as many as there are others. */
 	NETMAP_REMOVED_MAX = 100,
 	/* Sessions served in one step; the others follow in the next. A new leader gets thousands
@@ -697,6 +697,8 @@ void assignments_run(struct assignments *d, const struct state *state, struct ef
 
 	if (d->nodes.count == 0)
 		return;
+	if (state_is_large(state) && (netmap_is_due(&d->netmap) || d->transfers.is_due))
+		payload_bytes = PAYLOADS_PER_RUN / 2;	/* these take the other half of the step */
 	netmap_run(&d->netmap, state);
 	if (d->netmap.version != known)
 		mark_all(d, d->netmap.keyring_version != keyring);

@@ -16,7 +16,10 @@
 #include "applets/lib/model/offsite.h"
 
 /* Checked in one pass, some ms of work; but a service is always checked as a whole. */
-enum { TASKS_PER_TURN = 4000, SERVICES_PER_TURN = 50 };
+enum { TASKS_PER_TURN = 4000, SERVICES_PER_TURN = 100 };
+/* A pass studies each project that it meets. That takes as long as the checks of so many services,
+ * in a small project; in a large one, smaller passes would only repeat the study. */
+enum { PROJECT_COST = 2 };
 
 void orchestrator_init(struct orchestrator *c)
 {
@@ -262,11 +265,21 @@ static bool may_check_more(const struct pass *turn, uint32_t services, uint32_t 
 			     txn_bytes(turn->txn) < TXN_PASS_BYTES);
 }
 
+/* Returns what the check of s has cost, in services. last: the service before; both may be NULL. */
+static uint32_t weigh_check(const struct service *s, const struct service *last)
+{
+	if (!s || !last || !settings_of_service(&s->spec).needs ||
+	    strcmp(stacks_name_of(s), stacks_name_of(last)) == 0)
+		return 1;
+	return 1 + PROJECT_COST;
+}
+
 /* Checks the services that are due, starting where the last pass stopped. The rest follows in the
  * next pass. */
 static void run_services(struct orchestrator *c, struct pass *turn)
 {
 	struct map_entry *e = map_from(&c->queue.services, slice_of(c->next_service)), *next;
+	const struct service *last = NULL;
 	uint32_t services = 0, tasks = 0;
 
 	for (size_t n = c->queue.services.count; n > 0; n--, e = next) {
@@ -283,8 +296,9 @@ static void run_services(struct orchestrator *c, struct pass *turn)
 			return;
 		}
 		if (*at <= turn->wall_ns) {
-			services++;
 			tasks += run_service(c, &sc, e->key.data);
+			services += weigh_check(sc.service, last);
+			last = sc.service;
 			*at = sc.cut ? turn->wall_ns : sc.wake_ns;
 			note_follower(c, turn, sc.awaited, e->key.data);
 		}
@@ -409,7 +423,7 @@ static void wake_projects(struct orchestrator *c, struct pass *turn)
 	for (uint32_t services = 0; c->projects_due.count && services < SERVICES_PER_TURN;) {
 		const struct slice name = map_first(&c->projects_due)->key;
 
-		services += affinity_wake(turn, name.data, &c->queue);
+		services += (1 + PROJECT_COST) * affinity_wake(turn, name.data, &c->queue);
 		(void)map_remove(&c->projects_due, name);
 	}
 	if (c->projects_due.count)

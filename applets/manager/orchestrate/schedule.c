@@ -22,7 +22,7 @@
 
 /* Of struct placing in one pass, some ms of work; the next pass places the other tasks. */
 enum { LOOKS_MAX = 300000 };
-enum { SERVICES_PER_RUN = 25 };	/* with waiting tasks, at up to 100 us each */
+enum { SERVICES_PER_RUN = 16 };	/* with waiting tasks, at up to 100 us each */
 
 struct scheduler {
 	struct pass *turn;

@@ -102,7 +102,7 @@ TEST(tasks_that_fit_nowhere_are_tried_in_pieces_and_then_left_alone)
 
 			effects_reset(&w->fx);
 			orchestrator_run(&w->control, &pass);
-			CHECK(txn.count <= SERVICES / 6);
+			CHECK(txn.count <= SERVICES / 5);
 			is_due = txn.count || pass.next_ns == w->now_ns;
 			apply_piece(w, &txn);
 		}
