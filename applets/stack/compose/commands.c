@@ -1,9 +1,10 @@
 /* The tables of `swarmbox compose`. Options have the names and meanings of Docker's Compose. */
-#include "applets/stack/compose/project_containers.h"
-#include "applets/stack/compose/project/removal_guard.h"
-#include "applets/stack/compose/compose_move.h"
-#include "applets/stack/compose/rollback_preview.h"
 #include "applets/stack/compose/commands.h"
+#include "applets/stack/compose/compose_move.h"
+#include "applets/stack/compose/project/removal_guard.h"
+#include "applets/stack/compose/project_containers.h"
+#include "applets/stack/compose/rollback_preview.h"
+#include "applets/stack/compose/run/one_off.h"
 #include "applets/stack/deploy/history.h"
 
 #define ROW_OF(type, letter, name, kind, value, member, help) \
@@ -336,20 +337,20 @@ static const struct option run_rows[] = {
 	{ .name = NULL },
 };
 
-#define STATE(...) FLAG_OF(states_options, __VA_ARGS__)
+#define STATE(...) FLAG_OF(start_stop_options, __VA_ARGS__)
 
-static const struct option stop_rows[] = { TIMEOUT(states_options), { .name = NULL } };
+static const struct option stop_rows[] = { TIMEOUT(start_stop_options), { .name = NULL } };
 
 static const struct option start_rows[] = {
 	STATE(0, "wait", wait, "Return when the services are healthy"),
-	ROW_OF(states_options, 0, "wait-timeout", COUNT, "seconds", wait_timeout,
+	ROW_OF(start_stop_options, 0, "wait-timeout", COUNT, "seconds", wait_timeout,
 	       "Fail if that takes longer"),
 	{ .name = NULL },
 };
 
 static const struct option restart_rows[] = {
 	STATE(0, "no-deps", no_deps, "Do not restart the services that depend on these"),
-	TIMEOUT(states_options),
+	TIMEOUT(start_stop_options),
 	{ .name = NULL },
 };
 
@@ -365,7 +366,7 @@ static const struct option rm_rows[] = {
 	{ .name = NULL },
 };
 
-#define REGISTRY(...) FLAG_OF(registry_options, __VA_ARGS__)
+#define REGISTRY(...) FLAG_OF(pull_push_options, __VA_ARGS__)
 #define REGISTRY_ROWS(failures) \
 	REGISTRY(0, failures, forgives, "Only warn of an image that fails"), \
 		REGISTRY(0, "include-deps", with_dependencies, "Also those of dependencies"), \
@@ -378,7 +379,7 @@ static const struct option pull_rows[] = {
 	REGISTRY(0, "ignore-buildable", skips_buildable, "Skip the images that can be built"),
 	REGISTRY(0, "no-parallel", unused, "No effect: images are pulled one by one"),
 	REGISTRY(0, "parallel", unused, "The same"),
-	CHOICE_OF(registry_options, "policy", policy, policy_names,
+	CHOICE_OF(pull_push_options, "policy", policy, policy_names,
 		  "Use this in place of each pull_policy"),
 	{ .name = NULL },
 };
@@ -386,13 +387,13 @@ static const struct option pull_rows[] = {
 static const struct option push_rows[] = { REGISTRY_ROWS("ignore-push-failures"),
 					   { .name = NULL } };
 
-#define ONLY_NAMES FLAG_OF(overview_options, 'q', "quiet", rows.quiet, "Only print the names")
+#define ONLY_NAMES FLAG_OF(ls_options, 'q', "quiet", rows.quiet, "Only print the names")
 
 static const struct option ls_rows[] = {
-	FLAG_OF(overview_options, 'a', "all", all, "Also list stopped projects"),
-	ROW_OF(overview_options, 0, "filter", LIST, "name=text", rows.filter,
+	FLAG_OF(ls_options, 'a', "all", all, "Also list stopped projects"),
+	ROW_OF(ls_options, 0, "filter", LIST, "name=text", rows.filter,
 	       "List the projects with this in their name"),
-	ROW_OF(overview_options, 0, "format", STRING, NULL, rows.format,
+	ROW_OF(ls_options, 0, "format", STRING, NULL, rows.format,
 	       "Output format: table, json (an array), or a Go template"),
 	ONLY_NAMES,
 	{ .name = NULL },
@@ -408,8 +409,8 @@ static const struct option move_rows[] = {
 static const struct option volumes_rows[] = { ROWS_FORMAT, ONLY_NAMES, { .name = NULL } };
 
 static const struct option version_rows[] = {
-	ROW_OF(overview_options, 'f', "format", STRING, NULL, rows.format, "pretty or json"),
-	FLAG_OF(overview_options, 0, "short", is_short, "Only print the number"),
+	ROW_OF(ls_options, 'f', "format", STRING, NULL, rows.format, "pretty or json"),
+	FLAG_OF(ls_options, 0, "short", is_short, "Only print the number"),
 	{ .name = NULL },
 };
 
@@ -486,8 +487,7 @@ const struct command compose_commands[] = {
 	       "-s HUP web"),
 	  ANY_SERVICES },
 	{ OF_SERVICES(logs, compose_logs_run, "Print the logs of services"), .example = "-f web" },
-	{ VERB(ls, overview, compose_ls_run, "List the projects", "--all"), .arguments = "",
-	  .shows = 1 },
+	{ VERB(ls, ls, compose_ls_run, "List the projects", "--all"), .arguments = "", .shows = 1 },
 	{ VERB(move, move, compose_move_run, "Move the project and its data to another node", "h2"),
 	  .arguments = "NODE", .args_max = 1 },
 	{ PLAIN(pause, compose_signal_pause, "Freeze the containers") },
@@ -495,13 +495,14 @@ const struct command compose_commands[] = {
 	  .arguments = "SERVICE PORT", .args_min = 2, .args_max = 2 },
 	{ OF_SERVICES(ps, compose_ps_run, "List the project's tasks"), .example = "web",
 	  .shows = 1 },
-	{ VERB(pull, registry, compose_pull_run, "Pull the images for the next 'up'", "web"),
+	{ VERB(pull, pull_push, compose_pull_run, "Pull the images for the next 'up'", "web"),
 	  ANY_SERVICES },
-	{ VERB(push, registry, compose_push_run, "Push built images to their registries", "web"),
+	{ VERB(push, pull_push, compose_push_run, "Push built images to their registries", "web"),
 	  ANY_SERVICES },
-	{ VERB(restart, states, compose_restart_run, "Restart the same containers", "web"),
+	{ VERB(restart, start_stop, compose_restart_run, "Restart the same containers", "web"),
 	  ANY_SERVICES },
-	{ VERB(rm, states, compose_rm_run, "Remove stopped services", "-sf web"), ANY_SERVICES },
+	{ VERB(rm, start_stop, compose_rm_run, "Remove stopped services", "-sf web"),
+	  ANY_SERVICES },
 	{ .name = "rollback",
 	  .summary = "Return the project to its last good revision, or to another",
 	  .example = "3",
@@ -516,22 +517,23 @@ const struct command compose_commands[] = {
 	  .options_first = 1 },
 	{ VERB(scale, up, compose_scale_run, "Set the replicas of services", "web=3"),
 	  .arguments = "SERVICE=NUMBER...", .args_min = 1, .args_max = -1 },
-	{ VERB(start, states, compose_start_run, "Start stopped containers", "web"), ANY_SERVICES },
+	{ VERB(start, start_stop, compose_start_run, "Start stopped containers", "web"),
+	  ANY_SERVICES },
 	{ VERB(stats, containers, compose_stats_run, "Show the resources that the containers use",
 	       "--no-stream"),
 	  ANY_SERVICES },
-	{ VERB(stop, states, compose_stop_run, "Stop containers, and keep them", "-t 30 web"),
+	{ VERB(stop, start_stop, compose_stop_run, "Stop containers, and keep them", "-t 30 web"),
 	  ANY_SERVICES },
 	{ PLAIN(top, compose_top_run, "List the processes of the containers") },
 	{ PLAIN(unpause, compose_signal_unpause, "Let frozen containers continue") },
 	{ OF_SERVICES(up, compose_up_run, "Build, create, update and start services"),
 	  .example = "-d --build" },
-	{ VERB(version, overview, compose_version_run,
-	       "Print the version of Compose that this follows", "--short"),
+	{ VERB(version, ls, compose_version_run, "Print the version of Compose that this follows",
+	       "--short"),
 	  .arguments = "", .alone = 1 },
-	{ VERB(volumes, overview, compose_volumes_run, "List the project's volumes", "db"),
+	{ VERB(volumes, ls, compose_volumes_run, "List the project's volumes", "db"),
 	  ANY_SERVICES },
-	{ VERB(wait, states, compose_wait_run,
+	{ VERB(wait, start_stop, compose_wait_run,
 	       "Wait until services end, and exit with their status", "tests"),
 	  .arguments = "SERVICE...", .args_min = 1, .args_max = -1 },
 	{ .name = NULL },

@@ -1,21 +1,16 @@
-/* commands.h - commands about a project's services. Pure. Each returns its exit status.
+/* commands.h - the options and functions of Compose's commands. Pure.
  *
- *	compose_start_stop.c	stop, start, restart, wait, rm; create and scale, which are kinds of `up`
- *	compose_run.c		makes a one-off service; one_off_task.c: connects the user with its task
- *	one_off_deployed.c	prepares that service without a checkout
- *	compose_build_pull_push.c	build, pull, push
- *	compose_ls.c	ls, volumes, version
- *	rollback_preview.c	a dry rollback
- *	stale_files.c		delivers the checkout's changed files with a start or restart
- *
- * The task of `run` gets the checkout's present files. docs/reference/projects.md has the rules
- * that users see.
+ * A function compose_NAME_run is the command NAME, and returns its exit status. Those that work on
+ * containers are in project_containers.h. docs/reference/projects.md has the rules that users see.
  */
 #ifndef SB_APPLETS_STACK_COMPOSE_COMMANDS_H
 #define SB_APPLETS_STACK_COMPOSE_COMMANDS_H
-#include "applets/stack/compose/private.h"
+#include "applets/stack/compose/project/project.h"
+#include "applets/stack/compose/project/up_options.h"
 
-struct states_options {
+/* ---- compose_start_stop.c; `create` and `scale` are kinds of `up` ---- */
+
+struct start_stop_options {
 	int no_deps, wait, downs, force, stops, volumes;
 	struct option_number timeout, wait_timeout;
 };
@@ -31,25 +26,9 @@ int compose_rm_run(struct cli *cli);
 int compose_create_run(struct cli *cli);
 int compose_scale_run(struct cli *cli);
 
-struct one_off_options {
-	struct up_options up; /* first, so that the rows of `up` fit */
-	struct strings env, env_files, labels, volumes, ports, cap_add, cap_drop;
-	const char *name, *user, *working_dir, *entrypoint;
-	int removes, interactive, tty, no_tty, uses_aliases, has_service_ports, quiet;
-};
+/* ---- compose_build_pull_push.c ---- */
 
-int compose_run_one_off(struct cli *cli);
-/* Makes a member from deployed_load fit for `run`: gives it anonymous volumes of its own, and the
- * command's options. typed: as in struct stack_source. 0, or an error with msg; ERR_UNSUPPORTED: an
- * option needs the checkout. */
-int one_off_deployed_prepare(struct project *p, struct declared_service *m, struct slice typed,
-			     struct errmsg *msg);
-/* Creates the one-off member's service by `stack`, starts its task, and unless that is detached,
- * passes input, output and signals on until its end. */
-int one_off_task_follow(struct project *p, const struct declared_service *m,
-			const struct stack *stack);
-
-struct registry_options {
+struct pull_push_options {
 	int quiet, with_dependencies, forgives, skips_buildable, unused;
 	struct option_number policy; /* enum stack_pull */
 };
@@ -58,7 +37,9 @@ int compose_pull_run(struct cli *cli);
 int compose_push_run(struct cli *cli);
 int compose_build_run(struct cli *cli); /* with struct build_options */
 
-struct overview_options {
+/* ---- compose_ls.c ---- */
+
+struct ls_options {
 	struct rows_options rows;
 	int all, is_short;
 };
@@ -69,18 +50,62 @@ int compose_version_run(struct cli *cli);
 /* Prints a list. as_array: JSON is one array, not an object in each line. */
 int compose_ls_print(struct cli *cli, const struct rows *rows, enum rows_form form, int as_array);
 
-struct stale_files;
-/* Compares the files of these services (const struct service *) with the checkout's. The result is
- * in the command's arena, and borrows both arguments. */
-struct stale_files *stale_files_find(const struct project *p, const struct list *services,
-				     enum desired_action kind);
-/* Only warns of each service that keeps a changed file. */
-void stale_files_warn(const struct project *p, const struct list *services);
-/* Sends the changed files that Compose would show after a restart, if this checkout has deployed
- * them. Gives the ids that the wishes must renew, if any. 0, or an error with msg. */
-int stale_files_send(struct stale_files *x, struct strings *renewed, struct errmsg *msg);
-/* After the wishes, names each service that keeps another version of a file; without the checkout's
- * files, each service with secrets. Returns the exit status: a failure if Compose would have shown
- * the new version. */
-int stale_files_report(struct stale_files *x);
+/* ---- compose_logs.c ---- */
+
+struct logs_options {
+	int follow, timestamps, no_prefix, unused;
+	const char *since, *until, *tail;
+	struct option_number index;
+};
+
+struct logs_watch {
+	int (*is_over)(void *context); /* asked several times a second */
+	void *context;
+};
+
+/* Prints the logs of services (const struct service *). watch may be NULL. */
+int compose_logs_print(struct project *p, const struct list *services, const struct logs_options *o,
+		       const struct logs_watch *watch, struct errmsg *msg);
+
+/* ---- the commands: each returns its exit status ---- */
+
+enum removed_images { IMAGES_LOCAL, IMAGES_ALL };
+
+struct down_options {
+	int is_interim; /* a deploy creates the services again */
+	int volumes, remove_orphans;
+	struct option_number timeout, images;
+};
+
+struct ps_options {
+	struct rows_options rows;
+	int all, services;
+	struct strings states;
+};
+
+struct config_options {
+	int quiet, services, volumes, networks, images, profiles, models, variables;
+	int no_interpolate, is_unchecked, normalizes, no_normalize, keeps_paths, is_deployed;
+	const char *output, *hash;
+	struct option_number format;
+};
+
+int compose_down_run(struct cli *cli);
+int compose_ps_run(struct cli *cli);
+int compose_logs_run(struct cli *cli);
+int compose_config_run(struct cli *cli);
+
+/* ---- compose_down.c ---- */
+
+/* Does `down` for a project whose swarm is read. Returns the exit status. */
+int compose_down_project(struct project *p, const struct strings *keys,
+			 const struct down_options *o);
+/* Only removes these services (const struct service *), dependents first; with o->volumes also
+ * their anonymous volumes. Returns the exit status. */
+int compose_down_services(struct project *p, const struct list *services,
+			  const struct down_options *o);
+enum own_volumes { VOLUMES_NAMED = 1, VOLUMES_ANONYMOUS = 2 };
+/* Adds the volumes of these kinds that the project has made for such services. */
+void compose_down_add_volumes(const struct project *p, const struct list *services, unsigned kinds,
+			      struct strings *names);
 #endif

@@ -1,9 +1,9 @@
 /* Implements completion.h. The files are only merged, so an unset variable or a missing env_file
  * hides no service. */
 #include "applets/stack/compose/completion.h"
+#include "applets/stack/compose/project/project.h"
 #include <string.h>
 #include "applets/lib/cli/applet.h"
-#include "applets/stack/compose/private.h"
 #include "base/ascii.h"
 #include "codec/yaml.h"
 

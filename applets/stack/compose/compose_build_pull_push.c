@@ -2,12 +2,15 @@
 #include <string.h>
 
 #include "applets/stack/compose/commands.h"
+#include "applets/stack/compose/images/engine_progress.h"
+#include "applets/stack/compose/images/image_build.h"
+#include "applets/stack/compose/images/images.h"
 #include "codec/yaml.h"
 #include "docker/reference.h"
 
 static int choose_registry_members(struct cli *cli, struct project *p, struct errmsg *msg)
 {
-	const struct registry_options *o = cli->options;
+	const struct pull_push_options *o = cli->options;
 	const struct strings keys = project_arguments(cli);
 	int err = project_load(cli, PROJECT_WHOLE, &keys, p, msg);
 
@@ -18,7 +21,7 @@ static int choose_registry_members(struct cli *cli, struct project *p, struct er
 /* Returns the line of progress for an image that is not pulled, or NULL. */
 static const char *find_pull_skip(struct project *p, struct declared_service *m)
 {
-	const struct registry_options *o = p->cli->options;
+	const struct pull_push_options *o = p->cli->options;
 	const struct yaml *service = yaml_get(yaml_get(p->stack.tree, "services"), m->details->key);
 	int policy = yaml_get(service, "pull_policy") ? m->details->pull : PULL_ALWAYS;
 	struct errmsg ignored = { "" };
@@ -49,7 +52,7 @@ static int is_registry_fatal(const struct project *p, const struct declared_serv
 
 int compose_pull_run(struct cli *cli)
 {
-	const struct registry_options *o = cli->options;
+	const struct pull_push_options *o = cli->options;
 	struct strings pulled = { NULL, 0 };
 	struct errmsg msg = { "" };
 	const char *unbuilt = "";
@@ -88,7 +91,7 @@ static int push_tagged_image(struct project *p, const char *name, struct errmsg 
 	if (!reference_is_valid(slice_of(name)) || strchr(name, '@'))
 		return errmsg_set(msg, ERR_INVALID, "\"%s\" is not a name with a tag", name);
 	const char *image = reference_familiar(a, name), *colon = strrchr(image, ':');
-	const char *login = images_login_header(p->cli, image);
+	const char *login = engine_progress_login_header(p->cli, image);
 	struct cli_request r = {
 		.path = arena_printf(a, "/images/%.*s/push?tag=%s", (int)(colon - image), image,
 				     colon + 1),
@@ -96,7 +99,7 @@ static int push_tagged_image(struct project *p, const char *name, struct errmsg 
 	};
 
 	project_tell(p, "Image", name, "Pushing");
-	if (images_post(p->cli, &r, NULL, p->is_quiet, msg) < 0)
+	if (engine_progress_post(p->cli, &r, NULL, p->is_quiet, msg) < 0)
 		return ERR_IO;
 	project_tell(p, "Image", name, "Pushed");
 	return 0;
@@ -125,7 +128,7 @@ static int push_chosen_members(struct project *p, int forgives)
 
 int compose_push_run(struct cli *cli)
 {
-	const struct registry_options *o = cli->options;
+	const struct pull_push_options *o = cli->options;
 	struct errmsg msg = { "" };
 	struct project p;
 

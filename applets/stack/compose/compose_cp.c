@@ -2,8 +2,8 @@
  * ContainerArchive, PutContainerArchive). An archive from a container is not trusted: only the
  * user's words name its top. */
 #include "applets/lib/cli/stream.h"
-#include "applets/stack/compose/project_containers.h"
 #include "applets/stack/compose/images/build_context.h"
+#include "applets/stack/compose/project_containers.h"
 #include "base/path.h"
 
 enum { LINKS_MAX = 40 }; /* as in Linux */

@@ -3,10 +3,13 @@
 #include <string.h>
 
 #include "applets/lib/cli/applet.h"
-#include "applets/stack/compose/data/volume_owner.h"
+#include "applets/stack/compose/commands.h"
+#include "applets/stack/compose/data/project_record.h"
 #include "applets/stack/compose/data/release_plan.h"
-#include "applets/stack/compose/project/removal_guard.h"
+#include "applets/stack/compose/data/volume_owner.h"
 #include "applets/stack/compose/project/dependency_order.h"
+#include "applets/stack/compose/project/project_state.h"
+#include "applets/stack/compose/project/removal_guard.h"
 #include "applets/lib/routes/labelled.h"
 #include "applets/stack/deploy/stack_reading.h"
 #include "applets/swarm/volume/volume_change.h"

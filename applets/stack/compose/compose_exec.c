@@ -8,8 +8,8 @@
  * - Only Docker's requests have --privileged and `attach`. On the manager's own node, their bytes
  *   go straight to the engine, and a change of the leader does not end them.
  */
-#include "applets/stack/compose/project_containers.h"
 #include "applets/stack/compose/project/dependency_order.h"
+#include "applets/stack/compose/project_containers.h"
 #include "applets/swarm/service/service.h"
 #include "docker/logmux.h"
 #include "applets/lib/model/session.h"

@@ -1,7 +1,7 @@
 /* `compose images`: the images of a project's containers, as their nodes' engines have them. */
 #include "applets/lib/cli/prefetch.h"
-#include "applets/stack/compose/project_containers.h"
 #include "applets/stack/compose/commands.h"
+#include "applets/stack/compose/project_containers.h"
 #include "applets/swarm/volume/volume_show.h"
 #include "base/timefmt.h"
 #include "docker/reference.h"

@@ -3,7 +3,8 @@
 
 #include "applets/lib/cli/absent_logs.h"
 #include "applets/lib/cli/log_reader.h"
-#include "applets/stack/compose/private.h"
+#include "applets/stack/compose/commands.h"
+#include "applets/stack/compose/project/project.h"
 #include "applets/lib/model/in_place.h"
 
 struct writer {

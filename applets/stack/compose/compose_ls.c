@@ -1,10 +1,11 @@
 /* `compose ls`, `volumes` and `version`. */
 #include <string.h>
 
+#include "applets/stack/compose/commands.h"
 #include "applets/stack/compose/data/volume_owner.h"
 #include "applets/stack/compose/ls_columns.h"
-#include "applets/stack/compose/commands.h"
 #include "applets/stack/compose/project/dependency_order.h"
+#include "applets/stack/compose/project/project_state.h"
 #include "applets/lib/model/version.h"
 
 enum counted_state { CREATED, EXITED, PAUSED, RESTARTING, RUNNING, WAITING, STATES };
@@ -132,7 +133,7 @@ static void fill_project_facts(const struct project *p, const struct ls_columns_
 int compose_ls_run(struct cli *cli)
 {
 	struct ls_columns_source source = { .site.node = "" };
-	const struct overview_options *o = cli->options;
+	const struct ls_options *o = cli->options;
 	struct project p = { .cli = cli };
 	struct labels files = { NULL, 0 }; /* by the projects' names */
 	struct errmsg msg = { "" };
@@ -239,7 +240,7 @@ int compose_volumes_run(struct cli *cli)
 
 int compose_version_run(struct cli *cli)
 {
-	const struct overview_options *o = cli->options;
+	const struct ls_options *o = cli->options;
 	const char *format = o->rows.format ? o->rows.format : "pretty";
 
 	if (o->is_short > 0)

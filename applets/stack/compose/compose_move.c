@@ -1,7 +1,7 @@
 /* Implements compose_move.h. For a project without services, the same request would choose a first host. */
 #include "applets/stack/compose/compose_move.h"
+#include "applets/stack/compose/project/project.h"
 #include "applets/lib/cli/placement_notes.h"
-#include "applets/stack/compose/private.h"
 #include "applets/swarm/volume/move_client.h"
 
 static int cancel_move(const struct project *p)

@@ -1,6 +1,6 @@
 /* `compose kill`, `pause` and `unpause`. */
-#include "applets/stack/compose/project_containers.h"
 #include "applets/stack/compose/project/dependency_order.h"
+#include "applets/stack/compose/project_containers.h"
 #include "http/parse.h"
 #include "applets/lib/model/container_state.h"
 

@@ -2,9 +2,11 @@
  * services, so they need no files. */
 #include <string.h>
 
-#include "applets/stack/compose/deployed/deployed.h"
-#include "applets/stack/compose/project/removal_guard.h"
 #include "applets/stack/compose/commands.h"
+#include "applets/stack/compose/data/stale_files.h"
+#include "applets/stack/compose/deployed/deployed.h"
+#include "applets/stack/compose/project/project_state.h"
+#include "applets/stack/compose/project/removal_guard.h"
 #include "applets/lib/routes/labelled.h"
 #include "applets/lib/model/container_state.h"
 #include "applets/lib/model/settings.h"
@@ -114,7 +116,7 @@ static void tell_of_schedules(const struct project *p, const struct strings *key
 
 static int change_states(struct cli *cli, enum desired_action kind)
 {
-	const struct states_options *o = cli->options;
+	const struct start_stop_options *o = cli->options;
 	struct strings keys = project_arguments(cli), names = { NULL, 0 };
 	struct errmsg msg = { "" };
 	struct list services;
@@ -217,7 +219,7 @@ static int look_at_ends(void *context, struct arena *a, struct errmsg *msg)
 
 int compose_wait_run(struct cli *cli)
 {
-	const struct states_options *o = cli->options;
+	const struct start_stop_options *o = cli->options;
 	struct strings keys = project_arguments(cli);
 	struct awaited_ends x = { .status = 0 };
 	const struct waiting_loop loop = { cli, look_at_ends, &x, .is_eager = 1,
@@ -244,7 +246,7 @@ int compose_wait_run(struct cli *cli)
 
 int compose_rm_run(struct cli *cli)
 {
-	const struct states_options *o = cli->options;
+	const struct start_stop_options *o = cli->options;
 	struct strings keys = project_arguments(cli), stopped = { NULL, 0 };
 	struct list services, tasks, doomed = { NULL, 0 };
 	struct errmsg msg = { "" };

@@ -1,7 +1,7 @@
 /* `compose stats` (Engine API: ContainerStats). An engine takes a second or two for a rate, so the
  * command takes single samples of all containers, and compares each with the one before. */
-#include "applets/stack/compose/project_containers.h"
 #include "applets/stack/compose/commands.h"
+#include "applets/stack/compose/project_containers.h"
 #include "applets/swarm/volume/volume_show.h"
 #include "base/timefmt.h"
 

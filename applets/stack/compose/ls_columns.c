@@ -2,10 +2,10 @@
  * and the oldest backup stand for all. */
 #include "applets/stack/compose/ls_columns.h"
 #include <string.h>
+#include "applets/stack/compose/project/project.h"
 #include "applets/lib/cli/prefetch.h"
 #include "applets/lib/cli/placement_notes.h"
 #include "applets/lib/cli/volume_query.h"
-#include "applets/stack/compose/private.h"
 #include "applets/swarm/volume/volume_show.h"
 #include "base/timefmt.h"
 #include "applets/lib/model/persistent.h"

@@ -1,13 +1,13 @@
 /* project_containers.h - the commands that work on a project's containers. Pure.
  *
  * They send Docker's own container requests, which the manager passes to each container's node.
- * Errors are as in ../private.h.
+ * Errors are as in project/project.h.
  *
  * docs/reference/projects.md has the rules that users see.
  */
 #ifndef SB_APPLETS_STACK_COMPOSE_PROJECT_CONTAINERS_H
 #define SB_APPLETS_STACK_COMPOSE_PROJECT_CONTAINERS_H
-#include "applets/stack/compose/private.h"
+#include "applets/stack/compose/project/project.h"
 
 /* Each command has some of these. */
 struct containers_options {

@@ -1,6 +1,6 @@
 /* Implements rollback_preview.h. The leader plans the rollback, as for the page's confirmation. */
 #include "applets/stack/compose/rollback_preview.h"
-#include "applets/stack/compose/private.h"
+#include "applets/stack/compose/project/project.h"
 #include "applets/stack/deploy/history.h"
 #include "applets/stack/deploy/send.h"
 

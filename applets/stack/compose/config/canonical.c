@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "applets/lib/cli/words.h"
+#include "applets/stack/compose/commands.h"
 #include "applets/stack/compose/config/compose_config.h"
 #include "applets/lib/flags/mounts.h"
 #include "applets/lib/flags/ports.h"

@@ -4,6 +4,7 @@
 
 #include "applets/lib/cli/stream.h"
 #include "applets/stack/compose/config/compose_config.h"
+#include "applets/stack/compose/commands.h"
 #include "applets/stack/compose/deployed/deployed.h"
 #include "applets/lib/routes/labelled.h"
 #include "applets/stack/load/config.h"

@@ -6,7 +6,7 @@
  */
 #ifndef SB_APPLETS_STACK_COMPOSE_CONFIG_COMPOSE_CONFIG_H
 #define SB_APPLETS_STACK_COMPOSE_CONFIG_COMPOSE_CONFIG_H
-#include "applets/stack/compose/private.h"
+#include "applets/stack/compose/project/project.h"
 #include "codec/yaml.h"
 
 enum config_format { FORMAT_YAML, FORMAT_JSON };

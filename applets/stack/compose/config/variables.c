@@ -1,4 +1,5 @@
 /* `compose config --variables`. Of a variable's uses, the first with a default counts. */
+#include "applets/stack/compose/commands.h"
 #include "applets/stack/compose/config/compose_config.h"
 
 struct used_variable {

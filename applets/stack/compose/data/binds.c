@@ -5,6 +5,13 @@
 #include <string.h>
 
 #include "applets/lib/cli/node_volumes.h"
+#include "applets/stack/compose/data/binds.h"
+#include "applets/stack/compose/data/checkout_labels.h"
+#include "applets/stack/compose/data/data_nodes.h"
+#include "applets/stack/compose/data/missing_sources.h"
+#include "applets/stack/compose/data/moved_checkout.h"
+#include "applets/stack/compose/data/own_folder.h"
+#include "applets/stack/compose/data/release_files.h"
 #include "applets/stack/compose/data/release_plan.h"
 #include "base/path.h"
 #include "base/timefmt.h"
@@ -25,16 +32,6 @@ struct keeping {
 	const char *tied_to, *home;
 	const char *local_path, *empty_path;
 };
-
-struct mount *project_bind_mount(const struct declared_service *m, const struct stack_bind *b)
-{
-	return LIST_AT(&m->container->mounts, struct mount, b->mount);
-}
-
-struct mount *project_bind_at(const struct declared_service *m, uint32_t index)
-{
-	return project_bind_mount(m, LIST_AT(&m->details->binds, struct stack_bind, index));
-}
 
 /* Returns the id of the node to which an earlier `up` has tied the member, or NULL. A node that was
  * removed does not count, nor this host's former node. */
@@ -152,23 +149,6 @@ static int check_new_bind(struct keeping *t, const struct declared_service *m,
 			   "%s runs on %s, because %s does not travel: %s\n", m->details->key,
 			   t->host->name, bind->source, b->why_kept);
 	return err;
-}
-
-const struct json *project_volume_find(const struct project *p, const char *member,
-				       const char *text)
-{
-	const struct json *best = NULL;
-
-	for (const struct json *v = json_first(p->volumes); v; v = json_next(v)) {
-		if (!slice_is(json_string(json_get(v, member)), text) || !json_get(v, "NodeID"))
-			continue;
-		if (json_count(json_get(v, "Users")))
-			return v;
-		if (!best || slice_compare(json_string(json_get(v, "CreatedAt")),
-					   json_string(json_get(best, "CreatedAt"))) > 0)
-			best = v;
-	}
-	return best;
 }
 
 /* Returns the path without links, as far as it exists on this host. */
@@ -588,39 +568,6 @@ static int is_of_each_node(const struct keeping *t, const struct declared_servic
 	       p->edge->look(p->cli->arena, path, 1, &e, NULL) == 0 && e.kind != TAR_FOLDER;
 }
 
-const char *project_volume_find_node(const struct project *p)
-{
-	for (const struct json *v = json_first(p->volumes); v; v = json_next(v)) {
-		struct slice key = json_string(json_get(v, "Key"));
-
-		if (slice_is(slice_cut(&key, ':'), p->name) && json_get(v, "NodeID"))
-			return json_text(p->cli->arena, v, "NodeID");
-	}
-	return NULL;
-}
-
-/* Notes the files that a bind in a checkout has, and says if a restore has set them back. */
-static void note_checkout_files(const struct keeping *t, const struct bind_root *x,
-				struct declared_service *m, const char *source)
-{
-	struct arena *a = t->project->cli->arena;
-	const char *path = project_path_of_key(project_path_key(t->project, source));
-	const struct labels files = release_files_within(a, &x->files, path);
-
-	if (!files.count)
-		return;
-	m->checkout_files =
-		arena_printf(a, "%s%s%s=%s", m->checkout_files ? m->checkout_files : "",
-			     m->checkout_files ? "," : "", path, release_version(a, path, &files));
-	if (x->is_replaced && !x->is_confirmed && x->member == m &&
-	    release_plan_locate(t->record, path))
-		cli_printf(
-			t->project->cli, CLI_ERR,
-			"warning: %s was restored, so it may have older files than this release, "
-			"and 'up' writes into no checkout: see 'git status' there\n",
-			release_plan_locate(t->record, path));
-}
-
 /* Returns the member's ORIGIN_LABEL. That counts only for new folders, so it stays when the old
  * ones have moved: a new value would make a revision without a release. */
 static const char *name_origin(const struct keeping *t, const struct declared_service *m)
@@ -693,7 +640,8 @@ static int prepare_member_binds(struct keeping *t, struct declared_service *m)
 		} else if (!is_of_each_node(t, m, b) ||
 			   missing_sources_needs_tie(t->record, m, b, &t->home)) {
 			if (x)
-				note_checkout_files(t, x, m, project_bind_at(m, i)->source);
+				checkout_labels_note(t->record, x, m,
+						     project_bind_at(m, i)->source);
 			result = keep_bind(t, m, b);
 		} else {
 			result = check_nodes_source(t, m, b);
@@ -739,26 +687,4 @@ int binds_prepare(struct release_plan *r, struct strings *missing, struct errmsg
 	for (struct declared_service *m = p->declared; m < p->declared + p->count && err == 0; m++)
 		err = m->is_chosen ? prepare_member_binds(&t, m) : 0;
 	return err;
-}
-
-void binds_label_checkout(const struct release_plan *r, int is_release)
-{
-	const struct project *p = r->project;
-	struct arena *a = p->cli->arena;
-
-	RELEASE_EACH_ROOT(r, x)
-	{
-		const struct bind_root noted = { .files = x->noted };
-
-		is_release |= x->is_used && release_files_find_change(r, &noted, x->path);
-	}
-	for (struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
-		const char *files = m->checkout_files;
-
-		if (m->stored && (!is_release || r->is_one_off))
-			files = labels_get(&m->stored->spec.labels, PROJECTS_FILES_LABEL);
-		if (m->is_chosen && files)
-			m->spec->labels =
-				labels_with(a, &m->spec->labels, PROJECTS_FILES_LABEL, files);
-	}
 }

@@ -5,8 +5,10 @@
  * owners must still not count at its next `up`, so OWNERS_LABEL notes how they have differed. */
 #include <string.h>
 
-#include "applets/stack/compose/up/steps.h"
-#include "applets/stack/compose/project/dependency_order.h"
+#include "applets/stack/compose/data/file_versions.h"
+#include "applets/stack/compose/project/project.h"
+#include "applets/stack/compose/project/project_state.h"
+#include "applets/stack/compose/project/project_volumes.h"
 #include "applets/lib/flags/mounts.h"
 #include "crypt/sha256.h"
 #include "applets/lib/engine/images/image_version.h"

@@ -111,3 +111,75 @@ void left_data_warn(const struct release_plan *r, int prunes)
 		warn_of_former(r, &change, LIST_AT(&change.before, struct service_spec, i),
 			       FORMER_IS_GONE);
 }
+
+/* ---- files and hosts ---- */
+
+/* Returns 1 for a writable single file that no version and no folder has taken over. */
+static int is_dropped_file(const struct container_spec *c, const struct mount *had)
+{
+	if (had->read_only || !projects_version_of(had->source).len)
+		return 0;
+	for (uint32_t i = 0; i < c->mounts.count; i++) {
+		const struct mount *m = LIST_AT(&c->mounts, struct mount, i);
+
+		if (!projects_is_own(m->source))
+			continue;
+		if (projects_version_of(m->source).len ?
+			    strcmp(strrchr(m->source, '/'), strrchr(had->source, '/')) == 0 :
+			    host_path_is_within(had->target, m->target))
+			return 0;
+	}
+	return 1;
+}
+
+/* The managers say the same, but only as the reason of a waiting task. */
+static void warn_of_two_hosts(const struct project *p, const struct declared_service *m)
+{
+	struct arena *a = p->cli->arena;
+	const struct labels folders = persistent_folders(a, m->container);
+	const struct json *first = NULL;
+
+	for (const struct json *v = json_first(p->volumes); v; v = json_next(v)) {
+		const char *name = json_text(a, v, "Name");
+
+		if (!json_get(v, "NodeID") ||
+		    !(labels_get(&folders, name) || project_mounts_volume(m->container, name, 0)))
+			continue;
+		first = first ? first : v;
+		if (!slice_is(json_string(json_get(v, "NodeID")), json_text(a, first, "NodeID")))
+			cli_printf(p->cli, CLI_ERR,
+				   "warning: %s needs %s on %s, and %s on %s: its new task "
+				   "waits until 'swarmbox volume move' unites them\n",
+				   m->details->key, json_text(a, first, "Name"),
+				   json_text(a, first, "Host"), name, json_text(a, v, "Host"));
+	}
+}
+
+static void warn_of_dropped_files(const struct release_plan *r, const struct declared_service *m)
+{
+	const struct project *p = r->project;
+	const struct list *mounts = &m->stored->spec.task_template.container_spec->mounts;
+
+	for (uint32_t i = 0; i < mounts->count; i++) {
+		const struct mount *had = LIST_AT(mounts, struct mount, i);
+
+		if (is_dropped_file(m->container, had))
+			cli_printf(p->cli, CLI_ERR,
+				   "warning: %s no longer has its writable file %s: if a task "
+				   "has changed that, it remains in %s\n",
+				   m->spec->name, had->target, had->source);
+	}
+	if (!persistent_needs_spread(m->spec))
+		warn_of_two_hosts(p, m);
+}
+
+/* The option --folders has its own messages. */
+void left_data_warn_of_mounts(const struct release_plan *r)
+{
+	const struct project *p = r->project;
+
+	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
+		if (m->is_chosen && m->stored && r->options->folders.value == FOLDERS_KEEP)
+			warn_of_dropped_files(r, m);
+	}
+}

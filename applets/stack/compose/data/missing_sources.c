@@ -5,6 +5,8 @@
  * goes into a spec must stay there, or the next `up` would replace the tasks for nothing. */
 #include <string.h>
 
+#include "applets/stack/compose/data/missing_sources.h"
+#include "applets/stack/compose/data/data_nodes.h"
 #include "applets/stack/compose/data/home_choice.h"
 #include "applets/stack/compose/data/release_plan.h"
 #include "applets/lib/flags/api_mounts.h"

@@ -9,6 +9,8 @@
 #include "applets/lib/cli/volume_query.h"
 #include "applets/lib/cli/volume_ref.h"
 #include "applets/lib/cli/waiting.h"
+#include "applets/stack/compose/data/moved_checkout.h"
+#include "applets/stack/compose/data/release_files.h"
 #include "applets/stack/compose/data/release_plan.h"
 #include "base/timefmt.h"
 #include "applets/lib/model/container_state.h"

@@ -3,6 +3,8 @@
  * A restore, an import or a failover sets a folder back, with the files of some earlier release.
  * The record must not take these for the last release's, nor for the host's own changes. */
 #include <string.h>
+#include "applets/stack/compose/data/past_releases.h"
+#include "applets/stack/compose/data/release_files.h"
 #include "applets/stack/compose/data/release_plan.h"
 
 /* About 2,000 files. Older content counts as the host's own, so it is set aside, and not lost. */

@@ -2,76 +2,16 @@
  *
  * Easy to get wrong: a rollback or `stack deploy` may give a service another folder
  * without a word to the record. What the services use counts. */
+#include "applets/stack/compose/data/project_record.h"
+#include "applets/stack/compose/data/past_releases.h"
 #include "applets/stack/compose/data/release_plan.h"
-#include <string.h>
 #include "applets/stack/compose/data/volume_owner.h"
+#include <string.h>
 #include "codec/base64.h"
 #include "codec/yaml.h"
 #include "crypt/sha256.h"
 #include "docker/reference.h"
 #include "applets/lib/model/settings.h"
-
-const char *project_path_key(const struct project *p, const char *path)
-{
-	if (!p->folder[1] || !host_path_is_within(path, p->folder))
-		return NULL;
-	return arena_printf(p->cli->arena, "%s:.%s", p->name, path + strlen(p->folder));
-}
-
-const char *project_path_of_key(const char *key)
-{
-	const char *colon = strchr(key, ':');
-
-	return colon && colon[1] == '.' && (!colon[2] || colon[2] == '/') ? colon + 1 : NULL;
-}
-
-int project_path_is_within(const char *path, const char *outer)
-{
-	const size_t n = strlen(outer);
-
-	return strncmp(path, outer, n) == 0 && (!path[n] || path[n] == '/');
-}
-
-int project_path_is_within_any(const char *path, const struct strings *outer)
-{
-	for (uint32_t i = 0; i < outer->count; i++) {
-		if (project_path_is_within(path, outer->items[i]))
-			return 1;
-	}
-	return 0;
-}
-
-const char *project_path_local(const struct project *p, const char *path)
-{
-	return arena_printf(p->cli->arena, "%s%s", p->folder, path + 1);
-}
-
-const char *release_plan_locate(const struct release_plan *r, const char *path)
-{
-	const char *found = NULL;
-
-	/* A key comes before those that lie within it. */
-	for (const struct label *f = r->folders.items; f < r->folders.items + r->folders.count;
-	     f++) {
-		const char *outer = project_path_of_key(f->key);
-
-		if (outer && project_path_is_within(path, outer))
-			found = arena_printf(r->project->cli->arena, "%s%s",
-					     persistent_path(f->value), path + strlen(outer));
-	}
-	return found;
-}
-
-int release_plan_is_live(const struct release_plan *r, const char *path)
-{
-	const struct project *p = r->project;
-	const char *there = r->host->is_here ? release_plan_locate(r, path) : NULL;
-	const char *local = project_path_local(p, path);
-
-	return there &&
-	       (strcmp(there, local) == 0 || strcmp(p->edge->resolve(p->cli->arena, there),
-						    p->edge->resolve(p->cli->arena, local)) == 0);
-}
 
 /* ---- reading ---- */
 
@@ -426,24 +366,6 @@ int project_record_check_deletion(struct project *p, const struct strings *volum
 }
 
 /* ---- writing ---- */
-
-void release_plan_note(struct release_plan *r, const char *key, const char *name)
-{
-	struct arena *a = r->project->cli->arena;
-	const struct labels before = r->next.folders;
-	const char *path = project_path_of_key(key);
-
-	if (r->is_one_off && labels_get(&r->folders, key))
-		return;
-	/* The own folder has no part elsewhere. */
-	for (uint32_t i = 0; i < before.count && path && projects_is_own(name); i++) {
-		const char *inner = project_path_of_key(before.items[i].key);
-
-		if (inner && project_path_is_within(inner, path))
-			r->next.folders = labels_without(a, &r->next.folders, before.items[i].key);
-	}
-	r->next.folders = labels_with(a, &r->next.folders, key, name);
-}
 
 /* Removes the paths within that one; with `adds`, it takes their place. */
 static void replace_paths(struct arena *a, struct strings *all, const char *path, int adds)

@@ -4,8 +4,9 @@
 #include <assert.h>
 #include <string.h>
 
-#include "applets/stack/compose/data/release_plan.h"
-#include "applets/stack/compose/up/steps.h"
+#include "applets/stack/compose/data/projection.h"
+#include "applets/stack/compose/data/release_files.h"
+#include "applets/stack/compose/project/project.h"
 #include "applets/lib/flags/mounts.h"
 #include "applets/lib/flags/payloads.h"
 #include "applets/stack/deploy/send.h"

@@ -8,6 +8,7 @@
  * from git is the host's change, and the record must not take it for a release. */
 #include <string.h>
 #include "applets/lib/cli/stream.h"
+#include "applets/stack/compose/data/release_files.h"
 #include "applets/stack/compose/data/release_plan.h"
 #include "applets/stack/deploy/checkout.h"
 #include "base/path.h"

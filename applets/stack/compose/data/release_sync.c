@@ -4,8 +4,14 @@
  * lacks, before anything is built or changed; then with those files. */
 #include <string.h>
 #include "applets/lib/cli/stream.h"
+#include "applets/stack/compose/data/release_sync.h"
+#include "applets/stack/compose/data/data_nodes.h"
+#include "applets/stack/compose/data/past_releases.h"
+#include "applets/stack/compose/data/project_record.h"
+#include "applets/stack/compose/data/release_files.h"
 #include "applets/stack/compose/data/release_plan.h"
 #include "applets/stack/compose/project/dependency_order.h"
+#include "applets/stack/compose/project/project_state.h"
 #include "applets/swarm/volume/volume_tar.h"
 #include "applets/swarm/volume/copy_now.h"
 #include "base/timefmt.h"

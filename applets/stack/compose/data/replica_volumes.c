@@ -6,6 +6,8 @@
  * Easy to get wrong: replicas that already have data on several hosts must stay as they are. To
  * gather them would hide a part of that data. */
 #include <string.h>
+#include "applets/stack/compose/data/replica_volumes.h"
+#include "applets/stack/compose/data/data_nodes.h"
 #include "applets/stack/compose/data/release_plan.h"
 #include "applets/lib/model/settings.h"
 
@@ -16,17 +18,6 @@ static int needs_spread(const struct project *p, const struct declared_service *
 	const struct declared_service *owner = shared ? project_find(p, shared) : NULL;
 
 	return persistent_needs_spread(m->spec) || (owner && persistent_needs_spread(owner->spec));
-}
-
-int project_mounts_volume(const struct container_spec *c, const char *name, int writes)
-{
-	for (uint32_t i = 0; i < c->mounts.count; i++) {
-		const struct mount *m = LIST_AT(&c->mounts, struct mount, i);
-
-		if (slice_is(slice_of(m->source), name) && !(writes && m->read_only))
-			return 1;
-	}
-	return 0;
 }
 
 /* A node's last list may be older than a task's first write, so each task counts as data. */

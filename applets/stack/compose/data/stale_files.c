@@ -5,10 +5,15 @@
  * Another checkout may be older, and would bring a replaced secret back. So it delivers nothing. */
 #include <string.h>
 
+#include "applets/stack/compose/data/stale_files.h"
+#include "applets/stack/compose/data/file_versions.h"
+#include "applets/stack/compose/data/own_folder.h"
+#include "applets/stack/compose/data/project_record.h"
+#include "applets/stack/compose/data/projection.h"
+#include "applets/stack/compose/data/release_files.h"
 #include "applets/stack/compose/data/release_plan.h"
-#include "applets/stack/compose/up/steps.h"
-#include "applets/stack/compose/commands.h"
-#include "applets/stack/compose/project/dependency_order.h"
+#include "applets/stack/compose/project/project.h"
+#include "applets/stack/compose/project/project_state.h"
 #include "applets/stack/deploy/send.h"
 #include "crypt/sha256.h"
 #include "applets/lib/model/projected.h"

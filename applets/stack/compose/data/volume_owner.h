@@ -4,14 +4,14 @@
  * another host may have that name from Docker's Compose, or from another swarm. So the name
  * suffices only on the manager that answers. Elsewhere, the project must have mounted the data.
  *
- * A volume is an entry of GET /swarm/volumes. Errors are as in ../private.h.
+ * A volume is an entry of GET /swarm/volumes. Errors are as in project/project.h.
  *
  * docs/reference/volumes.md has the rules that users see.
  */
 #ifndef SB_APPLETS_STACK_COMPOSE_DATA_VOLUME_OWNER_H
 #define SB_APPLETS_STACK_COMPOSE_DATA_VOLUME_OWNER_H
 #include <stdbool.h>
-#include "applets/stack/compose/private.h"
+#include "applets/stack/compose/project/project.h"
 
 struct volume_owner {
 	const struct project *project; /* after project_read_swarm */

@@ -5,6 +5,7 @@
  * so nothing that is deployed is missing. */
 #include <string.h>
 #include "applets/stack/compose/deployed/deployed.h"
+#include "applets/stack/compose/project/project_state.h"
 #include "applets/stack/import/unload.h"
 #include "codec/yaml.h"
 #include "applets/lib/model/projected.h"

@@ -5,6 +5,7 @@
  * what only the files know. So each member counts as kept, as under `up --no-recreate`. */
 #include <stdlib.h>
 #include "applets/stack/compose/deployed/deployed.h"
+#include "applets/stack/compose/project/project_state.h"
 #include "applets/stack/compose/project/removal_guard.h"
 
 /* A loaded spec has all of these, but another client's need not. */

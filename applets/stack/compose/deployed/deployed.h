@@ -7,7 +7,7 @@
  *
  * The services' specs are the only source, so rollbacks, scaling and `service update` count. The
  * compose and env files that the swarm keeps for backups never leave the managers, and neither do
- * secrets' contents. Errors are as in private.h.
+ * secrets' contents. Errors are as in project/project.h.
  *
  * docs/reference/projects.md has the rules that users see.
  */

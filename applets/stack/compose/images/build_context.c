@@ -4,8 +4,9 @@
 #include <string.h>
 
 #include "applets/lib/cli/stream.h"
-#include "applets/stack/compose/images/dockerignore.h"
 #include "applets/stack/compose/images/build_context.h"
+#include "applets/stack/compose/images/dockerignore.h"
+#include "applets/stack/compose/images/engine_progress.h"
 #include "applets/stack/compose/images/upload.h"
 #include "base/path.h"
 #include "codec/base64.h"
@@ -227,7 +228,7 @@ static const char *logins_for_bases(struct cli *cli, struct slice dockerfile)
 
 		buf_reset(&one);
 		if (image.len)
-			(void)images_login(cli, arena_str(a, image), &query, &ignored);
+			(void)engine_progress_login(cli, arena_str(a, image), &query, &ignored);
 		if (!*query ||
 		    build_context_decode(a, slice_of(strchr(query, '=') + 1), &one) < 0 ||
 		    json_parse(a, buf_slice(&one), &login, NULL) < 0 ||
@@ -262,7 +263,7 @@ int build_context_build(struct project *p, const struct stack_build *b, const ch
 					     cli_path(a, "&remote=%s&dockerfile=%s", b->context,
 						      b->dockerfile ? b->dockerfile : "")),
 		};
-		return images_post(p->cli, &r, NULL, quiet, msg);
+		return engine_progress_post(p->cli, &r, NULL, quiet, msg);
 	}
 	err = read_build_files(&x, b, msg);
 	if (err == 0)
@@ -272,7 +273,7 @@ int build_context_build(struct project *p, const struct stack_build *b, const ch
 	r.path = arena_printf(a, "/build?%s&dockerfile=" DOCKERFILE_NAME, query);
 	r.registry_config = logins_for_bases(p->cli, x.dockerfile);
 	upload_init(&upload);
-	err = images_post(p->cli, &r, &upload, quiet, msg);
+	err = engine_progress_post(p->cli, &r, &upload, quiet, msg);
 	upload_done(&upload);
 	if (x.open)
 		(void)p->cli->stream->close(0, NULL); /* it was only read */

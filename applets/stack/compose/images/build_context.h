@@ -1,8 +1,11 @@
-/* build_context.h - the files of a build, and of `cp`. Pure. Errors are as in private.h. */
+/* build_context.h - the files of a build, and of `cp`. Pure. Errors are as in project/project.h. */
 #ifndef SB_APPLETS_STACK_COMPOSE_IMAGES_BUILD_CONTEXT_H
 #define SB_APPLETS_STACK_COMPOSE_IMAGES_BUILD_CONTEXT_H
-#include "applets/stack/compose/private.h"
+#include "applets/stack/compose/project/project.h"
 
+/* Sends a build's folder and Dockerfile to the manager's engine. query: its other parameters. */
+int build_context_build(struct project *p, const struct stack_build *b, const char *query,
+			int quiet, struct errmsg *msg);
 /* Sends r with a tar archive of a file or folder, which has this name there; "": its content. */
 int build_context_send(struct project *p, struct cli_request *r, const char *path, const char *name,
 		       struct errmsg *msg);

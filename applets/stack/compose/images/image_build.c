@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "applets/lib/cli/words.h"
+#include "applets/stack/compose/images/image_build.h"
 #include "applets/stack/compose/images/build_context.h"
 #include "applets/stack/compose/images/image_push.h"
 #include "applets/lib/flags/environment.h"

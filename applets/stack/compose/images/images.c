@@ -7,7 +7,10 @@
 #include "applets/lib/cli/provenance.h"
 #include "applets/lib/cli/registry_auth.h"
 #include "applets/lib/cli/resolve.h"
-#include "applets/stack/compose/private.h"
+#include "applets/stack/compose/images/images.h"
+#include "applets/stack/compose/images/engine_progress.h"
+#include "applets/stack/compose/images/image_build.h"
+#include "applets/stack/compose/project/project.h"
 #include "applets/stack/deploy/stack_reading.h"
 #include "docker/docker.h"
 #include "applets/lib/engine/images/image_flush.h"
@@ -18,96 +21,7 @@
 enum { PULL_BY_POLICY = PULL_BUILD + 1 }; /* of --pull */
 enum { SHORT_ID_DIGITS = 12, OTHER_ENGINE_MS = 3000 };
 
-/* ---- an engine's progress ------------------------------------------------------ */
-
-struct engine_call {
-	struct cli *cli;
-	int (*upload)(void *source, struct buf *out, struct errmsg *msg);
-	void *source;
-	struct lines lines;
-	int quiet;
-	struct errmsg error;
-};
-
-static void take_progress_line(struct engine_call *x, struct arena *a, struct slice line)
-{
-	const struct json *root = NULL;
-	struct slice status;
-
-	if (json_parse(a, json_shown(a, line, 1), &root, NULL) < 0)
-		return;
-	const struct slice error = slice_trim(image_message_error(root));
-
-	if (error.len)
-		errmsg_set(&x->error, 0, "%.*s", SLICE_ARGS(error));
-	if (x->quiet)
-		return;
-	x->cli->write(x->cli, project_steps_stream(x->cli), json_string(json_get(root, "stream")));
-	status = json_string(json_get(root, "status"));
-	if (status.len && !json_count(json_get(root, "progressDetail")) &&
-	    !json_get(root, "progress"))
-		cli_printf(x->cli, CLI_ERR, "%s%s%.*s\n", json_text(a, root, "id"),
-			   json_get(root, "id") ? ": " : "", SLICE_ARGS(status));
-}
-
-static int take_progress_piece(void *context, struct slice bytes)
-{
-	struct engine_call *x = context;
-	struct slice line;
-	struct arena a;
-
-	arena_init(&a);
-	lines_feed(&x->lines, bytes);
-	while (lines_next(&x->lines, &line))
-		take_progress_line(x, &a, line);
-	arena_done(&a);
-	return 0;
-}
-
-static int give_upload_piece(void *context, struct buf *out, struct errmsg *msg)
-{
-	struct engine_call *x = context;
-
-	return x->upload(x->source, out, msg);
-}
-
-int images_post(struct cli *cli, struct cli_request *r, void *source, int quiet, struct errmsg *msg)
-{
-	struct engine_call x = {
-		.cli = cli, .upload = r->upload, .source = source, .quiet = quiet
-	};
-	struct cli_request request = *r;
-	struct cli_answer answer;
-	int err;
-
-	request.method = "POST";
-	request.piece = take_progress_piece;
-	request.upload = r->upload ? give_upload_piece : NULL;
-	request.context = &x;
-	lines_init(&x.lines);
-	err = cli_call(cli, &request, cli->arena, &answer, msg);
-	(void)take_progress_piece(&x, SLICE("\n")); /* ends the last line */
-	lines_done(&x.lines);
-	return err == 0 && *x.error.text ? errmsg_set(msg, ERR_IO, "%s", x.error.text) : err;
-}
-
 /* ---- the manager's engine ------------------------------------------------------ */
-
-int images_login(struct cli *cli, const char *image, const char **query, struct errmsg *msg)
-{
-	if (registry_auth_query(cli, image, query, msg) < 0)
-		*query = "";
-	return 0;
-}
-
-const char *images_login_header(struct cli *cli, const char *image)
-{
-	struct errmsg ignored = { "" };
-	const char *query;
-
-	(void)images_login(cli, image, &query, &ignored); /* it never fails */
-	return *query ? strchr(query, '=') + 1 : NULL;
-}
 
 static const char *path_of_image(struct arena *a, const char *name)
 {
@@ -159,13 +73,14 @@ static int post_image_pull(struct cli *cli, const char *name, int quiet, struct 
 {
 	struct cli_request r = {
 		.path = cli_path(cli->arena, "/images/create?fromImage=%s", name),
-		.registry_auth = images_login_header(cli, name),
+		.registry_auth = engine_progress_login_header(cli, name),
 	};
-	int err = images_post(cli, &r, NULL, quiet, msg);
+	int err = engine_progress_post(cli, &r, NULL, quiet, msg);
 
 	if (err < 0 && r.registry_auth) { /* see image_may_blame_login */
 		r.registry_auth = NULL;
-		err = images_post(cli, &r, NULL, quiet, &(struct errmsg){ "" }) < 0 ? err : 0;
+		err = engine_progress_post(cli, &r, NULL, quiet, &(struct errmsg){ "" }) < 0 ? err :
+											       0;
 	}
 	return err;
 }
@@ -302,9 +217,9 @@ static int ask_members_registry(struct project *p, struct declared_service *m)
 {
 	struct task_spec *task = &m->spec->task_template;
 	struct errmsg ignored = { "" };
-	int err =
-		resolve_images(p->cli, &task, NULL, 1,
-			       images_login_header(p->cli, m->container->image) != NULL, &ignored);
+	int err = resolve_images(p->cli, &task, NULL, 1,
+				 engine_progress_login_header(p->cli, m->container->image) != NULL,
+				 &ignored);
 	int has_answered = err == 0 && !p->cli->warning;
 
 	p->cli->warning = NULL;
@@ -342,7 +257,7 @@ static struct provenance_query ask_for_origin(struct project *p, const struct de
 	};
 
 	if (json_count(json_get(m->image, "RepoDigests")))
-		q.login = images_login_header(p->cli, q.name);
+		q.login = engine_progress_login_header(p->cli, q.name);
 	all->origin = provenance_find(&all->provenance, &q);
 	return q;
 }

@@ -1,12 +1,12 @@
 /* dependency_order.h - stops, starts or restarts services in the order of depends_on. Pure.
  *
  * The managers store each wish (model/in_place.h), so it holds without this command. Services that
- * do not depend on each other go in one request. Errors are as in private.h.
+ * do not depend on each other go in one request. Errors are as in project/project.h.
  */
 #ifndef SB_APPLETS_STACK_COMPOSE_PROJECT_DEPENDENCY_ORDER_H
 #define SB_APPLETS_STACK_COMPOSE_PROJECT_DEPENDENCY_ORDER_H
 #include "applets/lib/cli/waiting.h"
-#include "applets/stack/compose/private.h"
+#include "applets/stack/compose/project/project.h"
 
 struct dependency_order {
 	struct project *project;
@@ -37,30 +37,6 @@ int dependency_order_is_open(const struct dependency_order *w, const struct serv
 int dependency_order_step(struct dependency_order *w, struct errmsg *msg);
 /* Steps until the end. Ctrl-C gives ERR_UNAVAILABLE. */
 int dependency_order_finish(struct dependency_order *w, struct errmsg *msg);
-/* Returns 1 if the first service starts after the second. */
-int project_depends_on(const struct service *s, const struct service *other);
-/* Returns true if the first service asks for a restart whenever the second gets one. */
-bool project_restarts_with(const struct service *s, const struct service *other);
-/* Returns 1 if a wish has stopped the service. s may be NULL. */
-int project_is_stopped(const struct service *s);
-/* For a service that a command would start as it is stored. Returns true, with a warning, if a
- * rollback has settled it and it is not among the keys that the user has named. */
-bool project_pass_over_settled(const struct project *p, const struct service *s,
-			       const struct strings *keys);
-/* Returns 1 if the task neither runs nor will by itself. */
-int project_is_resting(const struct task *t);
-/* Returns 1 if that is true of all the service's tasks among these (struct task). */
-int project_all_rest(const struct service *s, const struct list *tasks);
-/* Returns 1 if only a wish starts the replica of t, and t has no successor among these tasks. Also
- * if its start was refused: a wish tries again at once, and tells the result. */
-int project_awaits_start(const struct task *t, const struct list *tasks);
-/* Returns the exit status of the task's last end; 1 if it has failed without one. */
-int project_exit_code(const struct task *t);
-/* Sets a replicated service's replicas, and changes nothing else. */
-int project_scale(struct cli *cli, const struct service *s, uint64_t replicas, struct errmsg *msg);
-/* 0, or ERR_IO with msg if a hook has failed at the task's last start or stop. */
-int project_check_hooks(const struct project *p, const struct service *s, const struct task *t,
-			struct errmsg *msg);
 /* Returns 1, with msg, if a chosen member has failed a condition that the service requires. entry:
  * of its start order. */
 int dependency_order_is_hopeless(const struct project *p, const struct service *s,

@@ -1,8 +1,8 @@
-/* Joins a project with its services and tasks in the swarm. See private.h. */
+/* Joins a project with its services and tasks in the swarm. See project/project.h. */
 #include <string.h>
 
 #include "applets/lib/cli/prefetch.h"
-#include "applets/stack/compose/private.h"
+#include "applets/stack/compose/project/project.h"
 #include "applets/stack/deploy/stack_reading.h"
 #include "base/id.h"
 #include "base/typos.h"

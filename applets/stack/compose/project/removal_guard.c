@@ -1,9 +1,9 @@
 /* Implements removal_guard.h. One host has many addresses, and a local socket may be forwarded to
  * another host. So both ends are asked who they are; spelling counts only if one is silent. */
 #include "applets/stack/compose/project/removal_guard.h"
+#include "applets/stack/compose/compose.h"
 #include <string.h>
 #include "applets/lib/cli/registry_auth.h"
-#include "applets/stack/compose/compose.h"
 #include "base/ip.h"
 
 enum { INFO_TIMEOUT_MS = 10000 };

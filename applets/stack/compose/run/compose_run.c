@@ -4,10 +4,11 @@
 #include <string.h>
 
 #include "applets/lib/cli/prefetch.h"
+#include "applets/stack/compose/commands.h"
 #include "applets/stack/compose/deployed/deployed.h"
+#include "applets/stack/compose/run/one_off.h"
 #include "applets/stack/compose/up/one_host.h"
 #include "applets/stack/compose/up/up.h"
-#include "applets/stack/compose/commands.h"
 #include "applets/stack/load/dotenv.h"
 #include "codec/yaml.h"
 #include "crypt/sha256.h"

@@ -4,7 +4,7 @@
  * a checkout. An option is refused if the files could restrict it, or tell where it applies. */
 #include <string.h>
 #include "applets/stack/compose/deployed/deployed.h"
-#include "applets/stack/compose/commands.h"
+#include "applets/stack/compose/run/one_off.h"
 
 /* Returns an option that needs the project's files, or NULL. */
 static const char *find_checkout_option(const struct one_off_options *o)

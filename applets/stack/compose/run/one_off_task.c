@@ -2,8 +2,10 @@
  * attached, so that no output is lost. */
 #include <string.h>
 
-#include "applets/stack/compose/commands.h"
-#include "applets/stack/compose/project/dependency_order.h"
+#include "applets/stack/compose/images/engine_progress.h"
+#include "applets/stack/compose/project/project_state.h"
+#include "applets/stack/compose/run/one_off.h"
+#include "applets/lib/cli/waiting.h"
 #include "docker/logmux.h"
 #include "applets/lib/model/condition.h"
 
@@ -300,8 +302,8 @@ int one_off_task_follow(struct project *p, const struct declared_service *m,
 	if (p->edge->guard(guard_one_off, &f, &f.msg) < 0)
 		return cli_failed(p->cli, &f.msg);
 	project_mute(p, 1);
-	status =
-		stack_deploy(p->cli, stack, &(struct stack_deploy){ .login = images_login }, &plan);
+	status = stack_deploy(p->cli, stack,
+			      &(struct stack_deploy){ .login = engine_progress_login }, &plan);
 	project_mute(p, 0);
 	if (status == 0)
 		status = follow_created_service(&f);

@@ -6,25 +6,12 @@
 #include <string.h>
 
 #include "applets/lib/cli/image_volumes.h"
+#include "applets/stack/compose/up/anonymous_volumes.h"
 #include "applets/stack/compose/up/service_groups.h"
+#include "applets/stack/compose/up/takeover.h"
 #include "base/path.h"
 #include "docker/docker.h"
 #include "applets/lib/model/settings.h"
-
-struct declared_service *takeover_find_service(const struct project *p,
-					       const struct json *container)
-{
-	const struct json *labels = json_get(container, "Labels");
-
-	if (json_get(labels, LABEL_TASK_ID) ||
-	    slice_is(json_string(json_get(labels, PROJECT_ONE_OFF_LABEL)), "True"))
-		return NULL;
-	for (struct declared_service *m = p->declared; m < p->declared + p->count; m++)
-		if (m->is_chosen &&
-		    slice_is(json_string(json_get(labels, STACK_SERVICE_LABEL)), m->details->key))
-			return m;
-	return NULL;
-}
 
 struct adoption {
 	const struct project *project;

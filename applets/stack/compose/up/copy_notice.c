@@ -1,5 +1,6 @@
 /* Implements copy_notice.h. A node measures a volume only when it is asked to. */
 #include "applets/stack/compose/up/copy_notice.h"
+#include "applets/stack/compose/project/project_volumes.h"
 #include <string.h>
 #include "applets/lib/cli/volume_ref.h"
 #include "applets/lib/cli/waiting.h"

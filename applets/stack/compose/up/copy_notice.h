@@ -4,7 +4,7 @@
  */
 #ifndef SB_APPLETS_STACK_COMPOSE_UP_COPY_NOTICE_H
 #define SB_APPLETS_STACK_COMPOSE_UP_COPY_NOTICE_H
-#include "applets/stack/compose/private.h"
+#include "applets/stack/compose/project/project.h"
 
 /* Prints on stderr. p->volumes must be from before the deploy. If something is newly copied, waits
  * a few seconds for its size and its peer. */

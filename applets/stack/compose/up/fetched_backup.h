@@ -1,7 +1,7 @@
 /* fetched_backup.h - `up` in a folder that `offsite get --stack` has written. Pure. */
 #ifndef SB_APPLETS_STACK_COMPOSE_UP_FETCHED_BACKUP_H
 #define SB_APPLETS_STACK_COMPOSE_UP_FETCHED_BACKUP_H
-#include "applets/stack/compose/private.h"
+#include "applets/stack/compose/project/project.h"
 
 /* Returns ERR_NOT_FOUND with msg if such a folder lacks a release's files that a chosen member
  * binds, and prints each of them; else 0. Call it before any bind is changed. */

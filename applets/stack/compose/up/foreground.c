@@ -2,7 +2,9 @@
  * dependencies. The logs go on while it starts and stops them. */
 #include <string.h>
 
+#include "applets/stack/compose/commands.h"
 #include "applets/stack/compose/data/home_choice.h"
+#include "applets/stack/compose/project/project_state.h"
 #include "applets/stack/compose/up/one_host.h"
 #include "applets/stack/compose/up/up.h"
 

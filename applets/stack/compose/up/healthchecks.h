@@ -1,7 +1,7 @@
 /* healthchecks.h - refuses health checks, and waits for them, that fail under Compose. Pure. */
 #ifndef SB_APPLETS_STACK_COMPOSE_UP_HEALTHCHECKS_H
 #define SB_APPLETS_STACK_COMPOSE_UP_HEALTHCHECKS_H
-#include "applets/stack/compose/private.h"
+#include "applets/stack/compose/project/project.h"
 
 /* Returns 0, or ERR_INVALID with msg if the member has start_interval without start_period. */
 int healthchecks_check_periods(const struct project *p, const struct declared_service *m,

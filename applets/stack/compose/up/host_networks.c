@@ -2,9 +2,10 @@
  * networks (model/interface.h). Only the swarm knows what kind an external network is. */
 #include <string.h>
 
-#include "applets/stack/compose/private.h"
-#include "applets/lib/flags/driver_opts.h"
+#include "applets/stack/compose/up/host_networks.h"
+#include "applets/stack/compose/project/project.h"
 #include "applets/stack/compose/up/port_limits.h"
+#include "applets/lib/flags/driver_opts.h"
 #include "applets/lib/flags/needs.h"
 #include "applets/stack/deploy/stack_reading.h"
 #include "applets/stack/deploy/send.h"

@@ -2,7 +2,9 @@
  *
  * The user has changed nothing, so Compose would have kept that container. With another name,
  * a program such as RabbitMQ would not find its data in the volume. */
-#include "applets/stack/compose/up/steps.h"
+#include "applets/stack/compose/up/hostnames.h"
+#include "applets/stack/compose/project/project.h"
+#include "applets/stack/compose/up/takeover.h"
 #include "applets/lib/engine/hostname.h"
 
 static int has_writable_mount(const struct container_spec *c)

@@ -1,18 +1,14 @@
-/* What `up` does about networks that are too small or have new settings, and about the host's
- * ports. */
+/* Implements network_changes.h. */
 #include <string.h>
 
-#include "applets/lib/cli/prefetch.h"
-#include "applets/stack/compose/up/steps.h"
+#include "applets/stack/compose/up/network_changes.h"
+#include "applets/stack/compose/commands.h"
+#include "applets/stack/compose/project/project.h"
+#include "applets/stack/compose/project/project_state.h"
 #include "applets/stack/deploy/network_diff.h"
-#include "applets/stack/compose/project/dependency_order.h"
-#include "applets/lib/flags/ports.h"
 #include "base/ip.h"
 #include "applets/lib/model/interface.h"
-#include "applets/lib/model/session.h"
 #include "applets/lib/model/settings.h"
-
-enum { PORT_REPORT_MS = SESSION_LOAD_MS + 3000, PORT_POLL_MS = 250 };
 
 /* Returns the service of a `run` that has ended, or NULL. */
 static const struct service *find_ended_one_off(const struct project *p, const struct list *tasks,
@@ -364,91 +360,4 @@ void network_changes_warn_of_partings(const struct project *p)
 				"first deploy with the old and the new networks\n",
 				m->details->key, keys);
 	}
-}
-
-static int is_port_published(const struct project *p, const struct port_config *port)
-{
-	for (const struct service *s = p->services; s < p->services + p->service_count; s++) {
-		const struct port_config *all = s->endpoint.ports.items;
-
-		for (uint32_t i = 0; i < s->endpoint.ports.count; i++)
-			if (all[i].published_port == port->published_port &&
-			    all[i].protocol == port->protocol)
-				return 1;
-	}
-	return 0;
-}
-
-int host_ports_has_busy(const struct project *p, const struct host *host)
-{
-	for (const struct declared_service *m = p->declared;
-	     m < p->declared + p->count && host->is_here; m++) {
-		const struct port_config *all = m->spec->endpoint_spec->ports.items;
-
-		for (uint32_t i = 0; i < m->spec->endpoint_spec->ports.count && m->is_chosen; i++)
-			if (all[i].publish_mode == PUBLISH_INGRESS && all[i].published_port &&
-			    !is_port_published(p, &all[i]) && p->edge->is_port_busy(&all[i]))
-				return 1;
-	}
-	return 0;
-}
-
-/* name: "80/tcp", or NULL for any. */
-static int has_chosen_port(const struct project *p, const char *name)
-{
-	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
-		const struct port_config *all = m->spec->endpoint_spec->ports.items;
-
-		for (uint32_t i = 0; i < m->spec->endpoint_spec->ports.count && m->is_chosen; i++)
-			if (!name ||
-			    strcmp(name, arena_printf(p->cli->arena, "%u/%s",
-						      (unsigned)all[i].published_port,
-						      ports_protocols[all[i].protocol])) == 0)
-				return 1;
-	}
-	return 0;
-}
-
-void host_ports_announce(const struct project *p)
-{
-	if (has_chosen_port(p, NULL))
-		prefetch_announce(p->cli, "/swarm/health");
-}
-
-struct port_report {
-	const struct project *project;
-	const struct host *host;
-	int was_busy;
-	const char *problem; /* of the host, with a port of the chosen members; or NULL */
-};
-
-/* The report lags either way: it may yet come, or be about a port that the user has just freed. */
-static int look_at_ports(void *context, struct arena *a, struct errmsg *msg)
-{
-	struct port_report *x = context;
-	const struct project *p = x->project;
-	const struct json *health = NULL;
-
-	x->problem = NULL;
-	if (!has_chosen_port(p, NULL) || cli_get(p->cli, a, "/swarm/health", &health, msg) < 0)
-		return !x->was_busy;
-	for (const struct json *e = json_first(json_get(health, "problems")); e; e = json_next(e)) {
-		const char *subject = json_text(a, e, "subject"), *colon = strrchr(subject, ':');
-
-		if (!x->problem && strcmp(json_text(a, e, "rule"), "listen") == 0 &&
-		    strcmp(json_text(a, e, "object"), x->host->node_id) == 0 &&
-		    has_chosen_port(p, colon ? colon + 1 : subject))
-			x->problem = json_text(p->cli->arena, e, "text");
-	}
-	return (x->problem != NULL) == x->was_busy;
-}
-
-int host_ports_check(const struct project *p, const struct host *host, int was_busy)
-{
-	struct port_report x = { p, host, .was_busy = was_busy };
-	const struct waiting_loop loop = { p->cli, look_at_ports, &x, .limit_ms = PORT_REPORT_MS,
-					   .pause_ms = PORT_POLL_MS };
-
-	(void)waiting_run(&loop, &(struct errmsg){ "" }); /* the last report counts */
-	return x.problem ? cli_fail(p->cli, "%s", x.problem) : 0;
 }

@@ -1,7 +1,7 @@
 /* Implements one_host.h. */
 #include "applets/stack/compose/up/one_host.h"
-#include <string.h>
 #include "applets/stack/compose/data/home_choice.h"
+#include <string.h>
 #include "applets/lib/routes/labelled.h"
 #include "applets/lib/routes/traefik/labels.h"
 #include "applets/lib/flags/taken_ports.h"

@@ -1,8 +1,9 @@
 /* one_host.h - what a compose file expects of its only host, and a swarm does not give by itself.
- * Pure. Results and errors are as in private.h. */
+ * Pure. Results and errors are as in project/project.h. */
 #ifndef SB_APPLETS_STACK_COMPOSE_UP_ONE_HOST_H
 #define SB_APPLETS_STACK_COMPOSE_UP_ONE_HOST_H
-#include "applets/stack/compose/private.h"
+#include "applets/stack/compose/project/project.h"
+#include "applets/stack/compose/project/up_options.h"
 
 /* Warns of chosen members that may configure eth0, or expect the engine's bridge there, although
  * that is the ingress network. */

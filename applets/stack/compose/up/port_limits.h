@@ -6,7 +6,7 @@
  */
 #ifndef SB_APPLETS_STACK_COMPOSE_UP_PORT_LIMITS_H
 #define SB_APPLETS_STACK_COMPOSE_UP_PORT_LIMITS_H
-#include "applets/stack/compose/private.h"
+#include "applets/stack/compose/project/project.h"
 
 /* Changes the members' ports. Refuses a limit that the swarm cannot keep. engines: the networks of
  * the manager's engine, or NULL. 0 or an error with msg. */

@@ -1,6 +1,7 @@
 /* Gives containers the `proxies` of docker's config.json as variables, as Compose does. */
 #include "applets/lib/cli/registry_auth.h"
-#include "applets/stack/compose/private.h"
+#include "applets/stack/compose/up/proxy_variables.h"
+#include "applets/stack/compose/project/project.h"
 #include "base/ascii.h"
 
 static const struct {

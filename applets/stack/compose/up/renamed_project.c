@@ -6,8 +6,10 @@
  * names the project, and the managers only warn. */
 #include <string.h>
 
+#include "applets/stack/compose/up/renamed_project.h"
+#include "applets/stack/compose/data/project_record.h"
 #include "applets/stack/compose/data/release_plan.h"
-#include "applets/stack/compose/up/steps.h"
+#include "applets/stack/compose/project/project.h"
 #include "applets/stack/deploy/renames.h"
 #include "applets/lib/engine/project_labels.h"
 #include "applets/lib/engine/writable.h"

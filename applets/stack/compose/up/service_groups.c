@@ -1,7 +1,7 @@
 /* Implements service_groups.h. */
 #include "applets/stack/compose/up/service_groups.h"
+#include "applets/stack/compose/project/project_state.h"
 #include <string.h>
-#include "applets/stack/compose/project/dependency_order.h"
 #include "base/path.h"
 #include "applets/lib/model/share.h"
 

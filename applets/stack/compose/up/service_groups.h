@@ -1,7 +1,7 @@
 /* service_groups.h - services of a project that run together (model/share.h). Pure. */
 #ifndef SB_APPLETS_STACK_COMPOSE_UP_SERVICE_GROUPS_H
 #define SB_APPLETS_STACK_COMPOSE_UP_SERVICE_GROUPS_H
-#include "applets/stack/compose/private.h"
+#include "applets/stack/compose/project/project.h"
 
 /* Gives the other members of m's group the replicas that --scale has given m; 0 only its guests. */
 void service_groups_scale(struct project *p, const struct declared_service *m);

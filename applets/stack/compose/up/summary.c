@@ -1,8 +1,8 @@
 /* Implements summary.h. Only the managers know which routes are served, as another stack may own a
  * host. The labels add a route's port and path. */
 #include "applets/stack/compose/up/summary.h"
+#include "applets/stack/compose/project/project.h"
 #include "applets/lib/cli/prefetch.h"
-#include "applets/stack/compose/private.h"
 #include "applets/lib/routes/labelled.h"
 #include "applets/lib/routes/route.h"
 #include "applets/swarm/volume/outside_folders.h"

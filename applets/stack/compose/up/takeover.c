@@ -2,14 +2,30 @@
 #include <string.h>
 
 #include "applets/lib/cli/prefetch.h"
+#include "applets/stack/compose/up/takeover.h"
 #include "applets/stack/compose/data/release_plan.h"
+#include "applets/stack/compose/project/project.h"
 #include "applets/stack/compose/up/one_host.h"
-#include "applets/stack/compose/up/steps.h"
 #include "applets/stack/deploy/race.h"
 #include "applets/stack/deploy/send.h"
 #include "docker/docker.h"
 #include "applets/lib/engine/own_files.h"
 #include "applets/lib/model/persistent.h"
+
+struct declared_service *takeover_find_service(const struct project *p,
+					       const struct json *container)
+{
+	const struct json *labels = json_get(container, "Labels");
+
+	if (json_get(labels, LABEL_TASK_ID) ||
+	    slice_is(json_string(json_get(labels, PROJECT_ONE_OFF_LABEL)), "True"))
+		return NULL;
+	for (struct declared_service *m = p->declared; m < p->declared + p->count; m++)
+		if (m->is_chosen &&
+		    slice_is(json_string(json_get(labels, STACK_SERVICE_LABEL)), m->details->key))
+			return m;
+	return NULL;
+}
 
 #define SAVED_IMAGE "before-swarmbox"
 

@@ -4,19 +4,41 @@
 
 #include "applets/lib/cli/registry_auth.h"
 #include "applets/lib/cli/resolve.h"
-#include "applets/stack/compose/up/service_groups.h"
+#include "applets/stack/compose/up/up.h"
+#include "applets/stack/compose/commands.h"
+#include "applets/stack/compose/data/binds.h"
+#include "applets/stack/compose/data/checkout_labels.h"
+#include "applets/stack/compose/data/data_nodes.h"
+#include "applets/stack/compose/data/file_versions.h"
 #include "applets/stack/compose/data/home_choice.h"
 #include "applets/stack/compose/data/left_data.h"
+#include "applets/stack/compose/data/missing_sources.h"
+#include "applets/stack/compose/data/own_folder.h"
+#include "applets/stack/compose/data/project_record.h"
+#include "applets/stack/compose/data/projection.h"
+#include "applets/stack/compose/data/release_sync.h"
+#include "applets/stack/compose/data/replica_volumes.h"
 #include "applets/stack/compose/data/volume_owner.h"
+#include "applets/stack/compose/images/engine_progress.h"
+#include "applets/stack/compose/images/images.h"
+#include "applets/stack/compose/project/project.h"
+#include "applets/stack/compose/project/project_state.h"
 #include "applets/stack/compose/project/removal_guard.h"
-#include "applets/stack/compose/up/healthchecks.h"
+#include "applets/stack/compose/up/anonymous_volumes.h"
 #include "applets/stack/compose/up/copy_notice.h"
 #include "applets/stack/compose/up/fetched_backup.h"
+#include "applets/stack/compose/up/healthchecks.h"
+#include "applets/stack/compose/up/host_networks.h"
+#include "applets/stack/compose/up/host_ports.h"
+#include "applets/stack/compose/up/hostnames.h"
+#include "applets/stack/compose/up/network_changes.h"
 #include "applets/stack/compose/up/one_host.h"
 #include "applets/stack/compose/up/port_limits.h"
-#include "applets/stack/compose/up/steps.h"
+#include "applets/stack/compose/up/proxy_variables.h"
+#include "applets/stack/compose/up/renamed_project.h"
+#include "applets/stack/compose/up/service_groups.h"
 #include "applets/stack/compose/up/summary.h"
-#include "applets/stack/compose/up/up.h"
+#include "applets/stack/compose/up/takeover.h"
 #include "applets/lib/routes/labelled.h"
 #include "applets/stack/deploy/changes.h"
 #include "applets/stack/deploy/externals.h"
@@ -470,7 +492,7 @@ static int prepare_project(struct up *u)
 	if (file_versions_check_volumes(p, &u->msg) < 0)
 		return ERR_INVALID;
 	label_restarts(p);
-	binds_label_checkout(&u->record, has_changed_member(p));
+	checkout_labels_apply(&u->record, has_changed_member(p));
 	if (u->o.no_start <= 0)
 		rerun_awaited_members(u);
 	if (replaces_networks(u) && network_changes_prepare(p, &u->changed_networks, &u->msg) < 0)
@@ -680,7 +702,7 @@ int up_deploy(struct up *u)
 				    .routes = u->routes,
 				    .checkout = u->record.checkout,
 				    .message = u->o.message,
-				    .login = u->o.with_logins < 0 ? NULL : images_login };
+				    .login = u->o.with_logins < 0 ? NULL : engine_progress_login };
 	struct stack stack;
 
 	if ((how.prunes || u->o.renews_volumes > 0 || project_scales_down(p)) &&
@@ -690,7 +712,7 @@ int up_deploy(struct up *u)
 		return cli_failed(p->cli, &u->msg);
 	left_data_warn(&u->record, how.prunes);
 	network_changes_warn_of_partings(p);
-	data_nodes_warn_of_dropped(&u->record);
+	left_data_warn_of_mounts(&u->record);
 	stack = project_chosen_stack(p);
 	if (renames_check(p->cli, &stack, &p->state, how.prunes ? NULL : "--remove-orphans",
 			  &u->msg) < 0 ||

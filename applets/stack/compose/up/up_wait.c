@@ -1,8 +1,10 @@
 /* The end of `compose up`: waits for the services, and says what became of each container. */
 #include "applets/lib/cli/stack_look.h"
 #include "applets/stack/compose/data/home_choice.h"
+#include "applets/stack/compose/project/project.h"
+#include "applets/stack/compose/project/project_state.h"
+#include "applets/stack/compose/up/host_ports.h"
 #include "applets/stack/compose/up/one_host.h"
-#include "applets/stack/compose/up/steps.h"
 #include "applets/stack/compose/up/up.h"
 #include "applets/lib/routes/labelled.h"
 

@@ -1,6 +1,8 @@
 /* Which folder a project gets when it is deployed from a second checkout on the same host. */
 #include <string.h>
 
+#include "applets/stack/compose/data/binds.h"
+#include "applets/stack/compose/data/project_record.h"
 #include "applets/stack/compose/data/release_plan.h"
 #include "cli_fake.h"
 #include "applets/lib/model/persistent.h"

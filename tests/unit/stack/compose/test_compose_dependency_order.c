@@ -1,5 +1,5 @@
 /* Which replicas `up` must start. */
-#include "applets/stack/compose/project/dependency_order.h"
+#include "applets/stack/compose/project/project_state.h"
 #include "unit.h"
 
 static struct task replica_with(int desired, struct task_run *run)

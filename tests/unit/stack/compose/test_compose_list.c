@@ -1,5 +1,5 @@
 /* The requests of `compose ls`. */
-#include "applets/stack/compose/private.h"
+#include "applets/stack/compose/project/project.h"
 #include "cli_fake.h"
 #include "quotes.h"
 #include "unit.h"

@@ -1,9 +1,14 @@
 /* What `up` stores of a service's needs, and prints about a project's home. */
 #include <string.h>
 
+#include "applets/stack/compose/data/binds.h"
+#include "applets/stack/compose/data/data_nodes.h"
 #include "applets/stack/compose/data/home_choice.h"
-#include "applets/stack/compose/up/copy_notice.h"
+#include "applets/stack/compose/data/project_record.h"
 #include "applets/stack/compose/data/release_plan.h"
+#include "applets/stack/compose/data/replica_volumes.h"
+#include "applets/stack/compose/up/copy_notice.h"
+#include "applets/stack/compose/up/host_networks.h"
 #include "applets/stack/deploy/changes.h"
 #include "cli_fake.h"
 #include "applets/lib/model/affinity_label.h"

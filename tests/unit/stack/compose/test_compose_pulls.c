@@ -1,5 +1,6 @@
 /* What `up` does with an image whose pull a power cut has interrupted. */
-#include "applets/stack/compose/private.h"
+#include "applets/stack/compose/images/images.h"
+#include "applets/stack/compose/project/project.h"
 #include "cli_fake.h"
 #include "applets/lib/engine/images/image_flush.h"
 #include "applets/lib/model/settings.h"

@@ -1,17 +1,20 @@
-/* private.h - shared by the files of `swarmbox compose`. Pure. Only for stack/compose.
+/* project.h - a Compose project: the services that its files declare, and those that the swarm
+ * stores. Pure.
  *
- * Unless a comment says otherwise, a function returns 0 or an error with msg, and its results live
- * in the command's arena.
+ *	project.c	finds the files, variables and name, and loads them (stack/load/load.h)
+ *	project_swarm.c	reads its services and tasks from the swarm
+ *	project_choice.c	chooses the services that a command is about
+ *
+ * In all of stack/compose, unless a comment says otherwise, a function returns 0 or an error with
+ * msg, and its results live in the command's arena.
  */
-#ifndef SB_COMPOSE_PRIVATE_H
-#define SB_COMPOSE_PRIVATE_H
+#ifndef SB_APPLETS_STACK_COMPOSE_PROJECT_PROJECT_H
+#define SB_APPLETS_STACK_COMPOSE_PROJECT_PROJECT_H
 #include "applets/lib/cli/objects.h"
-#include "applets/stack/compose/compose.h"
-#include "applets/stack/deploy/stack.h"
 #include "applets/lib/model/condition.h"
 #include "applets/lib/model/persistent.h"
-
-/* ---- project.c ---- */
+#include "applets/stack/compose/compose.h"
+#include "applets/stack/deploy/stack.h"
 
 /* On a service, with commas: its files, and the services whose restart it follows. */
 #define PROJECT_FILES_LABEL    "com.docker.compose.project.config_files"
@@ -74,6 +77,18 @@ struct project {
 	struct strings
 		new_needs; /* after home_choice_label: the services that begin to need a host */
 	struct list one_offs; /* struct service: those of `run`, which `services` lacks */
+};
+
+/* The manager that answers. */
+struct host {
+	const char *node_id, *name, *time;
+	struct objects nodes; /* all of the swarm */
+	int is_here; /* the command runs on it */
+	int is_alone; /* the swarm has no other node */
+	int64_t grown_ns; /* otherwise, when its second node joined */
+	uint64_t subnet_bits; /* the prefix length of a new network without a subnet; 0: unknown */
+	/* Its engine's addresses for ports without one: in new networks, and in "bridge"; or "". */
+	const char *network_binding, *bridge_binding;
 };
 
 enum project_depth {
@@ -186,146 +201,4 @@ void project_tell_task(const struct project *p, const struct service *s, const s
 		       const char *event);
 /* Returns "web-1"; for a global service, "web-" and the start of the node's id. */
 const char *project_task_name(struct arena *a, const char *key, const struct task *t);
-
-/* ---- the steps of `up` ---- */
-
-/* The manager that answers. */
-struct host {
-	const char *node_id, *name, *time;
-	struct objects nodes; /* all of the swarm */
-	int is_here; /* the command runs on it */
-	int is_alone; /* the swarm has no other node */
-	int64_t grown_ns; /* otherwise, when its second node joined */
-	uint64_t subnet_bits; /* the prefix length of a new network without a subnet; 0: unknown */
-	/* Its engine's addresses for ports without one: in new networks, and in "bridge"; or "". */
-	const char *network_binding, *bridge_binding;
-};
-
-struct build_options {
-	struct strings args, ssh, allowed;
-	int no_cache, pulls, pushes, quiet, with_dependencies, unused;
-	int is_whole; /* for `build`: with all platforms, and with attestations */
-	const char *progress, *builder, *provenance, *sbom;
-};
-
-enum folders_choice { FOLDERS_KEEP, FOLDERS_SWARM, FOLDERS_CHECKOUT };
-
-struct up_options {
-	int detach, wait, builds, no_build, no_deps, no_start, force_recreate, no_recreate;
-	int remove_orphans, renews_volumes, with_logins, quiet_pull, unused;
-	int aborts_on_exit, aborts_on_failure, no_prefix, timestamps, attaches_all, recreates_all;
-	int agrees, rolls_back, keeps_host_files, replaces_host_files, is_deployed;
-	const char *exit_code_from, *message, *home;
-	struct strings scales, attach, no_attach;
-	struct option_number pull, wait_timeout, timeout, folders;
-	struct build_options build;
-};
-
-/* Builds or pulls the chosen members' images as necessary, and puts the versions in the specs. */
-int images_prepare(struct project *p, const struct host *host, const struct up_options *o,
-		   struct errmsg *msg);
-/* Lets the manager sync its images, and the checkout if that is on its host. */
-void images_flush(struct project *p, const struct host *host);
-/* Sets m->image; to NULL if the manager's engine lacks it. */
-int images_inspect(struct project *p, struct declared_service *m, struct errmsg *msg);
-/* Pulls it there first. quiet: without the layers' progress. */
-int images_pull(struct project *p, struct declared_service *m, int quiet, struct errmsg *msg);
-/* Returns the header X-Registry-Auth for an image, or NULL. */
-const char *images_login_header(struct cli *cli, const char *image);
-/* As registry_auth_query, but a login that cannot be read counts as absent. */
-int images_login(struct cli *cli, const char *image, const char **query, struct errmsg *msg);
-/* Sends a POST whose answer is an engine's stream of progress, and prints that unless quiet.
- * source: the context for r's upload. */
-int images_post(struct cli *cli, struct cli_request *r, void *source, int quiet,
-		struct errmsg *msg);
-/* Returns 1 if `build` has left the manager an image for other `platforms`, which it cannot run. */
-int image_build_is_foreign(struct project *p, const struct declared_service *m);
-/* Builds a member's image after its bases, each once, and leaves them in the manager's engine. */
-int image_build_service(struct project *p, const struct declared_service *m,
-			const struct build_options *o, struct errmsg *msg);
-/* Does so for all chosen members that have `build`. */
-int image_build_chosen(struct project *p, const struct build_options *o, struct errmsg *msg);
-/* Sends a build's folder and Dockerfile to the manager's engine. query: its other parameters. */
-int build_context_build(struct project *p, const struct stack_build *b, const char *query,
-			int quiet, struct errmsg *msg);
-
-/* Returns the one of p->volumes that has a home and this "Name" or "Key", or NULL. Of several, that
- * is one in use, or else the newest. */
-const struct json *project_volume_find(const struct project *p, const char *member,
-				       const char *text);
-
-/* Finds the external networks that are local networks of nodes, and sets each member's lan_needs.
- * Changes nothing outside of p. */
-int host_networks_prepare(struct project *p, const struct host *host, struct errmsg *msg);
-
-/* Returns the chosen member for a container of Docker's Compose, or NULL. */
-struct declared_service *takeover_find_service(const struct project *p,
-					       const struct json *container);
-/* Names the chosen members' anonymous volumes; as before, unless `renews`. */
-void anonymous_volumes_name(struct project *p, const struct host *host,
-			    const struct json *containers, int renews);
-
-/* ---- compose_logs.c ---- */
-
-struct logs_options {
-	int follow, timestamps, no_prefix, unused;
-	const char *since, *until, *tail;
-	struct option_number index;
-};
-
-struct logs_watch {
-	int (*is_over)(void *context); /* asked several times a second */
-	void *context;
-};
-
-/* Prints the logs of services (const struct service *). watch may be NULL. */
-int compose_logs_print(struct project *p, const struct list *services, const struct logs_options *o,
-		       const struct logs_watch *watch, struct errmsg *msg);
-
-/* ---- the commands: each returns its exit status ---- */
-
-enum removed_images { IMAGES_LOCAL, IMAGES_ALL };
-
-struct down_options {
-	int is_interim; /* a deploy creates the services again */
-	int volumes, remove_orphans;
-	struct option_number timeout, images;
-};
-
-struct ps_options {
-	struct rows_options rows;
-	int all, services;
-	struct strings states;
-};
-
-struct config_options {
-	int quiet, services, volumes, networks, images, profiles, models, variables;
-	int no_interpolate, is_unchecked, normalizes, no_normalize, keeps_paths, is_deployed;
-	const char *output, *hash;
-	struct option_number format;
-};
-
-int compose_down_run(struct cli *cli);
-int compose_ps_run(struct cli *cli);
-int compose_logs_run(struct cli *cli);
-int compose_config_run(struct cli *cli);
-
-/* ---- compose_down.c ---- */
-
-/* Does `down` for a project whose swarm is read. Returns the exit status. */
-int compose_down_project(struct project *p, const struct strings *keys,
-			 const struct down_options *o);
-/* Only removes these services (const struct service *), dependents first; with o->volumes also
- * their anonymous volumes. Returns the exit status. */
-int compose_down_services(struct project *p, const struct list *services,
-			  const struct down_options *o);
-enum own_volumes { VOLUMES_NAMED = 1, VOLUMES_ANONYMOUS = 2 };
-/* Adds the volumes of these kinds that the project has made for such services. */
-void compose_down_add_volumes(const struct project *p, const struct list *services, unsigned kinds,
-			      struct strings *names);
-
-/* ---- proxy_variables.c ---- */
-
-/* Adds the proxies that docker's config.json names to each member's environment. */
-void proxy_variables_apply(struct project *p);
 #endif

@@ -1,0 +1,30 @@
+/* binds.h - keeps each service with the folders that it binds. Pure.
+ *
+ * The problem. Under Compose, all binds lie on one host. A swarm's task may start on another host,
+ * and would find an empty folder there.
+ *
+ * The design. Each bind is of one kind, and the first that fits counts:
+ *
+ *	projected	small and read-only: its files become secrets. projection.h has taken it
+ *	own folder	own_folder.h has chosen the swarm's folder for it
+ *	of each node	as /etc/localtime: each node uses its own path (is_of_each_node)
+ *	constrained	the managers cannot keep the folder, as for a global service; so a
+ *			constraint keeps the service on the folder's node (needs_constraint)
+ *	persistent	it lies in a folder that a service writes data to. The managers treat that
+ *			folder as a volume (model/persistent.h), under the name of its path
+ *	tie		any other: tasks need that path of one host, but keep no data there. It is
+ *			a volume without content, under the name PROJECT:PATH (name_folder)
+ *
+ * For the last three, checkout_choice.h says which checkout's folder the path stands for. Then
+ * bind_origin.h chooses the node on which the service's new folders begin.
+ *
+ * Errors are as in project/project.h. docs/reference/mounts.md has the rules that users see.
+ */
+#ifndef SB_APPLETS_STACK_COMPOSE_DATA_BINDS_H
+#define SB_APPLETS_STACK_COMPOSE_DATA_BINDS_H
+#include "applets/stack/compose/data/release_plan.h"
+
+/* Keeps services with their binds that have not travelled, after release_sync_check. Changes nothing
+ * outside of r and its project. missing: the folders that the caller must create. */
+int binds_prepare(struct release_plan *r, struct strings *missing, struct errmsg *msg);
+#endif

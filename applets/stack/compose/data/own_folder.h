@@ -1,0 +1,25 @@
+/* own_folder.h - decides whether a path of the project lies in the swarm's own folder. Pure.
+ *
+ * The problem. Under Compose, `./data` is a folder of the checkout. But a checkout on a laptop or
+ * in a CI job is on no node, and a checkout on a manager may already have the data.
+ *
+ * The design. For each bind root (release_plan.h), choose_location looks at the option --folders,
+ * then at where the record has that path, and last at where the command runs. So a path stays
+ * where it is, and only --folders moves data. In the own folder (model/project.h), a writable
+ * folder has one fixed path, and all else gets a new path with each new content. A root that stays
+ * in a checkout is left to binds.h.
+ *
+ * Errors are as in project/project.h. docs/reference/mounts.md has the rules that users see.
+ */
+#ifndef SB_APPLETS_STACK_COMPOSE_DATA_OWN_FOLDER_H
+#define SB_APPLETS_STACK_COMPOSE_DATA_OWN_FOLDER_H
+#include "applets/stack/compose/data/release_plan.h"
+
+/* Fills r->places, and chooses those for the own folder. */
+int own_folder_choose(struct release_plan *r, struct errmsg *msg);
+/* Points a member's bind to its place in the own folder. */
+void own_folder_mount(const struct release_plan *r, const struct bind_root *x,
+		      struct declared_service *m, struct mount *bind);
+/* Returns `files` of struct stack_deploy. */
+const char *own_folder_list_versions(const struct release_plan *r);
+#endif

@@ -1,0 +1,32 @@
+/* project_record.h - reads and writes the swarm's record of a project (model/project.h). Pure.
+ *
+ * The problem. The next `up` may come from another computer. It must learn from the swarm which
+ * folders have the data, and which files this `up` has brought, even if this one fails halfway.
+ *
+ * The design. A command reads the record once, and collects its changes in the plan's `next`. It
+ * writes twice at most for each node: the files that it has changed in writable folders at once,
+ * and all else after the deploy. Each write names the version that was read, so of two commands at
+ * a time, one fails.
+ *
+ * Errors are as in project/project.h.
+ */
+#ifndef SB_APPLETS_STACK_COMPOSE_DATA_PROJECT_RECORD_H
+#define SB_APPLETS_STACK_COMPOSE_DATA_PROJECT_RECORD_H
+#include "applets/stack/compose/data/release_plan.h"
+
+/* Reads the record, and project->volumes. Refuses another application of that name. The caller
+ * sets the first four members. */
+int project_record_read(struct release_plan *r, struct errmsg *msg);
+/* Refuses to delete these volumes from the checkout of another application of that name. */
+int project_record_check_deletion(struct project *p, const struct strings *volumes,
+				  struct errmsg *msg);
+/* Returns 1 if the project's last `up` has run on another computer, or the managers do not tell. */
+int project_record_has_other_computer(const struct project *p);
+/* Returns 1 if the project of that name has come from another git repository than this checkout. */
+int project_record_has_other_origin(const struct release_plan *r, const char *name);
+/* Stores what the command has brought. Unless is_deployed, only the files that it has changed in
+ * writable folders. */
+int project_record_save(struct release_plan *r, int is_deployed, struct errmsg *msg);
+/* After `down -v` of all services: removes the record, unless it has a folder. */
+void project_record_drop(struct project *p);
+#endif

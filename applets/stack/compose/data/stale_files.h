@@ -1,0 +1,21 @@
+/* stale_files.h - brings the checkout's changed files along with a start or restart. Pure. */
+#ifndef SB_APPLETS_STACK_COMPOSE_DATA_STALE_FILES_H
+#define SB_APPLETS_STACK_COMPOSE_DATA_STALE_FILES_H
+#include "applets/stack/compose/project/project.h"
+
+struct stale_files;
+
+/* Compares the files of these services (const struct service *) with the checkout's. The result is
+ * in the command's arena, and borrows both arguments. */
+struct stale_files *stale_files_find(const struct project *p, const struct list *services,
+				     enum desired_action kind);
+/* Only warns of each service that keeps a changed file. */
+void stale_files_warn(const struct project *p, const struct list *services);
+/* Sends the changed files that Compose would show after a restart, if this checkout has deployed
+ * them. Gives the ids that the wishes must renew, if any. 0, or an error with msg. */
+int stale_files_send(struct stale_files *x, struct strings *renewed, struct errmsg *msg);
+/* After the wishes, names each service that keeps another version of a file; without the checkout's
+ * files, each service with secrets. Returns the exit status: a failure if Compose would have shown
+ * the new version. */
+int stale_files_report(struct stale_files *x);
+#endif

@@ -1,0 +1,14 @@
+/* image_build.h - builds the images of services. Pure. Errors are as in project/project.h. */
+#ifndef SB_APPLETS_STACK_COMPOSE_IMAGES_IMAGE_BUILD_H
+#define SB_APPLETS_STACK_COMPOSE_IMAGES_IMAGE_BUILD_H
+#include "applets/stack/compose/project/project.h"
+#include "applets/stack/compose/project/up_options.h"
+
+/* Returns 1 if `build` has left the manager an image for other `platforms`, which it cannot run. */
+int image_build_is_foreign(struct project *p, const struct declared_service *m);
+/* Builds a member's image after its bases, each once, and leaves them in the manager's engine. */
+int image_build_service(struct project *p, const struct declared_service *m,
+			const struct build_options *o, struct errmsg *msg);
+/* Does so for all chosen members that have `build`. */
+int image_build_chosen(struct project *p, const struct build_options *o, struct errmsg *msg);
+#endif

@@ -1,0 +1,27 @@
+/* project_paths.h - a project's binds, and the three forms of a path within the project. Pure.
+ *
+ *	/home/ann/shop/data	local: absolute, in the checkout from which the command runs
+ *	./data			of the project: the same in all checkouts. The top is "."
+ *	shop:./data		a key: by this the swarm finds the folder again (model/persistent.h)
+ *
+ * Results are in the command's arena, or borrowed from the arguments.
+ */
+#ifndef SB_APPLETS_STACK_COMPOSE_PROJECT_PROJECT_PATHS_H
+#define SB_APPLETS_STACK_COMPOSE_PROJECT_PROJECT_PATHS_H
+#include "applets/stack/compose/project/project.h"
+
+/* Returns the key for an absolute path; or NULL if that lies outside the project. */
+const char *project_path_key(const struct project *p, const char *path);
+/* Returns a key's path of the project, or NULL. */
+const char *project_path_of_key(const char *key);
+/* Returns 1 if a path of the project is that other one, or lies below it. */
+int project_path_is_within(const char *path, const char *outer);
+/* Returns 1 if it is within one of these. */
+int project_path_is_within_any(const char *path, const struct strings *outer);
+/* Returns the absolute path in this checkout. */
+const char *project_path_local(const struct project *p, const char *path);
+
+/* Both return the mount of a member's bind. */
+struct mount *project_bind_mount(const struct declared_service *m, const struct stack_bind *b);
+struct mount *project_bind_at(const struct declared_service *m, uint32_t index);
+#endif

@@ -1,0 +1,21 @@
+/* project_volumes.h - searches the swarm's volumes that project_read_volumes has read. Pure.
+ *
+ * A volume is an entry of GET /swarm/volumes, and is borrowed from p->volumes.
+ */
+#ifndef SB_APPLETS_STACK_COMPOSE_PROJECT_PROJECT_VOLUMES_H
+#define SB_APPLETS_STACK_COMPOSE_PROJECT_PROJECT_VOLUMES_H
+#include "applets/stack/compose/project/project.h"
+
+/* Returns the one of p->volumes that has a home and this "Name" or "Key", or NULL. Of several, that
+ * is one in use, or else the newest. */
+const struct json *project_volume_find(const struct project *p, const char *field,
+				       const char *text);
+/* Returns the swarm's volume with this name, also if it has no home; or NULL. */
+const struct json *project_volume_named(const struct project *p, const char *name);
+/* Returns the id of a node that has one of the project's folders, or NULL. */
+const char *project_volume_find_node(const struct project *p);
+/* Returns the name of a node that has a volume; else its id. */
+const char *project_volume_host(const struct project *p, const char *node_id);
+/* Returns 1 if the container mounts that volume. writes: only a writable mount counts. */
+int project_mounts_volume(const struct container_spec *c, const char *name, int writes);
+#endif

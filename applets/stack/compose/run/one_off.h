@@ -1,0 +1,32 @@
+/* one_off.h - `compose run`: a service of its own, with one task. Pure.
+ *
+ *	compose_run.c		makes that service, as `up` would
+ *	one_off_deployed.c	makes it of the deployed service, for a command without a checkout
+ *	one_off_task.c		connects the user with its task
+ *
+ * The task gets the checkout's present files. docs/reference/projects.md has the rules.
+ */
+#ifndef SB_APPLETS_STACK_COMPOSE_RUN_ONE_OFF_H
+#define SB_APPLETS_STACK_COMPOSE_RUN_ONE_OFF_H
+#include "applets/stack/compose/project/project.h"
+#include "applets/stack/compose/project/up_options.h"
+
+struct one_off_options {
+	struct up_options up; /* first, so that the rows of `up` fit */
+	struct strings env, env_files, labels, volumes, ports, cap_add, cap_drop;
+	const char *name, *user, *working_dir, *entrypoint;
+	int removes, interactive, tty, no_tty, uses_aliases, has_service_ports, quiet;
+};
+
+/* Runs the command, and returns its exit status. */
+int compose_run_one_off(struct cli *cli);
+/* Makes a member from deployed_load fit for `run`: gives it anonymous volumes of its own, and the
+ * command's options. typed: as in struct stack_source. 0, or an error with msg; ERR_UNSUPPORTED: an
+ * option needs the checkout. */
+int one_off_deployed_prepare(struct project *p, struct declared_service *m, struct slice typed,
+			     struct errmsg *msg);
+/* Creates the one-off member's service by `stack`, starts its task, and unless that is detached,
+ * passes input, output and signals on until its end. */
+int one_off_task_follow(struct project *p, const struct declared_service *m,
+			const struct stack *stack);
+#endif
