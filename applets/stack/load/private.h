@@ -1,4 +1,7 @@
-/* private.h - shared by the files of the loader. Pure. Only for applets/stack. */
+/* private.h - shared by the files of the loader. Pure. Only for applets/stack.
+ *
+ * Calls go one way: load.c, which merges the files (extend.c, merge.c, document.c); service.c and
+ * the other sections; the files for single keys; values.c; key_table.c; loader.c. */
 #ifndef SB_STACK_PRIVATE_H
 #define SB_STACK_PRIVATE_H
 #include "applets/lib/flags/driver_opts.h"
@@ -92,7 +95,7 @@ struct key {
 /* Limit for a name in a file: with the stack's prefix it fits into one line. */
 enum { LOAD_NAME_MAX = 255 };
 
-/* ---- load.c: walking, messages ---- */
+/* ---- loader.c: messages, memory, checks; key_table.c: load_map ---- */
 
 /* Sets msg to "FILE:LINE:COLUMN: path: text". Returns err. */
 int load_error(struct loader *l, int err, const struct yaml *at, const char *format, ...)
@@ -193,6 +196,15 @@ int value_pairs(struct loader *l, const struct yaml *value, struct map *m);
 /* Loads a list of struct hook. */
 int hook_keys_load(struct loader *l, const struct yaml *value, void *to);
 
+/* ---- document.c ---- */
+
+/* The sections of a file, for top_keys. */
+struct top {
+	const struct yaml *version_at, *name, *include, *services, *networks, *volumes, *secrets,
+		*configs;
+};
+extern const struct key top_keys[];
+
 /* Parses one of the files, and gives its variables their values. *root: its first document, whose
  * `next` leads to the others; only Compose's dialect has several. */
 int load_file(struct loader *l, const struct stack_source *source, struct yaml **root);
@@ -258,16 +270,21 @@ int run_keys_load_swap(struct loader *l, const struct yaml *service, struct reso
 /* Moves the options to a container's labels. */
 void run_keys_finish(struct loader *l, struct labels *labels);
 
+/* ---- shared_keys.c ---- */
+
+/* Returns the name of the image that a service's `build` makes. */
+const char *services_built_image(struct loader *l, const struct yaml *service);
+/* The same for a service without `image`. */
+const char *built_image_name(struct loader *l, struct slice key);
+int services_load_ulimits(struct loader *l, const struct yaml *value, void *to);	/* list */
+int services_load_hosts(struct loader *l, const struct yaml *node, void *to);	/* struct strings */
+
 /* ---- the sections of a file ---- */
 
 int build_keys_load(struct loader *l, const struct yaml *value, void *to);	/* struct stack_build * */
 /* Gives all builds their bases, once the services are loaded. */
 int build_keys_link(struct loader *l);
-/* Returns the name of the image that a service's `build` makes. */
-const char *services_built_image(struct loader *l, const struct yaml *service);
-int services_load_ulimits(struct loader *l, const struct yaml *value, void *to);	/* list */
 int build_keys_load_pull_policy(struct loader *l, const struct yaml *value, void *to);	/* int */
-int services_load_hosts(struct loader *l, const struct yaml *node, void *to);	/* struct strings */
 
 /* `external:` of a network or volume: true, false, or a mapping with a name. */
 struct external {
@@ -291,8 +308,13 @@ int networks_finish(struct loader *l);
 
 /* Loads the mapping of one of a service's networks. */
 int interface_keys_load(struct loader *l, const struct yaml *node, struct network_target *target);
+/* Once the service has its networks: chooses the first, and claims the fixed addresses. */
+int interface_keys_finish(struct loader *l, const struct yaml *service, struct service_spec *spec);
+
+/* ---- network_mode.c ---- */
+
 /* Gives a service, whose ports are loaded, its networks: by `networks` or `network_mode`. */
-int interface_keys_attach(struct loader *l, const struct yaml *service, struct service_spec *spec);
+int network_mode_attach(struct loader *l, const struct yaml *service, struct service_spec *spec);
 
 int secrets_load(struct loader *l, const struct yaml *node);
 int configs_load(struct loader *l, const struct yaml *node);
