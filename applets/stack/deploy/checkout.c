@@ -1,6 +1,7 @@
 /* Implements checkout.h. A shell starts git, because git needs another environment and must not
  * print to the user's terminal. The folder is an argument, never part of a script. */
 #include "applets/stack/deploy/checkout.h"
+#include "base/ascii.h"
 
 enum {
 	ANSWER_MAX = 64 << 20, /* git's list of about a million paths */
@@ -137,39 +138,70 @@ int checkout_is_unwatched(struct cli *cli, const char *folder, const char *path,
 	return 0;
 }
 
-const char *checkout_name_remote(struct arena *a, struct slice url)
+/* Cuts a remote's URL into "user@host:port" and the path. Returns false for any other form. */
+static bool split_remote(const char *url, struct slice *authority, struct slice *path)
 {
-	char *host = arena_str(a, slice_trim(url));
-	char *scheme_end = strstr(host, "://");
-
-	if (scheme_end)
-		host = scheme_end + strlen("://");
+	const char *scheme_end = strstr(url, "://");
+	const char *host = scheme_end ? scheme_end + strlen("://") : url;
 	/* Without a scheme, a colon ends the host, as for scp; IPv6 has its own in brackets. */
 	const size_t bracket = host[strcspn(host, "[/?#")] == '[' ? strcspn(host, "]") : 0;
 	const size_t length = bracket + strcspn(host + bracket, scheme_end ? "/?#" : ":/");
-	struct slice name = { host, length };
-	struct slice path = { host + length, strcspn(host + length, "?#") };
-	const int is_scp = !scheme_end && host[length] == ':';
+	const char *rest = host + length;
+	const bool is_scp = !scheme_end && *rest == ':';
 
-	/* A password with a slash, the command of a remote helper, or a relative path. */
-	if (strchr(path.data, '@') || slice_has_prefix(path, "::") ||
-	    (!scheme_end && !is_scp && length))
-		return NULL;
+	/* A password with a slash. */
+	if (strchr(rest, '@'))
+		return false;
+	/* The command of a remote helper. */
+	if (slice_has_prefix(slice_of(rest), "::"))
+		return false;
+	/* A relative path. */
+	if (!scheme_end && !is_scp && length)
+		return false;
+	*authority = (struct slice){ host, length };
+	*path = slice_skip((struct slice){ rest, strcspn(rest, "?#") }, is_scp ? 1 : 0);
+	return true;
+}
+
+/* Returns the host in small letters, without user, port and brackets. */
+static const char *name_remote_host(struct arena *a, struct slice name)
+{
 	while (slice_find(name, '@') < name.len)
 		(void)slice_cut(&name, '@'); /* drops the user */
-	name.len = slice_find(name, slice_has_prefix(name, "[") ? ']' : ':');
-	name = slice_skip(name, slice_has_prefix(name, "[") ? 1 : 0);
-	for (char *c = host; c < host + length; c++)
-		*c = (char)(*c >= 'A' && *c <= 'Z' ? *c - 'A' + 'a' : *c);
-	path = slice_skip(path, is_scp ? 1 : 0);
+	const bool has_brackets = slice_has_prefix(name, "[");
+
+	name.len = slice_find(name, has_brackets ? ']' : ':');
+	char *host = arena_str(a, slice_skip(name, has_brackets ? 1 : 0));
+
+	for (char *c = host; *c; c++)
+		*c = ascii_lower(*c);
+	return host;
+}
+
+/* Returns the path without the slashes around it, and without ".git" or "/.git". */
+static struct slice trim_remote_path(struct slice path)
+{
 	while (slice_has_prefix(path, "/"))
 		path = slice_skip(path, 1);
 	while (path.len && path.data[path.len - 1] == '/')
 		path.len--;
 	if (path.len > strlen(".git") && slice_is(slice_skip(path, path.len - 4), ".git"))
 		path.len -= strlen(".git");
-	path.len -= path.len && path.data[path.len - 1] == '/';
-	return path.len ? arena_printf(a, "%.*s/%.*s", SLICE_ARGS(name), SLICE_ARGS(path)) : NULL;
+	if (path.len && path.data[path.len - 1] == '/')
+		path.len--;
+	return path;
+}
+
+const char *checkout_name_remote(struct arena *a, struct slice url)
+{
+	struct slice authority, path;
+
+	if (!split_remote(arena_str(a, slice_trim(url)), &authority, &path))
+		return nullptr;
+	path = trim_remote_path(path);
+	if (!path.len)
+		return nullptr;
+	return arena_printf(a, "%s/%.*s", name_remote_host(a, authority), SLICE_ARGS(path));
 }
 
 void checkout_read(struct cli *cli, const char *folder, struct checkout *out)

@@ -34,12 +34,12 @@ static bool has_plain_service(const struct stack *stack)
 /* A project's services that an earlier conversion has left cause no further question. */
 static bool converts_project(const struct stack *stack, const struct plan_state *state, bool prunes)
 {
-	uint32_t members = 0, composed = 0;
+	uint32_t services = 0, composed = 0;
 
 	OBJECTS_EACH(service, s, &state->services) {
 		if (!is_stack_member(stack, &s->spec))
 			continue;
-		members++;
+		services++;
 		if (!is_composed_spec(&s->spec))
 			continue;
 		composed++;
@@ -48,7 +48,7 @@ static bool converts_project(const struct stack *stack, const struct plan_state 
 		if (wanted ? !is_composed_spec(wanted) : prunes)
 			return true;
 	}
-	return composed && composed == members && has_plain_service(stack);
+	return composed && composed == services && has_plain_service(stack);
 }
 
 const char *conversion_warn(struct cli *cli, const struct stack *stack,

@@ -339,60 +339,117 @@ static void await_files(struct following f)
 	(void)waiting_run(&(struct waiting_loop){ f.cli, look_at_files, .context = &f }, &ignored);
 }
 
-/* Returns 1 when the waiting is over. r: the revision, or NULL if later ones have displaced it. */
-static int look_at_revision(struct following *f, struct arena *a, const struct json *r)
-{
-	const struct json *next = r ? json_next(r) : NULL;
-	const char *message = json_text(a, r, "Message");
-	const uint64_t restored = number_of_member(r, "Restores");
-	struct cli *cli = f->cli;
+enum rollout {
+	ROLLOUT_RUNS, /* it has no outcome yet, or the managers are about to undo it */
+	ROLLOUT_OVERDUE, /* it has no outcome, and the command has waited long enough */
+	ROLLOUT_SUCCEEDED,
+	ROLLOUT_FAILING, /* it has failed, and the managers have yet to begin its rollback */
+	ROLLOUT_FAILED,
+	ROLLOUT_SUPERSEDED, /* by a later revision */
+	ROLLOUT_NO_FAILURE, /* it has succeeded or is superseded, which is all that is_brief asks */
+};
 
-	if (has_outcome(r, "deploying") && f->give_up_ms && cli->now_ms(cli) >= f->give_up_ms) {
-		f->status = cli_fail(
-			cli,
-			"revision %ju has no outcome yet: %s (the managers keep "
-			"trying%s: see '%s')",
-			f->number, message,
-			json_is_true(json_get(r, "RollsBack")) ? ", and undo it if it fails" : "",
-			wording_command(cli, f->stack, "history"));
-		return 1;
-	}
-	if (f->is_brief && !has_outcome(r, "deploying") && !has_outcome(r, "failed"))
-		return 1;
-	if (restored && wording_is_compose(cli) && !json_is_true(json_get(r, "RollsBack")) &&
-	    has_outcome(r, "failed"))
-		await_files(*f); /* a file that has stayed may be the cause */
-	if (has_outcome(r, "succeeded")) {
-		if (restored && wording_is_compose(cli))
-			await_files(*f);
-		if (restored)
-			cli_printf(cli, CLI_OUT, "%s is rolled back to revision %ju\n", f->stack,
-				   restored);
-		return 1;
-	}
-	if (has_outcome(r, "failed") && !f->status) {
-		print_failed_tasks(cli, a, r);
-		f->status = CLI_FAILED;
-	}
-	if (has_outcome(r, "failed") && json_is_true(json_get(r, "RollsBack")))
-		print_new_warnings(cli, json_get(r, "Skips"), &f->warned);
-	if (has_outcome(r, "deploying") || json_is_true(json_get(r, "RollsBack"))) {
-		if (restored && !f->is_quiet && *message && strcmp(message, f->told.text) != 0)
-			cli_printf(cli, CLI_ERR, "waiting for %s\n", message);
-		errmsg_set(&f->told, 0, "%s", message);
-		return 0;
-	}
+/* r: the revision, or NULL if later ones have displaced it from the history. */
+static enum rollout classify_rollout(const struct following *f, const struct json *r)
+{
+	const bool rolls_back = json_is_true(json_get(r, "RollsBack"));
+
+	if (has_outcome(r, "deploying"))
+		return f->give_up_ms && f->cli->now_ms(f->cli) >= f->give_up_ms ? ROLLOUT_OVERDUE :
+										  ROLLOUT_RUNS;
 	if (has_outcome(r, "failed"))
-		f->status = cli_fail(cli, "revision %ju has failed: %s", f->number, message);
-	else if (!f->status || !number_of_member(next, "Restores"))
-		f->status = fail_as_superseded(cli, f->stack, f->number);
+		return rolls_back ? ROLLOUT_FAILING : ROLLOUT_FAILED;
+	if (f->is_brief)
+		return ROLLOUT_NO_FAILURE;
+	if (has_outcome(r, "succeeded"))
+		return ROLLOUT_SUCCEEDED;
+	return rolls_back ? ROLLOUT_RUNS : ROLLOUT_SUPERSEDED;
+}
+
+/* For a rollback, says once what it waits for. */
+static void tell_of_waiting(struct following *f, struct arena *a, const struct json *r)
+{
+	const char *message = json_text(a, r, "Message");
+	const bool is_news = *message && strcmp(message, f->told.text) != 0;
+
+	if (number_of_member(r, "Restores") && !f->is_quiet && is_news)
+		cli_printf(f->cli, CLI_ERR, "waiting for %s\n", message);
+	errmsg_set(&f->told, 0, "%s", message);
+}
+
+/* Shows the logs of the failed tasks, unless the command has already failed. */
+static void tell_of_failure(struct following *f, struct arena *a, const struct json *r)
+{
+	if (f->status)
+		return;
+	print_failed_tasks(f->cli, a, r);
+	f->status = CLI_FAILED;
+}
+
+/* Goes on to the next revision if that is a rollback. Returns 1 if it is none. next may be NULL. */
+static int follow_rollback(struct following *f, const struct json *next)
+{
 	if (f->is_brief || !number_of_member(next, "Restores"))
 		return 1;
 	f->number++;
 	f->give_up_ms = 0;
-	cli_printf(cli, CLI_OUT, "Rolling back %s\n", f->stack);
-	print_new_warnings(cli, json_get(next, "Warnings"), &f->warned);
+	cli_printf(f->cli, CLI_OUT, "Rolling back %s\n", f->stack);
+	print_new_warnings(f->cli, json_get(next, "Warnings"), &f->warned);
 	return 0;
+}
+
+static int fail_as_overdue(const struct following *f, struct arena *a, const struct json *r)
+{
+	return cli_fail(f->cli,
+			"revision %ju has no outcome yet: %s (the managers keep "
+			"trying%s: see '%s')",
+			f->number, json_text(a, r, "Message"),
+			json_is_true(json_get(r, "RollsBack")) ? ", and undo it if it fails" : "",
+			wording_command(f->cli, f->stack, "history"));
+}
+
+/* Returns 1 when the waiting is over. r: as for classify_rollout. */
+static int look_at_revision(struct following *f, struct arena *a, const struct json *r)
+{
+	const struct json *next = r ? json_next(r) : nullptr;
+	const uint64_t restored = number_of_member(r, "Restores");
+	const bool restores_files = restored && wording_is_compose(f->cli);
+
+	switch (classify_rollout(f, r)) {
+	case ROLLOUT_RUNS:
+		tell_of_waiting(f, a, r);
+		return 0;
+	case ROLLOUT_OVERDUE:
+		f->status = fail_as_overdue(f, a, r);
+		break;
+	case ROLLOUT_SUCCEEDED:
+		if (restores_files)
+			await_files(*f);
+		if (restored)
+			cli_printf(f->cli, CLI_OUT, "%s is rolled back to revision %ju\n", f->stack,
+				   restored);
+		break;
+	case ROLLOUT_FAILING:
+		tell_of_failure(f, a, r);
+		print_new_warnings(f->cli, json_get(r, "Skips"), &f->warned);
+		tell_of_waiting(f, a, r);
+		return 0;
+	case ROLLOUT_FAILED:
+		if (restores_files)
+			await_files(*f); /* a file that has stayed may be the cause */
+		tell_of_failure(f, a, r);
+		f->status = cli_fail(f->cli, "revision %ju has failed: %s", f->number,
+				     json_text(a, r, "Message"));
+		return follow_rollback(f, next);
+	case ROLLOUT_SUPERSEDED:
+		/* A rollback after the command's own failure is no surprise. */
+		if (!f->status || !number_of_member(next, "Restores"))
+			f->status = fail_as_superseded(f->cli, f->stack, f->number);
+		return follow_rollback(f, next);
+	case ROLLOUT_NO_FAILURE:
+		break;
+	}
+	return 1;
 }
 
 static int poll_revision(void *context, struct arena *a, struct errmsg *msg)

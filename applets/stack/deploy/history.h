@@ -1,8 +1,12 @@
 /* history.h - `history`, `rollback` and --rollback-on-failure, of stacks and projects. Pure.
  *
- * The managers decide everything (applets/manager/history/), so these commands may end at any time.
- * The functions that return an int print their messages, and that int is an exit status.
+ * The problem. A deploy may fail minutes after its request, and its rollback must not depend on a
+ * terminal that stays open.
  *
+ * The design. The managers decide everything (applets/manager/history/). These commands only poll
+ * the history, and follow a failed revision into its rollback. So they may end at any time.
+ *
+ * The functions that return an int print their messages, and that int is an exit status.
  * docs/reference/revisions.md has the columns and a rollback's target, and audit.md the authors.
  */
 #ifndef SB_STACK_HISTORY_H

@@ -10,7 +10,8 @@
 
 enum writing { WRITES_NOT, WRITES_AFTER_BOOT, WRITES_NOW };
 
-/* A stored service whose containers may outlast the deploy on a place that they should give up. */
+/* A stored service whose containers may outlast the deploy on a volume or folder that they should
+ * give up. */
 struct former_writer {
 	struct cli *cli;
 	struct service_spec spec;
@@ -32,9 +33,9 @@ static enum writing rate_writing(const struct task *t)
 		       WRITES_NOT;
 }
 
-/* Finds out whether the service's tasks write to that place. A missing service has none.
+/* Finds out whether the service's tasks write to that volume or folder. A missing service has none.
  * node_id NULL: on any node. */
-static int ask_for_writing(struct cli *cli, const char *service, const char *place,
+static int ask_for_writing(struct cli *cli, const char *service, const char *source,
 			   const char *node_id, enum writing *out, struct errmsg *msg)
 {
 	struct arena *a = cli->arena;
@@ -46,10 +47,10 @@ static int ask_for_writing(struct cli *cli, const char *service, const char *pla
 	if (err < 0)
 		return err == ERR_NOT_FOUND ? 0 : err;
 	OBJECTS_EACH(task, t, &tasks) {
-		const struct strings places = writable_of_service(
+		const struct strings sources = writable_of_service(
 			a, &(struct service_spec){ .name = service, .task_template = t->spec });
 
-		if (writable_has(&places, place) && rate_writing(t) > *out &&
+		if (writable_has(&sources, source) && rate_writing(t) > *out &&
 		    (!node_id || slice_is(slice_of(t->node_id), node_id)))
 			*out = rate_writing(t);
 	}
@@ -112,7 +113,7 @@ int renames_find_collision(struct cli *cli, const struct renames_pair *pair, int
 /* Returns 1 if the files let both services use the place, and `want` does not take over the other's
  * program. */
 static int is_shared_by_files(const struct former_writer *f, const struct service_spec *want,
-			      const char *place)
+			      const char *source)
 {
 	struct arena *a = f->cli->arena;
 
@@ -120,7 +121,7 @@ static int is_shared_by_files(const struct former_writer *f, const struct servic
 		return 0;
 	const struct strings kept = writable_of_service(a, f->updated);
 
-	return writable_has(&kept, place) &&
+	return writable_has(&kept, source) &&
 	       (is_renamed(a, f->updated, &f->spec) || !is_renamed(a, want, &f->spec));
 }
 
@@ -132,11 +133,11 @@ static int check_next_writer(const struct former_writer *f, const struct service
 	const struct strings wanted = writable_of_service(a, want);
 
 	for (uint32_t i = 0; i < held.count; i++) {
-		const char *place = held.items[i];
-		const struct renames_pair pair = { &f->spec, want, place, place, NULL };
+		const char *source = held.items[i];
+		const struct renames_pair pair = { &f->spec, want, source, source, NULL };
 		enum writing former;
 
-		if (!writable_has(&wanted, place) || is_shared_by_files(f, want, place))
+		if (!writable_has(&wanted, source) || is_shared_by_files(f, want, source))
 			continue;
 		if (ask_for_overlap(f->cli, &pair, &former, msg) < 0)
 			return ERR_IO;
@@ -146,12 +147,12 @@ static int check_next_writer(const struct former_writer *f, const struct service
 			return errmsg_set(msg, ERR_IN_USE,
 					  "service %s seems to be %s under a new name, and both "
 					  "would write to %.200s%s: %s",
-					  want->name, f->spec.name, writable_describe(a, place),
+					  want->name, f->spec.name, writable_describe(a, source),
 					  former == WRITES_NOW ? "" : " after a reboot", f->remedy);
 		cli_printf(f->cli, CLI_ERR,
 			   "warning: service %s may write to %s beside %s; if that can damage "
 			   "its data, %s\n",
-			   want->name, writable_describe(a, place), f->spec.name, f->remedy);
+			   want->name, writable_describe(a, source), f->spec.name, f->remedy);
 	}
 	return 0;
 }

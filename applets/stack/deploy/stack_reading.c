@@ -1,5 +1,6 @@
-/* Implements stack_reading.h. A path omits the names with the stack's prefix, so that it is short, and
- * usually the same for a stack and for a part of it: an announcement counts only for its path. */
+/* Implements stack_reading.h. A path omits the names with the stack's prefix, so that it is short,
+ * and usually the same for a stack and for a part of it: an announcement counts only for its
+ * path. */
 #include "applets/stack/deploy/stack_reading.h"
 #include <string.h>
 #include "applets/lib/cli/prefetch.h"
