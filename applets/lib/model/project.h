@@ -48,7 +48,8 @@ struct project_record {
 	const char *remote; /* git's origin, without credentials */
 	struct strings images; /* that its files name */
 	int has_own_folder; /* new paths go to the swarm's folder */
-	/* Key (persistent.h) -> the name of the folder or tie, or the path of its present version. */
+	/* Key (persistent.h) -> the name of the folder or tie, or the path of its present
+	 * version. */
 	struct labels folders;
 	struct strings listed; /* the paths whose files are in `files` */
 	/* Those of them in a checkout where the digests may be of tasks' writes, or of files that
@@ -59,7 +60,7 @@ struct project_record {
 	 * each path and its content in base64. Like a secret's data, no answer has it. */
 	const char *sources;
 	const char *sources_digest; /* a request with the same one need not repeat them */
-	/* Key -> `replaced` of its folder (volume.h) at the last delivery, in decimal. */
+	/* Key -> `replaced` of its folder (volume.h) at the last file sync, in decimal. */
 	struct labels replaced;
 	/* "DIGEST ./path" of the files that earlier releases have brought to writable folders,
 	 * newest first. Replaced data may have them again. */

@@ -1,8 +1,8 @@
 /* projected.h - read-only binds whose files were sent with their service. Pure.
  *
- * Each file is a secret with the name PROJECTED_PREFIX + "0/certs/key.pem": the bind's number, and the
- * path in the container. A node builds one tree of them for each task, and the container mounts a
- * link for each bind. That link leads into the tree, or to the source on the host that has it.
+ * Each file is a secret with the name PROJECTED_PREFIX + "0/certs/key.pem": the bind's number, and
+ * the path in the container. A node builds one tree of them for each task, and the container mounts
+ * a link for each bind. That link leads into the tree, or to the source on the host that has it.
  *
  * The container's FILES_LABEL has a line "0/certs" for each bind, and a line with a tab and
  * "UID GID MODE", in decimal, for each folder. The service's SOURCES_LABEL has a node's id, and
@@ -30,7 +30,8 @@ struct projected_entry {
 	uint32_t uid, gid, mode; /* of a folder */
 };
 
-/* Returns struct projected_entry, in a: the label's lines, then the files. Skips what is invalid. */
+/* Returns struct projected_entry, in a: the label's lines, then the files. Skips what is
+ * invalid. */
 struct list projected_list(struct arena *a, const struct container_spec *c);
 /* Returns the secret's path in the tree, borrowed; NULL: the container mounts it by itself. */
 const char *projected_path_of(const struct container_spec *c,

@@ -56,7 +56,7 @@ int release_is_same(const char *a, const char *b)
 }
 
 /* Returns 1 if a release has brought that content. */
-static int is_delivered(const struct release_entry *e, const char *digest)
+static int is_from_release(const struct release_entry *e, const char *digest)
 {
 	for (struct slice rest = slice_of(e->earlier); rest.len;) {
 		const struct slice one = slice_cut(&rest, ' ');
@@ -69,13 +69,16 @@ static int is_delivered(const struct release_entry *e, const char *digest)
 	return release_is_same(digest, e->last) || release_is_same(digest, e->next);
 }
 
+/* For a file that keeps its path. present: the digest of what is there, or NULL. */
 static enum release_step decide_in_place(const struct release_entry *e, const char *present)
 {
 	if (!present && !e->next)
 		return RELEASE_LEAVE;
+	/* To delete a release's file is an edit, too. */
 	if (!present)
 		return e->was_there ? RELEASE_CONFLICT : RELEASE_WRITE;
-	if (!is_delivered(e, present)) /* under a name that no release uses now, it is data */
+	/* The host has edited it. Under a name that no release uses now, it is data. */
+	if (!is_from_release(e, present))
 		return e->last || e->next ? RELEASE_CONFLICT : RELEASE_LEAVE;
 	if (!e->next)
 		return RELEASE_REMOVE;
@@ -90,21 +93,30 @@ static int is_version(const char *path)
 	return slice_has_prefix(slice_of(path), PROJECTS_RELEASES "/");
 }
 
+/* For a file that gets a new path, if tasks have a release's content at `from`. */
+static enum release_step decide_unedited_move(const struct release_entry *e, const char *at_path,
+					      const char *at_from)
+{
+	if (!at_path)
+		return strcmp(at_from, e->next) == 0 ? RELEASE_CARRY : RELEASE_WRITE;
+	if (release_is_same(at_path, e->next))
+		return RELEASE_LEAVE;
+	/* A version has its release's file, unless tasks have changed it; then that change
+	 * stays. */
+	if (is_version(e->from) && is_version(e->path) && !e->top)
+		return RELEASE_LEAVE;
+	return RELEASE_OBSTACLE;
+}
+
 /* The file that tasks use decides. An earlier release may have left another one at the path. */
 static enum release_step decide_move(const struct release_entry *e, const char *at_path,
 				     const char *at_from, int keeps)
 {
-	const int is_ours = release_is_same(at_from, e->last) || release_is_same(at_from, e->next);
-
-	if (is_ours && at_path) /* a version has its release's file, unless tasks have changed it */
-		return release_is_same(at_path, e->next) ||
-				       (is_version(e->from) && is_version(e->path) && !e->top) ?
-			       RELEASE_LEAVE :
-			       RELEASE_OBSTACLE;
-	if (is_ours)
-		return strcmp(at_from, e->next) == 0 ? RELEASE_CARRY : RELEASE_WRITE;
+	if (release_is_same(at_from, e->last) || release_is_same(at_from, e->next))
+		return decide_unedited_move(e, at_path, at_from);
 	if (!keeps)
 		return RELEASE_CONFLICT;
+	/* The host's edit goes along to the new path, unless that has a third content. */
 	if (release_is_same(at_path, at_from))
 		return RELEASE_LEAVE;
 	return !at_path || release_is_same(at_path, e->next) ? RELEASE_CARRY : RELEASE_OBSTACLE;
@@ -140,6 +152,7 @@ enum release_step release_decide(const struct release_entry *e, const char *at_p
 			known.last = at_from;
 		return decide_move(&known, at_path, at_from, keeps || is_unchanged);
 	}
+	/* If the release does not change a file, the host's edit or deletion stays. */
 	if (is_unchanged && (at_path || e->was_there))
 		return RELEASE_LEAVE;
 	const enum release_step step = decide_in_place(e, at_path);

@@ -1,7 +1,11 @@
 /* release.h - the files of a release on their way to a project's own folder (project.h). Pure.
  *
- * The host may have changed a file since the last `up`. So three digests decide, as for dpkg's
- * configuration files: what the last `up` has brought, what this one brings, and what is there.
+ * The problem. The host may have changed a file since the last `up`, and that edit must not be
+ * lost.
+ *
+ * The design. Three digests decide, as for dpkg's configuration files: what the last `up` has
+ * brought, what this one brings, and what is there (release_decide). Only a file that both the host
+ * and the release have changed is a conflict.
  *
  * The input of TRANSFER_RELEASE is a line of JSON with struct release_head, a line for each struct
  * release_entry, and then the bytes of each entry with `has_bytes`. A job that only checks prints

@@ -1,6 +1,7 @@
 /* Implements tracked.h. Lists are sorted by path. In a list of changes, a path without a digest
  * goes. */
 #include "applets/lib/model/tracked.h"
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 #include "applets/lib/model/persistent.h"
@@ -20,7 +21,7 @@ const struct table tracked_folder_table = { "TrackedFolder", sizeof(struct track
 
 static const struct field state_fields[] = {
 	ROW(tracked_state, lists, "Lists", FIELD_STRINGS, OMIT),
-	ROW(tracked_state, delivered, "Delivered", FIELD_STRING, OMIT),
+	ROW(tracked_state, synced, "Delivered", FIELD_STRING, OMIT),
 	ROW(tracked_state, present, "Present", FIELD_STRING, OMIT),
 	ROW(tracked_state, pending, "Pending", FIELD_STRING, OMIT),
 	ROW(tracked_state, is_replaced, "Replaced", FIELD_BOOL, OMIT),
@@ -154,7 +155,7 @@ const char *tracked_bind(struct arena *a, const char *version)
 	return arena_str(a, (struct slice){ version, end ? (size_t)(end - version) : 0 });
 }
 
-/* ---- the store ---- */
+/* ---- the object store ---- */
 
 static void write_object(const struct tracked *t, const char *name, const struct table *table,
 			 const void *object)
@@ -349,23 +350,52 @@ static void name_left_file(struct tracked *t, const char *path)
 		t->state.left = strings_with(t->arena, &t->state.left, path);
 }
 
+/* What becomes of a path at which the wanted list differs from the present one. */
+enum file_step {
+	FILE_FITS, /* the folder has what is wanted already */
+	FILE_IS_DATA, /* it has left the release, but no rollback may remove it */
+	FILE_IS_EDITED, /* a task or an operator has changed it, so it stays */
+	FILE_CHANGES,
+};
+
+/* wanted: without a digest, the path is to go. on_disk: the digest of what is there, or NULL. */
+static enum file_step choose_file_step(const struct tracked *t, struct label wanted,
+				       const char *on_disk)
+{
+	if (slice_equal(slice_of(on_disk), slice_of(wanted.value)))
+		return FILE_FITS;
+	/* A path that has once been data may have the only copy of that data. */
+	if (!wanted.value && find_digest(&t->state.data, wanted.key))
+		return FILE_IS_DATA;
+	/* A container mounts this folder. */
+	if (!wanted.value && is_bound_folder(t, wanted.key))
+		return FILE_IS_DATA;
+	/* Only what a release has brought is touched. A deletion counts as an edit. */
+	if (!is_same_content(on_disk, find_digest(&t->present, wanted.key)))
+		return FILE_IS_EDITED;
+	return FILE_CHANGES;
+}
+
 /* Returns 0 if the path keeps the file of another release. */
 static int change_file(struct tracked *t, struct label f, struct labels wanted)
 {
-	const char *present = t->disk->look(t, f.key);
+	const char *on_disk = t->disk->look(t, f.key);
 
-	if (slice_equal(slice_of(present), slice_of(f.value)))
-		return 1;
-	if (!f.value && (find_digest(&t->state.data, f.key) || is_bound_folder(t, f.key)))
-		return 1;
-	if (!is_same_content(present, find_digest(&t->present, f.key))) {
+	assert(t->state.pending); /* the next job must be able to recognise this change */
+	switch (choose_file_step(t, f, on_disk)) {
+	case FILE_FITS:
+	case FILE_IS_DATA:
+		break;
+	case FILE_IS_EDITED:
 		name_left_file(t, f.key);
-		return 1;
+		break;
+	case FILE_CHANGES:
+		if (!t->disk->put(t, f, on_disk))
+			return 0;
+		if (!f.value)
+			remove_empty_folders(t, f.key, wanted);
+		break;
 	}
-	if (!t->disk->put(t, f, present))
-		return 0;
-	if (!f.value)
-		remove_empty_folders(t, f.key, wanted);
 	return 1;
 }
 
@@ -388,7 +418,7 @@ static int change_files(struct tracked *t, struct labels wanted)
 	return 1;
 }
 
-/* Finds the last delivered list that has a wanted version of the bind. Returns 0 if none has. */
+/* Finds the last synced list that has a wanted version of the bind. Returns 0 if none has. */
 static int find_list(const struct tracked *t, const char *bind, struct labels *files)
 {
 	for (uint32_t i = 0; i < t->state.lists.count; i++) {
@@ -399,7 +429,7 @@ static int find_list(const struct tracked *t, const char *bind, struct labels *f
 	return 0;
 }
 
-/* Returns 0 if the store lacks a version, whose bind then keeps its files. */
+/* Returns 0 if the object store lacks a version, whose bind then keeps its files. */
 static int find_wanted(const struct tracked *t, struct labels *wanted)
 {
 	struct arena *a = t->arena;
@@ -418,7 +448,7 @@ static int find_wanted(const struct tracked *t, struct labels *wanted)
 	return is_whole;
 }
 
-/* What leaves the release becomes data, unless an entry of a delivery removes it. */
+/* What leaves the release becomes data, unless an entry of a file sync removes it. */
 static void note_data(struct tracked *t, struct labels last, struct labels next)
 {
 	for (uint32_t i = 0; i < last.count; i++) {
@@ -446,42 +476,67 @@ static void name_imported_files(struct tracked *t)
 	write_object(t, TRACKED_INDEX, &index_table, &t->state);
 }
 
+static bool has_wanted_versions(const struct tracked *t)
+{
+	for (uint32_t i = 0; i < t->folder->versions.count; i++) {
+		if (!strings_have(&t->state.versions, t->folder->versions.items[i]))
+			return false;
+	}
+	return true;
+}
+
+/* Who has chosen the wanted versions. */
+enum chooser {
+	CHOOSER_KNOWN, /* a rollback, or an `up` that has told this node its files */
+	CHOOSER_OLDER_UP, /* an `up` that does not tell the node that a file has become data */
+	CHOOSER_OLDER_UP_UNKNOWN, /* the same, and the object store lacks one of its versions */
+};
+
+/* is_whole: the object store has all wanted versions. synced: gets the last `up`'s list. */
+static enum chooser find_chooser(const struct tracked *t, bool is_whole, struct labels *synced)
+{
+	if (t->folder->unsure_at <= t->state.unsure_at)
+		return CHOOSER_KNOWN;
+	/* Without that list, there is nothing to compare the older `up` with. */
+	if (!read_list(t, t->state.synced, synced))
+		return CHOOSER_KNOWN;
+	return is_whole ? CHOOSER_OLDER_UP : CHOOSER_OLDER_UP_UNKNOWN;
+}
+
 void tracked_fit(struct tracked *t)
 {
-	const struct strings *versions = &t->folder->versions;
-	struct labels wanted, delivered;
-	uint32_t fitting = 0;
+	struct labels wanted, synced;
 
 	tracked_read(t);
-	while (fitting < versions->count &&
-	       strings_have(&t->state.versions, versions->items[fitting]))
-		fitting++;
-	if (fitting == versions->count) {
+	if (has_wanted_versions(t)) {
 		name_imported_files(t);
 		return;
 	}
+	/* Without a present list, no file can be told from data. */
 	if (!read_present(t))
 		return;
-	const int is_known = find_wanted(t, &wanted);
+	const bool is_whole = find_wanted(t, &wanted);
 
-	if (t->folder->unsure_at > t->state.unsure_at &&
-	    read_list(t, t->state.delivered, &delivered)) {
-		if (!is_known) { /* any file may be data now, so no rollback may touch one */
-			(void)change_files(t, delivered); /* as that client assumes */
-			t->disk->sweep(t, &(struct map){ 0 });
-			return;
-		}
-		note_data(t, delivered, wanted);
+	switch (find_chooser(t, is_whole, &synced)) {
+	case CHOOSER_KNOWN:
+		break;
+	case CHOOSER_OLDER_UP: /* what its release lacks may be data now */
+		note_data(t, synced, wanted);
 		t->state.data = apply_changes(t->arena, t->state.data, t->data);
+		break;
+	case CHOOSER_OLDER_UP_UNKNOWN: /* any file may be data now, so no rollback may touch one */
+		(void)change_files(t, synced); /* as that client assumes */
+		t->disk->sweep(t, &(struct map){});
+		return;
 	}
 	if (t->state.is_replaced)
 		t->state.left.count = 0;
 	finish_removals(t, wanted);
 	if (change_files(t, wanted) || t->state.pending || t->state.is_replaced)
-		save_state(t, NULL);
+		save_state(t, nullptr);
 }
 
-/* ---- a delivery ---- */
+/* ---- a file sync ---- */
 
 struct list tracked_list(struct arena *a, const struct release_head *head,
 			 const struct list *ordered)
@@ -509,7 +564,7 @@ struct list tracked_list(struct arena *a, const struct release_head *head,
 
 void tracked_open(struct tracked *t, int is_listed)
 {
-	struct labels delivered;
+	struct labels synced;
 
 	t->is_listed = is_listed;
 	tracked_read(t);
@@ -520,35 +575,47 @@ void tracked_open(struct tracked *t, int is_listed)
 	}
 	t->state.unsure_at = t->folder->unsure_at;
 	note_data(t, t->folder->last, t->folder->next);
-	if (is_listed && read_list(t, t->state.delivered, &delivered))
-		note_data(t, delivered, t->folder->next);
+	if (is_listed && read_list(t, t->state.synced, &synced))
+		note_data(t, synced, t->folder->next);
+}
+
+static bool is_entry_of_folder(const struct tracked *t, const struct release_entry *e)
+{
+	/* Such an entry names a checkout's file, or a version. */
+	if (e->root || !host_path_is_within(e->path, PROJECTS_WRITTEN))
+		return false;
+	return host_path_is_within(e->name, tracked_path(t->arena, t->folder->volume));
 }
 
 void tracked_note(struct tracked *t, struct release_entry *e, const char *at_path)
 {
-	if (!t->state.present || e->root || !host_path_is_within(e->path, PROJECTS_WRITTEN) ||
-	    !host_path_is_within(e->name, tracked_path(t->arena, t->folder->volume)))
+	if (!t->state.present || !is_entry_of_folder(t, e))
 		return;
 	const char *had = find_digest(&t->present, e->name);
-	const int is_repeated = e->next && slice_is(slice_of(e->last), e->next);
+	const bool is_repeated = e->next && slice_is(slice_of(e->last), e->next);
 
+	/* A file that the release does not change matters only if a rollback has changed it. */
 	if (is_repeated && (!e->was_there || slice_is(slice_of(had), e->next)))
 		return;
 	append_file(t->arena, &t->changes, e->name, e->next);
-	if (!e->next)
-		append_file(t->arena, &t->data, e->name, NULL);
-	else if (!had && at_path)
+	if (!e->next) /* `up` removes it, so it does not become data */
+		append_file(t->arena, &t->data, e->name, nullptr);
+	else if (!had &&
+		 at_path) /* it was there before any release, so no rollback may remove it */
 		append_file(t->arena, &t->data, e->name, "");
-	if (!e->from && (is_repeated || is_same_content(at_path, had))) {
+	if (e->from)
+		return;
+	/* `up` knows only its last release. After a rollback, this node's list is the true base. */
+	if (is_repeated || is_same_content(at_path, had)) {
 		e->last = had;
-		e->was_there = had != NULL;
+		e->was_there = had != nullptr;
 	}
 }
 
 void tracked_begin(struct tracked *t, const struct release_head *head)
 {
 	if (!t->is_listed && t->changes.count && head->folders.count) {
-		/* A wider or narrower bind has the files now, with a store of its own. */
+		/* A wider or narrower bind has the files now, with an object store of its own. */
 		t->disk->sweep(t, &(struct map){ 0 });
 		t->changes.count = 0;
 	}
@@ -590,15 +657,15 @@ void tracked_finish(struct tracked *t, const struct strings *kept)
 	if (!t->is_listed && !t->changes.count)
 		return;
 	if (!t->is_listed) { /* an older `up` names only its changes */
-		if (!read_list(t, t->state.delivered, &next))
+		if (!read_list(t, t->state.synced, &next))
 			next = t->present;
 		next = apply_changes(t->arena, next, t->changes);
 	}
 	t->present = apply_changes(t->arena, t->present, t->changes);
 	keep_present(t, t->changes);
 	t->state.left.count = 0;
-	t->state.delivered = write_list(t, next);
-	put_list_first(t, t->state.delivered);
+	t->state.synced = write_list(t, next);
+	put_list_first(t, t->state.synced);
 	(void)change_files(t, next); /* the state is saved in any case */
 	forget_versions(t, *kept);
 }
