@@ -1,21 +1,18 @@
 /* compose.h - `swarmbox compose`: a Compose project as a stack. Pure, except for compose_main*.
  *
- *	commands.c	the tables of commands and options
- *	project.c	finds a project's files, variables and name, and loads it (stack/load.h)
- *	up.c		prepares the stack with the next three, and deploys it (stack/stack.h)
- *	images.c	chooses each image; image_build.c, build_context.c and dockerignore.c build it
- *	sending/	brings a built image to the manager
- *	record/		says which folder a path stands for, and sends the files of larger binds
- *	anonymous_volumes.c		keeps volumes without a name
- *	steps/		sends files; takes over from Docker's Compose; replaces networks
- *	removal/	checks the host before `docker-compose` removes anything
- *	dependency_order.c	stops and starts services in their order
- *	up_wait.c	waits for the services
- *	foreground.c	`up` in the foreground
- *	containers/	the commands that work on containers
+ * commands.c has the table of all commands and options. A command is the file compose_NAME.c, or a
+ * folder if it needs several files:
+ *
+ *	up/		`up`; up.c has the order of its steps
+ *	run/		`run`
+ *	config/		`config`
+ *
+ * The commands share these:
+ *
+ *	project/	loads a project, reads its services and tasks, and starts or stops them in order
+ *	data/		a project's files and data; begin with release_plan.h
+ *	images/		chooses, pulls, builds and pushes images
  *	deployed/	the project as the swarm has it, for commands without a checkout
- *	completion/	what Tab offers
- *	compose_down.c, compose_ps.c, compose_logs.c, compose_config.c, config/, verbs/	the other commands
  *
  * docs/reference/projects.md says where the commands differ from Compose's, and why.
  */

@@ -8,7 +8,7 @@
 #include "codec/yaml.h"
 #include "docker/reference.h"
 
-static int choose_registry_members(struct cli *cli, struct project *p, struct errmsg *msg)
+static int choose_registry_services(struct cli *cli, struct project *p, struct errmsg *msg)
 {
 	const struct pull_push_options *o = cli->options;
 	const struct strings keys = project_arguments(cli);
@@ -19,32 +19,32 @@ static int choose_registry_members(struct cli *cli, struct project *p, struct er
 }
 
 /* Returns the line of progress for an image that is not pulled, or NULL. */
-static const char *find_pull_skip(struct project *p, struct declared_service *m)
+static const char *find_pull_skip(struct project *p, struct declared_service *d)
 {
 	const struct pull_push_options *o = p->cli->options;
-	const struct yaml *service = yaml_get(yaml_get(p->stack.tree, "services"), m->details->key);
-	int policy = yaml_get(service, "pull_policy") ? m->details->pull : PULL_ALWAYS;
+	const struct yaml *service = yaml_get(yaml_get(p->stack.tree, "services"), d->details->key);
+	int policy = yaml_get(service, "pull_policy") ? d->details->pull : PULL_ALWAYS;
 	struct errmsg ignored = { "" };
 
 	policy = o->policy.given ? (int)o->policy.value : policy;
-	if (!m->details->has_own_image)
+	if (!d->details->has_own_image)
 		return "Skipped No image to be pulled";
 	if (policy == PULL_NEVER || policy == PULL_BUILD)
 		return "Skipped";
-	if (m->details->build && o->skips_buildable > 0)
+	if (d->details->build && o->skips_buildable > 0)
 		return "Skipped Image can be built";
 	if (policy == PULL_MISSING &&
-	    !slice_is(slice_of(strrchr(m->container->image, ':')), ":latest") &&
-	    images_inspect(p, m, &ignored) == 0 && m->image)
+	    !slice_is(slice_of(strrchr(d->container->image, ':')), ":latest") &&
+	    images_inspect(p, d, &ignored) == 0 && d->image)
 		return "Skipped Image is already present locally";
 	return NULL;
 }
 
 /* Returns 1 if the error fails the command; else prints it as a warning. */
-static int is_registry_fatal(const struct project *p, const struct declared_service *m,
+static int is_registry_fatal(const struct project *p, const struct declared_service *d,
 			     int is_forgiven, struct errmsg *msg)
 {
-	errmsg_prefix(msg, 0, "%s", m->details->key);
+	errmsg_prefix(msg, 0, "%s", d->details->key);
 	if (is_forgiven)
 		cli_printf(p->cli, CLI_ERR, "warning: %s\n", msg->text);
 	return !is_forgiven;
@@ -59,22 +59,22 @@ int compose_pull_run(struct cli *cli)
 	struct project p;
 	int status = 0;
 
-	if (choose_registry_members(cli, &p, &msg) < 0)
+	if (choose_registry_services(cli, &p, &msg) < 0)
 		return cli_failed(cli, &msg);
-	for (struct declared_service *m = p.declared; m < p.declared + p.count; m++) {
-		if (!m->is_chosen || strings_have(&pulled, m->container->image))
+	for (struct declared_service *d = p.declared; d < p.declared + p.count; d++) {
+		if (!d->is_chosen || strings_have(&pulled, d->container->image))
 			continue;
-		const char *skip = find_pull_skip(&p, m);
+		const char *skip = find_pull_skip(&p, d);
 
 		if (skip)
-			project_tell(&p, "Image", labels_get(&m->spec->labels, STACK_IMAGE_LABEL),
+			project_tell(&p, "Image", labels_get(&d->spec->labels, STACK_IMAGE_LABEL),
 				     skip);
-		else if (images_pull(&p, m, p.is_quiet, &msg) == 0)
-			pulled = strings_with(cli->arena, &pulled, m->container->image);
-		else if (is_registry_fatal(&p, m, o->forgives > 0 || m->details->build, &msg))
+		else if (images_pull(&p, d, p.is_quiet, &msg) == 0)
+			pulled = strings_with(cli->arena, &pulled, d->container->image);
+		else if (is_registry_fatal(&p, d, o->forgives > 0 || d->details->build, &msg))
 			status = cli_failed(cli, &msg);
-		else if (m->details->build)
-			unbuilt = arena_printf(cli->arena, "%s %s", unbuilt, m->details->key);
+		else if (d->details->build)
+			unbuilt = arena_printf(cli->arena, "%s %s", unbuilt, d->details->key);
 	}
 	if (*unbuilt)
 		cli_printf(cli, CLI_ERR,
@@ -106,21 +106,21 @@ static int push_tagged_image(struct project *p, const char *name, struct errmsg 
 }
 
 /* Returns the exit status. */
-static int push_chosen_members(struct project *p, int forgives)
+static int push_chosen_services(struct project *p, int forgives)
 {
 	struct errmsg msg = { "" };
 
-	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
+	for (const struct declared_service *d = p->declared; d < p->declared + p->count; d++) {
 		struct strings tags = { NULL, 0 };
 
-		if (m->is_chosen && m->details->build && m->details->has_own_image)
-			tags = strings_with(p->cli->arena, &m->details->build->tags,
-					    m->container->image);
-		else if (m->is_chosen)
-			project_tell(p, "Image", m->container->image, "Skipped");
+		if (d->is_chosen && d->details->build && d->details->has_own_image)
+			tags = strings_with(p->cli->arena, &d->details->build->tags,
+					    d->container->image);
+		else if (d->is_chosen)
+			project_tell(p, "Image", d->container->image, "Skipped");
 		for (uint32_t i = 0; i < tags.count; i++)
 			if (push_tagged_image(p, tags.items[i], &msg) < 0 &&
-			    is_registry_fatal(p, m, forgives, &msg))
+			    is_registry_fatal(p, d, forgives, &msg))
 				return cli_failed(p->cli, &msg);
 	}
 	return 0;
@@ -132,9 +132,9 @@ int compose_push_run(struct cli *cli)
 	struct errmsg msg = { "" };
 	struct project p;
 
-	if (choose_registry_members(cli, &p, &msg) < 0)
+	if (choose_registry_services(cli, &p, &msg) < 0)
 		return cli_failed(cli, &msg);
-	return push_chosen_members(&p, o->forgives > 0);
+	return push_chosen_services(&p, o->forgives > 0);
 }
 
 int compose_build_run(struct cli *cli)
@@ -149,5 +149,5 @@ int compose_build_run(struct cli *cli)
 	    image_build_chosen(&p, o, &msg) < 0)
 		return cli_failed(cli, &msg);
 	p.is_quiet |= o->quiet > 0;
-	return o->pushes > 0 ? push_chosen_members(&p, 0) : 0;
+	return o->pushes > 0 ? push_chosen_services(&p, 0) : 0;
 }

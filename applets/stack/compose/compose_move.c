@@ -1,4 +1,5 @@
-/* Implements compose_move.h. For a project without services, the same request would choose a first host. */
+/* Implements compose_move.h. For a project without services, the same request would choose a first
+ * host. */
 #include "applets/stack/compose/compose_move.h"
 #include "applets/stack/compose/project/project.h"
 #include "applets/lib/cli/placement_notes.h"

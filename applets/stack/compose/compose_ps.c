@@ -1,5 +1,5 @@
 /* `compose ps`. A slot counts as Compose's container: its current task is listed. --all adds
- * the successor. A job with a schedule is listed between its runs, too; for scripts, which expect
+ * the replacement. A job with a schedule is listed between its runs, too; for scripts, which expect
  * only what runs, that needs --all. */
 #include <stdlib.h>
 #include <string.h>

@@ -40,9 +40,9 @@ static void drop_settled_services(const struct project *p, const struct strings 
 	services->count = kept;
 }
 
-/* Checks all services before the first wish. names: of the services that got it. */
-static int wish_for_services(struct dependency_order *w, const struct list *services,
-			     struct strings *names, struct errmsg *msg)
+/* Checks all services before the first request. names: of the services that got it. */
+static int request_for_services(struct dependency_order *w, const struct list *services,
+				struct strings *names, struct errmsg *msg)
 {
 	const struct project *p = w->project;
 
@@ -137,7 +137,7 @@ static int change_states(struct cli *cli, enum desired_action kind)
 
 	w.limit_ms = goal.timeout_ms;
 	if ((files && stale_files_send(files, &w.renewed, &msg) < 0) ||
-	    wish_for_services(&w, &services, &names, &msg) < 0 ||
+	    request_for_services(&w, &services, &names, &msg) < 0 ||
 	    (kind == DESIRED_STOP && warn_of_unstopped(&p, &services, &msg) < 0))
 		return cli_failed(cli, &msg);
 	if (kind == DESIRED_START)
@@ -257,7 +257,7 @@ int compose_rm_run(struct cli *cli)
 	if (removal_guard_check(cli, &msg) < 0 ||
 	    project_open(cli, &keys, &p, &services, &msg) < 0 ||
 	    (o->stops > 0 && o->force <= 0 &&
-	     wish_for_services(&stop, &services, &stopped, &msg) < 0) ||
+	     request_for_services(&stop, &services, &stopped, &msg) < 0) ||
 	    project_tasks(&p, cli->arena, TASKS_ALL, &tasks, &msg) < 0)
 		return cli_failed(cli, &msg);
 	for (uint32_t i = 0; i < services.count; i++) {

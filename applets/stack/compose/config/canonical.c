@@ -304,7 +304,7 @@ static void expand_service(const struct rewriter *r, struct yaml *s)
 		{ "sysctls", YAML_MAP, NULL },
 		{ "volumes", YAML_LIST, expand_mount },
 	};
-	const struct declared_service *m = project_find_key(r->project, s->key);
+	const struct declared_service *d = project_find_key(r->project, s->key);
 
 	for (size_t i = 0; i < sizeof(forms) / sizeof(*forms); i++) {
 		struct yaml *node = yaml_get(s, forms[i].key);
@@ -315,9 +315,9 @@ static void expand_service(const struct rewriter *r, struct yaml *s)
 		     item && forms[i].expand; item = item->next)
 			forms[i].expand(r, item);
 	}
-	if (m) {
-		expand_words(r, yaml_get(s, "command"), &m->container->args);
-		expand_words(r, yaml_get(s, "entrypoint"), &m->container->command);
+	if (d) {
+		expand_words(r, yaml_get(s, "command"), &d->container->args);
+		expand_words(r, yaml_get(s, "entrypoint"), &d->container->command);
 	}
 	expand_build(r, yaml_get(s, "build"));
 	expand_health_check(r, yaml_get(s, "healthcheck"));

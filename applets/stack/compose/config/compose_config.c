@@ -50,20 +50,20 @@ static struct yaml *resolved_services(const struct project *p)
 	const struct yaml *from = yaml_get(p->stack.tree, "services");
 	struct yaml *all = copy_yaml_node(a, &(struct yaml){ .type = YAML_MAP, .key = from->key });
 	struct yaml **last = &all->first;
-	const struct declared_service *m = p->declared;
+	const struct declared_service *d = p->declared;
 
-	for (const struct yaml *s = from->first; s; s = s->next, m++) {
+	for (const struct yaml *s = from->first; s; s = s->next, d++) {
 		struct yaml *one =
 			copy_yaml_node(a, &(struct yaml){ .type = YAML_MAP, .key = s->key });
 		struct yaml **end = &one->first;
 
-		if (!m->is_chosen)
+		if (!d->is_chosen)
 			continue;
 		for (const struct yaml *key = s->first; key; key = key->next)
 			if (!slice_is(key->key, "environment") && !slice_is(key->key, "env_file"))
 				append_yaml_child(one, &end, copy_yaml_node(a, key));
-		if (m->details->env.count)
-			append_yaml_child(one, &end, environment_node(a, &m->details->env));
+		if (d->details->env.count)
+			append_yaml_child(one, &end, environment_node(a, &d->details->env));
 		append_yaml_child(all, &last, one);
 	}
 	return all;
@@ -165,7 +165,7 @@ static void write_service_hashes(const struct project *p, const struct yaml *ser
 				 const struct strings *keys, struct buf *out)
 {
 	for (const struct yaml *s = services ? services->first : NULL; s; s = s->next) {
-		const struct declared_service *m = project_find_key(p, s->key);
+		const struct declared_service *d = project_find_key(p, s->key);
 		const char *key = arena_str(p->cli->arena, s->key);
 		uint8_t hash[SHA256_LEN];
 		char hex[SHA256_HEX];
@@ -178,7 +178,7 @@ static void write_service_hashes(const struct project *p, const struct yaml *ser
 		sha256(buf_slice(&text), hash);
 		sha256_hex(hash, hex);
 		buf_done(&text);
-		const char *label = m ? labels_get(&m->spec->labels, PROJECT_HASH_LABEL) : NULL;
+		const char *label = d ? labels_get(&d->spec->labels, PROJECT_HASH_LABEL) : NULL;
 
 		buf_printf(out, "%s %s\n", key, label ? label : hex);
 	}
@@ -222,11 +222,11 @@ static void write_project(const struct project *p, const struct strings *keys, s
 		for (uint32_t i = 0; i < p->stack.profiles.count; i++)
 			buf_printf(out, "%s\n", p->stack.profiles.items[i]);
 	} else if (o->images > 0) {
-		for (const struct declared_service *m = p->declared; m < p->declared + p->count;
-		     m++)
-			if (m->is_chosen)
+		for (const struct declared_service *d = p->declared; d < p->declared + p->count;
+		     d++)
+			if (d->is_chosen)
 				buf_printf(out, "%s\n",
-					   labels_get(&m->spec->labels, STACK_IMAGE_LABEL));
+					   labels_get(&d->spec->labels, STACK_IMAGE_LABEL));
 	} else if (o->format.value == FORMAT_JSON) {
 		write_json_tree(root, o->no_interpolate > 0, out);
 		if (is_canonical)
@@ -253,15 +253,15 @@ static int save_config(struct cli *cli, const char *path, struct slice text, str
 /* Only warns: the swarm may be newer than this client, and know the label. */
 static void warn_of_ignored_labels(const struct project *p)
 {
-	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
+	for (const struct declared_service *d = p->declared; d < p->declared + p->count; d++) {
 		struct strings routes = { NULL, 0 };
 		struct errmsg why = { "" };
 
-		if (m->is_chosen &&
-		    (settings_find_ignored(&m->spec->labels, SETTING_OF_SERVICE, &why) ||
-		     labelled_routes(p->cli->arena, m->spec, &routes, &why) < 0 ||
-		     settings_find_ignored(&m->container->labels, SETTING_OF_CONTAINER, &why)))
-			cli_printf(p->cli, CLI_ERR, "warning: service %s: %s\n", m->details->key,
+		if (d->is_chosen &&
+		    (settings_find_ignored(&d->spec->labels, SETTING_OF_SERVICE, &why) ||
+		     labelled_routes(p->cli->arena, d->spec, &routes, &why) < 0 ||
+		     settings_find_ignored(&d->container->labels, SETTING_OF_CONTAINER, &why)))
+			cli_printf(p->cli, CLI_ERR, "warning: service %s: %s\n", d->details->key,
 				   why.text);
 	}
 }

@@ -10,8 +10,8 @@
  *	of each node	as /etc/localtime: each node uses its own path (is_of_each_node)
  *	constrained	the managers cannot keep the folder, as for a global service; so a
  *			constraint keeps the service on the folder's node (needs_constraint)
- *	persistent	it lies in a folder that a service writes data to. The managers treat that
- *			folder as a volume (model/persistent.h), under the name of its path
+ *	persistent	it lies in a folder that a service writes data to (holds_data). The managers
+ *			treat that folder as a volume (model/persistent.h), named by its path
  *	tie		any other: tasks need that path of one host, but keep no data there. It is
  *			a volume without content, under the name PROJECT:PATH (name_folder)
  *
@@ -24,7 +24,7 @@
 #define SB_APPLETS_STACK_COMPOSE_DATA_BINDS_H
 #include "applets/stack/compose/data/release_plan.h"
 
-/* Keeps services with their binds that have not travelled, after release_sync_check. Changes nothing
+/* Prepares the binds of the chosen services, after release_sync_check. Changes nothing
  * outside of r and its project. missing: the folders that the caller must create. */
 int binds_prepare(struct release_plan *r, struct strings *missing, struct errmsg *msg);
 #endif

@@ -1,7 +1,4 @@
-/* Finds the host of a member's data. Implements a part of release_plan.h.
- *
- * A task needs all its mounts on one host, and so do all tasks that share one. A new folder
- * anywhere else would keep them from starting. */
+/* Implements data_nodes.h. */
 #include <string.h>
 #include "applets/lib/cli/node_volumes.h"
 #include "applets/stack/compose/data/data_nodes.h"
@@ -29,20 +26,20 @@ void data_nodes_add(struct arena *a, const struct json *v, struct strings *nodes
 }
 
 /* After `down`, only the name tells whose an anonymous volume is. */
-void data_nodes_add_slots(const struct project *p, const struct declared_service *m,
+void data_nodes_add_slots(const struct project *p, const struct declared_service *d,
 			  struct strings *nodes)
 {
 	struct arena *a = p->cli->arena;
-	const char *prefix = arena_printf(a, "%s.anonymous.", m->spec->name);
+	const char *prefix = arena_printf(a, "%s.anonymous.", d->spec->name);
 
 	for (const struct json *v = json_first(p->volumes); v; v = json_next(v)) {
 		int is_own =
-			!m->stored && slice_has_prefix(json_string(json_get(v, "Name")), prefix);
+			!d->stored && slice_has_prefix(json_string(json_get(v, "Name")), prefix);
 
 		for (const struct json *u = json_first(json_get(v, "Users")); u; u = json_next(u)) {
 			uint64_t slot = 0;
 
-			is_own |= has_text(u, "Name", m->spec->name) &&
+			is_own |= has_text(u, "Name", d->spec->name) &&
 				  json_to_u64(json_get(u, "Slot"), &slot) == 0 && slot;
 		}
 		if (is_own)
@@ -55,61 +52,61 @@ static const char *name_of_data(const struct release_plan *r, const struct mount
 {
 	if (!slice_has_prefix(slice_of(m->source), "/"))
 		return volume_name_is_valid(m->source) ? m->source : NULL;
-	const struct bind_root *x = release_plan_find_root(r, m->source);
+	const struct bind_root *root = release_plan_find_root(r, m->source);
 
-	if (!x)
+	if (!root)
 		return labels_get(&r->folders, arena_printf(r->project->cli->arena, "%s:%s",
 							    r->project->name, m->source));
-	if (x->volume)
-		return x->volume;
-	return labels_get(&r->folders, x->key) && r->options->folders.value != FOLDERS_CHECKOUT ?
-		       labels_get(&r->folders, x->key) :
-		       x->key;
+	if (root->volume)
+		return root->volume;
+	return labels_get(&r->folders, root->key) && r->options->folders.value != FOLDERS_CHECKOUT ?
+		       labels_get(&r->folders, root->key) :
+		       root->key;
 }
 
-/* Sets m->data_node, and returns the names of the member's data. */
-static struct strings locate_member(const struct release_plan *r, struct declared_service *m)
+/* Sets d->data_node, and returns the names of the service's data. */
+static struct strings locate_service(const struct release_plan *r, struct declared_service *d)
 {
 	const struct project *p = r->project;
 	struct arena *a = p->cli->arena;
 	struct strings names = { 0 }, nodes = { 0 };
 
-	if (m->spec->mode.global || m->spec->mode.global_job)
+	if (d->spec->mode.global || d->spec->mode.global_job)
 		return names;
-	for (uint32_t i = 0; i < m->container->mounts.count; i++) {
-		const struct mount *mount = LIST_AT(&m->container->mounts, struct mount, i);
+	for (uint32_t i = 0; i < d->container->mounts.count; i++) {
+		const struct mount *mount = LIST_AT(&d->container->mounts, struct mount, i);
 		const char *name = name_of_data(r, mount);
 
 		if (!name)
 			continue;
 		const struct json *v = project_volume_named(p, name);
-		const struct bind_root *x = release_plan_find_root(r, mount->source);
+		const struct bind_root *root = release_plan_find_root(r, mount->source);
 
 		names = strings_with(a, &names, name);
-		if (x && x->node_id)
-			nodes = strings_with(a, &nodes, x->node_id);
+		if (root && root->node_id)
+			nodes = strings_with(a, &nodes, root->node_id);
 		else if (json_get(v, "NodeID"))
 			nodes = strings_with(a, &nodes, json_text(a, v, "NodeID"));
 		else
 			data_nodes_add(a, v, &nodes);
 	}
-	data_nodes_add_slots(p, m, &nodes);
-	m->data_node = nodes.count ? nodes.items[0] : NULL;
+	data_nodes_add_slots(p, d, &nodes);
+	d->data_node = nodes.count ? nodes.items[0] : NULL;
 	return names;
 }
 
-/* Passes a known node between a member and its data. nodes: name -> node. Returns 1 if that was
+/* Passes a known node between a service and its data. nodes: name -> node. Returns 1 if that was
  * news. */
-static int share_node(struct declared_service *m, const struct strings *names, struct map *nodes)
+static int share_node(struct declared_service *d, const struct strings *names, struct map *nodes)
 {
 	int is_news = 0;
 
-	for (uint32_t i = 0; i < names->count && !m->near_node; i++)
-		m->near_node = map_get(nodes, slice_of(names->items[i]));
-	for (uint32_t i = 0; i < names->count && m->near_node; i++) {
+	for (uint32_t i = 0; i < names->count && !d->near_node; i++)
+		d->near_node = map_get(nodes, slice_of(names->items[i]));
+	for (uint32_t i = 0; i < names->count && d->near_node; i++) {
 		if (map_find(nodes, slice_of(names->items[i])))
 			continue;
-		map_set(nodes, slice_of(names->items[i]), (void *)m->near_node);
+		map_set(nodes, slice_of(names->items[i]), (void *)d->near_node);
 		is_news = 1;
 	}
 	return is_news;
@@ -122,7 +119,7 @@ void data_nodes_locate(const struct release_plan *r)
 	struct map nodes = { 0 };
 
 	for (uint32_t i = 0; i < p->count; i++) {
-		names[i] = locate_member(r, &p->declared[i]);
+		names[i] = locate_service(r, &p->declared[i]);
 		p->declared[i].near_node = p->declared[i].data_node;
 	}
 	for (int is_news = 1; is_news;) { /* each round adds a name */
@@ -144,9 +141,9 @@ const char *data_nodes_find_home(const struct release_plan *r)
 {
 	const struct project *p = r->project;
 
-	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
-		if (m->data_node && !m->details->is_placed && !persistent_needs_spread(m->spec))
-			return data_nodes_takes_tasks(r->host, m->data_node) ? m->data_node : NULL;
+	for (const struct declared_service *d = p->declared; d < p->declared + p->count; d++) {
+		if (d->data_node && !d->details->is_placed && !persistent_needs_spread(d->spec))
+			return data_nodes_takes_tasks(r->host, d->data_node) ? d->data_node : NULL;
 	}
 	return r->first_home;
 }

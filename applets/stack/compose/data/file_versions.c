@@ -1,5 +1,5 @@
 /* Keeps what a command does not mean to change in a service's files: their owners and modes, which
- * differ between checkouts, and under `run` their content. Implements a part of steps.h.
+ * differ between checkouts, and under `run` their content. Implements file_versions.h.
  *
  * Easy to get wrong: a checkout becomes the service's own when it changes another setting. Its
  * owners must still not count at its next `up`, so OWNERS_LABEL notes how they have differed. */
@@ -55,15 +55,15 @@ const char *file_versions_hash(struct arena *a, const struct table *table, const
 	return hash_of_bytes(a, plan_encode(a, table, object));
 }
 
-/* Returns 1 if the member would keep its hash with this container. */
-static int has_stored_hash(struct arena *a, const struct declared_service *m,
+/* Returns 1 if the service would keep its hash with this container. */
+static int has_stored_hash(struct arena *a, const struct declared_service *d,
 			   struct container_spec *c)
 {
 	const struct task_spec settings = { .container_spec = c,
-					    .resources = m->spec->task_template.resources };
+					    .resources = d->spec->task_template.resources };
 
-	return m->stored &&
-	       slice_is(slice_of(labels_get(&m->stored->spec.labels, PROJECT_HASH_LABEL)),
+	return d->stored &&
+	       slice_is(slice_of(labels_get(&d->stored->spec.labels, PROJECT_HASH_LABEL)),
 			file_versions_hash(a, &task_spec_table, &settings));
 }
 
@@ -198,15 +198,15 @@ static struct owner find_kept_owner(const struct owned *one)
 
 /* Sets each `deployed`. Returns a line for each path whose owner or mode differs from the kept
  * one, and the first such path in *first. */
-static const char *compare_owners(struct arena *a, const struct declared_service *m,
+static const char *compare_owners(struct arena *a, const struct declared_service *d,
 				  const struct list *all, const char **first)
 {
 	struct list had = { NULL, 0 };
 	const char *lines = "";
 	struct map by_key;
 
-	if (m->stored)
-		had = list_owned_paths(a, m->stored->spec.task_template.container_spec, NULL);
+	if (d->stored)
+		had = list_owned_paths(a, d->stored->spec.task_template.container_spec, NULL);
 	map_init(&by_key);
 	for (uint32_t i = 0; i < had.count; i++)
 		map_set(&by_key, slice_of(LIST_AT(&had, struct owned, i)->key),
@@ -230,15 +230,15 @@ static const char *compare_owners(struct arena *a, const struct declared_service
 
 /* Another computer's ids mean nothing on the hosts. So the service's user gets what it could not
  * read, but only with a new file or user: an unchanged `up` must restart nothing. */
-static void open_to_user(const struct project *p, const struct declared_service *m,
+static void open_to_user(const struct project *p, const struct declared_service *d,
 			 const struct list *all)
 {
-	const struct slice written = slice_of(m->container->user);
+	const struct slice written = slice_of(d->container->user);
 	const struct slice user =
-		written.len ? written : json_string(json_get(json_get(m->image, "Config"), "User"));
+		written.len ? written : json_string(json_get(json_get(d->image, "Config"), "User"));
 	const int is_new_user =
-		m->stored &&
-		!slice_equal(written, slice_of(m->stored->spec.task_template.container_spec->user));
+		d->stored &&
+		!slice_equal(written, slice_of(d->stored->spec.task_template.container_spec->user));
 	struct slice group = user;
 	const struct slice name = slice_cut(&group, ':');
 	uint64_t uid = 0, gid = UINT64_MAX;
@@ -257,7 +257,7 @@ static void open_to_user(const struct project *p, const struct declared_service 
 			cli_printf(p->cli, CLI_ERR,
 				   "warning: %s runs as %.*s, who may be unable to read %s (owner "
 				   "%u, mode %o): give the service's user as a number\n",
-				   m->details->key, SLICE_SHOWN(name), one->path, o->uid, o->mode);
+				   d->details->key, SLICE_SHOWN(name), one->path, o->uid, o->mode);
 			return;
 		}
 		o->uid = (uint32_t)uid;
@@ -265,13 +265,13 @@ static void open_to_user(const struct project *p, const struct declared_service 
 }
 
 /* Returns 1 if the service is from this checkout, whose owners have changed since. */
-static int has_own_checkout_changed(const struct project *p, const struct declared_service *m,
+static int has_own_checkout_changed(const struct project *p, const struct declared_service *d,
 				    const struct host *host, const char *note)
 {
-	const struct labels *labels = &m->stored->spec.labels;
+	const struct labels *labels = &d->stored->spec.labels;
 	const struct slice noted = slice_of(labels_get(labels, OWNERS_LABEL));
 
-	return project_has_deployed(p, m) &&
+	return project_has_deployed(p, d) &&
 	       (!noted.len || (slice_has_prefix(noted, host->node_id) && !slice_is(noted, note)));
 }
 
@@ -282,19 +282,19 @@ static const char *note_owners(struct arena *a, const struct host *host, const c
 	return arena_printf(a, "%s:%s", host->node_id, hash_of_bytes(a, slice_of(differences)));
 }
 
-/* Returns the value for OWNERS_LABEL; NULL: the member has no such file. */
-static const char *settle_owners(const struct project *p, struct declared_service *m,
+/* Returns the value for OWNERS_LABEL; NULL: the service has no such file. */
+static const char *settle_owners(const struct project *p, struct declared_service *d,
 				 const struct host *host, int is_forced)
 {
 	struct arena *a = p->cli->arena;
-	const struct list all = list_owned_paths(a, m->container, m->details);
+	const struct list all = list_owned_paths(a, d->container, d->details);
 	const char *first = NULL;
 
 	if (!all.count)
 		return NULL;
-	const char *note = note_owners(a, host, compare_owners(a, m, &all, &first));
+	const char *note = note_owners(a, host, compare_owners(a, d, &all, &first));
 
-	if (host->is_here && (!first || is_forced || has_own_checkout_changed(p, m, host, note)))
+	if (host->is_here && (!first || is_forced || has_own_checkout_changed(p, d, host, note)))
 		return note_owners(a, host, "");
 	for (uint32_t i = 0; i < all.count; i++) {
 		struct owned *one = LIST_AT(&all, struct owned, i);
@@ -303,14 +303,14 @@ static const char *settle_owners(const struct project *p, struct declared_servic
 			one->owner = find_kept_owner(one);
 	}
 	if (!host->is_here)
-		open_to_user(p, m, &all);
-	else if (m->is_chosen && !p->is_quiet && !project_has_deployed(p, m))
+		open_to_user(p, d, &all);
+	else if (d->is_chosen && !p->is_quiet && !project_has_deployed(p, d))
 		cli_printf(
 			p->cli, CLI_ERR,
 			"%s keeps the deployed owner and mode of %s: 'up --force-recreate' takes "
 			"those of this checkout\n",
-			m->details->key, first);
-	store_owners(a, m->container, &all);
+			d->details->key, first);
+	store_owners(a, d->container, &all);
 	return note;
 }
 
@@ -374,29 +374,29 @@ static int has_known_files(struct arena *a, const struct container_spec *c,
 	       are_references_known(&c->configs, &other->configs, &tops);
 }
 
-/* Gives the member its deployed files, unless other settings replace its tasks anyway: these may
+/* Gives the service its deployed files, unless other settings replace its tasks anyway: these may
  * need the new files. */
-static void keep_deployed_files(struct arena *a, struct declared_service *m)
+static void keep_deployed_files(struct arena *a, struct declared_service *d)
 {
-	const struct container_spec *stored = m->stored->spec.task_template.container_spec;
+	const struct container_spec *stored = d->stored->spec.task_template.container_spec;
 	const struct container_spec *had = model_copy(a, &container_spec_table, stored);
-	struct container_spec trial = *m->container;
+	struct container_spec candidate = *d->container;
 
-	if (!has_known_files(a, m->container, had) || !has_known_files(a, had, m->container))
+	if (!has_known_files(a, d->container, had) || !has_known_files(a, had, d->container))
 		return;
-	trial.secrets = had->secrets;
-	trial.configs = had->configs;
-	for (uint32_t i = 0; i < trial.secrets.count; i++) /* the hash has no ids */
-		LIST_AT(&trial.secrets, struct payload_reference, i)->id = NULL;
-	for (uint32_t i = 0; i < trial.configs.count; i++)
-		LIST_AT(&trial.configs, struct payload_reference, i)->id = NULL;
-	take_label_from(a, &trial.labels, &had->labels, FILES_LABEL);
-	if (!has_stored_hash(a, m, &trial))
+	candidate.secrets = had->secrets;
+	candidate.configs = had->configs;
+	for (uint32_t i = 0; i < candidate.secrets.count; i++) /* the hash has no ids */
+		LIST_AT(&candidate.secrets, struct payload_reference, i)->id = NULL;
+	for (uint32_t i = 0; i < candidate.configs.count; i++)
+		LIST_AT(&candidate.configs, struct payload_reference, i)->id = NULL;
+	take_label_from(a, &candidate.labels, &had->labels, FILES_LABEL);
+	if (!has_stored_hash(a, d, &candidate))
 		return;
-	*m->container = trial;
-	take_label_from(a, &m->spec->labels, &m->stored->spec.labels, SOURCES_LABEL);
-	m->copied_sources.count = m->live_sources.count = 0;
-	m->details->keeps_files = 1;
+	*d->container = candidate;
+	take_label_from(a, &d->spec->labels, &d->stored->spec.labels, SOURCES_LABEL);
+	d->copied_sources.count = d->live_sources.count = 0;
+	d->details->keeps_files = 1;
 }
 
 void file_versions_prepare(struct project *p, const struct host *host, const struct up_options *o,
@@ -404,20 +404,20 @@ void file_versions_prepare(struct project *p, const struct host *host, const str
 {
 	struct arena *a = p->cli->arena;
 
-	for (struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
-		const int is_replaced = m->spec->task_template.force_update != 0;
+	for (struct declared_service *d = p->declared; d < p->declared + p->count; d++) {
+		const int is_replaced = d->spec->task_template.force_update != 0;
 
-		if (!m->is_chosen && m != one_off)
+		if (!d->is_chosen && d != one_off)
 			continue;
-		const char *note = settle_owners(p, m, host, is_replaced && o->force_recreate > 0);
+		const char *note = settle_owners(p, d, host, is_replaced && o->force_recreate > 0);
 
-		if (one_off && m != one_off && m->stored && !project_all_rest(m->stored, tasks))
-			keep_deployed_files(a, m);
+		if (one_off && d != one_off && d->stored && !project_all_rest(d->stored, tasks))
+			keep_deployed_files(a, d);
 		/* The note changes only together with PROJECT_FOLDER_LABEL. */
-		if (!is_replaced && has_stored_hash(a, m, m->container))
-			take_label_from(a, &m->spec->labels, &m->stored->spec.labels, OWNERS_LABEL);
+		if (!is_replaced && has_stored_hash(a, d, d->container))
+			take_label_from(a, &d->spec->labels, &d->stored->spec.labels, OWNERS_LABEL);
 		else if (note)
-			m->spec->labels = labels_with(a, &m->spec->labels, OWNERS_LABEL, note);
+			d->spec->labels = labels_with(a, &d->spec->labels, OWNERS_LABEL, note);
 	}
 }
 
@@ -428,21 +428,21 @@ static uint32_t count_constraints(const struct service_spec *spec)
 
 int file_versions_check_volumes(const struct project *p, struct errmsg *msg)
 {
-	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
+	for (const struct declared_service *d = p->declared; d < p->declared + p->count; d++) {
 		/* A new constraint may choose the host, and so answer the question. */
-		if (!m->is_chosen || m->is_kept || !m->stored ||
-		    count_constraints(m->spec) > count_constraints(&m->stored->spec) ||
-		    (!m->spec->task_template.force_update &&
-		     has_stored_hash(p->cli->arena, m, m->container)))
+		if (!d->is_chosen || d->skips_deploy || !d->stored ||
+		    count_constraints(d->spec) > count_constraints(&d->stored->spec) ||
+		    (!d->spec->task_template.force_update &&
+		     has_stored_hash(p->cli->arena, d, d->container)))
 			continue;
-		for (uint32_t i = 0; i < m->container->mounts.count; i++) {
-			const char *name = LIST_AT(&m->container->mounts, struct mount, i)->source;
+		for (uint32_t i = 0; i < d->container->mounts.count; i++) {
+			const char *name = LIST_AT(&d->container->mounts, struct mount, i)->source;
 			const struct json *v = name ? project_volume_find(p, "Name", name) : NULL;
 			const struct slice question = json_string(json_get(v, "Question"));
 
 			if (question.len)
 				return errmsg_set(msg, ERR_IN_USE, "%s could not start again: %.*s",
-						  m->details->key, SLICE_ARGS(question));
+						  d->details->key, SLICE_ARGS(question));
 		}
 	}
 	return 0;

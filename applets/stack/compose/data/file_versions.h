@@ -11,13 +11,13 @@
 #include "applets/stack/compose/project/project.h"
 #include "applets/stack/compose/project/up_options.h"
 
-/* Comes last before the members get their hashes. Keeps the deployed owners and modes of the chosen
- * members' files against another checkout. With a one_off, which may be NULL, the running members
- * also keep their files' content. tasks: the newest ones. */
+/* Comes last before the services get their hashes. Keeps the deployed owners and modes of the
+ * chosen services' files against another checkout. With a one_off, which may be NULL, the running
+ * services also keep their files' content. tasks: the newest ones. */
 void file_versions_prepare(struct project *p, const struct host *host, const struct up_options *o,
 			   const struct declared_service *one_off, const struct list *tasks);
-/* After file_versions_prepare. ERR_IN_USE: the deploy would replace the tasks of a service whose volume
- * is undecided, so that their successors would wait. */
+/* After file_versions_prepare. ERR_IN_USE: the deploy would replace the tasks of a service whose
+ * volume is undecided, so that their replacements would wait. */
 int file_versions_check_volumes(const struct project *p, struct errmsg *msg);
 /* Returns the value of PROJECT_HASH_LABEL for these settings. */
 const char *file_versions_hash(struct arena *a, const struct table *table, const void *object);

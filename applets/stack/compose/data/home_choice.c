@@ -12,32 +12,32 @@
 #include "applets/lib/model/interface.h"
 #include "applets/lib/model/settings.h"
 
-/* is_final: the member has the settings that its service gets; else that counts as it is. */
-static struct list find_own_needs(const struct project *p, const struct declared_service *m,
+/* is_final: the service has the settings that its service gets; else that counts as it is. */
+static struct list find_own_needs(const struct project *p, const struct declared_service *d,
 				  int is_final)
 {
 	struct arena *a = p->cli->arena;
 	const struct needs_project project = { p->name, .networks = p->stack.networks,
 					       .volumes = p->stack.volumes };
 	const struct needs_service service = {
-		.spec = is_final || !m->stored ? m->spec : &m->stored->spec,
-		.hooks = m->details->hooks,
-		.keys = yaml_get(yaml_get(p->stack.tree, "services"), m->details->key),
+		.spec = is_final || !d->stored ? d->spec : &d->stored->spec,
+		.hooks = d->details->hooks,
+		.keys = yaml_get(yaml_get(p->stack.tree, "services"), d->details->key),
 	};
 	struct list needs = { 0 };
 
-	if (is_final || m->stored)
+	if (is_final || d->stored)
 		needs = needs_find(a, &project, &service);
-	for (uint32_t i = 0; i < m->lan_needs.count; i++)
-		needs_add(a, &needs, *LIST_AT(&m->lan_needs, struct affinity_need, i));
+	for (uint32_t i = 0; i < d->lan_needs.count; i++)
+		needs_add(a, &needs, *LIST_AT(&d->lan_needs, struct affinity_need, i));
 	return needs;
 }
 
-static void add_groups_needs(const struct project *p, const struct declared_service *m,
+static void add_groups_needs(const struct project *p, const struct declared_service *d,
 			     const struct declared_service *one_off, struct list *needs)
 {
 	for (const struct declared_service *o = p->declared; o < p->declared + p->count; o++) {
-		if (o == m || o->details->group != m->details->group)
+		if (o == d || o->details->group != d->details->group)
 			continue;
 		const struct list theirs = find_own_needs(p, o, o->is_chosen && o != one_off);
 
@@ -53,27 +53,27 @@ int home_choice_needs_host(struct arena *a, const struct service_spec *spec)
 	       affinity_label_find(&needs, AFFINITY_NETWORK);
 }
 
-static const char *choose_origin(const struct declared_service *m, const struct host *host)
+static const char *choose_origin(const struct declared_service *d, const struct host *host)
 {
-	const char *origin = m->stored ? labels_get(&m->stored->spec.labels, ORIGIN_LABEL) : NULL;
+	const char *origin = d->stored ? labels_get(&d->stored->spec.labels, ORIGIN_LABEL) : NULL;
 
 	return origin ? origin : host->node_id;
 }
 
 /* A service of `stack deploy` has no needs, and runs where it has always run. */
-static int had_host_need(struct arena *a, const struct declared_service *m)
+static int had_host_need(struct arena *a, const struct declared_service *d)
 {
-	return m->stored && (!affinity_label_is_set(&m->stored->spec) ||
-			     home_choice_needs_host(a, &m->stored->spec));
+	return d->stored && (!affinity_label_is_set(&d->stored->spec) ||
+			     home_choice_needs_host(a, &d->stored->spec));
 }
 
 /* A fixed address only chooses a first host, and a new label would make a revision. */
-static int has_origin(struct arena *a, const struct declared_service *m)
+static int has_origin(struct arena *a, const struct declared_service *d)
 {
-	if (home_choice_needs_host(a, m->spec))
+	if (home_choice_needs_host(a, d->spec))
 		return 1;
-	return interface_is_fixed(&m->spec->task_template) &&
-	       (!m->stored || labels_get(&m->stored->spec.labels, ORIGIN_LABEL));
+	return interface_is_fixed(&d->spec->task_template) &&
+	       (!d->stored || labels_get(&d->stored->spec.labels, ORIGIN_LABEL));
 }
 
 void home_choice_label(struct project *p, const struct host *host,
@@ -81,23 +81,23 @@ void home_choice_label(struct project *p, const struct host *host,
 {
 	struct arena *a = p->cli->arena;
 
-	for (struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
-		if (!m->is_chosen)
+	for (struct declared_service *d = p->declared; d < p->declared + p->count; d++) {
+		if (!d->is_chosen)
 			continue;
-		struct list needs = find_own_needs(p, m, 1);
+		struct list needs = find_own_needs(p, d, 1);
 
-		add_groups_needs(p, m, one_off, &needs);
-		if (affinity_label_is_set(m->spec))
+		add_groups_needs(p, d, one_off, &needs);
+		if (affinity_label_is_set(d->spec))
 			cli_printf(p->cli, CLI_ERR,
 				   "warning: %s: 'up' replaces the label " NEEDS_LABEL
 				   ": to choose a host, use deploy.placement.constraints\n",
-				   m->details->place);
-		affinity_label_write(a, m->spec, &needs);
-		if (home_choice_needs_host(a, m->spec) && !had_host_need(a, m))
-			p->new_needs = strings_with(a, &p->new_needs, m->spec->name);
-		if (has_origin(a, m) && !labels_get(&m->spec->labels, ORIGIN_LABEL))
-			m->spec->labels = labels_with(a, &m->spec->labels, ORIGIN_LABEL,
-						      choose_origin(m, host));
+				   d->details->place);
+		affinity_label_write(a, d->spec, &needs);
+		if (home_choice_needs_host(a, d->spec) && !had_host_need(a, d))
+			p->new_needs = strings_with(a, &p->new_needs, d->spec->name);
+		if (has_origin(a, d) && !labels_get(&d->spec->labels, ORIGIN_LABEL))
+			d->spec->labels = labels_with(a, &d->spec->labels, ORIGIN_LABEL,
+						      choose_origin(d, host));
 	}
 }
 
@@ -159,7 +159,7 @@ static int try_first_home(struct release_plan *r, struct errmsg *msg)
 	return 0;
 }
 
-int home_choice_read_choice(struct release_plan *r, struct errmsg *msg)
+int home_choice_read(struct release_plan *r, struct errmsg *msg)
 {
 	const struct project *p = r->project;
 	struct arena *a = p->cli->arena;
@@ -186,40 +186,41 @@ int home_choice_read_choice(struct release_plan *r, struct errmsg *msg)
 			  p->name, json_text(a, home, "Home"), name);
 }
 
-/* Returns the id of the node where the member's folders are or would begin, or NULL. */
-static const char *find_folders_node(const struct declared_service *m)
+/* Returns the id of the node where the service's folders are or would begin, or NULL. */
+static const char *find_folders_node(const struct declared_service *d)
 {
-	return m->is_chosen && (m->is_tied || persistent_has_folders(m->container)) ? m->origin :
-										      NULL;
+	return d->is_chosen && (d->is_constrained || persistent_has_folders(d->container)) ?
+		       d->origin :
+		       NULL;
 }
 
-int home_choice_check_choice(const struct release_plan *r, struct errmsg *msg)
+int home_choice_check(const struct release_plan *r, struct errmsg *msg)
 {
 	const struct project *p = r->project;
 
-	for (const struct declared_service *m = p->declared;
-	     m < p->declared + p->count && r->first_home; m++) {
-		const char *node_id = m->data_node ? m->data_node : find_folders_node(m);
+	for (const struct declared_service *d = p->declared;
+	     d < p->declared + p->count && r->first_home; d++) {
+		const char *node_id = d->data_node ? d->data_node : find_folders_node(d);
 
-		if (!node_id || strcmp(node_id, r->first_home) == 0 || m->details->is_placed ||
-		    m->spec->mode.global || m->spec->mode.global_job)
+		if (!node_id || strcmp(node_id, r->first_home) == 0 || d->details->is_placed ||
+		    d->spec->mode.global || d->spec->mode.global_job)
 			continue;
 		return errmsg_set(
 			msg, ERR_EXISTS,
 			"--home %s: service %s has %s on %s: omit --home, and then run 'swarmbox "
 			"compose move %s'%s",
-			r->options->home, m->details->key, m->data_node ? "its data" : "a folder",
+			r->options->home, d->details->key, d->data_node ? "its data" : "a folder",
 			strcmp(node_id, r->host->node_id) == 0 ? r->host->name :
 								 project_volume_host(p, node_id),
 			r->options->home,
-			m->data_node || !r->host->is_here || r->options->folders.given ?
+			d->data_node || !r->host->is_here || r->options->folders.given ?
 				"" :
 				"; or add --folders=swarm, if the checkout has no data");
 	}
 	return 0;
 }
 
-int home_choice_store_choice(const struct release_plan *r, struct errmsg *msg)
+int home_choice_store(const struct release_plan *r, struct errmsg *msg)
 {
 	struct move_client choice = { r->project->cli, .project = r->project->name };
 

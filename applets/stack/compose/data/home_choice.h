@@ -1,11 +1,12 @@
-/* home_choice.h - tells the managers what a project's services need of their place (model/affinity_label.h),
- * and tells the user where the project lives. Pure. */
+/* home_choice.h - tells the managers what a project's services need of their root
+ * (model/affinity_label.h), and tells the user where the project lives. Pure. */
 #ifndef SB_APPLETS_STACK_COMPOSE_DATA_HOME_CHOICE_H
 #define SB_APPLETS_STACK_COMPOSE_DATA_HOME_CHOICE_H
 #include "applets/stack/compose/data/release_plan.h"
 
-/* After binds_prepare and host_networks_prepare: gives the chosen members NEEDS_LABEL, and ORIGIN_LABEL if
- * they need their host or have a fixed address. one_off: the member of `run`, or NULL. */
+/* After binds_prepare and host_networks_prepare: gives the chosen services NEEDS_LABEL, and
+ * ORIGIN_LABEL if they need their host or have a fixed address. one_off: the service of `run`, or
+ * NULL. */
 void home_choice_label(struct project *p, const struct host *host,
 		       const struct declared_service *one_off);
 /* After that: returns 1 if the service needs its host or a network of that host. */
@@ -15,11 +16,11 @@ const char *home_choice_find(const struct project *p, const struct host *host);
 
 /* The option --home, in three steps. Each does nothing without it. */
 /* After project_record_read: sets r->first_home, or refuses another host than a project's home. */
-int home_choice_read_choice(struct release_plan *r, struct errmsg *msg);
+int home_choice_read(struct release_plan *r, struct errmsg *msg);
 /* After binds_prepare: refuses it if data or a folder would make another host the home. */
-int home_choice_check_choice(const struct release_plan *r, struct errmsg *msg);
+int home_choice_check(const struct release_plan *r, struct errmsg *msg);
 /* Before the deploy: tells the managers. */
-int home_choice_store_choice(const struct release_plan *r, struct errmsg *msg);
+int home_choice_store(const struct release_plan *r, struct errmsg *msg);
 
 /* After the deploy: warns of services that run apart. is_first: also names the home. */
 void home_choice_tell(const struct release_plan *r, int is_first);

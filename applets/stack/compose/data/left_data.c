@@ -1,4 +1,5 @@
-/* Implements left_data.h. engine/dropped_data.h decides; this file tells it what the project has had. */
+/* Implements left_data.h. engine/dropped_data.h decides; this file tells it what the project has
+ * had. */
 #include "applets/stack/compose/data/left_data.h"
 #include <string.h>
 #include "applets/lib/engine/dropped_data.h"
@@ -13,11 +14,11 @@ static void add_removed_services(const struct project *p, struct list *before)
 	for (const struct json *v = json_first(p->volumes); v; v = json_next(v)) {
 		struct slice target = json_string(json_get(v, "Key"));
 		struct service_spec s = { .name = arena_str(a, slice_cut(&target, ':')) };
-		const struct declared_service *m = project_find(p, s.name);
+		const struct declared_service *d = project_find(p, s.name);
 		const char *name = json_text(a, v, "Name");
 
 		if (persistent_path(name) || json_count(json_get(v, "Users")) ||
-		    (m && (m->stored || !m->is_chosen)) ||
+		    (d && (d->stored || !d->is_chosen)) ||
 		    !slice_has_prefix(slice_of(s.name), prefix) ||
 		    strings_have(&p->stack.inactive, s.name + strlen(prefix)))
 			continue;
@@ -52,7 +53,7 @@ static void warn_with_remedy(const struct project *p, const struct service_spec 
 }
 
 /* A service that the files lack and that this command does not remove loses nothing now. It counts
- * only if another service begins in its place; if it is gone, only at the other's first start. */
+ * only if another service begins in its root; if it is gone, only at the other's first start. */
 enum former_state { FORMER_CHANGES, FORMER_STAYS, FORMER_IS_GONE };
 
 /* Returns the number of warnings. */
@@ -88,15 +89,15 @@ void left_data_warn(const struct release_plan *r, int prunes)
 
 	if (r->options->folders.value != FOLDERS_KEEP)
 		return; /* that option has its own messages */
-	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
-		if (m->is_chosen)
-			dropped_data_add(a, &change.after, m->spec);
+	for (const struct declared_service *d = p->declared; d < p->declared + p->count; d++) {
+		if (d->is_chosen)
+			dropped_data_add(a, &change.after, d->spec);
 	}
 	for (const struct service *s = p->services; s < p->services + p->service_count; s++) {
-		const struct declared_service *m = project_find(p, s->spec.name);
+		const struct declared_service *d = project_find(p, s->spec.name);
 
 		dropped_data_add(a, &change.before, &s->spec);
-		if (m ? !m->is_chosen : strings_have(&p->stack.inactive, project_key_of(p, s)))
+		if (d ? !d->is_chosen : strings_have(&p->stack.inactive, project_key_of(p, s)))
 			dropped_data_add(a, &change.after, &s->spec);
 	}
 	const uint32_t stored = change.before.count;
@@ -133,44 +134,44 @@ static int is_dropped_file(const struct container_spec *c, const struct mount *h
 }
 
 /* The managers say the same, but only as the reason of a waiting task. */
-static void warn_of_two_hosts(const struct project *p, const struct declared_service *m)
+static void warn_of_two_hosts(const struct project *p, const struct declared_service *d)
 {
 	struct arena *a = p->cli->arena;
-	const struct labels folders = persistent_folders(a, m->container);
+	const struct labels folders = persistent_folders(a, d->container);
 	const struct json *first = NULL;
 
 	for (const struct json *v = json_first(p->volumes); v; v = json_next(v)) {
 		const char *name = json_text(a, v, "Name");
 
 		if (!json_get(v, "NodeID") ||
-		    !(labels_get(&folders, name) || project_mounts_volume(m->container, name, 0)))
+		    !(labels_get(&folders, name) || project_mounts_volume(d->container, name, 0)))
 			continue;
 		first = first ? first : v;
 		if (!slice_is(json_string(json_get(v, "NodeID")), json_text(a, first, "NodeID")))
 			cli_printf(p->cli, CLI_ERR,
 				   "warning: %s needs %s on %s, and %s on %s: its new task "
 				   "waits until 'swarmbox volume move' unites them\n",
-				   m->details->key, json_text(a, first, "Name"),
+				   d->details->key, json_text(a, first, "Name"),
 				   json_text(a, first, "Host"), name, json_text(a, v, "Host"));
 	}
 }
 
-static void warn_of_dropped_files(const struct release_plan *r, const struct declared_service *m)
+static void warn_of_dropped_files(const struct release_plan *r, const struct declared_service *d)
 {
 	const struct project *p = r->project;
-	const struct list *mounts = &m->stored->spec.task_template.container_spec->mounts;
+	const struct list *mounts = &d->stored->spec.task_template.container_spec->mounts;
 
 	for (uint32_t i = 0; i < mounts->count; i++) {
 		const struct mount *had = LIST_AT(mounts, struct mount, i);
 
-		if (is_dropped_file(m->container, had))
+		if (is_dropped_file(d->container, had))
 			cli_printf(p->cli, CLI_ERR,
 				   "warning: %s no longer has its writable file %s: if a task "
 				   "has changed that, it remains in %s\n",
-				   m->spec->name, had->target, had->source);
+				   d->spec->name, had->target, had->source);
 	}
-	if (!persistent_needs_spread(m->spec))
-		warn_of_two_hosts(p, m);
+	if (!persistent_needs_spread(d->spec))
+		warn_of_two_hosts(p, d);
 }
 
 /* The option --folders has its own messages. */
@@ -178,8 +179,8 @@ void left_data_warn_of_mounts(const struct release_plan *r)
 {
 	const struct project *p = r->project;
 
-	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
-		if (m->is_chosen && m->stored && r->options->folders.value == FOLDERS_KEEP)
-			warn_of_dropped_files(r, m);
+	for (const struct declared_service *d = p->declared; d < p->declared + p->count; d++) {
+		if (d->is_chosen && d->stored && r->options->folders.value == FOLDERS_KEEP)
+			warn_of_dropped_files(r, d);
 	}
 }

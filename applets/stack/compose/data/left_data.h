@@ -5,6 +5,6 @@
 
 /* prunes: the command removes the services that the files lack. */
 void left_data_warn(const struct release_plan *r, int prunes);
-/* Names the writable files that the chosen members lose, and their data on different hosts. */
+/* Names the writable files that the chosen services lose, and their data on different hosts. */
 void left_data_warn_of_mounts(const struct release_plan *r);
 #endif

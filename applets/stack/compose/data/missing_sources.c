@@ -1,4 +1,4 @@
-/* What becomes of a bind's source that is missing. Implements that part of release_plan.h.
+/* Implements missing_sources.h.
  *
  * Easy to get wrong: a source that is missing here may exist where the task runs, and a running
  * service outlives its source. So only a new bind is refused, and only on its own host. And what
@@ -18,15 +18,15 @@
 /* The targets of the binds whose source was an empty folder at first, each before a line end. */
 #define PLACEHOLDERS_LABEL "com.docker.compose.bind.placeholders"
 
-static const struct container_spec *stored_container(const struct declared_service *m)
+static const struct container_spec *stored_container(const struct declared_service *d)
 {
-	return m->stored ? m->stored->spec.task_template.container_spec : NULL;
+	return d->stored ? d->stored->spec.task_template.container_spec : NULL;
 }
 
-const struct mount *missing_sources_find_stored(const struct declared_service *m,
+const struct mount *missing_sources_find_stored(const struct declared_service *d,
 						const struct mount *bind)
 {
-	const struct container_spec *had = stored_container(m);
+	const struct container_spec *had = stored_container(d);
 
 	for (uint32_t i = 0; had && i < had->mounts.count; i++) {
 		const struct mount *old = LIST_AT(&had->mounts, struct mount, i);
@@ -50,9 +50,9 @@ static int can_see_source(const struct release_plan *r, const char *node_id, con
 /* Returns 1 if a task may create the path through a bind of a folder around it. */
 static int is_made_by_task(const struct project *p, const char *path)
 {
-	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
-		for (uint32_t i = 0; i < m->details->binds.count; i++) {
-			const struct mount *bind = project_bind_at(m, i);
+	for (const struct declared_service *d = p->declared; d < p->declared + p->count; d++) {
+		for (uint32_t i = 0; i < d->details->binds.count; i++) {
+			const struct mount *bind = project_bind_at(d, i);
 
 			if (!bind->read_only && host_path_is_within(path, bind->source) &&
 			    strcmp(path, bind->source) != 0)
@@ -62,14 +62,14 @@ static int is_made_by_task(const struct project *p, const char *path)
 	return 0;
 }
 
-int missing_sources_check_socket(const struct release_plan *r, const struct declared_service *m,
+int missing_sources_check_socket(const struct release_plan *r, const struct declared_service *d,
 				 const struct stack_bind *b, const char *node_id,
 				 struct errmsg *msg)
 {
-	const struct mount *bind = project_bind_mount(m, b);
+	const struct mount *bind = project_bind_mount(d, b);
 
 	if (!can_see_source(r, node_id, bind->source) ||
-	    !project_is_missing(r->project, bind->source) || missing_sources_find_stored(m, bind) ||
+	    !project_is_missing(r->project, bind->source) || missing_sources_find_stored(d, bind) ||
 	    is_made_by_task(r->project, bind->source))
 		return 0;
 	return errmsg_set(msg, ERR_NOT_FOUND,
@@ -90,7 +90,7 @@ static int has_one_replica(const struct service_spec *spec)
 	return !spec->mode.global && !spec->mode.global_job && project_replicas(spec) <= 1;
 }
 
-/* Returns the id of the node that the member's tasks will use; "" if that is not known. */
+/* Returns the id of the node that the service's tasks will use; "" if that is not known. */
 static const char *find_likely_home(const struct release_plan *r, const char *data_node)
 {
 	const char *home = data_node ? data_node : home_choice_find(r->project, r->host);
@@ -109,52 +109,78 @@ static int is_programs_path(const char *path)
 	       slice_has_prefix(slice_of(path), "/dev/shm/");
 }
 
-int missing_sources_needs_tie(const struct release_plan *r, const struct declared_service *m,
+/* name: of the tie. */
+static bool may_be_tie(const struct declared_service *d, const struct stack_bind *b,
+		       const char *name)
+{
+	const char *source = project_bind_mount(d, b)->source;
+
+	/* The project must be able to create the path as a folder. */
+	if (!host_path_is_of_system(source) || !b->may_create || host_path_is_socket(source))
+		return false;
+	if (!persistent_path(name))
+		return false;
+	/* The file chooses the service's nodes, or wants no bind to keep it. */
+	if (d->details->is_placed || persistent_is_declined(d->container))
+		return false;
+	/* A tie would gather all replicas on one host. */
+	return has_one_replica(d->spec) || !persistent_needs_spread(d->spec);
+}
+
+int missing_sources_needs_tie(const struct release_plan *r, const struct declared_service *d,
 			      const struct stack_bind *b, const char **home)
 {
-	const struct mount *bind = project_bind_mount(m, b);
+	const struct mount *bind = project_bind_mount(d, b);
 	struct arena *a = r->project->cli->arena;
 	const char *name = arena_printf(a, "%s:%s", r->project->name, bind->source);
-	const struct labels had = persistent_folders(a, stored_container(m));
+	const struct labels had = persistent_folders(a, stored_container(d));
 
-	if (!host_path_is_of_system(bind->source) || !b->may_create ||
-	    host_path_is_socket(bind->source) || !persistent_path(name) || m->details->is_placed ||
-	    persistent_is_declined(m->container) ||
-	    (!has_one_replica(m->spec) && persistent_needs_spread(m->spec)))
+	if (!may_be_tie(d, b, name))
 		return 0;
-	if (missing_sources_find_stored(m, bind))
+	/* A deployed bind stays what it is, or the tasks would be replaced for nothing. */
+	if (missing_sources_find_stored(d, bind))
 		return labels_get(&had, name) != NULL;
 	if (project_volume_find(r->project, "Name", name))
 		return 1;
-	if (!is_programs_path(bind->source) &&
-	    !(r->host->is_here && project_is_missing(r->project, bind->source)))
+	const bool is_missing_here =
+		r->host->is_here && project_is_missing(r->project, bind->source);
+
+	if (!is_programs_path(bind->source) && !is_missing_here)
 		return 0;
 	const char *node_id = find_likely_home(r, *home);
 
-	if (can_see_source(r, node_id, bind->source) ?
-		    !project_is_missing(r->project, bind->source) :
-		    !is_programs_path(bind->source) || !has_one_replica(m->spec))
+	if (can_see_source(r, node_id, bind->source)) {
+		/* What that node has already is the system's. */
+		if (!is_missing_here)
+			return 0;
+	} else if (!is_programs_path(bind->source) || !has_one_replica(d->spec)) {
+		/* Unseen, only a single task's path such as /var/log/shop is surely its own. */
 		return 0;
+	}
 	*home = *node_id ? node_id : *home;
 	return 1;
 }
 
-int missing_sources_check_own(const struct release_plan *r, const struct declared_service *m,
+int missing_sources_check_own(const struct release_plan *r, const struct declared_service *d,
 			      const struct stack_bind *b, const char *home, struct errmsg *msg)
 {
-	const struct mount *bind = project_bind_mount(m, b);
+	const struct mount *bind = project_bind_mount(d, b);
 	const int runs_on_home =
-		!m->details->is_placed &&
-		(has_one_replica(m->spec) || m->spec->mode.global || m->spec->mode.global_job);
+		!d->details->is_placed &&
+		(has_one_replica(d->spec) || d->spec->mode.global || d->spec->mode.global_job);
 
-	if (!r->host->is_here || !(runs_on_home || r->host->is_alone) ||
-	    api_mounts_is_redirected(m->container, bind) ||
-	    !project_is_missing(r->project, bind->source) ||
-	    !can_see_source(r, find_likely_home(r, home), bind->source))
+	/* This host's disk tells only about tasks that run here. */
+	if (!r->host->is_here || !(runs_on_home || r->host->is_alone))
+		return 0;
+	if (api_mounts_is_redirected(d->container, bind))
+		return 0;
+	if (!project_is_missing(r->project, bind->source))
+		return 0;
+	if (!can_see_source(r, find_likely_home(r, home), bind->source))
 		return 0;
 	if (host_path_is_socket(bind->source))
-		return missing_sources_check_socket(r, m, b, NULL, msg);
-	if (missing_sources_find_stored(m, bind)) {
+		return missing_sources_check_socket(r, d, b, NULL, msg);
+	if (missing_sources_find_stored(d, bind)) {
 		cli_printf(r->project->cli, CLI_ERR,
 			   "warning: %s: %s is missing, and may have had content: bring it back, "
 			   "or create it empty\n",
@@ -168,52 +194,68 @@ int missing_sources_check_own(const struct release_plan *r, const struct declare
 		       missing_sources_refuse(b, bind->source, msg);
 }
 
-static int is_made_by_engine(struct arena *a, const struct declared_service *m,
+static int is_made_by_engine(struct arena *a, const struct declared_service *d,
 			     const struct mount *bind)
 {
 	return bind->bind_options ? bind->bind_options->create_mountpoint :
-				    persistent_creates_source(a, &m->container->labels, bind);
+				    persistent_creates_source(a, &d->container->labels, bind);
 }
 
-/* Gives a bind options where persistent_creates_source would decide otherwise than the file. Options that
- * say nothing forbid the creation. A stored bind without such options gets none. */
-static void tell_engine(const struct release_plan *r, const struct declared_service *m,
+/* Returns true if a bind needs options, for the engine to create its source or not, as `creates`
+ * says. Without them, the engine would do the opposite. */
+static bool needs_bind_options(const struct release_plan *r, const struct declared_service *d,
+			       const struct mount *bind, bool creates)
+{
+	const struct mount *old = missing_sources_find_stored(d, bind) ?
+					  persistent_find_mount(stored_container(d), bind->target) :
+					  nullptr;
+
+	/* A deployed bind keeps its form, or the tasks would be replaced for nothing. */
+	if (old)
+		return old->bind_options &&
+		       (!bind->bind_options || old->bind_options->create_mountpoint);
+	/* Options that say nothing forbid the creation. */
+	if (!creates)
+		return true;
+	if (host_path_is_of_system(bind->source))
+		return true;
+	/* A source that is known to exist needs no creation. */
+	return !can_see_source(r, d->origin, bind->source) ||
+	       project_is_missing(r->project, bind->source);
+}
+
+/* Gives a bind options where persistent_creates_source would decide otherwise than the file. */
+static void tell_engine(const struct release_plan *r, const struct declared_service *d,
 			const struct stack_bind *b)
 {
 	struct arena *a = r->project->cli->arena;
-	struct mount *bind = project_bind_mount(m, b);
-	const char *path = bind->source;
-	const struct mount *old = missing_sources_find_stored(m, bind) ?
-					  persistent_find_mount(stored_container(m), bind->target) :
-					  NULL;
-	struct bind_options o =
-		bind->bind_options ? *bind->bind_options : (struct bind_options){ 0 };
+	struct mount *bind = project_bind_mount(d, b);
+	const bool is_socket = host_path_is_socket(bind->source);
+	struct bind_options o = bind->bind_options ? *bind->bind_options : (struct bind_options){};
 
-	o.create_mountpoint = b->may_create && !host_path_is_socket(path);
-	if ((b->is_users && !host_path_is_socket(path)) || projects_version_of(path).len ||
-	    o.create_mountpoint == is_made_by_engine(a, m, bind))
+	o.create_mountpoint = b->may_create && !is_socket;
+	/* `up` itself creates the user's folders, and the versions. */
+	if ((b->is_users && !is_socket) || projects_version_of(bind->source).len)
 		return;
-	if (old ? old->bind_options &&
-			    (!bind->bind_options || old->bind_options->create_mountpoint) :
-		  !o.create_mountpoint || host_path_is_of_system(path) ||
-			    !can_see_source(r, m->origin, path) ||
-			    project_is_missing(r->project, path))
+	if (o.create_mountpoint == is_made_by_engine(a, d, bind))
+		return;
+	if (needs_bind_options(r, d, bind, o.create_mountpoint))
 		mounts_set_bind_options(a, bind, &o);
 }
 
 /* Returns 1 if the container gets, or has got, a folder that a file may replace. */
-static int is_placeholder_bind(const struct release_plan *r, const struct declared_service *m,
+static int is_placeholder_bind(const struct release_plan *r, const struct declared_service *d,
 			       const struct mount *bind, const char *line)
 {
-	const struct container_spec *had = stored_container(m);
+	const struct container_spec *had = stored_container(d);
 	const char *before = had ? labels_get(&had->labels, PLACEHOLDERS_LABEL) : NULL;
 	const struct compose_edge *edge = r->project->edge;
 	struct arena *a = r->project->cli->arena;
-	const int sees = can_see_source(r, m->origin, bind->source);
+	const int sees = can_see_source(r, d->origin, bind->source);
 	struct strings names = { 0 };
 	struct tar_entry e;
 
-	if (missing_sources_find_stored(m, bind))
+	if (missing_sources_find_stored(d, bind))
 		return before && strstr(arena_printf(a, "\n%s", before), line) &&
 		       !(sees && edge->look(a, bind->source, 1, &e, NULL) == 0 &&
 			 e.kind != TAR_FOLDER);
@@ -221,38 +263,38 @@ static int is_placeholder_bind(const struct release_plan *r, const struct declar
 			(edge->list(a, bind->source, &names, NULL) == 0 && !names.count));
 }
 
-void missing_sources_finish(const struct release_plan *r, const struct declared_service *m)
+void missing_sources_finish(const struct release_plan *r, const struct declared_service *d)
 {
 	struct arena *a = r->project->cli->arena;
-	const struct labels kept = persistent_folders(a, m->container);
+	const struct labels folders = persistent_folders(a, d->container);
 	const char *all = "";
 
-	for (uint32_t i = 0; i < m->details->binds.count; i++) {
-		const struct stack_bind *b = LIST_AT(&m->details->binds, struct stack_bind, i);
-		const struct mount *bind = project_bind_mount(m, b);
+	for (uint32_t i = 0; i < d->details->binds.count; i++) {
+		const struct stack_bind *b = LIST_AT(&d->details->binds, struct stack_bind, i);
+		const struct mount *bind = project_bind_mount(d, b);
 		const char *line = arena_printf(a, "\n%s\n", bind->target);
-		int is_kept = 0;
+		int is_persistent = 0;
 
-		for (uint32_t n = 0; n < kept.count; n++)
-			is_kept |= host_path_is_within(bind->source,
-						       persistent_path(kept.items[n].key));
-		if (is_kept)
-			tell_engine(r, m, b);
+		for (uint32_t n = 0; n < folders.count; n++)
+			is_persistent |= host_path_is_within(bind->source,
+							     persistent_path(folders.items[n].key));
+		if (is_persistent)
+			tell_engine(r, d, b);
 		if (!projects_is_own(bind->source) && !host_path_is_socket(bind->source) &&
-		    is_placeholder_bind(r, m, bind, line))
+		    is_placeholder_bind(r, d, bind, line))
 			all = arena_printf(a, "%s%s", all, line + 1);
 	}
 	if (*all)
-		m->container->labels =
-			labels_with(a, &m->container->labels, PLACEHOLDERS_LABEL, all);
+		d->container->labels =
+			labels_with(a, &d->container->labels, PLACEHOLDERS_LABEL, all);
 }
 
 int missing_sources_is_engines(const struct project *p, const char *path)
 {
-	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
-		for (uint32_t i = 0; m->is_chosen && i < m->details->binds.count; i++) {
-			if (strcmp(project_bind_at(m, i)->source, path) == 0 &&
-			    is_made_by_engine(p->cli->arena, m, project_bind_at(m, i)))
+	for (const struct declared_service *d = p->declared; d < p->declared + p->count; d++) {
+		for (uint32_t i = 0; d->is_chosen && i < d->details->binds.count; i++) {
+			if (strcmp(project_bind_at(d, i)->source, path) == 0 &&
+			    is_made_by_engine(p->cli->arena, d, project_bind_at(d, i)))
 				return 1;
 		}
 	}

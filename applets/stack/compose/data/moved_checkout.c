@@ -1,4 +1,4 @@
-/* Finds that the user has moved a checkout's folder on its host. Implements a part of release_plan.h.
+/* Implements moved_checkout.h.
  *
  * Easy to get wrong: a missing folder and a checkout with files are no move. A CI job deletes its
  * checkout, and the next one brings only the release's files. And a folder on an unmounted disk is
@@ -31,9 +31,9 @@ static int is_path_vacant(const struct project *p, const char *path)
 	       (p->edge->list(p->cli->arena, path, &names, NULL) == 0 && !names.count);
 }
 
-/* Returns the key's place, if its recorded folder is this host's and vacant, and this checkout has
+/* Returns the key's root, if its recorded folder is this host's and vacant, and this checkout has
  * that path; else NULL. */
-static const struct bind_root *find_left_place(const struct release_plan *r, const char *key)
+static const struct bind_root *find_left_root(const struct release_plan *r, const char *key)
 {
 	const struct project *p = r->project;
 	const char *known = labels_get(&r->folders, key);
@@ -43,11 +43,12 @@ static const struct bind_root *find_left_place(const struct release_plan *r, con
 		return NULL;
 	const struct json *v = project_volume_find(p, "Name", known);
 	const char *local = project_path_local(p, project_path_of_key(key));
-	const struct bind_root *x = release_plan_find_root(r, local);
+	const struct bind_root *root = release_plan_find_root(r, local);
 
-	return x && x->is_used && slice_is(json_string(json_get(v, "NodeID")), r->host->node_id) &&
+	return root && root->is_used &&
+			       slice_is(json_string(json_get(v, "NodeID")), r->host->node_id) &&
 			       is_path_vacant(p, known) && !project_is_missing(p, local) ?
-		       x :
+		       root :
 		       NULL;
 }
 
@@ -104,9 +105,9 @@ static int has_data_arrived(const struct release_plan *r)
 
 	for (uint32_t i = 0; i < r->folders.count; i++) {
 		const char *key = r->folders.items[i].key;
-		const struct bind_root *x = find_left_place(r, key);
+		const struct bind_root *root = find_left_root(r, key);
 
-		if (!x || !release_files_has_own_data(r, x, project_path_of_key(key)))
+		if (!root || !release_files_has_own_data(r, root, project_path_of_key(key)))
 			continue;
 		if (is_older_copy(r, key))
 			return 0;
@@ -116,7 +117,7 @@ static int has_data_arrived(const struct release_plan *r)
 }
 
 struct left_folder {
-	const struct release_plan *record;
+	const struct release_plan *release;
 	const char *known, *api_path;
 	int has_vanished; /* its node says that it has left a disk that is still there */
 	int looks; /* that have found an empty folder, and no report */
@@ -125,7 +126,7 @@ struct left_folder {
 static int look_at_left_folder(void *context, struct arena *a, struct errmsg *msg)
 {
 	struct left_folder *x = context;
-	const struct project *p = x->record->project;
+	const struct project *p = x->release->project;
 	const struct json *v = NULL;
 	int err = volume_query_measure(p->cli, x->api_path, VOLUME_QUERY_MEASURE_MS, nullptr);
 
@@ -133,7 +134,7 @@ static int look_at_left_folder(void *context, struct arena *a, struct errmsg *ms
 		err = cli_get(p->cli, a, x->api_path, &v, msg);
 	if (err < 0)
 		return err;
-	const struct json *h = node_volumes_holder(v, x->record->host->node_id);
+	const struct json *h = node_volumes_holder(v, x->release->host->node_id);
 	const struct slice why = json_string(json_get(h, "Err"));
 
 	x->has_vanished = slice_is(why, VANISHED_GONE) || slice_is(why, VANISHED_BARE);
@@ -154,7 +155,7 @@ int moved_checkout_is_here(const struct release_plan *r, const char *key)
 					   .limit_ms = REPORT_WAIT_MS,
 					   .pause_ms = REPORT_PAUSE_MS };
 
-	if (!r->host->is_here || !find_left_place(r, key) || !has_data_arrived(r))
+	if (!r->host->is_here || !find_left_root(r, key) || !has_data_arrived(r))
 		return 0;
 	x.api_path =
 		cli_path(cli->arena, "/swarm/volumes/%s", volume_ref_of(cli, cli->arena, x.known));

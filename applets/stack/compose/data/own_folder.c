@@ -1,7 +1,5 @@
-/* Chooses the swarm's own folder for a path of the project. Implements a part of release_plan.h.
- *
- * A path stays where the record has it. A new one goes to the own folder, unless `up` runs in a
- * checkout on a manager, where it has Compose's meaning. Only --folders moves data. */
+/* Implements own_folder.h. */
+#include <assert.h>
 #include <string.h>
 #include "applets/lib/cli/node_volumes.h"
 #include "applets/stack/compose/data/own_folder.h"
@@ -11,25 +9,24 @@
 #include "applets/stack/compose/data/release_plan.h"
 #include "base/timefmt.h"
 
-/* ---- choosing ---- */
-
-/* What the record has in, or around, a place. */
+/* What the record has in, or around, a inferred. */
 struct past {
 	int is_own;
 	int has_own_data; /* in a writable folder */
 	const char *own_node; /* the id of the node with the own folder's part, or NULL */
 	const struct json *data; /* a volume in a checkout */
-	const char *root; /* where that checkout has the place; NULL: its parts lie apart */
+	const char
+		*in_checkout; /* where that checkout has the inferred; NULL: its parts lie apart */
 	int has_tie;
 };
 
-/* Returns where the place is by one of the record's folders, or NULL if that does not tell. */
-static const char *infer_root(struct arena *a, const struct bind_root *x, const char *path,
+/* Returns where the root is by one of the record's folders, or NULL if that does not tell. */
+static const char *infer_root(struct arena *a, const struct bind_root *root, const char *path,
 			      const char *name)
 {
-	if (project_path_is_within(x->path, path))
-		return arena_printf(a, "%s%s", name, x->path + strlen(path));
-	const char *below = path + strlen(x->path);
+	if (project_path_is_within(root->path, path))
+		return arena_printf(a, "%s%s", name, root->path + strlen(path));
+	const char *below = path + strlen(root->path);
 	const size_t len = strlen(name) - strlen(below);
 
 	return strlen(name) > strlen(below) && strcmp(name + len, below) == 0 ?
@@ -49,36 +46,37 @@ static const char *find_own_node(const struct project *p, const char *source)
 	return v ? json_text(a, v, "NodeID") : NULL;
 }
 
-static struct past read_past(const struct release_plan *r, const struct bind_root *x)
+static struct past read_past(const struct release_plan *r, const struct bind_root *root)
 {
 	const struct project *p = r->project;
-	struct past past = { .is_own = projects_is_own(release_plan_locate(r, x->path)) };
+	struct past past = { .is_own = projects_is_own(release_plan_locate(r, root->path)) };
 
 	for (const struct label *f = r->folders.items; f < r->folders.items + r->folders.count;
 	     f++) {
 		const char *path = project_path_of_key(f->key);
 
-		if (!path || !(project_path_is_within(path, x->path) ||
-			       project_path_is_within(x->path, path)))
+		if (!path || !(project_path_is_within(path, root->path) ||
+			       project_path_is_within(root->path, path)))
 			continue;
 		if (projects_is_own(f->value)) {
-			past.is_own |= project_path_is_within(path, x->path);
+			past.is_own |= project_path_is_within(path, root->path);
 			past.has_own_data |= !projects_version_of(f->value).len;
 			past.own_node = find_own_node(p, f->value);
 		} else if (persistent_is_tie(f->value)) {
 			past.has_tie = 1;
 		} else {
-			const char *root = infer_root(p->cli->arena, x, path, f->value);
+			const char *inferred = infer_root(p->cli->arena, root, path, f->value);
 
-			past.root = !past.data || slice_equal(slice_of(past.root), slice_of(root)) ?
-					    root :
-					    NULL;
+			past.in_checkout = !past.data || slice_equal(slice_of(past.in_checkout),
+								     slice_of(inferred)) ?
+						   inferred :
+						   NULL;
 			past.data = project_volume_find(p, "Name", f->value);
 		}
 	}
-	if (!past.data && !past.is_own && project_volume_find(p, "Name", x->local))
-		past = (struct past){ .data = project_volume_find(p, "Name", x->local),
-				      .root = x->local };
+	if (!past.data && !past.is_own && project_volume_find(p, "Name", root->local))
+		past = (struct past){ .data = project_volume_find(p, "Name", root->local),
+				      .in_checkout = root->local };
 	return past;
 }
 
@@ -87,47 +85,67 @@ static int is_asked(const struct release_plan *r, enum folders_choice choice)
 	return r->options->folders.given && r->options->folders.value == choice;
 }
 
-static int wants_own_folder(const struct release_plan *r, const struct bind_root *x,
-			    const struct past *past)
+enum location { LOCATION_CHECKOUT, LOCATION_OWN_FOLDER };
+
+static enum location choose_location(const struct release_plan *r, const struct bind_root *root,
+				     const struct past *past)
 {
-	if (is_asked(r, FOLDERS_CHECKOUT) || is_asked(r, FOLDERS_SWARM))
-		return is_asked(r, FOLDERS_SWARM);
+	if (is_asked(r, FOLDERS_CHECKOUT))
+		return LOCATION_CHECKOUT;
+	if (is_asked(r, FOLDERS_SWARM))
+		return LOCATION_OWN_FOLDER;
+	/* Without the option, data stays where it is. */
 	if (past->is_own)
-		return 1;
-	if (past->data || x->is_tied)
-		return 0;
-	if (past->has_tie && !x->is_written) /* it has no data to lose */
-		return !r->host->is_here && !r->is_one_off &&
-		       release_files_find_change(r, x, x->path);
-	return !r->host->is_here || r->stored.has_own_folder;
+		return LOCATION_OWN_FOLDER;
+	if (past->data)
+		return LOCATION_CHECKOUT;
+	if (root->needs_checkout)
+		return LOCATION_CHECKOUT;
+	/* A path that tasks only read has no data to lose. It leaves its checkout with the first
+	 * change from another computer, because `up` writes into no checkout. */
+	if (past->has_tie && !root->is_written) {
+		if (r->host->is_here || r->is_one_off)
+			return LOCATION_CHECKOUT;
+		return release_files_find_change(r, root, root->path) ? LOCATION_OWN_FOLDER :
+									LOCATION_CHECKOUT;
+	}
+	/* The path is new. No node can mount a checkout on another computer. */
+	if (!r->host->is_here)
+		return LOCATION_OWN_FOLDER;
+	/* On a manager it has Compose's meaning, unless the project has gone to the own folder. */
+	return r->stored.has_own_folder ? LOCATION_OWN_FOLDER : LOCATION_CHECKOUT;
 }
 
-/* Returns 1 if a checkout has had the place's file, and now lacks it or has a folder there. */
-static int is_file_gone(const struct bind_root *x, const struct past *past)
+/* Returns true if a checkout has had the root's file, and now lacks it or has a folder there. */
+static bool is_file_gone(const struct bind_root *root, const struct past *past)
 {
-	return x->is_file && x->files.count &&
-	       slice_is(json_string(json_get(past->data, "Name")), past->root) &&
-	       (!json_get(past->data, "File") ||
-		slice_is(json_string(json_get(past->data, "State")), "lost"));
+	if (!root->is_file || !root->files.count)
+		return false;
+	if (!slice_is(json_string(json_get(past->data, "Name")), past->in_checkout))
+		return false;
+	return !json_get(past->data, "File") ||
+	       slice_is(json_string(json_get(past->data, "State")), "lost");
 }
 
-static int choose_data_to_adopt(const struct release_plan *r, struct bind_root *x,
+/* For --folders=swarm: finds the data that the own folder begins with. That is the recorded
+ * folder's, or else this checkout's. */
+static int choose_data_to_adopt(const struct release_plan *r, struct bind_root *root,
 				const struct past *past, struct errmsg *msg)
 {
 	struct arena *a = r->project->cli->arena;
 
-	if (past->data && (!past->root || past->is_own))
+	if (past->data && (!past->in_checkout || past->is_own))
 		return errmsg_set(
 			msg, ERR_UNSUPPORTED,
 			"%s: the data of %s lies in several folders: bring it into one, or use "
 			"'swarmbox volume export' and 'import'",
-			x->bind->place, x->path);
+			root->bind->place, root->path);
 	if (past->data) {
-		x->adopted = is_file_gone(x, past) ? NULL : past->root;
-		x->node_id = json_text(a, past->data, "NodeID");
-	} else if (!past->is_own && r->host->is_here && release_files_find_data(r, x, 0)) {
-		x->adopted = x->local;
-		x->node_id = r->host->node_id;
+		root->adopted = is_file_gone(root, past) ? NULL : past->in_checkout;
+		root->node_id = json_text(a, past->data, "NodeID");
+	} else if (!past->is_own && r->host->is_here && release_files_find_data(r, root, 0)) {
+		root->adopted = root->local;
+		root->node_id = r->host->node_id;
 	}
 	return 0;
 }
@@ -137,123 +155,154 @@ static int is_folder_empty(struct arena *a, const struct json *v)
 	return json_is_true(json_get(node_volumes_holder(v, json_text(a, v, "NodeID")), "Empty"));
 }
 
-/* The checkout may lack a file of data, so the swarm knows best what a place is. */
-static int choose_kind(const struct release_plan *r, struct bind_root *x, struct errmsg *msg)
+/* Returns true if tasks may have written to what the swarm has at `was`. */
+static bool may_have_writes(const struct project *p, const struct bind_root *root, const char *was)
+{
+	const struct json *v = project_volume_find(p, "Name", was);
+
+	/* The nodes report nothing about a single version. */
+	if (projects_version_of(was).len)
+		return true;
+	if (!v)
+		return false;
+	/* A file may replace the empty folder that `up` has made for its missing source. */
+	return !(root->is_file && !root->adopted && is_folder_empty(p->cli->arena, v));
+}
+
+/* Settles whether a writable root is a file or a folder, if the checkout and the swarm disagree. */
+static int choose_kind(const struct release_plan *r, struct bind_root *root, struct errmsg *msg)
 {
 	const struct project *p = r->project;
-	const char *was = x->adopted ? x->adopted : labels_get(&r->folders, x->key);
-	const char *digest = labels_get(&r->stored.files, x->path);
-	const int was_file = projects_version_of(was).len ?
-				     !digest || release_is_file(digest) :
-				     was && json_get(project_volume_find(p, "Name", was), "File");
+	const char *was = root->adopted ? root->adopted : labels_get(&r->folders, root->key);
+	const char *digest = labels_get(&r->stored.files, root->path);
 	struct tar_entry e;
 
-	if (!(x->adopted || projects_is_own(was)) || !x->is_written || was_file == x->is_file)
+	if (!root->is_written)
 		return 0;
-	if (p->edge->look(p->cli->arena, x->local, 1, &e, NULL) < 0) {
-		x->is_file = was_file;
+	/* The root begins afresh. */
+	if (!root->adopted && !projects_is_own(was))
+		return 0;
+	const bool was_file =
+		projects_version_of(was).len ?
+			!digest || release_is_file(digest) :
+			json_get(project_volume_find(p, "Name", was), "File") != nullptr;
+
+	if (was_file == root->is_file)
+		return 0;
+	/* The checkout may lack a file of data, so the swarm knows best. */
+	if (p->edge->look(p->cli->arena, root->local, 1, &e, nullptr) < 0) {
+		root->is_file = was_file;
 		return 0;
 	}
-	if (!projects_version_of(was).len &&
-	    (!project_volume_find(p, "Name", was) ||
-	     (x->is_file && !x->adopted &&
-	      is_folder_empty(p->cli->arena, project_volume_find(p, "Name", was)))))
+	if (!may_have_writes(p, root, was))
 		return 0;
 	return errmsg_set(msg, ERR_EXISTS,
 			  "%s: %s is a %s here, but a %s in the swarm, and tasks may have written "
 			  "to that: give the new one another name",
-			  x->bind->place, x->path, was_file ? "folder" : "file",
+			  root->bind->place, root->path, was_file ? "folder" : "file",
 			  was_file ? "file" : "folder");
 }
 
-static void choose_source(const struct release_plan *r, struct bind_root *x,
+/* Sets the root's path and volume in the own folder. */
+static void choose_source(const struct release_plan *r, struct bind_root *root,
 			  const struct past *past)
 {
 	const struct project *p = r->project;
 	struct arena *a = p->cli->arena;
-	const char *last = x->other_version ? x->other_version : labels_get(&r->folders, x->key);
+	const char *last =
+		root->other_version ? root->other_version : labels_get(&r->folders, root->key);
 	const int was_version = projects_version_of(last).len > 0;
-	const int has_data = x->is_written || x->adopted || past->has_own_data;
+	const int has_data = root->is_written || root->adopted || past->has_own_data;
 
-	if (has_data && !x->is_file) {
-		x->source = projects_folder(
-			a, p->name, arena_printf(a, "/" PROJECTS_WRITTEN "%s", x->path + 1));
-		x->volume = x->source;
+	/* A folder with data has one path for good. */
+	if (has_data && !root->is_file) {
+		root->source = projects_folder(
+			a, p->name, arena_printf(a, "/" PROJECTS_WRITTEN "%s", root->path + 1));
+		root->volume = root->source;
 		return;
 	}
-	x->volume = projects_folder(a, p->name, "/" PROJECTS_RELEASES);
-	x->source = arena_printf(a, "%s/%s/%s", x->volume, release_version(a, x->path, &x->files),
-				 x->path[1] ? strrchr(x->path, '/') + 1 : PROJECTS_WRITTEN);
-	if (was_version && (r->is_one_off || (x->is_written && !x->files.count)))
-		x->source = last; /* a file that git no longer tracks is data now */
+	/* All else gets a version, whose path follows from its content. */
+	root->volume = projects_folder(a, p->name, "/" PROJECTS_RELEASES);
+	root->source = arena_printf(
+		a, "%s/%s/%s", root->volume, release_version(a, root->path, &root->files),
+		root->path[1] ? strrchr(root->path, '/') + 1 : PROJECTS_WRITTEN);
+	if (!was_version)
+		return;
+	/* `run` uses the files of the last `up`. */
+	if (r->is_one_off)
+		root->source = last;
+	/* A file that git no longer tracks is data now. */
+	if (root->is_written && !root->files.count)
+		root->source = last;
 }
 
-static int check_place_pointers(const struct release_plan *r, const struct bind_root *x,
-				struct errmsg *msg)
+static int check_root_pointers(const struct release_plan *r, const struct bind_root *root,
+			       struct errmsg *msg)
 {
-	for (uint32_t i = 0; i < x->pointers.count; i++) {
-		const char *path = x->pointers.items[i];
+	for (uint32_t i = 0; i < root->pointers.count; i++) {
+		const char *path = root->pointers.items[i];
 		const char *had = labels_get(&r->stored.files, path);
-		const int is_same = release_is_same(had, labels_get(&x->files, path));
+		const int is_same = release_is_same(had, labels_get(&root->files, path));
 		const enum pointer_past past = is_same ? POINTER_IS_SAME : POINTER_REPLACES;
 
 		if (release_files_judge_pointer(r->project->cli, path, had ? past : POINTER_IS_NEW,
-						strings_have(&x->bound, path), msg) < 0)
-			return errmsg_prefix(msg, ERR_INVALID, "%s", x->bind->place);
+						strings_have(&root->bound, path), msg) < 0)
+			return errmsg_prefix(msg, ERR_INVALID, "%s", root->bind->place);
 	}
 	return 0;
 }
 
-static int check_own_place(const struct release_plan *r, const struct bind_root *x,
-			   struct errmsg *msg)
+static int check_own_root(const struct release_plan *r, const struct bind_root *root,
+			  struct errmsg *msg)
 {
 	const struct project *p = r->project;
-	const struct json *v = project_volume_find(p, "Name", x->volume);
+	const struct json *v = project_volume_find(p, "Name", root->volume);
 	struct tar_entry e;
 
-	if (x->why_unsent)
-		return errmsg_set(msg, ERR_INVALID, "%s: %s", x->bind->place, x->why_unsent);
-	if (check_place_pointers(r, x, msg) < 0)
+	if (root->why_unsent)
+		return errmsg_set(msg, ERR_INVALID, "%s: %s", root->bind->place, root->why_unsent);
+	if (check_root_pointers(r, root, msg) < 0)
 		return ERR_INVALID;
-	if (x->missing && !(r->is_one_off && labels_get(&r->folders, x->key)))
+	if (root->missing && !release_plan_is_frozen(r, root->key))
 		return errmsg_set(msg, ERR_NOT_FOUND,
 				  "%s: %s does not exist, and tasks would %s: create it",
-				  x->bind->place, x->missing,
-				  x->is_written ? "lose its files" : "get an empty folder");
-	if (x->is_tied)
+				  root->bind->place, root->missing,
+				  root->is_written ? "lose its files" : "get an empty folder");
+	if (root->needs_checkout)
 		return errmsg_set(
 			msg, ERR_UNSUPPORTED,
 			"%s: a service that is global, or not kept with its data, cannot use the "
 			"swarm's folder for %s: use a named volume, or --folders=checkout on "
 			"its host",
-			x->bind->place, x->path);
-	if (!persistent_path(x->source))
+			root->bind->place, root->path);
+	if (!persistent_path(root->source))
 		return errmsg_set(msg, ERR_LIMIT,
 				  "%s: the path is too long for the swarm's folder, or "
 				  "has special characters: rename it",
-				  x->bind->place);
-	if (!v && !x->bind->may_create && p->edge->look(p->cli->arena, x->local, 1, &e, NULL) < 0)
-		return missing_sources_refuse(x->bind, x->local, msg);
+				  root->bind->place);
+	if (!v && !root->bind->may_create &&
+	    p->edge->look(p->cli->arena, root->local, 1, &e, NULL) < 0)
+		return missing_sources_refuse(root->bind, root->local, msg);
 	return 0;
 }
 
-static void tell_of_place(const struct release_plan *r, const struct bind_root *x)
+static void tell_of_root(const struct release_plan *r, const struct bind_root *root)
 {
 	struct cli *cli = r->project->cli;
-	const char *change = r->is_one_off ? release_files_find_change(r, x, x->path) : NULL;
-	const int is_told = labels_get(&r->folders, x->key) &&
+	const char *change = r->is_one_off ? release_files_find_change(r, root, root->path) : NULL;
+	const int is_told = labels_get(&r->folders, root->key) &&
 			    slice_is(slice_of(r->stored.checkout), r->next.checkout);
 	/* Beside a release's files, the user may have forgotten to add a new one. */
 	const int64_t since_s = is_told ? r->stored.meta.updated_at / SECOND_NS + 1 : 0;
-	const char *data = x->adopted || (is_told && !x->files.count) ?
+	const char *data = root->adopted || (is_told && !root->files.count) ?
 				   NULL :
-				   release_files_find_data(r, x, since_s);
+				   release_files_find_data(r, root, since_s);
 
 	if (change)
 		cli_printf(cli, CLI_ERR,
 			   "warning: %s has changed, but 'run' uses the files of the last 'up'\n",
 			   change);
-	if (data && x->is_file)
+	if (data && root->is_file)
 		cli_printf(cli, CLI_ERR,
 			   "%s is data, so it is not sent, and begins empty: add it to git or "
 			   "mount it :ro\n",
@@ -262,79 +311,109 @@ static void tell_of_place(const struct release_plan *r, const struct bind_root *
 		cli_printf(cli, CLI_ERR,
 			   "%s is data, like all in %s that git does not track, so it is not sent: "
 			   "add it to git, or use 'swarmbox volume import'\n",
-			   data, x->path);
+			   data, root->path);
 }
 
 /* binds.c knows a folder by its key. A wider or narrower bind has another one, and would get this
  * checkout's folder. */
-static int check_changed_bind(const struct release_plan *r, const struct bind_root *x,
+static int check_changed_bind(const struct release_plan *r, const struct bind_root *root,
 			      const struct past *past, struct errmsg *msg)
 {
 	const struct project *p = r->project;
 	struct arena *a = p->cli->arena;
 	struct tar_entry e;
 
-	if (!past->root || labels_get(&r->folders, x->key) || !r->host->is_here ||
-	    is_asked(r, FOLDERS_CHECKOUT) || strcmp(past->root, x->local) == 0 ||
-	    p->edge->look(a, json_text(a, past->data, "Name"), 1, &e, NULL) < 0 ||
-	    strcmp(p->edge->resolve(a, past->root), p->edge->resolve(a, x->local)) == 0)
+	/* The record has no data here, or has it under this very key. */
+	if (!past->in_checkout || labels_get(&r->folders, root->key))
+		return 0;
+	/* From another computer, no checkout is used anyway. */
+	if (!r->host->is_here)
+		return 0;
+	if (is_asked(r, FOLDERS_CHECKOUT))
+		return 0;
+	if (strcmp(past->in_checkout, root->local) == 0)
+		return 0;
+	/* The other checkout is gone, or is this one under another name. */
+	if (p->edge->look(a, json_text(a, past->data, "Name"), 1, &e, nullptr) < 0)
+		return 0;
+	if (strcmp(p->edge->resolve(a, past->in_checkout), p->edge->resolve(a, root->local)) == 0)
 		return 0;
 	return errmsg_set(
 		msg, ERR_EXISTS,
 		"%s: the project has the data of %s in %.150s: run 'up' in that checkout, "
 		"or add --folders=swarm or --folders=checkout",
-		x->bind->place, x->path, past->root);
+		root->bind->place, root->path, past->in_checkout);
 }
 
 /* v: its volume, or NULL. */
-static void read_tracked(const struct release_plan *r, struct bind_root *x, const struct json *v)
+static void read_tracked(const struct release_plan *r, struct bind_root *root, const struct json *v)
 {
 	struct arena *a = r->project->cli->arena;
-	const struct json *h = node_volumes_holder(v, x->node_id);
+	const struct json *h = node_volumes_holder(v, root->node_id);
 
 	if (r->is_one_off || !slice_is(json_string(json_get(h, "NodeState")), "ready"))
 		return;
-	x->is_off_record = json_is_true(json_get(h, "HasChangedFiles"));
+	root->is_off_record = json_is_true(json_get(h, "HasChangedFiles"));
 	for (const struct json *e = json_first(json_get(h, "Tracked")); e; e = json_next(e)) {
 		const char *version = arena_str(a, json_string(e));
 
-		x->tracked = strings_with(a, &x->tracked, version);
-		x->is_off_record |= strcmp(version, tracked_version(a, tracked_bind(a, version),
-								    &r->stored.files)) != 0;
+		root->tracked = strings_with(a, &root->tracked, version);
+		root->is_off_record |= strcmp(version, tracked_version(a, tracked_bind(a, version),
+								       &r->stored.files)) != 0;
 	}
 }
 
-static int choose_place(struct release_plan *r, struct bind_root *x, struct errmsg *msg)
+/* Sets the node of a root in the own folder, as far as its data tells. v: its volume, or NULL. */
+static int choose_node(const struct release_plan *r, struct bind_root *root,
+		       const struct past *past, const struct json *v, struct errmsg *msg)
 {
-	const struct project *p = r->project;
-	const struct past past = read_past(r, x);
+	struct arena *a = r->project->cli->arena;
 
-	if (!wants_own_folder(r, x, &past))
-		return check_changed_bind(r, x, &past, msg);
-	if (is_asked(r, FOLDERS_SWARM) && choose_data_to_adopt(r, x, &past, msg) < 0)
-		return ERR_INVALID;
-	if (choose_kind(r, x, msg) < 0)
-		return ERR_INVALID;
-	choose_source(r, x, &past);
-	if (check_own_place(r, x, msg) < 0)
-		return ERR_INVALID;
-	const struct json *v = project_volume_find(p, "Name", x->volume);
-
-	x->is_new = !v;
-	if (!x->adopted && x->is_written && !labels_get(&r->folders, x->key))
-		x->node_id = past.own_node; /* it takes data over from there */
-	if (v && x->node_id && strcmp(x->node_id, json_text(p->cli->arena, v, "NodeID")) != 0)
+	/* A new writable root takes data over from the own folder's other parts. */
+	if (!root->adopted && root->is_written && !labels_get(&r->folders, root->key))
+		root->node_id = past->own_node;
+	if (!v)
+		return 0;
+	if (root->node_id && strcmp(root->node_id, json_text(a, v, "NodeID")) != 0)
 		return errmsg_set(msg, ERR_EXISTS,
 				  "%s: the data of %s is on another host than %s: first bring "
 				  "the folder that has it now to %s, with 'swarmbox volume move'",
-				  x->bind->place, x->path, x->volume,
-				  json_text(p->cli->arena, v, "Host"));
-	if (v)
-		x->node_id = json_text(p->cli->arena, v, "NodeID");
-	read_tracked(r, x, v);
-	tell_of_place(r, x);
-	release_plan_note(r, x->key, x->source);
+				  root->bind->place, root->path, root->volume,
+				  json_text(a, v, "Host"));
+	root->node_id = json_text(a, v, "NodeID");
 	return 0;
+}
+
+static int put_in_own_folder(struct release_plan *r, struct bind_root *root,
+			     const struct past *past, struct errmsg *msg)
+{
+	assert(root->is_used && !root->source);
+	if (is_asked(r, FOLDERS_SWARM) && choose_data_to_adopt(r, root, past, msg) < 0)
+		return ERR_INVALID;
+	if (choose_kind(r, root, msg) < 0)
+		return ERR_INVALID;
+	choose_source(r, root, past);
+	assert(root->source && root->volume);
+	if (check_own_root(r, root, msg) < 0)
+		return ERR_INVALID;
+	const struct json *v = project_volume_find(r->project, "Name", root->volume);
+
+	root->is_new = !v;
+	if (choose_node(r, root, past, v, msg) < 0)
+		return ERR_EXISTS;
+	read_tracked(r, root, v);
+	tell_of_root(r, root);
+	release_plan_note(r, root->key, root->source);
+	return 0;
+}
+
+static int choose_root(struct release_plan *r, struct bind_root *root, struct errmsg *msg)
+{
+	const struct past past = read_past(r, root);
+
+	if (choose_location(r, root, &past) == LOCATION_OWN_FOLDER)
+		return put_in_own_folder(r, root, &past, msg);
+	return check_changed_bind(r, root, &past, msg);
 }
 
 int own_folder_choose(struct release_plan *r, struct errmsg *msg)
@@ -343,14 +422,15 @@ int own_folder_choose(struct release_plan *r, struct errmsg *msg)
 
 	release_plan_list_roots(r);
 	release_files_list(r);
-	RELEASE_EACH_ROOT(r, x)
+	RELEASE_EACH_ROOT(r, root)
 	{
-		if (x->is_used && choose_place(r, x, msg) < 0)
+		if (root->is_used && choose_root(r, root, msg) < 0)
 			return ERR_INVALID;
-		x->is_replaced = x->is_used && past_releases_is_replaced(r, x);
-		has_own |= x->source != NULL;
-		has_checkout |= x->is_used && !x->source;
+		root->is_replaced = root->is_used && past_releases_is_replaced(r, root);
+		has_own |= root->source != NULL;
+		has_checkout |= root->is_used && !root->source;
 	}
+	/* Where new paths will go. A project that has both kinds keeps its choice. */
 	r->next.has_own_folder |= is_asked(r, FOLDERS_SWARM) || (has_own && !has_checkout);
 	r->next.has_own_folder &= !is_asked(r, FOLDERS_CHECKOUT);
 	return 0;
@@ -366,56 +446,60 @@ const char *own_folder_list_versions(const struct release_plan *r)
 
 	if (r->is_one_off)
 		return NULL;
-	RELEASE_EACH_ROOT(r, x)
+	RELEASE_EACH_ROOT(r, root)
 	{
-		if (tracked_path(a, x->source) && (x->files.count || x->tracked.count) &&
-		    strlen(lines) + strlen(x->path) < LINES_MAX)
+		if (tracked_path(a, root->source) && (root->files.count || root->tracked.count) &&
+		    strlen(lines) + strlen(root->path) < LINES_MAX)
 			lines = arena_printf(a, "%s%s\n", lines,
-					     tracked_version(a, x->path, &x->files));
+					     tracked_version(a, root->path, &root->files));
 	}
 	return *lines ? lines : NULL;
 }
 
-/* ---- in a member ---- */
+/* ---- in a service ---- */
 
 /* A changed file replaces the tasks, as it does in a read-only bind. */
-static void label_files(const struct release_plan *r, const struct bind_root *x,
-			struct declared_service *m, const char *path)
+static void label_files(const struct release_plan *r, const struct bind_root *root,
+			struct declared_service *d, const char *path)
 {
 	struct arena *a = r->project->cli->arena;
-	const int is_recorded = r->is_one_off && labels_get(&r->folders, x->key);
+	const bool is_recorded = release_plan_is_frozen(r, root->key);
 	const struct labels files =
-		release_files_within(a, is_recorded ? &r->stored.files : &x->files, path);
-	const char *before = labels_get(&m->container->labels, PROJECTS_FILES_LABEL);
+		release_files_within(a, is_recorded ? &r->stored.files : &root->files, path);
+	const char *before = labels_get(&d->container->labels, PROJECTS_FILES_LABEL);
 	const char *entry = tracked_version(a, path, &files);
-	const char *had = m->stored ?
-				  labels_get(&m->stored->spec.task_template.container_spec->labels,
+	const char *had = d->stored ?
+				  labels_get(&d->stored->spec.task_template.container_spec->labels,
 					     PROJECTS_FILES_LABEL) :
 				  NULL;
 
 	if (!files.count)
 		return;
-	m->container->labels =
-		labels_with(a, &m->container->labels, PROJECTS_FILES_LABEL,
+	d->container->labels =
+		labels_with(a, &d->container->labels, PROJECTS_FILES_LABEL,
 			    before ? arena_printf(a, "%s,%s", before, entry) : entry);
-	/* A rollback has restored the label, but not the files; or a restore the reverse. */
-	if (!r->is_one_off && had && strstr(had, entry) &&
-	    ((release_files_find_change(r, x, path) && !strings_have(&x->tracked, entry)) ||
-	     (x->is_replaced && x->is_outdated)))
-		m->spec->task_template.force_update = 1;
+	/* Only an unchanged label needs more to replace the tasks. */
+	if (r->is_one_off || !had || !strstr(had, entry))
+		return;
+	/* A rollback has restored the label, but not the files. */
+	if (release_files_find_change(r, root, path) && !strings_have(&root->tracked, entry))
+		d->spec->task_template.force_update = 1;
+	/* A restore has set the files back, but not the label. */
+	if (root->is_replaced && root->is_outdated)
+		d->spec->task_template.force_update = 1;
 }
 
-void own_folder_mount(const struct release_plan *r, const struct bind_root *x,
-		      struct declared_service *m, struct mount *bind)
+void own_folder_mount(const struct release_plan *r, const struct bind_root *root,
+		      struct declared_service *d, struct mount *bind)
 {
 	const struct project *p = r->project;
 	struct arena *a = p->cli->arena;
-	const int is_version = projects_version_of(x->source).len > 0;
+	const int is_version = projects_version_of(root->source).len > 0;
 
 	if (!is_version)
-		label_files(r, x, m, project_path_of_key(project_path_key(p, bind->source)));
-	bind->source = arena_printf(a, "%s%s", x->source, bind->source + strlen(x->local));
-	persistent_add_folder(a, m->container, x->volume,
+		label_files(r, root, d, project_path_of_key(project_path_key(p, bind->source)));
+	bind->source = arena_printf(a, "%s%s", root->source, bind->source + strlen(root->local));
+	persistent_add_folder(a, d->container, root->volume,
 			      is_version ? arena_printf(a, "%s:." PROJECTS_RELEASES, p->name) :
-					   x->key);
+					   root->key);
 }

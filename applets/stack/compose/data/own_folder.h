@@ -15,11 +15,11 @@
 #define SB_APPLETS_STACK_COMPOSE_DATA_OWN_FOLDER_H
 #include "applets/stack/compose/data/release_plan.h"
 
-/* Fills r->places, and chooses those for the own folder. */
+/* Fills r->roots, and chooses those for the own folder. */
 int own_folder_choose(struct release_plan *r, struct errmsg *msg);
-/* Points a member's bind to its place in the own folder. */
-void own_folder_mount(const struct release_plan *r, const struct bind_root *x,
-		      struct declared_service *m, struct mount *bind);
+/* Points a service's bind to its root in the own folder. */
+void own_folder_mount(const struct release_plan *r, const struct bind_root *root,
+		      struct declared_service *d, struct mount *bind);
 /* Returns `files` of struct stack_deploy. */
 const char *own_folder_list_versions(const struct release_plan *r);
 #endif

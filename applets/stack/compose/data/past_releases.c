@@ -1,7 +1,4 @@
-/* What earlier releases have brought to writable folders. Implements a part of release_plan.h.
- *
- * A restore, an import or a failover sets a folder back, with the files of some earlier release.
- * The record must not take these for the last release's, nor for the host's own changes. */
+/* Implements past_releases.h. */
 #include <string.h>
 #include "applets/stack/compose/data/past_releases.h"
 #include "applets/stack/compose/data/release_files.h"
@@ -10,10 +7,10 @@
 /* About 2,000 files. Older content counts as the host's own, so it is set aside, and not lost. */
 enum { EARLIER_BYTES_MAX = 128 << 10 };
 
-/* Returns `replaced` of the place's volume, in decimal; or NULL. */
-static const char *read_replaced(const struct release_plan *r, const struct bind_root *x)
+/* Returns `replaced` of the root's volume, in decimal; or NULL. */
+static const char *read_replaced(const struct release_plan *r, const struct bind_root *root)
 {
-	const char *name = x->volume ? x->volume : labels_get(&r->next.folders, x->key);
+	const char *name = root->volume ? root->volume : labels_get(&r->next.folders, root->key);
 	const struct json *v = name ? project_volume_find(r->project, "Name", name) : NULL;
 	uint64_t generation;
 
@@ -22,21 +19,21 @@ static const char *read_replaced(const struct release_plan *r, const struct bind
 	return arena_printf(r->project->cli->arena, "%ju", generation);
 }
 
-int past_releases_is_replaced(const struct release_plan *r, const struct bind_root *x)
+int past_releases_is_replaced(const struct release_plan *r, const struct bind_root *root)
 {
-	const char *now = read_replaced(r, x);
+	const char *now = read_replaced(r, root);
 
-	return now && !x->adopted && !r->is_one_off &&
-	       !slice_is(slice_of(labels_get(&r->stored.replaced, x->key)), now);
+	return now && !root->adopted && !r->is_one_off &&
+	       !slice_is(slice_of(labels_get(&r->stored.replaced, root->key)), now);
 }
 
-void past_releases_note_sync(const struct release_plan *r, const struct bind_root *x,
+void past_releases_note_sync(const struct release_plan *r, const struct bind_root *root,
 			     struct project_record *to)
 {
-	const char *now = read_replaced(r, x);
+	const char *now = read_replaced(r, root);
 
 	if (now)
-		to->replaced = labels_with(r->project->cli->arena, &to->replaced, x->key, now);
+		to->replaced = labels_with(r->project->cli->arena, &to->replaced, root->key, now);
 }
 
 struct history {
@@ -54,20 +51,20 @@ static void add_entry(struct history *h, const char *entry)
 }
 
 /* A file that has become data loses its past: no later `up` may remove it. */
-void past_releases_note_files(const struct release_plan *r, const struct bind_root *x,
+void past_releases_note_files(const struct release_plan *r, const struct bind_root *root,
 			      struct project_record *to)
 {
 	struct arena *a = r->project->cli->arena;
 
-	if (!x->source || projects_version_of(x->source).len)
+	if (!root->source || projects_version_of(root->source).len)
 		return;
-	const struct labels last = release_files_within(a, &to->files, x->path);
+	const struct labels last = release_files_within(a, &to->files, root->path);
 	struct history h = { .entries.items = (const char **)arena_array(
 				     a, last.count + to->earlier.count + 1, sizeof(char *)) };
 	struct map data = { 0 };
 
 	for (const struct label *f = last.items; f < last.items + last.count; f++) {
-		const char *next = labels_get(&x->noted, f->key);
+		const char *next = labels_get(&root->noted, f->key);
 
 		if (!next && release_files_has_become_data(r->project, f))
 			map_set(&data, slice_of(f->key), NULL);
@@ -97,10 +94,11 @@ static void add_digest(struct arena *a, struct map *files, const char *path, str
 				     SLICE_ARGS(digest)));
 }
 
-void past_releases_list(const struct release_plan *r, const struct bind_root *x, struct map *files)
+void past_releases_list(const struct release_plan *r, const struct bind_root *root,
+			struct map *files)
 {
 	struct arena *a = r->project->cli->arena;
-	const struct labels last = release_files_within(a, &r->stored.files, x->path);
+	const struct labels last = release_files_within(a, &r->stored.files, root->path);
 
 	for (const struct label *f = last.items; f < last.items + last.count; f++)
 		add_digest(a, files, f->key, slice_of(f->value));
@@ -108,7 +106,7 @@ void past_releases_list(const struct release_plan *r, const struct bind_root *x,
 		struct slice path = slice_of(r->stored.earlier.items[i]);
 		const struct slice digest = slice_cut(&path, ' ');
 
-		if (path.len && project_path_is_within(path.data, x->path))
+		if (path.len && project_path_is_within(path.data, root->path))
 			add_digest(a, files, path.data, digest);
 	}
 }

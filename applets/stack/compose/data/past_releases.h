@@ -11,14 +11,15 @@
 #define SB_APPLETS_STACK_COMPOSE_DATA_PAST_RELEASES_H
 #include "applets/stack/compose/data/release_plan.h"
 
-/* Returns 1 if the place's data was replaced after the last `up`. */
-int past_releases_is_replaced(const struct release_plan *r, const struct bind_root *x);
-/* Notes in `to` that the place's present data has the release's files. */
-void past_releases_note_sync(const struct release_plan *r, const struct bind_root *x,
+/* Returns 1 if the root's data was replaced after the last `up`. */
+int past_releases_is_replaced(const struct release_plan *r, const struct bind_root *root);
+/* Notes in `to` that the root's present data has the release's files. */
+void past_releases_note_sync(const struct release_plan *r, const struct bind_root *root,
 			     struct project_record *to);
 /* Adds the files of `to` that this release changes or removes to its earlier files. */
-void past_releases_note_files(const struct release_plan *r, const struct bind_root *x,
+void past_releases_note_files(const struct release_plan *r, const struct bind_root *root,
 			      struct project_record *to);
-/* Adds path -> digests, with blanks, for the place's files in the last and earlier releases. */
-void past_releases_list(const struct release_plan *r, const struct bind_root *x, struct map *files);
+/* Adds path -> digests, with blanks, for the root's files in the last and earlier releases. */
+void past_releases_list(const struct release_plan *r, const struct bind_root *root,
+			struct map *files);
 #endif

@@ -1,11 +1,12 @@
-/* Reads and writes a project's record. Implements a part of release_plan.h.
+/* Implements project_record.h.
  *
- * Easy to get wrong: a rollback or `stack deploy` may give a service another folder
- * without a word to the record. What the services use counts. */
+ * Easy to get wrong: a rollback or `stack deploy` may give a service another folder without a word
+ * to the record. What the services use counts. */
 #include "applets/stack/compose/data/project_record.h"
 #include "applets/stack/compose/data/past_releases.h"
 #include "applets/stack/compose/data/release_plan.h"
-#include "applets/stack/compose/data/volume_owner.h"
+#include "applets/stack/compose/data/same_application.h"
+#include <assert.h>
 #include <string.h>
 #include "codec/base64.h"
 #include "codec/yaml.h"
@@ -110,150 +111,7 @@ static void describe_checkout(struct release_plan *r)
 		r->file_mode = e.mode;
 }
 
-static int shares_image(struct arena *a, const struct strings *one, const struct strings *other)
-{
-	for (uint32_t i = 0; i < one->count * other->count; i++) {
-		if (reference_is_same_repository(a, one->items[i / other->count],
-						 other->items[i % other->count]))
-			return 1;
-	}
-	return 0;
-}
-
-/* Returns a folder with data that this command would get from the record, or NULL. */
-static const char *find_inherited_folder(const struct release_plan *r)
-{
-	const struct project *p = r->project;
-
-	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
-		for (uint32_t i = 0; i < m->details->binds.count; i++) {
-			const struct mount *bind = project_bind_at(m, i);
-			const char *key = project_path_key(p, bind->source);
-			const char *there =
-				key ? release_plan_locate(r, project_path_of_key(key)) : NULL;
-			struct tar_entry found;
-
-			if (!there || bind->read_only)
-				continue;
-			/* A project that has moved on its host has left nothing there. */
-			if (!r->host->is_here || projects_is_own(there) ||
-			    (!release_plan_is_live(r, project_path_of_key(key)) &&
-			     p->edge->look(p->cli->arena, there, 1, &found, NULL) != ERR_NOT_FOUND))
-				return there;
-		}
-	}
-	return NULL;
-}
-
-/* One repository may have several host names, by an alias of SSH or as a mirror. */
-static int may_be_one_remote(const char *one, const char *other)
-{
-	return !one || !other || slice_is_nocase(slice_of(strchr(one, '/')), strchr(other, '/'));
-}
-
-/* Returns one of these volumes that the project has had, as "volume shop_db"; or NULL. */
-static const char *find_inherited_volume(const struct release_plan *r, const struct strings *names)
-{
-	const struct project *p = r->project;
-
-	if (!r->stored.meta.id) /* nothing tells where the project came from */
-		return NULL;
-	for (const struct json *v = json_first(p->volumes); v; v = json_next(v)) {
-		const char *name = json_text(p->cli->arena, v, "Name");
-
-		if (volume_owner_lists_volume(names, name) && volume_owner_has_mounted(p, v))
-			return arena_printf(p->cli->arena, "volume %s", name);
-	}
-	return NULL;
-}
-
-/* Returns the volumes that `up` would mount. The keys tell the anonymous ones. */
-static struct strings list_wanted_volumes(const struct project *p)
-{
-	struct arena *a = p->cli->arena;
-	struct strings names = { 0 };
-
-	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
-		for (uint32_t i = 0; i < m->container->mounts.count; i++) {
-			const struct mount *mount = LIST_AT(&m->container->mounts, struct mount, i);
-			const char *key = persistent_anonymous_key(a, m->spec->name, mount->target);
-			const struct json *v = persistent_is_nameless(mount) ?
-						       project_volume_find(p, "Key", key) :
-						       NULL;
-
-			if (v)
-				names = strings_with(a, &names, json_text(a, v, "Name"));
-			else if (mount->source && volume_is_declared(mount))
-				names = strings_with(a, &names, mount->source);
-		}
-	}
-	return names;
-}
-
-enum application { APPLICATION_SAME, APPLICATION_IN_DOUBT, APPLICATION_OTHER };
-
-/* Compares this checkout with that of the last `up`. */
-static enum application compare_application(const struct release_plan *r)
-{
-	const struct project *p = r->project;
-	const struct project_record first = r->stored;
-	const char *remote = r->checkout.remote;
-	const int has_remotes = first.remote && remote;
-	const int has_images = first.images.count && r->next.images.count;
-	const int shares_origin = has_remotes && strcmp(first.remote, remote) == 0;
-	const int is_shared = shares_image(p->cli->arena, &first.images, &r->next.images);
-	const int is_same_checkout =
-		slice_is(slice_of(first.checkout), p->folder) &&
-		(!first.computer || slice_is(slice_of(r->next.computer), first.computer));
-
-	/* One repository may have several applications, and several may use one image. */
-	if (has_remotes ? shares_origin && (is_shared || !has_images || is_same_checkout) :
-			  is_shared || is_same_checkout)
-		return APPLICATION_SAME;
-	if (!is_shared && (has_remotes ? !may_be_one_remote(first.remote, remote) : has_images))
-		return APPLICATION_OTHER;
-	return APPLICATION_IN_DOUBT;
-}
-
-static const char *describe_origin(const struct release_plan *r)
-{
-	struct arena *a = r->project->cli->arena;
-	const char *from = arena_printf(a, "%.100s",
-					r->stored.checkout ? r->stored.checkout : "another folder");
-
-	return r->stored.computer ? arena_printf(a, "%s on %.64s", from, r->stored.computer) : from;
-}
-
-static int check_application(const struct release_plan *r, struct errmsg *msg)
-{
-	const struct project *p = r->project;
-	const enum application application = compare_application(r);
-
-	if (application == APPLICATION_SAME)
-		return 0;
-	if (r->options->folders.given && r->options->folders.value != FOLDERS_SWARM)
-		return 0;
-	const struct strings volumes = list_wanted_volumes(p);
-	const char *folder = find_inherited_folder(r);
-	const char *data = folder ? folder : find_inherited_volume(r, &volumes);
-
-	if (!data)
-		return 0;
-	if (application == APPLICATION_OTHER)
-		return errmsg_set(
-			msg, ERR_EXISTS,
-			"project %s came from %s, with which this folder shares neither a git "
-			"origin nor an image, and its data is in %.100s: choose another name "
-			"with -p; or run 'up --folders=keep' if it is the same application",
-			p->name, describe_origin(r), data);
-	cli_printf(p->cli, CLI_ERR,
-		   "warning: project %s came from %s, and keeps its data in %s: if this is another "
-		   "application, choose another name with -p\n",
-		   p->name, describe_origin(r), data);
-	return 0;
-}
-
-/* The managers write that member. A record that has nothing else tells of no earlier `up`. */
+/* The managers write that field. A record that has nothing else tells of no earlier `up`. */
 static void drop_move(struct project_record *record)
 {
 	const struct project_record blank = { record->meta, .name = record->name };
@@ -301,7 +159,7 @@ int project_record_has_other_origin(const struct release_plan *r, const char *na
 	struct project_record found;
 
 	return get_record(&other, &found, &ignored) == 0 &&
-	       !may_be_one_remote(found.remote, r->checkout.remote);
+	       !same_application_may_share_remote(found.remote, r->checkout.remote);
 }
 
 int project_record_has_other_computer(const struct project *p)
@@ -329,10 +187,9 @@ int project_record_read(struct release_plan *r, struct errmsg *msg)
 	r->next = r->stored;
 	r->next.folders = r->folders;
 	describe_checkout(r);
-	return check_application(r, msg);
+	return same_application_check_up(r, msg);
 }
 
-/* A deletion cannot be undone, so a doubt refuses it, unless the user names the project. */
 int project_record_check_deletion(struct project *p, const struct strings *volumes,
 				  struct errmsg *msg)
 {
@@ -342,32 +199,17 @@ int project_record_check_deletion(struct project *p, const struct strings *volum
 		return 0;
 	if (project_read_volumes(p, volumes, msg) < 0 || get_record(p, &r.stored, msg) < 0)
 		return ERR_IO;
-	const char *data = find_inherited_volume(&r, volumes);
+	const char *data = same_application_find_volume(&r, volumes);
 
 	if (!data)
 		return 0;
 	describe_checkout(&r);
-	const enum application application = compare_application(&r);
-
-	if (application == APPLICATION_OTHER)
-		return errmsg_set(
-			msg, ERR_EXISTS,
-			"project %s came from %s, with which this folder shares neither a git "
-			"origin nor an image, so nothing was removed: to delete its %.100s, run "
-			"this command there; or omit -v, and then use 'swarmbox volume rm'",
-			p->name, describe_origin(&r), data);
-	if (application == APPLICATION_IN_DOUBT && !p->is_named_by_command)
-		return errmsg_set(msg, ERR_EXISTS,
-				  "project %s came from %s, and this folder may have another "
-				  "application, so nothing was removed: to delete its %.100s, add "
-				  "-p %s -f FILE",
-				  p->name, describe_origin(&r), data, p->name);
-	return 0;
+	return same_application_check_deletion(&r, data, msg);
 }
 
 /* ---- writing ---- */
 
-/* Removes the paths within that one; with `adds`, it takes their place. */
+/* Removes the paths within that one; with `adds`, it takes their root. */
 static void replace_paths(struct arena *a, struct strings *all, const char *path, int adds)
 {
 	struct strings rest = { 0 };
@@ -380,27 +222,27 @@ static void replace_paths(struct arena *a, struct strings *all, const char *path
 	strings_sort(all);
 }
 
-/* Replaces what the record has within the place. */
-static void note_files(struct arena *a, const struct bind_root *x, struct project_record *to)
+/* Replaces what the record has within the root. */
+static void note_files(struct arena *a, const struct bind_root *root, struct project_record *to)
 {
 	const struct labels old = to->files;
-	const struct label *added = x->noted.items, *end = added + x->noted.count;
+	const struct label *added = root->noted.items, *end = added + root->noted.count;
 
 	to->files =
-		(struct labels){ arena_array(a, old.count + x->noted.count, sizeof(*added)), 0 };
+		(struct labels){ arena_array(a, old.count + root->noted.count, sizeof(*added)), 0 };
 	for (const struct label *f = old.items; f < old.items + old.count; f++) {
 		while (added < end && strcmp(added->key, f->key) < 0)
 			to->files.items[to->files.count++] = *added++;
-		if (!project_path_is_within(f->key, x->path))
+		if (!project_path_is_within(f->key, root->path))
 			to->files.items[to->files.count++] = *f;
 	}
 	while (added < end)
 		to->files.items[to->files.count++] = *added++;
-	replace_paths(a, &to->listed, x->path, !x->why_unlisted);
-	if (x->source || x->why_unlisted || x->is_confirmed)
-		replace_paths(a, &to->unsure, x->path, 0);
-	else if (x->is_unsure)
-		replace_paths(a, &to->unsure, x->path, 1);
+	replace_paths(a, &to->listed, root->path, !root->why_unlisted);
+	if (root->source || root->why_unlisted || root->is_confirmed)
+		replace_paths(a, &to->unsure, root->path, 0);
+	else if (root->is_unsure)
+		replace_paths(a, &to->unsure, root->path, 1);
 }
 
 /* Paths that the project has dropped would fill the record. */
@@ -410,10 +252,10 @@ static void drop_unbound_files(const struct release_plan *r, struct project_reco
 	const struct strings listed = to->listed;
 
 	for (uint32_t i = 0; i < listed.count && to->files.count > RELEASE_FILES_MAX; i++) {
-		const struct bind_root *x =
+		const struct bind_root *root =
 			release_plan_find_root(r, project_path_local(r->project, listed.items[i]));
 
-		if (!x || !x->is_used)
+		if (!root || !root->is_used)
 			note_files(a, &(struct bind_root){ listed.items[i], .why_unlisted = "" },
 				   to);
 	}
@@ -421,9 +263,9 @@ static void drop_unbound_files(const struct release_plan *r, struct project_reco
 
 static int has_sources_excluded(const struct project *p)
 {
-	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
-		const char *const lists[] = { labels_get(&m->spec->labels, BACKUP_EXCLUDE_LABEL),
-					      labels_get(&m->container->labels,
+	for (const struct declared_service *d = p->declared; d < p->declared + p->count; d++) {
+		const char *const lists[] = { labels_get(&d->spec->labels, BACKUP_EXCLUDE_LABEL),
+					      labels_get(&d->container->labels,
 							 BACKUP_EXCLUDE_LABEL) };
 
 		for (size_t i = 0; i < sizeof(lists) / sizeof(*lists); i++) {
@@ -529,49 +371,88 @@ static int send_record(struct release_plan *r, const struct project_record *next
 	return err;
 }
 
-int project_record_save(struct release_plan *r, int is_deployed, struct errmsg *msg)
+/* Returns the record to store, as yet without the files of this command. */
+static struct project_record begin_next_record(const struct release_plan *r,
+					       enum record_moment moment)
 {
-	const struct project *p = r->project;
-	struct arena *a = p->cli->arena;
-	struct project_record next = is_deployed || !r->stored.meta.id ? r->next : r->stored;
+	/* A project's first record says where it came from, whichever command stores it. */
+	struct project_record next = r->stored.meta.id ? r->stored : r->next;
 
-	if (!is_deployed) {
+	switch (moment) {
+	case RECORD_AFTER_SYNC: /* the deploy may yet fail, so the services have their old folders */
 		next.folders = r->stored.folders;
 		next.has_own_folder = r->stored.has_own_folder;
-	} else if (r->is_one_off && r->stored.meta.id) {
-		next = r->stored;
+		break;
+	case RECORD_AFTER_RUN:
 		next.folders = r->next.folders;
+		break;
+	case RECORD_AFTER_UP:
+		next = r->next;
+		break;
 	}
-	RELEASE_EACH_ROOT(r, x)
-	{
-		const int is_in_place = x->is_delivered && !projects_version_of(x->source).len;
+	next.meta = r->stored.meta;
+	return next;
+}
 
-		if (!x->is_used || !(is_deployed || (is_in_place && !x->adopted)) ||
-		    (r->is_one_off && labels_get(&r->folders, x->key)))
+/* Returns true if tasks have the release's files of that root by now. */
+static bool has_root_arrived(const struct release_plan *r, const struct bind_root *root,
+			     enum record_moment moment)
+{
+	if (!root->is_used || release_plan_is_frozen(r, root->key))
+		return false;
+	if (moment != RECORD_AFTER_SYNC)
+		return true;
+	/* Only the deploy gives tasks a new version, or the copy of an adopted folder. */
+	if (projects_version_of(root->source).len || root->adopted)
+		return false;
+	return root->is_synced;
+}
+
+static struct project_record make_next_record(const struct release_plan *r,
+					      enum record_moment moment)
+{
+	struct project_record next = begin_next_record(r, moment);
+
+	RELEASE_EACH_ROOT(r, root)
+	{
+		if (!has_root_arrived(r, root, moment))
 			continue;
-		past_releases_note_files(r, x, &next);
-		note_files(a, x, &next);
-		if (is_deployed)
-			past_releases_note_sync(r, x, &next);
+		past_releases_note_files(r, root, &next);
+		note_files(r->project->cli->arena, root, &next);
+		if (moment != RECORD_AFTER_SYNC)
+			past_releases_note_sync(r, root, &next);
 	}
 	drop_unbound_files(r, &next);
-	if (is_deployed && !r->is_one_off)
+	if (moment == RECORD_AFTER_UP)
 		note_sources(r, &next);
-	next.meta = r->stored.meta;
-	const int frees_containers = is_deployed && !r->is_one_off && r->has_old_containers;
+	return next;
+}
+
+int project_record_save(struct release_plan *r, enum record_moment moment, struct errmsg *msg)
+{
+	const struct project *p = r->project;
+
+	assert(moment == RECORD_AFTER_SYNC || r->is_one_off == (moment == RECORD_AFTER_RUN));
+	const struct project_record next = make_next_record(r, moment);
+	/* Other hosts keep the project's old containers until an `up` has stored the record. */
+	const bool frees_containers = moment == RECORD_AFTER_UP && r->has_old_containers;
 
 	if (model_equal(&project_record_table, &next, &r->stored) && !frees_containers)
 		return 0;
 	const int err = send_record(r, &next, frees_containers ? "&up=1" : "", msg);
 
-	if (err == ERR_STALE && !r->places.count) /* the other command's origin will do */
+	/* Without roots, the record only says where `up` came from; the other command's will do. */
+	if (err == ERR_STALE && !r->roots.count)
 		return 0;
 	if (err == ERR_STALE)
 		return errmsg_set(msg, err,
 				  "another 'up' has changed project %s meanwhile: run this "
 				  "one again",
 				  p->name);
-	return err < 0 || is_deployed ? err : get_record(p, &r->stored, msg);
+	if (err < 0)
+		return err;
+	/* A further write follows, which must name the new version. */
+	return moment == RECORD_AFTER_SYNC ? get_record(p, &r->stored, msg) : 0;
 }
 
 void project_record_drop(struct project *p)

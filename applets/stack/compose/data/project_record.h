@@ -4,8 +4,8 @@
  * folders have the data, and which files this `up` has brought, even if this one fails halfway.
  *
  * The design. A command reads the record once, and collects its changes in the plan's `next`. It
- * writes twice at most for each node: the files that it has changed in writable folders at once,
- * and all else after the deploy. Each write names the version that was read, so of two commands at
+ * stores the files that it has changed in writable folders at once, and all else after the deploy.
+ * Each write names the version that was read, so of two commands at
  * a time, one fails.
  *
  * Errors are as in project/project.h.
@@ -15,7 +15,7 @@
 #include "applets/stack/compose/data/release_plan.h"
 
 /* Reads the record, and project->volumes. Refuses another application of that name. The caller
- * sets the first four members. */
+ * sets the first four fields. */
 int project_record_read(struct release_plan *r, struct errmsg *msg);
 /* Refuses to delete these volumes from the checkout of another application of that name. */
 int project_record_check_deletion(struct project *p, const struct strings *volumes,
@@ -24,9 +24,15 @@ int project_record_check_deletion(struct project *p, const struct strings *volum
 int project_record_has_other_computer(const struct project *p);
 /* Returns 1 if the project of that name has come from another git repository than this checkout. */
 int project_record_has_other_origin(const struct release_plan *r, const char *name);
-/* Stores what the command has brought. Unless is_deployed, only the files that it has changed in
- * writable folders. */
-int project_record_save(struct release_plan *r, int is_deployed, struct errmsg *msg);
+
+enum record_moment {
+	RECORD_AFTER_SYNC, /* stores only the files that have changed in writable folders */
+	RECORD_AFTER_RUN, /* after the deploy of `run`: only the folders that are new */
+	RECORD_AFTER_UP, /* after the deploy of `up`: all */
+};
+
+/* Stores what the command has brought. ERR_STALE: another `up` has changed the record. */
+int project_record_save(struct release_plan *r, enum record_moment moment, struct errmsg *msg);
 /* After `down -v` of all services: removes the record, unless it has a folder. */
 void project_record_drop(struct project *p);
 #endif

@@ -1,6 +1,6 @@
-/* Read-only files of the user's travel as secrets, because they may be keys: each node keeps them
- * in memory, and new content replaces the tasks. See model/projected.h. Where that way is closed, a
- * folder becomes an empty tmpfs with its files mounted in it. */
+/* Implements projection.h. The files become secrets, because they may be keys: each node keeps them
+ * in memory, and new content replaces the tasks. Where they do not fit the tree of
+ * model/projected.h, a folder becomes an empty tmpfs with its files mounted in it. */
 #include <assert.h>
 #include <string.h>
 
@@ -18,14 +18,14 @@
 #include "applets/lib/model/projected.h"
 #include "applets/lib/model/settings.h"
 
-struct travel {
+struct projection {
 	struct project *project;
 	const struct host *host;
 	struct strings written; /* sources that a service may write to */
 	struct map secrets; /* path -> name */
 	struct strings pointers; /* the paths among these that only stand for files in Git LFS */
-	uint64_t files, bytes; /* that travel so far */
-	uint32_t binds; /* in the tree of the present member */
+	uint64_t files, bytes; /* that are projected so far */
+	uint32_t binds; /* in the tree of the present service */
 };
 
 /* A file or a folder in a bind. */
@@ -53,13 +53,13 @@ static void omit_git_folder(struct strings *names)
 	names->count = count;
 }
 
-/* Lists what the source has. Returns why that cannot travel, or NULL. */
-static const char *list_pieces(struct travel *t, const char *source, struct list *pieces)
+/* Lists what the source has. Returns why that cannot be projected, or NULL. */
+static const char *list_pieces(struct projection *x, const char *source, struct list *pieces)
 {
-	const struct compose_edge *edge = t->project->edge;
-	struct arena *a = t->project->cli->arena;
+	const struct compose_edge *edge = x->project->edge;
+	struct arena *a = x->project->cli->arena;
 	struct strings queue = strings_with(a, &(struct strings){ NULL, 0 }, ""), names;
-	uint64_t bytes = t->bytes, files = t->files;
+	uint64_t bytes = x->bytes, files = x->files;
 	struct errmsg why = { "" };
 
 	for (uint32_t i = 0; i < queue.count; i++) {
@@ -75,7 +75,7 @@ static const char *list_pieces(struct travel *t, const char *source, struct list
 			return arena_printf(a, "%s is a link or a special file", path);
 		if (piece.entry.size > SECRET_DATA_MAX)
 			return arena_printf(a, "%s has 500 KiB or more", path);
-		if (!names.count && !map_get(&t->secrets, slice_of(path))) {
+		if (!names.count && !map_get(&x->secrets, slice_of(path))) {
 			bytes += piece.entry.size;
 			files++;
 		}
@@ -109,9 +109,9 @@ static const char *secret_name_of(const struct project *p, const char *path)
 }
 
 /* Makes a secret of the file, unless that exists. Returns why it cannot, or NULL. */
-static const char *add_file_secret(struct travel *t, const char *path)
+static const char *add_file_secret(struct projection *x, const char *path)
 {
-	struct project *p = t->project;
+	struct project *p = x->project;
 	struct arena *a = p->cli->arena;
 	struct list *all = &p->stack.payloads[PAYLOAD_SECRET];
 	struct payload_spec spec = {
@@ -122,7 +122,7 @@ static const char *add_file_secret(struct travel *t, const char *path)
 	struct buf bytes, text;
 	int err;
 
-	if (map_get(&t->secrets, slice_of(path)))
+	if (map_get(&x->secrets, slice_of(path)))
 		return NULL;
 	buf_init(&bytes, SECRET_DATA_MAX);
 	buf_init(&text, 2 * (size_t)SECRET_DATA_MAX);
@@ -134,9 +134,9 @@ static const char *add_file_secret(struct travel *t, const char *path)
 		spec.templating->name = "golang";
 	}
 	if (release_is_pointer(buf_slice(&bytes)))
-		t->pointers = strings_with(a, &t->pointers, path);
-	t->bytes += bytes.len;
-	t->files++;
+		x->pointers = strings_with(a, &x->pointers, path);
+	x->bytes += bytes.len;
+	x->files++;
 	buf_wipe(&bytes);
 	buf_wipe(&text);
 	if (err < 0)
@@ -144,7 +144,7 @@ static const char *add_file_secret(struct travel *t, const char *path)
 	all->items = arena_grow(a, all->items, all->count, sizeof(struct stack_payload));
 	*LIST_AT(all, struct stack_payload, all->count++) =
 		(struct stack_payload){ .spec = spec, .is_mounted_file = 1 };
-	map_set(&t->secrets, slice_of(path), arena_str(a, slice_of(spec.name)));
+	map_set(&x->secrets, slice_of(path), arena_str(a, slice_of(spec.name)));
 	return NULL;
 }
 
@@ -163,11 +163,11 @@ static void add_empty_folder(struct arena *a, struct list *mounts, const char *t
 }
 
 /* Returns 1 if another mount in the bind's folder hides this path. */
-static int is_hidden_piece(struct arena *a, const struct declared_service *m, const char *top,
+static int is_hidden_piece(struct arena *a, const struct declared_service *d, const char *top,
 			   const char *path)
 {
-	for (uint32_t i = 0; i < m->container->mounts.count; i++) {
-		const char *target = LIST_AT(&m->container->mounts, struct mount, i)->target;
+	for (uint32_t i = 0; i < d->container->mounts.count; i++) {
+		const char *target = LIST_AT(&d->container->mounts, struct mount, i)->target;
 
 		target = path_clean(a, "/", slice_of(target));
 		if (strlen(target) > strlen(top) && host_path_is_within(path, target))
@@ -176,13 +176,13 @@ static int is_hidden_piece(struct arena *a, const struct declared_service *m, co
 	return 0;
 }
 
-static void refer_to_piece(struct travel *t, struct declared_service *m, const char *source,
+static void refer_to_piece(struct projection *x, struct declared_service *d, const char *source,
 			   const char *top, const struct piece *piece)
 {
-	struct arena *a = t->project->cli->arena;
-	struct list *secrets = &m->container->secrets;
+	struct arena *a = x->project->cli->arena;
+	struct list *secrets = &d->container->secrets;
 	const struct payload_reference r = payload_reference_new(
-		a, map_get(&t->secrets, slice_of(arena_printf(a, "%s%s", source, piece->below))),
+		a, map_get(&x->secrets, slice_of(arena_printf(a, "%s%s", source, piece->below))),
 		arena_printf(a, "%s%s", top, piece->below), arena_printf(a, "%u", piece->entry.uid),
 		arena_printf(a, "%u", piece->entry.gid), piece->entry.mode & 0777);
 
@@ -191,36 +191,37 @@ static void refer_to_piece(struct travel *t, struct declared_service *m, const c
 }
 
 /* Outside the tree, only a label tells the managers that the secret is no password. */
-static void label_as_file(struct travel *t, const char *path)
+static void label_as_file(struct projection *x, const char *path)
 {
-	const struct list *all = &t->project->stack.payloads[PAYLOAD_SECRET];
-	const char *name = map_get(&t->secrets, slice_of(path));
+	const struct list *all = &x->project->stack.payloads[PAYLOAD_SECRET];
+	const char *name = map_get(&x->secrets, slice_of(path));
 
 	for (uint32_t i = 0; i < all->count && name; i++) {
 		struct payload_spec *spec = &LIST_AT(all, struct stack_payload, i)->spec;
 
 		if (strcmp(spec->name, name) == 0)
-			spec->labels = labels_with(t->project->cli->arena, &spec->labels,
+			spec->labels = labels_with(x->project->cli->arena, &spec->labels,
 						   PROJECTED_LABEL, "true");
 	}
 }
 
-static void mount_each_piece(struct travel *t, struct declared_service *m, const struct mount *bind,
-			     const struct list *pieces, struct list *mounts)
+static void mount_each_piece(struct projection *x, struct declared_service *d,
+			     const struct mount *bind, const struct list *pieces,
+			     struct list *mounts)
 {
-	struct strings *own = &m->details->from_checkout[PAYLOAD_SECRET];
-	struct arena *a = t->project->cli->arena;
+	struct strings *own = &d->details->from_checkout[PAYLOAD_SECRET];
+	struct arena *a = x->project->cli->arena;
 
 	for (uint32_t i = 0; i < pieces->count; i++) {
 		const struct piece *piece = LIST_AT(pieces, struct piece, i);
 		const char *target = arena_printf(a, "%s%s", bind->target, piece->below);
 
-		if (is_hidden_piece(a, m, bind->target, target))
+		if (is_hidden_piece(a, d, bind->target, target))
 			continue;
 		*own = strings_with(a, own, target);
-		label_as_file(t, arena_printf(a, "%s%s", bind->source, piece->below));
+		label_as_file(x, arena_printf(a, "%s%s", bind->source, piece->below));
 		if (piece->entry.kind == TAR_FILE)
-			refer_to_piece(t, m, bind->source, bind->target, piece);
+			refer_to_piece(x, d, bind->source, bind->target, piece);
 		else if (i == 0 || !piece->has_names)
 			add_empty_folder(a, mounts, target, &piece->entry);
 	}
@@ -234,59 +235,59 @@ static void add_label_line(struct arena *a, struct labels *all, const char *key,
 }
 
 /* Returns 1 if the manager's engine can mount the source that this command reads. */
-static int is_source_live(const struct travel *t, const char *source)
+static int is_source_live(const struct projection *x, const char *source)
 {
-	const struct cli *cli = t->project->cli;
+	const struct cli *cli = x->project->cli;
 
-	return t->host->is_here && (!cli->check_path || cli->check_path(source, NULL) == 0);
+	return x->host->is_here && (!cli->check_path || cli->check_path(source, NULL) == 0);
 }
 
-static void add_pieces_to_tree(struct travel *t, struct declared_service *m,
+static void add_pieces_to_tree(struct projection *x, struct declared_service *d,
 			       const struct mount *bind, const struct list *pieces)
 {
-	struct arena *a = t->project->cli->arena;
-	const char *top = arena_printf(a, "%u%s", t->binds++, bind->target);
+	struct arena *a = x->project->cli->arena;
+	const char *top = arena_printf(a, "%u%s", x->binds++, bind->target);
 
-	add_label_line(a, &m->container->labels, FILES_LABEL, top);
+	add_label_line(a, &d->container->labels, FILES_LABEL, top);
 	for (uint32_t i = 0; i < pieces->count; i++) {
 		const struct piece *piece = LIST_AT(pieces, struct piece, i);
 		const struct tar_entry *e = &piece->entry;
 
 		if (e->kind == TAR_FILE)
-			refer_to_piece(t, m, bind->source,
+			refer_to_piece(x, d, bind->source,
 				       arena_printf(a, PROJECTED_PREFIX "%s", top), piece);
 		else
-			add_label_line(a, &m->container->labels, FILES_LABEL,
+			add_label_line(a, &d->container->labels, FILES_LABEL,
 				       arena_printf(a, "%s%s\t%u %u %u", top, piece->below, e->uid,
 						    e->gid, e->mode & 0777));
 	}
-	if (!is_source_live(t, bind->source))
+	if (!is_source_live(x, bind->source))
 		return;
-	if (!m->live_sources.count)
-		m->spec->labels = labels_with(a, &m->spec->labels, SOURCES_LABEL, t->host->node_id);
-	add_label_line(a, &m->spec->labels, SOURCES_LABEL,
+	if (!d->live_sources.count)
+		d->spec->labels = labels_with(a, &d->spec->labels, SOURCES_LABEL, x->host->node_id);
+	add_label_line(a, &d->spec->labels, SOURCES_LABEL,
 		       arena_printf(a, "%s\t%s", bind->target, bind->source));
 }
 
 /* Returns 1 if the path lies in the bind, and its source has nothing there. */
-static int lacks_mount_point(struct travel *t, const struct mount *bind, const char *folder,
+static int lacks_mount_point(struct projection *x, const struct mount *bind, const char *folder,
 			     const char *name)
 {
-	struct arena *a = t->project->cli->arena;
+	struct arena *a = x->project->cli->arena;
 	const char *path = path_clean(a, folder, slice_of(name));
 	struct tar_entry found;
 
 	return host_path_is_within(path, bind->target) &&
-	       t->project->edge->look(
+	       x->project->edge->look(
 		       a, arena_printf(a, "%s%s", bind->source, path + strlen(bind->target)), 1,
 		       &found, NULL) < 0;
 }
 
 /* The engine cannot create a mount point in a read-only bind. */
-static int fits_in_tree(struct travel *t, const struct declared_service *m,
+static int fits_in_tree(struct projection *x, const struct declared_service *d,
 			const struct mount *bind, const struct list *pieces)
 {
-	const struct container_spec *c = m->container;
+	const struct container_spec *c = d->container;
 	const struct payload_reference *secrets = c->secrets.items, *configs = c->configs.items;
 	int fits =
 		bind->target[1] && !strpbrk(bind->source, "\t\n") && !strpbrk(bind->target, "\t\n");
@@ -294,12 +295,12 @@ static int fits_in_tree(struct travel *t, const struct declared_service *m,
 	for (uint32_t i = 0; i < pieces->count; i++)
 		fits &= !strpbrk(LIST_AT(pieces, struct piece, i)->below, "\t\n");
 	for (uint32_t i = 0; i < c->mounts.count; i++)
-		fits &= !lacks_mount_point(t, bind, "/",
+		fits &= !lacks_mount_point(x, bind, "/",
 					   LIST_AT(&c->mounts, struct mount, i)->target);
 	for (uint32_t i = 0; i < c->secrets.count; i++)
-		fits &= !lacks_mount_point(t, bind, "/run/secrets", secrets[i].file->name);
+		fits &= !lacks_mount_point(x, bind, "/run/secrets", secrets[i].file->name);
 	for (uint32_t i = 0; i < c->configs.count; i++)
-		fits &= !lacks_mount_point(t, bind, "/", configs[i].file->name);
+		fits &= !lacks_mount_point(x, bind, "/", configs[i].file->name);
 	return fits;
 }
 
@@ -318,7 +319,7 @@ static int has_own_data(const struct project *p, const char *source)
 	return 0;
 }
 
-static int has_sent_files(const struct container_spec *c, const char *target)
+static int has_projected_files(const struct container_spec *c, const char *target)
 {
 	for (uint32_t i = 0; i < c->secrets.count; i++) {
 		const struct payload_reference *r =
@@ -334,87 +335,100 @@ static int has_sent_files(const struct container_spec *c, const char *target)
 
 /* Notes whether the stored service has the bind in the same way. A live source gets its note only
  * with a second node. */
-static void compare_stored_bind(const struct travel *t, struct declared_service *m,
+static void compare_stored_bind(const struct projection *x, struct declared_service *d,
 				const struct mount *bind, int is_live)
 {
-	struct arena *a = t->project->cli->arena;
+	struct arena *a = x->project->cli->arena;
 
-	if (!m->stored ||
-	    !has_sent_files(m->stored->spec.task_template.container_spec, bind->target))
+	if (!d->stored ||
+	    !has_projected_files(d->stored->spec.task_template.container_spec, bind->target))
 		return;
-	const struct labels live = projected_sources(a, &m->stored->spec, t->host->node_id);
+	const struct labels live = projected_sources(a, &d->stored->spec, x->host->node_id);
 	const int was_live = labels_get(&live, bind->target) != NULL;
 
 	if (is_live && !was_live) {
-		m->regained_source = bind->source;
-		m->copy_readers = &m->stored->spec.task_template;
+		d->regained_source = bind->source;
+		d->copy_readers = &d->stored->spec.task_template;
 	}
-	if (is_live == was_live && (!is_live || m->stored->meta.updated_at > t->host->grown_ns))
-		m->told_sources = strings_with(a, &m->told_sources, bind->source);
+	if (is_live == was_live && (!is_live || d->stored->meta.updated_at > x->host->grown_ns))
+		d->told_sources = strings_with(a, &d->told_sources, bind->source);
 }
 
-/* Adds what replaces the bind to the member's secrets and to mounts. Returns why the bind cannot
- * travel, or NULL. */
-static const char *send_bind(struct travel *t, struct declared_service *m, const struct mount *bind,
-			     struct list *mounts)
+/* Returns why one of the user's binds cannot be projected; or NULL, and lists what it has. */
+static const char *find_obstacle(struct projection *x, const struct declared_service *d,
+				 const struct mount *bind, struct list *pieces)
 {
-	struct arena *a = t->project->cli->arena;
-	const struct mount plain = { .source = bind->source,
-				     .target = path_clean(a, "/", slice_of(bind->target)) };
-	const char *why = NULL;
-	struct list pieces = { NULL, 0 };
-
 	if (!bind->read_only)
 		return "it is writable";
-	if (has_own_data(t->project, bind->source))
+	if (has_own_data(x->project, bind->source))
 		return "it has been writable";
 	/* A node keeps the files only while their task runs. */
-	if (m->details->lends_volumes &&
-	    m->spec->task_template.restart_policy->condition != RESTART_ANY)
+	if (d->details->lends_volumes &&
+	    d->spec->task_template.restart_policy->condition != RESTART_ANY)
 		return "another service needs it after this one has ended";
-	for (uint32_t i = 0; i < t->written.count; i++)
-		if (host_path_is_within(bind->source, t->written.items[i]) ||
-		    host_path_is_within(t->written.items[i], bind->source))
-			return arena_printf(a, "a service writes to %s", t->written.items[i]);
-	why = list_pieces(t, bind->source, &pieces);
+	/* A copy would not show what that service writes. */
+	for (uint32_t i = 0; i < x->written.count; i++) {
+		const char *written = x->written.items[i];
+
+		if (host_path_is_within(bind->source, written) ||
+		    host_path_is_within(written, bind->source))
+			return arena_printf(x->project->cli->arena, "a service writes to %s",
+					    written);
+	}
+	/* It must have at least one file, no link, and stay within the limits. */
+	return list_pieces(x, bind->source, pieces);
+}
+
+/* Adds what replaces the bind to the service's secrets and to mounts. Returns why the bind cannot
+ * be projected, or NULL. */
+static const char *replace_bind(struct projection *x, struct declared_service *d,
+				const struct mount *bind, struct list *mounts)
+{
+	struct arena *a = x->project->cli->arena;
+	const struct mount plain = { .source = bind->source,
+				     .target = path_clean(a, "/", slice_of(bind->target)) };
+	struct list pieces = { NULL, 0 };
+	const char *why = find_obstacle(x, d, bind, &pieces);
+
 	for (uint32_t i = 0; i < pieces.count && !why; i++)
 		if (LIST_AT(&pieces, struct piece, i)->entry.kind == TAR_FILE)
 			why = add_file_secret(
-				t, arena_printf(a, "%s%s", bind->source,
+				x, arena_printf(a, "%s%s", bind->source,
 						LIST_AT(&pieces, struct piece, i)->below));
 	if (why)
 		return why;
-	for (uint32_t i = 0; i < t->pointers.count; i++)
-		if (host_path_is_within(t->pointers.items[i], bind->source))
-			m->pointers = strings_with(a, &m->pointers, t->pointers.items[i]);
-	const int fits = fits_in_tree(t, m, &plain, &pieces);
+	for (uint32_t i = 0; i < x->pointers.count; i++)
+		if (host_path_is_within(x->pointers.items[i], bind->source))
+			d->pointers = strings_with(a, &d->pointers, x->pointers.items[i]);
+	const int fits = fits_in_tree(x, d, &plain, &pieces);
 	struct strings *told =
-		fits && is_source_live(t, bind->source) ? &m->live_sources : &m->copied_sources;
+		fits && is_source_live(x, bind->source) ? &d->live_sources : &d->copied_sources;
 
 	if (fits)
-		add_pieces_to_tree(t, m, &plain, &pieces);
+		add_pieces_to_tree(x, d, &plain, &pieces);
 	else
-		mount_each_piece(t, m, &plain, &pieces, mounts);
+		mount_each_piece(x, d, &plain, &pieces, mounts);
 	*told = strings_with(a, told, bind->source);
-	compare_stored_bind(t, m, &plain, told == &m->live_sources);
+	compare_stored_bind(x, d, &plain, told == &d->live_sources);
 	return NULL;
 }
 
-static void send_member_binds(struct travel *t, struct declared_service *m)
+static void replace_service_binds(struct projection *x, struct declared_service *d)
 {
-	struct arena *a = t->project->cli->arena;
-	struct stack_bind *binds = m->details->binds.items;
+	struct arena *a = x->project->cli->arena;
+	struct stack_bind *binds = d->details->binds.items;
 	struct list mounts = { NULL, 0 };
 	uint32_t next = 0, kept = 0;
 
-	t->binds = 0;
-	for (uint32_t i = 0; i < m->container->mounts.count; i++) {
-		const struct mount *one = LIST_AT(&m->container->mounts, struct mount, i);
+	x->binds = 0;
+	for (uint32_t i = 0; i < d->container->mounts.count; i++) {
+		const struct mount *one = LIST_AT(&d->container->mounts, struct mount, i);
 
-		if (next < m->details->binds.count && binds[next].mount == i) {
+		if (next < d->details->binds.count && binds[next].mount == i) {
 			struct stack_bind b = binds[next++];
 
-			b.why_kept = b.is_users ? send_bind(t, m, one, &mounts) : "";
+			/* Any other path, such as /etc/hosts, means a file of the node. */
+			b.why_kept = b.is_users ? replace_bind(x, d, one, &mounts) : "";
 			if (!b.why_kept)
 				continue;
 			b.mount = mounts.count;
@@ -423,34 +437,34 @@ static void send_member_binds(struct travel *t, struct declared_service *m)
 		mounts.items = arena_grow(a, mounts.items, mounts.count, sizeof(*one));
 		*LIST_AT(&mounts, struct mount, mounts.count++) = *one;
 	}
-	m->container->mounts = mounts;
-	m->details->binds.count = kept;
+	d->container->mounts = mounts;
+	d->details->binds.count = kept;
 }
 
 void projection_prepare(struct project *p, const struct host *host)
 {
-	struct travel t = { .project = p, .host = host, .written = p->stack.inactive_binds };
+	struct projection x = { .project = p, .host = host, .written = p->stack.inactive_binds };
 
-	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
-		const struct stack_bind *binds = m->details->binds.items;
-		const struct mount *mounts = m->container->mounts.items;
+	for (const struct declared_service *d = p->declared; d < p->declared + p->count; d++) {
+		const struct stack_bind *binds = d->details->binds.items;
+		const struct mount *mounts = d->container->mounts.items;
 
-		for (uint32_t i = 0; i < m->details->binds.count; i++)
+		for (uint32_t i = 0; i < d->details->binds.count; i++)
 			if (binds[i].is_users && !binds[i].is_passing &&
 			    !mounts[binds[i].mount].read_only)
-				t.written = strings_with(p->cli->arena, &t.written,
+				x.written = strings_with(p->cli->arena, &x.written,
 							 mounts[binds[i].mount].source);
 	}
-	map_init(&t.secrets);
-	/* Also members that are not chosen, so the limits always hit the same binds. */
-	for (struct declared_service *m = p->declared; m < p->declared + p->count; m++)
-		send_member_binds(&t, m);
-	map_done(&t.secrets);
+	map_init(&x.secrets);
+	/* Also services that are not chosen, so the limits always hit the same binds. */
+	for (struct declared_service *d = p->declared; d < p->declared + p->count; d++)
+		replace_service_binds(&x, d);
+	map_done(&x.secrets);
 }
 
 /* Only the managers can compare a secret's content. */
-static int compare_sent_file(const struct project *p, const char *path, enum pointer_past *past,
-			     struct errmsg *msg)
+static int compare_projected_file(const struct project *p, const char *path,
+				  enum pointer_past *past, struct errmsg *msg)
 {
 	const struct list *all = &p->stack.payloads[PAYLOAD_SECRET];
 	const char *name = secret_name_of(p, path);
@@ -476,19 +490,19 @@ static int compare_sent_file(const struct project *p, const char *path, enum poi
 
 int projection_check(const struct project *p, int is_one_off, struct errmsg *msg)
 {
-	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
-		for (uint32_t i = 0; i < m->pointers.count && m->is_chosen; i++) {
-			const char *path = m->pointers.items[i];
-			const int is_bound = strings_have(&m->copied_sources, path) ||
-					     strings_have(&m->live_sources, path);
+	for (const struct declared_service *d = p->declared; d < p->declared + p->count; d++) {
+		for (uint32_t i = 0; i < d->pointers.count && d->is_chosen; i++) {
+			const char *path = d->pointers.items[i];
+			const int is_bound = strings_have(&d->copied_sources, path) ||
+					     strings_have(&d->live_sources, path);
 			enum pointer_past past = POINTER_IS_NEW;
 
-			if (compare_sent_file(p, path, &past, msg) < 0)
+			if (compare_projected_file(p, path, &past, msg) < 0)
 				return ERR_IO;
-			if (is_one_off && m->stored && past != POINTER_IS_NEW)
+			if (is_one_off && d->stored && past != POINTER_IS_NEW)
 				continue; /* `run` uses the files of the last `up` */
 			if (release_files_judge_pointer(p->cli, path, past, is_bound, msg) < 0)
-				return errmsg_prefix(msg, ERR_INVALID, "%s", m->details->place);
+				return errmsg_prefix(msg, ERR_INVALID, "%s", d->details->place);
 		}
 	}
 	return 0;
@@ -496,41 +510,41 @@ int projection_check(const struct project *p, int is_one_off, struct errmsg *msg
 
 void projection_tell(const struct project *p, const struct host *host)
 {
-	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
-		if (!m->is_chosen || p->is_quiet)
+	for (const struct declared_service *d = p->declared; d < p->declared + p->count; d++) {
+		if (!d->is_chosen || p->is_quiet)
 			continue;
-		for (uint32_t i = 0; i < m->copied_sources.count; i++)
-			if (!strings_have(&m->told_sources, m->copied_sources.items[i]))
+		for (uint32_t i = 0; i < d->copied_sources.count; i++)
+			if (!strings_have(&d->told_sources, d->copied_sources.items[i]))
 				cli_printf(p->cli, CLI_ERR,
 					   "%s gets a copy of %s: run 'up' after a change\n",
-					   m->details->key, m->copied_sources.items[i]);
-		for (uint32_t i = 0; i < m->live_sources.count && !host->is_alone; i++)
-			if (!strings_have(&m->told_sources, m->live_sources.items[i]))
+					   d->details->key, d->copied_sources.items[i]);
+		for (uint32_t i = 0; i < d->live_sources.count && !host->is_alone; i++)
+			if (!strings_have(&d->told_sources, d->live_sources.items[i]))
 				cli_printf(p->cli, CLI_ERR,
 					   "%s gets a copy of %s, except on %s: tasks there read "
 					   "the original. For tasks elsewhere, run 'up' after a "
 					   "change\n",
-					   m->details->key, m->live_sources.items[i], host->name);
+					   d->details->key, d->live_sources.items[i], host->name);
 	}
 }
 
 /* Another placement alone replaces no container that fits it. */
-static int keeps_copy_readers(const struct declared_service *m)
+static int keeps_copy_readers(const struct declared_service *d)
 {
-	struct task_spec now = m->stored->spec.task_template;
+	struct task_spec now = d->stored->spec.task_template;
 
-	now.placement = m->copy_readers->placement;
-	return model_equal(&task_spec_table, m->copy_readers, &now);
+	now.placement = d->copy_readers->placement;
+	return model_equal(&task_spec_table, d->copy_readers, &now);
 }
 
-void projection_warn_of_kept_copies(const struct project *p)
+void projection_warn_of_copies(const struct project *p)
 {
-	for (const struct declared_service *m = p->declared;
-	     m < p->declared + p->count && !p->is_dry; m++)
-		if (m->is_chosen && m->regained_source && m->live_sources.count &&
-		    keeps_copy_readers(m))
+	for (const struct declared_service *d = p->declared;
+	     d < p->declared + p->count && !p->is_dry; d++)
+		if (d->is_chosen && d->regained_source && d->live_sources.count &&
+		    keeps_copy_readers(d))
 			cli_printf(p->cli, CLI_ERR,
 				   "warning: %s may read a copy of %s: after an edit, run 'up', "
 				   "not a reload\n",
-				   m->details->key, m->regained_source);
+				   d->details->key, d->regained_source);
 }

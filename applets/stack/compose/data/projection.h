@@ -20,11 +20,11 @@ enum {
 
 /* Turns read-only binds into secrets. The services' lists of binds keep the others. */
 void projection_prepare(struct project *p, const struct host *host);
-/* Afterwards: refuses, or warns of, a chosen member's file that only stands for one in Git LFS. */
+/* Afterwards: refuses, or warns of, a chosen service's file that only stands for one in Git LFS. */
 int projection_check(const struct project *p, int is_one_off, struct errmsg *msg);
-/* Says which of the chosen members' binds are copies. */
+/* Says which of the chosen services' binds are copies. */
 void projection_tell(const struct project *p, const struct host *host);
-/* After the deploy and project_read_swarm: warns of each member whose containers have stayed with
+/* After the deploy and project_read_swarm: warns of each service whose containers have stayed with
  * a copy, although new ones would get the original. */
-void projection_warn_of_kept_copies(const struct project *p);
+void projection_warn_of_copies(const struct project *p);
 #endif

@@ -1,8 +1,4 @@
-/* Tells a release's files from data. Implements a part of release_plan.h.
- *
- * A read-only bind is a release's as a whole. Of a writable one, only what git tracks is; without
- * git, a single file, and what earlier releases have brought. A path under any writable bind counts
- * as writable.
+/* Implements release_files.h.
  *
  * Easy to get wrong: tasks write into a checkout that has the project's folders. What differs there
  * from git is the host's change, and the record must not take it for a release. */
@@ -14,7 +10,7 @@
 #include "base/path.h"
 
 struct lister {
-	const struct release_plan *record;
+	const struct release_plan *release;
 	struct project *project;
 	struct arena *arena;
 	struct strings written; /* paths of the writable binds */
@@ -24,7 +20,7 @@ struct lister {
 	int has_git;
 	struct errmsg git_failure; /* empty if git has answered, or there is no repository */
 	uint64_t files, bytes, name_bytes; /* of the places so far */
-	struct map found; /* of the present place: path -> struct tar_entry */
+	struct map found; /* of the present root: path -> struct tar_entry */
 	struct errmsg why; /* the first reason against its list */
 };
 
@@ -188,7 +184,8 @@ static void add_tracked(struct lister *l, const char *top, int is_folder)
 /* Returns 0 if the checkout lacks a folder, and only git could tell that this is meant. */
 static int add_writable(struct lister *l, const char *top)
 {
-	const struct labels brought = release_files_within(l->arena, &l->record->stored.files, top);
+	const struct labels brought =
+		release_files_within(l->arena, &l->release->stored.files, top);
 	struct tar_entry e;
 	const int exists = l->project->edge->look(l->arena, project_path_local(l->project, top), 1,
 						  &e, NULL) == 0;
@@ -204,19 +201,19 @@ static int add_writable(struct lister *l, const char *top)
 	return exists || !brought.count || labels_get(&brought, top);
 }
 
-/* ---- one place ---- */
+/* ---- one root ---- */
 
 static struct strings list_written_paths(const struct project *p)
 {
 	struct strings all = { 0 };
 
-	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
-		for (uint32_t i = 0; i < m->details->binds.count; i++) {
-			const struct mount *bind = project_bind_at(m, i);
+	for (const struct declared_service *d = p->declared; d < p->declared + p->count; d++) {
+		for (uint32_t i = 0; i < d->details->binds.count; i++) {
+			const struct mount *bind = project_bind_at(d, i);
 			const char *key = project_path_key(p, bind->source);
 
 			if (key && !bind->read_only &&
-			    !LIST_AT(&m->details->binds, struct stack_bind, i)->is_passing)
+			    !LIST_AT(&d->details->binds, struct stack_bind, i)->is_passing)
 				all = strings_with(p->cli->arena, &all, project_path_of_key(key));
 		}
 	}
@@ -248,27 +245,27 @@ static const char *find_leaving_link(const struct lister *l, const char *path,
 			    path, target);
 }
 
-/* Returns why a node would lack files of the place that the repository has, or NULL. */
-static const char *find_unknown_files(struct lister *l, const struct bind_root *x)
+/* Returns why a node would lack files of the root that the repository has, or NULL. */
+static const char *find_unknown_files(struct lister *l, const struct bind_root *root)
 {
 	const struct project *p = l->project;
 
-	if (*l->git_failure.text && release_files_find_data(l->record, x, 0))
+	if (*l->git_failure.text && release_files_find_data(l->release, root, 0))
 		return arena_printf(l->arena,
 				    "cannot tell the release's files in %.100s from data: %s",
-				    x->path, l->git_failure.text);
+				    root->path, l->git_failure.text);
 	for (uint32_t i = 0; i < l->tracked.count; i++) {
 		const char *path = l->tracked.items[i];
 		struct strings names = { 0 };
 		struct tar_entry e;
 
-		if (!project_path_is_within(path, x->path) &&
-		    !project_path_is_within(x->path, path))
+		if (!project_path_is_within(path, root->path) &&
+		    !project_path_is_within(root->path, path))
 			continue;
 		const int err = p->edge->look(l->arena, project_path_local(p, path), 0, &e, NULL);
 
 		/* Git calls a deleted file modified. */
-		if (err == ERR_NOT_FOUND && !x->missing &&
+		if (err == ERR_NOT_FOUND && !root->missing &&
 		    !host_path_is_placeholder(strrchr(path, '/') + 1) &&
 		    !checkout_is_modified(p->cli, p->folder, path + 2, &l->modified))
 			return arena_printf(
@@ -288,7 +285,7 @@ static const char *find_unknown_files(struct lister *l, const struct bind_root *
 	return NULL;
 }
 
-static void check_limits(struct lister *l, const struct bind_root *x)
+static void check_limits(struct lister *l, const struct bind_root *root)
 {
 	uint64_t bytes = l->bytes, name_bytes = l->name_bytes;
 
@@ -302,7 +299,7 @@ static void check_limits(struct lister *l, const struct bind_root *x)
 			   "with %.200s, the release has more than %d files and read-only folders, "
 			   "%d MiB, or %d MiB of names: put the files into an image, or import "
 			   "them into a volume",
-			   x->path, RELEASE_FILES_MAX, RELEASE_BYTES_MAX >> 20,
+			   root->path, RELEASE_FILES_MAX, RELEASE_BYTES_MAX >> 20,
 			   RELEASE_NAMES_MAX >> 20);
 	if (*l->why.text)
 		return;
@@ -311,82 +308,95 @@ static void check_limits(struct lister *l, const struct bind_root *x)
 	l->name_bytes = name_bytes;
 }
 
-static void list_place(struct lister *l, struct bind_root *x)
+static void list_root(struct lister *l, struct bind_root *root)
 {
-	const struct strings *bound = &x->bound;
+	const struct strings *bound = &root->bound;
 
 	*l->why.text = '\0';
 	map_init(&l->found);
 	for (uint32_t i = 0; i < bound->count; i++) {
 		if (project_path_is_within_any(bound->items[i], &l->written)) {
 			if (!add_writable(l, bound->items[i]))
-				x->missing = bound->items[i];
+				root->missing = bound->items[i];
 			continue;
 		}
 		add_read_only(l, bound->items[i]);
 		if (!map_get(&l->found, slice_of(bound->items[i])))
-			x->missing = bound->items[i];
+			root->missing = bound->items[i];
 	}
-	check_limits(l, x);
-	x->files.items = arena_array(l->arena, l->found.count, sizeof(struct label));
+	check_limits(l, root);
+	root->files.items = arena_array(l->arena, l->found.count, sizeof(struct label));
 	for (const struct map_entry *e = map_first(&l->found); e && !*l->why.text;
 	     e = map_next(e)) {
 		const char *path = arena_str(l->arena, e->key);
 		const struct tar_entry *entry = e->value;
 		int is_pointer = 0;
 
-		if (!x->why_unsent && (entry->kind == TAR_SYMLINK || strings_have(bound, path)))
-			x->why_unsent = find_leaving_link(l, path, entry);
-		x->files.items[x->files.count++] =
+		if (!root->why_unsent && (entry->kind == TAR_SYMLINK || strings_have(bound, path)))
+			root->why_unsent = find_leaving_link(l, path, entry);
+		root->files.items[root->files.count++] =
 			(struct label){ path, hash_local_file(l->project,
 							      project_path_local(l->project, path),
 							      entry, &is_pointer, &l->why) };
-		if (is_pointer && !(l->record->is_one_off && release_plan_locate(l->record, path)))
-			x->pointers = strings_with(l->arena, &x->pointers, path);
+		if (is_pointer &&
+		    !(l->release->is_one_off && release_plan_locate(l->release, path)))
+			root->pointers = strings_with(l->arena, &root->pointers, path);
 	}
 	map_done(&l->found);
-	if (!*l->why.text && !x->why_unsent && !l->record->is_one_off)
-		x->why_unsent = find_unknown_files(l, x);
+	if (!*l->why.text && !root->why_unsent && !l->release->is_one_off)
+		root->why_unsent = find_unknown_files(l, root);
 	if (!*l->why.text)
 		return;
-	x->files.count = 0;
-	x->why_unsent = x->why_unlisted = arena_str(l->arena, slice_of(l->why.text));
+	root->files.count = 0;
+	root->why_unsent = root->why_unlisted = arena_str(l->arena, slice_of(l->why.text));
 }
 
-static int may_be_written(struct lister *l, const char *path)
+/* Returns true if a task may have written the file that this checkout has at the path. */
+static bool may_be_written(struct lister *l, const char *path)
 {
 	const struct project *p = l->project;
 
-	return project_path_is_within_any(path, &l->written) &&
-	       release_plan_is_live(l->record, path) &&
-	       (!l->has_git || checkout_is_modified(p->cli, p->folder, path + 2, &l->modified) ||
-		checkout_is_unwatched(p->cli, p->folder, path + 2, &l->unwatched));
+	if (!project_path_is_within_any(path, &l->written))
+		return false;
+	/* Tasks use another folder than this checkout's. */
+	if (!release_plan_is_live(l->release, path))
+		return false;
+	/* Only git can vouch for a file. */
+	if (!l->has_git)
+		return true;
+	return checkout_is_modified(p->cli, p->folder, path + 2, &l->modified) ||
+	       checkout_is_unwatched(p->cli, p->folder, path + 2, &l->unwatched);
 }
 
-static void choose_noted_files(struct lister *l, struct bind_root *x)
+/* Chooses what the record will say of the root. Where a task may have changed a file, the record
+ * keeps the last release's digest. */
+static void choose_noted_files(struct lister *l, struct bind_root *root)
 {
-	const struct release_plan *r = l->record;
-	const struct labels last = release_files_within(l->arena, &r->stored.files, x->path);
+	const struct release_plan *r = l->release;
+	const struct labels last = release_files_within(l->arena, &r->stored.files, root->path);
 
-	if (x->missing && !x->why_unlisted) /* this checkout has nothing to say about the place */
-		x->files = last;
-	x->noted = x->files;
+	if (root->missing &&
+	    !root->why_unlisted) /* this checkout has nothing to say about the root */
+		root->files = last;
+	root->noted = root->files;
 	for (const struct label *f = last.items; f < last.items + last.count; f++) {
-		if (!x->why_unlisted &&
-		    !slice_is(slice_of(labels_get(&x->files, f->key)), f->value) &&
+		if (!root->why_unlisted &&
+		    !slice_is(slice_of(labels_get(&root->files, f->key)), f->value) &&
 		    may_be_written(l, f->key))
-			x->noted = labels_with(l->arena, &x->noted, f->key, f->value);
+			root->noted = labels_with(l->arena, &root->noted, f->key, f->value);
 	}
-	const int is_recorded = project_path_is_within_any(x->path, &r->stored.listed);
+	const int is_recorded = project_path_is_within_any(root->path, &r->stored.listed);
 
-	for (const struct label *f = x->files.items; f < x->files.items + x->files.count; f++) {
+	/* A new file has no such digest. It may be a task's, or never reach the tasks' checkout. */
+	for (const struct label *f = root->files.items; f < root->files.items + root->files.count;
+	     f++) {
 		if (!labels_get(&last, f->key) && release_plan_locate(r, f->key))
-			x->is_unsure |= may_be_written(l, f->key) ||
-					(!is_recorded && !release_plan_is_live(r, f->key));
+			root->is_unsure |= may_be_written(l, f->key) ||
+					   (!is_recorded && !release_plan_is_live(r, f->key));
 	}
-	x->is_confirmed = l->has_git && !x->missing && release_plan_is_live(r, x->path);
-	for (uint32_t i = 0; i < x->noted.count && x->is_confirmed; i++)
-		x->is_confirmed = !may_be_written(l, x->noted.items[i].key);
+	root->is_confirmed = l->has_git && !root->missing && release_plan_is_live(r, root->path);
+	for (uint32_t i = 0; i < root->noted.count && root->is_confirmed; i++)
+		root->is_confirmed = !may_be_written(l, root->noted.items[i].key);
 }
 
 static void ask_git(struct lister *l)
@@ -405,26 +415,26 @@ void release_files_list(struct release_plan *r)
 	struct lister l = { r, r->project, r->project->cli->arena,
 			    .written = list_written_paths(r->project) };
 
-	if (r->places.count)
+	if (r->roots.count)
 		ask_git(&l);
-	RELEASE_EACH_ROOT(r, x)
+	RELEASE_EACH_ROOT(r, root)
 	{
-		if (!x->is_used)
+		if (!root->is_used)
 			continue;
-		list_place(&l, x);
-		choose_noted_files(&l, x);
+		list_root(&l, root);
+		choose_noted_files(&l, root);
 	}
 	map_done(&l.unwatched);
 }
 
 /* ---- comparisons ---- */
 
-const char *release_files_find_change(const struct release_plan *r, const struct bind_root *x,
+const char *release_files_find_change(const struct release_plan *r, const struct bind_root *root,
 				      const char *path)
 {
 	struct arena *a = r->project->cli->arena;
 	const struct labels last = release_files_within(a, &r->stored.files, path);
-	const struct labels next = release_files_within(a, &x->files, path);
+	const struct labels next = release_files_within(a, &root->files, path);
 
 	if (!project_path_is_within_any(path, &r->stored.listed))
 		return NULL;
@@ -436,7 +446,7 @@ const char *release_files_find_change(const struct release_plan *r, const struct
 		if (!labels_get(&next, last.items[i].key))
 			return last.items[i].key;
 	}
-	return x->why_unlisted ? path : NULL;
+	return root->why_unlisted ? path : NULL;
 }
 
 /* Returns the path of the first file in the folder that `files` lacks, and that was written after
@@ -460,11 +470,12 @@ static const char *find_other_file(const struct project *p, const char *folder, 
 			continue;
 		if (err < 0 || (e.kind == TAR_FOLDER && p->edge->list(a, local, &names, NULL) < 0))
 			return name;
-		if (e.kind != TAR_FOLDER &&
-		    (digest ?
-			     compares && !release_is_same(hash_local_file(p, local, &e, NULL, NULL),
-							  digest) :
-			     !since_s || e.mtime_s > since_s))
+		const bool is_file = e.kind != TAR_FOLDER;
+
+		if (is_file && !digest && (!since_s || e.mtime_s > since_s))
+			return name;
+		if (is_file && digest && compares &&
+		    !release_is_same(hash_local_file(p, local, &e, NULL, NULL), digest))
 			return name;
 		for (uint32_t k = 0; k < names.count; k++) {
 			if (host_path_is_placeholder(names.items[k]) ||
@@ -479,24 +490,24 @@ static const char *find_other_file(const struct project *p, const char *folder, 
 	return NULL;
 }
 
-const char *release_files_find_data(const struct release_plan *r, const struct bind_root *x,
+const char *release_files_find_data(const struct release_plan *r, const struct bind_root *root,
 				    int64_t since_s)
 {
-	if (!x->is_written)
+	if (!root->is_written)
 		return NULL;
-	return find_other_file(r->project, x->local, x->path, &x->files, 0, since_s);
+	return find_other_file(r->project, root->local, root->path, &root->files, 0, since_s);
 }
 
-int release_files_has_own_data(const struct release_plan *r, const struct bind_root *x,
+int release_files_has_own_data(const struct release_plan *r, const struct bind_root *root,
 			       const char *path)
 {
 	const struct project *p = r->project;
 	struct arena *a = p->cli->arena;
 	const char *local = project_path_local(p, path);
-	struct labels known = x->files;
+	struct labels known = root->files;
 	struct tar_entry e;
 
-	if (x->why_unlisted ||
+	if (root->why_unlisted ||
 	    (p->edge->look(a, local, 1, &e, NULL) == 0 && e.kind != TAR_FOLDER && !e.size))
 		return 0;
 	for (uint32_t i = 0; i < p->sources.count; i++) {

@@ -21,20 +21,20 @@ enum pointer_past { POINTER_IS_NEW, POINTER_IS_SAME, POINTER_REPLACES };
  * read it. Returns 0 after a warning, or ERR_INVALID with msg. */
 int release_files_judge_pointer(struct cli *cli, const char *path, enum pointer_past past,
 				int is_bound, struct errmsg *msg);
-/* Fills in the files of all places that are used. */
+/* Fills in the files of all roots that are used. */
 void release_files_list(struct release_plan *r);
 /* Returns those that lie within a path of the project; borrowed. */
 struct labels release_files_within(struct arena *a, const struct labels *files, const char *path);
 /* Returns the first file within the path that differs from the last `up`, or NULL. */
-const char *release_files_find_change(const struct release_plan *r, const struct bind_root *x,
+const char *release_files_find_change(const struct release_plan *r, const struct bind_root *root,
 				      const char *path);
-/* Returns the first file of data that this checkout has in the place, or NULL. since_s: only a
+/* Returns the first file of data that this checkout has in the root, or NULL. since_s: only a
  * file that was written after that Unix time; 0: any. */
-const char *release_files_find_data(const struct release_plan *r, const struct bind_root *x,
+const char *release_files_find_data(const struct release_plan *r, const struct bind_root *root,
 				    int64_t since_s);
 /* Returns 1 if this checkout has a file within the path that no fresh one would have: neither a
  * release's, nor a compose or env file, nor a single file that is empty. */
-int release_files_has_own_data(const struct release_plan *r, const struct bind_root *x,
+int release_files_has_own_data(const struct release_plan *r, const struct bind_root *root,
 			       const char *path);
 /* For a file (path -> digest) that has left the release: returns 1 if the checkout keeps it. */
 int release_files_has_become_data(const struct project *p, const struct label *file);

@@ -33,47 +33,55 @@
 #include "applets/lib/model/project.h"
 #include "applets/lib/model/tracked.h"
 
-/* An outermost path of the project that is bound, and does not travel as secrets. */
+/* A root is an outermost path of the project that services bind, and that is not projected. With
+ * the binds ./conf and ./conf/tls, the root is ./conf. All its binds lie together, either in a
+ * checkout or in the own folder. */
 struct bind_root {
+	/* From release_plan_list_roots: */
 	const char *path, *key;
 	const char *local; /* in this checkout, absolute */
 	/* Its first bind, a writable one if there is any: for messages, and the owner of files. */
-	const struct declared_service *member;
+	const struct declared_service *service;
 	const struct stack_bind *bind;
 	struct strings bound; /* the paths of its binds */
-	struct strings constraints; /* of their members */
-	int is_written, is_file;
-	int is_used; /* by a chosen member */
-	int is_tied; /* a service has it without a volume, so it cannot leave its checkout */
+	struct strings constraints; /* of their services */
+	bool is_written, is_file;
+	bool is_used; /* by a chosen service */
+	bool needs_checkout; /* a service has it without a volume, so it cannot leave its checkout */
+	/* The version of a writable file that tasks have in place of the record's, as after a
+	 * rollback; or NULL. */
+	const char *other_version;
+
+	/* From release_files_list: */
 	struct labels files; /* path -> digest, of this release */
 	struct labels noted; /* the same for the record: without what tasks may have written */
-	int is_unsure; /* `noted` may still have that, or files that the host lacks */
-	int is_confirmed; /* tasks use this checkout, and git vouches for all of `noted` */
+	bool is_unsure; /* `noted` may still have that, or files that the host lacks */
+	bool is_confirmed; /* tasks use this checkout, and git vouches for all of `noted` */
 	const char *missing; /* a bind whose files this checkout lacks, or NULL */
 	const char *why_unlisted; /* `files` is not known, or NULL */
 	const char *why_unsent; /* `files` cannot go to a node, or NULL */
 	struct strings pointers; /* the paths of `files` that only stand for files in Git LFS */
-	/* In the own folder; all NULL if a checkout has it: */
-	const char *source, *volume;
-	const char *node_id; /* of a new one, after release_sync_check */
+
+	/* From own_folder_choose. In a checkout, only is_replaced may be set. */
+	const char *source, *volume; /* its path in the own folder, and the volume around that */
+	const char *node_id; /* of a new one, only after release_sync_check */
 	const char *adopted; /* the path on that node from which it gets its data; may be NULL */
-	/* The version of a writable file that tasks have in place of the record's, as after a
-	 * rollback; or NULL. */
-	const char *other_version;
-	int is_new; /* the swarm does not know its volume */
-	int is_delivered; /* its node has written the files */
-	int is_replaced; /* since the last `up`, as by a restore; also in a checkout */
-	int is_outdated; /* after release_sync_check: its node has something to write */
+	bool is_new; /* the swarm does not know its volume */
+	bool is_replaced; /* its data, since the last `up`, as by a restore */
 	/* Of a writable folder, by its node's last report (model/tracked.h): */
 	struct strings tracked; /* the versions that it has */
-	int is_off_record; /* these are not the last `up`'s, or a changed file has stayed */
+	bool is_off_record; /* these are not the last `up`'s, or a changed file has stayed */
+
+	/* From release_sync.h: */
+	bool is_outdated; /* the check has shown that its node has something to write */
+	bool is_synced; /* its node has written the files */
 };
 
 struct release_plan {
 	struct project *project;
 	const struct host *host;
 	const struct up_options *options;
-	int is_one_off; /* `run`: what the record has stays as it is */
+	bool is_one_off; /* `run`: what the record has stays as it is */
 	int has_old_containers; /* other hosts keep some, until this `up` saves the record */
 	struct project_record stored; /* without an id if the swarm has none */
 	/* As in `stored`, but also what only the services and volumes tell, and without the folders
@@ -84,22 +92,25 @@ struct release_plan {
 	const char *first_home; /* id of the node that --home chooses (home_choice.h), or NULL */
 	struct checkout checkout; /* what git says of this folder */
 	uint32_t file_mode; /* of its first compose file, which shows its umask; or 0 */
-	struct list places; /* struct bind_root */
-	struct list shipments; /* private to release_sync.c */
+	struct list roots; /* struct bind_root */
+	struct list syncs; /* private to release_sync.c */
 };
 
-#define RELEASE_EACH_ROOT(r, x) \
-	for (struct bind_root * (x) = (r)->places.items; \
-	     (x) < (struct bind_root *)(r)->places.items + (r)->places.count; (x)++)
+#define RELEASE_EACH_ROOT(r, root) \
+	for (struct bind_root * (root) = (r)->roots.items; \
+	     (root) < (struct bind_root *)(r)->roots.items + (r)->roots.count; (root)++)
 
 /* Fills r->roots with what the services' binds tell. */
 void release_plan_list_roots(struct release_plan *r);
-/* Returns the place in which an absolute path of this checkout lies, or NULL. */
+/* Returns the root in which an absolute path of this checkout lies, or NULL. */
 struct bind_root *release_plan_find_root(const struct release_plan *r, const char *local);
 /* Returns where the swarm has a path of the project, by the innermost folder around it; or NULL. */
 const char *release_plan_locate(const struct release_plan *r, const char *path);
 /* Returns 1 if that is this checkout's own path. */
 int release_plan_is_live(const struct release_plan *r, const char *path);
+/* Returns true if the command is a `run`, and the project has a folder for that key. Such a command
+ * changes neither that folder's files nor what the record says of it. */
+bool release_plan_is_frozen(const struct release_plan *r, const char *key);
 /* Notes the folder, tie or version that this command chooses for a key. */
 void release_plan_note(struct release_plan *r, const char *key, const char *name);
 #endif

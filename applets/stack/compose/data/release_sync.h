@@ -15,7 +15,7 @@
 #define SB_APPLETS_STACK_COMPOSE_DATA_RELEASE_SYNC_H
 #include "applets/stack/compose/data/release_plan.h"
 
-/* Asks the nodes whether they can take the files, and so gives new places a node. Changes no
+/* Asks the nodes whether they can take the files, and so gives new roots a node. Changes no
  * file. tasks: struct task, the project's newest. */
 int release_sync_check(struct release_plan *r, const struct list *tasks, struct errmsg *msg);
 /* Sends them. For data to adopt, it first stops its services; the deploy starts them again. */

@@ -1,4 +1,4 @@
-/* Keeps a project's replicas with their named volumes. Implements a part of release_plan.h.
+/* Implements replica_volumes.h.
  *
  * Under Compose, all replicas see the same data. So `up` lists the volumes in TOGETHER_LABEL, even
  * for one replica: any client may scale the service later.
@@ -11,29 +11,29 @@
 #include "applets/stack/compose/data/release_plan.h"
 #include "applets/lib/model/settings.h"
 
-/* A member in another's network runs where that one does. */
-static int needs_spread(const struct project *p, const struct declared_service *m)
+/* A service in another's network runs where that one does. */
+static int needs_spread(const struct project *p, const struct declared_service *d)
 {
-	const char *shared = settings_of_container(m->container).shared_network;
+	const char *shared = settings_of_container(d->container).shared_network;
 	const struct declared_service *owner = shared ? project_find(p, shared) : NULL;
 
-	return persistent_needs_spread(m->spec) || (owner && persistent_needs_spread(owner->spec));
+	return persistent_needs_spread(d->spec) || (owner && persistent_needs_spread(owner->spec));
 }
 
 /* A node's last list may be older than a task's first write, so each task counts as data. */
-static int has_split_data(const struct project *p, const struct declared_service *m,
+static int has_split_data(const struct project *p, const struct declared_service *d,
 			  const struct strings *names, const struct list *tasks)
 {
 	struct arena *a = p->cli->arena;
 	struct strings nodes = { 0 };
 
-	data_nodes_add_slots(p, m, &nodes);
+	data_nodes_add_slots(p, d, &nodes);
 	for (uint32_t i = 0; i < names->count; i++) {
 		data_nodes_add(a, project_volume_named(p, names->items[i]), &nodes);
 		for (uint32_t k = 0; k < tasks->count; k++) {
 			const struct task *t = LIST_AT(tasks, struct task, k);
 			const int is_own =
-				m->stored && strcmp(t->service_id, m->stored->meta.id) == 0;
+				d->stored && strcmp(t->service_id, d->stored->meta.id) == 0;
 
 			if (task_is_active(t) && t->node_id && !strings_have(&nodes, t->node_id) &&
 			    project_mounts_volume(t->spec.container_spec, names->items[i], !is_own))
@@ -57,37 +57,37 @@ static struct strings list_stored_volumes(const struct project *p, const char *l
 	return all;
 }
 
-static void label_member(const struct project *p, struct declared_service *m,
-			 const struct list *tasks)
+static void label_service(const struct project *p, struct declared_service *d,
+			  const struct list *tasks)
 {
 	struct arena *a = p->cli->arena;
 	const char *stored =
-		m->stored ? settings_of_service(&m->stored->spec).together_volumes : NULL;
+		d->stored ? settings_of_service(&d->stored->spec).together_volumes : NULL;
 	struct strings names = list_stored_volumes(p, stored);
-	const int is_together = names.count && !persistent_needs_spread(&m->stored->spec);
+	const int is_together = names.count && !persistent_needs_spread(&d->stored->spec);
 	const char *label = "";
 
-	for (uint32_t i = 0; i < m->container->mounts.count; i++) {
-		const struct mount *mount = LIST_AT(&m->container->mounts, struct mount, i);
+	for (uint32_t i = 0; i < d->container->mounts.count; i++) {
+		const struct mount *mount = LIST_AT(&d->container->mounts, struct mount, i);
 
 		if (persistent_is_data_volume(mount) && !strings_have(&names, mount->source))
 			names = strings_with(a, &names, mount->source);
 	}
-	if (needs_spread(p, m) || (!is_together && has_split_data(p, m, &names, tasks)))
+	if (needs_spread(p, d) || (!is_together && has_split_data(p, d, &names, tasks)))
 		names.count = 0;
 	strings_sort(&names);
 	for (uint32_t i = 0; i < names.count; i++)
 		label = arena_printf(a, "%s%s%s", label, i ? "," : "", names.items[i]);
 	if (*label || stored) /* without the label, the managers would keep the stored one */
-		m->spec->labels = labels_with(a, &m->spec->labels, TOGETHER_LABEL, label);
+		d->spec->labels = labels_with(a, &d->spec->labels, TOGETHER_LABEL, label);
 }
 
 void replica_volumes_gather(const struct release_plan *r, const struct list *tasks)
 {
 	const struct project *p = r->project;
 
-	for (struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
-		if (m->is_chosen && !(r->is_one_off && m->stored))
-			label_member(p, m, tasks);
+	for (struct declared_service *d = p->declared; d < p->declared + p->count; d++) {
+		if (d->is_chosen && !(r->is_one_off && d->stored))
+			label_service(p, d, tasks);
 	}
 }

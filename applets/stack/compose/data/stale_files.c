@@ -1,8 +1,8 @@
-/* Compares the services' files with the checkout's, and delivers the changed ones with a start or
- * restart. Implements a part of commands.h.
+/* Compares the services' files with the checkout's, and sends the changed ones with a start or
+ * restart. Implements stale_files.h.
  *
  * Easy to get wrong: under Compose, a container sees the files of the folder that has created it.
- * Another checkout may be older, and would bring a replaced secret back. So it delivers nothing. */
+ * Another checkout may be older, and would bring a replaced secret back. So it sends nothing. */
 #include <string.h>
 
 #include "applets/stack/compose/data/stale_files.h"
@@ -25,7 +25,7 @@ struct stale_files {
 	enum { CHECKOUT_NEEDLESS, CHECKOUT_UNKNOWN, CHECKOUT_COMPARED } state;
 	struct list tasks;
 	struct project checkout;
-	struct release_plan record; /* empty unless a service uses the swarm's own folder */
+	struct release_plan release; /* empty unless a service uses the swarm's own folder */
 	struct labels digests[PAYLOAD_KINDS]; /* id of a deployed version -> that of its file */
 	struct strings changed; /* ids among these */
 	struct strings rolled_back; /* those for which a rollback has taken the same file back */
@@ -55,15 +55,15 @@ static int load_checkout(struct cli *cli, struct stale_files *x, int has_own_fol
 	cli->write = write_nothing;
 	int err = project_load(cli, PROJECT_WHOLE, &keys, &x->checkout, &ignored);
 
-	x->record = (struct release_plan){ &x->checkout, &elsewhere, &none, .is_one_off = 1 };
+	x->release = (struct release_plan){ &x->checkout, &elsewhere, &none, .is_one_off = 1 };
 	if (err == 0 && has_own_folder)
-		err = project_record_read(&x->record, &ignored);
+		err = project_record_read(&x->release, &ignored);
 	if (err == 0)
 		projection_prepare(&x->checkout, &elsewhere);
 	for (uint32_t i = 0; i < x->checkout.count && err == 0; i++)
 		x->checkout.declared[i].is_chosen = 1;
 	if (err == 0 && has_own_folder)
-		(void)own_folder_choose(&x->record, &ignored); /* the places so far still count */
+		(void)own_folder_choose(&x->release, &ignored); /* the places so far still count */
 	cli->write = write;
 	return err;
 }
@@ -142,7 +142,7 @@ static void ask_for_changes(struct stale_files *x, int kind)
 }
 
 /* Returns 1 if all of the service's tasks read the binds of this checkout themselves. */
-static int reads_originals(struct arena *a, const struct declared_service *m,
+static int reads_originals(struct arena *a, const struct declared_service *d,
 			   const struct service *s, const struct list *tasks)
 {
 	for (const struct task *t = NULL; project_next_task(tasks, s, &t);) {
@@ -153,7 +153,7 @@ static int reads_originals(struct arena *a, const struct declared_service *m,
 		if (!sources.count)
 			return 0;
 		for (uint32_t i = 0; i < sources.count; i++)
-			if (!strings_have(&m->copied_sources, sources.items[i].value))
+			if (!strings_have(&d->copied_sources, sources.items[i].value))
 				return 0;
 	}
 	return 1;
@@ -164,15 +164,15 @@ static int reads_originals(struct arena *a, const struct declared_service *m,
 static int is_outdated_file(const struct stale_files *x, const struct service *s, int kind,
 			    const struct payload_reference *r)
 {
-	const struct declared_service *m = project_find(&x->checkout, s->spec.name);
+	const struct declared_service *d = project_find(&x->checkout, s->spec.name);
 
-	if (!m || !strings_have(&x->changed, r->id))
+	if (!d || !strings_have(&x->changed, r->id))
 		return 0;
 	if (!find_own_payload(x, kind, r)->is_mounted_file)
 		return 0;
 	if (!projected_path_of(s->spec.task_template.container_spec, r))
 		return 1;
-	return !reads_originals(x->checkout.cli->arena, m, s, &x->tasks);
+	return !reads_originals(x->checkout.cli->arena, d, s, &x->tasks);
 }
 
 static const char *path_in_container(const struct container_spec *c,
@@ -224,19 +224,19 @@ static const char *find_extra_file(struct arena *a, const struct container_spec 
 	return NULL;
 }
 
-/* Returns a file of the member's binds that the own folder has in another version, or NULL. */
+/* Returns a file of the service's binds that the own folder has in another version, or NULL. */
 static const char *find_stale_release(const struct release_plan *r,
-				      const struct declared_service *m)
+				      const struct declared_service *d)
 {
 	const char *path = NULL;
 
-	for (uint32_t i = 0; i < m->details->binds.count && !path; i++) {
-		const char *source = project_bind_at(m, i)->source;
-		const struct bind_root *x = release_plan_find_root(r, source);
+	for (uint32_t i = 0; i < d->details->binds.count && !path; i++) {
+		const char *source = project_bind_at(d, i)->source;
+		const struct bind_root *root = release_plan_find_root(r, source);
 
-		if (x && x->source)
+		if (root && root->source)
 			path = release_files_find_change(
-				r, x, project_path_of_key(project_path_key(r->project, source)));
+				r, root, project_path_of_key(project_path_key(r->project, source)));
 	}
 	return path;
 }
@@ -269,18 +269,18 @@ static int is_rolled_back(const struct stale_files *x, const struct service *s)
 /* Returns the path of a file that the service's containers would have in another version under
  * Compose, or NULL. */
 static const char *find_stale_file(const struct stale_files *x, const struct service *s,
-				   const struct declared_service *m)
+				   const struct declared_service *d)
 {
 	const struct container_spec *had = s->spec.task_template.container_spec;
 	struct arena *a = x->checkout.cli->arena;
-	const int reads_copies = !reads_originals(a, m, s, &x->tasks);
+	const int reads_copies = !reads_originals(a, d, s, &x->tasks);
 	const char *path = find_outdated_file(x, s);
 
 	if (!path && reads_copies)
-		path = find_extra_file(a, had, m->container);
+		path = find_extra_file(a, had, d->container);
 	if (!path && reads_copies)
-		path = find_extra_file(a, m->container, had);
-	return path ? path : find_stale_release(&x->record, m);
+		path = find_extra_file(a, d->container, had);
+	return path ? path : find_stale_release(&x->release, d);
 }
 
 /* Returns 1 if the checkout has data for each secret and config, or declares it external. */
@@ -309,12 +309,12 @@ static void warn_of_unread_payload(const struct stale_files *x, const struct ser
 /* Returns the exit status. is_started: the command has started the service's containers. */
 static int report_service_copy(const struct stale_files *x, const struct service *s, int is_started)
 {
-	const struct declared_service *m = project_find(&x->checkout, s->spec.name);
+	const struct declared_service *d = project_find(&x->checkout, s->spec.name);
 	struct cli *cli = x->checkout.cli;
 
-	if (!m)
+	if (!d)
 		return 0;
-	const char *key = m->details->key, *path = find_stale_file(x, s, m);
+	const char *key = d->details->key, *path = find_stale_file(x, s, d);
 	const int was_due = is_started && is_from_checkout(x, s) && !is_rolled_back(x, s);
 
 	warn_of_unread_payload(x, s, key);
@@ -393,7 +393,7 @@ struct stale_files *stale_files_find(const struct project *p, const struct list 
 }
 
 /* A start leaves a running container alone. */
-static int is_started_by_wish(const struct stale_files *x, const struct service *s)
+static int is_started_by_command(const struct stale_files *x, const struct service *s)
 {
 	return x->kind == DESIRED_RESTART || project_all_rest(s, &x->tasks);
 }
@@ -435,7 +435,7 @@ int stale_files_send(struct stale_files *x, struct strings *renewed, struct errm
 	if (x->state != CHECKOUT_COMPARED || x->project->is_dry)
 		return 0;
 	for (uint32_t i = 0; i < x->services->count; i++) {
-		if (!is_from_checkout(x, all[i]) || !is_started_by_wish(x, all[i]))
+		if (!is_from_checkout(x, all[i]) || !is_started_by_command(x, all[i]))
 			continue;
 		for (int kind = 0; kind < PAYLOAD_KINDS; kind++)
 			add_outdated_files(x, all[i], kind, &files, &ids);
@@ -462,14 +462,14 @@ int stale_files_report(struct stale_files *x)
 		return cli_failed(x->project->cli, &msg);
 	for (uint32_t i = 0; i < x->services->count; i++) {
 		const struct service *s = all[i];
-		const struct declared_service *m =
+		const struct declared_service *d =
 			x->has_sent ? project_find(&x->checkout, s->spec.name) : NULL;
-		const int is_started = !x->project->is_dry && is_started_by_wish(x, s);
+		const int is_started = !x->project->is_dry && is_started_by_command(x, s);
 
 		if (x->state == CHECKOUT_UNKNOWN)
 			note_unchecked_secret(x->project, s);
 		else if (x->state == CHECKOUT_COMPARED &&
-			 report_service_copy(x, m && m->stored ? m->stored : s, is_started) != 0)
+			 report_service_copy(x, d && d->stored ? d->stored : s, is_started) != 0)
 			status = CLI_FAILED;
 	}
 	return status;

@@ -29,14 +29,14 @@ bool volume_owner_lists_volume(const struct strings *names, const char *name)
 	return false;
 }
 
-/* Returns the sources of the chosen members' named volumes, except external ones. */
+/* Returns the sources of the chosen services' named volumes, except external ones. */
 static struct strings list_declared_volumes(const struct project *p)
 {
 	struct strings names = { 0 };
 
-	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
-		for (uint32_t i = 0; m->is_chosen && i < m->container->mounts.count; i++) {
-			const struct mount *mount = LIST_AT(&m->container->mounts, struct mount, i);
+	for (const struct declared_service *d = p->declared; d < p->declared + p->count; d++) {
+		for (uint32_t i = 0; d->is_chosen && i < d->container->mounts.count; i++) {
+			const struct mount *mount = LIST_AT(&d->container->mounts, struct mount, i);
 
 			if (mount->source && volume_is_declared(mount))
 				names = strings_with(p->cli->arena, &names, mount->source);
@@ -147,6 +147,7 @@ static bool has_task_on_holder(const struct volume_owner *o, const char *name,
 	return false;
 }
 
+/* Returns true if the project has mounted the data of that host. */
 static bool has_had_holder(const struct volume_owner *o, const struct json *volume,
 			   const struct json *holder)
 {
@@ -160,14 +161,19 @@ static bool has_had_holder(const struct volume_owner *o, const struct json *volu
 	/* Where each node has its own volume, only the tasks tell the hosts apart. */
 	if (has_standing(holder, HOLDER_OWN) && o->tasks.count && !is_blank_holder(holder))
 		return false;
+	/* After `down`, nothing tells whose such a volume is, so a known project may have it. */
 	if (has_standing(holder, HOLDER_OWN) && !has_any_stack(volume))
 		return o->is_known;
 	if (!volume_owner_has_mounted(p, volume))
 		return false;
+	/* The volume is the project's. An empty folder of its name has nothing to lose. */
 	if (is_blank_holder(holder))
 		return true;
-	if (has_standing(holder, HOLDER_LEFT)) /* with "Err", its deletion has failed before */
+	/* Data that has stayed behind is ours if a swarm has marked it, or has failed to delete
+	 * it. */
+	if (has_standing(holder, HOLDER_LEFT))
 		return has_mark(holder) || json_get(holder, "Err");
+	/* Data that the managers have only found there may be anyone's. */
 	return !has_standing(holder, HOLDER_UNSORTED);
 }
 
@@ -202,6 +208,7 @@ bool volume_owner_may_delete(const struct volume_owner *o, const struct json *vo
 	cli_printf(cli, CLI_ERR,
 		   "warning: volume %s stays on %s, where project %s has never mounted it\n", name,
 		   hosts, o->project->name);
+	/* A volume does not go without its home. */
 	if (!has_own || spares_home)
 		return false;
 	if (can_spare_hosts(cli))
@@ -239,6 +246,8 @@ static bool is_strange_holder(const struct volume_owner *o, const struct json *v
 {
 	if (is_on_this_host(o, holder) || is_blank_holder(holder))
 		return false;
+	/* A home is strange if no operator has chosen it, and both the volume and the project are
+	 * new to the swarm. */
 	if (has_standing(holder, HOLDER_HOME))
 		return !is_chosen_by_operator(volume) && !has_any_stack(volume) && !o->is_known;
 	if (json_get(volume, "NodeID")) /* tasks go to the home, or the managers ask */
@@ -247,6 +256,7 @@ static bool is_strange_holder(const struct volume_owner *o, const struct json *v
 		return !has_any_stack(volume) && !o->is_known;
 	if (json_is_true(json_get(holder, "Shared"))) /* that data is on no host */
 		return false;
+	/* Found data may become the home. It is known only if a stack's task has marked it. */
 	return has_standing(holder, HOLDER_UNSORTED) &&
 	       !(has_mark(holder) && has_any_stack(volume));
 }

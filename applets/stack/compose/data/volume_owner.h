@@ -1,12 +1,15 @@
-/* volume_owner.h - whether a project has had the data that a host keeps under a volume's name. Pure.
+/* volume_owner.h - whether a project owns the data that a host has under a volume's name. Pure.
  *
- * Compose takes and deletes any volume of the right name, but only on its one host. In a swarm,
- * another host may have that name from Docker's Compose, or from another swarm. So the name
- * suffices only on the manager that answers. Elsewhere, the project must have mounted the data.
+ * The problem. Compose takes and deletes any volume of the right name, but only on its one host. In
+ * a swarm, another host may have that name from Docker's Compose, or from another swarm. `down -v`
+ * would delete a stranger's data there, and a first `up` would start on it.
  *
- * A volume is an entry of GET /swarm/volumes. Errors are as in project/project.h.
+ * The design. The name suffices only on the manager that answers. On any other host, the project
+ * must have mounted the data. `down -v` spares the other hosts (has_had_holder), and `up` asks
+ * before it takes their data (is_strange_holder).
  *
- * docs/reference/volumes.md has the rules that users see.
+ * A volume is an entry of GET /swarm/volumes, and a holder is a host that has data under its name.
+ * Errors are as in project/project.h. docs/reference/volumes.md has the rules that users see.
  */
 #ifndef SB_APPLETS_STACK_COMPOSE_DATA_VOLUME_OWNER_H
 #define SB_APPLETS_STACK_COMPOSE_DATA_VOLUME_OWNER_H
@@ -31,7 +34,7 @@ int volume_owner_read(const struct project *p, struct volume_owner *o, struct er
  * *spared: their nodes' ids with commas, for change_options.spared; or NULL. */
 bool volume_owner_may_delete(const struct volume_owner *o, const struct json *volume,
 			     const char **spared);
-/* Names the data on other hosts that the chosen members would take although no project has had it.
+/* Names the data on other hosts that the chosen services would take although no project has had it.
  * Returns that step for cli_require_consent, or NULL. Needs project->volumes, and no tasks. */
 const char *volume_owner_warn_of_takeover(const struct volume_owner *o);
 #endif

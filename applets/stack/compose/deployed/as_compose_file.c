@@ -17,16 +17,16 @@ struct describer {
 	const struct project *project;
 	struct arena *arena;
 	struct tree *file;
-	struct tree *declared; /* by section and key: replaces what unload_service declares */
+	struct tree *declared; /* by section and key: replaces what unload_member declares */
 };
 
-static struct tree *add_declaration(struct describer *d, const char *section, const char *key,
-				    const char *name)
+static struct tree *add_declaration(struct describer *describer, const char *section,
+				    const char *key, const char *name)
 {
-	struct tree *all = unload_member(d->arena, d->declared, section);
-	struct tree *entry = unload_member(d->arena, all, key);
+	struct tree *all = unload_member(describer->arena, describer->declared, section);
+	struct tree *entry = unload_member(describer->arena, all, key);
 
-	tree_set_text(d->arena, entry, "name", name);
+	tree_set_text(describer->arena, entry, "name", name);
 	return entry;
 }
 
@@ -83,24 +83,24 @@ static void put_label_map(struct arena *a, struct tree *to, const char *key,
 
 /* ---- what the services use: each gets its key in place of its name or id ---- */
 
-static const char *declare_volume(struct describer *d, const struct mount *v)
+static const char *declare_volume(struct describer *describer, const struct mount *v)
 {
 	const struct volume_options *o = v->volume_options;
 	const char *own = o ? labels_get(&o->labels, STACK_VOLUME_LABEL) : nullptr;
-	const char *key = own ? own : stack_fit_name(d->arena, v->source);
-	struct tree *entry = add_declaration(d, "volumes", key, v->source);
+	const char *key = own ? own : stack_fit_name(describer->arena, v->source);
+	struct tree *entry = add_declaration(describer, "volumes", key, v->source);
 
 	if (!o || !labels_get(&o->labels, STACK_LABEL)) {
-		tree_set_bool(d->arena, entry, "external", 1);
+		tree_set_bool(describer->arena, entry, "external", 1);
 		return key;
 	}
-	const struct labels labels = list_written_labels(d->arena, &o->labels);
+	const struct labels labels = list_written_labels(describer->arena, &o->labels);
 
-	put_label_map(d->arena, entry, "labels", &labels);
+	put_label_map(describer->arena, entry, "labels", &labels);
 	if (o->driver && o->driver->name)
-		tree_set_text(d->arena, entry, "driver", o->driver->name);
+		tree_set_text(describer->arena, entry, "driver", o->driver->name);
 	if (o->driver)
-		put_label_map(d->arena, entry, "driver_opts", &o->driver->options);
+		put_label_map(describer->arena, entry, "driver_opts", &o->driver->options);
 	return key;
 }
 
@@ -120,7 +120,7 @@ static const char *find_written_source(struct arena *a, const struct container_s
 	return source;
 }
 
-static void rename_mounts(struct describer *d, struct container_spec *c)
+static void rename_mounts(struct describer *describer, struct container_spec *c)
 {
 	deployed_unname_volumes(c);
 	for (uint32_t i = 0; i < c->mounts.count; i++) {
@@ -129,17 +129,17 @@ static void rename_mounts(struct describer *d, struct container_spec *c)
 		if (!v->source)
 			continue;
 		if (slice_is(slice_of(v->type), "volume"))
-			v->source = declare_volume(d, v);
+			v->source = declare_volume(describer, v);
 		else
-			v->source = find_written_source(d->arena, c, v->source);
+			v->source = find_written_source(describer->arena, c, v->source);
 	}
 }
 
 /* The swarm has their contents, so they count as external. Files of binds are left out. */
-static void rename_payloads(struct describer *d, const struct container_spec *c, struct list *all,
-			    const char *section)
+static void rename_payloads(struct describer *describer, const struct container_spec *c,
+			    struct list *all, const char *section)
 {
-	const char *prefix = arena_printf(d->arena, "%s_", d->project->name);
+	const char *prefix = arena_printf(describer->arena, "%s_", describer->project->name);
 	struct payload_reference *references = all->items;
 	uint32_t kept = 0;
 
@@ -151,7 +151,8 @@ static void rename_payloads(struct describer *d, const struct container_spec *c,
 			continue;
 		if (slice_has_prefix(slice_of(name), prefix))
 			r.name = name + strlen(prefix);
-		tree_set_bool(d->arena, add_declaration(d, section, r.name, name), "external", 1);
+		tree_set_bool(describer->arena, add_declaration(describer, section, r.name, name),
+			      "external", 1);
 		references[kept++] = r;
 	}
 	all->count = kept;
@@ -180,16 +181,17 @@ static void put_subnets(struct arena *a, struct tree *entry, const struct json *
 	}
 }
 
-static const char *declare_network(struct describer *d, const char *target)
+static const char *declare_network(struct describer *describer, const char *target)
 {
-	struct arena *a = d->arena;
-	const struct json *n = find_network_by_id(d->project, target);
+	struct arena *a = describer->arena;
+	const struct json *n = find_network_by_id(describer->project, target);
 	const struct json *labels = json_get(n, "Labels");
 	const char *name = n ? json_text(a, n, "Name") : target;
 	const char *own = json_text(a, labels, PROJECT_NETWORK_LABEL);
-	const bool is_own = slice_is(json_string(json_get(labels, STACK_LABEL)), d->project->name);
+	const bool is_own =
+		slice_is(json_string(json_get(labels, STACK_LABEL)), describer->project->name);
 	const char *key = is_own && *own ? own : name;
-	struct tree *entry = add_declaration(d, "networks", key, name);
+	struct tree *entry = add_declaration(describer, "networks", key, name);
 	struct labels options = {};
 
 	if (!is_own) {
@@ -209,23 +211,24 @@ static const char *declare_network(struct describer *d, const char *target)
 	return key;
 }
 
-static void rename_networks(struct describer *d, const struct declared_service *m,
+static void rename_networks(struct describer *describer, const struct declared_service *d,
 			    struct list *targets)
 {
-	const char *chosen = labels_get(&m->spec->labels, PROJECT_CONTAINER_LABEL);
-	const char *container =
-		chosen ? chosen :
-			 arena_printf(d->arena, "%s-%s-1", d->project->name, m->details->key);
+	const char *chosen = labels_get(&d->spec->labels, PROJECT_CONTAINER_LABEL);
+	const char *container = chosen ? chosen :
+					 arena_printf(describer->arena, "%s-%s-1",
+						      describer->project->name, d->details->key);
 
 	for (uint32_t i = 0; i < targets->count; i++) {
 		struct network_target *t = LIST_AT(targets, struct network_target, i);
 		const struct strings aliases = t->aliases;
 
-		t->target = declare_network(d, t->target);
+		t->target = declare_network(describer, t->target);
 		t->aliases = (struct strings){};
 		for (uint32_t k = 0; k < aliases.count; k++) {
 			if (strcmp(aliases.items[k], container) != 0)
-				t->aliases = strings_with(d->arena, &t->aliases, aliases.items[k]);
+				t->aliases = strings_with(describer->arena, &t->aliases,
+							  aliases.items[k]);
 		}
 	}
 }
@@ -242,44 +245,45 @@ static const char *find_network_mode(const struct task_spec *t)
 /* ---- Compose's own keys ---- */
 
 /* Returns the value of `restart`; "" for its absence; NULL if only a restart_policy can say it. */
-static const char *word_restart(struct arena *a, const struct declared_service *m)
+static const char *word_restart(struct arena *a, const struct declared_service *d)
 {
-	const struct restart_policy *policy = m->spec->task_template.restart_policy;
+	const struct restart_policy *policy = d->spec->task_template.restart_policy;
 
-	if (m->stored->job_status || policy->delay || policy->window)
+	if (d->stored->job_status || policy->delay || policy->window)
 		return nullptr;
 	if (policy->condition == RESTART_NONE)
-		return in_place_never_repeats(&m->spec->task_template) ? "no" : "";
+		return in_place_never_repeats(&d->spec->task_template) ? "no" : "";
 	if (policy->condition == RESTART_ON_FAILURE)
 		return policy->max_attempts ?
 			       arena_printf(a, "on-failure:%ju", policy->max_attempts) :
 			       "on-failure";
 	if (policy->max_attempts)
 		return nullptr;
-	return settings_of_container(m->container).restarts_always ? "always" : "unless-stopped";
+	return settings_of_container(d->container).restarts_always ? "always" : "unless-stopped";
 }
 
-static const char *word_condition(const struct declared_service *m, const char *entry)
+static const char *word_condition(const struct declared_service *d, const char *entry)
 {
 	if (strchr(entry, ':'))
 		return "service_completed_successfully";
-	return strings_have(&m->details->started, entry) ? "service_started" : "service_healthy";
+	return strings_have(&d->details->started, entry) ? "service_started" : "service_healthy";
 }
 
-static void put_dependencies(struct describer *d, const struct declared_service *m,
+static void put_dependencies(struct describer *describer, const struct declared_service *d,
 			     struct tree *service)
 {
-	struct arena *a = d->arena;
+	struct arena *a = describer->arena;
 
-	for (uint32_t i = 0; i < m->after->count; i++) {
-		const struct declared_service *other = project_find(d->project, m->after->items[i]);
+	for (uint32_t i = 0; i < d->after->count; i++) {
+		const struct declared_service *other =
+			project_find(describer->project, d->after->items[i]);
 		struct tree *entry = unload_member(a, unload_member(a, service, "depends_on"),
 						   other->details->key);
 
-		tree_set_text(a, entry, "condition", word_condition(m, m->after->items[i]));
-		if (project_labels_is_optional(m->spec, other->spec->name))
+		tree_set_text(a, entry, "condition", word_condition(d, d->after->items[i]));
+		if (project_labels_is_optional(d->spec, other->spec->name))
 			tree_set_bool(a, entry, "required", 0);
-		if (project_restarts_with(m->stored, other->stored))
+		if (project_restarts_with(d->stored, other->stored))
 			tree_set_bool(a, entry, "restart", 1);
 	}
 }
@@ -301,9 +305,9 @@ static void put_hook(struct arena *a, struct tree *to, const struct hook *h)
 		tree_set_bool(a, to, "per_replica", 1);
 }
 
-static void put_hooks(struct arena *a, const struct declared_service *m, struct tree *service)
+static void put_hooks(struct arena *a, const struct declared_service *d, struct tree *service)
 {
-	const struct hooks hooks = hooks_of_spec(a, &m->spec->task_template);
+	const struct hooks hooks = hooks_of_spec(a, &d->spec->task_template);
 
 	for (int stage = 0; stage < HOOK_STAGES; stage++) {
 		OBJECTS_EACH(hook, h, &hooks.at[stage]) {
@@ -315,9 +319,10 @@ static void put_hooks(struct arena *a, const struct declared_service *m, struct 
 	}
 }
 
-static void put_sent_binds(struct arena *a, const struct declared_service *m, struct tree *service)
+static void put_projected_binds(struct arena *a, const struct declared_service *d,
+				struct tree *service)
 {
-	const struct list sent = projected_list(a, m->container);
+	const struct list sent = projected_list(a, d->container);
 	struct strings targets = {};
 
 	OBJECTS_EACH(projected_entry, e, &sent) {
@@ -328,13 +333,13 @@ static void put_sent_binds(struct arena *a, const struct declared_service *m, st
 		tree_set_list(a, service, "x-release-files", targets);
 }
 
-static void put_compose_keys(struct describer *d, const struct declared_service *m,
+static void put_compose_keys(struct describer *describer, const struct declared_service *d,
 			     struct tree *service)
 {
-	struct arena *a = d->arena;
-	const char *container = labels_get(&m->spec->labels, PROJECT_CONTAINER_LABEL);
-	const char *mode = find_network_mode(&m->spec->task_template);
-	const char *restart = word_restart(a, m);
+	struct arena *a = describer->arena;
+	const char *container = labels_get(&d->spec->labels, PROJECT_CONTAINER_LABEL);
+	const char *mode = find_network_mode(&d->spec->task_template);
+	const char *restart = word_restart(a, d);
 
 	if (container)
 		tree_set_text(a, service, "container_name", container);
@@ -344,71 +349,75 @@ static void put_compose_keys(struct describer *d, const struct declared_service 
 		tree_set_text(a, service, "restart", restart);
 	if (strcmp(tree_text(service, "deploy.endpoint_mode"), "vip") == 0)
 		tree_remove(service, "deploy.endpoint_mode");
-	put_dependencies(d, m, service);
-	put_hooks(a, m, service);
-	put_sent_binds(a, m, service);
+	put_dependencies(describer, d, service);
+	put_hooks(a, d, service);
+	put_projected_binds(a, d, service);
 }
 
 /* ---- the file ---- */
 
-/* Returns a copy of the member's spec without what `up` has added, and what other keys say. */
-static struct service_spec *make_written_spec(struct describer *d, const struct declared_service *m)
+/* Returns a copy of the service's spec without what `up` has added, and what other keys say. */
+static struct service_spec *make_written_spec(struct describer *describer,
+					      const struct declared_service *d)
 {
-	struct service_spec *spec = model_copy(d->arena, &service_spec_table, m->spec);
+	struct service_spec *spec = model_copy(describer->arena, &service_spec_table, d->spec);
 	struct task_spec *t = &spec->task_template;
 	struct container_spec *c = t->container_spec;
 
-	rename_mounts(d, c);
-	rename_payloads(d, c, &c->secrets, "secrets");
-	rename_payloads(d, c, &c->configs, "configs");
+	rename_mounts(describer, c);
+	rename_payloads(describer, c, &c->secrets, "secrets");
+	rename_payloads(describer, c, &c->configs, "configs");
 	if (find_network_mode(t))
 		t->networks.count = 0;
-	rename_networks(d, m, &t->networks);
-	if (word_restart(d->arena, m))
+	rename_networks(describer, d, &t->networks);
+	if (word_restart(describer->arena, d))
 		t->restart_policy = nullptr;
-	spec->labels = list_written_labels(d->arena, &spec->labels);
-	c->labels = list_written_labels(d->arena, &c->labels);
+	spec->labels = list_written_labels(describer->arena, &spec->labels);
+	c->labels = list_written_labels(describer->arena, &c->labels);
 	c->env.count = 0;
 	return spec;
 }
 
-static int describe_member(struct describer *d, struct declared_service *m, struct errmsg *msg)
+static int describe_service(struct describer *describer, struct declared_service *d,
+			    struct errmsg *msg)
 {
-	struct arena *a = d->arena;
-	const struct slice json = plan_encode(a, &service_spec_table, make_written_spec(d, m));
+	struct arena *a = describer->arena;
+	const struct slice json =
+		plan_encode(a, &service_spec_table, make_written_spec(describer, d));
 	struct tree *rest = tree_parse(a, json, msg);
 
 	if (!rest)
 		return ERR_INVALID;
-	unload_service(a, d->file, m->details->key, rest);
+	unload_service(a, describer->file, d->details->key, rest);
 	struct tree *service =
-		unload_member(a, unload_member(a, d->file, "services"), m->details->key);
+		unload_member(a, unload_member(a, describer->file, "services"), d->details->key);
 
-	put_compose_keys(d, m, service);
+	put_compose_keys(describer, d, service);
 	if (rest->first)
 		tree_set(a, service, "x-service-spec", rest);
-	for (uint32_t i = 0; i < m->container->env.count; i++)
-		m->details->env = strings_with(a, &m->details->env,
-					       unescape_braces(a, m->container->env.items[i]));
-	m->spec->labels = labels_with(a, &m->spec->labels, STACK_IMAGE_LABEL, m->container->image);
+	for (uint32_t i = 0; i < d->container->env.count; i++)
+		d->details->env = strings_with(a, &d->details->env,
+					       unescape_braces(a, d->container->env.items[i]));
+	d->spec->labels = labels_with(a, &d->spec->labels, STACK_IMAGE_LABEL, d->container->image);
 	return 0;
 }
 
 int deployed_write_settings(struct project *p, struct errmsg *msg)
 {
 	struct arena *a = p->cli->arena;
-	struct describer d = { p, a, .file = tree_new(a), .declared = tree_new(a) };
+	struct describer describer = { p, a, .file = tree_new(a), .declared = tree_new(a) };
 	struct yaml *root = nullptr;
 	struct buf text;
 
-	for (struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
-		if (describe_member(&d, m, msg) < 0)
+	for (struct declared_service *d = p->declared; d < p->declared + p->count; d++) {
+		if (describe_service(&describer, d, msg) < 0)
 			return ERR_INVALID;
 	}
-	for (const struct tree *section = d.declared->first; section; section = section->next)
-		tree_set(a, d.file, section->key, section);
+	for (const struct tree *section = describer.declared->first; section;
+	     section = section->next)
+		tree_set(a, describer.file, section->key, section);
 	buf_init(&text, YAML_TEXT_MAX);
-	tree_write(d.file, 0, &text); /* JSON is YAML */
+	tree_write(describer.file, 0, &text); /* JSON is YAML */
 	const int err = yaml_parse(a, p->name, buf_slice(&text), &root, msg);
 
 	buf_done(&text);

@@ -1,12 +1,14 @@
-/* Makes members of a project's services, and starts or scales them. Implements a part of
- * deployed.h.
+/* Makes declared services of a project's stored ones, and starts or scales them. Implements a part
+ * of deployed.h.
  *
- * Easy to get wrong: nothing here may deploy a member. Its spec may be outdated by then, and lacks
- * what only the files know. So each member counts as kept, as under `up --no-recreate`. */
+ * Easy to get wrong: nothing here may deploy a service. Its spec may be outdated by then, and lacks
+ * what only the files know. So each service skips the deploy, as under `up --no-recreate`. */
 #include <stdlib.h>
 #include "applets/stack/compose/deployed/deployed.h"
 #include "applets/stack/compose/project/project_state.h"
 #include "applets/stack/compose/project/removal_guard.h"
+#include "applets/stack/compose/up/option_checks.h"
+#include "applets/stack/compose/up/recreation.h"
 
 /* A loaded spec has all of these, but another client's need not. */
 static void complete_spec(struct arena *a, struct service_spec *spec)
@@ -26,7 +28,7 @@ static void complete_spec(struct arena *a, struct service_spec *spec)
 	t->force_update = 0;
 }
 
-static struct declared_service make_member(const struct project *p, const struct service *s)
+static struct declared_service make_service(const struct project *p, const struct service *s)
 {
 	struct arena *a = p->cli->arena;
 	struct declared_service m = { .spec = model_copy(a, &service_spec_table, &s->spec),
@@ -43,7 +45,7 @@ static struct declared_service make_member(const struct project *p, const struct
 	return m;
 }
 
-static int compare_members(const void *a, const void *b)
+static int compare_services(const void *a, const void *b)
 {
 	const struct declared_service *x = a, *y = b;
 
@@ -51,13 +53,13 @@ static int compare_members(const void *a, const void *b)
 }
 
 /* A dependency may have been removed since. */
-static void link_dependencies(const struct project *p, const struct declared_service *m)
+static void link_dependencies(const struct project *p, const struct declared_service *d)
 {
-	const struct strings *all = &m->stored->start_after;
+	const struct strings *all = &d->stored->start_after;
 
 	for (uint32_t i = 0; i < all->count; i++) {
 		if (project_find(p, all->items[i]))
-			*m->after = strings_with(p->cli->arena, m->after, all->items[i]);
+			*d->after = strings_with(p->cli->arena, d->after, all->items[i]);
 	}
 }
 
@@ -85,10 +87,10 @@ int deployed_load(struct cli *cli, const struct strings *keys, struct project *p
 				  p->name);
 	p->declared = arena_array(cli->arena, p->service_count, sizeof(*p->declared));
 	for (uint32_t i = 0; i < p->service_count; i++)
-		p->declared[p->count++] = make_member(p, &p->services[i]);
-	qsort(p->declared, p->count, sizeof(*p->declared), compare_members);
-	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++)
-		link_dependencies(p, m);
+		p->declared[p->count++] = make_service(p, &p->services[i]);
+	qsort(p->declared, p->count, sizeof(*p->declared), compare_services);
+	for (const struct declared_service *d = p->declared; d < p->declared + p->count; d++)
+		link_dependencies(p, d);
 	for (uint32_t i = 0; i < keys->count; i++) {
 		if (!project_find_key(p, slice_of(keys->items[i])))
 			return refuse_undeployed_key(p, keys->items[i], msg);
@@ -127,21 +129,21 @@ static bool is_dependency_passed_over(const struct project *p, const struct serv
 	return false;
 }
 
-static void keep_chosen_members(struct up *u, const struct strings *keys, const struct list *tasks)
+static void keep_chosen_services(struct up *u, const struct strings *keys, const struct list *tasks)
 {
 	const struct project *p = &u->project;
 
-	for (struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
-		const bool is_named = strings_have(keys, m->details->key);
+	for (struct declared_service *d = p->declared; d < p->declared + p->count; d++) {
+		const bool is_named = strings_have(keys, d->details->key);
 
 		if (is_named)
-			m->is_kept = m != u->one_off;
+			d->skips_deploy = d != u->one_off;
 		else
-			m->is_kept = m->is_chosen &&
-				     !is_dependency_passed_over(p, m->stored, keys, tasks);
-		m->is_chosen = m->is_kept;
-		if (!is_named && m->spec->mode.replicated)
-			m->spec->mode.replicated->replicas = nullptr; /* they stay as they are */
+			d->skips_deploy = d->is_chosen &&
+					  !is_dependency_passed_over(p, d->stored, keys, tasks);
+		d->is_chosen = d->skips_deploy;
+		if (!is_named && d->spec->mode.replicated)
+			d->spec->mode.replicated->replicas = nullptr; /* they stay as they are */
 	}
 }
 
@@ -150,18 +152,19 @@ int deployed_start(struct up *u, const struct strings *keys)
 	struct project *p = &u->project;
 	struct list tasks;
 
-	if (project_choose(p, keys, u->o.no_deps <= 0, &u->msg) < 0 || up_apply_scales(u) < 0)
+	if (project_choose(p, keys, u->o.no_deps <= 0, &u->msg) < 0 ||
+	    option_checks_apply_scales(u) < 0)
 		return cli_failed(p->cli, &u->msg);
 	if (project_scales_down(p) && removal_guard_check(p->cli, &u->msg) < 0)
 		return cli_failed(p->cli, &u->msg);
 	project_announce_tasks(p, TASKS_ALL);
 	project_announce_tasks(p, TASKS_SERVING);
-	if (up_find_host(u) < 0 ||
+	if (project_find_host(p->cli, &u->host, &u->msg) < 0 ||
 	    project_tasks(p, p->cli->arena, TASKS_ALL, &tasks, &u->msg) < 0 ||
 	    project_tasks(p, p->cli->arena, TASKS_SERVING, &u->before, &u->msg) < 0)
 		return cli_failed(p->cli, &u->msg);
-	keep_chosen_members(u, keys, &tasks);
-	if (up_choose_starts(u) < 0)
+	keep_chosen_services(u, keys, &tasks);
+	if (recreation_choose_starts(u) < 0)
 		return cli_failed(p->cli, &u->msg);
 	return up_wait(u);
 }

@@ -2,8 +2,8 @@
  * Pure.
  *
  *	files_or_deployed.c	decides whether a command takes the folder's files or the deployed project
- *	deployed.c	makes a project's members of its services, and starts or scales them
- *	as_compose_file.c	writes the members as a compose file
+ *	deployed.c	makes a project's services of its services, and starts or scales them
+ *	as_compose_file.c	writes the services as a compose file
  *
  * The services' specs are the only source, so rollbacks, scaling and `service update` count. The
  * compose and env files that the swarm keeps for backups never leave the managers, and neither do
@@ -23,7 +23,7 @@ enum deployed_use {
 /* Returns 1 if the command is about the deployed project: is_asked for by --deployed, or it has a
  * name and the folder has no files, or those of another project. 0: it is about the files. */
 int deployed_is_meant(struct cli *cli, bool is_asked, enum deployed_use use, struct errmsg *msg);
-/* Reads the swarm, and gives each of the project's services a member with a copy of its spec. Its
+/* Reads the swarm, and gives each of the project's services a service with a copy of its spec. Its
  * networks, secrets and configs have their ids. ERR_NOT_FOUND: there is no such project, or it
  * lacks a service with one of these keys. */
 int deployed_load(struct cli *cli, const struct strings *keys, struct project *p,
@@ -36,6 +36,6 @@ int deployed_start(struct up *u, const struct strings *keys);
 /* Takes the names that `up` has given from a container's anonymous volumes, and drops those of its
  * image. */
 void deployed_unname_volumes(struct container_spec *c);
-/* Sets p->stack.tree to all members as a compose file, and each one's details->env. */
+/* Sets p->stack.tree to all services as a compose file, and each one's details->env. */
 int deployed_write_settings(struct project *p, struct errmsg *msg);
 #endif

@@ -83,7 +83,7 @@ static enum kinship judge_files(const struct project *p, bool is_merged)
 	return find_record(p->cli, p->own_name).meta.id ? FILES_IN_DOUBT : FILES_ARE_OWN;
 }
 
-/* p: surveyed, with files that have another name by themselves. */
+/* p: of PROJECT_TEXT_IF_ANY, with files that have another name by themselves. */
 static int choose_beside_files(struct project *p, bool is_merged, enum deployed_use use,
 			       struct errmsg *msg)
 {
@@ -124,14 +124,14 @@ int deployed_is_meant(struct cli *cli, bool is_asked, enum deployed_use use, str
 		return 0;
 	if (!globals->name && !slice_of(cli->env(cli, PROJECT_NAME_VARIABLE)).len)
 		return 0;
-	const int err = project_load(cli, PROJECT_SURVEY, &(struct strings){}, &p, &ignored);
+	const int err = project_load(cli, PROJECT_TEXT_IF_ANY, &(struct strings){}, &p, &ignored);
 
 	if (!p.has_files)
 		return err == 0; /* an error before the merge ends the load of the files, too */
 	if (globals->folder || strcmp(p.own_name, p.name) == 0)
 		return 0;
-	/* A survey fails at a variable in the path of `include` or `extends`, but the load of the
-	 * files does not. */
+	/* That first load fails at a variable in the path of `include` or `extends`, but the load
+	 * of the files does not. */
 	if (err < 0)
 		p.stack = (struct stack){};
 	return choose_beside_files(&p, err == 0, use, msg);

@@ -1,5 +1,5 @@
-/* Implements dockerignore.h. Matching keeps the set of positions in the path that the pattern has reached
- * so far, so its time is at most the product of both lengths. */
+/* Implements dockerignore.h. Matching keeps the set of positions in the path that the pattern has
+ * reached so far, so its time is at most the product of both lengths. */
 #include "applets/stack/compose/images/dockerignore.h"
 #include <string.h>
 #include "applets/stack/load/load.h"

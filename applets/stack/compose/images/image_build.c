@@ -78,10 +78,10 @@ static int can_switch_to_buildkit(struct project *p)
 
 static int has_users_buildkit(struct project *p)
 {
-	const char *wish = p->cli->env(p->cli, "DOCKER_BUILDKIT");
+	const char *requested = p->cli->env(p->cli, "DOCKER_BUILDKIT");
 
-	if (wish && *wish)
-		return strchr("1tT", *wish) != NULL;
+	if (requested && *requested)
+		return strchr("1tT", *requested) != NULL;
 	return ask_users_docker(p, (const char *[]){ "docker", "buildx", "version", NULL }) != NULL;
 }
 
@@ -204,7 +204,7 @@ static const char *find_own_rules(struct project *p, const struct stack_build *b
 
 /* Keeps a classic builder if it reads the build correctly; else takes a builder that does, or
  * refuses. text: gets the Dockerfile for a classic builder. */
-static int settle_classic_builder(struct project *p, const struct stack_build *b, int is_wished,
+static int settle_classic_builder(struct project *p, const struct stack_build *b, int is_requested,
 				  struct chosen_builder *c, struct slice *text, struct errmsg *msg)
 {
 	const char *rules = c->is_users ? find_own_rules(p, b) : NULL;
@@ -217,7 +217,7 @@ static int settle_classic_builder(struct project *p, const struct stack_build *b
 	}
 	if (err < 0)
 		return errmsg_set(msg, err, "%s", why.text);
-	if (rules && is_wished)
+	if (rules && is_requested)
 		return errmsg_set(msg, ERR_UNSUPPORTED,
 				  "a docker without buildx ignores %s: install buildx, or use "
 				  "--builder manager",
@@ -226,7 +226,7 @@ static int settle_classic_builder(struct project *p, const struct stack_build *b
 		*c = (struct chosen_builder){ 0 };
 		return read_managers_builder(p->cli, c, msg);
 	}
-	if (b->is_remote && !b->dockerfile_text && !is_wished && c->kind != DOCKERFILE_PODMAN_5)
+	if (b->is_remote && !b->dockerfile_text && !is_requested && c->kind != DOCKERFILE_PODMAN_5)
 		cli_printf(p->cli, CLI_ERR,
 			   "warning: the Dockerfile at a URL cannot be checked, and the classic "
 			   "builder may skip heredocs and ADD --checksum: install docker with "
@@ -646,21 +646,21 @@ static int attempt_build(struct project *p, struct stack_build b, const struct c
 static int run_build(struct project *p, struct stack_build b, const struct build_options *o,
 		     struct errmsg *msg)
 {
-	const struct slice wish = slice_of(o->builder);
-	const int is_wished = wish.len && !slice_is(wish, "auto");
+	const struct slice requested = slice_of(o->builder);
+	const int is_requested = requested.len && !slice_is(requested, "auto");
 	struct chosen_builder c = { 0 };
 	struct slice text = { NULL, 0 };
 
 	if (read_managers_builder(p->cli, &c, msg) < 0)
 		return ERR_IO;
-	if (!slice_is(wish, "manager")) {
-		c.name = is_wished && !slice_is(wish, "docker") ? o->builder : NULL;
-		consider_users_docker(p, is_wished, &c);
+	if (!slice_is(requested, "manager")) {
+		c.name = is_requested && !slice_is(requested, "docker") ? o->builder : NULL;
+		consider_users_docker(p, is_requested, &c);
 	}
 	if (!b.is_remote && !b.dockerfile && !has_context_file(p, &b, "Dockerfile") &&
 	    has_context_file(p, &b, "dockerfile"))
 		b.dockerfile = "dockerfile";
-	if ((!c.has_buildkit && settle_classic_builder(p, &b, is_wished, &c, &text, msg) < 0) ||
+	if ((!c.has_buildkit && settle_classic_builder(p, &b, is_requested, &c, &text, msg) < 0) ||
 	    (b.bases.count && keep_bases_local(p, &b, &c, msg) < 0))
 		return ERR_UNSUPPORTED;
 	if (settle_optional_keys(p, &b, &c, o, msg) < 0)
@@ -696,33 +696,33 @@ static int is_base_settled(struct project *p, const struct stack_build *b)
 {
 	const char *const argv[] = { "docker", "image", "inspect", b->image, NULL };
 
-	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++)
-		if (m->details->build == b && m->image)
+	for (const struct declared_service *d = p->declared; d < p->declared + p->count; d++)
+		if (d->details->build == b && d->image)
 			return ask_users_docker(p, argv) != NULL;
 	return 0;
 }
 
-int image_build_is_foreign(struct project *p, const struct declared_service *m)
+int image_build_is_foreign(struct project *p, const struct declared_service *d)
 {
-	const struct stack_build *b = m->details->build;
+	const struct stack_build *b = d->details->build;
 	struct chosen_builder c = { 0 };
 	struct errmsg ignored = { "" };
 
-	return m->image && b->platforms.count && !b->platform &&
+	return d->image && b->platforms.count && !b->platform &&
 	       read_managers_builder(p->cli, &c, &ignored) == 0 &&
 	       !processor_runs(c.managers_processor, 0,
-			       json_text(p->cli->arena, m->image, "Architecture"));
+			       json_text(p->cli->arena, d->image, "Architecture"));
 }
 
-int image_build_service(struct project *p, const struct declared_service *m,
+int image_build_service(struct project *p, const struct declared_service *d,
 			const struct build_options *o, struct errmsg *msg)
 {
 	int err = 0;
 
-	while (err == 0 && m->details->build->state != BUILD_DONE) {
-		struct stack_build *next = build_find_next(m->details->build, BUILD_DONE);
+	while (err == 0 && d->details->build->state != BUILD_DONE) {
+		struct stack_build *next = build_find_next(d->details->build, BUILD_DONE);
 
-		if (next == m->details->build || !is_base_settled(p, next))
+		if (next == d->details->build || !is_base_settled(p, next))
 			err = build_one_image(p, next, o, msg);
 		next->state = BUILD_DONE;
 	}
@@ -735,10 +735,10 @@ int image_build_chosen(struct project *p, const struct build_options *o, struct 
 	int count = 0;
 
 	whole.is_whole = 1;
-	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
-		if (!m->is_chosen || !m->details->build)
+	for (const struct declared_service *d = p->declared; d < p->declared + p->count; d++) {
+		if (!d->is_chosen || !d->details->build)
 			continue;
-		if (image_build_service(p, m, &whole, msg) < 0)
+		if (image_build_service(p, d, &whole, msg) < 0)
 			return ERR_IO;
 		count++;
 	}

@@ -8,7 +8,7 @@
 
 enum { OFFER_TIMEOUT_MS = 3600000 }; /* the manager may have to export an image */
 
-struct shipment {
+struct image_push {
 	struct cli *cli;
 	const struct compose_edge *edge;
 	const char *name, *id;
@@ -72,7 +72,7 @@ static int is_same_image(struct arena *a, const struct json *one, const struct j
 /* ---- docker save ---- */
 
 /* Puts the next output into s->unread. Returns 1, 0 at the end, or an error. */
-static int read_saved_piece(struct shipment *s, const char *image, struct errmsg *msg)
+static int read_saved_piece(struct image_push *s, const char *image, struct errmsg *msg)
 {
 	const struct compose_program save = {
 		.argv = (const char *[]){ "docker", "save", image, NULL },
@@ -89,7 +89,7 @@ static int read_saved_piece(struct shipment *s, const char *image, struct errmsg
 	return s->is_saving;
 }
 
-static void finish_saving(struct shipment *s)
+static void finish_saving(struct image_push *s)
 {
 	struct errmsg ignored;
 
@@ -97,7 +97,7 @@ static void finish_saving(struct shipment *s)
 		(void)read_saved_piece(s, s->id, &ignored); /* nothing of it is needed */
 }
 
-static int survey_own_image(struct shipment *s, struct image_export *x, struct errmsg *msg)
+static int read_own_image(struct image_push *s, struct image_export *x, struct errmsg *msg)
 {
 	for (;;) {
 		const int more = read_saved_piece(s, s->id, msg);
@@ -111,9 +111,9 @@ static int survey_own_image(struct shipment *s, struct image_export *x, struct e
 
 /* ---- the load ---- */
 
-static int give_planned_piece(void *shipment, struct buf *out, struct errmsg *msg)
+static int give_planned_piece(void *image_push, struct buf *out, struct errmsg *msg)
 {
-	struct shipment *s = shipment;
+	struct image_push *s = image_push;
 	struct image_piece piece;
 	const int pick = image_export_pick(&s->picker, &s->unread, &piece, msg);
 
@@ -134,14 +134,14 @@ static int give_planned_piece(void *shipment, struct buf *out, struct errmsg *ms
 
 static int take_load_answer(void *upload, struct slice bytes)
 {
-	struct shipment *s = ((struct upload *)upload)->source;
+	struct image_push *s = ((struct upload *)upload)->source;
 
 	buf_add_slice(&s->answer, bytes);
 	return 0;
 }
 
 /* Returns IMAGE_OFFER_LOADED, IMAGE_OFFER_REFUSED with msg, or an error without an answer. */
-static int load_archive(struct shipment *s, struct errmsg *msg)
+static int load_archive(struct image_push *s, struct errmsg *msg)
 {
 	const struct cli_request r = {
 		.method = "POST",
@@ -171,7 +171,7 @@ static int load_archive(struct shipment *s, struct errmsg *msg)
 }
 
 /* Returns as load_archive. */
-static int load_chosen_layers(struct shipment *s, const struct json *choice, struct errmsg *msg)
+static int load_chosen_layers(struct image_push *s, const struct json *choice, struct errmsg *msg)
 {
 	struct arena *a = s->cli->arena;
 
@@ -194,7 +194,7 @@ static int load_chosen_layers(struct shipment *s, const struct json *choice, str
 }
 
 /* Errors as cli_call. */
-static int post_offer(const struct shipment *s, int step, const struct json **answer,
+static int post_offer(const struct image_push *s, int step, const struct json **answer,
 		      struct errmsg *msg)
 {
 	struct cli_request r = { "POST", IMAGE_OFFER_PATH, .timeout_ms = OFFER_TIMEOUT_MS };
@@ -217,7 +217,7 @@ static int post_offer(const struct shipment *s, int step, const struct json **an
 }
 
 /* After a load that has failed, the manager asks for all layers. They travel only once. */
-static int offer_own_image(struct shipment *s, struct errmsg *msg)
+static int offer_own_image(struct image_push *s, struct errmsg *msg)
 {
 	struct errmsg why = { "a layer is damaged: build the image again with --no-cache" };
 	int step = IMAGE_OFFER_NEW;
@@ -239,7 +239,7 @@ int image_push_send(struct cli *cli, const char *name, const struct json *own, i
 		    struct errmsg *msg)
 {
 	struct arena *a = cli->arena;
-	struct shipment s = { cli, cli->edge, name, json_text(a, own, "Id"), .quiet = quiet };
+	struct image_push s = { cli, cli->edge, name, json_text(a, own, "Id"), .quiet = quiet };
 	const struct json *had;
 	struct image_export x;
 
@@ -249,7 +249,7 @@ int image_push_send(struct cli *cli, const char *name, const struct json *own, i
 	buf_init(&s.saved, CLI_INPUT_MAX);
 	buf_init(&s.answer, CLI_FILE_MAX);
 	image_export_init(&x, a);
-	int err = survey_own_image(&s, &x, msg);
+	int err = read_own_image(&s, &x, msg);
 
 	finish_saving(&s);
 	if (err == 0)

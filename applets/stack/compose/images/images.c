@@ -1,6 +1,4 @@
-/* Chooses the version of each image. A service keeps the version that it runs until a pull or a
- * build changes that name in this manager's engine; then that image runs on all nodes. A registry's
- * image is named by its digest, any other by its id, which nodes fetch from the manager. */
+/* Implements images.h. */
 #include <string.h>
 
 #include "applets/lib/cli/prefetch.h"
@@ -28,22 +26,22 @@ static const char *path_of_image(struct arena *a, const char *name)
 	return arena_printf(a, "/images/%s/json", name);
 }
 
-int images_inspect(struct project *p, struct declared_service *m, struct errmsg *msg)
+int images_inspect(struct project *p, struct declared_service *d, struct errmsg *msg)
 {
 	struct arena *a = p->cli->arena;
-	const char *path = path_of_image(a, m->container->image);
-	const char *written = labels_get(&m->spec->labels, STACK_IMAGE_LABEL);
-	int err = cli_get(p->cli, a, path, &m->image, msg);
+	const char *path = path_of_image(a, d->container->image);
+	const char *written = labels_get(&d->spec->labels, STACK_IMAGE_LABEL);
+	int err = cli_get(p->cli, a, path, &d->image, msg);
 
 	/* The engine takes the start of an id, too. */
 	if (err == ERR_NOT_FOUND && strlen(written) >= SHORT_ID_DIGITS &&
 	    !written[strspn(written, "0123456789abcdef")]) {
-		err = cli_get(p->cli, a, cli_path(a, "/images/%s/json", written), &m->image, msg);
+		err = cli_get(p->cli, a, cli_path(a, "/images/%s/json", written), &d->image, msg);
 		if (err == 0)
-			m->container->image = json_text(a, m->image, "Id");
+			d->container->image = json_text(a, d->image, "Id");
 	}
 	if (err < 0)
-		m->image = NULL;
+		d->image = NULL;
 	return err == ERR_NOT_FOUND ? 0 : err;
 }
 
@@ -101,10 +99,10 @@ static void remove_torn_layers(struct cli *cli, const char *torn, const char *pu
 		       &ignored);
 }
 
-static int pull_member_image(struct project *p, struct declared_service *m, int quiet,
-			     struct errmsg *msg)
+static int pull_service_image(struct project *p, struct declared_service *d, int quiet,
+			      struct errmsg *msg)
 {
-	const char *name = m->container->image;
+	const char *name = d->container->image;
 	const char *torn = ask_for_flush(p->cli, IMAGE_FLUSH_PULLING, name);
 	int err = post_image_pull(p->cli, name, quiet, msg);
 
@@ -114,32 +112,32 @@ static int pull_member_image(struct project *p, struct declared_service *m, int 
 	}
 	if (err == 0 || !*torn)
 		(void)ask_for_flush(p->cli, IMAGE_FLUSH_PULLED, name);
-	else if (m->image)
+	else if (d->image)
 		cli_printf(p->cli, CLI_ERR,
 			   "warning: the host went down during a pull of %s, "
 			   "which may have empty files: '--pull never' uses it anyway\n",
 			   torn);
 	if (err == 0)
-		project_tell(p, "Image", labels_get(&m->spec->labels, STACK_IMAGE_LABEL), "Pulled");
-	return err < 0 ? err : images_inspect(p, m, msg);
+		project_tell(p, "Image", labels_get(&d->spec->labels, STACK_IMAGE_LABEL), "Pulled");
+	return err < 0 ? err : images_inspect(p, d, msg);
 }
 
-int images_pull(struct project *p, struct declared_service *m, int quiet, struct errmsg *msg)
+int images_pull(struct project *p, struct declared_service *d, int quiet, struct errmsg *msg)
 {
-	project_tell(p, "Image", labels_get(&m->spec->labels, STACK_IMAGE_LABEL), "Pulling");
+	project_tell(p, "Image", labels_get(&d->spec->labels, STACK_IMAGE_LABEL), "Pulling");
 	if (!quiet && !p->is_dry)
-		cli_printf(p->cli, CLI_ERR, "Pulling %s\n", m->container->image);
-	return pull_member_image(p, m, quiet, msg);
+		cli_printf(p->cli, CLI_ERR, "Pulling %s\n", d->container->image);
+	return pull_service_image(p, d, quiet, msg);
 }
 
 /* As in Compose, a registry's image spares the build. Usually there is none to pull. */
-static int pull_before_build(struct project *p, struct declared_service *m, int quiet,
+static int pull_before_build(struct project *p, struct declared_service *d, int quiet,
 			     struct errmsg *msg)
 {
 	if (!quiet && !p->is_dry)
 		cli_printf(p->cli, CLI_ERR, "Asking the registry for %s before building it\n",
-			   m->container->image);
-	return pull_member_image(p, m, quiet, msg);
+			   d->container->image);
+	return pull_service_image(p, d, quiet, msg);
 }
 
 /* ---- versions ------------------------------------------------------------------ */
@@ -153,72 +151,73 @@ struct engines {
 	struct provenance provenance;
 	/* By an image's name, since the last pull or build: */
 	struct map inspections; /* the engine's answer */
-	struct map surveys; /* the entries of the other managers' engines */
+	struct map other_engines; /* the entries of the other managers' engines */
 	struct strings whole; /* no unsynced pull has brought these */
-	enum image_origin origin; /* of the present member's image, as far as it is known */
+	enum image_origin origin; /* of the present service's image, as far as it is known */
 };
 
 /* Call it after a pull or a build. */
 static void forget_known_images(struct engines *all)
 {
 	map_done(&all->inspections);
-	map_done(&all->surveys);
-	all->inspections = all->surveys = (struct map){};
+	map_done(&all->other_engines);
+	all->inspections = all->other_engines = (struct map){};
 	all->whole = (struct strings){};
 }
 
 /* As images_inspect. */
-static int inspect_image_once(struct project *p, struct declared_service *m, struct engines *all,
+static int inspect_image_once(struct project *p, struct declared_service *d, struct engines *all,
 			      struct errmsg *msg)
 {
-	const char *name = m->container->image;
+	const char *name = d->container->image;
 
-	m->image = map_get(&all->inspections, slice_of(name));
-	const int err = m->image ? 0 : images_inspect(p, m, msg);
+	d->image = map_get(&all->inspections, slice_of(name));
+	const int err = d->image ? 0 : images_inspect(p, d, msg);
 
-	if (m->image && m->container->image == name)
-		map_set(&all->inspections, slice_of(name), (void *)m->image);
+	if (d->image && d->container->image == name)
+		map_set(&all->inspections, slice_of(name), (void *)d->image);
 	return err;
 }
 
-static const char *stored_label_of(const struct declared_service *m, const char *key)
+static const char *stored_label_of(const struct declared_service *d, const char *key)
 {
-	return m->stored ? objects_label(&m->stored->spec.labels, key) : "";
+	return d->stored ? objects_label(&d->stored->spec.labels, key) : "";
 }
 
-static const struct task_spec *stored_with_same_image(const struct declared_service *m)
+static const struct task_spec *stored_with_same_image(const struct declared_service *d)
 {
-	const char *had = m->stored ? labels_get(&m->stored->spec.labels, STACK_IMAGE_LABEL) : NULL;
+	const char *had = d->stored ? labels_get(&d->stored->spec.labels, STACK_IMAGE_LABEL) : NULL;
 
-	return had && strcmp(had, labels_get(&m->spec->labels, STACK_IMAGE_LABEL)) == 0 &&
-			       m->stored->spec.task_template.container_spec->image ?
-		       &m->stored->spec.task_template :
+	return had && strcmp(had, labels_get(&d->spec->labels, STACK_IMAGE_LABEL)) == 0 &&
+			       d->stored->spec.task_template.container_spec->image ?
+		       &d->stored->spec.task_template :
 		       NULL;
 }
 
-static void keep_stored_version(struct arena *a, struct declared_service *m,
+static void keep_stored_version(struct arena *a, struct declared_service *d,
 				const struct task_spec *had)
 {
 	const char *pushed = settings_of_container(had->container_spec).pushed_image;
 	const char *former = labels_get(&had->container_spec->labels, IMAGE_FORMER_LABEL);
 
-	m->container->image = had->container_spec->image;
+	d->container->image = had->container_spec->image;
 	if (former)
-		m->container->labels =
-			labels_with(a, &m->container->labels, IMAGE_FORMER_LABEL, former);
+		d->container->labels =
+			labels_with(a, &d->container->labels, IMAGE_FORMER_LABEL, former);
 	if (pushed)
-		m->container->labels = labels_with(a, &m->container->labels, PUSHED_LABEL, pushed);
+		d->container->labels = labels_with(a, &d->container->labels, PUSHED_LABEL, pushed);
 	if (had->placement)
-		m->spec->task_template.placement->platforms = had->placement->platforms;
+		d->spec->task_template.placement->platforms = had->placement->platforms;
 }
 
-/* Asks the registry for the digest and platforms of the member's image. Returns 1 if it answers. */
-static int ask_members_registry(struct project *p, struct declared_service *m)
+/* Asks the registry for the digest and platforms of the service's image. Returns 1 if it
+ * answers. */
+static int ask_services_registry(struct project *p, struct declared_service *d)
 {
-	struct task_spec *task = &m->spec->task_template;
+	struct task_spec *task = &d->spec->task_template;
 	struct errmsg ignored = { "" };
 	int err = resolve_images(p->cli, &task, NULL, 1,
-				 engine_progress_login_header(p->cli, m->container->image) != NULL,
+				 engine_progress_login_header(p->cli, d->container->image) != NULL,
 				 &ignored);
 	int has_answered = err == 0 && !p->cli->warning;
 
@@ -227,14 +226,14 @@ static int ask_members_registry(struct project *p, struct declared_service *m)
 }
 
 /* Returns 1 if that container names the engine's image, by one of its digests or by its id. */
-static int has_engines_version(struct arena *a, const struct declared_service *m,
+static int has_engines_version(struct arena *a, const struct declared_service *d,
 			       const struct container_spec *c, int is_built)
 {
 	struct slice digest = slice_of(c->image);
 
-	if (!slice_is(slice_cut(&digest, '@'), m->container->image))
+	if (!slice_is(slice_cut(&digest, '@'), d->container->image))
 		return 0;
-	for (const struct json *e = json_first(json_get(m->image, "RepoDigests"));
+	for (const struct json *e = json_first(json_get(d->image, "RepoDigests"));
 	     e && digest.len && !is_built; e = json_next(e)) {
 		struct slice other = json_string(e);
 
@@ -242,21 +241,21 @@ static int has_engines_version(struct arena *a, const struct declared_service *m
 		if (slice_equal(other, digest))
 			return 1;
 	}
-	return slice_is(slice_of(task_image_id_of(c)), json_text(a, m->image, "Id"));
+	return slice_is(slice_of(task_image_id_of(c)), json_text(a, d->image, "Id"));
 }
 
 /* Sets all->origin. is_new: the version is about to be deployed, which is worth more time. */
-static struct provenance_query ask_for_origin(struct project *p, const struct declared_service *m,
+static struct provenance_query ask_for_origin(struct project *p, const struct declared_service *d,
 					      struct engines *all, int is_new)
 {
 	struct provenance_query q = {
-		.name = m->container->image,
-		.about = m->image,
+		.name = d->container->image,
+		.about = d->image,
 		.timeout_ms = is_new ? RESOLVE_TIMEOUT_MS : RESOLVE_LOCAL_MS,
 		.is_pulled = all->origin == IMAGE_PULLED,
 	};
 
-	if (json_count(json_get(m->image, "RepoDigests")))
+	if (json_count(json_get(d->image, "RepoDigests")))
 		q.login = engine_progress_login_header(p->cli, q.name);
 	all->origin = provenance_find(&all->provenance, &q);
 	return q;
@@ -264,63 +263,64 @@ static struct provenance_query ask_for_origin(struct project *p, const struct de
 
 /* Returns 1 if the service names by its id what may be a registry's image. For a name with its own
  * registry, "built" is never final: that registry may get the image. */
-static int is_origin_open(struct arena *a, const struct declared_service *m,
+static int is_origin_open(struct arena *a, const struct declared_service *d,
 			  const struct container_spec *c)
 {
-	return m->details->has_own_image && !m->details->build &&
+	return d->details->has_own_image && !d->details->build &&
 	       settings_of_container(c).pushed_image && task_image_id_of(c) &&
-	       (!strstr(stored_label_of(m, IMAGE_ENGINES_LABEL), IMAGE_ENGINES_BUILT) ||
+	       (!strstr(stored_label_of(d, IMAGE_ENGINES_LABEL), IMAGE_ENGINES_BUILT) ||
 		!slice_is(reference_registry(a, c->image), REFERENCE_HUB));
 }
 
 /* Gives a kept version its registry's digest. A job would run again for that. */
-static void correct_kept_version(struct project *p, struct declared_service *m, struct engines *all)
+static void correct_running_version(struct project *p, struct declared_service *d,
+				    struct engines *all)
 {
 	struct arena *a = p->cli->arena;
 
-	if (p->is_dry || m->spec->mode.replicated_job || m->spec->mode.global_job || !m->image ||
-	    !is_origin_open(a, m, m->container) || !has_engines_version(a, m, m->container, 1))
+	if (p->is_dry || d->spec->mode.replicated_job || d->spec->mode.global_job || !d->image ||
+	    !is_origin_open(a, d, d->container) || !has_engines_version(a, d, d->container, 1))
 		return;
-	const struct provenance_query q = ask_for_origin(p, m, all, 0);
+	const struct provenance_query q = ask_for_origin(p, d, all, 0);
 
 	if (all->origin != IMAGE_PULLED)
 		return;
-	image_version_correct(a, m->container, q.digest);
-	m->spec->task_template.placement->platforms = q.platforms;
+	image_version_correct(a, d->container, q.digest);
+	d->spec->task_template.placement->platforms = q.platforms;
 }
 
-static void use_image_id(struct arena *a, struct declared_service *m, const char *pushed)
+static void use_image_id(struct arena *a, struct declared_service *d, const char *pushed)
 {
 	struct platform *platform = arena_new(a, sizeof(*platform));
 
-	platform->os = json_text(a, m->image, "Os");
-	platform->architecture = json_text(a, m->image, "Architecture");
-	m->container->labels = labels_with(a, &m->container->labels, PUSHED_LABEL, pushed);
+	platform->os = json_text(a, d->image, "Os");
+	platform->architecture = json_text(a, d->image, "Architecture");
+	d->container->labels = labels_with(a, &d->container->labels, PUSHED_LABEL, pushed);
 	/* Nodes with ARM's 32 bits report their variant. */
 	if (*platform->os && *platform->architecture && strcmp(platform->architecture, "arm") != 0)
-		m->spec->task_template.placement->platforms = (struct list){ platform, 1 };
+		d->spec->task_template.placement->platforms = (struct list){ platform, 1 };
 }
 
 /* Names the version that the manager's engine has. */
-static void use_engines_version(struct project *p, struct declared_service *m, struct engines *all)
+static void use_engines_version(struct project *p, struct declared_service *d, struct engines *all)
 {
 	struct arena *a = p->cli->arena;
-	const struct task_spec *had = stored_with_same_image(m);
-	const char *name = m->container->image;
+	const struct task_spec *had = stored_with_same_image(d);
+	const char *name = d->container->image;
 	struct provenance_query q = { .name = name };
 
 	if (strchr(name, '@') || slice_has_prefix(slice_of(name), "sha256:"))
 		return;
-	if (had && has_engines_version(a, m, had->container_spec, all->origin == IMAGE_FIXED)) {
-		keep_stored_version(a, m, had);
-		correct_kept_version(p, m, all);
+	if (had && has_engines_version(a, d, had->container_spec, all->origin == IMAGE_FIXED)) {
+		keep_stored_version(a, d, had);
+		correct_running_version(p, d, all);
 		return;
 	}
 	if (all->origin != IMAGE_FIXED)
-		q = ask_for_origin(p, m, all, 1);
+		q = ask_for_origin(p, d, all, 1);
 	if (all->origin == IMAGE_PULLED) {
-		m->container->image = arena_printf(a, "%s@%s", name, q.digest);
-		m->spec->task_template.placement->platforms = q.platforms;
+		d->container->image = arena_printf(a, "%s@%s", name, q.digest);
+		d->spec->task_template.placement->platforms = q.platforms;
 		return;
 	}
 	if (all->origin == IMAGE_UNSURE && !slice_is(reference_registry(a, name), REFERENCE_HUB))
@@ -328,18 +328,18 @@ static void use_engines_version(struct project *p, struct declared_service *m, s
 			   "warning: nodes get %s from this manager until a later 'up' finds it in "
 			   "its registry: %s\n",
 			   name, q.why.text);
-	use_image_id(a, m, arena_printf(a, "%s@%s", name, json_text(a, m->image, "Id")));
+	use_image_id(a, d, arena_printf(a, "%s@%s", name, json_text(a, d->image, "Id")));
 }
 
 /* For an image that the manager cannot pull, as of another architecture. why: that error. */
-static int leave_to_nodes(struct project *p, struct declared_service *m, struct errmsg *why)
+static int leave_to_nodes(struct project *p, struct declared_service *d, struct errmsg *why)
 {
-	const char *name = m->container->image;
+	const char *name = d->container->image;
 
-	if (ask_members_registry(p, m))
+	if (ask_services_registry(p, d))
 		return 0;
-	errmsg_prefix(why, 0, "%s: cannot pull %s", m->details->place, name);
-	if (m->spec->mode.replicated && !m->details->is_placed)
+	errmsg_prefix(why, 0, "%s: cannot pull %s", d->details->place, name);
+	if (d->spec->mode.replicated && !d->details->is_placed)
 		return ERR_NOT_FOUND;
 	cli_printf(p->cli, CLI_ERR, "warning: %s\n", why->text);
 	return 0;
@@ -355,38 +355,38 @@ static const char *entry_of_engine(struct arena *a, const char *node_id, const s
 }
 
 /* Returns this engine's description of the image that the service runs, or NULL. */
-static const struct json *inspect_running_image(struct project *p, const struct declared_service *m)
+static const struct json *inspect_running_image(struct project *p, const struct declared_service *d)
 {
-	const struct container_spec *c = m->stored->spec.task_template.container_spec;
+	const struct container_spec *c = d->stored->spec.task_template.container_spec;
 	const char *name = task_image_id_of(c) ? task_image_id_of(c) : c->image;
 	struct arena *a = p->cli->arena;
 	struct errmsg ignored = { "" };
 	const struct json *image;
 
-	if (m->image && slice_is(json_string(json_get(m->image, "Id")),
-				 stored_label_of(m, PROJECT_LABELS "image")))
-		return m->image;
+	if (d->image && slice_is(json_string(json_get(d->image, "Id")),
+				 stored_label_of(d, PROJECT_LABELS "image")))
+		return d->image;
 	if (cli_get(p->cli, a, path_of_image(a, name), &image, &ignored) < 0)
 		return NULL;
 	return image;
 }
 
-/* Returns 1 if this engine's image of the member's name has changed since the last deploy. If that
+/* Returns 1 if this engine's image of the service's name has changed since the last deploy. If that
  * deploy has left no entry, the name must have moved on from the running image to a newer one. */
-static int has_engine_changed(struct project *p, const struct declared_service *m,
+static int has_engine_changed(struct project *p, const struct declared_service *d,
 			      const struct engines *all)
 {
-	const char *record = stored_label_of(m, IMAGE_ENGINES_LABEL);
+	const char *record = stored_label_of(d, IMAGE_ENGINES_LABEL);
 	struct arena *a = p->cli->arena;
 
 	if (strstr(record, all->self))
-		return !strstr(record, entry_of_engine(a, all->self, m->image));
+		return !strstr(record, entry_of_engine(a, all->self, d->image));
 	if (all->nodes.count == 1)
 		return 1;
-	const struct json *running = inspect_running_image(p, m);
+	const struct json *running = inspect_running_image(p, d);
 
-	return running && m->image && running != m->image &&
-	       strcmp(json_text(a, m->image, "Created"), json_text(a, running, "Created")) >= 0;
+	return running && d->image && running != d->image &&
+	       strcmp(json_text(a, d->image, "Created"), json_text(a, running, "Created")) >= 0;
 }
 
 /* Returns the other managers' entries. It lacks a manager that does not answer. */
@@ -420,76 +420,76 @@ static const char *ask_other_engines(struct project *p, const char *name, struct
 }
 
 /* Returns a new value for IMAGE_ENGINES_LABEL. */
-static const char *survey_engines(struct project *p, const struct declared_service *m,
-				  const char *name, struct engines *all)
+static const char *list_engines(struct project *p, const struct declared_service *d,
+				const char *name, struct engines *all)
 {
 	struct arena *a = p->cli->arena;
-	const char *others = map_get(&all->surveys, slice_of(name));
+	const char *others = map_get(&all->other_engines, slice_of(name));
 
 	if (!others)
 		others = ask_other_engines(p, name, all);
-	map_set(&all->surveys, slice_of(name), (void *)others);
-	return arena_printf(a, "%s%s%s", entry_of_engine(a, all->self, m->image), others,
+	map_set(&all->other_engines, slice_of(name), (void *)others);
+	return arena_printf(a, "%s%s%s", entry_of_engine(a, all->self, d->image), others,
 			    all->origin == IMAGE_FIXED ? IMAGE_ENGINES_BUILT : "");
 }
 
 /* The record changes only with the version, so that an unchanged `up` changes nothing. */
-static void record_engines(struct project *p, struct declared_service *m, const char *name,
+static void record_engines(struct project *p, struct declared_service *d, const char *name,
 			   struct engines *all)
 {
-	const struct task_spec *had = stored_with_same_image(m);
+	const struct task_spec *had = stored_with_same_image(d);
 	struct arena *a = p->cli->arena;
 
 	if (had && slice_equal(image_version_short(had->container_spec),
-			       image_version_short(m->container)))
-		image_version_carry(a, &m->stored->spec, m->spec);
+			       image_version_short(d->container)))
+		image_version_carry(a, &d->stored->spec, d->spec);
 	else if (!strchr(name, '@'))
-		m->spec->labels = labels_with(a, &m->spec->labels, IMAGE_ENGINES_LABEL,
-					      survey_engines(p, m, name, all));
+		d->spec->labels = labels_with(a, &d->spec->labels, IMAGE_ENGINES_LABEL,
+					      list_engines(p, d, name, all));
 }
 
 /* Returns 1 if the service runs the file's image. `service update --image` leaves the label. */
-static int runs_written_image(struct arena *a, const struct declared_service *m)
+static int runs_written_image(struct arena *a, const struct declared_service *d)
 {
-	const char *image = m->stored->spec.task_template.container_spec->image;
-	const char *written = labels_get(&m->spec->labels, STACK_IMAGE_LABEL);
+	const char *image = d->stored->spec.task_template.container_spec->image;
+	const char *written = labels_get(&d->spec->labels, STACK_IMAGE_LABEL);
 	struct slice running = slice_of(reference_familiar(a, image));
 
 	if (slice_has_prefix(slice_of(image), arena_printf(a, "sha256:%s", written)))
 		return 1;
-	return slice_is(running, m->container->image) ||
-	       slice_is(slice_cut(&running, '@'), m->container->image);
+	return slice_is(running, d->container->image) ||
+	       slice_is(slice_cut(&running, '@'), d->container->image);
 }
 
 /* Returns 1 if the service runs a fixed version of the file's image, with no news here. */
-static int keeps_running_version(struct project *p, const struct declared_service *m,
+static int keeps_running_version(struct project *p, const struct declared_service *d,
 				 const struct engines *all)
 {
-	const struct container_spec *c = m->stored->spec.task_template.container_spec;
+	const struct container_spec *c = d->stored->spec.task_template.container_spec;
 	struct slice running = slice_of(c->image);
 
-	return slice_is(slice_cut(&running, '@'), m->container->image) &&
-	       image_version_short(c).len && !has_engine_changed(p, m, all);
+	return slice_is(slice_cut(&running, '@'), d->container->image) &&
+	       image_version_short(c).len && !has_engine_changed(p, d, all);
 }
 
 /* Returns 1 if a prune has taken such an image from the only node, so that only a pull can help. */
-static int is_open_version_lost(struct project *p, const struct declared_service *m,
+static int is_open_version_lost(struct project *p, const struct declared_service *d,
 				const struct engines *all)
 {
-	return !m->image && all->nodes.count == 1 &&
-	       is_origin_open(p->cli->arena, m, m->stored->spec.task_template.container_spec) &&
-	       !inspect_running_image(p, m);
+	return !d->image && all->nodes.count == 1 &&
+	       is_origin_open(p->cli->arena, d, d->stored->spec.task_template.container_spec) &&
+	       !inspect_running_image(p, d);
 }
 
-/* Returns 1 if the engine lacks the member's image, or has it from a pull that was not synced. */
-static int is_image_lacking(struct project *p, const struct declared_service *m,
+/* Returns 1 if the engine lacks the service's image, or has it from a pull that was not synced. */
+static int is_image_lacking(struct project *p, const struct declared_service *d,
 			    struct engines *all)
 {
-	const char *name = m->container->image;
+	const char *name = d->container->image;
 
-	if (!m->image)
+	if (!d->image)
 		return 1;
-	if (!json_count(json_get(m->image, "RepoDigests")) || strings_have(&all->whole, name))
+	if (!json_count(json_get(d->image, "RepoDigests")) || strings_have(&all->whole, name))
 		return 0;
 	if (strcmp(ask_for_flush(p->cli, IMAGE_FLUSH_LOOK, name), name) == 0)
 		return 1;
@@ -497,80 +497,183 @@ static int is_image_lacking(struct project *p, const struct declared_service *m,
 	return 0;
 }
 
-/* Returns 1 if the period of the member's pull_policy has not passed since the engine has named its
- * image. Compose goes by the same time, which Docker's classic store does not set at a pull. */
-static int is_image_recent(struct cli *cli, const struct declared_service *m)
+/* Returns 1 if the period of the service's pull_policy has not passed since the engine has named
+ * its image. Compose goes by the same time, which Docker's classic store does not set at a pull. */
+static int is_image_recent(struct cli *cli, const struct declared_service *d)
 {
-	const struct json *named = json_get(json_get(m->image, "Metadata"), "LastTagTime");
+	const struct json *named = json_get(json_get(d->image, "Metadata"), "LastTagTime");
 	int64_t named_ns;
 
-	if (!m->details->pull_period_ns || time_parse(json_string(named), &named_ns) < 0)
+	if (!d->details->pull_period_ns || time_parse(json_string(named), &named_ns) < 0)
 		return 0;
-	return named_ns > cli->wall_ns(cli) - m->details->pull_period_ns;
+	return named_ns > cli->wall_ns(cli) - d->details->pull_period_ns;
 }
 
-static int prepare_member_image(struct project *p, struct declared_service *m,
-				const struct up_options *o, struct engines *all, struct errmsg *msg)
+/* ---- where a service's image comes from ---- */
+
+/* What the options and the file allow. */
+struct image_rules {
+	int policy; /* enum stack_pull */
+	bool may_build;
+	bool must_build;
+};
+
+enum image_source {
+	SOURCE_RUNNING, /* the service keeps the version that it runs */
+	SOURCE_REGISTRY,
+	SOURCE_BUILD,
+	SOURCE_ENGINE, /* what the manager's engine has under that name */
+};
+
+/* Also sets d->image, unless the image is built anyway. */
+static int read_image_rules(struct project *p, struct declared_service *d,
+			    const struct up_options *o, struct engines *all,
+			    struct image_rules *rules, struct errmsg *msg)
 {
-	const int has_option = o->pull.given && o->pull.value != PULL_BY_POLICY;
-	int policy = has_option ? (int)o->pull.value : m->details->pull;
-	int can_build = m->details->build && o->no_build <= 0;
-	int builds = can_build && (o->builds > 0 || policy == PULL_BUILD ||
-				   m->details->build->state == BUILD_DONE);
-	const struct task_spec *had = stored_with_same_image(m);
-	int err = builds ? 0 : inspect_image_once(p, m, all, msg);
+	const bool has_option = o->pull.given && o->pull.value != PULL_BY_POLICY;
+
+	rules->policy = has_option ? (int)o->pull.value : d->details->pull;
+	rules->may_build = d->details->build && o->no_build <= 0;
+	/* An image that was built as another one's base counts as built. */
+	rules->must_build = rules->may_build && (o->builds > 0 || rules->policy == PULL_BUILD ||
+						 d->details->build->state == BUILD_DONE);
+	const int err = rules->must_build ? 0 : inspect_image_once(p, d, all, msg);
 
 	if (err < 0)
 		return err;
-	if (!has_option && is_image_recent(p->cli, m))
-		policy = PULL_MISSING;
-	all->origin = IMAGE_UNSURE;
-	builds |= can_build && image_build_is_foreign(p, m);
-	if (!builds && had && policy != PULL_ALWAYS && !is_open_version_lost(p, m, all) &&
-	    ((!m->image && !can_build && runs_written_image(p->cli->arena, m)) ||
-	     keeps_running_version(p, m, all))) {
-		m->image = m->image ? inspect_running_image(p, m) : NULL;
-		keep_stored_version(p->cli->arena, m, had);
-		correct_kept_version(p, m, all);
+	/* A policy such as `daily` rests until its period has passed. */
+	if (!has_option && is_image_recent(p->cli, d))
+		rules->policy = PULL_MISSING;
+	/* `build` has left an image for another processor under that name. */
+	if (rules->may_build && image_build_is_foreign(p, d))
+		rules->must_build = true;
+	return 0;
+}
+
+static bool may_keep_version(struct project *p, const struct declared_service *d,
+			     const struct image_rules *rules, const struct engines *all)
+{
+	if (!stored_with_same_image(d) || rules->policy == PULL_ALWAYS)
+		return false;
+	if (is_open_version_lost(p, d, all))
+		return false;
+	/* This engine lacks the name, so it has no news; the nodes have what the service runs. */
+	if (!d->image && !rules->may_build && runs_written_image(p->cli->arena, d))
+		return true;
+	return keeps_running_version(p, d, all);
+}
+
+static bool needs_pull(struct project *p, const struct declared_service *d,
+		       const struct image_rules *rules, struct engines *all)
+{
+	/* No registry has the name that Compose makes up for a build. */
+	if (!d->details->has_own_image)
+		return false;
+	/* Another service's build supplies it. */
+	if (strings_have(&all->built, d->container->image))
+		return false;
+	if (rules->policy == PULL_ALWAYS)
+		return true;
+	return rules->policy == PULL_MISSING && is_image_lacking(p, d, all);
+}
+
+static enum image_source choose_source(struct project *p, const struct declared_service *d,
+				       const struct image_rules *rules, struct engines *all)
+{
+	if (rules->must_build)
+		return SOURCE_BUILD;
+	if (may_keep_version(p, d, rules, all))
+		return SOURCE_RUNNING;
+	if (needs_pull(p, d, rules, all))
+		return SOURCE_REGISTRY;
+	return rules->may_build && !d->image ? SOURCE_BUILD : SOURCE_ENGINE;
+}
+
+static void take_running_image(struct project *p, struct declared_service *d, struct engines *all)
+{
+	d->image = d->image ? inspect_running_image(p, d) : nullptr;
+	keep_stored_version(p->cli->arena, d, stored_with_same_image(d));
+	correct_running_version(p, d, all);
+}
+
+static int take_engines_image(struct project *p, struct declared_service *d, bool is_built,
+			      struct engines *all, struct errmsg *msg)
+{
+	/* A dry run has neither pulled nor built. */
+	if (!d->image && p->is_dry)
 		return 0;
-	}
-	if (!builds && m->details->has_own_image &&
-	    !strings_have(&all->built, m->container->image) &&
-	    (policy == PULL_ALWAYS || (policy == PULL_MISSING && is_image_lacking(p, m, all)))) {
-		err = (can_build ? pull_before_build : images_pull)(p, m, o->quiet_pull > 0, msg);
-		all->origin = err == 0 ? IMAGE_PULLED : IMAGE_UNSURE;
-		forget_known_images(all);
-	}
-	if (err < 0 && !can_build)
-		return leave_to_nodes(p, m, msg);
-	builds |= can_build && !m->image;
-	if (builds || err < 0)
-		all->built = strings_with(p->cli->arena, &all->built, m->container->image);
-	err = builds ? image_build_service(p, m, &o->build, msg) : 0;
-	if (builds)
-		forget_known_images(all);
-	if (err == 0 && builds)
-		err = images_inspect(p, m, msg);
-	if (!m->image && p->is_dry)
-		return err;
-	if (err == 0 && !m->image)
-		err = errmsg_set(
+	if (!d->image)
+		return errmsg_set(
 			msg, ERR_NOT_FOUND,
 			"%s: the manager has no image %s, and may neither pull nor build it",
-			m->details->place, m->container->image);
-	if (builds || !m->details->has_own_image)
+			d->details->place, d->container->image);
+	if (is_built || !d->details->has_own_image)
 		all->origin = IMAGE_FIXED;
+	use_engines_version(p, d, all);
+	return 0;
+}
+
+static int take_built_image(struct project *p, struct declared_service *d,
+			    const struct up_options *o, struct engines *all, struct errmsg *msg)
+{
+	all->built = strings_with(p->cli->arena, &all->built, d->container->image);
+	int err = image_build_service(p, d, &o->build, msg);
+
+	forget_known_images(all);
 	if (err == 0)
-		use_engines_version(p, m, all);
-	return err;
+		err = images_inspect(p, d, msg);
+	return err < 0 ? err : take_engines_image(p, d, true, all, msg);
+}
+
+static int take_pulled_image(struct project *p, struct declared_service *d,
+			     const struct up_options *o, bool may_build, struct engines *all,
+			     struct errmsg *msg)
+{
+	const int err = (may_build ? pull_before_build : images_pull)(p, d, o->quiet_pull > 0, msg);
+
+	if (err == 0)
+		all->origin = IMAGE_PULLED;
+	forget_known_images(all);
+	if (err < 0 && !may_build)
+		return leave_to_nodes(p, d, msg);
+	if (may_build && !d->image)
+		return take_built_image(p, d, o, all, msg);
+	/* The image of an earlier build serves, and no other service needs to try the pull. */
+	if (err < 0)
+		all->built = strings_with(p->cli->arena, &all->built, d->container->image);
+	return take_engines_image(p, d, false, all, msg);
+}
+
+static int prepare_service_image(struct project *p, struct declared_service *d,
+				 const struct up_options *o, struct engines *all,
+				 struct errmsg *msg)
+{
+	struct image_rules rules;
+	const int err = read_image_rules(p, d, o, all, &rules, msg);
+
+	if (err < 0)
+		return err;
+	all->origin = IMAGE_UNSURE;
+	switch (choose_source(p, d, &rules, all)) {
+	case SOURCE_RUNNING:
+		take_running_image(p, d, all);
+		break;
+	case SOURCE_REGISTRY:
+		return take_pulled_image(p, d, o, rules.may_build, all, msg);
+	case SOURCE_BUILD:
+		return take_built_image(p, d, o, all, msg);
+	case SOURCE_ENGINE:
+		return take_engines_image(p, d, false, all, msg);
+	}
+	return 0;
 }
 
 /* The engine's version tells which builder to use, and how to ask a registry. */
 static bool may_need_version(const struct project *p, const struct up_options *o)
 {
-	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++)
-		if (m->is_chosen && stored_with_same_image(m) &&
-		    is_origin_open(p->cli->arena, m, m->stored->spec.task_template.container_spec))
+	for (const struct declared_service *d = p->declared; d < p->declared + p->count; d++)
+		if (d->is_chosen && stored_with_same_image(d) &&
+		    is_origin_open(p->cli->arena, d, d->stored->spec.task_template.container_spec))
 			return true;
 	return o->builds > 0;
 }
@@ -579,11 +682,11 @@ static void announce_images(const struct project *p)
 {
 	struct map seen = {};
 
-	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
-		if (!m->is_chosen || map_find(&seen, slice_of(m->container->image)))
+	for (const struct declared_service *d = p->declared; d < p->declared + p->count; d++) {
+		if (!d->is_chosen || map_find(&seen, slice_of(d->container->image)))
 			continue;
-		map_set(&seen, slice_of(m->container->image), NULL);
-		prefetch_announce(p->cli, path_of_image(p->cli->arena, m->container->image));
+		map_set(&seen, slice_of(d->container->image), NULL);
+		prefetch_announce(p->cli, path_of_image(p->cli->arena, d->container->image));
 	}
 	map_done(&seen);
 }
@@ -601,15 +704,15 @@ int images_prepare(struct project *p, const struct host *host, const struct up_o
 	stack_reading_announce(p->cli, &(struct stack_reading){ p->name, .wanted = &deployed });
 	/* Builds come first: another service may use their image. */
 	for (int has_build = 1; has_build >= 0; has_build--) {
-		for (struct declared_service *m = p->declared;
-		     m < p->declared + p->count && err == 0; m++) {
-			if (!m->is_chosen || (m->details->build != NULL) != has_build)
+		for (struct declared_service *d = p->declared;
+		     d < p->declared + p->count && err == 0; d++) {
+			if (!d->is_chosen || (d->details->build != NULL) != has_build)
 				continue;
-			const char *name = m->container->image;
+			const char *name = d->container->image;
 
-			err = prepare_member_image(p, m, o, &all, msg);
+			err = prepare_service_image(p, d, o, &all, msg);
 			if (err == 0)
-				record_engines(p, m, name, &all);
+				record_engines(p, d, name, &all);
 		}
 	}
 	forget_known_images(&all);

@@ -1,4 +1,12 @@
-/* images.h - chooses the image of each service, and pulls it if necessary. Pure.
+/* images.h - chooses the version of each service's image, and pulls or builds it. Pure.
+ *
+ * The problem. Under Compose, a name such as "app:latest" means what the one engine has. In a
+ * swarm, each node may have another image under that name, and so may each manager.
+ *
+ * The design. A service keeps the version that it runs until a pull or a build changes that name in
+ * the engine of the manager that answers; then that image runs on all nodes. choose_source decides
+ * which of these happens. A registry's image is named by its digest, and any other by its id, which
+ * the nodes fetch from the manager.
  *
  * Errors are as in project/project.h.
  */
@@ -7,13 +15,13 @@
 #include "applets/stack/compose/project/project.h"
 #include "applets/stack/compose/project/up_options.h"
 
-/* Builds or pulls the chosen members' images as necessary, and puts the versions in the specs. */
+/* Builds or pulls the chosen services' images as necessary, and puts the versions in the specs. */
 int images_prepare(struct project *p, const struct host *host, const struct up_options *o,
 		   struct errmsg *msg);
 /* Lets the manager sync its images, and the checkout if that is on its host. */
 void images_flush(struct project *p, const struct host *host);
-/* Sets m->image; to NULL if the manager's engine lacks it. */
-int images_inspect(struct project *p, struct declared_service *m, struct errmsg *msg);
+/* Sets d->image; to NULL if the manager's engine lacks it. */
+int images_inspect(struct project *p, struct declared_service *d, struct errmsg *msg);
 /* Pulls it there first. quiet: without the layers' progress. */
-int images_pull(struct project *p, struct declared_service *m, int quiet, struct errmsg *msg);
+int images_pull(struct project *p, struct declared_service *d, int quiet, struct errmsg *msg);
 #endif

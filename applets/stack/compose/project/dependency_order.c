@@ -2,6 +2,7 @@
 #include "applets/stack/compose/project/dependency_order.h"
 #include "applets/stack/compose/project/project_state.h"
 #include "applets/stack/compose/project/state_request.h"
+#include <assert.h>
 #include <string.h>
 #include "applets/lib/cli/swarm_level.h"
 #include "applets/lib/model/start_outcome.h"
@@ -15,7 +16,7 @@ enum {
 		CAUSE_HOME_AWAITED | CAUSE_HOST_NEEDED | CAUSE_WRITER_AWAITED | CAUSE_STOP_HANGS
 };
 
-enum { NODE_LOOK_MS = 2000 }; /* between two looks at the nodes that a wish waits for */
+enum { NODE_LOOK_MS = 2000 }; /* between two looks at the nodes that a request waits for */
 
 enum entry_state {
 	ENTRY_WAITS,
@@ -26,20 +27,20 @@ enum entry_state {
 	ENTRY_PASSED_OVER,
 };
 
-struct wish_entry {
+struct order_entry {
 	const struct service *service;
 	enum entry_state state;
 	const struct service *obstacle; /* for whose sake it was passed over, or NULL */
 	uint64_t moved_ms; /* when none of its tasks last waited for a node or a volume */
-	uint64_t serial; /* of its wish, which reaches the tasks a moment later */
+	uint64_t serial; /* of its request, which reaches the tasks a moment later */
 	int has_told_wait; /* the user knows that a task waits for its data or a node */
-	uint64_t looked_ms; /* when the wish was sent, or its nodes were last looked at */
+	uint64_t looked_ms; /* when the request was sent, or its nodes were last looked at */
 	uint32_t met; /* so many of its dependencies have come far enough */
 	struct strings running; /* ids of the tasks that a start has found running */
 };
 
 /* What one step reads: each list at most once, and all but `tasks` only if an entry needs it. */
-struct wish_look {
+struct order_look {
 	const struct project *project;
 	struct arena arena;
 	struct list tasks, newest; /* struct task */
@@ -47,7 +48,19 @@ struct wish_look {
 	bool has_newest, has_services, has_asked_nodes, has_nodes;
 };
 
-static int read_newest_tasks(struct wish_look *look, struct errmsg *msg)
+static void set_entry_state(struct order_entry *e, enum entry_state next)
+{
+	static const enum entry_state comes_from[] = {
+		[ENTRY_DUE] = ENTRY_WAITS,   [ENTRY_PASSED_OVER] = ENTRY_WAITS,
+		[ENTRY_SENT] = ENTRY_DUE,    [ENTRY_DONE] = ENTRY_SENT,
+		[ENTRY_FAILED] = ENTRY_SENT,
+	};
+
+	assert(next != ENTRY_WAITS && e->state == comes_from[next]);
+	e->state = next;
+}
+
+static int read_newest_tasks(struct order_look *look, struct errmsg *msg)
 {
 	if (look->has_newest)
 		return 0;
@@ -59,7 +72,7 @@ static int read_newest_tasks(struct wish_look *look, struct errmsg *msg)
 }
 
 /* Gives the service as it is now, in the look's arena. */
-static int find_present_service(struct wish_look *look, const struct service *s,
+static int find_present_service(struct order_look *look, const struct service *s,
 				const struct service **now, struct errmsg *msg)
 {
 	const struct project *p = look->project;
@@ -76,7 +89,7 @@ static int find_present_service(struct wish_look *look, const struct service *s,
 }
 
 /* Returns NULL if the node was removed, or if look->has_nodes is false afterwards. */
-static const struct node *find_present_node(struct wish_look *look, const char *id)
+static const struct node *find_present_node(struct order_look *look, const char *id)
 {
 	if (!look->has_asked_nodes)
 		look->has_nodes = objects_list(look->project->cli, &look->arena, "/nodes",
@@ -95,13 +108,13 @@ void dependency_order_add(struct dependency_order *w, const struct service *s)
 	struct list *all = &w->entries;
 
 	all->items = arena_grow(w->project->cli->arena, all->items, all->count,
-				sizeof(struct wish_entry));
-	*LIST_AT(all, struct wish_entry, all->count++) = (struct wish_entry){ .service = s };
+				sizeof(struct order_entry));
+	*LIST_AT(all, struct order_entry, all->count++) = (struct order_entry){ .service = s };
 }
 
 int dependency_order_is_open(const struct dependency_order *w, const struct service *s)
 {
-	const struct wish_entry *all = w->entries.items;
+	const struct order_entry *all = w->entries.items;
 
 	for (uint32_t i = 0; i < w->entries.count; i++)
 		if (strcmp(all[i].service->meta.id, s->meta.id) == 0)
@@ -109,8 +122,8 @@ int dependency_order_is_open(const struct dependency_order *w, const struct serv
 	return 0;
 }
 
-static void tell_of_wish(const struct dependency_order *w, const struct wish_entry *e,
-			 const struct list *tasks, const char *event)
+static void tell_of_entry(const struct dependency_order *w, const struct order_entry *e,
+			  const struct list *tasks, const char *event)
 {
 	for (const struct task *t = NULL;
 	     project_next_current(tasks, e->service, &t) && !w->is_silent;)
@@ -179,7 +192,7 @@ static int check_dependency(const struct project *p, const struct service *s, in
 }
 
 /* Returns 1 if a container without a check has only just been started by this command. */
-static int is_unsettled(const struct dependency_order *w, const struct wish_entry *e,
+static int is_unsettled(const struct dependency_order *w, const struct order_entry *e,
 			const struct list *tasks)
 {
 	const struct task *last = e ? project_last_task(tasks, e->service) : NULL;
@@ -190,7 +203,7 @@ static int is_unsettled(const struct dependency_order *w, const struct wish_entr
 }
 
 /* Returns an error if the dependency's update has paused before it could replace a task. */
-static int check_preparation(struct wish_look *look, const struct service *s, struct errmsg *msg)
+static int check_preparation(struct order_look *look, const struct service *s, struct errmsg *msg)
 {
 	const struct service *now = NULL;
 	const int err = find_present_service(look, s, &now, msg);
@@ -202,9 +215,9 @@ static int check_preparation(struct wish_look *look, const struct service *s, st
 			  project_key_of(look->project, s), update->unprepared);
 }
 
-/* As check_dependency, but without an old task, which ends when its successor is prepared: neither
- * its success nor its failure counts. */
-static int check_newest_tasks(struct wish_look *look, const struct service *s, int must_complete,
+/* As check_dependency, but without an old task, which ends when its replacement is prepared:
+ * neither its success nor its failure counts. */
+static int check_newest_tasks(struct order_look *look, const struct service *s, int must_complete,
 			      struct errmsg *msg)
 {
 	int result = read_newest_tasks(look, msg);
@@ -214,7 +227,7 @@ static int check_newest_tasks(struct wish_look *look, const struct service *s, i
 	return result == 0 ? check_preparation(look, s, msg) : result;
 }
 
-static bool has_entry_failed(const struct wish_entry *e)
+static bool has_entry_failed(const struct order_entry *e)
 {
 	return e->state == ENTRY_FAILED || e->state == ENTRY_PASSED_OVER;
 }
@@ -227,7 +240,7 @@ static void put_off_failure(struct dependency_order *w, const struct errmsg *msg
 		w->failures = strings_with(a, &w->failures, arena_str(a, slice_of(msg->text)));
 }
 
-/* Returns true if s gets its wish even after its forerunner has failed. Under Compose, only
+/* Returns true if s gets its request even after its forerunner has failed. Under Compose, only
  * `restart: true` makes a restart depend on another. */
 static bool can_do_without(const struct dependency_order *w, const struct service *s,
 			   const struct service *forerunner)
@@ -239,43 +252,85 @@ static bool can_do_without(const struct dependency_order *w, const struct servic
 	return w->kind == DESIRED_RESTART && !project_restarts_with(s, forerunner);
 }
 
-/* Returns 1 if the entry's conditions hold, as far as the command is about these services. */
-static int check_conditions(struct dependency_order *w, struct wish_entry *e,
-			    struct wish_look *look, struct errmsg *msg)
+/* One item of a service's depends_on. */
+struct dependency {
+	const struct service *service; /* NULL: the command does not wait for it */
+	const struct order_entry *entry; /* its own in this command, or NULL */
+	bool is_declared; /* the files have it, so a deploy may be replacing its tasks */
+	bool must_complete; /* else it must be healthy */
+};
+
+/* item: "NAME" or "NAME:completed". */
+static struct dependency find_dependency(const struct dependency_order *w,
+					 const struct order_entry *e, const char *item)
+{
+	const struct order_entry *all = w->entries.items;
+	struct slice how = slice_of(item);
+	const struct slice name = slice_cut(&how, ':');
+	const struct declared_service *d = project_find(w->project, item);
+	struct dependency on = { .is_declared = d != nullptr, .must_complete = how.len > 0 };
+
+	for (uint32_t i = 0; i < w->entries.count; i++)
+		if (slice_is(name, all[i].service->spec.name))
+			on.entry = &all[i];
+	/* Only the services that the command is about count. */
+	if (on.entry)
+		on.service = on.entry->service;
+	else if (d && d->is_chosen)
+		on.service = d->stored;
+	if (!on.service)
+		return on;
+	/* The order alone ensures a start. */
+	if (strings_have(&e->service->start_only, on.service->spec.name))
+		return (struct dependency){};
+	/* A failure is reported already, and a settled service will not run again. */
+	if (on.entry ? has_entry_failed(on.entry) : project_is_settled(w->project, on.service))
+		return (struct dependency){};
+	return on;
+}
+
+/* Returns 1 if the entry can go on as far as this dependency is concerned, else 0 or an error. */
+static int check_condition(struct dependency_order *w, const struct order_entry *e,
+			   const struct dependency *on, struct order_look *look, struct errmsg *msg)
 {
 	const struct project *p = w->project;
-	const struct list *tasks = &look->tasks;
-	const struct wish_entry *all = w->entries.items;
+	const int holds =
+		on->is_declared ?
+			check_newest_tasks(look, on->service, on->must_complete, msg) :
+			check_dependency(p, on->service, on->must_complete, &look->tasks, msg);
 
-	for (; e->met < e->service->start_after.count; e->met++) {
-		struct slice how = slice_of(e->service->start_after.items[e->met]);
-		struct slice name = slice_cut(&how, ':');
-		const struct declared_service *m = project_find(p, name.data);
-		const struct service *s = m && m->is_chosen ? m->stored : NULL;
-		const struct wish_entry *other = NULL;
-
-		for (uint32_t i = 0; i < w->entries.count; i++)
-			if (slice_is(name, all[i].service->spec.name))
-				other = &all[i];
-		s = other ? other->service : s;
-		if (!s || strings_have(&e->service->start_only, s->spec.name))
-			continue;
-		if (other ? has_entry_failed(other) : project_is_settled(p, s))
-			continue;
-		const int holds = m ? check_newest_tasks(look, s, how.len > 0, msg) :
-				      check_dependency(p, s, how.len > 0, tasks, msg);
-
-		if (holds > 0 && !how.len && is_unsettled(w, other, tasks))
+	if (holds == 0)
+		return 0;
+	if (holds > 0) {
+		if (!on->must_complete && is_unsettled(w, on->entry, &look->tasks))
 			return 0;
-		if (holds > 0)
-			tell_of_wish(w, &(struct wish_entry){ .service = s }, tasks,
-				     how.len ? "Exited" : "Healthy");
-		if (holds < 0 && project_labels_is_optional(&e->service->spec, s->spec.name))
-			cli_printf(p->cli, CLI_ERR, "warning: optional %s\n", msg->text);
-		else if (holds < 0 && w->goes_on && can_do_without(w, e->service, s))
-			put_off_failure(w, msg);
-		else if (holds <= 0)
-			return holds;
+		tell_of_entry(w, &(struct order_entry){ .service = on->service }, &look->tasks,
+			      on->must_complete ? "Exited" : "Healthy");
+		return 1;
+	}
+	/* The dependency has failed. */
+	if (project_labels_is_optional(&e->service->spec, on->service->spec.name)) {
+		cli_printf(p->cli, CLI_ERR, "warning: optional %s\n", msg->text);
+		return 1;
+	}
+	if (w->goes_on && can_do_without(w, e->service, on->service)) {
+		put_off_failure(w, msg);
+		return 1;
+	}
+	return holds;
+}
+
+/* The same for all of the entry's dependencies. */
+static int check_conditions(struct dependency_order *w, struct order_entry *e,
+			    struct order_look *look, struct errmsg *msg)
+{
+	for (; e->met < e->service->start_after.count; e->met++) {
+		const struct dependency on =
+			find_dependency(w, e, e->service->start_after.items[e->met]);
+		const int result = on.service ? check_condition(w, e, &on, look, msg) : 1;
+
+		if (result <= 0)
+			return result;
 	}
 	return 1;
 }
@@ -283,31 +338,31 @@ static int check_conditions(struct dependency_order *w, struct wish_entry *e,
 int dependency_order_is_hopeless(const struct project *p, const struct service *s,
 				 const char *entry, const struct list *tasks, struct errmsg *msg)
 {
-	const struct declared_service *m = project_find(p, entry);
+	const struct declared_service *d = project_find(p, entry);
 
-	if (!m || !m->is_chosen || project_labels_is_optional(&s->spec, m->spec->name))
+	if (!d || !d->is_chosen || project_labels_is_optional(&s->spec, d->spec->name))
 		return 0;
-	for (const struct task *t = NULL; project_next_task(tasks, m->stored, &t);)
-		if (strings_have(&s->start_only, m->spec->name) &&
+	for (const struct task *t = NULL; project_next_task(tasks, d->stored, &t);)
+		if (strings_have(&s->start_only, d->spec->name) &&
 		    (task_has_begun(t) || in_place_is_stopped(t)))
 			return 0;
-	return check_dependency(p, m->stored, strchr(entry, ':') != NULL, tasks, msg) < 0;
+	return check_dependency(p, d->stored, strchr(entry, ':') != NULL, tasks, msg) < 0;
 }
 
-static bool is_forerunner(const struct dependency_order *w, const struct wish_entry *first,
-			  const struct wish_entry *second)
+static bool is_forerunner(const struct dependency_order *w, const struct order_entry *first,
+			  const struct order_entry *second)
 {
 	return w->kind == DESIRED_STOP ? project_depends_on(first->service, second->service) :
 					 project_depends_on(second->service, first->service);
 }
 
 /* Returns an entry that holds e back, for now or for good; or NULL. */
-static const struct wish_entry *find_open_forerunner(const struct dependency_order *w,
-						     const struct wish_entry *e)
+static const struct order_entry *find_open_forerunner(const struct dependency_order *w,
+						      const struct order_entry *e)
 {
-	const struct wish_entry *all = w->entries.items;
+	const struct order_entry *all = w->entries.items;
 
-	for (const struct wish_entry *o = all; o < all + w->entries.count; o++) {
+	for (const struct order_entry *o = all; o < all + w->entries.count; o++) {
 		if (o->state == ENTRY_DONE || !is_forerunner(w, o, e))
 			continue;
 		if (!has_entry_failed(o) || !can_do_without(w, e->service, o->service))
@@ -318,7 +373,7 @@ static const struct wish_entry *find_open_forerunner(const struct dependency_ord
 
 /* ---- sending ---- */
 
-static void make_entry_due(const struct dependency_order *w, struct wish_entry *e,
+static void make_entry_due(const struct dependency_order *w, struct order_entry *e,
 			   const struct list *tasks)
 {
 	static const char *const events[] = { "Starting", "Stopping", "Restarting" };
@@ -328,26 +383,26 @@ static void make_entry_due(const struct dependency_order *w, struct wish_entry *
 		if (w->kind == DESIRED_START && !project_is_resting(t) &&
 		    !start_outcome_is_refused(t))
 			e->running = strings_with(cli->arena, &e->running, t->meta.id);
-	e->state = ENTRY_DUE;
+	set_entry_state(e, ENTRY_DUE);
 	e->moved_ms = cli->now_ms(cli);
 	e->looked_ms = e->moved_ms;
-	tell_of_wish(w, e, tasks, events[w->kind]);
+	tell_of_entry(w, e, tasks, events[w->kind]);
 }
 
-/* The deploy has made the wish of a one-off service that runs again. */
-static bool is_wish_deployed(const struct dependency_order *w, const struct service *s)
+/* The deploy has made the request of a one-off service that runs again. */
+static bool is_start_deployed(const struct dependency_order *w, const struct service *s)
 {
-	const struct declared_service *m =
+	const struct declared_service *d =
 		w->kind == DESIRED_START ? project_find(w->project, s->spec.name) : NULL;
 
-	return m && m->details->is_rerun;
+	return d && d->details->is_rerun;
 }
 
-static int note_sent_wish(struct wish_entry *e, struct wish_look *look, struct errmsg *msg)
+static int note_sent_entry(struct order_entry *e, struct order_look *look, struct errmsg *msg)
 {
 	const struct service *now;
 
-	e->state = ENTRY_SENT;
+	set_entry_state(e, ENTRY_SENT);
 	if (!dependency_order_applies_to(e->service))
 		return 0;
 	if (find_present_service(look, e->service, &now, msg) < 0)
@@ -358,20 +413,20 @@ static int note_sent_wish(struct wish_entry *e, struct wish_look *look, struct e
 	return 0;
 }
 
-static int send_due_wishes(struct dependency_order *w, struct wish_look *look, struct errmsg *msg)
+static int send_due_entries(struct dependency_order *w, struct order_look *look, struct errmsg *msg)
 {
-	struct wish_entry *const all = w->entries.items, *const end = all + w->entries.count;
+	struct order_entry *const all = w->entries.items, *const end = all + w->entries.count;
 	struct strings ids = {
 		(const char **)arena_array(&look->arena, w->entries.count, sizeof(char *)), 0
 	};
 
-	for (const struct wish_entry *e = all; e < end; e++) {
+	for (const struct order_entry *e = all; e < end; e++) {
 		if (e->state != ENTRY_DUE)
 			continue;
 		if (!dependency_order_applies_to(e->service) &&
 		    project_scale(w->project->cli, e->service, 0, msg) < 0)
 			return ERR_IO;
-		if (dependency_order_applies_to(e->service) && !is_wish_deployed(w, e->service))
+		if (dependency_order_applies_to(e->service) && !is_start_deployed(w, e->service))
 			ids.items[ids.count++] = e->service->meta.id;
 	}
 	const struct state_request request = { w->project->cli, w->kind,    w->timeout,
@@ -380,27 +435,27 @@ static int send_due_wishes(struct dependency_order *w, struct wish_look *look, s
 	if (state_request_send(&request, ids, msg) < 0)
 		return ERR_IO;
 	look->has_services = false;
-	for (struct wish_entry *e = all; e < end; e++)
-		if (e->state == ENTRY_DUE && note_sent_wish(e, look, msg) < 0)
+	for (struct order_entry *e = all; e < end; e++)
+		if (e->state == ENTRY_DUE && note_sent_entry(e, look, msg) < 0)
 			return ERR_IO;
 	return 0;
 }
 
 /* ---- waiting ---- */
 
-static int has_fulfilled_wish(const struct wish_entry *e, const struct task *t)
+static int has_carried_out(const struct order_entry *e, const struct task *t)
 {
 	return t->status.run && t->status.run->fulfilled >= e->serial;
 }
 
-static int is_still_stopping(const struct dependency_order *w, const struct wish_entry *e,
+static int is_still_stopping(const struct dependency_order *w, const struct order_entry *e,
 			     const struct task *t)
 {
 	if (!in_place_is_set(&t->spec))
 		return task_occupies_node(t) && t->desired_state != TASK_SHUTDOWN && !e->serial;
 	if (!task_is_active(t) || !task_occupies_node(t))
 		return 0;
-	return !has_fulfilled_wish(e, t) && (t->status.run || (!w->is_final && !t->status.err));
+	return !has_carried_out(e, t) && (t->status.run || (!w->is_final && !t->status.err));
 }
 
 /* Returns 1 if the task's error says what it waits for. */
@@ -410,8 +465,9 @@ static int is_waiting_for_others(const struct task *t)
 	       ((t->status.causes & CAUSES_OF_WAIT) || t->status.state == TASK_PENDING);
 }
 
-/* t has yet to carry out the wish. Only its node's state shows that the node cannot. */
-static void tell_of_absent_node(struct wish_look *look, struct wish_entry *e, const struct task *t)
+/* t has yet to carry out the request. Only its node's state shows that the node cannot. */
+static void tell_of_absent_node(struct order_look *look, struct order_entry *e,
+				const struct task *t)
 {
 	struct cli *cli = look->project->cli;
 	const struct node *n =
@@ -430,65 +486,94 @@ static void tell_of_absent_node(struct wish_look *look, struct wish_entry *e, co
 	}
 }
 
-/* Returns 1 if the entry's wish is carried out, 0 if not yet, or an error. */
-static int check_sent_wish(const struct dependency_order *w, struct wish_entry *e,
-			   struct wish_look *look, struct errmsg *msg)
+/* How far a task is with the stop, start or restart that was sent. */
+enum task_progress { PROGRESS_DONE, PROGRESS_UNDER_WAY, PROGRESS_STUCK, PROGRESS_FAILED };
+
+static enum task_progress find_stop_progress(const struct dependency_order *w,
+					     const struct order_entry *e, const struct task *t)
+{
+	if (!is_still_stopping(w, e, t))
+		return PROGRESS_DONE;
+	return t->status.causes & CAUSE_STOP_HANGS ? PROGRESS_STUCK : PROGRESS_UNDER_WAY;
+}
+
+/* last: the newest of the service's current tasks. */
+static enum task_progress find_start_progress(const struct order_entry *e, const struct task *t,
+					      const struct task *last)
+{
+	if (start_outcome_failure(t, e->serial))
+		return PROGRESS_FAILED;
+	/* A task of the history counts only until it has a replacement. */
+	if (!task_is_active(t) && t != last)
+		return PROGRESS_DONE;
+	if (has_carried_out(e, t) && task_has_begun(t))
+		return PROGRESS_DONE;
+	return t->status.err || project_is_resting(t) ? PROGRESS_STUCK : PROGRESS_UNDER_WAY;
+}
+
+/* Gives up on a stuck task, or says once what it waits for. stuck: NULL if none is. */
+static int check_stuck_task(const struct dependency_order *w, struct order_entry *e,
+			    const struct task *stuck, uint64_t now_ms, struct errmsg *msg)
+{
+	/* Another container's grace period may take long, but it ends. */
+	if (!stuck || causes_await_timely_stop(stuck->status.causes))
+		e->moved_ms = now_ms;
+	else if (now_ms >= e->moved_ms + WAITING_STALL_MS ||
+		 (stuck->status.err && has_carried_out(e, stuck)))
+		return fail_with_task(w->project, e->service, stuck, msg);
+	if (stuck && is_waiting_for_others(stuck) && !e->has_told_wait) {
+		cli_printf(w->project->cli, CLI_ERR, "%s: waiting: %s\n", e->service->spec.name,
+			   stuck->status.err);
+		e->has_told_wait = 1;
+	}
+	return 0;
+}
+
+/* Returns 1 if all tasks have carried out the entry's request, 0 if not yet, or an error. */
+static int check_sent_entry(const struct dependency_order *w, struct order_entry *e,
+			    struct order_look *look, struct errmsg *msg)
 {
 	const struct service *s = e->service;
-	const struct list *tasks = &look->tasks;
-	const struct task *last = project_last_task(tasks, s), *stuck = NULL;
-	uint64_t now_ms = w->project->cli->now_ms(w->project->cli);
-	const int looks_at_nodes = now_ms >= e->looked_ms + NODE_LOOK_MS;
+	const struct task *last = project_last_task(&look->tasks, s), *stuck = nullptr;
+	const uint64_t now_ms = w->project->cli->now_ms(w->project->cli);
+	const bool looks_at_nodes = now_ms >= e->looked_ms + NODE_LOOK_MS;
 	int is_done = 1;
 
 	if (looks_at_nodes)
 		e->looked_ms = now_ms;
-	for (const struct task *t = NULL; project_next_task(tasks, s, &t);) {
-		if (has_fulfilled_wish(e, t) && project_check_hooks(w->project, s, t, msg) < 0)
+	for (const struct task *t = nullptr; project_next_task(&look->tasks, s, &t);) {
+		if (has_carried_out(e, t) && project_check_hooks(w->project, s, t, msg) < 0)
 			return ERR_IO;
-		if (w->kind == DESIRED_STOP) {
-			if (!is_still_stopping(w, e, t))
-				continue;
-			is_done = 0;
-			if (looks_at_nodes)
-				tell_of_absent_node(look, e, t);
-			if (t->status.causes & CAUSE_STOP_HANGS)
-				stuck = t;
+		switch (w->kind == DESIRED_STOP ? find_stop_progress(w, e, t) :
+						  find_start_progress(e, t, last)) {
+		case PROGRESS_DONE:
 			continue;
-		}
-		if (start_outcome_failure(t, e->serial))
+		case PROGRESS_FAILED:
 			return fail_with_task(w->project, s, t, msg);
-		if ((!task_is_active(t) && t != last) ||
-		    (has_fulfilled_wish(e, t) && task_has_begun(t)))
-			continue;
+		case PROGRESS_STUCK:
+			stuck = t;
+			break;
+		case PROGRESS_UNDER_WAY:
+			break;
+		}
 		is_done = 0;
 		if (looks_at_nodes)
 			tell_of_absent_node(look, e, t);
-		if (t->status.err || project_is_resting(t))
-			stuck = t;
 	}
-	if (!stuck || causes_await_timely_stop(stuck->status.causes))
-		e->moved_ms = now_ms;
-	else if (now_ms >= e->moved_ms + WAITING_STALL_MS ||
-		 (stuck->status.err && has_fulfilled_wish(e, stuck)))
-		return fail_with_task(w->project, s, stuck, msg);
-	if (stuck && is_waiting_for_others(stuck) && !e->has_told_wait) {
-		cli_printf(w->project->cli, CLI_ERR, "%s: waiting: %s\n", s->spec.name,
-			   stuck->status.err);
-		e->has_told_wait = 1;
-	}
-	return is_done;
+	const int err = check_stuck_task(w, e, stuck, now_ms, msg);
+
+	return err < 0 ? err : is_done;
 }
 
 /* The API shows the task of a node that is down like a task that is about to stop. */
-static int is_node_given_up(struct wish_look *look, const struct task *t)
+static int is_node_given_up(struct order_look *look, const struct task *t)
 {
 	const struct node *n = find_present_node(look, t->node_id);
 
 	return n ? n->status.state == NODE_DOWN : look->has_nodes;
 }
 
-static int has_job_stopped(struct wish_look *look, const struct service *job)
+static int has_job_stopped(struct order_look *look, const struct service *job)
 {
 	for (const struct task *t = NULL; project_next_task(&look->tasks, job, &t);)
 		if (task_occupies_node(t) && !is_node_given_up(look, t))
@@ -496,9 +581,9 @@ static int has_job_stopped(struct wish_look *look, const struct service *job)
 	return 1;
 }
 
-/* As check_sent_wish. A job has started with the first task of its run. */
-static int check_job_wish(const struct dependency_order *w, struct wish_entry *e,
-			  struct wish_look *look, struct errmsg *msg)
+/* As check_sent_entry. A job has started with the first task of its run. */
+static int check_job_entry(const struct dependency_order *w, struct order_entry *e,
+			   struct order_look *look, struct errmsg *msg)
 {
 	const struct service *job = e->service;
 	struct cli *cli = w->project->cli;
@@ -528,47 +613,47 @@ static int check_job_wish(const struct dependency_order *w, struct wish_entry *e
 			  project_key_of(w->project, job));
 }
 
-/* Returns 1 if a sent wish is still open, else 0 or an error. */
-static int review_sent_entries(struct dependency_order *w, struct wish_look *look,
+/* Returns 1 if a sent request is still open, else 0 or an error. */
+static int review_sent_entries(struct dependency_order *w, struct order_look *look,
 			       struct errmsg *msg)
 {
-	struct wish_entry *const all = w->entries.items;
+	struct order_entry *const all = w->entries.items;
 	int is_busy = 0;
 
-	for (struct wish_entry *e = all; e < all + w->entries.count; e++) {
+	for (struct order_entry *e = all; e < all + w->entries.count; e++) {
 		int result = 1;
 
 		if (e->state != ENTRY_SENT)
 			continue;
 		if (!w->project->is_dry)
-			result = e->service->job_status ? check_job_wish(w, e, look, msg) :
-							  check_sent_wish(w, e, look, msg);
+			result = e->service->job_status ? check_job_entry(w, e, look, msg) :
+							  check_sent_entry(w, e, look, msg);
 		if (result < 0 && !w->goes_on)
 			return result;
 		if (result < 0) {
-			e->state = ENTRY_FAILED;
+			set_entry_state(e, ENTRY_FAILED);
 			put_off_failure(w, msg);
 		} else if (result > 0) {
-			e->state = ENTRY_DONE;
-			tell_of_wish(w, e, &look->tasks,
-				     w->kind == DESIRED_STOP ? "Stopped" : "Started");
+			set_entry_state(e, ENTRY_DONE);
+			tell_of_entry(w, e, &look->tasks,
+				      w->kind == DESIRED_STOP ? "Stopped" : "Started");
 		}
 		is_busy |= result == 0;
 	}
 	return is_busy;
 }
 
-/* Makes the entries due whose turn has come. is_busy: a sent wish is still open. Returns 1 if the
- * command needs another step, else 0 or an error. */
-static int review_waiting_entries(struct dependency_order *w, struct wish_look *look, bool is_busy,
+/* Makes the entries due whose turn has come. is_busy: a sent request is still open. Returns 1 if
+ * the command needs another step, else 0 or an error. */
+static int review_waiting_entries(struct dependency_order *w, struct order_look *look, bool is_busy,
 				  struct errmsg *msg)
 {
-	struct wish_entry *const all = w->entries.items, *blocked = NULL;
+	struct order_entry *const all = w->entries.items, *blocked = NULL;
 
-	for (struct wish_entry *e = all; e < all + w->entries.count; e++) {
+	for (struct order_entry *e = all; e < all + w->entries.count; e++) {
 		if (e->state != ENTRY_WAITS)
 			continue;
-		const struct wish_entry *forerunner = find_open_forerunner(w, e);
+		const struct order_entry *forerunner = find_open_forerunner(w, e);
 
 		if (forerunner && !has_entry_failed(forerunner)) {
 			blocked = e;
@@ -576,7 +661,7 @@ static int review_waiting_entries(struct dependency_order *w, struct wish_look *
 		}
 		is_busy = true;
 		if (forerunner) {
-			e->state = ENTRY_PASSED_OVER;
+			set_entry_state(e, ENTRY_PASSED_OVER);
 			e->obstacle = forerunner->service;
 			continue;
 		}
@@ -586,7 +671,7 @@ static int review_waiting_entries(struct dependency_order *w, struct wish_look *
 		if (result < 0 && !w->goes_on)
 			return result;
 		if (result < 0) {
-			e->state = ENTRY_PASSED_OVER;
+			set_entry_state(e, ENTRY_PASSED_OVER);
 			put_off_failure(w, msg);
 		} else if (result > 0) {
 			make_entry_due(w, e, &look->tasks);
@@ -598,29 +683,29 @@ static int review_waiting_entries(struct dependency_order *w, struct wish_look *
 	return is_busy || blocked;
 }
 
-static int step_with_tasks(struct dependency_order *w, struct wish_look *look, struct errmsg *msg)
+static int step_with_tasks(struct dependency_order *w, struct order_look *look, struct errmsg *msg)
 {
 	int result = review_sent_entries(w, look, msg);
 
 	if (result >= 0)
 		result = review_waiting_entries(w, look, result > 0, msg);
 	/* A failed dependency does not hold back the services that have been told to start. */
-	const int err = send_due_wishes(w, look, result < 0 ? &(struct errmsg){ "" } : msg);
+	const int err = send_due_entries(w, look, result < 0 ? &(struct errmsg){ "" } : msg);
 
 	if (result < 0 || err < 0)
 		return result < 0 ? result : err;
 	return !result;
 }
 
-/* Names the services that have got no wish, and empties the list. */
-static void end_wishes(struct dependency_order *w)
+/* Names the services that have got no request, and empties the list. */
+static void end_order(struct dependency_order *w)
 {
 	static const char *const participles[] = { "started", "stopped", "restarted" };
-	const struct wish_entry *all = w->entries.items;
+	const struct order_entry *all = w->entries.items;
 	const struct project *p = w->project;
 
 	for (uint32_t i = 0; i < w->entries.count && w->goes_on; i++) {
-		const struct wish_entry *e = &all[i];
+		const struct order_entry *e = &all[i];
 
 		if (e->state != ENTRY_WAITS && e->state != ENTRY_PASSED_OVER)
 			continue;
@@ -636,7 +721,7 @@ static void end_wishes(struct dependency_order *w)
 
 int dependency_order_step(struct dependency_order *w, struct errmsg *msg)
 {
-	struct wish_look look = { .project = w->project };
+	struct order_look look = { .project = w->project };
 
 	if (!w->entries.count)
 		return 1;
@@ -650,8 +735,8 @@ int dependency_order_step(struct dependency_order *w, struct errmsg *msg)
 				     DESIRED_STATES_AT_ONCE_MAX :
 				     1;
 	}
-	/* Only a deploy's wishes depend on services that get none. */
-	const struct wish_entry *first = w->entries.items;
+	/* Only a deploy's requests depend on services that get none. */
+	const struct order_entry *first = w->entries.items;
 	const struct service *only =
 		w->entries.count == 1 && !w->project->count ? first->service : NULL;
 
@@ -662,11 +747,11 @@ int dependency_order_step(struct dependency_order *w, struct errmsg *msg)
 		result = step_with_tasks(w, &look, msg);
 	arena_done(&look.arena);
 	if (result != 0)
-		end_wishes(w);
+		end_order(w);
 	return result;
 }
 
-static int look_at_wishes(void *context, struct arena *unused, struct errmsg *msg)
+static int look_at_order(void *context, struct arena *unused, struct errmsg *msg)
 {
 	struct dependency_order *w = context;
 	const int result = dependency_order_step(w, msg);
@@ -680,7 +765,7 @@ static int look_at_wishes(void *context, struct arena *unused, struct errmsg *ms
 
 int dependency_order_finish(struct dependency_order *w, struct errmsg *msg)
 {
-	const struct waiting_loop loop = { w->project->cli, look_at_wishes, w, .is_eager = 1,
+	const struct waiting_loop loop = { w->project->cli, look_at_order, w, .is_eager = 1,
 					   .task_count =
 						   w->kind == DESIRED_STOP ? w->entries.count : 0 };
 
@@ -688,7 +773,7 @@ int dependency_order_finish(struct dependency_order *w, struct errmsg *msg)
 	const int result = waiting_run(&loop, msg);
 
 	if (w->goes_on) /* also after Ctrl-C or the limit */
-		end_wishes(w);
+		end_order(w);
 	for (uint32_t i = 0; i < w->failures.count; i++) {
 		if (result > 0 && i + 1 == w->failures.count)
 			return errmsg_set(msg, ERR_IO, "%s", w->failures.items[i]);

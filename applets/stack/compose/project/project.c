@@ -353,7 +353,7 @@ static int choose_project_name(struct search *s, const struct stack_source *sour
 
 /* ---- loading ------------------------------------------------------------------- */
 
-static void list_members(struct project *p)
+static void list_services(struct project *p)
 {
 	p->count = p->stack.services.count;
 	p->declared = arena_array(p->cli->arena, p->count + 1, sizeof(*p->declared));
@@ -400,7 +400,7 @@ static int load_found_files(struct search *s, enum project_depth depth, const st
 	const char *active = "";
 	int err = read_sources(s, source);
 
-	if (err == 0 && depth == PROJECT_SURVEY)
+	if (err == 0 && depth == PROJECT_TEXT_IF_ANY)
 		p->own_name = find_own_name(s, source);
 	if (err == 0)
 		err = choose_project_name(s, source);
@@ -413,7 +413,7 @@ static int load_found_files(struct search *s, enum project_depth depth, const st
 	source->dir = p->folder;
 	source->dialect = DIALECT_COMPOSE;
 	source->named = *named;
-	source->skip_interpolation = depth == PROJECT_TEXT || depth == PROJECT_SURVEY;
+	source->skip_interpolation = depth == PROJECT_TEXT || depth == PROJECT_TEXT_IF_ANY;
 	source->skip_services = depth == PROJECT_OUTLINE || depth == PROJECT_UNCHECKED;
 	source->context = s;
 	source->env = find_project_variable;
@@ -430,7 +430,7 @@ static int load_found_files(struct search *s, enum project_depth depth, const st
 			path_clean(a, p->cli->folder(p->cli), slice_of(s->files.items[i])));
 	err = stack_load(a, p->name, source, &p->stack, s->msg);
 	if (err == 0) {
-		list_members(p);
+		list_services(p);
 		keep_used_variables(s);
 	}
 	return err;
@@ -503,21 +503,66 @@ int project_load(struct cli *cli, enum project_depth depth, const struct strings
 	return project_load_typed(cli, depth, named, SLICE(""), p, msg);
 }
 
-int project_load_typed(struct cli *cli, enum project_depth depth, const struct strings *named,
-		       struct slice typed, struct project *p, struct errmsg *msg)
+static bool needs_files(enum project_depth depth)
+{
+	return depth != PROJECT_NAME && depth != PROJECT_TEXT_IF_ANY && depth != PROJECT_OUTLINE;
+}
+
+/* Returns true if -p, the environment or --env-file names the project. */
+static bool is_named_by_command(const struct search *s)
+{
+	const struct project *p = s->project;
+
+	if (slice_of(p->name).len || slice_of(p->cli->env(p->cli, PROJECT_NAME_VARIABLE)).len)
+		return true;
+	return p->edge->globals.env_files.count &&
+	       map_find(&s->values, SLICE(PROJECT_NAME_VARIABLE));
+}
+
+/* Keeps the variables for project_is_set. */
+static void keep_setting_variables(struct search *s)
 {
 	static const char *const settings[] = { "COMPOSE_REMOVE_ORPHANS",
 						"COMPOSE_IGNORE_ORPHANS" };
+	struct project *p = s->project;
+
+	for (size_t i = 0; i < sizeof(settings) / sizeof(*settings); i++) {
+		const char *value = find_project_variable(s, settings[i]);
+
+		if (value)
+			p->variables =
+				labels_with(p->cli->arena, &p->variables, settings[i], value);
+	}
+}
+
+static int find_and_load(struct search *s, enum project_depth depth, const struct strings *named)
+{
+	struct project *p = s->project;
+	const int err = find_project_files(s);
+
+	p->is_named_by_command = is_named_by_command(s);
+	if (!p->name)
+		p->name = arena_str(p->cli->arena,
+				    slice_of(find_project_variable(s, PROJECT_NAME_VARIABLE)));
+	if (err < 0)
+		return err;
+	if (s->files.count)
+		return load_found_files(s, depth, named);
+	if (*p->name && !needs_files(depth))
+		return choose_project_name(s, nullptr);
+	return refuse_missing_files(p, s->msg);
+}
+
+int project_load_typed(struct cli *cli, enum project_depth depth, const struct strings *named,
+		       struct slice typed, struct project *p, struct errmsg *msg)
+{
 	const struct compose_globals *globals = &((struct compose_edge *)cli->edge)->globals;
-	int needs_files =
-		depth != PROJECT_NAME && depth != PROJECT_SURVEY && depth != PROJECT_OUTLINE;
+	const char *progress =
+		globals->progress ? globals->progress : cli->env(cli, "COMPOSE_PROGRESS");
 	struct search s = { .project = p, .typed = typed, .msg = msg };
-	int err;
 
 	*p = (struct project){ .cli = cli, .edge = cli->edge, .name = globals->name };
-	p->is_quiet = slice_is(
-		slice_of(globals->progress ? globals->progress : cli->env(cli, "COMPOSE_PROGRESS")),
-		"quiet");
+	p->is_quiet = slice_is(slice_of(progress), "quiet");
 	p->is_dry = globals->is_dry > 0;
 	apply_global_options(cli);
 	/* A script's unset variable must not select the project of the working directory. */
@@ -525,26 +570,12 @@ int project_load_typed(struct cli *cli, enum project_depth depth, const struct s
 		return errmsg_set(msg, ERR_INVALID,
 				  "the project's name is empty: give -p a name, or omit it");
 	/* With -p alone, the files of the working directory may be another project's. */
-	if (p->name && !globals->files.count && !needs_files && depth != PROJECT_SURVEY)
-		return choose_project_name(&s, NULL);
+	if (p->name && !globals->files.count && (depth == PROJECT_NAME || depth == PROJECT_OUTLINE))
+		return choose_project_name(&s, nullptr);
 	map_init(&s.values);
-	err = find_project_files(&s);
-	p->is_named_by_command =
-		slice_of(p->name).len || slice_of(cli->env(cli, PROJECT_NAME_VARIABLE)).len ||
-		(globals->env_files.count && map_find(&s.values, SLICE(PROJECT_NAME_VARIABLE)));
-	if (!p->name)
-		p->name = arena_str(cli->arena,
-				    slice_of(find_project_variable(&s, PROJECT_NAME_VARIABLE)));
-	if (err == 0 && s.files.count)
-		err = load_found_files(&s, depth, named);
-	else if (err == 0 && *p->name && !needs_files)
-		err = choose_project_name(&s, NULL);
-	else if (err == 0)
-		err = refuse_missing_files(p, msg);
-	for (size_t i = 0; i < sizeof(settings) / sizeof(*settings); i++)
-		if (find_project_variable(&s, settings[i]))
-			p->variables = labels_with(cli->arena, &p->variables, settings[i],
-						   find_project_variable(&s, settings[i]));
+	const int err = find_and_load(&s, depth, named);
+
+	keep_setting_variables(&s);
 	if (depth == PROJECT_WHOLE) {
 		print_load_warnings(cli, &s.warnings);
 		print_load_warnings(cli, &p->stack.warnings);
@@ -586,8 +617,8 @@ struct declared_service *project_find(const struct project *p, const char *name)
 
 struct declared_service *project_find_key(const struct project *p, struct slice key)
 {
-	for (struct declared_service *m = p->declared; m < p->declared + p->count; m++)
-		if (slice_is(key, m->details->key))
-			return m;
+	for (struct declared_service *d = p->declared; d < p->declared + p->count; d++)
+		if (slice_is(key, d->details->key))
+			return d;
 	return NULL;
 }

@@ -3,6 +3,7 @@
  *
  *	project.c	finds the files, variables and name, and loads them (stack/load/load.h)
  *	project_swarm.c	reads its services and tasks from the swarm
+ *	project_host.c	describes the manager that answers
  *	project_choice.c	chooses the services that a command is about
  *
  * In all of stack/compose, unless a comment says otherwise, a function returns 0 or an error with
@@ -30,20 +31,20 @@ struct declared_service {
 	struct stack_service *details;
 	struct strings *after;
 	int is_chosen; /* the command is about it */
-	int is_kept; /* --no-recreate: it is started and scaled, but not deployed */
+	int skips_deploy; /* --no-recreate: it is started and scaled, but not deployed */
 	int has_void_ports; /* after host_networks_prepare: its internal networks have taken its ports */
-	int is_tied; /* to a host, by a constraint */
+	int is_constrained; /* after binds_prepare: a constraint keeps it on one host */
 	const char *origin; /* after binds_prepare: id of the node that has its new data */
 	const struct service *stored; /* after project_read_swarm; NULL: the swarm lacks it */
 	const struct json *image; /* from the manager's engine, or NULL */
-	/* Of binds that travel; the host's own tasks read the live ones themselves. */
+	/* Of projected binds; the host's own tasks read the live ones themselves. */
 	struct strings copied_sources, live_sources;
 	struct strings told_sources; /* of both: the stored service has them in the same way */
 	const char *regained_source; /* a live one, of which the stored service had only a copy */
 	const struct task_spec *copy_readers; /* with it: that service's template */
 	struct strings pointers; /* the files in these that only stand for files in Git LFS */
 	/* After data_nodes_locate, each perhaps NULL: id of the node that has its data so far, and
-	 * the same with the data of all members that it shares a mount with. */
+	 * the same with the data of all services that it shares a mount with. */
 	const char *data_node, *near_node;
 	struct list
 		lan_needs; /* after host_networks_prepare: struct affinity_need, of its networks */
@@ -54,7 +55,7 @@ struct project {
 	struct cli *cli;
 	const struct compose_edge *edge;
 	const char *name, *folder;
-	const char *own_name; /* after PROJECT_SURVEY with files: their name without -p */
+	const char *own_name; /* after PROJECT_TEXT_IF_ANY with files: their name without -p */
 	const char *files; /* their absolute paths, with commas */
 	int is_dry; /* requests that would change something succeed, and are not sent */
 	int is_quiet; /* no progress */
@@ -91,10 +92,13 @@ struct host {
 	const char *network_binding, *bridge_binding;
 };
 
+/* Fills in *host, which must be zero. */
+int project_find_host(struct cli *cli, struct host *host, struct errmsg *msg);
+
 enum project_depth {
 	PROJECT_NAME, /* files are read only if nothing else names the project */
 	PROJECT_TEXT, /* the merged tree, with its variables */
-	PROJECT_SURVEY, /* the same, if there are files */
+	PROJECT_TEXT_IF_ANY, /* the same, if there are files */
 	PROJECT_OUTLINE, /* the tree, profiles and volumes, if there are files */
 	PROJECT_UNCHECKED, /* the same, and there must be files */
 	PROJECT_WHOLE,
@@ -111,35 +115,35 @@ int project_load_typed(struct cli *cli, enum project_depth depth, const struct s
 int project_is_set(const struct project *p, const char *name);
 /* Returns 1 if the flag --remove-orphans says so, or without it the variable. */
 int project_removes_orphans(const struct project *p, int flag);
-/* Returns 1 if a chosen member has fewer replicas than its service. */
+/* Returns 1 if a chosen service has fewer replicas than its service. */
 int project_scales_down(const struct project *p);
 /* Returns the command's arguments. */
 struct strings project_arguments(const struct cli *cli);
-/* Chooses the members with these keys, or all without keys. */
+/* Chooses the services with these keys, or all without keys. */
 int project_choose(struct project *p, const struct strings *keys, int with_dependencies,
 		   struct errmsg *msg);
-/* Refuses a chosen member that lacks a file. with_claims, for a deploy: also a member with
- * another's port or name, and a project without members. */
+/* Refuses a chosen service that lacks a file. with_claims, for a deploy: also a service with
+ * another's port or name, and a project without services. */
 int project_check(const struct project *p, int with_claims, struct errmsg *msg);
-/* Returns the member with this key, or NULL. */
+/* Returns the service with this key, or NULL. */
 struct declared_service *project_find_key(const struct project *p, struct slice key);
-/* Returns 1 if the spec has this network: a member's by its name, a stored one by its id. */
+/* Returns 1 if the spec has this network: a service's by its name, a stored one by its id. */
 int project_has_network(const struct service_spec *spec, const char *network);
-/* Returns the member with this name in the API, which a colon may end; or NULL. */
+/* Returns the service with this name in the API, which a colon may end; or NULL. */
 struct declared_service *project_find(const struct project *p, const char *name);
-/* Returns the stack of the chosen members, with what they use. It spares the others. */
+/* Returns the stack of the chosen services, with what they use. It spares the others. */
 struct stack project_chosen_stack(const struct project *p);
 int project_read_swarm(struct project *p, struct errmsg *msg);
 /* The same, in one round trip with what the checks of `up` ask for next. */
 int project_read_for_up(struct project *p, struct errmsg *msg);
 /* The same for p->state as it is. */
 int project_take_state(struct project *p, struct errmsg *msg);
-/* Reads p->volumes: all that may concern the project, with those of its members or these names. */
+/* Reads p->volumes: all that may concern the project, with those of its services or these names. */
 int project_read_volumes(struct project *p, const struct strings *names, struct errmsg *msg);
 /* Announces what `up` reads after its tasks run: the history, and the state for its prune. */
 void project_announce_review(const struct project *p, uint64_t revision);
-/* Returns 1 if the member's stored service has come from a checkout at this path. */
-int project_has_deployed(const struct project *p, const struct declared_service *m);
+/* Returns 1 if the service's stored service has come from a checkout at this path. */
+int project_has_deployed(const struct project *p, const struct declared_service *d);
 /* Returns 1 if this computer has nothing at that path; a link counts as its target. */
 int project_is_missing(const struct project *p, const char *path);
 /* Returns the number of replicas; 1 in another mode. */

@@ -1,4 +1,5 @@
-/* Chooses the services that a command is about, with what they use. Implements a part of project.h. */
+/* Chooses the services that a command is about, with what they use. Implements a part of
+ * project.h. */
 #include "applets/stack/compose/project/project.h"
 #include <string.h>
 
@@ -33,15 +34,15 @@ int project_choose(struct project *p, const struct strings *keys, int with_depen
 
 static int is_key_chosen(const struct project *p, const char *key)
 {
-	const struct declared_service *m = project_find_key(p, slice_of(key));
+	const struct declared_service *d = project_find_key(p, slice_of(key));
 
-	return m && m->is_chosen;
+	return d && d->is_chosen;
 }
 
 int project_check(const struct project *p, int with_claims, struct errmsg *msg)
 {
 	struct stack_fault *faults = p->stack.faults.items;
-	struct map taken; /* the claims of chosen members */
+	struct map taken; /* the claims of chosen services */
 	int err = 0;
 
 	if (with_claims && !p->count)
@@ -72,8 +73,8 @@ int project_has_network(const struct service_spec *spec, const char *network)
 
 static int is_network_chosen(const struct project *p, const char *name)
 {
-	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++)
-		if (m->is_chosen && project_has_network(m->spec, name))
+	for (const struct declared_service *d = p->declared; d < p->declared + p->count; d++)
+		if (d->is_chosen && project_has_network(d->spec, name))
 			return 1;
 	return 0;
 }
@@ -112,15 +113,15 @@ struct stack project_chosen_stack(const struct project *p)
 		if (is_network_chosen(p, p->stack.externals.items[i]))
 			s.externals = strings_with(a, &s.externals, p->stack.externals.items[i]);
 	for (uint32_t i = 0; i < p->count; i++) {
-		const struct declared_service *m = &p->declared[i];
+		const struct declared_service *d = &p->declared[i];
 
-		if (!m->is_chosen) {
-			s.spared = strings_with(a, &s.spared, m->spec->name);
+		if (!d->is_chosen) {
+			s.spared = strings_with(a, &s.spared, d->spec->name);
 			continue;
 		}
-		copy_list_item(a, &s.services, m->spec, sizeof(*m->spec));
-		copy_list_item(a, &s.details, m->details, sizeof(*m->details));
-		copy_list_item(a, &s.after, m->after, sizeof(*m->after));
+		copy_list_item(a, &s.services, d->spec, sizeof(*d->spec));
+		copy_list_item(a, &s.details, d->details, sizeof(*d->details));
+		copy_list_item(a, &s.after, d->after, sizeof(*d->after));
 	}
 	for (uint32_t i = 0; i < p->service_count; i++)
 		if (strings_have(&p->stack.inactive, project_key_of(p, &p->services[i])))

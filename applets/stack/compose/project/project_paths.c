@@ -37,12 +37,12 @@ const char *project_path_local(const struct project *p, const char *path)
 	return arena_printf(p->cli->arena, "%s%s", p->folder, path + 1);
 }
 
-struct mount *project_bind_mount(const struct declared_service *m, const struct stack_bind *b)
+struct mount *project_bind_mount(const struct declared_service *d, const struct stack_bind *b)
 {
-	return LIST_AT(&m->container->mounts, struct mount, b->mount);
+	return LIST_AT(&d->container->mounts, struct mount, b->mount);
 }
 
-struct mount *project_bind_at(const struct declared_service *m, uint32_t index)
+struct mount *project_bind_at(const struct declared_service *d, uint32_t index)
 {
-	return project_bind_mount(m, LIST_AT(&m->details->binds, struct stack_bind, index));
+	return project_bind_mount(d, LIST_AT(&d->details->binds, struct stack_bind, index));
 }

@@ -21,7 +21,7 @@ int project_path_is_within_any(const char *path, const struct strings *outer);
 /* Returns the absolute path in this checkout. */
 const char *project_path_local(const struct project *p, const char *path);
 
-/* Both return the mount of a member's bind. */
-struct mount *project_bind_mount(const struct declared_service *m, const struct stack_bind *b);
-struct mount *project_bind_at(const struct declared_service *m, uint32_t index);
+/* Both return the mount of a service's bind. */
+struct mount *project_bind_mount(const struct declared_service *d, const struct stack_bind *b);
+struct mount *project_bind_at(const struct declared_service *d, uint32_t index);
 #endif

@@ -10,7 +10,7 @@
 int project_depends_on(const struct service *s, const struct service *other);
 /* Returns true if the first service asks for a restart whenever the second gets one. */
 bool project_restarts_with(const struct service *s, const struct service *other);
-/* Returns 1 if a wish has stopped the service. s may be NULL. */
+/* Returns 1 if the service's desired state is "stopped". s may be NULL. */
 int project_is_stopped(const struct service *s);
 /* Returns true if a rollback has settled the service: it has undone its release, and a one-off
  * service does not run again for that. */
@@ -23,8 +23,9 @@ bool project_pass_over_settled(const struct project *p, const struct service *s,
 int project_is_resting(const struct task *t);
 /* Returns 1 if that is true of all the service's tasks among these (struct task). */
 int project_all_rest(const struct service *s, const struct list *tasks);
-/* Returns 1 if only a wish starts the replica of t, and t has no successor among these tasks. Also
- * if its start was refused: a wish tries again at once, and tells the result. */
+/* Returns 1 if only a new start request starts the replica of t, and t has no replacement among
+ * these tasks. Also if its start was refused: such a request tries again at once, and tells the
+ * result. */
 int project_awaits_start(const struct task *t, const struct list *tasks);
 /* Returns the exit status of the task's last end; 1 if it has failed without one. */
 int project_exit_code(const struct task *t);

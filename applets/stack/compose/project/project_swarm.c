@@ -26,8 +26,8 @@ static const char *path_of_volumes(const struct project *p, struct strings names
 {
 	struct arena *a = p->cli->arena;
 
-	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++)
-		OBJECTS_EACH(mount, v, &m->container->mounts)
+	for (const struct declared_service *d = p->declared; d < p->declared + p->count; d++)
+		OBJECTS_EACH(mount, v, &d->container->mounts)
 			if (slice_is(slice_of(v->type), "volume") && v->source &&
 			    !strings_have(&names, v->source))
 				names = strings_with(a, &names, v->source);
@@ -49,9 +49,9 @@ int project_read_for_up(struct project *p, struct errmsg *msg)
 	prefetch_announce(p->cli, cli_path(p->cli->arena, "/swarm/projects/%s", p->name));
 	project_announce_tasks(p, TASKS_SERVING);
 	keys.items = (const char **)arena_array(p->cli->arena, p->count + 1, sizeof(*keys.items));
-	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
-		if (m->is_chosen)
-			keys.items[keys.count++] = m->details->key;
+	for (const struct declared_service *d = p->declared; d < p->declared + p->count; d++) {
+		if (d->is_chosen)
+			keys.items[keys.count++] = d->details->key;
 	}
 	return read_with_namesakes(p, keys, msg);
 }
@@ -78,7 +78,7 @@ int project_take_state(struct project *p, struct errmsg *msg)
 	OBJECTS_EACH(service, listed, &p->state.services) {
 		const struct labels *labels = &listed->spec.labels;
 		struct service *s = &p->services[p->service_count];
-		struct declared_service *m;
+		struct declared_service *d;
 
 		if (strcmp(objects_label(labels, STACK_LABEL), p->name) != 0)
 			continue;
@@ -95,9 +95,9 @@ int project_take_state(struct project *p, struct errmsg *msg)
 			continue;
 		}
 		p->service_count++;
-		m = project_find(p, s->spec.name);
-		if (m)
-			m->stored = s;
+		d = project_find(p, s->spec.name);
+		if (d)
+			d->stored = s;
 	}
 	return 0;
 }
@@ -191,9 +191,9 @@ uint64_t project_replicas(const struct service_spec *spec)
 
 int project_scales_down(const struct project *p)
 {
-	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++)
-		if (m->is_chosen && m->stored &&
-		    project_replicas(m->spec) < project_replicas(&m->stored->spec))
+	for (const struct declared_service *d = p->declared; d < p->declared + p->count; d++)
+		if (d->is_chosen && d->stored &&
+		    project_replicas(d->spec) < project_replicas(&d->stored->spec))
 			return 1;
 	return 0;
 }
@@ -342,9 +342,9 @@ void project_tell_task(const struct project *p, const struct service *s, const s
 	project_tell(p, "Container", project_container_name(p, s, t), event);
 }
 
-int project_has_deployed(const struct project *p, const struct declared_service *m)
+int project_has_deployed(const struct project *p, const struct declared_service *d)
 {
-	return m->stored &&
-	       slice_is(slice_of(labels_get(&m->stored->spec.labels, PROJECT_FOLDER_LABEL)),
+	return d->stored &&
+	       slice_is(slice_of(labels_get(&d->stored->spec.labels, PROJECT_FOLDER_LABEL)),
 			p->folder);
 }

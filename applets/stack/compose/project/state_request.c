@@ -3,7 +3,7 @@
 #include "applets/lib/model/desired_state_limits.h"
 
 /* Returns the end of a request's path, as "stop?t=5". */
-static const char *name_wish_with_query(const struct state_request *w)
+static const char *name_action_with_query(const struct state_request *w)
 {
 	struct arena *a = w->cli->arena;
 	const char *text = desired_action_names[w->kind];
@@ -16,8 +16,8 @@ static const char *name_wish_with_query(const struct state_request *w)
 }
 
 /* Sends one request for these services. */
-static int post_wish(const struct state_request *w, struct strings ids, struct cli_answer *answer,
-		     struct errmsg *msg)
+static int post_action(const struct state_request *w, struct strings ids, struct cli_answer *answer,
+		       struct errmsg *msg)
 {
 	struct cli *cli = w->cli;
 	const char *start =
@@ -35,7 +35,7 @@ static int post_wish(const struct state_request *w, struct strings ids, struct c
 	json_close_object(&json);
 	const struct cli_request r = {
 		.method = "POST",
-		.path = arena_printf(cli->arena, "%s/%s", start, name_wish_with_query(w)),
+		.path = arena_printf(cli->arena, "%s/%s", start, name_action_with_query(w)),
 		.body = ids.count > 1 || w->renewed.count ? buf_slice(&body) : SLICE(""),
 	};
 	const int err = cli_call(cli, &r, cli->arena, answer, msg);
@@ -52,7 +52,7 @@ int state_request_send(const struct state_request *w, struct strings rest, struc
 	while (rest.count) {
 		const struct strings part = { rest.items, rest.count < most ? rest.count : most };
 		struct cli_answer answer;
-		const int err = post_wish(w, part, &answer, msg);
+		const int err = post_action(w, part, &answer, msg);
 
 		if (err == 0)
 			rest = (struct strings){ rest.items + part.count, rest.count - part.count };

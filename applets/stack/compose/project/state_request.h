@@ -13,7 +13,8 @@ struct state_request {
 	uint32_t at_once; /* how many services the managers take in one request; 0: one */
 };
 
-/* Sends the wish for the services with the ids in `rest`, in as few requests as the managers take.
- * Returns 0, or the error of cli_call with msg; earlier requests have then had their effect. */
+/* Sends the action for the services with the ids in `rest`, in as few requests as the managers
+ * take. Returns 0, or the error of cli_call with msg; earlier requests have then had their
+ * effect. */
 int state_request_send(const struct state_request *w, struct strings rest, struct errmsg *msg);
 #endif

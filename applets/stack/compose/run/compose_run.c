@@ -117,18 +117,18 @@ static void apply_run_command(struct cli *cli, struct container_spec *c, int has
 }
 
 /* With the service's own secrets, a changed file would replace its running tasks. */
-static void own_one_off_payloads(struct project *p, const struct declared_service *m,
+static void own_one_off_payloads(struct project *p, const struct declared_service *d,
 				 enum payload_kind kind)
 {
 	const struct list *used =
-		kind == PAYLOAD_SECRET ? &m->container->secrets : &m->container->configs;
+		kind == PAYLOAD_SECRET ? &d->container->secrets : &d->container->configs;
 	struct payload_reference *references = used->items;
 	struct arena *a = p->cli->arena;
 
 	for (uint32_t i = 0; i < p->stack.payloads[kind].count; i++) {
 		struct stack_payload *one =
 			LIST_AT(&p->stack.payloads[kind], struct stack_payload, i);
-		const char *name = stack_fit_name(a, arena_printf(a, "%s-%u", m->spec->name, i));
+		const char *name = stack_fit_name(a, arena_printf(a, "%s-%u", d->spec->name, i));
 
 		if (one->external)
 			continue;
@@ -137,16 +137,16 @@ static void own_one_off_payloads(struct project *p, const struct declared_servic
 				references[k].name = name;
 		one->original = one->spec.name;
 		one->spec.name = name;
-		one->spec.labels = labels_with(a, &one->spec.labels, ONE_OFF_LABEL, m->spec->name);
+		one->spec.labels = labels_with(a, &one->spec.labels, ONE_OFF_LABEL, d->spec->name);
 	}
 }
 
-static void shun_services_traffic(struct arena *a, struct declared_service *m, int uses_aliases)
+static void shun_services_traffic(struct arena *a, struct declared_service *d, int uses_aliases)
 {
 	static const char *const fixed[] = { IP_OPTION, IP6_OPTION, MAC_OPTION };
-	const struct list *networks = &m->spec->task_template.networks;
-	const struct list *ports = &m->spec->endpoint_spec->ports;
-	const struct labels labels = m->container->labels;
+	const struct list *networks = &d->spec->task_template.networks;
+	const struct list *ports = &d->spec->endpoint_spec->ports;
+	const struct labels labels = d->container->labels;
 
 	for (uint32_t i = 0; i < networks->count; i++) {
 		struct network_target *t = LIST_AT(networks, struct network_target, i);
@@ -161,24 +161,24 @@ static void shun_services_traffic(struct arena *a, struct declared_service *m, i
 		const struct label_setting *s = settings_find(key, SETTING_OF_CONTAINER);
 
 		if ((s && s->type == SETTING_ROUTES) || slice_has_prefix(slice_of(key), "traefik."))
-			m->container->labels = labels_without(a, &m->container->labels, key);
+			d->container->labels = labels_without(a, &d->container->labels, key);
 	}
 	/* The engine resolves a host name for the other containers of its node. */
-	if (!uses_aliases && m->stored)
-		m->container->hostname = NULL;
+	if (!uses_aliases && d->stored)
+		d->container->hostname = NULL;
 	/* In the mesh, the service would keep its ports after its task has ended. */
 	for (uint32_t i = 0; i < ports->count; i++)
 		LIST_AT(ports, struct port_config, i)->publish_mode = PUBLISH_HOST;
-	m->spec->endpoint_spec->mode = ENDPOINT_DNSRR;
+	d->spec->endpoint_spec->mode = ENDPOINT_DNSRR;
 }
 
-static void label_one_off(const struct project *p, struct declared_service *m)
+static void label_one_off(const struct project *p, struct declared_service *d)
 {
 	const struct one_off_options *o = p->cli->options;
 	const struct label both[] = {
 		{ STACK_LABEL, p->name },
 		{ STACK_PROJECT_LABEL, p->name },
-		{ STACK_SERVICE_LABEL, m->details->key },
+		{ STACK_SERVICE_LABEL, d->details->key },
 		{ PROJECT_ONE_OFF_LABEL, "True" },
 		{ PROJECT_VERSION_LABEL, PROJECT_VERSION },
 	};
@@ -186,8 +186,8 @@ static void label_one_off(const struct project *p, struct declared_service *m)
 					    NEEDS_LABEL,	  BACKUP_LABEL,
 					    BACKUP_EXCLUDE_LABEL, BACKUP_INCLUDE_LABEL,
 					    BACKUP_LIVE_LABEL };
-	const struct labels had = m->spec->labels;
-	struct labels *own = &m->spec->labels, *inner = &m->container->labels;
+	const struct labels had = d->spec->labels;
+	struct labels *own = &d->spec->labels, *inner = &d->container->labels;
 	struct arena *a = p->cli->arena;
 
 	*own = labels_with(a, &(struct labels){ NULL, 0 }, STACK_IMAGE_LABEL,
@@ -221,27 +221,27 @@ static const char *name_one_off(const struct project *p, const char *key)
 }
 
 /* Replicas on several nodes have a volume on each, so the managers cannot choose. */
-static void join_first_replica(const struct up *u, const struct declared_service *m)
+static void join_first_replica(const struct up *u, const struct declared_service *d)
 {
-	struct strings *constraints = &m->spec->task_template.placement->constraints;
+	struct strings *constraints = &d->spec->task_template.placement->constraints;
 	struct arena *a = u->project.cli->arena;
 	const struct task *first = NULL;
 	uint32_t count = 0;
 	int has_volume = 0;
 
-	for (uint32_t i = 0; i < m->container->mounts.count; i++) {
-		const struct mount *v = LIST_AT(&m->container->mounts, struct mount, i);
+	for (uint32_t i = 0; i < d->container->mounts.count; i++) {
+		const struct mount *v = LIST_AT(&d->container->mounts, struct mount, i);
 
 		if (!slice_is(slice_of(v->type), "volume") || !v->source)
 			continue;
 		/* A global service has no first replica, and the volume's home must win. */
-		if (m->stored && m->stored->spec.mode.global &&
+		if (d->stored && d->stored->spec.mode.global &&
 		    project_volume_find(&u->project, "Name", v->source))
 			return;
 		has_volume = 1;
 	}
 	for (const struct task *t = NULL;
-	     m->stored && project_next_current(&u->before, m->stored, &t);) {
+	     d->stored && project_next_current(&u->before, d->stored, &t);) {
 		if (!task_is_active(t) || !t->node_id)
 			continue;
 		count++;
@@ -252,28 +252,28 @@ static void join_first_replica(const struct up *u, const struct declared_service
 					    arena_printf(a, "node.id==%s", first->node_id));
 }
 
-/* Turns the prepared member into the one-off service, and returns the stack of that alone. */
+/* Turns the prepared service into the one-off service, and returns the stack of that alone. */
 static struct stack make_one_off(struct up *u, const char *name)
 {
 	struct project *p = &u->project;
 	const struct one_off_options *o = p->cli->options;
 	struct arena *a = p->cli->arena;
-	struct declared_service *m = u->one_off;
+	struct declared_service *d = u->one_off;
 
 	for (struct declared_service *other = p->declared; other < p->declared + p->count; other++)
-		other->is_chosen = other == m;
-	m->spec->name = name;
-	m->spec->mode =
+		other->is_chosen = other == d;
+	d->spec->name = name;
+	d->spec->mode =
 		(struct service_mode){ .replicated = arena_new(a, sizeof(struct replicated_mode)) };
-	*m->spec->task_template.restart_policy =
+	*d->spec->task_template.restart_policy =
 		(struct restart_policy){ .condition = RESTART_NONE };
-	m->after->count = m->details->started.count = 0;
-	m->details->is_stopped = o->up.detach <= 0;
-	label_one_off(p, m);
-	join_first_replica(u, m);
-	shun_services_traffic(a, m, o->uses_aliases > 0);
-	own_one_off_payloads(p, m, PAYLOAD_SECRET);
-	own_one_off_payloads(p, m, PAYLOAD_CONFIG);
+	d->after->count = d->details->started.count = 0;
+	d->details->is_stopped = o->up.detach <= 0;
+	label_one_off(p, d);
+	join_first_replica(u, d);
+	shun_services_traffic(a, d, o->uses_aliases > 0);
+	own_one_off_payloads(p, d, PAYLOAD_SECRET);
+	own_one_off_payloads(p, d, PAYLOAD_CONFIG);
 	return project_chosen_stack(p);
 }
 
@@ -300,7 +300,7 @@ static int check_one_off(struct up *u, const char *name)
 	return 0;
 }
 
-/* Both prepare the member and its dependencies, and return an exit status. */
+/* Both prepare the service and its dependencies, and return an exit status. */
 static int prepare_from_files(struct up *u, const struct strings *key, const char *name)
 {
 	struct project *p = &u->project;

@@ -1,4 +1,4 @@
-/* Applies the options of `run` to a deployed service. Implements a part of commands.h.
+/* Applies the options of `run` to a deployed service. Implements a part of one_off.h.
  *
  * The loader reads the options over a service that has only an image, so they mean the same as with
  * a checkout. An option is refused if the files could restrict it, or tell where it applies. */
@@ -25,11 +25,11 @@ static const char *find_typed_variable(void *cli, const char *name)
 	return ((struct cli *)cli)->env(cli, name);
 }
 
-static int load_typed(const struct project *p, const struct declared_service *m, struct slice typed,
+static int load_typed(const struct project *p, const struct declared_service *d, struct slice typed,
 		      struct stack *out, struct errmsg *msg)
 {
 	struct cli *cli = p->cli;
-	const char *key = m->details->key;
+	const char *key = d->details->key;
 	const struct stack_source source = {
 		.file = p->name,
 		.text = slice_of(arena_printf(cli->arena, "services: {\"%s\": {image: any}}", key)),
@@ -167,11 +167,11 @@ static void add_typed_labels(const struct project *p, struct container_spec *c,
 	}
 }
 
-int one_off_deployed_prepare(struct project *p, struct declared_service *m, struct slice typed,
+int one_off_deployed_prepare(struct project *p, struct declared_service *d, struct slice typed,
 			     struct errmsg *msg)
 {
 	const struct one_off_options *o = p->cli->options;
-	struct container_spec *c = m->container;
+	struct container_spec *c = d->container;
 	struct arena *a = p->cli->arena;
 	struct stack stack;
 
@@ -179,7 +179,7 @@ int one_off_deployed_prepare(struct project *p, struct declared_service *m, stru
 		return errmsg_set(msg, ERR_UNSUPPORTED,
 				  "%s needs the checkout of %s: run this command there, or omit it",
 				  find_checkout_option(o), p->name);
-	if (load_typed(p, m, typed, &stack, msg) < 0)
+	if (load_typed(p, d, typed, &stack, msg) < 0)
 		return ERR_INVALID;
 	const struct container_spec *given =
 		LIST_AT(&stack.services, struct service_spec, 0)->task_template.container_spec;
@@ -199,6 +199,6 @@ int one_off_deployed_prepare(struct project *p, struct declared_service *m, stru
 	if (o->entrypoint)
 		c->command = given->command;
 	if (o->has_service_ports <= 0)
-		m->spec->endpoint_spec->ports.count = 0;
+		d->spec->endpoint_spec->ports.count = 0;
 	return 0;
 }

@@ -19,7 +19,7 @@ enum stage { STAGE_CREATED, STAGE_STARTED, STAGE_ENDED };
 struct follower {
 	struct project *project;
 	struct cli *cli;
-	const struct declared_service *member;
+	const struct declared_service *service;
 	const char *path; /* of the service */
 	struct arena look;
 	struct task task; /* in `look`; zero until the task exists */
@@ -37,7 +37,7 @@ static int look_at_one_off(struct follower *f)
 	struct arena *a = &f->look;
 
 	arena_reset(a);
-	const char *filter = arena_printf(a, "{\"service\":{\"%s\":true}}", f->member->spec->name);
+	const char *filter = arena_printf(a, "{\"service\":{\"%s\":true}}", f->service->spec->name);
 	int err = cli_get(f->cli, a, cli_path(a, "/tasks?filters=%s", filter), &all, &f->msg);
 
 	f->task = (struct task){ .slot = 0 };
@@ -146,7 +146,7 @@ static void resize_one_off(struct follower *f)
 {
 	uint64_t height, width;
 
-	if (f->member->container->tty && f->cli->window(f->cli, &height, &width))
+	if (f->service->container->tty && f->cli->window(f->cli, &height, &width))
 		post_to_one_off(f, arena_printf(f->cli->arena, "resize?h=%u&w=%u", (unsigned)height,
 						(unsigned)width));
 }
@@ -163,7 +163,7 @@ static int pass_one_off_input(void *context, struct slice bytes, int is_end)
 
 static int start_attached_task(struct follower *f)
 {
-	const struct container_spec *c = f->member->container;
+	const struct container_spec *c = f->service->container;
 	const struct cli_input input = { pass_one_off_input, f, c->open_stdin, c->tty };
 	int err = cli_send(f->cli, "POST", arena_printf(f->cli->arena, "%s/start", f->path),
 			   SLICE(""), &f->msg);
@@ -196,14 +196,15 @@ static int take_one_off_output(void *context, struct slice bytes)
 				&f->msg, ERR_IO, "%s",
 				logmux_error(&f->mux, "the API's answer is not a stream"));
 		else if (more)
-			cli_relay(f->cli, stream == LOGMUX_STDERR, f->member->container->tty, part);
+			cli_relay(f->cli, stream == LOGMUX_STDERR, f->service->container->tty,
+				  part);
 	}
 	return f->err < 0;
 }
 
 static int attach_to_one_off(struct follower *f)
 {
-	const struct container_spec *c = f->member->container;
+	const struct container_spec *c = f->service->container;
 	const struct cli_request r = {
 		.method = "POST",
 		.path = path_in_one_off(f, c->open_stdin ?
@@ -275,7 +276,7 @@ static int follow_created_service(struct follower *f)
 	int err = await_one_off(f, is_attached ? STAGE_CREATED : STAGE_STARTED);
 
 	if (err == 0)
-		project_tell(f->project, "Container", f->member->spec->name, "Created");
+		project_tell(f->project, "Container", f->service->spec->name, "Created");
 	if (err == 0 && is_attached)
 		err = attach_to_one_off(f);
 	if (err < 0)
@@ -290,14 +291,14 @@ static int follow_created_service(struct follower *f)
 	return status;
 }
 
-int one_off_task_follow(struct project *p, const struct declared_service *m,
+int one_off_task_follow(struct project *p, const struct declared_service *d,
 			const struct stack *stack)
 {
-	struct follower f = { .project = p, .cli = p->cli, .member = m };
+	struct follower f = { .project = p, .cli = p->cli, .service = d };
 	struct plan plan;
 	int status;
 
-	f.path = cli_path(p->cli->arena, "/services/%s", m->spec->name);
+	f.path = cli_path(p->cli->arena, "/services/%s", d->spec->name);
 	arena_init(&f.look);
 	if (p->edge->guard(guard_one_off, &f, &f.msg) < 0)
 		return cli_failed(p->cli, &f.msg);

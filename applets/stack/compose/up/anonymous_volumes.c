@@ -1,6 +1,6 @@
 /* Keeps the data in volumes without a name, also those of Docker's Compose.
  *
- * Compose's container keeps such a volume through restarts, and hands it to its successor. A task
+ * Compose's container keeps such a volume through restarts, and hands it to its replacement. A task
  * would get a new one each time. So the volume gets a name, which the service keeps.
  * Named volumes need nothing: Compose and a stack both call them PROJECT_NAME. */
 #include <string.h>
@@ -34,15 +34,15 @@ static const char *volume_of_container(struct arena *a, const struct json *c, co
 }
 
 /* Returns the task of the replicas' newest container, if possible an active one; or NULL. */
-static const struct task *find_last_task(struct adoption *t, const struct declared_service *m)
+static const struct task *find_last_task(struct adoption *t, const struct declared_service *d)
 {
 	const struct task *last = NULL;
 	struct errmsg ignored = { "" };
 
-	if (!m->stored || (!t->tasks.count && project_tasks(t->project, t->project->cli->arena,
+	if (!d->stored || (!t->tasks.count && project_tasks(t->project, t->project->cli->arena,
 							    TASKS_ALL, &t->tasks, &ignored) < 0))
 		return NULL;
-	for (const struct task *one = NULL; project_next_task(&t->tasks, m->stored, &one);) {
+	for (const struct task *one = NULL; project_next_task(&t->tasks, d->stored, &one);) {
 		const int lead = last ? task_is_active(one) - task_is_active(last) : 1;
 
 		if ((lead > 0 || (lead == 0 && condition_is_newer(one, last))) &&
@@ -52,14 +52,14 @@ static const struct task *find_last_task(struct adoption *t, const struct declar
 	return last;
 }
 
-/* Returns the volume that the member had at this target, or NULL. last may be NULL. */
-static const char *find_earlier_volume(const struct adoption *t, const struct declared_service *m,
-				       const struct task *last, const char *target)
+/* Returns the volume that the service had at this target, or NULL. last may be NULL. */
+static const char *find_previous_volume(const struct adoption *t, const struct declared_service *d,
+					const struct task *last, const char *target)
 {
 	struct cli *cli = t->project->cli;
 	struct arena *a = cli->arena;
 	const struct mount *old =
-		m->stored ? persistent_find_mount(m->stored->spec.task_template.container_spec,
+		d->stored ? persistent_find_mount(d->stored->spec.task_template.container_spec,
 						  target) :
 			    NULL;
 	const struct json *found = NULL;
@@ -68,7 +68,7 @@ static const char *find_earlier_volume(const struct adoption *t, const struct de
 	if (old && persistent_is_anonymous(old))
 		return old->source;
 	for (const struct json *c = json_first(t->containers); c; c = json_next(c)) {
-		if (takeover_find_service(t->project, c) == m && volume_of_container(a, c, target))
+		if (takeover_find_service(t->project, c) == d && volume_of_container(a, c, target))
 			return volume_of_container(a, c, target);
 	}
 	if (last &&
@@ -76,68 +76,68 @@ static const char *find_earlier_volume(const struct adoption *t, const struct de
 		    cli_path(a, "/containers/%s/json", last->status.container_status->container_id),
 		    &found, &why) < 0)
 		cli_printf(cli, CLI_ERR, "warning: %s starts without its last task's %s: %s\n",
-			   m->details->key, target, why.text);
+			   d->details->key, target, why.text);
 	if (volume_of_container(a, found, target))
 		return volume_of_container(a, found, target);
 	found = project_volume_find(t->project, "Key",
-				    persistent_anonymous_key(a, m->spec->name, target));
+				    persistent_anonymous_key(a, d->spec->name, target));
 	return found ? json_text(a, found, "Name") : NULL;
 }
 
-static void name_one_volume(struct adoption *t, struct declared_service *m, struct mount *v)
+static void name_one_volume(struct adoption *t, struct declared_service *d, struct mount *v)
 {
 	struct cli *cli = t->project->cli;
 	struct arena *a = cli->arena;
-	const struct task *last = find_last_task(t, m);
-	const char *name = t->renews ? NULL : find_earlier_volume(t, m, last, v->target);
+	const struct task *last = find_last_task(t, d);
+	const char *name = t->renews ? NULL : find_previous_volume(t, d, last, v->target);
 	const uint64_t slot = name && last ? last->slot : 1;
 
 	if (!name)
-		name = persistent_anonymous_name(a, m->spec->name, v->target,
+		name = persistent_anonymous_name(a, d->spec->name, v->target,
 						 t->renews ? cli->wall_ns(cli) : 0);
 	v->source = persistent_for_slots(a, name, slot);
 	if (!volume_name_is_anonymous(arena_str(a, (struct slice){ name, strcspn(name, "{") })))
 		return;
-	m->spec->labels = labels_with(a, &m->spec->labels, ORIGIN_LABEL,
-				      json_count(t->containers) ? t->host->node_id : m->origin);
+	d->spec->labels = labels_with(a, &d->spec->labels, ORIGIN_LABEL,
+				      json_count(t->containers) ? t->host->node_id : d->origin);
 }
 
-static void add_images_volume(const struct project *p, struct declared_service *m,
+static void add_images_volume(const struct project *p, struct declared_service *d,
 			      struct slice path)
 {
 	const char *target = path_clean(p->cli->arena, "/", path);
 
-	if (!service_groups_inherits(p, m, target))
-		image_volumes_add(p->cli->arena, m->container, target);
+	if (!service_groups_inherits(p, d, target))
+		image_volumes_add(p->cli->arena, d->container, target);
 }
 
-static void name_member_volumes(struct adoption *t, struct declared_service *m)
+static void name_service_volumes(struct adoption *t, struct declared_service *d)
 {
-	const struct json *declared = json_get(json_get(m->image, "Config"), "Volumes");
-	const struct list *had = m->stored ? &m->stored->spec.task_template.container_spec->mounts :
+	const struct json *declared = json_get(json_get(d->image, "Config"), "Volumes");
+	const struct list *had = d->stored ? &d->stored->spec.task_template.container_spec->mounts :
 					     &(struct list){ NULL, 0 };
 
 	for (const struct json *e = json_first(declared); e; e = json_next(e))
-		add_images_volume(t->project, m, json_key(e));
-	for (uint32_t i = 0; i < had->count && !m->image; i++)
+		add_images_volume(t->project, d, json_key(e));
+	for (uint32_t i = 0; i < had->count && !d->image; i++)
 		if (persistent_is_of_image(LIST_AT(had, struct mount, i)))
-			add_images_volume(t->project, m,
+			add_images_volume(t->project, d,
 					  slice_of(LIST_AT(had, struct mount, i)->target));
-	for (uint32_t i = 0; i < m->container->mounts.count; i++)
-		if (persistent_is_nameless(LIST_AT(&m->container->mounts, struct mount, i)))
-			name_one_volume(t, m, LIST_AT(&m->container->mounts, struct mount, i));
+	for (uint32_t i = 0; i < d->container->mounts.count; i++)
+		if (persistent_is_nameless(LIST_AT(&d->container->mounts, struct mount, i)))
+			name_one_volume(t, d, LIST_AT(&d->container->mounts, struct mount, i));
 }
 
-static void warn_of_left_volumes(const struct project *p, const struct declared_service *m)
+static void warn_of_left_volumes(const struct project *p, const struct declared_service *d)
 {
-	const struct list *had = &m->stored->spec.task_template.container_spec->mounts;
+	const struct list *had = &d->stored->spec.task_template.container_spec->mounts;
 
 	for (uint32_t i = 0; i < had->count; i++)
 		if (persistent_is_anonymous(LIST_AT(had, struct mount, i)))
 			cli_printf(p->cli, CLI_ERR,
 				   "warning: with several replicas, each task of %s starts with an "
 				   "empty %s; the data stays in the volume %s\n",
-				   m->details->key, LIST_AT(had, struct mount, i)->target,
+				   d->details->key, LIST_AT(had, struct mount, i)->target,
 				   LIST_AT(had, struct mount, i)->source);
 }
 
@@ -146,14 +146,14 @@ void anonymous_volumes_name(struct project *p, const struct host *host,
 {
 	struct adoption t = { p, host, containers, .renews = renews };
 
-	for (struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
-		const struct replicated_mode *mode = m->spec->mode.replicated;
+	for (struct declared_service *d = p->declared; d < p->declared + p->count; d++) {
+		const struct replicated_mode *mode = d->spec->mode.replicated;
 
-		if (persistent_is_declined(m->container))
+		if (persistent_is_declined(d->container))
 			continue;
-		if (m->is_chosen && mode)
-			name_member_volumes(&t, m);
-		else if (m->is_chosen && m->stored)
-			warn_of_left_volumes(p, m);
+		if (d->is_chosen && mode)
+			name_service_volumes(&t, d);
+		else if (d->is_chosen && d->stored)
+			warn_of_left_volumes(p, d);
 	}
 }

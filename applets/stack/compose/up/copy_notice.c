@@ -16,11 +16,11 @@ struct copy_news {
 
 static int has_copy_label(const struct project *p)
 {
-	const struct declared_service *m = p->declared;
+	const struct declared_service *d = p->declared;
 
-	while (m < p->declared + p->count && !labels_get(&m->spec->labels, COPY_LABEL))
-		m++;
-	return m < p->declared + p->count;
+	while (d < p->declared + p->count && !labels_get(&d->spec->labels, COPY_LABEL))
+		d++;
+	return d < p->declared + p->count;
 }
 
 static int is_new_part(const struct project *p, const struct json *part)

@@ -1,5 +1,5 @@
-/* Implements fetched_backup.h. Compose makes a folder of a missing source. Here that would replace a
- * configuration file which the backup has not brought. */
+/* Implements fetched_backup.h. Compose makes a folder of a missing source. Here that would replace
+ * a configuration file which the backup has not brought. */
 #include "applets/stack/compose/up/fetched_backup.h"
 #include "applets/stack/compose/data/release_plan.h"
 #include "base/path.h"
@@ -8,9 +8,9 @@
 
 static int is_written_by_any(const struct project *p, const char *source)
 {
-	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
-		for (uint32_t i = 0; i < m->details->binds.count; i++) {
-			const struct mount *bind = project_bind_at(m, i);
+	for (const struct declared_service *d = p->declared; d < p->declared + p->count; d++) {
+		for (uint32_t i = 0; i < d->details->binds.count; i++) {
+			const struct mount *bind = project_bind_at(d, i);
 
 			if (!bind->read_only && host_path_is_within(source, bind->source))
 				return 1;
@@ -45,16 +45,16 @@ int fetched_backup_check(const struct project *p, struct errmsg *msg)
 	buf_init(&files, CLI_FILE_MAX);
 	const int err = p->cli->read_file(p->cli, path, CLI_FILE_MAX, &files, msg);
 
-	for (const struct declared_service *m = p->declared; m < p->declared + p->count && err == 0;
-	     m++) {
-		for (uint32_t i = 0; i < m->details->binds.count && m->is_chosen; i++) {
-			const char *source = project_bind_at(m, i)->source;
+	for (const struct declared_service *d = p->declared; d < p->declared + p->count && err == 0;
+	     d++) {
+		for (uint32_t i = 0; i < d->details->binds.count && d->is_chosen; i++) {
+			const char *source = project_bind_at(d, i)->source;
 
-			if (!LIST_AT(&m->details->binds, struct stack_bind, i)->is_users ||
+			if (!LIST_AT(&d->details->binds, struct stack_bind, i)->is_users ||
 			    !project_is_missing(p, source) ||
 			    !had_release_files(p, buf_slice(&files), source))
 				continue;
-			cli_printf(p->cli, CLI_ERR, "%s needs %s\n", m->details->key, source);
+			cli_printf(p->cli, CLI_ERR, "%s needs %s\n", d->details->key, source);
 			lacks_any = 1;
 		}
 	}

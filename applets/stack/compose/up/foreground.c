@@ -193,7 +193,7 @@ static int look_at_members(struct attachment *x, struct arena *a)
 	}
 	if (is_placed && !x->is_placed) {
 		one_host_warn_of_traefik(p, &x->up->host);
-		home_choice_tell(&x->up->record, x->up->is_first);
+		home_choice_tell(&x->up->release, x->up->is_first);
 	}
 	x->is_placed |= is_placed;
 	if (!x->must_stop)

@@ -3,10 +3,10 @@
 #include "codec/yaml.h"
 
 /* The spec cannot tell a missing key from 0s, so the file's tree does. */
-int healthchecks_check_periods(const struct project *p, const struct declared_service *m,
+int healthchecks_check_periods(const struct project *p, const struct declared_service *d,
 			       struct errmsg *msg)
 {
-	const struct yaml *service = yaml_get(yaml_get(p->stack.tree, "services"), m->details->key);
+	const struct yaml *service = yaml_get(yaml_get(p->stack.tree, "services"), d->details->key);
 	const struct yaml *check = yaml_get(service, "healthcheck");
 
 	if (yaml_is_null(yaml_get(check, "start_interval")) ||
@@ -15,16 +15,16 @@ int healthchecks_check_periods(const struct project *p, const struct declared_se
 	return errmsg_set(msg, ERR_INVALID,
 			  "%s: healthcheck.start_interval requires healthcheck.start_period to be "
 			  "set",
-			  m->details->place);
+			  d->details->place);
 }
 
 /* An image that only other nodes have may bring a check. Podman has its own place for one. */
-static int is_check_missing(const struct declared_service *m)
+static int is_check_missing(const struct declared_service *d)
 {
-	const struct health_config *own = m->container->healthcheck;
-	const struct json *config = json_get(m->image, "Config");
+	const struct health_config *own = d->container->healthcheck;
+	const struct json *config = json_get(d->image, "Config");
 	const struct json *brought =
-		json_get(json_get(config, "Healthcheck") ? config : m->image, "Healthcheck");
+		json_get(json_get(config, "Healthcheck") ? config : d->image, "Healthcheck");
 	const struct slice test = own && own->test.count ?
 					  slice_of(own->test.items[0]) :
 					  json_string(json_first(json_get(brought, "Test")));
@@ -32,23 +32,23 @@ static int is_check_missing(const struct declared_service *m)
 	return test.len ? slice_is(test, "NONE") : config != NULL;
 }
 
-int healthchecks_require(const struct project *p, const struct declared_service *m, int is_optional,
+int healthchecks_require(const struct project *p, const struct declared_service *d, int is_optional,
 			 struct errmsg *msg)
 {
-	const struct replicated_mode *mode = m->spec->mode.replicated;
+	const struct replicated_mode *mode = d->spec->mode.replicated;
 
 	if (mode && mode->replicas && !*mode->replicas)
 		return 0;
-	if (!is_check_missing(m))
+	if (!is_check_missing(d))
 		return 0;
 	if (is_optional) {
 		cli_printf(p->cli, CLI_ERR,
 			   "warning: optional dependency %s has no healthcheck configured\n",
-			   m->details->key);
+			   d->details->key);
 		return 0;
 	}
 	return errmsg_set(msg, ERR_INVALID,
 			  "%s has no healthcheck configured, which service_healthy needs: add one, "
 			  "or depend on service_started",
-			  m->details->key);
+			  d->details->key);
 }

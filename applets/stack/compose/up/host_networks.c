@@ -49,8 +49,8 @@ static void mark_local_network(struct lans *l, const char *name)
 {
 	const struct project *p = l->project;
 
-	for (struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
-		const struct list *targets = &m->spec->task_template.networks;
+	for (struct declared_service *d = p->declared; d < p->declared + p->count; d++) {
+		const struct list *targets = &d->spec->task_template.networks;
 
 		for (uint32_t i = 0; i < targets->count; i++) {
 			struct network_target *t = LIST_AT(targets, struct network_target, i);
@@ -111,16 +111,16 @@ static int share_only_a_lan(const struct lans *l, const struct declared_service 
 	return has_lan;
 }
 
-static void warn_of_lan_names(const struct lans *l, const struct declared_service *m)
+static void warn_of_lan_names(const struct lans *l, const struct declared_service *d)
 {
-	for (const struct declared_service *o = l->project->declared; o < m && l->nodes.count > 1;
+	for (const struct declared_service *o = l->project->declared; o < d && l->nodes.count > 1;
 	     o++) {
-		if (!share_only_a_lan(l, m, o))
+		if (!share_only_a_lan(l, d, o))
 			continue;
 		cli_printf(l->project->cli, CLI_ERR,
 			   "warning: %s: it finds %s by name only while both run on one node: put "
 			   "both into the network \"default\", too\n",
-			   m->details->place, o->details->key);
+			   d->details->place, o->details->key);
 		return;
 	}
 }
@@ -131,10 +131,10 @@ static int is_direct_network(const struct lans *l, const char *name)
 }
 
 /* Another manager's engine may have other networks, so the stored service keeps its answer. */
-static void note_local_bridges(const struct lans *l, struct declared_service *m)
+static void note_local_bridges(const struct lans *l, struct declared_service *d)
 {
-	const struct list *targets = &m->spec->task_template.networks;
-	const struct service_spec *had = m->stored ? &m->stored->spec : NULL;
+	const struct list *targets = &d->spec->task_template.networks;
+	const struct service_spec *had = d->stored ? &d->stored->spec : NULL;
 	struct arena *a = l->project->cli->arena;
 
 	for (uint32_t i = 0; i < targets->count; i++) {
@@ -150,7 +150,7 @@ static void note_local_bridges(const struct lans *l, struct declared_service *m)
 			is_needed = affinity_label_find(&stored, AFFINITY_NETWORK) != NULL;
 		}
 		if (is_needed)
-			needs_add_bridge(a, &m->lan_needs, t->target);
+			needs_add_bridge(a, &d->lan_needs, t->target);
 	}
 }
 
@@ -173,10 +173,10 @@ static struct needs_project describe_networks(const struct lans *l)
 	return all;
 }
 
-static void fit_member_to_lans(const struct lans *l, struct declared_service *m)
+static void fit_service_to_lans(const struct lans *l, struct declared_service *d)
 {
-	const struct list *targets = &m->spec->task_template.networks;
-	struct list *ports = &m->spec->endpoint_spec->ports;
+	const struct list *targets = &d->spec->task_template.networks;
+	struct list *ports = &d->spec->endpoint_spec->ports;
 	uint32_t direct = 0;
 
 	for (uint32_t i = 0; i < targets->count; i++)
@@ -184,14 +184,14 @@ static void fit_member_to_lans(const struct lans *l, struct declared_service *m)
 			direct++;
 	if (!direct)
 		return;
-	warn_of_lan_names(l, m);
+	warn_of_lan_names(l, d);
 	/* The ingress network would take the default route from the LAN. */
 	if (direct < targets->count || !ports->count)
 		return;
 	cli_printf(l->project->cli, CLI_ERR,
 		   "warning: %s: \"ports\" has no effect in macvlan and ipvlan networks, as in "
 		   "Compose: the task's own address has all ports\n",
-		   m->details->place);
+		   d->details->place);
 	*ports = (struct list){ NULL, 0 };
 }
 
@@ -245,15 +245,15 @@ static int needs_nodes_networks(const struct project *p)
 }
 
 /* The loader has checked the options for the declared networks. A local one gets them all. */
-static int check_external_options(const struct lans *l, const struct declared_service *m,
+static int check_external_options(const struct lans *l, const struct declared_service *d,
 				  struct errmsg *msg)
 {
-	OBJECTS_EACH(network_target, n, &m->spec->task_template.networks) {
+	OBJECTS_EACH(network_target, n, &d->spec->task_template.networks) {
 		if (!strings_have(&l->project->stack.externals, n->target))
 			continue;
 		if (driver_opts_check_all(OPTS_OF_INTERFACE, &n->driver_opts, msg) < 0)
 			return errmsg_prefix(msg, ERR_UNSUPPORTED, "%s: network %s",
-					     m->details->place, n->target);
+					     d->details->place, n->target);
 	}
 	return 0;
 }
@@ -275,13 +275,13 @@ int host_networks_prepare(struct project *p, const struct host *host, struct err
 	find_network_drivers(&l);
 	const struct needs_project project = describe_networks(&l);
 
-	for (struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
-		if (m->is_chosen && check_external_options(&l, m, msg) < 0)
+	for (struct declared_service *d = p->declared; d < p->declared + p->count; d++) {
+		if (d->is_chosen && check_external_options(&l, d, msg) < 0)
 			return ERR_UNSUPPORTED;
-		note_local_bridges(&l, m);
-		needs_add_of_addresses(a, &m->lan_needs, &project, m->spec);
-		if (m->is_chosen)
-			fit_member_to_lans(&l, m);
+		note_local_bridges(&l, d);
+		needs_add_of_addresses(a, &d->lan_needs, &project, d->spec);
+		if (d->is_chosen)
+			fit_service_to_lans(&l, d);
 	}
 	return port_limits_apply(p, host, l.engines, msg);
 }

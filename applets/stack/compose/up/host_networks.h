@@ -6,7 +6,7 @@
 #define SB_APPLETS_STACK_COMPOSE_UP_HOST_NETWORKS_H
 #include "applets/stack/compose/project/project.h"
 
-/* Finds the external networks that are local networks of nodes, and sets each member's lan_needs.
+/* Finds the external networks that are local networks of nodes, and sets each service's lan_needs.
  * Changes nothing outside of p. */
 int host_networks_prepare(struct project *p, const struct host *host, struct errmsg *msg);
 #endif

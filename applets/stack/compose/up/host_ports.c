@@ -23,11 +23,11 @@ static int is_port_published(const struct project *p, const struct port_config *
 
 int host_ports_has_busy(const struct project *p, const struct host *host)
 {
-	for (const struct declared_service *m = p->declared;
-	     m < p->declared + p->count && host->is_here; m++) {
-		const struct port_config *all = m->spec->endpoint_spec->ports.items;
+	for (const struct declared_service *d = p->declared;
+	     d < p->declared + p->count && host->is_here; d++) {
+		const struct port_config *all = d->spec->endpoint_spec->ports.items;
 
-		for (uint32_t i = 0; i < m->spec->endpoint_spec->ports.count && m->is_chosen; i++)
+		for (uint32_t i = 0; i < d->spec->endpoint_spec->ports.count && d->is_chosen; i++)
 			if (all[i].publish_mode == PUBLISH_INGRESS && all[i].published_port &&
 			    !is_port_published(p, &all[i]) && p->edge->is_port_busy(&all[i]))
 				return 1;
@@ -38,10 +38,10 @@ int host_ports_has_busy(const struct project *p, const struct host *host)
 /* name: "80/tcp", or NULL for any. */
 static int has_chosen_port(const struct project *p, const char *name)
 {
-	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
-		const struct port_config *all = m->spec->endpoint_spec->ports.items;
+	for (const struct declared_service *d = p->declared; d < p->declared + p->count; d++) {
+		const struct port_config *all = d->spec->endpoint_spec->ports.items;
 
-		for (uint32_t i = 0; i < m->spec->endpoint_spec->ports.count && m->is_chosen; i++)
+		for (uint32_t i = 0; i < d->spec->endpoint_spec->ports.count && d->is_chosen; i++)
 			if (!name ||
 			    strcmp(name, arena_printf(p->cli->arena, "%u/%s",
 						      (unsigned)all[i].published_port,
@@ -61,7 +61,7 @@ struct port_report {
 	const struct project *project;
 	const struct host *host;
 	int was_busy;
-	const char *problem; /* of the host, with a port of the chosen members; or NULL */
+	const char *problem; /* of the host, with a port of the chosen services; or NULL */
 };
 
 /* The report lags either way: it may yet come, or be about a port that the user has just freed. */

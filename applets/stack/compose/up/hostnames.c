@@ -19,22 +19,22 @@ static int has_writable_mount(const struct container_spec *c)
 }
 
 /* The first name that a replica is offered counts. */
-static void offer_container_id(struct cli *cli, const struct declared_service *m, struct task heir,
+static void offer_container_id(struct cli *cli, const struct declared_service *d, struct task heir,
 			       const char *id)
 {
 	struct arena *a = cli->arena;
-	struct labels *labels = &m->container->labels;
+	struct labels *labels = &d->container->labels;
 	const char *key = hostname_label(a, &heir), *name = rows_id(a, id, 0);
 
-	heir.spec = m->spec->task_template;
-	heir.service_name = m->spec->name;
+	heir.spec = d->spec->task_template;
+	heir.service_name = d->spec->name;
 	if (labels_get(labels, key) || !hostname_of_task(a, &heir))
 		return;
 	*labels = labels_with(a, labels, key, name);
 	cli_printf(cli, CLI_ERR,
 		   "%s keeps its host name %s until 'down': if it stores data under that name, as "
 		   "RabbitMQ does, set it as \"hostname\"\n",
-		   m->details->key, name);
+		   d->details->key, name);
 }
 
 static int has_started_container(const struct task *t)
@@ -43,7 +43,7 @@ static int has_started_container(const struct task *t)
 	       slice_of(t->status.container_status->container_id).len;
 }
 
-static int inherit_from_tasks(struct project *p, const struct declared_service *m,
+static int inherit_from_tasks(struct project *p, const struct declared_service *d,
 			      struct errmsg *msg)
 {
 	struct list tasks;
@@ -51,13 +51,13 @@ static int inherit_from_tasks(struct project *p, const struct declared_service *
 	if (project_tasks(p, p->cli->arena, TASKS_ALL, &tasks, msg) < 0)
 		return ERR_IO;
 	/* Under Docker's rule, a task that has ended has lost its name already. */
-	for (const struct task *t = NULL; project_next_current(&tasks, m->stored, &t);)
+	for (const struct task *t = NULL; project_next_current(&tasks, d->stored, &t);)
 		if (task_is_active(t) && has_started_container(t))
-			offer_container_id(p->cli, m, *t, t->status.container_status->container_id);
+			offer_container_id(p->cli, d, *t, t->status.container_status->container_id);
 	return 0;
 }
 
-static void inherit_from_compose(struct project *p, const struct declared_service *m,
+static void inherit_from_compose(struct project *p, const struct declared_service *d,
 				 const struct json *containers)
 {
 	for (const struct json *c = json_first(containers); c; c = json_next(c)) {
@@ -65,33 +65,33 @@ static void inherit_from_compose(struct project *p, const struct declared_servic
 			json_get(json_get(c, "Labels"), PROJECT_LABELS "container-number");
 		struct task heir = { 0 };
 
-		if (takeover_find_service(p, c) == m &&
+		if (takeover_find_service(p, c) == d &&
 		    slice_to_u64(json_string(number), REPLICAS_MAX, &heir.slot) == 0 && heir.slot)
-			offer_container_id(p->cli, m, heir, json_text(p->cli->arena, c, "Id"));
+			offer_container_id(p->cli, d, heir, json_text(p->cli->arena, c, "Id"));
 	}
 }
 
-static void keep_inherited_names(struct arena *a, const struct declared_service *m)
+static void keep_inherited_names(struct arena *a, const struct declared_service *d)
 {
-	const struct labels *had = &m->stored->spec.task_template.container_spec->labels;
+	const struct labels *had = &d->stored->spec.task_template.container_spec->labels;
 
 	for (uint32_t i = 0; i < had->count; i++)
 		if (slice_has_prefix(slice_of(had->items[i].key), HOSTNAME_LABELS))
-			m->container->labels = labels_with(a, &m->container->labels,
+			d->container->labels = labels_with(a, &d->container->labels,
 							   had->items[i].key, had->items[i].value);
 }
 
 int hostnames_inherit(struct project *p, const struct json *containers, struct errmsg *msg)
 {
-	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
-		if (!m->is_chosen || slice_of(m->container->hostname).len ||
-		    !in_place_is_set(&m->spec->task_template) || !has_writable_mount(m->container))
+	for (const struct declared_service *d = p->declared; d < p->declared + p->count; d++) {
+		if (!d->is_chosen || slice_of(d->container->hostname).len ||
+		    !in_place_is_set(&d->spec->task_template) || !has_writable_mount(d->container))
 			continue;
-		if (!m->stored)
-			inherit_from_compose(p, m, containers);
-		else if (in_place_is_set(&m->stored->spec.task_template))
-			keep_inherited_names(p->cli->arena, m);
-		else if (inherit_from_tasks(p, m, msg) < 0)
+		if (!d->stored)
+			inherit_from_compose(p, d, containers);
+		else if (in_place_is_set(&d->stored->spec.task_template))
+			keep_inherited_names(p->cli->arena, d);
+		else if (inherit_from_tasks(p, d, msg) < 0)
 			return ERR_IO;
 	}
 	return 0;

@@ -6,7 +6,7 @@
 #define SB_APPLETS_STACK_COMPOSE_UP_HOSTNAMES_H
 #include "applets/stack/compose/project/project.h"
 
-/* Lets the chosen members with data keep the host names that the engine gave to Compose's
+/* Lets the chosen services with data keep the host names that the engine gave to Compose's
  * containers, or to tasks that did not restart in place. */
 int hostnames_inherit(struct project *p, const struct json *containers, struct errmsg *msg);
 #endif

@@ -29,7 +29,7 @@ static const char *add_network_users(const struct project *p, const struct list 
 {
 	OBJECTS_EACH(service, s, &p->state.services) {
 		const char *name = s->spec.name;
-		const struct declared_service *m = project_find(p, name);
+		const struct declared_service *d = project_find(p, name);
 		const struct service *ended = find_ended_one_off(p, tasks, name);
 		int is_user = 0;
 
@@ -41,13 +41,13 @@ static const char *add_network_users(const struct project *p, const struct list 
 			project_add_service(p, users, ended);
 			continue;
 		}
-		if (!m || !m->is_chosen || !m->stored)
+		if (!d || !d->is_chosen || !d->stored)
 			return name;
 		/* Until this deploy, only the tasks of a stack tell where its data is. */
-		if (!labels_get(&m->stored->spec.labels, PROJECT_HASH_LABEL) &&
-		    settings_of_service(m->spec).origin)
+		if (!labels_get(&d->stored->spec.labels, PROJECT_HASH_LABEL) &&
+		    settings_of_service(d->spec).origin)
 			return name;
-		project_add_service(p, users, m->stored);
+		project_add_service(p, users, d->stored);
 	}
 	return NULL;
 }
@@ -155,11 +155,11 @@ static uint64_t count_needed_addresses(const struct project *p, const struct net
 	const bool has_virtual_ips = !interface_is_direct_driver(network->driver);
 	uint64_t count = 0;
 
-	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
-		if (!m->is_chosen && !m->stored)
+	for (const struct declared_service *d = p->declared; d < p->declared + p->count; d++) {
+		if (!d->is_chosen && !d->stored)
 			continue;
-		const struct service_spec *spec = m->is_chosen ? m->spec : &m->stored->spec;
-		const struct slice target = m->is_chosen ? slice_of(network->name) : id;
+		const struct service_spec *spec = d->is_chosen ? d->spec : &d->stored->spec;
+		const struct slice target = d->is_chosen ? slice_of(network->name) : id;
 		const struct endpoint_spec *endpoint = spec->endpoint_spec;
 		const bool is_vip = !endpoint || endpoint->mode == ENDPOINT_VIP;
 
@@ -302,23 +302,23 @@ int network_changes_apply(struct project *p, const struct strings *changed)
 	return status;
 }
 
-/* Returns the id of a network by its name in a member's spec; "" if the swarm lacks it. */
+/* Returns the id of a network by its name in a service's spec; "" if the swarm lacks it. */
 static const char *find_network_id(const struct project *p, const struct network_target *t)
 {
 	return json_text(p->cli->arena, find_stored_network(p, t->target), "Id");
 }
 
-/* Returns 1 if the member's new containers would be in a network of the stored service. */
-static int meets_stored_service(const struct project *p, const struct declared_service *m,
+/* Returns 1 if the service's new containers would be in a network of the stored service. */
+static int meets_stored_service(const struct project *p, const struct declared_service *d,
 				const struct service *s)
 {
-	OBJECTS_EACH(network_target, t, &m->spec->task_template.networks)
+	OBJECTS_EACH(network_target, t, &d->spec->task_template.networks)
 		if (project_has_network(&s->spec, find_network_id(p, t)))
 			return 1;
 	return 0;
 }
 
-/* Both specs are members', or both are stored. */
+/* Both specs are services', or both are stored. */
 static const char *find_common_network(const struct service_spec *one,
 				       const struct service_spec *other)
 {
@@ -328,17 +328,17 @@ static const char *find_common_network(const struct service_spec *one,
 	return NULL;
 }
 
-/* Returns the keys of the members whose present containers would lose m, with commas; or "". */
-static const char *list_parted_members(const struct project *p, const struct declared_service *m)
+/* Returns the keys of the services whose present containers would lose d, with commas; or "". */
+static const char *list_parted_services(const struct project *p, const struct declared_service *d)
 {
 	const char *keys = "";
 
 	for (const struct declared_service *o = p->declared; o < p->declared + p->count; o++) {
-		if (o == m || !o->stored || project_is_stopped(o->stored))
+		if (o == d || !o->stored || project_is_stopped(o->stored))
 			continue;
-		if (!find_common_network(&m->stored->spec, &o->stored->spec))
+		if (!find_common_network(&d->stored->spec, &o->stored->spec))
 			continue;
-		if (find_common_network(m->spec, o->spec) && !meets_stored_service(p, m, o->stored))
+		if (find_common_network(d->spec, o->spec) && !meets_stored_service(p, d, o->stored))
 			keys = arena_printf(p->cli->arena, "%s%s%s", keys, *keys ? ", " : "",
 					    o->details->key);
 	}
@@ -347,10 +347,10 @@ static const char *list_parted_members(const struct project *p, const struct dec
 
 void network_changes_warn_of_partings(const struct project *p)
 {
-	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
-		if (!m->is_chosen || !m->stored || project_is_stopped(m->stored))
+	for (const struct declared_service *d = p->declared; d < p->declared + p->count; d++) {
+		if (!d->is_chosen || !d->stored || project_is_stopped(d->stored))
 			continue;
-		const char *keys = list_parted_members(p, m);
+		const char *keys = list_parted_services(p, d);
 
 		if (*keys)
 			cli_printf(
@@ -358,6 +358,6 @@ void network_changes_warn_of_partings(const struct project *p)
 				"warning: %s changes its networks, so the present containers of "
 				"%s cannot reach it until they are replaced: to lose no request, "
 				"first deploy with the old and the new networks\n",
-				m->details->key, keys);
+				d->details->key, keys);
 	}
 }

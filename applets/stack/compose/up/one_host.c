@@ -28,9 +28,9 @@ static int was_told_of_eth0(struct arena *a, const struct service *s)
 	       may_configure_network(a, s->spec.task_template.container_spec);
 }
 
-static int asks_for_bridge(const struct declared_service *m)
+static int asks_for_bridge(const struct declared_service *d)
 {
-	const struct list *networks = &m->spec->task_template.networks;
+	const struct list *networks = &d->spec->task_template.networks;
 
 	return networks->count &&
 	       strcmp(LIST_AT(networks, struct network_target, 0)->target, "bridge") == 0;
@@ -38,24 +38,24 @@ static int asks_for_bridge(const struct declared_service *m)
 
 void one_host_warn_of_eth0(const struct project *p)
 {
-	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
-		const int has_routes = labelled_has_routes(m->spec);
+	for (const struct declared_service *d = p->declared; d < p->declared + p->count; d++) {
+		const int has_routes = labelled_has_routes(d->spec);
 
-		if (!m->is_chosen || !labelled_joins_ingress(m->spec))
+		if (!d->is_chosen || !labelled_joins_ingress(d->spec))
 			continue;
-		if (asks_for_bridge(m))
+		if (asks_for_bridge(d))
 			cli_printf(p->cli, CLI_ERR,
 				   "warning: %s: with a port or a route, %s is in the ingress "
 				   "network instead of \"bridge\", apart from other containers: "
 				   "if it needs them, remove network_mode from all of them\n",
-				   m->details->place, m->details->key);
-		else if (may_configure_network(p->cli->arena, m->container) &&
-			 !was_told_of_eth0(p->cli->arena, m->stored))
+				   d->details->place, d->details->key);
+		else if (may_configure_network(p->cli->arena, d->container) &&
+			 !was_told_of_eth0(p->cli->arena, d->stored))
 			cli_printf(p->cli, CLI_ERR,
 				   "warning: %s: eth0 is the swarm's ingress network, and not the "
 				   "project's: if %s names eth0, %swrite eth+ in its firewall "
 				   "rules\n",
-				   m->details->place, m->details->key,
+				   d->details->place, d->details->key,
 				   has_routes ? "" :
 						"constrain it to the host that clients "
 						"use and give its ports \"mode: host\", or ");
@@ -67,9 +67,9 @@ void one_host_warn_of_eth0(const struct project *p)
 /* A release that the managers judge would fail for ending a route of the project itself. */
 static void guard_own_routes(const struct project *p, struct taken_ports *ports)
 {
-	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++)
-		if (m->stored && labelled_has_routes(&m->stored->spec))
-			taken_ports_guard(ports, m->is_chosen ? m->spec : &m->stored->spec);
+	for (const struct declared_service *d = p->declared; d < p->declared + p->count; d++)
+		if (d->stored && labelled_has_routes(&d->stored->spec))
+			taken_ports_guard(ports, d->is_chosen ? d->spec : &d->stored->spec);
 }
 
 int one_host_confirm_routes(const struct project *p, const struct up_options *o,
@@ -82,9 +82,9 @@ int one_host_confirm_routes(const struct project *p, const struct up_options *o,
 
 	for (uint32_t i = 0; i < p->service_count; i++)
 		taken_ports_hold(&ports, &p->services[i].spec);
-	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++)
-		if (m->is_chosen)
-			taken_ports_want(&ports, m->details->key, m->spec, m == one_off);
+	for (const struct declared_service *d = p->declared; d < p->declared + p->count; d++)
+		if (d->is_chosen)
+			taken_ports_want(&ports, d->details->key, d->spec, d == one_off);
 	if (is_judged)
 		guard_own_routes(p, &ports);
 	if (taken_ports_warn(&ports, &taken, msg) < 0)
@@ -101,9 +101,9 @@ int one_host_confirm_routes(const struct project *p, const struct up_options *o,
 /* ---- Traefik ---- */
 
 /* Returns 1 if a Traefik's options give a router to each container without labels. */
-static int has_default_routers(const struct declared_service *m)
+static int has_default_routers(const struct declared_service *d)
 {
-	const struct strings *args = &m->container->args;
+	const struct strings *args = &d->container->args;
 	int reads_containers = 0;
 
 	for (uint32_t i = 0; i < args->count; i++) {
@@ -122,13 +122,13 @@ static void warn_of_default_routers(const struct project *p, const struct host *
 	const struct declared_service *traefik = NULL;
 	int may_spread = 0;
 
-	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++)
-		traefik = has_default_routers(m) ? m : traefik;
-	for (const struct declared_service *m = p->declared; traefik && m < p->declared + p->count;
-	     m++)
-		may_spread |= m != traefik && m->is_chosen && !m->details->is_placed &&
-			      !m->is_tied &&
-			      (project_replicas(m->spec) > 1 || traefik->details->is_placed);
+	for (const struct declared_service *d = p->declared; d < p->declared + p->count; d++)
+		traefik = has_default_routers(d) ? d : traefik;
+	for (const struct declared_service *d = p->declared; traefik && d < p->declared + p->count;
+	     d++)
+		may_spread |= d != traefik && d->is_chosen && !d->details->is_placed &&
+			      !d->is_constrained &&
+			      (project_replicas(d->spec) > 1 || traefik->details->is_placed);
 	if (may_spread)
 		cli_printf(p->cli, CLI_ERR,
 			   "warning: Traefik (%s) sees only the containers of its own host: "
@@ -215,42 +215,42 @@ static int take_node_room(const struct list *rooms, const struct resource_limits
 	return 0;
 }
 
-/* Returns 1 if the member's data is in a volume of Compose's, or in a folder of that host. */
-static int has_data_on_host(const struct declared_service *m)
+/* Returns 1 if the service's data is in a volume of Compose's, or in a folder of that host. */
+static int has_data_on_host(const struct declared_service *d)
 {
-	for (uint32_t i = 0; i < m->container->mounts.count; i++) {
-		const struct mount *one = LIST_AT(&m->container->mounts, struct mount, i);
-		const struct driver_config *d =
+	for (uint32_t i = 0; i < d->container->mounts.count; i++) {
+		const struct mount *one = LIST_AT(&d->container->mounts, struct mount, i);
+		const struct driver_config *driver =
 			one->volume_options ? one->volume_options->driver : NULL;
 
 		if (slice_is(slice_of(one->type), "volume") &&
-		    (!d || volume_is_local(slice_of(d->name),
-					   slice_of(labels_get(&d->options, "device")))))
+		    (!driver || volume_is_local(slice_of(driver->name),
+						slice_of(labels_get(&driver->options, "device")))))
 			return 1;
 	}
-	return persistent_has_folders(m->container);
+	return persistent_has_folders(d->container);
 }
 
-static int needs_composes_host(struct arena *a, const struct declared_service *m,
+static int needs_composes_host(struct arena *a, const struct declared_service *d,
 			       const struct host *host)
 {
-	if (host->is_alone || m->is_tied)
+	if (host->is_alone || d->is_constrained)
 		return 1;
-	if (m->details->is_placed ||
-	    (project_replicas(m->spec) > 1 && persistent_needs_spread(m->spec)))
+	if (d->details->is_placed ||
+	    (project_replicas(d->spec) > 1 && persistent_needs_spread(d->spec)))
 		return 0;
-	return m->spec->mode.global || has_data_on_host(m) ||
-	       (project_replicas(m->spec) <= 1 && home_choice_needs_host(a, m->spec));
+	return d->spec->mode.global || has_data_on_host(d) ||
+	       (project_replicas(d->spec) <= 1 && home_choice_needs_host(a, d->spec));
 }
 
 /* Returns 1 if all replicas have got room. keeps: they take it from `rooms`. */
-static int place_member_replicas(struct arena *a, const struct list *rooms,
-				 const struct declared_service *m, const char *only, int keeps)
+static int place_service_replicas(struct arena *a, const struct list *rooms,
+				  const struct declared_service *d, const char *only, int keeps)
 {
-	const struct task task = { .spec = m->spec->task_template };
+	const struct task task = { .spec = d->spec->task_template };
 	struct list own = { arena_array(a, rooms->count + 1, sizeof(struct node_room)),
 			    rooms->count };
-	uint64_t left = project_replicas(m->spec);
+	uint64_t left = project_replicas(d->spec);
 
 	memcpy(own.items, rooms->items, rooms->count * sizeof(struct node_room));
 	while (left && take_node_room(keeps ? rooms : &own, task_reservations(&task), only))
@@ -258,7 +258,7 @@ static int place_member_replicas(struct arena *a, const struct list *rooms,
 	return !left;
 }
 
-/* A refusal must be certain. The members that need Compose's host come first. The scheduler may
+/* A refusal must be certain. The services that need Compose's host come first. The scheduler may
  * pack the others better than this code, and a job gives its room back, so each of those must only
  * fit by itself. The last round sums them, for a warning. */
 int one_host_check_reservations(const struct project *p, const struct host *host,
@@ -268,35 +268,35 @@ int one_host_check_reservations(const struct project *p, const struct host *host
 	struct list rooms = { NULL, 0 };
 
 	for (uint32_t i = 0; i < ROUNDS * p->count; i++) {
-		const struct declared_service *m = &p->declared[i % p->count];
-		const struct task task = { .spec = m->spec->task_template };
+		const struct declared_service *d = &p->declared[i % p->count];
+		const struct task task = { .spec = d->spec->task_template };
 		const struct resource_limits *wanted = task_reservations(&task);
 		const int round = (int)(i / p->count);
-		const int stays = needs_composes_host(p->cli->arena, m, host);
-		const int is_job = m->spec->mode.replicated_job || m->spec->mode.global_job;
+		const int stays = needs_composes_host(p->cli->arena, d, host);
+		const int is_job = d->spec->mode.replicated_job || d->spec->mode.global_job;
 		const int is_due = is_job ? round == ROUND_JOBS :
 				   stays  ? round == ROUND_STAYING :
 					    round >= ROUND_EACH;
 
-		if (!m->is_chosen || m->stored || !is_due ||
+		if (!d->is_chosen || d->stored || !is_due ||
 		    (wanted->nano_cpus <= 0 && wanted->memory_bytes <= 0))
 			continue;
 		if (!rooms.items && list_node_rooms(p->cli, &rooms, msg) < 0)
 			return ERR_IO;
-		if (place_member_replicas(p->cli->arena, &rooms, m, stays ? host->node_id : NULL,
-					  round == ROUND_STAYING || round == ROUND_SUM))
+		if (place_service_replicas(p->cli->arena, &rooms, d, stays ? host->node_id : NULL,
+					   round == ROUND_STAYING || round == ROUND_SUM))
 			continue;
 		if (round != ROUND_SUM)
 			return errmsg_set(msg, ERR_LIMIT,
 					  "%s: %s would not start: with its reservations, the "
 					  "services reserve more memory or CPUs than %s has; lower "
 					  "them (Compose's containers stay as they are)",
-					  m->details->place, m->details->key,
+					  d->details->place, d->details->key,
 					  stays ? host->name : "any node");
 		cli_printf(p->cli, CLI_ERR,
 			   "warning: %s: %s may not start: the services' reservations may exceed "
 			   "the nodes' memory or CPUs\n",
-			   m->details->place, m->details->key);
+			   d->details->place, d->details->key);
 	}
 	return 0;
 }

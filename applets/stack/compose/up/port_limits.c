@@ -94,13 +94,13 @@ static bool is_preferred_gateway(const struct port_network *a, const struct port
 }
 
 /* Returns the network in which the engine would publish the ports. It is internal only if all are.
- * For a member without networks, it has no name. */
+ * For a service without networks, it has no name. */
 static struct port_network choose_port_network(const struct openings *o,
-					       const struct declared_service *m)
+					       const struct declared_service *d)
 {
 	struct port_network best = { .name = NULL };
 
-	OBJECTS_EACH(network_target, target, &m->spec->task_template.networks) {
+	OBJECTS_EACH(network_target, target, &d->spec->task_template.networks) {
 		const struct port_network n = read_port_network(o, target);
 
 		if (!best.name || is_preferred_gateway(&n, &best))
@@ -109,9 +109,9 @@ static struct port_network choose_port_network(const struct openings *o,
 	return best;
 }
 
-static bool has_local_network(const struct declared_service *m)
+static bool has_local_network(const struct declared_service *d)
 {
-	OBJECTS_EACH(network_target, target, &m->spec->task_template.networks)
+	OBJECTS_EACH(network_target, target, &d->spec->task_template.networks)
 		if (interface_is_local(target))
 			return true;
 	return false;
@@ -128,10 +128,10 @@ static const char *find_default_binding(const struct openings *o, const struct p
 }
 
 /* To the engine, "0.0.0.0" is the default binding, with both families. */
-static int bind_member_ports(const struct openings *o, const struct declared_service *m,
-			     const struct port_network *network)
+static int bind_service_ports(const struct openings *o, const struct declared_service *d,
+			      const struct port_network *network)
 {
-	struct list *ports = &m->spec->endpoint_spec->ports;
+	struct list *ports = &d->spec->endpoint_spec->ports;
 	struct port_config bound = { .name = NULL };
 
 	if (ports_parse_address(o->arena, slice_of(network->binding), &bound, o->msg) < 0)
@@ -207,18 +207,18 @@ static const char *find_narrowed_reach(struct arena *a, const struct port_config
 }
 
 /* Prints one line for each run of stored ports that close in the same way. */
-static void tell_closed_ports(struct cli *cli, const struct declared_service *m)
+static void tell_closed_ports(struct cli *cli, const struct declared_service *d)
 {
 	struct arena *a = cli->arena;
-	const struct endpoint_spec *stored = m->stored ? m->stored->spec.endpoint_spec : NULL;
+	const struct endpoint_spec *stored = d->stored ? d->stored->spec.endpoint_spec : NULL;
 	const struct port_config *had = stored ? stored->ports.items : NULL;
 	const uint32_t count = stored ? stored->ports.count : 0;
 	const char **hows = (const char **)arena_array(a, count + 1, sizeof(*hows));
 
 	for (uint32_t i = 0; i < count; i++)
-		hows[i] = m->has_void_ports ?
+		hows[i] = d->has_void_ports ?
 				  "on all nodes" :
-				  find_narrowed_reach(a, &had[i], &m->spec->endpoint_spec->ports);
+				  find_narrowed_reach(a, &had[i], &d->spec->endpoint_spec->ports);
 	for (uint32_t first = 0, end = 1; first < count; first = end++) {
 		const struct port_config *p = &had[first];
 
@@ -234,14 +234,14 @@ static void tell_closed_ports(struct cli *cli, const struct declared_service *m)
 		if (end - first > 1)
 			name = arena_printf(a, "%s-%ju", name, had[end - 1].published_port);
 		cli_printf(cli, CLI_ERR, "warning: service %s: this deploy closes port %s/%s %s\n",
-			   m->spec->name, name, ports_protocols[p->protocol], hows[first]);
+			   d->spec->name, name, ports_protocols[p->protocol], hows[first]);
 	}
 }
 
 /* ---- the swarm's level ---- */
 
-/* Refuses a setting of the member that a manager or node of the release before would drop. */
-static int require_limits_level(const struct openings *o, const struct declared_service *m,
+/* Refuses a setting of the service that a manager or node of the release before would drop. */
+static int require_limits_level(const struct openings *o, const struct declared_service *d,
 				const char *what)
 {
 	struct cli *cli = o->project->cli;
@@ -257,7 +257,7 @@ static int require_limits_level(const struct openings *o, const struct declared_
 			return errmsg_set(o->msg, ERR_UNSUPPORTED,
 					  "%s: %s needs level %d, and node %s has level %u: run "
 					  "'swarmbox upgrade' first",
-					  m->details->place, what, LIMITS_LEVEL,
+					  d->details->place, what, LIMITS_LEVEL,
 					  n->description.hostname, node_level(n));
 	(void)json_to_u64(json_get(answer, "SwarmboxLevel"), &level); /* or it stays 0 */
 	if (level >= LIMITS_LEVEL)
@@ -265,25 +265,25 @@ static int require_limits_level(const struct openings *o, const struct declared_
 	return errmsg_set(o->msg, ERR_UNSUPPORTED,
 			  "%s: %s needs level %d, and the swarm has level %u: run 'swarmbox swarm "
 			  "update --hold-level=false' first",
-			  m->details->place, what, LIMITS_LEVEL, level_of_number(level));
+			  d->details->place, what, LIMITS_LEVEL, level_of_number(level));
 }
 
-/* ---- a member ---- */
+/* ---- a service ---- */
 
-static int close_internal_member(const struct openings *o, struct declared_service *m)
+static int close_internal_service(const struct openings *o, struct declared_service *d)
 {
-	struct list *ports = &m->spec->endpoint_spec->ports;
+	struct list *ports = &d->spec->endpoint_spec->ports;
 
-	m->has_void_ports = ports->count > 0;
+	d->has_void_ports = ports->count > 0;
 	*ports = (struct list){ NULL, 0 };
-	if (!m->is_chosen || !labelled_has_routes(m->spec))
+	if (!d->is_chosen || !labelled_has_routes(d->spec))
 		return 0;
-	if (has_local_network(m))
+	if (has_local_network(d))
 		return errmsg_set(o->msg, ERR_UNSUPPORTED,
 				  "%s: a route would give it a way out of its internal local "
 				  "network: remove the route, or use a network of the swarm",
-				  m->details->place);
-	return require_limits_level(o, m, "a route into internal networks");
+				  d->details->place);
+	return require_limits_level(o, d, "a route into internal networks");
 }
 
 static bool has_port_of_one_family(const struct list *ports)
@@ -294,19 +294,19 @@ static bool has_port_of_one_family(const struct list *ports)
 	return false;
 }
 
-static int limit_member(const struct openings *o, struct declared_service *m)
+static int limit_service(const struct openings *o, struct declared_service *d)
 {
-	const struct port_network network = choose_port_network(o, m);
-	struct list *ports = &m->spec->endpoint_spec->ports;
+	const struct port_network network = choose_port_network(o, d);
+	struct list *ports = &d->spec->endpoint_spec->ports;
 
 	if (network.is_internal)
-		return close_internal_member(o, m);
-	if (bind_member_ports(o, m, &network) < 0)
+		return close_internal_service(o, d);
+	if (bind_service_ports(o, d, &network) < 0)
 		return ERR_INVALID;
 	join_equal_ports(ports);
-	if (!m->is_chosen || !has_port_of_one_family(ports))
+	if (!d->is_chosen || !has_port_of_one_family(ports))
 		return 0;
-	return require_limits_level(o, m, "a port at 0.0.0.0 or [::]");
+	return require_limits_level(o, d, "a port at 0.0.0.0 or [::]");
 }
 
 int port_limits_apply(const struct project *p, const struct host *host, const struct json *engines,
@@ -315,21 +315,21 @@ int port_limits_apply(const struct project *p, const struct host *host, const st
 	const struct openings o = { p, host, engines, p->cli->arena, msg };
 	int err = 0;
 
-	for (struct declared_service *m = p->declared; m < p->declared + p->count && err == 0; m++)
-		err = limit_member(&o, m);
+	for (struct declared_service *d = p->declared; d < p->declared + p->count && err == 0; d++)
+		err = limit_service(&o, d);
 	return err;
 }
 
 void port_limits_tell(const struct project *p)
 {
-	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
-		if (!m->is_chosen)
+	for (const struct declared_service *d = p->declared; d < p->declared + p->count; d++) {
+		if (!d->is_chosen)
 			continue;
-		if (m->has_void_ports)
+		if (d->has_void_ports)
 			cli_printf(p->cli, CLI_ERR,
 				   "warning: %s: \"ports\" has no effect with only internal "
 				   "networks, as in Compose\n",
-				   m->details->place);
-		tell_closed_ports(p->cli, m);
+				   d->details->place);
+		tell_closed_ports(p->cli, d);
 	}
 }

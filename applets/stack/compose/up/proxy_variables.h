@@ -3,6 +3,6 @@
 #define SB_APPLETS_STACK_COMPOSE_UP_PROXY_VARIABLES_H
 #include "applets/stack/compose/project/project.h"
 
-/* Adds the proxies that docker's config.json names to each member's environment. */
+/* Adds the proxies that docker's config.json names to each service's environment. */
 void proxy_variables_apply(struct project *p);
 #endif

@@ -14,13 +14,13 @@
 #include "applets/lib/engine/project_labels.h"
 #include "applets/lib/engine/writable.h"
 
-/* A stored service of another project, and the member that has its key. */
+/* A stored service of another project, and the service that has its key. */
 struct namesake {
-	const struct release_plan *record;
+	const struct release_plan *release;
 	struct project *project;
 	const struct host *host;
 	const struct strings *created; /* the folders that this `up` makes */
-	const struct declared_service *member;
+	const struct declared_service *service;
 	struct service_spec spec;
 	const char *stack, *folder; /* of its project */
 };
@@ -43,32 +43,32 @@ static int is_same_path(const struct project *p, const struct host *host, const 
 }
 
 /* Returns where a folder of the namesake is now, if it has moved with the project's; or NULL. */
-static const char *find_moved_place(const struct namesake *n, const char *place)
+static const char *find_moved_path(const struct namesake *n, const char *path)
 {
 	const struct project *p = n->project;
 	const size_t len = strlen(n->folder);
 
-	if (strncmp(place, n->folder, len) != 0 || (place[len] && place[len] != '/') ||
-	    !is_gone(p, n->host, place))
+	if (strncmp(path, n->folder, len) != 0 || (path[len] && path[len] != '/') ||
+	    !is_gone(p, n->host, path))
 		return NULL;
-	const char *moved = arena_printf(p->cli->arena, "%s%s", p->folder, place + len);
+	const char *moved = arena_printf(p->cli->arena, "%s%s", p->folder, path + len);
 
 	return strings_have(n->created, moved) ? NULL : moved;
 }
 
-/* Returns the member's name for that volume or folder, or NULL if it does not write there. */
-static const char *find_wanted_place(const struct namesake *n, const char *place)
+/* Returns the service's name for that volume or folder, or NULL if it does not write there. */
+static const char *find_wanted_path(const struct namesake *n, const char *path)
 {
-	const struct strings wanted = writable_of_service(n->project->cli->arena, n->member->spec);
+	const struct strings wanted = writable_of_service(n->project->cli->arena, n->service->spec);
 
 	for (uint32_t i = 0; i < wanted.count; i++) {
-		if (is_same_path(n->project, n->host, wanted.items[i], place))
+		if (is_same_path(n->project, n->host, wanted.items[i], path))
 			return wanted.items[i];
 	}
-	return writable_has(&wanted, place) ? place : NULL;
+	return writable_has(&wanted, path) ? path : NULL;
 }
 
-static int refuse_new_name(const struct namesake *n, const char *place, int may_run_both,
+static int refuse_new_name(const struct namesake *n, const char *path, int may_run_both,
 			   struct errmsg *msg)
 {
 	const struct project *p = n->project;
@@ -81,16 +81,16 @@ static int refuse_new_name(const struct namesake *n, const char *place, int may_
 		"project %s seems to be %s under a new name, and both would write to "
 		"%.200s, which destroys a database: keep the name with -p %s, or first run "
 		"'swarmbox compose -p %s down'%s",
-		p->name, n->stack, writable_describe(a, place), n->stack, n->stack,
+		p->name, n->stack, writable_describe(a, path), n->stack, n->stack,
 		may_run_both ? both : "");
 }
 
 /* Returns 1 if this project's own checkout has gone, too: then that is the moved one. */
 static int has_moved_itself(const struct namesake *n)
 {
-	const struct declared_service *m = n->member;
+	const struct declared_service *d = n->service;
 	const char *own =
-		m->stored ? labels_get(&m->stored->spec.labels, PROJECT_FOLDER_LABEL) : NULL;
+		d->stored ? labels_get(&d->stored->spec.labels, PROJECT_FOLDER_LABEL) : NULL;
 
 	return own && is_gone(n->project, n->host, own);
 }
@@ -104,19 +104,19 @@ static int check_namesake(const struct namesake *n, struct errmsg *msg)
 		(is_same_path(p, n->host, n->folder, p->folder) || is_gone(p, n->host, n->folder));
 
 	for (uint32_t i = 0; i < held.count; i++) {
-		const char *moved = find_moved_place(n, held.items[i]);
+		const char *moved = find_moved_path(n, held.items[i]);
 		const struct renames_pair pair = {
 			.former = &n->spec,
-			.next = n->member->spec,
+			.next = n->service->spec,
 			.former_data = held.items[i],
-			.next_data = find_wanted_place(n, moved ? moved : held.items[i]),
+			.next_data = find_wanted_path(n, moved ? moved : held.items[i]),
 			.node_id = moved ? n->host->node_id : NULL,
 		};
 		int collides = 0;
 
 		if (!(moved || is_renamed) || !pair.next_data ||
-		    (moved &&
-		     (project_record_has_other_origin(n->record, n->stack) || has_moved_itself(n))))
+		    (moved && (project_record_has_other_origin(n->release, n->stack) ||
+			       has_moved_itself(n))))
 			continue;
 		if (renames_find_collision(p->cli, &pair, &collides, msg) < 0)
 			return ERR_IO;
@@ -135,9 +135,9 @@ int renamed_project_check(const struct release_plan *r, const struct strings *cr
 	OBJECTS_EACH(service, s, &p->state.services) {
 		const struct labels *labels = &s->spec.labels;
 		const struct slice key = slice_of(labels_get(labels, STACK_SERVICE_LABEL));
-		struct namesake n = { r, p, r->host, created, .member = project_find_key(p, key) };
+		struct namesake n = { r, p, r->host, created, .service = project_find_key(p, key) };
 
-		if (!n.member || !n.member->is_chosen)
+		if (!n.service || !n.service->is_chosen)
 			continue;
 		n.stack = objects_label(labels, STACK_LABEL);
 		n.folder = objects_label(labels, PROJECT_FOLDER_LABEL);

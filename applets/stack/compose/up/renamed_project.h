@@ -6,7 +6,7 @@
 #define SB_APPLETS_STACK_COMPOSE_UP_RENAMED_PROJECT_H
 #include "applets/stack/compose/data/release_plan.h"
 
-/* Returns ERR_IN_USE if the project still runs under a former name, on data that a chosen member
+/* Returns ERR_IN_USE if the project still runs under a former name, on data that a chosen service
  * would write to. created: the folders that this `up` makes. */
 int renamed_project_check(const struct release_plan *r, const struct strings *created,
 			  struct errmsg *msg);

@@ -5,34 +5,34 @@
 #include "base/path.h"
 #include "applets/lib/model/share.h"
 
-static int is_stopped_member(const struct declared_service *m)
+static int is_stopped_service(const struct declared_service *d)
 {
-	const struct replicated_mode *mode = m->spec->mode.replicated;
+	const struct replicated_mode *mode = d->spec->mode.replicated;
 
 	return mode && mode->replicas && !*mode->replicas;
 }
 
-static int has_stopped_owner(const struct project *p, const struct declared_service *m)
+static int has_stopped_owner(const struct project *p, const struct declared_service *d)
 {
 	for (const struct declared_service *o = p->declared; o < p->declared + p->count; o++) {
-		if (is_stopped_member(o) && strings_have(&m->details->owners, o->details->key))
+		if (is_stopped_service(o) && strings_have(&d->details->owners, o->details->key))
 			return 1;
 	}
 	return 0;
 }
 
-void service_groups_scale(struct project *p, const struct declared_service *m)
+void service_groups_scale(struct project *p, const struct declared_service *d)
 {
 	/* Each round may stop the guests of a guest. */
 	for (int has_stopped = 1; has_stopped;) {
 		has_stopped = 0;
 		for (struct declared_service *o = p->declared; o < p->declared + p->count; o++) {
-			if (o->details->group != m->details->group || !o->spec->mode.replicated ||
-			    is_stopped_member(o) ||
-			    (is_stopped_member(m) && !has_stopped_owner(p, o)))
+			if (o->details->group != d->details->group || !o->spec->mode.replicated ||
+			    is_stopped_service(o) ||
+			    (is_stopped_service(d) && !has_stopped_owner(p, o)))
 				continue;
-			o->spec->mode.replicated->replicas = m->spec->mode.replicated->replicas;
-			has_stopped = is_stopped_member(m);
+			o->spec->mode.replicated->replicas = d->spec->mode.replicated->replicas;
+			has_stopped = is_stopped_service(d);
 		}
 	}
 }
@@ -51,7 +51,7 @@ static int has_container_named(struct arena *a, const struct service_spec *spec,
 }
 
 /* Sets *found to the one service that has this name, or a container of this name. */
-static int find_outside_owner(const struct project *p, const struct declared_service *m,
+static int find_outside_owner(const struct project *p, const struct declared_service *d,
 			      const char **found, struct errmsg *msg)
 {
 	struct arena *a = p->cli->arena;
@@ -71,30 +71,30 @@ static int find_outside_owner(const struct project *p, const struct declared_ser
 		return errmsg_set(
 			msg, ERR_AMBIGUOUS,
 			"%s: container:%s may be %s or %s: write the service's name there",
-			m->details->place, *found, all.items[0], all.items[1]);
+			d->details->place, *found, all.items[0], all.items[1]);
 	if (!all.count)
 		return errmsg_set(msg, ERR_NOT_FOUND,
 				  "%s: no service of the swarm has the container %s: start its "
 				  "project with 'swarmbox compose up' first",
-				  m->details->place, *found);
+				  d->details->place, *found);
 	*found = all.items[0];
 	return 0;
 }
 
-/* Returns 1 if the member has no container, and will get none by itself. */
-static int lacks_container(const struct project *p, const struct declared_service *m)
+/* Returns 1 if the service has no container, and will get none by itself. */
+static int lacks_container(const struct project *p, const struct declared_service *d)
 {
 	struct arena *a = p->cli->arena;
 	struct errmsg ignored = { "" };
 	const struct json *container;
 	struct list tasks;
 
-	if (!m->stored)
+	if (!d->stored)
 		return 1;
 	if (project_tasks(p, a, TASKS_NEWEST, &tasks, &ignored) < 0 ||
-	    !project_all_rest(m->stored, &tasks))
+	    !project_all_rest(d->stored, &tasks))
 		return 0;
-	const struct task *t = project_last_task(&tasks, m->stored);
+	const struct task *t = project_last_task(&tasks, d->stored);
 	const struct container_status *c = t ? t->status.container_status : NULL;
 
 	return t && in_place_is_set(&t->spec) &&
@@ -109,8 +109,8 @@ int service_groups_find_outside(struct project *p, struct errmsg *msg)
 							 "IPC namespace", "volume" };
 	struct arena *a = p->cli->arena;
 
-	for (struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
-		const struct list shares = share_list(a, m->is_chosen ? m->container : NULL);
+	for (struct declared_service *d = p->declared; d < p->declared + p->count; d++) {
+		const struct list shares = share_list(a, d->is_chosen ? d->container : NULL);
 		const char *text = NULL;
 
 		for (uint32_t i = 0; i < shares.count; i++) {
@@ -123,13 +123,13 @@ int service_groups_find_outside(struct project *p, struct errmsg *msg)
 						  "cannot share %s with service %s: container "
 						  "missing: start it, or omit --no-deps",
 						  shared[s->kind], owner->details->key);
-			if (!owner && find_outside_owner(p, m, &s->owner, msg) < 0)
+			if (!owner && find_outside_owner(p, d, &s->owner, msg) < 0)
 				return ERR_NOT_FOUND;
 			text = is_further ? arena_printf(a, "%s,%s", text, s->owner) : s->owner;
 			if (s->is_read_only)
 				text = arena_printf(a, "%s:ro", text);
-			m->container->labels =
-				labels_with(a, &m->container->labels, share_labels[s->kind], text);
+			d->container->labels =
+				labels_with(a, &d->container->labels, share_labels[s->kind], text);
 		}
 	}
 	return 0;
@@ -146,23 +146,23 @@ static int has_mount_at(struct arena *a, const struct container_spec *c, const c
 	return 0;
 }
 
-static int declares_volume_at(struct arena *a, const struct declared_service *m, const char *target)
+static int declares_volume_at(struct arena *a, const struct declared_service *d, const char *target)
 {
-	const struct json *declared = json_get(json_get(m->image, "Config"), "Volumes");
+	const struct json *declared = json_get(json_get(d->image, "Config"), "Volumes");
 
 	for (const struct json *e = json_first(declared); e; e = json_next(e)) {
 		if (strcmp(path_clean(a, "/", json_key(e)), target) == 0)
 			return 1;
 	}
-	return !m->image && m->stored &&
-	       has_mount_at(a, m->stored->spec.task_template.container_spec, target);
+	return !d->image && d->stored &&
+	       has_mount_at(a, d->stored->spec.task_template.container_spec, target);
 }
 
-int service_groups_inherits(const struct project *p, const struct declared_service *m,
+int service_groups_inherits(const struct project *p, const struct declared_service *d,
 			    const char *target)
 {
 	struct arena *a = p->cli->arena;
-	struct strings queue = strings_with(a, &(struct strings){ NULL, 0 }, m->spec->name);
+	struct strings queue = strings_with(a, &(struct strings){ NULL, 0 }, d->spec->name);
 
 	for (uint32_t i = 0; i < queue.count; i++) {
 		const struct declared_service *o = project_find(p, queue.items[i]);

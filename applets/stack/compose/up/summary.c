@@ -138,10 +138,10 @@ static void print_service_addresses(const struct project *p, const struct servic
 /* Most projects have no such bind, and save the requests. */
 static int has_outside_bind(const struct project *p)
 {
-	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
-		for (uint32_t i = 0; i < m->container->mounts.count; i++) {
+	for (const struct declared_service *d = p->declared; d < p->declared + p->count; d++) {
+		for (uint32_t i = 0; i < d->container->mounts.count; i++) {
 			const char *path = persistent_bind_name(
-				p->cli->arena, LIST_AT(&m->container->mounts, struct mount, i));
+				p->cli->arena, LIST_AT(&d->container->mounts, struct mount, i));
 
 			if (path && !host_path_is_within(path, p->folder) && !projects_is_own(path))
 				return 1;

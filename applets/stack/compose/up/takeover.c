@@ -20,10 +20,10 @@ struct declared_service *takeover_find_service(const struct project *p,
 	if (json_get(labels, LABEL_TASK_ID) ||
 	    slice_is(json_string(json_get(labels, PROJECT_ONE_OFF_LABEL)), "True"))
 		return NULL;
-	for (struct declared_service *m = p->declared; m < p->declared + p->count; m++)
-		if (m->is_chosen &&
-		    slice_is(json_string(json_get(labels, STACK_SERVICE_LABEL)), m->details->key))
-			return m;
+	for (struct declared_service *d = p->declared; d < p->declared + p->count; d++)
+		if (d->is_chosen &&
+		    slice_is(json_string(json_get(labels, STACK_SERVICE_LABEL)), d->details->key))
+			return d;
 	return NULL;
 }
 
@@ -152,14 +152,14 @@ static int continues_source(const struct release_plan *r, const struct mount *bi
 	const struct project *p = r->project;
 	struct arena *a = p->cli->arena;
 
-	RELEASE_EACH_ROOT(r, x)
+	RELEASE_EACH_ROOT(r, root)
 	{
-		if (!x->source || !host_path_is_within(bind->source, x->source))
+		if (!root->source || !host_path_is_within(bind->source, root->source))
 			continue;
-		if (x->adopted || (x->is_file && x->files.count))
+		if (root->adopted || (root->is_file && root->files.count))
 			return 1;
 		return r->host->is_here &&
-		       host_path_is_within(former, x->local); /* it has no data */
+		       host_path_is_within(former, root->local); /* it has no data */
 	}
 	if (!r->host->is_here || !project_path_key(p, bind->source))
 		return 1;
@@ -174,15 +174,15 @@ const char *takeover_warn_of_left_folders(const struct release_plan *r,
 	const char *step = NULL;
 
 	for (const struct json *c = json_first(containers); c; c = json_next(c)) {
-		const struct declared_service *m = takeover_find_service(p, c);
+		const struct declared_service *d = takeover_find_service(p, c);
 
-		if (!m || m->stored)
+		if (!d || d->stored)
 			continue;
 		for (const struct json *e = json_first(json_get(c, "Mounts")); e;
 		     e = json_next(e)) {
 			const char *former = json_text(a, e, "Source");
 			const struct mount *bind =
-				persistent_find_mount(m->container, json_text(a, e, "Destination"));
+				persistent_find_mount(d->container, json_text(a, e, "Destination"));
 
 			if (!slice_is(json_string(json_get(e, "Type")), "bind") ||
 			    !json_is_true(json_get(e, "RW")))
@@ -193,9 +193,9 @@ const char *takeover_warn_of_left_folders(const struct release_plan *r,
 			cli_printf(p->cli, CLI_ERR,
 				   "warning: Docker's Compose has the data of %s in %s on %s: to "
 				   "keep using it, run the first 'up' in that checkout\n",
-				   m->details->key, former, r->host->name);
+				   d->details->key, former, r->host->name);
 			step = arena_printf(a, "starting %s without the data in %s",
-					    m->details->key, former);
+					    d->details->key, former);
 		}
 	}
 	return step;
@@ -233,7 +233,7 @@ int takeover_remove_networks(struct project *p, const struct labels *networks, s
 	return err;
 }
 
-static int save_own_files(struct project *p, const struct declared_service *m,
+static int save_own_files(struct project *p, const struct declared_service *d,
 			  const struct json *container, struct errmsg *msg)
 {
 	struct arena *a = p->cli->arena;
@@ -255,7 +255,7 @@ static int save_own_files(struct project *p, const struct declared_service *m,
 	errmsg_set(msg, 0,
 		   "Compose's container of %s has files outside of volumes, such as %.200s: "
 		   "the task starts without them; saving them in the image " SAVED_IMAGE ":%s",
-		   m->details->key, file, tag);
+		   d->details->key, file, tag);
 	cli_printf(p->cli, CLI_ERR, "warning: %s\n", msg->text);
 	return cli_call(p->cli, &r, a, &answer, msg);
 }
@@ -266,15 +266,15 @@ void takeover_remove_containers(struct project *p, const struct json *containers
 	struct arena *a = p->cli->arena;
 
 	for (const struct json *e = json_first(containers); e; e = json_next(e)) {
-		const struct declared_service *m = takeover_find_service(p, e);
+		const struct declared_service *d = takeover_find_service(p, e);
 		struct errmsg msg = { "" };
 
-		if (!m)
+		if (!d)
 			continue;
-		const int err = save_own_files(p, m, e, &msg);
+		const int err = save_own_files(p, d, e, &msg);
 
 		cli_printf(p->cli, CLI_OUT, "%s Compose's container of %s\n",
-			   err < 0 ? "Keeping" : "Removing", m->details->key);
+			   err < 0 ? "Keeping" : "Removing", d->details->key);
 		if (err < 0 ||
 		    cli_send(p->cli, "DELETE", cli_path(a, "/containers/%s", json_text(a, e, "Id")),
 			     SLICE(""), &msg) < 0)

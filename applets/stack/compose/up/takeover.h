@@ -6,7 +6,7 @@
 #define SB_APPLETS_STACK_COMPOSE_UP_TAKEOVER_H
 #include "applets/stack/compose/data/release_plan.h"
 
-/* Returns the chosen member for a container of Docker's Compose, or NULL. */
+/* Returns the chosen service for a container of Docker's Compose, or NULL. */
 struct declared_service *takeover_find_service(const struct project *p,
 					       const struct json *container);
 /* Gives the containers that Docker's Compose has for the project on the manager. ERR_IN_USE: one of
@@ -19,7 +19,7 @@ void takeover_announce(const struct project *p);
 /* Asks whether the managers would accept the deploy. */
 int takeover_rehearse(struct project *p, int prunes, struct errmsg *msg);
 /* Remove what Docker's Compose has left: before the deploy its networks, whose names the swarm
- * needs, and after it the chosen members' containers. No volume is removed, and a container's own
+ * needs, and after it the chosen services' containers. No volume is removed, and a container's own
  * files stay in an image. */
 int takeover_remove_networks(struct project *p, const struct labels *networks, struct errmsg *msg);
 void takeover_remove_containers(struct project *p, const struct json *containers);

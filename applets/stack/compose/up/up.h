@@ -1,6 +1,6 @@
-/* up.h - the three parts of `up`, which `run` has, too. Pure.
+/* up.h - the parts of `up`, which `run` has, too. Pure.
  *
- * docs/reference/projects.md has the rules that users see.
+ * up.c has the order of all steps. docs/reference/projects.md has the rules that users see.
  */
 #ifndef SB_APPLETS_STACK_COMPOSE_UP_UP_H
 #define SB_APPLETS_STACK_COMPOSE_UP_UP_H
@@ -9,7 +9,7 @@
 #include "applets/stack/compose/project/dependency_order.h"
 
 /* How far a release has come. */
-enum up_stage { UP_PREPARING, UP_DELIVERING, UP_SWITCHING, UP_SWITCHED };
+enum up_stage { UP_PREPARING, UP_SYNCING, UP_SWITCHING, UP_SWITCHED };
 
 struct up {
 	struct project project; /* loaded as a whole */
@@ -17,7 +17,7 @@ struct up {
 	struct declared_service *one_off; /* is prepared, but not deployed; or NULL */
 	/* The parts fill in the rest, which is at first zero. */
 	struct host host;
-	struct release_plan record;
+	struct release_plan release;
 	enum up_stage stage;
 	const struct json *containers; /* of Docker's Compose */
 	struct labels composes_networks; /* likewise: name -> id */
@@ -35,17 +35,25 @@ struct up {
 	struct errmsg msg;
 };
 
+/* Returns false with --no-start, and for `create`. */
+static inline bool up_starts_containers(const struct up *u)
+{
+	return u->o.no_start <= 0;
+}
+
+/* Returns true with --detach or --wait. */
+static inline bool up_is_detached(const struct up *u)
+{
+	return u->o.detach > 0 || u->o.wait > 0;
+}
+
 /* Chooses the services and checks them. Changes nothing. 0, or an error with u->msg. */
 int up_check(struct up *u, const struct strings *keys);
-/* The same for a dry project, which also gives the members the labels of a deploy. */
+/* The same for a dry project, which also gives the services the labels of a deploy. */
 int up_preview(struct up *u, const struct strings *keys);
-/* Parts of `up` that a project without files needs, too. Each returns 0, or an error with u->msg.
- * up_apply_scales gives the chosen members the replicas of u->o.scales. up_find_host sets u->host.
- * up_choose_starts reads the swarm again, scales the kept members, and sets u->starts. */
-int up_apply_scales(struct up *u);
-int up_find_host(struct up *u);
-int up_choose_starts(struct up *u);
-/* The next three print their errors, and return an exit status. */
+
+/* Prepares the release, and deploys it. Like up_wait and foreground_run, it prints its errors, and
+ * returns an exit status. */
 int up_deploy(struct up *u);
 /* If the deploy has changed nothing, announces all reads of up_wait and of the rest of `up`. */
 void up_announce_wait(const struct up *u);
@@ -57,9 +65,9 @@ int foreground_run(struct up *u);
 int up_services(struct cli *cli, const struct up_options *o, const struct strings *keys);
 /* Returns 1 if another chosen service needs more of this one than its start. suffix: ":completed",
  * or "" for its health. */
-int up_is_awaited(const struct up *u, const struct declared_service *m, const char *suffix);
+int up_is_awaited(const struct up *u, const struct declared_service *d, const char *suffix);
 /* Returns how `up --wait` waits. timeout: in seconds. */
 struct progress_goal up_goal(const struct project *p, const struct option_number *timeout);
-/* Returns 1 if a service awaits the member with service_healthy, and not as an optional one. */
-int up_must_be_healthy(const struct up *u, const struct declared_service *m);
+/* Returns 1 if another service awaits this one with service_healthy, and not as an optional one. */
+int up_must_be_healthy(const struct up *u, const struct declared_service *d);
 #endif

@@ -8,86 +8,86 @@
 #include "applets/stack/compose/up/up.h"
 #include "applets/lib/routes/labelled.h"
 
-static int awaits_member(const struct up *u, const struct declared_service *o,
-			 const struct declared_service *m, const char *entry)
+static int awaits_service(const struct up *u, const struct declared_service *o,
+			  const struct declared_service *d, const char *entry)
 {
 	return (o->is_chosen || o == u->one_off) && strings_have(o->after, entry) &&
-	       !strings_have(&o->details->started, m->spec->name);
+	       !strings_have(&o->details->started, d->spec->name);
 }
 
-int up_is_awaited(const struct up *u, const struct declared_service *m, const char *suffix)
+int up_is_awaited(const struct up *u, const struct declared_service *d, const char *suffix)
 {
 	const struct project *p = &u->project;
-	const char *entry = arena_printf(p->cli->arena, "%s%s", m->spec->name, suffix);
+	const char *entry = arena_printf(p->cli->arena, "%s%s", d->spec->name, suffix);
 
 	for (const struct declared_service *o = p->declared; o < p->declared + p->count; o++)
-		if (awaits_member(u, o, m, entry))
+		if (awaits_service(u, o, d, entry))
 			return 1;
 	return 0;
 }
 
-int up_must_be_healthy(const struct up *u, const struct declared_service *m)
+int up_must_be_healthy(const struct up *u, const struct declared_service *d)
 {
 	const struct project *p = &u->project;
 
 	for (const struct declared_service *o = p->declared; o < p->declared + p->count; o++)
-		if (awaits_member(u, o, m, m->spec->name) &&
-		    !project_labels_is_optional(o->spec, m->spec->name))
+		if (awaits_service(u, o, d, d->spec->name) &&
+		    !project_labels_is_optional(o->spec, d->spec->name))
 			return 1;
 	return 0;
 }
 
-static int is_awaited_fully(const struct up *u, const struct declared_service *m)
+static int is_awaited_fully(const struct up *u, const struct declared_service *d)
 {
-	return up_is_awaited(u, m, "") || up_is_awaited(u, m, ":completed");
+	return up_is_awaited(u, d, "") || up_is_awaited(u, d, ":completed");
 }
 
-static void tell_of_member(const struct up *u, const struct declared_service *m,
-			   const struct task *t)
+static void tell_of_service(const struct up *u, const struct declared_service *d,
+			    const struct task *t)
 {
 	const struct project *p = &u->project;
 	const struct task *old = project_find_task(&u->before, t->meta.id);
 	const int had_slot = project_slot(&u->before, t).current != NULL;
 
-	if (t->status.state < TASK_ASSIGNED && (u->o.no_start <= 0 || t->status.err)) {
-		project_tell_task(p, m->stored, t, "Waiting");
-		if (u->o.no_start > 0)
+	if (t->status.state < TASK_ASSIGNED && (up_starts_containers(u) || t->status.err)) {
+		project_tell_task(p, d->stored, t, "Waiting");
+		if (!up_starts_containers(u))
 			cli_printf(p->cli, CLI_ERR, "warning: %s has no container yet: %s\n",
-				   m->details->key, t->status.err);
+				   d->details->key, t->status.err);
 		return;
 	}
 	if (!old && had_slot)
-		project_tell_task(p, m->stored, t, "Stopped");
+		project_tell_task(p, d->stored, t, "Stopped");
 	if (!old)
-		project_tell_task(p, m->stored, t, had_slot ? "Recreated" : "Created");
-	if (u->o.no_start > 0)
+		project_tell_task(p, d->stored, t, had_slot ? "Recreated" : "Created");
+	if (!up_starts_containers(u))
 		return;
 	if (old && t->status.run && t->status.run->activity == ACTIVITY_RESTARTING)
-		project_tell_task(p, m->stored, t, "Restarting");
+		project_tell_task(p, d->stored, t, "Restarting");
 	else
-		project_tell_task(p, m->stored, t,
+		project_tell_task(p, d->stored, t,
 				  old && !project_is_resting(old) ? "Running" : "Started");
-	if ((u->o.wait > 0 || is_awaited_fully(u, m)) &&
+	if ((u->o.wait > 0 || is_awaited_fully(u, d)) &&
 	    (project_is_resting(t) || condition_of_task(t) == SLOT_READY))
-		project_tell_task(p, m->stored, t, project_is_resting(t) ? "Exited" : "Healthy");
+		project_tell_task(p, d->stored, t, project_is_resting(t) ? "Exited" : "Healthy");
 }
 
 /* Tools that find containers by Compose's labels would take a replaced one for a replica. It stays
- * for its logs unless its successor has started. */
-static void remove_replaced_containers(const struct up *u, const struct declared_service *m,
-				       const struct task *successor, const struct list *tasks)
+ * for its logs unless its replacement has started. */
+static void remove_replaced_containers(const struct up *u, const struct declared_service *d,
+				       const struct task *replacement, const struct list *tasks)
 {
 	struct cli *cli = u->project.cli;
 	struct errmsg ignored = { "" }; /* the container goes with its task at the latest */
 
-	if (project_find_task(&u->before, successor->meta.id) || !task_has_begun(successor))
+	if (project_find_task(&u->before, replacement->meta.id) || !task_has_begun(replacement))
 		return;
-	for (const struct task *old = NULL; project_next_task(&u->before, m->stored, &old);) {
+	for (const struct task *old = NULL; project_next_task(&u->before, d->stored, &old);) {
 		const struct task *t = project_find_task(tasks, old->meta.id);
 		const struct container_status *c = t ? t->status.container_status : NULL;
 
 		if (c && slice_of(c->container_id).len && task_is_active(old) && task_is_dead(t) &&
-		    in_place_is_set(&t->spec) && condition_shares_slot(t, successor))
+		    in_place_is_set(&t->spec) && condition_shares_slot(t, replacement))
 			(void)cli_send(cli, "DELETE",
 				       cli_path(cli->arena, "/containers/%s", c->container_id),
 				       SLICE(""), &ignored);
@@ -95,15 +95,15 @@ static void remove_replaced_containers(const struct up *u, const struct declared
 }
 
 /* An earlier command has told of the hooks of a task that it has made. */
-static int conclude_task(struct up *u, const struct declared_service *m, const struct task *t,
+static int conclude_task(struct up *u, const struct declared_service *d, const struct task *t,
 			 const struct list *tasks)
 {
 	if (!project_find_task(&u->before, t->meta.id) &&
-	    project_check_hooks(&u->project, m->stored, t, &u->msg) < 0)
+	    project_check_hooks(&u->project, d->stored, t, &u->msg) < 0)
 		return ERR_IO;
-	remove_replaced_containers(u, m, t, tasks);
+	remove_replaced_containers(u, d, t, tasks);
 	if (!u->has_board)
-		tell_of_member(u, m, t);
+		tell_of_service(u, d, t);
 	return 0;
 }
 
@@ -118,16 +118,16 @@ static void note_dropped_replicas(struct conclusion *x, const struct list *tasks
 {
 	const struct project *p = &x->up->project;
 
-	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++)
+	for (const struct declared_service *d = p->declared; d < p->declared + p->count; d++)
 		for (const struct task *was = NULL;
-		     m->is_chosen && project_next_task(&x->up->before, m->stored, &was);)
+		     d->is_chosen && project_next_task(&x->up->before, d->stored, &was);)
 			if (!project_find_task(tasks, was->meta.id) &&
 			    !project_slot(tasks, was).current)
 				stack_removal_add(p->cli->arena, &x->dropped, was);
 }
 
 /* When those have gone, says what became of the others. */
-static int look_at_members(void *context, struct arena *a, struct errmsg *msg)
+static int look_at_services(void *context, struct arena *a, struct errmsg *msg)
 {
 	struct conclusion *x = context;
 	struct up *u = x->up;
@@ -146,21 +146,21 @@ static int look_at_members(void *context, struct arena *a, struct errmsg *msg)
 	}
 	if (err == 0)
 		note_dropped_replicas(x, &tasks);
-	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++)
+	for (const struct declared_service *d = p->declared; d < p->declared + p->count; d++)
 		for (const struct task *t = NULL;
-		     m->is_chosen && project_next_task(&tasks, m->stored, &t);)
+		     d->is_chosen && project_next_task(&tasks, d->stored, &t);)
 			if (task_is_active(t) && err == 0)
-				err = conclude_task(u, m, t, &tasks);
+				err = conclude_task(u, d, t, &tasks);
 	return err < 0 ? err : 1;
 }
 
 /* Returns an exit status. */
-static int conclude_members(struct up *u)
+static int conclude_services(struct up *u)
 {
 	struct cli *cli = u->project.cli;
 	struct conclusion x = { u, cli->now_ms(cli) + STACK_GONE_MS, { .stack = u->project.name } };
 	const int result = waiting_run(
-		&(struct waiting_loop){ cli, look_at_members, &x, .is_eager = 1 }, &u->msg);
+		&(struct waiting_loop){ cli, look_at_services, &x, .is_eager = 1 }, &u->msg);
 
 	if (result < 0)
 		return cli_failed(cli, &u->msg);
@@ -181,7 +181,7 @@ struct progress_goal up_goal(const struct project *p, const struct option_number
 	};
 }
 
-static int is_only_optional(const struct up *u, const struct declared_service *m)
+static int is_only_optional(const struct up *u, const struct declared_service *d)
 {
 	const struct project *p = &u->project;
 	int is_optional = 0;
@@ -189,9 +189,9 @@ static int is_only_optional(const struct up *u, const struct declared_service *m
 	for (const struct declared_service *o = p->declared; o < p->declared + p->count; o++) {
 		for (uint32_t k = 0; k < o->after->count && (o->is_chosen || o == u->one_off);
 		     k++) {
-			if (project_find(p, o->after->items[k]) != m)
+			if (project_find(p, o->after->items[k]) != d)
 				continue;
-			if (!project_labels_is_optional(o->spec, m->spec->name))
+			if (!project_labels_is_optional(o->spec, d->spec->name))
 				return 0;
 			is_optional = 1;
 		}
@@ -213,18 +213,18 @@ static int hold_dependents(struct up *u)
 
 	if (project_tasks(p, p->cli->arena, TASKS_NEWEST, &tasks, &u->msg) < 0)
 		return CLI_FAILED;
-	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
+	for (const struct declared_service *d = p->declared; d < p->declared + p->count; d++) {
 		const struct task *last =
-			m->is_chosen ? project_last_task(&tasks, m->stored) : NULL;
+			d->is_chosen ? project_last_task(&tasks, d->stored) : NULL;
 
-		if (!last || last->status.state > TASK_PENDING || !m->after->count ||
-		    !in_place_is_set(&last->spec) || project_last_task(&u->before, m->stored))
+		if (!last || last->status.state > TASK_PENDING || !d->after->count ||
+		    !in_place_is_set(&last->spec) || project_last_task(&u->before, d->stored))
 			continue;
-		for (uint32_t k = 0; k < m->after->count && !has_failed; k++)
-			has_failed = dependency_order_is_hopeless(p, m->stored, m->after->items[k],
+		for (uint32_t k = 0; k < d->after->count && !has_failed; k++)
+			has_failed = dependency_order_is_hopeless(p, d->stored, d->after->items[k],
 								  &tasks, &u->msg);
-		names = strings_with(p->cli->arena, &names, m->spec->name);
-		dependency_order_add(&stop, m->stored);
+		names = strings_with(p->cli->arena, &names, d->spec->name);
+		dependency_order_add(&stop, d->stored);
 	}
 	if (!has_failed)
 		return CLI_FAILED;
@@ -237,12 +237,12 @@ static int hold_dependents(struct up *u)
 }
 
 /* A container that has restarted may only be between two crashes. */
-static int was_running_well(const struct up *u, const struct declared_service *m)
+static int was_running_well(const struct up *u, const struct declared_service *d)
 {
-	for (const struct task *t = NULL; project_next_task(&u->before, m->stored, &t);)
+	for (const struct task *t = NULL; project_next_task(&u->before, d->stored, &t);)
 		if (task_is_active(t) && t->status.run && t->status.run->restarts)
 			return 0;
-	return !project_all_rest(m->stored, &u->before);
+	return !project_all_rest(d->stored, &u->before);
 }
 
 static void announce_conclusion(const struct up *u)
@@ -259,52 +259,95 @@ void up_announce_wait(const struct up *u)
 	const struct project *p = &u->project;
 	uint32_t chosen = 0;
 
-	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++)
-		chosen += m->is_chosen || m->is_kept;
-	if (u->revision || u->one_off || p->is_dry || chosen < 2 ||
-	    (u->o.detach <= 0 && u->o.wait <= 0))
+	for (const struct declared_service *d = p->declared; d < p->declared + p->count; d++)
+		chosen += d->is_chosen || d->skips_deploy;
+	if (u->revision || u->one_off || p->is_dry || chosen < 2 || !up_is_detached(u))
 		return;
 	stack_look_announce(p->cli, p->cli->arena, p->name);
 	announce_conclusion(u);
 }
 
-int up_wait(struct up *u)
+/* Returns true if `up` succeeds only when the services work, and not as soon as they start. */
+static bool needs_working_services(const struct up *u)
 {
-	struct project *p = &u->project;
+	return u->o.wait > 0 || u->o.rolls_back > 0;
+}
+
+static bool is_start_enough(const struct up *u, const struct declared_service *d)
+{
+	if (needs_working_services(u))
+		return false;
+	/* Another service waits for its health or its end. */
+	if (is_awaited_fully(u, d))
+		return false;
+	return !strings_have(&u->proving, d->spec->name);
+}
+
+/* Returns true if the service must listen on the ports of its routes. */
+static bool must_serve_routes(const struct up *u, const struct declared_service *d)
+{
+	return needs_working_services(u) && labelled_is_server(d->spec) &&
+	       !up_is_awaited(u, d, ":completed");
+}
+
+static void add_to_goal(const struct up *u, const struct declared_service *d,
+			struct progress_goal *goal)
+{
+	struct arena *a = u->project.cli->arena;
+	const char *name = d->spec->name;
+
+	if (up_starts_containers(u) && up_is_awaited(u, d, ""))
+		goal->healthy = strings_with(a, &goal->healthy, name);
+	if (must_serve_routes(u, d))
+		goal->servers = strings_with(a, &goal->servers, name);
+	if (d->skips_deploy)
+		goal->kept = strings_with(a, &goal->kept, name);
+	if (u->o.wait > 0 && !was_running_well(u, d))
+		goal->fresh = strings_with(a, &goal->fresh, name);
+	if (is_only_optional(u, d))
+		goal->optional = strings_with(a, &goal->optional, name);
+	if (is_start_enough(u, d))
+		goal->started = strings_with(a, &goal->started, name);
+}
+
+/* names: gets the services to wait for. */
+static struct progress_goal make_goal(const struct up *u, struct strings *names)
+{
+	const struct project *p = &u->project;
 	struct arena *a = p->cli->arena;
 	struct progress_goal goal = up_goal(p, &u->o.wait_timeout);
-	struct strings names = { NULL, 0 };
 
-	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
-		if ((m->is_chosen || m == u->one_off) && u->o.no_start <= 0)
-			progress_add_order(a, &goal, m->after);
-		if (!m->is_chosen || (u->o.no_start > 0 && !project_is_stopped(m->stored)))
+	for (const struct declared_service *d = p->declared; d < p->declared + p->count; d++) {
+		if ((d->is_chosen || d == u->one_off) && up_starts_containers(u))
+			progress_add_order(a, &goal, d->after);
+		if (!d->is_chosen)
 			continue;
-		names = strings_with(a, &names, m->spec->name);
-		if (up_is_awaited(u, m, "") && u->o.no_start <= 0)
-			goal.healthy = strings_with(a, &goal.healthy, m->spec->name);
-		if (labelled_is_server(m->spec) && !up_is_awaited(u, m, ":completed") &&
-		    (u->o.wait > 0 || u->o.rolls_back > 0))
-			goal.servers = strings_with(a, &goal.servers, m->spec->name);
-		if (m->is_kept)
-			goal.kept = strings_with(a, &goal.kept, m->spec->name);
-		if (u->o.wait > 0 && !was_running_well(u, m))
-			goal.fresh = strings_with(a, &goal.fresh, m->spec->name);
-		if (is_only_optional(u, m))
-			goal.optional = strings_with(a, &goal.optional, m->spec->name);
-		if (u->o.wait <= 0 && u->o.rolls_back <= 0 && !is_awaited_fully(u, m) &&
-		    !strings_have(&u->proving, m->spec->name))
-			goal.started = strings_with(a, &goal.started, m->spec->name);
+		/* With --no-start, only a stopped service has containers to come. */
+		if (!up_starts_containers(u) && !project_is_stopped(d->stored))
+			continue;
+		*names = strings_with(a, names, d->spec->name);
+		add_to_goal(u, d, &goal);
 	}
 	goal.has_board = u->has_board;
 	goal.ignores_schedules = 1;
 	goal.is_judged = u->o.rolls_back > 0;
-	goal.awaits_ports = u->o.wait > 0 || u->o.rolls_back > 0;
+	goal.awaits_ports = needs_working_services(u);
+	return goal;
+}
+
+/* After Ctrl-C it returns 0, and the caller notices the signal. */
+int up_wait(struct up *u)
+{
+	struct project *p = &u->project;
+	struct strings names = {};
+	struct progress_goal goal = make_goal(u, &names);
+
 	u->starts.limit_ms = goal.timeout_ms;
 	if (dependency_order_finish(&u->starts, &u->msg) < 0)
 		return cli_failed(p->cli, &u->msg);
 	if (p->is_dry || !names.count)
 		return 0;
+	/* The nodes need a moment to report on the port of a new route. */
 	if (u->has_new_route && goal.awaits_ports && p->cli->wait(p->cli, CONDITION_PORT_NEWS_MS))
 		return 0;
 	if (progress_wait_for(p->cli, names.items, names.count, &goal) != 0)
@@ -313,7 +356,7 @@ int up_wait(struct up *u)
 		return 0;
 	one_host_warn_of_traefik(p, &u->host);
 	announce_conclusion(u);
-	if (conclude_members(u) != 0)
+	if (conclude_services(u) != 0)
 		return CLI_FAILED;
 	return host_ports_check(p, &u->host, u->has_busy_port);
 }

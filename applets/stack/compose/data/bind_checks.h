@@ -1,0 +1,18 @@
+/* bind_checks.h - refuses a bind that no node could serve, and notes the folders to create. Pure.
+ *
+ * Each function returns 0, or an error with w->msg. Only for binds.c.
+ */
+#ifndef SB_APPLETS_STACK_COMPOSE_DATA_BIND_CHECKS_H
+#define SB_APPLETS_STACK_COMPOSE_DATA_BIND_CHECKS_H
+#include "applets/stack/compose/data/bind_walk.h"
+
+/* Checks a source on this host. A missing one becomes a folder, if the file allows that. */
+int bind_checks_source(struct bind_walk *w, const struct declared_service *d,
+		       const struct stack_bind *b);
+/* Checks a bind that the managers do not know as a volume. */
+int bind_checks_new(struct bind_walk *w, const struct declared_service *d,
+		    const struct stack_bind *b);
+/* Checks a path of which each node has its own. */
+int bind_checks_each_node(struct bind_walk *w, const struct declared_service *d,
+			  const struct stack_bind *b);
+#endif

@@ -1,0 +1,173 @@
+/* Implements bind_origin.h. */
+#include "applets/stack/compose/data/bind_origin.h"
+#include "applets/stack/compose/data/data_nodes.h"
+#include "applets/stack/compose/data/node_constraint.h"
+#include <string.h>
+#include "applets/lib/cli/node_volumes.h"
+#include "applets/lib/model/affinity_label.h"
+#include "applets/lib/model/settings.h"
+
+void bind_origin_begin(struct bind_walk *w, const struct declared_service *d)
+{
+	w->constrained_to = node_constraint_find(d, w->host);
+	w->home = d->near_node ? d->near_node : project_volume_find_node(w->project);
+	if (!w->home && !d->details->is_placed)
+		w->home = data_nodes_find_home(w->release);
+	w->local_path = w->empty_path = nullptr;
+}
+
+bool bind_origin_joins(struct bind_walk *w, const struct declared_service *d,
+		       const struct stack_bind *b, const struct json *v)
+{
+	struct arena *a = w->project->cli->arena;
+	const struct mount *bind = project_bind_mount(d, b);
+	const char *name = json_text(a, v, "Name"), *path = persistent_path(name);
+	const char *node = json_text(a, v, "NodeID");
+
+	/* Only a folder or tie with a home counts. */
+	if (!path || !*node)
+		return false;
+	/* A path of the checkout goes by the record instead (checkout_choice.h). */
+	if (b->is_users)
+		return false;
+	const bool lies_within = host_path_is_within(bind->source, path);
+
+	if (!lies_within && !host_path_is_within(path, bind->source))
+		return false;
+	/* A service whose node is settled means that node's path. */
+	if (w->constrained_to || d->details->is_placed)
+		return false;
+	if (d->near_node && strcmp(d->near_node, node) != 0)
+		return false;
+	/* An unused tie has neither data nor a service to be with. */
+	if (persistent_is_tie(name) && !json_count(json_get(v, "Users")))
+		return false;
+	if (strcmp(node, w->host->node_id) == 0)
+		return true;
+	/* The files have moved away from this host. */
+	if (lies_within && node_volumes_holder(v, w->host->node_id))
+		return true;
+	/* Two writers of one path stay apart: each host may have its own /srv/db. */
+	if (!bind->read_only && strcmp(name, bind->source) == 0)
+		return false;
+	/* The other host's files are meant unless this host has its own. */
+	return !w->host->is_here || bind_walk_look(w, bind->source) != PATH_FILLED;
+}
+
+/* Returns the id of the node with such a folder, if possible this host; or NULL. */
+static const char *find_overlapping_home(struct bind_walk *w, const struct declared_service *d,
+					 const struct stack_bind *b)
+{
+	const char *node = NULL;
+
+	for (const struct json *v = json_first(w->project->volumes); v; v = json_next(v))
+		if (!slice_is(slice_of(node), w->host->node_id) && bind_origin_joins(w, d, b, v))
+			node = json_text(w->project->cli->arena, v, "NodeID");
+	return node;
+}
+
+enum new_path {
+	NEW_PATH_ELSEWHERE, /* it overlaps a folder of another node, and belongs there */
+	NEW_PATH_OF_SYSTEM, /* any host can make it, and it holds no data */
+	NEW_PATH_LOCAL, /* it means the files of this host */
+	NEW_PATH_EMPTY, /* it can begin on any host */
+};
+
+/* beside: id of the node with a folder that overlaps the path, or NULL. */
+static enum new_path classify_new_path(struct bind_walk *w, const struct stack_bind *b,
+				       const struct mount *bind, const char *name,
+				       const char *beside)
+{
+	if (beside && strcmp(beside, w->host->node_id) != 0)
+		return NEW_PATH_ELSEWHERE;
+	if (!b->is_users && bind_walk_is_hosts_path(bind->source))
+		return NEW_PATH_OF_SYSTEM;
+	if (beside)
+		return NEW_PATH_LOCAL;
+	/* From another computer, the command cannot see that the path is empty. */
+	if (!w->host->is_here)
+		return NEW_PATH_LOCAL;
+	/* A path that is only read means this host's files, even if they have yet to come. */
+	if (persistent_is_tie(name))
+		return NEW_PATH_LOCAL;
+	/* With options, the engine of another host may not create the folder. */
+	if (bind->bind_options)
+		return NEW_PATH_LOCAL;
+	if (w->release->options->folders.value == FOLDERS_CHECKOUT)
+		return NEW_PATH_LOCAL;
+	return bind_walk_look(w, bind->source) == PATH_FILLED ? NEW_PATH_LOCAL : NEW_PATH_EMPTY;
+}
+
+void bind_origin_note_new_path(struct bind_walk *w, const struct declared_service *d,
+			       const struct stack_bind *b, const char *name)
+{
+	const struct mount *bind = project_bind_mount(d, b);
+	const char *beside = find_overlapping_home(w, d, b);
+
+	switch (classify_new_path(w, b, bind, name, beside)) {
+	case NEW_PATH_ELSEWHERE:
+		w->home = beside;
+		w->empty_path = bind->source;
+		break;
+	case NEW_PATH_OF_SYSTEM:
+		if (beside)
+			w->home = beside;
+		break;
+	case NEW_PATH_LOCAL:
+		w->local_path = bind->source;
+		break;
+	case NEW_PATH_EMPTY:
+		w->empty_path = bind->source;
+		break;
+	}
+}
+
+int bind_origin_choose(const struct bind_walk *w, struct declared_service *d)
+{
+	const struct project *p = w->project;
+
+	if (w->constrained_to)
+		d->origin = w->constrained_to;
+	else if (w->home && !w->local_path)
+		d->origin = w->home;
+	else
+		d->origin = w->host->node_id;
+	const bool has_data_elsewhere =
+		d->stored && d->data_node && strcmp(d->data_node, d->origin) != 0;
+
+	if (w->local_path && has_data_elsewhere)
+		return errmsg_set(
+			w->msg, ERR_EXISTS,
+			"%s: %s has its data on %s, but would need %.150s of %s: first "
+			"bring the data there with 'swarmbox volume move'%s",
+			d->details->place, d->details->key, project_volume_host(p, d->data_node),
+			w->local_path, w->host->name,
+			project_path_key(p, w->local_path) ? ", or add --folders=swarm" : "");
+	if (w->empty_path && strcmp(d->origin, w->host->node_id) != 0)
+		cli_printf(p->cli, CLI_ERR, "%s gets %s on %s, beside the other data\n",
+			   d->details->key, w->empty_path, project_volume_host(p, d->origin));
+	return 0;
+}
+
+/* Returns the service's ORIGIN_LABEL. That counts only for new folders, so it stays when the old
+ * ones have moved: a new value would make a revision without a release. */
+static const char *name_origin(const struct bind_walk *w, const struct declared_service *d)
+{
+	if (!d->stored || d->origin != w->home)
+		return d->origin;
+	const struct service_spec *had = &d->stored->spec;
+	const char *folders = labels_get(&had->task_template.container_spec->labels, FOLDERS_LABEL);
+	const char *origin = labels_get(&had->labels, ORIGIN_LABEL);
+
+	return origin && slice_is(slice_of(folders),
+				  labels_get(&d->container->labels, FOLDERS_LABEL)) ?
+		       origin :
+		       d->origin;
+}
+
+void bind_origin_label(const struct bind_walk *w, struct declared_service *d)
+{
+	if (persistent_has_folders(d->container))
+		d->spec->labels = labels_with(w->project->cli->arena, &d->spec->labels,
+					      ORIGIN_LABEL, name_origin(w, d));
+}

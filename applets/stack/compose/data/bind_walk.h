@@ -1,0 +1,39 @@
+/* bind_walk.h - the state of binds_prepare, and its view of this host's disk. Pure.
+ *
+ * Only for binds.c and the modules that it calls.
+ */
+#ifndef SB_APPLETS_STACK_COMPOSE_DATA_BIND_WALK_H
+#define SB_APPLETS_STACK_COMPOSE_DATA_BIND_WALK_H
+#include "applets/stack/compose/data/release_plan.h"
+
+struct bind_walk {
+	struct release_plan *release;
+	struct project *project;
+	const struct host *host;
+	struct strings written; /* sources of the project's binds with data */
+	struct strings *missing; /* the folders that the caller must create */
+	struct errmsg *msg;
+	/* The command may run in a container, where a path is not the host's. This names the first
+	 * such path, and ends the command. */
+	struct errmsg unseen;
+	/* Of the present service; each may be NULL: */
+	const char *constrained_to; /* id of the node in its constraint so far */
+	const char *home; /* id of the node with its other data */
+	const char *local_path; /* a new path whose files only this host has */
+	const char *empty_path; /* a new folder that any host can make */
+};
+
+enum path_content { PATH_MISSING, PATH_EMPTY, PATH_FILLED };
+
+/* Says what this computer has at a path. A file counts as PATH_FILLED. May set w->unseen; from then
+ * on, it returns PATH_EMPTY, for which nothing is printed or created. */
+enum path_content bind_walk_look(struct bind_walk *w, const char *path);
+/* Returns true if the command runs on that node. NULL stands for the manager that answers. */
+bool bind_walk_is_here(const struct bind_walk *w, const char *node_id);
+/* Returns the path without links, as far as it exists on this host. */
+const char *bind_walk_resolve(const struct bind_walk *w, const char *path);
+/* Returns true for a path that any host can make for the project, and that holds no data. */
+bool bind_walk_is_hosts_path(const char *path);
+/* Returns true if the managers wait for the volume's data to return. */
+bool bind_walk_is_lost(const struct json *volume);
+#endif

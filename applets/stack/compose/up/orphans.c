@@ -1,0 +1,42 @@
+/* Implements orphans.h. */
+#include "applets/stack/compose/up/orphans.h"
+#include "applets/stack/compose/commands.h"
+#include "applets/lib/model/settings.h"
+
+int orphans_exist(const struct project *p)
+{
+	for (uint32_t i = 0; i < p->service_count; i++)
+		if (!project_find(p, p->services[i].spec.name))
+			return 1;
+	return 0;
+}
+
+int orphans_remove_or_warn(struct up *u, int removes)
+{
+	struct project *p = &u->project;
+	int warns = !removes && !project_is_set(p, "COMPOSE_IGNORE_ORPHANS");
+	struct list ended = { NULL, 0 };
+
+	for (const struct service *s = p->services; s < p->services + p->service_count && warns;
+	     s++)
+		if (!project_find(p, s->spec.name) &&
+		    !strings_have(&p->stack.inactive, project_key_of(p, s)))
+			cli_printf(p->cli, CLI_ERR,
+				   "warning: the files no longer have the service %s: "
+				   "--remove-orphans removes it\n",
+				   project_key_of(p, s));
+	for (uint32_t i = 0; i < p->one_offs.count; i++) {
+		const struct service *s = LIST_AT(&p->one_offs, struct service, i);
+		const struct task *t = project_last_task(&u->before, s);
+
+		if (t && (task_is_dead(t) || in_place_has_ended(t)) &&
+		    !labels_get(&s->spec.labels, ONE_OFF_REMOVE_LABEL))
+			project_add_service(p, &ended, s);
+	}
+	if (ended.count && warns)
+		cli_printf(p->cli, CLI_ERR,
+			   "warning: 'run' has left %u orphan container(s): "
+			   "--remove-orphans removes them\n",
+			   ended.count);
+	return removes ? compose_down_services(p, &ended, &(struct down_options){ 0 }) : 0;
+}

@@ -1,0 +1,274 @@
+/* Implements recreation.h. */
+#include "applets/stack/compose/up/recreation.h"
+#include "applets/stack/compose/project/project_state.h"
+#include "applets/stack/compose/up/config_hash.h"
+#include "applets/stack/compose/up/healthchecks.h"
+#include <assert.h>
+#include <string.h>
+#include "applets/lib/model/settings.h"
+#include "applets/lib/routes/labelled.h"
+
+/* Returns 1 if only a new task can run the service soon: all its tasks have ended, or wait for a
+ * long delay. */
+static int has_service_ended(const struct service *s, const struct list *tasks)
+{
+	for (const struct task *t = NULL; project_next_task(tasks, s, &t);)
+		if (task_is_active(t) && !task_is_dead(t) &&
+		    !(condition_has_long_delay(t) &&
+		      condition_find_ended(tasks->items, tasks->count, t)))
+			return 0;
+	return project_last_task(tasks, s) != NULL;
+}
+
+/* Returns 1 if the file has a policy for the service's updates, or if its last update failed. */
+static int must_prove_update(const struct declared_service *d)
+{
+	const struct update_status *last = d->stored->update_status;
+
+	return d->spec->update_config || settings_of_service(d->spec).deadline_ns ||
+	       (last && last->state == UPDATE_PAUSED);
+}
+
+/* Returns 1 if a container of the stored version may only be slow, as in a long migration. */
+static int may_service_recover(const struct up *u, const struct declared_service *d)
+{
+	for (const struct task *t = NULL; project_next_task(&u->before, d->stored, &t);)
+		if (condition_may_recover(t))
+			return 1;
+	return 0;
+}
+
+/* Returns 1 if a label names a port for a route that the stored service lacks. */
+static int has_new_route_port(const struct declared_service *d)
+{
+	const struct service_spec *had = &d->stored->spec;
+
+	for (uint32_t i = 0; labelled_has_routes(d->spec) && service_labels_at(d->spec, i); i++) {
+		const struct label *l = service_labels_at(d->spec, i);
+		const struct labels *old = i < d->spec->labels.count ?
+						   &had->labels :
+						   &had->task_template.container_spec->labels;
+
+		if (labelled_key_ends(l->key, ".port") &&
+		    !slice_is(slice_of(labels_get(old, l->key)), l->value))
+			return 1;
+	}
+	return 0;
+}
+
+/* Returns true if the deploy leaves the stored service as it is. */
+static bool skips_deploy(const struct up *u, const struct service *s, bool has_ended)
+{
+	/* Each update of a job is a new run, which --no-start forbids. */
+	if (s->job_status && !up_starts_containers(u))
+		return true;
+	if (u->o.no_recreate <= 0)
+		return false;
+	/* --no-recreate spares existing containers, so it needs some that can run. */
+	return !has_ended && project_replicas(&s->spec) != 0;
+}
+
+static void choose_for_service(struct up *u, struct declared_service *d, const struct strings *keys)
+{
+	const struct project *p = &u->project;
+	const bool starts = up_starts_containers(u);
+	const bool has_ended =
+		starts && !d->stored->job_status && has_service_ended(d->stored, &u->before);
+	const bool is_named = !keys->count || strings_have(keys, d->details->key);
+	const bool is_forced = (is_named ? u->o.force_recreate : u->o.recreates_all) > 0;
+
+	assert(d->is_chosen && !d->skips_deploy);
+	if (skips_deploy(u, d->stored, has_ended)) {
+		d->is_chosen = 0;
+		/* What a rollback has settled drops out of the command: it is not even started. */
+		d->skips_deploy = !starts || !project_pass_over_settled(p, d->stored, keys);
+	} else if (starts && must_prove_update(d)) {
+		u->proving = strings_with(p->cli->arena, &u->proving, d->spec->name);
+	}
+	d->details->may_recover = may_service_recover(u, d);
+	u->has_new_route |= has_new_route_port(d);
+	d->spec->task_template.force_update = has_ended || is_forced;
+}
+
+int recreation_choose(struct up *u, const struct strings *keys)
+{
+	struct project *p = &u->project;
+
+	if (!p->service_count && !p->one_offs.count)
+		return 0;
+	const int err = project_tasks(p, p->cli->arena, TASKS_SERVING, &u->before, &u->msg);
+
+	for (struct declared_service *d = p->declared; d < p->declared + p->count && err == 0;
+	     d++) {
+		if (d->stored && d->is_chosen)
+			choose_for_service(u, d, keys);
+	}
+	return err;
+}
+
+static int label_hooks(struct cli *cli, const struct declared_service *d, struct errmsg *msg)
+{
+	const struct slice hooks = plan_encode(cli->arena, &hooks_table, &d->details->hooks);
+	struct labels *labels = &d->container->labels;
+	int is_in_place = in_place_is_set(&d->spec->task_template);
+
+	if (is_in_place && d->details->restarts_always)
+		*labels = labels_with(cli->arena, labels, RESTART_ALWAYS_LABEL, "true");
+	if (slice_is(hooks, "{}"))
+		return 0;
+	if (!is_in_place && d->is_chosen)
+		return errmsg_set(
+			msg, ERR_UNSUPPORTED,
+			"%s: \"pre_start\", \"post_start\" and \"pre_stop\" run only if a "
+			"service restarts in place: make them part of its command",
+			d->details->place);
+	if (is_in_place)
+		*labels =
+			labels_with(cli->arena, labels, HOOKS_LABEL, arena_str(cli->arena, hooks));
+	return 0;
+}
+
+/* The managers let nothing wait for a stopped service. So beside one, new services begin stopped,
+ * too, and this command starts all in their order. */
+int recreation_choose_stopped(struct up *u)
+{
+	struct project *p = &u->project;
+	int begins_stopped = !up_starts_containers(u);
+
+	for (const struct declared_service *d = p->declared; d < p->declared + p->count; d++)
+		begins_stopped |=
+			(d->is_chosen || d->skips_deploy) && project_is_stopped(d->stored);
+	for (struct declared_service *d = p->declared; d < p->declared + p->count; d++) {
+		const struct service_mode *mode = &d->spec->mode;
+		struct labels *labels = &d->container->labels;
+
+		if ((mode->replicated || mode->global) && !labels_get(labels, RESTART_LABEL))
+			*labels = labels_with(p->cli->arena, labels, RESTART_LABEL, "in-place");
+		if (label_hooks(p->cli, d, &u->msg) < 0)
+			return ERR_UNSUPPORTED;
+		if (d->is_chosen && healthchecks_check_periods(p, d, &u->msg) < 0)
+			return ERR_INVALID;
+		d->details->is_stopped = begins_stopped && in_place_is_set(&d->spec->task_template);
+		if (up_starts_containers(u) || !d->is_chosen || d->details->is_stopped)
+			continue;
+		if (!mode->replicated)
+			return errmsg_set(&u->msg, ERR_INVALID,
+					  "%s: --no-start needs a replicated service",
+					  d->details->place);
+		if (!d->stored || !project_last_task(&u->before, d->stored))
+			mode->replicated->replicas = arena_new(p->cli->arena, sizeof(uint64_t));
+	}
+	return 0;
+}
+
+static void rerun_dependency(const struct up *u, const struct declared_service *d)
+{
+	/* Only a service that has run to its end, and that the command deploys, runs again. */
+	if (!d->stored || !d->is_chosen || !project_all_rest(d->stored, &u->before))
+		return;
+	/* If possible, its container starts once more. Else it gets a new one. */
+	if (in_place_is_set(&d->spec->task_template) && !config_hash_is_changed(d) &&
+	    u->o.no_deps <= 0)
+		d->details->is_rerun = 1;
+	else if (!project_is_stopped(d->stored))
+		d->spec->task_template.force_update = 1;
+}
+
+/* The managers would take an earlier run of a migration as the go for a changed dependent. */
+void recreation_rerun_awaited(struct up *u)
+{
+	const struct project *p = &u->project;
+
+	for (const struct declared_service *d = p->declared; d < p->declared + p->count; d++) {
+		if (!d->is_chosen || !config_hash_is_changed(d))
+			continue;
+		for (uint32_t k = 0; k < d->after->count; k++) {
+			if (strchr(d->after->items[k], ':')) /* "NAME:completed" */
+				rerun_dependency(u, project_find(p, d->after->items[k]));
+		}
+	}
+}
+
+static bool must_stop_first(const struct up *u, const struct declared_service *d)
+{
+	if (!d->is_chosen || !d->stored || !config_hash_is_changed(d))
+		return false;
+	if (!in_place_is_set(&d->stored->spec.task_template))
+		return false;
+	/* An update would start the replacement of a running task. */
+	if (!up_starts_containers(u))
+		return true;
+	/* An update would stop the task with its own grace period. A policy for updates wins. */
+	return u->o.timeout.given && !d->spec->update_config &&
+	       !project_all_rest(d->stored, &u->before);
+}
+
+struct dependency_order recreation_list_stops(struct up *u)
+{
+	struct project *p = &u->project;
+	struct dependency_order stop = { .project = p,
+					 .kind = DESIRED_STOP,
+					 .timeout = u->o.timeout,
+					 .is_final = 1,
+					 .is_temporary = up_starts_containers(u) };
+
+	for (const struct declared_service *d = p->declared; d < p->declared + p->count; d++) {
+		if (must_stop_first(u, d))
+			dependency_order_add(&stop, d->stored);
+	}
+	return stop;
+}
+
+/* A task that the deploy has replaced starts by itself, and must not run twice. */
+static int needs_start_request(const struct up *u, const struct service *s,
+			       const struct list *newest)
+{
+	for (const struct task *t = NULL; s->job_status && project_next_task(&u->before, s, &t);)
+		if (task_is_of_run(s, t) && in_place_is_cut_short(t))
+			return 1;
+	for (const struct task *t = NULL; project_next_task(&u->before, s, &t);)
+		if ((task_is_active(t) && in_place_is_stopped(t)) ||
+		    (project_awaits_start(t, newest) && project_find_task(newest, t->meta.id)))
+			return in_place_is_set(&s->spec.task_template);
+	return project_is_stopped(s);
+}
+
+/* --scale also holds for a service that has skipped the deploy. */
+static int scale_skipped_service(struct up *u, const struct declared_service *d)
+{
+	const struct replicated_mode *mode = d->spec->mode.replicated;
+
+	if (!d->skips_deploy || !u->o.scales.count)
+		return 0;
+	if (!mode || !mode->replicas || !d->stored->spec.mode.replicated)
+		return 0;
+	return project_scale(u->project.cli, d->stored, *mode->replicas, &u->msg);
+}
+
+int recreation_choose_starts(struct up *u)
+{
+	struct project *p = &u->project;
+	struct list newest = {};
+
+	if (u->before.count)
+		project_announce_tasks(p, TASKS_NEWEST);
+	up_announce_wait(u);
+	int err = project_read_swarm(p, &u->msg);
+
+	u->starts = (struct dependency_order){ .project = p,
+					       .kind = DESIRED_START,
+					       .is_silent = !p->is_dry };
+	if (err == 0 && u->before.count)
+		err = project_tasks(p, p->cli->arena, TASKS_NEWEST, &newest, &u->msg);
+	for (struct declared_service *d = p->declared; d < p->declared + p->count && err == 0;
+	     d++) {
+		/* From here on, the command is about all that it starts. */
+		d->is_chosen = (d->is_chosen || d->skips_deploy) && d->stored;
+		if (!d->is_chosen)
+			continue;
+		err = scale_skipped_service(u, d);
+		if (up_starts_containers(u) && needs_start_request(u, d->stored, &newest))
+			dependency_order_add(&u->starts, d->stored);
+	}
+	return err;
+}

@@ -1,0 +1,27 @@
+/* recreation.h - which services `up` recreates, leaves as they are, stops and starts. Pure.
+ *
+ * The problem. Compose recreates and starts containers itself. Here the managers do that, and they
+ * act only on a changed spec or on a stored stop or start. So `up` must turn --no-recreate,
+ * --force-recreate, --no-start and --timeout into those, and must start what has ended.
+ *
+ * The design. Before the deploy, each service is either deployed, perhaps with a forced update, or
+ * left as it is stored (skips_deploy). After the deploy, all that still rest get a start.
+ *
+ * A function that returns an int gives 0, or an error with u->msg. They run in this order.
+ */
+#ifndef SB_APPLETS_STACK_COMPOSE_UP_RECREATION_H
+#define SB_APPLETS_STACK_COMPOSE_UP_RECREATION_H
+#include "applets/stack/compose/up/up.h"
+
+/* Reads u->before, and decides for each chosen service that the swarm has. */
+int recreation_choose(struct up *u, const struct strings *keys);
+/* Lets the services restart in place, and chooses those that begin stopped. */
+int recreation_choose_stopped(struct up *u);
+/* Once the services have their hashes: runs a job again that a changed service waits for. */
+void recreation_rerun_awaited(struct up *u);
+/* Returns the services that must stop before the deploy, for dependency_order_finish. */
+struct dependency_order recreation_list_stops(struct up *u);
+/* After the deploy: reads the swarm again, scales the services that have skipped the deploy, and
+ * sets u->starts. */
+int recreation_choose_starts(struct up *u);
+#endif
