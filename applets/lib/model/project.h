@@ -6,7 +6,7 @@
  *
  * A project may have a folder that the swarm owns, PROJECTS_FOLDER/NAME. Nothing deletes its data.
  *
- *	project/PATH		a folder to which tasks write. It is a volume of its own (persistent.h)
+ *	project/PATH		a folder to which tasks write: a volume of its own (persistent.h)
  *	releases/VERSION/NAME	a read-only folder, or a single file. New content gets a new
  *				version, so a rollback finds the old one. `releases` is one volume
  *	tracked-HASH		the releases' files of a folder to which tasks write (tracked.h)

@@ -9,7 +9,7 @@
  *
  * The commands share these:
  *
- *	project/	loads a project, reads its services and tasks, and starts or stops them in order
+ *	project/	loads a project, reads its services and tasks, and starts or stops them
  *	data/		a project's files and data; begin with release_plan.h
  *	images/		chooses, pulls, builds and pushes images
  *	deployed/	the project as the swarm has it, for commands without a checkout

@@ -386,7 +386,7 @@ static void tell_of_failure(struct following *f, struct arena *a, const struct j
 	f->status = CLI_FAILED;
 }
 
-/* Goes on to the next revision if that is a rollback. Returns 1 if it is none. next may be NULL. */
+/* Goes on to the next revision if that is a rollback, else returns 1. next may be NULL. */
 static int follow_rollback(struct following *f, const struct json *next)
 {
 	if (f->is_brief || !number_of_member(next, "Restores"))

@@ -281,10 +281,12 @@ int services_load_hosts(struct loader *l, const struct yaml *node, void *to);	/*
 
 /* ---- the sections of a file ---- */
 
-int build_keys_load(struct loader *l, const struct yaml *value, void *to);	/* struct stack_build * */
+/* Loads a struct stack_build *. */
+int build_keys_load(struct loader *l, const struct yaml *value, void *to);
 /* Gives all builds their bases, once the services are loaded. */
 int build_keys_link(struct loader *l);
-int build_keys_load_pull_policy(struct loader *l, const struct yaml *value, void *to);	/* int */
+/* Loads an int. */
+int build_keys_load_pull_policy(struct loader *l, const struct yaml *value, void *to);
 
 /* `external:` of a network or volume: true, false, or a mapping with a name. */
 struct external {

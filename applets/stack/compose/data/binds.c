@@ -30,7 +30,7 @@ static bool is_of_each_node(const struct bind_walk *w, const struct declared_ser
 	const char *path = project_bind_mount(d, b)->source;
 	struct tar_entry e;
 
-	/* A path in the project, or one that begins with . or ~, means files of one host. */
+	/* A path in the project, or with a leading . or ~, means files of one host. */
 	if (b->is_users)
 		return false;
 	if (host_path_is_of_system(path))
@@ -229,8 +229,7 @@ static int follow_known_folder(struct bind_walk *w, struct declared_service *d,
 		tell_of_other_folder(w, d, bind, v, has_files ? name : nullptr);
 		return 0;
 	}
-	/* An empty folder must not stand in for one that services use, or that the managers
-	 * await. */
+	/* An empty folder must not stand in for data that is in use, or awaited. */
 	if (json_count(json_get(v, "Users")) || bind_walk_is_lost(v))
 		return 0;
 	return bind_checks_source(w, d, b);

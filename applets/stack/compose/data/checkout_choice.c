@@ -124,6 +124,17 @@ static enum folder_choice choose_folder(struct bind_walk *w, const struct bound_
 	return moved_checkout_is_here(w->release, f->key) ? CHOICE_MOVED : CHOICE_RECORDED;
 }
 
+static void warn_of_left_folder(const struct bind_walk *w, const struct bound_folder *f,
+				const struct recorded_folder *old)
+{
+	struct cli *cli = w->project->cli;
+
+	if (!persistent_is_tie(old->name))
+		cli_printf(cli, CLI_ERR,
+			   "warning: %s takes the place of %s on %s, whose data stays there\n",
+			   f->name, old->name, json_text(cli->arena, old->volume, "Host"));
+}
+
 /* Says so only once for each folder. */
 static void note_moved_folder(struct bind_walk *w, const struct bound_folder *f,
 			      const struct recorded_folder *old)
@@ -214,11 +225,7 @@ int checkout_choice_find(struct bind_walk *w, const struct bound_folder *f, cons
 	case CHOICE_NO_LOSS:
 		break;
 	case CHOICE_ASKED:
-		if (!persistent_is_tie(old.name))
-			cli_printf(
-				cli, CLI_ERR,
-				"warning: %s takes the place of %s on %s, whose data stays there\n",
-				f->name, old.name, json_text(cli->arena, old.volume, "Host"));
+		warn_of_left_folder(w, f, &old);
 		break;
 	case CHOICE_MOVED:
 		note_moved_folder(w, f, &old);

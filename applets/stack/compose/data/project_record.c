@@ -379,7 +379,7 @@ static struct project_record begin_next_record(const struct release_plan *r,
 	struct project_record next = r->stored.meta.id ? r->stored : r->next;
 
 	switch (moment) {
-	case RECORD_AFTER_SYNC: /* the deploy may yet fail, so the services have their old folders */
+	case RECORD_AFTER_SYNC: /* the services still have their old folders */
 		next.folders = r->stored.folders;
 		next.has_own_folder = r->stored.has_own_folder;
 		break;

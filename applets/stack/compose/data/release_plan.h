@@ -47,7 +47,7 @@ struct bind_root {
 	struct strings constraints; /* of their services */
 	bool is_written, is_file;
 	bool is_used; /* by a chosen service */
-	bool needs_checkout; /* a service has it without a volume, so it cannot leave its checkout */
+	bool needs_checkout; /* a service has it without a volume, so it cannot move */
 	/* The version of a writable file that tasks have in place of the record's, as after a
 	 * rollback; or NULL. */
 	const char *other_version;

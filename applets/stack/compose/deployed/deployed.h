@@ -1,9 +1,9 @@
 /* deployed.h - a project as the swarm runs it, for `run`, `scale` and `config` without a checkout.
  * Pure.
  *
- *	files_or_deployed.c	decides whether a command takes the folder's files or the deployed project
- *	deployed.c	makes a project's services of its services, and starts or scales them
- *	as_compose_file.c	writes the services as a compose file
+ *	files_or_deployed.c	decides which of the two a command is about
+ *	deployed.c		makes a project of the stored services, and starts or scales them
+ *	as_compose_file.c	writes that project as a compose file
  *
  * The services' specs are the only source, so rollbacks, scaling and `service update` count. The
  * compose and env files that the swarm keeps for backups never leave the managers, and neither do

@@ -32,7 +32,7 @@ struct declared_service {
 	struct strings *after;
 	int is_chosen; /* the command is about it */
 	int skips_deploy; /* --no-recreate: it is started and scaled, but not deployed */
-	int has_void_ports; /* after host_networks_prepare: its internal networks have taken its ports */
+	int has_void_ports; /* its networks are all internal, so it has lost its ports */
 	int is_constrained; /* after binds_prepare: a constraint keeps it on one host */
 	const char *origin; /* after binds_prepare: id of the node that has its new data */
 	const struct service *stored; /* after project_read_swarm; NULL: the swarm lacks it */
@@ -46,8 +46,7 @@ struct declared_service {
 	/* After data_nodes_locate, each perhaps NULL: id of the node that has its data so far, and
 	 * the same with the data of all services that it shares a mount with. */
 	const char *data_node, *near_node;
-	struct list
-		lan_needs; /* after host_networks_prepare: struct affinity_need, of its networks */
+	struct list lan_needs; /* struct affinity_need, from host_networks_prepare */
 	const char *checkout_files; /* after binds_prepare: for PROJECTS_FILES_LABEL, or NULL */
 };
 
@@ -61,8 +60,7 @@ struct project {
 	int is_quiet; /* no progress */
 	int is_named_by_command; /* by -p, the environment or --env-file: not by its own files */
 	int has_files; /* 0: only -p or a variable has named the project */
-	struct labels
-		sources; /* the compose and env files: absolute path -> its content in base64 */
+	struct labels sources; /* the compose and env files: absolute path -> base64 */
 	struct labels variables; /* from env files and options */
 	struct stack stack;
 	struct declared_service *declared; /* one for each of stack.services */
@@ -70,13 +68,11 @@ struct project {
 	/* After project_read_swarm: */
 	struct plan_state state;
 	struct strings replaced; /* after network_changes_prepare: as in struct plan_state */
-	const char
-		*new_network; /* after network_changes_apply: a replaced network's name, or NULL */
+	const char *new_network; /* the name of a network that `up` has replaced, or NULL */
 	struct service *services; /* the stack's, in the swarm */
 	uint32_t service_count;
 	const struct json *volumes; /* after project_read_volumes */
-	struct strings
-		new_needs; /* after home_choice_label: the services that begin to need a host */
+	struct strings new_needs; /* from home_choice_label: services that begin to need a host */
 	struct list one_offs; /* struct service: those of `run`, which `services` lacks */
 };
 
