@@ -8,6 +8,7 @@
 #include "applets/daemon/daemon.h"
 #include "applets/backup/backup.h"
 #include "applets/daemon/commands.h"
+#include "applets/daemon/install/install_command.h"
 #include "applets/daemon/host/docker_socket.h"
 #include "applets/daemon/doctor/doctor.h"
 #include "applets/daemon/processes/standby.h"

@@ -10,7 +10,7 @@
 #include "applets/lib/cli/advice.h"
 #include "applets/lib/cli/cli.h"
 #include "applets/lib/cli/words.h"
-#include "applets/daemon/commands.h"
+#include "applets/daemon/install/install_command.h"
 #include "applets/daemon/host/daemon_client.h"
 #include "applets/daemon/host/detached.h"
 #include "applets/daemon/host/docker_socket.h"
