@@ -1,6 +1,7 @@
 /* Implements blame.h. */
 #include "applets/manager/history/blame.h"
 #include "applets/manager/orchestrate/loops.h"
+#include "applets/manager/pass/update_state.h"
 #include "applets/lib/engine/project_labels.h"
 
 #define WARM_UP_NS (10 * SECOND_NS) /* a dependency may run before it answers */
@@ -90,16 +91,24 @@ static int is_fault_of_hosts(struct pass *turn, const struct service *s, int64_t
 
 struct bake_status blame_bake_status(struct pass *turn, const struct service *s, int64_t since_ns)
 {
-	const struct bake_status trial = last_good_bake_status(turn, s, since_ns);
-	const int state = s->update_status ? s->update_status->state : UPDATE_NONE;
+	const struct bake_status bake = last_good_bake_status(turn, s, since_ns);
+	const struct bake_status excused = { .has_stumbled = bake.has_stumbled };
 
-	if ((!trial.failure && !trial.is_shaky) || state == UPDATE_PAUSED ||
-	    state == UPDATE_ROLLBACK_PAUSED)
-		return trial;
+	/* Nothing has failed, so there is nothing to excuse. */
+	if (!bake.failure && !bake.is_shaky)
+		return bake;
+	/* The updater has judged the version itself. */
+	if (update_state_is_paused(s))
+		return bake;
 	const int64_t calm_ns = time_after(find_outage_end(turn, s), WARM_UP_NS);
 
-	if (turn->wall_ns < calm_ns || is_fault_of_hosts(turn, s, since_ns))
-		return (struct bake_status){ .has_stumbled = trial.has_stumbled };
-	return trial.is_working && calm_ns > since_ns ? last_good_bake_status(turn, s, calm_ns) :
-							trial;
+	/* A dependency is down, or has only just returned. */
+	if (turn->wall_ns < calm_ns)
+		return excused;
+	if (is_fault_of_hosts(turn, s, since_ns))
+		return excused;
+	/* The version works again after a dependency's outage, so only later failures count. */
+	if (bake.is_working && calm_ns > since_ns)
+		return last_good_bake_status(turn, s, calm_ns);
+	return bake;
 }

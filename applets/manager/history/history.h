@@ -54,11 +54,11 @@ const char *difference_image(const struct service *s);
 /* When the leader must judge again. Zeroed at first; private. */
 struct rollout_watch {
 	int is_current; /* nothing has changed since the last look began */
-	int64_t tried_ns; /* the last look at the revisions on trial */
+	int64_t baking_seen_ns; /* the last look at the baking revisions */
 	int64_t at_ns; /* 0: only after a change */
 	/* A look at many services takes several passes. */
 	char next[ID_LEN + 1]; /* the revision at which it continues; "": it is complete */
-	int64_t try_ns; /* it leaves the revisions on trial until then */
+	int64_t baking_due_ns; /* it leaves the baking revisions until then */
 };
 
 void rollout_status_note(struct rollout_watch *w, const struct change *change);

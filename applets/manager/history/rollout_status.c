@@ -1,12 +1,22 @@
-/* Finds how a stack's newest revision has ended, see history.h.
+/* Decides whether a stack's revision has succeeded or failed. Implements a part of history.h.
  *
- * Only the services that differ from the last success count: an old fault of another service must
- * not undo a deploy. The updater judges updates; new services and jobs have none, so their tasks
- * decide. A failed revision may yet succeed, as when a node returns.
+ * The problem: the client of a deploy may leave at any time, so the leader must find the outcome
+ * from the state alone. And a release that starts well may crash some minutes later.
  *
- * A success is on trial (orchestrate/last_good.h). Its withdrawal undoes nothing: the client has
- * left, and the new version may have written data. */
+ * So a revision is judged in two phases:
+ *
+ * 1. judge_rollout: it succeeds when all its services run, and fails when one of them fails or
+ *    nothing moves for STALL_NS. Only the services that differ from the last success count: an old
+ *    fault of another service must not undo a deploy. The updater judges updates; new services and
+ *    jobs have none, so their tasks decide. A failed revision may yet succeed, as when a node
+ *    returns.
+ * 2. judge_baking: a success bakes (orchestrate/last_good.h). If a service fails meanwhile, it is a
+ *    culprit, and the success is withdrawn: also that of earlier revisions with the same version of
+ *    it. That undoes nothing, as the client has left, and the new version may have written data.
+ *    It only keeps rollbacks from returning there. When the culprits recover, so do the revisions.
+ */
 #include "applets/manager/history/history.h"
+#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include "applets/manager/api/services/deploy_routes.h"
@@ -14,6 +24,7 @@
 #include "applets/manager/history/blame.h"
 #include "applets/manager/orchestrate/autonomy.h"
 #include "applets/manager/orchestrate/loops.h"
+#include "applets/manager/pass/update_state.h"
 #include "applets/lib/routes/labelled.h"
 #include "applets/lib/engine/project_labels.h"
 
@@ -22,21 +33,22 @@
 
 enum { JUDGED_PER_PASS = 100 }; /* services; but a revision is always judged as a whole */
 
-struct hearing {
+/* What one look at a revision has found so far. */
+struct evaluation {
 	struct pass *turn;
 	const struct revision *revision;
-	struct list waits; /* struct wait: all of the revision, sorted */
-	int is_hasty; /* tasks need only run, and not keep running */
+	struct list dependencies; /* struct dependency: all of the revision, sorted */
+	int is_closing; /* the next revision is here: tasks need only run, and not keep running */
 	int is_updating; /* the updater still watches a service */
 	int is_working; /* a task is starting, or a one-off service runs */
 	int64_t stall_ns; /* when the roll-out has failed without further progress */
 	const char *failure, *wait; /* NULL: no service has failed, or is unfinished */
-	struct labels culprits; /* name of a service that fails its trial -> the message */
+	struct labels culprits; /* name of a service that fails while it bakes -> the message */
 	const struct route_records *routes; /* the leader's; may be NULL */
 };
 
 /* One entry of a service's start_after. */
-struct wait {
+struct dependency {
 	const char *entry;
 	const struct service *service;
 };
@@ -54,14 +66,16 @@ static void judge_again_at(struct pass *turn, int64_t at_ns)
 		turn->next_ns = at_ns;
 }
 
-static int compare_waits(const void *left, const void *right)
+static int compare_dependencies(const void *left, const void *right)
 {
-	return strcmp(((const struct wait *)left)->entry, ((const struct wait *)right)->entry);
+	return strcmp(((const struct dependency *)left)->entry,
+		      ((const struct dependency *)right)->entry);
 }
 
-static struct hearing begin_hearing(struct pass *turn, const struct revision *r, int is_hasty)
+static struct evaluation begin_evaluation(struct pass *turn, const struct revision *r,
+					  int is_closing)
 {
-	struct wait *all = NULL;
+	struct dependency *all = NULL;
 	uint32_t count = 0;
 
 	for (uint32_t i = 0; i < r->services.count; i++) {
@@ -69,48 +83,50 @@ static struct hearing begin_hearing(struct pass *turn, const struct revision *r,
 
 		for (uint32_t k = 0; k < s->start_after.count; k++) {
 			all = arena_grow(turn->arena, all, count, sizeof(*all));
-			all[count++] = (struct wait){ s->start_after.items[k], s };
+			all[count++] = (struct dependency){ s->start_after.items[k], s };
 		}
 	}
 	if (count)
-		qsort(all, count, sizeof(*all), compare_waits);
-	return (struct hearing){ turn,
-				 r,
-				 { all, count },
-				 .is_hasty = is_hasty,
-				 .routes = turn->sessions ? &turn->sessions->netmap.routes : NULL };
+		qsort(all, count, sizeof(*all), compare_dependencies);
+	return (struct evaluation){ turn,
+				    r,
+				    { all, count },
+				    .is_closing = is_closing,
+				    .routes = turn->sessions ? &turn->sessions->netmap.routes :
+							       NULL };
 }
 
 /* Returns 1 if another service of the revision cannot start unless s completes, or else unless it
  * keeps running. */
-static int is_required(const struct hearing *x, const struct service *s, int must_complete)
+static int is_required(const struct evaluation *x, const struct service *s, int must_complete)
 {
-	if (!x->waits.count)
+	if (!x->dependencies.count)
 		return 0;
-	const struct wait *all = x->waits.items;
+	const struct dependency *all = x->dependencies.items;
 	const char *name = s->spec.name;
-	const struct wait key = {
+	const struct dependency key = {
 		.entry = must_complete ? arena_printf(x->turn->arena, "%s:completed", name) : name
 	};
-	const struct wait *w = bsearch(&key, all, x->waits.count, sizeof(key), compare_waits);
+	const struct dependency *w =
+		bsearch(&key, all, x->dependencies.count, sizeof(key), compare_dependencies);
 
-	while (w && w > all && compare_waits(w - 1, &key) == 0)
+	while (w && w > all && compare_dependencies(w - 1, &key) == 0)
 		w--;
-	for (; w && w < all + x->waits.count && compare_waits(w, &key) == 0; w++)
+	for (; w && w < all + x->dependencies.count && compare_dependencies(w, &key) == 0; w++)
 		if (!project_labels_is_optional(&w->service->spec, name) &&
 		    (must_complete || start_order_needs_server(w->service, name)))
 			return 1;
 	return 0;
 }
 
-static int is_prerequisite(const struct hearing *x, const struct service *s)
+static int is_prerequisite(const struct evaluation *x, const struct service *s)
 {
 	return task_may_succeed(s) && is_required(x, s, 1);
 }
 
 /* Returns 1 if a ready slot has run for the monitor period, or the updater has watched it. After
  * repeated failures, it needs longer. */
-static int has_kept_running(const struct hearing *x, const struct service *s,
+static int has_kept_running(const struct evaluation *x, const struct service *s,
 			    const struct condition *c)
 {
 	const int has_failed = condition_has_failed(c);
@@ -120,14 +136,14 @@ static int has_kept_running(const struct hearing *x, const struct service *s,
 			 !(s->spec.update_config &&
 			   s->spec.update_config->failure_action == FAILURE_CONTINUE);
 
-	if (x->is_hasty || (is_watched && !has_failed) || x->turn->wall_ns >= end_ns)
+	if (x->is_closing || (is_watched && !has_failed) || x->turn->wall_ns >= end_ns)
 		return 1;
 	judge_again_at(x->turn, end_ns);
 	return 0;
 }
 
 /* Returns 1 if an update leaves this task of an earlier spec, as on a paused node. */
-static int is_left_behind(const struct hearing *x, const struct service *s, const struct task *t)
+static int is_left_behind(const struct evaluation *x, const struct service *s, const struct task *t)
 {
 	const struct node *n = t->slot ? NULL : state_node(x->turn->state, t->node_id);
 
@@ -137,13 +153,13 @@ static int is_left_behind(const struct hearing *x, const struct service *s, cons
 }
 
 /* A revision may change only a route, and then an older task's report is about another port. */
-static enum refusal_stage judge_port(const struct hearing *x, const struct service *s,
+static enum refusal_stage judge_port(const struct evaluation *x, const struct service *s,
 				     const struct condition *c)
 {
 	const int64_t known_ns =
 		time_after(x->revision->meta.created_at, CONDITION_PORT_NEWS_MS * MS_NS);
 
-	if (x->is_hasty || x->turn->wall_ns >= known_ns || c->is != SLOT_READY ||
+	if (x->is_closing || x->turn->wall_ns >= known_ns || c->is != SLOT_READY ||
 	    c->task->spec_version == s->spec_version || !labelled_has_routes(&s->spec))
 		return condition_of_port(c->task);
 	judge_again_at(x->turn, known_ns);
@@ -151,21 +167,36 @@ static enum refusal_stage judge_port(const struct hearing *x, const struct servi
 }
 
 /* Returns 1 if a stop after the deploy only hides that the slot cannot run. */
-static int was_stopped_in_trouble(const struct hearing *x, const struct condition *c)
+static int was_stopped_in_trouble(const struct evaluation *x, const struct condition *c)
 {
 	return c->is == SLOT_STOPPED &&
 	       c->task->wish->serial > (uint64_t)(x->revision->meta.created_at / MS_NS) &&
 	       (c->task->status.state == TASK_PENDING || condition_has_failed(c));
 }
 
-static void tally_slot(struct hearing *x, const struct service *s, const struct condition *c,
+/* Returns true if the slot has no work left: its program is done, or a user has stopped it. */
+static bool needs_no_container(const struct condition *c)
+{
+	return c->is == SLOT_COMPLETED || c->is == SLOT_RESTING || c->is == SLOT_STOPPED ||
+	       c->is == SLOT_HALTED;
+}
+
+/* Returns true if a node is busy with the slot, so that waiting for it is no stall. */
+static bool is_slot_in_progress(const struct condition *c)
+{
+	return c->is == SLOT_STARTING || c->is == SLOT_READY || c->is == SLOT_PAUSED ||
+	       c->is == SLOT_UNHEALTHY || causes_await_timely_stop(c->task->status.causes);
+}
+
+/* must_end: the slot is done only when its program has completed. */
+static void tally_slot(struct evaluation *x, const struct service *s, const struct condition *c,
 		       int must_end, struct tally *n)
 {
 	const enum refusal_stage port = judge_port(x, s, c);
-	const int is_ready = c->is == SLOT_READY && !must_end && port < REFUSAL_AWAITED;
+	const bool is_ready = c->is == SLOT_READY && !must_end && port < REFUSAL_AWAITED;
 	const char *reason = condition_reason(x->turn->arena, c);
 
-	n->running += is_ready != 0;
+	n->running += is_ready;
 	n->succeeded += c->is == SLOT_COMPLETED;
 	n->failures += c->failures;
 	if (was_stopped_in_trouble(x, c)) {
@@ -174,21 +205,18 @@ static void tally_slot(struct hearing *x, const struct service *s, const struct 
 		x->is_working = 1; /* a failure might roll back, and so end the stop */
 		return;
 	}
-	if (c->is == SLOT_COMPLETED || c->is == SLOT_RESTING || c->is == SLOT_STOPPED ||
-	    c->is == SLOT_HALTED || (is_ready && has_kept_running(x, s, c))) {
+	if (needs_no_container(c) || (is_ready && has_kept_running(x, s, c))) {
 		n->done++;
 		return;
 	}
 	n->unfinished += c->is != SLOT_VACANT && c->is != SLOT_FAILED;
-	x->is_working |= c->is == SLOT_STARTING || c->is == SLOT_READY || c->is == SLOT_PAUSED ||
-			 c->is == SLOT_UNHEALTHY ||
-			 causes_await_timely_stop(c->task->status.causes);
+	x->is_working |= is_slot_in_progress(c);
 	n->error = reason ? reason : n->error;
 	if (port == REFUSAL_OVERDUE || (c->is != SLOT_READY && condition_has_failed(c)))
 		n->failure = last_good_blame(x->turn->arena, c);
 }
 
-static struct tally tally_tasks(struct hearing *x, const struct service *s)
+static struct tally tally_tasks(struct evaluation *x, const struct service *s)
 {
 	const struct service_pass sc = { .turn = x->turn, .service = s };
 	const struct conditions all = last_good_slots(x->turn, s, 0);
@@ -202,8 +230,8 @@ static struct tally tally_tasks(struct hearing *x, const struct service *s)
 		if (autonomy_awaited_node(x->turn, s, t))
 			n.done++;
 		else if (!task_is_of_run(s, t) || task_is_dirty(&sc, t))
-			/* A hasty hearing may see the old task of start-first. */
-			n.unfinished += task_is_active(t) && !(x->is_hasty && t->slot) &&
+			/* A closing evaluation may see the old task of start-first. */
+			n.unfinished += task_is_active(t) && !(x->is_closing && t->slot) &&
 					!is_left_behind(x, s, t);
 		else if (time_after(update_began_at(t), delay_ns) > n.moved_ns)
 			n.moved_ns = time_after(update_began_at(t), delay_ns);
@@ -216,7 +244,7 @@ static struct tally tally_tasks(struct hearing *x, const struct service *s)
 	return n;
 }
 
-static uint64_t tasks_to_succeed(const struct hearing *x, const struct service *s)
+static uint64_t tasks_to_succeed(const struct evaluation *x, const struct service *s)
 {
 	const struct service_mode *mode = &s->spec.mode;
 	const int64_t placed_ns = time_after(s->meta.updated_at, SECOND_NS);
@@ -233,7 +261,8 @@ static uint64_t tasks_to_succeed(const struct hearing *x, const struct service *
 }
 
 /* Applies DEADLINE_LABEL to a new service or a job, which the updater does not watch. */
-static int is_start_overdue(const struct hearing *x, const struct service *s, const struct tally *n)
+static int is_start_overdue(const struct evaluation *x, const struct service *s,
+			    const struct tally *n)
 {
 	const int64_t deadline_ns = settings_of_service(&s->spec).deadline_ns;
 	const int64_t end_ns = time_after(n->moved_ns, deadline_ns);
@@ -246,7 +275,7 @@ static int is_start_overdue(const struct hearing *x, const struct service *s, co
 }
 
 /* The waits that a spec asks for are no stall. The updater ends with one more delay. */
-static void put_stall_off(struct hearing *x, const struct service *s, const struct tally *n)
+static void put_stall_off(struct evaluation *x, const struct service *s, const struct tally *n)
 {
 	const int64_t *grace_ns = s->spec.task_template.container_spec->stop_grace_period;
 	const int64_t deadline_ns = settings_of_service(&s->spec).deadline_ns;
@@ -263,11 +292,59 @@ static void put_stall_off(struct hearing *x, const struct service *s, const stru
 	x->stall_ns = end_ns > x->stall_ns ? end_ns : x->stall_ns;
 }
 
-static void weigh_service(struct hearing *x, const struct service *wanted, const struct service *s)
+enum service_progress {
+	PROGRESS_DONE,
+	PROGRESS_UNFINISHED,
+	PROGRESS_FAILED,
+	PROGRESS_OVERDUE, /* it has missed its own deadline */
+};
+
+static bool is_service_done(const struct evaluation *x, const struct service *s,
+			    const struct tally *n)
 {
-	const int state = s->update_status ? s->update_status->state : UPDATE_NONE;
-	const int is_updating = state == UPDATE_UPDATING || state == UPDATE_ROLLBACK_STARTED;
-	const int is_paused = state == UPDATE_PAUSED || state == UPDATE_ROLLBACK_PAUSED;
+	if (n->unfinished || n->failure)
+		return false;
+	if (n->done < tasks_to_succeed(x, s))
+		return false;
+	/* Without the time to watch the tasks, a single failure casts doubt on them. */
+	if (x->is_closing)
+		return !n->failures;
+	return !update_state_is_running(s);
+}
+
+static enum service_progress classify_progress(const struct evaluation *x, const struct service *s,
+					       const struct tally *n)
+{
+	if (update_state_is_paused(s))
+		return PROGRESS_FAILED;
+	if (is_service_done(x, s, n))
+		return PROGRESS_DONE;
+	/* While the updater runs, it decides how many failures are too many. */
+	if (update_state_is_running(s))
+		return PROGRESS_UNFINISHED;
+	if (n->failure)
+		return PROGRESS_FAILED;
+	return is_start_overdue(x, s, n) ? PROGRESS_OVERDUE : PROGRESS_UNFINISHED;
+}
+
+/* Returns "NAME: REASON" for a service that is not done, in a. */
+static const char *explain_progress(struct arena *a, const struct service *s, const struct tally *n)
+{
+	const char *why = "starting";
+
+	if (n->failure)
+		why = n->failure;
+	else if (n->error)
+		why = n->error;
+	else if (update_state_is_paused(s) || update_state_is_running(s))
+		why = s->update_status->message;
+	return arena_printf(a, "%s: %.300s", s->spec.name, why);
+}
+
+/* wanted: the revision's version of the stored service s. */
+static void weigh_service(struct evaluation *x, const struct service *wanted,
+			  const struct service *s)
+{
 	struct arena *a = x->turn->arena;
 
 	if (difference_is_release(&wanted->spec, &s->spec)) {
@@ -275,57 +352,81 @@ static void weigh_service(struct hearing *x, const struct service *wanted, const
 		return;
 	}
 	const struct tally n = tally_tasks(x, s);
-	const char *why = is_paused || is_updating ? s->update_status->message : "starting";
 
 	put_stall_off(x, s, &n);
-	x->is_updating |= is_updating;
-	if (!is_paused && !n.unfinished && !n.failure && n.done >= tasks_to_succeed(x, s) &&
-	    (x->is_hasty ? !n.failures : !is_updating))
-		return;
-	why = arena_printf(a, "%s: %.300s", s->spec.name,
-			   n.failure ? n.failure :
-			   n.error   ? n.error :
-				       why);
-	if (is_paused || (!is_updating && n.failure))
-		x->failure = why;
-	else if (!is_updating && is_start_overdue(x, s, &n))
-		x->failure = arena_printf(a, "no progress within its deadline: %s", why);
-	else if (!x->wait || n.error)
-		x->wait = why;
+	x->is_updating |= update_state_is_running(s);
+	switch (classify_progress(x, s, &n)) {
+	case PROGRESS_DONE:
+		break;
+	case PROGRESS_UNFINISHED: /* a service with an error says more than one that only starts */
+		if (!x->wait || n.error)
+			x->wait = explain_progress(a, s, &n);
+		break;
+	case PROGRESS_FAILED:
+		x->failure = explain_progress(a, s, &n);
+		break;
+	case PROGRESS_OVERDUE:
+		x->failure = arena_printf(a, "no progress within its deadline: %s",
+					  explain_progress(a, s, &n));
+		break;
+	}
 }
 
-/* Returns the stored service if the verdict depends on it, or NULL. good: an earlier revision that
- * vouches for the services that are still the same, or NULL. */
-static const struct service *find_judged_service(const struct hearing *x,
+/* Returns the stored service if the revision's outcome depends on it, or NULL. good: an earlier
+ * revision that vouches for the services that are still the same, or NULL. */
+static const struct service *find_judged_service(const struct evaluation *x,
 						 const struct revision *good,
 						 const struct service *wanted)
 {
+	const struct revision *r = x->revision;
 	const struct service *proven = revisions_namesake(good, wanted);
 	const struct service *s = state_service(x->turn->state, wanted->meta.id);
 
-	if (!s || strings_have(&x->revision->spared, s->spec.name) ||
-	    (s->job_status && settings_of_service(&s->spec).schedule.is_set))
-		return NULL;
+	if (!s)
+		return nullptr;
+	/* A rollback has left this one-off service as it was. */
+	if (strings_have(&r->spared, s->spec.name))
+		return nullptr;
+	/* A scheduled job does not run with its deploy. */
+	if (s->job_status && settings_of_service(&s->spec).schedule.is_set)
+		return nullptr;
 	/* A rollback also resumes a service whose own rollback has paused. */
-	if (x->revision->restores && s->meta.updated_at >= x->revision->meta.created_at)
+	if (r->restores && s->meta.updated_at >= r->meta.created_at)
 		return s;
-	if (!proven || labels_get(&x->revision->changes, s->spec.name) ||
-	    (s->update_status && s->update_status->state == UPDATE_ROLLBACK_STARTED) ||
-	    difference_is_release(&proven->spec, &wanted->spec) || is_prerequisite(x, s))
+	/* The service is new, or this revision has changed it. */
+	if (!proven || labels_get(&r->changes, s->spec.name))
 		return s;
-	return NULL;
+	if (update_state_of(s) == UPDATE_ROLLBACK_STARTED)
+		return s;
+	/* A revision in between has changed it. */
+	if (difference_is_release(&proven->spec, &wanted->spec))
+		return s;
+	/* An unchanged service counts only if others wait for its completion. */
+	return is_prerequisite(x, s) ? s : nullptr;
 }
 
 /* A step before the next deploy has removed the service, which proves nothing. A failure would
  * start a rollback beside that deploy. */
-static void await_next_deploy(struct hearing *x, const struct service *wanted)
+static void await_next_deploy(struct evaluation *x, const struct service *wanted)
 {
 	x->wait = arena_printf(x->turn->arena, "%s: removed by the next deploy", wanted->spec.name);
 	x->is_working = 1;
 }
 
+/* Fails a roll-out that dependencies while no node works on it, once its time is over. */
+static void check_for_stall(struct evaluation *x)
+{
+	if (x->is_working)
+		return;
+	if (x->turn->wall_ns < x->stall_ns)
+		judge_again_at(x->turn, x->stall_ns);
+	else
+		x->failure =
+			arena_printf(x->turn->arena, "no progress for 10 minutes: %s", x->wait);
+}
+
 /* Returns a revision that has not succeeded yet, with its present outcome. */
-static struct revision judge_revision(struct hearing *x)
+static struct revision judge_rollout(struct evaluation *x)
 {
 	const struct state *state = x->turn->state;
 	const struct revision *good = revisions_before(state, x->revision, REVISION_SUCCEEDED);
@@ -340,28 +441,29 @@ static struct revision judge_revision(struct hearing *x)
 		else if (!state_service(state, wanted->meta.id))
 			await_next_deploy(x, wanted);
 	}
-	if (!x->failure && x->wait && !x->is_working) {
-		if (x->turn->wall_ns < x->stall_ns)
-			judge_again_at(x->turn, x->stall_ns);
-		else
-			x->failure = arena_printf(x->turn->arena, "no progress for 10 minutes: %s",
-						  x->wait);
-	}
-	/* Last, because ports in host mode follow the tasks. */
+	if (!x->failure && x->wait)
+		check_for_stall(x);
+	/* The routes come last, because ports in host mode follow the tasks. */
 	if (!x->failure && !x->wait)
 		x->failure = route_faults_find_ended(x->turn->arena, state, x->routes, r.stack,
 						     &r.routes);
-	if (!x->failure && !x->wait)
-		r.routes.count = 0;
-	if (x->failure ? r.outcome != REVISION_FAILED : !x->wait) {
-		r.outcome = x->failure ? REVISION_FAILED : REVISION_SUCCEEDED;
+	if (x->failure) {
+		/* A revision that has failed keeps its first reason. */
+		if (r.outcome == REVISION_FAILED)
+			return r;
+		r.outcome = REVISION_FAILED;
 		r.message = x->failure;
-		r.is_baking = !x->failure;
+		r.is_baking = 0;
+	} else if (!x->wait) {
+		r.outcome = REVISION_SUCCEEDED;
+		r.message = nullptr;
+		r.is_baking = 1;
+		r.routes.count = 0;
 	}
 	return r;
 }
 
-/* ---- a success on trial ---- */
+/* ---- a success that bakes ---- */
 
 /* Returns 1 if a slot has yet to try the service's current spec, as on an autonomous node that is
  * absent or has just returned. */
@@ -372,19 +474,19 @@ static int has_latecomers(struct pass *turn, const struct service *s)
 
 	for (const struct task *t = state_service_tasks(turn->state, s->meta.id, &it); t;
 	     t = state_tasks_next(&it)) {
-		const int is_kept =
+		const int is_autonomous =
 			autonomy_applies(turn->state, state_node(turn->state, t->node_id));
 
 		if (task_is_active(t) && t->status.state < TASK_READY && !in_place_is_stopped(t))
 			return 1;
-		if (is_kept && !task_is_dead(t) && task_is_dirty(&sc, t))
+		if (is_autonomous && !task_is_dead(t) && task_is_dirty(&sc, t))
 			return 1;
 	}
 	return 0;
 }
 
-static struct bake_status try_service(const struct hearing *x, const struct service *wanted,
-				      const struct service *s)
+static struct bake_status find_bake_status(const struct evaluation *x, const struct service *wanted,
+					   const struct service *s)
 {
 	const struct revision *r = x->revision;
 	const struct replicated_mode *mode = wanted->spec.mode.replicated;
@@ -397,15 +499,15 @@ static struct bake_status try_service(const struct hearing *x, const struct serv
 	if (difference_is_release(&wanted->spec, &s->spec))
 		return (struct bake_status){ .failure = is_undone ? "its update was rolled back" :
 								    NULL };
-	struct bake_status trial = blame_bake_status(x->turn, s, since_ns);
+	struct bake_status bake = blame_bake_status(x->turn, s, since_ns);
 
-	trial.has_passed |= trial.is_idle && x->turn->wall_ns >= time_after(since_ns, BAKE_TIME_NS);
-	trial.has_passed &= !has_latecomers(x->turn, s);
-	trial.is_working |= mode && !*mode->replicas;
-	return trial;
+	bake.has_passed |= bake.is_idle && x->turn->wall_ns >= time_after(since_ns, BAKE_TIME_NS);
+	bake.has_passed &= !has_latecomers(x->turn, s);
+	bake.is_working |= mode && !*mode->replicas;
+	return bake;
 }
 
-static void note_culprit(struct hearing *x, const char *name, const char *failure)
+static void note_culprit(struct evaluation *x, const char *name, const char *failure)
 {
 	struct arena *a = x->turn->arena;
 
@@ -419,58 +521,90 @@ static void store_culprit(const struct pass *turn, struct revision *r, const cha
 		r->culprits = strings_with(turn->arena, &r->culprits, name);
 }
 
-/* Returns a revision on trial, with its present outcome. A stop does not mend a withdrawn one. */
-static struct revision try_revision(struct hearing *x)
+enum bake_outcome {
+	BAKE_GOES_ON,
+	BAKE_PASSED,
+	BAKE_WITHDRAWN,
+	BAKE_STAYS_WITHDRAWN,
+	BAKE_UNDECIDED, /* the next revision has come just after a failure */
+};
+
+/* all: the sum of the judged services. */
+static enum bake_outcome classify_bake(const struct evaluation *x, const struct bake_status *all)
+{
+	if (x->culprits.count)
+		return BAKE_WITHDRAWN;
+	/* Only services that work calmly mend a withdrawn success. To stop them does not. */
+	if (x->revision->outcome == REVISION_FAILED && (!all->is_working || all->is_shaky))
+		return BAKE_STAYS_WITHDRAWN;
+	if (all->has_passed)
+		return BAKE_PASSED;
+	return x->is_closing && all->is_shaky ? BAKE_UNDECIDED : BAKE_GOES_ON;
+}
+
+/* Returns a baking revision, with its present outcome. */
+static struct revision judge_baking(struct evaluation *x)
 {
 	const struct revision *stable = revisions_stable(x->turn->state, x->revision);
 	struct revision r = *x->revision;
 	struct bake_status all = { .has_passed = 1, .is_working = 1 };
 	const char *stumbler = NULL;
 
+	assert(r.is_baking);
 	for (uint32_t i = 0; i < r.services.count; i++) {
 		const struct service *wanted = LIST_AT(&r.services, struct service, i);
 		const struct service *s = find_judged_service(x, stable, wanted);
 
 		if (!s)
 			continue;
-		const struct bake_status trial = try_service(x, wanted, s);
+		const struct bake_status bake = find_bake_status(x, wanted, s);
 
-		if (trial.failure)
-			note_culprit(x, s->spec.name, trial.failure);
-		if (trial.failure || (trial.is_shaky && x->is_hasty))
+		if (bake.failure)
+			note_culprit(x, s->spec.name, bake.failure);
+		if (bake.failure || (bake.is_shaky && x->is_closing))
 			store_culprit(x->turn, &r, s->spec.name);
-		if (trial.has_stumbled && x->is_hasty)
+		if (bake.has_stumbled && x->is_closing)
 			stumbler = s->spec.name;
-		all.is_shaky |= trial.is_shaky;
-		all.has_passed &= trial.has_passed;
-		all.is_working &= trial.is_working;
+		all.is_shaky |= bake.is_shaky;
+		all.has_passed &= bake.has_passed;
+		all.is_working &= bake.is_working;
 	}
-	if (x->culprits.count) {
-		r.outcome = REVISION_FAILED;
-		r.rolls_back = 0;
-		r.message = x->culprits.items[0].value;
-		return r;
-	}
-	if (r.outcome == REVISION_FAILED && (!all.is_working || all.is_shaky))
-		return r;
-	r.is_baking = !all.has_passed;
-	r.outcome = x->is_hasty && all.is_shaky && r.is_baking ? REVISION_SUPERSEDED :
-								 REVISION_SUCCEEDED;
-	r.message = NULL;
-	if (r.outcome == REVISION_SUCCEEDED)
+	switch (classify_bake(x, &all)) {
+	case BAKE_GOES_ON:
+		r.outcome = REVISION_SUCCEEDED;
 		r.culprits.count = 0;
-	if (stumbler && r.is_baking && r.outcome == REVISION_SUCCEEDED)
-		r.message =
-			arena_printf(x->turn->arena, "a task of %s failed soon after", stumbler);
+		r.message = nullptr;
+		if (stumbler)
+			r.message = arena_printf(x->turn->arena, "a task of %s failed soon after",
+						 stumbler);
+		break;
+	case BAKE_PASSED:
+		r.outcome = REVISION_SUCCEEDED;
+		r.culprits.count = 0;
+		r.message = nullptr;
+		r.is_baking = 0;
+		break;
+	case BAKE_WITHDRAWN:
+		r.outcome = REVISION_FAILED;
+		r.message = x->culprits.items[0].value;
+		r.rolls_back = 0;
+		break;
+	case BAKE_STAYS_WITHDRAWN:
+		break;
+	case BAKE_UNDECIDED:
+		r.outcome = REVISION_SUPERSEDED;
+		r.message = nullptr;
+		break;
+	}
 	return r;
 }
 
 /* Returns 1 if the revision has the service in this version. s may be NULL. */
 static int has_same_version(const struct revision *r, const struct service *s)
 {
-	const struct service *kept = s ? revisions_service(r, s->spec.name) : NULL;
+	const struct service *recorded = s ? revisions_service(r, s->spec.name) : NULL;
 
-	return kept && !difference_is_release(&kept->spec, &s->spec);
+	return recorded && !difference_is_release(&recorded->spec, &s->spec);
 }
 
 /* The transaction may be full, or be refused, so the leader looks again. */
@@ -482,7 +616,7 @@ static void store_outcome(struct pass *turn, const struct revision *r)
 }
 
 /* An earlier revision with the same version of a culprit only did not last long enough to fail. */
-static void withdraw_if_equal(const struct hearing *x, const struct revision *r)
+static void withdraw_if_equal(const struct evaluation *x, const struct revision *r)
 {
 	struct revision failed = *r;
 
@@ -502,7 +636,7 @@ static void withdraw_if_equal(const struct hearing *x, const struct revision *r)
 		store_outcome(x->turn, &failed);
 }
 
-static void withdraw_equal_revisions(const struct hearing *x)
+static void withdraw_equal_revisions(const struct evaluation *x)
 {
 	const struct state *state = x->turn->state;
 	const struct revision *newest = revisions_newest(state, x->revision->stack);
@@ -541,10 +675,10 @@ static void restore_if_recovered(struct pass *turn, const struct revision *r)
 
 		if (!has_same_version(r, s) || is_corrected_since(turn->state, r, s))
 			return;
-		const struct bake_status trial = blame_bake_status(turn, s, r->meta.created_at);
+		const struct bake_status bake = blame_bake_status(turn, s, r->meta.created_at);
 
 		judge_again_at(turn, time_after(turn->wall_ns, SHAKY_NS));
-		if (trial.failure || trial.is_shaky || !trial.is_working)
+		if (bake.failure || bake.is_shaky || !bake.is_working)
 			return;
 	}
 	restored.outcome = r->has_started ? REVISION_SUPERSEDED : REVISION_SUCCEEDED;
@@ -553,9 +687,9 @@ static void restore_if_recovered(struct pass *turn, const struct revision *r)
 	store_outcome(turn, &restored);
 }
 
-/* A failed revision may have returned a service to the version of the last success, whose trial
- * then goes on. */
-static void try_former_success(struct pass *turn, const struct revision *failed)
+/* A failed revision may have returned a service to the version of the last success, whose bake
+ * time then goes on. */
+static void judge_former_success(struct pass *turn, const struct revision *failed)
 {
 	const struct state *state = turn->state;
 	const struct revision *good = revisions_before(state, failed, REVISION_SUCCEEDED);
@@ -563,19 +697,19 @@ static void try_former_success(struct pass *turn, const struct revision *failed)
 	if (!good || !good->is_baking ||
 	    turn->wall_ns >= time_after(failed->meta.updated_at, BAKE_TIME_NS))
 		return;
-	struct hearing former = begin_hearing(turn, good, 0);
+	struct evaluation former = begin_evaluation(turn, good, 0);
 
 	for (uint32_t i = 0; i < good->services.count; i++) {
-		const struct service *kept = LIST_AT(&good->services, struct service, i);
+		const struct service *recorded = LIST_AT(&good->services, struct service, i);
 		const struct service *s =
-			find_judged_service(&former, revisions_stable(state, good), kept);
+			find_judged_service(&former, revisions_stable(state, good), recorded);
 
-		if (!s || difference_is_release(&kept->spec, &s->spec))
+		if (!s || difference_is_release(&recorded->spec, &s->spec))
 			continue;
-		const struct bake_status trial = blame_bake_status(turn, s, good->meta.created_at);
+		const struct bake_status bake = blame_bake_status(turn, s, good->meta.created_at);
 
-		if (trial.failure && !trial.has_passed)
-			note_culprit(&former, s->spec.name, trial.failure);
+		if (bake.failure && !bake.has_passed)
+			note_culprit(&former, s->spec.name, bake.failure);
 	}
 	withdraw_equal_revisions(&former);
 }
@@ -585,30 +719,31 @@ static void try_former_success(struct pass *turn, const struct revision *failed)
 struct revision rollout_status_close(const struct api_context *turn, const struct revision *r)
 {
 	struct pass pass = { .state = turn->state, .arena = turn->arena, .wall_ns = turn->wall_ns };
-	struct hearing x = begin_hearing(&pass, r, 1);
+	struct evaluation x = begin_evaluation(&pass, r, 1);
 
 	x.routes = deploy_routes_records(turn);
-	struct revision closed = r->outcome == REVISION_DEPLOYING ? judge_revision(&x) : *r;
+	struct revision closed = r->outcome == REVISION_DEPLOYING ? judge_rollout(&x) : *r;
 
 	if (r->is_baking)
-		closed = try_revision(&x);
+		closed = judge_baking(&x);
 	closed.has_started = closed.outcome == REVISION_SUCCEEDED && x.is_updating;
 	if (closed.outcome == REVISION_DEPLOYING || closed.has_started)
 		closed.outcome = REVISION_SUPERSEDED;
 	closed.rolls_back = 0;
 	closed.routes.count = 0;
 	for (uint32_t i = 0; i < r->services.count; i++) {
-		const struct service *kept = LIST_AT(&r->services, struct service, i);
-		const struct service *s = state_service(turn->state, kept->meta.id);
+		const struct service *recorded = LIST_AT(&r->services, struct service, i);
+		const struct service *s = state_service(turn->state, recorded->meta.id);
 
 		/* Under Compose, a server without `restart` has a one-off's restart condition. */
-		if (!task_may_succeed(s ? s : kept) ||
-		    settings_of_service(&kept->spec).schedule.is_set)
+		if (!task_may_succeed(s ? s : recorded) ||
+		    settings_of_service(&recorded->spec).schedule.is_set)
 			continue;
-		if (strings_have(&r->spared, kept->spec.name) || is_prerequisite(&x, kept) ||
+		if (strings_have(&r->spared, recorded->spec.name) ||
+		    is_prerequisite(&x, recorded) ||
 		    (s && (s->job_status || tally_tasks(&x, s).succeeded)))
 			closed.one_offs =
-				strings_with(turn->arena, &closed.one_offs, kept->spec.name);
+				strings_with(turn->arena, &closed.one_offs, recorded->spec.name);
 	}
 	return closed;
 }
@@ -616,10 +751,10 @@ struct revision rollout_status_close(const struct api_context *turn, const struc
 const char *rollout_status_wait(const struct api_context *turn, const struct revision *r)
 {
 	struct pass pass = { .state = turn->state, .arena = turn->arena, .wall_ns = turn->wall_ns };
-	struct hearing x = begin_hearing(&pass, r, 0);
+	struct evaluation x = begin_evaluation(&pass, r, 0);
 
 	x.routes = deploy_routes_records(turn);
-	(void)judge_revision(&x); /* only the leader's pass stores an outcome */
+	(void)judge_rollout(&x); /* only the leader's pass stores an outcome */
 	return x.wait;
 }
 
@@ -631,7 +766,7 @@ void rollout_status_note(struct rollout_watch *w, const struct change *change)
 }
 
 /* Returns 1 if the revision must be undone now. */
-static int tend_revision(struct pass *turn, const struct revision *r)
+static int judge_newest_revision(struct pass *turn, const struct revision *r)
 {
 	if (r->outcome == REVISION_FAILED && r->rolls_back) {
 		const int64_t due_ns = time_after(r->meta.updated_at, UNDO_DELAY_NS);
@@ -639,54 +774,83 @@ static int tend_revision(struct pass *turn, const struct revision *r)
 		judge_again_at(turn, due_ns);
 		return turn->wall_ns >= due_ns;
 	}
-	struct hearing x = begin_hearing(turn, r, 0);
-	const struct revision judged = r->is_baking ? try_revision(&x) : judge_revision(&x);
+	struct evaluation x = begin_evaluation(turn, r, 0);
+	const struct revision judged = r->is_baking ? judge_baking(&x) : judge_rollout(&x);
 
 	if (judged.is_baking || judged.routes.count)
 		judge_again_at(turn, time_after(turn->wall_ns, SHAKY_NS));
 	if (judged.outcome != r->outcome || judged.is_baking != r->is_baking)
 		store_outcome(turn, &judged);
 	else if (r->outcome == REVISION_FAILED)
-		try_former_success(turn, r);
+		judge_former_success(turn, r);
 	withdraw_equal_revisions(&x);
 	return 0;
 }
 
 static void begin_look(struct rollout_watch *w, int64_t wall_ns)
 {
-	/* Trials are long, and tasks may change all the time. */
-	w->try_ns = time_after(w->tried_ns, SECOND_NS);
-	if (wall_ns >= w->try_ns) {
-		w->tried_ns = wall_ns;
-		w->try_ns = 0;
+	/* Bake times are long, and tasks may change all the time. */
+	w->baking_due_ns = time_after(w->baking_seen_ns, SECOND_NS);
+	if (wall_ns >= w->baking_due_ns) {
+		w->baking_seen_ns = wall_ns;
+		w->baking_due_ns = 0;
 	}
 	w->is_current = 1;
 	w->at_ns = 0;
+}
+
+enum revision_work {
+	WORK_NONE,
+	WORK_POSTPONED,
+	WORK_CHECK_RECOVERY,
+	WORK_JUDGE,
+};
+
+/* Returns true if the revision may need looks for a long time: it bakes, or it has failed for a
+ * route, which may come back. */
+static bool may_stay_open(const struct revision *r)
+{
+	return r->is_baking || (r->outcome == REVISION_FAILED && r->routes.count && !r->rolls_back);
+}
+
+static enum revision_work choose_revision_work(const struct rollout_watch *w, const struct state *s,
+					       const struct revision *r)
+{
+	if (!r->stack)
+		return WORK_NONE;
+	/* A success that has passed its bake time is final. */
+	if (r->outcome == REVISION_SUCCEEDED && !r->is_baking)
+		return WORK_NONE;
+	const bool is_newest = !revisions_next(s, r->stack, r->number);
+
+	/* An earlier revision changes here only if its culprits recover. */
+	if (!is_newest && !r->culprits.count)
+		return WORK_NONE;
+	/* Such revisions get at most one look a second (begin_look). */
+	if (may_stay_open(r) && w->baking_due_ns)
+		return WORK_POSTPONED;
+	return is_newest ? WORK_JUDGE : WORK_CHECK_RECOVERY;
 }
 
 /* Returns the number of services that it has judged. Sets *failed if r must be undone now. */
 static uint32_t look_at_revision(const struct rollout_watch *w, struct pass *turn,
 				 const struct revision *r, const struct revision **failed)
 {
-	if ((r->outcome == REVISION_SUCCEEDED && !r->is_baking) || !r->stack)
-		return 0;
-	const int is_newest = !revisions_next(turn->state, r->stack, r->number);
-	const int may_last = r->is_baking ||
-			     (r->outcome == REVISION_FAILED && r->routes.count && !r->rolls_back);
-
-	if (!is_newest && !r->culprits.count)
-		return 0;
-	if (may_last && w->try_ns) {
-		judge_again_at(turn, w->try_ns);
-		return 0;
-	}
-	if (!is_newest) {
+	switch (choose_revision_work(w, turn->state, r)) {
+	case WORK_NONE:
+		break;
+	case WORK_POSTPONED:
+		judge_again_at(turn, w->baking_due_ns);
+		break;
+	case WORK_CHECK_RECOVERY:
 		restore_if_recovered(turn, r);
 		return r->culprits.count;
+	case WORK_JUDGE:
+		if (judge_newest_revision(turn, r))
+			*failed = r;
+		return r->services.count;
 	}
-	if (tend_revision(turn, r))
-		*failed = r;
-	return r->services.count;
+	return 0;
 }
 
 /* Returns a revision that must be undone now, or NULL. */

@@ -6,11 +6,7 @@
 #include "applets/manager/placement/constraint.h"
 #include "applets/manager/project_placement/affinity.h"
 #include "applets/manager/state/retained_specs.h"
-
-static int state_of_update(const struct service *s)
-{
-	return s->update_status ? s->update_status->state : UPDATE_NONE;
-}
+#include "applets/manager/pass/update_state.h"
 
 static int is_held_by_data(struct pass *turn, const struct service_spec *spec, const struct task *t)
 {
@@ -45,8 +41,8 @@ int autonomy_applies(const struct state *s, const struct node *n)
 }
 
 /* t: the task whose volumes count, or NULL. */
-static int is_tied_by_spec(struct pass *turn, const struct service_spec *spec, const struct node *n,
-			   const struct task *t)
+static int is_pinned_by_spec(struct pass *turn, const struct service_spec *spec,
+			     const struct node *n, const struct task *t)
 {
 	const struct placement *placement = spec->task_template.placement;
 
@@ -56,17 +52,17 @@ static int is_tied_by_spec(struct pass *turn, const struct service_spec *spec, c
 	       (t && is_held_by_data(turn, spec, t));
 }
 
-static int is_tied_by_service(struct pass *turn, const struct service *s, const struct node *n,
-			      const struct task *t)
+static int is_pinned_by_service(struct pass *turn, const struct service *s, const struct node *n,
+				const struct task *t)
 {
-	int may_return = state_of_update(s) == UPDATE_UPDATING ||
-			 (state_of_update(s) == UPDATE_PAUSED && s->good_version);
+	int may_return = update_state_of(s) == UPDATE_UPDATING ||
+			 (update_state_of(s) == UPDATE_PAUSED && s->good_version);
 	const struct service_spec *fallback = may_return ? retained_specs_fallback(s) : NULL;
 
 	if (affinity_holds(turn, s, n) && (!fallback || affinity_may_hold(turn->arena, fallback)))
 		return 1;
-	return is_tied_by_spec(turn, &s->spec, n, t) &&
-	       (!fallback || is_tied_by_spec(turn, fallback, n, t));
+	return is_pinned_by_spec(turn, &s->spec, n, t) &&
+	       (!fallback || is_pinned_by_spec(turn, fallback, n, t));
 }
 
 int autonomy_may_restart_alone(const struct service_pass *sc, const struct task *t)
@@ -78,10 +74,11 @@ int autonomy_may_restart_alone(const struct service_pass *sc, const struct task 
 	for (uint32_t i = 1; sc->group && i < sc->group->group.count; i++) {
 		const struct group_member *m = &sc->group->group.members[i];
 
-		if (group_tasks_is_counted(m) && is_tied_by_service(sc->turn, m->service, n, NULL))
+		if (group_tasks_is_counted(m) &&
+		    is_pinned_by_service(sc->turn, m->service, n, NULL))
 			return 1;
 	}
-	return !t->slot || is_tied_by_service(sc->turn, sc->service, n, t);
+	return !t->slot || is_pinned_by_service(sc->turn, sc->service, n, t);
 }
 
 int autonomy_is_absent(const struct state *s, const struct node *n)

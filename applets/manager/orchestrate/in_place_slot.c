@@ -5,13 +5,9 @@
 #include "applets/manager/orchestrate/loops.h"
 #include "applets/manager/project_placement/affinity.h"
 #include "applets/manager/state/dependencies.h"
+#include "applets/manager/pass/update_state.h"
 
-static int state_of_update(const struct service *s)
-{
-	return s->update_status ? s->update_status->state : UPDATE_NONE;
-}
-
-/* ---- wishes ---- */
+/* ---- the desired state ---- */
 
 const struct desired_container *in_place_slot_desired_state(const struct service_pass *sc,
 							    const struct slot *slot)
@@ -28,25 +24,31 @@ int in_place_slot_is_at_rest(const struct slot *slot)
 	return in_place_is_at_rest(slot_active(slot) ? slot_active(slot) : slot->tasks[0]);
 }
 
-/* An outdated container, such as the last release's migration, must not start: the updater replaces
- * it. But one whose successor ran before the wish has stayed because that does not serve. */
-static int is_wish_due(struct service_pass *sc, const struct slot *slot,
-		       const struct desired_container *wish, const struct task *t)
+/* Returns true if the task may be given the desired state now. */
+static bool is_desired_state_due(struct service_pass *sc, const struct slot *slot,
+				 const struct desired_container *desired, const struct task *t)
 {
 	const struct task *next = slot_active(slot);
-	int update = state_of_update(sc->service);
 
-	if (wish->is_ordered && start_order_holds_wish(sc))
-		return 0;
-	if (next && next != t && next->running_at && !task_is_dirty(sc, next) &&
-	    wish->serial > (uint64_t)(next->running_at / MS_NS))
-		return 1;
-	return wish->kind != DESIRED_START || update == UPDATE_PAUSED ||
-	       update == UPDATE_ROLLBACK_PAUSED || !task_is_dirty(sc, t);
+	/* An ordered start waits for the service's dependencies. */
+	if (desired->is_ordered && start_order_holds_wish(sc))
+		return false;
+	if (desired->kind != DESIRED_START)
+		return true;
+	/* A replacement that ran before the start was asked for has not relieved t, so it does not
+	 * serve, and t is still needed. */
+	const bool has_replacement =
+		next && next != t && next->running_at && !task_is_dirty(sc, next);
+
+	if (has_replacement && desired->serial > (uint64_t)(next->running_at / MS_NS))
+		return true;
+	/* An outdated container, such as the last release's migration, must not start: the updater
+	 * replaces it, unless the update has paused. */
+	return update_state_is_paused(sc->service) || !task_is_dirty(sc, t);
 }
 
 /* Returns 1 if the task's node may have carried out the wish before it was lost. */
-static int may_have_used_wish(const struct task *t, const struct desired_container *wish)
+static int may_have_carried_out(const struct task *t, const struct desired_container *wish)
 {
 	const int is_unheard = !task_is_dead(t) || t->status.state == TASK_ORPHANED;
 
@@ -56,21 +58,31 @@ static int may_have_used_wish(const struct task *t, const struct desired_contain
 
 int in_place_slot_needs_task(struct service_pass *sc, const struct slot *slot)
 {
-	const struct desired_container *wish = in_place_slot_desired_state(sc, slot);
+	const struct desired_container *desired = in_place_slot_desired_state(sc, slot);
 	const struct task *last = slot->tasks[0];
 
-	if ((wish && wish->kind == DESIRED_STOP) || slot->busy || slot_active(slot) ||
-	    (slot->node_id && node_fitness(sc->turn, slot->node_id) != NODE_FITS))
+	if (desired && desired->kind == DESIRED_STOP)
 		return 0;
-	/* The start of a twin counts like `docker start`. */
+	if (slot->busy || slot_active(slot))
+		return 0;
+	/* A global slot can run only on its own node. */
+	if (slot->node_id && node_fitness(sc->turn, slot->node_id) != NODE_FITS)
+		return 0;
+	/* An updater has started a container in the task's place, which counts like `docker start`. */
 	if ((last->status.causes & CAUSE_TWIN) && in_place_is_set(&last->spec) &&
 	    !sc->service->job_status)
 		return 1;
-	if (may_have_used_wish(last, wish))
+	if (!desired)
 		return 0;
-	return wish && wish->serial > (uint64_t)(last->meta.created_at / MS_NS) &&
-	       (!last->status.run || last->status.run->fulfilled < wish->serial) &&
-	       is_wish_due(sc, slot, wish, last);
+	/* A program that must not repeat may have had this start already. */
+	if (may_have_carried_out(last, desired))
+		return 0;
+	/* The start is older than the last task, or that task has carried it out. */
+	if (desired->serial <= (uint64_t)(last->meta.created_at / MS_NS))
+		return 0;
+	if (last->status.run && last->status.run->fulfilled >= desired->serial)
+		return 0;
+	return is_desired_state_due(sc, slot, desired, last);
 }
 
 static int has_left_its_stop(const struct task *t)
@@ -96,7 +108,7 @@ static void lift_stop(struct service_pass *sc, struct slot *slot, const struct t
 	txn_put(sc->turn->txn, OBJECT_SERVICE, &service);
 }
 
-/* ---- all three ---- */
+/* ---- what the node is told ---- */
 
 static int must_be_held(struct service_pass *sc, const struct task *t)
 {
@@ -121,9 +133,47 @@ static int holds_room_in_vain(const struct service_pass *sc, const struct task *
 	       (r->nano_cpus || r->memory_bytes || r->generic_resources.count || t->ports.count);
 }
 
+/* desired: the newest for the slot, or NULL. */
+static bool takes_desired_state(struct service_pass *sc, const struct slot *slot,
+				const struct desired_container *desired, const struct task *t)
+{
+	/* The task has it already. */
+	if (in_place_newer_state(t->wish, desired) == t->wish)
+		return false;
+	/* A task of an earlier spec may not restart in place. */
+	if (!in_place_is_set(&t->spec))
+		return false;
+	if (!is_desired_state_due(sc, slot, desired, t))
+		return false;
+	/* While a restore needs the task at rest, only a stop gets through. */
+	return desired->kind == DESIRED_STOP || !restore_holds_find(sc->turn, t).must_rest;
+}
+
+/* Fills in what the node of t needs to know to restart it. */
+static void update_restart_rules(struct service_pass *sc, const struct task *t,
+				 struct task *changed)
+{
+	if (sc->settings.needs && !task_is_dirty(sc, t))
+		affinity_mark(sc->turn, changed);
+	changed->may_restart_alone = autonomy_may_restart_alone(sc, t);
+	changed->is_held = must_be_held(sc, t);
+	changed->dependencies =
+		dependencies_of_task(sc->turn->state, sc->service, changed, sc->turn->arena);
+}
+
+/* Compares the members that this file sets. */
+static bool has_changed(const struct task *t, const struct task *changed)
+{
+	return changed->wish != t->wish || changed->is_held != t->is_held ||
+	       changed->may_restart_alone != t->may_restart_alone ||
+	       changed->follows_home != t->follows_home ||
+	       !strings_equal(&changed->dependencies, &t->dependencies) ||
+	       !slice_equal(slice_of(changed->needed_host), slice_of(t->needed_host));
+}
+
 void in_place_slot_reconcile(struct service_pass *sc, struct slot *slot)
 {
-	const struct desired_container *wish = in_place_slot_desired_state(sc, slot);
+	const struct desired_container *desired = in_place_slot_desired_state(sc, slot);
 
 	if (slot->busy || txn_touches(sc->turn->txn, OBJECT_SERVICE, sc->service->meta.id))
 		return;
@@ -132,32 +182,21 @@ void in_place_slot_reconcile(struct service_pass *sc, struct slot *slot)
 
 		if (t->desired_state > TASK_RUNNING || task_is_dead(t))
 			continue;
+		/* The container runs again after a stop, as by `docker start`: that ends the stop. */
 		if (has_left_its_stop(t) && service_pass_room(sc, 2)) {
 			lift_stop(sc, slot, t);
 			return;
 		}
 		struct task changed = *t;
 
-		if (in_place_newer_state(t->wish, wish) != t->wish && in_place_is_set(&t->spec) &&
-		    is_wish_due(sc, slot, wish, t) &&
-		    (wish->kind == DESIRED_STOP || !restore_holds_find(sc->turn, t).must_rest))
-			changed.wish = wish;
+		if (takes_desired_state(sc, slot, desired, t))
+			changed.wish = desired;
 		if (holds_room_in_vain(sc, &changed) && service_pass_room(sc, 1)) {
 			slot_desire(sc, slot, &changed, TASK_SHUTDOWN);
 			continue;
 		}
-		if (sc->settings.needs && !task_is_dirty(sc, t))
-			affinity_mark(sc->turn, &changed);
-		changed.may_restart_alone = autonomy_may_restart_alone(sc, t);
-		changed.is_held = must_be_held(sc, t);
-		changed.dependencies = dependencies_of_task(sc->turn->state, sc->service, &changed,
-							    sc->turn->arena);
-		if ((changed.wish != t->wish || changed.is_held != t->is_held ||
-		     !strings_equal(&changed.dependencies, &t->dependencies) ||
-		     changed.follows_home != t->follows_home ||
-		     !slice_equal(slice_of(changed.needed_host), slice_of(t->needed_host)) ||
-		     changed.may_restart_alone != t->may_restart_alone) &&
-		    service_pass_room(sc, 1))
+		update_restart_rules(sc, t, &changed);
+		if (has_changed(t, &changed) && service_pass_room(sc, 1))
 			slot_put(sc, slot, &changed);
 	}
 }

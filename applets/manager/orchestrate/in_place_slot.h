@@ -1,7 +1,14 @@
-/* in_place_slot.h - tends tasks that restart in place (model/in_place.h). Pure.
+/* in_place_slot.h - the leader's part for tasks that restart in place (model/in_place.h). Pure.
+ *
+ * The problem: the node stops and starts such a task's container by itself, also while no manager
+ * answers. So the task must carry all that the node needs for that decision: the desired state of
+ * its container, whether it may restart alone (autonomy.h), and the services that it waits for.
+ *
+ * A user's stop or start is stored only in the service, which may have more tasks than one
+ * transaction can change. Each pass copies it to the tasks for which it is due.
  *
  * A slot rests if a user has stopped it, or if its container has ended for good. If its task must
- * leave its node, it gets no successor until the next wish to start.
+ * leave its node, it gets no replacement until the next start.
  *
  * A container that is down keeps its reservations and host ports. An update of such a service fails
  * if a new container restarts or turns unhealthy.

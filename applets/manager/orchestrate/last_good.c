@@ -1,8 +1,10 @@
 /* Implements last_good.h. */
 #include "applets/manager/orchestrate/last_good.h"
+#include <assert.h>
 #include "applets/manager/network/allocate.h"
 #include "applets/manager/orchestrate/loops.h"
 #include "applets/manager/orchestrate/orchestrator.h"
+#include "applets/manager/pass/update_state.h"
 
 static int64_t monitor_period_of(const struct service *s)
 {
@@ -35,7 +37,7 @@ int64_t last_good_shown_at(struct service_pass *sc)
 	return sc->shown_at;
 }
 
-/* ---- the trial ---- */
+/* ---- the bake time ---- */
 
 struct conditions last_good_slots(struct pass *turn, const struct service *s, int64_t since_ns)
 {
@@ -94,40 +96,59 @@ static int is_rollout_settled(const struct service *s, int64_t now_ns)
 	       (update->completed_at && now_ns >= time_after(update->completed_at, BAKE_TIME_NS));
 }
 
+/* Returns why a slot counts against its version; `otherwise` if it does not. */
+static const char *find_slot_failure(const struct pass *turn, const struct condition *c,
+				     const char *otherwise)
+{
+	/* A port that stays closed is a failure, although the task runs. */
+	if (condition_of_port(c->task) == REFUSAL_OVERDUE)
+		return condition_reason(turn->arena, c);
+	if (!condition_has_failed(c))
+		return otherwise;
+	/* A slot that is ready, a whole bake time after its last failure, has recovered. */
+	if (c->is == SLOT_READY && turn->wall_ns >= time_after(c->failed_ns, BAKE_TIME_NS))
+		return otherwise;
+	return last_good_blame(turn->arena, c);
+}
+
+static bool is_slot_shaky(const struct condition *c, int64_t now_ns)
+{
+	/* One failure is forgiven as soon as the slot is ready again. */
+	const uint64_t forgiven = c->is == SLOT_READY ? 1 : 0;
+
+	return c->failures > forgiven && now_ns < time_after(c->failed_ns, SHAKY_NS);
+}
+
 struct bake_status last_good_bake_status(struct pass *turn, const struct service *s,
 					 int64_t since_ns)
 {
 	const struct conditions all = last_good_slots(turn, s, since_ns);
-	const int state = s->update_status ? s->update_status->state : UPDATE_NONE;
 	const int64_t now_ns = turn->wall_ns;
-	struct bake_status trial = { .is_idle = 1 };
+	struct bake_status bake = { .is_idle = 1 };
 
-	if (state == UPDATE_PAUSED || state == UPDATE_ROLLBACK_PAUSED)
-		trial.failure = s->update_status->message;
+	if (update_state_is_paused(s))
+		bake.failure = s->update_status->message;
 	for (const struct condition *c = all.slots; c < all.slots + all.count; c++) {
-		const int has_done_work = c->is == SLOT_COMPLETED || c->is == SLOT_RESTING;
+		const bool has_done_work = c->is == SLOT_COMPLETED || c->is == SLOT_RESTING;
+		const bool is_serving = c->is == SLOT_READY && condition_is_serving(c->task);
+		const bool is_stopped = c->is == SLOT_STOPPED || c->is == SLOT_HALTED;
 
-		if (condition_has_failed(c) &&
-		    (c->is != SLOT_READY || now_ns < time_after(c->failed_ns, BAKE_TIME_NS)))
-			trial.failure = last_good_blame(turn->arena, c);
-		if (condition_of_port(c->task) == REFUSAL_OVERDUE)
-			trial.failure = condition_reason(turn->arena, c);
-		trial.has_stumbled |= c->failures > 0;
-		trial.is_shaky |= c->failures > (c->is == SLOT_READY) &&
-				  now_ns < time_after(c->failed_ns, SHAKY_NS);
-		trial.has_passed |= has_run_stably(c->task, now_ns) ||
-				    (c->ended && has_run_stably(c->ended, now_ns));
-		trial.is_working |=
-			has_done_work || (c->is == SLOT_READY && condition_is_serving(c->task));
-		trial.is_idle &= has_done_work || c->is == SLOT_STOPPED || c->is == SLOT_HALTED;
+		bake.failure = find_slot_failure(turn, c, bake.failure);
+		bake.has_stumbled |= c->failures > 0;
+		bake.is_shaky |= is_slot_shaky(c, now_ns);
+		bake.has_passed |= has_run_stably(c->task, now_ns) ||
+				   (c->ended && has_run_stably(c->ended, now_ns));
+		bake.is_working |= has_done_work || is_serving;
+		bake.is_idle &= has_done_work || is_stopped;
 	}
-	trial.has_passed &= is_rollout_settled(s, now_ns);
-	return trial;
+	bake.has_passed &= is_rollout_settled(s, now_ns);
+	return bake;
 }
 
-static void note_passed_trial(struct service *s)
+/* The service's last good version is known to be good, so it needs no older one behind it. */
+static void note_passed_bake_time(struct service *s)
 {
-	s->reserve_spec = NULL;
+	s->reserve_spec = nullptr;
 	s->reserve_version = 0;
 	s->is_reserve_stable = 1;
 }
@@ -138,15 +159,18 @@ void last_good_review(struct service_pass *sc)
 	struct service changed = *sc->service;
 	struct state_tasks it;
 
-	if (!changed.is_good || !changed.reserve_spec ||
-	    !is_rollout_settled(&changed, turn->wall_ns) ||
-	    txn_touches(turn->txn, OBJECT_SERVICE, changed.meta.id))
+	/* Only a good spec that is still baking has an older version behind it. */
+	if (!changed.is_good || !changed.reserve_spec)
+		return;
+	if (!is_rollout_settled(&changed, turn->wall_ns))
+		return;
+	if (txn_touches(turn->txn, OBJECT_SERVICE, changed.meta.id))
 		return;
 	for (const struct task *t = state_service_tasks(turn->state, changed.meta.id, &it); t;
 	     t = state_tasks_next(&it)) {
 		if (!has_run_stably(t, 0) || task_is_dirty(sc, t))
 			continue;
-		note_passed_trial(&changed);
+		note_passed_bake_time(&changed);
 		if (service_pass_room(sc, 1))
 			txn_put(turn->txn, OBJECT_SERVICE, &changed);
 		return;
@@ -164,13 +188,18 @@ static int makes_same_tasks(const struct service_spec *a, const struct service_s
 			   b->endpoint_spec ? b->endpoint_spec : &none);
 }
 
-/* The spec of s is good now, so the good version before it becomes the reserve of `to`. */
-static void keep_in_reserve(const struct service *s, struct service *to)
+/* The spec of s is good now, but still baking. So `to` remembers the good version before it. */
+static void keep_last_known_good(const struct service *s, struct service *to)
 {
 	struct service_spec *earlier = s->good_spec ? s->good_spec : s->previous_spec;
 
-	if (!s->good_version || !earlier || (to->reserve_spec && to->is_reserve_stable) ||
-	    makes_same_tasks(earlier, &s->spec))
+	if (!s->good_version || !earlier)
+		return;
+	/* A version that has passed its bake time does not yield to a version that has not. */
+	if (to->reserve_spec && to->is_reserve_stable)
+		return;
+	/* A version with the same tasks would fail in the same way. */
+	if (makes_same_tasks(earlier, &s->spec))
 		return;
 	to->reserve_spec = earlier;
 	to->reserve_version = s->good_version;
@@ -178,7 +207,7 @@ static void keep_in_reserve(const struct service *s, struct service *to)
 
 void last_good_mark(struct service *s)
 {
-	keep_in_reserve(s, s);
+	keep_last_known_good(s, s);
 	s->is_good = 1;
 	s->good_version = 0;
 	s->good_spec = NULL;
@@ -232,58 +261,117 @@ static int has_taken_over(struct pass *turn, const struct service *s)
 	return turn->wall_ns >= last_good_shown_at(&sc);
 }
 
-/* Returns 1 if the spec of `before`, which has run, must not be the way back from `after`. Mere
- * scaling leaves the trial open. */
-static int fails_its_trial(struct pass *turn, const struct service *before, struct service *after)
+/* What a spec has proved by the time that a change replaces it. */
+enum replaced_spec_record {
+	SPEC_NEVER_RAN,
+	SPEC_STABLE, /* it has passed its bake time */
+	SPEC_BAKING, /* it runs, and has not failed so far */
+	SPEC_FAILED_EARLY, /* it ran, but has failed before it was stored as good */
+	SPEC_WITHDRAWN, /* it was stored as good, and has failed within its bake time */
+	SPEC_IRREPLACEABLE, /* it ran and has failed, but nothing is gained by dropping it */
+};
+
+/* earlier_version: that of an earlier spec that has run, or 0. */
+static bool has_ever_run(struct pass *turn, const struct service *s, uint64_t earlier_version)
+{
+	if (s->is_good || has_taken_over(turn, s))
+		return true;
+	/* Without any better version, one task that has run is enough. */
+	return !earlier_version && find_version_that_ran(turn, s, &s->spec);
+}
+
+static enum replaced_spec_record judge_replaced_spec(struct pass *turn,
+						     const struct service *before,
+						     const struct service *after,
+						     uint64_t earlier_version)
 {
 	const struct update_status *update = before->update_status;
-	const struct bake_status trial = last_good_bake_status(
-		turn, before,
-		update && update->completed_at ? update->completed_at : before->meta.created_at);
 
-	if (trial.has_passed)
-		note_passed_trial(after);
-	else if (!trial.failure && !trial.is_shaky)
-		keep_in_reserve(before, after);
-	else if (!before->is_good)
-		return before->good_version != 0;
-	else if (before->reserve_spec)
-		return !makes_same_tasks(&before->spec, &after->spec) &&
-		       !makes_same_tasks(&before->spec, before->reserve_spec);
-	return 0;
+	if (!has_ever_run(turn, before, earlier_version))
+		return SPEC_NEVER_RAN;
+	const int64_t since_ns =
+		update && update->completed_at ? update->completed_at : before->meta.created_at;
+	const struct bake_status bake = last_good_bake_status(turn, before, since_ns);
+
+	if (bake.has_passed)
+		return SPEC_STABLE;
+	if (!bake.failure && !bake.is_shaky)
+		return SPEC_BAKING;
+	/* The spec is failing. It loses its place only if an older version can take it. */
+	if (!before->is_good)
+		return before->good_version ? SPEC_FAILED_EARLY : SPEC_IRREPLACEABLE;
+	if (!before->reserve_spec)
+		return SPEC_IRREPLACEABLE;
+	/* Mere scaling decides nothing: the same tasks go on baking. */
+	if (makes_same_tasks(&before->spec, &after->spec))
+		return SPEC_IRREPLACEABLE;
+	/* The older version would fail in the same way. */
+	if (makes_same_tasks(&before->spec, before->reserve_spec))
+		return SPEC_IRREPLACEABLE;
+	return SPEC_WITHDRAWN;
+}
+
+/* A spec, and its spec_version; that is 0 if the spec is not known to have run. */
+struct good_version {
+	const struct service_spec *spec;
+	uint64_t version;
+};
+
+/* Returns the last good version before the service's current spec. */
+static struct good_version find_earlier_good(const struct pass *turn, const struct service *s)
+{
+	const enum update_state update = update_state_of(s);
+	struct good_version good = { retained_specs_fallback(s), s->good_version };
+
+	/* That version may have come to run only during an update that is still open. */
+	if (!good.version && (update == UPDATE_UPDATING || update == UPDATE_PAUSED))
+		good.version = find_version_that_ran(turn, s, good.spec);
+	return good;
+}
+
+/* Stores no spec twice: the good one may be the service's current or previous spec. */
+static void store_good_version(struct arena *a, struct service *s, struct good_version good)
+{
+	s->is_good = good.version && makes_same_tasks(good.spec, &s->spec);
+	s->good_version = s->is_good ? 0 : good.version;
+	s->good_spec = nullptr;
+	if (!s->good_version)
+		return;
+	if (s->previous_spec && model_equal(&service_spec_table, good.spec, s->previous_spec))
+		return;
+	s->good_spec = model_copy(a, &service_spec_table, good.spec);
 }
 
 void last_good_pass_on(struct pass *turn, const struct service *before, struct service *after)
 {
-	const struct service_spec *good = retained_specs_fallback(before);
-	uint64_t version = before->good_version;
-
+	/* A job has no update that could be rolled back. */
 	if (before->job_status)
 		return;
-	last_good_keep(before, after);
-	/* The former version may have come to run only during an update that is still open. */
-	if (!version && before->update_status &&
-	    (before->update_status->state == UPDATE_UPDATING ||
-	     before->update_status->state == UPDATE_PAUSED))
-		version = find_version_that_ran(turn, before, good);
-	if (before->is_good || has_taken_over(turn, before) ||
-	    (!version && find_version_that_ran(turn, before, &before->spec))) {
-		const int is_withdrawn = fails_its_trial(turn, before, after);
+	const struct good_version former = { &before->spec, before->spec_version };
+	struct good_version good = find_earlier_good(turn, before);
 
-		if (!is_withdrawn) {
-			good = &before->spec;
-			version = before->spec_version;
-		} else if (before->is_good) {
-			good = before->reserve_spec;
-			version = before->reserve_version;
-		}
+	last_good_keep(before, after);
+	switch (judge_replaced_spec(turn, before, after, good.version)) {
+	case SPEC_NEVER_RAN:
+	case SPEC_FAILED_EARLY:
+		break;
+	case SPEC_STABLE:
+		note_passed_bake_time(after);
+		good = former;
+		break;
+	case SPEC_BAKING:
+		keep_last_known_good(before, after);
+		good = former;
+		break;
+	case SPEC_IRREPLACEABLE:
+		good = former;
+		break;
+	case SPEC_WITHDRAWN:
+		good = (struct good_version){ before->reserve_spec, before->reserve_version };
+		break;
 	}
-	after->is_good = version && makes_same_tasks(good, &after->spec);
-	after->good_version = after->is_good ? 0 : version;
-	after->good_spec = NULL;
-	if (after->good_version &&
-	    !(after->previous_spec && model_equal(&service_spec_table, good, after->previous_spec)))
-		after->good_spec = model_copy(turn->arena, &service_spec_table, good);
+	store_good_version(turn->arena, after, good);
+	assert(!after->is_good || (!after->good_version && !after->good_spec));
 }
 
 static int has_all_payloads(const struct state *state, const struct task_spec *spec,

@@ -1,11 +1,18 @@
-/* last_good.h - decides which version of a service has shown that it runs. Pure.
+/* last_good.h - decides to which version of a service a failed update returns. Pure.
  *
- * A task shows that by being ready for the update's monitor period. The version is then good, but
- * on trial until a task has run for ten minutes. If it fails meanwhile, the service's reserve takes
- * its place: the last version that has passed its trial, or else the good one before.
+ * The problem: Docker returns to the previous spec. After two bad updates in a row, that spec is
+ * broken, too. And a version that starts well may begin to crash a few minutes later.
  *
- * The result is stored with the end of an update, or with the next change of the spec: a write of
- * its own makes clients' versions of the service outdated.
+ * So a service remembers two versions:
+ *
+ * - The *last good* version is the newest of which a task was ready for the update's monitor
+ *   period. It is the current spec (service.is_good), or an earlier one (service.good_version).
+ * - That version *bakes* until a task has run for BAKE_TIME_NS. Meanwhile the service also keeps
+ *   the *last known good* version (service.reserve_spec): the newest that has passed its bake time,
+ *   or else the good one before. That takes the place of a version that fails while it bakes.
+ *
+ * Both are stored with the end of an update, or with the next change of the spec
+ * (last_good_pass_on): a write of their own makes clients' versions of the service outdated.
  *
  * docs/reference/services.md has the rules that users see.
  */
@@ -18,7 +25,7 @@
 #define BAKE_TIME_NS (600 * SECOND_NS)
 #define SHAKY_NS     (60 * SECOND_NS) /* after a failure, it is too early to tell */
 
-/* How a service's current spec stands its trial. */
+/* How a service's current spec has fared in its bake time. */
 struct bake_status {
 	int has_stumbled; /* a task has failed, if only once */
 	const char *failure; /* why it has failed, in the pass's arena; NULL: it has not */
@@ -36,7 +43,7 @@ const char *last_good_blame(struct arena *a, const struct condition *c);
 /* Judges the current spec by its failures since that time. */
 struct bake_status last_good_bake_status(struct pass *turn, const struct service *s,
 					 int64_t since_ns);
-/* Stores that the spec has passed its trial, once a task that shows this has ended. Else a crash
+/* Stores that the spec has passed its bake time, once a task that shows this has ended. Else a crash
  * loop after months would look like a bad release. */
 void last_good_review(struct service_pass *sc);
 
@@ -46,7 +53,7 @@ int64_t last_good_task_shown_at(const struct service *s, const struct task *t);
 int64_t last_good_shown_at(struct service_pass *sc);
 /* Notes that the spec of s is good. */
 void last_good_mark(struct service *s);
-/* Gives `after`, whose spec is unchanged, the last good version and the reserve of `before`. */
+/* Gives `after`, whose spec is unchanged, both remembered versions of `before`. */
 void last_good_keep(const struct service *before, struct service *after);
 /* Gives `after`, which has its new spec and previous spec, the last good version of `before`. Uses
  * the pass's state, arena and time. */

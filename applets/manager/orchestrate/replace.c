@@ -1,6 +1,6 @@
 /* Implements replace.h.
  *
- * Easy to get wrong: anything may happen while a successor prepares. So no pass trusts the reason
+ * Easy to get wrong: anything may happen while a replacement prepares. So no pass trusts the reason
  * for which it was staged; find_need derives the reason again from the state. */
 #include "applets/manager/orchestrate/replace.h"
 #include <assert.h>
@@ -15,16 +15,27 @@
 #include "applets/manager/project_placement/live_migration.h"
 #include "applets/manager/mounts/pinned.h"
 #include "applets/manager/mounts/database.h"
+#include "applets/manager/pass/update_state.h"
 #include "applets/lib/model/interface.h"
 #include "applets/lib/model/older.h"
 
 /* Why a slot needs another task. */
 enum replace_need {
 	REPLACE_NOTHING,
-	REPLACE_OUTDATED,
-	REPLACE_LEAVER,
-	REPLACE_STALLED,
-	REPLACE_HOMING, /* rebalance.c has staged a successor where the task belongs */
+	REPLACE_OUTDATED, /* the task differs from the service's spec; update.c sets the pace */
+	REPLACE_LEAVER, /* the task must leave its node */
+	REPLACE_STALLED, /* its node has not started it in time */
+	REPLACE_HOMING, /* rebalance.c has staged a replacement where the task belongs */
+};
+
+/* What a pass does with a staged task. */
+enum staged_step {
+	STAGED_WAITS,
+	STAGED_HAS_FAILED, /* it could not be prepared, and stays to show why */
+	STAGED_IS_UNWANTED,
+	STAGED_TAKES_OVER,
+	STAGED_CANNOT_START_FIRST, /* it finds no node while the old task runs */
+	STAGED_HAS_NEW_PREDECESSOR, /* the old task has been restarted as another task */
 };
 
 /* ---- the old task ---- */
@@ -39,41 +50,59 @@ static const struct task *find_working_task(const struct slot *slot)
 	return NULL;
 }
 
-/* Returns that task, or else a task on its way: a restart of the last good version, or the first
- * task of a service that has none. Else NULL. An outdated one-off, such as the last release's
- * migration, must not start again. */
+/* Returns the task that must stay until its replacement is prepared, or NULL. */
 static const struct task *find_task_to_keep(const struct service_pass *sc, const struct slot *slot)
 {
+	const struct task *working = find_working_task(slot);
 	const struct task *t = slot_active(slot);
 
-	if (find_working_task(slot) || !t || task_is_dead(t) || in_place_slot_is_at_rest(slot))
-		return find_working_task(slot);
-	if (slot->staged && !task_is_dirty(sc, slot->staged)) /* this spec has failed to prepare */
+	if (working)
+		return working;
+	/* Otherwise only a task that is on its way to run is worth keeping. */
+	if (!t || task_is_dead(t))
+		return nullptr;
+	if (in_place_slot_is_at_rest(slot))
+		return nullptr;
+	/* The new spec has failed to prepare once, so this task is the better hope. */
+	if (slot->staged && !task_is_dirty(sc, slot->staged))
 		return t;
-	const int is_best = slot->count > 1 ? t->spec_version == sc->service->good_version :
-					      !sc->service->good_version && task_occupies_node(t);
-
-	return is_best && !task_may_succeed(sc->service) && !t->status.err &&
-			       !lost_tasks_find(slot) ?
-		       t :
-		       NULL;
+	/* An outdated one-off, such as the last release's migration, must not start again. */
+	if (task_may_succeed(sc->service))
+		return nullptr;
+	/* A task that has an error, or waits for a lost task, will not run soon. */
+	if (t->status.err || lost_tasks_find(slot))
+		return nullptr;
+	/* A restart counts if it has the last good version. */
+	if (slot->count > 1)
+		return t->spec_version == sc->service->good_version ? t : nullptr;
+	/* A slot's first task counts if it has a node, and no version has run yet. */
+	return !sc->service->good_version && task_occupies_node(t) ? t : nullptr;
 }
 
-/* If the service's constraints have changed, the updater replaces the task instead. A global
- * service removes it by itself. */
-static int must_leave_node(const struct service_pass *sc, const struct task *t)
+static bool must_leave_node(const struct service_pass *sc, const struct task *t)
 {
 	const struct state *s = sc->turn->state;
-	const struct node *n = t->node_id ? state_node(s, t->node_id) : NULL;
+	const struct node *n = t->node_id ? state_node(s, t->node_id) : nullptr;
 
+	/* The leader cannot stop the containers of a node that it refuses (model/older.h). */
 	if (node_is_refused(n))
-		return 0;
+		return false;
+	/* The task's whole project moves to another node. */
 	if (live_migration_takes(live_migration_of_service(sc->turn, sc->service), t))
-		return 1;
-	if (!n || n->spec.availability != AVAILABILITY_ACTIVE)
-		return n && n->spec.availability == AVAILABILITY_DRAIN;
-	return t->slot && t->status.state >= TASK_ASSIGNED &&
-	       !constraints_match(s, t->spec.placement, n) &&
+		return true;
+	if (!n)
+		return false;
+	/* A drained node loses its tasks, and a paused node keeps them. */
+	if (n->spec.availability != AVAILABILITY_ACTIVE)
+		return n->spec.availability == AVAILABILITY_DRAIN;
+	/* A global service removes its tasks from unfit nodes by itself. */
+	if (!t->slot)
+		return false;
+	if (t->status.state < TASK_ASSIGNED)
+		return false;
+	/* The node has changed, and meets neither the task's constraints nor the service's. If only
+	 * the service's constraints have changed, the updater replaces the task. */
+	return !constraints_match(s, t->spec.placement, n) &&
 	       !constraints_match(s, sc->service->spec.task_template.placement, n);
 }
 
@@ -87,11 +116,12 @@ static int has_found_no_node(const struct task *t)
 	return t->status.state == TASK_PENDING && t->status.err;
 }
 
-/* Returns 1 if a task that must leave should no longer wait for its successor. */
+/* Returns 1 if a task that must leave should no longer wait for its replacement. */
 static int has_waited_enough(const struct service_pass *sc, const struct task *t,
-			     const struct task *successor)
+			     const struct task *replacement)
 {
-	return t->leaves_at && (sc->turn->wall_ns >= t->leaves_at || has_found_no_node(successor));
+	return t->leaves_at &&
+	       (sc->turn->wall_ns >= t->leaves_at || has_found_no_node(replacement));
 }
 
 const struct task *replace_find_staged(const struct slot *slot)
@@ -138,37 +168,79 @@ int replace_delays_move(struct service_pass *sc, const struct task *t)
 	       pinned_is_moving(sc->turn->arena, sc->turn->state, t) && must_run_on(sc, t);
 }
 
+static bool gets_staged_replacement(const struct service_pass *sc, const struct task *t)
+{
+	return can_stage_tasks(sc) && t->slot && task_is_working(t) &&
+	       !in_place_never_repeats(&t->spec);
+}
+
 int replace_is_overdue(struct service_pass *sc, const struct slot *slot, const struct task *t)
 {
 	if (!must_leave_node(sc, t))
 		return 0;
-	const int gets_staged_successor = can_stage_tasks(sc) && t->slot && task_is_working(t) &&
-					  !in_place_never_repeats(&t->spec);
-
-	if (gets_staged_successor)
-		return !replace_find_staged(slot) && has_waited_enough(sc, t, slot_active(slot)) &&
-		       !must_run_on(sc, t);
+	if (gets_staged_replacement(sc, t)) {
+		/* While a replacement is staged, replace_run decides when the task stops. */
+		if (replace_find_staged(slot))
+			return 0;
+		return has_waited_enough(sc, t, slot_active(slot)) && !must_run_on(sc, t);
+	}
+	/* A task of a moving project waits for the whole project. */
 	if (live_migration_takes(live_migration_of_service(sc->turn, sc->service), t))
 		return !must_run_on(sc, t);
+	/* Any other task waits only for those that depend on it. */
 	return !stop_order_holds(sc, t, is_about_to_stop);
 }
 
+/* Returns true if the task's node has yet to prepare or start its container. */
+static bool awaits_its_node(const struct task *t)
+{
+	if (!task_occupies_node(t))
+		return false;
+	/* In the state READY, it waits for other tasks or for its hooks. */
+	if (t->status.state == TASK_READY)
+		return false;
+	if (t->status.state == TASK_RUNNING || task_has_begun(t))
+		return false;
+	if (in_place_is_stopped(t))
+		return false;
+	return !t->status.run || !t->status.run->started_at;
+}
+
+/* Returns true if a second task on another node could do this task's work, and does no harm. */
+static bool may_run_elsewhere(const struct service_pass *sc, const struct task *t)
+{
+	/* A global task belongs to its node, and a group's task to its group. */
+	if (!t->slot || sc->group)
+		return false;
+	/* Two tasks must not have one volume or one address. */
+	if (mounted_has_any(t) || interface_is_fixed(&t->spec))
+		return false;
+	/* A program that must not run twice may have started without a report. */
+	return !in_place_never_repeats(&t->spec);
+}
+
 /* Returns when the node will have had enough time to start the task; 0 if it has started it, or if
- * the task must stay there. In the state READY it waits for others, or for its hooks. */
+ * the task must stay there. */
 static int64_t stalls_at_ns(const struct service_pass *sc, const struct task *t)
 {
-	if (!task_occupies_node(t) || t->status.state == TASK_READY || task_has_begun(t) ||
-	    t->status.state == TASK_RUNNING || in_place_is_stopped(t) ||
-	    (t->status.run && t->status.run->started_at) || !t->slot || sc->group ||
-	    mounted_has_any(t) || interface_is_fixed(&t->spec))
-		return 0;
-	if (in_place_never_repeats(&t->spec)) /* it may have started without a report */
+	if (!awaits_its_node(t) || !may_run_elsewhere(sc, t))
 		return 0;
 	/* The status has the time of the node, whose clock may be behind. */
 	const int64_t since_ns =
 		t->status.timestamp > t->meta.created_at ? t->status.timestamp : t->meta.created_at;
 
 	return time_after(since_ns, REPLACE_STALL_NS);
+}
+
+static bool has_stalled(const struct service_pass *sc, const struct slot *slot,
+			const struct task *t)
+{
+	const int64_t stall_ns = stalls_at_ns(sc, t);
+
+	if (!stall_ns || sc->turn->wall_ns < stall_ns)
+		return false;
+	/* An update has staged a task for this outdated one, and that task stays the update's. */
+	return !(slot->staged && task_is_dirty(sc, t));
 }
 
 static int is_homing(const struct service_pass *sc, const struct slot *slot, const struct task *t)
@@ -180,31 +252,42 @@ static int is_homing(const struct service_pass *sc, const struct slot *slot, con
 			slot->staged->move_to);
 }
 
+/* Returns true if the dead task t was a replacement that started first and has failed, and if the
+ * next update has staged its own beside the old task that still works. */
+static bool is_failed_before_next_update(const struct service_pass *sc, const struct slot *slot,
+					 const struct task *t)
+{
+	return slot->staged && task_is_dirty(sc, t) && find_working_task(slot) &&
+	       update_state_is_running(sc->service);
+}
+
+/* The first rule that applies decides. */
 static enum replace_need find_need(const struct service_pass *sc, const struct slot *slot)
 {
-	const struct update_status *update = sc->service->update_status;
+	const struct state *state = sc->turn->state;
 	const struct task *t = slot_active(slot);
 	const struct task *lost = lost_tasks_find(slot);
 
-	/* A successor that started first has failed, and the next update has staged its own. */
-	if (t && task_is_dead(t) && slot->staged && task_is_dirty(sc, t) &&
-	    find_working_task(slot) && update &&
-	    (update->state == UPDATE_UPDATING || update->state == UPDATE_ROLLBACK_STARTED))
-		return REPLACE_OUTDATED;
-	if (!t || task_is_dead(t) ||
-	    (lost &&
-	     autonomy_is_absent(sc->turn->state, state_node(sc->turn->state, lost->node_id))))
+	/* A slot without a living task is the business of restart.c. */
+	if (!t)
 		return REPLACE_NOTHING;
-	if (t->node_id && node_is_refused(state_node(sc->turn->state, t->node_id)))
+	if (task_is_dead(t))
+		return is_failed_before_next_update(sc, slot, t) ? REPLACE_OUTDATED :
+								   REPLACE_NOTHING;
+	/* The slot waits for an autonomous node, which may still run its last task. */
+	if (lost && autonomy_is_absent(state, state_node(state, lost->node_id)))
+		return REPLACE_NOTHING;
+	/* The leader could not stop the old container on a node that it refuses. */
+	if (t->node_id && node_is_refused(state_node(state, t->node_id)))
 		return REPLACE_NOTHING;
 	if (must_leave_node(sc, t))
 		return REPLACE_LEAVER;
-	if (stalls_at_ns(sc, t) && sc->turn->wall_ns >= stalls_at_ns(sc, t) &&
-	    !(slot->staged && task_is_dirty(sc, t)))
+	if (has_stalled(sc, slot, t))
 		return REPLACE_STALLED;
 	if (is_homing(sc, slot, t))
 		return REPLACE_HOMING;
-	if (update && (update->state == UPDATE_PAUSED || update->state == UPDATE_ROLLBACK_PAUSED))
+	/* A paused update replaces no further task. */
+	if (update_state_is_paused(sc->service))
 		return REPLACE_NOTHING;
 	return task_is_dirty(sc, t) ? REPLACE_OUTDATED : REPLACE_NOTHING;
 }
@@ -220,16 +303,30 @@ static void drop_staged_task(struct service_pass *sc, struct slot *slot)
 	slot->busy = 1;
 }
 
-static void stage_successor(struct service_pass *sc, struct slot *slot, const struct task *old,
-			    int order)
+static void stage_replacement(struct service_pass *sc, struct slot *slot, const struct task *old,
+			      int order)
 {
 	assert(can_stage_tasks(sc) && task_is_active(old));
 	slot_add_staged(sc, slot, old, order == ORDER_START_FIRST);
 	drop_staged_task(sc, slot);
 }
 
-/* Stops one task, or with NULL all. The successor starts when they have ended (predecessors.h). A
- * successor that starts first stops none. */
+/* Returns true if the staged task itself can run. Else a new task follows it on its node. */
+static bool may_promote(const struct service_pass *sc, const struct slot *slot,
+			const struct task *staged)
+{
+	/* A preflight task lacks its volumes, owners or addresses. */
+	if (staged->is_trial)
+		return false;
+	/* A group's task gets its owners together with its node. */
+	if (sc->group && task_occupies_node(staged))
+		return false;
+	/* A slot's newest task must be the last that was created. */
+	return staged->meta.created_at > slot->tasks[0]->meta.created_at;
+}
+
+/* Stops one task, or with NULL all. The replacement starts when they have ended (predecessors.h). A
+ * replacement that starts first stops none. */
 static void switch_tasks(struct service_pass *sc, struct slot *slot, const struct task *only)
 {
 	const struct task *staged = replace_find_staged(slot);
@@ -239,9 +336,7 @@ static void switch_tasks(struct service_pass *sc, struct slot *slot, const struc
 		if (task_is_active(slot->tasks[i]) && (!only || slot->tasks[i] == only))
 			slot_desire(sc, slot, slot->tasks[i], TASK_SHUTDOWN);
 	}
-	/* A slot's newest task must be the last that was created. */
-	if (staged && !staged->is_trial && !(sc->group && task_occupies_node(staged)) &&
-	    staged->meta.created_at > slot->tasks[0]->meta.created_at) {
+	if (staged && may_promote(sc, slot, staged)) {
 		struct task next = *staged;
 
 		assert(!task_occupies_node(staged) || !mounted_has_any(staged));
@@ -302,20 +397,32 @@ int replace_may_start_first(const struct service *s, const struct group *group)
 	return !interface_is_fixed(spec) && !(is_grouped && group_tasks_stop_first(group->members));
 }
 
+/* old: the task that must stay until its replacement is prepared, or NULL. */
+static bool needs_staging(const struct service_pass *sc, const struct slot *slot,
+			  const struct task *old, int order)
+{
+	if (!old || !can_stage_tasks(sc))
+		return false;
+	if (order == ORDER_STOP_FIRST)
+		return true;
+	/* With start-first, the old task runs on anyway. Only a new spec is staged, and not while
+	 * the old task's time on its node runs out. */
+	return task_is_dirty(sc, old) && !slot_is_leaving(slot);
+}
+
 void replace_begin(struct service_pass *sc, struct slot *slot, int order)
 {
-	const struct task *working = find_task_to_keep(sc, slot);
+	const struct task *old = find_task_to_keep(sc, slot);
 
 	assert(!slot->busy);
-	if (working && can_stage_tasks(sc) &&
-	    (order == ORDER_STOP_FIRST || (task_is_dirty(sc, working) && !slot_is_leaving(slot)))) {
-		stage_successor(sc, slot, working, order);
+	if (needs_staging(sc, slot, old, order)) {
+		stage_replacement(sc, slot, old, order);
 	} else if (order == ORDER_START_FIRST) {
 		drop_staged_task(sc, slot);
 		slot_add(sc, slot, TASK_RUNNING, sc->turn->wall_ns);
 	} else {
 		drop_staged_task(sc, slot);
-		switch_tasks(sc, slot, NULL);
+		switch_tasks(sc, slot, nullptr);
 	}
 }
 
@@ -357,7 +464,7 @@ static void begin_leaving(struct service_pass *sc, struct slot *slot, const stru
 	if (!is_first_attempt && must_pause_attempts(sc, slot, t))
 		return;
 	if (live_migration_takes(d, t))
-		stage_successor(sc, slot, t, ORDER_STOP_FIRST);
+		stage_replacement(sc, slot, t, ORDER_STOP_FIRST);
 	else
 		replace_begin(sc, slot,
 			      leaves_by_starting_first(sc, t) ? ORDER_START_FIRST :
@@ -398,27 +505,28 @@ static const char *find_other_node(struct service_pass *sc, const struct task *t
 }
 
 /* The stalled task goes on, too: its node may only be pulling a large image. */
-static void begin_rival(struct service_pass *sc, struct slot *slot, const struct task *t)
+static void begin_speculative_task(struct service_pass *sc, struct slot *slot, const struct task *t)
 {
 	if (must_pause_attempts(sc, slot, t))
 		return;
 	slot->move_to = find_other_node(sc, t);
 	if (slot->move_to)
-		stage_successor(sc, slot, t, ORDER_STOP_FIRST);
+		stage_replacement(sc, slot, t, ORDER_STOP_FIRST);
 	else
 		service_pass_wake(sc, sc->turn->wall_ns + REPLACE_STALL_NS);
 	slot->move_to = NULL;
 }
 
-/* Returns 1 if a start-first successor can get a node only after t has stopped. */
-static int is_in_the_way(const struct task *t, const struct task *successor)
+/* Returns 1 if a start-first replacement can get a node only after t has stopped. */
+static int is_in_the_way(const struct task *t, const struct task *replacement)
 {
-	const uint64_t causes = successor->status.causes;
+	const uint64_t causes = replacement->status.causes;
 
-	return successor != t && successor->status.state == TASK_PENDING && !successor->move_to &&
+	return replacement != t && replacement->status.state == TASK_PENDING &&
+	       !replacement->move_to &&
 	       ((causes & CAUSE_MAX_REPLICAS) ||
 		((causes & CAUSE_HOST_PORT) &&
-		 model_equal_lists(&port_config_table, &t->ports, &successor->ports)));
+		 model_equal_lists(&port_config_table, &t->ports, &replacement->ports)));
 }
 
 /* A node's first obstacle may hide the port. To assume it stops no task yet. */
@@ -428,37 +536,64 @@ static int may_be_in_the_way(const struct task *t, const struct task *staged)
 	       model_equal_lists(&port_config_table, &t->ports, &staged->ports);
 }
 
-/* Turns the start-first of a successor that is not staged into a stop-first. */
-static void make_way(struct service_pass *sc, struct slot *slot, const struct task *successor)
+/* Turns the start-first of a replacement that is not staged into a stop-first. */
+static void make_way(struct service_pass *sc, struct slot *slot, const struct task *replacement)
 {
 	for (uint32_t i = 0; i < slot->count; i++) {
-		if (task_is_active(slot->tasks[i]) && is_in_the_way(slot->tasks[i], successor))
+		if (task_is_active(slot->tasks[i]) && is_in_the_way(slot->tasks[i], replacement))
 			slot_desire(sc, slot, slot->tasks[i], TASK_SHUTDOWN);
 	}
 }
 
 /* ---- a staged task ---- */
 
-static int is_still_wanted(struct service_pass *sc, const struct slot *slot, enum replace_need need)
+/* Returns true if the node that prepares a staged task can no longer run it. */
+static bool has_lost_its_node(const struct service_pass *sc, const struct task *staged)
+{
+	if (staged->status.state < TASK_ASSIGNED)
+		return false;
+	const struct node *n =
+		staged->node_id ? state_node(sc->turn->state, staged->node_id) : nullptr;
+
+	return !n || n->status.state != NODE_READY || must_leave_node(sc, staged);
+}
+
+/* Returns true if the staged task suits the reason for which the slot needs another task now. */
+static bool suits_need(struct service_pass *sc, const struct slot *slot, enum replace_need need)
 {
 	const struct task *t = slot->staged;
-	const struct node *n = t->node_id ? state_node(sc->turn->state, t->node_id) : NULL;
+
+	/* Only an update stages a task that starts first. */
+	if (t->starts_first)
+		return need == REPLACE_OUTDATED;
+	switch (need) {
+	case REPLACE_NOTHING:
+		return false;
+	case REPLACE_LEAVER: /* a moving project has one destination */
+		return live_migration_accepts(live_migration_of_service(sc->turn, sc->service), t);
+	case REPLACE_STALLED: /* a speculative task helps only on another node */
+		return !has_found_no_node(t) &&
+		       !slice_is(slice_of(t->node_id), slot_active(slot)->node_id);
+	case REPLACE_OUTDATED:
+	case REPLACE_HOMING:
+		break;
+	}
+	return true;
+}
+
+static bool is_still_wanted(struct service_pass *sc, const struct slot *slot,
+			    enum replace_need need)
+{
+	const struct task *t = slot->staged;
 	const uint64_t version = slot_next_version(sc, slot);
 
-	if (t->status.state >= TASK_ASSIGNED &&
-	    (!n || n->status.state != NODE_READY || must_leave_node(sc, t)))
-		return 0;
-	if (need != REPLACE_OUTDATED && t->starts_first)
-		return 0;
-	if (need == REPLACE_LEAVER &&
-	    !live_migration_accepts(live_migration_of_service(sc->turn, sc->service), t))
-		return 0;
-	if (need == REPLACE_STALLED &&
-	    (has_found_no_node(t) || slice_is(slice_of(t->node_id), slot_active(slot)->node_id)))
-		return 0;
-	return need != REPLACE_NOTHING &&
-	       (version == sc->service->spec_version ? !task_is_dirty(sc, t) :
-						       t->spec_version == version);
+	if (has_lost_its_node(sc, t))
+		return false;
+	if (!suits_need(sc, slot, need))
+		return false;
+	/* It must have the version that a new task would get: the spec, or the last good one. */
+	return version == sc->service->spec_version ? !task_is_dirty(sc, t) :
+						      t->spec_version == version;
 }
 
 /* A group leaves together: its guests stop with their owner. */
@@ -473,27 +608,73 @@ static int is_group_prepared(const struct service_pass *sc, const struct slot *s
 	return 1;
 }
 
-static void tend_staged_task(struct service_pass *sc, struct slot *slot, enum replace_need need)
+/* Returns true if the old task must stop for the staged task now. */
+static bool is_switch_due(struct service_pass *sc, const struct slot *slot, const struct task *old,
+			  enum replace_need need)
+{
+	/* The updater sets the pace of its own switches, with replace_switch. */
+	if (need == REPLACE_OUTDATED)
+		return false;
+	const bool is_prepared = task_is_prepared(slot->staged) && is_group_prepared(sc, slot);
+
+	/* Only a task that must leave ever stops for a replacement that is not prepared. */
+	if (!is_prepared && !has_waited_enough(sc, old, slot->staged))
+		return false;
+	if (need != REPLACE_LEAVER)
+		return true;
+	const struct task *working = find_working_task(slot);
+
+	/* A leaving task also waits for its project, its data and its dependents. */
+	return !must_run_on(sc, working ? working : old);
+}
+
+static enum staged_step choose_staged_step(struct service_pass *sc, const struct slot *slot,
+					   const struct task *old, enum replace_need need)
+{
+	const struct task *t = slot->staged;
+
+	if (task_ended_by_itself(t))
+		return STAGED_HAS_FAILED;
+	if (task_is_dead(t) || !is_still_wanted(sc, slot, need))
+		return STAGED_IS_UNWANTED;
+	assert(old); /* a slot with a need has a task */
+	if (is_switch_due(sc, slot, old, need))
+		return STAGED_TAKES_OVER;
+	if (t->starts_first && (is_in_the_way(old, t) || may_be_in_the_way(old, t)))
+		return STAGED_CANNOT_START_FIRST;
+	if (!slice_is(slice_of(t->replaces), old->meta.id))
+		return STAGED_HAS_NEW_PREDECESSOR;
+	return STAGED_WAITS;
+}
+
+static void advance_staged_task(struct service_pass *sc, struct slot *slot, enum replace_need need)
 {
 	const struct task *working = find_working_task(slot);
 	const struct task *old = need == REPLACE_OUTDATED && working ? working : slot_active(slot);
 	struct task t = *slot->staged;
 
-	if (task_ended_by_itself(&t)) { /* it stays, to show why */
+	assert(!slot->busy && t.desired_state == TASK_READY);
+	switch (choose_staged_step(sc, slot, old, need)) {
+	case STAGED_WAITS:
+		break;
+	case STAGED_HAS_FAILED:
 		slot_desire(sc, slot, slot->staged, TASK_SHUTDOWN);
-	} else if (task_is_dead(&t) || !is_still_wanted(sc, slot, need)) {
+		break;
+	case STAGED_IS_UNWANTED:
 		drop_staged_task(sc, slot);
-	} else if (need != REPLACE_OUTDATED &&
-		   (has_waited_enough(sc, old, &t) ||
-		    (task_is_prepared(&t) && is_group_prepared(sc, slot))) &&
-		   !(need == REPLACE_LEAVER && must_run_on(sc, working ? working : old))) {
+		break;
+	case STAGED_TAKES_OVER:
+		assert(!t.starts_first);
 		switch_leaver(sc, slot, old);
-	} else if (t.starts_first && (is_in_the_way(old, &t) || may_be_in_the_way(old, &t))) {
+		break;
+	case STAGED_CANNOT_START_FIRST:
 		t.starts_first = 0;
 		slot_put(sc, slot, &t);
-	} else if (!slice_is(slice_of(t.replaces), old->meta.id)) { /* the old one has restarted */
+		break;
+	case STAGED_HAS_NEW_PREDECESSOR:
 		t.replaces = old->meta.id;
 		slot_put(sc, slot, &t);
+		break;
 	}
 }
 
@@ -532,9 +713,9 @@ void replace_run(struct service_pass *sc, struct slot *slot)
 	if (t && need != REPLACE_STALLED && stalls_at_ns(sc, t) > sc->turn->wall_ns)
 		service_pass_wake(sc, stalls_at_ns(sc, t));
 	if (slot->staged && slot->staged->desired_state == TASK_READY)
-		tend_staged_task(sc, slot, need);
+		advance_staged_task(sc, slot, need);
 	else if (t && need == REPLACE_LEAVER)
 		begin_leaving(sc, slot, t);
 	else if (t && need == REPLACE_STALLED)
-		begin_rival(sc, slot, t);
+		begin_speculative_task(sc, slot, t);
 }

@@ -1,23 +1,28 @@
 /* replace.h - the one procedure that replaces a slot's task: prepare, then switch. Pure.
  *
- * A registry may be down, an image pruned, a node full. If the old task stopped first, each of
- * these would be an outage. So a successor is first staged (task.replaces): it gets a node, and
- * that node creates its container. If it fails or finds no node, the old task runs on. Else they
- * switch:
+ * The problem: a registry may be down, an image pruned, a node full. If the old task stopped first,
+ * each of these would be an outage.
+ *
+ * So a replacement is first *staged* (task.replaces): it gets a node, and that node pulls its image
+ * and creates its container. If it fails or finds no node, the old task runs on, and
+ * UpdateStatus.Unprepared has the cause. Otherwise the two switch:
  *
  * - With stop-first, the old task is told to stop. Its ports and reservations have counted as free.
- * - With start-first, the successor starts, and restart.c stops the old task when the new is well.
- * A successor with the same spec needs no staging for that.
+ * - With start-first, the replacement starts, and restart.c stops the old task when the new one
+ *   serves. A replacement with the same spec needs no staging for that.
  *
  * A staged task is neither active nor among slot.tasks, so the other loops, the volumes and the
- * groups ignore it. If it needs what the old task must give up first, it is a trial (task.h).
+ * groups ignore it. If it needs what the old task must give up first, such as a volume, it is only
+ * a preflight (task.is_trial): its container never starts, and a new task follows on its node.
  *
- * A task that must leave its node is replaced in the same way, but stops at the latest after
- * REPLACE_LEAVE_NS, unless the target of its data is not ready (eviction_awaits_target), or its
- * project is not (manager/project_placement/live_migration.h). Its dependents stop first
- * (pass/stop_order.h). A task that its node does not start gets a staged rival on another node.
+ * Four reasons lead here, and each pass derives them again (find_need in replace.c):
  *
- * If a successor cannot be prepared, UpdateStatus.Unprepared has the cause.
+ * - The task is outdated. update.c begins that replacement, and chooses when to switch.
+ * - The task must leave its node. It stops after REPLACE_LEAVE_NS even without a replacement,
+ *   unless the target of its data is not ready (eviction_awaits_target), or its project is not
+ *   (project_placement/live_migration.h). Its dependents stop first (pass/stop_order.h).
+ * - Its node does not start it. A speculative task is staged on another node.
+ * - rebalance.c brings it back to the node of its project.
  *
  * docs/reference/services.md and nodes.md have the rules that users see.
  */
