@@ -38,19 +38,19 @@ const char *engine_routing_container_id(const struct task *t)
 	return t->node_id && !task_is_attachment(t) && is_full_id(id) ? id.data : NULL;
 }
 
-struct claims {
+struct claimants {
 	const char *task_id, *node_id, *container; /* of the last task that claims the word */
 	int count;
 };
 
-static struct claims add_task_claim(struct claims found, const struct task *t)
+static struct claimants add_task_claim(struct claimants found, const struct task *t)
 {
-	return (struct claims){ t->meta.id, t->node_id, engine_routing_container_id(t),
-				found.count + 1 };
+	return (struct claimants){ t->meta.id, t->node_id, engine_routing_container_id(t),
+				   found.count + 1 };
 }
 
 static void claim_by_name(struct arena *a, const struct state *state, const struct service *s,
-			  const char *name, struct claims *found)
+			  const char *name, struct claimants *found)
 {
 	struct state_tasks it;
 
@@ -62,11 +62,12 @@ static void claim_by_name(struct arena *a, const struct state *state, const stru
 			*found = add_task_claim(*found, t);
 }
 
-static struct claims find_stored_name(struct arena *a, const struct state *state, const char *name)
+static struct claimants find_stored_name(struct arena *a, const struct state *state,
+					 const char *name)
 {
 	const char *dot = strrchr(name, '.');
 	const struct task *t = dot ? state_task(state, dot + 1) : NULL;
-	struct claims found = { .count = 0 };
+	struct claimants found = { .count = 0 };
 
 	if (t && engine_routing_container_id(t) && strcmp(task_name(a, t), name) == 0)
 		return add_task_claim(found, t);
@@ -76,31 +77,31 @@ static struct claims find_stored_name(struct arena *a, const struct state *state
 	return found;
 }
 
-static struct claims find_own_name(struct engine_routing_origin o, const char *name)
+static struct claimants find_own_name(struct engine_routing_origin o, const char *name)
 {
 	const struct netview_name *own = o.names.items;
 
 	for (uint32_t i = 0; i < o.names.count; i++)
 		if (strcmp(own[i].name, name) == 0)
-			return (struct claims){ own[i].task_id, o.node_id, own[i].container, 1 };
-	return (struct claims){ .count = 0 };
+			return (struct claimants){ own[i].task_id, o.node_id, own[i].container, 1 };
+	return (struct claimants){ .count = 0 };
 }
 
-static struct claims find_name_claims(struct arena *a, struct engine_routing_origin o,
-				      const char *name)
+static struct claimants find_name_claims(struct arena *a, struct engine_routing_origin o,
+					 const char *name)
 {
-	const struct claims own = find_own_name(o, name);
+	const struct claimants own = find_own_name(o, name);
 
 	if (!o.state || (own.count && !o.has_leader))
 		return own;
-	const struct claims stored = find_stored_name(a, o.state, name);
+	const struct claimants stored = find_stored_name(a, o.state, name);
 
 	return stored.count ? stored : own;
 }
 
-static struct claims find_id_claims(const struct state *state, const char *prefix)
+static struct claimants find_id_claims(const struct state *state, const char *prefix)
 {
-	struct claims found = { .count = 0 };
+	struct claimants found = { .count = 0 };
 
 	for (struct map_entry *e = state_first(state, OBJECT_TASK); e; e = map_next(e)) {
 		const struct task *t = state_entry(e);
@@ -149,11 +150,11 @@ static const char *name_container_action(struct arena *a, struct slice method, s
 }
 
 /* path: what follows "/containers/". */
-static struct engine_route reach_for_container(struct arena *a, struct engine_routing_origin o,
-					       struct slice method, struct slice path)
+static struct engine_route route_container(struct arena *a, struct engine_routing_origin o,
+					   struct slice method, struct slice path)
 {
 	const char *word = arena_str(a, slice_cut(&path, '/'));
-	struct claims found = find_name_claims(a, o, word);
+	struct claimants found = find_name_claims(a, o, word);
 	struct engine_route r = { .word = word, .is_name = found.count > 0 };
 
 	if (!found.count && o.state && is_id_prefix(slice_of(word)))
@@ -195,8 +196,8 @@ static const struct volume_holder *find_far_holder(struct engine_routing_origin 
 	return best == own || (own && own->is_shared) ? NULL : best;
 }
 
-static struct engine_route reach_for_volume(struct arena *a, struct engine_routing_origin o,
-					    struct slice method, const char *path)
+static struct engine_route route_volume(struct arena *a, struct engine_routing_origin o,
+					struct slice method, const char *path)
 {
 	const struct volume *v = state_volume(o.state, path + strlen("/volumes/"));
 	const struct volume_holder *h = find_far_holder(o, v);
@@ -232,8 +233,7 @@ static const char *with_tasks_id(struct arena *a, struct engine_routing_origin o
 				 const char *prefix, struct slice text, struct engine_route *r)
 {
 	struct slice mode = slice_after(text, prefix);
-	const struct engine_route to =
-		reach_for_container(a, o, SLICE("GET"), slice_cut(&mode, ':'));
+	const struct engine_route to = route_container(a, o, SLICE("GET"), slice_cut(&mode, ':'));
 	const struct json *locals = NULL;
 
 	if (!*to.word || !to.node_id)
@@ -253,8 +253,7 @@ static const char *with_tasks_id(struct arena *a, struct engine_routing_origin o
 			    SLICE_ARGS(mode));
 }
 
-static void reach_for_creation(struct arena *a, struct engine_routing_origin o,
-			       struct engine_route *r)
+static void route_creation(struct arena *a, struct engine_routing_origin o, struct engine_route *r)
 {
 	const struct json *root = NULL;
 	struct body b;
@@ -287,8 +286,8 @@ static void reach_for_creation(struct arena *a, struct engine_routing_origin o,
 }
 
 /* For the requests that connect a container to a network, or disconnect it. */
-static void reach_for_connection(struct arena *a, struct engine_routing_origin o,
-				 struct engine_route *r)
+static void route_connection(struct arena *a, struct engine_routing_origin o,
+			     struct engine_route *r)
 {
 	const struct json *root = NULL;
 	struct body b;
@@ -335,7 +334,7 @@ static const char *refuse_dockers_compose(struct arena *a, const struct state *s
 }
 
 /* path: what follows "/nodes/". */
-static struct engine_route reach_for_node(struct arena *a, struct slice path)
+static struct engine_route route_node(struct arena *a, struct slice path)
 {
 	const char *node_id = arena_str(a, slice_cut(&path, '/'));
 
@@ -352,12 +351,12 @@ static const char *copy_parameter(struct arena *a, struct slice query, const cha
 }
 
 /* Replaces the container in the query, if the request goes to a task's container. */
-static struct engine_route reach_for_commit(struct arena *a, struct engine_routing_origin o,
-					    struct slice method, struct slice *query)
+static struct engine_route route_commit(struct arena *a, struct engine_routing_origin o,
+					struct slice method, struct slice *query)
 {
 	const char *word = copy_parameter(a, *query, "container");
 	struct engine_route r =
-		reach_for_container(a, o, method, slice_of(arena_printf(a, "%s/commit", word)));
+		route_container(a, o, method, slice_of(arena_printf(a, "%s/commit", word)));
 
 	if (!r.target)
 		return r;
@@ -424,49 +423,121 @@ static int inspects_nodes_image(struct arena *a, const struct state *state, stru
 	return n && n->spec.role == ROLE_MANAGER && reference_is_valid(name_before_json(name));
 }
 
+/* What a request to the engine is about. */
+enum request_subject {
+	ABOUT_OTHER, /* the client's own engine answers it unchanged */
+	ABOUT_CONTAINER,
+	ABOUT_CREATION,
+	ABOUT_CONNECTION,
+	ABOUT_COMMIT,
+	ABOUT_VOLUME,
+	ABOUT_VOLUME_PRUNE,
+	ABOUT_CONTAINER_LIST,
+	ABOUT_EXEC,
+	ABOUT_NODE_EVENTS,
+	ABOUT_NODE_CONTAINERS,
+	ABOUT_NODE_IMAGE,
+};
+
+/* The first row that matches counts. A method of NULL matches all. */
+static const struct subject_row {
+	const char *method, *pattern;
+	enum request_subject subject;
+	bool needs_state; /* a worker leaves the request to its engine */
+} subject_rows[] = {
+	{ nullptr, "/containers/{}/...", ABOUT_CONTAINER, false },
+	{ "DELETE", "/containers/{}", ABOUT_CONTAINER, false },
+	{ nullptr, "/containers/create", ABOUT_CREATION, false },
+	{ nullptr, "/networks/{}/connect", ABOUT_CONNECTION, false },
+	{ nullptr, "/networks/{}/disconnect", ABOUT_CONNECTION, false },
+	{ nullptr, "/commit", ABOUT_COMMIT, false },
+	{ "GET", "/volumes/{}", ABOUT_VOLUME, true },
+	{ "DELETE", "/volumes/{}", ABOUT_VOLUME, true },
+	{ "POST", "/volumes/prune", ABOUT_VOLUME_PRUNE, true },
+	{ nullptr, "/containers/json", ABOUT_CONTAINER_LIST, true },
+	{ nullptr, "/exec/{}/{}", ABOUT_EXEC, true },
+	{ "GET", "/nodes/{}/events", ABOUT_NODE_EVENTS, true },
+	{ "GET", "/nodes/{}/containers/json", ABOUT_NODE_CONTAINERS, true },
+	{ "GET", "/nodes/{}/images/{}/...", ABOUT_NODE_IMAGE, true },
+};
+
+/* Sets parts to the path's variable segments. */
+static enum request_subject classify_request(struct slice method, struct slice path, bool has_state,
+					     struct slice parts[3])
+{
+	for (size_t i = 0; i < sizeof(subject_rows) / sizeof(*subject_rows); i++) {
+		const struct subject_row *row = &subject_rows[i];
+
+		if (row->method && !slice_is(method, row->method))
+			continue;
+		if (http_path_match(path, row->pattern, parts))
+			return row->needs_state && !has_state ? ABOUT_OTHER : row->subject;
+	}
+	return ABOUT_OTHER;
+}
+
+/* path: without the API's version. May replace the query. */
+static struct engine_route route_request(struct arena *a, struct engine_routing_origin o,
+					 const struct http_head *head, struct slice path,
+					 struct slice *query)
+{
+	struct engine_route r = {};
+	struct slice parts[3] = {};
+
+	switch (classify_request(head->method, path, o.state != nullptr, parts)) {
+	case ABOUT_OTHER:
+		break;
+	case ABOUT_CONTAINER:
+		return route_container(a, o, head->method, slice_after(path, "/containers/"));
+	case ABOUT_CREATION:
+		route_creation(a, o, &r);
+		break;
+	case ABOUT_CONNECTION:
+		route_connection(a, o, &r);
+		break;
+	case ABOUT_COMMIT:
+		return route_commit(a, o, head->method, query);
+	case ABOUT_VOLUME:
+		return route_volume(a, o, head->method, arena_str(a, path));
+	case ABOUT_VOLUME_PRUNE:
+		r.action = "volume prune";
+		break;
+	case ABOUT_CONTAINER_LIST:
+		r.refusal = refuse_dockers_compose(a, o.state, head, *query);
+		break;
+	case ABOUT_EXEC:
+		if (is_full_id(parts[0]))
+			return (struct engine_route){ .exec = arena_str(a, parts[0]),
+						      .target = arena_str(a, path) };
+		break;
+	case ABOUT_NODE_EVENTS:
+		*query = ask_for_task_events(a, *query);
+		return route_node(a, slice_after(path, "/nodes/"));
+	case ABOUT_NODE_CONTAINERS:
+		*query = ask_for_task_containers(a, *query);
+		return route_node(a, slice_after(path, "/nodes/"));
+	case ABOUT_NODE_IMAGE:
+		if (inspects_nodes_image(a, o.state, path))
+			return route_node(a, slice_after(path, "/nodes/"));
+		break;
+	}
+	return r;
+}
+
 struct engine_route engine_routing_find(struct arena *a, struct engine_routing_origin o,
 					const struct http_head *head)
 {
-	struct engine_route r = { .refusal = NULL };
-	struct slice whole, parts[2];
+	struct slice whole;
 	struct http_url url;
 
 	if (http_url_split(head->target, &url) < 0 || http_path_normal(a, url.path, &whole) < 0)
-		return r;
+		return (struct engine_route){};
 	struct slice path = whole;
 
 	(void)http_path_version(&path); /* removes it */
-	if (http_path_match(path, "/containers/{}/...", parts) ||
-	    (slice_is(head->method, "DELETE") && http_path_match(path, "/containers/{}", parts)))
-		r = reach_for_container(a, o, head->method, slice_after(path, "/containers/"));
-	else if (slice_is(path, "/containers/create"))
-		reach_for_creation(a, o, &r);
-	else if (http_path_match(path, "/networks/{}/connect", parts) ||
-		 http_path_match(path, "/networks/{}/disconnect", parts))
-		reach_for_connection(a, o, &r);
-	else if (slice_is(path, "/commit"))
-		r = reach_for_commit(a, o, head->method, &url.query);
-	else if (!o.state)
-		return r;
-	else if ((slice_is(head->method, "GET") || slice_is(head->method, "DELETE")) &&
-		 http_path_match(path, "/volumes/{}", parts))
-		r = reach_for_volume(a, o, head->method, arena_str(a, path));
-	else if (slice_is(path, "/volumes/prune") && slice_is(head->method, "POST"))
-		r.action = "volume prune";
-	else if (slice_is(path, "/containers/json"))
-		r.refusal = refuse_dockers_compose(a, o.state, head, url.query);
-	else if (http_path_match(path, "/exec/{}/{}", parts) && is_full_id(parts[0]))
-		r = (struct engine_route){ .exec = arena_str(a, parts[0]),
-					   .target = arena_str(a, path) };
-	else if (slice_is(head->method, "GET") &&
-		 (http_path_match(path, "/nodes/{}/events", parts) ||
-		  http_path_match(path, "/nodes/{}/containers/json", parts) ||
-		  inspects_nodes_image(a, o.state, path)))
-		r = reach_for_node(a, slice_after(path, "/nodes/"));
-	if (http_path_match(path, "/nodes/{}/events", parts))
-		url.query = ask_for_task_events(a, url.query);
-	if (http_path_match(path, "/nodes/{}/containers/json", parts))
-		url.query = ask_for_task_containers(a, url.query);
+	struct engine_route r = route_request(a, o, head, path, &url.query);
+
+	/* The other engine gets the client's version of the API, and its query. */
 	if (r.target)
 		r.target = arena_printf(a, "%.*s%s%s%.*s", (int)(whole.len - path.len), whole.data,
 					r.target, url.query.len ? "?" : "", SLICE_ARGS(url.query));

@@ -1,5 +1,9 @@
 /* engine_routing.h - finds the node whose engine answers for a task's container or volume. Pure.
  *
+ * The problem: `docker exec` or `docker logs` asks the client's own engine, but the task's
+ * container may run on any node. So each request to the engine is looked at first. If it names a
+ * task's container or volume, it gets that node and the container's id; the daemon then proxies it.
+ *
  * A node reports its containers' ids itself. So only well-formed ids count, names come before ids,
  * and an id that two tasks claim leads nowhere.
  *

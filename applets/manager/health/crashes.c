@@ -77,6 +77,36 @@ static void add_ends(struct crash_series *s, const struct change *change, uint64
 		t->meta.updated_at + (has_failed ? FAILURES_APART_S : EXITS_APART_S) * SECOND_NS;
 }
 
+/* Returns the slot's series if it follows the changed task, or NULL. */
+static struct crash_series *find_series(struct map *all, struct slice key,
+					const struct change *change, uint64_t ends)
+{
+	const struct task *t = change->object;
+	struct crash_series *s = map_get(all, key);
+	/* A series passes to the slot's next task, and to a task that restarts in place. */
+	bool takes_over = !change->old || (ends && !task_is_dead(t));
+
+	if (!s && !ends)
+		return nullptr;
+	/* It begins with a slot's first end. */
+	if (!s) {
+		s = mem_new(sizeof(*s));
+		s->spec_version = t->spec_version;
+		map_set(all, key, s);
+		takes_over = true;
+	}
+	if (takes_over)
+		(void)snprintf(s->task_id, sizeof(s->task_id), "%s", change->id); /* it fits */
+	return strcmp(s->task_id, change->id) == 0 ? s : nullptr;
+}
+
+static bool has_started_anew(const struct task *old, const struct task *t)
+{
+	if (t->status.run)
+		return t->status.run->started_at != run_or_none(old).started_at;
+	return t->running_at != old->running_at;
+}
+
 uint64_t crashes_note(struct map *all, const struct change *change)
 {
 	const struct task *old = change->old, *t = change->object;
@@ -87,28 +117,22 @@ uint64_t crashes_note(struct map *all, const struct change *change)
 	if (!ends && !all->count)
 		return 0;
 	const struct slice key = write_slot_key(t ? t : old, text);
-	struct crash_series *s = map_get(all, key);
-	const int is_first = !s && ends;
+	struct crash_series *s = find_series(all, key, change, ends);
 
-	if (is_first) {
-		s = mem_new(sizeof(*s));
-		s->spec_version = t->spec_version;
-		map_set(all, key, s);
-	}
-	if (is_first || (s && (!old || (ends && !task_is_dead(t)))))
-		(void)snprintf(s->task_id, sizeof(s->task_id), "%s", change->id); /* it fits */
-	if (!s || strcmp(s->task_id, change->id) != 0)
+	if (!s)
 		return ends;
+	/* A series is over when its task is removed, or the slot gets another version. */
 	if (!t || t->spec_version != s->spec_version) {
 		mem_free(map_remove(all, key));
 		return ends;
 	}
-	if (old && (t->status.run ? t->status.run->started_at != run_or_none(old).started_at :
-				    t->running_at != old->running_at))
+	if (old && has_started_anew(old, t))
 		s->started_ns = t->meta.updated_at;
-	if (ends && condition_end_is_meant(t))
+	if (!ends)
+		return 0;
+	if (condition_end_is_meant(t))
 		s->count = 0;
-	else if (ends)
+	else
 		add_ends(s, change, ends);
 	return ends;
 }
@@ -116,12 +140,22 @@ uint64_t crashes_note(struct map *all, const struct change *change)
 enum crash_loop crashes_find_loop(const struct map *all, const struct task *t, int64_t now_ns)
 {
 	char text[SLOT_KEY_MAX];
-	const struct crash_series *s = all->count ? map_get(all, write_slot_key(t, text)) : NULL;
-	const int is_up = container_state_is_up(t) || in_place_is_well(t);
+	const struct crash_series *s = all->count ? map_get(all, write_slot_key(t, text)) : nullptr;
+	const bool is_up = container_state_is_up(t) || in_place_is_well(t);
 
-	if (!s || s->count < CONDITION_FAILURES || now_ns > s->until_ns ||
-	    strcmp(s->task_id, t->meta.id) != 0 || t->job_iteration || task_has_succeeded(t) ||
-	    (is_up && has_outlived_ends(s, (now_ns - s->started_ns) / SECOND_NS)))
+	if (!s || s->count < CONDITION_FAILURES)
+		return LOOP_NONE;
+	/* The last end is too long ago. */
+	if (now_ns > s->until_ns)
+		return LOOP_NONE;
+	/* Only the slot's newest task stands for the series. */
+	if (strcmp(s->task_id, t->meta.id) != 0)
+		return LOOP_NONE;
+	/* Such a program is meant to end. */
+	if (t->job_iteration || task_has_succeeded(t))
+		return LOOP_NONE;
+	/* It has recovered: it runs much longer than it did before. */
+	if (is_up && has_outlived_ends(s, (now_ns - s->started_ns) / SECOND_NS))
 		return LOOP_NONE;
 	return s->life_s > EXITS_APART_S ? LOOP_SLOW : LOOP_QUICK;
 }

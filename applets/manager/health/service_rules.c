@@ -231,12 +231,9 @@ static int is_needless_successor(const struct condition *c, const struct task *t
 	       condition_of_task(c->task) == SLOT_READY;
 }
 
-/* t: the task that speaks for the slot, or its successor. */
-static void weigh_task(struct evidence *e, const struct condition *c, const struct task *t)
+/* Notes when the service has last changed, and when its current spec has last advanced. */
+static void note_progress(struct evidence *e, const struct condition *c, const struct task *t)
 {
-	const int64_t due_ns = later_time(t->meta.created_at, t->start_after);
-	const struct node *absent = autonomous_unreached(e->out->turn, t);
-
 	e->changed_ns = later_time(e->changed_ns, t->meta.updated_at);
 	if (t->spec_version == e->service->spec_version)
 		e->advanced_ns = later_time(e->advanced_ns, t->running_at);
@@ -244,13 +241,41 @@ static void weigh_task(struct evidence *e, const struct condition *c, const stru
 		e->advanced_ns = later_time(e->advanced_ns, c->failed->running_at);
 		e->has_failed_container |= c->failed->status.container_status != NULL;
 	}
+}
+
+/* Notes since when the service's oldest task has waited for a node; in a job, for its start. */
+static void note_waiting(struct evidence *e, const struct task *t)
+{
+	const int64_t due_ns = later_time(t->meta.created_at, t->start_after);
+	const bool lacks_node = t->status.state <= TASK_PENDING;
+	const bool is_late_job =
+		t->job_iteration && !task_has_begun(t) && is_overdue_since(e, due_ns);
+
+	if (!lacks_node && !is_late_job)
+		return;
+	if (!e->waiting_ns || due_ns < e->waiting_ns)
+		e->waiting_ns = due_ns;
+}
+
+/* t: the task that speaks for the slot, or its replacement. */
+static void weigh_task(struct evidence *e, const struct condition *c, const struct task *t)
+{
+	const struct node *absent = autonomous_unreached(e->out->turn, t);
+
+	note_progress(e, c, t);
+	/* An autonomous node may be away, so a task that waits for it is no fault. */
 	if (absent && !in_place_is_at_rest(t)) {
 		e->absent = absent;
 		e->explained += t->slot && t == c->task;
 		return;
 	}
-	if (task_has_succeeded(t) || volume_use_is_awaited(t) ||
-	    service_task_is_early(e->look.state, t))
+	if (task_has_succeeded(t))
+		return;
+	/* The volumes' rules report a task that waits for its data. */
+	if (volume_use_is_awaited(t))
+		return;
+	/* Its node has only just joined. */
+	if (service_task_is_early(e->look.state, t))
 		return;
 	if (t->status.state == TASK_PREPARING && t->desired_state <= TASK_RUNNING)
 		e->preparing = t;
@@ -259,10 +284,8 @@ static void weigh_task(struct evidence *e, const struct condition *c, const stru
 	note_reason(e, c, t);
 	if (!in_place_is_at_rest(t) && (task_is_active(t) || task_ended_badly(t)))
 		note_ailment(e, c, t);
-	if (task_is_active(t) && (!e->waiting_ns || due_ns < e->waiting_ns) &&
-	    (t->status.state <= TASK_PENDING ||
-	     (t->job_iteration && !task_has_begun(t) && is_overdue_since(e, due_ns))))
-		e->waiting_ns = due_ns;
+	if (task_is_active(t))
+		note_waiting(e, t);
 }
 
 /* ---- the roll-out ---- */

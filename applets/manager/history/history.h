@@ -1,13 +1,17 @@
 /* history.h - makes the revisions of stacks (state/revisions.h), and judges them. Pure.
  *
- * One rule for all clients: a request that changes a service of a stack makes a revision, in the
- * same transaction. The leader finds its outcome from the state alone, so no client has to stay.
+ * The problem: Docker keeps one previous spec for each service. That cannot undo a deploy, which
+ * adds, changes and removes several services, and it does not tell whether the deploy has worked.
  *
- *	revision_log.c      makes, lists and removes revisions
- *	difference.c  compares two versions of a service
- *	rollout_status.c     finds how a revision has ended
- *	blame.c       tells a version's own failures from those of its surroundings
- *	rollback_plan.c  decides whether and how a revision can return
+ * So a request that changes a service of a stack makes a revision, in the same transaction, for all
+ * clients. The leader finds its outcome from the state alone, so no client has to stay.
+ *
+ *	revision_log.c     makes, lists and removes revisions; chooses a rollback's target
+ *	difference.c       compares two versions of a service
+ *	rollout_status.c   decides whether a revision has succeeded or failed
+ *	blame.c            tells a version's own failures from those of its surroundings
+ *	rollback_plan.c    decides whether and how a revision can return
+ *	rollback_mounts.c  keeps the services' data through a rollback
  *
  * This folder calls api/ and the folders below it. router/rollback.c carries a plan out.
  *

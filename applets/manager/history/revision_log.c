@@ -60,11 +60,13 @@ static void describe_transaction(const struct call *c, const struct revision *la
 		if (!old && !now)
 			continue;
 		const char *what = difference_describe(turn->arena, old, now);
-		const struct service *kept = now && !*what ? revisions_namesake(last, now) : NULL;
+		const struct service *recorded =
+			now && !*what ? revisions_namesake(last, now) : NULL;
 
 		/* The service has rolled itself back, and the corrected file confirms that. */
-		if (kept && turn->is_batch && difference_is_release(&kept->spec, &now->spec))
-			what = difference_describe(turn->arena, kept, now);
+		if (recorded && turn->is_batch &&
+		    difference_is_release(&recorded->spec, &now->spec))
+			what = difference_describe(turn->arena, recorded, now);
 		if (!*what && is_followed(c, r) && now && !now->spec_version)
 			what = "restarted";
 		if (*what && (turn->is_batch || strcmp(what, "replicas") != 0))
@@ -222,22 +224,18 @@ static const char *find_ended_route(const struct api_context *turn, const struct
 				       r->stack, &r->routes);
 }
 
-/* Returns the number of the revision that it has put, or 0. */
-static uint64_t record_stack(struct call *c, const char *stack)
+/* Returns the stack's first revision, as far as the request describes it. */
+static struct revision begin_revision(struct call *c, const char *stack)
 {
 	const struct api_context *turn = c->turn;
-	const struct revision *last = revisions_newest(turn->state, stack);
-	struct revision r = turn->rollback ? *turn->rollback : (struct revision){ 0 };
+	const char *by = query_text(c, "by");
+	struct revision r = turn->rollback ? *turn->rollback : (struct revision){};
 
-	if (!has_services_left(turn, stack)) {
-		remove_revisions(turn, stack, UINT64_MAX, NULL, NULL);
-		return 0;
-	}
 	r.stack = stack;
 	r.number = 1;
-	r.by = arena_printf(turn->arena, "%.*s", SLICE_SHOWN(slice_of(query_text(c, "by"))));
-	if (c->author.via != AUTHOR_UNKNOWN &&
-	    !author_is_person(c->author.name, query_text(c, "by")))
+	r.by = arena_printf(turn->arena, "%.*s", SLICE_SHOWN(slice_of(by)));
+	/* Any client may claim a name. If the connection shows another, the revision has both. */
+	if (c->author.via != AUTHOR_UNKNOWN && !author_is_person(c->author.name, by))
 		r.author = c->author.name;
 	if (takes_origin(turn))
 		r.origin = read_origin(c);
@@ -245,17 +243,46 @@ static uint64_t record_stack(struct call *c, const char *stack)
 	r.only_images = *query_text(c, "only") != '\0';
 	r.extended_at = turn->is_batch ? 0 : turn->wall_ns;
 	r.captures = 1;
+	return r;
+}
+
+/* Returns true if the request is worth a revision, also without a change of a release's files.
+ * last may be NULL. routes: the value of ?routes. */
+static bool needs_revision(const struct call *c, const struct revision *last,
+			   const struct revision *r, const char *routes)
+{
+	if (r->changes.count || r->restores)
+		return true;
+	if (!last)
+		return false;
+	/* The same deploy again, after a failure or a rollback, needs an outcome of its own. */
+	if (is_followed(c, r) && (last->outcome != REVISION_SUCCEEDED || last->spared.count))
+		return true;
+	/* The client answers for a route that the last revision has ended. */
+	return *routes && find_ended_route(c->turn, last);
+}
+
+/* Returns the number of the revision that it has put, or 0. */
+static uint64_t record_stack(struct call *c, const char *stack)
+{
+	const struct api_context *turn = c->turn;
+	const struct revision *last = revisions_newest(turn->state, stack);
+
+	/* The history ends with the stack's last service. */
+	if (!has_services_left(turn, stack)) {
+		remove_revisions(turn, stack, UINT64_MAX, nullptr, nullptr);
+		return 0;
+	}
+	struct revision r = begin_revision(c, stack);
+
 	describe_transaction(c, last, &r);
 	describe_new_attempts(c, last, &r);
-	const int is_retry = is_followed(c, &r) && last &&
-			     (last->outcome != REVISION_SUCCEEDED || last->spared.count);
 	const char *routes = turn->is_batch ? query_text(c, "routes") : "";
-	const char *delivered = turn->is_batch && !r.only_images ? query_text(c, "files") : "";
-	const int changes_files = wanted_files_revise(
-		turn->arena, turn->state, &turn->txn->services, slice_of(delivered), &r);
+	const char *synced = turn->is_batch && !r.only_images ? query_text(c, "files") : "";
+	const bool changes_files = wanted_files_revise(turn->arena, turn->state,
+						       &turn->txn->services, slice_of(synced), &r);
 
-	if (!r.changes.count && !r.restores && !is_retry && !changes_files &&
-	    !(*routes && find_ended_route(turn, last)))
+	if (!changes_files && !needs_revision(c, last, &r, routes))
 		return 0;
 	/* A route that a failed release has ended still counts. */
 	if (last && strcmp(routes, "keep") == 0)
@@ -316,20 +343,24 @@ const struct revision *revision_log_find_newest(struct call *c)
 	return newest;
 }
 
-/* `compose up -d` returns before the monitor period ends, so a user may mean a revision that has
- * only started. If that fails, the leader continues to the last success. */
 const struct revision *revision_log_find_target(const struct state *s,
 						const struct revision *newest)
 {
 	const struct revision *good = revisions_before(s, newest, REVISION_SUCCEEDED);
 	const struct revision *open = revisions_before(s, newest, REVISION_SUPERSEDED);
 
+	/* After a rollback that has not failed, the target could be the release that it has undone. */
 	if (newest->restores && newest->outcome != REVISION_FAILED)
-		return NULL;
-	if (good && open && open->number > good->number && open->has_started &&
-	    !(newest->rolls_back && newest->restores))
-		return open;
-	return good ? good : open;
+		return nullptr;
+	if (!good || !open)
+		return good ? good : open;
+	/* A rollback to a revision that had only started has failed: the leader continues to the last
+	 * success. */
+	if (newest->rolls_back && newest->restores)
+		return good;
+	/* `compose up -d` returns before the monitor period ends, so a user may mean a revision that
+	 * has only started. */
+	return open->number > good->number && open->has_started ? open : good;
 }
 
 struct strings revision_log_list_skips(struct arena *a, const struct state *s,

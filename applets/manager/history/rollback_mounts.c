@@ -1,5 +1,6 @@
 /* Implements rollback_mounts.h. */
 #include "applets/manager/history/rollback_mounts.h"
+#include <assert.h>
 #include <string.h>
 #include "applets/manager/api/warnings.h"
 #include "applets/manager/state/revisions.h"
@@ -98,33 +99,80 @@ static int is_other_folder(const struct mounts_rollback *x, const char *former, 
 	return 1;
 }
 
+/* How a present mount relates to the revision's mounts. */
+enum mount_relation {
+	DATA_IS_SAFE,
+	DATA_IS_ANONYMOUS, /* both are anonymous volumes, so the present volume stays */
+	DATA_HAS_OTHER_SHAPE, /* a single file has become a folder, or the other way round */
+	DATA_HAS_MOVED, /* between a checkout and the project's own folder */
+	DATA_HAS_OTHER_VERSION, /* of one writable file */
+};
+
+static bool has_data_moved(const struct mounts_rollback *x, const char *former, const char *present)
+{
+	/* Only paths move; a named volume is found on any host. */
+	if (!persistent_path(former) || !persistent_path(present))
+		return false;
+	if (projects_is_own(former) == projects_is_own(present))
+		return false;
+	return !is_other_folder(x, former, present);
+}
+
+/* former: the revision's mount with the same target, or NULL. */
+static enum mount_relation classify_mount(const struct mounts_rollback *x, const struct mount *has,
+					  const struct mount *former)
+{
+	const char *source = former ? former->source : nullptr;
+
+	if (former && persistent_is_anonymous(has) &&
+	    (persistent_is_anonymous(former) || persistent_is_nameless(former)))
+		return DATA_IS_ANONYMOUS;
+	/* The tasks have written nothing there that could be lost. */
+	if (has->read_only || !slice_of(has->source).len)
+		return DATA_IS_SAFE;
+	/* The revision has the same data. */
+	if (slice_is(slice_of(source), has->source))
+		return DATA_IS_SAFE;
+	if (!former && find_other_shape(x, has))
+		return DATA_HAS_OTHER_SHAPE;
+	if (has_data_moved(x, source, has->source))
+		return DATA_HAS_MOVED;
+	return former_spec_has_other_version(has, former) ? DATA_HAS_OTHER_VERSION : DATA_IS_SAFE;
+}
+
+/* The revision's tasks would start on outdated data, or on none. Returns -1. */
+static int refuse_former_source(const struct mounts_rollback *x, const struct mount *has,
+				const struct mount *former)
+{
+	assert(former);
+	fail(x->call, 409,
+	     "revision %ju has the data of %s in %s, but it is in %s now: run 'swarmbox "
+	     "compose up' with that revision's files",
+	     x->revision, x->wanted->name, former->source, has->source);
+	return -1;
+}
+
 /* has: one of the present mounts. Returns as rollback_mounts_adapt. */
 static int keep_mounted_data(const struct mounts_rollback *x, const struct mount *has)
 {
-	struct mount *m =
+	struct mount *former =
 		persistent_find_mount(x->wanted->task_template.container_spec, has->target);
-	const char *source = m ? m->source : NULL;
 
-	if (m && persistent_is_anonymous(has) &&
-	    (persistent_is_anonymous(m) || persistent_is_nameless(m))) {
-		m->source = has->source;
-		return 0;
-	}
-	if (has->read_only || !slice_of(has->source).len || slice_is(slice_of(source), has->source))
-		return 0;
-	const struct mount *other = m ? NULL : find_other_shape(x, has);
-
-	if (other || (persistent_path(source) && persistent_path(has->source) &&
-		      projects_is_own(source) != projects_is_own(has->source) &&
-		      !is_other_folder(x, source, has->source))) {
-		fail(x->call, 409,
-		     "revision %ju has the data of %s in %s, but it is in %s now: run 'swarmbox "
-		     "compose up' with that revision's files",
-		     x->revision, x->wanted->name, other ? other->source : source, has->source);
-		return -1;
-	}
-	if (former_spec_has_other_version(has, m))
+	switch (classify_mount(x, has, former)) {
+	case DATA_IS_SAFE:
+		break;
+	case DATA_IS_ANONYMOUS:
+		assert(former);
+		former->source = has->source;
+		break;
+	case DATA_HAS_OTHER_SHAPE:
+		return refuse_former_source(x, has, find_other_shape(x, has));
+	case DATA_HAS_MOVED:
+		return refuse_former_source(x, has, former);
+	case DATA_HAS_OTHER_VERSION:
 		warn_of_late_change(x, has);
+		break;
+	}
 	return 0;
 }
 

@@ -10,6 +10,7 @@
 #include "applets/manager/state/group.h"
 #include "applets/manager/state/retained_specs.h"
 #include "applets/manager/transfers/pushed.h"
+#include "applets/manager/pass/update_state.h"
 #include "applets/lib/engine/dropped_data.h"
 #include "applets/lib/flags/ports.h"
 #include "applets/lib/engine/shared_network.h"
@@ -300,31 +301,48 @@ static int join_present_network(struct rollback *x, struct service_spec *service
 	return -1;
 }
 
-/* Finds a removed network again by its name, or creates it if the stack declared it. */
-static int restore_network(struct rollback *x, struct service_spec *service,
-			   struct network_target *t)
+/* Returns the network with this id as the target has recorded it, or NULL. */
+static const struct network *find_recorded_network(const struct rollback *x, const char *id)
 {
 	const struct network *all = x->target->networks.items;
-	uint32_t i = 0;
 
-	while (i < x->target->networks.count && strcmp(all[i].meta.id, t->target) != 0)
-		i++;
-	if (i == x->target->networks.count)
-		return 0;
-	const struct network_spec *spec = &all[i].spec;
-	const struct network *now = state_find_name(&x->draft->state, OBJECT_NETWORK, spec->name);
+	for (uint32_t i = 0; i < x->target->networks.count; i++)
+		if (strcmp(all[i].meta.id, id) == 0)
+			return &all[i];
+	return nullptr;
+}
 
-	t->target = now ? now->meta.id : spec->name;
-	if (now)
-		warn_of_network_settings(x, spec, now->spec);
-	if (now || strings_have(&x->networks, spec->name))
-		return now ? join_present_network(x, service, &all[i], now) : 0;
-	if (!belongs_to_target(x, &spec->labels) &&
-	    !(shared_network_is_joined(service, spec->name) &&
-	      labels_get(&spec->labels, PROJECT_NETWORK_LABEL)))
-		return refuse_rollback(x, "network", spec->name, "create it again");
+/* Returns true if the stack's files declared the network, as its own or as one that they share. */
+static bool was_declared(const struct rollback *x, const struct service_spec *service,
+			 const struct network_spec *spec)
+{
+	if (belongs_to_target(x, &spec->labels))
+		return true;
+	return shared_network_is_joined(service, spec->name) &&
+	       labels_get(&spec->labels, PROJECT_NETWORK_LABEL);
+}
+
+/* A subnet of the swarm's pool may have gone to another network. */
+static bool is_subnet_taken(const struct rollback *x, const struct ipam_config *ours)
+{
+	for (struct map_entry *e = state_first(&x->draft->state, OBJECT_NETWORK); e;
+	     e = map_next(e)) {
+		const struct list *taken =
+			&((const struct network *)state_entry(e))->spec.ipam.config;
+
+		if (taken->count &&
+		    slice_equal(slice_of(ours->subnet),
+				slice_of(LIST_AT(taken, struct ipam_config, 0)->subnet)))
+			return true;
+	}
+	return false;
+}
+
+static void create_network_again(struct rollback *x, const struct network_spec *spec)
+{
 	struct network_spec again = *spec;
 
+	/* A shared network's owner has removed it, so it returns as this stack's. */
 	if (!belongs_to_target(x, &spec->labels)) {
 		again.labels = labels_without(x->arena, &again.labels, PROJECT_HASH_LABEL);
 		again.labels =
@@ -332,22 +350,37 @@ static int restore_network(struct rollback *x, struct service_spec *service,
 		again.labels =
 			labels_with(x->arena, &again.labels, PROJECT_NAME_LABEL, x->target->stack);
 	}
-	/* A subnet of the swarm's pool may have gone to another network. */
-	for (struct map_entry *e = state_first(&x->draft->state, OBJECT_NETWORK); e;
-	     e = map_next(e)) {
-		const struct ipam_config *ours = again.ipam.config.items;
-		const struct list *taken =
-			&((const struct network *)state_entry(e))->spec.ipam.config;
-
-		if (again.ipam.config.count && taken->count &&
-		    slice_equal(slice_of(ours->subnet),
-				slice_of(LIST_AT(taken, struct ipam_config, 0)->subnet)))
-			again.ipam.config.count = 0;
-	}
+	if (again.ipam.config.count && is_subnet_taken(x, again.ipam.config.items))
+		again.ipam.config.count = 0;
 	if (!again.ipam.config.count)
 		warnings_add(x->call, "network %s returns with another subnet", spec->name);
 	x->networks = strings_with(x->arena, &x->networks, spec->name);
 	add_rollback_part(x, spec->name, "/networks/create", &network_spec_table, &again);
+}
+
+/* Finds a removed network again by its name, or creates it if the stack declared it. */
+static int restore_network(struct rollback *x, struct service_spec *service,
+			   struct network_target *t)
+{
+	const struct network *then = find_recorded_network(x, t->target);
+
+	if (!then)
+		return 0;
+	const struct network_spec *spec = &then->spec;
+	const struct network *now = state_find_name(&x->draft->state, OBJECT_NETWORK, spec->name);
+
+	if (now) {
+		t->target = now->meta.id;
+		warn_of_network_settings(x, spec, now->spec);
+		return join_present_network(x, service, then, now);
+	}
+	t->target = spec->name;
+	/* The batch creates it already, for another service. */
+	if (strings_have(&x->networks, spec->name))
+		return 0;
+	if (!was_declared(x, service, spec))
+		return refuse_rollback(x, "network", spec->name, "create it again");
+	create_network_again(x, spec);
 	return 0;
 }
 
@@ -473,51 +506,84 @@ static void warn_of_stopped_tasks(struct rollback *x, const struct service *now)
 			     now->spec.name);
 }
 
-static int restore_service(struct rollback *x, const struct service *kept)
+/* A rollback cannot undo a migration, and must not repeat it. now may be NULL. */
+static void spare_one_off(struct rollback *x, const struct service *now,
+			  const struct service_spec *then)
 {
-	const char *name = kept->spec.name;
-	const struct service *now = state_find_name(x->call->turn->state, OBJECT_SERVICE, name);
-	struct service today = *kept;
+	x->result->spared = strings_with(x->arena, &x->result->spared, then->name);
+	if (!now || difference_is_release(&now->spec, then))
+		warnings_add(x->call, "%s runs once: it is neither repeated nor undone",
+			     then->name);
+}
 
-	(void)old_projects_convert(x->arena, x->call->turn->state, x->target, &today.spec);
-	struct service *wanted = model_copy(x->arena, &service_table, &today);
-	struct task_spec *task = &wanted->spec.task_template;
+/* Finds the secrets, configs, networks and data of the revision's spec as they are today. */
+static int restore_references(struct rollback *x, const struct service *now,
+			      struct service_spec *spec)
+{
+	const struct task_spec *task = &spec->task_template;
 
-	if (now && !belongs_to_target(x, &now->spec.labels))
-		now = NULL; /* the batch refuses that name */
-	if (strings_have(&x->target->one_offs, name)) {
-		x->result->spared = strings_with(x->arena, &x->result->spared, name);
-		if (!now || difference_is_release(&now->spec, &today.spec))
-			warnings_add(x->call, "%s runs once: it is neither repeated nor undone",
-				     name);
-		return 0;
-	}
 	if (restore_payloads(x, now, task->container_spec) < 0)
 		return -1;
 	for (uint32_t i = 0; i < task->networks.count; i++)
-		if (restore_network(x, &wanted->spec,
-				    LIST_AT(&task->networks, struct network_target, i)) < 0)
+		if (restore_network(x, spec, LIST_AT(&task->networks, struct network_target, i)) <
+		    0)
 			return -1;
-	if (rollback_mounts_adapt(x->call, x->target->number, now, &wanted->spec) < 0)
+	return rollback_mounts_adapt(x->call, x->target->number, now, spec);
+}
+
+/* Another number of forced updates would restart the service. Returns true if that is unwanted. */
+static bool keeps_force_update(const struct service *now, const struct service_spec *wanted)
+{
+	/* It would run a scheduled job. */
+	if (now->job_status)
+		return true;
+	/* A paused roll-out starts again, with the revision's number. */
+	if (update_state_is_paused(now))
+		return false;
+	return !difference_is_release(&now->spec, wanted);
+}
+
+/* Gives the revision's spec what a rollback leaves as it is. */
+static void keep_present_settings(struct rollback *x, const struct service *now,
+				  struct service_spec *wanted)
+{
+	const bool is_automatic = x->newest->rolls_back && x->newest->outcome == REVISION_FAILED;
+
+	/* After the leader's own rollback, a retry must meet the failed image again. */
+	if (!is_automatic)
+		image_version_carry(x->arena, &now->spec, wanted);
+	keep_present_scale(x, &now->spec.mode, wanted);
+	if (keeps_force_update(now, wanted))
+		wanted->task_template.force_update = now->spec.task_template.force_update;
+}
+
+static int restore_service(struct rollback *x, const struct service *recorded)
+{
+	const char *name = recorded->spec.name;
+	const struct service *now = state_find_name(x->call->turn->state, OBJECT_SERVICE, name);
+	struct service today = *recorded;
+
+	(void)old_projects_convert(x->arena, x->call->turn->state, x->target, &today.spec);
+	if (now && !belongs_to_target(x, &now->spec.labels))
+		now = nullptr; /* the batch refuses that name */
+	if (strings_have(&x->target->one_offs, name)) {
+		spare_one_off(x, now, &today.spec);
+		return 0;
+	}
+	struct service *wanted = model_copy(x->arena, &service_table, &today);
+
+	if (restore_references(x, now, &wanted->spec) < 0)
 		return -1;
 	if (now) {
-		const int state = now->update_status ? now->update_status->state : UPDATE_NONE;
-		const int is_paused = state == UPDATE_PAUSED || state == UPDATE_ROLLBACK_PAUSED;
-
 		warn_of_stopped_tasks(x, now);
-		/* After the leader's own rollback, a retry must meet the failed image again. */
-		if (!x->newest->rolls_back || x->newest->outcome != REVISION_FAILED)
-			image_version_carry(x->arena, &now->spec, &wanted->spec);
-		keep_present_scale(x, &now->spec.mode, &wanted->spec);
-		/* Another number would run a scheduled job, or restart an unchanged service. */
-		if (now->job_status ||
-		    (!is_paused && !difference_is_release(&now->spec, &wanted->spec)))
-			task->force_update = now->spec.task_template.force_update;
-		if (!is_paused && !*difference_describe(x->arena, now, wanted))
+		keep_present_settings(x, now, &wanted->spec);
+		/* An equal service needs a request only if its roll-out has paused. */
+		if (!update_state_is_paused(now) && !*difference_describe(x->arena, now, wanted))
 			return 0;
 	}
-	if (check_rollback_scope(x, name, now, wanted) < 0 ||
-	    check_restored_image(x, now, wanted) < 0)
+	if (check_rollback_scope(x, name, now, wanted) < 0)
+		return -1;
+	if (check_restored_image(x, now, wanted) < 0)
 		return -1;
 	note_service_change(x, now, wanted);
 	add_service_part(x, now, wanted);
@@ -552,13 +618,14 @@ static void warn_of_dropped_data(const struct rollback *x)
 
 		for (uint32_t k = 0; k < left.count; k++) {
 			const struct dropped *d = LIST_AT(&left, struct dropped, k);
-			const int is_kept = state_volume(state, d->name) != NULL;
+			const int is_persistent = state_volume(state, d->name) != NULL;
 
 			/* No import is advised: it would replace the data that returns. */
-			if (is_kept || (d->heir && !host_path_is_of_system(d->name)))
+			if (is_persistent || (d->heir && !host_path_is_of_system(d->name)))
 				warnings_add(x->call, "%s. %s", d->fact,
-					     is_kept ? dropped_data_advise(x->arena, d->name) :
-						       "Copy it on its host");
+					     is_persistent ?
+						     dropped_data_advise(x->arena, d->name) :
+						     "Copy it on its host");
 		}
 	}
 }

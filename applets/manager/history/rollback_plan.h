@@ -1,5 +1,13 @@
 /* rollback_plan.h - decides whether a stack can return to a revision, and by which requests. Pure.
  *
+ * The problem: a revision has only the specs of its time. Its secrets may have been rotated since,
+ * its networks removed, its images pruned, and its migrations cannot be undone.
+ *
+ * So the plan checks all of that before anything changes, and either refuses as a whole or returns
+ * one batch of ordinary requests. The specs, configs and files return. The data
+ * (rollback_mounts.h), rotated secrets, the networks' settings, replicas that were only scaled, and
+ * services that run once stay as they are.
+ *
  * The call names the stack, and its query the rollback:
  *
  *	to=N		the revision; default: the last success before the newest revision
