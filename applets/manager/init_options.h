@@ -4,5 +4,5 @@
 #include "applets/lib/model/node.h"
 
 /* Changes the defaults in c to those of the request's body, which is decoded into a. */
-void init_options_take(struct cluster *c, const char *wishes, struct arena *a);
+void init_options_take(struct cluster *c, const char *options, struct arena *a);
 #endif

@@ -335,8 +335,8 @@ static int is_strangers_volume(const struct finding *f, const char *path)
 }
 
 /* is_kept: the managers hold the service with that path, as with data. */
-static void judge_path(struct finding *f, const struct mount *m, const char *path, int is_kept,
-		       const char *text)
+static void judge_path(struct finding *f, const struct mount *m, const char *path,
+		       int is_persistent, const char *text)
 {
 	if (host_path_is_within(path, "/var/run"))
 		path += strlen("/var");
@@ -353,7 +353,7 @@ static void judge_path(struct finding *f, const struct mount *m, const char *pat
 		add_need(f, AFFINITY_NEIGHBOURS, "ipc", "volumes", text);
 		return;
 	}
-	if (!is_kept)
+	if (!is_persistent)
 		need_host(f, "volumes", text);
 	if (!is_listed_path(path, UNSHARED_PATHS) && (path[1] || !m->read_only))
 		add_need(f, AFFINITY_NEIGHBOURS, path, "volumes", text);
@@ -367,19 +367,19 @@ static const char *describe_mount(struct arena *a, const char *source, const str
 static void judge_bind(struct finding *f, const struct mount *m, const struct labels *folders)
 {
 	const char *written = m->source;
-	int is_kept = 0;
+	int is_persistent = 0;
 
 	for (const struct label *k = folders->items; k < folders->items + folders->count; k++) {
 		const char *folder = persistent_path(k->key), *own = strstr(k->value, ":.");
 
 		if (!host_path_is_within(m->source, folder))
 			continue;
-		is_kept = 1;
+		is_persistent = 1;
 		if (own)
 			written =
 				arena_printf(f->arena, "%s%s", own + 1, m->source + strlen(folder));
 	}
-	judge_path(f, m, m->source, is_kept, describe_mount(f->arena, written, m));
+	judge_path(f, m, m->source, is_persistent, describe_mount(f->arena, written, m));
 }
 
 static int is_local_plugin(struct arena *a, const char *name)

@@ -38,7 +38,8 @@ enum cause {
 	 * node has stopped that copy. */
 	CAUSE_TWIN = 1 << 15,
 	CAUSES_OF_LEVEL_6 = (1 << 16) - 1,
-	/* The engine has refused to start a kept container again. Its node keeps trying. */
+	/* The engine has refused to start a container that restarts in place. Its node keeps
+	 * trying. */
 	CAUSE_START_REFUSED = 1 << 16,
 	CAUSES_KNOWN = (1 << 17) - 1,
 };

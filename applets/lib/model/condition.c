@@ -39,7 +39,7 @@ static enum condition_kind condition_in_delay(const struct task *ended, const st
 	return has_exited_well(ended) ? SLOT_RESTING : SLOT_PUT_OFF;
 }
 
-/* The managers give an ended task up in the change that creates its successor. */
+/* The managers give an ended task up in the change that creates its replacement. */
 static enum condition_kind condition_after_end(const struct task *t)
 {
 	const struct restart_policy *p = t->spec.restart_policy;

@@ -5,16 +5,16 @@
  * in how long they wait. The tasks may come from the state or from the API.
  *
  * A slot may have several tasks at once. The task that has come furthest speaks for it, so a slot
- * is ready while its old task serves, whatever happens to the successor.
+ * is ready while its old task serves, whatever happens to the replacement.
  *
  * That task changes with each pause or crash, so it cannot be the replica's container: `unpause`
  * would miss what `pause` has frozen. Whatever shows or enters a replica takes its current task,
- * which serves or has served last. The managers end an old task only when its successor serves.
+ * which serves or has served last. The managers end an old task only when its replacement serves.
  * So the oldest task that has been healthy and should still run is current, in whatever state its
  * container is. That needs no history, and holds for the tasks of older managers, too.
  *
  * A ready task serves unless it refuses the connections of one of lb's routes (task_refusal). Only
- * that route, the old task's stop and the verdict on a release wait for that. Names, virtual IPs
+ * that route, the old task's stop and a release's rollout status wait for that. Names, virtual IPs
  * and depends_on do not, because a program may need its peers before it listens.
  */
 #ifndef SB_MODEL_CONDITION_H
@@ -31,7 +31,7 @@ enum {
 };
 
 enum condition_kind {
-	SLOT_VACANT, /* its task was shut down or lost, and has no successor */
+	SLOT_VACANT, /* its task was shut down or lost, and has no replacement */
 	SLOT_WAITING, /* for a node, its data, a dependency, or a container that does not stop */
 	SLOT_PREPARED, /* for its turn, which comes by itself */
 	SLOT_STARTING, /* its node works on it, or its health check has yet to pass */
@@ -42,7 +42,7 @@ enum condition_kind {
 	SLOT_PUT_OFF, /* it has failed, and waits for a long restart delay */
 	SLOT_RESTING, /* it has exited with 0, and waits for such a delay */
 	/* From here on, only a user starts it again. */
-	SLOT_STOPPED, /* by a wish (in_place.h) */
+	SLOT_STOPPED, /* by a desired state (in_place.h) */
 	SLOT_HALTED, /* at its engine, as by `docker stop` */
 	SLOT_COMPLETED, /* it runs only once, and has exited with 0 */
 	SLOT_FAILED,
@@ -53,7 +53,7 @@ enum condition_kind {
 struct condition {
 	enum condition_kind is;
 	const struct task *task; /* speaks for the slot */
-	const struct task *newest; /* that task, or a successor that has not come so far */
+	const struct task *newest; /* that task, or a replacement that has not come so far */
 	const struct task *current; /* stands for the replica */
 	const struct task
 		*replacement; /* the newest that prepares or runs to replace it, or NULL */

@@ -10,7 +10,7 @@ const char *const activity_names[] = {
 };
 const char *const health_status_names[] = { "none", "starting", "healthy", "unhealthy", NULL };
 
-static const struct field wish_fields[] = {
+static const struct field desired_container_fields[] = {
 	ROW(desired_container, serial, "Serial", FIELD_U64, OMIT),
 	ROW_ENUM(desired_container, kind, "Kind", desired_action_names, OMIT),
 	ROW(desired_container, timeout, "Timeout", FIELD_I64_OPT, OMIT),
@@ -19,7 +19,7 @@ static const struct field wish_fields[] = {
 	{ 0 },
 };
 const struct table desired_container_table = { "Wish", sizeof(struct desired_container),
-					       TABLE_NO_EXTRA, wish_fields };
+					       TABLE_NO_EXTRA, desired_container_fields };
 
 static const struct field task_run_fields[] = {
 	ROW_ENUM(task_run, activity, "Activity", activity_names, OMIT),

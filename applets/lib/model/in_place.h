@@ -1,9 +1,13 @@
 /* in_place.h - tasks whose node stops and starts the same container. Pure.
  *
- * Such a task keeps the desired state RUNNING, and does not end with its container. Its observed
- * state only moves forward: to READY when the container is created, to STARTING at its first start,
- * and to RUNNING when it is first healthy. Beside that, struct task_run says what the container
- * does now, and struct desired_container what a user has last asked of it.
+ * The problem: under Compose, a container keeps its files when it restarts, and a user may stop
+ * and start it. In Docker's swarm, a task ends with its container, and its states never go back.
+ *
+ * So such a task keeps Docker's desired state RUNNING, and its observed state only moves forward:
+ * to READY when the container is created, to STARTING at its first start, and to RUNNING when it is
+ * first healthy. A second pair describes the container: struct task_run is what it does now, and
+ * struct desired_container (task.wish) is what a user has last asked of it. Below, "desired
+ * state" means the container's.
  *
  * docs/reference/services.md has the rules that users see.
  */
@@ -13,7 +17,7 @@
 
 enum {
 	NEVER_LEVEL = 7, /* of RESTART_NEVER_LABEL */
-	JOB_DESIRED_STATE_LEVEL = 7, /* from which a job takes wishes */
+	JOB_DESIRED_STATE_LEVEL = 7, /* from which a job takes a desired state */
 };
 
 enum desired_action {
@@ -22,13 +26,14 @@ enum desired_action {
 	DESIRED_RESTART,
 };
 
-/* A node carries out each wish once. A new task inherits the last wish of its slot. A stop becomes
- * a start of the same serial when the container returns: by `docker start`, or with its engine. */
+/* A node carries out each desired state once. A new task inherits the last desired state of its
+ * slot. A stop becomes a start of the same serial when the container returns: by `docker start`, or
+ * with its engine. */
 struct desired_container {
-	uint64_t serial; /* the swarm's time in ms; a later wish has a higher one */
+	uint64_t serial; /* the swarm's time in ms; a later desired state has a higher one */
 	int kind; /* enum desired_action */
-	/* ns from the stop signal to the kill, for any stop while the wish is pending; NULL: the
-	 * spec's grace period */
+	/* ns from the stop signal to the kill, for any stop while the desired state is pending;
+	 * NULL: the spec's grace period */
 	int64_t *timeout;
 	int is_ordered; /* a start that waits for the service's dependencies, also stopped ones */
 	int is_temporary; /* a stop that ends with its engine, whatever the restart policy says */
@@ -39,7 +44,7 @@ enum activity {
 	ACTIVITY_RESTARTING, /* it waits for its next start */
 	ACTIVITY_HELD, /* likewise, until the managers clear task.is_held */
 	ACTIVITY_ENDED, /* by itself, and its restart policy does not start it again */
-	ACTIVITY_STOPPED, /* by a wish, or by `docker stop` or `docker kill` */
+	ACTIVITY_STOPPED, /* by a desired state, or by `docker stop` or `docker kill` */
 	ACTIVITY_PAUSED,
 };
 
@@ -61,7 +66,7 @@ struct task_run {
 	int stays_stopped; /* it was stopped by hand, and does not return with its engine */
 	int is_in_hook; /* its post_start has not ended */
 	const char *hook_error; /* of a hook at its last start or stop (hooks.h), or NULL */
-	uint64_t fulfilled; /* serial of the last wish that the node has carried out */
+	uint64_t fulfilled; /* serial of the last desired state that the node has carried out */
 };
 
 extern const struct table desired_container_table, task_run_table;
@@ -81,13 +86,13 @@ int in_place_is_cut_short(const struct task *t);
 /* Returns b if it is newer, else a. Either may be NULL. */
 const struct desired_container *in_place_newer_state(const struct desired_container *a,
 						     const struct desired_container *b);
-/* Returns 1 if the task has a wish that its node has yet to carry out. */
+/* Returns 1 if the task has a desired state that its node has yet to carry out. */
 int in_place_is_pending(const struct task *t);
-/* Returns 1 if the task's last wish is to stop. */
+/* Returns 1 if the task's last desired state is to stop. */
 int in_place_is_stopped(const struct task *t);
-/* Returns 1 if the task's container has ended for good, and no wish starts it again. */
+/* Returns 1 if the task's container has ended for good, and no desired state starts it again. */
 int in_place_has_ended(const struct task *t);
-/* Returns 1 if only a user starts the task again, or gives it a successor. */
+/* Returns 1 if only a user starts the task again, or gives it a replacement. */
 int in_place_is_at_rest(const struct task *t);
 /* Returns 1 if the container of any task runs now, and is healthy or has no check. */
 int in_place_is_well(const struct task *t);

@@ -3,9 +3,9 @@
 #include "applets/lib/model/start_outcome.h"
 #include "base/timefmt.h"
 
-static bool is_start_since(const struct desired_container *wish, uint64_t serial)
+static bool is_start_since(const struct desired_container *desired, uint64_t serial)
 {
-	return wish && wish->kind != DESIRED_STOP && wish->serial >= serial;
+	return desired && desired->kind != DESIRED_STOP && desired->serial >= serial;
 }
 
 bool start_outcome_is_refused(const struct task *t)
@@ -28,20 +28,20 @@ const char *start_outcome_failure(const struct task *t, uint64_t serial)
 	return start_outcome_is_refused(t) ? reason : NULL;
 }
 
-/* t: the slot's current or newest task. The service's wish reaches it a moment later, and a replica
- * that has ended for good gets a new task for that wish. */
+/* t: the slot's current or newest task. The service's desired state reaches it a moment later, and
+ * a replica that has ended for good gets a new task for that desired state. */
 static bool is_start_awaited(const struct service *s, const struct condition *c,
 			     const struct task *t, uint64_t serial)
 {
-	struct task wished = *t;
+	struct task asked = *t;
 
-	wished.wish = in_place_newer_state(t->wish, s->wish);
-	if (!is_start_since(wished.wish, serial) || !in_place_is_pending(&wished))
+	asked.wish = in_place_newer_state(t->wish, s->wish);
+	if (!is_start_since(asked.wish, serial) || !in_place_is_pending(&asked))
 		return false;
 	if (task_is_active(t))
 		return true;
 	return t == c->newest && t->slot &&
-	       wished.wish->serial > (uint64_t)(t->meta.created_at / MS_NS);
+	       asked.wish->serial > (uint64_t)(t->meta.created_at / MS_NS);
 }
 
 struct start_outcome start_outcome_of(const struct service *s, const struct conditions *all,

@@ -20,6 +20,6 @@ uint64_t stop_time_hooks_ms(int64_t grace_ns);
  * a: scratch memory. */
 uint64_t stop_time_whole_ms(struct arena *a, const struct task_spec *spec, int64_t grace_ns);
 /* Returns how much longer than STOP_TIME_DRAIN_MS the task's connections may take to end, which the
- * function above leaves out. While a successor serves, they get an explicit grace period. */
+ * function above leaves out. While a replacement serves, they get an explicit grace period. */
 uint64_t stop_time_longer_drain_ms(const struct task *t);
 #endif

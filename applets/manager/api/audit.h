@@ -22,20 +22,20 @@
 
 /* Returns the name of a node, service, task, network, volume, secret or config; maybe in a. */
 const char *audit_name_of(struct arena *a, enum object_kind kind, const void *object);
-/* Makes this object the deed's, unless the deed has one. */
+/* Makes this object the audit event's, unless the audit event has one. */
 void audit_about(struct call *c, enum object_kind kind, const void *object);
-/* Adds a name to the deed's detail. */
+/* Adds a name to the audit event's detail. */
 void audit_add_detail(struct call *c, const char *name);
 /* Adds the keys of the labels that differ. */
 void audit_add_labels(struct call *c, const struct labels *old, const struct labels *now);
 /* Adds the entry to the transaction of an accepted change. */
 void audit_change(struct call *c);
-/* To be called when only the deed itself remains. Returns 1 if the handler may go on; else it must
- * return API_RECORD, without having done anything. */
+/* To be called when only the audit event itself remains. Returns 1 if the handler may go on; else
+ * it must return API_RECORD, without having done anything. */
 int audit_admit(struct call *c, const char *result);
-/* Returns 1 if the log has this author's deed from the last hour. */
+/* Returns 1 if the log has this author's audit event from the last hour. */
 int audit_is_repeated(const struct call *c);
-/* Writes the deed only to this node's log, and at a limited rate. */
+/* Writes the audit event only to this node's log, and at a limited rate. */
 void audit_mention(struct call *c, const char *result);
 /* Writes an entry to this node's log. a: scratch memory. */
 void audit_print(struct effects *fx, struct arena *a, const struct audit_entry *entry);

@@ -9,7 +9,7 @@
 #include "applets/lib/model/start_outcome.h"
 
 #define OPEN_NS	      (3600 * SECOND_NS)
-#define ACCEPTED_WISH "accepted"
+#define ACCEPTED_TEXT "accepted"
 #define FAILED_PREFIX "failed: "
 
 enum { OUTCOMES_AT_ONCE = 64 }; /* they take at most 60 KB of a transaction */
@@ -39,7 +39,7 @@ void audit_outcomes_done(struct audit_outcomes *all)
 
 static bool is_forced_update(const struct audit_entry *e)
 {
-	return strcmp(e->texts[AUDIT_RESULT], ACCEPTED_WISH ": " AUDIT_OUTCOMES_FORCED) == 0;
+	return strcmp(e->texts[AUDIT_RESULT], ACCEPTED_TEXT ": " AUDIT_OUTCOMES_FORCED) == 0;
 }
 
 static bool opens_request(const struct audit_entry *e)
@@ -47,7 +47,7 @@ static bool opens_request(const struct audit_entry *e)
 	if (is_forced_update(e))
 		return true;
 	return is_start_action(e->texts[AUDIT_ACTION]) &&
-	       strcmp(e->texts[AUDIT_RESULT], ACCEPTED_WISH) == 0;
+	       strcmp(e->texts[AUDIT_RESULT], ACCEPTED_TEXT) == 0;
 }
 
 static bool is_outcome_entry(const struct audit_entry *e)
@@ -92,11 +92,11 @@ static void read_log_entry(struct audit_outcomes *all, const struct pass *turn, 
 	const char *name = e.texts[AUDIT_OBJECT];
 
 	if (opens_request(&e) && find_requested_service(turn, number)) {
-		uint64_t *kept = mem_new(sizeof(*kept));
+		uint64_t *stored = mem_new(sizeof(*stored));
 
-		*kept = number;
+		*stored = number;
 		map_set(&all->open, slice_of(arena_printf(turn->arena, "%s %020ju", name, number)),
-			kept);
+			stored);
 	} else if (is_outcome_entry(&e)) {
 		(void)close_oldest_request(all, turn->arena, name); /* else it has expired */
 	} else if (strcmp(e.texts[AUDIT_ACTION], "service stop") == 0) {
@@ -147,7 +147,7 @@ static bool is_replacement_awaited(const struct conditions *all, int64_t asked_n
 }
 
 /* These return the result, or NULL while it is open. */
-static const char *judge_wish(const struct pass *turn, const struct service *s, int64_t asked_ns)
+static const char *judge_start(const struct pass *turn, const struct service *s, int64_t asked_ns)
 {
 	const struct conditions all = service_slots(turn->arena, turn->state, s);
 	const struct start_outcome outcome =
@@ -220,7 +220,7 @@ void audit_outcomes_run(struct audit_outcomes *all, struct pass *turn)
 		const struct audit_entry request = audit_log_at(&turn->state->audit, number);
 		const char *result = is_forced_update(&request) ?
 					     judge_forced_update(turn, s, request.time_ns) :
-					     judge_wish(turn, s, request.time_ns);
+					     judge_start(turn, s, request.time_ns);
 
 		if (result)
 			add_outcome_entry(turn, request, result);

@@ -23,7 +23,8 @@ struct audit_outcomes {
 
 void audit_outcomes_init(struct audit_outcomes *all);
 void audit_outcomes_done(struct audit_outcomes *all);
-/* Returns true if a deed with this action and detail gets an outcome. detail may be NULL. */
+/* Returns true if an audit event with this action and detail gets an outcome. detail may be
+ * NULL. */
 bool audit_outcomes_follow(const char *action, const char *detail);
 /* Gives the pass's transaction the entries of some requests that have ended. */
 void audit_outcomes_run(struct audit_outcomes *all, struct pass *turn);

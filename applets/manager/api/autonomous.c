@@ -11,8 +11,8 @@
 
 enum { SHOWN_NAMES_MAX = 3 };
 
-static void warn_of_kept_store(struct call *c, const struct node *stored, const struct node *n,
-			       const struct cluster_spec *swarm)
+static void warn_of_stored_secrets(struct call *c, const struct node *stored, const struct node *n,
+				   const struct cluster_spec *swarm)
 {
 	if (autonomy_is_absent(c->turn->state, stored) && !node_is_autonomous(n, swarm))
 		warnings_add(c, "%s is down: its disk keeps the secrets until it returns",
@@ -27,7 +27,7 @@ int autonomous_check_node(struct call *c, const struct node *stored, const struc
 	if (!cluster)
 		return 0;
 	changed.spec = *spec;
-	warn_of_kept_store(c, stored, &changed, &cluster->spec);
+	warn_of_stored_secrets(c, stored, &changed, &cluster->spec);
 	if (!settings_of_node(spec).is_autonomous || settings_of_node(&stored->spec).is_autonomous)
 		return 0;
 	if (cluster->spec.encryption.auto_lock_managers) {
@@ -62,7 +62,7 @@ int autonomous_check_swarm(struct call *c, const struct cluster_spec *spec)
 			     monitor_node_name(n));
 			return -1;
 		}
-		warn_of_kept_store(c, n, n, spec);
+		warn_of_stored_secrets(c, n, n, spec);
 	}
 	return 0;
 }

@@ -1,6 +1,6 @@
 /* Implements level_rise.h. A manager's level has two sources: its connection says which binary runs
- * now, and its node's description, which may be older, says whether that binary is on trial. Both
- * must have the level, so that the description is one of that binary. */
+ * now, and its node's description, which may be older, says whether that binary is in its trial
+ * boot. Both must have the level, so that the description is one of that binary. */
 #include "applets/manager/api/level_rise.h"
 #include "applets/manager/api/encryption_rules.h"
 #include "applets/manager/api/api.h"

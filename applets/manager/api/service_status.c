@@ -66,12 +66,13 @@ struct service_counts service_count(const struct state *state, const struct serv
 	const struct conditions all = service_slots(&a, state, s);
 
 	for (const struct condition *c = all.slots; c < all.slots + all.count; c++) {
-		const struct desired_container *wish = in_place_newer_state(c->task->wish, s->wish);
+		const struct desired_container *desired =
+			in_place_newer_state(c->task->wish, s->wish);
 
 		n.well += c->is == SLOT_READY;
 		if (c->is == SLOT_COMPLETED)
 			n.succeeded += !s->job_status;
-		else if (wish && wish->kind == DESIRED_STOP)
+		else if (desired && desired->kind == DESIRED_STOP)
 			n.stopped++;
 		else if (c->is == SLOT_RESTING && !s->job_status)
 			resting++;

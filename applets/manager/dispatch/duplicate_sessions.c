@@ -15,14 +15,14 @@ static void probe_session(struct address to, uint64_t id, bool is_clone, struct 
 		       &(struct session_order){ .logs = &probe, .is_clone = is_clone }, fx);
 }
 
-int duplicate_sessions_add(struct duplicate_sessions *r, const struct duplicate_session *rival,
+int duplicate_sessions_add(struct duplicate_sessions *r, const struct duplicate_session *duplicate,
 			   struct effects *fx)
 {
 	if (r->all.count == DUPLICATES_MAX)
 		return ERR_LIMIT;
 	struct duplicate_session *added = mem_new(sizeof(*added));
 
-	*added = *rival;
+	*added = *duplicate;
 	added->probe = FIRST_PROBE + r->probes++;
 	map_set(&r->all, address_key(&added->at), added);
 	if (added->probed.id)
@@ -40,15 +40,15 @@ void duplicate_sessions_forget(struct duplicate_sessions *r, struct address at)
 {
 	mem_free(map_remove(&r->all, address_key(&at)));
 	for (struct map_entry *e = map_first(&r->all); e; e = map_next(e)) {
-		struct duplicate_session *rival = e->value;
+		struct duplicate_session *duplicate = e->value;
 
-		if (address_equal(&rival->probed, &at))
-			rival->until_ms = 1;
+		if (address_equal(&duplicate->probed, &at))
+			duplicate->until_ms = 1;
 	}
 }
 
-static void hear_rival(struct duplicate_session *rival, const struct session_report *report,
-		       struct effects *fx)
+static void hear_duplicate(struct duplicate_session *duplicate, const struct session_report *report,
+			   struct effects *fx)
 {
 	struct slice name =
 		slice_of(report->description ? report->description->hostname : report->clone_name);
@@ -56,31 +56,32 @@ static void hear_rival(struct duplicate_session *rival, const struct session_rep
 
 	name = slice_cut(&name, '\n');
 	if (name.len) /* it may be cut */
-		(void)snprintf(rival->hostname, sizeof(rival->hostname), "%.*s", SLICE_ARGS(name));
-	if (rival->stage == DUPLICATE_CLONE ||
-	    !(report->clone_name || (rival->stage == DUPLICATE_REFUSED && report->log)))
+		(void)snprintf(duplicate->hostname, sizeof(duplicate->hostname), "%.*s",
+			       SLICE_ARGS(name));
+	if (duplicate->stage == DUPLICATE_CLONE ||
+	    !(report->clone_name || (duplicate->stage == DUPLICATE_REFUSED && report->log)))
 		return;
-	rival->stage = DUPLICATE_CLONE;
-	effects_log(fx, LOG_WARNING, "node %s has a clone at %s: refusing it", rival->node_id,
-		    ip_format(rival->address, address));
+	duplicate->stage = DUPLICATE_CLONE;
+	effects_log(fx, LOG_WARNING, "node %s has a clone at %s: refusing it", duplicate->node_id,
+		    ip_format(duplicate->address, address));
 }
 
 void duplicate_sessions_report(struct duplicate_sessions *r, struct address from,
 			       const struct session_report *report, struct effects *fx)
 {
-	struct duplicate_session *rival = duplicate_sessions_find(r, from);
+	struct duplicate_session *duplicate = duplicate_sessions_find(r, from);
 
-	if (rival)
-		hear_rival(rival, report, fx);
-	if (rival || !report->log)
+	if (duplicate)
+		hear_duplicate(duplicate, report, fx);
+	if (duplicate || !report->log)
 		return;
 	for (struct map_entry *e = map_first(&r->all); e; e = map_next(e)) {
-		rival = e->value;
-		if (rival->stage != DUPLICATE_WAITING || rival->probe != report->log->id ||
-		    !address_equal(&rival->probed, &from))
+		duplicate = e->value;
+		if (duplicate->stage != DUPLICATE_WAITING || duplicate->probe != report->log->id ||
+		    !address_equal(&duplicate->probed, &from))
 			continue;
-		rival->stage = DUPLICATE_REFUSED;
-		probe_session(rival->at, rival->probe, true, fx);
+		duplicate->stage = DUPLICATE_REFUSED;
+		probe_session(duplicate->at, duplicate->probe, true, fx);
 	}
 }
 
@@ -89,11 +90,11 @@ const struct duplicate_session *duplicate_sessions_next(const struct duplicate_s
 	const struct duplicate_session *next = NULL;
 
 	for (struct map_entry *e = map_first(&r->all); e; e = map_next(e)) {
-		const struct duplicate_session *rival = e->value;
+		const struct duplicate_session *duplicate = e->value;
 
-		if (rival->stage == DUPLICATE_WAITING &&
-		    (!next || rival->until_ms < next->until_ms))
-			next = rival;
+		if (duplicate->stage == DUPLICATE_WAITING &&
+		    (!next || duplicate->until_ms < next->until_ms))
+			next = duplicate;
 	}
 	return next;
 }

@@ -44,17 +44,17 @@ struct duplicate_sessions {
 	uint64_t probes;
 };
 
-/* Adds a copy of the rival, and sends the probe. ERR_LIMIT: DUPLICATES_MAX. */
-int duplicate_sessions_add(struct duplicate_sessions *r, const struct duplicate_session *rival,
+/* Adds a copy of the duplicate, and sends the probe. ERR_LIMIT: DUPLICATES_MAX. */
+int duplicate_sessions_add(struct duplicate_sessions *r, const struct duplicate_session *duplicate,
 			   struct effects *fx);
-/* Returns the rival, borrowed until duplicate_sessions_forget; or NULL. */
+/* Returns the duplicate, borrowed until duplicate_sessions_forget; or NULL. */
 struct duplicate_session *duplicate_sessions_find(const struct duplicate_sessions *r,
 						  struct address at);
-/* To be called when a session, rival or not, ends or is no longer served. */
+/* To be called when a session, duplicate or not, ends or is no longer served. */
 void duplicate_sessions_forget(struct duplicate_sessions *r, struct address at);
 /* Takes the report of any session. */
 void duplicate_sessions_report(struct duplicate_sessions *r, struct address from,
 			       const struct session_report *report, struct effects *fx);
-/* Returns the waiting rival with the earliest until_ms, at which it wins; or NULL. */
+/* Returns the waiting duplicate with the earliest until_ms, at which it wins; or NULL. */
 const struct duplicate_session *duplicate_sessions_next(const struct duplicate_sessions *r);
 #endif

@@ -3,15 +3,15 @@
 #include "applets/manager/api/private.h"
 #include "base/mem.h"
 
-struct shortfall {
+struct degraded {
 	int64_t since_ns; /* 0: the service has its replicas */
 	uint64_t counted_index; /* of the log */
 };
 
-static void count_shortfall(struct map *all, const struct state *state, const struct service *s,
-			    int64_t now_ns)
+static void check_service(struct map *all, const struct state *state, const struct service *s,
+			  int64_t now_ns)
 {
-	struct shortfall *known = map_get(all, slice_of(s->meta.id));
+	struct degraded *known = map_get(all, slice_of(s->meta.id));
 
 	if (s->job_status || (known && known->counted_index == state->applied))
 		return;
@@ -29,8 +29,8 @@ static void count_shortfall(struct map *all, const struct state *state, const st
 }
 
 /* A global service is due on the nodes that take tasks, also where none of its tasks changes. */
-static void count_global_shortfalls(struct map *all, const struct state *state,
-				    const struct change *change)
+static void check_global_services(struct map *all, const struct state *state,
+				  const struct change *change)
 {
 	const struct node *old = change->old, *n = change->object;
 
@@ -41,7 +41,7 @@ static void count_global_shortfalls(struct map *all, const struct state *state,
 		const struct service *s = state_entry(e);
 
 		if (s->spec.mode.global)
-			count_shortfall(all, state, s, change->time_ns);
+			check_service(all, state, s, change->time_ns);
 	}
 }
 
@@ -52,14 +52,14 @@ void degraded_note(struct map *all, const struct state *state, const struct chan
 	const struct service *s = id ? state_service(state, id) : NULL;
 
 	if (change->kind == OBJECT_NODE)
-		count_global_shortfalls(all, state, change);
+		check_global_services(all, state, change);
 	else if (s)
-		count_shortfall(all, state, s, change->time_ns);
+		check_service(all, state, s, change->time_ns);
 	else if (id)
 		mem_free(map_remove(all, slice_of(id)));
 
 	/* A task that is given up with its node has been missing since that node fell silent. */
-	struct shortfall *known = absent_ns && change->old ? map_get(all, slice_of(id)) : NULL;
+	struct degraded *known = absent_ns && change->old ? map_get(all, slice_of(id)) : NULL;
 
 	if (known && *absent_ns < known->since_ns && task_is_active(change->old) &&
 	    in_place_is_well(change->old))
@@ -73,13 +73,13 @@ void degraded_restart(struct map *all, const struct state *state)
 	for (struct map_entry *e = state_first(state, OBJECT_SERVICE); e; e = map_next(e)) {
 		const struct service *s = state_entry(e);
 
-		count_shortfall(all, state, s, s->meta.created_at);
+		check_service(all, state, s, s->meta.created_at);
 	}
 }
 
 int64_t degraded_since(const struct map *all, const struct service *s)
 {
-	const struct shortfall *known = map_get(all, slice_of(s->meta.id));
+	const struct degraded *known = map_get(all, slice_of(s->meta.id));
 
 	return known && known->since_ns ? known->since_ns : s->meta.created_at;
 }

@@ -25,7 +25,7 @@ static constexpr int64_t BLAMED_NS = SECOND_NS * 24 * 3600;
 
 enum { FINDINGS_MAX = 100 }; /* of each severity: `health` lists no more */
 
-enum route_verdict { ROUTE_WORKS, ROUTE_FAILS, ROUTE_FAILS_LONG, ROUTE_VERDICTS };
+enum route_health { ROUTE_WORKS, ROUTE_FAILS, ROUTE_FAILS_LONG, ROUTE_HEALTHS };
 
 /* Returns true if a task that may have given the last error still runs. */
 static bool has_task_of_errors(const struct state *state, const struct failing_route *r)
@@ -43,9 +43,8 @@ static bool has_task_of_errors(const struct state *state, const struct failing_r
 }
 
 /* While new tasks have yet to show whether they fail, too, the notice keeps the alert open. */
-static enum route_verdict judge_failing_route(const struct api_context *turn,
-					      const struct service *s,
-					      const struct failing_route *r)
+static enum route_health judge_failing_route(const struct api_context *turn,
+					     const struct service *s, const struct failing_route *r)
 {
 	const struct error_count *c = &r->streak.count;
 	const int64_t lasted_ns = c->last_ns - c->first_ns;
@@ -210,7 +209,7 @@ static const char *word_route_errors(struct call *c, const struct service *s,
 
 /* The worst route of one service. */
 struct route_finding {
-	enum route_verdict verdict;
+	enum route_health health;
 	const struct failing_route *route;
 	const char *shown;
 };
@@ -219,15 +218,15 @@ struct route_finding {
 static struct route_finding find_worst_route(struct call *c, const struct service *s,
 					     struct map_entry **e)
 {
-	struct route_finding worst = { .verdict = ROUTE_WORKS };
+	struct route_finding worst = { .health = ROUTE_WORKS };
 
 	for (; *e && slice_has_prefix((*e)->key, s->meta.id); *e = map_next(*e)) {
 		const struct failing_route *r = (*e)->value;
-		const enum route_verdict verdict = judge_failing_route(c->turn, s, r);
-		const char *shown = verdict > worst.verdict ? name_failing_route(c, r) : nullptr;
+		const enum route_health health = judge_failing_route(c->turn, s, r);
+		const char *shown = health > worst.health ? name_failing_route(c, r) : nullptr;
 
 		if (shown)
-			worst = (struct route_finding){ verdict, r, shown };
+			worst = (struct route_finding){ health, r, shown };
 	}
 	return worst;
 }
@@ -236,7 +235,7 @@ struct list error_rule_find(struct call *c, const struct failing_routes *all)
 {
 	struct map_entry *e = map_first(&all->routes);
 	struct list found = {};
-	int counts[ROUTE_VERDICTS] = {};
+	int counts[ROUTE_HEALTHS] = {};
 
 	while (e) {
 		const struct failing_route *first = e->value;
@@ -248,11 +247,11 @@ struct list error_rule_find(struct call *c, const struct failing_routes *all)
 		}
 		const struct route_finding f = find_worst_route(c, s, &e);
 
-		if (f.verdict == ROUTE_WORKS || ++counts[f.verdict] > FINDINGS_MAX)
+		if (f.health == ROUTE_WORKS || ++counts[f.health] > FINDINGS_MAX)
 			continue;
 		const struct error_finding finding = {
 			.service_id = s->meta.id,
-			.is_late = f.verdict == ROUTE_FAILS_LONG,
+			.is_late = f.health == ROUTE_FAILS_LONG,
 			.text = word_route_errors(c, s, f.route, f.shown),
 		};
 

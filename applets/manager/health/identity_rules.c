@@ -55,14 +55,14 @@ const char *identity_rules_absence(const struct api_context *turn, const struct 
 }
 
 static struct node_finding word_clone(struct arena *a, const struct node *n,
-				      const struct duplicate_session *rival)
+				      const struct duplicate_session *duplicate)
 {
-	const char *address = ip_format(rival->address, arena_new(a, IP_TEXT_MAX));
+	const char *address = ip_format(duplicate->address, arena_new(a, IP_TEXT_MAX));
 	const char *text = arena_printf(
 		a,
 		"host %s at %s is a clone of node %s at %s, and is refused. On the clone, run "
 		"'swarmbox leave', then 'join'; to replace a lost original, only 'join'",
-		rival->hostname, address, monitor_node_name(n),
+		duplicate->hostname, address, monitor_node_name(n),
 		n->status.addr ? n->status.addr : "another address");
 
 	return (struct node_finding){ PROBLEM_WARNING, "clone", address, n->meta.id, .text = text };
@@ -123,12 +123,12 @@ void identity_rules_judge(const struct api_context *turn,
 	struct node_finding finding;
 
 	for (; e; e = map_next(e)) {
-		const struct duplicate_session *rival = e->value;
-		const struct node *n = state_node(turn->state, rival->node_id);
+		const struct duplicate_session *duplicate = e->value;
+		const struct node *n = state_node(turn->state, duplicate->node_id);
 
-		if (!n || rival->stage != DUPLICATE_CLONE)
+		if (!n || duplicate->stage != DUPLICATE_CLONE)
 			continue;
-		finding = word_clone(turn->arena, n, rival);
+		finding = word_clone(turn->arena, n, duplicate);
 		found(context, &finding);
 	}
 	judge_namesakes(turn, found, context);

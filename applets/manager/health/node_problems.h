@@ -25,7 +25,8 @@ struct node_finding {
 
 /* Forgets all lists. */
 void node_problems_done(struct node_problems *p);
-/* Replaces the node's list. Its own problems come before the strays, if not all fit. */
+/* Replaces the node's list. Its own problems come before the unmanaged containers, if not all
+ * fit. */
 void node_problems_take(struct node_problems *p, const char *node_id,
 			const struct session_problems *report);
 void node_problems_forget(struct node_problems *p, const char *node_id);

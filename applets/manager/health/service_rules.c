@@ -225,7 +225,7 @@ static void note_reason(struct evidence *e, const struct condition *c, const str
 }
 
 /* Returns 1 if t has failed to replace a task that may now stay, as after an undone drain. */
-static int is_needless_successor(const struct condition *c, const struct task *t)
+static int is_needless_replacement(const struct condition *c, const struct task *t)
 {
 	return task_is_dead(t) && !c->task->leaves_at && t->spec_version == c->task->spec_version &&
 	       condition_of_task(c->task) == SLOT_READY;
@@ -400,7 +400,7 @@ static void judge_update(struct evidence *e, const struct update_status *u)
 /* ---- the replicas ---- */
 
 /* Returns how bad the missing replicas are. A roll-out that advances may always lack some. */
-static enum health_severity rate_shortfall(const struct evidence *e)
+static enum health_severity rate_missing_replicas(const struct evidence *e)
 {
 	const struct update_config *rollout = find_rollout(e->service);
 
@@ -453,8 +453,8 @@ static const char *name_tasks(const struct evidence *e, const struct task *t, ui
 static void tell_ailment(const struct evidence *e, enum ailment ailment)
 {
 	const enum health_severity severity =
-		e->is_serving && rate_shortfall(e) != HEALTH_CRITICAL ? HEALTH_WARNING :
-									HEALTH_CRITICAL;
+		e->is_serving && rate_missing_replicas(e) != HEALTH_CRITICAL ? HEALTH_WARNING :
+									       HEALTH_CRITICAL;
 	const struct task *t = e->first[ailment];
 	const char *who = name_tasks(e, t, e->ailing[ailment]);
 	struct arena *a = e->look.arena;
@@ -478,7 +478,7 @@ static void tell_ailment(const struct evidence *e, enum ailment ailment)
 	else if (ailment == AIL_REFUSING)
 		tell_refusal(e, t->status.refusal, who);
 	else if (ailment == AIL_STARTING)
-		tell_with_step(e, rate_shortfall(e), "starting",
+		tell_with_step(e, rate_missing_replicas(e), "starting",
 			       arena_printf(a, "%s waits for its health check", who), NULL,
 			       advise_logs(e));
 	else
@@ -494,7 +494,7 @@ static const char *describe_stay(const struct evidence *e, const struct task *t,
 			    t->slot, monitor_node_name(n));
 }
 
-/* Returns 1 if the slot's task must leave its node, and has no successor. */
+/* Returns 1 if the slot's task must leave its node, and has no replacement. */
 static int judge_leaver(const struct evidence *e, const struct condition *c)
 {
 	const struct task *t = c->task;
@@ -533,7 +533,7 @@ static int judge_leaver(const struct evidence *e, const struct condition *c)
 /* The managers cannot tell a lost link, which such a node is made for, from a dead host. */
 static void tell_absence(const struct evidence *e)
 {
-	const int is_late = rate_shortfall(e) != HEALTH_NOTICE ||
+	const int is_late = rate_missing_replicas(e) != HEALTH_NOTICE ||
 			    is_overdue_since(e, e->absent->meta.updated_at);
 
 	tell_with_step(e, is_late ? HEALTH_WARNING : HEALTH_NOTICE, "absent",
@@ -547,11 +547,11 @@ static void tell_absence(const struct evidence *e)
 /* Returns 1 if the node has stopped a twin of t, and no user has dealt with the service since. */
 static int had_twin_lately(const struct evidence *e, const struct task *t)
 {
-	const struct desired_container *wish = e->service->wish;
+	const struct desired_container *desired = e->service->wish;
 
 	return (t->status.causes & CAUSE_TWIN) && t->spec_version == e->service->spec_version &&
 	       e->look.wall_ns - t->meta.updated_at < TWIN_S * SECOND_NS &&
-	       !(wish && wish->serial > (uint64_t)(t->meta.updated_at / MS_NS));
+	       !(desired && desired->serial > (uint64_t)(t->meta.updated_at / MS_NS));
 }
 
 static void judge_twins(const struct evidence *e)
@@ -653,7 +653,7 @@ static int judge_replicas(const struct evidence *e)
 			       "no node suits it", advise_placement(e));
 	if (n->well + e->explained >= n->due)
 		return 0;
-	tell_finding(e, rate_shortfall(e), "replicas",
+	tell_finding(e, rate_missing_replicas(e), "replicas",
 		     arena_printf(a, "service %s runs %ju of %ju replicas", e->name, n->running,
 				  n->due > n->desired ? n->due : n->desired),
 		     e->error);
@@ -709,7 +709,7 @@ static void judge_settled(const struct evidence *e)
 		     t->status.err ? t->status.err : e->error);
 }
 
-/* For tasks that no missing replica stands for, such as those of a job, or successors. */
+/* For tasks that no missing replica stands for, such as those of a job, or replacements. */
 static void judge_waits(const struct evidence *e)
 {
 	const struct update_config *rollout = find_rollout(e->service);
@@ -742,7 +742,7 @@ void service_rules_judge(const struct volume_rules *out, struct api *api, const 
 	e.n = service_count(turn->state, s);
 	for (const struct condition *c = all.slots; c < all.slots + all.count; c++) {
 		weigh_task(&e, c, c->task);
-		if (c->newest != c->task && !is_needless_successor(c, c->newest))
+		if (c->newest != c->task && !is_needless_replacement(c, c->newest))
 			weigh_task(&e, c, c->newest);
 		if (c->replacement && c->current != c->task)
 			weigh_task(&e, c, c->current);
@@ -751,8 +751,8 @@ void service_rules_judge(const struct volume_rules *out, struct api *api, const 
 		judge_settled(&e);
 		return;
 	}
-	e.explained += volume_rules_service(out, s, e.n.running,
-					    !s->job_status && rate_shortfall(&e) != HEALTH_NOTICE);
+	e.explained += volume_rules_service(
+		out, s, e.n.running, !s->job_status && rate_missing_replicas(&e) != HEALTH_NOTICE);
 	if (container && settings_of_container(container).is_one_off)
 		return; /* `compose run` tells its user */
 	if (s->update_status)

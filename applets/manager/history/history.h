@@ -68,7 +68,7 @@ struct rollout_watch {
 void rollout_status_note(struct rollout_watch *w, const struct change *change);
 /* Stores new outcomes. Returns a failed revision that the leader must undo now, or NULL. */
 const struct revision *rollout_status_run(struct rollout_watch *w, struct pass *turn);
-/* Returns a shallow copy of the newest revision, as it must remain beside a successor. */
+/* Returns a shallow copy of the newest revision, as it must remain beside the next one. */
 struct revision rollout_status_close(const struct api_context *turn, const struct revision *r);
 /* Returns what a revision that is being deployed waits for, or NULL. In the turn's arena. */
 const char *rollout_status_wait(const struct api_context *turn, const struct revision *r);

@@ -149,7 +149,7 @@ static void describe_new_attempts(const struct call *c, const struct revision *l
 	}
 }
 
-/* Makes r the successor of `last`, or its new version. */
+/* Makes r the revision after `last`, or its new version. */
 static void follow_revision(const struct call *c, const struct revision *last, struct revision *r)
 {
 	const struct api_context *turn = c->turn;
@@ -349,17 +349,18 @@ const struct revision *revision_log_find_target(const struct state *s,
 	const struct revision *good = revisions_before(s, newest, REVISION_SUCCEEDED);
 	const struct revision *open = revisions_before(s, newest, REVISION_SUPERSEDED);
 
-	/* After a rollback that has not failed, the target could be the release that it has undone. */
+	/* After a rollback that has not failed, the target could be the release that it has
+	 * undone. */
 	if (newest->restores && newest->outcome != REVISION_FAILED)
 		return nullptr;
 	if (!good || !open)
 		return good ? good : open;
-	/* A rollback to a revision that had only started has failed: the leader continues to the last
-	 * success. */
+	/* A rollback to a revision that had only started has failed: the leader continues to the
+	 * last success. */
 	if (newest->rolls_back && newest->restores)
 		return good;
-	/* `compose up -d` returns before the monitor period ends, so a user may mean a revision that
-	 * has only started. */
+	/* `compose up -d` returns before the monitor period ends, so a user may mean a revision
+	 * that has only started. */
 	return open->number > good->number && open->has_started ? open : good;
 }
 

@@ -193,8 +193,8 @@ static const struct payload *find_secret_in_file(const struct state *state, cons
 	return NULL;
 }
 
-/* Replaces a rotated secret by its successor: the old value may have leaked. file: its path in the
- * container if it is a bind's file, which older versions did not keep; else NULL. */
+/* Replaces a rotated secret by its present version: the old value may have leaked. file: its path
+ * in the container if it is a bind's file, which older versions did not keep; else NULL. */
 static int renew_secret(struct rollback *x, const struct service *now, struct payload_reference *r,
 			const char *file)
 {
@@ -312,7 +312,7 @@ static const struct network *find_recorded_network(const struct rollback *x, con
 	return nullptr;
 }
 
-/* Returns true if the stack's files declared the network, as its own or as one that they share. */
+/* Returns true if the stack's files declared the network, as their own or as a shared network. */
 static bool was_declared(const struct rollback *x, const struct service_spec *service,
 			 const struct network_spec *spec)
 {

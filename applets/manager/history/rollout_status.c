@@ -358,7 +358,7 @@ static void weigh_service(struct evaluation *x, const struct service *wanted,
 	switch (classify_progress(x, s, &n)) {
 	case PROGRESS_DONE:
 		break;
-	case PROGRESS_UNFINISHED: /* a service with an error says more than one that only starts */
+	case PROGRESS_UNFINISHED: /* a service with an error says more than a starting service */
 		if (!x->wait || n.error)
 			x->wait = explain_progress(a, s, &n);
 		break;

@@ -174,7 +174,7 @@ int group_tasks_can_lend(const struct task *t, int must_run)
 		     (!must_run && group_tasks_has_left_container(t)));
 }
 
-static int has_successor_task(const struct state *s, const struct task *t)
+static int has_replacement_task(const struct state *s, const struct task *t)
 {
 	struct state_tasks it;
 
@@ -198,7 +198,7 @@ static int has_lost_owner(struct pass *turn, const struct task *t)
 		if (o && o->is_lost) /* it may return with its guest */
 			continue;
 		if (!o || !group_tasks_can_lend(o, share_needs_running(&shares, o->service_name)) ||
-		    (task_is_dead(o) && has_successor_task(turn->state, o)))
+		    (task_is_dead(o) && has_replacement_task(turn->state, o)))
 			return 1;
 	}
 	return 0;

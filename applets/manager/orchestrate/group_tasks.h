@@ -7,7 +7,7 @@
  * their ids: when one of them ends, the guest is replaced. If a task cannot join the others but
  * another node fits all, its status says so, and restart.c replaces the others.
  *
- * Each task is bound to the volumes of all members (task.group_volumes). So the rules for services
+ * Each task is pinned to the volumes of all members (task.group_volumes). So the rules for services
  * that share a volume apply: one home, one copy, one move.
  */
 #ifndef SB_APPLETS_MANAGER_ORCHESTRATE_GROUP_TASKS_H

@@ -12,11 +12,11 @@
 const struct desired_container *in_place_slot_desired_state(const struct service_pass *sc,
 							    const struct slot *slot)
 {
-	const struct desired_container *wish = sc->service->wish;
+	const struct desired_container *desired = sc->service->wish;
 
 	for (uint32_t i = 0; i < slot->count; i++)
-		wish = in_place_newer_state(wish, slot->tasks[i]->wish);
-	return wish && in_place_is_set(&sc->service->spec.task_template) ? wish : NULL;
+		desired = in_place_newer_state(desired, slot->tasks[i]->wish);
+	return desired && in_place_is_set(&sc->service->spec.task_template) ? desired : NULL;
 }
 
 int in_place_slot_is_at_rest(const struct slot *slot)
@@ -47,13 +47,13 @@ static bool is_desired_state_due(struct service_pass *sc, const struct slot *slo
 	return update_state_is_paused(sc->service) || !task_is_dirty(sc, t);
 }
 
-/* Returns 1 if the task's node may have carried out the wish before it was lost. */
-static int may_have_carried_out(const struct task *t, const struct desired_container *wish)
+/* Returns 1 if the task's node may have carried out the desired state before it was lost. */
+static int may_have_carried_out(const struct task *t, const struct desired_container *desired)
 {
 	const int is_unheard = !task_is_dead(t) || t->status.state == TASK_ORPHANED;
 
 	return is_unheard && in_place_never_repeats(&t->spec) &&
-	       in_place_newer_state(t->wish, wish) == t->wish;
+	       in_place_newer_state(t->wish, desired) == t->wish;
 }
 
 int in_place_slot_needs_task(struct service_pass *sc, const struct slot *slot)
@@ -68,7 +68,8 @@ int in_place_slot_needs_task(struct service_pass *sc, const struct slot *slot)
 	/* A global slot can run only on its own node. */
 	if (slot->node_id && node_fitness(sc->turn, slot->node_id) != NODE_FITS)
 		return 0;
-	/* An updater has started a container in the task's place, which counts like `docker start`. */
+	/* An updater has started a container in the task's place, which counts like `docker
+	 * start`. */
 	if ((last->status.causes & CAUSE_TWIN) && in_place_is_set(&last->spec) &&
 	    !sc->service->job_status)
 		return 1;
@@ -92,7 +93,7 @@ static int has_left_its_stop(const struct task *t)
 	       t->status.run->activity != ACTIVITY_ENDED;
 }
 
-/* The service's other tasks keep their own copies of the wish. */
+/* The service's other tasks keep their own copies of the desired state. */
 static void lift_stop(struct service_pass *sc, struct slot *slot, const struct task *t)
 {
 	struct service service = *sc->service;
@@ -182,7 +183,8 @@ void in_place_slot_reconcile(struct service_pass *sc, struct slot *slot)
 
 		if (t->desired_state > TASK_RUNNING || task_is_dead(t))
 			continue;
-		/* The container runs again after a stop, as by `docker start`: that ends the stop. */
+		/* The container runs again after a stop, as by `docker start`: that ends the
+		 * stop. */
 		if (has_left_its_stop(t) && service_pass_room(sc, 2)) {
 			lift_stop(sc, slot, t);
 			return;

@@ -19,12 +19,13 @@
 #define SB_APPLETS_MANAGER_ORCHESTRATE_IN_PLACE_SLOT_H
 #include "applets/manager/pass/service_pass.h"
 
-/* Returns the newest wish for the service or the slot, which may have no tasks; or NULL. */
+/* Returns the newest desired state for the service or the slot, which may have no tasks; or
+ * NULL. */
 const struct desired_container *in_place_slot_desired_state(const struct service_pass *sc,
 							    const struct slot *slot);
 /* Returns 1 if the slot rests, as far as its newest task knows. */
 int in_place_slot_is_at_rest(const struct slot *slot);
-/* Returns 1 if a wish to start, or a twin (CAUSE_TWIN), needs a new task, because the slot's last
+/* Returns 1 if a desired start, or a twin (CAUSE_TWIN), needs a new task, because the slot's last
  * task is gone. */
 int in_place_slot_needs_task(struct service_pass *sc, const struct slot *slot);
 /* Brings the slot's tasks up to date. Call it after all loops that replace tasks. */

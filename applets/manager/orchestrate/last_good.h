@@ -43,8 +43,8 @@ const char *last_good_blame(struct arena *a, const struct condition *c);
 /* Judges the current spec by its failures since that time. */
 struct bake_status last_good_bake_status(struct pass *turn, const struct service *s,
 					 int64_t since_ns);
-/* Stores that the spec has passed its bake time, once a task that shows this has ended. Else a crash
- * loop after months would look like a bad release. */
+/* Stores that the spec has passed its bake time, once a task that shows this has ended. Else a
+ * crash loop after months would look like a bad release. */
 void last_good_review(struct service_pass *sc);
 
 /* Returns when the task will have shown that it runs; INT64_MAX while it is not well. */

@@ -10,7 +10,7 @@
 void slot_add(struct service_pass *sc, const struct slot *slot, int desired, int64_t start_after);
 /* Likewise for a new replica, which may have to wait for a removed task (predecessors.h). */
 void slot_add_first(struct service_pass *sc, const struct slot *slot);
-/* Creates the staged successor of the slot's task `old` (replace.h). */
+/* Creates the staged replacement of the slot's task `old` (replace.h). */
 void slot_add_staged(struct service_pass *sc, const struct slot *slot, const struct task *old,
 		     int starts_first);
 /* Returns the spec_version that such a task would get now. */
@@ -61,7 +61,7 @@ const char *start_order_update(struct service_pass *sc);
 int start_order_needs_server(const struct service *s, const char *name);
 /* Returns 1 if the service's first tasks need wait no longer. Else checks it again in time. */
 int start_order_is_over(struct service_pass *sc);
-/* Returns 1, and sets sc->awaited, if an ordered wish must wait for a dependency. */
+/* Returns 1, and sets sc->awaited, if an ordered start must wait for a dependency. */
 int start_order_holds_wish(struct service_pass *sc);
 /* The same for a task that an outage has stopped. It waits only while no task of its service is
  * up, and not for a completion, which lasts. */

@@ -2,7 +2,7 @@
  * The tasks of nodes that are down. Implements lost_tasks.h.
  *
  * Easy to get wrong: a node that returns takes new tasks at once. The scheduler must not give it
- * the successor of a task that still runs there.
+ * the replacement of a task that still runs there.
  */
 #include "applets/manager/orchestrate/lost_tasks.h"
 #include <string.h>

@@ -1,9 +1,9 @@
 /* lost_tasks.h - what becomes of a task whose node is down. Pure.
  *
  * The node may only be cut off. So its task is marked as lost, and gets no order to stop. It counts
- * for nothing, and its slot gets a successor at once. If that successor is assigned to another
+ * for nothing, and its slot gets a replacement at once. If that replacement is assigned to another
  * node, or the task's data is given up, the task must stop. If its node returns before, the task
- * stays, and the successor is deleted.
+ * stays, and the replacement is deleted.
  *
  * docs/reference/nodes.md has the rules that users see.
  */

@@ -344,7 +344,8 @@ static void switch_tasks(struct service_pass *sc, struct slot *slot, const struc
 		next.starts_first = 0;
 		next.desired_state = desired;
 		next.start_after = sc->turn->wall_ns;
-		if (in_place_is_set(&next.spec)) /* its node may have obeyed its own wish */
+		if (in_place_is_set(
+			    &next.spec)) /* its node may have obeyed its own desired state */
 			next.wish = in_place_newer_state(staged->wish,
 							 in_place_slot_desired_state(sc, slot));
 		slot_put(sc, slot, &next);
@@ -449,7 +450,7 @@ static int leaves_by_starting_first(const struct service_pass *sc, const struct 
 	       !pinned_volumes(sc->turn->arena, sc->turn->state, t).count;
 }
 
-/* A project's departure first stages all successors. A slot at rest only waits for that. */
+/* A project's live migration first stages all replacements. A slot at rest only waits for that. */
 static void begin_leaving(struct service_pass *sc, struct slot *slot, const struct task *t)
 {
 	const struct live_migration *d = live_migration_of_service(sc->turn, sc->service);

@@ -39,17 +39,17 @@ struct group;
  * copied one, a database's, a fixed address or a group's namespaces at once. group: its own, or
  * NULL. */
 int replace_may_start_first(const struct service *s, const struct group *group);
-/* Gives the slot a successor. The slot must not be busy, and the transaction must have room for
+/* Gives the slot a replacement. The slot must not be busy, and the transaction must have room for
  * slot->count + 2 changes. order: enum update_order. */
 void replace_begin(struct service_pass *sc, struct slot *slot, int order);
 /* The updater sets the pace of its own switches. When the first returns 1, the second may stop the
- * slot's tasks for their successor. It needs the same room. */
+ * slot's tasks for their replacement. It needs the same room. */
 int replace_is_prepared(struct service_pass *sc, const struct slot *slot);
 void replace_switch(struct service_pass *sc, struct slot *slot);
 /* Takes any other step that is due. Call it after restart_slot. */
 void replace_run(struct service_pass *sc, struct slot *slot);
 /* Returns 1 if the task must end now, because its node is drained or no longer meets the
- * constraints, and it cannot wait for a successor. */
+ * constraints, and it cannot wait for a replacement. */
 int replace_is_overdue(struct service_pass *sc, const struct slot *slot, const struct task *t);
 /* Returns 1 if a task whose volume is ready to move must run on: the rest of its project is not
  * ready, or a dependent has yet to end. */

@@ -2,11 +2,11 @@
 #include "applets/manager/pass/finished_replicas.h"
 #include "applets/lib/routes/labelled.h"
 
-static int is_stop_wished(const struct service *s, const struct task *t)
+static int is_stop_desired(const struct service *s, const struct task *t)
 {
-	const struct desired_container *wish = in_place_newer_state(t->wish, s->wish);
+	const struct desired_container *desired = in_place_newer_state(t->wish, s->wish);
 
-	return wish && wish->kind == DESIRED_STOP;
+	return desired && desired->kind == DESIRED_STOP;
 }
 
 static int is_slot_interrupted(const struct condition *c)
@@ -36,7 +36,7 @@ static struct finished_replicas find_interrupted(const struct service *s,
 	struct finished_replicas found = { .is_interrupted = 1 };
 
 	for (const struct condition *c = all->slots; c < all->slots + all->count; c++) {
-		if (!is_slot_interrupted(c) || is_stop_wished(s, c->task))
+		if (!is_slot_interrupted(c) || is_stop_desired(s, c->task))
 			continue;
 		found.first = found.first ? found.first : c->task;
 		found.count++;
@@ -51,7 +51,7 @@ static struct finished_replicas find_exited(const struct pass *look, const struc
 	struct finished_replicas found = { 0 };
 
 	for (const struct condition *c = all->slots; c < all->slots + all->count; c++) {
-		if (c->is != SLOT_COMPLETED || is_stop_wished(s, c->task))
+		if (c->is != SLOT_COMPLETED || is_stop_desired(s, c->task))
 			continue;
 		found.first = found.first ? found.first : c->task;
 		found.count++;

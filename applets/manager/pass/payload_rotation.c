@@ -51,7 +51,7 @@ static const struct revision *find_base_revision(const struct state *state,
 	return good ? good : revisions_next(state, newest->stack, 0);
 }
 
-/* Returns 1 if a revision has delivered other versions of files that containers can write to. */
+/* Returns 1 if a revision has synced other versions of files that containers can write to. */
 static int has_other_writable_files(const struct revision *base, const struct revision *newest)
 {
 	for (uint32_t i = 0; i < newest->files.count; i++)

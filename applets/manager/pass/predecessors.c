@@ -1,13 +1,13 @@
 /* Implements predecessors.h.
  *
- * Easy to get wrong: a lost node may return with the older task still running, and the successor
- * may be placed there. So the time counts from when the successor has a node. */
+ * Easy to get wrong: a lost node may return with the older task still running, and the replacement
+ * may be placed there. So the time counts from when the replacement has a node. */
 #include "applets/manager/pass/predecessors.h"
 #include "applets/manager/state/group.h"
 #include "applets/lib/engine/writable.h"
 #include "applets/lib/model/stop_time.h"
 
-/* On one node, a late predecessor may still have its successor's ports and names. */
+/* On one node, a late predecessor may still have its replacement's ports and names. */
 #define SAME_NODE_MIN_NS (60 * SECOND_NS)
 #define USUAL_STOP_NS	 (STOP_GRACE_DEFAULT + STOP_TIME_DRAIN_MS * MS_NS)
 #define REMOVED_POLL_NS	 (200 * MS_NS) /* the end of another service's task starts no pass */
@@ -126,11 +126,11 @@ static const char *find_handed_place(const struct pass *turn, const struct servi
 	struct task next = *t;
 
 	next.spec = own->spec.task_template;
-	const struct strings kept = writable_of_task(a, &next, &any);
+	const struct strings still_written = writable_of_task(a, &next, &any);
 	const int is_renamed = writable_is_same_program(a, &t->spec, &s->spec.task_template) &&
 			       !writable_is_same_program(a, &t->spec, &next.spec);
 
-	return is_renamed || !writable_has(&kept, place) ? place : NULL;
+	return is_renamed || !writable_has(&still_written, place) ? place : NULL;
 }
 
 const char *predecessors_explain_handover(const struct pass *turn, const struct service *s)
@@ -150,7 +150,7 @@ const char *predecessors_explain_handover(const struct pass *turn, const struct 
 	return NULL;
 }
 
-static int has_prepared_successor(const struct state *s, const struct task *old)
+static int has_prepared_replacement(const struct state *s, const struct task *old)
 {
 	struct state_tasks it;
 	const struct task *t = state_service_tasks(s, old->service_id, &it);
@@ -167,7 +167,7 @@ int predecessors_may_keep_volume(const struct pass *turn, const struct service *
 	for (struct map_entry *e = state_first(turn->state, OBJECT_TASK); e && wanted.count;
 	     e = map_next(e)) {
 		if (find_handed_place(turn, s, &wanted, state_entry(e)) &&
-		    !has_prepared_successor(turn->state, state_entry(e)))
+		    !has_prepared_replacement(turn->state, state_entry(e)))
 			return 1;
 	}
 	return 0;

@@ -20,13 +20,13 @@
 /* Returns the removed task that a single replica must wait for longest, or NULL. */
 const struct task *predecessors_find_removed(const struct pass *turn, const struct service *s);
 /* Returns why the tasks of s must get no node yet, or NULL: another service hands a volume or
- * folder over to it, and that service's old task runs on until its successor is prepared. This wait
- * has no limit. s may be NULL. */
+ * folder over to it, and that service's old task runs on until its replacement is prepared. This
+ * wait has no limit. s may be NULL. */
 const char *predecessors_explain_handover(const struct pass *turn, const struct service *s);
 /* Returns false if that function gives NULL for each service. It costs as much as one call. */
 bool predecessors_may_hand_over(const struct state *state);
-/* Returns 1 if such a task has no prepared successor, so that its service may yet fail to hand the
- * volume over. The old tasks of s must then run on, too. */
+/* Returns 1 if such a task has no prepared replacement, so that its service may yet fail to hand
+ * the volume over. The old tasks of s must then run on, too. */
 int predecessors_may_keep_volume(const struct pass *turn, const struct service *s);
 /* Returns until when the slot's task t waits at most, which may be past; 0 if it has no
  * predecessor. Makes the pass check the service again in time. */

@@ -12,7 +12,8 @@ static inline enum update_state update_state_of(const struct service *s)
 /* Returns true while the updater replaces or watches tasks, in an update or in its rollback. */
 static inline bool update_state_is_running(const struct service *s)
 {
-	return update_state_of(s) == UPDATE_UPDATING || update_state_of(s) == UPDATE_ROLLBACK_STARTED;
+	return update_state_of(s) == UPDATE_UPDATING ||
+	       update_state_of(s) == UPDATE_ROLLBACK_STARTED;
 }
 
 /* Returns true if a failure has stopped an update or its rollback. */

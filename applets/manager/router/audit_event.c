@@ -1,5 +1,5 @@
-/* What surrounds each handler for the audit log (api/audit.h): the author and the deed before it,
- * the entry or the refusal after it. Implements deeds_* of router.h. */
+/* What surrounds each handler for the audit log (api/audit.h): the author and the audit event
+ * before it, the entry or the refusal after it. Implements audit_event_* of router.h. */
 #include "applets/manager/api/audit.h"
 #include "applets/manager/api/audit_outcomes.h"
 #include "applets/manager/api/scope.h"

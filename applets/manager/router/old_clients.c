@@ -45,7 +45,7 @@ static bool lacks_needs(const struct json *request)
 
 /* Returns true if the request creates a service from a backup, which may be of any release. Only
  * `offsite restore` sends both of these parameters even if they are empty. */
-static bool is_revival(struct arena *a, const struct json *request)
+static bool is_undelete(struct arena *a, const struct json *request)
 {
 	struct slice query = json_string(json_get(request, "Path")), name, value;
 	bool has_started = false, has_login = false;
@@ -82,7 +82,7 @@ int old_clients_check_batch(struct call *c, const struct json *requests)
 	for (const struct json *r = json_first(requests); r; r = json_next(r)) {
 		if (!lacks_needs(r))
 			continue;
-		if (is_revival(c->turn->arena, r) || ends_interim(c, r))
+		if (is_undelete(c->turn->arena, r) || ends_interim(c, r))
 			return 0;
 		is_old_form = true;
 	}

@@ -8,7 +8,7 @@
 #include "applets/manager/state/retained_specs.h"
 #include "docker/reference.h"
 
-struct image_wish {
+struct image_request {
 	const char *stack;
 	const char *service; /* with or without its stack; NULL: any */
 	const char *image;
@@ -37,7 +37,8 @@ const char *stack_images_find_login(struct arena *a, const struct state *state, 
 	return NULL;
 }
 
-static int is_wished_service(struct arena *a, const struct image_wish *w, const struct service *s)
+static int is_requested_service(struct arena *a, const struct image_request *w,
+				const struct service *s)
 {
 	if (!slice_is(slice_of(revisions_stack_of(s)), w->stack))
 		return 0;
@@ -47,16 +48,16 @@ static int is_wished_service(struct arena *a, const struct image_wish *w, const 
 	return stack_images_has_repository(a, s, w->image);
 }
 
-static int add_wished_services(struct arena *a, const struct state *state,
-			       const struct image_wish *w, struct labels *chosen,
-			       struct errmsg *msg)
+static int add_requested_services(struct arena *a, const struct state *state,
+				  const struct image_request *w, struct labels *chosen,
+				  struct errmsg *msg)
 {
 	uint32_t before = chosen->count;
 
 	for (struct map_entry *e = state_first(state, OBJECT_SERVICE); e; e = map_next(e)) {
 		const struct service *s = state_entry(e);
 
-		if (!is_wished_service(a, w, s))
+		if (!is_requested_service(a, w, s))
 			continue;
 		if (labels_get(chosen, s->spec.name))
 			return errmsg_set(msg, 400, "%s would get two images: write SERVICE=IMAGE",
@@ -79,7 +80,7 @@ int stack_images_choose(struct arena *a, const struct state *state, const char *
 	struct slice name, value;
 
 	while (http_query_next(&query, a, &name, &value) > 0) {
-		struct image_wish w = { .stack = stack };
+		struct image_request w = { .stack = stack };
 
 		if (!slice_is(name, "image"))
 			continue;
@@ -91,7 +92,7 @@ int stack_images_choose(struct arena *a, const struct state *state, const char *
 					  "image \"%.*s\": must be NAME:TAG or NAME@DIGEST",
 					  SLICE_SHOWN(value));
 		w.image = reference_familiar(a, w.image);
-		int status = add_wished_services(a, state, &w, &chosen, msg);
+		int status = add_requested_services(a, state, &w, &chosen, msg);
 
 		if (status)
 			return status;

@@ -9,8 +9,8 @@ const struct service_spec *retained_specs_fallback(const struct service *s)
 	return s->good_spec ? s->good_spec : s->previous_spec;
 }
 
-static void add_kept_spec(struct arena *a, const struct service *s, const struct service_spec *spec,
-			  struct list *all)
+static void add_retained_spec(struct arena *a, const struct service *s,
+			      const struct service_spec *spec, struct list *all)
 {
 	if (!spec)
 		return;
@@ -20,10 +20,10 @@ static void add_kept_spec(struct arena *a, const struct service *s, const struct
 
 void retained_specs_add(struct arena *a, const struct service *s, struct list *all)
 {
-	add_kept_spec(a, s, &s->spec, all);
-	add_kept_spec(a, s, s->previous_spec, all);
-	add_kept_spec(a, s, s->good_spec, all);
-	add_kept_spec(a, s, s->reserve_spec, all);
+	add_retained_spec(a, s, &s->spec, all);
+	add_retained_spec(a, s, s->previous_spec, all);
+	add_retained_spec(a, s, s->good_spec, all);
+	add_retained_spec(a, s, s->reserve_spec, all);
 }
 
 void retained_specs_add_object(struct arena *a, enum object_kind kind, const void *object,

@@ -19,7 +19,8 @@ struct retained_spec {
 /* Returns the spec to which a failed update returns: the last good one before the current spec, or
  * the previous spec if none is known. May return NULL. */
 const struct service_spec *retained_specs_fallback(const struct service *s);
-/* Appends the service's current, previous, last good and reserve spec: struct retained_spec. */
+/* Appends the service's current, previous, last good and last known good spec: struct
+ * retained_spec. */
 void retained_specs_add(struct arena *a, const struct service *s, struct list *all);
 /* Appends those of a service or a revision. object may be NULL, or of any other kind. */
 void retained_specs_add_object(struct arena *a, enum object_kind kind, const void *object,
@@ -30,6 +31,6 @@ struct list retained_specs_all(struct arena *a, const struct state *state);
  * (model/projected.h). That belongs to its spec, like a config. */
 int retained_specs_is_file(const struct state *state, const struct container_spec *c,
 			   const struct payload_reference *secret);
-/* Adds the ids of all kept specs' configs and files as keys. a: scratch memory. */
+/* Adds the ids of all retained specs' configs and files as keys. a: scratch memory. */
 void retained_specs_payloads(struct arena *a, const struct state *state, struct map *ids);
 #endif

@@ -43,7 +43,7 @@ struct revision {
 	struct strings routes; /* until its success: those that it must not end (route_faults.h) */
 	/* Of writable folders: version -> its unsure_at in decimal, or "" (tracked.h). */
 	struct labels files;
-	struct strings one_offs; /* names of its services that run once; set by its successor */
+	struct strings one_offs; /* names of its services that run once; set by the next revision */
 	struct strings spared; /* names of one-off services that a rollback has left as they were */
 	/* struct service, with only spec, start order, login and digests. Empty: too large. */
 	struct list services;
@@ -64,7 +64,7 @@ const struct revision *revisions_newest(const struct state *s, const char *stack
 /* Returns the last revision before r with this outcome, or NULL. */
 const struct revision *revisions_before(const struct state *s, const struct revision *r,
 					enum revision_outcome outcome);
-/* Returns the last success before r that has passed its trial, or NULL. */
+/* Returns the last success before r that has passed its bake time, or NULL. */
 const struct revision *revisions_stable(const struct state *s, const struct revision *r);
 /* Returns the revision's service with this name, or NULL. r may be NULL. */
 const struct service *revisions_service(const struct revision *r, const char *name);

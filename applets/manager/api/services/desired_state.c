@@ -1,5 +1,5 @@
 /* Implements desired_state.h. A service may have more tasks than a transaction can change, so it
- * stores the wish itself, and orchestrate/in_place_slot.c passes that on. */
+ * stores the desired state itself, and orchestrate/in_place_slot.c passes that on. */
 #include "applets/manager/api/services/desired_state.h"
 #include "applets/manager/api/audit.h"
 #include "applets/manager/api/services/payload_renewal.h"
@@ -7,7 +7,7 @@
 #include "applets/manager/state/revisions.h"
 #include "applets/lib/model/desired_state_limits.h"
 
-static uint64_t next_wish_serial(const struct call *c, const struct service *service)
+static uint64_t next_serial(const struct call *c, const struct service *service)
 {
 	const struct state *s = c->before ? c->before : c->turn->state;
 	const struct desired_container *last = service->wish;
@@ -20,9 +20,9 @@ static uint64_t next_wish_serial(const struct call *c, const struct service *ser
 	return last && last->serial >= now_ms ? last->serial + 1 : now_ms;
 }
 
-static int read_any_wish(struct call *c, enum desired_action kind, struct service *service)
+static int read_desired_state(struct call *c, enum desired_action kind, struct service *service)
 {
-	struct desired_container *wish = arena_new(c->turn->arena, sizeof(*wish));
+	struct desired_container *desired = arena_new(c->turn->arena, sizeof(*desired));
 	struct slice timeout = slice_of(query_text(c, "t"));
 	uint64_t seconds = INT32_MAX; /* for Docker's -1, which means no limit */
 
@@ -32,15 +32,15 @@ static int read_any_wish(struct call *c, enum desired_action kind, struct servic
 		     SLICE_SHOWN(timeout));
 		return -1;
 	}
-	*wish = (struct desired_container){ .serial = next_wish_serial(c, service),
-					    .kind = (int)kind };
-	wish->is_ordered = kind == DESIRED_START && http_query_bool(c->query, "rerun");
-	wish->is_temporary = kind == DESIRED_STOP && http_query_bool(c->query, "temporary");
+	*desired =
+		(struct desired_container){ .serial = next_serial(c, service), .kind = (int)kind };
+	desired->is_ordered = kind == DESIRED_START && http_query_bool(c->query, "rerun");
+	desired->is_temporary = kind == DESIRED_STOP && http_query_bool(c->query, "temporary");
 	if (timeout.len) {
-		wish->timeout = arena_new(c->turn->arena, sizeof(*wish->timeout));
-		*wish->timeout = (int64_t)seconds * SECOND_NS;
+		desired->timeout = arena_new(c->turn->arena, sizeof(*desired->timeout));
+		*desired->timeout = (int64_t)seconds * SECOND_NS;
 	}
-	service->wish = wish;
+	service->wish = desired;
 	return 0;
 }
 
@@ -53,7 +53,7 @@ int desired_state_read(struct call *c, enum desired_action kind, struct service 
 		     service->spec.name, desired_action_names[kind]);
 		return -1;
 	}
-	return read_any_wish(c, kind, service);
+	return read_desired_state(c, kind, service);
 }
 
 static int is_job_running(const struct state *s, const struct service *job)
@@ -75,7 +75,7 @@ static int begins_job_run(const struct state *s, const struct service *job,
 	return !settings_of_service(&job->spec).schedule.is_set;
 }
 
-/* A job's task has no wish, so it gets the user's timeout as its grace period. */
+/* A job's task has no desired state, so it gets the user's timeout as its grace period. */
 static void set_job_grace(struct call *c, const struct service *job, int64_t *timeout)
 {
 	struct state_tasks it;
@@ -92,8 +92,8 @@ static void set_job_grace(struct call *c, const struct service *job, int64_t *ti
 }
 
 /* A job keeps no container, so it stores only a stop. A start is a new run. */
-static enum api_outcome wish_for_job(struct call *c, const struct service *stored,
-				     enum desired_action kind)
+static enum api_outcome store_for_job(struct call *c, const struct service *stored,
+				      enum desired_action kind)
 {
 	struct job_status run = { stored->job_status->iteration + 1, c->turn->wall_ns };
 	struct service job = *stored;
@@ -101,7 +101,7 @@ static enum api_outcome wish_for_job(struct call *c, const struct service *store
 	if (state_level(c->turn->state) < JOB_DESIRED_STATE_LEVEL)
 		return fail(c, 409, "cannot %s the job %s below level %d: upgrade all managers",
 			    desired_action_names[kind], job.spec.name, JOB_DESIRED_STATE_LEVEL);
-	if (read_any_wish(c, kind, &job) < 0)
+	if (read_desired_state(c, kind, &job) < 0)
 		return API_REPLIED;
 	if (kind != DESIRED_START && job.wish->timeout)
 		set_job_grace(c, &job, job.wish->timeout);
@@ -117,9 +117,10 @@ static enum api_outcome wish_for_job(struct call *c, const struct service *store
 	return reply_later(c, 200, "{}");
 }
 
-/* Gives the service's wish only to the current task of one slot, whose other tasks follow. */
-static enum api_outcome wish_for_replica(struct call *c, const struct service *service,
-					 struct slice slot, struct slice node)
+/* Gives the service's desired state only to the current task of one slot, whose other tasks
+ * follow. */
+static enum api_outcome store_for_replica(struct call *c, const struct service *service,
+					  struct slice slot, struct slice node)
 {
 	uint64_t number = 0;
 
@@ -152,7 +153,7 @@ static int has_started_once(const struct state *s, const struct service *service
 	return t && t->status.state >= TASK_STARTING;
 }
 
-static enum api_outcome store_wish(struct call *c, enum desired_action kind)
+static enum api_outcome store_for_service(struct call *c, enum desired_action kind)
 {
 	const struct service *stored = find_object(c, OBJECT_SERVICE);
 	struct slice slot = slice_of(query_text(c, "slot")), node = slice_of(query_text(c, "node"));
@@ -166,7 +167,7 @@ static enum api_outcome store_wish(struct call *c, enum desired_action kind)
 			    "the leader runs in safe mode, and stops no container: remove "
 			    "services with 'swarmbox service rm' or 'swarmbox stack rm'");
 	if (stored->job_status && !slot.len && !node.len)
-		return wish_for_job(c, stored, kind);
+		return store_for_job(c, stored, kind);
 	service = *stored;
 	if (desired_state_read(c, kind, &service) < 0)
 		return API_REPLIED;
@@ -175,14 +176,14 @@ static enum api_outcome store_wish(struct call *c, enum desired_action kind)
 		return fail(c, 409, "service %s runs only once: repeat its 'compose run'",
 			    stored->spec.name);
 	if (slot.len || node.len)
-		return wish_for_replica(c, &service, slot, node);
+		return store_for_replica(c, &service, slot, node);
 	if (payload_renewal_put_service(c, &service, kind) < 0)
 		return API_REPLIED;
 	return reply_later(c, 200, "{}");
 }
 
 /* Returns 0, or -1 after replying with an error. */
-static int check_several_wishes(struct call *c, const struct json *names)
+static int check_several_services(struct call *c, const struct json *names)
 {
 	if (c->before)
 		fail(c, 400, "a batch cannot contain this request");
@@ -200,8 +201,8 @@ static int check_several_wishes(struct call *c, const struct json *names)
 	return -1;
 }
 
-/* Returns true if the wish for s may have lacked room, or leaves none for the audit records and a
- * revision. Without room, a renewal and a job's timeout would skip the tasks. */
+/* Returns true if the desired state for s may have lacked room, or leaves none for the audit
+ * records and a revision. Without room, a renewal and a job's timeout would skip the tasks. */
 static bool is_change_crowded(const struct call *c, const struct service *s)
 {
 	const bool changes_tasks = s->job_status || json_get(c->body, "Renew");
@@ -222,7 +223,7 @@ static enum api_outcome store_one_of_several(struct call *c, enum desired_action
 		return API_REPLIED;
 	if (txn_touches(c->turn->txn, OBJECT_SERVICE, s->meta.id))
 		return fail(c, 400, INVALID_ARGUMENT "Services: %s occurs twice", s->spec.name);
-	if (store_wish(c, kind) != API_PROPOSED)
+	if (store_for_service(c, kind) != API_PROPOSED)
 		return API_REPLIED;
 	if (is_change_crowded(c, s))
 		return fail(c, DESIRED_STATES_TOO_LARGE,
@@ -232,15 +233,15 @@ static enum api_outcome store_one_of_several(struct call *c, enum desired_action
 }
 
 /* Each service gets the entry in the audit log that it would get alone. */
-static enum api_outcome store_wishes(struct call *c, enum desired_action kind)
+static enum api_outcome store_desired_state(struct call *c, enum desired_action kind)
 {
 	const struct deed blank = c->deed;
 	const struct json *root;
 
 	static_assert((int)DESIRED_STATES_AT_ONCE_LEVEL >= (int)TXN_AUDITS_LEVEL);
 	if (c->ref)
-		return store_wish(c, kind);
-	if (read_body(c, &root) < 0 || check_several_wishes(c, json_get(root, "Services")) < 0)
+		return store_for_service(c, kind);
+	if (read_body(c, &root) < 0 || check_several_services(c, json_get(root, "Services")) < 0)
 		return API_REPLIED;
 	c->body = root;
 	for (const struct json *e = json_first(json_get(root, "Services")); e; e = json_next(e)) {
@@ -256,15 +257,15 @@ static enum api_outcome store_wishes(struct call *c, enum desired_action kind)
 
 enum api_outcome desired_state_stop(struct call *c)
 {
-	return store_wishes(c, DESIRED_STOP);
+	return store_desired_state(c, DESIRED_STOP);
 }
 
 enum api_outcome desired_state_start(struct call *c)
 {
-	return store_wishes(c, DESIRED_START);
+	return store_desired_state(c, DESIRED_START);
 }
 
 enum api_outcome desired_state_restart(struct call *c)
 {
-	return store_wishes(c, DESIRED_RESTART);
+	return store_desired_state(c, DESIRED_RESTART);
 }

@@ -6,8 +6,8 @@
 #define SB_APPLETS_MANAGER_API_SERVICES_DESIRED_STATE_H
 #include "applets/manager/api/private.h"
 
-/* Gives the service a new wish, with the timeout ?t=SECONDS. Returns 0, or -1 after replying with
- * an error: the timeout is invalid, or the service does not restart in place. */
+/* Gives the service a new desired state, with the timeout ?t=SECONDS. Returns 0, or -1 after
+ * replying with an error: the timeout is invalid, or the service does not restart in place. */
 int desired_state_read(struct call *c, enum desired_action kind, struct service *service);
 
 /* POST /services/ID/stop, start and restart. ?slot=N or ?node=ID selects one replica.

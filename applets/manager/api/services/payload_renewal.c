@@ -11,7 +11,7 @@ struct renewal {
 	const struct service *service;
 	enum desired_action kind;
 	struct strings outdated; /* ids of secrets and configs */
-	const struct payload *fresh; /* their successor, if the state lacks it yet; or NULL */
+	const struct payload *fresh; /* their new version, if the state lacks it yet; or NULL */
 };
 
 /* A rollback has chosen the older content, so only later content replaces it. */

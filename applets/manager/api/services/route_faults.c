@@ -10,7 +10,7 @@
 enum { ROUTE_KEYS_MAX = 2000 }; /* some 300 routes: the keys must fit into a deploy's log entry */
 
 /* The routes of one stack. */
-struct route_survey {
+struct route_scan {
 	struct arena *arena;
 	const struct state *state;
 	const struct route_cache *cache; /* may be NULL */
@@ -104,7 +104,7 @@ const char *route_faults_of_port(struct arena *a, const struct state *s, struct 
 }
 
 /* why: NULL if the route works. That outweighs the fault of another route with this key. */
-static void note_route_key(struct route_survey *x, const char *key, const char *why)
+static void note_route_key(struct route_scan *x, const char *key, const char *why)
 {
 	if (!why)
 		map_set(x->faults, slice_of(key), NULL);
@@ -117,7 +117,7 @@ static void note_route_key(struct route_survey *x, const char *key, const char *
 }
 
 /* port: 0 for the route as a whole. */
-static void note_route_port(struct route_survey *x, const struct lb_route *r, unsigned port,
+static void note_route_port(struct route_scan *x, const struct lb_route *r, unsigned port,
 			    const char *why)
 {
 	note_route_key(x, arena_printf(x->arena, "%s %u", r->set.name, port), why);
@@ -126,8 +126,7 @@ static void note_route_port(struct route_survey *x, const struct lb_route *r, un
 }
 
 /* refusal: why lb does not get these routes, or NULL. */
-static void survey_route_texts(struct route_survey *x, const struct strings *texts,
-			       const char *refusal)
+static void scan_route_texts(struct route_scan *x, const struct strings *texts, const char *refusal)
 {
 	struct lb_route *r;
 
@@ -166,13 +165,13 @@ static int has_service_run(const struct state *state, const struct service *s)
 
 /* Fills a new map of faults. Omits services that have never run, and the routers that lb leaves
  * to Traefik. */
-static void survey_stack_routes(struct arena *a, const struct state *s,
-				const struct route_records *known, const char *stack,
-				struct map *faults)
+static void scan_stack_routes(struct arena *a, const struct state *s,
+			      const struct route_records *known, const char *stack,
+			      struct map *faults)
 {
 	const struct traefik_shared *shared = route_records_shared(known, a, s);
 	const struct claims *all = route_records_claims(known, a, s);
-	struct route_survey x = { .arena = a, .state = s, .faults = faults };
+	struct route_scan x = { .arena = a, .state = s, .faults = faults };
 	struct stacks_cursor it;
 
 	x.cache = known ? &known->cache : NULL;
@@ -184,18 +183,18 @@ static void survey_stack_routes(struct arena *a, const struct state *s,
 		if (!by->id || !slice_is(slice_of(revisions_stack_of(x.service)), stack) ||
 		    !has_service_run(s, x.service))
 			continue;
-		survey_route_texts(&x, &by->served, NULL);
+		scan_route_texts(&x, &by->served, NULL);
 		struct labelled wanted = route_cache_served(x.cache, a, x.service, shared);
 
 		for (const struct claims_finding *f = by->findings; f; f = f->next)
 			if (f->weight == CLAIMS_WARNING)
-				survey_route_texts(&x, &wanted.texts, f->text);
+				scan_route_texts(&x, &wanted.texts, f->text);
 		if (!wanted.refusal.text[0] || !routing_follows_traefik(s))
 			continue;
 		note_route_key(&x, x.service->spec.name, wanted.refusal.text);
 		/* A refused guard also closes the routes of swarmbox's own labels. */
 		(void)labelled_routes(a, &x.service->spec, &wanted.texts, NULL);
-		survey_route_texts(&x, &wanted.texts, wanted.refusal.text);
+		scan_route_texts(&x, &wanted.texts, wanted.refusal.text);
 	}
 }
 
@@ -206,7 +205,7 @@ struct strings route_faults_add_working(struct arena *a, const struct state *s,
 	struct strings all = { 0 };
 	struct map faults;
 
-	survey_stack_routes(a, s, known, stack, &faults);
+	scan_stack_routes(a, s, known, stack, &faults);
 	for (uint32_t i = 0; i < keys.count; i++)
 		map_set(&faults, slice_of(keys.items[i]), NULL);
 	all.items = arena_array(a, faults.count + 1, sizeof(*all.items));
@@ -228,7 +227,7 @@ const char *route_faults_find_ended(struct arena *a, const struct state *s,
 
 	if (!keys->count)
 		return NULL;
-	survey_stack_routes(a, s, known, stack, &faults);
+	scan_stack_routes(a, s, known, stack, &faults);
 	for (uint32_t i = 0; i < keys->count && !fault; i++)
 		fault = map_get(&faults, slice_of(keys->items[i]));
 	map_done(&faults);

@@ -1,7 +1,7 @@
 /* route_faults.h - why lb cannot serve a route. Pure.
  *
- * A deploy's warnings, `health` and the verdict on a release ask here. Whether the tasks answer is
- * another question (model/condition.h). state/claims.h says which routes a service gets at all.
+ * A deploy's warnings, `health` and a release's rollout status ask here. Whether the tasks answer
+ * is another question (model/condition.h). state/claims.h says which routes a service gets at all.
  */
 #ifndef SB_APPLETS_MANAGER_API_SERVICES_ROUTE_FAULTS_H
 #define SB_APPLETS_MANAGER_API_SERVICES_ROUTE_FAULTS_H

@@ -5,24 +5,28 @@
 #include "applets/manager/orchestrate/last_good.h"
 #include "applets/manager/orchestrate/loops.h"
 #include "applets/manager/orchestrate/orchestrator.h"
+#include "applets/manager/pass/update_state.h"
 #include "applets/lib/routes/labelled.h"
 #include "applets/lib/model/persistent.h"
+
+static bool asks_for_new_run(const struct service_spec *old, const struct service_spec *now)
+{
+	/* A job with a schedule runs out of turn only if the client forces it. */
+	if (settings_of_service(now).schedule.is_set)
+		return old->task_template.force_update != now->task_template.force_update;
+	return !model_equal(&task_spec_table, &old->task_template, &now->task_template) ||
+	       !model_equal(&service_mode_table, &old->mode, &now->mode);
+}
 
 struct job_status *service_next_run(struct call *c, const struct service *stored,
 				    const struct service_spec *spec)
 {
-	struct job_status *run;
-
 	if (!spec->mode.replicated_job && !spec->mode.global_job)
-		return NULL;
-	if (stored &&
-	    (settings_of_service(spec).schedule.is_set ?
-		     stored->spec.task_template.force_update == spec->task_template.force_update :
-		     model_equal(&task_spec_table, &stored->spec.task_template,
-				 &spec->task_template) &&
-			     model_equal(&service_mode_table, &stored->spec.mode, &spec->mode)))
+		return nullptr;
+	if (stored && !asks_for_new_run(&stored->spec, spec))
 		return stored->job_status;
-	run = arena_new(c->turn->arena, sizeof(*run));
+	struct job_status *run = arena_new(c->turn->arena, sizeof(*run));
+
 	run->iteration = stored ? stored->job_status->iteration + 1 : 0;
 	run->last_execution = c->turn->wall_ns;
 	return run;
@@ -78,7 +82,7 @@ static int keeps_update(const struct call *c, const struct service *before,
  * resumes a paused update, and ends the report of a rollback. */
 static void put_unchanged(struct call *c, const struct service *before, struct service *service)
 {
-	int state = before->update_status ? before->update_status->state : UPDATE_NONE;
+	const enum update_state state = update_state_of(before);
 
 	service->spec_version = before->spec_version;
 	service->previous_spec = before->previous_spec;
