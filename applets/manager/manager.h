@@ -111,7 +111,7 @@ struct leader_clock manager_leader_clock(const struct manager *m, uint64_t now_m
 struct recovery_request;
 struct offsite_stack;
 /* Each runs the migrations on a state from a backup, and then recovery_begin or saved_stack_read
- * (backups/recovery.h). Call them after manager_recovered, and before the first event. */
+ * (both in backups/). Call them after manager_recovered, and before the first event. */
 int manager_read_saved_stack(struct manager *m, struct arena *a, const char *stack,
 			     struct offsite_stack *out, struct errmsg *msg);
 int manager_begin_recovery(struct manager *m, const struct recovery_request *request,

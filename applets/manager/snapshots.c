@@ -7,6 +7,7 @@
  */
 #include <assert.h>
 #include "applets/manager/backups/recovery.h"
+#include "applets/manager/backups/saved_stack.h"
 #include "applets/manager/migrate/loaded_state.h"
 #include "applets/manager/private.h"
 

@@ -285,8 +285,9 @@ static int64_t find_next_work(const struct backup_pass *k)
 	const struct offsite_plan *plan = k->plan;
 	int is_retry = 0;
 
-	if (!plan->ended_at || plan->pending || plan->recovery || plan->verification ||
-	    plan->era != k->control->era)
+	if (!plan->ended_at || plan->recovery || plan->verification)
+		return 0;
+	if (plan->pending || plan->era != k->control->era)
 		return 0;
 	for (struct map_entry *e = state_first(k->state, OBJECT_REPOSITORY); e; e = map_next(e)) {
 		const struct repository *r = state_entry(e);

@@ -142,7 +142,10 @@ static struct part_source check_part_source(const struct backup_pass *k, const s
 		from.err = "its repository has too many backups: choose a shorter --keep";
 	else
 		from.err = backup_jobs_obstacle(k, from.node_id);
-	if (!from.err && p->kind == RESTIC_VOLUME && !c->is_loose && !p->captured_on)
+	if (from.err || p->captured_on)
+		return from;
+	/* Only a volume's node may be one that the managers have not chosen. */
+	if (p->kind == RESTIC_VOLUME && !c->is_loose)
 		from.err = backup_jobs_distrust(k, r, state_volume(k->state, p->name));
 	return from;
 }
@@ -157,8 +160,9 @@ static int is_to_be_saved(const struct repository *r, const struct covered *c)
 /* Returns the service whose dump can bring the volume's data back, or NULL. c may be NULL. */
 static const char *find_dump_beside(const struct backup_pass *k, const struct covered *c)
 {
-	if (!c || !c->service || c->part.kind != RESTIC_VOLUME ||
-	    !data_writers_settings(c->service).backup_dump)
+	if (!c || c->part.kind != RESTIC_VOLUME)
+		return NULL;
+	if (!c->service || !data_writers_settings(c->service).backup_dump)
 		return NULL;
 	const struct strings emptied = dumps_emptied(k->arena, k->state, c->service);
 
@@ -347,8 +351,10 @@ static int awaits_database(const struct backup_pass *k, const struct covered *c)
 	     t = state_tasks_next(&it)) {
 		const enum condition_kind is = condition_of_task(t);
 
-		if (is == SLOT_PREPARED || is == SLOT_STARTING ||
-		    (is == SLOT_WAITING && k->turn->wall_ns < t->meta.updated_at + SETTLING_NS))
+		if (is == SLOT_PREPARED || is == SLOT_STARTING)
+			return 1;
+		/* A task that has only just begun to wait may get its node at once. */
+		if (is == SLOT_WAITING && k->turn->wall_ns < t->meta.updated_at + SETTLING_NS)
 			return 1;
 	}
 	return 0;

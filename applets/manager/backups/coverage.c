@@ -718,8 +718,10 @@ struct strings coverage_replaceable(struct arena *a, const struct state *state,
 		const struct covered *c = e->value;
 		const struct volume *v = state_volume(state, c->part.name);
 
-		if (c->omission == OMITS_DUMPED && !(v && volume_fixed_kind(v)) &&
-		    !data_writers_has_other(a, state, s, c->part.name))
+		if (c->omission != OMITS_DUMPED || (v && volume_fixed_kind(v)))
+			continue;
+		/* Another service's data is in no dump of this one. */
+		if (!data_writers_has_other(a, state, s, c->part.name))
 			names = strings_with(a, &names, c->part.name);
 	}
 	map_done(&y.found);

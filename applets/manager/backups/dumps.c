@@ -4,10 +4,14 @@
 
 int dumps_can_load(const struct service *s)
 {
-	const struct replicated_mode *mode = s ? s->spec.mode.replicated : NULL;
+	if (!s || !data_writers_settings(s).backup_load)
+		return 0;
+	const struct replicated_mode *mode = s->spec.mode.replicated;
 
-	return s && data_writers_settings(s).backup_load && !(mode && !*mode->replicas) &&
-	       !coverage_has_shards(s);
+	/* The load needs a task, and that task must have all of the service's data. */
+	if (mode && !*mode->replicas)
+		return 0;
+	return !coverage_has_shards(s);
 }
 
 static struct strings list_common(struct arena *a, struct strings all, struct strings others)

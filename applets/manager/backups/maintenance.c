@@ -92,12 +92,13 @@ static int has_new_snapshot(const struct backup_pass *k, const struct repository
 static void begin_check(struct backup_pass *k, struct repository *r)
 {
 	const int64_t shares = count_shares(k->plan);
+	const bool is_overdue = r->checked_at && k->plan->run_at - r->checked_at >= READ_ALL_NS;
 	struct restic_order order = { .verb = RESTIC_CHECK };
 
 	r->reads_all |= k->plan->reads_all;
 	/* Without new snapshots, this is its only check in all that time. */
-	r->reads_all |= !k->plan->settings.read_share && !has_new_snapshot(k, r) && r->checked_at &&
-			k->plan->run_at - r->checked_at >= READ_ALL_NS;
+	if (is_overdue && !k->plan->settings.read_share && !has_new_snapshot(k, r))
+		r->reads_all = 1;
 	if (!r->reads_all)
 		order.share = shares ? arena_printf(k->arena, "%ju/%jd",
 						    r->checks % (uint64_t)shares + 1, shares) :
@@ -148,6 +149,7 @@ static void sort_snapshots(struct backup_pass *k, struct repository *r, const st
 
 static void take_check(struct backup_pass *k, struct repository *r, const struct restic_report *in)
 {
+	/* A stack's missing repository only lacks its snapshots. The state's must exist. */
 	const char *err = in->is_absent && !r->plan ? NULL : in->err;
 
 	r->err = err ? arena_printf(k->arena, "its check has failed: %s", err) : NULL;

@@ -339,9 +339,11 @@ const char *recovery_choose_node(const struct backup_pass *k, const char *former
 	for (struct map_entry *e = state_first(k->state, OBJECT_NODE); e; e = map_next(e)) {
 		const struct node *n = state_entry(e);
 
-		if (backup_jobs_obstacle(k, n->meta.id) ||
-		    (s && (!node_query_is_open(n) ||
-			   !node_query_fits(k->state, &s->spec.task_template, n))))
+		if (backup_jobs_obstacle(k, n->meta.id))
+			continue;
+		/* The service must be able to run where its data is. */
+		if (s && (!node_query_is_open(n) ||
+			  !node_query_fits(k->state, &s->spec.task_template, n)))
 			continue;
 		if (slice_equal(e->key, slice_of(heir ? heir : former)))
 			return n->meta.id;
@@ -459,8 +461,10 @@ const char *recovery_awaited_dump(struct arena *a, const struct state *state)
 		const struct restore_request *w =
 			repository_find_request(r, RESTIC_DUMP, s->spec.name);
 
-		if (w && w->stage != OFFSITE_RESTORED && !w->is_spare &&
-		    repository_is_recovering(repository_plan(state), r) &&
+		if (!w || w->stage == OFFSITE_RESTORED || w->is_spare)
+			continue;
+		/* By removing the label, the user does without the dump. */
+		if (repository_is_recovering(repository_plan(state), r) &&
 		    data_writers_settings(s).backup_load)
 			return s->spec.name;
 	}

@@ -39,7 +39,4 @@ const char *recovery_choose_node(const struct backup_pass *k, const char *former
 				 const struct service *s);
 /* Returns the name of a service that would be empty if the recovery ended now, or NULL. */
 const char *recovery_awaited_dump(struct arena *a, const struct state *state);
-
-/* Copies a stack's objects from a saved state into a. The migrations must have run on it. */
-struct offsite_stack saved_stack_read(struct arena *a, const struct state *s, const char *stack);
 #endif

@@ -179,8 +179,10 @@ const struct task *restore_holds_find_running(const struct pass *turn, const str
 		const struct task *t = state_entry(e);
 		const struct service *s = find_held_service(turn->state, r, t);
 
-		if (!s || !task_occupies_node(t) || !node_query_is_up(turn->state, t->node_id) ||
-		    in_place_is_at_rest(t))
+		if (!s || !task_occupies_node(t) || in_place_is_at_rest(t))
+			continue;
+		/* A node that is down cannot report that its task has ended. */
+		if (!node_query_is_up(turn->state, t->node_id))
 			continue;
 		const struct task_stake is = find_stake(turn, r, s, t);
 

@@ -128,7 +128,10 @@ static int check_volume_target(struct restore_planner *x, const char *name)
 {
 	const struct covered *c = coverage_find(&x->covered, RESTIC_VOLUME, name);
 
-	if (c && c->service && (c->omission == OMITS_UNFOLLOWED || c->omission == OMITS_REMOTE))
+	if (!c || !c->service)
+		return 0;
+	/* A restore holds only the tasks that follow the volume; any other would write on. */
+	if (c->omission == OMITS_UNFOLLOWED || c->omission == OMITS_REMOTE)
 		return errmsg_set(
 			x->msg, ERR_INVALID,
 			"%s would not stop for %s: remove that service first, or use --as",

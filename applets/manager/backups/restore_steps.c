@@ -450,8 +450,10 @@ static int wake_databases(struct backup_pass *k, const struct repository *r)
 		const struct desired_container start = { .serial = (uint64_t)(k->turn->wall_ns /
 									      MS_NS) };
 
-		if (!t || !in_place_is_set(&db->spec.task_template) || !in_place_is_at_rest(t) ||
-		    !restore_holds_find(k->turn, t).why)
+		if (!t || !in_place_is_set(&db->spec.task_template))
+			continue;
+		/* Its new task must not run before the volumes are replaced. */
+		if (!in_place_is_at_rest(t) || !restore_holds_find(k->turn, t).why)
 			continue;
 		struct service woken = *db;
 

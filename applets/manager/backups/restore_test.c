@@ -334,9 +334,13 @@ static int has_passed_test(const struct verifier *x, const struct service *s,
 	const int has_proof = (check && check->test.count > 1) ||
 			      (test->takes_dump && data_writers_settings(s).backup_load);
 
+	/* A job passes by its exit status. */
+	if (task_has_succeeded(t) && s->job_status)
+		return 1;
+	/* So does a one-time step, unless it looks like a server and no service awaits its end. */
 	if (task_has_succeeded(t))
-		return s->job_status ||
-		       (is_meant_to_end(x, s) && (!has_proof || is_awaited_to_end(x, s)));
+		return is_meant_to_end(x, s) && (!has_proof || is_awaited_to_end(x, s));
+	/* A server must stay ready for a while. */
 	return condition_of_task(t) == SLOT_READY &&
 	       x->k->turn->wall_ns >= t->running_at + (has_proof ? SETTLE_NS : UNCHECKED_SETTLE_NS);
 }

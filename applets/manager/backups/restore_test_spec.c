@@ -131,9 +131,11 @@ static void copy_volume_mount(struct test_builder *b, const struct mount *m, con
 	const struct covered *c = coverage_find(&b->k->covered, RESTIC_VOLUME, name);
 
 	add_scratch_mount(b, m, name);
-	if (c && !runs_find_part(b->run, RESTIC_VOLUME, name) &&
-	    !strings_have(&b->test.emptied, name) &&
-	    (!c->omission || c->omission == OMITS_REMOTE || m->read_only))
+	if (!c || runs_find_part(b->run, RESTIC_VOLUME, name) ||
+	    strings_have(&b->test.emptied, name))
+		return;
+	/* After a real loss, its data would come from another backup, storage or service. */
+	if (!c->omission || c->omission == OMITS_REMOTE || m->read_only)
 		note_lack(b, describe_mount(b, m, NULL));
 }
 

@@ -127,8 +127,10 @@ static struct list list_removed_runs(struct arena *a, const struct state *s)
 		const struct offsite_run *last =
 			repository_stack(r->name) ? runs_choose(s, r, INT64_MAX) : NULL;
 
-		if (last && last->has_services && last->run_at != repository_plan(s)->run_at &&
-		    !coverage_services(a, s, r->name).count)
+		if (!last || !last->has_services || last->run_at == repository_plan(s)->run_at)
+			continue;
+		/* Only that run's state has the services of a stack that was removed since. */
+		if (!coverage_services(a, s, r->name).count)
 			*(int64_t *)repository_append(a, &times, sizeof(int64_t)) = last->run_at;
 	}
 	return keep_newest_times(times, RETENTION_REMOVED_MAX);

@@ -128,8 +128,10 @@ int64_t runs_limit_time(const struct repository *r, int64_t at_ns, int may_be_li
 		const struct offsite_snapshot *n =
 			LIST_AT(&r->snapshots, struct offsite_snapshot, i);
 
-		if (n->run_at <= at_ns && n->captured_at > at_ns &&
-		    !(may_be_listed && n->run_at / SECOND_NS == at_ns / SECOND_NS))
+		if (may_be_listed && n->run_at / SECOND_NS == at_ns / SECOND_NS)
+			continue;
+		/* That run may have data from after the asked time, such as the damage to undo. */
+		if (n->run_at <= at_ns && n->captured_at > at_ns)
 			return n->run_at - 1;
 	}
 	return at_ns;

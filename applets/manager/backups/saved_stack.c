@@ -1,7 +1,7 @@
-/* Reads one stack from a saved state. Implements saved_stack_read of backups/recovery.h. */
+/* Implements saved_stack.h. */
+#include "applets/manager/backups/saved_stack.h"
 #include <string.h>
 #include "applets/manager/backups/coverage.h"
-#include "applets/manager/backups/recovery.h"
 #include "applets/manager/state/revisions.h"
 #include "applets/lib/model/payload.h"
 #include "applets/lib/model/project.h"

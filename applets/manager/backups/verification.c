@@ -294,6 +294,14 @@ static void end_parts(struct verifier *x)
 	begin_reading(x);
 }
 
+static bool has_backup_to_test(const struct verifier *x)
+{
+	if (!x->source || !x->source->snapshots.count)
+		return false;
+	/* Images alone are enough for a stack without data. */
+	return (x->run && x->run->parts.count) || !has_data_to_save(x);
+}
+
 static void begin_repository(struct verifier *x)
 {
 	struct offsite_verification *v = x->v;
@@ -308,8 +316,7 @@ static void begin_repository(struct verifier *x)
 	const struct offsite_run_part *missing =
 		x->run ? runs_find_missing(x->source, x->run) : NULL;
 
-	if (!x->source || !x->source->snapshots.count ||
-	    (!(x->run && x->run->parts.count) && has_data_to_save(x))) {
+	if (!has_backup_to_test(x)) {
 		restore_test_end_step(x, "it has no backup yet: run 'swarmbox offsite run'");
 	} else if (missing) {
 		restore_test_end_step(

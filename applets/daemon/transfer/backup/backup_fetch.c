@@ -143,8 +143,11 @@ static void check_fetch_target(struct job_volumes *volumes, const struct restic_
 	if (part->options.count && !runner_ask(&volumes->job->runner, "/volumes/%s", name, 0))
 		job_volumes_check_target(volumes,
 					 bind_device_of_options(volumes->job, &part->options));
-	if (*name == '/' && strcmp(name, part->name) != 0 && access(name, F_OK) == 0 &&
-	    !measure_is_empty(name) && !is_followed_volume(volumes->job->order.what, name))
+	if (*name != '/' || strcmp(name, part->name) == 0)
+		return;
+	/* Another folder than the part's own gets the files only if it is empty, or a volume. */
+	if (access(name, F_OK) == 0 && !measure_is_empty(name) &&
+	    !is_followed_volume(volumes->job->order.what, name))
 		job_fail(ERR_EXISTS, "%s has files: choose a new or empty folder", name);
 }
 

@@ -1,4 +1,4 @@
-/*  Implements restic_client.h. DATA/copies/restic.ID has restic's cache, the job's folder, and the
+/* Implements restic_client.h. DATA/copies/restic.ID has restic's cache, the job's folder, and the
  * file `busy`, which tells that the last run was cut short.
  *
  * Easy to get wrong: each run spends half a second on the password, so `init` and `unlock` run only

@@ -313,9 +313,10 @@ enum api_outcome backups_forget(struct call *c)
 	struct arena *a = c->turn->arena;
 	const char *typed = query_text(c, "name"), *name = name_repository(c, typed);
 	struct repository *r = repository_edit(a, c->turn->state, name);
+	const bool has_backups = r->snapshots.count || r->elsewhere.count || r->runs.count;
 
-	if (!r->meta.version || r->plan ||
-	    !(r->snapshots.count || r->elsewhere.count || r->runs.count))
+	/* The state's own backups cannot be given up. */
+	if (!r->meta.version || r->plan || !has_backups)
 		return fail(
 			c, 404,
 			"no stack or service named %.255s has a backup: see 'swarmbox offsite ls'",
