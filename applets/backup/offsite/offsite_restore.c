@@ -60,9 +60,10 @@ static int ask_for_restore(struct cli *cli, const char *method, const char *quer
 	const struct json *json = nullptr;
 	const int err = cli_call_shown(cli, &request, cli->arena, &json, msg);
 
-	if (err == 0)
-		answer_decode(cli->arena, &offsite_restore_answer_table, json, answer);
-	return err;
+	if (err < 0)
+		return err;
+	answer_decode(cli->arena, &offsite_restore_answer_table, json, answer);
+	return 0;
 }
 
 /* texts may be NULL. */

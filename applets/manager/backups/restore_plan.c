@@ -533,6 +533,7 @@ enum name_meaning {
 
 static struct namesakes find_namesakes(const struct restore_planner *x)
 {
+	assert(x->query->name);
 	const struct slice typed = slice_of(x->query->name);
 	const bool wants_dump = slice_has_prefix(typed, "dump:");
 	struct namesakes all = { typed.data, .wants_volume = slice_has_prefix(typed, "volume:") };
@@ -759,6 +760,7 @@ static int request_single_part(struct restore_planner *x, const struct saved_par
 
 static void take_source(struct restore_planner *x, const struct saved_part *f)
 {
+	assert(f->repository);
 	x->source = f->repository;
 	x->target = f->repository->name;
 	x->run = runs_find(f->repository, f->snapshot ? f->snapshot->run_at : 0);

@@ -784,6 +784,7 @@ void restore_steps_next(struct backup_pass *k, struct repository *r)
 {
 	if (r->job || rest_or_reopen(k, r))
 		return;
+	/* NOLINTNEXTLINE(clang-analyzer-optin.core.EnumCastOutOfRange): the decoder checks it */
 	switch ((enum restore_phase)r->restore.phase) {
 	case RESTORE_FETCHING:
 		if (r->restore.awaits_services)
