@@ -262,7 +262,7 @@ static int are_of_one_stack(const struct claim *a, const struct claim *b)
 	return strcmp(stack_or_else(a->by->service, ""), stack_or_else(b->by->service, "")) == 0;
 }
 
-static int are_rivals(const struct claim *a, const struct claim *b)
+static int are_competing(const struct claim *a, const struct claim *b)
 {
 	return *a->route && *b->route && !a->is_lost && !b->is_lost && !a->is_left && !b->is_left &&
 	       !are_of_one_stack(a, b) && guest_route_overlaps(*a->route, *b->route);
@@ -333,7 +333,7 @@ static void judge_service_claims(struct settling *x, struct claim *begin, const 
 
 	for (const struct claim *c = begin; c < end; c++)
 		for (const struct claim *owner = c->first; owner < begin && !is_lost; owner++)
-			if (are_rivals(c, owner) || is_reserved_against(x, c, owner)) {
+			if (are_competing(c, owner) || is_reserved_against(x, c, owner)) {
 				has_owner = 1;
 				is_lost = !are_sharing(c, owner) && judge_intruder(x, c, owner);
 			}
@@ -369,7 +369,7 @@ static void judge_service_claims(struct settling *x, struct claim *begin, const 
 
 static int is_guest_claim(const struct claim *c, const struct claim *owner)
 {
-	return are_rivals(c, owner) && (c->turn || are_sharing(c, owner));
+	return are_competing(c, owner) && (c->turn || are_sharing(c, owner));
 }
 
 /* Returns a condition for the owner's hosts if c takes them without naming them; else NULL. */
@@ -393,7 +393,7 @@ static const char *describe_taken_hosts(struct arena *a, const struct claim *c, 
 static void spare_named_hosts(struct settling *x, const struct claim *c)
 {
 	for (const struct claim *owner = x->claims; owner < x->claims + x->count; owner++) {
-		if (compare_seniority(owner, c) >= 0 || !are_rivals(c, owner) ||
+		if (compare_seniority(owner, c) >= 0 || !are_competing(c, owner) ||
 		    !(*owner->route)->set.priority.given ||
 		    (*c->route)->set.priority.value <= (*owner->route)->set.priority.value)
 			continue;
