@@ -5,35 +5,36 @@
  * answers their requests, lets the control loops write the next transaction, and sends the agents
  * their orders.
  *
- * The folders call one way, from the first to the last: recording, the files beside this one,
- * router, monitor, api, orchestrate, dispatch, volumes, transfers, placement, network, pass,
- * authority, state, config.
+ * The folders call each other one way, which tools/tidy checks.
  *
  * On slow or overloaded hosts, late heartbeats could cause needless elections. So managers that
  * have seen late heartbeats wait longer for a silent leader, up to 5 seconds, and shorten that time
  * again when the delays end.
  *
- * The files beside manager.h are its step: requests, sessions, nodes' reports, members, snapshots
- * and levels.
+ * The files beside manager.h are its step: requests, sessions, members, snapshots and levels.
  *
- * - router/, api/: Docker's Engine API: the table of endpoints; validation, filters, logs, events
- *   and commands in tasks. audit.c records who has done what, and scope.c decides what a login for
- *   some stacks reaches.
- * - monitor/: health, metrics, the page's stream and logins, Consul's catalog.
+ * - reports/: stores what the nodes report, and decides when a node is down.
+ * - router/: the table of the API's endpoints, and batches of requests.
+ * - web/: the page's stream, acts and logins.
+ * - health/: what is wrong now; metrics, and Consul's catalog.
  * - history/: makes the revisions of stacks, finds their outcomes, and plans rollbacks.
+ * - api/: Docker's Engine API: validation, filters, logs, events and commands in tasks. audit.c
+ *   records who has done what, and scope.c decides what a login for some stacks reaches.
  * - orchestrate/: compares services with their tasks: replicas, jobs, groups, updates, scaling.
  *   restart.c replaces a task that has ended, and schedule.c assigns tasks to nodes.
  * - dispatch/: what each node is told: assignments and the netmap.
- * - offsite/: backups off site: what they cover, runs, retention, restores and the recovery.
+ * - backups/: backups off site: what they cover, runs, retention, restores and the recovery.
  * - volumes/: homes, copies, moves and failovers. One function in set/ decides, and set_store.c
  *   stores the result.
+ * - project_placement/: a project's home, and its move to another node.
+ * - mounts/: what a service's mounts mean for its tasks.
  * - transfers/: which node may fetch an image or a volume from which.
  * - placement/: filters and rates the nodes for a task.
  * - network/: allocates subnets, addresses and published ports.
  * - pass/: one run of these control loops: the work queue, a service's slots, and the predecessors
  *   that a task waits for.
  * - state/: the replicated objects; a log entry is a transaction, applied completely or not at all.
- * - authority/, config/, recording/: join tokens and certificates; the manager's settings;
+ * - authority.c, config.h, recording/: join tokens and certificates; the manager's settings;
  *   --record.
  *
  * docs/reference/nodes.md has the rules that users see.

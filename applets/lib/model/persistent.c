@@ -99,7 +99,7 @@ int persistent_has_folders(const struct container_spec *c)
 		if (is_data_bind(LIST_AT(&c->mounts, struct mount, i)))
 			return 1;
 	}
-	return set.persistent_folders != NULL;
+	return set.folders_text != NULL;
 }
 
 /* Returns 1 if the folder moves as a part of another of the container's folders. */
@@ -124,13 +124,13 @@ struct labels persistent_folders(struct arena *a, const struct container_spec *c
 		return all;
 	const struct settings set = settings_of_container(c);
 
-	for (uint32_t i = 0; i < c->mounts.count && !set.persistent_folders; i++) {
+	for (uint32_t i = 0; i < c->mounts.count && !set.folders_text; i++) {
 		const char *name = persistent_bind_name(a, LIST_AT(&c->mounts, struct mount, i));
 
 		if (name && !is_inner_folder(c, name))
 			all = labels_with(a, &all, name, "");
 	}
-	for (struct slice rest = slice_of(set.persistent_folders);
+	for (struct slice rest = slice_of(set.folders_text);
 	     rest.len && all.count < c->mounts.count;) {
 		struct slice key = slice_cut(&rest, '\n');
 		const char *name = arena_str(a, slice_cut(&key, '\t'));
@@ -144,7 +144,7 @@ struct labels persistent_folders(struct arena *a, const struct container_spec *c
 void persistent_add_folder(struct arena *a, struct container_spec *c, const char *name,
 			   const char *key)
 {
-	const char *before = settings_of_container(c).persistent_folders;
+	const char *before = settings_of_container(c).folders_text;
 	const struct labels all = persistent_folders(a, c);
 
 	if (before && labels_get(&all, name))
@@ -170,7 +170,7 @@ int persistent_creates_source(struct arena *a, const struct labels *labels, cons
 	if (projects_version_of(m->source).len)
 		return 0;
 	if (!is_path_bind(m) || strchr(m->source, ':') || !m->target || strchr(m->target, ':') ||
-	    !settings_of_container(&c).persistent_folders)
+	    !settings_of_container(&c).folders_text)
 		return 0;
 	if (m->bind_options) /* so that engines before Docker 23 create it, too */
 		return asks_only_creation(m->bind_options);
@@ -401,7 +401,7 @@ const struct mount *persistent_follow_project(struct arena *a, const struct serv
 	const struct mount *changed = NULL;
 
 	/* A spec with that label is an edit of the stored one. */
-	if (!folders.count || !may_inherit(spec) || settings_of_container(c).persistent_folders)
+	if (!folders.count || !may_inherit(spec) || settings_of_container(c).folders_text)
 		return NULL;
 	for (uint32_t i = 0; i < had->mounts.count; i++) {
 		const struct mount *old = LIST_AT(&had->mounts, struct mount, i);

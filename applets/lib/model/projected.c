@@ -87,7 +87,7 @@ const char *projected_target(const struct projected_entry *e)
 struct labels projected_sources(struct arena *a, const struct service_spec *spec,
 				const char *node_id)
 {
-	struct slice rest = slice_of(settings_of_service(spec).projected_sources);
+	struct slice rest = slice_of(settings_of_service(spec).sources_text);
 	struct labels all = { NULL, 0 };
 
 	if (!slice_is(slice_cut(&rest, '\n'), node_id))

@@ -153,7 +153,7 @@ struct settings {
 	const char *together_volumes; /* see persistent.h */
 	const char *needs; /* see affinity_label.h */
 	const char *origin; /* id of a node */
-	const char *projected_sources; /* see projected.h */
+	const char *sources_text; /* see projected.h */
 	int64_t one_off_remove_ns; /* -1: never */
 	/* of a service, or of its container */
 	int backup_mode; /* enum backup_mode */
@@ -163,7 +163,7 @@ struct settings {
 	/* of a service's container */
 	const char *sent_files; /* see projected.h */
 	int keeps_data; /* see persistent.h, as for the next */
-	const char *persistent_folders;
+	const char *folders_text;
 	int is_one_off;
 	const char *pushed_image;
 	int restart_way; /* enum restart_way */

@@ -281,7 +281,7 @@ static void scan_mounted(struct coverage_scan *y, const struct mounted *m,
 
 	if (volume_is_shared(state_volume(y->state, m->name)))
 		c.omission = OMITS_REMOTE;
-	else if (!mounted_is_bound(y->state, &y->service->spec, m) || strstr(m->name, "{{"))
+	else if (!mounted_is_pinned(y->state, &y->service->spec, m) || strstr(m->name, "{{"))
 		c.omission = OMITS_UNFOLLOWED;
 	else
 		c.is_outside = data_writers_is_outside(key);

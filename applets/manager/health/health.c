@@ -104,7 +104,8 @@ static void write_problem(struct findings *f, enum severity severity, const char
 	if (!f->affected.names.count && !is_object_shown(f))
 		return;
 	f->run->counts[severity]++;
-	struct strings services = { arena_array(a, f->affected.names.count + 1, sizeof(char *)), 0 };
+	struct strings services = {
+		arena_array(a, f->affected.names.count + 1, sizeof(char *)), 0 };
 	const struct problem_answer problem = {
 		.severity = (int)health_answer_severity((enum problem_severity)severity),
 		.rule = rule,

@@ -19,7 +19,7 @@ static int has_data_to_copy(struct pass *view, const struct project_data *data)
 			const struct mounted *m = LIST_AT(&all, struct mounted, n);
 
 			if (!persistent_is_tie(m->name) &&
-			    mounted_is_bound(view->state, &s->spec, m) &&
+			    mounted_is_pinned(view->state, &s->spec, m) &&
 			    !project_data_is_spared(data, project_data_part(data, m->name)))
 				return 1;
 		}

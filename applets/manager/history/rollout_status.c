@@ -585,6 +585,7 @@ static struct revision judge_baking(struct evaluation *x)
 		r.is_baking = 0;
 		break;
 	case BAKE_WITHDRAWN:
+		assert(x->culprits.count);
 		r.outcome = REVISION_FAILED;
 		r.message = x->culprits.items[0].value;
 		r.rolls_back = 0;

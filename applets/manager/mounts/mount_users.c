@@ -117,7 +117,7 @@ struct list mount_users_tasks(struct pass *turn, const char *name)
 	for (uint32_t i = 0; i < uses.count; i++) {
 		const struct use *use = LIST_AT(&uses, struct use, i);
 
-		if (!mounted_is_bound(turn->state, &use->service->spec, use->volume))
+		if (!mounted_is_pinned(turn->state, &use->service->spec, use->volume))
 			continue;
 		struct task *t = arena_new(turn->arena, sizeof(*t));
 

@@ -21,7 +21,7 @@ struct list pinned_volumes(struct arena *a, const struct state *s, const struct 
 	uint32_t count = 0;
 
 	for (uint32_t i = 0; service && t->slot && i < all.count; i++) {
-		if (mounted_is_bound(s, &service->spec, &items[i]) ||
+		if (mounted_is_pinned(s, &service->spec, &items[i]) ||
 		    (!t->node_id && is_dropped_mount(a, s, service, &items[i])))
 			items[count++] = items[i];
 	}

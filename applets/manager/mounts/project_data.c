@@ -127,7 +127,7 @@ static void add_uses(struct pass *turn, const struct service *s, struct list *us
 		const struct mounted *m = LIST_AT(&all, struct mounted, i);
 		const struct volume *v = state_find(turn->state, OBJECT_VOLUME, m->id);
 
-		if (!volume_home(v) || !mounted_is_bound(turn->state, &s->spec, m))
+		if (!volume_home(v) || !mounted_is_pinned(turn->state, &s->spec, m))
 			continue;
 		if (m->is_of_slot && slots_spread)
 			continue;

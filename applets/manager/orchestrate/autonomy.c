@@ -24,7 +24,7 @@ static int is_held_by_data(struct pass *turn, const struct service_spec *spec, c
 		const struct mounted *m = LIST_AT(&all, struct mounted, i);
 		const struct volume *v = state_find(s, OBJECT_VOLUME, m->id);
 
-		if (!mounted_is_bound(s, spec, m) || !volume_home(v) || m->is_followed)
+		if (!mounted_is_pinned(s, spec, m) || !volume_home(v) || m->is_followed)
 			continue;
 		if (v->copy || v->former || v->move || v->arrival)
 			return 0;

@@ -264,7 +264,7 @@ static struct list list_member_volumes(const struct group_view *v, const struct 
 		for (uint32_t i = 0; i < theirs.count; i++) {
 			const struct mounted *one = LIST_AT(&theirs, struct mounted, i);
 
-			if (mounted_is_bound(v->turn->state, &m->service->spec, one) &&
+			if (mounted_is_pinned(v->turn->state, &m->service->spec, one) &&
 			    !mounted_find(&own, one->name))
 				group_tasks_add_volume(a, &all, one->mount, one->name);
 		}

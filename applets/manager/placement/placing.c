@@ -378,7 +378,7 @@ static void count_service(struct placing *p, const struct task *t)
 static const struct candidate *find_source_host(const struct placing *p, const struct task *t)
 {
 	const struct service *s = state_service(p->turn->state, t->service_id);
-	struct slice lines = slice_of(s ? settings_of_service(&s->spec).projected_sources : NULL);
+	struct slice lines = slice_of(s ? settings_of_service(&s->spec).sources_text : NULL);
 
 	return placing_find(p, arena_str(p->turn->arena, slice_cut(&lines, '\n')));
 }

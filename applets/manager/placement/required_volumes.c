@@ -187,7 +187,7 @@ static struct unfitness *rate_stranded(const struct placing *p, const struct tas
 		const struct volume *v = state_find(s, OBJECT_VOLUME, m->id);
 
 		if (v && m->is_of_slot == of_slot && !m->is_of_group &&
-		    mounted_is_bound(s, &service->spec, m))
+		    mounted_is_pinned(s, &service->spec, m))
 			all = bar_others(p, all, v, find_stranded(p, v));
 	}
 	return all;

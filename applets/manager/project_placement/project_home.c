@@ -125,7 +125,7 @@ static const char *vote_by_site(struct pass *turn, const struct project_service 
 /* Only there do tasks see the changes of a read-only bind (model/projected.h). */
 static const char *vote_by_source(struct pass *turn, const struct project_service *r)
 {
-	struct slice lines = slice_of(settings_of_service(&r->service->spec).projected_sources);
+	struct slice lines = slice_of(settings_of_service(&r->service->spec).sources_text);
 	const struct node *n =
 		state_node(turn->state, arena_str(turn->arena, slice_cut(&lines, '\n')));
 

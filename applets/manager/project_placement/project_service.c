@@ -243,7 +243,7 @@ static void study_volumes(struct pass *turn, struct project_service *r, const st
 		const struct mounted *m = LIST_AT(&all, struct mounted, i);
 		const struct volume *v = state_find(turn->state, OBJECT_VOLUME, m->id);
 
-		if (!mounted_is_bound(turn->state, &s->spec, m)) {
+		if (!mounted_is_pinned(turn->state, &s->spec, m)) {
 			r->has_loose_data |= !volume_is_shared(v);
 			continue;
 		}

@@ -6,7 +6,7 @@
  *	old_clients.c  refuses what a swarmbox below LEVEL_OLDEST sends
  *	rollback.c  restores a revision of a stack, as such a batch
  *
- * This folder calls the handlers in api/ and monitor/, which never call back.
+ * This folder calls the handlers in web/, health/, history/ and api/, which never call back.
  */
 #ifndef SB_APPLETS_MANAGER_ROUTER_ROUTER_H
 #define SB_APPLETS_MANAGER_ROUTER_ROUTER_H

@@ -181,8 +181,8 @@ int mounted_may_leave(const struct state *s)
 	return c && settings_of_swarm(&c->spec).volumes_mode == VOLUMES_LEAVE;
 }
 
-int mounted_is_bound(const struct state *s, const struct service_spec *spec,
-		     const struct mounted *m)
+int mounted_is_pinned(const struct state *s, const struct service_spec *spec,
+		      const struct mounted *m)
 {
 	if (spec->mode.global || spec->mode.global_job ||
 	    volume_is_shared(state_find(s, OBJECT_VOLUME, m->id)))

@@ -52,8 +52,8 @@ const struct mounted *mounted_find(const struct list *all, const char *name);
  * that slot; to 0 if all slots do. slot may be NULL. a: scratch memory. */
 int mounted_by_service(struct arena *a, const struct service *s, const char *name, uint64_t *slot);
 /* Returns 1 if the tasks of a service with this spec are pinned to that volume of theirs. */
-int mounted_is_bound(const struct state *s, const struct service_spec *spec,
-		     const struct mounted *m);
+int mounted_is_pinned(const struct state *s, const struct service_spec *spec,
+		      const struct mounted *m);
 /* Returns 1 if the swarm's setting lets tasks leave their data, as in Docker. */
 int mounted_may_leave(const struct state *s);
 #endif

@@ -52,7 +52,7 @@ static void add_sharer(struct arena *a, const struct state *state, struct sharer
 	for (uint32_t i = 0; i < mounts.count && all->volumes.count < SHARERS_MAX; i++) {
 		const struct mounted *m = LIST_AT(&mounts, struct mounted, i);
 
-		if (mounted_is_bound(state, &u->service->spec, m) &&
+		if (mounted_is_pinned(state, &u->service->spec, m) &&
 		    !strings_have(&all->volumes, m->name))
 			all->volumes = strings_with(a, &all->volumes, m->name);
 	}
@@ -275,7 +275,7 @@ static const char *warn_of_replicas(struct sharing *sh, const struct service *s,
 	if (!has_several_replicas(s) || mounted_may_leave(sh->after) ||
 	    volume_is_shared(state_volume(sh->after, m->name)) ||
 	    (has_several_replicas(old) && mounted_by_service(sh->arena, old, m->name, NULL) &&
-	     !mounted_is_bound(sh->before, &old->spec, m)))
+	     !mounted_is_pinned(sh->before, &old->spec, m)))
 		return NULL;
 	return arena_printf(sh->arena,
 			    "service %s has several replicas, so each node keeps its own "
@@ -292,7 +292,7 @@ static const char *find_common_volume(struct sharing *sh, const struct service *
 	for (uint32_t i = 0; i < all.count; i++) {
 		const struct mounted *m = LIST_AT(&all, struct mounted, i);
 
-		if (!m->is_of_slot && mounted_is_bound(sh->after, &s->spec, m))
+		if (!m->is_of_slot && mounted_is_pinned(sh->after, &s->spec, m))
 			return m->name;
 	}
 	return NULL;
@@ -506,7 +506,7 @@ void sharing_warn(struct sharing *sh, const struct service *s)
 			const struct mounted *m = LIST_AT(&mounts, struct mounted, i);
 			const char *text = NULL;
 
-			if (mounted_is_bound(sh->after, &s->spec, m))
+			if (mounted_is_pinned(sh->after, &s->spec, m))
 				text = warn_of_home(sh, s, m);
 			else if (!m->is_of_slot && !strstr(m->name, "{{"))
 				text = warn_of_replicas(sh, s, m);

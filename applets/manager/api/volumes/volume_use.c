@@ -67,7 +67,7 @@ static struct list list_users(struct arena *a, const struct state *s, const char
 		all[count++] = (struct volume_user){
 			.service = service,
 			.slot = slot,
-			.is_pinned = mounted_is_bound(s, &service->spec, &m),
+			.is_pinned = mounted_is_pinned(s, &service->spec, &m),
 			.is_scaled_down = mode->replicated && mode->replicated->replicas &&
 					  *mode->replicated->replicas < (slot ? slot : 1),
 		};
