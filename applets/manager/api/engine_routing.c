@@ -3,6 +3,7 @@
 #include "applets/manager/api/private.h"
 #include "applets/manager/api/volumes/volume_use.h"
 #include "applets/manager/pass/current_task.h"
+#include "applets/manager/mounts/holder.h"
 #include "docker/docker.h"
 #include "applets/lib/engine/netview.h"
 #include "applets/lib/engine/project_labels.h"

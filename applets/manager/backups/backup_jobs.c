@@ -5,6 +5,8 @@
 #include "applets/manager/backups/private.h"
 #include "applets/manager/transfers/transfer_plan.h"
 #include "applets/manager/mounts/bind_volume.h"
+#include "applets/manager/mounts/holder.h"
+#include "applets/manager/placement/node_query.h"
 #include "applets/lib/model/older.h"
 #include "applets/lib/model/session.h"
 #include "base/mem.h"

@@ -11,6 +11,7 @@
 #include "applets/manager/mounts/bind_volume.h"
 #include "applets/manager/backups/saved_secrets.h"
 #include "applets/manager/backups/swaps.h"
+#include "applets/manager/mounts/holder.h"
 #include "applets/lib/engine/own_tags.h"
 #include "applets/lib/model/condition.h"
 

@@ -5,6 +5,7 @@
 #include "applets/lib/model/backup_origin.h"
 #include "applets/lib/model/session.h"
 #include "applets/manager/backups/backup_jobs.h"
+#include "applets/manager/placement/node_query.h"
 
 struct restic_order capture_order_new(const struct backup_pass *k, enum restic_verb verb)
 {

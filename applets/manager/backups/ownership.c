@@ -5,6 +5,7 @@
 #include "applets/manager/backups/ownership.h"
 #include <assert.h>
 #include "applets/manager/backups/private.h"
+#include "applets/manager/mounts/holder.h"
 #include "applets/lib/model/backup_origin.h"
 
 #define TAKE_OVER "'swarmbox offsite enable --take-over'"

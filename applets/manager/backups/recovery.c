@@ -12,6 +12,7 @@
 #include "applets/manager/backups/runs.h"
 #include "applets/manager/mounts/bind_volume.h"
 #include "applets/manager/volumes/set_store.h"
+#include "applets/manager/placement/node_query.h"
 
 #define LOST_MANAGER  "lostmanager00000000000000" /* that id */
 #define HOSTS_WAIT_NS (15 * MINUTE_NS)

@@ -3,7 +3,9 @@
 #include <string.h>
 #include "applets/manager/backups/dumps.h"
 #include "applets/manager/state/group.h"
+#include "applets/manager/mounts/holder.h"
 #include "applets/manager/mounts/pinned.h"
+#include "applets/manager/placement/node_query.h"
 #include "applets/manager/mounts/bind_volume.h"
 
 #define SEE_STATUS    ": see 'swarmbox offsite status'"

@@ -9,6 +9,7 @@
 #include "applets/manager/backups/restore_steps.h"
 #include "applets/manager/backups/runs.h"
 #include "applets/manager/state/revisions.h"
+#include "applets/manager/mounts/holder.h"
 #include "applets/manager/mounts/pinned.h"
 #include "applets/manager/volumes/last_backup.h"
 #include "applets/manager/backups/restore_sharers.h"

@@ -9,6 +9,7 @@
 #include "applets/manager/backups/restore_volumes.h"
 #include "applets/manager/pass/current_task.h"
 #include "applets/manager/mounts/bind_volume.h"
+#include "applets/manager/placement/node_query.h"
 #include "applets/lib/model/condition.h"
 #include "applets/lib/model/session.h"
 

@@ -8,6 +8,7 @@
 #include "applets/manager/backups/runs.h"
 #include "applets/manager/pass/service_pass.h"
 #include "applets/manager/state/group.h"
+#include "applets/manager/placement/node_query.h"
 #include "base/path.h"
 #include "crypt/sha256.h"
 #include "applets/lib/engine/hostname.h"

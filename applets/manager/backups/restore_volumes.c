@@ -5,6 +5,7 @@
 #include "applets/manager/backups/backup_jobs.h"
 #include "applets/manager/mounts/bind_volume.h"
 #include "applets/manager/volumes/set_store.h"
+#include "applets/manager/placement/node_query.h"
 #include "applets/lib/model/session.h"
 
 #define REVERT_PAUSE_NS (10 * SECOND_NS) /* after an attempt that has failed */

@@ -6,6 +6,7 @@
 #include "applets/manager/backups/restore_test_spec.h"
 #include "applets/manager/backups/restore_test.h"
 #include "applets/manager/volumes/set_store.h"
+#include "applets/manager/placement/node_query.h"
 
 enum { EMPTY_MAX = 20 }; /* volumes that a test result names; all test results lie in one object */
 

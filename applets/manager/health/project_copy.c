@@ -3,6 +3,7 @@
 #include "applets/manager/api/volumes/placement.h"
 #include "applets/manager/health/private.h"
 #include "applets/manager/project_placement/move_check.h"
+#include "applets/manager/mounts/holder.h"
 #include "applets/manager/mounts/pinned.h"
 #include "applets/lib/model/settings.h"
 

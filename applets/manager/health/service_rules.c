@@ -14,7 +14,7 @@
 #include "applets/manager/state/retained_specs.h"
 #include "applets/manager/state/revisions.h"
 #include "applets/manager/project_placement/live_migration.h"
-#include "applets/manager/mounts/pinned.h"
+#include "applets/manager/mounts/eviction.h"
 #include "applets/lib/routes/labelled.h"
 #include "applets/lib/engine/project_labels.h"
 #include "applets/lib/model/container_state.h"

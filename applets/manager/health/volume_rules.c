@@ -13,6 +13,9 @@
 #include "applets/manager/mounts/mount_users.h"
 #include "applets/manager/mounts/vanished.h"
 #include "applets/manager/volumes/set_faults.h"
+#include "applets/manager/mounts/holder.h"
+#include "applets/manager/mounts/whole_copy.h"
+#include "applets/manager/placement/node_query.h"
 #include "base/ascii.h"
 #include "applets/lib/model/affinity_label.h"
 

@@ -2,7 +2,9 @@
 #include "applets/manager/migrate/steps.h"
 #include <string.h>
 #include "applets/manager/migrate/simple_routers.h"
+#include "applets/manager/mounts/holder.h"
 #include "applets/manager/mounts/pinned.h"
+#include "applets/manager/placement/node_query.h"
 
 /* ---- volumes ----
  *

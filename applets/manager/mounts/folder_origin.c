@@ -1,7 +1,9 @@
 /* Implements folder_origin.h. */
 #include "applets/manager/mounts/folder_origin.h"
 #include <string.h>
+#include "applets/manager/mounts/holder.h"
 #include "applets/manager/mounts/pinned.h"
+#include "applets/manager/placement/node_query.h"
 #include "applets/lib/model/settings.h"
 
 /* Returns the node of the last task that has used the data without keeping it, or NULL. */

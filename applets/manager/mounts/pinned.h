@@ -17,10 +17,6 @@
  */
 #ifndef SB_APPLETS_MANAGER_MOUNTS_PINNED_H
 #define SB_APPLETS_MANAGER_MOUNTS_PINNED_H
-#include "applets/manager/mounts/eviction.h"
-#include "applets/manager/mounts/holder.h"
-#include "applets/manager/mounts/whole_copy.h"
-#include "applets/manager/placement/node_query.h"
 #include "applets/manager/state/mounted.h"
 #include "applets/manager/state/state.h"
 

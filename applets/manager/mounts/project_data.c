@@ -8,6 +8,7 @@
 #include "applets/manager/state/group.h"
 #include "applets/manager/state/revisions.h"
 #include "applets/manager/mounts/pinned.h"
+#include "applets/manager/mounts/whole_copy.h"
 #include "applets/manager/mounts/data_writers.h"
 #include "base/ascii.h"
 #include "applets/lib/model/affinity_label.h"

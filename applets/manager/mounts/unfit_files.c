@@ -1,7 +1,7 @@
 /* Implements unfit_files.h. */
 #include "applets/manager/mounts/unfit_files.h"
 #include <string.h>
-#include "applets/manager/mounts/pinned.h"
+#include "applets/manager/placement/node_query.h"
 #include "applets/manager/mounts/wanted_files.h"
 #include "applets/lib/model/condition.h"
 #include "applets/lib/model/persistent.h"

@@ -5,6 +5,7 @@
 #include "applets/manager/orchestrate/group_placing.h"
 #include <string.h>
 #include "applets/manager/project_placement/affinity.h"
+#include "applets/manager/mounts/holder.h"
 #include "applets/manager/mounts/pinned.h"
 
 /* ---- what all members need ---- */

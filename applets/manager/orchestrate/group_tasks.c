@@ -1,7 +1,9 @@
 /* The places of a group, and what the control loops do for them. Implements group_tasks.h. */
 #include "applets/manager/orchestrate/group_tasks.h"
 #include "applets/manager/project_placement/affinity.h"
+#include "applets/manager/mounts/holder.h"
 #include "applets/manager/mounts/pinned.h"
+#include "applets/manager/placement/node_query.h"
 #include <stdlib.h>
 #include <string.h>
 

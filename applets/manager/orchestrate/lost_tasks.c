@@ -6,7 +6,7 @@
  */
 #include "applets/manager/orchestrate/lost_tasks.h"
 #include <string.h>
-#include "applets/manager/mounts/pinned.h"
+#include "applets/manager/mounts/eviction.h"
 
 static int is_on_down_node(const struct state *s, const struct task *t)
 {

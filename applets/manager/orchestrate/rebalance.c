@@ -12,6 +12,7 @@
 #include "applets/manager/placement/placing.h"
 #include "applets/manager/project_placement/affinity.h"
 #include "applets/manager/mounts/pinned.h"
+#include "applets/manager/placement/node_query.h"
 
 #define MINUTE_NS (60 * SECOND_NS)
 

@@ -13,6 +13,7 @@
 #include "applets/manager/placement/placing.h"
 #include "applets/manager/project_placement/affinity.h"
 #include "applets/manager/project_placement/live_migration.h"
+#include "applets/manager/mounts/eviction.h"
 #include "applets/manager/mounts/pinned.h"
 #include "applets/manager/mounts/database.h"
 #include "applets/manager/pass/update_state.h"

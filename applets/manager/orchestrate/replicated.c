@@ -3,6 +3,7 @@
 #include "applets/manager/orchestrate/group_slots.h"
 #include "applets/manager/orchestrate/group_tasks.h"
 #include "applets/manager/project_placement/affinity.h"
+#include "applets/manager/mounts/holder.h"
 #include "applets/manager/mounts/pinned.h"
 #include <stdlib.h>
 

@@ -15,7 +15,7 @@
 #include "applets/manager/pass/predecessors.h"
 #include "applets/manager/pass/settled_one_off.h"
 #include "applets/manager/project_placement/live_migration.h"
-#include "applets/manager/mounts/pinned.h"
+#include "applets/manager/mounts/eviction.h"
 #include "applets/lib/model/older.h"
 #include <assert.h>
 

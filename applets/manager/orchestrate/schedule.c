@@ -12,6 +12,7 @@
 #include "applets/manager/project_placement/affinity.h"
 #include "applets/manager/project_placement/live_migration.h"
 #include "applets/manager/mounts/pinned.h"
+#include "applets/manager/placement/node_query.h"
 #include "applets/manager/volumes/pinning.h"
 #include "applets/lib/model/condition.h"
 #include "applets/lib/model/interface.h"

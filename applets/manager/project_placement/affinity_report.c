@@ -2,6 +2,7 @@
  * part of private.h. A waiting task, a drain, `health`, `inspect` and the page all get these
  * words. */
 #include "applets/manager/project_placement/private.h"
+#include "applets/manager/mounts/holder.h"
 
 static const char *hold_of_host(struct pass *turn, const struct project_service *r,
 				const char *node_id)

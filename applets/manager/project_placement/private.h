@@ -2,6 +2,7 @@
 #ifndef SB_APPLETS_MANAGER_PROJECT_PLACEMENT_PRIVATE_H
 #define SB_APPLETS_MANAGER_PROJECT_PLACEMENT_PRIVATE_H
 #include <string.h>
+#include "applets/manager/placement/node_query.h"
 #include "applets/manager/placement/placing.h"
 #include "applets/manager/state/group.h"
 #include "applets/manager/project_placement/affinity.h"

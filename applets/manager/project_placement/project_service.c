@@ -5,6 +5,7 @@
 #include "applets/manager/placement/requirements.h"
 #include "applets/manager/project_placement/private.h"
 #include "applets/manager/mounts/folder_origin.h"
+#include "applets/manager/mounts/holder.h"
 #include "applets/lib/model/condition.h"
 
 static int compare_services(const struct service *a, const struct service *b)

@@ -9,6 +9,8 @@
 #include "applets/manager/project_placement/live_migration.h"
 #include "applets/manager/project_placement/move_check.h"
 #include "applets/manager/mounts/pinned.h"
+#include "applets/manager/mounts/whole_copy.h"
+#include "applets/manager/placement/node_query.h"
 #include "applets/manager/volumes/set/failover.h"
 #include "applets/manager/volumes/set_store.h"
 #include "applets/lib/model/settings.h"

@@ -3,6 +3,7 @@
  *
  * A node's list is kept only until the state agrees with it. After that it may be outdated. */
 #include "applets/manager/volumes/private.h"
+#include "applets/manager/mounts/holder.h"
 #include <string.h>
 #include "base/mem.h"
 #include "applets/lib/model/tracked.h"

@@ -1,6 +1,6 @@
 /* Implements last_backup.h. */
 #include "applets/manager/volumes/last_backup.h"
-#include "applets/manager/mounts/pinned.h"
+#include "applets/manager/placement/node_query.h"
 #include "base/timefmt.h"
 #include "applets/lib/model/offsite.h"
 

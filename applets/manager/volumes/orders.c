@@ -4,6 +4,8 @@
 #include "applets/manager/state/group.h"
 #include "applets/manager/mounts/wanted_files.h"
 #include "applets/manager/volumes/private.h"
+#include "applets/manager/mounts/eviction.h"
+#include "applets/manager/placement/node_query.h"
 
 enum { SCRATCH_KEPT_BYTES = 1 << 20 };
 

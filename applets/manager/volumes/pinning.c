@@ -6,6 +6,8 @@
 #include "applets/manager/mounts/folder_origin.h"
 #include "applets/manager/mounts/mount_users.h"
 #include "applets/manager/volumes/private.h"
+#include "applets/manager/mounts/holder.h"
+#include "applets/manager/placement/node_query.h"
 
 static const struct volume *volume_at(const struct state *s, const struct list *volumes, uint32_t i)
 {

@@ -4,6 +4,7 @@
 #include "applets/manager/project_placement/live_migration.h"
 #include "applets/manager/project_placement/move_check.h"
 #include "applets/manager/volumes/private.h"
+#include "applets/manager/placement/node_query.h"
 
 static void store_move(struct pass *turn, const char *name, struct project_move move)
 {

@@ -3,6 +3,7 @@
 #include <string.h>
 #include "applets/manager/mounts/mount_users.h"
 #include "applets/manager/volumes/private.h"
+#include "applets/manager/mounts/eviction.h"
 
 enum { VOLUMES_PER_PASS = 20 };
 

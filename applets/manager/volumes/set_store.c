@@ -7,7 +7,9 @@
 #include <stdlib.h>
 #include <string.h>
 #include "applets/manager/project_placement/live_migration.h"
+#include "applets/manager/mounts/holder.h"
 #include "applets/manager/mounts/pinned.h"
+#include "applets/manager/mounts/whole_copy.h"
 #include "applets/manager/mounts/mount_users.h"
 #include "applets/manager/volumes/set_faults.h"
 #include "applets/lib/model/settings.h"

@@ -4,7 +4,7 @@
 #include "applets/manager/api/scope.h"
 #include "applets/manager/backups/backup_jobs.h"
 #include "applets/manager/backups/ownership.h"
-#include "applets/manager/mounts/pinned.h"
+#include "applets/manager/placement/node_query.h"
 
 #define SLOW_NS	  (30 * SECOND_NS) /* for the start of a database */
 #define WARNED_NS (SECOND_NS * 3600 * 24) /* the other stacks of a recovery may take long */

@@ -6,6 +6,7 @@
 #include "applets/manager/backups/runs.h"
 #include "applets/manager/pass/settled_one_off.h"
 #include "applets/manager/state/mounted.h"
+#include "applets/manager/mounts/holder.h"
 #include "applets/manager/mounts/pinned.h"
 #include "applets/manager/mounts/bind_volume.h"
 #include "applets/manager/volumes/last_backup.h"

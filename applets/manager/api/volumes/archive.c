@@ -4,6 +4,8 @@
 #include "applets/manager/api/volumes/volume_use.h"
 #include "applets/manager/api/volumes/volumes.h"
 #include "applets/manager/mounts/nested.h"
+#include "applets/manager/mounts/holder.h"
+#include "applets/manager/placement/node_query.h"
 #include "applets/lib/model/project.h"
 
 enum { STRIP_MAX = 64 };

@@ -11,6 +11,7 @@
 #include "applets/manager/project_placement/move_check.h"
 #include "applets/manager/project_placement/spreading.h"
 #include "applets/manager/volumes/forecast.h"
+#include "applets/manager/placement/node_query.h"
 
 /* ---- the forecast ---- */
 

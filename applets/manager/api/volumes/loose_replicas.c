@@ -1,6 +1,8 @@
 /* Implements loose_replicas.h. */
 #include "applets/manager/api/volumes/loose_replicas.h"
+#include "applets/manager/mounts/holder.h"
 #include "applets/manager/mounts/pinned.h"
+#include "applets/manager/placement/node_query.h"
 #include "applets/lib/engine/project_labels.h"
 #include "applets/lib/model/settings.h"
 

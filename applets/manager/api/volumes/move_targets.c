@@ -5,6 +5,7 @@
 #include "applets/manager/api/volumes/volume_use.h"
 #include "applets/manager/project_placement/move_check.h"
 #include "applets/manager/mounts/pinned.h"
+#include "applets/manager/placement/node_query.h"
 
 const char *move_targets_refuse_node(struct arena *a, const struct node *to)
 {

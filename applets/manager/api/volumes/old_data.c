@@ -5,6 +5,7 @@
 #include "applets/manager/api/volumes/volume_use.h"
 #include "applets/manager/backups/repository.h"
 #include "applets/manager/mounts/nested.h"
+#include "applets/manager/mounts/holder.h"
 #include "applets/lib/model/project.h"
 
 /* One volume's data on one node. */

@@ -1,6 +1,6 @@
 /* Implements placement.h. */
 #include "applets/manager/api/volumes/placement.h"
-#include "applets/manager/mounts/pinned.h"
+#include "applets/manager/placement/node_query.h"
 
 struct pass *placement_view(struct call *c)
 {

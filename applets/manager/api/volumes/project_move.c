@@ -7,6 +7,7 @@
 #include "applets/manager/project_placement/live_migration.h"
 #include "applets/manager/project_placement/move_check.h"
 #include "applets/manager/mounts/pinned.h"
+#include "applets/manager/placement/node_query.h"
 #include "applets/manager/volumes/project_moves.h"
 
 static struct pass writing_turn(struct call *c)

@@ -9,6 +9,8 @@
 #include "applets/manager/mounts/nested.h"
 #include "applets/manager/mounts/database.h"
 #include "applets/manager/mounts/project_data.h"
+#include "applets/manager/mounts/holder.h"
+#include "applets/manager/placement/node_query.h"
 #include "applets/lib/engine/writable.h"
 #include "applets/lib/model/settings.h"
 

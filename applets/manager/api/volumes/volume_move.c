@@ -7,6 +7,7 @@
 #include "applets/manager/api/volumes/project_move.h"
 #include "applets/manager/api/volumes/volume_use.h"
 #include "applets/manager/api/volumes/volumes.h"
+#include "applets/manager/mounts/holder.h"
 
 static enum api_outcome cancel_move(struct call *c)
 {

@@ -2,6 +2,7 @@
 #include "applets/manager/api/volumes/volume_options.h"
 #include <string.h>
 #include "applets/manager/placement/required_volumes.h"
+#include "applets/manager/mounts/holder.h"
 #include "applets/manager/mounts/pinned.h"
 
 enum { SLOTS_COMPARED = 100 }; /* at a deploy: each may cost the evaluation of templates */

@@ -6,6 +6,8 @@
 #include "applets/manager/mounts/nested.h"
 #include "applets/manager/volumes/after_forget.h"
 #include "applets/manager/api/volumes/volumes.h"
+#include "applets/manager/mounts/holder.h"
+#include "applets/manager/placement/node_query.h"
 #include "base/timefmt.h"
 
 /* Returns the holder with that node id or hostname, or a prefix of the id; NULL after replying

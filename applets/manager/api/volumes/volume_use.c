@@ -1,6 +1,8 @@
 /* Implements volume_use.h. The state does not store a volume's users: each question looks at all
  * services, so it compares texts before it evaluates a template. */
 #include "applets/manager/api/volumes/volume_use.h"
+#include "applets/manager/mounts/holder.h"
+#include "applets/manager/placement/node_query.h"
 #include <stdlib.h>
 #include <string.h>
 #include "base/timefmt.h"

@@ -10,6 +10,7 @@
 #include "applets/manager/api/volumes/placement.h"
 #include "applets/manager/state/group.h"
 #include "applets/manager/mounts/project_data.h"
+#include "applets/manager/mounts/holder.h"
 
 const struct volume *volumes_find(struct call *c)
 {

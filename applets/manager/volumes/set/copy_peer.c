@@ -3,6 +3,7 @@
 #include <string.h>
 #include "applets/manager/state/revisions.h"
 #include "applets/manager/mounts/pinned.h"
+#include "applets/manager/placement/node_query.h"
 #include "applets/manager/mounts/project_data.h"
 #include "applets/lib/model/affinity_label.h"
 #include "applets/lib/model/settings.h"

@@ -1,6 +1,6 @@
 /* The homes and copies of level 1 become volumes, and the control loops go on from there. */
 #include <string.h>
-#include "applets/manager/mounts/pinned.h"
+#include "applets/manager/mounts/holder.h"
 #include "control_fixture.h"
 #include "migrated.h"
 #include "applets/lib/model/session.h"

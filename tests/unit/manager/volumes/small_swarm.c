@@ -6,6 +6,8 @@
 #include "applets/manager/state/draft.h"
 #include "applets/manager/volumes/pinning.h"
 #include "applets/manager/volumes/private.h"
+#include "applets/manager/mounts/eviction.h"
+#include "applets/manager/placement/node_query.h"
 
 #define START_NS (INT64_C(1700000000) * SECOND_NS)
 #define LONG_NS	 (600 * SECOND_NS)
