@@ -3,15 +3,6 @@
 #include "applets/lib/cli/objects.h"
 #include "applets/lib/cli/volume_query.h"
 
-const struct json *node_volumes_holder(const struct json *v, const char *node_id)
-{
-	const struct json *h = json_first(json_get(v, "Holders"));
-
-	while (h && !slice_is(json_string(json_get(h, "NodeID")), node_id))
-		h = json_next(h);
-	return h;
-}
-
 /* Returns "db, etcd.2": the users that run where the volume is; "" without any. */
 static const char *name_pinned_users(struct arena *a, const struct volume_answer *v)
 {

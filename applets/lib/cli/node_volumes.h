@@ -18,8 +18,6 @@ struct node_volumes {
 	unsigned copied; /* of `count`: not moving, but with a copy, so they may still begin to */
 };
 
-/* Returns a node's entry in the "Holders" of a volume of the API, or NULL. v may be NULL. */
-const struct json *node_volumes_holder(const struct json *v, const char *node_id);
 /* Reads the node's volumes into a. 0, or an error of cli_get. */
 int node_volumes_read(struct cli *cli, struct arena *a, const char *node_id,
 		      struct node_volumes *out, struct errmsg *msg);

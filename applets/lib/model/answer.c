@@ -40,6 +40,14 @@ struct list answer_decode_list(struct arena *a, const struct table *table, const
 	return all;
 }
 
+uint64_t *answer_number(struct arena *a, uint64_t value)
+{
+	uint64_t *copy = arena_new(a, sizeof(*copy));
+
+	*copy = value;
+	return copy;
+}
+
 const char *answer_name(struct arena *a, struct slice text)
 {
 	const struct json *name = nullptr;

@@ -40,6 +40,8 @@ struct list answer_decode_list(struct arena *a, const struct table *table,
 			       const struct json *array);
 /* Replaces each absent string of the table by "", also in the structs and lists below it. */
 void answer_fill_strings(const struct table *table, void *in_out);
+/* Returns a copy of the number in a, for a member that may be absent. */
+uint64_t *answer_number(struct arena *a, uint64_t value);
 /* Returns an open enum's name as the manager has sent it, in a. text: its member NAME_text. */
 const char *answer_name(struct arena *a, struct slice text);
 #endif

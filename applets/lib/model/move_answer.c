@@ -107,3 +107,33 @@ static const struct field rebalance_fields[] = {
 };
 const struct table move_answer_rebalance_table = { "RebalanceMove", sizeof(struct rebalance_move),
 						   TABLE_NO_EXTRA, rebalance_fields };
+
+static const struct field part_fields[] = {
+	ROW(copied_part, name, "Name", FIELD_STRING, 0),
+	ROW(copied_part, is_in_use, "InUse", FIELD_BOOL, 0),
+	ROW(copied_part, is_whole, "Whole", FIELD_BOOL, 0),
+	ROW(copied_part, bytes, "Bytes", FIELD_U64_OPT, 0),
+	ROW(copied_part, peer, "Peer", FIELD_STRING, 0),
+	ROW(copied_part, peer_free_bytes, "PeerFreeBytes", FIELD_U64_OPT, 0),
+	ROW(copied_part, err, "Err", FIELD_STRING, 0),
+	{},
+};
+static const struct table part_table = { "Part", sizeof(struct copied_part), TABLE_NO_EXTRA,
+					 part_fields };
+
+static const struct field gap_fields[] = {
+	ROW(copy_gap, text, "Text", FIELD_STRING, 0),
+	ROW(copy_gap, is_unintended, "Unintended", FIELD_BOOL, 0),
+	{},
+};
+static const struct table gap_table = { "Gap", sizeof(struct copy_gap), TABLE_NO_EXTRA,
+					gap_fields };
+
+static const struct field copy_fields[] = {
+	ROW(copy_answer, has_data, "HasData", FIELD_BOOL, 0),
+	ROW_TABLE(copy_answer, parts, "Parts", FIELD_LIST, 0, &part_table),
+	ROW_TABLE(copy_answer, gaps, "Gaps", FIELD_LIST, 0, &gap_table),
+	{},
+};
+const struct table move_answer_copy_table = { "Copy", sizeof(struct copy_answer), TABLE_NO_EXTRA,
+					      copy_fields };

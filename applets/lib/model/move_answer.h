@@ -1,5 +1,5 @@
-/* move_answer.h - the managers' answers about moves of projects and volumes, and about drains.
- * Pure.
+/* move_answer.h - the managers' answers about moves of projects and volumes, about drains, and about
+ * the copy with which a project fails over. Pure.
  *
  * answer.h has the rules for absent strings and open enums. A `host` is a node's hostname.
  */
@@ -84,4 +84,29 @@ struct rebalance_move {
 	const char *hold; /* why only an operator may make this move */
 };
 extern const struct table move_answer_rebalance_table;
+
+/* A volume that the project's copy has, or will have. */
+struct copied_part {
+	const char *name;
+	int is_in_use;
+	int is_whole; /* its peer has had a whole copy */
+	uint64_t *bytes; /* NULL: not measured */
+	const char *peer; /* the host of its copy; absent until one is chosen */
+	uint64_t *peer_free_bytes; /* NULL: not known */
+	const char *err; /* of its last copy */
+};
+
+/* Something that keeps the project, or one of its services, from failing over. */
+struct copy_gap {
+	const char *text;
+	int is_unintended;
+};
+
+/* GET /swarm/projects/NAME/copy */
+struct copy_answer {
+	int has_data; /* the services mount something that could be copied */
+	struct list parts; /* struct copied_part */
+	struct list gaps; /* struct copy_gap */
+};
+extern const struct table move_answer_copy_table;
 #endif

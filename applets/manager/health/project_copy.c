@@ -1,5 +1,7 @@
 /* Implements project_copy.h. The sizes are those that the nodes have last measured (volumes.h). */
 #include "applets/manager/health/project_copy.h"
+#include "applets/lib/model/answer.h"
+#include "applets/lib/model/move_answer.h"
 #include "applets/manager/api/volumes/placement.h"
 #include "applets/manager/health/private.h"
 #include "applets/manager/project_placement/move_check.h"
@@ -28,32 +30,59 @@ static int has_data_to_copy(struct pass *view, const struct project_data *data)
 	return 0;
 }
 
-static void write_peer(struct call *c, struct json_writer *w, const struct node *peer)
+static void add_peer(struct call *c, const struct node *peer, struct copied_part *out)
 {
 	const struct load_history *load = monitor_load_of(c->api->monitor, peer);
 
-	json_put_str(w, "Peer", monitor_node_name(peer));
+	out->peer = monitor_node_name(peer);
 	if (load && load->last.disk_bytes)
-		json_put_u64(w, "PeerFreeBytes", load->last.disk_bytes - load->last.disk_used);
+		out->peer_free_bytes =
+			answer_number(c->turn->arena, load->last.disk_bytes - load->last.disk_used);
 }
 
-static void write_part(struct call *c, struct json_writer *w, const struct volume *v)
+static struct copied_part describe_part(struct call *c, const struct volume *v)
 {
 	const struct state *s = c->turn->state;
 	const struct node *peer = v->copy ? state_node(s, v->copy->peer) : NULL;
 	const int64_t bytes = sizes_find(&c->api->sizes, volume_home(v)->node_id, v->name);
+	struct copied_part out = {
+		.name = v->name,
+		.is_in_use = pinned_is_in_use(s, v) && !holder_is_lost(s, volume_home(v)),
+		.is_whole = v->copy && v->copy->copied_at,
+		.bytes = bytes < 0 ? nullptr : answer_number(c->turn->arena, (uint64_t)bytes),
+		.err = v->copy ? v->copy->err : nullptr,
+	};
 
-	json_open_object(w);
-	json_put_str(w, "Name", v->name);
-	json_put_bool(w, "InUse", pinned_is_in_use(s, v) && !holder_is_lost(s, volume_home(v)));
-	json_put_bool(w, "Whole", v->copy && v->copy->copied_at);
-	if (bytes >= 0)
-		json_put_i64(w, "Bytes", bytes);
 	if (peer)
-		write_peer(c, w, peer);
-	if (v->copy && v->copy->err)
-		json_put_str(w, "Err", v->copy->err);
-	json_close_object(w);
+		add_peer(c, peer, &out);
+	return out;
+}
+
+static struct list list_parts(struct call *c, const struct project_data *data)
+{
+	struct copied_part *all = arena_array(c->turn->arena, data->part_count + 1, sizeof(*all));
+	uint32_t count = 0;
+
+	for (uint32_t i = 0; i < data->part_count; i++) {
+		const struct project_part *part = &data->parts[i];
+
+		if (!persistent_is_tie(part->volume->name) && !project_data_is_spared(data, part) &&
+		    (part->volume->copy || project_data_is_in_set(data, part)))
+			all[count++] = describe_part(c, part->volume);
+	}
+	return (struct list){ all, count };
+}
+
+static struct list list_gaps(struct arena *a, const struct list *gaps)
+{
+	struct copy_gap *all = arena_array(a, gaps->count + 1, sizeof(*all));
+
+	for (uint32_t i = 0; i < gaps->count; i++) {
+		const struct failover_gap *gap = LIST_AT(gaps, struct failover_gap, i);
+
+		all[i] = (struct copy_gap){ gap->text, gap->is_unintended };
+	}
+	return (struct list){ all, gaps->count };
 }
 
 enum api_outcome project_copy_read(struct call *c)
@@ -65,28 +94,10 @@ enum api_outcome project_copy_read(struct call *c)
 
 	if (!data || !data->is_copied)
 		return fail(c, 404, "project %.80s has no copy as a whole", c->ref);
+	const struct copy_answer answer = { has_data_to_copy(view, data), list_parts(c, data),
+					    list_gaps(c->turn->arena, &gaps) };
+
 	body_begin(&b);
-	json_open_object(&b.w);
-	json_put_bool(&b.w, "HasData", has_data_to_copy(view, data));
-	json_put_array(&b.w, "Parts");
-	for (uint32_t i = 0; i < data->part_count; i++) {
-		const struct project_part *part = &data->parts[i];
-
-		if (!persistent_is_tie(part->volume->name) && !project_data_is_spared(data, part) &&
-		    (part->volume->copy || project_data_is_in_set(data, part)))
-			write_part(c, &b.w, part->volume);
-	}
-	json_close_array(&b.w);
-	json_put_array(&b.w, "Gaps");
-	for (uint32_t i = 0; i < gaps.count; i++) {
-		const struct failover_gap *gap = LIST_AT(&gaps, struct failover_gap, i);
-
-		json_open_object(&b.w);
-		json_put_str(&b.w, "Text", gap->text);
-		json_put_bool(&b.w, "Unintended", gap->is_unintended);
-		json_close_object(&b.w);
-	}
-	json_close_array(&b.w);
-	json_close_object(&b.w);
+	model_encode(&b.w, &move_answer_copy_table, MODEL_API, &answer);
 	return body_send(c, 200, &b);
 }

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "applets/lib/cli/applet.h"
+#include "applets/lib/cli/volume_query.h"
 #include "applets/stack/compose/commands.h"
 #include "applets/stack/compose/data/project_record.h"
 #include "applets/stack/compose/data/release_plan.h"
@@ -71,21 +72,21 @@ static void add_resting_volumes(const struct project *p, const struct strings *k
 	const struct yaml *services = p->has_files ? yaml_get(p->stack.tree, "services") : NULL;
 	struct arena *a = p->cli->arena;
 	struct errmsg ignored = { "" };
-	const struct json *all = NULL;
+	struct list all;
 
-	if (!services ||
-	    cli_get(p->cli, a, stack_reading_of_volumes(a, p->name, names), &all, &ignored) < 0)
+	if (!services || volume_query_list(p->cli, a, stack_reading_of_volumes(a, p->name, names),
+					   &all, &ignored) < 0)
 		return;
 	for (const struct yaml *s = services->first; s; s = s->next) {
 		const char *key = arena_str(a, s->key);
 		const char *own = arena_printf(
 			a, "%s:", stack_fit_name(a, arena_printf(a, "%s_%s", p->name, key)));
 
-		for (const struct json *v = json_first(all); v; v = json_next(v)) {
-			const char *name = json_text(a, v, "Name");
+		OBJECTS_EACH(volume_answer, v, &all) {
+			const char *name = v->stored.name;
 
 			if ((!keys->count || strings_have(keys, key)) && !persistent_path(name) &&
-			    slice_has_prefix(json_string(json_get(v, "Key")), own))
+			    slice_has_prefix(slice_of(v->stored.key), own))
 				*names = strings_with(a, names, persistent_for_slots(a, name, 1));
 		}
 	}
@@ -114,23 +115,23 @@ static int delete_own_volumes(const struct volume_owner *owner, const struct str
 	const struct project *p = owner->project;
 	struct cli *cli = p->cli;
 	struct errmsg msg = { "" };
-	const struct json *all;
+	struct list all;
 	int status = 0;
 
 	if (!names->count)
 		return 0;
 	const char *path = stack_reading_of_volumes(cli->arena, p->name, names);
 
-	if (cli_get(cli, cli->arena, path, &all, &msg) < 0)
+	if (volume_query_list(cli, cli->arena, path, &all, &msg) < 0)
 		return cli_failed(cli, &msg);
-	for (const struct json *e = json_first(all); e; e = json_next(e)) {
-		const char *name = json_text(cli->arena, e, "Name"), *spared = NULL;
+	OBJECTS_EACH(volume_answer, e, &all) {
+		const char *name = e->stored.name, *spared = NULL;
 
 		if (!volume_owner_lists_volume(names, name))
 			continue;
 		if (cli->wait(cli, 0)) /* after Ctrl-C, no volume is deleted */
 			return CLI_FAILED;
-		if (!p->is_dry && json_count(json_get(e, "Users"))) {
+		if (!p->is_dry && e->users.count) {
 			cli_printf(cli, CLI_ERR, "warning: volume %s stays: a service uses it\n",
 				   name);
 			continue;

@@ -226,10 +226,9 @@ int compose_volumes_run(struct cli *cli)
 	if (project_read_volumes(&p, &names, &msg) < 0)
 		return cli_failed(cli, &msg);
 	rows_init(&rows, cli->arena, columns + first, 3 - first);
-	for (const struct json *e = json_first(p.volumes); e; e = json_next(e)) {
-		const char *name = json_text(cli->arena, e, "Name");
-		const char *cells[] = { find_volume_driver(&services, name), name,
-					json_text(cli->arena, e, "Host") };
+	OBJECTS_EACH(volume_answer, e, &p.volumes) {
+		const char *name = e->stored.name;
+		const char *cells[] = { find_volume_driver(&services, name), name, e->host };
 
 		if (volume_owner_lists_volume(&names, name))
 			memcpy((void *)rows_add(&rows), (const void *)(cells + first),

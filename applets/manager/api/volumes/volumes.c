@@ -3,6 +3,7 @@
 #include "applets/manager/api/volumes/volumes.h"
 #include <stdlib.h>
 #include <string.h>
+#include "applets/lib/model/answer.h"
 #include "applets/lib/model/volume_answer.h"
 #include "applets/manager/api/volumes/volume_use.h"
 #include "applets/manager/api/backups/backup_parts.h"
@@ -88,12 +89,7 @@ static const struct volume_holder *sort_holders(struct call *c, const struct vol
 /* Returns a size for an answer, in the arena; NULL for a size that is not known. */
 static uint64_t *hold_size(struct call *c, int64_t bytes)
 {
-	if (bytes < 0)
-		return nullptr;
-	uint64_t *held = arena_new(c->turn->arena, sizeof(*held));
-
-	*held = (uint64_t)bytes;
-	return held;
+	return bytes < 0 ? nullptr : answer_number(c->turn->arena, (uint64_t)bytes);
 }
 
 static struct holder_answer describe_holder(struct call *c, const struct volume *v,
@@ -122,10 +118,8 @@ static struct holder_answer describe_holder(struct call *c, const struct volume 
 		out.has_changed_files = arena_new(c->turn->arena, sizeof(*out.has_changed_files));
 		*out.has_changed_files = h->edited.count > 0;
 	}
-	if (former) {
-		out.former_bytes = arena_new(c->turn->arena, sizeof(*out.former_bytes));
-		*out.former_bytes = former;
-	}
+	if (former)
+		out.former_bytes = answer_number(c->turn->arena, former);
 	return out;
 }
 

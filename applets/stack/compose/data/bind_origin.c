@@ -3,7 +3,6 @@
 #include "applets/stack/compose/data/data_nodes.h"
 #include "applets/stack/compose/data/node_constraint.h"
 #include <string.h>
-#include "applets/lib/cli/node_volumes.h"
 #include "applets/lib/model/affinity_label.h"
 #include "applets/lib/model/settings.h"
 
@@ -17,12 +16,11 @@ void bind_origin_begin(struct bind_walk *w, const struct declared_service *d)
 }
 
 bool bind_origin_joins(struct bind_walk *w, const struct declared_service *d,
-		       const struct stack_bind *b, const struct json *v)
+		       const struct stack_bind *b, const struct volume_answer *v)
 {
-	struct arena *a = w->project->cli->arena;
 	const struct mount *bind = project_bind_mount(d, b);
-	const char *name = json_text(a, v, "Name"), *path = persistent_path(name);
-	const char *node = json_text(a, v, "NodeID");
+	const char *name = v->stored.name, *path = persistent_path(name);
+	const char *node = v->node_id;
 
 	/* Only a folder or tie with a home counts. */
 	if (!path || !*node)
@@ -40,12 +38,12 @@ bool bind_origin_joins(struct bind_walk *w, const struct declared_service *d,
 	if (d->near_node && strcmp(d->near_node, node) != 0)
 		return false;
 	/* An unused tie has neither data nor a service to be with. */
-	if (persistent_is_tie(name) && !json_count(json_get(v, "Users")))
+	if (persistent_is_tie(name) && !v->users.count)
 		return false;
 	if (strcmp(node, w->host->node_id) == 0)
 		return true;
 	/* The files have moved away from this host. */
-	if (lies_within && node_volumes_holder(v, w->host->node_id))
+	if (lies_within && volume_answer_holder(v, w->host->node_id))
 		return true;
 	/* Two writers of one path stay apart: each host may have its own /srv/db. */
 	if (!bind->read_only && strcmp(name, bind->source) == 0)
@@ -60,9 +58,9 @@ static const char *find_overlapping_home(struct bind_walk *w, const struct decla
 {
 	const char *node = NULL;
 
-	for (const struct json *v = json_first(w->project->volumes); v; v = json_next(v))
+	OBJECTS_EACH(volume_answer, v, &w->project->volumes)
 		if (!slice_is(slice_of(node), w->host->node_id) && bind_origin_joins(w, d, b, v))
-			node = json_text(w->project->cli->arena, v, "NodeID");
+			node = v->node_id;
 	return node;
 }
 

@@ -15,7 +15,7 @@
 void bind_origin_begin(struct bind_walk *w, const struct declared_service *d);
 /* Returns true if a new bind means the files of that folder or tie, on whichever host these are. */
 bool bind_origin_joins(struct bind_walk *w, const struct declared_service *d,
-		       const struct stack_bind *b, const struct json *v);
+		       const struct stack_bind *b, const struct volume_answer *v);
 /* Notes what a path that the swarm does not know says about the origin. name: of its volume. */
 void bind_origin_note_new_path(struct bind_walk *w, const struct declared_service *d,
 			       const struct stack_bind *b, const char *name);

@@ -49,7 +49,7 @@ bool bind_walk_is_hosts_path(const char *path)
 	return host_path_is_volatile(path) || host_path_is_of_system(path);
 }
 
-bool bind_walk_is_lost(const struct json *volume)
+bool bind_walk_is_lost(const struct volume_answer *volume)
 {
-	return slice_is(json_string(json_get(volume, "State")), "lost");
+	return volume && volume->state == VOLUME_STATE_LOST;
 }

@@ -35,5 +35,5 @@ const char *bind_walk_resolve(const struct bind_walk *w, const char *path);
 /* Returns true for a path that any host can make for the project, and that holds no data. */
 bool bind_walk_is_hosts_path(const char *path);
 /* Returns true if the managers wait for the volume's data to return. */
-bool bind_walk_is_lost(const struct json *volume);
+bool bind_walk_is_lost(const struct volume_answer *volume);
 #endif

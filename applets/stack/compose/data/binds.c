@@ -12,7 +12,6 @@
 #include "applets/stack/compose/data/own_folder.h"
 #include <assert.h>
 #include <string.h>
-#include "applets/lib/cli/node_volumes.h"
 #include "applets/lib/model/settings.h"
 
 /* ---- paths of each node ---- */
@@ -44,8 +43,8 @@ static bool is_of_each_node(const struct bind_walk *w, const struct declared_ser
 	 * asks to keep the data, or the project has had data there. */
 	if (d->details->is_placed)
 		return !settings_of_container(d->container).keeps_data &&
-		       !project_volume_find(p, "Key",
-					    arena_printf(p->cli->arena, "%s:%s", p->name, path));
+		       !project_volume_find_key(
+			       p, arena_printf(p->cli->arena, "%s:%s", p->name, path));
 	/* What remains is a file where a boot empties the folder, such as a daemon's socket. */
 	if (!host_path_is_volatile(path) || host_path_is_within(path, "/tmp"))
 		return false;
@@ -87,7 +86,7 @@ static int lies_apart(const struct bind_walk *w, const char *path, const char *f
 /* Returns the outermost folder with data that contains the path, or NULL. */
 static const char *find_outer_folder(const struct bind_walk *w, const char *path)
 {
-	const char *outer = project_volume_find(w->project, "Name", path) ? path : NULL;
+	const char *outer = project_volume_find(w->project, path) ? path : NULL;
 
 	for (uint32_t i = 0; i < w->written.count; i++) {
 		const char *inner = outer ? outer : path;
@@ -111,7 +110,7 @@ static struct bound_folder name_folder(const struct bind_walk *w, const struct s
 
 	f.path = f.local;
 	/* A new folder of the user's is known by the target of its links. */
-	if (outer && b->is_users && !project_volume_find(p, "Name", outer))
+	if (outer && b->is_users && !project_volume_find(p, outer))
 		f.path = bind_walk_resolve(w, outer);
 	f.name = outer ? f.path : arena_printf(a, "%s:%s", p->name, source);
 	/* A tie that only `run -v` has is no path of the project. */
@@ -129,13 +128,15 @@ static struct bound_folder name_folder(const struct bind_walk *w, const struct s
 
 /* Returns true if another project has that path on another host: these are two folders. */
 static bool is_other_projects_folder(const struct bind_walk *w, const struct declared_service *d,
-				     const struct json *v)
+				     const struct volume_answer *v)
 {
+	if (!v)
+		return false;
 	struct arena *a = w->project->cli->arena;
 	const struct labels had = persistent_folders(
 		a, d->stored ? d->stored->spec.task_template.container_spec : nullptr);
-	struct slice key = json_string(json_get(v, "Key"));
-	const char *name = json_text(a, v, "Name");
+	struct slice key = slice_of(v->stored.key);
+	const char *name = v->stored.name;
 	const char *our_node = w->constrained_to ? w->constrained_to : w->host->node_id;
 
 	/* A tie has its project in its name, and the service's own folder stays its own. */
@@ -143,13 +144,13 @@ static bool is_other_projects_folder(const struct bind_walk *w, const struct dec
 		return false;
 	if (!key.len || slice_is(slice_cut(&key, ':'), w->project->name))
 		return false;
-	return strcmp(json_text(a, v, "NodeID"), our_node) != 0;
+	return strcmp(v->node_id, our_node) != 0;
 }
 
 /* Returns true if the managers cannot keep the folder as a volume. v may be NULL. */
 static bool needs_constraint(struct bind_walk *w, const struct declared_service *d,
 			     const struct stack_bind *b, const struct bound_folder *f,
-			     const struct json *v)
+			     const struct volume_answer *v)
 {
 	/* A global service cannot follow a volume's home. */
 	if (is_global_service(d))
@@ -164,16 +165,16 @@ static bool needs_constraint(struct bind_walk *w, const struct declared_service 
 /* Returns true if only the mark of another host speaks for its folder, against the files here. That
  * host may have brought the folder from another swarm. */
 static bool is_folder_in_doubt(struct bind_walk *w, const struct bound_folder *f,
-			       const struct json *v)
+			       const struct volume_answer *v)
 {
 	/* The record settles it, and a path without a key has no data. */
 	if (!*f->key || labels_get(&w->release->stored.folders, f->key))
 		return false;
 	/* A service of this swarm uses the folder, or has used it. */
-	if (json_string(json_get(v, "Key")).len || json_count(json_get(v, "Users")))
+	if (slice_of(v->stored.key).len || v->users.count)
 		return false;
 	/* If this host has a mark, too, the newer one wins. */
-	if (node_volumes_holder(v, w->host->node_id))
+	if (volume_answer_holder(v, w->host->node_id))
 		return false;
 	return w->host->is_here && bind_walk_look(w, f->path) == PATH_FILLED;
 }
@@ -188,39 +189,42 @@ enum folder_state {
 
 /* v: the folder's volume; inner: that of the bind's source. Both may be NULL. */
 static enum folder_state classify_volume(struct bind_walk *w, const struct bound_folder *f,
-					 const struct json *v, const struct json *inner)
+					 const struct volume_answer *v,
+					 const struct volume_answer *inner)
 {
 	if (v)
 		return is_folder_in_doubt(w, f, v) ? FOLDER_IN_DOUBT : FOLDER_KNOWN;
-	if (inner && !bind_walk_is_here(w, json_text(w->project->cli->arena, inner, "NodeID")))
+	if (inner && !bind_walk_is_here(w, inner->node_id))
 		return FOLDER_SPLIT;
 	return FOLDER_NEW;
 }
 
 /* own: the name of this checkout's path if that has files, else NULL. */
 static void tell_of_other_folder(const struct bind_walk *w, const struct declared_service *d,
-				 const struct mount *bind, const struct json *v, const char *own)
+				 const struct mount *bind, const struct volume_answer *v,
+				 const char *own)
 {
 	struct cli *cli = w->project->cli;
-	const char *known = json_text(cli->arena, v, "Name");
+	const char *known = v->stored.name;
 	const char *unused = w->host->is_here && own && strcmp(own, known) != 0 ?
 				     ", and not the files here: --folders=checkout takes these" :
 				     ", and not the files here: see 'swarmbox volume ls'";
 
 	if (own || !missing_sources_find_stored(d, bind) || !project_has_deployed(w->project, d))
 		cli_printf(cli, CLI_ERR, "%s uses %s on %s%s\n", d->details->key, bind->source,
-			   json_text(cli->arena, v, "Host"), own ? unused : "");
+			   v->host, own ? unused : "");
 }
 
 /* Points the bind to the volume's path. name: the folder's on this host. */
 static int follow_known_folder(struct bind_walk *w, struct declared_service *d,
-			       const struct stack_bind *b, const char *name, const struct json *v)
+			       const struct stack_bind *b, const char *name,
+			       const struct volume_answer *v)
 {
 	struct arena *a = w->project->cli->arena;
 	struct mount *bind = project_bind_mount(d, b);
-	const char *there = persistent_path(json_text(a, v, "Name")), *here = persistent_path(name);
+	const char *there = persistent_path(v->stored.name), *here = persistent_path(name);
 
-	w->home = json_text(a, v, "NodeID");
+	w->home = v->node_id;
 	bind->source = arena_printf(a, "%s%s", there, bind->source + strlen(here));
 	if (!bind_walk_is_here(w, w->home) ||
 	    strcmp(bind_walk_resolve(w, there), bind_walk_resolve(w, here)) != 0) {
@@ -230,7 +234,7 @@ static int follow_known_folder(struct bind_walk *w, struct declared_service *d,
 		return 0;
 	}
 	/* An empty folder must not stand in for data that is in use, or awaited. */
-	if (json_count(json_get(v, "Users")) || bind_walk_is_lost(v))
+	if (v->users.count || bind_walk_is_lost(v))
 		return 0;
 	return bind_checks_source(w, d, b);
 }
@@ -267,8 +271,8 @@ static int attach_bind(struct bind_walk *w, struct declared_service *d, const st
 	struct mount *bind = project_bind_mount(d, b);
 	const struct bound_folder f = name_folder(w, b, bind->source);
 	const char *source = arena_printf(a, "%s%s", f.path, bind->source + strlen(f.local));
-	const struct json *inner = project_volume_find(w->project, "Name", source);
-	const struct json *v;
+	const struct volume_answer *inner = project_volume_find(w->project, source);
+	const struct volume_answer *v;
 	int err = 0;
 
 	if (checkout_choice_find(w, &f, &v) < 0)
@@ -283,7 +287,7 @@ static int attach_bind(struct bind_walk *w, struct declared_service *d, const st
 	case FOLDER_KNOWN:
 		bind->source = source;
 		err = follow_known_folder(w, d, b, f.name, v);
-		note_volume(w, d, &f, json_text(a, v, "Name"));
+		note_volume(w, d, &f, v->stored.name);
 		break;
 	case FOLDER_NEW:
 		bind->source = source;
@@ -296,14 +300,12 @@ static int attach_bind(struct bind_walk *w, struct declared_service *d, const st
 				  "%s: %s has files here, but %s has used that path before: to use "
 				  "these files, run 'swarmbox volume forget %s --node %s'; to use "
 				  "those, move these away",
-				  b->place, f.path, json_text(a, v, "Host"),
-				  volume_argument(a, f.name), json_text(a, v, "Host"));
+				  b->place, f.path, v->host, volume_argument(a, f.name), v->host);
 	case FOLDER_SPLIT:
 		return errmsg_set(w->msg, ERR_EXISTS, "%s: %s is on %s, but %s is here: first %s",
-				  b->place, source, json_text(a, inner, "Host"), f.name,
-				  json_get(inner, "MoveByHand") ?
-					  json_text(a, inner, "MoveByHand") :
-					  "use 'swarmbox volume move'");
+				  b->place, source, inner->host, f.name,
+				  *inner->move_by_hand ? inner->move_by_hand :
+							 "use 'swarmbox volume move'");
 	}
 	return err;
 }

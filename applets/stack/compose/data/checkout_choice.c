@@ -3,7 +3,6 @@
 #include "applets/stack/compose/data/moved_checkout.h"
 #include "applets/stack/compose/data/release_files.h"
 #include <string.h>
-#include "applets/lib/cli/node_volumes.h"
 #include "base/timefmt.h"
 
 /* Returns the first file for that key that has changed since the last `up`, or NULL. After a
@@ -28,19 +27,18 @@ static const char *find_changed_file(const struct bind_walk *w, const char *key,
 enum left_file { LEFT_UNKNOWN, LEFT_UNCHANGED, LEFT_EDITED };
 
 /* Says what has become of this host's single file since its content has gone to another host. */
-static enum left_file look_at_left_file(const struct bind_walk *w, const struct json *v,
+static enum left_file look_at_left_file(const struct bind_walk *w, const struct volume_answer *v,
 					const char *name, const char *key)
 {
 	const struct project *p = w->project;
-	const struct json *own = node_volumes_holder(v, w->host->node_id);
-	int64_t replaceable_at = 0;
+	const struct holder_answer *own = volume_answer_holder(v, w->host->node_id);
 	struct tar_entry e;
 
-	if (!w->host->is_here || !slice_is(json_string(json_get(v, "Name")), name) ||
-	    time_parse(json_string(json_get(own, "SpareAt")), &replaceable_at) < 0 ||
+	if (!w->host->is_here || !own || !own->replaceable_at ||
+	    strcmp(v->stored.name, name) != 0 ||
 	    p->edge->look(p->cli->arena, name, 1, &e, NULL) < 0)
 		return LEFT_UNKNOWN;
-	if (e.mtime_s == replaceable_at / SECOND_NS)
+	if (e.mtime_s == own->replaceable_at / SECOND_NS)
 		return LEFT_UNCHANGED;
 	/* Each new checkout writes a release's file again, so only its content tells. */
 	return project_path_of_key(key) &&
@@ -52,7 +50,7 @@ static enum left_file look_at_left_file(const struct bind_walk *w, const struct 
 /* The folder that the record has for the key. */
 struct recorded_folder {
 	const char *name; /* of its volume; NULL: the record has none */
-	const struct json *volume; /* NULL: the swarm does not know it */
+	const struct volume_answer *volume; /* NULL: the swarm does not know it */
 	bool is_here; /* on the host where the command runs */
 };
 
@@ -70,8 +68,7 @@ static bool has_nothing_to_lose(struct bind_walk *w, const struct bound_folder *
 	if (persistent_is_tie(old->name))
 		return is_gone || has_files;
 	/* The user has removed the folder after `down`. */
-	if (is_gone && !bind_walk_is_lost(old->volume) &&
-	    !json_count(json_get(old->volume, "Users")))
+	if (is_gone && !bind_walk_is_lost(old->volume) && !old->volume->users.count)
 		return true;
 	/* Apart from that, only a single file that a release has brought gives way to a new one. */
 	if (!has_files || r->is_one_off)
@@ -132,7 +129,7 @@ static void warn_of_left_folder(const struct bind_walk *w, const struct bound_fo
 	if (!persistent_is_tie(old->name))
 		cli_printf(cli, CLI_ERR,
 			   "warning: %s takes the place of %s on %s, whose data stays there\n",
-			   f->name, old->name, json_text(cli->arena, old->volume, "Host"));
+			   f->name, old->name, old->volume->host);
 }
 
 /* Says so only once for each folder. */
@@ -185,7 +182,7 @@ static int check_recorded_data(struct bind_walk *w, const struct bound_folder *f
 static int check_unsent_changes(const struct bind_walk *w, const struct bound_folder *f,
 				const struct recorded_folder *old)
 {
-	const char *host = json_text(w->project->cli->arena, old->volume, "Host");
+	const char *host = old->volume->host;
 
 	if (w->release->options->keeps_host_files > 0 || w->release->is_one_off)
 		return 0;
@@ -210,16 +207,16 @@ static int check_unsent_changes(const struct bind_walk *w, const struct bound_fo
 	return 0;
 }
 
-int checkout_choice_find(struct bind_walk *w, const struct bound_folder *f, const struct json **v)
+int checkout_choice_find(struct bind_walk *w, const struct bound_folder *f,
+			 const struct volume_answer **v)
 {
-	struct cli *cli = w->project->cli;
 	struct recorded_folder old = { .name = labels_get(&w->release->folders, f->key) };
 
 	if (old.name)
-		old.volume = project_volume_find(w->project, "Name", old.name);
+		old.volume = project_volume_find(w->project, old.name);
 	if (old.volume)
-		old.is_here = bind_walk_is_here(w, json_text(cli->arena, old.volume, "NodeID"));
-	*v = project_volume_find(w->project, "Name", f->name);
+		old.is_here = bind_walk_is_here(w, old.volume->node_id);
+	*v = project_volume_find(w->project, f->name);
 	switch (choose_folder(w, f, &old)) {
 	case CHOICE_UNRECORDED:
 	case CHOICE_NO_LOSS:

@@ -1,28 +1,36 @@
 /* Implements data_nodes.h. */
 #include <string.h>
-#include "applets/lib/cli/node_volumes.h"
 #include "applets/stack/compose/data/data_nodes.h"
 #include "applets/stack/compose/data/release_plan.h"
 #include "applets/lib/model/affinity_label.h"
 
-static int has_text(const struct json *object, const char *key, const char *text)
+/* Returns true if tasks would use the holder's data. */
+static bool has_data_that_counts(const struct volume_answer *v, const struct holder_answer *h)
 {
-	return text && slice_is(json_string(json_get(object, key)), text);
+	/* Shared data is on no host. */
+	if (h->is_shared)
+		return false;
+	switch ((enum holder_standing)h->standing) {
+	case HOLDER_HOME:
+		return true;
+	case HOLDER_OWN:
+		return !h->is_empty;
+	case HOLDER_UNSORTED: /* without a home, it may become the home */
+		return !h->is_empty && !*v->node_id;
+	case HOLDER_LEFT:
+	case HOLDER_DOOMED:
+		break;
+	}
+	return false;
 }
 
-void data_nodes_add(struct arena *a, const struct json *v, struct strings *nodes)
+void data_nodes_add(struct arena *a, const struct volume_answer *v, struct strings *nodes)
 {
-	for (const struct json *h = json_first(json_get(v, "Holders")); h; h = json_next(h)) {
-		const int may_count =
-			has_text(h, "Standing", "own") ||
-			(has_text(h, "Standing", "unsorted") && !json_get(v, "NodeID"));
-		const int counts = has_text(h, "Standing", "home") ||
-				   (may_count && !json_is_true(json_get(h, "Empty")));
-
-		if (counts && !json_is_true(json_get(h, "Shared")) &&
-		    !strings_have(nodes, json_text(a, h, "NodeID")))
-			*nodes = strings_with(a, nodes, json_text(a, h, "NodeID"));
-	}
+	if (!v)
+		return;
+	OBJECTS_EACH(holder_answer, h, &v->holders)
+		if (has_data_that_counts(v, h) && !strings_have(nodes, h->node_id))
+			*nodes = strings_with(a, nodes, h->node_id);
 }
 
 /* After `down`, only the name tells whose an anonymous volume is. */
@@ -32,16 +40,11 @@ void data_nodes_add_slots(const struct project *p, const struct declared_service
 	struct arena *a = p->cli->arena;
 	const char *prefix = arena_printf(a, "%s.anonymous.", d->spec->name);
 
-	for (const struct json *v = json_first(p->volumes); v; v = json_next(v)) {
-		int is_own =
-			!d->stored && slice_has_prefix(json_string(json_get(v, "Name")), prefix);
+	OBJECTS_EACH(volume_answer, v, &p->volumes) {
+		int is_own = !d->stored && slice_has_prefix(slice_of(v->stored.name), prefix);
 
-		for (const struct json *u = json_first(json_get(v, "Users")); u; u = json_next(u)) {
-			uint64_t slot = 0;
-
-			is_own |= has_text(u, "Name", d->spec->name) &&
-				  json_to_u64(json_get(u, "Slot"), &slot) == 0 && slot;
-		}
+		OBJECTS_EACH(user_answer, u, &v->users)
+			is_own |= u->slot && strcmp(u->name, d->spec->name) == 0;
 		if (is_own)
 			data_nodes_add(a, v, nodes);
 	}
@@ -79,14 +82,14 @@ static struct strings locate_service(const struct release_plan *r, struct declar
 
 		if (!name)
 			continue;
-		const struct json *v = project_volume_named(p, name);
+		const struct volume_answer *v = project_volume_named(p, name);
 		const struct bind_root *root = release_plan_find_root(r, mount->source);
 
 		names = strings_with(a, &names, name);
 		if (root && root->node_id)
 			nodes = strings_with(a, &nodes, root->node_id);
-		else if (json_get(v, "NodeID"))
-			nodes = strings_with(a, &nodes, json_text(a, v, "NodeID"));
+		else if (v && *v->node_id)
+			nodes = strings_with(a, &nodes, v->node_id);
 		else
 			data_nodes_add(a, v, &nodes);
 	}

@@ -8,7 +8,7 @@
 #include "applets/stack/compose/data/release_plan.h"
 
 /* Adds the ids of the nodes whose data of that volume counts. v may be NULL. */
-void data_nodes_add(struct arena *a, const struct json *v, struct strings *nodes);
+void data_nodes_add(struct arena *a, const struct volume_answer *v, struct strings *nodes);
 /* Adds those for the volumes that each of the service's replicas has of its own. */
 void data_nodes_add_slots(const struct project *p, const struct declared_service *d,
 			  struct strings *nodes);

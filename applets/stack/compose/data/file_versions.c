@@ -437,12 +437,11 @@ int file_versions_check_volumes(const struct project *p, struct errmsg *msg)
 			continue;
 		for (uint32_t i = 0; i < d->container->mounts.count; i++) {
 			const char *name = LIST_AT(&d->container->mounts, struct mount, i)->source;
-			const struct json *v = name ? project_volume_find(p, "Name", name) : NULL;
-			const struct slice question = json_string(json_get(v, "Question"));
+			const struct volume_answer *v = project_volume_find(p, name);
 
-			if (question.len)
-				return errmsg_set(msg, ERR_IN_USE, "%s could not start again: %.*s",
-						  d->details->key, SLICE_ARGS(question));
+			if (v && *v->question)
+				return errmsg_set(msg, ERR_IN_USE, "%s could not start again: %s",
+						  d->details->key, v->question);
 		}
 	}
 	return 0;

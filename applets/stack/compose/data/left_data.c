@@ -11,13 +11,13 @@ static void add_removed_services(const struct project *p, struct list *before)
 	struct arena *a = p->cli->arena;
 	const char *prefix = arena_printf(a, "%s_", p->name);
 
-	for (const struct json *v = json_first(p->volumes); v; v = json_next(v)) {
-		struct slice target = json_string(json_get(v, "Key"));
+	OBJECTS_EACH(volume_answer, v, &p->volumes) {
+		struct slice target = slice_of(v->stored.key);
 		struct service_spec s = { .name = arena_str(a, slice_cut(&target, ':')) };
 		const struct declared_service *d = project_find(p, s.name);
-		const char *name = json_text(a, v, "Name");
+		const char *name = v->stored.name;
 
-		if (persistent_path(name) || json_count(json_get(v, "Users")) ||
+		if (persistent_path(name) || v->users.count ||
 		    (d && (d->stored || !d->is_chosen)) ||
 		    !slice_has_prefix(slice_of(s.name), prefix) ||
 		    strings_have(&p->stack.inactive, s.name + strlen(prefix)))
@@ -68,9 +68,9 @@ static int warn_of_former(const struct release_plan *r, const struct dropped_cha
 		state = FORMER_CHANGES;
 	for (uint32_t i = 0; i < all.count; i++) {
 		const struct dropped *d = LIST_AT(&all, struct dropped, i);
-		const struct json *v = project_volume_named(p, d->name);
+		const struct volume_answer *v = project_volume_named(p, d->name);
 
-		if (!v || json_get(v, "File") || strings_have(&r->moved, d->name) ||
+		if (!v || v->is_file || strings_have(&r->moved, d->name) ||
 		    (state != FORMER_CHANGES && !d->heir) ||
 		    (state == FORMER_IS_GONE && project_volume_named(p, d->heir)))
 			continue;
@@ -138,21 +138,20 @@ static void warn_of_two_hosts(const struct project *p, const struct declared_ser
 {
 	struct arena *a = p->cli->arena;
 	const struct labels folders = persistent_folders(a, d->container);
-	const struct json *first = NULL;
+	const struct volume_answer *first = NULL;
 
-	for (const struct json *v = json_first(p->volumes); v; v = json_next(v)) {
-		const char *name = json_text(a, v, "Name");
+	OBJECTS_EACH(volume_answer, v, &p->volumes) {
+		const char *name = v->stored.name;
 
-		if (!json_get(v, "NodeID") ||
+		if (!*v->node_id ||
 		    !(labels_get(&folders, name) || project_mounts_volume(d->container, name, 0)))
 			continue;
 		first = first ? first : v;
-		if (!slice_is(json_string(json_get(v, "NodeID")), json_text(a, first, "NodeID")))
+		if (strcmp(v->node_id, first->node_id) != 0)
 			cli_printf(p->cli, CLI_ERR,
 				   "warning: %s needs %s on %s, and %s on %s: its new task "
 				   "waits until 'swarmbox volume move' unites them\n",
-				   d->details->key, json_text(a, first, "Name"),
-				   json_text(a, first, "Host"), name, json_text(a, v, "Host"));
+				   d->details->key, first->stored.name, first->host, name, v->host);
 	}
 }
 

@@ -140,7 +140,7 @@ int missing_sources_needs_tie(const struct release_plan *r, const struct declare
 	/* A deployed bind stays what it is, or the tasks would be replaced for nothing. */
 	if (missing_sources_find_stored(d, bind))
 		return labels_get(&had, name) != NULL;
-	if (project_volume_find(r->project, "Name", name))
+	if (project_volume_find(r->project, name))
 		return 1;
 	const bool is_missing_here =
 		r->host->is_here && project_is_missing(r->project, bind->source);

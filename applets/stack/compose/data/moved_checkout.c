@@ -5,7 +5,6 @@
  * missing, too; only its node knows on which disk it has been. */
 #include <string.h>
 
-#include "applets/lib/cli/node_volumes.h"
 #include "applets/lib/cli/volume_query.h"
 #include "applets/lib/cli/volume_ref.h"
 #include "applets/lib/cli/waiting.h"
@@ -41,12 +40,11 @@ static const struct bind_root *find_left_root(const struct release_plan *r, cons
 	if (!project_path_of_key(key) || !known || persistent_is_tie(known) ||
 	    projects_is_own(known))
 		return NULL;
-	const struct json *v = project_volume_find(p, "Name", known);
+	const struct volume_answer *v = project_volume_find(p, known);
 	const char *local = project_path_local(p, project_path_of_key(key));
 	const struct bind_root *root = release_plan_find_root(r, local);
 
-	return root && root->is_used &&
-			       slice_is(json_string(json_get(v, "NodeID")), r->host->node_id) &&
+	return root && root->is_used && v && strcmp(v->node_id, r->host->node_id) == 0 &&
 			       is_path_vacant(p, known) && !project_is_missing(p, local) ?
 		       root :
 		       NULL;
@@ -87,15 +85,13 @@ static int is_older_copy(const struct release_plan *r, const char *key)
 {
 	const struct project *p = r->project;
 	const char *local = project_path_local(p, project_path_of_key(key));
-	const struct json *v = project_volume_find(p, "Name", labels_get(&r->folders, key));
+	const struct volume_answer *v = project_volume_find(p, labels_get(&r->folders, key));
 	const int64_t born_ns = p->edge->birth ? (int64_t)p->edge->birth(local) : 0;
-	int64_t known_ns = 0;
 
-	if (json_get(v, "File")) /* editors and programs replace a file as a whole */
+	/* Editors and programs replace a file as a whole. */
+	if (!v || v->is_file)
 		return 0;
-	if (time_parse(json_string(json_get(v, "CreatedAt")), &known_ns) < 0)
-		return 0;
-	return born_ns > known_ns && born_ns < find_last_use_ns(p);
+	return born_ns > v->stored.meta.created_at && born_ns < find_last_use_ns(p);
 }
 
 /* One folder's data also speaks for the others that have left, which may never have had any. */
@@ -127,21 +123,21 @@ static int look_at_left_folder(void *context, struct arena *a, struct errmsg *ms
 {
 	struct left_folder *x = context;
 	const struct project *p = x->release->project;
-	const struct json *v = NULL;
+	struct volume_answer v;
 	int err = volume_query_measure(p->cli, x->api_path, VOLUME_QUERY_MEASURE_MS, nullptr);
 
 	if (err == 0)
-		err = cli_get(p->cli, a, x->api_path, &v, msg);
+		err = volume_query_get(p->cli, a, x->api_path, &v, msg);
 	if (err < 0)
 		return err;
-	const struct json *h = node_volumes_holder(v, x->release->host->node_id);
-	const struct slice why = json_string(json_get(h, "Err"));
+	const struct holder_answer *h = volume_answer_holder(&v, x->release->host->node_id);
+	const struct slice why = slice_of(h ? h->err : nullptr);
 
 	x->has_vanished = slice_is(why, VANISHED_GONE) || slice_is(why, VANISHED_BARE);
 	/* A folder that was only emptied gets no such report. */
-	return why.len || !json_is_true(json_get(h, "Seen")) ||
+	return !h || why.len || !h->is_seen ||
 	       (!project_is_missing(p, x->known) && ++x->looks >= EMPTY_LOOKS) ||
-	       !slice_is(json_string(json_get(h, "NodeState")), "ready");
+	       h->node_state != HOLDER_NODE_READY;
 }
 
 int moved_checkout_is_here(const struct release_plan *r, const char *key)

@@ -1,7 +1,6 @@
 /* Implements own_folder.h. */
 #include <assert.h>
 #include <string.h>
-#include "applets/lib/cli/node_volumes.h"
 #include "applets/stack/compose/data/own_folder.h"
 #include "applets/stack/compose/data/missing_sources.h"
 #include "applets/stack/compose/data/past_releases.h"
@@ -14,7 +13,7 @@ struct past {
 	int is_own;
 	int has_own_data; /* in a writable folder */
 	const char *own_node; /* the id of the node with the own folder's part, or NULL */
-	const struct json *data; /* a volume in a checkout */
+	const struct volume_answer *data; /* a volume in a checkout */
 	const char
 		*in_checkout; /* where that checkout has the inferred; NULL: its parts lie apart */
 	int has_tie;
@@ -37,13 +36,12 @@ static const char *infer_root(struct arena *a, const struct bind_root *root, con
 static const char *find_own_node(const struct project *p, const char *source)
 {
 	struct arena *a = p->cli->arena;
-	const struct json *v =
-		project_volume_find(p, "Name",
-				    projects_version_of(source).len ?
-					    projects_folder(a, p->name, "/" PROJECTS_RELEASES) :
-					    source);
+	const struct volume_answer *v =
+		project_volume_find(p, projects_version_of(source).len ?
+					       projects_folder(a, p->name, "/" PROJECTS_RELEASES) :
+					       source);
 
-	return v ? json_text(a, v, "NodeID") : NULL;
+	return v ? v->node_id : NULL;
 }
 
 static struct past read_past(const struct release_plan *r, const struct bind_root *root)
@@ -71,11 +69,11 @@ static struct past read_past(const struct release_plan *r, const struct bind_roo
 								     slice_of(inferred)) ?
 						   inferred :
 						   NULL;
-			past.data = project_volume_find(p, "Name", f->value);
+			past.data = project_volume_find(p, f->value);
 		}
 	}
-	if (!past.data && !past.is_own && project_volume_find(p, "Name", root->local))
-		past = (struct past){ .data = project_volume_find(p, "Name", root->local),
+	if (!past.data && !past.is_own && project_volume_find(p, root->local))
+		past = (struct past){ .data = project_volume_find(p, root->local),
 				      .in_checkout = root->local };
 	return past;
 }
@@ -121,10 +119,9 @@ static bool is_file_gone(const struct bind_root *root, const struct past *past)
 {
 	if (!root->is_file || !root->files.count)
 		return false;
-	if (!slice_is(json_string(json_get(past->data, "Name")), past->in_checkout))
+	if (!slice_is(slice_of(past->data->stored.name), past->in_checkout))
 		return false;
-	return !json_get(past->data, "File") ||
-	       slice_is(json_string(json_get(past->data, "State")), "lost");
+	return !past->data->is_file || past->data->state == VOLUME_STATE_LOST;
 }
 
 /* For --folders=swarm: finds the data that the own folder begins with. That is the recorded
@@ -132,8 +129,6 @@ static bool is_file_gone(const struct bind_root *root, const struct past *past)
 static int choose_data_to_adopt(const struct release_plan *r, struct bind_root *root,
 				const struct past *past, struct errmsg *msg)
 {
-	struct arena *a = r->project->cli->arena;
-
 	if (past->data && (!past->in_checkout || past->is_own))
 		return errmsg_set(
 			msg, ERR_UNSUPPORTED,
@@ -142,7 +137,7 @@ static int choose_data_to_adopt(const struct release_plan *r, struct bind_root *
 			root->bind->place, root->path);
 	if (past->data) {
 		root->adopted = is_file_gone(root, past) ? NULL : past->in_checkout;
-		root->node_id = json_text(a, past->data, "NodeID");
+		root->node_id = past->data->node_id;
 	} else if (!past->is_own && r->host->is_here && release_files_find_data(r, root, 0)) {
 		root->adopted = root->local;
 		root->node_id = r->host->node_id;
@@ -150,15 +145,17 @@ static int choose_data_to_adopt(const struct release_plan *r, struct bind_root *
 	return 0;
 }
 
-static int is_folder_empty(struct arena *a, const struct json *v)
+static bool is_folder_empty(const struct volume_answer *v)
 {
-	return json_is_true(json_get(node_volumes_holder(v, json_text(a, v, "NodeID")), "Empty"));
+	const struct holder_answer *home = volume_answer_holder(v, v->node_id);
+
+	return home && home->is_empty;
 }
 
 /* Returns true if tasks may have written to what the swarm has at `was`. */
 static bool may_have_writes(const struct project *p, const struct bind_root *root, const char *was)
 {
-	const struct json *v = project_volume_find(p, "Name", was);
+	const struct volume_answer *v = project_volume_find(p, was);
 
 	/* The nodes report nothing about a single version. */
 	if (projects_version_of(was).len)
@@ -166,7 +163,7 @@ static bool may_have_writes(const struct project *p, const struct bind_root *roo
 	if (!v)
 		return false;
 	/* A file may replace the empty folder that `up` has made for its missing source. */
-	return !(root->is_file && !root->adopted && is_folder_empty(p->cli->arena, v));
+	return !(root->is_file && !root->adopted && is_folder_empty(v));
 }
 
 /* Settles whether a writable root is a file or a folder, if the checkout and the swarm disagree. */
@@ -182,10 +179,9 @@ static int choose_kind(const struct release_plan *r, struct bind_root *root, str
 	/* The root begins afresh. */
 	if (!root->adopted && !projects_is_own(was))
 		return 0;
+	const struct volume_answer *v = project_volume_find(p, was);
 	const bool was_file =
-		projects_version_of(was).len ?
-			!digest || release_is_file(digest) :
-			json_get(project_volume_find(p, "Name", was), "File") != nullptr;
+		projects_version_of(was).len ? !digest || release_is_file(digest) : v && v->is_file;
 
 	if (was_file == root->is_file)
 		return 0;
@@ -256,7 +252,7 @@ static int check_own_root(const struct release_plan *r, const struct bind_root *
 			  struct errmsg *msg)
 {
 	const struct project *p = r->project;
-	const struct json *v = project_volume_find(p, "Name", root->volume);
+	const struct volume_answer *v = project_volume_find(p, root->volume);
 	struct tar_entry e;
 
 	if (root->why_unsent)
@@ -334,7 +330,7 @@ static int check_changed_bind(const struct release_plan *r, const struct bind_ro
 	if (strcmp(past->in_checkout, root->local) == 0)
 		return 0;
 	/* The other checkout is gone, or is this one under another name. */
-	if (p->edge->look(a, json_text(a, past->data, "Name"), 1, &e, nullptr) < 0)
+	if (!past->data || p->edge->look(a, past->data->stored.name, 1, &e, nullptr) < 0)
 		return 0;
 	if (strcmp(p->edge->resolve(a, past->in_checkout), p->edge->resolve(a, root->local)) == 0)
 		return 0;
@@ -346,16 +342,17 @@ static int check_changed_bind(const struct release_plan *r, const struct bind_ro
 }
 
 /* v: its volume, or NULL. */
-static void read_tracked(const struct release_plan *r, struct bind_root *root, const struct json *v)
+static void read_tracked(const struct release_plan *r, struct bind_root *root,
+			 const struct volume_answer *v)
 {
 	struct arena *a = r->project->cli->arena;
-	const struct json *h = node_volumes_holder(v, root->node_id);
+	const struct holder_answer *h = volume_answer_holder(v, root->node_id);
 
-	if (r->is_one_off || !slice_is(json_string(json_get(h, "NodeState")), "ready"))
+	if (r->is_one_off || !h || h->node_state != HOLDER_NODE_READY)
 		return;
-	root->is_off_record = json_is_true(json_get(h, "HasChangedFiles"));
-	for (const struct json *e = json_first(json_get(h, "Tracked")); e; e = json_next(e)) {
-		const char *version = arena_str(a, json_string(e));
+	root->is_off_record = h->has_changed_files && *h->has_changed_files;
+	for (uint32_t i = 0; i < h->tracked.count; i++) {
+		const char *version = h->tracked.items[i];
 
 		root->tracked = strings_with(a, &root->tracked, version);
 		root->is_off_record |= strcmp(version, tracked_version(a, tracked_bind(a, version),
@@ -365,22 +362,19 @@ static void read_tracked(const struct release_plan *r, struct bind_root *root, c
 
 /* Sets the node of a root in the own folder, as far as its data tells. v: its volume, or NULL. */
 static int choose_node(const struct release_plan *r, struct bind_root *root,
-		       const struct past *past, const struct json *v, struct errmsg *msg)
+		       const struct past *past, const struct volume_answer *v, struct errmsg *msg)
 {
-	struct arena *a = r->project->cli->arena;
-
 	/* A new writable root takes data over from the own folder's other parts. */
 	if (!root->adopted && root->is_written && !labels_get(&r->folders, root->key))
 		root->node_id = past->own_node;
 	if (!v)
 		return 0;
-	if (root->node_id && strcmp(root->node_id, json_text(a, v, "NodeID")) != 0)
+	if (root->node_id && strcmp(root->node_id, v->node_id) != 0)
 		return errmsg_set(msg, ERR_EXISTS,
 				  "%s: the data of %s is on another host than %s: first bring "
 				  "the folder that has it now to %s, with 'swarmbox volume move'",
-				  root->bind->place, root->path, root->volume,
-				  json_text(a, v, "Host"));
-	root->node_id = json_text(a, v, "NodeID");
+				  root->bind->place, root->path, root->volume, v->host);
+	root->node_id = v->node_id;
 	return 0;
 }
 
@@ -396,7 +390,7 @@ static int put_in_own_folder(struct release_plan *r, struct bind_root *root,
 	assert(root->source && root->volume);
 	if (check_own_root(r, root, msg) < 0)
 		return ERR_INVALID;
-	const struct json *v = project_volume_find(r->project, "Name", root->volume);
+	const struct volume_answer *v = project_volume_find(r->project, root->volume);
 
 	root->is_new = !v;
 	if (choose_node(r, root, past, v, msg) < 0)

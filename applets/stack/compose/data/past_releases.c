@@ -11,12 +11,11 @@ enum { EARLIER_BYTES_MAX = 128 << 10 };
 static const char *read_replaced(const struct release_plan *r, const struct bind_root *root)
 {
 	const char *name = root->volume ? root->volume : labels_get(&r->next.folders, root->key);
-	const struct json *v = name ? project_volume_find(r->project, "Name", name) : NULL;
-	uint64_t generation;
+	const struct volume_answer *v = project_volume_find(r->project, name);
 
-	if (json_to_u64(json_get(v, "Replaced"), &generation) < 0)
+	if (!v || !v->stored.replaced)
 		return NULL;
-	return arena_printf(r->project->cli->arena, "%ju", generation);
+	return arena_printf(r->project->cli->arena, "%ju", v->stored.replaced);
 }
 
 int past_releases_is_replaced(const struct release_plan *r, const struct bind_root *root)

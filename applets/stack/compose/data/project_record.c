@@ -58,7 +58,7 @@ static void derive_folders(struct release_plan *r)
 		all = labels_with(a, &all, f->key, f->value);
 	for (const struct label *f = all.items; f < all.items + all.count; f++) {
 		if (persistent_path(f->value) &&
-		    (projects_is_own(f->value) || project_volume_find(p, "Name", f->value)))
+		    (projects_is_own(f->value) || project_volume_find(p, f->value)))
 			r->folders = labels_with(a, &r->folders, f->key, f->value);
 	}
 }

@@ -309,11 +309,12 @@ static int fits_in_tree(struct projection *x, const struct declared_service *d,
 static int has_own_data(const struct project *p, const char *source)
 {
 	const char *key = project_path_key(p, source);
-	struct arena *a = p->cli->arena;
 
-	for (const struct json *v = json_first(p->volumes); v && key; v = json_next(v)) {
-		if (projects_is_own(json_text(a, v, "Name")) && *json_text(a, v, "Key") &&
-		    host_path_is_within(key, json_text(a, v, "Key")))
+	if (!key)
+		return 0;
+	OBJECTS_EACH(volume_answer, v, &p->volumes) {
+		if (projects_is_own(v->stored.name) && slice_of(v->stored.key).len &&
+		    host_path_is_within(key, v->stored.key))
 			return 1;
 	}
 	return 0;

@@ -592,9 +592,9 @@ static int may_lack_files(const struct bind_root *root, const struct list *tasks
 
 static int is_lost(const struct project *p, const struct bind_root *root)
 {
-	return slice_is(
-		json_string(json_get(project_volume_find(p, "Name", root->volume), "State")),
-		"lost");
+	const struct volume_answer *v = project_volume_find(p, root->volume);
+
+	return v && v->state == VOLUME_STATE_LOST;
 }
 
 /* Lists and checks all roots; or only those whose data has just been copied. */
@@ -835,9 +835,10 @@ static void copy_new_versions(const struct release_plan *r)
 
 	RELEASE_EACH_ROOT(r, root)
 	{
-		const struct json *copy = json_get(project_volume_named(p, root->volume), "Copy");
+		const struct volume_answer *v = project_volume_named(p, root->volume);
+		const bool has_peer = v && v->stored.copy && v->stored.copy->peer;
 
-		if (!projects_is_releases(root->volume) || !json_get(copy, "NodeID") ||
+		if (!projects_is_releases(root->volume) || !has_peer ||
 		    (!root->is_outdated &&
 		     slice_is(slice_of(labels_get(&r->folders, root->key)), root->source)))
 			continue;

@@ -52,8 +52,8 @@ const char *same_application_find_volume(const struct release_plan *r, const str
 
 	if (!r->stored.meta.id) /* nothing tells where the project came from */
 		return NULL;
-	for (const struct json *v = json_first(p->volumes); v; v = json_next(v)) {
-		const char *name = json_text(p->cli->arena, v, "Name");
+	OBJECTS_EACH(volume_answer, v, &p->volumes) {
+		const char *name = v->stored.name;
 
 		if (volume_owner_lists_volume(names, name) && volume_owner_has_mounted(p, v))
 			return arena_printf(p->cli->arena, "volume %s", name);
@@ -71,12 +71,12 @@ static struct strings list_wanted_volumes(const struct project *p)
 		for (uint32_t i = 0; i < d->container->mounts.count; i++) {
 			const struct mount *mount = LIST_AT(&d->container->mounts, struct mount, i);
 			const char *key = persistent_anonymous_key(a, d->spec->name, mount->target);
-			const struct json *v = persistent_is_nameless(mount) ?
-						       project_volume_find(p, "Key", key) :
-						       NULL;
+			const struct volume_answer *v = persistent_is_nameless(mount) ?
+								project_volume_find_key(p, key) :
+								NULL;
 
 			if (v)
-				names = strings_with(a, &names, json_text(a, v, "Name"));
+				names = strings_with(a, &names, v->stored.name);
 			else if (mount->source && volume_is_declared(mount))
 				names = strings_with(a, &names, mount->source);
 		}

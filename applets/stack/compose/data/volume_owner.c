@@ -1,6 +1,6 @@
 /* Implements volume_owner.h.
  *
- * Easy to get wrong: "Stacks" begins with level 7, and with a volume's next task. Until then, only
+ * Easy to get wrong: a volume's `stacks` begin with level 7, and with a volume's next task. Until then, only
  * the labels of the last mount name a project, and a volume of which each node has its own lacks
  * even those. */
 #include "applets/stack/compose/data/volume_owner.h"
@@ -47,50 +47,41 @@ static struct strings list_declared_volumes(const struct project *p)
 
 /* ---- what the swarm knows ---- */
 
-static struct slice stack_of_last_mount(const struct json *volume)
+static struct slice stack_of_last_mount(const struct volume_answer *volume)
 {
-	return json_string(json_get(json_get(volume, "Labels"), VOLUME_STACK_LABEL));
+	return slice_of(labels_get(&volume->stored.labels, VOLUME_STACK_LABEL));
 }
 
-static bool has_any_stack(const struct json *volume)
+static bool has_any_stack(const struct volume_answer *volume)
 {
-	return json_get(volume, "Stacks") || stack_of_last_mount(volume).len;
+	return volume->stored.stacks.count || stack_of_last_mount(volume).len;
 }
 
-bool volume_owner_has_mounted(const struct project *p, const struct json *volume)
+bool volume_owner_has_mounted(const struct project *p, const struct volume_answer *volume)
 {
-	const struct slice key = json_string(json_get(volume, "Key"));
+	const struct slice key = slice_of(volume->stored.key);
 
-	for (const struct json *e = json_first(json_get(volume, "Stacks")); e; e = json_next(e)) {
-		if (slice_is(json_string(e), p->name))
-			return true;
-	}
+	if (strings_have(&volume->stored.stacks, p->name))
+		return true;
 	/* An anonymous volume has no labels, but its key begins with its service's name. */
 	return slice_is(stack_of_last_mount(volume), p->name) ||
 	       slice_has_prefix(key, arena_printf(p->cli->arena, "%s_", p->name));
 }
 
-static bool has_standing(const struct json *holder, enum holder_standing standing)
-{
-	return slice_is(json_string(json_get(holder, "Standing")), holder_standing_names[standing]);
-}
-
 /* Only a swarm marks a volume. */
-static bool has_mark(const struct json *holder)
+static bool has_mark(const struct holder_answer *holder)
 {
-	uint64_t generation = 0;
-
-	return json_to_u64(json_get(holder, "Generation"), &generation) == 0 && generation;
+	return holder->generation != 0;
 }
 
-static bool is_blank_holder(const struct json *holder)
+static bool is_blank_holder(const struct holder_answer *holder)
 {
-	return json_is_true(json_get(holder, "Empty")) && !has_mark(holder);
+	return holder->is_empty && !has_mark(holder);
 }
 
-static bool is_on_this_host(const struct volume_owner *o, const struct json *holder)
+static bool is_on_this_host(const struct volume_owner *o, const struct holder_answer *holder)
 {
-	return slice_is(json_string(json_get(holder, "NodeID")), o->node_id);
+	return slice_is(slice_of(holder->node_id), o->node_id);
 }
 
 static const char *add_to_list(struct arena *a, const char *list, const char *separator,
@@ -126,7 +117,7 @@ int volume_owner_read(const struct project *p, struct volume_owner *o, struct er
 
 /* The managers learn only from a node's next report that a task has made a volume there. */
 static bool has_task_on_holder(const struct volume_owner *o, const char *name,
-			       const struct json *holder)
+			       const struct holder_answer *holder)
 {
 	for (uint32_t i = 0; i < o->tasks.count; i++) {
 		const struct task *t = LIST_AT(&o->tasks, struct task, i);
@@ -134,7 +125,7 @@ static bool has_task_on_holder(const struct volume_owner *o, const char *name,
 
 		if (!c || !t->status.container_status)
 			continue;
-		if (!slice_equal(slice_of(t->node_id), json_string(json_get(holder, "NodeID"))))
+		if (!slice_is(slice_of(t->node_id), holder->node_id))
 			continue;
 		for (uint32_t k = 0; k < c->mounts.count; k++) {
 			const char *source = LIST_AT(&c->mounts, struct mount, k)->source;
@@ -148,21 +139,21 @@ static bool has_task_on_holder(const struct volume_owner *o, const char *name,
 }
 
 /* Returns true if the project has mounted the data of that host. */
-static bool has_had_holder(const struct volume_owner *o, const struct json *volume,
-			   const struct json *holder)
+static bool has_had_holder(const struct volume_owner *o, const struct volume_answer *volume,
+			   const struct holder_answer *holder)
 {
 	const struct project *p = o->project;
 
-	if (has_task_on_holder(o, json_text(p->cli->arena, volume, "Name"), holder))
+	if (has_task_on_holder(o, volume->stored.name, holder))
 		return true;
 	/* The managers do not follow who mounts NFS, or another driver's volume. */
-	if (json_is_true(json_get(holder, "Shared")) && o->is_known)
+	if (holder->is_shared && o->is_known)
 		return true;
 	/* Where each node has its own volume, only the tasks tell the hosts apart. */
-	if (has_standing(holder, HOLDER_OWN) && o->tasks.count && !is_blank_holder(holder))
+	if (holder->standing == HOLDER_OWN && o->tasks.count && !is_blank_holder(holder))
 		return false;
 	/* After `down`, nothing tells whose such a volume is, so a known project may have it. */
-	if (has_standing(holder, HOLDER_OWN) && !has_any_stack(volume))
+	if (holder->standing == HOLDER_OWN && !has_any_stack(volume))
 		return o->is_known;
 	if (!volume_owner_has_mounted(p, volume))
 		return false;
@@ -171,10 +162,10 @@ static bool has_had_holder(const struct volume_owner *o, const struct json *volu
 		return true;
 	/* Data that has stayed behind is ours if a swarm has marked it, or has failed to delete
 	 * it. */
-	if (has_standing(holder, HOLDER_LEFT))
-		return has_mark(holder) || json_get(holder, "Err");
+	if (holder->standing == HOLDER_LEFT)
+		return has_mark(holder) || *holder->err;
 	/* Data that the managers have only found there may be anyone's. */
-	return !has_standing(holder, HOLDER_UNSORTED);
+	return holder->standing != HOLDER_UNSORTED;
 }
 
 /* Older managers would ignore the hosts to spare. */
@@ -183,25 +174,25 @@ static bool can_spare_hosts(struct cli *cli)
 	return swarm_level_read(cli) >= VOLUME_STACKS_LEVEL;
 }
 
-bool volume_owner_may_delete(const struct volume_owner *o, const struct json *volume,
+bool volume_owner_may_delete(const struct volume_owner *o, const struct volume_answer *volume,
 			     const char **spared)
 {
 	struct cli *cli = o->project->cli;
 	struct arena *a = cli->arena;
-	const char *name = json_text(a, volume, "Name"), *hosts = NULL;
+	const char *name = volume->stored.name, *hosts = NULL;
 	bool has_own = false, spares_home = false;
 
 	*spared = NULL;
-	for (const struct json *h = json_first(json_get(volume, "Holders")); h; h = json_next(h)) {
-		if (has_standing(h, HOLDER_DOOMED))
+	OBJECTS_EACH(holder_answer, h, &volume->holders) {
+		if (h->standing == HOLDER_DOOMED)
 			continue;
 		if (is_on_this_host(o, h) || has_had_holder(o, volume, h)) {
 			has_own = true;
 			continue;
 		}
-		spares_home |= has_standing(h, HOLDER_HOME);
-		*spared = add_to_list(a, *spared, ",", json_text(a, h, "NodeID"));
-		hosts = add_to_list(a, hosts, " and ", json_text(a, h, "Host"));
+		spares_home |= h->standing == HOLDER_HOME;
+		*spared = add_to_list(a, *spared, ",", h->node_id);
+		hosts = add_to_list(a, hosts, " and ", h->host);
 	}
 	if (!hosts) /* without holders, a node may still have a copy */
 		return has_own || volume_owner_has_mounted(o->project, volume);
@@ -221,12 +212,12 @@ bool volume_owner_may_delete(const struct volume_owner *o, const struct json *vo
 
 /* ---- taking over ---- */
 
-static bool is_used_by_project(const struct project *p, const struct json *volume)
+static bool is_used_by_project(const struct project *p, const struct volume_answer *volume)
 {
-	for (const struct json *u = json_first(json_get(volume, "Users")); u; u = json_next(u)) {
+	OBJECTS_EACH(user_answer, u, &volume->users) {
 		for (const struct service *s = p->services; s < p->services + p->service_count;
 		     s++) {
-			if (slice_is(json_string(json_get(u, "ServiceID")), s->meta.id))
+			if (strcmp(u->service_id, s->meta.id) == 0)
 				return true;
 		}
 	}
@@ -234,31 +225,29 @@ static bool is_used_by_project(const struct project *p, const struct json *volum
 }
 
 /* An import, a restore or `volume forget` has chosen the content. */
-static bool is_chosen_by_operator(const struct json *volume)
+static bool is_chosen_by_operator(const struct volume_answer *volume)
 {
-	return json_get(volume, "Replaced") || json_get(volume, "Import") ||
-	       json_get(volume, "Arrival");
+	return volume->stored.replaced || volume->stored.import || volume->stored.arrival;
 }
 
 /* Returns true if tasks could get the holder's data, and no project has had that data. */
-static bool is_strange_holder(const struct volume_owner *o, const struct json *volume,
-			      const struct json *holder)
+static bool is_strange_holder(const struct volume_owner *o, const struct volume_answer *volume,
+			      const struct holder_answer *holder)
 {
 	if (is_on_this_host(o, holder) || is_blank_holder(holder))
 		return false;
 	/* A home is strange if no operator has chosen it, and both the volume and the project are
 	 * new to the swarm. */
-	if (has_standing(holder, HOLDER_HOME))
+	if (holder->standing == HOLDER_HOME)
 		return !is_chosen_by_operator(volume) && !has_any_stack(volume) && !o->is_known;
-	if (json_get(volume, "NodeID")) /* tasks go to the home, or the managers ask */
+	if (*volume->node_id) /* tasks go to the home, or the managers ask */
 		return false;
-	if (has_standing(holder, HOLDER_OWN))
+	if (holder->standing == HOLDER_OWN)
 		return !has_any_stack(volume) && !o->is_known;
-	if (json_is_true(json_get(holder, "Shared"))) /* that data is on no host */
+	if (holder->is_shared) /* that data is on no host */
 		return false;
 	/* Found data may become the home. It is known only if a stack's task has marked it. */
-	return has_standing(holder, HOLDER_UNSORTED) &&
-	       !(has_mark(holder) && has_any_stack(volume));
+	return holder->standing == HOLDER_UNSORTED && !(has_mark(holder) && has_any_stack(volume));
 }
 
 const char *volume_owner_warn_of_takeover(const struct volume_owner *o)
@@ -268,15 +257,14 @@ const char *volume_owner_warn_of_takeover(const struct volume_owner *o)
 	const struct strings declared = list_declared_volumes(p);
 	const char *step = NULL;
 
-	for (const struct json *v = json_first(p->volumes); v; v = json_next(v)) {
-		const char *name = json_text(a, v, "Name"), *hosts = NULL;
+	OBJECTS_EACH(volume_answer, v, &p->volumes) {
+		const char *name = v->stored.name, *hosts = NULL;
 
 		if (!volume_owner_lists_volume(&declared, name) || is_used_by_project(p, v))
 			continue;
-		for (const struct json *h = json_first(json_get(v, "Holders")); h;
-		     h = json_next(h)) {
+		OBJECTS_EACH(holder_answer, h, &v->holders) {
 			if (is_strange_holder(o, v, h))
-				hosts = add_to_list(a, hosts, " and ", json_text(a, h, "Host"));
+				hosts = add_to_list(a, hosts, " and ", h->host);
 		}
 		if (!hosts)
 			continue;

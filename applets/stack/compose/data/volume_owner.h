@@ -8,7 +8,7 @@
  * must have mounted the data. `down -v` spares the other hosts (has_had_holder), and `up` asks
  * before it takes their data (is_strange_holder).
  *
- * A volume is an entry of GET /swarm/volumes, and a holder is a host that has data under its name.
+ * A holder is a host that has data under its name.
  * Errors are as in project/project.h. docs/reference/volumes.md has the rules that users see.
  */
 #ifndef SB_APPLETS_STACK_COMPOSE_DATA_VOLUME_OWNER_H
@@ -26,13 +26,13 @@ struct volume_owner {
 /* Returns true if the name is among these, where "data.{{.Task.Slot}}" stands for "data.2", too. */
 bool volume_owner_lists_volume(const struct strings *names, const char *name);
 /* Returns true if the swarm remembers that the project has mounted the volume. */
-bool volume_owner_has_mounted(const struct project *p, const struct json *volume);
+bool volume_owner_has_mounted(const struct project *p, const struct volume_answer *volume);
 
 /* Fills in *o. Call it before the command removes services. */
 int volume_owner_read(const struct project *p, struct volume_owner *o, struct errmsg *msg);
 /* Returns true if the project may delete the volume, and names the hosts where it stays.
  * *spared: their nodes' ids with commas, for change_options.spared; or NULL. */
-bool volume_owner_may_delete(const struct volume_owner *o, const struct json *volume,
+bool volume_owner_may_delete(const struct volume_owner *o, const struct volume_answer *volume,
 			     const char **spared);
 /* Names the data on other hosts that the chosen services would take although no project has had it.
  * Returns that step for cli_require_consent, or NULL. Needs project->volumes, and no tasks. */

@@ -14,6 +14,7 @@
 #include "applets/lib/cli/objects.h"
 #include "applets/lib/model/condition.h"
 #include "applets/lib/model/persistent.h"
+#include "applets/lib/model/volume_answer.h"
 #include "applets/stack/compose/compose.h"
 #include "applets/stack/deploy/stack.h"
 
@@ -71,7 +72,7 @@ struct project {
 	const char *new_network; /* the name of a network that `up` has replaced, or NULL */
 	struct service *services; /* the stack's, in the swarm */
 	uint32_t service_count;
-	const struct json *volumes; /* after project_read_volumes */
+	struct list volumes; /* struct volume_answer, after project_read_volumes */
 	struct strings new_needs; /* from home_choice_label: services that begin to need a host */
 	struct list one_offs; /* struct service: those of `run`, which `services` lacks */
 };

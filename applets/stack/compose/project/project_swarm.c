@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "applets/lib/cli/prefetch.h"
+#include "applets/lib/cli/volume_query.h"
 #include "applets/stack/compose/project/project.h"
 #include "applets/stack/deploy/stack_reading.h"
 #include "base/id.h"
@@ -36,7 +37,8 @@ static const char *path_of_volumes(const struct project *p, struct strings names
 
 int project_read_volumes(struct project *p, const struct strings *names, struct errmsg *msg)
 {
-	return cli_get(p->cli, p->cli->arena, path_of_volumes(p, *names), &p->volumes, msg);
+	return volume_query_list(p->cli, p->cli->arena, path_of_volumes(p, *names), &p->volumes,
+				 msg);
 }
 
 int project_read_for_up(struct project *p, struct errmsg *msg)

@@ -1,50 +1,54 @@
 /* Implements project_volumes.h. */
 #include "applets/stack/compose/project/project_volumes.h"
-#include "applets/lib/cli/node_volumes.h"
 
-const struct json *project_volume_find(const struct project *p, const char *field, const char *text)
+const struct volume_answer *project_volume_named(const struct project *p, const char *name)
 {
-	const struct json *best = NULL;
-
-	for (const struct json *v = json_first(p->volumes); v; v = json_next(v)) {
-		if (!slice_is(json_string(json_get(v, field)), text) || !json_get(v, "NodeID"))
-			continue;
-		if (json_count(json_get(v, "Users")))
+	OBJECTS_EACH(volume_answer, v, &p->volumes)
+		if (name && strcmp(v->stored.name, name) == 0)
 			return v;
-		if (!best || slice_compare(json_string(json_get(v, "CreatedAt")),
-					   json_string(json_get(best, "CreatedAt"))) > 0)
+	return nullptr;
+}
+
+const struct volume_answer *project_volume_find(const struct project *p, const char *name)
+{
+	const struct volume_answer *v = project_volume_named(p, name);
+
+	return v && *v->node_id ? v : nullptr;
+}
+
+const struct volume_answer *project_volume_find_key(const struct project *p, const char *key)
+{
+	const struct volume_answer *best = nullptr;
+
+	OBJECTS_EACH(volume_answer, v, &p->volumes) {
+		if (!slice_is(slice_of(v->stored.key), key) || !*v->node_id)
+			continue;
+		if (v->users.count)
+			return v;
+		if (!best || v->stored.meta.created_at > best->stored.meta.created_at)
 			best = v;
 	}
 	return best;
 }
 
-const struct json *project_volume_named(const struct project *p, const char *name)
-{
-	const struct json *v = json_first(p->volumes);
-
-	while (v && !(name && slice_is(json_string(json_get(v, "Name")), name)))
-		v = json_next(v);
-	return v;
-}
-
 const char *project_volume_find_node(const struct project *p)
 {
-	for (const struct json *v = json_first(p->volumes); v; v = json_next(v)) {
-		struct slice key = json_string(json_get(v, "Key"));
+	OBJECTS_EACH(volume_answer, v, &p->volumes) {
+		struct slice key = slice_of(v->stored.key);
 
-		if (slice_is(slice_cut(&key, ':'), p->name) && json_get(v, "NodeID"))
-			return json_text(p->cli->arena, v, "NodeID");
+		if (slice_is(slice_cut(&key, ':'), p->name) && *v->node_id)
+			return v->node_id;
 	}
 	return NULL;
 }
 
 const char *project_volume_host(const struct project *p, const char *node_id)
 {
-	for (const struct json *v = json_first(p->volumes); v; v = json_next(v)) {
-		const struct json *h = node_id ? node_volumes_holder(v, node_id) : NULL;
+	OBJECTS_EACH(volume_answer, v, &p->volumes) {
+		const struct holder_answer *h = volume_answer_holder(v, node_id);
 
 		if (h)
-			return json_text(p->cli->arena, h, "Host");
+			return h->host;
 	}
 	return node_id;
 }

@@ -1,17 +1,18 @@
 /* project_volumes.h - searches the swarm's volumes that project_read_volumes has read. Pure.
  *
- * A volume is an entry of GET /swarm/volumes, and is borrowed from p->volumes.
+ * Each volume is borrowed from p->volumes.
  */
 #ifndef SB_APPLETS_STACK_COMPOSE_PROJECT_PROJECT_VOLUMES_H
 #define SB_APPLETS_STACK_COMPOSE_PROJECT_PROJECT_VOLUMES_H
 #include "applets/stack/compose/project/project.h"
 
-/* Returns the one of p->volumes that has a home and this "Name" or "Key", or NULL. Of several, that
- * is one in use, or else the newest. */
-const struct json *project_volume_find(const struct project *p, const char *field,
-				       const char *text);
+/* Returns the volume with this name if it has a home, or NULL. name may be NULL. */
+const struct volume_answer *project_volume_find(const struct project *p, const char *name);
+/* Returns a volume that has a home and this key, or NULL. Of several, that is one in use, or else
+ * the newest. */
+const struct volume_answer *project_volume_find_key(const struct project *p, const char *key);
 /* Returns the swarm's volume with this name, also if it has no home; or NULL. */
-const struct json *project_volume_named(const struct project *p, const char *name);
+const struct volume_answer *project_volume_named(const struct project *p, const char *name);
 /* Returns the id of a node that has one of the project's folders, or NULL. */
 const char *project_volume_find_node(const struct project *p);
 /* Returns the name of a node that has a volume; else its id. */

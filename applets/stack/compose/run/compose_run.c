@@ -236,7 +236,7 @@ static void join_first_replica(const struct up *u, const struct declared_service
 			continue;
 		/* A global service has no first replica, and the volume's home must win. */
 		if (d->stored && d->stored->spec.mode.global &&
-		    project_volume_find(&u->project, "Name", v->source))
+		    project_volume_find(&u->project, v->source))
 			return;
 		has_volume = 1;
 	}

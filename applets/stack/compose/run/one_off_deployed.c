@@ -4,6 +4,7 @@
  * a checkout. An option is refused if the files could restrict it, or tell where it applies. */
 #include <string.h>
 #include "applets/stack/compose/deployed/deployed.h"
+#include "applets/stack/compose/project/project_volumes.h"
 #include "applets/stack/compose/run/one_off.h"
 
 /* Returns an option that needs the project's files, or NULL. */
@@ -89,15 +90,6 @@ static const struct mount *find_volume_by_key(const struct project *p, const cha
 	return nullptr;
 }
 
-static bool has_volume_named(const struct project *p, const char *name)
-{
-	for (const struct json *v = json_first(p->volumes); v; v = json_next(v)) {
-		if (slice_is(json_string(json_get(v, "Name")), name))
-			return true;
-	}
-	return false;
-}
-
 /* For a source that is no known key. The files may still have that key, for a volume that is
  * external or that no deployed service mounts. Then it stands for another name. */
 static int check_full_name(struct project *p, const char *source, struct errmsg *msg)
@@ -107,13 +99,13 @@ static int check_full_name(struct project *p, const char *source, struct errmsg 
 
 	if (err < 0)
 		return err;
-	if (has_volume_named(p, prefixed))
+	if (project_volume_named(p, prefixed))
 		return errmsg_set(msg, ERR_UNSUPPORTED,
 				  "--volume %s: only the files tell whether that means %s: run "
 				  "this command in the checkout of %s, or give the volume's full "
 				  "name",
 				  source, prefixed, p->name);
-	if (!has_volume_named(p, source))
+	if (!project_volume_named(p, source))
 		return errmsg_set(msg, ERR_UNSUPPORTED,
 				  "--volume %s: no volume has that name: run this command in the "
 				  "checkout of %s, or give the full name from 'swarmbox volume ls'",

@@ -79,9 +79,10 @@ static const char *find_previous_volume(const struct adoption *t, const struct d
 			   d->details->key, target, why.text);
 	if (volume_of_container(a, found, target))
 		return volume_of_container(a, found, target);
-	found = project_volume_find(t->project, "Key",
-				    persistent_anonymous_key(a, d->spec->name, target));
-	return found ? json_text(a, found, "Name") : NULL;
+	const struct volume_answer *known = project_volume_find_key(
+		t->project, persistent_anonymous_key(a, d->spec->name, target));
+
+	return known ? known->stored.name : NULL;
 }
 
 static void name_one_volume(struct adoption *t, struct declared_service *d, struct mount *v)

@@ -4,6 +4,7 @@
 #include "applets/lib/cli/prefetch.h"
 #include "applets/lib/cli/waiting.h"
 #include "applets/lib/flags/ports.h"
+#include "applets/lib/model/health_answer.h"
 #include "applets/lib/model/session.h"
 
 enum { PORT_REPORT_MS = SESSION_LOAD_MS + 3000, PORT_POLL_MS = 250 };
@@ -74,13 +75,15 @@ static int look_at_ports(void *context, struct arena *a, struct errmsg *msg)
 	x->problem = NULL;
 	if (!has_chosen_port(p, NULL) || cli_get(p->cli, a, "/swarm/health", &health, msg) < 0)
 		return !x->was_busy;
-	for (const struct json *e = json_first(json_get(health, "problems")); e; e = json_next(e)) {
-		const char *subject = json_text(a, e, "subject"), *colon = strrchr(subject, ':');
+	const struct list problems = health_answer_decode(a, health).problems;
 
-		if (!x->problem && strcmp(json_text(a, e, "rule"), "listen") == 0 &&
-		    strcmp(json_text(a, e, "object"), x->host->node_id) == 0 &&
+	OBJECTS_EACH(problem_answer, e, &problems) {
+		const char *subject = e->subject ? e->subject : "", *colon = strrchr(subject, ':');
+
+		if (!x->problem && strcmp(e->rule, "listen") == 0 &&
+		    strcmp(e->object, x->host->node_id) == 0 &&
 		    has_chosen_port(p, colon ? colon + 1 : subject))
-			x->problem = json_text(p->cli->arena, e, "text");
+			x->problem = arena_str(p->cli->arena, slice_of(e->text));
 	}
 	return (x->problem != NULL) == x->was_busy;
 }

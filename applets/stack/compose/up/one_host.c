@@ -1,5 +1,6 @@
 /* Implements one_host.h. */
 #include "applets/stack/compose/up/one_host.h"
+#include "applets/lib/model/health_answer.h"
 #include "applets/stack/compose/data/home_choice.h"
 #include <string.h>
 #include "applets/lib/routes/labelled.h"
@@ -155,10 +156,12 @@ void one_host_warn_of_traefik(const struct project *p, const struct host *host)
 	if (host->is_alone || !(has_traefik || labelled.count) ||
 	    cli_get(p->cli, a, "/swarm/health", &health, &ignored) < 0)
 		return;
-	for (const struct json *e = json_first(json_get(health, "problems")); e; e = json_next(e))
-		if (strcmp(json_text(a, e, "rule"), "traefik_host") == 0 &&
-		    (has_traefik || strings_have(&labelled, json_text(a, e, "object"))))
-			cli_printf(p->cli, CLI_ERR, "warning: %s\n", json_text(a, e, "text"));
+	const struct list problems = health_answer_decode(a, health).problems;
+
+	OBJECTS_EACH(problem_answer, e, &problems)
+		if (strcmp(e->rule, "traefik_host") == 0 &&
+		    (has_traefik || strings_have(&labelled, e->object)))
+			cli_printf(p->cli, CLI_ERR, "warning: %s\n", e->text);
 }
 
 /* ---- reservations ---- */

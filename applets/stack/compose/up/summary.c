@@ -1,6 +1,7 @@
 /* Implements summary.h. Only the managers know which routes are served, as another stack may own a
  * host. The labels add a route's port and path. */
 #include "applets/stack/compose/up/summary.h"
+#include "applets/lib/model/health_answer.h"
 #include "applets/stack/compose/project/project.h"
 #include "applets/lib/cli/prefetch.h"
 #include "applets/lib/routes/labelled.h"
@@ -48,12 +49,11 @@ static const char *format_route_address(struct arena *a, const struct lb_route *
 
 /* served: an entry of the managers' list. Traefik's routers are at the usual ports. */
 static const char *address_of_route(struct arena *a, const struct service *s,
-				    const struct json *served, const char *node)
+				    const struct route_answer *served, const char *node)
 {
-	const char *named = json_text(a, served, "host");
-	const char *host = strcmp(named, "*") == 0 ? node : named;
-	const char *address = arena_printf(
-		a, "http%s://%s", json_count(json_get(served, "certificates")) ? "s" : "", host);
+	const char *host = strcmp(served->host, "*") == 0 ? node : served->host;
+	const char *address =
+		arena_printf(a, "http%s://%s", served->certificates.count ? "s" : "", host);
 	struct strings texts = { NULL, 0 };
 	struct errmsg ignored = { "" };
 	struct lb_route *r;
@@ -63,7 +63,7 @@ static const char *address_of_route(struct arena *a, const struct service *s,
 		if (route_parse(texts.items[i], &r, &ignored) < 0)
 			continue;
 		if (r->listen_count && !strstr(r->set.name, LABELLED_TRAEFIK) &&
-		    slice_is(json_string(json_get(served, "route")), r->set.name))
+		    strcmp(served->route, r->set.name) == 0)
 			address = format_route_address(a, r, host);
 		route_free(r);
 	}
@@ -93,7 +93,8 @@ void summary_announce_site(struct cli *cli)
 
 static struct summary_site read_site(struct cli *cli, const char *routes_path)
 {
-	const struct json *routes = json_get(get_if_told(cli, routes_path), "routes");
+	const struct list routes =
+		health_answer_decode(cli->arena, get_if_told(cli, routes_path)).routes;
 	const struct json *swarm = json_get(get_if_told(cli, NODE_PATH), "Swarm");
 
 	return (struct summary_site){ routes, bracket_host(cli->arena, json_text(cli->arena, swarm,
@@ -111,8 +112,8 @@ struct strings summary_list_addresses(struct arena *a, const struct summary_site
 	const struct port_config *ports = s->endpoint.ports.items;
 	struct strings all = { NULL, 0 };
 
-	for (const struct json *r = json_first(site->routes); r; r = json_next(r)) {
-		if (!slice_is(json_string(json_get(r, "service")), s->spec.name))
+	OBJECTS_EACH(route_answer, r, &site->routes) {
+		if (strcmp(r->service, s->spec.name) != 0)
 			continue;
 		const char *address = address_of_route(a, s, r, site->node);
 

@@ -9,7 +9,7 @@ struct service;
 
 /* What the addresses of all services depend on; in the command's arena. */
 struct summary_site {
-	const struct json *routes; /* those that the managers serve; may be NULL */
+	struct list routes; /* struct route_answer: those that the managers serve */
 	const char *node; /* the address of the manager that answers */
 };
 
