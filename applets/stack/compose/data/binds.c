@@ -279,8 +279,11 @@ static int attach_bind(struct bind_walk *w, struct declared_service *d, const st
 		return errmsg_prefix(w->msg, ERR_EXISTS, "%s", b->place);
 	if (*w->unseen.text)
 		return ERR_UNSUPPORTED;
-	switch (needs_constraint(w, d, b, &f, v) ? FOLDER_CONSTRAINED :
-						   classify_volume(w, &f, v, inner)) {
+	const enum folder_state state = needs_constraint(w, d, b, &f, v) ?
+						FOLDER_CONSTRAINED :
+						classify_volume(w, &f, v, inner);
+
+	switch (state) {
 	case FOLDER_CONSTRAINED:
 		*is_constrained = true;
 		return bind_checks_new(w, d, b);

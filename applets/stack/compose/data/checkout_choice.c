@@ -195,9 +195,9 @@ static int check_unsent_changes(const struct bind_walk *w, const struct bound_fo
 	if (change)
 		return errmsg_set(
 			w->msg, ERR_EXISTS,
-			"%.150s has changed, but the project has it in %.150s on %s, which 'up' does not "
-			"write to: add --folders=swarm to give the project a folder of its own, with its "
-			"data; or --keep-host-files",
+			"%.150s has changed, but the project has it in %.150s on %s, which 'up' "
+			"does not write to: add --folders=swarm to give the project a folder of "
+			"its own, with its data; or --keep-host-files",
 			change, persistent_path(old->name), host);
 	if (left == LEFT_EDITED)
 		return errmsg_set(w->msg, ERR_EXISTS,

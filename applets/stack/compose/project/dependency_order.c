@@ -544,8 +544,11 @@ static int check_sent_entry(const struct dependency_order *w, struct order_entry
 	for (const struct task *t = nullptr; project_next_task(&look->tasks, s, &t);) {
 		if (has_carried_out(e, t) && project_check_hooks(w->project, s, t, msg) < 0)
 			return ERR_IO;
-		switch (w->kind == DESIRED_STOP ? find_stop_progress(w, e, t) :
-						  find_start_progress(e, t, last)) {
+		const enum task_progress progress = w->kind == DESIRED_STOP ?
+							    find_stop_progress(w, e, t) :
+							    find_start_progress(e, t, last);
+
+		switch (progress) {
 		case PROGRESS_DONE:
 			continue;
 		case PROGRESS_FAILED:

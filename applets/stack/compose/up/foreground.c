@@ -16,7 +16,7 @@ struct attachment {
 	struct strings lines; /* for the end, after the last logs */
 	struct dependency_order stop;
 	int must_stop, is_stopping, is_interrupted, status;
-	int is_placed; /* all chosen members have begun */
+	int is_placed; /* all chosen services have begun */
 };
 
 static void tell_once(struct attachment *x, const char *key, const char *line, int to)
@@ -41,21 +41,21 @@ static void abort_project(struct attachment *x, int status)
 	x->must_stop = 1;
 }
 
-static int is_member_watched(const struct project *p, const struct declared_service *m)
+static int is_service_watched(const struct project *p, const struct declared_service *d)
 {
 	int is_named = !p->cli->arg_count;
 
 	for (int i = 0; i < p->cli->arg_count; i++)
-		is_named |= strcmp(p->cli->args[i], m->details->key) == 0;
-	return m->is_chosen && is_named;
+		is_named |= strcmp(p->cli->args[i], d->details->key) == 0;
+	return d->is_chosen && is_named;
 }
 
-static int is_completion_awaited(const struct project *p, const struct declared_service *m)
+static int is_completion_awaited(const struct project *p, const struct declared_service *d)
 {
 	for (const struct declared_service *o = p->declared; o < p->declared + p->count; o++)
 		for (uint32_t k = 0; k < o->after->count && o->is_chosen; k++)
 			if (strchr(o->after->items[k], ':') &&
-			    project_find(p, o->after->items[k]) == m)
+			    project_find(p, o->after->items[k]) == d)
 				return 1;
 	return 0;
 }
@@ -70,20 +70,20 @@ static const char *name_task_end(struct arena *a, const struct task *t)
 		       NULL;
 }
 
-static void note_task_end(struct attachment *x, struct arena *a, const struct declared_service *m,
+static void note_task_end(struct attachment *x, struct arena *a, const struct declared_service *d,
 			  const struct task *t)
 {
-	const char *name = project_task_name(a, m->details->key, t), *end = name_task_end(a, t);
+	const char *name = project_task_name(a, d->details->key, t), *end = name_task_end(a, t);
 	const char *from = x->o->exit_code_from;
-	int code = project_exit_code(t), is_decisive = slice_is(slice_of(from), m->details->key);
+	int code = project_exit_code(t), is_decisive = slice_is(slice_of(from), d->details->key);
 	int has_run = t->status.run ? t->status.run->started_at != 0 : task_has_begun(t);
-	int is_watched = is_member_watched(x->project, m);
+	int is_watched = is_service_watched(x->project, d);
 
 	if (!end || map_get(&x->told, slice_of(end)))
 		return;
 	if (is_decisive ||
 	    (is_watched &&
-	     (from ? !is_completion_awaited(x->project, m) : x->o->aborts_on_exit > 0)) ||
+	     (from ? !is_completion_awaited(x->project, d) : x->o->aborts_on_exit > 0)) ||
 	    (code && x->o->aborts_on_failure > 0))
 		abort_project(x, from ? CLI_FAILED : code);
 	if (is_decisive && !x->is_interrupted)
@@ -104,26 +104,26 @@ struct fate {
 	int has_any, is_live, is_pending;
 };
 
-static struct fate look_at_member(struct attachment *x, struct arena *a,
-				  const struct declared_service *m, const struct list *tasks)
+static struct fate look_at_service(struct attachment *x, struct arena *a,
+				   const struct declared_service *d, const struct list *tasks)
 {
-	const struct replicated_mode *mode = m->spec->mode.replicated;
+	const struct replicated_mode *mode = d->spec->mode.replicated;
 	struct fate f = { .has_any = mode && mode->replicas && !*mode->replicas };
 
-	for (const struct task *t = NULL; project_next_task(tasks, m->stored, &t);) {
+	for (const struct task *t = NULL; project_next_task(tasks, d->stored, &t);) {
 		f.has_any = 1;
 		f.is_live |= task_is_active(t) && (task_is_dead(t) || !project_is_resting(t));
 		f.is_pending |= task_is_active(t) && t->status.state <= TASK_PENDING;
-		note_task_end(x, a, m, t);
+		note_task_end(x, a, d, t);
 		if (t->status.err && (t->status.state == TASK_PENDING ||
 				      (t->status.causes & CAUSE_WRITER_AWAITED))) {
 			const char *line =
-				arena_printf(a, "%s: waiting: %s", m->details->key, t->status.err);
+				arena_printf(a, "%s: waiting: %s", d->details->key, t->status.err);
 
 			tell_once(x, line, line, CLI_ERR);
 		}
 	}
-	f.is_live |= !f.has_any || dependency_order_is_open(&x->up->starts, m->stored);
+	f.is_live |= !f.has_any || dependency_order_is_open(&x->up->starts, d->stored);
 	return f;
 }
 
@@ -135,16 +135,19 @@ static void check_dependencies(struct attachment *x, const struct fate *fates,
 	struct errmsg why = { "" };
 
 	for (uint32_t i = 0; i < p->count; i++) {
-		const struct declared_service *m = &p->declared[i];
+		const struct declared_service *d = &p->declared[i];
 
-		for (uint32_t k = 0; k < m->after->count && fates[i].is_pending; k++) {
-			const struct declared_service *d = project_find(p, m->after->items[k]);
+		for (uint32_t k = 0; k < d->after->count && fates[i].is_pending; k++) {
+			const struct declared_service *dependency =
+				project_find(p, d->after->items[k]);
 
-			if (d->is_chosen && !dependency_order_is_open(&x->up->starts, d->stored) &&
-			    dependency_order_is_hopeless(p, m->stored, m->after->items[k], tasks,
+			if (dependency->is_chosen &&
+			    !dependency_order_is_open(&x->up->starts, dependency->stored) &&
+			    dependency_order_is_hopeless(p, d->stored, d->after->items[k], tasks,
 							 &why))
-				abort_project(x, cli_fail(p->cli, "%s cannot start: %s has failed",
-							  m->details->key, d->details->key));
+				abort_project(x,
+					      cli_fail(p->cli, "%s cannot start: %s has failed",
+						       d->details->key, dependency->details->key));
 		}
 	}
 }
@@ -154,25 +157,25 @@ static void begin_project_stop(struct attachment *x, const struct fate *fates)
 	const struct project *p = x->project;
 
 	x->is_stopping = 1;
-	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
-		int is_kept = m->stored && dependency_order_applies_to(m->stored);
-		int is_live = fates[m - p->declared].is_live;
+	for (const struct declared_service *d = p->declared; d < p->declared + p->count; d++) {
+		int can_restart = d->stored && dependency_order_applies_to(d->stored);
+		int is_live = fates[d - p->declared].is_live;
 
-		if (!is_member_watched(p, m) || (!is_live && !is_kept))
+		if (!is_service_watched(p, d) || (!is_live && !can_restart))
 			continue;
-		if (!is_kept && !m->spec->mode.replicated) {
+		if (!can_restart && !d->spec->mode.replicated) {
 			cli_printf(p->cli, CLI_ERR, "%s is not replicated, and runs until 'down'\n",
-				   m->details->key);
+				   d->details->key);
 			continue;
 		}
 		if (is_live)
-			cli_printf(p->cli, CLI_ERR, "Stopping %s\n", m->details->key);
-		dependency_order_add(&x->stop, m->stored);
+			cli_printf(p->cli, CLI_ERR, "Stopping %s\n", d->details->key);
+		dependency_order_add(&x->stop, d->stored);
 	}
 }
 
 /* Returns 1 if a watched service runs, or will. */
-static int look_at_members(struct attachment *x, struct arena *a)
+static int look_at_services(struct attachment *x, struct arena *a)
 {
 	const struct project *p = x->project;
 	struct fate *fates = arena_array(a, p->count, sizeof(*fates));
@@ -187,9 +190,9 @@ static int look_at_members(struct attachment *x, struct arena *a)
 			continue;
 		const struct task *last = project_last_task(&tasks, p->declared[i].stored);
 
-		fates[i] = look_at_member(x, a, &p->declared[i], &tasks);
+		fates[i] = look_at_service(x, a, &p->declared[i], &tasks);
 		is_placed &= last ? task_has_begun(last) : !fates[i].is_live;
-		has_live |= fates[i].is_live && is_member_watched(p, &p->declared[i]);
+		has_live |= fates[i].is_live && is_service_watched(p, &p->declared[i]);
 	}
 	if (is_placed && !x->is_placed) {
 		one_host_warn_of_traefik(p, &x->up->host);
@@ -224,20 +227,20 @@ static int is_attachment_over(void *context)
 		x->must_stop = 1;
 	}
 	arena_init(&a);
-	has_live = look_at_members(x, &a);
+	has_live = look_at_services(x, &a);
 	arena_done(&a);
 	return was_stopping ? result != 0 : !has_live && !x->must_stop;
 }
 
-static int is_member_shown(const struct project *p, const struct up_options *o,
-			   const struct declared_service *m)
+static int is_service_shown(const struct project *p, const struct up_options *o,
+			    const struct declared_service *d)
 {
-	if (!m->is_chosen || strings_have(&o->no_attach, m->details->key))
+	if (!d->is_chosen || strings_have(&o->no_attach, d->details->key))
 		return 0;
 	if (o->attach.count)
-		return strings_have(&o->attach, m->details->key);
-	return (o->attaches_all > 0 || is_member_watched(p, m)) &&
-	       (!m->details->is_attached || *m->details->is_attached);
+		return strings_have(&o->attach, d->details->key);
+	return (o->attaches_all > 0 || is_service_watched(p, d)) &&
+	       (!d->details->is_attached || *d->details->is_attached);
 }
 
 int foreground_run(struct up *u)
@@ -264,11 +267,11 @@ int foreground_run(struct up *u)
 	for (uint32_t i = 0; i < u->before.count; i++)
 		map_set(&x.told, slice_of(name_task_end(a, LIST_AT(&u->before, struct task, i))),
 			&x);
-	for (const struct declared_service *m = p->declared; m < p->declared + p->count; m++) {
-		if (!is_member_shown(p, x.o, m))
+	for (const struct declared_service *d = p->declared; d < p->declared + p->count; d++) {
+		if (!is_service_shown(p, x.o, d))
 			continue;
-		project_add_service(p, &shown, m->stored);
-		names = arena_printf(a, "%s%s%s-1", names, *names ? ", " : "", m->details->key);
+		project_add_service(p, &shown, d->stored);
+		names = arena_printf(a, "%s%s%s-1", names, *names ? ", " : "", d->details->key);
 	}
 	if (!p->is_quiet)
 		cli_printf(p->cli, CLI_OUT, "Attaching to %s\n", names);
