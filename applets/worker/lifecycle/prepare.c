@@ -119,7 +119,7 @@ static enum readiness need_volumes(struct lifecycle *life, struct worker_task *t
 		return NEED_IS_READY;
 	if (volume_transfers_hold_task(life->duties, t) ||
 	    group_members_hold_task(life->tasks, t)) {
-		t->mounts_ready = 0; /* a duty or a prune may remove a volume meanwhile */
+		t->mounts_ready = 0; /* a job or a prune may remove a volume meanwhile */
 		return NEED_WAITS;
 	}
 	const struct mount *m = next_early_volume(life, t);

@@ -48,7 +48,7 @@ static void send_first_piece(struct scenario *s, struct host *host)
 
 	host_deliver(host, 0, WORKER,
 		     &(struct event){ .kind = EVENT_SESSION_UP, .session_up.id = 999 });
-	for (int i = 0; i < 4; i++) /* the node, the duties, and two records */
+	for (int i = 0; i < 4; i++) /* the node, the transfers, and two records */
 		host_deliver(host, 0, WORKER,
 			     &(struct event){ .kind = EVENT_SESSION_MESSAGE,
 					      .session_message = { 999, slice_cut(&rest, '\n') } });

@@ -46,7 +46,7 @@ TEST(a_backup_reports_its_progress_and_ends_when_it_is_withdrawn)
 				    .engine_data = { id, SLICE("1 MB\n") } });
 	CHECK_STR(r->backup.progress, "1 MB");
 	CHECK(!r->backup.is_over);
-	r->duty_count = 0;
+	r->transfer_count = 0;
 	rig_assign(r);
 	CHECK_INT(r->cancelled_job, id);
 	rig_free(r);

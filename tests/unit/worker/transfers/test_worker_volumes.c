@@ -159,7 +159,7 @@ TEST(a_task_starts_only_after_the_check_of_its_present_generation)
 	CHECK(pass_check(r));
 	CHECK_INT(r->statuses[0].state, TASK_READY);
 	r->tasks[0].desired_state = TASK_RUNNING;
-	r->duties[0].generation++;
+	r->transfers[0].generation++;
 	rig_assign(r);
 	CHECK(rig_end_transfer(r, TRANSFER_CHECK, ERR_IO));
 	rig_advance(r, SOON_MS);
@@ -322,8 +322,8 @@ TEST(a_copy_freezes_all_tasks_of_its_volume_and_a_final_copy_awaits_their_end)
 	CHECK(ask_for_copy(r, "0 7 0+0"));
 	CHECK_INT(rig_open_job(r, TRANSFER_SEND, 0)->writers, 2);
 	CHECK(rig_end_transfer(r, TRANSFER_SEND, 0));
-	r->duties[0].task_id = "ticket";
-	r->duties[0].is_final = 1;
+	r->transfers[0].task_id = "ticket";
+	r->transfers[0].is_final = 1;
 	for (int i = 0; i < 2; i++) {
 		r->tasks[i].desired_state = TASK_SHUTDOWN;
 		rig_assign(r);

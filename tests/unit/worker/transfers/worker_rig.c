@@ -186,7 +186,7 @@ void rig_assign(struct rig *r)
 {
 	struct session_assign all = { .complete = 1,
 				      .tasks = { r->tasks, r->task_count },
-				      .transfers = { r->duties, r->duty_count } };
+				      .transfers = { r->transfers, r->transfer_count } };
 
 	rig_order(r, &(struct session_order){ .assign = &all });
 	rig_advance(r, SOON_MS);
@@ -294,7 +294,7 @@ struct task *rig_add_task(struct rig *r, const char *service, const char *volume
 struct transfer_message *rig_add_transfer(struct rig *r, int action, const char *task_id,
 					  const char *volume)
 {
-	struct transfer_message *x = &r->duties[r->duty_count++];
+	struct transfer_message *x = &r->transfers[r->transfer_count++];
 	char *id = arena_new(&r->arena, ID_LEN + 1);
 
 	volume_id(volume, id);

@@ -36,8 +36,8 @@ struct rig {
 	const char *answer;
 	/* the leader: */
 	struct task tasks[10];
-	struct transfer_message duties[RIG_MAX];
-	uint32_t task_count, duty_count;
+	struct transfer_message transfers[RIG_MAX];
+	uint32_t task_count, transfer_count;
 	struct task_status statuses[10];
 	struct buf lists; /* "NAME:GENERATION ", with a line break after each whole list */
 	int pieces, gave_up;
@@ -64,7 +64,7 @@ int rig_end_job(struct rig *r, struct rig_job *job, int err, const char *text);
 int rig_end_list(struct rig *r, const char *items);
 int rig_end_transfer(struct rig *r, int action, int err);
 struct task *rig_add_task(struct rig *r, const char *service, const char *volume);
-/* task_id: NULL for a duty of the volume itself. */
+/* task_id: NULL for a transfer of the volume itself. */
 struct transfer_message *rig_add_transfer(struct rig *r, int action, const char *task_id,
 					  const char *volume);
 void rig_tell_volume_event(struct rig *r, const char *name);
