@@ -1,5 +1,5 @@
-/* move_answer.h - the managers' answers about moves of projects and volumes, about drains, and about
- * the copy with which a project fails over. Pure.
+/* move_answer.h - the managers' answers about moves of projects and volumes, about drains, and
+ * about the copy with which a project fails over. Pure.
  *
  * answer.h has the rules for absent strings and open enums. A `host` is a node's hostname.
  */

@@ -1,8 +1,8 @@
 /* Implements volume_owner.h.
  *
- * Easy to get wrong: a volume's `stacks` begin with level 7, and with a volume's next task. Until then, only
- * the labels of the last mount name a project, and a volume of which each node has its own lacks
- * even those. */
+ * Easy to get wrong: a volume's `stacks` begin with level 7, and with its next task. Until then,
+ * only the labels of the last mount name a project, and a volume of which each node has its own
+ * lacks even those. */
 #include "applets/stack/compose/data/volume_owner.h"
 #include <string.h>
 #include "applets/lib/cli/prefetch.h"
