@@ -12,7 +12,7 @@
 #include "applets/lib/model/interface.h"
 #include "applets/lib/model/settings.h"
 
-/* is_final: the service has the settings that its service gets; else that counts as it is. */
+/* is_final: d->spec has the settings that the deploy sends; else the stored spec counts. */
 static struct list find_own_needs(const struct project *p, const struct declared_service *d,
 				  int is_final)
 {

@@ -1,4 +1,4 @@
-/* home_choice.h - tells the managers what a project's services need of their root
+/* home_choice.h - tells the managers what a project's services need of their host
  * (model/affinity_label.h), and tells the user where the project lives. Pure. */
 #ifndef SB_APPLETS_STACK_COMPOSE_DATA_HOME_CHOICE_H
 #define SB_APPLETS_STACK_COMPOSE_DATA_HOME_CHOICE_H

@@ -53,7 +53,7 @@ static void warn_with_remedy(const struct project *p, const struct service_spec 
 }
 
 /* A service that the files lack and that this command does not remove loses nothing now. It counts
- * only if another service begins in its root; if it is gone, only at the other's first start. */
+ * only if another service begins in its place; if it is gone, only at the other's first start. */
 enum former_state { FORMER_CHANGES, FORMER_STAYS, FORMER_IS_GONE };
 
 /* Returns the number of warnings. */

@@ -8,14 +8,13 @@
 #include "applets/stack/compose/data/release_plan.h"
 #include "base/timefmt.h"
 
-/* What the record has in, or around, a inferred. */
+/* What the record has in, or around, a root. */
 struct past {
 	int is_own;
 	int has_own_data; /* in a writable folder */
 	const char *own_node; /* the id of the node with the own folder's part, or NULL */
 	const struct volume_answer *data; /* a volume in a checkout */
-	const char
-		*in_checkout; /* where that checkout has the inferred; NULL: its parts lie apart */
+	const char *in_checkout; /* where that checkout has the root; NULL: its parts lie apart */
 	int has_tie;
 };
 

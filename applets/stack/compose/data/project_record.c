@@ -209,7 +209,7 @@ int project_record_check_deletion(struct project *p, const struct strings *volum
 
 /* ---- writing ---- */
 
-/* Removes the paths within that one; with `adds`, it takes their root. */
+/* Removes the paths within that one; with `adds`, it takes their place. */
 static void replace_paths(struct arena *a, struct strings *all, const char *path, int adds)
 {
 	struct strings rest = { 0 };

@@ -19,7 +19,7 @@ struct lister {
 	struct map unwatched; /* for checkout_is_unwatched */
 	int has_git;
 	struct errmsg git_failure; /* empty if git has answered, or there is no repository */
-	uint64_t files, bytes, name_bytes; /* of the places so far */
+	uint64_t files, bytes, name_bytes; /* of the roots so far */
 	struct map found; /* of the present root: path -> struct tar_entry */
 	struct errmsg why; /* the first reason against its list */
 };

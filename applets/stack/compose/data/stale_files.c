@@ -63,7 +63,7 @@ static int load_checkout(struct cli *cli, struct stale_files *x, int has_own_fol
 	for (uint32_t i = 0; i < x->checkout.count && err == 0; i++)
 		x->checkout.declared[i].is_chosen = 1;
 	if (err == 0 && has_own_folder)
-		(void)own_folder_choose(&x->release, &ignored); /* the places so far still count */
+		(void)own_folder_choose(&x->release, &ignored); /* the roots so far still count */
 	cli->write = write;
 	return err;
 }

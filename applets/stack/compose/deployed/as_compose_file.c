@@ -17,7 +17,7 @@ struct describer {
 	const struct project *project;
 	struct arena *arena;
 	struct tree *file;
-	struct tree *declared; /* by section and key: replaces what unload_member declares */
+	struct tree *declared; /* by section and key: replaces what unload_service declares */
 };
 
 static struct tree *add_declaration(struct describer *describer, const char *section,

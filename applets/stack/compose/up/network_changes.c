@@ -318,7 +318,7 @@ static int meets_stored_service(const struct project *p, const struct declared_s
 	return 0;
 }
 
-/* Both specs are services', or both are stored. */
+/* Both specs are declared, or both are stored. */
 static const char *find_common_network(const struct service_spec *one,
 				       const struct service_spec *other)
 {

@@ -14,7 +14,7 @@
 #include "applets/lib/engine/project_labels.h"
 #include "applets/lib/engine/writable.h"
 
-/* A stored service of another project, and the service that has its key. */
+/* A stored service of another project, and the declared service that has its key. */
 struct namesake {
 	const struct release_plan *release;
 	struct project *project;
