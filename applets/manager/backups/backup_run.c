@@ -145,7 +145,7 @@ static struct part_source check_part_source(const struct backup_pass *k, const s
 		from.err = backup_jobs_obstacle(k, from.node_id);
 	if (from.err || p->captured_on)
 		return from;
-	/* Only a volume's node may be one that the managers have not chosen. */
+	/* The managers have chosen any other node, but a volume's may only have reported it. */
 	if (p->kind == RESTIC_VOLUME && !c->is_loose)
 		from.err = backup_jobs_distrust(k, r, state_volume(k->state, p->name));
 	return from;
