@@ -431,7 +431,7 @@ fuzz: fuzz-bin
 	$QBUILD=$(BUILD) RUNS=$(RUNS) tools/fuzz $(SECONDS_EACH) $(FUZZERS)
 
 sim: sim-bin
-	$Q$(BUILD)/sim $(if $(SEED),,--scenario $(SCENARIOS)) --seeds $(SEEDS)
+	$Q$(BUILD)/sim $(if $(SEED)$(KIND),,--scenario $(SCENARIOS)) --kind $(or $(KIND),mixed) --seeds $(SEEDS)
 
 scenarios: sim-bin
 	$Q$(BUILD)/sim --scenario $(SCENARIOS)

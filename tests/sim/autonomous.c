@@ -1,12 +1,11 @@
 /* Implements autonomous.h. */
 #include "autonomous.h"
 #include "applets/lib/net/netmap.h"
-#include "volume_users.h"
 
 const char *autonomous_wishes(const struct sim *sim)
 {
 	/* Not in the runs of versions_start: an older level lacks the setting. */
-	if (sim->scenario || sim->seed >= VOLUME_SEEDS || sim->seed % 4 != 1)
+	if (sim->scenario || sim->kind == SIM_VOLUMES || sim->seed % 4 != 1)
 		return NULL;
 	return "{\"Spec\":{\"Labels\":{\"swarmbox.autonomous\":\"true\"}}}";
 }

@@ -3,7 +3,6 @@
 #define SB_SIM_CHECK_TASKS_H
 #include "sim.h"
 
-enum { ORCHESTRATION_SEEDS = 1000000 };	/* the next seeds run five nodes with services */
 enum { SCALED_MAX = 6, SCALED_TARGET = 50 };	/* SERVICE_SCALED: replicas; percent of a CPU */
 
 /* Checks a committed change of a task, whose observed and desired state were these before. */

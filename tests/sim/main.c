@@ -4,7 +4,8 @@
  *
  *	sim --seeds 1-300	runs these seeds; prints failures, then statistics
  *	sim --seeds 7 --trace	runs one seed and prints every step
- *	sim --seeds 1500007 --write	prints a run of compose/operator.h as a scenario
+ *	sim --kind volumes --seeds 1-300	runs of one kind: see enum sim_kind
+ *	sim --kind compose --seeds 7 --write	prints that run as a scenario
  *	sim --scenario FILE...	plays files of tests/sim/scenario (scenario.h); with --write, it
  *				updates what they expect; with --only-judge, no other check counts
  *	sim --replay FILE	replays a recording of a real manager (replay.c)
@@ -23,9 +24,7 @@
 #include "crypt/seal.h"
 #include "base/mem.h"
 #include "scenario.h"
-#include "check_tasks.h"
 #include "compose/operator.h"
-#include "project_users.h"
 #include "witness.h"
 
 enum { COVERED_FROM = 1000 };	/* from this number of seeds on, every event of coverage.h must have
@@ -43,6 +42,12 @@ static const char *const option_names[OPTIONS] = {
 #undef X
 };
 
+static const char *const kind_names[SIM_KINDS] = {
+	[SIM_MIXED] = "mixed", [SIM_SERVICES] = "services", [SIM_COMPOSE] = "compose",
+	[SIM_PROJECTS] = "projects", [SIM_VOLUMES] = "volumes",
+};
+
+static enum sim_kind kind;	/* of all seeds of this process */
 static struct sim *running;	/* for the signal handler of failed assertions */
 static struct buf transcript;	/* of a run that types commands */
 
@@ -52,7 +57,8 @@ static void print_last_commands(const struct sim *sim, const char *why)
 
 	for (int lines = 0; from > 0 && lines <= SIM_TRACE_LINES / 2;)
 		lines += transcript.data[--from] == '\n';
-	printf("seed %ju fails at %.3f s: %s\n%s  all steps: build/sim --seeds %ju --write\n",
+	printf("seed %ju fails at %.3f s: %s\n%s"
+	       "  all steps: build/sim --kind compose --seeds %ju --write\n",
 	       sim->seed, (double)sim->now_us / 1e6, why, buf_str(&transcript) + from, sim->seed);
 }
 
@@ -71,8 +77,8 @@ static void print_failure(const struct sim *sim, const char *why)
 	printf("\n");
 	for (uint64_t i = first; i < sim->line_count && !sim->trace; i++)
 		printf("  %s\n", sim->lines[i % SIM_TRACE_LINES]);
-	printf("  again: make sim SEED=%llu (all lines: build/sim --seeds %llu --trace)\n",
-	       (unsigned long long)sim->seed, (unsigned long long)sim->seed);
+	printf("  again: make sim KIND=%s SEED=%ju (all lines: build/sim --kind %s --seeds %ju "
+	       "--trace)\n", kind_names[kind], sim->seed, kind_names[kind], sim->seed);
 }
 
 /* An assertion of the tested code failed. */
@@ -86,7 +92,8 @@ static void on_abort(int signal)
 		sigemptyset(&none);
 		sigprocmask(SIG_SETMASK, &none, NULL);	/* else the same signal ends the new run */
 		snprintf(seed, sizeof(seed), "%llu", (unsigned long long)running->seed);
-		execl("/proc/self/exe", "sim", "--seeds", seed, "--last", (char *)NULL);
+		execl("/proc/self/exe", "sim", "--kind", kind_names[kind], "--seeds", seed,
+		      "--last", (char *)NULL);
 	}
 	print_failure(running, "the program aborts");
 	printf("0 passed, 1 failed\n");
@@ -116,9 +123,10 @@ static struct sim *run_whole_sim(uint64_t seed, enum lines lines)
 {
 	struct sim *sim;
 
-	if (seed > COMPOSE_SEEDS && seed <= PROJECT_SEEDS)
+	if (kind == SIM_COMPOSE)
 		return run_commands(seed, lines);
 	sim = mem_new(sizeof(*sim));
+	sim->kind = kind;
 	sim->seed = seed;
 	sim->trace = lines == LINES_ALL;
 	sim->tracing = lines != LINES_NONE;
@@ -208,6 +216,15 @@ static int read_range(const char *text, uint64_t *first, uint64_t *last)
 	return rest.len ? slice_to_u64(rest, INT64_MAX, last) : 0;
 }
 
+static int read_kind(const char *name)
+{
+	for (kind = 0; kind < SIM_KINDS; kind++) {
+		if (strcmp(name, kind_names[kind]) == 0)
+			return 0;
+	}
+	return -1;
+}
+
 struct arguments {
 	uint64_t first, last;		/* seeds */
 	enum lines lines;
@@ -243,6 +260,8 @@ static int read_arguments(int argc, char **argv, struct arguments *out)
 			sim_hears_only_judge = 1;
 		} else if (i + 1 == argc) {
 			err = -1;
+		} else if (strcmp(argv[i], "--kind") == 0) {
+			err = read_kind(argv[++i]);
 		} else if (strcmp(argv[i], "--seeds") == 0) {
 			err = read_range(argv[++i], &out->first, &out->last);
 		} else if (strcmp(argv[i], "--replay") == 0) {
@@ -267,7 +286,7 @@ static void run_seeds(struct totals *t, const struct arguments *o)
 	for (uint64_t seed = o->first; seed <= o->last && t->failed < 5; seed++)
 		run_seed(t, seed, o->lines);
 	if (o->last > o->first)
-		print_marks(t, o->first > ORCHESTRATION_SEEDS ? 0 : o->last - o->first + 1);
+		print_marks(t, kind == SIM_MIXED ? o->last - o->first + 1 : 0);
 	print_excuses(t);
 	cpu = cpu_seconds();
 	printf("%.1f simulated hours, %llu steps, %.0f seeds a second\n",
@@ -282,8 +301,10 @@ int main(int argc, char **argv)
 
 	seal_init();
 	if (read_arguments(argc, argv, &o) < 0) {
-		fprintf(stderr, "usage: sim [--scenario FILE... [--write]] [--seeds FIRST[-LAST]] "
-			"[--trace]\n       sim --replay FILE [--stop EVENT] [--trace]\n");
+		fprintf(stderr, "usage: sim [--kind mixed|services|compose|projects|volumes] "
+			"[--seeds FIRST[-LAST]] [--trace]\n"
+			"       sim --scenario FILE... [--write] [--trace]\n"
+			"       sim --replay FILE [--stop EVENT] [--trace]\n");
 		return 2;
 	}
 	setvbuf(stdout, NULL, _IOLBF, 0);
@@ -296,7 +317,7 @@ int main(int argc, char **argv)
 		t.failed += !passed;
 	}
 	buf_init(&transcript, SCENARIO_TEXT_MAX);
-	if (o.write && o.first > COMPOSE_SEEDS && o.first <= PROJECT_SEEDS) {
+	if (o.write && o.first && kind == SIM_COMPOSE) {
 		free_sim(run_commands(o.first, o.lines));
 		printf("%s", buf_str(&transcript));
 		return 0;

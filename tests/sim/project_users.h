@@ -4,8 +4,6 @@
 #define SB_TESTS_SIM_PROJECT_USERS_H
 #include "sim.h"
 
-enum { PROJECT_SEEDS = 1900000 }; /* all higher seeds, up to VOLUME_SEEDS, are such runs */
-
 /* Makes this such a run. */
 void project_users_plan(struct sim *sim);
 void project_users_start(struct sim *sim);

@@ -258,12 +258,12 @@ static void draw_plan(struct sim *sim)
 	p->piece_bytes = (size_t)sim_between(sim, 200, 4000);
 	p->segment_bytes = UINT32_C(16384) << rng_below(&sim->rng, 5);
 	p->user_us = 5 * SECOND;
-	if (sim->seed > PROJECT_SEEDS && sim->seed <= VOLUME_SEEDS) {
+	if (sim->kind == SIM_PROJECTS) {
 		project_users_plan(sim);
-	} else if (sim->seed > VOLUME_SEEDS ||
-		   (sim->seed <= ORCHESTRATION_SEEDS && kind >= 31 && kind < 41)) {
+	} else if (sim->kind == SIM_VOLUMES ||
+		   (sim->kind == SIM_MIXED && kind >= 31 && kind < 41)) {
 		volume_users_plan(sim);
-	} else if (sim->seed > ORCHESTRATION_SEEDS || kind >= 98) {
+	} else if (sim->kind == SIM_SERVICES || kind >= 98) {
 		plan_orchestration(sim);
 	} else if (kind < 7) {		/* one node with services */
 		p->hosts = 1;

@@ -442,6 +442,16 @@ struct plan {
 	uint32_t segment_bytes;	/* size of a log segment */
 };
 
+/* What a run from a seed is about. */
+enum sim_kind {
+	SIM_MIXED,	/* the seed chooses: mostly Raft, sometimes services or volumes */
+	SIM_SERVICES,	/* five nodes with services: check_tasks.h */
+	SIM_COMPOSE,	/* the commands of compose: compose/operator.h */
+	SIM_PROJECTS,	/* the placement of projects: project_users.h */
+	SIM_VOLUMES,	/* volume_users.h */
+	SIM_KINDS
+};
+
 struct sim {
 	struct map jobs;	/* transfers.c, as the next */
 	uint64_t accepted_job;
@@ -449,6 +459,7 @@ struct sim {
 	struct witness *witness;
 	struct requirements *needs;	/* check_affinity.c; NULL at first */
 	struct backup *backup;	/* NULL: no backup was made */
+	enum sim_kind kind;
 	uint64_t seed;
 	struct scenario *scenario;	/* NULL: the run follows from its seed */
 	struct rng rng;

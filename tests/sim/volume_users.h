@@ -4,8 +4,6 @@
 #define SB_TESTS_SIM_VOLUME_USERS_H
 #include "sim.h"
 
-enum { VOLUME_SEEDS = 2000000 }; /* all higher seeds are such runs */
-
 /* Makes this such a run. */
 void volume_users_plan(struct sim *sim);
 void volume_users_start(struct sim *sim);

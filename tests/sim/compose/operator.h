@@ -9,8 +9,6 @@
 #define SB_TESTS_SIM_COMPOSE_OPERATOR_H
 #include "console.h"
 
-enum { COMPOSE_SEEDS = 1500000 }; /* all higher seeds, up to PROJECT_SEEDS, are such runs */
-
 /* Plays a run at the console of a new scenario. */
 void operator_play(struct console *c, uint64_t seed);
 #endif
