@@ -22,7 +22,6 @@ enum {
 	NEEDED_MS = 50000, /* for an answer without which the manager has none */
 	OUTAGE_MS = 15000, /* as long as our own client waits for a registry */
 	REMOVAL_LOOK_MS = 50,
-	QUESTIONS_MAX = 512, /* at once; each takes a connection with the engine */
 	LIST_MAX = 8 << 20, /* some thousand networks or containers */
 };
 
@@ -38,6 +37,8 @@ enum question_use {
 	USE_AS_RIVALS, /* likewise, for the names in a new container's body */
 };
 
+/* A connection of the server has at most one question, and a descriptor for the engine is reserved
+ * for each connection. So the server's limit and its quotas also bound the questions. */
 struct engine_question {
 	struct engine_question *next;
 	uint64_t id; /* of the request */
@@ -393,15 +394,6 @@ void engine_calls_end(struct engine_calls *c)
 		free_question(unlink_question(&c->questions));
 }
 
-static uint32_t count_questions(const struct engine_calls *c)
-{
-	uint32_t count = 0;
-
-	for (const struct engine_question *q = c->questions; q; q = q->next)
-		count++;
-	return count;
-}
-
 static struct engine_question *new_question(uint64_t id, const struct http_head *head)
 {
 	struct engine_question *q = mem_new(sizeof(*q));
@@ -417,12 +409,6 @@ static struct engine_question *new_question(uint64_t id, const struct http_head 
 /* Takes over q. */
 static void send_question(struct engine_calls *c, struct engine_question *q, uint64_t timeout_ms)
 {
-	if (count_questions(c) == QUESTIONS_MAX) {
-		daemon_refuse(c->server, q->id, 503,
-			      "too many requests wait for the engine: try again");
-		free_question(q);
-		return;
-	}
 	q->next = c->questions;
 	c->questions = q;
 	engine_client_call(&c->engine,
@@ -588,7 +574,7 @@ static int is_image_inspection(const struct http_head *head)
 
 int engine_calls_hold(struct engine_calls *c, uint64_t id, const struct http_head *head)
 {
-	if (slice_has_prefix(head->target, "/v1/kv/") || count_questions(c) == QUESTIONS_MAX)
+	if (slice_has_prefix(head->target, "/v1/kv/"))
 		return 0;
 	if (is_image_inspection(head)) {
 		ask_for_answer(c, id, head);
@@ -642,7 +628,7 @@ void engine_calls_pass(struct engine_calls *c, uint64_t id)
 				 &(struct effect_reply){ .to.id = id, .status = API_ALL_EVENTS });
 		return;
 	}
-	if (kind == NETVIEW_NONE || count_questions(c) == QUESTIONS_MAX) {
+	if (kind == NETVIEW_NONE) {
 		api_server_pass(c->server, id);
 		return;
 	}

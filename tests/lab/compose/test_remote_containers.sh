@@ -69,6 +69,23 @@ print(s.makefile("rb").read().count(b"HTTP/1.1 200"))
 P
 }
 check "  nor adds a second request" is 1 answers_to_two
+# While its own engine hangs, a node has all these requests open at once. A quota may refuse some.
+statuses_of_many() {
+	x 2 python3 - /run/swarmbox/docker.sock "$db" "$(x 2 pidof dockerd)" <<'P'
+import os, signal, socket, sys, time
+clients = [socket.socket(socket.AF_UNIX) for _ in range(600)]
+os.kill(int(sys.argv[3]), signal.SIGSTOP)
+try:
+    for s in clients:
+        s.connect(sys.argv[1])
+        s.sendall(f"GET /containers/{sys.argv[2]}/json HTTP/1.1\r\nHost: x\r\n\r\n".encode())
+    time.sleep(1)
+finally:
+    os.kill(int(sys.argv[3]), signal.SIGCONT)
+print(*sorted({s.recv(12)[9:].decode() for s in clients}))
+P
+}
+check "600 requests at once find the container" has '^200( 429| 503)*$' statuses_of_many
 private=$(d 3 create --name private lab/box)
 check "  nor reaches another container" is 404 status_of "/containers/$private/json"
 check "  or its events" eval 'is 200 status_of "/nodes/h3/events?since=1&until=$(date +%s.%N)" &&
