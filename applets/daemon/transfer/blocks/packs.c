@@ -16,7 +16,10 @@
 #define INDEX_MAX (4 * MANIFEST_MAX) /* bytes; two manifests name fewer blocks */
 
 enum { NAME_LENGTH = 2 * (size_t)SHA256_LEN + sizeof(PACK_SUFFIX) - 1 };
-enum { WRITE_BEHIND_BLOCKS = 16 };
+enum {
+	WRITE_BEHIND_BLOCKS = 16,
+	UNFINISHED_PACKS_MAX = 128, /* each has a descriptor; together they hold 2 GiB */
+};
 
 struct packed {
 	char hash[SHA256_LEN];
@@ -28,6 +31,8 @@ struct pack {
 	char name[1 + NAME_LENGTH + 1]; /* "+", then its final name */
 	uint32_t first, count; /* its blocks */
 	uint32_t size_bytes; /* of these */
+	/* Open until the pack is durable: another descriptor may not learn of a write error. */
+	int fd;
 };
 
 static uint32_t count_packs(struct packs *packs)
@@ -38,6 +43,11 @@ static uint32_t count_packs(struct packs *packs)
 static struct pack *pack_at(struct packs *packs, uint32_t number)
 {
 	return (struct pack *)packs->packs.data + number;
+}
+
+static struct pack *last_pack(struct packs *packs)
+{
+	return pack_at(packs, count_packs(packs) - 1);
 }
 
 static struct packed *packed_at(struct packs *packs, uint32_t position)
@@ -76,7 +86,7 @@ static void note_pack(struct packs *packs, const char *name)
 /* The block is the next of the last pack. */
 static void note_packed(struct packs *packs, const char *hash, uint32_t length, unsigned flags)
 {
-	struct pack *p = pack_at(packs, count_packs(packs) - 1);
+	struct pack *p = last_pack(packs);
 	struct packed b = { .pack = count_packs(packs) - 1,
 			    .offset = p->size_bytes,
 			    .length = length };
@@ -127,8 +137,8 @@ void packs_open(struct packs *packs, int folder_fd)
 
 	if (packs->reading)
 		close(packs->reading_fd);
-	if (packs->table.len)
-		close(packs->writing_fd);
+	for (uint32_t i = packs->durable_count; i < count_packs(packs); i++)
+		close(pack_at(packs, i)->fd);
 	packs->folder_fd = folder_fd;
 	packs->reading = 0;
 	buf_done(&packs->packs);
@@ -189,25 +199,24 @@ static void begin_pack(struct packs *packs)
 	sha256_hex(random, name);
 	memcpy(name + 2 * (size_t)SHA256_LEN, PACK_SUFFIX, sizeof(PACK_SUFFIX));
 	note_pack(packs, name);
-	packs->writing_fd = job_check(open(pack_at(packs, count_packs(packs) - 1)->name,
-					   O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600),
-				      packs->job->folder);
+	last_pack(packs)->fd = job_check(
+		open(last_pack(packs)->name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600),
+		packs->job->folder);
 }
 
 /* Lets the disk work while further blocks are hashed. That may wait, so a frozen job leaves it. */
 static void start_writeback(struct packs *packs)
 {
 	if (!packs->job->is_frozen) /* after an error, packs_sync does it all */
-		(void)sync_file_range(packs->writing_fd, 0, 0, SYNC_FILE_RANGE_WRITE);
+		(void)sync_file_range(last_pack(packs)->fd, 0, 0, SYNC_FILE_RANGE_WRITE);
 }
 
 static void end_pack(struct packs *packs)
 {
 	pack_end_table(&packs->table);
-	job_write(packs->job, packs->writing_fd, buf_slice(&packs->table));
+	job_write(packs->job, last_pack(packs)->fd, buf_slice(&packs->table));
 	start_writeback(packs);
 	buf_reset(&packs->table);
-	job_check(close(packs->writing_fd), packs->job->folder);
 }
 
 static bool has_room_in_pack(const struct pack *p, struct slice bytes)
@@ -217,14 +226,15 @@ static bool has_room_in_pack(const struct pack *p, struct slice bytes)
 
 void packs_add(struct packs *packs, const char *hash, struct slice bytes)
 {
-	if (packs->table.len && !has_room_in_pack(pack_at(packs, count_packs(packs) - 1), bytes))
+	if (packs->table.len && !has_room_in_pack(last_pack(packs), bytes))
 		end_pack(packs);
+	if (!packs->table.len && count_packs(packs) - packs->durable_count == UNFINISHED_PACKS_MAX)
+		packs_sync(packs);
 	if (!packs->table.len)
 		begin_pack(packs);
 	pack_add_row(&packs->table, hash, (uint32_t)bytes.len);
-	job_write(packs->job, packs->writing_fd, bytes);
-	if (bytes.len == MANIFEST_BLOCK &&
-	    pack_at(packs, count_packs(packs) - 1)->count % WRITE_BEHIND_BLOCKS == 0)
+	job_write(packs->job, last_pack(packs)->fd, bytes);
+	if (bytes.len == MANIFEST_BLOCK && last_pack(packs)->count % WRITE_BEHIND_BLOCKS == 0)
 		start_writeback(packs);
 	note_packed(packs, hash, (uint32_t)bytes.len, BLOCK_NEW);
 }
@@ -237,11 +247,8 @@ void packs_sync(struct packs *packs)
 	if (packs->table.len)
 		end_pack(packs);
 	for (uint32_t i = packs->durable_count; i < count_packs(packs); i++) {
-		const int fd =
-			job_check(open(pack_at(packs, i)->name, O_WRONLY | O_CLOEXEC), folder);
-
-		job_check(fdatasync(fd), folder);
-		close(fd);
+		job_check(fdatasync(pack_at(packs, i)->fd), folder);
+		close(pack_at(packs, i)->fd);
 	}
 	for (; packs->durable_count < count_packs(packs); packs->durable_count++) {
 		const char *name = pack_at(packs, packs->durable_count)->name;

@@ -1,8 +1,8 @@
 /* packs.h - the packs (pack.h) in the working directory, for blocks.c. I/O; an error ends the job.
  *
  * A pack's name begins with "+" until the pack is whole and durable. After that it never changes.
- * Only packs_sync waits for the disk, so that the disk writes one pack while the job fills the
- * next.
+ * The disk writes one pack while the job fills the next. The job waits for it in packs_sync, which
+ * packs_add calls only after 128 packs.
  */
 #ifndef SB_APPLETS_TRANSFER_PACKS_H
 #define SB_APPLETS_TRANSFER_PACKS_H
@@ -24,7 +24,6 @@ struct packs {
 	struct hash_index hashes; /* positions in `blocks` */
 	uint32_t durable_count; /* the first so many packs have their final names */
 	struct buf table; /* of the pack that takes blocks, which is the last one; else empty */
-	int writing_fd; /* that pack */
 	uint32_t reading; /* 1 + the number of the pack that reading_fd is; 0: none */
 	int reading_fd;
 };
