@@ -1,4 +1,5 @@
-/* The input is both labels of model/projected.h, and the name of a file. No path leaves the tree. */
+/* The input is both labels of model/projected.h, and the name of a file. No path leaves the tree.
+ */
 #include <stdint.h>
 #include <string.h>
 

@@ -240,7 +240,9 @@ TEST(only_a_client_that_asks_sends_and_gets_bytes_without_base64)
 
 static struct engine_routing_origin origin_at(const char *host)
 {
-	return (struct engine_routing_origin){ .state = manager_state(scenario_host(s, host)->manager) };
+	return (struct engine_routing_origin){
+		.state = manager_state(scenario_host(s, host)->manager)
+	};
 }
 
 static struct engine_route reach_by(const char *word)
