@@ -1,4 +1,4 @@
-/* Implements restic_client.h. */
+/* Implements repository.h. */
 #include "applets/manager/backups/repository.h"
 #include <stdio.h>
 #include <string.h>
