@@ -193,6 +193,7 @@ void serving_run(struct step *s, struct request *r)
 	switch (outcome) {
 	case API_UNFINISHED:
 		s->m->lead->batch_id = r->uid;
+		s->m->lead->users_first = 0;	/* also if the batch ends without an entry */
 		break;
 	case API_WAITS:
 	case API_REPLIED:

@@ -141,6 +141,25 @@ TEST(a_large_batch_whose_client_has_left_holds_no_other_change_back)
 	scenario_free(s);
 }
 
+TEST(a_pass_runs_between_two_large_batches_that_are_refused)
+{
+	struct scenario *s = begin_batch_swarm("1 manager");
+	struct host *leader = scenario_host(s, "leader");
+	struct leadership *lead = leader->manager->lead;
+
+	lead->users_first = 1;
+	for (int i = 0; i < 2; i++)
+		scenario_send(s, leader, "POST", "/swarm/batch", write_large_batch(&s->arena, 1));
+	for (int i = 0; i < HAPPENINGS_MAX && !has_open_batch(leader); i++)
+		sim_pass_one(s->sim);
+	lead->pass_due = 1;
+	for (int i = 0; i < HAPPENINGS_MAX && lead->pass_due; i++)
+		sim_pass_one(s->sim);
+	CHECK_INT(leader->manager->requests.stages[REQUEST_HELD].count, 1);
+	check_batch_result(s, 0);
+	scenario_free(s);
+}
+
 TEST(the_next_leader_begins_a_large_batch_again)
 {
 	struct scenario *s = begin_batch_swarm("3 managers");
