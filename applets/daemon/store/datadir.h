@@ -15,7 +15,7 @@
  *	swarmbox	the binary of an upgrade, with swarmbox.base (daemon/processes/program.c)
  *	docker-socket	says that the host answers at Docker's socket (docker_socket.h)
  *	copies/		copies of volumes, and the work of transfers
- *	folders/	the marks of users' folders (transfer/folders.h)
+ *	folders/	the marks of users' folders (volumes/folders.h)
  *	offsite-recovery/	the state that `offsite recover` is fetching
  *
  * Each entry needs a name here and a row in datadir.c, which says whether it outlives the node.

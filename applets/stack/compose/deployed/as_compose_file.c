@@ -1,6 +1,6 @@
 /* Writes deployed services as a compose file. Implements a part of deployed.h.
  *
- * stack/unload.h converts what Docker's API has. This file first undoes what `up` has added to the
+ * import/unload.h converts what Docker's API has. This file first undoes what `up` has added to the
  * specs, and then adds the keys that only Compose has. What no key can say stands under "x-" keys,
  * so nothing that is deployed is missing. */
 #include <string.h>
