@@ -7,12 +7,15 @@
  *
  * - The *last good* version is the newest of which a task was ready for the update's monitor
  *   period. It is the current spec (service.is_good), or an earlier one (service.good_version).
+ *   A service without such a version takes any of which a task has run.
  * - That version *bakes* until a task has run for BAKE_TIME_NS. Meanwhile the service also keeps
  *   the *last known good* version (service.reserve_spec): the newest that has passed its bake time,
- *   or else the good one before. That takes the place of a version that fails while it bakes.
+ *   or else the good one before. If a version fails while it bakes, that one takes its place at
+ *   the next change of the spec.
  *
  * Both are stored with the end of an update, or with the next change of the spec
  * (last_good_pass_on): a write of their own makes clients' versions of the service outdated.
+ * Only last_good_review makes such a write, to drop the older version after the bake time.
  *
  * docs/reference/services.md has the rules that users see.
  */

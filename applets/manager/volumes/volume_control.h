@@ -1,6 +1,7 @@
 /* volume_control.h - the leader's control loop for volumes (model/volume.h). Pure.
  *
- * set/volume_set.h has the design, and makes every decision. The files here bring it the events:
+ * set/volume_set.h has the design, and decides each change of a volume, from the facts that
+ * ../mounts/ reads in the state. The files here bring it the events:
  *
  *	set_store.c      loads and stores the sets; set_faults.c: the sets that wait after a bug
  *	reconcile.c      checks the volumes that a change or a timer has made due

@@ -1,7 +1,8 @@
 /* volume_prune.h - `volume prune`. Pure.
  *
  * The managers say which old data is safe to delete (applets/manager/api/volumes/old_data.h). They
- * and the node check each deletion again, and the command names only what the user has seen.
+ * and the node (daemon/transfer/restore/discard.c) check each deletion again, and the command names
+ * only what the user has seen.
  *
  * docs/reference/volumes.md has the rules that users see.
  */

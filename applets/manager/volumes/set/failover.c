@@ -4,9 +4,11 @@
  * The problem. The home is down, was removed, or lacks the newest data. A start on the copy ends
  * the outage, but gives up all writes since that copy, and the home may only be rebooting.
  *
- * The design. classify_failover has all conditions under which the swarm uses a copy unasked. Until
- * they hold, the tasks wait, and the copies stay as they are: they may be all that remains. The
- * operator can always choose the copy, with `volume forget` (../after_forget.h). */
+ * The design. classify_failover has the conditions under which the swarm uses a copy unasked;
+ * mounts/whole_copy.h says which copy is whole. failover_run then acts if a task needs the data,
+ * and pauses after a failed attempt. Until then, the tasks wait, and the copies stay as they are:
+ * they may be all that remains. The operator can always choose the copy, with `volume forget`
+ * (../after_forget.h). */
 #include "applets/manager/volumes/set/failover.h"
 #include "applets/manager/volumes/set/private.h"
 

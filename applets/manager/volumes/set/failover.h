@@ -1,4 +1,6 @@
-/* failover.h - the rule of failover.c that a forecast needs, too. Pure. */
+/* failover.h - the rule about a copy's age, which a forecast needs, too. Pure.
+ *
+ * The head of failover.c says when tasks may continue from a copy. */
 #ifndef SB_APPLETS_MANAGER_VOLUMES_SET_FAILOVER_H
 #define SB_APPLETS_MANAGER_VOLUMES_SET_FAILOVER_H
 #include "applets/manager/volumes/set/volume_set.h"

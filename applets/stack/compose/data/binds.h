@@ -18,6 +18,8 @@
  * For the last three, checkout_choice.h says which checkout's folder the path stands for. Then
  * bind_origin.h chooses the node on which the service's new folders begin.
  *
+ * A writable folder can hold both data and a release's files: release_files.c tells them apart.
+ *
  * Errors are as in project/project.h. docs/reference/mounts.md has the rules that users see.
  */
 #ifndef SB_APPLETS_STACK_COMPOSE_DATA_BINDS_H
