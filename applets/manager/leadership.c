@@ -295,6 +295,14 @@ static void run_assignments(struct step *s)
 	sessions_prove(s);
 }
 
+/* Returns true if a pass or a piece of a batch has put off work of run_assignments. */
+static bool is_owed_work_due(const struct leadership *lead)
+{
+	if (!lead->owes_assignments)
+		return false;
+	return assignments_is_due(&lead->assignments) || lead->assignments.doubts || lead->proof;
+}
+
 /* In a large swarm, a step does one thing: it applies changes, or runs a pass or a piece of a
  * batch, or sends assignments. These get their turn after each pass and each piece. */
 void leadership_run(struct step *s)
@@ -314,7 +322,7 @@ void leadership_run(struct step *s)
 	 * reads more reports: with a pass for each report, thousands of agents would wait. */
 	if (must_wait)
 		return;
-	if (m->lead->owes_assignments && assignments_is_due(&m->lead->assignments)) {
+	if (is_owed_work_due(m->lead)) {
 		m->lead->owes_assignments = false;
 		run_assignments(s);
 		return;
@@ -341,7 +349,9 @@ uint64_t leadership_deadline_ms(const struct step *s)
 
 	if (!lead)
 		return 0;
-	if (lead->batch || (may_assign(m) && assignments_is_due(&lead->assignments)))
+	if (lead->batch || is_owed_work_due(lead))
+		return s->ev->now_ms;
+	if (may_assign(m) && assignments_is_due(&lead->assignments))
 		return s->ev->now_ms;
 	if (!may_migrate(m) && !may_run_pass(s))
 		return 0;
