@@ -13,8 +13,9 @@ void real_start(struct set_step *x, struct volume *v) __asm__("__real_homes_star
 void planted_start(struct set_step *x, struct volume *v) __asm__("__wrap_homes_start");
 void real_check(struct set_step *x, struct volume *v) __asm__("__real_homes_check");
 void planted_check(struct set_step *x, struct volume *v) __asm__("__wrap_homes_check");
-void real_command(struct set_step *x, struct volume *v) __asm__("__real_commands_run");
-void planted_command(struct set_step *x, struct volume *v) __asm__("__wrap_commands_run");
+const char *real_command(struct set_step *x, struct volume *v) __asm__("__real_set_commands_run");
+const char *planted_command(struct set_step *x,
+			    struct volume *v) __asm__("__wrap_set_commands_run");
 
 static int has_bug_label(const struct state *state, const char *bug)
 {
@@ -58,8 +59,10 @@ void planted_check(struct set_step *x, struct volume *v)
 	spoil_volume(x, v, "check");
 }
 
-void planted_command(struct set_step *x, struct volume *v)
+const char *planted_command(struct set_step *x, struct volume *v)
 {
-	real_command(x, v);
+	const char *refusal = real_command(x, v);
+
 	spoil_volume(x, v, "command");
+	return refusal;
 }
