@@ -73,7 +73,7 @@ uint64_t room_left(struct job *job, int fd)
 
 const char *room_name_owner(struct job *job)
 {
-	int action = job->order.what->action;
+	const enum transfer_action action = job->order.what->action;
 
 	if (action == TRANSFER_EXPORT || action == TRANSFER_STAGE || action == TRANSFER_RELEASE ||
 	    job->order.what->backup)

@@ -126,7 +126,7 @@ static void take_rig_effect(struct rig *r, const struct effect *e)
 		take_rig_report(r, e->session_send.body);
 	if (e->kind == EFFECT_TRANSFER && x->what)
 		r->jobs[r->job_count++] =
-			(struct rig_job){ x->id, x->what->action, x->measures, x->writer_count,
+			(struct rig_job){ x->id, (int)x->what->action, x->measures, x->writer_count,
 					  transfer_tracked(x->what).count };
 	if (e->kind == EFFECT_TRANSFER && !x->what)
 		r->cancelled_job = x->id;
