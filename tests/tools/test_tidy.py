@@ -128,12 +128,14 @@ class Tidy(unittest.TestCase):
         labs = "".join(f"lab-{n} gate2 web 3000 1 - ENGINE=host lab a\n" for n in range(10))
         for table, finding in [
                 (build, "no tier runs it"), (good + labs, "gate2 needs 62.5 minutes of 60"),
-                (good + "b gate1 code 9 4000 - x\nc check code 9 400 - x", "gate1 needs 40.7 minutes"),
+                (good + "b gate1 code 9 4000 - x\nc check code 9 400 - x",
+                 "gate1 needs 40.7 minutes"),
                 (good + "b gate3 code 3600 1 build x", "gate3 needs 61.0 minutes"),
                 (good + "b gate1 code ~1 1 - x", "measured cost"), (good + build, "twice"),
                 (good + "b gate2 code ~1 1 - x", "measured cost"),
                 (good + "b gate1 web 1 1 - ENGINE=host lab b", "no tests/lab/web/test_b.sh"),
-                (good + "b soon code 1 1 - x", "not a tier"), (good + "b gate1 code 1 - x", "write"),
+                (good + "b soon code 1 1 - x", "not a tier"),
+                (good + "b gate1 code 1 - x", "write"),
                 (good + "b gate1 code 1 1 lab-a x", "must be a build")]:
             self.write("tests/stages.txt", table)
             done = self.tidy()

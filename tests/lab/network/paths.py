@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 """paths.py SEED STEPS: changes the lab's swarm at random, and after each change tries every path.
 
-Run by test_allowed_paths.sh, with LAB and SWARMBOX set. Host 1 is the manager, hosts 2 and 3 are workers.
+Run by test_allowed_paths.sh, with LAB and SWARMBOX set. Host 1 is the manager,
+hosts 2 and 3 are workers.
 What should be open follows from the commands alone; only addresses come from the swarm.
 """
 
