@@ -98,7 +98,10 @@ check "a refused network leaves no container" eval 'fails "10.1.1.1|subnets" joi
 check "network disconnect" sb 1 network disconnect open here
 check "unused networks" eval 'sb 1 network create --label a=b wide && sb 1 network create -d bridge local'
 check "network ls --format" is "wide a=b" sb 1 network ls -f name=wide --format '{{.Name}} {{.Labels}}'
-check "network prune asks first" fails "not confirmed" sb 1 network prune
+prune_unanswered() { { sb 1 network prune 2>&1 </dev/null; echo $?; } | sed 's/ $//'; }
+check "network prune asks first" is 'Remove all unused networks? [y/N]
+swarmbox: network prune: not confirmed: answer y, or use --force
+1' prune_unanswered
 check "and removes only these" is $'local\nwide' sb 1 network prune -f
 check "network rm -f" is "" sb 1 network rm -f wide
 
