@@ -14,7 +14,7 @@
  *	backup_loop.c        the schedule, and new settings
  *	verification.c       `offsite verify`
  *	restore_test.c       starts one service on its backup; restore_test_spec.c isolates it
- *	restore_plan.c       what a user's restore sets back, and where
+ *	restore_plan.c       what a user's restore sets back, and where; see restore_planner.h
  *	restore_steps.c      the phases of a restore; restore_volumes.c: its imports
  *	restore_holds.c      which tasks must wait for a restore
  *	recovery.c           the return of a swarm on blank hosts

@@ -1,0 +1,348 @@
+/* Implements a part of restore_planner.h:
+ * the restore of one named volume, folder or dump. */
+#include "applets/manager/backups/restore_planner.h"
+#include "applets/manager/state/mounted.h"
+#include "applets/lib/model/persistent.h"
+#include <assert.h>
+#include <string.h>
+#include "applets/manager/mounts/holder.h"
+#include "applets/manager/volumes/last_backup.h"
+
+struct saved_part restore_name_find_of_kind(const struct restore_planner *x, int kind,
+					    const char *name)
+{
+	struct saved_part f = { .part = { kind, .name = name } };
+
+	f.snapshot = repository_search(x->state, &f.part, x->query->at_ns, &f.repository);
+	if (f.snapshot && x->query->is_exact && f.snapshot->run_at != x->query->at_ns)
+		f.snapshot = NULL;
+	return f;
+}
+
+struct saved_part restore_name_find_outer_folder(const struct restore_planner *x, const char *path)
+{
+	struct saved_part f = { 0 };
+
+	for (size_t n = *path == '/' ? strlen(path) : 0; n > 1 && !f.snapshot; n--) {
+		if (path[n - 1] == '/')
+			f = restore_name_find_of_kind(
+				x, RESTIC_VOLUME,
+				arena_str(x->arena, (struct slice){ path, n - 1 }));
+	}
+	return f;
+}
+
+static int refuse_unsaved_name(const struct restore_planner *x, const char *name)
+{
+	const struct saved_part outer = restore_name_find_outer_folder(x, name);
+	const char *whole = repository_whole_name(x->arena, x->state, name, x->query->at_ns);
+	const char *advice =
+		whole ? arena_printf(x->arena, " (did you mean %s?)", whole) : SEE_LIST;
+
+	if (outer.snapshot)
+		return errmsg_set(
+			x->msg, ERR_INVALID,
+			"%s is saved within %s: restore that folder, or fetch this one with "
+			"'swarmbox offsite get'",
+			name, outer.part.name);
+	if (repository_find(x->state, arena_printf(x->arena, "stack-%s", name)))
+		advice = SEE_LIST ", or put --stack before the name";
+	return errmsg_set(x->msg, ERR_NOT_FOUND,
+			  "no volume, folder or dump named %.255s has a backup%s%s", name,
+			  restore_planner_up_to_then(x), advice);
+}
+
+/* The backups that a typed name may mean. */
+struct namesakes {
+	const char *name; /* without "volume:" or "dump:" */
+	bool wants_volume; /* "volume:" has preceded it */
+	struct saved_part volume, dump;
+	struct last_backup newest; /* the backup with the newest data of that volume */
+};
+
+enum name_meaning {
+	NAME_OF_VOLUME,
+	NAME_OF_DUMP,
+	NAME_OF_DUMPED_VOLUME, /* whose newest data is in the dump of another name */
+	NAME_AMBIGUOUS,
+	NAME_UNSAVED,
+};
+
+static struct namesakes find_namesakes(const struct restore_planner *x)
+{
+	assert(x->query->name);
+	const struct slice typed = slice_of(x->query->name);
+	const bool wants_dump = slice_has_prefix(typed, "dump:");
+	struct namesakes all = { typed.data, .wants_volume = slice_has_prefix(typed, "volume:") };
+
+	if (wants_dump || all.wants_volume)
+		all.name = strchr(typed.data, ':') + 1;
+	if (!all.wants_volume)
+		all.dump = restore_name_find_of_kind(x, RESTIC_DUMP, all.name);
+	if (!wants_dump)
+		all.volume = restore_name_find_of_kind(x, RESTIC_VOLUME, all.name);
+	const struct volume *v = state_volume(x->state, all.name);
+
+	if (v)
+		all.newest = last_backup_find(x->state, v);
+	return all;
+}
+
+/* Returns true if the volume, which often has its service's name, has only that database's data. */
+static bool is_volume_of_dump(const struct restore_planner *x, const struct namesakes *all)
+{
+	const struct offsite_run *run =
+		runs_choose_for_dump(all->dump.repository, all->name, x->query->at_ns);
+
+	if (!run || run->run_at < all->volume.snapshot->run_at)
+		return false;
+	const struct offsite_run_part *own = runs_find_part(run, RESTIC_VOLUME, all->name);
+
+	return !own || own->dump;
+}
+
+static enum name_meaning classify_name(const struct restore_planner *x, const struct namesakes *all)
+{
+	const struct offsite_snapshot *volume = all->volume.snapshot, *dump = all->dump.snapshot;
+	const bool is_in_other_dump = all->newest.run_at && all->newest.run_at <= x->query->at_ns &&
+				      strcmp(all->newest.name, all->name) != 0;
+
+	/* Files that are older than a dump return only if the user asks for just these. */
+	if (!dump && is_in_other_dump && !all->wants_volume)
+		return NAME_OF_DUMPED_VOLUME;
+	if (!dump)
+		return volume ? NAME_OF_VOLUME : NAME_UNSAVED;
+	if (!volume)
+		return NAME_OF_DUMP;
+	/* If both are of one database, the name means its service. But only a volume has files. */
+	if (is_volume_of_dump(x, all))
+		return x->query->wants_file ? NAME_OF_VOLUME : NAME_OF_DUMP;
+	/* Two parts of one run, or two that are still being saved, have the same right to it. */
+	if (dump->run_at == volume->run_at)
+		return NAME_AMBIGUOUS;
+	if (coverage_is_saved(&x->covered, &all->dump.part) &&
+	    coverage_is_saved(&x->covered, &all->volume.part))
+		return NAME_AMBIGUOUS;
+	/* Else the part with the older backup is obsolete. */
+	return dump->run_at > volume->run_at ? NAME_OF_DUMP : NAME_OF_VOLUME;
+}
+
+int restore_name_find_part(const struct restore_planner *x, struct saved_part *out)
+{
+	const struct namesakes all = find_namesakes(x);
+
+	switch (classify_name(x, &all)) {
+	case NAME_OF_VOLUME:
+		*out = all.volume;
+		break;
+	case NAME_OF_DUMP:
+		*out = all.dump;
+		break;
+	case NAME_OF_DUMPED_VOLUME:
+		return errmsg_set(
+			x->msg, ERR_INVALID,
+			"the dump of %s has taken the place of %s: name that service%s",
+			all.newest.name, all.name,
+			all.volume.snapshot ?
+				", or put \"volume:\" before the name for its older files" :
+				"");
+	case NAME_AMBIGUOUS:
+		return errmsg_set(x->msg, ERR_INVALID,
+				  "%s is both a volume and a dump: write volume:%s or dump:%s",
+				  all.name, all.name, all.name);
+	case NAME_UNSAVED:
+		return refuse_unsaved_name(x, all.name);
+	}
+	assert(out->snapshot && out->repository);
+	return 0;
+}
+
+int restore_name_is_requested(const struct restore_planner *x, int kind, const char *target)
+{
+	return repository_find_request(&(struct repository){ .requests = x->requests }, kind,
+				       target) != NULL;
+}
+
+/* Returns the volumes that the part's task needs beside it. */
+static struct strings list_companions(const struct restore_planner *x,
+				      const struct restic_part *part)
+{
+	const struct service *db = part->kind == RESTIC_DUMP ?
+					   state_find_name(x->state, OBJECT_SERVICE, part->name) :
+					   nullptr;
+	struct strings names = {};
+
+	if (!db) {
+		const struct volume *v = state_volume(x->state, part->name);
+
+		return v ? v->set : names;
+	}
+	const struct list mounted = mounted_by_slot(x->arena, db, 1);
+
+	for (uint32_t i = 0; i < mounted.count; i++)
+		names = strings_with(x->arena, &names, LIST_AT(&mounted, struct mounted, i)->name);
+	return names;
+}
+
+/* Without the other volumes that it has lost, the task would still wait. So these return, too. */
+static int request_if_lost(struct restore_planner *x, const char *name)
+{
+	const struct volume *v = state_volume(x->state, name);
+
+	if (!v || !holder_is_lost(x->state, volume_home(v)))
+		return 0;
+	/* A volume's copy is newer than its backup, so that choice stays with the operator. */
+	if (v->copy)
+		return 0;
+	/* It gets new content already. */
+	if (strings_have(&x->emptied, v->name) ||
+	    restore_name_is_requested(x, RESTIC_VOLUME, v->name))
+		return 0;
+	const struct last_backup saved = last_backup_find(x->state, v);
+	const int kind = repository_dump_for(x->source, v->name) ? RESTIC_DUMP : RESTIC_VOLUME;
+
+	if (!saved.run_at || restore_name_is_requested(x, kind, saved.name))
+		return 0;
+	const struct offsite_snapshot *from =
+		repository_newest(x->source, kind, saved.name, x->query->at_ns);
+
+	return from ? restore_planner_request_part(x, kind, saved.name, saved.name, from) : 0;
+}
+
+/* Returns true if the name is that of a database whose dump has failed, beside good volumes. */
+static bool find_undumped_database(const struct restore_planner *x, struct saved_part *out)
+{
+	const struct restore_query *q = x->query;
+	const struct covered *c =
+		*q->as ? nullptr : coverage_find(&x->covered, RESTIC_DUMP, q->name);
+	const struct repository *r = c ? repository_find(x->state, c->repository) : nullptr;
+	const struct offsite_run *run = r ? runs_choose_for_dump(r, q->name, q->at_ns) : nullptr;
+
+	if (!run || restore_name_find_of_kind(x, RESTIC_DUMP, q->name).snapshot)
+		return false;
+	if (q->is_exact && run->run_at != q->at_ns)
+		return false;
+	const struct offsite_run_part *namesake = runs_find_part(run, RESTIC_VOLUME, q->name);
+
+	/* A volume of that name with other data keeps the name. */
+	if (namesake && !namesake->dump)
+		return false;
+	*out = (struct saved_part){ { RESTIC_DUMP, .name = q->name }, .repository = r };
+	return true;
+}
+
+/* f: the service's last dump, if any. Its volumes may be of a later run, whose dump has failed. */
+static int plan_database(struct restore_planner *x, const struct saved_part *f)
+{
+	const char *name = f->part.name;
+	const struct offsite_run *run = runs_choose_for_dump(x->source, name, x->query->at_ns);
+	const struct offsite_run unlisted = { .run_at = f->snapshot ? f->snapshot->run_at : 0 };
+	const struct offsite_run_part alone = { RESTIC_DUMP, .name = name };
+	int err = run ? restore_database_choose_way(x, run, runs_find_part(run, RESTIC_DUMP, name),
+						    name) :
+			restore_database_choose_way(x, &unlisted, &alone, name);
+
+	assert(run || f->snapshot);
+	x->run = run;
+	if (err < 0)
+		return err;
+	/* It needs its dump. */
+	if (!x->unloaded.count)
+		return f->snapshot ? restore_planner_request_part(x, RESTIC_DUMP, name, name,
+								  f->snapshot) :
+				     restore_database_refuse_partial_run(x, run, &alone);
+	/* It gets the volumes that the dump would have emptied. */
+	for (uint32_t i = 0; run && i < run->parts.count && err == 0; i++) {
+		const struct offsite_run_part *p = LIST_AT(&run->parts, struct offsite_run_part, i);
+		const struct offsite_snapshot *n = runs_snapshot(x->source, run, p);
+
+		if (n && slice_is(slice_of(p->dump), name))
+			err = restore_planner_request_part(x, p->kind, p->name,
+							   restore_destination_find(x, run, p), n);
+	}
+	return err == 0 && !x->requests.count ? restore_planner_check_dump_target(x, name) : err;
+}
+
+/* With --as, a volume's backup goes only into a volume that has no data of its own. */
+static int check_new_volume(const struct restore_planner *x, const struct saved_part *f)
+{
+	const char *as = x->query->as;
+
+	if (!persistent_name_is_valid(as) || persistent_is_tie(as))
+		return errmsg_set(
+			x->msg, ERR_INVALID,
+			"\"%.80s\" is no name for a volume: use letters, digits, '_', '.' and '-'",
+			as);
+	/* Its own name means a plain restore. */
+	if (strcmp(as, f->part.name) == 0 || !state_volume(x->state, as))
+		return 0;
+	/* An earlier attempt of this restore has made that volume. */
+	if (repository_find_request(f->repository, RESTIC_VOLUME, as))
+		return 0;
+	return errmsg_set(x->msg, ERR_INVALID,
+			  "volume %s exists: choose a new name, or refresh a whole stack with "
+			  "--stack and --as",
+			  as);
+}
+
+/* For a part that can return in only one way. */
+static int request_single_part(struct restore_planner *x, const struct saved_part *f,
+			       const char *target)
+{
+	const enum offsite_from other =
+		f->part.kind == RESTIC_DUMP ? OFFSITE_FROM_VOLUMES : OFFSITE_FROM_DUMP;
+
+	if (x->query->from == other)
+		return errmsg_set(x->msg, ERR_INVALID,
+				  "--from does not fit %s: name a service without --as, or a stack",
+				  restore_planner_title_of(x, f->part.kind, f->part.name));
+	return restore_planner_request_part(x, f->part.kind, f->part.name, target, f->snapshot);
+}
+
+static void take_source(struct restore_planner *x, const struct saved_part *f)
+{
+	assert(f->repository);
+	x->source = f->repository;
+	x->target = f->repository->name;
+	x->run = runs_find(f->repository, f->snapshot ? f->snapshot->run_at : 0);
+}
+
+static int plan_under_other_name(struct restore_planner *x, struct saved_part f)
+{
+	const char *as = x->query->as;
+	const struct service *into = state_find_name(x->state, OBJECT_SERVICE, as);
+	const struct saved_part volume =
+		restore_name_find_of_kind(x, RESTIC_VOLUME, x->query->name);
+
+	/* A dump needs a service, so any other new name is for the volume's files. */
+	if (!into && volume.snapshot)
+		f = volume;
+	take_source(x, &f);
+	if (into && f.part.kind == RESTIC_DUMP)
+		x->target = coverage_repository(x->arena, into);
+	const int err = f.part.kind == RESTIC_VOLUME ? check_new_volume(x, &f) : 0;
+
+	return err < 0 ? err : request_single_part(x, &f, as);
+}
+
+static int plan_in_place(struct restore_planner *x, const struct saved_part *f)
+{
+	take_source(x, f);
+	int err = f->part.kind == RESTIC_DUMP ? plan_database(x, f) :
+						request_single_part(x, f, f->part.name);
+	const struct strings companions = list_companions(x, &f->part);
+
+	for (uint32_t i = 0; i < companions.count && err == 0; i++)
+		err = request_if_lost(x, companions.items[i]);
+	return err;
+}
+
+int restore_name_plan(struct restore_planner *x)
+{
+	struct saved_part f = {};
+	const int err = find_undumped_database(x, &f) ? 0 : restore_name_find_part(x, &f);
+
+	if (err < 0)
+		return err;
+	return *x->query->as ? plan_under_other_name(x, f) : plan_in_place(x, &f);
+}

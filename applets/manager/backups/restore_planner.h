@@ -1,0 +1,97 @@
+/* restore_planner.h - a restore plan in the making. Pure. Only for the files below, and for
+ * restore_plan.c, whose header has the design. Each file calls only those above it. */
+#ifndef SB_APPLETS_MANAGER_BACKUPS_RESTORE_PLANNER_H
+#define SB_APPLETS_MANAGER_BACKUPS_RESTORE_PLANNER_H
+#include "applets/manager/backups/restore_plan.h"
+#include "applets/manager/backups/coverage.h"
+#include "applets/manager/backups/restore_sharers.h"
+#include "applets/manager/backups/runs.h"
+
+#define SEE_LIST   ": see 'swarmbox offsite ls'"
+#define RESTORE_AT "swarmbox offsite restore --at"
+
+struct restore_planner {
+	struct arena *arena;
+	const struct state *state;
+	const struct restore_query *query;
+	struct list covered;
+	struct errmsg *msg;
+	const struct repository *source; /* that has the snapshots */
+	const char *target; /* the name of the repository whose services get the data */
+	struct list requests; /* struct restore_request, before their first step */
+	struct strings emptied; /* the volumes that begin empty for a dump */
+	struct strings unloaded; /* the services that get no dump */
+	const char *unloadable; /* one of them that needs its dump, or NULL */
+	struct strings notes, named, shared, risks; /* as in struct restore_plan */
+	const struct offsite_run *run; /* likewise */
+	struct restore_sharers sharing; /* only for a stack */
+	const struct offsite_run
+		*undeleted; /* the run whose services the client creates, or NULL */
+};
+
+/* A part with its snapshot. */
+struct saved_part {
+	struct restic_part part;
+	const struct offsite_snapshot *snapshot; /* NULL: it has no backup */
+	const struct repository *repository;
+};
+
+/* ---- restore_planner.c: a plan's notes, questions and requests ---- */
+
+const char *restore_planner_time_as_text(struct arena *a, int64_t at_ns);
+const char *restore_planner_title_of(const struct restore_planner *x, int kind, const char *name);
+void restore_planner_add_note(struct restore_planner *x, const char *text);
+/* list: x->shared or x->risks. */
+void restore_planner_add_question(struct restore_planner *x, struct strings *list,
+				  const char *text);
+void restore_planner_leave_part(struct restore_planner *x, const struct offsite_run_part *part,
+				const char *why);
+const char *restore_planner_up_to_then(const struct restore_planner *x);
+/* s may be NULL. */
+void restore_planner_note_start(struct restore_planner *x, const struct service *s);
+int restore_planner_check_dump_target(struct restore_planner *x, const char *name);
+int restore_planner_request_part(struct restore_planner *x, int kind, const char *name,
+				 const char *target, const struct offsite_snapshot *from);
+
+/* ---- restore_destination.c: which volume gets a saved part ---- */
+
+/* Returns true for a checkout's folder that has a release's files, and that the stack only
+ * reads. */
+bool restore_destination_is_release_folder(const struct restore_planner *x,
+					   const struct covered *c);
+/* Returns true for the project's root, or a folder above it, that no service has: a tool such as a
+ * linter has bound the whole checkout. target: the name under which the part would return. */
+bool restore_destination_is_unused_root(const struct restore_planner *x,
+					const struct offsite_run_part *part, const char *target);
+/* Returns the name under which the part returns, or NULL. */
+const char *restore_destination_find(const struct restore_planner *x, const struct offsite_run *run,
+				     const struct offsite_run_part *part);
+
+/* ---- restore_database.c: whether a database returns from its volumes or from its dump ---- */
+
+int restore_database_refuse_partial_run(const struct restore_planner *x,
+					const struct offsite_run *run,
+					const struct offsite_run_part *missing);
+/* Adds the database to x->unloaded, or its volumes to x->emptied. target: its name now. */
+int restore_database_choose_way(struct restore_planner *x, const struct offsite_run *run,
+				const struct offsite_run_part *dump, const char *target);
+/* Returns 1 for the dump of a database that gets its volumes, and the other way round. */
+int restore_database_is_passed_over(const struct restore_planner *x,
+				    const struct offsite_run_part *part, const char *target);
+
+/* ---- restore_name.c: the restore of one named volume, folder or dump ---- */
+
+struct saved_part restore_name_find_of_kind(const struct restore_planner *x, int kind,
+					    const char *name);
+/* Returns the folder with a backup in which the path lies, the innermost if there are several. */
+struct saved_part restore_name_find_outer_folder(const struct restore_planner *x, const char *path);
+int restore_name_find_part(const struct restore_planner *x, struct saved_part *out);
+int restore_name_is_requested(const struct restore_planner *x, int kind, const char *target);
+int restore_name_plan(struct restore_planner *x);
+
+/* ---- restore_stack.c: the restore of a whole stack ---- */
+
+int restore_stack_choose_run(struct restore_planner *x, const struct offsite_run **out);
+int restore_stack_plan(struct restore_planner *x);
+
+#endif
