@@ -47,7 +47,7 @@ struct health_summary {
 	struct slice status_text;
 	int status; /* enum answer_severity */
 	const char *text; /* "3 nodes, 12 services" */
-	const char *leader; /* its node's id; "": there is none; NULL from a worker */
+	const char *leader; /* its node's id; "": no leader; NULL from a worker */
 };
 
 /* Zeroed, it has no problems and no routes. */

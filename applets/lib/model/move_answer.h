@@ -17,7 +17,7 @@ struct need_answer {
 struct move_answer {
 	struct strings projects; /* that share data, and so move together */
 	const char *node_id, *host; /* the target */
-	const char *from; /* the host of the data until now; "" if there is none, or it moves */
+	const char *from; /* the host of the data until now; "" without data, or if it moves */
 	struct list needs; /* struct need_answer */
 	struct strings services, volumes; /* names of what moves */
 	int is_deployed; /* the project has services; else the request chooses its first host */

@@ -34,8 +34,7 @@ struct offsite_part_status {
 struct offsite_repository_status {
 	const char *name;
 	const char *activity, *progress; /* of its job, or what its restore waits for */
-	uint64_t
-		restoring; /* the number of things that a restore has requested; 0: there is none */
+	uint64_t restoring; /* the number of parts being restored; 0: no restore runs */
 	const char *restore_err, *err; /* the second: of its last check or pruning */
 	int is_reverting; /* a failed restore brings the former data back */
 	struct strings warnings; /* of its last restore */

@@ -79,7 +79,7 @@ enum {
 
 /* What the pieces of long answers have found out about projects: see listing_resume_view. */
 struct kept_view {
-	struct pass *view;	/* read: in the arena; NULL: there is none */
+	struct pass *view;	/* read: in the arena; NULL: no view is kept */
 	uint64_t applied;	/* read: the view must not be used for a later state */
 	uint64_t began_ms;	/* private */
 	struct arena arena;	/* read only its size */

@@ -154,7 +154,7 @@ static int rotate_tokens(struct call *c, struct cluster *cluster)
 	return 0;
 }
 
-/* Creates a key if autolock is on and there is none, or if the client asked for a new one; removes
+/* Creates a key if autolock is on without a key, or if the client asked for a new one; removes
  * it if autolock is off. */
 static void set_unlock_key(struct call *c, struct cluster *cluster, int rotate_it)
 {

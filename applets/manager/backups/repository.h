@@ -7,7 +7,7 @@
 #include "applets/manager/state/state.h"
 #include "applets/lib/model/offsite.h"
 
-/* These return NULL if there is none. */
+/* These return NULL if they find nothing. */
 const struct repository *repository_find(const struct state *s, const char *name);
 const struct offsite_plan *repository_plan(const struct state *s);
 struct offsite_part *repository_part(const struct repository *r, int kind, const char *name);

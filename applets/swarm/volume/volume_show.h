@@ -19,7 +19,7 @@ struct strings volume_show_users_of_set(struct cli *cli, const char *name);
 int volume_show_check_version(struct cli *cli, struct errmsg *msg);
 /* Returns the peer and the age of the volume's copy; "" if it is not copied. */
 const char *volume_show_copy(struct cli *cli, const struct volume_answer *v);
-/* Returns the age of a backup as the API has it, or why there is none; "" for NULL. */
+/* Returns the age of a backup as the API has it, or why no backup exists; "" for NULL. */
 const char *volume_show_backup(struct cli *cli, const struct offsite_part_status *backup);
 /* Returns "12.3MB", as docker writes sizes; in a. */
 const char *volume_show_size(struct arena *a, uint64_t bytes);

@@ -158,7 +158,7 @@ static void end_arrivals(struct set_step *x)
 /* ---- failure ---- */
 
 struct unpack_error {
-	const char *text; /* nullptr: there is none */
+	const char *text; /* may be nullptr */
 	bool is_hopeless; /* the home was removed, or has lost the copy */
 };
 

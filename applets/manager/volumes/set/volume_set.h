@@ -167,7 +167,7 @@ struct set_result {
 	const struct volume *member; /* the event's volume, in that set or in a parted one */
 	const char *refusal; /* of a command, with what to do; then nothing has changed */
 	struct list orders; /* SET_ORDERS: struct set_order */
-	const char *wait; /* SET_WAIT: the reason and its ways out; nullptr: there is none */
+	const char *wait; /* SET_WAIT: the reason and its ways out; nullptr: no task waits */
 	const struct volume_holder
 		*target; /* SET_WAIT: the task needs this data; nullptr: any node */
 	int64_t wake_ns; /* SET_CHECK: check again then; 0: only after a change */

@@ -130,7 +130,7 @@ int images_pull(struct project *p, struct declared_service *d, int quiet, struct
 	return pull_service_image(p, d, quiet, msg);
 }
 
-/* As in Compose, a registry's image spares the build. Usually there is none to pull. */
+/* As in Compose, a registry's image spares the build. Usually the pull finds nothing. */
 static int pull_before_build(struct project *p, struct declared_service *d, int quiet,
 			     struct errmsg *msg)
 {
