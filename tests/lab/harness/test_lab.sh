@@ -6,6 +6,7 @@ lab_begin 2 --live-restore
 pid() { d "$1" inspect -f '{{.State.Pid}}' web; }
 ids() { for i in 1 2; do d $i info -f '{{.ID}}'; done | sort -u | wc -l; }
 who() { x "$1" curl -s -m 1 "http://$2/cgi-bin/who"; }
+login_files() { x "$1" sh -c 'cat /root/.bashrc /root/.profile 2>/dev/null; true'; }
 # writes_apart CMD...: the files that a shell behind CMD writes do not appear on this machine.
 writes_apart() {
 	local file status=0 files=({/usr,/usr/local/bin,/etc}/"swarmbox-lab-$$")
@@ -28,6 +29,7 @@ check "and no image at Docker Hub" has "$hub" d 1 pull nowhere/nothing
 
 for i in 0 1; do check "host $i cannot write this machine's /usr and /etc" writes_apart x $i; done
 check "nor can a command in a container's network" writes_apart x 1 nsenter -t "$(pid 1)" -n
+check "a login runs nothing of this machine's" is "" login_files 1
 check "nor a container that mounts them" \
 	writes_apart d 2 run --rm -v /usr:/usr -v /etc:/etc --entrypoint /bin/env lab/box PATH=/bin
 
@@ -73,4 +75,5 @@ check "down again" "$LAB" down
 
 LAB_INIT=systemd check "a host with systemd" "$LAB" up 1
 check "cannot write this machine's /usr and /etc" writes_apart x 1
+check "and a login runs nothing of this machine's" is "" login_files 1
 lab_end
