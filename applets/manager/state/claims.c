@@ -325,45 +325,107 @@ static void replace_route(struct lb_route **route, const char *text)
 		*route = NULL;
 }
 
+/* What becomes of the claims of one service to one name. */
+enum claims_outcome {
+	NAME_KEPT, /* alone, or beside another stack */
+	NAME_TAKEN_OVER, /* by this deploy, from a stack that has left it */
+	NAME_LOST_TO_OWNER,
+	NAME_LOST_UNTIL_DEPLOY, /* the owner has left it, but may come back */
+};
+
+/* No earlier claim competes with c. */
+static enum claims_outcome classify_free_name(const struct settling *x, const struct claim *c)
+{
+	/* Only exclusive hosts make a route wait. */
+	if (!x->is_exclusive)
+		return NAME_KEPT;
+	if (!*c->route)
+		return NAME_KEPT;
+	/* The owner may be down for a moment, and its requests must not go to another stack. */
+	if (c->turn == WAITING)
+		return NAME_LOST_UNTIL_DEPLOY;
+	/* Traefik decides about its own routes. */
+	if (c->is_left)
+		return NAME_KEPT;
+	/* A deploy ends the wait. */
+	if (!c->by->is_deployed)
+		return NAME_KEPT;
+	return find_stored_turn(c->by->service, c->name) == WAITING ? NAME_TAKEN_OVER : NAME_KEPT;
+}
+
+/* Adds a finding for each owner that does not share the name, until one refuses it. */
+static enum claims_outcome classify_service_claims(struct settling *x, const struct claim *begin,
+						   const struct claim *end)
+{
+	bool has_owner = false;
+
+	for (const struct claim *c = begin; c < end; c++)
+		for (const struct claim *owner = c->first; owner < begin; owner++) {
+			if (!are_competing(c, owner) && !is_reserved_against(x, c, owner))
+				continue;
+			has_owner = true;
+			if (are_sharing(c, owner))
+				continue;
+			if (judge_intruder(x, c, owner))
+				return NAME_LOST_TO_OWNER;
+		}
+	return has_owner ? NAME_KEPT : classify_free_name(x, begin);
+}
+
+/* Only a deploy stores a turn. */
+static void store_turn(struct settling *x, const struct claim *c, uint64_t turn)
+{
+	if (c->by->is_deployed)
+		c->by->claims = labels_with(x->arena, &c->by->claims, c->name,
+					    arena_printf(x->arena, "%ju", turn));
+}
+
+/* A route that was withdrawn at another name gives up its turn at this one. */
+static void keep_name(struct settling *x, const struct claim *c)
+{
+	const bool is_withdrawn = !*c->route && !c->is_reserved;
+
+	store_turn(x, c, is_withdrawn ? WAITING : c->turn);
+}
+
+static void lose_name(struct settling *x, struct claim *begin, const struct claim *end)
+{
+	store_turn(x, begin, WAITING);
+	for (struct claim *c = begin; c < end; c++) {
+		c->is_lost = 1;
+		if (*c->route)
+			replace_route(c->route,
+				      guest_route_without_host(x->arena, *c->route, c->name));
+	}
+}
+
 /* Judges the claims of one service to one name. It keeps all or none: an open route must not get
  * the requests of a protected one. */
 static void judge_service_claims(struct settling *x, struct claim *begin, const struct claim *end)
 {
-	int is_lost = 0, has_owner = 0;
-
-	for (const struct claim *c = begin; c < end; c++)
-		for (const struct claim *owner = c->first; owner < begin && !is_lost; owner++)
-			if (are_competing(c, owner) || is_reserved_against(x, c, owner)) {
-				has_owner = 1;
-				is_lost = !are_sharing(c, owner) && judge_intruder(x, c, owner);
-			}
-	if (x->is_exclusive && begin->turn == WAITING && !has_owner && *begin->route) {
-		is_lost = 1;
-		add_claim_finding(x, begin, begin, CLAIMS_WARNING,
-				  arena_printf(x->arena,
-					       "gets no requests for %.253s, which another "
-					       "stack had: to take them over, deploy it again",
-					       begin->name));
-	}
-	if (x->is_exclusive && begin->by->is_deployed && !has_owner && *begin->route &&
-	    !begin->is_left && find_stored_turn(begin->by->service, begin->name) == WAITING)
+	switch (classify_service_claims(x, begin, end)) {
+	case NAME_KEPT:
+		keep_name(x, begin);
+		break;
+	case NAME_TAKEN_OVER:
 		add_claim_finding(x, begin, begin, CLAIMS_NOTE,
 				  arena_printf(x->arena,
 					       "takes over %.253s from another stack, "
 					       "which cannot take it back by a deploy",
 					       begin->name));
-	if (begin->by->is_deployed)
-		begin->by->claims = labels_with(
-			x->arena, &begin->by->claims, begin->name,
-			arena_printf(x->arena, "%ju",
-				     is_lost || (!*begin->route && !begin->is_reserved) ?
-					     WAITING :
-					     begin->turn));
-	for (struct claim *c = begin; c < end && is_lost; c++) {
-		c->is_lost = 1;
-		if (*c->route)
-			replace_route(c->route,
-				      guest_route_without_host(x->arena, *c->route, c->name));
+		keep_name(x, begin);
+		break;
+	case NAME_LOST_TO_OWNER:
+		lose_name(x, begin, end);
+		break;
+	case NAME_LOST_UNTIL_DEPLOY:
+		add_claim_finding(x, begin, begin, CLAIMS_WARNING,
+				  arena_printf(x->arena,
+					       "gets no requests for %.253s, which another "
+					       "stack had: to take them over, deploy it again",
+					       begin->name));
+		lose_name(x, begin, end);
+		break;
 	}
 }
 
