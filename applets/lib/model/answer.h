@@ -27,7 +27,8 @@
 	  .names = (names_) }
 
 /* As model_decode with MODEL_API, but fills *out even if it returns an error: each value that it
- * cannot read, such as a new name of an enum, counts as absent. msg names the first of them. */
+ * cannot read, such as a new name of an enum, counts as absent. msg names the first of them.
+ * Lists may be longer than MODEL_LIST_MAX. */
 int model_decode_answer(struct arena *a, const struct table *table, const struct json *node,
 			void *out, struct errmsg *msg);
 /* As model_encode with MODEL_API, but writes only the members, into an object that is open. */

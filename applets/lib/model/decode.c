@@ -26,6 +26,7 @@ struct decoder {
 	const void *stored;	/* what that request replaces, or NULL */
 	unsigned within;	/* the flags of the lenient field around the value, or 0 */
 	int forgives;		/* a wrong value counts as absent */
+	int is_answer;		/* its lists may have any length */
 };
 
 static int decode_struct(struct decoder *d, const struct table *table, const struct json *node,
@@ -136,10 +137,10 @@ static int is_kept_null(const struct decoder *d, const struct json *element)
 	return d->within && json_type(element) == JSON_NULL;
 }
 
-/* In a lenient field, only the limits of the JSON text apply. */
+/* In an answer or a lenient field, only the limits of the JSON text apply. */
 static int list_size(struct decoder *d, const struct json *node, uint32_t *count)
 {
-	if (json_count(node) > MODEL_LIST_MAX && !d->within)
+	if (json_count(node) > MODEL_LIST_MAX && !d->within && !d->is_answer)
 		return errmsg_set(d->msg, ERR_LIMIT, "more than %d elements", MODEL_LIST_MAX);
 	*count = (uint32_t)json_count(node);
 	return 0;
@@ -516,11 +517,11 @@ int model_decode(struct arena *a, const struct table *table, enum model_form for
 int model_decode_answer(struct arena *a, const struct table *table, const struct json *node,
 			void *out, struct errmsg *msg)
 {
-	const int err = model_decode(a, table, MODEL_API, node, out, msg);
+	struct decoder d = { .arena = a, .form = MODEL_API, .msg = msg, .is_answer = 1 };
+	const int err = decode_root(&d, table, node, out);
 
 	if (err < 0) {
-		struct decoder d = { .arena = a, .form = MODEL_API, .forgives = 1 };
-
+		d = (struct decoder){ .arena = a, .form = MODEL_API, .is_answer = 1, .forgives = 1 };
 		(void)decode_root(&d, table, node, out);	/* the first error counts */
 	}
 	return err;

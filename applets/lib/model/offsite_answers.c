@@ -3,9 +3,6 @@
 #include "base/timefmt.h"
 #include "model_private.h"
 
-/* A list in an answer may be longer than MODEL_LIST_MAX. */
-#define ANY_LENGTH FIELD_LENIENT
-
 static const char *const gap_names[] = { "", "named", "failing", nullptr };
 
 static const struct field part_status_fields[] = {
@@ -49,9 +46,8 @@ static const struct field status_fields[] = {
 	ROW_TABLE(offsite_status, plan, "Plan", FIELD_STRUCT, 0, &offsite_plan_table),
 	ROW(offsite_status, next_run, "NextRun", FIELD_STRING, 0),
 	ROW(offsite_status, drill, "Drill", FIELD_STRING, OMIT),
-	ROW_TABLE(offsite_status, parts, "Parts", FIELD_LIST, ANY_LENGTH,
-		  &offsite_part_status_table),
-	ROW_TABLE(offsite_status, repositories, "Repositories", FIELD_LIST, ANY_LENGTH,
+	ROW_TABLE(offsite_status, parts, "Parts", FIELD_LIST, 0, &offsite_part_status_table),
+	ROW_TABLE(offsite_status, repositories, "Repositories", FIELD_LIST, 0,
 		  &repository_status_table),
 	{},
 };
@@ -67,13 +63,11 @@ static const struct field restore_answer_fields[] = {
 	ROW(offsite_restore_answer, repository, "Repository", FIELD_STRING, 0),
 	ROW(offsite_restore_answer, knows_from, "KnowsFrom", FIELD_BOOL, 0),
 	ROW(offsite_restore_answer, state, "State", FIELD_STRING, OMIT),
-	ROW(offsite_restore_answer, notes, "Notes", FIELD_STRINGS, ANY_LENGTH),
+	ROW(offsite_restore_answer, notes, "Notes", FIELD_STRINGS, 0),
 	ROW(offsite_restore_answer, is_shortened, "Shortened", FIELD_BOOL, OMIT),
-	ROW_TABLE(offsite_restore_answer, shared, "Shared", FIELD_POINTER, ANY_LENGTH,
-		  &texts_table),
-	ROW_TABLE(offsite_restore_answer, risks, "Risks", FIELD_POINTER, ANY_LENGTH, &texts_table),
-	ROW_TABLE(offsite_restore_answer, services, "Services", FIELD_POINTER, ANY_LENGTH,
-		  &texts_table),
+	ROW_TABLE(offsite_restore_answer, shared, "Shared", FIELD_POINTER, 0, &texts_table),
+	ROW_TABLE(offsite_restore_answer, risks, "Risks", FIELD_POINTER, 0, &texts_table),
+	ROW_TABLE(offsite_restore_answer, services, "Services", FIELD_POINTER, 0, &texts_table),
 	{},
 };
 const struct table offsite_restore_answer_table = { "OffsiteRestoreAnswer",

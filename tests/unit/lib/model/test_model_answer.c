@@ -96,6 +96,28 @@ TEST(a_volume_of_a_newer_manager_keeps_its_words_and_its_other_members)
 	arena_done(&arena);
 }
 
+TEST(an_answer_keeps_a_list_that_is_too_long_for_a_request)
+{
+	/* With the second, the decoder passes over a wrong value. */
+	static const char *const further[] = { "", ",'Measuring':7" };
+
+	for (size_t i = 0; i < sizeof(further) / sizeof(*further); i++) {
+		struct volume_answer v;
+		struct buf text;
+
+		buf_init(&text, JSON_TEXT_MAX);
+		buf_printf(&text, "{'GroupTaskIDs':[");
+		for (int k = 0; k < MODEL_LIST_MAX; k++)
+			buf_printf(&text, "'t%d',", k);
+		buf_printf(&text, "'last']%s}", further[i]);
+		answer_decode(&arena, &volume_answer_table, parse_answer(buf_str(&text)), &v);
+		buf_done(&text);
+		CHECK_INT(v.group_tasks.count, MODEL_LIST_MAX + 1);
+		CHECK_STR(v.group_tasks.items[MODEL_LIST_MAX], "last");
+	}
+	arena_done(&arena);
+}
+
 TEST(only_the_move_of_a_project_says_that_something_changes)
 {
 	const struct move_answer move = { .node_id = "n2", .host = "h2", .from = "" };
