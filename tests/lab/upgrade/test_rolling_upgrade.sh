@@ -263,6 +263,7 @@ id_of() { sed -nE "s,^volumes (\S+) \.Name \".*$1\"$,\1,p" "$LAB_TMP/inventory";
 changed="(tasks|nodes) |volumes (\S+ .(Holders|State|GroupTaskIDs)|$(id_of album_keys) |$(id_of /srv/photos) .Generation)"
 other_changes() { has_all 4 | sed -E "/^($changed)/d"; }
 check "  with all its objects" is "" other_changes
-check "  and the task that reads that path waits" eventually 20 \
+# The autonomous node is down only after its three heartbeats of 10 s.
+check "  and the task that reads that path waits" eventually 35 \
 	has 'Pending.*the managers were restored' new 4 service ps --no-trunc album_viewer
 lab_end
