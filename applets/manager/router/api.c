@@ -13,7 +13,7 @@
 #include "applets/manager/api/volumes/projects.h"
 #include "applets/manager/api/volumes/volumes.h"
 #include "applets/manager/api/warnings.h"
-#include "applets/manager/api/services/desired_state.h"
+#include "applets/manager/api/services/desired_container.h"
 #include "applets/manager/history/history.h"
 #include "applets/manager/migrate/migrate.h"
 #include "applets/manager/web/private.h"
@@ -103,15 +103,15 @@ static const struct route routes[] = {
 	{ "DELETE", "/nodes/{}", node_remove, API_CHANGE, "node rm" },
 	{ "GET", "/services", service_list, API_READ, NULL },
 	{ "POST", "/services/create", service_create, API_CHANGE, "service create" },
-	{ "POST", "/services/stop", desired_state_stop, API_CHANGE, "service stop" },
-	{ "POST", "/services/start", desired_state_start, API_CHANGE, "service start" },
-	{ "POST", "/services/restart", desired_state_restart, API_CHANGE, "service restart" },
+	{ "POST", "/services/stop", desired_container_stop, API_CHANGE, "service stop" },
+	{ "POST", "/services/start", desired_container_start, API_CHANGE, "service start" },
+	{ "POST", "/services/restart", desired_container_restart, API_CHANGE, "service restart" },
 	{ "GET", "/services/{}", service_inspect, API_READ, NULL },
 	{ "POST", "/services/{}/update", service_update, API_CHANGE, "service update" },
 	{ "POST", "/services/{}/rebalance", service_rebalance, API_CHANGE, "service rebalance" },
-	{ "POST", "/services/{}/stop", desired_state_stop, API_CHANGE, "service stop" },
-	{ "POST", "/services/{}/start", desired_state_start, API_CHANGE, "service start" },
-	{ "POST", "/services/{}/restart", desired_state_restart, API_CHANGE, "service restart" },
+	{ "POST", "/services/{}/stop", desired_container_stop, API_CHANGE, "service stop" },
+	{ "POST", "/services/{}/start", desired_container_start, API_CHANGE, "service start" },
+	{ "POST", "/services/{}/restart", desired_container_restart, API_CHANGE, "service restart" },
 	{ "DELETE", "/services/{}", service_remove, API_CHANGE, "service rm" },
 	{ "GET", "/services/{}/logs", service_logs, API_AGENTS, NULL },
 	{ "GET", "/swarm/logs", swarm_logs, API_AGENTS, NULL },

@@ -9,7 +9,7 @@
 #include "applets/manager/api/volumes/placement.h"
 #include "applets/manager/api/volumes/sharing.h"
 #include "applets/manager/api/warnings.h"
-#include "applets/manager/api/services/desired_state.h"
+#include "applets/manager/api/services/desired_container.h"
 #include "applets/manager/orchestrate/autoscale.h"
 #include "applets/manager/orchestrate/loops.h"
 #include "applets/manager/orchestrate/orchestrator.h"
@@ -234,7 +234,7 @@ enum api_outcome service_create(struct call *c)
 		service.registry_auth = find_inherited_login(c, &service.spec);
 	persistent_complete(c->turn->arena, NULL, &service.spec);
 	if (http_query_bool(c->query, "stopped") &&
-	    desired_state_read(c, DESIRED_STOP, &service) < 0)
+	    desired_container_read(c, DESIRED_STOP, &service) < 0)
 		return API_REPLIED;
 	if (service_endpoint(c, NULL, &service.spec, &service.endpoint) < 0 ||
 	    check_volumes(c, &service, 1) < 0 || check_group(c, &service) < 0)
@@ -480,7 +480,7 @@ enum api_outcome service_update(struct call *c)
 	    (legacy_check_routes(c, stored, &spec) < 0 || guards_check(c, stored, &spec) < 0))
 		return API_REPLIED;
 	if (http_query_bool(c->query, "rerun") &&
-	    desired_state_read(c, DESIRED_START, &service) < 0)
+	    desired_container_read(c, DESIRED_START, &service) < 0)
 		return API_REPLIED;
 	service.endpoint = endpoint;
 	if (rollback && c->deed.action)

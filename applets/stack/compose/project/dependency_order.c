@@ -8,7 +8,7 @@
 #include "applets/lib/model/start_outcome.h"
 #include "applets/lib/model/older.h"
 #include "applets/lib/model/settings.h"
-#include "applets/lib/model/desired_state_limits.h"
+#include "applets/lib/model/desired_container_limits.h"
 
 /* With these causes, a task's error says what it waits for. */
 enum {

@@ -1,6 +1,6 @@
 /* Implements state_request.h. */
 #include "applets/stack/compose/project/state_request.h"
-#include "applets/lib/model/desired_state_limits.h"
+#include "applets/lib/model/desired_container_limits.h"
 
 /* Returns the end of a request's path, as "stop?t=5". */
 static const char *name_action_with_query(const struct state_request *w)

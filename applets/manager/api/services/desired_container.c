@@ -1,11 +1,11 @@
-/* Implements desired_state.h. A service may have more tasks than a transaction can change, so it
+/* Implements desired_container.h. A service may have more tasks than a transaction can change, so it
  * stores the desired state itself, and orchestrate/in_place_slot.c passes that on. */
-#include "applets/manager/api/services/desired_state.h"
+#include "applets/manager/api/services/desired_container.h"
 #include "applets/manager/api/audit.h"
 #include "applets/manager/api/services/payload_renewal.h"
 #include "applets/manager/pass/current_task.h"
 #include "applets/manager/state/revisions.h"
-#include "applets/lib/model/desired_state_limits.h"
+#include "applets/lib/model/desired_container_limits.h"
 
 static uint64_t next_serial(const struct call *c, const struct service *service)
 {
@@ -44,7 +44,7 @@ static int read_desired_state(struct call *c, enum desired_action kind, struct s
 	return 0;
 }
 
-int desired_state_read(struct call *c, enum desired_action kind, struct service *service)
+int desired_container_read(struct call *c, enum desired_action kind, struct service *service)
 {
 	if (!in_place_is_set(&service->spec.task_template)) {
 		fail(c, 409,
@@ -169,7 +169,7 @@ static enum api_outcome store_for_service(struct call *c, enum desired_action ki
 	if (stored->job_status && !slot.len && !node.len)
 		return store_for_job(c, stored, kind);
 	service = *stored;
-	if (desired_state_read(c, kind, &service) < 0)
+	if (desired_container_read(c, kind, &service) < 0)
 		return API_REPLIED;
 	if (settings_of_container(stored->spec.task_template.container_spec).is_one_off &&
 	    kind != DESIRED_STOP && has_started_once(c->turn->state, stored))
@@ -255,17 +255,17 @@ static enum api_outcome store_desired_state(struct call *c, enum desired_action 
 	return API_PROPOSED;
 }
 
-enum api_outcome desired_state_stop(struct call *c)
+enum api_outcome desired_container_stop(struct call *c)
 {
 	return store_desired_state(c, DESIRED_STOP);
 }
 
-enum api_outcome desired_state_start(struct call *c)
+enum api_outcome desired_container_start(struct call *c)
 {
 	return store_desired_state(c, DESIRED_START);
 }
 
-enum api_outcome desired_state_restart(struct call *c)
+enum api_outcome desired_container_restart(struct call *c)
 {
 	return store_desired_state(c, DESIRED_RESTART);
 }

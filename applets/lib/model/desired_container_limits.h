@@ -1,6 +1,6 @@
-/* desired_state_limits.h - the limits of a request that stops or starts several services. Pure. */
-#ifndef SB_APPLETS_LIB_MODEL_DESIRED_STATE_LIMITS_H
-#define SB_APPLETS_LIB_MODEL_DESIRED_STATE_LIMITS_H
+/* desired_container_limits.h - limits of a request that stops or starts several services. Pure. */
+#ifndef SB_APPLETS_LIB_MODEL_DESIRED_CONTAINER_LIMITS_H
+#define SB_APPLETS_LIB_MODEL_DESIRED_CONTAINER_LIMITS_H
 
 enum {
 	DESIRED_STATES_AT_ONCE_LEVEL = 7,
