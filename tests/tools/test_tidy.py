@@ -153,6 +153,12 @@ class Tidy(unittest.TestCase):
             self.assertEqual(done.returncode, 1)
             self.assertIn(f"the judge includes {name}, by way of tests/sim/disk.h", done.stdout)
 
+    def test_a_header_begins_with_its_own_name(self):
+        own = header("X").replace("Pure.", "x.h - does x. Pure.")
+        self.assert_refused("applets/lb/x.h", own.replace("x.h", "y.h"), "header")
+        self.write("applets/lb/x.h", own)
+        self.assertEqual(self.tidy().returncode, 0)
+
     def test_only_the_store_of_the_sets_writes_a_volume(self):
         for call in ("txn_put(txn, OBJECT_VOLUME, v)", "txn_remove(txn, OBJECT_VOLUME, id, 1)"):
             self.assert_refused("applets/lb/x.c", function("x_run", f"\t{call};\n"), "volumes")

@@ -1,4 +1,4 @@
-/* restic_client.h - queries on the repositories' objects, and changes of a copy. Pure.
+/* repository.h - queries on the repositories' objects, and changes of a copy. Pure.
  *
  * Results are borrowed from the arguments, or in `a`. A repository to look into may be NULL.
  */

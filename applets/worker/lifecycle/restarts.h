@@ -1,4 +1,4 @@
-/* await_restart.h - decides when a task's container stops and starts again on its node. Pure.
+/* restarts.h - decides when a task's container stops and starts again on its node. Pure.
  *
  * In Docker's swarm a task ends with its container, and the managers create the next task. That
  * fails two kinds of users. A Compose project expects the same container back, with its files. And
