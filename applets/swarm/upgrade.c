@@ -1,4 +1,4 @@
-/* Implements upgrade.h. The swarm stores nothing about an upgrade's progress: each node finishes or
+/* `swarmbox upgrade`. The swarm stores nothing about an upgrade's progress: each node finishes or
  * undoes its own change (program.h), and the same command continues with the
  * rest. */
 #include "applets/swarm/commands.h"

@@ -521,7 +521,8 @@ int model_decode_answer(struct arena *a, const struct table *table, const struct
 	const int err = decode_root(&d, table, node, out);
 
 	if (err < 0) {
-		d = (struct decoder){ .arena = a, .form = MODEL_API, .is_answer = 1, .forgives = 1 };
+		d.msg = NULL;
+		d.forgives = 1;
 		(void)decode_root(&d, table, node, out);	/* the first error counts */
 	}
 	return err;

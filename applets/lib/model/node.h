@@ -106,7 +106,7 @@ struct node {
 	const char *join_key;	/* internal: the public key of its join request, in base64 */
 	/* internal: the era in which the swarm has learned which volumes it holds; 0: never. An era
 	 * ends when the managers return to a backup, or continue without their majority.
-	 * See also ERA_UNLISTED (applets/manager/mounts/pinned.h). */
+	 * See also ERA_UNLISTED (applets/manager/mounts/holder.h). */
 	uint64_t counted_era;
 	/* Internal: during this drain, services that need the host may leave
 	 * (model/affinity_label.h). */

@@ -25,7 +25,7 @@
  *	backup_jobs.c        gives jobs to the nodes, and keeps their reports
  *	dumps.c              whether a database can return from its volumes, or needs its dump
  *	coverage.c           what is saved, and why the rest is not
- *	runs.c, restic_client.c queries on the stored objects
+ *	runs.c, repository.c queries on the stored objects
  *
  * docs/reference/backups.md has the rules that users see.
  */

@@ -9,7 +9,7 @@
  *	duplicate_sessions.c       which of two hosts is the node
  *	worker_calls.c where the leader is, if the node has no session
  *
- * This folder calls only volumes/, transfers/, network/, authority/, pass/ and state/.
+ * This folder calls only volumes/, transfers/, backups/, network/, pass/, state/ and authority.h.
  */
 #ifndef SB_APPLETS_MANAGER_DISPATCH_ASSIGNMENTS_H
 #define SB_APPLETS_MANAGER_DISPATCH_ASSIGNMENTS_H

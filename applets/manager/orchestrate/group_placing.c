@@ -388,7 +388,7 @@ struct group_choice group_placing_narrow(struct placing *all, const struct group
 	const char *why;
 
 	if (!model_equal_lists(&mount_table, &volumes, &t->group_volumes))
-		return (struct group_choice){ .why = NULL }; /* group_tasks_tend_slot comes first */
+		return (struct group_choice){ .why = NULL }; /* group_slots_reconcile comes first */
 	j.at = group_tasks_place(needs->view, t->slot, t->node_id);
 	why = find_owner_tasks(&j, &shares);
 	if (why || is_place_changing(&j))

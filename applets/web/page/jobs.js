@@ -1,4 +1,4 @@
-// Puts a service's member `job` into words. The manager decides (manager/api/job_report.h).
+// Puts a service's member `job` into words. The manager decides (api/services/job_outcome.h).
 
 /* global h, ago, dated, duration, now */
 

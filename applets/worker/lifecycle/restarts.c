@@ -1,4 +1,4 @@
-/* Implements await_restart.h.
+/* Implements restarts.h.
  *
  * Easy to get wrong: a session seems alive for some seconds after its link has failed. So a task of
  * Docker's rule that the node may restart alone ends only when the managers have answered the

@@ -4,8 +4,8 @@
  * merely causes an inspection. A task's next call is chosen only when there is room for it, so
  * the queues never contain outdated calls.
  *
- * These functions only queue a task, so any part may call them; lifecycle/ runs it. Calls step/
- * and engine/, and reads session/. */
+ * These functions only queue a task, so any part may call them; lifecycle/ runs it. Calls
+ * step_context.h and engine/, and reads session/. */
 #ifndef SB_APPLETS_WORKER_TASKS_H
 #define SB_APPLETS_WORKER_TASKS_H
 #include "applets/worker/session/session.h"

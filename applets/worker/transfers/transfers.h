@@ -1,7 +1,7 @@
 /* transfers.h - decides when the jobs of daemon/transfer run, for images and volumes. Pure.
  *
- * No task starts while a job changes one of its volumes. Calls step/, session/, tasks/, images/
- * and reports/, and reads engine/. */
+ * No task starts while a job changes one of its volumes. Calls step_context.h, session/, tasks/,
+ * images/ and reports/, and reads engine/. */
 #ifndef SB_APPLETS_WORKER_TRANSFERS_H
 #define SB_APPLETS_WORKER_TRANSFERS_H
 #include "applets/worker/images/pulls.h"

@@ -21,7 +21,7 @@ struct restic_client {
 	struct labels options; /* for their -o */
 	struct restic_output output; /* of the last run */
 	int own_folder_fd;
-	const char *beside; /* a fetch's folder on another disk (../restore/beside.h), or NULL */
+	const char *beside; /* a fetch's folder on another disk (direct_restore.h), or NULL */
 	int beside_fd; /* of that folder */
 };
 

@@ -1,5 +1,5 @@
-/* Implements desired_container.h. A service may have more tasks than a transaction can change, so it
- * stores the desired state itself, and orchestrate/in_place_slot.c passes that on. */
+/* Implements desired_container.h. A service may have more tasks than a transaction can change, so
+ * it stores the desired state itself, and orchestrate/in_place_slot.c passes that on. */
 #include "applets/manager/api/services/desired_container.h"
 #include "applets/manager/api/audit.h"
 #include "applets/manager/api/services/payload_renewal.h"

@@ -7,7 +7,7 @@
 #define SB_APPLETS_MANAGER_API_VOLUMES_EVACUATION_H
 #include "applets/manager/api/private.h"
 
-/* GET /nodes/NODE/forecast: what a drain and an outage would do (../volumes/forecast.h). */
+/* GET /nodes/NODE/forecast: what a drain and an outage would do (manager/volumes/forecast.h). */
 enum api_outcome evacuation_forecast(struct call *c);
 /* GET /nodes/NODE/moves: the projects and volumes that must leave the node, in their order, each
  * with its target or its obstacle. ?avoid=ID,ID rules out targets. The later targets depend on the

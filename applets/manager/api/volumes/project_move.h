@@ -1,6 +1,6 @@
 /* project_move.h - POST /swarm/projects/NAME/move. Pure. Only for the API.
  *
- * ?node=NODE begins the move (../volumes/project_moves.h), and answers with what moves. Without a
+ * ?node=NODE begins the move (volumes/project_moves.h), and answers with what moves. Without a
  * node, the managers choose another than the home. ?try=1 gives the same answer or refusal, and
  * begins nothing. ?cancel=1 ends a move. docs/reference/api.md has the members.
  *

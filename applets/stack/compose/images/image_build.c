@@ -1,6 +1,6 @@
 /* `compose build`. The user's docker has BuildKit, the user's logins and agents, so it builds if it
- * can; its image then goes to the manager's engine (sending/). Else that engine's classic builder
- * gets the folder (build_context.c). A docker without buildx has a classic builder, too. */
+ * can; its image then goes to the manager's engine (image_push.h). Else that engine's classic
+ * builder gets the folder (build_context.c). A docker without buildx has such a builder, too. */
 #include <string.h>
 
 #include "applets/lib/cli/words.h"
