@@ -8,7 +8,6 @@
 #include "applets/stack/compose/project/project_state.h"
 #include "applets/stack/compose/project/removal_guard.h"
 #include "applets/lib/routes/labelled.h"
-#include "applets/lib/model/container_state.h"
 #include "applets/lib/model/settings.h"
 
 /* A start takes its dependencies along, and a restart the dependents that ask for it. The list has
@@ -62,23 +61,45 @@ static int request_for_services(struct dependency_order *w, const struct list *s
 	return dependency_order_finish(w, msg);
 }
 
-/* A stop does not wait for a node that is down, but that node may be only cut off. */
-static int warn_of_unstopped(const struct project *p, const struct list *services,
-			     struct errmsg *msg)
+/* Returns the exit status. A node that works ends the container within its grace period. */
+static int tell_of_unstopped(const struct project *p, const struct service *s, const struct task *t)
+{
+	struct cli *cli = p->cli;
+	const char *name = project_container_name(p, s, t);
+	struct errmsg msg = { "" };
+	struct node n;
+
+	if (objects_get(cli, cli->arena, cli_path(cli->arena, "/nodes/%s", t->node_id), &node_table,
+			&n, &msg) < 0)
+		return cli_fail(cli, "%s may still run: %s", name, msg.text);
+	if (n.status.state == NODE_DOWN)
+		return cli_fail(cli,
+				"%s may still run, as its node %s is down. It stops when that node "
+				"returns; if the host is gone, run 'swarmbox node rm %s'",
+				name, n.description.hostname, n.description.hostname);
+	cli_printf(cli, CLI_ERR,
+		   "warning: %s may still run: its node has not confirmed the stop; see 'swarmbox "
+		   "health'\n",
+		   name);
+	return 0;
+}
+
+/* A stop does not wait for a node that is down, but that node may be only cut off. Returns the exit
+ * status. */
+static int check_stopped(const struct project *p, const struct list *services)
 {
 	const struct service *const *all = services->items;
+	struct errmsg msg = { "" };
 	struct list tasks;
+	int status = 0;
 
-	if (project_tasks(p, p->cli->arena, TASKS_ALL, &tasks, msg) < 0)
-		return ERR_IO;
+	if (project_tasks(p, p->cli->arena, TASKS_ALL, &tasks, &msg) < 0)
+		return cli_failed(p->cli, &msg);
 	for (uint32_t i = 0; i < services->count; i++)
 		for (const struct task *t = NULL; project_next_task(&tasks, all[i], &t);)
-			if (!task_is_active(t) && container_state_is_up(t))
-				cli_printf(p->cli, CLI_ERR,
-					   "warning: %s may still run: its node has not confirmed "
-					   "the stop; see 'swarmbox health'\n",
-					   project_container_name(p, all[i], t));
-	return 0;
+			if (project_may_still_run(t))
+				status |= tell_of_unstopped(p, all[i], t);
+	return status;
 }
 
 /* Returns the names of the services that must not end, since no other awaits their completion. */
@@ -137,9 +158,10 @@ static int change_states(struct cli *cli, enum desired_action kind)
 
 	w.limit_ms = goal.timeout_ms;
 	if ((files && stale_files_send(files, &w.renewed, &msg) < 0) ||
-	    request_for_services(&w, &services, &names, &msg) < 0 ||
-	    (kind == DESIRED_STOP && warn_of_unstopped(&p, &services, &msg) < 0))
+	    request_for_services(&w, &services, &names, &msg) < 0)
 		return cli_failed(cli, &msg);
+	if (kind == DESIRED_STOP)
+		return check_stopped(&p, &services);
 	if (kind == DESIRED_START)
 		tell_of_schedules(&p, &keys);
 	if (files && stale_files_report(files) != 0)

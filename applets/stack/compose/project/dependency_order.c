@@ -122,13 +122,29 @@ int dependency_order_is_open(const struct dependency_order *w, const struct serv
 	return 0;
 }
 
+/* Returns true if t only waits to replace a container that may still run, and that users know by
+ * the same name. */
+static bool stands_for_unstopped(const struct list *tasks, const struct service *s,
+				 const struct task *t)
+{
+	if (task_occupies_node(t))
+		return false;
+	for (const struct task *other = nullptr; project_next_task(tasks, s, &other);)
+		if (condition_shares_slot(t, other) && project_may_still_run(other))
+			return true;
+	return false;
+}
+
 static void tell_of_entry(const struct dependency_order *w, const struct order_entry *e,
 			  const struct list *tasks, const char *event)
 {
 	for (const struct task *t = NULL;
-	     project_next_current(tasks, e->service, &t) && !w->is_silent;)
+	     project_next_current(tasks, e->service, &t) && !w->is_silent;) {
+		if (w->kind == DESIRED_STOP && stands_for_unstopped(tasks, e->service, t))
+			continue;
 		if (task_is_active(t) && !strings_have(&e->running, t->meta.id))
 			project_tell_task(w->project, e->service, t, event);
+	}
 }
 
 static int fail_with_task(const struct project *p, const struct service *s, const struct task *t,

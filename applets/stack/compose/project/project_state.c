@@ -1,6 +1,7 @@
 /* Implements project_state.h. */
 #include "applets/stack/compose/project/project_state.h"
 #include <string.h>
+#include "applets/lib/model/container_state.h"
 #include "applets/lib/model/start_outcome.h"
 
 int project_depends_on(const struct service *s, const struct service *other)
@@ -62,6 +63,11 @@ int project_all_rest(const struct service *s, const struct list *tasks)
 		if (!project_is_resting(t))
 			return 0;
 	return 1;
+}
+
+bool project_may_still_run(const struct task *t)
+{
+	return !task_is_active(t) && container_state_is_up(t);
 }
 
 int project_awaits_start(const struct task *t, const struct list *tasks)

@@ -23,6 +23,9 @@ bool project_pass_over_settled(const struct project *p, const struct service *s,
 int project_is_resting(const struct task *t);
 /* Returns 1 if that is true of all the service's tasks among these (struct task). */
 int project_all_rest(const struct service *s, const struct list *tasks);
+/* Returns true if the managers have given the task up, but its node has not confirmed the end of
+ * its container. */
+bool project_may_still_run(const struct task *t);
 /* Returns 1 if only a new start request starts the replica of t, and t has no replacement among
  * these tasks. Also if its start was refused: such a request tries again at once, and tells the
  * result. */
