@@ -301,10 +301,12 @@ static const char *explain_first_home(struct pass *turn, const struct project_se
 		if (voter)
 			return describe_rule(turn, voter, rules[i]);
 	}
-	voter = find_voter(turn, r, HOME_DATA);
-	if (voter && project_data_is_placed(turn, voter->service))
-		return arena_printf(turn->arena, "it meets the constraints of %s, which has data",
-				    voter->service->spec.name);
+	for (const struct project_service *o = r->first; o < r->end; o++) {
+		if (is_same_node(o->data_id, home_id) && project_data_is_placed(turn, o->service))
+			return arena_printf(turn->arena,
+					    "it meets the constraints of %s, which has data",
+					    o->service->spec.name);
+	}
 	return "no host that fits had fewer tasks";
 }
 

@@ -24,24 +24,6 @@ static const char *find_data_node(struct pass *turn, const struct project_servic
 	return state_node(turn->state, r->data_id) ? r->data_id : NULL;
 }
 
-/* The data of a service with a constraint stays behind in a failover, and must not call the project
- * back. */
-static const char *vote_by_data(struct pass *turn, const struct project_service *r)
-{
-	if (!find_data_node(turn, r) || !project_data_is_placed(turn, r->service))
-		return find_data_node(turn, r);
-	for (const struct project_service *o = r->first; o < r->end; o++) {
-		if (find_data_node(turn, o) && project_service_is_with_home(turn, o))
-			return NULL;
-	}
-	return find_data_node(turn, r);
-}
-
-static const char *vote_by_need(struct pass *turn, const struct project_service *r)
-{
-	return project_service_pin(turn->state, r);
-}
-
 /* A project that an outage or a drain has sent elsewhere stays there. */
 static const char *vote_by_choice(struct pass *turn, const struct project_service *r)
 {
@@ -56,6 +38,31 @@ static const char *vote_by_choice(struct pass *turn, const struct project_servic
 		is_elsewhere |= o->is_single && o->site_id;
 	}
 	return is_there || !is_elsewhere ? move->to : NULL;
+}
+
+/* The data of a service with a constraint stays behind in a failover, and must not call the project
+ * back. Nor does it overrule the host that a user has chosen for the other services. */
+static const char *vote_by_data(struct pass *turn, const struct project_service *r)
+{
+	const char *node_id = find_data_node(turn, r);
+
+	if (!node_id || !project_data_is_placed(turn, r->service))
+		return node_id;
+	const char *chosen_id = vote_by_choice(turn, r);
+	const bool has_other_choice = chosen_id && !is_same_node(chosen_id, node_id);
+
+	for (const struct project_service *o = r->first; o < r->end; o++) {
+		if (!has_other_choice && !find_data_node(turn, o))
+			continue;
+		if (project_service_is_with_home(turn, o))
+			return NULL;
+	}
+	return node_id;
+}
+
+static const char *vote_by_need(struct pass *turn, const struct project_service *r)
+{
+	return project_service_pin(turn->state, r);
 }
 
 /* Returns the host that the service was first deployed to, if that can take it; else NULL. */
