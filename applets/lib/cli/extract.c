@@ -96,17 +96,32 @@ static int link_extracted(const struct tar_entry *e)
 	return result;
 }
 
+/* An existing folder keeps its mode. The owner can write to a new one, whose entries follow. */
+static int create_extracted_folder(const struct tar_entry *e)
+{
+	struct stat old;
+
+	if (fstatat(target.folder, target.name, &old, AT_SYMLINK_NOFOLLOW) == 0 &&
+	    S_ISDIR(old.st_mode))
+		return 0;
+	if (mkdirat(target.folder, target.name, S_IRWXU) < 0)
+		return -1;
+	const int folder =
+		openat(target.folder, target.name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+
+	if (folder < 0)
+		return -1;
+	(void)fchmod(folder, (e->mode & KEPT_MODE) | S_IRWXU); /* some file systems cannot */
+	return close(folder);
+}
+
 static int create_extracted(const struct tar_entry *e)
 {
 	char link[PATH_MAX + 1];
-	struct stat old;
 
 	switch (e->kind) {
 	case TAR_FOLDER:
-		if (fstatat(target.folder, target.name, &old, AT_SYMLINK_NOFOLLOW) == 0 &&
-		    S_ISDIR(old.st_mode))
-			return 0;
-		return mkdirat(target.folder, target.name, (e->mode & KEPT_MODE) | S_IRWXU);
+		return create_extracted_folder(e);
 	case TAR_SYMLINK:
 		snprintf(link, sizeof(link), "%.*s", SLICE_ARGS(e->link));
 		return symlinkat(link, target.folder, target.partial);

@@ -224,7 +224,7 @@ check "  as JSON" has '^\[\{"ContainerName":"shop_db".*"Size":[0-9]+' c images -
 
 # Each case runs with docker's cp and ours, in equal folders.
 mkdir -p tree/dir/sub tree/there && echo a >tree/file && echo b >tree/dir/sub/b && ln -s file tree/link && ln -s dir tree/to
-chmod 750 tree/file && ln tree/dir/sub/b tree/dir/hard
+chmod 750 tree/file && chmod 1777 tree/dir/sub && ln tree/dir/sub/b tree/dir/hard
 d 3 cp tree "$db:/tree" >/dev/null
 content='cd "$0" && find . | sort | xargs stat -c "%N %a %F" && find . -type f | sort | xargs cat'
 copies_alike() {
