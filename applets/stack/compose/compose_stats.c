@@ -44,6 +44,18 @@ static const char *sum_counters(struct arena *a, const struct json *all, const c
 	return volume_show_size(a, sum);
 }
 
+/* As Docker's CLI shows memory: four digits, in powers of 1024. */
+static const char *memory_text(struct arena *a, uint64_t bytes)
+{
+	static const char *const units[] = { "B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB" };
+	double size = (double)bytes;
+	size_t unit = 0;
+
+	for (; size >= 1024; unit++)
+		size /= 1024;
+	return arena_printf(a, "%.4g%s", size, units[unit]);
+}
+
 static const char *percent_text(struct arena *a, uint64_t part, uint64_t whole)
 {
 	const uint64_t hundredths = whole ? part * 10000 / whole : 0;
@@ -93,7 +105,7 @@ static void add_usage_row(struct rows *rows, struct arena *a, const struct chose
 		rows_id(a, x->task->status.container_status->container_id, 0),
 		x->name,
 		cpu_percent_text(a, *last, now),
-		arena_printf(a, "%s / %s", volume_show_size(a, used), volume_show_size(a, limit)),
+		arena_printf(a, "%s / %s", memory_text(a, used), memory_text(a, limit)),
 		percent_text(a, used, limit),
 		arena_printf(a, "%s / %s", sum_counters(a, net, "", "rx_bytes"),
 			     sum_counters(a, net, "", "tx_bytes")),

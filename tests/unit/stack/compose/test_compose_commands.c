@@ -40,6 +40,9 @@ static void check_verb_case(struct verb_case c)
 		{ .request = "GET /services", .status = 200, .body = quotes(&f.arena, c.services) },
 		{ .request = "GET /tasks", .status = 200, .body = quotes(&f.arena, c.tasks) },
 		{ .request = "GET /networks", .status = 200, .body = "[]" },
+		{ .request = "GET /nodes/n",
+		  .status = 200,
+		  .body = quotes(&f.arena, "{'ID':'n','Status':{'State':'ready'}}") },
 		{ .request = "POST /services/", .status = 200, .body = "{}" },
 		{ .request = NULL },
 	};
@@ -72,7 +75,7 @@ TEST(an_earlier_wish_does_not_count_as_the_stop)
 	VERB("stop", BOTH, TASKS(DONE, "'Fulfilled':4"), 0, 1, "/web/stop", "interrupted");
 }
 
-TEST(a_stop_warns_of_a_container_on_a_lost_node)
+TEST(a_stop_warns_of_a_former_container_that_its_node_still_stops)
 {
 	VERB("stop db", BOTH,
 	     "[{'ID':'t','ServiceID':'db','Slot':1,'NodeID':'n','DesiredState':'shutdown',"
@@ -115,8 +118,8 @@ TEST(a_dry_run_sends_no_change)
 	"'cpu_usage':{'total_usage':" own_ns "},'system_cpu_usage':" host_ns "}," MEMORY "}"
 /* In cgroup v1, only the total includes the container's own subgroups. */
 #define MEMORY \
-	"'memory_stats':{'usage':900,'limit':1000," \
-	"'stats':{'inactive_file':100,'total_inactive_file':400}}"
+	"'memory_stats':{'usage':9000000,'limit':10000000," \
+	"'stats':{'inactive_file':1000000,'total_inactive_file':4000000}}"
 
 static void check_stats_of(const char *first, const char *second)
 {
@@ -137,10 +140,11 @@ static void check_stats_of(const char *first, const char *second)
 		{},
 	};
 	f.cli.edge = &edge;
-	cli_fake_run(&f, compose_commands,
-		     "stats --no-stream --format {{.Container}},{{.CPUPerc}},{{.MemPerc}}");
+	cli_fake_run(
+		&f, compose_commands,
+		"stats --no-stream --format {{.Container}},{{.CPUPerc}},{{.MemPerc}},{{.MemUsage}}");
 	CHECK_STR(buf_str(&f.err), "");
-	CHECK_STR(buf_str(&f.out), "c,10.00%,50.00%\n");
+	CHECK_STR(buf_str(&f.out), "c,10.00%,50.00%,4.768MiB / 9.537MiB\n");
 	cli_fake_done(&f);
 }
 
