@@ -165,6 +165,7 @@ load_end
 # As docs/reference/backups.md says it, but the folder is restored before the service starts.
 container=$(d 1 ps -q -f name=traefik)
 check "a backup" x 1 sh -c 'swarmbox backup -q /root/outlive.backup >/root/key'
+"$LAB" cut 1 # init refuses while the backup's other managers answer
 check "  is restored" x 1 sh -c 'systemctl stop swarmbox && mv /var/lib/swarmbox /var/lib/lost &&
 	swarmbox restore --key-file /root/key /root/outlive.backup && systemctl start swarmbox && swarmbox init --force-new-cluster'
 check "  by the service's daemon" in_unit 1

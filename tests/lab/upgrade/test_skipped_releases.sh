@@ -210,6 +210,8 @@ check "  and in a stack" eventually 10 inside 1 mall_front 'timeout 5 wget -qO- 
 
 # ---- the second worker is lost before its upgrade ----
 
+# Its last copy is from before the managers' upgrade, and so too old by default.
+! since 2 || check "its database accepts an old copy" sb 1 service update -d --label-add swarmbox.copy.max-age=1h doomed
 "$LAB" cut 5
 if since 4; then
 	x 5 sh -c 'systemctl stop swarmbox; docker ps -q | xargs docker kill >/dev/null'
