@@ -119,7 +119,10 @@ const parts = {
 
 		await search("");
 		await follow().uncheck();
-		await whileHidden(() => print("seq 10500"));
+		await whileHidden(async () => {
+			print("seq 10500"); // all of that fits into the pipe to the engine
+			await until("the log has the last line", () => sb("service", "logs", "--raw", "--tail", "1", part) === "10500");
+		});
 		await see(/^Lines between .* were skipped while the page was hidden/);
 		await logs().getByText("Lines of this task were skipped here.").scrollIntoViewIfNeeded();
 		await page.screenshot({path: `${process.argv[4]}/log-gap.png`});
