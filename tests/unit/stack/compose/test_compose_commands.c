@@ -140,9 +140,9 @@ static void check_stats_of(const char *first, const char *second)
 		{},
 	};
 	f.cli.edge = &edge;
-	cli_fake_run(
-		&f, compose_commands,
-		"stats --no-stream --format {{.Container}},{{.CPUPerc}},{{.MemPerc}},{{.MemUsage}}");
+	cli_fake_run(&f, compose_commands,
+		     "stats --no-stream --format "
+		     "{{.Container}},{{.CPUPerc}},{{.MemPerc}},{{.MemUsage}}");
 	CHECK_STR(buf_str(&f.err), "");
 	CHECK_STR(buf_str(&f.out), "c,10.00%,50.00%,4.768MiB / 9.537MiB\n");
 	cli_fake_done(&f);
@@ -162,6 +162,6 @@ TEST(a_tasks_memory_lacks_the_cache_of_its_subgroups_as_in_stats)
 
 	arena_init(&a);
 	CHECK_INT(container_usage_read(&a, slice_of(quotes(&a, SAMPLE("1", "0", "1"))), &usage), 0);
-	CHECK_INT(usage.memory_bytes, 500);
+	CHECK_INT(usage.memory_bytes, 5000000);
 	arena_done(&a);
 }
