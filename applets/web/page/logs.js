@@ -176,14 +176,24 @@ function logOmissions({buffer: {held, search}, gap}) {
 	].filter(Boolean);
 }
 
+// A line may arrive before the page knows its task's node, and it keeps its name when the task is gone.
+function nameSource(line) {
+	if (line.isNamed) return;
+	const task = swarm.task.get(line.id),
+		node = task && nodeOf(task);
+	if (line.source && !node) return;
+	line.source = h(
+		`span.c${2 + ((task?.slot || parseInt(line.id[0], 36)) % 5)}`,
+		` ${node ? `${slotNameOf(task)}@${node.name}` : line.id.slice(0, 12)} `
+	);
+	line.isNamed = Boolean(node);
+	line.drawnFor = undefined;
+}
+
 // search: the one whose hits the element is to mark.
 function elementOfLine(line, search) {
+	nameSource(line);
 	if (line.drawnFor === search) return line.element;
-	const task = swarm.task.get(line.id);
-	line.source ??= h(
-		`span.c${2 + ((task?.slot || parseInt(line.id[0], 36)) % 5)}`,
-		` ${task ? `${slotNameOf(task)}@${nodeOf(task)?.name}` : line.id.slice(0, 12)} `
-	);
 	line.element ??= document.createElement("div");
 	line.drawnFor = search;
 	patch(line.element, [

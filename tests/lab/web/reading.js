@@ -154,6 +154,22 @@ const parts = {
 		sb("service", "rm", part);
 	},
 
+	// The log and the tasks come in two streams, so a new task's line may be the first.
+	async names() {
+		await startQuietly();
+		const names = await page.evaluate(`{
+			const task = [...swarm.task.values()].find(t => nodeOf(t) && slotNameOf(t) === "names.1");
+			const line = {id: "early", time: 1, text: "x"}, {search} = new LogBuffer();
+			[undefined, {...task, node: undefined}, task, undefined].map(known => {
+				if (known) swarm.task.set(line.id, known);
+				else swarm.task.delete(line.id);
+				return elementOfLine(line, search).children[1].textContent.trim();
+			});
+		}`);
+		assert.match(names.join(" "), /^early early (names\.1@h\d) \1$/);
+		sb("service", "rm", part);
+	},
+
 	// Both the log and the box of a failure show what a terminal would, and each repeated line.
 	async codes() {
 		checkLongLines();

@@ -11,7 +11,7 @@ check "a global service" sb 1 service create -q --name agent --mode global lab/b
 check "a job" sb 1 service create -d --name backup --schedule @yearly lab/box true
 check "a one-off service" sb 1 service create -q --name migrate --restart-condition none lab/box true
 # A part is in browser.js, unless it names its script.
-for part in ${PARTS:-views $(echo reading/{busy,flood,hits,codes} states/{load,successor,rollback,revoked,graph,jobs,errors,https}) \
+for part in ${PARTS:-views $(echo reading/{busy,flood,hits,names,codes} states/{load,successor,rollback,revoked,graph,jobs,errors,https}) \
 	backups keyboard acts shell attacks failures states/copies crowd large}; do
 	script=browser
 	[[ $part != */* ]] || script=${part%/*}
