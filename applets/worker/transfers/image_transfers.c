@@ -5,7 +5,8 @@
 enum {
 	IMAGE_TRIES = 300, /* refusals of a busy source */
 	SOURCES_MS = 10000, /* for the leader to name sources */
-	HOLDERS_MS = 10000, /* an image's holders redial within AGENT_RETRY_MAX_MS */
+	/* For an image's holders to reach a new leader. Those that have not are down after 15 s. */
+	HOLDERS_MS = 20000,
 	SECOND_COPY_MAX_MS = 60000, /* between two attempts to get a second copy */
 	SECOND_COPY_TRIES = 3, /* then another node tries, too */
 };

@@ -51,7 +51,7 @@ pushes() {
 	signal_workers STOP
 	check "and restarts" eval 'sb_kill 1 && start 1'
 	check "a rollback gets the version from a worker" eventually 20 sb 1 service rollback -d shop
-	check "which returns late" always 5 is two versions shop 1
+	check "which returns late" always 11 is two versions shop 1
 	signal_workers CONT
 	check "and runs it" eventually 30 is one versions shop 1
 	check "which two nodes hold again" eventually 20 has_two_holders "$one"
