@@ -48,6 +48,7 @@ SCENES = [
     f"compose kill {SERVICE}",
     "exit plain-1 3; compose rm -f plain",
     "compose down plain; compose create plain",
+    "compose scale worker=1; compose create --scale worker=2 worker",
     f"compose run --rm -T --no-deps {SERVICE} {{true,false}}",
     "compose scale worker=2",
     "exit db-1 {0,3,137}; exit web-1 {0,3,137}",
