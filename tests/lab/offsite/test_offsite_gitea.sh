@@ -108,7 +108,10 @@ must "  restored" offsite restore --stack forge
 check "  whole" is_whole one
 
 must "a worker" join 2 --token "$(token 1 worker)" "$(address 1)"
-must "  gets the database" sb 1 volume move forge_rows h2
+# Without a constraint, the database would move only with its whole project.
+sed -i '/stop_signal/a\    deploy: {placement: {constraints: [node.platform.os==linux]}}' compose.yaml
+must "  the database may leave the project's home" sb 1 compose up --wait
+must "  and moves" sb 1 volume move forge_rows h2
 must "by volume, on two hosts" saves_under_pushes two
 must "  restored" offsite restore --stack forge
 check "  whole" is_whole two
