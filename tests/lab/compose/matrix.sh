@@ -104,6 +104,18 @@ check_out() (
 	git add -u && git add "${tracked[@]}" && git commit -q --allow-empty -m "release $1"
 )
 
+# Nothing sends a checkout's large read-only folder, so the operator keeps it on the other hosts.
+copy_media() {
+	local i to
+	[ "$PLACE" = checkout ] && [ -d "$(checkout)/media" ] || return 0
+	for i in 2 3; do
+		to=$("$LAB" dir $i)/srv/m/media
+		mkdir -p "$to" && rm -rf "$to"/part-* && cp -a "$(checkout)/media/." "$to" || return
+	done
+}
+
+remove_media() { rm -rf "$("$LAB" dir 2)/srv/m/media" "$("$LAB" dir 3)/srv/m/media"; }
+
 # ---- the clients ----
 
 ask() { x 0 curl -sSf -m 20 "http://$("$LAB" ip $manager):${PORT[$1]}/cgi-bin/m${2:+?$2}"; }

@@ -47,7 +47,7 @@ refusal() {
 	local where host
 	read -r refused where message < <(sed -nE "s/^!\s+$1\s+$PLACE\s+//p" "$TABLE") || return
 	host=$(host_of "$refused")
-	if [ "$where" = chosen ]; then [ "$host" = "$2" ]; else [ "!h$host" != "$where" ]; fi
+	if [[ $where = !* ]]; then [ "!h$host" != "$where" ]; else [ "h$host h$2" = "$where $where" ]; fi
 }
 
 # ---- the judge ----
@@ -141,6 +141,14 @@ do_scale() {
 
 do_copies() { is_copied=$((!is_copied)) && do_up; }
 
+# forget_warnings REGEX: ends those about volumes that begin so.
+forget_warnings() {
+	local volume
+	for volume in $(sb 1 health | grep -oP "volume \K\S+(?=: $1)"); do
+		sb 1 volume forget "$volume" --warnings || return
+	done
+}
+
 choose_host() { host=$(host_of "${SERVICES[dice % ${#SERVICES[@]}]}"); }
 
 do_drain() {
@@ -149,12 +157,12 @@ do_drain() {
 	[ "$is_copied" = 0 ] || eventually 30 are_copied_after 0 || return
 	choose_host
 	if refusal drain "$host"; then
-		exits 2 sb 1 node update --availability drain --move-volumes "h$host" >"$LAB_TMP/said" 2>&1 &&
-			has "$message" cat "$LAB_TMP/said"
-	else
-		sb 1 node update --availability drain "$option" "h$host" && is 0 running "$host" --filter name=m_ &&
-			sb 1 node update --availability active "h$host"
+		remove_media && exits 2 sb 1 node update --availability drain --move-volumes "h$host" >"$LAB_TMP/said" 2>&1 &&
+			has "$message" cat "$LAB_TMP/said" && forget_warnings 'the move to h. is undone' && copy_media ||
+			{ cat "$LAB_TMP/said" && return 1; }
 	fi
+	sb 1 node update --availability drain "$option" "h$host" && is 0 running "$host" --filter name=m_ &&
+		sb 1 node update --availability active "h$host"
 }
 
 # Ends with the host cut off, so that the judge sees the copies; after_failover brings it back.
@@ -162,19 +170,17 @@ do_failover() {
 	local host
 	[ "$is_copied" = 1 ] || do_copies || return
 	choose_host
-	refusal failover "$host" && absent=$refused
-	eventually 30 are_copied_after "$written_at" && "$LAB" cut "$host" || return
+	eventually 30 are_copied_after "$written_at" || return
+	refusal failover "$host" && absent=$refused && remove_media
+	"$LAB" cut "$host" || return
 	lost=$host manager=$((host % 3 + 1))
 	[ -z "$absent" ] || eventually 30 has "$message" sb "$manager" health
 }
 
 # Gives up the diverged data, as `health` advises.
 after_failover() {
-	local volume
 	"$LAB" heal "$lost" && manager=1 && eventually 60 not has 'Down|Unreachable|Unknown' sb 1 node ls || return
-	for volume in $(sb 1 health | grep -oP "volume \K\S+(?=: h$lost was lost)"); do
-		sb 1 volume forget "$volume" --warnings || return
-	done
+	copy_media && forget_warnings "h$lost was lost" || return
 	lost='' absent=''
 }
 
@@ -199,11 +205,12 @@ do_recover() {
 		"$DESTINATION" && join_others && d 1 load -i "$LAB_TMP/images.tar" && eventually 120 offsite_is_idle ||
 		return
 	way_back=''
+	copy_media
 }
 
 run() {
 	done_so_far+=" $1"
-	must "$1" "do_$1"
+	must "$1" eval "copy_media && do_$1"
 	judge "$absent"
 	[ -z "$lost" ] || { must "  the host returns" after_failover && judge; }
 	must "  all data takes a row" write_row
