@@ -66,7 +66,7 @@ check "  but no answer does" not grep '"Data"' "$LAB_TMP/projects"
 
 must "the project is removed" sb 1 compose down -v --rmi local
 cd "$LAB_TMP" && mv notes original
-must "one command brings it back" offsite restore --stack notes
+must "one command brings it back" offsite restore --yes --stack notes
 check "  with its data" eventually 30 is 'saved saved saved' read_data
 check "  its secret, image and variables" is 'sesame 7 hello' in_task app "echo \$(cat /run/secrets/word) \$RELEASE \$GREETING"
 must "its files come to the client" offsite get --stack notes fetched
@@ -114,7 +114,7 @@ check "  no trial is left" is "notes_db notes_named" eval 'd 1 volume ls -q | xa
 # meddle_in_load CMD...: runs it while a dump is loaded.
 meddle_in_load() {
 	local restorer
-	sb 1 offsite restore --stack notes >restoring 2>&1 &
+	sb 1 offsite restore --yes --stack notes >restoring 2>&1 &
 	restorer=$!
 	eventually 60 grep -q loading restoring && (cd notes && "$@") && wait "$restorer"
 }
@@ -133,7 +133,7 @@ is_settled() {
 }
 # cut_power_at TEXT: starts a restore, and cuts the power when it says so.
 cut_power_at() {
-	grep -qm1 "$1" <(sb 1 offsite restore --stack notes 2>&1) && sleep "$2" && "$LAB" crash 1 && "$LAB" boot 1 && start 1
+	grep -qm1 "$1" <(sb 1 offsite restore --yes --stack notes 2>&1) && sleep "$2" && "$LAB" crash 1 && "$LAB" boot 1 && start 1
 }
 for step in fetching:0.5 putting:0 putting:0.4 putting:1 waiting:0.5 loading:0 loading:0.7; do
 	must "a power cut at $step" cut_power_at "${step%:*}" "${step#*:}"
