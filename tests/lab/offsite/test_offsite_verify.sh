@@ -121,7 +121,8 @@ cp -a . ../laptop && cp -a . ../stack || exit
 must "a project from a checkout" sb 1 compose up --wait
 cd ../laptop && must "one from a laptop" laptop compose up --wait
 cd ../stack && sed -i 's|\./data:|data:|; $a volumes: {data: }' compose.yaml
-must "and a stack" sb 1 stack deploy --detach=false --resolve-image never -c compose.yaml stack
+x 1 mount --bind "$PWD" /srv # a stack's binds below /tmp count as the host's own
+must "and a stack" sb 1 stack deploy --detach=false --resolve-image never -c /srv/compose.yaml stack
 must "  are saved" offsite run
 for name in checkout laptop stack; do
 	# A stack's binds are not saved.
