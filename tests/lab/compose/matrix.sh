@@ -6,6 +6,7 @@ declare -A PORT=([one]=8081 [pair]=8082 [site]=8083 [files]=8084 [db]=8085)
 declare -A replicas=([one]=1 [pair]=2 [site]=2 [files]=1 [db]=1)
 added=()        # the folders that `one` has got later
 is_copied=0     # the services have the labels for copies
+operator_copies_media=1 # see copy_media
 manager=1       # that operator and clients talk to
 
 # mounts [SERVICE]: the table's lines as NAME SERVICE SOURCE MODE FILES RULES.
@@ -107,7 +108,7 @@ check_out() (
 # Nothing sends a checkout's large read-only folder, so the operator keeps it on the other hosts.
 copy_media() {
 	local i to
-	[ "$PLACE" = checkout ] && [ -d "$(checkout)/media" ] || return 0
+	[ "$PLACE $operator_copies_media" = "checkout 1" ] && [ -d "$(checkout)/media" ] || return 0
 	for i in 2 3; do
 		to=$("$LAB" dir $i)/srv/m/media
 		mkdir -p "$to" && rm -rf "$to"/part-* && cp -a "$(checkout)/media/." "$to" || return

@@ -46,6 +46,7 @@ expected() {
 refusal() {
 	local where host
 	read -r refused where message < <(sed -nE "s/^!\s+$1\s+$PLACE\s+//p" "$TABLE") || return
+	[ "$1" = release ] || [ "$operator_copies_media" = 1 ] || return
 	host=$(host_of "$refused")
 	if [[ $where = !* ]]; then [ "!h$host" != "$where" ]; else [ "h$host h$2" = "$where $where" ]; fi
 }
@@ -205,7 +206,8 @@ do_recover() {
 		"$DESTINATION" && join_others && d 1 load -i "$LAB_TMP/images.tar" && eventually 120 offsite_is_idle ||
 		return
 	way_back=''
-	copy_media
+	# The next deploy takes the restored ./media for the swarm's folder, which goes along like the others.
+	[ "$PLACE" != checkout ] || { judge && operator_copies_media=0 && do_release; }
 }
 
 run() {
