@@ -8,7 +8,7 @@ struct drafted {
 	const char *id;
 };
 
-/* Returns 1 if drafts may change this kind of object. Removing a service may change the cluster. */
+/* Returns 1 if drafts may change this kind of object. */
 static int draft_has(enum object_kind kind)
 {
 	return kind != OBJECT_NODE && kind != OBJECT_TASK && kind != OBJECT_REVISION;
