@@ -156,17 +156,28 @@ const parts = {
 
 	// The log and the tasks come in two streams, so a new task's line may be the first.
 	async names() {
-		await startQuietly();
-		const names = await page.evaluate(`{
-			const task = [...swarm.task.values()].find(t => nodeOf(t) && slotNameOf(t) === "names.1");
-			const line = {id: "early", time: 1, text: "x"}, {search} = new LogBuffer();
-			[undefined, {...task, node: undefined}, task, undefined].map(known => {
-				if (known) swarm.task.set(line.id, known);
-				else swarm.task.delete(line.id);
-				return elementOfLine(line, search).children[1].textContent.trim();
-			});
+		await page.addInitScript(`{
+			const realFetch = fetch;
+			window.fetch = async (path, options) => {
+				const answer = await realFetch(path, options);
+				if (!path.startsWith("swarm/view")) return answer;
+				const transform = async (piece, stream) => {
+					await window.viewHeld;
+					stream.enqueue(piece);
+				};
+				return new Response(answer.body.pipeThrough(new TransformStream({transform})), answer);
+			};
 		}`);
-		assert.match(names.join(" "), /^early early (names\.1@h\d) \1$/);
+		await role("link", "Services").waitFor(); // the login has ended
+		await page.reload();
+		await startQuietly();
+		const namedLines = () => logs().getByText(/names\.1@h\d begun/).count();
+		await page.evaluate("void (window.viewHeld = new Promise(release => (window.releaseView = release)))");
+		sb("service", "update", "-d", "--force", part);
+		await until("the new task's line shows", async () => (await texts()).length === 2);
+		assert.equal(await namedLines(), 1);
+		await page.evaluate("releaseView()");
+		await until("both lines have the task's name", async () => (await namedLines()) === 2);
 		sb("service", "rm", part);
 	},
 
