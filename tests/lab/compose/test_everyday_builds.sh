@@ -52,7 +52,7 @@ for by in "${builders[@]}"; do
 	echo "services: {web: {platform: $own, build: {context: ., platforms: [linux/s390x]}}}" >compose.yaml
 	echo 'FROM lab/box' >Dockerfile
 	check "  platforms must have the service's" has platform exits 1 errors "$by" build
-	project "network: none, platforms: [$own, linux/s390x]" 'FROM lab/box' 'RUN true'
+	project "network: none, platforms: [$own, linux/s390x]" 'FROM lab/box' 'ARG TARGETARCH' 'RUN test "$TARGETARCH" != s390x'
 	check "  a platform that cannot be built fails the build" exits '[17]' "$by" build
 	project 'network: none, provenance: mode=nonsense' 'FROM lab/box'
 	[[ $by = classic || $by = manager ]] || check "  so does a wrong attestation" exits '[17]' "$by" build

@@ -11,11 +11,13 @@ OLD=$(realpath -m "${BUILD:-$LAB_TREE/build}/$RELEASE/build/swarmbox")
 lab_begin 2
 cd "$LAB_TMP" || exit 1
 
-old() { SWARMBOX=$OLD "$@"; }
+says_yes=1 # the release asks nothing, and lacks that option
+old() { says_yes='' SWARMBOX=$OLD "$@"; }
 upgrade() { sb_kill "$1" && start "$1" && eventually 30 has "Level: $NEW_LEVEL" sb "$1" info; }
 turn_on() { (umask 077 && offsite_enable --schedule @yearly --keep last=2 >key); }
 recover() {
-	sb 2 offsite recover -y --key-file key --credentials "$CREDENTIALS" --advertise-addr "$(address 2)" "$@" "$DESTINATION"
+	sb 2 offsite recover ${says_yes:+-y} --key-file key --credentials "$CREDENTIALS" --advertise-addr "$(address 2)" \
+		"$@" "$DESTINATION"
 }
 write() { sb "$1" service exec db sh -c "echo $2 >/data/text"; }
 holds() { eventually 30 is "$2" sb "$1" service exec db cat /data/text; }
