@@ -505,25 +505,11 @@ static uint32_t rounds_to_report(const struct round_suspect *s)
 	return s->kind == PROBLEM_NOT_LISTENING ? ROUNDS_TO_LISTEN : ROUNDS_TO_CONFIRM;
 }
 
-/* Returns true if the node's probes of that kind (gateway_mac) go through the tunnel. */
-static bool is_probed_by_tunnel(const struct data_plane *d, int is_made_for_tunnel)
-{
-	for (struct map_entry *e = map_first(&d->networks); e; e = map_next(e)) {
-		const struct plane_network *n = e->value;
-
-		if (n->bridge && n->is_made_for_tunnel == is_made_for_tunnel)
-			return n->is_encrypted;
-	}
-	return is_made_for_tunnel;
-}
-
 static void plan_silent_visit(struct round_planning *p, const struct netmap_node *node)
 {
-	for (int kind = 0; kind <= 1; kind++) {
-		if (!is_node_silent(p->d, node, kind))
+	for (int is_encrypted = 0; is_encrypted <= 1; is_encrypted++) {
+		if (!is_node_silent(p->d, node, is_encrypted))
 			continue;
-		const bool is_encrypted = is_probed_by_tunnel(p->d, kind);
-
 		if (!is_encrypted && !has_plain_path(p, node))
 			continue;
 		if (begin_round_visit(p, "", node))

@@ -283,6 +283,30 @@ TEST(a_node_that_is_silent_in_the_tunnel_is_named_instead_of_its_ports)
 	end_rounds();
 }
 
+#define SWITCHED_INGRESS \
+	",\"networks\":[{\"id\":\"IN\",\"name\":\"ingress\",\"subnet\":\"10.0.0.0/24\"," \
+	"\"gateway\":\"10.0.0.1\",\"ingress\":true,\"switched\":true,\"services\":[]}]"
+
+/* Ingress was made for the tunnel, and has left it. Another network may still use the tunnel. */
+TEST(a_silent_path_is_named_whatever_its_networks_were_made_for)
+{
+	for (int is_encrypted = 0; is_encrypted <= 1; is_encrypted++) {
+		struct mac mac = gateway_mac(HOST(3), is_encrypted);
+
+		begin_rounds(1, 3);
+		publish_tried_port(8080, SWITCHED_INGRESS);
+		struct plane_network *ingress = map_get(&tried_plane.networks, SLICE("IN"));
+
+		CHECK(ingress && ingress->is_made_for_tunnel && !ingress->is_encrypted);
+		ingress->bridge = 1;
+		data_plane_silent(&tried_plane,
+				  (struct slice){ (const char *)mac.bytes, sizeof(mac) });
+		answer_of = accept_each_try;
+		CHECK_STR(play_rounds(2), is_encrypted ? "encrypted N3\n" : "udp N3\n");
+		end_rounds();
+	}
+}
+
 static enum probe_outcome drop_all_at_third_host(const struct connectivity_probe *t)
 {
 	return ip_v4(t->address) == HOST(3) ? PROBE_UNANSWERED : PROBE_ACCEPTED;
