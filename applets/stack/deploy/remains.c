@@ -28,7 +28,7 @@ struct former_host {
 struct wait_for_end {
 	struct cli *cli;
 	const struct stack_removal *removal;
-	struct map tasks; /* keys: the ids of all tasks that were seen */
+	struct map tasks; /* id of each task that was seen -> its container's id, or "" */
 	struct list hosts; /* struct former_host */
 	bool are_tasks_gone; /* from all hosts */
 	uint64_t begin_ms;
@@ -73,12 +73,23 @@ struct list stack_removal_read_tasks(struct cli *cli, const char *stack)
 	return (struct list){ tasks.items, tasks.count };
 }
 
+static void note_container(struct wait_for_end *w, const struct task *t)
+{
+	const struct container_status *c = t->status.container_status;
+	const struct slice id = slice_of(c ? c->container_id : NULL);
+	const char *known = map_get(&w->tasks, slice_of(t->meta.id));
+
+	if (!known || (id.len && !slice_is(id, known)))
+		(void)map_set(&w->tasks, slice_of(t->meta.id), arena_str(w->cli->arena, id));
+}
+
 static void note_removed_task(struct wait_for_end *w, const struct task *t)
 {
 	struct arena *a = w->cli->arena;
 
-	if (!t->node_id || map_set(&w->tasks, slice_of(t->meta.id), w))
+	if (!t->node_id)
 		return;
+	note_container(w, t);
 	OBJECTS_EACH(former_host, h, &w->hosts)
 		if (strcmp(h->node_id, t->node_id) == 0)
 			return;
@@ -118,6 +129,15 @@ static const char *path_of_containers(const struct wait_for_end *w, struct arena
 	return cli_path(a, "/nodes/%s/containers/json?stack=%s", h->node_id, w->removal->stack);
 }
 
+/* A user's container from an image of `docker commit` has a task's labels, too, and stays. */
+static bool is_of_removed_task(const struct wait_for_end *w, const struct json *container)
+{
+	const char *id = map_get(
+		&w->tasks, json_string(json_get(json_get(container, "Labels"), LABEL_TASK_ID)));
+
+	return id && (!*id || slice_is(json_string(json_get(container, "Id")), id));
+}
+
 static enum engine_news ask_for_containers(const struct wait_for_end *w, struct arena *a,
 					   const struct former_host *h)
 {
@@ -137,8 +157,7 @@ static enum engine_news ask_for_containers(const struct wait_for_end *w, struct 
 	if (err < 0 || json_parse(a, answer.body, &list, NULL) < 0)
 		return ENGINE_SILENT;
 	for (const struct json *e = json_first(list); e; e = json_next(e))
-		if (map_find(&w->tasks,
-			     json_string(json_get(json_get(e, "Labels"), LABEL_TASK_ID))))
+		if (is_of_removed_task(w, e))
 			return ENGINE_BUSY;
 	return ENGINE_CLEAR;
 }

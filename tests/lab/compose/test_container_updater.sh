@@ -1,6 +1,6 @@
 #!/bin/bash
 # A project serves on after an updater has replaced its containers at the engine, as under Docker's Compose,
-# and `restart` does not keep a changed secret in silence.
+# and `restart` brings a changed secret.
 # shellcheck source=tests/lab/lib.sh disable=SC2016,SC2317,SC2329
 . "$(dirname "$0")/../lib.sh"
 COMPOSE=''
@@ -30,10 +30,9 @@ for by in theirs ours; do
 done
 check "  no twin runs" not twins_run 1
 check "  health names the updater" has 'warning.*h1 has replaced a container of service updated_db.*up -d --pull always' sb 1 health
-check "  restart says that the secret needs up" has "app keeps .*key has changed: run 'swarmbox compose up -d app'" ours updated restart
+check "  restart" ours updated restart
+check "  brings the changed secret" answers second
 check "  and ends the updater's warning" eventually 10 sb 1 health
-check "  up brings the secret" ours updated up -d app
-check "    and serves it" answers second
 
 export HOST=h2
 check "the application moves to the worker" ours updated up -d --wait
