@@ -32,7 +32,7 @@ check "  which has copied nothing" not x 2 test -e "$SHOP/data/media"
 check "  or stopped" is "$before" containers
 check "  and the disk is in its place" is picture shell 'ls data/media'
 shell 'umount data/media'
-check "the warning ends" shop volume forget ./data --warnings
+for name in data Caddyfile; do check "the warning about $name ends" shop volume forget ./$name --warnings; done
 
 x 1 rm -r "$SHOP"
 for name in Caddyfile data; do
