@@ -175,6 +175,9 @@ static void begin_log(struct log_streams *logs, struct log_stream *l)
 			refuse_log(logs, l, NO_ENGINE);
 		return;
 	}
+	/* The engine ends the followed log of a container that it has yet to start. */
+	if (t && l->order.follow && t->phase == PHASE_START && !t->ran)
+		return;
 	if (t && t->spec && t->spec->spec.container_spec && t->container[0])
 		ask_engine(logs, l, t);
 	else if (logs->session->settled)

@@ -53,6 +53,32 @@ TEST(the_logs_of_a_flow_take_turns_and_pause_the_engine_without_credit)
 	fake_done(&f);
 }
 
+static bool is_call_open(const char *part)
+{
+	for (int i = 0; i < f.call_count; i++)
+		if (strstr(f.calls[i].target, part))
+			return true;
+	return false;
+}
+
+/* The engine would end that log at once, and the leader would not ask again. */
+TEST(a_followed_log_begins_only_when_the_engine_has_started_the_container)
+{
+	fake_init(&f);
+	fake_task(&f, "t1", TASK_RUNNING);
+	fake_start(&f);
+	fake_complete(&f);
+	for (int turn = 0; turn < FAKE_CALLS_MAX && !is_call_open("/start"); turn++)
+		fake_turns(&f, 1);
+	CHECK(is_call_open("/start"));
+	order_logs((struct session_logs){
+		.id = 5, .flow = 5, .credit = 1, .task_id = "t1", .stdout_too = 1, .follow = 1 });
+	CHECK(!is_call_open("/logs"));
+	fake_turns(&f, 1);
+	CHECK(!is_call_open("/start") && is_call_open("/logs"));
+	fake_done(&f);
+}
+
 TEST(the_end_of_a_log_follows_its_last_piece)
 {
 	begin_flow();
