@@ -89,6 +89,8 @@ check "  moves the group" eventually 20 is "h$((3 - ${at#h}))" node_of app
 check "  together" eventually 10 same net vpn app
 check "  with its port" eventually 5 is served page
 check "the node is active again" sb 1 node update --availability active "$at"
+check "  and the group returns to its project's data" eventually 30 is "$at" node_of app
+check "  where it serves" eventually 20 is served c -p media exec -T vpn wget -qO- http://127.0.0.1/page
 
 project other <<'Y'
 services:
