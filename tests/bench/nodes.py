@@ -298,7 +298,8 @@ class Swarmbox(System):
 
     def begin(self):
         first = self.nodes[0]
-        self.command(first, "init")
+        # Nodes on one host cannot each have a tunnel, and no container runs. 0.7 lacks the option.
+        self.command(first, "init", *["--encryption=false"] * (self.name == Swarmbox.name))
         wait_for("init", 30, lambda: self.serves(first))
         for node in self.nodes[1:]:
             self.join(node)
