@@ -158,9 +158,12 @@ do_drain() {
 	[ "$is_copied" = 0 ] || eventually 30 are_copied_after 0 || return
 	choose_host
 	if refusal drain "$host"; then
-		remove_media && exits 2 sb 1 node update --availability drain --move-volumes "h$host" >"$LAB_TMP/said" 2>&1 &&
-			has "$message" cat "$LAB_TMP/said" && forget_warnings 'the move to h. is undone' && copy_media ||
+		remove_media
+		exits 2 sb 1 node update --availability drain --move-volumes "h$host" >"$LAB_TMP/said" 2>&1 ||
 			{ cat "$LAB_TMP/said" && return 1; }
+		has "$message" cat "$LAB_TMP/said" || return
+		forget_warnings 'the move to h. is undone' || return
+		copy_media || return
 	fi
 	sb 1 node update --availability drain "$option" "h$host" && is 0 running "$host" --filter name=m_ &&
 		sb 1 node update --availability active "h$host"
