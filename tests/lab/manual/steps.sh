@@ -31,13 +31,17 @@ is_shown() {
 
 # run STEP: status 1 if the output differs, and 2 if the command fails.
 run() {
-	local host command wanted status
+	local host command wanted status init=''
 	host=$(sed -n '1{s/^h//; s/laptop/0/; p}' "$1") command=$(filled "$1")
 	wanted=$(sed -n 's/.*# exits with //p' "$1")
-	[ "$command" != reboot ] ||
+	if [ "$command" = reboot ]; then
 		command='touch /run/before-reboot; systemd-run --on-active=0.1 --timer-property=AccuracySec=0.1 reboot'
+		init=$("$LAB" pid "$host")
+	fi
 	run_on "$host" "$command" >printed 2>&1
 	status=$?
+	# At its end, systemd stops all processes. nsenter would then stop itself, too, and never go on.
+	[ -z "$init" ] || eventually 90 not test -e "/proc/$init/ns/mnt" || return 2
 	cat printed
 	[ "$status" = "${wanted:-0}" ] || { echo "status $status"; return 2; }
 	join_token=$(grep -om1 'SWMTKN-1-[^ ]*' printed || echo "${join_token:-}")
