@@ -451,6 +451,30 @@ TEST(remove_waits_for_the_own_engine_of_an_older_manager)
 	cli_fake_done(&fake);
 }
 
+#define LABELLED_CONTAINER(id) \
+	"[{\"Id\":\"" id "\",\"Labels\":{\"com.docker.swarm.task.id\":\"t\"}}]"
+
+TEST(remove_waits_for_a_tasks_container_but_not_for_another_with_its_labels)
+{
+	static const struct fake_answer answers[] = {
+		{ .request = "GET /tasks", .status = 200, .once = 1,
+		  .body = "[{\"ID\":\"t\",\"ServiceID\":\"id1\",\"NodeID\":\"n3\","
+			  "\"Status\":{\"ContainerStatus\":{\"ContainerID\":\"own\"}}}]" },
+		{ .request = "GET /tasks", .status = 200, .body = "[]" },
+		{ .request = "GET /nodes/n3/containers", .status = 200, .once = 1,
+		  .body = LABELLED_CONTAINER("own") },
+		{ .request = "GET /nodes/n3/containers", .status = 200,
+		  .body = LABELLED_CONTAINER("users") },
+		TASK_IS_FORGOTTEN(200),
+		{ .request = NULL },
+	};
+
+	run_stack(answers, NULL, "rm s");
+	CHECK_INT(fake.status, 0);
+	CHECK_INT(fake.waits, 1);
+	cli_fake_done(&fake);
+}
+
 TEST(remove_waits_through_an_election)
 {
 	static const struct fake_answer answers[] = {
