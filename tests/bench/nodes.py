@@ -298,8 +298,11 @@ class Swarmbox(System):
 
     def begin(self):
         first = self.nodes[0]
-        # Nodes on one host cannot each have a tunnel, and no container runs. 0.7 lacks the option.
-        self.command(first, "init", *["--encryption=false"] * (self.name == Swarmbox.name))
+        # Nodes on one host cannot each have a tunnel, and no container runs. The binary may be a
+        # release without that option.
+        usage = subprocess.check_output([self.binary, "init", "--help"], text=True)
+        options = ["--encryption=false"] if "--encryption" in usage else []
+        self.command(first, "init", *options)
         wait_for("init", 30, lambda: self.serves(first))
         for node in self.nodes[1:]:
             self.join(node)
