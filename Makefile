@@ -13,7 +13,7 @@
 #	make hunt MINUTES=60		in spare time: fresh seeds, fuzzers, planted faults, processors
 #
 # One tool at a time
-#	make dev			build/dev/swarmbox: the same program, which links in a moment
+#	make dev			build/dev/swarmbox: the same program, compiled quickly and not optimised
 #	make ONLY="base http" unit	the unit tests of these layers; compiles only what they need
 #	make unit TESTS=word		those with the word in their name, or all; EXCEPT=word omits some
 #	make unit-plain | scenarios	the unit tests without sanitizers; the simulator's scenarios
@@ -33,7 +33,7 @@
 #
 # BUILD and DEPS may be set, so that several builds do not meet; V=1 shows commands.
 # CC (GCC 16 or clang 22, also a cross compiler), CPPFLAGS, CFLAGS and LDFLAGS make the shipped binary;
-# HOSTCC makes the tests. SYSTEM_LIBS=1 links the system's libc and libraries instead of the pinned
+# HOSTCC makes dev and the tests. SYSTEM_LIBS=1 links the system's libc and libraries instead of the pinned
 # ones. WERROR=1 makes warnings errors, as CI does. LTO= turns link-time optimisation off.
 # TLS=openssl gives lb's ports TLS 1.3; build/openssl/swarmbox is always such a binary.
 
@@ -87,7 +87,8 @@ PURE := $(filter-out $(call with,edge),$(CORE) $(APPLETS))
 FUZZERS := $(patsubst tests/fuzz/%.c,%,$(sort $(wildcard tests/fuzz/fuzz_*.c)))
 SIM := $(sort $(wildcard tests/sim/*.c tests/sim/*/*.c))
 # Unit tests can use the simulated swarm, too (tests/sim/scenario.h).
-UNIT += $(filter-out tests/sim/main.c tests/sim/replay.c tests/sim/verify.c,$(SIM))
+SIM_MAIN := $(addprefix tests/sim/,main.c replay.c verify.c)
+UNIT += $(filter-out $(SIM_MAIN),$(SIM))
 # With ONLY or TESTS, a smaller program has those tests and the files that they need.
 UNIT_PROGRAM := unit
 ifneq ($(and $(ONLY)$(TESTS),$(filter unit cov,$(MAKECMDGOALS))),)
@@ -109,7 +110,7 @@ BASE := -std=c23 -D_GNU_SOURCE -Iinclude -I. -Itests/unit/support -pipe -fno-com
 SAN := -fsanitize=address,undefined -fno-sanitize-recover=all
 LIBS := -lbearssl -lsodium -ltomcrypt -lcjson -lyaml -lnghttp2 -lz
 # musl has crypt_r itself; glibc, which the tests use, has it in libcrypt.
-$(BUILD)/asan/% $(BUILD)/cov/% $(BUILD)/fuzz/% $(BUILD)/host/%: LIBS += -lcrypt
+$(addprefix $(BUILD)/,asan/% cov/% dev/% fuzz/%): LIBS += -lcrypt
 ifdef SYSTEM_LIBS
 LIBS += -lcrypt
 LIBS_READY :=
@@ -120,6 +121,7 @@ else
 OPENSSL_READY := $(DEPS)/openssl/stamp
 LIBS := -L$(DEPS)/lib $(LIBS)
 LIBS_READY := $(DEPS)/stamp
+LIBC_READY := $(DEPS)/musl/stamp
 LIBS_INCLUDE := -isystem $(DEPS)/include
 LIBC_INCLUDE := -nostdinc -isystem tools/fortify -isystem $(DEPS)/musl/include \
 	-isystem $(shell $(CC) -print-file-name=include 2>/dev/null)
@@ -145,15 +147,17 @@ LTO := $(shell t=$$(mktemp) && echo 'int x;' | $(CC) $(LDFLAGS) -flto=auto -nost
 endif
 # The symbols have functions and lines, but no variables, which would take a fifth longer.
 # The build id is a hash of the debugging information, too: that must not name this folder.
-flags_product := $(BASE) $(LIBC_INCLUDE) $(WARN_CC) -Os -gdwarf-4 -g1 -ffile-prefix-map=$(CURDIR)=. \
-	$(shell CC=$(call quote,$(CC)) tools/flags)
-flags_release := $(flags_product) $(LTO)
+flags_release := $(BASE) $(LIBC_INCLUDE) $(WARN_CC) -Os -gdwarf-4 -g1 -ffile-prefix-map=$(CURDIR)=. \
+	$(shell CC=$(call quote,$(CC)) tools/flags) $(LTO)
 last_release = $(CPPFLAGS) $(CFLAGS)
-cc_dev = $(CC)
-flags_dev = $(flags_product) -Og $(DEBUG)
-last_dev = $(last_release)
 $(foreach f,release host,$(patsubst %.c,$(BUILD)/obj/$f/%.o,$(call with,fast))): speed := -O2
-# Tests know their lines, which is a fifth faster to compile. DEBUG=-g adds variables, for a debugger.
+# The demo and make check share these objects, which tools/bundles groups. In a bundle, a local
+# variable may hide a neighbour's function, but two files must never share a static variable.
+# They have debugging information only if you set DEBUG.
+cc_dev = $(HOSTCC)
+flags_dev := $(BASE) $(WARN) -Wno-shadow -Wshadow=local -Werror=redundant-decls -O0 $(DEBUG) \
+	-fno-pie -fno-asynchronous-unwind-tables
+# Other tests know their lines, which is a fifth faster to compile. DEBUG=-g adds the variables.
 DEBUG ?= -g1
 cc_asan = $(HOSTCC)
 # With sanitizers gcc's flow warnings are guesses; the other flavours keep them.
@@ -163,10 +167,9 @@ $(BUILD)/obj/asan/tests/%.o: speed := -O0 --param asan-instrumentation-with-call
 $(BUILD)/obj/asan/tests/unit/io/test_io_splice.o: speed := -O1	# except this: it compares many MB
 cc_cov = $(HOSTCC)
 flags_cov := $(BASE) $(WARN) -O0 -g -DSB_COVERAGE --coverage -fprofile-update=atomic
+# For the simulator's long runs, its planted faults and benchmarks.
 cc_host = $(HOSTCC)
 flags_host := $(BASE) $(WARN) -O1 $(DEBUG)
-$(BUILD)/obj/host/tests/unit/%.o: speed := -O0
-$(BUILD)/obj/host/tests/unit/io/test_io_splice.o: speed := -O1
 cc_fuzz = $(FUZZCC)
 flags_fuzz := $(BASE) -w -O1 $(DEBUG) -fno-omit-frame-pointer $(SAN) -fsanitize=fuzzer-no-link
 # The tests spend most of their time in these files, and fuzzers learn nothing from their branches.
@@ -217,7 +220,7 @@ $(BUILD)/obj/$(1)/libswarmbox.a: $(call obj,$(1),$(filter $(or $(parts_$(1)),%),
 		$(filter-out $(MAIN),$(CORE) $(APPLETS)))) \
 		$(BUILD)/obj/members
 $(BUILD)/obj/$(1)/libchosen.a: $(call obj,$(1),$(CHOSEN_PARTS)) $(BUILD)/obj/chosen
-$(BUILD)/obj/$(1)/libswarmbox.a $(BUILD)/obj/$(1)/libchosen.a $(BUILD)/obj/$(1)/liball.a:
+$(BUILD)/obj/$(1)/libswarmbox.a $(BUILD)/obj/$(1)/libchosen.a:
 	$$(call say,AR,$(1))
 	@mkdir -p $$(@D)
 	$$Qrm -f $$@ && $$(call archiver,$$(cc_$(1))) qcs $$@ $$(filter %.o,$$^)
@@ -250,27 +253,31 @@ $(BUILD)/obj/page.h: tools/embed $(wildcard applets/web/page/*)
 	@mkdir -p $(@D)
 	$Qtools/embed applets/web/page >$@
 
+with_compiler = $(foreach v,CC CPPFLAGS CFLAGS,$v=$(call quote,$($v)))
 $(DEPS)/stamp: tools/deps tools/pins tools/flags $(wildcard tools/patches/* tools/fortify/*) \
 		$(BUILD)/obj/flags_deps
-	$Q$(foreach v,CC CPPFLAGS CFLAGS,$v=$(call quote,$($v))) tools/deps --out $(DEPS) && touch $@
+	$Q$(with_compiler) tools/deps --without-libc --out $(DEPS) && touch $@
+# Only the release links musl.
+$(DEPS)/musl/stamp: $(DEPS)/stamp
+	$Q$(with_compiler) tools/deps --out $(DEPS) && touch $@
 
-$(DEPS)/openssl/stamp: tools/openssl tools/openssl.pins $(DEPS)/stamp
-	$Q$(foreach v,CC CPPFLAGS CFLAGS,$v=$(call quote,$($v))) tools/openssl $(DEPS) && touch $@
+$(DEPS)/openssl/stamp: tools/openssl tools/openssl.pins $(DEPS)/musl/stamp
+	$Q$(with_compiler) tools/openssl $(DEPS) && touch $@
 
 # ---- the release ---------------------------------------------------------------
 
-WITH_OPENSSL := $(BUILD)/openssl/swarmbox.debug \
-	$(if $(filter openssl,$(TLS)),$(BUILD)/swarmbox.debug $(BUILD)/dev/swarmbox)
+WITH_OPENSSL := $(BUILD)/openssl/swarmbox.debug $(if $(filter openssl,$(TLS)),$(BUILD)/swarmbox.debug)
 define_$(OPENSSL) = $(if $(SYSTEM_LIBS),,-isystem $(DEPS)/openssl/include)
 $(call obj,release,$(OPENSSL)): $(OPENSSL_READY)
 $(WITH_OPENSSL): $(call obj,release,$(OPENSSL))
 $(WITH_OPENSSL): LIBS += $(if $(SYSTEM_LIBS),,-L$(DEPS)/openssl/lib) -lssl -lcrypto
 
 # Across files, gcc's flow warnings are guesses.
-link_release = $(call link_product,release)
-link_product = $(CC) $(filter-out $(WARN_CC) $(LIBC_INCLUDE),$(flags_$(1))) $(CFLAGS) \
+link_release = $(CC) $(filter-out $(WARN_CC) $(LIBC_INCLUDE),$(flags_release)) $(CFLAGS) \
 	-Wl,--gc-sections,--build-id=sha1,-z,relro,-z,now,-z,noexecstack $(LIBC_HEAD) $(LDFLAGS) \
 	-o $@ $(filter %.o %.a,$^) $(LIBS) $(LIBC_TAIL)
+$(addprefix $(BUILD)/,swarmbox.debug openssl/swarmbox.debug unit attack clock/swarmbox agents crowd \
+	placement): $(LIBC_READY)
 # Without an archive: not every ar can index what LTO has compiled.
 $(BUILD)/swarmbox.debug: $(call obj,release,$(CORE) $(APPLETS)) $(BUILD)/obj/members $(BUILD)/obj/flags_link
 	$(call say,LD,$@)
@@ -283,10 +290,6 @@ $(BUILD)/openssl/swarmbox.debug: $(call obj,release,$(CORE) $(APPLETS)) $(BUILD)
 $(BUILD)/swarmbox $(BUILD)/openssl/swarmbox: %: %.debug
 	$(call say,STRIP,$@)
 	$Q$(or $(STRIP),$$($(CC) -print-prog-name=strip)) -o $@ $<
-$(BUILD)/dev/swarmbox: $(call obj,dev,$(CORE) $(APPLETS)) $(BUILD)/obj/members $(BUILD)/obj/flags_link
-	$(call say,LD,$@)
-	@mkdir -p $(@D)
-	$Q$(call link_product,dev)
 
 dist:
 	$Qtools/download $(DEPS)/src
@@ -302,6 +305,47 @@ release:
 	$QSOURCE=$(BUILD)/swarmbox-$(VERSION).tar.gz tools/release/pack $(BUILD)/release \
 		'$(VERSION)' $(foreach a,$(ARCHS),$a=$(BUILD)/cross/$a/swarmbox) \
 		$(foreach a,$(OPENSSL_ARCHS),$a-openssl=$(BUILD)/cross/$a/openssl/swarmbox)
+
+# ---- the quick build -----------------------------------------------------------
+
+PLANTED := tests/lab/preload/planted.c
+# No bundle includes the programs' entries, the files that get a text from here, or the files whose
+# functions $(PLANTED) wraps: the linker can only wrap a call from another object.
+UNBUNDLED := $(patsubst define_%,%,$(filter define_applets/%,$(.VARIABLES))) $(addprefix applets/manager/, \
+	dispatch/netmap.c orchestrate/replicated.c volumes/set/homes.c volumes/set/set_commands.c)
+# libtomcrypt's header declares functions with our names.
+UNBUNDLED += core/crypt/noise.c
+# The simulator replaces the first of these, and the unit tests replace both.
+ENTROPY := core/io/entropy.c
+CLOCK := core/io/clock.c
+BUNDLED := $(BUILD)/obj/dev/bundles
+ifneq ($(filter dev tests-bin unit-plain scenarios $(BUILD)/dev/%,$(MAKECMDGOALS)),)
+$(if $(filter openssl,$(TLS)),$(error the quick build has no OpenSSL: leave out TLS=openssl))
+BUNDLES := $(shell tools/bundles $(BUNDLED) $(sort $(UNBUNDLED)) $(MAIN) $(ENTROPY) $(CLOCK) $(SIM_MAIN) $(OPENSSL))
+$(if $(filter 0,$(.SHELLSTATUS)),,$(error tools/bundles has failed))
+endif
+# bundles KIND: their objects.
+bundles = $(patsubst $(1):%.c,%.o,$(filter $(1):%,$(BUNDLES)))
+
+# The compiler reads a bundle from its input, so that the list of headers does not name this folder.
+$(BUNDLED)/%.o: $(BUNDLED)/%.c $(LIBS_READY) $(BUILD)/obj/flags_dev
+	$(if $(V),,$(info CC      dev/$*))
+	$Q$(cc_dev) $(flags_dev) $(speed) $(LIBS_INCLUDE) -MMD -MP -MT '$$(BUILD)/obj/dev/bundles/$*.o' \
+		-x c -c - -o $@ <$<
+# The tests spend most of their time in these.
+$(BUNDLED)/core-base.%.o $(BUNDLED)/core-codec.%.o: speed := -O1
+
+DEV_SIM := $(call bundles,sim) $(call obj,dev,$(filter $(call with,sim),$(UNBUNDLED)))
+DEV_ALL := $(call bundles,sim) $(call bundles,product) $(call obj,dev,$(UNBUNDLED))
+$(BUILD)/dev/swarmbox: $(DEV_ALL) $(call obj,dev,$(MAIN) $(ENTROPY) $(CLOCK))
+$(BUILD)/dev/planted/swarmbox: $(DEV_ALL) $(call obj,dev,$(MAIN) $(ENTROPY) $(CLOCK) $(PLANTED))
+$(BUILD)/dev/planted/swarmbox: LIBS += $(shell sed -n 's/.*"__wrap_\(.*\)".*/-Wl,--wrap=\1/p' $(PLANTED))
+$(BUILD)/dev/unit: $(DEV_ALL) $(call bundles,world) $(call bundles,unit)
+$(BUILD)/dev/sim: $(DEV_SIM) $(call bundles,world) $(call obj,dev,$(SIM_MAIN) $(CLOCK))
+$(addprefix $(BUILD)/dev/,swarmbox planted/swarmbox unit sim): $(BUILD)/obj/members
+	$(call say,LD,$@)
+	@mkdir -p $(@D)
+	$Q$(HOSTCC) -no-pie -o $@ $(filter %.o,$^) $(LIBS)
 
 # ---- editors -------------------------------------------------------------------
 
@@ -327,19 +371,6 @@ $(BUILD)/asan/unit $(BUILD)/asan/unit-chosen $(BUILD)/asan/swarmbox $(BUILD)/asa
 	$(call say,LD,$@)
 	@mkdir -p $(@D)
 	$Q$(HOSTCC) $(SAN) -o $@ $^ $(LIBS)
-
-# Without sanitizers: the simulator's objects, and the other parts.
-$(BUILD)/obj/host/liball.a: $(call obj,host,$(filter-out $(MAIN),$(CORE) $(APPLETS))) $(BUILD)/obj/members
-$(BUILD)/host/unit: $(call obj,host,$(UNIT)) $(BUILD)/obj/host/liball.a
-$(BUILD)/host/swarmbox: $(call obj,host,$(MAIN)) $(BUILD)/obj/host/liball.a
-# With the bugs of that file.
-PLANTED := tests/lab/preload/planted.c
-$(BUILD)/host/planted/swarmbox: $(call obj,host,$(MAIN) $(PLANTED)) $(BUILD)/obj/host/liball.a
-$(BUILD)/host/planted/swarmbox: LIBS += $(shell sed -n 's/.*"__wrap_\(.*\)".*/-Wl,--wrap=\1/p' $(PLANTED))
-$(BUILD)/host/unit $(BUILD)/host/swarmbox $(BUILD)/host/planted/swarmbox:
-	$(call say,LD,$@)
-	@mkdir -p $(@D)
-	$Q$(HOSTCC) -o $@ $^ $(LIBS)
 
 # For other processors, which have no sanitizers here: the tests with the release's objects.
 $(call obj,release,$(UNIT)): speed := -O0 -g0 -fno-lto -w
@@ -398,16 +429,17 @@ $(BUILD)/fuzz/%: $(BUILD)/obj/fuzz/tests/fuzz/%.o $(BUILD)/obj/fuzz/libswarmbox.
 	@mkdir -p $(@D)
 	$Q$(FUZZCC) $(SAN) -fsanitize=fuzzer -o $@ $^ $(LIBS)
 
-.PHONY: FORCE all help dev asan unit unit-plain tests-bin purity-bin cov fuzz fuzz-bin sim sim-bin \
+.PHONY: FORCE all help dev asan unit unit-plain libraries-bin tests-bin purity-bin cov fuzz fuzz-bin sim sim-bin \
 	scenarios mutate tidy lint purity size check gate hunt \
 	bench-bin lab-bin soak bench deps dist quickstart quickstart-down image man release install uninstall clean
 
 help:
 	@sed -n '/^$$/q; s/^$(hash) \{0,1\}//p' Makefile
-deps: $(LIBS_READY)
+deps: $(LIBS_READY) $(LIBC_READY)
+libraries-bin: $(LIBS_READY)
 dev: $(BUILD)/dev/swarmbox
 asan: $(BUILD)/asan/unit $(BUILD)/asan/swarmbox
-tests-bin: $(BUILD)/host/unit $(BUILD)/sim
+tests-bin: $(BUILD)/dev/unit $(BUILD)/dev/sim
 fuzz-bin: $(addprefix $(BUILD)/fuzz/,$(FUZZERS))
 sim-bin: $(BUILD)/sim
 # The release's objects hold no machine code yet, and list only some of their calls.
@@ -419,7 +451,7 @@ unit: $(BUILD)/asan/$(UNIT_PROGRAM)
 	$Qtools/isolate $< $(TESTS) $(addprefix -,$(EXCEPT))
 
 # "make scenarios" plays the scenarios without sanitizers.
-unit-plain: $(BUILD)/host/unit
+unit-plain: $(BUILD)/dev/unit
 	$Qtools/isolate $< $(TESTS) -every_scenario_happens
 
 cov: $(BUILD)/cov/$(UNIT_PROGRAM)
@@ -433,8 +465,8 @@ fuzz: fuzz-bin
 sim: sim-bin
 	$Q$(BUILD)/sim $(if $(SEED)$(KIND),,--scenario $(SCENARIOS)) --kind $(or $(KIND),mixed) --seeds $(SEEDS)
 
-scenarios: sim-bin
-	$Q$(BUILD)/sim --scenario $(SCENARIOS)
+scenarios: $(BUILD)/dev/sim
+	$Q$< --scenario $(SCENARIOS)
 
 mutate: $(call obj,host,$(SIM)) $(BUILD)/obj/host/libswarmbox.a
 	$QBUILD='$(BUILD)' MUTATE_SIM='$(call obj,host,$(SIM))' \
@@ -516,9 +548,9 @@ uninstall:
 
 # The libraries stay: tools/deps knows when they are stale. rm -rf build takes all.
 clean:
-	rm -rf $(BUILD)/obj $(BUILD)/dev $(BUILD)/host $(BUILD)/asan $(BUILD)/cov $(BUILD)/fuzz $(BUILD)/sim \
+	rm -rf $(BUILD)/obj $(BUILD)/dev $(BUILD)/asan $(BUILD)/cov $(BUILD)/fuzz $(BUILD)/sim \
 		$(BUILD)/check* $(BUILD)/lint $(BUILD)/kvload $(BUILD)/attack $(BUILD)/clock \
 		$(BUILD)/native $(BUILD)/openssl $(BUILD)/swarmbox*
 
--include $(wildcard $(foreach f,$(flavours),$(patsubst %.o,%.d, \
+-include $(wildcard $(BUNDLED)/*.d $(foreach f,$(flavours),$(patsubst %.o,%.d, \
 	$(call obj,$f,$(CORE) $(OPENSSL) $(APPLETS) $(UNIT) $(SIM) $(PLANTED) $(wildcard tests/fuzz/*.c tests/lab/*.c tests/bench/*.c)))))

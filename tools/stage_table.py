@@ -13,7 +13,7 @@ TIERS = ("check", *GATE, "hunt")
 CI = ("check", "gate1")  # what .ci/run runs
 # The minutes that these tiers may take, one after the other, on a clean clone with two cores.
 BUDGETS: dict[tuple[str, ...], int] = {
-    ("check",): 10, CI: 40, **{(part,): 60 for part in GATE if part not in CI}}
+    ("check",): 6, CI: 40, **{(part,): 60 for part in GATE if part not in CI}}
 CORES = 2
 LABS_PER_CORE = 4
 # The share of the time in which the cores have work. The rest goes to packages and the last labs.
@@ -55,7 +55,9 @@ def as_lab(stage: Stage, variables: str, test: str) -> Stage:
     """Adds what each lab needs: the product, and the engine that tests/lab/stage will choose."""
     named = re.search(r"\bENGINE=(\S+)", variables)
     engine = named[1] if named else "26"
-    needs = ("build",) if engine == "host" else ("build", f"engine-{engine}", "docker-cli")
+    needs: tuple[str, ...] = () if "build-dev" in stage.needs else ("build",)
+    if engine != "host":
+        needs += (f"engine-{engine}", "docker-cli")
     file = Path(test) if "/" in test else LABS / stage.subject / f"test_{test}.sh"
     return replace(stage, file=file, needs=needs + stage.needs,
                    command=f"{variables}tests/lab/stage {file}")

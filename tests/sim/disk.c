@@ -251,7 +251,7 @@ static ssize_t op_write(void *context, int fd, const void *bytes, size_t n, uint
 	if (n == 0)
 		return 0;
 	if (draw_trouble(d, 0)) {
-		/* An interrupted write may have left a part (but see disk_restart). */
+		/* An interrupted write may have left a part (but see disk_reboot). */
 		if (!d->scar_count)
 			put_disk_bytes(d, inode, bytes, (size_t)rng_below(&d->rng, n), offset);
 		return -1;
@@ -435,7 +435,7 @@ static void names_revert(struct disk *d)
 		set_entry(d, &d->now, d->durable.entries[i].name, d->durable.entries[i].inode);
 }
 
-void disk_restart(struct disk *d, int power)
+void disk_reboot(struct disk *d, int power)
 {
 	uint64_t kept = rng_below(&d->rng, 5);
 
@@ -474,13 +474,13 @@ static void scars_forget(struct disk *d)
 	d->rot_last = 0;
 }
 
-void disk_wipe(struct disk *d)
+void disk_erase(struct disk *d)
 {
 	enum disk_fault (*fault)(void *, int) = d->fault;
 
 	d->fault = NULL;
 	scars_forget(d);
-	disk_restart(d, 0);
+	disk_reboot(d, 0);
 	while (d->now.count > 0)
 		op_remove(d, d->now.entries[0].name);
 	changes_durable(d, d->change_count);
@@ -522,7 +522,7 @@ void disk_set_back(struct disk *d, const struct disk_image *image)
 {
 	enum disk_fault (*fault)(void *, int) = d->fault;
 
-	disk_wipe(d);
+	disk_erase(d);
 	d->fault = NULL;
 	d->full = DISK_ROOM;
 	for (int i = 0; i < image->count; i++) {
@@ -667,8 +667,8 @@ void disk_heal(struct disk *d)
 	scars_forget(d);
 }
 
-void disk_done(struct disk *d)
+void disk_discard(struct disk *d)
 {
-	disk_wipe(d);
+	disk_erase(d);
 	assert(!d->inodes);
 }

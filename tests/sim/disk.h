@@ -49,7 +49,7 @@ struct disk {
 	struct disk_inode *inodes;	/* list of all inodes */
 	struct disk_inode *handles[DISK_HANDLES];
 	/* Called before each operation that changes something; chooses its fate. After DISK_DIES
-	 * every operation fails until disk_restart. */
+	 * every operation fails until disk_reboot. */
 	enum disk_fault (*fault)(void *arg, int sync);
 	void *arg;
 	int dead;
@@ -74,12 +74,12 @@ struct disk_image {
 };
 
 void disk_init(struct disk *d, uint64_t seed);
-void disk_done(struct disk *d);
+void disk_discard(struct disk *d);
 /* The process has ended, so its handles are closed. power: also loses everything that is not
  * durable. */
-void disk_restart(struct disk *d, int power);
+void disk_reboot(struct disk *d, int power);
 /* Deletes everything. */
-void disk_wipe(struct disk *d);
+void disk_erase(struct disk *d);
 /* Flips one durable bit in some file that is not empty. Returns the file's name, or NULL without
  * such a file. */
 const char *disk_rot(struct disk *d, uint64_t *offset);

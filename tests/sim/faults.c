@@ -121,7 +121,7 @@ static void lose_folder(struct sim *sim)
 	sim->marks[MARK_LOST_FOLDER]++;
 	faults_damage(host, LOST);
 	host_crash(host, 0, "its disk is lost");
-	disk_wipe(&host->store.disk);
+	disk_erase(&host->store.disk);
 }
 
 /* Returns 1 if every other manager knows that this disk had more than its copy has. */

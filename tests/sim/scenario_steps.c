@@ -322,7 +322,7 @@ static void log_is_lost(struct scenario *s, char *const *args)
 		return;
 	}
 	faults_damage(host, LOST);
-	disk_wipe(&host->store.disk);
+	disk_erase(&host->store.disk);
 }
 
 static void disk_hangs(struct scenario *s, char *const *args)

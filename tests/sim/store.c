@@ -82,7 +82,7 @@ static void forget_open(struct host *host)
 void store_done(struct host *host)
 {
 	forget_open(host);
-	disk_done(&host->store.disk);
+	disk_discard(&host->store.disk);
 	disk_image_done(&host->copy.disk);
 }
 
@@ -147,7 +147,7 @@ void store_crash(struct host *host, int power)
 	sim->marks[MARK_SNAPSHOT_LOST] += s->storage.saving_index != 0;
 	sim->marks[MARK_INSTALL_BROKEN] += s->storage.storing_index || s->storage.ending.index;
 	forget_open(host);
-	disk_restart(d, power);
+	disk_reboot(d, power);
 	sim->marks[MARK_LOST_SECTOR] += d->lost;
 	sim->marks[MARK_KEPT_SECTOR] += d->kept;
 	sim->marks[MARK_REORDERED] += d->reordered;
@@ -367,7 +367,7 @@ void store_wipe(struct host *host)
 	struct store *s = &host->store;
 
 	seen_retire(host);
-	disk_wipe(&s->disk);
+	disk_erase(&s->disk);
 	s->raft_id = host->config.raft_id = draw_sim_raft_id(host);
 	s->created = 1;
 	s->founder = s->forced = 0;

@@ -36,7 +36,8 @@ esac
 """
 FAKED = ["bin/make", "tools/packages", "tools/tidy", "tools/engines", "tools/pinned",
          "tools/release/rebuild", "tests/lab/stage", "tests/lab/previous", "tests/cli/run",
-         "tests/tools/run", "tests/sim/mutate", "tools/affected", "build/sim", "build/host/unit",
+         "tests/tools/run", "tests/sim/mutate", "tools/affected", "build/sim", "build/dev/sim",
+         "build/dev/unit",
          "build/asan/replay", "tools/layers", "tools/isolate"]
 REAL = [".ci/run", "tools/check", "tools/stage_table.py", "tools/stage_queue.py", "tools/inputs",
         "tools/stage_run.py", "tests/lab/run", "tests/stages.txt"]
@@ -249,11 +250,16 @@ class SmallTable(Scratch):
 
 
 class OurTable(Scratch):
-    def test_make_check_builds_the_product_and_one_more_flavour_and_downloads_no_engine(self):
+    def test_make_check_builds_only_the_quick_flavour_and_downloads_no_engine(self):
         self.assertEqual(self.run_in_tree("tools/check"), 0)
-        self.assertCountEqual(self.begun(), ["build-deps", "build", "build-sim", "build-tests",
-                                             "cli", "size", "unit-plain", "scenarios",
-                                             "lab-promises"])
+        self.assertCountEqual(self.begun(), ["build-libraries", "build-dev", "build-tests",
+                                             "cli-plain", "unit-plain", "scenarios",
+                                             "lab-plain-promises"])
+
+    def test_the_gate_tests_the_optimised_binary(self):
+        self.assertEqual(self.gate("cli size lab-promises"), 0)
+        self.assertCountEqual(self.begun(), ["build-libraries", "build-deps", "build",
+                                             "cli", "size", "lab-promises"])
 
     def test_make_check_takes_the_stages_of_other_tiers_by_their_names(self):
         names = {"lint", "fuzz", "mutate", "sim", "unit", "tidy", "rebuild", "lab-26-stack"}
@@ -261,9 +267,9 @@ class OurTable(Scratch):
         self.assertLessEqual({*names, "lab-stack", "lab-sanitized-stack"}, set(self.begun()))
 
     def test_make_check_since_runs_the_affected_tests_without_the_release(self):
-        affected = "cli unit-plain\\na.c\\n"
+        affected = "cli-plain unit-plain\\na.c\\n"
         self.assertEqual(self.run_in_tree("tools/check --affected", AFFECTED=affected), 0)
-        self.assertCountEqual(self.targets(), ["deps", "sim-bin", f"{self.top}/build/host/swarmbox",
+        self.assertCountEqual(self.targets(), ["libraries-bin", "dev", "tests-bin",
                                                "TESTS=a.c", "tests/cli/run"])
         self.assertEqual(self.run_in_tree("tools/check --affected", AFFECTED=""), 0)
         self.assertEqual((self.calls, self.lines), ([], ["0 passed, 0 failed"]))
@@ -272,7 +278,8 @@ class OurTable(Scratch):
         self.assertEqual(self.run_in_tree("tools/check", PACKAGES="1"), 1)
         self.assertEqual(self.calls, [])
         self.assertEqual(self.run_in_tree("tools/check cli", FAILS="* all"), 1)
-        self.assertEqual((self.targets(), self.lines[-2]), (["deps", "all"], "failed: build"))
+        self.assertEqual((self.targets(), self.lines[-2]),
+                         (["libraries-bin", "deps", "all"], "failed: build"))
 
     def test_the_weekly_jobs_share_all_weekly_stages(self):
         workflow = (TREE / ".github/workflows/slow.yml").read_text().split("  weekly:")[1]

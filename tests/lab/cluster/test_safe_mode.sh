@@ -5,7 +5,7 @@
 . "$(dirname "$0")/../lib.sh"
 LAB_INIT=systemd lab_begin 3
 build=${BUILD:-$LAB_TREE/build}
-PLANTED=$build/host/planted/swarmbox
+PLANTED=$build/dev/planted/swarmbox
 
 sb() { x "$1" /usr/local/bin/swarmbox "${@:2}"; }
 put() { x "$1" sh -c 'cat >"$0.new" && chmod "$1" "$0.new" && mv "$0.new" "$0"' "$2" "$3"; }
