@@ -3,7 +3,7 @@
 # Build
 #	make				the static binary: build/swarmbox
 #	make install | uninstall	with PREFIX=/usr/local DESTDIR= INIT=systemd|openrc|procd
-#	make quickstart			a swarm with a demo on this machine; quickstart-down ends it
+#	make quickstart			a demo on this machine, built quickly; quickstart-down ends it
 #	make compile_commands.json	for editors
 #	make deps | clean | help	only the libraries; removes all but those; this text
 #

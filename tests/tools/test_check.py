@@ -253,8 +253,8 @@ class OurTable(Scratch):
     def test_make_check_builds_only_the_quick_flavour_and_downloads_no_engine(self):
         self.assertEqual(self.run_in_tree("tools/check"), 0)
         self.assertCountEqual(self.begun(), ["build-libraries", "build-dev", "build-tests",
-                                             "cli-plain", "unit-plain", "scenarios",
-                                             "lab-plain-promises"])
+                                             "cli-plain", "unit-plain", "unit-plain-sim",
+                                             "scenarios", "lab-plain-promises"])
 
     def test_the_gate_tests_the_optimised_binary(self):
         self.assertEqual(self.gate("cli size lab-promises"), 0)

@@ -47,14 +47,14 @@ class Affected(Scratch):
     def test_an_edit_affects_the_tests_that_link_its_file(self):
         raft, base = "tests/unit/raft/test_raft_a.c", "tests/unit/base/test_base_a.c"
         self.write("core/raft/new.c")
-        self.assertEqual(self.affected(), ["cli scenarios tidy unit-plain", raft])
+        self.assertEqual(self.affected(), ["cli-plain scenarios tidy unit-plain", raft])
         self.write("core/base/a.c", "edited")
         self.assertEqual(self.affected()[1], f"{base} {raft}")
 
     def test_without_an_edit_the_last_commit_counts(self):
         self.write("docs/page.md")
         self.shell(f"git add -A && {GIT} commit -qm second")
-        self.assertEqual(self.affected(), ["cli tools", ""])
+        self.assertEqual(self.affected(), ["cli-plain tools", ""])
 
     def test_a_removed_file_or_a_tree_without_git_affects_all_unit_tests(self):
         for command in ["rm core/raft/a.c", "rm -rf .git"]:

@@ -1,9 +1,6 @@
-# The demo's page: Debian's static busybox and nothing else. tools/quickstart puts the program here.
+# The demo's image: Debian's static busybox and one line of text. tools/quickstart adds busybox to this folder.
 FROM scratch
-COPY busybox /bin/busybox
-RUN ["/bin/busybox", "--install", "/bin"]
-WORKDIR /www
-EXPOSE 80
-# As a container's first process busybox does not hear SIGTERM.
-STOPSIGNAL SIGKILL
-CMD ["sh", "-c", "echo \"Hello from $HOSTNAME\" >index.html && exec httpd -f -p 80"]
+# By this label, `make quickstart-down` finds every version of the image.
+LABEL swarmbox-demo=true
+COPY busybox /bin/
+COPY page.txt /www/

@@ -1,12 +1,15 @@
 # shellcheck shell=bash
 # Reads the output of tools/quickstart, which the test runs with its function `quick`.
 
-# The ten lines of pages: each names the task that gave it, and each task of three is there.
+# Each step of the demo with the version that its pages had, and the number of containers that served them.
 pages() {
-	local lines
-	lines=$(grep -E '^ +[0-9]+  demo_web\.[123] +Hello from [0-9a-f]{12}$' "$LAB_TMP/up")
-	echo "$(wc -l <<<"$lines") $(awk '{ print $2 }' <<<"$lines" | sort -u | tr '\n' ' ')"
+	awk '$1 ~ /^(deploy|release|rollback)$/ { step = $1 }
+		/ says: Version / { print step, $4, $6 }' "$LAB_TMP/up" | sort -u | cut -d , -f 1 | uniq -c | xargs
 }
+# shellcheck disable=SC2034 # the tests use it
+ALL_PAGES="3 deploy 1 3 release 2 3 rollback 1"
+# The three commands that the demo offers at its end.
+offered() { sed -n '/^  Try these:/,+2s/^.\{19\}//p' "$LAB_TMP/up"; }
 # up TEXT: quickstart does all of it, and says TEXT on the way.
 up() {
 	quick >"$LAB_TMP/up" 2>&1 && grep -qE "$1" "$LAB_TMP/up" && return

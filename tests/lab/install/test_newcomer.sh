@@ -6,28 +6,13 @@
 export LAB_INIT=systemd
 lab_begin 0
 
-. "$LAB_TREE/tests/lab/bare.sh"
-# bare RELEASE PACKAGE...: host 1 is that Debian, with make, a clone of our sources and the libraries'
-# tarballs. Its archive offers only the packages that `make check` asks for.
-bare() {
-	local offered
-	offered="$("$LAB_TREE/tools/packages" --list | grep -v ^docker | xargs) ${*:2}"
-	bare_system "bare-$1" "$1" "dbus git make systemd-sysv" "$offered" && bare_boot 1 && x 1 mkdir /origin &&
-		(cd "$LAB_TREE" && git ls-files -z --cached --others --exclude-standard | tar --null -T - -c) |
-		x 1 tar -C /origin -xo && x 1 sh -ec 'cd /origin; git init -q; git add -Af
-			git -c user.name=lab -c user.email=lab@example.org commit -qm tree
-			git clone -q file:///origin /src; mkdir -p /src/build/deps' &&
-		(cd "$LAB_TREE" && tar -C "${DEPS:-build/deps}" -c src) | x 1 tar -C /src/build/deps -x
-}
-# As in a new login, without the variables of the make that runs this test.
-as_root() { x 1 env -i -C /src HOME=/root PATH="$GCC:/usr/local/bin:/usr/sbin:/usr/bin" "$@"; }
-bring_compiler() { tar -cP "${GCC%/bin}" | x 1 tar -xP; }
+. "$LAB_TREE/tests/lab/install/fresh_clone.sh"
 quick() { as_root make quickstart; }
 cli() { PATH=${CLI%/*}:$PATH api 1 "$@"; }
-# The distinct answers to twelve requests, with their number: "3 Hello" are three tasks that say Hello.
+# The distinct answers to twenty requests, with their number: "3 Version 1" are three tasks with that page.
 answers() {
-	x 1 sh -c 'for n in $(seq 12); do curl -sS -m 10 http://127.0.0.1:8080/; done' |
-		sort -u | cut -d ' ' -f 1 | uniq -c | xargs
+	x 1 sh -c 'for n in $(seq 20); do curl -sS -m 10 http://localhost:8080/; done' |
+		sort -u | cut -d , -f 1 | uniq -c | xargs
 }
 
 # make_check USER: its output goes to the file `check`, and its last lines are shown.
@@ -47,19 +32,19 @@ newcomer() {
 	check "$1: make quickstart asks for a compiler" fails "needs GCC 16" as_root tools/quickstart
 	check "$1: GCC 16" bring_compiler || return
 	check "$1: make quickstart" up "packages +installed.* ${*: -1}" || return
-	check "$1: ten pages, by three tasks" is "10 demo_web.1 demo_web.2 demo_web.3 " pages
-	check "$1: its docker lists the service" has "demo_web .* 3/3" \
+	check "$1: three containers serve version 1, then 2, then 1" is "$ALL_PAGES" pages
+	check "$1: its docker lists the service" has "swarmbox-demo_web .* 3/3" \
 		as_root DOCKER_HOST=unix:///run/swarmbox/docker.sock docker service ls
-	check "$1: CLI 29 scales it" cli service scale demo_web=4
-	check "$1: to four tasks" eventually 60 is "4 Hello" answers
+	check "$1: CLI 29 scales it" cli service scale swarmbox-demo_web=4
+	check "$1: to four tasks" eventually 60 is "4 Version 1" answers
 	check "$1: updates it" cli service update --args \
-		"sh -c 'echo Welcome \$HOSTNAME >index.html && exec httpd -f -p 80'" demo_web
+		"busybox sh -c 'echo Welcome, \$HOSTNAME >index.html && exec busybox httpd -f'" swarmbox-demo_web
 	check "$1: to another page" eventually 60 is "4 Welcome" answers
-	check "$1: and rolls it back" cli service rollback demo_web
-	check "$1: to the first" eventually 60 is "4 Hello" answers
+	check "$1: and rolls it back" cli service rollback swarmbox-demo_web
+	check "$1: to the first" eventually 60 is "4 Version 1" answers
 	check "$1: make check" make_check root && tail -n 12 "$LAB_TMP/check"
-	check "$1: with real engines" grep -qE '^lab-promises +[1-9][0-9]* passed, 0 failed, 0 skipped' "$LAB_TMP/check"
-	check "$1: the demo still answers" is "4 Hello" answers
+	check "$1: with real engines" grep -qE '^lab-plain-promises +[1-9][0-9]* passed, 0 failed, 0 skipped' "$LAB_TMP/check"
+	check "$1: the demo still answers" is "4 Version 1" answers
 	check "$1: make quickstart-down" has "engine +stopped" as_root make quickstart-down
 	check "$1: leaves no process" eventually 60 is none x 1 sh -c 'pidof swarmbox dockerd || echo none'
 }
