@@ -302,7 +302,7 @@ class OurTable(Scratch):
         first = self.calls
         self.assertEqual(self.run_in_tree("tools/check", FAILS="* unit-plain *"), 1)
         self.assertCountEqual(self.calls, first)
-        self.assertEqual(self.lines[-2], "failed: unit-plain")
+        self.assertEqual(self.lines[-2], "failed: unit-plain unit-plain-sim")
 
     def test_only_ci_takes_warnings_for_errors(self):
         for command, wanted in [(".ci/run", " WERROR=1 "), ("tools/check", " WERROR= ")]:

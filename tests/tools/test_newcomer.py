@@ -60,7 +60,8 @@ class Affected(Scratch):
         for command in ["rm core/raft/a.c", "rm -rf .git"]:
             self.shell(command)
             stages, units = self.affected()
-            self.assertEqual(("unit-plain" in stages.split(), units), (True, ""))
+            self.assertLessEqual({"unit-plain", "unit-plain-sim"}, set(stages.split()))
+            self.assertEqual(units, "")
 
     def test_an_unknown_commit_is_refused_in_one_line(self):
         done = self.shell("tools/affected nowhere")
