@@ -6,8 +6,7 @@
  * subject's serial number is the index of a log entry: the state had given the node this role when
  * that entry was applied. A manager that has applied the entry asks its state alone; a manager that
  * has not yet applied it believes the certificate, which is newer (membership.c). A founder's
- * certificate has no serial number, and neither has a worker's: an early worker (legacy.h) would
- * refuse it.
+ * certificate has no serial number, and neither has a worker's.
  *
  * During a rotation (cluster.rotation) the new root issues. A node that has changed over believes
  * both roots, and shows its certificate with a link that the old root signed, so that nodes that

@@ -98,12 +98,10 @@ void clocks_run(struct step *s)
 		m->lead->pass_due = 1; /* for logins_follow_clock */
 	if (is_due)
 		*last = now;
-	if (manager_level(m->config) < LEADER_CLOCK_LEVEL)
-		return;
 	for (uint32_t i = 0; i < m->members.up_count; i++) {
 		struct peer_up *p = &m->members.up[i];
 
-		if (p->level >= LEADER_CLOCK_LEVEL && (is_due || !p->knows_our_clock)) {
+		if (p->level >= LEVEL_OLDEST && (is_due || !p->knows_our_clock)) {
 			send_reading(s, p->id, now.clock);
 			p->knows_our_clock = true;
 		}

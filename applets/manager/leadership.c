@@ -31,6 +31,7 @@ static void begin_leadership(struct step *s)
 	m->lead->pass_due = 1;
 	m->lead->began_ms = s->ev->now_ms;
 	m->lead->is_migrating = migrate_is_due(&m->state) && !m->config->is_safe_mode;
+	m->lead->migration = migrate_begin(&m->state);
 	if (migrate_is_held(&m->state))
 		effects_log(s->fx, LOG_ERROR, "%s", level_rise_held(&m->state, &m->scratch));
 	orchestrator_init(&m->lead->orchestrator);

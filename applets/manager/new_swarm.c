@@ -6,6 +6,7 @@
 #include "applets/manager/network/allocate.h"
 #include "base/timefmt.h"
 #include "applets/lib/model/encryption.h"
+#include "applets/lib/model/initial_labels.h"
 #include "applets/lib/model/settings.h"
 
 /* Creates the network for published ports. Only once in a swarm's life: a user who removes it wants
@@ -33,21 +34,6 @@ static struct strings choose_default_pools(const struct manager_config *config, 
 	return config->default_pool ? first : strings_with(a, &first, "10.0.0.0/8");
 }
 
-/* A swarm that was created without such a label keeps its behaviour until the operator sets it. */
-static void add_default_labels(struct labels *labels, struct arena *a)
-{
-	static const struct label defaults[] = {
-		{ SHORT_NAMES_LABEL, "forward" },  { IPV6_LABEL, "true" },
-		{ LIMIT_LOGS_LABEL, "true" },	   { PRUNE_IMAGES_LABEL, "true" },
-		{ EXCLUSIVE_HOSTS_LABEL, "true" }, { FOLLOW_MANAGER_LABEL, "true" },
-	};
-
-	for (size_t i = 0; i < sizeof(defaults) / sizeof(*defaults); i++) {
-		if (!labels_get(labels, defaults[i].key))
-			*labels = labels_with(a, labels, defaults[i].key, defaults[i].value);
-	}
-}
-
 void new_swarm_write(const struct manager_config *config, const struct state *s, struct rng *rng,
 		     struct arena *arena, struct txn *txn)
 {
@@ -69,9 +55,9 @@ void new_swarm_write(const struct manager_config *config, const struct state *s,
 	if (config->wishes)
 		init_options_take(&c, config->wishes, arena);
 	c.level = cluster_holds_level(&c.spec) ? LEVEL_OLDEST : manager_level(config);
-	add_default_labels(&c.spec.labels, arena);
-	if (c.level >= ENCRYPTION_LEVEL &&
-	    settings_of_swarm(&c.spec).encryption == ENCRYPTION_UNDECIDED)
+	c.spec.labels = initial_labels_add(arena, c.spec.labels);
+	/* The client may have sent the label without a choice. */
+	if (settings_of_swarm(&c.spec).encryption == ENCRYPTION_UNDECIDED)
 		c.spec.labels = labels_with(arena, &c.spec.labels, ENCRYPTION_LABEL, "true");
 	if (config->root_cert && authority_token(config, rng, config->root_cert, worker) == 0 &&
 	    authority_token(config, rng, config->root_cert, manager) == 0) {

@@ -5,7 +5,7 @@
 #include "applets/manager/state/state.h"
 #include "base/rng.h"
 
-/* Writes the cluster, with the defaults of its level, and the ingress network. */
+/* Writes the cluster, with its initial labels, and the ingress network. */
 void new_swarm_write(const struct manager_config *config, const struct state *s, struct rng *rng,
 		     struct arena *arena, struct txn *txn);
 #endif

@@ -50,7 +50,7 @@ enum peer_kind {
 	/* next on each connection, and when the second number changes (levels.c) */
 	PEER_LEVEL,		/* id = the level of the sender's binary; status = the level that it
 				 * asks of the receiver's */
-	/* from the leader to each manager of level 7 or more (clocks.c) */
+	/* from the leader to each manager (clocks.c) */
 	PEER_CLOCK,		/* id = now_ns of struct leader_clock; body = its ahead_ns u64 */
 	PEER_KIND_LAST = PEER_CLOCK,
 };

@@ -361,7 +361,7 @@ static bool take_older_report(struct step *s, struct agent_session *r,
 	return true;
 }
 
-/* Lets a worker of this release know that it must wait (worker/session/older_swarm.c). */
+/* Lets a worker know that it must wait (worker/session/older_swarm.c). */
 static void tell_older_swarm(struct step *s, const struct agent_session *r)
 {
 	effects_send(s->fx, r->at, SLICE("{\"Node\":{}}"));
@@ -445,8 +445,7 @@ static void take_session_report(struct step *s, struct agent_session *r, struct 
 	reports_limit_times(&report, s->ev->wall_ns);
 	if (report.description)
 		assignments_described(r->to);
-	if (report.description && report.description->level > LEVEL_OLDEST &&
-	    migrate_is_held(&m->state))
+	if (report.description && migrate_is_held(&m->state))
 		tell_older_swarm(s, r);
 	assignments_confirm(r->to, &m->state, &report.statuses);
 	err = reports_report(&m->lead->reports, &m->state, r->node_id, &report);

@@ -130,8 +130,6 @@ static int create_token(struct cli *cli, const struct login_options *o, int64_t 
 		token.role = WEB_DEPLOYER;
 		token.stack = o->stacks.items[0];
 		token.life_ns = life_ns ? life_ns : read_lifetime(EXPIRY_DEFAULT);
-		/* Managers before 0.8 read only this date. */
-		token.expires_at = cli->wall_ns(cli) + token.life_ns;
 	}
 	if (strcmp(token.name, "ls") == 0 || strcmp(token.name, "list") == 0)
 		cli->warning = arena_printf(cli->arena, "this has made a token named %s: 'swarmbox "

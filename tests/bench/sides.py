@@ -91,7 +91,7 @@ def ask(address: str, path: str) -> Iterator[http.client.HTTPResponse]:
         line.connect(address)
         connection = http.client.HTTPConnection("localhost")
         connection.sock = line
-        connection.request("GET", path)
+        connection.request("GET", path, headers={"X-Swarmbox-Level": "255"})
         with connection.getresponse() as answer:
             expect(f"the status of {path}", answer.status, 200)
             yield answer

@@ -20,8 +20,9 @@ LAB=$LAB_TREE/tools/lab
 . "$LAB_TREE/tools/lab_hosts.sh"
 SWARMBOX=$(readlink -f "${SWARMBOX:-$LAB_TREE/build/swarmbox}")
 KVLOAD=${KVLOAD:-${BUILD:-$LAB_TREE/build}/kvload}
-RELEASE=25d82f3d                        # from which the tests upgrade: the last one, 0.7
-NEW_LEVEL=7                             # to which a swarm then rises
+RELEASE=d94d3e7d                        # from which the tests upgrade: the last one, 0.8
+RELEASE_0_7=25d82f3d                    # for the labs of what 0.7 has stored
+NEW_LEVEL=8                             # to which a swarm then rises
 KNOWN_FAULTS=$LAB_TREE/tests/known-faults.txt
 PATIENCE_S=${LAB_PATIENCE_S:-60}
 # With LAB_IP=6 the wire has no IPv4: WIRE is the version of IP there, and WIRE_TABLES filters it.

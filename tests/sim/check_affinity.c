@@ -29,7 +29,6 @@ struct needy {
 	uint64_t template_us; /* when an update last had to replace its containers */
 	int party; /* equal for services that share something, also through others */
 	int is_parted, apart_s, split_s;
-	int is_whole; /* it was deployed at the level from which a project is a whole */
 	int was_held; /* it or a neighbour has needed its host at some time */
 	int rebalanced_s; /* after `service rebalance`, counts down while the service runs */
 };
@@ -418,7 +417,7 @@ const char *check_affinity_whole(const struct sim *sim, const char *service_id)
 {
 	const struct needy *n = find_needy(sim, service_id);
 
-	return n && n->is_whole ? n->project : NULL;
+	return n ? n->project : NULL;
 }
 
 int check_affinity_has_neighbours(const struct sim *sim, const char *service_id)
@@ -608,8 +607,6 @@ static void note_needy_service(struct sim *sim, const struct change *change)
 	}
 	if (old && !model_equal(&task_spec_table, &old->spec.task_template, &s->spec.task_template))
 		n->template_us = sim->now_us;
-	if (!old || old->spec_version != s->spec_version)
-		n->is_whole |= state_level(&sim->checks.shadow) >= WITNESS_WHOLES_LEVEL;
 	read_wishes(&sim->data, n, &s->spec);
 	if (strcmp(had, n->wishes) == 0)
 		return;

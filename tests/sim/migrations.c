@@ -1,18 +1,66 @@
 /* Implements migrations.h. */
 #include "migrations.h"
 #include <string.h>
+#include "applets/lib/model/settings.h"
+#include "applets/manager/migrate/steps.h"
 #include "applets/manager/private.h"
 #include "applets/manager/state/mounted.h"
 
-enum { AGING_US = 2 * SECOND, CUT_US = 5 * SECOND };
+enum { AGING_US = 2 * SECOND, AGING_ROUNDS = 5, CUT_US = 5 * SECOND };
 
 /* Of the one scenario that runs. */
 static struct {
 	bool is_aging_due, is_aging;
+	uint64_t level; /* of the aged data */
 	uint64_t faults_left;
 	uint64_t struck_term; /* of the last leader that has failed */
 	uint64_t seen_index; /* of the last change */
 } planned;
+
+/* ---- the state of level 6 ---- */
+
+/* That level has no encryption of the whole swarm. Level 1 has none of the initial labels. */
+static struct cluster age_cluster(const struct state *s, struct arena *a)
+{
+	const struct labels *stored = &state_cluster(s)->spec.labels;
+	struct cluster c = *state_cluster(s);
+
+	c.level = planned.level == LEVEL_FIRST ? 0 : planned.level;
+	c.spec.labels = (struct labels){};
+	for (uint32_t i = 0; i < stored->count && planned.level != LEVEL_FIRST; i++) {
+		if (strcmp(stored->items[i].key, ENCRYPTION_LABEL) != 0)
+			c.spec.labels = labels_with(a, &c.spec.labels, stored->items[i].key,
+						    stored->items[i].value);
+	}
+	return c;
+}
+
+static void age_networks(const struct state *s, struct txn *txn)
+{
+	for (struct map_entry *e = state_first(s, OBJECT_NETWORK); e; e = map_next(e)) {
+		struct network n = *(const struct network *)state_entry(e);
+
+		n.is_made_for_tunnel = 0;
+		txn_put(txn, OBJECT_NETWORK, &n);
+	}
+}
+
+static void age_to_level_6(const struct state *s, struct txn *txn)
+{
+	age_networks(s, txn);
+	for (struct map_entry *e = state_first(s, OBJECT_SERVICE); e; e = map_next(e)) {
+		struct service service = *(const struct service *)state_entry(e);
+
+		service.is_confined = 0;
+		txn_put(txn, OBJECT_SERVICE, &service);
+	}
+	for (struct map_entry *e = state_first(s, OBJECT_VOLUME); e; e = map_next(e)) {
+		struct volume v = *(const struct volume *)state_entry(e);
+
+		v.stacks = (struct strings){};
+		txn_put(txn, OBJECT_VOLUME, &v);
+	}
+}
 
 /* ---- the state of level 1 ---- */
 
@@ -40,12 +88,9 @@ static void age_service(const struct state *s, struct service service, struct tx
 	txn_put(txn, OBJECT_SERVICE, &service);
 }
 
-static void age_state(const struct state *s, struct txn *txn)
+static void age_to_level_1(const struct state *s, struct txn *txn)
 {
-	struct cluster c = *state_cluster(s);
-
-	c.level = 0;
-	txn_put(txn, OBJECT_CLUSTER, &c);
+	age_networks(s, txn);
 	age_nodes(s, txn);
 	for (struct map_entry *e = state_first(s, OBJECT_SERVICE); e; e = map_next(e))
 		age_service(s, *(const struct service *)state_entry(e), txn);
@@ -54,6 +99,19 @@ static void age_state(const struct state *s, struct txn *txn)
 
 		txn_remove(txn, OBJECT_VOLUME, v->meta.id, v->meta.version);
 	}
+}
+
+/* ---- the step ---- */
+
+static void age_state(const struct state *s, struct txn *txn)
+{
+	const struct cluster c = age_cluster(s, &txn->arena);
+
+	txn_put(txn, OBJECT_CLUSTER, &c);
+	if (planned.level == LEVEL_FIRST)
+		age_to_level_1(s, txn);
+	else
+		age_to_level_6(s, txn);
 }
 
 static void propose_aging(struct step *step)
@@ -79,12 +137,17 @@ void migrations_age(struct scenario *s, char *const *args)
 {
 	struct sim *sim = s->sim;
 
-	(void)args;
 	memset(&planned, 0, sizeof(planned));
+	if (slice_to_u64(slice_of(args[0]), LEVEL_OF_0_7, &planned.level) < 0 ||
+	    (planned.level != LEVEL_FIRST && planned.level != LEVEL_OF_0_7)) {
+		errmsg_set(&s->error, 0, "only the levels 1 and 6 can be imitated");
+		return;
+	}
 	planned.is_aging = planned.is_aging_due = true;
 	set_safe_mode(sim, 1); /* so the leader does not answer the change with others */
-	sim_pass(sim, AGING_US);
-	if (state_level(&sim->checks.shadow) != LEVEL_FIRST)
+	for (int i = 0; i < AGING_ROUNDS && state_level(&sim->checks.shadow) != planned.level; i++)
+		sim_pass(sim, AGING_US); /* a lone manager is idle for seconds */
+	if (state_level(&sim->checks.shadow) != planned.level)
 		errmsg_set(&s->error, 0, "no leader has stored the old data");
 	for (struct host *host = sim->hosts; host < sim->hosts + sim->host_count; host++) {
 		if (host->up && !host->is_worker)

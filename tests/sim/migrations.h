@@ -1,14 +1,14 @@
 /* migrations.h - a swarm whose managers have an old release's data, and leaders that fail while
  * they convert it. Pure.
  *
- * No old release runs here. Instead, the leader stores the state as level 1 would have, and all
- * managers stop before they notice. The containers and their data stay as they are.
+ * No old release runs here. Instead, the leader stores the state as level 1 or 6 would have, and
+ * all managers stop before they notice. The containers and their data stay as they are.
  */
 #ifndef SB_TESTS_SIM_MIGRATIONS_H
 #define SB_TESTS_SIM_MIGRATIONS_H
 #include "scenario.h"
 
-/* The step "the managers stop with the data of level 1". */
+/* The step "the managers stop with the data of level *". */
 void migrations_age(struct scenario *s, char *const *args);
 /* Returns true during that step, in which the swarm's level falls. */
 bool migrations_is_aging(void);

@@ -5,7 +5,6 @@
  */
 #include <stdio.h>
 #include <string.h>
-#include "applets/manager/api/encryption_rules.h"
 #include "applets/manager/authority.h"
 #include "base/timefmt.h"
 #include "crypt/x509.h"
@@ -404,9 +403,8 @@ static void certificate_refused(struct host *host, int status, struct slice mess
 		nodes_removed(host);
 	} else if (own->enrolled) {
 		ask_over(host);
-	} else if (own->asked_level < encryption_rules_node_level(&host->sim->checks.shadow) ||
-		   (own->wanted == ROLE_MANAGER &&
-		    own->asked_level < state_level(&host->sim->checks.shadow))) {
+	} else if (own->wanted == ROLE_MANAGER &&
+		   own->asked_level < state_level(&host->sim->checks.shadow)) {
 		host->sim->marks[MARK_OLD_JOIN]++;
 		scenario_event(host->sim, "%s may not join", host->name);
 		own->request = 0;

@@ -630,7 +630,7 @@ static const struct {
 	{ "all hosts have level *", versions_step_all },
 	{ "* is installed with level *", versions_step_install },
 	{ "the orders for * show level *", older_orders_step },
-	{ "the managers stop with the data of level 1", migrations_age },
+	{ "the managers stop with the data of level *", migrations_age },
 	{ "the next * leaders fail while they migrate", migrations_plan_faults },
 	{ "after * *", wait_some_time },
 	{ "the client of request * disconnects", client_disconnects },

@@ -191,7 +191,6 @@ static void show_world(struct sim *sim)
 	const struct host *leader = find_working_leader(sim);
 	struct witness *w = sim->witness;
 
-	w->world.has_wholes = state_level(&sim->checks.shadow) >= WITNESS_WHOLES_LEVEL;
 	w->world.lets_tasks_leave =
 		c && slice_is(slice_of(labels_get(&c->spec.labels, VOLUMES_LABEL)), "leave");
 	for (const struct host *host = sim->hosts; host < sim->hosts + HOSTS; host++)

@@ -10,8 +10,6 @@
 #include "judge/judge.h"
 #include "sim.h"
 
-enum { WITNESS_WHOLES_LEVEL = 7 }; /* from which a deploy makes a project a whole */
-
 void witness_init(struct sim *sim);
 void witness_done(struct sim *sim);
 /* Does without the judge in a run whose specs it cannot read, or that has too many services for it.

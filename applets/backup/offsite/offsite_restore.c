@@ -80,10 +80,6 @@ static int require_consent(struct cli *cli, const struct offsite_restore_answer 
 	const struct strings shared = texts_or_none(preview->shared);
 	const struct strings risks = texts_or_none(preview->risks);
 
-	if (o->skips_shared == OPTION_YES && !preview->shared)
-		return errmsg_set(msg, ERR_DENIED,
-				  "the managers are too old for --skip-shared: run 'swarmbox "
-				  "upgrade', or restore the parts by name");
 	if (o->agrees == OPTION_YES || (!shared.count && !risks.count))
 		return 0;
 	for (uint32_t i = 0; i < shared.count; i++)
@@ -158,15 +154,14 @@ int offsite_restore_judge(struct cli *cli, const struct strings *names, const ch
 	return 0;
 }
 
-/* The preview lacks the services that the client has created since, and a manager of 0.7 names no
- * service. */
+/* The preview lacks the services that the client has created since. */
 static int judge_previewed_services(struct cli *cli, const struct offsite_restore_answer *preview)
 {
 	struct slice owner = slice_of(preview->repository);
 	const bool is_stack = slice_is(slice_cut(&owner, '-'), "stack");
 	const char *name = arena_str(cli->arena, owner);
 
-	if (preview->services && !*preview->state)
+	if (!*preview->state)
 		return offsite_restore_judge(cli, preview->services, NULL);
 	return offsite_restore_judge(cli, is_stack ? NULL : &(struct strings){ &name, 1 }, name);
 }

@@ -32,7 +32,7 @@
 
 static const char *const check_devices[] = { DEVICE, DEVICE "6", DEVICE "t" };
 
-/* The two ways between nodes. A packet names its way; that of level 6 has only zeros there. */
+/* The two ways between nodes. A packet names its way. */
 enum way { WAY_PLAIN, WAY_TUNNEL, WAYS };
 static const char *const way_names[WAYS] = { PATH_PLAIN, PATH_TUNNEL };
 

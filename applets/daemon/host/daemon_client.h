@@ -21,7 +21,7 @@ int daemon_client_get(const char *path, struct arena *a, const char *target, str
 const struct json *daemon_client_json(const char *path, struct arena *a, const char *target);
 /* Returns 1 if the daemon answers, and is in a swarm. */
 int daemon_client_has_node(const char *path, struct arena *a);
-/* Returns 1 if the daemon answers, and its binary is below level 7, which names its level. */
+/* Returns 1 if the daemon answers, and names no level: its binary is below LEVEL_OLDEST. */
 int daemon_client_is_older(const char *path, struct arena *a);
 /* Waits until the daemon's node has a leader. ERR_UNAVAILABLE with the node's error, ERR_TIMEOUT,
  * or an error of daemon_client_get. */

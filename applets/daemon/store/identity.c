@@ -1,6 +1,6 @@
 /* Implements identity.h. The file contains a magic number, a salt, and then sealed: certificate,
  * key, roots and root key in PEM, each after its length u32 (little endian). The tunnel's two seeds
- * follow after a renewal; backups lack them, and 0.7 ignores them. */
+ * follow after a renewal; backups lack them. */
 #include "applets/daemon/store/identity.h"
 #include <stdio.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /* lego_secret.h - reads the secret that acme-dns names. Pure.
  *
- * A swarm may have stored it for lego 4, and a manager of the release before may still use it so.
- * Therefore it keeps its meaning with lego 5, or the error says what to change.
+ * A swarm may have stored it for lego 4. Therefore it keeps its meaning with lego 5, or the error
+ * says what to change.
  */
 #ifndef SB_APPLETS_LB_ACME_LEGO_SECRET_H
 #define SB_APPLETS_LB_ACME_LEGO_SECRET_H

@@ -1,7 +1,7 @@
 /* job_cells.h - words the managers' report on a job or a one-off service for lists. Pure.
  *
- * The report is a service's member "SwarmboxJob" (applets/manager/api/services/job_outcome.h). The
- * managers of the release before send none, and then all cells are empty.
+ * The report is a service's member "SwarmboxJob" (applets/manager/api/services/job_outcome.h).
+ * Without it, all cells are empty.
  */
 #ifndef SB_APPLETS_CLI_JOB_CELLS_H
 #define SB_APPLETS_CLI_JOB_CELLS_H

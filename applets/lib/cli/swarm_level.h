@@ -25,6 +25,4 @@ struct swarm_level {
 /* As cli->exchange. The refusal is an answer with the status 501. */
 int swarm_level_exchange(struct swarm_level *known, struct cli *cli, const struct cli_request *r,
 			 struct arena *a, struct cli_answer *answer, struct errmsg *msg);
-/* Asks for the swarm's level. Returns 0 if the manager does not tell it. */
-uint64_t swarm_level_read(struct cli *cli);
 #endif

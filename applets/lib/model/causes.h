@@ -37,7 +37,6 @@ enum cause {
 	/* Another program has removed an ended task's container, and has started a copy of it. The
 	 * node has stopped that copy. */
 	CAUSE_TWIN = 1 << 15,
-	CAUSES_OF_LEVEL_6 = (1 << 16) - 1,
 	/* The engine has refused to start a container that restarts in place. Its node keeps
 	 * trying. */
 	CAUSE_START_REFUSED = 1 << 16,
@@ -57,6 +56,6 @@ enum cause {
 
 /* Returns 1 if a task waits for a stop that is still within its grace period. That is no stall. */
 int causes_await_timely_stop(uint64_t causes);
-/* Returns what a swarm of this level stores of these causes: none that this binary lacks. */
-uint64_t causes_to_store(uint64_t causes, uint32_t level);
+/* Returns what the swarm stores of these causes: none that this binary lacks. */
+uint64_t causes_to_store(uint64_t causes);
 #endif

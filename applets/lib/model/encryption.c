@@ -26,8 +26,3 @@ bool encryption_made_for_tunnel(const struct network *n)
 		return false;
 	return has_encrypted_option(n) || n->is_made_for_tunnel;
 }
-
-bool encryption_has_switched(const struct cluster *cluster, const struct network *n)
-{
-	return encryption_covers(cluster, n) != encryption_made_for_tunnel(n);
-}

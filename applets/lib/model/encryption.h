@@ -18,7 +18,6 @@
 /* The two paths between nodes, in the results of `network doctor`. */
 #define PATH_PLAIN  "plain"
 #define PATH_TUNNEL "tunnel"
-enum { ENCRYPTION_LEVEL = 7 }; /* of the swarm's setting, and of a node that can switch */
 
 /* Returns true if the swarm encrypts all its networks. cluster: may be NULL, as below. */
 bool encryption_is_on(const struct cluster *cluster);
@@ -26,6 +25,4 @@ bool encryption_is_on(const struct cluster *cluster);
 bool encryption_covers(const struct cluster *cluster, const struct network *n);
 /* Returns true if the network has the MTU and the MAC addresses of the tunnel. */
 bool encryption_made_for_tunnel(const struct network *n);
-/* Returns true if the network takes another path than it was made for. */
-bool encryption_has_switched(const struct cluster *cluster, const struct network *n);
 #endif

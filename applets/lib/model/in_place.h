@@ -15,11 +15,6 @@
 #define SB_MODEL_IN_PLACE_H
 #include "applets/lib/model/table.h"
 
-enum {
-	NEVER_LEVEL = 7, /* of RESTART_NEVER_LABEL */
-	JOB_DESIRED_STATE_LEVEL = 7, /* from which a job takes a desired state */
-};
-
 enum desired_action {
 	DESIRED_START, /* starts a container that is stopped or has ended; leaves any other alone */
 	DESIRED_STOP, /* a new task's container is only created */

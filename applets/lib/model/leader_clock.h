@@ -8,11 +8,8 @@
 #define SB_MODEL_LEADER_CLOCK_H
 #include <stdint.h>
 
-enum {
-	LEADER_CLOCK_LEVEL = 7, /* of PEER_CLOCK, and of a login's ahead_ns */
-	LEADER_CLOCK_JUMP_NS =
-		1000000000, /* a smaller difference between two readings is no jump */
-};
+/* A smaller difference between two readings is no jump. */
+enum { LEADER_CLOCK_JUMP_NS = 1000000000 };
 
 struct leader_clock {
 	int64_t now_ns; /* Unix time */

@@ -20,8 +20,8 @@
 
 enum {
 	LEVEL_FIRST = 1, /* of the versions that report no level */
-	LEVEL_OLDEST = 6, /* of the release before this one: the lowest that runs beside it */
-	LEVEL_OWN = 7, /* of this binary */
+	LEVEL_OLDEST = 7, /* of the release before this one: the lowest that runs beside it */
+	LEVEL_OWN = 8, /* of this binary */
 	LEVEL_MAX = 255, /* a byte holds it */
 };
 

@@ -105,7 +105,7 @@ static const struct field verification_fields[] = {
 		  &bind_copy_table),
 	ROW(offsite_verification, digest, "Digest", FIELD_STRING, OMIT | FIELD_INTERNAL),
 	ROW(offsite_verification, is_second, "Second", FIELD_BOOL, OMIT),
-	ROW(offsite_verification, is_dry_run, "DryRun", FIELD_BOOL, SINCE(7) | FIELD_INTERNAL),
+	ROW(offsite_verification, is_dry_run, "DryRun", FIELD_BOOL, OMIT | FIELD_INTERNAL),
 	{ 0 },
 };
 static const struct table verification_table = { "OffsiteVerification",
@@ -189,7 +189,7 @@ static const struct field run_part_fields[] = {
 	ROW(offsite_run_part, is_empty, "Empty", FIELD_BOOL, OMIT),
 	ROW(offsite_run_part, has_volumes, "HasVolumes", FIELD_BOOL, OMIT),
 	ROW(offsite_run_part, pgdata, "PGDATA", FIELD_STRING, OMIT | FIELD_INTERNAL),
-	ROW(offsite_run_part, options, "Options", FIELD_LABELS, SINCE(7) | FIELD_INTERNAL),
+	ROW(offsite_run_part, options, "Options", FIELD_LABELS, OMIT | FIELD_INTERNAL),
 	{ 0 },
 };
 static const struct table run_part_table = { "OffsiteRunPart", sizeof(struct offsite_run_part),
@@ -201,7 +201,7 @@ static const struct field run_fields[] = {
 	ROW_TABLE(offsite_run, parts, "Parts", FIELD_LIST, OMIT, &run_part_table),
 	ROW(offsite_run, has_services, "Services", FIELD_BOOL, OMIT),
 	ROW(offsite_run, mounts, "Mounts", FIELD_LABELS, OMIT | FIELD_INTERNAL),
-	ROW(offsite_run, secrets, "Secrets", FIELD_LABELS, SINCE(7) | FIELD_INTERNAL),
+	ROW(offsite_run, secrets, "Secrets", FIELD_LABELS, OMIT | FIELD_INTERNAL),
 	{ 0 },
 };
 static const struct table run_table = { "OffsiteRun", sizeof(struct offsite_run), TABLE_NO_EXTRA,

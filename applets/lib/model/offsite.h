@@ -25,11 +25,7 @@
  * files that the release had in folders; `compose up` reads it. */
 #define OFFSITE_FETCHED_FILE ".swarmbox-fetched"
 
-enum {
-	OFFSITE_DEADLINE_S = 12 * 3600,
-	OFFSITE_DRY_RUN_LEVEL = 7, /* from which `verify` asks the nodes about targets */
-	OFFSITE_SECRETS_LEVEL = 7, /* from which a run records its stack's secrets */
-};
+enum { OFFSITE_DEADLINE_S = 12 * 3600 };
 
 /* What a database with a dump returns from. */
 enum offsite_from {

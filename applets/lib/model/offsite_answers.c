@@ -61,7 +61,6 @@ static const struct table texts_table = { "Texts", sizeof(struct strings), TABLE
 
 static const struct field restore_answer_fields[] = {
 	ROW(offsite_restore_answer, repository, "Repository", FIELD_STRING, 0),
-	ROW(offsite_restore_answer, knows_from, "KnowsFrom", FIELD_BOOL, 0),
 	ROW(offsite_restore_answer, state, "State", FIELD_STRING, OMIT),
 	ROW(offsite_restore_answer, notes, "Notes", FIELD_STRINGS, 0),
 	ROW(offsite_restore_answer, is_shortened, "Shortened", FIELD_BOOL, OMIT),

@@ -52,11 +52,10 @@ struct offsite_status {
 /* POST /swarm/offsite/restore, and its preview by GET. */
 struct offsite_restore_answer {
 	const char *repository; /* whose services get the data */
-	int knows_from; /* always 1: a client of 0.7 asks for it */
 	const char *state; /* id of the snapshot from which the client must create the services */
 	struct strings notes;
 	int is_shortened; /* only the preview has all notes */
-	/* These are NULL except in a preview, and also in that of 0.7: */
+	/* These are NULL except in a preview: */
 	const struct strings *shared, *risks; /* the notes for which the POST needs ?yes=1 */
 	const struct strings *services; /* the names of those that must run afterwards */
 };

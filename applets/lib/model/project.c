@@ -32,8 +32,7 @@ static const struct field record_fields[] = {
 	ROW(project_record, sources_digest, "SourcesDigest", FIELD_STRING, OMIT),
 	ROW(project_record, replaced, "Replaced", FIELD_LABELS, OMIT),
 	ROW(project_record, earlier, "Earlier", FIELD_STRINGS, OMIT),
-	ROW_TABLE(project_record, move, "Move", FIELD_POINTER, SINCE(PROJECTS_MOVE_LEVEL),
-		  &project_move_table),
+	ROW_TABLE(project_record, move, "Move", FIELD_POINTER, OMIT, &project_move_table),
 	{ 0 },
 };
 const struct table project_record_table = { "Project", sizeof(struct project_record),

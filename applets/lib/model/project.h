@@ -28,8 +28,6 @@
 
 enum { PROJECTS_VERSION_LEN = 16, PROJECTS_SOURCES_MAX = 512 << 10 };
 
-enum { PROJECTS_MOVE_LEVEL = 7 };
-
 enum project_move_state { PROJECT_MOVING, PROJECT_MOVED, PROJECT_NOT_MOVED };
 
 /* An operator's last choice of the project's host (applets/manager/volumes/project_moves.h). */

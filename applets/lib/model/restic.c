@@ -19,9 +19,9 @@ static const struct field restic_part_fields[] = {
 	ROW(restic_part, probe, "Probe", FIELD_STRING, OMIT),
 	ROW(restic_part, alias, "Alias", FIELD_STRING, OMIT),
 	ROW(restic_part, is_only_checked, "OnlyChecked", FIELD_BOOL, OMIT),
-	ROW(restic_part, is_dry_run, "DryRun", FIELD_BOOL, SINCE(7)),
-	ROW(restic_part, options, "Options", FIELD_LABELS, SINCE(7)),
-	ROW(restic_part, may_be_live, "MayBeLive", FIELD_BOOL, OMIT | SINCE(7)),
+	ROW(restic_part, is_dry_run, "DryRun", FIELD_BOOL, OMIT),
+	ROW(restic_part, options, "Options", FIELD_LABELS, OMIT),
+	ROW(restic_part, may_be_live, "MayBeLive", FIELD_BOOL, OMIT),
 	{ 0 },
 };
 const struct table restic_part_table = { "ResticPart", sizeof(struct restic_part), TABLE_NO_EXTRA,
@@ -76,7 +76,7 @@ static const struct field restic_report_fields[] = {
 	ROW(restic_report, upload_ms, "Upload", FIELD_U64, OMIT),
 	ROW(restic_report, image_volumes, "ImageVolumes", FIELD_STRINGS, OMIT),
 	ROW(restic_report, unmounted, "Unmounted", FIELD_STRINGS, OMIT),
-	ROW(restic_report, uncaptured, "Uncaptured", FIELD_STRINGS, OMIT | SINCE(7)),
+	ROW(restic_report, uncaptured, "Uncaptured", FIELD_STRINGS, OMIT),
 	{ 0 },
 };
 const struct table restic_report_table = { "ResticReport", sizeof(struct restic_report),

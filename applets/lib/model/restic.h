@@ -18,7 +18,6 @@
 #define RESTIC_OPTIONS_LINE "RESTIC_EXTENDED_OPTIONS"
 
 enum { RESTIC_CREDENTIALS_MAX = 16 << 10 }; /* bytes: a key, and some certificates */
-enum { RESTIC_LIVE_LEVEL = 7 }; /* that a node needs for may_be_live */
 enum { RESTIC_ID_LEN = 64 }; /* hexadecimal digits of a snapshot's id */
 enum { RESTIC_LINES_MAX = 12, RESTIC_LINE_MAX = 400 }; /* of RESTIC_TAIL; the managers store them */
 

@@ -42,7 +42,7 @@ static const struct field port_fields[] = {
 	ROW(port_config, published_port, "PublishedPort", FIELD_U64, OMIT),
 	ROW_ENUM(port_config, publish_mode, "PublishMode", publish_names, 0),
 	ROW(port_config, host_ip, "HostIP", FIELD_STRING, OMIT | FIELD_LENIENT),
-	ROW_ENUM(port_config, host_family, "HostFamily", family_names, SINCE(7)),
+	ROW_ENUM(port_config, host_family, "HostFamily", family_names, OMIT),
 	{ 0 },
 };
 const struct table port_config_table = {
@@ -491,7 +491,7 @@ static const struct field service_spec_fields[] = {
 	ROW_TABLE(service_spec, endpoint_spec, "EndpointSpec", FIELD_POINTER, OMIT,
 		  &endpoint_spec_table),
 	ROW(service_spec, stored_routers, "SwarmboxStoredRouters", FIELD_STRINGS,
-	    SINCE(7) | FIELD_CARRIED | FIELD_INTERNAL),
+	    OMIT | FIELD_INTERNAL),
 	{ 0 },
 };
 const struct table service_spec_table = {
@@ -593,7 +593,7 @@ static const struct field service_fields[] = {
 	ROW(service, claims, "Claims", FIELD_LABELS, OMIT | FIELD_INTERNAL),
 	ROW(service, may_reverse_copies, "ReverseCopies", FIELD_BOOL,
 	    OMIT | FIELD_INTERNAL),
-	ROW(service, is_confined, "Confined", FIELD_BOOL, SINCE(7) | FIELD_INTERNAL),
+	ROW(service, is_confined, "Confined", FIELD_BOOL, OMIT | FIELD_INTERNAL),
 	ROW(service, replaces_spec, "ReplacesSpec", FIELD_BOOL, OMIT | FIELD_INTERNAL),
 	{ 0 },
 };

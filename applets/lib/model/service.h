@@ -391,8 +391,8 @@ struct service {
 	int has_joined_labels;
 	/* internal: forward-auth asks no stranger (applets/manager/state/auth_server.h) */
 	int has_near_auth;
-	/* internal: a deploy has seen its ports, so 0.7 does not take it for a Traefik by its
-	 * port 80 (applets/manager/migrate/from_level_6.c) */
+	/* internal: 0.4 or later has deployed it with Traefik's labels (lib/routes/traefik/
+	 * labels.h); up to 0.8 also with port 80 (applets/manager/migrate/from_level_6.c) */
 	int has_new_nodes;
 	/* internal: since when it has its routes' hosts (applets/manager/state/claims.h) */
 	uint64_t claim_turn;

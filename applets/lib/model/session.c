@@ -23,9 +23,9 @@ static const struct field holding_fields[] = {
 	ROW(session_holding, edited, "Edited", FIELD_STRINGS, OMIT),
 	ROW(session_holding, tracked, "Tracked", FIELD_STRINGS, OMIT),
 	ROW_ENUM(session_holding, files, "Files", tie_files_names, OMIT),
-	ROW(session_holding, device, "Device", FIELD_STRING, SINCE(7)),
-	ROW(session_holding, is_special, "Special", FIELD_BOOL, SINCE(7)),
-	ROW(session_holding, replaceable_at, "SpareAt", FIELD_TIME, SINCE(7)),
+	ROW(session_holding, device, "Device", FIELD_STRING, OMIT),
+	ROW(session_holding, is_special, "Special", FIELD_BOOL, OMIT),
+	ROW(session_holding, replaceable_at, "SpareAt", FIELD_TIME, OMIT),
 	{ 0 },
 };
 const struct table session_holding_table = {
@@ -48,12 +48,11 @@ static const char *const content_state_names[] = {
 	"unknown", "unchanged", "changed", "checkout", NULL,
 };
 static const struct field content_fields[] = {
-	ROW(session_content, name, "Name", FIELD_STRING, SINCE(SESSION_CONTENTS_LEVEL)),
-	ROW(session_content, ending, "Ending", FIELD_STRING, SINCE(SESSION_CONTENTS_LEVEL)),
-	ROW(session_content, generation, "Generation", FIELD_U64, SINCE(SESSION_CONTENTS_LEVEL)),
-	ROW(session_content, bytes, "Bytes", FIELD_U64, SINCE(SESSION_CONTENTS_LEVEL)),
-	ROW_ENUM(session_content, state, "State", content_state_names,
-		 SINCE(SESSION_CONTENTS_LEVEL)),
+	ROW(session_content, name, "Name", FIELD_STRING, OMIT),
+	ROW(session_content, ending, "Ending", FIELD_STRING, OMIT),
+	ROW(session_content, generation, "Generation", FIELD_U64, OMIT),
+	ROW(session_content, bytes, "Bytes", FIELD_U64, OMIT),
+	ROW_ENUM(session_content, state, "State", content_state_names, OMIT),
 	{ 0 },
 };
 static const struct table content_table = {
@@ -61,8 +60,7 @@ static const struct table content_table = {
 };
 
 static const struct field holdings_fields[] = {
-	ROW_TABLE(session_holdings, contents, "Contents", FIELD_LIST, SINCE(SESSION_CONTENTS_LEVEL),
-		  &content_table),
+	ROW_TABLE(session_holdings, contents, "Contents", FIELD_LIST, OMIT, &content_table),
 	ROW_TABLE(session_holdings, copies, "Copies", FIELD_LIST, OMIT, &session_stored_table),
 	ROW_TABLE(session_holdings, items, "Items", FIELD_LIST, OMIT, &session_holding_table),
 	ROW_TABLE(session_holdings, stored, "Stored", FIELD_LIST, OMIT, &session_holding_table),
@@ -132,9 +130,8 @@ static const struct table assign_table = {
 };
 
 static const struct field logs_fields[] = {
-	ROW(session_logs, id, "ID", FIELD_U64, 0),
-	ROW(session_logs, flow, "Flow", FIELD_U64, SINCE(LOG_FLOW_LEVEL)),
-	ROW(session_logs, credit, "Credit", FIELD_U64, SINCE(LOG_FLOW_LEVEL)),
+	ROW(session_logs, id, "ID", FIELD_U64, 0), ROW(session_logs, flow, "Flow", FIELD_U64, OMIT),
+	ROW(session_logs, credit, "Credit", FIELD_U64, OMIT),
 	ROW(session_logs, task_id, "TaskID", FIELD_STRING, OMIT),
 	ROW(session_logs, check, "Check", FIELD_BOOL, OMIT),
 	ROW(session_logs, metrics, "Metrics", FIELD_BOOL, OMIT),
@@ -158,14 +155,10 @@ static const struct field node_fields[] = {
 	ROW(session_node, trust, "Trust", FIELD_STRING, OMIT),
 	ROW(session_node, heartbeat_ms, "Heartbeat", FIELD_U64, OMIT),
 	ROW(session_node, is_autonomous, "Autonomous", FIELD_BOOL, OMIT),
-	ROW(session_node, lends_images, "LendsImages", FIELD_BOOL, OMIT),
 	ROW(session_node, limits_logs, "LimitsLogs", FIELD_BOOL, OMIT),
 	ROW(session_node, prunes_images, "PrunesImages", FIELD_BOOL, OMIT),
-	ROW(session_node, lists_images, "ListsImages", FIELD_BOOL, OMIT),
 	ROW(session_node, wants_mounts, "WantsMounts", FIELD_BOOL, OMIT),
 	ROW(session_node, follows_manager, "FollowsManager", FIELD_BOOL, OMIT),
-	ROW(session_node, wants_options, "WantsOptions", FIELD_BOOL, OMIT),
-	ROW(session_node, wants_holdings, "WantsHoldings", FIELD_BOOL, OMIT),
 	ROW(session_node, renew, "Renew", FIELD_BOOL, OMIT),
 	{ 0 },
 };
@@ -267,7 +260,7 @@ static const struct table needed_table = {
 };
 
 static const struct field watch_fields[] = {
-	ROW(session_watch, service_ids, "ServiceIDs", FIELD_STRINGS, SINCE(7)),
+	ROW(session_watch, service_ids, "ServiceIDs", FIELD_STRINGS, OMIT),
 	{ 0 },
 };
 static const struct table watch_table = {
@@ -284,7 +277,7 @@ static const struct field order_fields[] = {
 	ROW_TABLE(session_order, payload, "Payload", FIELD_POINTER, OMIT, &payload_table),
 	ROW(session_order, measure, "Measure", FIELD_STRINGS, OMIT),
 	ROW(session_order, count_requests, "CountRequests", FIELD_BOOL, OMIT),
-	ROW_TABLE(session_order, watch, "Watch", FIELD_POINTER, SINCE(7), &watch_table),
+	ROW_TABLE(session_order, watch, "Watch", FIELD_POINTER, OMIT, &watch_table),
 	ROW(session_order, measure_volumes, "MeasureVolumes", FIELD_BOOL, OMIT),
 	ROW_TABLE(session_order, needed, "Needed", FIELD_POINTER, OMIT, &needed_table),
 	ROW(session_order, is_clone, "Clone", FIELD_BOOL, OMIT),
@@ -311,8 +304,8 @@ static const struct field log_fields[] = {
 	ROW(session_log, end, "End", FIELD_BOOL, OMIT),
 	ROW(session_log, err, "Err", FIELD_STRING, OMIT),
 	ROW(session_log, is_gone, "Gone", FIELD_BOOL, OMIT),
-	ROW(session_log, lacks_details, "NoDetails", FIELD_BOOL, SINCE(LOG_FLOW_LEVEL)),
-	ROW(session_log, is_broken, "Broken", FIELD_BOOL, SINCE(LOG_FLOW_LEVEL)),
+	ROW(session_log, lacks_details, "NoDetails", FIELD_BOOL, OMIT),
+	ROW(session_log, is_broken, "Broken", FIELD_BOOL, OMIT),
 	{ 0 },
 };
 static const struct table log_table = {
@@ -339,14 +332,14 @@ static const struct table traffic_table = {
 };
 
 static const struct field answers_fields[] = {
-	ROW(session_answers, service_id, "ServiceID", FIELD_STRING, SINCE(7)),
-	ROW(session_answers, route, "Route", FIELD_STRING, SINCE(7)),
-	ROW(session_answers, answers, "Answers", FIELD_U64, SINCE(7)),
-	ROW(session_answers, errors, "Errors", FIELD_U64, SINCE(7)),
-	ROW(session_answers, first_ms, "First", FIELD_U64, SINCE(7)),
-	ROW(session_answers, last_ms, "Last", FIELD_U64, SINCE(7)),
-	ROW(session_answers, is_past, "Past", FIELD_BOOL, SINCE(7)),
-	ROW(session_answers, good_ms, "Good", FIELD_U64, SINCE(7)),
+	ROW(session_answers, service_id, "ServiceID", FIELD_STRING, OMIT),
+	ROW(session_answers, route, "Route", FIELD_STRING, OMIT),
+	ROW(session_answers, answers, "Answers", FIELD_U64, OMIT),
+	ROW(session_answers, errors, "Errors", FIELD_U64, OMIT),
+	ROW(session_answers, first_ms, "First", FIELD_U64, OMIT),
+	ROW(session_answers, last_ms, "Last", FIELD_U64, OMIT),
+	ROW(session_answers, is_past, "Past", FIELD_BOOL, OMIT),
+	ROW(session_answers, good_ms, "Good", FIELD_U64, OMIT),
 	{ 0 },
 };
 static const struct table answers_table = {
@@ -378,7 +371,7 @@ static const struct table problem_table = {
 
 static const struct field problems_fields[] = {
 	ROW_TABLE(session_problems, items, "Items", FIELD_LIST, OMIT, &problem_table),
-	ROW_TABLE(session_problems, strays, "Strays", FIELD_LIST, SINCE(7), &problem_table),
+	ROW_TABLE(session_problems, strays, "Strays", FIELD_LIST, OMIT, &problem_table),
 	{ 0 },
 };
 static const struct table problems_table = {
@@ -402,7 +395,7 @@ static const struct field report_fields[] = {
 	ROW_TABLE(session_report, images, "Images", FIELD_POINTER, OMIT, &session_images_table),
 	ROW(session_report, asks_images, "AsksImages", FIELD_U64, OMIT),
 	ROW_TABLE(session_report, traffic, "Traffic", FIELD_LIST, OMIT, &traffic_table),
-	ROW_TABLE(session_report, answers, "Answers", FIELD_LIST, SINCE(7), &answers_table),
+	ROW_TABLE(session_report, answers, "Answers", FIELD_LIST, OMIT, &answers_table),
 	ROW_TABLE(session_report, load, "Load", FIELD_POINTER, OMIT, &load_table),
 	ROW_TABLE(session_report, problems, "Problems", FIELD_POINTER, OMIT, &problems_table),
 	ROW_TABLE(session_report, attach, "Attach", FIELD_LIST, OMIT, &task_table),

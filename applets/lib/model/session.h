@@ -42,8 +42,6 @@ struct session_holding {
 	int64_t replaceable_at;
 };
 
-enum { SESSION_CONTENTS_LEVEL = 7 };	/* of session_holdings.contents */
-
 /* What has become of a content since the swarm has last marked it, at a start or a copy. */
 enum content_state {
 	CONTENT_UNKNOWN,	/* it has no mark, or its disk does not tell */
@@ -153,7 +151,6 @@ struct session_payload {
 };
 
 enum {
-	LOG_FLOW_LEVEL = 7,
 	LOG_PIECE_MAX = 16 << 10,	/* `bytes` of a log in one report: 26 ms on 5 Mbit/s */
 	LOG_TEXT_MAX = 32 << 10,	/* bytes in its `data`, before base64 */
 };
@@ -165,7 +162,7 @@ enum {
  * and without an id raises the credit, or ends the flow with `cancel`. */
 struct session_logs {
 	uint64_t id;
-	uint64_t flow;		/* 0: the leader has level 6, and takes only `data` */
+	uint64_t flow;
 	uint64_t credit;	/* how many pieces with `bytes` the flow may send in all */
 	const char *task_id;
 	int check;		/* no log, but the problems that the node finds */
@@ -244,13 +241,9 @@ struct session_node {
 	struct strings manager_ids;	/* node ids of those managers */
 	const char *trust;		/* PEM of the roots */
 	uint64_t heartbeat_ms;		/* 0: HEARTBEAT_USUAL_MS */
-	int wants_holdings;		/* the swarm stores volumes */
-	int wants_options;		/* and the digests of their options */
-	int wants_mounts;		/* it stores a container's image_volumes and anonymous */
-	int lends_images;		/* the leader gives transfers a lent_key */
+	int wants_mounts;		/* always set; see worker/session/older_swarm.c */
 	int limits_logs;		/* see LIMIT_LOGS_LABEL */
 	int prunes_images;		/* see PRUNE_IMAGES_LABEL */
-	int lists_images;		/* the leader answers asks_images */
 	int is_autonomous;		/* see node_is_autonomous */
 	int follows_manager;		/* see FOLLOW_MANAGER_LABEL */
 	int renew;			/* renew the certificate: its issuer is being replaced */
@@ -274,8 +267,6 @@ struct session_traffic {
 	const char *service_id;
 	uint64_t requests;	/* HTTP requests that this node's lb has received since its start */
 };
-
-enum { SESSION_ANSWERS_LEVEL = 7 };	/* of the next two structs */
 
 /* What a node's lb has answered for a route that fails there, or that the leader watches. Times are
  * ages, because the clocks differ. */
@@ -327,7 +318,7 @@ struct session_log {
 	struct slice bytes;
 	int lacks_details;	/* with bytes: the engine ignores the order's `details` */
 	/* Or base64 of text that needs no credit: a check's result, or a hook's lines, each with a
-	 * timestamp in front. A node of level 6 sends its whole log so. */
+	 * timestamp in front. */
 	const char *data;
 	const char *stream;	/* of `data`: "stdout" or "stderr" */
 	int end;

@@ -23,13 +23,6 @@ const char *const settings_notify_formats[] = {
 	"auto", "json",	       "slack",	 "discord",  "teams",
 	"ntfy", "google-chat", "gotify", "telegram", NULL,
 };
-static const uint8_t notify_format_levels[] = {
-	[NOTIFY_GOOGLE_CHAT] = 7,
-	[NOTIFY_GOTIFY] = 7,
-	[NOTIFY_TELEGRAM] = 7,
-};
-static_assert(sizeof(notify_format_levels) + 1 ==
-	      sizeof(settings_notify_formats) / sizeof(*settings_notify_formats));
 static const char *const backup_names[] = { "capture", "live", "off", NULL };
 static const char *const encryption_names[] = { "undecided", "true", "false", NULL };
 static const char *const probes_names[] = { "on", "off", NULL };
@@ -69,7 +62,7 @@ const struct label_setting settings_table[] = {
 		  "or image, compose" },
 	{ SETTING(BACKUP_INCLUDE_LABEL, EITHER, TEXT, backup_include),
 	  .help = "Further mounts to save, such as a stack's binds" },
-	{ SETTING(BACKUP_LIVE_LABEL, EITHER, TEXT, backup_live), .level = 7,
+	{ SETTING(BACKUP_LIVE_LABEL, EITHER, TEXT, backup_live),
 	  .help = "The mounts that backups read as they change, without a capture" },
 	{ SETTING(BACKUP_LOAD_LABEL, EITHER, TEXT, backup_load),
 	  .help = "A shell command that restores the dump from its input" },
@@ -80,7 +73,7 @@ const struct label_setting settings_table[] = {
 	  .refusal = COPY_LABEL " must be a duration of 1s or more",
 	  .help = "How often the service's volumes, or all of its project's, are copied to a "
 		  "second node" },
-	{ SETTING(COPY_EXCLUDE_LABEL, SERVICE, TEXT, copy_exclude), .level = 7,
+	{ SETTING(COPY_EXCLUDE_LABEL, SERVICE, TEXT, copy_exclude),
 	  .help = "In a project, the mounts that copies omit, by target or source and with "
 		  "commas" },
 	{ SETTING(COPY_FENCE_LABEL, SERVICE, BOOL, is_fenced), .needs = COPY_LABEL,
@@ -165,7 +158,7 @@ const struct label_setting settings_table[] = {
 	{ SETTING(RESTART_ALWAYS_LABEL, CONTAINER, BOOL, restarts_always),
 	  .refusal = RESTART_ALWAYS_LABEL ": must be true or false",
 	  .help = "In place: a container that 'docker stop' has ended starts with its engine" },
-	{ SETTING(RESTART_NEVER_LABEL, CONTAINER, BOOL, restarts_never), .level = NEVER_LEVEL,
+	{ SETTING(RESTART_NEVER_LABEL, CONTAINER, BOOL, restarts_never),
 	  .refusal = RESTART_NEVER_LABEL ": must be true or false",
 	  .help = "After a reboot, an outage or a drain, only a user starts the program again" },
 	{ SETTING(RESTART_HEALTH_LABEL, CONTAINER, BOOL, restarts_unhealthy),
@@ -203,29 +196,32 @@ const struct label_setting settings_table[] = {
 	  .help = "The node's zone, for the load balancer and the catalog" },
 
 	{ SETTING(ENCRYPTION_LABEL, SWARM, CHOICE, encryption), .choices = encryption_names,
-	  .level = ENCRYPTION_LEVEL, .refusal = ENCRYPTION_LABEL ": must be true or false",
-	  .help = "Whether all networks are encrypted between the nodes; 'init' sets true" },
+	  .refusal = ENCRYPTION_LABEL ": must be true or false",
+	  .initial = "true", .help = "Whether all networks are encrypted between the nodes" },
 	{ SETTING(ENCRYPTION_CHECK_LABEL, SWARM, BOOL, checks_both_paths),
-	  .level = ENCRYPTION_LEVEL, .refusal = ENCRYPTION_CHECK_LABEL ": must be true or false",
+	  .refusal = ENCRYPTION_CHECK_LABEL ": must be true or false",
 	  .help = "From 'swarm update --encryption': the nodes check the tunnel and plain VXLAN" },
 	{ SETTING(FOLLOW_MANAGER_LABEL, SWARM, BOOL, follows_manager),
 	  .refusal = FOLLOW_MANAGER_LABEL ": must be true or false",
-	  .help = "A worker without a manager listens for the leader's call; 'init' sets it" },
+	  .initial = "true", .help = "A worker without a manager listens for the leader's call" },
 	{ SETTING(IPV6_LABEL, SWARM, BOOL, is_ipv6_open),
 	  .refusal = IPV6_LABEL ": must be true or false",
-	  .help = "Ports answer at the nodes' IPv6 addresses, not only at ::1; 'init' sets it" },
+	  .initial = "true",
+	  .caution = "opens all published ports and routes at the nodes' IPv6 addresses, so check "
+		     "your firewalls first",
+	  .help = "Ports answer at the nodes' IPv6 addresses, not only at ::1" },
 	{ SETTING(LEVEL_HOLD_LABEL, SWARM, BOOL, holds_level),
 	  .refusal = LEVEL_HOLD_LABEL ": must be true or false",
 	  .help = "Keeps the swarm's level, so that managers can return to their old version" },
 	{ SETTING(LIMIT_LOGS_LABEL, SWARM, BOOL, limits_logs),
 	  .refusal = LIMIT_LOGS_LABEL ": must be true or false",
-	  .help = "A new task keeps 30 MB of its log, unless its service or engine sets a limit; "
-		  "'init' sets it" },
+	  .initial = "true",
+	  .help = "A new task keeps 30 MB of its log, unless its service or engine sets a limit" },
 	{ SETTING(NOTIFY_LABEL, SWARM, URL, notify_url),
 	  .refusal = "--notify: must begin with https:// or http://",
 	  .help = "The web hook for alerts" },
 	{ SETTING(NOTIFY_FORMAT_LABEL, SWARM, CHOICE, notify_format),
-	  .choices = settings_notify_formats, .choice_levels = notify_format_levels,
+	  .choices = settings_notify_formats,
 	  .refusal = "--notify-format: must be auto, json, slack, discord, teams, ntfy, "
 		     "google-chat, gotify or telegram",
 	  .help = "The body that this hook wants; auto: its URL tells" },
@@ -234,19 +230,22 @@ const struct label_setting settings_table[] = {
 	  .help = "Tasks reach each other in the ingress network, at any port" },
 	{ SETTING(PRUNE_IMAGES_LABEL, SWARM, BOOL, prunes_images),
 	  .refusal = PRUNE_IMAGES_LABEL ": must be true or false",
-	  .help = "Nodes remove the images that they pulled and nothing needs; 'init' sets it" },
+	  .initial = "true", .help = "Nodes remove the images that they pulled and nothing needs" },
 	{ SETTING(ROUTABLE_LABEL, SWARM, BOOL, is_routable),
 	  .refusal = ROUTABLE_LABEL ": must be true or false",
 	  .help = "Other hosts may route to tasks' addresses, if the nodes' firewalls allow it" },
 	{ SETTING(EXCLUSIVE_HOSTS_LABEL, SWARM, BOOL, has_exclusive_hosts),
 	  .refusal = EXCLUSIVE_HOSTS_LABEL ": must be true or false",
-	  .help = "A stack gets no requests for another stack's host; 'init' sets it" },
+	  .initial = "true",
+	  .caution = "stops the requests to a stack that shares another stack's host without the "
+		     "label swarmbox.routes.share",
+	  .help = "A stack gets no requests for another stack's host" },
 	{ SETTING(ROUTE_DEFAULTS_LABEL, SWARM, TEXT, route_defaults),
 	  .help = "Settings for all routes that lack them: KEY=VALUE, with commas" },
 	{ SETTING(SHORT_NAMES_LABEL, SWARM, CHOICE, short_names), .choices = short_names_names,
 	  .refusal = "--short-names: \"$\" is neither inside nor forward",
-	  .help = "Whether unknown names without a dot go to outside DNS servers; 'init' sets "
-		  "forward" },
+	  .initial = "forward",
+	  .help = "Whether unknown names without a dot go to outside DNS servers" },
 	{ SETTING(TRAEFIK_ACME_LABEL, SWARM, TEXT, traefik_acme),
 	  .help = "The authority of Traefik's routers: url=, email=, eab=, profile=, dns= and "
 		  "domain=, with commas" },

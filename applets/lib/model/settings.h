@@ -113,7 +113,7 @@ struct schedule {
 };
 
 enum backup_mode { BACKUP_CAPTURE, BACKUP_LIVE, BACKUP_OFF };
-/* Undecided: the swarm was created before level 7, and does not encrypt. */
+/* Undecided: the swarm is older than this setting, and does not encrypt. */
 enum encryption { ENCRYPTION_UNDECIDED, ENCRYPTION_ON, ENCRYPTION_OFF };
 enum notify_format {
 	NOTIFY_AUTO,
@@ -242,6 +242,8 @@ struct label_setting {
 	enum setting_type type;
 	int64_t usual; /* the default of a number */
 	const char *usual_text; /* the default of a text; may be NULL */
+	const char *initial; /* the value that `init` stores (initial_labels.h), or NULL */
+	const char *caution; /* what that value may open or break in a running swarm, or NULL */
 	int64_t min, max; /* of a number; max 0: no limit */
 	const char *const *choices; /* the first is the default; ends with NULL */
 	const uint8_t *choice_levels; /* that have added the choices; NULL or 0: as the setting */

@@ -59,7 +59,7 @@ static const struct field task_status_fields[] = {
 	ROW_TABLE(task_status, run, "SwarmboxRun", FIELD_POINTER, OMIT, &task_run_table),
 	ROW_TABLE(task_status, refusal, "SwarmboxRefusal", FIELD_POINTER, OMIT,
 		  &refusal_table),
-	ROW(task_status, awaited, "SwarmboxAwaited", FIELD_STRING, SINCE(AWAITED_LEVEL)),
+	ROW(task_status, awaited, "SwarmboxAwaited", FIELD_STRING, OMIT),
 	{ 0 },
 };
 const struct table task_status_table = {
@@ -154,8 +154,7 @@ static const struct field task_fields[] = {
 	ROW(task, refused_until, "RefusedUntil", FIELD_TIME,
 	    OMIT | FIELD_INTERNAL),
 	ROW(task, is_relieved, "Relieved", FIELD_BOOL, OMIT | FIELD_INTERNAL),
-	ROW_ENUM(task, retention, "Retention", retention_names,
-		 SINCE(RETENTION_LEVEL) | FIELD_INTERNAL),
+	ROW_ENUM(task, retention, "Retention", retention_names, OMIT | FIELD_INTERNAL),
 	{ 0 },
 };
 const struct table task_table = { "Task", sizeof(struct task), TABLE_NO_EXTRA, task_fields };

@@ -45,8 +45,6 @@ struct task_refusal {
 	const char *listeners;	/* where its program listens: "127.0.0.1:80"; may be NULL */
 };
 
-enum { AWAITED_LEVEL = 7 };	/* of awaited */
-
 struct task_status {
 	int64_t timestamp;
 	int state;		/* enum task_state */
@@ -117,8 +115,6 @@ enum task_retention {
 	RETENTION_KEPT,		/* its node keeps it with its files, whatever the history's limit */
 	RETENTION_ENDED,	/* the project has had an `up` since */
 };
-
-enum { RETENTION_LEVEL = 7 };
 
 struct task {
 	struct meta meta;

@@ -150,8 +150,9 @@ struct transfer {
 	enum transfer_action action;
 	const char *task_id; /* names the transfer; it is a task's id only if a task takes part */
 	bool is_image; /* with the first three actions: `as` has an image, and no copy */
-	/* That the swarm and all nodes of the job have; a node of 0.7 needs it. TRANSFER_REMOVE has
-	 * it only for a node with nothing but a copy, which must then report the removal. */
+	/* That the swarm and all nodes of the job have; by it, a node notices a swarm that is too
+	 * old. TRANSFER_REMOVE has it only for a node with nothing but a copy, which must then
+	 * report the removal. */
 	uint64_t level;
 	const char *peer; /* id of the node at the other end, or NULL */
 	const char *address; /* "ADDRESS:PORT" of that node, for an end that may dial; else NULL */

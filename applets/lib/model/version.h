@@ -7,6 +7,7 @@
 enum { BINARY_MAX = 8 << 20 };	/* bytes of a binary: room for a build with OpenSSL */
 
 /* From this level on, the installed command runs the binary that an upgrade has stored. */
+/* tidy: level: an older binary stays installed when its node runs an upgrade */
 enum { STORED_COMMAND_LEVEL = 7 };
 
 /* The same test as version_has_openssl, as a pattern for grep; install.sh has it, too. */

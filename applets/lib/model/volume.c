@@ -32,9 +32,9 @@ static const struct field holder_fields[] = {
 	ROW(volume_holder, edited, "Edited", FIELD_STRINGS, OMIT | FIELD_INTERNAL),
 	ROW(volume_holder, tracked, "Tracked", FIELD_STRINGS, OMIT | FIELD_INTERNAL),
 	ROW_ENUM(volume_holder, files, "Files", tie_files_names, OMIT | FIELD_INTERNAL),
-	ROW(volume_holder, device, "Device", FIELD_STRING, SINCE(7) | FIELD_INTERNAL),
-	ROW(volume_holder, is_special, "Special", FIELD_BOOL, SINCE(7) | FIELD_INTERNAL),
-	ROW(volume_holder, replaceable_at, "SpareAt", FIELD_TIME, SINCE(7) | FIELD_INTERNAL),
+	ROW(volume_holder, device, "Device", FIELD_STRING, OMIT | FIELD_INTERNAL),
+	ROW(volume_holder, is_special, "Special", FIELD_BOOL, OMIT | FIELD_INTERNAL),
+	ROW(volume_holder, replaceable_at, "SpareAt", FIELD_TIME, OMIT | FIELD_INTERNAL),
 	{ 0 },
 };
 const struct table volume_holder_table = { "VolumeHolder", sizeof(struct volume_holder),
@@ -125,7 +125,7 @@ static const struct field volume_fields[] = {
 	ROW(volume, needs_files, "NeedsFiles", FIELD_BOOL, OMIT | FIELD_INTERNAL),
 	ROW(volume, project, "Project", FIELD_STRING, OMIT | FIELD_INTERNAL),
 	ROW(volume, writers, "Writers", FIELD_LABELS, OMIT | FIELD_INTERNAL),
-	ROW(volume, stacks, "Stacks", FIELD_STRINGS, SINCE(VOLUME_STACKS_LEVEL)),
+	ROW(volume, stacks, "Stacks", FIELD_STRINGS, OMIT),
 	{ 0 },
 };
 const struct table volume_table = { "Volume", sizeof(struct volume), TABLE_NO_EXTRA,

@@ -24,11 +24,7 @@ enum {
 	VOLUME_DISPLACED_MAX = 20, /* folders that a node names for one volume */
 	VOLUME_EDITED_MAX = 200, /* likewise, versions with a changed file */
 	VOLUME_STACKS_MAX = 100, /* that a volume remembers; each preview may add one */
-	VOLUME_STACKS_LEVEL = 7, /* of `stacks`, and of a removal that spares hosts */
 };
-
-enum { VOLUME_DEVICE_LEVEL = 7 }; /* from which a volume that binds a folder can be restored */
-enum { VOLUME_FILE_LEVEL = 7 }; /* from which a single file is copied, exported and imported */
 
 #define VOLUME_STACK_LABEL "com.docker.stack.namespace"
 

@@ -73,14 +73,6 @@ static const struct field old_data_fields[] = {
 static const struct table old_data_table = { "OldData", sizeof(struct old_data_answer),
 					     TABLE_NO_EXTRA, old_data_fields };
 
-/* A list behind a pointer, so that an absent list differs from an empty one. */
-static const struct field old_data_list_fields[] = {
-	{ .name = "", .kind = FIELD_LIST, .table = &old_data_table },
-	{},
-};
-static const struct table old_data_list_table = { "OldData", sizeof(struct list), TABLE_NO_EXTRA,
-						  old_data_list_fields };
-
 static const struct field computed_fields[] = {
 	ANSWER_OPEN_ENUM(volume_answer, state, "State", state_names),
 	ROW(volume_answer, node_id, "NodeID", FIELD_STRING, 0),
@@ -90,7 +82,7 @@ static const struct field computed_fields[] = {
 	ROW_TABLE(volume_answer, holders, "Holders", FIELD_LIST, 0, &holder_table),
 	ROW(volume_answer, is_measuring, "Measuring", FIELD_BOOL, 0),
 	ROW(volume_answer, extra_bytes, "ExtraBytes", FIELD_U64_OPT, 0),
-	ROW_TABLE(volume_answer, old_data, "OldData", FIELD_POINTER, 0, &old_data_list_table),
+	ROW_TABLE(volume_answer, old_data, "OldData", FIELD_LIST, 0, &old_data_table),
 	ROW_TABLE(volume_answer, backup, "Backup", FIELD_POINTER, 0, &offsite_part_status_table),
 	ROW(volume_answer, copy_host, "CopyHost", FIELD_STRING, 0),
 	ROW(volume_answer, move_host, "MoveHost", FIELD_STRING, 0),

@@ -80,7 +80,7 @@ struct volume_answer {
 	struct list holders; /* struct holder_answer, sorted by host */
 	int is_measuring; /* a node has yet to answer ?measure */
 	uint64_t *extra_bytes; /* of its copies and displaced folders on all hosts; NULL: none */
-	struct list *old_data; /* struct old_data_answer; NULL from a manager of 0.7 */
+	struct list old_data; /* struct old_data_answer */
 	const struct offsite_part_status *backup; /* NULL while backups are off */
 	const char *copy_host, *move_host; /* the hostnames for stored.copy and stored.move */
 	const char *question; /* what the operator must decide, as a sentence */

@@ -19,7 +19,7 @@ static const struct field login_fields[] = {
 	ROW(web_login, maker, "Maker", FIELD_STRING, OMIT),
 	ROW(web_login, maker_claimed, "MakerClaimed", FIELD_STRING, OMIT),
 	ROW(web_login, used_at, "UsedAt", FIELD_TIME, OMIT),
-	ROW(web_login, ahead_ns, "Ahead", FIELD_I64, SINCE(LEADER_CLOCK_LEVEL)),
+	ROW(web_login, ahead_ns, "Ahead", FIELD_I64, OMIT),
 	{ 0 },
 };
 const struct table web_login_table = {

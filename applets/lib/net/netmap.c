@@ -139,7 +139,7 @@ static void build_port(const struct netmap *map, const struct netmap_port *port,
 		json_put_str(w, "task", backend->task);
 		put_address(w, "address", backend->address);
 		json_put_u64(w, "port", backend->port);
-		put_node(w, backend->hides_node ? "on" : "node", map, backend->node);
+		put_node(w, "node", map, backend->node);
 		if (backend->closed)
 			json_put_bool(w, "closed", 1);
 		json_close_object(w);
@@ -437,8 +437,8 @@ static int parse_backend(struct parse *p, const struct json *node, struct netmap
 		return fail_port(p, ERR_INVALID, "a backend's address is not an IPv4 address");
 	if (parse_port_number(json_get(node, "port"), &backend->port) < 0)
 		return fail_port(p, ERR_INVALID, "a backend's port is not in 1-65535");
-	backend->hides_node = json_get(node, "on") != NULL;
-	if (parse_node_of(p, json_get(node, backend->hides_node ? "on" : "node"),
+	/* In a swarm that encrypts, 0.8 calls this member "on". */
+	if (parse_node_of(p, json_get(node, json_get(node, "on") ? "on" : "node"),
 			  &backend->node) < 0)
 		return fail_port(p, ERR_INVALID, "a backend's node is not in the list of nodes");
 	backend->closed = (uint8_t)json_is_true(json_get(node, "closed"));

@@ -59,9 +59,6 @@ struct netmap_backend {
 				 * program uses the published port there */
 	const struct netmap_node *node;	/* an element of the netmap's nodes; NULL: the receiving
 					 * node */
-	/* The swarm encrypts. An lb of level 6 would relay in clear text, so the node is encoded as
-	 * "on": that lb then takes the task for local, and connects through its network. */
-	uint8_t hides_node;
 };
 
 struct netmap_port {
@@ -180,7 +177,7 @@ struct netmap {
 	const char **held_ports;	/* of routes, which its tasks need: "NODE tcp IP:PORT" */
 	uint32_t held_port_count;
 	int is_unprobed;		/* the nodes do not try its ports, routes and tasks */
-	int is_traefik;			/* only from 0.7: lb serves none of Traefik's routers */
+	int is_traefik;			/* only in an old file: lb serves no router of Traefik */
 	/* The TCP ports to which lb leads routes, as "80,8080": each node reports which of them its
 	 * tasks refuse (struct task_refusal). NULL: none. */
 	const char *awaited_ports;
@@ -203,8 +200,7 @@ struct netmap {
  *   "ports":[{"name":"http","protocol":"tcp","port":80}],
  *   "tasks":[{"id":"ID","address":"10.0.1.3","node":0,"closed":true,"names":["s_web.1.ID"]}]}]}]
  * "node" is an index into "nodes" everywhere. Members that are NULL, 0 or empty are left out.
- * Ports with an "address" are in a list "bound_ports": a node of level 1 would open them at all
- * addresses, and ignores that list. For level 6, the same holds of the ports with a "family", in
+ * Ports with an "address" are in a list "bound_ports", and those with a "family" in
  * "family_ports". */
 void netmap_build(const struct netmap *map, struct buf *out);
 /* Compares two struct netmap_port by family, address, protocol and number, as qsort wants it. */

@@ -104,11 +104,6 @@ static struct labels select_drops(struct arena *a, struct labels all, int are_wa
 	return chosen;
 }
 
-int labelled_has_drops(struct arena *a, const struct service_spec *spec)
-{
-	return select_drops(a, gather_route_labels(a, spec, NULL, 1), 1).count > 0;
-}
-
 static struct label_join begin_joining(struct arena *a, const struct service_spec *spec,
 				    const struct traefik_shared *shared, int is_joined)
 {

@@ -47,8 +47,6 @@ const struct labels *labelled_first_place(const struct service_spec *spec);
 int labelled_is_rule(const struct labels *labels, const char *key);
 /* Returns 1 if has_joined_labels may change the spec's routes. */
 int labelled_needs_joining(const struct service_spec *spec);
-/* Returns 1 if a label is empty, so that its route drops a guard (inherited_guards.h). */
-int labelled_has_drops(struct arena *a, const struct service_spec *spec);
 /* Returns 1 if a label's key begins with swarmbox.MODE. */
 int labelled_is_route_key(const char *key);
 /* Returns the port of the tasks in the service's own label for its first HTTP route, or -1. */

@@ -12,7 +12,7 @@
 #include "codec/yaml.h"
 #include "http/parse.h"
 
-#define LEVEL_KEY "@level"	/* a line that 0.7 and older netmaps have; it has no effect */
+#define LEVEL_KEY "@level"	/* a line in an old node's netmap file; it has no effect */
 
 static const char *const modes[] = { "http", "tcp", "udp", NULL };
 static const char *const balances[] = { "least", "round-robin", "two-choices", "source", NULL };

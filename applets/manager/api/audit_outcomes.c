@@ -193,9 +193,7 @@ static void add_outcome_entry(struct pass *turn, struct audit_entry request, con
 
 static bool has_room_for_outcome(const struct pass *turn)
 {
-	const bool takes_several = state_level(turn->state) >= TXN_AUDITS_LEVEL;
-
-	return turn->txn->audits.count < (takes_several ? OUTCOMES_AT_ONCE : 1);
+	return turn->txn->audits.count < OUTCOMES_AT_ONCE;
 }
 
 void audit_outcomes_run(struct audit_outcomes *all, struct pass *turn)

@@ -283,9 +283,6 @@ enum api_outcome swarm_enrol(struct call *c)
 		return repair_node(c, root, role);
 	if (read_level(root) < LEVEL_OLDEST)
 		return fail(c, 400, "this node cannot join: " OLDER_NODE_MESSAGE);
-	if (read_level(root) < encryption_rules_node_level(c->turn->state))
-		return fail(c, 400, "this node cannot join, as the swarm has switched its "
-			    "encryption: " OLDER_NODE_MESSAGE);
 	too_old = level_rise_excludes(c->turn, level_of_number(read_level(root)));
 	if (role == ROLE_MANAGER && too_old)
 		return fail(c, 400, "this node cannot join as a manager: %s. Install a newer "

@@ -18,9 +18,6 @@ static const char *find_hindrance(struct arena *a, const struct node *n, bool tu
 				    name, node_state_names[n->status.state], name);
 	if (n->description.is_stopped)
 		return arena_printf(a, "the daemon of node %s is stopped: start it", name);
-	if (node_level(n) < ENCRYPTION_LEVEL)
-		return arena_printf(a, "node %s runs swarmbox %s, which cannot switch: upgrade it",
-				    name, node_version(n));
 	if (turns_on && n->description.encryption_obstacle)
 		return arena_printf(a, "node %s cannot encrypt: %s", name,
 				    n->description.encryption_obstacle);
@@ -87,13 +84,4 @@ int encryption_rules_check_swarm(struct call *c, struct cluster_spec *spec)
 		return -1;
 	}
 	return switches || begins_check ? check_all_nodes(c, !was_on) : 0;
-}
-
-uint32_t encryption_rules_node_level(const struct state *s)
-{
-	for (struct map_entry *e = state_first(s, OBJECT_NETWORK); e; e = map_next(e)) {
-		if (encryption_has_switched(state_cluster(s), state_entry(e)))
-			return ENCRYPTION_LEVEL;
-	}
-	return LEVEL_OLDEST;
 }

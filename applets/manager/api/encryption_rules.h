@@ -11,6 +11,4 @@
 /* Checks a changed spec. A spec that lacks the setting gets the stored one, so that no client
  * turns encryption off by omission. Returns 0, or -1 after replying with an error. */
 int encryption_rules_check_swarm(struct call *c, struct cluster_spec *spec);
-/* Returns the lowest level of a node that can take part in the swarm's networks. */
-uint32_t encryption_rules_node_level(const struct state *s);
 #endif

@@ -2,7 +2,6 @@
  * now, and its node's description, which may be older, says whether that binary is in its trial
  * boot. Both must have the level, so that the description is one of that binary. */
 #include "applets/manager/api/level_rise.h"
-#include "applets/manager/api/encryption_rules.h"
 #include "applets/manager/api/api.h"
 #include "applets/manager/api/private.h"
 
@@ -120,7 +119,7 @@ const char *level_rise_lacking(const struct api_context *turn)
 
 uint32_t level_rise_floor(const struct api_context *turn, const struct node *node)
 {
-	uint32_t floor = encryption_rules_node_level(turn->state);
+	uint32_t floor = LEVEL_OLDEST;
 	struct state_tasks it;
 
 	if (node->spec.role == ROLE_MANAGER || api_manager_find(turn, node->meta.id))

@@ -9,6 +9,7 @@
 #include "applets/manager/api/warnings.h"
 #include "applets/manager/authority.h"
 #include "applets/manager/migrate/migrate.h"
+#include "applets/lib/model/initial_labels.h"
 #include "applets/lib/routes/defaults.h"
 #include "applets/lib/routes/traefik/acme.h"
 #include "base/mem.h"
@@ -283,6 +284,8 @@ enum api_outcome swarm_update(struct call *c)
 	    encryption_rules_check_swarm(c, &cluster.spec) < 0)
 		return API_REPLIED;
 	deploy_routes_choose_traefik(c, &cluster.spec);
+	cluster.spec.labels =
+		initial_labels_keep(c->turn->arena, cluster.spec.labels, &stored.labels);
 	set_unlock_key(c, &cluster, unlock_key);
 	if (cluster.spec.ca.force_rotate > stored.ca.force_rotate && rotate_root(c, &cluster) < 0)
 		return API_REPLIED;

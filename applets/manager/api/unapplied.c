@@ -404,11 +404,6 @@ static void warn_of_copy_limits(struct call *c, const struct service_spec *spec)
 	if (mounted_may_leave(c->turn->state))
 		warnings_add(c, "label " COPY_LABEL " copies only this service's volumes, because "
 				"the swarm has '--volumes leave'");
-	else if (state_level(c->turn->state) < PROJECTS_MOVE_LEVEL)
-		warnings_add(c,
-			     "label " COPY_LABEL " copies only this service's volumes, until an "
-			     "'up' at level %d",
-			     PROJECTS_MOVE_LEVEL);
 }
 
 void unapplied_service(struct call *c, const struct service_spec *spec)

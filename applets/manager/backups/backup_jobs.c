@@ -225,16 +225,11 @@ static const char *name_test_slot(struct arena *a, const struct state *s)
 	return v && v->node_id ? arena_printf(a, ARCHIVE_FOLDER "%s", v->service_id) : NULL;
 }
 
-/* The order is only sent, so the node's level counts, and not the swarm's. */
-static void add_device_options(struct arena *a, const struct state *s, const struct repository *r,
-			       struct restic_order *order)
+static void add_device_options(struct arena *a, const struct state *s, struct restic_order *order)
 {
 	const struct restic_part *stored = order->parts.items;
-	const struct node *n = state_node(s, r->job->node_id);
 
 	if (stored->kind != RESTIC_VOLUME || (stored->is_only_checked && !stored->is_dry_run))
-		return;
-	if (!n || node_level(n) < VOLUME_DEVICE_LEVEL)
 		return;
 	struct restic_part *part = model_copy(a, &restic_part_table, stored);
 
@@ -254,7 +249,7 @@ static void plan_backup_job(struct transfer_plan *p, const struct state *s,
 		restic_is_restore(order.verb) && r->restore.source ? r->restore.source : r->name;
 	backup_jobs_complete(&p->arena, s, &order);
 	if (order.verb == RESTIC_FETCH)
-		add_device_options(&p->arena, s, r, &order);
+		add_device_options(&p->arena, s, &order);
 	if (order.verb == RESTIC_CHECK) {
 		add_snapshot_ids(&p->arena, &r->snapshots, &order.snapshots);
 		add_snapshot_ids(&p->arena, &r->elsewhere, &order.snapshots);

@@ -202,8 +202,7 @@ static struct offsite_run_part note_volume(struct backup_pass *k, const struct r
 	struct offsite_run_part part = { p->kind, p->name, v ? v->key : NULL, dump,
 					 .is_empty = p->is_empty };
 
-	if (state_level(k->state) >= VOLUME_DEVICE_LEVEL)
-		part.options = bind_volume_options(k->arena, k->state, NULL, p->name);
+	part.options = bind_volume_options(k->arena, k->state, NULL, p->name);
 	return part;
 }
 

@@ -149,8 +149,7 @@ void capture_order_begin_next(struct backup_pass *k, struct repository *r, const
 		struct restic_part *part = repository_append(k->arena, &parts, sizeof(*part));
 
 		*part = all[i].covered->part;
-		part->may_be_live = all[i].covered->is_outside && !part->is_live &&
-				    node_query_level(k->state, next->node_id) >= RESTIC_LIVE_LEVEL;
+		part->may_be_live = all[i].covered->is_outside && !part->is_live;
 		has_outside |= all[i].covered->is_outside;
 		if (part->kind == RESTIC_DUMP && !all[i].is_captured)
 			part->task_id =

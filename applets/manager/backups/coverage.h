@@ -36,7 +36,7 @@ enum omission {
 	OMITS_SHARDS, /* of a dump */
 	OMITS_OF_IMAGE,
 	/* The user has reason to believe that these are saved: */
-	OMITS_UNTIL_DEPLOY, /* a folder outside the project, as last deployed by 0.7 */
+	OMITS_UNTIL_DEPLOY, /* a folder outside the project, of a service without is_confined */
 	OMITS_OTHER_HOST,
 	OMITS_HIDDEN,
 	OMITS_DESTINATION, /* each run would save the last, and a restore displace them all */

@@ -247,21 +247,13 @@ static const char *find_dump_obstacle(const struct backup_pass *k, const struct 
 	return NULL;
 }
 
-/* Returns why the volume cannot return on that node, or NULL. An older node would create a plain
- * volume in the place of a bind. */
+/* Returns why the volume cannot return, or NULL. */
 static const char *find_volume_obstacle(const struct backup_pass *k, const struct repository *r,
-					const char *node_id, const char *name)
+					const char *name)
 {
 	const struct repository *saved =
 		r->restore.source ? repository_find(k->state, r->restore.source) : r;
-	const struct node *n = state_node(k->state, node_id);
 
-	if (node_level(n) < VOLUME_DEVICE_LEVEL &&
-	    bind_volume_options(k->arena, k->state, saved, name).count)
-		return arena_printf(k->arena,
-				    "it binds a folder, which the swarmbox of %s cannot restore: "
-				    "run 'swarmbox upgrade'",
-				    n->description.hostname);
 	return backup_jobs_distrust(k, saved ? saved : r, state_volume(k->state, name));
 }
 
@@ -297,7 +289,7 @@ static const char *find_fetch_obstacle(const struct backup_pass *k, const struct
 		return err;
 	/* A part that is only read needs no target, unless its dry run is to test just that. */
 	if (w->part.kind == RESTIC_VOLUME && (!w->part.is_only_checked || w->part.is_dry_run))
-		return find_volume_obstacle(k, r, node_id, w->part.target);
+		return find_volume_obstacle(k, r, w->part.target);
 	if (w->part.kind == RESTIC_DUMP && !w->part.is_only_checked)
 		return find_dump_obstacle(k, w);
 	return nullptr;
@@ -315,15 +307,9 @@ static void begin_fetch(struct backup_pass *k, struct repository *r, struct rest
 		fail_restore(k, r, w, err);
 		return;
 	}
-	/* An older node cannot make a dry run, so that counts as passed. */
-	if (part.is_dry_run && node_query_level(k->state, node_id) < OFFSITE_DRY_RUN_LEVEL) {
-		w->stage = OFFSITE_RESTORED;
-		return;
-	}
 	if (part.kind == RESTIC_OWN_IMAGE && c && !c->earlier)
 		part.alias = c->service->spec.task_template.container_spec->image;
-	part.may_be_live = node_query_level(k->state, node_id) >= RESTIC_LIVE_LEVEL &&
-			   is_fetched_beside(k, &part);
+	part.may_be_live = is_fetched_beside(k, &part);
 	part.command = nullptr; /* a recovery's request has the dump's own */
 	backup_jobs_begin(k, r, node_id,
 			  (struct restic_order){ RESTIC_FETCH, .parts = { &part, 1 },

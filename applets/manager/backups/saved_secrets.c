@@ -67,7 +67,7 @@ struct labels saved_secrets_record(struct arena *a, const struct state *state,
 	const struct labels used = list_used_secrets(a, state, services);
 	struct labels digests = { 0 };
 
-	if (state_level(state) < OFFSITE_SECRETS_LEVEL || used.count > RECORDED_MAX)
+	if (used.count > RECORDED_MAX)
 		return digests;
 	for (uint32_t i = 0; i < used.count; i++) {
 		const struct payload *p = state_find(state, OBJECT_SECRET, used.items[i].value);

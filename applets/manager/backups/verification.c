@@ -246,8 +246,6 @@ static void ask_for_restore(struct verifier *x, const char *stack, const char *n
 	/* A backup with nothing to restore is judged by its tests. */
 	if (err < 0 && err != ERR_NOT_FOUND && !x->v->test_result.err)
 		x->v->test_result.err = arena_printf(a, "a restore would be refused: %s", why.text);
-	if (state_level(x->k->state) < OFFSITE_DRY_RUN_LEVEL)
-		return;
 	for (uint32_t i = 0; i < chosen.requests.count; i++) {
 		struct restore_request w = *LIST_AT(&chosen.requests, struct restore_request, i);
 

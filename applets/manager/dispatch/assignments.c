@@ -332,7 +332,7 @@ static uintptr_t uses_of(const struct recipient *s, const char *network_id)
 	return (uintptr_t)map_get(&s->networks, slice_of(network_id));
 }
 
-/* A node chooses the MTU by the option, which a worker of level 6 knows, too. */
+/* A node chooses the MTU by the option. */
 static struct network network_for_node(struct arena *a, struct network n)
 {
 	if (encryption_made_for_tunnel(&n))

@@ -67,7 +67,6 @@ struct derivation {
 	int has_ready;		/* a task runs on a ready node, and is not stopping */
 	enum fitness best;	/* of the tasks on nodes that are not down */
 	uint64_t spec_version;	/* of the service */
-	int encrypts;		/* the swarm's setting */
 };
 
 /* Returns the task's address in the ingress network or, if it has none there, its first address. */
@@ -171,7 +170,6 @@ static void add_backends(struct netmap_port *port, struct derivation *d,
 		    task_address(t, ingress ? ingress->meta.id : NULL, &b->address) < 0)
 			continue;
 		b->node = netmap_node_of(d, node);
-		b->hides_node = (uint8_t)d->encrypts;
 		b->task = t->meta.id;
 		b->port = (uint16_t)config->target_port;
 		b->closed = (uint8_t)is_closed_to_others(t, node);
@@ -511,7 +509,6 @@ static void derive_service(struct netmap_feed *f, const struct state *s, const c
 	arena_init(&a);
 	map_init(&d.nodes);
 	d.arena = &a;
-	d.encrypts = f->encrypts;
 	d.spec_version = service ? service->spec_version : 0;
 	guest_names_init(&d.guests, &a, s, service);
 	for (const struct task *t = state_service_tasks(s, id, &it); t; t = state_tasks_next(&it)) {
@@ -556,14 +553,6 @@ static void mark_services_at(struct netmap_feed *f, const struct state *s, const
 			map_set(&f->due, slice_of(t->service_id), NULL);
 }
 
-/* A node of level 6 refuses the answers to a virtual IP whose task starts or stops. */
-static int has_no_way_back(const struct state *s, const struct node *n)
-{
-	if (state_level(s) < CONFINEMENT_LEVEL)
-		return 0;
-	return n->description.lacks_rules || node_level(n) < CONFINEMENT_LEVEL;
-}
-
 /* Stores what the services' records need to know about the listed nodes. The list, the state and
  * f->nodes are all sorted by id, so an unchanged node needs no search. */
 static void remember_nodes(struct netmap_feed *f, const struct state *s,
@@ -582,11 +571,12 @@ static void remember_nodes(struct netmap_feed *f, const struct state *s,
 			mem_free(map_remove(&f->nodes, old->key));
 			continue;
 		}
-		now = (struct known_node){ listed->address,
-					   ((const struct node *)state_entry(e))->status.state,
+		const struct node *n = state_entry(e);
+
+		now = (struct known_node){ listed->address, n->status.state,
 					   route_hash(slice_of(listed->zone)),
 					   listed->second_ipv4, listed->ipv6,
-					   has_no_way_back(s, state_entry(e)) };
+					   n->description.lacks_rules };
 		if (!old || memcmp(old->value, &now, sizeof(now)) != 0) {
 			mark_services_at(f, s, listed->id);
 			mem_free(map_set(&f->nodes, e->key,

@@ -57,9 +57,7 @@ int recipient_tell_role(struct assignments *d, struct recipient *s, const struct
 	}
 	if (!node || !cluster || !cluster->root_cert)
 		return 0; /* not written yet: a later change triggers this again */
-	/* A worker of 0.7 reads these. Ours knows an older swarm by the lack of wants_mounts. */
-	told.wants_holdings = told.wants_options = told.wants_mounts = 1;
-	told.lends_images = told.lists_images = 1;
+	told.wants_mounts = 1; /* by its lack, a worker knows a swarm that is too old */
 	told.prunes_images = settings_of_swarm(&cluster->spec).prunes_images;
 	if (settings_heartbeat_ms(cluster, node) != HEARTBEAT_USUAL_MS)
 		told.heartbeat_ms = settings_heartbeat_ms(cluster, node);

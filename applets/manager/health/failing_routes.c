@@ -180,8 +180,6 @@ static void write_watch_order(const struct failing_routes *all, struct arena *a,
 static bool lacks_watch_order(const struct failing_routes *all, const struct pass *turn,
 			      const struct node *n)
 {
-	if (node_level(n) < SESSION_ANSWERS_LEVEL)
-		return false;
 	if (map_find(&all->watchers, slice_of(n->meta.id)))
 		return false;
 	return assignments_session(turn->sessions, n->meta.id).id != 0;

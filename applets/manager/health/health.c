@@ -25,6 +25,7 @@
 #include "applets/manager/orchestrate/in_place_slot.h"
 #include "applets/manager/state/revisions.h"
 #include "applets/manager/mounts/unfit_files.h"
+#include "applets/lib/model/initial_labels.h"
 #include "applets/lib/model/answer.h"
 #include "applets/lib/model/health_answer.h"
 #include "applets/lib/model/older.h"
@@ -197,11 +198,15 @@ static void judge_managers(struct findings *f)
 static void judge_versions(struct findings *f)
 {
 	const char *mixed = version_rules_mixed(f->turn), *waiting = version_rules_waiting(f->turn);
+	const char *unset = initial_labels_describe_unset(
+		f->turn->arena, &state_cluster(f->turn->state)->spec.labels);
 
 	if (mixed)
 		add_problem(f, NOTICE, "version", "%s. See 'swarmbox upgrade --help'", mixed);
 	if (waiting)
 		add_problem(f, NOTICE, "level", "%s", waiting);
+	if (unset)
+		add_problem(f, NOTICE, "defaults", "%s", unset);
 }
 
 static void judge_binary(struct findings *f, const struct node *n)

@@ -254,9 +254,6 @@ static bool awaits_choice(const struct state *s)
 {
 	const struct network *ingress = ingress_network(s);
 
-	/* Below that level, the operator cannot choose. */
-	if (state_level(s) < ENCRYPTION_LEVEL)
-		return false;
 	if (ingress && encryption_covers(state_cluster(s), ingress))
 		return false;
 	return settings_of_swarm(&state_cluster(s)->spec).encryption == ENCRYPTION_UNDECIDED;

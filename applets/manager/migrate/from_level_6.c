@@ -1,12 +1,8 @@
-/* Converts what 0.7 has stored. Implements from_level_6.h, and steps_from_level_6 of steps.h.
+/* Converts what 0.7 has stored. Implements steps_from_level_6 of steps.h.
  *
  * Unless the swarm's setting was "ignore", 0.7 served Traefik's labels whenever it saw no Traefik
  * at their ports. Here only the setting decides, so a swarm with routers gets the value that keeps
- * its sites. 0.7 reads both values, and with "ignore" it opens nothing when Traefik goes.
- *
- * A swarm without routers gets no value. While it has level 6, the API refuses its first router
- * until the operator has chosen (services/legacy.h): the next leader would run this step again. */
-#include "applets/manager/migrate/from_level_6.h"
+ * its sites. A swarm without routers gets no value. */
 #include "applets/manager/migrate/steps.h"
 #include "applets/manager/state/routing.h"
 #include "applets/lib/routes/traefik/labels.h"
@@ -14,7 +10,8 @@
 
 enum { HTTP_PORT = 80, HTTPS_PORT = 443 };
 
-bool from_level_6_may_be_traefik(const struct service_spec *spec)
+/* Returns true if 0.7 left all of Traefik's routers to such a service, unless it has_new_nodes. */
+static bool may_be_traefik(const struct service_spec *spec)
 {
 	const struct endpoint_spec *e = spec->endpoint_spec;
 
@@ -56,7 +53,7 @@ static bool is_retired_service(const struct service *s)
 /* Returns true if 0.7 serves no router beside this service. */
 static bool takes_all_routers(const struct service *s)
 {
-	if (!from_level_6_may_be_traefik(&s->spec) || is_retired_service(s))
+	if (!may_be_traefik(&s->spec) || is_retired_service(s))
 		return false;
 	return !s->has_new_nodes || (labelled_runs_traefik(&s->spec) && has_front_port(&s->spec));
 }
@@ -104,7 +101,7 @@ static const char *choose_traefik_labels(struct arena *a, const struct state *s)
 {
 	const struct traefik_survey found = survey_traefik(a, s);
 
-	/* 0.7 may have led since this step has run, and got a Traefik. */
+	/* 0.8 has chosen this at level 6, but 0.7 may have led since, and got a Traefik. */
 	if (routing_follows_traefik(s))
 		return found.is_left ? "ignore" : NULL;
 	if (routing_has_traefik_choice(&state_cluster(s)->spec) || !found.has_routers)
@@ -117,7 +114,7 @@ static const char *choose_traefik_labels(struct arena *a, const struct state *s)
 static void store_traefik_labels(struct pass *turn)
 {
 	/* A missing value is today's shape, too, so only the level tells. */
-	if (!state_cluster(turn->state) || state_level(turn->state) > LEVEL_OLDEST)
+	if (!state_cluster(turn->state) || state_level(turn->state) > LEVEL_OF_0_7)
 		return;
 	const char *value = choose_traefik_labels(turn->arena, turn->state);
 	struct cluster cluster = *state_cluster(turn->state);

@@ -1,7 +1,6 @@
 /* Implements loaded_state.h. */
 #include "applets/manager/migrate/loaded_state.h"
 #include "applets/manager/migrate/migrate.h"
-#include "applets/lib/model/level.h"
 
 static void ignore_migrated(void *context, const struct change *change)
 {
@@ -23,8 +22,8 @@ static int amend_last_entry(struct state *s, struct txn *txn, struct errmsg *msg
 
 int loaded_state_migrate(struct state *s, struct errmsg *msg)
 {
-	bool is_done = state_level(s) > LEVEL_OLDEST;
-	struct migration at = { 0 };
+	bool is_done = !migrate_is_due(s);
+	struct migration at = migrate_begin(s);
 	struct effects fx;
 	struct arena a;
 	struct rng rng;

@@ -4,8 +4,8 @@
 #include "applets/manager/migrate/steps.h"
 
 static migration_step *const *const files[] = {
-	steps_from_level_1, steps_from_level_2, steps_from_level_3,
-	steps_from_level_4, steps_from_level_5, steps_from_level_6,
+	steps_from_level_1, steps_from_level_2, steps_from_level_3, steps_from_level_4,
+	steps_from_level_5, steps_from_level_6, steps_from_level_7,
 };
 
 enum { FILE_COUNT = sizeof(files) / sizeof(*files) };
@@ -20,6 +20,13 @@ bool migrate_is_held(const struct state *s)
 {
 	return state_cluster(s) && state_level(s) < LEVEL_OLDEST &&
 	       cluster_holds_level(&state_cluster(s)->spec);
+}
+
+struct migration migrate_begin(const struct state *s)
+{
+	const uint32_t level = state_level(s);
+
+	return (struct migration){ .file = level > LEVEL_OF_0_7 ? level - LEVEL_FIRST : 0 };
 }
 
 /* Returns true if all steps are finished. */

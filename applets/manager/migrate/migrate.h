@@ -1,9 +1,11 @@
 /* migrate.h - converts what older releases have stored to today's shape. Pure.
  *
  * The control loops know one shape of state. But the log, a snapshot or a backup may come from any
- * release, and 0.7 has left much of the older releases' data as it found it. So a new leader of a
- * swarm at LEVEL_OLDEST or below runs the migrations before anything else. It writes them to the
- * log like any change, so all managers keep the same state.
+ * release. So a new leader of a swarm at LEVEL_OLDEST or below runs the migrations before anything
+ * else. It writes them to the log like any change, so all managers keep the same state.
+ *
+ * Up to level 6, a swarm may have the data of any lower level, because 0.7 left much of it as it
+ * found it. A higher level shows that all migrations below that level have run.
  *
  * A migration is a step that looks for one old shape, and writes today's in its place. The steps
  * run in order, each until it finds nothing. No progress is stored: after a crash or an election,
@@ -21,7 +23,7 @@
 #include <stdbool.h>
 #include "applets/manager/pass/pass.h"
 
-/* How far one leadership has come. Begins as zero. */
+/* How far one leadership has come. Zero is the first step of all. */
 struct migration {
 	uint32_t file, step;
 };
@@ -30,6 +32,8 @@ struct migration {
 bool migrate_is_due(const struct state *s);
 /* Returns true if the hold on the swarm's level forbids them. */
 bool migrate_is_held(const struct state *s);
+/* Returns the first step that the state's level may need. */
+struct migration migrate_begin(const struct state *s);
 /* Writes the next changes to turn->txn, which must be empty. Returns true if none is left. */
 bool migrate_run(struct migration *at, struct pass *turn);
 #endif

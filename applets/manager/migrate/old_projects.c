@@ -300,57 +300,14 @@ static const char *find_origin(const struct state *s, const struct service_spec 
 	return NULL;
 }
 
-static bool runs_on_several_nodes(const struct conversion *x)
-{
-	const struct service_spec *all = x->project.specs.items;
-	const char *first = NULL;
-	struct state_tasks it;
-
-	for (uint32_t i = 0; i < x->project.specs.count; i++) {
-		const struct service *s = state_find_name(x->state, OBJECT_SERVICE, all[i].name);
-
-		for (const struct task *t = s ? state_service_tasks(x->state, s->meta.id, &it) :
-						NULL;
-		     t; t = state_tasks_next(&it)) {
-			if (!task_is_active(t) || !t->node_id)
-				continue;
-			first = first ? first : t->node_id;
-			if (strcmp(first, t->node_id) != 0)
-				return true;
-		}
-	}
-	return false;
-}
-
-/* A leader of 0.7 would move a task with a constraint and a need of its host to a neighbour that
- * runs elsewhere. So that service gets its neighbours only by the next `up`. */
-static struct list without_far_neighbours(const struct conversion *x,
-					  const struct service_spec *spec, const struct list *needs)
-{
-	const struct placement *p = spec->task_template.placement;
-	struct list kept = { NULL, 0 };
-
-	if (!p || !p->constraints.count || !runs_on_several_nodes(x))
-		return *needs;
-	kept.items = arena_array(x->arena, needs->count, sizeof(struct affinity_need));
-	for (uint32_t i = 0; i < needs->count; i++) {
-		const struct affinity_need *n = LIST_AT(needs, struct affinity_need, i);
-
-		if (n->kind != AFFINITY_NEIGHBOURS)
-			*LIST_AT(&kept, struct affinity_need, kept.count++) = *n;
-	}
-	return kept;
-}
-
 static void label_spec(const struct conversion *x, struct service_spec *spec,
 		       const struct list *needs)
 {
 	const char *origin = find_origin(x->state, spec);
 	const bool needs_host = affinity_label_find(needs, AFFINITY_HOST) ||
 				affinity_label_find(needs, AFFINITY_NETWORK);
-	const struct list stated = needs_host ? without_far_neighbours(x, spec, needs) : *needs;
 
-	affinity_label_write(x->arena, spec, &stated);
+	affinity_label_write(x->arena, spec, needs);
 	if (needs_host && origin && !labels_get(&spec->labels, ORIGIN_LABEL))
 		spec->labels = labels_with(x->arena, &spec->labels, ORIGIN_LABEL, origin);
 }

@@ -3,6 +3,8 @@
 #define SB_APPLETS_MANAGER_MIGRATE_STEPS_H
 #include "applets/manager/pass/pass.h"
 
+enum { LEVEL_OF_0_7 = 6 }; /* the last at which a swarm may have the data of lower levels */
+
 /*
  * Converts as many objects as turn->txn has room for, and is called again once that is applied. It
  * is finished when it writes nothing.
@@ -20,4 +22,5 @@ extern migration_step *const steps_from_level_3[];
 extern migration_step *const steps_from_level_4[];
 extern migration_step *const steps_from_level_5[];
 extern migration_step *const steps_from_level_6[];
+extern migration_step *const steps_from_level_7[];
 #endif

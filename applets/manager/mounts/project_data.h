@@ -12,8 +12,8 @@
  *		own services asks for copies. It is a set of its own, except during a move
  *	placed	only services with a constraint mount it. Their own labels decide
  *
- * An upgrade alone must move and copy nothing. So a project is a whole only from its first deploy
- * at level 7; until then, each function here gives NULL or 0. Results are in the turn's arena.
+ * An upgrade alone must move and copy nothing. So a project is a whole only once a deploy has set
+ * is_confined; until then, each function here gives NULL or 0. Results are in the turn's arena.
  *
  * docs/reference/placement.md has the rules that users see.
  */

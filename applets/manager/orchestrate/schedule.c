@@ -338,8 +338,7 @@ static void place_task(struct scheduler *p, const struct task *stored)
 			    t.meta.id, t.service_id, why);
 	p->has_written = 1;
 	t.status.err = why;
-	t.status.causes = !why ? 0 : causes_to_store(causes ? causes : CAUSE_OTHER,
-						     state_level(p->turn->state));
+	t.status.causes = !why ? 0 : causes_to_store(causes ? causes : CAUSE_OTHER);
 	t.status.timestamp = p->turn->wall_ns;
 	txn_put(p->turn->txn, OBJECT_TASK, &t);
 }

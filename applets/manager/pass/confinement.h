@@ -10,8 +10,6 @@
 #include <stdbool.h>
 #include "applets/manager/state/state.h"
 
-enum { CONFINEMENT_LEVEL = 7 }; /* that a swarm needs for the mark, and a node for the limits */
-
 /* Returns true if the service's tasks with this spec have no way out, even in the ingress network:
  * the service is a project's, and all their own networks are internal. */
 bool confinement_is_internal(const struct state *s, const struct service *service,

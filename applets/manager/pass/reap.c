@@ -62,8 +62,7 @@ static int may_have_files(const struct service_pass *sc, const struct task *t)
 	return t->retention == RETENTION_NONE && t->running_at && t->slot && !t->job_iteration &&
 	       t->desired_state == TASK_SHUTDOWN && !task_has_succeeded(t) &&
 	       labels_get(&sc->service->spec.labels, PROJECT_NAME_LABEL) &&
-	       state_node(sc->turn->state, t->node_id) &&
-	       state_level(sc->turn->state) >= RETENTION_LEVEL;
+	       state_node(sc->turn->state, t->node_id);
 }
 
 /* Returns the next task after the one at that index that has got a node, or NULL. */

@@ -251,12 +251,7 @@ struct list service_host_ports(struct arena *a, const struct service *service)
  * txn_limit; that part is not promised yet. */
 static uint64_t task_level(const struct pass *turn, const struct service *service)
 {
-	uint32_t needed = level_needed(&service_spec_table, &service->spec).level;
-
-	if (needed < CONFINEMENT_LEVEL &&
-	    confinement_is_internal(turn->state, service, &service->spec.task_template) &&
-	    labelled_joins_ingress(&service->spec))
-		needed = CONFINEMENT_LEVEL;
+	const uint32_t needed = level_needed(&service_spec_table, &service->spec).level;
 	const uint32_t promised = state_level(turn->state);
 	const uint32_t level = needed < promised ? needed : promised;
 

@@ -26,8 +26,7 @@ static int state_of_report(const struct task_status *in, const struct task_statu
 	return in->state;
 }
 
-static void note_status(struct reports *t, const struct task *task, const struct session_status *in,
-			uint32_t level)
+static void note_status(struct reports *t, const struct task *task, const struct session_status *in)
 {
 	enum { STATUS_BYTES = 224 };	/* without an error; thousands may wait */
 	struct status_news *n;
@@ -42,9 +41,7 @@ static void note_status(struct reports *t, const struct task *task, const struct
 	n->node_id = arena_str(&n->arena, slice_of(task->node_id));
 	n->status = model_copy(&n->arena, &task_status_table, &in->status);
 	n->status->state = state;
-	n->status->causes = causes_to_store(in->status.causes, level);
-	if (level < AWAITED_LEVEL)
-		n->status->awaited = NULL;
+	n->status->causes = causes_to_store(in->status.causes);
 	status_free(map_set(&t->statuses, slice_of(in->task_id), n));
 }
 
@@ -65,7 +62,7 @@ int task_statuses_note(struct reports *t, const struct state *s, const char *nod
 		else if (is_too_long(&task_status_table, &in->status, TURN_NEWS_MAX))
 			err = ERR_LIMIT;
 		else
-			note_status(t, task, in, state_level(s));
+			note_status(t, task, in);
 	}
 	return err;
 }

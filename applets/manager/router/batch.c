@@ -23,7 +23,6 @@
 #include "applets/manager/migrate/old_projects.h"
 #include "applets/manager/web/private.h"
 #include "applets/manager/network/allocate.h"
-#include "applets/manager/router/old_clients.h"
 #include "applets/manager/router/router.h"
 #include "applets/manager/state/claims.h"
 #include "applets/manager/state/draft.h"
@@ -338,7 +337,7 @@ static void drop_removed_network(struct arena *a, struct draft *draft, const str
 }
 
 /* Returns, in today's form, the services that the batch writes without their needs: they come from
- * an old backup or an old client. */
+ * an old backup. */
 static struct list list_revived_services(struct call *c, const struct draft *draft)
 {
 	struct arena *a = c->turn->arena;
@@ -515,8 +514,7 @@ static struct batch *read_batch(struct call *c)
 	c->turn->arena = &b->arena;
 	err = read_body(c, &root);
 	c->turn->arena = of_step;
-	if (err < 0 || revision_log_check_origin(c) < 0 ||
-	    old_clients_check_batch(c, json_get(root, "Requests")) < 0) {
+	if (err < 0 || revision_log_check_origin(c) < 0) {
 		batch_free(b);
 		return NULL;
 	}

@@ -217,7 +217,6 @@ struct txn {
 };
 
 enum {
-	TXN_AUDITS_LEVEL = 7,			/* from which an entry has several audit records */
 	TXN_CHANGES_MAX = 1000,			/* limits the time for applying one entry */
 	/* Fits into one Raft entry (raft/record.h). */
 	TXN_TEXT_MAX = 2 * 1024 * 1024 - ENTRY_OVERHEAD_MAX,
@@ -243,8 +242,7 @@ void txn_limit(struct txn *t, const struct state *s);
 void txn_put(struct txn *t, enum object_kind kind, const void *object);
 /* Removes an object at that version. */
 void txn_remove(struct txn *t, enum object_kind kind, const char *id, uint64_t version);
-/* Adds an entry for the audit log, and borrows its texts. Below TXN_AUDITS_LEVEL, a transaction has
- * at most one. */
+/* Adds an entry for the audit log, and borrows its texts. */
 void txn_add_audit(struct txn *t, const struct audit_entry *entry);
 int txn_touches(const struct txn *t, enum object_kind kind, const char *id);
 /* Returns 1 if there is room for n more changes. */

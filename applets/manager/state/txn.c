@@ -4,8 +4,8 @@
  *	{"Time":<wall ns>,"Changes":[{"Kind":"task","Put":{...}},
  *				     {"Kind":"task","Remove":"<id>","Version":7}]}
  *
- * A member "Audit" (audit_log.h) may follow the changes, and from level 7 on "MoreAudits", an array
- * of further ones.
+ * A member "Audit" (audit_log.h) may follow the changes, and then "MoreAudits", an array of further
+ * ones.
  *
  * txn_apply expects exactly this text around the changes. A new member needs a new level, or else
  * managers of this version would refuse an entry that their leader applies.
@@ -183,7 +183,6 @@ void txn_add_audit(struct txn *t, const struct audit_entry *entry)
 {
 	struct list *all = &t->audits;
 
-	assert(!all->count || t->entry.level >= TXN_AUDITS_LEVEL);
 	all->items = arena_grow(&t->arena, all->items, all->count, sizeof(*entry));
 	*LIST_AT(all, struct audit_entry, all->count++) = *entry;
 }

@@ -29,7 +29,7 @@ static void set_expiry(const struct call *c, struct web_login *l, int64_t span_n
 	const struct leader_clock clock = c->turn->leader_clock;
 
 	l->expires_at = clock.now_ns + span_ns;
-	l->ahead_ns = state_level(c->turn->state) >= LEADER_CLOCK_LEVEL ? clock.ahead_ns : 0;
+	l->ahead_ns = clock.ahead_ns;
 }
 
 /* Returns 1 for a login that the request removes. */
@@ -360,7 +360,7 @@ void logins_follow_clock(const struct api_context *turn)
 	struct web_login *logins;
 	int has_changed = 0;
 
-	if (!stored || state_level(turn->state) < LEADER_CLOCK_LEVEL)
+	if (!stored)
 		return;
 	if (txn_touches(turn->txn, OBJECT_CLUSTER, stored->meta.id) || !txn_has_room(turn->txn, 1))
 		return;		/* another pass follows that transaction */

@@ -141,19 +141,13 @@ static bool is_of_removed_task(const struct wait_for_end *w, const struct json *
 static enum engine_news ask_for_containers(const struct wait_for_end *w, struct arena *a,
 					   const struct former_host *h)
 {
-	struct cli_request r = { .path = path_of_containers(w, a, h),
-				 .timeout_ms = ENGINE_ANSWER_MS };
+	const struct cli_request r = { .path = path_of_containers(w, a, h),
+				       .timeout_ms = ENGINE_ANSWER_MS };
 	struct errmsg ignored = { "" };
 	struct cli_answer answer;
 	const struct json *list;
-	int err = cli_call(w->cli, &r, a, &answer, &ignored);
+	const int err = cli_call(w->cli, &r, a, &answer, &ignored);
 
-	if (err == ERR_NOT_FOUND) { /* a manager of 0.7 asks only its own engine */
-		r.path = cli_path(
-			a, "/containers/json?all=1&filters=%s",
-			arena_printf(a, "{\"label\":[\"" STACK_LABEL "=%s\"]}", w->removal->stack));
-		err = cli_call(w->cli, &r, a, &answer, &ignored);
-	}
 	if (err < 0 || json_parse(a, answer.body, &list, NULL) < 0)
 		return ENGINE_SILENT;
 	for (const struct json *e = json_first(list); e; e = json_next(e))

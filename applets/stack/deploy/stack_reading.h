@@ -1,7 +1,7 @@
 /* stack_reading.h - reads the part of the swarm that the plans for one stack need. Pure.
  *
- * The manager narrows each list (applets/manager/api/near.h). One of 0.7 sends all objects, so a
- * caller must not take an object for the stack's because it is listed.
+ * The manager narrows each list (applets/manager/api/near.h). A list may still have others'
+ * objects, so a caller must not take an object for the stack's because it is listed.
  */
 #ifndef SB_APPLETS_STACK_DEPLOY_STACK_READING_H
 #define SB_APPLETS_STACK_DEPLOY_STACK_READING_H

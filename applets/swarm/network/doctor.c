@@ -64,28 +64,6 @@ static void note_problem_kind(struct findings *c, struct slice line)
 		.subject = arena_str(c->cli->arena, slice_cut(&line, '\t')) });
 }
 
-static bool is_of_level_6(const struct findings *c, struct slice id)
-{
-	const struct node *node = find_checked_node(c, id);
-
-	return node && node_level(node) == LEVEL_OLDEST;
-}
-
-/* A node of level 6 exchanges the check's packets only by plain VXLAN, and the other nodes of a
- * swarm that encrypts only through the tunnel. The connections between containers still count. */
-static bool is_missing_by_level(const struct findings *c, struct slice id,
-				const struct problem *symptom)
-{
-	struct cluster swarm;
-
-	if (strcmp(symptom->kind, problem_kinds[PROBLEM_HANDSHAKE].name) == 0)
-		return is_of_level_6(c, slice_of(symptom->subject));
-	if (strcmp(symptom->kind, problem_kinds[PROBLEM_UDP].name) != 0 || !is_of_level_6(c, id))
-		return false;
-	return objects_get(c->cli, c->cli->arena, "/swarm", &cluster_table, &swarm, NULL) == 0 &&
-	       encryption_is_on(&swarm);
-}
-
 /* Reads the lines "NODE-ID CHECK DETAIL". A node that is down sends no packets, so the others'
  * findings about it say nothing new. */
 static void read_findings(struct findings *c, struct slice lines)
@@ -107,8 +85,6 @@ static void read_findings(struct findings *c, struct slice lines)
 
 		if (!check.len || problem_causes_explain(&symptom, map_get(&c->answered, id),
 							 map_get(&c->answered, subject)))
-			continue;
-		if (is_missing_by_level(c, id, &symptom))
 			continue;
 		if (!find_checked_node(c, subject) || map_find(&c->answered, subject))
 			add_finding(c, host_of_id(c, id), check, detail);

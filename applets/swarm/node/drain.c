@@ -22,10 +22,7 @@ static int ask_managers(struct cli *cli, const char *node, const char *query,
 	const int err = cli_call_shown(cli, &r, a, &array, msg);
 
 	*all = answer_decode_list(a, table, err < 0 ? nullptr : array);
-	return err != ERR_NOT_FOUND ?
-		       err :
-		       errmsg_set(msg, err,
-				  "the managers are older than this command: upgrade them first");
+	return err;
 }
 
 static int print_rows(struct cli *cli, const struct rows *rows, const char *format)

@@ -226,13 +226,6 @@ int encryption_switch_prepare(struct cli *cli, bool turns_on, struct errmsg *msg
 
 	if (err < 0)
 		return err;
-	/* A leader of level 6 would store the label without any effect. */
-	if (level_of_number(cluster.level) < ENCRYPTION_LEVEL)
-		return errmsg_set(
-			msg, ERR_UNSUPPORTED,
-			"--encryption needs level %d, and the swarm has level %u: upgrade "
-			"all nodes, and hold no level",
-			ENCRYPTION_LEVEL, level_of_number(cluster.level));
 	if (encryption_is_on(&cluster) == turns_on || p.nodes.count == 1)
 		return 0;
 	/* After the first wait, Ctrl-C does not end the program, so it can say what holds. */

@@ -1,5 +1,6 @@
 /* Implements web_settings.h. */
 #include "applets/swarm/swarm/web_settings.h"
+#include "applets/lib/model/initial_labels.h"
 #include "applets/lib/model/settings.h"
 
 const char *const web_settings_volumes[] = { "wait", "leave", NULL };
@@ -10,7 +11,8 @@ const char *const web_settings_traefik_labels[] = { "ignore", "follow", NULL };
 static void add_flag_label(struct arena *a, struct labels *labels, const char *key, int given)
 {
 	if (given)
-		*labels = labels_with(a, labels, key, given == OPTION_YES ? "true" : "");
+		*labels = labels_with(a, labels, key,
+				      given == OPTION_YES ? "true" : initial_labels_off_value(key));
 }
 
 /* Joins the values of a repeated option with commas. */
@@ -37,8 +39,7 @@ struct labels web_settings_labels(struct arena *a, const struct web_settings *s)
 	}
 	if (s->short_names.given)
 		labels = labels_with(a, &labels, SHORT_NAMES_LABEL,
-				     s->short_names.value == SHORT_NAMES_FORWARD ? "forward" : "");
-	/* The default needs no label, so every level accepts it. */
+				     web_settings_short_names[s->short_names.value]);
 	if (s->notify_format.given)
 		labels = labels_with(a, &labels, NOTIFY_FORMAT_LABEL, !s->notify_format.value ? "" :
 				     settings_notify_formats[s->notify_format.value]);
@@ -48,12 +49,10 @@ struct labels web_settings_labels(struct arena *a, const struct web_settings *s)
 	if (s->traefik_labels.given)
 		labels = labels_with(a, &labels, TRAEFIK_LABELS_LABEL,
 				     web_settings_traefik_labels[s->traefik_labels.value]);
-	if (s->encrypts)
-		labels = labels_with(a, &labels, ENCRYPTION_LABEL,
-				     s->encrypts == OPTION_YES ? "true" : "false");
 	add_list_label(a, &labels, ROUTE_DEFAULTS_LABEL, &s->route_defaults);
 	add_list_label(a, &labels, TRAEFIK_CONFIG_LABEL, &s->traefik_configs);
 	add_list_label(a, &labels, TRAEFIK_ACME_LABEL, &s->traefik_acme);
+	add_flag_label(a, &labels, ENCRYPTION_LABEL, s->encrypts);
 	add_flag_label(a, &labels, EXCLUSIVE_HOSTS_LABEL, s->has_exclusive_hosts);
 	add_flag_label(a, &labels, FOLLOW_MANAGER_LABEL, s->follows_manager);
 	add_flag_label(a, &labels, IPV6_LABEL, s->is_ipv6_open);

@@ -81,8 +81,6 @@ static int post_request(struct cli *cli, const char *path, const struct json **a
 	int err = cli_call(cli, &r, cli->arena, &got, msg);
 
 	*answer = NULL;
-	if (err == ERR_NOT_FOUND)
-		(void)volume_show_check_version(cli, msg); /* only improves the message */
 	return err < 0 || !got.body.len ?
 		       err :
 		       json_parse(cli->arena, json_shown(cli->arena, got.body, 1), answer, msg);
@@ -326,8 +324,6 @@ static int try_removal(void *context, struct arena *a, struct errmsg *msg)
 	struct cli_answer answer = { 0 };
 	const int err = cli_call(w->cli, &r, a, &answer, msg);
 
-	if (err == ERR_NOT_FOUND)
-		(void)volume_show_check_version(w->cli, msg); /* only improves the message */
 	if (err != ERR_INVALID || answer.status != LOCKED)
 		return err < 0 ? err : 1;
 	tell_step(w, "waiting for its tasks to end");

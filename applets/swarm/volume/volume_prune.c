@@ -74,11 +74,7 @@ static int read_parts(struct prune_run *p, struct errmsg *msg)
 	if (err == 0)
 		err = volume_query_list(cli, cli->arena, VOLUME_QUERY_ALL, &all, msg);
 	OBJECTS_EACH(volume_answer, v, &all) {
-		if (!v->old_data)
-			return errmsg_set(msg, ERR_UNSUPPORTED,
-					  "the managers are too old for this command: run "
-					  "'swarmbox upgrade'");
-		OBJECTS_EACH(old_data_answer, old, v->old_data)
+		OBJECTS_EACH(old_data_answer, old, &v->old_data)
 			add_part(p, v->stored.name, old);
 	}
 	if (p->count)

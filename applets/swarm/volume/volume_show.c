@@ -35,19 +35,6 @@ const char *volume_show_size(struct arena *a, uint64_t bytes)
 	return arena_printf(a, "%ju.%ju%s", tenths / 10, tenths % 10, units[unit]);
 }
 
-int volume_show_check_version(struct cli *cli, struct errmsg *msg)
-{
-	const char *path = cli_path(cli->arena, "/swarm/volumes?filters=%s", "{\"name\":[\"-\"]}");
-	const struct json *none = NULL;
-	struct errmsg ignored = { "" };
-
-	if (cli_get(cli, cli->arena, path, &none, &ignored) != ERR_NOT_FOUND)
-		return 0;
-	return errmsg_set(msg, ERR_UNSUPPORTED,
-			  "a manager runs a version of swarmbox that does not "
-			  "know the swarm's volumes: upgrade all managers");
-}
-
 /* ---- the words for a volume ---- */
 
 static const char *join_word(struct arena *a, const char *list, const char *word)
@@ -211,7 +198,7 @@ static const char *name_old_data(struct arena *a, const struct volume_answer *v)
 		struct size_sum size = {};
 		bool has_some = false;
 
-		OBJECTS_EACH(old_data_answer, old, v->old_data) {
+		OBJECTS_EACH(old_data_answer, old, &v->old_data) {
 			if (strcmp(old->node_id, h->node_id) != 0)
 				continue;
 			has_some = true;
@@ -281,8 +268,7 @@ static void fill_volume_row(struct cli *cli, const struct volume_answer *v, cons
 	if (v->stored.move && v->state == VOLUME_STATE_MOVING)
 		row[STATE] = arena_printf(a, "moving to %s", v->move_host);
 	fill_hosts(a, v, row);
-	/* A manager of 0.7 tells only of whole volumes. */
-	row[OLD] = v->old_data ? name_old_data(a, v) : row[LEFT];
+	row[OLD] = name_old_data(a, v);
 	row[FORMER] = name_former_contents(a, v);
 	row[EXTRA] = v->extra_bytes ? volume_show_size(a, *v->extra_bytes) : "";
 }
@@ -322,7 +308,7 @@ static void explain_old_data(struct cli *cli, const struct list *volumes, struct
 	bool has_some = false;
 
 	OBJECTS_EACH(volume_answer, v, volumes)
-		has_some |= v->old_data && v->old_data->count;
+		has_some |= v->old_data.count > 0;
 	cli_write(cli, CLI_OUT, table);
 	if (has_some)
 		cli_printf(cli, CLI_ERR,
@@ -367,12 +353,9 @@ int volume_show_list(struct cli *cli)
 {
 	static const char *const keys[] = { "name", "node", "service", NULL };
 	const struct rows_options *o = cli->options;
-	struct errmsg msg = { "" };
 
-	if ((o->quiet > 0 || volume_query_measure(cli, VOLUME_QUERY_ALL, VOLUME_QUERY_MEASURE_MS,
-						  nullptr) == ERR_NOT_FOUND) &&
-	    volume_show_check_version(cli, &msg) < 0)
-		return cli_failed(cli, &msg);
+	if (o->quiet <= 0) /* the list reports an error */
+		(void)volume_query_measure(cli, VOLUME_QUERY_ALL, VOLUME_QUERY_MEASURE_MS, nullptr);
 	return cli_list(cli, VOLUME_QUERY_ALL, keys, write_volume_list);
 }
 
@@ -438,10 +421,7 @@ static int write_volume_summary(struct cli *cli, const struct json *object, stru
 	write_fact(out, "Copy:", row[COPY]);
 	write_fact(out, "Copy error:", v.stored.copy ? v.stored.copy->err : NULL);
 	write_fact(out, "Copies take:", measure_copies(a, &v));
-	if (v.old_data)
-		write_old_data(a, v.old_data, out);
-	else
-		write_fact(out, "Old data:", row[OLD]);
+	write_old_data(a, &v.old_data, out);
 	if (*v.question)
 		write_fact(out, "Question:", v.question);
 	else
@@ -453,10 +433,6 @@ static int write_volume_summary(struct cli *cli, const struct json *object, stru
 
 int volume_show_details(struct cli *cli)
 {
-	struct errmsg msg = { "" };
-
-	if (volume_show_check_version(cli, &msg) < 0)
-		return cli_failed(cli, &msg);
 	return inspect_run(cli, measured_path, write_volume_summary);
 }
 

@@ -14,9 +14,6 @@ int volume_show_details(struct cli *cli);
 /* Returns the names of the services that use the volume or the rest of its set, in the command's
  * arena; none if the volume cannot be read. */
 struct strings volume_show_users_of_set(struct cli *cli, const char *name);
-/* Returns ERR_UNSUPPORTED with msg if the managers lack the routes of volumes, which is another
- * cause of ERR_NOT_FOUND. Else returns 0 and leaves msg as it is. */
-int volume_show_check_version(struct cli *cli, struct errmsg *msg);
 /* Returns the peer and the age of the volume's copy; "" if it is not copied. */
 const char *volume_show_copy(struct cli *cli, const struct volume_answer *v);
 /* Returns the age of a backup as the API has it, or why no backup exists; "" for NULL. */

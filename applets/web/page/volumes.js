@@ -122,7 +122,7 @@ function volumeTable(volumes) {
 			"Used by": usersOfVolume,
 			Copy: copyOf,
 			Backup: v => (v.Backup ? backupOf(v.Backup) : h("a", {href: "#/backups"}, badge("off"))),
-			"Old data": v => v.OldData?.map(old => oldDataLine(v, old))
+			"Old data": v => v.OldData.map(old => oldDataLine(v, old))
 		})
 	);
 }

@@ -97,8 +97,7 @@ static void add_network_lines(const struct autonomy *a, struct buf *out)
 
 void stored_orders_build(struct autonomy *a, struct buf *out)
 {
-	/* 0.7 needs the last two if it reads this file. */
-	struct session_node node = { .is_autonomous = 1, .wants_holdings = 1, .lends_images = 1 };
+	struct session_node node = { .is_autonomous = 1 };
 	struct session_keyring keyring = { .data = buf_str(&a->keyring) };
 	struct strings fenced = { 0 };
 	const struct list duties = list_lasting_duties(a, &fenced);

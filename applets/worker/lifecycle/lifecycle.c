@@ -451,11 +451,6 @@ static void ready_go(struct lifecycle *life, struct worker_task *t)
 	}
 	const int awaits_writer = one_writer_hold_task(life->tasks, t);
 
-	/* A leader of 0.7 may still have such a task, and expects a restore before its start. */
-	if (t->spec && t->spec->copy && t->state < TASK_STARTING) {
-		task_fail(life->tasks, t, "it was assigned to this node's former swarmbox");
-		return;
-	}
 	if (volume_transfers_hold_task(life->duties, t) || group_members_hold_task(life->tasks, t))
 		return;
 	task_observe(life->tasks, t, TASK_READY);

@@ -53,7 +53,7 @@ static struct lb_counters read_lb_counters(const struct json *route)
 			counters.good += count;
 		class += 1;
 	}
-	(void)json_to_u64(json_get(route, "unserved"), &unserved); /* an lb of 0.7 lacks it */
+	(void)json_to_u64(json_get(route, "unserved"), &unserved); /* else 0 */
 	if (unserved <= counters.good)
 		counters.good -= unserved;
 	return counters;

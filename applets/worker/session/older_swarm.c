@@ -1,9 +1,9 @@
 /* Ignores the orders of a swarm below LEVEL_OLDEST. See session.h.
  *
  * No leader names its level, so the orders must show it. Below level 5, struct session_node lacks
- * wants_mounts. At level 5, each transfer names that level; without transfers, the orders are those
- * of level 6. Both also follow the level that the leader has stored for this node, and that is
- * outdated for a moment after an upgrade. */
+ * wants_mounts. From level 5 on, each transfer names the level; without transfers, the orders are
+ * those of LEVEL_OLDEST. Both also follow the level that the leader has stored for this node, and
+ * that is outdated for a moment after an upgrade. */
 #include "applets/worker/session/session.h"
 #include "applets/lib/model/level.h"
 

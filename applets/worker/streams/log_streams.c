@@ -4,7 +4,6 @@
  * The engine's frames wait in a queue until their flow has credit. While a queue has a whole piece,
  * the engine's connection is not read: so a log needs little memory, whatever its size. */
 #include "applets/worker/streams/streams.h"
-#include "applets/worker/streams/legacy.h"
 #include "base/mem.h"
 #include "base/timefmt.h"
 #include "codec/base64.h"
@@ -17,6 +16,7 @@ enum {
 
 #define NO_ENGINE "the engine does not answer"
 #define NO_PLACE "too many logs are being read there; ask for fewer tasks"
+#define NO_FLOW "the leader is too old for that node: upgrade the managers"
 #define NO_CONTAINER "the task has no container"
 
 /* The logs that one client reads. */
@@ -33,8 +33,7 @@ struct log_stream {
 	uint64_t call;			/* while the engine sends; else 0 */
 	size_t hook_room_bytes;		/* hooks do not wait for a slow reader */
 	struct logmux mux;
-	struct log_flow *flow;		/* NULL: `legacy` sends the log */
-	struct legacy_log legacy;
+	struct log_flow *flow;
 	struct buf queue;
 	uint64_t served;		/* its last piece, as the flow counts */
 	int is_paused;
@@ -50,7 +49,6 @@ static struct slice log_key(uint64_t id, char out[8])
 
 static void log_stream_free(struct log_stream *l)
 {
-	buf_done(&l->legacy.text);
 	buf_done(&l->queue);
 	arena_done(&l->arena);
 	mem_free(l);
@@ -77,7 +75,6 @@ static void forget_log(struct log_streams *logs, struct log_stream *l)
 static void end_log(struct log_streams *logs, struct log_stream *l, struct session_log last)
 {
 	stop_reading(logs, l);
-	legacy_log_send(&l->legacy, 1);
 	l->last = last;
 	l->last.id = l->id;
 	l->last.end = 1;
@@ -100,14 +97,12 @@ static void break_log(struct log_streams *logs, struct log_stream *l, const char
 		end_log(logs, l, (struct session_log){ .err = why, .is_broken = 1 });
 }
 
-/* Returns the order's flow, which may be new, or NULL for a leader of level 6. */
+/* Returns the order's flow, which may be new. */
 static struct log_flow *take_credit(struct log_streams *logs, const struct session_logs *order)
 {
 	char key[8];
 	struct log_flow *flow = map_get(&logs->flows, log_key(order->flow, key));
 
-	if (!order->flow)
-		return NULL;
 	if (!flow) {
 		flow = mem_new(sizeof(*flow));
 		map_set(&logs->flows, log_key(order->flow, key), flow);
@@ -140,8 +135,6 @@ static struct log_stream *add_log(struct log_streams *logs, const struct session
 	arena_init(&l->arena);
 	model_copy_to(&l->arena, &session_logs_table, order, &l->order);
 	l->flow = take_credit(logs, order);
-	l->legacy = (struct legacy_log){ .session = logs->session, .id = order->id };
-	buf_init(&l->legacy.text, LOG_TEXT_MAX);
 	buf_init(&l->queue, QUEUE_MAX);
 	logmux_init(&l->mux, 0);
 	map_set(&logs->all, log_key(l->id, key), l);
@@ -304,7 +297,10 @@ void log_stream_order(struct log_streams *logs, const struct session_logs *order
 		check_network(logs, order->id);
 		return;
 	}
-	if (order->metrics)
+	if (!order->flow)	/* it would never get credit */
+		status_log(logs->session, &(struct session_log){
+			.id = order->id, .end = 1, .is_broken = 1, .err = NO_FLOW });
+	else if (order->metrics)
 		effects_add(logs->step->fx, EFFECT_CHECK)->check =
 			(struct effect_check){ .id = add_log(logs, order)->id, .is_metrics = 1 };
 	else if (logs->all.count >= ORDERS_MAX)
@@ -321,15 +317,9 @@ void log_stream_data(struct log_streams *logs, struct log_stream *l, struct slic
 	size_t good_bytes = 0;	/* before the frame of an error */
 	int got;
 
-	while ((got = logmux_next(&l->mux, &rest, &stream, &run)) > 0) {
+	while ((got = logmux_next(&l->mux, &rest, &stream, &run)) > 0)
 		good_bytes = piece.len - rest.len;
-		if (!l->flow)
-			legacy_log_add(&l->legacy, stream, run);
-	}
-	if (l->flow)
-		buf_add(&l->queue, piece.data, got < 0 ? good_bytes : piece.len);
-	else
-		legacy_log_send(&l->legacy, 0);
+	buf_add(&l->queue, piece.data, got < 0 ? good_bytes : piece.len);
 	if (got < 0)
 		break_log(logs, l, logmux_error(&l->mux, "the engine's log stream is damaged"));
 	else if (l->queue.failed)

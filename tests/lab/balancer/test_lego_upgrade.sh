@@ -6,8 +6,8 @@ here=$(cd "$(dirname "$0")" && pwd)
 . "$here/../lib.sh"
 # shellcheck source=tests/lab/balancer/dns01.sh
 . "$here/dns01.sh"
-OLD=${OLD:-$(readlink -m "${BUILD:-$LAB_TREE/build}/25d82f3d/build/swarmbox")}
-[ -x "$OLD" ] || check "the release builds" "$LAB_TREE/tests/lab/previous" 25d82f3d || lab_end
+OLD=${OLD:-$(readlink -m "${BUILD:-$LAB_TREE/build}/$RELEASE_0_7/build/swarmbox")}
+[ -x "$OLD" ] || check "0.7 builds" "$LAB_TREE/tests/lab/previous" "$RELEASE_0_7" || lab_end
 [ -n "${LEGO_4:-}" ] || pinned_find LEGO_4 lego
 ! is_lego_5 "$LEGO_4" || { skip "the upgrade" "Debian no longer has lego 4: name one in LEGO_4"; lab_end; }
 dns01_begin 1

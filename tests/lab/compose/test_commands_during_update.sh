@@ -26,7 +26,7 @@ get() { x 0 curl -fsS -m 5 -H "Host: $site.test" "$IP/"; }
 state() { d "$site_host" inspect -f '{{.State.Status}}' "$serving"; }
 copied() { c cp web:/www/index.html - 2>/dev/null | tar -xO; }
 listed() { api 1 ps --no-trunc --filter "label=com.docker.compose.project=$site" "$@"; }
-view() { x 1 curl -fsS --unix-socket /run/swarmbox/docker.sock http://node/swarm/view; }
+view() { x 1 curl -fsS -H "X-Swarmbox-Level: $NEW_LEVEL" --unix-socket /run/swarmbox/docker.sock http://node/swarm/view; }
 
 # beside NAME HOST PROGRAM
 beside() {

@@ -235,7 +235,7 @@ check "down" far down
 project old ./conf:/conf
 echo one >conf && commit conf
 check "up on the manager" near up -d
-x 1 curl -sf -X DELETE --unix-socket /run/swarmbox/docker.sock http://swarm/swarm/projects/old
+x 1 curl -sf -X DELETE -H "X-Swarmbox-Level: $NEW_LEVEL" --unix-socket /run/swarmbox/docker.sock http://swarm/swarm/projects/old
 clone laptop/old && echo two >conf
 check "a laptop's file does not arrive, as before" eval 'up && is one inside "cat /conf"'
 check "  and does not count as delivered" fails "conflict: ./conf" up --folders=swarm

@@ -18,7 +18,7 @@ def ask(method, target, body=None):
     c = http.client.HTTPConnection("d")
     c.sock = connect()
     c.request(method, target, body if body is None or isinstance(body, bytes) else json.dumps(body),
-              {"Content-Type": "application/json"})
+              {"Content-Type": "application/json", "X-Swarmbox-Level": "255"})
     answer = c.getresponse()
     text = answer.read().decode(errors="replace")
     c.close()

@@ -71,7 +71,7 @@ all_readers_agree() {
 	check "  the metrics have it" has '^swarm_node_problem\{node="h[13]",rule="port_unreached",subject="h2"' \
 		x 1 curl -s --unix-socket /run/swarmbox/docker.sock http://node/metrics
 	check "  so has the page's data" has port_unreached \
-		x 1 curl -s --unix-socket /run/swarmbox/docker.sock http://node/swarm/view
+		x 1 curl -s -H "X-Swarmbox-Level: $NEW_LEVEL" --unix-socket /run/swarmbox/docker.sock http://node/swarm/view
 	check "  network doctor" eventually 10 has '^h1: at h2 it cannot reach port 8080' sb 1 network doctor
 	check "  and the doctor of one host" eventually 10 has 'cannot reach port 8080' sb 1 doctor
 }

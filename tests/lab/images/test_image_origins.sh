@@ -1,14 +1,14 @@
 #!/bin/bash
 # Whether an image was built or pulled, also without an answer from its registry; a refused login; the
-# images of restic and lego in a prune; and images for another processor. It begins with the last release.
+# images of restic and lego in a prune; and images for another processor. It begins with 0.7.
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/../lib.sh"
 # shellcheck source=tests/lab/shop/shop.sh
 . "$LAB_TREE/tests/lab/shop/shop.sh"
 strict=${LAB_NET:-10.77.0}.11:5000 base=$SHOP_REGISTRY/base
 shop_begin 1 --insecure-registry "$strict"
-check "the release builds" "$LAB_TREE/tests/lab/previous" "$RELEASE" || lab_end
-RELEASED=$(readlink -f "${BUILD:-$LAB_TREE/build}/$RELEASE/build/swarmbox")
+check "0.7 builds" "$LAB_TREE/tests/lab/previous" "$RELEASE_0_7" || lab_end
+RELEASED=$(readlink -f "${BUILD:-$LAB_TREE/build}/$RELEASE_0_7/build/swarmbox")
 export DOCKER_BUILDKIT=0
 
 # project NAME IMAGE
@@ -32,7 +32,7 @@ prune_engine() { d 1 container prune -f && d 1 image prune -af && "$LAB" image; 
 check "more editions" shop_publish base:{2..7}
 check "the engine has some" eval "d 1 pull -q $base:1 && d 1 pull -q $base:2 && d 1 pull -q $base:3"
 check "the registry is down" outage -I
-SWARMBOX=$RELEASED check "a swarm of the last release" sb 1 init
+SWARMBOX=$RELEASED check "a swarm of 0.7" sb 1 init
 project lost "$base:3"
 SWARMBOX=$RELEASED check "  with a stopped project" eval 'c up -d && c stop'
 project old "$base:1"
@@ -70,7 +70,7 @@ check "the project stops, and the engine is pruned" eval 'c stop && prune_engine
 check "  up brings it back" c up -d --wait
 check "another image replaces the container" sb 1 service update -q --update-monitor 1s --image "$base:4" old_app
 check "  and runs" is 4 c exec -T app sh -c 'echo $EDITION'
-cd ../lost && check "up pulls what the last release has lost in a prune" c up -d --wait
+cd ../lost && check "up pulls what 0.7 has lost in a prune" c up -d --wait
 check "  by its digest" is_pinned lost_app 3
 check "these projects end" sb 1 stack rm old lost new
 

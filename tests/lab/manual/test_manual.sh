@@ -20,7 +20,7 @@ lab_begin 4
 . "$LAB_TREE/tests/lab/team.sh"
 . "$LAB_TREE/tests/lab/manual/steps.sh"
 cd "$LAB_TMP" || exit 1
-SWARMBOX=$(version_new 0.8)
+SWARMBOX=$(version_new 0.9)
 pages=(docs/start.md docs/guides/remote.md docs/guides/password.md docs/guides/release.md
 	docs/guides/restore.md docs/guides/updates.md docs/guides/previews.md
 	docs/guides/postgres.md docs/guides/stack.md docs/guides/from-compose.md

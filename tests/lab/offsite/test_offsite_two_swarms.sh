@@ -1,17 +1,17 @@
 #!/bin/bash
 # Two swarms with one key and one bucket: a drill, its takeover, the way back, and a recovery from an
-# older run while the original lives. Then a swarm and its drill that the last release has made.
+# older run while the original lives. Then a swarm and its drill that 0.7 has made.
 # shellcheck source=tests/lab/lib.sh disable=SC2317
 . "$(dirname "$0")/../lib.sh"
 # shellcheck source=tests/lab/restic.sh
 . "$(dirname "$0")/../restic.sh"
 restic_find
-OLD=$(realpath -m "${BUILD:-$LAB_TREE/build}/$RELEASE/build/swarmbox")
-[ -x "$OLD" ] || check "the release builds" "$LAB_TREE/tests/lab/previous" "$RELEASE" || lab_end
+OLD=$(realpath -m "${BUILD:-$LAB_TREE/build}/$RELEASE_0_7/build/swarmbox")
+[ -x "$OLD" ] || check "0.7 builds" "$LAB_TREE/tests/lab/previous" "$RELEASE_0_7" || lab_end
 lab_begin 2
 cd "$LAB_TMP" || exit 1
 
-says_yes=1 # the release asks nothing, and lacks that option
+says_yes=1 # 0.7 asks nothing, and lacks that option
 old() { says_yes='' SWARMBOX=$OLD "$@"; }
 upgrade() { sb_kill "$1" && start "$1" && eventually 30 has "Level: $NEW_LEVEL" sb "$1" info; }
 turn_on() { (umask 077 && offsite_enable --schedule @yearly --keep last=2 >key); }
@@ -82,10 +82,10 @@ check "  of its last run" holds 1 third
 
 check "both hosts are wiped" eval 'host_clean 1 && host_clean 2 && restic_image 1 2'
 DESTINATION=$DESTINATION/old
-check "a swarm of the release" old sb 1 init --advertise-addr "$(address 1)"
+check "a swarm of 0.7" old sb 1 init --advertise-addr "$(address 1)"
 check "  saves" old turn_on
 check "  its state" eventually 120 offsite_is_idle
-check "a drill of the release" old recover --drill
+check "a drill of 0.7" old recover --drill
 check "  is upgraded" upgrade 2
 check "  and is still a drill" fails 'is a drill' sb 2 offsite enable
 check "  it may have a destination of its own" sb 2 offsite enable --credentials "$CREDENTIALS" "$DESTINATION-drill"

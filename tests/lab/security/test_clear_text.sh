@@ -11,9 +11,6 @@ LAB_IP=46 lab_begin 3
 
 OLD=${BUILD:-$LAB_TREE/build}/$RELEASE/build/swarmbox
 [ -x "$OLD" ] || check "the release builds" "$here/../previous" "$RELEASE" || lab_end
-check "a daemon of the last release is left" eval 'x 1 "$OLD" init && x 1 "$OLD" leave --force'
-check "  init refuses it" fails "older version, which would not encrypt" sb 1 init
-sb_kill 1
 
 check "a swarm with default settings" clear_text_swarm
 check "info says that it encrypts" has "Encryption: on" sb 1 info

@@ -206,5 +206,6 @@ fill_old_swarm() {
 	! since 3 || check "a project" fill_project
 	! since 5 || fill_level_4
 	! since 6 || fill_level_5
+	! since 7 || fill_level_6
 	check "what later releases do otherwise" fill_oddities
 }

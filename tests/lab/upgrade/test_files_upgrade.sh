@@ -3,8 +3,8 @@
 # right to mount, in a mount namespace of its own, and after the upgrade from 0.7.
 # shellcheck source=tests/lab/lib.sh disable=SC2317
 . "$(dirname "$0")/../lib.sh"
-OLD=$(realpath -m "${BUILD:-$LAB_TREE/build}/25d82f3d/build/swarmbox")
-[ -x "$OLD" ] || check "the release builds" "$LAB_TREE/tests/lab/previous" 25d82f3d || lab_end
+OLD=$(realpath -m "${BUILD:-$LAB_TREE/build}/$RELEASE_0_7/build/swarmbox")
+[ -x "$OLD" ] || check "0.7 builds" "$LAB_TREE/tests/lab/previous" "$RELEASE_0_7" || lab_end
 lab_begin 1
 cd "$LAB_TMP" || exit 1
 
@@ -105,7 +105,7 @@ for has_hidden in no yes; do
 	check "  has its files on the disk" has hello on_disk grep -r hello tasks
 	[ $has_hidden = no ] || check "  then one with a secret" old compose secret up -d
 	before=$(containers)
-	check "the upgrade" sb 1 upgrade "$SWARMBOX"
+	check "the upgrade" restart_in env
 	check "  the folder is in memory" eventually 10 is tmpfs file_system tasks
 	check "  with the files, their owners and their modes" eventually 10 is "$files" sources plain
 	check "  the disk has none" is "" on_disk ls -A tasks

@@ -1,11 +1,11 @@
 #!/bin/bash
-# An upgrade closes nothing of a project of the last release. Its next deploy does, and says so. The
+# An upgrade closes nothing of a project of 0.7. Its next deploy does, and says so. The
 # engine stays out of the firewall.
 # shellcheck disable=SC2016
 . "$(dirname "$0")/../lib.sh"
 . "$(dirname "$0")/../compose/restrictions.sh"
-OLD=$(realpath -m "${BUILD:-$LAB_TREE/build}/$RELEASE/build/swarmbox")
-[ -x "$OLD" ] || check "the release builds" "$LAB_TREE/tests/lab/previous" "$RELEASE" || lab_end
+OLD=$(realpath -m "${BUILD:-$LAB_TREE/build}/$RELEASE_0_7/build/swarmbox")
+[ -x "$OLD" ] || check "0.7 builds" "$LAB_TREE/tests/lab/previous" "$RELEASE_0_7" || lab_end
 LAB_IP=46 lab_begin 1 --iptables=false
 outside_begin
 
@@ -27,14 +27,11 @@ networks:
   near: {driver_opts: {com.docker.network.bridge.host_binding_ipv4: 127.0.0.1}}
 Y
 x 1 iptables -I INPUT -p tcp --dport 8004 -j DROP
-check "the last release" old sb 1 init --advertise-addr "$(v4 1):2377"
-check "  holds its level" old sb 1 swarm update --hold-level
+check "0.7" old sb 1 init --advertise-addr "$(v4 1):2377"
 check "  deploys" old deploy || lab_end
 check "  and leaves all open" eventually 10 is "open open open open open" states
 check "this version" eval 'sb_kill 1 && start 1 && eventually 20 sb 1 service ls'
-check "  refuses what level 6 would drop" fails 'needs level 7.*--hold-level=false' ours up -d
-check "the level rises" sb 1 swarm update --hold-level=false
-check "  to $NEW_LEVEL" eventually 20 has "\"SwarmboxLevel\":$NEW_LEVEL" \
+check "  raises the level to $NEW_LEVEL" eventually 20 has "\"SwarmboxLevel\":$NEW_LEVEL" \
 	x 1 curl -s --unix-socket /run/swarmbox/docker.sock http://swarm/swarm
 check "  and all stays open" always 3 is "open open open open open" states
 check "the next deploy" deploy

@@ -1,5 +1,5 @@
 #!/bin/bash
-# The way from a release before the last one: 0.6, or PREVIOUS_COMMIT. It fills a swarm of three managers
+# The way from a release before the last one: 0.7, or PREVIOUS_COMMIT. It fills a swarm of three managers
 # and two workers. This version is installed on the managers, and then on one worker. The other one is lost.
 # shellcheck disable=SC2016,SC2317 # the hosts' shells expand these, and check calls the functions
 here=$(cd "$(dirname "$0")" && pwd)
@@ -11,8 +11,8 @@ here=$(cd "$(dirname "$0")" && pwd)
 . "$here/../restic.sh"
 # shellcheck source=tests/lab/upgrade/old_swarm.sh
 . "$here/old_swarm.sh"
-COMMIT=${PREVIOUS_COMMIT:-6b0127b3}
-declare -A MINORS=([44a9554]=1 [7f8de1ea]=2 [47c62312]=3 [04788534]=4 [5f01a2f4]=5 [6b0127b3]=6)
+COMMIT=${PREVIOUS_COMMIT:-25d82f3d}
+declare -A MINORS=([44a9554]=1 [7f8de1ea]=2 [47c62312]=3 [04788534]=4 [5f01a2f4]=5 [6b0127b3]=6 [25d82f3d]=7)
 MINOR=${MINORS[$COMMIT]}
 # since N: the release is 0.N, or a later one.
 since() { [ "$MINOR" -ge "$1" ]; }
@@ -267,9 +267,11 @@ if since 6; then
 	check "up of a project with replicas and a built image replaces nothing" keeps_containers compose wiki up -d --wait
 	check "  and keeps the changed file" is "two edited home" wiki_files
 fi
+! since 7 || check "up of a project with needs replaces nothing" keeps_containers album_compose up -d --wait
 check_oddities
 check "the service that no node can run ends" sb 1 service rm options
 check "health has no warning" eventually 30 sb 1 health
+check "  and lists the labels that the swarm lacks" has '^notice .* lacks labels .*swarmbox.encryption' sb 1 health
 if since 4; then
 	check "all but one project ends" eval 'sb 1 service ls --format "{{.Name}}" | grep -v ^notes_ | xargs "$LAB" x 1 swarmbox service rm'
 	check "  its backups continue" offsite run
@@ -282,5 +284,9 @@ for name in backup key; do put 5 "$LAB_TMP/$name" "/root/$name"; done
 check "the backup restores" sb 5 restore --key-file /root/key /root/backup
 check "  as a swarm" sb 5 init --force-new-cluster --advertise-addr "$(address 5)"
 check "  whose level rises" eventually 30 is $NEW_LEVEL level 5
-check "  with all its objects" is "" lost 5 '(tasks|nodes) |volumes \S+ .(Holders|State|GroupTaskIDs|Backup.(Dumped|Omitted))'
+# This host forgets the volume that only a tool has used, and gives the path that is only read a new generation.
+id_of() { sed -nE "s,^volumes (\S+) \.Name \".*$1\"$,\1,p" "$LAB_TMP/inventory"; }
+album=
+! since 7 || album="|volumes ($(id_of album_keys) |$(id_of /srv/photos) .Generation)"
+check "  with all its objects" is "" lost 5 '(tasks|nodes) |volumes \S+ .(Holders|State|GroupTaskIDs|Backup.(Dumped|Omitted))'"$album"
 lab_end

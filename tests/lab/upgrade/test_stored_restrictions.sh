@@ -5,8 +5,8 @@
 # shellcheck source=tests/lab/restic.sh
 . "$LAB_TREE/tests/lab/restic.sh"
 restic_find
-OLD=$(realpath -m "${BUILD:-$LAB_TREE/build}/25d82f3d/build/swarmbox")
-[ -x "$OLD" ] || check "the release builds" "$LAB_TREE/tests/lab/previous" 25d82f3d || lab_end
+OLD=$(realpath -m "${BUILD:-$LAB_TREE/build}/$RELEASE_0_7/build/swarmbox")
+[ -x "$OLD" ] || check "0.7 builds" "$LAB_TREE/tests/lab/previous" "$RELEASE_0_7" || lab_end
 lab_begin 1
 cd "$LAB_TMP" || exit 1
 
@@ -49,7 +49,7 @@ check "  and a second release" old sb 1 compose up -d --wait
 check "  with data" old sb 1 service exec shop_web sh -c 'echo rows >/data/rows'
 check "  and saves it" old eval 'offsite_enable --schedule @yearly && eventually 120 offsite_is_idle'
 before=$(container)
-check "this version takes over" eval 'sb_kill 1 && start 1 && eventually 30 has "Level: 7" sb 1 info'
+check "this version takes over" eval 'sb_kill 1 && start 1 && eventually 30 has "Level: $NEW_LEVEL" sb 1 info'
 check "  and keeps the container" is "${before:?}" container
 
 check "the file is refused" fails 'compose.yaml:7:5: services.web: "isolation" restricts' sb 1 compose up -d

@@ -51,7 +51,6 @@ struct judge_machine {
 struct judge_world {
 	uint64_t now_us;
 	struct judge_machine machines[JUDGE_MACHINES];
-	int has_wholes; /* `upgrade` shows a level at which a deploy makes a project one set */
 	int lets_tasks_leave; /* `--volumes leave` */
 	uint64_t clock_jump_us; /* when the leader's clock last jumped; 0: never */
 	void *context;

@@ -55,7 +55,7 @@ struct spec {
 	uint64_t every_us, wait_us, age_max_us; /* by those, or by the labels of its project */
 	int is_fenced, gives_up_waiting;
 	const char *project; /* NULL: `compose up` has not made it */
-	int makes_whole; /* it was deployed at the level from which a project is one set */
+	int makes_whole; /* a deploy has made its project one set */
 	int stays_home; /* its project is a whole, and it neither spreads nor has a constraint */
 	int whole; /* equal for the services of a copied project; 0: its own labels decide */
 	int circle; /* equal for services that may share a copy: by party, project or neighbours */

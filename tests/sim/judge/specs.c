@@ -182,7 +182,7 @@ static void read_whole_spec(struct judge *j, struct spec *s, const struct json *
 	s->project = s->needs.len && !json_get(labels, "swarmbox.one-off") ?
 			     json_text(&j->arena, json_get(spec, "Labels"), PROJECT_LABEL) :
 			     NULL;
-	s->makes_whole |= j->world->has_wholes && (!old.name || s->replicas == old.replicas);
+	s->makes_whole |= !old.name || s->replicas == old.replicas;
 	s->folders = json_string(json_get(labels, "swarmbox.folders"));
 	s->mounts = json_get(container, "Mounts");
 	read_spec_mounts(j, s, json_get(container, "Mounts"));

@@ -146,7 +146,7 @@ TEST(an_entry_of_the_seventh_level_has_several_audit_records)
 	struct txn t;
 
 	txn_init(&t, 2000);
-	t.entry.level = TXN_AUDITS_LEVEL;
+	t.entry.level = 7;
 	for (uint32_t i = 0; i < STOPS; i++)
 		txn_add_audit(&t, &stops[i]);
 	CHECK_INT(txn_finish(&t, &entry), 0);

@@ -202,11 +202,7 @@ TEST(each_order_has_its_golden_bytes)
 		.id = "secret1", .data = "e3t9fQ==", .is_template = 1 });
 	ORDER("measure", .measure = TEXTS("task1", "task2"));
 	ORDER("count-requests", .count_requests = 1);
-	ORDER("node-holdings", .node = &(struct session_node){ .wants_holdings = 1 });
-	ORDER("node-options", .node = &(struct session_node){
-		.wants_holdings = 1, .wants_options = 1 });
 	ORDER("measure-volumes", .measure_volumes = 1);
-	ORDER("node-images", .node = &(struct session_node){ .lists_images = 1 });
 	ORDER("needed", .needed = &(struct session_needed){ 7, TEXTS("pushed-00", "pulled-11") });
 	ORDER("clone", .is_clone = 1);
 	ORDER("leave", .leave = 1);

@@ -523,7 +523,9 @@ static void check_netmap_records(const char *name)
 			buf_reset(&written);
 			netmap_with_kernel(built, 0, 1 + record.has_ipv6_rules, &written);
 		}
-		golden_compare("a record of the netmap", line, slice_trim(buf_slice(&written)));
+		golden_compare("a record of the netmap",
+			       golden_replace(&arena, line, "\"on\":", "\"node\":"),
+			       slice_trim(buf_slice(&written)));
 		for (uint32_t i = 0; i < record.port_count; i++)
 			ports += record.ports[i].published == 8080 && record.ports[i].backend_count;
 		routes += record.route_count;

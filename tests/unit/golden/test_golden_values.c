@@ -128,7 +128,7 @@ static void check_assignments(const char *folder)
 		model_encode(&w, &session_order_table, MODEL_BRIEF, &order);
 		buf_add_char(&again, '\n');
 	}
-	golden_compare("the stored assignments", buf_slice(&text), buf_slice(&again));
+	golden_compare_assignments(&arena, buf_slice(&text), buf_slice(&again));
 	CHECK(strings_have(&assigned, "web"));
 	CHECK(strings_have(&assigned, "shop"));
 	CHECK(strings_have(&assigned, "bm90IGEgcmVhbCBwYXNzd29yZA==")); /* not a real password */

@@ -91,33 +91,6 @@ static int commit_object(struct state *s, enum object_kind kind, const void *obj
 	return err;
 }
 
-TEST(a_change_above_the_swarms_level_is_refused_until_that_rises)
-{
-	struct task task = { .meta.id = "task", .service_id = "service", .status.awaited = "x" };
-	struct state s;
-
-	state_init(&s);
-	CHECK_INT(commit_object(&s, OBJECT_TASK, &task, 1), ERR_UNSUPPORTED);
-	CHECK_INT(commit_object(&s, OBJECT_CLUSTER, &(struct cluster){ .meta.id = "c", .level = 7 },
-				1),
-		  0);
-	CHECK_INT(commit_object(&s, OBJECT_TASK, &task, 1), 0);
-	state_done(&s);
-}
-
-TEST(an_object_that_was_stored_above_the_level_can_still_be_changed)
-{
-	struct task task = { .meta.id = "task", .service_id = "service", .status.awaited = "x" };
-	struct state s;
-
-	state_init(&s);
-	CHECK_INT(commit_object(&s, OBJECT_TASK, &task, 0), 0);
-	task.meta.version = s.applied;
-	task.desired_state = TASK_SHUTDOWN;
-	CHECK_INT(commit_object(&s, OBJECT_TASK, &task, 1), 0);
-	state_done(&s);
-}
-
 TEST(a_nodes_own_level_can_be_stored_at_any_level)
 {
 	struct node n = { .meta.id = "node", .description = { .level = 9, .is_on_trial = 1 } };
@@ -196,7 +169,7 @@ TEST(a_state_that_a_migration_has_begun_to_change_is_closed_to_its_old_release)
 	CHECK_INT(state_data_level(&s), 2);
 	CHECK_INT(commit_object(&s, OBJECT_NODE, &(struct node){ .meta.id = "node" }, 1), 0);
 	CHECK_INT(state_save(&s, &(struct sink){ keep_saved, &text }), 0);
-	CHECK(slice_has_prefix(buf_slice(&text), "{\"Format\":3,\"Level\":6,"));
+	CHECK(slice_has_prefix(buf_slice(&text), "{\"Format\":3,\"Level\":7,"));
 	CHECK_INT(state_load(&loaded, buf_slice(&text), NULL), 0);
 	CHECK_INT(state_level(&loaded), 2);
 	CHECK_INT(state_data_level(&loaded), LEVEL_OLDEST);

@@ -35,7 +35,7 @@ TEST(the_golden_assignments_decode_and_encode_to_the_same_bytes)
 		model_encode(&w, &session_order_table, MODEL_BRIEF, &order);
 		buf_add_char(&again, '\n');
 	}
-	golden_compare("the stored assignments", golden, buf_slice(&again));
+	golden_compare_assignments(&s->arena, golden, buf_slice(&again));
 	CHECK(strstr(golden.data, "bXkta2V5")); /* the secret */
 	buf_done(&again);
 	scenario_free(s);

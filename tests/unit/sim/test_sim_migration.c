@@ -38,10 +38,13 @@ static void migrate_with_faults(int seed, uint32_t *faults)
 	(void)scenario_do(s, "host3 starts");
 	events = scenario_do(s, "after 60 s");
 	*faults += count_word(events, "a leader fails");
-	CHECK(strstr(events, "the swarm rises to level 7") != NULL);
+	CHECK(strstr(events, "the swarm rises to level 8") != NULL);
 	CHECK(!strstr(events, " runs ") && !strstr(events, " ends "));
 	CHECK_STR(scenario_do(s, "host1$ swarmbox volume ls"), volumes);
-	CHECK(strstr(scenario_do(s, "host1$ swarmbox health"), "All is well") != NULL);
+	const char *health = scenario_do(s, "host1$ swarmbox health");
+
+	CHECK(strstr(health, "notice    this swarm lacks labels") != NULL);
+	CHECK_INT(count_word(health, "\n"), 1);
 	trio_end(s);
 }
 

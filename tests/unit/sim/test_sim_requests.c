@@ -96,9 +96,9 @@ static void check_wishes_of(int services)
 
 	write_counted_project(s, "shop", services, FEW);
 	count_command(s, "compose up -d");
-	CHECK_INT(count_other_requests(count_command(s, "compose stop")), 7);
-	CHECK_INT(count_other_requests(count_command(s, "compose start")), 7);
-	CHECK_INT(count_other_requests(count_command(s, "compose restart")), 7);
+	CHECK_INT(count_other_requests(count_command(s, "compose stop")), 6);
+	CHECK_INT(count_other_requests(count_command(s, "compose start")), 6);
+	CHECK_INT(count_other_requests(count_command(s, "compose restart")), 6);
 	const struct cost down = count_command(s, "compose down");
 
 	CHECK_INT(count_in_text(down.trips, "POST "), 3); /* stop, the services, the network */

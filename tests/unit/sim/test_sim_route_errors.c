@@ -182,19 +182,3 @@ TEST(a_thousand_failing_routes_give_one_warning_for_each_service)
 	CHECK(await_health_text(s, "All is well", 25) > 0);
 	scenario_free(s);
 }
-
-TEST(a_node_of_the_release_before_gets_no_order_to_watch)
-{
-	struct scenario *s = scenario_new(0);
-
-	scenario_do(s, "all hosts have level 6");
-	scenario_do(s, "a swarm of 1 manager and 2 workers");
-	scenario_do(s, "host1$ swarmbox upgrade --node host1 amd64/2");
-	scenario_do(s, "host1$ swarmbox service create -q --name web "
-		       "-l swarmbox.http.host=shop.test -l swarmbox.http.port=80 app0");
-	scenario_do(s, "host1 gets 60 requests a minute for web with 100 percent errors");
-	CHECK(await_health_text(s, "warning   the route shop.test", 130) > 0);
-	CHECK(strstr(scenario_do(s, "the messages about answers are counted"), ", 1 orders") !=
-	      nullptr);
-	scenario_free(s);
-}

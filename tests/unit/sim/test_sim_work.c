@@ -179,7 +179,7 @@ static void check_whole_health(struct scenario *s, const char *host, const char 
 		CHECK_INT(count_occurrences(answer,
 					    arena_printf(&s->arena, "service p%d_s1 runs", i)),
 			  1);
-	CHECK_INT(count_occurrences(answer, "}],\"level\":7,\"status\":\"critical\",\"summary\":"
+	CHECK_INT(count_occurrences(answer, "}],\"level\":8,\"status\":\"critical\",\"summary\":"
 					    "\"2 nodes, 450 services\""),
 		  1);
 }

@@ -435,22 +435,6 @@ TEST(remove_names_a_host_that_does_not_answer)
 	cli_fake_done(&fake);
 }
 
-TEST(remove_waits_for_the_own_engine_of_an_older_manager)
-{
-	static const struct fake_answer answers[] = {
-		TASK_IS_FORGOTTEN(404),
-		{ .request = "GET /containers/json", .status = 200, .body = CONTAINER_OF("t"),
-		  .once = 1 },
-		{ .request = "GET /containers/json", .status = 200, .body = "[]" },
-		{ .request = NULL },
-	};
-
-	run_stack(answers, NULL, "rm s");
-	CHECK_INT(fake.status, 0);
-	CHECK_INT(fake.waits, 1);
-	cli_fake_done(&fake);
-}
-
 #define LABELLED_CONTAINER(id) \
 	"[{\"Id\":\"" id "\",\"Labels\":{\"com.docker.swarm.task.id\":\"t\"}}]"
 

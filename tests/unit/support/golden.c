@@ -78,6 +78,24 @@ void golden_compare(const char *what, struct slice golden, struct slice today)
 	CHECK(slice_equal(golden, today));
 }
 
+struct slice golden_replace(struct arena *a, struct slice text, const char *old, const char *now)
+{
+	const char *done = "", *rest = arena_str(a, text);
+
+	for (const char *at = strstr(rest, old); at; at = strstr(rest, old)) {
+		done = arena_printf(a, "%s%.*s%s", done, (int)(at - rest), rest, now);
+		rest = at + strlen(old);
+	}
+	return slice_of(arena_printf(a, "%s%s", done, rest));
+}
+
+void golden_compare_assignments(struct arena *a, struct slice golden, struct slice today)
+{
+	static const char dropped[] = ",\"LendsImages\":true,\"WantsHoldings\":true";
+
+	golden_compare("the stored assignments", golden_replace(a, golden, dropped, ""), today);
+}
+
 struct slice golden_check(const char *name, struct slice bytes)
 {
 	struct slice golden = golden_keep(name, bytes);

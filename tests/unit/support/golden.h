@@ -18,6 +18,11 @@ struct slice golden_read_path(const char *path);
 struct slice golden_keep(const char *name, struct slice bytes);
 /* Fails, and says what to do, unless today's bytes equal the golden ones. what: for the message. */
 void golden_compare(const char *what, struct slice golden, struct slice today);
+/* Returns the text with each `old` replaced by `now`, in a: for a member that today's code only
+ * reads. */
+struct slice golden_replace(struct arena *a, struct slice text, const char *old, const char *now);
+/* As golden_compare, for an autonomous node's orders. Those of a release have two more members. */
+void golden_compare_assignments(struct arena *a, struct slice golden, struct slice today);
 /* Compares the bytes with the result of golden_keep, and returns that. */
 struct slice golden_check(const char *name, struct slice bytes);
 

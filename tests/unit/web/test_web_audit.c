@@ -8,7 +8,7 @@
 #include "unit.h"
 
 #define HASH(digit) "00000000000000000000000000000000000000000000000000000000000000" digit digit
-#define ANN	    "via=user&author=ann%40h1"
+#define ANN	    "via=user&author=ann%40h1&client-level=8"
 #define ON_WORKERS  "deploy: {placement: {constraints: [node.role==worker]}}"
 #define IN_PLACE \
 	"\"TaskTemplate\":{\"Placement\":{\"Constraints\":[\"node.role==worker\"]}," \

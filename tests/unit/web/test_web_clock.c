@@ -16,11 +16,10 @@
 static struct scenario *s;
 static int status, managers;
 
-static void begin_swarm(int count, int level)
+static void begin_swarm(int count)
 {
 	s = scenario_new(0);
 	managers = count;
-	scenario_do(s, arena_printf(&s->arena, "all hosts have level %d", level));
 	scenario_do(s, count == 1 ? "a swarm of 1 manager" : "a swarm of 3 managers");
 }
 
@@ -81,7 +80,7 @@ static int ends_after(const char *hash, int seconds)
 
 TEST(a_token_outlasts_a_clock_that_was_beyond_its_end)
 {
-	begin_swarm(3, LEVEL_OWN);
+	begin_swarm(3);
 	make_login(TOKEN("1", DAY_TEXT));
 	set_clock("host1", "960 hours ahead");
 	CHECK_INT(judge_login(HASH("1")), 0);
@@ -94,7 +93,7 @@ TEST(a_token_outlasts_a_clock_that_was_beyond_its_end)
 
 TEST(a_token_that_is_made_after_a_jump_ends_on_time_despite_the_next_jump)
 {
-	begin_swarm(3, LEVEL_OWN);
+	begin_swarm(3);
 	jump_and_return("960 hours ahead");
 	make_login(TOKEN("1", MINUTE_TEXT));
 	jump_and_return("1680 hours ahead");
@@ -104,25 +103,22 @@ TEST(a_token_that_is_made_after_a_jump_ends_on_time_despite_the_next_jump)
 
 TEST(tokens_links_and_sessions_that_are_made_during_a_jump_end_on_time)
 {
-	for (int level = LEADER_CLOCK_LEVEL - 1; level <= LEADER_CLOCK_LEVEL; level++) {
-		begin_swarm(3, level);
-		set_clock("host1", "960 hours ahead");
-		make_login(TOKEN("1", MINUTE_TEXT));
-		make_login("{\"Name\":\"ann\",\"Hash\":\"" HASH("2") "\"}");
-		make_login(
-			"{\"Name\":\"bob\",\"Lifetime\":120000000000,\"Hash\":\"" HASH("3") "\"}");
-		ask_last_host("POST", "/swarm/logins/" HASH("3") "?session=" HASH("4"), "");
-		set_clock("host1", "0 hours ahead");
-		CHECK(ends_after(HASH("1"), 60));
-		CHECK(ends_after(HASH("4"), 50));
-		CHECK(ends_after(HASH("2"), 170));
-		scenario_free(s);
-	}
+	begin_swarm(3);
+	set_clock("host1", "960 hours ahead");
+	make_login(TOKEN("1", MINUTE_TEXT));
+	make_login("{\"Name\":\"ann\",\"Hash\":\"" HASH("2") "\"}");
+	make_login("{\"Name\":\"bob\",\"Lifetime\":120000000000,\"Hash\":\"" HASH("3") "\"}");
+	ask_last_host("POST", "/swarm/logins/" HASH("3") "?session=" HASH("4"), "");
+	set_clock("host1", "0 hours ahead");
+	CHECK(ends_after(HASH("1"), 60));
+	CHECK(ends_after(HASH("4"), 50));
+	CHECK(ends_after(HASH("2"), 170));
+	scenario_free(s);
 }
 
 TEST(a_token_of_a_short_jump_ends_on_time_after_the_clock_has_passed_its_making)
 {
-	begin_swarm(3, LEVEL_OWN);
+	begin_swarm(3);
 	set_clock("host1", "30 s ahead");
 	make_login(TOKEN("1", MINUTE_TEXT));
 	set_clock("host1", "0 s ahead");
@@ -132,7 +128,7 @@ TEST(a_token_of_a_short_jump_ends_on_time_after_the_clock_has_passed_its_making)
 
 TEST(a_token_of_a_jump_gains_no_time_while_its_manager_is_away)
 {
-	begin_swarm(1, LEVEL_OWN);
+	begin_swarm(1);
 	set_clock("host1", "960 hours ahead");
 	make_login(TOKEN("1", "120000000000"));
 	set_clock("host1", "0 hours ahead");
@@ -144,7 +140,7 @@ TEST(a_token_of_a_jump_gains_no_time_while_its_manager_is_away)
 
 TEST(a_new_leader_ends_on_time_what_a_leader_with_a_wrong_clock_has_made)
 {
-	begin_swarm(3, LEVEL_OWN);
+	begin_swarm(3);
 	set_clock("host1", "960 hours ahead");
 	make_login(TOKEN("1", MINUTE_TEXT));
 	scenario_do(s, "host1 is cut off");
@@ -156,7 +152,7 @@ TEST(a_new_leader_ends_on_time_what_a_leader_with_a_wrong_clock_has_made)
 
 TEST(the_clocks_of_followers_do_not_count)
 {
-	begin_swarm(3, LEVEL_OWN);
+	begin_swarm(3);
 	make_login(TOKEN("1", MINUTE_TEXT));
 	set_clock("host2", "960 hours ahead");
 	set_clock("host3", "24 hours behind");
@@ -169,7 +165,7 @@ TEST(a_token_ends_on_time_after_a_clock_that_was_behind)
 	static const char *const shifts[] = { "24 hours behind", "490896 hours behind" };
 
 	for (int i = 0; i < 2; i++) {
-		begin_swarm(3, LEVEL_OWN);
+		begin_swarm(3);
 		make_login(TOKEN("1", MINUTE_TEXT));
 		set_clock("host1", shifts[i]);
 		CHECK_INT(judge_login(HASH("1")), 1);
@@ -183,7 +179,7 @@ TEST(a_token_ends_on_time_after_a_clock_that_was_behind)
 
 TEST(expired_tokens_give_their_places_to_new_ones)
 {
-	begin_swarm(1, LEVEL_OWN);
+	begin_swarm(1);
 	for (int i = 0; i <= WEB_LOGINS_MAX; i++) {
 		if (i == WEB_LOGINS_MAX)
 			scenario_do(s, "after 61 s");

@@ -49,7 +49,7 @@ static void begin_two_stacks(void)
 	scenario_do(s, "host1$ swarmbox offsite enable -q --schedule @yearly /mnt/other_disk");
 	scenario_do(s, "after 20 s");
 	scenario_do(s, "host1$ swarmbox offsite run");
-	ask_as_root("POST", "/swarm/logins?via=user&author=ann%40h1",
+	ask_as_root("POST", "/swarm/logins?via=user&client-level=8&author=ann%40h1",
 		    "{\"Name\":\"bob\",\"Role\":\"operator\",\"Stacks\":[\"shop\"],"
 		    "\"Lifetime\":172800000000000,\"Hash\":\"" LINK "\"}");
 	ask_as_root("POST",
@@ -261,9 +261,9 @@ TEST(revoking_finds_a_person_under_either_spelling)
 {
 	s = trio_new();
 	for (int i = 0; i < 2; i++) {
-		ask_as_root("POST", "/swarm/logins?via=user&author=root%40h1",
+		ask_as_root("POST", "/swarm/logins?via=user&client-level=8&author=root%40h1",
 			    "{\"Name\":\"dev_one\",\"Role\":\"operator\",\"Hash\":\"" LINK "\"}");
-		ask_as_root("POST", "/swarm/logins?via=user&author=dev.one%40h1",
+		ask_as_root("POST", "/swarm/logins?via=user&client-level=8&author=dev.one%40h1",
 			    arena_printf(
 				    &s->arena,
 				    "{\"Name\":\"guest\",\"Role\":\"operator\",\"Hash\":\"%064d\"}",

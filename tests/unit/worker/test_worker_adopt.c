@@ -620,12 +620,10 @@ TEST(a_gap_asks_for_everything)
 	fake_done(&f);
 }
 
-TEST(logs_in_whole_lines)
+TEST(a_log_needs_a_flow_and_a_container)
 {
 	struct session_logs logs = { .id = 5, .task_id = "t1", .stdout_too = 1, .follow = 1 };
 	struct session_order order = { .logs = &logs };
-	static const char frames[] = "\1\0\0\0\0\0\0\4T a\n"
-		"\2\0\0\0\0\0\0\6T err\n\1\0\0\0\0\0\0\3T b";
 
 	fake_init(&f);
 	fake_task(&f, "t1", TASK_RUNNING);
@@ -633,15 +631,13 @@ TEST(logs_in_whole_lines)
 	fake_complete(&f);
 	fake_run(&f, 500);
 	fake_message(&f, &order);
+	CHECK_INT(f.call_count, 0);
+	CHECK_STR(f.log_err, "the leader is too old for that node: upgrade the managers");
+	logs.flow = 5;
+	fake_message(&f, &order);
 	CHECK_INT(f.call_count, 1);
 	CHECK(strstr(f.calls[0].target, "/logs?stdout=1&stderr=0&follow=1&timestamps=1&tail=all"));
-	for (size_t i = 0; i + 1 < sizeof(frames); i++)
-		fake_data(&f, f.calls[0].id, frames + i, 1);
-	CHECK_STR(f.logged, "T a\nT err\n");
-	fake_run(&f, 10);
-	CHECK_STR(f.logged, "T a\nT err\nT b");
-	CHECK_INT(f.log_ended, 1);
-	CHECK_STR(f.log_err, "");
+	logs.id = 6;
 	logs.task_id = "none";
 	fake_message(&f, &order);
 	CHECK_STR(f.log_err, "the task has no container");
@@ -650,7 +646,8 @@ TEST(logs_in_whole_lines)
 
 TEST(a_log_that_fails_during_its_removal_is_only_gone)
 {
-	struct session_logs logs = { .id = 5, .task_id = "t1", .stdout_too = 1 };
+	struct session_logs logs = { .id = 5, .flow = 5, .credit = 1, .task_id = "t1",
+				     .stdout_too = 1 };
 	static const char error[] = "\3\0\0\0\0\0\0\7no file";
 
 	for (int is_removed = 0; is_removed < 2; is_removed++) {

@@ -48,11 +48,11 @@ TEST(orders_of_an_older_swarm_change_nothing_and_the_step_is_logged_once)
 	fake_done(&f);
 }
 
-TEST(a_transfer_shows_a_swarm_of_level_5)
+TEST(a_transfer_shows_a_swarm_of_level_6)
 {
 	begin_second_session();
 	fake_text(&f, NODE_OF_LEVEL_5);
-	fake_text(&f, "{\"Assign\":{\"Complete\":true," TRANSFERS(5) "}}");
+	fake_text(&f, "{\"Assign\":{\"Complete\":true," TRANSFERS(6) "}}");
 	fake_run(&f, 10000);
 	CHECK_INT(f.errors, 1);
 	CHECK_INT(fake_count(&f, "running"), 1);
@@ -67,7 +67,7 @@ TEST(a_leader_that_learns_of_the_nodes_upgrade_is_asked_again_without_a_warning)
 	fake_text(&f, "{\"Assign\":{\"Complete\":true," TRANSFERS(4) "}}");
 	fake_text(&f, NODE_OF_LEVEL_5);
 	CHECK_INT(f.resyncs, 0);
-	fake_text(&f, "{\"Assign\":{\"AppliesTo\":1," TRANSFERS(6) "}}");
+	fake_text(&f, "{\"Assign\":{\"AppliesTo\":1," TRANSFERS(7) "}}");
 	CHECK_INT(f.resyncs, 1);
 	CHECK(!worker_has_older_swarm(f.worker));
 	fake_run(&f, 10000);

@@ -11,14 +11,8 @@ void copy_steps_check(struct copy_job *copy)
 {
 	const struct transfer *x = copy->job->order.what;
 
-	for (uint32_t i = 0; i < x->volumes.count; i++) {
+	for (uint32_t i = 0; i < x->volumes.count; i++)
 		marks_require(copy->volumes, x->volumes.items[i], &copy->volumes->items[i]);
-		if (copy->volumes->items[i].is_file && x->level < VOLUME_FILE_LEVEL)
-			job_fail(ERR_UNSUPPORTED,
-				 "%s is a single file: first upgrade the managers and the other "
-				 "node",
-				 x->volumes.items[i]);
-	}
 }
 
 void copy_steps_advance(struct copy_job *copy)

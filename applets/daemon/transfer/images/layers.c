@@ -35,7 +35,7 @@ enum {
 	WORKER_MB_S = 30,	/* and to send each MB */
 };
 
-/* To a sender of 0.7, 1 would mean that it must compress nothing. */
+/* These numbers are sent. */
 enum layer_choice { LAYER_STAYS, LAYER_TRAVELS = 2 };
 
 static uint64_t receive_number(struct peer_connection *peer)

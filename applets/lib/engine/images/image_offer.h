@@ -22,7 +22,6 @@ enum image_offer_step {
 	IMAGE_OFFER_NEW,
 	IMAGE_OFFER_LOADED, /* the engine has taken the archive */
 	IMAGE_OFFER_REFUSED,
-	/* 0.6 asks for an image's origin with the next number, and goes on after a refusal. */
 };
 
 enum {

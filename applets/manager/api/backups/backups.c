@@ -442,7 +442,6 @@ static struct offsite_restore_answer describe_plan(struct call *c, const struct 
 {
 	return (struct offsite_restore_answer){
 		.repository = chosen->repository->name,
-		.knows_from = 1,
 		.state = chosen->state,
 		.notes = restore_notes_list(c->turn->arena, c->turn->state, q, chosen),
 	};
@@ -511,8 +510,7 @@ enum api_outcome backups_bring_back(struct call *c)
 	const struct strings *questions = chosen.shared.count ? &chosen.shared : &chosen.risks;
 
 	if (questions->count && !http_query_bool(c->query, "yes"))
-		return fail(c, 409, "%s; that needs a yes: add --yes, with swarmbox 0.8 or later",
-			    questions->items[0]);
+		return fail(c, 409, "%s; that needs a yes: add --yes", questions->items[0]);
 	name_audit_object(c, chosen.repository->name);
 	chosen.repository->restore_at = c->turn->wall_ns;
 	txn_put(c->turn->txn, OBJECT_REPOSITORY, chosen.repository);

@@ -2,7 +2,6 @@
 #include "applets/manager/api/services/deploy_routes.h"
 #include "applets/manager/api/services/route_faults.h"
 #include "applets/manager/api/warnings.h"
-#include "applets/manager/migrate/from_level_6.h"
 #include "applets/manager/network/allocate.h"
 #include "applets/manager/pass/confinement.h"
 #include "applets/manager/state/auth_server.h"
@@ -397,15 +396,9 @@ void deploy_routes_choose_traefik(struct call *c, struct cluster_spec *swarm)
 	struct arena *a = c->turn->arena;
 	struct strings notes = { 0 };
 
-	/* The command of 0.7 says "follow" by removing the label. But so does any client that
-	 * replaces all labels, and that must open nothing. */
-	if (stored && *stored && !routing_has_traefik_choice(swarm)) {
+	/* A client that replaces all labels must not undo the choice by omission. */
+	if (stored && *stored && !routing_has_traefik_choice(swarm))
 		swarm->labels = labels_with(a, &swarm->labels, TRAEFIK_LABELS_LABEL, stored);
-		if (!routing_follows_traefik(state))
-			warnings_add(
-				c, "the label " TRAEFIK_LABELS_LABEL " stays \"ignore\": to "
-				   "change that, set it to \"follow\", as the command of 0.8 does");
-	}
 	if (routing_follows_traefik(state) ||
 	    settings_of_swarm(swarm).traefik_labels != TRAEFIK_LABELS_FOLLOW)
 		return;
@@ -559,7 +552,7 @@ static void warn_of_confining(struct call *c, const struct service *before,
 
 static void confine_service(struct call *c, const struct service *stored, struct service *service)
 {
-	if (service->is_confined || state_level(c->turn->state) < CONFINEMENT_LEVEL)
+	if (service->is_confined)
 		return;
 	if (stored && deploy_routes_is_only_scaled(&stored->spec, &service->spec))
 		return;
@@ -589,13 +582,13 @@ void deploy_routes_of_service(struct call *c, const struct service *stored, stru
 		service->excused_ports = deploy_routes_excused_ports(c, NULL, &service->spec);
 	confine_service(c, stored, service);
 	service->may_reverse_copies = settings_of_service(&service->spec).copy_every_ns != 0;
-	int concerns_routers = has_traefik || from_level_6_may_be_traefik(&service->spec);
+	int concerns_routers = has_traefik || labelled_runs_traefik(&service->spec);
 
 	if ((!concerns_routers && !labelled_has_routes(&service->spec) &&
 	     !service->endpoint.ports.count) ||
 	    (stored && deploy_routes_is_only_scaled(&stored->spec, &service->spec)))
 		return;
-	if (concerns_routers)
+	if (has_traefik)
 		service->has_new_nodes = 1;
 	service->has_joined_labels |= labelled_needs_joining(&service->spec);
 	service->has_near_auth = auth_server_is_near(c->turn->arena, state, &service->spec);

@@ -98,9 +98,6 @@ static enum api_outcome store_for_job(struct call *c, const struct service *stor
 	struct job_status run = { stored->job_status->iteration + 1, c->turn->wall_ns };
 	struct service job = *stored;
 
-	if (state_level(c->turn->state) < JOB_DESIRED_STATE_LEVEL)
-		return fail(c, 409, "cannot %s the job %s below level %d: upgrade all managers",
-			    desired_action_names[kind], job.spec.name, JOB_DESIRED_STATE_LEVEL);
 	if (read_desired_state(c, kind, &job) < 0)
 		return API_REPLIED;
 	if (kind != DESIRED_START && job.wish->timeout)
@@ -187,9 +184,6 @@ static int check_several_services(struct call *c, const struct json *names)
 {
 	if (c->before)
 		fail(c, 400, "a batch cannot contain this request");
-	else if (state_level(c->turn->state) < DESIRED_STATES_AT_ONCE_LEVEL)
-		fail(c, 409, "below level %d, name one service in the path: upgrade all managers",
-		     DESIRED_STATES_AT_ONCE_LEVEL);
 	else if (json_type(names) != JSON_ARRAY || !json_count(names) ||
 		 json_count(names) > DESIRED_STATES_AT_ONCE_MAX)
 		fail(c, 400, INVALID_ARGUMENT "Services: give 1 to %d names",
@@ -238,7 +232,6 @@ static enum api_outcome store_desired_state(struct call *c, enum desired_action 
 	const struct deed blank = c->deed;
 	const struct json *root;
 
-	static_assert((int)DESIRED_STATES_AT_ONCE_LEVEL >= (int)TXN_AUDITS_LEVEL);
 	if (c->ref)
 		return store_for_service(c, kind);
 	if (read_body(c, &root) < 0 || check_several_services(c, json_get(root, "Services")) < 0)

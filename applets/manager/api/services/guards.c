@@ -17,7 +17,8 @@ static bool restores_service(const struct call *c)
 	return !c->ref && has_started && has_login;
 }
 
-bool guards_is_way_back(const struct call *c)
+/* Returns true if the request is a stack's rollback or a restore: no rule about routes stops it. */
+static bool is_way_back(const struct call *c)
 {
 	return c->turn->rollback || restores_service(c);
 }
@@ -47,7 +48,7 @@ int guards_check(struct call *c, const struct service *stored, const struct serv
 		return 0;
 	const char *why = find_void_guard(c->turn->arena, spec);
 
-	if (!why || guards_is_way_back(c))
+	if (!why || is_way_back(c))
 		return 0;
 	if (stored && slice_is(slice_of(find_void_guard(c->turn->arena, &stored->spec)), why))
 		return 0;

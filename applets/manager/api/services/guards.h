@@ -9,8 +9,6 @@
 #define SB_APPLETS_MANAGER_API_SERVICES_GUARDS_H
 #include "applets/manager/api/private.h"
 
-/* Returns true if the request is a stack's rollback or a restore: no rule about routes stops it. */
-bool guards_is_way_back(const struct call *c);
 /* Returns 0, or -1 after replying with an error. stored: NULL for a new service. */
 int guards_check(struct call *c, const struct service *stored, const struct service_spec *spec);
 #endif

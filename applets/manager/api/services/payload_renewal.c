@@ -3,8 +3,6 @@
 #include "applets/manager/orchestrate/orchestrator.h"
 #include "applets/lib/model/condition.h"
 
-enum { RENEWAL_LEVEL = 7 }; /* an older node writes a task's files only once */
-
 struct renewal {
 	const struct state *state;
 	struct arena *arena;
@@ -67,10 +65,6 @@ static int is_slots_task(const struct task *t)
 
 static int can_get_files(const struct renewal *r, const struct task *t)
 {
-	const struct node *n = t->node_id ? state_node(r->state, t->node_id) : NULL;
-
-	if (n && node_level(n) < RENEWAL_LEVEL)
-		return 0;
 	/* A start leaves a running container alone. */
 	if (r->kind == DESIRED_START)
 		return in_place_is_at_rest(t) || condition_of_task(t) == SLOT_HALTED;

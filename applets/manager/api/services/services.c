@@ -3,7 +3,6 @@
 #include "applets/manager/api/services/deploy_routes.h"
 #include "applets/manager/api/services/guards.h"
 #include "applets/manager/api/services/job_outcome.h"
-#include "applets/manager/api/services/legacy.h"
 #include "applets/manager/api/private.h"
 #include "applets/manager/api/audit.h"
 #include "applets/manager/api/volumes/placement.h"
@@ -239,8 +238,7 @@ enum api_outcome service_create(struct call *c)
 	if (service_endpoint(c, NULL, &service.spec, &service.endpoint) < 0 ||
 	    check_volumes(c, &service, 1) < 0 || check_group(c, &service) < 0)
 		return API_REPLIED;
-	if (legacy_check_routes(c, NULL, &service.spec) < 0 ||
-	    guards_check(c, NULL, &service.spec) < 0)
+	if (guards_check(c, NULL, &service.spec) < 0)
 		return API_REPLIED;
 	service.job_status = service_next_run(c, NULL, &service.spec);
 	deploy_routes_of_service(c, NULL, &service);
@@ -476,8 +474,7 @@ enum api_outcome service_update(struct call *c)
 	if (check_volumes(c, &service, !rollback) < 0 || read_start_order(c, &service) < 0 ||
 	    read_registry_auth(c, &service.registry_auth) < 0 || check_group(c, &service) < 0)
 		return API_REPLIED;
-	if (!rollback &&
-	    (legacy_check_routes(c, stored, &spec) < 0 || guards_check(c, stored, &spec) < 0))
+	if (!rollback && guards_check(c, stored, &spec) < 0)
 		return API_REPLIED;
 	if (http_query_bool(c->query, "rerun") &&
 	    desired_container_read(c, DESIRED_START, &service) < 0)

@@ -22,7 +22,7 @@ enum {
 	STREAMS_MAX = 96,	/* simultaneous streams: each needs connections to engines */
 	PARTS_MAX = 500,	/* tasks in one stream: starting it sends an order for each within
 				 * one step */
-	/* Bytes that wait for a client, if a node of level 6 sends its log without credit. */
+	/* Bytes that wait for a client. This limits the text that nodes send without credit. */
 	UNPACED_MAX = 32 << 20,
 };
 
@@ -264,7 +264,7 @@ static const char *take_log_text(struct part *p, const struct session_log *log)
 	int err;
 
 	if (log_flow_waiting_bytes(&p->stream->flow) > UNPACED_MAX)
-		return "that node's version sends it faster than it is read; upgrade the node";
+		return "that node sends more than it may";
 	buf_init(&text, SESSION_REPORT_MAX);
 	err = base64_decode(slice_of(log->data), &text);
 	if (err == 0)

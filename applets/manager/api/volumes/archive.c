@@ -50,10 +50,6 @@ static int check_archive_node(struct call *c, const struct volume *v, const char
 		host = node_id;
 	if (persistent_is_tie(c->ref))
 		fail(c, 400, "%s only keeps tasks on its host: they store no data there", c->ref);
-	else if (n && volume_is_file(v) &&
-		 node_query_level(c->turn->state, node_id) < VOLUME_FILE_LEVEL)
-		fail(c, 409, "%s is a single file: first upgrade the managers and %s", c->ref,
-		     host);
 	else if (h && h->is_shared)
 		fail(c, 400, "volume %s has a device or a driver: use the tools of that storage",
 		     c->ref);

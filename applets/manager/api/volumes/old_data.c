@@ -140,9 +140,6 @@ static enum old_data_safety judge_report(const struct site *x, bool is_own,
 	/* The report is about other data than the holder has now. */
 	if (is_own && found->generation != x->holder->generation)
 		return OLD_DATA_UNKNOWN;
-	/* The node's present release is too old for such a report. */
-	if (node_level(state_node(x->state, x->holder->node_id)) < SESSION_CONTENTS_LEVEL)
-		return OLD_DATA_UNKNOWN;
 	if (!is_continued(x, found->generation))
 		return OLD_DATA_UNMERGED;
 	/* Someone has written there after the swarm's last copy. */

@@ -112,10 +112,6 @@ enum api_outcome project_move_answer(struct call *c, const struct project_move_r
 
 	if (request->cancels)
 		return cancel_move(c, name, data);
-	if (state_level(s) < PROJECTS_MOVE_LEVEL)
-		return fail(c, 409,
-			    "to move a project, the swarm needs level %d: see 'swarmbox upgrade'",
-			    PROJECTS_MOVE_LEVEL);
 	if (mounted_may_leave(s) && has_any_service(s, name))
 		return fail(c, 409,
 			    "no project moves as a whole under '--volumes leave': run 'swarmbox "

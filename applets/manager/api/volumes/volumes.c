@@ -245,14 +245,13 @@ static void write_volume(struct call *c, struct body *b, const struct volume *v,
 	const struct state *s = c->turn->state;
 	struct arena *a = c->turn->arena;
 	const struct project_data *project = project_data_moving_with(placement_view(c), v);
-	struct list old_data = list_old_data(c, v);
 	struct volume_answer answer = {
 		.stored = *v,
 		.state = (int)volume_use_state(a, s, v, users),
 		.users = list_users(a, users),
 		.group_tasks = list_group_tasks(c, v),
 		.holders = list_holders(c, v),
-		.old_data = &old_data,
+		.old_data = list_old_data(c, v),
 		.backup = describe_backup(c, v),
 		.question = holder_question(a, s, v),
 		.reason = users->count ? volume_use_reason(a, s, v) : nullptr,

@@ -267,7 +267,6 @@ static bool has_failed_removal(const struct listing *l)
 static void take_listed_data(const struct listing *l, struct volume_holder *h)
 {
 	const struct session_holding *in = l->listed;
-	const uint32_t level = state_level(l->turn->state);
 
 	assert(in);
 	h->standing = sort_listed_data(l);
@@ -286,11 +285,9 @@ static void take_listed_data(const struct listing *l, struct volume_holder *h)
 	h->tracked = in->tracked;
 	h->files = in->files;
 	h->store = l->store;
-	h->device = level >= VOLUME_DEVICE_LEVEL ? in->device : nullptr;
-	if (level >= VOLUME_FILE_LEVEL) {
-		h->is_special = in->is_special;
-		h->replaceable_at = in->replaceable_at;
-	}
+	h->device = in->device;
+	h->is_special = in->is_special;
+	h->replaceable_at = in->replaceable_at;
 }
 
 /* Gives the node's holder as the event's list leaves it. Returns false if the holder ends. */

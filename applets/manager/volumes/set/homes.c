@@ -490,7 +490,7 @@ void homes_check(struct set_step *x, struct volume *v)
 /* ---- the scheduler's choices ---- */
 
 /* If the node lacks a single file, its engine would create a folder in its place. */
-static bool may_lack_file(const struct set_step *x, const struct volume *v, const char *node_id)
+static bool may_lack_file(const struct volume *v, const char *node_id)
 {
 	const struct volume_holder *h = volume_holder(v, node_id);
 
@@ -499,9 +499,7 @@ static bool may_lack_file(const struct set_step *x, const struct volume *v, cons
 	/* The swarm cannot create a socket or a pipe. */
 	if (volume_fixed_kind(v))
 		return false;
-	if (h && h->is_seen)
-		return false;
-	return node_query_level(x->state, node_id) >= VOLUME_FILE_LEVEL;
+	return !h || !h->is_seen;
 }
 
 /* Under `--volumes leave`, a task uses whatever its node has, as in Docker. */
@@ -516,7 +514,7 @@ void homes_choose_first(struct set_step *x, struct volume *v)
 
 	SET_ASSERT(x, !volume_home(v));
 	/* An arrival without a folder has the node make an empty volume or file. */
-	if (may_lack_file(x, v, node_id) || must_set_old_data_aside(x, volume_holder(v, node_id)))
+	if (may_lack_file(v, node_id) || must_set_old_data_aside(x, volume_holder(v, node_id)))
 		operation_unpack(x, v, (struct volume_arrival){ .folder = nullptr });
 	begin_lineage_at(x, v, node_id);
 	v->era = x->event->era;

@@ -66,8 +66,6 @@ static void note_mounting_stack(struct set_step *x, struct volume *v, const stru
 	const struct service *s = state_service(x->state, t->service_id);
 	const char *stack = labels_get(&s->spec.labels, VOLUME_STACK_LABEL);
 
-	if (state_level(x->state) < VOLUME_STACKS_LEVEL)
-		return;
 	if (!volume_name_is_valid(stack) || strings_have(&v->stacks, stack))
 		return;
 	if (!t->node_id || group_has_volume(&t->group_volumes, v->name))

@@ -39,16 +39,6 @@ bool members_fit(const struct set_step *x, const struct node *n)
 	return pinned_all_fit(x->state, x->set->tasks, x->set->task_count, n);
 }
 
-const struct volume *members_too_new(const struct set_step *x, const char *node_id)
-{
-	for (uint32_t i = 0; i < x->set->count; i++) {
-		if (volume_is_file(x->set->members[i]) &&
-		    node_query_level(x->state, node_id) < VOLUME_FILE_LEVEL)
-			return x->set->members[i];
-	}
-	return nullptr;
-}
-
 const struct task *members_writer(const struct set_step *x)
 {
 	const struct task *t = nullptr;

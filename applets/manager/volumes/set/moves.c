@@ -177,8 +177,6 @@ static const struct node *find_automatic_target(const struct set_step *x)
 	/* Only the operator gives up data that may be newer. */
 	if (find_other_data(x->set, to->meta.id))
 		return nullptr;
-	if (members_too_new(x, members_home_id(x->set)) || members_too_new(x, to->meta.id))
-		return nullptr;
 	return to;
 }
 

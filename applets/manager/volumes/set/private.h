@@ -80,9 +80,6 @@ bool members_is_lost(const struct set_step *x, const struct volume *v);
 bool members_are_lost(const struct set_step *x);
 /* Returns true if the node meets the constraints of all tasks. n may be nullptr. */
 bool members_fit(const struct set_step *x, const struct node *n);
-/* Returns a member that is a single file, if the node or the swarm is too old to move or copy that;
- * else nullptr. */
-const struct volume *members_too_new(const struct set_step *x, const char *node_id);
 /* Returns a task on the home that may write to a member, or nullptr. */
 const struct task *members_writer(const struct set_step *x);
 /* Returns one of the set's tasks that runs on the home, else such a follower; or nullptr. */

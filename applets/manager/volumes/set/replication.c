@@ -285,11 +285,9 @@ static void choose_peer(struct set_step *x, const struct task *next)
 	for (struct candidate *c = all.nodes; c < all.nodes + all.node_count; c++) {
 		if (job_reports_is_full(x->event->reports, set->members[0], c->node->meta.id))
 			c->filter = FILTER_CLOSED;
-		if (members_too_new(x, c->node->meta.id))
-			c->filter = FILTER_CLOSED;
 	}
 	copy_peer_choose(&all, home, set->tasks, set->policy.copier_count, set->copy);
-	/* No other node fits. A full node may get room, and an old one its upgrade. */
+	/* No other node fits. A full node may get room. */
 	if (!set->copy->peer) {
 		placing_group(&all, next);
 		copy_peer_choose(&all, home, set->tasks, set->policy.copier_count, set->copy);

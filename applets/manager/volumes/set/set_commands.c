@@ -43,19 +43,6 @@ static const char *refuse_source(const struct set_step *x, const struct volume *
 	return nullptr;
 }
 
-static const char *refuse_old_node(const struct set_step *x, const char *node_id)
-{
-	const struct volume *file = members_too_new(x, node_id);
-
-	if (!file)
-		return nullptr;
-	return arena_printf(
-		x->arena, "%s is a single file, which release 0.7 cannot move: first upgrade %s",
-		file->name,
-		state_level(x->state) < VOLUME_FILE_LEVEL ? "the managers" :
-							    node_query_name(x->state, node_id));
-}
-
 /* The move replaces what the target has under that name. */
 static const char *refuse_target(const struct set_step *x, const struct volume *v)
 {
@@ -101,10 +88,6 @@ static const char *refuse_move(const struct set_step *x, const struct volume *v)
 
 	for (uint32_t i = 0; i < x->set->count && !why; i++)
 		why = refuse_member(x, x->set->members[i]);
-	if (!why)
-		why = refuse_old_node(x, volume_source(v)->node_id);
-	if (!why)
-		why = refuse_old_node(x, x->event->node_id);
 	return why;
 }
 

@@ -1,12 +1,11 @@
 /* Implements volume_owner.h.
  *
- * Easy to get wrong: a volume's `stacks` begin with level 7, and with its next task. Until then,
- * only the labels of the last mount name a project, and a volume of which each node has its own
- * lacks even those. */
+ * Easy to get wrong: a volume of an older release gets its `stacks` only with its next task. Until
+ * then, only the labels of the last mount name a project, and a volume of which each node has its
+ * own lacks even those. */
 #include "applets/stack/compose/data/volume_owner.h"
 #include <string.h>
 #include "applets/lib/cli/prefetch.h"
-#include "applets/lib/cli/swarm_level.h"
 
 bool volume_owner_lists_volume(const struct strings *names, const char *name)
 {
@@ -168,12 +167,6 @@ static bool has_had_holder(const struct volume_owner *o, const struct volume_ans
 	return holder->standing != HOLDER_UNSORTED;
 }
 
-/* Older managers would ignore the hosts to spare. */
-static bool can_spare_hosts(struct cli *cli)
-{
-	return swarm_level_read(cli) >= VOLUME_STACKS_LEVEL;
-}
-
 bool volume_owner_may_delete(const struct volume_owner *o, const struct volume_answer *volume,
 			     const char **spared)
 {
@@ -200,14 +193,7 @@ bool volume_owner_may_delete(const struct volume_owner *o, const struct volume_a
 		   "warning: volume %s stays on %s, where project %s has never mounted it\n", name,
 		   hosts, o->project->name);
 	/* A volume does not go without its home. */
-	if (!has_own || spares_home)
-		return false;
-	if (can_spare_hosts(cli))
-		return true;
-	cli_printf(cli, CLI_ERR,
-		   "warning: below level %d, %s stays on all hosts: see 'swarmbox volume rm'\n",
-		   VOLUME_STACKS_LEVEL, name);
-	return false;
+	return has_own && !spares_home;
 }
 
 /* ---- taking over ---- */

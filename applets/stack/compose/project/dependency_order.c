@@ -4,7 +4,6 @@
 #include "applets/stack/compose/project/state_request.h"
 #include <assert.h>
 #include <string.h>
-#include "applets/lib/cli/swarm_level.h"
 #include "applets/lib/model/start_outcome.h"
 #include "applets/lib/model/older.h"
 #include "applets/lib/model/settings.h"
@@ -445,8 +444,8 @@ static int send_due_entries(struct dependency_order *w, struct order_look *look,
 		if (dependency_order_applies_to(e->service) && !is_start_deployed(w, e->service))
 			ids.items[ids.count++] = e->service->meta.id;
 	}
-	const struct state_request request = { w->project->cli, w->kind,    w->timeout,
-					       w->is_temporary, w->renewed, w->at_once };
+	const struct state_request request = { w->project->cli, w->kind, w->timeout,
+					       w->is_temporary, w->renewed };
 
 	if (state_request_send(&request, ids, msg) < 0)
 		return ERR_IO;
@@ -748,12 +747,6 @@ int dependency_order_step(struct dependency_order *w, struct errmsg *msg)
 	const enum project_which which =
 		w->project->count && w->kind == DESIRED_START ? TASKS_SERVING : TASKS_ALL;
 
-	if (w->entries.count > 1 && !w->at_once) {
-		project_announce_tasks(w->project, which);
-		w->at_once = swarm_level_read(w->project->cli) >= DESIRED_STATES_AT_ONCE_LEVEL ?
-				     DESIRED_STATES_AT_ONCE_MAX :
-				     1;
-	}
 	/* Only a deploy's requests depend on services that get none. */
 	const struct order_entry *first = w->entries.items;
 	const struct service *only =

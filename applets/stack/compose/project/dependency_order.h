@@ -29,7 +29,6 @@ struct dependency_order {
 	struct list entries; /* private, at first zero */
 	struct strings failures; /* private: the errors that goes_on has put off */
 	uint64_t begin_ms; /* private */
-	uint32_t at_once; /* private: how many services the managers take in one request */
 };
 
 /* Returns 1 if the managers take stops and starts for the service: it restarts in place, or is a

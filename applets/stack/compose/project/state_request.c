@@ -47,7 +47,7 @@ static int post_action(const struct state_request *w, struct strings ids, struct
 /* Only the managers know how much they store of a service. */
 int state_request_send(const struct state_request *w, struct strings rest, struct errmsg *msg)
 {
-	uint32_t most = w->at_once ? w->at_once : 1;
+	uint32_t most = DESIRED_STATES_AT_ONCE_MAX;
 
 	while (rest.count) {
 		const struct strings part = { rest.items, rest.count < most ? rest.count : most };

@@ -10,7 +10,6 @@ struct state_request {
 	struct option_number timeout; /* seconds until the kill */
 	bool is_temporary; /* a stop that a reboot ends */
 	struct strings renewed; /* ids of the secrets and configs that a start or restart renews */
-	uint32_t at_once; /* how many services the managers take in one request; 0: one */
 };
 
 /* Sends the action for the services with the ids in `rest`, in as few requests as the managers

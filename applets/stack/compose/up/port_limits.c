@@ -3,14 +3,10 @@
 #include "applets/stack/compose/up/port_limits.h"
 #include <string.h>
 
-#include "applets/lib/cli/swarm_level.h"
 #include "applets/lib/routes/labelled.h"
 #include "applets/lib/flags/ports.h"
 #include "applets/lib/model/interface.h"
-#include "applets/lib/model/level.h"
 #include "applets/lib/model/settings.h"
-
-enum { LIMITS_LEVEL = 7 }; /* has ports of one family, and tasks without a way out */
 
 /* What one of a service's networks means for its ports. */
 struct port_network {
@@ -240,34 +236,6 @@ static void tell_closed_ports(struct cli *cli, const struct declared_service *d)
 
 /* ---- the swarm's level ---- */
 
-/* Refuses a setting of the service that a manager or node of the release before would drop. */
-static int require_limits_level(const struct openings *o, const struct declared_service *d,
-				const char *what)
-{
-	struct cli *cli = o->project->cli;
-	const struct json *answer;
-	struct objects nodes;
-	uint64_t level = 0;
-
-	if (objects_list(cli, o->arena, "/nodes", &node_table, &nodes, o->msg) < 0 ||
-	    cli_get(cli, o->arena, SWARM_LEVEL_PATH, &answer, o->msg) < 0)
-		return ERR_IO;
-	OBJECTS_EACH(node, n, &nodes)
-		if (n->description.hostname && node_level(n) < LIMITS_LEVEL)
-			return errmsg_set(o->msg, ERR_UNSUPPORTED,
-					  "%s: %s needs level %d, and node %s has level %u: run "
-					  "'swarmbox upgrade' first",
-					  d->details->place, what, LIMITS_LEVEL,
-					  n->description.hostname, node_level(n));
-	(void)json_to_u64(json_get(answer, "SwarmboxLevel"), &level); /* or it stays 0 */
-	if (level >= LIMITS_LEVEL)
-		return 0;
-	return errmsg_set(o->msg, ERR_UNSUPPORTED,
-			  "%s: %s needs level %d, and the swarm has level %u: run 'swarmbox swarm "
-			  "update --hold-level=false' first",
-			  d->details->place, what, LIMITS_LEVEL, level_of_number(level));
-}
-
 /* ---- a service ---- */
 
 static int close_internal_service(const struct openings *o, struct declared_service *d)
@@ -283,15 +251,7 @@ static int close_internal_service(const struct openings *o, struct declared_serv
 				  "%s: a route would give it a way out of its internal local "
 				  "network: remove the route, or use a network of the swarm",
 				  d->details->place);
-	return require_limits_level(o, d, "a route into internal networks");
-}
-
-static bool has_port_of_one_family(const struct list *ports)
-{
-	OBJECTS_EACH(port_config, p, ports)
-		if (p->host_family)
-			return true;
-	return false;
+	return 0;
 }
 
 static int limit_service(const struct openings *o, struct declared_service *d)
@@ -304,9 +264,7 @@ static int limit_service(const struct openings *o, struct declared_service *d)
 	if (bind_service_ports(o, d, &network) < 0)
 		return ERR_INVALID;
 	join_equal_ports(ports);
-	if (!d->is_chosen || !has_port_of_one_family(ports))
-		return 0;
-	return require_limits_level(o, d, "a port at 0.0.0.0 or [::]");
+	return 0;
 }
 
 int port_limits_apply(const struct project *p, const struct host *host, const struct json *engines,

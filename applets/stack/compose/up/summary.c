@@ -168,7 +168,6 @@ void summary_print(struct project *p)
 {
 	struct cli *cli = p->cli;
 	const char *history = cli_path(cli->arena, "/swarm/stacks/%s/history", p->name);
-	/* A manager of 0.7 ignores the second parameter, and judges the whole swarm. */
 	const char *routes = cli_path(cli->arena, ROUTES_PATH "&routes-of=%s", p->name);
 	struct errmsg ignored = { "" };
 	uint64_t revision = 0;

@@ -120,7 +120,8 @@ TEST(marker_and_key_are_checked)
 	check_marker("{\"DataFormat\":5}\n", 0);
 	check_marker("{\"DataFormat\":6}\n", 0);
 	check_marker("{\"DataFormat\":7}\n", 0);
-	check_marker("{\"DataFormat\":8}\n", ERR_UNSUPPORTED);
+	check_marker("{\"DataFormat\":8}\n", 0);
+	check_marker("{\"DataFormat\":9}\n", ERR_UNSUPPORTED);
 	check_marker("{\"DataFormat\":0}\n", ERR_CORRUPT);
 	check_marker("", ERR_CORRUPT);
 	check_marker("{\"DataFormat\":}", ERR_CORRUPT);

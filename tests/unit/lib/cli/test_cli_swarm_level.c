@@ -5,7 +5,7 @@
 #include "unit.h"
 
 #define REFUSAL \
-	"the swarm has level 5, and this swarmbox needs level 6: install this version on all " \
+	"the swarm has level 6, and this swarmbox needs level 7: install this version on all " \
 	"managers, and then on the workers; or use the swarm's own version"
 
 static struct arena arena;
@@ -77,13 +77,13 @@ static const char *send_request(const char *method, const char *path)
 
 TEST(an_older_swarm_gets_no_change_and_its_own_routes_show_nothing)
 {
-	begin_command("{\"SwarmboxLevel\":5}");
+	begin_command("{\"SwarmboxLevel\":6}");
 	CHECK_STR(send_request("POST", "/services/a/update"), REFUSAL);
 	CHECK_STR(send_request("POST", "/swarm/batch?check=1"), REFUSAL);
 	CHECK_STR(send_request(NULL, "/swarm/volumes"), REFUSAL);
 	CHECK_STR(trips, " " SWARM_LEVEL_PATH);
 	end_command();
-	begin_command("{\"SwarmboxLevel\":5}");
+	begin_command("{\"SwarmboxLevel\":6}");
 	CHECK_STR(send_request(NULL, "/swarm/volumes"), REFUSAL);
 	end_command();
 }
@@ -105,7 +105,7 @@ TEST(a_swarm_that_names_no_level_is_the_oldest)
 
 TEST(reads_and_the_steps_of_an_upgrade_work_at_any_level)
 {
-	begin_command("{\"SwarmboxLevel\":5}");
+	begin_command("{\"SwarmboxLevel\":6}");
 	CHECK_STR(send_request(NULL, "/nodes"), "");
 	CHECK_STR(send_request(NULL, "/swarm/health?stale"), "");
 	CHECK_STR(send_request("POST", "/swarm/update?version=1"), "");
@@ -118,7 +118,7 @@ TEST(reads_and_the_steps_of_an_upgrade_work_at_any_level)
 
 TEST(the_question_costs_no_round_trip_after_a_read)
 {
-	begin_command("{\"SwarmboxLevel\":6}");
+	begin_command("{\"SwarmboxLevel\":7}");
 	CHECK_STR(send_request(NULL, "/services/a"), "");
 	CHECK_STR(send_request("POST", "/services/a/update"), "");
 	CHECK_STR(trips, " /services/a /services/a/update");

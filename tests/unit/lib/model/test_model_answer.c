@@ -48,8 +48,7 @@ TEST(a_volume_has_its_lists_also_when_they_are_empty)
 					.bytes = &(uint64_t){ 0 } };
 	const struct volume_answer v = { .stored.name = "data",
 					 .state = VOLUME_STATE_IN_USE,
-					 .holders = { &holder, 1 },
-					 .old_data = &(struct list){} };
+					 .holders = { &holder, 1 } };
 
 	CHECK_STR(strstr(encode_answer(&volume_answer_table, &v), "\"Name\""),
 		  with_quotes("'Name':'data','State':'in use','Users':[],'GroupTaskIDs':[],"
@@ -59,17 +58,16 @@ TEST(a_volume_has_its_lists_also_when_they_are_empty)
 	arena_done(&arena);
 }
 
-TEST(a_volume_of_an_older_manager_has_no_list_of_old_data)
+TEST(a_volume_without_its_other_members_has_empty_texts)
 {
 	struct volume_answer v;
 
 	volume_answer_decode(&arena, parse_answer("{'Name':'data','State':'unused'}"), &v);
 	CHECK_INT(v.state, VOLUME_STATE_UNUSED);
-	CHECK(!v.old_data);
+	CHECK_INT(v.old_data.count, 0);
 	CHECK_STR(v.host, "");
 	CHECK(!v.stored.err);
 	volume_answer_decode(&arena, parse_answer("{'OldData':[]}"), &v);
-	CHECK(v.old_data);
 	CHECK_STR(v.stored.name, "");
 	arena_done(&arena);
 }

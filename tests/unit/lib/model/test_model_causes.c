@@ -1,5 +1,4 @@
 /* Causes as codes. */
-#include "applets/lib/model/level.h"
 #include "applets/lib/model/session.h"
 #include "unit.h"
 
@@ -12,9 +11,8 @@ TEST(a_code_of_a_later_version_is_read_but_not_stored)
 	CHECK_INT(model_parse(&a, &task_status_table, MODEL_STORE,
 			      SLICE("{\"SwarmboxCauses\":1099511627776}"), &status, NULL),
 		  0);
-	CHECK(causes_to_store(status.causes, LEVEL_OWN) == CAUSE_OTHER);
-	CHECK(causes_to_store(status.causes | CAUSE_STOPPING, LEVEL_OWN) == CAUSE_STOPPING);
-	CHECK(causes_to_store(CAUSE_START_REFUSED, LEVEL_OWN) == CAUSE_START_REFUSED);
-	CHECK(causes_to_store(CAUSE_START_REFUSED, LEVEL_OLDEST) == CAUSE_OTHER);
+	CHECK(causes_to_store(status.causes) == CAUSE_OTHER);
+	CHECK(causes_to_store(status.causes | CAUSE_STOPPING) == CAUSE_STOPPING);
+	CHECK(causes_to_store(CAUSE_START_REFUSED) == CAUSE_START_REFUSED);
 	arena_done(&a);
 }

@@ -58,7 +58,7 @@ TEST(a_backup_status_keeps_its_members_and_their_order)
 	CHECK_INT(offsite_answers_saved_ns(&parts[1]), 1000000000);
 }
 
-TEST(a_newer_managers_backup_status_is_read_and_its_unknown_gap_counts)
+TEST(a_preview_managers_backup_status_is_read_and_its_unknown_gap_counts)
 {
 	const struct json *json = parse_answer(
 		"{'New':1,'Plan':{'Verification':{'Step':'new'},'On':true},"
@@ -85,18 +85,18 @@ TEST(a_backup_status_without_a_plan_is_refused)
 	CHECK_STR(msg.text, "OffsitePlan: missing");
 }
 
-TEST(a_restore_preview_tells_empty_lists_from_those_that_an_older_manager_lacks)
+TEST(only_a_restores_preview_has_the_lists_of_questions)
 {
-	static const char older[] = "{'Repository':'r','KnowsFrom':true,'State':'s','Notes':['n']}";
-	static const char newer[] = "{'Repository':'r','KnowsFrom':true,'Notes':[],'Shared':[],"
+	static const char begun[] = "{'Repository':'r','State':'s','Notes':['n']}";
+	static const char preview[] = "{'Repository':'r','Notes':[],'Shared':[],"
 				    "'Risks':['x'],'Services':[]}";
 	const struct table *table = &offsite_restore_answer_table;
 	struct offsite_restore_answer answer;
 
-	answer_decode(&arena, table, parse_answer(older), &answer);
+	answer_decode(&arena, table, parse_answer(begun), &answer);
 	CHECK(!answer.shared && !answer.risks && !answer.services);
-	CHECK_STR(encode_answer(table, &answer), older);
-	answer_decode(&arena, table, parse_answer(newer), &answer);
+	CHECK_STR(encode_answer(table, &answer), begun);
+	answer_decode(&arena, table, parse_answer(preview), &answer);
 	CHECK(answer.shared && !*answer.state);
-	CHECK_STR(encode_answer(table, &answer), newer);
+	CHECK_STR(encode_answer(table, &answer), preview);
 }

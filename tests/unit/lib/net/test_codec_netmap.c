@@ -336,7 +336,6 @@ TEST(a_port_with_an_address_is_not_among_the_others)
 #define FAMILY_PORT(family) "{\"protocol\":\"tcp\",\"published\":80,\"family\":" family \
 	",\"service\":\"a\",\"backends\":[]}"
 
-/* A node of level 6 would open it in both families. */
 TEST(a_port_of_one_family_is_not_among_the_others)
 {
 	static const char text[] = "{\"family_ports\":[" FAMILY_PORT("4") "," FAMILY_PORT("6") "]}";

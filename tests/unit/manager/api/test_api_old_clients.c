@@ -1,4 +1,4 @@
-/* The requests of clients before 0.7, and old projects that come back from a backup. */
+/* The requests of clients below LEVEL_OLDEST, and old projects that come back from a backup. */
 #include <stdio.h>
 #include <string.h>
 #include "api_fake.h"
@@ -12,6 +12,7 @@
 
 #define REFUSAL "this client is too old for the swarm: install swarmbox "
 #define FROM	"?via=user&author=me"
+#define OURS	FROM "&client-level=7"
 #define OF_UP	"'" PERSISTENT_COMPOSE_LABEL "':'1'"
 #define NEEDS	",'" NEEDS_LABEL "':'nothing'"
 
@@ -50,31 +51,16 @@ static const struct service *deploy_routes_of_service(void)
 	return state_find_name(&fake.state, OBJECT_SERVICE, "p_a");
 }
 
-TEST(a_project_without_needs_is_refused_and_changes_nothing)
+TEST(a_client_that_names_no_level_is_refused_and_changes_nothing)
 {
+	static const char *const queries[] = { FROM, FROM "&check=1", FROM "&client-level=x",
+					       "?via=container&author=c", "?via=tcp&author=t",
+					       "?via=certificate&author=c" };
+
 	api_fake_init(&fake);
-	CHECK(is_refusal(deploy_service(FROM, "?after=", OF_UP)));
-	CHECK(is_refusal(deploy_service(FROM "&check=1", "?after=&registryAuth=x", OF_UP)));
-	CHECK(is_refusal(deploy_service(FROM, "", "'com.docker.compose.oneoff':'True'")));
+	for (size_t i = 0; i < sizeof(queries) / sizeof(*queries); i++)
+		CHECK(is_refusal(deploy_service(queries[i], "", OF_UP NEEDS)));
 	CHECK(!deploy_routes_of_service());
-	CHECK_STR(deploy_service(FROM, "?after=", OF_UP NEEDS), "");
-	CHECK(deploy_routes_of_service());
-	api_fake_done(&fake);
-}
-
-TEST(an_old_client_may_bring_back_the_services_that_it_has_removed_for_a_network)
-{
-	static const char removal[] = "{\"Requests\":[{\"About\":\"a\",\"Method\":\"DELETE\","
-				      "\"Path\":\"/services/p_a\"}]}";
-
-	api_fake_init(&fake);
-	CHECK_STR(deploy_service(FROM, "?after=", OF_UP NEEDS), "");
-	CHECK_STR(api_fake_error(&fake, "POST", "/swarm/batch" FROM "&interim=1", removal), "");
-	CHECK_STR(deploy_service(FROM, "?after=", OF_UP), "");
-	CHECK(deploy_routes_of_service() &&
-	      affinity_label_is_set(&deploy_routes_of_service()->spec));
-	CHECK_STR(api_fake_error(&fake, "POST", "/swarm/batch" FROM, removal), "");
-	CHECK(is_refusal(deploy_service(FROM, "?after=", OF_UP)));
 	api_fake_done(&fake);
 }
 
@@ -83,21 +69,21 @@ TEST(a_client_below_the_oldest_level_gets_only_the_open_routes)
 	char spec[512];
 
 	api_fake_init(&fake);
-	CHECK(is_refusal(deploy_service(FROM "&client-level=5", "", OF_UP NEEDS)));
+	CHECK(is_refusal(deploy_service(FROM "&client-level=6", "", OF_UP NEEDS)));
 	CHECK(is_refusal(
-		api_fake_error(&fake, "POST", "/swarm/projects/p" FROM "&client-level=5", "{}")));
+		api_fake_error(&fake, "POST", "/swarm/projects/p" FROM "&client-level=6", "{}")));
 	CHECK(!deploy_routes_of_service());
-	CHECK_INT(api_fake_call(&fake, "GET", "/swarm/projects" FROM "&client-level=5", NULL), 200);
+	CHECK_INT(api_fake_call(&fake, "GET", "/swarm/projects" FROM "&client-level=6", NULL), 200);
 	(void)snprintf(spec, sizeof(spec), "%s", write_spec(OF_UP));
-	CHECK_INT(api_fake_call(&fake, "POST", "/services/create" FROM "&client-level=5", spec),
+	CHECK_INT(api_fake_call(&fake, "POST", "/services/create" FROM "&client-level=6", spec),
 		  201);
 	api_fake_done(&fake);
 }
 
 TEST(clients_of_this_release_and_of_the_one_before_deploy)
 {
-	static const char *const queries[] = { FROM "&client-level=6", FROM "&client-level=7",
-					       FROM "&client-level=8", FROM "&client-level=x" };
+	static const char *const queries[] = { OURS, FROM "&client-level=8",
+					       FROM "&client-level=9" };
 
 	for (size_t i = 0; i < sizeof(queries) / sizeof(*queries); i++) {
 		api_fake_init(&fake);
@@ -109,7 +95,7 @@ TEST(clients_of_this_release_and_of_the_one_before_deploy)
 TEST(a_project_from_an_old_backup_gets_its_needs_and_its_record)
 {
 	api_fake_init(&fake);
-	CHECK_STR(deploy_service(FROM, "?after=&started=&registryAuth=", OF_UP), "");
+	CHECK_STR(deploy_service(OURS, "?after=&started=&registryAuth=", OF_UP), "");
 	CHECK_STR(labels_get(&deploy_routes_of_service()->spec.labels, NEEDS_LABEL),
 		  "host\t\textra_hosts: h:host-gateway");
 	CHECK(state_project(&fake.state, "p"));

@@ -11,7 +11,8 @@
 
 static struct api_fake f;
 
-/* Returns a line "severity rule: text" for each problem at that second, except those of nodes. */
+/* Returns a line "severity rule: text" for each problem at that second, except those of nodes and
+ * of the fixture's old swarm. */
 static const char *problems_at(int64_t seconds)
 {
 	struct api_context turn = api_fake_turn(&f);
@@ -28,7 +29,8 @@ static const char *problems_at(int64_t seconds)
 	for (const struct json *p = json_first(json_get(root, "problems")); p; p = json_next(p)) {
 		const char *rule = json_text(&f.arena, p, "rule");
 
-		if (strcmp(rule, "node") != 0 && strcmp(rule, "level") != 0)
+		if (strcmp(rule, "node") != 0 && strcmp(rule, "level") != 0 &&
+		    strcmp(rule, "defaults") != 0)
 			text = arena_printf(&f.arena, "%s%s %s: %s\n", text,
 					    json_text(&f.arena, p, "severity"), rule,
 					    json_text(&f.arena, p, "text"));

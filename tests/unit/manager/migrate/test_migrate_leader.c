@@ -162,6 +162,7 @@ TEST(a_manager_raises_each_releases_data_and_first_closes_it_to_that_release)
 	static const char *const states[] = {
 		"44a9554/manager.state",  "7f8de1ea/manager.state", "47c62312/manager.state",
 		"04788534/manager.state", "5f01a2f4/manager.state", "6b0127b3/manager.state",
+		"25d82f3d/manager.state",
 	};
 
 	for (size_t i = 0; i < sizeof(states) / sizeof(*states); i++) {
@@ -174,12 +175,12 @@ TEST(a_manager_raises_each_releases_data_and_first_closes_it_to_that_release)
 	}
 }
 
-TEST(what_the_release_before_has_made_needs_only_the_setting_for_its_router)
+TEST(what_0_7_has_made_needs_only_the_setting_for_its_router_and_refuses_its_nodes)
 {
 	struct state s;
 
 	migrated_load(&s, "25d82f3d/manager.state");
-	CHECK_INT(migrated_run(&s), 1);
+	CHECK_INT(migrated_run(&s), 1 + s.objects[OBJECT_NODE].count);
 	CHECK_STR(labels_get(&state_cluster(&s)->spec.labels, "swarmbox.traefik-labels"), "follow");
 	state_done(&s);
 }

@@ -368,8 +368,8 @@ static bool keeps_neighbours(const char *second_host)
 	return has_neighbours;
 }
 
-TEST(a_spread_project_gets_no_need_for_which_the_release_before_would_move_a_task)
+TEST(a_service_gets_its_neighbours_also_in_a_spread_project)
 {
 	CHECK(keeps_neighbours("h1"));
-	CHECK(!keeps_neighbours("h2"));
+	CHECK(keeps_neighbours("h2"));
 }

@@ -91,10 +91,11 @@ TEST(the_list_shows_where_the_data_is_and_what_was_left)
 	static const char list[] =
 		"[{'Name':'web','State':'unused','Holders':[" OWN_1 "," OWN_2 "," OWN_GONE "]},"
 		"{'Name':'v.2','State':'waiting','Users':[{'Name':'etcd','Slot':2}],"
-		"'Holders':[" HOME_GONE "," FOUND_1 "]},"
+		"'Holders':[" HOME_GONE "," FOUND_1 "],'OldData':[{'NodeID':'n1'}]},"
 		"{" OF_DB "'State':'moving','Move':{'To':'n3'},'MoveHost':'h3','CopyHost':'h3',"
 		"'Copy':{'NodeID':'n3','CopiedAt':'2026-11-24T00:00:06Z'},"
-		"'Holders':[" LEFT_1 "," HOME_2 "," LEFT_GONE "]}]";
+		"'Holders':[" LEFT_1 "," HOME_2 "," LEFT_GONE "],"
+		"'OldData':[{'NodeID':'n1','Bytes':2000}]}]";
 
 	run_fake(volume_commands, "ls", ANSWERS(ALWAYS("GET /swarm/volumes", list)));
 	expect_end(0,
@@ -153,15 +154,8 @@ TEST(the_list_waits_for_sizes_but_not_for_long)
 	expect_end(0, "a\n", "");
 }
 
-TEST(a_manager_without_volumes_is_told_from_an_unknown_volume)
+TEST(the_removal_of_an_unknown_volume_gives_the_managers_message)
 {
-	static const char *const commands[] = { "ls",	     "ls -q",	 "inspect v",
-						"move v h3", "forget v", "rm v" };
-
-	for (size_t i = 0; i < sizeof(commands) / sizeof(commands[0]); i++) {
-		run_fake(volume_commands, commands[i], ANSWERS(ALWAYS("GET /info", "{}")));
-		expect_end(CLI_FAILED, "", "upgrade all managers");
-	}
 	run_fake(volume_commands, "rm v",
 		 ANSWERS(ALWAYS("GET /swarm/volumes?", "[]"),
 			 { "DELETE", 404, "{'message':'no v'}", 0, 0 }));

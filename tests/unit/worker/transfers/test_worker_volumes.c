@@ -288,18 +288,6 @@ TEST(a_failed_change_is_reported_again_to_the_next_leader)
 	rig_free(r);
 }
 
-TEST(a_task_that_expects_its_own_restore_does_not_start)
-{
-	struct rig *r = rig_new();
-
-	rig_add_task(r, "db", "a")->copy = &(struct volume_copy){ .generation = 7 };
-	rig_add_transfer(r, TRANSFER_RESTORE, "0", "a");
-	rig_assign(r);
-	CHECK(!rig_open_job(r, TRANSFER_RESTORE, 0));
-	CHECK_INT(r->statuses[0].state, TASK_REJECTED);
-	rig_free(r);
-}
-
 /* ---- copies ---- */
 
 static struct rig_job *ask_for_copy(struct rig *r, const char *request)

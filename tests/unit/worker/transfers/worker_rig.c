@@ -195,7 +195,7 @@ void rig_assign(struct rig *r)
 void rig_open_session(struct rig *r)
 {
 	rig_step(r, (struct event){ .kind = EVENT_SESSION_UP, .session_up.id = ++r->session });
-	struct session_node node = { .wants_holdings = 1, .wants_mounts = 1 };
+	struct session_node node = { .wants_mounts = 1 };
 
 	rig_order(r, &(struct session_order){ .node = &node });
 }

@@ -575,16 +575,6 @@ TEST(a_further_route_is_closed_by_the_next_deploy_which_says_so)
 	}
 }
 
-TEST(a_held_swarm_deploys_a_further_route_that_it_has_already)
-{
-	begin_claims_swarm("");
-	deploy_claiming("web", FURTHER);
-	((struct service *)(uintptr_t)find_claiming("web"))->is_confined = 0;
-	((struct cluster *)(uintptr_t)state_cluster(&fake.state))->level = LEVEL_OLDEST;
-	deploy_with_ports("web", FURTHER, "newer", "");
-	CHECK(!find_claimed_pool("b", "/api")->guard);
-}
-
 TEST(the_swarms_defaults_yield_to_each_setting_of_a_route)
 {
 	begin_claims_swarm("'swarmbox.route-defaults':'trust=10.0.0.0/8, ::1,response-timeout=10m,"

@@ -1,6 +1,7 @@
 /* Routes from Traefik's labels in a swarm: the mark of a deploy, its warnings, and what the nodes
  * get when another service or the swarm's setting changes. */
 #include "api_fake.h"
+#include "applets/manager/migrate/steps.h"
 #include "applets/lib/routes/traefik/acme.h"
 #include "codec/base64.h"
 #include "tests/unit/manager/migrate/migrated.h"
@@ -302,7 +303,7 @@ static const char *find_traefik_choice(void)
 	return value ? value : "";
 }
 
-TEST(an_update_without_the_label_keeps_the_choice_and_says_that_nothing_opens)
+TEST(an_update_without_the_label_keeps_the_choice)
 {
 	static const char *const cases[][2] = {
 		{ FOLLOW, "follow" },
@@ -318,7 +319,6 @@ TEST(an_update_without_the_label_keeps_the_choice_and_says_that_nothing_opens)
 
 		CHECK_INT(api_fake_call(&fake, "POST", path, "{\"Labels\":{}}"), 200);
 		CHECK_STR(find_traefik_choice(), cases[i][1]);
-		CHECK_INT(strstr(fake.body, "stays") != NULL, strcmp(cases[i][1], "ignore") == 0);
 		end_routing_swarm();
 	}
 }
@@ -354,13 +354,14 @@ TEST(an_upgraded_swarm_follows_only_if_lb_has_served_routers_and_no_traefik_exis
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
 		begin_routing_swarm();
-		put_routing_swarm(LEVEL_OLDEST, FOLLOW);
+		put_routing_swarm(LEVEL_OWN, FOLLOW);
 		deploy_labelled("web", arena_printf(&fake.arena, SPEC("web", "%s"), cases[i].site));
 		if (cases[i].other)
 			CHECK(strstr(deploy_labelled("proxy", cases[i].other), "\"ID\""));
-		if (cases[i].is_other_of_0_3)
-			((struct service *)(uintptr_t)routed_service("proxy"))->has_new_nodes = 0;
-		put_routing_swarm(LEVEL_OLDEST, cases[i].stored);
+		if (cases[i].other)
+			((struct service *)(uintptr_t)routed_service("proxy"))->has_new_nodes =
+				!cases[i].is_other_of_0_3;
+		put_routing_swarm(LEVEL_OF_0_7, cases[i].stored);
 		(void)migrated_run(&fake.state); /* the setting shows the result */
 		CHECK_STR(arena_printf(&fake.arena, "%zu %s", i, find_traefik_choice()),
 			  arena_printf(&fake.arena, "%zu %s", i, cases[i].wanted));
@@ -368,13 +369,26 @@ TEST(an_upgraded_swarm_follows_only_if_lb_has_served_routers_and_no_traefik_exis
 	}
 }
 
-TEST(no_migration_chooses_for_a_new_swarm)
+TEST(no_migration_chooses_for_a_swarm_of_0_8_or_later)
+{
+	for (uint32_t level = LEVEL_OF_0_7 + 1; level <= LEVEL_OWN; level++) {
+		begin_routing_swarm();
+		put_routing_swarm(level, "");
+		deploy_labelled("web", SPEC("web", ROUTER("")));
+		CHECK_INT(migrated_run(&fake.state), 0);
+		CHECK(!do_nodes_get("web.r.traefik"));
+		end_routing_swarm();
+	}
+}
+
+TEST(a_swarm_of_0_8_keeps_following_beside_a_traefik)
 {
 	begin_routing_swarm();
-	put_routing_swarm(LEVEL_OWN, "");
+	put_routing_swarm(LEVEL_OF_0_7 + 1, FOLLOW);
 	deploy_labelled("web", SPEC("web", ROUTER("")));
+	CHECK(strstr(deploy_labelled("proxy", PROXY_WITH(PORT_80)), "\"ID\""));
 	CHECK_INT(migrated_run(&fake.state), 0);
-	CHECK(!do_nodes_get("web.r.traefik"));
+	CHECK_STR(find_traefik_choice(), "follow");
 	end_routing_swarm();
 }
 
