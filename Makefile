@@ -107,6 +107,8 @@ WARN := -Wall -Wextra -Wshadow -Wconversion -Wvla -Wmissing-prototypes $(if $(WE
 WARN_CC := $(WARN) $(if $(findstring clang,$(shell $(CC) --version 2>&1)), \
 	-Wno-conversion -Wno-missing-field-initializers -Wno-string-plus-int)
 BASE := -std=c23 -D_GNU_SOURCE -Iinclude -I. -Itests/unit/support -pipe -fno-common
+# All flavours but the release and the fuzzers assert the element type in LIST_AT.
+CHECKED := $(BASE) -DSB_CHECK_TYPES
 SAN := -fsanitize=address,undefined -fno-sanitize-recover=all
 LIBS := -lbearssl -lsodium -ltomcrypt -lcjson -lyaml -lnghttp2 -lz
 # musl has crypt_r itself; glibc, which the tests use, has it in libcrypt.
@@ -155,21 +157,21 @@ $(foreach f,release host,$(patsubst %.c,$(BUILD)/obj/$f/%.o,$(call with,fast))):
 # variable may hide a neighbour's function, but two files must never share a static variable.
 # They have debugging information only if you set DEBUG.
 cc_dev = $(HOSTCC)
-flags_dev := $(BASE) $(WARN) -Wno-shadow -Wshadow=local -Werror=redundant-decls -O0 $(DEBUG) \
+flags_dev := $(CHECKED) $(WARN) -Wno-shadow -Wshadow=local -Werror=redundant-decls -O0 $(DEBUG) \
 	-fno-pie -fno-asynchronous-unwind-tables
 # Other tests know their lines, which is a fifth faster to compile. DEBUG=-g adds the variables.
 DEBUG ?= -g1
 cc_asan = $(HOSTCC)
 # With sanitizers gcc's flow warnings are guesses; the other flavours keep them.
-flags_asan := $(BASE) $(WARN) -Wno-maybe-uninitialized -Og $(DEBUG) -fno-omit-frame-pointer $(SAN)
+flags_asan := $(CHECKED) $(WARN) -Wno-maybe-uninitialized -Og $(DEBUG) -fno-omit-frame-pointer $(SAN)
 # Tests run only once: optimising them would cost more time than it saves.
 $(BUILD)/obj/asan/tests/%.o: speed := -O0 --param asan-instrumentation-with-call-threshold=0
 $(BUILD)/obj/asan/tests/unit/io/test_io_splice.o: speed := -O1	# except this: it compares many MB
 cc_cov = $(HOSTCC)
-flags_cov := $(BASE) $(WARN) -O0 -g -DSB_COVERAGE --coverage -fprofile-update=atomic
+flags_cov := $(CHECKED) $(WARN) -O0 -g -DSB_COVERAGE --coverage -fprofile-update=atomic
 # For the simulator's long runs, its planted faults and benchmarks.
 cc_host = $(HOSTCC)
-flags_host := $(BASE) $(WARN) -O1 $(DEBUG)
+flags_host := $(CHECKED) $(WARN) -O1 $(DEBUG)
 cc_fuzz = $(FUZZCC)
 flags_fuzz := $(BASE) -w -O1 $(DEBUG) -fno-omit-frame-pointer $(SAN) -fsanitize=fuzzer-no-link
 # The tests spend most of their time in these files, and fuzzers learn nothing from their branches.
@@ -351,7 +353,7 @@ $(addprefix $(BUILD)/dev/,swarmbox planted/swarmbox unit sim): $(BUILD)/obj/memb
 
 # For clangd and its like: how each file is compiled. No file needs to be built before.
 compile_commands.json: texts = VERSION SYSTEMD OPENRC PROCD FIREWALL INSTALL_ENGINE CONFIGURE_ENGINE SWARM_NODE
-compile_commands.json: how = $(HOSTCC) $(BASE) $(WARN) $(texts:%=-DSB_%=__FILE__) $(LIBS_INCLUDE)
+compile_commands.json: how = $(HOSTCC) $(CHECKED) $(WARN) $(texts:%=-DSB_%=__FILE__) $(LIBS_INCLUDE)
 compile_commands.json: FORCE
 	$Qseparator='['; for f in $(CORE) $(OPENSSL) $(APPLETS) $(sort $(UNIT) $(wildcard tests/*/*.c)); do \
 		printf '%s\n{"directory": "%s", "file": "%s", "command": "%s"}' "$$separator" \

@@ -6,6 +6,7 @@
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>
+#include "base/array_type.h"
 #include "base/mem.h"
 
 /* Most model objects are smaller than 1 KiB and fit into the first block. Later blocks grow with
@@ -18,6 +19,9 @@ enum { ARENA_BLOCK_LARGE = 512 * 1024 };
 struct arena_block {
 	struct arena_block *next;
 	size_t size, used;
+#ifdef SB_CHECK_TYPES
+	struct array_note *notes;
+#endif
 	alignas(uint64_t) char data[];
 };
 
@@ -47,6 +51,7 @@ void arena_done(struct arena *a)
 	while (a->blocks) {
 		struct arena_block *next = a->blocks->next;
 
+		IF_TYPES_CHECKED(array_type_forget(&a->blocks->notes));
 		mem_free(a->blocks);
 		a->blocks = next;
 	}
@@ -61,6 +66,7 @@ void arena_reset(struct arena *a)
 		struct arena_block *b = a->blocks;
 
 		a->blocks = b->next;
+		IF_TYPES_CHECKED(array_type_forget(&b->notes));
 		if (!keep && b->size <= ARENA_BLOCK_MAX)
 			keep = b;
 		else
@@ -100,8 +106,13 @@ void *arena_new(struct arena *a, size_t n)
 
 void *arena_array(struct arena *a, size_t count, size_t size)
 {
+	void *items;
+
 	assert(size == 0 || count <= SIZE_MAX / 2 / size);
-	return arena_new(a, count * size);
+	items = arena_new(a, count * size);
+	if (count && size)
+		IF_TYPES_CHECKED(array_type_note(&a->blocks->notes, items, size));
+	return items;
 }
 
 void *arena_grow(struct arena *a, void *list, size_t count, size_t size)
@@ -111,8 +122,10 @@ void *arena_grow(struct arena *a, void *list, size_t count, size_t size)
 	if (count & (count - 1))	/* neither 0 nor a power of two */
 		return list;
 	larger = arena_array(a, count ? count * 2 : 1, size);
-	if (count)
+	if (count) {
 		memcpy(larger, list, count * size);
+		IF_TYPES_CHECKED(array_type_inherit(larger, list));
+	}
 	return larger;
 }
 

@@ -65,6 +65,7 @@ struct objects objects_of(struct arena *a, const struct table *table, const stru
 		if (decode_object(a, table, e, item_at(&all, all.count), &why) < 0)
 			all.sources[all.count].unread = arena_str(a, slice_of(why.text));
 	}
+	IF_TYPES_CHECKED(list_type_declare(&all, table));
 	return all;
 }
 

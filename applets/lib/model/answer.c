@@ -37,6 +37,7 @@ struct list answer_decode_list(struct arena *a, const struct table *table, const
 
 	for (const struct json *e = json_first(array); e; e = json_next(e))
 		answer_decode(a, table, e, (char *)all.items + all.count++ * table->size);
+	IF_TYPES_CHECKED(list_type_declare(&all, table));
 	return all;
 }
 

@@ -23,14 +23,14 @@
 						   offsetof(struct type, member) ? \
 					   1 : \
 					   -1]), \
-	  .offset = offsetof(struct type, member), \
+	  FIELD_PLACE(type, member), \
 	  .names = (names_) }
 
 /* As model_decode with MODEL_API, but fills *out even if it returns an error: each value that it
  * cannot read, such as a new name of an enum, counts as absent. msg names the first of them.
  * Lists may be longer than MODEL_LIST_MAX. */
-int model_decode_answer(struct arena *a, const struct table *table, const struct json *node,
-			void *out, struct errmsg *msg);
+[[nodiscard]] int model_decode_answer(struct arena *a, const struct table *table,
+				      const struct json *node, void *out, struct errmsg *msg);
 /* As model_encode with MODEL_API, but writes only the members, into an object that is open. */
 void model_encode_members(struct json_writer *w, const struct table *table, const void *in);
 

@@ -42,8 +42,11 @@ static void copy_labels(struct arena *a, struct labels *l)
 
 static void copy_list(struct arena *a, const struct table *table, struct list *l)
 {
+	IF_TYPES_CHECKED(list_type_declare(l, table));
 	if (l->count)
-		l->items = copy_bytes(a, l->items, l->count * table->size);
+		l->items = memcpy(arena_array(a, l->count, table->size), l->items,
+				  l->count * table->size);
+	IF_TYPES_CHECKED(list_type_declare(l, table));
 	for (uint32_t i = 0; i < l->count; i++)
 		copy_pointers(a, table, (char *)l->items + i * table->size);
 }

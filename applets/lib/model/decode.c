@@ -209,6 +209,7 @@ static int decode_list(struct decoder *d, const struct field *f, const struct js
 	if (err < 0)
 		return err;
 	out->items = arena_array(d->arena, out->count, f->table->size);
+	IF_TYPES_CHECKED(list_type_declare(out, f->table));
 	for (const struct json *c = json_first(node); c; c = json_next(c), i++) {
 		err = decode_struct(d, f->table, c, (char *)out->items + i * f->table->size);
 		if (err < 0 && !d->forgives && !is_kept_null(d, c))

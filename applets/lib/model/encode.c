@@ -107,6 +107,7 @@ static void encode_strings(struct json_writer *w, const struct strings *s)
 static void encode_list(struct json_writer *w, const struct table *table, enum model_form form,
 			const struct list *l)
 {
+	IF_TYPES_CHECKED(list_type_declare(l, table));
 	json_open_array(w);
 	for (uint32_t i = 0; i < l->count; i++)
 		model_encode(w, table, form, (const char *)l->items + i * table->size);

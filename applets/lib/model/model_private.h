@@ -7,13 +7,13 @@
 /* One row of a table: struct type, member, JSON name, kind, flags. */
 #define ROW(type, member, json, kind_, flags_) \
 	{ .name = (json), .kind = (kind_), .flags = (flags_), \
-	  .offset = offsetof(struct type, member) }
+	  FIELD_PLACE(type, member) }
 #define ROW_TABLE(type, member, json, kind_, flags_, table_) \
 	{ .name = (json), .kind = (kind_), .flags = (flags_), \
-	  .offset = offsetof(struct type, member), .table = (table_) }
+	  FIELD_PLACE(type, member), .table = (table_) }
 #define ROW_ENUM(type, member, json, names_, flags_) \
 	{ .name = (json), .kind = FIELD_ENUM, .flags = (flags_), \
-	  .offset = offsetof(struct type, member), .names = (names_) }
+	  FIELD_PLACE(type, member), .names = (names_) }
 /* A field that is kept as received. Does not compile unless MEMBER_text is in front of it. */
 #define ROW_KEPT(type, member, json, kind_, flags_, table_) \
 	ROW_TABLE(type, member, json, kind_, OMIT | FIELD_KEPT | FIELD_LENIENT | (flags_) | \

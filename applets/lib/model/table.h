@@ -8,6 +8,7 @@
 #define SB_MODEL_TABLE_H
 #include <stdint.h>
 #include "base/arena.h"
+#include "base/array_type.h"
 #include "base/err.h"
 #include "base/strings.h"
 #include "codec/json.h"
@@ -73,7 +74,20 @@ struct field {
 						 * absent; ends with NULL */
 	};
 	const uint8_t *levels;	/* for ENUM: the level of each name; NULL: the field's */
+#ifdef SB_CHECK_TYPES
+	const char *owner;	/* the type that has the member, as in "struct mount"; or NULL */
+	size_t owner_size;
+#endif
 };
+
+/* For a row's macro: the place of a member in `struct type`. */
+#ifdef SB_CHECK_TYPES
+#define FIELD_PLACE(type, member) \
+	.offset = offsetof(struct type, member), .owner = "struct " #type, \
+	.owner_size = sizeof(struct type)
+#else
+#define FIELD_PLACE(type, member) .offset = offsetof(struct type, member)
+#endif
 
 struct table {
 	const char *name;		/* for messages: "ServiceSpec" */
@@ -154,6 +168,29 @@ struct labels labels_with(struct arena *a, const struct labels *l, const char *k
 			  const char *value);
 /* Returns a copy of l in a, without key. */
 struct labels labels_without(struct arena *a, const struct labels *l, const char *key);
-/* Returns an element of a list: LIST_AT(&spec->ports, struct port_config, i)->target_port */
+
+/*
+ * Returns an element of a list: LIST_AT(&spec->ports, struct port_config, i)->target_port
+ *
+ * The list may also be another struct that begins like struct list. The tests' builds assert that
+ * it has elements of that type (base/array_type.h). They know the type from the table that has
+ * decoded, copied or encoded the list, or else from the first LIST_AT. They check only lists whose
+ * items come from arena_array or arena_grow.
+ */
+#ifdef SB_CHECK_TYPES
+#define LIST_AT(list, type, i) \
+	(&((type *)list_type_items(list, #type, sizeof(type) + 0 * LIST_SHAPE(typeof(*(list))), \
+				   __FILE__, __LINE__))[i])
+/* Does not compile unless the type begins like struct list. */
+#define LIST_SHAPE(type) \
+	sizeof(char[offsetof(type, items) == 0 && offsetof(type, count) == sizeof(void *) ? 1 : -1])
+#else
 #define LIST_AT(list, type, i) (&((type *)(list)->items)[i])
+#endif
+/* Returns the list's items, for LIST_AT. */
+void *list_type_items(const void *list, const char *type, size_t size, const char *file,
+		      unsigned line);
+/* Asserts that the list has elements of the table's struct, and notes that for LIST_AT. Call it
+ * within IF_TYPES_CHECKED. */
+void list_type_declare(const void *list, const struct table *table);
 #endif
