@@ -31,15 +31,16 @@ struct folder_copy {
 
 /* Reads the table into a. c borrows text. ERR_INVALID, without msg: these are not such files.
  * Other errors as sealed_read. */
-int folder_copy_open(struct folder_copy *c, struct sealed_reader *text, struct arena *a,
-		     struct errmsg *msg);
+[[nodiscard]] int folder_copy_open(struct folder_copy *c, struct sealed_reader *text,
+				   struct arena *a, struct errmsg *msg);
 /* Appends a whole file to out; if it is too large for that, out->failed is set. The caller wipes
  * out. Errors as sealed_read. */
-int folder_copy_read(const struct folder_copy *c, enum copied_part part, struct buf *out,
-		     struct errmsg *msg);
+[[nodiscard]] int folder_copy_read(const struct folder_copy *c, enum copied_part part,
+				   struct buf *out, struct errmsg *msg);
 /* Opens the log and the snapshot as a folder that discards all writes. It borrows c. */
 void folder_copy_view(struct folder_copy *c, const char *path, struct folder *view);
 /* Writes the log, the snapshot and the identity into dir, durably. Errors as sealed_read and
  * daemon/store/folder.h. */
-int folder_copy_write(const struct folder_copy *c, const struct datadir *dir, struct errmsg *msg);
+[[nodiscard]] int folder_copy_write(const struct folder_copy *c, const struct datadir *dir,
+				    struct errmsg *msg);
 #endif

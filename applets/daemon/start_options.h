@@ -20,14 +20,15 @@ struct start_options {
 
 /* Sets the folders, the sockets and the files in c; $SWARMBOX_HOST stands in for --host. c borrows
  * from o. ERR_INVALID with msg. */
-int start_options_take(const struct start_options *o, struct daemon_config *c, struct errmsg *msg);
+[[nodiscard]] int start_options_take(const struct start_options *o, struct daemon_config *c,
+				     struct errmsg *msg);
 /* Returns the options with which a service runs the same daemon as c: the folders, the sockets and
  * the files for TLS, unless they are the defaults. They are words of a shell, with absolute paths,
  * in a. A new node's engine is left out, because the node stores it. */
 const char *start_options_text(struct arena *a, const struct daemon_config *c);
 /* Replaces c by what such a text says; c borrows from a. ERR_INVALID with msg. */
-int start_options_parse(struct arena *a, const char *text, struct daemon_config *c,
-			struct errmsg *msg);
+[[nodiscard]] int start_options_parse(struct arena *a, const char *text, struct daemon_config *c,
+				      struct errmsg *msg);
 
 /* The options of `swarmbox daemon install` and `uninstall`. */
 extern const struct option start_options_install[], start_options_uninstall[];

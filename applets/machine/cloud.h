@@ -75,26 +75,26 @@ const char *cloud_describe(const struct machine *m, const struct cloud_object *o
 /* Returns the config's member that identifies a request; if it is empty, makes a random one. */
 const char *cloud_request_token(struct machine *m, const char *key);
 /* Like machine_make_key, but never ERR_NOT_FOUND: for a search. */
-int cloud_public_key(struct machine *m, const char **text, struct errmsg *msg);
+[[nodiscard]] int cloud_public_key(struct machine *m, const char **text, struct errmsg *msg);
 /* Compares two lines of public keys without their comments, which providers change. */
 int cloud_is_same_key(const char *a, const char *b);
 
 /* Repeats the step while it returns ERR_NOT_FOUND and the machine's objects are new. */
-int cloud_insist(struct machine *m, cloud_step step, struct errmsg *msg);
+[[nodiscard]] int cloud_insist(struct machine *m, cloud_step step, struct errmsg *msg);
 /* Learns the result of a request without an answer. Afterwards the object has an id, or has not
  * been created. Errors of its search. */
-int cloud_settle(struct machine *m, const struct cloud_object *o, struct errmsg *msg);
+[[nodiscard]] int cloud_settle(struct machine *m, const struct cloud_object *o, struct errmsg *msg);
 /* Makes sure that the object exists once, and saves its id. Errors of its steps. */
-int cloud_create(struct machine *m, const struct cloud_object *o, struct errmsg *msg);
+[[nodiscard]] int cloud_create(struct machine *m, const struct cloud_object *o, struct errmsg *msg);
 /* Waits until the new server runs. look: reads its state, like the driver's `state`. Errors of
  * driver_wait. */
-int cloud_wait(struct machine *m, driver_look look, struct errmsg *msg);
+[[nodiscard]] int cloud_wait(struct machine *m, driver_look look, struct errmsg *msg);
 /* Deletes the object if it may exist, and forgets its id. Errors of its steps. */
-int cloud_delete(struct machine *m, const struct cloud_object *o, struct errmsg *msg);
+[[nodiscard]] int cloud_delete(struct machine *m, const struct cloud_object *o, struct errmsg *msg);
 /* Deletes the server, then the key: a driver's `remove`. */
-int cloud_remove(struct machine *m, struct errmsg *msg);
+[[nodiscard]] int cloud_remove(struct machine *m, struct errmsg *msg);
 
 /* Checks that the user has a valid secret of the account that has or had the machine's objects.
  * ERR_AMBIGUOUS: it may be another account's. 0 for a driver without a cloud. */
-int cloud_check_account(struct machine *m, struct errmsg *msg);
+[[nodiscard]] int cloud_check_account(struct machine *m, struct errmsg *msg);
 #endif

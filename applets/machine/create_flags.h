@@ -9,8 +9,9 @@ const struct command *create_flags_command(struct arena *a, const struct command
 /* Stores the settings that are the same for all names of the command. */
 void create_flags_take(struct cli *cli, struct machine *m);
 /* Stores the settings that differ for the name number `index`. Errors of host_values_take. */
-int create_flags_take_own(struct cli *cli, struct machine *m, uint32_t index, struct errmsg *msg);
+[[nodiscard]] int create_flags_take_own(struct cli *cli, struct machine *m, uint32_t index,
+					struct errmsg *msg);
 /* Refuses a flag that would make --resume look elsewhere for what exists: prints why, and returns
  * CLI_FAILED. */
-int create_flags_check_fixed(struct cli *cli, struct machine *m);
+[[nodiscard]] int create_flags_check_fixed(struct cli *cli, struct machine *m);
 #endif

@@ -14,8 +14,8 @@ struct host_values_place {
  * separate values, too, except in a key's path. ERR_INVALID with msg: another number of values, an
  * empty one among several, or a number that is no port.
  */
-int host_values_take(struct machine *m, const struct setting *s, struct strings given,
-		     struct host_values_place place, struct errmsg *msg);
+[[nodiscard]] int host_values_take(struct machine *m, const struct setting *s, struct strings given,
+				   struct host_values_place place, struct errmsg *msg);
 /* ERR_INVALID with msg: two machines have the same name, or the same address and SSH port. */
-int host_values_check(const struct machine *all, uint32_t count, struct errmsg *msg);
+[[nodiscard]] int host_values_check(const struct machine *all, uint32_t count, struct errmsg *msg);
 #endif

@@ -15,5 +15,5 @@ struct rate_limit {
 };
 
 /* Waits until the next request may be sent. Returns 1 after Ctrl-C. */
-int rate_limit_wait(struct machine *m, const struct rate_limit *p);
+[[nodiscard]] int rate_limit_wait(struct machine *m, const struct rate_limit *p);
 #endif

@@ -14,8 +14,8 @@ struct release_build {
 };
 
 /* Checks the values of --swarm-binary: each is a swarmbox, or a folder. ERR_INVALID with msg. */
-int release_download_check(struct world *w, struct arena *a, struct strings given,
-			   struct errmsg *msg);
+[[nodiscard]] int release_download_check(struct world *w, struct arena *a, struct strings given,
+					 struct errmsg *msg);
 /*
  * Reads a binary that fits into out (at most BINARY_MAX bytes).
  * It is the first of: a file in `given`; swarmbox-linux-ARCH in a folder in `given`; this program;
@@ -25,6 +25,6 @@ int release_download_check(struct world *w, struct arena *a, struct strings give
  * has that processor), ERR_CORRUPT (the file differs from SHA256SUMS beside it, or from its name),
  * ERR_STALE (the one beside this program has another version).
  */
-int release_download_read(struct machine *m, struct release_build build, struct strings given,
-			  struct buf *out, struct errmsg *msg);
+[[nodiscard]] int release_download_read(struct machine *m, struct release_build build,
+					struct strings given, struct buf *out, struct errmsg *msg);
 #endif

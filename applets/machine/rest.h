@@ -17,28 +17,31 @@ enum {
 };
 
 /* The token, for struct cloud's `secret`. */
-int rest_secret(struct machine *m, const char **value, struct errmsg *msg);
+[[nodiscard]] int rest_secret(struct machine *m, const char **value, struct errmsg *msg);
 
 /* Sends c, whose `url` is a target without the prefix: "/regions". Errors of call_provider and
  * driver_secret; if the token is refused, msg names its flag. */
-int rest_send(struct machine *m, struct call c, struct tree **answer, struct errmsg *msg);
-int rest_get(struct machine *m, const char *target, struct tree **answer, struct errmsg *msg);
+[[nodiscard]] int rest_send(struct machine *m, struct call c, struct tree **answer,
+			    struct errmsg *msg);
+[[nodiscard]] int rest_get(struct machine *m, const char *target, struct tree **answer,
+			   struct errmsg *msg);
 /* Returns "/droplets/9" for "/droplets" and the config's member with the id, in m's arena. */
 const char *rest_target(struct machine *m, const char *folder, const char *id_key);
 /* Sets the config's member to the object's "id", if it has a proper one. */
 void rest_take_id(struct machine *m, const char *id_key, const struct tree *object);
 /* Posts the machine's public SSH key: the `request` of a struct cloud_object with these two
  * members. Errors of machine_make_key and rest_send. */
-int rest_request_key(struct machine *m, const char *target, const char *id_key,
-		     const char *pending_key, struct errmsg *msg);
+[[nodiscard]] int rest_request_key(struct machine *m, const char *target, const char *id_key,
+				   const char *pending_key, struct errmsg *msg);
 
 /* Reads all pages of a list: *first is its first element, or NULL. member: the list's name in a
  * page. Never ERR_NOT_FOUND, so that a missing list does not look like a missing element. */
-int rest_list(struct machine *m, const char *target, const char *member, const struct tree **first,
-	      struct errmsg *msg);
+[[nodiscard]] int rest_list(struct machine *m, const char *target, const char *member,
+			    const struct tree **first, struct errmsg *msg);
 /* The same for a list with a rate limit of its own, which replaces the cloud's. */
-int rest_list_paced(struct machine *m, const char *target, const char *member,
-		    const struct rate_limit *limit, const struct tree **first, struct errmsg *msg);
+[[nodiscard]] int rest_list_paced(struct machine *m, const char *target, const char *member,
+				  const struct rate_limit *limit, const struct tree **first,
+				  struct errmsg *msg);
 /* Returns the first element from `first` on whose member `key` has this text, or NULL. key "": the
  * element itself is the text. */
 const struct tree *rest_find(const struct tree *first, const char *key, const char *text);

@@ -47,9 +47,10 @@ struct packets {
 /* Opens the socket, creates the device, and sets t->send, t->deliver and t->context. Stops the loop
  * when the device is removed. 0; or with msg ERR_NOT_FOUND (the kernel has no TUN), ERR_DENIED,
  * ERR_IN_USE or ERR_IO, and then nothing is open. */
-int packets_open(struct packets *p, struct loop *loop, struct tunnel *t, struct errmsg *msg);
+[[nodiscard]] int packets_open(struct packets *p, struct loop *loop, struct tunnel *t,
+			       struct errmsg *msg);
 /* Opens the port for IPv6, too, unless it is open. 0, or ERR_IO with msg. */
-int packets_bind_ipv6(struct packets *p, struct errmsg *msg);
+[[nodiscard]] int packets_bind_ipv6(struct packets *p, struct errmsg *msg);
 /* Sends what waits. Call it before the loop sleeps. */
 void packets_flush(struct packets *p);
 /* Closes what is open, which removes the device. */

@@ -37,7 +37,7 @@ struct offload_sink {
 /* Passes on the complete IP packets of a frame that was read from the device: the packet itself
  * with its checksum finished, or the segments of a large TCP packet in VXLAN. Changes the frame.
  * Returns 0, or ERR_INVALID for any other frame. */
-int offload_split(uint8_t *frame, size_t n, const struct offload_sink *sink);
+[[nodiscard]] int offload_split(uint8_t *frame, size_t n, const struct offload_sink *sink);
 
 /* Collects packets for the device. Zeroed at first; the caller sets the first three fields. */
 struct offload_join {

@@ -33,9 +33,9 @@ static inline uint64_t tar_padding_of(uint64_t size)
 }
 
 /* Appends the text (acl(5)) of an attribute's value. Returns 0 if the value is no ACL. */
-int tar_acl_build(struct slice value, struct buf *text);
+[[nodiscard]] int tar_acl_build(struct slice value, struct buf *text);
 /* The other way. ERR_CORRUPT, or ERR_UNSUPPORTED for a name without its number. */
-int tar_acl_parse(struct arena *a, struct slice text, struct slice *value);
+[[nodiscard]] int tar_acl_parse(struct arena *a, struct slice text, struct slice *value);
 /* Returns the mode with the ACL's mask as the group's rights, as Linux has it. */
 uint32_t tar_acl_mode(struct slice value, uint32_t mode);
 
@@ -48,9 +48,9 @@ struct tar_pax {
 
 /* Applies pax records to the entry, which then points into them and into a. Errors as
  * tar_read_next; msg does not say where. */
-int tar_pax_apply(struct arena *a, struct slice records, struct tar_entry *e, struct tar_pax *pax,
-		  struct errmsg *msg);
+[[nodiscard]] int tar_pax_apply(struct arena *a, struct slice records, struct tar_entry *e,
+				struct tar_pax *pax, struct errmsg *msg);
 /* To be called after the entry's last records. Errors likewise. */
-int tar_pax_finish(struct arena *a, struct tar_entry *e, const struct tar_pax *pax,
-		   struct errmsg *msg);
+[[nodiscard]] int tar_pax_finish(struct arena *a, struct tar_entry *e, const struct tar_pax *pax,
+				 struct errmsg *msg);
 #endif

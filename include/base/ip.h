@@ -101,17 +101,17 @@ bool ip_dual_stack(struct ip a, enum ipv6_reach reach, struct ip *second);
 
 /* Parses "192.0.2.1", "2001:DB8::1", "[2001:db8::1]" or "::ffff:192.0.2.1", which is IPv4 (RFC
  * 4291, 2.2). 0, or ERR_INVALID: also for a zone, and for IPv4 with a leading zero. */
-int ip_parse(struct slice text, struct ip *out);
+[[nodiscard]] int ip_parse(struct slice text, struct ip *out);
 /* Splits "HOST", "HOST:PORT" or "[IPV6]:PORT". A text with several colons and without brackets is
  * all host. *host has no brackets; *port stays without a port. 0, or ERR_INVALID: no host, no
  * address in the brackets, or a port outside 1-65535. */
-int ip_split(struct slice text, struct slice *host, uint16_t *port);
+[[nodiscard]] int ip_split(struct slice text, struct slice *host, uint16_t *port);
 /* Parses "192.0.2.1:80" or "[2001:db8::1]:80". *port stays if the text has no port, but must not
  * stay 0. 0 or ERR_INVALID. */
-int ip_parse_port(struct slice text, struct ip *out, uint16_t *port);
+[[nodiscard]] int ip_parse_port(struct slice text, struct ip *out, uint16_t *port);
 /* Parses "10.0.0.0/8", "fd00::/8", or one address. Clears the bits after the prefix, and then
  * returns 1 if one was set, else 0. ERR_INVALID. */
-int ip_parse_subnet(struct slice text, struct ip_subnet *out);
+[[nodiscard]] int ip_parse_subnet(struct slice text, struct ip_subnet *out);
 
 /* These write the usual form (RFC 5952) into out, and return out. */
 const char *ip_format(struct ip a, char out[IP_TEXT_MAX]);
@@ -125,13 +125,13 @@ bool ip_overlap(const struct ip_subnet *a, const struct ip_subnet *b);
 /* ---- inside the swarm's networks ---- */
 
 /* Parses "10.0.1.3". 0 or ERR_INVALID. */
-int ipv4_parse(struct slice text, uint32_t *address);
+[[nodiscard]] int ipv4_parse(struct slice text, uint32_t *address);
 /* Parses "10.0.1.0/24". 0, or ERR_INVALID: bad syntax, a length outside 1-32, or an address that is
  * not the first of the subnet. */
-int ipv4_parse_subnet(struct slice text, uint32_t *address, uint8_t *bits);
+[[nodiscard]] int ipv4_parse_subnet(struct slice text, uint32_t *address, uint8_t *bits);
 void ipv4_format(uint32_t address, char out[IPV4_TEXT_MAX]);
 /* Parses a network's "fd00:1::/64", as strictly; the length must be 1-96. */
-int ipv6_parse_subnet(struct slice text, struct ip_subnet *out);
+[[nodiscard]] int ipv6_parse_subnet(struct slice text, struct ip_subnet *out);
 /* Returns the address in that subnet that belongs to an IPv4 address: it ends in its 4 bytes. */
 struct ip ip_in_network(const struct ip_subnet *subnet, uint32_t ipv4);
 #endif

@@ -28,7 +28,8 @@ struct gzip_reader *gzip_reader_new(void);
 void gzip_reader_free(struct gzip_reader *r);
 /* Takes bytes from the start of *in, which may be split anywhere, and writes at most `size` bytes.
  * Returns their number, or ERR_CORRUPT. After a full `out`, more may come without further input. */
-int gzip_reader_next(struct gzip_reader *r, struct slice *in, char *out, uint32_t size);
+[[nodiscard]] int gzip_reader_next(struct gzip_reader *r, struct slice *in, char *out,
+				   uint32_t size);
 /* Returns 1 if the input so far ends with a whole member. */
 int gzip_reader_is_whole(const struct gzip_reader *r);
 #endif

@@ -4,6 +4,6 @@
 #include "codec/json.h"
 
 /* As json_parse, but the limits hold for each element of an outermost array by itself. */
-int json_list_parse(struct arena *a, struct slice text, const struct json **root,
-		    struct errmsg *msg);
+[[nodiscard]] int json_list_parse(struct arena *a, struct slice text, const struct json **root,
+				  struct errmsg *msg);
 #endif

@@ -80,10 +80,10 @@ void tar_read_init(struct tar_reader *r);
 void tar_read_done(struct tar_reader *r);
 /* Takes bytes from the start of *in, which may be split anywhere. Returns an enum tar_event, or
  * ERR_CORRUPT, ERR_UNSUPPORTED or ERR_LIMIT with msg; after an error, only tar_read_done works. */
-int tar_read_next(struct tar_reader *r, struct slice *in, struct errmsg *msg);
+[[nodiscard]] int tar_read_next(struct tar_reader *r, struct slice *in, struct errmsg *msg);
 /* At the input's end. Returns 0 if the archive had an entry and its end marker, else ERR_CORRUPT
  * or ERR_UNSUPPORTED with msg. */
-int tar_read_end(struct tar_reader *r, struct errmsg *msg);
+[[nodiscard]] int tar_read_end(struct tar_reader *r, struct errmsg *msg);
 /* For an archive that breaks off here: appends bytes with which other programs notice that. They
  * accept an archive without an end marker, if it ends between two entries. */
 void tar_read_spoil(const struct tar_reader *r, struct buf *out);

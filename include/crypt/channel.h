@@ -32,8 +32,8 @@ struct web_config;
 struct tls_channel *channel_accept(const struct site_config *c);
 /* Begins a connection as client, and appends the first records to `out`. Copies c and its host, and
  * borrows its trust until the handshake ends. ERR_INVALID with msg: see web_init. */
-int channel_connect(const struct web_config *c, struct buf *out, struct tls_channel **channel,
-		    struct errmsg *msg);
+[[nodiscard]] int channel_connect(const struct web_config *c, struct buf *out,
+				  struct tls_channel **channel, struct errmsg *msg);
 /* Wipes and frees the channel. NULL is allowed. */
 void channel_free(struct tls_channel *c);
 
@@ -41,7 +41,7 @@ enum channel_phase channel_phase(const struct tls_channel *c);
 /* Returns why the channel has failed, or "". */
 const char *channel_fault(const struct tls_channel *c);
 /* Returns that failure as an error of web_error, or 0. */
-int channel_error(const struct tls_channel *c);
+[[nodiscard]] int channel_error(const struct tls_channel *c);
 /* Returns the protocol that both ends agreed on, or 0: none, or the handshake has not ended. */
 enum site_protocol channel_protocol(const struct tls_channel *c);
 /* Returns about how many bytes of the heap the channel has now. */
@@ -55,7 +55,8 @@ size_t channel_bytes(const struct tls_channel *c);
 size_t channel_decrypt(struct tls_channel *c, char *records, size_t n, char *text, struct buf *out);
 /* Appends the records for a text. is_last: also a close_notify, after which it appends nothing.
  * ERR_UNAVAILABLE: the phase is not CHANNEL_OPEN or CHANNEL_ENDED. ERR_LIMIT: `out` is full. */
-int channel_encrypt(struct tls_channel *c, struct slice text, int is_last, struct buf *out);
+[[nodiscard]] int channel_encrypt(struct tls_channel *c, struct slice text, int is_last,
+				  struct buf *out);
 /* Computes the RSA signature that the handshake waits for, which takes up to 40 ms. Any thread may
  * call it, while no other function gets this channel. Then call channel_decrypt, also without
  * bytes. */

@@ -29,7 +29,8 @@ struct proxy {
 
 /* Splits a URL, into a. With msg: ERR_UNSUPPORTED (neither https:// nor http://), or ERR_INVALID,
  * also for characters that could end a line or a header. */
-int proxy_split_url(struct arena *a, const char *url, struct proxy_url *out, struct errmsg *msg);
+[[nodiscard]] int proxy_split_url(struct arena *a, const char *url, struct proxy_url *out,
+				  struct errmsg *msg);
 
 /*
  * Returns 1 if a list like NO_PROXY's has the server. Commas or blanks separate its entries: "*",
@@ -43,9 +44,10 @@ int proxy_is_excepted(struct slice list, const struct proxy_url *to);
  * loopback and link-local addresses are always reached directly. With msg: ERR_UNSUPPORTED (a proxy
  * that is not http://) or ERR_INVALID.
  */
-int proxy_choose(struct arena *a, const struct proxy_url *to,
-		 const char *(*variable)(const char *name), struct proxy *out, struct errmsg *msg);
+[[nodiscard]] int proxy_choose(struct arena *a, const struct proxy_url *to,
+			       const char *(*variable)(const char *name), struct proxy *out,
+			       struct errmsg *msg);
 /* Sets msg for a proxy's refusal. status: its HTTP status, or the error of waiting for that.
  * Returns ERR_DENIED if trying again is useless, else ERR_UNAVAILABLE. */
-int proxy_explain(const struct proxy *p, int status, struct errmsg *msg);
+[[nodiscard]] int proxy_explain(const struct proxy *p, int status, struct errmsg *msg);
 #endif

@@ -16,7 +16,7 @@ struct relayed {
 void relayed_init(struct relayed *r, size_t out_max);
 void relayed_done(struct relayed *r);
 /* Takes the server's next bytes. 0, ERR_LIMIT, or an error of http_parse_response. */
-int relayed_feed(struct relayed *r, struct slice bytes);
+[[nodiscard]] int relayed_feed(struct relayed *r, struct slice bytes);
 /* At the server's end: if it has not answered, answers with this status and Docker's error body. */
 void relayed_end(struct relayed *r, int status, const char *why);
 /* Adds "Connection: close" to the request's head in out. Otherwise a server that declines an

@@ -32,9 +32,10 @@ struct dir dir_open_at(int fd, const char *name);
  * missing name could do harm, check `error` or dir_close afterwards. */
 int dir_next(struct dir *d);
 /* Closes the folder if it is still open. Returns 0, or -1 with the listing's error in errno. */
-int dir_close(struct dir *d);
+[[nodiscard]] int dir_close(struct dir *d);
 /* Returns all names, sorted, in a. 0, or an error of io/file.h. */
-int dir_list(struct arena *a, const char *path, struct strings *names, struct errmsg *msg);
+[[nodiscard]] int dir_list(struct arena *a, const char *path, struct strings *names,
+			   struct errmsg *msg);
 
 enum { DIR_DEPTH_MAX = 256 }; /* the folders that a walk has open; most processes may open 1024 */
 
@@ -64,12 +65,12 @@ struct dir_entry {
 /* Visits the path and all below it. Follows no link, even if one replaces a folder meanwhile. A
  * folder that cannot be listed to its end gets an additional visit with the error. Stops at the
  * first result other than 0 and DIR_SKIP, and returns it. flags: of enum dir_flag. */
-int dir_walk(const char *path, unsigned flags,
-	     int (*visit)(void *context, const struct dir_entry *e), void *context);
+[[nodiscard]] int dir_walk(const char *path, unsigned flags,
+			   int (*visit)(void *context, const struct dir_entry *e), void *context);
 /* Removes a file, a link, or as much of a tree as it can. Follows no link, and leaves other file
  * systems alone; a bind mount of the same one counts as a folder. Goes as deep as a path can.
  * Returns 0 if the path is gone or was missing, else -1 with errno. */
-int dir_remove(const char *path);
+[[nodiscard]] int dir_remove(const char *path);
 /* Returns when a folder or file was created, in Unix ns; 0 if it is missing, or its file system
  * does not say. A rename keeps that time, and a copy has its own. */
 uint64_t dir_birth(const char *path);

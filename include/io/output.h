@@ -19,12 +19,12 @@ enum { OUTPUT_OUT = 1, OUTPUT_ERR = 2 };
 void output_init(void);
 /* Writes what is still held, and ends the colours. Returns 0, or the errno by which standard output
  * has lost text at any time. */
-int output_done(void);
+[[nodiscard]] int output_done(void);
 /* Writes text at once. */
-int output_write(int to, struct slice text);
+[[nodiscard]] int output_write(int to, struct slice text);
 /* Prints text (printf rules). For a pipe or a file, stdio buffers it until fflush or the exit. */
 int output_printf(int to, const char *format, ...) __attribute__((format(printf, 2, 3)));
 /* Writes without the filter: only for our own control sequences, and for the stream of a
  * container's terminal. */
-int output_write_raw(int to, struct slice bytes);
+[[nodiscard]] int output_write_raw(int to, struct slice bytes);
 #endif

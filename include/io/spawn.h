@@ -47,7 +47,7 @@ struct spawn_program {
 pid_t spawn_start(const struct spawn_program *p, struct errmsg *msg);
 /* Replaces this process by a program. Returns only ERR_NOT_FOUND or ERR_IO, with msg; the
  * descriptors and signals are then those that the program would have had. */
-int spawn_replace(const struct spawn_program *p, struct errmsg *msg);
+[[nodiscard]] int spawn_replace(const struct spawn_program *p, struct errmsg *msg);
 
 struct spawn_copy {
 	/* Closes all descriptors above 2 but those in `kept`, so that other nodes notice at once

@@ -9,7 +9,7 @@
 #include "scenario.h"
 
 /* Runs TRANSFER_BACKUP. Returns its error, or writes its report. */
-int bucket_run(struct host *host, const struct transfer *x, struct buf *out);
+[[nodiscard]] int bucket_run(struct host *host, const struct transfer *x, struct buf *out);
 /* The step "dumps are whole, hanging, failing or truncated"; the load of the last kind fails after
  * it has written a part. */
 void bucket_change_dumps(struct scenario *s, char *const *args);

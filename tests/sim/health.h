@@ -4,7 +4,7 @@
 #include "contents.h"
 
 /* Appends the answer to GET /swarm/health. Returns 0 if no leader answers. */
-int health_of_leader(struct sim *sim, struct buf *out);
+[[nodiscard]] int health_of_leader(struct sim *sim, struct buf *out);
 /* The same for a manager that knows only the committed state. */
 void health_of_committed(struct sim *sim, struct buf *out);
 #endif

@@ -21,11 +21,11 @@ int images_call(struct host *host, const struct call_seen *request, struct buf *
 /* Returns how long a pull takes. */
 uint64_t images_pull_us(struct sim *sim);
 /* Sets the image of a new container. Returns 0 if the engine has no such image. */
-int images_use(struct host *host, struct container *c, struct slice name);
+[[nodiscard]] int images_use(struct host *host, struct container *c, struct slice name);
 /* Returns 1 if the engine has ever had a version of the named app. */
 int images_has_had(const struct host *host, struct slice name);
 /* Does what a transfer's job does. Returns its error. */
-int images_transfer(struct host *from, struct host *to, const struct transfer *x);
+[[nodiscard]] int images_transfer(struct host *from, struct host *to, const struct transfer *x);
 
 /* The steps of scenario_steps.c. */
 void images_build(struct scenario *s, char *const *args);

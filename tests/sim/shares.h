@@ -5,10 +5,10 @@
 #include "sim.h"
 
 /* Reads the HostConfig of a new container. Returns 0 if a container that it names is missing. */
-int shares_create(struct host *host, struct container *c, const struct json *config);
+[[nodiscard]] int shares_create(struct host *host, struct container *c, const struct json *config);
 /* Before a start: returns 0 if the container of a namespace does not run. Fails the run if the
  * container would not be in the namespaces that its task asks for. */
-int shares_start(struct host *host, struct container *c);
+[[nodiscard]] int shares_start(struct host *host, struct container *c);
 /* As `docker restart`, but so fast that the worker never sees the container stopped. */
 void shares_restart(struct host *host, struct container *c);
 /* The worker learns of a container's process. If the managers know another, it cannot order that

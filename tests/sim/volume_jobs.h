@@ -7,15 +7,17 @@
 /* These return 0, or the error of EVENT_TRANSFER_DONE. */
 
 /* TRANSFER_SEND: replaces the sender's own copy, and sets *sent. */
-int volume_jobs_capture(struct host *host, const struct effect_transfer *job,
-			struct content_copy *sent);
+[[nodiscard]] int volume_jobs_capture(struct host *host, const struct effect_transfer *job,
+				      struct content_copy *sent);
 /* TRANSFER_FETCH. */
-int volume_jobs_receive(struct host *host, const struct effect_transfer *job,
-			const struct content_copy *copy);
+[[nodiscard]] int volume_jobs_receive(struct host *host, const struct effect_transfer *job,
+				      const struct content_copy *copy);
 /* Any other action. TRANSFER_LIST appends its result to out. */
-int volume_jobs_run(struct host *host, const struct effect_transfer *job, struct buf *out);
+[[nodiscard]] int volume_jobs_run(struct host *host, const struct effect_transfer *job,
+				  struct buf *out);
 /* Returns 1 if the host has no files for a tie that must have some. */
 int volume_jobs_lack_files(const struct host *host, const struct transfer *x);
 /* Runs TRANSFER_DISCARD, but only for a volume's own content. 0, or an error with msg. */
-int volume_jobs_discard(struct host *host, const struct transfer *x, struct errmsg *msg);
+[[nodiscard]] int volume_jobs_discard(struct host *host, const struct transfer *x,
+				      struct errmsg *msg);
 #endif

@@ -232,6 +232,13 @@ class Tidy(unittest.TestCase):
         self.assertEqual(self.tidy().returncode, 0)
         self.assert_refused(name, header("X", line * 41), "wiring")
 
+    def test_an_attribute_hides_no_declaration(self):
+        name, line = "applets/daemon/events/x.h", "[[nodiscard]] int x_run(int a);\n"
+        self.write(name, header("X", line * 40))
+        self.assertEqual(self.tidy().returncode, 0)
+        self.assert_refused(name, header("X", line * 41), "wiring")
+        self.assert_refused(name, header("X", line.replace("int a", "int a, " * 6 + "int b")), "params")
+
     def test_a_static_name_has_two_words_and_may_be_in_several_files(self):
         for name in ("applets/lb/one.c", "applets/lb/two.c"):
             self.write(name, "static " + function("send_answer"))

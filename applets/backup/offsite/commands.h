@@ -36,5 +36,5 @@ struct offsite_edge {
 };
 
 extern const struct command offsite_commands[];
-int offsite_main(int argc, char **argv);
+[[nodiscard]] int offsite_main(int argc, char **argv);
 #endif

@@ -8,10 +8,10 @@
 
 /* query: of POST /swarm/offsite/get. to: a new path, an existing folder, or "-" for standard
  * output. 0, or an error with msg. */
-int download_part(struct cli *cli, const char *title, const char *query, const char *to,
-		  struct errmsg *msg);
+[[nodiscard]] int download_part(struct cli *cli, const char *title, const char *query,
+				const char *to, struct errmsg *msg);
 /* Writes the compose and env files of the project into the folder, which may be missing. The same
  * results. */
-int download_sources(struct cli *cli, const struct offsite_stack *stack, const char *folder,
-		     struct errmsg *msg);
+[[nodiscard]] int download_sources(struct cli *cli, const struct offsite_stack *stack,
+				   const char *folder, struct errmsg *msg);
 #endif

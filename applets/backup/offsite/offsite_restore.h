@@ -5,11 +5,12 @@
 #include "applets/backup/offsite/commands.h"
 
 /* Reads --at; INT64_MAX without it. 0, or ERR_INVALID with msg. */
-int offsite_restore_read_time(struct cli *cli, int64_t *at_ns, struct errmsg *msg);
+[[nodiscard]] int offsite_restore_read_time(struct cli *cli, int64_t *at_ns, struct errmsg *msg);
 /* `offsite restore` and `offsite get`. Each returns its exit status. */
-int offsite_restore_run(struct cli *cli);
-int offsite_restore_get(struct cli *cli);
+[[nodiscard]] int offsite_restore_run(struct cli *cli);
+[[nodiscard]] int offsite_restore_get(struct cli *cli);
 /* Waits until the services run, and then says that the data is back. Returns the exit status.
  * names: those services; NULL: all of the stack, or without a stack all of the swarm. */
-int offsite_restore_judge(struct cli *cli, const struct strings *names, const char *stack);
+[[nodiscard]] int offsite_restore_judge(struct cli *cli, const struct strings *names,
+					const char *stack);
 #endif

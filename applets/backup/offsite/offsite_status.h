@@ -8,13 +8,15 @@ enum offsite_goal { GOAL_SETTINGS, GOAL_RUN, GOAL_RESTORE, GOAL_VERIFY };
 /* Returns the volume that the user means: "./data" is a path. */
 const char *offsite_status_volume_name(struct cli *cli, const char *typed);
 /* Sends GET /swarm/offsite. Errors as cli_get. */
-int offsite_status_fetch(struct cli *cli, struct arena *a, struct offsite_status *out,
-			 struct errmsg *msg);
+[[nodiscard]] int offsite_status_fetch(struct cli *cli, struct arena *a, struct offsite_status *out,
+				       struct errmsg *msg);
 /* Shows the progress until that work has ended, and then its failures. repository: of a restore or
  * a verification; NULL: all. Returns the exit status, like `status` and `ls` below. */
-int offsite_status_follow(struct cli *cli, enum offsite_goal goal, const char *repository);
+[[nodiscard]] int offsite_status_follow(struct cli *cli, enum offsite_goal goal,
+					const char *repository);
 /* Likewise unless --detach is given. */
-int offsite_status_await(struct cli *cli, enum offsite_goal goal, const char *repository);
-int offsite_status_show(struct cli *cli);
-int offsite_status_list(struct cli *cli);
+[[nodiscard]] int offsite_status_await(struct cli *cli, enum offsite_goal goal,
+				       const char *repository);
+[[nodiscard]] int offsite_status_show(struct cli *cli);
+[[nodiscard]] int offsite_status_list(struct cli *cli);
 #endif

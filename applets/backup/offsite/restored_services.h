@@ -11,9 +11,10 @@
 
 /* Adds the names of a stack's services to *names; with stack = NULL, those of the whole swarm.
  * 0, or an error of objects_list with msg. */
-int restored_services_add_stack(struct cli *cli, const char *stack, struct strings *names,
-				struct errmsg *msg);
+[[nodiscard]] int restored_services_add_stack(struct cli *cli, const char *stack,
+					      struct strings *names, struct errmsg *msg);
 /* Waits until these services run. Returns the exit status, after a line for each that does not.
  * is_quiet: it shows no progress. */
-int restored_services_require(struct cli *cli, const struct strings *names, bool is_quiet);
+[[nodiscard]] int restored_services_require(struct cli *cli, const struct strings *names,
+					    bool is_quiet);
 #endif

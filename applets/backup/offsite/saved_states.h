@@ -19,7 +19,9 @@ struct saved_states_query {
 
 /* Sets *index to that of the chosen origin. 0, or with msg: ERR_NOT_FOUND if no state matches,
  * and ERR_INVALID if the operator must choose a writer. */
-int saved_states_choose(const struct saved_states_query *q, uint32_t *index, struct errmsg *msg);
+[[nodiscard]] int saved_states_choose(const struct saved_states_query *q, uint32_t *index,
+				      struct errmsg *msg);
 /* Prints the matching states. 0, or with msg: ERR_NOT_FOUND, or the error of a wrong --format. */
-int saved_states_print(struct cli *cli, const struct saved_states_query *q, struct errmsg *msg);
+[[nodiscard]] int saved_states_print(struct cli *cli, const struct saved_states_query *q,
+				     struct errmsg *msg);
 #endif

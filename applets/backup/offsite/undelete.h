@@ -10,9 +10,9 @@
 
 /* Gives the plan, in cli->arena, once the managers would accept it. Changes *stack, but
  * nothing in the swarm. 0, or an error with msg. */
-int undelete_prepare(struct cli *cli, struct offsite_stack *stack, struct plan *plan,
-		     struct errmsg *msg);
+[[nodiscard]] int undelete_prepare(struct cli *cli, struct offsite_stack *stack, struct plan *plan,
+				   struct errmsg *msg);
 /* Sends it, after the project's record. The same results. */
-int undelete_run(struct cli *cli, const char *name, const struct offsite_stack *stack,
-		 struct plan *plan, struct errmsg *msg);
+[[nodiscard]] int undelete_run(struct cli *cli, const char *name, const struct offsite_stack *stack,
+			       struct plan *plan, struct errmsg *msg);
 #endif

@@ -6,7 +6,8 @@
 
 /* Prints the results of the verification that has just ended: for that repository, or with NULL for
  * all. Returns the exit status. */
-int verify_report_tell(struct cli *cli, const struct offsite_plan *plan, const char *repository);
+[[nodiscard]] int verify_report_tell(struct cli *cli, const struct offsite_plan *plan,
+				     const char *repository);
 /* Prints to stderr what has failed or was not tried, with the tests' last lines. word: begins each
  * line about the latter. */
 void verify_report_explain(struct cli *cli, const struct offsite_test_result *v, const char *word);

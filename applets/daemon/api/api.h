@@ -94,8 +94,8 @@ struct engine_choice {
 void engine_choice_begin(struct engine_choice *e);
 /* Reads the parameter `engine` of a request that creates the node. *path: in the arena; NULL if
  * there is none. ERR_INVALID; ERR_IN_USE: the daemon's own --engine names another socket. */
-int engine_choice_check(struct engine_choice *e, struct slice target, const char **path,
-			struct errmsg *msg);
+[[nodiscard]] int engine_choice_check(struct engine_choice *e, struct slice target,
+				      const char **path, struct errmsg *msg);
 /* Sets a new node's engine: that path, or for NULL the result of a new search. */
 void engine_choice_take(struct engine_choice *e, const char *path);
 
@@ -145,8 +145,8 @@ void waiting_request(struct waiting *w, const struct event_request *ev);
 /* Run the loop until a client creates or joins a swarm, and then describe the new node in
  * config; or until the data folder is open. If the queue has ended, the
  * process was stopped, or the node has left. 0, or an error with msg. */
-int waiting_outside(struct waiting *w, struct errmsg *msg);
-int waiting_locked(struct waiting *w, struct errmsg *msg);
+[[nodiscard]] int waiting_outside(struct waiting *w, struct errmsg *msg);
+[[nodiscard]] int waiting_locked(struct waiting *w, struct errmsg *msg);
 /* Lets a locked node pass the engine's requests on, if and only if `docker-socket` is on. */
 void waiting_follow_socket(struct waiting *w);
 
@@ -199,7 +199,7 @@ struct api_clients {
  * runs yet. context: the struct api_clients. */
 void daemon_request(void *context, struct event *ev);
 /* Serves the API at its socket and port. 0, or an error with msg. */
-int daemon_listen(struct api_clients *c, struct errmsg *msg);
+[[nodiscard]] int daemon_listen(struct api_clients *c, struct errmsg *msg);
 /* Sends the last replies, and keeps the listeners for the next program. */
 void clients_end(struct api_clients *c);
 /* Names these listeners in the environment. */
@@ -210,7 +210,7 @@ int clients_has_inherited(void);
 /* ---- api_tls.c ---- */
 
 /* Reads config->tls_files, and listens at config->api_tcp. 0, or an error with msg. */
-int api_tls_start(struct api_clients *c, struct errmsg *msg);
+[[nodiscard]] int api_tls_start(struct api_clients *c, struct errmsg *msg);
 /* Closes the connections; before a restart, keeps the listener for the next program. */
 void api_tls_stop(struct api_clients *c);
 #endif

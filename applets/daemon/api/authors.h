@@ -18,7 +18,8 @@ struct authors {
 
 /* Puts the author of an unanswered request into *target, which is then in a. ERR_NOT_FOUND: the
  * client has left, and with it the proof of its name. */
-int authors_mark(struct authors *all, struct arena *a, uint64_t id, struct slice *target);
+[[nodiscard]] int authors_mark(struct authors *all, struct arena *a, uint64_t id,
+			       struct slice *target);
 /* Has the audit log record what the daemon or an engine does for such a request. Only on a manager.
  * object_id: of a task or a volume, or NULL. The request does not wait for that. */
 void authors_note(struct authors *all, uint64_t id, const char *action, const char *object_id);

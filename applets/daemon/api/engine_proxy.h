@@ -33,11 +33,13 @@ struct engine_proxy {
 
 /* Returns a socket that stands for the engine of to->node_id, or ERR_LIMIT. client: the
  * client's own socket, borrowed for as long as the returned socket is open. */
-int engine_proxy_open(struct engine_proxy *all, const struct engine_route *to, int client);
+[[nodiscard]] int engine_proxy_open(struct engine_proxy *all, const struct engine_route *to,
+				    int client);
 /* Returns the ID if the request is POST /swarm/exec/ID/input, else an empty slice. */
 struct slice engine_proxy_fed_command(struct slice method, struct slice target);
 /* Returns a socket that takes that request, or ERR_LIMIT. client: as above. */
-int engine_proxy_open_feed(struct engine_proxy *all, struct slice command, int client);
+[[nodiscard]] int engine_proxy_open_feed(struct engine_proxy *all, struct slice command,
+					 int client);
 /* Returns an instance that the proxy has created, or NULL. */
 const struct proxied_exec *engine_proxy_find_exec(const struct engine_proxy *all, const char *id);
 /* Take the manager's replies. Return 0 for a reply that belongs to no proxied request. */

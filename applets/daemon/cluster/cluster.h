@@ -15,7 +15,7 @@
 
 /* Requests a certificate from the manager at config->node.contacts: sets n->trust and the node's
  * id. Waits for at most 20 s. 0, or an error with msg. */
-int join_swarm(struct own_node *n, struct errmsg *msg);
+[[nodiscard]] int join_swarm(struct own_node *n, struct errmsg *msg);
 
 struct joining;
 struct join_wish {
@@ -27,9 +27,9 @@ struct join_wish {
 
 /* The two halves of join_swarm. A node with a certificate asks for its repair. join_finish frees j,
  * and fills in t; ERR_DENIED: the managers refuse. */
-int join_begin(struct own_node *n, const struct join_wish *wish, struct joining **j,
-	       struct errmsg *msg);
-int join_finish(struct joining *j, struct identity *t, struct errmsg *msg);
+[[nodiscard]] int join_begin(struct own_node *n, const struct join_wish *wish, struct joining **j,
+			     struct errmsg *msg);
+[[nodiscard]] int join_finish(struct joining *j, struct identity *t, struct errmsg *msg);
 
 /* ---- starter.c ---- */
 
@@ -102,7 +102,7 @@ int links_answer(struct links *l, const struct effect_reply *x);
 /* Carries out EFFECT_SESSION_DROP for an agent on another node. */
 void links_agent_drop(struct links *l, const struct effect_session_drop *x);
 /* Opens a manager's cluster port. 0, or an error with msg. */
-int links_start(struct links *l, struct errmsg *msg);
+[[nodiscard]] int links_start(struct links *l, struct errmsg *msg);
 /* Carries out EFFECT_TRANSFERS: opens or closes a worker's cluster port. */
 void links_offer(struct links *l, int sends);
 /* Opens a worker's cluster port, and passes the leader's calls to the client; NULL ends that. */
@@ -118,11 +118,11 @@ enum { CALLS_OPEN_MAX = 4 * LEADER_CALLS_MAX }; /* a silent host takes the time 
 void calls_start(struct links *l, struct slice address);
 /* Before a manager starts on a host that lacks its address: if this very node answers there, saves
  * that this host is a clone. Waits for the attempt. Errors of loop_run and own_node_save. */
-int calls_seek_original(struct own_node *n, struct errmsg *msg);
+[[nodiscard]] int calls_seek_original(struct own_node *n, struct errmsg *msg);
 /* Before a restored node becomes a swarm: ERR_IN_USE with msg if most managers of its backup still
  * answer. The copy would attract their workers in the next outage, and set their services back.
  * Waits up to 3 seconds. A locked folder cannot ask, and passes. Also errors of loop_init. */
-int calls_check_restored(const struct daemon_config *c, struct errmsg *msg);
+[[nodiscard]] int calls_check_restored(const struct daemon_config *c, struct errmsg *msg);
 
 /* ---- rejoin.c ---- */
 

@@ -13,10 +13,11 @@ struct http_request;
 struct json;
 /* Send a request, or a GET, to a unix socket. Return the HTTP status with *answer in a, or an error
  * of api_client_exchange with msg. */
-int daemon_client_ask(const char *path, struct arena *a, const struct http_request *request,
-		      uint64_t timeout_ms, struct slice *answer, struct errmsg *msg);
-int daemon_client_get(const char *path, struct arena *a, const char *target, struct slice *answer,
-		      struct errmsg *msg);
+[[nodiscard]] int daemon_client_ask(const char *path, struct arena *a,
+				    const struct http_request *request, uint64_t timeout_ms,
+				    struct slice *answer, struct errmsg *msg);
+[[nodiscard]] int daemon_client_get(const char *path, struct arena *a, const char *target,
+				    struct slice *answer, struct errmsg *msg);
 /* Returns the answer to a GET, in a; NULL after any failure. */
 const struct json *daemon_client_json(const char *path, struct arena *a, const char *target);
 /* Returns 1 if the daemon answers, and is in a swarm. */
@@ -25,5 +26,5 @@ int daemon_client_has_node(const char *path, struct arena *a);
 int daemon_client_is_older(const char *path, struct arena *a);
 /* Waits until the daemon's node has a leader. ERR_UNAVAILABLE with the node's error, ERR_TIMEOUT,
  * or an error of daemon_client_get. */
-int daemon_client_await_leader(const char *path, struct arena *a, struct errmsg *msg);
+[[nodiscard]] int daemon_client_await_leader(const char *path, struct arena *a, struct errmsg *msg);
 #endif

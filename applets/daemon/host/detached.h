@@ -31,5 +31,5 @@ bool detached_is_service(void);
 /* If this process is a service, stops that daemon as for a restart, waits for its end, and sets
  * c->has_taken_over. With msg: ERR_IN_USE (it has another data folder, or serves an address that
  * this process lacks), ERR_DENIED, ERR_TIMEOUT. */
-int detached_take_over(struct daemon_config *c, struct arena *a, struct errmsg *msg);
+[[nodiscard]] int detached_take_over(struct daemon_config *c, struct arena *a, struct errmsg *msg);
 #endif

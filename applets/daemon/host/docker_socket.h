@@ -25,7 +25,7 @@ extern const struct command docker_socket_commands[];
 
 bool docker_socket_is_wanted(const struct daemon_config *c);
 /* Store the setting durably (errors of file_write), or remove it. */
-int docker_socket_want(const struct daemon_config *c, struct errmsg *msg);
+[[nodiscard]] int docker_socket_want(const struct daemon_config *c, struct errmsg *msg);
 void docker_socket_forget(const struct daemon_config *c);
 /* Returns true if Docker's path leads to this daemon now. */
 bool docker_socket_is_ours(const struct daemon_config *c);
@@ -33,7 +33,7 @@ bool docker_socket_is_ours(const struct daemon_config *c);
 void docker_socket_follow(struct daemon_config *c, bool is_moved);
 /* Makes the files and c->engine_path what the setting says. A socket that does not exist yet is no
  * error. Errors of file_code, or ERR_EXISTS, with msg. */
-int docker_socket_apply(struct daemon_config *c, struct errmsg *msg);
+[[nodiscard]] int docker_socket_apply(struct daemon_config *c, struct errmsg *msg);
 /* Gives the engine its path back, if that leads to this daemon. The setting stays. */
 void docker_socket_give_back(const struct daemon_config *c);
 #endif

@@ -16,19 +16,19 @@ struct datadir;
 
 /* Sets engine_path and engine_origin, unless --engine has: to the node's engine, or else as
  * engine_socket_search. Errors of file_read, or ERR_CORRUPT. */
-int engine_socket_choose(struct daemon_config *c, struct errmsg *msg);
+[[nodiscard]] int engine_socket_choose(struct daemon_config *c, struct errmsg *msg);
 /* Sets both to the first socket of Docker, Podman and balenaEngine that accepts a connection.
  * Without one, sets Docker's path and ORIGIN_NONE. */
 void engine_socket_search(struct daemon_config *c);
 /* Stores the engine as the node's own, durably. Errors of file_write. */
-int engine_socket_save(const struct daemon_config *c, const struct datadir *dir,
-		       struct errmsg *msg);
+[[nodiscard]] int engine_socket_save(const struct daemon_config *c, const struct datadir *dir,
+				     struct errmsg *msg);
 /* Returns the path, with the working directory in front if it is relative. In a. */
 const char *engine_socket_absolute(struct arena *a, const char *path);
 /* Returns the engine's socket as the daemon at api_path names it, in a. NULL: no daemon answers. */
 const char *engine_socket_of_daemon(const char *api_path, struct arena *a);
 /* Returns 0 if an engine answers at the path, else ERR_UNAVAILABLE with the address and why. */
-int engine_socket_ping(const char *path, struct arena *a, struct errmsg *msg);
+[[nodiscard]] int engine_socket_ping(const char *path, struct arena *a, struct errmsg *msg);
 /* Returns true if an engine's answer to /info shows Docker's own swarm mode, even a locked or
  * broken swarm. */
 bool engine_socket_is_in_swarm(struct arena *a, struct slice info);

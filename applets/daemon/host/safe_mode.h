@@ -18,7 +18,7 @@
 
 /* Decides by the option (OPTION_YES, OPTION_NO or 0), or else by the variable.
  * ERR_INVALID with msg: the variable has a wrong value. */
-int safe_mode_choose(int option, int *is_safe_mode, struct errmsg *msg);
+[[nodiscard]] int safe_mode_choose(int option, int *is_safe_mode, struct errmsg *msg);
 /* For a manager's daemon that has locked its data folder: logs the mode or earlier crashes, adds
  * the mode to its problems, and counts a crash of this process. */
 void safe_mode_watch(const struct daemon_config *c, struct problems *problems);

@@ -33,7 +33,7 @@ void service_manager_unit_of(pid_t pid, char unit[UNIT_NAME_MAX]);
 /* Returns true if the unit runs or is about to. Waits for systemctl. */
 bool service_manager_wants(const char *unit);
 /* Runs systemctl with up to three words, ended by NULL, and waits. Returns true if it succeeds. */
-bool service_manager_run(const char *const *words);
+[[nodiscard]] bool service_manager_run(const char *const *words);
 /* Starts the program that writes systemd's jobs to the descriptor. Returns as spawn_start. */
 pid_t service_manager_list_jobs(const struct loop *l, int output);
 /* Returns what such a list means for a unit that got SIGTERM. */
@@ -43,7 +43,7 @@ enum stop_reason service_manager_take_note(const char *run_dir);
 /* Writes that file: the next SIGTERM is for a restart. */
 void service_manager_note_restart(const char *run_dir);
 /* Moves a process out of the unit's control group. Returns false if the kernel refuses. */
-bool service_manager_release(pid_t pid);
+[[nodiscard]] bool service_manager_release(pid_t pid);
 /* Returns true if the unit is from before 0.8, which `swarmbox upgrade` does not replace: systemd
  * stops such a unit when the kernel kills any of its processes for lack of memory. */
 bool service_manager_stops_at_oom(void);

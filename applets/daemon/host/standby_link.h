@@ -34,9 +34,9 @@ void standby_send(int fd, enum standby_word word, int listener);
 enum standby_word standby_receive(int fd, int *listener);
 /* Gives the API's socket its second name. Returns 1 if that name is new, 0 if it had the name, or
  * an error of file_code with msg. */
-int standby_link(const char *api_path, struct errmsg *msg);
+[[nodiscard]] int standby_link(const char *api_path, struct errmsg *msg);
 /* Creates the read-only socket. Returns its listener, or an error with msg. */
-int standby_listen_reading(const char *run_dir, struct errmsg *msg);
+[[nodiscard]] int standby_listen_reading(const char *run_dir, struct errmsg *msg);
 /* Notes that the API's socket has just been created. */
 void standby_note_new(const char *api_path);
 /* Removes the standby's socket, and the second name of the API's. */

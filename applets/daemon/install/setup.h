@@ -43,11 +43,12 @@ struct setup_facts {
 /* Chooses the service's options, borrowed from f. With msg: ERR_IN_USE (a daemon runs with others
  * than the given ones), ERR_UNSUPPORTED (the service's file or SETUP_DEFAULTS cannot pass them, or
  * that file cannot take over). */
-int setup_choose_options(const struct setup_facts *f, const char **options, struct errmsg *msg);
+[[nodiscard]] int setup_choose_options(const struct setup_facts *f, const char **options,
+				       struct errmsg *msg);
 /* Checks that this system's service can use the absolute folders. ERR_UNSUPPORTED with
  * msg. */
-int setup_check_folders(enum init_system system, const char *data_dir, const char *run_dir,
-			struct errmsg *msg);
+[[nodiscard]] int setup_check_folders(enum init_system system, const char *data_dir,
+				      const char *run_dir, struct errmsg *msg);
 
 /* Returns the service's file, in a. Its last line has the checksum of the others. */
 const char *setup_build_file(struct arena *a, enum init_system system, const char *folder);

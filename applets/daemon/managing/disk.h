@@ -24,7 +24,7 @@ struct recorder {
 };
 
 /* Begins the recording at config->record, if that is set. 0, or ERR_IO with msg. */
-int recorder_open(struct recorder *r, struct errmsg *msg);
+[[nodiscard]] int recorder_open(struct recorder *r, struct errmsg *msg);
 /* Record what recovery reads (recover.h), and its end. */
 void recorder_recovers(struct recorder *r);
 void recorder_piece(struct recorder *r, struct slice piece);
@@ -56,14 +56,14 @@ struct manager_disk {
 
 /* Syncs the log in a thread; the loop reports the result. Returns 1 if the manager has already
  * heard of it, because the system gives no thread or the log cannot be written. */
-int disk_sync_log(struct manager_disk *d);
+[[nodiscard]] int disk_sync_log(struct manager_disk *d);
 /* Carry out EFFECT_SNAPSHOT_STORE, EFFECT_SNAPSHOT_SAVE and EFFECT_LEVEL; storage.h
  * has the other effects on the disk. */
 void disk_mark(struct manager_disk *d, const struct effect_level *x);
 void disk_store(struct manager_disk *d, const struct effect_snapshot_store *x);
 void disk_save(struct manager_disk *d, const struct effect_snapshot_save *x);
 /* Creates the manager from the disk's content (recover.h). */
-int disk_recover(struct manager_disk *d, struct errmsg *msg);
+[[nodiscard]] int disk_recover(struct manager_disk *d, struct errmsg *msg);
 /* Carries out EFFECT_RESTART. Returns 1 if the node has a new raft id: the caller restarts it. */
 int disk_restart(struct manager_disk *d, const struct effect_restart *x);
 /* Removes the node's files from the data folder. */
@@ -84,7 +84,7 @@ struct backup_sender {
 };
 
 /* Returns 0 if a request for a backup may have one. Else refuses it, and returns ERR_DENIED. */
-int backup_admit(struct backup_sender *b, uint64_t id);
+[[nodiscard]] int backup_admit(struct backup_sender *b, uint64_t id);
 /* Answers a request that was just admitted. */
 void backup_request(struct backup_sender *b, uint64_t id);
 void backup_done(struct backup_sender *b);

@@ -59,8 +59,9 @@ int managing_serves(struct slice method, struct slice target);
 int managing_adds_engine(struct arena *a, struct slice method, struct slice target,
 			 struct slice *asked);
 /* As api_request, for a node that is locked or in no swarm. */
-enum api_outcome managing_request(const struct manager_config *node, struct api_context *turn,
-				  const struct event_request *ev);
+[[nodiscard]] enum api_outcome managing_request(const struct manager_config *node,
+						struct api_context *turn,
+						const struct event_request *ev);
 /* Adds a reply with this HTTP status and an error text. */
 void managing_error(struct effects *fx, uint64_t id, int status, const char *why);
 /* Answers with this HTTP status and an error text. */

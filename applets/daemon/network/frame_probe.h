@@ -16,7 +16,7 @@ struct frame_sockets {
 
 /* Sends the frame of a PROBE_NAME or PROBE_SYN. Returns a socket, which the caller passes to
  * frame_probe_close; or -1. */
-int frame_probe_send(const struct connectivity_probe *t);
+[[nodiscard]] int frame_probe_send(const struct connectivity_probe *t);
 /* Reads that socket when it is readable. PROBE_UNANSWERED: it has seen only the frame itself. */
 enum probe_outcome frame_probe_read(int fd);
 void frame_probe_close(struct frame_sockets *s, struct loop *l, int fd);

@@ -43,7 +43,7 @@ struct daemon_network {
 };
 
 /* Prepares lb, dns and the tunnel. 0 or an error with msg. */
-int network_init(struct daemon_network *n, struct errmsg *msg);
+[[nodiscard]] int network_init(struct daemon_network *n, struct errmsg *msg);
 /* Removes the netmap and lb's keyring: the node has left the swarm. */
 void network_wipe(struct daemon_network *n);
 /* Starts lb and dns, and reports the kernel's interfaces to the worker from now on. */
@@ -54,8 +54,8 @@ void network_tell_of_engine(struct daemon_network *n);
 void network_tell(struct daemon_network *n, const struct effect_network *x);
 /* Starts a program and watches it for its exit. out: its output; -1: it is discarded. Returns 0 if
  * it cannot start. */
-int network_start_program(struct daemon_network *n, struct loop_child *child, const char *path,
-			  const char *const *argv, int out);
+[[nodiscard]] int network_start_program(struct daemon_network *n, struct loop_child *child,
+					const char *path, const char *const *argv, int out);
 /* Gives lb the certificates of an EFFECT_NODE, and starts or stops acme. */
 void network_keyring(struct daemon_network *n, const struct effect_node *x);
 /* Carries out EFFECT_ANNOUNCE. */

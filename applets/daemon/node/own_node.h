@@ -27,24 +27,24 @@ struct own_node {
 
 /* As datadir_open, but waits 2 s for the lock: a killed daemon holds it until the kernel has closed
  * all its files. */
-int daemon_open_folder(struct datadir *dir, const char *path, struct errmsg *msg);
+[[nodiscard]] int daemon_open_folder(struct datadir *dir, const char *path, struct errmsg *msg);
 /* Opens the data folder. Errors of datadir_open; ERR_EXISTS: a new node finds another in it. */
-int own_node_open(struct own_node *n, struct errmsg *msg);
+[[nodiscard]] int own_node_open(struct own_node *n, struct errmsg *msg);
 /* Reads node.json. Errors of node_file_load, or ERR_INVALID for a restored backup. */
-int own_node_load(struct own_node *n, struct errmsg *msg);
+[[nodiscard]] int own_node_load(struct own_node *n, struct errmsg *msg);
 /* Reads the certificate from the unlocked folder. Errors of identity_load, or ERR_CORRUPT. */
-int own_node_load_identity(struct own_node *n, struct errmsg *msg);
+[[nodiscard]] int own_node_load_identity(struct own_node *n, struct errmsg *msg);
 /* Writes node.json. Errors of node_file_save. */
-int own_node_save(struct own_node *n, struct errmsg *msg);
+[[nodiscard]] int own_node_save(struct own_node *n, struct errmsg *msg);
 /* Stores a new node: first its certificate and engine, then node.json. 0, or an error with msg. */
-int own_node_save_new(struct own_node *n, struct errmsg *msg);
+[[nodiscard]] int own_node_save_new(struct own_node *n, struct errmsg *msg);
 /* Gives config->node its source of secrets, and a founder's root. */
 void own_node_take_keys(struct own_node *n);
 /* Notes in node.json that the swarm exists, so that this node never founds it again after losing
  * its log. Removes the root's key from the data folder, because the log contains it now. */
-int own_node_save_founded(struct own_node *n, struct errmsg *msg);
+[[nodiscard]] int own_node_save_founded(struct own_node *n, struct errmsg *msg);
 /* Uses and saves `next` as our certificate and trusted roots. Owns `next`, even after an error. */
-int links_trust(struct own_node *n, struct identity *next, struct errmsg *msg);
+[[nodiscard]] int links_trust(struct own_node *n, struct identity *next, struct errmsg *msg);
 /* Sets `channels`, once the role is known. */
 void own_node_begin_channels(struct own_node *n);
 /* Frees the certificates; the folder stays open. */
@@ -59,13 +59,13 @@ void daemon_hide(void);
 void daemon_allow_dumps(void);
 /* Locks a new folder from the start if config->unlock_key is set. Call it before anything is sealed
  * in the folder. */
-int lock_create(struct own_node *n, struct errmsg *msg);
+[[nodiscard]] int lock_create(struct own_node *n, struct errmsg *msg);
 /* Carries out EFFECT_LOCK, and wipes its key. */
 void lock_seal(struct own_node *n, struct storage *storage, const struct effect_lock *x);
 /* Stores the folder's key unencrypted, because this node is no longer a manager. */
 void lock_open(struct own_node *n);
 /* Opens the data folder with an unlock key. 0, or an error of datadir_unlock. */
-int lock_try(struct own_node *n, const struct seal_key *key, struct errmsg *msg);
+[[nodiscard]] int lock_try(struct own_node *n, const struct seal_key *key, struct errmsg *msg);
 /* Passes the unlock key to the next program, so that the node need not be unlocked again. */
 void lock_bequeath(struct own_node *n);
 /* Opens the data folder if the previous program passed its key. */

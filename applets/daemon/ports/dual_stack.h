@@ -11,8 +11,9 @@
 /* Opens, moves or closes the second listener of a TCP port. It gets the callback, the lane and
  * the events of `first`, and is closed if `first` is not registered. 0, also on a host without that
  * family; or an error of sock_bind_ahead or loop_watch. */
-int dual_stack_follow(struct loop *l, const struct loop_watch *first, struct loop_watch *second,
-		      enum ipv6_reach reach, struct errmsg *msg);
+[[nodiscard]] int dual_stack_follow(struct loop *l, const struct loop_watch *first,
+				    struct loop_watch *second, enum ipv6_reach reach,
+				    struct errmsg *msg);
 /* Changes the events of both. */
 void dual_stack_rewatch(struct loop *l, struct loop_watch *first, struct loop_watch *second,
 			uint32_t events);

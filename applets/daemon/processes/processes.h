@@ -41,13 +41,13 @@ int helpers_is_api_new(const struct helpers *h, int has_listener);
 /* Notes when the worker has replaced these containers. */
 void helpers_check_api(struct helpers *h);
 /* Listens with the standby's socket, or else with a new socket. Errors of api_server_listen. */
-int helpers_listen(struct helpers *h, struct errmsg *msg);
+[[nodiscard]] int helpers_listen(struct helpers *h, struct errmsg *msg);
 /* The same for the read-only socket. Only logs an error: most nodes do not need that socket. */
 void helpers_listen_reading(struct helpers *h);
 /* Starts or adopts the standby if the daemon needs it, and applies docker_socket.h. */
 void helpers_keep_api(struct helpers *h);
 /* Does the same for a request of `swarmbox docker-socket`. 0, or an error with msg. */
-int helpers_docker_socket(struct helpers *h, bool is_wanted, struct errmsg *msg);
+[[nodiscard]] int helpers_docker_socket(struct helpers *h, bool is_wanted, struct errmsg *msg);
 /* Takes over from the last daemon, before network_start. */
 void helpers_begin(struct helpers *h);
 /* Ends the helpers of a node that no longer exists. */

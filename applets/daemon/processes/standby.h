@@ -31,5 +31,5 @@ bool standby_is_below(struct slice target, const char *const *folders);
 /* Returns 1 for a request that the engine must not get, as only a running node can answer it. */
 int standby_needs_daemon(struct slice method, struct slice target);
 /* Runs the standby until it has no purpose. Returns the exit status. */
-int standby_run(struct daemon_config *c, pid_t daemon, int listener);
+[[nodiscard]] int standby_run(struct daemon_config *c, pid_t daemon, int listener);
 #endif

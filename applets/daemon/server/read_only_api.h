@@ -9,7 +9,7 @@
 #include "http/parse.h"
 
 /* Returns 0 for a listed request, else ERR_DENIED with msg. */
-int read_only_api_check(const struct http_head *head, struct errmsg *msg);
+[[nodiscard]] int read_only_api_check(const struct http_head *head, struct errmsg *msg);
 /* Returns the target under which the node answers a listed request: static, or the argument. */
 struct slice read_only_api_target(struct slice target);
 #endif

@@ -10,11 +10,11 @@
 
 /* Replaces the file atomically and durably. An empty text wipes it, and so does a failure: outdated
  * assignments must not start. Errors of folder.h. */
-int assignment_file_write(const struct folder *f, const struct seal_key *master, struct slice text,
-			  struct errmsg *msg);
+[[nodiscard]] int assignment_file_write(const struct folder *f, const struct seal_key *master,
+					struct slice text, struct errmsg *msg);
 /* Appends the text to `out`; nothing if the file does not exist. Errors of sealed_open. */
-int assignment_file_read(const struct folder *f, const struct seal_key *master, struct buf *out,
-			 struct errmsg *msg);
+[[nodiscard]] int assignment_file_read(const struct folder *f, const struct seal_key *master,
+				       struct buf *out, struct errmsg *msg);
 /* Removes both files, if they exist. Errors of folder.h. */
-int assignment_file_wipe(const struct folder *f, struct errmsg *msg);
+[[nodiscard]] int assignment_file_wipe(const struct folder *f, struct errmsg *msg);
 #endif

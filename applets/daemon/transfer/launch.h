@@ -29,5 +29,5 @@ _Noreturn void launch_job(const struct launch *l);
 
 /* The applet; its only command provides the help. */
 extern const struct command launch_commands[];
-int launch_main(int argc, char **argv);
+[[nodiscard]] int launch_main(int argc, char **argv);
 #endif

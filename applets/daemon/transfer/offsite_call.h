@@ -11,6 +11,6 @@ struct offsite_call {
 
 /* Waits for the job. 0 and *report, in a. Else with msg: ERR_NOT_FOUND (the repository or the
  * part), ERR_DENIED (the key), ERR_LOCKED, ERR_TIMEOUT, ERR_FULL, or another error. */
-int offsite_call(const struct offsite_call *call, struct arena *a, struct restic_report *report,
-		 struct errmsg *msg);
+[[nodiscard]] int offsite_call(const struct offsite_call *call, struct arena *a,
+			       struct restic_report *report, struct errmsg *msg);
 #endif

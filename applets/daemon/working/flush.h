@@ -15,8 +15,8 @@ struct flush_folders {
 
 /* Blocks as long as the disks take. Appends the answer to out. ERR_INVALID for a wrong body, or an
  * error of file_write; with msg. */
-int flush_answer(const struct flush_folders *folders, struct slice body, struct buf *out,
-		 struct errmsg *msg);
+[[nodiscard]] int flush_answer(const struct flush_folders *folders, struct slice body,
+			       struct buf *out, struct errmsg *msg);
 /* Syncs the pulls whose clients have left, and drops their notes: an orderly stop tears nothing. */
 void flush_at_exit(struct arena *a, const struct flush_folders *folders);
 #endif

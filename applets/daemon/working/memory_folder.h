@@ -14,7 +14,7 @@
  * this process may not mount, or if the engine at engine_path would not see the mount. Logs why. */
 void memory_folder_make(const char *path, const char *engine_path);
 /* Returns 0 if the folder may have secrets, else ERR_DENIED with msg. */
-int memory_folder_check(const char *path, struct errmsg *msg);
+[[nodiscard]] int memory_folder_check(const char *path, struct errmsg *msg);
 /* Unmounts the tmpfs, if the folder has one of its own. */
 void memory_folder_unmount(const char *path);
 #endif

@@ -7,8 +7,8 @@
 
 /* Moves the numbered files in the task's folder to their places, and links each bind to its copy.
  * 0, or an error with a msg that names the path. */
-int task_tree_build(const char *folder, const struct effect_task_files *x,
-		    const struct owners *owners, struct errmsg *msg);
+[[nodiscard]] int task_tree_build(const char *folder, const struct effect_task_files *x,
+				  const struct owners *owners, struct errmsg *msg);
 /* Removes the tree from a task's folder, if there is any. Follows no link. */
 void task_tree_remove(const char *folder);
 #endif

@@ -38,5 +38,5 @@ void acme_renewal_count(struct acme_renewal *r, int64_t now_s, uint32_t told_s, 
 void acme_renewal_build(const struct acme_renewal *r, struct buf *out);
 /* ERR_INVALID: not from acme_renewal_build. A wait is cut to RENEWAL_TOLD_MAX_S from now_s: the
  * clock may have been wrong. */
-int acme_renewal_parse(struct slice text, int64_t now_s, struct acme_renewal *r);
+[[nodiscard]] int acme_renewal_parse(struct slice text, int64_t now_s, struct acme_renewal *r);
 #endif

@@ -32,8 +32,8 @@ struct lego_order {
 
 /* Describes a run, in a->arena; call acme_register first. ERR_INVALID with msg, which does not
  * quote the secret. */
-int lego_prepare(const struct acme *a, const struct lego_order *order, struct lego *lego,
-		 struct errmsg *msg);
+[[nodiscard]] int lego_prepare(const struct acme *a, const struct lego_order *order,
+			       struct lego *lego, struct errmsg *msg);
 /* Describes a run that orders nothing, and succeeds if the image has a suitable lego. The result
  * borrows the image. */
 struct lego lego_prepare_check(struct arena *a, const char *image);

@@ -21,6 +21,6 @@ struct lego_secret {
 
 /* dns: the setting acme-dns. text: lines NAME=VALUE, a private key, certificates. The result is in
  * a. ERR_INVALID with msg, which quotes no value. */
-int lego_secret_read(struct arena *a, const char *dns, struct slice text, struct lego_secret *out,
-		     struct errmsg *msg);
+[[nodiscard]] int lego_secret_read(struct arena *a, const char *dns, struct slice text,
+				   struct lego_secret *out, struct errmsg *msg);
 #endif

@@ -5,15 +5,17 @@
 #include "applets/lb/edge/main_wire.h"
 
 /* Like http1_read_body, for bytes from wire_read; also calls wire_keep. Returns 1, or an error. */
-int http_wire_read_body(struct lb_app *app, struct wire *w, struct http1_reader *reader,
-			struct slice in, struct http_piece *piece);
+[[nodiscard]] int http_wire_read_body(struct lb_app *app, struct wire *w,
+				      struct http1_reader *reader, struct slice in,
+				      struct http_piece *piece);
 /* Reads the body's next piece from the wire, as `read` of applets/lb/http/stream.h. */
-int http_wire_read_more(struct lb_app *app, struct wire *w, struct http1_reader *reader,
-			struct http_piece *piece);
+[[nodiscard]] int http_wire_read_more(struct lb_app *app, struct wire *w,
+				      struct http1_reader *reader, struct http_piece *piece);
 
 /* These move bytes between a wire and its connection of HTTP/2. http_wire_feed returns 1 after new
  * bytes, 0 without, or an error of wire_read or http2_feed. http_wire_flush returns 1 if it should
  * be called again, and sets *has_data if it has sent some of a body. */
-int http_wire_feed(struct lb_app *app, struct wire *w, struct http2 *h);
-int http_wire_flush(struct lb_app *app, struct wire *w, struct http2 *h, int *has_data);
+[[nodiscard]] int http_wire_feed(struct lb_app *app, struct wire *w, struct http2 *h);
+[[nodiscard]] int http_wire_flush(struct lb_app *app, struct wire *w, struct http2 *h,
+				  int *has_data);
 #endif

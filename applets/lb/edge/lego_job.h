@@ -21,14 +21,15 @@ struct lego_checks {
 
 /* Starts the job, which ends with this process. name: of the order that lego_prepare has got.
  * engine: as in $DOCKER_HOST, or NULL. ERR_UNSUPPORTED, ERR_IO or ERR_LIMIT, with msg. */
-int lb_start_lego(struct lego_job *job, struct lego *lego, const char *name, const char *engine,
-		  struct errmsg *msg);
+[[nodiscard]] int lb_start_lego(struct lego_job *job, struct lego *lego, const char *name,
+				const char *engine, struct errmsg *msg);
 /* ERR_MORE: the job still runs. Else it has ended: 0, and appends chain and key; or an error with
  * msg, which quotes no secret. */
-int lb_poll_lego(struct lego_job *job, struct buf *pem, struct errmsg *msg);
+[[nodiscard]] int lb_poll_lego(struct lego_job *job, struct buf *pem, struct errmsg *msg);
 /* Ends the job and its container, if it runs. */
 void lb_stop_lego(struct lego_job *job);
 /* Tells whether an order could run the image, which the first call pulls if necessary. 0; ERR_MORE:
  * ask again soon; ERR_UNAVAILABLE with msg, until a later check succeeds. */
-int lb_check_lego(struct lego_checks *c, const char *image, const char *engine, struct errmsg *msg);
+[[nodiscard]] int lb_check_lego(struct lego_checks *c, const char *image, const char *engine,
+				struct errmsg *msg);
 #endif

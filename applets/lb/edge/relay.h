@@ -41,12 +41,13 @@ void relay_cut(struct lb_relay *r, enum lb_reason reason);
 /* trust.c: begins TLS on a new wire to a backend, as the route says. Call trust_release for
  * *trust, which may stay NULL, after wire_close. Errors as wire_connect_tls. */
 struct lb_trust;
-int trust_connect(struct lb_app *app, struct wire *w, const struct lb_route *route,
-		  const struct lb_backend *b, int is_http2, struct lb_trust **trust);
+[[nodiscard]] int trust_connect(struct lb_app *app, struct wire *w, const struct lb_route *route,
+				const struct lb_backend *b, int is_http2, struct lb_trust **trust);
 void trust_release(struct lb_trust *t);
 
 /* main_backends.c: `connect` and `find_login` of struct exchange_host. */
-int upstream_connect(struct lb_exchange *x, uint64_t age_ms, struct http_stream **stream);
+[[nodiscard]] int upstream_connect(struct lb_exchange *x, uint64_t age_ms,
+				   struct http_stream **stream);
 uint64_t upstream_find_login(const struct lb_exchange *x);
 /* Returns the heap bytes of a stream from upstream_connect. */
 size_t upstream_weigh(struct http_stream *stream);

@@ -31,8 +31,9 @@ struct lb_middleware {
 int exchange_hooks_may_apply(const struct lb_pool *p, enum lb_kind kind);
 /* Gives a routed request its normal path if the client's spelling could get past a rule at the
  * backend. Returns LB_FINE, or why the request is refused. */
-enum lb_reason exchange_hooks_normalise_path(struct lb_exchange *x);
+[[nodiscard]] enum lb_reason exchange_hooks_normalise_path(struct lb_exchange *x);
 /* Calls the hooks `attempt` if they are due, and then points *head to their copy, which lasts until
  * exchange_new_answer. Returns LB_FINE, or why x->backend must not get the request. */
-enum lb_reason exchange_hooks_attempt(struct lb_exchange *x, struct http_message **head);
+[[nodiscard]] enum lb_reason exchange_hooks_attempt(struct lb_exchange *x,
+						    struct http_message **head);
 #endif

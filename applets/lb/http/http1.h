@@ -34,18 +34,18 @@ void http1_done(struct http1_reader *r);
 /* Reads a head into s->head, and prepares r for its body. Returns the head's length, or an error of
  * http_parse_request with the limits of message.h. HTTP_TARGET is as it was sent, and
  * HTTP_AUTHORITY is not set. */
-int http1_read_request(struct http1_reader *r, struct slice in, size_t seen,
-		       struct http1_scratch *s);
+[[nodiscard]] int http1_read_request(struct http1_reader *r, struct slice in, size_t seen,
+				     struct http1_scratch *s);
 /* The same for a response. Repairs lines that end in a bare LF, as with CGI scripts, folded lines,
  * and blanks before a colon (RFC 9112 2.2, 5.1, 5.2). is_head: the request's method was HEAD. */
-int http1_read_response(struct http1_reader *r, struct slice in, int is_head,
-			struct http1_scratch *s);
+[[nodiscard]] int http1_read_response(struct http1_reader *r, struct slice in, int is_head,
+				      struct http1_scratch *s);
 /* Makes all further bytes a body that ends with the connection. */
 void http1_read_tunnel(struct http1_reader *r);
 /* Removes the body's bytes from the front of *in, and sets data, is_last and trailers of the piece.
  * The data is in the input if no copy is needed. 0, or ERR_INVALID. */
-int http1_read_body(struct http1_reader *r, struct slice *in, struct http1_scratch *s,
-		    struct http_piece *piece);
+[[nodiscard]] int http1_read_body(struct http1_reader *r, struct slice *in, struct http1_scratch *s,
+				  struct http_piece *piece);
 
 /* Appends a request's head. Returns 1 if the body needs chunks. */
 int http1_write_request(const struct http_message *m, struct buf *out);

@@ -58,7 +58,7 @@ void http2_free(struct http2 *h, int error);
 
 /* Takes all received bytes. ERR_INVALID: not HTTP/2, or against its rules. ERR_LIMIT: a flood.
  * After an error, produce once more, and close. */
-int http2_feed(struct http2 *h, struct slice bytes, uint64_t now_ms);
+[[nodiscard]] int http2_feed(struct http2 *h, struct slice bytes, uint64_t now_ms);
 /* Appends frames, until `out` has at least `enough` bytes or none waits. Returns 1 if some have
  * data. */
 int http2_produce(struct http2 *h, struct buf *out, size_t enough);

@@ -11,7 +11,8 @@
 
 /* Returns 0 if lb can give the pool its protection; else why not, with msg, which may be NULL.
  * ERR_NOT_FOUND: a file or secret is missing. ERR_INVALID: another cause. */
-int access_check(const struct lb_pool *p, const struct lb_passwords *passwords, struct errmsg *msg);
+[[nodiscard]] int access_check(const struct lb_pool *p, const struct lb_passwords *passwords,
+			       struct errmsg *msg);
 
 /* Applies `allow`, after access_check. */
 void access_by_address(struct lb_exchange *x);

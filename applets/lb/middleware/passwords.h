@@ -50,8 +50,8 @@ void passwords_done(struct lb_passwords *l);
 void passwords_forget_files(struct lb_passwords *l);
 /* Keeps the users of an htpasswd file or secret. ERR_INVALID with msg: it has no user, or a line is
  * wrong; the other lines count. */
-int passwords_add_file(struct lb_passwords *l, const char *name, struct slice text,
-		       struct errmsg *msg);
+[[nodiscard]] int passwords_add_file(struct lb_passwords *l, const char *name, struct slice text,
+				     struct errmsg *msg);
 /* Returns the first of the route's files that is missing or has no user, or NULL. */
 const char *passwords_find_missing(const struct lb_passwords *l, const struct lb_settings *s);
 
@@ -62,7 +62,7 @@ void passwords_prepare(struct lb_passwords *l, const struct lb_settings *s,
 int passwords_are_equal(const struct lb_login *a, const struct lb_login *b);
 /* Queues a login, and borrows it until its state changes or passwords_cancel. ERR_DENIED: its
  * client has too many waiting. ERR_LIMIT: the queue is full. */
-int passwords_add(struct lb_passwords *l, struct lb_login *login);
+[[nodiscard]] int passwords_add(struct lb_passwords *l, struct lb_login *login);
 void passwords_cancel(struct lb_passwords *l, struct lb_login *login);
 /* Copies the login whose turn it is. Returns 0 if the queue is empty. */
 int passwords_next(struct lb_passwords *l, struct lb_login *copy);

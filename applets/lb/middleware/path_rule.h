@@ -17,7 +17,7 @@ struct path_rule {
 /* Tries the client's spelling, then the normal one. Returns 1 with the new text in rule->out, 0 or
  * ERR_LIMIT. ERR_AMBIGUOUS if encoding hides the path's start from the rule ("/%2Fadmin"), or a
  * folder that it takes as a whole ("/admin%2Fx"). Other encoded characters are data. */
-int path_rule_apply(const struct path_rule *rule, struct slice sent);
+[[nodiscard]] int path_rule_apply(const struct path_rule *rule, struct slice sent);
 /* Refuses the request for such an error. */
 void path_rule_refuse(struct lb_exchange *x, int err);
 /* Applies strip-path, strip-prefix, replace-path and add-prefix, in this order. Refuses the request

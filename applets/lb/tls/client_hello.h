@@ -12,5 +12,6 @@ enum { CLIENT_HELLO_MAX = 17 << 10 }; /* a full record; browsers send 2 KB */
  * name (RFC 6066, 3) in `host`: in lower case, without a dot at its end; 0 without a name.
  * ERR_MORE, or ERR_INVALID: not a ClientHello, or above CLIENT_HELLO_MAX. scratch: is
  * overwritten. */
-int client_hello_find_name(struct slice in, struct buf *scratch, char host[ROUTE_HOST_MAX]);
+[[nodiscard]] int client_hello_find_name(struct slice in, struct buf *scratch,
+					 char host[ROUTE_HOST_MAX]);
 #endif

@@ -18,5 +18,6 @@ const char *docker_context_folder(struct arena *a, const char *config, const cha
 				  const char *name);
 /* Reads the address from meta.json, into a. 0; ERR_INVALID, or ERR_UNSUPPORTED for a context that
  * does not verify its server, with msg. */
-int docker_context_host(struct arena *a, struct slice meta, const char **host, struct errmsg *msg);
+[[nodiscard]] int docker_context_host(struct arena *a, struct slice meta, const char **host,
+				      struct errmsg *msg);
 #endif

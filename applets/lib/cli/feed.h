@@ -22,7 +22,7 @@ struct feed {
 int feed_is_raw(struct arena *a, struct slice line);
 /* Sends all input, and its end. ERR_NOT_FOUND: the command has ended, and its output tells how.
  * Other errors as cli_call, or of the stream; all with f->why. */
-int feed_run(struct feed *f);
+[[nodiscard]] int feed_run(struct feed *f);
 
 /* The answer to a request with `?raw=1`: lines of JSON, and between them the bytes of stdout. */
 struct feed_answer {

@@ -13,6 +13,6 @@ struct global_nodes {
 
 /* Reads both lists into a. tasks_path: lists all the service's tasks. Returns 0, or an error of
  * cli_get with msg. */
-int global_nodes_read(struct cli *cli, struct arena *a, const char *tasks_path,
-		      struct global_nodes *out, struct errmsg *msg);
+[[nodiscard]] int global_nodes_read(struct cli *cli, struct arena *a, const char *tasks_path,
+				    struct global_nodes *out, struct errmsg *msg);
 #endif

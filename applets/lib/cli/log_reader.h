@@ -45,8 +45,9 @@ enum { LOG_READER_IDLE_MS = 200 };
 
 /* Prints one stream; a reader may print several. path: a route for logs, with a query that selects
  * the lines. Errors as cli_call, or ERR_IO with msg if the stream lacks lines. */
-int log_reader_print(struct log_reader *r, const char *path, bool follows, struct errmsg *msg);
+[[nodiscard]] int log_reader_print(struct log_reader *r, const char *path, bool follows,
+				   struct errmsg *msg);
 void log_reader_done(struct log_reader *r);
 /* Checks the value of --tail, which may be NULL. 0, or ERR_INVALID with msg. */
-int log_reader_check_tail(const char *tail, struct errmsg *msg);
+[[nodiscard]] int log_reader_check_tail(const char *tail, struct errmsg *msg);
 #endif

@@ -19,8 +19,8 @@ struct node_volumes {
 };
 
 /* Reads the node's volumes into a. 0, or an error of cli_get. */
-int node_volumes_read(struct cli *cli, struct arena *a, const char *node_id,
-		      struct node_volumes *out, struct errmsg *msg);
+[[nodiscard]] int node_volumes_read(struct cli *cli, struct arena *a, const char *node_id,
+				    struct node_volumes *out, struct errmsg *msg);
 /* Returns 1 if the task needs a volume that is still on the node. */
 int node_volumes_holds(const struct node_volumes *s, const struct task *t);
 /* Prints a line on stderr for each volume or project of `count`, with the command to move it. */

@@ -33,14 +33,15 @@ struct objects {
 
 /* Each sends GET path. Returns 0, or an error of cli_get with msg, which may be NULL. The exact
  * ones also return the errors of objects_check, and then fill *out as the others do. */
-int objects_get(struct cli *cli, struct arena *a, const char *path, const struct table *table,
-		void *out, struct errmsg *msg);
-int objects_get_exact(struct cli *cli, struct arena *a, const char *path, const struct table *table,
-		      void *out, struct errmsg *msg);
-int objects_list(struct cli *cli, struct arena *a, const char *path, const struct table *table,
-		 struct objects *out, struct errmsg *msg);
-int objects_list_exact(struct cli *cli, struct arena *a, const char *path,
-		       const struct table *table, struct objects *out, struct errmsg *msg);
+[[nodiscard]] int objects_get(struct cli *cli, struct arena *a, const char *path,
+			      const struct table *table, void *out, struct errmsg *msg);
+[[nodiscard]] int objects_get_exact(struct cli *cli, struct arena *a, const char *path,
+				    const struct table *table, void *out, struct errmsg *msg);
+[[nodiscard]] int objects_list(struct cli *cli, struct arena *a, const char *path,
+			       const struct table *table, struct objects *out, struct errmsg *msg);
+[[nodiscard]] int objects_list_exact(struct cli *cli, struct arena *a, const char *path,
+				     const struct table *table, struct objects *out,
+				     struct errmsg *msg);
 
 /* Both decode an answer that the caller has already. NULL gives an empty result. */
 void objects_decode(struct arena *a, const struct table *table, const struct json *json, void *out);
@@ -48,7 +49,7 @@ struct objects objects_of(struct arena *a, const struct table *table, const stru
 
 /* Returns ERR_INVALID with msg if this item has a value that counts as absent; else 0. item NULL:
  * if any has. */
-int objects_check(const struct objects *all, const void *item, struct errmsg *msg);
+[[nodiscard]] int objects_check(const struct objects *all, const void *item, struct errmsg *msg);
 /* Returns an item's JSON, for the members that the API computes and no table has. */
 const struct json *objects_json(const struct objects *all, const void *item);
 /* Adds a shallow copy of an item of `from` to a list in a, which has begun zeroed. */

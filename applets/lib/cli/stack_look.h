@@ -12,6 +12,7 @@ void stack_look_announce(struct cli *cli, struct arena *a, const char *stack);
 const struct stack_look *stack_look_read(struct cli *cli, struct arena *a, const char *stack);
 /* Gives the service of this name and its tasks, which borrow from the look. Errors as
  * objects_get_exact. */
-int stack_look_find(const struct stack_look *look, const char *name, struct service *service,
-		    struct objects *tasks, struct errmsg *msg);
+[[nodiscard]] int stack_look_find(const struct stack_look *look, const char *name,
+				  struct service *service, struct objects *tasks,
+				  struct errmsg *msg);
 #endif

@@ -23,6 +23,7 @@ struct swarm_level {
 };
 
 /* As cli->exchange. The refusal is an answer with the status 501. */
-int swarm_level_exchange(struct swarm_level *known, struct cli *cli, const struct cli_request *r,
-			 struct arena *a, struct cli_answer *answer, struct errmsg *msg);
+[[nodiscard]] int swarm_level_exchange(struct swarm_level *known, struct cli *cli,
+				       const struct cli_request *r, struct arena *a,
+				       struct cli_answer *answer, struct errmsg *msg);
 #endif

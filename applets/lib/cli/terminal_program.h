@@ -4,6 +4,6 @@
 #include "applets/lib/cli/cli.h"
 
 /* Implements ask_program of struct cli. */
-int terminal_program_ask(struct cli *cli, const char *const *argv, struct slice input,
-			 struct buf *out, struct errmsg *msg);
+[[nodiscard]] int terminal_program_ask(struct cli *cli, const char *const *argv, struct slice input,
+				       struct buf *out, struct errmsg *msg);
 #endif

@@ -9,15 +9,16 @@ enum { VOLUME_QUERY_MEASURE_MS = 3000 }; /* for a command that only shows the si
 
 /* Both send GET path, and decode one volume or a list of struct volume_answer into a. They return
  * 0, or an error of cli_get with msg, and then *out is empty. */
-int volume_query_get(struct cli *cli, struct arena *a, const char *path, struct volume_answer *out,
-		     struct errmsg *msg);
-int volume_query_list(struct cli *cli, struct arena *a, const char *path, struct list *out,
-		      struct errmsg *msg);
+[[nodiscard]] int volume_query_get(struct cli *cli, struct arena *a, const char *path,
+				   struct volume_answer *out, struct errmsg *msg);
+[[nodiscard]] int volume_query_list(struct cli *cli, struct arena *a, const char *path,
+				    struct list *out, struct errmsg *msg);
 /* As volume_query_get, for a name that a user has typed (volume_ref.h), and with texts that are
  * ready to print (cli_parse_shown). ERR_NOT_FOUND for an unknown name. */
-int volume_query_named(struct cli *cli, struct arena *a, const char *name,
-		       struct volume_answer *out, struct errmsg *msg);
+[[nodiscard]] int volume_query_named(struct cli *cli, struct arena *a, const char *name,
+				     struct volume_answer *out, struct errmsg *msg);
 /* Has the nodes list and measure the volumes at that path, and waits at most limit_ms for them.
  * Returns 0, also after Ctrl-C or the limit; or an error of cli_get with msg, which may be NULL. */
-int volume_query_measure(struct cli *cli, const char *path, uint64_t limit_ms, struct errmsg *msg);
+[[nodiscard]] int volume_query_measure(struct cli *cli, const char *path, uint64_t limit_ms,
+				       struct errmsg *msg);
 #endif

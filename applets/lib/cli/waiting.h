@@ -26,5 +26,5 @@ struct waiting_loop {
 };
 
 /* Returns 1 when the waiting is over, 0 after Ctrl-C or the limit, or the error of a look. */
-int waiting_run(const struct waiting_loop *w, struct errmsg *msg);
+[[nodiscard]] int waiting_run(const struct waiting_loop *w, struct errmsg *msg);
 #endif

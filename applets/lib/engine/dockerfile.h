@@ -18,8 +18,8 @@ enum dockerfile_builder {
 /* Returns 0 if that builder builds the same as BuildKit; else ERR_UNSUPPORTED, with the line and
  * its feature in msg. A stage that the image does not need may be misread. Another frontend's file
  * passes if it has only Docker's instructions. target: the last stage, or NULL. */
-int dockerfile_check(struct slice text, const char *target, enum dockerfile_builder builder,
-		     struct errmsg *msg);
+[[nodiscard]] int dockerfile_check(struct slice text, const char *target,
+				   enum dockerfile_builder builder, struct errmsg *msg);
 /* Returns the line of a WORKDIR whose new folder only BuildKit would give to the stage's USER, or
  * 0. After a `chown`, the author is trusted. */
 unsigned dockerfile_find_users_workdir(struct slice text);

@@ -21,6 +21,7 @@ void podman_fit(struct arena *a, struct task *t, const struct template_node *nod
 int podman_needs_volume(const struct mount *m);
 /* Builds POST /volumes/create for such a mount. The answer is 201, also if the volume exists.
  * 0; ERR_INVALID (a template) or ERR_LIMIT (body size) with msg. */
-int podman_volume_request(struct arena *a, const struct task *t, const struct template_node *node,
-			  const struct mount *m, struct docker_request *out, struct errmsg *msg);
+[[nodiscard]] int podman_volume_request(struct arena *a, const struct task *t,
+					const struct template_node *node, const struct mount *m,
+					struct docker_request *out, struct errmsg *msg);
 #endif

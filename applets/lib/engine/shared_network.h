@@ -32,6 +32,7 @@ const struct network_target *shared_network_find(const struct service_spec *spec
 						 const struct shared_network *n);
 /* Returns a refusal, in a, if the services are of two projects that declare the network, and have a
  * name in common there; else NULL. */
-const char *shared_network_clash(struct arena *a, const struct shared_network *n,
-				 const struct service_spec *own, const struct service_spec *other);
+[[nodiscard]] const char *shared_network_clash(struct arena *a, const struct shared_network *n,
+					       const struct service_spec *own,
+					       const struct service_spec *other);
 #endif

@@ -15,5 +15,6 @@ int api_mounts_exist(const struct container_spec *spec);
 void api_mounts_redirect(struct container_spec *spec, const char *full_path,
 			 const char *reading_path);
 /* Returns 0, or ERR_INVALID if SOCKET_LABEL is misspelt, or has no effect. msg may be NULL. */
-int api_mounts_check(struct arena *a, const struct service_spec *spec, struct errmsg *msg);
+[[nodiscard]] int api_mounts_check(struct arena *a, const struct service_spec *spec,
+				   struct errmsg *msg);
 #endif

@@ -27,8 +27,9 @@ enum driver_opts_place driver_opts_place_of(const char *driver, bool is_of_proje
 bool driver_opts_is_applied(enum driver_opts_place place, const char *key);
 /* Refuses an option that restricts and would be dropped. 0, or ERR_UNSUPPORTED with a msg that
  * names the option and the remedy. */
-int driver_opts_check(enum driver_opts_place place, const struct label *option, struct errmsg *msg);
+[[nodiscard]] int driver_opts_check(enum driver_opts_place place, const struct label *option,
+				    struct errmsg *msg);
 /* Does the same for each of the options. */
-int driver_opts_check_all(enum driver_opts_place place, const struct labels *options,
-			  struct errmsg *msg);
+[[nodiscard]] int driver_opts_check_all(enum driver_opts_place place, const struct labels *options,
+					struct errmsg *msg);
 #endif

@@ -23,6 +23,6 @@ const char *engine_limits_name(struct arena *a, uint64_t docker);
 /* Refuses a setting that `before` lacks, and that a node would drop. Only the managers evaluate
  * constraints, so with these, one node that applies it is enough. before: may be NULL.
  * 0, ERR_UNSUPPORTED or an error of cli_get, with msg. */
-int engine_limits_check(struct cli *cli, const struct task_spec *spec,
-			const struct task_spec *before, struct errmsg *msg);
+[[nodiscard]] int engine_limits_check(struct cli *cli, const struct task_spec *spec,
+				      const struct task_spec *before, struct errmsg *msg);
 #endif

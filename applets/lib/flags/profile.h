@@ -8,6 +8,6 @@ enum { PROFILE_BYTES_MAX = 256 << 10 }; /* of the file; Docker's own profile has
 
 /* Sets *option to "seccomp=JSON", without blanks, in a. path: for the message. 0, or ERR_INVALID
  * with msg if the content is not a JSON object. */
-int profile_option(struct arena *a, const char *path, struct slice content, const char **option,
-		   struct errmsg *msg);
+[[nodiscard]] int profile_option(struct arena *a, const char *path, struct slice content,
+				 const char **option, struct errmsg *msg);
 #endif

@@ -37,5 +37,6 @@ void taken_ports_want(struct taken_ports *t, const char *name, const struct serv
 void taken_ports_guard(struct taken_ports *t, const struct service_spec *own);
 /* Prints a warning for each route that would lose a port. Sends no request unless a port is new.
  * Errors as cli_get. */
-int taken_ports_warn(const struct taken_ports *t, struct taken_routes *found, struct errmsg *msg);
+[[nodiscard]] int taken_ports_warn(const struct taken_ports *t, struct taken_routes *found,
+				   struct errmsg *msg);
 #endif

@@ -24,6 +24,7 @@ void remote_client_init(struct remote_client *c, struct arena *a);
  * 0 with any status. With msg: errors of proxy_split_url, proxy_choose, trust_store_load and
  * api_client_exchange.
  */
-int remote_client_exchange(struct remote_client *c, const struct remote_request *r, struct arena *a,
-			   struct remote_answer *answer, struct errmsg *msg);
+[[nodiscard]] int remote_client_exchange(struct remote_client *c, const struct remote_request *r,
+					 struct arena *a, struct remote_answer *answer,
+					 struct errmsg *msg);
 #endif

@@ -14,5 +14,5 @@
  * distributions' places that has any; and those in the folders $SSL_CERT_DIR (separated by ':').
  * With msg: ERR_INVALID (no certificate is there), ERR_NOT_FOUND or another error of file_read.
  */
-int trust_store_load(struct web_trust *trust, struct errmsg *msg);
+[[nodiscard]] int trust_store_load(struct web_trust *trust, struct errmsg *msg);
 #endif

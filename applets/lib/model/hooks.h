@@ -37,5 +37,5 @@ extern const char *const hooks_stage_names[HOOK_STAGES];
 /* Returns the spec's hooks, in a; none for an invalid label. */
 struct hooks hooks_of_spec(struct arena *a, const struct task_spec *spec);
 /* Checks the spec's label. 0, or ERR_INVALID with msg. */
-int hooks_check(struct arena *a, const struct task_spec *spec, struct errmsg *msg);
+[[nodiscard]] int hooks_check(struct arena *a, const struct task_spec *spec, struct errmsg *msg);
 #endif

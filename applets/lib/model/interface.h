@@ -33,7 +33,7 @@ int interface_has_parent(const struct node_description *node, const struct netwo
 /* Returns the option for a field of `docker run --network`, such as "ip"; or NULL. */
 const char *interface_option(struct arena *a, const char *field);
 /* Checks the text of one option. 0, also for an unknown option; or ERR_INVALID with msg. */
-int interface_check_option(const char *key, const char *value, struct errmsg *msg);
+[[nodiscard]] int interface_check_option(const char *key, const char *value, struct errmsg *msg);
 /* Returns the options without swarmbox's own, in a. */
 struct labels interface_engine_options(struct arena *a, const struct labels *options);
 #endif

@@ -296,7 +296,7 @@ extern const char *const offsite_outcome_names[];
 
 /* Reads "volumes", "dump", "either", or an empty text, which may be NULL. 0, or ERR_INVALID with
  * msg. */
-int offsite_parse_from(const char *text, enum offsite_from *out, struct errmsg *msg);
+[[nodiscard]] int offsite_parse_from(const char *text, enum offsite_from *out, struct errmsg *msg);
 /* Returns OFFSITE_UNTRIED if nothing has failed, but no service has started on its data. */
 enum offsite_outcome offsite_outcome_of(const struct offsite_test_result *v);
 /* Returns the volume or the service that a request is for. */

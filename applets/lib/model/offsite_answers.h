@@ -76,8 +76,8 @@ extern const struct table offsite_key_answer_table;
 
 /* Decodes a status into a, like answer_decode. A gap of an unknown kind counts as GAP_NAMED. 0, or
  * ERR_INVALID with msg if the answer has no plan. */
-int offsite_answers_read_status(struct arena *a, const struct json *json,
-				struct offsite_status *out, struct errmsg *msg);
+[[nodiscard]] int offsite_answers_read_status(struct arena *a, const struct json *json,
+					      struct offsite_status *out, struct errmsg *msg);
 /* Returns part->saved_at in Unix ns; 0: never. */
 int64_t offsite_answers_saved_ns(const struct offsite_part_status *part);
 #endif

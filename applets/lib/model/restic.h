@@ -131,12 +131,13 @@ struct restic_credentials {
 };
 
 /* Reads such a text for another program. 0, or ERR_INVALID with msg, which quotes no secret. */
-int restic_read_lines(struct arena *a, struct slice rest, struct restic_credentials *c,
-		      struct errmsg *msg);
+[[nodiscard]] int restic_read_lines(struct arena *a, struct slice rest,
+				    struct restic_credentials *c, struct errmsg *msg);
 /* Checks a destination, and reads its secret, which has these four in any order. base64
  * may be NULL. 0, or ERR_INVALID with msg, which quotes no secret. */
-int restic_read_credentials(struct arena *a, const char *destination, const char *base64,
-			    struct restic_credentials *out, struct errmsg *msg);
+[[nodiscard]] int restic_read_credentials(struct arena *a, const char *destination,
+					  const char *base64, struct restic_credentials *out,
+					  struct errmsg *msg);
 
 extern const struct table restic_order_table, restic_part_table, restic_report_table;
 extern const char *const restic_kind_names[];

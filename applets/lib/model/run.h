@@ -113,9 +113,9 @@ int run_is_used(const struct labels *labels);
 struct slice run_key(enum run_id id, const char *value);
 
 /* Checks one value. 0, or ERR_INVALID with the msg "\"VALUE\" is not ...". */
-int run_check(enum run_id id, const char *value, struct errmsg *msg);
+[[nodiscard]] int run_check(enum run_id id, const char *value, struct errmsg *msg);
 /* Checks a label that begins with RUN_PREFIX. 0, or ERR_INVALID with msg, which may be NULL. */
-int run_check_label(const char *key, const char *value, struct errmsg *msg);
+[[nodiscard]] int run_check_label(const char *key, const char *value, struct errmsg *msg);
 
 /* The following parse a value. They return 0, or ERR_INVALID. Slices point into the value. */
 
@@ -124,7 +124,7 @@ struct run_device {
 	int is_cdi; /* the source is "VENDOR/CLASS=NAME" (Container Device Interface) */
 };
 /* Parses "PATH[:TARGET][:PERMISSIONS]", or a CDI name. PATH may contain colons. */
-int run_parse_device(struct slice value, struct run_device *out);
+[[nodiscard]] int run_parse_device(struct slice value, struct run_device *out);
 
 struct run_gpus {
 	const char *driver;
@@ -134,13 +134,13 @@ struct run_gpus {
 };
 /* Parses docker's --gpus: "all", a number, or fields of CSV named count, device, driver,
  * capabilities and options. The capability "gpu" is added, unless a field is named "capability". */
-int run_parse_gpus(struct arena *a, struct slice value, struct run_gpus *out);
+[[nodiscard]] int run_parse_gpus(struct arena *a, struct slice value, struct run_gpus *out);
 
 struct run_ports {
 	uint64_t first, last;
 	struct slice protocol;
 };
-int run_parse_ports(struct slice value, struct run_ports *out);
+[[nodiscard]] int run_parse_ports(struct slice value, struct run_ports *out);
 
 /* Splits a value of a kind from RUN_AS_PAIR to RUN_AS_WEIGHT. Returns what follows run_key. */
 struct slice run_detail(enum run_id id, const char *value);

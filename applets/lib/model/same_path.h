@@ -32,11 +32,12 @@ struct same_path_views {
 /* Compares the two meanings of an absolute path. Returns 0 if they are the same. Otherwise *option,
  * in the arena, is what `docker run` lacks, and the result is ERR_UNSUPPORTED if they differ, or
  * ERR_AMBIGUOUS if the container has a file or a mount there, but lacks the host's root. */
-int same_path_compare(const struct same_path_views *v, const char *path, const char **option);
+[[nodiscard]] int same_path_compare(const struct same_path_views *v, const char *path,
+				    const char **option);
 /* Puts the refusal for an error of same_path_compare into msg, which may be NULL. Returns err. */
 int same_path_explain(int err, const char *path, const char *option, struct errmsg *msg);
 /* Describes the host's file at an absolute path. Returns false if the host lacks it. Needs
  * has_host. */
-bool same_path_find_on_host(const struct same_path_views *v, const char *path,
-			    struct same_path_file *out);
+[[nodiscard]] bool same_path_find_on_host(const struct same_path_views *v, const char *path,
+					  struct same_path_file *out);
 #endif

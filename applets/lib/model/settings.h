@@ -290,8 +290,8 @@ int settings_resembles(struct slice typed, const char *word);
 
 /* For the API: returns 0, or ERR_INVALID with msg for a wrong value, and for an unknown label of a
  * service. stored: the labels that these replace, or NULL; what they contain is not refused. */
-int settings_check(const struct labels *labels, enum setting_place place,
-		   const struct labels *stored, struct errmsg *msg);
+[[nodiscard]] int settings_check(const struct labels *labels, enum setting_place place,
+				 const struct labels *stored, struct errmsg *msg);
 /* Returns 1, with msg, if a label "swarmbox.*" is unknown at this place or has a wrong value. */
 int settings_find_ignored(const struct labels *labels, enum setting_place place,
 			  struct errmsg *msg);

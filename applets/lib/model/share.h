@@ -34,5 +34,5 @@ int share_is_of(const struct share *share, const char *service);
 int share_needs_running(const struct list *shares, const char *service);
 /* Returns 0, or ERR_INVALID with msg for a wrong label, and for a setting that a container in the
  * network of another cannot have. a: scratch memory. */
-int share_check(struct arena *a, const struct service_spec *spec, struct errmsg *msg);
+[[nodiscard]] int share_check(struct arena *a, const struct service_spec *spec, struct errmsg *msg);
 #endif

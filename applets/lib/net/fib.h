@@ -19,7 +19,8 @@ struct fib_route {
 void fib_list(struct buf *out);
 /* Reads an answer or a notification about a route that leads to other hosts. *is_gone: the kernel
  * reports its removal. 0, or ERR_INVALID: the message is about something else. */
-int fib_parse(const struct netlink_message *message, struct fib_route *out, int *is_gone);
+[[nodiscard]] int fib_parse(const struct netlink_message *message, struct fib_route *out,
+			    int *is_gone);
 /* Returns 1 if the route has an address in common with the subnet. */
 int fib_overlaps(const struct fib_route *route, uint32_t subnet, uint32_t bits);
 

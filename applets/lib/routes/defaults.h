@@ -11,7 +11,8 @@ enum { DEFAULTS_TEXT_MAX = 4096 }; /* each service's record has the text */
 
 /* Converts "KEY=VALUE,..." into a route's text, in a. An item without a key continues a list of
  * networks. list may be NULL; without an item, the text is NULL. ERR_INVALID with msg. */
-int defaults_parse(struct arena *a, const char *list, const char **text, struct errmsg *msg);
+[[nodiscard]] int defaults_parse(struct arena *a, const char *list, const char **text,
+				 struct errmsg *msg);
 /* Gives a route the settings that it lacks. defaults: the route of such a text. */
 void defaults_apply(struct lb_route *route, const struct lb_route *defaults);
 #endif

@@ -16,5 +16,5 @@ struct htpasswd_user {
 
 /* Parses a line, which may end in ":COMMENT". The hash is bcrypt, apr1, MD5 crypt, SHA-256 or
  * SHA-512 crypt, {SHA} or DES crypt. Returns 1; 0 for an empty line or a comment; ERR_INVALID. */
-int htpasswd_parse(struct slice line, struct htpasswd_user *user);
+[[nodiscard]] int htpasswd_parse(struct slice line, struct htpasswd_user *user);
 #endif

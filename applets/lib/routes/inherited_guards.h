@@ -17,8 +17,8 @@
 int inherited_guards_is_drop(struct arena *a, const struct label *l);
 /* Checks j->drops against these routes. ERR_INVALID with msg: a label has nothing to drop. Such a
  * label mostly comes from a variable that is not set, and was meant to protect the route. */
-int inherited_guards_check_drops(const struct label_join *j, const struct strings *texts,
-				 struct errmsg *msg);
+[[nodiscard]] int inherited_guards_check_drops(const struct label_join *j,
+					       const struct strings *texts, struct errmsg *msg);
 /* Gives the routes in j->out what they inherit, and names that in j->out->inherited. Closes a
  * route that cannot have all its protection. */
 void inherited_guards_apply(const struct label_join *j);

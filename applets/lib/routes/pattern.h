@@ -20,13 +20,13 @@ enum { PATTERN_NOCASE = 1, PATTERN_WHOLE = 2 }; /* WHOLE: from the text's start 
 struct pattern;
 
 /* Compiles an expression into a. Returns NULL, or what is wrong with it, as a static text. */
-const char *pattern_compile(struct arena *a, struct slice expression, unsigned flags,
-			    const struct pattern **pattern);
+[[nodiscard]] const char *pattern_compile(struct arena *a, struct slice expression, unsigned flags,
+					  const struct pattern **pattern);
 /* Returns 1 if the text has a match, or 0. ERR_LIMIT: that takes too many steps. */
 int pattern_matches(const struct pattern *p, struct slice text);
 /* Appends the text with all matches replaced. In the replacement, $1, ${1}, $name and ${name} are
  * groups, empty if they do not exist, and $$ is $. Returns as pattern_matches; ERR_LIMIT also if
  * `out` is full. */
-int pattern_replace(const struct pattern *p, struct slice text, struct slice replacement,
-		    struct buf *out);
+[[nodiscard]] int pattern_replace(const struct pattern *p, struct slice text,
+				  struct slice replacement, struct buf *out);
 #endif

@@ -39,6 +39,6 @@ struct labelled route_cache_served(const struct route_cache *cache, struct arena
 				   const struct service *s, const struct traefik_shared *shared);
 /* As route_parse, for a text that is probably one of that service's. The route's arena is the
  * caller's, but its lists must not be changed. */
-int route_cache_parse(const struct route_cache *cache, const char *service_id, const char *text,
-		      struct lb_route **route);
+[[nodiscard]] int route_cache_parse(const struct route_cache *cache, const char *service_id,
+				    const char *text, struct lb_route **route);
 #endif

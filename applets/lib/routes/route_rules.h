@@ -77,5 +77,5 @@ struct lb_route;
  * what the value should be. */
 const char *route_rules_take(struct lb_route *r, size_t offset, struct slice text);
 /* Checks how these settings go together, and completes r->rules. ERR_INVALID with msg. */
-int route_rules_complete(struct lb_route *r, struct errmsg *msg);
+[[nodiscard]] int route_rules_complete(struct lb_route *r, struct errmsg *msg);
 #endif

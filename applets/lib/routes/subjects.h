@@ -13,7 +13,7 @@
 #define LEGO_IMAGE "docker.io/goacme/lego:v5.10.3"
 
 /* For route.c: sets r->subjects. ERR_INVALID: msg begins with the wrong setting's name. */
-int subjects_complete(struct lb_route *r, struct errmsg *msg);
+[[nodiscard]] int subjects_complete(struct lb_route *r, struct errmsg *msg);
 /* Returns the name or wildcard in the list whose certificate is valid for the host, or NULL. */
 const char *subjects_find(const struct strings *names, const char *host);
 /* Returns 1 if an authority must reach the route at port 80. */

@@ -34,7 +34,7 @@ struct tool_program {
 /* Ends the job with ERR_TIMEOUT after that time, whatever it does then. */
 void tool_deadline(uint64_t ms);
 /* Returns the program's exit status. */
-int tool_run(const struct runner *runner, const struct tool_program *p);
+[[nodiscard]] int tool_run(const struct runner *runner, const struct tool_program *p);
 /* Runs a shell's command in the task's container; it must succeed. Either file may be -1.
  * Without an input, the command ends with the job, however that ends. */
 void tool_exec(const struct runner *runner, const char *task_id, const char *command, int input_fd,

@@ -21,5 +21,5 @@ struct strings tool_policy_environment(struct arena *a);
 void tool_policy_apply(struct arena *a, struct tool_program *p);
 /* Returns the header X-Registry-Auth for an image, in `a`. NULL: the host has no login there, or
  * none that a job can use; in that second case, msg says why. */
-const char *tool_policy_login(struct arena *a, const char *image, struct errmsg *msg);
+[[nodiscard]] const char *tool_policy_login(struct arena *a, const char *image, struct errmsg *msg);
 #endif

@@ -32,13 +32,13 @@ const char *amazon_api_filter(struct machine *m, const char *parameters, int n, 
  * ERR_EXISTS, ERR_FULL (not on sale in that zone now), ERR_DENIED (the credentials; msg names their
  * source), ERR_UNSUPPORTED (their policy forbids the action). msg has Amazon's code and message.
  */
-int amazon_api_send(struct machine *m, struct amazon_request *r, const struct tree **answer,
-		    struct errmsg *msg);
-int amazon_api_ask(struct machine *m, const char *action, const char *parameters,
-		   const struct tree **answer, struct errmsg *msg);
+[[nodiscard]] int amazon_api_send(struct machine *m, struct amazon_request *r,
+				  const struct tree **answer, struct errmsg *msg);
+[[nodiscard]] int amazon_api_ask(struct machine *m, const char *action, const char *parameters,
+				 const struct tree **answer, struct errmsg *msg);
 /* Reads all pages of a list, such as "subnetSet": *first is its first item, or NULL. */
-int amazon_api_list(struct machine *m, struct amazon_request r, const char *set,
-		    const struct tree **first, struct errmsg *msg);
+[[nodiscard]] int amazon_api_list(struct machine *m, struct amazon_request r, const char *set,
+				  const struct tree **first, struct errmsg *msg);
 /* For struct cloud's `secret`. */
-int amazon_api_secret(struct machine *m, const char **value, struct errmsg *msg);
+[[nodiscard]] int amazon_api_secret(struct machine *m, const char **value, struct errmsg *msg);
 #endif

@@ -16,7 +16,7 @@
 
 /* Sets AMAZON_SUBNETS, VpcId, AMI, and the image's SSHUser and DeviceName. msg names the flag at
  * fault. */
-int amazon_choice_make(struct machine *m, struct errmsg *msg);
+[[nodiscard]] int amazon_choice_make(struct machine *m, struct errmsg *msg);
 /* Adds to the message of a sold-out type what else the region offers. Returns ERR_FULL. */
-int amazon_choice_sold_out(struct machine *m, struct errmsg *msg);
+[[nodiscard]] int amazon_choice_sold_out(struct machine *m, struct errmsg *msg);
 #endif

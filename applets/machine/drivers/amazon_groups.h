@@ -13,7 +13,7 @@
 #include "applets/machine/machine.h"
 
 /* Checks the flags for groups and ports in the config's VpcId; changes nothing at Amazon. */
-int amazon_groups_check(struct machine *m, struct errmsg *msg);
+[[nodiscard]] int amazon_groups_check(struct machine *m, struct errmsg *msg);
 /* Finds or creates the groups, opens their ports, and sets SecurityGroupIds. */
-int amazon_groups_prepare(struct machine *m, struct errmsg *msg);
+[[nodiscard]] int amazon_groups_prepare(struct machine *m, struct errmsg *msg);
 #endif

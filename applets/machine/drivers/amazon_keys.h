@@ -26,15 +26,15 @@ struct amazon_keys {
 
 /* Finds the credentials, and remembers them in m->secrets. ERR_NOT_FOUND: no source has any.
  * ERR_DENIED: a source is incomplete or fails; msg names it. */
-int amazon_keys_find(struct machine *m, struct amazon_keys *keys, struct errmsg *msg);
+[[nodiscard]] int amazon_keys_find(struct machine *m, struct amazon_keys *keys, struct errmsg *msg);
 /* Forgets credentials that Amazon has refused. Returns 1 if a new search finds others: temporary
  * keys expire, and saved ones are revoked. */
-int amazon_keys_renew(struct machine *m, const struct amazon_keys *refused);
+[[nodiscard]] int amazon_keys_renew(struct machine *m, const struct amazon_keys *refused);
 
 /* Finds a setting such as "region" in the profile $AWS_PROFILE, or "default"; "" if it is not set.
  * ERR_DENIED with msg: a file cannot be read, or the named profile does not exist. */
-int amazon_keys_profile_setting(struct machine *m, const char *name, const char **value,
-				struct errmsg *msg);
+[[nodiscard]] int amazon_keys_profile_setting(struct machine *m, const char *name,
+					      const char **value, struct errmsg *msg);
 
 /* Returns the settings of the section [name] in the text of such a file, in a; NULL without the
  * section. A name with blanks is compared word by word. */

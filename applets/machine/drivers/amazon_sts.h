@@ -14,6 +14,7 @@ struct amazon_web_identity {
 
 /* Sets *credentials to an object with AccessKeyId, SecretAccessKey and SessionToken, in m's arena.
  * Errors of call_form; msg has Amazon's code and message. */
-int amazon_sts_assume_role(struct machine *m, const struct amazon_web_identity *identity,
-			   const struct tree **credentials, struct errmsg *msg);
+[[nodiscard]] int amazon_sts_assume_role(struct machine *m,
+					 const struct amazon_web_identity *identity,
+					 const struct tree **credentials, struct errmsg *msg);
 #endif

@@ -28,9 +28,9 @@ struct hetzner_refusals {
 
 /* Checks that something can be ordered with the user's type, location and image, and fills in the
  * image. ERR_INVALID: msg names the flag, and what is on sale. Errors of rest_list. */
-int hetzner_choice_check(struct machine *m, struct errmsg *msg);
+[[nodiscard]] int hetzner_choice_check(struct machine *m, struct errmsg *msg);
 /* Chooses the best type and location that Hetzner has not refused, sets the two members
  * above, and prints them with their price. Errors as above; msg has the refusals' reasons. */
-int hetzner_choice_next(struct machine *m, const struct hetzner_refusals *refusals,
-			struct errmsg *msg);
+[[nodiscard]] int hetzner_choice_next(struct machine *m, const struct hetzner_refusals *refusals,
+				      struct errmsg *msg);
 #endif

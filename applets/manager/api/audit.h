@@ -32,7 +32,7 @@ void audit_add_labels(struct call *c, const struct labels *old, const struct lab
 void audit_change(struct call *c);
 /* To be called when only the audit event itself remains. Returns 1 if the handler may go on; else
  * it must return API_RECORD, without having done anything. */
-int audit_admit(struct call *c, const char *result);
+[[nodiscard]] int audit_admit(struct call *c, const char *result);
 /* Returns 1 if the log has this author's audit event from the last hour. */
 int audit_is_repeated(const struct call *c);
 /* Writes the audit event only to this node's log, and at a limited rate. */
@@ -46,8 +46,8 @@ void audit_print(struct effects *fx, struct arena *a, const struct audit_entry *
  * keeps so many of the newest. The filter `author` also matches a claimed name and a user on any
  * host, `action` any part of the text, `object` its start, and `stack` and `via` all of it.
  */
-enum api_outcome audit_list(struct call *c);
+[[nodiscard]] enum api_outcome audit_list(struct call *c);
 /* POST /swarm/audit?do=VERB[&object=ID]: records what an engine or the daemon does for a client.
  * The object is a task or a volume. Only a manager's own daemon sends it. */
-enum api_outcome audit_note(struct call *c);
+[[nodiscard]] enum api_outcome audit_note(struct call *c);
 #endif

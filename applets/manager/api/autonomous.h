@@ -6,8 +6,9 @@
 #define AUTONOMOUS_LOCKED "an autonomous node's disk has secrets that autolock cannot protect"
 
 /* Check a changed spec, and add warnings. They return 0, or -1 after replying with an error. */
-int autonomous_check_node(struct call *c, const struct node *stored, const struct node_spec *spec);
-int autonomous_check_swarm(struct call *c, const struct cluster_spec *spec);
+[[nodiscard]] int autonomous_check_node(struct call *c, const struct node *stored,
+					const struct node_spec *spec);
+[[nodiscard]] int autonomous_check_swarm(struct call *c, const struct cluster_spec *spec);
 /* Returns autonomy_awaited_node. */
 const struct node *autonomous_awaited(const struct api_context *turn, const struct task *t);
 /* The same, unless the node is connected, and so known not to work. */

@@ -10,5 +10,5 @@
 
 /* Checks a changed spec. A spec that lacks the setting gets the stored one, so that no client
  * turns encryption off by omission. Returns 0, or -1 after replying with an error. */
-int encryption_rules_check_swarm(struct call *c, struct cluster_spec *spec);
+[[nodiscard]] int encryption_rules_check_swarm(struct call *c, struct cluster_spec *spec);
 #endif

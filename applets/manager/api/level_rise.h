@@ -18,11 +18,12 @@ struct state;
 
 /* Returns why the swarm cannot have that level yet, and what to do; NULL: it can. In the turn's
  * arena. The state must have its cluster object. */
-const char *level_rise_obstacle(const struct api_context *turn, uint32_t level);
+[[nodiscard]] const char *level_rise_obstacle(const struct api_context *turn, uint32_t level);
 /* Returns the error for a change that needs a higher level than the swarm has. */
-const char *level_rise_refusal(const struct api_context *turn, const struct level_need *need);
+[[nodiscard]] const char *level_rise_refusal(const struct api_context *turn,
+					     const struct level_need *need);
 /* Returns why a binary of that level must not be a manager of this swarm, or NULL if it may. */
-const char *level_rise_excludes(const struct api_context *turn, uint32_t level);
+[[nodiscard]] const char *level_rise_excludes(const struct api_context *turn, uint32_t level);
 /* Returns true if that manager is connected, but its binary is too old for us. */
 bool level_rise_is_behind(const struct api_context *turn, const struct api_manager *m);
 /* Returns what to tell users while migrate_is_held. */

@@ -22,5 +22,5 @@ int payload_versions_is_superseded(const struct payload *p, const char *data);
 /* POST /secrets/compare and /configs/compare, with {"ID":"SHA-256 of the base64 of a file"}.
  * Answers {"Changed":["ID"]}: the objects, also without a name, that are not from that file.
  * "RolledBack" lists those among them for which a rollback has taken that very file back. */
-enum api_outcome payload_versions_compare(struct call *c);
+[[nodiscard]] enum api_outcome payload_versions_compare(struct call *c);
 #endif

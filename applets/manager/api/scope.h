@@ -17,7 +17,7 @@ const char *scope_name_of(enum object_kind kind, const void *object);
 /* Returns 1 if an author with these stacks may reach what belongs to `stack`, which may be NULL. */
 int scope_allows(const struct strings *stacks, const char *stack);
 /* The same for the call's author. Returns 0, or -1 after replying with an error. */
-int scope_check(struct call *c, const char *stack);
+[[nodiscard]] int scope_check(struct call *c, const char *stack);
 /* Returns a copy of the stacks, in a. */
 struct strings scope_copy(struct arena *a, const struct strings *stacks);
 #endif

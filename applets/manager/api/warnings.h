@@ -19,7 +19,7 @@ void warnings_add_all(struct call *c, const char *about, const struct strings *t
 void warnings_ignored(struct call *c, const struct table *table, const struct json *root);
 /* Like reply_later, with an object of `members` (JSON without braces, or "") and, if there are any,
  * "Warnings". Without both, the answer has no body. */
-enum api_outcome warnings_reply(struct call *c, int status, const char *members);
+[[nodiscard]] enum api_outcome warnings_reply(struct call *c, int status, const char *members);
 /* Returns the warnings as one JSON string, for the answers that have "Warning". */
 const char *warnings_line(const struct call *c);
 #endif

@@ -14,10 +14,10 @@ struct backup_pass;
 struct transfer_plan;
 
 /* Returns why the node can run no job, or NULL. */
-const char *backup_jobs_obstacle(const struct backup_pass *k, const char *node_id);
+[[nodiscard]] const char *backup_jobs_obstacle(const struct backup_pass *k, const char *node_id);
 /* Returns why the volume's home must not learn r's password, or NULL. v may be NULL. */
-const char *backup_jobs_distrust(const struct backup_pass *k, const struct repository *r,
-				 const struct volume *v);
+[[nodiscard]] const char *backup_jobs_distrust(const struct backup_pass *k,
+					       const struct repository *r, const struct volume *v);
 /* Notes that the job's node is busy. */
 void backup_jobs_count(struct backup_pass *k, const struct offsite_job *job);
 /* Gives r a job, unless r or the node has one. A restore waits for no dump or load, which may hang.
@@ -37,8 +37,8 @@ void backup_jobs_plan(struct transfer_plan *p, const struct state *s);
 void backup_jobs_complete(struct arena *a, const struct state *s, struct restic_order *order);
 
 /* Copies the report of a node's job. Returns false if that node does not have the job. */
-bool backup_jobs_keep_report(struct backup_loop *c, const struct state *s, const char *node_id,
-			     const struct restic_report *in);
+[[nodiscard]] bool backup_jobs_keep_report(struct backup_loop *c, const struct state *s,
+					   const char *node_id, const struct restic_report *in);
 /* Returns the last report of the repository's job, or NULL. c may be NULL. */
 const struct restic_report *backup_jobs_last_report(const struct backup_loop *c,
 						    const struct repository *r);

@@ -44,6 +44,6 @@ void ownership_checked(const struct backup_pass *k, struct repository *r,
 		       const struct list *origins);
 /* Takes what the destination of plan->pending has. Returns why those settings are refused, or
  * NULL. */
-const char *ownership_check_pending(const struct backup_pass *k, struct repository *r,
-				    const struct list *origins);
+[[nodiscard]] const char *ownership_check_pending(const struct backup_pass *k, struct repository *r,
+						  const struct list *origins);
 #endif

@@ -30,7 +30,8 @@ struct recovery_request {
 
 /* Changes a saved state, after the migrations and before a manager starts from it. 0, or
  * ERR_INVALID with msg. */
-int recovery_begin(struct state *s, const struct recovery_request *request, struct errmsg *msg);
+[[nodiscard]] int recovery_begin(struct state *s, const struct recovery_request *request,
+				 struct errmsg *msg);
 /* Waits for the new hosts, and lets them take the places of the lost ones. Call it until all
  * data is back: a service's constraints may fit a node only later. */
 void recovery_place(struct backup_pass *k, struct offsite_recovery *recovery);

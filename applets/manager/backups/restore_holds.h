@@ -23,6 +23,6 @@ struct restore_hold restore_holds_find(const struct pass *turn, const struct tas
 const struct task *restore_holds_find_running(const struct pass *turn, const struct repository *r);
 /* Returns 0, or ERR_INVALID with msg if a database among r's requests could not start. It would
  * hold its stack until the restore gives up. */
-int restore_holds_check_databases(struct arena *a, const struct state *s,
-				  const struct repository *r, struct errmsg *msg);
+[[nodiscard]] int restore_holds_check_databases(struct arena *a, const struct state *s,
+						const struct repository *r, struct errmsg *msg);
 #endif

@@ -47,10 +47,12 @@ struct restore_plan {
 };
 
 /* Each returns 0, or with msg: ERR_NOT_FOUND if there is no such backup, else ERR_INVALID. */
-int restore_plan_build(struct arena *a, const struct state *s, const struct restore_query *q,
-		       struct restore_plan *out, struct errmsg *msg);
+[[nodiscard]] int restore_plan_build(struct arena *a, const struct state *s,
+				     const struct restore_query *q, struct restore_plan *out,
+				     struct errmsg *msg);
 /* Gives the fetch of one part for a client; for a stack, of the state that has its services. A
  * folder's name may go on with a path inside it. out->run_at is that of the backup. */
-int restore_plan_fetch(struct arena *a, const struct state *s, const struct restore_query *q,
-		       struct restic_order *out, struct errmsg *msg);
+[[nodiscard]] int restore_plan_fetch(struct arena *a, const struct state *s,
+				     const struct restore_query *q, struct restic_order *out,
+				     struct errmsg *msg);
 #endif

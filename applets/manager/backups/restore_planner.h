@@ -49,9 +49,10 @@ void restore_planner_leave_part(struct restore_planner *x, const struct offsite_
 const char *restore_planner_up_to_then(const struct restore_planner *x);
 /* s may be NULL. */
 void restore_planner_note_start(struct restore_planner *x, const struct service *s);
-int restore_planner_check_dump_target(struct restore_planner *x, const char *name);
-int restore_planner_request_part(struct restore_planner *x, int kind, const char *name,
-				 const char *target, const struct offsite_snapshot *from);
+[[nodiscard]] int restore_planner_check_dump_target(struct restore_planner *x, const char *name);
+[[nodiscard]] int restore_planner_request_part(struct restore_planner *x, int kind,
+					       const char *name, const char *target,
+					       const struct offsite_snapshot *from);
 
 /* ---- restore_destination.c: which volume gets a saved part ---- */
 
@@ -69,12 +70,14 @@ const char *restore_destination_find(const struct restore_planner *x, const stru
 
 /* ---- restore_database.c: whether a database returns from its volumes or from its dump ---- */
 
-int restore_database_refuse_partial_run(const struct restore_planner *x,
-					const struct offsite_run *run,
-					const struct offsite_run_part *missing);
+[[nodiscard]] int restore_database_refuse_partial_run(const struct restore_planner *x,
+						      const struct offsite_run *run,
+						      const struct offsite_run_part *missing);
 /* Adds the database to x->unloaded, or its volumes to x->emptied. target: its name now. */
-int restore_database_choose_way(struct restore_planner *x, const struct offsite_run *run,
-				const struct offsite_run_part *dump, const char *target);
+[[nodiscard]] int restore_database_choose_way(struct restore_planner *x,
+					      const struct offsite_run *run,
+					      const struct offsite_run_part *dump,
+					      const char *target);
 /* Returns 1 for the dump of a database that gets its volumes, and the other way round. */
 int restore_database_is_passed_over(const struct restore_planner *x,
 				    const struct offsite_run_part *part, const char *target);
@@ -85,13 +88,14 @@ struct saved_part restore_name_find_of_kind(const struct restore_planner *x, int
 					    const char *name);
 /* Returns the folder with a backup in which the path lies, the innermost if there are several. */
 struct saved_part restore_name_find_outer_folder(const struct restore_planner *x, const char *path);
-int restore_name_find_part(const struct restore_planner *x, struct saved_part *out);
+[[nodiscard]] int restore_name_find_part(const struct restore_planner *x, struct saved_part *out);
 int restore_name_is_requested(const struct restore_planner *x, int kind, const char *target);
-int restore_name_plan(struct restore_planner *x);
+[[nodiscard]] int restore_name_plan(struct restore_planner *x);
 
 /* ---- restore_stack.c: the restore of a whole stack ---- */
 
-int restore_stack_choose_run(struct restore_planner *x, const struct offsite_run **out);
-int restore_stack_plan(struct restore_planner *x);
+[[nodiscard]] int restore_stack_choose_run(struct restore_planner *x,
+					   const struct offsite_run **out);
+[[nodiscard]] int restore_stack_plan(struct restore_planner *x);
 
 #endif

@@ -34,9 +34,10 @@ void restore_steps_take_result(struct backup_pass *k, struct repository *r,
 			       const struct restic_report *in);
 /* Ends the restore for a user; what it has replaced returns first. Returns why that is refused, or
  * NULL. */
-const char *restore_steps_cancel(struct arena *a, const struct state *s, struct repository *r);
+[[nodiscard]] const char *restore_steps_cancel(struct arena *a, const struct state *s,
+					       struct repository *r);
 /* Makes a failed restore ready for further requests. Returns 0 if it is still at work. */
-int restore_steps_reopen(const struct state *s, struct repository *r);
+[[nodiscard]] int restore_steps_reopen(const struct state *s, struct repository *r);
 /* Ends the restore, although nothing is known of its volumes. If it may have changed them, their
  * services stay held. */
 void restore_steps_abandon(struct repository *r);

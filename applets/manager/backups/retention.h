@@ -23,9 +23,10 @@ enum {
 };
 
 /* Reads a text like OFFSITE_KEEP. 0, or ERR_INVALID with msg. */
-int retention_parse(const char *text, uint64_t counts[RETENTION_RULES], struct errmsg *msg);
+[[nodiscard]] int retention_parse(const char *text, uint64_t counts[RETENTION_RULES],
+				  struct errmsg *msg);
 /* Reads the share of the data that a check reads, as in "5%". The same results. */
-int retention_parse_share(const char *text, uint64_t *percent, struct errmsg *msg);
+[[nodiscard]] int retention_parse_share(const char *text, uint64_t *percent, struct errmsg *msg);
 /* Returns the times, as int64_t in a, of the runs that stay whatever the rules say: the last run of
  * each of the stacks removed last, and for each emptied volume the last run with its files. */
 struct list retention_pin(struct arena *a, const struct state *s);

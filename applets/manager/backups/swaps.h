@@ -22,6 +22,6 @@ struct swaps_restore {
 };
 
 /* Returns 0, or ERR_INVALID with a msg that names a swap and the rollback that undoes it. */
-int swaps_check(struct arena *a, const struct state *state, const struct swaps_restore *restore,
-		struct errmsg *msg);
+[[nodiscard]] int swaps_check(struct arena *a, const struct state *state,
+			      const struct swaps_restore *restore, struct errmsg *msg);
 #endif

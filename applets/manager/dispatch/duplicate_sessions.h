@@ -45,8 +45,9 @@ struct duplicate_sessions {
 };
 
 /* Adds a copy of the duplicate, and sends the probe. ERR_LIMIT: DUPLICATES_MAX. */
-int duplicate_sessions_add(struct duplicate_sessions *r, const struct duplicate_session *duplicate,
-			   struct effects *fx);
+[[nodiscard]] int duplicate_sessions_add(struct duplicate_sessions *r,
+					 const struct duplicate_session *duplicate,
+					 struct effects *fx);
 /* Returns the duplicate, borrowed until duplicate_sessions_forget; or NULL. */
 struct duplicate_session *duplicate_sessions_find(const struct duplicate_sessions *r,
 						  struct address at);

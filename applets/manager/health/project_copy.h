@@ -4,5 +4,5 @@
 #define SB_APPLETS_MANAGER_HEALTH_PROJECT_COPY_H
 #include "applets/manager/api/private.h"
 
-enum api_outcome project_copy_read(struct call *c);
+[[nodiscard]] enum api_outcome project_copy_read(struct call *c);
 #endif

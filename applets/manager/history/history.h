@@ -34,7 +34,7 @@ struct call;
  * route of its stack; ?routes=end confirms that, also for the revision before. */
 void revision_log_record(struct call *c);
 /* Checks the origin in a batch's query. Returns 0, or -1 after replying with an error. */
-int revision_log_check_origin(struct call *c);
+[[nodiscard]] int revision_log_check_origin(struct call *c);
 /* Returns the newest revision of the stack in the path; NULL after replying with an error. */
 const struct revision *revision_log_find_newest(struct call *c);
 /* Returns the revision to which a rollback without a number goes, or NULL. */
@@ -44,7 +44,7 @@ const struct revision *revision_log_find_target(const struct state *s,
 struct strings revision_log_list_skips(struct arena *a, const struct state *s,
 				       const struct revision *newest);
 /* GET /swarm/stacks/NAME/history: the revisions, oldest first, each with "Images". */
-enum api_outcome revision_log_list(struct call *c);
+[[nodiscard]] enum api_outcome revision_log_list(struct call *c);
 
 /* Returns 1 if the specs differ in more than their replicas and forced updates. */
 int difference_is_release(const struct service_spec *a, const struct service_spec *b);

@@ -14,6 +14,6 @@
 
 /* Adapts the spec of that revision to the service as it is now, which may be NULL. Returns 0, or -1
  * after replying with an error. */
-int rollback_mounts_adapt(struct call *c, uint64_t revision, const struct service *now,
-			  struct service_spec *spec);
+[[nodiscard]] int rollback_mounts_adapt(struct call *c, uint64_t revision,
+					const struct service *now, struct service_spec *spec);
 #endif

@@ -9,5 +9,5 @@
 
 /* The changes become a part of the state's last entry, and a lower level rises to LEVEL_OLDEST,
  * also if it is held. 0, or ERR_INVALID with msg. */
-int loaded_state_migrate(struct state *s, struct errmsg *msg);
+[[nodiscard]] int loaded_state_migrate(struct state *s, struct errmsg *msg);
 #endif

@@ -80,5 +80,6 @@ int group_tasks_are_starting(struct service_pass *sc, const struct task *t);
 int group_tasks_stop_first(const struct group_member *m);
 
 /* Scales the other members with the service. Returns 0 if the transaction cannot do that now. */
-int group_tasks_scale(struct pass *turn, const struct service *service, uint64_t replicas);
+[[nodiscard]] int group_tasks_scale(struct pass *turn, const struct service *service,
+				    uint64_t replicas);
 #endif

@@ -10,8 +10,9 @@
 /* For a project that does not move yet: */
 /* Returns why it cannot go to that node, with the way out; or NULL. emptied: a node that the other
  * projects are leaving, too; or NULL. */
-const char *move_check_find_obstacle(struct pass *turn, const struct project_data *data,
-				     const char *to, const char *emptied);
+[[nodiscard]] const char *move_check_find_obstacle(struct pass *turn,
+						   const struct project_data *data, const char *to,
+						   const char *emptied);
 /* Returns 1 if a move to that node takes the service along. */
 int move_check_takes_service(struct pass *turn, const struct service *s, const char *to);
 /* Returns 1 if a move to that node takes the part along. */

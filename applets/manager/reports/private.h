@@ -21,14 +21,14 @@ static inline int is_too_long(const struct table *table, const void *news, size_
 /* Each part notes what agents report, writes it into the pass's transaction, and forgets it once
  * the state has it. The functions named _note return as reports_report. */
 
-int task_statuses_note(struct reports *t, const struct state *s, const char *node_id,
-		       const struct list *statuses);
+[[nodiscard]] int task_statuses_note(struct reports *t, const struct state *s, const char *node_id,
+				     const struct list *statuses);
 void task_statuses_write(struct reports *t, const struct state *s, struct txn *txn, int64_t now_ns);
 void task_statuses_settle(struct reports *t, const struct state *s);
 void task_statuses_done(struct reports *t);
 
-int node_liveness_note(struct reports *t, const struct state *s, const char *node_id,
-		       const struct session_report *report);
+[[nodiscard]] int node_liveness_note(struct reports *t, const struct state *s, const char *node_id,
+				     const struct session_report *report);
 /* Marks nodes as down whose grace period is over. */
 void node_liveness_expire(struct reports *t, const struct state *s, uint64_t now_ms);
 /* Managers' addresses come from Raft's configuration, not from reports, and may have changed. */
@@ -41,8 +41,8 @@ void node_liveness_done(struct reports *t);
 
 /* Returns how many attachments the node has, or has asked for. */
 uint32_t attachments_count(const struct reports *t, const struct state *s, const char *node_id);
-int attachments_note(struct reports *t, const struct state *s, const char *node_id,
-		     const struct task *in);
+[[nodiscard]] int attachments_note(struct reports *t, const struct state *s, const char *node_id,
+				   const struct task *in);
 void attachments_write(struct reports *t, const struct api_context *view);
 void attachments_settle(struct reports *t, const struct state *s);
 void attachments_done(struct reports *t);

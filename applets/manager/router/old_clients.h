@@ -9,5 +9,5 @@
 
 /* Returns 0, or -1 after replying with the refusal. The call has its author. pattern: of the
  * request's route. */
-int old_clients_check_level(struct call *c, const char *pattern);
+[[nodiscard]] int old_clients_check_level(struct call *c, const char *pattern);
 #endif

@@ -19,9 +19,9 @@ const char *stack_images_find_login(struct arena *a, const struct state *state, 
  * stack's services that run its repository. *out: full names of services with their new images, in
  * a. Returns 0, or an HTTP status with msg.
  */
-int stack_images_choose(struct arena *a, const struct state *state, const char *stack,
-			struct slice query, struct labels *out, struct errmsg *msg);
+[[nodiscard]] int stack_images_choose(struct arena *a, const struct state *state, const char *stack,
+				      struct slice query, struct labels *out, struct errmsg *msg);
 /* POST /swarm/stacks/STACK/images with these parameters: one deploy, answered like a batch. With
  * ?skip-failed it refuses the images of a stored revision that has failed. */
-enum api_outcome stack_images_set(struct call *c);
+[[nodiscard]] enum api_outcome stack_images_set(struct call *c);
 #endif

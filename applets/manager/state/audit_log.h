@@ -45,5 +45,6 @@ struct audit_entry audit_log_at(const struct audit_log *log, uint64_t number);
 /* Write and read an entry as [TIME, TEXT...], for transactions and snapshots. The texts that are
  * read are in a. 0, or ERR_INVALID. */
 void audit_log_build(struct json_writer *w, const struct audit_entry *entry);
-int audit_log_parse(struct arena *a, const struct json *array, struct audit_entry *entry);
+[[nodiscard]] int audit_log_parse(struct arena *a, const struct json *array,
+				  struct audit_entry *entry);
 #endif

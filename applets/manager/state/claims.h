@@ -67,7 +67,8 @@ const struct claims *claims_settle(struct arena *a, const struct state *s,
 				   const struct route_cache *cache,
 				   const struct claims_deploy *deploy);
 /* As route_cache_parse, for one of the service's texts. */
-int claims_parse_route(const struct claimant *by, const char *text, struct lb_route **route);
+[[nodiscard]] int claims_parse_route(const struct claimant *by, const char *text,
+				     struct lb_route **route);
 /* Returns a service's entry; an empty one if it has no labels for routes. */
 const struct claimant *claims_find(const struct claims *all, const char *id);
 /* Returns 1 if a program that publishes the port takes one of these. */

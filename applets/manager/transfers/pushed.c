@@ -316,9 +316,11 @@ void pushed_plan_fetch(struct transfer_plan *p, const struct state *s, const str
 	if (copy)
 		image->config = copy->config;
 	image->is_trusted = true;
+	/* A manager that cannot send now is left out; the others are offered all the same. */
 	for (uint32_t i = 0; i < managers->count; i++) {
 		if (!copy || !held_image(report_of_node(p, managers->items[i]), name))
-			transfer_plan_add_both(p, x, state_node(s, managers->items[i]), t->node_id);
+			(void)transfer_plan_add_both(p, x, state_node(s, managers->items[i]),
+						     t->node_id);
 	}
 }
 
@@ -429,8 +431,9 @@ static void plan_second_copy(struct transfer_plan *p, const struct state *s, con
 		best = rank > best_rank ? n : best;
 		best_rank = rank > best_rank ? rank : best_rank;
 	}
+	/* If the source cannot send now, a later plan orders the copy. */
 	if (best && failed < COPY_TARGETS_MAX)
-		transfer_plan_add_both(p, x, source, best->meta.id);
+		(void)transfer_plan_add_both(p, x, source, best->meta.id);
 }
 
 /* A manager also gets the pushed images that it has not reported: it may know them by their ids. */

@@ -30,6 +30,6 @@ struct transfer;
 /* Adds a copy of x to the node's list. */
 void transfer_plan_add(struct transfer_plan *p, const char *node_id, const struct transfer *x);
 /* Tells both ends. Returns 0 if `from` cannot send. */
-int transfer_plan_add_both(struct transfer_plan *p, struct transfer x, const struct node *from,
-			   const char *to);
+[[nodiscard]] int transfer_plan_add_both(struct transfer_plan *p, struct transfer x,
+					 const struct node *from, const char *to);
 #endif

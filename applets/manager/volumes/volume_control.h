@@ -61,5 +61,6 @@ void copies_report(struct volume_control *c, const struct state *s, const char *
 void copies_note_listed(struct volume_control *c, const struct state *s, struct arena *a,
 			const char *node_id, const struct session_holdings *in, int64_t wall_ns);
 /* For the API: returns 0, or ERR_INVALID with msg. a: scratch memory. */
-int copies_check(struct arena *a, const struct service_spec *spec, struct errmsg *msg);
+[[nodiscard]] int copies_check(struct arena *a, const struct service_spec *spec,
+			       struct errmsg *msg);
 #endif

@@ -16,15 +16,15 @@ struct start_stop_options {
 };
 
 /* Runs `up`, and then names the changed files that --no-recreate has held back. */
-int compose_up_run(struct cli *cli);
-int compose_stop_run(struct cli *cli);
-int compose_start_run(struct cli *cli);
-int compose_restart_run(struct cli *cli);
-int compose_wait_run(struct cli *cli);
-int compose_rm_run(struct cli *cli);
+[[nodiscard]] int compose_up_run(struct cli *cli);
+[[nodiscard]] int compose_stop_run(struct cli *cli);
+[[nodiscard]] int compose_start_run(struct cli *cli);
+[[nodiscard]] int compose_restart_run(struct cli *cli);
+[[nodiscard]] int compose_wait_run(struct cli *cli);
+[[nodiscard]] int compose_rm_run(struct cli *cli);
 /* These two have struct up_options. */
-int compose_create_run(struct cli *cli);
-int compose_scale_run(struct cli *cli);
+[[nodiscard]] int compose_create_run(struct cli *cli);
+[[nodiscard]] int compose_scale_run(struct cli *cli);
 
 /* ---- compose_build_pull_push.c ---- */
 
@@ -33,9 +33,9 @@ struct pull_push_options {
 	struct option_number policy; /* enum stack_pull */
 };
 
-int compose_pull_run(struct cli *cli);
-int compose_push_run(struct cli *cli);
-int compose_build_run(struct cli *cli); /* with struct build_options */
+[[nodiscard]] int compose_pull_run(struct cli *cli);
+[[nodiscard]] int compose_push_run(struct cli *cli);
+[[nodiscard]] int compose_build_run(struct cli *cli); /* with struct build_options */
 
 /* ---- compose_ls.c ---- */
 
@@ -44,11 +44,12 @@ struct ls_options {
 	int all, is_short;
 };
 
-int compose_ls_run(struct cli *cli);
-int compose_volumes_run(struct cli *cli);
-int compose_version_run(struct cli *cli);
+[[nodiscard]] int compose_ls_run(struct cli *cli);
+[[nodiscard]] int compose_volumes_run(struct cli *cli);
+[[nodiscard]] int compose_version_run(struct cli *cli);
 /* Prints a list. as_array: JSON is one array, not an object in each line. */
-int compose_ls_print(struct cli *cli, const struct rows *rows, enum rows_form form, int as_array);
+[[nodiscard]] int compose_ls_print(struct cli *cli, const struct rows *rows, enum rows_form form,
+				   int as_array);
 
 /* ---- compose_logs.c ---- */
 
@@ -64,8 +65,9 @@ struct logs_watch {
 };
 
 /* Prints the logs of services (const struct service *). watch may be NULL. */
-int compose_logs_print(struct project *p, const struct list *services, const struct logs_options *o,
-		       const struct logs_watch *watch, struct errmsg *msg);
+[[nodiscard]] int compose_logs_print(struct project *p, const struct list *services,
+				     const struct logs_options *o, const struct logs_watch *watch,
+				     struct errmsg *msg);
 
 /* ---- the commands: each returns its exit status ---- */
 
@@ -90,20 +92,20 @@ struct config_options {
 	struct option_number format;
 };
 
-int compose_down_run(struct cli *cli);
-int compose_ps_run(struct cli *cli);
-int compose_logs_run(struct cli *cli);
-int compose_config_run(struct cli *cli);
+[[nodiscard]] int compose_down_run(struct cli *cli);
+[[nodiscard]] int compose_ps_run(struct cli *cli);
+[[nodiscard]] int compose_logs_run(struct cli *cli);
+[[nodiscard]] int compose_config_run(struct cli *cli);
 
 /* ---- compose_down.c ---- */
 
 /* Does `down` for a project whose swarm is read. Returns the exit status. */
-int compose_down_project(struct project *p, const struct strings *keys,
-			 const struct down_options *o);
+[[nodiscard]] int compose_down_project(struct project *p, const struct strings *keys,
+				       const struct down_options *o);
 /* Only removes these services (const struct service *), dependents first; with o->volumes also
  * their anonymous volumes. Returns the exit status. */
-int compose_down_services(struct project *p, const struct list *services,
-			  const struct down_options *o);
+[[nodiscard]] int compose_down_services(struct project *p, const struct list *services,
+					const struct down_options *o);
 enum own_volumes { VOLUMES_NAMED = 1, VOLUMES_ANONYMOUS = 2 };
 /* Adds the volumes of these kinds that the project has made for such services. */
 void compose_down_add_volumes(const struct project *p, const struct list *services, unsigned kinds,

@@ -88,7 +88,7 @@ extern const struct command compose_front;
 /* As applet_complete, with the project's services and profiles. words[0] stands for "compose".
  * Returns 1 if a file's name may stand there, too. */
 int compose_main_complete(char **words, int count, struct buf *out);
-int compose_main(int argc, char **argv);
+[[nodiscard]] int compose_main(int argc, char **argv);
 /* The same under docker's name. overriding: see struct compose_edge. */
-int compose_main_over(const char *overriding, int argc, char **argv);
+[[nodiscard]] int compose_main_over(const char *overriding, int argc, char **argv);
 #endif

@@ -11,5 +11,5 @@ struct move_options {
 };
 
 /* Returns the exit status. */
-int compose_move_run(struct cli *cli);
+[[nodiscard]] int compose_move_run(struct cli *cli);
 #endif

@@ -41,34 +41,35 @@ struct containers {
 
 /* Gives the running containers of these services, or of all without keys; with --index only that
  * replica's. A replacement is never among them. kinds: of enum containers_kind. */
-int project_containers_find(struct cli *cli, const struct strings *keys, unsigned kinds,
-			    struct containers *c);
+[[nodiscard]] int project_containers_find(struct cli *cli, const struct strings *keys,
+					  unsigned kinds, struct containers *c);
 /* Gives them again for the project in c, as they are now. A key without a service is no error. */
-int project_containers_read(const struct strings *keys, unsigned kinds, struct containers *c);
+[[nodiscard]] int project_containers_read(const struct strings *keys, unsigned kinds,
+					  struct containers *c);
 /* As project_containers_find, for one service. No container is an error. */
-int project_containers_of_service(struct cli *cli, const char *key, unsigned kinds,
-				  struct containers *c);
+[[nodiscard]] int project_containers_of_service(struct cli *cli, const char *key, unsigned kinds,
+						struct containers *c);
 
 /* Prints an error for each node that is not ready and has a container of these services whose task
  * the managers have given up, while no other container has taken its place. Only WITH_RESTING gives
  * such a container. Returns the exit status. */
-int project_containers_report_absent(struct containers *c);
+[[nodiscard]] int project_containers_report_absent(struct containers *c);
 
 /* Announces GET PATH/suffix for each container (lib/cli/prefetch.h). */
 void project_containers_announce(const struct containers *c, const char *suffix);
 
 /* ---- the commands: each returns its exit status ---- */
 
-int compose_exec_run(struct cli *cli);
-int compose_exec_attach(struct cli *cli);
-int compose_stats_run(struct cli *cli);
-int compose_cp_run(struct cli *cli);
-int compose_cp_export(struct cli *cli);
-int compose_signal_kill(struct cli *cli);
-int compose_signal_pause(struct cli *cli);
-int compose_signal_unpause(struct cli *cli);
-int compose_top_run(struct cli *cli);
-int compose_port_run(struct cli *cli);
-int compose_images_run(struct cli *cli);
-int compose_events_run(struct cli *cli);
+[[nodiscard]] int compose_exec_run(struct cli *cli);
+[[nodiscard]] int compose_exec_attach(struct cli *cli);
+[[nodiscard]] int compose_stats_run(struct cli *cli);
+[[nodiscard]] int compose_cp_run(struct cli *cli);
+[[nodiscard]] int compose_cp_export(struct cli *cli);
+[[nodiscard]] int compose_signal_kill(struct cli *cli);
+[[nodiscard]] int compose_signal_pause(struct cli *cli);
+[[nodiscard]] int compose_signal_unpause(struct cli *cli);
+[[nodiscard]] int compose_top_run(struct cli *cli);
+[[nodiscard]] int compose_port_run(struct cli *cli);
+[[nodiscard]] int compose_images_run(struct cli *cli);
+[[nodiscard]] int compose_events_run(struct cli *cli);
 #endif

@@ -25,8 +25,8 @@ void checkout_read(struct cli *cli, const char *folder, struct checkout *out);
  * fetched. Returns 1; or 0 if the folder is in no repository, or git tracks nothing below it.
  * With msg: ERR_UNAVAILABLE (there is a .git, but git is missing or refuses), or ERR_LIMIT.
  */
-int checkout_list_tracked(struct cli *cli, const char *folder, struct strings *paths,
-			  struct errmsg *msg);
+[[nodiscard]] int checkout_list_tracked(struct cli *cli, const char *folder, struct strings *paths,
+					struct errmsg *msg);
 /* Returns 1 unless git says that this tracked path, relative to the folder, is as in its index.
  * answer: keeps git's list for the next call; at first (NULL, 0). */
 int checkout_is_modified(struct cli *cli, const char *folder, const char *path,

@@ -29,23 +29,24 @@ extern const struct option history_rows[], history_rollback_rows[];
 const char *history_query(struct cli *cli, const char *stack, const struct stack_deploy *how,
 			  const struct provenance *origin);
 /* Returns why this cannot be a --message, or NULL. message may be NULL, as for the next. */
-const char *history_refuse_message(const char *message);
+[[nodiscard]] const char *history_refuse_message(const char *message);
 /* For a deploy that has made no revision: says that the history lacks its --message. */
 void history_warn_of_message(struct cli *cli, const char *message);
 /* Prints the history. The command's options are struct rows_options. */
-int history_print(struct cli *cli, const char *stack);
+[[nodiscard]] int history_print(struct cli *cli, const char *stack);
 /* Restores a revision; NULL: the last good one. The options are struct rollback_options. */
-int history_roll_back(struct cli *cli, const char *stack, const char *revision);
+[[nodiscard]] int history_roll_back(struct cli *cli, const char *stack, const char *revision);
 /* Waits until the revision has ended, and for the rollback that its failure causes. revision: 0 if
  * the deploy has changed nothing. status: how the deploy's own waiting has ended, or 0. If that
  * has given up, so does this function, and the revision goes on. */
-int history_conclude(struct cli *cli, const char *stack, uint64_t revision, int status);
+[[nodiscard]] int history_conclude(struct cli *cli, const char *stack, uint64_t revision,
+				   int status);
 /* Waits about a minute at most for the outcome of a revision whose services run. Fails if it has
  * failed, or has none. */
-int history_await(struct cli *cli, const char *stack, uint64_t revision);
+[[nodiscard]] int history_await(struct cli *cli, const char *stack, uint64_t revision);
 /* Ends a deploy that does not wait for its revision. Fails if the services that it has waited for
  * run a later one, or if it has ended a route. After a failure, it names the way back.
  * network: a replaced network's name, or NULL. A rollback would keep its new settings. */
-int history_review(struct cli *cli, const char *stack, uint64_t revision, const char *network,
-		   int status);
+[[nodiscard]] int history_review(struct cli *cli, const char *stack, uint64_t revision,
+				 const char *network, int status);
 #endif

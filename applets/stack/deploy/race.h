@@ -6,8 +6,9 @@
 /* After the manager has refused a plan with ERR_EXISTS: reads the swarm again, and replaces msg if
  * one of the plan's new objects exists by now. replaced: of the plan's state. Returns
  * ERR_EXISTS. */
-int race_explain_conflict(struct cli *cli, const struct stack *stack, const struct plan *refused,
-			  struct strings replaced, struct errmsg *msg);
+[[nodiscard]] int race_explain_conflict(struct cli *cli, const struct stack *stack,
+					const struct plan *refused, struct strings replaced,
+					struct errmsg *msg);
 /* After CLI_STALE_TRIES outdated plans: sets msg, and returns ERR_STALE. */
-int race_explain_attempts(const struct stack *stack, struct errmsg *msg);
+[[nodiscard]] int race_explain_attempts(const struct stack *stack, struct errmsg *msg);
 #endif

@@ -16,8 +16,9 @@
  * service. If it has that service's image and command, returns ERR_IN_USE; otherwise prints a
  * warning. flag: the command's option that removes orphans; NULL if the user has given it.
  * 0, or also an error of cli_get; with msg. */
-int renames_check(struct cli *cli, const struct stack *stack, const struct plan_state *state,
-		  const char *flag, struct errmsg *msg);
+[[nodiscard]] int renames_check(struct cli *cli, const struct stack *stack,
+				const struct plan_state *state, const char *flag,
+				struct errmsg *msg);
 
 /* A stored service and a service of the deploy, with their names for one volume or folder. */
 struct renames_pair {
@@ -28,6 +29,6 @@ struct renames_pair {
 
 /* Finds out whether the next service has the former's image, with any command, and would begin to
  * write beside it. Both must have a container. 0, or an error of cli_get with msg. */
-int renames_find_collision(struct cli *cli, const struct renames_pair *pair, int *collides,
-			   struct errmsg *msg);
+[[nodiscard]] int renames_find_collision(struct cli *cli, const struct renames_pair *pair,
+					 int *collides, struct errmsg *msg);
 #endif

@@ -11,5 +11,5 @@ struct set_image_options {
 extern const struct option set_image_rows[];
 
 /* Runs the command, and returns its exit status. */
-int set_image_run(struct cli *cli);
+[[nodiscard]] int set_image_run(struct cli *cli);
 #endif

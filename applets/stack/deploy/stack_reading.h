@@ -16,8 +16,8 @@ struct stack_reading {
 };
 
 /* Errors as cli_get. */
-int stack_reading_get(struct cli *cli, const struct stack_reading *r, struct plan_state *state,
-		      struct errmsg *msg);
+[[nodiscard]] int stack_reading_get(struct cli *cli, const struct stack_reading *r,
+				    struct plan_state *state, struct errmsg *msg);
 /* Announces its requests (lib/cli/prefetch.h). */
 void stack_reading_announce(struct cli *cli, const struct stack_reading *r);
 /* Returns the parameters that narrow a list of networks in the same way, in a. */

@@ -34,7 +34,7 @@ struct dotenv {
 
 /* Adds the variables of a file's text. 0, or ERR_INVALID or ERR_LIMIT with msg "PATH:LINE: why".
  * No message contains a value. */
-int dotenv_read(struct dotenv *d, struct slice text, struct errmsg *msg);
+[[nodiscard]] int dotenv_read(struct dotenv *d, struct slice text, struct errmsg *msg);
 /* Returns a text that dotenv_read has accepted, with a comment in the place of each entry that is
  * unused or commented out; in a. An entry is used if Compose itself reads it, or its name is a word
  * in one of `users` or in a later entry that is used. Adds the used entries to `users`. */

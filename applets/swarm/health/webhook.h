@@ -21,6 +21,6 @@ struct hook_message {
 
 /* Returns 0 if the hook has accepted the message. Else an error with msg, which has the hook's
  * reason, but no secret part of its URL. */
-int webhook_post(const struct alert_io *edge, struct arena *a, struct hook_message *m,
-		 struct errmsg *msg);
+[[nodiscard]] int webhook_post(const struct alert_io *edge, struct arena *a, struct hook_message *m,
+			       struct errmsg *msg);
 #endif

@@ -16,13 +16,14 @@ void drain_tell(struct cli *cli, struct list forecast);
 /* Prints only what stops although the drain has --move-volumes. */
 void drain_tell_rest(struct cli *cli, struct list forecast);
 /* Both print a table for --dry-run, and return the exit status. format may be NULL. */
-int drain_print_forecast(struct cli *cli, const char *node_id, const char *format);
-int drain_print_moves(struct cli *cli, const char *node_id, const char *format);
+[[nodiscard]] int drain_print_forecast(struct cli *cli, const char *node_id, const char *format);
+[[nodiscard]] int drain_print_moves(struct cli *cli, const char *node_id, const char *format);
 
 /* Names what is in use on the node, and cannot move. Returns 1 if there is any, 0, or an error of
  * cli_get. Changes nothing. */
-int drain_try_moves(struct cli *cli, const char *node_id, struct errmsg *msg);
+[[nodiscard]] int drain_try_moves(struct cli *cli, const char *node_id, struct errmsg *msg);
 /* Moves the node's projects and volumes, and ends with the first that is in use and cannot move.
  * Returns likewise. told: gets the services that have had the warning about their needs. */
-int drain_move_all(struct cli *cli, const char *node_id, struct strings *told, struct errmsg *msg);
+[[nodiscard]] int drain_move_all(struct cli *cli, const char *node_id, struct strings *told,
+				 struct errmsg *msg);
 #endif

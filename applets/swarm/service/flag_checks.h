@@ -7,6 +7,7 @@
 
 /* Judges only what the flags have added to `before`, which gave `spec`. 0, ERR_UNSUPPORTED or an
  * error of cli_get, with msg. */
-int flag_checks_run(struct cli *cli, const struct service_flags *f, const struct task_spec *spec,
-		    const struct task_spec *before, struct errmsg *msg);
+[[nodiscard]] int flag_checks_run(struct cli *cli, const struct service_flags *f,
+				  const struct task_spec *spec, const struct task_spec *before,
+				  struct errmsg *msg);
 #endif

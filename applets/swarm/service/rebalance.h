@@ -14,5 +14,5 @@ struct rebalance_options {
 extern const struct option rebalance_rows[];
 
 /* Returns the exit status. */
-int rebalance_command(struct cli *cli);
+[[nodiscard]] int rebalance_command(struct cli *cli);
 #endif

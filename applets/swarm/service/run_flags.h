@@ -6,11 +6,12 @@
 #include "applets/lib/model/service.h"
 
 /* Replaces the paths of seccomp profiles with the profiles. 0, or an error with msg. */
-int run_flags_read_files(struct cli *cli, struct service_flags *f, struct errmsg *msg);
+[[nodiscard]] int run_flags_read_files(struct cli *cli, struct service_flags *f,
+				       struct errmsg *msg);
 /* Applies the flags to the task, whose container_spec is the caller's own copy. 0, or ERR_INVALID
  * with msg. */
-int run_flags_apply(struct arena *a, const struct service_flags *f, struct task_spec *t,
-		    struct errmsg *msg);
+[[nodiscard]] int run_flags_apply(struct arena *a, const struct service_flags *f,
+				  struct task_spec *t, struct errmsg *msg);
 /* Writes a line for each of these settings, for `inspect --pretty`. */
 void run_flags_print(struct arena *a, const struct task_spec *t, struct buf *out);
 #endif

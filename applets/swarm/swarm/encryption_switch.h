@@ -11,9 +11,9 @@
 /* Proves that each node reaches each other node on the wanted path. Returns 1 if the caller's
  * update will switch several nodes, 0 if there is nothing to prove, or an error with msg; the swarm
  * is then as before. The caller's update must remove ENCRYPTION_CHECK_LABEL. */
-int encryption_switch_prepare(struct cli *cli, bool turns_on, struct errmsg *msg);
+[[nodiscard]] int encryption_switch_prepare(struct cli *cli, bool turns_on, struct errmsg *msg);
 /* Ends the nodes' checks, if the caller's update has failed. */
 void encryption_switch_cancel(struct cli *cli);
 /* After that update: waits until each node reaches the others again. 0, or an error with msg. */
-int encryption_switch_verify(struct cli *cli, bool turns_on, struct errmsg *msg);
+[[nodiscard]] int encryption_switch_verify(struct cli *cli, bool turns_on, struct errmsg *msg);
 #endif

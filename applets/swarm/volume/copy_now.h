@@ -6,5 +6,5 @@
 enum { COPY_NOW_MS = 60000 };
 
 /* Has the volume's set copied to its peer, and waits at most so long. 0, or an error with msg. */
-int copy_now_await(struct cli *cli, const char *name, struct errmsg *msg);
+[[nodiscard]] int copy_now_await(struct cli *cli, const char *name, struct errmsg *msg);
 #endif

@@ -22,13 +22,13 @@ struct move_client {
 enum move_client_request { MOVE_CLIENT_TRY, MOVE_CLIENT_BEGIN };
 
 /* Sends the request. Errors as cli_call: ERR_EXISTS for a refusal. */
-int move_client_ask(struct move_client *r, enum move_client_request request, const char *node,
-		    struct errmsg *msg);
+[[nodiscard]] int move_client_ask(struct move_client *r, enum move_client_request request,
+				  const char *node, struct errmsg *msg);
 /* Warns of each need of a host that the answer's move takes along. */
 void move_client_warn(const struct move_client *r);
 /* Follows the answer's move, and then waits for the services. Returns 0; ERR_EXISTS with msg if the
  * move was undone; or another error if the watching has ended early. */
-int move_client_follow(const struct move_client *r, struct errmsg *msg);
+[[nodiscard]] int move_client_follow(const struct move_client *r, struct errmsg *msg);
 /* Begins a move, and follows it. Returns as these two. */
-int move_client_run(struct move_client *r, const char *node, struct errmsg *msg);
+[[nodiscard]] int move_client_run(struct move_client *r, const char *node, struct errmsg *msg);
 #endif

@@ -16,7 +16,7 @@ struct volume_change_options {
 };
 
 /* The commands. Each returns its exit status. */
-int volume_change_move(struct cli *cli);
-int volume_change_forget(struct cli *cli);
-int volume_change_remove(struct cli *cli);
+[[nodiscard]] int volume_change_move(struct cli *cli);
+[[nodiscard]] int volume_change_forget(struct cli *cli);
+[[nodiscard]] int volume_change_remove(struct cli *cli);
 #endif

@@ -18,5 +18,5 @@ struct volume_prune_options {
 extern const struct option volume_prune_options[];
 
 /* Returns the exit status, which is 0 also if data was spared. */
-int volume_prune_run(struct cli *cli);
+[[nodiscard]] int volume_prune_run(struct cli *cli);
 #endif

@@ -8,8 +8,8 @@
 #include "applets/lib/model/volume_answer.h"
 
 /* The commands. Their options are struct rows_options and struct inspect_options. */
-int volume_show_list(struct cli *cli);
-int volume_show_details(struct cli *cli);
+[[nodiscard]] int volume_show_list(struct cli *cli);
+[[nodiscard]] int volume_show_details(struct cli *cli);
 
 /* Returns the names of the services that use the volume or the rest of its set, in the command's
  * arena; none if the volume cannot be read. */

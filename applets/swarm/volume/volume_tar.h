@@ -15,8 +15,8 @@ struct volume_tar_options {
 
 extern const struct option volume_tar_export_options[], volume_tar_import_options[];
 
-int volume_tar_export_run(struct cli *cli);
-int volume_tar_import_run(struct cli *cli);
+[[nodiscard]] int volume_tar_export_run(struct cli *cli);
+[[nodiscard]] int volume_tar_import_run(struct cli *cli);
 
 /* A node's job that takes an input like an import, or has an output like an export. */
 struct volume_tar_exchange {
@@ -35,8 +35,9 @@ struct volume_tar_exchange {
 };
 
 /* Each returns 0, or an error with msg. */
-int volume_tar_exchange(struct cli *cli, struct volume_tar_exchange *e, struct errmsg *msg);
+[[nodiscard]] int volume_tar_exchange(struct cli *cli, struct volume_tar_exchange *e,
+				      struct errmsg *msg);
 /* Imports a folder of a node into a volume on that node. */
-int volume_tar_copy_folder(struct cli *cli, const char *node_id, const char *from,
-			   const char *volume, int is_quiet, struct errmsg *msg);
+[[nodiscard]] int volume_tar_copy_folder(struct cli *cli, const char *node_id, const char *from,
+					 const char *volume, int is_quiet, struct errmsg *msg);
 #endif

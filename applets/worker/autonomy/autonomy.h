@@ -56,8 +56,8 @@ struct strings autonomy_netmap(struct autonomy *a);
 
 void stored_orders_build(struct autonomy *a, struct buf *out);
 /* Parses the text into a list of struct session_order. Errors of model_parse. */
-int stored_orders_parse(struct arena *arena, struct slice text, struct list *orders,
-			struct errmsg *msg);
+[[nodiscard]] int stored_orders_parse(struct arena *arena, struct slice text, struct list *orders,
+				      struct errmsg *msg);
 
 /* ---- own_records.c: without a leader, the node lists its own tasks in its netmap ---- */
 

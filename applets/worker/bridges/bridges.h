@@ -90,7 +90,7 @@ void bridge_describe(struct worker_task *t, struct network_attachment *n,
 void bridge_assign(struct bridges *bridges, const struct network *spec);
 void bridge_remove(struct bridges *bridges, struct task_bridge *n);
 /* Returns 1 if the network exists, 0 if it will be created, ERR_NOT_FOUND if it is unknown. */
-int bridge_need(struct bridges *bridges, struct slice id);
+[[nodiscard]] int bridge_need(struct bridges *bridges, struct slice id);
 /* Fails a running task if its container has lost a MAC address with a renewed network. */
 void bridge_check_macs(struct bridges *bridges, struct worker_task *t, const struct container *c);
 /* Checks the task's networks again before the next use, after a container could not be created. */

@@ -48,9 +48,10 @@ struct slice prune_request_value(const struct json *item);
 int prune_request_truth(const struct json *filter);
 /* Returns the name of a filter that the engine would refuse or we lack, or NULL. flag: the name of
  * the boolean filter. */
-const char *prune_request_find_bad_filter(struct pruner *pruner, const char *flag, int has_until);
+[[nodiscard]] const char *prune_request_find_bad_filter(struct pruner *pruner, const char *flag,
+							int has_until);
 /* Sets until_ns from a duration before now, Unix seconds, a time or a day. 0 or ERR_INVALID. */
-int prune_request_read_until(struct pruner *pruner);
+[[nodiscard]] int prune_request_read_until(struct pruner *pruner);
 /* Returns true if the filter `until` lets the prune take this image or container. */
 bool prune_request_is_old(const struct pruner *pruner, const struct json *object);
 /* Returns 1 if the filters `label` and `label!` let the prune take this object. */

@@ -20,10 +20,11 @@ struct reconnect {
 bool reconnect_can_set_mac(const struct bridges *bridges);
 /* Fills in a zeroed `out`, with texts in a. network: its name or id in the swarm; asked: the
  * client's EndpointConfig, or NULL. Returns why the request is refused, or NULL. */
-const char *reconnect_decide(struct reconnect *out, struct arena *a, const struct bridges *bridges,
-			     const struct container *c, const char *network,
-			     const struct json *asked);
+[[nodiscard]] const char *reconnect_decide(struct reconnect *out, struct arena *a,
+					   const struct bridges *bridges, const struct container *c,
+					   const char *network, const struct json *asked);
 /* Returns why the container with that name cannot have n's address, or NULL. */
-const char *reconnect_find_conflict(const struct reconnect *place, struct arena *a,
-				    const char *name, const struct network_attachment *n);
+[[nodiscard]] const char *reconnect_find_conflict(const struct reconnect *place, struct arena *a,
+						  const char *name,
+						  const struct network_attachment *n);
 #endif

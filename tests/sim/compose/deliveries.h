@@ -9,8 +9,8 @@
 
 /* Runs TRANSFER_RELEASE on its whole input, and appends its output to out. 0, or an error with
  * msg. */
-int deliveries_run(struct host *host, const struct transfer *x, struct slice input, struct buf *out,
-		   struct errmsg *msg);
+[[nodiscard]] int deliveries_run(struct host *host, const struct transfer *x, struct slice input,
+				 struct buf *out, struct errmsg *msg);
 /* As their namesakes of daemon/transfer/release/release_store.h. */
 void deliveries_fit(const struct host *host, const struct transfer *x);
 void deliveries_report(const struct host *host, struct session_holding *h);

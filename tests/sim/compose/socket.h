@@ -10,6 +10,6 @@
 #include "applets/lib/cli/cli.h"
 
 /* As cli->exchange. */
-int socket_exchange(struct host *host, const struct cli_request *r, struct arena *a,
-		    struct cli_answer *answer, struct errmsg *msg);
+[[nodiscard]] int socket_exchange(struct host *host, const struct cli_request *r, struct arena *a,
+				  struct cli_answer *answer, struct errmsg *msg);
 #endif

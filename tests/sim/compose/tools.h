@@ -31,6 +31,6 @@ const struct tools_mount *tools_find_mount(const struct tools_view *v, const cha
 const char *tools_locate(const struct tools_view *v, const char *path);
 /* Runs a command, and appends its output and errors to out. Returns its exit status; without any
  * output TOOLS_UNKNOWN. */
-int tools_run(const struct tools_view *v, struct strings words, struct slice input,
-	      struct buf *out);
+[[nodiscard]] int tools_run(const struct tools_view *v, struct strings words, struct slice input,
+			    struct buf *out);
 #endif

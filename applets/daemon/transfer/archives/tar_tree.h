@@ -60,9 +60,9 @@ void tar_tree_init(struct tar_tree *t, const struct tar_tree_config *config);
 void tar_tree_done(struct tar_tree *t);
 /* Takes the archive's next bytes. 0; ERR_INVALID (a name or link), ERR_LIMIT or an error of
  * tar_read_next, with msg. After an error, only tar_tree_done works. */
-int tar_tree_feed(struct tar_tree *t, struct slice bytes, struct errmsg *msg);
+[[nodiscard]] int tar_tree_feed(struct tar_tree *t, struct slice bytes, struct errmsg *msg);
 /* At the archive's end: appends the manifest. Errors likewise. */
-int tar_tree_finish(struct tar_tree *t, struct buf *manifest, struct errmsg *msg);
+[[nodiscard]] int tar_tree_finish(struct tar_tree *t, struct buf *manifest, struct errmsg *msg);
 /* Then returns the name of the folder that has all else in it, if the archive does not have the
  * volume's own folder; else empty. Its author has probably meant that folder's content. */
 struct slice tar_tree_wrapper(const struct tar_tree *t);

@@ -27,5 +27,5 @@ void pack_add_row(struct buf *table, const char *hash, uint32_t length);
 void pack_end_table(struct buf *table);
 /* Finds the rows in the last bytes of a file of that size, of which PACK_TAIL_MAX are enough. Each
  * length is at most MANIFEST_BLOCK, and they add up to the file's start. 0, or ERR_CORRUPT. */
-int pack_parse(struct slice tail, uint64_t file_bytes, struct slice *rows);
+[[nodiscard]] int pack_parse(struct slice tail, uint64_t file_bytes, struct slice *rows);
 #endif

@@ -16,7 +16,7 @@ struct staging {
 };
 
 /* Returns the descriptor of the volume's pool; -1: it has blocks. */
-int staging_pool(struct capture *capture, struct slice volume);
+[[nodiscard]] int staging_pool(struct capture *capture, struct slice volume);
 /* Puts the file into the pool, and into `data` what stands for this content in place of hashes.
  * Leaves the reader at its end. */
 void staging_pool_file(struct capture *capture, int pool, struct volume_reader *r,

@@ -39,7 +39,7 @@ struct move_offer_reader {
 void move_offer_init(struct move_offer_reader *r, uint64_t generation, size_t max);
 void move_offer_done(struct move_offer_reader *r);
 /* 0, ERR_CORRUPT, or ERR_LIMIT for the manifest. */
-int move_offer_take(struct move_offer_reader *r, struct slice offer);
+[[nodiscard]] int move_offer_take(struct move_offer_reader *r, struct slice offer);
 /* Returns 1 if the offers may end here. */
 int move_offer_is_whole(const struct move_offer_reader *r);
 #endif

@@ -38,16 +38,17 @@ uint64_t engine_store_require_export(const struct engine_store *d, const char *i
 /* Returns the engine's description of the image, or NULL after any failure. */
 const struct json *engine_store_inspect(struct job *job, const char *id);
 /* Gives the image's export to `take`, which returns 0. 0, or ERR_IO with msg. */
-int engine_store_export(struct job *job, const char *id,
-			int (*take)(void *context, struct slice bytes), void *context,
-			struct errmsg *msg);
+[[nodiscard]] int engine_store_export(struct job *job, const char *id,
+				      int (*take)(void *context, struct slice bytes), void *context,
+				      struct errmsg *msg);
 /* Reads that export into x, which is initialized. 0, or an error with msg. */
-int engine_store_describe(struct job *job, const char *id, struct image_export *x,
-			  struct image_offer *out, struct errmsg *msg);
+[[nodiscard]] int engine_store_describe(struct job *job, const char *id, struct image_export *x,
+					struct image_offer *out, struct errmsg *msg);
 /* Loads an archive. give: as `upload` in io/api_client.h. Returns the engine's error, or NULL. */
-const char *engine_store_load(struct job *job,
-			      int (*give)(void *context, struct buf *out, struct errmsg *msg),
-			      void *context);
+[[nodiscard]] const char *engine_store_load(struct job *job,
+					    int (*give)(void *context, struct buf *out,
+							struct errmsg *msg),
+					    void *context);
 /* For a job that fails during engine_store_load: ends the archive there. The engine then removes
  * what it has stored. After a broken connection, containerd's store would keep that for a day. */
 void engine_store_abandon(struct job *job);

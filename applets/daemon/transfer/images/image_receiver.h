@@ -13,7 +13,8 @@
  * blob. reuses 0: all travel. */
 int image_receiver_plan(const struct engine_store *d, struct image_offer *o, int reuses);
 /* Ends a load, which the engine may have refused. Returns 1 if the image is whole, and tags it. */
-int image_receiver_settle(const struct engine_store *d, const struct image_offer *o, int is_loaded);
+[[nodiscard]] int image_receiver_settle(const struct engine_store *d, const struct image_offer *o,
+					int is_loaded);
 /* The whole job for a request to IMAGE_OFFER_PATH, whose body is the order's `request`. The job's
  * note is the answer. */
 void image_receiver_answer_client(struct job *job);

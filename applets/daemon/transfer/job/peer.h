@@ -42,5 +42,5 @@ void peer_queue(struct peer_connection *peer, struct slice body);
 /* Returns the next message, of at most max bytes; valid until the next call. */
 struct slice peer_receive(struct peer_connection *peer, size_t max);
 /* Writes to the peer's socket, without TLS. 0, or ERR_IO. */
-int peer_put(struct peer_connection *peer, struct slice bytes);
+[[nodiscard]] int peer_put(struct peer_connection *peer, struct slice bytes);
 #endif

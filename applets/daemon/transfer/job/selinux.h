@@ -11,7 +11,7 @@
 int selinux_is_on(void);
 /* Lets all containers use the path, and what is later created in it. Returns 0, also without
  * SELinux, or -1 with errno. */
-int selinux_share(const char *path);
+[[nodiscard]] int selinux_share(const char *path);
 /* Lets the engine mount what this process will create in the folder. */
 void selinux_open_to_engine(const char *folder);
 /* For a job, which an error ends: gives the path the label of `model`, which may be missing. New

@@ -20,7 +20,7 @@ struct manifest_index {
 
 /* The manifest must outlive the index. 0, or ERR_CORRUPT; call manifest_index_done in both
  * cases. */
-int manifest_index_init(struct manifest_index *o, struct slice manifest);
+[[nodiscard]] int manifest_index_init(struct manifest_index *o, struct slice manifest);
 void manifest_index_done(struct manifest_index *o);
 /* Returns an entry, which points into the manifest. */
 struct manifest_entry manifest_index_entry(const struct manifest_index *o, uint32_t number);

@@ -12,12 +12,12 @@
 
 /* Returns a descriptor of the folder above the path, or -1 with errno. owner: if not NULL, missing
  * folders are created for it. */
-int release_paths_open_above(struct job *job, int top_fd, const char *path,
-			     const struct release_entry *owner);
+[[nodiscard]] int release_paths_open_above(struct job *job, int top_fd, const char *path,
+					   const struct release_entry *owner);
 /* Returns the path's last part. */
 const char *release_paths_name(const char *path);
 /* Returns a descriptor for reading, or -1 with errno. */
-int release_paths_open(struct job *job, int top_fd, const char *path);
+[[nodiscard]] int release_paths_open(struct job *job, int top_fd, const char *path);
 /* Returns the digest of what is at the path, and fills *st; NULL if nothing is there. */
 const char *release_paths_look(struct job *job, int top_fd, const char *path, struct stat *st);
 /* The same for an open file. */

@@ -42,7 +42,7 @@ struct job_volume folders_find(struct job_volumes *volumes, const char *name);
 /* As job_check_path, for a folder or file that the job will replace. */
 const char *folders_check_target(struct job_volumes *volumes, const char *path);
 /* Returns why no new content could take the place of this folder or file, or NULL. */
-const char *folders_find_fixture(struct job_volumes *volumes, const char *path);
+[[nodiscard]] const char *folders_find_fixture(struct job_volumes *volumes, const char *path);
 /* Notes the folder's disk, at a start. */
 void folders_note_disk(struct job_volumes *volumes, const char *name);
 /* Returns 1 if the path leads to another disk now, or may: the host lacks a hidden folder. */

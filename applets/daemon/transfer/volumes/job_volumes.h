@@ -58,7 +58,7 @@ void job_volumes_refuse_mount(const struct job_volume *v);
 void job_volumes_check_target(struct job_volumes *volumes, const char *name);
 /* Returns why no new content could take the place of that volume or folder, or NULL. Likewise asks
  * the engine. */
-const char *job_volumes_find_fixture(struct job_volumes *volumes, const char *name);
+[[nodiscard]] const char *job_volumes_find_fixture(struct job_volumes *volumes, const char *name);
 /* Returns one of the order's volumes. Fails if it has a device or a driver. */
 const struct job_volume *job_volumes_get(struct job_volumes *volumes, const char *name);
 #endif

@@ -22,7 +22,8 @@ struct volume_mark marks_load(struct job_volumes *volumes, const char *path);
 /* Returns the step of the copy of this generation in that folder; 0: it has none. */
 uint64_t marks_step_of_copy(struct job_volumes *volumes, const char *folder, uint64_t generation);
 /* Writes the order's generation and this step, durably. 0, or an error of file_write with msg. */
-int marks_store(struct job_volumes *volumes, const char *path, uint64_t step, struct errmsg *msg);
+[[nodiscard]] int marks_store(struct job_volumes *volumes, const char *path, uint64_t step,
+			      struct errmsg *msg);
 /* Returns the identity (model/lineage.h) of a folder, or of the target that was noted for it. Call
  * it before the job is confined. */
 uint64_t marks_identify(struct job_volumes *volumes, const char *folder);
@@ -49,8 +50,8 @@ const char *marks_link_target(struct job_volumes *volumes, const char *place);
 /* Fails with ERR_STALE if that generation is newer than the order's. */
 void marks_refuse_newer(struct job_volumes *volumes, const char *place);
 /* Raises the mark as marks_store does, with the order's line, unless marks_refuse_newer fails. */
-int marks_write(struct job_volumes *volumes, const char *place, uint64_t least_step,
-		struct errmsg *msg);
+[[nodiscard]] int marks_write(struct job_volumes *volumes, const char *place, uint64_t least_step,
+			      struct errmsg *msg);
 /* Returns at most so many paths of the folders with content that was replaced, sorted. */
 struct strings marks_displaced(struct job_volumes *volumes, const char *place, uint32_t max);
 /* The same without the folders that a user may have named so. */
@@ -80,7 +81,7 @@ void marks_remove(struct job_volumes *volumes, const char *place);
 int marks_is_replacing(struct job_volumes *volumes, const char *place);
 /* Locks the volume until the next call, and finishes or undoes what an interrupted job has left.
  * Returns 0 if this process cannot see the volume's folders. */
-int marks_settle(struct job_volumes *volumes, const char *place);
+[[nodiscard]] int marks_settle(struct job_volumes *volumes, const char *place);
 /* Returns the name of the folder for new content, which a failure or marks_settle removes. Fails if
  * no folder could replace the present one. */
 const char *marks_fresh(struct job_volumes *volumes, const char *place);

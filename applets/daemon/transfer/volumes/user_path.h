@@ -14,5 +14,6 @@ enum { USER_PATH_NAMES_MAX = 5000 }; /* a walk reads so many names in some ms */
 int user_path_has_files(struct arena *a, const char *path, const struct strings *ours);
 /* Calls `look` in a copy of this process, and returns its result, from 0 to 255; or 0 if it has
  * none after timeout_ms. Call it before the job is confined. */
-int user_path_look_within(int timeout_ms, int (*look)(const void *context), const void *context);
+[[nodiscard]] int user_path_look_within(int timeout_ms, int (*look)(const void *context),
+					const void *context);
 #endif

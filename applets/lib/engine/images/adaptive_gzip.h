@@ -34,5 +34,6 @@ void adaptive_gzip_note_sent(struct adaptive_gzip *q, size_t size_bytes, uint64_
 			     uint64_t took_us);
 /* Replaces a compressed piece by its content, valid as above. 0, or ERR_CORRUPT: it is damaged, or
  * has more than ADAPTIVE_GZIP_PIECE_MAX or max_bytes. */
-int adaptive_gzip_undo(struct adaptive_gzip *q, size_t max_bytes, struct slice *piece);
+[[nodiscard]] int adaptive_gzip_undo(struct adaptive_gzip *q, size_t max_bytes,
+				     struct slice *piece);
 #endif

@@ -38,9 +38,10 @@ void image_export_init(struct image_export *x, struct arena *a);
 /* Frees the layers' `kept`. */
 void image_export_done(struct image_export *x);
 /* Takes the export's next bytes. 0, ERR_LIMIT, or an error of tar_read_next, with msg. */
-int image_export_feed(struct image_export *x, struct slice bytes, struct errmsg *msg);
+[[nodiscard]] int image_export_feed(struct image_export *x, struct slice bytes, struct errmsg *msg);
 /* Describes the image at the export's end. 0, or ERR_CORRUPT with msg: it is not whole. */
-int image_export_end(struct image_export *x, struct image_offer *out, struct errmsg *msg);
+[[nodiscard]] int image_export_end(struct image_export *x, struct image_offer *out,
+				   struct errmsg *msg);
 /* Then gives the offer its manifests (manifest_chain.h), if a layer has zstd. */
 void image_export_add_manifests(const struct image_export *x, struct image_offer *o);
 
@@ -59,6 +60,6 @@ enum image_pick { IMAGE_PICK_DONE, IMAGE_PICK_PIECE, IMAGE_PICK_HUNGRY };
 
 /* Takes bytes of a further export from *in, which is empty until the first IMAGE_PICK_HUNGRY.
  * Returns an enum image_pick, or an error as image_export_feed. The piece borrows its bytes. */
-int image_export_pick(struct image_picker *p, struct slice *in, struct image_piece *piece,
-		      struct errmsg *msg);
+[[nodiscard]] int image_export_pick(struct image_picker *p, struct slice *in,
+				    struct image_piece *piece, struct errmsg *msg);
 #endif

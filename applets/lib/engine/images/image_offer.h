@@ -76,16 +76,16 @@ struct image_piece {
 /* Returns "sha256:HEX", in a. */
 const char *image_offer_digest(struct arena *a, struct slice bytes);
 /* Begins an offer in a, without blobs; it borrows config. 0, or ERR_CORRUPT with msg. */
-int image_offer_init(struct arena *a, struct slice config, struct image_offer *out,
-		     struct errmsg *msg);
+[[nodiscard]] int image_offer_init(struct arena *a, struct slice config, struct image_offer *out,
+				   struct errmsg *msg);
 void image_offer_write(struct json_writer *w, const struct image_offer *o);
 /* Reads what that has written; `from` may be NULL. 0, or ERR_CORRUPT with msg. */
-int image_offer_read(struct arena *a, const struct json *from, struct image_offer *out,
-		     struct errmsg *msg);
+[[nodiscard]] int image_offer_read(struct arena *a, const struct json *from,
+				   struct image_offer *out, struct errmsg *msg);
 /* Takes the blobs, manifests and choices from the other end's offer, which must be of the same
  * image. Errors as above. */
-int image_offer_adopt(struct arena *a, const struct json *from, struct image_offer *o,
-		      struct errmsg *msg);
+[[nodiscard]] int image_offer_adopt(struct arena *a, const struct json *from, struct image_offer *o,
+				    struct errmsg *msg);
 /* Returns the packing of a blob that begins so. */
 enum image_packing image_offer_packing(struct slice start);
 /* Learns a blob's packing and unpacked size from its next bytes. Its size must be set. */

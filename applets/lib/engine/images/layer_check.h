@@ -29,7 +29,7 @@ void layer_check_free(struct layer_check *c);
  * ERR_CORRUPT, ERR_LIMIT or ERR_UNSUPPORTED, with msg, which continues "the layer ". After an
  * error, only layer_check_free works.
  */
-int layer_check_next(struct layer_check *c, struct slice *in, struct errmsg *msg);
+[[nodiscard]] int layer_check_next(struct layer_check *c, struct slice *in, struct errmsg *msg);
 /* Returns the bytes that the layer's files need on a disk, as far as they are known. A file counts
  * from its header on, and with its holes. 0 for zstd. */
 uint64_t layer_check_unpacked(const struct layer_check *c);

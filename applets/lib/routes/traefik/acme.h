@@ -14,9 +14,10 @@ enum { TRAEFIK_DOMAINS_MAX = 256 }; /* in a swarm; other routers do not share fu
 
 /* Appends the list to a route's text. list: may be NULL. ERR_INVALID with msg: an unknown key, or
  * a control character. with_domains: 0 leaves out domain=. */
-int traefik_acme_add(const char *list, int with_domains, struct buf *text, struct errmsg *msg);
+[[nodiscard]] int traefik_acme_add(const char *list, int with_domains, struct buf *text,
+				   struct errmsg *msg);
 /* Checks the keys and their values. Returns 0, or ERR_INVALID with msg. */
-int traefik_acme_check(const char *list, struct errmsg *msg);
+[[nodiscard]] int traefik_acme_check(const char *list, struct errmsg *msg);
 /* Returns 1 if the list, which may be NULL, has the key. */
 int traefik_acme_has(const char *list, const char *key);
 /* Adds the names in a router's options tls.domains to *names, in a. */

@@ -27,6 +27,6 @@ struct traefik_certificate {
 
 /* Appends the settings to the route's text. Returns 1, 0 if the route gets no certificate, or an
  * error of route_add. */
-int traefik_certificate_write(struct arena *a, struct traefik_certificate *c, struct buf *text,
-			      struct errmsg *msg);
+[[nodiscard]] int traefik_certificate_write(struct arena *a, struct traefik_certificate *c,
+					    struct buf *text, struct errmsg *msg);
 #endif

@@ -25,6 +25,7 @@ struct traefik_chain {
 
 /* Converts a list of names, with commas, into a. Returns 0, or ERR_UNSUPPORTED with msg.
  * route_parse checks the values. */
-int traefik_chain_convert(struct arena *a, const struct traefik_shared *shared, const char *names,
-			  struct traefik_chain *chain, struct errmsg *msg);
+[[nodiscard]] int traefik_chain_convert(struct arena *a, const struct traefik_shared *shared,
+					const char *names, struct traefik_chain *chain,
+					struct errmsg *msg);
 #endif

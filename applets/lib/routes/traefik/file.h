@@ -20,6 +20,7 @@ enum {
 /* Adds the file's definitions to shared, in a. name: of the config, for messages. *unread: the
  * sections that have no effect, with commas; or "". Returns 0; else ERR_INVALID or ERR_LIMIT with
  * msg, and shared is unchanged. */
-int traefik_file_share(struct arena *a, const char *name, struct slice text,
-		       struct traefik_shared *shared, const char **unread, struct errmsg *msg);
+[[nodiscard]] int traefik_file_share(struct arena *a, const char *name, struct slice text,
+				     struct traefik_shared *shared, const char **unread,
+				     struct errmsg *msg);
 #endif

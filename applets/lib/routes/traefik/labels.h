@@ -94,7 +94,7 @@ const char *traefik_labels_find_unused(struct arena *a, const struct service_spe
 /* Finds the one definition of a name. One in the user's stack hides the others, unless only an
  * upgrade has brought that rule. Returns 0; else ERR_NOT_FOUND, ERR_AMBIGUOUS or ERR_LIMIT, with
  * msg. */
-int traefik_labels_find(const struct traefik_shared *shared, enum traefik_kind kind,
-			const char *name, const struct traefik_definition **found,
-			struct errmsg *msg);
+[[nodiscard]] int traefik_labels_find(const struct traefik_shared *shared, enum traefik_kind kind,
+				      const char *name, const struct traefik_definition **found,
+				      struct errmsg *msg);
 #endif

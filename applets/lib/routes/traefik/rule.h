@@ -30,8 +30,8 @@ struct traefik_rule {
 
 /* Parses a rule into a. is_v2: the router has ruleSyntax=v2. Returns 0; else ERR_INVALID or
  * ERR_LIMIT, with msg. route_parse checks the hosts and the regular expressions. */
-int traefik_rule_parse(struct arena *a, const char *text, int is_v2, struct traefik_rule *rule,
-		       struct errmsg *msg);
+[[nodiscard]] int traefik_rule_parse(struct arena *a, const char *text, int is_v2,
+				     struct traefik_rule *rule, struct errmsg *msg);
 /* Returns 1 if the rules may take requests for the same host. */
 int traefik_rule_may_overlap(const struct traefik_rule *a, const struct traefik_rule *b);
 /* Returns a regular expression for exactly this text, without a blank, in a. */

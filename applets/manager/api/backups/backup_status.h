@@ -8,9 +8,9 @@
 #include "applets/lib/model/offsite_answers.h"
 
 /* GET /swarm/offsite: struct offsite_status */
-enum api_outcome backup_status_read(struct call *c);
+[[nodiscard]] enum api_outcome backup_status_read(struct call *c);
 /* GET /swarm/offsite/repositories: [struct repository] */
-enum api_outcome backup_status_list(struct call *c);
+[[nodiscard]] enum api_outcome backup_status_list(struct call *c);
 
 /* Returns 1 if a login for these stacks may know of the repository. */
 int backup_status_is_readable(const struct strings *stacks, const char *repository);

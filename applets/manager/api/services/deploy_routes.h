@@ -26,8 +26,8 @@ void deploy_routes_of_rollback(struct call *c, struct service *service);
 void deploy_routes_of_batch(struct call *c, struct draft *draft);
 /* Checks Traefik's files, before a request changes the swarm's spec or gives a config new data; the
  * other pointer is NULL. Returns 0 and adds warnings, or -1 after replying with an error. */
-int deploy_routes_check_configs(struct call *c, const struct cluster_spec *swarm,
-				const struct payload_spec *config);
+[[nodiscard]] int deploy_routes_check_configs(struct call *c, const struct cluster_spec *swarm,
+					      const struct payload_spec *config);
 /* Completes a request's spec of the swarm: its choice about Traefik's labels stays unless it has
  * another. If lb begins to serve them, adds the warnings that the deploys have omitted. */
 void deploy_routes_choose_traefik(struct call *c, struct cluster_spec *swarm);

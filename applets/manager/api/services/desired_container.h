@@ -8,11 +8,12 @@
 
 /* Gives the containers a new desired state, with the timeout ?t=SECONDS. Returns 0, or -1 after
  * replying with an error: the timeout is invalid, or the service does not restart in place. */
-int desired_container_read(struct call *c, enum desired_action kind, struct service *service);
+[[nodiscard]] int desired_container_read(struct call *c, enum desired_action kind,
+					 struct service *service);
 
 /* POST /services/ID/stop, start and restart. ?slot=N or ?node=ID selects one replica.
  * Without the ID: for all of the body's "Services" in one change, or for none. */
-enum api_outcome desired_container_stop(struct call *c);
-enum api_outcome desired_container_start(struct call *c);
-enum api_outcome desired_container_restart(struct call *c);
+[[nodiscard]] enum api_outcome desired_container_stop(struct call *c);
+[[nodiscard]] enum api_outcome desired_container_start(struct call *c);
+[[nodiscard]] enum api_outcome desired_container_restart(struct call *c);
 #endif

@@ -10,5 +10,6 @@
 #include "applets/manager/api/private.h"
 
 /* Returns 0, or -1 after replying with an error. stored: NULL for a new service. */
-int guards_check(struct call *c, const struct service *stored, const struct service_spec *spec);
+[[nodiscard]] int guards_check(struct call *c, const struct service *stored,
+			       const struct service_spec *spec);
 #endif

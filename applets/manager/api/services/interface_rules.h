@@ -12,5 +12,5 @@ int interface_rules_find_local(struct call *c, struct network_target *target);
 /* Checks the options of the spec's attachments, whose targets are ids. A service that the same
  * batch has given a wanted address as its virtual IP gets another. Returns 0, or -1 after replying
  * with an error. */
-int interface_rules_check(struct call *c, const struct service_spec *spec);
+[[nodiscard]] int interface_rules_check(struct call *c, const struct service_spec *spec);
 #endif

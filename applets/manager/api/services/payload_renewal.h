@@ -16,8 +16,8 @@
  * renewed unless each container can get the content by this desired state, so the client reads the
  * result from the service. An open update keeps its state. Returns 0, or -1 after replying with an
  * error. */
-int payload_renewal_put_service(struct call *c, const struct service *service,
-				enum desired_action kind);
+[[nodiscard]] int payload_renewal_put_service(struct call *c, const struct service *service,
+					      enum desired_action kind);
 /* For a rotation: an update would run a resting program again that only a user may repeat. So such
  * a service gets the fresh content for its next start. Returns 1 if the service was put so. */
 int payload_renewal_put_resting(struct call *c, const struct service *service,

@@ -19,7 +19,7 @@ struct credit {
 };
 
 /* Counts a piece. Returns false if that exceeds the limit. */
-bool credit_count(struct credit *c, size_t size_bytes);
+[[nodiscard]] bool credit_count(struct credit *c, size_t size_bytes);
 /* Takes note that so many pieces have reached the reader; UINT64_MAX: all. Returns true if that has
  * raised the limit, which it does in steps. */
 bool credit_renew(struct credit *c, uint64_t passed, uint64_t now_ms);

@@ -37,7 +37,7 @@ struct log_sender *log_flow_join(struct client_log_flow *f, struct address sessi
 /* Removes a log. The last one of a node frees the sender. fx: NULL if the node cannot be told. */
 void log_flow_leave(struct client_log_flow *f, struct log_sender *from, struct effects *fx);
 /* Counts a node's piece. Returns false if the node had no credit for it. */
-bool log_flow_count(struct log_sender *from, size_t size_bytes);
+[[nodiscard]] bool log_flow_count(struct log_sender *from, size_t size_bytes);
 
 /* Takes note that the client has so many pieces; UINT64_MAX: all. */
 void log_flow_passed(struct client_log_flow *f, uint64_t pieces, uint64_t now_ms);

@@ -55,7 +55,7 @@ void log_lines_free(struct log_lines *r);
 /* Takes note that the engine's frames have no details, although it was asked for them. */
 void log_lines_lack_attributes(struct log_lines *r);
 /* Takes the next bytes of the engine's frames. 0, or ERR_INVALID. */
-int log_lines_feed(struct log_lines *r, struct slice frames);
+[[nodiscard]] int log_lines_feed(struct log_lines *r, struct slice frames);
 /* Takes the next bytes of a text without frames. Its lines do not mix with those of the frames. */
 void log_lines_feed_text(struct log_lines *r, enum logmux_stream stream, struct slice text);
 /* Writes the unfinished lines, at the end of the log. */

@@ -10,16 +10,16 @@
 #include "applets/manager/api/private.h"
 
 /* POST /swarm/volumes/NAME/export */
-enum api_outcome archive_export(struct call *c);
+[[nodiscard]] enum api_outcome archive_export(struct call *c);
 /* POST /swarm/volumes/NAME/stage, also with ?strip: the node stores the input as a copy, or
  * with ?from that folder of its own. Changes neither the volume nor the swarm's state. */
-enum api_outcome archive_stage(struct call *c);
+[[nodiscard]] enum api_outcome archive_stage(struct call *c);
 /* POST /swarm/volumes/NAME/import?staged=ID: stores the request to replace the volume's content by
  * that copy. */
-enum api_outcome archive_import(struct call *c);
+[[nodiscard]] enum api_outcome archive_import(struct call *c);
 /* POST /swarm/volumes/NAME/discard?node=NODE: answers like an export, with TRANSFER_DISCARD. With
  * ?left=1, it also deletes a folder that was left behind there. With ?prune=1, it deletes
  * only the body's "Paths" of old_data.h, and only if that is safe. "" stands for the node's own
  * content, after which a named volume is empty there. */
-enum api_outcome archive_discard(struct call *c);
+[[nodiscard]] enum api_outcome archive_discard(struct call *c);
 #endif

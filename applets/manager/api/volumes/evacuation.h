@@ -8,11 +8,11 @@
 #include "applets/manager/api/private.h"
 
 /* GET /nodes/NODE/forecast: what a drain and an outage would do (manager/volumes/forecast.h). */
-enum api_outcome evacuation_forecast(struct call *c);
+[[nodiscard]] enum api_outcome evacuation_forecast(struct call *c);
 /* GET /nodes/NODE/moves: the projects and volumes that must leave the node, in their order, each
  * with its target or its obstacle. ?avoid=ID,ID rules out targets. The later targets depend on the
  * earlier moves, so a command asks again after each. */
-enum api_outcome evacuation_moves(struct call *c);
+[[nodiscard]] enum api_outcome evacuation_moves(struct call *c);
 /* GET /swarm/rebalance: the moves of project_placement/spreading.h. */
-enum api_outcome evacuation_rebalance(struct call *c);
+[[nodiscard]] enum api_outcome evacuation_rebalance(struct call *c);
 #endif

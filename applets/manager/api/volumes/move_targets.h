@@ -17,12 +17,12 @@ struct move_search {
 };
 
 /* Return why that node can take nothing, and why v's set cannot move there; or NULL. In a. */
-const char *move_targets_refuse_node(struct arena *a, const struct node *to);
-const char *move_targets_refuse_volume(struct arena *a, const struct state *s,
-				       const struct volume *v, const struct node *to);
+[[nodiscard]] const char *move_targets_refuse_node(struct arena *a, const struct node *to);
+[[nodiscard]] const char *move_targets_refuse_volume(struct arena *a, const struct state *s,
+						     const struct volume *v, const struct node *to);
 /* Returns why that node cannot take all of it, or NULL. */
-const char *move_targets_refuse(struct call *c, const struct move_search *search,
-				const struct node *to);
+[[nodiscard]] const char *move_targets_refuse(struct call *c, const struct move_search *search,
+					      const struct node *to);
 /* Returns NULL with *why if no node can take it. */
 const struct node *move_targets_choose(struct call *c, const struct move_search *search,
 				       const char **why);

@@ -17,9 +17,10 @@ struct project_move_request {
 	int is_dry_run, cancels;
 };
 
-enum api_outcome project_move_post(struct call *c);
+[[nodiscard]] enum api_outcome project_move_post(struct call *c);
 /* The same for a request that has named one of the project's volumes. */
-enum api_outcome project_move_answer(struct call *c, const struct project_move_request *request);
+[[nodiscard]] enum api_outcome project_move_answer(struct call *c,
+						   const struct project_move_request *request);
 /* GET of the same path: the step or the result of the last move. */
-enum api_outcome project_move_read(struct call *c);
+[[nodiscard]] enum api_outcome project_move_read(struct call *c);
 #endif

@@ -20,11 +20,12 @@ struct sharing {
 
 /* Returns the error if the service adds a conflict, or is a second server for a database; else
  * NULL. s: as the request leaves it. */
-const char *sharing_conflict(struct sharing *sh, const struct service *s);
+[[nodiscard]] const char *sharing_conflict(struct sharing *sh, const struct service *s);
 /* Returns the error if the spec adds a folder whose newest data lies elsewhere (nested.h), else
  * NULL. stored may be NULL. */
-const char *sharing_stale_folder(struct arena *a, const struct state *state,
-				 const struct service *stored, const struct service_spec *spec);
+[[nodiscard]] const char *sharing_stale_folder(struct arena *a, const struct state *state,
+					       const struct service *stored,
+					       const struct service_spec *spec);
 /* Adds the warnings for the service, at most one for each volume. */
 void sharing_warn(struct sharing *sh, const struct service *s);
 #endif

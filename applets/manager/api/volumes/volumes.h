@@ -13,9 +13,9 @@
 
 /* GET /swarm/volumes: an array, in no order. Filters: name (a prefix), node (a holder), service.
  * With ?measure, the nodes are asked for the sizes, which a later request shows. */
-enum api_outcome volumes_list(struct call *c);
+[[nodiscard]] enum api_outcome volumes_list(struct call *c);
 /* GET /swarm/volumes/NAME, also with ?measure. */
-enum api_outcome volumes_inspect(struct call *c);
+[[nodiscard]] enum api_outcome volumes_inspect(struct call *c);
 
 /* The changes refuse with 409 and a text that says what to do. A HOST is a hostname or a node's id,
  * also of a removed node. */
@@ -24,20 +24,20 @@ enum api_outcome volumes_inspect(struct call *c);
  * move has ended when the volume has neither Move nor Arrival; Err says why it has failed.
  * ?try=NODE gives the same refusals, and begins no move. A project's volume takes the project
  * along, with the answers of project_move.h. */
-enum api_outcome volume_move_post(struct call *c);
+[[nodiscard]] enum api_outcome volume_move_post(struct call *c);
 /* POST /swarm/volumes/NAME/copy: copies the volume to its peer at once. The copy has ended when the
  * volume has no CopyWantedAt; Copy.Err says why it has failed. */
-enum api_outcome volume_move_copy_now(struct call *c);
+[[nodiscard]] enum api_outcome volume_move_copy_now(struct call *c);
 /* POST /swarm/volumes/NAME/forget -> {Text}: gives up the home's data, with ?node=HOST that host's,
  * with ?keep=HOST all others'. ?force=1: also under a running task. ?warnings=1 only clears Loss
  * and Err. */
-enum api_outcome volume_removal_forget(struct call *c);
+[[nodiscard]] enum api_outcome volume_removal_forget(struct call *c);
 /* DELETE /swarm/volumes/NAME, with ?node=HOST only on that host. The holders vanish, or get an Err.
  * ?spare=HOST,HOST: on all but these hosts, none of which may be the home.
  * ?force=1: also on hosts that are down, and data that no other data has superseded.
  * ?prune=1, with ?node: only if nothing goes with it that a prune spares (old_data.h).
  * 423: a task that uses the data is still stopping, so the client should try again. */
-enum api_outcome volume_removal_delete(struct call *c);
+[[nodiscard]] enum api_outcome volume_removal_delete(struct call *c);
 
 /* Returns the volume that c->ref names; NULL after replying with an error. */
 const struct volume *volumes_find(struct call *c);

@@ -7,6 +7,6 @@
 
 /* Returns why a whole copy lacks too many writes to be taken unasked, or nullptr. lost_at: Unix ns
  * when the home was lost. */
-const char *failover_judge_age(const struct set_policy *policy, const struct volume_copy *copy,
-			       int64_t lost_at);
+[[nodiscard]] const char *failover_judge_age(const struct set_policy *policy,
+					     const struct volume_copy *copy, int64_t lost_at);
 #endif

@@ -87,7 +87,8 @@ const struct task *members_runner(const struct set_step *x);
 /* Returns true if the state has a task of v on its home, even an ended task. */
 bool members_had_task(const struct set_step *x, const struct volume *v);
 /* Returns why the node cannot give up or replace its data of v's name, or nullptr. */
-const char *members_own_user(const struct set_step *x, const struct volume *v, const char *node_id);
+[[nodiscard]] const char *members_own_user(const struct set_step *x, const struct volume *v,
+					   const char *node_id);
 /* Returns the node's holder, which is new and unsorted if v had none. Other pointers to holders
  * become invalid. */
 struct volume_holder *members_holder(struct set_step *x, struct volume *v, const char *node_id);
@@ -217,7 +218,7 @@ bool arrivals_is_unpacked(const struct volume *v);
  * would unpack the copy again, over all that tasks have written since. */
 void arrivals_end_past(struct set_step *x, struct volume *v);
 /* Returns the refusal, or nullptr. */
-const char *set_commands_run(struct set_step *x, struct volume *v);
+[[nodiscard]] const char *set_commands_run(struct set_step *x, struct volume *v);
 void wait_reason_explain(struct set_step *x, const struct volume *v);
 /* Returns why that holder's data is out of reach, with the ways out. t may be nullptr. */
 const char *wait_reason_explain_lost(const struct set_step *x, const struct volume *v,

@@ -7,12 +7,12 @@
 #include "applets/stack/compose/data/bind_walk.h"
 
 /* Checks a source on this host. A missing one becomes a folder, if the file allows that. */
-int bind_checks_source(struct bind_walk *w, const struct declared_service *d,
-		       const struct stack_bind *b);
+[[nodiscard]] int bind_checks_source(struct bind_walk *w, const struct declared_service *d,
+				     const struct stack_bind *b);
 /* Checks a bind that the managers do not know as a volume. */
-int bind_checks_new(struct bind_walk *w, const struct declared_service *d,
-		    const struct stack_bind *b);
+[[nodiscard]] int bind_checks_new(struct bind_walk *w, const struct declared_service *d,
+				  const struct stack_bind *b);
 /* Checks a path of which each node has its own. */
-int bind_checks_each_node(struct bind_walk *w, const struct declared_service *d,
-			  const struct stack_bind *b);
+[[nodiscard]] int bind_checks_each_node(struct bind_walk *w, const struct declared_service *d,
+					const struct stack_bind *b);
 #endif

@@ -20,7 +20,7 @@ bool bind_origin_joins(struct bind_walk *w, const struct declared_service *d,
 void bind_origin_note_new_path(struct bind_walk *w, const struct declared_service *d,
 			       const struct stack_bind *b, const char *name);
 /* After all binds of the service: sets d->origin. 0, or ERR_EXISTS with w->msg. */
-int bind_origin_choose(const struct bind_walk *w, struct declared_service *d);
+[[nodiscard]] int bind_origin_choose(const struct bind_walk *w, struct declared_service *d);
 /* Tells the managers by ORIGIN_LABEL, if the service has folders. */
 void bind_origin_label(const struct bind_walk *w, struct declared_service *d);
 #endif

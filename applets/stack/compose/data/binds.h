@@ -28,5 +28,6 @@
 
 /* Prepares the binds of the chosen services, after release_sync_check. Changes nothing
  * outside of r and its project. missing: the folders that the caller must create. */
-int binds_prepare(struct release_plan *r, struct strings *missing, struct errmsg *msg);
+[[nodiscard]] int binds_prepare(struct release_plan *r, struct strings *missing,
+				struct errmsg *msg);
 #endif

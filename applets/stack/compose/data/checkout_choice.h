@@ -22,6 +22,6 @@ struct bound_folder {
 
 /* Gives the volume that the folder stands for, or NULL for a new one. 0, or ERR_EXISTS with
  * w->msg. */
-int checkout_choice_find(struct bind_walk *w, const struct bound_folder *f,
-			 const struct volume_answer **v);
+[[nodiscard]] int checkout_choice_find(struct bind_walk *w, const struct bound_folder *f,
+				       const struct volume_answer **v);
 #endif

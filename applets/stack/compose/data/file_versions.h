@@ -18,7 +18,7 @@ void file_versions_prepare(struct project *p, const struct host *host, const str
 			   const struct declared_service *one_off, const struct list *tasks);
 /* After file_versions_prepare. ERR_IN_USE: the deploy would replace the tasks of a service whose
  * volume is undecided, so that their replacements would wait. */
-int file_versions_check_volumes(const struct project *p, struct errmsg *msg);
+[[nodiscard]] int file_versions_check_volumes(const struct project *p, struct errmsg *msg);
 /* Returns the value of PROJECT_HASH_LABEL for these settings. */
 const char *file_versions_hash(struct arena *a, const struct table *table, const void *object);
 /* Returns the one of a container's secrets or configs that has this path, or NULL. */

@@ -16,11 +16,11 @@ const char *home_choice_find(const struct project *p, const struct host *host);
 
 /* The option --home, in three steps. Each does nothing without it. */
 /* After project_record_read: sets r->first_home, or refuses another host than a project's home. */
-int home_choice_read(struct release_plan *r, struct errmsg *msg);
+[[nodiscard]] int home_choice_read(struct release_plan *r, struct errmsg *msg);
 /* After binds_prepare: refuses it if data or a folder would make another host the home. */
-int home_choice_check(const struct release_plan *r, struct errmsg *msg);
+[[nodiscard]] int home_choice_check(const struct release_plan *r, struct errmsg *msg);
 /* Before the deploy: tells the managers. */
-int home_choice_store(const struct release_plan *r, struct errmsg *msg);
+[[nodiscard]] int home_choice_store(const struct release_plan *r, struct errmsg *msg);
 
 /* After the deploy: warns of services that run apart. is_first: also names the home. */
 void home_choice_tell(const struct release_plan *r, int is_first);

@@ -16,7 +16,7 @@
 #include "applets/stack/compose/data/release_plan.h"
 
 /* Fills r->roots, and chooses those for the own folder. */
-int own_folder_choose(struct release_plan *r, struct errmsg *msg);
+[[nodiscard]] int own_folder_choose(struct release_plan *r, struct errmsg *msg);
 /* Points a service's bind to its root in the own folder. */
 void own_folder_mount(const struct release_plan *r, const struct bind_root *root,
 		      struct declared_service *d, struct mount *bind);

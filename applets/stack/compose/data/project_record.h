@@ -16,10 +16,10 @@
 
 /* Reads the record, and project->volumes. Refuses another application of that name. The caller
  * sets the first four fields. */
-int project_record_read(struct release_plan *r, struct errmsg *msg);
+[[nodiscard]] int project_record_read(struct release_plan *r, struct errmsg *msg);
 /* Refuses to delete these volumes from the checkout of another application of that name. */
-int project_record_check_deletion(struct project *p, const struct strings *volumes,
-				  struct errmsg *msg);
+[[nodiscard]] int project_record_check_deletion(struct project *p, const struct strings *volumes,
+						struct errmsg *msg);
 /* Returns 1 if the project's last `up` has run on another computer, or the managers do not tell. */
 int project_record_has_other_computer(const struct project *p);
 /* Returns 1 if the project of that name has come from another git repository than this checkout. */
@@ -32,7 +32,8 @@ enum record_moment {
 };
 
 /* Stores what the command has brought. ERR_STALE: another `up` has changed the record. */
-int project_record_save(struct release_plan *r, enum record_moment moment, struct errmsg *msg);
+[[nodiscard]] int project_record_save(struct release_plan *r, enum record_moment moment,
+				      struct errmsg *msg);
 /* After `down -v` of all services: removes the record, unless it has a folder. */
 void project_record_drop(struct project *p);
 #endif

@@ -21,7 +21,7 @@ enum {
 /* Turns read-only binds into secrets. The services' lists of binds keep the others. */
 void projection_prepare(struct project *p, const struct host *host);
 /* Afterwards: refuses, or warns of, a chosen service's file that only stands for one in Git LFS. */
-int projection_check(const struct project *p, int is_one_off, struct errmsg *msg);
+[[nodiscard]] int projection_check(const struct project *p, int is_one_off, struct errmsg *msg);
 /* Says which of the chosen services' binds are copies. */
 void projection_tell(const struct project *p, const struct host *host);
 /* After the deploy and project_read_swarm: warns of each service whose containers have stayed with

@@ -19,8 +19,9 @@ enum pointer_past { POINTER_IS_NEW, POINTER_IS_SAME, POINTER_REPLACES };
 
 /* Judges such a pointer, which `up` would send. is_bound: a bind names the file itself, so tasks
  * read it. Returns 0 after a warning, or ERR_INVALID with msg. */
-int release_files_judge_pointer(struct cli *cli, const char *path, enum pointer_past past,
-				int is_bound, struct errmsg *msg);
+[[nodiscard]] int release_files_judge_pointer(struct cli *cli, const char *path,
+					      enum pointer_past past, int is_bound,
+					      struct errmsg *msg);
 /* Fills in the files of all roots that are used. */
 void release_files_list(struct release_plan *r);
 /* Returns those that lie within a path of the project; borrowed. */

@@ -17,9 +17,10 @@
 
 /* Asks the nodes whether they can take the files, and so gives new roots a node. Changes no
  * file. tasks: struct task, the project's newest. */
-int release_sync_check(struct release_plan *r, const struct list *tasks, struct errmsg *msg);
+[[nodiscard]] int release_sync_check(struct release_plan *r, const struct list *tasks,
+				     struct errmsg *msg);
 /* Sends them. For data to adopt, it first stops its services; the deploy starts them again. */
-int release_sync_run(struct release_plan *r, struct errmsg *msg);
+[[nodiscard]] int release_sync_run(struct release_plan *r, struct errmsg *msg);
 /* After release_sync_run or the deploy has failed: starts those services, and gives the writable
  * folders the files of the services as they are now. */
 void release_sync_give_up(struct release_plan *r);

@@ -15,12 +15,12 @@
 #include "applets/stack/compose/data/release_plan.h"
 
 /* Refuses an `up` that would give another application the project's folders or volumes. */
-int same_application_check_up(const struct release_plan *r, struct errmsg *msg);
+[[nodiscard]] int same_application_check_up(const struct release_plan *r, struct errmsg *msg);
 /* Returns one of these volumes that the project has had, as "volume shop_db"; or NULL. */
 const char *same_application_find_volume(const struct release_plan *r, const struct strings *names);
 /* Refuses to delete that volume from the checkout of another application. */
-int same_application_check_deletion(const struct release_plan *r, const char *data,
-				    struct errmsg *msg);
+[[nodiscard]] int same_application_check_deletion(const struct release_plan *r, const char *data,
+						  struct errmsg *msg);
 /* Returns 1 unless the two git remotes surely are different repositories. Each may be NULL. */
 int same_application_may_share_remote(const char *one, const char *other);
 #endif

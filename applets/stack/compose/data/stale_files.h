@@ -13,9 +13,10 @@ struct stale_files *stale_files_find(const struct project *p, const struct list 
 void stale_files_warn(const struct project *p, const struct list *services);
 /* Sends the changed files that Compose would show after a restart, if this checkout has deployed
  * them. Gives the ids that the requests must renew, if any. 0, or an error with msg. */
-int stale_files_send(struct stale_files *x, struct strings *renewed, struct errmsg *msg);
+[[nodiscard]] int stale_files_send(struct stale_files *x, struct strings *renewed,
+				   struct errmsg *msg);
 /* After the requests, names each service that keeps another version of a file; without the
  * checkout's files, each service with secrets. Returns the exit status: a failure if Compose would
  * have shown the new version. */
-int stale_files_report(struct stale_files *x);
+[[nodiscard]] int stale_files_report(struct stale_files *x);
 #endif

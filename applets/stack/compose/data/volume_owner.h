@@ -29,7 +29,8 @@ bool volume_owner_lists_volume(const struct strings *names, const char *name);
 bool volume_owner_has_mounted(const struct project *p, const struct volume_answer *volume);
 
 /* Fills in *o. Call it before the command removes services. */
-int volume_owner_read(const struct project *p, struct volume_owner *o, struct errmsg *msg);
+[[nodiscard]] int volume_owner_read(const struct project *p, struct volume_owner *o,
+				    struct errmsg *msg);
 /* Returns true if the project may delete the volume, and names the hosts where it stays.
  * *spared: their nodes' ids with commas, for volume_change_options.spared; or NULL. */
 bool volume_owner_may_delete(const struct volume_owner *o, const struct volume_answer *volume,

@@ -26,16 +26,16 @@ int deployed_is_meant(struct cli *cli, bool is_asked, enum deployed_use use, str
 /* Reads the swarm, and gives each of the project's services a service with a copy of its spec. Its
  * networks, secrets and configs have their ids. ERR_NOT_FOUND: there is no such project, or it
  * lacks a service with one of these keys. */
-int deployed_load(struct cli *cli, const struct strings *keys, struct project *p,
-		  struct errmsg *msg);
+[[nodiscard]] int deployed_load(struct cli *cli, const struct strings *keys, struct project *p,
+				struct errmsg *msg);
 /* Like up_check, up_deploy and up_wait together, for a project from deployed_load: applies the
  * scales, and starts those of the named services and their dependencies that rest. It changes no
  * other setting. Prints its errors, and returns an exit status. */
-int deployed_start(struct up *u, const struct strings *keys);
+[[nodiscard]] int deployed_start(struct up *u, const struct strings *keys);
 
 /* Takes the names that `up` has given from a container's anonymous volumes, and drops those of its
  * image. */
 void deployed_unname_volumes(struct container_spec *c);
 /* Sets p->stack.tree to all services as a compose file, and each one's details->env. */
-int deployed_write_settings(struct project *p, struct errmsg *msg);
+[[nodiscard]] int deployed_write_settings(struct project *p, struct errmsg *msg);
 #endif

@@ -7,10 +7,10 @@
 /* Returns the header X-Registry-Auth for an image, or NULL. */
 const char *engine_progress_login_header(struct cli *cli, const char *image);
 /* As registry_auth_query, but a login that cannot be read counts as absent. */
-int engine_progress_login(struct cli *cli, const char *image, const char **query,
-			  struct errmsg *msg);
+[[nodiscard]] int engine_progress_login(struct cli *cli, const char *image, const char **query,
+					struct errmsg *msg);
 /* Sends a POST whose answer is an engine's stream of progress, and prints that unless quiet.
  * source: the context for r's upload. */
-int engine_progress_post(struct cli *cli, struct cli_request *r, void *source, int quiet,
-			 struct errmsg *msg);
+[[nodiscard]] int engine_progress_post(struct cli *cli, struct cli_request *r, void *source,
+				       int quiet, struct errmsg *msg);
 #endif

@@ -7,8 +7,9 @@
 /* Returns 1 if `build` has left the manager an image for other `platforms`, which it cannot run. */
 int image_build_is_foreign(struct project *p, const struct declared_service *d);
 /* Builds a service's image after its bases, each once, and leaves them in the manager's engine. */
-int image_build_service(struct project *p, const struct declared_service *d,
-			const struct build_options *o, struct errmsg *msg);
+[[nodiscard]] int image_build_service(struct project *p, const struct declared_service *d,
+				      const struct build_options *o, struct errmsg *msg);
 /* Does so for all chosen services that have `build`. */
-int image_build_chosen(struct project *p, const struct build_options *o, struct errmsg *msg);
+[[nodiscard]] int image_build_chosen(struct project *p, const struct build_options *o,
+				     struct errmsg *msg);
 #endif

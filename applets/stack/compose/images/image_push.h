@@ -9,6 +9,6 @@
 
 /* own: the image's inspection by the user's docker. The manager's image of that name changes only
  * if the new one is whole. 0, or an error with msg. */
-int image_push_send(struct cli *cli, const char *name, const struct json *own, int quiet,
-		    struct errmsg *msg);
+[[nodiscard]] int image_push_send(struct cli *cli, const char *name, const struct json *own,
+				  int quiet, struct errmsg *msg);
 #endif

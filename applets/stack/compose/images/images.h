@@ -16,12 +16,13 @@
 #include "applets/stack/compose/project/up_options.h"
 
 /* Builds or pulls the chosen services' images as necessary, and puts the versions in the specs. */
-int images_prepare(struct project *p, const struct host *host, const struct up_options *o,
-		   struct errmsg *msg);
+[[nodiscard]] int images_prepare(struct project *p, const struct host *host,
+				 const struct up_options *o, struct errmsg *msg);
 /* Lets the manager sync its images, and the checkout if that is on its host. */
 void images_flush(struct project *p, const struct host *host);
 /* Sets d->image; to NULL if the manager's engine lacks it. */
-int images_inspect(struct project *p, struct declared_service *d, struct errmsg *msg);
+[[nodiscard]] int images_inspect(struct project *p, struct declared_service *d, struct errmsg *msg);
 /* Pulls it there first. quiet: without the layers' progress. */
-int images_pull(struct project *p, struct declared_service *d, int quiet, struct errmsg *msg);
+[[nodiscard]] int images_pull(struct project *p, struct declared_service *d, int quiet,
+			      struct errmsg *msg);
 #endif

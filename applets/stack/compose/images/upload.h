@@ -23,5 +23,5 @@ struct upload {
 void upload_init(struct upload *u);
 void upload_done(struct upload *u);
 /* A request's `upload`, with that struct as its context. */
-int upload_next(void *upload, struct buf *out, struct errmsg *msg);
+[[nodiscard]] int upload_next(void *upload, struct buf *out, struct errmsg *msg);
 #endif

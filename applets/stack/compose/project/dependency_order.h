@@ -40,9 +40,9 @@ void dependency_order_add(struct dependency_order *w, const struct service *s);
 int dependency_order_is_open(const struct dependency_order *w, const struct service *s);
 /* Sends the requests whose turn has come. Returns 1 when all are carried out, else 0 or an error:
  * a start has failed, a dependency has, or a task has waited for a node for a minute. */
-int dependency_order_step(struct dependency_order *w, struct errmsg *msg);
+[[nodiscard]] int dependency_order_step(struct dependency_order *w, struct errmsg *msg);
 /* Steps until the end. Ctrl-C gives ERR_UNAVAILABLE. */
-int dependency_order_finish(struct dependency_order *w, struct errmsg *msg);
+[[nodiscard]] int dependency_order_finish(struct dependency_order *w, struct errmsg *msg);
 /* Returns 1, with msg, if a chosen service has failed a condition that the service requires. entry:
  * of its start order. */
 int dependency_order_is_hopeless(const struct project *p, const struct service *s,

@@ -90,7 +90,7 @@ struct host {
 };
 
 /* Fills in *host, which must be zero. */
-int project_find_host(struct cli *cli, struct host *host, struct errmsg *msg);
+[[nodiscard]] int project_find_host(struct cli *cli, struct host *host, struct errmsg *msg);
 
 enum project_depth {
 	PROJECT_NAME, /* files are read only if nothing else names the project */
@@ -103,11 +103,12 @@ enum project_depth {
 
 /* Loads the project; for PROJECT_WHOLE, prints its warnings. named: keys of services whose profiles
  * are active. */
-int project_load(struct cli *cli, enum project_depth depth, const struct strings *named,
-		 struct project *p, struct errmsg *msg);
+[[nodiscard]] int project_load(struct cli *cli, enum project_depth depth,
+			       const struct strings *named, struct project *p, struct errmsg *msg);
 /* The same with `typed` of struct stack_source. */
-int project_load_typed(struct cli *cli, enum project_depth depth, const struct strings *named,
-		       struct slice typed, struct project *p, struct errmsg *msg);
+[[nodiscard]] int project_load_typed(struct cli *cli, enum project_depth depth,
+				     const struct strings *named, struct slice typed,
+				     struct project *p, struct errmsg *msg);
 /* Returns 1 if COMPOSE_REMOVE_ORPHANS or COMPOSE_IGNORE_ORPHANS is true. */
 int project_is_set(const struct project *p, const char *name);
 /* Returns 1 if the flag --remove-orphans says so, or without it the variable. */
@@ -117,11 +118,11 @@ int project_scales_down(const struct project *p);
 /* Returns the command's arguments. */
 struct strings project_arguments(const struct cli *cli);
 /* Chooses the services with these keys, or all without keys. */
-int project_choose(struct project *p, const struct strings *keys, int with_dependencies,
-		   struct errmsg *msg);
+[[nodiscard]] int project_choose(struct project *p, const struct strings *keys,
+				 int with_dependencies, struct errmsg *msg);
 /* Refuses a chosen service that lacks a file. with_claims, for a deploy: also a service with
  * another's port or name, and a project without services. */
-int project_check(const struct project *p, int with_claims, struct errmsg *msg);
+[[nodiscard]] int project_check(const struct project *p, int with_claims, struct errmsg *msg);
 /* Returns the service with this key, or NULL. */
 struct declared_service *project_find_key(const struct project *p, struct slice key);
 /* Returns 1 if the spec has this network: a service's by its name, a stored one by its id. */
@@ -130,13 +131,14 @@ int project_has_network(const struct service_spec *spec, const char *network);
 struct declared_service *project_find(const struct project *p, const char *name);
 /* Returns the stack of the chosen services, with what they use. It spares the others. */
 struct stack project_chosen_stack(const struct project *p);
-int project_read_swarm(struct project *p, struct errmsg *msg);
+[[nodiscard]] int project_read_swarm(struct project *p, struct errmsg *msg);
 /* The same, in one round trip with what the checks of `up` ask for next. */
-int project_read_for_up(struct project *p, struct errmsg *msg);
+[[nodiscard]] int project_read_for_up(struct project *p, struct errmsg *msg);
 /* The same for p->state as it is. */
-int project_take_state(struct project *p, struct errmsg *msg);
+[[nodiscard]] int project_take_state(struct project *p, struct errmsg *msg);
 /* Reads p->volumes: all that may concern the project, with those of its services or these names. */
-int project_read_volumes(struct project *p, const struct strings *names, struct errmsg *msg);
+[[nodiscard]] int project_read_volumes(struct project *p, const struct strings *names,
+				       struct errmsg *msg);
 /* Announces what `up` reads after its tasks run: the history, and the state for its prune. */
 void project_announce_review(const struct project *p, uint64_t revision);
 /* Returns 1 if the service's stored service has come from a checkout at this path. */
@@ -155,18 +157,18 @@ int project_lists_service(const struct list *services, const struct service *s);
 /* Returns a stored service's key in the file. */
 const char *project_key_of(const struct project *p, const struct service *s);
 /* Returns ERR_NOT_FOUND with a msg that names the nearest key, also for "shop_web". */
-int project_refuse_key(const struct project *p, const char *key, struct errmsg *msg);
+[[nodiscard]] int project_refuse_key(const struct project *p, const char *key, struct errmsg *msg);
 /* Gives the stored services with these keys, or all without keys. to: of const struct
  * service *. */
-int project_stored(const struct project *p, const struct strings *keys, struct list *to,
-		   struct errmsg *msg);
+[[nodiscard]] int project_stored(const struct project *p, const struct strings *keys,
+				 struct list *to, struct errmsg *msg);
 /* Loads the outline, reads the swarm, and gives the stored services with these keys; without keys,
  * the files' active services. to: as above. */
-int project_open(struct cli *cli, const struct strings *keys, struct project *p, struct list *to,
-		 struct errmsg *msg);
+[[nodiscard]] int project_open(struct cli *cli, const struct strings *keys, struct project *p,
+			       struct list *to, struct errmsg *msg);
 /* The same with orphans. It loads the files only for a key that the swarm lacks. */
-int project_open_lazily(struct cli *cli, const struct strings *keys, struct project *p,
-			struct list *to, struct errmsg *msg);
+[[nodiscard]] int project_open_lazily(struct cli *cli, const struct strings *keys,
+				      struct project *p, struct list *to, struct errmsg *msg);
 /* Prints a line of progress as Compose does, unless that is off: " Container p-web-1 Started". */
 void project_tell(const struct project *p, const char *kind, const char *name, const char *event);
 /* A staged task prepares to replace another one, or has failed to: it has never run. */
@@ -177,11 +179,12 @@ enum project_which {
 	TASKS_SERVING, /* the same, with the old task in place of each staged one */
 };
 /* Gives the stack's tasks (struct task) in a. */
-int project_tasks(const struct project *p, struct arena *a, enum project_which which,
-		  struct list *to, struct errmsg *msg);
+[[nodiscard]] int project_tasks(const struct project *p, struct arena *a, enum project_which which,
+				struct list *to, struct errmsg *msg);
 /* The same, but it may omit the tasks of other services than s, which may be NULL. */
-int project_tasks_of(const struct project *p, const struct service *s, struct arena *a,
-		     enum project_which which, struct list *to, struct errmsg *msg);
+[[nodiscard]] int project_tasks_of(const struct project *p, const struct service *s,
+				   struct arena *a, enum project_which which, struct list *to,
+				   struct errmsg *msg);
 /* Announces the request of project_tasks (lib/cli/prefetch.h). */
 void project_announce_tasks(const struct project *p, enum project_which which);
 /* Moves *t, at first NULL, to the service's next task among these. Returns 0 at the end. */

@@ -10,5 +10,5 @@
 /* Comes before the first change of a command that removes services, replicas or volumes. Under the
  * name docker-compose, it prints a remote address. 0; ERR_DENIED with msg if docker's variables or
  * its current context may lead to another host. */
-int removal_guard_check(struct cli *cli, struct errmsg *msg);
+[[nodiscard]] int removal_guard_check(struct cli *cli, struct errmsg *msg);
 #endif

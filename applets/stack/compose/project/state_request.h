@@ -15,5 +15,6 @@ struct state_request {
 /* Sends the action for the services with the ids in `rest`, in as few requests as the managers
  * take. Returns 0, or the error of cli_call with msg; earlier requests have then had their
  * effect. */
-int state_request_send(const struct state_request *w, struct strings rest, struct errmsg *msg);
+[[nodiscard]] int state_request_send(const struct state_request *w, struct strings rest,
+				     struct errmsg *msg);
 #endif

@@ -19,14 +19,14 @@ struct one_off_options {
 };
 
 /* Runs the command, and returns its exit status. */
-int compose_run_one_off(struct cli *cli);
+[[nodiscard]] int compose_run_one_off(struct cli *cli);
 /* Makes a service from deployed_load fit for `run`: gives it anonymous volumes of its own, and the
  * command's options. typed: as in struct stack_source. 0, or an error with msg; ERR_UNSUPPORTED: an
  * option needs the checkout. */
-int one_off_deployed_prepare(struct project *p, struct declared_service *d, struct slice typed,
-			     struct errmsg *msg);
+[[nodiscard]] int one_off_deployed_prepare(struct project *p, struct declared_service *d,
+					   struct slice typed, struct errmsg *msg);
 /* Creates the one-off service's service by `stack`, starts its task, and unless that is detached,
  * passes input, output and signals on until its end. */
-int one_off_task_follow(struct project *p, const struct declared_service *d,
-			const struct stack *stack);
+[[nodiscard]] int one_off_task_follow(struct project *p, const struct declared_service *d,
+				      const struct stack *stack);
 #endif

@@ -5,5 +5,5 @@
 
 /* Returns ERR_NOT_FOUND with msg if such a folder lacks a release's files that a chosen service
  * binds, and prints each of them; else 0. Call it before any bind is changed. */
-int fetched_backup_check(const struct project *p, struct errmsg *msg);
+[[nodiscard]] int fetched_backup_check(const struct project *p, struct errmsg *msg);
 #endif

@@ -4,10 +4,10 @@
 #include "applets/stack/compose/project/project.h"
 
 /* Returns 0, or ERR_INVALID with msg if the service has start_interval without start_period. */
-int healthchecks_check_periods(const struct project *p, const struct declared_service *d,
-			       struct errmsg *msg);
+[[nodiscard]] int healthchecks_check_periods(const struct project *p,
+					     const struct declared_service *d, struct errmsg *msg);
 /* For a service that others await with service_healthy, once its image is known. Returns 0, or
  * ERR_INVALID with msg if it has no health check. If all of them call it optional, only warns. */
-int healthchecks_require(const struct project *p, const struct declared_service *d, int is_optional,
-			 struct errmsg *msg);
+[[nodiscard]] int healthchecks_require(const struct project *p, const struct declared_service *d,
+				       int is_optional, struct errmsg *msg);
 #endif

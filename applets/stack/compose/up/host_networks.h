@@ -8,5 +8,6 @@
 
 /* Finds the external networks that are local networks of nodes, and sets each service's lan_needs.
  * Changes nothing outside of p. */
-int host_networks_prepare(struct project *p, const struct host *host, struct errmsg *msg);
+[[nodiscard]] int host_networks_prepare(struct project *p, const struct host *host,
+					struct errmsg *msg);
 #endif

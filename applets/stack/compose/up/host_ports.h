@@ -6,7 +6,7 @@
 /* Before the deploy: returns 1 if a program of the host has a port that is new to the project. */
 int host_ports_has_busy(const struct project *p, const struct host *host);
 /* After it: fails if the host does not serve a chosen service's port. Returns an exit status. */
-int host_ports_check(const struct project *p, const struct host *host, int was_busy);
+[[nodiscard]] int host_ports_check(const struct project *p, const struct host *host, int was_busy);
 /* Announces its first read (lib/cli/prefetch.h). */
 void host_ports_announce(const struct project *p);
 #endif

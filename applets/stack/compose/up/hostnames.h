@@ -8,5 +8,6 @@
 
 /* Lets the chosen services with data keep the host names that the engine gave to Compose's
  * containers, or to tasks that did not restart in place. */
-int hostnames_inherit(struct project *p, const struct json *containers, struct errmsg *msg);
+[[nodiscard]] int hostnames_inherit(struct project *p, const struct json *containers,
+				    struct errmsg *msg);
 #endif

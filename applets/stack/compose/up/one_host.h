@@ -11,13 +11,13 @@ void one_host_warn_of_eth0(const struct project *p);
 /* Warns of routes whose port a chosen service newly publishes, and asks the user, except in a dry
  * run. Returns 0, or an error with msg, also without a yes. one_off: the service of `run`, or NULL.
  * routes: for struct stack_deploy. */
-int one_host_confirm_routes(const struct project *p, const struct up_options *o,
-			    const struct declared_service *one_off, const char **routes,
-			    struct errmsg *msg);
+[[nodiscard]] int one_host_confirm_routes(const struct project *p, const struct up_options *o,
+					  const struct declared_service *one_off,
+					  const char **routes, struct errmsg *msg);
 /* Once the tasks have their nodes: warns of services that a Traefik does not see. */
 void one_host_warn_of_traefik(const struct project *p, const struct host *host);
 /* ERR_LIMIT: the nodes lack room for the new services' reservations, which Compose does not sum.
  * In doubt, it only warns. */
-int one_host_check_reservations(const struct project *p, const struct host *host,
-				struct errmsg *msg);
+[[nodiscard]] int one_host_check_reservations(const struct project *p, const struct host *host,
+					      struct errmsg *msg);
 #endif

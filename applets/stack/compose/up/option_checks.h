@@ -4,8 +4,9 @@
 #include "applets/stack/compose/up/up.h"
 
 /* Returns why the options do not go together, or NULL. */
-const char *option_checks_find_conflict(const struct up_options *o, const struct strings *keys);
+[[nodiscard]] const char *option_checks_find_conflict(const struct up_options *o,
+						      const struct strings *keys);
 /* Gives the chosen services the replicas of u->o.scales, and checks the name in --exit-code-from.
  * 0, or an error with u->msg. */
-int option_checks_apply_scales(struct up *u);
+[[nodiscard]] int option_checks_apply_scales(struct up *u);
 #endif

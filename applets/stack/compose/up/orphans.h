@@ -7,5 +7,5 @@
 int orphans_exist(const struct project *p);
 /* Warns of both kinds; or, with `removes`, removes those of `run`: the deploy prunes the others.
  * Returns an exit status. */
-int orphans_remove_or_warn(struct up *u, int removes);
+[[nodiscard]] int orphans_remove_or_warn(struct up *u, int removes);
 #endif

@@ -10,8 +10,8 @@
 
 /* Changes the services' ports. Refuses a limit that the swarm cannot keep. engines: the networks of
  * the manager's engine, or NULL. 0 or an error with msg. */
-int port_limits_apply(const struct project *p, const struct host *host, const struct json *engines,
-		      struct errmsg *msg);
+[[nodiscard]] int port_limits_apply(const struct project *p, const struct host *host,
+				    const struct json *engines, struct errmsg *msg);
 /* Names the ports that the deploy of the chosen services closes. Comes after all checks. */
 void port_limits_tell(const struct project *p);
 #endif

@@ -14,14 +14,14 @@
 #include "applets/stack/compose/up/up.h"
 
 /* Reads u->before, and decides for each chosen service that the swarm has. */
-int recreation_choose(struct up *u, const struct strings *keys);
+[[nodiscard]] int recreation_choose(struct up *u, const struct strings *keys);
 /* Lets the services restart in place, and chooses those that begin stopped. */
-int recreation_choose_stopped(struct up *u);
+[[nodiscard]] int recreation_choose_stopped(struct up *u);
 /* Once the services have their hashes: runs a job again that a changed service waits for. */
 void recreation_rerun_awaited(struct up *u);
 /* Returns the services that must stop before the deploy, for dependency_order_finish. */
 struct dependency_order recreation_list_stops(struct up *u);
 /* After the deploy: reads the swarm again, scales the services that have skipped the deploy, and
  * sets u->starts. */
-int recreation_choose_starts(struct up *u);
+[[nodiscard]] int recreation_choose_starts(struct up *u);
 #endif

@@ -8,6 +8,6 @@
 
 /* Returns ERR_IN_USE if the project still runs under a former name, on data that a chosen service
  * would write to. created: the folders that this `up` makes. */
-int renamed_project_check(const struct release_plan *r, const struct strings *created,
-			  struct errmsg *msg);
+[[nodiscard]] int renamed_project_check(const struct release_plan *r, const struct strings *created,
+					struct errmsg *msg);
 #endif

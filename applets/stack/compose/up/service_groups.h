@@ -9,7 +9,7 @@ void service_groups_scale(struct project *p, const struct declared_service *d);
 /* After project_read_swarm: replaces the names of other projects' containers in the chosen
  * services' labels by the names of their services. ERR_NOT_FOUND with msg: the swarm has no such
  * service. */
-int service_groups_find_outside(struct project *p, struct errmsg *msg);
+[[nodiscard]] int service_groups_find_outside(struct project *p, struct errmsg *msg);
 /* Returns 1 if the service gets a mount at this absolute path through `volumes_from`. */
 int service_groups_inherits(const struct project *p, const struct declared_service *d,
 			    const char *target);

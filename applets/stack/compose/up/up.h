@@ -48,21 +48,22 @@ static inline bool up_is_detached(const struct up *u)
 }
 
 /* Chooses the services and checks them. Changes nothing. 0, or an error with u->msg. */
-int up_check(struct up *u, const struct strings *keys);
+[[nodiscard]] int up_check(struct up *u, const struct strings *keys);
 /* The same for a dry project, which also gives the services the labels of a deploy. */
-int up_preview(struct up *u, const struct strings *keys);
+[[nodiscard]] int up_preview(struct up *u, const struct strings *keys);
 
 /* Prepares the release, and deploys it. Like up_wait and foreground_run, it prints its errors, and
  * returns an exit status. */
-int up_deploy(struct up *u);
+[[nodiscard]] int up_deploy(struct up *u);
 /* If the deploy has changed nothing, announces all reads of up_wait and of the rest of `up`. */
 void up_announce_wait(const struct up *u);
 /* Starts what rests, and waits for the services. */
-int up_wait(struct up *u);
+[[nodiscard]] int up_wait(struct up *u);
 /* In place of that, shows the logs until the named services end, or stops them after Ctrl-C. */
-int foreground_run(struct up *u);
+[[nodiscard]] int foreground_run(struct up *u);
 /* Runs a whole `up` with other options and arguments. Returns the exit status. */
-int up_services(struct cli *cli, const struct up_options *o, const struct strings *keys);
+[[nodiscard]] int up_services(struct cli *cli, const struct up_options *o,
+			      const struct strings *keys);
 /* Returns 1 if another chosen service needs more of this one than its start. suffix: ":completed",
  * or "" for its health. */
 int up_is_awaited(const struct up *u, const struct declared_service *d, const char *suffix);

@@ -79,7 +79,7 @@ void small_swarm_end(void);
 /* Returns a swarm without a task. It lives in a, like all that its moves add. */
 struct small_swarm small_swarm_new(struct arena *a, int is_copied, int mounts);
 /* Returns 0 if the move is not possible now, or refused; then w must not be used. */
-int small_swarm_play(struct small_swarm *w, struct arena *a, struct small_move move);
+[[nodiscard]] int small_swarm_play(struct small_swarm *w, struct arena *a, struct small_move move);
 /* Must come before the arena of the last move is reset; w is an earlier swarm. */
 void small_swarm_return(const struct small_swarm *w);
 /* Returns a number that is equal for swarms which differ only in times, generations and names. */

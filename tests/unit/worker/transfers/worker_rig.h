@@ -60,9 +60,9 @@ void rig_free(struct rig *r);
 /* Returns the newest job of that action that has not ended, or NULL. */
 struct rig_job *rig_open_job(struct rig *r, int action, int measures);
 /* Returns 0 if there is no job. text: the items of a list, or why it has failed. */
-int rig_end_job(struct rig *r, struct rig_job *job, int err, const char *text);
-int rig_end_list(struct rig *r, const char *items);
-int rig_end_transfer(struct rig *r, int action, int err);
+[[nodiscard]] int rig_end_job(struct rig *r, struct rig_job *job, int err, const char *text);
+[[nodiscard]] int rig_end_list(struct rig *r, const char *items);
+[[nodiscard]] int rig_end_transfer(struct rig *r, int action, int err);
 struct task *rig_add_task(struct rig *r, const char *service, const char *volume);
 /* task_id: NULL for a transfer of the volume itself. */
 struct transfer_message *rig_add_transfer(struct rig *r, int action, const char *task_id,
