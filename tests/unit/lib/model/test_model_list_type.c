@@ -51,7 +51,7 @@ static void exit_as_asserted(int)
 static void expect_assertion(void (*access)(struct arena *a), const char *expected)
 {
 	char text[1024] = "";
-	int ends[2];
+	int ends[2] = { -1, -1 };
 	int status = 0;
 
 	CHECK(fflush(nullptr) == 0 && pipe(ends) == 0);
