@@ -114,7 +114,7 @@ static const char *skip_qualifiers(const char *at)
 
 static bool is_same_type_name(const char *a, const char *b)
 {
-	if (strcmp(a, b) == 0)
+	if (a == b || strcmp(a, b) == 0)
 		return true;
 	for (;;) {
 		a = skip_qualifiers(a);

@@ -40,6 +40,8 @@ void list_type_declare(const void *list, const struct table *table)
 {
 	struct array_access access = begin_list_access(list);
 
+	if (!access.count) /* most lists are empty */
+		return;
 	access.type = find_table_type(table);
 	access.size = table->size;
 	access.is_declared = true;
