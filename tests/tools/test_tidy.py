@@ -237,7 +237,8 @@ class Tidy(unittest.TestCase):
         self.write(name, header("X", line * 40))
         self.assertEqual(self.tidy().returncode, 0)
         self.assert_refused(name, header("X", line * 41), "wiring")
-        self.assert_refused(name, header("X", line.replace("int a", "int a, " * 6 + "int b")), "params")
+        seven = line.replace("int a", "int a, " * 6 + "int b")
+        self.assert_refused(name, header("X", seven), "params")
 
     def test_a_static_name_has_two_words_and_may_be_in_several_files(self):
         for name in ("applets/lb/one.c", "applets/lb/two.c"):

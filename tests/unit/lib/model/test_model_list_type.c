@@ -53,9 +53,7 @@ static void expect_assertion(void (*access)(struct arena *a), const char *expect
 	char text[1024] = "";
 	int ends[2] = { -1, -1 };
 	int status = 0;
-
-	CHECK(fflush(nullptr) == 0 && pipe(ends) == 0);
-	const pid_t pid = fork();
+	const pid_t pid = fflush(nullptr) == 0 && pipe(ends) == 0 ? fork() : -1;
 
 	if (pid == 0) {
 		struct arena a = {};
