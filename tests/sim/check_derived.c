@@ -54,6 +54,8 @@ static bool are_equal_claimants(const struct claimant *a, const struct claimant 
 	       strings_equal(&a->routes.notes, &b->routes.notes) &&
 	       strings_equal(&a->routes.own_notes, &b->routes.own_notes) &&
 	       strings_equal(&a->routes.inherited, &b->routes.inherited) &&
+	       strings_equal(&a->inherited, &b->inherited) &&
+	       strings_equal(&a->lacking, &b->lacking) &&
 	       are_equal_texts(a->routes.refusal.text, b->routes.refusal.text) &&
 	       are_equal_texts(a->routes.unguarded, b->routes.unguarded) &&
 	       are_equal_texts(a->routes.shadowed, b->routes.shadowed) &&

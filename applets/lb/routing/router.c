@@ -8,6 +8,7 @@
 #include "applets/lb/routing/auth_servers.h"
 #include "applets/lib/routes/defaults.h"
 #include "applets/lib/routes/labelled.h"
+#include "applets/lib/routes/restrictions.h"
 #include "base/mem.h"
 
 struct host_entry {
@@ -600,30 +601,15 @@ static int has_all_lines(const struct strings *own, const struct strings *wanted
 	return 1;
 }
 
-static int is_within_limit(struct option_number own, struct option_number wanted)
-{
-	return !wanted.given || (own.given && own.value <= wanted.value);
-}
-
 /* Returns 1 if a pool has the protection and the limits of another. */
 static int has_guards_of(const struct lb_pool *p, const struct lb_pool *other)
 {
-	const struct lb_settings *own = &p->route->set, *wanted = &other->route->set;
-
-	if (!has_all_lines(&own->rate_limit, &wanted->rate_limit) ||
-	    !is_within_limit(own->client_rate, wanted->client_rate) ||
-	    !is_within_limit(own->body_limit, wanted->body_limit))
+	if (!restrictions_are_kept(&p->route->set, &other->route->set, RESTRICTION_LIMITS))
 		return 0;
 	if (!p->guard || !other->guard)
 		return !other->guard;
-	own = &p->guard->route->set;
-	wanted = &other->guard->route->set;
-	return (!wanted->allow.count || strings_equal(&own->allow, &wanted->allow)) &&
-	       (!wanted->forward_auth ||
-		slice_is(slice_of(own->forward_auth), wanted->forward_auth)) &&
-	       (!(wanted->basic_auth.count + wanted->basic_auth_users.count) ||
-		(strings_equal(&own->basic_auth, &wanted->basic_auth) &&
-		 strings_equal(&own->basic_auth_users, &wanted->basic_auth_users)));
+	return restrictions_are_kept(&p->guard->route->set, &other->guard->route->set,
+				     RESTRICTION_PROTECTS);
 }
 
 static int have_common_service(const struct lb_pool *a, const struct lb_pool *b)

@@ -594,6 +594,7 @@ static const struct field service_fields[] = {
 	ROW(service, may_reverse_copies, "ReverseCopies", FIELD_BOOL,
 	    OMIT | FIELD_INTERNAL),
 	ROW(service, is_confined, "Confined", FIELD_BOOL, OMIT | FIELD_INTERNAL),
+	ROW(service, inherits_guards, "InheritsGuards", FIELD_BOOL, SINCE(8) | FIELD_INTERNAL),
 	ROW(service, replaces_spec, "ReplacesSpec", FIELD_BOOL, OMIT | FIELD_INTERNAL),
 	{ 0 },
 };

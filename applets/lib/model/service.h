@@ -402,6 +402,9 @@ struct service {
 	/* internal: a deploy has put it under the limits of its internal networks and of the
 	 * hosts' firewalls (applets/manager/pass/confinement.h) */
 	int is_confined;
+	/* internal: a deploy has let its routes inherit from other services' routes, and the value
+	 * "off" drop that (lib/routes/inheritance.h) */
+	int inherits_guards;
 	/* internal, only in a transaction: the stored spec becomes the previous spec, so the log
 	 * entry does not contain it again */
 	int replaces_spec;

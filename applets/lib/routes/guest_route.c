@@ -1,14 +1,9 @@
 /* Implements guest_route.h. */
 #include "applets/lib/routes/guest_route.h"
+#include "applets/lib/routes/restrictions.h"
 #include "http/parse.h"
 
-#define PROTECTING "allow,basic-auth,forward-auth"
-#define GUARDING   PROTECTING ",client-rate,body-limit,hsts,cors"
-#define BINDING	   GUARDING ",redirect,redirect-scheme"
-#define ADDING	   "rate-limit,response-header" /* the owner's lines follow the guest's */
-#define AUTHORITY  "acme-url,acme-eab,acme-profile"
-/* These concern the whole port, or would get past the guards. */
-#define OWNERS_ALONE "trust,accept-proxy,client-limit,header-timeout,http2"
+#define AUTHORITY "acme-url,acme-eab,acme-profile"
 #define OWN_IN_POOL \
 	"name,mode,host,port,weight,backup,backend-protocol,backend-ca,backend-name," \
 	"backend-verify,request-header,request-header-secret," ROUTE_GUEST "," ROUTE_ASKER
@@ -111,12 +106,23 @@ const char *guest_route_without_host(struct arena *a, const struct lb_route *rou
 /* Returns the name of the settings that go together with this one. */
 static struct slice family_of_key(struct slice key)
 {
-	static const char *const families[] = { "basic-auth", "forward-auth", "cors", "acme" };
+	const struct restriction *r = restrictions_find(key);
 
-	for (size_t i = 0; i < sizeof(families) / sizeof(*families); i++)
-		if (slice_has_prefix(key, families[i]))
-			return slice_of(families[i]);
-	return key;
+	if (r)
+		return slice_of(r->name);
+	return slice_has_prefix(key, "acme") ? SLICE("acme") : key;
+}
+
+static bool is_family_of(const char *family, unsigned traits)
+{
+	return restrictions_has_trait(slice_of(family), traits);
+}
+
+/* Returns true for a restriction that applies to each request of a route, at any port. */
+static bool is_for_each_request(const char *family)
+{
+	return is_family_of(family, RESTRICTION_GUARDS | RESTRICTION_FOR_BROWSERS) &&
+	       !is_family_of(family, RESTRICTION_OF_PORT);
 }
 
 /* Returns a route's lines, each under the name of its family. */
@@ -156,8 +162,7 @@ int guest_route_lacks_guards(struct arena *a, const struct lb_route *guest,
 	    !guest->set.listen_tls.count)
 		return 0;
 	for (const struct label *l = owners.items; l < owners.items + owners.count; l++)
-		lacks |= http_list_has(SLICE(GUARDING "," ADDING), l->key) &&
-			 !has_route_line(&own, l->value);
+		lacks |= is_for_each_request(l->key) && !has_route_line(&own, l->value);
 	return lacks || (owner->rules.protection &&
 			 (!slice_is(slice_of(guest->rules.protection), owner->rules.protection) ||
 			  !strings_equal(&guest->set.trust, &owner->set.trust)));
@@ -174,17 +179,6 @@ const char *guest_route_adapt_orders(struct arena *a, const struct lb_route *gue
 	    strcmp(owners, select_route_lines(a, guest, keys, 1)) == 0)
 		return NULL;
 	return arena_printf(a, "%s%s", select_route_lines(a, guest, keys, 0), owners);
-}
-
-/* The guest may have its lower limit from another of the owner's routes. */
-static int has_lower_limit(const char *key, const struct lb_settings *guest,
-			   const struct lb_settings *owner)
-{
-	if (strcmp(key, "body-limit") == 0)
-		return guest->body_limit.value > 0 &&
-		       guest->body_limit.value < owner->body_limit.value;
-	return strcmp(key, "client-rate") == 0 && guest->client_rate.value > 0 &&
-	       guest->client_rate.value < owner->client_rate.value;
 }
 
 /* Clients must not send the guest what the owner sets or removes. lb sees to X-Forwarded-*. */
@@ -211,10 +205,16 @@ static int needs_owners_certificate(const struct lb_settings *guest,
 
 static int is_owners_setting(const char *family, const struct labels *owners, int with_tls)
 {
-	return http_list_has(SLICE(OWNERS_ALONE), family) ||
-	       (with_tls && http_list_has(SLICE("certificate,acme"), family)) ||
-	       (http_list_has(SLICE(BINDING), family) &&
-		has_route_line(owners, strcmp(family, "redirect") == 0 ? "certificate" : family));
+	if (is_family_of(family, RESTRICTION_OF_PORT))
+		return 1;
+	if (http_list_has(SLICE("certificate,acme"), family))
+		return with_tls;
+	if (strcmp(family, "redirect") == 0)
+		return has_route_line(owners, "certificate");
+	if (is_family_of(family, RESTRICTION_ADDS_UP))
+		return 0;
+	return (is_for_each_request(family) || strcmp(family, "redirect-scheme") == 0) &&
+	       has_route_line(owners, family);
 }
 
 /* A guest while it is fitted to its owner. */
@@ -231,7 +231,7 @@ static bool is_imposed(const struct adaptation *d, const char *family)
 	if (!is_owners_setting(family, &d->owners, d->with_tls))
 		return false;
 	/* A guest may be stricter than the owner. */
-	return !has_lower_limit(family, &d->guest->set, &d->owner->set);
+	return !restrictions_is_lower(slice_of(family), &d->guest->set, &d->owner->set);
 }
 
 enum guest_line {
@@ -245,7 +245,7 @@ static enum guest_line classify_guest_line(const struct adaptation *d, const str
 	if (is_imposed(d, l->key))
 		return GUEST_LINE_YIELDS;
 	/* Such lines add up, so one of both routes must not count twice. */
-	if (http_list_has(SLICE(ADDING), l->key) && has_route_line(&d->owners, l->value))
+	if (is_family_of(l->key, RESTRICTION_ADDS_UP) && has_route_line(&d->owners, l->value))
 		return GUEST_LINE_YIELDS;
 	if (d->is_pooled && !http_list_has(SLICE(OWN_IN_POOL), l->key))
 		return GUEST_LINE_IS_IDLE;
@@ -267,7 +267,7 @@ static bool write_guests_lines(struct arena *a, const struct adaptation *d, stru
 		/* A line that the owner has, too, is not lost. */
 		if (fate == GUEST_LINE_APPLIES || has_route_line(&d->owners, l->value))
 			continue;
-		if (http_list_has(SLICE(PROTECTING), l->key))
+		if (is_family_of(l->key, RESTRICTION_PROTECTS))
 			is_protected = false;
 		if (!strings_have(lost, l->key))
 			*lost = strings_with(a, lost, l->key);
@@ -277,7 +277,7 @@ static bool write_guests_lines(struct arena *a, const struct adaptation *d, stru
 
 static bool is_lent_to_guest(const struct adaptation *d, const char *family)
 {
-	if (is_imposed(d, family) || http_list_has(SLICE(ADDING), family))
+	if (is_imposed(d, family) || is_family_of(family, RESTRICTION_ADDS_UP))
 		return true;
 	/* The owner's certificate comes with its port, unless the guest names one. */
 	return d->with_tls && strcmp(family, "listen-tls") == 0 && !has_route_line(&d->own, family);
@@ -290,7 +290,7 @@ static bool write_owners_lines(const struct adaptation *d, struct buf *text)
 	bool is_protected = true;
 
 	for (const struct label *l = d->owners.items; l < d->owners.items + d->owners.count; l++) {
-		if (http_list_has(SLICE(PROTECTING), l->key) && has_route_line(&d->own, l->key) &&
+		if (is_family_of(l->key, RESTRICTION_PROTECTS) && has_route_line(&d->own, l->key) &&
 		    !has_route_line(&d->own, l->value))
 			is_protected = false;
 		if (is_lent_to_guest(d, l->key))
@@ -322,26 +322,7 @@ const char *guest_route_adapt(struct arena *a, const struct lb_route *guest,
 	return result;
 }
 
-/* ---- within one service ---- */
-
-const char *guest_route_family_to_drop(struct arena *a, const char *key)
-{
-	static const char keys[] =
-		"allow,basic-auth,basic-auth-users,forward-auth,client-rate,body-limit,hsts,"
-		"cors-origin,cors-origin-regex,redirect-scheme,certificate,request-header," ADDING
-		",trust,accept-proxy,client-limit,header-timeout";
-
-	return http_list_has(SLICE(keys), key) ? arena_str(a, family_of_key(slice_of(key))) : NULL;
-}
-
-int guest_route_can_lend(struct arena *a, const struct lb_route *owner, const char *family)
-{
-	const struct labels lines = list_route_lines(a, owner);
-
-	if (strcmp(family, "request-header") == 0 && owner->set.request_header_secret.count)
-		return 1;
-	return has_route_line(&lines, family);
-}
+/* ---- heirs ---- */
 
 /* One owner's settings on their way to an heir. */
 struct inheritance {
@@ -353,33 +334,40 @@ struct inheritance {
 	struct buf before, after; /* around the heir's text, as a later line overrides */
 };
 
+static bool is_wanted_family(const struct inheritance *b, const char *family)
+{
+	if (b->heir->only && !is_family_of(family, b->heir->only))
+		return false;
+	return !http_list_has(slice_of(b->heir->dropped), family);
+}
+
 static int takes_owners_tls(const struct inheritance *b)
 {
 	const struct lb_route *route = b->heir->route;
 
 	if (!b->owner->set.certificate.count || route->set.certificate.count)
 		return 0;
-	if (strings_have(&b->heir->dropped, "certificate"))
+	if (!is_wanted_family(b, "certificate"))
 		return 0;
 	return guest_route_shares_port(route, b->owner) || !has_route_line(&b->own, "listen");
 }
 
 static int is_inherited_family(const struct inheritance *b, const char *family)
 {
-	if (strings_have(&b->heir->dropped, family))
+	if (!is_wanted_family(b, family))
 		return 0;
 	/* Such a route can apply none of them, but only the lack of protection ends it. */
 	if (b->heir->own->set.passthrough > 0)
-		return http_list_has(SLICE(PROTECTING), family);
+		return is_family_of(family, RESTRICTION_PROTECTS);
 	if (strcmp(family, "response-header") == 0)
 		return 1;
 	if (has_route_line(&b->own, family))
 		return 0;
 	if (http_list_has(SLICE("certificate,acme,listen-tls,redirect"), family))
 		return b->with_tls;
-	if (http_list_has(SLICE(OWNERS_ALONE ",redirect-scheme"), family))
+	if (is_family_of(family, RESTRICTION_OF_PORT) || strcmp(family, "redirect-scheme") == 0)
 		return b->with_tls || guest_route_shares_port(b->heir->route, b->owner);
-	return http_list_has(SLICE(GUARDING "," ADDING), family);
+	return is_for_each_request(family);
 }
 
 static int has_whole_family(const struct labels *lines, const struct labels *of, const char *family)
@@ -401,14 +389,14 @@ static int inherit_line(struct inheritance *b, const struct label *l)
 {
 	const int has_family = has_route_line(&b->has, l->key);
 
-	if (has_family && http_list_has(SLICE(PROTECTING), l->key))
+	if (has_family && is_family_of(l->key, RESTRICTION_PROTECTS))
 		return has_whole_family(&b->has, &b->owners, l->key) &&
 		       has_whole_family(&b->owners, &b->has, l->key);
 	if (has_route_line(&b->has, l->value))
 		return 1;
-	if (has_lower_limit(l->key, &b->owner->set, &b->heir->route->set))
+	if (restrictions_is_lower(slice_of(l->key), &b->owner->set, &b->heir->route->set))
 		buf_printf(&b->after, "%s\n", l->value);
-	else if (!has_family || http_list_has(SLICE(ADDING), l->key))
+	else if (!has_family || is_family_of(l->key, RESTRICTION_ADDS_UP))
 		buf_printf(&b->before, "%s\n", l->value);
 	else
 		return 1;
@@ -431,7 +419,7 @@ static void inherit_header_removals(struct inheritance *b, const struct strings 
 	const struct lb_settings *set = &b->heir->route->set;
 	const size_t len = b->before.len;
 
-	if (set->passthrough > 0 || strings_have(&b->heir->dropped, "request-header"))
+	if (set->passthrough > 0 || !is_wanted_family(b, "request-header"))
 		return;
 	for (uint32_t i = 0; i < lines->count; i++)
 		if (!has_header_line(&set->request_header, lines->items[i]) &&

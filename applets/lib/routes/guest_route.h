@@ -9,9 +9,8 @@
  * keeps its own request headers. With other conditions, it gets the owner's guards, TLS and rules
  * for browsers.
  *
- * Within one service, a route *inherits* from an owner instead (inherited_guards.h decides), and is
- * called its heir. One author has written both routes, so the heir keeps its own settings, and may
- * drop the owner's.
+ * Beyond that, any route *inherits* from the route whose requests it takes (inheritance.h decides),
+ * and is called its heir. An heir keeps its own settings.
  *
  * docs/reference/load-balancer.md has the rules that users see.
  */
@@ -22,7 +21,8 @@
 struct inheriting_route {
 	const struct lb_route *own; /* as its labels make it */
 	const struct lb_route *route; /* with what other owners have lent it */
-	struct strings dropped; /* of guest_route_family_to_drop */
+	const char *dropped; /* names of restrictions (restrictions.h), with commas; or NULL */
+	unsigned only; /* 0, or it takes only the restrictions with one of these traits */
 	struct strings inherited; /* guest_route_inherit adds the names of settings */
 };
 
@@ -50,11 +50,6 @@ const char *guest_route_without_host(struct arena *a, const struct lb_route *rou
  * effect to *lost. NULL: one of the two would lose its protection. */
 const char *guest_route_adapt(struct arena *a, const struct lb_route *guest,
 			      const struct lb_route *owner, struct strings *lost);
-/* Returns the name of the settings that an heir drops by an empty value for this key, in a; NULL if
- * the key must have a value. */
-const char *guest_route_family_to_drop(struct arena *a, const char *key);
-/* Returns 1 if the owner has settings of that name. */
-int guest_route_can_lend(struct arena *a, const struct lb_route *owner, const char *family);
 /* Returns the text of heir->route with the owner's settings, in a; route_parse may refuse it. NULL:
  * another owner has lent it different protection of the same kind. */
 const char *guest_route_inherit(struct arena *a, struct inheriting_route *heir,

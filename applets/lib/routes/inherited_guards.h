@@ -1,25 +1,30 @@
-/* inherited_guards.h - which of a service's own HTTP routes inherit the guards of which. Pure.
+/* inherited_guards.h - the labels that drop a restriction, and the inheritance within one service.
+ * Pure.
  *
- * A route must not open what another route of its service protects. So it is that route's heir
- * (guest_route.h) if it can win some of that route's requests, whatever the two are named. The
- * first route also lends its guards to the same paths at other ports and further hosts. Where
- * owners are nested, the nearest one counts, as it has inherited or dropped the guards of the
- * others.
+ * A label with the value "off" drops what its route would inherit (inheritance.h). Up to 0.8, an
+ * empty value did that. The API now refuses such a label, but a stored one keeps its meaning.
  *
- * Traefik's routers neither inherit nor lend here: see label_join.h.
+ * Traefik's routers of the same service neither inherit nor lend here: see label_join.h.
  * docs/reference/load-balancer.md has the rules that users see.
  */
 #ifndef SB_APPLETS_LIB_ROUTES_INHERITED_GUARDS_H
 #define SB_APPLETS_LIB_ROUTES_INHERITED_GUARDS_H
 #include "applets/lib/routes/label_join.h"
 
-/* Returns 1 if a route's label is empty, and so drops a guard. */
-int inherited_guards_is_drop(struct arena *a, const struct label *l);
-/* Checks j->drops against these routes. ERR_INVALID with msg: a label has nothing to drop. Such a
- * label mostly comes from a variable that is not set, and was meant to protect the route. */
+/* Returns true if a route's label drops a restriction. knows_off: false for a service that 0.8 has
+ * deployed, in which "off" may be a secret's name. */
+bool inherited_guards_is_drop(const struct label *l, bool knows_off);
+/* Returns true for a route's label without a value. */
+bool inherited_guards_is_empty(const struct label *l);
+/* Returns a sentence that refuses such a label, in a. */
+const char *inherited_guards_explain_empty(struct arena *a, const struct label *l);
+/* Returns a sentence about an empty label that drops a restriction in a stored spec, in a; or NULL. */
+const char *inherited_guards_find_empty(struct arena *a, const struct service_spec *spec);
+/* Checks j->drops against these routes. ERR_INVALID with msg: a label belongs to none of them, or
+ * it is empty, and the service has no such restriction. */
 [[nodiscard]] int inherited_guards_check_drops(const struct label_join *j,
 					       const struct strings *texts, struct errmsg *msg);
-/* Gives the routes in j->out what they inherit, and names that in j->out->inherited. Closes a
- * route that cannot have all its protection. */
+/* Gives the routes in j->out what they inherit from each other, and fills in its members
+ * `inherited`, `written` and `dropped`. Closes a route that cannot have all its protection. */
 void inherited_guards_apply(const struct label_join *j);
 #endif

@@ -2,7 +2,7 @@
  * users or networks would weaken it. */
 #include "applets/lib/routes/label_join.h"
 #include <strings.h>
-#include "applets/lib/routes/route.h"
+#include "applets/lib/routes/restrictions.h"
 #include "applets/lib/routes/traefik/labels.h"
 #include "applets/lib/routes/traefik/rule.h"
 #include "http/parse.h"
@@ -13,20 +13,15 @@
 /* Returns the setting that this one belongs to. */
 static struct slice family_of_setting(struct slice key)
 {
-	if (slice_has_prefix(key, "basic-auth"))
-		return SLICE("basic-auth");
-	return slice_has_prefix(key, "forward-auth") ? SLICE("forward-auth") : key;
+	const struct restriction *r = restrictions_find(key);
+
+	return r && r->traits & RESTRICTION_PROTECTS ? slice_of(r->name) : key;
 }
 
 static int is_guard_setting(struct slice key, struct slice value)
 {
-	static const char *const guards[] = { "allow",	    "basic-auth",  "forward-auth",
-					      "rate-limit", "client-rate", "client-limit",
-					      "body-limit" };
-
-	for (size_t i = 0; i < sizeof(guards) / sizeof(*guards); i++)
-		if (slice_is(family_of_setting(key), guards[i]))
-			return 1;
+	if (restrictions_has_trait(key, RESTRICTION_GUARDS))
+		return 1;
 	return slice_is(key, "when") &&
 	       (slice_has_prefix(value, "!") || slice_has_prefix(value, "client"));
 }
@@ -112,9 +107,10 @@ static int has_text_guard(const char *text)
 
 static int has_text_protection(const char *text)
 {
-	return find_text_setting(text, "allow").data ||
-	       find_text_setting(text, "basic-auth").data ||
-	       find_text_setting(text, "forward-auth").data;
+	for (const struct restriction *r = restrictions_table; r->name; r++)
+		if (r->traits & RESTRICTION_PROTECTS && find_text_setting(text, r->name).data)
+			return 1;
+	return 0;
 }
 
 static int is_router_text(const char *text)

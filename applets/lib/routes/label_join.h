@@ -24,8 +24,7 @@ struct label_join {
 	const struct service_spec *spec;
 	struct labels all; /* with the groups of both places */
 	struct labels read; /* those that have made the routes; `all` if is_joined */
-	struct labels
-		drops; /* the empty labels of inherited_guards.h, which `all` and `read` omit */
+	struct labels drops; /* see inherited_guards.h; `all` and `read` omit these */
 	int is_joined;
 	int has_closed_routers; /* lb refuses Traefik's routers, and they may have guards */
 	struct labelled *out;

@@ -94,25 +94,28 @@ static struct labels gather_route_labels(struct arena *a, const struct service_s
 }
 
 /* Returns the labels that drop a guard, or else all others. */
-static struct labels select_drops(struct arena *a, struct labels all, int are_wanted)
+static struct labels select_drops(struct arena *a, struct labels all, bool knows_off,
+				  bool are_wanted)
 {
 	struct labels chosen = { arena_array(a, all.count + 1, sizeof(*all.items)), 0 };
 
 	for (uint32_t i = 0; i < all.count; i++)
-		if (inherited_guards_is_drop(a, &all.items[i]) == are_wanted)
+		if (inherited_guards_is_drop(&all.items[i], knows_off) == are_wanted)
 			chosen.items[chosen.count++] = all.items[i];
 	return chosen;
 }
 
 static struct label_join begin_joining(struct arena *a, const struct service_spec *spec,
-				    const struct traefik_shared *shared, int is_joined)
+				    const struct traefik_shared *shared, int is_joined,
+				    bool knows_off)
 {
 	const struct labels all = gather_route_labels(a, spec, shared, 1);
 	const struct labels read = gather_route_labels(a, spec, shared, is_joined);
 
 	return (struct label_join){ .arena = a, .spec = spec, .is_joined = is_joined,
-				 .all = select_drops(a, all, 0), .read = select_drops(a, read, 0),
-				 .drops = select_drops(a, read, 1) };
+				 .all = select_drops(a, all, knows_off, false),
+				 .read = select_drops(a, read, knows_off, false),
+				 .drops = select_drops(a, read, knows_off, true) };
 }
 
 /* Returns what all labels of this label's route begin with, with the last dot; else nothing. */
@@ -296,7 +299,7 @@ static int list_spec_routes(const struct label_join *j, struct strings *texts, s
 int labelled_routes(struct arena *a, const struct service_spec *spec, struct strings *texts,
 		    struct errmsg *msg)
 {
-	struct label_join j = begin_joining(a, spec, NULL, 1);
+	struct label_join j = begin_joining(a, spec, NULL, 1, true);
 
 	return list_spec_routes(&j, texts, msg);
 }
@@ -387,7 +390,8 @@ void labelled_served(struct arena *a, const struct service *service,
 	/* A stored service may have wrong labels in the second place. */
 	int is_joined = service->has_joined_labels &&
 			labelled_routes(a, &service->spec, &(struct strings){ 0 }, NULL) == 0;
-	struct label_join j = begin_joining(a, &service->spec, shared, is_joined);
+	struct label_join j =
+		begin_joining(a, &service->spec, shared, is_joined, service->inherits_guards);
 	struct strings groups = list_label_groups(&j);
 	struct traefik_shared for_service = *shared;
 
@@ -401,14 +405,14 @@ void labelled_served(struct arena *a, const struct service *service,
 	else if (err == 0)
 		add_stored_routers(&j);
 	label_join_apply(&j, &groups);
-	if (service->is_confined)
+	if (service->is_confined || service->inherits_guards)
 		inherited_guards_apply(&j);
 }
 
 struct labelled labelled_expected(struct arena *a, const struct service_spec *spec)
 {
 	const struct service deployed = { .spec = *spec, .has_traefik_routes = 1,
-					  .has_joined_labels = 1, .is_confined = 1 };
+					  .has_joined_labels = 1, .inherits_guards = 1 };
 	struct labelled routes;
 
 	labelled_served(a, &deployed, &(struct traefik_shared){ 0 }, &routes);

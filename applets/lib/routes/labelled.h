@@ -5,7 +5,8 @@
  * only if lb can do all that they say: a route without its password check would be an open door.
  * traefik/router.h converts them in a service with has_traefik_routes; another service has only its
  * spec's stored_routers. label_join.h makes one set of both kinds. In a service with is_confined,
- * its own routes then inherit each other's guards (inherited_guards.h).
+ * its own routes then inherit each other's guards (inherited_guards.h). What they inherit from other
+ * services is added later, by applets/manager/state/claims.h.
  */
 #ifndef SB_APPLETS_ROUTES_LABELLED_H
 #define SB_APPLETS_ROUTES_LABELLED_H
@@ -13,8 +14,12 @@
 
 enum { LABELLED_ROUTES_MAX = 32, LABELLED_TEXT_MAX = 16 << 10 };	/* every node gets them */
 
+enum { LABELLED_INHERITANCE_LEVEL = 8 };	/* of service.inherits_guards, and of "off" */
+
 /* Ends the name of a route from Traefik's labels. */
 #define LABELLED_TRAEFIK ".traefik"
+/* Ends a sentence about what a route inherits within its stack. */
+#define LABELLED_HOW_TO_DROP ": to drop a setting, give the route that label with the value \"off\""
 
 struct lb_listen;
 struct traefik_shared;
@@ -26,6 +31,8 @@ struct labelled {
 	struct strings notes;	/* where a route differs from Traefik's, or has no TLS */
 	struct strings own_notes;	/* about swarmbox's labels: also true beside a Traefik */
 	struct strings inherited;	/* which route has which settings of another */
+	struct strings written;	/* each of `texts` before it has inherited; empty: the same */
+	struct labels dropped;	/* a route's name -> the restrictions that it drops, with commas */
 	/* For labelled_find_idle_guard; each may be NULL. */
 	const char *unguarded;	/* why a guard of the labels does not apply */
 	const char *shadowed;	/* why a router's guards keep requests from a route */

@@ -69,6 +69,16 @@ static struct strings keep_texts(struct arena *a, const struct strings *texts)
 	return kept;
 }
 
+static struct labels keep_labels(struct arena *a, const struct labels *labels)
+{
+	struct labels kept = { arena_array(a, labels->count, sizeof(*kept.items)), labels->count };
+
+	for (uint32_t i = 0; i < labels->count; i++)
+		kept.items[i] = (struct label){ keep_text(a, labels->items[i].key),
+						keep_text(a, labels->items[i].value) };
+	return kept;
+}
+
 /* Leaves the conversion's scratch memory behind, and whatever points into the service. */
 static struct labelled keep_labelled(struct arena *a, const struct labelled *from)
 {
@@ -78,6 +88,8 @@ static struct labelled keep_labelled(struct arena *a, const struct labelled *fro
 		.notes = keep_texts(a, &from->notes),
 		.own_notes = keep_texts(a, &from->own_notes),
 		.inherited = keep_texts(a, &from->inherited),
+		.written = keep_texts(a, &from->written),
+		.dropped = keep_labels(a, &from->dropped),
 		.unguarded = keep_text(a, from->unguarded),
 		.shadowed = keep_text(a, from->shadowed),
 		.router_guard = keep_text(a, from->router_guard),
@@ -116,6 +128,7 @@ bool route_cache_is_same_version(const struct service *a, const struct service *
 	return !a->claim_turn == !b->claim_turn && a->has_new_nodes == b->has_new_nodes &&
 	       a->has_traefik_routes == b->has_traefik_routes && a->is_confined == b->is_confined &&
 	       a->has_joined_labels == b->has_joined_labels &&
+	       a->inherits_guards == b->inherits_guards &&
 	       model_equal(&service_spec_table, &a->spec, &unscaled);
 }
 

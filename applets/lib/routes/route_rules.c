@@ -2,7 +2,7 @@
  * character, and a target no blank. */
 #include "applets/lib/routes/route_rules.h"
 #include "applets/lib/routes/htpasswd.h"
-#include "applets/lib/routes/route.h"
+#include "applets/lib/routes/restrictions.h"
 #include "base/ascii.h"
 #include "base/timefmt.h"
 #include "http/parse.h"
@@ -410,8 +410,7 @@ int route_rules_complete(struct lb_route *r, struct errmsg *msg)
 			err = errmsg_set(msg, ERR_INVALID, "%s: needs %s", o->name,
 					 find_missing_setting(&r->set, name));
 		r->rules.is_used |= o->offset >= AT(allow);
-		if (slice_is(name, "allow") || slice_has_prefix(name, "basic-auth") ||
-		    slice_has_prefix(name, "forward-auth"))
+		if (restrictions_has_trait(name, RESTRICTION_PROTECTS))
 			describe_setting(&r->set, o, &text);
 	}
 	r->rules.router_hash = r->is_router ? hash_router_name(slice_of(r->set.name)) : 0;

@@ -5,6 +5,7 @@
 #include "applets/manager/health/error_rule.h"
 #include "applets/manager/network/allocate.h"
 #include "applets/lib/routes/defaults.h"
+#include "applets/lib/routes/inherited_guards.h"
 #include "applets/lib/routes/traefik/labels.h"
 #include "applets/lib/model/encryption.h"
 #include "applets/lib/model/settings.h"
@@ -65,6 +66,26 @@ static void judge_held_port(const struct volume_rules *r, const struct service *
 				 nodes.count > 1 ? " and further nodes" : ""));
 }
 
+/* Names the restrictions that a service of 0.8 lacks until its next deploy. */
+static void judge_inheritance(const struct volume_rules *r, const struct service *s,
+			      const struct claimant *by)
+{
+	struct arena *a = r->turn->arena;
+	const char *empty = inherited_guards_find_empty(a, &s->spec);
+	const bool is_held = state_level(r->turn->state) < LABELLED_INHERITANCE_LEVEL;
+
+	if (by->lacking.count)
+		r->found(r->context, HEALTH_WARNING, "guard",
+			 arena_printf(a, "service %s: %s: %s", s->spec.name, by->lacking.items[0],
+				      is_held ? "repeat that in its labels" :
+						"deploy the service again to inherit that, or "
+						"set the label to \"off\""));
+	/* Below that level, an empty value is the only way to drop a restriction. */
+	if (empty && !is_held)
+		r->found(r->context, HEALTH_NOTICE, "guard",
+			 arena_printf(a, "service %s: %s", s->spec.name, empty));
+}
+
 /* shared: NULL while lb leaves Traefik's labels to Traefik. */
 static void judge_routes(const struct volume_rules *r, const struct service *s,
 			 const struct claimant *by, const struct traefik_shared *shared)
@@ -102,6 +123,7 @@ static void judge_routes(const struct volume_rules *r, const struct service *s,
 			 by->routes.texts.count || by->routes.unguarded ? HEALTH_WARNING :
 									  HEALTH_NOTICE,
 			 "guard", arena_printf(a, "service %s: %s", s->spec.name, idle));
+	judge_inheritance(r, s, by);
 }
 
 /* ---- Traefik's provider `docker`, which sees only the containers of its own host ---- */

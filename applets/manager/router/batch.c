@@ -455,7 +455,8 @@ static enum api_outcome run_batch_stage(struct call *c, struct batch *b)
 		outcome = check_whole_batch(c, b);
 		break;
 	case BATCH_ROUTES:
-		deploy_routes_of_batch(c, b->draft);
+		if (deploy_routes_of_batch(c, b->draft) < 0)
+			outcome = API_REPLIED;
 		break;
 	case BATCH_WRITE:
 		outcome = reply_to_batch(c, b->draft, b->parts);

@@ -2,17 +2,18 @@
  * a route the conditions of another. */
 #include "applets/manager/state/claims.h"
 #include <stdlib.h>
+#include "applets/manager/state/claims_inheritance.h"
 #include "applets/lib/routes/guest_route.h"
+#include "applets/lib/routes/precedence.h"
 #include "applets/lib/routes/traefik/labels.h"
 #include "applets/lib/routes/traefik/rule.h"
 #include "http/parse.h"
 #include "applets/lib/model/settings.h"
 #include "applets/lib/model/volume.h"
 
-#define WAITING	 UINT64_MAX /* as a turn */
-#define NO_HOST	 "port " /* begins the names of a route without a host */
-#define PATTERN	 "host " /* begins a condition on the host, which is a name, too */
-#define ANY_HOST "any.invalid" /* a pattern that takes it is meant for all hosts */
+#define WAITING UINT64_MAX /* as a turn */
+#define NO_HOST "port " /* begins the names of a route without a host */
+#define PATTERN "host " /* begins a condition on the host, which is a name, too */
 
 /* One route at one name. */
 struct claim {
@@ -81,7 +82,7 @@ static struct strings list_route_names(struct arena *a, const struct lb_route *r
 		return s->host;
 	for (uint32_t i = 0; i < s->when.count; i++)
 		if (slice_has_prefix(slice_of(s->when.items[i]), PATTERN) &&
-		    !guest_route_takes_host(route, ANY_HOST))
+		    !precedence_is_for_all_hosts(route))
 			return strings_with(a, &names, s->when.items[i]);
 	for (uint32_t i = 0; i < s->when.count; i++)
 		if (slice_has_prefix(slice_of(s->when.items[i]), PATTERN) ||
@@ -442,7 +443,7 @@ static const char *describe_taken_hosts(struct arena *a, const struct claim *c, 
 	if (slice_has_prefix(slice_of(name), NO_HOST) || strings_have(&(*c->route)->set.host, name))
 		return NULL;
 	if (slice_has_prefix(slice_of(name), PATTERN))
-		return guest_route_takes_host(*c->route, ANY_HOST) ? name : NULL;
+		return precedence_is_for_all_hosts(*c->route) ? name : NULL;
 	if (!guest_route_takes_host(*c->route,
 				    is_wildcard ? arena_printf(a, "any%s", name + 1) : name))
 		return NULL;
@@ -659,8 +660,10 @@ const struct claims *claims_settle(struct arena *a, const struct state *s,
 	for (uint32_t i = 0; i < all->count; i++)
 		add_service_claims(&x, &all->items[i]);
 	map_done(&x.had);
+	claims_inheritance_apply(a, all, INHERITANCE_IN_STACK, x.is_left);
 	if (x.count)
 		judge_all_claims(&x);
+	claims_inheritance_apply(a, all, INHERITANCE_BETWEEN_STACKS, x.is_left);
 	for (uint32_t i = 0; i < all->count; i++)
 		finish_claimant(&x, all, &all->items[i]);
 	return all;

@@ -9,6 +9,8 @@
  *   - else loses the name. If that happens at its deploy, it waits for another deploy: while the
  *     owner is taken down and up again, no other stack must get its requests.
  *
+ * A route also inherits from the other routes whose requests it takes (claims_inheritance.h).
+ *
  * docs/reference/load-balancer.md has the rules that users see.
  */
 #ifndef SB_APPLETS_MANAGER_STATE_CLAIMS_H
@@ -40,6 +42,8 @@ struct claimant {
 	struct claims_ports ports; /* of `served` */
 	struct labels claims; /* for the service to store */
 	struct claims_finding *findings;
+	struct strings inherited; /* sentences about what other services' routes do to its own */
+	struct strings lacking; /* sentences about what they would inherit after a deploy */
 	int is_deployed;
 	const struct service *service; /* private, as are the next two */
 	const struct route_cache *cache;

@@ -22,7 +22,15 @@ check "a further route says what it inherits" has 'shop_places.more inherits bas
 check "  lb has that route" eventually 10 has shop_places.more sb 1 lb export haproxy
 check "  which asks for the password" is 401 status places.test/admin/
 check "  and admits its user" is 200 status places.test/admin/ -u ann:right
-check "an empty label" sb 1 service update -d --label-add swarmbox.http.more.basic-auth-users= shop_places
+check "an empty label is refused" fails 'is empty' \
+	sb 1 service update -d --label-add swarmbox.http.more.basic-auth-users= shop_places
+check "another service takes a path of that site" has 'shop_api inherits basic-auth from route shop_places' \
+	sb 1 service create -q --no-resolve-image --name shop_api -l com.docker.stack.namespace=shop \
+	--label=swarmbox.http.{host=places.test,path=/cgi-bin,port=80} lab/box
+check "  lb has that route" eventually 10 has shop_api sb 1 lb export haproxy
+check "  which asks for the password" is 401 status places.test/cgi-bin/who
+check "  and admits its user" eventually 10 is 200 status places.test/cgi-bin/who -u ann:right
+check "the value off" sb 1 service update -d --label-add swarmbox.http.more.basic-auth-users=off shop_places
 check "  drops the password there" eventually 10 is 200 status places.test/admin/
 check "  and only there" is 401 status places.test
 check "all is well" eventually 20 has 'All is well' health

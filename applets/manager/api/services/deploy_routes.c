@@ -1,5 +1,6 @@
 /* Implements deploy_routes.h. An answer has room for few warnings, so refusals come first. */
 #include "applets/manager/api/services/deploy_routes.h"
+#include "applets/manager/api/services/guards.h"
 #include "applets/manager/api/services/route_faults.h"
 #include "applets/manager/api/warnings.h"
 #include "applets/manager/network/allocate.h"
@@ -7,6 +8,7 @@
 #include "applets/manager/state/auth_server.h"
 #include "applets/manager/state/claims.h"
 #include "applets/manager/state/draft.h"
+#include "applets/lib/routes/inherited_guards.h"
 #include "applets/lib/routes/subjects.h"
 #include "applets/lib/routes/traefik/labels.h"
 #include "http/parse.h"
@@ -107,10 +109,21 @@ static void warn_of_inheriting(struct call *c, const struct service *s,
 	labelled_served(c->turn->arena, stored, deploy_routes_shared(c), &before);
 	for (uint32_t i = 0; i < routes->inherited.count; i++)
 		if (!strings_have(&before.inherited, routes->inherited.items[i]))
-			warnings_add(c,
-				     "service %s: %s: to drop a setting, give the route that "
-				     "label with an empty value",
-				     s->spec.name, routes->inherited.items[i]);
+			warnings_add(c, "service %s: %s" LABELLED_HOW_TO_DROP, s->spec.name,
+				     routes->inherited.items[i]);
+}
+
+/* Names what the routes of any service newly inherit from other services. */
+static void warn_of_closing(struct call *c, const struct claims *after)
+{
+	for (uint32_t i = 0; i < after->count; i++) {
+		const struct claimant *by = &after->items[i];
+
+		for (uint32_t k = 0; k < by->inherited.count; k++)
+			if (!strings_have(&claims_find(deploy_routes_claims(c), by->id)->inherited,
+					  by->inherited.items[k]))
+				warnings_add(c, "%s", by->inherited.items[k]);
+	}
 }
 
 /* A service, and what its labels ask for. */
@@ -159,6 +172,9 @@ static void warn_of_routes(struct call *c, const struct state *after, struct ask
 		warnings_add(c, "service %s: %s", s->spec.name, why.text);
 	warn_of_joining(c, s, shared, &routes);
 	warn_of_inheriting(c, s, &routes);
+	if (inherited_guards_find_empty(a, &s->spec))
+		warnings_add(c, "service %s: %s", s->spec.name,
+			     inherited_guards_find_empty(a, &s->spec));
 	for (uint32_t i = 0; i < routes.own_notes.count; i++)
 		warnings_add(c, "service %s: %s", s->spec.name, routes.own_notes.items[i]);
 	if (is_left || !traefik_labels_has(&s->spec, "traefik.") ||
@@ -234,6 +250,7 @@ static const struct claims *warn_of_claims(struct call *c, const struct state *a
 		for (const struct claims_finding *f = by->findings; f; f = f->next)
 			if (f->is_news)
 				warnings_add(c, "%s", f->text);
+	warn_of_closing(c, all);
 	if (changed)
 		warn_of_held_ports(c, &all->ports, changed);
 	if (!(changed ? all->deployed_ports.count : all->ports.count))
@@ -431,18 +448,26 @@ int deploy_routes_is_only_scaled(const struct service_spec *before,
 	       model_equal(&service_spec_table, before, &unscaled);
 }
 
-static void claim_and_warn(struct call *c, struct service *service)
+/* Returns the routes of all services after the request; NULL in a batch, which settles them last. */
+static const struct claims *claim_and_warn(struct call *c, struct service *service)
 {
-	if (labelled_has_routes(&service->spec))
+	if (labelled_has_routes(&service->spec)) {
 		service->claim_turn = c->before ? c->claim_turn : claims_next_turn(c->turn->state);
-	if (!c->before)
-		take_settled_claims(c, warn_of_deploy(c, c->turn->state, service), service);
+		service->inherits_guards |=
+			state_level(c->turn->state) >= LABELLED_INHERITANCE_LEVEL;
+	}
+	if (c->before)
+		return NULL;
+	const struct claims *all = warn_of_deploy(c, c->turn->state, service);
+
+	take_settled_claims(c, all, service);
+	return all;
 }
 
 void deploy_routes_of_rollback(struct call *c, struct service *service)
 {
 	if (labelled_has_routes(&service->spec))
-		claim_and_warn(c, service);
+		(void)claim_and_warn(c, service); /* no rule about routes stops a rollback */
 }
 
 /* Returns 1 if the task's refusal is more than a slow start. While the port is awaited, only a new
@@ -572,7 +597,7 @@ static int may_follow_traefik(const struct state *s)
 	return routing_follows_traefik(s) || !routing_has_traefik_choice(&state_cluster(s)->spec);
 }
 
-void deploy_routes_of_service(struct call *c, const struct service *stored, struct service *service)
+int deploy_routes_of_service(struct call *c, const struct service *stored, struct service *service)
 {
 	const struct state *state = c->turn->state;
 	int has_traefik = traefik_labels_has(&service->spec, "traefik.") ||
@@ -587,7 +612,7 @@ void deploy_routes_of_service(struct call *c, const struct service *stored, stru
 	if ((!concerns_routers && !labelled_has_routes(&service->spec) &&
 	     !service->endpoint.ports.count) ||
 	    (stored && deploy_routes_is_only_scaled(&stored->spec, &service->spec)))
-		return;
+		return 0;
 	if (has_traefik)
 		service->has_new_nodes = 1;
 	service->has_joined_labels |= labelled_needs_joining(&service->spec);
@@ -596,13 +621,17 @@ void deploy_routes_of_service(struct call *c, const struct service *stored, stru
 		service->has_traefik_routes = 0;
 	else if (has_traefik && may_follow_traefik(state))
 		service->has_traefik_routes = 1;
-	claim_and_warn(c, service);
+	const struct claims *all = claim_and_warn(c, service);
+
+	return all ? guards_check_claims(c, all) : 0;
 }
 
-void deploy_routes_of_batch(struct call *c, struct draft *draft)
+int deploy_routes_of_batch(struct call *c, struct draft *draft)
 {
 	const struct claims *all = warn_of_deploy(c, &draft->state, NULL);
 
+	if (guards_check_claims(c, all) < 0)
+		return -1;
 	for (uint32_t i = 0; i < all->count; i++)
 		if (all->items[i].is_deployed) {
 			struct service s = *state_service(&draft->state, all->items[i].id);
@@ -610,4 +639,5 @@ void deploy_routes_of_batch(struct call *c, struct draft *draft)
 			take_settled_claims(c, all, &s);
 			draft_put(draft, OBJECT_SERVICE, &s);
 		}
+	return 0;
 }

@@ -3,7 +3,8 @@
  * Only a deploy may open a route or a port, and an upgrade must not. So a deploy sets marks on the
  * service, without which lb and the nodes do less: has_traefik_routes, has_joined_labels,
  * has_near_auth, has_new_nodes and may_reverse_copies (model/service.h). Likewise, only a deploy
- * may close something, by the mark is_confined, which also makes routes inherit guards.
+ * may close something, by the marks is_confined, which also makes a service's routes inherit from
+ * each other, and inherits_guards.
  */
 #ifndef SB_APPLETS_MANAGER_API_SERVICES_DEPLOY_ROUTES_H
 #define SB_APPLETS_MANAGER_API_SERVICES_DEPLOY_ROUTES_H
@@ -13,17 +14,19 @@ struct draft;
 struct payload_spec;
 
 /* Marks a service that a request creates or updates, unless the request only scales it. Outside a
- * batch, adds the warnings. stored: the service before the request, or NULL. */
-void deploy_routes_of_service(struct call *c, const struct service *stored,
-			      struct service *service);
+ * batch, adds the warnings. stored: the service before the request, or NULL. Returns 0, or -1 after
+ * replying with an error. */
+[[nodiscard]] int deploy_routes_of_service(struct call *c, const struct service *stored,
+					   struct service *service);
 /* Returns the excused_ports of a service that gets this spec: the ports that all ready tasks of
  * `before` refuse. before: NULL for a new service. */
 const char *deploy_routes_excused_ports(const struct call *c, const struct service *before,
 					const struct service_spec *spec);
-/* Notes only the claims of a service that returns to its previous spec. */
+/* Notes the claims of a service that returns to its previous spec, and lets its routes inherit. */
 void deploy_routes_of_rollback(struct call *c, struct service *service);
-/* Notes the claims of a batch's services in its draft, and adds the warnings. */
-void deploy_routes_of_batch(struct call *c, struct draft *draft);
+/* Notes the claims of a batch's services in its draft, and adds the warnings. Returns 0, or -1
+ * after replying with an error. */
+[[nodiscard]] int deploy_routes_of_batch(struct call *c, struct draft *draft);
 /* Checks Traefik's files, before a request changes the swarm's spec or gives a config new data; the
  * other pointer is NULL. Returns 0 and adds warnings, or -1 after replying with an error. */
 [[nodiscard]] int deploy_routes_check_configs(struct call *c, const struct cluster_spec *swarm,

@@ -1,7 +1,12 @@
 /* Implements guards.h. */
 #include "applets/manager/api/services/guards.h"
+#include "applets/lib/model/level.h"
+#include "applets/lib/routes/inherited_guards.h"
 #include "applets/lib/routes/labelled.h"
 #include "applets/lib/routes/service_labels.h"
+#include "applets/manager/api/level_rise.h"
+#include "applets/manager/api/services/deploy_routes.h"
+#include "applets/manager/state/claims.h"
 #include "http/url.h"
 
 /* Only `offsite restore` sends both of these parameters even if they are empty. */
@@ -42,16 +47,106 @@ static const char *find_void_guard(struct arena *a, const struct service_spec *s
 	return routes.texts.count ? routes.unguarded : NULL;
 }
 
+/* Below that level, a manager of 0.8 may lead again, and would open what only 0.9 closes. */
+static bool may_inherit_guards(const struct call *c)
+{
+	return state_level(c->turn->state) >= LABELLED_INHERITANCE_LEVEL;
+}
+
+static int refuse_below_level(struct call *c, const char *what)
+{
+	const struct level_need need = { LABELLED_INHERITANCE_LEVEL, what };
+
+	fail(c, 400, FAILED_PRECONDITION "%s", level_rise_refusal(c->turn, &need));
+	return -1;
+}
+
+static bool is_only_scaled_or_restarted(const struct service_spec *before,
+					const struct service_spec *after)
+{
+	struct service_spec same = *after;
+
+	same.mode = before->mode;
+	same.task_template.force_update = before->task_template.force_update;
+	return model_equal(&service_spec_table, before, &same) &&
+	       !model_equal(&service_spec_table, before, after);
+}
+
+/* Returns true if the label may stay, because the request is no deploy, or has no alternative. */
+static bool keeps_stored_label(const struct call *c, const struct service *stored,
+			       const struct service_spec *spec, const struct label *l)
+{
+	if (!stored || (may_inherit_guards(c) && !is_only_scaled_or_restarted(&stored->spec, spec)))
+		return false;
+	for (uint32_t i = 0; service_labels_at(&stored->spec, i); i++) {
+		const struct label *old = service_labels_at(&stored->spec, i);
+
+		if (strcmp(old->key, l->key) == 0 && strcmp(old->value, l->value) == 0)
+			return true;
+	}
+	return false;
+}
+
+static int check_label_values(struct call *c, const struct service *stored,
+			      const struct service_spec *spec)
+{
+	struct arena *a = c->turn->arena;
+
+	for (uint32_t i = 0; service_labels_at(spec, i); i++) {
+		const struct label *l = service_labels_at(spec, i);
+		const bool is_empty = inherited_guards_is_empty(l);
+		const bool is_too_new = !may_inherit_guards(c) && inherited_guards_is_drop(l, true);
+
+		if ((!is_empty && !is_too_new) || keeps_stored_label(c, stored, spec, l))
+			continue;
+		if (!is_empty)
+			return refuse_below_level(c, arena_printf(a, "label %.120s=off", l->key));
+		fail(c, 400, INVALID_ARGUMENT "%s", inherited_guards_explain_empty(a, l));
+		return -1;
+	}
+	return 0;
+}
+
 int guards_check(struct call *c, const struct service *stored, const struct service_spec *spec)
 {
+	if (is_way_back(c))
+		return 0;
+	if (check_label_values(c, stored, spec) < 0)
+		return -1;
 	if (stored && model_equal(&service_spec_table, &stored->spec, spec))
 		return 0;
 	const char *why = find_void_guard(c->turn->arena, spec);
 
-	if (!why || is_way_back(c))
+	if (!why)
 		return 0;
 	if (stored && slice_is(slice_of(find_void_guard(c->turn->arena, &stored->spec)), why))
 		return 0;
 	fail(c, 400, INVALID_ARGUMENT "service %s would lack a guard: %s", spec->name, why);
 	return -1;
+}
+
+static int refuse_lacking_route(struct call *c, const struct claimant *by, const char *lacking)
+{
+	if (!may_inherit_guards(c))
+		return refuse_below_level(
+			c, arena_printf(c->turn->arena,
+					"%s: repeat that in its labels, as inheriting", lacking));
+	fail(c, 400,
+	     FAILED_PRECONDITION "%s: a route inherits that from its service's next deploy, so "
+				 "first run 'swarmbox service update %s'",
+	     lacking, by->service->spec.name);
+	return -1;
+}
+
+int guards_check_claims(struct call *c, const struct claims *after)
+{
+	for (uint32_t i = 0; i < after->count && !is_way_back(c); i++) {
+		const struct claimant *by = &after->items[i];
+
+		for (uint32_t k = 0; k < by->lacking.count; k++)
+			if (!strings_have(&claims_find(deploy_routes_claims(c), by->id)->lacking,
+					  by->lacking.items[k]))
+				return refuse_lacking_route(c, by, by->lacking.items[k]);
+	}
+	return 0;
 }

@@ -241,7 +241,8 @@ enum api_outcome service_create(struct call *c)
 	if (guards_check(c, NULL, &service.spec) < 0)
 		return API_REPLIED;
 	service.job_status = service_next_run(c, NULL, &service.spec);
-	deploy_routes_of_service(c, NULL, &service);
+	if (deploy_routes_of_service(c, NULL, &service) < 0)
+		return API_REPLIED;
 	audit_about(c, OBJECT_SERVICE, &service);
 	txn_put(c->turn->txn, OBJECT_SERVICE, &service);
 	return warnings_reply(c, 201, arena_printf(c->turn->arena, "\"ID\":\"%s\"", id));
@@ -484,8 +485,8 @@ enum api_outcome service_update(struct call *c)
 		c->deed.action = "service rollback";
 	if (rollback)
 		deploy_routes_of_rollback(c, &service);
-	else
-		deploy_routes_of_service(c, stored, &service);
+	else if (deploy_routes_of_service(c, stored, &service) < 0)
+		return API_REPLIED;
 	if (c->deed.action)
 		c->deed.service = memcpy(arena_new(c->turn->arena, sizeof(service)), &service,
 					 sizeof(service));

@@ -38,7 +38,7 @@ static void load_own_routes(int is_deployed)
 {
 	struct traefik_shared shared = { 0 };
 
-	t.service.is_confined = is_deployed;
+	t.service.is_confined = t.service.inherits_guards = is_deployed;
 	traefik_labels_share(&t.arena, &t.service.spec, &shared);
 	labelled_served(&t.arena, &t.service, &shared, &t.routes);
 	router_begin(&t.router);
@@ -150,7 +150,7 @@ TEST(a_further_route_inherits_and_drops_each_kind_of_guard)
 		deploy_own_routes(labels);
 		CHECK(strstr(find_named_text("s.api"),
 			     arena_printf(&t.arena, "%s=%s\n", key, value)));
-		deploy_own_routes(arena_printf(&t.arena, "%s api.%s=", labels, key));
+		deploy_own_routes(arena_printf(&t.arena, "%s api.%s=off", labels, key));
 		CHECK_STR(t.refusal.text, "");
 		CHECK_STR(find_named_text("s.api"),
 			  "port=8\nname=s.api\nmode=http\nhost=a.test\npath=/api\n");
@@ -227,9 +227,9 @@ TEST(the_nearest_of_nested_routes_lends_its_guards)
 	deploy_own_routes(LOCKED API INNER "allow=::1 api.basic-auth-users=" BOB);
 	CHECK(strstr(find_named_text("s.a"), BOB) && !strstr(find_named_text("s.a"), ANN));
 	CHECK(strstr(find_named_text("s.a"), "allow=::1\n"));
-	deploy_own_routes(LOCKED API INNER "api.basic-auth=");
+	deploy_own_routes(LOCKED API INNER "api.basic-auth=off");
 	CHECK(!strstr(find_named_text("s.a"), ANN));
-	deploy_own_routes(LOCKED API INNER "api.basic-auth= api.method=GET");
+	deploy_own_routes(LOCKED API INNER "api.basic-auth=off api.method=GET");
 	CHECK(strstr(find_named_text("s.a"), ANN));
 }
 
@@ -274,7 +274,7 @@ TEST(tls_does_not_pass_through_a_password_unless_the_route_drops_it)
 	begin_inheritance_test();
 	deploy_own_routes(PASSING);
 	CHECK(!*find_named_text("s.api") && strstr(t.routes.unguarded, "route s.api is closed"));
-	deploy_own_routes(PASSING "api.basic-auth=");
+	deploy_own_routes(PASSING "api.basic-auth=off");
 	CHECK(*find_named_text("s.api") && !t.routes.unguarded);
 }
 
@@ -284,7 +284,6 @@ TEST(an_empty_guard_with_nothing_to_drop_is_refused)
 		"host=a.test basic-auth-users=",
 		"host=a.test " API "api.basic-auth-users=",
 		LOCKED API "api.allow=",
-		LOCKED "api.host=b.test api.basic-auth-users=",
 		LOCKED "ghost.basic-auth-users=",
 		"traefik.enable=true traefik.http.routers.r.rule=Host(`a`) allow=::1 r.allow=",
 	};
@@ -292,7 +291,7 @@ TEST(an_empty_guard_with_nothing_to_drop_is_refused)
 	begin_inheritance_test();
 	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
 		deploy_own_routes(cases[i]);
-		CHECK_STR(strstr(t.refusal.text, "is empty, but") ? "" : cases[i], "");
+		CHECK_STR(strstr(t.refusal.text, "is empty") ? "" : cases[i], "");
 	}
 	deploy_own_routes(LOCKED API "api.basic-auth-realm=");
 	CHECK(*t.refusal.text);

@@ -568,7 +568,9 @@ TEST(a_further_route_is_closed_by_the_next_deploy_which_says_so)
 	begin_claims_swarm("");
 	for (int i = 0; i < 2; i++) { /* the second deploy once alone, and once in a batch */
 		CHECK(!strstr(deploy_claiming("web", FURTHER), "inherits"));
-		((struct service *)(uintptr_t)find_claiming("web"))->is_confined = 0;
+		struct service *stored = (struct service *)(uintptr_t)find_claiming("web");
+
+		stored->is_confined = stored->inherits_guards = 0;
 		CHECK(!find_claimed_pool("b", "/api")->guard);
 		CHECK(strstr(deploy_claiming("web", FURTHER), "route web.api inherits allow from"));
 		CHECK(find_claimed_pool("b", "/api")->guard);

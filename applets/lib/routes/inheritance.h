@@ -1,0 +1,46 @@
+/* inheritance.h - gives each route the restrictions of the route whose requests it takes. Pure.
+ *
+ * That route is its *owner*, and the route is the owner's *heir* (guest_route.h writes its text).
+ * Where owners are nested, the nearest one counts, as it has inherited or dropped the restrictions
+ * of the others. Traefik's routers can be owners, but inherit nothing.
+ *
+ * The same rule runs in three scopes, one after the other. A service's own routes come first, so
+ * that their result can be cached. A stack's services follow. Routes of other stacks come last, so
+ * that no "off" reaches what they lend.
+ *
+ * Routes of one stack with the same conditions share a pool in lb. They are *mates*: each gets the
+ * others' restrictions as its own, because lb applies the settings of only one.
+ *
+ * docs/reference/load-balancer.md has the rules that users see.
+ */
+#ifndef SB_APPLETS_LIB_ROUTES_INHERITANCE_H
+#define SB_APPLETS_LIB_ROUTES_INHERITANCE_H
+#include "applets/lib/routes/route.h"
+
+enum inheritance_scope {
+	INHERITANCE_IN_SERVICE,
+	INHERITANCE_IN_STACK,
+	INHERITANCE_BETWEEN_STACKS,
+};
+
+struct inheritance_route {
+	const char *service; /* its id */
+	const char *stack; /* "" outside stacks */
+	const struct lb_route *present; /* as the scopes before have left it */
+	const char *written; /* in a stack: its text before the first scope; NULL: the same */
+	const char *dropped; /* names of restrictions, with commas; or NULL */
+	bool is_first; /* of its service: it has no name of its own */
+	bool may_inherit; /* else it stays as it is, and `lacking` says what it would get */
+
+	/* The results, zeroed at first. The lists have sentences for the user. */
+	bool is_rewritten;
+	const char *text; /* if is_rewritten; NULL: the route must not be served */
+	const char *closed; /* why it answers 403 or is not served; or NULL */
+	struct strings inherited; /* from the routes that this scope adds */
+	struct strings lacking;
+};
+
+/* Fills in the results, in a. The routes of each service must be adjacent. */
+void inheritance_settle(struct arena *a, enum inheritance_scope scope,
+			struct inheritance_route *routes, uint32_t count);
+#endif
