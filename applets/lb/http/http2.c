@@ -27,6 +27,7 @@ enum {
 	COST_RESET = 10,
 	COST_LARGE_HEAD = 100,
 	GAIN_DATA = 4,
+	GAINFUL_BYTES = 256, /* less data from a client only repays its own frame */
 	GAIN_RESPONSE = 10,
 	GAIN_EVERY_MS = 2,
 };
@@ -55,6 +56,16 @@ struct http2_stream {
 	struct buf in, out;
 };
 
+enum { FRAME_HEAD_BYTES = 9, CLIENT_MAGIC_BYTES = 24 };
+
+/* nghttp2 has no callback for the frames that it ignores, such as those of an unknown type or for a
+ * closed stream. This follows the frames' lengths, so that the budget pays for those, too. */
+struct frame_count {
+	uint32_t skipped; /* bytes until the next frame's head */
+	uint32_t head_bytes, length; /* of the head that is arriving */
+	uint32_t unpaid; /* complete heads that no callback has reported */
+};
+
 struct http2 {
 	struct http2_config config;
 	nghttp2_session *session;
@@ -69,13 +80,13 @@ struct http2 {
 	size_t enough;
 	int64_t budget;
 	uint64_t budget_ms;
+	struct frame_count frames;
 	int error; /* of http2_feed: nghttp2 may only be freed */
 	uint8_t has_told_error, is_connected, has_heard, is_draining, is_finishing;
 	uint8_t has_moved; /* during http2_produce */
 };
 
 enum {
-	FRAME_HEAD_BYTES = 9,
 	SESSION_BYTES = 28 << 10, /* of nghttp2, with its frame buffer and both header tables */
 	CONNECTION_WINDOW = 1 << 30,
 	BODY_MAX = 4 * HTTP2_WIDE_WINDOW, /* of a buffer; windows and owners stay below it */
@@ -225,12 +236,37 @@ static int spend_budget(struct http2 *h, int64_t n)
 	return h->budget < 0 ? NGHTTP2_ERR_CALLBACK_FAILURE : 0;
 }
 
+static void count_h2_frames(struct frame_count *c, struct slice bytes)
+{
+	while (bytes.len > c->skipped) {
+		bytes = slice_skip(bytes, c->skipped);
+		c->skipped = 0;
+		if (c->head_bytes < 3)
+			c->length = c->length << 8 | (uint8_t)*bytes.data;
+		bytes = slice_skip(bytes, 1);
+		if (++c->head_bytes == FRAME_HEAD_BYTES)
+			*c = (struct frame_count){ .skipped = c->length, .unpaid = c->unpaid + 1 };
+	}
+	c->skipped -= (uint32_t)bytes.len;
+}
+
+/* Returns the result of nghttp2 for a failed callback if the budget is spent. */
+static int pay_for_ignored_frames(struct http2 *h)
+{
+	const uint32_t count = h->frames.unpaid;
+
+	h->frames.unpaid = 0;
+	return count ? spend_budget(h, (int64_t)count * COST_FRAME) : 0;
+}
+
 static int on_h2_frame_begins(nghttp2_session *session, const nghttp2_frame_hd *head, void *context)
 {
+	struct http2 *h = context;
+
 	(void)session;
-	if (head->type == NGHTTP2_DATA && head->length)
-		gain_budget(context, GAIN_DATA);
-	return spend_budget(context, COST_FRAME);
+	(void)head;
+	h->frames.unpaid -= h->frames.unpaid > 0;
+	return spend_budget(h, COST_FRAME);
 }
 
 static int on_h2_invalid_frame(nghttp2_session *session, const nghttp2_frame *frame, int error,
@@ -390,6 +426,7 @@ static int on_h2_data(nghttp2_session *session, uint8_t flags, int32_t id, const
 
 	(void)flags;
 	(void)nghttp2_session_consume_connection(session, len); /* has memory */
+	gain_budget(context, len < GAINFUL_BYTES ? COST_FRAME : GAIN_DATA);
 	if (!s || !s->is_in_begun)
 		return 0;
 	if (!s->is_owned && s->is_out_done) {
@@ -804,6 +841,7 @@ struct http2 *http2_new(const struct http2_config *config)
 
 	h->config = *config;
 	h->budget = HTTP2_BUDGET;
+	h->frames.skipped = config->is_server ? CLIENT_MAGIC_BYTES : 0;
 	message_init(&h->reading);
 	buf_init(&h->cookies, MESSAGE_BYTES_MAX);
 	open_h2_session(h);
@@ -849,7 +887,10 @@ int http2_feed(struct http2 *h, struct slice bytes, uint64_t now_ms)
 		return h->error;
 	gain_budget(h, earned < HTTP2_BUDGET ? (int64_t)earned : HTTP2_BUDGET);
 	h->budget_ms += earned * GAIN_EVERY_MS;
+	count_h2_frames(&h->frames, bytes);
 	n = nghttp2_session_mem_recv2(h->session, (const uint8_t *)bytes.data, bytes.len);
+	if (n >= 0)
+		n = pay_for_ignored_frames(h);
 	if (n < 0 &&
 	    (h->budget < 0 || n == NGHTTP2_ERR_FLOODED || n == NGHTTP2_ERR_TOO_MANY_CONTINUATIONS))
 		h->error = ERR_LIMIT;

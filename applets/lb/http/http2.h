@@ -7,8 +7,8 @@
  * window is always open, so a stalled stream delays no other. A stream holds at most one window of
  * received bytes, and one written piece.
  *
- * A client has a budget for frames that cost us work and bring no response, such as resets, pings
- * and oversized heads. Responses, data and time refill it.
+ * A client has a budget for frames that cost us work and bring no response, such as resets, pings,
+ * ignored frames and oversized heads. Responses, data and time refill it.
  *
  * docs/reference/load-balancer.md has that budget, and the limits of streams and heads.
  */
