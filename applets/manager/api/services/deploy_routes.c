@@ -327,6 +327,51 @@ static void advise_following(struct call *c, const struct state *after, const st
 		warnings_add(c, "%s", advice);
 }
 
+static bool decrypts_https(const struct claimant *by)
+{
+	for (uint32_t i = 0; i < by->served.count; i++)
+		if (strstr(by->served.items[i], "\ncertificate=") ||
+		    slice_has_prefix(slice_of(by->served.items[i]), "certificate="))
+			return true;
+	return false;
+}
+
+/* Returns the workers without certificates, except those that the label excludes on purpose. */
+static struct strings list_keyless_workers(struct arena *a, const struct state *s)
+{
+	struct strings names = { 0 };
+
+	for (struct map_entry *e = state_first(s, OBJECT_NODE); e; e = map_next(e)) {
+		const struct node *n = state_entry(e);
+
+		if (n->spec.role != ROLE_MANAGER && n->description.hostname &&
+		    !labels_get(&n->spec.labels, TLS_LABEL))
+			names = strings_with(a, &names, n->description.hostname);
+	}
+	return names;
+}
+
+/* Such a worker redirects to HTTPS, so that a client of a name with several addresses reaches a node
+ * that serves it. Only the operator knows where the name leads. */
+static void warn_of_keyless_workers(struct call *c, const struct claims *all)
+{
+	bool begins_https = false;
+
+	for (uint32_t i = 0; i < all->count && !begins_https; i++)
+		begins_https = all->items[i].is_deployed && decrypts_https(&all->items[i]) &&
+			       !decrypts_https(claims_find(deploy_routes_claims(c), all->items[i].id));
+	if (!begins_https)
+		return;
+	const struct strings workers = list_keyless_workers(c->turn->arena, c->turn->state);
+
+	if (workers.count)
+		warnings_add(c,
+			     "%s%.64s redirects to HTTPS but does not serve it: let the host names "
+			     "lead to a manager, or give the keys to a worker with 'swarmbox node "
+			     "update --label-add " TLS_LABEL "=true NODE'",
+			     workers.count > 1 ? "a worker such as " : "worker ", workers.items[0]);
+}
+
 /* changed: the request's service, which `after` lacks; NULL for a batch. */
 static const struct claims *warn_of_deploy(struct call *c, const struct state *after,
 					   const struct service *changed)
@@ -360,6 +405,7 @@ static const struct claims *warn_of_deploy(struct call *c, const struct state *a
 		for (uint32_t k = 0; by->is_deployed && k < by->served.count; k++)
 			warn_of_dead_route(c, after, by->service, by->served.items[k]);
 	}
+	warn_of_keyless_workers(c, all);
 	warnings_add_all(c, NULL, &notes);
 	return all;
 }
