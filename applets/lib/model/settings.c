@@ -119,7 +119,8 @@ const struct label_setting settings_table[] = {
 
 	{ SETTING(KEEP_LABEL, CONTAINER, BOOL, keeps_data),
 	  .refusal = KEEP_LABEL ": must be true or false",
-	  .help = "Keeps the tasks with the data in their writable binds and anonymous volumes" },
+	  .help = "Keeps the tasks with the data in their writable binds and anonymous volumes; "
+		  "false also lets two tasks share a network volume" },
 	{ SETTING(FOLDERS_LABEL, CONTAINER, TEXT, folders_text),
 	  .help = "From 'compose up': the folders that keep the tasks on their host" },
 	{ SETTING(TOGETHER_LABEL, SERVICE, TEXT, together_volumes),

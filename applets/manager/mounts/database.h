@@ -17,9 +17,6 @@ struct database {
 /* known: the image's VOLUMEs as lines, in case no task tells them; may be NULL. */
 struct database database_find(struct arena *a, const struct state *state, const struct service *s,
 			      const char *known);
-/* Returns a writable mount with a source in which the service surely keeps a database, or NULL: by
- * the path of a known server, by PGDATA, or because the service has a dump. */
-const struct mount *database_find_mount(const struct service *s);
 /* Returns the paths at which the service's last container has a volume that its settings lack. */
 struct strings database_undeclared(struct arena *a, const struct state *state,
 				   const struct service *s);

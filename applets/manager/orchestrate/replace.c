@@ -15,7 +15,7 @@
 #include "applets/manager/project_placement/live_migration.h"
 #include "applets/manager/mounts/eviction.h"
 #include "applets/manager/mounts/pinned.h"
-#include "applets/manager/mounts/database.h"
+#include "applets/manager/state/database_mount.h"
 #include "applets/manager/pass/update_state.h"
 #include "applets/lib/model/interface.h"
 #include "applets/lib/model/older.h"
@@ -388,7 +388,7 @@ int replace_may_start_first(const struct service *s, const struct group *group)
 	}
 	if (mounted_data(spec) == DATA_OF_SLOT && persistent_has_slot_volume(spec->container_spec))
 		return 0;
-	if (database_find_mount(s))
+	if (database_mount_find(&s->spec))
 		return 0;
 	const bool is_grouped = group && group->count;
 

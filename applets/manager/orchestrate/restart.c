@@ -214,7 +214,7 @@ static void end_lost_task(struct service_pass *sc, struct slot *slot, const stru
 {
 	if (!t->node_id || task_is_dead(t) || t->is_lost)
 		return;
-	if (node_fitness(sc->turn, t->node_id) != NODE_GONE)
+	if (!task_is_given_up(sc->turn, t))
 		service_pass_wake_when_gone(sc, t->node_id);
 	else if (service_pass_room(sc, 1))
 		slot_desire(sc, slot, t, t->desired_state);

@@ -8,6 +8,7 @@
 #include "applets/manager/orchestrate/group_placing.h"
 #include "applets/manager/orchestrate/lost_tasks.h"
 #include "applets/manager/pass/predecessors.h"
+#include "applets/manager/pass/sole_writer.h"
 #include "applets/manager/placement/required_volumes.h"
 #include "applets/manager/project_placement/affinity.h"
 #include "applets/manager/project_placement/live_migration.h"
@@ -278,6 +279,23 @@ static const char *find_hindrance(struct scheduler *p, const struct task *t)
 	return p->handover ? p->handover : fixed_address_must_wait(p->turn, t);
 }
 
+/* Returns why t gets no node while an earlier task may write to its network volume, or NULL. With a
+ * node, t would end a lost task that may yet return. */
+static const char *find_earlier_writer(struct scheduler *p, const struct task *t, uint64_t *causes)
+{
+	const struct task *writer = sole_writer_find_predecessor(p->turn, t);
+
+	if (!writer)
+		return NULL;
+	if (sole_writer_is_out_of_reach(p->turn, writer))
+		*causes = CAUSE_HOST_NEEDED;
+	else if (t->desired_state == TASK_READY)
+		return NULL;	/* it can be prepared; restart.c holds its start back */
+	else
+		*causes = CAUSE_WRITER_AWAITED;
+	return sole_writer_explain(p->turn, t, writer);
+}
+
 /* Gives t its addresses and that node. Returns an error text, or NULL. */
 static const char *assign_task(struct scheduler *p, struct task *t, struct candidate *c)
 {
@@ -308,6 +326,8 @@ static void place_task(struct scheduler *p, const struct task *stored)
 
 	if (!why)
 		why = find_hindrance(p, &t);
+	if (!why)
+		why = find_earlier_writer(p, &t, &causes);
 	if (!why && task_is_attachment(&t))
 		c = placing_find(&p->nodes, t.node_id);
 	else if (!why)

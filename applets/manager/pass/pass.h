@@ -50,6 +50,9 @@ enum node_fitness { NODE_FITS, NODE_DRAINED, NODE_LOST, NODE_GONE };
 enum node_fitness node_fitness(const struct pass *turn, const char *node_id);
 /* Returns 1 if the task has ended, is only staged, or its node is lost. */
 int task_has_ended(const struct pass *turn, const struct task *t);
+/* Returns true if the swarm no longer expects a report about the task: its node was removed, or has
+ * been down for a day. The only writer of a network volume has no such time limit. */
+bool task_is_given_up(const struct pass *turn, const struct task *t);
 /* Removes workers that joined and never reported (newcomers.c). Returns 1 if the transaction had no
  * room for all. */
 int newcomers_run(struct pass *turn);

@@ -3,6 +3,8 @@
  * Easy to get wrong: a lost node may return with the older task still running, and the replacement
  * may be placed there. So the time counts from when the replacement has a node. */
 #include "applets/manager/pass/predecessors.h"
+#include <string.h>
+#include "applets/manager/pass/sole_writer.h"
 #include "applets/manager/state/group.h"
 #include "applets/lib/engine/writable.h"
 #include "applets/lib/model/stop_time.h"
@@ -206,6 +208,13 @@ static int has_slot_begun(const struct slot *slot)
 
 int64_t predecessors_await(struct service_pass *sc, const struct slot *slot, const struct task *t)
 {
+	const struct task *writer = sole_writer_find_predecessor(sc->turn, t);
+
+	if (writer) {
+		if (strcmp(writer->service_id, t->service_id) != 0)
+			service_pass_wake(sc, sc->turn->wall_ns + REMOVED_POLL_NS);
+		return INT64_MAX;
+	}
 	const struct task *removed =
 		has_slot_begun(slot) ? NULL : predecessors_find_removed(sc->turn, sc->service);
 	int64_t longest_ns = removed ? time_to_stop_ns(sc->turn->arena, &removed->spec) : 0;
@@ -239,6 +248,10 @@ const char *predecessors_explain(const struct pass *turn, const struct task *t)
 		older = state_tasks_next(&it);
 	if (!older && s)
 		older = predecessors_find_removed(turn, s);
+	const struct task *writer = sole_writer_find_predecessor(turn, t);
+
+	if (writer && (!older || sole_writer_is_out_of_reach(turn, writer)))
+		return sole_writer_explain(turn, t, writer);
 	if (!older)
 		return NULL;
 	const char *host = state_node(turn->state, older->node_id)->description.hostname;

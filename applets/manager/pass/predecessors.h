@@ -11,6 +11,8 @@
  * The wait also ends when the predecessor's node is down. On the same node, a hanging stop holds
  * the new task for at least a minute.
  *
+ * Neither limit applies to the only writer of a network volume (sole_writer.h).
+ *
  * docs/reference/services.md has the rules that users see.
  */
 #ifndef SB_APPLETS_MANAGER_PASS_PREDECESSORS_H

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "applets/manager/pass/confinement.h"
+#include "applets/manager/pass/sole_writer.h"
 #include "applets/lib/routes/labelled.h"
 #include "applets/lib/engine/template.h"
 #include "applets/lib/engine/project_labels.h"
@@ -64,11 +65,16 @@ int task_has_ended(const struct pass *turn, const struct task *t)
 	return fitness == NODE_GONE || fitness == NODE_LOST;
 }
 
+bool task_is_given_up(const struct pass *turn, const struct task *t)
+{
+	return node_fitness(turn, t->node_id) == NODE_GONE && !sole_writer_may_be_running(turn, t);
+}
+
 /* Returns 1 if no node needs to know about the removal. */
 static int may_remove_task(const struct pass *turn, const struct task *t)
 {
 	return task_is_dead(t) || t->status.state < TASK_ASSIGNED || t->replaces ||
-	       node_fitness(turn, t->node_id) == NODE_GONE;
+	       task_is_given_up(turn, t);
 }
 
 static void drop_task(struct service_pass *sc, const struct task *t)
@@ -195,7 +201,7 @@ void slot_desire(struct service_pass *sc, struct slot *slot, const struct task *
 	changed.desired_state = desired;
 	changed.is_lost = 0;
 	if (desired > TASK_COMPLETE && t->node_id && !task_is_dead(t) &&
-	    node_fitness(sc->turn, t->node_id) == NODE_GONE) {
+	    task_is_given_up(sc->turn, t)) {
 		changed.status.timestamp = sc->turn->wall_ns;
 		changed.status.state = TASK_ORPHANED;
 		changed.status.message = "Task belonged to a node that has been deleted";

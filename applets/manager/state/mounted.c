@@ -163,7 +163,7 @@ int mounted_by_service(struct arena *a, const struct service *s, const char *nam
 	return found != NULL;
 }
 
-static int runs_one_task(const struct service_spec *spec)
+bool mounted_runs_one_task(const struct service_spec *spec)
 {
 	const struct service_mode *mode = &spec->mode;
 
@@ -189,6 +189,6 @@ int mounted_is_pinned(const struct state *s, const struct service_spec *spec,
 		return 0;
 	return m->is_of_slot || m->is_of_group ||
 	       persistent_has_folders(spec->task_template.container_spec) ||
-	       ((runs_one_task(spec) || persistent_stays_together(spec, m->name)) &&
+	       ((mounted_runs_one_task(spec) || persistent_stays_together(spec, m->name)) &&
 		(!mounted_may_leave(s) || settings_of_service(spec).copy_every_ns));
 }

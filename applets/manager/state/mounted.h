@@ -51,6 +51,8 @@ const struct mounted *mounted_find(const struct list *all, const char *name);
 /* Returns 1 if a slot of the service mounts the volume, or would after scaling up. Sets *slot to
  * that slot; to 0 if all slots do. slot may be NULL. a: scratch memory. */
 int mounted_by_service(struct arena *a, const struct service *s, const char *name, uint64_t *slot);
+/* Returns true for a service with at most one replica, or a job that runs one task at a time. */
+bool mounted_runs_one_task(const struct service_spec *spec);
 /* Returns 1 if the tasks of a service with this spec are pinned to that volume of theirs. */
 int mounted_is_pinned(const struct state *s, const struct service_spec *spec,
 		      const struct mounted *m);

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "applets/manager/pass/service_pass.h"
+#include "applets/manager/pass/sole_writer.h"
 #include "applets/manager/placement/placing.h"
 #include "applets/manager/state/group.h"
 #include "applets/manager/project_placement/affinity.h"
@@ -237,6 +238,14 @@ static struct forecast foresee_service(struct pass *turn, const struct task *t,
 
 	if (goes_along && f.outage.kind == FATE_ELSEWHERE && !f.outage.why)
 		f.outage = foresee_lost_follower(turn, t, data);
+	const char *shared = sole_writer_volume(turn, &s->spec, t);
+
+	if (shared && f.outage.kind != FATE_STOPS)
+		f.outage = stop_for(arena_printf(
+			turn->arena,
+			"it writes to the network volume %s, so it waits until its node returns or "
+			"is removed",
+			shared));
 	f.is_with_project = n->status.state == NODE_READY && goes_along;
 	if (!f.is_with_project) {
 		f.drain = n->status.state == NODE_DOWN ? f.outage :

@@ -7,7 +7,7 @@
 #include "applets/manager/placement/constraint.h"
 #include "applets/manager/state/group.h"
 #include "applets/manager/mounts/nested.h"
-#include "applets/manager/mounts/database.h"
+#include "applets/manager/state/database_mount.h"
 #include "applets/manager/mounts/project_data.h"
 #include "applets/manager/mounts/holder.h"
 #include "applets/manager/placement/node_query.h"
@@ -211,7 +211,8 @@ static struct strings constraints_of(const struct service *s)
 static int is_same_database(struct arena *a, const struct service *s, const struct service *other)
 {
 	const struct task_spec *ours = &s->spec.task_template, *theirs = &other->spec.task_template;
-	const struct mount *one = database_find_mount(s), *two = database_find_mount(other);
+	const struct mount *one = database_mount_find(&s->spec);
+	const struct mount *two = database_mount_find(&other->spec);
 	const struct strings places = constraints_of(s), other_places = constraints_of(other);
 
 	if (!two || strcmp(one->source, two->source) != 0 || strstr(one->source, "{{"))
@@ -227,7 +228,7 @@ static int is_same_database(struct arena *a, const struct service *s, const stru
  * by one, so here only a database tells a rename from two workers that share a volume. */
 static const char *find_second_server(struct sharing *sh, const struct service *s)
 {
-	if (!database_find_mount(s) || s->spec.mode.replicated_job || s->spec.mode.global_job)
+	if (!database_mount_find(&s->spec) || s->spec.mode.replicated_job || s->spec.mode.global_job)
 		return NULL;
 	if (settings_of_container(s->spec.task_template.container_spec).is_one_off)
 		return NULL;
@@ -240,7 +241,7 @@ static const char *find_second_server(struct sharing *sh, const struct service *
 				"service %s seems to be %s under a new name, and two servers would "
 				"damage the database in %s: first run 'swarmbox service rm %s'",
 				s->spec.name, other->spec.name,
-				writable_describe(sh->arena, database_find_mount(s)->source),
+				writable_describe(sh->arena, database_mount_find(&s->spec)->source),
 				other->spec.name);
 	}
 	return NULL;
@@ -427,11 +428,11 @@ static const char *warn_of_start_first(struct sharing *sh, const struct service 
 		return NULL;
 	const struct group group = group_find(sh->arena, sh->after, s);
 
-	if (database_find_mount(s))
+	if (database_mount_find(&s->spec))
 		return arena_printf(sh->arena,
 				    "%s stops first despite start-first, because two servers would "
 				    "damage its database in %s",
-				    s->spec.name, database_find_mount(s)->target);
+				    s->spec.name, database_mount_find(&s->spec)->target);
 	if (!replace_may_start_first(s, &group))
 		return NULL;
 	return arena_printf(sh->arena,
