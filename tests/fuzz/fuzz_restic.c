@@ -15,7 +15,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct restic_credentials c = { 0 };
 	struct arena a;
 	struct restic_output output = { .arena = &a };
-	uint64_t counts[RETENTION_RULES], sum = 0;
+	struct retention_rules rules;
+	uint64_t sum = 0;
 	struct restic_origin origin = { 0 };
 	struct buf text;
 
@@ -30,9 +31,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		fuzz_require(*name > '9' &&
 			     !name[strspn(name, "ABCDEFGHIJKLMNOPQRSTUVWXYZ_0123456789")]);
 	}
-	if (retention_parse(arena_str(&a, rest), counts, NULL) == 0) {
+	if (retention_parse(arena_str(&a, rest), &rules, NULL) == 0) {
 		for (int i = 0; i < RETENTION_RULES; i++)
-			sum += counts[i];
+			sum += rules.counts[i];
 		fuzz_require(sum > 0 && sum <= RETENTION_MAX);
 	}
 	while (rest.len) {

@@ -3,16 +3,16 @@
 #
 # Each KIND_start I starts a server on host I, which ends with that host; on the wire (0) it ends with
 # the test. It keeps its files in $LAB_TMP/offsite/KIND, and sets DESTINATION and CREDENTIALS, a file.
-RESTIC_IMAGE=restic/restic:0.18.1
+RESTIC_IMAGE=restic/restic:0.19.1
 
-# restic_find: sets RESTIC, or ends the test. Comes before lab_begin.
-restic_find() { pinned_find RESTIC restic; }
+# restic_find: sets RESTIC and RCLONE, or ends the test. Comes before lab_begin.
+restic_find() { pinned_find RESTIC restic && pinned_find RCLONE rclone; }
 
 # restic_image I...: gives these hosts an image like that of restic's makers, with busybox and ssh.
 restic_image() {
 	local i root=$LAB_TMP/restic-image libraries
 	if [ ! -e "$root.tar" ]; then
-		mapfile -t libraries < <(ldd /usr/bin/ssh | grep -o '/[^ ]* ' | tr -d ' ')
+		mapfile -t libraries < <(ldd /usr/bin/ssh "$RESTIC" | grep -o '/[^ ]* ' | tr -d ' ' | sort -u)
 		mkdir -p "$root"/{bin,etc,tmp,usr/bin} && cp -L --parents /usr/bin/ssh "${libraries[@]}" "$root" &&
 			cp "$RESTIC" "$root/usr/bin" && cp "$(command -v busybox)" "$root/bin" || return
 		for i in sh cat sleep; do ln -s busybox "$root/bin/$i"; done
@@ -23,6 +23,13 @@ restic_image() {
 		image_import "$i" -c 'ENTRYPOINT ["/usr/bin/restic"]' -c 'ENV PATH=/usr/bin:/bin' - $RESTIC_IMAGE \
 			<"$root.tar" || return
 	done
+}
+
+# restic_image_for_upgrade I...: the same, also under the name that 0.8 and earlier ask for.
+restic_image_for_upgrade() {
+	local i
+	restic_image "$@" || return
+	for i; do d "$i" tag $RESTIC_IMAGE restic/restic:0.18.1 || return; done
 }
 
 # destination_serve KIND I PORT CMD...
@@ -37,7 +44,7 @@ s3_start() {
 	mkdir -p "$LAB_TMP/offsite/s3/bucket"
 	DESTINATION=s3:http://$("$LAB" ip "$1"):9000/bucket
 	printf 'AWS_ACCESS_KEY_ID=lab\nAWS_SECRET_ACCESS_KEY=s3-s3same\n' >"$LAB_TMP/s3.credentials"
-	destination_serve s3 "$1" 9000 "${RESTIC%/*}/rclone" serve s3 --config '' --addr :9000 \
+	destination_serve s3 "$1" 9000 "$RCLONE" serve s3 --config '' --addr :9000 \
 		--dir-cache-time 1s --etag-hash '' --auth-key lab,s3-s3same "$LAB_TMP/offsite/s3"
 }
 
@@ -46,7 +53,7 @@ rest_start() {
 	mkdir -p "$LAB_TMP/offsite/rest"
 	DESTINATION=rest:http://$("$LAB" ip "$1"):8000
 	printf 'RESTIC_REST_USERNAME=lab\nRESTIC_REST_PASSWORD=rest-s3same\n' >"$LAB_TMP/rest.credentials"
-	destination_serve rest "$1" 8000 "${RESTIC%/*}/rclone" serve restic --config '' --addr :8000 \
+	destination_serve rest "$1" 8000 "$RCLONE" serve restic --config '' --addr :8000 \
 		--cache-objects=false --user lab --pass rest-s3same "${@:2}" "$LAB_TMP/offsite/rest"
 }
 

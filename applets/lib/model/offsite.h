@@ -12,7 +12,7 @@
 #define OFFSITE_SWARM	 "swarm" /* its only part */
 #define OFFSITE_SECRET	 "offsite-credentials"
 #define OFFSITE_SCHEDULE "0 3 * * *"
-#define OFFSITE_KEEP	 "last=3,daily=7,weekly=4,monthly=6"
+#define OFFSITE_KEEP	 "within=48h,last=3,daily=7,weekly=4,monthly=6"
 
 /* The service of a restore test, which `verify` starts. The names of its volumes begin with that
  * and a dot. */

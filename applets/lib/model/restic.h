@@ -13,7 +13,7 @@
 #include "applets/lib/model/table.h"
 
 #define RESTIC_NO_SHARE "none" /* a check reads no data */
-#define RESTIC_IMAGE	"docker.io/restic/restic:0.18.1"
+#define RESTIC_IMAGE	"docker.io/restic/restic:0.19.1"
 /* The line of the credentials that has words such as s3.bucket-lookup=dns. */
 #define RESTIC_OPTIONS_LINE "RESTIC_EXTENDED_OPTIONS"
 

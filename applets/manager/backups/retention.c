@@ -7,34 +7,68 @@
 #include "applets/manager/backups/runs.h"
 #include "base/timefmt.h"
 
-#define WEEK_NS (SECOND_NS * 3600 * 24 * 7)
+#define HOUR_NS (SECOND_NS * 3600)
+#define WEEK_NS (HOUR_NS * 24 * 7)
+
+enum { WITHIN_NUMBER_MAX = 9999 }; /* so many days fit into an int64_t of nanoseconds */
 
 static const char *const rule_names[RETENTION_RULES] = { "last",   "hourly",  "daily",
 							 "weekly", "monthly", "yearly" };
 
-int retention_parse(const char *text, uint64_t counts[RETENTION_RULES], struct errmsg *msg)
+const char *retention_in_force(const char *text)
 {
+	return slice_is(slice_of(text), RETENTION_FORMER_DEFAULT) ? OFFSITE_KEEP : text;
+}
+
+/* Reads hours or days, as in "48h" and "2d". Returns false for any other text. */
+static bool parse_age(struct slice text, int64_t *age_ns)
+{
+	uint64_t number;
+
+	if (!text.len)
+		return false;
+	const char unit = text.data[--text.len];
+
+	if ((unit != 'h' && unit != 'd') || slice_to_u64(text, WITHIN_NUMBER_MAX, &number) < 0)
+		return false;
+	*age_ns = (int64_t)number * (unit == 'd' ? 24 : 1) * HOUR_NS;
+	return true;
+}
+
+/* Returns false for an unknown, repeated or malformed rule. */
+static bool parse_rule(struct slice name, struct slice value, struct retention_rules *rules)
+{
+	if (slice_is(name, "within"))
+		return !rules->within_ns && parse_age(value, &rules->within_ns);
+	for (int i = 0; i < RETENTION_RULES; i++) {
+		if (slice_is(name, rule_names[i]))
+			return !rules->counts[i] &&
+			       slice_to_u64(value, UINT32_MAX, &rules->counts[i]) == 0;
+	}
+	return false;
+}
+
+int retention_parse(const char *text, struct retention_rules *out, struct errmsg *msg)
+{
+	struct retention_rules rules = {};
 	uint64_t sum = 0;
 
-	memset(counts, 0, RETENTION_RULES * sizeof(*counts));
 	for (struct slice rest = slice_of(text); rest.len;) {
-		struct slice count = slice_cut(&rest, ','),
-			     name = slice_trim(slice_cut(&count, '='));
-		int rule = 0;
+		struct slice value = slice_cut(&rest, ',');
+		const struct slice name = slice_trim(slice_cut(&value, '='));
 
-		while (rule < RETENTION_RULES && !slice_is(name, rule_names[rule]))
-			rule++;
-		if (rule == RETENTION_RULES || counts[rule] ||
-		    slice_to_u64(count, UINT32_MAX, &counts[rule]) < 0)
+		if (!parse_rule(name, value, &rules))
 			return errmsg_set(msg, ERR_INVALID,
 					  "keep: write it as in " OFFSITE_KEEP
 					  "; hourly and yearly exist, too");
-		sum += counts[rule];
 	}
+	for (int i = 0; i < RETENTION_RULES; i++)
+		sum += rules.counts[i];
 	if (!sum || sum > RETENTION_MAX)
 		return errmsg_set(msg, ERR_INVALID,
 				  "keep: the counts must add up to between 1 and %d",
 				  RETENTION_MAX);
+	*out = rules;
 	return 0;
 }
 
@@ -63,14 +97,12 @@ static int64_t period_of_run(int rule, int64_t at_ns)
 }
 
 /* Each rule keeps the newest run of each of its last periods. */
-static void keep_by_rules(const struct repository *r, bool only_whole, bool *stays)
+static void keep_by_rules(const struct repository *r, struct retention_rules rules, bool only_whole,
+			  bool *stays)
 {
 	const struct offsite_snapshot *all = r->snapshots.items;
-	uint64_t counts[RETENTION_RULES];
+	uint64_t *counts = rules.counts;
 
-	/* Rules that cannot be read delete nothing. */
-	if (retention_parse(r->plan->settings.keep, counts, nullptr) < 0)
-		counts[0] = UINT64_MAX;
 	for (int rule = 0; rule < RETENTION_RULES; rule++) {
 		int64_t last = -1;
 
@@ -87,6 +119,17 @@ static void keep_by_rules(const struct repository *r, bool only_whole, bool *sta
 			counts[rule]--;
 		}
 	}
+}
+
+/* Ages count from the newest run, as in restic, so they need no clock. */
+static void keep_recent_runs(const struct repository *r, int64_t within_ns, bool *stays)
+{
+	const struct offsite_snapshot *all = r->snapshots.items;
+	const uint32_t count = r->snapshots.count;
+
+	for (uint32_t i = count > RETENTION_RECENT_MAX ? count - RETENTION_RECENT_MAX : 0;
+	     i < count; i++)
+		stays[i] |= within_ns && all[count - 1].run_at - all[i].run_at < within_ns;
 }
 
 /* Keeps the run that a recovery has come from until it is a week old: the original may still live,
@@ -196,9 +239,15 @@ static void keep_pinned_runs(const struct repository *r, struct list pinned, boo
 
 static void keep_states(const struct repository *r, struct list pinned, bool *stays)
 {
+	struct retention_rules rules;
+
 	assert(r->plan);
-	keep_by_rules(r, false, stays);
-	keep_by_rules(r, true, stays);
+	/* Rules that cannot be read delete nothing. */
+	if (retention_parse(retention_in_force(r->plan->settings.keep), &rules, nullptr) < 0)
+		rules = (struct retention_rules){ .counts = { UINT64_MAX } };
+	keep_by_rules(r, rules, false, stays);
+	keep_by_rules(r, rules, true, stays);
+	keep_recent_runs(r, rules.within_ns, stays);
 	keep_recovered_run(r, stays);
 	keep_pinned_runs(r, pinned, stays);
 }

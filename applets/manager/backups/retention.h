@@ -18,13 +18,24 @@
 enum {
 	RETENTION_RULES = 6,
 	RETENTION_MAX = 400, /* of all counts: the state lists each snapshot */
+	RETENTION_RECENT_MAX = 400, /* runs that stay for the rule `within`; for the same reason */
+	RETENTION_WITHIN_LEVEL = 8, /* from which all managers read that rule */
 	RETENTION_REMOVED_MAX = 20, /* runs that stay only for the services of removed stacks */
 	RETENTION_EMPTIED_MAX = 20, /* likewise, for the files of volumes that have lost all */
 };
 
+/* The default of the levels before RETENTION_WITHIN_LEVEL. It stands for OFFSITE_KEEP. */
+#define RETENTION_FORMER_DEFAULT "last=3,daily=7,weekly=4,monthly=6"
+
+struct retention_rules {
+	uint64_t counts[RETENTION_RULES]; /* last, hourly, daily, weekly, monthly and yearly */
+	int64_t within_ns; /* each run stays until a later run begins so long after it */
+};
+
+/* Returns the rules that a stored text stands for. text may be NULL. */
+const char *retention_in_force(const char *text);
 /* Reads a text like OFFSITE_KEEP. 0, or ERR_INVALID with msg. */
-[[nodiscard]] int retention_parse(const char *text, uint64_t counts[RETENTION_RULES],
-				  struct errmsg *msg);
+[[nodiscard]] int retention_parse(const char *text, struct retention_rules *out, struct errmsg *msg);
 /* Reads the share of the data that a check reads, as in "5%". The same results. */
 [[nodiscard]] int retention_parse_share(const char *text, uint64_t *percent, struct errmsg *msg);
 /* Returns the times, as int64_t in a, of the runs that stay whatever the rules say: the last run of

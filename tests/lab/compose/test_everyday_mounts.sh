@@ -37,7 +37,7 @@ furnish_host() {
 }
 rclone_image() {
 	pack_programs "$(command -v fusermount3)" && mkdir "$LAB_TMP/root/remote" && echo film >"$LAB_TMP/root/remote/film" &&
-		cp "${RESTIC%/*}/rclone" "$LAB_TMP/root/usr/local/bin" &&
+		cp "$RCLONE" "$LAB_TMP/root/usr/local/bin" &&
 		cp -L /lib/*-linux-gnu/lib{dl.so.2,pthread.so.0,resolv.so.2} "$LAB_TMP"/root/lib/*-linux-gnu &&
 		tar -C "$LAB_TMP/root" -c . | image_import 1 - lab/apps
 }

@@ -132,7 +132,7 @@ check "  is writable, too" is "row changed" own 'touch /app.conf && cat /data/ro
 import_restic() { engine "$1" import -c 'ENV PATH=/usr/bin:/bin' - "$RESTIC_IMAGE" <"$LAB_TMP/restic-image.tar"; }
 CLIENT=$(vms ip 1) CLIENT=${CLIENT%.*}.1
 mkdir "$LAB_TMP/offsite"
-vms x 0 "exec ${RESTIC%/*}/rclone serve restic --config '' --addr $CLIENT:8000 $LAB_TMP/offsite" &>"$LAB_TMP/rest.log" &
+vms x 0 "exec $RCLONE serve restic --config '' --addr $CLIENT:8000 $LAB_TMP/offsite" &>"$LAB_TMP/rest.log" &
 needed "restic's image" eval 'restic_image && import_restic 1 && import_restic 2'
 needed "backups begin" box offsite enable "rest:http://$CLIENT:8000/lab"
 needed "a backup" box offsite run

@@ -48,7 +48,7 @@ has_rows() {
 # Each release has saved more than the one before.
 returns() {
 	install -m 600 "$golden.key" "$LAB_TMP/key"
-	must "restic's image" restic_image 1
+	must "restic's image" restic_image_for_upgrade 1
 	must "the backups of $written_by" fill_bucket
 	must "  the swarm returns" recover --yes
 	must "  with its volumes and its folder" has_data second

@@ -80,7 +80,7 @@ write 1 lost
 check "  and restores its own data" offsite restore data
 check "  of its last run" holds 1 third
 
-check "both hosts are wiped" eval 'host_clean 1 && host_clean 2 && restic_image 1 2'
+check "both hosts are wiped" eval 'host_clean 1 && host_clean 2 && restic_image_for_upgrade 1 2'
 DESTINATION=$DESTINATION/old
 check "a swarm of 0.7" old sb 1 init --advertise-addr "$(address 1)"
 check "  saves" old turn_on

@@ -189,7 +189,7 @@ check_oddities() {
 }
 
 fill_backups() {
-	check "restic's image, and a bucket" eval 'restic_image 1 2 3 4 && s3_start 0 && put 1 "$CREDENTIALS" /root/s3.env'
+	check "restic's image, and a bucket" eval 'restic_image_for_upgrade 1 2 3 4 && s3_start 0 && put 1 "$CREDENTIALS" /root/s3.env'
 	CREDENTIALS=/root/s3.env check "backups off site" offsite_enable --schedule @yearly
 	check "  have saved that project" eventually 120 offsite_is_idle
 }

@@ -41,7 +41,7 @@ networks:
 volumes: {data: }
 END
 folder_start
-check "restic's image, and a second tag" eval 'restic_image 1 && d 1 tag lab/box lab/box:two'
+check "restic's image, and a second tag" eval 'restic_image_for_upgrade 1 && d 1 tag lab/box lab/box:two'
 check "a swarm of 0.7" old sb 1 init --advertise-addr "$(address 1)"
 check "  deploys the file" old sb 1 compose up -d --wait
 sed -i s/=one/=two/ compose.yaml

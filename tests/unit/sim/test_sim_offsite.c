@@ -99,6 +99,50 @@ TEST(a_year_of_daily_runs_keeps_the_ends_of_days_weeks_and_months)
 	arena_done(&a);
 }
 
+/* Makes a run every `minutes` on one day and the next two. Returns the index of the run after which
+ * the first one has expired, or 0. */
+static int64_t find_first_expiry(const char *keep, int64_t minutes)
+{
+	struct offsite_plan plan = { .settings.keep = keep };
+	struct repository r = { .plan = &plan };
+	int64_t found = 0;
+	struct arena a;
+
+	arena_init(&a);
+	for (int64_t i = 0; i * minutes < 3 * 24 * 60 && !found; i++) {
+		struct offsite_snapshot *n = repository_append(&a, &r.snapshots, sizeof(*n));
+
+		n->run_at = plan.run_at = 100 * DAY_NS + i * minutes * 60 * SECOND_NS;
+		n->id = i ? "later" : "first";
+		retention_apply(&a, &r, &r, (struct list){ 0 });
+		found = strings_have(&r.expired, "first") ? i : 0;
+	}
+	arena_done(&a);
+	return found;
+}
+
+TEST(under_the_default_rules_no_backup_expires_in_its_first_48_hours)
+{
+	CHECK_INT(find_first_expiry(OFFSITE_KEEP, 60), 48);
+	CHECK_INT(find_first_expiry("last=3,daily=7,weekly=4,monthly=6", 60), 48);
+	CHECK_INT(find_first_expiry("within=1d,last=1", 60), 24);
+	CHECK_INT(find_first_expiry("last=3,daily=7", 60), 3);
+	CHECK_INT(find_first_expiry(OFFSITE_KEEP, 1), RETENTION_RECENT_MAX);
+}
+
+TEST(an_age_is_given_once_in_hours_or_days)
+{
+	static const char *const wrong[] = { "within=", "within=48", "within=h", "within=5m",
+					     "within=10000d", "within=1h,within=2h" };
+	struct retention_rules rules;
+	char text[64];
+
+	for (size_t i = 0; i < sizeof(wrong) / sizeof(*wrong); i++) {
+		snprintf(text, sizeof(text), "last=1,%s", wrong[i]);
+		CHECK_INT(retention_parse(text, &rules, NULL), ERR_INVALID);
+	}
+}
+
 TEST(the_run_that_a_recovery_has_come_from_stays_for_a_week)
 {
 	struct offsite_plan plan = { .settings.keep = "last=1", .since = DAY_NS + 1 };
@@ -123,11 +167,11 @@ TEST(a_retention_that_keeps_nothing_or_too_much_is_refused)
 	static const char *const wrong[] = { "",	 "7",	     "daily",	  "daily=",
 					     "daily=0",	 "daily=-1", "daily=401", "daily=1,daily=2",
 					     ",daily=1", "days=1" };
-	uint64_t counts[RETENTION_RULES];
+	struct retention_rules rules;
 
 	for (size_t i = 0; i < sizeof(wrong) / sizeof(*wrong); i++)
-		CHECK_INT(retention_parse(wrong[i], counts, NULL), ERR_INVALID);
-	CHECK_INT(retention_parse("hourly=399, yearly=1", counts, NULL), 0);
+		CHECK_INT(retention_parse(wrong[i], &rules, NULL), ERR_INVALID);
+	CHECK_INT(retention_parse("hourly=399, yearly=1", &rules, NULL), 0);
 }
 
 TEST(no_status_has_the_key_or_the_credentials_and_their_secret_stays)

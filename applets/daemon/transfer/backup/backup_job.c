@@ -20,8 +20,8 @@ static struct restic_report run_restic_words(struct restic_client *repository, c
 	return restic_client_run(repository, words, (struct strings){ 0 }, (struct labels){ 0 });
 }
 
-/* `forget` succeeds also if a server refuses to delete a snapshot. With --prune, it would then
- * delete that snapshot's data, and each later check would fail. */
+/* Before restic 0.19, `forget` succeeds also if a server refuses to delete a snapshot. With
+ * --prune, it would then delete that snapshot's data, and each later check would fail. */
 static void prune_repository(struct restic_client *repository, const struct strings *doomed)
 {
 	restic_client_run(repository, "forget", *doomed, (struct labels){ 0 });
@@ -29,9 +29,7 @@ static void prune_repository(struct restic_client *repository, const struct stri
 
 	for (uint32_t i = 0; i < doomed->count; i++) {
 		if (strings_have(&left, doomed->items[i]))
-			job_fail(ERR_DENIED,
-				 "the destination refuses to delete old backups: allow it, or run "
-				 "'swarmbox offsite enable --append-only'");
+			restic_client_fail_undeleted();
 	}
 	run_restic_words(repository, "prune");
 }

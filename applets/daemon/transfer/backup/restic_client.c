@@ -22,9 +22,12 @@
 enum { TRY_QUIET_MS = 30000, QUIET_MS = 900000 };
 enum restic_status {
 	EXIT_FAILED = 1,
+	EXIT_INCOMPLETE =
+		3, /* `backup` has not read a file, or `forget` has not deleted a snapshot */
 	EXIT_ABSENT = 10,
 	EXIT_LOCKED,
 	EXIT_WRONG_KEY,
+	EXIT_CANCELLED = 130, /* after SIGINT or SIGTERM */
 	EXIT_KILLED = 128 + SIGKILL,
 };
 
@@ -248,6 +251,12 @@ static void begin_locking_run(struct restic_client *repository)
 	close(busy_fd);
 }
 
+void restic_client_fail_undeleted(void)
+{
+	job_fail(ERR_DENIED, "the destination refuses to delete old backups: allow it, or run "
+			     "'swarmbox offsite enable --append-only'");
+}
+
 static _Noreturn void explain_restic_status(struct restic_client *repository, int status)
 {
 	const struct restic_order *order = repository->job->order.what->backup;
@@ -268,6 +277,12 @@ static _Noreturn void explain_restic_status(struct restic_client *repository, in
 	if (status == EXIT_LOCKED)
 		fail_with_output(repository, ERR_LOCKED,
 				 "another restic uses the repository, or has within 30 minutes");
+	if (status == EXIT_INCOMPLETE && order->verb == RESTIC_PRUNE)
+		restic_client_fail_undeleted();
+	if (status == EXIT_INCOMPLETE && order->verb == RESTIC_SAVE)
+		fail_with_output(repository, ERR_IO, "restic cannot read all files");
+	if (status == EXIT_CANCELLED)
+		job_fail(ERR_IO, "restic was stopped by a signal, as when its engine stops");
 	if (status == EXIT_KILLED)
 		job_fail(ERR_LIMIT, "restic was killed: the host may lack memory");
 	fail_with_output(

@@ -32,6 +32,8 @@ const char *restic_client_open(struct restic_client *repository, struct job_volu
  * repository as enum restic_verb says. */
 struct restic_report restic_client_run(struct restic_client *repository, const char *words,
 				       struct strings more, struct labels mounts);
+/* Fails because `forget` has left a snapshot. */
+[[noreturn]] void restic_client_fail_undeleted(void);
 /* Fails if the last run's lock stays and cannot be deleted; restic itself only warns of that. */
 void restic_client_check_unlocking(struct restic_client *repository);
 #endif

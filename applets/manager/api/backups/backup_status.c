@@ -4,6 +4,7 @@
 #include "applets/manager/api/scope.h"
 #include "applets/manager/backups/backup_jobs.h"
 #include "applets/manager/backups/ownership.h"
+#include "applets/manager/backups/retention.h"
 #include "applets/manager/placement/node_query.h"
 
 #define SLOW_NS	  (30 * SECOND_NS) /* for the start of a database */
@@ -196,7 +197,7 @@ enum api_outcome backup_status_read(struct call *c)
 	const struct list all = coverage_all(c->turn->arena, s);
 	const bool is_drill = ownership_judge(repository_find(s, OFFSITE_STATE)) == OWNERSHIP_DRILL;
 	char next[TIME_TEXT_MAX];
-	const struct offsite_status status = {
+	struct offsite_status status = {
 		.plan = c->author.stacks.count ? limit_plan(c, plan) : *plan,
 		.next_run = plan->is_on ? next : "",
 		.drill = is_drill ? ownership_drill_text : nullptr,
@@ -205,6 +206,7 @@ enum api_outcome backup_status_read(struct call *c)
 	};
 	struct body b;
 
+	status.plan.settings.keep = retention_in_force(plan->settings.keep);
 	time_format(repository_next_run(&plan->settings, c->turn->clock_ns), next);
 	body_begin(&b);
 	model_encode(&b.w, &offsite_status_table, MODEL_API, &status);

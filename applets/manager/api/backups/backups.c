@@ -131,12 +131,31 @@ static int check_schedule(struct call *c, const char *what, const char *schedule
 	return 0;
 }
 
+static bool knows_rule_within(const struct call *c)
+{
+	return state_level(c->turn->state) >= RETENTION_WITHIN_LEVEL;
+}
+
+static int check_retention(struct call *c, const char *text, struct errmsg *msg)
+{
+	struct retention_rules rules;
+
+	if (retention_parse(text, &rules, msg) < 0)
+		return ERR_INVALID;
+	if (strstr(text, "within") && !knows_rule_within(c))
+		return errmsg_set(
+			msg, ERR_INVALID,
+			"keep: the rule 'within' needs level %d: upgrade all managers first",
+			RETENTION_WITHIN_LEVEL);
+	return 0;
+}
+
 static int check_offsite_settings(struct call *c, const struct offsite_settings *set,
 				  struct errmsg *msg)
 {
 	const char *credentials = repository_credentials(c->turn->state, set);
 	struct restic_credentials read;
-	uint64_t counts[RETENTION_RULES], percent;
+	uint64_t percent;
 
 	if (!set->destination)
 		return errmsg_set(msg, ERR_INVALID,
@@ -157,7 +176,7 @@ static int check_offsite_settings(struct call *c, const struct offsite_settings 
 	    set->deadline_ns > SECOND_NS * 86400 * DEADLINE_DAYS_MAX)
 		return errmsg_set(msg, ERR_INVALID, "deadline: must be from a second to %d days",
 				  DEADLINE_DAYS_MAX);
-	if (retention_parse(set->keep, counts, msg) < 0)
+	if (check_retention(c, set->keep, msg) < 0)
 		return ERR_INVALID;
 	return restic_read_credentials(c->turn->arena, set->destination, credentials, &read, msg);
 }
@@ -187,6 +206,8 @@ enum api_outcome backups_enable(struct call *c)
 		r->plan = &first;
 	set.new_key = set.wants_new_key ? key : NULL;
 	inherit_offsite_settings(&set, &r->plan->settings);
+	if (!knows_rule_within(c) && slice_is(slice_of(set.keep), OFFSITE_KEEP))
+		set.keep = RETENTION_FORMER_DEFAULT;
 	if (check_offsite_settings(c, &set, &msg) < 0)
 		return fail_text(c, 400, "", &msg);
 	if (set.wants_new_key && slice_is(slice_of(r->plan->settings.destination), set.destination))
