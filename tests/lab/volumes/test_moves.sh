@@ -12,6 +12,7 @@ fill_disk() { fails "No space" x "$1" sh -c "cat /dev/zero >$2/ballast"; }
 sums() { inside db 'find . -type f | sort | xargs md5sum | md5sum; stat -c %h big'; }
 task_id() { sb 1 service ps -q -f desired-state=running db; }
 leftovers() { x "$1" find $COPIES ${VOLUME%/*} -name '*.ready' -o -name 'move.*' -o -name draft; }
+says_of_copy() { has "$1" sb 1 volume inspect data; }
 exported_sum() { (set -o pipefail && sb 1 volume export -q --node h2 data | tar -xO ./sub/1 | md5sum); }
 
 check "init" sb 1 init --advertise-addr "$(address 1)"
@@ -42,6 +43,10 @@ check "  but not if it changes meanwhile" has "changed during the export" eval '
 	{ head -c 1000 >/dev/null; x 2 touch $VOLUME/_data; cat >/dev/null; }'
 
 x 2 sh -c "umount $COPIES && umount -l $VOLUME && mkdir -p $VOLUME/_data"
+check "a sparse file beyond the limit" inside db 'truncate -s 5120G huge'
+check "  ends a move, which names it" fails "huge: with this file of 5120 GB.*limit of 4096 GB" sb 1 volume move -q data h2
+check "  and a copy" eval 'sb 1 service update -d --copy-every 2s db && eventually 30 says_of_copy "huge: with this file"'
+check "  until it is deleted" eval 'sb 1 service update -d --label-rm swarmbox.copy db && inside db "rm huge"'
 check "it moves back" sb 1 volume move data h2
 check "and is copied from there" sb 1 service update -d --copy-every 2s db
 for name in first second; do

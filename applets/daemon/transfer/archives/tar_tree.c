@@ -266,7 +266,7 @@ static struct tar_node *node_for_entry(struct tar_tree *t, struct errmsg *msg)
 	struct tar_node *n = new_tar_node(t, types[e->kind] | e->mode);
 	uint64_t blocks = e->size / MANIFEST_BLOCK + (e->size % MANIFEST_BLOCK != 0);
 
-	if (blocks > t->config.manifest_max / SHA256_LEN) {
+	if (e->size > MANIFEST_DATA_MAX || blocks > t->config.manifest_max / SHA256_LEN) {
 		refuse_large_archive(msg);
 		return NULL;
 	}

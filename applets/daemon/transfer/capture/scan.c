@@ -45,6 +45,7 @@ struct walk {
 	struct level levels[MANIFEST_DEPTH_MAX + 1];
 	struct buf data;
 	struct append_map firsts; /* see hard_links_add_entry */
+	uint64_t total_bytes; /* of the files that were looked at */
 	struct hash_index counted; /* the blocks that SCAN_COUNT has seen */
 	int has_zeros;
 	char zeros_hash[SHA256_LEN]; /* of a whole block of zeros */
@@ -214,6 +215,8 @@ static void capture_entry(struct walk *w, int fd, const char *name)
 	f.volume_device = w->device;
 	f.is_in_memory = is_entry_in_memory(w);
 	(void)snprintf(f.name, sizeof(f.name), "%s", name);
+	if (w->capture->job->order.what->action != TRANSFER_EXPORT) /* which backups are, too */
+		volume_reader_check_size(&f, &w->total_bytes);
 	struct manifest_entry e = volume_reader_describe(w->capture->job, &f);
 	uint32_t known = manifest_index_find(s->base, w->volume, e.numbers[ENTRY_INODE], &old);
 	int is_current = is_entry_current(w, &old, &f.st);

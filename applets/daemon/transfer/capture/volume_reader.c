@@ -158,6 +158,19 @@ struct volume_reader volume_reader_open(struct job *job, const struct volume_fil
 	return (struct volume_reader){ .file = f, .fd = fd };
 }
 
+void volume_reader_check_size(const struct volume_file *f, uint64_t *total_bytes)
+{
+	const uint64_t size = S_ISREG(f->st.st_mode) ? (uint64_t)f->st.st_size : 0;
+
+	/* The walk meets a file once for each of its names. */
+	*total_bytes += f->st.st_nlink > 1 ? size / f->st.st_nlink : size;
+	if (size > MANIFEST_DATA_MAX || *total_bytes > MANIFEST_DATA_MAX)
+		job_fail(ERR_LIMIT,
+			 "%s: with this file of %ju GB, the data exceeds the limit of %ju GB for a "
+			 "copy or a move; the holes of a sparse file count, too",
+			 f->name, size >> 30, (uintmax_t)(MANIFEST_DATA_MAX >> 30));
+}
+
 struct slice volume_reader_zeros(void)
 {
 	static char zeros[MANIFEST_BLOCK]; /* as a constant, it would take room in the binary */

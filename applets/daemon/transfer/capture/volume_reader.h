@@ -29,6 +29,8 @@ void volume_reader_walk(struct job *job, const char *volume, const char *root,
 			void (*visit)(void *context, const struct volume_file *f), void *context);
 /* Fails unless a manifest can have that as the volume itself. */
 void volume_reader_check_top(const char *volume, const struct stat *st);
+/* Adds the file's size to *total_bytes, and fails if that exceeds MANIFEST_DATA_MAX. */
+void volume_reader_check_size(const struct volume_file *f, uint64_t *total_bytes);
 /* Returns 1 if the folder or file is in tmpfs or ramfs. */
 int volume_reader_is_in_memory(int fd);
 int64_t volume_reader_ctime_ns(const struct stat *st);

@@ -33,6 +33,7 @@ struct mover {
 	uint32_t file_count, files_max;
 	struct slice blocks[WINDOW_BLOCKS]; /* of the offer: in `window`, or zeros */
 	uint32_t block_count;
+	uint64_t total_bytes; /* of the files so far */
 	size_t window_used;
 	char window[WINDOW_BYTES + MANIFEST_BLOCK];
 	char zeros_hash[SHA256_LEN];
@@ -134,6 +135,7 @@ static void add_to_batch(void *context, const struct volume_file *f)
 {
 	struct mover *m = context;
 
+	volume_reader_check_size(f, &m->total_bytes);
 	m->files[m->file_count] = *f;
 	m->entries[m->file_count] = volume_reader_describe(m->copy->job, &m->files[m->file_count]);
 	if (++m->file_count >= m->files_max || !f->depth)

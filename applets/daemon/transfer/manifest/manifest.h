@@ -14,6 +14,8 @@
 
 /* For 10 million files and 4 TB. A job maps up to three manifests into its memory. */
 #define MANIFEST_MAX ((size_t)(sizeof(size_t) > 4 ? 3072 : 256) << 20)
+/* Of all files, with their holes: each block costs a digest. */
+#define MANIFEST_DATA_MAX ((UINT64_C(4) << 40) / (sizeof(size_t) > 4 ? 1 : 12))
 #define MANIFEST_TOO_LARGE "the volume has more files or data than a copy can hold"
 
 enum {
