@@ -12,6 +12,7 @@
 #include "applets/manager/mounts/holder.h"
 #include "applets/manager/placement/node_query.h"
 #include "applets/lib/engine/writable.h"
+#include "applets/lib/model/session.h"
 #include "applets/lib/model/settings.h"
 
 enum {
@@ -228,7 +229,8 @@ static int is_same_database(struct arena *a, const struct service *s, const stru
  * by one, so here only a database tells a rename from two workers that share a volume. */
 static const char *find_second_server(struct sharing *sh, const struct service *s)
 {
-	if (!database_mount_find(&s->spec) || s->spec.mode.replicated_job || s->spec.mode.global_job)
+	if (!database_mount_find(&s->spec) || s->spec.mode.replicated_job ||
+	    s->spec.mode.global_job)
 		return NULL;
 	if (settings_of_container(s->spec.task_template.container_spec).is_one_off)
 		return NULL;
@@ -247,11 +249,78 @@ static const char *find_second_server(struct sharing *sh, const struct service *
 	return NULL;
 }
 
+/* Adds the names of the volumes and folders that a copy of the service would have to contain. */
+static void add_pinned_names(struct arena *a, const struct state *state, const struct service *s,
+			     struct map *names)
+{
+	const struct list mounts = mounted_by_slot(a, s, 1);
+
+	for (uint32_t i = 0; i < mounts.count; i++) {
+		const struct mounted *m = LIST_AT(&mounts, struct mounted, i);
+
+		if (mounted_is_pinned(state, &s->spec, m))
+			map_set(names, slice_of(m->name), nullptr);
+	}
+}
+
+/* Returns the number of volumes and folders that are to be copied together with those of s: all of
+ * its project's, or else its own. Returns 0 if no label asks for a copy. */
+static size_t count_copied_volumes(struct arena *a, const struct state *state,
+				   const struct service *s)
+{
+	const char *project =
+		labels_get(&s->spec.labels, PERSISTENT_COMPOSE_LABEL) ? stacks_name_of(s) : nullptr;
+	bool is_copied = labels_get(&s->spec.labels, COPY_LABEL) != nullptr;
+	struct stacks_cursor it;
+	struct map names = {};
+
+	if (!is_copied && mounted_data(&s->spec.task_template) == DATA_NONE)
+		return 0;
+	for (const struct service *o = stacks_first(&state->stacks, project, &it); o && !is_copied;
+	     o = stacks_next(&it))
+		is_copied = !slice_is(slice_of(s->meta.id), o->meta.id) &&
+			    labels_get(&o->spec.labels, COPY_LABEL);
+	if (!is_copied)
+		return 0;
+	add_pinned_names(a, state, s, &names);
+	for (const struct service *o = stacks_first(&state->stacks, project, &it); o;
+	     o = stacks_next(&it)) {
+		if (!slice_is(slice_of(s->meta.id), o->meta.id))
+			add_pinned_names(a, state, o, &names);
+	}
+	const size_t count = names.count;
+
+	map_done(&names);
+	return count;
+}
+
+/* A project that has exceeded the limit before can still be updated, and `health` warns of it. */
+static const char *find_oversized_copy(struct sharing *sh, const struct service *s)
+{
+	const struct service *old = state_service(sh->before, s->meta.id);
+	struct arena scratch;
+
+	arena_init(&scratch);
+	const size_t count = count_copied_volumes(&scratch, sh->after, s);
+	const bool is_refused = count > SESSION_STORED_VOLUMES_MAX &&
+				!(old && count_copied_volumes(&scratch, sh->before, old) >= count);
+
+	arena_done(&scratch);
+	if (!is_refused)
+		return nullptr;
+	return arena_printf(sh->arena,
+			    "%s would be copied with %zu volumes and folders, and a copy holds at "
+			    "most %d: use fewer, or remove the label " COPY_LABEL,
+			    s->spec.name, count, SESSION_STORED_VOLUMES_MAX);
+}
+
 const char *sharing_conflict(struct sharing *sh, const struct service *s)
 {
 	const struct service *old = state_service(sh->before, s->meta.id);
 	const char *conflict = old ? NULL : find_second_server(sh, s);
 
+	if (!conflict)
+		conflict = find_oversized_copy(sh, s);
 	if (conflict)
 		return conflict;
 	if ((mounted_data(&s->spec.task_template) == DATA_NONE || mounted_may_leave(sh->after)) &&

@@ -18,8 +18,8 @@ struct sharing {
 	struct strings warned; /* private: names of the volumes that have a warning */
 };
 
-/* Returns the error if the service adds a conflict, or is a second server for a database; else
- * NULL. s: as the request leaves it. */
+/* Returns the error if the service adds a conflict, is a second server for a database, or asks for
+ * a copy of too many volumes; else NULL. s: as the request leaves it. */
 [[nodiscard]] const char *sharing_conflict(struct sharing *sh, const struct service *s);
 /* Returns the error if the spec adds a folder whose newest data lies elsewhere (nested.h), else
  * NULL. stored may be NULL. */
