@@ -243,6 +243,7 @@ static void trust_roots(struct own_session *s, struct slice roots)
 		return;
 	}
 	log_printf(LOG_INFO, "this node trusts the swarm's new root certificate");
+	network_follow_tunnel_key(s->network);
 }
 
 static void follow_heartbeat(struct own_session *s)

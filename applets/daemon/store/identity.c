@@ -107,10 +107,26 @@ static struct seal_key derive_tunnel_seed(const struct identity *t)
 	return seed;
 }
 
+/* The swarm's root comes first. During a rotation, the next root follows it. */
+static bool has_same_root(const struct identity *a, const struct identity *b)
+{
+	struct slice roots[] = { a->roots, b->roots };
+	struct buf first[2];
+
+	for (int i = 0; i < 2; i++) {
+		buf_init(&first[i], X509_DER_MAX);
+		(void)pem_next(&roots[i], "CERTIFICATE", &first[i]); /* parse_roots has read it */
+	}
+	const bool is_same = slice_equal(buf_slice(&first[0]), buf_slice(&first[1]));
+
+	buf_done(&first[0]);
+	buf_done(&first[1]);
+	return is_same;
+}
+
 void identity_inherit(struct identity *next, const struct identity *from)
 {
-	if (strcmp(next->tls_info.cert_issuer_public_key,
-		   from->tls_info.cert_issuer_public_key) != 0) {
+	if (!has_same_root(next, from)) {
 		next->former_tunnel_seed = from->tunnel_seed;
 		return;
 	}

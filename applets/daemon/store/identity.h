@@ -26,7 +26,7 @@ struct identity {			/* read */
 	struct slice root_key;		/* PEM; only in a founder until its swarm exists, else
 					 * empty */
 	/* The source of the node's key for encrypted networks, and the source before the last
-	 * change of the issuer. Renewals keep both (identity_inherit). */
+	 * change of the root. Renewals keep both (identity_inherit). */
 	struct seal_key tunnel_seed, former_tunnel_seed;
 	struct arena arena;
 	struct identity *older;		/* for the owner's use */
@@ -50,8 +50,8 @@ int identity_take(struct identity *t, struct slice chain, struct slice key, stru
 int identity_with_roots(struct identity *t, const struct identity *from, struct slice roots,
 			struct errmsg *msg);
 /* Gives `next` the tunnel's seeds of the identity that it replaces: a node that missed a new key
- * would be cut off. Only with another issuer does `next` keep its own, as the old one may be
- * stolen. */
+ * would be cut off. Only at the end of a root's rotation does `next` keep its own, as the old one
+ * may be stolen. Until then, the rotation may be waiting for a node that hears of no new key. */
 void identity_inherit(struct identity *next, const struct identity *from);
 /* Creates a new swarm's root, and a manager's certificate for this node. */
 int identity_found(struct identity *t, const char *node_id, const char *swarm_id, int64_t now_s,

@@ -92,7 +92,13 @@ both_keys() { key 2 && key 3; }
 keys=$(both_keys)
 listed_key() { x "$1" grep '"key"' /run/swarmbox/netmap.json | tail -n 1 | grep -F "$(key "$2")"; }
 has_new_key() { ! grep -qF "$(key "$1")" <<<"$keys" && listed_key 2 "$1" && listed_key 3 "$1"; }
-check "the swarm gets a new root" sb 1 swarm ca --rotate
+has_new_issuer() { [ "$(sb 1 node inspect -f '{{.Description.TLSInfo.CertIssuerPublicKey}}' h1 h2 h3 | uniq | wc -l)" = 2 ] &&
+	[ "$(sb 1 node inspect -f '{{.Description.TLSInfo.CertIssuerPublicKey}}' h1 h2 | uniq | wc -l)" = 1 ]; }
+check "a daemon is down" sb_signal 3 STOP "$DAEMON"
+check "a rotation of the root waits for it" eval 'sb 1 swarm ca --rotate -d && eventually 10 has_new_issuer'
+check "  and changes no key meanwhile" always 2 is "$keys" both_keys
+check "  the connection goes on" goes_on
+check "the daemon is back, so the swarm gets its new root" sb_signal 3 CONT "$DAEMON"
 for i in 2 3; do check "  and host $i's tunnel a new key" eventually 10 has_new_key $i; done
 check "  the connection goes on" goes_on
 keys=$(both_keys)

@@ -14,7 +14,7 @@ static bool is_same_seed(const struct seal_key *a, const struct seal_key *b)
 	return memcmp(a, b, sizeof(*a)) == 0;
 }
 
-TEST(only_another_issuer_gives_the_tunnel_a_new_seed)
+TEST(only_the_end_of_a_rotation_gives_the_tunnel_a_new_seed)
 {
 	struct identity first, second, renewed;
 
@@ -24,7 +24,9 @@ TEST(only_another_issuer_gives_the_tunnel_a_new_seed)
 	CHECK(!is_same_seed(&second.tunnel_seed, &first.tunnel_seed));
 	CHECK(is_same_seed(&second.former_tunnel_seed, &first.tunnel_seed));
 	found_identity(&renewed);
-	renewed.tls_info = second.tls_info;
+	/* A new issuer has renewed it, and the rotation goes on. */
+	renewed.roots = slice_of(arena_printf(&renewed.arena, "%.*s%.*s", SLICE_ARGS(second.roots),
+					      SLICE_ARGS(renewed.roots)));
 	identity_inherit(&renewed, &second);
 	CHECK(is_same_seed(&renewed.tunnel_seed, &second.tunnel_seed));
 	CHECK(is_same_seed(&renewed.former_tunnel_seed, &first.tunnel_seed));
