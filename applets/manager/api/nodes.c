@@ -127,6 +127,14 @@ static int check_role_change(struct call *c, const struct node *stored,
 	return -1;
 }
 
+static bool is_absent_manager(const struct call *c, const struct node *n)
+{
+	const struct api_manager *m = api_manager_find(c->turn, n->meta.id);
+
+	return n->spec.role == ROLE_MANAGER &&
+	       (n->status.state == NODE_DOWN || (m && !m->reachable));
+}
+
 static int check_promotion(struct call *c, const struct node *stored, const struct node_spec *spec)
 {
 	const char *too_old = level_rise_excludes(c->turn, node_level(stored));
@@ -189,6 +197,11 @@ enum api_outcome node_update(struct call *c)
 		warn_of_left_data(c, stored);
 	if (spec.availability == AVAILABILITY_DRAIN && node_is_refused(stored))
 		warnings_add(c, "the drain waits for node %s: " OLDER_NODE_MESSAGE,
+			     monitor_node_name(stored));
+	if (spec.role != stored->spec.role && is_absent_manager(c, stored))
+		warnings_add(c, "%s does not answer, so its disk keeps the swarm's keys and "
+			     "secrets. If somebody else may get that disk, remove the node, run "
+			     "'swarmbox swarm ca --rotate', and replace the secrets",
 			     monitor_node_name(stored));
 	if (spec.role != stored->spec.role)
 		c->deed.detail = spec.role == ROLE_MANAGER ? "promoted" : "demoted";
