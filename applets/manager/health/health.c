@@ -25,6 +25,7 @@
 #include "applets/manager/orchestrate/in_place_slot.h"
 #include "applets/manager/state/revisions.h"
 #include "applets/manager/mounts/unfit_files.h"
+#include "applets/manager/health/clear_text.h"
 #include "applets/lib/model/initial_labels.h"
 #include "applets/lib/model/answer.h"
 #include "applets/lib/model/health_answer.h"
@@ -198,8 +199,12 @@ static void judge_managers(struct findings *f)
 static void judge_versions(struct findings *f)
 {
 	const char *mixed = version_rules_mixed(f->turn), *waiting = version_rules_waiting(f->turn);
-	const char *unset = initial_labels_describe_unset(
-		f->turn->arena, &state_cluster(f->turn->state)->spec.labels);
+	struct labels labels = state_cluster(f->turn->state)->spec.labels;
+
+	/* The warning about clear text asks for that choice already. */
+	if (clear_text_find(f->turn->arena, f->turn->state).is_sent)
+		labels = labels_with(f->turn->arena, &labels, ENCRYPTION_LABEL, "false");
+	const char *unset = initial_labels_describe_unset(f->turn->arena, &labels);
 
 	if (mixed)
 		add_problem(f, NOTICE, "version", "%s. See 'swarmbox upgrade --help'", mixed);

@@ -7,7 +7,7 @@
 #include "applets/lib/routes/defaults.h"
 #include "applets/lib/routes/inherited_guards.h"
 #include "applets/lib/routes/traefik/labels.h"
-#include "applets/lib/model/encryption.h"
+#include "applets/manager/health/clear_text.h"
 #include "applets/lib/model/settings.h"
 #include "applets/lib/model/version.h"
 
@@ -229,80 +229,16 @@ struct strings route_rules_list_traefiks(struct arena *a, const struct state *st
 	return ids;
 }
 
-/* ---- a swarm that has not chosen its encryption ---- */
+/* ---- the swarm ---- */
 
-static bool decrypts_requests(const struct claimant *by)
-{
-	bool decrypts = false;
-	struct lb_route *route;
-
-	for (uint32_t i = 0; i < by->served.count && !decrypts; i++) {
-		if (claims_parse_route(by, by->served.items[i], &route) < 0)
-			continue;
-		decrypts = route_port(route, LB_HTTPS) && route->set.passthrough <= 0 &&
-			   !route->backend_tls;
-		route_free(route);
-	}
-	return decrypts;
-}
-
-static bool has_task_off(const struct state *s, const char *service_id, const char *node_id)
-{
-	struct state_tasks it;
-
-	for (const struct task *t = state_service_tasks(s, service_id, &it); t;
-	     t = state_tasks_next(&it)) {
-		if (task_is_active(t) && t->node_id && !slice_is(slice_of(t->node_id), node_id))
-			return true;
-	}
-	return false;
-}
-
-/* Only a node with the certificates' keys serves HTTPS. */
-static bool crosses_hosts(const struct state *s, const char *service_id)
-{
-	for (struct map_entry *e = state_first(s, OBJECT_NODE); e; e = map_next(e)) {
-		const struct node *n = state_entry(e);
-		const bool has_keys =
-			n->spec.role == ROLE_MANAGER || settings_of_node(&n->spec).has_tls_keys;
-
-		if (has_keys && has_task_off(s, service_id, n->meta.id))
-			return true;
-	}
-	return false;
-}
-
-static bool awaits_choice(const struct state *s)
-{
-	const struct network *ingress = ingress_network(s);
-
-	if (ingress && encryption_covers(state_cluster(s), ingress))
-		return false;
-	return settings_of_swarm(&state_cluster(s)->spec).encryption == ENCRYPTION_UNDECIDED;
-}
-
-/* Reports one problem for all services whose requests one node decrypts, and sends to another. */
 static void judge_clear_text(struct call *c, const struct volume_rules *r)
 {
-	const struct state *s = c->turn->state;
-	struct strings exposed = { 0 };
+	const struct clear_text found = clear_text_find(c->turn->arena, c->turn->state);
 
-	if (!awaits_choice(s))
+	if (!found.is_sent)
 		return;
-	const struct claims *all = deploy_routes_claims(c);
-
-	for (uint32_t i = 0; i < all->count; i++) {
-		const struct claimant *by = &all->items[i];
-
-		if (decrypts_requests(by) && crosses_hosts(s, by->id))
-			exposed = strings_with(c->turn->arena, &exposed, by->id);
-	}
-	if (!exposed.count)
-		return;
-	*r->also = exposed;
-	r->found(r->context, HEALTH_WARNING, "clear_text",
-		 "HTTPS requests cross the hosts' network unencrypted. Run 'swarmbox swarm update "
-		 "--encryption', or '--encryption=false' if you trust that network");
+	*r->also = found.service_ids;
+	r->found(r->context, HEALTH_WARNING, "clear_text", CLEAR_TEXT_WARNING);
 }
 
 static void judge_route_errors(struct call *c, const struct volume_rules *r, const char **object)

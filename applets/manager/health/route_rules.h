@@ -8,7 +8,7 @@ struct strings route_rules_list_traefiks(struct arena *a, const struct state *st
 /* Finds the service's routes that lack a host, a port, a secret or a guard. */
 void route_rules_judge_service(struct call *c, const struct volume_rules *r,
 			       const struct service *s, const struct strings *traefiks);
-/* Finds the routes that answer with errors, or whose HTTPS requests cross the hosts in clear text.
+/* Finds the routes that answer with errors, and traffic that crosses the hosts in clear text.
  * Sets *object to the id of each problem's service, or of the swarm, before r gets that problem. */
 void route_rules_judge_swarm(struct call *c, const struct volume_rules *r, const char **object);
 #endif

@@ -270,8 +270,9 @@ fi
 ! since 7 || check "up of a project with needs replaces nothing" keeps_containers album_compose up -d --wait
 check_oddities
 check "the service that no node can run ends" sb 1 service rm options
+check "health asks once for a choice of encryption" is 1 eval 'sb 1 health | grep -c -e "^warning .*unencrypted" -e swarmbox.encryption'
+check "  which is made" sb 1 swarm update --encryption=false
 check "health has no warning" eventually 30 sb 1 health
-check "  and lists the labels that the swarm lacks" has '^notice .* lacks labels .*swarmbox.encryption' sb 1 health
 if since 4; then
 	check "all but one project ends" eval 'sb 1 service ls --format "{{.Name}}" | grep -v ^notes_ | xargs "$LAB" x 1 swarmbox service rm'
 	check "  its backups continue" offsite run
