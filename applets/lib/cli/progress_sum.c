@@ -6,6 +6,7 @@
 #include "applets/lib/cli/progress.h"
 #include "base/timefmt.h"
 #include "applets/lib/model/container_state.h"
+#include "applets/lib/model/scheduled_job.h"
 #include "applets/lib/model/settings.h"
 
 void progress_copy_line(char out[ERRMSG_MAX], const char *text)
@@ -29,6 +30,8 @@ static const char *explain_last_attempt(const struct service *s)
 {
 	const struct restart_policy *policy = s->spec.task_template.restart_policy;
 
+	if (scheduled_job_has_one_attempt(&s->spec))
+		return "a scheduled job has one attempt for each run";
 	if (policy && policy->condition == RESTART_NONE)
 		return "its restart condition is \"none\"";
 	return policy && policy->max_attempts ? "its restart attempts are used up" :

@@ -17,6 +17,7 @@
 #include "applets/manager/project_placement/live_migration.h"
 #include "applets/manager/mounts/eviction.h"
 #include "applets/lib/model/older.h"
+#include "applets/lib/model/scheduled_job.h"
 #include <assert.h>
 
 /* Returns 1 if one of the tasks may be a restart of the other. */
@@ -45,11 +46,12 @@ static uint64_t restarts_until(const struct slot *slot, const struct task *t, in
 }
 
 /* Returns 1 if t, a task of this slot that has ended, gets a successor. */
-static int restart_wanted(const struct slot *slot, const struct task *t)
+static int restart_wanted(const struct service_pass *sc, const struct slot *slot,
+			  const struct task *t)
 {
 	const struct restart_policy *p = t->spec.restart_policy;
 
-	if (task_has_succeeded(t))
+	if (task_has_succeeded(t) || scheduled_job_has_one_attempt(&sc->service->spec))
 		return 0;
 	if (!p)
 		return 1;
@@ -72,7 +74,7 @@ int slot_is_occupied(const struct service_pass *sc, const struct slot *slot)
 	if (task_is_of_run(sc->service, newest) && in_place_is_cut_short(newest))
 		return 1;
 	/* A global task that had to leave its node gets its successor when the node fits again. */
-	return task_is_of_run(sc->service, newest) && !restart_wanted(slot, newest) &&
+	return task_is_of_run(sc->service, newest) && !restart_wanted(sc, slot, newest) &&
 	       (!slot->node_id || task_ended_by_itself(newest));
 }
 
@@ -177,7 +179,7 @@ static void replace_task(struct service_pass *sc, struct slot *slot, const struc
 	if (has_stand_in(sc, slot, t) || !lost_tasks_mark(sc, slot, t))
 		slot_desire(sc, slot, t, TASK_SHUTDOWN);
 	if (t != slot_active(slot) || has_stand_in(sc, slot, t) || in_place_slot_is_at_rest(slot) ||
-	    (task_ended_by_itself(t) && !restart_wanted(slot, t)))
+	    (task_ended_by_itself(t) && !restart_wanted(sc, slot, t)))
 		return;
 	if (task_ended_by_itself(t) && settled_one_off_applies(sc->turn->state, sc->service))
 		return;

@@ -2,6 +2,7 @@
  * what cannot be followed causes a warning. In Compose's dialect it is an error, and `links` and
  * shares are dependencies, too. */
 #include "applets/stack/load/private.h"
+#include "applets/lib/model/scheduled_job.h"
 
 struct dependency {
 	int condition, required, restart;
@@ -49,7 +50,7 @@ static void run_until_complete(struct loader *l, size_t index)
 {
 	struct service_spec *s = LIST_AT(&l->stack->services, struct service_spec, index);
 
-	if (s->task_template.restart_policy)
+	if (s->task_template.restart_policy || scheduled_job_has_one_attempt(s))
 		return;
 	s->task_template.restart_policy = arena_new(l->arena, sizeof(struct restart_policy));
 	s->task_template.restart_policy->condition = RESTART_ON_FAILURE;

@@ -13,6 +13,7 @@
 #include "crypt/sha256.h"
 #include "docker/reference.h"
 #include "applets/lib/model/settings.h"
+#include "applets/lib/model/scheduled_job.h"
 
 struct health_draft {
 	struct health_config config;
@@ -535,6 +536,7 @@ static int load_service(struct loader *l, const struct yaml *node)
 	if (err < 0)
 		return err;
 	finish_spec(l, d, spec);
+	scheduled_job_keep_policy(spec);
 	err = network_mode_attach(l, node, spec);
 	if (err == 0 && load_is_compose(l))
 		err = finish_for_compose(l, node, d, spec);

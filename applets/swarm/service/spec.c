@@ -6,6 +6,7 @@
 #include "applets/swarm/service/run_flags.h"
 #include "docker/reference.h"
 #include "applets/lib/model/settings.h"
+#include "applets/lib/model/scheduled_job.h"
 
 static void set_text(const char **to, const char *value)
 {
@@ -143,12 +144,17 @@ static void apply_resources(struct arena *a, const struct service_flags *f, stru
 			f->reserve_memory);
 }
 
+static bool sets_restart_policy(const struct service_flags *f)
+{
+	return f->restart_condition.given || f->restart_delay.given ||
+		f->restart_max_attempts.given || f->restart_window.given;
+}
+
 static void apply_restart(struct arena *a, const struct service_flags *f, struct task_spec *t)
 {
 	struct restart_policy *p;
 
-	if (!f->restart_condition.given && !f->restart_delay.given &&
-	    !f->restart_max_attempts.given && !f->restart_window.given)
+	if (!sets_restart_policy(f))
 		return;
 	p = arena_new(a, sizeof(*p));
 	if (t->restart_policy)
@@ -317,5 +323,7 @@ int service_spec_apply(struct arena *a, const struct service_flags *f, struct se
 		err = apply_mode(a, f, &spec->mode, msg);
 	if (err == 0)
 		err = service_lists_apply(a, f, spec, msg);
+	if (err == 0 && sets_restart_policy(f))
+		scheduled_job_keep_policy(spec);
 	return err == 0 ? run_flags_apply(a, f, t, msg) : err;
 }
