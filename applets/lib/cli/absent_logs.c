@@ -12,42 +12,64 @@ static struct objects list_selected_tasks(struct cli *cli, const struct strings 
 	buf_init(&path, QUERY_MAX);
 	buf_add_str(&path, "/tasks");
 	cli_filters(&path, filters, NULL, NULL);
-	/* Without an answer, there is no warning. */
+	/* Without an answer, no node counts as absent. */
 	(void)objects_list(cli, cli->arena, buf_str(&path), &task_table, &tasks, NULL);
 	buf_done(&path);
 	return tasks;
 }
 
-static int has_container_on(const struct objects *tasks, const struct node *n)
+static int has_container_on(const struct objects *tasks, uint64_t slot, const struct node *n)
 {
 	OBJECTS_EACH(task, t, tasks) {
 		const struct container_status *c = t->status.container_status;
 
-		if (c && slice_of(c->container_id).len &&
+		if (c && slice_of(c->container_id).len && (!slot || t->slot == slot) &&
 		    slice_is(slice_of(t->node_id), n->meta.id))
 			return 1;
 	}
 	return 0;
 }
 
-void absent_logs_warn(struct cli *cli, const struct strings *filters)
+/* Returns 0, or ERR_UNAVAILABLE with msg, which names all absent nodes. */
+static int check_log_nodes(struct cli *cli, const struct absent_logs_choice *choice,
+			   struct errmsg *msg)
 {
 	struct objects nodes, tasks = { 0 };
-	struct errmsg line = { "" };
+	const char *names = "";
+	uint32_t count = 0;
 
 	if (objects_list(cli, cli->arena, "/nodes", &node_table, &nodes, NULL) < 0)
-		return;
+		return 0;
 	OBJECTS_EACH(node, n, &nodes) {
 		if (n->status.state == NODE_READY)
 			continue;
-		tasks = tasks.items ? tasks : list_selected_tasks(cli, filters);
-		if (!has_container_on(&tasks, n))
-			continue;
-		/* This replaces control characters in the name. */
-		errmsg_set(&line, 0,
-			   "the logs of the tasks on %s are missing: that node is not "
-			   "ready; see 'swarmbox health'",
-			   n->description.hostname);
-		cli_printf(cli, CLI_ERR, "warning: %s\n", line.text);
+		tasks = tasks.items ? tasks : list_selected_tasks(cli, &choice->filters);
+		if (has_container_on(&tasks, choice->slot, n))
+			names = arena_printf(cli->arena, "%s%s%s", names, count++ ? ", " : "",
+					     n->description.hostname);
 	}
+	if (!count)
+		return 0;
+	/* This replaces control characters in the names. */
+	return errmsg_set(msg, ERR_UNAVAILABLE,
+			  "the logs of the tasks on %s are missing: %s not ready; see 'swarmbox "
+			  "health'",
+			  names, count > 1 ? "those nodes are" : "that node is");
+}
+
+int absent_logs_print(struct log_reader *r, const char *path, bool follows,
+		      const struct absent_logs_choice *choice, struct errmsg *msg)
+{
+	struct errmsg absence = { "" };
+	const bool has_warned = follows && check_log_nodes(r->cli, choice, &absence) < 0;
+
+	if (has_warned)
+		cli_printf(r->cli, CLI_ERR, "warning: %s\n", absence.text);
+	const int err = log_reader_print(r, path, follows, msg);
+
+	/* A reader such as `head` has had all that it wants. And if a node goes down during a
+	 * followed stream, the manager ends that with an error. */
+	if (err < 0 || r->cli->has_lost_output || (follows && !has_warned))
+		return err;
+	return check_log_nodes(r->cli, choice, msg);
 }

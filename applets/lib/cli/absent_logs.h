@@ -1,9 +1,17 @@
-/* absent_logs.h - warns of logs that the manager cannot fetch. Pure. */
+/* absent_logs.h - prints logs, and fails if those of an absent node are missing. Pure. */
 #ifndef SB_APPLETS_CLI_ABSENT_LOGS_H
 #define SB_APPLETS_CLI_ABSENT_LOGS_H
-#include "applets/lib/cli/cli.h"
+#include "applets/lib/cli/log_reader.h"
 
-/* Prints a line on stderr for each node that is not ready and has a container of the tasks that
- * the filters select ("service=ID", "id=ID"). Prints nothing if the API refuses a question. */
-void absent_logs_warn(struct cli *cli, const struct strings *filters);
+/* The tasks whose logs a command shows. */
+struct absent_logs_choice {
+	struct strings filters; /* "service=ID" or "id=ID" */
+	uint64_t slot; /* 0: all */
+};
+
+/* As log_reader_print, but also returns ERR_UNAVAILABLE with msg if a chosen task has a container
+ * on a node that is not ready when the stream ends. A followed stream waits for such a node, and
+ * warns of it first. If the API refuses to list the nodes, only the stream's own error counts. */
+int absent_logs_print(struct log_reader *r, const char *path, bool follows,
+		      const struct absent_logs_choice *choice, struct errmsg *msg);
 #endif

@@ -157,24 +157,20 @@ static const char *choose_stream(struct printer *x, const struct list *services,
 			x->o->tail ? x->o->tail : "");
 }
 
-/* For `logs`: the warning about absent nodes comes last, unless the stream has no end. */
+/* For `logs`. */
 static int print_requested(struct printer *x, struct log_reader *reader, const char *path,
 			   const struct strings *filters, struct errmsg *msg)
 {
 	struct cli *cli = x->project->cli;
+	const struct absent_logs_choice choice = { *filters, (uint64_t)x->o->index.value };
+	const bool follows = x->o->follow > 0;
 
-	if (x->o->follow <= 0) {
-		const int err = log_reader_print(reader, path, false, msg);
-
-		if (err == 0)
-			absent_logs_warn(cli, filters);
-		return err;
-	}
-	absent_logs_warn(cli, filters);
+	if (choice.slot)
+		path = arena_printf(cli->arena, "%s&shown-slot=%ju", path, choice.slot);
 	/* Without names of services, the project's later services join the stream. */
-	if (!cli->arg_count)
+	if (follows && !cli->arg_count)
 		path = arena_printf(cli->arena, "%s&project=%s", path, x->project->name);
-	return log_reader_print(reader, path, true, msg);
+	return absent_logs_print(reader, path, follows, &choice, msg);
 }
 
 /* For a command in the foreground: only its watch may end the stream. */

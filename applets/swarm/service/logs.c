@@ -147,13 +147,8 @@ int service_logs_run(struct cli *cli)
 	l.service = from.name;
 	path = arena_printf(cli->arena, "%s%s", from.path,
 		cli_path(cli->arena, "since=%s&tail=%s", since, f->tail ? f->tail : ""));
-	if (f->follow > 0)
-		absent_logs_warn(cli, &(struct strings){ &from.filter, 1 });
-	err = log_reader_print(&reader, path, f->follow > 0, &msg);
+	err = absent_logs_print(&reader, path, f->follow > 0,
+		&(struct absent_logs_choice){ .filters = { &from.filter, 1 } }, &msg);
 	log_reader_done(&reader);
-	if (err < 0)
-		return cli_failed(cli, &msg);
-	if (f->follow <= 0)		/* last, where the user looks */
-		absent_logs_warn(cli, &(struct strings){ &from.filter, 1 });
-	return 0;
+	return err < 0 ? cli_failed(cli, &msg) : 0;
 }

@@ -11,7 +11,7 @@ services:
   far: {<<: *task, deploy: {placement: {constraints: [node.hostname==h2]}}}
 Y
 compose() { sb 1 compose -p shop -f "$LAB_TMP/shop.yaml" "$@"; }
-counted() { "$@" 2>&1 | awk '/hello/ { lines++ } /^warning: .* h2 / { warnings++ } END { print lines + 0, warnings + 0 }'; }
+counted() { "$@" 2>&1 | awk '/hello/ { lines++ } /^(warning|swarmbox): .* h2 / { warnings++ } END { print lines + 0, warnings + 0 }'; }
 
 check "init" sb 1 init
 check "a worker joins" sb 2 join --token "$(token 1 worker)" "$(address 1)"
@@ -20,12 +20,14 @@ check "all lines come without a warning" eventually 10 is "4 0" counted compose 
 far=$(sb 1 service ps -q shop_far)
 check "the worker is cut off" "$LAB" cut 2
 check "and down" eventually 30 is down sb 1 node inspect -f '{{.Status.State}}' h2
-check "a service on both gives a line and a warning" is "1 1" counted sb 1 service logs shop_all
-check "  and succeeds" sb 1 service logs shop_all
-check "  also when it is followed" is "1 1" counted x 1 timeout 5 "$SWARMBOX" service logs -f shop_all
-check "the project warns once" is "2 1" counted compose logs
+check "a service on both gives a line and an error" is "1 1" counted sb 1 service logs shop_all
+check "  and fails" exits 1 sb 1 service logs shop_all
+check "  a followed log begins with a warning" has "^warning: .* h2 " eval 'x 1 timeout 5 "$SWARMBOX" service logs -f shop_all 2>&1 || :'
+check "the project names the node once" is "2 1" counted compose logs
+check "  and fails" exits 1 compose logs
+check "the API ends the log with an error" has "node h2 is incomplete" eval 'api 1 service logs shop_all 2>&1 || :'
 check "a service on the manager does not" is "1 0" counted sb 1 service logs shop_near
 for name in shop_far "$far"; do
-	check "logs that are all there give an error" fails "node h2 is not connected" sb 1 service logs "$name"
+	check "logs that are all there give an error" fails "node h2 is incomplete: that node is down" sb 1 service logs "$name"
 done
 lab_end

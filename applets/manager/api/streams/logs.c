@@ -337,6 +337,7 @@ struct sources {
 	const struct task *tasks[PARTS_MAX];
 	uint32_t count;
 	struct strings services;	/* ids: their new tasks join the stream */
+	uint64_t slot;		/* the client shows only this replica's lines; 0: all */
 	const struct node *absent;	/* has a log, too, but is not connected */
 	struct strings absent_tasks;
 };
@@ -368,7 +369,7 @@ static void note_absent_node(const struct call *c, struct sources *from, const s
 
 	if (!node)
 		return;
-	if (!from->absent || from->absent->status.state == NODE_DOWN)
+	if (!from->absent && (!from->slot || from->slot == t->slot))
 		from->absent = node;
 	ids->items = arena_grow(c->turn->arena, ids->items, ids->count, sizeof(*ids->items));
 	ids->items[ids->count++] = t->meta.id;
@@ -510,16 +511,13 @@ static const char *query_or_null(struct call *c, const char *name)
 	return *text ? text : NULL;
 }
 
-/* After a failover, the logs of the new tasks must be readable while the old node stays down. */
+/* The other nodes' lines are still sent, so the new tasks' logs can be read after a failover. */
 static void miss_absent_node(const struct api_context *turn, struct stream *s,
 			     const struct node *node)
 {
-	if (node->status.state != NODE_DOWN)
-		break_stream(turn, s, node->meta.id,
-			     "that node or its engine does not answer; see 'swarmbox health'");
-	else if (!s->open)
-		errmsg_set(&s->why, ERR_UNAVAILABLE, "node %s is not connected",
-			   monitor_node_name(node));
+	break_stream(turn, s, node->meta.id, node->status.state == NODE_DOWN ?
+		     "that node is down; start it, or remove it with 'swarmbox node rm'" :
+		     "that node or its engine does not answer; see 'swarmbox health'");
 }
 
 static enum api_outcome start_stream(struct call *c, const struct sources *from, int is_tty)
@@ -602,6 +600,8 @@ enum api_outcome swarm_logs(struct call *c)
 	struct slice rest = slice_of(query_text(c, "services"));
 	struct sources from = { .project = query_text(c, "project") };
 
+	/* Without a number, all slots count. */
+	(void)slice_to_u64(slice_of(query_text(c, "shown-slot")), UINT32_MAX, &from.slot);
 	while (rest.len) {
 		if (from.services.count == PARTS_MAX)
 			return fail(c, 400, INVALID_ARGUMENT "more than %d services", PARTS_MAX);
