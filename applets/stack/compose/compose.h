@@ -40,6 +40,13 @@ struct compose_program {
 	int is_shown; /* instead: its output is ours, and `read` gets its standard error */
 };
 
+/* Which file a name stands for. */
+struct compose_inode {
+	uint64_t device, number;
+	bool has_other_names; /* hard links */
+	bool is_pipe; /* `look` also calls a socket or a device TAR_FIFO */
+};
+
 /* What the commands find in cli->edge. A msg names the path or the program. */
 struct compose_edge {
 	struct compose_globals globals;
@@ -54,6 +61,8 @@ struct compose_edge {
 	 * stands for its target. 0, ERR_NOT_FOUND, ERR_DENIED or ERR_IO. */
 	int (*look)(struct arena *a, const char *path, int follows, struct tar_entry *out,
 		    struct errmsg *msg);
+	/* Tells what `look` does not, without following a link. Errors as above. */
+	int (*identify)(const char *path, struct compose_inode *out, struct errmsg *msg);
 	/* Gives the names in a folder, sorted. Errors as above. */
 	int (*list)(struct arena *a, const char *path, struct strings *names, struct errmsg *msg);
 	/* As dir_birth. NULL: no file has such a time. */

@@ -67,6 +67,16 @@ static int look_at_path(struct arena *a, const char *path, int follows, struct t
 	return 0;
 }
 
+static int identify_path(const char *path, struct compose_inode *out, struct errmsg *msg)
+{
+	struct stat s;
+
+	if (lstat(path, &s) < 0)
+		return fail_with_errno(path, msg);
+	*out = (struct compose_inode){ s.st_dev, s.st_ino, s.st_nlink > 1, S_ISFIFO(s.st_mode) };
+	return 0;
+}
+
 static int make_bind_folder(const char *path, struct errmsg *msg)
 {
 	return file_mkdirs(path, 0755, msg);
@@ -375,6 +385,7 @@ int compose_main_over(const char *overriding, int argc, char **argv)
 		.is_stand_in = strstr(program_invocation_short_name, "docker-compose") != NULL,
 		.ask_context = ask_docker_context,
 		.look = look_at_path,
+		.identify = identify_path,
 		.list = dir_list,
 		.birth = dir_birth,
 		.resolve = file_resolve,

@@ -239,6 +239,11 @@ for words in "file new" "file there" "file new/" "file no/new" "file to" "dir/ha
 	"dir/. new" "dir file" "link there" "link there -L" "to new -L" "nothing new"; do
 	check "cp $words" eval "copies_alike $words"
 done
+mkdir -p odd/sub && echo a >odd/first && ln odd/first odd/sub/second && mkfifo odd/pipe
+for words in "odd db:/odd" "odd/. db:/odd/sub"; do
+	check "cp $words keeps named pipes and hard links" eval "c cp $words &&
+		e db sh -c 'cd ${words#*:} && test -p pipe && test first -ef sub/second'"
+done
 check "cp to all replicas" eval 'c cp tree/file web:/all && e --index 2 web test -e /all'
 check "  to one" eval 'c cp --index 2 tree/file web:/only && not e web test -e /only'
 check "  through pipes" eval '(sleep 1; c cp db:/tree/dir -) | c cp - db:/tmp && is b e db cat /tmp/dir/sub/b'

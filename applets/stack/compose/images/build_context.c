@@ -1,6 +1,7 @@
 /* Streams a build's folder to the manager's engine as a tar archive (Engine API: ImageBuild). The
  * Dockerfile may lie elsewhere, so it goes under a name of its own, which an added line of
- * .dockerignore keeps out of the image. `cp` sends its files in the same way. */
+ * .dockerignore keeps out of the image. `cp` sends its files in the same way, but keeps
+ * their owners, named pipes and hard links. */
 #include <string.h>
 
 #include "applets/lib/cli/stream.h"
@@ -21,6 +22,7 @@ struct packer {
 	struct slice dockerfile, ignore_text;
 	struct dockerignore rules;
 	struct strings stack; /* paths below the folder that are still to come; the last is next */
+	struct map linked; /* for `cp`: "DEVICE:INODE" -> the file's first name in the archive */
 	const char *open; /* the file that is being read, or NULL */
 	uint64_t size, left; /* its bytes */
 };
@@ -49,6 +51,50 @@ static int push_folder_names(struct packer *x, const char *below, struct errmsg 
 	return err;
 }
 
+/* Completes an entry of `cp`. Returns 1, or 0 if an archive cannot hold it, or an error. */
+static int complete_copied_entry(struct packer *x, const char *path, struct tar_entry *e,
+				 struct errmsg *msg)
+{
+	struct cli *cli = x->project->cli;
+	struct compose_inode inode;
+
+	if (*x->name)
+		e->path = slice_of(
+			arena_printf(cli->arena, "%s%s", x->name, path + strlen(x->folder)));
+	if (e->kind != TAR_FILE && e->kind != TAR_FIFO)
+		return 1;
+	const int err = x->project->edge->identify(path, &inode, msg);
+
+	if (err < 0)
+		return err;
+	if (e->kind == TAR_FIFO && !inode.is_pipe) {
+		cli_printf(cli, CLI_ERR, "warning: %s is not copied: it is a socket or a device\n",
+			   path);
+		return 0;
+	}
+	if (!inode.has_other_names)
+		return 1;
+	const struct slice key =
+		slice_of(arena_printf(cli->arena, "%ju:%ju", inode.device, inode.number));
+	const char *first = map_get(&x->linked, key);
+
+	if (first) {
+		e->kind = TAR_HARD_LINK;
+		e->link = slice_of(first);
+		e->size = 0;
+	} else {
+		map_set(&x->linked, key, arena_str(cli->arena, e->path));
+	}
+	return 1;
+}
+
+/* The same for a build. */
+static int complete_built_entry(struct tar_entry *e)
+{
+	e->uid = e->gid = 0;
+	return e->kind != TAR_FIFO;
+}
+
 static int pack_next_entry(struct packer *x, struct buf *out, struct errmsg *msg)
 {
 	struct cli *cli = x->project->cli;
@@ -64,14 +110,12 @@ static int pack_next_entry(struct packer *x, struct buf *out, struct errmsg *msg
 	err = x->project->edge->look(cli->arena, path, 0, &e, msg);
 	if (err == 0 && e.kind == TAR_FOLDER)
 		err = push_folder_names(x, below, msg);
-	if (is_ignored || err < 0 || e.kind == TAR_FIFO)
+	if (is_ignored || err < 0)
 		return is_ignored ? 0 : err; /* an ignored folder may be another user's */
 	e.path = slice_of(below);
-	if (!x->name)
-		e.uid = e.gid = 0;
-	else if (*x->name)
-		e.path = slice_of(
-			arena_printf(cli->arena, "%s%s", x->name, path + strlen(x->folder)));
+	err = x->name ? complete_copied_entry(x, path, &e, msg) : complete_built_entry(&e);
+	if (err <= 0)
+		return err;
 	tar_write_head(out, &e);
 	if (!e.size)
 		return 0;
@@ -297,6 +341,7 @@ int build_context_send(struct project *p, struct cli_request *r, const char *pat
 	const int err = cli_call(p->cli, r, p->cli->arena, &answer, msg);
 
 	r->context = NULL;
+	map_done(&x.linked);
 	if (x.open)
 		(void)p->cli->stream->close(0, NULL); /* it was only read */
 	return err;
