@@ -111,3 +111,11 @@ int swarm_level_exchange(struct swarm_level *known, struct cli *cli, const struc
 		return refuse_request(known, a, answer);
 	return is_sent ? 0 : known->exchange(cli, r, a, answer, msg);
 }
+
+uint64_t swarm_level_read(struct cli *cli)
+{
+	struct cluster swarm;
+
+	(void)objects_get(cli, cli->arena, SWARM_LEVEL_PATH, &cluster_table, &swarm, nullptr);
+	return swarm.level; /* 0 after an error */
+}

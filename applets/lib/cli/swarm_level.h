@@ -26,4 +26,6 @@ struct swarm_level {
 [[nodiscard]] int swarm_level_exchange(struct swarm_level *known, struct cli *cli,
 				       const struct cli_request *r, struct arena *a,
 				       struct cli_answer *answer, struct errmsg *msg);
+/* Asks for the swarm's level. Returns 0 if the manager does not tell it. */
+uint64_t swarm_level_read(struct cli *cli);
 #endif

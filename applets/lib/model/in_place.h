@@ -15,6 +15,8 @@
 #define SB_MODEL_IN_PLACE_H
 #include "applets/lib/model/table.h"
 
+enum { ADDED_STOPPED_LEVEL = 8 }; /* from which an update can add replicas that begin stopped */
+
 enum desired_action {
 	DESIRED_START, /* starts a container that is stopped or has ended; leaves any other alone */
 	DESIRED_STOP, /* a new task's container is only created */

@@ -595,6 +595,9 @@ static const struct field service_fields[] = {
 	    OMIT | FIELD_INTERNAL),
 	ROW(service, is_confined, "Confined", FIELD_BOOL, OMIT | FIELD_INTERNAL),
 	ROW(service, inherits_guards, "InheritsGuards", FIELD_BOOL, SINCE(8) | FIELD_INTERNAL),
+	ROW_TABLE(service, added_wish, "AddedWish", FIELD_POINTER, SINCE(8) | FIELD_INTERNAL,
+		  &desired_container_table),
+	ROW(service, added_from, "AddedFrom", FIELD_U64, SINCE(8) | FIELD_INTERNAL),
 	ROW(service, replaces_spec, "ReplacesSpec", FIELD_BOOL, OMIT | FIELD_INTERNAL),
 	{ 0 },
 };

@@ -375,6 +375,9 @@ struct service {
 	/* Unix ns when a user asked to spread the tasks evenly; 0: that has ended */
 	int64_t rebalancing_since;
 	const struct desired_container *wish;	/* the last for all tasks (in_place.h), or NULL */
+	/* A stop for the replicas that the last update has added, from that slot on; or NULL. */
+	const struct desired_container *added_wish;
+	uint64_t added_from;
 	/* Only migrations read these two: for slots 1, 2, ... that scaling has removed, the id of
 	 * the node with their volume, or "" */
 	struct strings homes;

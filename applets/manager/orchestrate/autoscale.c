@@ -287,6 +287,7 @@ static void scale_service(struct autoscaler *a, struct pass *turn, const struct 
 		    (unsigned long long)wanted);
 	mode.replicas = &wanted;
 	changed.spec.mode.replicated = &mode;
+	changed.added_wish = NULL;
 	txn_put(turn->txn, OBJECT_SERVICE, &changed);
 }
 

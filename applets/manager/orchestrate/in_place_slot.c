@@ -14,6 +14,9 @@ const struct desired_container *in_place_slot_desired_state(const struct service
 {
 	const struct desired_container *desired = sc->service->wish;
 
+	/* The slot's first task passes this stop on to later ones. */
+	if (!slot->count && slot->number >= sc->service->added_from)
+		desired = in_place_newer_state(desired, sc->service->added_wish);
 	for (uint32_t i = 0; i < slot->count; i++)
 		desired = in_place_newer_state(desired, slot->tasks[i]->wish);
 	return desired && in_place_is_set(&sc->service->spec.task_template) ? desired : NULL;

@@ -108,6 +108,7 @@ struct service *group_scaled(struct arena *a, const struct service *s, uint64_t 
 	struct service *copy = model_copy(a, &service_table, s);
 
 	*copy->spec.mode.replicated->replicas = replicas;
+	copy->added_wish = NULL;
 	if (copy->previous_spec)
 		copy->previous_spec->mode = copy->spec.mode;
 	return copy;

@@ -591,7 +591,7 @@ int plan_deploy(struct arena *a, const struct stack *stack, int prune,
 		step->started = details->started;
 		step->path = arena_printf(a, "%s%c%s", step->path, s ? '&' : '?',
 					  start_order_query(&p, step));
-		if (!s && details->is_stopped)
+		if (s ? details->adds_stopped : details->is_stopped)
 			step->path = arena_printf(a, "%s&stopped=1", step->path);
 		if (s && details->is_rerun)
 			step->path = arena_printf(a, "%s&rerun=1", step->path);

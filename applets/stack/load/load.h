@@ -148,6 +148,7 @@ struct stack_service {
 	int has_own_image;	/* the file names the image */
 	int is_placed;		/* the file has constraints */
 	int is_stopped;		/* for the caller: a new service is only created */
+	bool adds_stopped;	/* likewise: so are the replicas that a stored service gains */
 	int is_rerun;		/* for the caller: its ended containers start again */
 	int pull;		/* enum stack_pull */
 	int64_t pull_period_ns;	/* with PULL_ALWAYS: `up` keeps a younger image; 0: none */

@@ -64,13 +64,3 @@ def _(facts, unchanged):
     for replica, aspect in facts.keys() - unchanged.keys():
         if aspect == "/anonymous" and ("volume", replica) in unchanged:
             facts[replica, aspect] = "kept"
-
-
-# The managers keep a service running or stopped as a whole, and so start its further replicas.
-@difference("a replica that is added to a running service starts", "compose create .*")
-def _(facts, unchanged):
-    for (replica, aspect), state in list(facts.items()):
-        if aspect != "state" or state != "created" or (replica, "state") in unchanged:
-            continue
-        if facts.get((replica.split("-")[0] + "-1", "state"), "").startswith("running"):
-            facts.update({(replica, "state"): "running", (replica, "/root"): "empty"})

@@ -10,7 +10,8 @@
 static uint64_t next_serial(const struct call *c, const struct service *service)
 {
 	const struct state *s = c->before ? c->before : c->turn->state;
-	const struct desired_container *last = service->wish;
+	const struct desired_container *last =
+		in_place_newer_state(service->wish, service->added_wish);
 	uint64_t now_ms = (uint64_t)(c->turn->wall_ns / MS_NS);
 	struct state_tasks it;
 
@@ -54,6 +55,33 @@ int desired_container_read(struct call *c, enum desired_action kind, struct serv
 		return -1;
 	}
 	return read_desired_state(c, kind, service);
+}
+
+int desired_container_read_for_added(struct call *c, struct service *service)
+{
+	const struct state *s = c->before ? c->before : c->turn->state;
+	const struct service *before = state_service(s, service->meta.id);
+	const struct replicated_mode *had = before ? before->spec.mode.replicated : nullptr;
+	struct service stopped = *service;
+
+	service->added_wish = nullptr;
+	service->added_from = 0;
+	if (!http_query_bool(c->query, "stopped") || !had ||
+	    *service->spec.mode.replicated->replicas <= *had->replicas)
+		return 0;
+	/* The replicas of a stopped service begin stopped anyway. */
+	if (service->wish && service->wish->kind == DESIRED_STOP)
+		return 0;
+	if (state_level(c->turn->state) < ADDED_STOPPED_LEVEL) {
+		fail(c, 409, "below level %d, an added replica would start: upgrade all managers",
+		     ADDED_STOPPED_LEVEL);
+		return -1;
+	}
+	if (desired_container_read(c, DESIRED_STOP, &stopped) < 0)
+		return -1;
+	service->added_wish = stopped.wish;
+	service->added_from = *had->replicas + 1;
+	return 0;
 }
 
 static int is_job_running(const struct state *s, const struct service *job)

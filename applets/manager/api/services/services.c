@@ -480,6 +480,8 @@ enum api_outcome service_update(struct call *c)
 	if (http_query_bool(c->query, "rerun") &&
 	    desired_container_read(c, DESIRED_START, &service) < 0)
 		return API_REPLIED;
+	if (desired_container_read_for_added(c, &service) < 0)
+		return API_REPLIED;
 	service.endpoint = endpoint;
 	if (rollback && c->deed.action)
 		c->deed.action = "service rollback";

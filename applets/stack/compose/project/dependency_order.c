@@ -439,7 +439,7 @@ static int send_due_entries(struct dependency_order *w, struct order_look *look,
 		if (e->state != ENTRY_DUE)
 			continue;
 		if (!dependency_order_applies_to(e->service) &&
-		    project_scale(w->project->cli, e->service, 0, msg) < 0)
+		    project_scale(w->project->cli, e->service, 0, false, msg) < 0)
 			return ERR_IO;
 		if (dependency_order_applies_to(e->service) && !is_start_deployed(w, e->service))
 			ids.items[ids.count++] = e->service->meta.id;

@@ -91,7 +91,8 @@ int project_exit_code(const struct task *t)
 	return t->status.state != TASK_COMPLETE;
 }
 
-int project_scale(struct cli *cli, const struct service *s, uint64_t replicas, struct errmsg *msg)
+int project_scale(struct cli *cli, const struct service *s, uint64_t replicas, bool adds_stopped,
+		  struct errmsg *msg)
 {
 	const char *path = cli_path(cli->arena, "/services/%s", s->meta.id);
 	int err = ERR_STALE;
@@ -103,8 +104,8 @@ int project_scale(struct cli *cli, const struct service *s, uint64_t replicas, s
 			return ERR_IO;
 		now.spec.mode.replicated = &(struct replicated_mode){ &replicas };
 		err = cli_send(cli, "POST",
-			       arena_printf(cli->arena, "%s/update?version=%llu", path,
-					    (unsigned long long)now.meta.version),
+			       arena_printf(cli->arena, "%s/update?version=%ju%s", path,
+					    now.meta.version, adds_stopped ? "&stopped=1" : ""),
 			       plan_encode(cli->arena, &service_spec_table, &now.spec), msg);
 	}
 	return err;

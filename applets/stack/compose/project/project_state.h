@@ -32,9 +32,10 @@ bool project_may_still_run(const struct task *t);
 int project_awaits_start(const struct task *t, const struct list *tasks);
 /* Returns the exit status of the task's last end; 1 if it has failed without one. */
 int project_exit_code(const struct task *t);
-/* Sets a replicated service's replicas, and changes nothing else. */
+/* Sets a replicated service's replicas, and changes nothing else. adds_stopped: the containers of
+ * added replicas are only created. */
 [[nodiscard]] int project_scale(struct cli *cli, const struct service *s, uint64_t replicas,
-				struct errmsg *msg);
+				bool adds_stopped, struct errmsg *msg);
 /* 0, or ERR_IO with msg if a hook has failed at the task's last start or stop. */
 [[nodiscard]] int project_check_hooks(const struct project *p, const struct service *s,
 				      const struct task *t, struct errmsg *msg);

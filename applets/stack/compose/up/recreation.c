@@ -5,6 +5,7 @@
 #include "applets/stack/compose/up/healthchecks.h"
 #include <assert.h>
 #include <string.h>
+#include "applets/lib/cli/swarm_level.h"
 #include "applets/lib/model/settings.h"
 #include "applets/lib/routes/labelled.h"
 
@@ -128,6 +129,25 @@ static int label_hooks(struct cli *cli, const struct declared_service *d, struct
 	return 0;
 }
 
+/* Keeps the replicas that --no-start adds to a service that is not stopped from starting. */
+static int choose_stopped_replicas(struct up *u, const struct declared_service *d)
+{
+	if (up_starts_containers(u) || !d->stored || project_is_stopped(d->stored))
+		return 0;
+	if (!d->is_chosen && !(d->skips_deploy && u->o.scales.count))
+		return 0;
+	if (!in_place_is_set(&d->spec->task_template) ||
+	    project_replicas(d->spec) <= project_replicas(&d->stored->spec))
+		return 0;
+	d->details->adds_stopped = true;
+	if (swarm_level_read(u->project.cli) >= ADDED_STOPPED_LEVEL)
+		return 0;
+	return errmsg_set(&u->msg, ERR_UNSUPPORTED,
+			  "%s: below level %d, the added replicas would start: stop the service "
+			  "first, or upgrade all managers",
+			  d->details->place, ADDED_STOPPED_LEVEL);
+}
+
 /* The managers let nothing wait for a stopped service. So beside one, new services begin stopped,
  * too, and this command starts all in their order. */
 int recreation_choose_stopped(struct up *u)
@@ -148,6 +168,8 @@ int recreation_choose_stopped(struct up *u)
 			return ERR_UNSUPPORTED;
 		if (d->is_chosen && healthchecks_check_periods(p, d, &u->msg) < 0)
 			return ERR_INVALID;
+		if (choose_stopped_replicas(u, d) < 0)
+			return ERR_UNSUPPORTED;
 		d->details->is_stopped = begins_stopped && in_place_is_set(&d->spec->task_template);
 		if (up_starts_containers(u) || !d->is_chosen || d->details->is_stopped)
 			continue;
@@ -242,7 +264,8 @@ static int scale_skipped_service(struct up *u, const struct declared_service *d)
 		return 0;
 	if (!mode || !mode->replicas || !d->stored->spec.mode.replicated)
 		return 0;
-	return project_scale(u->project.cli, d->stored, *mode->replicas, &u->msg);
+	return project_scale(u->project.cli, d->stored, *mode->replicas, d->details->adds_stopped,
+			     &u->msg);
 }
 
 int recreation_choose_starts(struct up *u)

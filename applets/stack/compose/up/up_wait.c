@@ -322,8 +322,9 @@ static struct progress_goal make_goal(const struct up *u, struct strings *names)
 			progress_add_order(a, &goal, d->after);
 		if (!d->is_chosen)
 			continue;
-		/* With --no-start, only a stopped service has containers to come. */
-		if (!up_starts_containers(u) && !project_is_stopped(d->stored))
+		/* With --no-start, only a stopped or larger service has containers to come. */
+		if (!up_starts_containers(u) && !project_is_stopped(d->stored) &&
+		    !d->details->adds_stopped)
 			continue;
 		*names = strings_with(a, names, d->spec->name);
 		add_to_goal(u, d, &goal);
