@@ -11,6 +11,7 @@
 #include "applets/lib/model/condition.h"
 #include "applets/lib/model/settings.h"
 #include "applets/lib/model/start_outcome.h"
+#include "applets/lib/model/container_state.h"
 
 enum {
 	MOVE_BEGINS_MS = 3000,	/* the leader needs a moment to begin a volume's move */
@@ -461,6 +462,20 @@ int moves_rebalance(struct cli *cli, const char *service, int detach, int quiet)
 
 /* ---- stops and starts ---- */
 
+enum { NODE_RETURN_MS = 30000 };	/* an engine may restart meanwhile */
+
+/* Returns 0, or an error with m->msg if the task's node cannot carry out a request now. */
+static int check_node_of_wish(struct moves *m, const struct task *t)
+{
+	const struct node n = read_node(m, t->node_id);
+
+	if (n.status.state != NODE_DOWN && n.status.state != NODE_DISCONNECTED)
+		return 0;
+	return errmsg_set(&m->msg, ERR_UNAVAILABLE, "%s: its container on %s may still run as "
+			  "before, as that node or its engine does not answer (it follows when "
+			  "it returns: see 'swarmbox health')", m->subject, n.description.hostname);
+}
+
 /* t has yet to carry out its wish. Returns 0, or an error with m->msg if it is held up. */
 static int await_wish_of(struct moves *m, const struct task *t)
 {
@@ -470,9 +485,15 @@ static int await_wish_of(struct moves *m, const struct task *t)
 	if (t->status.err && !has_run)
 		return errmsg_set(&m->msg, ERR_UNAVAILABLE, "%s: %s (the manager keeps trying)",
 				  m->subject, t->status.err);
-	if (task_occupies_node(t))	/* its grace period limits this */
-		m->moved_ms = m->cli->now_ms(m->cli);
-	return 0;
+	if (!task_occupies_node(t))
+		return 0;
+	const uint64_t now_ms = m->cli->now_ms(m->cli);
+
+	/* A node that works needs at most the grace period, so it is checked only now and then. */
+	if (now_ms < m->moved_ms + NODE_RETURN_MS)
+		return 0;
+	m->moved_ms = now_ms;
+	return check_node_of_wish(m, t);
 }
 
 static int poll_stop(struct moves *m)
@@ -494,6 +515,14 @@ static int poll_stop(struct moves *m)
 		if (await_wish_of(m, t) < 0)
 			return ERR_UNAVAILABLE;
 		waits = 1;
+	}
+	/* The managers give up the task of a node that is down, which may be only cut off. */
+	for (int i = 0; i < n && !waits; i++) {
+		const struct task *t = &all[i];
+
+		if ((!m->slot || t->slot == m->slot) && !task_is_active(t) &&
+		    container_state_is_up(t) && check_node_of_wish(m, t) < 0)
+			return ERR_UNAVAILABLE;
 	}
 	return n < 0 ? n : waits;
 }

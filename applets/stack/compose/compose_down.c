@@ -266,6 +266,7 @@ static int remove_service_wave(struct project *p, const struct list *wave,
 					 .kind = DESIRED_STOP,
 					 .timeout = o->timeout,
 					 .is_final = 1,
+					 .precedes_removal = true,
 					 .goes_on = true };
 	struct errmsg msg = { "" };
 	struct list tasks;

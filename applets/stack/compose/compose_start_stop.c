@@ -274,7 +274,7 @@ int compose_rm_run(struct cli *cli)
 	struct errmsg msg = { "" };
 	struct strings names = { NULL, 0 };
 	struct project p;
-	struct dependency_order stop = { .project = &p, .kind = DESIRED_STOP };
+	struct dependency_order stop = { &p, DESIRED_STOP, .precedes_removal = true };
 
 	if (removal_guard_check(cli, &msg) < 0 ||
 	    project_open(cli, &keys, &p, &services, &msg) < 0 ||

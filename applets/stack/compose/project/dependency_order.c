@@ -15,7 +15,10 @@ enum {
 		CAUSE_HOME_AWAITED | CAUSE_HOST_NEEDED | CAUSE_WRITER_AWAITED | CAUSE_STOP_HANGS
 };
 
-enum { NODE_LOOK_MS = 2000 }; /* between two looks at the nodes that a request waits for */
+enum {
+	NODE_LOOK_MS = 2000, /* between two looks at the nodes that a request waits for */
+	NODE_RETURN_MS = 30000, /* a stop waits so long for an absent node: an engine may restart */
+};
 
 enum entry_state {
 	ENTRY_WAITS,
@@ -34,6 +37,8 @@ struct order_entry {
 	uint64_t serial; /* of its request, which reaches the tasks a moment later */
 	int has_told_wait; /* the user knows that a task waits for its data or a node */
 	uint64_t looked_ms; /* when the request was sent, or its nodes were last looked at */
+	uint64_t sent_ms; /* when the request was sent */
+	bool is_unconfirmed; /* its stop has not reached a node */
 	uint32_t met; /* so many of its dependencies have come far enough */
 	struct strings running; /* ids of the tasks that a start has found running */
 };
@@ -255,13 +260,14 @@ static void put_off_failure(struct dependency_order *w, const struct errmsg *msg
 		w->failures = strings_with(a, &w->failures, arena_str(a, slice_of(msg->text)));
 }
 
-/* Returns true if s gets its request even after its forerunner has failed. Under Compose, only
- * `restart: true` makes a restart depend on another. */
+/* Returns true if s gets its request even after its forerunner has failed. A stop always goes on:
+ * the user may be about to switch the host off. Under Compose, only `restart: true` makes a restart
+ * depend on another. */
 static bool can_do_without(const struct dependency_order *w, const struct service *s,
 			   const struct service *forerunner)
 {
 	if (w->kind == DESIRED_STOP)
-		return false;
+		return true;
 	if (project_labels_is_optional(&s->spec, forerunner->spec.name))
 		return true;
 	return w->kind == DESIRED_RESTART && !project_restarts_with(s, forerunner);
@@ -400,7 +406,7 @@ static void make_entry_due(const struct dependency_order *w, struct order_entry 
 			e->running = strings_with(cli->arena, &e->running, t->meta.id);
 	set_entry_state(e, ENTRY_DUE);
 	e->moved_ms = cli->now_ms(cli);
-	e->looked_ms = e->moved_ms;
+	e->looked_ms = e->sent_ms = e->moved_ms;
 	tell_of_entry(w, e, tasks, events[w->kind]);
 }
 
@@ -501,6 +507,50 @@ static void tell_of_absent_node(struct order_look *look, struct order_entry *e,
 	}
 }
 
+/* Returns the task's node if that cannot carry out a request now, else NULL. */
+static const struct node *find_absent_node(struct order_look *look, const struct task *t)
+{
+	const struct node *n = t->node_id ? find_present_node(look, t->node_id) : NULL;
+
+	if (!n || n->status.state == NODE_DOWN || n->status.state == NODE_DISCONNECTED)
+		return n;
+	return node_is_refused(n) ? n : NULL;
+}
+
+/* Returns ERR_UNAVAILABLE. */
+static int fail_with_node(const struct dependency_order *w, const struct service *s,
+			  const struct task *t, const struct node *n, struct errmsg *msg)
+{
+	const bool is_stop = w->kind == DESIRED_STOP;
+
+	return errmsg_set(msg, ERR_UNAVAILABLE,
+			  "%s %s, as %sits node %s does not answer. It %s when that returns; see "
+			  "'swarmbox health'",
+			  project_container_name(w->project, s, t),
+			  is_stop ? "may still run" : "has not started",
+			  n->status.state == NODE_DISCONNECTED ? "the engine of " : "",
+			  n->description.hostname, is_stop ? "stops" : "starts");
+}
+
+/* t has yet to stop. Returns its node if the stop has waited long enough for that, else NULL. */
+static const struct node *find_hopeless_node(struct order_look *look, const struct order_entry *e,
+					     const struct task *t)
+{
+	struct cli *cli = look->project->cli;
+
+	return cli->now_ms(cli) >= e->sent_ms + NODE_RETURN_MS ? find_absent_node(look, t) : NULL;
+}
+
+/* Ends the stop of a service whose last task t is on an absent node. Returns 1 or an error. */
+static int give_up_stop(const struct dependency_order *w, struct order_entry *e,
+			struct order_look *look, const struct task *t, struct errmsg *msg)
+{
+	e->is_unconfirmed = true;
+	return w->precedes_removal ?
+		       1 :
+		       fail_with_node(w, e->service, t, find_absent_node(look, t), msg);
+}
+
 /* How far a task is with the stop, start or restart that was sent. */
 enum task_progress { PROGRESS_DONE, PROGRESS_UNDER_WAY, PROGRESS_STUCK, PROGRESS_FAILED };
 
@@ -528,14 +578,21 @@ static enum task_progress find_start_progress(const struct order_entry *e, const
 
 /* Gives up on a stuck task, or says once what it waits for. stuck: NULL if none is. */
 static int check_stuck_task(const struct dependency_order *w, struct order_entry *e,
-			    const struct task *stuck, uint64_t now_ms, struct errmsg *msg)
+			    struct order_look *look, const struct task *stuck, struct errmsg *msg)
 {
+	const uint64_t now_ms = w->project->cli->now_ms(w->project->cli);
+
 	/* Another container's grace period may take long, but it ends. */
-	if (!stuck || causes_await_timely_stop(stuck->status.causes))
+	if (!stuck || causes_await_timely_stop(stuck->status.causes)) {
 		e->moved_ms = now_ms;
-	else if (now_ms >= e->moved_ms + WAITING_STALL_MS ||
-		 (stuck->status.err && has_carried_out(e, stuck)))
-		return fail_with_task(w->project, e->service, stuck, msg);
+	} else if (now_ms >= e->moved_ms + WAITING_STALL_MS ||
+		   (stuck->status.err && has_carried_out(e, stuck))) {
+		const struct node *absent =
+			task_is_active(stuck) ? find_absent_node(look, stuck) : NULL;
+
+		return absent ? fail_with_node(w, e->service, stuck, absent, msg) :
+				fail_with_task(w->project, e->service, stuck, msg);
+	}
 	if (stuck && is_waiting_for_others(stuck) && !e->has_told_wait) {
 		cli_printf(w->project->cli, CLI_ERR, "%s: waiting: %s\n", e->service->spec.name,
 			   stuck->status.err);
@@ -552,6 +609,7 @@ static int check_sent_entry(const struct dependency_order *w, struct order_entry
 	const struct task *last = project_last_task(&look->tasks, s), *stuck = nullptr;
 	const uint64_t now_ms = w->project->cli->now_ms(w->project->cli);
 	const bool looks_at_nodes = now_ms >= e->looked_ms + NODE_LOOK_MS;
+	const struct task *cut_off = nullptr; /* it cannot stop, because its node is absent */
 	int is_done = 1;
 
 	if (looks_at_nodes)
@@ -574,11 +632,16 @@ static int check_sent_entry(const struct dependency_order *w, struct order_entry
 		case PROGRESS_UNDER_WAY:
 			break;
 		}
-		is_done = 0;
 		if (looks_at_nodes)
 			tell_of_absent_node(look, e, t);
+		if (looks_at_nodes && w->kind == DESIRED_STOP && find_hopeless_node(look, e, t))
+			cut_off = t;
+		else
+			is_done = 0;
 	}
-	const int err = check_stuck_task(w, e, stuck, now_ms, msg);
+	if (is_done && cut_off)
+		return give_up_stop(w, e, look, cut_off, msg);
+	const int err = check_stuck_task(w, e, look, stuck, msg);
 
 	return err < 0 ? err : is_done;
 }
@@ -591,12 +654,20 @@ static int is_node_given_up(struct order_look *look, const struct task *t)
 	return n ? n->status.state == NODE_DOWN : look->has_nodes;
 }
 
-static int has_job_stopped(struct order_look *look, const struct service *job)
+/* As check_sent_entry. */
+static int check_job_stop(const struct dependency_order *w, struct order_entry *e,
+			  struct order_look *look, struct errmsg *msg)
 {
-	for (const struct task *t = NULL; project_next_task(&look->tasks, job, &t);)
-		if (task_occupies_node(t) && !is_node_given_up(look, t))
+	const struct task *cut_off = NULL;
+
+	for (const struct task *t = NULL; project_next_task(&look->tasks, e->service, &t);) {
+		if (!task_occupies_node(t) || is_node_given_up(look, t))
+			continue;
+		if (!find_hopeless_node(look, e, t))
 			return 0;
-	return 1;
+		cut_off = t;
+	}
+	return cut_off ? give_up_stop(w, e, look, cut_off, msg) : 1;
 }
 
 /* As check_sent_entry. A job has started with the first task of its run. */
@@ -608,7 +679,7 @@ static int check_job_entry(const struct dependency_order *w, struct order_entry 
 	const struct task *stuck = NULL;
 
 	if (w->kind == DESIRED_STOP)
-		return has_job_stopped(look, job);
+		return check_job_stop(w, e, look, msg);
 	if (settings_of_service(&job->spec).schedule.is_set)
 		return 1;
 	for (const struct task *t = NULL; project_next_task(&look->tasks, job, &t);) {
@@ -653,8 +724,9 @@ static int review_sent_entries(struct dependency_order *w, struct order_look *lo
 			put_off_failure(w, msg);
 		} else if (result > 0) {
 			set_entry_state(e, ENTRY_DONE);
-			tell_of_entry(w, e, &look->tasks,
-				      w->kind == DESIRED_STOP ? "Stopped" : "Started");
+			if (!e->is_unconfirmed)
+				tell_of_entry(w, e, &look->tasks,
+					      w->kind == DESIRED_STOP ? "Stopped" : "Started");
 		}
 		is_busy |= result == 0;
 	}

@@ -21,13 +21,14 @@ struct dependency_order {
 	uint64_t limit_ms; /* for dependency_order_finish; 0: none */
 	int is_silent; /* prints no progress */
 	int is_final; /* does not wait for tasks that have no container yet */
+	bool precedes_removal; /* a stop that misses an absent node is no error */
 	int is_temporary; /* a stop that a reboot ends, because the command will not finish then */
 	/* After a service has failed, dependency_order_finish goes on with those that do not need
 	 * it. It prints the others' names and the earlier errors, and returns the last error. */
 	bool goes_on;
 	struct strings renewed; /* ids of the secrets and configs that a start or restart renews */
 	struct list entries; /* private, at first zero */
-	struct strings failures; /* private: the errors that goes_on has put off */
+	struct strings failures; /* read: the errors that goes_on has put off */
 	uint64_t begin_ms; /* private */
 };
 
@@ -39,7 +40,8 @@ void dependency_order_add(struct dependency_order *w, const struct service *s);
 /* Returns 1 if the service was added, and its request has yet to be carried out. */
 int dependency_order_is_open(const struct dependency_order *w, const struct service *s);
 /* Sends the requests whose turn has come. Returns 1 when all are carried out, else 0 or an error:
- * a start has failed, a dependency has, or a task has waited for a node for a minute. */
+ * a start has failed, a dependency has, a task has waited for a node for a minute, or a stop
+ * cannot reach a node. */
 [[nodiscard]] int dependency_order_step(struct dependency_order *w, struct errmsg *msg);
 /* Steps until the end. Ctrl-C gives ERR_UNAVAILABLE. */
 [[nodiscard]] int dependency_order_finish(struct dependency_order *w, struct errmsg *msg);

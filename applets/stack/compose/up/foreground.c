@@ -259,9 +259,11 @@ int foreground_run(struct up *u)
 	int err;
 
 	(void)p->cli->wait(p->cli, 0); /* from now on, Ctrl-C does not end the process */
-	x.stop = (struct dependency_order){
-		.project = p, .kind = DESIRED_STOP, .timeout = u->o.timeout, .is_final = 1
-	};
+	x.stop = (struct dependency_order){ .project = p,
+					    .kind = DESIRED_STOP,
+					    .timeout = u->o.timeout,
+					    .is_final = 1,
+					    .goes_on = true };
 	map_init(&x.told);
 	/* Ends before this command do not count. */
 	for (uint32_t i = 0; i < u->before.count; i++)
@@ -280,5 +282,7 @@ int foreground_run(struct up *u)
 	map_done(&x.told);
 	for (uint32_t i = 0; i < x.lines.count; i++)
 		cli_printf(p->cli, CLI_OUT, "%s\n", x.lines.items[i]);
+	for (uint32_t i = 0; i < x.stop.failures.count; i++)
+		x.status = cli_fail(p->cli, "%s", x.stop.failures.items[i]);
 	return err < 0 ? cli_fail(p->cli, "%s (the services continue)", u->msg.text) : x.status;
 }
