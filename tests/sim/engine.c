@@ -724,8 +724,9 @@ void engine_started(struct host *host, struct container *c)
 		sim_at_host(host, 1, 3 * SECOND, gets_ill, NULL)->id = c->serial;
 		return;
 	}
-	sim_at_host(host, 1, sim_between(sim, 50 * MS, 4 * SECOND), gets_well,
-		    NULL)->id = c->serial;
+	sim_at_host(host, 1,
+		    programs_is_slow(c) ? 20 * SECOND : sim_between(sim, 50 * MS, 4 * SECOND),
+		    gets_well, NULL)->id = c->serial;
 	if (sim_fault(sim, OPT_UNHEALTHY, 10000))
 		sim_at_host(host, 1, some_time(host), gets_ill, NULL)->id = c->serial;
 }

@@ -12,6 +12,6 @@ struct absent_logs_choice {
 /* As log_reader_print, but also returns ERR_UNAVAILABLE with msg if a chosen task has a container
  * on a node that is not ready when the stream ends. A followed stream waits for such a node, and
  * warns of it first. If the API refuses to list the nodes, only the stream's own error counts. */
-int absent_logs_print(struct log_reader *r, const char *path, bool follows,
-		      const struct absent_logs_choice *choice, struct errmsg *msg);
+[[nodiscard]] int absent_logs_print(struct log_reader *r, const char *path, bool follows,
+				    const struct absent_logs_choice *choice, struct errmsg *msg);
 #endif

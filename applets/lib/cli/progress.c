@@ -1,6 +1,9 @@
 /*
  * Waits for services by the conditions of their slots. Unlike docker, it does not wait for the
  * update's monitoring period again: the manager has done that before it reports "completed".
+ *
+ * A service that is ready may still fail while the command waits for others. So it is only settled:
+ * it is checked again from time to time, and the wait ends with a round that checks all services.
  */
 #include <string.h>
 
@@ -16,6 +19,7 @@ enum {
 	BOARD_TICK_MS = 100,
 	BOARD_REASON_MS = 10000,	/* then a wait's reason gets a line that stays */
 	SINGLE_LOOKS_MAX = 8,		/* so few services cost less than their whole stack */
+	REVIEW_MS = 1000,		/* with more services, between two looks at settled ones */
 };
 
 /* Compares errors. Ignores numbers, because ports and times differ between attempts. */
@@ -145,7 +149,9 @@ struct wait {
 	const char *service_path, *tasks_path;
 	const char *all_tasks_path;	/* also those of older specs */
 	int is_over, is_start_enough, must_complete, must_run, is_global;
-	int is_done;			/* it must run, and is only watched for the others' sake */
+	int is_settled;			/* the last look has found it done */
+	int has_told_end;		/* its warnings and its last line were printed */
+	uint64_t stumbled_ms;		/* when a look last found a new crash; 0: never */
 	int64_t since_ns;		/* the manager's time of the change that we wait for */
 	uint64_t changed_ms;		/* when its progress last changed */
 	int was_moving;			/* so a pause is the failure of the awaited update */
@@ -167,8 +173,9 @@ struct waits {
 	const struct progress_goal *goal;
 	struct arena look;		/* emptied before each request */
 	const struct stack_look *stack;	/* the answers of this round, or NULL */
-	const struct wait *first;	/* that is still waited for, or NULL */
-	uint64_t begin_ms;
+	struct wait *first;		/* that is still waited for, or NULL */
+	bool is_review;			/* this round includes the settled services */
+	uint64_t begin_ms, reviewed_ms;
 	struct wait *all;
 	uint32_t count;
 	int quiet, status;
@@ -251,9 +258,9 @@ static const char *name_board_state(const struct wait *s)
 
 	if (s->has_failed)
 		return "Failed";
-	if (!s->is_done && p->errors)
+	if (!s->is_settled && p->errors)
 		return "Failing";
-	if (!s->is_done)
+	if (!s->is_settled)
 		return p->slots[SLOT_WAITING] ? "Waiting" :
 			is_under_way(p) ? "Updating" : "Starting";
 	if (!p->desired)
@@ -269,7 +276,7 @@ static const char *name_board_state(const struct wait *s)
 
 static void print_board_line(struct waits *w, const struct wait *s)
 {
-	const char *why = s->is_done || s->is_over ? "" : s->last.error;
+	const char *why = s->is_settled || s->is_over ? "" : s->last.error;
 	size_t width = 0;
 
 	for (uint32_t i = 0; i < w->count; i++) {
@@ -310,7 +317,9 @@ static void draw_lines(struct waits *w)
 	/* Without automatic wrapping, so that each service has one line. */
 	cli_printf(w->cli, CLI_ERR | CLI_RAW, "\033[?7l");
 	for (uint32_t i = 0; i < w->count; i++) {
-		if ((w->all[i].is_over && !keeps_all) || ++left > PROGRESS_LINES)
+		const bool is_done = w->all[i].is_over || w->all[i].is_settled;
+
+		if ((is_done && !keeps_all) || ++left > PROGRESS_LINES)
 			continue;
 		cli_printf(w->cli, CLI_ERR, "%s", w->lines++ ? "\n" : "");
 		if (w->goal->has_board)
@@ -351,10 +360,12 @@ static void show_reason(struct waits *w, struct wait *s, const struct progress *
 
 /* ---- waiting ------------------------------------------------------------------- */
 
-/* Ends the waiting for a service; its last state stays on the terminal. */
-static void end_wait(struct waits *w, struct wait *s)
+/* Prints a service's warnings, and leaves its state on the terminal. */
+static void tell_of_end(struct waits *w, struct wait *s)
 {
-	s->is_over = 1;
+	if (s->has_told_end)
+		return;
+	s->has_told_end = 1;
 	if (s->last.ports[REFUSAL_EXCUSED] && (!w->quiet || w->goal->project) &&
 	    (w->goal->awaits_ports || s->last.update != UPDATE_NONE)) {
 		erase_lines(w);
@@ -371,6 +382,13 @@ static void end_wait(struct waits *w, struct wait *s)
 	erase_lines(w);
 	if (!w->goal->has_board)
 		print_progress(w, s, "\n");
+}
+
+static void end_wait(struct waits *w, struct wait *s)
+{
+	s->is_over = 1;
+	s->has_told_end &= !s->has_failed;
+	tell_of_end(w, s);
 }
 
 static int has_stopped_serving(const struct wait *s)
@@ -440,6 +458,8 @@ static void note_progress(struct waits *w, struct wait *s, const struct progress
 	int is_new = !s->shown || now->running != s->last.running ||
 		now->desired != s->last.desired;
 
+	if (s->shown && now->crashes > s->last.crashes)
+		s->stumbled_ms = w->cli->now_ms(w->cli);
 	if (memcmp(now, &s->last, sizeof(*now)) != 0)
 		s->changed_ms = w->moved_ms = w->cli->now_ms(w->cli);
 	if (now->moving || is_watched(now))
@@ -561,8 +581,17 @@ static int has_lasted(const struct waits *w, const struct wait *s, uint64_t now_
 {
 	if (s->last.errors)
 		return now_ms >= s->changed_ms + PROGRESS_STABLE_MS;
+	/* A container that has restarted in place may only be between two crashes. */
+	if (s->stumbled_ms && !s->is_start_enough && now_ms < s->stumbled_ms + PROGRESS_STABLE_MS)
+		return 0;
 	return !s->last.unchecked || !strings_have(&w->goal->fresh, s->service) ||
 		now_ms >= s->changed_ms + PROGRESS_SETTLE_MS;
+}
+
+/* Returns true if nothing that the service does from now on can fail the command. */
+static bool is_out_of_concern(const struct wait *s)
+{
+	return (s->is_start_enough && !s->must_run) || s->last.is_scheduled;
 }
 
 /* Ends the waiting for a service if its last progress is enough, or hopeless. */
@@ -573,16 +602,16 @@ static void judge_progress(struct waits *w, struct wait *s, uint64_t now_ms)
 	struct errmsg why = { "" };
 
 	s->was_moving |= !is_paused(now);
-	s->is_done = progress_is_done(now) && !(s->was_moving && is_paused(now)) &&
+	s->is_settled = progress_is_done(now) && !(s->was_moving && is_paused(now)) &&
 		has_lasted(w, s, now_ms);
-	if (!s->is_done)
+	if (!s->is_settled)
 		s->busy_ms = now_ms - w->begin_ms + 1;
 	if (is_same_error(now->error, s->told))
 		*untold.error = '\0';
-	if (s->is_done && now->update == UPDATE_ROLLBACK_COMPLETED &&
+	if (s->is_settled && now->update == UPDATE_ROLLBACK_COMPLETED &&
 	    strcmp(w->cli->command->name, "rollback") != 0) {
 		stop_rolled_back(w, s);
-	} else if (s->is_done && is_superseded(w, s)) {
+	} else if (s->is_settled && is_superseded(w, s)) {
 		end_wait(w, s);
 		w->status = cli_fail(w->cli, "another update has superseded this one: it runs %s",
 				     now->image);
@@ -590,9 +619,9 @@ static void judge_progress(struct waits *w, struct wait *s, uint64_t now_ms)
 		stop_waiting(w, s, strings_have(&w->goal->healthy, s->service) ?
 			"it has exited with 0, but others need it to be healthy" :
 			"it has exited with 0, so nothing answers at its port or route");
-	} else if (s->is_done) {
-		if (!s->must_run)
-			end_wait(w, s);
+	} else if (s->is_settled) {
+		s->is_over = is_out_of_concern(s);
+		tell_of_end(w, s);
 	} else if (awaits_failure_action(s, now_ms)) {
 		return;
 	} else if (progress_is_stuck(&untold, w->goal, &why)) {
@@ -625,24 +654,29 @@ static int poll_service(struct waits *w, struct wait *s, struct errmsg *msg)
 	return 0;
 }
 
+static bool is_in_round(const struct waits *w, const struct wait *s)
+{
+	return !s->is_over && (w->is_review || !s->is_settled);
+}
+
 /* Announces the reads of a round. Returns true if it is about the whole stack. */
 static bool announce_round(const struct waits *w, struct arena *a)
 {
 	uint32_t open = 0;
 
 	for (const struct wait *s = w->all; s < w->all + w->count; s++)
-		open += !s->is_over;
+		open += is_in_round(w, s);
 	const bool is_whole =
 		w->goal->stack && open > 1 && (open == w->count || open > SINGLE_LOOKS_MAX);
 
 	if (is_whole)
 		stack_look_announce(w->cli, a, w->goal->stack);
 	for (const struct wait *s = w->all; s < w->all + w->count; s++) {
-		if (!s->is_over && !is_whole) {
+		if (is_in_round(w, s) && !is_whole) {
 			prefetch_announce(w->cli, s->service_path);
 			prefetch_announce(w->cli, s->tasks_path);
 		}
-		if (!s->is_over && s->is_global) {
+		if (is_in_round(w, s) && s->is_global) {
 			prefetch_announce(w->cli, "/nodes");
 			prefetch_announce(w->cli, s->all_tasks_path);
 		}
@@ -650,21 +684,37 @@ static bool announce_round(const struct waits *w, struct arena *a)
 	return is_whole;
 }
 
+/* Checks the services of one round. Sets w->first. Returns 0, or ERR_UNAVAILABLE with msg. */
+static int poll_round(struct waits *w, struct arena *a, bool is_review, struct errmsg *msg)
+{
+	int err = 0;
+
+	w->is_review = is_review;
+	w->first = NULL;
+	w->stack = announce_round(w, a) ? stack_look_read(w->cli, a, w->goal->stack) : NULL;
+	for (struct wait *s = w->all; s < w->all + w->count; s++) {
+		if (is_in_round(w, s) && err == 0)
+			err = poll_service(w, s, msg);
+		if (!s->is_over && !w->first && (!s->is_settled || err < 0))
+			w->first = s;
+	}
+	if (is_review)
+		w->reviewed_ms = w->cli->now_ms(w->cli);
+	return err;
+}
+
 static int poll_services(void *context, struct arena *a, struct errmsg *msg)
 {
 	struct waits *w = context;
 	const uint64_t timeout_ms = w->goal->timeout_ms;
-	struct wait *first = NULL;
-	int err = 0;
+	const bool is_review = !w->first || w->count <= SINGLE_LOOKS_MAX ||
+		w->cli->now_ms(w->cli) >= w->reviewed_ms + REVIEW_MS;
+	int err = poll_round(w, a, is_review, msg);
 
-	w->stack = announce_round(w, a) ? stack_look_read(w->cli, a, w->goal->stack) : NULL;
-	for (struct wait *s = w->all; s < w->all + w->count; s++) {
-		if (!s->is_over && err == 0)
-			err = poll_service(w, s, msg);
-		if (!s->is_over && !first && (!s->is_done || err < 0))
-			first = s;
-	}
-	w->first = first;
+	if (!w->first && !is_review)
+		err = poll_round(w, a, true, msg);
+	struct wait *first = w->first;
+
 	for (struct wait *s = w->all; s < w->all + w->count && !first; s++)
 		if (!s->is_over)
 			end_wait(w, s);
@@ -709,8 +759,8 @@ void progress_add_order(struct arena *a, struct progress_goal *goal, const struc
 			goal->after = strings_with(a, &goal->after, after->items[i]);
 }
 
-static int wait_until_over(struct cli *cli, const char *const *services, uint32_t n,
-			   const struct progress_goal *goal, int *is_cut_short)
+int progress_wait_for(struct cli *cli, const char *const *services, uint32_t n,
+		      const struct progress_goal *goal)
 {
 	struct waits w = { .cli = cli, .goal = goal, .count = n, .quiet = goal->quiet,
 		.moved_ms = cli->now_ms(cli), .begin_ms = cli->now_ms(cli) };
@@ -745,26 +795,5 @@ static int wait_until_over(struct cli *cli, const char *const *services, uint32_
 			   arena_printf(cli->arena, "swarmbox service ps %s", w.first->service));
 	if (result < 0)
 		erase_lines(&w);
-	*is_cut_short = w.first != NULL;
 	return result < 0 ? cli_failed(cli, &msg) : w.status;
-}
-
-int progress_wait_for(struct cli *cli, const char *const *services, uint32_t n,
-		      const struct progress_goal *goal)
-{
-	return wait_until_over(cli, services, n, goal, &(int){ 0 });
-}
-
-int progress_wait_and_confirm(struct cli *cli, const char *const *services, uint32_t n,
-			      const struct progress_goal *goal)
-{
-	const uint64_t long_ms = cli->now_ms(cli) + PROGRESS_STABLE_MS;
-	int is_cut_short;
-	const int status = wait_until_over(cli, services, n, goal, &is_cut_short);
-	struct progress_goal again = *goal;
-
-	if (status != 0 || n < 2 || cli->now_ms(cli) < long_ms || is_cut_short)
-		return status;
-	again.quiet = 1;
-	return progress_wait_for(cli, services, n, &again);
 }

@@ -38,6 +38,7 @@ struct progress {
 	char image[ERRMSG_MAX];		/* of the service's spec */
 	char error[ERRMSG_MAX];		/* of the last failure, or why a slot waits, or "" */
 	char crash[ERRMSG_MAX];		/* of a failure, even if its container runs again, or "" */
+	uint64_t crashes;		/* failures since since_ns, even if the slot runs again */
 	unsigned errors;		/* number of failures since since_ns */
 	int64_t failed_ns;		/* when the newest of them failed */
 };
@@ -64,7 +65,8 @@ int progress_is_done(const struct progress *p);
  * Waits for n services, given by names or ids, all at the same time. Shows their progress on
  * stderr, on a terminal in one line for each that is drawn again; shows nothing if quiet. Returns
  * the exit status: 0 when all run, or after Ctrl-C; CLI_FAILED, with a message, if one is stuck or
- * makes no progress: then it still waits for the others. Never changes a service.
+ * makes no progress: then it still waits for the others. A service that fails after it was ready
+ * counts as well, for as long as the wait lasts. Never changes a service.
  */
 int progress_wait(struct cli *cli, const char *const *services, uint32_t n, int quiet);
 
@@ -95,7 +97,4 @@ void progress_add_order(struct arena *a, struct progress_goal *goal, const struc
 /* Waits in the same way, for another goal. */
 int progress_wait_for(struct cli *cli, const char *const *services, uint32_t n,
 		      const struct progress_goal *goal);
-/* After a long wait, checks all services again: an early service may have failed meanwhile. */
-int progress_wait_and_confirm(struct cli *cli, const char *const *services, uint32_t n,
-			      const struct progress_goal *goal);
 #endif

@@ -43,6 +43,7 @@ static void note_slot_error(struct arena *a, const struct condition *c, struct p
 {
 	const char *error = c->failed ? condition_reason_of_task(a, c->failed) : NULL;
 
+	out->crashes += c->failures;
 	if (error)
 		progress_copy_line(out->crash, error);
 	if (error && !(c->failed == c->task && (c->is == SLOT_READY || c->is == SLOT_STOPPED))) {

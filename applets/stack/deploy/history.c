@@ -484,7 +484,7 @@ int history_conclude(struct cli *cli, const char *stack, uint64_t revision, int 
 
 	if (status)
 		f.give_up_ms = cli->now_ms(cli) + STACK_SILENT_MS;
-	return revision ? follow_to_outcome(&f) : status;
+	return follow_to_outcome(&f);
 }
 
 /* A slot that has kept failing must run for a minute before the managers trust it. */
@@ -506,34 +506,97 @@ static int was_outrun(struct arena *a, const struct json *r)
 	return 0;
 }
 
-int history_review(struct cli *cli, const char *stack, uint64_t revision, const char *network,
-		   int status)
-{
-	struct errmsg ignored = { "" };
-	const struct json *all, *r;
-	int can_return = 0;
+/* What history_review has found in the history. */
+struct reviewing {
+	struct cli *cli;
+	const struct history_review *what;
+	uint64_t give_up_ms; /* until then, a failed revision may recover */
+	bool has_told_wait;
+	uint64_t number; /* of the revision; 0: there is none to review */
+	const char *failure, *ended_route; /* NULL: it has none; in the command's arena */
+	bool is_outrun, can_be_undone;
+};
 
-	if ((!revision && !status) || get_stack_history(cli, cli->arena, stack, &all, &ignored) < 0)
-		return status;
-	/* A repeated deploy makes no revision, and fails as the newest one has. */
-	for (r = json_first(all); r && !revision; r = json_next(r))
-		if (!json_next(r) && has_outcome(r, "failed"))
-			revision = number_of_member(r, "Revision");
-	for (r = json_first(all); r && number_of_member(r, "Revision") != revision;
-	     r = json_next(r))
-		can_return |= has_outcome(r, "succeeded");
-	if (!has_outcome(r, "succeeded") && was_outrun(cli->arena, r))
-		return fail_as_superseded(cli, stack, revision);
-	if (!status && json_get(r, "EndedRoute"))
-		status = cli_fail(cli, "%s", json_text(cli->arena, r, "EndedRoute"));
-	if (status && network)
+/* Returns the command's revision, or NULL. A repeated deploy makes no revision, and fails as the
+ * newest one has. */
+static const struct json *find_reviewed(const struct json *all, uint64_t number)
+{
+	for (const struct json *r = json_first(all); r; r = json_next(r)) {
+		const bool is_repeated = !number && !json_next(r) && has_outcome(r, "failed");
+
+		if (is_repeated || (number && number_of_member(r, "Revision") == number))
+			return r;
+	}
+	return nullptr;
+}
+
+static bool has_earlier_success(const struct json *all, const struct json *r)
+{
+	for (const struct json *e = json_first(all); e && e != r; e = json_next(e))
+		if (has_outcome(e, "succeeded"))
+			return true;
+	return false;
+}
+
+static int look_at_reviewed(void *context, struct arena *a, struct errmsg *msg)
+{
+	struct reviewing *x = context;
+	struct cli *cli = x->cli;
+	const struct json *all;
+	const int err = get_stack_history(cli, a, x->what->stack, &all, msg);
+
+	if (err < 0)
+		return err;
+	const struct json *r = find_reviewed(all, x->what->revision);
+	const bool has_failed = has_outcome(r, "failed");
+
+	x->number = number_of_member(r, "Revision");
+	x->failure = has_failed ? json_text(cli->arena, r, "Message") : nullptr;
+	x->ended_route =
+		json_get(r, "EndedRoute") ? json_text(cli->arena, r, "EndedRoute") : nullptr;
+	x->is_outrun = !has_outcome(r, "succeeded") && was_outrun(a, r);
+	x->can_be_undone = r && !json_next(r) && has_earlier_success(all, r);
+	if (!has_failed || x->ended_route || cli->now_ms(cli) >= x->give_up_ms)
+		return 1;
+	if (!x->has_told_wait)
+		cli_printf(cli, CLI_ERR, "waiting for revision %ju to recover from its failure\n",
+			   x->number);
+	x->has_told_wait = true;
+	return 0;
+}
+
+int history_review(struct cli *cli, const struct history_review *what, int status)
+{
+	const bool must_judge = what->needs_success && !status;
+	const uint64_t usual_ms = WAITING_STALL_MS + PROGRESS_STABLE_MS;
+	struct reviewing x = { .cli = cli, .what = what };
+	const struct waiting_loop loop = { cli, look_at_reviewed, &x,
+					   .outlasts_elections = must_judge };
+	struct errmsg msg = { "" };
+
+	if (!what->revision && !status && !must_judge)
+		return 0;
+	if (must_judge && !what->revision)
+		x.give_up_ms = cli->now_ms(cli) + (what->limit_ms ? what->limit_ms : usual_ms);
+	const int result = waiting_run(&loop, &msg);
+
+	/* A stack without services has no history. */
+	if (result < 0)
+		return must_judge && result != ERR_NOT_FOUND ? cli_failed(cli, &msg) : status;
+	if (x.is_outrun)
+		return fail_as_superseded(cli, what->stack, x.number);
+	if (!status && x.ended_route)
+		status = cli_fail(cli, "%s", x.ended_route);
+	else if (must_judge && x.failure)
+		status = cli_fail(cli, "revision %ju has failed: %s", x.number, x.failure);
+	if (status && what->network)
 		cli_printf(cli, CLI_ERR,
 			   "To undo the deploy, run 'up' with the former files: a rollback keeps "
 			   "the new settings of network %s\n",
-			   network);
-	else if (status && can_return && r && !json_next(r))
+			   what->network);
+	else if (status && x.can_be_undone)
 		cli_printf(cli, CLI_ERR, "To undo the whole deploy: %s\n",
-			   wording_command(cli, stack, "rollback"));
+			   wording_command(cli, what->stack, "rollback"));
 	return status;
 }
 

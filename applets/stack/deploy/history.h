@@ -36,17 +36,27 @@ void history_warn_of_message(struct cli *cli, const char *message);
 [[nodiscard]] int history_print(struct cli *cli, const char *stack);
 /* Restores a revision; NULL: the last good one. The options are struct rollback_options. */
 [[nodiscard]] int history_roll_back(struct cli *cli, const char *stack, const char *revision);
-/* Waits until the revision has ended, and for the rollback that its failure causes. revision: 0 if
- * the deploy has changed nothing. status: how the deploy's own waiting has ended, or 0. If that
- * has given up, so does this function, and the revision goes on. */
+/* Waits until the revision has ended, and for the rollback that its failure causes. status: how
+ * the deploy's own waiting has ended, or 0. If that has given up, so does this function, and the
+ * revision goes on. */
 [[nodiscard]] int history_conclude(struct cli *cli, const char *stack, uint64_t revision,
 				   int status);
 /* Waits about a minute at most for the outcome of a revision whose services run. Fails if it has
  * failed, or has none. */
 [[nodiscard]] int history_await(struct cli *cli, const char *stack, uint64_t revision);
-/* Ends a deploy that does not wait for its revision. Fails if the services that it has waited for
- * run a later one, or if it has ended a route. After a failure, it names the way back.
- * network: a replaced network's name, or NULL. A rollback would keep its new settings. */
-[[nodiscard]] int history_review(struct cli *cli, const char *stack, uint64_t revision,
-				 const char *network, int status);
+
+struct history_review {
+	const char *stack;
+	uint64_t revision; /* 0: the command has changed nothing, so it is about the newest one */
+	const char *network; /* a replaced one, whose new settings a rollback would keep; or NULL */
+	bool needs_success; /* the command's exit status says that the release works */
+	uint64_t limit_ms; /* for the recovery of a failed revision; 0: about a minute */
+};
+
+/* Ends a deploy that does not wait for its revision's outcome. status: as for history_conclude.
+ * Fails if the services that it has waited for run a later revision, or if its revision has ended a
+ * route. With needs_success, it fails if the history calls the revision failed; a command that has
+ * only repeated that revision first waits for its recovery. After a failure, it prints the command
+ * that undoes the deploy. */
+[[nodiscard]] int history_review(struct cli *cli, const struct history_review *what, int status);
 #endif

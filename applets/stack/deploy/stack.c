@@ -163,13 +163,15 @@ static int wait_for_services(struct cli *cli, const char *stack, const struct pl
 		creates |= step->service && !step->before;
 		progress_add_order(cli->arena, &goal, &step->after);
 	}
-	int status = progress_wait_and_confirm(cli, names, n, &goal);
+	int status = progress_wait_for(cli, names, n, &goal);
 
-	if (goal.is_judged)
+	if (goal.is_judged && plan->revision)
 		return history_conclude(cli, stack, plan->revision, status);
 	if (status == 0 && creates)
 		status = history_await(cli, stack, plan->revision);
-	return history_review(cli, stack, plan->revision, NULL, status);
+	const struct history_review review = { stack, plan->revision, .needs_success = true };
+
+	return history_review(cli, &review, status);
 }
 
 /* Loads the command's files. 0, or -1 with the exit status. */

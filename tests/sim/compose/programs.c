@@ -9,6 +9,7 @@
 #include "applets/lib/model/projected.h"
 
 enum { OUTPUT_MAX = 1 << 20, COMMAND_US = 20 * MS, CRASH_US = 100 * MS, KILLED_EXIT = 137 };
+enum { DOOMED_US = 4 * SECOND, FADING_US = 12 * SECOND };
 
 struct program {
 	struct tools_view view;
@@ -168,6 +169,21 @@ int programs_is_buggy(const struct container *c)
 	return c->program && is_program_told(c->program, "BUGGY");
 }
 
+bool programs_is_slow(const struct container *c)
+{
+	return c->program && is_program_told(c->program, "SLUGGISH");
+}
+
+/* Returns after how long a server exits with 1, or 0 if it keeps running. */
+static uint64_t find_server_life_us(const struct program *p)
+{
+	if (is_program_told(p, "CRASH"))
+		return CRASH_US;
+	if (is_program_told(p, "DOOMED"))
+		return DOOMED_US;
+	return is_program_told(p, "FADING") ? FADING_US : 0;
+}
+
 int programs_start(struct host *host, struct container *c)
 {
 	struct program *p = c->program;
@@ -186,9 +202,10 @@ int programs_start(struct host *host, struct container *c)
 	p->is_deaf = !is_server || crashes || is_program_told(p, "DEAF");
 	if (!c->listens[0] || p->is_deaf)
 		snprintf(c->listens, sizeof(c->listens), "0.0.0.0:80%s", p->is_deaf ? "/0/0" : "");
-	if (!is_server || crashes) {
-		struct happening *end =
-			sim_at_host(host, 1, is_server ? CRASH_US : COMMAND_US, end_program, NULL);
+	const uint64_t life_us = is_server ? find_server_life_us(p) : COMMAND_US;
+
+	if (life_us) {
+		struct happening *end = sim_at_host(host, 1, life_us, end_program, NULL);
 
 		end->id = c->serial;
 		end->more = (uint64_t)c->starts << 8 | (uint64_t)(is_server ? 1 : status);

@@ -6,8 +6,11 @@
  *	BUGGY	it runs and is healthy, but answers each request with 500
  *	CRASH	it exits with 1 after 100 ms
  *	DEAF	it runs and is healthy, but does not listen
+ *	DOOMED	it exits with 1 after 4 s
+ *	FADING	the same after 12 s
  *	ILL	its health check fails
  *	NOEXEC	the engine refuses to start it
+ *	SLUGGISH	its first health check passes after 20 s
  *
  * `curl SERVICE` asks each container to which the host would lead a request, for its variable
  * RELEASE; `curl SERVICE/PATH` asks for that file. `curl -v` names the containers by their ids.
@@ -26,6 +29,8 @@ const char *programs_create(struct host *host, struct container *c, const struct
 int programs_cannot_start(const struct container *c);
 /* Returns 1 if the program answers with 500. */
 int programs_is_buggy(const struct container *c);
+/* Returns true if the program needs long to get healthy. */
+bool programs_is_slow(const struct container *c);
 /* The container has started. Returns 1 if its health check will fail. */
 int programs_start(struct host *host, struct container *c);
 /* Appends what the container's command has printed, as the engine's stream. */

@@ -140,7 +140,7 @@ struct stack project_chosen_stack(const struct project *p);
 [[nodiscard]] int project_read_volumes(struct project *p, const struct strings *names,
 				       struct errmsg *msg);
 /* Announces what `up` reads after its tasks run: the history, and the state for its prune. */
-void project_announce_review(const struct project *p, uint64_t revision);
+void project_announce_review(const struct project *p, bool reads_history);
 /* Returns 1 if the service's stored service has come from a checkout at this path. */
 int project_has_deployed(const struct project *p, const struct declared_service *d);
 /* Returns 1 if this computer has nothing at that path; a link counts as its target. */

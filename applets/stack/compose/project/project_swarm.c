@@ -58,9 +58,9 @@ int project_read_for_up(struct project *p, struct errmsg *msg)
 	return read_with_namesakes(p, keys, msg);
 }
 
-void project_announce_review(const struct project *p, uint64_t revision)
+void project_announce_review(const struct project *p, bool reads_history)
 {
-	if (revision)
+	if (reads_history)
 		prefetch_announce(p->cli,
 				  cli_path(p->cli->arena, "/swarm/stacks/%s/history", p->name));
 	if (p->service_count)

@@ -495,8 +495,17 @@ static int clean_up_release(struct up *u)
 	return 0;
 }
 
+/* Returns true if the history has the last word on the command's success. */
+static bool needs_good_revision(const struct up *u, const struct strings *keys)
+{
+	if (!up_needs_working_services(u) || u->project.is_dry)
+		return false;
+	/* Without a revision of its own, only a deploy of all services repeats the newest one. */
+	return u->revision || (!keys->count && u->o.no_recreate <= 0);
+}
+
 /* As finish_in_foreground, for --detach, --wait, --no-start and a dry run. */
-static int finish_by_waiting(struct up *u, const struct strings *saved)
+static int finish_by_waiting(struct up *u, const struct strings *saved, const struct strings *keys)
 {
 	struct project *p = &u->project;
 	struct cli *cli = p->cli;
@@ -505,16 +514,23 @@ static int finish_by_waiting(struct up *u, const struct strings *saved)
 	if (status != 0 && cli->is_cut_off)
 		return status;
 	const bool is_interrupted = cli->wait(cli, 0);
+	const struct history_review review = {
+		.stack = p->name,
+		.revision = u->revision,
+		.network = p->new_network,
+		.needs_success = !is_interrupted && needs_good_revision(u, keys),
+		.limit_ms = up_goal(p, &u->o.wait_timeout).timeout_ms,
+	};
 
 	if (!is_interrupted) {
 		home_choice_tell(&u->release, u->is_first);
 		copy_notice_tell(p);
 	}
 	summary_tell_saved(p, saved);
-	if (u->o.rolls_back > 0)
+	if (u->o.rolls_back > 0 && u->revision)
 		status = history_conclude(cli, p->name, u->revision, status);
 	else
-		status = history_review(cli, p->name, u->revision, p->new_network, status);
+		status = history_review(cli, &review, status);
 	if (u->has_board)
 		project_mute(p, 1);
 	return status != 0 ? status : clean_up_release(u);
@@ -544,7 +560,8 @@ static int run_release(struct cli *cli, struct up *u, const struct strings *keys
 
 	if (status != 0)
 		return status;
-	return is_in_foreground(u) ? finish_in_foreground(u, &saved) : finish_by_waiting(u, &saved);
+	return is_in_foreground(u) ? finish_in_foreground(u, &saved) :
+				     finish_by_waiting(u, &saved, keys);
 }
 
 int up_services(struct cli *cli, const struct up_options *o, const struct strings *keys)

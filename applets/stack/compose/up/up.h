@@ -47,6 +47,12 @@ static inline bool up_is_detached(const struct up *u)
 	return u->o.detach > 0 || u->o.wait > 0;
 }
 
+/* Returns true if `up` succeeds only when the services work, and not as soon as they start. */
+static inline bool up_needs_working_services(const struct up *u)
+{
+	return u->o.wait > 0 || u->o.rolls_back > 0;
+}
+
 /* Chooses the services and checks them. Changes nothing. 0, or an error with u->msg. */
 [[nodiscard]] int up_check(struct up *u, const struct strings *keys);
 /* The same for a dry project, which also gives the services the labels of a deploy. */

@@ -248,7 +248,7 @@ static int was_running_well(const struct up *u, const struct declared_service *d
 static void announce_conclusion(const struct up *u)
 {
 	project_announce_tasks(&u->project, TASKS_ALL);
-	project_announce_review(&u->project, u->revision);
+	project_announce_review(&u->project, u->revision || up_needs_working_services(u));
 	host_ports_announce(&u->project);
 	home_choice_announce(&u->project, &u->host);
 }
@@ -267,15 +267,9 @@ void up_announce_wait(const struct up *u)
 	announce_conclusion(u);
 }
 
-/* Returns true if `up` succeeds only when the services work, and not as soon as they start. */
-static bool needs_working_services(const struct up *u)
-{
-	return u->o.wait > 0 || u->o.rolls_back > 0;
-}
-
 static bool is_start_enough(const struct up *u, const struct declared_service *d)
 {
-	if (needs_working_services(u))
+	if (up_needs_working_services(u))
 		return false;
 	/* Another service waits for its health or its end. */
 	if (is_awaited_fully(u, d))
@@ -286,7 +280,7 @@ static bool is_start_enough(const struct up *u, const struct declared_service *d
 /* Returns true if the service must listen on the ports of its routes. */
 static bool must_serve_routes(const struct up *u, const struct declared_service *d)
 {
-	return needs_working_services(u) && labelled_is_server(d->spec) &&
+	return up_needs_working_services(u) && labelled_is_server(d->spec) &&
 	       !up_is_awaited(u, d, ":completed");
 }
 
@@ -304,7 +298,7 @@ static void add_to_goal(const struct up *u, const struct declared_service *d,
 		goal->kept = strings_with(a, &goal->kept, name);
 	if (u->o.wait > 0 && !was_running_well(u, d))
 		goal->fresh = strings_with(a, &goal->fresh, name);
-	if (is_only_optional(u, d))
+	if (!up_needs_working_services(u) && is_only_optional(u, d))
 		goal->optional = strings_with(a, &goal->optional, name);
 	if (is_start_enough(u, d))
 		goal->started = strings_with(a, &goal->started, name);
@@ -332,7 +326,7 @@ static struct progress_goal make_goal(const struct up *u, struct strings *names)
 	goal.has_board = u->has_board;
 	goal.ignores_schedules = 1;
 	goal.is_judged = u->o.rolls_back > 0;
-	goal.awaits_ports = needs_working_services(u);
+	goal.awaits_ports = up_needs_working_services(u);
 	return goal;
 }
 
