@@ -35,7 +35,8 @@ struct retention_rules {
 /* Returns the rules that a stored text stands for. text may be NULL. */
 const char *retention_in_force(const char *text);
 /* Reads a text like OFFSITE_KEEP. 0, or ERR_INVALID with msg. */
-[[nodiscard]] int retention_parse(const char *text, struct retention_rules *out, struct errmsg *msg);
+[[nodiscard]] int retention_parse(const char *text, struct retention_rules *out,
+				  struct errmsg *msg);
 /* Reads the share of the data that a check reads, as in "5%". The same results. */
 [[nodiscard]] int retention_parse_share(const char *text, uint64_t *percent, struct errmsg *msg);
 /* Returns the times, as int64_t in a, of the runs that stay whatever the rules say: the last run of

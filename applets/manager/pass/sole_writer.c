@@ -115,7 +115,7 @@ bool sole_writer_may_be_running(const struct pass *turn, const struct task *t)
 	return sole_writer_volume(turn, &spec, t) != nullptr;
 }
 
-/* Returns true if `older` belongs to t's service, or to a removed one that t's service stands for,
+/* Returns true if `older` belongs to t's service, or to a removed service that it replaces,
  * as after `down` and `up`, or after a rename. */
 static bool is_of_same_service(const struct pass *turn, const struct task *t,
 			       const struct task *older)

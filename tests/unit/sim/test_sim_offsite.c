@@ -1,5 +1,6 @@
 /* Backups off site under random faults, with the invariants of tests/sim/bucket.h; their retention;
  * and the state from which a recovery starts. */
+#include <stdio.h>
 #include <string.h>
 #include "applets/manager/backups/coverage.h"
 #include "applets/manager/backups/backup_loop.h"
@@ -132,8 +133,8 @@ TEST(under_the_default_rules_no_backup_expires_in_its_first_48_hours)
 
 TEST(an_age_is_given_once_in_hours_or_days)
 {
-	static const char *const wrong[] = { "within=", "within=48", "within=h", "within=5m",
-					     "within=10000d", "within=1h,within=2h" };
+	static const char *const wrong[] = { "within=",	  "within=48",	   "within=h",
+					     "within=5m", "within=10000d", "within=1h,within=2h" };
 	struct retention_rules rules;
 	char text[64];
 

@@ -263,7 +263,7 @@ static void add_pinned_names(struct arena *a, const struct state *state, const s
 	}
 }
 
-/* Returns the number of volumes and folders that are to be copied together with those of s: all of
+/* Returns the number of volumes and folders that will be copied together with those of s: all of
  * its project's, or else its own. Returns 0 if no label asks for a copy. */
 static size_t count_copied_volumes(struct arena *a, const struct state *state,
 				   const struct service *s)
