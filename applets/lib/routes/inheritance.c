@@ -239,8 +239,8 @@ static bool gains_protection(const struct kin *k, const struct lb_route *lender)
 	return false;
 }
 
-/* Returns inheriting_route.only. A site's TLS and headers stay within its stack and its host, unless
- * they accompany protection: a password needs the TLS, and `allow` needs the trusted proxies. */
+/* Returns inheriting_route.only. A site's TLS and headers stay within its stack and its host,
+ * unless they accompany protection: a password needs the TLS, and `allow` the trusted proxies. */
 static unsigned choose_inherited_traits(const struct kin *k, const struct kin *owner,
 					const struct lb_route *lender)
 {
@@ -325,8 +325,8 @@ static void inherit_from_owner(struct kinship *x, struct kin *k, const struct ki
 				     lender->set.name));
 }
 
-/* lb gives a pool the protection of any of its routes, but refuses two that differ. So a route needs
- * its mates' protection only before it inherits some. */
+/* lb gives a pool the protection of any of its routes, but refuses two that differ. So a route
+ * needs its mates' protection only before it inherits some. */
 static void adopt_from_mates(struct kinship *x, struct kin *k)
 {
 	for (uint32_t i = 0; i < k->mates.count; i++) {

@@ -18,7 +18,8 @@ bool inherited_guards_is_drop(const struct label *l, bool knows_off);
 bool inherited_guards_is_empty(const struct label *l);
 /* Returns a sentence that refuses such a label, in a. */
 const char *inherited_guards_explain_empty(struct arena *a, const struct label *l);
-/* Returns a sentence about an empty label that drops a restriction in a stored spec, in a; or NULL. */
+/* Returns a sentence about an empty label that drops a restriction in a stored spec, in a; or
+ * NULL. */
 const char *inherited_guards_find_empty(struct arena *a, const struct service_spec *spec);
 /* Checks j->drops against these routes. ERR_INVALID with msg: a label belongs to none of them, or
  * it is empty, and the service has no such restriction. */

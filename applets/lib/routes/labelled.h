@@ -5,8 +5,8 @@
  * only if lb can do all that they say: a route without its password check would be an open door.
  * traefik/router.h converts them in a service with has_traefik_routes; another service has only its
  * spec's stored_routers. label_join.h makes one set of both kinds. In a service with is_confined,
- * its own routes then inherit each other's guards (inherited_guards.h). What they inherit from other
- * services is added later, by applets/manager/state/claims.h.
+ * its own routes then inherit each other's guards (inherited_guards.h). What they inherit from
+ * other services is added later, by applets/manager/state/claims.h.
  */
 #ifndef SB_APPLETS_ROUTES_LABELLED_H
 #define SB_APPLETS_ROUTES_LABELLED_H

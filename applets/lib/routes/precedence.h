@@ -10,8 +10,8 @@
 /* Returns true if the route can win requests that `other` would serve without it. Ports 80 and 443
  * count as one, since clients take them for one site. */
 bool precedence_takes_requests(const struct lb_route *route, const struct lb_route *other);
-/* The same for two routes of one service, which lead to the same tasks. So a longer path also counts
- * at further hosts; and if `other` is the service's first route, so do its paths at other ports. */
+/* The same for two routes of one service, which lead to the same tasks. So a longer path also
+ * counts at further hosts. If `other` is the first route, so do its paths at other ports. */
 bool precedence_reaches_paths(const struct lb_route *route, const struct lb_route *other,
 			      bool is_other_first);
 /* Returns true if `outer` would get all requests of `inner`. */

@@ -1,7 +1,7 @@
 /* restrictions.h - the settings that one route passes on to a route that takes its requests. Pure.
  *
- * One table describes them. Inheritance, the sharing of hosts, the joining of labels and lb all read
- * it, so a new restriction needs one row here beside its settings in route.c.
+ * One table describes them. Inheritance, the sharing of hosts, the joining of labels and lb all
+ * read it, so a new restriction needs one row here beside its settings in route.c.
  *
  * docs/reference/load-balancer.md has the rules that users see.
  */

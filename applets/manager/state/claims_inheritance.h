@@ -1,7 +1,7 @@
 /* claims_inheritance.h - what the routes of different services inherit from each other. Pure.
  *
- * This is a part of claims.c. lib/routes/inheritance.h has the rule. It applies to the services with
- * the mark inherits_guards; for the others, it only says what they lack.
+ * This is a part of claims.c. lib/routes/inheritance.h has the rule. It applies to the services
+ * with the mark inherits_guards; for the others, it only says what they lack.
  */
 #ifndef SB_APPLETS_MANAGER_STATE_CLAIMS_INHERITANCE_H
 #define SB_APPLETS_MANAGER_STATE_CLAIMS_INHERITANCE_H

@@ -32,7 +32,11 @@ services:
   auth:
     <<: *web
     deploy:
-      labels: { swarmbox.http.host: auth.test, swarmbox.http.port: "8000" }
+      labels:
+        swarmbox.http.host: auth.test
+        swarmbox.http.port: "8000"
+        swarmbox.http.basic-auth: "off"
+        swarmbox.http.forward-auth: "off"
 END
 for i in 1 2; do x $i iptables -P FORWARD DROP; done
 check "init" sb 1 init --advertise-addr "$(address 1)"

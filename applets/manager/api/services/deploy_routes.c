@@ -351,15 +351,18 @@ static struct strings list_keyless_workers(struct arena *a, const struct state *
 	return names;
 }
 
-/* Such a worker redirects to HTTPS, so that a client of a name with several addresses reaches a node
- * that serves it. Only the operator knows where the name leads. */
+/* Such a worker redirects to HTTPS, so that a client of a name with several addresses reaches a
+ * node that serves it. Only the operator knows where the name leads. */
 static void warn_of_keyless_workers(struct call *c, const struct claims *all)
 {
 	bool begins_https = false;
 
-	for (uint32_t i = 0; i < all->count && !begins_https; i++)
-		begins_https = all->items[i].is_deployed && decrypts_https(&all->items[i]) &&
-			       !decrypts_https(claims_find(deploy_routes_claims(c), all->items[i].id));
+	for (uint32_t i = 0; i < all->count && !begins_https; i++) {
+		const struct claimant *by = &all->items[i];
+
+		begins_https = by->is_deployed && decrypts_https(by) &&
+			       !decrypts_https(claims_find(deploy_routes_claims(c), by->id));
+	}
 	if (!begins_https)
 		return;
 	const struct strings workers = list_keyless_workers(c->turn->arena, c->turn->state);
@@ -494,7 +497,7 @@ int deploy_routes_is_only_scaled(const struct service_spec *before,
 	       model_equal(&service_spec_table, before, &unscaled);
 }
 
-/* Returns the routes of all services after the request; NULL in a batch, which settles them last. */
+/* Returns the routes of all services after the request; NULL in a batch, which does that last. */
 static const struct claims *claim_and_warn(struct call *c, struct service *service)
 {
 	if (labelled_has_routes(&service->spec)) {

@@ -3,8 +3,8 @@
  * Its writer takes the service's routes for protected, and they would be open. A service that runs
  * with such a label already may go on, and `health` names it.
  *
- * For the same reason, a route's label must not be empty, and a deploy must not leave a route without
- * a restriction that it cannot inherit yet. A rollback or a restore is never refused.
+ * For the same reason, a route's label must not be empty, and a deploy must not leave a route
+ * without a restriction that it cannot inherit yet. A rollback or a restore is never refused.
  *
  * docs/reference/middlewares.md has the rules that users see.
  */
