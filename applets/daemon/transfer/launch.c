@@ -30,6 +30,7 @@ enum order_text {
 	TEXT_FOLDER,
 	TEXT_FROZEN_LINK,
 	TEXT_ENGINE_PATH,
+	TEXT_ENGINE_DIR,
 	TEXTS,
 };
 
@@ -55,10 +56,9 @@ static _Noreturn void refuse_launch(const struct launch *l, const char *why)
 static void add_order_texts(const struct launch *l, struct buf *out)
 {
 	const char *texts[TEXTS] = {
-		[TEXT_REQUEST] = l->order->request,
-		[TEXT_FOLDER] = l->folder,
-		[TEXT_FROZEN_LINK] = l->frozen_link,
-		[TEXT_ENGINE_PATH] = l->engine_path,
+		[TEXT_REQUEST] = l->order->request,	  [TEXT_FOLDER] = l->folder,
+		[TEXT_FROZEN_LINK] = l->frozen_link,	  [TEXT_ENGINE_PATH] = l->engine_path,
+		[TEXT_ENGINE_DIR] = l->order->engine_dir,
 	};
 	const struct transfer_message message = transfer_to_message(l->order->what);
 	struct json_writer writer;
@@ -213,6 +213,7 @@ static int take_order(struct job_run *run, struct order_head *head, struct slice
 		.what = what,
 		.request = texts[TEXT_REQUEST],
 		.measures = head->measures,
+		.engine_dir = texts[TEXT_ENGINE_DIR],
 	};
 	if (!take_writers(&run->job, head->writer_count, &rest))
 		return 0;

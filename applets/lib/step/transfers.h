@@ -32,7 +32,12 @@ struct effect_transfer { /* start a job, which EVENT_TRANSFER_DONE ends */
 	const struct volume_writer *writers; /* freeze them while the volumes are read */
 	uint32_t writer_count;
 	int measures; /* TRANSFER_LIST adds the volumes' sizes */
+	const char *engine_dir; /* the engine's root folder; NULL or "": it is not known */
 };
+
+/* The result of a fetch of volumes is "STEP OBSTACLE". A comma and this word follow the step if the
+ * node lacks the room to unpack the copy. */
+#define TRANSFER_RESULT_FULL "full"
 
 struct effect_transfers {
 	int sends; /* other nodes will ask: a worker, too, needs its cluster port */

@@ -6,19 +6,32 @@
 #include "base/timefmt.h"
 #include "applets/lib/model/causes.h"
 
-#define FULL_NS (600 * SECOND_NS) /* a full node is passed over for up to so long */
-enum { KEY_MAX = 2 * ID_LEN + 2 };
+#define FULL_NS	  (600 * SECOND_NS) /* a full node is passed over for up to so long */
+#define DRAFT_KEY " draft"
+enum { KEY_MAX = 2 * ID_LEN + 1 + sizeof(DRAFT_KEY) };
 
-static struct slice write_key(char key[KEY_MAX], const char *id, const char *node_id)
+static struct slice write_key(char key[KEY_MAX], const char *id, const char *node_id, bool is_draft)
 {
-	snprintf(key, KEY_MAX, "%.*s %.*s", ID_LEN, id, ID_LEN, node_id);
+	snprintf(key, KEY_MAX, "%.*s %.*s%s", ID_LEN, id, ID_LEN, node_id,
+		 is_draft ? DRAFT_KEY : "");
 	return slice_of(key);
 }
 
 void job_reports_done(struct job_reports *all)
 {
 	map_done_with_values(&all->last);
-	map_done(&all->full);
+	map_done_with_values(&all->full);
+}
+
+static void note_room(struct job_reports *all, struct slice key, enum peer_room room)
+{
+	mem_free(map_remove(&all->full, key));
+	if (room == ROOM_ENOUGH)
+		return;
+	enum peer_room *saved = mem_new(sizeof(*saved));
+
+	*saved = room;
+	(void)map_set(&all->full, key, saved); /* it had none */
 }
 
 void job_reports_add(struct job_reports *all, const char *id, const char *node_id,
@@ -28,7 +41,8 @@ void job_reports_add(struct job_reports *all, const char *id, const char *node_i
 	char key[KEY_MAX];
 
 	*saved = *r;
-	struct job_report *last = map_set(&all->last, write_key(key, id, node_id), saved);
+	struct job_report *last =
+		map_set(&all->last, write_key(key, id, node_id, r->is_draft), saved);
 
 	/* The state may lack the last report yet, whose mark a later failure must not hide. */
 	if (last && r->causes && last->generation == r->generation && last->step > r->step)
@@ -40,13 +54,14 @@ void job_reports_add(struct job_reports *all, const char *id, const char *node_i
 		*saved = *last;
 	mem_free(last);
 	if (wall_ns >= all->full_until_ns) {
-		map_done(&all->full);
+		map_done_with_values(&all->full);
 		all->full_until_ns = wall_ns + FULL_NS;
 	}
 	if (is_full)
-		map_set(&all->full, slice_of(key), NULL);
+		note_room(all, write_key(key, id, node_id, false),
+			  r->causes ? ROOM_NONE : ROOM_FOR_COPY);
 	else if (!r->causes)
-		(void)map_remove(&all->full, slice_of(key)); /* it has no value */
+		note_room(all, write_key(key, id, node_id, false), ROOM_ENOUGH);
 }
 
 void job_reports_forget(struct job_reports *all, const char *id)
@@ -57,15 +72,22 @@ void job_reports_forget(struct job_reports *all, const char *id)
 		mem_free(map_remove(&all->last, e->key));
 }
 
+static const struct job_report *get_report(const struct job_reports *all, const char *id,
+					   uint64_t generation, const char *node_id, bool is_draft)
+{
+	char key[KEY_MAX];
+
+	if (!node_id || !all->last.count)
+		return NULL;
+	const struct job_report *r = map_get(&all->last, write_key(key, id, node_id, is_draft));
+
+	return r && r->generation == generation ? r : NULL;
+}
+
 const struct job_report *job_reports_get(const struct job_reports *all, const char *id,
 					 uint64_t generation, const char *node_id)
 {
-	char key[KEY_MAX];
-	const struct job_report *r = node_id && all->last.count ?
-					     map_get(&all->last, write_key(key, id, node_id)) :
-					     NULL;
-
-	return r && r->generation == generation ? r : NULL;
+	return get_report(all, id, generation, node_id, false);
 }
 
 const struct job_report *job_reports_find(const struct job_reports *all, const struct volume *v,
@@ -74,11 +96,20 @@ const struct job_report *job_reports_find(const struct job_reports *all, const s
 	return job_reports_get(all, v->meta.id, v->generation, node_id);
 }
 
-int job_reports_is_full(const struct job_reports *all, const struct volume *v, const char *node_id)
+const struct job_report *job_reports_find_draft(const struct job_reports *all,
+						const struct volume *v, const char *node_id)
+{
+	return get_report(all, v->meta.id, v->generation, node_id, true);
+}
+
+enum peer_room job_reports_room(const struct job_reports *all, const struct volume *v,
+				const char *node_id)
 {
 	char key[KEY_MAX];
+	const enum peer_room *room =
+		map_get(&all->full, write_key(key, v->meta.id, node_id, false));
 
-	return map_find(&all->full, write_key(key, v->meta.id, node_id)) != NULL;
+	return room ? *room : ROOM_ENOUGH;
 }
 
 const char *job_reports_ticket(struct arena *a, const struct volume *v)

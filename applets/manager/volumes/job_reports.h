@@ -13,15 +13,25 @@ struct job_report {
 	char err[ERRMSG_MAX], obstacle[ERRMSG_MAX];
 };
 
+/* How much room a node has lately had for a set, from the most to the least. */
+enum peer_room {
+	ROOM_ENOUGH, /* or nothing is known */
+	ROOM_FOR_COPY, /* it has stored the copy, but could not unpack it */
+	ROOM_NONE,
+};
+
 /* Begins zeroed. */
 struct job_reports {
-	struct map last; /* private, as all of it: "ID NODE-ID" -> struct job_report */
-	struct map full; /* with the same keys: the peers that had no room */
+	/* Private, as all of it: "ID NODE-ID" -> struct job_report. A move's draft has a key of its
+	 * own, because the same node may report a copy at the same time. */
+	struct map last;
+	struct map full; /* "ID NODE-ID" -> enum peer_room, unless the node had enough */
 	int64_t full_until_ns;
 };
 
 void job_reports_done(struct job_reports *all);
-/* Copies r. id: of a volume or task. is_full: the node had no room. */
+/* Copies r. id: of a volume or task. is_full: the node had no room for the job; after a
+ * success, none for a failover. */
 void job_reports_add(struct job_reports *all, const char *id, const char *node_id,
 		     const struct job_report *r, int is_full, int64_t wall_ns);
 /* Deletes all reports about that id. */
@@ -32,8 +42,11 @@ const struct job_report *job_reports_get(const struct job_reports *all, const ch
 /* The same for a volume and its present generation. */
 const struct job_report *job_reports_find(const struct job_reports *all, const struct volume *v,
 					  const char *node_id);
-/* Returns 1 if that node has lately had no room for the volume's copy. */
-int job_reports_is_full(const struct job_reports *all, const struct volume *v, const char *node_id);
+/* The same for a move's draft, which the other two never return. */
+const struct job_report *job_reports_find_draft(const struct job_reports *all,
+						const struct volume *v, const char *node_id);
+enum peer_room job_reports_room(const struct job_reports *all, const struct volume *v,
+				const char *node_id);
 /* Returns the ticket of the volume's final copy; it differs after each task. */
 const char *job_reports_ticket(struct arena *a, const struct volume *v);
 /* Notes in `copy` what its peer has reported. */

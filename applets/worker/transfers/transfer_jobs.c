@@ -35,6 +35,26 @@ static int would_starve_others(struct duties *duties, const struct transfer_assi
 	return same == JOBS_MAX - 1;
 }
 
+/* Returns true if d fetches volumes while another fetch writes to the same folder, as a copy and a
+ * move to the peer do. The second job would keep its sender waiting. */
+static bool is_folder_busy(const struct duties *duties, const struct transfer_assignment *d)
+{
+	if (d->what->action != TRANSFER_FETCH || !d->what->slot)
+		return false;
+	for (struct map_entry *e = map_first(&duties->all); e; e = map_next(e)) {
+		const struct transfer_assignment *o = e->value;
+
+		if (o == d || !o->job || o->what->action != TRANSFER_FETCH || o->is_unpacking)
+			continue;
+		/* That job is not expected to reach its sender. */
+		if (o->is_dialling && reverse_dial_is_needed(duties, o))
+			continue;
+		if (slice_is(slice_of(o->what->slot), d->what->slot))
+			return true;
+	}
+	return false;
+}
+
 static int freezes_writers(const struct transfer *x)
 {
 	return x->action == TRANSFER_SEND && x->slot && !transfer_is_final(x) &&
@@ -85,6 +105,7 @@ static void begin_job(struct duties *duties, struct transfer_assignment *d, int 
 	++*jobs_like(duties, d);
 	x->id = d->job = ++duties->step->last_id;
 	x->what = what;
+	x->engine_dir = arena_str(duties->step->arena, slice_of(duties->engine->dir));
 	x->request = transfer_jobs_request(duties, d->what);
 	if (what->action == TRANSFER_SEND && d->is_dialling)
 		x->request = arena_printf(duties->step->arena, "%s+" REVERSE_REQUEST, x->request);
@@ -123,7 +144,7 @@ static int may_accept(struct duties *duties, const struct transfer_assignment *d
 	const int sends = d->what->action == TRANSFER_SEND;
 	const int is_early = duties->step->now_ms < d->due_ms;
 
-	if (d->awaits_list)
+	if (d->awaits_list || is_folder_busy(duties, d))
 		return 0;
 	if (sends ? is_early || !may_send_now(duties, d) :
 		    !reverse_dial_is_needed(duties, d) || (is_early && d->drafts && !d->tries))
@@ -307,7 +328,7 @@ static void start_when_due(struct duties *duties, struct transfer_assignment *d)
 		worker_retry_at(duties->step, d->due_ms);
 	else if (d->what->action == TRANSFER_SEND && duties->step->now_ms < d->call_ms)
 		worker_retry_at(duties->step, d->call_ms);
-	else if (!would_starve_others(duties, d))
+	else if (!would_starve_others(duties, d) && !is_folder_busy(duties, d))
 		begin_job(duties, d, 1);
 }
 

@@ -158,10 +158,11 @@ void volume_transfers_fetch_ended(struct duties *duties, struct transfer_assignm
 					 .err = arena_str(duties->step->arena, ev->why),
 					 .causes = cause_of_job(ev->err) };
 	struct slice result = ev->result;
+	struct slice head = slice_cut(&result, ' ');
 
-	copied.is_full = ev->err == ERR_FULL;
 	if (ev->err == 0) /* a draft has no result */
-		(void)slice_to_u64(slice_cut(&result, ' '), LINEAGE_NUMBER_MAX, &copied.step);
+		(void)slice_to_u64(slice_cut(&head, ','), LINEAGE_NUMBER_MAX, &copied.step);
+	copied.is_full = ev->err == ERR_FULL || slice_is(head, TRANSFER_RESULT_FULL);
 	copied.obstacle = result.len ? arena_str(duties->step->arena, result) : NULL;
 	if (ev->err == 0) {
 		d->tries = 0;

@@ -4,6 +4,7 @@
  * manifest is replaced last. So the folder has a whole copy at every moment. Implements blocks.h.
  */
 #include "applets/daemon/transfer/blocks/blocks.h"
+#include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <sys/file.h>
@@ -127,6 +128,30 @@ struct slice blocks_open(struct blocks *blocks)
 	manifest_file_done(&blocks->last);
 	blocks->last = manifest_file_read(job, STORED_COPY);
 	return blocks->last.manifest;
+}
+
+/* The draft's lock comes first: a copy that gets the folder sooner must spare the draft. */
+void blocks_open_draft(struct blocks *blocks)
+{
+	const int fd = open(STORED_DRAFT, O_RDONLY | O_CLOEXEC); /* it stays open, for the lock */
+	const bool is_locked = fd >= 0 && flock(fd, LOCK_SH) == 0;
+
+	(void)blocks_open(blocks); /* the draft is newer */
+	if (is_locked)
+		job_check(flock(blocks->folder_fd, LOCK_UN), blocks->job->folder);
+}
+
+bool blocks_is_draft_open(int folder_fd)
+{
+	/* NFS gives an exclusive lock only to a writer. */
+	const int fd = openat(folder_fd, STORED_DRAFT, O_RDWR | O_CLOEXEC);
+
+	if (fd < 0)
+		return false;
+	const bool is_open = flock(fd, LOCK_EX | LOCK_NB) < 0 && errno == EWOULDBLOCK;
+
+	close(fd);
+	return is_open;
 }
 
 /* As packs_flag, for any block. */
@@ -297,6 +322,10 @@ static void flag_used_blocks(struct blocks *blocks, struct slice manifest)
 
 void blocks_sweep(struct blocks *blocks, struct slice coming)
 {
+	if (blocks_is_draft_open(blocks->folder_fd)) {
+		blocks->has_unused_blocks = 1;
+		return;
+	}
 	blocks->has_unused_blocks = 0;
 	(void)unlink(STORED_DRAFT);	/* it seldom exists */
 	flag_used_blocks(blocks, blocks->last.manifest);

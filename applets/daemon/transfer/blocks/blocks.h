@@ -50,7 +50,13 @@ struct slice blocks_add(struct blocks *blocks, struct slice bytes);
 /* Adds these blocks from the next messages. */
 void blocks_receive(struct peer_connection *peer, struct blocks *blocks, struct slice hashes);
 void blocks_sync(struct blocks *blocks);
-/* Removes the draft, and the blocks that are neither in the last manifest nor in this one. */
+/* In place of blocks_open, for a job that only reads the draft. Other jobs may then add copies, but
+ * they remove neither the draft nor any block until this job ends. */
+void blocks_open_draft(struct blocks *blocks);
+/* Returns true while such a job reads the draft of that slot's folder. Works outside a job, too. */
+bool blocks_is_draft_open(int folder_fd);
+/* Removes the draft, and the blocks that are neither in the last manifest nor in this one. Does
+ * nothing while the draft is open. */
 void blocks_sweep(struct blocks *blocks, struct slice coming);
 /* Fails with ERR_STALE if the last manifest has a newer generation. */
 void blocks_refuse_older(struct blocks *blocks, uint64_t generation);

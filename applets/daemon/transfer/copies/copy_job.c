@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include "applets/daemon/transfer/capture/capture.h"
 #include "applets/daemon/transfer/copies/copy_steps.h"
+#include "applets/daemon/transfer/copies/failover_room.h"
 #include "applets/daemon/transfer/manifest/append_map.h"
 #include "applets/daemon/transfer/job/peer.h"
 #include "applets/daemon/transfer/restore/unpack.h"
@@ -126,6 +127,7 @@ struct slice copy_job_begin_fetch(struct copy_job *copy)
 
 void copy_job_fetch(struct copy_job *copy)
 {
+	const struct failover_room *room = failover_room_measure(copy->volumes);
 	const struct slice old = copy_job_begin_fetch(copy);
 	struct buf wanted;
 	size_t from;
@@ -151,5 +153,6 @@ void copy_job_fetch(struct copy_job *copy)
 	buf_done(&wanted);
 	copy_steps_commit(copy);
 	blocks_commit(copy->blocks, manifest);
+	copy_steps_report(copy, failover_room_explain(room, copy->blocks, manifest));
 	buf_done(&message);
 }

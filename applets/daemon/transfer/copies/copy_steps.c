@@ -83,11 +83,17 @@ void copy_steps_meet(struct copy_job *copy)
 
 void copy_steps_receive(struct copy_job *copy)
 {
-	struct job *job = copy->job;
-
 	copy->step = receive_step(copy);
-	job->note = arena_printf(&job->arena, "%ju %s", copy->step,
-				 copy->volumes->obstacle ? copy->volumes->obstacle : "");
+}
+
+void copy_steps_report(struct copy_job *copy, const char *shortage)
+{
+	struct job *job = copy->job;
+	const char *obstacle = copy->volumes->obstacle ? copy->volumes->obstacle : shortage;
+
+	job->note =
+		arena_printf(&job->arena, "%ju%s %s", copy->step,
+			     shortage ? "," TRANSFER_RESULT_FULL : "", obstacle ? obstacle : "");
 }
 
 void copy_steps_commit(struct copy_job *copy)

@@ -17,8 +17,11 @@ void copy_steps_check(struct copy_job *copy);
 void copy_steps_advance(struct copy_job *copy);
 void copy_steps_send(struct copy_job *copy);
 
-/* For a receiver, in this order. Makes the new copy's step and obstacle the job's result. */
+/* For a receiver, in this order. */
 void copy_steps_receive(struct copy_job *copy);
 /* Stores that step. Call it just before the manifest is stored. */
 void copy_steps_commit(struct copy_job *copy);
+/* Makes the new copy's step and obstacle the job's result. shortage: why this node has no room to
+ * unpack the copy, or NULL. */
+void copy_steps_report(struct copy_job *copy, const char *shortage);
 #endif

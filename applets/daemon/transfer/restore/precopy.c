@@ -121,6 +121,17 @@ static void prepare_volume(struct job_volumes *volumes, struct blocks *blocks, c
 	close(fd);
 }
 
+/* Returns the path, from DATA/copies, of the link to the folder of one of the order's volumes. */
+static const char *name_precopy_link(struct job *job, uint32_t index)
+{
+	return arena_printf(&job->arena, MOVE_FOLDER "%s/%u", job->order.what->slot, index);
+}
+
+bool precopy_has_begun(struct job *job, uint32_t index)
+{
+	return access(name_precopy_link(job, index), F_OK) == 0;
+}
+
 static void create_moving_volumes(struct job_volumes *volumes, struct slice draft)
 {
 	const struct transfer *x = volumes->job->order.what;
@@ -140,8 +151,9 @@ static void create_moving_volumes(struct job_volumes *volumes, struct slice draf
 		const char *root = volumes->items[i].root;
 
 		if (root) /* the link may exist */
-			(void)!symlink(precopy_folder(volumes, root),
-				       arena_printf(a, "../" MOVE_FOLDER "%s/%u", x->slot, i));
+			(void)!symlink(
+				precopy_folder(volumes, root),
+				arena_printf(a, "../%s", name_precopy_link(volumes->job, i)));
 	}
 }
 
@@ -153,7 +165,7 @@ void precopy_unpack(struct job_volumes *volumes, struct blocks *blocks)
 
 	precopy_note_move(job);
 	blocks_enter(blocks);
-	(void)blocks_open(blocks); /* the draft is newer */
+	blocks_open_draft(blocks); /* copies go on meanwhile */
 	const struct manifest_file draft = manifest_file_read(job, STORED_DRAFT);
 	struct manifest_reader r = blocks_reader(draft.manifest);
 
@@ -199,7 +211,8 @@ static bool has_only_unfit_blocks(int slot_fd)
 void precopy_sweep(const char *note, const char *slot_folder)
 {
 	const int fd = open(slot_folder, O_RDONLY | O_DIRECTORY);
-	const bool is_in_use = fd >= 0 && flock(fd, LOCK_EX | LOCK_NB) < 0;
+	const bool is_in_use =
+		fd >= 0 && (flock(fd, LOCK_EX | LOCK_NB) < 0 || blocks_is_draft_open(fd));
 
 	if (!is_in_use) {
 		remove_precopy_folders(note);

@@ -16,6 +16,9 @@ struct job_volumes;
 void precopy_note_move(struct job *job);
 /* Returns the folder in which a move prepares the content of a volume's root. */
 const char *precopy_folder(struct job_volumes *volumes, const char *root);
+/* Returns true if a move has such a folder for the order's volume with this index. The working
+ * directory is DATA/copies. */
+bool precopy_has_begun(struct job *job, uint32_t index);
 /* Carries out a TRANSFER_RESTORE with is_precopy: unpacks the draft into those folders. */
 void precopy_unpack(struct job_volumes *volumes, struct blocks *blocks);
 /* Fills the folder of marks_fresh, from that folder if there is one. Returns a warning, or NULL. */

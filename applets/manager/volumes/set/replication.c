@@ -138,6 +138,9 @@ static enum report_kind classify_report(const struct set_step *x, const struct j
 	const bool is_overtaken =
 		r->is_final && strcmp(r->ticket, job_reports_ticket(x->arena, first)) != 0;
 
+	/* After a plain copy, a move's target is not ready for the tasks' stop. */
+	if (is_move && !r->is_draft && !r->is_final)
+		return REPORT_IRRELEVANT;
 	if (r->causes)
 		return is_overtaken ? REPORT_IRRELEVANT : REPORT_FAILURE;
 	if (is_about_own_volume(r, first))
@@ -148,10 +151,6 @@ static enum report_kind classify_report(const struct set_step *x, const struct j
 	/* A task that does not follow the volume may be writing to it. */
 	if (r->is_final)
 		return members_writer(x) ? REPORT_COPY : REPORT_FINAL_COPY;
-	/* A move's draft is no copy for a failover. And after a plain copy, a move's target is not
-	 * ready for the tasks' stop. */
-	if (r->is_draft != is_move)
-		return REPORT_IRRELEVANT;
 	return REPORT_COPY;
 }
 
@@ -162,14 +161,9 @@ static void learn_mark(struct set_step *x, const struct job_report *r)
 		members_raise_mark(x, x->set->members[i], r->generation, r->step);
 }
 
-void replication_take_reports(struct set_step *x, struct volume_copy *copy)
+/* r may be nullptr. */
+static void take_report(struct set_step *x, const struct job_report *r, struct volume_copy *copy)
 {
-	const struct volume *first = x->set->members[0];
-	const char *home = members_home_id(x->set);
-	const struct job_report *r = job_reports_find(x->event->reports, first, copy->peer);
-
-	learn_mark(x, r);
-	learn_mark(x, job_reports_find(x->event->reports, first, home));
 	if (!r)
 		return;
 	const enum report_kind kind = classify_report(x, r, copy != x->set->copy);
@@ -187,6 +181,20 @@ void replication_take_reports(struct set_step *x, struct volume_copy *copy)
 		job_reports_apply(x->arena, r, kind == REPORT_FINAL_COPY, copy);
 		break;
 	}
+}
+
+void replication_take_reports(struct set_step *x, struct volume_copy *copy)
+{
+	const struct volume *first = x->set->members[0];
+	const struct job_reports *all = x->event->reports;
+	const struct job_report *r = job_reports_find(all, first, copy->peer);
+
+	learn_mark(x, r);
+	learn_mark(x, job_reports_find(all, first, members_home_id(x->set)));
+	/* A move's draft is no copy for a failover. */
+	if (copy != x->set->copy)
+		take_report(x, job_reports_find_draft(all, first, copy->peer), copy);
+	take_report(x, r, copy);
 }
 
 /* Returns true if a copy of that generation is of all members' present content. */
@@ -220,7 +228,7 @@ static void take_late_report(struct set_step *x)
 
 	if (!r || r->causes)
 		return;
-	if (r->is_draft || is_about_own_volume(r, first))
+	if (is_about_own_volume(r, first))
 		return;
 	if (!continues_members(x->set, r->generation))
 		return;
@@ -254,6 +262,11 @@ void replication_follow(struct set_step *x)
 
 /* ---- the peer ---- */
 
+static enum peer_room find_room(const struct set_step *x, const char *node_id)
+{
+	return job_reports_room(x->event->reports, x->set->members[0], node_id);
+}
+
 /* next: a task of the set. *wake_ns: as in copy_peer_must_change. */
 static bool may_keep_peer(const struct set_step *x, const struct task *next, int64_t *wake_ns)
 {
@@ -266,11 +279,25 @@ static bool may_keep_peer(const struct set_step *x, const struct task *next, int
 	/* A copy on the home would be lost with it. */
 	if (strcmp(peer, members_home_id(set)) == 0)
 		return false;
-	if (job_reports_is_full(x->event->reports, set->members[0], peer))
+	if (find_room(x, peer) != ROOM_ENOUGH)
 		return false;
 	/* A peer reads the data, and may have to run the tasks. */
 	return pinned_all_fit(x->state, set->tasks, set->policy.copier_count,
 			      state_node(x->state, peer));
+}
+
+/* Chooses among the nodes with at least that much room. If none fits, the peer stays if it can. */
+static void choose_with_room(struct set_step *x, struct placing *all, const struct task *next,
+			     enum peer_room least)
+{
+	struct volume_set *set = x->set;
+
+	placing_group(all, next);
+	for (struct candidate *c = all->nodes; c < all->nodes + all->node_count; c++) {
+		if (find_room(x, c->node->meta.id) > least)
+			c->filter = FILTER_CLOSED;
+	}
+	copy_peer_choose(all, members_home(x), set->tasks, set->policy.copier_count, set->copy);
 }
 
 static void choose_peer(struct set_step *x, const struct task *next)
@@ -281,12 +308,10 @@ static void choose_peer(struct set_step *x, const struct task *next)
 
 	replication_retire(x);
 	placing_init(&all, x->event->turn);
-	placing_group(&all, next);
-	for (struct candidate *c = all.nodes; c < all.nodes + all.node_count; c++) {
-		if (job_reports_is_full(x->event->reports, set->members[0], c->node->meta.id))
-			c->filter = FILTER_CLOSED;
-	}
-	copy_peer_choose(&all, home, set->tasks, set->policy.copier_count, set->copy);
+	choose_with_room(x, &all, next, ROOM_ENOUGH);
+	/* A recent copy is worth having, even if the operator must make room for its failover. */
+	if (!set->copy->peer || find_room(x, set->copy->peer) == ROOM_NONE)
+		choose_with_room(x, &all, next, ROOM_FOR_COPY);
 	/* No other node fits. A full node may get room. */
 	if (!set->copy->peer) {
 		placing_group(&all, next);

@@ -5,6 +5,7 @@
 #include "applets/manager/volumes/set/private.h"
 
 enum { MOVE_EVERY_MS = 2500 }; /* between two attempts of a move's copy, or of a final copy */
+enum { COPY_BESIDE_DRAFT_LEVEL = 8 }; /* from which a node takes copies while it unpacks a draft */
 
 static struct transfer *add_order(struct set_step *x, const char *node_id, struct transfer job)
 {
@@ -57,7 +58,7 @@ static bool must_send(const struct set_step *x, const struct volume_copy *copy, 
 	/* Nothing has been written since the last copy. */
 	if (copy->is_final)
 		return false;
-	/* A task is starting or stopping. */
+	/* A task is about to start, or has just ended. */
 	if (!has_runner && !how->is_final)
 		return false;
 	/* No service asks for copies. */
@@ -79,10 +80,35 @@ static struct list list_members(struct set_step *x)
 	return (struct list){ all, x->set->count };
 }
 
-static uint64_t find_interval_ms(const struct volume_set *set)
+/* Returns a task of the set that was told to stop, and still runs on the home; or nullptr. It may
+ * write for its whole grace period. */
+static const struct task *find_stopping_task(const struct set_step *x)
 {
-	const uint64_t usual_ms = (uint64_t)(set->policy.every_ns / MS_NS);
+	for (uint32_t i = 0; i < x->set->count; i++) {
+		struct state_tasks it;
 
+		for (const struct task *t =
+			     state_volume_tasks(x->state, x->set->members[i]->meta.id, &it);
+		     t; t = state_tasks_next(&it)) {
+			if (task_is_active(t) || t->status.state != TASK_RUNNING)
+				continue;
+			if (strcmp(t->node_id, members_home_id(x->set)) == 0 &&
+			    pinned_volumes(x->arena, x->state, t).count)
+				return t;
+		}
+	}
+	return nullptr;
+}
+
+static uint64_t find_interval_ms(const struct set_step *x, const struct task *runner)
+{
+	const struct volume_set *set = x->set;
+	const struct service *service = state_service(x->state, runner->service_id);
+	uint64_t usual_ms = (uint64_t)(set->policy.every_ns / MS_NS);
+
+	/* The policy lacks a service that was scaled to 0, although its task may still run. */
+	if (!usual_ms && !task_is_active(runner))
+		usual_ms = (uint64_t)(settings_of_service(&service->spec).copy_every_ns / MS_NS);
 	for (uint32_t i = 0; i < set->count; i++) {
 		if (set->members[i]->copy_wanted_at && usual_ms > MOVE_EVERY_MS)
 			return MOVE_EVERY_MS; /* a node follows a new interval at once */
@@ -95,8 +121,9 @@ static void order_copy(struct set_step *x, const struct volume_copy *copy)
 {
 	const struct volume_set *set = x->set;
 	const struct volume *first = set->members[0];
-	const struct task *runner = members_runner(x);
 	const bool is_move = copy != set->copy;
+	const struct task *active = members_runner(x);
+	const struct task *runner = active || is_move ? active : find_stopping_task(x);
 	const uint32_t home_level = node_query_level(x->state, members_home_id(set));
 	const uint32_t peer_level = node_query_level(x->state, copy->peer);
 	struct transfer job = {
@@ -110,7 +137,7 @@ static void order_copy(struct set_step *x, const struct volume_copy *copy)
 	};
 	struct transfer_copy *how = &job.as.copy;
 
-	how->every_ms = is_move || !runner ? MOVE_EVERY_MS : find_interval_ms(set);
+	how->every_ms = is_move || !runner ? MOVE_EVERY_MS : find_interval_ms(x, runner);
 	how->is_move = is_move;
 	how->may_reverse = set->operation.kind == OPERATION_MOVE || set->policy.may_reverse;
 	if (is_move)
@@ -119,6 +146,19 @@ static void order_copy(struct set_step *x, const struct volume_copy *copy)
 	if (must_send(x, copy, runner != nullptr, how))
 		job.action = TRANSFER_SEND;
 	add_order(x, members_home_id(set), job);
+}
+
+/* Returns true if a move to the peer leaves no place for copies, which go to the same folder. */
+static bool replaces_copies(const struct set_step *x, const struct volume_copy *at_target)
+{
+	if (!slice_is(slice_of(x->set->copy->peer), at_target->peer))
+		return false;
+	/* No task writes now, so the move's final copy has everything. */
+	if (!members_writer(x))
+		return true;
+	/* On a node of 0.8, a copy would delete the draft that is on its way. */
+	return node_query_level(x->state, at_target->peer) < COPY_BESIDE_DRAFT_LEVEL &&
+	       !at_target->copied_at && !at_target->err;
 }
 
 static void order_copies(struct set_step *x)
@@ -132,12 +172,8 @@ static void order_copies(struct set_step *x)
 
 	if (is_moving)
 		order_copy(x, at_target);
-	if (!set->copy)
-		return;
-	/* A move to the peer writes to the same folder, so it takes the place of the copies. */
-	if (is_moving && slice_is(slice_of(set->copy->peer), at_target->peer))
-		return;
-	order_copy(x, set->copy);
+	if (set->copy && !(is_moving && replaces_copies(x, at_target)))
+		order_copy(x, set->copy);
 }
 
 /* ---- arrivals ---- */

@@ -57,8 +57,16 @@ static const char *advise_forget(const struct set_step *x, const struct volume *
 	if (count_lost(x) > 1)
 		names = arena_printf(a, "%s --node %s", names,
 				     holder_hostname(x->state, volume_home(v)));
-	return arena_printf(a, "go back to the copy on %s with " FORGET,
-			    node_query_name(x->state, f->copy->peer), names);
+	const char *peer = node_query_name(x->state, f->copy->peer);
+
+	/* The command would meet the same obstacle as a failover. */
+	if (f->copy->obstacle)
+		return arena_printf(
+			a,
+			"correct what keeps the copy on %s from being unpacked (%.300s), "
+			"and then go back to the copy on %s with " FORGET,
+			peer, f->copy->obstacle, peer, names);
+	return arena_printf(a, "go back to the copy on %s with " FORGET, peer, names);
 }
 
 static bool is_backup_useful(const struct volume *v, const struct failover *f, int64_t run_at)
