@@ -102,7 +102,7 @@ const struct raft *manager_raft(const struct manager *m)
 void manager_metrics(const struct manager *m, struct metrics *out)
 {
 	metrics_single(out, "swarm_manager_leader gauge 1 on the leader.", m->lead != NULL);
-	monitor_metrics(m->api.monitor, &m->state, out);
+	monitor_metrics(m->api.monitor, &m->state, m->ahead_ns, out);
 }
 
 /* ---- called by the other files --------------------------------------------------- */

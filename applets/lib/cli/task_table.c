@@ -34,6 +34,7 @@ struct line {
 	struct task task;
 	const char *name;	/* "web.1" */
 	const char *node;
+	int64_t copy_age_ns;	/* by the managers' clock */
 };
 
 static const char *service_name(const struct tasklist *list, const char *id)
@@ -190,12 +191,24 @@ static const char *task_error_text(struct arena *a, const char *text, int no_tru
 	return arena_printf(a, "\"%.*s…\"", (int)s.len, line);
 }
 
-static const char *copy_cell(struct arena *a, const struct tasklist *list,
-			     const struct volume_copy *c)
+/* t: one of list->tasks. A manager of 0.8 tells no age. */
+static int64_t read_copy_age_ns(const struct tasklist *list, const struct task *t)
 {
+	if (!t->copy)
+		return 0;
+	const struct json *told = json_get(objects_json(&list->tasks, t), "VolumeCopyAge");
+	int64_t age_ns = 0;
+
+	return json_to_i64(told, &age_ns) == 0 ? age_ns : list->now_ns - t->copy->copied_at;
+}
+
+static const char *copy_cell(struct arena *a, const struct tasklist *list, const struct line *l)
+{
+	const struct volume_copy *c = l->task.copy;
+
 	return c->restores ? "restoring" : !c->copied_at ? "none" :
 	       arena_printf(a, "on %s, %s", node_name(list, c->peer),
-			    rows_ago(a, c->copied_at, list->now_ns));
+			    rows_ago(a, c->copied_at, c->copied_at + l->copy_age_ns));
 }
 
 static void fill_task_row(struct arena *a, const struct line *l, const struct tasklist *list,
@@ -221,7 +234,7 @@ static void fill_task_row(struct arena *a, const struct line *l, const struct ta
 			   arena_printf(a, "%jd", container_state_last_exit(t));
 	if (!t->copy || !task_is_active(t))
 		return;
-	row[COPY_COLUMN] = copy_cell(a, list, t->copy);
+	row[COPY_COLUMN] = copy_cell(a, list, l);
 	if (!*row[6] && t->copy->err)
 		row[6] = task_error_text(a, arena_printf(a, "copy: %s", t->copy->err), o->no_trunc);
 }
@@ -265,8 +278,8 @@ static void task_table_write(struct arena *a, const struct tasklist *list,
 	int has_copy = 0, has_run = 0, is_mixed = 0;
 
 	OBJECTS_EACH(task, t, &list->tasks) {
-		lines[n++] =
-			(struct line){ *t, slot_name(a, list, t), node_name(list, t->node_id) };
+		lines[n++] = (struct line){ *t, slot_name(a, list, t), node_name(list, t->node_id),
+					    read_copy_age_ns(list, t) };
 		is_mixed |= task_table_note_version(a, &seen, t->spec.container_spec);
 		has_copy |= t->copy != NULL;
 		has_run |= in_place_is_set(&t->spec) || t->status.run;

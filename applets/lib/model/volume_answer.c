@@ -92,6 +92,9 @@ static const struct field computed_fields[] = {
 	ROW(volume_answer, moves_with, "MovesWith", FIELD_STRING, 0),
 	ROW(volume_answer, is_file, "File", FIELD_BOOL, OMIT),
 	ROW(volume_answer, former_copy_host, "FormerCopyHost", FIELD_STRING, 0),
+	ROW(volume_answer, copy_age_ns, "CopyAge", FIELD_U64_OPT, 0),
+	ROW(volume_answer, failover_host, "FailoverHost", FIELD_STRING, 0),
+	ROW(volume_answer, failover_obstacle, "FailoverObstacle", FIELD_STRING, 0),
 	ROW(volume_answer, loss_text, "LossText", FIELD_STRING, 0),
 	{},
 };

@@ -89,6 +89,12 @@ struct volume_answer {
 	const char *moves_with; /* the project that it moves with, as a whole */
 	int is_file; /* it is a bind of a single file */
 	const char *former_copy_host; /* the hostname for stored.former */
+	/* Of stored.copy; until that is whole, of stored.former. NULL without a whole copy, and
+	 * from a manager of 0.8. */
+	uint64_t *copy_age_ns;
+	/* If its home were lost now: the host to which it would fail over, or why it would not.
+	 * Both are absent unless it is copied. */
+	const char *failover_host, *failover_obstacle;
 	const char *loss_text; /* stored.loss as a sentence */
 };
 

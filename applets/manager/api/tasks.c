@@ -7,6 +7,7 @@
 #include "applets/manager/pass/predecessors.h"
 #include "applets/manager/placement/constraint.h"
 #include "applets/manager/mounts/pinned.h"
+#include "applets/manager/mounts/whole_copy.h"
 #include "applets/lib/engine/images/image_version.h"
 
 /* Replaces names in the service and node filters by ids. Returns 0, or -1 after replying with an
@@ -129,6 +130,15 @@ static struct list show_task_networks(const struct call *c, const struct task *t
 	return (struct list){ shown, count };
 }
 
+/* Returns `more`, which may be NULL, followed by the age of the task's copy if it has one. */
+static const char *add_copy_age(struct call *c, const struct task *shown, const char *more)
+{
+	if (!shown->copy || !shown->copy->copied_at)
+		return more;
+	return arena_printf(c->turn->arena, "%s%s\"VolumeCopyAge\":%ju", more ? more : "",
+			    more ? "," : "", whole_copy_age_ns(shown->copy, c->turn->wall_ns));
+}
+
 static void write_task(struct call *c, struct body *b, const void *object, const struct filters *f)
 {
 	struct task t = *(const struct task *)object;
@@ -150,7 +160,7 @@ static void write_task(struct call *c, struct body *b, const void *object, const
 	if (t.replaces)
 		more = arena_printf(c->turn->arena, "%s%s\"Staged\":true", more ? more : "",
 				    more ? "," : "");
-	body_object(b, &task_table, &t, slice_of(more));
+	body_object(b, &task_table, &t, slice_of(add_copy_age(c, &t, more)));
 }
 
 enum api_outcome task_list(struct call *c)
@@ -183,6 +193,6 @@ enum api_outcome task_inspect(struct call *c)
 	shown.networks_attachments = show_task_networks(c, t);
 	shown.copy = pinned_copy(c->turn->arena, c->turn->state, t, 1);
 	body_begin(&b);
-	body_object(&b, &task_table, &shown, (struct slice){ NULL, 0 });
+	body_object(&b, &task_table, &shown, slice_of(add_copy_age(c, &shown, NULL)));
 	return body_send(c, 200, &b);
 }

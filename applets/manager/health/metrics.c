@@ -107,7 +107,7 @@ static void write_exit_metrics(const struct state *state, struct metrics *out)
 	}
 }
 
-static void write_copy_metrics(const struct state *state, struct metrics *out)
+static void write_copy_metrics(const struct state *state, int64_t ahead_ns, struct metrics *out)
 {
 	struct arena scratch;
 	int count = 0;
@@ -126,14 +126,16 @@ static void write_copy_metrics(const struct state *state, struct metrics *out)
 			metrics_family(out, "swarm_volume_copy_timestamp_seconds gauge Of the last "
 				       "whole copy; 0: none.");
 		snprintf(slot, sizeof(slot), "%ju", t->slot);
-		metrics_sample(out, copy->copied_at > 0 ? copy->copied_at / 1000 : 0,
+		metrics_sample(out, copy->copied_at > 0 && copy->copied_at > ahead_ns ?
+				       (copy->copied_at - ahead_ns) / 1000 : 0,
 			       "service slot", t->service_name, slot);
 	}
 	arena_done(&scratch);
 }
 
 /* Docker's gauges end in _total, which the conventions allow only without a type. */
-void monitor_metrics(const struct monitor *m, const struct state *state, struct metrics *out)
+void monitor_metrics(const struct monitor *m, const struct state *state, int64_t ahead_ns,
+		     struct metrics *out)
 {
 	static const char *const totals[OBJECT_KINDS] = {
 		[OBJECT_SERVICE] = "swarm_manager_services_total untyped Services.",
@@ -152,7 +154,7 @@ void monitor_metrics(const struct monitor *m, const struct state *state, struct 
 	write_states(state, OBJECT_TASK, task_state_names, out);
 	write_service_metrics(m, state, out);
 	write_exit_metrics(state, out);
-	write_copy_metrics(state, out);
+	write_copy_metrics(state, ahead_ns, out);
 	backup_rules_metrics(state, out);
 	node_problems_metrics(&m->problems, state, out);
 }

@@ -78,6 +78,8 @@ void monitor_stopped(struct monitor *m, const struct state *state,
 		     const struct session_report *report);
 /* Stores what a task uses, if a page has asked for it. */
 void monitor_usage(struct monitor *m, const struct session_usage *usage, uint64_t now_ms);
-/* Writes the metrics of the swarm as a whole. */
-void monitor_metrics(const struct monitor *m, const struct state *state, struct metrics *out);
+/* Writes the metrics of the swarm as a whole. ahead_ns: how far the swarm's time is ahead of this
+ * host's clock, by which the times are written. */
+void monitor_metrics(const struct monitor *m, const struct state *state, int64_t ahead_ns,
+		     struct metrics *out);
 #endif

@@ -73,29 +73,58 @@ static struct list list_parts(struct call *c, const struct project_data *data)
 	return (struct list){ all, count };
 }
 
-static struct list list_gaps(struct arena *a, const struct list *gaps)
+/* Adds what would keep the project's copies from being used, once for each reason. */
+static void add_forecasts(struct call *c, const struct project_data *data, struct list *all)
 {
-	struct copy_gap *all = arena_array(a, gaps->count + 1, sizeof(*all));
+	const struct failover_site site = placement_site(c->turn, placement_view(c));
+	struct arena *a = c->turn->arena;
+	struct strings judged = {}, texts = {};
 
-	for (uint32_t i = 0; i < gaps->count; i++) {
-		const struct failover_gap *gap = LIST_AT(gaps, struct failover_gap, i);
+	for (uint32_t i = 0; i < data->part_count; i++) {
+		const struct volume *v = data->parts[i].volume;
 
-		all[i] = (struct copy_gap){ gap->text, gap->is_unintended };
+		if (!v->set.count || strings_have(&judged, v->set.items[0]))
+			continue;
+		judged = strings_with(a, &judged, v->set.items[0]);
+		const struct failover_forecast f = failover_forecast_find(&site, v, nullptr);
+
+		if (failover_forecast_is_blocked(&f))
+			texts = strings_with(a, &texts,
+					     arena_printf(a, "project %s %s", data->names.items[0],
+							  failover_forecast_explain(&site, &f)));
 	}
-	return (struct list){ all, gaps->count };
+	for (uint32_t i = 0; i < texts.count; i++)
+		*LIST_AT(all, struct copy_gap, all->count++) =
+			(struct copy_gap){ texts.items[i], 1 };
+}
+
+static struct list list_gaps(struct call *c, const struct project_data *data)
+{
+	const struct list gaps = move_check_list_gaps(placement_view(c), data);
+	struct list all = { arena_array(c->turn->arena, gaps.count + data->part_count + 1,
+					sizeof(struct copy_gap)),
+			    0 };
+
+	add_forecasts(c, data, &all);
+	for (uint32_t i = 0; i < gaps.count; i++) {
+		const struct failover_gap *gap = LIST_AT(&gaps, struct failover_gap, i);
+
+		*LIST_AT(&all, struct copy_gap, all.count++) =
+			(struct copy_gap){ gap->text, gap->is_unintended };
+	}
+	return all;
 }
 
 enum api_outcome project_copy_read(struct call *c)
 {
 	struct pass *view = placement_view(c);
 	const struct project_data *data = project_data_find(view, c->ref);
-	const struct list gaps = move_check_list_gaps(view, data);
 	struct body b;
 
 	if (!data || !data->is_copied)
 		return fail(c, 404, "project %.80s has no copy as a whole", c->ref);
 	const struct copy_answer answer = { has_data_to_copy(view, data), list_parts(c, data),
-					    list_gaps(c->turn->arena, &gaps) };
+					    list_gaps(c, data) };
 
 	body_begin(&b);
 	model_encode(&b.w, &move_answer_copy_table, MODEL_API, &answer);

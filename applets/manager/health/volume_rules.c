@@ -3,6 +3,7 @@
 #include "applets/manager/health/volume_rules.h"
 #include "applets/manager/api/autonomous.h"
 #include "applets/manager/api/volumes/loose_replicas.h"
+#include "applets/manager/api/volumes/placement.h"
 #include "applets/manager/api/volumes/volume_options.h"
 #include "applets/manager/api/volumes/volume_use.h"
 #include "applets/manager/state/revisions.h"
@@ -87,14 +88,55 @@ static int may_fail_over_in_part(const struct volume_rules *r, const struct task
 	return 0;
 }
 
-/* what: the copied data, as users know it. */
-static void judge_copy(const struct volume_rules *r, const char *what, const struct task *t,
+/* Returns the first of the task's volumes that is copied and has a home, or NULL. */
+static const struct volume *find_copied_volume(const struct volume_rules *r, const struct task *t)
+{
+	const struct list all = pinned_volumes(r->turn->arena, r->turn->state, t);
+
+	for (uint32_t i = 0; i < all.count; i++) {
+		const struct volume *v =
+			state_volume(r->turn->state, LIST_AT(&all, struct mounted, i)->name);
+
+		if (v && v->copy && volume_home(v))
+			return v;
+	}
+	return NULL;
+}
+
+/* project: its name, if the task's data is copied with it; else NULL. A swarm with too few managers
+ * may have its copies only for drains, and the rule `quorum` warns of a manager that is missing. */
+static void judge_failover(const struct volume_rules *r, const char *project, const struct task *t)
+{
+	const struct failover_site site = placement_site(r->turn, r->view);
+	const struct volume *v = find_copied_volume(r, t);
+	struct arena *a = r->turn->arena;
+
+	if (!v)
+		return;
+	const struct failover_forecast f = failover_forecast_find(&site, v, NULL);
+	const char *who = project ? arena_printf(a, "project %s", project) :
+				    arena_printf(a, "%s.%ju", t->service_name, t->slot);
+
+	if (!failover_forecast_is_blocked(&f))
+		return;
+	if (f.verdict == FORECAST_CANNOT_UNPACK && may_fail_over_in_part(r, t))
+		who = arena_printf(a, "a service that shares the volumes of %s", who);
+	r->found(r->context, f.verdict == FORECAST_NO_QUORUM ? HEALTH_NOTICE : HEALTH_WARNING,
+		 "failover", arena_printf(a, "%s %s", who, failover_forecast_explain(&site, &f)));
+}
+
+/* project: as above. */
+static void judge_copy(const struct volume_rules *r, const char *project, const struct task *t,
 		       int64_t every_ns)
 {
 	const struct volume_copy *c = pinned_copy(r->turn->arena, r->turn->state, t, 0);
 
 	if (!c)
 		return;
+	const char *what = project ?
+				   arena_printf(r->turn->arena, "the data of project %s", project) :
+				   arena_printf(r->turn->arena, "the volume of %s.%ju",
+						t->service_name, t->slot);
 	const int is_late = c->copied_at ? whole_copy_is_old(c, every_ns, r->turn->wall_ns) :
 					   t->running_at < r->turn->wall_ns - COPY_GRACE_NS;
 
@@ -106,16 +148,8 @@ static void judge_copy(const struct volume_rules *r, const char *what, const str
 		r->found(r->context, HEALTH_NOTICE, "copy",
 			 arena_printf(r->turn->arena, "%s could not be copied%s", what,
 				      give_copy_error(r, "to", c)));
-	else if (c->obstacle && c->peer)
-		r->found(r->context, HEALTH_WARNING, "copy",
-			 arena_printf(r->turn->arena,
-				      "%s%s.%ju cannot fail over to %s%s. Correct that there",
-				      may_fail_over_in_part(r, t) ?
-					      "a service that shares the volumes of " :
-					      "",
-				      t->service_name, t->slot,
-				      volume_use_host(r->turn->state, NULL, c->peer),
-				      give_reason(r, c->obstacle)));
+	if (!is_late)
+		judge_failover(r, project, t);
 }
 
 /* Returns 1 if volume_rules_project judges the service's copy, once for all. */
@@ -137,10 +171,7 @@ static void judge_task_copy(const struct volume_rules *r, const struct service *
 			    const struct task *t, int64_t every_ns)
 {
 	if (!is_copied_with_project(r, s))
-		judge_copy(
-			r,
-			arena_printf(r->turn->arena, "the volume of %s.%ju", s->spec.name, t->slot),
-			t, every_ns);
+		judge_copy(r, NULL, t, every_ns);
 }
 
 /* Returns a running task that writes to the part, or NULL. */
@@ -175,8 +206,7 @@ static void judge_project_copies(const struct volume_rules *r, const struct proj
 		    strings_have(&hosts, volume_home(v)->node_id))
 			continue;
 		hosts = strings_with(a, &hosts, volume_home(v)->node_id);
-		judge_copy(r, arena_printf(a, "the data of project %s", data->names.items[0]), t,
-			   every_ns);
+		judge_copy(r, data->names.items[0], t, every_ns);
 	}
 }
 

@@ -24,7 +24,7 @@ struct volume_rules {
 uint64_t volume_rules_service(const struct volume_rules *r, const struct service *s,
 			      uint64_t running, int is_overdue);
 /* Finds a service that runs apart from its project. For the project's first service, also finds a
- * late copy, and what a failover would leave behind. */
+ * late copy, what would prevent a failover, and what that would leave behind. */
 void volume_rules_project(const struct volume_rules *r, const struct service *s);
 /* Finds open questions, losses, failed moves, and missing last copies. */
 void volume_rules_volume(const struct volume_rules *r, const struct volume *v);

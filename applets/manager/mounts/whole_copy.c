@@ -47,6 +47,11 @@ bool whole_copy_is_old(const struct volume_copy *copy, int64_t every_ns, int64_t
 	return (at_ns - COPY_GRACE_NS - copy->copied_at) / (copy->err ? 1 : 2) > every_ns;
 }
 
+uint64_t whole_copy_age_ns(const struct volume_copy *copy, int64_t now_ns)
+{
+	return now_ns > copy->copied_at ? (uint64_t)(now_ns - copy->copied_at) : 0;
+}
+
 int64_t whole_copy_wait_ns(const struct service *s)
 {
 	if (!labels_get(&s->spec.labels, COPY_LABEL) &&

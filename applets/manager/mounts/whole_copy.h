@@ -22,6 +22,9 @@ struct volume_former *whole_copy_as_former(struct arena *a, const struct state *
 /* Returns true if a whole copy is too late at that time: `health` then warns, and no failover takes
  * it unasked. every_ns: its interval, above 0. */
 bool whole_copy_is_old(const struct volume_copy *copy, int64_t every_ns, int64_t at_ns);
+/* Returns the age of a whole copy. now_ns: the swarm's time, which dates each copy and may be ahead
+ * of every clock. So clients get this age, and compute none from `copied_at`. */
+uint64_t whole_copy_age_ns(const struct volume_copy *copy, int64_t now_ns);
 /* Returns how long the service's labels let a lost home take to return; 0: they do not say. */
 int64_t whole_copy_wait_ns(const struct service *s);
 #endif

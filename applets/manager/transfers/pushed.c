@@ -115,6 +115,12 @@ int pushed_report(struct pushed *p, struct work_queue *queue, const struct state
 int pushed_is_lost(const struct pushed *p, const struct state *s, const char *service_id,
 		   const struct container_spec *spec)
 {
+	return pushed_is_lost_with(p, s, service_id, spec, "");
+}
+
+int pushed_is_lost_with(const struct pushed *p, const struct state *s, const char *service_id,
+			const struct container_spec *spec, const char *node_id)
+{
 	const char *id = task_image_id_of(spec);
 	struct state_tasks it;
 	struct arena a;
@@ -128,6 +134,8 @@ int pushed_is_lost(const struct pushed *p, const struct state *s, const char *se
 	for (struct map_entry *e = state_first(s, OBJECT_NODE); e && is_lost; e = map_next(e)) {
 		const struct pushed_node *n = map_get(&p->nodes, e->key);
 
+		if (slice_is(e->key, node_id))
+			continue;
 		is_lost = n ? !held_image(n, key) :
 			      ((const struct node *)state_entry(e))->status.state == NODE_DOWN;
 	}
@@ -136,6 +144,7 @@ int pushed_is_lost(const struct pushed *p, const struct state *s, const char *se
 	for (const struct task *t = state_service_tasks(s, service_id, &it); t && is_lost;
 	     t = state_tasks_next(&it))
 		is_lost = !(task_is_active(t) && container_state_is_up(t) &&
+			    !slice_is(slice_of(t->node_id), node_id) &&
 			    slice_is(slice_of(task_image_id(t)), id));
 	return is_lost;
 }

@@ -33,6 +33,9 @@ int pushed_report(struct pushed *p, struct work_queue *queue, const struct state
  * Returns 0 while a node has yet to report, and for other images: a registry may have them. */
 int pushed_is_lost(const struct pushed *p, const struct state *s, const char *service_id,
 		   const struct container_spec *spec);
+/* Like pushed_is_lost, but as if that node were down. */
+int pushed_is_lost_with(const struct pushed *p, const struct state *s, const char *service_id,
+			const struct container_spec *spec, const char *node_id);
 /* Returns the keys of all images that a prune must spare, in a. */
 struct strings pushed_needed_keys(struct arena *a, const struct state *s);
 /* Stores the digests that managers have reported for the service's pushed images. */

@@ -10,10 +10,8 @@
 #include "applets/manager/project_placement/live_migration.h"
 #include "applets/manager/project_placement/move_check.h"
 #include "applets/manager/mounts/pinned.h"
-#include "applets/manager/mounts/whole_copy.h"
 #include "applets/manager/placement/node_query.h"
-#include "applets/manager/volumes/set/failover.h"
-#include "applets/manager/volumes/set_store.h"
+#include "applets/manager/transfers/pushed.h"
 #include "applets/lib/model/settings.h"
 
 /* A drain tries again without end. After so long, a project that still fails counts as staying. */
@@ -115,29 +113,29 @@ static struct fate foresee_drained_volume(struct pass *turn, const struct task *
 								volume_fixed_kind(v)) };
 }
 
-static struct fate foresee_lost_volume(struct pass *turn, const struct task *t,
+static struct fate foresee_lost_volume(const struct failover_site *site, const struct task *t,
 				       const struct volume *v)
 {
-	const struct volume_copy *copy = whole_copy_find(turn->state, v, v->copy);
+	struct pass *turn = site->turn;
 
-	if (!copy && v->copy && v->copy->peer)
-		return stop_for(arena_printf(turn->arena, "the copy of %s is not whole", v->name));
-	if (!copy)
+	if (!volume_home(v))
 		return foresee_without_copy(turn, t, v);
-	const struct volume_set *set =
-		set_store_ask(turn, (struct set_event){ SET_WAIT, .volume = v->name }).next;
+	const struct failover_forecast f =
+		failover_forecast_find(site, v, state_service(turn->state, t->service_id));
 
-	if (set && failover_judge_age(&set->policy, copy, turn->wall_ns))
-		return stop_for(arena_printf(turn->arena, "the copy of %s is too old", v->name));
-	if (copy->obstacle)
-		return stop_for(arena_printf(turn->arena, "the copy of %s is of no use: %s",
-					     v->name, copy->obstacle));
-	return foresee_copy(turn, copy, v);
+	if (!f.to)
+		return foresee_without_copy(turn, t, v);
+	if (f.verdict == FORECAST_FAILS_OVER)
+		return (struct fate){ FATE_MOVES, .to = f.to };
+	return stop_for(arena_printf(turn->arena, "volume %s %s", v->name,
+				     failover_forecast_explain(site, &f)));
 }
 
 /* The worst fate among the task's volumes counts. */
-static struct fate foresee_task(struct pass *turn, const struct task *t, enum mishap mishap)
+static struct fate foresee_task(const struct failover_site *site, const struct task *t,
+				enum mishap mishap)
 {
+	struct pass *turn = site->turn;
 	const struct state *state = turn->state;
 	const struct service *s = state_service(state, t->service_id);
 	const struct list all = pinned_volumes(turn->arena, state, t);
@@ -156,7 +154,7 @@ static struct fate foresee_task(struct pass *turn, const struct task *t, enum mi
 			continue;
 		const struct fate fate = mishap == MISHAP_DRAIN ?
 						 foresee_drained_volume(turn, t, v) :
-						 foresee_lost_volume(turn, t, v);
+						 foresee_lost_volume(site, t, v);
 
 		worst = !has_data || fate.kind > worst.kind ? fate : worst;
 		has_data = 1;
@@ -209,16 +207,18 @@ static const char *find_known_obstacle(struct pass *turn, const struct project_d
 }
 
 /* A service without data waits for its project's failover, if there is one. */
-static struct fate foresee_lost_follower(struct pass *turn, const struct task *t,
+static struct fate foresee_lost_follower(const struct failover_site *site, const struct task *t,
 					 const struct project_data *data)
 {
+	struct pass *turn = site->turn;
+
 	for (uint32_t i = 0; i < data->part_count; i++) {
 		const struct volume *v = data->parts[i].volume;
 
 		if (!project_data_is_in_set(data, &data->parts[i]) ||
 		    strcmp(volume_home(v)->node_id, t->node_id) != 0)
 			continue;
-		const struct fate fate = foresee_lost_volume(turn, t, v);
+		const struct fate fate = foresee_lost_volume(site, t, v);
 
 		if (fate.kind == FATE_MOVES &&
 		    fits_group(turn, t, state_node(turn->state, fate.to)))
@@ -227,17 +227,37 @@ static struct fate foresee_lost_follower(struct pass *turn, const struct task *t
 	return (struct fate){ .kind = FATE_ELSEWHERE };
 }
 
-static struct forecast foresee_service(struct pass *turn, const struct task *t,
+/* Returns why no other node would get a task in place of t if t's node were lost, or NULL. */
+static const char *find_outage_obstacle(const struct failover_site *site, const struct task *t)
+{
+	const struct state *s = site->turn->state;
+	const struct container_spec *spec = t->spec.container_spec;
+	const char *why = failover_forecast_check_quorum(site, t->node_id);
+
+	/* A global service needs no new task. */
+	if (!t->slot)
+		return NULL;
+	if (!why && site->images &&
+	    pushed_is_lost_with(site->images, s, t->service_id, spec, t->node_id))
+		why = arena_printf(site->turn->arena, "no other node has the image %s",
+				   spec->image);
+	if (why && runs_on_other_node(s, t))
+		return arena_printf(site->turn->arena, "its other replicas run on, but %s", why);
+	return why;
+}
+
+static struct forecast foresee_service(const struct failover_site *site, const struct task *t,
 				       const struct node *n)
 {
+	struct pass *turn = site->turn;
 	const struct service *s = state_service(turn->state, t->service_id);
 	struct project_data *data = project_data_of_service(turn, s);
 	const struct live_migration *d = live_migration_foresee(turn, data, n->meta.id);
-	struct forecast f = { s, .outage = foresee_task(turn, t, MISHAP_OUTAGE) };
+	struct forecast f = { s, .outage = foresee_task(site, t, MISHAP_OUTAGE) };
 	const bool goes_along = live_migration_takes(d, t) && live_migration_includes(turn, d, s);
 
 	if (goes_along && f.outage.kind == FATE_ELSEWHERE && !f.outage.why)
-		f.outage = foresee_lost_follower(turn, t, data);
+		f.outage = foresee_lost_follower(site, t, data);
 	const char *shared = sole_writer_volume(turn, &s->spec, t);
 
 	if (shared && f.outage.kind != FATE_STOPS)
@@ -246,10 +266,12 @@ static struct forecast foresee_service(struct pass *turn, const struct task *t,
 			"it writes to the network volume %s, so it waits until its node returns or "
 			"is removed",
 			shared));
+	if (f.outage.kind == FATE_ELSEWHERE && find_outage_obstacle(site, t))
+		f.outage = stop_for(find_outage_obstacle(site, t));
 	f.is_with_project = n->status.state == NODE_READY && goes_along;
 	if (!f.is_with_project) {
 		f.drain = n->status.state == NODE_DOWN ? f.outage :
-							 foresee_task(turn, t, MISHAP_DRAIN);
+							 foresee_task(site, t, MISHAP_DRAIN);
 		return f;
 	}
 	const char *why = d->obstacle ? d->obstacle : find_lasting_failure(turn, data, d, n);
@@ -278,8 +300,9 @@ static int is_worth_a_forecast(const struct state *s, const struct task *t)
 	       !settings_of_container(t->spec.container_spec).is_one_off;
 }
 
-struct list forecast_node(struct pass *turn, const struct node *n)
+struct list forecast_node(const struct failover_site *site, const struct node *n)
 {
+	struct pass *turn = site->turn;
 	const struct task **tasks = NULL;
 	struct list all = { 0 };
 	struct state_tasks it;
@@ -299,7 +322,7 @@ struct list forecast_node(struct pass *turn, const struct node *n)
 	for (uint32_t i = 0; i < count; i++) {
 		if (!i || strcmp(tasks[i]->service_id, tasks[i - 1]->service_id) != 0)
 			*LIST_AT(&all, struct forecast, all.count++) =
-				foresee_service(turn, tasks[i], n);
+				foresee_service(site, tasks[i], n);
 	}
 	return all;
 }

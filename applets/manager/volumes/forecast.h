@@ -1,11 +1,12 @@
 /* forecast.h - what a drain or the loss of a node would do to its services. Pure.
  *
- * The answer asks the rules that will decide (project_placement/live_migration.h, set/failover.h),
- * and adds none. It assumes that all other nodes stay as they are. Results are in the turn's arena.
+ * The answer asks the rules that will decide (project_placement/live_migration.h,
+ * failover_forecast.h), and adds none. It assumes that all other nodes stay as they are. Results
+ * are in the turn's arena.
  */
 #ifndef SB_APPLETS_MANAGER_VOLUMES_FORECAST_H
 #define SB_APPLETS_MANAGER_VOLUMES_FORECAST_H
-#include "applets/manager/pass/pass.h"
+#include "applets/manager/volumes/failover_forecast.h"
 
 enum fate_kind {
 	FATE_ELSEWHERE, /* another node gets a new task */
@@ -28,5 +29,5 @@ struct forecast {
 };
 
 /* Returns a struct forecast for each service that runs on the node, sorted by name. */
-struct list forecast_node(struct pass *turn, const struct node *n);
+struct list forecast_node(const struct failover_site *site, const struct node *n);
 #endif

@@ -309,7 +309,8 @@ static void load_operation(struct volume_set *set)
 		set->operation.move.copy = (struct volume_copy){};
 }
 
-/* Only the leader's check regroups the volumes. A waiting task must see the same sets. */
+/* Only the leader's check regroups the volumes. A waiting task and a forecast must see the same
+ * sets. */
 static struct volume_set *load_set(struct set_store *r, const struct set_event *event)
 {
 	struct pass *turn = r->turn;
@@ -318,8 +319,8 @@ static struct volume_set *load_set(struct set_store *r, const struct set_event *
 
 	volume_id(event->volume, id);
 	const struct volume *v = state_find(turn->state, OBJECT_VOLUME, id);
-	const int by_tasks =
-		volume_home(v) && (event->kind == SET_CHECK || event->kind == SET_WAIT);
+	const int decides = event->kind == SET_CHECK || event->kind == SET_FORESEE;
+	const int by_tasks = volume_home(v) && (decides || event->kind == SET_WAIT);
 
 	add_member(r, set,
 		   v ? v :
@@ -334,8 +335,7 @@ static struct volume_set *load_set(struct set_store *r, const struct set_event *
 	if (by_tasks || (event->kind == SET_ORDERS && set->members[0]->copy))
 		load_projects(turn, set, event->kind);
 	set->policy = set_policy_find(turn->state, set);
-	add_stopped_users(turn, set,
-			  event->kind == SET_CHECK || (event->kind == SET_WAIT && event->task));
+	add_stopped_users(turn, set, decides || (event->kind == SET_WAIT && event->task));
 	if (set->user_count > set->task_count)
 		set->policy = set_policy_find(turn->state, set);
 	load_copies(turn, set, by_tasks);

@@ -79,7 +79,7 @@ static int fits_name_filters(struct arena *a, const struct strings *filters, con
 }
 
 /* Compose has the first three. The table ends before COPY HOST. */
-enum { LS_ADDRESSES = 4, LS_TABLE_COLUMNS = 7, LS_COLUMNS = 10, LS_ADDRESSES_SHOWN = 3 };
+enum { LS_ADDRESSES = 4, LS_TABLE_COLUMNS = 7, LS_COLUMNS = 11, LS_ADDRESSES_SHOWN = 3 };
 static const struct column ls_columns[LS_COLUMNS] = {
 	{ "NAME", "Name" },
 	{ "STATUS", "Status" },
@@ -91,6 +91,7 @@ static const struct column ls_columns[LS_COLUMNS] = {
 	{ "COPY HOST", "CopyHost" },
 	{ "COPIED AT", "CopiedAt" },
 	{ "LAST BACKUP AT", "LastBackupAt" },
+	{ "FAILOVER OBSTACLE", "FailoverObstacle" },
 };
 
 /* Returns the first few for a table, and else all as an array of JSON. */
@@ -125,7 +126,7 @@ static void fill_project_facts(const struct project *p, const struct ls_columns_
 	const char *all[] = { f.home,	   format_addresses(p->cli->arena, &f.addresses, form),
 			      f.copy,	   f.backup,
 			      f.copy_host, f.copied_at,
-			      f.saved_at };
+			      f.saved_at,  f.failover_obstacle };
 
 	memcpy((void *)&cells[LS_ADDRESSES - 1], (const void *)all, sizeof(all));
 }

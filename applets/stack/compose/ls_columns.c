@@ -82,6 +82,8 @@ static void find_copy(const struct project *p, const struct list *volumes, struc
 		const struct volume_copy *copy = is_former ? &stored->former->copy : stored->copy;
 
 		lacks_some |= !copy;
+		if (!*facts->failover_obstacle)
+			facts->failover_obstacle = v->failover_obstacle;
 		if (!copy || copy->copied_at >= oldest_ns)
 			continue;
 		oldest_ns = copy->copied_at;
@@ -91,6 +93,8 @@ static void find_copy(const struct project *p, const struct list *volumes, struc
 	}
 	if (lacks_some && *facts->copy)
 		facts->copy = arena_printf(a, "%s (in part)", facts->copy);
+	if (*facts->failover_obstacle && *facts->copied_at)
+		facts->copy = arena_printf(a, "%s (no failover)", facts->copy);
 }
 
 static void find_backup(const struct project *p, const struct offsite_status *backups,
@@ -122,7 +126,8 @@ static void find_backup(const struct project *p, const struct offsite_status *ba
 struct ls_columns ls_columns_find(const struct project *p, const struct ls_columns_source *source)
 {
 	struct arena *a = p->cli->arena;
-	struct ls_columns facts = { find_home(p), .copy = "", .copy_host = "", .copied_at = "" };
+	struct ls_columns facts = { find_home(p), .copy = "", .copy_host = "", .copied_at = "",
+				    .failover_obstacle = "" };
 
 	for (uint32_t i = 0; i < p->service_count; i++) {
 		const struct strings own =

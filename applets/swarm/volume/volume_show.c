@@ -221,6 +221,15 @@ static const char *name_users(struct arena *a, const struct volume_answer *v)
 	return text;
 }
 
+/* A manager of 0.8 tells no age. */
+static const char *describe_copy_age(struct cli *cli, const struct volume_answer *v,
+				     const struct volume_copy *copy)
+{
+	return rows_ago(cli->arena, copy->copied_at,
+			v->copy_age_ns ? copy->copied_at + (int64_t)*v->copy_age_ns :
+					 cli->wall_ns(cli));
+}
+
 const char *volume_show_copy(struct cli *cli, const struct volume_answer *v)
 {
 	const struct volume_copy *copy = v->stored.copy;
@@ -230,16 +239,14 @@ const char *volume_show_copy(struct cli *cli, const struct volume_answer *v)
 	if (!copy && v->stored.finds.count)
 		return arena_printf(a, "%s, found", v->copy_host);
 	if (v->stored.former && !(copy && copy->copied_at))
-		return arena_printf(
-			a, "%s, %s (former)%s", v->former_copy_host,
-			rows_ago(a, v->stored.former->copy.copied_at, cli->wall_ns(cli)), failing);
+		return arena_printf(a, "%s, %s (former)%s", v->former_copy_host,
+				    describe_copy_age(cli, v, &v->stored.former->copy), failing);
 	if (!copy)
 		return "";
 	if (!copy->peer || !copy->copied_at)
 		return arena_printf(a, "none yet%s", failing);
 	return arena_printf(a, "%s, %s%s", v->copy_host,
-			    copy->is_final ? "up to date" :
-					     rows_ago(a, copy->copied_at, cli->wall_ns(cli)),
+			    copy->is_final ? "up to date" : describe_copy_age(cli, v, copy),
 			    failing);
 }
 

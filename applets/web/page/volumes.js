@@ -66,7 +66,10 @@ function copyOf(volume) {
 		copy.CopiedAt
 			? h(".row", hostOf(copy.NodeID, volume.CopyHost), ago(Date.parse(copy.CopiedAt)))
 			: badge("no copy yet"),
-		copy.Err && h("span.error.tone.bad", copy.Err)
+		copy.Err && h("span.error.tone.bad", copy.Err),
+		volume.CopyAge >= 0 &&
+			volume.FailoverObstacle &&
+			h("span.error.tone.bad", `Cannot fail over: ${volume.FailoverObstacle}`)
 	];
 }
 

@@ -76,9 +76,9 @@ check "  and starts on it again" shop compose restart
 
 x 2 install -D /dev/null $SHOP/mnt/db/mine # ./data is a link to that folder
 check "copies to a host with files at that path" sb 1 service update -d --copy-every 1s shop_db
-check "  get a warning" eventually 30 has "warning +shop_db.1 cannot fail over to h2: $SHOP/mnt/db has files" sb 1 health
+check "  get a warning" eventually 30 has "warning +project shop cannot fail over to h2: $SHOP/mnt/db has files" sb 1 health
 x 2 rm -r $SHOP
-check "  until these are gone" eventually 30 not has "fail over" sb 1 health
+check "  until these are gone" eventually 30 not has "has files" sb 1 health
 
 shell 'mkdir -p new/data && touch new/data/fresh && sed -i s,./data:,./new/data:, compose.yml'
 check "a stack names another folder of that name" shop stack deploy -d --yes --resolve-image never -c compose.yml shop

@@ -35,7 +35,8 @@ enum api_outcome evacuation_forecast(struct call *c)
 
 	if (!n)
 		return API_REPLIED;
-	const struct list all = forecast_node(placement_view(c), n);
+	const struct failover_site site = placement_site(c->turn, placement_view(c));
+	const struct list all = forecast_node(&site, n);
 
 	body_begin(&b);
 	json_open_array(&b.w);

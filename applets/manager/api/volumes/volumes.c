@@ -12,6 +12,7 @@
 #include "applets/manager/state/group.h"
 #include "applets/manager/mounts/project_data.h"
 #include "applets/manager/mounts/holder.h"
+#include "applets/manager/mounts/whole_copy.h"
 
 const struct volume *volumes_find(struct call *c)
 {
@@ -239,6 +240,25 @@ static void add_host_names(const struct state *s, const struct volume *v, struct
 		out->former_copy_host = volume_use_host(s, v, v->former->copy.peer);
 }
 
+/* Adds the age of the copy that a client shows, and the forecast of a failover. */
+static void add_copy_facts(struct call *c, const struct volume *v, struct volume_answer *out)
+{
+	const struct volume_copy *copy =
+		v->former && !(v->copy && v->copy->copied_at) ? &v->former->copy : v->copy;
+
+	if (copy && copy->copied_at)
+		out->copy_age_ns =
+			answer_number(c->turn->arena, whole_copy_age_ns(copy, c->turn->wall_ns));
+	if (!copy || !volume_home(v))
+		return;
+	const struct failover_site site = placement_site(c->turn, placement_view(c));
+	const struct failover_forecast f = failover_forecast_find(&site, v, nullptr);
+
+	if (f.verdict == FORECAST_FAILS_OVER)
+		out->failover_host = volume_use_host(c->turn->state, v, f.to);
+	out->failover_obstacle = f.why;
+}
+
 static void write_volume(struct call *c, struct body *b, const struct volume *v,
 			 const struct list *users)
 {
@@ -264,6 +284,7 @@ static void write_volume(struct call *c, struct body *b, const struct volume *v,
 	answer.stored.holders = (struct list){};
 	add_stored_bytes(c, v, &answer);
 	add_host_names(s, v, &answer);
+	add_copy_facts(c, v, &answer);
 	model_encode(&b->w, &volume_answer_table, MODEL_API, &answer);
 }
 

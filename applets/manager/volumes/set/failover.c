@@ -1,5 +1,5 @@
-/* Decides whether tasks may continue from a copy when their home is lost. Implements failover.h,
- * and the failover part of private.h.
+/* Decides whether tasks may continue from a copy when their home is lost. Implements the failover
+ * part of private.h.
  *
  * The problem. The home is down, was removed, or lacks the newest data. A start on the copy ends
  * the outage, but gives up all writes since that copy, and the home may only be rebooting.
@@ -8,16 +8,34 @@
  * mounts/whole_copy.h says which copy is whole. failover_run then acts if a task needs the data,
  * and pauses after a failed attempt. Until then, the tasks wait, and the copies stay as they are:
  * they may be all that remains. The operator can always choose the copy, with `volume forget`
- * (../after_forget.h). */
-#include "applets/manager/volumes/set/failover.h"
+ * (../after_forget.h).
+ *
+ * A forecast (../failover_forecast.h) asks the same rules, as if the home were down. */
 #include "applets/manager/volumes/set/private.h"
 
 /* ---- the copy ---- */
 
+static bool is_forecast(const struct set_step *x)
+{
+	return x->event->kind == SET_FORESEE;
+}
+
+static const struct volume_copy *find_whole_copy(const struct set_step *x, const struct volume *v)
+{
+	const struct volume_copy *copy = whole_copy_find(x->state, v, x->set->copy);
+
+	if (!is_forecast(x))
+		return copy;
+	/* A copy on the home would be lost with it. */
+	if (copy && members_has_home_at(v, copy->peer))
+		copy = whole_copy_find(x->state, v, nullptr);
+	return copy && members_has_home_at(v, copy->peer) ? nullptr : copy;
+}
+
 /* Returns true if the whole copy of v is the copy that f would use. */
 static bool is_in_copy(const struct set_step *x, const struct volume *v, const struct failover *f)
 {
-	const struct volume_copy *own = whole_copy_find(x->state, v, x->set->copy);
+	const struct volume_copy *own = find_whole_copy(x, v);
 
 	if (!own || strcmp(own->peer, f->copy->peer) != 0)
 		return false;
@@ -47,8 +65,10 @@ static const struct volume *find_lacking(const struct set_step *x, const struct 
 	return nullptr;
 }
 
-const char *failover_judge_age(const struct set_policy *policy, const struct volume_copy *copy,
-			       int64_t lost_at)
+/* Returns why a whole copy lacks too many writes to be taken unasked, or nullptr. lost_at: Unix ns
+ * when the home was lost. */
+static const char *judge_age_at(const struct set_policy *policy, const struct volume_copy *copy,
+				int64_t lost_at)
 {
 	/* No task has run since a final copy, so it lacks nothing at any age. */
 	if (copy->is_final)
@@ -75,6 +95,27 @@ static int64_t find_lost_at(const struct set_step *x)
 	if (x->set->lost_at)
 		return x->set->lost_at;
 	return home ? home->meta.updated_at : x->wall_ns;
+}
+
+/* For a home that is still up, the answer holds wherever in the interval the loss falls. */
+static const char *judge_copy_age(const struct set_step *x, const struct volume_copy *copy)
+{
+	const struct set_policy *policy = &x->set->policy;
+
+	if (!is_forecast(x) || !node_query_is_up(x->state, members_home_id(x->set)))
+		return judge_age_at(policy, copy, find_lost_at(x));
+	struct volume_copy worst = *copy;
+
+	worst.err = "its home is lost"; /* the peer's next attempt fails */
+	if (worst.copied_at > x->wall_ns - policy->every_ns)
+		worst.copied_at = x->wall_ns - policy->every_ns;
+	if (!judge_age_at(policy, &worst, time_after(x->wall_ns, x->event->notice_ns)))
+		return nullptr;
+	return policy->age_max_ns ?
+		       "the copy could be older than " COPY_AGE_LABEL " when the managers find the "
+		       "host down: see that copies succeed, or raise that limit" :
+		       "the copy could be too old when the managers find the host down: see that "
+		       "copies succeed, or set " COPY_AGE_LABEL;
 }
 
 static int64_t find_end_of_wait(const struct set_step *x)
@@ -114,10 +155,10 @@ static enum failover_state classify_failover(const struct set_step *x, const str
 	if (f->lacking)
 		return FAILOVER_COPY_INCOMPLETE;
 	/* It must have been recent when the home was lost. */
-	if (failover_judge_age(&x->set->policy, f->copy, find_lost_at(x)))
+	if (judge_copy_age(x, f->copy))
 		return FAILOVER_COPY_TOO_OLD;
 	/* The home has the time of swarmbox.copy.wait to return with the last writes. */
-	if (is_worth_waiting(x, f->copy))
+	if (!is_forecast(x) && is_worth_waiting(x, f->copy))
 		return FAILOVER_HOME_MAY_RETURN;
 	const struct node *peer = state_node(x->state, f->copy->peer);
 	/* The home can always unpack its own copy. A move follows if the tasks cannot run there. */
@@ -143,7 +184,7 @@ struct failover failover_plan(const struct set_step *x)
 		const struct volume *v = x->set->members[i];
 
 		if (members_is_lost(x, v))
-			f.copy = whole_copy_find(x->state, v, x->set->copy);
+			f.copy = find_whole_copy(x, v);
 		if (f.copy)
 			f.covered = v;
 	}
@@ -155,6 +196,8 @@ struct failover failover_plan(const struct set_step *x)
 
 static const char *explain_peer(const struct set_step *x, const struct failover *f, const char *why)
 {
+	if (is_forecast(x)) /* its text names the peer already */
+		return arena_printf(x->arena, "that node %s", why);
 	return arena_printf(x->arena, "%s, which has the copy, %s",
 			    node_query_name(x->state, f->copy->peer), why);
 }
@@ -170,7 +213,7 @@ const char *failover_explain(const struct set_step *x, const struct failover *f)
 		return arena_printf(x->arena, "the copy on %s lacks volume %s",
 				    node_query_name(x->state, f->copy->peer), f->lacking->name);
 	case FAILOVER_COPY_TOO_OLD:
-		return failover_judge_age(&x->set->policy, f->copy, find_lost_at(x));
+		return judge_copy_age(x, f->copy);
 	case FAILOVER_HOME_MAY_RETURN:
 		duration_format(find_end_of_wait(x) - find_lost_at(x), wait);
 		return arena_printf(x->arena, "has %s to return", wait);
@@ -184,6 +227,22 @@ const char *failover_explain(const struct set_step *x, const struct failover *f)
 		break;
 	}
 	return nullptr;
+}
+
+void failover_foresee(struct set_step *x)
+{
+	const struct volume_set *set = x->set;
+	const struct failover f = failover_plan(x);
+	struct set_outlook *outlook = &x->result.outlook;
+
+	*outlook = (struct set_outlook){ .copy = f.copy, .obstacle = failover_explain(x, &f) };
+	/* New content makes each earlier copy useless. */
+	if (set->operation.kind == OPERATION_IMPORT || set->operation.kind == OPERATION_UNPACK) {
+		outlook->obstacle = "its data is being replaced";
+		outlook->awaits_copy = true;
+	} else if (outlook->obstacle) {
+		outlook->awaits_copy = !set->copy || !set->copy->copied_at;
+	}
 }
 
 /* ---- the failover ---- */

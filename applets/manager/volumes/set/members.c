@@ -22,7 +22,7 @@ bool members_has_home_at(const struct volume *v, const char *node_id)
 
 bool members_is_lost(const struct set_step *x, const struct volume *v)
 {
-	return holder_is_lost(x->state, volume_home(v));
+	return x->event->kind == SET_FORESEE || holder_is_lost(x->state, volume_home(v));
 }
 
 bool members_are_lost(const struct set_step *x)

@@ -75,7 +75,8 @@ const char *members_home_id(const struct volume_set *set);
 const struct node *members_home(const struct set_step *x);
 /* Returns true if that node is v's home. node_id may be nullptr. */
 bool members_has_home_at(const struct volume *v, const char *node_id);
-/* Return true if the home is down or removed, or lacks the newest data of v; of any member. */
+/* Return true if the home is down or removed, or lacks the newest data of v; of any member.
+ * SET_FORESEE assumes that it is down. */
 bool members_is_lost(const struct set_step *x, const struct volume *v);
 bool members_are_lost(const struct set_step *x);
 /* Returns true if the node meets the constraints of all tasks. n may be nullptr. */
@@ -165,6 +166,7 @@ struct failover failover_plan(const struct set_step *x);
 const char *failover_explain(const struct set_step *x, const struct failover *f);
 /* For a set whose members are lost. */
 void failover_run(struct set_step *x);
+void failover_foresee(struct set_step *x);
 
 /* ---- ties.c: v is any member ---- */
 

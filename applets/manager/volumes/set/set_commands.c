@@ -439,6 +439,7 @@ const char *set_commands_run(struct set_step *x, struct volume *v)
 		return nullptr;
 	case SET_ORDERS:
 	case SET_WAIT:
+	case SET_FORESEE:
 	case SET_CHECK:
 	case SET_HOLDING:
 	case SET_FOUND:

@@ -203,6 +203,9 @@ static void take_event(struct set_step *x, struct volume *v)
 	case SET_WAIT:
 		wait_reason_explain(x, v);
 		break;
+	case SET_FORESEE:
+		failover_foresee(x);
+		break;
 	case SET_CHECK:
 		check_set(x);
 		break;
@@ -285,7 +288,7 @@ static uint32_t find_member(const struct volume_set *set, const char *name)
 static void run_step(struct set_step *x)
 {
 	const enum set_event_kind kind = x->event->kind;
-	const bool is_question = kind == SET_ORDERS || kind == SET_WAIT;
+	const bool is_question = kind == SET_ORDERS || kind == SET_WAIT || kind == SET_FORESEE;
 	const struct volume_set *set = x->set;
 	struct volume_set *next = is_question ? x->set : copy_set(x->arena, set);
 	struct volume *const *members = next->members;

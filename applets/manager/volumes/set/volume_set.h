@@ -27,7 +27,7 @@
  *	holders.c       what a node's list means, and when a home is given up unasked
  *	homes.c         whose data counts, and which is old
  *	replication.c   which peer has the copy, and which reports count; copy_peer.c chooses it
- *	failover.c      when tasks may continue from the copy
+ *	failover.c      when tasks may continue from the copy, and whether they would
  *	empty_start.c   when tasks may start without their data
  *	moves.c         MOVE and IMPORT; arrivals.c: UNPACK, and the way back
  *	found_copies.c  which copies count after a restore of the managers
@@ -43,9 +43,10 @@
  * This folder calls only mounts/, placement/, pass/ and state/, and three files beside it:
  * after_forget.c, job_reports.c and last_backup.c.
  *
- * A full peer is replaced if another node fits, and its copy stays usable until the new copy is
- * whole. Under `--volumes leave`, `health` warns if a slot's volume is left behind. After a restore
- * of the managers, it asks which data counts when a disk with unknown data returns.
+ * A peer without room for the copy, or for unpacking it, is replaced if another node fits. Its copy
+ * stays usable until the new copy is whole. Under `--volumes leave`, `health` warns if a slot's
+ * volume is left behind. After a restore of the managers, it asks which data counts when a disk
+ * with unknown data returns.
  *
  * docs/reference/volumes.md has the rules that users see.
  */
@@ -111,6 +112,7 @@ enum set_event_kind {
 	/* Questions, which change nothing: */
 	SET_ORDERS, /* what must the nodes do? Ask only for a set that the log has */
 	SET_WAIT, /* where can `task` start, or why must it wait? Without a task: what is amiss? */
+	SET_FORESEE, /* would the tasks continue from a copy if the home were lost now? */
 	/* From the leader's loops: */
 	SET_CHECK, /* the time, the nodes, the tasks or the reports have changed */
 	SET_HOLDING, /* the node lists the volume as `holding`; nullptr: it lacks the volume */
@@ -147,6 +149,7 @@ struct set_event {
 	 * scheduler cannot use the node of this one. */
 	const struct set_result *beside;
 	const char *unfit;
+	int64_t notice_ns; /* SET_FORESEE: how long the managers take to find the home down */
 	/* What only the leader knows. Commands need none of it. */
 	uint64_t era; /* see struct node */
 	const struct node *awaited; /* may hold data that the state does not know; or nullptr */
@@ -161,6 +164,13 @@ struct set_order {
 	struct transfer job;
 };
 
+/* The answer to SET_FORESEE. */
+struct set_outlook {
+	const struct volume_copy *copy; /* that a failover would use; nullptr: none is whole */
+	const char *obstacle; /* why the managers would not use it; nullptr: they would */
+	bool awaits_copy; /* that obstacle ends with a copy that has begun */
+};
+
 /* All of it is in the turn's arena, or borrowed from the set. */
 struct set_result {
 	const struct volume_set *next;
@@ -170,6 +180,7 @@ struct set_result {
 	const char *wait; /* SET_WAIT: the reason and its ways out; nullptr: no task waits */
 	const struct volume_holder
 		*target; /* SET_WAIT: the task needs this data; nullptr: any node */
+	struct set_outlook outlook;
 	int64_t wake_ns; /* SET_CHECK: check again then; 0: only after a change */
 	const char *fault; /* a check has failed; `refusal` and `wait` have this text, too */
 };

@@ -185,7 +185,7 @@ TEST(one_crash_counts_as_one_restart)
 		monitor_note(&f.api, &f.state, &change, 1);
 	}
 	buf_init(&text, 1 << 20);
-	monitor_metrics(f.api.monitor, &f.state, &out);
+	monitor_metrics(f.api.monitor, &f.state, 0, &out);
 	CHECK(strstr(buf_str(&text), "swarm_task_restarts_total{service=\"web\",stack=\"\"} 1\n"));
 	buf_done(&text);
 	api_fake_done(&f);

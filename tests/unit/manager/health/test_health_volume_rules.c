@@ -135,7 +135,7 @@ TEST(the_metric_of_copies_comes_from_the_volume)
 
 	begin_service(HOME(2), COPY(""), COPIED_EVERY_10, 2);
 	buf_init(&text, 1 << 20);
-	monitor_metrics(f.api.monitor, &f.state, &out);
+	monitor_metrics(f.api.monitor, &f.state, 0, &out);
 	CHECK(strstr(buf_str(&text),
 		     "swarm_volume_copy_timestamp_seconds{service=\"db\",slot=\"1\"} 1"));
 	buf_done(&text);

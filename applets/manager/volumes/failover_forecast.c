@@ -1,0 +1,228 @@
+/* Implements failover_forecast.h. */
+#include "applets/manager/volumes/failover_forecast.h"
+#include <string.h>
+#include "applets/lib/model/settings.h"
+#include "applets/manager/mounts/pinned.h"
+#include "applets/manager/mounts/project_data.h"
+#include "applets/manager/pass/sole_writer.h"
+#include "applets/manager/mounts/whole_copy.h"
+#include "applets/manager/placement/node_query.h"
+#include "applets/manager/placement/placing.h"
+#include "applets/manager/transfers/pushed.h"
+#include "applets/manager/volumes/set_store.h"
+
+/* A node is down after three heartbeats. If it is a manager, an election may come first. */
+enum { MISSED_HEARTBEATS = 3, LATE_MS = 2000, ELECTION_MS = 10000 };
+
+/* ---- the managers ---- */
+
+const char *failover_forecast_check_quorum(const struct failover_site *site, const char *node_id)
+{
+	const struct strings *voters = &site->reachable_voters;
+	const uint32_t left = voters->count - (strings_have(voters, node_id) ? 1 : 0);
+	const char *host = node_query_name(site->turn->state, node_id);
+	struct arena *a = site->turn->arena;
+
+	if (!site->voter_count || left > site->voter_count / 2)
+		return nullptr;
+	if (site->voter_count == 1)
+		return arena_printf(a,
+				    "%s is the only manager, so nothing starts without it: use "
+				    "three managers, or keep the data on a worker",
+				    host);
+	return arena_printf(
+		a, "without %s, only %u of %u managers would answer, which is no quorum: %s", host,
+		left, site->voter_count,
+		voters->count < site->voter_count ? "start the missing managers" :
+						    "promote a third node");
+}
+
+static int64_t estimate_notice_ns(const struct state *s, const struct node *home)
+{
+	if (!home)
+		return 0;
+	const int64_t ms =
+		(int64_t)MISSED_HEARTBEATS * settings_heartbeat_ms(state_cluster(s), home);
+
+	return (ms + LATE_MS + (home->spec.role == ROLE_MANAGER ? ELECTION_MS : 0)) * MS_NS;
+}
+
+/* ---- the tasks ---- */
+
+/* What the peer would have to start. */
+struct starts {
+	const struct failover_site *site;
+	const struct volume_set *set;
+	const char *from, *to; /* ids of nodes */
+	const char *obstacle; /* the first that lasts, or nullptr */
+	const char *delay; /* the first image that may still be on its way, or nullptr */
+};
+
+/* During a move or a drain, the tasks that are prepared on the target hold these resources. */
+static bool is_leaving(const struct starts *x)
+{
+	const struct node *home = state_node(x->site->turn->state, x->from);
+
+	return x->set->operation.kind != OPERATION_NONE ||
+	       (home && home->spec.availability == AVAILABILITY_DRAIN);
+}
+
+static const char *check_resources(const struct starts *x, const struct task *t)
+{
+	struct pass *turn = x->site->turn;
+	const char *why = nullptr;
+	struct task next = *t;
+	struct placing all;
+
+	next.spec = *pinned_spec(turn->state, t);
+	placing_init(&all, turn);
+	placing_group(&all, &next);
+	const struct candidate *c = placing_find(&all, x->to);
+
+	/* The set's own rules judge a closed node. */
+	if (c && c->filter != FILTER_NONE && c->filter != FILTER_CLOSED)
+		why = arena_printf(turn->arena, "service %s cannot run there: %s", t->service_name,
+				   placing_explain(&all, c, 1));
+	placing_done(&all);
+	return why;
+}
+
+static void check_image(struct starts *x, const struct task *t)
+{
+	const struct pass *turn = x->site->turn;
+	const struct container_spec *spec = t->spec.container_spec;
+
+	if (!x->site->images ||
+	    !pushed_is_lost_with(x->site->images, turn->state, t->service_id, spec, x->from))
+		return;
+	const char *why = arena_printf(turn->arena, "only %s has the pushed image %s so far",
+				       node_query_name(turn->state, x->from), spec->image);
+
+	/* The second copy of an image begins with its first task (transfers/pushed.h). */
+	if (turn->wall_ns < time_after(t->meta.created_at, COPY_GRACE_NS))
+		x->delay = x->delay ? x->delay : why;
+	else
+		x->obstacle = why;
+}
+
+static const char *check_network_volume(const struct starts *x, const struct task *t)
+{
+	struct pass *turn = x->site->turn;
+	const struct service *s = state_service(turn->state, t->service_id);
+	const char *shared = s ? sole_writer_volume(turn, &s->spec, t) : nullptr;
+
+	if (!shared)
+		return nullptr;
+	return arena_printf(turn->arena,
+			    "service %s writes to the network volume %s, so it waits until its "
+			    "node returns or is removed",
+			    t->service_name, shared);
+}
+
+/* needs_peer: t can start nowhere else. */
+static void check_start(struct starts *x, const struct task *t, bool needs_peer)
+{
+	if (!x->obstacle && needs_peer)
+		x->obstacle = check_network_volume(x, t);
+	if (!x->obstacle && needs_peer && !is_leaving(x))
+		x->obstacle = check_resources(x, t);
+	if (!x->obstacle)
+		check_image(x, t);
+}
+
+static bool is_task_in_set(const struct volume_set *set, const struct task *t)
+{
+	for (uint32_t i = 0; i < set->task_count; i++) {
+		if (set->tasks[i] == t)
+			return true;
+	}
+	return false;
+}
+
+static void check_followers(struct starts *x, const struct service *s)
+{
+	struct state_tasks it;
+
+	for (const struct task *t = state_service_tasks(x->site->turn->state, s->meta.id, &it); t;
+	     t = state_tasks_next(&it)) {
+		if (task_is_active(t) && !task_is_dead(t) && t->slot &&
+		    slice_is(slice_of(t->node_id), x->from) && !is_task_in_set(x->set, t))
+			check_start(x, t, false);
+	}
+}
+
+static void check_starts(struct starts *x, const struct volume *v, const struct service *only)
+{
+	const struct project_data *data = project_data_of_volume(x->site->turn, v);
+
+	for (uint32_t i = 0; i < x->set->task_count; i++) {
+		const struct task *t = x->set->tasks[i];
+
+		if (!only || strcmp(t->service_id, only->meta.id) == 0)
+			check_start(x, t, true);
+	}
+	if (only) {
+		check_followers(x, only);
+	} else if (data && project_data_is_in_set(data, project_data_part(data, v->name))) {
+		for (uint32_t i = 0; i < data->service_count; i++)
+			check_followers(x, data->services[i]);
+	}
+}
+
+/* ---- the verdict ---- */
+
+/* What lasts comes first, so that `up` can tell of it before the first copy is whole. */
+struct failover_forecast failover_forecast_find(const struct failover_site *site,
+						const struct volume *v,
+						const struct service *service)
+{
+	const struct state *s = site->turn->state;
+	const char *from = volume_home(v)->node_id;
+
+	if (!v->copy && !v->former)
+		return (struct failover_forecast){ .verdict = FORECAST_NOT_COPIED };
+	const struct set_result r = set_store_ask(
+		site->turn,
+		(struct set_event){ SET_FORESEE, .volume = v->name,
+				    .notice_ns = estimate_notice_ns(s, state_node(s, from)) });
+	const struct volume_copy *copy = r.outlook.copy ? r.outlook.copy : v->copy;
+	const char *to = copy && !slice_is(slice_of(copy->peer), from) ? copy->peer : nullptr;
+	struct starts starts = { .site = site, .set = r.next, .from = from, .to = to };
+
+	if (r.fault)
+		return (struct failover_forecast){ FORECAST_CANNOT_RUN, to, r.fault };
+	if (!to)
+		return (struct failover_forecast){ FORECAST_NOT_YET, nullptr,
+						   copy && copy->err ? copy->err :
+								       "it has no peer yet" };
+	if (r.outlook.obstacle && !r.outlook.awaits_copy)
+		return (struct failover_forecast){ FORECAST_CANNOT_RUN, to, r.outlook.obstacle };
+	if (copy->obstacle)
+		return (struct failover_forecast){ FORECAST_CANNOT_UNPACK, to, copy->obstacle };
+	check_starts(&starts, v, service);
+	if (starts.obstacle)
+		return (struct failover_forecast){ FORECAST_CANNOT_RUN, to, starts.obstacle };
+	const char *quorum = failover_forecast_check_quorum(site, from);
+
+	if (quorum)
+		return (struct failover_forecast){ FORECAST_NO_QUORUM, to, quorum };
+	if (!r.outlook.copy)
+		return (struct failover_forecast){ FORECAST_NOT_YET, to,
+						   "its first copy is not whole yet" };
+	const char *delay = r.outlook.obstacle ? r.outlook.obstacle : starts.delay;
+
+	return (struct failover_forecast){ delay ? FORECAST_NOT_YET : FORECAST_FAILS_OVER, to,
+					   delay };
+}
+
+bool failover_forecast_is_blocked(const struct failover_forecast *f)
+{
+	return f->why && f->verdict != FORECAST_NOT_YET;
+}
+
+const char *failover_forecast_explain(const struct failover_site *site,
+				      const struct failover_forecast *f)
+{
+	return arena_printf(site->turn->arena, "cannot fail over%s%s: %.400s", f->to ? " to " : "",
+			    f->to ? node_query_name(site->turn->state, f->to) : "", f->why);
+}

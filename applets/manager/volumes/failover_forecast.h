@@ -1,0 +1,53 @@
+/* failover_forecast.h - would a volume's tasks fail over if its home were lost now? Pure.
+ *
+ * A whole copy is not enough for that. The other managers must keep their quorum, the peer needs
+ * room for the data and for the tasks, and it must be able to get the images. `up`, `health`,
+ * `compose ls`, the page and `drain --dry-run` all ask the one function here, so they cannot
+ * disagree. It asks the rules that will decide (set/failover.c), and assumes that all other nodes
+ * and the registries stay as they are. Results are in the turn's arena.
+ *
+ * docs/reference/volumes.md has the rules that users see.
+ */
+#ifndef SB_APPLETS_MANAGER_VOLUMES_FAILOVER_FORECAST_H
+#define SB_APPLETS_MANAGER_VOLUMES_FAILOVER_FORECAST_H
+#include "applets/manager/pass/pass.h"
+
+struct pushed;
+
+/* The state, and what only a running manager knows. */
+struct failover_site {
+	struct pass *turn;
+	const struct pushed *images; /* nullptr, unless this manager leads */
+	uint32_t voter_count; /* managers with a vote */
+	struct strings reachable_voters; /* ids of their nodes */
+};
+
+enum failover_verdict {
+	FORECAST_NOT_COPIED,
+	FORECAST_FAILS_OVER,
+	FORECAST_NOT_YET, /* a copy of the data or of an image has yet to arrive */
+	FORECAST_NO_QUORUM,
+	FORECAST_CANNOT_UNPACK, /* the peer has reported that: it lacks room, or a path is taken */
+	FORECAST_CANNOT_RUN,
+};
+
+struct failover_forecast {
+	enum failover_verdict verdict;
+	const char *to; /* id of the peer; nullptr: there is none */
+	const char *why; /* nullptr for the first two verdicts */
+};
+
+/* v has a home. service: judges the start of only this service; nullptr: of all that would follow
+ * the data. */
+[[nodiscard]] struct failover_forecast failover_forecast_find(const struct failover_site *site,
+							      const struct volume *v,
+							      const struct service *service);
+/* Returns true if the verdict lasts until the operator changes something. */
+[[nodiscard]] bool failover_forecast_is_blocked(const struct failover_forecast *f);
+/* Returns "cannot fail over to HOST: WHY", for a forecast with a `why`. */
+[[nodiscard]] const char *failover_forecast_explain(const struct failover_site *site,
+						    const struct failover_forecast *f);
+/* Returns why the managers could decide nothing without that node, or nullptr. */
+[[nodiscard]] const char *failover_forecast_check_quorum(const struct failover_site *site,
+							 const char *node_id);
+#endif
