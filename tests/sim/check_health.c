@@ -358,6 +358,10 @@ static int is_lasting_fact(struct sim *sim, struct arena *a, const struct json *
 		return check_affinity_is_parted(sim, json_text(a, p, "object"));
 	if (problem_has(p, "rule", "project-copy")) /* it follows from the operator's files */
 		return 1;
+	/* So does this, or from where the data is. The drill checks that the forecast is right. */
+	if (problem_has(p, "rule", "failover"))
+		return problem_has(p, "severity", "notice") ||
+		       strstr(json_text(a, p, "text"), "could be older than " COPY_AGE_LABEL);
 	if (problem_has(p, "rule", "project-split") && problem_has(p, "severity", "notice"))
 		return check_affinity_has_neighbours(sim, json_text(a, p, "object"));
 	if (problem_has(p, "rule", "quorum"))

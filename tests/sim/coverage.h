@@ -117,6 +117,8 @@
 	X(MARK_SLOW_STOP, "stop of more than a minute") \
 	X(MARK_HUNG_STOP, "stop that hangs") \
 	X(MARK_DRILL, "home lost for good while all was well") \
+	X(MARK_PREDICTED, "home lost after a failover was predicted") \
+	X(MARK_LOST_IN_MOVE, "the same during a move or a drain") \
 	X(MARK_DATA_SET_BACK, "disk with volumes set back") \
 	X(MARK_DATA_HIDDEN, "disk with volumes hidden") \
 	X(MARK_COPIED, "volume copied") \

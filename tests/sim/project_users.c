@@ -8,6 +8,7 @@
 #include "check_volumes.h"
 #include "contents.h"
 #include "health.h"
+#include "failover_drill.h"
 #include "applets/lib/model/project.h"
 #include "applets/lib/model/settings.h"
 #include "projects.h"
@@ -764,10 +765,9 @@ void project_users_drill(struct sim *sim)
 	const unsigned survivors = find_survivors(sim, host);
 	const uint64_t lost_us = sim->now_us;
 
-	sim_trace(sim, "==== %s is lost", host->name);
-	host_crash_for(host, 1, NEVER_US);
-	engine_leave(host, NEVER_US, 1);
+	failover_drill_lose(host);
 	sim_pass(sim, (uint64_t)DRILL_S * SECOND);
+	failover_drill_await(sim);
 	for (int member = 0; member < MEMBERS; member++) {
 		if (!(survivors >> member & 1))
 			continue;

@@ -696,6 +696,7 @@ static const struct {
 	{ "the data disk of * is *", volume_steps_change_disk },
 	{ "* reports * free bytes", volume_steps_report_room },
 	{ "* is behind NAT", volume_steps_hide_host },
+	{ "* is lost for good", volume_steps_lose_host },
 	{ "the judge expects all to work", volume_steps_judge },
 	{ "the machines show their volumes", volume_steps_show },
 	{ "the bucket is *", bucket_change },

@@ -259,6 +259,7 @@ struct host {
 	} binary;		/* for its next start */
 	uint32_t orders_level;	/* see older_orders.h; 0: orders stay as they are */
 	int restore_error, dies_restoring, is_full, is_behind_nat, listens;	/* for its jobs */
+	int is_tight;			/* its disk takes a copy, but has no room to unpack it */
 	char tunnel_key[32], fences[1024];	/* for its worker_config */
 	const char *encryption_obstacle;	/* likewise */
 	bool has_closed_path[2];	/* its firewall drops plain VXLAN; the tunnel */

@@ -115,6 +115,8 @@ static void fetch_ends(struct sim *sim, struct happening *h)
 		err = volume_jobs_receive(job->host, &job->order, job->sent);
 	const char *obstacle = volume_jobs_lack_files(job->host, job->what) ? " no files" : "";
 
+	if (job->host->is_tight && job->what->slot && !transfer_is_move(job->what))
+		obstacle = "," TRANSFER_RESULT_FULL " no room";
 	end_sim_job(job, err,
 		    slice_of(arena_printf(&sim->data, "%ju%s", job->sent->step, obstacle)));
 }

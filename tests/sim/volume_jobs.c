@@ -421,6 +421,8 @@ int volume_jobs_run(struct host *host, const struct effect_transfer *job, struct
 		return x->action == TRANSFER_CHECK ? ERR_NO_VOLUME : ERR_EXISTS;
 	if (x->action == TRANSFER_CHECK)
 		return check_marks(host, x);
+	if (x->action == TRANSFER_RESTORE && host->is_tight)
+		return ERR_FULL;
 	if (transfer_is_move(x))
 		return prepare_move(host, x);
 	if (x->action == TRANSFER_RESTORE && transfer_as_restore(x)->copy_generation &&

@@ -2,6 +2,7 @@
 #include "volume_steps.h"
 #include <string.h>
 #include "data_disks.h"
+#include "failover_drill.h"
 #include "nodes.h"
 #include "stops.h"
 #include "witness.h"
@@ -48,6 +49,8 @@ void volume_steps_change_disk(struct scenario *s, char *const *args)
 		data_disks_save(host);
 	else if (strcmp(args[1], "full") == 0 || strcmp(args[1], "freed") == 0)
 		host->is_full = strcmp(args[1], "full") == 0;
+	else if (strcmp(args[1], "tight") == 0 || strcmp(args[1], "enlarged") == 0)
+		host->is_tight = strcmp(args[1], "tight") == 0;
 	else if (strcmp(args[1], "reverted") == 0)
 		data_disks_set_back(host);
 	else if (strcmp(args[1], host->hidden ? "mounted" : "unmounted") == 0)
@@ -85,6 +88,14 @@ void volume_steps_hide_host(struct scenario *s, char *const *args)
 
 	if (host)
 		host->is_behind_nat = 1;
+}
+
+void volume_steps_lose_host(struct scenario *s, char *const *args)
+{
+	struct host *host = scenario_host(s, args[0]);
+
+	if (host)
+		failover_drill_lose(host);
 }
 
 void volume_steps_judge(struct scenario *s, char *const *args)

@@ -22,4 +22,6 @@ void volume_steps_hide_host(struct scenario *s, char *const *args);
 /* Fails unless each service with volumes runs, and has fresh copies. First calls
  * stops_start_forgotten. */
 void volume_steps_judge(struct scenario *s, char *const *args);
+/* The judge then demands each predicted failover, with all but the last interval's writes. */
+void volume_steps_lose_host(struct scenario *s, char *const *args);
 #endif

@@ -12,6 +12,7 @@
 #include "check_health.h"
 #include "check_volumes.h"
 #include "data_disks.h"
+#include "failover_drill.h"
 #include "applets/lib/model/causes.h"
 #include "applets/lib/model/settings.h"
 #include "applets/lib/model/share.h"
@@ -25,6 +26,7 @@ enum {
 	COPY_EVERY_MAX_S = 12,
 	COPY_WAIT_MAX_S = 30,
 	DRILL_S = 90, /* a node is down, its wait has ended, and so has the judge's patience */
+	LEAVING_MAX_S = 60, /* that a container takes to stop in a drill */
 	GRACE_S = 90,
 	STOP_MAX_S = 100,
 	HANG_MAX_S = 120,
@@ -777,13 +779,51 @@ static void lose_home_for_good(struct sim *sim, struct host *host, int keeper)
 	}
 }
 
+/* Begins a drain of the host, or a move of one of the container's volumes: mostly to its peer. */
+static void begin_leaving(struct sim *sim, const struct host *host, const struct container *c)
+{
+	const struct node *n = state_node(&sim->checks.shadow, host->node_id);
+	const struct volume *v =
+		c->volume_count ? state_volume(&sim->checks.shadow, c->volumes[0]) : NULL;
+
+	if (!v || !v->copy || !v->copy->peer || rng_chance(&sim->rng, 1, 2))
+		set_availability(sim, n, n->spec.role, "drain");
+	else
+		send_volume_command(sim, v->name, "/move?node=",
+				    rng_chance(&sim->rng, 3, 4) ? v->copy->peer :
+								  draw_machine(sim)->node_id);
+}
+
+/* The host is mostly lost while its data leaves it, and its containers are slow to stop. It may be
+ * a manager, but only if the swarm says that it would fail over. */
+static void lose_home_as_predicted(struct sim *sim, struct host *host, const struct container *c)
+{
+	if (rng_chance(&sim->rng, 3, 4)) {
+		for (struct container *slow = host->engine.containers; slow; slow = slow->next) {
+			slow->hangs = 1;
+			slow->stop_us = sim_between(sim, 1, LEAVING_MAX_S) * SECOND;
+		}
+		begin_leaving(sim, host, c);
+		sim_pass(sim, sim_between(sim, 1, rng_chance(&sim->rng, 1, 3) ? 2000 : 30000) * MS);
+	}
+	if (sim->failed || !failover_drill_is_predicted(host))
+		return;
+	failover_drill_lose(host);
+	failover_drill_await(sim);
+}
+
 void volume_users_drill(struct sim *sim)
 {
 	struct host *host = NULL;
 	const struct container *c = draw_container(sim, &host);
 
 	sim_trace(sim, "==== the drill");
-	if (c && has_habit(sim, HABIT_COPIES) && !nodes_is_manager(host))
+	if (c && has_habit(sim, HABIT_COPIES) &&
+	    (nodes_is_manager(host) || rng_chance(&sim->rng, 1, 2))) {
+		lose_home_as_predicted(sim, host, c);
+		return;
+	}
+	if (c && has_habit(sim, HABIT_COPIES))
 		lose_home_for_good(sim, host, keeper_of_container(sim, c) % KEEPERS);
 	else if (c && has_habit(sim, HABIT_SLOW_STOPS))
 		replace_some_task(sim);

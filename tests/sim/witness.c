@@ -141,7 +141,7 @@ static void show_machine(struct witness *w, const struct host *host, const struc
 	m->is_active = n && n->spec.availability == AVAILABILITY_ACTIVE;
 	m->is_drained = n && n->spec.availability == AVAILABILITY_DRAIN;
 	m->role = n && n->spec.role == ROLE_MANAGER ? "manager" : "worker";
-	m->is_full = host->is_full || host->restore_error;
+	m->is_full = host->is_full || host->is_tight || host->restore_error;
 	if (!host_runs(host) || host->life != w->lives[host->number] || host->engine.away ||
 	    engine_withholds(host, ""))
 		m->broken_us = m->troubled_us = w->world.now_us;

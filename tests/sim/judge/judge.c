@@ -121,6 +121,7 @@ void judge_look(struct judge *j)
 		losses_look(j, e->value);
 		consent_look(j, e->value);
 		spares_look(j, e->value);
+		promises_look(j, e->value);
 		wholes_look(j, e->value);
 	}
 }
@@ -250,6 +251,7 @@ void judge_start(struct judge *j, int machine, const struct container *c)
 			continue;
 		spares_start(j, judge_history(j, volume->name), machine, c);
 		wholes_start(j, judge_history(j, volume->name), machine, c);
+		promises_start(j, judge_history(j, volume->name), machine);
 		losses_start(j, judge_history(j, volume->name), machine, c);
 	}
 }
@@ -285,6 +287,20 @@ void judge_received(struct judge *j, int machine, const struct content_copy *old
 		    const struct content_copy *copy)
 {
 	spares_received(j, machine, old, copy);
+}
+
+void judge_drill(struct judge *j, int machine, const char *volume, int is_predicted)
+{
+	promises_drill(j, judge_history(j, volume), machine, is_predicted);
+}
+
+int judge_awaits_failover(const struct judge *j)
+{
+	for (struct map_entry *e = map_first(&j->histories); e; e = map_next(e)) {
+		if (((const struct history *)e->value)->promised_us)
+			return 1;
+	}
+	return 0;
 }
 
 void judge_deleted(struct judge *j, int machine, const char *name)

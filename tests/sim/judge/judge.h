@@ -12,6 +12,8 @@
  *	spares.c	Copies stay fresh, older data replaces none, and tasks fail over to them.
  *			`health` offers a copy that lacks one of their volumes. Copies go only to
  *			nodes that the services admit.
+ *	promises.c	If only its home is lost, a volume fails over as predicted, and loses at
+ *			most the writes of one interval and one copy's duration.
  *	overlaps.c	No container starts beside a writer that should have ended, and `health`
  *			names a container that does not stop.
  *	switches.c	No update stops a container for an image that no machine has, and a drain
@@ -111,6 +113,11 @@ void judge_sent(struct judge *j, int machine, const char *volume);
 /* A copy from another machine is about to replace `old`, which may be NULL. */
 void judge_received(struct judge *j, int machine, const struct content_copy *old,
 		    const struct content_copy *copy);
+/* After a time without any fault, the volume's home is about to be lost for good, and no other
+ * fault will follow. is_predicted: the swarm has just said that the volume would fail over. */
+void judge_drill(struct judge *j, int machine, const char *volume, int is_predicted);
+/* Returns 1 while a predicted failover has yet to happen, and has no verdict. */
+int judge_awaits_failover(const struct judge *j);
 /* The operator has deleted the volume, on a disk that stays. */
 void judge_deleted(struct judge *j, int machine, const char *name);
 /* The machine's volumes have returned to their state of that time. */

@@ -119,6 +119,10 @@ struct history {
 	uint64_t final_us, reopened_us; /* when its copy was last called up to date; until when */
 	uint64_t lost_us; /* since when a holder is down, or lacks `newest` */
 	uint64_t stranded_us; /* since when nothing hinders a failover */
+	/* From a drill, until a task starts on another machine: */
+	uint64_t drilled_us; /* when the home was lost */
+	uint64_t kept_us; /* the writes before this time must survive; 0: it is not copied */
+	uint64_t promised_us; /* by when its predicted failover is due; 0: none was predicted */
 	const struct spare *unused; /* the last copy with a verdict that it was not used */
 	struct grant grants[PERMITS];
 	uint64_t forked_us; /* when a task last started on other data than `newest` */
@@ -241,6 +245,10 @@ void spares_start(struct judge *j, const struct history *h, int machine, const s
 const struct spare *spares_best(const struct judge *j, const struct history *h);
 /* Returns 1 if the volume should have a newer copy than it has. */
 int spares_are_stale(const struct judge *j, const struct history *h);
+
+void promises_drill(struct judge *j, struct history *h, int machine, int is_predicted);
+void promises_look(struct judge *j, struct history *h);
+void promises_start(struct judge *j, struct history *h, int machine);
 
 void wholes_look(struct judge *j, struct history *h);
 void wholes_start(struct judge *j, const struct history *h, int machine, const struct container *c);
