@@ -4,7 +4,6 @@
 #include "applets/lib/model/settings.h"
 #include "applets/manager/mounts/pinned.h"
 #include "applets/manager/mounts/project_data.h"
-#include "applets/manager/pass/sole_writer.h"
 #include "applets/manager/mounts/whole_copy.h"
 #include "applets/manager/placement/node_query.h"
 #include "applets/manager/placement/placing.h"
@@ -105,25 +104,9 @@ static void check_image(struct starts *x, const struct task *t)
 		x->obstacle = why;
 }
 
-static const char *check_network_volume(const struct starts *x, const struct task *t)
-{
-	struct pass *turn = x->site->turn;
-	const struct service *s = state_service(turn->state, t->service_id);
-	const char *shared = s ? sole_writer_volume(turn, &s->spec, t) : nullptr;
-
-	if (!shared)
-		return nullptr;
-	return arena_printf(turn->arena,
-			    "service %s writes to the network volume %s, so it waits until its "
-			    "node returns or is removed",
-			    t->service_name, shared);
-}
-
 /* needs_peer: t can start nowhere else. */
 static void check_start(struct starts *x, const struct task *t, bool needs_peer)
 {
-	if (!x->obstacle && needs_peer)
-		x->obstacle = check_network_volume(x, t);
 	if (!x->obstacle && needs_peer && !is_leaving(x))
 		x->obstacle = check_resources(x, t);
 	if (!x->obstacle)
