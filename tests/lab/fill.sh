@@ -284,6 +284,40 @@ fill_level_6() {
 	check "  which succeeds" eventually 20 has '^2 .*succeeded' sb 1 stack history album
 }
 
+# fill_radio: deploys the project `radio`, whose file chooses no host. It has a port of one family, a
+# service that only a user starts again, and a volume that its copies omit.
+fill_radio() {
+	x 1 sh -c 'mkdir -p /root/radio && echo tuned >/root/radio/word &&
+		cat >/root/radio/compose.yaml' <<-'YAML' && radio_compose up -d --wait
+			x-quick: &quick {image: lab/box, stop_grace_period: 10ms, deploy: {update_config: {monitor: 1ms}}}
+			services:
+			  player:
+			    <<: *quick
+			    restart: always
+			    ports: ["0.0.0.0:8090:80"]
+			    volumes: ["songs:/songs", "buffer:/buffer"]
+			    secrets: [word]
+			    labels: {swarmbox.backup.live: /buffer}
+			    deploy: {update_config: {monitor: 1ms}, labels: {swarmbox.copy.exclude: /buffer}}
+			  tuner: {<<: *quick, restart: "no"}
+			volumes: {songs: , buffer: }
+			secrets: {word: {file: word}}
+		YAML
+}
+radio_compose() { sb 1 compose -f /root/radio/compose.yaml "$@"; }
+radio_host() { sb 1 service ps -f desired-state=running --format '{{.Node}}' radio_player; }
+
+# fill_level_7 HOST: what 0.8 has added, as checks. `radio` ends on that host. Such a swarm also encrypts.
+fill_level_7() {
+	check "a format for alerts" sb 1 swarm update --notify-format gotify
+	check "a project that is one set" eval "sb 1 node update --availability pause h$1 && fill_radio &&
+		sb 1 node update --availability active h$1"
+	check "  with data" sb 1 service exec radio_player sh -c 'echo song >/songs/first'
+	check "  moves" radio_compose move "h$1"
+	check "  to that host" eventually 20 is "h$1" radio_host
+	check "  and its services stop and start at once" eval 'radio_compose stop && radio_compose start'
+}
+
 # fill_swarm HOST PEER: all of these, as checks. The hosts are for fill_copied.
 fill_swarm() {
 	local part

@@ -26,6 +26,8 @@ if int(sys.argv[2]) >= 5:
     SOURCES |= {"wiki": "/swarm/projects/wiki"}
 if int(sys.argv[2]) >= 6:
     SOURCES |= {"album": "/swarm/stacks/album/history"}
+if int(sys.argv[2]) >= 7:
+    SOURCES |= {"radio": "/swarm/projects/radio"}
 NAMES = ("ID", "Id", "Key", "Name", "Revision", "Number")
 CHANGING = re.compile(
     r"(nodes|swarm|tasks|volumes) \S+ \.(Version|UpdatedAt)"

@@ -86,10 +86,10 @@ before=$(containers)
 check "an upgrade" sb 1 upgrade "$(version_new next)"
 check "  reaches both nodes" is "next next" echo "$(version_running 1) $(version_running 2)"
 check "  and replaces no container" is "$before" containers
-golden=$LAB_TREE/tests/golden/25d82f3d
+golden=$LAB_TREE/tests/golden/$RELEASE
 check "the worker leaves" sb 2 leave
 check "  and stops" sb_kill 2 TERM
-check "a backup of 0.7 is restored there" sb 2 restore \
+check "a backup of the last release is restored there" sb 2 restore \
 	--key-file "$golden/manager.backup.key" "$golden/manager.backup"
 check "  and starts" sb 2 init --force-new-cluster --advertise-addr "$(address 2)"
 check "  with all its services" is "$(grep -c '^{"Kind":"service"' "$golden/manager.state")" \

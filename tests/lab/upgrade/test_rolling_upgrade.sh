@@ -16,10 +16,15 @@ OLD=${BUILD:-$LAB_TREE/build}/$RELEASE/build/swarmbox
 NEW=$(version_new new)
 data=/var/lib/swarmbox
 
-# These hosts have their own files. sb is the installed command, at first the release.
+# These hosts have their own files. sb is the installed release, which follows each upgrade of its node.
 sb() { x "$1" /usr/local/bin/swarmbox "${@:2}"; }
 old() { x "$1" /root/old "${@:2}"; }
 new() { x "$1" /root/new "${@:2}"; }
+# as_release CMD...: in it, sb is the release.
+as_release() (
+	sb() { old "$@"; }
+	"$@"
+)
 put() { x "$1" sh -c "cat >$3.tmp && chmod 700 $3.tmp && mv $3.tmp $3" <"$2"; }
 versions() { for i in 1 2 3 4; do version_running "$i"; done | sed "s/$RELEASE/old/" | xargs; }
 leader() { sb 1 node ls | sed -n 's/.* h\([1-3]\) .* Leader .*/\1/p' | grep .; }
@@ -84,6 +89,7 @@ check "init" sb 1 init --advertise-addr "$(address 1)"
 for i in 2 3; do check "a manager joins" join $i --token "$(token 1 manager)" "$(address 1)"; done
 check "a worker joins" join 4 --token "$(token 1 worker)" "$(address 1)"
 fill_swarm 4 3
+check "lb serves Traefik's labels" sb 1 swarm update --traefik-labels follow
 check "a project" fill_project
 check "the route under load has a value that only lb may read" \
 	sb 1 service update -q --label-add 'swarmbox.http.request-header=X-Key: k3y' web
@@ -91,7 +97,8 @@ fill_level_3 4
 fill_level_4
 fill_level_5
 fill_level_6
-kinds="album audit configs keys logins networks nodes projects record releases revisions secrets services swarm tasks"
+fill_level_7 2
+kinds="album audit configs keys logins networks nodes projects radio record releases revisions secrets services swarm tasks"
 kinds+=" volumes wiki"
 inventory 1 >"$LAB_TMP/inventory"
 check "the inventory has each kind" is "$kinds" sh -c "cut -d' ' -f1 $LAB_TMP/inventory | uniq | xargs"
@@ -145,9 +152,8 @@ check "the hold ends" new 1 swarm update --hold-level=false --autolock=false
 check "  the worker is autonomous again" new 1 node update --autonomous h4
 check "  and the level rises" eventually 20 is $NEW_LEVEL level
 check "  as info says" has "Level: $NEW_LEVEL" new 2 info
-check "  health names a manager whose installed command is old" eventually 10 \
-	has "installed on manager h1 is too old" new 1 health
-check "  but not the one with the package" not has "installed on manager h3" new 1 health
+check "  the installed command follows the upgrade" is 'swarmbox new' sb 1 version
+check "  and health misses no label" not has "lacks labels|is too old" new 1 health
 check "  node ls shows both versions" has "h4 .*$RELEASE" new 1 node ls
 is_whole risen
 
@@ -188,6 +194,10 @@ check "this version's up of the project with needs" new 1 compose -f /root/album
 check "  replaces no container" eventually 10 is "$before" containers
 check "  and its service still needs its host" has host-gateway new 1 service inspect -f '{{json .SwarmboxPlacement}}' album_mail
 
+check "this version's up of the project that has moved" radio_compose up -d --wait
+check "  replaces no container" eventually 10 is "$before" containers
+check "  and keeps its data" is song new 1 service exec radio_player cat /songs/first
+
 check "this version's up of the project with replicas and a built image" new 1 compose -f /root/wiki/compose.yaml up -d --wait
 check "  replaces no container" eventually 10 is "$before" containers
 check "  and keeps the changed file" is "two edited home" wiki_files
@@ -195,7 +205,7 @@ check "  and keeps the changed file" is "two edited home" wiki_files
 check "this version's up of the project with its own folder" new 1 compose -f /root/blog/compose.yaml up -d --wait
 check "  replaces no container" eventually 10 is "$before" containers
 check "  and keeps the rotated secret" is rotated new 1 service exec blog_db cat /run/secrets/word
-check "the release's command brings new files" fill_blog three
+check "the release's command brings new files" as_release fill_blog three
 check "  beside the data" is "three logo photo" blog_files
 check "a rollback" new 1 stack rollback blog
 check "  finds the files that the release has stored" eventually 10 is "two logo photo" blog_files

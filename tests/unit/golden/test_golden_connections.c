@@ -512,6 +512,12 @@ static const struct marks_case {
 	  { "data.1", .generation = 0x1a2e5925717, .step = 65536, .lineage = 0x1a2e5925717 },
 	  { "/root/notes/data", .generation = 0x1a2e59672b4, .step = 5,
 	    .lineage = 0x1a2e59267f4 } },
+	{ "d94d3e7d/volume.generation",
+	  "d94d3e7d/manager",
+	  "d94d3e7d/copy",
+	  { "data.1", .generation = 0x1a2fb6f77c3, .step = 65536, .lineage = 0x1a2fb6f77c3 },
+	  { "/root/notes/data", .generation = 0x1a2fb784ab1, .step = 5,
+	    .lineage = 0x1a2fb6fb3b4 } },
 };
 static const struct marks_case *marked;
 

@@ -275,6 +275,7 @@ TEST(the_level_is_where_the_releases_read_it)
 	check_released_level("5f01a2f4/version", "5f01a2f4", 4);
 	check_released_level("6b0127b3/version", "6b0127b3", 5);
 	check_released_level("25d82f3d/version", "25d82f3d", 6);
+	check_released_level("d94d3e7d/version", "d94d3e7d", 7);
 }
 
 /* The release takes no binary with other protocol numbers. */

@@ -38,7 +38,7 @@ static const struct folder_case {
 } folders[] = {
 	{ "44a9554/manager", 0, 1 },  { "44a9554/locked", 1, 1 },   { "7f8de1ea/manager", 0, 0 },
 	{ "47c62312/manager", 0, 0 }, { "04788534/manager", 0, 0 }, { "5f01a2f4/manager", 0, 0 },
-	{ "6b0127b3/manager", 0, 0 }, { "25d82f3d/manager", 0, 0 },
+	{ "6b0127b3/manager", 0, 0 }, { "25d82f3d/manager", 0, 0 }, { "d94d3e7d/manager", 0, 0 },
 };
 
 static struct arena arena;
@@ -191,6 +191,7 @@ TEST(a_saved_state_of_every_kind_of_object_is_saved_again_unchanged)
 	check_saved_state("5f01a2f4/manager.state", 9);
 	check_saved_state("6b0127b3/manager.state", 14);
 	check_saved_state("25d82f3d/manager.state", 16);
+	check_saved_state("d94d3e7d/manager.state", 18);
 }
 
 /* ---- snapshots ---- */
@@ -447,6 +448,7 @@ TEST(a_workers_folder_is_written_as_the_release_wrote_it)
 	check_worker_folder("5f01a2f4/worker");
 	check_worker_folder("6b0127b3/worker");
 	check_worker_folder("25d82f3d/worker");
+	check_worker_folder("d94d3e7d/worker");
 }
 
 /* ---- backups ---- */
@@ -480,7 +482,7 @@ static void check_backup_text(const char *name)
 		  0);
 	text = read_backup_text(&b, &key);
 	backup_close_path(&b, &folder);
-	golden_compare("its state", read_suffixed(name, ".state"), cut_to_state(text));
+	(void)golden_check(arena_printf(&arena, "%s.state", name), cut_to_state(text));
 	place_copy(&node, name);
 	place_open(&node, RAFT_JOIN, NULL);
 	CHECK(!unit_failed());
@@ -501,6 +503,7 @@ TEST(a_backup_has_the_text_that_the_release_wrote_for_the_same_folder)
 	check_backup_text("5f01a2f4/manager");
 	check_backup_text("6b0127b3/manager");
 	check_backup_text("25d82f3d/manager");
+	check_backup_text("d94d3e7d/manager");
 }
 
 /* ---- files that helpers read ---- */
@@ -543,6 +546,7 @@ TEST(each_record_of_a_netmap_is_written_as_the_release_wrote_it)
 	check_netmap_records("5f01a2f4/netmap.json");
 	check_netmap_records("6b0127b3/netmap.json");
 	check_netmap_records("25d82f3d/netmap.json");
+	check_netmap_records("d94d3e7d/netmap.json");
 }
 
 static struct slice find_in_keyring(const char *name)

@@ -141,6 +141,7 @@ TEST(a_released_workers_assignments_have_its_task_network_and_secret)
 	check_assignments("5f01a2f4/worker");
 	check_assignments("6b0127b3/worker");
 	check_assignments("25d82f3d/worker");
+	check_assignments("d94d3e7d/worker");
 }
 
 /* Returns the level of the order by which h2 fetches its copy; 0: it has none. */

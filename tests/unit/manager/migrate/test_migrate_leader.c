@@ -1,6 +1,8 @@
 /* A manager that starts on an older release's data: alone, under a hold, and beside older ones. */
 #include <stdio.h>
 #include <string.h>
+#include "applets/manager/migrate/loaded_state.h"
+#include "applets/manager/state/revisions.h"
 #include "applets/manager/manager.h"
 #include "applets/manager/peer_message.h"
 #include "golden.h"
@@ -182,6 +184,40 @@ TEST(what_0_7_has_made_needs_only_the_setting_for_its_router_and_refuses_its_nod
 	migrated_load(&s, "25d82f3d/manager.state");
 	CHECK_INT(migrated_run(&s), 1 + s.objects[OBJECT_NODE].count);
 	CHECK_STR(labels_get(&state_cluster(&s)->spec.labels, "swarmbox.traefik-labels"), "follow");
+	state_done(&s);
+}
+
+TEST(no_step_takes_what_0_8_has_made_for_older_data)
+{
+	struct state s;
+
+	migrated_load(&s, "d94d3e7d/manager.state");
+	CHECK_INT(migrated_run(&s), 0);
+	state_done(&s);
+}
+
+/* Adds a stack in the shape of 0.3, which had no revisions. Returns true if a migration adds one. */
+static bool converts_late_stack(struct state *s, const char *name)
+{
+	struct service late = { .meta.id = name, .spec.name = name };
+
+	late.spec.labels = (struct labels){ &(struct label){ VOLUME_STACK_LABEL, name }, 1 };
+	late.spec.task_template.container_spec = &(struct container_spec){ .image = "i" };
+	migrated_put(s, OBJECT_SERVICE, &late);
+	return loaded_state_migrate(s, NULL) == 0 && revisions_newest(s, name) != NULL;
+}
+
+TEST(the_data_of_0_7_is_converted_once_and_that_of_0_8_never)
+{
+	struct state s;
+
+	migrated_load(&s, "25d82f3d/manager.state");
+	CHECK(converts_late_stack(&s, "first"));
+	CHECK_INT(state_level(&s), LEVEL_OLDEST);
+	CHECK(!converts_late_stack(&s, "second"));
+	state_done(&s);
+	migrated_load(&s, "d94d3e7d/manager.state");
+	CHECK(!converts_late_stack(&s, "first"));
 	state_done(&s);
 }
 

@@ -256,7 +256,7 @@ TEST(data_that_0_6_has_left_without_a_service_is_named_unless_its_backups_go_on)
 }
 
 static const char *const releases[] = { OF_0_4, "5f01a2f4/manager.state", "6b0127b3/manager.state",
-					"25d82f3d/manager.state" };
+					"25d82f3d/manager.state", "d94d3e7d/manager.state" };
 
 TEST(the_repositories_of_later_releases_stay_as_they_are)
 {

@@ -196,6 +196,7 @@ TEST(the_volumes_of_0_3_and_later_stay_as_they_are)
 	check_volumes_stay("5f01a2f4/manager.state");
 	check_volumes_stay("6b0127b3/manager.state");
 	check_volumes_stay("25d82f3d/manager.state");
+	check_volumes_stay("d94d3e7d/manager.state");
 }
 
 /* ---- tasks ---- */
