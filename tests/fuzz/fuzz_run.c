@@ -12,6 +12,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	static const struct template_node names = { "n", "host", "linux", "x86_64" };
+	static const struct container_files files = { "/f", false };
 	struct slice text = { (const char *)data, size }, name = slice_cut(&text, '\n');
 	struct container_spec c = { .image = "i" };
 	const struct task t = { .meta.id = "t", .spec.container_spec = &c };
@@ -28,7 +29,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		labels_with(&a, &c.labels, arena_printf(&a, RUN_PREFIX "%.*s", SLICE_SHOWN(name)),
 			    arena_str(&a, text));
 	(void)run_check_label(c.labels.items->key, c.labels.items->value, NULL);
-	if (container_create_request(&a, &t, &names, "/f", &r, NULL) == 0)
+	if (container_create_request(&a, &t, &names, files, &r, NULL) == 0)
 		fuzz_require(json_parse(&a, r.body, &root, NULL) == 0);
 	needs = requirements_read(&a, &t.spec);
 	(void)requirements_missing(&needs, &(struct node){ .meta.id = "n" });

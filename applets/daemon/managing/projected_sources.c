@@ -111,6 +111,44 @@ static int has_source_changed(const struct watched *w)
 
 /* ---- what a task gets at its next start ---- */
 
+/* The text lasts until the end of the round. */
+static struct slice read_process_mounts(const struct watched *w, int64_t pid)
+{
+	const struct slice key = { (const char *)&pid, sizeof(pid) };
+	struct buf text;
+
+	if (!map_find(&w->sources->mounts, key)) {
+		buf_init(&text, MOUNTS_TEXT_MAX);
+		(void)file_read(arena_printf(w->arena, "/proc/%lld/mountinfo", (long long)pid),
+				MOUNTS_TEXT_MAX, &text, NULL); /* it may have ended */
+		map_set(&w->sources->mounts, key,
+			memcpy(mem_new(text.len + 1), buf_str(&text), text.len));
+		buf_done(&text);
+	}
+	return slice_of(map_get(&w->sources->mounts, key));
+}
+
+/* The container's mount is read-only without recursion (engine/container.c), so the container could
+ * write to a file system that is mounted within the source. */
+static bool has_mount_in_source(const struct watched *w)
+{
+	char real[PATH_MAX];
+
+	if (!realpath(w->source, real))
+		return false;
+	const char *inside = arena_printf(w->arena, "%s/", real);
+
+	for (struct slice rest = read_process_mounts(w, getpid()); rest.len;) {
+		struct slice line = slice_cut(&rest, '\n');
+
+		for (int i = 0; i < 4; i++)
+			(void)slice_word(&line); /* the fields before the mount point */
+		if (slice_has_prefix(slice_of(path_unescape(w->arena, slice_word(&line))), inside))
+			return true;
+	}
+	return false;
+}
+
 static int is_source_usable(const struct watched *w, const char *copy)
 {
 	const struct update_status *update = w->service->update_status;
@@ -119,6 +157,8 @@ static int is_source_usable(const struct watched *w, const char *copy)
 
 	if (host_root_check(w->source, NULL) < 0 || stat(w->source, &source) < 0 ||
 	    stat(copy, &sent) < 0 || (source.st_mode & S_IFMT) != (sent.st_mode & S_IFMT))
+		return 0;
+	if (S_ISDIR(source.st_mode) && has_mount_in_source(w))
 		return 0;
 	if (getxattr(w->source, "security.selinux", label, sizeof(label) - 1) > 0 &&
 	    !strstr(label, ":container_file_t:"))
@@ -164,27 +204,11 @@ void projected_sources_link(struct projected_sources *s, const struct effect_tas
 		if (w.source && x->sent[i].kind == PROJECTED_BIND)
 			point_bind_link(&w, x->task_id, &x->sent[i]);
 	}
+	map_done_with_values(&s->mounts);
 	arena_done(&a);
 }
 
 /* ---- what a task reads now ---- */
-
-/* The text lasts until the end of the round. */
-static struct slice read_process_mounts(const struct watched *w, int64_t pid)
-{
-	const struct slice key = { (const char *)&pid, sizeof(pid) };
-	struct buf text;
-
-	if (!map_find(&w->sources->mounts, key)) {
-		buf_init(&text, MOUNTS_TEXT_MAX);
-		(void)file_read(arena_printf(w->arena, "/proc/%lld/mountinfo", (long long)pid),
-				MOUNTS_TEXT_MAX, &text, NULL); /* it may have ended */
-		map_set(&w->sources->mounts, key,
-			memcpy(mem_new(text.len + 1), buf_str(&text), text.len));
-		buf_done(&text);
-	}
-	return slice_of(map_get(&w->sources->mounts, key));
-}
 
 /* Returns what the process has mounted at the target, as a path in its file system; or NULL. A
  * link of the image may have moved the target, as from /var/run to /run. */

@@ -23,7 +23,8 @@ struct create {
 	struct json_writer *w;
 	const struct task *task;
 	const struct container_spec *spec;
-	const char *files_dir;
+	struct container_files files;
+	struct strings binds;	/* mounts in the short form, which follow all others */
 	struct template_values values;
 	size_t template_work;
 	struct errmsg *msg;
@@ -205,15 +206,30 @@ static void put_raw(struct create *c, const char *key, struct slice json)
 	json_write_raw(c->w, slice_of(fill_template(c, arena_str(c->a, json), 1)));
 }
 
-/* Writes the mount of a file or link in the task's folder. */
+/*
+ * Writes the mount of a file or link in the task's folder. A bind mount inherits noexec from the
+ * host's /run, and the daemon may lack the right to mount anything. So the engine must clear that
+ * flag. Podman has the option `exec` for it, but only in the short form. Docker has no such option,
+ * but a mount that is read-only without recursion is remounted with no other flag.
+ */
 static void put_task_file(struct create *c, const char *prefix, uint32_t number, const char *target)
 {
+	const char *source = arena_printf(c->a, "%s/%s/%s%u", c->files.dir, c->task->meta.id,
+					  prefix, (unsigned)number);
+
+	if (c->files.is_podman && !strchr(source, ':') && !strchr(target, ':')) {
+		c->binds = strings_with(c->a, &c->binds,
+					arena_printf(c->a, "%s:%s:ro,exec", source, target));
+		return;
+	}
 	json_open_object(c->w);
 	put_filled(c, "Type", "bind");
-	put_filled(c, "Source", arena_printf(c->a, "%s/%s/%s%u", c->files_dir, c->task->meta.id,
-					     prefix, (unsigned)number));
+	put_filled(c, "Source", source);
 	put_filled(c, "Target", target);
 	json_put_bool(c->w, "ReadOnly", 1);
+	json_put_object(c->w, "BindOptions");
+	json_put_bool(c->w, "ReadOnlyNonRecursive", 1);
+	json_close_object(c->w);
 	json_close_object(c->w);
 }
 
@@ -245,8 +261,6 @@ static void put_sent_binds(struct create *c)
 
 static void put_mounts(struct create *c)
 {
-	struct strings binds = { NULL, 0 };
-
 	if (c->spec->mounts.count + c->spec->secrets.count + c->spec->configs.count == 0)
 		return;
 	json_put_array(c->w, "Mounts");
@@ -255,11 +269,11 @@ static void put_mounts(struct create *c)
 		const char *options = container_run_bind_options(c->a, &c->spec->labels, m);
 
 		if (slice_is(slice_of(m->type), PODMAN_SHORT_MOUNT) && m->source) {
-			binds = strings_with(c->a, &binds, fill_template(c, m->source, 0));
+			c->binds = strings_with(c->a, &c->binds, fill_template(c, m->source, 0));
 			continue;
 		}
 		if (options && m->source) {
-			binds = strings_with(c->a, &binds, arena_printf(c->a, "%s:%s:%s",
+			c->binds = strings_with(c->a, &c->binds, arena_printf(c->a, "%s:%s:%s",
 				fill_template(c, m->source, 0), fill_template(c, m->target, 0),
 				options));
 			continue;
@@ -278,7 +292,7 @@ static void put_mounts(struct create *c)
 	put_payloads(c, &c->spec->secrets, "/run/secrets", 0);
 	put_payloads(c, &c->spec->configs, "", c->spec->secrets.count);
 	json_close_array(c->w);
-	put_filled_strings(c, "Binds", &binds);
+	put_filled_strings(c, "Binds", &c->binds);
 }
 
 /* Converts "IP name alias ..." (swarm API) to "name:IP" (engine API). */
@@ -638,13 +652,13 @@ static void put_container_body(struct create *c)
 }
 
 int container_create_request(struct arena *a, const struct task *t,
-			     const struct template_node *node, const char *files_dir,
+			     const struct template_node *node, struct container_files files,
 			     struct docker_request *out, struct errmsg *msg)
 {
 	struct json_writer w;
 	struct buf b;
 	struct create c = {
-		.a = a, .w = &w, .files_dir = files_dir, .task = t,
+		.a = a, .w = &w, .files = files, .task = t,
 		.spec = t->spec.container_spec, .msg = msg,
 		.values = { .task = t, .task_name = task_name(a, t), .node = node },
 	};

@@ -7,15 +7,22 @@
 
 enum { CONTAINER_CREATE_MS = 120000 };	/* for the answer to a request that creates or connects */
 
+/* Where the node keeps its tasks' secrets, configs and sent files, and who mounts them. */
+struct container_files {
+	const char *dir;
+	bool is_podman;
+};
+
 /*
  * Builds POST /containers/create for a task with a container_spec. Fills in the templates in
  * environment, hostname and mounts. Contains all network attachments of the task: engines before
- * API_MANY_NETWORKS accept only one. Mounts secrets and configs from files_dir/TASK-ID/NUMBER,
- * numbered in the order of the spec, secrets first.
+ * API_MANY_NETWORKS accept only one. Mounts secrets and configs from files.dir/TASK-ID/NUMBER,
+ * numbered in the order of the spec, secrets first. The container may execute these files, even if
+ * the host has mounted that folder with noexec.
  * 0; ERR_INVALID (a template, a host entry) or ERR_LIMIT (body size) with msg.
  */
 int container_create_request(struct arena *a, const struct task *t,
-			     const struct template_node *node, const char *files_dir,
+			     const struct template_node *node, struct container_files files,
 			     struct docker_request *out, struct errmsg *msg);
 /* Returns the JSON of a custom profile, in a. NULL for another mode, for no `seccomp`, and for a
  * profile that is not base64 of an object: then the engine's default applies. */

@@ -169,6 +169,8 @@ static int create_hook_request(struct lifecycle *life, struct worker_task *t, st
 			       struct docker_request *out, struct errmsg *msg)
 {
 	const struct template_node node = task_template_node(life->engine);
+	const struct container_files files = { life->step->config.files_dir,
+					       life->engine->versions.is_podman };
 	struct network_attachment *n = task->networks_attachments.items;
 
 	for (uint32_t i = 0; i < task->networks_attachments.count; i++) {
@@ -180,8 +182,7 @@ static int create_hook_request(struct lifecycle *life, struct worker_task *t, st
 	host_networks_complete(life->bridges, t);
 	resolver_hide_names(life->bridges, task);
 	t->attached = task->networks_attachments.count = task_networks_at_create(life->tasks, t);
-	return container_create_request(life->step->arena, task, &node,
-					life->step->config.files_dir, out, msg);
+	return container_create_request(life->step->arena, task, &node, files, out, msg);
 }
 
 static struct docker_request exec_hook_request(struct arena *a, const struct worker_task *t,

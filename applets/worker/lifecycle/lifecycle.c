@@ -110,6 +110,8 @@ static void strip_trial(struct arena *a, struct task *t)
 void lifecycle_create(struct lifecycle *life, struct worker_task *t)
 {
 	const struct template_node node = task_template_node(life->engine);
+	const struct container_files files = { life->step->config.files_dir,
+					       life->engine->versions.is_podman };
 	struct task task = *t->spec;
 	struct docker_request request;
 	struct errmsg msg = { { 0 } };
@@ -142,8 +144,7 @@ void lifecycle_create(struct lifecycle *life, struct worker_task *t)
 			   life->engine->description.engine.engine_version);
 	if (!task.is_trial)
 		task.networks_attachments.count = task_networks_at_create(life->tasks, t);
-	if (container_create_request(life->step->arena, &task, &node, life->step->config.files_dir,
-				     &request, &msg) < 0)
+	if (container_create_request(life->step->arena, &task, &node, files, &request, &msg) < 0)
 		task_fail(life->tasks, t, "%s", msg.text);
 	else
 		ask_for_task(life, t, request);

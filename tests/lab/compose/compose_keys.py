@@ -283,6 +283,8 @@ def mounts_of(container):
         source = m.get("Name") or m["Source"]
         if "/swarmbox/" in source and m["Destination"] == "/etc/resolv.conf":
             continue
+        if "/swarmbox/tasks/" in source:  # a node's own option, which lifts the noexec of /run
+            given.get("BindOptions", {}).pop("ReadOnlyNonRecursive", None)
         found[m["Destination"]] = {
             "type": m["Type"],
             "writable": m["RW"],

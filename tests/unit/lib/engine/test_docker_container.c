@@ -9,9 +9,10 @@ static struct arena a;
 static const char *request_body(const struct task *t, struct errmsg *msg, int *err)
 {
 	static const struct template_node node = { "n1", "host", "linux", "x86_64" };
+	static const struct container_files files = { "/run/tasks", false };
 	struct docker_request r;
 
-	*err = container_create_request(&a, t, &node, "/run/tasks", &r, msg);
+	*err = container_create_request(&a, t, &node, files, &r, msg);
 	return *err < 0 ? NULL : arena_str(&a, r.body);
 }
 
@@ -25,11 +26,12 @@ TEST(smallest_create)
 	struct task t = { .meta.id = "t1", .service_id = "s1", .service_name = "web", .slot = 2,
 			  .spec.container_spec = &spec };
 	static const struct template_node node = { "n1", "host", "linux", "x86_64" };
+	static const struct container_files files = { "/run/tasks", false };
 	struct docker_request r;
 	struct errmsg msg = { { 0 } };
 
 	arena_init(&a);
-	CHECK_INT(container_create_request(&a, &t, &node, "/run/tasks", &r, &msg), 0);
+	CHECK_INT(container_create_request(&a, &t, &node, files, &r, &msg), 0);
 	CHECK_STR(r.method, "POST");
 	CHECK_STR(r.target, "/containers/create?name=web.2.t1");
 	CHECK_STR(arena_str(&a, r.body), quotes(&a,

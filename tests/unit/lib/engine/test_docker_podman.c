@@ -9,6 +9,7 @@
 #define MOUNT(type, more) "'Mounts':[{'Type':'" type "','Target':'/t'," more "}]"
 
 static const struct template_node node = { "n1", "host", "linux", "x86_64" };
+static const struct container_files files = { "/f", true };
 
 static int parse_podman_task(struct arena *a, const char *members, struct task *t)
 {
@@ -27,7 +28,7 @@ static void expect_fitted(const char *version, const char *members, const char *
 	arena_init(&a);
 	CHECK_INT(parse_podman_task(&a, members, &t), 0);
 	podman_fit(&a, &t, &node, version);
-	CHECK_INT(container_create_request(&a, &t, &node, "/f", &r, NULL), 0);
+	CHECK_INT(container_create_request(&a, &t, &node, files, &r, NULL), 0);
 	if (!strstr(arena_str(&a, r.body), quotes(&a, part)))
 		CHECK_STR(arena_str(&a, r.body), part);
 	arena_done(&a);
@@ -44,6 +45,15 @@ TEST(a_check_keeps_its_words_on_each_podman)
 	expect_fitted("5.8.0", check, check);
 	expect_fitted("6.1.1", check, check);
 	expect_fitted("5.4.2", plain, plain);
+}
+
+TEST(podman_lets_a_container_execute_its_configs)
+{
+	expect_fitted("5.4.2", "'Configs':[{'ConfigID':'c','File':{'Name':'/start.sh'}}]",
+		      "'Binds':['/f/t1/0:/start.sh:ro,exec']");
+	/* The short form cannot express this path. */
+	expect_fitted("5.4.2", "'Configs':[{'ConfigID':'c','File':{'Name':'/a:b'}}]",
+		      "'Source':'/f/t1/0','Target':'/a:b','ReadOnly':true");
 }
 
 TEST(podman_may_create_a_source_only_on_request)

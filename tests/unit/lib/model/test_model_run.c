@@ -30,6 +30,7 @@ static struct container_spec container_with(const char *option, const char *valu
 static const char *request_for(struct container_spec *spec)
 {
 	static const struct template_node node = { "n1", "host", "linux", "x86_64" };
+	static const struct container_files files = { "/f", false };
 	struct port_config port = { .target_port = 81 };
 	const struct task t = { .meta.id = "t",
 				.spec.container_spec = spec,
@@ -37,7 +38,7 @@ static const char *request_for(struct container_spec *spec)
 	const struct json *root;
 	struct docker_request r;
 
-	if (container_create_request(&a, &t, &node, "/f", &r, NULL) < 0 ||
+	if (container_create_request(&a, &t, &node, files, &r, NULL) < 0 ||
 	    json_parse(&a, r.body, &root, NULL) < 0)
 		return "";
 	return arena_str(&a, r.body);
