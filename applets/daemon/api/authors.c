@@ -8,12 +8,13 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
-#include <sys/stat.h>
 #include <sys/un.h>
 #include <sys/utsname.h>
 #include <unistd.h>
 #include "applets/lib/cli/cli.h"
 #include "applets/daemon/events/events.h"
+#include "applets/daemon/host/in_image.h"
+#include "applets/daemon/host/process.h"
 #include "http/url.h"
 #include "io/clock.h"
 #include "io/file.h"
@@ -53,15 +54,28 @@ static const char *name_user(struct authors *all, uid_t uid)
 	return all->known_name;
 }
 
-/* The user of a container may have the number of any person on the host. */
-static int is_in_container(pid_t pid)
+/* The user of a container may have the number of any person on the host. So only a process that is
+ * known to run on the host gets a user's name. */
+static struct author name_local_client(struct authors *all, struct arena *a,
+				       const struct ucred *peer, const char *host)
 {
-	char path[sizeof("/proc/2147483647/ns/pid")];
-	struct stat own, other;
+	/* The kernel gives no pid for a process outside of our pid namespace. A host sees the
+	 * processes of all its containers, but a daemon in a container may not. */
+	const bool is_above_host = peer->pid == 0 && !in_image();
 
-	(void)snprintf(path, sizeof(path), "/proc/%d/ns/pid", (int)pid); /* it fits */
-	return stat(path, &other) == 0 && stat("/proc/self/ns/pid", &own) == 0 &&
-	       own.st_ino != other.st_ino;
+	switch (is_above_host ? PROCESS_BESIDE : process_find_origin(peer->pid)) {
+	case PROCESS_BESIDE:
+		return (struct author){ AUTHOR_USER, .name = arena_printf(a, "%s@%s",
+									  name_user(all, peer->uid),
+									  host) };
+	case PROCESS_IN_CONTAINER:
+		return (struct author){ AUTHOR_CONTAINER,
+					.name = arena_printf(a, "container@%s", host) };
+	case PROCESS_UNKNOWN:
+		break;
+	}
+	return (struct author){ AUTHOR_UNKNOWN,
+				.name = arena_printf(a, "uid-%u@%s", (unsigned)peer->uid, host) };
 }
 
 static int has_socket_path(int fd)
@@ -108,14 +122,8 @@ static int find_author(struct authors *all, struct arena *a, int fd, struct auth
 	} else if (peer.uid == (uid_t)-1) {
 		*author = (struct author){ AUTHOR_TCP,
 					   .name = arena_printf(a, "remote@%s", host.nodename) };
-	} else if (is_in_container(peer.pid)) {
-		*author = (struct author){ AUTHOR_CONTAINER,
-					   .name = arena_printf(a, "container@%s", host.nodename) };
 	} else if (peer.pid != getpid()) {
-		*author =
-			(struct author){ AUTHOR_USER,
-					 .name = arena_printf(a, "%s@%s", name_user(all, peer.uid),
-							      host.nodename) };
+		*author = name_local_client(all, a, &peer, host.nodename);
 	} else if (has_socket_path(fd)) {
 		return 0;
 	} else {

@@ -1,12 +1,19 @@
 /* Implements process.h. A pid alone does not identify a container: after a reboot it may belong to
  * another process. */
 #include "applets/daemon/host/process.h"
+#include <errno.h>
+#include <signal.h>
 #include <stdio.h>
+#include <string.h>
 #include <sys/resource.h>
+#include <unistd.h>
+#include "base/arena.h"
 #include "io/file.h"
 
 enum { CGROUP_TEXT_MAX = 64 * 1024 };	/* a dozen lines, each with a path */
 enum { NUMBER_TEXT_MAX = 32 };
+enum { PROCESS_TEXT_MAX = 1 << 20 };	/* `status` lists up to 65,536 groups */
+enum { CONTAINER_ID_DIGITS = 64 };
 
 static int has_part(struct slice text, struct slice part)
 {
@@ -27,8 +34,10 @@ static int runs_in_container(uint64_t pid, struct slice container)
 		return 0;
 	snprintf(path, sizeof(path), "/proc/%llu/cgroup", (unsigned long long)pid);
 	buf_init(&cgroups, CGROUP_TEXT_MAX);
-	found = file_read(path, CGROUP_TEXT_MAX, &cgroups, NULL) == 0 &&
-		has_part(buf_slice(&cgroups), container);
+	if (file_read(path, CGROUP_TEXT_MAX, &cgroups, NULL) == 0)
+		found = has_part(buf_slice(&cgroups), container);
+	else	/* /proc may hide a process that runs, as with its option hidepid */
+		found = pid > 0 && (kill((pid_t)pid, 0) == 0 || errno == EPERM);
 	buf_done(&cgroups);
 	return found;
 }
@@ -46,6 +55,83 @@ void process_living(struct slice lines, struct buf *out)
 		buf_add_slice(out, line);
 		buf_add_char(out, '\n');
 	}
+}
+
+/* Returns in how many pid namespaces the process has a number. The link ns/pid would name its
+ * namespace, but reading that link needs CAP_SYS_PTRACE, which our systemd unit lacks. */
+static unsigned count_pid_namespaces(struct slice status)
+{
+	unsigned count = 0;
+
+	while (status.len) {
+		struct slice line = slice_cut(&status, '\n');
+
+		if (!slice_is(slice_cut(&line, '\t'), "NSpid:"))
+			continue;
+		for (; line.len; count++)
+			(void)slice_cut(&line, '\t');
+	}
+	return count;
+}
+
+/* Returns true if the text has a container's id that `own` lacks. */
+static bool has_other_container_id(struct slice cgroup, struct slice own)
+{
+	size_t digits = 0;
+
+	for (size_t i = 0; i < cgroup.len; i++) {
+		const bool is_digit = cgroup.data[i] && strchr("0123456789abcdef", cgroup.data[i]);
+
+		digits = is_digit ? digits + 1 : 0;
+		if (digits == CONTAINER_ID_DIGITS &&
+		    !has_part(own, (struct slice){ cgroup.data + i + 1 - digits, digits }))
+			return true;
+	}
+	return false;
+}
+
+enum process_origin process_judge_origin(struct process_files other, struct process_files own)
+{
+	if (!other.status.len || !own.status.len)
+		return PROCESS_UNKNOWN;
+	if (count_pid_namespaces(other.status) > count_pid_namespaces(own.status))
+		return PROCESS_IN_CONTAINER;
+	/* A container with `--pid host` shows only in its cgroup. */
+	if (has_other_container_id(other.cgroup, own.cgroup))
+		return PROCESS_IN_CONTAINER;
+	return PROCESS_BESIDE;
+}
+
+static struct slice read_process_file(struct arena *a, pid_t pid, const char *name)
+{
+	struct slice content = {};
+	struct buf text;
+
+	buf_init(&text, PROCESS_TEXT_MAX);
+	if (file_read(arena_printf(a, "/proc/%d/%s", (int)pid, name), text.max, &text, NULL) == 0)
+		content = arena_copy(a, buf_slice(&text));
+	buf_done(&text);
+	return content;
+}
+
+/* Reads `status` last: if that works, the process has not ended before its cgroup was read. */
+static struct process_files read_process_files(struct arena *a, pid_t pid)
+{
+	const struct slice cgroup = read_process_file(a, pid, "cgroup");
+
+	return (struct process_files){ read_process_file(a, pid, "status"), cgroup };
+}
+
+enum process_origin process_find_origin(pid_t pid)
+{
+	struct arena a;
+
+	arena_init(&a);
+	const enum process_origin origin =
+		process_judge_origin(read_process_files(&a, pid), read_process_files(&a, getpid()));
+
+	arena_done(&a);
+	return origin;
 }
 
 /* Returns fs.nr_open, above which the kernel refuses a limit, also an inherited limit. */

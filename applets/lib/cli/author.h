@@ -15,7 +15,7 @@
 enum { AUTHOR_NAME_MAX = 100 }; /* bytes that are kept of a name */
 
 enum author_via {
-	AUTHOR_UNKNOWN, /* the request has no such parameters */
+	AUTHOR_UNKNOWN, /* the request has no such parameters, or its process is hidden */
 	AUTHOR_USER, /* of the API's socket, as USER@HOST */
 	AUTHOR_CONTAINER, /* a container that has mounted that socket */
 	AUTHOR_CERTIFICATE, /* at the TLS port: its common name */

@@ -38,6 +38,10 @@ check "  and a project" shop_up swarmbox
 check "  which serves" eval 'order one && eventually 10 serves one'
 run 'head -c 30M /dev/urandom >/srv/shop/data/large'
 
+check "a container uses the socket" d 1 run --rm -v /run/swarmbox:/run/swarmbox -v /root/swarmbox:/swarmbox \
+	lab/box /swarmbox swarm join-token -q worker
+check "  and the audit log does not blame root" has 'container@h1 +swarm join-token' run swarmbox audit -n 1
+
 check "the unit has descriptors for the manual's connections" test "$(setting LimitNOFILE)" -ge 266880
 check "  which lb takes, as far as this machine has them" is "$(at_most "$(open_files 1 5)" 266880)" \
 	open_files "$(x 1 pgrep -of '^swarmbox lb ')" 4

@@ -6,6 +6,8 @@ here=$(cd "$(dirname "$0")" && pwd)
 lab_begin 2
 # shellcheck source=tests/lab/team.sh
 . "$here/../team.sh"
+# shellcheck source=tests/lab/unit_rights.sh
+. "$here/../unit_rights.sh"
 cd "$LAB_TMP" || exit 1
 
 # The user "daemon" may use the socket, and has a copy of the program.
@@ -26,7 +28,8 @@ make_certificate ca
 issue server -addext "subjectAltName=IP:$("$LAB" ip 2)"
 issue carol
 check "init" sb 1 init --advertise-addr "$(address 1)"
-check "a second manager joins, with a port for clients" join 2 --token "$(token 1 manager)" \
+check "a second manager joins, with a port for clients and the unit's rights" as_unit 2 join \
+	--advertise-addr "$(address 2)" --token "$(token 1 manager)" \
 	--host tcp://0.0.0.0:2376 --tlscacert "$PWD/ca.pem" --tlscert "$PWD/server.pem" --tlskey "$PWD/server.key" \
 	"$(address 1)"
 check "  which has an entry" has '^node\|[a-z0-9]+\|\|node join\|h2$' entries 2
@@ -71,6 +74,9 @@ check "  too" eventually 5 has '^user\|root@h2\|\|container commit\|shop_db\.1\.
 check "a container with the socket" d 2 run --rm -v /run/swarmbox:/run/swarmbox -v /run/copy:/copy lab/box \
 	/copy/swarmbox swarm join-token -q worker
 check "  is not taken for root" is 'container|container@h2||swarm join-token|' last
+check "one among the host's processes" d 2 run --rm --pid host -v /run/swarmbox:/run/swarmbox -v /run/copy:/copy \
+	lab/box /copy/swarmbox swarm join-token -q manager
+check "  neither" is 'container|container@h2||swarm join-token|' last
 check "it copies a file out" api 1 cp shop-db-1:/etc/hosts "$LAB_TMP/hosts"
 check "  which has an entry" eventually 5 has '\|container copy out\|shop_db\.1\.' last
 check "a prune of volumes" api 2 volume prune -f
