@@ -195,8 +195,25 @@ bool service_manager_stops_at_oom(void)
 	return service_manager_is_parent() && !getenv(UNIT_SURVIVES_OOM);
 }
 
+/* procd puts each service into /services/NAME/INSTANCE of cgroup v2. */
+static bool is_in_group_of_procd(void)
+{
+	struct buf groups;
+	bool is_found = false;
+
+	buf_init(&groups, GROUPS_TEXT_MAX);
+	(void)file_read("/proc/self/cgroup", GROUPS_TEXT_MAX, &groups, NULL); /* else it has none */
+	for (struct slice rest = buf_slice(&groups); rest.len && !is_found;)
+		is_found = slice_has_prefix(slice_cut(&rest, '\n'), "0::/services/");
+	buf_done(&groups);
+	return is_found;
+}
+
 void service_manager_shelter(pid_t helper)
 {
+	if (is_in_group_of_procd() && !service_manager_release(helper))
+		log_printf(LOG_WARNING, "cannot move a process out of the service's cgroup, so a "
+					"restart of the daemon may interrupt traffic");
 	if (!service_manager_is_parent() || getenv(UNIT_SPARES_HELPERS))
 		return;
 	if (!service_manager_release(helper))

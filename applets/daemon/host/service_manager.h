@@ -47,8 +47,8 @@ void service_manager_note_restart(const char *run_dir);
 /* Returns true if the unit is from before 0.8, which `swarmbox upgrade` does not replace: systemd
  * stops such a unit when the kernel kills any of its processes for lack of memory. */
 bool service_manager_stops_at_oom(void);
-/* Moves a helper out of our control group if the unit is of the first release: at each end of the
- * daemon, that unit kills all processes of the group. */
+/* Moves a helper out of our control group if each end of the daemon would kill all processes of
+ * that group. procd does that, and so does the systemd unit of the first release. */
 void service_manager_shelter(pid_t helper);
 /* Waits for the socket of a service that has just been started, for up to 20 s. */
 void service_manager_await(const char *api_path);

@@ -51,7 +51,7 @@ print_copy_of_input() {
 		s/ (comment "|# handle).*//
 		# Omits the hook, the rules for translated connections, the closing refusals and the
 		# limit of new connections.
-		/^..(type |ct status dnat|jump (handle_reject|reject_from|drop_from))|syn_flood/d
+		/^..(type |ct status dnat|jump (handle_reject|(log_)?(reject|drop)_from_))|syn_flood/d
 		s/chain input/chain swarmbox/
 		s/jump input_/goto swarmbox_/
 		# Compares the address and the port that the client has named.

@@ -14,6 +14,7 @@ LAB_INIT=systemd lab_begin 1
 copy=/root/swarmbox
 put_binary $copy
 
+balancer() { x 1 pgrep -of '^swarmbox lb '; }
 # takes_over NAME FOLDER STATUS: the service replaces init's daemon, and is removed again. STATUS tests
 # whether it starts at boot.
 takes_over() {
@@ -30,8 +31,12 @@ takes_over() {
 	check "$1: a second run" under_requests has "runs, and starts" x 1 $copy daemon install
 	check "$1: the service stops" run /etc/init.d/swarmbox stop
 	check "$1: its daemon" eventually 10 is "" daemon 1
+	check "$1: the helpers of init's daemon end, too" sb_kill 1
 	check "$1: and starts" run '/etc/init.d/swarmbox start && swarmbox standby wait'
 	check "$1: with the node" eventually 20 serves "$1"
+	first=$(balancer)
+	check "$1: a restart fails no request" under_requests run '/etc/init.d/swarmbox restart && swarmbox standby wait'
+	check "$1: and keeps lb" is "$first" balancer
 	check "$1: leave" run swarmbox leave --force
 	check "$1: uninstall" has "Removed /etc/init.d/swarmbox" run swarmbox daemon uninstall
 	check "$1: ends the daemon" eventually 10 is "" daemon 1
@@ -78,9 +83,23 @@ run 'ln -s /bin/true /sbin/procd; cat >/etc/rc.common' <<-'END'
 		env) export "$2" ;;
 		esac
 	}
-	procd_close_instance() { status || { eval "setsid $words >/dev/null 2>&1 &"; echo $! >/run/pid; }; }
+	# procd gives each instance a cgroup, and kills all of that when the main process has ended.
+	group=/sys/fs/cgroup/unified
+	[ -d $group ] || group=/sys/fs/cgroup
+	group=$group/services/swarmbox/instance1
+	procd_close_instance() {
+		status && return
+		mkdir -p $group
+		(echo 0 >$group/cgroup.procs && eval "exec nsenter -t 1 -C setsid $words") >/dev/null 2>&1 &
+		echo $! >/run/pid
+	}
 	status() { kill -0 "$(cat /run/pid)" 2>/dev/null; }
-	stop() { stop_service; ! status || kill "$(cat /run/pid)"; while status; do sleep 0.1; done; }
+	stop() {
+		stop_service
+		! status || kill "$(cat /run/pid)"
+		while status; do sleep 0.1; done
+		[ ! -d $group ] || xargs -r kill -9 <$group/cgroup.procs 2>/dev/null || true
+	}
 	action=$2
 	. "$1"
 	case $action in

@@ -3,7 +3,8 @@
 . "$(dirname "$0")/../lib.sh"
 lab_begin 2
 
-# fw4 LAN WAN [RULE]: reloads the table, with the zones' interfaces and a user's rule for wan.
+# fw4 LAN WAN [RULE]: reloads the table, with the zones' interfaces and a user's rule for wan. LAST is
+# the chain that ends wan's input rules, and FORWARDED a rule for what wan forwards.
 fw4() {
 	x 1 nft -f - <<-END
 		table inet fw4
@@ -37,9 +38,12 @@ fw4() {
 				icmpv6 type . icmpv6 code { 135 . 0, 136 . 0 } limit rate 1000/second counter accept
 				meta l4proto { tcp, udp } th dport { 2377, 4789 } accept
 				${3:-}
-				jump reject_from_wan
+				jump ${LAST:-reject_from_wan}
 			}
-			chain forward_wan { oifname "$2" drop; }
+			chain forward_wan { ${FORWARDED:-oifname "$2" drop}; }
+			chain log_reject_from_wan { iifname "$2" log prefix "reject wan in: "; jump reject_from_wan; }
+			chain log_drop_from_wan { iifname "$2" log prefix "drop wan in: "; jump drop_from_wan; }
+			chain drop_from_wan { iifname "$2" counter drop; }
 			chain reject_from_wan { iifname "$2" counter jump handle_reject; }
 		}
 	END
@@ -78,6 +82,12 @@ check "  it answers" eventually 10 client 1 8080
 check "  and no other does" exits 7 client 1 8081
 check "the user opens the next for TCP and UDP" reload br-lan eth0 'meta l4proto { tcp, udp } th dport 8081 accept'
 check "  that answers" eventually 10 client 1 8081
+for last in reject_from_wan drop_from_wan log_reject_from_wan log_drop_from_wan; do
+	LAST=$last FORWARDED='meta l4proto tcp ct original proto-dst 8080 accept' \
+		check "wan ends with $last" reload br-lan eth0
+	check "  its forward rule opens a port" eventually 10 client 1 8080
+	check "  and no other" exits 7 client 1 8081
+done
 
 x 1 nft delete table inet fw4
 check "the firewall restarts" reload eth0 wan
