@@ -212,7 +212,7 @@ static void meet_engine(struct daemon *d, const struct effect_engine_versions *x
 {
 	clients_versions(&d->server, x);
 	d->working.engine_limits_logs =
-		dns_settings_store(d->config->run_dir, d->config->engine_path, x->is_podman);
+		dns_settings_store(d->config->run_dir, d->config->engine_path, x);
 	network_tell_of_engine(&d->network);
 }
 

@@ -116,9 +116,9 @@ void network_wipe(struct daemon_network *n)
 
 void network_tell_of_engine(struct daemon_network *n)
 {
-	struct event ev = { .kind = EVENT_FIREWALL, .firewall.is_about_engine = 1 };
+	struct event ev = { .kind = EVENT_FIREWALL,
+			    .firewall = dns_settings_firewall(n->config->run_dir) };
 
-	ev.firewall.spared = dns_settings_spared(n->config->run_dir);
 	daemon_deliver(n->queue, WORKER, &ev);
 }
 

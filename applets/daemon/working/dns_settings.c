@@ -21,11 +21,18 @@ static void name_engine_settings(const char *run_dir, char path[HELPER_PATH_MAX]
 struct engine_habits {
 	int limits_logs;
 	unsigned spared; /* as of resolv_conf_engine_spares */
+	bool forwards_ipv6; /* as of resolv_conf_engine_forwards_ipv6 */
 };
 
 static void name_spared_file(const char *run_dir, char path[HELPER_PATH_MAX])
 {
 	(void)snprintf(path, HELPER_PATH_MAX, "%s/engine-spares", run_dir);
+}
+
+/* The file is empty unless the engine forwards IPv6 clients. */
+static void name_forwards_file(const char *run_dir, char path[HELPER_PATH_MAX])
+{
+	(void)snprintf(path, HELPER_PATH_MAX, "%s/engine-forwards-ipv6", run_dir);
 }
 
 static void name_bindings_file(const char *run_dir, char path[HELPER_PATH_MAX])
@@ -89,7 +96,7 @@ static struct engine_habits read_podman_settings(void)
 						"/etc/containers/containers.*conf.d/*.conf" };
 	char path[FILE_PATH_MAX];
 	glob_t files = { 0 };
-	struct engine_habits habits = { 0, 0 };
+	struct engine_habits habits = { .forwards_ipv6 = true };
 	struct buf text;
 
 	for (size_t i = 0; i < sizeof(patterns) / sizeof(*patterns); i++) {
@@ -108,8 +115,8 @@ static struct engine_habits read_podman_settings(void)
 	return habits;
 }
 
-static struct engine_habits read_engine_settings(const char *engine_path, struct buf *out,
-						 struct buf *bindings)
+static struct engine_habits read_engine_settings(const char *engine_path, int api_version,
+						 struct buf *out, struct buf *bindings)
 {
 	struct buf arguments, config;
 	char path[FILE_PATH_MAX];
@@ -125,6 +132,8 @@ static struct engine_habits read_engine_settings(const char *engine_path, struct
 	const struct engine_habits habits = {
 		resolv_conf_engine_limits_logs(buf_slice(&arguments), buf_slice(&config)),
 		resolv_conf_engine_spares(buf_slice(&arguments), buf_slice(&config)),
+		resolv_conf_engine_forwards_ipv6(buf_slice(&arguments), buf_slice(&config),
+						 api_version),
 	};
 
 	buf_wipe(&arguments); /* both may have a proxy's password */
@@ -132,7 +141,8 @@ static struct engine_habits read_engine_settings(const char *engine_path, struct
 	return habits;
 }
 
-int dns_settings_store(const char *run_dir, const char *engine_path, int is_podman)
+int dns_settings_store(const char *run_dir, const char *engine_path,
+		       const struct effect_engine_versions *engine)
 {
 	struct errmsg msg = { { 0 } };
 	char path[HELPER_PATH_MAX];
@@ -141,8 +151,9 @@ int dns_settings_store(const char *run_dir, const char *engine_path, int is_podm
 	buf_init(&text, RESOLV_CONF_MAX);
 	buf_init(&bindings, RESOLV_CONF_MAX);
 	const struct engine_habits habits =
-		is_podman ? read_podman_settings() :
-			    read_engine_settings(engine_path, &text, &bindings);
+		engine->is_podman ?
+			read_podman_settings() :
+			read_engine_settings(engine_path, engine->highest, &text, &bindings);
 
 	name_engine_settings(run_dir, path);
 	if (file_write(path, buf_slice(&text), 0644, FILE_VOLATILE, &msg) < 0)
@@ -152,6 +163,11 @@ int dns_settings_store(const char *run_dir, const char *engine_path, int is_podm
 	name_spared_file(run_dir, path);
 	if (file_write(path, buf_slice(&text), 0644, FILE_VOLATILE, &msg) < 0)
 		log_printf(LOG_WARNING, "published ports may bypass the firewall: %s", msg.text);
+	name_forwards_file(run_dir, path);
+	buf_reset(&text);
+	buf_add_str(&text, habits.forwards_ipv6 ? "1" : "");
+	if (file_write(path, buf_slice(&text), 0644, FILE_VOLATILE, &msg) < 0)
+		log_printf(LOG_WARNING, "IPv6 clients may take another way: %s", msg.text);
 	name_bindings_file(run_dir, path);
 	if (file_write(path, buf_slice(&bindings), 0644, FILE_VOLATILE, &msg) < 0)
 		log_printf(LOG_WARNING, "projects lack the engine's binding address: %s", msg.text);
@@ -177,7 +193,7 @@ struct slice dns_settings_add_bindings(const char *run_dir, struct arena *a, str
 	return info;
 }
 
-unsigned dns_settings_spared(const char *run_dir)
+struct event_firewall dns_settings_firewall(const char *run_dir)
 {
 	char path[HELPER_PATH_MAX];
 	uint64_t families = 0;
@@ -187,8 +203,14 @@ unsigned dns_settings_spared(const char *run_dir)
 	name_spared_file(run_dir, path);
 	if (file_read(path, text.max, &text, NULL) == 0)
 		(void)slice_to_u64(buf_slice(&text), UINT8_MAX, &families); /* or it stays 0 */
+	buf_reset(&text);
+	name_forwards_file(run_dir, path);
+	const bool forwards_ipv6 = file_read(path, text.max, &text, NULL) == 0 && text.len;
+
 	buf_done(&text);
-	return (unsigned)families;
+	return (struct event_firewall){ .is_about_engine = 1,
+					.spared = (unsigned)families,
+					.forwards_ipv6 = forwards_ipv6 };
 }
 
 void dns_settings_complete(const char *run_dir, struct slice own, struct buf *out)

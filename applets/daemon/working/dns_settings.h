@@ -5,6 +5,7 @@
  */
 #ifndef SB_APPLETS_DAEMON_WORKING_DNS_SETTINGS_H
 #define SB_APPLETS_DAEMON_WORKING_DNS_SETTINGS_H
+#include "applets/lib/step/step.h"
 #include "base/arena.h"
 #include "base/buf.h"
 #include "base/slice.h"
@@ -12,10 +13,11 @@
 /* Stores the settings of the engine at that socket; an engine changes them only by a restart.
  * Podman has no daemon.json, so it gets an empty file. Logs a failure. Returns 1 if the
  * engine's settings also give logs a maximal size. */
-int dns_settings_store(const char *run_dir, const char *engine_path, int is_podman);
-/* Returns resolv_conf_engine_spares as of the last dns_settings_store, even an earlier daemon's:
- * the node forwards clients while its engine is down, too. */
-unsigned dns_settings_spared(const char *run_dir);
+int dns_settings_store(const char *run_dir, const char *engine_path,
+		       const struct effect_engine_versions *engine);
+/* Returns what the engine does in the firewall, as of the last dns_settings_store, even an earlier
+ * daemon's: the node forwards clients while its engine is down, too. */
+struct event_firewall dns_settings_firewall(const char *run_dir);
 /* Returns the engine's answer to /info, which may be empty, with the member "Swarmbox":
  * resolv_conf_engine_bindings as of the last dns_settings_store. */
 struct slice dns_settings_add_bindings(const char *run_dir, struct arena *a, struct slice info);

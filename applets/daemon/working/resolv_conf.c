@@ -60,18 +60,19 @@ int resolv_conf_engine_limits_logs(struct slice arguments, struct slice config)
 }
 
 /* flag: "--NAME", for the key NAME. dockerd reads a flag's value as Go does. */
-static bool is_switched_off(struct slice arguments, const struct json *root, const char *flag)
+static bool is_switched_on(struct slice arguments, const struct json *root, const char *flag,
+			   bool by_default)
 {
 	const struct json *key = json_get(root, flag + strlen("--"));
-	bool is_off = key && json_type(key) != JSON_NULL && !json_is_true(key);
+	bool is_on = key && json_type(key) != JSON_NULL ? json_is_true(key) : by_default;
 
 	while (arguments.len) {
 		struct slice value = slice_cut(&arguments, '\0');
 
 		if (slice_is(slice_cut(&value, '='), flag))
-			is_off = value.len && strchr("0fF", value.data[0]);
+			is_on = !value.len || !strchr("0fF", value.data[0]);
 	}
-	return is_off;
+	return is_on;
 }
 
 unsigned resolv_conf_engine_spares(struct slice arguments, struct slice config)
@@ -82,12 +83,27 @@ unsigned resolv_conf_engine_spares(struct slice arguments, struct slice config)
 
 	arena_init(&a);
 	(void)json_parse(&a, config, &root, NULL); /* the engine refuses a malformed file */
-	if (is_switched_off(arguments, root, "--iptables"))
+	if (!is_switched_on(arguments, root, "--iptables", true))
 		families = 1U << IP_V4 | 1U << IP_V6;
-	if (is_switched_off(arguments, root, "--ip6tables"))
+	if (!is_switched_on(arguments, root, "--ip6tables", true))
 		families |= 1U << IP_V6;
 	arena_done(&a);
 	return families;
+}
+
+bool resolv_conf_engine_forwards_ipv6(struct slice arguments, struct slice config, int api_version)
+{
+	enum { API_IP6TABLES = 146 }; /* of Docker 27, which made that setting the default */
+	const struct json *root = NULL;
+	struct arena a;
+
+	arena_init(&a);
+	(void)json_parse(&a, config, &root, NULL); /* the engine refuses a malformed file */
+	const bool is_on =
+		is_switched_on(arguments, root, "--ip6tables", api_version >= API_IP6TABLES);
+
+	arena_done(&a);
+	return is_on;
 }
 
 /* Returns what follows the prefix in the last such value of the flag, or else the file's text. */

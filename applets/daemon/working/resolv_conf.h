@@ -13,6 +13,9 @@ int resolv_conf_engine_limits_logs(struct slice arguments, struct slice config);
 /* Returns the families, as bits, in which the same two texts keep the engine out of the firewall.
  * "iptables" counts for both, since engines before 27 write no rules for IPv6 by default. */
 unsigned resolv_conf_engine_spares(struct slice arguments, struct slice config);
+/* Returns true if an engine with the same two texts and that highest API version translates the
+ * IPv6 clients of a network with IPv6 in the kernel. Otherwise docker-proxy relays them. */
+bool resolv_conf_engine_forwards_ipv6(struct slice arguments, struct slice config, int api_version);
 /* Appends a JSON object with the addresses that the same two texts give to ports without one:
  * "NetworkBinding" in new networks, "BridgeBinding" in the network "bridge". "": not set. */
 void resolv_conf_engine_bindings(struct slice arguments, struct slice config, struct buf *out);

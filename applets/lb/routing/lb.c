@@ -91,7 +91,10 @@ static int goes_through_lb(const struct lb *lb, const struct netmap *map,
 	/* Its host's firewall would decide, although the client has come to this node. */
 	if (map->shuns_other_lbs)
 		return 0;
-	return ip_family(netmap_path(&lb->self, b->node)) == IP_V4 || lb->is_ipv6_open;
+	if (ip_family(netmap_path(&lb->self, b->node)) == IP_V4)
+		return 1;
+	/* In IPv6, that firewall may decide although no engine stays out of it. */
+	return lb->is_ipv6_open && !map->obeys_ipv6_firewall;
 }
 
 static void update_backends(const struct lb *lb, struct lb_port *p, const struct netmap *map,

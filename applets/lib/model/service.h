@@ -405,6 +405,8 @@ struct service {
 	/* internal: a deploy has put it under the limits of its internal networks and of the
 	 * hosts' firewalls (applets/manager/pass/confinement.h) */
 	int is_confined;
+	/* internal: likewise for its IPv6 clients, where the engine does not forward them itself */
+	int obeys_ipv6_firewall;
 	/* internal: a deploy has let its routes inherit from other services' routes, and the value
 	 * "off" drop that (lib/routes/inheritance.h) */
 	int inherits_guards;

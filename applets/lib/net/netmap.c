@@ -61,6 +61,8 @@ const struct netmap_network *netmap_ipv6_entry(const struct netmap *map)
 	const struct netmap_network *found = NULL;
 	uint32_t count = 0;
 
+	if (map->relays_ipv6)
+		return NULL;
 	for (uint32_t i = 0; i < map->network_count && map->port_count; i++) {
 		const struct netmap_network *n = &map->networks[i];
 
@@ -319,6 +321,10 @@ void netmap_build(const struct netmap *map, struct buf *out)
 		json_put_bool(&w, "obeys_firewalls", 1);
 	if (map->shuns_other_lbs)
 		json_put_bool(&w, "shuns_lbs", 1);
+	if (map->obeys_ipv6_firewall)
+		json_put_bool(&w, "obeys_ipv6_firewall", 1);
+	if (map->relays_ipv6)
+		json_put_bool(&w, "relays_ipv6", 1);
 	for (enum port_list list = PLAIN_PORTS; list < PORT_LISTS; list++)
 		build_port_list(map, list, &w);
 	if (map->network_count) {
@@ -716,6 +722,8 @@ int netmap_parse(struct arena *a, struct slice text, struct netmap *map, struct 
 	result.is_unprobed = json_is_true(json_get(root, "unprobed")) != 0;
 	result.obeys_firewalls = json_is_true(json_get(root, "obeys_firewalls")) != 0;
 	result.shuns_other_lbs = json_is_true(json_get(root, "shuns_lbs")) != 0;
+	result.obeys_ipv6_firewall = json_is_true(json_get(root, "obeys_ipv6_firewall")) != 0;
+	result.relays_ipv6 = json_is_true(json_get(root, "relays_ipv6")) != 0;
 	result.is_traefik = json_is_true(json_get(root, "traefik")) != 0;
 	if (err < 0)
 		return err;

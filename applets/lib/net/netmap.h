@@ -187,6 +187,10 @@ struct netmap {
 	int obeys_firewalls;
 	/* The swarm has such a node, so lb reaches the ports' tasks through no other lb. */
 	int shuns_other_lbs;
+	/* The kernel forwards IPv6 clients only on a node whose engine would forward them, too. */
+	int obeys_ipv6_firewall;
+	/* lb relays IPv6 clients on all nodes, although the ingress network has IPv6. */
+	int relays_ipv6;
 };
 
 /*{"node":"ID1","nodes":[{"id":"ID1","address":"192.0.2.1","key":"bmV2ZXI="}]}

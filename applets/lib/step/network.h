@@ -17,8 +17,9 @@ struct event_firewall { /* the answer to EFFECT_FIREWALL */
 	struct slice why; /* it failed; empty: it is as wanted */
 	struct slice rules; /* what the host's firewalls allow: see net/firewall.h */
 	int has_changed; /* 1: no answer, but news: the firewall should be opened again */
-	int is_about_engine; /* 1: no answer, but the next field */
+	int is_about_engine; /* 1: no answer, but the next fields */
 	unsigned spared; /* 1 << family, if the operator keeps the engine out of its rules */
+	bool forwards_ipv6; /* the engine translates IPv6 clients itself, before the chain INPUT */
 };
 
 struct event_connected { /* an answer to CONNECTIONS_REPORT */

@@ -531,6 +531,7 @@ static void derive_service(struct netmap_feed *f, const struct state *s, const c
 		d.map.obeys_firewalls = service->is_confined && d.map.port_count;
 		d.map.shuns_other_lbs = d.map.obeys_firewalls && f->has_sparing_node;
 		add_service_networks(&d, service);
+		confinement_mark_ipv6_clients(service, &d.map);
 		add_service_routes(&d, service, &f->routes);
 	}
 	note_route_secrets(f, &d.map);

@@ -1,6 +1,7 @@
 /* Implements confinement.h. */
 #include "applets/manager/pass/confinement.h"
 #include "applets/lib/engine/project_labels.h"
+#include "applets/lib/net/netmap.h"
 #include "http/parse.h"
 
 bool confinement_is_internal(const struct state *s, const struct service *service,
@@ -92,4 +93,32 @@ struct strings confinement_sparing_hosts(const struct state *s, struct arena *a)
 			names = strings_with(a, &names, name ? name : n->meta.id);
 	}
 	return names;
+}
+
+void confinement_mark_ipv6_clients(const struct service *service, struct netmap *map)
+{
+	if (!service->obeys_ipv6_firewall || !netmap_ipv6_entry(map))
+		return;
+	map->obeys_ipv6_firewall = 1;
+	/* Compose knows no ingress network: without IPv6 in a network of its own, each engine
+	 * relays a project's IPv6 clients. */
+	map->relays_ipv6 = labels_get(&service->spec.labels, PROJECT_NAME_LABEL) != nullptr;
+	for (uint32_t i = 0; i < map->network_count; i++) {
+		const struct netmap_network *n = &map->networks[i];
+
+		if (n->ipv6.bits && !n->internal && !n->ingress)
+			map->relays_ipv6 = 0;
+	}
+}
+
+bool confinement_has_ipv6_network(const struct state *s, const struct service *service)
+{
+	for (struct map_entry *e = state_first(s, OBJECT_NETWORK); e; e = map_next(e)) {
+		const struct network *n = state_entry(e);
+
+		if (n->spec.enable_ipv6 && !n->spec.internal &&
+		    (n->spec.ingress || has_network_target(&service->spec.task_template, n)))
+			return true;
+	}
+	return false;
 }

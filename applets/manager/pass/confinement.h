@@ -10,6 +10,10 @@
 #include <stdbool.h>
 #include "applets/manager/state/state.h"
 
+enum { CONFINEMENT_IPV6_LEVEL = 8 }; /* that a swarm needs for obeys_ipv6_firewall */
+
+struct netmap;
+
 /* Returns true if the service's tasks with this spec have no way out, even in the ingress network:
  * the service is a project's, and all their own networks are internal. */
 bool confinement_is_internal(const struct state *s, const struct service *service,
@@ -21,4 +25,9 @@ bool confinement_limits(const struct service *service, const struct network *n);
 bool confinement_keeps_out(const struct state *s, const struct network *n, const char *node_id);
 /* Returns the names of the nodes whose engines stay out of the firewall. The list is in a. */
 struct strings confinement_sparing_hosts(const struct state *s, struct arena *a);
+/* Notes in the service's record, which already has its ports and networks, where the kernel must
+ * leave IPv6 clients to lb, so that they meet the host's firewall as they do under Compose. */
+void confinement_mark_ipv6_clients(const struct service *service, struct netmap *map);
+/* Returns true if the ingress network has IPv6, or one of the service's that is not internal. */
+bool confinement_has_ipv6_network(const struct state *s, const struct service *service);
 #endif

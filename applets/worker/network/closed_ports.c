@@ -111,6 +111,7 @@ static uint64_t hash_route_ports(const struct plane_record *r)
 void closed_ports_record(struct data_plane *d, struct plane_record *r, const struct netmap *map)
 {
 	const uint64_t route_ports = hash_route_ports(r);
+	const bool relays_ipv6 = !netmap_ipv6_entry(map) || data_plane_leaves_to_lb(d, map, IP_V6);
 	struct lb_route *route;
 
 	d->ports_due = d->ports_due || r->is_traefik != map->is_traefik || !*map->id ||
@@ -133,7 +134,7 @@ void closed_ports_record(struct data_plane *d, struct plane_record *r, const str
 						     .is_published = 1,
 						     .is_relayed = i < RELAYED_MAX &&
 								   p->only != IP_ONLY_V4 &&
-								   !netmap_ipv6_entry(map) };
+								   relays_ipv6 };
 
 		if (listen.is_relayed ||
 		    (ip_is_set(p->address) && (!i || !ip_equal(p->address, p[-1].address))))

@@ -402,11 +402,20 @@ void data_plane_blocked(struct data_plane *d, int is_blocked)
 	d->is_blocked = is_blocked;
 }
 
-void data_plane_spared(struct data_plane *d, unsigned families)
+void data_plane_spared(struct data_plane *d, unsigned families, bool engine_forwards_ipv6)
 {
-	if (d->spared != families)
+	if (d->spared != families || d->engine_forwards_ipv6 != engine_forwards_ipv6)
 		records_due(d);
 	d->spared = families;
+	d->engine_forwards_ipv6 = engine_forwards_ipv6;
+}
+
+bool data_plane_leaves_to_lb(const struct data_plane *d, const struct netmap *map,
+			     enum ip_family family)
+{
+	if (map->obeys_firewalls && (d->spared >> family & 1))
+		return true;
+	return family == IP_V6 && map->obeys_ipv6_firewall && !d->engine_forwards_ipv6;
 }
 
 void data_plane_without_vips(struct data_plane *d, int no_vips)

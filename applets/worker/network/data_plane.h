@@ -87,6 +87,7 @@ struct data_plane {
 	int accepted_tables;	/* read: see data_plane_accepted */
 	int is_blocked;		/* read: see data_plane_blocked */
 	unsigned spared;	/* read: see data_plane_spared */
+	bool engine_forwards_ipv6;	/* likewise */
 	int is_guarded;		/* see data_plane_guarded */
 };
 

@@ -282,7 +282,7 @@ void kernel_firewall(struct worker_kernel *kernel, const struct event_firewall *
 	struct slice why = ev->why;
 
 	if (ev->is_about_engine) {
-		data_plane_spared(kernel->plane, ev->spared);
+		data_plane_spared(kernel->plane, ev->spared, ev->forwards_ipv6);
 		kernel->plane_due = 1;
 		return;
 	}

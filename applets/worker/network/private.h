@@ -82,8 +82,12 @@ struct member {
 /* ---- data_plane.c ---- */
 
 /* Sets the families, as bits, in which the operator keeps the engine out of the firewall. In these,
- * lb serves the ports of records with obeys_firewalls, so the host's chain INPUT decides. */
-void data_plane_spared(struct data_plane *d, unsigned families);
+ * lb serves the ports of records with obeys_firewalls, so the host's chain INPUT decides. Unless
+ * the engine forwards IPv6 clients, lb also serves those of records with obeys_ipv6_firewall. */
+void data_plane_spared(struct data_plane *d, unsigned families, bool engine_forwards_ipv6);
+/* Returns true if, for one of these reasons, the kernel must not translate the record's ports. */
+bool data_plane_leaves_to_lb(const struct data_plane *d, const struct netmap *map,
+			     enum ip_family family);
 
 /* ---- plane_state.c ---- */
 

@@ -321,7 +321,7 @@ static void want_port(struct data_plane *d, const struct netmap *map,
 	if (!((uintptr_t)map_get(&d->served, slice_of(served)) >> family & 1))
 		return;
 	/* A translated packet would never meet the host's chain INPUT. */
-	if (map->obeys_firewalls && (d->spared >> family & 1))
+	if (data_plane_leaves_to_lb(d, map, family))
 		return;
 	port_chain_name(port, b.name);
 	if (protocol == IPPROTO_TCP && !port->backend_count && !is_bound) {

@@ -1,7 +1,7 @@
 #!/bin/bash
-# Engines that stay out of the firewall: each host's chain INPUT decides about published ports, as under
-# Compose. Hosts 1 and 2 are a swarm whose tasks run on host 2; host 3 runs Compose. Without encryption,
-# lb would relay through the other node's lb.
+# Engines that stay out of the firewall, in both families or in IPv6: each host's chain INPUT decides
+# about published ports, as under Compose. Hosts 1 and 2 are a swarm whose tasks run on host 2; host 3 runs
+# Compose. Without encryption, lb would relay through the other node's lb.
 # shellcheck disable=SC2016
 . "$(dirname "$0")/../lib.sh"
 . "$(dirname "$0")/restrictions.sh"
@@ -61,6 +61,20 @@ check "  and they stay closed" always 5 is closed tcp 0 "$(v4 1)" 8001
 check "its engine stays out of ip6tables alone" configure 1 '{"ip6tables": false}'
 check "  so IPv4 passes INPUT" eventually 20 is open tcp 0 "$(v4 1)" 8004
 check "  and IPv6 does not" is closed tcp 0 "$(v6 1)" 8004
-check "its engine has its defaults again" configure 1 '{}'
-check "  so IPv6 passes, too" eventually 20 is open tcp 0 "$(v6 1)" 8004
+
+# engines JSON: hosts 1 and 3, which close the ports, get that daemon.json.
+engines() { configure 1 "$1" && configure 3 "$1" && theirs up -d --wait; }
+check "engines with ip6tables, as from Docker 27 on" engines '{"experimental": true, "ip6tables": true}'
+HOSTS="1 3" agree open "  IPv6 passes INPUT into a network with IPv6" tcp 0 @6 8004
+HOSTS="1 3" agree closed "  but not into another" tcp 0 @6 8001
+check "engines with the defaults of Docker 26" engines '{}'
+HOSTS="1 3" agree open "  IPv4 passes INPUT" tcp 0 @4 8004
+HOSTS="1 3" agree closed "  IPv6 does not" tcp 0 @6 8004
+check "  nor for a service outside of projects" eval 'ours rm -sf direct &&
+	sb 1 service create -q --name plain --network p_dual --constraint node.hostname==h2 -p 8003:80 lab/box'
+HOSTS=1 agree open "  which answers by IPv4" tcp 0 @4 8003
+HOSTS=1 agree closed "  and not by IPv6" tcp 0 @6 8003
+check "the hosts open the ports" eval 'rule -D 1 && rule -D 3'
+HOSTS="1 3" agree open "  IPv6" tcp 0 @6 8004
+HOSTS=1 agree open "  also for that service" tcp 0 @6 8003
 lab_end

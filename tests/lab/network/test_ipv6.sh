@@ -3,7 +3,7 @@
 # both. As on real hosts, the firewalls drop what is forwarded. Only one network is encrypted, so
 # that both paths are tried.
 . "$(dirname "$0")/../lib.sh"
-LAB_IP="46 6 4" lab_begin 3
+LAB_IP="46 6 4" lab_begin 3 --experimental --ip6tables # as from Docker 27 on
 
 CLIENT=2001:db8:7::7 # outside, behind the hosts' default route
 x 0 ip addr add $CLIENT/128 dev lo

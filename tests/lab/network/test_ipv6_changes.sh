@@ -2,7 +2,7 @@
 # A host with only IPv6 joins a swarm that has run on IPv4. Then hosts reboot, and its address is
 # tentative, late or new. As on real hosts, its default route stays while it lacks an address.
 . "$(dirname "$0")/../lib.sh"
-LAB_IP="46 46 6" lab_begin 3
+LAB_IP="46 46 6" lab_begin 3 --experimental --ip6tables # as from Docker 27 on
 
 CLIENT=2001:db8:7::7 # outside, behind the hosts' default route
 x 0 ip addr add $CLIENT/128 dev lo

@@ -3,7 +3,9 @@
 # client's own address. As on real hosts, the engines' firewalls drop what is forwarded. With LAB_IP=6,
 # the hosts and the client have only IPv6, and the network `shop` has both families.
 . "$(dirname "$0")/../lib.sh"
-lab_begin 3 --live-restore
+forwarding=()
+[ $WIRE = 4 ] || forwarding=(--experimental --ip6tables)        # as from Docker 27 on
+lab_begin 3 --live-restore "${forwarding[@]}"
 
 CLIENT=192.0.2.7                        # outside, behind the hosts' default route
 SEEN=$CLIENT with_ipv6=()

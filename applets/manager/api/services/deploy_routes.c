@@ -639,6 +639,27 @@ static void confine_service(struct call *c, const struct service *stored, struct
 		warn_of_confining(c, before, service);
 }
 
+static void confine_ipv6_clients(struct call *c, const struct service *stored,
+				 struct service *service)
+{
+	const struct state *state = c->turn->state;
+
+	if (service->obeys_ipv6_firewall || state_level(state) < CONFINEMENT_IPV6_LEVEL)
+		return;
+	if (stored && deploy_routes_is_only_scaled(&stored->spec, &service->spec))
+		return;
+	service->obeys_ipv6_firewall = 1;
+	/* A batch has released the stored service's ports. */
+	const struct service *before =
+		state_service(c->before ? c->before : state, service->meta.id);
+
+	if (before && has_ingress_port(&before->endpoint) &&
+	    confinement_has_ipv6_network(state, before))
+		warnings_add(c, "from this deploy on, the host's firewall decides about its IPv6 "
+				"clients wherever it does under Compose, as with Docker before 27: "
+				"allow its ports there");
+}
+
 /* Until the operator chooses, routers get their place in the ingress network, so that the choice
  * needs no further deploy. */
 static int may_follow_traefik(const struct state *s)
@@ -655,6 +676,7 @@ int deploy_routes_of_service(struct call *c, const struct service *stored, struc
 	if (!stored)
 		service->excused_ports = deploy_routes_excused_ports(c, NULL, &service->spec);
 	confine_service(c, stored, service);
+	confine_ipv6_clients(c, stored, service);
 	service->may_reverse_copies = settings_of_service(&service->spec).copy_every_ns != 0;
 	int concerns_routers = has_traefik || labelled_runs_traefik(&service->spec);
 

@@ -62,6 +62,20 @@ TEST(the_engines_dns_settings_are_in_its_file_or_its_arguments)
 	CHECK(slice_is(resolv_conf_engine_path(SLICE("")), "/etc/docker/daemon.json"));
 }
 
+TEST(an_engine_forwards_ipv6_clients_from_docker_27_on_or_by_its_setting)
+{
+	enum { DOCKER_20 = 141, DOCKER_26 = 145, DOCKER_27 = 146 };
+	const struct slice none = SLICE("");
+
+	CHECK(!resolv_conf_engine_forwards_ipv6(none, none, DOCKER_20));
+	CHECK(!resolv_conf_engine_forwards_ipv6(none, SLICE("{\"ipv6\":true}"), DOCKER_26));
+	CHECK(!resolv_conf_engine_forwards_ipv6(none, SLICE("{\"ip6tables\":null}"), DOCKER_26));
+	CHECK(resolv_conf_engine_forwards_ipv6(none, SLICE("{\"ip6tables\":true}"), DOCKER_26));
+	CHECK(resolv_conf_engine_forwards_ipv6(SLICE("d\0--ip6tables\0"), none, DOCKER_20));
+	CHECK(resolv_conf_engine_forwards_ipv6(none, none, DOCKER_27));
+	CHECK(!resolv_conf_engine_forwards_ipv6(SLICE("d\0--ip6tables=false\0"), none, DOCKER_27));
+}
+
 TEST(an_engine_stays_out_of_the_firewall_by_a_flag_or_by_its_file)
 {
 	enum { BOTH = 1 << IP_V4 | 1 << IP_V6, IPV6 = 1 << IP_V6 };
