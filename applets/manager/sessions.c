@@ -126,7 +126,7 @@ static void serve_session(struct step *s, struct agent_session *r)
 	r->to = assignments_up(&lead->assignments, r->at, r->node_id);
 	if (needs_proof(s->m, r))
 		assignments_doubt(r->to);
-	monitor_new_session(s->m->api.monitor, r->node_id);
+	monitor_new_session(s->m->api.monitor, &s->m->state, r->node_id);
 	(void)map_remove(&lead->returning, slice_of(r->node_id));
 	reports_session_begins(&lead->reports, r->node_id, r->address);
 	lead->pass_due = 1;

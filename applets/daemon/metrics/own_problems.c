@@ -53,6 +53,7 @@ void own_problems_gather(struct own_problems *own, bool is_alone)
 		prober_done(&own->prober);
 	else
 		prober_next_round(&own->prober, own->loop, worker_plane(own->working->worker));
+	diversion_check(&own->diversion, worker_plane(own->working->worker), own->problems);
 	problems_write(own->problems, &lines);
 	problems_write(&own->prober.probes.problems, &lines);
 	problems_read(&own->all, buf_slice(&lines));

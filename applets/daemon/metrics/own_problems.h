@@ -2,6 +2,7 @@
  * (model/problem.h), and ends a helper that hangs. I/O. */
 #ifndef SB_APPLETS_DAEMON_METRICS_OWN_PROBLEMS_H
 #define SB_APPLETS_DAEMON_METRICS_OWN_PROBLEMS_H
+#include "applets/daemon/network/diversion.h"
 #include "applets/daemon/network/prober.h"
 
 enum { WATCHED_HELPERS = 4 };
@@ -14,6 +15,7 @@ struct own_problems {
 	struct problems all; /* for worker_config, as the next */
 	const char *encryption_obstacle;
 	struct prober prober; /* private, as the following */
+	struct diversion diversion;
 	bool has_checked_tunnel;
 	struct helper_pulse {
 		uint64_t beats;

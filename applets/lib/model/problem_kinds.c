@@ -12,6 +12,9 @@
 #define DNS_MAY_BE_FILTERED \
 	"If that host has a firewall, allow port 53 from its interfaces sb-*. Otherwise see " \
 	"'swarmbox logs' there"
+#define MAY_DROP_LARGE \
+	"the path may drop large packets. To test that, run 'ping -M do -s 1472 MANAGER' there; " \
+	"if only a smaller size arrives, give both hosts' interfaces the MTU of the path"
 
 #define GUEST_ADVICE \
 	"If it is the host's disk, run 'swarmbox compose down' for the project that shares $2, " \
@@ -221,6 +224,11 @@ const struct problem_words problem_kinds[PROBLEM_KINDS] = {
 		"the subnet of network $1 overlaps its route to $2",
 		"Create the network again, with another --subnet. Until then, either its tasks "
 		"or the hosts at these addresses cannot be reached from this node" },
+	[PROBLEM_DIVERTED] = { "diverted", PROBLEM_WARNING, HITS_TRAFFIC,
+		"its routes send the packets for the tasks in $1 elsewhere, from its address $2",
+		"A VPN that takes all traffic does that, as with an exit node. Let the VPN spare "
+		"local networks (tailscale set --exit-node-allow-lan-access), or run 'ip rule add "
+		"to $1 lookup main priority 100' there" },
 	[PROBLEM_NETWORK_MTU] = { "network_mtu", PROBLEM_WARNING, HITS_NETWORK,
 		"the MTU of network $1 is too large for the way to other nodes ($2), so large "
 		"packets get lost",
@@ -386,6 +394,10 @@ const struct problem_words problem_kinds[PROBLEM_KINDS] = {
 		"Try again" },
 	[PROBLEM_DOWN] = { "down", PROBLEM_WARNING, HITS_NOTHING,
 		"it is $1, and was not checked",
-		"Start swarmbox there: swarmbox manager" },
+		"If swarmbox does not run there, start it: swarmbox manager. Otherwise TCP port "
+		"2377 of the managers may be closed to it, or " MAY_DROP_LARGE },
+	[PROBLEM_UNANSWERED] = { "unanswered", PROBLEM_WARNING, HITS_NOTHING,
+		"it is ready, but has not answered the check in time",
+		"Try again. If that recurs, the host may be overloaded, or " MAY_DROP_LARGE },
 };
 /* clang-format on */

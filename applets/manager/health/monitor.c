@@ -55,8 +55,15 @@ void monitor_load(struct monitor *m, const char *node_id, const struct session_l
 	percents[LOAD_DISK] = percent_of(load->disk_used, load->disk_bytes);
 }
 
-void monitor_new_session(struct monitor *m, const char *node_id)
+void monitor_new_session(struct monitor *m, const struct state *state, const char *node_id)
 {
+	const struct node *n = state_node(state, node_id);
+	const bool was_away =
+		n && (n->status.state == NODE_DOWN || n->status.state == NODE_DISCONNECTED);
+
+	/* A node's first session with a new leader is no return. */
+	if (was_away || map_find(&m->loads, slice_of(node_id)))
+		node_problems_note_return(&m->problems, node_id);
 	node_problems_forget(&m->problems, node_id);
 	failing_routes_forget_node(&m->failing, node_id);
 	monitor_absent(m, node_id, 0);

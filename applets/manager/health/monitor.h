@@ -67,8 +67,8 @@ void monitor_restart(struct monitor *m, const struct state *state);
 void monitor_absent(struct monitor *m, const char *node_id, int64_t since_ns);
 /* Stores a report of a node that the state has. Ignores impossible numbers. */
 void monitor_load(struct monitor *m, const char *node_id, const struct session_load *load);
-/* Forgets what a node has reported in its last session. */
-void monitor_new_session(struct monitor *m, const char *node_id);
+/* Forgets what a node has reported in its last session, and notes its return. */
+void monitor_new_session(struct monitor *m, const struct state *state, const char *node_id);
 /* Takes a report with a load, problems or answers, of a node that the state has. */
 void monitor_condition(struct monitor *m, const struct pass *turn, const char *node_id,
 		       const struct session_report *report);

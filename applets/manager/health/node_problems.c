@@ -12,6 +12,7 @@
 enum {
 	NAMED_NODES_MAX = 3, /* in a finding; the others are counted */
 	REFUSED_BEFORE_S = 60, /* so long a node tries, before it reports `not_listening` */
+	RETURN_SETTLES_S = 30, /* the tunnel needs up to three reviews to clear a silent peer */
 	FINDINGS_MAX = 1000, /* `health` lists fewer, and a step must stay short */
 	SHARED_KEY_MAX = sizeof(struct errmsg) + PROBLEM_SUBJECT_MAX + PROBLEM_DETAIL_MAX,
 };
@@ -44,6 +45,7 @@ void node_problems_done(struct node_problems *p)
 		node_problems_forget(p, map_first(&p->lists)->key.data);
 	map_done(&p->lists);
 	map_done_with_values(&p->refusals);
+	map_done_with_values(&p->returns);
 }
 
 static void forget_ended_refusals(struct node_problems *p)
@@ -84,11 +86,30 @@ static bool is_refusal_problem(const struct problem *problem)
 	return strcmp(problem->kind, problem_kinds[PROBLEM_NOT_LISTENING].name) == 0;
 }
 
+void node_problems_note_return(struct node_problems *p, const char *node_id)
+{
+	mem_free(map_set(&p->returns, slice_of(node_id), mem_new(sizeof(int64_t))));
+}
+
+static void age_returns(struct node_problems *p, int64_t wall_ns)
+{
+	for (struct map_entry *e = map_first(&p->returns), *next; e; e = next) {
+		int64_t *since_ns = e->value;
+
+		next = map_next(e);
+		if (!*since_ns)
+			*since_ns = wall_ns;
+		if (wall_ns < *since_ns || wall_ns - *since_ns >= RETURN_SETTLES_S * SECOND_NS)
+			mem_free(map_remove(&p->returns, e->key));
+	}
+}
+
 void node_problems_age(struct node_problems *p, const struct state *state, const char *node_id,
 		       int64_t wall_ns)
 {
 	const struct problems *list = map_get(&p->lists, slice_of(node_id));
 
+	age_returns(p, wall_ns);
 	for (struct map_entry *e = list ? map_first(&list->items) : NULL; e; e = map_next(e)) {
 		const struct problem *problem = e->value;
 		const struct service *s = state_service(state, problem->subject);
@@ -125,12 +146,16 @@ static struct map_entry *first_counted_problem(const struct state *state, struct
 	return map_first(&((const struct problems *)list->value)->items);
 }
 
-/* A node may still try another that has been removed. */
-static bool is_about_absent_node(const struct state *state, const struct problem *problem)
+static bool is_of_kind(const struct problem *problem, enum problem_kind kind)
 {
-	static const enum problem_kind about_peers[] = {
+	return strcmp(problem->kind, problem_kinds[kind].name) == 0;
+}
+
+/* Returns true if a node would report this about a peer that is switched off. */
+static bool is_peers_silence(const struct problem *problem)
+{
+	static const enum problem_kind kinds[] = {
 		PROBLEM_UDP,
-		PROBLEM_FULL_UNREACHED,
 		PROBLEM_ENCRYPTED,
 		PROBLEM_HANDSHAKE,
 		PROBLEM_PORT_UNREACHED,
@@ -138,22 +163,40 @@ static bool is_about_absent_node(const struct state *state, const struct problem
 		PROBLEM_NETWORK_UNREACHED,
 		PROBLEM_DNS_UNREACHED,
 	};
-	const struct node *other = state_node(state, problem->subject);
 
-	for (size_t i = 0; !other && i < sizeof(about_peers) / sizeof(about_peers[0]); i++) {
-		if (strcmp(problem->kind, problem_kinds[about_peers[i]].name) == 0)
+	for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++) {
+		if (is_of_kind(problem, kinds[i]))
 			return true;
 	}
-	return other && other->status.state != NODE_READY;
+	return false;
 }
 
+/* A node may still try another that has been removed. */
+static bool is_about_absent_node(const struct state *state, const struct problem *problem)
+{
+	const struct node *other = state_node(state, problem->subject);
+
+	if (other)
+		return other->status.state != NODE_READY;
+	return is_peers_silence(problem) || is_of_kind(problem, PROBLEM_FULL_UNREACHED);
+}
+
+static bool may_stem_from_outage(const struct node_problems *p, struct slice reporter_id,
+				 const struct problem *problem)
+{
+	return is_peers_silence(problem) && (map_find(&p->returns, reporter_id) ||
+					     map_find(&p->returns, slice_of(problem->subject)));
+}
+
+/* list: the entry of the node that reports the problem. */
 static bool is_worth_showing(const struct node_problems *p, const struct state *state,
-			     const struct problems *list, const struct problem *problem)
+			     const struct map_entry *list, const struct problem *problem)
 {
 	const struct problems *of_subject = map_get(&p->lists, slice_of(problem->subject));
 
 	return !is_about_absent_node(state, problem) &&
-	       !problem_causes_explain(problem, list, of_subject);
+	       !may_stem_from_outage(p, list->key, problem) &&
+	       !problem_causes_explain(problem, list->value, of_subject);
 }
 
 static const char *show_subject(const struct state *state, const char *subject)
@@ -272,7 +315,7 @@ static void gather_shown_problems(const struct node_problems *p, const struct st
 		for (struct map_entry *e = first_counted_problem(state, list); e; e = map_next(e)) {
 			if (is_about_unrelated_project(&projects, e->value))
 				continue;
-			if (is_worth_showing(p, state, list->value, e->value))
+			if (is_worth_showing(p, state, list, e->value))
 				share_problem(shared, a, state_node(state, list->key.data),
 					      e->value);
 		}
@@ -338,7 +381,7 @@ void node_problems_metrics(const struct node_problems *p, const struct state *st
 		     e && count < FINDINGS_MAX; e = map_next(e)) {
 			const struct problem *problem = e->value;
 
-			if (!is_worth_showing(p, state, list->value, problem) ||
+			if (!is_worth_showing(p, state, list, problem) ||
 			    !map_get(&shared, write_shared_key(problem, key)))
 				continue;
 			if (!count++)

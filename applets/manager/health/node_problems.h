@@ -11,6 +11,7 @@ struct state;
 struct node_problems {
 	struct map lists; /* private: node id -> struct problems */
 	struct map refusals; /* private: service id -> since when its tasks refuse all clients */
+	struct map returns; /* private: id of a node that has just returned -> since when, or 0 */
 };
 
 /* A problem in words. Nodes that report the very same problem share a finding. */
@@ -30,8 +31,11 @@ void node_problems_done(struct node_problems *p);
 void node_problems_take(struct node_problems *p, const char *node_id,
 			const struct session_problems *report);
 void node_problems_forget(struct node_problems *p, const char *node_id);
-/* Makes the node's `not_listening` a warning, if it has lasted for the service's alert-after. Call
- * it after each of the node's lists, and regularly. */
+/* Notes that a node is back after an outage. The probes that have failed meanwhile, its own and
+ * those of it, are left out until they have had the time to be repeated. */
+void node_problems_note_return(struct node_problems *p, const char *node_id);
+/* Makes the node's `not_listening` a warning, if it has lasted for the service's alert-after, and
+ * ends that time after a return. Call it after each of the node's lists, and regularly. */
 void node_problems_age(struct node_problems *p, const struct state *state, const char *node_id,
 		       int64_t wall_ns);
 /* Passes on each finding, with texts in the turn's arena. Leaves out what a node that is down has

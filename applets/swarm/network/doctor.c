@@ -64,6 +64,22 @@ static void note_problem_kind(struct findings *c, struct slice line)
 		.subject = arena_str(c->cli->arena, slice_cut(&line, '\t')) });
 }
 
+/* Such a finding proves that small packets arrive, and may explain the other node's silence. */
+static bool is_about_large_packets(struct slice check)
+{
+	return slice_is(check, problem_kinds[PROBLEM_MTU].name) ||
+	       slice_is(check, problem_kinds[PROBLEM_FULL_UNREACHED].name);
+}
+
+static void add_unchecked_node(struct findings *c, const struct node *n)
+{
+	const enum problem_kind kind =
+		n->status.state == NODE_READY ? PROBLEM_UNANSWERED : PROBLEM_DOWN;
+
+	add_finding(c, n->description.hostname, slice_of(problem_kinds[kind].name),
+		    slice_of(node_state_names[n->status.state]));
+}
+
 /* Reads the lines "NODE-ID CHECK DETAIL". A node that is down sends no packets, so the others'
  * findings about it say nothing new. */
 static void read_findings(struct findings *c, struct slice lines)
@@ -86,13 +102,13 @@ static void read_findings(struct findings *c, struct slice lines)
 		if (!check.len || problem_causes_explain(&symptom, map_get(&c->answered, id),
 							 map_get(&c->answered, subject)))
 			continue;
-		if (!find_checked_node(c, subject) || map_find(&c->answered, subject))
+		if (!find_checked_node(c, subject) || map_find(&c->answered, subject) ||
+		    is_about_large_packets(check))
 			add_finding(c, host_of_id(c, id), check, detail);
 	}
 	OBJECTS_EACH(node, n, &c->nodes) {
 		if (!map_find(&c->answered, slice_of(n->meta.id)))
-			add_finding(c, n->description.hostname, SLICE("down"),
-				    slice_of(node_state_names[n->status.state]));
+			add_unchecked_node(c, n);
 	}
 }
 

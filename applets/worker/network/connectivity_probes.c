@@ -621,6 +621,26 @@ void connectivity_probes_plan(struct connectivity_probes *r, const struct data_p
 	map_done(&p.done);
 }
 
+bool connectivity_probes_choose_subnet(const struct data_plane *d, uint32_t turn,
+				       struct ip_subnet *out)
+{
+	uint32_t count = 0;
+
+	for (struct map_entry *e = map_first(&d->networks); e; e = map_next(e))
+		count += ((const struct plane_network *)e->value)->bridge != 0;
+	uint32_t skipped = count ? turn % count : 0;
+
+	for (struct map_entry *e = map_first(&d->networks); e; e = map_next(e)) {
+		const struct plane_network *n = e->value;
+
+		if (n->bridge && skipped-- == 0) {
+			*out = (struct ip_subnet){ ip_of_v4(n->subnet), n->subnet_bits };
+			return true;
+		}
+	}
+	return false;
+}
+
 /* ---- judging ---- */
 
 struct round_finding {

@@ -279,12 +279,32 @@ TEST(the_doctor_says_what_is_wrong_and_what_to_do)
 		"h2: its newer swarmbox reports a problem: x \n"
 		"    Run 'swarmbox doctor' there\n"
 		"h3: it is down, and was not checked\n"
-		"    Start swarmbox there: swarmbox manager\n"
+		"    If swarmbox does not run there, start it: swarmbox manager.\n"
+		"    Otherwise TCP port 2377 of the managers may be closed to it, or the path may "
+		"drop large packets.\n"
+		"    To test that, run 'ping -M do -s 1472 MANAGER' there; if only a smaller size "
+		"arrives, give both hosts' interfaces the MTU of the path\n"
 		"2 nodes checked, 4 problems found\n");
 	CHECK_INT(f.status, NETWORK_UNHEALTHY);
 	cli_fake_done(&f);
 	run_words(&f, network_commands, "doctor --format {{.Node}}", checked_nodes);
 	CHECK_STR(buf_str(&f.out), "h2\nh2\nh2\nh3\n");
+	cli_fake_done(&f);
+}
+
+TEST(the_doctor_does_not_tell_to_start_a_node_that_runs)
+{
+	const struct fake_answer answers[] = {
+		checked_nodes[0],
+		{ "GET /swarm/check", 200, "n1 checked\nn1 mtu n2\n", 0, 0 },
+		{ NULL, 0, NULL, 0, 0 },
+	};
+	struct cli_fake f;
+
+	run_words(&f, network_commands, "doctor --format {{.Problem}}", answers);
+	CHECK_STR(buf_str(&f.out), "it receives small packets from h2, but no full ones\n"
+				   "it is ready, but has not answered the check in time\n"
+				   "it is down, and was not checked\n");
 	cli_fake_done(&f);
 }
 

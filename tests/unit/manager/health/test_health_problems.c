@@ -157,3 +157,47 @@ TEST(a_project_of_dockers_compose_is_a_problem_only_while_the_swarm_has_that_pro
 	CHECK(!strstr(f.body, "blog"));
 	api_fake_done(&f);
 }
+
+static bool health_has_rule(struct api_fake *f, const char *rule)
+{
+	return api_fake_call(f, "GET", "/swarm/health", NULL) == 200 && strstr(f->body, rule);
+}
+
+/* node1 reports that node2 is silent. Then one of them begins a session, and is ready. */
+static void check_silence_after_session(const char *node_id, enum node_state before, bool shows)
+{
+	struct problem both[] = { { "handshake", "node2", NULL },
+				  { "full_unreached", "node2", NULL } };
+	const int64_t returned_ns = 1000 * SECOND_NS;
+	struct api_fake f;
+
+	api_fake_init(&f);
+	struct node_problems *all = &f.api.monitor->problems;
+
+	api_fake_put(&f, OBJECT_NODE, "{\"ID\":\"node2\",\"Status\":{\"State\":\"ready\"}}");
+	struct node *n = (struct node *)(uintptr_t)state_node(&f.state, node_id);
+
+	n->status.state = (int)before;
+	monitor_new_session(f.api.monitor, &f.state, node_id);
+	n->status.state = NODE_READY;
+	node_problems_take(all, "node1", &(struct session_problems){ .items = { both, 2 } });
+	node_problems_age(all, &f.state, "node1", returned_ns);
+	node_problems_age(all, &f.state, "node1", returned_ns + 29 * SECOND_NS);
+	CHECK(health_has_rule(&f, "handshake") == shows);
+	CHECK(health_has_rule(&f, "full_unreached"));
+	node_problems_age(all, &f.state, "node1", returned_ns + 30 * SECOND_NS);
+	CHECK(health_has_rule(&f, "handshake"));
+	api_fake_done(&f);
+}
+
+TEST(silence_counts_only_if_it_outlasts_the_return_of_either_node)
+{
+	check_silence_after_session("node2", NODE_DOWN, false);
+	check_silence_after_session("node2", NODE_DISCONNECTED, false);
+	check_silence_after_session("node1", NODE_DOWN, false);
+}
+
+TEST(a_new_leader_hides_no_silence)
+{
+	check_silence_after_session("node2", NODE_READY, true);
+}
