@@ -39,7 +39,6 @@
 
 MAKEFLAGS += --no-builtin-rules --no-builtin-variables
 .DELETE_ON_ERROR:
-.SECONDARY:
 
 BUILD ?= build
 DEPS ?= build/deps
@@ -203,6 +202,9 @@ define_applets/machine/script.c = \
 obj = $(patsubst %.c,$(BUILD)/obj/$(1)/%.o,$(2))
 
 all: $(BUILD)/swarmbox
+
+# Only a pattern leads to these, so make would delete them after the link.
+.SECONDARY: $(call obj,fuzz,$(FUZZERS:%=tests/fuzz/%.c))
 
 # flavour NAME: objects and one archive of its parts that are no program's entry. It is
 # appended to (q), as r would take two files of one name for the same member. The lists of headers

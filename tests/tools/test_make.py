@@ -47,6 +47,15 @@ class Make(unittest.TestCase):
                 self.assertEqual(done.returncode, 0, done.stderr)
                 self.assertIn(" -c core/base/rng.c ", done.stdout)
 
+    def test_a_removed_header_makes_its_users_stale(self):
+        with tempfile.TemporaryDirectory() as build:
+            header, target = Path(build, "extra.h"), f"{build}/obj/host/core/base/rng.o"
+            header.touch()
+            settings = [f"BUILD={build}", "LIBS_READY=", f"LIBS_INCLUDE=-include {header}", target]
+            self.assertEqual(make(*settings).returncode, 0)
+            header.unlink()
+            self.assertIn("extra.h: No such file", make(*settings).stderr)
+
     def test_an_old_compiler_is_refused_in_one_line_where_one_is_needed(self):
         old = "gcc -U__GNUC__ -D__GNUC__=15"
         for settings in [[f"CC={old}", f"HOSTCC={old}", "all", "sim-bin"],
