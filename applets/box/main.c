@@ -86,7 +86,7 @@ static int list_applets(void)
 {
 	for (const struct applet *a = applets; a->name; a++)
 		output_printf(OUTPUT_OUT, "%s\n", a->name);
-	return fflush(stdout) != 0;
+	return 0;
 }
 
 /* Scripts read the commands from the whole help. option: the next word, or NULL. */
@@ -345,8 +345,7 @@ static int run_box(int argc, char **argv)
 	if (strcmp(argv[1], "--install") == 0)
 		return install_links(argc - 2, argv + 2);
 	if (strcmp(argv[1], "--version") == 0 || strcmp(argv[1], "version") == 0)
-		return output_printf(OUTPUT_OUT, "swarmbox %s\n", version_text) < 0 ||
-		       fflush(stdout) != 0;
+		return output_printf(OUTPUT_OUT, "swarmbox %s\n", version_text) < 0;
 	applet = find_typed_applet(argv[1]);
 	return applet ? run_applet(applet, argc - 1, argv + 1) : refuse_unknown(argv[1], at > 1);
 }

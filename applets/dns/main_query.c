@@ -178,5 +178,5 @@ int dns_query(const char *name, const char *netmap, uint32_t server, uint16_t po
 		q.type = DNS_AAAA;
 		(void)ask_and_print(&q, server, port, is_own, &msg);	/* the name exists anyway */
 	}
-	return fflush(stdout) != 0;
+	return 0;
 }
