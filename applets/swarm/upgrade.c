@@ -48,6 +48,7 @@ struct upgrade {
 	uint32_t count;
 	struct cluster swarm;
 	struct strings absent;		/* ids of the autonomous workers that are left out */
+	const char *outdated;		/* a node whose installed command keeps its version */
 	int name_width;
 	struct errmsg msg;
 };
@@ -147,6 +148,8 @@ static int add_upgrade_target(struct upgrade *u, const struct json *object)
 	    !slice_is(slice_of(t.node.manager_status->reachability), "reachable")))
 		return errmsg_set(&u->msg, ERR_UNAVAILABLE, "%s is not ready: see 'swarmbox node "
 				  "ls'", t.name);
+	if (d->installed_level && d->installed_level < STORED_COMMAND_LEVEL)
+		u->outdated = arena_str(u->cli->arena, slice_of(t.name));
 	if (slice_is(slice_of(d->swarmbox_version), u->version))
 		return 0;
 	if (!t.binary.len)
@@ -248,12 +251,14 @@ static int look_at_nodes(void *context, struct arena *a, struct errmsg *msg)
 
 	now.arena = a;
 	now.count = 0;
+	now.outdated = NULL;
 	x->err = plan_upgrade(&now);
 	if (x->err == 0 && now.count > x->upgrade->count - x->done)
 		x->err = errmsg_set(&now.msg, ERR_UNAVAILABLE, "a node has returned to its old "
 				    "version, or has joined with another version");
 	*msg = now.msg;
 	x->upgrade->absent = now.absent;
+	x->upgrade->outdated = now.outdated;
 	return x->err == 0 || x->checks++ == CHECKS_MAX;
 }
 
@@ -365,6 +370,10 @@ static int upgrade_run(struct cli *cli)
 			   u.absent.count ? "present " : "", u.version);
 	else
 		cli_printf(cli, CLI_OUT, "These nodes run %s.\n", u.version);
+	if (u.outdated)
+		cli_printf(cli, CLI_ERR, "The installed command of 0.7 keeps its version, as on "
+			   "%s: install %s there once. Later upgrades then include the command.\n",
+			   u.outdated, u.version);
 	return 0;
 }
 

@@ -12,10 +12,14 @@ enum { PATIENCE_MS = 5000 }; /* a leader stores our level sooner, and ends most 
 static bool has_older_transfer(const struct session_assign *assign)
 {
 	for (uint32_t i = 0; i < assign->transfers.count; i++) {
-		const uint64_t level =
-			LIST_AT(&assign->transfers, struct transfer_message, i)->level;
+		const struct transfer_message *t =
+			LIST_AT(&assign->transfers, struct transfer_message, i);
 
-		if (level && level < LEVEL_OLDEST)
+		/* An order to keep a copy that has no peer names the lowest level that its leader
+		 * knows, whatever the swarm's level is. */
+		if (t->action == TRANSFER_NONE)
+			continue;
+		if (t->level && t->level < LEVEL_OLDEST)
 			return true;
 	}
 	return false;

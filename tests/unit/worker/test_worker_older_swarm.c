@@ -59,6 +59,19 @@ TEST(a_transfer_shows_a_swarm_of_level_6)
 	fake_done(&f);
 }
 
+/* That is how 0.8 orders a volume whose copy has no peer. */
+TEST(an_order_to_keep_a_copy_says_nothing_about_the_level)
+{
+	begin_second_session();
+	fake_text(&f, NODE_OF_LEVEL_5);
+	fake_text(&f, "{\"Assign\":{\"Complete\":true,\"HasTransfers\":true,\"Transfers\":["
+		      "{\"Action\":\"none\",\"TaskID\":\"t1\",\"Level\":6}]}}");
+	fake_run(&f, 10000);
+	CHECK(!worker_has_older_swarm(f.worker));
+	CHECK_INT(f.errors, 0);
+	fake_done(&f);
+}
+
 /* Its first orders follow the level that it has stored for the node. */
 TEST(a_leader_that_learns_of_the_nodes_upgrade_is_asked_again_without_a_warning)
 {
