@@ -196,7 +196,7 @@ TEST(no_step_takes_what_0_8_has_made_for_older_data)
 	state_done(&s);
 }
 
-/* Adds a stack in the shape of 0.3, which had no revisions. Returns true if a migration adds one. */
+/* Adds a stack in the shape of 0.3, without revisions. Returns true if a migration adds one. */
 static bool converts_late_stack(struct state *s, const char *name)
 {
 	struct service late = { .meta.id = name, .spec.name = name };
