@@ -374,6 +374,13 @@ static void take_h2_fields(struct http2 *h, struct http2_stream *s, int is_end)
 	count_h2_stream(s);
 }
 
+/* A frame earns once, in however many pieces it has arrived. */
+static void gain_for_data(struct http2 *h, size_t payload_bytes)
+{
+	if (payload_bytes)
+		gain_budget(h, payload_bytes < GAINFUL_BYTES ? COST_FRAME : GAIN_DATA);
+}
+
 static int on_h2_frame(nghttp2_session *session, const nghttp2_frame *frame, void *context)
 {
 	struct http2 *h = context;
@@ -388,6 +395,8 @@ static int on_h2_frame(nghttp2_session *session, const nghttp2_frame *frame, voi
 		http2_finish(h);
 	if (!has_fields && frame->hd.type != NGHTTP2_DATA)
 		return 0;
+	if (!has_fields)
+		gain_for_data(h, frame->hd.length - frame->data.padlen);
 	s = nghttp2_session_get_stream_user_data(session, id);
 	if (!s && has_fields && frame->headers.cat == NGHTTP2_HCAT_REQUEST) {
 		s = new_h2_stream(h);
@@ -426,7 +435,6 @@ static int on_h2_data(nghttp2_session *session, uint8_t flags, int32_t id, const
 
 	(void)flags;
 	(void)nghttp2_session_consume_connection(session, len); /* has memory */
-	gain_budget(context, len < GAINFUL_BYTES ? COST_FRAME : GAIN_DATA);
 	if (!s || !s->is_in_begun)
 		return 0;
 	if (!s->is_owned && s->is_out_done) {

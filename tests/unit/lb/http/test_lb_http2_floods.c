@@ -236,6 +236,20 @@ TEST(an_upload_in_single_bytes_is_no_flood)
 	CHECK_INT(feed_flood_frames(SIZE_MAX / 2), 0);
 }
 
+TEST(a_frame_that_arrives_byte_by_byte_pays_for_no_flood)
+{
+	int err = 0;
+
+	unit_after_test(end_flood_test);
+	begin_flood_test();
+	for (uint32_t round = 0; round < ROUNDS_MAX && err == 0; round++) {
+		add_flood_frame(FRAME_UNKNOWN, 0, 0, SLICE(""));
+		add_flood_frame(FRAME_DATA, 0, OPEN_STREAM, SLICE("12345678"));
+		err = feed_flood_frames(1);
+	}
+	CHECK_INT(err, ERR_LIMIT);
+}
+
 TEST(an_unknown_frame_beside_each_request_is_no_flood)
 {
 	struct http_message response;
