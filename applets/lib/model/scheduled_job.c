@@ -2,13 +2,14 @@
 #include "applets/lib/model/scheduled_job.h"
 #include "applets/lib/model/settings.h"
 
-/* p may be NULL. */
+/* p may be NULL. The default always comes with its delay; `docker stack deploy` sends a file's
+ * `restart: always` without one. */
 static bool is_default_restart_policy(const struct restart_policy *p)
 {
 	if (!p)
 		return true;
 	return p->condition == RESTART_ANY && !p->max_attempts && (!p->window || !*p->window) &&
-	       (!p->delay || *p->delay == RESTART_DELAY_DEFAULT);
+	       p->delay && *p->delay == RESTART_DELAY_DEFAULT;
 }
 
 bool scheduled_job_has_one_attempt(const struct service_spec *spec)
