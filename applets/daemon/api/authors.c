@@ -62,12 +62,14 @@ static struct author name_local_client(struct authors *all, struct arena *a,
 	/* The kernel gives no pid for a process outside of our pid namespace. A host sees the
 	 * processes of all its containers, but a daemon in a container may not. */
 	const bool is_above_host = peer->pid == 0 && !in_image();
+	const enum process_origin origin =
+		is_above_host ? PROCESS_BESIDE : process_find_origin(peer->pid);
 
-	switch (is_above_host ? PROCESS_BESIDE : process_find_origin(peer->pid)) {
+	switch (origin) {
 	case PROCESS_BESIDE:
-		return (struct author){ AUTHOR_USER, .name = arena_printf(a, "%s@%s",
-									  name_user(all, peer->uid),
-									  host) };
+		return (struct author){ AUTHOR_USER,
+					.name = arena_printf(a, "%s@%s", name_user(all, peer->uid),
+							     host) };
 	case PROCESS_IN_CONTAINER:
 		return (struct author){ AUTHOR_CONTAINER,
 					.name = arena_printf(a, "container@%s", host) };
