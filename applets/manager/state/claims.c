@@ -477,8 +477,20 @@ static void spare_named_hosts(struct settling *x, const struct claim *c)
 	}
 }
 
+/* The deploy that closes a guest's route says so. */
+static void note_lent_guards(struct settling *x, const struct claim *c, const struct claim *owner)
+{
+	const char *text = arena_printf(
+		x->arena, "service %s: route %s inherits the protection of %s",
+		c->by->service->spec.name, (*c->route)->set.name, describe_owner(x, owner));
+
+	if (!strings_have(&c->by->inherited, text))
+		c->by->inherited = strings_with(x->arena, &c->by->inherited, text);
+}
+
 static void adapt_to_owner(struct settling *x, const struct claim *c, const struct claim *owner)
 {
+	const bool lacks_guards = guest_route_lacks_guards(x->arena, *c->route, *owner->route);
 	struct strings lost = { 0 };
 	const char *text = guest_route_adapt(x->arena, *c->route, *owner->route, &lost),
 		   *names = "";
@@ -500,6 +512,8 @@ static void adapt_to_owner(struct settling *x, const struct claim *c, const stru
 					       describe_owner(x, owner)));
 		return;
 	}
+	if (lacks_guards)
+		note_lent_guards(x, c, owner);
 	for (uint32_t i = 0; i < lost.count; i++)
 		names = arena_printf(x->arena, "%s%s%s", names, i ? ", " : "", lost.items[i]);
 	if (lost.count)
