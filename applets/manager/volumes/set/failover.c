@@ -218,7 +218,9 @@ const char *failover_explain(const struct set_step *x, const struct failover *f)
 		duration_format(find_end_of_wait(x) - find_lost_at(x), wait);
 		return arena_printf(x->arena, "has %s to return", wait);
 	case FAILOVER_PEER_CLOSED:
-		return explain_peer(x, f, "takes no tasks");
+		return explain_peer(x, f,
+				    is_forecast(x) ? "takes no tasks: make it ready and active" :
+						     "takes no tasks");
 	case FAILOVER_PEER_UNFIT:
 		return explain_peer(x, f, "fails the constraints");
 	case FAILOVER_PEER_BUSY:
