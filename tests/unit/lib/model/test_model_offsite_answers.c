@@ -89,7 +89,7 @@ TEST(only_a_restores_preview_has_the_lists_of_questions)
 {
 	static const char begun[] = "{'Repository':'r','State':'s','Notes':['n']}";
 	static const char preview[] = "{'Repository':'r','Notes':[],'Shared':[],"
-				    "'Risks':['x'],'Services':[]}";
+				      "'Risks':['x'],'Services':[]}";
 	const struct table *table = &offsite_restore_answer_table;
 	struct offsite_restore_answer answer;
 

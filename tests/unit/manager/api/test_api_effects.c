@@ -263,7 +263,7 @@ static const char *container_of_service(struct arena *a, const struct service *s
 		t.networks_attachments = (struct list){ &attachment, 1 };
 	}
 	return container_create_request(a, &t, &node, files, &r, NULL) < 0 ? "" :
-									      arena_str(a, r.body);
+									     arena_str(a, r.body);
 }
 
 static const char *request_for_engine(struct arena *a, const struct state *s, enum object_kind kind)

@@ -53,8 +53,11 @@ static const struct service *deploy_routes_of_service(void)
 
 TEST(a_client_that_names_no_level_is_refused_and_changes_nothing)
 {
-	static const char *const queries[] = { FROM, FROM "&check=1", FROM "&client-level=x",
-					       "?via=container&author=c", "?via=tcp&author=t",
+	static const char *const queries[] = { FROM,
+					       FROM "&check=1",
+					       FROM "&client-level=x",
+					       "?via=container&author=c",
+					       "?via=tcp&author=t",
 					       "?via=certificate&author=c" };
 
 	api_fake_init(&fake);
