@@ -6,7 +6,7 @@
 #include "base/timefmt.h"
 #include "applets/lib/model/causes.h"
 
-#define FULL_NS	  (600 * SECOND_NS) /* a full node is passed over for up to so long */
+#define FULL_NS	  (600 * SECOND_NS) /* a full node gets no copy for up to so long */
 #define DRAFT_KEY " draft"
 enum { KEY_MAX = 2 * ID_LEN + 1 + sizeof(DRAFT_KEY) };
 
@@ -34,6 +34,14 @@ static void note_room(struct job_reports *all, struct slice key, enum peer_room 
 	(void)map_set(&all->full, key, saved); /* it had none */
 }
 
+/* A full node may try to store a copy again. But it does not count as having enough room: it would
+ * then replace a peer that only lacks the room for a failover, at the price of a whole new copy. */
+static void readmit_full_nodes(struct job_reports *all)
+{
+	for (struct map_entry *e = map_first(&all->full); e; e = map_next(e))
+		*(enum peer_room *)e->value = ROOM_FOR_COPY;
+}
+
 void job_reports_add(struct job_reports *all, const char *id, const char *node_id,
 		     const struct job_report *r, int is_full, int64_t wall_ns)
 {
@@ -54,7 +62,7 @@ void job_reports_add(struct job_reports *all, const char *id, const char *node_i
 		*saved = *last;
 	mem_free(last);
 	if (wall_ns >= all->full_until_ns) {
-		map_done_with_values(&all->full);
+		readmit_full_nodes(all);
 		all->full_until_ns = wall_ns + FULL_NS;
 	}
 	if (is_full)
@@ -64,12 +72,22 @@ void job_reports_add(struct job_reports *all, const char *id, const char *node_i
 		note_room(all, write_key(key, id, node_id, false), ROOM_ENOUGH);
 }
 
-void job_reports_forget(struct job_reports *all, const char *id)
+static void remove_entries_of(struct map *entries, const char *id)
 {
 	struct map_entry *e;
 
-	while ((e = map_from(&all->last, slice_of(id))) && slice_has_prefix(e->key, id))
-		mem_free(map_remove(&all->last, e->key));
+	while ((e = map_from(entries, slice_of(id))) && slice_has_prefix(e->key, id))
+		mem_free(map_remove(entries, e->key));
+}
+
+void job_reports_forget(struct job_reports *all, const char *id)
+{
+	remove_entries_of(&all->last, id);
+}
+
+void job_reports_forget_room(struct job_reports *all, const char *id)
+{
+	remove_entries_of(&all->full, id);
 }
 
 static const struct job_report *get_report(const struct job_reports *all, const char *id,

@@ -16,7 +16,7 @@ struct job_report {
 /* How much room a node has lately had for a set, from the most to the least. */
 enum peer_room {
 	ROOM_ENOUGH, /* or nothing is known */
-	ROOM_FOR_COPY, /* it has stored the copy, but could not unpack it */
+	ROOM_FOR_COPY, /* it could not unpack its copy, or was full some time ago */
 	ROOM_NONE,
 };
 
@@ -36,6 +36,8 @@ void job_reports_add(struct job_reports *all, const char *id, const char *node_i
 		     const struct job_report *r, int is_full, int64_t wall_ns);
 /* Deletes all reports about that id. */
 void job_reports_forget(struct job_reports *all, const char *id);
+/* Deletes what is known of the nodes' room for a volume that has been removed. */
+void job_reports_forget_room(struct job_reports *all, const char *id);
 /* Returns the node's report about that id and generation, or NULL. node_id may be NULL. */
 const struct job_report *job_reports_get(const struct job_reports *all, const char *id,
 					 uint64_t generation, const char *node_id);

@@ -69,6 +69,8 @@ void reconcile_note(struct volume_control *c, const struct change *change, int h
 	}
 	if (change->kind == OBJECT_NODE && !change->object)
 		inventory_forget(c, change->id);
+	if (change->kind == OBJECT_VOLUME && !change->object)
+		job_reports_forget_room(&c->reports, change->id);
 }
 
 /* The scheduler has waited for this check, and restart.c may have to stop a task. */
