@@ -13,6 +13,8 @@ enum {
 	QUICK_REDRAFT_MS = 600000, /* likewise for a later one, which mostly looks at files */
 	LONG_DRAFT_MS = 60000,
 	DRAFTS_MAX = 3,
+	/* A leader of a lower level takes `is_full` for a failed copy, even after a success. */
+	SHORTAGE_LEVEL = 8,
 };
 
 int volume_transfers_is_draft(const struct transfer *x)
@@ -162,7 +164,8 @@ void volume_transfers_fetch_ended(struct duties *duties, struct transfer_assignm
 
 	if (ev->err == 0) /* a draft has no result */
 		(void)slice_to_u64(slice_cut(&head, ','), LINEAGE_NUMBER_MAX, &copied.step);
-	copied.is_full = ev->err == ERR_FULL || slice_is(head, TRANSFER_RESULT_FULL);
+	copied.is_full = ev->err == ERR_FULL ||
+			 (x->level >= SHORTAGE_LEVEL && slice_is(head, TRANSFER_RESULT_FULL));
 	copied.obstacle = result.len ? arena_str(duties->step->arena, result) : NULL;
 	if (ev->err == 0) {
 		d->tries = 0;
