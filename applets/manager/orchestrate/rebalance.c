@@ -2,9 +2,10 @@
  * Moves a service's tasks from full nodes to empty nodes. Implements the rebalance parts of
  * orchestrator.h and loops.h.
  *
- * A move is a start-first replacement (replace.h). Every move narrows a difference of two or more
- * between two branches of the placement preferences, or between two nodes of one branch, so the
- * moves end. A project's task that belongs on one node moves there instead (affinity.h).
+ * A move is a replacement (replace.h) that starts first if the service allows that. Every move
+ * narrows a difference of two or more between two branches of the placement preferences, or between
+ * two nodes of one branch, so the moves end. A project's task that belongs on one node moves there
+ * instead (affinity.h).
  */
 #include "applets/manager/orchestrate/loops.h"
 #include "applets/manager/orchestrate/orchestrator.h"
@@ -150,7 +151,7 @@ static int bring_task_home(struct service_pass *sc, int is_asked)
 	if (!slot)
 		return 0;
 	const int starts_first = config && config->order == ORDER_START_FIRST &&
-				 replace_may_start_first(sc->service, NULL) &&
+				 replace_may_start_first(sc->turn, sc->service, NULL) &&
 				 !affinity_is_confined(sc->turn, sc->service);
 
 	effects_log(sc->turn->fx, LOG_INFO, "rebalance: %s.%u goes home to node %s",
@@ -184,8 +185,10 @@ static int move_one_task(struct service_pass *sc)
 		return 0;
 	effects_log(sc->turn->fx, LOG_INFO, "rebalance: %s.%u moves to node %s",
 		    sc->service->spec.name, (unsigned)slot->number, slot->move_to);
+	const int starts_first = replace_may_start_first(sc->turn, sc->service, NULL);
+
 	if (service_pass_room(sc, slot->count + 2))
-		replace_begin(sc, slot, ORDER_START_FIRST);
+		replace_begin(sc, slot, starts_first ? ORDER_START_FIRST : ORDER_STOP_FIRST);
 	return 1;
 }
 

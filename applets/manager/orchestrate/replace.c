@@ -9,6 +9,7 @@
 #include "applets/manager/orchestrate/autonomy.h"
 #include "applets/manager/orchestrate/lost_tasks.h"
 #include "applets/manager/pass/predecessors.h"
+#include "applets/manager/pass/sole_writer.h"
 #include "applets/manager/pass/stop_order.h"
 #include "applets/manager/placement/placing.h"
 #include "applets/manager/project_placement/affinity.h"
@@ -26,7 +27,7 @@ enum replace_need {
 	REPLACE_OUTDATED, /* the task differs from the service's spec; update.c sets the pace */
 	REPLACE_LEAVER, /* the task must leave its node */
 	REPLACE_STALLED, /* its node has not started it in time */
-	REPLACE_HOMING, /* rebalance.c has staged a replacement where the task belongs */
+	REPLACE_REBALANCED, /* rebalance.c has staged a replacement on another node */
 };
 
 /* What a pass does with a staged task. */
@@ -244,13 +245,19 @@ static bool has_stalled(const struct service_pass *sc, const struct slot *slot,
 	return !(slot->staged && task_is_dirty(sc, t));
 }
 
-static int is_homing(const struct service_pass *sc, const struct slot *slot, const struct task *t)
+static bool is_rebalanced(const struct service_pass *sc, const struct slot *slot,
+			  const struct task *t)
 {
 	const int is_asked = sc->service->rebalancing_since || sc->settings.moves_per_minute;
+	const char *to = slot->staged ? slot->staged->move_to : nullptr;
 
-	return slot->staged && slot->staged->move_to && !task_is_dirty(sc, t) &&
-	       slice_is(slice_of(affinity_destination(sc->turn, t, is_asked)),
-			slot->staged->move_to);
+	if (!to || task_is_dirty(sc, t))
+		return false;
+	if (slice_is(slice_of(affinity_destination(sc->turn, t, is_asked)), to))
+		return true;
+	/* A move that only spreads the replicas is staged if it must stop first. */
+	return is_asked && !affinity_is_confined(sc->turn, sc->service) &&
+	       !replace_may_start_first(sc->turn, sc->service, nullptr);
 }
 
 /* Returns true if the dead task t was a replacement that started first and has failed, and if the
@@ -285,8 +292,8 @@ static enum replace_need find_need(const struct service_pass *sc, const struct s
 		return REPLACE_LEAVER;
 	if (has_stalled(sc, slot, t))
 		return REPLACE_STALLED;
-	if (is_homing(sc, slot, t))
-		return REPLACE_HOMING;
+	if (is_rebalanced(sc, slot, t))
+		return REPLACE_REBALANCED;
 	/* A paused update replaces no further task. */
 	if (update_state_is_paused(sc->service))
 		return REPLACE_NOTHING;
@@ -378,7 +385,8 @@ void replace_switch(struct service_pass *sc, struct slot *slot)
 
 /* ---- the beginning ---- */
 
-int replace_may_start_first(const struct service *s, const struct group *group)
+int replace_may_start_first(const struct pass *turn, const struct service *s,
+			    const struct group *group)
 {
 	const struct task_spec *spec = &s->spec.task_template;
 
@@ -388,7 +396,7 @@ int replace_may_start_first(const struct service *s, const struct group *group)
 	}
 	if (mounted_data(spec) == DATA_OF_SLOT && persistent_has_slot_volume(spec->container_spec))
 		return 0;
-	if (database_mount_find(&s->spec))
+	if (database_mount_find(&s->spec) || sole_writer_volume_of_service(turn, s))
 		return 0;
 	const bool is_grouped = group && group->count;
 
@@ -446,7 +454,7 @@ static int leaves_by_starting_first(const struct service_pass *sc, const struct 
 	const struct update_config *config = sc->service->spec.update_config;
 
 	return config && config->order == ORDER_START_FIRST && !sc->group &&
-	       replace_may_start_first(sc->service, NULL) &&
+	       replace_may_start_first(sc->turn, sc->service, NULL) &&
 	       !affinity_has_neighbours(sc->turn, sc->service) &&
 	       !pinned_volumes(sc->turn->arena, sc->turn->state, t).count;
 }
@@ -577,7 +585,7 @@ static bool suits_need(struct service_pass *sc, const struct slot *slot, enum re
 		return !has_found_no_node(t) &&
 		       !slice_is(slice_of(t->node_id), slot_active(slot)->node_id);
 	case REPLACE_OUTDATED:
-	case REPLACE_HOMING:
+	case REPLACE_REBALANCED:
 		break;
 	}
 	return true;

@@ -36,9 +36,10 @@
 struct group;
 
 /* Returns 0 if the service's updates ignore start-first: two tasks must not use a slot's volume, a
- * copied one, a database's, a fixed address or a group's namespaces at once. group: its own, or
- * NULL. */
-int replace_may_start_first(const struct service *s, const struct group *group);
+ * copied one, a database's, a network volume with one writer, a fixed address or a group's
+ * namespaces at once. group: its own, or NULL. Uses only the turn's state and arena. */
+int replace_may_start_first(const struct pass *turn, const struct service *s,
+			    const struct group *group);
 /* Gives the slot a replacement. The slot must not be busy, and the transaction must have room for
  * slot->count + 2 changes. order: enum update_order. */
 void replace_begin(struct service_pass *sc, struct slot *slot, int order);

@@ -535,7 +535,7 @@ static void replace_slot(struct update *u, struct slot *slot)
 	int start_first = u->config.order == ORDER_START_FIRST && slot_active(slot) &&
 			  !in_place_is_stopped(slot_active(slot)) &&
 			  (is_serving(slot) || !in_place_slot_is_at_rest(slot)) &&
-			  replace_may_start_first(sc->service,
+			  replace_may_start_first(sc->turn, sc->service,
 						  sc->group ? &sc->group->group : NULL);
 
 	replace_begin(sc, slot, start_first ? ORDER_START_FIRST : ORDER_STOP_FIRST);

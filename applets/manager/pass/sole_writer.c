@@ -83,6 +83,13 @@ const char *sole_writer_volume(const struct pass *turn, const struct service_spe
 	return guarded.count ? LIST_AT(&guarded, struct mount, 0)->source : nullptr;
 }
 
+const char *sole_writer_volume_of_service(const struct pass *turn, const struct service *s)
+{
+	const struct task first = mounted_slot_task(s, 1);
+
+	return sole_writer_volume(turn, &s->spec, &first);
+}
+
 /* Returns the spec by which a task is judged: its own settings, and its service's mode. */
 static struct service_spec spec_of_writer(const struct state *s, const struct task *t)
 {

@@ -9,7 +9,8 @@
  * record, so an earlier task is not given up while its node exists, even if its service is removed.
  * Meanwhile a lost task keeps running, and stays if its node returns (orchestrate/lost_tasks.h).
  * A task that has reported its end may get its successor on any node, so its node gets no
- * permission to restart it alone (orchestrate/autonomy.h).
+ * permission to restart it alone (orchestrate/autonomy.h). No replacement of such a service
+ * starts first (orchestrate/replace.h), so an earlier task is never meant to keep running.
  *
  * The rule applies to a project's service that runs one task at a time, or has a volume for each
  * slot. Outside projects it applies to a known database with one replica. KEEP_LABEL=false and the
@@ -26,6 +27,8 @@
  * nullptr. t supplies the values for the name's template. */
 const char *sole_writer_volume(const struct pass *turn, const struct service_spec *spec,
 			       const struct task *t);
+/* The same for the service's first slot. */
+const char *sole_writer_volume_of_service(const struct pass *turn, const struct service *s);
 /* Returns true if t may still write to such a volume, so that it must stay in the state. */
 bool sole_writer_may_be_running(const struct pass *turn, const struct task *t);
 /* Returns an earlier task whose end t must wait for, or nullptr. Its node exists. A task on a node

@@ -4,6 +4,7 @@
 #include <string.h>
 #include "applets/manager/api/volumes/volume_use.h"
 #include "applets/manager/orchestrate/replace.h"
+#include "applets/manager/pass/sole_writer.h"
 #include "applets/manager/placement/constraint.h"
 #include "applets/manager/state/group.h"
 #include "applets/manager/mounts/nested.h"
@@ -502,7 +503,16 @@ static const char *warn_of_start_first(struct sharing *sh, const struct service 
 				    "%s stops first despite start-first, because two servers would "
 				    "damage its database in %s",
 				    s->spec.name, database_mount_find(&s->spec)->target);
-	if (!replace_may_start_first(s, &group))
+	const struct pass view = { .state = sh->after, .arena = sh->arena };
+	const char *shared = sole_writer_volume_of_service(&view, s);
+
+	if (shared)
+		return arena_printf(sh->arena,
+				    "%s stops first despite start-first, because it writes to the "
+				    "network volume %s: if two of its containers may share that "
+				    "volume, give it the container label " KEEP_LABEL "=false",
+				    s->spec.name, shared);
+	if (!replace_may_start_first(&view, s, &group))
 		return NULL;
 	return arena_printf(sh->arena,
 			    "with start-first, two containers of %s write to %s during %s: "
