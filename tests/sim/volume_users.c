@@ -625,7 +625,7 @@ static int follow_advice(struct sim *sim, const char *text)
 			h = volume_home(forgotten);
 		send_volume_command(sim, forgotten->name, "/forget?force=1&keep=", h->node_id);
 	} else if (forgotten &&
-		   (strstr(text, "give up the other data") || strstr(text, "have left behind"))) {
+		   (strstr(text, "give up the other data") || strstr(text, " the replicas of "))) {
 		struct slice host = slice_of(strstr(text, " --node ") + strlen(" --node "));
 
 		send_volume_command(sim, forgotten->name, "/forget?force=1&node=",
@@ -745,7 +745,7 @@ void volume_users_follow(struct sim *sim)
 void volume_users_answer(struct sim *sim, const char *warning)
 {
 	if (clients_quiet(sim) && !repair_nodes(sim) &&
-	    (strstr(warning, " (removed)") || strstr(warning, "have left behind")))
+	    (strstr(warning, " (removed)") || strstr(warning, " the replicas of ")))
 		(void)follow_advice(sim, warning); /* else the warning stays */
 }
 
