@@ -35,7 +35,7 @@ static void connect_parts(struct worker *w)
 	w->pulls = (struct pulls){ .step = &w->step, .engine = &w->engine, .tasks = &w->tasks };
 	w->retained = (struct retained){
 		.step = &w->step, .engine = &w->engine, .session = &w->session,
-		.tasks = &w->tasks };
+		.tasks = &w->tasks, .pulls = &w->pulls };
 	w->status = (struct status_reports){
 		.unmanaged = &w->unmanaged.others,
 		.step = &w->step, .engine = &w->engine, .session = &w->session,

@@ -78,6 +78,8 @@ static const struct field image_fields[] = {
 	ROW(session_image, key, "Key", FIELD_STRING, 0),
 	ROW(session_image, config, "Config", FIELD_STRING, OMIT),
 	ROW_ENUM(session_image, state, "State", image_state_names, 0),
+	ROW(session_image, is_absent, "Absent", FIELD_BOOL, SINCE(8)),
+	ROW(session_image, is_local, "Local", FIELD_BOOL, SINCE(8)),
 	{ 0 },
 };
 static const struct table image_table = {

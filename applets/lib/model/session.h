@@ -98,6 +98,10 @@ struct session_image {
 	const char *key;	/* pushed or named, see engine/own_tags.h */
 	const char *config;	/* the digest of its configuration; NULL: not known */
 	int state;		/* enum image_state */
+	/* With either of these, the item only answers transfer_copy.images: `key` is the named key,
+	 * and the node holds nothing for the swarm. */
+	int is_absent;		/* the engine has no image of that name */
+	int is_local;		/* it was built or loaded here, and came from no registry */
 };
 
 enum { SESSION_IMAGES_MAX = 1000 };	/* tags of one node; it leaves further tags alone */
@@ -116,7 +120,9 @@ struct session_copied {
 	const char *err;
 	uint64_t causes;	/* enum cause */
 	uint64_t step;		/* of the peer's copy; 0: not known */
-	int is_full;		/* the error: this node's disk has no room */
+	/* With an error: this node's disk has no room for the job. Without one, from level 8 on:
+	 * the copy is stored, but the node has no room to unpack it. */
+	int is_full;
 	int is_draft;		/* no copy was made, but the move's target is ready */
 	const char *obstacle;	/* as in struct volume_copy */
 };

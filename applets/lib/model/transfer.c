@@ -315,6 +315,7 @@ static void carry_members(struct transfer *x, struct transfer_message *m, enum c
 		CARRY(as.copy.may_reverse, may_reverse);
 		CARRY(as.copy.members, members);
 		CARRY(as.copy.filled, filled);
+		CARRY(as.copy.images, images);
 		CARRY(as.copy.receiver_step, step);
 		CARRY(as.copy.restores, restores);
 		break;

@@ -80,6 +80,9 @@ struct transfer_copy {
 	bool may_reverse; /* the receiver may listen, and the sender dial */
 	struct list members; /* struct transfer_member: the volumes that a move's target creates */
 	struct strings filled; /* see transfer_filled */
+	/* From level 8 on: the tasks' images that have only a tag. Both nodes look them up in their
+	 * engines, and answer with struct session_image. */
+	struct strings images;
 	uint64_t receiver_step; /* of the receiver's copy; the sending node sets it */
 	uint64_t restores; /* as for a restore that is put off; only tells two transfers apart */
 };

@@ -93,7 +93,7 @@ struct volume_answer {
 	 * from a manager of 0.8. */
 	uint64_t *copy_age_ns;
 	/* If its home were lost now: the host to which it would fail over, or why it would not.
-	 * Both are absent unless it is copied. */
+	 * Both are absent unless it is copied, and both are set if a service would stay. */
 	const char *failover_host, *failover_obstacle;
 	const char *loss_text; /* stored.loss as a sentence */
 };

@@ -73,12 +73,18 @@ static struct list list_parts(struct call *c, const struct project_data *data)
 	return (struct list){ all, count };
 }
 
+static void add_copy_gap(struct arena *a, struct list *all, const char *text, bool is_unintended)
+{
+	all->items = arena_grow(a, all->items, all->count, sizeof(struct copy_gap));
+	*LIST_AT(all, struct copy_gap, all->count++) = (struct copy_gap){ text, is_unintended };
+}
+
 /* Adds what would keep the project's copies from being used, once for each reason. */
 static void add_forecasts(struct call *c, const struct project_data *data, struct list *all)
 {
 	const struct failover_site site = placement_site(c->turn, placement_view(c));
 	struct arena *a = c->turn->arena;
-	struct strings judged = {}, texts = {};
+	struct strings judged = {}, texts = {}, staying = {};
 
 	for (uint32_t i = 0; i < data->part_count; i++) {
 		const struct volume *v = data->parts[i].volume;
@@ -92,25 +98,30 @@ static void add_forecasts(struct call *c, const struct project_data *data, struc
 			texts = strings_with(a, &texts,
 					     arena_printf(a, "project %s %s", data->names.items[0],
 							  failover_forecast_explain(&site, &f)));
+		for (uint32_t n = 0; n < f.staying.count; n++) {
+			if (!strings_have(&staying, f.staying.items[n]))
+				staying = strings_with(a, &staying, f.staying.items[n]);
+		}
 	}
+	for (uint32_t i = 0; i < staying.count; i++)
+		add_copy_gap(a, all,
+			     arena_printf(a, "project %s fails over only in part: %s",
+					  data->names.items[0], staying.items[i]),
+			     false);
 	for (uint32_t i = 0; i < texts.count; i++)
-		*LIST_AT(all, struct copy_gap, all->count++) =
-			(struct copy_gap){ texts.items[i], 1 };
+		add_copy_gap(a, all, texts.items[i], true);
 }
 
 static struct list list_gaps(struct call *c, const struct project_data *data)
 {
 	const struct list gaps = move_check_list_gaps(placement_view(c), data);
-	struct list all = { arena_array(c->turn->arena, gaps.count + data->part_count + 1,
-					sizeof(struct copy_gap)),
-			    0 };
+	struct list all = {};
 
 	add_forecasts(c, data, &all);
 	for (uint32_t i = 0; i < gaps.count; i++) {
 		const struct failover_gap *gap = LIST_AT(&gaps, struct failover_gap, i);
 
-		*LIST_AT(&all, struct copy_gap, all.count++) =
-			(struct copy_gap){ gap->text, gap->is_unintended };
+		add_copy_gap(c->turn->arena, &all, gap->text, gap->is_unintended);
 	}
 	return all;
 }

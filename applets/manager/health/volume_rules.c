@@ -117,6 +117,10 @@ static void judge_failover(const struct volume_rules *r, const char *project, co
 	const char *who = project ? arena_printf(a, "project %s", project) :
 				    arena_printf(a, "%s.%ju", t->service_name, t->slot);
 
+	for (uint32_t i = 0; i < f.staying.count; i++)
+		r->found(
+			r->context, HEALTH_NOTICE, "failover",
+			arena_printf(a, "%s fails over only in part: %s", who, f.staying.items[i]));
 	if (!failover_forecast_is_blocked(&f))
 		return;
 	if (f.verdict == FORECAST_CANNOT_UNPACK && may_fail_over_in_part(r, t))

@@ -1,5 +1,4 @@
 /* What keeps a project from leaving its host whole. Implements move_check.h. */
-#include "applets/manager/pass/sole_writer.h"
 #include "applets/manager/pass/service_pass.h"
 #include "applets/manager/project_placement/private.h"
 #include "applets/lib/model/session.h"
@@ -319,22 +318,6 @@ static struct gap describe_need(struct pass *turn, const struct project_service 
 	};
 }
 
-static struct gap describe_sole_writer(struct pass *turn, const struct service *s)
-{
-	const struct task first = mounted_slot_task(s, 1);
-	const char *volume = sole_writer_volume(turn, &s->spec, &first);
-
-	if (!volume)
-		return (struct gap){ .text = NULL };
-	return (struct gap){
-		.text = arena_printf(turn->arena,
-				     "%s writes to the network volume %s, so it waits for its host",
-				     s->spec.name, volume),
-		.way_out = "if two of its containers may share that volume, give it the container "
-			   "label " KEEP_LABEL "=false",
-	};
-}
-
 static void add_gap(struct arena *a, const struct project_data *data, struct list *all,
 		    struct gap gap)
 {
@@ -371,8 +354,6 @@ struct list move_check_list_gaps(struct pass *turn, const struct project_data *d
 		add_gap(a, data, &all,
 			describe_need(turn, project_service_find(turn, data->services[i]),
 				      home_id));
-	for (uint32_t i = 0; i < data->service_count; i++)
-		add_gap(a, data, &all, describe_sole_writer(turn, data->services[i]));
 	return all;
 }
 

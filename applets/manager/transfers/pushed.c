@@ -27,6 +27,7 @@ struct holding {
 struct pushed_node {
 	struct arena arena;
 	struct map holdings; /* key -> struct holding */
+	struct map absent, local; /* named keys; see struct session_image */
 };
 
 static void free_pushed_node(struct pushed_node *n)
@@ -34,6 +35,8 @@ static void free_pushed_node(struct pushed_node *n)
 	if (!n)
 		return;
 	map_done(&n->holdings);
+	map_done(&n->absent);
+	map_done(&n->local);
 	arena_done(&n->arena);
 	mem_free(n);
 }
@@ -82,6 +85,11 @@ static struct pushed_node *read_node_report(struct pushed *p, const struct pushe
 
 		if (own_tags_kind(slice_of(image->key)) == OWN_TAG_NONE)
 			continue;
+		if (image->is_absent || image->is_local) {
+			map_set(image->is_absent ? &n->absent : &n->local, slice_of(image->key),
+				NULL);
+			continue;
+		}
 		h = arena_new(&n->arena, sizeof(*h));
 		h->state = image->state;
 		h->arrival = was ? was->arrival : ++p->arrivals;
@@ -147,6 +155,41 @@ int pushed_is_lost_with(const struct pushed *p, const struct state *s, const cha
 			    !slice_is(slice_of(t->node_id), node_id) &&
 			    slice_is(slice_of(task_image_id(t)), id));
 	return is_lost;
+}
+
+/* Returns true if a manager besides that node is known to have an image of that name to send. */
+static bool has_other_manager_image(const struct pushed *p, const struct state *s, const char *key,
+				    const char *node_id)
+{
+	for (struct map_entry *e = map_first(&p->nodes); e; e = map_next(e)) {
+		const struct pushed_node *report = e->value;
+		const struct node *n = state_node(s, e->key.data);
+
+		if (!n || n->spec.role != ROLE_MANAGER || slice_is(e->key, node_id))
+			continue;
+		if (held_image(report, key) || map_find(&report->local, slice_of(key)))
+			return true;
+	}
+	return false;
+}
+
+bool pushed_is_local_to(const struct pushed *p, const struct state *s,
+			const struct container_spec *spec, const char *home_id, const char *peer_id)
+{
+	const struct pushed_node *home = map_get(&p->nodes, slice_of(home_id));
+	const struct pushed_node *peer = map_get(&p->nodes, slice_of(peer_id));
+	struct arena a;
+
+	if (!home || !peer || !peer->absent.count)
+		return false;
+	arena_init(&a);
+	const char *key = own_tags_of_spec(&a, spec);
+	const bool is_local = key && map_find(&home->local, slice_of(key)) &&
+			      map_find(&peer->absent, slice_of(key)) &&
+			      !has_other_manager_image(p, s, key, home_id);
+
+	arena_done(&a);
+	return is_local;
 }
 
 static void add_kept_image(struct arena *a, struct strings *keys, const char *key)

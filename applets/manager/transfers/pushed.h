@@ -36,6 +36,12 @@ int pushed_is_lost(const struct pushed *p, const struct state *s, const char *se
 /* Like pushed_is_lost, but as if that node were down. */
 int pushed_is_lost_with(const struct pushed *p, const struct state *s, const char *service_id,
 			const struct container_spec *spec, const char *node_id);
+/* Returns true if the two nodes of a copy have reported that the peer could not get the spec's
+ * image without the home: it has only a tag, was built or loaded on the home, and is neither on the
+ * peer nor known to be on another manager. */
+bool pushed_is_local_to(const struct pushed *p, const struct state *s,
+			const struct container_spec *spec, const char *home_id,
+			const char *peer_id);
 /* Returns the keys of all images that a prune must spare, in a. */
 struct strings pushed_needed_keys(struct arena *a, const struct state *s);
 /* Stores the digests that managers have reported for the service's pushed images. */

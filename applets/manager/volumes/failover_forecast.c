@@ -5,6 +5,7 @@
 #include "applets/manager/mounts/pinned.h"
 #include "applets/manager/mounts/project_data.h"
 #include "applets/manager/mounts/whole_copy.h"
+#include "applets/manager/pass/sole_writer.h"
 #include "applets/manager/placement/node_query.h"
 #include "applets/manager/placement/placing.h"
 #include "applets/manager/transfers/pushed.h"
@@ -44,6 +45,82 @@ static int64_t estimate_notice_ns(const struct state *s, const struct node *home
 		(int64_t)MISSED_HEARTBEATS * settings_heartbeat_ms(state_cluster(s), home);
 
 	return (ms + LATE_MS + (home->spec.role == ROLE_MANAGER ? ELECTION_MS : 0)) * MS_NS;
+}
+
+/* ---- the services that stay ---- */
+
+const char *failover_forecast_check_writer(const struct failover_site *site,
+					   const struct service *service, const struct task *t)
+{
+	const char *volume = sole_writer_volume(site->turn, &service->spec, t);
+
+	if (!volume)
+		return nullptr;
+	return arena_printf(site->turn->arena,
+			    "writes to the network volume %s, so it waits until its node returns "
+			    "or is removed",
+			    volume);
+}
+
+/* Returns why the service would not follow the data, or nullptr. service may be nullptr. */
+static const char *explain_staying(const struct failover_site *site, const struct service *service)
+{
+	if (!service)
+		return nullptr;
+	const struct task first = mounted_slot_task(service, 1);
+	const char *why = failover_forecast_check_writer(site, service, &first);
+
+	if (!why)
+		return nullptr;
+	return arena_printf(site->turn->arena,
+			    "%s %s; if two of its containers may share that volume, give it the "
+			    "container label " KEEP_LABEL "=false",
+			    service->spec.name, why);
+}
+
+/* Returns the project that would follow v, or nullptr. */
+static const struct project_data *find_following_project(struct pass *turn, const struct volume *v)
+{
+	const struct project_data *data = project_data_of_volume(turn, v);
+
+	return data && project_data_is_in_set(data, project_data_part(data, v->name)) ? data :
+											nullptr;
+}
+
+static void add_staying(const struct failover_site *site, const struct service *service,
+			struct strings *all)
+{
+	const char *why = explain_staying(site, service);
+
+	if (why && !strings_have(all, why))
+		*all = strings_with(site->turn->arena, all, why);
+}
+
+/* set may be nullptr. */
+static struct strings list_staying(const struct failover_site *site, const struct volume *v,
+				   const struct volume_set *set)
+{
+	const struct project_data *data = find_following_project(site->turn, v);
+	struct strings all = {};
+
+	for (uint32_t i = 0; set && i < set->task_count; i++)
+		add_staying(site, state_service(site->turn->state, set->tasks[i]->service_id),
+			    &all);
+	for (uint32_t i = 0; data && i < data->service_count; i++)
+		add_staying(site, data->services[i], &all);
+	return all;
+}
+
+/* Returns a reason if none of the set's tasks would start on the peer; else nullptr. */
+static const char *explain_all_staying(const struct failover_site *site,
+				       const struct volume_set *set)
+{
+	const char *why = nullptr;
+
+	for (uint32_t i = 0; i < set->task_count && (!i || why); i++)
+		why = explain_staying(site,
+				      state_service(site->turn->state, set->tasks[i]->service_id));
+	return why;
 }
 
 /* ---- the tasks ---- */
@@ -104,11 +181,27 @@ static void check_image(struct starts *x, const struct task *t)
 		x->obstacle = why;
 }
 
+static const char *check_local_image(const struct starts *x, const struct task *t)
+{
+	const struct pass *turn = x->site->turn;
+	const struct container_spec *spec = t->spec.container_spec;
+
+	if (!x->site->images ||
+	    !pushed_is_local_to(x->site->images, turn->state, spec, x->from, x->to))
+		return nullptr;
+	return arena_printf(turn->arena,
+			    "it lacks the image %s, which was built or loaded on %s: load it "
+			    "there, too, or run 'swarmbox image push %s' on a manager that has it",
+			    spec->image, node_query_name(turn->state, x->from), spec->image);
+}
+
 /* needs_peer: t can start nowhere else. */
 static void check_start(struct starts *x, const struct task *t, bool needs_peer)
 {
 	if (!x->obstacle && needs_peer && !is_leaving(x))
 		x->obstacle = check_resources(x, t);
+	if (!x->obstacle && needs_peer)
+		x->obstacle = check_local_image(x, t);
 	if (!x->obstacle)
 		check_image(x, t);
 }
@@ -136,8 +229,9 @@ static void check_followers(struct starts *x, const struct service *s)
 
 static void check_starts(struct starts *x, const struct volume *v, const struct service *only)
 {
-	const struct project_data *data = project_data_of_volume(x->site->turn, v);
+	const struct project_data *data = find_following_project(x->site->turn, v);
 
+	x->obstacle = explain_all_staying(x->site, x->set);
 	for (uint32_t i = 0; i < x->set->task_count; i++) {
 		const struct task *t = x->set->tasks[i];
 
@@ -146,7 +240,7 @@ static void check_starts(struct starts *x, const struct volume *v, const struct 
 	}
 	if (only) {
 		check_followers(x, only);
-	} else if (data && project_data_is_in_set(data, project_data_part(data, v->name))) {
+	} else if (data) {
 		for (uint32_t i = 0; i < data->service_count; i++)
 			check_followers(x, data->services[i]);
 	}
@@ -154,48 +248,64 @@ static void check_starts(struct starts *x, const struct volume *v, const struct 
 
 /* ---- the verdict ---- */
 
+static struct failover_forecast give_verdict(enum failover_verdict verdict, const char *to,
+					     const char *why)
+{
+	return (struct failover_forecast){ .verdict = verdict, .to = to, .why = why };
+}
+
 /* What lasts comes first, so that `up` can tell of it before the first copy is whole. */
+static struct failover_forecast judge_outlook(const struct failover_site *site,
+					      const struct volume *v, const struct service *service,
+					      const struct set_result *r)
+{
+	const char *from = volume_home(v)->node_id;
+	const struct volume_copy *copy = r->outlook.copy ? r->outlook.copy : v->copy;
+	const char *to = copy && !slice_is(slice_of(copy->peer), from) ? copy->peer : nullptr;
+	struct starts starts = { .site = site, .set = r->next, .from = from, .to = to };
+
+	if (r->fault)
+		return give_verdict(FORECAST_CANNOT_RUN, to, r->fault);
+	if (!to)
+		return give_verdict(FORECAST_NOT_YET, nullptr,
+				    copy && copy->err ? copy->err : "it has no peer yet");
+	if (r->outlook.obstacle && !r->outlook.awaits_copy)
+		return give_verdict(FORECAST_CANNOT_RUN, to, r->outlook.obstacle);
+	if (copy->obstacle)
+		return give_verdict(FORECAST_CANNOT_UNPACK, to, copy->obstacle);
+	check_starts(&starts, v, service);
+	if (starts.obstacle)
+		return give_verdict(FORECAST_CANNOT_RUN, to, starts.obstacle);
+	const char *quorum = failover_forecast_check_quorum(site, from);
+
+	if (quorum)
+		return give_verdict(FORECAST_NO_QUORUM, to, quorum);
+	if (!r->outlook.copy)
+		return give_verdict(FORECAST_NOT_YET, to, "its first copy is not whole yet");
+	const char *delay = r->outlook.obstacle ? r->outlook.obstacle : starts.delay;
+
+	return give_verdict(delay ? FORECAST_NOT_YET : FORECAST_FAILS_OVER, to, delay);
+}
+
 struct failover_forecast failover_forecast_find(const struct failover_site *site,
 						const struct volume *v,
 						const struct service *service)
 {
 	const struct state *s = site->turn->state;
-	const char *from = volume_home(v)->node_id;
+	const struct node *home = state_node(s, volume_home(v)->node_id);
 
+	/* `up` may ask before a project's first copy is ordered. */
 	if (!v->copy && !v->former)
-		return (struct failover_forecast){ .verdict = FORECAST_NOT_COPIED };
+		return (struct failover_forecast){ .verdict = FORECAST_NOT_COPIED,
+						   .staying = list_staying(site, v, nullptr) };
 	const struct set_result r = set_store_ask(
-		site->turn,
-		(struct set_event){ SET_FORESEE, .volume = v->name,
-				    .notice_ns = estimate_notice_ns(s, state_node(s, from)) });
-	const struct volume_copy *copy = r.outlook.copy ? r.outlook.copy : v->copy;
-	const char *to = copy && !slice_is(slice_of(copy->peer), from) ? copy->peer : nullptr;
-	struct starts starts = { .site = site, .set = r.next, .from = from, .to = to };
+		site->turn, (struct set_event){ SET_FORESEE, .volume = v->name,
+						.notice_ns = estimate_notice_ns(s, home) });
+	struct failover_forecast f = judge_outlook(site, v, service, &r);
 
-	if (r.fault)
-		return (struct failover_forecast){ FORECAST_CANNOT_RUN, to, r.fault };
-	if (!to)
-		return (struct failover_forecast){ FORECAST_NOT_YET, nullptr,
-						   copy && copy->err ? copy->err :
-								       "it has no peer yet" };
-	if (r.outlook.obstacle && !r.outlook.awaits_copy)
-		return (struct failover_forecast){ FORECAST_CANNOT_RUN, to, r.outlook.obstacle };
-	if (copy->obstacle)
-		return (struct failover_forecast){ FORECAST_CANNOT_UNPACK, to, copy->obstacle };
-	check_starts(&starts, v, service);
-	if (starts.obstacle)
-		return (struct failover_forecast){ FORECAST_CANNOT_RUN, to, starts.obstacle };
-	const char *quorum = failover_forecast_check_quorum(site, from);
-
-	if (quorum)
-		return (struct failover_forecast){ FORECAST_NO_QUORUM, to, quorum };
-	if (!r.outlook.copy)
-		return (struct failover_forecast){ FORECAST_NOT_YET, to,
-						   "its first copy is not whole yet" };
-	const char *delay = r.outlook.obstacle ? r.outlook.obstacle : starts.delay;
-
-	return (struct failover_forecast){ delay ? FORECAST_NOT_YET : FORECAST_FAILS_OVER, to,
-					   delay };
+	if (!failover_forecast_is_blocked(&f))
+		f.staying = list_staying(site, v, r.next);
+	return f;
 }
 
 bool failover_forecast_is_blocked(const struct failover_forecast *f)

@@ -35,6 +35,9 @@ struct failover_forecast {
 	enum failover_verdict verdict;
 	const char *to; /* id of the peer; nullptr: there is none */
 	const char *why; /* nullptr for the first two verdicts */
+	/* For each service that would not follow the data: its name, the reason and the way out.
+	 * Empty if the whole failover is blocked. */
+	struct strings staying;
 };
 
 /* v has a home. service: judges the start of only this service; nullptr: of all that would follow
@@ -47,6 +50,11 @@ struct failover_forecast {
 /* Returns "cannot fail over to HOST: WHY", for a forecast with a `why`. */
 [[nodiscard]] const char *failover_forecast_explain(const struct failover_site *site,
 						    const struct failover_forecast *f);
+/* Returns why the service would wait for a lost node, whatever happens to its local data; or
+ * nullptr. The text follows a subject: "writes to ...". t: the task to judge. */
+[[nodiscard]] const char *failover_forecast_check_writer(const struct failover_site *site,
+							 const struct service *service,
+							 const struct task *t);
 /* Returns why the managers could decide nothing without that node, or nullptr. */
 [[nodiscard]] const char *failover_forecast_check_quorum(const struct failover_site *site,
 							 const char *node_id);

@@ -3,7 +3,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include "applets/manager/pass/service_pass.h"
-#include "applets/manager/pass/sole_writer.h"
 #include "applets/manager/placement/placing.h"
 #include "applets/manager/state/group.h"
 #include "applets/manager/project_placement/affinity.h"
@@ -258,14 +257,10 @@ static struct forecast foresee_service(const struct failover_site *site, const s
 
 	if (goes_along && f.outage.kind == FATE_ELSEWHERE && !f.outage.why)
 		f.outage = foresee_lost_follower(site, t, data);
-	const char *shared = sole_writer_volume(turn, &s->spec, t);
+	const char *wait = failover_forecast_check_writer(site, s, t);
 
-	if (shared && f.outage.kind != FATE_STOPS)
-		f.outage = stop_for(arena_printf(
-			turn->arena,
-			"it writes to the network volume %s, so it waits until its node returns or "
-			"is removed",
-			shared));
+	if (wait && f.outage.kind != FATE_STOPS)
+		f.outage = stop_for(arena_printf(turn->arena, "it %s", wait));
 	if (f.outage.kind == FATE_ELSEWHERE && find_outage_obstacle(site, t))
 		f.outage = stop_for(find_outage_obstacle(site, t));
 	f.is_with_project = n->status.state == NODE_READY && goes_along;

@@ -72,7 +72,7 @@ static void find_copy(const struct project *p, const struct list *volumes, struc
 {
 	struct arena *a = p->cli->arena;
 	int64_t oldest_ns = INT64_MAX;
-	bool lacks_some = false;
+	bool lacks_some = false, is_blocked = false;
 
 	OBJECTS_EACH(volume_answer, v, volumes) {
 		if (!is_data_of(p, v))
@@ -82,8 +82,10 @@ static void find_copy(const struct project *p, const struct list *volumes, struc
 		const struct volume_copy *copy = is_former ? &stored->former->copy : stored->copy;
 
 		lacks_some |= !copy;
-		if (!*facts->failover_obstacle)
+		if (*v->failover_obstacle && !is_blocked) {
 			facts->failover_obstacle = v->failover_obstacle;
+			is_blocked = !*v->failover_host;
+		}
 		if (!copy || copy->copied_at >= oldest_ns)
 			continue;
 		oldest_ns = copy->copied_at;
@@ -94,7 +96,8 @@ static void find_copy(const struct project *p, const struct list *volumes, struc
 	if (lacks_some && *facts->copy)
 		facts->copy = arena_printf(a, "%s (in part)", facts->copy);
 	if (*facts->failover_obstacle && *facts->copied_at)
-		facts->copy = arena_printf(a, "%s (no failover)", facts->copy);
+		facts->copy = arena_printf(a, "%s (%s failover)", facts->copy,
+					   is_blocked ? "no" : "partial");
 }
 
 static void find_backup(const struct project *p, const struct offsite_status *backups,

@@ -23,7 +23,7 @@ struct ls_columns {
 	const char *home;
 	struct strings addresses;
 	const char *copy, *copy_host, *copied_at; /* of the volume with the oldest copy */
-	const char *failover_obstacle; /* why a copied volume would not fail over */
+	const char *failover_obstacle; /* why a copied volume, or a service, would not fail over */
 	const char *backup, *saved_at; /* of the part with the oldest backup */
 };
 

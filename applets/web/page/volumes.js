@@ -69,7 +69,10 @@ function copyOf(volume) {
 		copy.Err && h("span.error.tone.bad", copy.Err),
 		volume.CopyAge >= 0 &&
 			volume.FailoverObstacle &&
-			h("span.error.tone.bad", `Cannot fail over: ${volume.FailoverObstacle}`)
+			h(
+				"span.error.tone.bad",
+				`${volume.FailoverHost ? "Fails over only in part" : "Cannot fail over"}: ${volume.FailoverObstacle}`
+			)
 	];
 }
 

@@ -51,6 +51,8 @@ struct pull {
 	int is_silent;
 	enum image_origin origin; /* at the last STEP_LOOK */
 	char pulled_id[OWN_TAG_SIZE];
+	char looked_id[OWN_TAG_SIZE]; /* at the last STEP_LOOK */
+	char built_id[OWN_TAG_SIZE]; /* the last image that the registry has said it lacks */
 	char architecture[ARCHITECTURE_SIZE]; /* at the last inspection */
 	unsigned failures; /* in a row */
 	struct errmsg why; /* of the last one */
@@ -285,6 +287,7 @@ static void looked_at_image(struct pulls *pulls, struct pull *p,
 	if (found.origin == IMAGE_UNSURE && strcmp(found.id, p->pulled_id) == 0)
 		found.origin = IMAGE_PULLED;
 	p->origin = found.origin;
+	snprintf(p->looked_id, sizeof(p->looked_id), "%s", found.id ? found.id : "");
 	snprintf(p->architecture, sizeof(p->architecture), "%s", found.architecture);
 	p->is_ours = pulls->tasks->session->prunes_images && (ev->status == 404 || found.is_ours);
 	if (p->origin != IMAGE_MISSING && (p->origin == IMAGE_FIXED || !p->must_replace)) {
@@ -329,6 +332,7 @@ static void proof_has_ended(struct pulls *pulls, struct pull *p, int status)
 		p->origin = origin;
 		ask_for_pull(pulls, p, STEP_PULL, p->image);
 	} else if (origin == IMAGE_FIXED) {
+		memcpy(p->built_id, p->looked_id, sizeof(p->built_id));
 		effects_log(pulls->step->fx, LOG_INFO,
 			    "image %s stays: no registry has this version (%d)", p->image, status);
 		end_attempt(pulls, p, NULL);
@@ -426,6 +430,17 @@ void pulls_lost(struct pulls *pulls)
 		p->is_owed |= p->must_replace;
 		stop_attempt(pulls, p);
 	}
+}
+
+bool pulls_is_built(const struct pulls *pulls, const char *name, const char *id)
+{
+	for (struct map_entry *e = map_first(&pulls->images); e && *id; e = map_next(e)) {
+		const struct pull *p = e->value;
+
+		if (strcmp(p->image, name) == 0 && strcmp(p->built_id, id) == 0)
+			return true;
+	}
+	return false;
 }
 
 /* ---- tasks ---- */

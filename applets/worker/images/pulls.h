@@ -46,6 +46,9 @@ enum pull_outcome {
 	PULL_FETCH, /* no registry gives it, but another node may; t->why has the reason */
 };
 
+/* Returns true if the registry of that name has said that it lacks the image with that id. The node
+ * remembers that while it has a task with the name, and until the daemon restarts. */
+bool pulls_is_built(const struct pulls *pulls, const char *name, const char *id);
 /* Continues with a task whose image the engine has. */
 void pulls_accept(struct pulls *pulls, struct worker_task *t);
 /* The same, but rejects a new specification's task if this host cannot run programs for the image's

@@ -4,16 +4,24 @@
 #include <stdio.h>
 #include <string.h>
 #include "base/mem.h"
+#include "applets/worker/images/pulls.h"
 
 enum { EVENTS_PAUSE_MS = 100 }; /* a prune or a fetch causes several events */
+enum { SOUGHT_MAX = SESSION_IMAGES_MAX / 2 }; /* the answers share one report with the tags */
 
 struct retained_tag {
 	char config[OWN_TAG_SIZE]; /* the image's key of OWN_TAG_CONFIG, or "" */
 	uint64_t unused_ms; /* since when no service needs it; 0: one may */
 };
 
+struct sought_image {
+	uint64_t due_ms; /* of the next inspection */
+	bool is_absent, is_local; /* as in struct session_image */
+};
+
 void retained_done(struct retained *retained)
 {
+	map_done_with_values(&retained->sought);
 	map_done_with_values(&retained->tags);
 	map_done(&retained->needed);
 	map_done(&retained->to_tag);
@@ -65,15 +73,36 @@ const char *retained_local_id(const struct retained *retained, const char *id)
 	return id;
 }
 
+/* Takes over from `old` what is known of a name. */
+static void seek_images(struct retained *retained, const struct strings *names, struct map *old)
+{
+	for (uint32_t i = 0; i < names->count && retained->sought.count < SOUGHT_MAX; i++) {
+		const struct slice name = slice_of(names->items[i]);
+
+		if (name.len >= sizeof(retained->name) || map_find(&retained->sought, name))
+			continue;
+		struct sought_image *image = map_remove(old, name);
+
+		if (!image) {
+			image = mem_new(sizeof(*image));
+			image->due_ms = retained->step->now_ms;
+		}
+		map_set(&retained->sought, name, image);
+	}
+}
+
 void retained_assign(struct retained *retained, const struct list *transfers)
 {
-	struct map old = retained->needed;
+	struct map old = retained->needed, old_sought = retained->sought;
 
 	map_init(&retained->needed);
+	map_init(&retained->sought);
 	for (uint32_t i = 0; i < transfers->count; i++) {
 		const struct transfer x =
 			transfer_from_message(LIST_AT(transfers, struct transfer_message, i));
 
+		if (transfer_is_copy(&x))
+			seek_images(retained, &transfer_as_copy(&x)->images, &old_sought);
 		if (x.action != TRANSFER_KEEP)
 			continue;
 		const struct strings *keys = &transfer_as_keep(&x)->images;
@@ -93,6 +122,7 @@ void retained_assign(struct retained *retained, const struct list *transfers)
 		}
 	}
 	map_done(&old);
+	map_done_with_values(&old_sought);
 	retained->is_due = 1;
 }
 
@@ -251,6 +281,23 @@ static void unname_unless_used(struct retained *retained, const struct event_eng
 	ask_for_retained(retained, RETAINED_UNNAME, image_remove_request(a, retained->name));
 }
 
+static void saw_sought_image(struct retained *retained, const struct event_engine_reply *ev)
+{
+	struct sought_image *image = map_get(&retained->sought, slice_of(retained->name));
+	struct image found = { .origin = IMAGE_MISSING };
+
+	if (!image || (ev->status != 200 && ev->status != 404))
+		return;
+	if (ev->status == 200)
+		found = image_parse(retained->step->arena, ev->body, retained->name,
+				    image_store_of(&retained->engine->versions));
+	image->is_absent = found.origin == IMAGE_MISSING;
+	image->is_local = found.origin == IMAGE_FIXED ||
+			  (found.origin == IMAGE_UNSURE &&
+			   pulls_is_built(retained->pulls, retained->name, found.id));
+	retained->is_due = 1;
+}
+
 void retained_reply(struct retained *retained, const struct event_engine_reply *ev, int is_fetching)
 {
 	int is_done = ev->status / 100 == 2;
@@ -271,6 +318,9 @@ void retained_reply(struct retained *retained, const struct event_engine_reply *
 		if (is_done)
 			remove_own_tag(retained);
 		break;
+	case RETAINED_SEEK:
+		saw_sought_image(retained, ev);
+		break;
 	case RETAINED_TAG:
 	case RETAINED_REMOVE:
 		if (is_done)
@@ -289,6 +339,21 @@ static int take_retained_key(struct retained *retained, struct map *keys)
 	snprintf(retained->key, sizeof(retained->key), "%s", e->key.data);
 	map_remove(keys, slice_of(retained->key));
 	return 1;
+}
+
+static void inspect_due_name(struct retained *retained)
+{
+	for (struct map_entry *e = map_first(&retained->sought); e; e = map_next(e)) {
+		struct sought_image *image = e->value;
+
+		if (retained->step->now_ms < image->due_ms)
+			continue;
+		image->due_ms = retained->step->now_ms + RETAINED_LIST_MS;
+		snprintf(retained->name, sizeof(retained->name), "%s", e->key.data);
+		ask_for_retained(retained, RETAINED_SEEK,
+				 image_inspect_request(retained->step->arena, retained->name));
+		return;
+	}
 }
 
 static void make_retained_call(struct retained *retained)
@@ -314,6 +379,8 @@ static void make_retained_call(struct retained *retained)
 	} else if (retained->list_ms && retained->step->now_ms >= retained->list_ms) {
 		retained->list_ms = 0;
 		ask_for_retained(retained, RETAINED_LIST, own_tags_list_request(a));
+	} else {
+		inspect_due_name(retained);
 	}
 }
 
@@ -334,6 +401,18 @@ static struct list describe_retained(struct retained *retained, struct list all)
 		*LIST_AT(&all, struct session_image, all.count++) = (struct session_image){
 			.key = e->key.data,
 			.config = tag->config[0] ? own_tags_id(a, tag->config) : NULL,
+		};
+	}
+	for (struct map_entry *e = map_first(&retained->sought); e; e = map_next(e)) {
+		const struct sought_image *image = e->value;
+
+		if (!image->is_absent && !image->is_local)
+			continue;
+		all.items = arena_grow(a, all.items, all.count, sizeof(struct session_image));
+		*LIST_AT(&all, struct session_image, all.count++) = (struct session_image){
+			.key = own_tags_of_name(a, e->key.data),
+			.is_absent = image->is_absent,
+			.is_local = image->is_local,
 		};
 	}
 	return all;
@@ -377,7 +456,17 @@ void retained_pump(struct retained *retained)
 
 uint64_t retained_due_ms(struct retained *retained)
 {
-	return has_retained_room(retained) ? retained->list_ms : 0;
+	uint64_t due_ms = retained->list_ms;
+
+	if (!has_retained_room(retained))
+		return 0;
+	for (struct map_entry *e = map_first(&retained->sought); e; e = map_next(e)) {
+		const struct sought_image *image = e->value;
+
+		if (!due_ms || image->due_ms < due_ms)
+			due_ms = image->due_ms;
+	}
+	return due_ms;
 }
 
 int retained_is_report_due(const struct retained *retained)

@@ -3,8 +3,10 @@
  *
  * The node tells the leader which of them it has, and the leader answers with the images
  * services need (TRANSFER_KEEP). The node tags these, and removes its other tags after a while.
- * The engine deletes an image with its last tag, unless a container uses it. Calls step_context.h,
- * engine/ and session/, and reads tasks/.
+ * The engine deletes an image with its last tag, unless a container uses it.
+ *
+ * The same report answers what a volume's copy asks about the images of its tasks
+ * (transfer_copy.images). Calls step_context.h, engine/ and session/, and reads tasks/ and pulls.h.
  *
  * docs/reference/images.md has the rules that users see.
  */
@@ -31,20 +33,25 @@ enum retained_call {
 	RETAINED_USERS, /* lists the containers of that name */
 	RETAINED_UNNAME, /* removes that name */
 	RETAINED_REMOVE,
+	RETAINED_SEEK, /* inspects a name that a copy asks about */
 };
+
+struct pulls;
 
 struct retained {
 	struct step_context *step;
 	struct worker_engine *engine;
 	const struct worker_session *session;
 	const struct worker_tasks *tasks;
+	const struct pulls *pulls;
+	struct map sought; /* a name that a copy asks about -> what the engine has shown */
 	struct map tags; /* key -> what the last list has shown */
 	struct map needed; /* keys from the leader */
 	struct map to_tag, to_remove; /* keys */
 	struct map to_check; /* named keys: a build or a pull may have taken the name */
 	enum retained_call asked;
 	char key[OWN_TAG_SIZE]; /* of that call */
-	char name[RETAINED_NAME_SIZE]; /* for RETAINED_USERS */
+	char name[RETAINED_NAME_SIZE]; /* for RETAINED_USERS and RETAINED_SEEK */
 	uint64_t call;
 	uint64_t list_ms; /* when to list the tags; 0: not needed */
 	int is_known; /* a list has arrived */
@@ -54,7 +61,8 @@ struct retained {
 };
 
 void retained_done(struct retained *retained);
-/* Takes the keys of TRANSFER_KEEP from the leader's list of struct transfer_message. */
+/* Takes the keys of TRANSFER_KEEP, and the names that copies ask about, from the leader's list of
+ * struct transfer_message. */
 void retained_assign(struct retained *retained, const struct list *transfers);
 /* Gives our tag to a pushed image that the engine knows only by its id. */
 void retained_hold(struct retained *retained, const char *id);

@@ -314,8 +314,9 @@ TEST(each_report_has_its_golden_bytes)
 		&(struct driver_config){ .options = { &(struct label){ "o", "bind,ro" }, 1 } }) },
 		1 } });
 	REPORT("images", .images = &(struct session_images){ { (struct session_image[]){
-		{ "pushed-00", "sha256:01", IMAGE_HELD }, { "pushed-02", NULL, IMAGE_COMING },
-		{ "pushed-03", NULL, IMAGE_FAILED } }, 3 } });
+		{ .key = "pushed-00", .config = "sha256:01", .state = IMAGE_HELD },
+		{ .key = "pushed-02", .state = IMAGE_COMING },
+		{ .key = "pushed-03", .state = IMAGE_FAILED } }, 3 } });
 	REPORT("problems", .problems = &(struct session_problems){
 		.items = { &(struct problem){ "folder", "/data", "Read-only file system" }, 1 } });
 	REPORT("backup-result", .backup = &(struct restic_report){ .id = "job", .is_over = 1,

@@ -256,7 +256,7 @@ static void add_copy_facts(struct call *c, const struct volume *v, struct volume
 
 	if (f.verdict == FORECAST_FAILS_OVER)
 		out->failover_host = volume_use_host(c->turn->state, v, f.to);
-	out->failover_obstacle = f.why;
+	out->failover_obstacle = !f.why && f.staying.count ? f.staying.items[0] : f.why;
 }
 
 static void write_volume(struct call *c, struct body *b, const struct volume *v,

@@ -1,11 +1,13 @@
 /* Derives from a set what each node must do with it. Implements the set_orders part of private.h.
  *
  * A node deletes a copy that no order names, so each copy that may be needed has one. */
+#include <string.h>
 #include "applets/manager/mounts/nested.h"
 #include "applets/manager/volumes/set/private.h"
 
 enum { MOVE_EVERY_MS = 2500 }; /* between two attempts of a move's copy, or of a final copy */
 enum { COPY_BESIDE_DRAFT_LEVEL = 8 }; /* from which a node takes copies while it unpacks a draft */
+enum { IMAGE_LOOKUP_LEVEL = 8 }; /* from which a node answers transfer_copy.images */
 
 static struct transfer *add_order(struct set_step *x, const char *node_id, struct transfer job)
 {
@@ -117,6 +119,23 @@ static uint64_t find_interval_ms(const struct set_step *x, const struct task *ru
 }
 
 /* copy: at the peer, or at a move's target. */
+/* Returns the images of the set's tasks that have neither a registry's digest nor a pushed id. */
+static struct strings list_plain_tags(struct set_step *x)
+{
+	struct strings names = {};
+
+	for (uint32_t i = 0; i < x->set->task_count; i++) {
+		const struct container_spec *c = x->set->tasks[i]->spec.container_spec;
+
+		if (!c->image || strchr(c->image, '@') || task_image_id_of(c))
+			continue;
+		if (!strings_have(&names, c->image))
+			names = strings_with(x->arena, &names, c->image);
+	}
+	strings_sort(&names);
+	return names;
+}
+
 static void order_copy(struct set_step *x, const struct volume_copy *copy)
 {
 	const struct volume_set *set = x->set;
@@ -142,6 +161,8 @@ static void order_copy(struct set_step *x, const struct volume_copy *copy)
 	how->may_reverse = set->operation.kind == OPERATION_MOVE || set->policy.may_reverse;
 	if (is_move)
 		how->members = list_members(x);
+	if (!is_move && job.level >= IMAGE_LOOKUP_LEVEL)
+		how->images = list_plain_tags(x);
 	how->filled = ties_list_filled(x);
 	if (must_send(x, copy, runner != nullptr, how))
 		job.action = TRANSFER_SEND;

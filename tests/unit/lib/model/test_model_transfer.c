@@ -50,6 +50,7 @@ TEST(a_transfer_keeps_the_members_of_its_action_and_drops_the_others)
 					       .is_final = 1,
 					       .is_move = 1,
 					       .may_reverse = 1,
+					       .images = all.images,
 					       .filled = all.filled,
 					       .members = all.members };
 	const struct transfer_message restore = { .restores = 2,
