@@ -92,7 +92,8 @@ class Queue:
         chains = stage_table.chains(stages)
         self.waiting = sorted(stages, key=lambda stage: -chains[stage.name])
         self.stages = {stage.name: stage for stage in stages}
-        self.places = {"lab": lab_jobs or cores(), "test": cores(), "build": 1, "download": 1}
+        # Some tests mostly wait, so one more of them keeps the cores busy.
+        self.places = {"lab": lab_jobs or cores(), "test": cores() + 1, "build": 1, "download": 1}
         self.labs_max = lab_jobs or stage_table.LABS_PER_CORE * cores()
         self.load = Load()
         self.logs = logs
