@@ -106,6 +106,13 @@ static struct fate foresee_drained_volume(struct pass *turn, const struct task *
 	if (fate.kind == FATE_MOVES && move_check_explain_other_data(turn, v, fate.to))
 		return (struct fate){ FATE_RUNS_ON,
 				      .why = move_check_explain_other_data(turn, v, fate.to) };
+	/* A move must unpack the copy, as a failover would. */
+	if (fate.kind == FATE_MOVES && v->copy->obstacle)
+		return (struct fate){ FATE_RUNS_ON,
+				      .why = arena_printf(turn->arena,
+							  "volume %s cannot go to %s: %s", v->name,
+							  node_query_name(turn->state, fate.to),
+							  v->copy->obstacle) };
 	if (fate.kind != FATE_MOVES || !volume_fixed_kind(v))
 		return fate;
 	return (struct fate){ FATE_RUNS_ON, .why = arena_printf(turn->arena, "%s %s", v->name,
