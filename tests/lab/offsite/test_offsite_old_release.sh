@@ -89,8 +89,8 @@ saves
 
 OLD=$(realpath -m "${BUILD:-$LAB_TREE/build}/$RELEASE/build/swarmbox")
 [ -x "$OLD" ] || must "the release builds" "$LAB_TREE/tests/lab/previous" "$RELEASE"
-must "a blank host, and the first bucket" eval 'host_clean 1 && restic_image 1 && fill_bucket'
-SWARMBOX=$OLD must "the release runs that swarm" recover
+must "a blank host, and the first bucket" eval 'host_clean 1 && restic_image_for_upgrade 1 && fill_bucket'
+SWARMBOX=$OLD must "the release runs that swarm" recover --yes
 SWARMBOX=$OLD saves
 must "an upgrade that holds the level" sb 1 upgrade --hold-level "$SWARMBOX"
 saves
