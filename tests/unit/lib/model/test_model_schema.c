@@ -291,5 +291,5 @@ TEST(nothing_has_a_level_above_the_binarys)
 		highest = level > highest ? level : highest;
 	}
 	arena_done(&s.arena);
-	CHECK(highest <= LEVEL_OWN);
+	CHECK_INT(highest, LEVEL_OWN);
 }
