@@ -11,7 +11,7 @@ from pathlib import Path
 TREE = Path(__file__).resolve().parents[2]
 COPIED = [".clang-format", ".clang-tidy", ".ruff.toml", ".shellcheckrc", "tools/lint",
           "tools/pinned", "tools/mypy.ini", "tools/eslint.config.cjs"]
-MAKEFILE = """deps:
+MAKEFILE = """libraries-bin:
 compile_commands.json:
 \techo '[{"directory": "$(CURDIR)", "file": "old.c", "command": "cc -Wall -Iinc -c old.c"}]' >$@
 .PHONY: compile_commands.json
