@@ -63,7 +63,11 @@ check "  its volume is copied" eventually 30 has '^on h' sb 1 service ps --forma
 check "half-closed connections stay" eventually 10 is 3600 x 2 sysctl -n net.netfilter.nf_conntrack_tcp_timeout_close_wait
 check "doctor finds nothing missing" not has "lacks|iptables|modprobe" eval 'sb 1 doctor; [ $? != 1 ]'
 # The volume may be on the only manager, from which it could not fail over.
-check "all is well" eventually 20 is "" eval 'sb 1 health | grep -Ev "^All is well|^notice .*is the only manager"; true'
+other_problems() {
+	local report
+	report=$(sb 1 health) && sed -E '/^All is well|^notice .*is the only manager/d' <<<"$report"
+}
+check "all is well" eventually 20 is "" other_problems
 
 for option in '--cap-add NET_ADMIN' '--cap-add KILL' '-v /:/host:ro' '-v /proc/sys/net:/host-net' \
 	'--device /dev/net/tun'; do
