@@ -16,6 +16,16 @@ static const struct field move_fields[] = {
 const struct table project_move_table = { "ProjectMove", sizeof(struct project_move),
 					  TABLE_NO_EXTRA, move_fields };
 
+static const struct field checkout_fields[] = {
+	ROW(project_checkout, computer, "Computer", FIELD_STRING, OMIT),
+	ROW(project_checkout, folder, "Folder", FIELD_STRING, OMIT),
+	ROW(project_checkout, remote, "Remote", FIELD_STRING, OMIT),
+	ROW(project_checkout, subfolder, "Subfolder", FIELD_STRING, OMIT),
+	{ 0 },
+};
+static const struct table checkout_table = { "ProjectCheckout", sizeof(struct project_checkout),
+					     TABLE_NO_EXTRA, checkout_fields };
+
 static const struct field record_fields[] = {
 	ROW_TABLE(project_record, meta, NULL, FIELD_FLAT, 0, &meta_table),
 	ROW(project_record, name, "Name", FIELD_STRING, OMIT),
@@ -23,6 +33,7 @@ static const struct field record_fields[] = {
 	ROW(project_record, checkout, "Checkout", FIELD_STRING, OMIT),
 	ROW(project_record, remote, "Remote", FIELD_STRING, OMIT),
 	ROW(project_record, images, "Images", FIELD_STRINGS, OMIT),
+	ROW_TABLE(project_record, checkouts, "Checkouts", FIELD_LIST, SINCE(8), &checkout_table),
 	ROW(project_record, has_own_folder, "OwnFolder", FIELD_BOOL, OMIT),
 	ROW(project_record, folders, "Folders", FIELD_LABELS, OMIT),
 	ROW(project_record, listed, "Listed", FIELD_STRINGS, OMIT),

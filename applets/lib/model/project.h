@@ -38,13 +38,28 @@ struct project_move {
 	const char *err; /* why it has not moved; else NULL */
 };
 
+enum {
+	PROJECTS_CHECKOUTS_LEVEL = 8, /* from which a record lists its checkouts */
+	PROJECTS_CHECKOUTS_MAX = 64, /* a team's computers, with room for the folders of CI jobs */
+};
+
+/* A checkout that belongs to the project (stack/compose/data/own_checkout.h). Each field may be
+ * absent. */
+struct project_checkout {
+	const char *computer, *folder; /* a host name, and the project's folder there */
+	const char *remote; /* git's origin, without credentials */
+	const char *subfolder; /* the folder's path in that repository: "/" or "/deploy" */
+};
+
 struct project_record {
 	struct meta meta; /* the id is volume_id(name) */
 	const char *name;
 	/* Where the last `up` came from. Each may be absent. */
 	const char *computer, *checkout; /* a host name, and the project's folder there */
 	const char *remote; /* git's origin, without credentials */
-	struct strings images; /* that its files name */
+	struct strings images; /* only clients of 0.8 write and read it */
+	/* struct project_checkout, oldest first. A request without any leaves them as they are. */
+	struct list checkouts;
 	int has_own_folder; /* new paths go to the swarm's folder */
 	/* Key (persistent.h) -> the name of the folder or tie, or the path of its present
 	 * version. */

@@ -22,6 +22,9 @@
 #define TIMEOUT(type) \
 	ROW_OF(type, 't', "timeout", COUNT, "seconds", timeout, \
 	       "Kill a container so long after its stop signal (default: stop_grace_period)")
+#define CONFIRMS_CHECKOUT(type) \
+	FLAG_OF(type, 'y', "yes", agrees, \
+		"Delete volumes even if this checkout does not belong to the project")
 #define BUILDER(type, builder, allowed) \
 	ROW_OF(type, 0, "allow", LIST, "entitlement", allowed, \
 	       "Grant this to the builds that ask for it, such as security.insecure"), \
@@ -163,6 +166,7 @@ static const struct option down_rows[] = {
 	TIMEOUT(down_options),
 	FLAG_OF(down_options, 'v', "volumes", volumes,
 		"Also delete the project's volumes on all hosts, except external ones"),
+	CONFIRMS_CHECKOUT(down_options),
 	{ .name = NULL },
 };
 
@@ -363,6 +367,7 @@ static const struct option rm_rows[] = {
 	STATE('f', "force", force, "Do not ask"),
 	STATE('s', "stop", stops, "Stop the containers first"),
 	STATE('v', "volumes", volumes, "Also delete their anonymous volumes"),
+	CONFIRMS_CHECKOUT(start_stop_options),
 	{ .name = NULL },
 };
 

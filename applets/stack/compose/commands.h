@@ -11,7 +11,7 @@
 /* ---- compose_start_stop.c; `create` and `scale` are kinds of `up` ---- */
 
 struct start_stop_options {
-	int no_deps, wait, downs, force, stops, volumes;
+	int no_deps, wait, downs, force, stops, volumes, agrees;
 	struct option_number timeout, wait_timeout;
 };
 
@@ -75,7 +75,7 @@ enum removed_images { IMAGES_LOCAL, IMAGES_ALL };
 
 struct down_options {
 	int is_interim; /* a deploy creates the services again */
-	int volumes, remove_orphans;
+	int volumes, remove_orphans, agrees;
 	struct option_number timeout, images;
 };
 

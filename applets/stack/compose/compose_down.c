@@ -5,6 +5,7 @@
 #include "applets/lib/cli/applet.h"
 #include "applets/lib/cli/volume_query.h"
 #include "applets/stack/compose/commands.h"
+#include "applets/stack/compose/data/own_checkout.h"
 #include "applets/stack/compose/data/project_record.h"
 #include "applets/stack/compose/data/release_plan.h"
 #include "applets/stack/compose/data/volume_owner.h"
@@ -150,10 +151,14 @@ static int delete_own_volumes(const struct volume_owner *owner, const struct str
 	return cli_fail(cli, "the services are gone: use 'swarmbox volume rm' for what remains");
 }
 
-/* Comes before the first change of a command that deletes these volumes. */
-static int prepare_deletion(struct project *p, const struct strings *names,
+/* Comes before the first change of a command that deletes volumes. */
+static int prepare_deletion(struct project *p, const struct down_options *o,
 			    struct volume_owner *owner, struct errmsg *msg)
 {
+	const struct checkout_question q = {
+		arena_printf(p->cli->arena, "deleting the volumes of project %s", p->name),
+		o->agrees > 0,
+	};
 	const char *variable = p->cli->env(p->cli, PROJECT_NAME_VARIABLE);
 
 	/* As under Compose, other commands take an empty variable for a missing one. */
@@ -162,8 +167,8 @@ static int prepare_deletion(struct project *p, const struct strings *names,
 				  PROJECT_NAME_VARIABLE " is empty, so nothing was removed: set or "
 							"unset it, or add -p %s",
 				  p->name);
-	if (project_record_check_deletion(p, names, msg) < 0)
-		return ERR_EXISTS;
+	if (own_checkout_confirm(p, q, msg) < 0)
+		return ERR_DENIED;
 	return volume_owner_read(p, owner, msg);
 }
 
@@ -313,7 +318,7 @@ int compose_down_services(struct project *p, const struct list *services,
 
 	if (o->volumes > 0)
 		compose_down_add_volumes(p, services, VOLUMES_ANONYMOUS, &volumes);
-	if (volumes.count && prepare_deletion(p, &volumes, &owner, &msg) < 0)
+	if (volumes.count && prepare_deletion(p, o, &owner, &msg) < 0)
 		return cli_failed(p->cli, &msg);
 	for (struct list left = *services; left.count && status == 0;) {
 		struct list wave = { NULL, 0 }, later = { NULL, 0 };
@@ -408,7 +413,7 @@ int compose_down_project(struct project *p, const struct strings *keys,
 	compose_down_add_volumes(p, &doomed, VOLUMES_NAMED | VOLUMES_ANONYMOUS, &volumes);
 	if (o->volumes > 0)
 		add_resting_volumes(p, keys, &volumes);
-	if (o->volumes > 0 && prepare_deletion(p, &volumes, &owner, &msg) < 0)
+	if (o->volumes > 0 && prepare_deletion(p, o, &owner, &msg) < 0)
 		return cli_failed(cli, &msg);
 	struct stack rest = stack_without(p, &doomed);
 

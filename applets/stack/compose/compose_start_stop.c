@@ -305,8 +305,8 @@ int compose_rm_run(struct cli *cli)
 	if (o->force <= 0 && !cli->ask(cli, "Are you sure?", CLI_ANY_INPUT))
 		return 0;
 	project_mute(&p, 1);
-	const int status =
-		compose_down_services(&p, &doomed, &(struct down_options){ .volumes = o->volumes });
+	const int status = compose_down_services(
+		&p, &doomed, &(struct down_options){ .volumes = o->volumes, .agrees = o->agrees });
 
 	project_mute(&p, 0);
 	return status;
@@ -337,8 +337,7 @@ int compose_scale_run(struct cli *cli)
 	struct up_options o = *(const struct up_options *)cli->options;
 	struct strings keys = project_arguments(cli);
 	struct errmsg msg = { "" };
-	const int is_deployed =
-		deployed_is_meant(cli, o.is_deployed > 0, DEPLOYED_FOR_CHANGES, &msg);
+	const int is_deployed = deployed_is_meant(cli, o.is_deployed > 0, &msg);
 
 	if (is_deployed < 0)
 		return cli_failed(cli, &msg);

@@ -31,7 +31,7 @@ static int ask_git(struct cli *cli, const char *folder, const char *script, stru
 }
 
 /* Reading a folder fails with another error than ERR_NOT_FOUND. */
-int checkout_has_repository(struct cli *cli, const char *folder)
+const char *checkout_find_subfolder(struct cli *cli, const char *folder)
 {
 	char *path = arena_printf(cli->arena, "%s/", folder);
 	struct errmsg ignored = { "" };
@@ -46,7 +46,14 @@ int checkout_has_repository(struct cli *cli, const char *folder)
 				     &ignored);
 	}
 	buf_done(&none);
-	return err != ERR_NOT_FOUND;
+	if (err == ERR_NOT_FOUND)
+		return nullptr;
+	return folder[strlen(path)] ? folder + strlen(path) : "/";
+}
+
+int checkout_has_repository(struct cli *cli, const char *folder)
+{
+	return checkout_find_subfolder(cli, folder) != nullptr;
 }
 
 /* Returns 0 if git has failed only because there is no repository. */

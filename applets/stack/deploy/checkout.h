@@ -17,6 +17,9 @@ struct checkout {
 /* Returns 1 if the folder, or one above it in this path, has a .git. It starts no program. Git
  * follows links first, so 0 rules a repository out only for a path without links. */
 int checkout_has_repository(struct cli *cli, const char *folder);
+/* Returns the folder's path in that repository, such as "/" or "/deploy", which may borrow from the
+ * argument; or NULL if there is no repository. */
+const char *checkout_find_subfolder(struct cli *cli, const char *folder);
 /* Describes the folder's repository. All is empty unless checkout_list_tracked returns 1. */
 void checkout_read(struct cli *cli, const char *folder, struct checkout *out);
 /*

@@ -35,6 +35,7 @@ static void write_listed_record(struct call *c, struct body *b, const void *obje
 
 	(void)c, (void)f;
 	brief.files.count = 0;
+	brief.checkouts.count = 0;
 	body_object(b, &project_record_table, &brief, SLICE(""));
 }
 
@@ -107,6 +108,8 @@ enum api_outcome projects_store(struct call *c)
 	r.meta = old ? old->meta : (struct meta){ .id = id_of_project(c) };
 	r.name = c->ref;
 	r.move = old ? old->move : NULL;
+	if (!r.checkouts.count || state_level(c->turn->state) < PROJECTS_CHECKOUTS_LEVEL)
+		r.checkouts = old ? old->checkouts : (struct list){ 0 };
 	if (old && !r.sources && r.sources_digest &&
 	    slice_is(slice_of(old->sources_digest), r.sources_digest))
 		r.sources = old->sources;

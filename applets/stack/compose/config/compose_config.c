@@ -297,11 +297,10 @@ static int load_shown_project(struct cli *cli, const struct strings *keys, struc
 	enum project_depth depth = o->is_unchecked > 0 ? PROJECT_UNCHECKED : PROJECT_WHOLE;
 	struct project *p = &u->project;
 	struct list stored;
-	const int is_deployed =
-		deployed_is_meant(cli, o->is_deployed > 0, DEPLOYED_FOR_READING, &u->msg);
+	struct errmsg unreachable = { "" }; /* `config` of files needs no swarm */
 
-	if (is_deployed)
-		return is_deployed < 0 ? is_deployed : load_deployed_project(cli, keys, u);
+	if (deployed_is_meant(cli, o->is_deployed > 0, &unreachable) > 0)
+		return load_deployed_project(cli, keys, u);
 	if (o->no_interpolate > 0 || o->profiles > 0 || o->variables > 0)
 		depth = PROJECT_TEXT;
 	if (o->variables > 0)

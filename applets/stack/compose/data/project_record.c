@@ -3,15 +3,13 @@
  * Easy to get wrong: a rollback or `stack deploy` may give a service another folder without a word
  * to the record. What the services use counts. */
 #include "applets/stack/compose/data/project_record.h"
+#include "applets/stack/compose/data/own_checkout.h"
 #include "applets/stack/compose/data/past_releases.h"
 #include "applets/stack/compose/data/release_plan.h"
-#include "applets/stack/compose/data/same_application.h"
 #include <assert.h>
 #include <string.h>
 #include "codec/base64.h"
-#include "codec/yaml.h"
 #include "crypt/sha256.h"
-#include "docker/reference.h"
 #include "applets/lib/model/settings.h"
 
 /* ---- reading ---- */
@@ -63,46 +61,18 @@ static void derive_folders(struct release_plan *r)
 	}
 }
 
-/* Returns this computer's name, or NULL. */
-static const char *read_computer_name(struct cli *cli)
-{
-	struct errmsg ignored = { "" };
-	const char *text = NULL;
-	struct buf name;
-
-	buf_init(&name, ERRMSG_MAX);
-	if (cli->read_file(cli, "/proc/sys/kernel/hostname", ERRMSG_MAX, &name, &ignored) == 0)
-		text = arena_str(cli->arena, slice_trim(buf_slice(&name)));
-	buf_done(&name);
-	return text;
-}
-
 static void describe_checkout(struct release_plan *r)
 {
 	const struct project *p = r->project;
-	const struct yaml *services = yaml_get(p->stack.tree, "services");
 	struct cli *cli = p->cli;
-	const char *computer = read_computer_name(cli);
 
-	/* To start git takes a fifth of an unchanged `up`. */
-	if (checkout_has_repository(cli, p->edge->resolve(cli->arena, p->folder)))
-		checkout_read(cli, p->folder, &r->checkout);
-	if (computer)
-		r->next.computer = computer;
+	r->here = own_checkout_describe(p, &r->checkout);
+	if (r->here.computer)
+		r->next.computer = r->here.computer;
 	r->next.checkout = p->folder;
 	r->next.remote = r->checkout.remote ? r->checkout.remote : r->stored.remote;
 	r->next.images = (struct strings){ 0 };
-	for (const struct yaml *s = services ? services->first : NULL; s; s = s->next) {
-		const struct yaml *image = yaml_get(s, "image");
-
-		if (yaml_is_null(image) || !image->text.len)
-			continue;
-		const char *repository = arena_str(
-			cli->arena, reference_repository(arena_str(cli->arena, image->text)));
-
-		if (!strings_have(&r->next.images, repository))
-			r->next.images = strings_with(cli->arena, &r->next.images, repository);
-	}
+	r->next.checkouts = own_checkout_add(cli->arena, &r->stored, &r->here);
 	struct slice files = slice_of(p->files);
 	struct tar_entry e;
 
@@ -159,17 +129,7 @@ int project_record_has_other_origin(const struct release_plan *r, const char *na
 	struct project_record found;
 
 	return get_record(&other, &found, &ignored) == 0 &&
-	       !same_application_may_share_remote(found.remote, r->checkout.remote);
-}
-
-int project_record_has_other_computer(const struct project *p)
-{
-	struct errmsg ignored = { "" };
-	struct project_record found;
-
-	if (get_record(p, &found, &ignored) < 0)
-		return 1;
-	return found.computer && !slice_is(slice_of(read_computer_name(p->cli)), found.computer);
+	       own_checkout_judge(other.cli->arena, &found, &r->here) == CHECKOUT_OF_OTHER_ORIGIN;
 }
 
 int project_record_read(struct release_plan *r, struct errmsg *msg)
@@ -187,24 +147,30 @@ int project_record_read(struct release_plan *r, struct errmsg *msg)
 	r->next = r->stored;
 	r->next.folders = r->folders;
 	describe_checkout(r);
-	return same_application_check_up(r, msg);
+	return 0;
 }
 
-int project_record_check_deletion(struct project *p, const struct strings *volumes,
-				  struct errmsg *msg)
+int project_record_confirm_checkout(struct release_plan *r, struct errmsg *msg)
 {
-	struct release_plan r = { .project = p };
+	const struct project *p = r->project;
+	const struct up_options *o = r->options;
+	const struct checkout_question q = {
+		.step = arena_printf(p->cli->arena, "%s project %s",
+				     r->is_one_off ? "running a command in" : "deploying", p->name),
+		/* With --folders=keep or checkout, the user has said whose data is meant. */
+		.has_yes = o->agrees > 0 || (o->folders.given && o->folders.value != FOLDERS_SWARM),
+	};
 
-	if (!p->has_files) /* the user has given only the name */
+	/* The project's own data folders have moved here with their checkout. */
+	if (r->moved.count)
 		return 0;
-	if (project_read_volumes(p, volumes, msg) < 0 || get_record(p, &r.stored, msg) < 0)
-		return ERR_IO;
-	const char *data = same_application_find_volume(&r, volumes);
+	/* A preview prints nothing. */
+	if (p->is_dry && p->is_quiet)
+		return 0;
+	const int answer = own_checkout_ask(p, &r->stored, &r->here, q, msg);
 
-	if (!data)
-		return 0;
-	describe_checkout(&r);
-	return same_application_check_deletion(&r, data, msg);
+	r->is_checkout_confirmed = answer > 0;
+	return answer < 0 ? answer : 0;
 }
 
 /* ---- writing ---- */
@@ -390,6 +356,8 @@ static struct project_record begin_next_record(const struct release_plan *r,
 		next = r->next;
 		break;
 	}
+	if (r->is_checkout_confirmed)
+		next.checkouts = r->next.checkouts;
 	next.meta = r->stored.meta;
 	return next;
 }

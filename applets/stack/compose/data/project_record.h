@@ -14,14 +14,11 @@
 #define SB_APPLETS_STACK_COMPOSE_DATA_PROJECT_RECORD_H
 #include "applets/stack/compose/data/release_plan.h"
 
-/* Reads the record, and project->volumes. Refuses another application of that name. The caller
- * sets the first four fields. */
+/* Reads the record, and project->volumes. The caller sets the first four fields. */
 [[nodiscard]] int project_record_read(struct release_plan *r, struct errmsg *msg);
-/* Refuses to delete these volumes from the checkout of another application of that name. */
-[[nodiscard]] int project_record_check_deletion(struct project *p, const struct strings *volumes,
-						struct errmsg *msg);
-/* Returns 1 if the project's last `up` has run on another computer, or the managers do not tell. */
-int project_record_has_other_computer(const struct project *p);
+/* After binds_prepare: asks for confirmation if the checkout does not belong to the project
+ * (own_checkout.h). project_record_save stores the confirmation. */
+[[nodiscard]] int project_record_confirm_checkout(struct release_plan *r, struct errmsg *msg);
 /* Returns 1 if the project of that name has come from another git repository than this checkout. */
 int project_record_has_other_origin(const struct release_plan *r, const char *name);
 

@@ -6,7 +6,7 @@
  * The design. The swarm keeps a record of each project (model/project.h). The record decides, and a
  * checkout only brings files. `up` fills in one struct release_plan, in this order:
  *
- *	project_record.h	reads the record; same_application.h refuses a stranger's checkout
+ *	project_record.h	reads the record; own_checkout.h tells whose checkout this is
  *	projection.h		turns small read-only binds into secrets
  *	release_files.h		tells the release's files from data
  *	own_folder.h		chooses a checkout or the swarm's own folder for each other path
@@ -91,6 +91,8 @@ struct release_plan {
 	struct project_record next;
 	const char *first_home; /* id of the node that --home chooses (home_choice.h), or NULL */
 	struct checkout checkout; /* what git says of this folder */
+	struct project_checkout here; /* this folder, as the record lists it */
+	bool is_checkout_confirmed; /* the user has just confirmed that it belongs to the project */
 	uint32_t file_mode; /* of its first compose file, which shows its umask; or 0 */
 	struct list roots; /* struct bind_root */
 	struct list syncs; /* private to release_sync.c */

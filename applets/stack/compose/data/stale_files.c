@@ -7,6 +7,7 @@
 
 #include "applets/stack/compose/data/stale_files.h"
 #include "applets/stack/compose/data/file_versions.h"
+#include "applets/stack/compose/data/own_checkout.h"
 #include "applets/stack/compose/data/own_folder.h"
 #include "applets/stack/compose/data/project_record.h"
 #include "applets/stack/compose/data/projection.h"
@@ -29,7 +30,7 @@ struct stale_files {
 	struct labels digests[PAYLOAD_KINDS]; /* id of a deployed version -> that of its file */
 	struct strings changed; /* ids among these */
 	struct strings rolled_back; /* those for which a rollback has taken the same file back */
-	int has_other_computer; /* than the last `up`: there, the same path is another checkout */
+	struct checkout_verdict verdict;
 	int has_sent; /* the services may have changed since they were read */
 };
 
@@ -250,12 +251,17 @@ static int uses_own_folder(const struct container_spec *c)
 	return 0;
 }
 
-static int is_from_checkout(const struct stale_files *x, const struct service *s)
+/* Returns true if the checkout belongs to the project, and has deployed the service's version. */
+static bool is_from_checkout(const struct stale_files *x, const struct service *s)
 {
-	if (x->has_other_computer)
-		return 0;
+	const struct checkout_verdict *v = &x->verdict;
+
+	if (v->standing != CHECKOUT_BELONGS)
+		return false;
+	if (v->record.computer && !slice_is(slice_of(v->here.computer), v->record.computer))
+		return false;
 	return slice_is(slice_of(labels_get(&s->spec.labels, PROJECT_FOLDER_LABEL)),
-			x->checkout.folder);
+			v->here.folder);
 }
 
 /* Then the checkout still has the release that has failed. */
@@ -370,10 +376,10 @@ static void compare_with_checkout(struct stale_files *x)
 	x->state = CHECKOUT_UNKNOWN;
 	if (strings_have(&p->edge->globals.files, "-") ||
 	    load_checkout(p->cli, x, has_own_folder) < 0 ||
+	    own_checkout_read(&x->checkout, &x->verdict, &ignored) < 0 ||
 	    project_tasks(p, p->cli->arena, TASKS_ALL, &x->tasks, &ignored) < 0)
 		return;
 	x->state = CHECKOUT_COMPARED;
-	x->has_other_computer = project_record_has_other_computer(p);
 	for (int kind = 0; kind < PAYLOAD_KINDS; kind++) {
 		for (uint32_t i = 0; i < x->services->count; i++)
 			add_file_digests(x, all[i], kind);

@@ -15,14 +15,11 @@
 #define SB_COMPOSE_DEPLOYED_DEPLOYED_H
 #include "applets/stack/compose/up/up.h"
 
-enum deployed_use {
-	DEPLOYED_FOR_READING, /* in doubt, the files count, with a warning */
-	DEPLOYED_FOR_CHANGES, /* in doubt, ERR_AMBIGUOUS */
-};
-
-/* Returns 1 if the command is about the deployed project: is_asked for by --deployed, or it has a
- * name and the folder has no files, or those of another project. 0: it is about the files. */
-int deployed_is_meant(struct cli *cli, bool is_asked, enum deployed_use use, struct errmsg *msg);
+/* Returns 1 if the command is about the deployed project: --deployed asks for it, or the command
+ * has a project's name and does not run in a checkout of that project (data/own_checkout.h). Beside
+ * other files, it prints that choice. Returns 0 if the command is about the files, or
+ * ERR_UNAVAILABLE. */
+[[nodiscard]] int deployed_is_meant(struct cli *cli, bool is_asked, struct errmsg *msg);
 /* Reads the swarm, and gives each of the project's services a service with a copy of its spec. Its
  * networks, secrets and configs have their ids. ERR_NOT_FOUND: there is no such project, or it
  * lacks a service with one of these keys. */

@@ -297,10 +297,9 @@ static const char *normal_project_name(struct arena *a, struct slice text)
 
 /* Returns the last `name` of the files, which may come out empty; or NULL if they have no name. The
  * loader reports their errors. */
-static const char *name_in_files(struct search *s, const struct stack_source *source,
-				 const char *(*find_variable)(void *context, const char *name))
+static const char *name_in_files(struct search *s, const struct stack_source *source)
 {
-	const struct variables all = { s, find_variable, DIALECT_COMPOSE };
+	const struct variables all = { s, find_project_variable, DIALECT_COMPOSE };
 	struct arena *a = s->project->cli->arena, scratch;
 	struct errmsg ignored = { "" };
 	const char *name;
@@ -338,7 +337,8 @@ static int choose_project_name(struct search *s, const struct stack_source *sour
 	struct arena *a = p->cli->arena;
 
 	if (!*p->name)
-		p->name = name_in_files(s, source, find_project_variable);
+		p->name = name_in_files(s, source);
+	p->is_named_by_folder = !p->name;
 	if (!p->name)
 		p->name = normal_project_name(a, slice_of(strrchr(p->folder, '/')));
 	if (!*p->name || strlen(p->name) > NAME_MAX_LEN ||
@@ -369,28 +369,6 @@ static void list_services(struct project *p)
 	}
 }
 
-/* Takes the project's name only from the folder's .env. The environment and named env files follow
- * the user into any folder, so they tell nothing about the files there. */
-static const char *find_own_variable(void *context, const char *name)
-{
-	const struct search *s = context;
-
-	if (strcmp(name, PROJECT_NAME_VARIABLE) == 0)
-		return s->has_named_env_files ? nullptr : map_get(&s->values, slice_of(name));
-	return find_project_variable(context, name);
-}
-
-/* Returns the name that the project would have by its folder alone. */
-static const char *find_own_name(struct search *s, const struct stack_source *source)
-{
-	const struct project *p = s->project;
-	const char *name = find_own_variable(s, PROJECT_NAME_VARIABLE);
-
-	if (!slice_of(name).len)
-		name = name_in_files(s, source, find_own_variable);
-	return name ? name : normal_project_name(p->cli->arena, slice_of(strrchr(p->folder, '/')));
-}
-
 static int load_found_files(struct search *s, enum project_depth depth, const struct strings *named)
 {
 	struct project *p = s->project;
@@ -400,8 +378,6 @@ static int load_found_files(struct search *s, enum project_depth depth, const st
 	const char *active = "";
 	int err = read_sources(s, source);
 
-	if (err == 0 && depth == PROJECT_TEXT_IF_ANY)
-		p->own_name = find_own_name(s, source);
 	if (err == 0)
 		err = choose_project_name(s, source);
 	if (err < 0 || depth == PROJECT_NAME)

@@ -55,11 +55,11 @@ struct project {
 	struct cli *cli;
 	const struct compose_edge *edge;
 	const char *name, *folder;
-	const char *own_name; /* after PROJECT_TEXT_IF_ANY with files: their name without -p */
 	const char *files; /* their absolute paths, with commas */
 	int is_dry; /* requests that would change something succeed, and are not sent */
 	int is_quiet; /* no progress */
 	int is_named_by_command; /* by -p, the environment or --env-file: not by its own files */
+	bool is_named_by_folder; /* the user has given no name, not even in the files */
 	int has_files; /* 0: only -p or a variable has named the project */
 	struct labels sources; /* the compose and env files: absolute path -> base64 */
 	struct labels variables; /* from env files and options */

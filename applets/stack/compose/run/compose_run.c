@@ -351,8 +351,7 @@ int compose_run_one_off(struct cli *cli)
 	if (read_run_variables(cli, &env, &u.msg) < 0)
 		return cli_failed(cli, &u.msg);
 	const struct slice typed = write_typed_options(cli, &env);
-	const int is_deployed =
-		deployed_is_meant(cli, u.o.is_deployed > 0, DEPLOYED_FOR_CHANGES, &u.msg);
+	const int is_deployed = deployed_is_meant(cli, u.o.is_deployed > 0, &u.msg);
 	int err = is_deployed;
 
 	if (is_deployed > 0)

@@ -165,6 +165,8 @@ static int plan_files_and_data(struct up *u)
 		return ERR_INVALID;
 	if (binds_prepare(r, &u->folders, &u->msg) < 0)
 		return ERR_INVALID;
+	if (project_record_confirm_checkout(r, &u->msg) < 0)
+		return ERR_DENIED;
 	return home_choice_check(r, &u->msg);
 }
 
