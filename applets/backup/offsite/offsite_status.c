@@ -9,6 +9,7 @@
 #include "base/timefmt.h"
 #include "http/url.h"
 #include "applets/lib/model/settings.h"
+#include "applets/lib/cli/volume_query.h"
 
 enum { POLL_MS = 250, PROGRESS_MS = 5000 };
 enum { GOAL_IS_OPEN = -1 }; /* in the place of an exit status */
@@ -385,6 +386,14 @@ static const char *name_snapshot_kind(struct arena *a, const struct offsite_snap
 	return n->is_partial ? "state (a part failed)" : json_text(a, json, "Kind");
 }
 
+/* titles: the earlier results, because many snapshots have the same volume. */
+static const char *find_title(struct cli *cli, struct labels *titles, const char *name)
+{
+	if (!labels_get(titles, name))
+		*titles = labels_with(cli->arena, titles, name, volume_query_title(cli, name));
+	return labels_get(titles, name);
+}
+
 static int write_backup_list(struct cli *cli, const struct json *array, enum rows_form form,
 			     struct buf *out, struct errmsg *msg)
 {
@@ -396,10 +405,13 @@ static int write_backup_list(struct cli *cli, const struct json *array, enum row
 	};
 	struct arena *a = cli->arena;
 	const char *name = cli->arg_count ? offsite_status_volume_name(cli, cli->args[0]) : NULL;
+	struct labels titles = {};
 	char time[TIME_TEXT_MAX];
 	struct repository r;
 	struct rows rows;
 
+	if (name)
+		name = volume_query_resolve(cli, name);
 	rows_init(&rows, a, columns, COLUMNS);
 	for (const struct json *e = json_first(array); e; e = json_next(e)) {
 		/* A value of a newer manager counts as absent. */
@@ -423,8 +435,11 @@ static int write_backup_list(struct cli *cli, const struct json *array, enum row
 			row[REPOSITORY] = r.name;
 			row[KIND] = name_snapshot_kind(a, n, json);
 			for (uint32_t k = 0; k < n->names.count; k++)
-				row[NAMES] = arena_printf(a, "%s%s%s", row[NAMES], k ? ", " : "",
-							  n->names.items[k]);
+				row[NAMES] = arena_printf(
+					a, "%s%s%s", row[NAMES], k ? ", " : "",
+					form == ROWS_TABLE ?
+						find_title(cli, &titles, n->names.items[k]) :
+						n->names.items[k]);
 			row[SIZE] = volume_show_size(a, n->bytes);
 			row[ADDED] = volume_show_size(a, n->added_bytes);
 			row[RUN] = n->serial ? arena_printf(a, "%ju", n->serial) : "";

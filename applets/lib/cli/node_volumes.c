@@ -115,8 +115,8 @@ static void print_staying_volume(struct cli *cli, const struct volume_answer *v)
 
 	if (!*way_out)
 		way_out = arena_printf(a, "'swarmbox volume move %s NODE' moves it",
-				       volume_argument(a, v->stored.name));
-	cli_printf(cli, CLI_ERR, "volume %s of %s stays on %s%s: %s\n", v->stored.name,
+				       volume_argument(a, volume_answer_title(v)));
+	cli_printf(cli, CLI_ERR, "volume %s of %s stays on %s%s: %s\n", volume_answer_title(v),
 		   name_pinned_users(a, v), v->host, *why ? arena_printf(a, " (%s)", why) : "",
 		   way_out);
 }
@@ -162,7 +162,7 @@ static const char *explain_removal(struct arena *a, const struct volume_answer *
 		return arena_printf(a,
 				    "%s waits until that host joins again, or until 'swarmbox "
 				    "volume forget %s' gives the data up",
-				    users, volume_argument(a, v->stored.name));
+				    users, volume_argument(a, volume_answer_title(v)));
 	return "the data stays there";
 }
 
@@ -174,7 +174,7 @@ void node_volumes_print_removed(struct cli *cli, const struct node_volumes *s)
 		/* The host has no data of its own under that name. */
 		if (!h || h->is_shared || (h->is_empty && h->standing != HOLDER_HOME))
 			continue;
-		cli_printf(cli, CLI_ERR, "warning: volume %s is on %s: %s\n", v->stored.name,
-			   h->host, explain_removal(cli->arena, v, h));
+		cli_printf(cli, CLI_ERR, "warning: volume %s is on %s: %s\n",
+			   volume_answer_title(v), h->host, explain_removal(cli->arena, v, h));
 	}
 }

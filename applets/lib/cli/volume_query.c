@@ -3,6 +3,8 @@
 #include "applets/lib/cli/objects.h"
 #include "applets/lib/cli/volume_ref.h"
 #include "applets/lib/cli/waiting.h"
+#include "applets/lib/model/persistent.h"
+#include "applets/lib/model/project.h"
 
 int volume_query_get(struct cli *cli, struct arena *a, const char *path, struct volume_answer *out,
 		     struct errmsg *msg)
@@ -33,6 +35,30 @@ int volume_query_named(struct cli *cli, struct arena *a, const char *name,
 
 	volume_answer_decode(a, object, out);
 	return err;
+}
+
+const char *volume_query_title(struct cli *cli, const char *name)
+{
+	struct errmsg ignored = { "" };
+	struct volume_answer v;
+
+	if (!persistent_looks_anonymous(name) && !projects_is_own(name))
+		return name;
+	if (volume_query_named(cli, cli->arena, name, &v, &ignored) < 0)
+		return name;
+	return volume_answer_title(&v);
+}
+
+const char *volume_query_resolve(struct cli *cli, const char *typed)
+{
+	struct errmsg ignored = { "" }; /* the request that follows reports the error */
+	struct volume_answer v;
+
+	if (*typed == '.' || typed[strcspn(typed, "/:")] != ':')
+		return typed;
+	const char *path = volume_ref_path(cli, cli->arena, typed);
+
+	return volume_query_get(cli, cli->arena, path, &v, &ignored) < 0 ? typed : v.stored.name;
 }
 
 struct measurement {

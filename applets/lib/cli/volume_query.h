@@ -17,6 +17,12 @@ enum { VOLUME_QUERY_MEASURE_MS = 3000 }; /* for a command that only shows the si
  * ready to print (cli_parse_shown). ERR_NOT_FOUND for an unknown name. */
 [[nodiscard]] int volume_query_named(struct cli *cli, struct arena *a, const char *name,
 				     struct volume_answer *out, struct errmsg *msg);
+/* Returns volume_answer_title for a stored name, in cli->arena or borrowed. Only a volume without a
+ * name of its own costs a request. If that request fails, the result is the name. */
+const char *volume_query_title(struct cli *cli, const char *name);
+/* Returns the stored name for an alias that a user has typed, likewise. Any other text, and an
+ * alias of no volume, is returned as it is. */
+const char *volume_query_resolve(struct cli *cli, const char *typed);
 /* Has the nodes list and measure the volumes at that path, and waits at most limit_ms for them.
  * Returns 0, also after Ctrl-C or the limit; or an error of cli_get with msg, which may be NULL. */
 [[nodiscard]] int volume_query_measure(struct cli *cli, const char *path, uint64_t limit_ms,

@@ -1,7 +1,7 @@
 /* Implements volume_ref.h. */
 #include "applets/lib/cli/volume_ref.h"
-#include "applets/lib/model/persistent.h"
 #include "applets/lib/model/project.h"
+#include "applets/lib/model/host_path.h"
 #include "base/path.h"
 
 /* Returns the folder for which a path stands in the checkout of a project's last `up`, or the path
@@ -37,7 +37,7 @@ const char *volume_ref_of(struct cli *cli, struct arena *a, const char *name)
 	if (!*name) /* no route has an empty name, and no volume has this one */
 		return "''";
 	if (*name != '.' && name[strcspn(name, "/:")] != '/')
-		return persistent_path(name) ? cli_path(a, "%s", name) : name;
+		return strchr(name, '/') ? cli_path(a, "%s", name) : name;
 	const char *path = path_clean(a, *name == '/' ? "" : cli->folder(cli), slice_of(name));
 
 	return cli_path(a, "%s", *name == '/' ? path : follow_project(cli, a, path));

@@ -3,6 +3,7 @@
  * A folder is a volume whose name is its absolute path. A user may type a relative path, such as
  * "./data", "data/" or "..", which begins in the working directory. If that is the checkout of a
  * project which has moved, the path stands for the folder in which the swarm keeps that data now.
+ * An alias, such as "shop_db:/data", is passed on: the managers resolve it.
  */
 #ifndef SB_APPLETS_LIB_CLI_VOLUME_REF_H
 #define SB_APPLETS_LIB_CLI_VOLUME_REF_H

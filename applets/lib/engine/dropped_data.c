@@ -116,6 +116,15 @@ static int is_mount_renewed(const struct service_spec *s, const struct mount *ha
 	return m && persistent_is_anonymous(had) && persistent_is_anonymous(m);
 }
 
+/* Returns the alias of an anonymous volume, or else the name, which may be NULL. */
+static const char *find_title(struct arena *a, const struct service_spec *s, const struct mount *m,
+			      const char *name)
+{
+	if (!name || !persistent_is_anonymous(m))
+		return name;
+	return persistent_alias(a, persistent_anonymous_key(a, s->name, m->target), name);
+}
+
 static void add_if_dropped(struct arena *a, const struct dropped_change *change,
 			   const struct service_spec *former, const struct mount *had,
 			   struct list *all)
@@ -133,9 +142,14 @@ static void add_if_dropped(struct arena *a, const struct dropped_change *change,
 				     .heir = heir ? name_in_slot(a, next, heir, slot) : NULL,
 				     .user = next };
 
+		d.title = find_title(a, former, had, d.name);
+		d.heir_title = find_title(a, next, heir, d.heir);
+		/* The plain alias will mean the new data. */
+		if (d.title != d.name && same)
+			d.title = persistent_lasting_alias(a, d.title, d.name);
 		d.fact = arena_printf(
 			a, "%s %s %s at %s: that data remains", (next ? next : former)->name,
-			next == same ? "no longer has" : "starts without", d.name, had->target);
+			next == same ? "no longer has" : "starts without", d.title, had->target);
 		all->items = arena_grow(a, all->items, all->count, sizeof(d));
 		*LIST_AT(all, struct dropped, all->count++) = d;
 	}

@@ -17,6 +17,7 @@ struct dropped {
 	const char *name; /* of the volume, or the folder's path; the swarm may not have it */
 	const char *heir; /* the same for the new data in its place, or NULL */
 	const struct service_spec *user; /* of the heir */
+	const char *title, *heir_title; /* what messages call them, also after the change */
 	const char *fact; /* a sentence that says so */
 };
 

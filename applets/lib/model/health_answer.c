@@ -27,6 +27,7 @@ static const struct field problem_fields[] = {
 	ROW(problem_answer, subject, "subject", FIELD_STRING, 0),
 	ROW(problem_answer, text, "text", FIELD_STRING, 0),
 	ROW_TABLE(problem_answer, services, "services", FIELD_POINTER, 0, &names_table),
+	ROW(problem_answer, volumes, "volumes", FIELD_STRINGS, OMIT),
 	{},
 };
 const struct table health_answer_problem_table = { "Problem", sizeof(struct problem_answer),

@@ -27,6 +27,7 @@ struct problem_answer {
 	const char *subject; /* of what a node has reported; NULL for the other problems */
 	const char *text;
 	struct strings *services; /* the names of those that it affects; NULL from a worker */
+	struct strings volumes; /* the stored names of those that it is about */
 	const struct json *json; /* after decoding: all of it, which a web hook gets unchanged */
 };
 

@@ -213,6 +213,17 @@ int persistent_is_anonymous(const struct mount *m)
 		(!o || o->no_copy || persistent_is_of_image(m)));
 }
 
+int persistent_looks_anonymous(const char *name)
+{
+	enum { ENGINE_NAME_LEN = 64 };
+
+	if (strchr(name, '/'))
+		return 0;
+	return strstr(name, ANONYMOUS_PART) ||
+	       (strcspn(name, ".") == ENGINE_NAME_LEN &&
+		strspn(name, "0123456789abcdef") == ENGINE_NAME_LEN);
+}
+
 struct mount *persistent_find_mount(const struct container_spec *c, const char *target)
 {
 	for (uint32_t i = 0; i < c->mounts.count; i++) {
@@ -237,6 +248,23 @@ void persistent_add_mount(struct arena *a, struct container_spec *c, const struc
 const char *persistent_anonymous_key(struct arena *a, const char *service, const char *target)
 {
 	return arena_printf(a, "%s:%.*s", service, SLICE_ARGS(without_end_slashes(target)));
+}
+
+const char *persistent_alias(struct arena *a, const char *key, const char *name)
+{
+	const char *part = strstr(name, ANONYMOUS_PART);
+	const char *slot = strchr(part ? part + strlen(ANONYMOUS_PART) : name, '.');
+	const int service_len = (int)strcspn(key, ":");
+
+	return arena_printf(a, "%.*s%s%s", service_len, key, slot ? slot : "", key + service_len);
+}
+
+const char *persistent_lasting_alias(struct arena *a, const char *alias, const char *name)
+{
+	char id[ID_LEN + 1];
+
+	volume_id(name, id);
+	return arena_printf(a, "%s@%.6s", alias, id);
 }
 
 const char *persistent_anonymous_name(struct arena *a, const char *service, const char *target,

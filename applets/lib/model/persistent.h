@@ -62,10 +62,17 @@ int persistent_creates_source(struct arena *a, const struct labels *labels, cons
 int persistent_is_nameless(const struct mount *m);
 int persistent_is_anonymous(const struct mount *m);
 int persistent_is_of_image(const struct mount *m);
+/* Returns 1 if the name has the form of an anonymous volume's, also with a replica's slot. */
+int persistent_looks_anonymous(const char *name);
 /* Returns the container's mount at that target, or NULL. */
 struct mount *persistent_find_mount(const struct container_spec *c, const char *target);
 void persistent_add_mount(struct arena *a, struct container_spec *c, const struct mount *m);
 const char *persistent_anonymous_key(struct arena *a, const char *service, const char *target);
+/* Returns the alias (applets/manager/mounts/volume_alias.h) of the anonymous volume with this key
+ * and name: the key, with the slot in which the name may end. */
+const char *persistent_alias(struct arena *a, const char *key, const char *name);
+/* Adds a part of the volume's id. That alias stays valid when another volume takes its place. */
+const char *persistent_lasting_alias(struct arena *a, const char *alias, const char *name);
 /* Returns a name that depends only on the arguments. */
 const char *persistent_anonymous_name(struct arena *a, const char *service, const char *target,
 				      int64_t salt);

@@ -96,6 +96,7 @@ static const struct field computed_fields[] = {
 	ROW(volume_answer, failover_host, "FailoverHost", FIELD_STRING, 0),
 	ROW(volume_answer, failover_obstacle, "FailoverObstacle", FIELD_STRING, 0),
 	ROW(volume_answer, loss_text, "LossText", FIELD_STRING, 0),
+	ROW(volume_answer, alias, "Alias", FIELD_STRING, 0),
 	{},
 };
 static const struct table computed_table = { "Volume", sizeof(struct volume_answer), TABLE_NO_EXTRA,
@@ -152,6 +153,11 @@ struct list volume_answer_decode_list(struct arena *a, const struct json *array)
 	for (const struct json *e = json_first(array); e; e = json_next(e))
 		volume_answer_decode(a, e, &all[count++]);
 	return (struct list){ all, count };
+}
+
+const char *volume_answer_title(const struct volume_answer *v)
+{
+	return v->alias && *v->alias ? v->alias : v->stored.name;
 }
 
 const struct holder_answer *volume_answer_holder(const struct volume_answer *v, const char *node_id)

@@ -96,6 +96,9 @@ struct volume_answer {
 	 * Both are absent unless it is copied, and both are set if a service would stay. */
 	const char *failover_host, *failover_obstacle;
 	const char *loss_text; /* stored.loss as a sentence */
+	/* "shop_db:/data" or "shop:./uploads" for a volume without a name of its own
+	 * (applets/manager/mounts/volume_alias.h); else absent. Requests accept it as the name. */
+	const char *alias;
 };
 
 /* For encoding only. */
@@ -109,6 +112,8 @@ enum holder_node volume_answer_node_state(const struct node *n);
 void volume_answer_decode(struct arena *a, const struct json *object, struct volume_answer *out);
 struct list volume_answer_decode_list(struct arena *a, const struct json *array);
 
+/* Returns what messages and tables call the volume: its alias, or else its name. Borrowed. */
+const char *volume_answer_title(const struct volume_answer *v);
 /* Return the holder on that node, and the holder that is the home; or NULL. v may be NULL. */
 const struct holder_answer *volume_answer_holder(const struct volume_answer *v,
 						 const char *node_id);

@@ -5,6 +5,7 @@
 #include <string.h>
 #include "applets/manager/api/private.h"
 #include "applets/lib/model/payload.h"
+#include "applets/manager/mounts/volume_alias.h"
 
 enum { ERROR_TEXT_MAX = 2048 };	/* room for names, ids and a list of filters */
 
@@ -55,13 +56,15 @@ void api_error(struct effects *fx, struct address request, int status, const cha
 enum api_outcome fail(struct call *c, int status, const char *format, ...)
 {
 	static const char before[] = " desc = ";	/* as in INVALID_ARGUMENT */
-	char text[ERROR_TEXT_MAX];
+	char raw[ERROR_TEXT_MAX];
 	const char *rest;
 	va_list args;
 
 	va_start(args, format);
-	vsnprintf(text, sizeof(text), format, args);
+	vsnprintf(raw, sizeof(raw), format, args);
 	va_end(args);
+	const char *text = volume_alias_rewrite(c->turn->arena, c->turn->state, raw);
+
 	rest = strstr(text, before);
 	rest = rest ? rest + sizeof(before) - 1 : text;
 	if (c->about)

@@ -9,6 +9,7 @@
 #include "applets/manager/mounts/pinned.h"
 #include "applets/manager/mounts/whole_copy.h"
 #include "applets/lib/engine/images/image_version.h"
+#include "applets/manager/mounts/volume_alias.h"
 
 /* Replaces names in the service and node filters by ids. Returns 0, or -1 after replying with an
  * error. */
@@ -106,6 +107,7 @@ static struct task_status show_task_status(const struct call *c, const struct ta
 		status.err = predecessors_explain_handover(&look, s);
 		status.causes = CAUSE_HOME_AWAITED;
 	}
+	status.err = volume_alias_rewrite(look.arena, look.state, status.err);
 	return status;
 }
 

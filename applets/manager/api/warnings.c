@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "applets/manager/api/redaction.h"
+#include "applets/manager/mounts/volume_alias.h"
 
 enum { WARNING_TEXT_MAX = 1024, WARNINGS_KEPT = 100 };
 
@@ -21,7 +22,8 @@ void warnings_add(struct call *c, const char *format, ...)
 	(void)vsnprintf(text, sizeof(text), format, args); /* a long name is cut */
 	va_end(args);
 	redaction_init(&foreign, c->turn->state, &c->author.stacks);
-	const char *shown = redaction_hide(&foreign, c->turn->arena, text);
+	const char *shown = volume_alias_rewrite(c->turn->arena, c->turn->state,
+						 redaction_hide(&foreign, c->turn->arena, text));
 
 	redaction_done(&foreign);
 	if (!strings_have(&c->warnings, shown))

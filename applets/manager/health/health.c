@@ -36,6 +36,7 @@
 #include "applets/lib/model/version.h"
 #include "applets/manager/health/route_rules.h"
 #include "applets/lib/model/offsite.h"
+#include "applets/manager/mounts/volume_alias.h"
 
 enum {
 	PROBLEMS_MAX = 100,		/* listed of each severity */
@@ -108,14 +109,18 @@ static void write_problem(struct findings *f, enum severity severity, const char
 	f->run->counts[severity]++;
 	struct strings services = {
 		arena_array(a, f->affected.names.count + 1, sizeof(char *)), 0 };
+	const struct volume *v = f->object && f->turn->state && is_object_shown(f) ?
+		state_find(f->turn->state, OBJECT_VOLUME, f->object) : NULL;
 	const struct problem_answer problem = {
 		.severity = (int)health_answer_severity((enum problem_severity)severity),
 		.rule = rule,
 		.object = f->object && (n || is_object_shown(f)) ? f->object : "",
 		/* Alerts tell the problems of one node apart by their subject, too. */
 		.subject = n ? redaction_hide_name(&f->foreign, a, n->subject) : NULL,
-		.text = redaction_hide(&f->foreign, a, text),
+		.text = volume_alias_rewrite(a, f->turn->state,
+					     redaction_hide(&f->foreign, a, text)),
 		.services = &services,
+		.volumes = v ? strings_with(a, &(struct strings){}, v->name) : (struct strings){},
 	};
 
 	for (struct map_entry *e = map_first(&f->affected.names); e; e = map_next(e)) {

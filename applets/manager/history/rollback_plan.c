@@ -624,7 +624,7 @@ static void warn_of_dropped_data(const struct rollback *x)
 			if (is_persistent || (d->heir && !host_path_is_of_system(d->name)))
 				warnings_add(x->call, "%s. %s", d->fact,
 					     is_persistent ?
-						     dropped_data_advise(x->arena, d->name) :
+						     dropped_data_advise(x->arena, d->title) :
 						     "Copy it on its host");
 		}
 	}

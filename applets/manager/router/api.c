@@ -22,6 +22,7 @@
 #include "applets/manager/router/stack_images.h"
 #include "base/mem.h"
 #include "applets/lib/engine/project_labels.h"
+#include "applets/manager/mounts/volume_alias.h"
 
 struct route {
 	const char *method, *pattern;
@@ -491,10 +492,14 @@ enum api_outcome call_run(struct call *c)
 	if (asked.part.len) {
 		(void)http_url_decode(c->turn->arena, asked.part, &ref); /* it was split */
 		/* A folder's name is encoded twice, because "%2F" in a path is a slash. */
-		if (slice_has_prefix(slice_of(asked.route->pattern), "/swarm/volumes/") &&
-		    http_url_decode(c->turn->arena, ref, &ref) < 0)
+		const bool is_volume =
+			slice_has_prefix(slice_of(asked.route->pattern), "/swarm/volumes/");
+
+		if (is_volume && http_url_decode(c->turn->arena, ref, &ref) < 0)
 			return fail(c, 400, "%s", HTTP_URL_MALFORMED);
 		c->ref = ref.data;	/* a NUL follows it */
+		if (is_volume)
+			c->ref = volume_alias_resolve(c->turn->arena, c->turn->state, c->ref);
 	}
 	c->kind = slice_has_prefix(slice_of(asked.route->pattern), "/configs") ? OBJECT_CONFIG :
 		  OBJECT_SECRET;

@@ -203,7 +203,7 @@ int drain_print_moves(struct cli *cli, const char *node_id, const char *format)
 	OBJECTS_EACH(planned_move, move, &all) {
 		const char **row = rows_add(&rows);
 
-		row[NAME] = move->name;
+		row[NAME] = format ? move->name : volume_query_title(cli, move->name);
 		row[KIND] = answer_name(cli->arena, move->kind_text);
 		row[HOST] = move->host;
 		row[OBSTACLE] = move->obstacle;
@@ -216,7 +216,7 @@ int drain_print_moves(struct cli *cli, const char *node_id, const char *format)
 
 static void tell_obstacle(struct cli *cli, const struct planned_move *move, const char *why)
 {
-	cli_printf(cli, CLI_ERR, "%s: cannot move: %s\n", move->name, why);
+	cli_printf(cli, CLI_ERR, "%s: cannot move: %s\n", volume_query_title(cli, move->name), why);
 }
 
 int drain_try_moves(struct cli *cli, const char *node_id, struct errmsg *msg)
@@ -240,12 +240,13 @@ struct awaited_set {
 
 static void print_moved_set(struct cli *cli, const char *name, const struct volume_answer *v)
 {
-	cli_printf(cli, CLI_ERR, "%s: is on %s\n", name, v->host);
+	cli_printf(cli, CLI_ERR, "%s: is on %s\n", volume_answer_title(v), v->host);
 	for (uint32_t i = 0; i < v->stored.set.count; i++) {
 		const char *other = v->stored.set.items[i];
 
 		if (strcmp(other, name) != 0 && !persistent_is_tie(other))
-			cli_printf(cli, CLI_ERR, "%s: is on %s\n", other, v->host);
+			cli_printf(cli, CLI_ERR, "%s: is on %s\n", volume_query_title(cli, other),
+				   v->host);
 	}
 }
 
@@ -276,7 +277,7 @@ static int move_set(struct cli *cli, const char *name, const char *to, struct er
 
 	if (err < 0)
 		return err;
-	cli_printf(cli, CLI_ERR, "%s: moving\n", name);
+	cli_printf(cli, CLI_ERR, "%s: moving\n", volume_query_title(cli, name));
 	const int result = waiting_run(&loop, msg);
 
 	if (result == 0)
@@ -334,7 +335,7 @@ int drain_move_all(struct cli *cli, const char *node_id, struct strings *told, s
 		} else {
 			if (failure)
 				cli_printf(cli, CLI_ERR, "%s: trying another node, because %s\n",
-					   move->name, failure);
+					   volume_query_title(cli, move->name), failure);
 			err = make_move(cli, move, told, msg);
 		}
 		if (is_in_the_way(move))

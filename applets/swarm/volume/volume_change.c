@@ -19,7 +19,8 @@ enum { REMINDER_MS = 30000 }; /* between two lines about the same step */
 
 struct watch {
 	struct cli *cli;
-	const char *name;
+	const char *name; /* as the user has typed it */
+	const char *stored; /* with an alias resolved: it may soon mean another volume */
 	const char *node_id, *host; /* of a move's target */
 	struct strings others; /* the volumes that move with it */
 	/* Gets NULL if the volume is gone. Returns as a look of struct waiting_loop, with
@@ -53,7 +54,7 @@ static int look_at_volume(void *context, struct arena *a, struct errmsg *msg)
 {
 	struct watch *w = context;
 	struct volume_answer v;
-	const int err = volume_query_named(w->cli, a, w->name, &v, msg);
+	const int err = volume_query_named(w->cli, a, w->stored, &v, msg);
 
 	return err < 0 && err != ERR_NOT_FOUND ? err : w->judge(w, a, err == 0 ? &v : NULL);
 }
@@ -136,12 +137,14 @@ static int judge_move(struct watch *w, struct arena *a, const struct volume_answ
 			  v->stored.err ? v->stored.err : "the move was cancelled");
 }
 
-static void tell_moved(struct cli *cli, const char *name, const char *to, const char *from)
+static void tell_moved(struct cli *cli, const char *stored, const char *to, const char *from)
 {
-	if (persistent_is_tie(name))
+	const char *name = volume_query_title(cli, stored);
+
+	if (persistent_is_tie(stored))
 		cli_printf(cli, CLI_ERR, "%s: is on %s. The old folder remains on %s\n", name, to,
 			   from);
-	else if (strchr(name, '/') && !projects_is_own(volume_ref_of(cli, cli->arena, name)))
+	else if (strchr(stored, '/') && !projects_is_own(stored))
 		cli_printf(
 			cli, CLI_ERR,
 			"%s: is on %s. Old data remains on %s, and edits there do not count: "
@@ -169,7 +172,7 @@ static int follow_move(struct watch *w, const char *from, const struct objects *
 	if (status != 0 || o->detach == OPTION_YES)
 		return status;
 	for (uint32_t i = 0; !is_quiet && i <= w->others.count; i++)
-		tell_moved(cli, i ? w->others.items[i - 1] : w->name, w->host, from);
+		tell_moved(cli, i ? w->others.items[i - 1] : w->stored, w->host, from);
 	await_restart_of_volume(cli, w->name, is_quiet);
 	placement_notes_warn_left(cli, services, &users);
 	return 0;
@@ -206,6 +209,7 @@ int volume_change_move(struct cli *cli)
 
 	if (cli->arg_count != (cancels ? 1 : 2))
 		return cli_usage(cli, cancels ? "--cancel takes no node" : "the node is missing");
+	w.stored = volume_query_resolve(cli, w.name);
 	const struct objects services = cancels ? (struct objects){ 0 } : placement_notes_read(cli);
 
 	if (post_request(cli,
@@ -334,21 +338,23 @@ static int remove_volume(struct cli *cli, const char *name)
 {
 	const struct volume_change_options *o = cli->options;
 	const char *force = o->force == OPTION_YES ? "1" : "0";
-	struct watch w = { cli, name, .judge = judge_removal, .begin_ms = cli->now_ms(cli) };
+	const char *stored = volume_query_resolve(cli, name);
+	struct watch w = { cli, name, stored, .judge = judge_removal,
+			   .begin_ms = cli->now_ms(cli) };
 	const struct waiting_loop loop = { cli, try_removal, &w, .limit_ms = WAITING_STALL_MS,
 					   .pause_ms = WAITING_PAUSE_MAX_MS };
 
 	w.removal = o->node ? cli_path(cli->arena, "/swarm/volumes/%s?force=%s&node=%s",
-				       volume_ref_of(cli, cli->arena, name), force, o->node) :
+				       volume_ref_of(cli, cli->arena, stored), force, o->node) :
 			      cli_path(cli->arena, "/swarm/volumes/%s?force=%s",
-				       volume_ref_of(cli, cli->arena, name), force);
+				       volume_ref_of(cli, cli->arena, stored), force);
 	if (o->spared)
 		w.removal = arena_printf(cli->arena, "%s&spare=%s", w.removal, o->spared);
 	if (waiting_run(&loop, &w.msg) <= 0)
 		return cli_failed(cli, &w.msg);
 	if (watch_volume(&w) != 0)
 		return CLI_FAILED;
-	if (strchr(name, '/'))
+	if (strchr(stored, '/'))
 		tell_step(&w, "the swarm has forgotten the folder; its files remain");
 	cli_printf(cli, CLI_OUT, "%s\n", name);
 	return 0;

@@ -24,7 +24,7 @@ enum outcome { OUTCOME_SAFE, OUTCOME_SPARED, OUTCOME_DELETED, OUTCOME_FAILED };
 /* A struct old_data_answer, with its volume and what has become of it. */
 struct part {
 	const char *volume, *node_id, *host, *path, *reason, *advice;
-	const char *size;
+	const char *size, *title;
 	uint64_t bytes;
 	enum outcome outcome;
 };
@@ -37,11 +37,14 @@ struct prune_run {
 
 /* ---- the list ---- */
 
-static void add_part(struct prune_run *p, const char *volume, const struct old_data_answer *old)
+static void add_part(struct prune_run *p, const struct volume_answer *v,
+		     const struct old_data_answer *old)
 {
 	struct arena *a = p->cli->arena;
-	struct part part = { volume,	  old->node_id, old->host, old->path,
-			     old->spared, old->advice,	.size = "" };
+	struct part part = { v->stored.name, old->node_id,
+			     old->host,	     old->path,
+			     old->spared,    old->advice,
+			     .size = "",     .title = volume_answer_title(v) };
 
 	if (old->bytes) {
 		part.bytes = *old->bytes;
@@ -75,7 +78,7 @@ static int read_parts(struct prune_run *p, struct errmsg *msg)
 		err = volume_query_list(cli, cli->arena, VOLUME_QUERY_ALL, &all, msg);
 	OBJECTS_EACH(volume_answer, v, &all) {
 		OBJECTS_EACH(old_data_answer, old, &v->old_data)
-			add_part(p, v->stored.name, old);
+			add_part(p, v, old);
 	}
 	if (p->count)
 		qsort(p->parts, p->count, sizeof(*p->parts), compare_parts);
@@ -115,7 +118,7 @@ static int print_parts(const struct prune_run *p, enum rows_form form, int to, s
 	rows_init(&rows, a, columns, form == ROWS_TABLE ? TABLE_COLUMNS : COLUMNS);
 	rows.json_columns = 1U << BYTES;
 	for (const struct part *x = p->parts; x < p->parts + p->count; x++) {
-		const char *cells[COLUMNS] = { x->volume,
+		const char *cells[COLUMNS] = { form == ROWS_TABLE ? x->title : x->volume,
 					       x->host,
 					       x->size,
 					       x->path,
@@ -139,7 +142,7 @@ static int print_parts(const struct prune_run *p, enum rows_form form, int to, s
 
 static const char *name_part(struct arena *a, const struct part *x)
 {
-	return arena_printf(a, "old data of %s on %s%s%s", x->volume, x->host,
+	return arena_printf(a, "old data of %s on %s%s%s", x->title, x->host,
 			    *x->path ? ", in " : "", x->path);
 }
 

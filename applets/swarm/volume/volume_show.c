@@ -13,13 +13,13 @@
 
 enum { HOSTS_SHOWN = 3, THOUSAND = 1000 };
 /* The table has no column from LEFT on: scripts read those with --format. */
-enum { NAME, HOST, SIZE, USERS, COPY, STATE, OLD, BACKUP, LEFT, EXTRA, FORMER, COLUMNS };
+enum { NAME, HOST, SIZE, USERS, COPY, STATE, OLD, BACKUP, LEFT, EXTRA, FORMER, ALIAS, COLUMNS };
 
 static const struct column columns[COLUMNS] = {
 	{ "NAME", "Name" },	   { "HOST", "Host" },	   { "SIZE", "Size" },
 	{ "USED BY", "UsedBy" },   { "COPY", "Copy" },	   { "STATE", "State" },
 	{ "OLD DATA", "OldData" }, { "BACKUP", "Backup" }, { "LEFT BEHIND", "LeftBehind" },
-	{ "EXTRA", "Extra" },	   { "FORMER", "Former" },
+	{ "EXTRA", "Extra" },	   { "FORMER", "Former" }, { "ALIAS", "Alias" },
 };
 
 const char *volume_show_size(struct arena *a, uint64_t bytes)
@@ -268,6 +268,7 @@ static void fill_volume_row(struct cli *cli, const struct volume_answer *v, cons
 	struct arena *a = cli->arena;
 
 	row[NAME] = v->stored.name;
+	row[ALIAS] = v->alias;
 	row[USERS] = name_users(a, v);
 	row[COPY] = volume_show_copy(cli, v);
 	row[BACKUP] = volume_show_backup(cli, v->backup);
@@ -346,6 +347,8 @@ static int write_volume_list(struct cli *cli, const struct json *array, enum row
 		if (form == ROWS_QUIET && persistent_path(v->stored.name))
 			continue; /* scripts pass these names to the engine */
 		fill_volume_row(cli, v, whole);
+		if (form == ROWS_TABLE)
+			whole[NAME] = volume_answer_title(v);
 		memcpy((void *)rows_add(&rows), (const void *)whole, rows.width * sizeof(*whole));
 	}
 	rows_write(&rows, form, out);
@@ -415,14 +418,15 @@ static int write_volume_summary(struct cli *cli, const struct json *object, stru
 	fill_volume_row(cli, &v, row);
 	for (uint32_t i = 0; i < v.stored.set.count; i++) {
 		if (strcmp(v.stored.set.items[i], row[NAME]) != 0)
-			group = join_word(a, group, v.stored.set.items[i]);
+			group = join_word(a, group, volume_query_title(cli, v.stored.set.items[i]));
 	}
-	write_fact(out, "Name:", row[NAME]);
+	write_fact(out, "Name:", volume_answer_title(&v));
+	write_fact(out, "Stored as:", *v.alias ? v.stored.name : nullptr);
 	write_fact(out, "State:", row[STATE]);
 	write_fact(out, "Host:", row[HOST]);
 	write_fact(out, "Size:", row[SIZE]);
 	write_fact(out, "Used by:", row[USERS]);
-	write_fact(out, "Used as:", v.stored.key);
+	write_fact(out, "Used as:", *v.alias ? nullptr : v.stored.key);
 	write_fact(out, "Moves with:", group);
 	write_fact(out, "Backup:", row[BACKUP]);
 	write_fact(out, "Copy:", row[COPY]);

@@ -108,21 +108,21 @@ function remarksOf(volume) {
 	return [
 		volume.Question && h("p.card.banner.bad", volume.Question),
 		volume.LossText && h("p.card.banner.busy", volume.LossText),
-		notes.map(text => text && h("p.card.banner.busy", h("b", `${volume.Name}: `), text))
+		notes.map(text => text && h("p.card.banner.busy", h("b", `${volume.Alias ?? volume.Name}: `), text))
 	];
 }
 
 function volumeTable(volumes) {
 	const shown = volumes
 		.filter(v =>
-			matches(v.Name, v.State, ...v.Holders.map(o => o.Host), ...v.Users.map(u => u.Name))
+			matches(v.Name, v.Alias ?? "", v.State, ...v.Holders.map(o => o.Host), ...v.Users.map(u => u.Name))
 		)
-		.sort((a, b) => collator.compare(a.Name, b.Name));
+		.sort((a, b) => collator.compare(a.Alias ?? a.Name, b.Alias ?? b.Name));
 	return h(
 		".stack",
 		shown.map(remarksOf),
 		table(shown, {
-			Volume: v => [h("span.name", v.Name), v.Key && h("small", v.Key)],
+			Volume: v => [h("span.name", v.Alias ?? v.Name), !v.Alias && v.Key && h("small", v.Key)],
 			State: stateOfVolume,
 			"Host and size": v => v.Holders.filter(o => !isLeft(v, o)).map(o => holderLine(o)),
 			"Used by": usersOfVolume,

@@ -76,7 +76,7 @@ at=$(date -u +%FT%TZ)
 must "  captures a later mistake" in_task site_db 'sleep 2; echo mistake >/pg/data/rows; rm /tmp/slow'
 must "  and ends" eventually 120 has_run_ended
 check "the replaced volume keeps no snapshot" is 2 eval 'sb 1 offsite ls site_files | grep -c site_files'
-check "  and is no longer saved" not has 'anonymous.*anonymous' sb 1 offsite ls site_files
+check "  and is no longer saved" not has 'anonymous.*anonymous' sb 1 offsite ls --format '{{.Names}}' site_files
 check "a time before the mistake avoids it" is first offsite get --at "$at" site_rows:/rows -
 listed=$(sb 1 offsite ls --format '{{.Time}}' site_rows | tail -n1)
 check "  the listed time chooses its run" is mistake offsite get --at "$listed" site_db -

@@ -87,7 +87,22 @@ const struct container *judge_writer(const struct judge *j, int machine, const s
 	return c;
 }
 
-int judge_health_says(struct judge *j, const char *rule, const char *words)
+/* words: a part of the problem's text. volume: one of its `volumes`. Each may be NULL. */
+struct wanted_problem {
+	const char *rule, *words, *volume;
+};
+
+static int is_wanted_problem(struct arena *a, const struct json *p, const struct wanted_problem *w)
+{
+	int has_volume = !w->volume;
+
+	for (const struct json *e = json_first(json_get(p, "volumes")); e; e = json_next(e))
+		has_volume |= w->volume && slice_is(json_string(e), w->volume);
+	return has_volume && (!w->rule || slice_is(json_string(json_get(p, "rule")), w->rule)) &&
+	       (!w->words || strstr(json_text(a, p, "text"), w->words));
+}
+
+static int has_problem(struct judge *j, struct wanted_problem wanted)
 {
 	const struct json *root = NULL;
 	struct arena a;
@@ -97,10 +112,19 @@ int judge_health_says(struct judge *j, const char *rule, const char *words)
 	if (json_parse(&a, slice_of(j->world->ask_health(j->world->context)), &root, NULL) < 0)
 		judge_rule(j, EXCUSE_NONE, "health is no JSON");
 	for (const struct json *p = json_first(json_get(root, "problems")); p; p = json_next(p))
-		says |= (!rule || slice_is(json_string(json_get(p, "rule")), rule)) &&
-			strstr(json_text(&a, p, "text"), words);
+		says |= is_wanted_problem(&a, p, &wanted);
 	arena_done(&a);
 	return says;
+}
+
+int judge_health_says(struct judge *j, const char *rule, const char *words)
+{
+	return has_problem(j, (struct wanted_problem){ rule, .words = words });
+}
+
+int judge_health_has_volume(struct judge *j, const char *rule, const char *volume)
+{
+	return has_problem(j, (struct wanted_problem){ rule, .volume = volume });
 }
 
 /* ---- time ---- */

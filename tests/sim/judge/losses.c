@@ -72,8 +72,7 @@ static void demand_warning(struct judge *j, const struct start *s)
 {
 	const struct history *h = s->volume;
 
-	if (h->hushed_us > h->placed_us ||
-	    judge_health_says(j, "volume-loss", arena_printf(&j->arena, "volume %s:", h->name)))
+	if (h->hushed_us > h->placed_us || judge_health_has_volume(j, "volume-loss", h->name))
 		return;
 	rule_on_start(j, s, h->forgotten_us ? EXCUSE_RESTORED : EXCUSE_NONE,
 		      "without the newest writes, and health hides it");

@@ -179,6 +179,8 @@ const struct write *judge_data(const struct judge *j, int machine, const struct 
 const struct container *judge_writer(const struct judge *j, int machine, const struct history *h);
 /* Returns 1 if `health` has a problem with these words. rule NULL: of any rule. */
 int judge_health_says(struct judge *j, const char *rule, const char *words);
+/* The same for a problem about the volume with this stored name. */
+int judge_health_has_volume(struct judge *j, const char *rule, const char *volume);
 
 /* ---- specs.c ---- */
 

@@ -1,6 +1,7 @@
 /* Implements backup_parts.h. */
 #include "applets/manager/api/backups/backup_parts.h"
 #include "base/timefmt.h"
+#include "applets/manager/mounts/volume_alias.h"
 
 struct offsite_part_status backup_parts_describe(struct arena *a, const struct state *s,
 						 const struct covered *c)
@@ -13,7 +14,7 @@ struct offsite_part_status backup_parts_describe(struct arena *a, const struct s
 	if (is.saved_at)
 		time_format(is.saved_at, saved_at);
 	return (struct offsite_part_status){
-		.title = coverage_title(a, &c->part, c),
+		.title = volume_alias_rewrite(a, s, coverage_title(a, &c->part, c)),
 		.repository = c->repository,
 		.saved_at = saved_at,
 		.bytes = bytes,

@@ -6,6 +6,7 @@
 #include "applets/manager/backups/ownership.h"
 #include "applets/manager/backups/retention.h"
 #include "applets/manager/placement/node_query.h"
+#include "applets/manager/mounts/volume_alias.h"
 
 #define SLOW_NS	  (30 * SECOND_NS) /* for the start of a database */
 #define WARNED_NS (SECOND_NS * 3600 * 24) /* the other stacks of a recovery may take long */
@@ -141,16 +142,21 @@ static struct offsite_repository_status describe_repository(const struct api_con
 							    const struct list *all)
 {
 	const struct restic_report *report = backup_jobs_last_report(turn->offsite, r);
+	const char *activity =
+		r->job ? describe_backup_job(turn, r, all) : describe_restore(turn, r);
+	const struct strings warnings = backup_status_restore_warnings(turn, r);
+	const struct state *s = turn->state;
+	struct arena *a = turn->arena;
 
 	return (struct offsite_repository_status){
 		.name = r->name,
-		.activity = r->job ? describe_backup_job(turn, r, all) : describe_restore(turn, r),
+		.activity = volume_alias_rewrite(a, s, activity),
 		.progress = report && report->progress ? report->progress : "",
 		.restoring = r->requests.count + (r->restore.awaits_services != 0),
-		.restore_err = backup_status_restore_error(turn, r),
-		.err = r->err ? r->err : "",
+		.restore_err = volume_alias_rewrite(a, s, backup_status_restore_error(turn, r)),
+		.err = r->err ? volume_alias_rewrite(a, s, r->err) : "",
 		.is_reverting = r->restore.phase == RESTORE_REVERTING,
-		.warnings = backup_status_restore_warnings(turn, r),
+		.warnings = volume_alias_rewrite_all(a, s, &warnings),
 	};
 }
 

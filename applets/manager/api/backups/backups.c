@@ -15,6 +15,7 @@
 #include "applets/manager/backups/runs.h"
 #include "applets/manager/backups/verification.h"
 #include "base/path.h"
+#include "applets/manager/mounts/volume_alias.h"
 
 enum { SETTINGS_MAX = 2 * RESTIC_CREDENTIALS_MAX, DEADLINE_DAYS_MAX = 30, UPLOAD_RATE_MIN = 1024 };
 enum { NOTES_BYTES_MAX = ENTRY_BODY_MAX / 2 }; /* with room for JSON's escapes */
@@ -400,6 +401,11 @@ static void limit_query_time(struct call *c, struct restore_query *q, int is_age
 	}
 }
 
+static const char *read_volume_name(struct call *c, const char *key)
+{
+	return volume_alias_resolve(c->turn->arena, c->turn->state, query_text(c, key));
+}
+
 /* An age counts from the swarm's time, which may be ahead of all clocks. Returns 0, or -1 after
  * replying with an error. */
 static int read_restore_query(struct call *c, struct restore_query *q)
@@ -410,9 +416,9 @@ static int read_restore_query(struct call *c, struct restore_query *q)
 	uint64_t serial = 0;
 	int64_t ago_ns = 0;
 
-	*q = (struct restore_query){ query_text(c, "name"),
+	*q = (struct restore_query){ read_volume_name(c, "name"),
 				     query_text(c, "stack"),
-				     query_text(c, "as"),
+				     read_volume_name(c, "as"),
 				     INT64_MAX,
 				     http_query_bool(c->query, "services"),
 				     *run != '\0',
@@ -499,8 +505,11 @@ static void write_preview(struct call *c, struct body *b, const struct restore_q
 	for (uint32_t i = 0; i < services.count; i++)
 		names = strings_with(a, &names,
 				     (*LIST_AT(&services, const struct service *, i))->spec.name);
-	answer.shared = &chosen->shared;
-	answer.risks = &chosen->risks;
+	struct strings shared = volume_alias_rewrite_all(a, c->turn->state, &chosen->shared);
+	struct strings risks = volume_alias_rewrite_all(a, c->turn->state, &chosen->risks);
+
+	answer.shared = &shared;
+	answer.risks = &risks;
 	answer.services = &names;
 	body_begin(b);
 	model_encode(&b->w, &offsite_restore_answer_table, MODEL_API, &answer);

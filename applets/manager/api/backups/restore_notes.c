@@ -12,6 +12,7 @@
 #include "applets/manager/volumes/last_backup.h"
 #include "applets/manager/backups/saved_secrets.h"
 #include "base/timefmt.h"
+#include "applets/manager/mounts/volume_alias.h"
 
 struct notes {
 	struct arena *arena;
@@ -237,7 +238,7 @@ struct strings restore_notes_list(struct arena *a, const struct state *state,
 	}
 	if (!*query->as)
 		note_secrets(&x, query);
-	return x.lines;
+	return volume_alias_rewrite_all(a, state, &x.lines);
 }
 
 /* ---- old data ---- */

@@ -12,10 +12,11 @@
 #include "applets/manager/project_placement/spreading.h"
 #include "applets/manager/volumes/forecast.h"
 #include "applets/manager/placement/node_query.h"
+#include "applets/manager/mounts/volume_alias.h"
 
 /* ---- the forecast ---- */
 
-static struct outlook describe_fate(const struct state *s, struct fate fate)
+static struct outlook describe_fate(struct arena *a, const struct state *s, struct fate fate)
 {
 	static const enum outlook_kind kinds[] = { [FATE_ELSEWHERE] = OUTLOOK_ELSEWHERE,
 						   [FATE_MOVES] = OUTLOOK_MOVES,
@@ -24,7 +25,7 @@ static struct outlook describe_fate(const struct state *s, struct fate fate)
 
 	return (struct outlook){ .kind = (int)kinds[fate.kind],
 				 .host = fate.to ? node_query_name(s, fate.to) : nullptr,
-				 .reason = fate.why,
+				 .reason = volume_alias_rewrite(a, s, fate.why),
 				 .is_held = fate.is_held };
 }
 
@@ -42,10 +43,11 @@ enum api_outcome evacuation_forecast(struct call *c)
 	json_open_array(&b.w);
 	for (uint32_t i = 0; i < all.count; i++) {
 		const struct forecast *f = LIST_AT(&all, struct forecast, i);
-		const struct forecast_answer answer = { f->service->meta.id, f->service->spec.name,
-							describe_fate(c->turn->state, f->drain),
-							describe_fate(c->turn->state, f->outage),
-							f->is_with_project };
+		const struct forecast_answer answer = {
+			f->service->meta.id, f->service->spec.name,
+			describe_fate(c->turn->arena, c->turn->state, f->drain),
+			describe_fate(c->turn->arena, c->turn->state, f->outage), f->is_with_project
+		};
 
 		model_encode(&b.w, &move_answer_forecast_table, MODEL_API, &answer);
 	}
@@ -346,7 +348,7 @@ static void choose_for_set(struct evacuation *e, struct leaver *set)
 	set->to = move_targets_choose(e->c, &search, &set->obstacle);
 }
 
-static void write_leaver(struct json_writer *w, const struct leaver *x)
+static void write_leaver(struct call *c, struct json_writer *w, const struct leaver *x)
 {
 	struct planned_move move = { .kind = x->data ? PLANNED_PROJECT : PLANNED_VOLUME,
 				     .name = x->name,
@@ -356,7 +358,8 @@ static void write_leaver(struct json_writer *w, const struct leaver *x)
 		move.node_id = x->to->meta.id;
 		move.host = monitor_node_name(x->to);
 	} else {
-		move.obstacle = x->obstacle ? x->obstacle : "";
+		move.obstacle = volume_alias_rewrite(c->turn->arena, c->turn->state,
+						     x->obstacle ? x->obstacle : "");
 	}
 	model_encode(w, &move_answer_planned_table, MODEL_API, &move);
 }
@@ -387,7 +390,7 @@ enum api_outcome evacuation_moves(struct call *c)
 		(x->data ? choose_for_project : choose_for_set)(&e, x);
 		for (uint32_t i = 0; x->to && i < (x->data ? x->data->service_count : 1); i++)
 			search->planned = strings_with(a, &search->planned, x->to->meta.id);
-		write_leaver(&b.w, x);
+		write_leaver(c, &b.w, x);
 	}
 	json_close_array(&b.w);
 	return body_send(c, 200, &b);

@@ -9,6 +9,7 @@
 #include "applets/manager/mounts/pinned.h"
 #include "applets/manager/placement/node_query.h"
 #include "applets/manager/volumes/project_moves.h"
+#include "applets/manager/mounts/volume_alias.h"
 
 static struct pass writing_turn(struct call *c)
 {
@@ -208,7 +209,8 @@ enum api_outcome project_move_read(struct call *c)
 	struct move_progress progress = { .state = r->move->state,
 					  .node_id = r->move->to,
 					  .host = node_query_name(view->state, r->move->to),
-					  .err = r->move->err };
+					  .err = volume_alias_rewrite(view->arena, view->state,
+								      r->move->err) };
 
 	if (data && data->move)
 		progress.step = describe_step(view, data, live_migration_of_project(view, data));

@@ -9,6 +9,7 @@
 #include "applets/manager/mounts/holder.h"
 #include "applets/manager/placement/node_query.h"
 #include "base/timefmt.h"
+#include "applets/manager/mounts/volume_alias.h"
 
 /* Returns the holder with that node id or hostname, or a prefix of the id; NULL after replying
  * with an error. A host that has joined again has two holders: the name means the present node.
@@ -157,7 +158,7 @@ static enum api_outcome reply_to_forget(struct call *c, const struct volume *v,
 		text = arena_printf(a, "%s\nNothing was deleted: %s does that.", text,
 				    volume_use_advise_removal(a, v, left));
 	body_begin(&b);
-	json_printf(&b.w, "{'Text':%s}", text);
+	json_printf(&b.w, "{'Text':%s}", volume_alias_rewrite(a, s, text));
 	return body_later(c, 200, &b);
 }
 

@@ -13,6 +13,7 @@
 #include "applets/manager/mounts/project_data.h"
 #include "applets/manager/mounts/holder.h"
 #include "applets/manager/mounts/whole_copy.h"
+#include "applets/manager/mounts/volume_alias.h"
 
 const struct volume *volumes_find(struct call *c)
 {
@@ -149,7 +150,8 @@ static struct list list_old_data(struct call *c, const struct volume *v)
 			.path = old->path,
 			.bytes = hold_size(c, old->bytes),
 			.spared = old->safety != OLD_DATA_SAFE ? old_data_explain(old) : nullptr,
-			.advice = old_data_advise(c->turn->arena, s, v, old),
+			.advice = volume_alias_rewrite(c->turn->arena, s,
+						       old_data_advise(c->turn->arena, s, v, old)),
 		};
 	}
 	return (struct list){ all, found.count };
@@ -259,6 +261,19 @@ static void add_copy_facts(struct call *c, const struct volume *v, struct volume
 	out->failover_obstacle = !f.why && f.staying.count ? f.staying.items[0] : f.why;
 }
 
+/* Adds the volume's alias, and puts aliases into the answer's sentences. */
+static void add_aliases(struct arena *a, const struct state *s, struct volume_answer *out)
+{
+	const char *alias = volume_alias_show(a, s, out->stored.name);
+	const char **texts[] = { &out->question,  &out->reason,	    &out->move_by_hand,
+				 &out->loss_text, &out->stored.err, &out->failover_obstacle };
+
+	if (alias != out->stored.name)
+		out->alias = alias;
+	for (size_t i = 0; i < sizeof(texts) / sizeof(*texts); i++)
+		*texts[i] = volume_alias_rewrite(a, s, *texts[i]);
+}
+
 static void write_volume(struct call *c, struct body *b, const struct volume *v,
 			 const struct list *users)
 {
@@ -285,6 +300,7 @@ static void write_volume(struct call *c, struct body *b, const struct volume *v,
 	add_stored_bytes(c, v, &answer);
 	add_host_names(s, v, &answer);
 	add_copy_facts(c, v, &answer);
+	add_aliases(a, s, &answer);
 	model_encode(&b->w, &volume_answer_table, MODEL_API, &answer);
 }
 

@@ -40,7 +40,7 @@ static void warn_with_remedy(const struct project *p, const struct service_spec 
 
 	if (!d->heir) {
 		cli_printf(p->cli, CLI_ERR, "warning: %s. %s\n", d->fact,
-			   dropped_data_advise(a, d->name));
+			   dropped_data_advise(a, d->title));
 		return;
 	}
 	if (image && !slice_is(slice_of(labels_get(&d->user->labels, STACK_IMAGE_LABEL)), image))
@@ -49,7 +49,7 @@ static void warn_with_remedy(const struct project *p, const struct service_spec 
 		   "warning: %s. %s%s: swarmbox volume export %s | swarmbox volume import %s\n",
 		   d->fact, lead,
 		   project_volume_named(p, d->heir) ? ", in place of what is there" : "",
-		   volume_argument(a, d->name), volume_argument(a, d->heir));
+		   volume_argument(a, d->title), volume_argument(a, d->heir_title));
 }
 
 /* A service that the files lack and that this command does not remove loses nothing now. It counts
@@ -151,7 +151,8 @@ static void warn_of_two_hosts(const struct project *p, const struct declared_ser
 			cli_printf(p->cli, CLI_ERR,
 				   "warning: %s needs %s on %s, and %s on %s: its new task "
 				   "waits until 'swarmbox volume move' unites them\n",
-				   d->details->key, first->stored.name, first->host, name, v->host);
+				   d->details->key, volume_answer_title(first), first->host,
+				   volume_answer_title(v), v->host);
 	}
 }
 

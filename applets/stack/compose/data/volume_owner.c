@@ -172,7 +172,7 @@ bool volume_owner_may_delete(const struct volume_owner *o, const struct volume_a
 {
 	struct cli *cli = o->project->cli;
 	struct arena *a = cli->arena;
-	const char *name = volume->stored.name, *hosts = NULL;
+	const char *hosts = NULL;
 	bool has_own = false, spares_home = false;
 
 	*spared = NULL;
@@ -190,8 +190,8 @@ bool volume_owner_may_delete(const struct volume_owner *o, const struct volume_a
 	if (!hosts) /* without holders, a node may still have a copy */
 		return has_own || volume_owner_has_mounted(o->project, volume);
 	cli_printf(cli, CLI_ERR,
-		   "warning: volume %s stays on %s, where project %s has never mounted it\n", name,
-		   hosts, o->project->name);
+		   "warning: volume %s stays on %s, where project %s has never mounted it\n",
+		   volume_answer_title(volume), hosts, o->project->name);
 	/* A volume does not go without its home. */
 	return has_own && !spares_home;
 }
