@@ -264,7 +264,7 @@ const char *persistent_lasting_alias(struct arena *a, const char *alias, const c
 	char id[ID_LEN + 1];
 
 	volume_id(name, id);
-	return arena_printf(a, "%s@%.6s", alias, id);
+	return arena_printf(a, "%s~%.6s", alias, id);
 }
 
 const char *persistent_anonymous_name(struct arena *a, const char *service, const char *target,

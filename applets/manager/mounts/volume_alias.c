@@ -123,7 +123,7 @@ static const char *describe_place(struct arena *a, const struct state *s, const 
 /* Returns the volume for an alias that ends in an id, or nullptr. */
 static const char *find_by_id(struct arena *a, const struct state *s, const char *typed)
 {
-	const char *at = strrchr(typed, '@');
+	const char *at = strrchr(typed, '~');
 
 	if (!at || !at[1])
 		return nullptr;

@@ -5,7 +5,7 @@
  *
  *	shop_db:/data		the anonymous volume that service shop_db mounts at /data
  *	shop_db.2:/data		the same for the second replica
- *	shop_db:/data@k3f9a1	an earlier volume of that place, such as before `up -V`
+ *	shop_db:/data~k3f9a1	an earlier volume of that place, such as before `up -V`
  *	shop:./uploads		the project's ./uploads, in swarmbox's own directory
  *
  * Aliases are computed from the services and the volumes' keys, so they also work after `down`.

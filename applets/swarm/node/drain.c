@@ -240,7 +240,7 @@ struct awaited_set {
 
 static void print_moved_set(struct cli *cli, const char *name, const struct volume_answer *v)
 {
-	cli_printf(cli, CLI_ERR, "%s: is on %s\n", volume_answer_title(v), v->host);
+	cli_printf(cli, CLI_ERR, "%s: is on %s\n", volume_query_title(cli, name), v->host);
 	for (uint32_t i = 0; i < v->stored.set.count; i++) {
 		const char *other = v->stored.set.items[i];
 

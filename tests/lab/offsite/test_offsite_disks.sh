@@ -52,7 +52,7 @@ check "  with its file" is one admin 'cat /keys/1 && rm /keys/1'
 sed -i "s,'/notes','notes:/notes'," compose.yaml
 must "a named volume replaces an anonymous one" sb 1 compose up --wait
 check "a run names the emptied volume" has 'warning: volume site_keys had files' run_aloud
-check "  and keeps the last backup of the replaced one" has anonymous sb 1 offsite ls site
+check "  and keeps the last backup of the replaced one" has anonymous sb 1 offsite ls --format '{{.Names}}' site
 
 must "two read-only folders lose their disks" x 1 umount $TOP/photos $TOP/films
 must "  a row is written" sb 1 service exec site_web sh -c 'echo new >/rows/1'
