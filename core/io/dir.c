@@ -7,6 +7,7 @@
 #include <fcntl.h>
 #include <string.h>
 #include <sys/syscall.h>
+#include <sys/statfs.h>
 #include <unistd.h>
 #include "base/timefmt.h"
 #include "base/mem.h"
@@ -242,4 +243,18 @@ uint64_t dir_birth(const char *path)
 	if (statx(AT_FDCWD, path, 0, STATX_BTIME, &st) < 0 || !(st.stx_mask & STATX_BTIME))
 		return 0;
 	return (uint64_t)st.stx_btime.tv_sec * SECOND_NS + st.stx_btime.tv_nsec;
+}
+
+uint64_t dir_subvolume(const char *path)
+{
+	constexpr uint32_t btrfs_type = 0x9123683e; /* statfs(2) */
+	constexpr uint32_t zfs_type = 0x2fc12fc1;
+	struct statfs disk;
+	uint64_t id = 0;
+
+	static_assert(sizeof(disk.f_fsid) == sizeof(id));
+	if (statfs(path, &disk) == 0 &&
+	    ((uint32_t)disk.f_type == btrfs_type || (uint32_t)disk.f_type == zfs_type))
+		memcpy(&id, &disk.f_fsid, sizeof(id));
+	return id;
 }

@@ -74,4 +74,7 @@ struct dir_entry {
 /* Returns when a folder or file was created, in Unix ns; 0 if it is missing, or its file system
  * does not say. A rename keeps that time, and a copy has its own. */
 uint64_t dir_birth(const char *path);
+/* Returns the id of the path's subvolume on btrfs or ZFS, else 0. A snapshot repeats the inodes and
+ * their times, but has another id. Unlike a device's number, the id outlasts a boot. */
+uint64_t dir_subvolume(const char *path);
 #endif

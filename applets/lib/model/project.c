@@ -42,6 +42,8 @@ static const struct field record_fields[] = {
 	ROW(project_record, sources, "Data", FIELD_STRING, OMIT | FIELD_HIDDEN),
 	ROW(project_record, sources_digest, "SourcesDigest", FIELD_STRING, OMIT),
 	ROW(project_record, replaced, "Replaced", FIELD_LABELS, OMIT),
+	ROW(project_record, identities, "Identities", FIELD_LABELS, SINCE(8)),
+	ROW(project_record, edits_kept, "EditsKept", FIELD_LABELS, SINCE(8)),
 	ROW(project_record, earlier, "Earlier", FIELD_STRINGS, OMIT),
 	ROW_TABLE(project_record, move, "Move", FIELD_POINTER, OMIT, &project_move_table),
 	{ 0 },

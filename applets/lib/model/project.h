@@ -28,6 +28,9 @@
 
 enum { PROJECTS_VERSION_LEN = 16, PROJECTS_SOURCES_MAX = 512 << 10 };
 
+/* Has added `identities` and `edits_kept` to the record, and `left_at` to a volume's holder. */
+enum { PROJECTS_FOLDER_FACTS_LEVEL = 8 };
+
 enum project_move_state { PROJECT_MOVING, PROJECT_MOVED, PROJECT_NOT_MOVED };
 
 /* An operator's last choice of the project's host (applets/manager/volumes/project_moves.h). */
@@ -78,6 +81,11 @@ struct project_record {
 	/* "DIGEST ./path" of the files that earlier releases have brought to writable folders,
 	 * newest first. Replaced data may have them again. */
 	struct strings earlier;
+	/* Key -> what identifies its folder in a checkout (stack/compose/data/moved_checkout.h). */
+	struct labels identities;
+	/* Key -> the Unix ns, in decimal, until which the user has accepted the edits in its folder on
+	 * a former host (stack/compose/data/left_edits.h). */
+	struct labels edits_kept;
 	struct project_move *move; /* only the managers write it; NULL: no host was chosen */
 };
 

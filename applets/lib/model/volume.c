@@ -35,6 +35,7 @@ static const struct field holder_fields[] = {
 	ROW(volume_holder, device, "Device", FIELD_STRING, OMIT | FIELD_INTERNAL),
 	ROW(volume_holder, is_special, "Special", FIELD_BOOL, OMIT | FIELD_INTERNAL),
 	ROW(volume_holder, replaceable_at, "SpareAt", FIELD_TIME, OMIT | FIELD_INTERNAL),
+	ROW(volume_holder, left_at, "LeftAt", FIELD_TIME, SINCE(8) | FIELD_INTERNAL),
 	{ 0 },
 };
 const struct table volume_holder_table = { "VolumeHolder", sizeof(struct volume_holder),

@@ -77,6 +77,9 @@ struct volume_holder {
 	/* Of a single file whose content the swarm has had elsewhere: its mtime then, in Unix ns.
 	 * 0 once a task has started on it. */
 	int64_t replaceable_at;
+	/* Of a folder that was left behind: the Unix ns since when no task can write to it; 0: one
+	 * still may. */
+	int64_t left_at;
 };
 
 /* The home must get its content before a task starts. */

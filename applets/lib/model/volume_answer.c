@@ -52,6 +52,7 @@ static const struct field holder_fields[] = {
 	ROW(holder_answer, bytes, "Bytes", FIELD_U64_OPT, 0),
 	ROW(holder_answer, err, "Err", FIELD_STRING, 0),
 	ROW(holder_answer, replaceable_at, "SpareAt", FIELD_TIME, OMIT),
+	ROW(holder_answer, left_at, "LeftAt", FIELD_TIME, OMIT),
 	ROW(holder_answer, tracked, "Tracked", FIELD_STRINGS, OMIT),
 	ROW(holder_answer, has_changed_files, "HasChangedFiles", FIELD_BOOL_OPT, 0),
 	ROW(holder_answer, displaced, "Displaced", FIELD_STRINGS, OMIT),

@@ -52,7 +52,7 @@ struct holder_answer {
 	int is_seen, is_empty, is_shared;
 	uint64_t *bytes; /* NULL: not measured */
 	const char *err;
-	int64_t replaceable_at;
+	int64_t replaceable_at, left_at;
 	struct strings tracked;
 	int *has_changed_files; /* only with `tracked` */
 	struct strings displaced;

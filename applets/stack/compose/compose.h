@@ -45,6 +45,10 @@ struct compose_inode {
 	uint64_t device, number;
 	bool has_other_names; /* hard links */
 	bool is_pipe; /* `look` also calls a socket or a device TAR_FIFO */
+	bool is_folder;
+	int64_t changed_ns; /* its ctime */
+	int64_t born_ns; /* of a folder: as dir_birth */
+	uint64_t subvolume; /* of a folder: as dir_subvolume */
 };
 
 /* What the commands find in cli->edge. A msg names the path or the program. */
@@ -65,8 +69,6 @@ struct compose_edge {
 	int (*identify)(const char *path, struct compose_inode *out, struct errmsg *msg);
 	/* Gives the names in a folder, sorted. Errors as above. */
 	int (*list)(struct arena *a, const char *path, struct strings *names, struct errmsg *msg);
-	/* As dir_birth. NULL: no file has such a time. */
-	uint64_t (*birth)(const char *path);
 	/* Returns the path without symbolic links; if that fails, the path itself. */
 	const char *(*resolve)(struct arena *a, const char *path);
 	/* Creates a folder and those above it. Errors as above. */

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "applets/stack/compose/commands.h"
+#include "applets/stack/compose/data/left_edits.h"
 #include "applets/stack/compose/data/stale_files.h"
 #include "applets/stack/compose/deployed/deployed.h"
 #include "applets/stack/compose/project/project_state.h"
@@ -165,6 +166,8 @@ static int change_states(struct cli *cli, enum desired_action kind)
 	if (kind == DESIRED_START)
 		tell_of_schedules(&p, &keys);
 	if (files && stale_files_report(files) != 0)
+		return CLI_FAILED;
+	if (left_edits_report(&p, &services) != 0)
 		return CLI_FAILED;
 	goal.kept = goal.fresh = names;
 	goal.servers = list_servers(&p, &services);

@@ -19,6 +19,7 @@
 #include "applets/lib/cli/terminal_ssh.h"
 #include "applets/stack/compose/completion.h"
 #include "applets/lib/flags/ports.h"
+#include "base/timefmt.h"
 #include "io/dir.h"
 #include "io/file.h"
 #include "io/output.h"
@@ -73,7 +74,18 @@ static int identify_path(const char *path, struct compose_inode *out, struct err
 
 	if (lstat(path, &s) < 0)
 		return fail_with_errno(path, msg);
-	*out = (struct compose_inode){ s.st_dev, s.st_ino, s.st_nlink > 1, S_ISFIFO(s.st_mode) };
+	*out = (struct compose_inode){
+		.device = s.st_dev,
+		.number = s.st_ino,
+		.has_other_names = s.st_nlink > 1,
+		.is_pipe = S_ISFIFO(s.st_mode),
+		.is_folder = S_ISDIR(s.st_mode),
+		.changed_ns = s.st_ctim.tv_sec * SECOND_NS + s.st_ctim.tv_nsec,
+	};
+	if (out->is_folder) {
+		out->born_ns = (int64_t)dir_birth(path);
+		out->subvolume = dir_subvolume(path);
+	}
 	return 0;
 }
 
@@ -387,7 +399,6 @@ int compose_main_over(const char *overriding, int argc, char **argv)
 		.look = look_at_path,
 		.identify = identify_path,
 		.list = dir_list,
-		.birth = dir_birth,
 		.resolve = file_resolve,
 		.make_folder = make_bind_folder,
 		.start = start_helper_program,

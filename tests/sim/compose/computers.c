@@ -302,6 +302,19 @@ static int look_at_present(struct arena *a, const char *path, int follows, struc
 	return 0;
 }
 
+static int identify_present(const char *path, struct compose_inode *out, struct errmsg *msg)
+{
+	const struct memfs_file *file = find_present_file(path, msg);
+
+	if (!file)
+		return ERR_NOT_FOUND;
+	*out = (struct compose_inode){ .number = file->number,
+				       .is_folder = !file->text,
+				       .changed_ns = file->changed_ns,
+				       .born_ns = file->text ? 0 : file->born_ns };
+	return 0;
+}
+
 static int list_present(struct arena *a, const char *path, struct strings *names,
 			struct errmsg *msg)
 {
@@ -364,6 +377,7 @@ void computers_equip(struct computer *c, struct cli *cli, struct compose_edge *e
 	cli->ask_program = ask_sim_git;
 	cli->stream = &stream;
 	edge->look = look_at_present;
+	edge->identify = identify_present;
 	edge->list = list_present;
 	edge->resolve = resolve_present;
 	edge->make_folder = make_present_folder;

@@ -38,6 +38,27 @@ const char *memfs_read(const struct memfs *fs, const char *path)
 	return file ? file->text : NULL;
 }
 
+static int64_t memfs_now_ns(const struct memfs *fs)
+{
+	return WALL_BASE + (int64_t)fs->sim->now_us * 1000;
+}
+
+/* Another computer may share the folder's struct, so the folder gets a new one. */
+static void touch_folder_above(struct memfs *fs, struct slice path)
+{
+	while (path.len && path.data[--path.len] != '/')
+		continue;
+	const struct memfs_file *old = map_get(&fs->all, path);
+
+	if (!old)
+		return;
+	struct memfs_file *folder = arena_new(&fs->sim->data, sizeof(*folder));
+
+	*folder = *old;
+	folder->changed_ns = memfs_now_ns(fs);
+	map_set(&fs->all, path, folder);
+}
+
 static void put_memfs_file(struct memfs *fs, struct slice path, const char *text)
 {
 	struct arena *a = &fs->sim->data;
@@ -46,8 +67,10 @@ static void put_memfs_file(struct memfs *fs, struct slice path, const char *text
 		return;
 	struct memfs_file *file = arena_new(a, sizeof(*file));
 
-	*file = (struct memfs_file){ text ? arena_str(a, slice_of(text)) : NULL, memfs_now_s(fs) };
-	map_set(&fs->all, path, file);
+	*file = (struct memfs_file){ text ? arena_str(a, slice_of(text)) : NULL, memfs_now_s(fs),
+				     ++fs->inodes, memfs_now_ns(fs), memfs_now_ns(fs) };
+	if (!map_set(&fs->all, path, file))
+		touch_folder_above(fs, path);
 }
 
 void memfs_write(struct memfs *fs, const char *path, const char *text)
@@ -59,6 +82,8 @@ void memfs_write(struct memfs *fs, const char *path, const char *text)
 
 void memfs_remove(struct memfs *fs, const char *path)
 {
+	if (memfs_find(fs, path))
+		touch_folder_above(fs, slice_of(path));
 	for (struct map_entry *e = first_inside(fs, path); e; e = first_inside(fs, path))
 		(void)map_remove(&fs->all, e->key); /* the run's arena has the file */
 }

@@ -10,10 +10,13 @@
 struct memfs_file {
 	const char *text; /* NULL: it is a folder */
 	int64_t written_s; /* Unix time */
+	uint64_t number; /* of its inode, which a rename keeps */
+	int64_t born_ns, changed_ns; /* Unix time; a folder changes with its list of names */
 };
 
 struct memfs {
 	struct sim *sim;
+	uint64_t inodes; /* private: how many it has created */
 	struct map all; /* private: path -> struct memfs_file */
 };
 

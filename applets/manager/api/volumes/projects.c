@@ -93,6 +93,18 @@ enum api_outcome projects_inspect(struct call *c)
 	return body_send(c, 200, &b);
 }
 
+/* An older client omits these facts, and an older manager could not read them. old may be NULL. */
+static void keep_folder_facts(const struct call *c, const struct project_record *old,
+			      struct project_record *r)
+{
+	if (state_level(c->turn->state) < PROJECTS_FOLDER_FACTS_LEVEL) {
+		r->identities = r->edits_kept = (struct labels){};
+	} else if (old && c->author.level < PROJECTS_FOLDER_FACTS_LEVEL) {
+		r->identities = old->identities;
+		r->edits_kept = old->edits_kept;
+	}
+}
+
 enum api_outcome projects_store(struct call *c)
 {
 	const struct project_record *old = state_project(c->turn->state, c->ref);
@@ -115,6 +127,7 @@ enum api_outcome projects_store(struct call *c)
 		r.sources = old->sources;
 	if (!r.sources)
 		r.sources_digest = NULL;
+	keep_folder_facts(c, old, &r);
 	txn_put(c->turn->txn, OBJECT_PROJECT, &r);
 	if (txn_is_full(c->turn->txn))
 		return fail(c, 413, "the record is larger than %d bytes", TXN_TEXT_MAX);

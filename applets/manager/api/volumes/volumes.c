@@ -112,6 +112,7 @@ static struct holder_answer describe_holder(struct call *c, const struct volume 
 		.bytes = hold_size(c, sizes_find(sizes, h->node_id, v->name)),
 		.err = h->err,
 		.replaceable_at = h->replaceable_at,
+		.left_at = h->left_at,
 		.tracked = h->tracked,
 		.displaced = h->displaced,
 	};

@@ -16,6 +16,7 @@
 #include "applets/manager/placement/required_volumes.h"
 #include "applets/manager/state/group.h"
 #include "applets/manager/volumes/set/private.h"
+#include "applets/lib/model/project.h"
 
 /* ---- what a node's list means ---- */
 
@@ -542,11 +543,28 @@ static bool take_removal_report(struct set_step *x, const struct volume *v, stru
 	return volume_name_is_anonymous(v->name) || !h->is_seen;
 }
 
+/* Notes when the last task has stopped writing to a folder that was left behind. A host that was
+ * cut off may write until it is back. */
+static void note_left_time(struct set_step *x, const struct volume *v, struct volume_holder *h)
+{
+	const struct node *n = state_node(x->state, h->node_id);
+
+	if (h->standing != HOLDER_LEFT || !persistent_path(v->name) || projects_is_own(v->name)) {
+		h->left_at = 0;
+		return;
+	}
+	if (h->left_at || state_level(x->state) < PROJECTS_FOLDER_FACTS_LEVEL)
+		return;
+	if (n && n->status.state == NODE_READY && !pinned_writer(x->state, v, h->node_id))
+		h->left_at = x->wall_ns;
+}
+
 static void check_holder(struct set_step *x, struct volume *v, struct volume_holder *h)
 {
 	/* Its list came before its node had a name. */
 	if (slice_is(slice_of(h->host), h->node_id))
 		h->host = holder_hostname(x->state, h);
+	note_left_time(x, v, h);
 	if (take_removal_report(x, v, h)) {
 		members_drop_holder(x, v, h);
 		return;

@@ -1,9 +1,9 @@
 /* Implements checkout_choice.h. */
 #include "applets/stack/compose/data/checkout_choice.h"
+#include "applets/stack/compose/data/left_edits.h"
 #include "applets/stack/compose/data/moved_checkout.h"
 #include "applets/stack/compose/data/release_files.h"
 #include <string.h>
-#include "base/timefmt.h"
 
 /* Returns the first file for that key that has changed since the last `up`, or NULL. After a
  * rollback to another folder, all count. */
@@ -22,29 +22,6 @@ static const char *find_changed_file(const struct bind_walk *w, const char *key,
 	if (files.count && recorded && !slice_is(slice_of(labels_get(&r->folders, key)), recorded))
 		return files.items[0].key;
 	return release_files_find_change(r, root, project_path_of_key(key));
-}
-
-enum left_file { LEFT_UNKNOWN, LEFT_UNCHANGED, LEFT_EDITED };
-
-/* Says what has become of this host's single file since its content has gone to another host. */
-static enum left_file look_at_left_file(const struct bind_walk *w, const struct volume_answer *v,
-					const char *name, const char *key)
-{
-	const struct project *p = w->project;
-	const struct holder_answer *own = volume_answer_holder(v, w->host->node_id);
-	struct tar_entry e;
-
-	if (!w->host->is_here || !own || !own->replaceable_at ||
-	    strcmp(v->stored.name, name) != 0 ||
-	    p->edge->look(p->cli->arena, name, 1, &e, NULL) < 0)
-		return LEFT_UNKNOWN;
-	if (e.mtime_s == own->replaceable_at / SECOND_NS)
-		return LEFT_UNCHANGED;
-	/* Each new checkout writes a release's file again, so only its content tells. */
-	return project_path_of_key(key) &&
-			       labels_get(&w->release->stored.files, project_path_of_key(key)) ?
-		       LEFT_UNKNOWN :
-		       LEFT_EDITED;
 }
 
 /* The folder that the record has for the key. */
@@ -86,10 +63,38 @@ enum folder_choice {
 	CHOICE_UNRECORDED, /* this checkout's folder: the record has no other */
 	CHOICE_SAME, /* the recorded one, which is this checkout's */
 	CHOICE_ASKED, /* this checkout's, by --folders=checkout */
-	CHOICE_NO_LOSS, /* this checkout's: the recorded one has no data */
+	CHOICE_NO_LOSS, /* this checkout's: the recorded one has no data that counts */
 	CHOICE_MOVED, /* this checkout's: the user has moved the recorded one here */
+	CHOICE_UNCLEAR, /* the user must say which one has the data */
 	CHOICE_RECORDED, /* the recorded one, in another checkout or on another host */
 };
+
+/* Chooses between two folders of this host, if the user has not. */
+static enum folder_choice choose_without_option(struct bind_walk *w, const struct bound_folder *f,
+						const struct recorded_folder *old)
+{
+	const struct release_plan *r = w->release;
+	const struct bind_root *root = release_plan_find_root(r, f->local);
+	const enum path_content there = bind_walk_look(w, persistent_path(old->name));
+
+	if (!root || *w->unseen.text)
+		return CHOICE_RECORDED;
+	const bool has_moved = moved_checkout_is_here(r, f->key, f->local);
+
+	if (has_moved && there != PATH_FILLED)
+		return CHOICE_MOVED;
+	if (r->is_one_off)
+		return CHOICE_RECORDED;
+	/* Containers may have written to the files that have taken the moved folder's place. */
+	if (there == PATH_FILLED)
+		return has_moved ? CHOICE_UNCLEAR : CHOICE_RECORDED;
+	/* No task starts on a folder that the managers wait for, and an empty one may always have
+	 * been empty. Both are in order unless this checkout has data. */
+	if ((there == PATH_EMPTY || bind_walk_is_lost(old->volume)) &&
+	    !release_files_find_data(r, root, 0))
+		return CHOICE_RECORDED;
+	return CHOICE_UNCLEAR;
+}
 
 static enum folder_choice choose_folder(struct bind_walk *w, const struct bound_folder *f,
 					const struct recorded_folder *old)
@@ -112,13 +117,10 @@ static enum folder_choice choose_folder(struct bind_walk *w, const struct bound_
 		return CHOICE_RECORDED;
 	if (has_nothing_to_lose(w, f, old))
 		return CHOICE_NO_LOSS;
-	/* An earlier bind has found the move. */
-	if (strings_have(&w->release->moved, old->name))
-		return CHOICE_MOVED;
-	/* With any --folders, the user has decided, so no move is looked for. */
-	if (option->given || *w->unseen.text)
-		return CHOICE_RECORDED;
-	return moved_checkout_is_here(w->release, f->key) ? CHOICE_MOVED : CHOICE_RECORDED;
+	/* The user has agreed for an earlier bind of this folder. */
+	if (strings_have(&w->replaced, old->name))
+		return CHOICE_NO_LOSS;
+	return option->given ? CHOICE_RECORDED : choose_without_option(w, f, old);
 }
 
 static void warn_of_left_folder(const struct bind_walk *w, const struct bound_folder *f,
@@ -142,69 +144,58 @@ static void note_moved_folder(struct bind_walk *w, const struct bound_folder *f,
 	if (strings_have(&r->moved, old->name))
 		return;
 	r->moved = strings_with(cli->arena, &r->moved, old->name);
-	const char *path = project_path_of_key(f->key);
-	const struct bind_root *root =
-		release_plan_find_root(r, project_path_local(w->project, path));
-
-	if (release_files_has_own_data(r, root, path))
-		cli_printf(cli, CLI_ERR, "%s has moved to %s\n", old->name, f->name);
-	else
-		cli_printf(cli, CLI_ERR,
-			   "warning: %s is gone, so the project uses %s, which has no data\n",
-			   old->name, f->name);
+	cli_printf(cli, CLI_ERR, "%s has moved to %s\n", old->name, f->name);
+	moved_checkout_await_report(r, old->name);
 }
 
-/* Refuses to go on with a recorded folder of this host if its data may be in this checkout now. */
-static int check_recorded_data(struct bind_walk *w, const struct bound_folder *f,
+/* Asks on a terminal whether this checkout's folder takes the place of the recorded one. */
+static int ask_for_this_folder(struct bind_walk *w, const struct bound_folder *f,
 			       const struct recorded_folder *old)
 {
-	const struct release_plan *r = w->release;
-	const struct bind_root *root = release_plan_find_root(r, f->local);
-	const enum path_content there = bind_walk_look(w, persistent_path(old->name));
+	static const char *const states[] = { [PATH_MISSING] = "missing",
+					      [PATH_EMPTY] = "empty",
+					      [PATH_FILLED] = "another folder now" };
+	struct cli *cli = w->project->cli;
+	const char *path = persistent_path(old->name);
+	const char *fact = arena_printf(cli->arena, "the project has %.100s in %.150s, which is %s",
+					project_path_of_key(f->key), path,
+					states[bind_walk_look(w, path)]);
+	const char *question =
+		arena_printf(cli->arena, "T%s. Use %s as its data instead?", fact + 1, f->local);
 
-	if (there == PATH_FILLED || !root)
-		return 0;
-	if (r->options->folders.given || r->is_one_off)
-		return 0;
-	/* No task starts on a folder that the managers wait for, and an empty one may always have
-	 * been empty. Both are in order unless this checkout has data. */
-	if ((there == PATH_EMPTY || bind_walk_is_lost(old->volume)) &&
-	    !release_files_find_data(r, root, 0))
-		return 0;
-	return errmsg_set(w->msg, ERR_EXISTS,
-			  "the project has %.100s in %.150s, which is %s: if the data is in this "
-			  "checkout now, add --folders=checkout; or else --folders=keep",
-			  root->path, persistent_path(old->name),
-			  there == PATH_EMPTY ? "empty" : "missing");
+	if (w->project->is_dry || !cli->ask(cli, question, CLI_TERMINAL_ONLY))
+		return errmsg_set(w->msg, ERR_EXISTS,
+				  "%s: if the data is in this checkout now, add "
+				  "--folders=checkout; or else --folders=keep",
+				  fact);
+	w->replaced = strings_with(cli->arena, &w->replaced, old->name);
+	return 0;
 }
 
 /* Refuses if this checkout has a change that the recorded folder would not get. */
 static int check_unsent_changes(const struct bind_walk *w, const struct bound_folder *f,
 				const struct recorded_folder *old)
 {
-	const char *host = old->volume->host;
+	struct release_plan *r = w->release;
+	const char *path = persistent_path(old->name);
 
-	if (w->release->options->keeps_host_files > 0 || w->release->is_one_off)
+	if (left_edits_check(r, f->key, old->volume, w->msg) < 0)
+		return ERR_EXISTS;
+	if (r->options->keeps_host_files > 0 || r->is_one_off)
 		return 0;
-	const enum left_file left = look_at_left_file(w, old->volume, f->name, f->key);
-
-	if (left == LEFT_UNCHANGED)
+	/* In the folder that was left behind, other differences have moved with the data. */
+	if (left_edits_can_tell(r, old->volume) &&
+	    strcmp(bind_walk_resolve(w, path), bind_walk_resolve(w, f->local)) == 0)
 		return 0;
 	const char *change = find_changed_file(w, f->key, f->local);
 
-	if (change)
-		return errmsg_set(
-			w->msg, ERR_EXISTS,
-			"%.150s has changed, but the project has it in %.150s on %s, which 'up' "
-			"does not write to: add --folders=swarm to give the project a folder of "
-			"its own, with its data; or --keep-host-files",
-			change, persistent_path(old->name), host);
-	if (left == LEFT_EDITED)
-		return errmsg_set(w->msg, ERR_EXISTS,
-				  "%.150s has changed here since its move to %s, where 'up' does "
-				  "not write: make that change there, and add --keep-host-files",
-				  f->name, host);
-	return 0;
+	if (!change)
+		return 0;
+	return errmsg_set(w->msg, ERR_EXISTS,
+			  "%.150s has changed, but the project has it in %.150s on %s, which 'up' "
+			  "does not write to: add --folders=swarm to give the project a folder of "
+			  "its own, with its data; or --keep-host-files",
+			  change, path, old->volume->host);
 }
 
 int checkout_choice_find(struct bind_walk *w, const struct bound_folder *f,
@@ -232,10 +223,10 @@ int checkout_choice_find(struct bind_walk *w, const struct bound_folder *f,
 				     persistent_path(old.name)); /* only to refuse an unseen path */
 		*v = old.volume;
 		break;
+	case CHOICE_UNCLEAR:
+		return ask_for_this_folder(w, f, &old);
 	case CHOICE_RECORDED:
 		*v = old.volume;
-		if (old.is_here && check_recorded_data(w, f, &old) < 0)
-			return ERR_EXISTS;
 		return check_unsent_changes(w, f, &old);
 	}
 	return 0;

@@ -5,8 +5,9 @@
  * service would silently start on the new checkout's empty folder.
  *
  * The design. The recorded folder counts, unless the user chooses otherwise, it has no data to
- * lose, or it has moved here (choose_folder). `up` writes into no checkout, so it refuses if the
- * recorded folder would then lack a change that the user has made here. Only for binds.c.
+ * lose, or it has moved here (moved_checkout.h). If it is missing, and this checkout may have its
+ * data, the user is asked. `up` writes into no checkout, so it refuses if the recorded folder would
+ * lack a change that the user has made here. Only for binds.c.
  */
 #ifndef SB_APPLETS_STACK_COMPOSE_DATA_CHECKOUT_CHOICE_H
 #define SB_APPLETS_STACK_COMPOSE_DATA_CHECKOUT_CHOICE_H

@@ -117,7 +117,7 @@ static int read_record(const struct project *p, struct project_record *out, int 
 	return 0;
 }
 
-static int get_record(const struct project *p, struct project_record *out, struct errmsg *msg)
+int project_record_get(const struct project *p, struct project_record *out, struct errmsg *msg)
 {
 	return read_record(p, out, &(int){ 0 }, msg);
 }
@@ -128,7 +128,7 @@ int project_record_has_other_origin(const struct release_plan *r, const char *na
 	struct errmsg ignored = { "" }; /* then the origin is unknown */
 	struct project_record found;
 
-	return get_record(&other, &found, &ignored) == 0 &&
+	return project_record_get(&other, &found, &ignored) == 0 &&
 	       own_checkout_judge(other.cli->arena, &found, &r->here) == CHECKOUT_OF_OTHER_ORIGIN;
 }
 
@@ -311,7 +311,7 @@ static int follow_move(struct release_plan *r)
 {
 	struct project_record now;
 
-	if (get_record(r->project, &now, &(struct errmsg){ "" }) < 0)
+	if (project_record_get(r->project, &now, &(struct errmsg){ "" }) < 0)
 		return 0;
 	const struct meta meta = now.meta;
 
@@ -351,6 +351,7 @@ static struct project_record begin_next_record(const struct release_plan *r,
 		break;
 	case RECORD_AFTER_RUN:
 		next.folders = r->next.folders;
+		next.identities = r->next.identities;
 		break;
 	case RECORD_AFTER_UP:
 		next = r->next;
@@ -420,7 +421,7 @@ int project_record_save(struct release_plan *r, enum record_moment moment, struc
 	if (err < 0)
 		return err;
 	/* A further write follows, which must name the new version. */
-	return moment == RECORD_AFTER_SYNC ? get_record(p, &r->stored, msg) : 0;
+	return moment == RECORD_AFTER_SYNC ? project_record_get(p, &r->stored, msg) : 0;
 }
 
 void project_record_drop(struct project *p)
@@ -428,7 +429,7 @@ void project_record_drop(struct project *p)
 	struct release_plan r = { .project = p };
 	struct errmsg ignored = { "" }; /* the record merely stays */
 
-	if (get_record(p, &r.stored, &ignored) < 0 || !r.stored.meta.id ||
+	if (project_record_get(p, &r.stored, &ignored) < 0 || !r.stored.meta.id ||
 	    project_read_volumes(p, &p->stack.volumes, &ignored) < 0)
 		return;
 	p->service_count = 0;

@@ -19,6 +19,9 @@
 /* After binds_prepare: asks for confirmation if the checkout does not belong to the project
  * (own_checkout.h). project_record_save stores the confirmation. */
 [[nodiscard]] int project_record_confirm_checkout(struct release_plan *r, struct errmsg *msg);
+/* Reads only the record, which is empty if the swarm has none. */
+[[nodiscard]] int project_record_get(const struct project *p, struct project_record *out,
+				     struct errmsg *msg);
 /* Returns 1 if the project of that name has come from another git repository than this checkout. */
 int project_record_has_other_origin(const struct release_plan *r, const char *name);
 

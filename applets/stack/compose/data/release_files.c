@@ -498,25 +498,13 @@ const char *release_files_find_data(const struct release_plan *r, const struct b
 	return find_other_file(r->project, root->local, root->path, &root->files, 0, since_s);
 }
 
-int release_files_has_own_data(const struct release_plan *r, const struct bind_root *root,
-			       const char *path)
+bool release_files_has_digest(const struct project *p, const char *local, const char *digest)
 {
-	const struct project *p = r->project;
-	struct arena *a = p->cli->arena;
-	const char *local = project_path_local(p, path);
-	struct labels known = root->files;
 	struct tar_entry e;
 
-	if (root->why_unlisted ||
-	    (p->edge->look(a, local, 1, &e, NULL) == 0 && e.kind != TAR_FOLDER && !e.size))
-		return 0;
-	for (uint32_t i = 0; i < p->sources.count; i++) {
-		const char *key = project_path_key(p, p->sources.items[i].key);
-
-		if (key)
-			known = labels_with(a, &known, project_path_of_key(key), "");
-	}
-	return find_other_file(p, local, path, &known, 0, 0) != NULL;
+	return digest && p->edge->look(p->cli->arena, local, 0, &e, nullptr) == 0 &&
+	       e.kind != TAR_FIFO &&
+	       release_is_same(hash_local_file(p, local, &e, nullptr, nullptr), digest);
 }
 
 int release_files_has_become_data(const struct project *p, const struct label *file)

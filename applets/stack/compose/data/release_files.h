@@ -33,10 +33,8 @@ const char *release_files_find_change(const struct release_plan *r, const struct
  * file that was written after that Unix time; 0: any. */
 const char *release_files_find_data(const struct release_plan *r, const struct bind_root *root,
 				    int64_t since_s);
-/* Returns 1 if this checkout has a file within the path that no fresh one would have: neither a
- * release's, nor a compose or env file, nor a single file that is empty. */
-int release_files_has_own_data(const struct release_plan *r, const struct bind_root *root,
-			       const char *path);
+/* Returns true if this host's file has that content. digest may be NULL. */
+bool release_files_has_digest(const struct project *p, const char *local, const char *digest);
 /* For a file (path -> digest) that has left the release: returns 1 if the checkout keeps it. */
 int release_files_has_become_data(const struct project *p, const struct label *file);
 /* Returns 1 if a folder of this host has nothing but what the last `up` brought for that path. */

@@ -18,6 +18,7 @@
 #include "applets/stack/compose/data/home_choice.h"
 #include "applets/stack/compose/data/left_data.h"
 #include "applets/stack/compose/data/missing_sources.h"
+#include "applets/stack/compose/data/moved_checkout.h"
 #include "applets/stack/compose/data/own_folder.h"
 #include "applets/stack/compose/data/project_record.h"
 #include "applets/stack/compose/data/projection.h"
@@ -446,6 +447,7 @@ static int record_release(struct up *u, const struct stack *deployed)
 		registry_auth_warn_of_services(p->cli, &deployed->services);
 	projection_tell(p, &u->host);
 	takeover_remove_containers(p, u->containers);
+	moved_checkout_note(&u->release);
 	if (project_record_save(&u->release, moment, &u->msg) < 0)
 		return ERR_IO;
 	if (recreation_choose_starts(u) < 0)
