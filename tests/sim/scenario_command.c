@@ -521,10 +521,18 @@ static void pass_no_signals(void)
 {
 }
 
-static int answer_nothing(struct cli *cli, const char *question, enum cli_answerer from)
+/* The lines of the step's input are typed on a terminal. Without any, the command runs in a script. */
+static int answer_from_input(struct cli *cli, const char *question, enum cli_answerer from)
 {
-	(void)cli, (void)question, (void)from;
-	return 0;
+	struct scenario *s = ((struct shell *)cli->world)->s;
+
+	(void)from;
+	if (!s->input.len)
+		return 0;
+	const struct slice answer = slice_cut(&s->input, '\n');
+
+	cli_printf(cli, CLI_ERR, "%s [y/N] %.*s\n", question, SLICE_ARGS(answer));
+	return slice_is(answer, "y");
 }
 
 /* words: the command's name, and what follows it. Returns its exit status. */
@@ -579,7 +587,7 @@ static void run_swarmbox(struct shell *shell, char **words, int count)
 	struct cli cli = { .arena = &a, .host = shell->host->name, .edge = &edge,
 		.world = shell, .exchange = exchange_in_sim, .write = write_output,
 		.now_ms = sim_now_ms, .wall_ns = sim_wall_ns, .wait = pass_time,
-		.read_file = read_named_file, .read_secret = read_no_secret, .ask = answer_nothing,
+		.read_file = read_named_file, .read_secret = read_no_secret, .ask = answer_from_input,
 		.window = has_no_window, .pass_input = pass_no_input,
 		.env = no_variable, .folder = root_folder };
 

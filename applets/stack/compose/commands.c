@@ -36,6 +36,8 @@ static const char *const builder_names[] = { "auto", "docker", "manager", NULL }
 static const char *const pull_names[] = { "missing", "always", "never", "build", "policy", NULL };
 /* In the order of enum folders_choice. */
 static const char *const folders_names[] = { "keep", "swarm", "checkout", NULL };
+/* In the order of enum untracked_choice. */
+static const char *const untracked_names[] = { "skip", "send", NULL };
 static const char *const image_names[] = { "local", "all", NULL };
 static const char *const format_names[] = { "yaml", "json", NULL };
 
@@ -79,6 +81,9 @@ const struct command compose_front = {
 		BUILDER(up_options, build.builder, build.allowed), \
 		CHOICE_OF(up_options, "pull", pull, pull_names, \
 			  "Use this in place of each pull_policy"), \
+		CHOICE_OF(up_options, "untracked", untracked, untracked_names, \
+			  "What a new bind gets of the content that git does not track (default: " \
+			  "ask)"), \
 		UP(0, "quiet-build", build.quiet, "Do not show the output of builds"), \
 		UP(0, "quiet-pull", quiet_pull, "Do not show the progress of pulls"), \
 		UP(0, "remove-orphans", remove_orphans, \

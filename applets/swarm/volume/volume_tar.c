@@ -187,7 +187,7 @@ static int take_archive_output(struct archive_run *x, struct slice bytes)
 {
 	if (!x->imports)
 		return write_archive_piece(x, bytes);
-	if (x->exchange)
+	if (x->exchange && x->exchange->output)
 		buf_add_slice(x->exchange->output, bytes);
 	return 0;
 }
@@ -355,8 +355,9 @@ static int import_staged(struct archive_run *x, struct errmsg *msg)
 
 	if (err < 0)
 		return err;
-	tell_stage(x, x->is_copy ? "unpacking" :
-				   "the archive is whole: stopping the tasks, and unpacking");
+	tell_stage(x, x->is_copy || x->exchange ?
+			      "unpacking" :
+			      "the archive is whole: stopping the tasks, and unpacking");
 	return await_import(x, msg);
 }
 
@@ -397,6 +398,19 @@ int volume_tar_exchange(struct cli *cli, struct volume_tar_exchange *e, struct e
 
 	e->node_id = x.node_id;
 	return err < 0 ? errmsg_set(msg, err, "%s", x.why.text) : 0;
+}
+
+int volume_tar_send(struct cli *cli, const struct volume_tar_exchange *e, const char *volume,
+		    struct errmsg *msg)
+{
+	const struct volume_tar_options o = { .quiet = e->is_quiet };
+	struct archive_run x = { cli, &o, volume, .imports = 1, .exchange = e, .size = e->size };
+	const char *path = cli_path(cli->arena, "/swarm/volumes/%s/stage?node=%s",
+				    volume_ref_of(cli, cli->arena, volume), e->node_id);
+
+	if (run_archive_job(&x, path) < 0)
+		return errmsg_set(msg, ERR_IO, "%s", x.why.text);
+	return import_staged(&x, msg);
 }
 
 int volume_tar_copy_folder(struct cli *cli, const char *node_id, const char *from,

@@ -37,6 +37,10 @@ struct volume_tar_exchange {
 /* Each returns 0, or an error with msg. */
 [[nodiscard]] int volume_tar_exchange(struct cli *cli, struct volume_tar_exchange *e,
 				      struct errmsg *msg);
+/* Imports the archive that e->read gives into a volume on the node e->node_id. Of e's other
+ * members, only `context`, `size` and `is_quiet` count. */
+[[nodiscard]] int volume_tar_send(struct cli *cli, const struct volume_tar_exchange *e,
+				  const char *volume, struct errmsg *msg);
 /* Imports a folder of a node into a volume on that node. */
 [[nodiscard]] int volume_tar_copy_folder(struct cli *cli, const char *node_id, const char *from,
 					 const char *volume, int is_quiet, struct errmsg *msg);

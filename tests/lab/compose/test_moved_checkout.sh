@@ -1,6 +1,6 @@
 #!/bin/bash
-# A checkout that its user has moved with its data needs no option. Without the data, or if the old
-# folder may only be unmounted, `up` does not guess.
+# A checkout that its user has renamed needs no option. For any other directory, `up` asks. An edit
+# in a folder that the project has left on this host fails the command.
 # shellcheck disable=SC2317,SC2329,SC2016 # functions are called through check
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/../lib.sh"
@@ -26,6 +26,7 @@ follows() {
 	at "$1" up -d --wait >"$LAB_TMP/said" 2>&1
 	has "has moved to $TOP/$1/data" cat "$LAB_TMP/said" && not has "data remains" cat "$LAB_TMP/said" && uses "$1"
 }
+is_confirmed() { is_refused "$1" missing && at "$1" up -d --wait --folders=checkout && uses "$1"; }
 is_refused() { fails "which is $2: .*--folders=checkout" at "$1" up -d; }
 
 project origin/shop ./data:/data ./db:/db ./logs:/logs ./conf:/conf
@@ -39,13 +40,13 @@ check "  which uses its checkout" uses a/shop
 # ---- moves ----
 
 check "a stopped project goes to another disk" eval 'at a/shop stop && on_host "mv a/shop disk/"'
-check "  up follows" follows disk/shop
+check "  up asks, as these are other directories" is_confirmed disk/shop
 check "  with all folders and files" eventually 20 is "disk/shop/conf disk/shop/data disk/shop/db disk/shop/logs" folders
 check "  and all is well" eventually 20 sb 1 health
 check "  a rollback keeps the new paths" eval 'at disk/shop rollback && uses disk/shop && not x 1 test -e $TOP/a/shop'
 check "  and up goes on there" eval 'at disk/shop up -d --wait && uses disk/shop'
 check "it moves back while it runs" on_host "mv disk/shop a/"
-check "  up follows" follows a/shop
+check "  up asks" is_confirmed a/shop
 check "its parent is renamed while it runs" on_host "mv a b"
 check "  and the node has noticed" eventually 30 has "a/shop/data was deleted" sb 1 volume ls
 check "  up follows" follows b/shop
@@ -66,7 +67,7 @@ check "  so the project keeps its folder" has "$TOP/d/shop/data" sb 1 service in
 check "  and an older copy is not the moved checkout" is_refused copy/shop missing
 check "  until the data comes" follows aside/shop
 
-check "it moves to the other disk" eval 'at aside/shop stop && on_host "mv aside/shop disk/" && follows disk/shop'
+check "it moves to the other disk" eval 'at aside/shop stop && on_host "mv aside/shop disk/" && is_confirmed disk/shop'
 check "  which is unmounted" eval 'at disk/shop stop && x 1 mkdir $TOP/away && x 1 mount --bind $DISK $TOP/away && x 1 umount $DISK'
 check "  an older copy is refused" is_refused copy/shop missing
 check "  and the disk returns" eval 'x 1 mount --bind $TOP/away $DISK && at disk/shop up -d --wait && uses disk/shop'
@@ -106,6 +107,12 @@ check "  and nothing is wrong" eventually 30 sb 1 health
 check "  a notice names the old copy" has "notice .*volume rm $TOP/e/blog/data" sb 1 health
 check "  which its advice deletes" eval 'sb 1 volume rm $TOP/e/blog/data && eventually 30 not has e/blog sb 1 volume ls'
 check "its data goes to the worker" sb 1 volume move "$TOP/f/blog/data" h2
-check "  where a moved checkout leaves it" eval 'on_host "mv f g" && has "uses $TOP/f/blog/data on h2" at g/blog up -d --wait'
+check "  and the container's writes are no edits" eval 'at f/blog up -d --wait && at f/blog restart'
+check "  but an edit that keeps the file's time is" on_host "cp -p f/blog/data/rows old && cp -p old f/blog/data/rows"
+for command in "up -d" restart start; do
+	check "    for $command" fails "data/rows has changed here since its move to h2" eval "at f/blog $command"
+done
+check "    until it is confirmed" eval 'at f/blog up -d --keep-host-files && at f/blog restart'
+check "a moved checkout leaves the data on the worker" eval 'on_host "mv f g" && has "uses $TOP/f/blog/data on h2" at g/blog up -d --wait'
 check "  with its rows" is rows inside 'cat /data/rows'
 lab_end

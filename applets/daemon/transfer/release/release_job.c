@@ -388,6 +388,19 @@ static void set_aside(struct release_job *r, const struct item *x)
 	}
 }
 
+/* Returns true if the entry brings a single file that no release has: a task's edit, or a
+ * checkout's untracked content. The version of such a file is that of an empty list. */
+static bool brings_data(struct release_job *r, const struct item *x)
+{
+	struct arena *a = &r->job->arena;
+
+	if (x->step == RELEASE_CARRY)
+		return x->has_own_content;
+	return x->e.size &&
+	       slice_is(projects_version_of(arena_printf(a, "%s/%s", r->folder, x->e.path)),
+			release_version(a, x->e.name, &(struct labels){ 0 }));
+}
+
 static void write_release(struct release_job *r)
 {
 	struct item *end = r->items + r->head.count;
@@ -415,8 +428,7 @@ static void write_release(struct release_job *r)
 		if (x->step == RELEASE_REMOVE)
 			change_path(r, x);
 		else if (x->step != RELEASE_LEAVE)
-			release_versions_seal(r->job, r->top_fd, x->e.path,
-					      x->step == RELEASE_CARRY && x->has_own_content);
+			release_versions_seal(r->job, r->top_fd, x->e.path, brings_data(r, x));
 	}
 	for (struct tracked *t = r->stores; t < r->stores_end; t++)
 		tracked_finish(t, &transfer_as_release(r->job->order.what)->kept_versions);

@@ -6,7 +6,7 @@
 #include "applets/stack/compose/data/past_releases.h"
 #include "applets/stack/compose/data/release_files.h"
 #include "applets/stack/compose/data/release_plan.h"
-#include "base/timefmt.h"
+#include "applets/stack/compose/data/untracked_content.h"
 
 /* What the record has in, or around, a root. */
 struct past {
@@ -281,32 +281,15 @@ static int check_own_root(const struct release_plan *r, const struct bind_root *
 	return 0;
 }
 
-static void tell_of_root(const struct release_plan *r, const struct bind_root *root)
+static void warn_of_unreleased_change(const struct release_plan *r, const struct bind_root *root)
 {
 	struct cli *cli = r->project->cli;
 	const char *change = r->is_one_off ? release_files_find_change(r, root, root->path) : NULL;
-	const int is_told = labels_get(&r->folders, root->key) &&
-			    slice_is(slice_of(r->stored.checkout), r->next.checkout);
-	/* Beside a release's files, the user may have forgotten to add a new one. */
-	const int64_t since_s = is_told ? r->stored.meta.updated_at / SECOND_NS + 1 : 0;
-	const char *data = root->adopted || (is_told && !root->files.count) ?
-				   NULL :
-				   release_files_find_data(r, root, since_s);
 
 	if (change)
 		cli_printf(cli, CLI_ERR,
 			   "warning: %s has changed, but 'run' uses the files of the last 'up'\n",
 			   change);
-	if (data && root->is_file)
-		cli_printf(cli, CLI_ERR,
-			   "%s is data, so it is not sent, and begins empty: add it to git or "
-			   "mount it :ro\n",
-			   data);
-	else if (data)
-		cli_printf(cli, CLI_ERR,
-			   "%s is data, like all in %s that git does not track, so it is not sent: "
-			   "add it to git, or use 'swarmbox volume import'\n",
-			   data, root->path);
 }
 
 /* binds.c knows a folder by its key. A wider or narrower bind has another one, and would get this
@@ -395,7 +378,8 @@ static int put_in_own_folder(struct release_plan *r, struct bind_root *root,
 	if (choose_node(r, root, past, v, msg) < 0)
 		return ERR_EXISTS;
 	read_tracked(r, root, v);
-	tell_of_root(r, root);
+	warn_of_unreleased_change(r, root);
+	root->untracked = untracked_content_find(r, root);
 	release_plan_note(r, root->key, root->source);
 	return 0;
 }

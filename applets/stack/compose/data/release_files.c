@@ -64,6 +64,31 @@ static const char *hash_local_file(const struct project *p, const char *local,
 					     e->mode & 0100 ? RELEASE_PROGRAM : RELEASE_FILE);
 }
 
+const char *release_files_hash(const struct project *p, const char *local,
+			       const struct tar_entry *e, struct errmsg *msg)
+{
+	return hash_local_file(p, local, e, nullptr, msg);
+}
+
+struct service_user release_files_find_user(const struct bind_root *root)
+{
+	const struct declared_service *d = root->service;
+	struct slice group = slice_of(d->container->user);
+	struct service_user found = { .kind = SERVICE_USER_NUMBER };
+
+	if (!group.len)
+		group = json_string(json_get(json_get(d->image, "Config"), "User"));
+	const struct slice user = slice_cut(&group, ':');
+
+	if (!user.len || slice_is(user, "root"))
+		return (struct service_user){ .kind = SERVICE_USER_ROOT };
+	if (slice_to_u64(user, INT32_MAX, &found.uid) < 0)
+		return (struct service_user){ .kind = SERVICE_USER_NAME };
+	if (slice_to_u64(group, INT32_MAX, &found.gid) < 0)
+		found.gid = 0;
+	return found;
+}
+
 /* A folder may have files that no task reads, such as the sources of its pictures. */
 int release_files_judge_pointer(struct cli *cli, const char *path, enum pointer_past past,
 				int is_bound, struct errmsg *msg)

@@ -22,6 +22,14 @@ enum pointer_past { POINTER_IS_NEW, POINTER_IS_SAME, POINTER_REPLACES };
 [[nodiscard]] int release_files_judge_pointer(struct cli *cli, const char *path,
 					      enum pointer_past past, int is_bound,
 					      struct errmsg *msg);
+/* The user of a service, or else of its image. A name cannot be looked up outside the container. */
+struct service_user {
+	enum { SERVICE_USER_ROOT, SERVICE_USER_NUMBER, SERVICE_USER_NAME } kind;
+	uint64_t uid, gid; /* of SERVICE_USER_NUMBER; the gid is 0 unless it is a number, too */
+};
+
+/* Returns the user of the root's service, to whom new files belong. */
+struct service_user release_files_find_user(const struct bind_root *root);
 /* Fills in the files of all roots that are used. */
 void release_files_list(struct release_plan *r);
 /* Returns those that lie within a path of the project; borrowed. */
@@ -33,6 +41,9 @@ const char *release_files_find_change(const struct release_plan *r, const struct
  * file that was written after that Unix time; 0: any. */
 const char *release_files_find_data(const struct release_plan *r, const struct bind_root *root,
 				    int64_t since_s);
+/* Returns the digest of this host's file, which e describes; or NULL with msg. */
+const char *release_files_hash(const struct project *p, const char *local,
+			       const struct tar_entry *e, struct errmsg *msg);
 /* Returns true if this host's file has that content. digest may be NULL. */
 bool release_files_has_digest(const struct project *p, const char *local, const char *digest);
 /* For a file (path -> digest) that has left the release: returns 1 if the checkout keeps it. */

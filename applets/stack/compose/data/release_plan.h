@@ -13,6 +13,7 @@
  *	replica_volumes.h	keeps replicas with their named volumes
  *	data_nodes.h		finds the node of each service's data
  *	release_sync.h		asks the nodes whether they can take the release's files
+ *	untracked_content.h	asks whether a new bind gets the checkout's untracked content
  *	binds.h			makes each bind persistent, a tie, or a path of each node
  *	home_choice.h		tells the managers what each service needs of its host
  *	volume_owner.h		asks before it takes a volume that the project has never had
@@ -66,6 +67,7 @@ struct bind_root {
 	const char *source, *volume; /* its path in the own folder, and the volume around that */
 	const char *node_id; /* of a new one, only after release_sync_check */
 	const char *adopted; /* the path on that node from which it gets its data; may be NULL */
+	const char *untracked; /* the first file of data that this checkout has in it, or NULL */
 	bool is_new; /* the swarm does not know its volume */
 	bool is_replaced; /* its data, since the last `up`, as by a restore */
 	/* Of a writable folder, by its node's last report (model/tracked.h): */
@@ -75,6 +77,9 @@ struct bind_root {
 	/* From release_sync.h: */
 	bool is_outdated; /* the check has shown that its node has something to write */
 	bool is_synced; /* its node has written the files */
+	bool is_absent; /* of a root with `untracked`: the check has shown that its node lacks it */
+
+	bool sends_untracked; /* from untracked_content_choose */
 };
 
 struct release_plan {

@@ -8,6 +8,7 @@
 #include "applets/stack/compose/data/project_record.h"
 #include "applets/stack/compose/data/release_files.h"
 #include "applets/stack/compose/data/release_plan.h"
+#include "applets/stack/compose/data/untracked_content.h"
 #include "applets/stack/compose/project/dependency_order.h"
 #include "applets/stack/compose/project/project_state.h"
 #include "applets/swarm/volume/volume_tar.h"
@@ -39,6 +40,8 @@ struct sync_entry {
 	struct release_entry e;
 	const struct bind_root *root;
 	enum sharing sharing;
+	bool has_owner; /* and its mode, from the checkout */
+	bool is_probe; /* the check's answer about it tells whether the node lacks the root */
 };
 
 /* ---- the lists ---- */
@@ -82,6 +85,7 @@ static struct release_entry *add_entry(struct node_sync *s, const struct bind_ro
 				    find_sharing(s->release, root, name) };
 	struct tar_entry e = { 0 };
 
+	entry.is_probe = root->untracked && !*below;
 	if (s->is_precheck) {
 		entry.e.root = root->adopted;
 		entry.e.path = below + 1;
@@ -338,24 +342,46 @@ static void add_root(struct node_sync *s, const struct bind_root *root, bool may
  * may write; the own folder keeps the host's users out. */
 static void choose_owner(struct sync_entry *entry)
 {
-	const struct declared_service *d = entry->root->service;
-	struct slice group = slice_of(d->container->user);
-
-	if (!group.len)
-		group = json_string(json_get(json_get(d->image, "Config"), "User"));
-	const struct slice user = slice_cut(&group, ':');
+	const struct service_user user = release_files_find_user(entry->root);
 	const int is_written = entry->root->is_written;
 
 	entry->e.mode = entry->sharing == SHARING_PRIVATE ? 0600 :
 			entry->sharing == SHARING_OPEN	  ? 0666 :
 							    0644;
-	if (!(is_written || entry->sharing == SHARING_PRIVATE) || !user.len ||
-	    slice_is(user, "root"))
+	if (!is_written && entry->sharing != SHARING_PRIVATE)
 		return;
-	if (slice_to_u64(user, INT32_MAX, &entry->e.uid) < 0)
+	if (user.kind == SERVICE_USER_NAME)
 		entry->e.mode = is_written ? 0666 : 0644;
-	else if (slice_to_u64(group, INT32_MAX, &entry->e.gid) < 0)
-		entry->e.gid = 0;
+	entry->e.uid = user.uid;
+	entry->e.gid = user.gid;
+}
+
+/* Lets the entry of a single file of data bring the checkout's content. With equal digests, the
+ * node leaves a file that has appeared since the check. */
+static int add_untracked_file(struct sync_entry *entry, const struct release_plan *r,
+			      struct errmsg *msg)
+{
+	const struct project *p = r->project;
+	const struct bind_root *root = entry->root;
+	struct tar_entry e;
+
+	if (p->edge->look(p->cli->arena, root->local, 1, &e, msg) < 0)
+		return ERR_IO;
+	if (e.size > RELEASE_BYTES_MAX)
+		return errmsg_set(msg, ERR_LIMIT,
+				  "cannot send %s, because it is larger than %d MiB: put it into a "
+				  "folder, and bind that",
+				  root->path, RELEASE_BYTES_MAX >> 20);
+	entry->e.last = entry->e.next = release_files_hash(p, root->local, &e, msg);
+	if (!entry->e.next)
+		return ERR_IO;
+	untracked_content_set_owner(r, root, &e);
+	entry->e.size = e.size;
+	entry->e.uid = e.uid;
+	entry->e.gid = e.gid;
+	entry->e.mode = e.mode & 0666;
+	entry->has_owner = true;
+	return 0;
 }
 
 /* ---- sending ---- */
@@ -403,6 +429,16 @@ static int open_next_file(struct node_sync *s, struct errmsg *msg)
 	return err;
 }
 
+static void add_entry_line(struct node_sync *s, const struct sync_entry *entry)
+{
+	struct release_entry e = entry->e;
+
+	/* A check reports a missing folder only if its entry has a `top`. */
+	if (entry->is_probe && !entry->root->is_file && !s->head.writes)
+		e.top = e.path;
+	add_json_line(&s->piece, &release_entry_table, &e);
+}
+
 static int give_piece(void *node_sync, size_t max, struct slice *bytes, struct errmsg *msg)
 {
 	struct node_sync *s = node_sync;
@@ -414,8 +450,7 @@ static int give_piece(void *node_sync, size_t max, struct slice *bytes, struct e
 	s->unsent_head = slice_skip(s->unsent_head, s->piece.len);
 	while (err == 0 && s->piece.len + RELEASE_BLOCK <= max) {
 		if (s->lines < s->entries.count)
-			add_json_line(&s->piece, &release_entry_table,
-				      &LIST_AT(&s->entries, struct sync_entry, s->lines++)->e);
+			add_entry_line(s, LIST_AT(&s->entries, struct sync_entry, s->lines++));
 		else if (s->left)
 			err = add_file_bytes(s, msg);
 		else if (s->next < s->entries.count)
@@ -486,8 +521,10 @@ static void take_news(struct node_sync *s, struct slice lines)
 		    0)
 			continue;
 		struct sync_entry *entry = LIST_AT(&s->entries, struct sync_entry, i);
+		struct bind_root *root = release_plan_find_root(s->release, entry->root->local);
 
-		release_plan_find_root(s->release, entry->root->local)->is_outdated = 1;
+		root->is_outdated = 1;
+		root->is_absent |= entry->is_probe && !s->head.writes;
 		entry->e.has_bytes |= !has_letter;
 		if (is_replaced && entry->e.top)
 			tell_replaced(s, entry);
@@ -521,7 +558,8 @@ static int send_list(struct node_sync *s, int writes, struct errmsg *msg)
 	for (uint32_t i = 0; i < s->entries.count; i++) {
 		struct sync_entry *entry = LIST_AT(&s->entries, struct sync_entry, i);
 
-		choose_owner(entry);
+		if (!entry->has_owner)
+			choose_owner(entry);
 		x.size += entry->e.has_bytes ? entry->e.size : 0;
 	}
 	if (s->replaces) {
@@ -689,8 +727,8 @@ int release_sync_check(struct release_plan *r, const struct list *tasks, struct 
 
 static bool is_change_visible(const struct release_plan *r, const struct bind_root *root)
 {
-	/* The services stop while their data is copied. */
-	if (root->adopted)
+	/* The services stop while their data is copied. Content can be sent only once. */
+	if (root->adopted || root->sends_untracked)
 		return true;
 	/* `up` writes into no checkout, and `run` into no folder that tasks have. */
 	if (!root->source || r->is_one_off)
@@ -778,6 +816,13 @@ static int write_to_node(struct node_sync *s, struct errmsg *msg)
 
 	assert(!r->project->is_dry && !s->is_precheck);
 	list_tracked_folders(s);
+	for (uint32_t i = 0; i < s->entries.count; i++) {
+		struct sync_entry *entry = LIST_AT(&s->entries, struct sync_entry, i);
+
+		if (entry->is_probe && entry->root->is_file && entry->root->sends_untracked &&
+		    add_untracked_file(entry, r, msg) < 0)
+			return ERR_IO;
+	}
 	if (send_list(s, 1, msg) < 0)
 		return ERR_IO;
 	RELEASE_EACH_ROOT(r, root)
@@ -793,7 +838,7 @@ static int write_to_node(struct node_sync *s, struct errmsg *msg)
 static int copy_and_send(struct release_plan *r, struct errmsg *msg)
 {
 	const struct project *p = r->project;
-	int err = 0, has_copied = 0;
+	int err = 0, has_copied = 0, has_sent = 0;
 
 	RELEASE_EACH_ROOT(r, root)
 	{
@@ -801,9 +846,13 @@ static int copy_and_send(struct release_plan *r, struct errmsg *msg)
 			err = volume_tar_copy_folder(p->cli, root->node_id, root->adopted,
 						     root->volume, p->is_quiet, msg);
 			has_copied = 1;
+		} else if (err == 0 && root->sends_untracked && !root->is_file) {
+			err = untracked_content_send_folder(r, root, msg);
+			has_sent = 1;
 		}
 	}
-	if (err == 0 && has_copied) /* the record must not take those imports for a restore */
+	/* The record must not take those imports for a restore. */
+	if (err == 0 && (has_copied || has_sent))
 		err = project_read_volumes(r->project, &p->stack.volumes, msg);
 	if (err == 0 && has_copied)
 		err = check_roots(r, &(struct list){ 0 }, 1, msg);
@@ -821,6 +870,8 @@ static void tell_dry_sync(const struct release_plan *r)
 	{
 		if (root->adopted)
 			project_tell(r->project, "Folder", root->adopted, "Copied");
+		if (root->sends_untracked)
+			project_tell(r->project, "Untracked content", root->path, "Sent");
 		if (root->source && (root->is_new || root->is_replaced ||
 				     release_files_find_change(r, root, root->path)))
 			project_tell(r->project, "Files", root->path, "Sent");
@@ -867,6 +918,11 @@ int release_sync_run(struct release_plan *r, struct errmsg *msg)
 			cli_printf(r->project->cli, CLI_ERR,
 				   "%s is copied to %s: the old one stays, and is no longer used\n",
 				   root->adopted, root->source);
+		if (root->sends_untracked)
+			cli_printf(r->project->cli, CLI_ERR,
+				   "%s is sent: it is the project's data now, and 'up' will not "
+				   "send its untracked content again\n",
+				   root->path);
 	}
 	return 0;
 }

@@ -25,6 +25,12 @@ struct packer {
 	struct map linked; /* for `cp`: "DEVICE:INODE" -> the file's first name in the archive */
 	const char *open; /* the file that is being read, or NULL */
 	uint64_t size, left; /* its bytes */
+	/* Only from build_context_open: */
+	bool (*choose)(void *context, const char *below, struct tar_entry *e);
+	void *context;
+	struct buf piece;
+	struct slice unread; /* of `piece` */
+	bool has_ended;
 };
 
 static void put_text_entry(struct buf *out, const char *name, struct slice text)
@@ -108,6 +114,8 @@ static int pack_next_entry(struct packer *x, struct buf *out, struct errmsg *msg
 	    (!x->name && strcmp(below, IGNORE_NAME) == 0))
 		return 0;
 	err = x->project->edge->look(cli->arena, path, 0, &e, msg);
+	if (err == 0 && x->choose && !x->choose(x->context, below, &e))
+		return 0;
 	if (err == 0 && e.kind == TAR_FOLDER)
 		err = push_folder_names(x, below, msg);
 	if (is_ignored || err < 0)
@@ -345,4 +353,43 @@ int build_context_send(struct project *p, struct cli_request *r, const char *pat
 	if (x.open)
 		(void)p->cli->stream->close(0, NULL); /* it was only read */
 	return err;
+}
+
+struct packer *build_context_open(struct project *p, const char *folder,
+				  bool (*choose)(void *, const char *below, struct tar_entry *e),
+				  void *context)
+{
+	struct packer *x = arena_new(p->cli->arena, sizeof(*x));
+
+	*x = (struct packer){ p, folder, ".", .choose = choose, .context = context };
+	x->stack.items = arena_grow(p->cli->arena, NULL, 0, sizeof(char *));
+	x->stack.items[x->stack.count++] = "";
+	buf_init(&x->piece, CLI_TEXT_MAX);
+	return x;
+}
+
+int build_context_read(void *packer, size_t max, struct slice *bytes, struct errmsg *msg)
+{
+	struct packer *x = packer;
+
+	if (!x->unread.len && !x->has_ended) {
+		buf_reset(&x->piece);
+		const int has_more = give_context_piece(x, &x->piece, msg);
+
+		if (has_more < 0)
+			return has_more;
+		x->has_ended = !has_more;
+		x->unread = buf_slice(&x->piece);
+	}
+	*bytes = (struct slice){ x->unread.data, x->unread.len < max ? x->unread.len : max };
+	x->unread = slice_skip(x->unread, bytes->len);
+	return 0;
+}
+
+void build_context_close(struct packer *x)
+{
+	if (x->open)
+		(void)x->project->cli->stream->close(0, NULL); /* it was only read */
+	map_done(&x->linked);
+	buf_done(&x->piece);
 }

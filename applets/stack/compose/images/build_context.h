@@ -9,6 +9,19 @@
 /* Sends r with a tar archive of a file or folder, which has this name there; "": its content. */
 [[nodiscard]] int build_context_send(struct project *p, struct cli_request *r, const char *path,
 				     const char *name, struct errmsg *msg);
+
+struct packer;
+/* Begins a tar archive of a folder, with owners, named pipes and hard links. Borrows all arguments
+ * until build_context_close. `choose` gets each entry's path below the folder, which is "" for the
+ * folder itself. It may change the owner and the mode, and returns false to omit the entry. */
+struct packer *build_context_open(struct project *p, const char *folder,
+				  bool (*choose)(void *, const char *below, struct tar_entry *e),
+				  void *context);
+/* Gives at most max of the archive's next bytes, valid until the next call; none at its end. */
+[[nodiscard]] int build_context_read(void *packer, size_t max, struct slice *bytes,
+				     struct errmsg *msg);
+void build_context_close(struct packer *x);
+
 /* For a build that is not remote: its Dockerfile's path, and its text, which may be inline. */
 const char *build_context_dockerfile(struct arena *a, const struct stack_build *b);
 [[nodiscard]] int build_context_read_dockerfile(struct cli *cli, const struct stack_build *b,

@@ -15,6 +15,7 @@ struct build_options {
 };
 
 enum folders_choice { FOLDERS_KEEP, FOLDERS_SWARM, FOLDERS_CHECKOUT };
+enum untracked_choice { UNTRACKED_SKIP, UNTRACKED_SEND };
 
 struct up_options {
 	int detach, wait, builds, no_build, no_deps, no_start, force_recreate, no_recreate;
@@ -23,7 +24,7 @@ struct up_options {
 	int agrees, rolls_back, keeps_host_files, replaces_host_files, is_deployed;
 	const char *exit_code_from, *message, *home;
 	struct strings scales, attach, no_attach;
-	struct option_number pull, wait_timeout, timeout, folders;
+	struct option_number pull, wait_timeout, timeout, folders, untracked;
 	struct build_options build;
 };
 #endif

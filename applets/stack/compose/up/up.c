@@ -24,6 +24,7 @@
 #include "applets/stack/compose/data/projection.h"
 #include "applets/stack/compose/data/release_sync.h"
 #include "applets/stack/compose/data/replica_volumes.h"
+#include "applets/stack/compose/data/untracked_content.h"
 #include "applets/stack/compose/data/volume_owner.h"
 #include "applets/stack/compose/images/engine_progress.h"
 #include "applets/stack/compose/images/images.h"
@@ -164,6 +165,8 @@ static int plan_files_and_data(struct up *u)
 	data_nodes_locate(r);
 	if (release_sync_check(r, &u->before, &u->msg) < 0)
 		return ERR_INVALID;
+	if (untracked_content_choose(r, &u->msg) < 0)
+		return ERR_DENIED;
 	if (binds_prepare(r, &u->folders, &u->msg) < 0)
 		return ERR_INVALID;
 	if (project_record_confirm_checkout(r, &u->msg) < 0)

@@ -1,0 +1,30 @@
+/* untracked_content.h - sends a checkout's untracked content to a new bind, if the user wants. Pure.
+ *
+ * The problem. In a writable bind, only the files that git tracks belong to a release. So a bind in
+ * the project's own folder would start without an ignored configuration file. But the untracked
+ * content may also be a developer's local database, which must not reach the swarm by accident.
+ *
+ * The design. The check of release_sync.h shows whether the node has the bind's path. If it does
+ * not, and the checkout has untracked content there, the user chooses: on a terminal, or with
+ * --untracked. A folder goes as an import of its volume, and a single file with the release's
+ * files, so each arrives whole or not at all. After that the path exists, and is data like any
+ * other: no later command asks about it, or sends anything over it.
+ *
+ * Errors are as in project/project.h.
+ */
+#ifndef SB_APPLETS_STACK_COMPOSE_DATA_UNTRACKED_CONTENT_H
+#define SB_APPLETS_STACK_COMPOSE_DATA_UNTRACKED_CONTENT_H
+#include "applets/stack/compose/data/release_plan.h"
+
+/* For a root in the own folder: returns its first untracked file with content, or nullptr. */
+const char *untracked_content_find(const struct release_plan *r, const struct bind_root *root);
+/* After release_sync_check: sets `sends_untracked` of each root, and mentions the content that is
+ * not sent. ERR_DENIED if the user has not chosen. */
+[[nodiscard]] int untracked_content_choose(struct release_plan *r, struct errmsg *msg);
+/* Gives a file or folder of the root the owner and mode that it gets on the node. */
+void untracked_content_set_owner(const struct release_plan *r, const struct bind_root *root,
+				 struct tar_entry *e);
+/* Imports the untracked content of a root that is a folder. */
+[[nodiscard]] int untracked_content_send_folder(struct release_plan *r,
+						const struct bind_root *root, struct errmsg *msg);
+#endif
