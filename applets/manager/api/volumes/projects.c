@@ -97,12 +97,12 @@ enum api_outcome projects_inspect(struct call *c)
 static void keep_folder_facts(const struct call *c, const struct project_record *old,
 			      struct project_record *r)
 {
-	if (state_level(c->turn->state) < PROJECTS_FOLDER_FACTS_LEVEL) {
-		r->identities = r->edits_kept = (struct labels){};
-	} else if (old && c->author.level < PROJECTS_FOLDER_FACTS_LEVEL) {
-		r->identities = old->identities;
-		r->edits_kept = old->edits_kept;
-	}
+	const bool is_storable = state_level(c->turn->state) >= PROJECTS_FOLDER_FACTS_LEVEL;
+
+	if (!is_storable || !r->identities.count)
+		r->identities = old ? old->identities : (struct labels){};
+	if (!is_storable || !r->edits_kept.count)
+		r->edits_kept = old ? old->edits_kept : (struct labels){};
 }
 
 enum api_outcome projects_store(struct call *c)

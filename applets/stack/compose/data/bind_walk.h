@@ -11,7 +11,6 @@ struct bind_walk {
 	struct project *project;
 	const struct host *host;
 	struct strings written; /* sources of the project's binds with data */
-	struct strings replaced; /* recorded folders that the user has given up on a terminal */
 	struct strings *missing; /* the folders that the caller must create */
 	struct errmsg *msg;
 	/* The command may run in a container, where a path is not the host's. This names the first

@@ -117,8 +117,8 @@ static enum folder_choice choose_folder(struct bind_walk *w, const struct bound_
 		return CHOICE_RECORDED;
 	if (has_nothing_to_lose(w, f, old))
 		return CHOICE_NO_LOSS;
-	/* The user has agreed for an earlier bind of this folder. */
-	if (strings_have(&w->replaced, old->name))
+	/* An earlier bind of this folder has settled it. */
+	if (strings_have(&w->release->moved, old->name))
 		return CHOICE_NO_LOSS;
 	return option->given ? CHOICE_RECORDED : choose_without_option(w, f, old);
 }
@@ -134,15 +134,12 @@ static void warn_of_left_folder(const struct bind_walk *w, const struct bound_fo
 			   f->name, old->name, old->volume->host);
 }
 
-/* Says so only once for each folder. */
 static void note_moved_folder(struct bind_walk *w, const struct bound_folder *f,
 			      const struct recorded_folder *old)
 {
 	struct release_plan *r = w->release;
 	struct cli *cli = w->project->cli;
 
-	if (strings_have(&r->moved, old->name))
-		return;
 	r->moved = strings_with(cli->arena, &r->moved, old->name);
 	cli_printf(cli, CLI_ERR, "%s has moved to %s\n", old->name, f->name);
 	moved_checkout_await_report(r, old->name);
@@ -168,7 +165,9 @@ static int ask_for_this_folder(struct bind_walk *w, const struct bound_folder *f
 				  "%s: if the data is in this checkout now, add "
 				  "--folders=checkout; or else --folders=keep",
 				  fact);
-	w->replaced = strings_with(cli->arena, &w->replaced, old->name);
+	if (bind_walk_look(w, path) == PATH_FILLED)
+		warn_of_left_folder(w, f, old);
+	w->release->moved = strings_with(cli->arena, &w->release->moved, old->name);
 	return 0;
 }
 
