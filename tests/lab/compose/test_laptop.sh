@@ -68,7 +68,7 @@ chown -R 501:20 "$home" "$work"
 for shell in zsh bash; do
 	for way in typed typed_on_terminal; do
 		check "$shell, $way: up" has "^Building shop-web:latest" \
-			$way $shell "EDITION=\"$shell $way\" swarmbox compose up -d --build --wait"
+			$way $shell "EDITION=\"$shell $way\" swarmbox compose up -d --build --wait --untracked=skip"
 		check "  the application is that release" eventually 20 is "$shell $way" served edition
 	done
 	check "  a task's command gets the terminal" has /dev/pts/ typed_on_terminal $shell "swarmbox compose exec web tty"

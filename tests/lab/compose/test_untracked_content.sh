@@ -11,11 +11,14 @@ modes() { x 1 env -C "$OWN/$1/project/$2" stat -c %n=%u:%g:%a "${@:3}" | xargs; 
 sum_of() { sha256sum <"$1"; }
 # The folder is so large that its send cannot end before the kill.
 is_interrupted() {
-	truncate -s 20G data/db/huge
+	truncate -s 4G data/db/huge
 	"$SWARMBOX" compose -H "unix:///proc/$("$LAB" pid 1)/root/run/swarmbox/docker.sock" up -d --untracked=send 2>"$LAB_TMP/said" &
 	local client=$!
 	eventually 60 grep -q "sending to" "$LAB_TMP/said"
-	kill -KILL $client && not wait $client && rm data/db/huge
+	kill -KILL $client
+	wait $client
+	local status=$?
+	rm data/db/huge && [ $status = 137 ]
 }
 
 check "a swarm" sb 1 init --advertise-addr "$(address 1)"
