@@ -10,6 +10,7 @@
 #include "scenario.h"
 #include "check_derived.h"
 #include "check_restarts.h"
+#include "check_homes.h"
 #include "check_rollbacks.h"
 #include "check_tasks.h"
 #include "check_volumes.h"
@@ -209,6 +210,7 @@ static void note_state_change(void *context, const struct change *change)
 	check_rollbacks_note(sim, change);
 	scenario_changed(sim, change);
 	witness_changed(sim, change);
+	check_homes_changed(sim, change);
 	check_volumes_changed(sim, change);
 	if (change->kind == OBJECT_TASK)
 		check_task_change(sim, change);

@@ -26,6 +26,25 @@ static const struct field checkout_fields[] = {
 static const struct table checkout_table = { "ProjectCheckout", sizeof(struct project_checkout),
 					     TABLE_NO_EXTRA, checkout_fields };
 
+static const struct field home_fields[] = {
+	ROW(stored_home, node_id, "NodeID", FIELD_STRING, OMIT | SINCE(8)),
+	ROW(stored_home, reason, "Reason", FIELD_STRING, OMIT | SINCE(8)),
+	ROW(stored_home, at, "At", FIELD_TIME, SINCE(8)),
+	ROW(stored_home, awaited_tasks, "AwaitedTasks", FIELD_U64, OMIT | SINCE(8)),
+	ROW(stored_home, follows, "Follows", FIELD_BOOL, OMIT | SINCE(8)),
+	{ 0 },
+};
+static const struct table home_table = { "ProjectHome", sizeof(struct stored_home), TABLE_NO_EXTRA,
+					 home_fields };
+
+static const struct field request_fields[] = {
+	ROW_TABLE(home_request, specs, "Services", FIELD_LIST, OMIT, &service_spec_table),
+	ROW(home_request, data_nodes, "DataNodes", FIELD_STRINGS, OMIT),
+	{ 0 },
+};
+const struct table home_request_table = { "HomeRequest", sizeof(struct home_request),
+					  TABLE_NO_EXTRA, request_fields };
+
 static const struct field record_fields[] = {
 	ROW_TABLE(project_record, meta, NULL, FIELD_FLAT, 0, &meta_table),
 	ROW(project_record, name, "Name", FIELD_STRING, OMIT),
@@ -46,10 +65,19 @@ static const struct field record_fields[] = {
 	ROW(project_record, edits_kept, "EditsKept", FIELD_LABELS, SINCE(8)),
 	ROW(project_record, earlier, "Earlier", FIELD_STRINGS, OMIT),
 	ROW_TABLE(project_record, move, "Move", FIELD_POINTER, OMIT, &project_move_table),
+	ROW_TABLE(project_record, home, "Home", FIELD_POINTER, OMIT | SINCE(8) | FIELD_INTERNAL,
+		  &home_table),
 	{ 0 },
 };
 const struct table project_record_table = { "Project", sizeof(struct project_record),
 					    TABLE_NO_EXTRA, record_fields };
+
+bool projects_has_only_home(const struct project_record *r)
+{
+	const struct project_record blank = { r->meta, .name = r->name, .home = r->home };
+
+	return r->home && model_equal(&project_record_table, r, &blank);
+}
 
 int projects_name_is_valid(const char *name)
 {

@@ -54,6 +54,21 @@ struct project_checkout {
 	const char *subfolder; /* the folder's path in that repository: "/" or "/deploy" */
 };
 
+/* The host of the project's single services (applets/manager/project_placement/project_home.h). */
+struct stored_home {
+	const char *node_id;
+	const char *reason; /* why the managers have chosen it, as a clause for users */
+	int64_t at; /* Unix ns of the choice */
+	uint64_t awaited_tasks; /* that the first `up` will start there; 0 once it has */
+	int follows; /* it was chosen to be beside another project, and leaves with that project */
+};
+
+/* POST /swarm/projects/NAME/home: what `up` knows before it has deployed anything. */
+struct home_request {
+	struct list specs; /* struct service_spec, with NEEDS_LABEL and ORIGIN_LABEL */
+	struct strings data_nodes; /* ids of the nodes that have data of the project */
+};
+
 struct project_record {
 	struct meta meta; /* the id is volume_id(name) */
 	const char *name;
@@ -87,10 +102,14 @@ struct project_record {
 	 * a former host (stack/compose/data/left_edits.h). */
 	struct labels edits_kept;
 	struct project_move *move; /* only the managers write it; NULL: no host was chosen */
+	struct stored_home *home; /* likewise; NULL: none yet. Ask project_home_id for the home */
 };
 
-extern const struct table project_record_table, project_move_table;
+extern const struct table project_record_table, project_move_table, home_request_table;
 
+/* Returns true if the record has nothing but its home. Clients do not see such a record: they would
+ * take it for that of an earlier `up`. */
+bool projects_has_only_home(const struct project_record *r);
 /* Returns 1 for a name that can be a folder's. */
 int projects_name_is_valid(const char *name);
 /* Returns the path of the project's own folder, followed by `below`; in a. */

@@ -47,13 +47,20 @@ struct offsite_stack saved_stack_read(struct arena *a, const struct state *s, co
 				   LIST_AT(&task->networks, struct network_target, n)->target,
 				   &out.networks);
 	}
-	if (state_project(s, stack))
-		out.project = model_copy(a, &project_record_table, state_project(s, stack));
+	const struct project_record *record = state_project(s, stack);
+	int64_t up_ns = 0; /* of the last write by `up`; 0 if the managers have written since */
+
+	if (record && !projects_has_only_home(record)) {
+		if (!record->home || record->home->at < record->meta.updated_at)
+			up_ns = record->meta.updated_at;
+		out.project = model_copy(a, &project_record_table, record);
+		out.project->home = NULL; /* after a restore, the data decides */
+	}
 	/* A later deploy of the same files changes no record. */
 	for (const struct revision *r = revisions_next(s, stack, 0); r && out.project;
 	     r = revisions_next(s, stack, r->number)) {
 		if (r->restores)
-			out.is_rolled_back = r->meta.created_at > out.project->meta.updated_at;
+			out.is_rolled_back = r->meta.created_at > up_ns;
 		else if (!r->extended_at && !r->only_images)
 			out.is_rolled_back = 0;
 	}

@@ -9,6 +9,7 @@
 #include "applets/manager/orchestrate/lost_tasks.h"
 #include "applets/manager/orchestrate/replace.h"
 #include "applets/manager/project_placement/affinity.h"
+#include "applets/manager/project_placement/project_home.h"
 #include "applets/manager/state/revisions.h"
 #include <stdio.h>
 #include <string.h>
@@ -83,6 +84,7 @@ void orchestrator_all(struct orchestrator *c, const struct state *s)
 	c->networks_due = 1;
 	c->payloads_due = 1;
 	c->newcomers_due = 1;
+	c->affinity_due = 1;
 	volume_control_all(&c->volumes);
 	project_moves_note(&c->moves, NULL);
 }
@@ -415,6 +417,11 @@ static void all_projects(struct orchestrator *c, const struct state *s)
 	for (const char *name = stacks_after(&s->stacks, NULL); name;
 	     name = stacks_after(&s->stacks, name))
 		(void)map_set(&c->projects_due, slice_of(name), NULL);
+	for (struct map_entry *e = state_first(s, OBJECT_PROJECT); e; e = map_next(e)) {
+		const struct project_record *r = state_entry(e);
+
+		(void)map_set(&c->projects_due, slice_of(r->name), NULL);
+	}
 }
 
 /* Looks at some of the projects that are due. The rest follows in the next pass. */
@@ -423,6 +430,8 @@ static void wake_projects(struct orchestrator *c, struct pass *turn)
 	for (uint32_t services = 0; c->projects_due.count && services < SERVICES_PER_TURN;) {
 		const struct slice name = map_first(&c->projects_due)->key;
 
+		if (!project_home_store(turn, name.data))
+			break;
 		services += (1 + PROJECT_COST) * affinity_wake(turn, name.data, &c->queue);
 		(void)map_remove(&c->projects_due, name);
 	}
@@ -448,7 +457,7 @@ void orchestrator_run(struct orchestrator *c, struct pass *turn)
 	}
 	if (c->nodes_changed)
 		all_services(c, turn->state);
-	else if (c->affinity_due)
+	if (c->nodes_changed || c->affinity_due)
 		all_projects(c, turn->state);
 	c->nodes_changed = c->affinity_due = 0;
 	wake_projects(c, turn);

@@ -39,17 +39,6 @@ static struct affinity_choice require_node(const struct placing *all,
 
 /* ---- a node that the task should have ---- */
 
-/* A project's data that is yet to be placed should not come to lie on another node. */
-static uint32_t count_fitting_data(struct pass *turn, const struct project_service *r,
-				   const char *node_id)
-{
-	uint32_t count = 0;
-
-	for (const struct project_service *o = r->first; o < r->end; o++)
-		count += o->volumes.count && !o->data_id && project_service_fits(turn, o, node_id);
-	return count;
-}
-
 /* Returns a number that is higher for a better node. wanted may be nullptr. */
 static uint64_t rate_candidate(struct pass *turn, struct project_service *r,
 			       const struct candidate *c, const char *wanted)
@@ -60,7 +49,6 @@ static uint64_t rate_candidate(struct pass *turn, struct project_service *r,
 
 	rating = 2 * rating + (uint64_t)placing_is_usable(c);
 	rating = 2 * rating + (uint64_t)is_same_node(id, wanted);
-	rating = (rating << 20) + count_fitting_data(turn, r, id);
 	return 2 * rating + !node_is_autonomous(c->node, &cluster->spec);
 }
 
@@ -388,7 +376,7 @@ void affinity_note_assigned(struct pass *turn, struct task *t)
 	r->lead_rating = 0;
 	if (r->volumes.count && !r->data_id && !t->replaces)
 		r->data_id = t->node_id;
-	project_home_forget(r);
+	project_home_note_assigned(r);
 }
 
 /* A `compose run` needs the host of the service that it is made from. */
@@ -498,13 +486,6 @@ int affinity_is_confined(struct pass *turn, const struct service *s)
 	return r && (project_service_needs_host(r) || neighbours_find(turn, r)->count > 1);
 }
 
-const char *affinity_find_home(struct pass *turn, const char *project)
-{
-	const struct project_service *first = project_service_first(turn, project);
-
-	return first ? project_home_find(turn, first)->node_id : nullptr;
-}
-
 /* ---- changes ---- */
 
 static const char *home_of_volume(const struct volume *v)
@@ -518,6 +499,13 @@ static int has_volume_moved(const struct volume *old, const struct volume *v)
 	       (old && v && old->arrival && !v->arrival);
 }
 
+static const char *home_of_record(const struct project_record *r)
+{
+	if (r && r->move && r->move->state == PROJECT_MOVING)
+		return "moving";
+	return r && r->home ? r->home->node_id : "";
+}
+
 static int is_settled_task(const struct task *t)
 {
 	return t && (t->follows_home || t->needed_host) && task_is_active(t) &&
@@ -528,6 +516,8 @@ int affinity_is_affected(const struct change *change)
 {
 	const struct service *old = change->old, *s = change->object;
 
+	if (change->kind == OBJECT_PROJECT)
+		return !is_same_node(home_of_record(change->old), home_of_record(change->object));
 	if (change->kind == OBJECT_VOLUME)
 		return has_volume_moved(change->old, change->object);
 	if (change->kind == OBJECT_TASK)

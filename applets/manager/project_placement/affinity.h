@@ -22,12 +22,10 @@
  * that fails over must not come to depend on a set that does not: the latter's tasks only follow
  * its volumes (struct mounted), and wait if they cannot.
  *
- * A project's home is not stored, so it follows the data without anyone's help.
- *
  *	affinity.c              the node for a new task
  *	affinity_destination.c  where a running task belongs
  *	affinity_report.c       both in words
- *	project_home.c          a project's home
+ *	project_home.c          a project's stored home; home_rules.c: how it is chosen
  *	project_service.c       the services with needs, and where each one is
  *	neighbours.c            who runs together, and the volumes that this adds to a task
  *	data_rank.c             whose data leads among neighbours
@@ -65,8 +63,6 @@ int affinity_has_waited(struct service_pass *sc);
 void affinity_note_assigned(struct pass *turn, struct task *t);
 /* Sets needed_host and follows_home of a new task, or of a running task of the present spec. */
 void affinity_mark(struct pass *turn, struct task *t);
-/* Returns the id of the home of the project with that name, or NULL. */
-const char *affinity_find_home(struct pass *turn, const char *project);
 /* Returns the id of the host that the service needs, and leaves only after a command; or NULL. */
 const char *affinity_held_on(struct pass *turn, const struct service *s);
 /* Returns 1 if that, or a neighbour's such need, holds a service without data on this node. */
@@ -95,7 +91,7 @@ uint32_t affinity_wake(struct pass *turn, const char *project, struct work_queue
 /* What users read. Each text may be NULL, except `hold`. */
 struct affinity_report {
 	const char *home_id, *home_reason;
-	const char *first_reason; /* what has chosen the home of a project that has just begun */
+	const char *first_reason; /* why the managers have chosen that home */
 	const char *runs_on; /* id of the node where a single service runs */
 	const char *hold; /* what decides the service's node, with the key and its value */
 	const char *way_out;

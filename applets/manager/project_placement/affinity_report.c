@@ -210,129 +210,32 @@ const char *affinity_report_hold(struct pass *turn, const struct project_service
 			    r->host_need->text);
 }
 
-/* ---- the home ---- */
-
-/* r: a service that speaks for the home by that rule. */
-static const char *describe_rule(struct pass *turn, const struct project_service *r,
-				 enum home_rule rule)
+/* Returns what keeps the project on its home now, or else why the home was chosen. */
+static const char *explain_home(struct pass *turn, struct project_service *r,
+				const struct project_home *home)
 {
-	struct arena *a = turn->arena;
-	const char *name = r->service->spec.name;
+	if (!is_same_node(home->node_id, home->stored.node_id))
+		return home->node_id ? "the project is moving there" : NULL;
+	for (enum tie tie = TIE_DATA; tie <= TIE_NEED; tie++) {
+		const struct project_service *o =
+			home_rules_find_tied(turn, r->first, tie, home->node_id);
 
-	switch (rule) {
-	case HOME_MOVE:
-		return "the project is moving there";
-	case HOME_DATA:
-		return arena_printf(a, "%s has its data there, in %s", name,
-				    quote_mount(a, r->volumes.items));
-	case HOME_NEED:
-		return arena_printf(a, "%s needs that host for \"%.200s\"", name,
-				    r->host_need->text);
-	case HOME_CHOICE:
-		return "a command has chosen it";
-	case HOME_ORIGIN:
-		return arena_printf(a,
-				    "you have deployed to it, and %s needs its host for \"%.200s\"",
-				    name, r->host_need->text);
-	case HOME_WATCHER:
-		return arena_printf(
-			a, "%s has the engine's socket there, and shares a network with %s",
-			project_home_find_watcher(turn, r)->service->spec.name, name);
-	case HOME_ADDRESS:
-		return arena_printf(a, "you have deployed to it, and %s has a fixed address", name);
-	case HOME_SOURCE:
-		return arena_printf(a, "it has the originals of the read-only files of %s", name);
-	case HOME_SITE:
-	case HOME_PEER:
-	case HOME_RULES:
-		break;
+		if (o)
+			return affinity_report_tie(turn, o);
 	}
-	return "the project runs there, and needs nothing of a host";
+	return home->stored.reason;
 }
 
-/* Returns a service of r's project that speaks for the home by that rule, or NULL. */
-static const struct project_service *find_voter(struct pass *turn, const struct project_service *r,
-						enum home_rule rule)
+const char *affinity_report_tie(struct pass *turn, const struct project_service *r)
 {
-	for (const struct project_service *o = r->first; o < r->end; o++) {
-		if (is_same_node(project_home_vote(turn, o, rule),
-				 project_home_find(turn, r)->node_id))
-			return o;
-	}
-	return NULL;
-}
+	const struct mounted *m = r->volumes.items;
 
-/* Returns the mount of data that had its host before the service: a folder, or an older volume. */
-static const struct mounted *find_earlier_data(const struct state *s,
-					       const struct project_service *r)
-{
-	for (uint32_t i = 0; i < r->volumes.count; i++) {
-		const struct mounted *m = LIST_AT(&r->volumes, struct mounted, i);
-		const struct volume *v = state_find(s, OBJECT_VOLUME, m->id);
-
-		if (persistent_path(m->name) ||
-		    (v && v->meta.created_at < r->service->meta.created_at))
-			return m;
-	}
-	return NULL;
-}
-
-/* New volumes and running tasks hold a project, but have not chosen its host. */
-static const char *explain_first_home(struct pass *turn, const struct project_service *r)
-{
-	static const enum home_rule rules[] = { HOME_ORIGIN, HOME_WATCHER, HOME_ADDRESS,
-						HOME_SOURCE };
-	const char *home_id = project_home_find(turn, r)->node_id;
-	const struct project_service *voter = find_voter(turn, r, HOME_CHOICE);
-
-	if (voter)
-		return describe_rule(turn, voter, HOME_CHOICE);
-	for (const struct project_service *o = r->first; o < r->end; o++) {
-		const struct mounted *m = find_earlier_data(turn->state, o);
-
-		if (m && is_same_node(o->data_id, home_id))
-			return arena_printf(turn->arena, "%s has its %s there, for %s",
-					    o->service->spec.name,
-					    persistent_path(m->name) ? "folder" : "data",
-					    quote_mount(turn->arena, m));
-	}
-	for (size_t i = 0; i < sizeof(rules) / sizeof(*rules); i++) {
-		voter = find_voter(turn, r, rules[i]);
-		if (voter)
-			return describe_rule(turn, voter, rules[i]);
-	}
-	for (const struct project_service *o = r->first; o < r->end; o++) {
-		if (is_same_node(o->data_id, home_id) && project_data_is_placed(turn, o->service))
-			return arena_printf(turn->arena,
-					    "it meets the constraints of %s, which has data",
-					    o->service->spec.name);
-	}
-	return "no host that fits had fewer tasks";
-}
-
-static void explain_home(struct pass *turn, const struct project_service *r,
-			 struct project_home *home)
-{
-	const struct project_service *voter =
-		home->node_id ? find_voter(turn, r, home->rule) : NULL;
-
-	home->is_explained = true;
-	if (!voter)
-		return;
-	home->reason = describe_rule(turn, voter, home->rule);
-	home->first_reason = explain_first_home(turn, r);
-}
-
-static void report_home(struct pass *turn, const struct project_service *r,
-			struct affinity_report *out)
-{
-	const struct project_home *home = project_home_find(turn, r);
-
-	if (!home->is_explained)
-		explain_home(turn, r, r->first->home);
-	out->home_id = home->node_id;
-	out->home_reason = home->reason;
-	out->first_reason = home->first_reason;
+	if (!r->data_id)
+		return arena_printf(turn->arena, "%s needs that host for \"%.200s\"",
+				    r->service->spec.name, r->host_need->text);
+	return arena_printf(turn->arena, "%s has its %s there, in %s", r->service->spec.name,
+			    persistent_path(m->name) ? "folder" : "data",
+			    quote_mount(turn->arena, m));
 }
 
 /* ---- the reports ---- */
@@ -379,8 +282,10 @@ int affinity_report(struct pass *turn, const struct service *s, struct affinity_
 	const struct project_home *home = project_home_find(turn, r);
 	const struct task *t = find_running_task(turn->state, s);
 
-	*out = (struct affinity_report){ .is_single = r->is_single };
-	report_home(turn, r, out);
+	*out = (struct affinity_report){ .is_single = r->is_single,
+					 .home_id = home->node_id,
+					 .home_reason = explain_home(turn, r, home),
+					 .first_reason = home->stored.reason };
 	report_hold(turn, r, out);
 	out->has_neighbours = neighbours_find(turn, r)->count > 1;
 	if (project_service_needs_host(r)) {
@@ -421,8 +326,11 @@ const char *affinity_report_split(struct pass *turn, const struct service *s, in
 
 	if (!t || s->job_status || !home->gathers || is_same_node(t->node_id, home->node_id))
 		return NULL;
-	if (!node_query_is_open(state_node(turn->state, home->node_id)) ||
-	    !project_service_fits(turn, r, home->node_id))
+	const struct node *n = state_node(turn->state, home->node_id);
+	/* Data that has begun elsewhere during a pause will not return by itself. */
+	const bool is_parted = n && n->spec.availability == AVAILABILITY_PAUSE && r->data_id;
+
+	if (!(node_query_is_open(n) || is_parted) || !project_service_fits(turn, r, home->node_id))
 		return NULL;
 	*is_notice = affinity_destination(turn, t, 0) && !in_place_never_repeats(&t->spec);
 	if (*is_notice)

@@ -179,12 +179,14 @@ int move_check_takes_service(struct pass *turn, const struct service *s, const c
 
 static const char *find_watcher(struct pass *turn, const struct project_data *data)
 {
-	const char *node_id = NULL;
+	for (uint32_t i = 0; i < data->service_count; i++) {
+		const struct project_service *r = project_service_find(turn, data->services[i]);
+		const struct project_service *watcher = r ? home_rules_find_watcher(turn, r) : NULL;
 
-	for (uint32_t i = 0; i < data->service_count && !node_id; i++)
-		node_id = project_home_vote(turn, project_service_find(turn, data->services[i]),
-					    HOME_WATCHER);
-	return node_id;
+		if (watcher)
+			return project_service_place(turn->state, watcher);
+	}
+	return NULL;
 }
 
 const char *move_check_find_preferred(struct pass *turn, const struct project_data *data,
@@ -196,11 +198,10 @@ const char *move_check_find_preferred(struct pass *turn, const struct project_da
 	if (watcher_id || data->part_count)
 		return watcher_id;
 	for (uint32_t i = 0; i < data->service_count; i++) {
-		const char *site = project_home_vote(
-			turn, project_service_find(turn, data->services[i]), HOME_SITE);
+		const struct project_service *r = project_service_find(turn, data->services[i]);
 
-		if (site && !is_same_node(site, from))
-			return site;
+		if (r && r->is_single && r->site_id && !is_same_node(r->site_id, from))
+			return r->site_id;
 	}
 	return NULL;
 }

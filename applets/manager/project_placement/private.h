@@ -8,34 +8,22 @@
 #include "applets/manager/project_placement/affinity.h"
 #include "applets/manager/project_placement/live_migration.h"
 #include "applets/manager/project_placement/move_check.h"
+#include "applets/manager/project_placement/project_home.h"
 #include "applets/manager/mounts/pinned.h"
 #include "applets/lib/model/affinity_label.h"
 #include "applets/lib/model/settings.h"
 
-/* What may choose a project's home. The first that names a node does. */
-enum home_rule {
-	HOME_MOVE,
-	HOME_DATA,
-	HOME_PEER, /* gives only a refuge */
-	HOME_NEED,
-	HOME_CHOICE,
-	HOME_ORIGIN,
-	HOME_WATCHER,
-	HOME_SITE,
-	HOME_ADDRESS,
-	HOME_SOURCE,
-	HOME_RULES,
-};
-
+/* A project's home, in one pass. */
 struct project_home {
-	const char *node_id; /* NULL: the project has none yet. The node may be closed */
-	enum home_rule rule; /* that has chosen it */
-	const char *refuge_id; /* an open node for its services while that is closed; or NULL */
-	int is_firm; /* it does not depend on where the services happen to run */
-	int has_data; /* it is the host of the project's data */
-	int gathers; /* the single services go there by themselves, whenever it can take them */
-	bool is_explained; /* private to affinity_report.c, as are the next two */
-	const char *reason, *first_reason;
+	/* As in the record, or as this pass stores it. node_id NULL: the project needs no home. */
+	struct stored_home stored;
+	bool is_new; /* the record does not have that yet */
+	const char *node_id; /* the same node, or the target of a move. It may be closed */
+	const char *
+		refuge_id; /* that node if it is open; else an open one for the services, or NULL */
+	bool is_firm; /* data, a need, a command or another project keeps the project there */
+	bool has_data; /* it is the host of the project's data */
+	bool gathers; /* the single services go there by themselves, whenever it can take them */
 };
 
 /* A service with needs, in one pass. */
@@ -64,6 +52,8 @@ struct project_service {
 	/* The node that has met this need so far, also before the service got replicas; or NULL. */
 	const char *needed_id;
 	const char *site_id; /* of its newest task, unless that must leave; or NULL */
+	bool was_placed; /* one of its tasks has got a node */
+	bool has_new_data; /* only of project_service_sketch: it will have volumes */
 	int has_group_volumes; /* one of its tasks has */
 };
 
@@ -114,6 +104,10 @@ bool project_service_precedes(const struct project_service *a, const struct proj
 struct project_service *project_service_find(struct pass *turn, const struct service *s);
 /* Returns 1 for a single container that sees the containers of its host. */
 int project_service_is_watcher(const struct project_service *r);
+/* Returns the first service of a project that is not deployed yet, from what its specs (struct
+ * service_spec, at least one) say about placement. They need not be valid. */
+struct project_service *project_service_sketch(struct pass *turn, const char *project,
+					       const struct list *specs);
 /* Returns r. */
 struct project_service *project_service_study(struct pass *turn, struct project_service *r);
 /* Returns the first of its volumes, or NULL. */
@@ -147,14 +141,38 @@ struct project_service *project_service_of_task(struct pass *turn, const struct 
 /* ---- project_home.c ---- */
 
 const struct project_home *project_home_find(struct pass *turn, const struct project_service *r);
-/* Returns the id of the node that one service speaks for by that rule, or NULL. */
-const char *project_home_vote(struct pass *turn, const struct project_service *r,
-			      enum home_rule rule);
-/* Returns the service with the engine's socket that r follows by HOME_WATCHER, or NULL. */
-const struct project_service *project_home_find_watcher(struct pass *turn,
-							const struct project_service *r);
-/* Lets project_home_find judge the project again. */
-void project_home_forget(struct project_service *r);
+/* Notes that a task of r has got a node in this pass. */
+void project_home_note_assigned(struct project_service *r);
+
+/* ---- home_rules.c ---- */
+
+/* What keeps a service on a host. */
+enum tie {
+	TIE_DATA,
+	TIE_SIDE_DATA, /* of a service with a constraint, or omitted from the project's copy */
+	TIE_NEED,
+	TIE_TASK, /* a single service runs there */
+};
+
+/* In the next five, `first` is the first service of a studied project. */
+/* Returns the service with that tie to the node, or NULL. */
+const struct project_service *home_rules_find_tied(struct pass *turn, struct project_service *first,
+						   enum tie tie, const char *node_id);
+/* Returns the node to which most services have that tie, an open one if possible; or NULL. */
+const char *home_rules_find_host(struct pass *turn, struct project_service *first, enum tie tie);
+/* Returns the node of the other project's service that the project must run beside, or NULL. */
+const char *home_rules_find_leader(struct pass *turn, struct project_service *first);
+/* Chooses a home. Its node_id is NULL if no node or no service qualifies. */
+struct stored_home home_rules_choose(struct pass *turn, struct project_service *first);
+/* Returns the number of services that belong on the home, and have had no node so far. */
+uint32_t home_rules_count_awaited(struct pass *turn, struct project_service *first);
+/* Returns true if the first `up` may still bring tasks to that home, which may be NULL. */
+bool home_rules_is_awaiting(const struct pass *turn, const struct stored_home *home);
+/* Returns the open node that has r's fixed address or the originals of its files, or NULL. */
+const char *home_rules_find_preferred(struct pass *turn, const struct project_service *r);
+/* Returns the service with the engine's socket that r must run beside, or NULL. */
+const struct project_service *home_rules_find_watcher(struct pass *turn,
+						      const struct project_service *r);
 
 /* ---- move_check.c ---- */
 
@@ -214,6 +232,8 @@ int neighbours_would_follow(struct pass *turn, struct project_service *r, const 
 	"give it a constraint that all nodes meet, such as node.platform.os==linux"
 #define EXPLAIN_ANY_HOST "if it can run elsewhere, " EXPLAIN_CONSTRAINT
 
+/* Returns a clause that says why r's data or need makes its host the home. r has either. */
+const char *affinity_report_tie(struct pass *turn, const struct project_service *r);
 /* Returns a clause with the service's name, and its data or else its need. r has either. */
 const char *affinity_report_hold(struct pass *turn, const struct project_service *r);
 /* Return why a task waits for that host, or for that neighbour's. what: the obstacle there. */

@@ -1,225 +1,265 @@
-/* A project's home. Implements the project_home part of private.h.
+/* Reads and writes a project's home. Implements project_home.h, and its part of private.h.
  *
- * Easy to get wrong: tasks move to the home, and the home depends on where tasks are. So each rule
- * must give the same node after such a move, and no two projects may follow each other. */
+ * Easy to get wrong: a pass places tasks before its own write is applied. So readers get the home
+ * that project_home_store writes. */
 #include "applets/manager/pass/service_pass.h"
 #include "applets/manager/project_placement/private.h"
-#include "applets/lib/model/interface.h"
 
-/* Each returns the node that one service speaks for, or NULL. */
-typedef const char *vote_function(struct pass *turn, const struct project_service *r);
+enum { LEVEL_OF_HOMES = 8 };
 
-static const char *vote_by_move(struct pass *turn, const struct project_service *r)
+bool project_home_can_be_stored(const struct state *s)
 {
-	(void)turn;
-	return r->move && r->move->state == PROJECT_MOVING ? r->move->to : NULL;
+	return state_level(s) >= LEVEL_OF_HOMES;
 }
 
-static const char *find_data_node(struct pass *turn, const struct project_service *r)
+/* Returns the record's home, unless its node was removed; or nullptr. */
+static const struct stored_home *read_home(const struct state *s, const char *project)
 {
-	const struct volume *v = project_service_first_volume(turn->state, r);
+	const struct project_record *r = state_project(s, project);
 
-	if (v && v->move && v->move->to)
-		return v->move->to;
-	return state_node(turn->state, r->data_id) ? r->data_id : NULL;
+	return r && r->home && state_node(s, r->home->node_id) ? r->home : nullptr;
 }
 
-/* A project that an outage or a drain has sent elsewhere stays there. */
-static const char *vote_by_choice(struct pass *turn, const struct project_service *r)
+static void write_home(struct pass *turn, const char *project, struct stored_home home)
 {
-	const struct project_move *move = r->move;
-	int is_there = 0, is_elsewhere = 0;
+	const struct project_record *old = state_project(turn->state, project);
+	char *id = arena_new(turn->arena, ID_LEN + 1);
 
-	if (!move || move->state != PROJECT_MOVED ||
-	    !node_query_is_open(state_node(turn->state, move->to)))
-		return NULL;
-	for (const struct project_service *o = r->first; o < r->end; o++) {
-		is_there |= o->is_single && is_same_node(o->site_id, move->to);
-		is_elsewhere |= o->is_single && o->site_id;
+	volume_id(project, id);
+	struct project_record r =
+		old ? *old : (struct project_record){ .meta.id = id, .name = project };
+
+	r.home = &home;
+	txn_put(turn->txn, OBJECT_PROJECT, &r);
+}
+
+/* ---- the events ---- */
+
+enum home_event { HOME_STAYS, HOME_MISSING, HOME_DATA_LEFT, HOME_LEADER_LEFT, HOME_PROJECT_LEFT };
+
+static bool has_data_on(struct pass *turn, struct project_service *first, const char *node_id)
+{
+	return home_rules_find_tied(turn, first, TIE_DATA, node_id) ||
+	       home_rules_find_tied(turn, first, TIE_SIDE_DATA, node_id);
+}
+
+static bool has_begun(const struct project_service *first)
+{
+	for (const struct project_service *r = first; r < first->end; r++) {
+		if (r->was_placed)
+			return true;
 	}
-	return is_there || !is_elsewhere ? move->to : NULL;
+	return false;
 }
 
-/* The data of a service with a constraint stays behind in a failover, and must not call the project
- * back. Nor does it overrule the host that a user has chosen for the other services. */
-static const char *vote_by_data(struct pass *turn, const struct project_service *r)
+/* A program with `restart: "no"` is not started again elsewhere, so it waits for its host. */
+static bool has_waiting_task(const struct state *s, const struct project_service *first,
+			     const char *node_id)
 {
-	const char *node_id = find_data_node(turn, r);
+	for (const struct project_service *r = first; r < first->end; r++) {
+		struct state_tasks it;
 
-	if (!node_id || !project_data_is_placed(turn, r->service))
-		return node_id;
-	const char *chosen_id = vote_by_choice(turn, r);
-	const bool has_other_choice = chosen_id && !is_same_node(chosen_id, node_id);
-
-	for (const struct project_service *o = r->first; o < r->end; o++) {
-		if (!has_other_choice && !find_data_node(turn, o))
+		if (!r->is_single || r->is_one_off ||
+		    !in_place_never_repeats(&r->service->spec.task_template))
 			continue;
-		if (project_service_is_with_home(turn, o))
-			return NULL;
-	}
-	return node_id;
-}
-
-static const char *vote_by_need(struct pass *turn, const struct project_service *r)
-{
-	return project_service_pin(turn->state, r);
-}
-
-/* Returns the host that the service was first deployed to, if that can take it; else NULL. */
-static const char *find_origin(struct pass *turn, const struct project_service *r)
-{
-	const char *origin = settings_of_service(&r->service->spec).origin;
-
-	return node_query_is_open(state_node(turn->state, origin)) &&
-			       project_service_fits(turn, r, origin) ?
-		       origin :
-		       NULL;
-}
-
-static const char *vote_by_origin(struct pass *turn, const struct project_service *r)
-{
-	return project_service_needs_host(r) ? find_origin(turn, r) : NULL;
-}
-
-/* Programs of that host may use the address, and reach it only there. */
-static const char *vote_by_address(struct pass *turn, const struct project_service *r)
-{
-	return r->is_single && interface_is_fixed(&r->service->spec.task_template) ?
-		       find_origin(turn, r) :
-		       NULL;
-}
-
-/* Only an older watcher than the project's own counts. */
-const struct project_service *project_home_find_watcher(struct pass *turn,
-							const struct project_service *r)
-{
-	const struct list *watchers = project_service_watchers(turn);
-	const struct project_service *found = NULL;
-	int64_t oldest_ns = INT64_MAX;
-
-	for (uint32_t i = 0; i < watchers->count; i++) {
-		const struct project_service *w = *LIST_AT(watchers, struct project_service *, i);
-
-		if (w->first == r->first && w->service->meta.created_at < oldest_ns)
-			oldest_ns = w->service->meta.created_at;
-	}
-	for (uint32_t i = 0; i < watchers->count; i++) {
-		struct project_service *w = *LIST_AT(watchers, struct project_service *, i);
-
-		if (w->service->meta.created_at >= oldest_ns ||
-		    !service_shares_network(r->service, w->service) ||
-		    !project_service_place(turn->state, project_service_study(turn, w)))
-			continue;
-		found = w;
-		oldest_ns = w->service->meta.created_at;
-	}
-	return found;
-}
-
-static const char *vote_by_watcher(struct pass *turn, const struct project_service *r)
-{
-	const struct project_service *watcher = project_home_find_watcher(turn, r);
-
-	return watcher ? project_service_place(turn->state, watcher) : NULL;
-}
-
-static const char *vote_by_site(struct pass *turn, const struct project_service *r)
-{
-	(void)turn;
-	return r->is_single ? r->site_id : NULL;
-}
-
-/* Only there do tasks see the changes of a read-only bind (model/projected.h). */
-static const char *vote_by_source(struct pass *turn, const struct project_service *r)
-{
-	struct slice lines = slice_of(settings_of_service(&r->service->spec).sources_text);
-	const struct node *n =
-		state_node(turn->state, arena_str(turn->arena, slice_cut(&lines, '\n')));
-
-	return node_query_is_open(n) ? n->meta.id : NULL;
-}
-
-static const char *vote_by_peer(struct pass *turn, const struct project_service *r)
-{
-	const struct volume *v = project_service_first_volume(turn->state, r);
-
-	return v && v->copy ? v->copy->peer : NULL;
-}
-
-/* Returns the node with the most votes, an open one first; or NULL. Of equal nodes, that with more
- * of the project's tasks wins. */
-static const char *count_votes(struct pass *turn, const struct project_service *r,
-			       vote_function *vote)
-{
-	const uint32_t count = (uint32_t)(r->end - r->first);
-	const char **votes = arena_array(turn->arena, count, sizeof(*votes));
-	const char *best = NULL;
-	uint64_t best_score = 0;
-
-	for (uint32_t i = 0; i < count; i++)
-		votes[i] = r->first[i].is_one_off ? NULL : vote(turn, &r->first[i]);
-	for (uint32_t i = 0; i < count; i++) {
-		uint64_t same = 0, tasks = 0;
-
-		if (!votes[i] || is_same_node(votes[i], best))
-			continue;
-		for (uint32_t k = 0; k < count; k++) {
-			same += is_same_node(votes[i], votes[k]);
-			tasks += is_same_node(votes[i], r->first[k].site_id);
-		}
-		same += node_query_is_open(state_node(turn->state, votes[i])) ? count : 0;
-		if (same * (count + 1) + tasks > best_score) {
-			best = votes[i];
-			best_score = same * (count + 1) + tasks;
+		for (const struct task *t = state_service_tasks(s, r->service->meta.id, &it); t;
+		     t = state_tasks_next(&it)) {
+			if (!task_is_dead(t) && is_same_node(t->node_id, node_id))
+				return true;
 		}
 	}
-	return best;
+	return false;
 }
 
-static const struct {
-	vote_function *vote;
-	int gathers; /* 0: it only chooses a first host */
-} home_rules[HOME_RULES] = {
-	[HOME_MOVE] = { vote_by_move, 1 },	 [HOME_DATA] = { vote_by_data, 1 },
-	[HOME_PEER] = { vote_by_peer, 0 },	 [HOME_NEED] = { vote_by_need, 1 },
-	[HOME_CHOICE] = { vote_by_choice, 1 },	 [HOME_ORIGIN] = { vote_by_origin, 0 },
-	[HOME_WATCHER] = { vote_by_watcher, 1 }, [HOME_SITE] = { vote_by_site, 1 },
-	[HOME_ADDRESS] = { vote_by_address, 0 }, [HOME_SOURCE] = { vote_by_source, 0 },
-};
-
-const char *project_home_vote(struct pass *turn, const struct project_service *r,
-			      enum home_rule rule)
+static enum home_event classify_home(struct pass *turn, struct project_service *first,
+				     const struct stored_home *home)
 {
-	(void)project_home_find(turn, r); /* the votes read the study of the whole project */
-	return r->is_one_off ? NULL : home_rules[rule].vote(turn, r);
+	if (!home)
+		return HOME_MISSING;
+	if (home_rules_find_tied(turn, first, TIE_DATA, home->node_id))
+		return HOME_STAYS;
+	if (home_rules_find_host(turn, first, TIE_DATA))
+		return HOME_DATA_LEFT;
+	/* These services wait for their host, and the others return to them. */
+	if (has_data_on(turn, first, home->node_id) ||
+	    home_rules_find_tied(turn, first, TIE_NEED, home->node_id))
+		return HOME_STAYS;
+	const char *leader_id = home->follows ? home_rules_find_leader(turn, first) : nullptr;
+
+	if (node_query_is_open(state_node(turn->state, leader_id)))
+		return is_same_node(leader_id, home->node_id) ? HOME_STAYS : HOME_LEADER_LEFT;
+	if (node_fitness(turn, home->node_id) == NODE_FITS)
+		return HOME_STAYS;
+	if (node_fitness(turn, home->node_id) == NODE_LOST &&
+	    has_waiting_task(turn->state, first, home->node_id))
+		return HOME_STAYS;
+	/* The home is drained or down. It stays the home until a service has found another host. */
+	if (home_rules_find_host(turn, first, TIE_TASK) || !has_begun(first))
+		return HOME_PROJECT_LEFT;
+	return HOME_STAYS;
+}
+
+static struct stored_home decide_home(struct pass *turn, struct project_service *first,
+				      const struct stored_home *old)
+{
+	struct stored_home home = old ? *old : (struct stored_home){};
+
+	switch (classify_home(turn, first, old)) {
+	case HOME_STAYS:
+		if (home.awaited_tasks && !home_rules_count_awaited(turn, first))
+			home.awaited_tasks = 0;
+		break;
+	case HOME_LEADER_LEFT:
+		home.node_id = home_rules_find_leader(turn, first);
+		home.at = turn->wall_ns;
+		break;
+	case HOME_MISSING:
+	case HOME_DATA_LEFT:
+	case HOME_PROJECT_LEFT:
+		home = home_rules_choose(turn, first);
+		home.follows |= old && old->follows;
+		break;
+	}
+	return home.node_id || !old ? home : *old;
+}
+
+/* ---- reading ---- */
+
+static bool is_moving(const struct project_service *r)
+{
+	return r->move && r->move->state == PROJECT_MOVING;
+}
+
+/* Returns the first volume of the project's data on that node, or nullptr. */
+static const struct volume *find_volume(struct pass *turn, struct project_service *first,
+					const char *node_id)
+{
+	const struct project_service *r = home_rules_find_tied(turn, first, TIE_DATA, node_id);
+
+	r = r ? r : home_rules_find_tied(turn, first, TIE_SIDE_DATA, node_id);
+	return r ? project_service_first_volume(turn->state, r) : nullptr;
+}
+
+/* v: of the data on the closed home, or nullptr. */
+static const char *find_refuge(struct pass *turn, struct project_service *first,
+			       const struct volume *v)
+{
+	const char *const hosts[] = {
+		v && v->copy ? v->copy->peer : nullptr,
+		home_rules_find_host(turn, first, TIE_DATA),
+		home_rules_find_host(turn, first, TIE_NEED),
+		home_rules_find_leader(turn, first),
+		home_rules_find_host(turn, first, TIE_TASK),
+	};
+
+	for (size_t i = 0; i < sizeof(hosts) / sizeof(*hosts); i++) {
+		if (node_query_is_open(state_node(turn->state, hosts[i])))
+			return hosts[i];
+	}
+	return nullptr;
 }
 
 const struct project_home *project_home_find(struct pass *turn, const struct project_service *r)
 {
-	if (r->first->home)
-		return r->first->home;
-	struct project_home *home = r->first->home = arena_new(turn->arena, sizeof(*home));
+	struct project_service *first = r->first;
 
-	for (struct project_service *one = r->first; one < r->end; one++)
-		(void)project_service_study(turn, one); /* the votes read the results */
-	for (enum home_rule i = 0; i < HOME_RULES && !home->refuge_id; i++) {
-		const char *node_id = count_votes(turn, r, home_rules[i].vote);
+	if (first->home)
+		return first->home;
+	for (struct project_service *one = first; one < r->end; one++)
+		(void)project_service_study(turn, one); /* the rules read the results */
+	const struct stored_home *old = read_home(turn->state, r->project);
+	const struct stored_home stored =
+		old && is_moving(r) ? *old : decide_home(turn, first, old);
+	const struct volume *v = find_volume(turn, first, stored.node_id);
+	struct project_home *home = first->home = arena_new(turn->arena, sizeof(*home));
 
-		if (!home->node_id && node_id && i != HOME_PEER) {
-			home->node_id = node_id;
-			home->rule = i;
-			home->is_firm = i != HOME_SITE;
-			home->has_data = i == HOME_DATA;
-			home->gathers =
-				home_rules[i].gathers && project_data_exists(turn, r->project);
-		}
-		if (node_query_is_open(state_node(turn->state, node_id)))
-			home->refuge_id = node_id;
-	}
+	home->stored = stored;
+	home->is_new = stored.node_id && !(old && is_same_node(old->node_id, stored.node_id) &&
+					   old->awaited_tasks == stored.awaited_tasks);
+	home->node_id = v && v->move && v->move->to ? v->move->to : stored.node_id;
+	if (is_moving(r))
+		home->node_id = r->move->to;
+	home->refuge_id = node_query_is_open(state_node(turn->state, home->node_id)) ?
+				  home->node_id :
+				  find_refuge(turn, first, v);
+	home->has_data = !is_moving(r) && has_data_on(turn, first, stored.node_id);
+	home->is_firm = home->has_data || stored.follows ||
+			(r->move && is_same_node(r->move->to, home->node_id)) ||
+			home_rules_find_tied(turn, first, TIE_NEED, stored.node_id);
+	home->gathers = home->node_id && project_data_exists(turn, r->project);
 	return home;
 }
 
-void project_home_forget(struct project_service *r)
+void project_home_note_assigned(struct project_service *r)
 {
-	r->first->home = NULL;
+	const struct project_home *home = r->first->home;
+
+	/* The other services join a task that could not go to the home. */
+	if (home && !is_same_node(home->node_id, r->site_id))
+		r->first->home = nullptr;
+}
+
+const char *project_home_id(struct pass *turn, const char *project)
+{
+	const struct project_service *first = project_service_first(turn, project);
+	const struct stored_home *home = read_home(turn->state, project);
+
+	if (first)
+		return project_home_find(turn, first)->node_id;
+	return home ? home->node_id : nullptr;
+}
+
+/* ---- writing ---- */
+
+bool project_home_store(struct pass *turn, const char *project)
+{
+	const struct project_service *first = project_service_first(turn, project);
+	const struct project_record *r = state_project(turn->state, project);
+
+	if (!project_home_can_be_stored(turn->state))
+		return true;
+	/* A move has written the record, and so makes the project due again. */
+	if (r && txn_touches(turn->txn, OBJECT_PROJECT, r->meta.id))
+		return true;
+	if (!txn_has_room(turn->txn, 1))
+		return false;
+	if (first && !is_moving(first) && project_home_find(turn, first)->is_new)
+		write_home(turn, project, first->home->stored);
+	/* No command removes a record that clients do not see. */
+	if (!first && r && projects_has_only_home(r) && !home_rules_is_awaiting(turn, r->home))
+		txn_remove(turn->txn, OBJECT_PROJECT, r->meta.id, r->meta.version);
+	return true;
+}
+
+/* Returns true if a project without services keeps the home that it had before `down`. */
+static bool is_home_kept(const struct state *s, const struct stored_home *old,
+			 const struct strings *data_nodes)
+{
+	if (!old || old->awaited_tasks || !node_query_is_open(state_node(s, old->node_id)))
+		return false;
+	return !data_nodes->count || strings_have(data_nodes, old->node_id);
+}
+
+const char *project_home_reserve(struct pass *turn, const char *project,
+				 const struct home_request *request)
+{
+	const struct project_service *first = project_service_first(turn, project);
+	const struct project_home *present = first ? project_home_find(turn, first) : nullptr;
+	const struct stored_home *old = read_home(turn->state, project);
+
+	if (present && present->refuge_id)
+		return present->refuge_id;
+	if (!first && is_home_kept(turn->state, old, &request->data_nodes))
+		return old->node_id;
+	/* The home follows from that data as soon as the services exist. */
+	if (request->data_nodes.count && state_node(turn->state, request->data_nodes.items[0]))
+		return request->data_nodes.items[0];
+	const struct stored_home home =
+		home_rules_choose(turn, project_service_sketch(turn, project, &request->specs));
+	const bool has_closed_home = present && present->node_id;
+
+	if (home.node_id && !has_closed_home && turn->txn &&
+	    project_home_can_be_stored(turn->state))
+		write_home(turn, project, home);
+	return home.node_id;
 }

@@ -325,6 +325,7 @@ static void study_tasks(struct pass *turn, struct project_service *r)
 	for (const struct task *t = state_service_tasks(turn->state, r->service->meta.id, &it); t;
 	     t = state_tasks_next(&it)) {
 		r->has_group_volumes |= t->group_volumes.count > 0;
+		r->was_placed |= t->node_id != NULL;
 		if (is_of_failed_move(r->move, t))
 			continue;
 		if (t->desired_state != TASK_REMOVE && tells_of_host(t) &&
@@ -357,6 +358,50 @@ struct project_service *project_service_study(struct pass *turn, struct project_
 		r->data_id = project_service_locate(turn->state, &r->volumes, 0);
 	study_tasks(turn, r);
 	return r;
+}
+
+static const struct service *sketch_service(struct pass *turn, const struct service_spec *spec)
+{
+	const struct task_spec *task = &spec->task_template;
+	struct container_spec *container = arena_new(turn->arena, sizeof(*container));
+	struct service *s = arena_new(turn->arena, sizeof(*s));
+
+	if (task->container_spec)
+		container->labels = task->container_spec->labels;
+	s->meta = (struct meta){ .id = "", .created_at = turn->wall_ns };
+	s->spec = (struct service_spec){ .name = spec->name ? spec->name : "",
+					 .labels = spec->labels,
+					 .mode = spec->mode,
+					 .task_template = { .container_spec = container,
+							    .resources = task->resources,
+							    .placement = task->placement,
+							    .networks = task->networks } };
+	return s;
+}
+
+struct project_service *project_service_sketch(struct pass *turn, const char *project,
+					       const struct list *specs)
+{
+	const struct project_record *record = state_project(turn->state, project);
+	struct project_service *all = arena_array(turn->arena, specs->count, sizeof(*all));
+
+	for (uint32_t i = 0; i < specs->count; i++) {
+		const struct service_spec *spec = LIST_AT(specs, struct service_spec, i);
+		const struct container_spec *container = spec->task_template.container_spec;
+
+		all[i] = (struct project_service){
+			.service = sketch_service(turn, spec),
+			.project = project,
+			.move = record ? record->move : NULL,
+			.needs = affinity_label_read(turn->arena, spec),
+			.first = all,
+			.end = all + specs->count,
+			.is_studied = 1,
+			.has_new_data = container && container->mounts.count,
+		};
+		study_spec(&all[i]);
+	}
+	return all;
 }
 
 const char *project_service_locate(const struct state *s, const struct list *volumes, int followed)

@@ -60,17 +60,14 @@ static int has_foreign_neighbour(struct pass *turn, const struct project_data *d
 static enum mobility judge_mobility(struct pass *turn, const struct project_data *data,
 				    struct project_service *r, const char *home_id)
 {
-	static const enum home_rule preferences[] = { HOME_CHOICE, HOME_ADDRESS, HOME_SOURCE };
-
 	if (!data || data->move || project_service_is_watcher(r) ||
-	    project_home_vote(turn, r, HOME_WATCHER) || has_foreign_neighbour(turn, data, r))
+	    home_rules_find_watcher(turn, r) || has_foreign_neighbour(turn, data, r))
 		return MOBILITY_NONE;
 	if (r->volumes.count || r->has_loose_data || project_service_pin(turn->state, r))
 		return MOBILITY_HELD;
-	for (size_t i = 0; i < sizeof(preferences) / sizeof(*preferences); i++) {
-		if (is_same_node(project_home_vote(turn, r, preferences[i]), home_id))
-			return MOBILITY_PREFERS_HOME;
-	}
+	if (is_same_node(home_rules_find_preferred(turn, r), home_id) ||
+	    (r->move && r->move->state == PROJECT_MOVED && is_same_node(r->move->to, home_id)))
+		return MOBILITY_PREFERS_HOME;
 	return MOBILITY_FREE;
 }
 

@@ -81,6 +81,7 @@ static const struct route routes[] = {
 	{ "GET", "/swarm/rebalance", evacuation_rebalance, API_READ, NULL },
 	{ "POST", "/swarm/projects/{}", projects_store, API_CHANGE, "project update" },
 	{ "POST", "/swarm/projects/{}/move", project_move_post, API_CHANGE, "project move" },
+	{ "POST", "/swarm/projects/{}/home", project_move_post_home, API_CHANGE, "project home" },
 	{ "POST", "/swarm/projects/{}/files", projects_deliver, API_AGENTS, "project upload" },
 	{ "DELETE", "/swarm/projects/{}", projects_remove, API_CHANGE, "project rm" },
 	{ "GET", "/swarm/offsite", backup_status_read, API_AGENTS, NULL },

@@ -3,6 +3,7 @@
 #include <string.h>
 #include "applets/manager/project_placement/live_migration.h"
 #include "applets/manager/project_placement/move_check.h"
+#include "applets/manager/project_placement/project_home.h"
 #include "applets/manager/volumes/private.h"
 #include "applets/manager/placement/node_query.h"
 
@@ -14,8 +15,11 @@ static void store_move(struct pass *turn, const char *name, struct project_move 
 	volume_id(name, id);
 	struct project_record r =
 		stored ? *stored : (struct project_record){ .meta.id = id, .name = name };
+	struct stored_home home = { move.to, PROJECT_HOME_CHOSEN, .at = turn->wall_ns };
 
 	r.move = &move;
+	if (move.state == PROJECT_MOVED && project_home_can_be_stored(turn->state))
+		r.home = &home;
 	txn_put(turn->txn, OBJECT_PROJECT, &r);
 }
 

@@ -4,7 +4,7 @@
  * same transaction. project_placement/live_migration.h then leads the tasks. The loop here ends the
  * move: when all has arrived, or for all parts at once when one of them has failed.
  *
- * The record keeps the target afterwards. A project without data or running tasks begins there.
+ * A move that has succeeded stores its target as the home (project_placement/project_home.h).
  */
 #ifndef SB_APPLETS_MANAGER_VOLUMES_PROJECT_MOVES_H
 #define SB_APPLETS_MANAGER_VOLUMES_PROJECT_MOVES_H

@@ -6,6 +6,7 @@
 #include "applets/manager/state/revisions.h"
 #include "applets/manager/project_placement/live_migration.h"
 #include "applets/manager/project_placement/move_check.h"
+#include "applets/manager/project_placement/project_home.h"
 #include "applets/manager/mounts/pinned.h"
 #include "applets/manager/placement/node_query.h"
 #include "applets/manager/volumes/project_moves.h"
@@ -75,7 +76,7 @@ static enum api_outcome reply_with_target(struct call *c, const char *name,
 					  const struct project_data *data, const struct node *to)
 {
 	const bool is_moving = data && data->move;
-	const char *from = is_moving ? NULL : affinity_find_home(placement_view(c), name);
+	const char *from = is_moving ? NULL : project_home_id(placement_view(c), name);
 	struct move_answer answer = {
 		.projects = data ? data->names : (struct strings){ &name, 1 },
 		.node_id = to->meta.id,
@@ -131,7 +132,7 @@ enum api_outcome project_move_answer(struct call *c, const struct project_move_r
 			    "project %s is already moving to %s: first run 'swarmbox compose -p %s "
 			    "move --cancel'",
 			    name, node_query_name(s, data->move->to), name);
-	const char *home_id = affinity_find_home(placement_view(c), name);
+	const char *home_id = project_home_id(placement_view(c), name);
 	const struct move_search search = { data, .avoided = { &home_id, home_id != NULL } };
 
 	if (to)
@@ -165,6 +166,53 @@ enum api_outcome project_move_post(struct call *c)
 	if (*ref && !request.to)
 		return fail_text(c, status, "", &msg);
 	return project_move_answer(c, &request);
+}
+
+/* ---- the first home ---- */
+
+/* The services' specs have a network's id, but a request has its name. */
+static void resolve_networks(const struct state *s, const struct list *specs)
+{
+	for (uint32_t i = 0; i < specs->count; i++) {
+		const struct list *all =
+			&LIST_AT(specs, struct service_spec, i)->task_template.networks;
+
+		for (uint32_t k = 0; k < all->count; k++) {
+			struct network_target *t = LIST_AT(all, struct network_target, k);
+			const struct network *n =
+				t->target ? state_find_name(s, OBJECT_NETWORK, t->target) : NULL;
+
+			t->target = n ? n->meta.id : t->target ? t->target : "";
+		}
+	}
+}
+
+enum api_outcome project_move_post_home(struct call *c)
+{
+	struct errmsg msg = { "" };
+	struct home_request request;
+	const struct json *root;
+	struct body b;
+
+	if (!projects_name_is_valid(c->ref))
+		return fail(c, 400, "\"%.80s\" is no name for a project", c->ref);
+	if (read_body(c, &root) < 0)
+		return API_REPLIED;
+	if (model_decode(c->turn->arena, &home_request_table, MODEL_API, root, &request, &msg) < 0)
+		return fail_text(c, 400, INVALID_ARGUMENT, &msg);
+	if (!request.specs.count || request.specs.count > TXN_CHANGES_MAX)
+		return fail(c, 400, "a project must have 1 to %d services", TXN_CHANGES_MAX);
+	resolve_networks(c->turn->state, &request.specs);
+	struct pass turn = { c->turn->state, .arena = c->turn->arena, .wall_ns = c->turn->wall_ns,
+			     .txn = http_query_bool(c->query, "try") ? NULL : c->turn->txn };
+	const char *node_id = project_home_reserve(&turn, c->ref, &request);
+
+	body_begin(&b);
+	json_open_object(&b.w);
+	if (node_id)
+		json_put_str(&b.w, "NodeID", node_id);
+	json_close_object(&b.w);
+	return c->turn->txn->count ? body_later(c, 200, &b) : body_send(c, 200, &b);
 }
 
 /* ---- the progress ---- */

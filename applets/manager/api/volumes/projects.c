@@ -3,6 +3,7 @@
 #include "applets/manager/api/volumes/placement.h"
 #include "applets/manager/api/volumes/volumes.h"
 #include "applets/manager/placement/constraint.h"
+#include "applets/manager/project_placement/project_home.h"
 #include "applets/manager/state/retained_specs.h"
 #include "applets/manager/mounts/unfit_files.h"
 #include "applets/manager/mounts/wanted_files.h"
@@ -34,6 +35,8 @@ static void write_listed_record(struct call *c, struct body *b, const void *obje
 	struct project_record brief = *(const struct project_record *)object;
 
 	(void)c, (void)f;
+	if (projects_has_only_home(&brief))
+		return;
 	brief.files.count = 0;
 	brief.checkouts.count = 0;
 	body_object(b, &project_record_table, &brief, SLICE(""));
@@ -85,7 +88,7 @@ enum api_outcome projects_inspect(struct call *c)
 	const struct project_record *r = state_project(c->turn->state, c->ref);
 	struct body b;
 
-	if (!r)
+	if (!r || projects_has_only_home(r))
 		return fail(c, 404, "project %.80s not found", c->ref);
 	body_begin(&b);
 	body_object(&b, &project_record_table, r,
@@ -108,12 +111,13 @@ static void keep_folder_facts(const struct call *c, const struct project_record 
 enum api_outcome projects_store(struct call *c)
 {
 	const struct project_record *old = state_project(c->turn->state, c->ref);
+	const bool is_known = old && !projects_has_only_home(old);
 	struct errmsg msg = { "" };
 	struct project_record r;
 	const struct json *root;
 
 	if (check_project(c) < 0 || read_body(c, &root) < 0 ||
-	    check_version(c, "project", old ? old->meta.version : 0) < 0)
+	    check_version(c, "project", is_known ? old->meta.version : 0) < 0)
 		return API_REPLIED;
 	if (model_decode(c->turn->arena, &project_record_table, MODEL_API, root, &r, &msg) < 0)
 		return fail_text(c, 400, INVALID_ARGUMENT, &msg);
@@ -122,6 +126,7 @@ enum api_outcome projects_store(struct call *c)
 	r.move = old ? old->move : NULL;
 	if (!r.checkouts.count || state_level(c->turn->state) < PROJECTS_CHECKOUTS_LEVEL)
 		r.checkouts = old ? old->checkouts : (struct list){ 0 };
+	r.home = old ? old->home : NULL;
 	if (old && !r.sources && r.sources_digest &&
 	    slice_is(slice_of(old->sources_digest), r.sources_digest))
 		r.sources = old->sources;
@@ -192,8 +197,7 @@ static const struct node *choose_folder_node(struct call *c, const struct placem
 	const struct node *n = state_node(s, query_text(c, "node"));
 
 	if (http_query_bool(c->query, "any")) {
-		const struct node *home =
-			state_node(s, affinity_find_home(placement_view(c), c->ref));
+		const struct node *home = state_node(s, project_home_id(placement_view(c), c->ref));
 
 		n = can_take_folder(c, home, placement) ? home : n;
 		for (struct map_entry *e = state_first(s, OBJECT_NODE);

@@ -1,6 +1,6 @@
 /* Implements bind_origin.h. */
 #include "applets/stack/compose/data/bind_origin.h"
-#include "applets/stack/compose/data/data_nodes.h"
+#include "applets/stack/compose/data/home_choice.h"
 #include "applets/stack/compose/data/node_constraint.h"
 #include <string.h>
 #include "applets/lib/model/affinity_label.h"
@@ -9,9 +9,11 @@
 void bind_origin_begin(struct bind_walk *w, const struct declared_service *d)
 {
 	w->constrained_to = node_constraint_find(d, w->host);
-	w->home = d->near_node ? d->near_node : project_volume_find_node(w->project);
-	if (!w->home && !d->details->is_placed)
-		w->home = data_nodes_find_home(w->release);
+	if (d->data_node)
+		w->home = d->data_node;
+	else
+		w->home = d->details->is_placed ? project_volume_find_node(w->project) :
+						  w->release->home;
 	w->local_path = w->empty_path = nullptr;
 }
 
@@ -35,7 +37,7 @@ bool bind_origin_joins(struct bind_walk *w, const struct declared_service *d,
 	/* A service whose node is settled means that node's path. */
 	if (w->constrained_to || d->details->is_placed)
 		return false;
-	if (d->near_node && strcmp(d->near_node, node) != 0)
+	if (d->data_node && strcmp(d->data_node, node) != 0)
 		return false;
 	/* An unused tie has neither data nor a service to be with. */
 	if (persistent_is_tie(name) && !v->users.count)
@@ -141,6 +143,9 @@ int bind_origin_choose(const struct bind_walk *w, struct declared_service *d)
 			d->details->place, d->details->key, project_volume_host(p, d->data_node),
 			w->local_path, w->host->name,
 			project_path_key(p, w->local_path) ? ", or add --folders=swarm" : "");
+	if ((w->local_path || w->empty_path || d->data_node) && !w->constrained_to &&
+	    home_choice_check_service(w->release, d, w->local_path, w->msg) < 0)
+		return ERR_EXISTS;
 	if (w->empty_path && strcmp(d->origin, w->host->node_id) != 0)
 		cli_printf(p->cli, CLI_ERR, "%s gets %s on %s, beside the other data\n",
 			   d->details->key, w->empty_path, project_volume_host(p, d->origin));

@@ -1,11 +1,12 @@
-/* bind_origin.h - chooses the node on which a service's new folders begin: its origin. Pure.
+/* bind_origin.h - finds the node on which a service's new folders begin: its origin. Pure.
  *
  * The problem. A task needs all its mounts on one host. A folder that begins on another host than
  * the service's other data would keep it from starting.
  *
- * The design. The first of these counts: the node of the service's constraint; this host, if a new
- * path has files here; the node with the other data; the manager that answers. If a path with files
- * would part a deployed service from its data, `up` refuses. Only for binds.c.
+ * The design. A new folder begins on the project's home, which the managers choose (home_choice.h).
+ * The exceptions are facts that only the client knows: the service's constraint, a new path that has
+ * files on this host, and the service's other data. If they would part the service from its data or
+ * its project, `up` refuses. Only for binds.c.
  */
 #ifndef SB_APPLETS_STACK_COMPOSE_DATA_BIND_ORIGIN_H
 #define SB_APPLETS_STACK_COMPOSE_DATA_BIND_ORIGIN_H

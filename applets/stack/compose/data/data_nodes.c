@@ -67,25 +67,33 @@ static const char *name_of_data(const struct release_plan *r, const struct mount
 		       root->key;
 }
 
-/* Sets d->data_node, and returns the names of the service's data. */
-static struct strings locate_service(const struct release_plan *r, struct declared_service *d)
+static bool is_used_by_project(const struct project *p, const struct volume_answer *v)
+{
+	OBJECTS_EACH(user_answer, u, &v->users) {
+		for (uint32_t i = 0; i < p->service_count; i++) {
+			if (strcmp(u->name, p->services[i].spec.name) == 0)
+				return true;
+		}
+	}
+	return false;
+}
+
+static void locate_service(const struct release_plan *r, struct declared_service *d)
 {
 	const struct project *p = r->project;
 	struct arena *a = p->cli->arena;
-	struct strings names = { 0 }, nodes = { 0 };
+	struct strings nodes = { 0 };
 
-	if (d->spec->mode.global || d->spec->mode.global_job)
-		return names;
+	data_nodes_add_slots(p, d, &nodes);
+	d->has_used_data = nodes.count > 0;
 	for (uint32_t i = 0; i < d->container->mounts.count; i++) {
 		const struct mount *mount = LIST_AT(&d->container->mounts, struct mount, i);
 		const char *name = name_of_data(r, mount);
+		const struct volume_answer *v = name ? project_volume_named(p, name) : NULL;
+		const struct bind_root *root =
+			name ? release_plan_find_root(r, mount->source) : NULL;
 
-		if (!name)
-			continue;
-		const struct volume_answer *v = project_volume_named(p, name);
-		const struct bind_root *root = release_plan_find_root(r, mount->source);
-
-		names = strings_with(a, &names, name);
+		d->has_used_data |= v && is_used_by_project(p, v);
 		if (root && root->node_id)
 			nodes = strings_with(a, &nodes, root->node_id);
 		else if (v && *v->node_id)
@@ -93,44 +101,17 @@ static struct strings locate_service(const struct release_plan *r, struct declar
 		else
 			data_nodes_add(a, v, &nodes);
 	}
-	data_nodes_add_slots(p, d, &nodes);
 	d->data_node = nodes.count ? nodes.items[0] : NULL;
-	return names;
-}
-
-/* Passes a known node between a service and its data. nodes: name -> node. Returns 1 if that was
- * news. */
-static int share_node(struct declared_service *d, const struct strings *names, struct map *nodes)
-{
-	int is_news = 0;
-
-	for (uint32_t i = 0; i < names->count && !d->near_node; i++)
-		d->near_node = map_get(nodes, slice_of(names->items[i]));
-	for (uint32_t i = 0; i < names->count && d->near_node; i++) {
-		if (map_find(nodes, slice_of(names->items[i])))
-			continue;
-		map_set(nodes, slice_of(names->items[i]), (void *)d->near_node);
-		is_news = 1;
-	}
-	return is_news;
 }
 
 void data_nodes_locate(const struct release_plan *r)
 {
 	const struct project *p = r->project;
-	struct strings *names = arena_array(p->cli->arena, p->count + 1, sizeof(*names));
-	struct map nodes = { 0 };
 
-	for (uint32_t i = 0; i < p->count; i++) {
-		names[i] = locate_service(r, &p->declared[i]);
-		p->declared[i].near_node = p->declared[i].data_node;
+	for (struct declared_service *d = p->declared; d < p->declared + p->count; d++) {
+		if (!d->spec->mode.global && !d->spec->mode.global_job)
+			locate_service(r, d);
 	}
-	for (int is_news = 1; is_news;) { /* each round adds a name */
-		is_news = 0;
-		for (uint32_t i = 0; i < p->count; i++)
-			is_news |= share_node(&p->declared[i], &names[i], &nodes);
-	}
-	map_done(&nodes);
 }
 
 int data_nodes_takes_tasks(const struct host *host, const char *id)
@@ -138,15 +119,4 @@ int data_nodes_takes_tasks(const struct host *host, const char *id)
 	const struct node *n = objects_find(&host->nodes, id);
 
 	return n && objects_is_usable(n);
-}
-
-const char *data_nodes_find_home(const struct release_plan *r)
-{
-	const struct project *p = r->project;
-
-	for (const struct declared_service *d = p->declared; d < p->declared + p->count; d++) {
-		if (d->data_node && !d->details->is_placed && !persistent_needs_spread(d->spec))
-			return data_nodes_takes_tasks(r->host, d->data_node) ? d->data_node : NULL;
-	}
-	return r->first_home;
 }

@@ -8,6 +8,8 @@
 #include "applets/lib/cli/placement_notes.h"
 #include "applets/lib/flags/needs.h"
 #include "applets/swarm/volume/move_client.h"
+#include "applets/stack/compose/data/data_nodes.h"
+#include "applets/stack/deploy/plan.h"
 #include "codec/yaml.h"
 #include "applets/lib/model/interface.h"
 #include "applets/lib/model/settings.h"
@@ -136,12 +138,126 @@ static const struct json *find_homed_placement(const struct json *services)
 	return NULL;
 }
 
-const char *home_choice_find(const struct project *p, const struct host *host)
-{
-	const struct json *home =
-		p->service_count ? find_homed_placement(list_placed_services(p, host)) : NULL;
+/* ---- the home, from the managers ---- */
 
-	return home ? json_text(p->cli->arena, home, "HomeID") : NULL;
+static bool belongs_on_home(const struct declared_service *d)
+{
+	return !d->details->is_placed && !d->spec->mode.global && !d->spec->mode.global_job &&
+	       !persistent_is_declined(d->container) &&
+	       (project_replicas(d->spec) <= 1 || !persistent_needs_spread(d->spec));
+}
+
+/* Returns what the managers need to know of a service. A path in the own folder is no need. */
+static struct service_spec describe_service(const struct release_plan *r,
+					    const struct declared_service *d)
+{
+	struct arena *a = r->project->cli->arena;
+	struct container_spec *container = model_copy(a, &container_spec_table, d->container);
+	struct mount *mounts = container->mounts.items;
+	struct service_spec spec = *d->spec;
+	struct declared_service sketch = *d;
+
+	container->mounts.count = 0;
+	for (uint32_t i = 0; i < d->container->mounts.count; i++) {
+		const struct bind_root *root =
+			mounts[i].source ? release_plan_find_root(r, mounts[i].source) : NULL;
+
+		if (!root || !root->source)
+			mounts[container->mounts.count++] = mounts[i];
+	}
+	spec.task_template.container_spec = container;
+	sketch.spec = &spec;
+	const struct list needs = find_own_needs(r->project, &sketch, 1);
+
+	affinity_label_write(a, &spec, &needs);
+	spec.labels = labels_with(a, &spec.labels, ORIGIN_LABEL, r->host->node_id);
+	*container = (struct container_spec){ .labels = d->container->labels,
+					      .mounts = d->container->mounts };
+	return spec;
+}
+
+/* Sets r->home, unless the managers are too old to answer. */
+static int reserve_home(struct release_plan *r, const struct strings *data_nodes,
+			struct errmsg *msg)
+{
+	const struct project *p = r->project;
+	struct arena *a = p->cli->arena;
+	struct service_spec *specs = arena_array(a, p->count, sizeof(*specs));
+	struct home_request request = { { specs, 0 }, *data_nodes };
+	struct cli plain = p->edge->plain; /* with try=1 it changes nothing */
+	const struct json *answer = NULL;
+
+	for (const struct declared_service *d = p->declared; d < p->declared + p->count; d++) {
+		if (d->is_chosen)
+			specs[request.specs.count++] = describe_service(r, d);
+	}
+	const struct cli_request post = {
+		.method = "POST",
+		.path = cli_path(a, "/swarm/projects/%s/home?try=%s", p->name,
+				 p->is_dry ? "1" : "0"),
+		.body = plan_encode(a, &home_request_table, &request),
+	};
+	struct errmsg why = { "" };
+	const int err = cli_call_shown(p->is_dry ? &plain : p->cli, &post, a, &answer, &why);
+
+	if (err < 0 && err != ERR_NOT_FOUND)
+		return errmsg_set(msg, err, "%s", why.text);
+	if (json_get(answer, "NodeID"))
+		r->home = json_text(a, answer, "NodeID");
+	return 0;
+}
+
+int home_choice_ask(struct release_plan *r, struct errmsg *msg)
+{
+	const struct project *p = r->project;
+	struct strings data_nodes = { 0 };
+	bool has_paths = false, has_new_root = false;
+
+	for (const struct declared_service *d = p->declared; d < p->declared + p->count; d++) {
+		has_paths |= d->details->binds.count || (d->data_node && !d->has_used_data);
+		if (belongs_on_home(d) && data_nodes_takes_tasks(r->host, d->data_node))
+			data_nodes = strings_with(p->cli->arena, &data_nodes, d->data_node);
+	}
+	RELEASE_EACH_ROOT(r, root)
+	has_new_root |= root->source && !root->node_id;
+	r->home = r->first_home;
+	if (r->home || r->host->is_alone || !has_paths)
+		return 0;
+	const struct json *placement =
+		p->service_count ? find_homed_placement(list_placed_services(p, r->host)) : NULL;
+	const char *home_id = json_text(p->cli->arena, placement, "HomeID");
+
+	r->is_home_settled = data_nodes_takes_tasks(r->host, home_id);
+	if (r->is_home_settled) {
+		r->home = home_id;
+		return 0;
+	}
+	r->home = data_nodes.count ? data_nodes.items[0] : NULL;
+	return has_new_root ? reserve_home(r, &data_nodes, msg) : 0;
+}
+
+static const char *name_node(const struct release_plan *r, const char *node_id)
+{
+	const struct node *n = objects_find(&r->host->nodes, node_id);
+
+	return n ? n->description.hostname : project_volume_host(r->project, node_id);
+}
+
+int home_choice_check_service(const struct release_plan *r, const struct declared_service *d,
+			      const char *path, struct errmsg *msg)
+{
+	/* A project that is already split stays as it is. */
+	if (!r->is_home_settled || r->is_one_off || !belongs_on_home(d) || d->is_constrained ||
+	    d->has_used_data || strcmp(d->origin, r->home) == 0)
+		return 0;
+	const char *host = name_node(r, d->origin), *home = name_node(r, r->home);
+
+	return errmsg_set(
+		msg, ERR_EXISTS,
+		"%s: %s needs %.150s on %s, but project %s runs on %s: first run 'swarmbox "
+		"compose move %s', or give the service a placement constraint",
+		d->details->place, d->details->key, path ? path : "data that is", host,
+		r->project->name, home, host);
 }
 
 /* ---- the option --home ---- */

@@ -7,7 +7,6 @@
 
 #include "applets/stack/compose/data/missing_sources.h"
 #include "applets/stack/compose/data/data_nodes.h"
-#include "applets/stack/compose/data/home_choice.h"
 #include "applets/stack/compose/data/release_plan.h"
 #include "applets/lib/flags/api_mounts.h"
 #include "applets/lib/flags/mounts.h"
@@ -93,7 +92,7 @@ static int has_one_replica(const struct service_spec *spec)
 /* Returns the id of the node that the service's tasks will use; "" if that is not known. */
 static const char *find_likely_home(const struct release_plan *r, const char *data_node)
 {
-	const char *home = data_node ? data_node : home_choice_find(r->project, r->host);
+	const char *home = data_node ? data_node : r->home;
 
 	if (home)
 		return home;

@@ -12,6 +12,7 @@
  *	own_folder.h		chooses a checkout or the swarm's own folder for each other path
  *	replica_volumes.h	keeps replicas with their named volumes
  *	data_nodes.h		finds the node of each service's data
+ *	home_choice.h		asks the managers for the project's home
  *	release_sync.h		asks the nodes whether they can take the release's files
  *	untracked_content.h	asks whether a new bind gets the checkout's untracked content
  *	binds.h			makes each bind persistent, a tie, or a path of each node
@@ -95,6 +96,10 @@ struct release_plan {
 	struct strings moved; /* the old paths of folders that have come to this checkout */
 	struct project_record next;
 	const char *first_home; /* id of the node that --home chooses (home_choice.h), or NULL */
+	/* From home_choice_ask: id of the node on which new folders begin. NULL: the project has no
+	 * such node yet, so the checkout's host counts. */
+	const char *home;
+	bool is_home_settled; /* the project's services run there */
 	struct checkout checkout; /* what git says of this folder */
 	struct project_checkout here; /* this folder, as the record lists it */
 	bool is_checkout_confirmed; /* the user has just confirmed that it belongs to the project */

@@ -531,23 +531,15 @@ static void take_news(struct node_sync *s, struct slice lines)
 	}
 }
 
-/* Returns the node for the first folder of a project that has no home yet. */
-static const char *find_preferred_node(const struct release_plan *r)
-{
-	const char *home = data_nodes_find_home(r);
-
-	return home ? home : r->host->node_id;
-}
-
 static int send_list(struct node_sync *s, int writes, struct errmsg *msg)
 {
 	const struct project *p = s->release->project;
+	const char *home = s->release->home ? s->release->home : s->release->host->node_id;
 	struct buf head, output;
 	struct volume_tar_exchange x = {
 		.title = p->name,
 		.path = cli_path(p->cli->arena, "/swarm/projects/%s/files?node=%s&any=%s", p->name,
-				 s->node_id ? s->node_id : find_preferred_node(s->release),
-				 s->node_id ? "0" : "1"),
+				 s->node_id ? s->node_id : home, s->node_id ? "0" : "1"),
 		.body = describe_sync(s),
 		.read = give_piece,
 		.context = s,
@@ -589,17 +581,15 @@ static int send_list(struct node_sync *s, int writes, struct errmsg *msg)
 
 /* ---- the check ---- */
 
-/* Returns the id of the node with the project's other data, or NULL. */
+/* Returns the id of the node with the other roots, or NULL: the managers take the home. */
 static const char *find_node_for_new(const struct release_plan *r)
 {
 	RELEASE_EACH_ROOT(r, root)
 	{
-		if (root->node_id || (root->source && root->service->near_node))
-			return root->node_id ? root->node_id : root->service->near_node;
+		if (root->node_id || (root->source && root->service->data_node))
+			return root->node_id ? root->node_id : root->service->data_node;
 	}
-	const char *home = project_volume_find_node(r->project);
-
-	return home || !r->project->is_dry ? home : r->first_home; /* a dry run asks no manager */
+	return r->project->is_dry ? r->home : NULL; /* a dry run sends nothing */
 }
 
 static struct node_sync *find_node_sync(struct release_plan *r, const char *node_id)
@@ -650,7 +640,7 @@ static int check_roots(struct release_plan *r, const struct list *tasks, int is_
 			continue;
 		if (!root->node_id)
 			root->node_id =
-				root->service->near_node ? root->service->near_node : new_node;
+				root->service->data_node ? root->service->data_node : new_node;
 		if (is_lost(r->project, root) && !r->is_one_off &&
 		    release_files_find_change(r, root, root->path))
 			return errmsg_set(msg, ERR_NOT_FOUND,

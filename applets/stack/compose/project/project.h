@@ -44,9 +44,9 @@ struct declared_service {
 	const char *regained_source; /* a live one, of which the stored service had only a copy */
 	const struct task_spec *copy_readers; /* with it: that service's template */
 	struct strings pointers; /* the files in these that only stand for files in Git LFS */
-	/* After data_nodes_locate, each perhaps NULL: id of the node that has its data so far, and
-	 * the same with the data of all services that it shares a mount with. */
-	const char *data_node, *near_node;
+	/* After data_nodes_locate: */
+	const char *data_node; /* id of the node that has its data so far, or NULL */
+	bool has_used_data; /* a deployed service of the project mounts some of that data */
 	struct list lan_needs; /* struct affinity_need, from host_networks_prepare */
 	const char *checkout_files; /* after binds_prepare: for PROJECTS_FILES_LABEL, or NULL */
 };

@@ -163,6 +163,10 @@ static int plan_files_and_data(struct up *u)
 		return ERR_INVALID;
 	replica_volumes_gather(r, &u->before);
 	data_nodes_locate(r);
+	if (host_networks_prepare(p, &u->host, &u->msg) < 0)
+		return ERR_INVALID;
+	if (home_choice_ask(r, &u->msg) < 0)
+		return ERR_INVALID;
 	if (release_sync_check(r, &u->before, &u->msg) < 0)
 		return ERR_INVALID;
 	if (untracked_content_choose(r, &u->msg) < 0)
@@ -180,8 +184,6 @@ static int check_deploy(struct up *u)
 	struct project *p = &u->project;
 	struct plan plan;
 
-	if (host_networks_prepare(p, &u->host, &u->msg) < 0)
-		return ERR_INVALID;
 	home_choice_label(p, &u->host, u->one_off);
 	const struct stack stack = project_chosen_stack(p);
 

@@ -1,0 +1,38 @@
+/* project_home.h - a project's home: the host of its single services. Pure.
+ *
+ * The home is a field of the project's record (model/project.h), and only the managers write it.
+ * They choose it once, by the rules in home_rules.c. After that, only these events change it:
+ *
+ *	a move has succeeded			../volumes/project_moves.c
+ *	the project's data has another host	as after a failover, a restore or `volume forget`
+ *	a project without data has left it	in a drain or an outage, or because it is removed
+ *	such a project follows another one	if it was placed beside that project
+ *
+ * A swarm at level 7 cannot store the field. There, and for the projects that it already has when
+ * its level rises, the rules find the host of the data, or else of most single services.
+ *
+ * docs/reference/placement.md has the rules that users see.
+ */
+#ifndef SB_APPLETS_MANAGER_PROJECT_PLACEMENT_PROJECT_HOME_H
+#define SB_APPLETS_MANAGER_PROJECT_PLACEMENT_PROJECT_HOME_H
+#include "applets/manager/pass/pass.h"
+
+struct home_request;
+
+/* The reason of a home that `--home` or a move has chosen. */
+#define PROJECT_HOME_CHOSEN "a command has chosen it"
+
+/* Returns the id of the project's home, also after `down`; during a move, of the target. NULL: it
+ * has none. The node may be down or drained. */
+const char *project_home_id(struct pass *turn, const char *project);
+/* Returns true if the swarm's level has the field. */
+bool project_home_can_be_stored(const struct state *s);
+/* Writes the project's first home to turn->txn, or a new one after an event. Returns false if the
+ * transaction has no room. */
+[[nodiscard]] bool project_home_store(struct pass *turn, const char *project);
+/* Returns the id of the node on which the project's new folders begin, or NULL if no node takes
+ * tasks. `up` must send files there before it deploys, so a project without a home gets one now,
+ * unless turn->txn is NULL. The request has at least one spec. */
+const char *project_home_reserve(struct pass *turn, const char *project,
+				 const struct home_request *request);
+#endif
