@@ -103,13 +103,13 @@ const struct command compose_front = {
 		ROW_OF(up_options, 0, "scale", LIST, "service=number", scales, \
 		       "The number of replicas"), \
 		UP('y', "yes", agrees, \
-		   "Do not ask before taking data or a route's port, nor fail for ending a route")
+		   "Answer each question with yes, and do not fail for ending a route")
 #define DEPLOYED(type) \
 	FLAG_OF(type, 0, "deployed", is_deployed, \
 		"Use the project as it is deployed, and no files (default: outside its checkout)")
 #define NO_DEPS UP(0, "no-deps", no_deps, "Do not start the services that the named ones depend on")
 
-#define TAKES_PORTS UP('y', "yes", agrees, "Do not ask before taking data or a route's port")
+#define TAKES_PORTS UP('y', "yes", agrees, "Answer each question with yes")
 
 static const struct option up_rows[] = {
 	CREATING_ROWS,

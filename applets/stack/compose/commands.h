@@ -15,7 +15,6 @@ struct start_stop_options {
 	struct option_number timeout, wait_timeout;
 };
 
-/* Runs `up`, and then names the changed files that --no-recreate has held back. */
 [[nodiscard]] int compose_up_run(struct cli *cli);
 [[nodiscard]] int compose_stop_run(struct cli *cli);
 [[nodiscard]] int compose_start_run(struct cli *cli);

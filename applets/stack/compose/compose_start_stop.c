@@ -175,19 +175,27 @@ static int change_states(struct cli *cli, enum desired_action kind)
 					  progress_wait_for(cli, names.items, names.count, &goal);
 }
 
-int compose_up_run(struct cli *cli)
+/* Runs `up` or `create`, and fails if --no-recreate has held back the edit of a file. */
+static int deploy_from_files(struct cli *cli, const struct up_options *o)
 {
-	const struct up_options *o = cli->options;
 	const struct strings keys = project_arguments(cli);
 	const int status = up_services(cli, o, &keys);
-	struct errmsg ignored = { "" }; /* `up` has succeeded */
+	struct errmsg ignored = { "" }; /* such as files on standard input, which has ended */
 	struct list services;
 	struct project p;
 
-	if (status == 0 && o->no_recreate > 0 &&
-	    project_open(cli, &keys, &p, &services, &ignored) == 0)
-		stale_files_warn(&p, &services);
-	return status;
+	if (status != 0 || o->no_recreate <= 0)
+		return status;
+	if (project_open(cli, &keys, &p, &services, &ignored) < 0)
+		return 0;
+	if (o->no_deps <= 0)
+		add_related_services(&p, DESIRED_START, &services);
+	return stale_files_refuse_kept(&p, &services);
+}
+
+int compose_up_run(struct cli *cli)
+{
+	return deploy_from_files(cli, cli->options);
 }
 
 int compose_stop_run(struct cli *cli)
@@ -318,36 +326,33 @@ int compose_rm_run(struct cli *cli)
 int compose_create_run(struct cli *cli)
 {
 	struct up_options o = *(const struct up_options *)cli->options;
-	const struct strings keys = project_arguments(cli);
 
 	o.no_start = OPTION_YES;
-	return up_services(cli, &o, &keys);
-}
-
-static int scale_deployed(struct cli *cli, const struct up_options *o, const struct strings *keys)
-{
-	struct up u = { .o = *o };
-
-	if (deployed_load(cli, keys, &u.project, &u.msg) < 0)
-		return cli_failed(cli, &u.msg);
-	const int status = deployed_start(&u, keys);
-
-	return status == 0 && cli->wait(cli, 0) ? PROJECT_INTERRUPTED : status;
+	return deploy_from_files(cli, &o);
 }
 
 int compose_scale_run(struct cli *cli)
 {
-	struct up_options o = *(const struct up_options *)cli->options;
-	struct strings keys = project_arguments(cli);
-	struct errmsg msg = { "" };
-	const int is_deployed = deployed_is_meant(cli, o.is_deployed > 0, &msg);
+	struct up u = { .o = *(const struct up_options *)cli->options };
+	const struct strings keys = project_arguments(cli);
+	const int is_deployed = deployed_is_meant(cli, u.o.is_deployed > 0, &u.msg);
 
 	if (is_deployed < 0)
-		return cli_failed(cli, &msg);
-	o.detach = OPTION_YES;
-	o.scales = project_arguments(cli);
+		return cli_failed(cli, &u.msg);
+	u.o.detach = OPTION_YES;
+	u.o.keeps_deployed = true;
+	u.o.scales = project_arguments(cli);
 	for (uint32_t i = 0; i < keys.count; i++)
 		keys.items[i] = arena_str(
 			cli->arena, (struct slice){ keys.items[i], strcspn(keys.items[i], "=") });
-	return is_deployed ? scale_deployed(cli, &o, &keys) : up_services(cli, &o, &keys);
+	const int err = deployed_load(cli, &keys, &u.project, &u.msg);
+
+	/* As under Compose, the files create a service that does not exist yet. */
+	if (err == ERR_NOT_FOUND && !is_deployed)
+		return up_services(cli, &u.o, &keys);
+	if (err < 0)
+		return cli_failed(cli, &u.msg);
+	const int status = deployed_start(&u, &keys);
+
+	return status == 0 && cli->wait(cli, 0) ? PROJECT_INTERRUPTED : status;
 }

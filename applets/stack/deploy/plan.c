@@ -528,10 +528,6 @@ static struct plan_step *update_service(struct planner *p, const struct service_
 		s->update_status && s->update_status->state == UPDATE_PAUSED &&
 		!s->update_status->unprepared && !details->may_recover;
 	keep_image(&spec.task_template, want, s);
-	if (details->keeps_files && old) {
-		container.secrets = old->secrets;
-		container.configs = old->configs;
-	}
 	ports_open_addresses(p->arena, s->spec.endpoint_spec, &spec.endpoint_spec);
 	if (pushed && strcmp(container.image, old->image) == 0 &&
 	    !settings_of_container(&container).pushed_image)

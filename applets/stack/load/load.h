@@ -141,7 +141,6 @@ struct stack_service {
 	/* Targets of the secrets and configs that have the owner and mode of their files. */
 	struct strings from_checkout[PAYLOAD_KINDS];
 	int may_recover;	/* for the caller: a paused update keeps its tasks */
-	int keeps_files;	/* for the caller: an update leaves its secrets and configs */
 	struct stack_build *build;	/* or NULL */
 	struct hooks hooks;
 	int restarts_always;	/* `always`, and not `unless-stopped` */

@@ -117,7 +117,7 @@ needed "the same command finishes that copy" up_there --folders=swarm
 check "  with each row" soon kiosk_has_rows
 
 needed "release 3 is on a laptop" kiosk_release 3
-survives "after its pull" 2 seen "[[ \$(<$TAGS) == *kiosk:3* ]]" -- laptop compose up -d
+survives "after its pull" 2 seen "[[ \$(<$TAGS) == *kiosk:3* ]]" -- laptop compose up -d --yes
 survives "between its two services" 3 answers 8081 3 -- laptop compose up -d
 
 # An import would replace the rows that came after the export.

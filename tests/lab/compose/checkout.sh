@@ -15,7 +15,11 @@ binds() {
 	echo "services:
   app: {image: lab/box, command: sleep 9999, stop_signal: SIGKILL, restart: always, volumes: [$(IFS=, && echo "$*")]}" >compose.yml
 }
-project() { mkdir -p "$LAB_TMP/$1" && cd "$LAB_TMP/$1" && binds "${@:2}" && git init -q && commit compose.yml; }
-clone() { git clone -q . "$LAB_TMP/$1" && cd "$LAB_TMP/$1" || return; }
+# The repository is its own origin, so that it and its clones belong to the project on each computer.
+project() {
+	mkdir -p "$LAB_TMP/$1" && cd "$LAB_TMP/$1" && binds "${@:2}" && git init -q && commit compose.yml &&
+		git config remote.origin.url "$PWD"
+}
+clone() { git clone -q "$PWD" "$LAB_TMP/$1" && cd "$LAB_TMP/$1" || return; }
 # hosts_of SERVICE [MANAGER]: the hosts of its tasks, each once.
 hosts_of() { sb "${2:-1}" service ps -f desired-state=running --format '{{.Node}}' "$1" | sort -u | xargs; }

@@ -170,7 +170,7 @@ Y
 check "in the foreground, until Ctrl-C" says '^talk-1 +\| hello' INT \
 	env --default-signal=INT "$SWARMBOX" compose -H "unix:///proc/$("$LAB" pid 1)/root/run/swarmbox/docker.sock" up
 check "  which stops the service" is "" c ps -q
-check "up starts it again" c up -d
+check "up starts it again, from another computer" c up -d --yes
 check "  and it runs" is talk c ps --services
 check "a failed dependency fails up" has 'short_fail: a task failed' c up -d never
 check "  also in the foreground" has 'dependency failed to start: container short-fail-1 exited' c up never

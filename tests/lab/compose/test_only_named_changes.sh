@@ -80,9 +80,10 @@ check "run has the edited files, and replaces no service" keeps "$ALL" \
 	is $'draft\ndraft\ndraft' laptop run -q --rm -T web cat /conf/app.ini /conf/new /motd
 check "  whose files stay" is one own exec -T db cat /conf/app.ini
 echo A=3 >>laptop/.env
-check "a dependency with new settings" laptop run --rm -T web true
-check "  gets its new files, too" is draft own exec -T db cat /conf/new
+check "a dependency with new settings stays as it is deployed" keeps "$ALL" \
+	has 'warning: db differs from the files' laptop run --rm -T web true
 check "up" laptop up -d
+check "  gives it the new files" is draft own exec -T db cat /conf/new
 
 echo rotated >new
 check "a rotation" sb 1 secret rotate -q shop_pw "$LAB_TMP/new"

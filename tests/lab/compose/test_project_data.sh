@@ -131,18 +131,21 @@ check "a new file that git lacks is named" has "./conf/forgotten is data" up
 check "down" far down
 
 project whole .:/app:ro
-git remote add origin https://ci:password@git.example.org/whole.git && echo one >page
+git remote set-url origin https://ci:password@git.example.org/whole.git && echo one >page
 check "a read-only checkout travels without .git" eval 'up && is "compose.yml page" inside "ls -A /app | xargs"'
 check "down" far down
 
 project alias ./data:/data
 echo 'services: {app: {build: ., stop_signal: SIGKILL, command: sleep 9999, volumes: ["./data:/data"]}}' >compose.yml
-echo 'FROM lab/box' >Dockerfile && git remote add origin git@git.example.org:team/alias.git
+echo 'FROM lab/box' >Dockerfile && git remote set-url origin git@git.example.org:team/alias.git
 check "a project that builds its only image" up --builder manager
-git remote set-url origin git@work:Team/alias.git
-check "  its repository by another host name gets a warning" has "^warning: project alias came from" up
-git remote set-url origin git@work:team/other.git
-check "  another repository is refused" fails "shares neither" up
+commit . && clone laptop/alias && git remote set-url origin https://git.example.org/Team/alias
+check "  a clone by another protocol belongs to it" up
+clone fork/alias && git remote set-url origin git@work:team/other.git
+check "  another repository needs a confirmation" fails "project alias came from" up
+check "  which is stored" eval 'up --yes && not has "came from" up'
+mkdir -p inner/alias && cp compose.yml Dockerfile inner/alias && commit inner && cd inner/alias || exit 1
+check "  another folder of that repository needs its own" fails "project alias came from" up
 check "down" far down
 
 # ---- a version that the node has, and the swarm has forgotten ----

@@ -189,10 +189,10 @@ check "up in a checkout on the manager" at a up -d
 check "  keeps Compose's meaning" eval 'inside shop_db "echo rows >/data/rows" && is rows x 1 cat $TOP/a/shop/data/rows'
 x 1 install -D /dev/null $TOP/b/shop/data/README.md
 x 1 sh -c "echo two >$TOP/b/shop/Caddyfile"
-check "a changed file of another checkout arrives" eval 'at b up -d && is two inside shop_web "cat /Caddyfile"'
+check "a changed file of another checkout arrives" eval 'at b up -d --yes && is two inside shop_web "cat /Caddyfile"'
 echo three >far/shop/Caddyfile
 check "one of the laptop cannot" has "./Caddyfile has changed.*--folders=swarm" exits 1 up far/shop
-check "the option gives the project a folder" up far/shop --folders=swarm
+check "the option gives the project a folder" up far/shop --yes --folders=swarm
 check "  with its data" is rows inside shop_db 'cat /data/rows'
 check "  and the file" is three inside shop_web 'cat /Caddyfile'
 inside shop_db 'echo more >>/data/rows'

@@ -1,5 +1,5 @@
 /* Keeps what a command does not mean to change in a service's files: their owners and modes, which
- * differ between checkouts, and under `run` their content. Implements file_versions.h.
+ * differ between checkouts. Implements file_versions.h.
  *
  * Easy to get wrong: a checkout becomes the service's own when it changes another setting. Its
  * owners must still not count at its next `up`, so OWNERS_LABEL notes how they have differed. */
@@ -314,27 +314,6 @@ static const char *settle_owners(const struct project *p, struct declared_servic
 	return note;
 }
 
-/* ---- the dependencies of `run` ---- */
-
-/* Returns the paths below which the container's secrets are the files of a bind. */
-static struct strings list_bind_tops(struct arena *a, const struct container_spec *c)
-{
-	const struct list tree = projected_list(a, c);
-	struct strings tops = { NULL, 0 };
-
-	for (uint32_t i = 0; i < tree.count; i++) {
-		const struct projected_entry *e = LIST_AT(&tree, struct projected_entry, i);
-
-		if (e->kind == PROJECTED_BIND)
-			tops = strings_with(a, &tops,
-					    arena_printf(a, PROJECTED_PREFIX "%s", e->path));
-	}
-	for (uint32_t i = 0; i < c->mounts.count; i++)
-		if (is_read_only_tmpfs(LIST_AT(&c->mounts, struct mount, i)))
-			tops = strings_with(a, &tops, LIST_AT(&c->mounts, struct mount, i)->target);
-	return tops;
-}
-
 const struct payload_reference *file_versions_find_file(const struct list *references,
 							const char *path)
 {
@@ -346,61 +325,8 @@ const struct payload_reference *file_versions_find_file(const struct list *refer
 	return NULL;
 }
 
-/* Returns 1 if `others` has each reference, or else has a bind in which that file is new. */
-static int are_references_known(const struct list *references, const struct list *others,
-				const struct strings *tops)
-{
-	for (uint32_t i = 0; i < references->count; i++) {
-		const struct payload_reference *r =
-			LIST_AT(references, struct payload_reference, i);
-		const struct payload_reference *other =
-			file_versions_find_file(others, r->file->name);
-		int is_known = other && strcmp(other->name, r->name) == 0;
-
-		for (uint32_t k = 0; k < tops->count && !other; k++)
-			is_known |= host_path_is_within(r->file->name, tops->items[k]);
-		if (!is_known)
-			return 0;
-	}
-	return 1;
-}
-
-static int has_known_files(struct arena *a, const struct container_spec *c,
-			   const struct container_spec *other)
-{
-	const struct strings tops = list_bind_tops(a, other);
-
-	return are_references_known(&c->secrets, &other->secrets, &tops) &&
-	       are_references_known(&c->configs, &other->configs, &tops);
-}
-
-/* Gives the service its deployed files, unless other settings replace its tasks anyway: these may
- * need the new files. */
-static void keep_deployed_files(struct arena *a, struct declared_service *d)
-{
-	const struct container_spec *stored = d->stored->spec.task_template.container_spec;
-	const struct container_spec *had = model_copy(a, &container_spec_table, stored);
-	struct container_spec candidate = *d->container;
-
-	if (!has_known_files(a, d->container, had) || !has_known_files(a, had, d->container))
-		return;
-	candidate.secrets = had->secrets;
-	candidate.configs = had->configs;
-	for (uint32_t i = 0; i < candidate.secrets.count; i++) /* the hash has no ids */
-		LIST_AT(&candidate.secrets, struct payload_reference, i)->id = NULL;
-	for (uint32_t i = 0; i < candidate.configs.count; i++)
-		LIST_AT(&candidate.configs, struct payload_reference, i)->id = NULL;
-	take_label_from(a, &candidate.labels, &had->labels, FILES_LABEL);
-	if (!has_stored_hash(a, d, &candidate))
-		return;
-	*d->container = candidate;
-	take_label_from(a, &d->spec->labels, &d->stored->spec.labels, SOURCES_LABEL);
-	d->copied_sources.count = d->live_sources.count = 0;
-	d->details->keeps_files = 1;
-}
-
 void file_versions_prepare(struct project *p, const struct host *host, const struct up_options *o,
-			   const struct declared_service *one_off, const struct list *tasks)
+			   const struct declared_service *one_off)
 {
 	struct arena *a = p->cli->arena;
 
@@ -411,8 +337,6 @@ void file_versions_prepare(struct project *p, const struct host *host, const str
 			continue;
 		const char *note = settle_owners(p, d, host, is_replaced && o->force_recreate > 0);
 
-		if (one_off && d != one_off && d->stored && !project_all_rest(d->stored, tasks))
-			keep_deployed_files(a, d);
 		/* The note changes only together with PROJECT_FOLDER_LABEL. */
 		if (!is_replaced && has_stored_hash(a, d, d->container))
 			take_label_from(a, &d->spec->labels, &d->stored->spec.labels, OWNERS_LABEL);

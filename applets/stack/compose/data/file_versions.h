@@ -12,10 +12,9 @@
 #include "applets/stack/compose/project/up_options.h"
 
 /* Comes last before the services get their hashes. Keeps the deployed owners and modes of the
- * chosen services' files against another checkout. With a one_off, which may be NULL, the running
- * services also keep their files' content. tasks: the newest ones. */
+ * chosen services' files against another checkout. one_off may be NULL. */
 void file_versions_prepare(struct project *p, const struct host *host, const struct up_options *o,
-			   const struct declared_service *one_off, const struct list *tasks);
+			   const struct declared_service *one_off);
 /* After file_versions_prepare. ERR_IN_USE: the deploy would replace the tasks of a service whose
  * volume is undecided, so that their replacements would wait. */
 [[nodiscard]] int file_versions_check_volumes(const struct project *p, struct errmsg *msg);

@@ -31,17 +31,13 @@ struct stale_files {
 	struct strings changed; /* ids among these */
 	struct strings rolled_back; /* those for which a rollback has taken the same file back */
 	struct checkout_verdict verdict;
+	bool is_up; /* the files are those of `up --no-recreate`, whatever has named the project */
 	int has_sent; /* the services may have changed since they were read */
 };
 
 static const struct list *references_of_kind(const struct container_spec *c, int kind)
 {
 	return kind == PAYLOAD_SECRET ? &c->secrets : &c->configs;
-}
-
-static void write_nothing(struct cli *cli, int to, struct slice text)
-{
-	(void)cli, (void)to, (void)text;
 }
 
 /* Loads the services with their files. Its warnings are those of `up`. */
@@ -53,7 +49,7 @@ static int load_checkout(struct cli *cli, struct stale_files *x, int has_own_fol
 	void (*write)(struct cli *, int, struct slice) = cli->write;
 	struct errmsg ignored = { "" };
 
-	cli->write = write_nothing;
+	cli->write = project_write_nothing;
 	int err = project_load(cli, PROJECT_WHOLE, &keys, &x->checkout, &ignored);
 
 	x->release = (struct release_plan){ &x->checkout, &elsewhere, &none, .is_one_off = 1 };
@@ -256,7 +252,8 @@ static bool is_from_checkout(const struct stale_files *x, const struct service *
 {
 	const struct checkout_verdict *v = &x->verdict;
 
-	if (v->standing != CHECKOUT_BELONGS)
+	/* With -p alone, the project may have come from other files or variables of this folder. */
+	if (v->standing != CHECKOUT_BELONGS || !x->project->has_files)
 		return false;
 	if (v->record.computer && !slice_is(slice_of(v->here.computer), v->record.computer))
 		return false;
@@ -322,20 +319,29 @@ static int report_service_copy(const struct stale_files *x, const struct service
 		return 0;
 	const char *key = d->details->key, *path = find_stale_file(x, s, d);
 	const int was_due = is_started && is_from_checkout(x, s) && !is_rolled_back(x, s);
+	const char *named = x->checkout.edge->globals.name;
+	const char *up =
+		arena_printf(cli->arena, "swarmbox compose %s%s%sup -d %s", named ? "-p " : "",
+			     named ? named : "", named ? " " : "", key);
 
 	warn_of_unread_payload(x, s, key);
+	if (path && x->is_up && !is_rolled_back(x, s))
+		return cli_fail(cli,
+				"%s has changed, but --no-recreate keeps the old version in %s: "
+				"run '%s'",
+				path, key, up);
 	if (path && was_due)
 		return cli_fail(cli,
 				"%s runs, but only a new container can get the change of %s: run "
-				"'swarmbox compose up -d %s'",
-				key, path, key);
+				"'%s'",
+				key, path, up);
 	if (!path)
 		path = find_changed_payload(x, s->spec.task_template.container_spec);
 	if (path)
 		cli_printf(cli, CLI_ERR,
 			   "warning: %s keeps its copy of the files, and %s has changed: run "
-			   "'swarmbox compose up -d %s'\n",
-			   key, path, key);
+			   "'%s'\n",
+			   key, path, up);
 	return 0;
 }
 
@@ -371,13 +377,17 @@ static void compare_with_checkout(struct stale_files *x)
 		files += c->secrets.count + c->configs.count;
 		has_own_folder |= uses_own_folder(c);
 	}
-	if (!p->has_files || (!files && !has_own_folder))
+	if (!files && !has_own_folder)
 		return;
-	x->state = CHECKOUT_UNKNOWN;
+	if (p->has_files)
+		x->state = CHECKOUT_UNKNOWN;
 	if (strings_have(&p->edge->globals.files, "-") ||
 	    load_checkout(p->cli, x, has_own_folder) < 0 ||
 	    own_checkout_read(&x->checkout, &x->verdict, &ignored) < 0 ||
 	    project_tasks(p, p->cli->arena, TASKS_ALL, &x->tasks, &ignored) < 0)
+		return;
+	/* With -p alone, the files of the working directory may be another application's. */
+	if (!p->has_files && !x->is_up && x->verdict.standing != CHECKOUT_BELONGS)
 		return;
 	x->state = CHECKOUT_COMPARED;
 	for (int kind = 0; kind < PAYLOAD_KINDS; kind++) {
@@ -488,4 +498,17 @@ void stale_files_warn(const struct project *p, const struct list *services)
 
 	for (uint32_t i = 0; i < services->count && x->state == CHECKOUT_COMPARED; i++)
 		(void)report_service_copy(x, all[i], 0);
+}
+
+int stale_files_refuse_kept(const struct project *p, const struct list *services)
+{
+	struct stale_files x = {
+		.project = p, .services = services, .kind = DESIRED_START, .is_up = true
+	};
+	int status = 0;
+
+	compare_with_checkout(&x);
+	for (uint32_t i = 0; i < services->count && x.state == CHECKOUT_COMPARED; i++)
+		status |= report_service_copy(&x, *LIST_AT(services, const struct service *, i), 0);
+	return status;
 }

@@ -11,6 +11,9 @@ struct stale_files *stale_files_find(const struct project *p, const struct list 
 				     enum desired_action kind);
 /* Only warns of each service that keeps a changed file. */
 void stale_files_warn(const struct project *p, const struct list *services);
+/* After `up --no-recreate`: reports each service that keeps a file which Compose would show in its
+ * new version. Returns the exit status. After a rollback, it only warns. */
+[[nodiscard]] int stale_files_refuse_kept(const struct project *p, const struct list *services);
 /* Sends the changed files that Compose would show after a restart, if this checkout has deployed
  * them. Gives the ids that the requests must renew, if any. 0, or an error with msg. */
 [[nodiscard]] int stale_files_send(struct stale_files *x, struct strings *renewed,

@@ -7,6 +7,7 @@
 #include "applets/stack/compose/deployed/deployed.h"
 #include "applets/stack/compose/project/project_state.h"
 #include "applets/stack/compose/project/removal_guard.h"
+#include "applets/stack/compose/up/network_changes.h"
 #include "applets/stack/compose/up/option_checks.h"
 #include "applets/stack/compose/up/recreation.h"
 
@@ -112,23 +113,6 @@ void deployed_unname_volumes(struct container_spec *c)
 	c->mounts.count = kept;
 }
 
-/* A migration that a rollback has settled would apply the undone release again, and a wait for a
- * paused update would fail although the old version serves. tasks: struct task, all of the project.
- */
-static bool is_dependency_passed_over(const struct project *p, const struct service *s,
-				      const struct strings *keys, const struct list *tasks)
-{
-	if (project_pass_over_settled(p, s, keys))
-		return true;
-	if (!s->update_status || s->update_status->state != UPDATE_PAUSED)
-		return false;
-	for (const struct task *t = nullptr; project_next_current(tasks, s, &t);) {
-		if (condition_of_task(t) == SLOT_READY)
-			return true;
-	}
-	return false;
-}
-
 static void keep_chosen_services(struct up *u, const struct strings *keys, const struct list *tasks)
 {
 	const struct project *p = &u->project;
@@ -139,12 +123,21 @@ static void keep_chosen_services(struct up *u, const struct strings *keys, const
 		if (is_named)
 			d->skips_deploy = d != u->one_off;
 		else
-			d->skips_deploy = d->is_chosen &&
-					  !is_dependency_passed_over(p, d->stored, keys, tasks);
+			d->skips_deploy =
+				d->is_chosen && !recreation_passes_over(p, d->stored, keys, tasks);
 		d->is_chosen = d->skips_deploy;
 		if (!is_named && d->spec->mode.replicated)
 			d->spec->mode.replicated->replicas = nullptr; /* they stay as they are */
 	}
+}
+
+static bool adds_replicas(const struct project *p)
+{
+	for (const struct declared_service *d = p->declared; d < p->declared + p->count; d++) {
+		if (project_replicas(d->spec) > project_replicas(&d->stored->spec))
+			return true;
+	}
+	return false;
 }
 
 int deployed_start(struct up *u, const struct strings *keys)
@@ -156,6 +149,8 @@ int deployed_start(struct up *u, const struct strings *keys)
 	    option_checks_apply_scales(u) < 0)
 		return cli_failed(p->cli, &u->msg);
 	if (project_scales_down(p) && removal_guard_check(p->cli, &u->msg) < 0)
+		return cli_failed(p->cli, &u->msg);
+	if (adds_replicas(p) && network_changes_check_stored_room(p, &u->msg) < 0)
 		return cli_failed(p->cli, &u->msg);
 	project_announce_tasks(p, TASKS_ALL);
 	project_announce_tasks(p, TASKS_SERVING);

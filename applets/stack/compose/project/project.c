@@ -448,6 +448,11 @@ static void write_errors_only(struct cli *cli, int to, struct slice text)
 		((struct compose_edge *)cli->edge)->plain.write(cli, to, text);
 }
 
+void project_write_nothing(struct cli *cli, int to, struct slice text)
+{
+	(void)cli, (void)to, (void)text;
+}
+
 void project_mute(const struct project *p, int is_on)
 {
 	p->cli->write = is_on ? write_errors_only : p->edge->plain.write;

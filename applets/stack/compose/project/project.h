@@ -32,7 +32,7 @@ struct declared_service {
 	struct stack_service *details;
 	struct strings *after;
 	int is_chosen; /* the command is about it */
-	int skips_deploy; /* --no-recreate: it is started and scaled, but not deployed */
+	int skips_deploy; /* it is started and scaled, but not deployed, as with --no-recreate */
 	int has_void_ports; /* its networks are all internal, so it has lost its ports */
 	int is_constrained; /* after binds_prepare: a constraint keeps it on one host */
 	const char *origin; /* after binds_prepare: id of the node that has its new data */
@@ -149,6 +149,8 @@ int project_is_missing(const struct project *p, const char *path);
 uint64_t project_replicas(const struct service_spec *spec);
 /* Discards standard output, or ends that. */
 void project_mute(const struct project *p, int is_on);
+/* Discards the text. As cli->write, it silences a load whose warnings are those of `up`. */
+void project_write_nothing(struct cli *cli, int to, struct slice text);
 /* Returns the stream for a build's steps: CLI_OUT, or CLI_ERR while that is discarded. */
 int project_steps_stream(const struct cli *cli);
 /* For lists of const struct service *; a list that grows must have begun empty. */

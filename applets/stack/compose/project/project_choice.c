@@ -85,8 +85,6 @@ static int is_payload_chosen(const struct project *p, int kind, const char *name
 		const struct container_spec *c = p->declared[i].container;
 		const struct list *all = kind == PAYLOAD_SECRET ? &c->secrets : &c->configs;
 
-		if (p->declared[i].details->keeps_files)
-			continue;
 		for (uint32_t k = 0; k < all->count && p->declared[i].is_chosen; k++)
 			if (strcmp(LIST_AT(all, struct payload_reference, k)->name, name) == 0)
 				return 1;

@@ -22,6 +22,7 @@ struct up_options {
 	int remove_orphans, renews_volumes, with_logins, quiet_pull, unused;
 	int aborts_on_exit, aborts_on_failure, no_prefix, timestamps, attaches_all, recreates_all;
 	int agrees, rolls_back, keeps_host_files, replaces_host_files, is_deployed;
+	bool keeps_deployed; /* `run` and `scale`: deploy only the services that the swarm lacks */
 	const char *exit_code_from, *message, *home;
 	struct strings scales, attach, no_attach;
 	struct option_number pull, wait_timeout, timeout, folders, untracked;

@@ -311,8 +311,10 @@ static int prepare_from_files(struct up *u, const struct strings *key, const cha
 	project_mute(p, 1);
 	int status = up_deploy(u);
 
-	if (status == 0)
+	if (status == 0) {
+		one_off_tell_of_dependencies(p);
 		status = up_wait(u);
+	}
 	project_mute(p, 0);
 	return status;
 }
@@ -343,6 +345,7 @@ int compose_run_one_off(struct cli *cli)
 	int types = cli->window(cli, &size, &size), asked = o->no_tty ? -o->no_tty : o->tty, status;
 
 	key.count = 1;
+	u.o.keeps_deployed = true;
 	if (o->has_service_ports > 0 && o->ports.count)
 		return cli_usage(cli, "--service-ports and --publish exclude each other");
 	if (asked > 0 && o->interactive >= 0 && o->up.detach <= 0 && !types)

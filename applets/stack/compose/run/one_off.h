@@ -2,9 +2,11 @@
  *
  *	compose_run.c		makes that service, as `up` would
  *	one_off_deployed.c	makes it of the deployed service, for a command without a checkout
+ *	kept_dependencies.c	says which deployed dependencies differ from their files
  *	one_off_task.c		connects the user with its task
  *
- * The task gets the checkout's present files. docs/reference/projects.md has the rules.
+ * The task gets the checkout's present files, but no deployed service changes.
+ * docs/reference/projects.md has the rules.
  */
 #ifndef SB_APPLETS_STACK_COMPOSE_RUN_ONE_OFF_H
 #define SB_APPLETS_STACK_COMPOSE_RUN_ONE_OFF_H
@@ -25,6 +27,8 @@ struct one_off_options {
  * option needs the checkout. */
 [[nodiscard]] int one_off_deployed_prepare(struct project *p, struct declared_service *d,
 					   struct slice typed, struct errmsg *msg);
+/* After up_deploy: warns of each dependency that `up` would change, and that `run` has kept. */
+void one_off_tell_of_dependencies(const struct project *p);
 /* Creates the one-off service's service by `stack`, starts its task, and unless that is detached,
  * passes input, output and signals on until its end. */
 [[nodiscard]] int one_off_task_follow(struct project *p, const struct declared_service *d,

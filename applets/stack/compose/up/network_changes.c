@@ -159,12 +159,12 @@ static uint64_t count_needed_addresses(const struct project *p, const struct net
 		if (!d->is_chosen && !d->stored)
 			continue;
 		const struct service_spec *spec = d->is_chosen ? d->spec : &d->stored->spec;
-		const struct slice target = d->is_chosen ? slice_of(network->name) : id;
 		const struct endpoint_spec *endpoint = spec->endpoint_spec;
 		const bool is_vip = !endpoint || endpoint->mode == ENDPOINT_VIP;
 
 		OBJECTS_EACH(network_target, n, &spec->task_template.networks) {
-			if (!slice_equal(slice_of(n->target), target))
+			/* The files have a network's name, and a stored service has its id. */
+			if (strcmp(n->target, network->name) != 0 && !slice_is(id, n->target))
 				continue;
 			count += has_virtual_ips && is_vip && !interface_address(n);
 			count += in_place_is_set(&spec->task_template) ? project_replicas(spec) : 0;
@@ -187,13 +187,19 @@ static uint64_t room_of_subnet(struct slice subnet)
 	return ipv4_parse_subnet(subnet, &first, &bits) == 0 ? room_of_prefix(bits) : 0;
 }
 
+static uint64_t room_of_stored_network(const struct json *network)
+{
+	const struct json *config = json_first(json_get(json_get(network, "IPAM"), "Config"));
+
+	return room_of_subnet(json_string(json_get(config, "Subnet")));
+}
+
 /* An outdated network may stay or be replaced, so the larger one counts. */
 static uint64_t find_network_room(const struct project *p, const struct host *host,
 				  const struct strings *changed, const struct network_spec *want)
 {
 	const struct json *have = find_stored_network(p, want->name);
-	const struct json *its = json_first(json_get(json_get(have, "IPAM"), "Config"));
-	const uint64_t stored = room_of_subnet(json_string(json_get(its, "Subnet")));
+	const uint64_t stored = room_of_stored_network(have);
 	uint64_t wanted = room_of_prefix(host->subnet_bits);
 
 	if (have && !find_outdated_network(p, changed, want))
@@ -204,23 +210,43 @@ static uint64_t find_network_room(const struct project *p, const struct host *ho
 	return wanted && stored > wanted ? stored : wanted;
 }
 
+static int check_addresses(const struct project *p, const struct network_spec *network,
+			   uint64_t room, struct errmsg *msg)
+{
+	const uint64_t needed = count_needed_addresses(p, network);
+	unsigned bits = 24;
+
+	if (!room || needed <= room)
+		return 0;
+	while (bits > 16 && room_of_prefix(bits) < 2 * needed) /* updates need more */
+		bits--;
+	return errmsg_set(msg, ERR_LIMIT,
+			  "network %s has %ju addresses, but its services and replicas need %ju: "
+			  "give it a larger subnet under \"networks\", as with "
+			  "\"ipam: {config: [{subnet: 10.99.0.0/%u}]}\"",
+			  network->name, room, needed, bits);
+}
+
 int network_changes_check_room(const struct project *p, const struct host *host,
 			       const struct strings *changed, struct errmsg *msg)
 {
 	OBJECTS_EACH(network_spec, want, &p->stack.networks) {
-		const uint64_t room = find_network_room(p, host, changed, want);
-		const uint64_t needed = count_needed_addresses(p, want);
-		unsigned bits = 24;
+		if (check_addresses(p, want, find_network_room(p, host, changed, want), msg) < 0)
+			return ERR_LIMIT;
+	}
+	return 0;
+}
 
-		if (!room || needed <= room)
-			continue;
-		while (bits > 16 && room_of_prefix(bits) < 2 * needed) /* updates need more */
-			bits--;
-		return errmsg_set(msg, ERR_LIMIT,
-				  "network %s has %ju addresses, but its services and replicas "
-				  "need %ju: give it a larger subnet under \"networks\", as with "
-				  "\"ipam: {config: [{subnet: 10.99.0.0/%u}]}\"",
-				  want->name, room, needed, bits);
+int network_changes_check_stored_room(const struct project *p, struct errmsg *msg)
+{
+	struct arena *a = p->cli->arena;
+
+	for (const struct json *n = json_first(p->state.networks); n; n = json_next(n)) {
+		const struct network_spec network = { .name = json_text(a, n, "Name"),
+						      .driver = json_text(a, n, "Driver") };
+
+		if (check_addresses(p, &network, room_of_stored_network(n), msg) < 0)
+			return ERR_LIMIT;
 	}
 	return 0;
 }

@@ -17,6 +17,8 @@
 /* ERR_LIMIT: one of the files' networks surely has too few addresses for the services. */
 [[nodiscard]] int network_changes_check_room(const struct project *p, const struct host *host,
 					     const struct strings *changed, struct errmsg *msg);
+/* The same for the networks as the swarm has them, before `scale` adds replicas. */
+[[nodiscard]] int network_changes_check_stored_room(const struct project *p, struct errmsg *msg);
 /* Removes these networks with their services, for the deploy to create again; but none with a
  * service that is not chosen. Prints its errors, and returns an exit status. */
 [[nodiscard]] int network_changes_apply(struct project *p, const struct strings *changed);

@@ -57,6 +57,20 @@ static int has_new_route_port(const struct declared_service *d)
 	return 0;
 }
 
+bool recreation_passes_over(const struct project *p, const struct service *s,
+			    const struct strings *keys, const struct list *tasks)
+{
+	if (project_pass_over_settled(p, s, keys))
+		return true;
+	if (!s->update_status || s->update_status->state != UPDATE_PAUSED)
+		return false;
+	for (const struct task *t = nullptr; project_next_current(tasks, s, &t);) {
+		if (condition_of_task(t) == SLOT_READY)
+			return true;
+	}
+	return false;
+}
+
 /* Returns true if the deploy leaves the stored service as it is. */
 static bool skips_deploy(const struct up *u, const struct service *s, bool has_ended)
 {
@@ -79,6 +93,14 @@ static void choose_for_service(struct up *u, struct declared_service *d, const s
 	const bool is_forced = (is_named ? u->o.force_recreate : u->o.recreates_all) > 0;
 
 	assert(d->is_chosen && !d->skips_deploy);
+	if (u->o.keeps_deployed && d != u->one_off) {
+		d->is_chosen = 0;
+		d->skips_deploy =
+			is_named || !recreation_passes_over(p, d->stored, keys, &u->before);
+		if (!is_named && d->spec->mode.replicated)
+			d->spec->mode.replicated->replicas = nullptr; /* they stay as they are */
+		return;
+	}
 	if (skips_deploy(u, d->stored, has_ended)) {
 		d->is_chosen = 0;
 		/* What a rollback has settled drops out of the command: it is not even started. */

@@ -15,6 +15,11 @@
 
 /* Reads u->before, and decides for each chosen service that the swarm has. */
 [[nodiscard]] int recreation_choose(struct up *u, const struct strings *keys);
+/* Returns true if `run` and `scale` must neither start nor await a deployed dependency. A migration
+ * that a rollback has settled would apply the undone release again, and a wait for a paused update
+ * would fail although the old version serves. keys: the named services. tasks: the project's. */
+bool recreation_passes_over(const struct project *p, const struct service *s,
+			    const struct strings *keys, const struct list *tasks);
 /* Lets the services restart in place, and chooses those that begin stopped. */
 [[nodiscard]] int recreation_choose_stopped(struct up *u);
 /* Once the services have their hashes: runs a job again that a changed service waits for. */

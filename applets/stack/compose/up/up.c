@@ -267,7 +267,7 @@ static int complete_specs(struct up *u)
 	anonymous_volumes_name(p, &u->host, u->containers, u->o.renews_volumes > 0);
 	if (hostnames_inherit(p, u->containers, &u->msg) < 0)
 		return ERR_IO;
-	file_versions_prepare(p, &u->host, &u->o, u->one_off, &u->before);
+	file_versions_prepare(p, &u->host, &u->o, u->one_off);
 	if (file_versions_check_volumes(p, &u->msg) < 0)
 		return ERR_INVALID;
 	config_hash_label_services(p);
