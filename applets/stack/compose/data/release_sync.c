@@ -82,7 +82,7 @@ static struct release_entry *add_entry(struct node_sync *s, const struct bind_ro
 		root->other_version ? root->other_version : release_plan_locate(s->release, name);
 	struct sync_entry entry = { { name, below_own_folder(p, path), .last = last, .next = next },
 				    root,
-				    find_sharing(s->release, root, name) };
+				    .sharing = find_sharing(s->release, root, name) };
 	struct tar_entry e = { 0 };
 
 	entry.is_probe = root->untracked && !*below;
