@@ -521,7 +521,7 @@ static void pass_no_signals(void)
 {
 }
 
-/* The lines of the step's input are typed on a terminal. Without any, the command runs in a script. */
+/* The step's input is typed on a terminal. Without any, the command runs in a script. */
 static int answer_from_input(struct cli *cli, const char *question, enum cli_answerer from)
 {
 	struct scenario *s = ((struct shell *)cli->world)->s;
@@ -587,7 +587,8 @@ static void run_swarmbox(struct shell *shell, char **words, int count)
 	struct cli cli = { .arena = &a, .host = shell->host->name, .edge = &edge,
 		.world = shell, .exchange = exchange_in_sim, .write = write_output,
 		.now_ms = sim_now_ms, .wall_ns = sim_wall_ns, .wait = pass_time,
-		.read_file = read_named_file, .read_secret = read_no_secret, .ask = answer_from_input,
+		.read_file = read_named_file, .read_secret = read_no_secret,
+		.ask = answer_from_input,
 		.window = has_no_window, .pass_input = pass_no_input,
 		.env = no_variable, .folder = root_folder };
 

@@ -98,8 +98,8 @@ struct project_record {
 	struct strings earlier;
 	/* Key -> what identifies its folder in a checkout (stack/compose/data/moved_checkout.h). */
 	struct labels identities;
-	/* Key -> the Unix ns, in decimal, until which the user has accepted the edits in its folder on
-	 * a former host (stack/compose/data/left_edits.h). */
+	/* Key -> the Unix ns, in decimal, until which the user has accepted the edits in its
+	 * folder on a former host (stack/compose/data/left_edits.h). */
 	struct labels edits_kept;
 	struct project_move *move; /* only the managers write it; NULL: no host was chosen */
 	struct stored_home *home; /* likewise; NULL: none yet. Ask project_home_id for the home */

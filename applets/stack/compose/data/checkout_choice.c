@@ -154,9 +154,9 @@ static int ask_for_this_folder(struct bind_walk *w, const struct bound_folder *f
 					      [PATH_FILLED] = "another folder now" };
 	struct cli *cli = w->project->cli;
 	const char *path = persistent_path(old->name);
-	const char *fact = arena_printf(cli->arena, "the project has %.100s in %.150s, which is %s",
-					project_path_of_key(f->key), path,
-					states[bind_walk_look(w, path)]);
+	const char *fact =
+		arena_printf(cli->arena, "the project has %.100s in %.150s, which is %s",
+			     project_path_of_key(f->key), path, states[bind_walk_look(w, path)]);
 	const char *question =
 		arena_printf(cli->arena, "T%s. Use %s as its data instead?", fact + 1, f->local);
 

@@ -188,8 +188,9 @@ int left_edits_check(struct release_plan *r, const char *key, const struct volum
 	if (r->is_one_off)
 		cli_printf(cli, CLI_ERR, "warning: %s\n", edit);
 	else if (r->options->keeps_host_files > 0)
-		r->next.edits_kept = labels_with(cli->arena, &r->next.edits_kept, key,
-						 arena_printf(cli->arena, "%jd", cli->wall_ns(cli)));
+		r->next.edits_kept =
+			labels_with(cli->arena, &r->next.edits_kept, key,
+				    arena_printf(cli->arena, "%jd", cli->wall_ns(cli)));
 	else
 		return errmsg_set(msg, ERR_EXISTS, "%s", edit);
 	return 0;

@@ -71,18 +71,19 @@ static int ask_about_root(const struct release_plan *r, struct bind_root *root, 
 		root->is_file ?
 			arena_printf(a, "%.150s would start empty, because git does not track it",
 				     root->path) :
-			arena_printf(a,
-				     "%.100s would start without the files that git does not track, "
-				     "such as %.150s",
-				     root->path, root->untracked);
+			arena_printf(
+				a,
+				"%.100s would start without the files that git does not track, "
+				"such as %.150s",
+				root->path, root->untracked);
 
 	if (r->project->is_dry) {
-		cli_printf(cli, CLI_ERR, "warning: %s; 'up' would ask whether to send that content\n",
-			   fact);
+		cli_printf(cli, CLI_ERR,
+			   "warning: %s; 'up' would ask whether to send that content\n", fact);
 		return 0;
 	}
-	root->sends_untracked = cli->ask(
-		cli, arena_printf(a, "%s. Send that content once?", fact), CLI_TERMINAL_ONLY);
+	root->sends_untracked = cli->ask(cli, arena_printf(a, "%s. Send that content once?", fact),
+					 CLI_TERMINAL_ONLY);
 	if (root->sends_untracked || cli->ask(cli, "Start without it?", CLI_TERMINAL_ONLY))
 		return 0;
 	return errmsg_set(msg, ERR_DENIED,
@@ -164,8 +165,9 @@ static bool choose_sent_entry(void *context, const char *below, struct tar_entry
 		return false;
 	if (e->kind != TAR_FOLDER && labels_get(&x->root->files, path))
 		return false;
-	if (*below && labels_get(&r->folders, project_path_key(r->project,
-							       project_path_local(r->project, path))))
+	if (*below &&
+	    labels_get(&r->folders,
+		       project_path_key(r->project, project_path_local(r->project, path))))
 		return false;
 	untracked_content_set_owner(r, x->root, e);
 	return true;

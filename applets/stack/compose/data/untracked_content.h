@@ -1,4 +1,4 @@
-/* untracked_content.h - sends a checkout's untracked content to a new bind, if the user wants. Pure.
+/* untracked_content.h - sends a checkout's untracked content to a new bind, on request. Pure.
  *
  * The problem. In a writable bind, only the files that git tracks belong to a release. So a bind in
  * the project's own folder would start without an ignored configuration file. But the untracked
