@@ -40,7 +40,7 @@ check "  and goes with down -v" eval 'near down -v && is "" d 2 volume ls -q'
 
 project notes ./data:/data
 check "Compose stores rows in a checkout" eval 'compose_on 1 up -d && compose_on 1 exec -T app sh -c "echo notes >/data/rows" && compose_on 1 stop'
-check "an up from elsewhere needs a yes" needs_yes "starting app without the data in $PWD/data" far up -d
+check "an up from elsewhere needs a yes" needs_yes "starting app without the data in $PWD/data" far up -d --untracked=skip
 check "an up in that checkout has the rows" eval 'near up -d --wait && is notes inside "cat /data/rows"'
 check "down" near down
 

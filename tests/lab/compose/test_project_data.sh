@@ -14,7 +14,7 @@ check "init" sb 1 init --advertise-addr "$(address 1)"
 
 project single ./db:/db ./conf:/conf
 echo mine >db && echo one >conf && commit conf
-check "a file of data, and a tracked one" up || lab_end
+check "a file of data, and a tracked one" up --untracked=skip || lab_end
 inside 'echo rows >/db'
 rm db
 check "a checkout without the data keeps it" eval 'up && is rows inside "cat /db"'
@@ -57,7 +57,7 @@ mkdir conf certs && echo one | tee conf/a conf/b certs/local >/dev/null && commi
 check "a missing read-only folder is refused" fails "./site does not exist.*create it" up
 mkdir site && head -c 600000 /dev/zero >site/picture
 cp compose.yml good.yml && sed -i 's,restart: always,&\, labels: {swarmbox.unknown: x}\, cap_add: [a b]\, hostname: "{{.No}}",' compose.yml
-check "a first deploy that the managers refuse" exits 1 up
+check "a first deploy that the managers refuse" exits 1 up --untracked=skip
 check "  has written its files" x 1 test -e $OWN/folders/project/conf/a
 mv good.yml compose.yml && echo two >conf/a
 check "  which are no conflict" eval 'up && is two inside "cat /conf/a"'
