@@ -15,10 +15,10 @@ is_interrupted() {
 	"$SWARMBOX" compose -H "unix:///proc/$("$LAB" pid 1)/root/run/swarmbox/docker.sock" up -d --untracked=send 2>"$LAB_TMP/said" &
 	local client=$!
 	eventually 60 grep -q "sending to" "$LAB_TMP/said"
-	kill -KILL $client
-	wait $client
+	kill -KILL "$client"
+	wait "$client"
 	local status=$?
-	rm data/db/huge && [ $status = 137 ]
+	rm data/db/huge && [ "$status" = 137 ]
 }
 
 check "a swarm" sb 1 init --advertise-addr "$(address 1)"

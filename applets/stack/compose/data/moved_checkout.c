@@ -37,6 +37,7 @@ static const char *read_identity(const struct project *p, const char *path, cons
 void moved_checkout_note(struct release_plan *r)
 {
 	const struct project *p = r->project;
+	struct arena *a = p->cli->arena;
 	const struct labels *all = &r->next.folders;
 
 	for (uint32_t i = 0; i < all->count && r->host->is_here; i++) {
@@ -47,11 +48,16 @@ void moved_checkout_note(struct release_plan *r)
 			continue;
 		if (v && strcmp(v->node_id, r->host->node_id) != 0)
 			continue;
+		const char *local = project_path_local(p, project_path_of_key(key));
+
+		/* Another checkout's path may lead to a stand-in for a folder that has moved. */
+		if (strcmp(p->edge->resolve(a, local), p->edge->resolve(a, name)) != 0 &&
+		    !r->options->folders.given)
+			continue;
 		const char *identity = read_identity(p, name, name);
 
 		if (identity)
-			r->next.identities =
-				labels_with(p->cli->arena, &r->next.identities, key, identity);
+			r->next.identities = labels_with(a, &r->next.identities, key, identity);
 	}
 }
 

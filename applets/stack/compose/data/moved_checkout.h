@@ -14,7 +14,7 @@
 #define SB_APPLETS_STACK_COMPOSE_DATA_MOVED_CHECKOUT_H
 #include "applets/stack/compose/data/release_plan.h"
 
-/* Adds the identities of this host's folders to r->next. Call it after the folders are created. */
+/* Adds the identities of this checkout's folders to r->next. Call it after they are created. */
 void moved_checkout_note(struct release_plan *r);
 /* Returns true if `local` is the very folder that the record has for the key, and the recorded path
  * no longer leads to it. The recorded folder must be on this host. */
