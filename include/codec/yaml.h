@@ -37,6 +37,7 @@ struct yaml {
 	struct yaml *first;	/* first child; children are in the file's order */
 	struct yaml *next;
 	const char *file;	/* as given to yaml_parse */
+	const void *note;	/* for the caller; at first NULL */
 };
 
 /*

@@ -10,6 +10,9 @@
 #include "applets/lib/model/session.h"
 #include "scenario.h"
 
+#define ID_FORMAT     "sha256:%012x%020x%016x%016x"
+#define DIGEST_FORMAT "sha256:%012x%052x" /* of a version, and 0 */
+
 enum {
 	APP_REGISTRY = 5,
 	APP_LOCAL = 6,
@@ -61,6 +64,19 @@ static int count_image_names(const struct stored_image *image)
 	return count;
 }
 
+/* Returns the version whose digest ends the name, or 0. */
+static int version_in_name(struct slice name)
+{
+	char digest[OWN_TAG_SIZE];
+
+	for (int version = 1; version < BUILT && slice_find(name, '@') < name.len; version++) {
+		snprintf(digest, sizeof(digest), "@" DIGEST_FORMAT, version, 0);
+		if (slice_is(slice_skip(name, slice_find(name, '@')), digest))
+			return version;
+	}
+	return 0;
+}
+
 static struct stored_image *find_stored_image(struct host *host, struct slice key)
 {
 	char name[NAME_SIZE];
@@ -69,6 +85,11 @@ static struct stored_image *find_stored_image(struct host *host, struct slice ke
 		 slice_find(key, ':') < key.len ? "" : ":latest");
 	for (struct stored_image *i = host->engine.store->images; i; i = i->next) {
 		if (strcmp(i->id, name) == 0 || place_of_name(i, name))
+			return i;
+	}
+	for (struct stored_image *i = host->engine.store->images; i; i = i->next) {
+		if (i->is_pulled && i->app == app_of_name(key) &&
+		    i->version == version_in_name(key))
 			return i;
 	}
 	return NULL;
@@ -81,8 +102,9 @@ static struct stored_image *store_image(struct host *host, int app, int version,
 	struct stored_image *image = mem_new(sizeof(*image)), *same;
 
 	*image = (struct stored_image){ .next = store->images, .app = app, .version = version };
-	snprintf(image->config, sizeof(image->config), "sha256:%032x%016x%016x", 0, app, version);
-	snprintf(image->id, sizeof(image->id), "sha256:%032x%016x%016x",
+	/* Commands tell an app's versions apart by the first twelve digits. */
+	snprintf(image->config, sizeof(image->config), ID_FORMAT, version ^ BUILT, 0, app, version);
+	snprintf(image->id, sizeof(image->id), ID_FORMAT, version ^ BUILT,
 		 store->is_containerd ? 1 + origin : 0, app, version);
 	store->apps |= 1U << app;
 	same = find_stored_image(host, slice_of(image->id));
@@ -202,7 +224,7 @@ static void describe_image(const struct host *host, const struct stored_image *i
 	if (host->engine.store->is_containerd)
 		buf_printf(out, "\"app%d@%s\"", image->app, image->id);
 	else if (image->is_pulled)
-		buf_printf(out, "\"app%d@sha256:%064x\"", image->app, image->version);
+		buf_printf(out, "\"app%d@" DIGEST_FORMAT "\"", image->app, image->version, 0);
 	buf_add_str(out, "]}");
 }
 
@@ -264,6 +286,14 @@ static int pull_stored_image(struct host *host, struct slice name, struct slice 
 		 slice_has_prefix(tag, "sha256:") ? '@' : ':', SLICE_ARGS(tag));
 	name_image(host, image, whole);
 	return 200;
+}
+
+/* Our commands send the tag or digest as a part of the name. */
+static int pull_whole_name(struct host *host, struct slice rest, struct buf *out)
+{
+	const struct slice name = slice_cut(&rest, slice_find(rest, '@') < rest.len ? '@' : ':');
+
+	return pull_stored_image(host, name, rest, out);
 }
 
 static int remove_image_name(struct host *host, struct stored_image *image, const char *name,
@@ -331,6 +361,8 @@ static int call_about_image(struct host *host, const struct call_seen *request, 
 	}
 	if (slice_is(name, "json"))
 		return list_stored_images(host, out);
+	if (slice_is(name, "create") && !*image_query(a, query, "tag"))
+		return pull_whole_name(host, slice_of(image_query(a, query, "fromImage")), out);
 	if (slice_is(name, "create"))
 		return pull_stored_image(host, slice_of(image_query(a, query, "fromImage")),
 					 slice_of(image_query(a, query, "tag")), out);
@@ -342,7 +374,8 @@ static int call_about_image(struct host *host, const struct call_seen *request, 
 	if (!image)
 		return refuse_image(out, 404, "No such image: ", name);
 	if (slice_is(request->method, "DELETE"))
-		return remove_image_name(host, image, arena_str(a, name), out);
+		return remove_image_name(host, image, reference_familiar(a, arena_str(a, name)),
+					 out);
 	if (slice_is(request->method, "GET")) {
 		describe_image(host, image, out);
 		return 200;
@@ -427,6 +460,58 @@ int images_transfer(struct host *from, struct host *to, const struct transfer *x
 	err = move_sim_image(from, to, transfer_as_image(x), &a);
 	arena_done(&a);
 	return err;
+}
+
+/* ---- builds and tags by a user ---- */
+
+bool images_build_dockerfile(struct host *host, const char *dockerfile, const char *name)
+{
+	struct slice rest = slice_of(dockerfile ? strstr(dockerfile, "VERSION=") : nullptr);
+	const int app = app_of_name(slice_of(name));
+	uint64_t version;
+
+	(void)slice_cut(&rest, '='); /* the variable's name */
+	if (slice_to_u64(slice_cut(&rest, '\n'), BUILT - 1, &version) < 0 || !version)
+		return false;
+	struct stored_image *image =
+		store_image(host, app < 0 ? APP_LOCAL : app, BUILT + (int)version, 0);
+
+	image->is_broken = strstr(dockerfile, "BROKEN") != nullptr;
+	name_image(host, image, reference_familiar(&host->sim->data, name));
+	return true;
+}
+
+bool images_tag(struct host *host, const char *source, const char *name)
+{
+	struct stored_image *image = find_stored_image(host, slice_of(source));
+
+	if (image)
+		name_image(host, image, reference_familiar(&host->sim->data, name));
+	return image != nullptr;
+}
+
+bool images_names_build(const struct host *host, struct slice text)
+{
+	for (const struct stored_image *i = host->engine.store->images; i; i = i->next) {
+		const char *digits = i->id + strlen("sha256:");
+
+		if (i->version >= BUILT && memmem(text.data, text.len, digits, strlen(digits)))
+			return true;
+	}
+	return false;
+}
+
+bool images_is_broken(struct host *host, struct slice name)
+{
+	const struct stored_image *image = find_stored_image(host, name);
+
+	return image && image->is_broken;
+}
+
+const char *images_version_of(struct arena *a, const struct container *c)
+{
+	return arena_printf(a, "%s %d", c->image_version > BUILT ? "build" : "release",
+			    c->image_version % BUILT);
 }
 
 /* ---- steps ---- */

@@ -26,6 +26,19 @@ uint64_t images_pull_us(struct sim *sim);
 int images_has_had(const struct host *host, struct slice name);
 /* Does what a transfer's job does. Returns its error. */
 [[nodiscard]] int images_transfer(struct host *from, struct host *to, const struct transfer *x);
+/* Builds the version N that a line "ENV VERSION=N" in the Dockerfile gives, from 1 to 99. The same
+ * version gives the same id, and the word BROKEN an image whose containers fail. Returns false if
+ * the Dockerfile is NULL or lacks that line. */
+[[nodiscard]] bool images_build_dockerfile(struct host *host, const char *dockerfile,
+					   const char *name);
+/* As `docker tag`. Returns false if the engine lacks the source. */
+[[nodiscard]] bool images_tag(struct host *host, const char *source, const char *name);
+/* Returns true if the text contains the id of an image that was built, which no registry has. */
+bool images_names_build(const struct host *host, struct slice text);
+/* Returns true if the engine has that image, and its containers fail. */
+bool images_is_broken(struct host *host, struct slice name);
+/* Returns "build N" or "release N" for the container's image; in a. */
+const char *images_version_of(struct arena *a, const struct container *c);
 
 /* The steps of scenario_steps.c. */
 void images_build(struct scenario *s, char *const *args);

@@ -45,6 +45,29 @@ static const struct field request_fields[] = {
 const struct table home_request_table = { "HomeRequest", sizeof(struct home_request),
 					  TABLE_NO_EXTRA, request_fields };
 
+static const struct field image_fields[] = {
+	ROW(project_image, name, "Name", FIELD_STRING, OMIT),
+	ROW(project_image, node_id, "NodeID", FIELD_STRING, OMIT),
+	ROW(project_image, id, "ID", FIELD_STRING, OMIT),
+	ROW(project_image, is_built, "Built", FIELD_BOOL, OMIT),
+	ROW(project_image, holds_name, "HoldsName", FIELD_BOOL, OMIT),
+	ROW(project_image, is_newest, "Newest", FIELD_BOOL, OMIT),
+	{},
+};
+const struct table project_image_table = { "ProjectImage", sizeof(struct project_image),
+					   TABLE_NO_EXTRA, image_fields };
+
+static const struct field variables_fields[] = {
+	ROW(project_variables, service, "Service", FIELD_STRING, OMIT),
+	ROW(project_variables, set, "Set", FIELD_STRINGS, OMIT),
+	ROW(project_variables, unset, "Unset", FIELD_STRINGS, OMIT),
+	ROW(project_variables, lost, "Lost", FIELD_STRINGS, OMIT),
+	ROW(project_variables, lost_hash, "LostHash", FIELD_STRING, OMIT),
+	{},
+};
+static const struct table variables_table = { "ProjectVariables", sizeof(struct project_variables),
+					      TABLE_NO_EXTRA, variables_fields };
+
 static const struct field record_fields[] = {
 	ROW_TABLE(project_record, meta, NULL, FIELD_FLAT, 0, &meta_table),
 	ROW(project_record, name, "Name", FIELD_STRING, OMIT),
@@ -67,6 +90,10 @@ static const struct field record_fields[] = {
 	ROW_TABLE(project_record, move, "Move", FIELD_POINTER, OMIT, &project_move_table),
 	ROW_TABLE(project_record, home, "Home", FIELD_POINTER, OMIT | SINCE(8) | FIELD_INTERNAL,
 		  &home_table),
+	ROW_TABLE(project_record, variables, "Variables", FIELD_LIST, SINCE(8), &variables_table),
+	ROW_TABLE(project_record, given_images, "GivenImages", FIELD_LIST, SINCE(8) | FIELD_HIDDEN,
+		  &project_image_table),
+	ROW(project_record, stored_at, "StoredAt", FIELD_TIME, SINCE(8) | FIELD_INTERNAL),
 	{ 0 },
 };
 const struct table project_record_table = { "Project", sizeof(struct project_record),
@@ -74,9 +101,11 @@ const struct table project_record_table = { "Project", sizeof(struct project_rec
 
 bool projects_has_only_home(const struct project_record *r)
 {
-	const struct project_record blank = { r->meta, .name = r->name, .home = r->home };
+	const struct project_record blank = { r->meta, .name = r->name, .home = r->home,
+					      .given_images = r->given_images,
+					      .stored_at = r->stored_at };
 
-	return r->home && model_equal(&project_record_table, r, &blank);
+	return (r->home || r->given_images.count) && model_equal(&project_record_table, r, &blank);
 }
 
 int projects_name_is_valid(const char *name)
@@ -110,4 +139,9 @@ struct slice projects_version_of(const char *path)
 	(void)slice_cut(&rest, '/'); /* the project */
 	return slice_is(slice_cut(&rest, '/'), PROJECTS_RELEASES) ? slice_cut(&rest, '/') :
 								    SLICE("");
+}
+
+int64_t projects_last_up(const struct project_record *r)
+{
+	return r->stored_at ? r->stored_at : r->meta.updated_at;
 }

@@ -69,6 +69,28 @@ struct home_request {
 	struct strings data_nodes; /* ids of the nodes that have data of the project */
 };
 
+enum { PROJECTS_ORIGINS_LEVEL = 8 }; /* of struct project_image and struct project_variables */
+
+/* An image that was given to a project under a name, in one manager's engine
+ * (applets/manager/api/volumes/project_images.h). */
+struct project_image {
+	const char *name; /* in its familiar form, with a tag */
+	const char *node_id, *id;
+	int is_built; /* for this project; otherwise it was pulled, or found in the engine */
+	int holds_name; /* this project's build or pull was the last one to move the name */
+	int is_newest; /* of the project's images of that name, on all managers */
+};
+
+/* The variables that a service used at its last `up`. No value is stored. */
+struct project_variables {
+	const char *service; /* its key in the file */
+	struct strings set, unset; /* sorted names; an empty variable counts as unset */
+	/* The last confirmed loss, which a rollback undoes: the variables, and the configuration
+	 * hash of the service that still had their values. */
+	struct strings lost;
+	const char *lost_hash;
+};
+
 struct project_record {
 	struct meta meta; /* the id is volume_id(name) */
 	const char *name;
@@ -103,12 +125,17 @@ struct project_record {
 	struct labels edits_kept;
 	struct project_move *move; /* only the managers write it; NULL: no host was chosen */
 	struct stored_home *home; /* likewise; NULL: none yet. Ask project_home_id for the home */
+	struct list variables; /* struct project_variables, of the services that use any */
+	/* struct project_image, newest first. No answer has them, and a request only adds some. */
+	struct list given_images;
+	int64_t stored_at; /* for projects_last_up; only the managers write it */
 };
 
+extern const struct table project_image_table;
 extern const struct table project_record_table, project_move_table, home_request_table;
 
-/* Returns true if the record has nothing but its home. Clients do not see such a record: they would
- * take it for that of an earlier `up`. */
+/* Returns true if the record has nothing but its home and given images. Clients do not see such a
+ * record: they would take it for that of an earlier `up`. */
 bool projects_has_only_home(const struct project_record *r);
 /* Returns 1 for a name that can be a folder's. */
 int projects_name_is_valid(const char *name);
@@ -120,4 +147,6 @@ int projects_is_own(const char *path);
 int projects_is_releases(const char *name);
 /* Returns the version in which the path lies, borrowed; or the empty slice. path may be NULL. */
 struct slice projects_version_of(const char *path);
+/* Returns when an `up` last changed the record, in Unix ns. */
+int64_t projects_last_up(const struct project_record *r);
 #endif

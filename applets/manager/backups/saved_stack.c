@@ -51,10 +51,11 @@ struct offsite_stack saved_stack_read(struct arena *a, const struct state *s, co
 	int64_t up_ns = 0; /* of the last write by `up`; 0 if the managers have written since */
 
 	if (record && !projects_has_only_home(record)) {
-		if (!record->home || record->home->at < record->meta.updated_at)
-			up_ns = record->meta.updated_at;
+		if (!record->home || record->home->at < projects_last_up(record))
+			up_ns = projects_last_up(record);
 		out.project = model_copy(a, &project_record_table, record);
 		out.project->home = NULL; /* after a restore, the data decides */
+		out.project->given_images = (struct list){}; /* they describe the present engines */
 	}
 	/* A later deploy of the same files changes no record. */
 	for (const struct revision *r = revisions_next(s, stack, 0); r && out.project;

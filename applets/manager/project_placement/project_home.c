@@ -226,7 +226,15 @@ bool project_home_store(struct pass *turn, const char *project)
 	if (first && !is_moving(first) && project_home_find(turn, first)->is_new)
 		write_home(turn, project, first->home->stored);
 	/* No command removes a record that clients do not see. */
-	if (!first && r && projects_has_only_home(r) && !home_rules_is_awaiting(turn, r->home))
+	if (first || !r || !r->home || !projects_has_only_home(r) ||
+	    home_rules_is_awaiting(turn, r->home))
+		return true;
+	struct project_record rest = *r;
+
+	rest.home = nullptr;
+	if (rest.given_images.count)
+		txn_put(turn->txn, OBJECT_PROJECT, &rest);
+	else
 		txn_remove(turn->txn, OBJECT_PROJECT, r->meta.id, r->meta.version);
 	return true;
 }

@@ -10,6 +10,7 @@
 #include "applets/manager/api/private.h"
 #include "applets/manager/api/volumes/evacuation.h"
 #include "applets/manager/api/volumes/project_move.h"
+#include "applets/manager/api/volumes/project_images.h"
 #include "applets/manager/api/volumes/projects.h"
 #include "applets/manager/api/volumes/volumes.h"
 #include "applets/manager/api/warnings.h"
@@ -79,6 +80,8 @@ static const struct route routes[] = {
 	{ "GET", "/swarm/projects/{}/move", project_move_read, API_READ, NULL },
 	{ "GET", "/swarm/projects/{}/copy", project_copy_read, API_AGENTS, NULL },
 	{ "GET", "/swarm/rebalance", evacuation_rebalance, API_READ, NULL },
+	{ "GET", "/swarm/projects/{}/images", project_images_read, API_READ, NULL },
+	{ "POST", "/swarm/projects/{}/images", project_images_store, API_CHANGE, "project images" },
 	{ "POST", "/swarm/projects/{}", projects_store, API_CHANGE, "project update" },
 	{ "POST", "/swarm/projects/{}/move", project_move_post, API_CHANGE, "project move" },
 	{ "POST", "/swarm/projects/{}/home", project_move_post_home, API_CHANGE, "project home" },

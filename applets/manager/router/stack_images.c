@@ -1,6 +1,8 @@
 /* Implements stack_images.h. The change runs as a batch of Docker's updates, with their checks. */
 #include "applets/manager/router/stack_images.h"
 #include <string.h>
+#include "applets/lib/engine/images/image_version.h"
+#include "applets/lib/engine/project_labels.h"
 #include "applets/manager/api/private.h"
 #include "applets/manager/api/warnings.h"
 #include "applets/manager/history/history.h"
@@ -121,6 +123,20 @@ static int needs_new_attempt(const struct state *state, const struct service *s)
 	return has_failed && !settings_of_service(&s->spec).schedule.is_set;
 }
 
+/* The next deploy compares its file with these labels. `stack deploy` returns to the file's image,
+ * and `compose up` keeps the new one until the file changes. */
+static void label_new_image(struct arena *a, struct service_spec *spec, const char *image)
+{
+	const char *written = labels_get(&spec->labels, IMAGE_WRITTEN_LABEL);
+
+	if (written && labels_get(&spec->labels, PROJECT_HASH_LABEL) &&
+	    !labels_get(&spec->labels, IMAGE_FILE_LABEL)) {
+		spec->labels = labels_with(a, &spec->labels, IMAGE_FILE_LABEL, written);
+		image_version_note_hashed(a, spec);
+	}
+	spec->labels = labels_with(a, &spec->labels, IMAGE_WRITTEN_LABEL, image);
+}
+
 static void write_image_update(struct call *c, struct json_writer *w, const struct label *chosen)
 {
 	struct arena *a = c->turn->arena;
@@ -134,10 +150,8 @@ static void write_image_update(struct call *c, struct json_writer *w, const stru
 			     "no registry gave the digest of %s: nodes use the version that they "
 			     "find, and do not notice a new one",
 			     chosen->value);
-	/* The next deploy compares its file with this label. */
 	if (strcmp(spec->task_template.container_spec->image, chosen->value) != 0)
-		spec->labels = labels_with(a, &spec->labels, "com.docker.stack.image",
-					   has_tag ? arena_str(a, tagged) : chosen->value);
+		label_new_image(a, spec, has_tag ? arena_str(a, tagged) : chosen->value);
 	else if (needs_new_attempt(c->turn->state, s))
 		spec->task_template.force_update++;
 	spec->task_template.container_spec->image = chosen->value;

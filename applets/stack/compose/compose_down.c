@@ -9,6 +9,7 @@
 #include "applets/stack/compose/data/project_record.h"
 #include "applets/stack/compose/data/release_plan.h"
 #include "applets/stack/compose/data/volume_owner.h"
+#include "applets/stack/compose/images/image_origins.h"
 #include "applets/stack/compose/project/dependency_order.h"
 #include "applets/stack/compose/project/project_state.h"
 #include "applets/stack/compose/project/removal_guard.h"
@@ -189,8 +190,51 @@ static void add_removed_image(const struct project *p, const char *key, struct s
 		*images = strings_with(a, images, name);
 }
 
+/* Returns another project that uses the name, or has built or pulled it for its next `up`. */
+static const char *find_other_user(const struct image_origins *origins)
+{
+	for (uint32_t i = 0; i < origins->others.count && !origins->users.count; i++) {
+		const struct image_gift *gift = LIST_AT(&origins->others, struct image_gift, i);
+
+		if (gift->image.holds_name && gift->image.is_newest)
+			return gift->project;
+	}
+	return origins->users.count ? origins->users.items[0] : nullptr;
+}
+
+static int remove_image_name(struct cli *cli, const char *name, struct errmsg *msg)
+{
+	return cli_send(cli, "DELETE", arena_printf(cli->arena, "/images/%s", name), SLICE(""),
+			msg);
+}
+
+static int remove_unshared_image(struct project *p, const char *name, struct errmsg *msg)
+{
+	struct cli *cli = p->cli;
+	const char *familiar = reference_familiar(cli->arena, name);
+	struct image_origins origins;
+
+	if (image_origins_read(p, familiar, &origins, msg) < 0)
+		return ERR_IO;
+	if (origins.own) /* the image has that tag only if another project has taken its name */
+		(void)remove_image_name(cli, image_origins_kept_name(cli->arena, p->name, familiar),
+					msg);
+	if (find_other_user(&origins)) {
+		cli_printf(cli, CLI_ERR, "warning: image %s stays: %s uses it\n", name,
+			   find_other_user(&origins));
+		return 0;
+	}
+	const int err = remove_image_name(cli, name, msg);
+
+	if (err == 0)
+		cli_printf(cli, CLI_ERR, "Removing image %s\n", name);
+	else if (err == ERR_EXISTS)
+		cli_printf(cli, CLI_ERR, "warning: image %s stays: a container uses it\n", name);
+	return err == ERR_EXISTS || err == ERR_NOT_FOUND ? 0 : err;
+}
+
 /* The files count, too: an earlier `down` may have removed the services. */
-static int remove_project_images(const struct project *p, const struct strings *spared)
+static int remove_project_images(struct project *p, const struct strings *spared)
 {
 	const struct yaml *services = p->has_files ? yaml_get(p->stack.tree, "services") : NULL;
 	struct strings images = { NULL, 0 };
@@ -213,20 +257,10 @@ static int remove_project_images(const struct project *p, const struct strings *
 			add_removed_image(p, key, slice_of(is_orphan ? NULL : image), &images);
 	}
 	for (uint32_t i = 0; i < images.count; i++) {
-		const char *name = images.items[i];
 		struct errmsg msg = { "" };
-		int err = reference_is_valid(slice_of(name)) ?
-				  cli_send(cli, "DELETE",
-					   arena_printf(cli->arena, "/images/%s", name), SLICE(""),
-					   &msg) :
-				  ERR_NOT_FOUND;
 
-		if (err == 0)
-			cli_printf(cli, CLI_ERR, "Removing image %s\n", name);
-		else if (err == ERR_EXISTS)
-			cli_printf(cli, CLI_ERR, "warning: image %s stays: a container uses it\n",
-				   name);
-		else if (err != ERR_NOT_FOUND)
+		if (reference_is_valid(slice_of(images.items[i])) &&
+		    remove_unshared_image(p, images.items[i], &msg) < 0)
 			status = cli_failed(cli, &msg);
 	}
 	return status;

@@ -24,6 +24,7 @@ static int is_read_otherwise(struct loader *l, struct slice text, const struct b
 static int interpolate_text(struct loader *l, struct yaml *node)
 {
 	struct variables vars = { l, files_variable, l->source->dialect };
+	const struct variable_use *uses = NULL;
 	struct slice unset;
 	struct buf out;
 	int err;
@@ -31,7 +32,10 @@ static int interpolate_text(struct loader *l, struct yaml *node)
 	if (l->source->skip_interpolation || slice_find(node->text, '$') == node->text.len)
 		return 0;
 	buf_init(&out, l->text_left);
+	l->uses = &uses;
 	err = interpolate(&vars, node->text, &out, &unset, l->msg);
+	l->uses = NULL;
+	node->note = uses;
 	if (err < 0 && l->msg && is_read_otherwise(l, node->text, NULL))
 		err = load_fail(l, node, "%s, except for " LOAD_COMPOSE_UP, l->msg->text);
 	else if (err < 0)

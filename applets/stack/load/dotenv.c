@@ -6,12 +6,15 @@
 
 #define UNUSED_NOTE " was not saved, as the project does not use it"
 
+enum { INGREDIENTS_MAX = 64 }; /* more variables than a real value has */
+
 struct reader {
 	struct dotenv *file;
 	struct slice rest;
 	const char *counted; /* `line` is the line of this byte */
 	unsigned line;
 	struct errmsg *msg;
+	struct strings read; /* the variables that the present value has read */
 };
 
 /* Returns the length of a blank at the start of s, or 0. is_any: also LF and Unicode's spaces. */
@@ -170,15 +173,18 @@ static void put_unescaped(struct slice s, struct buf *out)
 
 static const char *find_dotenv_variable(void *context, const char *name)
 {
-	const struct dotenv *d = context;
+	struct reader *r = context;
+	const struct dotenv *d = r->file;
 	const char *value = d->outside.get(d->outside.context, name);
 
+	if (d->ingredients && r->read.count < INGREDIENTS_MAX && !strings_have(&r->read, name))
+		r->read = strings_with(d->arena, &r->read, arena_str(d->arena, slice_of(name)));
 	return value ? value : map_get(d->values, slice_of(name));
 }
 
 static int put_expanded(struct reader *r, struct slice name, struct slice text, struct buf *out)
 {
-	const struct variables all = { r->file, find_dotenv_variable, DIALECT_COMPOSE };
+	const struct variables all = { r, find_dotenv_variable, DIALECT_COMPOSE };
 	struct slice unset;
 
 	if (interpolate(&all, text, out, &unset, r->msg) < 0)
@@ -231,6 +237,13 @@ static int store_entry(struct reader *r, struct slice name, const struct buf *va
 		return refuse_entry(r, "the value contains a NUL");
 	d->bytes += value->len;
 	map_set(d->values, name, arena_str(d->arena, buf_slice(value)));
+	if (d->ingredients && !d->outside.get(d->outside.context, arena_str(d->arena, name))) {
+		struct strings *read = arena_new(d->arena, sizeof(*read));
+
+		*read = r->read;
+		map_set(d->ingredients, name, read);
+	}
+	r->read = (struct strings){};
 	if (d->lines) {
 		unsigned *line = arena_new(d->arena, sizeof(*line));
 

@@ -28,6 +28,8 @@ struct dotenv {
 	struct variables outside; /* they come before the file's own variables */
 	struct map *values; /* name -> char *; may have the values of earlier files */
 	struct map *lines; /* name -> unsigned *: where it was last set; may be NULL */
+	/* name -> struct strings *: the variables that its value has read; may be NULL */
+	struct map *ingredients;
 	struct strings warnings; /* "PATH:LINE: what" */
 	size_t bytes; /* of all values so far */
 };

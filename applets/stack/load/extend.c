@@ -106,12 +106,16 @@ static int fill_bare_names(struct loader *l, const struct yaml *list)
 
 	for (struct yaml *e = list && list->type == YAML_LIST ? list->first : NULL; e && err == 0;
 	     e = e->next) {
+		const struct variable_use *uses = e->note;
 		const char *name;
 
 		if (e->type != YAML_SCALAR || !map_get(&l->included_variables, e->text))
 			continue;
 		name = arena_str(l->arena, e->text);
+		l->uses = &uses;
 		e->text = slice_of(arena_printf(l->arena, "%s=%s", name, files_variable(l, name)));
+		l->uses = NULL;
+		e->note = uses;
 		err = load_spend(l, e, e->text.len);
 	}
 	return err;
@@ -290,6 +294,10 @@ static void restore_variables(struct loader *l, struct includer *f)
 
 static void end_project(struct loader *l, struct includer *f)
 {
+	const struct yaml *services = yaml_get(f->project, "services");
+
+	for (struct yaml *s = services ? services->first : NULL; s; s = s->next)
+		variable_uses_inherit(l, s, f->item);
 	if (f->project && load_is_compose(l)) {
 		merge_remove_tags(f->project);
 		add_build_contexts(l, f->project, f->folder);
@@ -401,6 +409,7 @@ static int extend_service(struct loader *l, struct yaml *service, const struct y
 	merge_files(l, &to, &from);
 	lower.first->merge = load_is_compose(l) ? service->merge : lower.first->merge;
 	*service = *lower.first;
+	variable_uses_inherit(l, service, &(struct yaml){ .note = own.note });
 	service->next = next;
 	return 0;
 }
@@ -440,6 +449,7 @@ static int extend_once(struct loader *l, struct yaml *service, const struct yaml
 				typos_offer(&meant, e->key);
 		return load_fail_mistyped(l, at, "there is no service", &meant);
 	}
+	variable_uses_inherit(l, service, at);
 	merge_remove(service, at);
 	return yaml_is_null(base) ? 0 : extend_service(l, service, base);
 }

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "applets/lib/flags/environment.h"
+#include "applets/lib/model/host_path.h"
 #include "applets/stack/load/dotenv.h"
 #include "applets/stack/load/private.h"
 #include "base/path.h"
@@ -93,7 +94,10 @@ const char *files_variable(void *loader, const char *name)
 
 	if (!value)
 		value = map_get(&l->variables, slice_of(name));
-	return value ? value : map_get(&l->included_variables, slice_of(name));
+	if (!value)
+		value = map_get(&l->included_variables, slice_of(name));
+	load_note_variable(l, name, value && *value);
+	return value;
 }
 
 static int is_of_variables(const struct loader *l, const struct map *m)
@@ -259,6 +263,18 @@ static const struct key env_file_keys[] = {
 	{ NULL },
 };
 
+/* A missing optional file takes all its variables with it, so it counts as a variable itself. */
+static void note_optional_file(struct loader *l, const char *written, bool exists)
+{
+	const char *path = files_path(l, l->source->dir, slice_of(written));
+	const char *name = strrchr(path, '/') + 1;
+
+	/* The name must be the same in each checkout. */
+	if (l->source->dir[1] && host_path_is_within(path, l->source->dir))
+		name = path + strlen(l->source->dir) + (path[strlen(l->source->dir)] == '/');
+	load_note_variable(l, arena_printf(l->arena, "all of the file %s", name), exists);
+}
+
 /* at: a path, or a mapping with more. */
 static int add_one_env_file(struct loader *l, const struct yaml *at, struct map *m)
 {
@@ -272,6 +288,8 @@ static int add_one_env_file(struct loader *l, const struct yaml *at, struct map 
 		err = load_fail(l, at, "the only \"format\" is raw");
 	if (err == 0)
 		err = add_file_pairs(l, at, file.path, file.format != NULL, m);
+	if (file.path && !file.required)
+		note_optional_file(l, file.path, err != ERR_NOT_FOUND);
 	if (err == ERR_NOT_FOUND && !file.required)
 		return 0;
 	if (err == ERR_NOT_FOUND && load_is_compose(l))	/* scripts look for Compose's words */

@@ -24,6 +24,7 @@
 #include "applets/lib/model/payload.h"
 #include "applets/lib/engine/project_labels.h"
 
+struct map;
 struct tar_entry;
 struct yaml;
 
@@ -59,6 +60,7 @@ struct stack_source {
 	struct slice typed;	/* options for named[0], as a file that wins; without variables */
 	int keeps_unused;	/* stack.networks also has those without a service */
 	int defers_faults;	/* see struct stack_fault */
+	const struct map *ingredients;	/* as in struct dotenv, for what `env` gives; or NULL */
 	void *context;
 	/* Returns a variable of the caller's environment, or NULL. */
 	const char *(*env)(void *context, const char *name);
@@ -137,6 +139,9 @@ struct stack_service {
 	uint32_t group;		/* equal for services that run together */
 	int lends_volumes;	/* another service names it in `volumes_from` */
 	struct strings env;	/* the container's, without the escapes for templates */
+	/* The sorted names of the variables that it uses, with and without a value. A name with a
+	 * blank stands for an env_file or one of its entries. */
+	struct strings set_variables, unset_variables;
 	struct list binds;	/* struct stack_bind */
 	/* Targets of the secrets and configs that have the owner and mode of their files. */
 	struct strings from_checkout[PAYLOAD_KINDS];

@@ -80,6 +80,22 @@ int load_is_compose(const struct loader *l)
 	return l->source->dialect == DIALECT_COMPOSE;
 }
 
+void load_note_variable(struct loader *l, const char *name, bool has_value)
+{
+	const size_t size = sizeof(struct variable_use) + strlen(name);
+
+	if (!l->uses || !load_is_compose(l))
+		return;
+	/* At the limit, the next text fails the load. */
+	l->text_left -= size < l->text_left ? size : l->text_left;
+	if (!l->text_left)
+		return;
+	struct variable_use *use = arena_new(l->arena, sizeof(*use));
+
+	*use = (struct variable_use){ arena_str(l->arena, slice_of(name)), has_value, *l->uses };
+	*l->uses = use;
+}
+
 void load_add_warning(struct loader *l, const char *text)
 {
 	struct strings *all = &l->stack->warnings;

@@ -164,6 +164,7 @@ static void make_hosts_list(struct loader *l, struct yaml *node)
 			*end = arena_new(l->arena, sizeof(**end));
 			**end = (struct yaml){
 				.file = item->file, .line = item->line, .column = item->column,
+				.note = item->note,
 				.text = slice_of(arena_printf(l->arena, "%.*s=%.*s",
 					SLICE_ARGS(host->key), SLICE_ARGS(item->text))),
 			};

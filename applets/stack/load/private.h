@@ -14,6 +14,13 @@
 #include "applets/lib/model/run.h"
 #include "applets/lib/model/service.h"
 
+/* A variable that a value has read. A node's `note` is a list of these. */
+struct variable_use {
+	const char *name;
+	bool has_value;	/* it is neither unset nor empty */
+	const struct variable_use *next;
+};
+
 struct loader {
 	struct arena *arena;
 	const struct stack_source *source;
@@ -36,6 +43,7 @@ struct loader {
 	struct stack_service *service;	/* the details of the service being loaded */
 	struct network_entry *network;	/* while a network is loaded; else NULL */
 	const struct map *own_environment;	/* while its env files are read; else NULL */
+	const struct variable_use **uses;	/* the list for load_note_variable, or NULL */
 	struct strings run[RUN_IDS];	/* that service's options so far */
 };
 
@@ -123,6 +131,8 @@ int load_defer(struct loader *l, int err, const char *claim, const char *other);
 const char *load_place(struct loader *l, const struct yaml *at);
 /* Adds a warning that has its place already. */
 void load_add_warning(struct loader *l, const char *text);
+/* Adds a variable to *l->uses, if that is set and the dialect is Compose's. */
+void load_note_variable(struct loader *l, const char *name, bool has_value);
 int load_is_compose(const struct loader *l);
 /* Ends a message of the stack's dialect. */
 #define LOAD_COMPOSE_UP "'swarmbox compose up'"
@@ -222,8 +232,17 @@ int files_rebase(struct loader *l, struct yaml *node);
 int files_add_pairs(struct loader *l, const struct yaml *at, const char *path, struct map *m);
 /* Does the same for all files of an `env_file` or `label_file`. node may be NULL. */
 int files_load_pairs(struct loader *l, const struct yaml *node, struct map *m);
-/* Returns a variable of the caller's environment, or else of the env files; NULL: it is not set. */
+/* Returns a variable of the caller's environment, or else of the env files; NULL: it is not set.
+ * Calls load_note_variable. */
 const char *files_variable(void *loader, const char *name);
+
+/* ---- variable_uses.c ---- */
+
+/* Lets a service use the variables in `from`, the `include` or `extends` that has brought it. */
+void variable_uses_inherit(struct loader *l, struct yaml *to, const struct yaml *from);
+/* Sets the service's lists of variables: those in *l->uses, in its node, and in the networks,
+ * volumes, secrets and configs that it uses. */
+void variable_uses_finish(struct loader *l, const struct yaml *service, struct stack_service *to);
 
 /* ---- extend.c ---- */
 

@@ -228,6 +228,16 @@ static void write_env(struct loader *l, struct map *m, struct strings *out)
 	strings_sort(out);
 }
 
+/* An entry of an env_file counts as a variable, because a copy of a template leaves it empty. */
+static void note_env_file_entries(struct loader *l, const struct map *from_files,
+				  const struct map *own)
+{
+	for (const struct map_entry *e = map_first(from_files); e && l->uses; e = map_next(e))
+		if (!map_find(own, e->key))
+			load_note_variable(l, arena_printf(l->arena, "%.*s in an env_file",
+				SLICE_ARGS(e->key)), slice_of(e->value).len > 0);
+}
+
 /* Fills m from the files, and then from the pairs. Both nodes may be NULL. */
 static int load_pairs_over(struct loader *l, const struct yaml *files, const struct yaml *pairs,
 			   struct map *m)
@@ -246,6 +256,8 @@ static int load_pairs_over(struct loader *l, const struct yaml *files, const str
 	if (err == 0)
 		err = files_load_pairs(l, files, m);
 	l->own_environment = NULL;
+	if (files && slice_is(files->key, "env_file"))
+		note_env_file_entries(l, m, &own);
 	for (struct map_entry *e = map_first(&own); e; e = map_next(e))
 		map_set(m, e->key, e->value);
 	map_done(&own);
@@ -508,10 +520,12 @@ static int load_service(struct loader *l, const struct yaml *node)
 	struct draft *d = arena_new(l->arena, sizeof(*d));
 	struct service_spec *spec = LIST_AT(&l->stack->services, struct service_spec,
 					    l->stack->services.count++);
+	const struct variable_use *uses = NULL;
 	int err = load_check_key(l, node);
 
 	if (err < 0)
 		return err;
+	l->uses = &uses;
 	spec->name = api_names_service(l, node->key);
 	d->details.key = arena_str(l->arena, node->key);
 	d->details.place = load_place(l, node);
@@ -533,6 +547,9 @@ static int load_service(struct loader *l, const struct yaml *node)
 		err = check_endpoint_mode(l, node, d);
 	if (err == 0)
 		err = check_short_limits(l, node, d);
+	if (err == 0 && load_is_compose(l))
+		variable_uses_finish(l, node, &d->details);
+	l->uses = NULL;
 	if (err < 0)
 		return err;
 	finish_spec(l, d, spec);

@@ -1,6 +1,7 @@
 /* Implements computers.h. The edge's functions get no context, so one variable has the computer. */
 #include "computers.h"
 #include <string.h>
+#include "../images.h"
 #include "applets/lib/cli/stream.h"
 #include "applets/stack/compose/compose.h"
 #include "base/path.h"
@@ -202,6 +203,25 @@ static void run_tool(struct scenario *s, struct computer *c, struct strings word
 		buf_printf(&s->output, "exit status %d\n", status);
 }
 
+static const char *read_dockerfile_of(const struct computer *c)
+{
+	return memfs_read(&c->fs, tools_locate(&c->view, "Dockerfile"));
+}
+
+const char *computers_dockerfile(void)
+{
+	return present ? read_dockerfile_of(present) : nullptr;
+}
+
+static bool run_docker(const struct computer *c, struct strings words)
+{
+	if (c->host && words.count == 5 && strcmp(words.items[1], "build") == 0)
+		return images_build_dockerfile(c->host, read_dockerfile_of(c), words.items[3]);
+	if (c->host && words.count == 4 && strcmp(words.items[1], "tag") == 0)
+		return images_tag(c->host, words.items[2], words.items[3]);
+	return false;
+}
+
 void computers_run(struct scenario *s, const char *name, struct strings words)
 {
 	const char *command = words.items[0], *word = words.items[words.count - 1];
@@ -219,6 +239,9 @@ void computers_run(struct scenario *s, const char *name, struct strings words)
 		export_variable(s, c, slice_of(word));
 	} else if (strcmp(command, "curl") == 0) {
 		programs_curl(s, computers_manager(s, c), slice_of(word), words.count > 2);
+	} else if (strcmp(command, "docker") == 0) {
+		if (!run_docker(c, words))
+			errmsg_set(&s->error, 0, "docker fails: see compose/computers.h");
 	} else if (strcmp(command, "git") == 0 && strcmp(word, "commit") == 0) {
 		commit_checkout(s, c);
 	} else if (strcmp(command, "git") == 0 && strcmp(word, "pull") == 0) {

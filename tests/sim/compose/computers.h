@@ -9,6 +9,9 @@
  *	laptop$ export SWARMBOX_HOST=ssh://host2	at first, a laptop talks to host1
  *	laptop$ git commit		adds all but the paths in .gitignore, commits and pushes
  *	laptop2$ git pull		clones or updates; folders of one name share their origin
+ *	host1$ docker build -t NAME .	see images_build_dockerfile; `compose build` also reads the
+ *					Dockerfile of the working directory
+ *	host1$ docker tag NAME NAME
  *	laptop$ curl shop_web/PATH	see programs.h
  */
 #ifndef SB_TESTS_SIM_COMPOSE_COMPUTERS_H
@@ -36,5 +39,7 @@ struct host *computers_manager(struct scenario *s, const struct computer *c);
 void computers_run(struct scenario *s, const char *name, struct strings words);
 /* Lets a command see the computer's files, variables and git, until the next call. */
 void computers_equip(struct computer *c, struct cli *cli, struct compose_edge *edge);
+/* Returns the Dockerfile in the working directory of that computer, or NULL. */
+const char *computers_dockerfile(void);
 void computers_done(struct scenario *s);
 #endif

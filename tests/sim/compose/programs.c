@@ -4,6 +4,7 @@
 #include <string.h>
 #include "../contents.h"
 #include "applets/lib/net/netmap.h"
+#include "../images.h"
 #include "computers.h"
 #include "http/url.h"
 #include "applets/lib/model/projected.h"
@@ -118,6 +119,8 @@ const char *programs_create(struct host *host, struct container *c, const struct
 
 		p->view.variables = labels_with(a, &p->view.variables, name, arena_str(a, value));
 	}
+	if (images_is_broken(host, json_string(json_get(body, "Image"))))
+		p->view.variables = labels_with(a, &p->view.variables, "IMAGE", "CRASH");
 	add_program_mount(a, p, (struct tools_mount){ "", root, 0 }, 1);
 	return read_program_mounts(a, p, json_get(body, "HostConfig"));
 }
@@ -381,6 +384,8 @@ static const char *ask_program_for(const struct container *c, struct slice path)
 		return "504 Gateway Timeout";
 	if (programs_is_buggy(c))
 		return "500 Internal Server Error";
+	if (slice_is(path, ".image"))
+		return images_version_of(&p->view.fs->sim->data, c);
 	const char *file = tools_locate(&p->view, arena_str(&p->view.fs->sim->data, path));
 	const char *text =
 		path.len ? memfs_read(p->view.fs, file) : labels_get(&p->view.variables, "RELEASE");

@@ -14,6 +14,7 @@
  *
  * `curl SERVICE` asks each container to which the host would lead a request, for its variable
  * RELEASE; `curl SERVICE/PATH` asks for that file. `curl -v` names the containers by their ids.
+ * `curl SERVICE/.image` asks for the version of the image (../images.h).
  *
  * A task always reads the copies of its read-only files, also on the host that has the originals.
  */

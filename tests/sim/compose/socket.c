@@ -1,6 +1,7 @@
 /* Implements socket.h. */
 #include "socket.h"
 #include <string.h>
+#include "../images.h"
 #include "applets/manager/router/router.h"
 #include "applets/manager/api/engine_routing.h"
 #include "codec/base64.h"
@@ -183,6 +184,19 @@ static struct engine_route find_call_reach(const struct socket_call *x)
 		&(struct http_head){ .method = x->seen.method, .target = x->seen.target });
 }
 
+static int build_on_host(const struct socket_call *x, struct slice query)
+{
+	struct slice key, value;
+
+	while (http_query_next(&query, x->arena, &key, &value) > 0) {
+		if (slice_is(key, "t") && !images_build_dockerfile(x->host, computers_dockerfile(),
+								   arena_str(x->arena, value)))
+			return answer_socket_call(
+				x, 500, SLICE("{\"message\":\"the Dockerfile has no VERSION\"}"));
+	}
+	return answer_socket_call(x, 200, SLICE(""));
+}
+
 int socket_exchange(struct host *host, const struct cli_request *r, struct arena *a,
 		    struct cli_answer *answer, struct errmsg *msg)
 {
@@ -195,7 +209,10 @@ int socket_exchange(struct host *host, const struct cli_request *r, struct arena
 	if (!host_runs(host))
 		return errmsg_set(msg, ERR_UNAVAILABLE, "%s does not run", host->name);
 	if (slice_has_prefix(seen.target, "/distribution/")) /* there is no registry */
-		return answer_socket_call(&x, 200, SLICE("{}"));
+		return answer_socket_call(&x, images_names_build(host, path) ? 404 : 200,
+					  SLICE("{}"));
+	if (slice_is(path, "/build"))
+		return build_on_host(&x, query);
 	if (r->upload && http_path_match(path, "/swarm/exec/{}/input", &id))
 		return feed_in_pieces(&x, id, http_query_bool(query, "raw"));
 	const struct engine_route reach = find_call_reach(&x);

@@ -49,6 +49,27 @@ void image_version_carry(struct arena *a, const struct service_spec *from, struc
 		to->labels = labels_with(a, &to->labels, IMAGE_ENGINES_LABEL, engines);
 }
 
+void image_version_note_hashed(struct arena *a, struct service_spec *spec)
+{
+	const struct container_spec *c = spec->task_template.container_spec;
+	const char *pushed = labels_get(&c->labels, PUSHED_LABEL);
+
+	spec->labels = labels_with(a, &spec->labels, IMAGE_HASHED_LABEL,
+				   pushed ? arena_printf(a, "%s,%s", c->image, pushed) : c->image);
+}
+
+void image_version_use_hashed(struct arena *a, const struct labels *labels,
+			      struct container_spec *c)
+{
+	struct slice rest = slice_of(labels_get(labels, IMAGE_HASHED_LABEL));
+
+	if (!rest.len)
+		return;
+	c->image = arena_str(a, slice_cut(&rest, ','));
+	if (rest.len)
+		c->labels = labels_with(a, &c->labels, PUSHED_LABEL, arena_str(a, rest));
+}
+
 void image_version_correct(struct arena *a, struct container_spec *c, const char *digest)
 {
 	const char *former = arena_printf(a, "%s@%s", digest, task_image_id_of(c));

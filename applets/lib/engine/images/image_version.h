@@ -8,6 +8,12 @@
  * IMAGE_ENGINES_BUILT if that image is known to be no registry's. */
 #define IMAGE_ENGINES_LABEL "com.docker.stack.image.engines"
 #define IMAGE_ENGINES_BUILT "built,"
+/* On a service: the name of its image as a file or `stack set-image` has written it. */
+#define IMAGE_WRITTEN_LABEL "com.docker.stack.image"
+/* On a project's service after `stack set-image`: the image that its compose file named then, and
+ * the version of it that counts for the service's configuration hash. */
+#define IMAGE_FILE_LABEL   "com.docker.stack.image.file"
+#define IMAGE_HASHED_LABEL "com.docker.stack.image.hashed"
 /* On a container whose spec has named a registry's image by its id before: "DIGEST@ID". */
 #define IMAGE_FORMER_LABEL "com.docker.stack.image.former"
 
@@ -19,6 +25,11 @@ struct slice image_version_short(const struct container_spec *c);
 int image_version_keep(struct arena *a, const struct task_spec *stored, struct task_spec *task);
 /* Gives `to` the IMAGE_ENGINES_LABEL of `from`, if that has one. */
 void image_version_carry(struct arena *a, const struct service_spec *from, struct service_spec *to);
+/* Writes the version of the spec's image into its IMAGE_HASHED_LABEL. */
+void image_version_note_hashed(struct arena *a, struct service_spec *spec);
+/* Gives c the version in that label, if the service's labels have it. */
+void image_version_use_hashed(struct arena *a, const struct labels *labels,
+			      struct container_spec *c);
 /* Replaces the pushed id in c by the same image's digest. */
 void image_version_correct(struct arena *a, struct container_spec *c, const char *digest);
 /* Returns the spec as it was before such a correction. Compare these forms, so that a correction

@@ -1,6 +1,8 @@
 /* Implements projects.h. */
 #include "applets/manager/api/volumes/projects.h"
 #include "applets/manager/api/volumes/placement.h"
+#include "applets/manager/api/volumes/project_images.h"
+#include "applets/manager/api/volumes/project_variables.h"
 #include "applets/manager/api/volumes/volumes.h"
 #include "applets/manager/placement/constraint.h"
 #include "applets/manager/project_placement/project_home.h"
@@ -39,6 +41,7 @@ static void write_listed_record(struct call *c, struct body *b, const void *obje
 		return;
 	brief.files.count = 0;
 	brief.checkouts.count = 0;
+	brief.variables.count = 0;
 	body_object(b, &project_record_table, &brief, SLICE(""));
 }
 
@@ -90,9 +93,13 @@ enum api_outcome projects_inspect(struct call *c)
 
 	if (!r || projects_has_only_home(r))
 		return fail(c, 404, "project %.80s not found", c->ref);
+	const char *more =
+		arena_printf(c->turn->arena, "%s\"EnvFileNames\":%s",
+			     list_kept_tasks(c).count ? "\"HasOldContainers\":true," : "",
+			     project_variables_list_saved(c->turn->arena, r));
+
 	body_begin(&b);
-	body_object(&b, &project_record_table, r,
-		    list_kept_tasks(c).count ? SLICE("\"HasOldContainers\":true") : SLICE(""));
+	body_object(&b, &project_record_table, r, slice_of(more));
 	return body_send(c, 200, &b);
 }
 
@@ -127,6 +134,13 @@ enum api_outcome projects_store(struct call *c)
 	if (!r.checkouts.count || state_level(c->turn->state) < PROJECTS_CHECKOUTS_LEVEL)
 		r.checkouts = old ? old->checkouts : (struct list){ 0 };
 	r.home = old ? old->home : NULL;
+	if (!project_images_merge(c, old, &r.given_images))
+		return API_REPLIED;
+	r.stored_at = 0;
+	if (state_level(c->turn->state) < PROJECTS_ORIGINS_LEVEL)
+		r.variables = (struct list){};
+	else if (old && !r.variables.count) /* an older client has dropped them */
+		r.variables = old->variables;
 	if (old && !r.sources && r.sources_digest &&
 	    slice_is(slice_of(old->sources_digest), r.sources_digest))
 		r.sources = old->sources;
@@ -147,7 +161,7 @@ enum api_outcome projects_remove(struct call *c)
 
 	if (!r)
 		return fail(c, 404, "project %.80s not found", c->ref);
-	txn_remove(c->turn->txn, OBJECT_PROJECT, r->meta.id, r->meta.version);
+	project_images_remove_record(c, r);
 	return reply_later(c, 200, NULL);
 }
 

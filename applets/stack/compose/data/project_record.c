@@ -97,8 +97,9 @@ static const char *path_of_record(const struct project *p)
 	return cli_path(p->cli->arena, "/swarm/projects/%s", p->name);
 }
 
-static int read_record(const struct project *p, struct project_record *out, int *has_old_containers,
-		       struct errmsg *msg)
+/* plan: gets what the answer tells beside the record. */
+static int read_record(const struct project *p, struct project_record *out,
+		       struct release_plan *plan, struct errmsg *msg)
 {
 	struct arena *a = p->cli->arena;
 	const struct json *root;
@@ -110,7 +111,10 @@ static int read_record(const struct project *p, struct project_record *out, int 
 		return 0;
 	if (err < 0)
 		return errmsg_set(msg, err, "%s", why.text);
-	*has_old_containers = json_is_true(json_get(root, "HasOldContainers"));
+	plan->has_old_containers = json_is_true(json_get(root, "HasOldContainers"));
+	for (const struct json *e = json_first(json_get(root, "EnvFileNames")); e; e = json_next(e))
+		plan->env_file_names =
+			strings_with(a, &plan->env_file_names, arena_str(a, json_string(e)));
 	if (model_decode(a, &project_record_table, MODEL_API, root, out, msg) < 0)
 		return ERR_INVALID;
 	drop_move(out);
@@ -119,7 +123,7 @@ static int read_record(const struct project *p, struct project_record *out, int 
 
 int project_record_get(const struct project *p, struct project_record *out, struct errmsg *msg)
 {
-	return read_record(p, out, &(int){ 0 }, msg);
+	return read_record(p, out, &(struct release_plan){}, msg);
 }
 
 int project_record_has_other_origin(const struct release_plan *r, const char *name)
@@ -141,7 +145,7 @@ int project_record_read(struct release_plan *r, struct errmsg *msg)
 				  "run this command on %s",
 				  r->host->name);
 	if (project_read_volumes(r->project, &r->project->stack.volumes, msg) < 0 ||
-	    read_record(r->project, &r->stored, &r->has_old_containers, msg) < 0)
+	    read_record(r->project, &r->stored, r, msg) < 0)
 		return ERR_IO;
 	derive_folders(r);
 	r->next = r->stored;

@@ -94,6 +94,7 @@ struct release_plan {
 	 * that the swarm has forgotten. */
 	struct labels folders;
 	struct strings moved; /* the old paths of folders that have come to this checkout */
+	struct strings env_file_names; /* the variables that .env set at the last `up` */
 	struct project_record next;
 	const char *first_home; /* id of the node that --home chooses (home_choice.h), or NULL */
 	/* From home_choice_ask: id of the node on which new folders begin. NULL: the project has no

@@ -6,6 +6,7 @@
 #include "applets/lib/cli/words.h"
 #include "applets/stack/compose/images/image_build.h"
 #include "applets/stack/compose/images/build_context.h"
+#include "applets/stack/compose/images/image_origins.h"
 #include "applets/stack/compose/images/image_push.h"
 #include "applets/lib/flags/environment.h"
 #include "base/path.h"
@@ -668,6 +669,18 @@ static int run_build(struct project *p, struct stack_build b, const struct build
 	return attempt_build(p, b, &c, text, o->quiet > 0 || p->is_quiet, msg);
 }
 
+static int run_recorded_build(struct project *p, const struct stack_build *b,
+			      const struct build_options *o, struct errmsg *msg)
+{
+	struct list moves;
+
+	if (image_origins_begin_move(p, &b->tags, &moves, msg) < 0)
+		return ERR_IO;
+	const int err = run_build(p, *b, o, msg);
+
+	return err < 0 ? err : image_origins_end_move(p, &moves, true, msg);
+}
+
 static int build_one_image(struct project *p, const struct stack_build *file,
 			   const struct build_options *o, struct errmsg *msg)
 {
@@ -685,7 +698,7 @@ static int build_one_image(struct project *p, const struct stack_build *file,
 	if (err == 0 && o->quiet <= 0)
 		cli_printf(p->cli, CLI_ERR, "Building %s\n", name);
 	if (err == 0)
-		err = run_build(p, b, o, msg);
+		err = run_recorded_build(p, &b, o, msg);
 	if (err == 0 && o->quiet <= 0)
 		project_tell(p, "Image", b.image, "Built");
 	return err < 0 ? errmsg_prefix(msg, err, "%s: build", b.place) : 0;

@@ -8,6 +8,7 @@
 #include "applets/stack/compose/images/images.h"
 #include "applets/stack/compose/images/engine_progress.h"
 #include "applets/stack/compose/images/image_build.h"
+#include "applets/stack/compose/images/image_origins.h"
 #include "applets/stack/compose/project/project.h"
 #include "applets/stack/deploy/stack_reading.h"
 #include "docker/docker.h"
@@ -103,6 +104,10 @@ static int pull_service_image(struct project *p, struct declared_service *d, int
 			      struct errmsg *msg)
 {
 	const char *name = d->container->image;
+	struct list moves;
+
+	if (image_origins_begin_move(p, &(struct strings){ &name, 1 }, &moves, msg) < 0)
+		return ERR_IO;
 	const char *torn = ask_for_flush(p->cli, IMAGE_FLUSH_PULLING, name);
 	int err = post_image_pull(p->cli, name, quiet, msg);
 
@@ -117,6 +122,8 @@ static int pull_service_image(struct project *p, struct declared_service *d, int
 			   "warning: the host went down during a pull of %s, "
 			   "which may have empty files: '--pull never' uses it anyway\n",
 			   torn);
+	if (err == 0)
+		err = image_origins_end_move(p, &moves, false, msg);
 	if (err == 0)
 		project_tell(p, "Image", labels_get(&d->spec->labels, STACK_IMAGE_LABEL), "Pulled");
 	return err < 0 ? err : images_inspect(p, d, msg);
@@ -149,8 +156,11 @@ struct engines {
 	struct strings
 		built; /* names that are not pulled, because a service's build supplies them */
 	struct provenance provenance;
+	struct list taken; /* struct project_image: found in the engine, and not yet recorded */
+	struct strings told; /* names whose other owner has been reported */
 	/* By an image's name, since the last pull or build: */
 	struct map inspections; /* the engine's answer */
+	struct map origins; /* struct image_origins */
 	struct map other_engines; /* the entries of the other managers' engines */
 	struct strings whole; /* no unsynced pull has brought these */
 	enum image_origin origin; /* of the present service's image, as far as it is known */
@@ -161,7 +171,8 @@ static void forget_known_images(struct engines *all)
 {
 	map_done(&all->inspections);
 	map_done(&all->other_engines);
-	all->inspections = all->other_engines = (struct map){};
+	map_done(&all->origins);
+	all->inspections = all->other_engines = all->origins = (struct map){};
 	all->whole = (struct strings){};
 }
 
@@ -177,6 +188,24 @@ static int inspect_image_once(struct project *p, struct declared_service *d, str
 	if (d->image && d->container->image == name)
 		map_set(&all->inspections, slice_of(name), (void *)d->image);
 	return err;
+}
+
+/* As image_origins_read, for the name in the service's file. */
+static int read_origins_once(struct project *p, const struct declared_service *d,
+			     struct engines *all, const struct image_origins **out,
+			     struct errmsg *msg)
+{
+	const char *name = d->container->image;
+	struct image_origins *origins = map_get(&all->origins, slice_of(name));
+
+	if (!origins) {
+		origins = arena_new(p->cli->arena, sizeof(*origins));
+		if (image_origins_read(p, name, origins, msg) < 0)
+			return ERR_IO;
+		map_set(&all->origins, slice_of(name), origins);
+	}
+	*out = origins;
+	return 0;
 }
 
 static const char *stored_label_of(const struct declared_service *d, const char *key)
@@ -347,28 +376,42 @@ static int leave_to_nodes(struct project *p, struct declared_service *d, struct 
 
 /* ---- what the managers' engines had at the last deploy ------------------------- */
 
+static const char *entry_of_id(struct arena *a, const char *node_id, const char *id)
+{
+	return arena_printf(a, "%s=%.*s,", node_id, (int)strlen("sha256:") + SHORT_ID_DIGITS, id);
+}
+
 /* image: NULL if the engine has none of that name. */
 static const char *entry_of_engine(struct arena *a, const char *node_id, const struct json *image)
 {
-	return arena_printf(a, "%s=%.*s,", node_id, (int)strlen("sha256:") + SHORT_ID_DIGITS,
-			    json_text(a, image, "Id"));
+	return entry_of_id(a, node_id, json_text(a, image, "Id"));
+}
+
+/* Returns this engine's description of an image that may have lost its name, or NULL. */
+static const struct json *inspect_version(struct cli *cli, const char *version)
+{
+	struct errmsg ignored = { "" };
+	const struct json *image;
+
+	if (cli_get(cli, cli->arena, path_of_image(cli->arena, version), &image, &ignored) < 0)
+		return NULL;
+	return image;
+}
+
+static const struct json *inspect_stored_image(struct cli *cli, const struct service *s)
+{
+	const struct container_spec *c = s->spec.task_template.container_spec;
+
+	return inspect_version(cli, task_image_id_of(c) ? task_image_id_of(c) : c->image);
 }
 
 /* Returns this engine's description of the image that the service runs, or NULL. */
 static const struct json *inspect_running_image(struct project *p, const struct declared_service *d)
 {
-	const struct container_spec *c = d->stored->spec.task_template.container_spec;
-	const char *name = task_image_id_of(c) ? task_image_id_of(c) : c->image;
-	struct arena *a = p->cli->arena;
-	struct errmsg ignored = { "" };
-	const struct json *image;
-
 	if (d->image && slice_is(json_string(json_get(d->image, "Id")),
 				 stored_label_of(d, PROJECT_LABELS "image")))
 		return d->image;
-	if (cli_get(p->cli, a, path_of_image(a, name), &image, &ignored) < 0)
-		return NULL;
-	return image;
+	return inspect_stored_image(p->cli, d->stored);
 }
 
 /* Returns 1 if this engine's image of the service's name has changed since the last deploy. If that
@@ -516,14 +559,132 @@ struct image_rules {
 	int policy; /* enum stack_pull */
 	bool may_build;
 	bool must_build;
+	/* Only if another project holds the name: */
+	const struct service *model; /* the service of this project whose version it gets */
+	bool has_lost_image; /* the project's own image is not deployed yet, and was pruned */
 };
 
 enum image_source {
 	SOURCE_RUNNING, /* the service keeps the version that it runs */
+	SOURCE_MODEL, /* likewise, the version of image_rules.model */
 	SOURCE_REGISTRY,
 	SOURCE_BUILD,
 	SOURCE_ENGINE, /* what the manager's engine has under that name */
 };
+
+static bool has_written_name(struct arena *a, const struct service_spec *spec, const char *name)
+{
+	return strcmp(reference_familiar(a, objects_label(&spec->labels, STACK_IMAGE_LABEL)),
+		      name) == 0;
+}
+
+/* Returns a service of the project that runs a version of that name, at best d itself; or NULL. */
+static const struct service *find_running_namesake(const struct project *p,
+						   const struct declared_service *d)
+{
+	const struct service *found = nullptr;
+
+	for (const struct service *s = p->services; s < p->services + p->service_count; s++) {
+		struct slice running = slice_of(s->spec.task_template.container_spec->image);
+
+		if (slice_is(slice_cut(&running, '@'), d->container->image) &&
+		    (!found || s == d->stored))
+			found = s;
+	}
+	return found;
+}
+
+/* Returns true if the file changes only the tag of a deployed service to get this name. */
+static bool is_promoted_name(const struct project *p, const char *name)
+{
+	struct arena *a = p->cli->arena;
+
+	for (const struct declared_service *d = p->declared; d < p->declared + p->count; d++)
+		if (d->stored && has_written_name(a, d->spec, name) &&
+		    reference_is_same_repository(
+			    a, d->stored->spec.task_template.container_spec->image, name))
+			return true;
+	return false;
+}
+
+/* What a service gets when its image's name means another project's build or pull. */
+enum taken_name_choice {
+	CHOOSE_RUNNING, /* the version that the project runs */
+	CHOOSE_OWN, /* the newest image that the project was given */
+	CHOOSE_NEW, /* a build or pull of its own */
+	CHOOSE_NAMED, /* the other project's image, because the user has just asked for that name */
+};
+
+static enum taken_name_choice choose_for_taken_name(struct project *p,
+						    const struct declared_service *d,
+						    const struct image_origins *origins,
+						    bool may_build)
+{
+	const struct service *running = find_running_namesake(p, d);
+
+	/* The service has had that image already, even if a rollback has undone it since. */
+	if (origins->own && running && running == d->stored &&
+	    strstr(stored_label_of(d, IMAGE_ENGINES_LABEL),
+		   entry_of_id(p->cli->arena, p->manager_id, origins->own->id)))
+		return CHOOSE_RUNNING;
+	if (origins->own)
+		return CHOOSE_OWN;
+	if (running)
+		return CHOOSE_RUNNING;
+	return may_build && !is_promoted_name(p, d->container->image) ? CHOOSE_NEW : CHOOSE_NAMED;
+}
+
+static void tell_of_taken_name(struct project *p, const struct declared_service *d,
+			       const struct image_gift *holder, struct engines *all)
+{
+	const char *name = d->container->image;
+	const char *remedy = "'swarmbox compose pull' gets the registry's newest one";
+
+	if (p->is_quiet || strings_have(&all->told, name) ||
+	    slice_is(json_string(json_get(d->image, "Id")), holder->image.id))
+		return;
+	all->told = strings_with(p->cli->arena, &all->told, name);
+	if (d->details->build)
+		remedy = "--build builds a new one";
+	else if (holder->image.is_built)
+		remedy = "to deploy the other one, give it a new tag and put that in the file";
+	cli_printf(p->cli, CLI_ERR,
+		   "%s keeps its own version of %s, because the manager's was %s for project %s: "
+		   "%s\n",
+		   p->name, name, holder->image.is_built ? "built" : "pulled", holder->project,
+		   remedy);
+}
+
+/* If the name means another project's image, replaces d->image by what it means to this one. */
+static void avoid_others_image(struct project *p, struct declared_service *d,
+			       const struct image_origins *origins, struct engines *all,
+			       struct image_rules *rules)
+{
+	const struct image_gift *holder =
+		image_origins_find_holder(origins, json_text(p->cli->arena, d->image, "Id"));
+
+	if (!holder)
+		return;
+	switch (choose_for_taken_name(p, d, origins, rules->may_build)) {
+	case CHOOSE_RUNNING:
+		rules->model = find_running_namesake(p, d);
+		d->image = inspect_stored_image(p->cli, rules->model);
+		break;
+	case CHOOSE_OWN:
+		d->image = inspect_version(p->cli, origins->own->id);
+		rules->has_lost_image = !d->image;
+		rules->must_build = !d->image && rules->may_build && origins->own->is_built;
+		break;
+	case CHOOSE_NEW: /* the registry may have the other project's build, too */
+		d->image = nullptr;
+		rules->must_build = holder->image.is_built;
+		break;
+	case CHOOSE_NAMED:
+		return;
+	}
+	if ((d->image || rules->model) && rules->policy != PULL_ALWAYS)
+		tell_of_taken_name(p, d, holder, all);
+}
 
 /* Also sets d->image, unless the image is built anyway. */
 static int read_image_rules(struct project *p, struct declared_service *d,
@@ -537,10 +698,16 @@ static int read_image_rules(struct project *p, struct declared_service *d,
 	/* An image that was built as another one's base counts as built. */
 	rules->must_build = rules->may_build && (o->builds > 0 || rules->policy == PULL_BUILD ||
 						 d->details->build->state == BUILD_DONE);
-	const int err = rules->must_build ? 0 : inspect_image_once(p, d, all, msg);
+	if (rules->must_build)
+		return 0;
+	const struct image_origins *origins;
+	int err = inspect_image_once(p, d, all, msg);
 
+	if (err == 0)
+		err = read_origins_once(p, d, all, &origins, msg);
 	if (err < 0)
 		return err;
+	avoid_others_image(p, d, origins, all, rules);
 	/* A policy such as `daily` rests until its period has passed. */
 	if (!has_option && is_image_recent(p->cli, d))
 		rules->policy = PULL_MISSING;
@@ -555,7 +722,7 @@ static bool may_keep_version(struct project *p, const struct declared_service *d
 {
 	if (!stored_with_same_image(d) || rules->policy == PULL_ALWAYS)
 		return false;
-	if (is_open_version_lost(p, d, all))
+	if (rules->has_lost_image || is_open_version_lost(p, d, all))
 		return false;
 	/* This engine lacks the name, so it has no news; the nodes have what the service runs. */
 	if (!d->image && !rules->may_build && runs_written_image(p->cli->arena, d))
@@ -582,6 +749,8 @@ static enum image_source choose_source(struct project *p, const struct declared_
 {
 	if (rules->must_build)
 		return SOURCE_BUILD;
+	if (rules->model && rules->policy != PULL_ALWAYS)
+		return SOURCE_MODEL;
 	if (may_keep_version(p, d, rules, all))
 		return SOURCE_RUNNING;
 	if (needs_pull(p, d, rules, all))
@@ -594,6 +763,29 @@ static void take_running_image(struct project *p, struct declared_service *d, st
 	d->image = d->image ? inspect_running_image(p, d) : nullptr;
 	keep_stored_version(p->cli->arena, d, stored_with_same_image(d));
 	correct_running_version(p, d, all);
+}
+
+/* After `down`, only the record tells which image the project has run. */
+static int note_taken_image(struct project *p, const struct declared_service *d,
+			    struct engines *all, struct errmsg *msg)
+{
+	const struct project_image taken = { d->container->image, p->manager_id,
+					     .id = json_text(p->cli->arena, d->image, "Id") };
+	const struct image_origins *origins;
+
+	if (strchr(taken.name, '@') || slice_has_prefix(slice_of(taken.name), "sha256:"))
+		return 0;
+	if (read_origins_once(p, d, all, &origins, msg) < 0)
+		return ERR_IO;
+	if (!origins->is_recorded || (origins->own && strcmp(origins->own->id, taken.id) == 0))
+		return 0;
+	for (uint32_t i = 0; i < all->taken.count; i++)
+		if (strcmp(LIST_AT(&all->taken, struct project_image, i)->name, taken.name) == 0)
+			return 0;
+	all->taken.items =
+		arena_grow(p->cli->arena, all->taken.items, all->taken.count, sizeof(taken));
+	*LIST_AT(&all->taken, struct project_image, all->taken.count++) = taken;
+	return 0;
 }
 
 static int take_engines_image(struct project *p, struct declared_service *d, bool is_built,
@@ -648,7 +840,7 @@ static int prepare_service_image(struct project *p, struct declared_service *d,
 				 const struct up_options *o, struct engines *all,
 				 struct errmsg *msg)
 {
-	struct image_rules rules;
+	struct image_rules rules = {};
 	const int err = read_image_rules(p, d, o, all, &rules, msg);
 
 	if (err < 0)
@@ -658,14 +850,69 @@ static int prepare_service_image(struct project *p, struct declared_service *d,
 	case SOURCE_RUNNING:
 		take_running_image(p, d, all);
 		break;
+	case SOURCE_MODEL:
+		keep_stored_version(p->cli->arena, d, &rules.model->spec.task_template);
+		break;
 	case SOURCE_REGISTRY:
 		return take_pulled_image(p, d, o, rules.may_build, all, msg);
 	case SOURCE_BUILD:
 		return take_built_image(p, d, o, all, msg);
 	case SOURCE_ENGINE:
+		if (d->image && note_taken_image(p, d, all, msg) < 0)
+			return ERR_IO;
 		return take_engines_image(p, d, false, all, msg);
 	}
 	return 0;
+}
+
+/* Keeps the image that `stack set-image` has given the service. */
+static int keep_set_image(struct project *p, struct declared_service *d, const struct up_options *o,
+			  struct engines *all, struct errmsg *msg)
+{
+	const char *written = labels_get(&d->spec->labels, STACK_IMAGE_LABEL);
+	const char *set = stored_label_of(d, STACK_IMAGE_LABEL), *name = d->container->image;
+	struct arena *a = p->cli->arena;
+
+	/* Another service may run the image that this one builds. */
+	if (d->details->build && o->builds > 0) {
+		forget_known_images(all);
+		if (image_build_service(p, d, &o->build, msg) < 0)
+			return ERR_IO;
+	}
+	d->spec->labels = labels_with(a, &d->spec->labels, IMAGE_FILE_LABEL, written);
+	d->spec->labels = labels_with(a, &d->spec->labels, STACK_IMAGE_LABEL, set);
+	if (*stored_label_of(d, IMAGE_HASHED_LABEL))
+		d->spec->labels = labels_with(a, &d->spec->labels, IMAGE_HASHED_LABEL,
+					      stored_label_of(d, IMAGE_HASHED_LABEL));
+	d->image = inspect_stored_image(p->cli, d->stored);
+	keep_stored_version(a, d, &d->stored->spec.task_template);
+	image_version_carry(a, &d->stored->spec, d->spec);
+	if (!p->is_quiet)
+		cli_printf(p->cli, CLI_ERR,
+			   "%s keeps the image %s from 'stack set-image' until the file's image "
+			   "changes. To return to the file's, run 'swarmbox stack set-image %s "
+			   "%s=%s'\n",
+			   d->details->key, set, p->name, d->details->key, name);
+	return 0;
+}
+
+static int choose_service_image(struct project *p, struct declared_service *d,
+				const struct up_options *o, struct engines *all, struct errmsg *msg)
+{
+	const char *name = d->container->image;
+	const struct image_origins *origins;
+
+	if (d->stored && !stored_with_same_image(d)) {
+		if (read_origins_once(p, d, all, &origins, msg) < 0)
+			return ERR_IO;
+		if (strings_have(&origins->set, d->spec->name))
+			return keep_set_image(p, d, o, all, msg);
+	}
+	const int err = prepare_service_image(p, d, o, all, msg);
+
+	if (err == 0)
+		record_engines(p, d, name, all);
+	return err;
 }
 
 /* The engine's version tells which builder to use, and how to ask a registry. */
@@ -687,17 +934,19 @@ static void announce_images(const struct project *p)
 			continue;
 		map_set(&seen, slice_of(d->container->image), NULL);
 		prefetch_announce(p->cli, path_of_image(p->cli->arena, d->container->image));
+		image_origins_announce(p, d->container->image);
 	}
 	map_done(&seen);
 }
 
 int images_prepare(struct project *p, const struct host *host, const struct up_options *o,
-		   struct errmsg *msg)
+		   struct list *taken, struct errmsg *msg)
 {
 	struct engines all = { host->node_id, host->nodes, .provenance.cli = p->cli };
 	const struct stack deployed = project_chosen_stack(p);
 	int err = 0;
 
+	p->manager_id = host->node_id;
 	if (may_need_version(p, o))
 		prefetch_announce(p->cli, "/version");
 	announce_images(p);
@@ -706,15 +955,11 @@ int images_prepare(struct project *p, const struct host *host, const struct up_o
 	for (int has_build = 1; has_build >= 0; has_build--) {
 		for (struct declared_service *d = p->declared;
 		     d < p->declared + p->count && err == 0; d++) {
-			if (!d->is_chosen || (d->details->build != NULL) != has_build)
-				continue;
-			const char *name = d->container->image;
-
-			err = prepare_service_image(p, d, o, &all, msg);
-			if (err == 0)
-				record_engines(p, d, name, &all);
+			if (d->is_chosen && (d->details->build != NULL) == has_build)
+				err = choose_service_image(p, d, o, &all, msg);
 		}
 	}
 	forget_known_images(&all);
+	*taken = all.taken;
 	return err;
 }

@@ -8,6 +8,10 @@
  * which of these happens. A registry's image is named by its digest, and any other by its id, which
  * the nodes fetch from the manager.
  *
+ * Another project's pull or build does not count (image_origins.h): choose_for_taken_name then
+ * decides what the name means to this project. An image from `stack set-image` stays until the
+ * file names another.
+ *
  * Errors are as in project/project.h.
  */
 #ifndef SB_APPLETS_STACK_COMPOSE_IMAGES_IMAGES_H
@@ -15,9 +19,11 @@
 #include "applets/stack/compose/project/project.h"
 #include "applets/stack/compose/project/up_options.h"
 
-/* Builds or pulls the chosen services' images as necessary, and puts the versions in the specs. */
+/* Builds or pulls the chosen services' images as necessary, and puts the versions in the specs.
+ * *taken: the images that it has found in the engine, for the record's `given_images`. */
 [[nodiscard]] int images_prepare(struct project *p, const struct host *host,
-				 const struct up_options *o, struct errmsg *msg);
+				 const struct up_options *o, struct list *taken,
+				 struct errmsg *msg);
 /* Lets the manager sync its images, and the checkout if that is on its host. */
 void images_flush(struct project *p, const struct host *host);
 /* Sets d->image; to NULL if the manager's engine lacks it. */

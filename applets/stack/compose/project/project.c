@@ -13,7 +13,7 @@
 
 struct search {
 	struct project *project;
-	struct map values; /* of the env files */
+	struct map values, ingredients; /* of the env files, as in struct dotenv */
 	bool has_named_env_files; /* the user has named them, in place of the folder's .env */
 	struct strings env_paths, env_texts; /* of the env files, in the order of reading */
 	struct strings texts; /* of all other files that were read */
@@ -136,6 +136,7 @@ static int read_env_files(struct search *s, const struct strings *paths)
 			.path = paths->items[i],
 			.outside = { s, find_project_variable, DIALECT_COMPOSE },
 			.values = &added,
+			.ingredients = &s->ingredients,
 			.warnings = s->warnings,
 		};
 
@@ -391,6 +392,7 @@ static int load_found_files(struct search *s, enum project_depth depth, const st
 	source->named = *named;
 	source->skip_interpolation = depth == PROJECT_TEXT || depth == PROJECT_TEXT_IF_ANY;
 	source->skip_services = depth == PROJECT_OUTLINE || depth == PROJECT_UNCHECKED;
+	source->ingredients = &s->ingredients;
 	source->context = s;
 	source->env = find_project_variable;
 	source->read = read_project_file;
@@ -562,6 +564,7 @@ int project_load_typed(struct cli *cli, enum project_depth depth, const struct s
 		print_load_warnings(cli, &p->stack.warnings);
 	}
 	map_done(&s.values);
+	map_done(&s.ingredients);
 	return err;
 }
 

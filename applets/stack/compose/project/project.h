@@ -66,6 +66,7 @@ struct project {
 	struct stack stack;
 	struct declared_service *declared; /* one for each of stack.services */
 	uint32_t count;
+	const char *manager_id; /* of the node that answers; "": no manager; NULL: not asked yet */
 	/* After project_read_swarm: */
 	struct plan_state state;
 	struct strings replaced; /* after network_changes_prepare: as in struct plan_state */

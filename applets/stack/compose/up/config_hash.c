@@ -2,6 +2,7 @@
 #include "applets/stack/compose/up/config_hash.h"
 #include "applets/stack/compose/data/file_versions.h"
 #include "applets/lib/cli/resolve.h"
+#include "applets/lib/engine/images/image_version.h"
 
 /* On a container: these hashes of the services that it restarts with. */
 #define DEPENDS_LABEL "com.docker.compose.depends_on.hashes"
@@ -35,7 +36,8 @@ int config_hash_has_changes(const struct project *p)
 
 static void label_service(const struct project *p, struct declared_service *d)
 {
-	const struct task_spec settings = { .container_spec = d->container,
+	struct container_spec container = *d->container;
+	const struct task_spec settings = { .container_spec = &container,
 					    .resources = d->spec->task_template.resources };
 	const struct strings *followed = &d->details->restarts_with;
 	struct labels *labels = &d->spec->labels;
@@ -47,6 +49,8 @@ static void label_service(const struct project *p, struct declared_service *d)
 					{ PROJECT_VERSION_LABEL, PROJECT_VERSION } };
 	const char *names = "";
 
+	/* `stack set-image` has left the hash as it was, and an unchanged `up` must do so, too. */
+	image_version_use_hashed(a, labels, &container);
 	*labels = labels_with(a, labels, PROJECT_HASH_LABEL,
 			      file_versions_hash(a, &task_spec_table, &settings));
 	for (size_t i = 0; i < sizeof(origin) / sizeof(*origin); i++) {

@@ -48,6 +48,7 @@
 #include "applets/stack/compose/up/service_groups.h"
 #include "applets/stack/compose/up/summary.h"
 #include "applets/stack/compose/up/takeover.h"
+#include "applets/stack/compose/up/vanished_variables.h"
 #include <assert.h>
 #include "applets/lib/cli/registry_auth.h"
 #include "applets/stack/deploy/changes.h"
@@ -256,7 +257,7 @@ static int complete_specs(struct up *u)
 		return ERR_INVALID;
 	if (network_changes_check_room(p, &u->host, &u->changed_networks, &u->msg) < 0)
 		return ERR_INVALID;
-	const int err = images_prepare(p, &u->host, &u->o, &u->msg);
+	const int err = images_prepare(p, &u->host, &u->o, &u->release.next.given_images, &u->msg);
 
 	if (err < 0)
 		return err;
@@ -335,10 +336,13 @@ static int prepare_release(struct up *u)
 {
 	if (removes_anything(u) && removal_guard_check(u->project.cli, &u->msg) < 0)
 		return ERR_DENIED;
+	if (vanished_variables_confirm(u) < 0)
+		return ERR_DENIED;
 	if (confirm_takeover(u) < 0)
 		return ERR_DENIED;
 	if (complete_specs(u) < 0)
 		return ERR_INVALID;
+	vanished_variables_note(u);
 	if (!u->project.is_dry && prepare_host(u) < 0)
 		return ERR_INVALID;
 	return check_before_switch(u);

@@ -38,6 +38,7 @@ static void check_pull_case(const char *image, const char *torn, int pull_status
 		{ "GET /images/", image ? 200 : 404, quotes(&f.arena, image ? image : "{}"),
 		  .once = 1 },
 		{ "GET /images/", 200, .body = quotes(&f.arena, PULLED) },
+		{ "GET /swarm/projects/p/images", 200, .body = "{}" },
 		{ "GET /", 500, .body = "{}" },
 		{ "POST " IMAGE_FLUSH_PATH, 200,
 		  .body = arena_printf(&f.arena, "{\"Torn\":\"%s\"}", torn) },
@@ -46,7 +47,8 @@ static void check_pull_case(const char *image, const char *torn, int pull_status
 		{ .request = NULL },
 	};
 	const struct host host = { .node_id = "n1" };
-	const int err = images_prepare(&p, &host, &(struct up_options){}, &(struct errmsg){ "" });
+	const int err = images_prepare(&p, &host, &(struct up_options){}, &(struct list){},
+				       &(struct errmsg){ "" });
 
 	for (struct slice rest = buf_slice(&f.log); rest.len;) {
 		struct slice line = slice_cut(&rest, '\n');

@@ -1,0 +1,38 @@
+/* project_images.h - records which images were given to which project. Pure.
+ *
+ * The problem. All projects share the names in a manager's engine. After a build for staging, the
+ * name `shop` means staging's image, and the engine cannot tell production that it is not its own.
+ *
+ * The design. A client reports each image that it has built, pulled or taken for a project, and the
+ * managers keep it in that project's record (struct project_image). For each engine and name, at
+ * most one project holds the name: the one whose build or pull has moved it last. `compose up`
+ * draws its conclusions in stack/compose/images/image_origins.h.
+ *
+ * A build may come before the first `up`, and its image stays in the engine after `down -v`. So a
+ * record may contain nothing but images. The API hides such a record.
+ */
+#ifndef SB_APPLETS_MANAGER_API_VOLUMES_PROJECT_IMAGES_H
+#define SB_APPLETS_MANAGER_API_VOLUMES_PROJECT_IMAGES_H
+#include "applets/lib/model/project.h"
+#include "applets/manager/api/api.h"
+
+struct call;
+
+/* Removes the record, except for the names that the project still holds. */
+void project_images_remove_record(struct call *c, const struct project_record *r);
+/*
+ * GET /swarm/projects/NAME/images?node=ID&name=IMAGE answers with these members:
+ *
+ *	Images	each project's struct project_image for that node and name, with "Project"; absent
+ *		if the swarm's level is too low to store them
+ *	Users	the other projects, stacks and services that use an image of that name
+ *	Set	this project's services for which `stack set-image` has replaced that name
+ */
+[[nodiscard]] enum api_outcome project_images_read(struct call *c);
+/* Replaces the images that a request reports by all that the project then has, and updates the
+ * other projects' records. old may be nullptr. Returns false after replying with an error. */
+[[nodiscard]] bool project_images_merge(struct call *c, const struct project_record *old,
+					struct list *images);
+/* POST /swarm/projects/NAME/images does the same for a body with only "GivenImages". */
+[[nodiscard]] enum api_outcome project_images_store(struct call *c);
+#endif

@@ -1,0 +1,51 @@
+/* image_origins.h - reads and reports which images were given to which project. Pure.
+ *
+ * The managers keep these facts in the projects' records (applets/manager/api/volumes/
+ * project_images.h). An image that no project has built or pulled under its present name was put
+ * there by hand, and counts for all projects.
+ *
+ * containerd's store deletes an image when a build takes its last name. So before a build or pull
+ * moves a name away from another project's image, that image gets a tag in IMAGE_ORIGINS_KEPT.
+ *
+ * A name is in its familiar form. Errors are as in project/project.h. Nothing is recorded in a dry
+ * run, outside a swarm, or in a swarm whose level is too low.
+ */
+#ifndef SB_APPLETS_STACK_COMPOSE_IMAGES_IMAGE_ORIGINS_H
+#define SB_APPLETS_STACK_COMPOSE_IMAGES_IMAGE_ORIGINS_H
+#include "applets/lib/model/project.h"
+#include "applets/stack/compose/project/project.h"
+
+#define IMAGE_ORIGINS_KEPT "swarmbox.invalid/kept"
+
+/* An image that some project was given under the name. */
+struct image_gift {
+	const char *project;
+	struct project_image image;
+};
+
+/* What the swarm knows about one name in the engine of the manager that answers. */
+struct image_origins {
+	bool is_recorded; /* the swarm stores origins */
+	const struct project_image *own; /* this project's newest image, if that engine got it */
+	struct list others; /* struct image_gift, of other projects */
+	struct strings users; /* other projects, stacks and services that use the name */
+	struct strings set; /* own services in which `stack set-image` has replaced the name */
+};
+
+/* Announces the request of image_origins_read (lib/cli/prefetch.h). It needs p->manager_id. */
+void image_origins_announce(const struct project *p, const char *name);
+[[nodiscard]] int image_origins_read(struct project *p, const char *name, struct image_origins *out,
+				     struct errmsg *msg);
+/* Returns the other project whose build or pull has given the name to the image with this id.
+ * Returns nullptr if there is none, or if this project was given the same image. */
+const struct image_gift *image_origins_find_holder(const struct image_origins *o, const char *id);
+
+/* Call these two before and after a build or pull that may move these names. *moves carries their
+ * state from the first call to the second. */
+[[nodiscard]] int image_origins_begin_move(struct project *p, const struct strings *names,
+					   struct list *moves, struct errmsg *msg);
+[[nodiscard]] int image_origins_end_move(struct project *p, const struct list *moves, bool is_built,
+					 struct errmsg *msg);
+/* Returns the name that keeps a project's image after another project has moved `name`. */
+const char *image_origins_kept_name(struct arena *a, const char *project, const char *name);
+#endif
