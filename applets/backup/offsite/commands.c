@@ -212,7 +212,7 @@ static int follow_recovery(struct cli *cli, const struct offsite_status *s)
 	if (*s->drill)
 		cli_printf(cli, CLI_ERR, "note: %s\n", s->drill);
 	warn_of_unsaved_parts(cli, s);
-	return offsite_restore_judge(cli, nullptr, nullptr);
+	return offsite_restore_judge(cli, nullptr);
 }
 
 static bool has_come_from_backup(const struct offsite_plan *plan)

@@ -3,8 +3,8 @@
 #include <string.h>
 #include "applets/backup/offsite/download.h"
 #include "applets/backup/offsite/undelete.h"
-#include "applets/backup/offsite/restored_services.h"
 #include "applets/backup/offsite/offsite_status.h"
+#include "applets/swarm/volume/sequence.h"
 #include "base/timefmt.h"
 #include "applets/lib/model/project.h"
 
@@ -82,6 +82,13 @@ static int require_consent(struct cli *cli, const struct offsite_restore_answer 
 
 	if (o->agrees == OPTION_YES || (!shared.count && !risks.count))
 		return 0;
+	/* For another project's data, the answer depends on which settings differ. */
+	for (uint32_t i = 0; o->as && i < preview->notes.count; i++) {
+		const char *note = preview->notes.items[i];
+
+		if (!strings_have(&shared, note) && !strings_have(&risks, note))
+			cli_printf(cli, CLI_ERR, "note: %s\n", note);
+	}
 	for (uint32_t i = 0; i < shared.count; i++)
 		cli_printf(cli, CLI_ERR, "warning: %s\n", shared.items[i]);
 	for (uint32_t i = 0; i < risks.count; i++)
@@ -138,32 +145,27 @@ static int begin_restore(struct cli *cli, const char *query,
 	return ask_for_restore(cli, "POST", query, answer, msg);
 }
 
-int offsite_restore_judge(struct cli *cli, const struct strings *names, const char *stack)
+int offsite_restore_judge(struct cli *cli, const struct offsite_restore_answer *preview)
 {
 	const struct offsite_options *o = cli->options;
-	struct strings all = names ? *names : (struct strings){ 0 };
+	struct sequence_result result = { "the data is back",
+					  .is_quiet = o->rows.quiet == OPTION_YES };
 	struct errmsg msg = { "" };
 
-	if (!names && restored_services_add_stack(cli, stack, &all, &msg) < 0)
-		return cli_fail(cli, "the data is back, but its services are not known to run: %s",
+	if (preview) {
+		result.services = texts_or_none(preview->services);
+		result.volumes = texts_or_none(preview->volumes);
+	}
+	/* The preview lacks the services that the client has created since. */
+	if ((!preview || *preview->state) &&
+	    sequence_list_services(cli, o->stack, &result.services, &msg) < 0)
+		return cli_fail(cli, "%s, but its services are not known to run: %s", result.done,
 				msg.text);
-	if (restored_services_require(cli, &all, o->rows.quiet == OPTION_YES))
+	if (sequence_judge(cli, &result))
 		return CLI_FAILED;
-	if (o->rows.quiet != OPTION_YES)
+	if (!result.is_quiet)
 		cli_printf(cli, CLI_OUT, "The data is back.\n");
 	return 0;
-}
-
-/* The preview lacks the services that the client has created since. */
-static int judge_previewed_services(struct cli *cli, const struct offsite_restore_answer *preview)
-{
-	struct slice owner = slice_of(preview->repository);
-	const bool is_stack = slice_is(slice_cut(&owner, '-'), "stack");
-	const char *name = arena_str(cli->arena, owner);
-
-	if (!*preview->state)
-		return offsite_restore_judge(cli, preview->services, NULL);
-	return offsite_restore_judge(cli, is_stack ? NULL : &(struct strings){ &name, 1 }, name);
 }
 
 static const char *build_subject_query(struct cli *cli)
@@ -208,7 +210,7 @@ int offsite_restore_run(struct cli *cli)
 		return 0;
 	if (offsite_status_follow(cli, GOAL_RESTORE, answer.repository))
 		return CLI_FAILED;
-	return judge_previewed_services(cli, &preview);
+	return offsite_restore_judge(cli, &preview);
 }
 
 static int get_sources(struct cli *cli, const char *time, struct errmsg *msg)

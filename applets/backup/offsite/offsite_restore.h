@@ -4,13 +4,15 @@
 #define SB_APPLETS_BACKUP_OFFSITE_OFFSITE_RESTORE_H
 #include "applets/backup/offsite/commands.h"
 
+struct offsite_restore_answer;
+
 /* Reads --at; INT64_MAX without it. 0, or ERR_INVALID with msg. */
 [[nodiscard]] int offsite_restore_read_time(struct cli *cli, int64_t *at_ns, struct errmsg *msg);
 /* `offsite restore` and `offsite get`. Each returns its exit status. */
 [[nodiscard]] int offsite_restore_run(struct cli *cli);
 [[nodiscard]] int offsite_restore_get(struct cli *cli);
 /* Waits until the services run, and then says that the data is back. Returns the exit status.
- * names: those services; NULL: all of the stack, or without a stack all of the swarm. */
-[[nodiscard]] int offsite_restore_judge(struct cli *cli, const struct strings *names,
-					const char *stack);
+ * preview: of a restore; NULL after a recovery, for which all services count. */
+[[nodiscard]] int offsite_restore_judge(struct cli *cli,
+					const struct offsite_restore_answer *preview);
 #endif

@@ -310,6 +310,9 @@ static int is_archive_needed(const struct jobs *j, const char *path)
 	snprintf(file, sizeof(file), "%s/manifest", path);
 	if (stat(file, &st) < 0)
 		return 0;
+	/* The next parts of the same load may take hours, so the waiting begins after them. */
+	if (has_archive_job(j, NULL))
+		(void)utimensat(AT_FDCWD, file, NULL, 0);	/* or it expires earlier */
 	snprintf(file, sizeof(file), "%s/claimed", path);
 	return worker_keeps_copy(j->working->worker, name) ||
 	       (access(file, F_OK) < 0 && time(NULL) - st.st_mtime <= STAGED_S);

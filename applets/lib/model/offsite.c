@@ -202,6 +202,7 @@ static const struct field run_fields[] = {
 	ROW(offsite_run, has_services, "Services", FIELD_BOOL, OMIT),
 	ROW(offsite_run, mounts, "Mounts", FIELD_LABELS, OMIT | FIELD_INTERNAL),
 	ROW(offsite_run, secrets, "Secrets", FIELD_LABELS, OMIT | FIELD_INTERNAL),
+	ROW(offsite_run, variables, "Variables", FIELD_LABELS, SINCE(8) | FIELD_INTERNAL),
 	{ 0 },
 };
 static const struct table run_table = { "OffsiteRun", sizeof(struct offsite_run), TABLE_NO_EXTRA,
@@ -244,6 +245,8 @@ static const struct field restore_fields[] = {
 	ROW(offsite_restore, is_blank, "Blank", FIELD_BOOL, OMIT),
 	ROW(offsite_restore, awaits_services, "Awaits", FIELD_TIME, OMIT),
 	ROW(offsite_restore, failures, "Failures", FIELD_U64, OMIT),
+	ROW(offsite_restore, is_staged, "Staged", FIELD_BOOL, SINCE(8)),
+	ROW(offsite_restore, era, "Era", FIELD_U64, SINCE(8)),
 	{ 0 },
 };
 static const struct table restore_table = { "OffsiteRestore", sizeof(struct offsite_restore),

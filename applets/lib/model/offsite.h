@@ -205,6 +205,8 @@ struct offsite_run {
 	int has_services; /* 0: they were removed, and have left volumes */
 	struct labels mounts; /* "SERVICE:TARGET" -> the volume that was written there */
 	struct labels secrets; /* the name of each secret of its services -> a digest */
+	/* As in struct data_origin. Empty: they are those of the run before. */
+	struct labels variables;
 };
 
 struct offsite_job {
@@ -254,6 +256,8 @@ struct offsite_restore {
 	int is_blank; /* the services have no data yet, so they are held from the start */
 	int64_t awaits_services; /* run_at of the backup whose services the client creates; or 0 */
 	uint64_t failures; /* in a recovery, which tries again */
+	int is_staged; /* a client has staged all parts, so they come from no backup */
+	uint64_t era; /* with is_staged: as in struct offsite_plan, which the swarm may lack */
 };
 
 struct repository {

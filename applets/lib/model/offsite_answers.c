@@ -67,6 +67,7 @@ static const struct field restore_answer_fields[] = {
 	ROW_TABLE(offsite_restore_answer, shared, "Shared", FIELD_POINTER, 0, &texts_table),
 	ROW_TABLE(offsite_restore_answer, risks, "Risks", FIELD_POINTER, 0, &texts_table),
 	ROW_TABLE(offsite_restore_answer, services, "Services", FIELD_POINTER, 0, &texts_table),
+	ROW_TABLE(offsite_restore_answer, volumes, "Volumes", FIELD_POINTER, 0, &texts_table),
 	{},
 };
 const struct table offsite_restore_answer_table = { "OffsiteRestoreAnswer",

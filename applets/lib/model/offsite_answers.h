@@ -58,6 +58,7 @@ struct offsite_restore_answer {
 	/* These are NULL except in a preview: */
 	const struct strings *shared, *risks; /* the notes for which the POST needs ?yes=1 */
 	const struct strings *services; /* the names of those that must run afterwards */
+	const struct strings *volumes; /* the names of those that get other content */
 };
 
 /* POST /swarm/offsite/verify */

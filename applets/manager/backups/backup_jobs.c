@@ -275,10 +275,12 @@ static void plan_backup_job(struct transfer_plan *p, const struct state *s,
 
 void backup_jobs_plan(struct transfer_plan *p, const struct state *s)
 {
-	if (!repository_plan(s) || repository_plan(s)->era != p->era)
+	const struct offsite_plan *plan = repository_plan(s);
+
+	if (plan && plan->era != p->era)
 		return;
-	const struct offsite_verification *v = repository_plan(s)->verification;
-	const char *slot = name_test_slot(&p->arena, s);
+	const struct offsite_verification *v = plan ? plan->verification : nullptr;
+	const char *slot = v ? name_test_slot(&p->arena, s) : nullptr;
 
 	if (slot && v->copies.count)
 		transfer_plan_add(p, v->node_id,

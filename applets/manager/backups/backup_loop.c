@@ -214,7 +214,7 @@ static void follow_job(struct backup_pass *k, struct repository *r)
 static void enter_era(struct backup_pass *k, struct repository *r)
 {
 	r->job = NULL;
-	if (r->requests.count && !k->plan->recovery) {
+	if (r->requests.count && !k->plan->recovery && !r->restore.is_staged) {
 		restore_steps_abandon(r);
 		r->restore_err = "a restore was ended, because the managers were restored";
 		r->restore_at = k->turn->wall_ns;
@@ -350,10 +350,12 @@ static int64_t run_repositories(struct backup_pass *k)
 
 void backup_loop_run(struct backup_loop *c, struct pass *turn)
 {
-	struct backup_pass k = { c, turn, turn->state, turn->arena,
-				 .plan = repository_plan(turn->state) };
+	/* Staged parts need the steps of a restore even if backups have never been on. */
+	const struct offsite_plan off = { .era = c->era, .ended_at = 1 };
+	const struct offsite_plan *plan = repository_plan(turn->state);
+	struct backup_pass k = { c, turn, turn->state, turn->arena, .plan = plan ? plan : &off };
 
-	if (!k.plan)
+	if (!state_first(turn->state, OBJECT_REPOSITORY))
 		return;
 	if (turn->wall_ns >= c->wake_ns)
 		c->wake_ns = run_repositories(&k);

@@ -9,7 +9,7 @@
 #include "applets/manager/backups/ownership.h"
 #include "applets/manager/backups/runs.h"
 #include "applets/manager/mounts/bind_volume.h"
-#include "applets/manager/backups/saved_secrets.h"
+#include "applets/manager/backups/saved_settings.h"
 #include "applets/manager/backups/swaps.h"
 #include "applets/manager/mounts/holder.h"
 #include "applets/lib/engine/own_tags.h"
@@ -279,11 +279,13 @@ static void note_run(struct backup_pass *k, struct repository *r)
 	if (run.parts.count && repository_stack(r->name))
 		run.mounts = swaps_mounts(k->arena, k->state, repository_stack(r->name));
 	if (is_first) {
-		const struct list services = coverage_services(k->arena, k->state, r->name);
-
-		run.secrets = saved_secrets_record(k->arena, k->state, &services, run.run_at);
+		saved_settings_record(k->arena, k->state, r, &run);
 	} else {
-		run.secrets = LIST_AT(&r->runs, struct offsite_run, r->runs.count - 1)->secrets;
+		const struct offsite_run *begun =
+			LIST_AT(&r->runs, struct offsite_run, r->runs.count - 1);
+
+		run.secrets = begun->secrets;
+		run.variables = begun->variables;
 	}
 	r->runs.count -= !is_first;
 	if (run.parts.count || (run.has_services && repository_stack(r->name)))

@@ -221,7 +221,7 @@ bool repository_has_restore(const struct repository *r)
 
 int repository_is_recovering(const struct offsite_plan *plan, const struct repository *r)
 {
-	return plan->recovery && r->requests.count && !r->restore.is_requested;
+	return plan && plan->recovery && r->requests.count && !r->restore.is_requested;
 }
 
 int repository_is_advancing(const struct offsite_plan *plan, const struct repository *r)

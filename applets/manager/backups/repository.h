@@ -53,7 +53,7 @@ void repository_drop_other_requests(const struct offsite_plan *plan, struct repo
 				    const struct list *requests);
 /* Returns true while a restore goes on there, or is stuck. */
 bool repository_has_restore(const struct repository *r);
-/* Returns 1 if the repository's requests are those of a recovery. */
+/* Returns 1 if the repository's requests are those of a recovery. plan may be NULL. */
 int repository_is_recovering(const struct offsite_plan *plan, const struct repository *r);
 /* Returns 1 if they are, and have not failed so far. */
 int repository_is_advancing(const struct offsite_plan *plan, const struct repository *r);

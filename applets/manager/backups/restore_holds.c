@@ -146,8 +146,6 @@ struct restore_hold restore_holds_find(const struct pass *turn, const struct tas
 	const struct offsite_plan *plan = repository_plan(turn->state);
 	bool awaits_dump = false, serves_dump = false;
 
-	if (!plan)
-		return (struct restore_hold){};
 	for (struct map_entry *e = state_first(turn->state, OBJECT_REPOSITORY); e;
 	     e = map_next(e)) {
 		const struct repository *r = state_entry(e);
@@ -164,7 +162,7 @@ struct restore_hold restore_holds_find(const struct pass *turn, const struct tas
 		awaits_dump |= is.awaits_dump && repository_is_advancing(plan, r);
 		serves_dump |= is.serves_dump;
 	}
-	if (!plan->recovery || !state_service(turn->state, t->service_id))
+	if (!plan || !plan->recovery || !state_service(turn->state, t->service_id))
 		return (struct restore_hold){};
 	/* In a recovery, no task starts before the lost hosts have their heirs. */
 	if (!plan->recovery->is_placed)

@@ -14,7 +14,7 @@ static bool join_restore(const struct restore_planner *x, struct repository *r, 
 	if (!has_failed && !repository_is_recovering(repository_plan(x->state), r))
 		return false;
 	/* All requests read from one repository. */
-	if (!slice_equal(slice_of(source), slice_of(r->restore.source)))
+	if (r->restore.is_staged || !slice_equal(slice_of(source), slice_of(r->restore.source)))
 		return false;
 	return restore_steps_reopen(x->state, r);
 }
@@ -79,6 +79,7 @@ int restore_plan_build(struct arena *a, const struct state *s, const struct rest
 					      .state = x.undeleted ?
 							       runs_find_state(s, x.undeleted)->id :
 							       nullptr,
+					      .source = x.source,
 					      .run = x.run,
 					      .requests = x.requests,
 					      .named = x.named,

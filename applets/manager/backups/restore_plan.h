@@ -38,6 +38,7 @@ struct restore_plan {
 	struct repository *repository; /* a copy of the target's, with the new requests */
 	struct strings notes; /* for the user */
 	const char *state; /* id of the snapshot with the services to create, or NULL */
+	const struct repository *source; /* that has the backup */
 	const struct offsite_run *run; /* that the data comes from, or NULL */
 	struct list requests; /* struct restore_request, of this request alone */
 	struct strings named; /* the volumes without a request that the notes account for */

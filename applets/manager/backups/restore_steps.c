@@ -126,7 +126,7 @@ static void settle_failure(struct backup_pass *k, struct repository *r)
 	r->restore_at = k->turn->wall_ns;
 	r->restore_warnings.count = 0;
 	r->restore.failures += (uint64_t)is_recovering;
-	if (is_recovering || lacks_former_data(r))
+	if (is_recovering || (lacks_former_data(r) && !r->restore.is_staged))
 		enter_stuck(r);
 	else
 		end_restore(r);
@@ -712,7 +712,7 @@ static void run_fetch(struct backup_pass *k, struct repository *r)
 	w = w ? w : find_request_at(r, RESTIC_OWN_IMAGE, OFFSITE_WANTED);
 	if (w)
 		begin_fetch(k, r, w);
-	else if (find_moved_request(k, r))
+	else if (!r->restore.is_staged && find_moved_request(k, r))
 		find_moved_request(k, r)->stage = OFFSITE_WANTED;
 	else
 		begin_switch(k, r);
@@ -734,6 +734,8 @@ static void run_revert(struct backup_pass *k, struct repository *r)
 
 int restore_steps_reopen(const struct state *s, struct repository *r)
 {
+	if (r->restore.is_staged)
+		return 0;
 	if (r->restore.phase == RESTORE_REVERTING && restore_volumes_is_blocked(s, r))
 		enter_stuck(r);
 	if (r->restore.phase == RESTORE_STUCK) {
@@ -769,6 +771,12 @@ static int rest_or_reopen(struct backup_pass *k, struct repository *r)
 
 void restore_steps_next(struct backup_pass *k, struct repository *r)
 {
+	/* Managers that have returned to an older state must not swap anything back. */
+	if (r->restore.is_staged && r->restore.era != k->control->era) {
+		r->restore_err = "a load was ended, because the managers were restored";
+		end_restore(r);
+		return;
+	}
 	if (r->job || rest_or_reopen(k, r))
 		return;
 	/* NOLINTNEXTLINE(clang-analyzer-optin.core.EnumCastOutOfRange): the decoder checks it */

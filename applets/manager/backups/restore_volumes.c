@@ -139,6 +139,8 @@ static void note_former_content(const struct backup_pass *k, const struct reposi
 		return;
 	if (home && strcmp(home->node_id, w->node_id) != 0)
 		w->lost_home = home->node_id;
+	else if (r->restore.is_staged) /* no second attempt could go on, so all must be undone */
+		w->had_data = 1;
 	else
 		w->had_data = home ? !volume_is_missing(home) : c && c->is_loose;
 }

@@ -176,6 +176,8 @@ void runs_drop_spent(struct repository *r, const struct repository *state)
 	for (uint32_t i = 0; i < r->runs.count; i++) {
 		if (is_anything_left_of(&all[i], r, state))
 			all[count++] = all[i];
+		else if (i + 1 < r->runs.count && !all[i + 1].variables.count)
+			all[i + 1].variables = all[i].variables; /* that run has relied on these */
 	}
 	r->runs.count = count;
 }

@@ -89,6 +89,19 @@ bool eviction_is_required(struct arena *a, const struct state *s, const struct t
 	return false;
 }
 
+bool eviction_is_requested(struct arena *a, const struct state *s, const struct task *t)
+{
+	const struct list all = pinned_volumes(a, s, t);
+
+	for (uint32_t i = 0; i < all.count; i++) {
+		const struct volume *v = state_volume(s, LIST_AT(&all, struct mounted, i)->name);
+
+		if (v && (v->import || (v->move && !v->move->is_automatic)))
+			return true;
+	}
+	return false;
+}
+
 static bool is_target_preparing(const struct state *s, const struct volume *v)
 {
 	if (v->move)

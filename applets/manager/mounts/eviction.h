@@ -9,6 +9,8 @@
 /* Returns true if the task must stop for one of its volumes: that is replaced or moves, or its
  * node's data no longer counts. */
 bool eviction_is_required(struct arena *a, const struct state *s, const struct task *t);
+/* Returns true if a user is moving one of the task's volumes, or giving it other content. */
+bool eviction_is_requested(struct arena *a, const struct state *s, const struct task *t);
 /* Returns true if the task's data should follow it from a drained node, and the target is not ready
  * for that. To stop the task now might leave it without a node. */
 bool eviction_awaits_target(struct arena *a, const struct state *s, const struct task *t);

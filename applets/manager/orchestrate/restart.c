@@ -143,9 +143,21 @@ static int is_made_to_end(struct service_pass *sc, const struct task *t)
 	       (t->status.state >= TASK_ASSIGNED && restore_holds_find(sc->turn, t).must_stop);
 }
 
+/* Returns true if a user's move or import is the reason why the task must stop. */
+static bool is_stopped_for_user(const struct service_pass *sc, const struct task *t)
+{
+	const struct live_migration *d = live_migration_of_service(sc->turn, sc->service);
+
+	if (t->job_iteration)
+		return false;
+	if (live_migration_takes(d, t) && !d->from && !d->is_return)
+		return true;
+	return eviction_is_requested(sc->turn->arena, sc->turn->state, t);
+}
+
 /* Returns 1 if a successor of t might repeat a program that only a user may repeat. A node that is
- * down may have started t without a report. A restore, and the update of a group's owner, are a
- * user's wish to start the service again. */
+ * down may have started t without a report. A restore, an import, an operator's move, and the
+ * update of a group's owner, are a user's wish to start the service again. */
 static int is_spent(const struct service_pass *sc, const struct task *t, int is_moved)
 {
 	const struct node *n = t->node_id ? state_node(sc->turn->state, t->node_id) : NULL;
@@ -154,7 +166,7 @@ static int is_spent(const struct service_pass *sc, const struct task *t, int is_
 		return 0;
 	if (!n || n->status.state == NODE_DOWN)
 		return t->desired_state == sc->run_state;
-	if (t->status.state < TASK_STARTING)
+	if (t->status.state < TASK_STARTING || is_stopped_for_user(sc, t))
 		return 0;
 	if (!is_moved)
 		return 1;

@@ -5,6 +5,7 @@
 #include "applets/manager/api/audit.h"
 #include "applets/manager/api/backups/backup_status.h"
 #include "applets/manager/api/backups/backups.h"
+#include "applets/manager/api/backups/staged_parts.h"
 #include "applets/manager/api/level_rise.h"
 #include "applets/manager/api/payload_versions.h"
 #include "applets/manager/api/private.h"
@@ -78,6 +79,7 @@ static const struct route routes[] = {
 	{ "GET", "/swarm/projects/{}", projects_inspect, API_READ, NULL },
 	{ "GET", "/swarm/projects/{}/files", projects_files, API_READ, NULL },
 	{ "GET", "/swarm/projects/{}/move", project_move_read, API_READ, NULL },
+	{ "GET", "/swarm/projects/{}/data", staged_parts_read, API_READ, NULL },
 	{ "GET", "/swarm/projects/{}/copy", project_copy_read, API_AGENTS, NULL },
 	{ "GET", "/swarm/rebalance", evacuation_rebalance, API_READ, NULL },
 	{ "GET", "/swarm/projects/{}/images", project_images_read, API_READ, NULL },
@@ -85,6 +87,7 @@ static const struct route routes[] = {
 	{ "POST", "/swarm/projects/{}", projects_store, API_CHANGE, "project update" },
 	{ "POST", "/swarm/projects/{}/move", project_move_post, API_CHANGE, "project move" },
 	{ "POST", "/swarm/projects/{}/home", project_move_post_home, API_CHANGE, "project home" },
+	{ "POST", "/swarm/projects/{}/data", staged_parts_put, API_CHANGE, "project load" },
 	{ "POST", "/swarm/projects/{}/files", projects_deliver, API_AGENTS, "project upload" },
 	{ "DELETE", "/swarm/projects/{}", projects_remove, API_CHANGE, "project rm" },
 	{ "GET", "/swarm/offsite", backup_status_read, API_AGENTS, NULL },

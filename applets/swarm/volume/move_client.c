@@ -5,7 +5,7 @@
 #include "applets/lib/cli/waiting.h"
 #include "applets/lib/model/answer.h"
 #include "applets/lib/model/project.h"
-#include "applets/swarm/volume/await_restart.h"
+#include "applets/swarm/volume/sequence.h"
 #include "base/timefmt.h"
 
 enum { REMINDER_MS = 30000 }; /* between two lines about the same step */
@@ -113,6 +113,23 @@ static void tell_unchanged(const struct move_client *r)
 			   r->project);
 }
 
+static int judge_move(const struct move_client *r, struct errmsg *msg)
+{
+	struct arena *a = r->cli->arena;
+	const struct sequence_result result = {
+		arena_printf(a, "project %s is on %s", r->project, r->answer.host),
+		r->answer.services,
+		.undo = arena_printf(a, "swarmbox compose -p %s move %s", r->project,
+				     *r->answer.from ? r->answer.from : "HOST"),
+		.is_quiet = r->is_quiet,
+	};
+
+	if (sequence_judge(r->cli, &result) == 0)
+		return 0;
+	return errmsg_set(msg, ERR_IO, "project %s does not run after its move",
+			  r->project);
+}
+
 int move_client_follow(const struct move_client *r, struct errmsg *msg)
 {
 	struct cli *cli = r->cli;
@@ -143,8 +160,7 @@ int move_client_follow(const struct move_client *r, struct errmsg *msg)
 		return result < 0 ? result : 0;
 	if (!r->is_quiet)
 		tell_arrival(r);
-	await_restart_of_services(cli, &r->answer.services, r->is_quiet);
-	return 0;
+	return judge_move(r, msg);
 }
 
 int move_client_run(struct move_client *r, const char *node, struct errmsg *msg)

@@ -26,8 +26,9 @@ enum move_client_request { MOVE_CLIENT_TRY, MOVE_CLIENT_BEGIN };
 				  const char *node, struct errmsg *msg);
 /* Warns of each need of a host that the answer's move takes along. */
 void move_client_warn(const struct move_client *r);
-/* Follows the answer's move, and then waits for the services. Returns 0; ERR_EXISTS with msg if the
- * move was undone; or another error if the watching has ended early. */
+/* Follows the answer's move, and then judges the services (sequence.h). Returns 0; or with msg:
+ * ERR_EXISTS if the move was undone, ERR_IO if a service does not run afterwards, or another error
+ * if the watching has ended early. */
 [[nodiscard]] int move_client_follow(const struct move_client *r, struct errmsg *msg);
 /* Begins a move, and follows it. Returns as these two. */
 [[nodiscard]] int move_client_run(struct move_client *r, const char *node, struct errmsg *msg);

@@ -8,7 +8,7 @@
 #include "applets/lib/cli/progress.h"
 #include "applets/swarm/volume/volume_tar.h"
 #include "applets/swarm/volume/move_client.h"
-#include "applets/swarm/volume/await_restart.h"
+#include "applets/swarm/volume/sequence.h"
 #include "applets/swarm/volume/volume_show.h"
 #include "base/timefmt.h"
 #include "applets/lib/model/answer.h"
@@ -173,9 +173,17 @@ static int follow_move(struct watch *w, const char *from, const struct objects *
 		return status;
 	for (uint32_t i = 0; !is_quiet && i <= w->others.count; i++)
 		tell_moved(cli, i ? w->others.items[i - 1] : w->stored, w->host, from);
-	await_restart_of_volume(cli, w->name, is_quiet);
+	const char *name = volume_argument(cli->arena, w->name);
+	const struct sequence_result result = {
+		arena_printf(cli->arena, "%s is on %s", w->name, w->host),
+		volume_show_users_of_set(cli, w->name),
+		.undo = arena_printf(cli->arena, "swarmbox volume move %s %s", name, from),
+		.is_quiet = is_quiet,
+	};
+	const int verdict = sequence_judge(cli, &result);
+
 	placement_notes_warn_left(cli, services, &users);
-	return 0;
+	return verdict;
 }
 
 /* Likewise, if the managers have answered with the move of the volume's project. */

@@ -11,7 +11,7 @@
 #include "applets/lib/cli/volume_ref.h"
 #include "applets/lib/cli/stream.h"
 #include "applets/lib/cli/waiting.h"
-#include "applets/swarm/volume/await_restart.h"
+#include "applets/swarm/volume/sequence.h"
 #include "applets/swarm/volume/volume_show.h"
 #include "codec/base64.h"
 #include "codec/tar.h"
@@ -42,6 +42,8 @@ const struct option volume_tar_export_options[] = {
 };
 
 const struct option volume_tar_import_options[] = {
+	ROW(0, "from", OPTION_STRING, from, "PATH",
+	    "Import this folder of the volume's host, such as old data"),
 	ROW(0, "node", OPTION_STRING, node, "HOST", "The host for a volume that has none yet"),
 	ROW('q', "quiet", OPTION_FLAG, quiet, NULL, "Do not show progress"),
 	ROW(0, "strip-components", OPTION_COUNT, strip, NULL,
@@ -361,7 +363,8 @@ static int import_staged(struct archive_run *x, struct errmsg *msg)
 	return await_import(x, msg);
 }
 
-int volume_tar_import_run(struct cli *cli)
+/* Returns the exit status, as does the next. */
+static int import_stream(struct cli *cli)
 {
 	const struct volume_tar_options *o = cli->options;
 	struct archive_run x = { .cli = cli, .options = o, .volume = cli->args[0], .imports = 1 };
@@ -382,8 +385,34 @@ int volume_tar_import_run(struct cli *cli)
 	if (import_staged(&x, &msg) < 0)
 		return cli_failed(cli, &msg);
 	tell_stage(&x, arena_printf(a, "imported %s on %s", volume_show_size(a, x.done), x.host));
-	await_restart_of_volume(cli, x.volume, o->quiet == OPTION_YES);
 	return 0;
+}
+
+static int import_folder(struct cli *cli)
+{
+	const struct volume_tar_options *o = cli->options;
+	struct errmsg msg = { "" };
+
+	if (cli->arg_count > 1 || o->strip.given || *o->from != '/')
+		return cli_usage(cli, "--from takes an absolute path, in the place of an archive");
+	if (volume_tar_copy_folder(cli, o->node ? o->node : "", o->from, cli->args[0],
+				   o->quiet == OPTION_YES, &msg) < 0)
+		return cli_failed(cli, &msg);
+	return 0;
+}
+
+int volume_tar_import_run(struct cli *cli)
+{
+	const struct volume_tar_options *o = cli->options;
+	const char *name = cli->args[0];
+	const int status = o->from ? import_folder(cli) : import_stream(cli);
+
+	if (status)
+		return status;
+	return sequence_judge(cli, &(struct sequence_result){ "the data is imported",
+							      volume_show_users_of_set(cli, name),
+							      { &name, 1 },
+							      .is_quiet = o->quiet == OPTION_YES });
 }
 
 /* ---- for other commands ---- */
@@ -396,6 +425,7 @@ int volume_tar_exchange(struct cli *cli, struct volume_tar_exchange *e, struct e
 				 .exchange = e, .size = e->size };
 	const int err = run_archive_job(&x, e->path);
 
+	e->id = x.id;
 	e->node_id = x.node_id;
 	return err < 0 ? errmsg_set(msg, err, "%s", x.why.text) : 0;
 }

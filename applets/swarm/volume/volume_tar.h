@@ -8,7 +8,7 @@
 #include "applets/lib/cli/cli.h"
 
 struct volume_tar_options {
-	const char *node, *output;
+	const char *node, *output, *from;
 	struct option_number strip;
 	int force, quiet;
 };
@@ -28,10 +28,10 @@ struct volume_tar_exchange {
 	void *context;
 	uint64_t size; /* about so many bytes; 0: not known */
 	int is_quiet;
-	struct buf *output; /* gets the job's */
+	struct buf *output; /* gets the job's; may be NULL */
 	/* In place of `read` and `output`: the job has no input, and this takes its output. */
 	int (*write)(void *context, struct slice bytes, struct errmsg *msg);
-	const char *node_id; /* result: where it has run */
+	const char *id, *node_id; /* results: of the job, and where it has run */
 };
 
 /* Each returns 0, or an error with msg. */

@@ -457,11 +457,13 @@ static int choose_restore(struct call *c, struct restore_query *q, struct restor
 		return -1;
 	const int err = restore_plan_build(c->turn->arena, c->turn->state, q, out, &msg);
 
-	if (err < 0)
+	if (err < 0) {
 		fail_text(c, err == ERR_NOT_FOUND ? 404 : 409, "", &msg);
-	else
-		restore_notes_ask_about_old_data(c->turn->arena, c->turn->state, out);
-	return err < 0 ? -1 : 0;
+		return -1;
+	}
+	restore_notes_ask_about_old_data(c->turn->arena, c->turn->state, out);
+	restore_notes_ask_about_passwords(c->turn->arena, c->turn->state, q, out);
+	return 0;
 }
 
 static struct offsite_restore_answer describe_plan(struct call *c, const struct restore_query *q,
@@ -500,6 +502,7 @@ static void write_preview(struct call *c, struct body *b, const struct restore_q
 	struct arena *a = c->turn->arena;
 	struct offsite_restore_answer answer = describe_plan(c, q, chosen);
 	const struct list services = restore_notes_services(a, c->turn->state, q, chosen);
+	const struct strings volumes = restore_notes_volumes(a, c->turn->state, chosen);
 	struct strings names = {};
 
 	for (uint32_t i = 0; i < services.count; i++)
@@ -511,6 +514,7 @@ static void write_preview(struct call *c, struct body *b, const struct restore_q
 	answer.shared = &shared;
 	answer.risks = &risks;
 	answer.services = &names;
+	answer.volumes = &volumes;
 	body_begin(b);
 	model_encode(&b->w, &offsite_restore_answer_table, MODEL_API, &answer);
 }

@@ -10,7 +10,7 @@
 #include "applets/manager/mounts/pinned.h"
 #include "applets/manager/mounts/bind_volume.h"
 #include "applets/manager/volumes/last_backup.h"
-#include "applets/manager/backups/saved_secrets.h"
+#include "applets/manager/backups/saved_settings.h"
 #include "base/timefmt.h"
 #include "applets/manager/mounts/volume_alias.h"
 
@@ -200,26 +200,65 @@ static void note_newer_backups(struct notes *x, int64_t at_ns)
 	}
 }
 
-/* ---- secrets ---- */
+/* ---- secrets and variables ---- */
 
-/* Another stack or service has secrets of its own, and a new volume has no service. */
-static void note_secrets(struct notes *x, const struct restore_query *query)
+/* A volume or dump under another name has no services to compare. */
+static bool has_comparison(const struct restore_query *query, const struct restore_plan *chosen)
 {
-	const struct list services = restore_notes_services(x->arena, x->state, query, x->chosen);
-	struct list own = { 0 };
+	return chosen->run && (*query->stack || !*query->as);
+}
+
+static struct settings_comparison compare_with_run(struct arena *a, const struct state *state,
+						   const struct restore_query *query,
+						   const struct restore_plan *chosen)
+{
+	const struct list services = restore_notes_services(a, state, query, chosen);
+	struct settings_comparison x = { a, state,
+					 saved_settings_of_run(chosen->source, chosen->run),
+					 .project = repository_stack(chosen->repository->name) };
 
 	for (uint32_t i = 0; i < services.count; i++) {
 		const struct service *s = *LIST_AT(&services, const struct service *, i);
 
-		if (strcmp(coverage_repository(x->arena, s), x->chosen->repository->name) == 0)
+		if (strcmp(coverage_repository(a, s), chosen->repository->name) == 0)
 			*(const struct service **)repository_append(
-				x->arena, &own, sizeof(const struct service *)) = s;
+				a, &x.services, sizeof(const struct service *)) = s;
 	}
-	const struct strings lines =
-		saved_secrets_explain(x->arena, x->state, &own, x->chosen->run);
+	return x;
+}
+
+static void note_settings(struct notes *x, const struct restore_query *query)
+{
+	const struct settings_comparison both =
+		compare_with_run(x->arena, x->state, query, x->chosen);
+	const struct strings lines = saved_settings_explain(&both);
 
 	for (uint32_t i = 0; i < lines.count; i++)
 		add_line(x, lines.items[i]);
+}
+
+void restore_notes_ask_about_passwords(struct arena *a, const struct state *state,
+				       const struct restore_query *query,
+				       struct restore_plan *chosen)
+{
+	struct strings volumes = {};
+
+	if (!has_comparison(query, chosen))
+		return;
+	for (uint32_t i = 0; i < chosen->requests.count; i++) {
+		const struct restore_request *w =
+			LIST_AT(&chosen->requests, struct restore_request, i);
+
+		if (w->part.kind == RESTIC_VOLUME)
+			volumes = strings_with(a, &volumes, w->part.target);
+	}
+	const struct settings_comparison both = compare_with_run(a, state, query, chosen);
+	const struct strings risks = saved_settings_find_risks(&both, &volumes);
+
+	for (uint32_t i = 0; i < risks.count; i++) {
+		chosen->risks = strings_with(a, &chosen->risks, risks.items[i]);
+		chosen->notes = strings_with(a, &chosen->notes, risks.items[i]);
+	}
 }
 
 struct strings restore_notes_list(struct arena *a, const struct state *state,
@@ -236,8 +275,8 @@ struct strings restore_notes_list(struct arena *a, const struct state *state,
 		note_unsaved_mounts(&x);
 		note_newer_backups(&x, query->at_ns);
 	}
-	if (!*query->as)
-		note_secrets(&x, query);
+	if (has_comparison(query, chosen))
+		note_settings(&x, query);
 	return volume_alias_rewrite_all(a, state, &x.lines);
 }
 
@@ -269,6 +308,21 @@ static struct strings list_replaced(struct arena *a, const struct state *state,
 					  NULL;
 
 	return s ? dumps_emptied(a, state, s) : (struct strings){ 0 };
+}
+
+struct strings restore_notes_volumes(struct arena *a, const struct state *state,
+				     const struct restore_plan *chosen)
+{
+	struct strings all = {};
+
+	for (uint32_t i = 0; i < chosen->requests.count; i++) {
+		const struct strings names = list_replaced(
+			a, state, LIST_AT(&chosen->requests, struct restore_request, i));
+
+		for (uint32_t n = 0; n < names.count; n++)
+			all = strings_with(a, &all, names.items[n]);
+	}
+	return all;
 }
 
 /* While the home has its data, a restore replaces just that, which is what the user asks for. */

@@ -6,7 +6,7 @@
 #define SB_APPLETS_MANAGER_API_BACKUPS_RESTORE_NOTES_H
 #include "applets/manager/backups/restore_plan.h"
 
-/* Returns the plan's notes, and then a line for each secret that has changed since the backup.
+/* Returns the plan's notes, and then the secrets and variables that differ from the backup's.
  * For a stack, each part of its data that stays as it is has a line, too. */
 struct strings restore_notes_list(struct arena *a, const struct state *state,
 				  const struct restore_query *query,
@@ -16,6 +16,13 @@ struct strings restore_notes_list(struct arena *a, const struct state *state,
 struct list restore_notes_services(struct arena *a, const struct state *state,
 				   const struct restore_query *query,
 				   const struct restore_plan *chosen);
+/* Returns the names of the volumes and folders that get other content. */
+struct strings restore_notes_volumes(struct arena *a, const struct state *state,
+				     const struct restore_plan *chosen);
+/* Adds a risk for each database that would get the passwords of another project. */
+void restore_notes_ask_about_passwords(struct arena *a, const struct state *state,
+				       const struct restore_query *query,
+				       struct restore_plan *chosen);
 /* Adds a risk for each lost volume of which a host has old data that is newer than the backup. */
 void restore_notes_ask_about_old_data(struct arena *a, const struct state *state,
 				      struct restore_plan *chosen);

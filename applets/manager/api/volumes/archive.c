@@ -10,13 +10,12 @@
 
 enum { STRIP_MAX = 64 };
 
-/* Returns the id of the node that ?node names, or else of the only candidate; NULL after
- * replying with an error. v may be NULL. */
-static const char *choose_archive_node(struct call *c, const struct volume *v)
+/* Returns the id of the named node, or else of the only candidate; NULL after replying with an
+ * error. v may be NULL. */
+static const char *choose_archive_node(struct call *c, const struct volume *v, const char *named)
 {
 	const struct volume_holder *h = volume_source(v);
 	const struct state *s = c->turn->state;
-	const char *named = query_text(c, "node");
 	struct errmsg msg = { "" };
 	const struct node *n;
 	int status = 0;
@@ -72,7 +71,7 @@ static enum api_outcome begin_archive(struct call *c, const char *node_id, struc
 enum api_outcome archive_export(struct call *c)
 {
 	const struct volume *v = volumes_find(c);
-	const char *node_id = v ? choose_archive_node(c, v) : NULL;
+	const char *node_id = v ? choose_archive_node(c, v, query_text(c, "node")) : NULL;
 	const struct volume_holder *h = volume_holder(v, node_id);
 
 	if (!node_id || check_archive_node(c, v, node_id, "bring it back, or use --node HOST") < 0)
@@ -104,8 +103,7 @@ static const struct service *find_unpinned_user(struct call *c)
 	return NULL;
 }
 
-/* Returns the id of the node that may get new content; NULL after replying with an error. */
-static const char *choose_import_node(struct call *c)
+const char *archive_choose_import_node(struct call *c, const char *named)
 {
 	const struct volume *v = state_volume(c->turn->state, c->ref);
 	const struct volume_holder *home = volume_home(v);
@@ -118,7 +116,7 @@ static const char *choose_import_node(struct call *c)
 		     c->ref);
 		return NULL;
 	}
-	node_id = choose_archive_node(c, v);
+	node_id = choose_archive_node(c, v, named);
 	if (!node_id)
 		return NULL;
 	user = find_unpinned_user(c);
@@ -147,7 +145,7 @@ enum api_outcome archive_stage(struct call *c)
 
 	if (*strip && slice_to_u64(slice_of(strip), STRIP_MAX, &x.as.stage.strip) < 0)
 		return fail(c, 400, "the number of components to strip must be 0 to %d", STRIP_MAX);
-	node_id = choose_import_node(c);
+	node_id = archive_choose_import_node(c, query_text(c, "node"));
 	if (!node_id)
 		return API_REPLIED;
 	if (*from && persistent_path(from) != from)
@@ -156,17 +154,23 @@ enum api_outcome archive_stage(struct call *c)
 	return begin_archive(c, node_id, &x);
 }
 
+const char *archive_find_staged(struct call *c, const char *staged)
+{
+	if (strlen(staged) == ID_LEN && name_is_valid(slice_of(staged)))
+		return arena_printf(c->turn->arena, ARCHIVE_FOLDER "%s", staged);
+	fail(c, 400, "staged: give the ID from the answer of the request 'stage'");
+	return NULL;
+}
+
 enum api_outcome archive_import(struct call *c)
 {
-	const char *staged = query_text(c, "staged"), *node_id;
+	const char *folder = archive_find_staged(c, query_text(c, "staged")), *node_id;
 
-	if (strlen(staged) != ID_LEN || !name_is_valid(slice_of(staged)))
-		return fail(c, 400, "staged: give the ID from the answer of the request 'stage'");
-	node_id = choose_import_node(c);
+	if (!folder)
+		return API_REPLIED;
+	node_id = archive_choose_import_node(c, query_text(c, "node"));
 	if (!node_id)
 		return API_REPLIED;
-	const char *folder = arena_printf(c->turn->arena, ARCHIVE_FOLDER "%s", staged);
-
 	if (!volumes_submit(c,
 			    (struct set_event){ SET_IMPORT, .node_id = node_id, .folder = folder }))
 		return API_REPLIED;
@@ -208,7 +212,7 @@ enum api_outcome archive_discard(struct call *c)
 {
 	const struct state *s = c->turn->state;
 	const struct volume *v = volumes_find(c);
-	const char *node_id = v ? choose_archive_node(c, v) : NULL;
+	const char *node_id = v ? choose_archive_node(c, v, query_text(c, "node")) : NULL;
 	const struct volume_holder *h = volume_holder(v, node_id);
 	struct transfer x = { .action = TRANSFER_DISCARD };
 

@@ -9,6 +9,12 @@
 #define SB_APPLETS_MANAGER_API_VOLUMES_ARCHIVE_H
 #include "applets/manager/api/private.h"
 
+/* Both return NULL after replying with an error. */
+/* Returns the id of the node on which the volume c->ref may get new content. named: a node, or "". */
+const char *archive_choose_import_node(struct call *c, const char *named);
+/* Returns the node's folder of the staged archive with that id. */
+const char *archive_find_staged(struct call *c, const char *staged);
+
 /* POST /swarm/volumes/NAME/export */
 [[nodiscard]] enum api_outcome archive_export(struct call *c);
 /* POST /swarm/volumes/NAME/stage, also with ?strip: the node stores the input as a copy, or

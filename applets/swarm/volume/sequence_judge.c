@@ -1,9 +1,11 @@
-/* Implements restored_services.h.
+/* Implements sequence_judge and sequence_list_services of sequence.h.
  *
  * Easy to get wrong: the failures that the replaced data has caused are still listed, and must not
  * count. And a program that ends at once is running at most looks, if it restarts in place. */
-#include "applets/backup/offsite/restored_services.h"
+#include "applets/swarm/volume/sequence.h"
+#include <string.h>
 #include "applets/lib/cli/progress.h"
+#include "applets/lib/cli/volume_query.h"
 #include "applets/lib/model/volume.h"
 
 enum {
@@ -32,7 +34,7 @@ struct judgement {
 	struct cli *cli;
 	struct judged_service *all;
 	uint32_t count;
-	bool is_quiet;
+	const struct sequence_result *result;
 	uint64_t begin_ms, moved_ms; /* when a service that has not failed was last seen starting */
 };
 
@@ -119,7 +121,7 @@ static bool has_run_steadily(const struct judgement *x, const struct judged_serv
 
 static void tell_waiting(struct judgement *x, struct judged_service *s)
 {
-	if (s->is != STANDING_DOWN || s->is_told || x->is_quiet ||
+	if (s->is != STANDING_DOWN || s->is_told || x->result->is_quiet ||
 	    x->cli->now_ms(x->cli) < x->begin_ms + SILENT_MS)
 		return;
 	s->is_told = true;
@@ -154,9 +156,9 @@ static int tell_outcome(const struct judgement *x, const struct judged_service *
 
 	if (!has_run_steadily(x, s))
 		return cli_fail(x->cli,
-				"the data is back, but service %s does not run%s%s; see 'swarmbox "
-				"service logs %s'%s",
-				s->name, separator, s->reason.text, s->name,
+				"%s, but service %s does not run%s%s; see 'swarmbox service logs "
+				"%s'%s",
+				x->result->done, s->name, separator, s->reason.text, s->name,
 				s->is == STANDING_ENDED ? ", and start it again" : "");
 	if (s->lacks_nodes)
 		cli_printf(x->cli, CLI_ERR, "warning: some replicas of service %s wait%s%s\n",
@@ -164,10 +166,49 @@ static int tell_outcome(const struct judgement *x, const struct judged_service *
 	return 0;
 }
 
-int restored_services_require(struct cli *cli, const struct strings *names, bool is_quiet)
+/* Returns the path of the content that the volume's last swap has replaced; NULL if there was
+ * none. That content is named after the generation which has followed it. */
+static const char *find_replaced_content(struct cli *cli, const char *name)
 {
+	struct errmsg ignored = { "" }; /* the command has failed already */
+	struct volume_answer v;
+
+	if (volume_query_named(cli, cli->arena, name, &v, &ignored) < 0)
+		return nullptr;
+	const struct holder_answer *home = volume_answer_home(&v);
+	const char *ending = arena_printf(cli->arena, ".before-%ju", v.stored.generation);
+
+	for (uint32_t i = 0; home && i < home->displaced.count; i++) {
+		if (strstr(home->displaced.items[i], ending))
+			return home->displaced.items[i];
+	}
+	return nullptr;
+}
+
+static void tell_undo(struct cli *cli, const struct sequence_result *result)
+{
+	const char *heading = "To go back to the data from before, run:\n";
+
+	if (result->undo)
+		cli_printf(cli, CLI_ERR, "To go back, run:\n    %s\n", result->undo);
+	for (uint32_t i = 0; i < result->volumes.count; i++) {
+		const char *name = result->volumes.items[i];
+		const char *path = find_replaced_content(cli, name);
+
+		if (!path)
+			continue;
+		cli_printf(cli, CLI_ERR, "%s    swarmbox volume import --from %s %s\n", heading,
+			   volume_argument(cli->arena, path),
+			   volume_argument(cli->arena, volume_query_title(cli, name)));
+		heading = "";
+	}
+}
+
+int sequence_judge(struct cli *cli, const struct sequence_result *result)
+{
+	const struct strings *names = &result->services;
 	const uint64_t now_ms = cli->now_ms(cli);
-	struct judgement x = { cli, .count = names->count, is_quiet, now_ms, now_ms };
+	struct judgement x = { cli, .count = names->count, result, now_ms, now_ms };
 	const struct waiting_loop loop = { cli, look_at_services, &x, .outlasts_elections = 1,
 					   .limit_ms = LONGEST_MS };
 	struct errmsg msg = { "" };
@@ -179,18 +220,20 @@ int restored_services_require(struct cli *cli, const struct strings *names, bool
 		x.all[i].path = cli_path(cli->arena, "/services/%s", names->items[i]);
 		x.all[i].tasks_path = progress_tasks_path(cli, names->items[i], 0);
 	}
-	const int result = waiting_run(&loop, &msg);
+	const int got = waiting_run(&loop, &msg);
 
-	if (result <= 0)
-		return cli_fail(cli, "the data is back, but its services are not known to run: %s",
-				result < 0 ? msg.text : "see 'swarmbox health'");
+	if (got <= 0)
+		return cli_fail(cli, "%s, but its services are not known to run: %s", result->done,
+				got < 0 ? msg.text : "see 'swarmbox health'");
 	for (uint32_t i = 0; i < x.count; i++)
 		status |= tell_outcome(&x, &x.all[i]);
+	if (status)
+		tell_undo(cli, result);
 	return status;
 }
 
-int restored_services_add_stack(struct cli *cli, const char *stack, struct strings *names,
-				struct errmsg *msg)
+int sequence_list_services(struct cli *cli, const char *stack, struct strings *names,
+			   struct errmsg *msg)
 {
 	struct arena *a = cli->arena;
 	const char *filter = arena_printf(a, "label=" VOLUME_STACK_LABEL "=%s", stack ? stack : "");

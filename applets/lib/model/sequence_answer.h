@@ -1,0 +1,54 @@
+/* sequence_answer.h - the request that puts several staged archives in place, and its answers.
+ * Pure.
+ *
+ * applets/swarm/volume/sequence.h describes the steps. answer.h has the rule for absent strings.
+ */
+#ifndef SB_MODEL_SEQUENCE_ANSWER_H
+#define SB_MODEL_SEQUENCE_ANSWER_H
+#include "applets/lib/model/table.h"
+
+enum { SEQUENCE_LEVEL = 8 }; /* of the request, and of a backup's record of the variables */
+
+/* The settings with which some data was written, as digests. Whoever has a digest can guess a weak
+ * password, so it is as sensitive as the data. */
+struct data_origin {
+	const char *project; /* NULL: a service outside any stack */
+	int64_t saved_at; /* Unix ns; also the key of the secrets' digests */
+	struct labels secrets; /* a secret's name -> a digest */
+	/* "SERVICE/VARIABLE" -> a digest, and "SERVICE/" for each service whose variables are
+	 * known. SERVICE lacks the project's prefix. */
+	struct labels variables;
+};
+
+struct sequence_part {
+	const char *volume; /* the name of the volume or folder that gets the data */
+	const char *node_id; /* in a request, also a host's name; absent: the volume's home */
+	const char *staged; /* the id of its archive on that node; absent before the fetch */
+};
+
+/* The body of POST /swarm/projects/NAME/data. */
+struct sequence_request {
+	struct list parts; /* struct sequence_part */
+	struct data_origin *origin; /* NULL: not known, so nothing is compared */
+};
+
+/* The answer of that request with ?try=1. */
+struct sequence_plan {
+	struct list parts; /* struct sequence_part, each with its node's id */
+	struct strings notes; /* for the user: the secrets and variables that differ */
+	/* Sentences to which the user must agree: who else may use a part, and which databases
+	 * would get another project's passwords. */
+	struct strings shared, risks;
+	struct strings services; /* the names of those that must run afterwards */
+};
+
+/* GET /swarm/projects/NAME/data */
+struct sequence_progress {
+	int is_running; /* parts are being swapped, or swapped back */
+	const char *err; /* why the last attempt has failed */
+	struct data_origin *origin; /* with ?origin=1: the project's present settings */
+};
+
+extern const struct table data_origin_table, sequence_request_table, sequence_plan_table;
+extern const struct table sequence_progress_table;
+#endif

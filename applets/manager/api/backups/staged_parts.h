@@ -1,0 +1,17 @@
+/* staged_parts.h - puts several archives in place that a client has staged: all, or none. Pure.
+ * Only for the API.
+ *
+ * Each part is checked like a single import (volumes/archive.h), and becomes a request of the
+ * project's repository. From there on, it takes the steps of a restore (backups/restore_steps.h).
+ * model/sequence_answer.h has the bodies.
+ */
+#ifndef SB_APPLETS_MANAGER_API_BACKUPS_STAGED_PARTS_H
+#define SB_APPLETS_MANAGER_API_BACKUPS_STAGED_PARTS_H
+#include "applets/manager/api/private.h"
+
+/* GET /swarm/projects/NAME/data, also with ?origin=1 */
+[[nodiscard]] enum api_outcome staged_parts_read(struct call *c);
+/* POST /swarm/projects/NAME/data. With ?try=1, it only answers with the plan. If that has anything
+ * under Shared or Risks, the real request needs ?yes=1. */
+[[nodiscard]] enum api_outcome staged_parts_put(struct call *c);
+#endif

@@ -1,0 +1,44 @@
+/* saved_settings.h - compares the secrets and variables of services with those under which some
+ * data was written. Pure.
+ *
+ * New data leaves the settings alone, but a database's files contain the former password. So each
+ * backup and each archive records a digest of each value. No result contains a value.
+ *
+ * Results are in `a`, or borrowed from the arguments. `services` is a list of
+ * const struct service *.
+ */
+#ifndef SB_APPLETS_MANAGER_BACKUPS_SAVED_SETTINGS_H
+#define SB_APPLETS_MANAGER_BACKUPS_SAVED_SETTINGS_H
+#include "applets/manager/state/state.h"
+#include "applets/lib/model/offsite.h"
+#include "applets/lib/model/sequence_answer.h"
+
+/* Returns the present settings of these services. project may be NULL. */
+struct data_origin saved_settings_describe(struct arena *a, const struct state *state,
+					   const struct list *services, const char *project,
+					   int64_t now_ns);
+/* Fills `secrets` and `variables` of a run that r does not list yet. */
+void saved_settings_record(struct arena *a, const struct state *state, const struct repository *r,
+			   struct offsite_run *run);
+/* Returns the settings that one of r's runs has recorded. */
+struct data_origin saved_settings_of_run(const struct repository *r, const struct offsite_run *run);
+
+/* Data that is about to be put in place. */
+struct settings_comparison {
+	struct arena *arena;
+	const struct state *state;
+	struct data_origin origin;
+	const char *project; /* that gets the data, or NULL */
+	struct list services; /* those of the project that use the data */
+};
+
+/* Returns a sentence for each secret that differs, and for each service whose variables do. Without
+ * services, it compares the origin's secrets that still exist. Without a record of the secrets,
+ * each secret that is newer than the data counts. */
+struct strings saved_settings_explain(const struct settings_comparison *x);
+/* Returns a sentence for each known database whose files would bring another project's passwords,
+ * unless its secrets and variables are known to be the same there. volumes: those that get
+ * files. */
+struct strings saved_settings_find_risks(const struct settings_comparison *x,
+					 const struct strings *volumes);
+#endif

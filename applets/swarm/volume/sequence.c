@@ -1,0 +1,130 @@
+/* Implements the steps of sequence.h for a client's stream; sequence_judge.c has the last step.
+ * manager/api/backups/staged_parts.h describes the requests. */
+#include "applets/swarm/volume/sequence.h"
+#include "applets/lib/cli/waiting.h"
+#include "applets/lib/model/answer.h"
+#include "applets/swarm/volume/volume_tar.h"
+
+/* query: without the '?'. */
+static int post_parts(struct sequence *s, const char *query, struct cli_answer *answer,
+		      struct errmsg *msg)
+{
+	struct arena *a = s->cli->arena;
+	struct json_writer w;
+	struct buf body;
+
+	buf_init(&body, CLI_FILE_MAX);
+	json_begin(&w, &body);
+	model_encode(&w, &sequence_request_table, MODEL_API, &s->request);
+	const struct cli_request request = {
+		.method = "POST",
+		.path = arena_printf(a, "%s?%s", cli_path(a, "/swarm/projects/%s/data", s->project),
+				     query),
+		.body = buf_slice(&body),
+	};
+	const int err = cli_call(s->cli, &request, a, answer, msg);
+
+	buf_done(&body);
+	return err;
+}
+
+int sequence_read_origin(struct cli *cli, const char *project, struct data_origin *out,
+			 struct errmsg *msg)
+{
+	const struct json *json = nullptr;
+	struct sequence_progress answer;
+	const int err = cli_get(cli, cli->arena,
+				cli_path(cli->arena, "/swarm/projects/%s/data?origin=1", project),
+				&json, msg);
+
+	if (err < 0)
+		return err;
+	answer_decode(cli->arena, &sequence_progress_table, json, &answer);
+	*out = answer.origin ? *answer.origin : (struct data_origin){ .project = project };
+	return 0;
+}
+
+int sequence_check(struct sequence *s, struct errmsg *msg)
+{
+	const struct json *json = nullptr;
+	struct cli_answer answer;
+	int err = post_parts(s, "try=1", &answer, msg);
+
+	if (err == 0)
+		err = json_parse(s->cli->arena, answer.body, &json, msg);
+	if (err < 0)
+		return err;
+	answer_decode(s->cli->arena, &sequence_plan_table, json, &s->plan);
+	if (s->plan.parts.count != s->request.parts.count)
+		return errmsg_set(msg, ERR_CORRUPT, "the managers have not checked all parts");
+	for (uint32_t i = 0; i < s->plan.parts.count; i++)
+		LIST_AT(&s->request.parts, struct sequence_part, i)->node_id =
+			LIST_AT(&s->plan.parts, struct sequence_part, i)->node_id;
+	return 0;
+}
+
+static void print_lines(struct cli *cli, const char *kind, const struct strings *lines)
+{
+	for (uint32_t i = 0; i < lines->count; i++)
+		cli_printf(cli, CLI_ERR, "%s: %s\n", kind, lines->items[i]);
+}
+
+int sequence_ask(struct sequence *s, bool has_yes, struct errmsg *msg)
+{
+	const bool has_warnings = s->plan.shared.count || s->plan.risks.count;
+
+	print_lines(s->cli, "note", &s->plan.notes);
+	print_lines(s->cli, "warning", &s->plan.shared);
+	print_lines(s->cli, "warning", &s->plan.risks);
+	const int err = cli_require_consent(s->cli, has_warnings ? "replacing that data" : nullptr,
+					    has_yes, msg);
+
+	s->has_consent = err == 0 && has_warnings;
+	return err;
+}
+
+int sequence_fetch(struct sequence *s, struct sequence_part *part,
+		   struct volume_tar_exchange *input, struct errmsg *msg)
+{
+	input->title = part->volume;
+	input->path = cli_path(s->cli->arena, "/swarm/volumes/%s/stage?node=%s", part->volume,
+			       part->node_id);
+	const int err = volume_tar_exchange(s->cli, input, msg);
+
+	part->staged = input->id;
+	return err;
+}
+
+static int look_at_swap(void *context, struct arena *a, struct errmsg *msg)
+{
+	const struct sequence *s = context;
+	const struct cli_request request = { .path = cli_path(a, "/swarm/projects/%s/data",
+							      s->project) };
+	const struct json *json = nullptr;
+	struct sequence_progress progress;
+	const int err = cli_call_shown(s->cli, &request, a, &json, msg);
+
+	if (err < 0)
+		return err;
+	answer_decode(a, &sequence_progress_table, json, &progress);
+	if (progress.is_running)
+		return 0;
+	return *progress.err ? errmsg_set(msg, ERR_IO, "%s", progress.err) : 1;
+}
+
+int sequence_swap(struct sequence *s, struct errmsg *msg)
+{
+	const struct waiting_loop loop = { s->cli, look_at_swap, s, .is_eager = 1,
+					   .outlasts_elections = 1 };
+	struct cli_answer answer;
+	const int err = post_parts(s, s->has_consent ? "yes=1" : "yes=0", &answer, msg);
+
+	if (err < 0)
+		return err;
+	const int result = waiting_run(&loop, msg);
+
+	if (result == 0)
+		return errmsg_set(msg, ERR_UNAVAILABLE,
+				  "interrupted (the managers go on, and replace all parts or none)");
+	return result < 0 ? result : 0;
+}

@@ -1,0 +1,87 @@
+/* sequence.h - the one sequence by which data is put in place, as a command drives it. Pure.
+ *
+ * The problem. A restore, a recovery, an import, a load and a move all give a volume or folder
+ * other content. If each had its own checks, a fix would reach only one of them.
+ *
+ * The design. They differ only in the source of the data: a backup, a client's stream, or a peer.
+ * All take these steps, and each step is one function:
+ *
+ *	check   obstacles_require_place (daemon/transfer/volumes/obstacles.h) looks at the target
+ *	        on its node: what is there, who uses it, and whether it can be replaced. Before
+ *	        that, the managers check what only they know, such as other projects
+ *	fetch   the source's job stores the part in a slot of that node, as a manifest and blocks
+ *	        (daemon/transfer/blocks/blocks.h). The services still run, and nothing has changed
+ *	stop    volume_set_step (manager/volumes/set/) ends the tasks of each volume. For several
+ *	        parts, restore_holds_find (manager/backups/) keeps all of them stopped until the
+ *	        last part is in place
+ *	swap    marks_replace (daemon/transfer/volumes/marks.h) exchanges the content, and keeps
+ *	        the former content as old data. If one of several parts fails, all are swapped back
+ *	start   the scheduler starts the tasks that have run before; stopped ones stay stopped
+ *	judge   sequence_judge waits for the services, and says how to go back
+ *
+ * The managers carry out stop, swap and start, so Ctrl-C or a lost client cannot leave a mix.
+ *
+ * For a backup, the managers also begin each fetch (manager/backups/restore_steps.h), and for a
+ * peer likewise (move_client.h). A command with a stream of several parts calls:
+ *
+ *	sequence_check      once, with all parts
+ *	sequence_ask        unless it wants to refuse what is shared
+ *	sequence_fetch      for each part, in the order of the stream
+ *	sequence_swap       once, when the whole stream has proved to be sound
+ *	sequence_judge
+ *
+ * docs/reference/volumes.md has the rules that users see.
+ */
+#ifndef SB_APPLETS_SWARM_VOLUME_SEQUENCE_H
+#define SB_APPLETS_SWARM_VOLUME_SEQUENCE_H
+#include "applets/lib/cli/cli.h"
+#include "applets/lib/model/sequence_answer.h"
+
+struct volume_tar_exchange;
+
+/* All results are in cli->arena. Each function with a msg returns 0, or an error with msg. */
+struct sequence {
+	struct cli *cli;
+	const char *project; /* gets the data; it may have no services yet */
+	struct sequence_request request; /* the parts need only `volume`, and a node if it is new */
+	struct sequence_plan plan; /* the result of sequence_check */
+	bool has_consent; /* to plan.shared and plan.risks; sequence_ask sets it */
+};
+
+/* Reads the digests of a project's present secrets and variables, to be saved beside its data
+ * (data_origin_table) and later given as request.origin. */
+[[nodiscard]] int sequence_read_origin(struct cli *cli, const char *project,
+				       struct data_origin *out, struct errmsg *msg);
+/* Lets the managers check all parts, and gives each part its node. Changes nothing. */
+[[nodiscard]] int sequence_check(struct sequence *s, struct errmsg *msg);
+/* Prints the plan's notes and warnings, and asks if it has warnings. ERR_DENIED without consent. */
+[[nodiscard]] int sequence_ask(struct sequence *s, bool has_yes, struct errmsg *msg);
+/* Lets the node check the target of one part, and sends it that part as a tar archive. The caller
+ * sets `read`, `context`, `size` and `is_quiet` of the input. Changes nothing: the node discards
+ * the part 10 minutes after its last fetch, unless sequence_swap follows. */
+[[nodiscard]] int sequence_fetch(struct sequence *s, struct sequence_part *part,
+				 struct volume_tar_exchange *input, struct errmsg *msg);
+/* Has the managers stop the services, swap all parts and start the services, and waits for that.
+ * After ERR_IO, each part has its former content again. */
+[[nodiscard]] int sequence_swap(struct sequence *s, struct errmsg *msg);
+
+/* What a command has done, for the judge. */
+struct sequence_result {
+	const char *done; /* begins the message about a failed service: "the data is back" */
+	struct strings services; /* the names of those that must run */
+	struct strings volumes; /* that have got other content, to which old data is the way back */
+	const char *undo; /* for a move, the command that moves back; else NULL */
+	bool is_quiet; /* no progress is shown */
+};
+
+/* Waits until the services run. Returns the exit status, after a line for each service that does
+ * not, and the commands that undo the change.
+ *
+ * A service runs if its replicas have worked for PROGRESS_STABLE_MS without a failure. A program
+ * may fail until its database is ready, so only WAITING_STALL_MS without a sound start end the
+ * waiting. Jobs, the services of `compose run`, and what a user has stopped do not count. */
+[[nodiscard]] int sequence_judge(struct cli *cli, const struct sequence_result *result);
+/* Adds the names of a stack's services to *names; with stack = NULL, those of the whole swarm. */
+[[nodiscard]] int sequence_list_services(struct cli *cli, const char *stack, struct strings *names,
+					 struct errmsg *msg);
+#endif
