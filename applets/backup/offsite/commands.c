@@ -196,11 +196,6 @@ static void warn_of_unsaved_parts(struct cli *cli, const struct offsite_status *
 			continue;
 		cli_printf(cli, CLI_ERR, "warning: the last run has not saved %s: %s%s\n", p->title,
 			   p->omitted, p->err);
-		if (*p->saved_at)
-			cli_printf(cli, CLI_ERR,
-				   "note: it is as of %.19sZ; 'swarmbox offsite restore --stack' "
-				   "with that --at makes its stack's other data fit\n",
-				   p->saved_at);
 	}
 }
 

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include "applets/daemon/transfer/volumes/fixed_folder.h"
 #include "applets/daemon/transfer/volumes/marks.h"
 #include "io/file.h"
 #include "io/sandbox.h"
@@ -102,8 +103,11 @@ static void limit_to_volumes(struct job_volumes *volumes, int captures)
 		/* The folder above has the mark. The volume's own may be a link to elsewhere. */
 		folders[n++] = (struct sandbox_folder){ folder_above(job, root), SANDBOX_ALL };
 		folders[n++] = (struct sandbox_folder){ root, SANDBOX_READ };
-		if (target && (!captures || marks_is_replacing(volumes, root)) &&
-		    !marks_is_at_top(volumes, target))
+		if (!target || (captures && !marks_is_replacing(volumes, root)))
+			continue;
+		if (marks_is_fixed(volumes, root))
+			folders[n++] = (struct sandbox_folder){ target, SANDBOX_ALL };
+		else if (!fixed_folder_is_at_top(job, target))
 			folders[n++] =
 				(struct sandbox_folder){ folder_above(job, target), SANDBOX_ALL };
 	}

@@ -21,6 +21,7 @@ static const struct field restic_part_fields[] = {
 	ROW(restic_part, is_only_checked, "OnlyChecked", FIELD_BOOL, OMIT),
 	ROW(restic_part, is_dry_run, "DryRun", FIELD_BOOL, OMIT),
 	ROW(restic_part, options, "Options", FIELD_LABELS, OMIT),
+	ROW(restic_part, vacant, "Vacant", FIELD_STRINGS, SINCE(RESTIC_VACANT_LEVEL)),
 	ROW(restic_part, may_be_live, "MayBeLive", FIELD_BOOL, OMIT),
 	{ 0 },
 };
@@ -77,6 +78,7 @@ static const struct field restic_report_fields[] = {
 	ROW(restic_report, image_volumes, "ImageVolumes", FIELD_STRINGS, OMIT),
 	ROW(restic_report, unmounted, "Unmounted", FIELD_STRINGS, OMIT),
 	ROW(restic_report, uncaptured, "Uncaptured", FIELD_STRINGS, OMIT),
+	ROW(restic_report, occupied, "Occupied", FIELD_STRINGS, SINCE(RESTIC_VACANT_LEVEL)),
 	{ 0 },
 };
 const struct table restic_report_table = { "ResticReport", sizeof(struct restic_report),

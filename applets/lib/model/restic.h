@@ -18,6 +18,7 @@
 #define RESTIC_OPTIONS_LINE "RESTIC_EXTENDED_OPTIONS"
 
 enum { RESTIC_CREDENTIALS_MAX = 16 << 10 }; /* bytes: a key, and some certificates */
+enum { RESTIC_VACANT_LEVEL = 8 };
 enum { RESTIC_ID_LEN = 64 }; /* hexadecimal digits of a snapshot's id */
 enum { RESTIC_LINES_MAX = 12, RESTIC_LINE_MAX = 400 }; /* of RESTIC_TAIL; the managers store them */
 
@@ -62,6 +63,9 @@ struct restic_part {
 	int may_be_live; /* may be huge: read live if need be, and fetched to its own disk */
 	int is_dry_run; /* with is_only_checked: a fetch only checks that the target can take it */
 	struct labels options; /* of a fetched volume that binds a folder: for its local driver */
+	/* A fetch brings the part only if these volumes and folders are missing or empty. Else its
+	 * slot lets each volume keep its content. Never stored, and only for nodes of level 8. */
+	struct strings vacant;
 };
 
 /* Which swarm has made a snapshot of the state: see model/backup_origin.h. */
@@ -117,6 +121,7 @@ struct restic_report {
 		image_volumes; /* RESTIC_CAPTURE of a dump: the VOLUMEs of its task's image */
 	struct strings unmounted; /* RESTIC_SAVE: the folders whose files lie on an absent disk */
 	struct strings uncaptured; /* RESTIC_SAVE: the parts with may_be_live, if read live */
+	struct strings occupied; /* RESTIC_FETCH: those of the part's `vacant` that have data */
 };
 
 /* Returns 1 for a verb for which restic writes a snapshot's files. */

@@ -2,6 +2,7 @@
 #include "applets/manager/backups/backup_jobs.h"
 #include <string.h>
 #include <assert.h>
+#include "applets/manager/backups/present_data.h"
 #include "applets/manager/backups/private.h"
 #include "applets/manager/transfers/transfer_plan.h"
 #include "applets/manager/mounts/bind_volume.h"
@@ -225,16 +226,18 @@ static const char *name_test_slot(struct arena *a, const struct state *s)
 	return v && v->node_id ? arena_printf(a, ARCHIVE_FOLDER "%s", v->service_id) : NULL;
 }
 
-static void add_device_options(struct arena *a, const struct state *s, struct restic_order *order)
+/* Adds what the node must know about the target. */
+static void complete_fetch(struct arena *a, const struct state *s, const struct repository *r,
+			   struct restic_order *order)
 {
-	const struct restic_part *stored = order->parts.items;
+	struct restic_part *part = model_copy(a, &restic_part_table, order->parts.items);
+	const struct node *n = state_node(s, r->job->node_id);
 
-	if (stored->kind != RESTIC_VOLUME || (stored->is_only_checked && !stored->is_dry_run))
-		return;
-	struct restic_part *part = model_copy(a, &restic_part_table, stored);
-
-	part->options =
-		bind_volume_options(a, s, repository_find(s, order->repository), part->target);
+	if (part->kind == RESTIC_VOLUME && (!part->is_only_checked || part->is_dry_run))
+		part->options = bind_volume_options(a, s, repository_find(s, order->repository),
+						    part->target);
+	if (n && node_level(n) >= RESTIC_VACANT_LEVEL)
+		part->vacant = present_data_list_guarded(a, s, r, part);
 	order->parts = (struct list){ part, 1 };
 }
 
@@ -249,7 +252,7 @@ static void plan_backup_job(struct transfer_plan *p, const struct state *s,
 		restic_is_restore(order.verb) && r->restore.source ? r->restore.source : r->name;
 	backup_jobs_complete(&p->arena, s, &order);
 	if (order.verb == RESTIC_FETCH)
-		add_device_options(&p->arena, s, &order);
+		complete_fetch(&p->arena, s, r, &order);
 	if (order.verb == RESTIC_CHECK) {
 		add_snapshot_ids(&p->arena, &r->snapshots, &order.snapshots);
 		add_snapshot_ids(&p->arena, &r->elsewhere, &order.snapshots);

@@ -83,12 +83,13 @@ static const char *find_load_command(const struct service *s)
 }
 
 /* r has the requests for the database's dump and for its volumes; only one of them may stay. */
-static void choose_database_way(struct rewriting *w, struct repository *r, const struct service *db)
+static void choose_database_way(struct rewriting *w, struct repository *r, const struct service *db,
+				int64_t at_ns)
 {
 	struct arena *a = &w->arena;
 	const char *name = db->spec.name;
 	const enum offsite_from from = w->request->from;
-	const struct offsite_run *run = runs_choose_for_dump(r, name, INT64_MAX);
+	const struct offsite_run *run = runs_choose_for_dump(r, name, at_ns);
 	const struct offsite_run saved =
 		run ? runs_list_volumes(a, r, run) : (struct offsite_run){ 0 };
 	const struct strings emptied = dumps_emptied(a, w->state, db);
@@ -106,8 +107,10 @@ static void choose_database_way(struct rewriting *w, struct repository *r, const
 				   "%s returns from its dump: %s; " DUMPS_CAVEAT "\n", name, why);
 		return;
 	}
+	const bool is_of_run = run && runs_snapshot(r, run, runs_find_part(run, RESTIC_DUMP, name));
+
 	/* The dump stays as a spare, if the user allows that and it could replace the volumes. */
-	if (from != OFFSITE_FROM_VOLUMES && emptied.count)
+	if (from != OFFSITE_FROM_VOLUMES && emptied.count && is_of_run)
 		repository_find_request(r, RESTIC_DUMP, name)->is_spare = 1;
 	else
 		repository_drop_request(r, RESTIC_DUMP, name);
@@ -150,8 +153,57 @@ static bool is_to_return(const struct rewriting *w, const struct repository *r,
 	return c->part.kind != RESTIC_DUMP || find_load_command(c->service);
 }
 
+/* Returns a part that this run has failed to save, but another run has saved; or NULL. */
+static const struct offsite_run_part *find_gap(const struct rewriting *w,
+					       const struct repository *r,
+					       const struct offsite_run *run)
+{
+	for (uint32_t i = 0; i < run->parts.count; i++) {
+		const struct offsite_run_part *p = LIST_AT(&run->parts, struct offsite_run_part, i);
+		const bool is_needless = p->has_volumes && w->request->from != OFFSITE_FROM_DUMP;
+
+		if (!is_needless && !runs_snapshot(r, run, p) &&
+		    repository_newest(r, p->kind, p->name, INT64_MAX))
+			return p;
+	}
+	return nullptr;
+}
+
+/* A project's parts fit together only within one run. Returns when the last run without a gap
+ * began; INT64_MAX if that is the very last, or if there is no such run. */
+static int64_t choose_run(struct rewriting *w, const struct repository *r)
+{
+	const struct offsite_run *all = r->runs.items;
+	uint32_t count = r->runs.count;
+
+	while (count && find_gap(w, r, &all[count - 1]))
+		count--;
+	if (count == r->runs.count)
+		return INT64_MAX;
+	const struct offsite_run_part *gap = find_gap(w, r, &all[r->runs.count - 1]);
+	const char *title = coverage_title(
+		&w->arena, &(struct restic_part){ gap->kind, .name = gap->name }, nullptr);
+	const char *owner = strchr(r->name, '-') + 1;
+	char time[TIME_TEXT_MAX];
+
+	time_format(count ? all[count - 1].run_at : 0, time);
+	if (w->request->notes && count)
+		buf_printf(w->request->notes,
+			   "warning: %s returns as of %.19sZ, because its later runs lack %s. For a "
+			   "newer backup of one part, see 'swarmbox offsite ls %s'\n",
+			   owner, time, title, owner);
+	else if (w->request->notes)
+		buf_printf(w->request->notes,
+			   "warning: no run has all data of %s, so each part returns from its own "
+			   "last backup\n",
+			   owner);
+	return count ? all[count - 1].run_at : INT64_MAX;
+}
+
 static void request_all_parts(struct rewriting *w, struct repository *r, const struct list *covered)
 {
+	const int64_t at_ns = r->plan ? INT64_MAX : choose_run(w, r);
+
 	r->job = NULL;
 	r->requests.count = r->restore_warnings.count = 0;
 	r->restore = (struct offsite_restore){ 0 };
@@ -165,13 +217,16 @@ static void request_all_parts(struct rewriting *w, struct repository *r, const s
 	for (uint32_t i = 0; i < covered->count && !r->plan; i++) {
 		const struct covered *c = LIST_AT(covered, struct covered, i);
 		const struct offsite_snapshot *last =
-			repository_newest(r, c->part.kind, c->part.name, INT64_MAX);
+			repository_newest(r, c->part.kind, c->part.name, at_ns);
 
+		/* The services are those of the last run, which may have added a part. */
+		if (!last || c->part.kind == RESTIC_OWN_IMAGE)
+			last = repository_newest(r, c->part.kind, c->part.name, INT64_MAX);
 		if (!last || !is_to_return(w, r, c))
 			continue;
 		repository_request(&w->arena, r, &c->part, last);
 		if (c->part.kind == RESTIC_DUMP) /* the volumes sort first */
-			choose_database_way(w, r, c->service);
+			choose_database_way(w, r, c->service, last->run_at > at_ns ? INT64_MAX : at_ns);
 	}
 	warn_of_newer_dumps(w, r);
 }

@@ -4,8 +4,9 @@
  * empty volumes.
  *
  * The design. Before any manager starts from that state, recovery_begin marks all hosts as lost,
- * and adds a restore request for each saved part; these hold the tasks. The leader then gives each
- * lost host an heir among the new nodes, and restore_steps.h brings the data there.
+ * and adds a restore request for each part of each project's last whole run; these hold the tasks.
+ * The leader then gives each lost host an heir among the new nodes, and restore_steps.h brings the
+ * data there, unless the heir has data of that name (present_data.h).
  */
 #ifndef SB_APPLETS_MANAGER_BACKUPS_RECOVERY_H
 #define SB_APPLETS_MANAGER_BACKUPS_RECOVERY_H

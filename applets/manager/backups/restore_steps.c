@@ -4,6 +4,7 @@
 #include <string.h>
 #include "applets/manager/backups/backup_jobs.h"
 #include "applets/manager/backups/dumps.h"
+#include "applets/manager/backups/present_data.h"
 #include "applets/manager/backups/recovery.h"
 #include "applets/manager/backups/restore_holds.h"
 #include "applets/manager/backups/restore_volumes.h"
@@ -11,6 +12,7 @@
 #include "applets/manager/mounts/bind_volume.h"
 #include "applets/manager/placement/node_query.h"
 #include "applets/lib/model/condition.h"
+#include "applets/lib/model/older.h"
 #include "applets/lib/model/session.h"
 
 #define RETRY_NS (MINUTE_NS / 2)
@@ -124,7 +126,8 @@ static void settle_failure(struct backup_pass *k, struct repository *r)
 	const int is_recovering = repository_is_recovering(k->plan, r);
 
 	r->restore_at = k->turn->wall_ns;
-	r->restore_warnings.count = 0;
+	if (!is_recovering) /* the data that a recovery has kept stays kept */
+		r->restore_warnings.count = 0;
 	r->restore.failures += (uint64_t)is_recovering;
 	if (is_recovering || (lacks_former_data(r) && !r->restore.is_staged))
 		enter_stuck(r);
@@ -287,6 +290,12 @@ static const char *find_fetch_obstacle(const struct backup_pass *k, const struct
 
 	if (err)
 		return err;
+	if (w->part.kind <= RESTIC_DUMP && repository_is_recovering(k->plan, r) &&
+	    node_level(state_node(k->state, node_id)) < RESTIC_VACANT_LEVEL)
+		return arena_printf(k->arena,
+				    "the swarmbox of %s would replace the data that it has: run "
+				    "'swarmbox upgrade'",
+				    node_query_name(k->state, node_id));
 	/* A part that is only read needs no target, unless its dry run is to test just that. */
 	if (w->part.kind == RESTIC_VOLUME && (!w->part.is_only_checked || w->part.is_dry_run))
 		return find_volume_obstacle(k, r, w->part.target);
@@ -815,6 +824,10 @@ void restore_steps_take_result(struct backup_pass *k, struct repository *r,
 		fail_restore(k, r, w, in->err);
 		return;
 	}
+	if (in->occupied.count && !repository_is_recovering(k->plan, r)) {
+		fail_restore(k, r, w, "it has files: choose a new or empty folder");
+		return;
+	}
 	const int is_staged = !is_load && part->kind <= RESTIC_DUMP && !part->is_only_checked;
 
 	w->stage = is_staged ? OFFSITE_STAGED : OFFSITE_RESTORED;
@@ -822,7 +835,9 @@ void restore_steps_take_result(struct backup_pass *k, struct repository *r,
 	w->folder = is_staged ? arena_printf(k->arena, ARCHIVE_FOLDER "%s", r->job->id) : NULL;
 	r->restore_err = NULL;
 	r->restore_at = k->turn->wall_ns;
-	if (is_staged && w->is_fallback)
+	if (in->occupied.count)
+		present_data_keep(k, r, *w, &in->occupied);
+	else if (is_staged && w->is_fallback)
 		request_empty_volumes(k, r,
 				      (uint32_t)(w - (struct restore_request *)r->requests.items));
 }

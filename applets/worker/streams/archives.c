@@ -86,7 +86,9 @@ void archives_start(struct worker_tasks *tasks, struct archive_job *j, uint64_t 
 	}
 	effects_add(tasks->step->fx, EFFECT_TRANSFER)->transfer =
 		(struct effect_transfer){ .id = id,
-					  .what = transfer_clone(tasks->step->arena, &j->what) };
+					  .what = transfer_clone(tasks->step->arena, &j->what),
+					  .engine_dir = arena_str(tasks->step->arena,
+								  slice_of(tasks->engine->dir)) };
 }
 
 int archives_has_new_writer(struct worker_tasks *tasks, const struct archive_job *j)

@@ -57,9 +57,8 @@ check "  changes" sb 1 service exec db sh -c 'echo later >/v/f'
 check "  and returns" sb 1 volume move db h1
 check "  to that disk" is later x 1 cat $DISK/db/f
 check "a link to a mount point" linked top $DISK
-check "  is not replaced" has 'is a mount point' sb 1 volume import top "$LAB_TMP/v.tar"
-check "a link to a name in the root directory" linked high /run/../swarmbox-test-absent
-check "  is not replaced" has 'is in the root directory' sb 1 volume import high "$LAB_TMP/v.tar"
+check "  gets new content" sb 1 volume import top "$LAB_TMP/v.tar"
+check "  and keeps the former content inside" eval "x 1 sh -c 'cat $DISK/.swarmbox-old-data/data.before-*/db/f' | grep later"
 check "a link to a missing disk" linked away /run/unmounted/db
 check "  is not replaced" has 'mount its disk' sb 1 volume import away "$LAB_TMP/v.tar"
 

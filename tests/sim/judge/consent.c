@@ -66,6 +66,14 @@ static int gives_newest_up(struct judge *j, const struct history *h, struct slic
 	return kept != h->holders || h->lost_us;
 }
 
+static bool replaces_several(struct slice path)
+{
+	struct slice project;
+
+	return slice_is(path, "/swarm/offsite/restore") ||
+	       http_path_match(path, "/swarm/projects/{}/data", &project);
+}
+
 void consent_asked(struct judge *j, uint64_t id, struct slice method, struct slice target)
 {
 	struct slice path = slice_cut(&target, '?');
@@ -83,7 +91,7 @@ void consent_asked(struct judge *j, uint64_t id, struct slice method, struct sli
 		if (!command.imports && !slice_is(path, "forget") && !slice_is(method, "DELETE"))
 			return;
 		command.gives_up = !command.imports && gives_newest_up(j, command.volume, target);
-	} else if (slice_is(path, "/swarm/offsite/restore") && !slice_is(method, "GET")) {
+	} else if (replaces_several(path) && !slice_is(method, "GET")) {
 		command.imports = 1;
 	} else {
 		return;

@@ -145,6 +145,9 @@ static const struct visit visits[] = {
 	  "offsite forget: shop" },
 	{ NULL, "POST", "/swarm/volumes/new/import?node=host4&staged=eu5k7k8krv9714mtqjomtjy64", "",
 	  NULL, "volume import: new" },
+	{ NULL, "POST", "/swarm/projects/blog/data",
+	  "{\"Parts\":[{\"Volume\":\"blog_rows\",\"NodeID\":\"host4\","
+	  "\"Staged\":\"fu5k7k8krv9714mtqjomtjy64\"}]}", NULL, "project load: blog" },
 	{ NULL, "DELETE", "/swarm/volumes/shop_rows?node=host4", "", NULL, "volume rm: shop_rows" },
 	{ NULL, "POST", "/nodes/host4/upgrade", "{\"Version\":\"4\",\"SHA256\":\"00\"}", NULL,
 	  "node upgrade: host4" },

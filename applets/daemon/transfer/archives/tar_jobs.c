@@ -19,11 +19,12 @@
 #include "applets/daemon/transfer/capture/volume_reader.h"
 #include "applets/daemon/transfer/archives/tar_tree.h"
 #include "applets/daemon/transfer/archives/tar_walk.h"
+#include "applets/daemon/transfer/copies/failover_room.h"
 #include "applets/daemon/transfer/job/peer.h"
 #include "applets/daemon/transfer/release/release_job.h"
 #include "applets/daemon/transfer/restore/discard.h"
 #include "applets/daemon/transfer/rights.h"
-#include "applets/daemon/transfer/volumes/folders.h"
+#include "applets/daemon/transfer/volumes/obstacles.h"
 #include "base/bytes.h"
 
 enum {
@@ -331,10 +332,12 @@ void tar_jobs_stage(struct peer_connection *peer, struct job_volumes *volumes,
 	struct buf manifest;
 
 	limit_stalls(peer);
+	obstacles_require_place(volumes, config.volume);
 	blocks_enter(blocks);
 	job_volumes_find(volumes);
-	job_refuse_unseen(*config.volume == '/' ? folders_check_target(volumes, config.volume) :
-						  volumes->items->unseen);
+	const struct failover_room *room =
+		volumes->items->device ? nullptr : failover_room_measure(volumes);
+
 	take_present_owner(volumes, &config);
 	config.kind = choose_tree_kind(config.volume, volumes->items);
 	(stage->sources.count ? rights_copy_source : rights_move_blocks)(job);
@@ -344,6 +347,7 @@ void tar_jobs_stage(struct peer_connection *peer, struct job_volumes *volumes,
 	(stage->sources.count ? read_source_folder : receive_tar_archive)(peer, t, &manifest);
 	tell_omissions(peer, t);
 	tar_tree_done(t);
+	failover_room_require(room, blocks, buf_slice(&manifest));
 	blocks_commit(blocks, buf_slice(&manifest));
 	buf_done(&manifest);
 }

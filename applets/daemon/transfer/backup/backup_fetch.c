@@ -14,13 +14,15 @@
 #include "applets/daemon/transfer/backup/restic_client.h"
 #include "applets/daemon/transfer/capture/capture.h"
 #include "applets/daemon/transfer/capture/scan.h"
+#include "applets/daemon/transfer/copies/failover_room.h"
 #include "applets/daemon/transfer/images/image_archive.h"
-#include "applets/daemon/transfer/job/measure.h"
 #include "applets/daemon/transfer/job/own_mount.h"
 #include "applets/daemon/transfer/restore/direct_restore.h"
 #include "applets/daemon/transfer/restore/bind_device.h"
 #include "applets/daemon/transfer/restore/single_file.h"
+#include "applets/daemon/transfer/restore/unpack.h"
 #include "applets/daemon/transfer/volumes/folders.h"
+#include "applets/daemon/transfer/volumes/obstacles.h"
 #include "applets/lib/engine/images/image.h"
 #include "applets/lib/engine/own_tags.h"
 #include "docker/reference.h"
@@ -59,9 +61,11 @@ static const char *find_fetched_part(struct job *job, const char *folder,
 	return path;
 }
 
+/* fetched: restic's folder, which goes before the room for the swap is checked; NULL: no check. */
 static void stage_fetched_volumes(struct capture *capture, const char *const *roots,
-				  struct slice no_manifest)
+				  const char *fetched)
 {
+	const struct slice no_manifest = manifest_file_read(capture->job, "").manifest;
 	struct manifest_index base;
 	struct scan s = { .kind = SCAN_FIRST, .roots = roots, .base = &base };
 
@@ -72,6 +76,11 @@ static void stage_fetched_volumes(struct capture *capture, const char *const *ro
 	scan_init(capture->blocks, &s);
 	scan_run(capture, &s);
 	manifest_index_done(&base);
+	if (fetched) {
+		job_remove_tree(fetched);
+		failover_room_require(failover_room_measure(capture->volumes), capture->blocks,
+				      buf_slice(&s.out));
+	}
 	blocks_commit(capture->blocks, buf_slice(&s.out));
 	buf_done(&s.out);
 }
@@ -121,34 +130,25 @@ static void use_fetched_file(struct job *job, const struct restic_part *part, co
 				 part->kind == RESTIC_VOLUME ? single_file_name(job, name) : name);
 }
 
-static int is_followed_volume(const struct transfer *x, const char *name)
+/* Returns the folder that a volume is to bind, if the engine lacks that volume; else `name`. */
+static const char *find_target_path(struct job *job, const struct restic_part *part,
+				    const char *name)
 {
-	for (uint32_t i = 0; i < x->marks.count; i++) {
-		if (slice_is(slice_of(LIST_AT(&x->marks, struct volume_mark, i)->name), name))
-			return 1;
-	}
-	return 0;
+	if (!part->options.count || runner_ask(&job->runner, "/volumes/%s", name, 0))
+		return name;
+	return bind_device_of_options(job, &part->options);
 }
 
-/* Fails before any task stops for a volume that cannot be replaced. `verify` asks the same. */
 static void check_fetch_target(struct job_volumes *volumes, const struct restic_part *part)
 {
 	const char *name = part->target ? part->target : part->name;
 
 	if (part->kind == RESTIC_STATE)
 		job_refuse_unseen(folders_check_target(volumes, name));
-	if (part->kind != RESTIC_VOLUME || (part->is_only_checked && !part->is_dry_run))
-		return;
-	job_volumes_check_target(volumes, name);
-	if (part->options.count && !runner_ask(&volumes->job->runner, "/volumes/%s", name, 0))
-		job_volumes_check_target(volumes,
-					 bind_device_of_options(volumes->job, &part->options));
-	if (*name != '/' || strcmp(name, part->name) == 0)
-		return;
-	/* Another folder than the part's own gets the files only if it is empty, or a volume. */
-	if (access(name, F_OK) == 0 && !measure_is_empty(name) &&
-	    !is_followed_volume(volumes->job->order.what, name))
-		job_fail(ERR_EXISTS, "%s has files: choose a new or empty folder", name);
+	else if (part->kind == RESTIC_VOLUME && part->is_dry_run)
+		obstacles_require_disk(volumes, find_target_path(volumes->job, part, name));
+	else if (part->kind == RESTIC_VOLUME && !part->is_only_checked)
+		obstacles_require_place(volumes, find_target_path(volumes->job, part, name));
 }
 
 /* Returns a new folder in the job's slot, which the daemon removes, also after a power cut. */
@@ -198,6 +198,29 @@ static const char *choose_fetch_folder(struct capture *capture, struct restic_cl
 	return repository->beside;
 }
 
+struct strings backup_fetch_keep_data(struct capture *capture, struct transfer *x)
+{
+	struct job *job = capture->job;
+	const struct restic_part *part = x->backup->parts.items;
+	struct strings occupied = {};
+
+	for (uint32_t i = 0; x->slot && x->backup->parts.count && i < part->vacant.count; i++) {
+		const char *name = part->vacant.items[i];
+
+		if (obstacles_has_data(capture->volumes, find_target_path(job, part, name)))
+			occupied = strings_with(&job->arena, &occupied, name);
+	}
+	if (!occupied.count)
+		return occupied;
+	job_remove_tree(enter_fetch_slot(capture, x->slot));
+	if (part->options.count)
+		bind_device_stage_options(job, part->target, &part->options);
+	unpack_stage_keeping();
+	x->generation = ARCHIVE_GENERATION;
+	stage_fetched_volumes(capture, nullptr, nullptr);
+	return occupied;
+}
+
 void backup_fetch(struct capture *capture, struct restic_client *repository, struct transfer *x,
 		  const char *folder)
 {
@@ -237,8 +260,11 @@ void backup_fetch(struct capture *capture, struct restic_client *repository, str
 			use_fetched_file(job, part, roots[x->volumes.count]);
 	}
 	x->generation = ARCHIVE_GENERATION;
+	/* The room is not known for a folder that a volume binds. */
 	if (x->slot && is_kept)
-		stage_fetched_volumes(capture, roots, manifest_file_read(job, "").manifest);
+		stage_fetched_volumes(
+			capture, roots,
+			LIST_AT(parts, struct restic_part, 0)->options.count ? nullptr : folder);
 	job_remove_tree(folder);
 }
 

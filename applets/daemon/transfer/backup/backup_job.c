@@ -121,9 +121,13 @@ static struct restic_report run_restic_verb(struct capture *capture,
 		return backup_save(capture, repository, x, folder);
 	case RESTIC_LIST:
 		return list_snapshots(repository, count_snapshots(repository));
-	case RESTIC_FETCH:
-		backup_fetch(capture, repository, x, folder);
-		break;
+	case RESTIC_FETCH: {
+		const struct strings occupied = backup_fetch_keep_data(capture, x);
+
+		if (!occupied.count)
+			backup_fetch(capture, repository, x, folder);
+		return (struct restic_report){ .occupied = occupied };
+	}
 	case RESTIC_COPY:
 		return backup_fetch_copy(repository, x);
 	case RESTIC_PRUNE:

@@ -23,6 +23,9 @@ struct restic_report backup_save(struct capture *capture, struct restic_client *
 				 struct transfer *x, const char *folder);
 void backup_fetch(struct capture *capture, struct restic_client *repository, struct transfer *x,
 		  const char *folder);
+/* Comes before that. Returns those of the part's `vacant` that have data. If there are any, it has
+ * staged a slot that replaces nothing, and the fetch is over. */
+struct strings backup_fetch_keep_data(struct capture *capture, struct transfer *x);
 const char *backup_fetch_inside(struct capture *capture, struct restic_client *repository,
 				const struct transfer *x);
 /* RESTIC_COPY from a snapshot. */

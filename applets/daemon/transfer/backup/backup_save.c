@@ -12,6 +12,7 @@
 #include "applets/daemon/transfer/backup/staging.h"
 #include "applets/daemon/transfer/capture/freezer.h"
 #include "applets/daemon/transfer/images/image_archive.h"
+#include "applets/daemon/transfer/job/measure.h"
 #include "applets/daemon/transfer/job/own_mount.h"
 #include "applets/daemon/transfer/job/spill.h"
 #include "applets/daemon/transfer/restore/single_file.h"
@@ -507,6 +508,7 @@ struct restic_report backup_save(struct capture *capture, struct restic_client *
 		words = strings_with(a, &words, mounts.items[i].key);
 	for (uint32_t i = 0; i < order->tags.count; i++)
 		words = strings_with(a, &words, arena_printf(a, "--tag=%s", order->tags.items[i]));
+	words = strings_with(a, &words, "--exclude=" OLD_DATA_FOLDER); /* for a live folder */
 	for (uint32_t i = 0; i < order->parts.count; i++)
 		exclude_guests(job, LIST_AT(&order->parts, struct restic_part, i), &words);
 	if (order->upload_rate)

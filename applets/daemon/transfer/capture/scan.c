@@ -10,6 +10,7 @@
 #include "applets/daemon/transfer/capture/staging_pool.h"
 #include "applets/daemon/transfer/capture/volume_reader.h"
 #include "applets/daemon/transfer/manifest/hard_links.h"
+#include "applets/daemon/transfer/job/measure.h"
 #include "applets/daemon/transfer/job/room.h"
 #include "base/bytes.h"
 #include "base/mem.h"
@@ -304,7 +305,7 @@ static void visit_name(struct walk *w, const char *name, uint32_t known, struct 
 
 	if (l->path_length + 1 + strlen(name) > VOLUME_READER_PATH_MAX)
 		job_fail(ERR_LIMIT, "a path is too long");
-	if (keep_hidden_tree(w, l->fd, name, name, known))
+	if (strcmp(name, OLD_DATA_FOLDER) == 0 || keep_hidden_tree(w, l->fd, name, name, known))
 		return;
 	if (old && !S_ISDIR(mode) && !may_lack_attributes &&
 	    fstatat(l->fd, name, &st, AT_SYMLINK_NOFOLLOW) == 0 && is_entry_current(w, old, &st)) {

@@ -9,6 +9,7 @@
 #include <sys/xattr.h>
 #include <unistd.h>
 #include "applets/daemon/transfer/capture/capture.h"
+#include "applets/daemon/transfer/job/measure.h"
 #include "base/timefmt.h"
 #include "io/clock.h"
 #include "io/dir.h"
@@ -234,9 +235,11 @@ static int visit_source(void *context, const struct dir_entry *e)
 	if (g && !e->depth)
 		job_fail(ERR_UNSUPPORTED, "a container's mount hides %s: unmount it first",
 			 g->path);
-	if (g && !e->error)
+	const bool is_skipped = g || strcmp(e->name, OLD_DATA_FOLDER) == 0;
+
+	if (is_skipped && !e->error)
 		close(e->fd);
-	if (g)
+	if (is_skipped)
 		return DIR_SKIP;
 	job_check_entry(e);
 	if (strlen(e->path + v->root_length) > VOLUME_READER_PATH_MAX)

@@ -176,3 +176,12 @@ const char *failover_room_explain(const struct failover_room *room, struct block
 	}
 	return nullptr;
 }
+
+void failover_room_require(const struct failover_room *room, struct blocks *blocks,
+			   struct slice manifest)
+{
+	const char *why = room ? failover_room_explain(room, blocks, manifest) : nullptr;
+
+	if (why)
+		job_fail(ERR_FULL, "%s", why);
+}

@@ -20,4 +20,8 @@ struct job_volumes;
  * once the copy is stored, because that may have taken room on the same disk. */
 [[nodiscard]] const char *failover_room_explain(const struct failover_room *room,
 						struct blocks *blocks, struct slice manifest);
+/* Fails with that explanation, for data that is staged before the tasks stop. room may be
+ * nullptr. */
+void failover_room_require(const struct failover_room *room, struct blocks *blocks,
+			   struct slice manifest);
 #endif

@@ -1,6 +1,7 @@
 /* Implements measure.h. Containers change their files during a walk. */
 #include "applets/daemon/transfer/job/measure.h"
 #include <errno.h>
+#include <string.h>
 #include <sys/stat.h>
 #include "applets/daemon/transfer/job/job.h"
 #include "base/timefmt.h"
@@ -9,12 +10,24 @@
 
 enum { STAT_BLOCK = 512 };
 
-int measure_is_empty(const char *path)
+bool measure_is_no_data(int fd, const char *name)
 {
-	struct dir d = dir_open(path);
+	if (strcmp(name, "lost+found") != 0)
+		return strcmp(name, OLD_DATA_FOLDER) == 0;
+	struct dir d = dir_open_at(fd, name);
 	const int has_name = dir_next(&d);
 
 	return dir_close(&d) == 0 && !has_name;
+}
+
+int measure_is_empty(const char *path)
+{
+	struct dir d = dir_open(path);
+	bool has_data = false;
+
+	while (!has_data && dir_next(&d))
+		has_data = !measure_is_no_data(d.fd, d.name);
+	return dir_close(&d) == 0 && !has_data;
 }
 
 struct measured {
@@ -28,7 +41,8 @@ static int add_entry_bytes(void *context, const struct dir_entry *e)
 	const struct stat *st = &e->st;
 	struct measured *m = context;
 
-	if (container_mounts_find(m->job, e->folder_fd, e->name))
+	if (container_mounts_find(m->job, e->folder_fd, e->name) ||
+	    strcmp(e->name, OLD_DATA_FOLDER) == 0)
 		return DIR_SKIP;
 	if (!e->depth && !S_ISREG(st->st_mode))
 		return e->error || !S_ISDIR(st->st_mode);
@@ -49,6 +63,8 @@ static int is_entry_newer(void *context, const struct dir_entry *e)
 {
 	const int64_t changed_ns = e->st.st_ctim.tv_sec * SECOND_NS + e->st.st_ctim.tv_nsec;
 
+	if (strcmp(e->name, OLD_DATA_FOLDER) == 0)
+		return DIR_SKIP;
 	return e->error || (e->depth ? changed_ns > *(int64_t *)context : !S_ISDIR(e->st.st_mode));
 }
 

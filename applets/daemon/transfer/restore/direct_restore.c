@@ -15,6 +15,7 @@
 #include "applets/daemon/transfer/job/selinux.h"
 #include "applets/daemon/transfer/restore/restore_target.h"
 #include "applets/daemon/transfer/rights.h"
+#include "applets/daemon/transfer/volumes/fixed_folder.h"
 #include "applets/daemon/transfer/volumes/folders.h"
 #include "applets/daemon/transfer/volumes/marks.h"
 #include "base/path.h"
@@ -53,14 +54,21 @@ const char *direct_restore_begin(struct job_volumes *volumes, const char *name)
 		return NULL;
 	marks_follow_link(volumes, name);
 	const char *target = marks_link_target(volumes, name);
-	const char *folder =
-		arena_printf(a, "%s.swarmbox-%s", target ? target : name, job->order.what->slot);
+
+	/* A missing folder such as /data turns out to be a fixed one. */
+	if (!target && fixed_folder_is_at_top(job, name))
+		folders_create(volumes, name);
+	const bool is_fixed = marks_is_fixed(volumes, name);
+	const char *slot = job->order.what->slot;
+	const char *folder = is_fixed ? marks_name_beside(volumes, name, slot) :
+					arena_printf(a, "%s.swarmbox-%s", target ? target : name, slot);
 	const char *files = arena_printf(a, "%s/files", folder);
 
 	job_check(symlink(folder, name_in_slot(job, "beside", name)), folder);
 	sync_folder_by(".", fsync);
 	if (!target && file_mkdirs(path_clean(a, name, SLICE("..")), 0755, &why) < 0)
 		job_fail(ERR_IO, "%s", why.text);
+	marks_make_store(volumes, name);
 	job_remove_tree(folder); /* of this job before a restart */
 	job_check(mkdir(folder, 0700), folder);
 	selinux_open_to_engine(folder);
@@ -73,12 +81,11 @@ void direct_restore_stage(struct job_volumes *volumes, const char *name, const c
 	struct job *job = volumes->job;
 	const char *staged = name_staged_tree(job, name);
 	struct errmsg why;
-	struct stat st;
 
 	job_check(rename(tree, staged), tree);
 	sync_folder_by(staged, syncfs);
-	job_check(stat(staged, &st), tree);
-	if (marks_store(volumes, name_in_slot(job, "inode", name), st.st_ino, &why) < 0)
+	if (marks_store(volumes, name_in_slot(job, "inode", name),
+			marks_identify_content(volumes, name, staged), &why) < 0)
 		job_fail(ERR_IO, "%s", why.text);
 }
 
@@ -87,7 +94,6 @@ bool direct_restore_place(struct job_volumes *volumes, const char *name)
 	struct job *job = volumes->job;
 	const uint64_t inode = marks_load(volumes, name_in_slot(job, "inode", name)).step;
 	struct errmsg why;
-	struct stat st;
 
 	if (!inode)
 		return false;
@@ -102,7 +108,7 @@ bool direct_restore_place(struct job_volumes *volumes, const char *name)
 
 	if (!root)
 		return true;
-	if (stat(name, &st) == 0 && st.st_ino == inode) {
+	if (marks_identify_present(volumes, root) == inode) {
 		if (marks_write(volumes, root, 0, &why) < 0)
 			job_fail(ERR_IO, "%s", why.text);
 		return true;
@@ -111,5 +117,6 @@ bool direct_restore_place(struct job_volumes *volumes, const char *name)
 	job->note = arena_printf(&job->arena, "volume %s is restored", name);
 	marks_replace(volumes, root);
 	job_remove_tree(folder);
+	marks_drop_empty_store(volumes, root);
 	return true;
 }

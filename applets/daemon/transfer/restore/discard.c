@@ -28,7 +28,9 @@ static bool exists_at(const char *path)
 static void refuse_busy_path(struct job_volumes *volumes, const char *name, const char *path)
 {
 	const struct json *user = *volume_users_list(volumes->job, name, 0);
-	const char *mount = disks_is_mount_point(volumes->job, path) ?
+	/* A user's folder that is a mount point only loses its entries. */
+	const bool stays = strcmp(path, volumes->job->order.what->volumes.items[0]) == 0;
+	const char *mount = !stays && disks_is_mount_point(volumes->job, path) ?
 				    path :
 				    disks_find_inner_mount(volumes->job, path);
 
@@ -188,6 +190,7 @@ struct strings discard_run(struct job_volumes *volumes)
 	}
 	for (uint32_t i = 0; i < doomed.count; i++)
 		delete_displaced(volumes, place, doomed.items[i]);
+	marks_drop_empty_store(volumes, place);
 	job->note = arena_printf(&job->arena, "old data of volume %s is deleted", name);
 	return deleted;
 }

@@ -5,17 +5,9 @@
  * to, and does nothing once the volume has that. The inode also finds the content again after an
  * interrupted exchange has given it another name. */
 #include "applets/daemon/transfer/restore/displaced.h"
-#include <sys/stat.h>
+#include <string.h>
 #include "applets/daemon/transfer/restore/restore_target.h"
 #include "applets/daemon/transfer/volumes/marks.h"
-
-/* Returns 0 if nothing has that path. */
-static uint64_t inode_of(const char *path)
-{
-	struct stat st;
-
-	return stat(path, &st) == 0 ? st.st_ino : 0;
-}
 
 /* Returns what the first import after that generation has displaced; NULL: the volume was empty. */
 static const char *find_first_displaced(const struct strings *all, uint64_t since)
@@ -38,10 +30,11 @@ static const char *find_first_displaced(const struct strings *all, uint64_t sinc
 	return first;
 }
 
-static const char *find_by_inode(const struct strings *all, uint64_t inode)
+static const char *find_noted_content(struct job_volumes *volumes, const struct strings *all,
+				      uint64_t noted)
 {
 	for (uint32_t i = 0; i < all->count; i++) {
-		if (inode_of(all->items[i]) == inode)
+		if (marks_identify_content(volumes, volumes->items->place, all->items[i]) == noted)
 			return all->items[i];
 	}
 	return NULL;
@@ -68,7 +61,7 @@ void displaced_bring_back(struct job_volumes *volumes)
 	const struct strings all = marks_displaced(volumes, v->place, MARKS_DISPLACED_MAX);
 
 	/* An earlier job has brought the content back, and tasks may have written to it since. */
-	if (noted && noted == inode_of(v->device ? v->device : v->place)) {
+	if (noted && noted == marks_identify_present(volumes, v->place)) {
 		if (marks_write(volumes, v->place, 0, &why) < 0)
 			job_fail(ERR_IO, "%s", why.text);
 		return;
@@ -77,14 +70,14 @@ void displaced_bring_back(struct job_volumes *volumes)
 		job_fail(ERR_IN_USE, "another container uses %s: stop %s", name, v->user);
 	job_volumes_refuse_mount(v);
 	/* An interrupted job has chosen already. */
-	const char *earlier = noted ? find_by_inode(&all, noted) : NULL;
+	const char *earlier = noted ? find_noted_content(volumes, &all, noted) : NULL;
 
 	if (!earlier)
 		earlier = find_first_displaced(&all, since);
 	/* An empty content is not kept when it is displaced. */
 	if (!earlier)
 		earlier = restore_target_make_empty(volumes, v->place);
-	if (marks_store(volumes, note, inode_of(earlier), &why) < 0)
+	if (marks_store(volumes, note, marks_identify_content(volumes, v->place, earlier), &why) < 0)
 		job_fail(ERR_IO, "%s", why.text);
 	marks_replace_and_delete(volumes, v->place, earlier);
 	job->note = arena_printf(&job->arena, "volume %s has its earlier content again", name);

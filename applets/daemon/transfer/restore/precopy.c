@@ -27,10 +27,7 @@
 
 const char *precopy_folder(struct job_volumes *volumes, const char *root)
 {
-	const char *target = marks_link_target(volumes, root);
-
-	return arena_printf(&volumes->job->arena, "%s.%sready", target ? target : root,
-			    target ? "swarmbox-" : "");
+	return marks_name_beside(volumes, root, "ready");
 }
 
 void precopy_note_move(struct job *job)

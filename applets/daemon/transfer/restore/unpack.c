@@ -1,6 +1,7 @@
 /* Writes the last whole copy into the volumes. Implements unpack.h. */
 #include "applets/daemon/transfer/restore/unpack.h"
 #include <sys/stat.h>
+#include <unistd.h>
 #include "applets/daemon/transfer/blocks/blocks.h"
 #include "applets/daemon/transfer/release/release_store.h"
 #include "applets/daemon/transfer/release/release_versions.h"
@@ -15,6 +16,9 @@
 #include "applets/daemon/transfer/volumes/marks.h"
 #include "base/bytes.h"
 #include "applets/lib/model/project.h"
+#include "io/file.h"
+
+#define KEEPING_FILE "keeping"
 
 static int is_marked(struct job_volumes *volumes, const char *volume)
 {
@@ -104,6 +108,34 @@ static void mark_carried_folder(struct job_volumes *volumes, const char *name)
 		job_fail(ERR_IO, "%s", why.text);
 }
 
+void unpack_stage_keeping(void)
+{
+	struct errmsg why;
+
+	if (file_write(KEEPING_FILE, SLICE(""), 0600, FILE_DURABLE, &why) < 0)
+		job_fail(ERR_IO, "%s", why.text);
+}
+
+static void keep_present_content(struct job_volumes *volumes, const char *name)
+{
+	struct job *job = volumes->job;
+	const struct labels options = bind_device_read_options(job, name);
+	struct errmsg why;
+
+	restore_target_create(volumes, name, &transfer_as_restore(job->order.what)->labels,
+			      &options);
+	job_volumes_find(volumes);
+	job_refuse_unseen(volumes->items->unseen);
+	rights_restore(volumes);
+	const char *place = volumes->items->place;
+
+	if (!place || !marks_settle(volumes, place))
+		job_fail(ERR_NO_VOLUME, "the engine has lost the volume %s", name);
+	if (marks_write(volumes, place, 0, &why) < 0)
+		job_fail(ERR_IO, "%s", why.text);
+	job->note = arena_printf(&job->arena, "volume %s keeps the data that it has", name);
+}
+
 void unpack_volumes(struct job_volumes *volumes, struct blocks *blocks)
 {
 	const struct transfer *x = volumes->job->order.what;
@@ -115,6 +147,10 @@ void unpack_volumes(struct job_volumes *volumes, struct blocks *blocks)
 
 	blocks_enter(blocks);
 	manifest = blocks_open(blocks);
+	if (access(KEEPING_FILE, F_OK) == 0) {
+		keep_present_content(volumes, name);
+		return;
+	}
 	if (folders_is_carried(volumes, name)) {
 		mark_carried_folder(volumes, name);
 		return;

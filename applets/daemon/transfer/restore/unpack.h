@@ -14,6 +14,9 @@ struct job_volumes;
 
 /* Returns 1 if the engine has lost a volume that has been copied. manifest: this node's last. */
 int unpack_is_needed(struct job_volumes *volumes, struct slice manifest);
+/* Notes in the working directory, a slot's folder, that a volume which is to get this slot keeps
+ * its content, and only gets its mark. */
+void unpack_stage_keeping(void);
 /* Carries out TRANSFER_RESTORE: replaces the order's one volume by the last whole copy. */
 void unpack_volumes(struct job_volumes *volumes, struct blocks *blocks);
 #endif

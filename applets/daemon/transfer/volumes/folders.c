@@ -13,9 +13,11 @@
 #include <sys/statfs.h>
 #include <unistd.h>
 #include "applets/daemon/store/datadir.h"
+#include "applets/daemon/transfer/job/measure.h"
 #include "applets/daemon/transfer/job/selinux.h"
 #include "applets/daemon/transfer/release/release_paths.h"
 #include "applets/daemon/transfer/volumes/disks.h"
+#include "applets/daemon/transfer/volumes/fixed_folder.h"
 #include "applets/daemon/transfer/volumes/marks.h"
 #include "applets/daemon/transfer/volumes/user_path.h"
 #include "applets/daemon/transfer/volumes/volume_users.h"
@@ -308,6 +310,8 @@ static int is_users_file(void *context, const struct dir_entry *e)
 	(void)context;
 	if (e->error)
 		return -1;
+	if (strcmp(e->name, OLD_DATA_FOLDER) == 0)
+		return DIR_SKIP;
 	return !S_ISDIR(e->st.st_mode) && !S_ISLNK(e->st.st_mode) &&
 	       !host_path_is_placeholder(e->name);
 }
@@ -417,7 +421,9 @@ const char *folders_find_fixture(struct job_volumes *volumes, const char *path)
 {
 	struct arena *a = &volumes->job->arena;
 	const char *own = file_resolve(a, path);
-	const char *above = path_clean(a, own, SLICE(".."));
+	struct stat st;
+	/* The folder in which the next content is built. */
+	const char *above = fixed_folder_is(volumes->job, own) ? own : path_clean(a, own, SLICE(".."));
 
 	while (access(above, F_OK) < 0 && above[1])
 		above = path_clean(a, above, SLICE(".."));
@@ -426,12 +432,9 @@ const char *folders_find_fixture(struct job_volumes *volumes, const char *path)
 				    "%s is read-only for swarmbox: under systemd, add "
 				    "ReadWritePaths=%s with 'systemctl edit swarmbox'",
 				    above, above);
-	if (marks_is_at_top(volumes, own))
-		return "it lies directly in the root directory: use a folder below it";
-	/* Renaming "." always fails; the error tells a mount point from a btrfs subvolume. */
-	if (rename(arena_printf(a, "%s/.", own), arena_printf(a, "%s.swarmbox-new", own)) < 0 &&
-	    errno == EXDEV)
-		return "it is a mount point: use a folder below it";
+	if (stat(own, &st) == 0 && S_ISREG(st.st_mode) &&
+	    (fixed_folder_is_at_top(volumes->job, own) || disks_is_mount_point(volumes->job, own)))
+		return "it is a single file that is mounted, or lies directly in /: bind a folder";
 	return NULL;
 }
 

@@ -44,7 +44,8 @@ static const char *read_bind_device(struct arena *a, const struct json *about)
 /* A move or a failover must not replace a user's folder that merely has the volume's name. */
 static int unpacks_archive(const struct transfer *x)
 {
-	return x->action == TRANSFER_RESTORE && transfer_has_archive(x);
+	return x->action == TRANSFER_STAGE ||
+	       (x->action == TRANSFER_RESTORE && transfer_has_archive(x));
 }
 
 struct job_volume job_volumes_read(struct job_volumes *volumes, const struct json *about)
@@ -104,8 +105,7 @@ void job_volumes_refuse_mount(const struct job_volume *v)
 			 v->inner_mount);
 }
 
-/* Gives a user's folder the shape of a volume that binds it. */
-static struct job_volume describe_target(struct job_volumes *volumes, const char *name)
+struct job_volume job_volumes_describe(struct job_volumes *volumes, const char *name)
 {
 	if (*name == '/')
 		return (struct job_volume){ .device = name };
@@ -132,28 +132,11 @@ static const char *find_fixture_of(struct job_volumes *volumes, const struct job
 
 const char *job_volumes_find_fixture(struct job_volumes *volumes, const char *name)
 {
-	const struct job_volume v = describe_target(volumes, name);
+	const struct job_volume v = job_volumes_describe(volumes, name);
 
 	if (v.device && container_mounts_find(volumes->job, AT_FDCWD, v.device))
 		return NULL; /* that mount ends with its container */
 	return find_fixture_of(volumes, &v);
-}
-
-void job_volumes_check_target(struct job_volumes *volumes, const char *name)
-{
-	struct job *job = volumes->job;
-	struct job_volume v = describe_target(volumes, name);
-	const char *folder = v.device ? v.device : v.root;
-
-	job_refuse_unseen(v.device ? folders_check_target(volumes, v.device) : v.unseen);
-	if (v.device)
-		job_volumes_refuse_container_mount(job, v.device);
-	const char *fixture = find_fixture_of(volumes, &v);
-
-	if (fixture)
-		job_fail(ERR_UNSUPPORTED, "%s", fixture);
-	v.inner_mount = folder ? disks_find_inner_mount(job, folder) : NULL;
-	job_volumes_refuse_mount(&v);
 }
 
 /* The engine would give the next container that mount, which leads to the displaced content. */
@@ -172,7 +155,7 @@ static void refuse_leftover_mount(struct job *job, const struct job_volume *v)
 /* What a job does with its volumes, as far as that decides what it must learn about them. */
 enum volume_purpose {
 	PURPOSE_READ, /* reads, marks or removes them */
-	PURPOSE_PREPARE, /* the first job of an import or a move: refuses while the tasks run */
+	PURPOSE_PREPARE, /* the sender of a move: refuses while the tasks run */
 	PURPOSE_REPLACE, /* gives them other content, unless they have that already */
 };
 
@@ -180,8 +163,6 @@ static enum volume_purpose classify_purpose(const struct transfer *x)
 {
 	if (x->action == TRANSFER_RESTORE || x->action == TRANSFER_CLEAR)
 		return PURPOSE_REPLACE;
-	if (x->action == TRANSFER_STAGE)
-		return PURPOSE_PREPARE;
 	if (x->action == TRANSFER_SEND && transfer_is_move(x))
 		return PURPOSE_PREPARE;
 	return PURPOSE_READ;

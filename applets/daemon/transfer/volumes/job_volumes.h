@@ -53,9 +53,9 @@ void job_volumes_refuse_container_mount(struct job *job, const char *folder);
 /* Fails if the volume has an inner_mount. A move would copy that disk into a plain folder, and
  * new content would carry the mount into the folder that is kept aside, and later deleted. */
 void job_volumes_refuse_mount(const struct job_volume *v);
-/* Fails unless new content could take the place of any volume or folder of this host. Call it while
- * the job may still ask the engine. */
-void job_volumes_check_target(struct job_volumes *volumes, const char *name);
+/* Describes any volume or folder of this host; a user's folder gets the shape of a volume that
+ * binds it. Call it while the job may still ask the engine. */
+struct job_volume job_volumes_describe(struct job_volumes *volumes, const char *name);
 /* Returns why no new content could take the place of that volume or folder, or NULL. Likewise asks
  * the engine. */
 [[nodiscard]] const char *job_volumes_find_fixture(struct job_volumes *volumes, const char *name);

@@ -19,6 +19,14 @@
  * holds for the folder that a volume binds. A user's single file is replaced in the same way, but
  * the exchange never vacates its path: an engine would create a folder there.
  *
+ * A folder that cannot be renamed (fixed_folder.h) has them in FOLDER/.swarmbox-old-data, and two
+ * more while its entries move. The names tell how far the exchange has come:
+ *
+ *	data.swarmbox-in	the next content, from the beginning of the exchange
+ *	data.swarmbox-out	takes the last content's entries, and becomes .swarmbox-old when it
+ *				has all. Only then do the next entries arrive
+ *	_data.source		beside the mark: which folder the present entries have come from
+ *
  * Easy to get wrong: a job may end at any step, and its order may never return. Renaming the next
  * mark decides the exchange: marks_settle undoes it before that, and finishes it afterwards.
  */
@@ -33,6 +41,7 @@
 #include "applets/daemon/transfer/job/selinux.h"
 #include "applets/daemon/transfer/job/manifest_file.h"
 #include "applets/daemon/transfer/volumes/disks.h"
+#include "applets/daemon/transfer/volumes/fixed_folder.h"
 #include "base/bytes.h"
 #include "base/timefmt.h"
 #include "io/dir.h"
@@ -88,11 +97,58 @@ static const char *content_folder(struct job_volumes *volumes, const char *place
 	return marks_link_target(volumes, place) ? marks_link_target(volumes, place) : place;
 }
 
-/* age: "new" or "old". */
-static const char *exchange_folder(struct job_volumes *volumes, const char *place, const char *age)
+bool marks_is_fixed(struct job_volumes *volumes, const char *place)
 {
-	return arena_printf(&volumes->job->arena, "%s.%s%s", content_folder(volumes, place),
-			    marks_link_target(volumes, place) ? "swarmbox-" : "", age);
+	return fixed_folder_is(volumes->job, content_folder(volumes, place));
+}
+
+static const char *path_of_inner_store(struct job_volumes *volumes, const char *place)
+{
+	return arena_printf(&volumes->job->arena, "%s/" OLD_DATA_FOLDER,
+			    content_folder(volumes, place));
+}
+
+/* Returns what the names of the volume's other contents begin with. */
+static const char *stem_of_contents(struct job_volumes *volumes, const char *place)
+{
+	if (!marks_is_fixed(volumes, place))
+		return content_folder(volumes, place);
+	return arena_printf(&volumes->job->arena, "%s/data", path_of_inner_store(volumes, place));
+}
+
+/* Returns false if a container has put a link or a file in the place of the inner store. */
+static bool is_store_sound(struct job_volumes *volumes, const char *place)
+{
+	struct stat st;
+
+	return !marks_is_fixed(volumes, place) ||
+	       lstat(path_of_inner_store(volumes, place), &st) < 0 || S_ISDIR(st.st_mode);
+}
+
+const char *marks_name_beside(struct job_volumes *volumes, const char *place, const char *purpose)
+{
+	const bool is_users = marks_link_target(volumes, place) || marks_is_fixed(volumes, place);
+
+	return arena_printf(&volumes->job->arena, "%s.%s%s", stem_of_contents(volumes, place),
+			    is_users ? "swarmbox-" : "", purpose);
+}
+
+void marks_make_store(struct job_volumes *volumes, const char *place)
+{
+	const char *store = path_of_inner_store(volumes, place);
+
+	if (!marks_is_fixed(volumes, place))
+		return;
+	if (!is_store_sound(volumes, place))
+		job_fail(ERR_EXISTS, "%s is in the way: remove it", store);
+	if (mkdir(store, 0700) < 0 && errno != EEXIST)
+		job_check(-1, store);
+}
+
+void marks_drop_empty_store(struct job_volumes *volumes, const char *place)
+{
+	if (marks_is_fixed(volumes, place))
+		(void)rmdir(path_of_inner_store(volumes, place)); /* it may have old data */
 }
 
 static int has_name(const char *path)
@@ -167,10 +223,11 @@ uint64_t marks_step_of_copy(struct job_volumes *volumes, const char *folder, uin
 
 uint64_t marks_identify(struct job_volumes *volumes, const char *folder)
 {
-	if (marks_link_target(volumes, folder) && marks_is_replacing(volumes, folder) &&
+	if (marks_link_target(volumes, folder) && !marks_is_fixed(volumes, folder) &&
+	    marks_is_replacing(volumes, folder) &&
 	    has_name(path_beside(volumes, folder,
 				 "next"))) /* marks_settle will bring that folder back */
-		return disks_identify_folder(volumes->job, exchange_folder(volumes, folder, "old"));
+		return disks_identify_folder(volumes->job, marks_name_beside(volumes, folder, "old"));
 	return disks_identify_folder(volumes->job, content_folder(volumes, folder));
 }
 
@@ -220,9 +277,9 @@ static bool is_displaced_ending(struct slice end)
 struct strings marks_displaced(struct job_volumes *volumes, const char *place, uint32_t max)
 {
 	struct strings all = { 0 };
-	const char *content = content_folder(volumes, place), *name = strrchr(content, '/');
+	const char *content = stem_of_contents(volumes, place), *name = strrchr(content, '/');
 
-	if (!name)
+	if (!name || !is_store_sound(volumes, place))
 		return all;
 	struct dir d = dir_open(
 		arena_printf(&volumes->job->arena, "%.*s/", (int)(name - content), content));
@@ -361,7 +418,9 @@ int marks_write(struct job_volumes *volumes, const char *place, uint64_t least_s
 
 int marks_is_replacing(struct job_volumes *volumes, const char *place)
 {
-	return has_name(exchange_folder(volumes, place, "old"));
+	return has_name(marks_name_beside(volumes, place, "old")) ||
+	       (marks_is_fixed(volumes, place) &&
+		has_name(marks_name_beside(volumes, place, "out")));
 }
 
 /* Gives the content another name. A single file keeps its own, too, until the next one takes it. */
@@ -394,7 +453,7 @@ static const char *keep_aside(struct job_volumes *volumes, const char *place, co
 			      const char *kind)
 {
 	struct job *job = volumes->job;
-	const char *first = arena_printf(&job->arena, "%s.%s-%ju", content_folder(volumes, place),
+	const char *first = arena_printf(&job->arena, "%s.%s-%ju", stem_of_contents(volumes, place),
 					 kind, marks_read(volumes, place));
 	const char *aside = first;
 
@@ -409,7 +468,7 @@ static const char *keep_aside(struct job_volumes *volumes, const char *place, co
 
 const char *marks_ending(struct job_volumes *volumes, const char *place, const char *displaced)
 {
-	return displaced + strlen(content_folder(volumes, place));
+	return displaced + strlen(stem_of_contents(volumes, place));
 }
 
 static const char *path_of_history(struct job_volumes *volumes, const char *place,
@@ -444,10 +503,28 @@ void marks_forget_history(struct job_volumes *volumes, const char *place, const 
 	(void)unlink(path_of_history(volumes, place, displaced)); /* it may have none */
 }
 
+/* Moves a fixed folder's entries into a new folder of its store, and returns that. */
+static const char *move_entries_out(struct job_volumes *volumes, const char *place)
+{
+	const char *content = content_folder(volumes, place);
+	const char *out = marks_name_beside(volumes, place, "out");
+
+	marks_make_store(volumes, place);
+	job_check(mkdir(out, 0700), out);
+	fixed_folder_copy_metadata(content, out);
+	sync_parent(volumes, out);
+	sync_parent(volumes, path_of_inner_store(volumes, place));
+	fixed_folder_move_entries(content, out);
+	return out;
+}
+
 void marks_retire(struct job_volumes *volumes, const char *place)
 {
-	keep_aside(volumes, place, content_folder(volumes, place), "before");
-	sync_parent(volumes, content_folder(volumes, place));
+	keep_aside(volumes, place,
+		   marks_is_fixed(volumes, place) ? move_entries_out(volumes, place) :
+						    content_folder(volumes, place),
+		   "before");
+	sync_parent(volumes, stem_of_contents(volumes, place));
 }
 
 void marks_remove(struct job_volumes *volumes, const char *place)
@@ -473,13 +550,44 @@ static enum exchange_state classify_exchange(const char *content, const char *ol
 	return has_name(next) ? EXCHANGE_UNDECIDED : EXCHANGE_DECIDED;
 }
 
+/* Finishes the way back of a fixed folder, or keeps a next content that has not begun to move. */
+static void settle_entries(struct job_volumes *volumes, const char *place)
+{
+	const char *out = marks_name_beside(volumes, place, "out");
+	const char *in = marks_name_beside(volumes, place, "in");
+
+	if (has_name(out)) {
+		fixed_folder_move_entries(out, content_folder(volumes, place));
+		keep_aside(volumes, place, out, "undone"); /* has only names that were taken since */
+	}
+	if (has_name(in))
+		keep_aside(volumes, place, in, "undone");
+}
+
+/* Takes the next entries out of a fixed folder again; settle_entries brings the last ones back. */
+static void undo_entries(struct job_volumes *volumes, const char *place, const char *old)
+{
+	const char *content = content_folder(volumes, place);
+
+	(void)unlink(path_beside(volumes, place, "source")); /* it may not exist yet */
+	sync_parent(volumes, place);
+	fixed_folder_move_entries(content, marks_name_beside(volumes, place, "in"));
+	fixed_folder_copy_metadata(old, content);
+	job_check(rename(old, marks_name_beside(volumes, place, "out")), old);
+	sync_parent(volumes, old);
+}
+
 static void undo_exchange(struct job_volumes *volumes, const char *place, const char *old)
 {
 	const char *content = content_folder(volumes, place);
 
 	/* Another program's container may have written to the new content since. */
-	keep_aside(volumes, place, content, "undone");
-	job_check(rename(old, content), content);
+	if (marks_is_fixed(volumes, place)) {
+		undo_entries(volumes, place, old);
+	} else {
+		keep_aside(volumes, place, content, "undone");
+		job_check(rename(old, content), content);
+	}
 	volumes->job->note = arena_printf(
 		&volumes->job->arena,
 		"%s has its earlier content again: replacing it was interrupted", place);
@@ -489,11 +597,13 @@ static void undo_exchange(struct job_volumes *volumes, const char *place, const 
 int marks_settle(struct job_volumes *volumes, const char *place)
 {
 	const char *content = content_folder(volumes, place);
-	const char *old = exchange_folder(volumes, place, "old");
+	const char *old = marks_name_beside(volumes, place, "old");
 	const char *next = path_beside(volumes, place, "next");
 
 	if (!lock_place(volumes, place))
 		return 0;
+	if (!is_store_sound(volumes, place))
+		return 1; /* no exchange has begun there */
 	switch (classify_exchange(content, old, next)) {
 	case EXCHANGE_NONE:
 		break;
@@ -507,45 +617,66 @@ int marks_settle(struct job_volumes *volumes, const char *place)
 		keep_aside(volumes, place, old, "before");
 		break;
 	}
+	if (marks_is_fixed(volumes, place))
+		settle_entries(volumes, place);
 	if (has_name(content)) /* else a disk with an unfinished exchange may be unmounted */
 		(void)unlink(next); /* it seldom exists */
-	job_remove_tree(exchange_folder(volumes, place, "new"));
+	job_remove_tree(marks_name_beside(volumes, place, "new"));
+	marks_drop_empty_store(volumes, place);
 	return 1;
-}
-
-int marks_is_at_top(struct job_volumes *volumes, const char *path)
-{
-	const struct slice folder = { path, (size_t)(strrchr(path, '/') + 1 - path) };
-	struct stat above, root;
-
-	return stat(arena_str(&volumes->job->arena, folder), &above) == 0 &&
-	       stat("/", &root) == 0 && above.st_dev == root.st_dev && above.st_ino == root.st_ino;
 }
 
 const char *marks_fresh(struct job_volumes *volumes, const char *place)
 {
 	const char *content = content_folder(volumes, place);
-	const char *fresh = exchange_folder(volumes, place, "new");
+	const char *fresh = marks_name_beside(volumes, place, "new");
+	const bool is_file = strings_have(&volumes->expected_files, name_of_place(volumes, place));
 
-	if (marks_link_target(volumes, place) && marks_is_at_top(volumes, content))
-		job_fail(ERR_UNSUPPORTED,
-			 "%s is in the root directory, where no folder is replaced: make the "
-			 "volume's folder a link to a folder below it",
-			 content);
-	if (marks_link_target(volumes, place) && !has_name(content) &&
-	    !strings_have(&volumes->expected_files, name_of_place(volumes, place)))
+	if (marks_link_target(volumes, place) && !has_name(content) && !is_file)
 		job_fail(ERR_IO,
 			 "the volume's folder is a link to %s, which is missing: mount its disk",
 			 content);
-	/* Renaming "." always fails; the error tells a mount point from a btrfs subvolume. */
-	if (rename(arena_printf(&volumes->job->arena, "%s/.", content), fresh) < 0 &&
-	    errno == EXDEV)
-		job_fail(ERR_UNSUPPORTED,
-			 "%s is a mount point, which cannot be replaced: make the "
-			 "volume's folder a link to a folder on that disk",
-			 content);
+	marks_make_store(volumes, place);
 	volumes->job->unfinished = fresh;
 	return fresh;
+}
+
+/* A rename keeps the inode. The folder from which entries were moved is deleted, so another one may
+ * get its inode. */
+uint64_t marks_identify_content(struct job_volumes *volumes, const char *place, const char *folder)
+{
+	struct stat st;
+
+	if (stat(folder, &st) < 0)
+		return 0;
+	return st.st_ino + (marks_is_fixed(volumes, place) ? dir_birth(folder) : 0);
+}
+
+uint64_t marks_identify_present(struct job_volumes *volumes, const char *place)
+{
+	if (marks_is_fixed(volumes, place))
+		return marks_load(volumes, path_beside(volumes, place, "source")).step;
+	return marks_identify_content(volumes, place, content_folder(volumes, place));
+}
+
+/* The part of an exchange that two renames do for any other folder. */
+static void exchange_entries(struct job_volumes *volumes, const char *place, const char *from)
+{
+	const char *content = content_folder(volumes, place);
+	const char *in = marks_name_beside(volumes, place, "in");
+	const uint64_t source = marks_identify_content(volumes, place, from);
+	struct errmsg why;
+
+	job_check(rename(from, in), from);
+	job_check(rename(move_entries_out(volumes, place), marks_name_beside(volumes, place, "old")),
+		  content);
+	sync_parent(volumes, in);
+	if (marks_store(volumes, path_beside(volumes, place, "source"), source, &why) < 0)
+		job_fail(ERR_IO, "%s", why.text);
+	/* The disk's own lost+found stays, unless it had files. */
+	(void)rmdir(arena_printf(&volumes->job->arena, "%s/lost+found", in));
+	fixed_folder_copy_metadata(in, content);
+	fixed_folder_move_entries(in, content);
 }
 
 /* Returns the folder that has the last content afterwards. */
@@ -553,31 +684,38 @@ static const char *exchange_content(struct job_volumes *volumes, const char *pla
 				    const char *from)
 {
 	const char *content = content_folder(volumes, place);
-	const char *old = exchange_folder(volumes, place, "old");
+	const char *old = marks_name_beside(volumes, place, "old");
 	const char *next = path_beside(volumes, place, "next");
 	struct errmsg why;
 
 	selinux_relabel(content, from);
 	if (marks_store(volumes, next, 0, &why) < 0)
 		job_fail(ERR_IO, "%s", why.text);
-	if (vacate_name(content, old) < 0 && errno != ENOENT)
-		job_check(-1, content);
-	job_check(rename(from, content), content);
-	sync_parent(volumes, content);
+	if (marks_is_fixed(volumes, place)) {
+		exchange_entries(volumes, place, from);
+	} else {
+		if (vacate_name(content, old) < 0 && errno != ENOENT)
+			job_check(-1, content);
+		job_check(rename(from, content), content);
+		sync_parent(volumes, content);
+	}
 	job_check(rename(next, path_beside(volumes, place, "generation")), place);
 	sync_parent(volumes, place);
+	if (marks_is_fixed(volumes, place))
+		settle_entries(volumes, place);
 	return old;
 }
 
 void marks_replace(struct job_volumes *volumes, const char *place)
 {
 	const struct marks_history past = marks_history(volumes, place, NULL);
-	const char *old = exchange_content(volumes, place, exchange_folder(volumes, place, "new"));
+	const char *old = exchange_content(volumes, place, marks_name_beside(volumes, place, "new"));
 	const char *aside = keep_aside(volumes, place, old, "before");
 	char bytes[LINE_AT];
 	struct errmsg ignored; /* without its history, a prune spares the content */
 
-	sync_parent(volumes, content_folder(volumes, place));
+	sync_parent(volumes, stem_of_contents(volumes, place));
+	marks_drop_empty_store(volumes, place);
 	bytes_put(bytes, NUMBER_BYTES, past.generation);
 	bytes_put(bytes + NUMBER_BYTES, NUMBER_BYTES, (uint64_t)past.marked_at);
 	if (aside)
@@ -589,5 +727,6 @@ void marks_replace(struct job_volumes *volumes, const char *place)
 void marks_replace_and_delete(struct job_volumes *volumes, const char *place, const char *displaced)
 {
 	job_remove_tree(exchange_content(volumes, place, displaced));
-	sync_parent(volumes, content_folder(volumes, place));
+	sync_parent(volumes, stem_of_contents(volumes, place));
+	marks_drop_empty_store(volumes, place);
 }

@@ -7,7 +7,8 @@
  * Content and mark must change together, though a job may end at any step. So new content is built
  * beside the volume (marks_fresh), and exchanged by renames (marks_replace), of which that of the
  * mark decides. The next job undoes or finishes the exchange (marks_settle). The last content stays
- * beside the volume as *displaced* content, until a user discards it.
+ * beside the volume as *displaced* content, until a user discards it. For a mount point, and a
+ * folder such as /data, "beside" means in a store within the folder (fixed_folder.h).
  *
  * docs/reference/volumes.md has the rules for a `_data` that is a symbolic link.
  */
@@ -35,9 +36,6 @@ int marks_is_torn(struct job_volumes *volumes, const struct job_volume *v, struc
 /* Fails with ERR_NO_VOLUME unless the order allows that mark (lineage_allows); if the volume is
  * unseen, with that refusal instead. */
 void marks_require(struct job_volumes *volumes, const char *name, const struct job_volume *v);
-/* Returns 1 if this absolute path, which may be missing, is a name in the root directory. To
- * replace it, a job would need the right to change every file. */
-int marks_is_at_top(struct job_volumes *volumes, const char *path);
 
 /* Each of these takes a volume's `place`. Returns its generation; 0: it has none. */
 uint64_t marks_read(struct job_volumes *volumes, const char *place);
@@ -47,6 +45,19 @@ void marks_follow_link(struct job_volumes *volumes, const char *place);
 void marks_follow_device(struct job_volumes *volumes, const char *place, const char *device);
 /* Returns that folder, which may be missing; NULL: the place is no link. */
 const char *marks_link_target(struct job_volumes *volumes, const char *place);
+/* Returns true if the volume's folder cannot be renamed. */
+bool marks_is_fixed(struct job_volumes *volumes, const char *place);
+/* Returns a path on the volume's disk, outside its data, for a purpose such as "ready". Call
+ * marks_make_store before you create it. */
+const char *marks_name_beside(struct job_volumes *volumes, const char *place, const char *purpose);
+/* These create the folder for such paths, and remove it if it is empty. Only a fixed folder has
+ * one. */
+void marks_make_store(struct job_volumes *volumes, const char *place);
+void marks_drop_empty_store(struct job_volumes *volumes, const char *place);
+/* Returns a number for a folder that is to become the content; 0 if it is missing. Once it has,
+ * marks_identify_present returns the same number. */
+uint64_t marks_identify_content(struct job_volumes *volumes, const char *place, const char *folder);
+uint64_t marks_identify_present(struct job_volumes *volumes, const char *place);
 /* Fails with ERR_STALE if that generation is newer than the order's. */
 void marks_refuse_newer(struct job_volumes *volumes, const char *place);
 /* Raises the mark as marks_store does, with the order's line, unless marks_refuse_newer fails. */
@@ -73,7 +84,8 @@ const char *marks_ending(struct job_volumes *volumes, const char *place, const c
 /* Returns 1 if the place has a mark, and its content was not created later. A checkout of git must
  * also be unchanged since. Call it before the job is confined. */
 int marks_covers_content(struct job_volumes *volumes, const char *place);
-/* Makes the content a displaced content, and leaves nothing in its place. */
+/* Makes the content a displaced content, and leaves nothing in its place, or an empty fixed
+ * folder. */
 void marks_retire(struct job_volumes *volumes, const char *place);
 /* Removes the mark, as if the swarm had never used the volume. */
 void marks_remove(struct job_volumes *volumes, const char *place);
@@ -83,7 +95,7 @@ int marks_is_replacing(struct job_volumes *volumes, const char *place);
  * Returns 0 if this process cannot see the volume's folders. */
 [[nodiscard]] int marks_settle(struct job_volumes *volumes, const char *place);
 /* Returns the name of the folder for new content, which a failure or marks_settle removes. Fails if
- * no folder could replace the present one. */
+ * the volume's disk is missing. */
 const char *marks_fresh(struct job_volumes *volumes, const char *place);
 /* Makes that folder, which must be durable, the volume's content, of the order's generation. Keeps
  * the earlier content beside it, and takes its SELinux label. */

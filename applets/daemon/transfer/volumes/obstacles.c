@@ -3,13 +3,62 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include "applets/daemon/transfer/job/measure.h"
+#include "applets/daemon/transfer/volumes/disks.h"
 #include "applets/daemon/transfer/volumes/folders.h"
 #include "applets/daemon/transfer/volumes/marks.h"
 #include "applets/daemon/transfer/volumes/replaceable.h"
 #include "applets/daemon/transfer/volumes/user_path.h"
+#include "applets/daemon/transfer/volumes/volume_users.h"
 #include "applets/lib/io/host_root.h"
 #include "applets/lib/model/persistent.h"
 #include "applets/lib/model/project.h"
+#include "docker/docker.h"
+
+/* ---- any source ---- */
+
+void obstacles_require_disk(struct job_volumes *volumes, const char *name)
+{
+	struct job *job = volumes->job;
+	struct job_volume v = job_volumes_describe(volumes, name);
+	const char *folder = v.device ? v.device : v.root;
+
+	job_refuse_unseen(v.device ? folders_check_target(volumes, v.device) : v.unseen);
+	if (folder)
+		job_volumes_refuse_container_mount(job, folder);
+	const char *fixture = job_volumes_find_fixture(volumes, name);
+
+	if (fixture)
+		job_fail(ERR_UNSUPPORTED, "%s cannot get new content: %s", name, fixture);
+	v.inner_mount = folder ? disks_find_inner_mount(job, folder) : nullptr;
+	job_volumes_refuse_mount(&v);
+}
+
+void obstacles_require_place(struct job_volumes *volumes, const char *name)
+{
+	obstacles_require_disk(volumes, name);
+	for (const struct json **c = volume_users_list(volumes->job, name, 0); *c; c++) {
+		/* The managers stop a task for the swap. */
+		if (!json_get(json_get(*c, "Labels"), LABEL_TASK_ID))
+			job_fail(ERR_IN_USE, "another container uses %s: stop %s", name,
+				 volume_users_name(volumes->job, *c));
+	}
+}
+
+bool obstacles_has_data(struct job_volumes *volumes, const char *name)
+{
+	const struct job_volume v = job_volumes_describe(volumes, name);
+	const char *path = v.device ? v.device : v.root;
+	struct stat st;
+
+	job_refuse_unseen(v.device ? job_check_path(volumes->job, v.device) : v.unseen);
+	if (!path || stat(path, &st) < 0)
+		return false;
+	if (!S_ISDIR(st.st_mode))
+		return st.st_size > 0;
+	return user_path_has_files(&volumes->job->arena, path, &(struct strings){});
+}
+
+/* ---- a peer's data ---- */
 
 /* What lies at the path to which a folder or a single file is to come. */
 enum occupant {
@@ -182,4 +231,12 @@ void obstacles_check(struct job_volumes *volumes)
 	}
 	if (volumes->obstacle && (x->action == TRANSFER_RESTORE || transfer_is_move(x)))
 		job_fail(ERR_EXISTS, "%s", volumes->obstacle);
+	if (x->action != TRANSFER_FETCH || !transfer_is_move(x))
+		return;
+	for (uint32_t i = 0; i < x->volumes.count; i++) {
+		const char *name = x->volumes.items[i];
+
+		if (!persistent_is_tie(name) && !folders_find_outer(volumes, name))
+			obstacles_require_place(volumes, name);
+	}
 }

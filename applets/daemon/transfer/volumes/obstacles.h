@@ -1,22 +1,30 @@
-/* obstacles.h - decides whether a user's folder, file or tie may come to this host. I/O; an error
- * ends the job.
+/* obstacles.h - the check of a target, before any data is fetched for it. I/O; an error ends the
+ * job.
  *
- * A bind has the same path on each host. On the target of a move or a failover, that path may have
- * files that the swarm has never seen, such as another checkout of the project. New content would
- * take their place. So each job that brings such a path first classifies what lies there, and goes
- * on only if that is nothing, or what the swarm itself has left. A tie brings no content, so its
- * path must be there already.
+ * This is the first step of the sequence (swarm/volume/sequence.h) on a node, for each source of
+ * data. No service has stopped yet, so whatever would make the swap fail must fail here.
  *
- * An import or the restore of a backup is not checked: the user has asked to replace the content.
+ * What is at the target counts in two ways. An import or a restore replaces it, because the user has
+ * asked for that. A move, a failover and a recovery must not replace files that the swarm has never
+ * seen, such as another checkout of the project at a bind's path.
  *
- * docs/reference/volumes.md has the rules that users see.
+ * Call these functions while the job may still ask the engine. docs/reference/volumes.md has the
+ * rules that users see.
  */
 #ifndef SB_APPLETS_TRANSFER_OBSTACLES_H
 #define SB_APPLETS_TRANSFER_OBSTACLES_H
 
 struct job_volumes;
 
-/* Follows folders_begin in each job. A move or a restore fails with ERR_EXISTS at an obstacle. The
- * fetch of a copy only sets volumes->obstacle, because a copy replaces nothing. */
+/* Fails unless new content can take the place of that volume or folder: the job sees it, no mount
+ * lies inside, its disk is writable, and no container outside the swarm uses it. */
+void obstacles_require_place(struct job_volumes *volumes, const char *name);
+/* The same without the containers, for a dry run: they may be stopped for a real restore. */
+void obstacles_require_disk(struct job_volumes *volumes, const char *name);
+/* Returns true unless the volume, folder or file is missing or empty. */
+bool obstacles_has_data(struct job_volumes *volumes, const char *name);
+/* Follows folders_begin in each job, and checks the targets of one that brings a peer's data. A tie
+ * brings no content, so its path must be there already. A move or a failover fails with ERR_EXISTS
+ * at an obstacle. The fetch of a copy only sets volumes->obstacle, because it replaces nothing. */
 void obstacles_check(struct job_volumes *volumes);
 #endif

@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
+#include "applets/daemon/transfer/job/measure.h"
 #include "io/dir.h"
 #include "io/file.h"
 #include "io/spawn.h"
@@ -48,7 +49,8 @@ static int visit_name(struct probe_walk *w, const char *folder, const char *name
 
 	if (++w->name_count > USER_PATH_NAMES_MAX)
 		return 1;
-	if (host_path_is_placeholder(name) || is_of_swarm(w, path))
+	if (host_path_is_placeholder(name) || strcmp(name, OLD_DATA_FOLDER) == 0 ||
+	    is_of_swarm(w, path))
 		return 0;
 	if (lstat(path, &st) < 0)
 		return errno != ENOENT;

@@ -160,12 +160,16 @@ TEST(an_import_stages_then_wishes_and_waits_through_an_election)
 	CHECK_INT(run.status, 0);
 }
 
-TEST(an_import_succeeds_but_warns_if_a_user_of_the_volume_does_not_start)
+TEST(an_import_fails_and_prints_the_way_back_if_a_user_of_the_volume_does_not_start)
 {
-	import_with(FIRST_LINE LAST_LINE, "{\"Users\":[{\"Name\":\"db\"}]}");
+	import_with(FIRST_LINE LAST_LINE,
+		    "{\"Name\":\"v\",\"Generation\":12,\"Users\":[{\"Name\":\"db\"}],\"Holders\":["
+		    "{\"Standing\":\"home\",\"Displaced\":[\"/v.before-9\",\"/v.before-12\"]}]}");
 	CHECK_STR(buf_str(&run.err),
-		  "warning: service db does not run yet: see 'swarmbox service ps db'\n");
-	CHECK_INT(run.status, 0);
+		  "swarmbox: test import: the data is imported, but service db does not run; see "
+		  "'swarmbox service logs db'\nTo go back to the data from before, run:\n"
+		  "    swarmbox volume import --from /v.before-12 v\n");
+	CHECK_INT(run.status, CLI_FAILED);
 }
 
 TEST(no_wish_is_stored_unless_the_node_has_confirmed_the_archive)

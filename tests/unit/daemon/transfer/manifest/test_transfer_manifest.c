@@ -1,5 +1,6 @@
 /* The manifest of a volume's copy, which a compromised node may have written. */
 #include <sys/stat.h>
+#include "applets/daemon/transfer/volumes/fixed_folder.h"
 #include "applets/daemon/transfer/volumes/marks.h"
 #include "base/err.h"
 #include "applets/daemon/transfer/manifest/hard_links.h"
@@ -125,7 +126,8 @@ TEST(a_name_in_the_root_directory_is_known_in_each_spelling)
 	struct job_volumes volumes = { .job = &job };
 
 	arena_init(&job.arena);
-	CHECK(marks_is_at_top(&volumes, "/data") && marks_is_at_top(&volumes, "/dev/..//data"));
-	CHECK(!marks_is_at_top(&volumes, "/dev/data"));
+	CHECK(fixed_folder_is_at_top(volumes.job, "/data"));
+	CHECK(fixed_folder_is_at_top(volumes.job, "/dev/..//data"));
+	CHECK(!fixed_folder_is_at_top(volumes.job, "/dev/data"));
 	arena_done(&job.arena);
 }

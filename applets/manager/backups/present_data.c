@@ -1,0 +1,137 @@
+/* Implements present_data.h. Easy to get wrong: a volume with is_emptied is swapped back after a
+ * failure, which would delete the data that it has kept. So a kept volume never has that flag. */
+#include "applets/manager/backups/present_data.h"
+#include <string.h>
+#include "applets/manager/backups/dumps.h"
+#include "applets/manager/backups/private.h"
+#include "applets/manager/backups/restore_planner.h"
+#include "applets/manager/mounts/database.h"
+#include "applets/manager/placement/node_query.h"
+
+/* Returns the volumes that the service's dump would empty, or be loaded into. */
+static struct strings list_database(struct arena *a, const struct state *s,
+				    const struct repository *r, const char *service)
+{
+	const struct service *db = state_find_name(s, OBJECT_SERVICE, service);
+
+	if (!db)
+		return (struct strings){};
+	return database_find(a, s, db, labels_get(&r->image_volumes, service)).volumes;
+}
+
+static struct strings list_guarded_by_dump(struct arena *a, const struct state *s,
+					   const struct repository *r, const char *service)
+{
+	const struct restore_request *dump = repository_find_request(r, RESTIC_DUMP, service);
+	const struct strings all = list_database(a, s, r, service);
+	struct strings guarded = {};
+
+	for (uint32_t i = 0; dump && !dump->is_fallback && i < all.count; i++) {
+		const struct restore_request *w =
+			repository_find_request(r, RESTIC_VOLUME, all.items[i]);
+
+		/* The files of a volume that an earlier attempt has filled are the backup's. */
+		if (!w || w->stage != OFFSITE_RESTORED)
+			guarded = strings_with(a, &guarded, all.items[i]);
+	}
+	return guarded;
+}
+
+struct strings present_data_list_guarded(struct arena *a, const struct state *s,
+					 const struct repository *r, const struct restic_part *part)
+{
+	const bool is_recovering = repository_is_recovering(repository_plan(s), r);
+	const char *target = part->target ? part->target : part->name;
+
+	if (part->is_only_checked)
+		return (struct strings){};
+	if (part->kind == RESTIC_DUMP && is_recovering)
+		return list_guarded_by_dump(a, s, r, target);
+	const bool is_unknown_folder =
+		*target == '/' && strcmp(target, part->name) != 0 && !state_volume(s, target);
+
+	if (part->kind != RESTIC_VOLUME || !(is_recovering || is_unknown_folder))
+		return (struct strings){};
+	return strings_with(a, &(struct strings){}, target);
+}
+
+static void warn_of_kept(struct backup_pass *k, struct repository *r,
+			 const struct restore_request *fetched, const char *name)
+{
+	struct arena *a = k->arena;
+	const char *run = "";
+
+	for (uint32_t i = 0; i < r->snapshots.count; i++) {
+		const struct offsite_snapshot *n =
+			LIST_AT(&r->snapshots, struct offsite_snapshot, i);
+
+		if (strcmp(n->id, fetched->snapshot) == 0)
+			run = arena_printf(a, " --at %s", restore_planner_time_as_text(a, n->run_at));
+	}
+	const char *text = arena_printf(
+		a,
+		"%s already has data on %s, and keeps it. To set it back to the backup: swarmbox "
+		"offsite restore%s %s%s",
+		coverage_title(a, &(struct restic_part){ RESTIC_VOLUME, .name = name }, nullptr),
+		node_query_name(k->state, fetched->node_id), run,
+		fetched->part.kind == RESTIC_DUMP ? "dump:" : "",
+		volume_argument(a, fetched->part.name));
+
+	if (!strings_have(&r->restore_warnings, text))
+		r->restore_warnings = strings_with(a, &r->restore_warnings, text);
+}
+
+/* Returns the name of a database whose spare dump would replace the volume, or NULL. */
+static const char *find_spare_dump(struct backup_pass *k, const struct repository *r,
+				   const char *name)
+{
+	for (uint32_t i = 0; i < r->requests.count; i++) {
+		const struct restore_request *w = LIST_AT(&r->requests, struct restore_request, i);
+
+		if (!w->is_spare)
+			continue;
+		const struct strings own = list_database(k->arena, k->state, r, offsite_target(w));
+
+		if (strings_have(&own, name))
+			return offsite_target(w);
+	}
+	return nullptr;
+}
+
+/* The volumes that the dump would have emptied need a home, which its slot gives them. */
+static void replace_dump(struct backup_pass *k, struct repository *r,
+			 const struct restore_request *dump)
+{
+	const struct service *db = state_find_name(k->state, OBJECT_SERVICE, offsite_target(dump));
+	const struct strings names =
+		db ? dumps_emptied(k->arena, k->state, db) : (struct strings){};
+
+	repository_drop_request(r, RESTIC_DUMP, offsite_target(dump));
+	for (uint32_t i = 0; i < names.count; i++) {
+		struct restore_request *w = repository_request(
+			k->arena, r, &(struct restic_part){ RESTIC_VOLUME, .name = names.items[i] },
+			&(struct offsite_snapshot){ dump->snapshot, .node_id = dump->node_id });
+
+		w->stage = OFFSITE_STAGED;
+		w->folder = dump->folder;
+	}
+}
+
+void present_data_keep(struct backup_pass *k, struct repository *r, struct restore_request fetched,
+		       const struct strings *occupied)
+{
+	const struct strings guarded =
+		present_data_list_guarded(k->arena, k->state, r, &fetched.part);
+
+	for (uint32_t i = 0; i < guarded.count; i++) {
+		const char *name = guarded.items[i];
+
+		if (!strings_have(occupied, name))
+			continue;
+		warn_of_kept(k, r, &fetched, name);
+		for (const char *db = find_spare_dump(k, r, name); db; db = find_spare_dump(k, r, name))
+			repository_drop_request(r, RESTIC_DUMP, db);
+	}
+	if (fetched.part.kind == RESTIC_DUMP)
+		replace_dump(k, r, &fetched);
+}

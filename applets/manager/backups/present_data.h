@@ -1,0 +1,25 @@
+/* present_data.h - keeps a restore from replacing data that the user has not named. Pure.
+ *
+ * A recovery expects blank hosts, but a host may have kept newer data than the backup, and a
+ * drill's host may mount production's storage. Only the node can tell. So each fetch of a recovery
+ * names the volumes that must be missing or empty, and the node reports those that are not. The
+ * swap then only adopts their content.
+ *
+ * `restore --as` into a folder that is no volume of the swarm has the same check, but fails.
+ */
+#ifndef SB_APPLETS_MANAGER_BACKUPS_PRESENT_DATA_H
+#define SB_APPLETS_MANAGER_BACKUPS_PRESENT_DATA_H
+#include "applets/manager/backups/repository.h"
+
+struct backup_pass;
+
+/* Returns `vacant` for the fetch of one of r's requests, in a. */
+struct strings present_data_list_guarded(struct arena *a, const struct state *s,
+					 const struct repository *r,
+					 const struct restic_part *part);
+/* Takes the report of a recovery's fetch that has found data, after the request was staged. Adds a
+ * warning for each volume, and drops each dump that would replace one. r is a copy that the caller
+ * stores; pointers to its requests end. */
+void present_data_keep(struct backup_pass *k, struct repository *r, struct restore_request fetched,
+		       const struct strings *occupied);
+#endif
