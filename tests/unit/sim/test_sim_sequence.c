@@ -50,11 +50,10 @@ TEST(staged_parts_take_their_places_while_all_their_services_are_stopped)
 	contents_stage(&s->sim->hosts[0], "shop_rows", FIRST);
 	contents_stage(&s->sim->hosts[0], "shop_files", SECOND);
 	const char *events = put_parts(s, "");
-	const char *start = strstr(events, " runs ");
 
 	CHECK_INT(count_words(events, "is restored"), 2);
 	CHECK_INT(count_words(events, " runs "), 2);
-	CHECK(start && !strstr(start, "is restored") && !strstr(start, " ends "));
+	CHECK_INT(count_words(events, "waits: its stack's data is being restored"), 2);
 	CHECK(strstr(scenario_do(s, "host1$ GET /swarm/projects/shop/data"),
 		     "{\"Running\":false}"));
 	CHECK(!s->sim->failed);
