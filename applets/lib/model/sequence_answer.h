@@ -9,8 +9,8 @@
 
 enum { SEQUENCE_LEVEL = 8 }; /* of the request, and of a backup's record of the variables */
 
-/* The settings with which some data was written, as digests. Whoever has a digest can guess a weak
- * password, so it is as sensitive as the data. */
+/* The settings with which some data was written, as digests. A weak password can be guessed from
+ * its digest, so this is as sensitive as the data. */
 struct data_origin {
 	const char *project; /* NULL: a service outside any stack */
 	int64_t saved_at; /* Unix ns; also the key of the secrets' digests */

@@ -66,7 +66,8 @@ static void warn_of_kept(struct backup_pass *k, struct repository *r,
 			LIST_AT(&r->snapshots, struct offsite_snapshot, i);
 
 		if (strcmp(n->id, fetched->snapshot) == 0)
-			run = arena_printf(a, " --at %s", restore_planner_time_as_text(a, n->run_at));
+			run = arena_printf(a, " --at %s",
+					   restore_planner_time_as_text(a, n->run_at));
 	}
 	const char *text = arena_printf(
 		a,
@@ -129,7 +130,8 @@ void present_data_keep(struct backup_pass *k, struct repository *r, struct resto
 		if (!strings_have(occupied, name))
 			continue;
 		warn_of_kept(k, r, &fetched, name);
-		for (const char *db = find_spare_dump(k, r, name); db; db = find_spare_dump(k, r, name))
+		for (const char *db = find_spare_dump(k, r, name); db;
+		     db = find_spare_dump(k, r, name))
 			repository_drop_request(r, RESTIC_DUMP, db);
 	}
 	if (fetched.part.kind == RESTIC_DUMP)

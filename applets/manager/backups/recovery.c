@@ -189,8 +189,8 @@ static int64_t choose_run(struct rewriting *w, const struct repository *r)
 	time_format(count ? all[count - 1].run_at : 0, time);
 	if (w->request->notes && count)
 		buf_printf(w->request->notes,
-			   "warning: %s returns as of %.19sZ, because its later runs lack %s. For a "
-			   "newer backup of one part, see 'swarmbox offsite ls %s'\n",
+			   "warning: %s returns as of %.19sZ, because its later runs lack %s. For "
+			   "a newer backup of one part, see 'swarmbox offsite ls %s'\n",
 			   owner, time, title, owner);
 	else if (w->request->notes)
 		buf_printf(w->request->notes,
@@ -226,7 +226,8 @@ static void request_all_parts(struct rewriting *w, struct repository *r, const s
 			continue;
 		repository_request(&w->arena, r, &c->part, last);
 		if (c->part.kind == RESTIC_DUMP) /* the volumes sort first */
-			choose_database_way(w, r, c->service, last->run_at > at_ns ? INT64_MAX : at_ns);
+			choose_database_way(w, r, c->service,
+					    last->run_at > at_ns ? INT64_MAX : at_ns);
 	}
 	warn_of_newer_dumps(w, r);
 }

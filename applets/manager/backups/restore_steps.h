@@ -17,7 +17,7 @@
  * volumes that begin empty. Any failure after that, also a power cut, brings the former content
  * back. A stuck restore waits for the user; a recovery fetches again, after ever longer pauses.
  *
- * A client may also stage all parts itself, from any source (api/backups/staged_parts.h). Such
+ * A client may also stage all parts itself, from any source (api/volumes/staged_parts.h). Such
  * requests have nothing to fetch, and need no backups to be turned on.
  *
  * In a recovery, and with OFFSITE_FROM_EITHER, a database that gets its volumes keeps its dump as a

@@ -5,7 +5,7 @@
 #include "applets/manager/api/audit.h"
 #include "applets/manager/api/backups/backup_status.h"
 #include "applets/manager/api/backups/backups.h"
-#include "applets/manager/api/backups/staged_parts.h"
+#include "applets/manager/api/volumes/staged_parts.h"
 #include "applets/manager/api/level_rise.h"
 #include "applets/manager/api/payload_versions.h"
 #include "applets/manager/api/private.h"

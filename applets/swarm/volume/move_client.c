@@ -126,8 +126,7 @@ static int judge_move(const struct move_client *r, struct errmsg *msg)
 
 	if (sequence_judge(r->cli, &result) == 0)
 		return 0;
-	return errmsg_set(msg, ERR_IO, "project %s does not run after its move",
-			  r->project);
+	return errmsg_set(msg, ERR_IO, "project %s does not run after its move", r->project);
 }
 
 int move_client_follow(const struct move_client *r, struct errmsg *msg)

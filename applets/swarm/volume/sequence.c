@@ -1,5 +1,5 @@
 /* Implements the steps of sequence.h for a client's stream; sequence_judge.c has the last step.
- * manager/api/backups/staged_parts.h describes the requests. */
+ * manager/api/volumes/staged_parts.h describes the requests. */
 #include "applets/swarm/volume/sequence.h"
 #include "applets/lib/cli/waiting.h"
 #include "applets/lib/model/answer.h"
@@ -125,6 +125,6 @@ int sequence_swap(struct sequence *s, struct errmsg *msg)
 
 	if (result == 0)
 		return errmsg_set(msg, ERR_UNAVAILABLE,
-				  "interrupted (the managers go on, and replace all parts or none)");
+				  "interrupted (the managers replace all parts or none)");
 	return result < 0 ? result : 0;
 }

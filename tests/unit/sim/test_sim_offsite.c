@@ -326,6 +326,83 @@ TEST(a_recovery_names_a_newer_dump_that_it_cannot_load)
 	scenario_free(s);
 }
 
+/* The second run saves only one of the project's two hosts. */
+TEST(a_recovery_takes_all_parts_of_a_project_from_one_run)
+{
+	struct scenario *s = new_saved_swarm();
+	struct state *state = &s->sim->checks.shadow;
+	struct buf notes;
+
+	buf_init(&notes, 4096);
+	for (int host = 1; host <= 4; host += 3)
+		scenario_do(s,
+			    arena_printf(&s->arena,
+					 "host1$ swarmbox service create -q --name shop_%d -l "
+					 "com.docker.stack.namespace=shop --constraint "
+					 "node.hostname==host%d --mount source=v%d,target=/a app0",
+					 host, host, host));
+	CHECK(strstr(scenario_do(s, "host1$ swarmbox offsite run"), "is complete"));
+	const int64_t whole_at = repository_plan(state)->run_at;
+
+	scenario_do(s, "volume v4 is too busy to capture");
+	CHECK(strstr(scenario_do(s, "host1$ swarmbox offsite run"), "exit status 1"));
+	const struct recovery_request request = { { .destination = "/b" },
+						  scenario_host(s, "host1")->node_id,
+						  "00",
+						  .wall_ns = state->time_ns,
+						  .notes = &notes };
+
+	CHECK_INT(recovery_begin(state, &request, NULL), 0);
+	const struct repository *r = repository_find(state, "stack-shop");
+
+	CHECK(repository_newest(r, RESTIC_VOLUME, "v1", INT64_MAX)->run_at > whole_at);
+	CHECK_STR(repository_find_request(r, RESTIC_VOLUME, "v1")->snapshot,
+		  repository_newest(r, RESTIC_VOLUME, "v1", whole_at)->id);
+	CHECK(strstr(buf_str(&notes), "because its later runs lack volume v4"));
+	buf_done(&notes);
+	scenario_free(s);
+}
+
+/* from: decides whether the node finds the data at the fetch of a volume, or of the dump. */
+static void check_kept_database(enum offsite_from from)
+{
+	struct scenario *s = new_saved_swarm();
+	struct state *state = &s->sim->checks.shadow;
+	const char *id = scenario_host(s, "host1")->node_id;
+	const struct restic_report found = { .occupied = { (const char *[]){ "pages" }, 1 } };
+
+	scenario_do(s, "host1$ swarmbox service update -q --label-add swarmbox.backup.dump=a "
+		       "--label-add swarmbox.backup.load=b wiki");
+	CHECK(strstr(scenario_do(s, "host1$ swarmbox offsite run"), "is complete"));
+	const struct recovery_request request = {
+		{ .destination = "/b" },   id,		"00", .nodes = 1,
+		.wall_ns = state->time_ns, .from = from
+	};
+
+	CHECK_INT(recovery_begin(state, &request, NULL), 0);
+	settle_offsite_loop(s, model_copy(&s->arena, &node_table, state_node(state, id)));
+	struct repository *r = repository_edit(&s->arena, state, "service-wiki");
+	struct pass turn = { .state = state, .arena = &s->arena };
+	struct backup_pass k = { nullptr, &turn, state, &s->arena, .plan = repository_plan(state) };
+
+	CHECK(r->job && repository_find_request(r, RESTIC_DUMP, "wiki"));
+	restore_steps_take_result(&k, r, &found);
+	const struct restore_request *w = repository_find_request(r, RESTIC_VOLUME, "pages");
+
+	CHECK(!repository_find_request(r, RESTIC_DUMP, "wiki"));
+	CHECK(w && w->stage == OFFSITE_STAGED && !w->is_emptied);
+	CHECK_INT(r->restore_warnings.count, 1);
+	CHECK(strstr(r->restore_warnings.items[0],
+		     from == OFFSITE_FROM_DUMP ? "Z dump:wiki" : "Z pages"));
+	scenario_free(s);
+}
+
+TEST(a_recovery_loads_no_dump_into_a_database_that_has_kept_its_data)
+{
+	check_kept_database(OFFSITE_FROM_BEST);
+	check_kept_database(OFFSITE_FROM_DUMP);
+}
+
 TEST(a_recovery_fetches_the_earlier_image_but_can_do_without_it)
 {
 	struct scenario *s = new_saved_swarm();

@@ -60,8 +60,9 @@ const char *direct_restore_begin(struct job_volumes *volumes, const char *name)
 		folders_create(volumes, name);
 	const bool is_fixed = marks_is_fixed(volumes, name);
 	const char *slot = job->order.what->slot;
-	const char *folder = is_fixed ? marks_name_beside(volumes, name, slot) :
-					arena_printf(a, "%s.swarmbox-%s", target ? target : name, slot);
+	const char *folder =
+		is_fixed ? marks_name_beside(volumes, name, slot) :
+			   arena_printf(a, "%s.swarmbox-%s", target ? target : name, slot);
 	const char *files = arena_printf(a, "%s/files", folder);
 
 	job_check(symlink(folder, name_in_slot(job, "beside", name)), folder);

@@ -5,6 +5,7 @@
  * to, and does nothing once the volume has that. The inode also finds the content again after an
  * interrupted exchange has given it another name. */
 #include "applets/daemon/transfer/restore/displaced.h"
+#include <assert.h>
 #include <string.h>
 #include "applets/daemon/transfer/restore/restore_target.h"
 #include "applets/daemon/transfer/volumes/marks.h"
@@ -16,6 +17,7 @@ static const char *find_first_displaced(const struct strings *all, uint64_t sinc
 	uint64_t least = UINT64_MAX;
 
 	for (uint32_t i = 0; i < all->count; i++) {
+		assert(all->items[i]);
 		struct slice rest = slice_of(strrchr(all->items[i], '-') + 1);
 		const char *kind = rest.data - strlen("before-");
 		uint64_t generation = 0;
@@ -77,7 +79,8 @@ void displaced_bring_back(struct job_volumes *volumes)
 	/* An empty content is not kept when it is displaced. */
 	if (!earlier)
 		earlier = restore_target_make_empty(volumes, v->place);
-	if (marks_store(volumes, note, marks_identify_content(volumes, v->place, earlier), &why) < 0)
+	if (marks_store(volumes, note, marks_identify_content(volumes, v->place, earlier), &why) <
+	    0)
 		job_fail(ERR_IO, "%s", why.text);
 	marks_replace_and_delete(volumes, v->place, earlier);
 	job->note = arena_printf(&job->arena, "volume %s has its earlier content again", name);

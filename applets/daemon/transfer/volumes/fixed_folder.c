@@ -20,8 +20,8 @@ bool fixed_folder_is_at_top(struct job *job, const char *path)
 
 	if (!slash)
 		return false;
-	const char *folder = arena_str(&job->arena, 
-				       (struct slice){ path, (size_t)(slash + 1 - path) });
+	const char *folder =
+		arena_str(&job->arena, (struct slice){ path, (size_t)(slash + 1 - path) });
 
 	return stat(folder, &above) == 0 && stat("/", &root) == 0 && above.st_dev == root.st_dev &&
 	       above.st_ino == root.st_ino;
@@ -58,7 +58,8 @@ static bool move_listed_entries(int from_fd, int to_fd, const char *from)
 		    fstatat(to_fd, d.name, &(struct stat){}, AT_SYMLINK_NOFOLLOW) == 0)
 			continue;
 		if (renameat(from_fd, d.name, to_fd, d.name) < 0)
-			job_fail(ERR_IO, "%s/%s cannot be moved: %s", from, d.name, strerror(errno));
+			job_fail(ERR_IO, "%s/%s cannot be moved: %s", from, d.name,
+				 strerror(errno));
 		has_moved = true;
 	}
 	job_check(dir_close(&d), from);

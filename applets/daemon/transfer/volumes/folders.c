@@ -423,7 +423,8 @@ const char *folders_find_fixture(struct job_volumes *volumes, const char *path)
 	const char *own = file_resolve(a, path);
 	struct stat st;
 	/* The folder in which the next content is built. */
-	const char *above = fixed_folder_is(volumes->job, own) ? own : path_clean(a, own, SLICE(".."));
+	const char *above =
+		fixed_folder_is(volumes->job, own) ? own : path_clean(a, own, SLICE(".."));
 
 	while (access(above, F_OK) < 0 && above[1])
 		above = path_clean(a, above, SLICE(".."));

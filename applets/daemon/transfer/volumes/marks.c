@@ -227,7 +227,8 @@ uint64_t marks_identify(struct job_volumes *volumes, const char *folder)
 	    marks_is_replacing(volumes, folder) &&
 	    has_name(path_beside(volumes, folder,
 				 "next"))) /* marks_settle will bring that folder back */
-		return disks_identify_folder(volumes->job, marks_name_beside(volumes, folder, "old"));
+		return disks_identify_folder(volumes->job,
+					     marks_name_beside(volumes, folder, "old"));
 	return disks_identify_folder(volumes->job, content_folder(volumes, folder));
 }
 
@@ -558,7 +559,8 @@ static void settle_entries(struct job_volumes *volumes, const char *place)
 
 	if (has_name(out)) {
 		fixed_folder_move_entries(out, content_folder(volumes, place));
-		keep_aside(volumes, place, out, "undone"); /* has only names that were taken since */
+		keep_aside(volumes, place, out,
+			   "undone"); /* has only names that were taken since */
 	}
 	if (has_name(in))
 		keep_aside(volumes, place, in, "undone");
@@ -668,8 +670,9 @@ static void exchange_entries(struct job_volumes *volumes, const char *place, con
 	struct errmsg why;
 
 	job_check(rename(from, in), from);
-	job_check(rename(move_entries_out(volumes, place), marks_name_beside(volumes, place, "old")),
-		  content);
+	job_check(
+		rename(move_entries_out(volumes, place), marks_name_beside(volumes, place, "old")),
+		content);
 	sync_parent(volumes, in);
 	if (marks_store(volumes, path_beside(volumes, place, "source"), source, &why) < 0)
 		job_fail(ERR_IO, "%s", why.text);
@@ -709,7 +712,8 @@ static const char *exchange_content(struct job_volumes *volumes, const char *pla
 void marks_replace(struct job_volumes *volumes, const char *place)
 {
 	const struct marks_history past = marks_history(volumes, place, NULL);
-	const char *old = exchange_content(volumes, place, marks_name_beside(volumes, place, "new"));
+	const char *old =
+		exchange_content(volumes, place, marks_name_beside(volumes, place, "new"));
 	const char *aside = keep_aside(volumes, place, old, "before");
 	char bytes[LINE_AT];
 	struct errmsg ignored; /* without its history, a prune spares the content */

@@ -10,7 +10,8 @@
 #include "applets/manager/api/private.h"
 
 /* Both return NULL after replying with an error. */
-/* Returns the id of the node on which the volume c->ref may get new content. named: a node, or "". */
+/* Returns the id of the node on which the volume c->ref may get new content.
+ * named: a node, or "". */
 const char *archive_choose_import_node(struct call *c, const char *named);
 /* Returns the node's folder of the staged archive with that id. */
 const char *archive_find_staged(struct call *c, const char *staged);

@@ -1,12 +1,12 @@
 /* staged_parts.h - puts several archives in place that a client has staged: all, or none. Pure.
  * Only for the API.
  *
- * Each part is checked like a single import (volumes/archive.h), and becomes a request of the
+ * Each part is checked like a single import (archive.h), and becomes a request of the
  * project's repository. From there on, it takes the steps of a restore (backups/restore_steps.h).
  * model/sequence_answer.h has the bodies.
  */
-#ifndef SB_APPLETS_MANAGER_API_BACKUPS_STAGED_PARTS_H
-#define SB_APPLETS_MANAGER_API_BACKUPS_STAGED_PARTS_H
+#ifndef SB_APPLETS_MANAGER_API_VOLUMES_STAGED_PARTS_H
+#define SB_APPLETS_MANAGER_API_VOLUMES_STAGED_PARTS_H
 #include "applets/manager/api/private.h"
 
 /* GET /swarm/projects/NAME/data, also with ?origin=1 */

@@ -1,6 +1,6 @@
 /* Implements staged_parts.h. Staging may take hours, so the real request checks everything
  * again. */
-#include "applets/manager/api/backups/staged_parts.h"
+#include "applets/manager/api/volumes/staged_parts.h"
 #include "applets/manager/api/backups/restore_notes.h"
 #include "applets/manager/api/volumes/archive.h"
 #include "applets/manager/backups/backup_loop.h"
