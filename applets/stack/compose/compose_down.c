@@ -214,7 +214,7 @@ static int remove_unshared_image(struct project *p, const char *name, struct err
 	const char *familiar = reference_familiar(cli->arena, name);
 	struct image_origins origins;
 
-	if (image_origins_read(p, familiar, &origins, msg) < 0)
+	if (image_origins_read(p, familiar, ORIGINS_ALL, &origins, msg) < 0)
 		return ERR_IO;
 	if (origins.own) /* the image has that tag only if another project has taken its name */
 		(void)remove_image_name(cli, image_origins_kept_name(cli->arena, p->name, familiar),

@@ -52,8 +52,7 @@ static void limit_undeployed_records(struct call *c)
 	     e = map_next(e)) {
 		const struct project_record *r = state_entry(e);
 
-		if (!has_only_images(r) ||
-		    txn_touches(c->turn->txn, OBJECT_PROJECT, r->meta.id))
+		if (!has_only_images(r) || txn_touches(c->turn->txn, OBJECT_PROJECT, r->meta.id))
 			continue;
 		count++;
 		if (!oldest || r->meta.updated_at < oldest->meta.updated_at)
@@ -118,9 +117,10 @@ static bool uses_image_name(struct arena *a, const struct service *s, const char
 	return strcmp(reference_familiar(a, arena_str(a, slice_cut(&image, '@'))), name) == 0;
 }
 
-/* A project without a record of that name counts as the origin of the image that it runs. */
+/* A project without a record of that name counts as the origin of the image that it runs.
+ * ids: the images that have been written so far. */
 static void write_unrecorded_image(struct call *c, struct body *b, const struct service *s,
-				   const char *name)
+				   const char *name, struct strings *ids)
 {
 	const struct labels *labels = &s->spec.labels;
 	const char *project = labels_get(labels, PROJECT_NAME_LABEL);
@@ -131,19 +131,23 @@ static void write_unrecorded_image(struct call *c, struct body *b, const struct 
 						 engines && strstr(engines, IMAGE_ENGINES_BUILT),
 					 .holds_name = 1 };
 
-	if (!projects_name_is_valid(project) || !slice_of(x.id).len ||
+	if (!projects_name_is_valid(project) || !slice_of(x.id).len || strings_have(ids, x.id) ||
 	    labels_get(labels, IMAGE_FILE_LABEL))
 		return;
 	const struct project_record *r = state_project(c->turn->state, project);
 
-	if (!r || !find_given_image(&r->given_images, name, nullptr))
-		write_given_image(c->turn->arena, b, project, &x);
+	if (r && find_given_image(&r->given_images, name, nullptr))
+		return;
+	*ids = strings_with(c->turn->arena, ids, x.id);
+	write_given_image(c->turn->arena, b, project, &x);
 }
 
 /* users: const struct service *, of other projects. */
 static void write_given_images(struct call *c, struct body *b, const char *name,
 			       const struct list *users)
 {
+	struct strings ids = {};
+
 	json_put_array(&b->w, "Images");
 	for (struct map_entry *e = state_first(c->turn->state, OBJECT_PROJECT); e;
 	     e = map_next(e)) {
@@ -151,11 +155,13 @@ static void write_given_images(struct call *c, struct body *b, const char *name,
 		const struct project_image *x =
 			find_given_image(&r->given_images, name, query_text(c, "node"));
 
-		if (x)
+		if (x && (x->holds_name || strcmp(r->name, c->ref) == 0 ||
+			  http_query_bool(c->query, "all")))
 			write_given_image(c->turn->arena, b, r->name, x);
 	}
 	for (uint32_t i = 0; i < users->count; i++)
-		write_unrecorded_image(c, b, *LIST_AT(users, const struct service *, i), name);
+		write_unrecorded_image(c, b, *LIST_AT(users, const struct service *, i), name,
+				       &ids);
 	json_close_array(&b->w);
 }
 
@@ -214,7 +220,8 @@ enum api_outcome project_images_read(struct call *c)
 	json_open_object(&b.w);
 	if (state_level(c->turn->state) >= PROJECTS_ORIGINS_LEVEL)
 		write_given_images(c, &b, name, &users);
-	json_put_strings(&b.w, "Users", user_names.items, user_names.count);
+	if (http_query_bool(c->query, "all"))
+		json_put_strings(&b.w, "Users", user_names.items, user_names.count);
 	json_put_strings(&b.w, "Set", replaced.items, replaced.count);
 	json_close_object(&b.w);
 	return body_send(c, 200, &b);

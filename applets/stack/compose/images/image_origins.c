@@ -5,15 +5,16 @@
 #include "crypt/sha256.h"
 #include "docker/reference.h"
 
-static const char *path_of_origins(const struct project *p, const char *name)
+static const char *path_of_origins(const struct project *p, const char *name,
+				   enum image_origins_extent extent)
 {
-	return cli_path(p->cli->arena, "/swarm/projects/%s/images?node=%s&name=%s", p->name,
-			p->manager_id, name);
+	return cli_path(p->cli->arena, "/swarm/projects/%s/images?node=%s&name=%s&all=%s", p->name,
+			p->manager_id, name, extent == ORIGINS_ALL ? "1" : "0");
 }
 
 void image_origins_announce(const struct project *p, const char *name)
 {
-	prefetch_announce(p->cli, path_of_origins(p, name));
+	prefetch_announce(p->cli, path_of_origins(p, name, ORIGINS_BRIEF));
 }
 
 static int find_answering_manager(struct project *p, struct errmsg *msg)
@@ -41,8 +42,8 @@ static struct strings read_answered_names(struct arena *a, const struct json *ar
 	return names;
 }
 
-int image_origins_read(struct project *p, const char *name, struct image_origins *out,
-		       struct errmsg *msg)
+int image_origins_read(struct project *p, const char *name, enum image_origins_extent extent,
+		       struct image_origins *out, struct errmsg *msg)
 {
 	struct arena *a = p->cli->arena;
 	struct errmsg why = { "" };
@@ -53,7 +54,7 @@ int image_origins_read(struct project *p, const char *name, struct image_origins
 		return ERR_IO;
 	if (!*p->manager_id)
 		return 0;
-	const int err = cli_get(p->cli, a, path_of_origins(p, name), &root, &why);
+	const int err = cli_get(p->cli, a, path_of_origins(p, name, extent), &root, &why);
 
 	if (err == ERR_NOT_FOUND) /* the manager is of the release before */
 		return 0;
@@ -148,7 +149,7 @@ int image_origins_begin_move(struct project *p, const struct strings *names, str
 		/* A digest always means the same image, and the engine refuses an invalid name. */
 		if (strchr(named.name, '@') || !reference_is_valid(slice_of(named.name)))
 			continue;
-		if (image_origins_read(p, named.name, &origins, msg) < 0)
+		if (image_origins_read(p, named.name, ORIGINS_ALL, &origins, msg) < 0)
 			return ERR_IO;
 		if (!origins.is_recorded)
 			continue;

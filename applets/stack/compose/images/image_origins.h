@@ -32,9 +32,15 @@ struct image_origins {
 	struct strings set; /* own services in which `stack set-image` has replaced the name */
 };
 
-/* Announces the request of image_origins_read (lib/cli/prefetch.h). It needs p->manager_id. */
+enum image_origins_extent {
+	ORIGINS_BRIEF, /* without `users`, and with only those `others` that hold the name */
+	ORIGINS_ALL,
+};
+
+/* Announces a brief image_origins_read (lib/cli/prefetch.h). It needs p->manager_id. */
 void image_origins_announce(const struct project *p, const char *name);
-[[nodiscard]] int image_origins_read(struct project *p, const char *name, struct image_origins *out,
+[[nodiscard]] int image_origins_read(struct project *p, const char *name,
+				     enum image_origins_extent extent, struct image_origins *out,
 				     struct errmsg *msg);
 /* Returns the other project whose build or pull has given the name to the image with this id.
  * Returns nullptr if there is none, or if this project was given the same image. */

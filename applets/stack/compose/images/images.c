@@ -200,7 +200,7 @@ static int read_origins_once(struct project *p, const struct declared_service *d
 
 	if (!origins) {
 		origins = arena_new(p->cli->arena, sizeof(*origins));
-		if (image_origins_read(p, name, origins, msg) < 0)
+		if (image_origins_read(p, name, ORIGINS_BRIEF, origins, msg) < 0)
 			return ERR_IO;
 		map_set(&all->origins, slice_of(name), origins);
 	}

@@ -85,6 +85,7 @@ static void run_in_project(const char *file, const char *services, const char *w
 		  .status = 200,
 		  .body = "{\"ApiVersion\":\"1.45\",\"Arch\":\"amd64\"}" },
 		{ .request = "GET /images/p-web", .status = 200, .body = BUILT },
+		{ .request = "GET /info", .status = 200, .body = "{}" },
 		{ .request = "GET /n", .status = 200, .body = "[]" },
 		{ .request = "POST /", .status = 200, .body = "{}" },
 		{ .request = "DELETE /images/", .status = 200, .body = "[]" },
