@@ -4,6 +4,8 @@
 #include "applets/manager/health/private.h"
 #include "applets/manager/private.h"
 #include "applets/manager/router/router.h"
+#include "applets/lib/model/answer.h"
+#include "applets/lib/model/health_answer.h"
 
 /* The judge cannot wait for further steps. */
 static void write_whole_health(struct call *c, struct buf *out)
@@ -54,6 +56,43 @@ static struct manager *begin_leaders_turn(struct sim *sim, struct api_context *t
 	return m;
 }
 
+/* The checks look for the problems of services and volumes. So each project's entry gives way to
+ * its details, whose worst severity it must have. */
+static void write_flat_health(struct sim *sim, struct arena *a, struct slice text, struct buf *out)
+{
+	const struct json *root = NULL;
+	struct json_writer w;
+
+	if (json_parse(a, text, &root, NULL) < 0)
+		sim_fail(sim, "health is no JSON");
+	const struct health_answer answer = health_answer_decode(a, root);
+
+	json_begin(&w, out);
+	json_open_object(&w);
+	json_put_array(&w, "problems");
+	for (uint32_t i = 0; i < answer.problems.count; i++) {
+		const struct problem_answer *p =
+			LIST_AT(&answer.problems, struct problem_answer, i);
+		int worst = 0;
+
+		if (!*p->project)
+			json_write_node(&w, p->json);
+		for (const struct json *e = json_first(json_get(p->json, "details")); e;
+		     e = json_next(e))
+			json_write_node(&w, e);
+		for (uint32_t k = 0; k < p->details.count; k++) {
+			const int own = LIST_AT(&p->details, struct problem_answer, k)->severity;
+
+			worst = own > worst ? own : worst;
+		}
+		if (*p->project && worst != p->severity)
+			sim_fail(sim, "the entry of project %s hides a severity", p->project);
+	}
+	json_close_array(&w);
+	model_encode_members(&w, &health_answer_summary_table, &answer.summary);
+	json_close_object(&w);
+}
+
 int health_of_leader(struct sim *sim, struct buf *out)
 {
 	struct api_context turn;
@@ -64,7 +103,12 @@ int health_of_leader(struct sim *sim, struct buf *out)
 		return 0;
 	arena_init(&a);
 	turn.arena = &a;
-	write_whole_health(&(struct call){ .api = &m->api, .turn = &turn }, out);
+	struct buf whole;
+
+	buf_init(&whole, 1 << 24);
+	write_whole_health(&(struct call){ .api = &m->api, .turn = &turn }, &whole);
+	write_flat_health(sim, &a, buf_slice(&whole), out);
+	buf_done(&whole);
 	arena_done(&a);
 	return 1;
 }

@@ -3,7 +3,8 @@
 #define SB_TESTS_SIM_HEALTH_H
 #include "contents.h"
 
-/* Appends the answer to GET /swarm/health. Returns 0 if no leader answers. */
+/* Appends the answer to GET /swarm/health, with the details of each project's entry in its place.
+ * Returns 0 if no leader answers. */
 [[nodiscard]] int health_of_leader(struct sim *sim, struct buf *out);
 /* Returns 1 if a leader answers, and says that the volume would fail over if its home were lost. */
 int health_predicts_failover(struct sim *sim, const char *volume);

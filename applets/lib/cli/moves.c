@@ -136,6 +136,13 @@ static int awaits_needed_host(const struct task *t)
 	return task_is_active(t) && (t->status.causes & CAUSE_HOST_NEEDED);
 }
 
+/* Returns 1 if the task waits for its project's data, which stays on the drained node. */
+static int awaits_project_data(const struct moves *m, const struct task *t)
+{
+	return task_is_active(t) && (t->status.causes & CAUSE_HOME_AWAITED) && !m->volumes.moving &&
+	       node_volumes_holds_project(&m->volumes, t);
+}
+
 /* Returns 1 if the slot of old has a newer task that should run and does not run yet; 0; or an
  * error. all: the n tasks of old's service. */
 static int awaits_successor(struct moves *m, const struct task *old, const struct task *all, int n)
@@ -153,7 +160,8 @@ static int awaits_successor(struct moves *m, const struct task *old, const struc
 		if (t->slot != old->slot || t->meta.created_at <= old->meta.created_at ||
 		    (!task_is_active(t) && t->meta.updated_at < m->since_ns))
 			continue;	/* an earlier drain or update may have left failures */
-		if (!awaits_needed_host(t))	/* the end of the drain names it */
+		/* The end of the drain tells of these, once for each project. */
+		if (!awaits_needed_host(t) && !awaits_project_data(m, t))
 			show_new_task(m, t);
 		condition_add(&later, t);
 	}
@@ -327,9 +335,10 @@ static int report_drain(struct moves *m)
 
 	if (!has_data && !m->needy.count)
 		return 0;
-	print_blocked_projects(m);
-	if (has_data)
+	if (has_data)	/* a project's entry also says why it runs on */
 		node_volumes_print(m->cli, &m->volumes);
+	else
+		print_blocked_projects(m);
 	if (m->needy.count)
 		print_needy_services(m);
 	(void)cli_fail(m->cli, "the node is drained, but services need %s: their tasks %s",

@@ -2,6 +2,7 @@
 #include "applets/lib/cli/node_volumes.h"
 #include "applets/lib/cli/objects.h"
 #include "applets/lib/cli/volume_query.h"
+#include "applets/lib/model/health_answer.h"
 
 /* Returns "db, etcd.2": the users that run where the volume is; "" without any. */
 static const char *name_pinned_users(struct arena *a, const struct volume_answer *v)
@@ -79,20 +80,54 @@ int node_volumes_holds(const struct node_volumes *s, const struct task *t)
 	return 0;
 }
 
-/* ---- after a drain ---- */
-
-/* told: the projects that have had their line. */
-static void print_staying_project(struct cli *cli, const struct volume_answer *v,
-				  struct strings *told)
+bool node_volumes_holds_project(const struct node_volumes *s, const struct task *t)
 {
-	if (strings_have(told, v->moves_with))
-		return;
-	*told = strings_with(cli->arena, told, v->moves_with);
-	cli_printf(cli, CLI_ERR,
-		   "the data of project %s stays on %s: 'swarmbox compose -p %s move NODE' moves "
-		   "it, as does --move-volumes\n",
-		   v->moves_with, v->host, v->moves_with);
+	OBJECTS_EACH(volume_answer, v, &s->volumes)
+		if (*v->moves_with && is_needed_on(v, s->node_id) && is_needed_by(v, t))
+			return true;
+	return false;
 }
+
+/* ---- the projects ---- */
+
+/* Returns the managers' entry for each project with data on the node: struct problem_answer. */
+static struct list read_project_entries(struct cli *cli, const struct node_volumes *s)
+{
+	const struct cli_request r = { .path = cli_path(cli->arena, "/swarm/health?projects-of=%s",
+							s->node_id) };
+	struct errmsg ignored = { "" }; /* each volume then gets a line of its own */
+	const struct json *root = nullptr;
+
+	if (cli_call_shown(cli, &r, cli->arena, &root, &ignored) < 0)
+		root = nullptr;
+	return health_answer_decode(cli->arena, root).problems;
+}
+
+/* Prints the entry of the volume's project, unless `told` has that project. Returns false if no
+ * entry has the volume. */
+static bool print_project(struct cli *cli, const struct list *entries, const char *volume,
+			  const char *lead, struct strings *told)
+{
+	OBJECTS_EACH(problem_answer, p, entries) {
+		if (!slice_of(p->project).len || !strings_have(&p->volumes, volume))
+			continue;
+		if (!strings_have(told, p->project))
+			cli_printf(cli, CLI_ERR, "%s%s\n", lead, p->text);
+		*told = strings_with(cli->arena, told, p->project);
+		return true;
+	}
+	return false;
+}
+
+static bool has_any_project(const struct node_volumes *s)
+{
+	OBJECTS_EACH(volume_answer, v, &s->volumes)
+		if (v->stored.stacks.count)
+			return true;
+	return false;
+}
+
+/* ---- after a drain ---- */
 
 /* Returns why the volume has not moved by itself, or "". */
 static const char *explain_stay(const struct volume_answer *v)
@@ -123,6 +158,8 @@ static void print_staying_volume(struct cli *cli, const struct volume_answer *v)
 
 void node_volumes_print(struct cli *cli, const struct node_volumes *s)
 {
+	const struct list entries =
+		has_any_project(s) ? read_project_entries(cli, s) : (struct list){};
 	struct strings projects = {};
 
 	OBJECTS_EACH(volume_answer, v, &s->volumes) {
@@ -130,9 +167,7 @@ void node_volumes_print(struct cli *cli, const struct node_volumes *s)
 
 		if (!is_needed_on(v, s->node_id))
 			continue;
-		if (*v->moves_with && !needs_operator)
-			print_staying_project(cli, v, &projects);
-		else
+		if (needs_operator || !print_project(cli, &entries, v->stored.name, "", &projects))
 			print_staying_volume(cli, v);
 	}
 }
@@ -168,11 +203,17 @@ static const char *explain_removal(struct arena *a, const struct volume_answer *
 
 void node_volumes_print_removed(struct cli *cli, const struct node_volumes *s)
 {
+	const struct list entries =
+		has_any_project(s) ? read_project_entries(cli, s) : (struct list){};
+	struct strings projects = {};
+
 	OBJECTS_EACH(volume_answer, v, &s->volumes) {
 		const struct holder_answer *h = volume_answer_holder(v, s->node_id);
 
 		/* The host has no data of its own under that name. */
 		if (!h || h->is_shared || (h->is_empty && h->standing != HOLDER_HOME))
+			continue;
+		if (print_project(cli, &entries, v->stored.name, "warning: ", &projects))
 			continue;
 		cli_printf(cli, CLI_ERR, "warning: volume %s is on %s: %s\n",
 			   volume_answer_title(v), h->host, explain_removal(cli->arena, v, h));

@@ -23,8 +23,11 @@ struct node_volumes {
 				    struct node_volumes *out, struct errmsg *msg);
 /* Returns 1 if the task needs a volume that is still on the node. */
 int node_volumes_holds(const struct node_volumes *s, const struct task *t);
+/* The same, if that volume moves with a project. */
+bool node_volumes_holds_project(const struct node_volumes *s, const struct task *t);
 /* Prints a line on stderr for each volume or project of `count`, with the command to move it. */
 void node_volumes_print(struct cli *cli, const struct node_volumes *s);
-/* After `node rm`: prints on stderr what stays on the host. s: from before the removal. */
+/* After `node rm`: prints on stderr what stays on the host, in one line for each project and
+ * each other volume. s: from before the removal. */
 void node_volumes_print_removed(struct cli *cli, const struct node_volumes *s);
 #endif

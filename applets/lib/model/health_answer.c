@@ -20,7 +20,7 @@ static const struct field names_fields[] = {
 static const struct table names_table = { "Names", sizeof(struct strings), TABLE_NO_EXTRA,
 					  names_fields };
 
-static const struct field problem_fields[] = {
+static const struct field detail_fields[] = {
 	ANSWER_OPEN_ENUM(problem_answer, severity, "severity", severity_names),
 	ROW(problem_answer, rule, "rule", FIELD_STRING, 0),
 	ROW(problem_answer, object, "object", FIELD_STRING, 0),
@@ -28,6 +28,15 @@ static const struct field problem_fields[] = {
 	ROW(problem_answer, text, "text", FIELD_STRING, 0),
 	ROW_TABLE(problem_answer, services, "services", FIELD_POINTER, 0, &names_table),
 	ROW(problem_answer, volumes, "volumes", FIELD_STRINGS, OMIT),
+	{},
+};
+static const struct table detail_table = { "Problem", sizeof(struct problem_answer), TABLE_NO_EXTRA,
+					   detail_fields };
+
+static const struct field problem_fields[] = {
+	{ .kind = FIELD_FLAT, .table = &detail_table },
+	ROW(problem_answer, project, "project", FIELD_STRING, OMIT),
+	ROW_TABLE(problem_answer, details, "details", FIELD_LIST, OMIT, &detail_table),
 	{},
 };
 const struct table health_answer_problem_table = { "Problem", sizeof(struct problem_answer),

@@ -28,6 +28,10 @@ struct problem_answer {
 	const char *text;
 	struct strings *services; /* the names of those that it affects; NULL from a worker */
 	struct strings volumes; /* the stored names of those that it is about */
+	/* Only in the entry of a project whose host is lost or drained: its name, and the problems
+	 * of its services and volumes that the entry replaces (struct problem_answer). */
+	const char *project;
+	struct list details;
 	const struct json *json; /* after decoding: all of it, which a web hook gets unchanged */
 };
 

@@ -22,6 +22,7 @@ static const struct field project_fields[] = {
 	ROW(move_answer, volumes, "Volumes", FIELD_STRINGS, 0),
 	ROW(move_answer, is_deployed, "Deployed", FIELD_BOOL, 0),
 	ROW(move_answer, is_unchanged, "Unchanged", FIELD_BOOL, 0),
+	ROW(move_answer, keeps_old_data, "KeepsOldData", FIELD_BOOL, OMIT),
 	{},
 };
 const struct table move_answer_project_table = { "Move", sizeof(struct move_answer), TABLE_NO_EXTRA,
@@ -32,6 +33,7 @@ static const struct field volume_fields[] = {
 	ROW(move_answer, host, "Host", FIELD_STRING, 0),
 	ROW(move_answer, from, "From", FIELD_STRING, 0),
 	ROW(move_answer, is_unchanged, "Unchanged", FIELD_BOOL, OMIT),
+	ROW(move_answer, keeps_old_data, "KeepsOldData", FIELD_BOOL, OMIT),
 	{},
 };
 const struct table move_answer_volume_table = { "Move", sizeof(struct move_answer), TABLE_NO_EXTRA,
@@ -74,6 +76,7 @@ static const struct field forecast_fields[] = {
 	ROW_TABLE(forecast_answer, drain, "Drain", FIELD_STRUCT, 0, &outlook_table),
 	ROW_TABLE(forecast_answer, outage, "Outage", FIELD_STRUCT, 0, &outlook_table),
 	ROW(forecast_answer, is_with_project, "WithProject", FIELD_BOOL, 0),
+	ROW(forecast_answer, project, "Project", FIELD_STRING, OMIT),
 	{},
 };
 const struct table move_answer_forecast_table = { "Forecast", sizeof(struct forecast_answer),

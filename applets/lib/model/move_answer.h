@@ -22,6 +22,8 @@ struct move_answer {
 	struct strings services, volumes; /* names of what moves */
 	int is_deployed; /* the project has services; else the request chooses its first host */
 	int is_unchanged; /* nothing moves */
+	/* The target has old data that may have newer writes, and keeps it. Also for a volume. */
+	int keeps_old_data;
 };
 /* The project's table reads both answers. */
 extern const struct table move_answer_project_table, move_answer_volume_table;
@@ -59,6 +61,7 @@ struct forecast_answer {
 	const char *service_id, *name;
 	struct outlook drain, outage;
 	int is_with_project; /* in a drain, the service waits until its whole project can leave */
+	const char *project; /* the service's Compose project; absent for other services */
 };
 extern const struct table move_answer_forecast_table;
 

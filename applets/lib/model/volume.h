@@ -32,6 +32,11 @@ enum {
 #define VANISHED_GONE "no longer has the data at that path"
 #define VANISHED_BARE "has another folder in its place, without files"
 
+/* After a move back to a host that was lost; with its name. */
+#define VOLUME_KEPT_DATA \
+	"The data that %s had before may have newer writes. It is kept there as old data: " \
+	"'swarmbox volume prune --dry-run' lists it, and no prune deletes it."
+
 /* A volume's loss is named for so long, unless the data that was left is removed before. */
 #define VOLUME_LOSS_NS (86400 * INT64_C(1000000000))
 

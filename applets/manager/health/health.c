@@ -45,6 +45,7 @@ enum {
 	VOTE_WAIT_MS = 30000,		/* a new manager usually votes within a second */
 	PIECE_COST = 1000,		/* see struct health_part: about 3 ms */
 	SERVICES_TOGETHER = 125,	/* in a group of stacks, or more */
+	ENTRIES_TOGETHER = 10,		/* of projects, in one piece */
 };
 
 enum severity { NOTICE = HEALTH_NOTICE, WARNING = HEALTH_WARNING, CRITICAL = HEALTH_CRITICAL };
@@ -106,7 +107,6 @@ static void write_problem(struct findings *f, enum severity severity, const char
 	find_affected(f, n);
 	if (!f->affected.names.count && !is_object_shown(f))
 		return;
-	f->run->counts[severity]++;
 	struct strings services = {
 		arena_array(a, f->affected.names.count + 1, sizeof(char *)), 0 };
 	const struct volume *v = f->object && f->turn->state && is_object_shown(f) ?
@@ -128,7 +128,37 @@ static void write_problem(struct findings *f, enum severity severity, const char
 		if (++f->run->name_count >= NAMES_MAX)
 			break;
 	}
+	if (f->call && project_entries_absorb(&f->run->projects, f->call, &problem))
+		return;
+	f->run->counts[severity]++;
 	model_encode(f->w, &health_answer_problem_table, MODEL_API, &problem);
+}
+
+static void write_entry(struct findings *f, struct problem_answer entry)
+{
+	struct arena *a = f->turn->arena;
+
+	entry.text = volume_alias_rewrite(a, f->turn->state,
+					  redaction_hide(&f->foreign, a, entry.text));
+	model_encode(f->w, &health_answer_problem_table, MODEL_API, &entry);
+}
+
+/* Writes the entries of some projects. Returns true after the last one. */
+static bool write_next_entries(struct findings *f)
+{
+	for (int round = 0; round < ENTRIES_TOGETHER; round++) {
+		const struct list all = project_entries_next(&f->run->projects, f->call);
+
+		if (!all.count)
+			return true;
+		for (uint32_t i = 0; i < all.count; i++) {
+			const struct problem_answer *p = LIST_AT(&all, struct problem_answer, i);
+
+			if (f->run->counts[p->severity - SEVERITY_NOTICE]++ < PROBLEMS_MAX)
+				write_entry(f, *p);
+		}
+	}
+	return false;
 }
 
 __attribute__((format(printf, 4, 5)))
@@ -590,7 +620,7 @@ static void judge_leadership(struct findings *f)
 
 void health_run_begin(struct health_run *run, struct arena *a, struct call *c)
 {
-	*run = (struct health_run){ .arena = a,
+	*run = (struct health_run){ .arena = a, .projects.arena = a,
 				    .stacks = scope_copy(a, &c->author.stacks),
 				    .services = list_services_by_stack(a, c->turn->state) };
 }
@@ -611,11 +641,13 @@ bool health_run_continue(struct health_run *run, struct call *c, struct json_wri
 	if (run->part == 0)
 		judge_leadership(&f);
 	judge_next_objects(&f);
+	const bool is_done = run->part == HEALTH_PARTS && write_next_entries(&f);
+
 	image_rules_done(&f.images);
 	affected_done(&f.affected);
 	redaction_done(&f.foreign);
-	listing_pause_view(c, run->part < HEALTH_PARTS);
-	return run->part == HEALTH_PARTS;
+	listing_pause_view(c, !is_done);
+	return is_done;
 }
 
 void health_run_end(const struct health_run *run, struct call *c, struct json_writer *w)
@@ -662,8 +694,28 @@ static int write_health_piece(struct call *c, struct listing *l)
 	return 0;
 }
 
+static enum api_outcome read_projects_of_node(struct call *c, const char *node_id)
+{
+	const struct list all = project_entries_of_node(c, node_id);
+	struct body b;
+	struct findings f = { .turn = c->turn, .w = &b.w };
+
+	redaction_init(&f.foreign, c->turn->state, &c->author.stacks);
+	body_begin(&b);
+	json_open_object(&b.w);
+	json_put_array(&b.w, "problems");
+	for (uint32_t i = 0; i < all.count; i++)
+		write_entry(&f, *LIST_AT(&all, struct problem_answer, i));
+	json_close_array(&b.w);
+	json_close_object(&b.w);
+	redaction_done(&f.foreign);
+	return body_send(c, 200, &b);
+}
+
 enum api_outcome health_read(struct call *c)
 {
+	if (*query_text(c, "projects-of"))
+		return read_projects_of_node(c, query_text(c, "projects-of"));
 	if (*query_text(c, "routes-of")) {
 		struct body b;
 

@@ -8,6 +8,7 @@
 #define SB_APPLETS_MANAGER_HEALTH_HEALTH_RUN_H
 #include "base/strings.h"
 #include "codec/json.h"
+#include "applets/manager/health/project_entries.h"
 
 struct call;
 
@@ -20,6 +21,7 @@ struct health_run {
 	struct strings services; /* ids; those of one stack are close to each other */
 	struct strings ids; /* of the objects of the present part */
 	struct strings lost_images;
+	struct project_entries projects;
 	uint32_t part, next; /* the rules, and the position in `ids` */
 	int counts[HEALTH_SEVERITIES], name_count;
 	size_t shown_services;

@@ -31,6 +31,7 @@ enum api_outcome monitor_targets(struct call *c);
  * and object (an id) identify a problem, whose text may change. status: the worst severity, or "ok"
  * with notices only. leader: its node id, or "". A problem also has "services", the names of those
  * that it affects (affected.h). A large swarm's answer comes in pieces (health_run.h).
+ * With ?projects-of=NODE-ID, the problems are those of project_entries_of_node.
  */
 enum health_severity { HEALTH_NOTICE, HEALTH_WARNING, HEALTH_CRITICAL };
 /* The next step if a node is silent. The managers do not know why it is. */

@@ -571,7 +571,9 @@ void volume_rules_volume(const struct volume_rules *r, const struct volume *v)
 	if (v->is_released && home && !home->is_empty)
 		judge_released(r, v);
 	if (loss)
-		r->found(r->context, HEALTH_WARNING, "volume-loss", loss);
+		r->found(r->context,
+			 holder_is_back_on_lost_host(s, v) ? HEALTH_NOTICE : HEALTH_WARNING,
+			 "volume-loss", loss);
 	judge_failure(r, v);
 	if (may_lack_last_copy(v))
 		judge_last_copy(r, v);

@@ -31,16 +31,29 @@ bool holder_has_lost_writes(const struct state *s, const struct volume *v,
 	return slice_is(slice_of(v->loss->host), holder_hostname(s, h));
 }
 
-bool holder_bars_move(const struct state *s, const struct volume *v, const struct volume_holder *h)
+bool holder_has_unmerged_data(const struct state *s, const struct volume *v,
+			      const struct volume_holder *h)
 {
-	if (!h || volume_is_blank(h))
+	if (!h || h->standing != HOLDER_LEFT || volume_is_blank(h) || persistent_is_tie(v->name))
 		return false;
-	if (h->standing == HOLDER_DOOMED)
+	return holder_has_lost_writes(s, v, h) || h->generation < v->replaced;
+}
+
+bool holder_is_back_on_lost_host(const struct state *s, const struct volume *v)
+{
+	const struct volume_holder *home = volume_home(v);
+
+	if (!v->loss || !home || v->arrival || v->loss->cause == LOSS_VANISHED)
 		return false;
-	/* Old data may be replaced, unless it has writes that the home lacks. */
-	if (h->standing == HOLDER_LEFT)
-		return holder_has_lost_writes(s, v, h);
-	return true;
+	/* The loss itself has begun a generation, and each move since then another. */
+	if (!v->replaced || v->generation <= v->replaced)
+		return false;
+	return slice_is(slice_of(v->loss->host), holder_hostname(s, home));
+}
+
+bool holder_bars_move(const struct volume_holder *h)
+{
+	return h && !volume_is_blank(h) && h->standing < HOLDER_LEFT;
 }
 
 bool holder_removes_only_copy(const struct state *s, const struct volume_holder *h)

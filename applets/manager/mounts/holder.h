@@ -24,9 +24,17 @@ bool holder_is_lost(const struct state *s, const struct volume_holder *h);
 /* Returns true if the holder has the newer data that v->loss has left behind. */
 bool holder_has_lost_writes(const struct state *s, const struct volume *v,
 			    const struct volume_holder *h);
-/* Returns true if a move to the holder's node would replace data that may be newer. h may be
- * nullptr. */
-bool holder_bars_move(const struct state *s, const struct volume *v, const struct volume_holder *h);
+/* Returns true if the holder has old data from before v's last failover, import or restore. h may
+ * be nullptr. */
+bool holder_has_unmerged_data(const struct state *s, const struct volume *v,
+			      const struct volume_holder *h);
+/* Returns true if a move has brought v back to the host of v->loss. That host's own data is then a
+ * displaced content. */
+bool holder_is_back_on_lost_host(const struct state *s, const struct volume *v);
+/* Returns true if the holder's node has data of unknown order, which no move may replace. Old data
+ * is no obstacle: the node keeps it beside the new content, and a prune spares it if it may have
+ * newer writes. h may be nullptr. */
+bool holder_bars_move(const struct volume_holder *h);
 /* Returns true if the holder's node may have only a copy to delete. No list shows when that is
  * gone, so the order gets a level, and the node reports its end. */
 bool holder_removes_only_copy(const struct state *s, const struct volume_holder *h);

@@ -75,24 +75,32 @@ struct list drain_read_forecast(struct cli *cli, const char *node)
 	return all;
 }
 
-static bool is_same_outlook(const struct outlook *a, const struct outlook *b)
+/* The services of a project share a line, and so do other services with the same reason. */
+static bool shares_line(const struct forecast_answer *a, const struct forecast_answer *b)
 {
-	return a->kind == b->kind && strcmp(a->host, b->host) == 0 &&
-	       strcmp(a->reason, b->reason) == 0;
+	if (a->drain.kind != b->drain.kind || strcmp(a->drain.host, b->drain.host) != 0)
+		return false;
+	if (*a->drain.reason && *b->drain.reason && (*a->project || *b->project))
+		return strcmp(a->project, b->project) == 0;
+	return strcmp(a->drain.reason, b->drain.reason) == 0;
 }
 
 /* Prints one line for all services that fare like s in the drain, if s is the first of them. */
 static void tell_outlook(struct cli *cli, struct list forecast, const struct forecast_answer *s)
 {
 	struct arena *a = cli->arena;
-	const char *why = s->drain.reason, *names = "";
+	const char *why = "", *names = "";
+	struct strings reasons = {};
 
 	OBJECTS_EACH(forecast_answer, other, &forecast) {
-		if (!is_same_outlook(&other->drain, &s->drain))
+		if (!shares_line(other, s))
 			continue;
 		if (!*names && other != s)
 			return;
 		names = arena_printf(a, "%s%s%s", names, *names ? ", " : "", other->name);
+		if (!strings_have(&reasons, other->drain.reason))
+			why = arena_printf(a, "%s%s%s", why, *why ? "; " : "", other->drain.reason);
+		reasons = strings_with(a, &reasons, other->drain.reason);
 	}
 	cli_printf(cli, CLI_ERR, "%s: %s%s%s%s\n", describe_outlook(a, &s->drain, false), names,
 		   *why ? " (" : "", why, *why ? ")" : "");

@@ -7,6 +7,7 @@
 #include "applets/lib/model/project.h"
 #include "applets/swarm/volume/sequence.h"
 #include "base/timefmt.h"
+#include "applets/lib/model/volume.h"
 
 enum { REMINDER_MS = 30000 }; /* between two lines about the same step */
 
@@ -100,6 +101,8 @@ static void tell_arrival(const struct move_client *r)
 			   r->project, host, from);
 	else
 		cli_printf(r->cli, CLI_ERR, "%s: is on %s\n", r->project, host);
+	if (r->answer.keeps_old_data)
+		cli_printf(r->cli, CLI_ERR, "%s: " VOLUME_KEPT_DATA "\n", r->project, host);
 }
 
 static void tell_unchanged(const struct move_client *r)

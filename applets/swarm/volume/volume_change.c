@@ -14,6 +14,7 @@
 #include "applets/lib/model/answer.h"
 #include "applets/lib/model/persistent.h"
 #include "applets/lib/model/project.h"
+#include "applets/swarm/volume/stack_volumes.h"
 
 enum { REMINDER_MS = 30000 }; /* between two lines about the same step */
 
@@ -236,6 +237,8 @@ int volume_change_move(struct cli *cli)
 		tell_step(&w, arena_printf(a, "is already on %s", w.host));
 	else if (*w.node_id)
 		status = follow_move(&w, move.from, &services);
+	if (status == 0 && move.keeps_old_data && !move.projects.count)
+		tell_step(&w, arena_printf(a, VOLUME_KEPT_DATA, w.host));
 	if (status == 0)
 		cli_printf(cli, CLI_OUT, "%s\n", w.name);
 	return status;
@@ -243,7 +246,7 @@ int volume_change_move(struct cli *cli)
 
 /* ---- forget ---- */
 
-static int forget_volume(struct cli *cli, const char *name, struct errmsg *msg)
+static int forget_volume(struct cli *cli, const char *name, const char *title, struct errmsg *msg)
 {
 	const struct volume_change_options *o = cli->options;
 	const char *key = o->node ? "node" : "keep", *value = o->node ? o->node : o->keep;
@@ -261,9 +264,22 @@ static int forget_volume(struct cli *cli, const char *name, struct errmsg *msg)
 
 	if (err < 0)
 		return err;
-	if (*text && cli->arg_count > 1)
-		cli_printf(cli, CLI_OUT, "%s: ", name);
-	cli_printf(cli, CLI_OUT, "%s\n", *text ? text : name);
+	if (*text && cli->arg_count != 1)
+		cli_printf(cli, CLI_OUT, "%s: ", title);
+	cli_printf(cli, CLI_OUT, "%s\n", *text ? text : title);
+	return 0;
+}
+
+static int forget_stack(struct cli *cli)
+{
+	struct errmsg msg = { "" };
+	struct list all;
+
+	if (stack_volumes_to_forget(cli, cli->options, &all, &msg) < 0)
+		return cli_failed(cli, &msg);
+	OBJECTS_EACH(volume_answer, v, &all)
+		if (forget_volume(cli, v->stored.name, volume_answer_title(v), &msg) < 0)
+			return cli_failed(cli, &msg);
 	return 0;
 }
 
@@ -276,12 +292,16 @@ int volume_change_forget(struct cli *cli)
 
 	if (!!o->node + !!o->keep + (o->warnings == OPTION_YES) > 1)
 		return cli_usage(cli, "--node, --keep and --warnings cannot be combined");
+	if (!o->stack == !cli->arg_count)
+		return cli_usage(cli, "give either volumes or --stack NAME");
+	if (o->stack)
+		return forget_stack(cli);
 	for (int i = 0; i < cli->arg_count && cli->arg_count > 1; i++) {
 		if (volume_query_named(cli, cli->arena, cli->args[i], &known, &msg) < 0)
 			return cli_failed(cli, &msg);
 	}
 	for (int i = 0; i < cli->arg_count; i++) {
-		if (forget_volume(cli, cli->args[i], &msg) < 0)
+		if (forget_volume(cli, cli->args[i], cli->args[i], &msg) < 0)
 			return cli_failed(cli, &msg);
 	}
 	return 0;

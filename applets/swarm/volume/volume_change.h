@@ -11,7 +11,7 @@
 
 struct volume_change_options {
 	int cancel, detach, force, former, quiet, warnings;
-	const char *node, *keep;
+	const char *node, *keep, *stack;
 	const char *spared; /* for `rm` without a node: nodes' ids to omit, with commas */
 };
 

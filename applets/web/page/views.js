@@ -55,7 +55,7 @@ function healthBanner() {
 				.sort((a, b) => rank(a) - rank(b) || collator.compare(a.text, b.text))
 				.slice(0, rowsMax / 10)
 				.map(p => {
-					const only = p.subject && p.services?.length === 1 && p.services[0];
+					const only = (p.project || (p.subject && p.services?.length === 1)) && p.services[0];
 					const named = name => all("service").find(s => s.name === name);
 					const object = named(only) ?? swarm.node.get(p.object) ?? swarm.service.get(p.object);
 					const list = p.rule.startsWith("backup") ? "#/backups" : "#/nodes";

@@ -156,6 +156,6 @@ for attempt in first second; do
 	check "the $attempt drain with --move-volumes" exits '0|2' availability drain --move-volumes h1
 done
 check "h1 returns" availability active h1
-for name in $(sb 1 health | grep -oP "forget \K\S+(?= --warnings)"); do sb 1 volume forget "$name" --warnings >/dev/null; done
+sb 1 health | grep -oP "forget \K(--stack )?\S+(?= --warnings)" | while read -ra what; do sb 1 volume forget "${what[@]}" --warnings >/dev/null </dev/null; done
 judge
 lab_end

@@ -64,7 +64,7 @@ check "  says why" has "runs on.*: $target has other data named $DATA" cat said
 check "  and stops nothing" eval 'takes_writes && is "$before" far ps -q'
 check "  nor touches the files" is theirs x "${target#h}" cat $DATA/file
 check "  they go" eval 'sb 1 node update --availability active $home && x ${target#h} rm -r $DATA'
-for name in $(sb 1 health | grep -oP "forget \K\S+(?= --warnings)"); do sb 1 volume forget "$name" --warnings >/dev/null; done
+sb 1 health | grep -oP "forget \K(--stack )?\S+(?= --warnings)" | while read -ra what; do sb 1 volume forget "${what[@]}" --warnings >/dev/null </dev/null; done
 
 moves=0
 for host in 1 2 3 1 2 3; do

@@ -68,7 +68,7 @@ check "  on the project's host" is "5 $home" runs five
 check "  and a row" sb 1 service exec five_db sh -c 'echo tea >/rows/orders'
 check "a drain" saying 2 availability drain --wait "$home"
 check "  names what stops" said "^stops: five_db .*five_rows"
-check "  and the project's way out" said "project five stays on $home: .*compose -p five move"
+check "  and the project's way out" said "project five: its data is on $home.*compose -p five move"
 check "  the others go on together" has "^4 h[^${home#h}]\$" runs five
 check "the host returns" eval 'availability active $home && eventually 30 serves'
 check "  inspect names the home" has "Project home:\s$home \(five_db has its data there" pretty five_app

@@ -134,7 +134,7 @@ check "  whole" is_whole dump
 
 must "the database is on the worker" sb 1 volume move forge_rows h2
 "$LAB" crash 2
-check "  which dies: health offers the backup" eventually 60 has "offsite restore forge_rows.*backup is .* old" sb 1 health
+check "  which dies: health offers the backup" eventually 60 has "backup, which is .* old, run .swarmbox offsite restore --stack forge" sb 1 health
 must "  restored" offsite restore --stack forge
 check "  whole" is_whole dump
 lab_end

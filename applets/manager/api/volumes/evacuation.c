@@ -44,9 +44,14 @@ enum api_outcome evacuation_forecast(struct call *c)
 	for (uint32_t i = 0; i < all.count; i++) {
 		const struct forecast *f = LIST_AT(&all, struct forecast, i);
 		const struct forecast_answer answer = {
-			f->service->meta.id, f->service->spec.name,
+			f->service->meta.id,
+			f->service->spec.name,
 			describe_fate(c->turn->arena, c->turn->state, f->drain),
-			describe_fate(c->turn->arena, c->turn->state, f->outage), f->is_with_project
+			describe_fate(c->turn->arena, c->turn->state, f->outage),
+			f->is_with_project,
+			project_data_of_service(placement_view(c), f->service) ?
+				revisions_stack_of(f->service) :
+				nullptr
 		};
 
 		model_encode(&b.w, &move_answer_forecast_table, MODEL_API, &answer);

@@ -11,6 +11,7 @@
 #include "applets/manager/placement/node_query.h"
 #include "applets/manager/volumes/project_moves.h"
 #include "applets/manager/mounts/volume_alias.h"
+#include "applets/manager/mounts/holder.h"
 
 static struct pass writing_turn(struct call *c)
 {
@@ -64,11 +65,14 @@ static void add_services(struct pass *view, const struct project_data *data,
 static void add_volumes(struct pass *view, const struct project_data *data, struct move_answer *out)
 {
 	for (uint32_t i = 0; i < data->part_count; i++) {
-		const char *name = data->parts[i].volume->name;
+		const struct volume *v = data->parts[i].volume;
 
-		if (move_check_takes_part(view, &data->parts[i], out->node_id) &&
-		    !persistent_is_tie(name))
-			out->volumes = strings_with(view->arena, &out->volumes, name);
+		if (!move_check_takes_part(view, &data->parts[i], out->node_id) ||
+		    persistent_is_tie(v->name))
+			continue;
+		out->volumes = strings_with(view->arena, &out->volumes, v->name);
+		out->keeps_old_data |=
+			holder_has_unmerged_data(view->state, v, volume_holder(v, out->node_id));
 	}
 }
 

@@ -31,6 +31,8 @@ static enum api_outcome reply_to_move(struct call *c, const struct volume *v, co
 		.host = monitor_node_name(to),
 		.from = holder_hostname(c->turn->state, volume_source(v)),
 		.is_unchanged = !is_stored && !v->move && !v->arrival,
+		.keeps_old_data =
+			holder_has_unmerged_data(c->turn->state, v, volume_holder(v, to->meta.id)),
 	};
 	struct body b;
 

@@ -278,7 +278,10 @@ static const char *tell_remains(struct arena *a, const struct state *s, const st
 				host, name_lost_members(a, s, v, h), host, force,
 				volume_use_advise_removal(a, v, host));
 	}
-	return arena_printf(a, "'swarmbox volume forget %s --warnings' ends this warning",
+	return arena_printf(a, "%s'swarmbox volume forget %s --warnings' ends this warning",
+			    holder_is_back_on_lost_host(s, v) ?
+				    arena_printf(a, VOLUME_KEPT_DATA " ", v->loss->host) :
+				    "",
 			    volume_argument(a, v->name));
 }
 
@@ -300,7 +303,7 @@ static int is_loss_untold(const struct state *s, const struct volume *v)
 	return is_loss_by_import(v);
 }
 
-const char *volume_use_loss(struct arena *a, const struct state *s, const struct volume *v)
+const char *volume_use_loss_cause(const struct volume *v)
 {
 	static const char *const causes[] = {
 		[LOSS_FAILOVER] = "was lost",
@@ -309,12 +312,17 @@ const char *volume_use_loss(struct arena *a, const struct state *s, const struct
 		[LOSS_VANISHED] = "no longer has the volume",
 	};
 
+	return causes[v->loss->cause];
+}
+
+const char *volume_use_loss(struct arena *a, const struct state *s, const struct volume *v)
+{
 	if (!v->loss || is_loss_untold(s, v))
 		return NULL;
 	const struct list users = volume_use_users(a, s, v->name);
 	const struct volume_holder *home = volume_home(v);
 	const char *cause = arena_printf(a, "%s %s", v->loss->host ? v->loss->host : "its host",
-					 causes[v->loss->cause]);
+					 volume_use_loss_cause(v));
 	const char *who = users.count ? volume_use_names(a, &users) : "the next task";
 	const char *where = home ? arena_printf(a, " on %s", holder_hostname(s, home)) : "";
 	const char *from =

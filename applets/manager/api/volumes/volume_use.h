@@ -40,6 +40,8 @@ const char *volume_use_by_hand(struct arena *a, const struct state *s, const str
 int volume_use_is_left(const struct state *s, const struct volume_holder *h);
 enum volume_state volume_use_state(struct arena *a, const struct state *s, const struct volume *v,
 				   const struct list *users);
+/* Returns what has happened to the host of v->loss, as in "was lost". */
+const char *volume_use_loss_cause(const struct volume *v);
 /* Returns v->loss as a sentence: who continues from what, and where the newer data is. NULL:
  * there is nothing to tell. */
 const char *volume_use_loss(struct arena *a, const struct state *s, const struct volume *v);

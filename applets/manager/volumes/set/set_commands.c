@@ -66,7 +66,7 @@ static const char *refuse_target(const struct set_step *x, const struct volume *
 				    "to use those, run 'swarmbox volume forget %s --keep %s'",
 				    v->name, host, nested_carrier(x->state, v, to)->name,
 				    volume_argument(x->arena, v->name), host);
-	if (h == volume_source(v) || !holder_bars_move(x->state, v, h))
+	if (h == volume_source(v) || !holder_bars_move(h))
 		return nullptr;
 	return arena_printf(x->arena,
 			    "%s has other data named %s, which may be newer: first give that "

@@ -172,6 +172,12 @@ struct set_outlook {
 };
 
 /* All of it is in the turn's arena, or borrowed from the set. */
+/* What becomes of a set whose home is lost. */
+struct lost_home {
+	const char *delay; /* why no failover begins, as in "has 2m to return"; or nullptr */
+	bool fails_over; /* the next check begins it */
+};
+
 struct set_result {
 	const struct volume_set *next;
 	const struct volume *member; /* the event's volume, in that set or in a parted one */
@@ -181,6 +187,7 @@ struct set_result {
 	const struct volume_holder
 		*target; /* SET_WAIT: the task needs this data; nullptr: any node */
 	struct set_outlook outlook;
+	struct lost_home lost; /* SET_WAIT */
 	int64_t wake_ns; /* SET_CHECK: check again then; 0: only after a change */
 	const char *fault; /* a check has failed; `refusal` and `wait` have this text, too */
 };
@@ -189,6 +196,8 @@ struct set_result volume_set_step(const struct volume_set *set, const struct set
 /* From now on, a failed check gives a result with `fault`, and does not abort this process. */
 void volume_set_discard_failures(void);
 
+/* Returns how a lost node comes back, as in "start it". clock_ns: the manager's own time. */
+const char *wait_reason_advise_return(const struct state *s, const char *node_id, int64_t clock_ns);
 /* Returns the policy of the set's tasks, while its members still have their stored `copy`. */
 struct set_policy set_policy_find(const struct state *s, const struct volume_set *set);
 /* Returns true if a SET_HOLDING would not change v. Most lists repeat what the swarm knows. */

@@ -8,12 +8,12 @@
 
 #define FORGET "'swarmbox volume forget %s'"
 
-static const char *advise_return(const struct set_step *x, const char *node_id)
+const char *wait_reason_advise_return(const struct state *s, const char *node_id, int64_t clock_ns)
 {
-	const struct node *n = state_node(x->state, node_id);
+	const struct node *n = state_node(s, node_id);
 	const int64_t ends_s = n ? n->description.cert_ends_s : 0;
 
-	if (ends_s > 0 && ends_s < (x->wall_ns - x->event->turn->ahead_ns) / SECOND_NS)
+	if (ends_s > 0 && ends_s < clock_ns / SECOND_NS)
 		return "run 'swarmbox join' there, as its certificate has expired";
 	return n ? "start it" : "let its host join again";
 }
@@ -134,7 +134,10 @@ const char *wait_reason_explain_lost(const struct set_step *x, const struct volu
 	const char *what = is_up			    ? h->err :
 			   state_node(x->state, h->node_id) ? "is down" :
 							      "was removed";
-	const char *first = is_up ? "mount its disk" : advise_return(x, h->node_id);
+	const char *first =
+		is_up ? "mount its disk" :
+			wait_reason_advise_return(x->state, h->node_id,
+						  x->wall_ns - x->event->turn->ahead_ns);
 	const char *last = advise_forget(x, v, &f);
 
 	if (is_up && vanished_is_holder(h))
@@ -308,8 +311,11 @@ static struct hindrance find_hindrance(const struct set_step *x, const struct vo
 		found.first = found.first ? found.first : holder_question(x->arena, x->state, v);
 		if (!found.first && volume_is_missing(volume_home(v)))
 			found.first = wait_reason_explain_lost(&other, v, volume_home(v), nullptr);
-		if (!found.barred && h != volume_home(v) && holder_bars_move(x->state, v, h))
+		if (!found.barred && h != volume_home(v) && holder_bars_move(h))
 			found.barred = v;
+		/* That move would work, but it sets aside data with newer writes. */
+		if (h && holder_has_lost_writes(x->state, v, h))
+			found.weight |= BARRED;
 		found.weight |= (found.barred ? BARRED : 0) | (volume_fixed_kind(v) ? FIXED : 0);
 	}
 	return found;
@@ -400,6 +406,12 @@ void wait_reason_explain(struct set_step *x, const struct volume *v)
 
 	if (x->result.wait || !h)
 		return;
+	if (!x->event->task && holder_is_lost(x->state, h)) {
+		const struct failover f = failover_plan(x);
+
+		x->result.lost = (struct lost_home){ explain_delay(x, v, h, &f),
+						     f.state == FAILOVER_READY && !v->err };
+	}
 	x->result.wait = explain_holder(x, v, h);
 	x->result.target = h;
 }

@@ -233,9 +233,6 @@ TEST(a_move_needs_data_that_it_can_take_and_hides_no_newer_data)
 		{ FAKE_HOLDER(1, "unsorted") UNSORTED(2), "",
 		  "'swarmbox volume forget data --keep HOST'" },
 		{ HOME(2) UNSORTED(3), "", "'swarmbox volume forget data --node host3'" },
-		{ HOME(2) ",{'NodeID':'node3','Standing':'left','Empty':true,'Generation':5}", LOST,
-		  "host3 has other data named data" },
-		{ HOME(2) LEFT(3), LOST, "host3 has other data named data" },
 		{ HOME(2) "," FAKE_HOLDER(3, "doomed"), "", "still deleting" },
 		{ HOME(2), ",'Import':'folder'", "still being unpacked" },
 	};
@@ -245,6 +242,9 @@ TEST(a_move_needs_data_that_it_can_take_and_hides_no_newer_data)
 		volume_fake_volume(&f, "data", cases[i].holders, cases[i].more);
 		POST(DATA "/move?node=host3", 409, cases[i].why);
 	}
+	/* Old data is no obstacle, even with newer writes: its host keeps it. */
+	volume_fake_volume(&f, "data", HOME(2) LEFT(3), LOST);
+	POST(DATA "/move?node=host3", 200, "\"KeepsOldData\":true");
 	api_fake_done(&f);
 }
 
