@@ -28,7 +28,6 @@
  *	project_home.c          a project's stored home; home_rules.c: how it is chosen
  *	project_service.c       the services with needs, and where each one is
  *	neighbours.c            who runs together, and the volumes that this adds to a task
- *	data_rank.c             whose data leads among neighbours
  *	live_migration.c        a project that leaves its host; move_check.c: why it cannot
  *	spreading.c             the moves that even the nodes out again
  *

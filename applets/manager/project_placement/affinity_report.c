@@ -143,15 +143,6 @@ const char *affinity_report_wait(struct pass *turn, const struct task *t, const 
 	return why;
 }
 
-/* Returns the mount as in a compose file, with its key. */
-static const char *quote_mount(struct arena *a, const struct mounted *m)
-{
-	const char *source = persistent_path(m->name) ? persistent_path(m->name) : m->name;
-
-	return arena_printf(a, "\"volumes: %s%s%s\"", source, m->mount->target ? ":" : "",
-			    m->mount->target ? m->mount->target : "");
-}
-
 static const char *hold_of_data(struct pass *turn, const struct project_service *r)
 {
 	struct arena *a = turn->arena;
@@ -160,7 +151,7 @@ static const char *hold_of_data(struct pass *turn, const struct project_service 
 	if (r->data_id)
 		where = arena_printf(a, " on %s", node_query_name(turn->state, r->data_id));
 	return arena_printf(a, "it stays with its data%s for %s", where,
-			    quote_mount(a, r->volumes.items));
+			    project_service_quote_volume(a, r));
 }
 
 static const char *describe_free(struct pass *turn, const struct project_service *r)
@@ -202,7 +193,7 @@ const char *affinity_report_hold(struct pass *turn, const struct project_service
 {
 	if (r->volumes.count)
 		return arena_printf(turn->arena, "%s has data in %s", r->service->spec.name,
-				    quote_mount(turn->arena, r->volumes.items));
+				    project_service_quote_volume(turn->arena, r));
 	if (r->has_loose_data)
 		return arena_printf(turn->arena, "%s has a volume on its host",
 				    r->service->spec.name);
@@ -221,21 +212,9 @@ static const char *explain_home(struct pass *turn, struct project_service *r,
 			home_rules_find_tied(turn, r->first, tie, home->node_id);
 
 		if (o)
-			return affinity_report_tie(turn, o);
+			return home_rules_explain_tie(turn, o);
 	}
 	return home->stored.reason;
-}
-
-const char *affinity_report_tie(struct pass *turn, const struct project_service *r)
-{
-	const struct mounted *m = r->volumes.items;
-
-	if (!r->data_id)
-		return arena_printf(turn->arena, "%s needs that host for \"%.200s\"",
-				    r->service->spec.name, r->host_need->text);
-	return arena_printf(turn->arena, "%s has its %s there, in %s", r->service->spec.name,
-			    persistent_path(m->name) ? "folder" : "data",
-			    quote_mount(turn->arena, m));
 }
 
 /* ---- the reports ---- */

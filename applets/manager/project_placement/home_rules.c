@@ -85,6 +85,18 @@ const char *home_rules_find_host(struct pass *turn, struct project_service *firs
 	return best;
 }
 
+const char *home_rules_explain_tie(struct pass *turn, const struct project_service *r)
+{
+	const struct mounted *m = r->volumes.items;
+
+	if (!r->data_id)
+		return arena_printf(turn->arena, "%s needs that host for \"%.200s\"",
+				    r->service->spec.name, r->host_need->text);
+	return arena_printf(turn->arena, "%s has its %s there, in %s", r->service->spec.name,
+			    persistent_path(m->name) ? "folder" : "data",
+			    project_service_quote_volume(turn->arena, r));
+}
+
 /* ---- rule 2: what only one host has ---- */
 
 /* Returns the host that the service was first deployed to, if that can take it; else nullptr. */
@@ -126,10 +138,10 @@ static struct stored_home choose_by_origin(struct pass *turn, const struct proje
 		if (project_service_needs_host(r) && find_origin(turn, r))
 			return (struct stored_home){
 				find_origin(turn, r),
-				.reason = arena_printf(
-					turn->arena,
-					"you have deployed to it, and %s needs its host for \"%.200s\"",
-					name, r->host_need->text)
+				.reason = arena_printf(turn->arena,
+						       "you have deployed to it, and %s needs "
+						       "its host for \"%.200s\"",
+						       name, r->host_need->text)
 			};
 		if (home.node_id)
 			continue;
@@ -200,12 +212,11 @@ static struct stored_home choose_by_leader(struct pass *turn, struct project_ser
 		if (o)
 			return (struct stored_home){
 				project_service_place(turn->state, o),
-				arena_printf(
-					turn->arena,
-					watcher ?
-						"%s has the engine's socket there, and shares a network with %s" :
-						"%s is there, and is a neighbour of %s",
-					o->service->spec.name, r->service->spec.name),
+				arena_printf(turn->arena,
+					     watcher ? "%s has the engine's socket there, "
+						       "and shares a network with %s" :
+						       "%s is there, and is a neighbour of %s",
+					     o->service->spec.name, r->service->spec.name),
 				.follows = 1,
 			};
 	}
@@ -337,7 +348,7 @@ static struct stored_home choose_by_tie(struct pass *turn, struct project_servic
 	const struct project_service *r = home_rules_find_tied(turn, first, tie, node_id);
 
 	return (struct stored_home){ node_id,
-				     .reason = r ? affinity_report_tie(turn, r) : nullptr };
+				     .reason = r ? home_rules_explain_tie(turn, r) : nullptr };
 }
 
 /* Returns true if that home would move no task: the project runs there, or nowhere. */

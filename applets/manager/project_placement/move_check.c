@@ -53,8 +53,8 @@ static const char *explain_unfit(struct pass *turn, const struct project_service
 			    node_query_name(turn->state, to), why);
 }
 
-/* Returns the neighbour in another project whose place r must have, or NULL. Data of the same rank
- * is one set, and goes along. */
+/* Returns the neighbour in another project whose place r must have, or NULL. If both or neither
+ * have a copy, their data is one set, and goes along. */
 static const struct project_service *find_foreign_lead(struct pass *turn,
 						       const struct project_data *data,
 						       struct project_service *r)
@@ -65,8 +65,9 @@ static const struct project_service *find_foreign_lead(struct pass *turn,
 	if (!lead || strings_have(&data->names, lead->project) ||
 	    !project_service_is_fixed(turn->state, lead))
 		return NULL;
-	return r->volumes.count && data_rank_find(turn, lead) == data_rank_find(turn, r) ? NULL :
-											   lead;
+	if (r->volumes.count && neighbours_is_copied(turn, lead) == neighbours_is_copied(turn, r))
+		return NULL;
+	return lead;
 }
 
 /* lead may be NULL. */

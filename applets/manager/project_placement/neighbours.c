@@ -5,6 +5,7 @@
  * would stop it for good. So a task gains only the volumes on its own node, and keeps what it
  * has. */
 #include <stdlib.h>
+#include "applets/manager/mounts/mount_users.h"
 #include "applets/manager/project_placement/private.h"
 
 /* ---- who runs together ---- */
@@ -157,6 +158,76 @@ const struct project_home *neighbours_home(struct pass *turn, const struct neigh
 	return project_home_find(turn, find_claimant(turn, p, NULL));
 }
 
+/* ---- whose data has a copy ---- */
+
+/* Returns true if the project or a service of one of r's volumes asks for copies of it. */
+static bool asks_for_copy(struct pass *turn, const struct project_service *r)
+{
+	const struct project_data *data = project_data_of_service(turn, r->service);
+
+	for (uint32_t i = 0; i < r->volumes.count; i++) {
+		const char *name = LIST_AT(&r->volumes, struct mounted, i)->name;
+		const struct project_part *part = project_data_part(data, name);
+		const struct list users = mount_users_tasks(turn, name);
+
+		if (part && part->kind == PART_COPIED && data->is_copied)
+			return true;
+		for (uint32_t k = 0; k < users.count && !project_data_is_spared(data, part); k++) {
+			const struct task *t = *LIST_AT(&users, const struct task *, k);
+
+			if (labels_get(&state_service(turn->state, t->service_id)->spec.labels,
+				       COPY_LABEL))
+				return true;
+		}
+	}
+	return false;
+}
+
+static int has_folder_within(const struct project_service *r, const struct project_service *outer)
+{
+	const struct mounted *own = r->volumes.items, *other = outer->volumes.items;
+
+	for (uint32_t i = 0; i < r->volumes.count; i++) {
+		const char *path = persistent_path(own[i].name);
+
+		for (uint32_t k = 0; path && k < outer->volumes.count; k++) {
+			if (*other[k].name == '/' && host_path_is_within(path, other[k].name))
+				return 1;
+		}
+	}
+	return 0;
+}
+
+/* Returns 1 if the service would hinder no failover of a set. */
+static int may_fail_over(const struct state *s, const struct project_service *r)
+{
+	const struct placement *p = r->service->spec.task_template.placement;
+
+	for (uint32_t i = 0; i < r->volumes.count; i++) {
+		const struct volume *v =
+			state_find(s, OBJECT_VOLUME, LIST_AT(&r->volumes, struct mounted, i)->id);
+
+		if (v && volume_fixed_kind(v))
+			return 0;
+	}
+	return !p || !p->constraints.count;
+}
+
+/* A copy takes all that lies in its folders along, so the inner folders must go with their set. */
+bool neighbours_is_copied(struct pass *turn, struct project_service *r)
+{
+	if (r->knows_copy)
+		return r->is_copied;
+	r->knows_copy = true;
+	r->is_copied = asks_for_copy(turn, r);
+	for (uint32_t i = 0; i < r->neighbours->count && may_fail_over(turn->state, r); i++) {
+		const struct project_service *outer = r->neighbours->members[i];
+
+		r->is_copied |= has_folder_within(r, outer) && asks_for_copy(turn, outer);
+	}
+	return r->is_copied;
+}
+
 /* ---- who leads ---- */
 
 /* Each member must arrive at the same order, or two of them would swap their nodes without end. */
@@ -164,11 +235,11 @@ static uint64_t rate_lead(struct pass *turn, const struct neighbours *p, struct 
 {
 	const char *place = project_service_place(turn->state, r);
 	const int is_home = is_same_node(place, neighbours_home(turn, p)->node_id);
-	uint32_t rank = project_service_pin(turn->state, r) ? RANK_PINNED : RANK_MOVABLE;
+	uint64_t rating = r->data_id && neighbours_is_copied(turn, r);
 
-	if (r->data_id)
-		rank = data_rank_find(turn, r);
-	return ((uint64_t)rank << 33) + 2 * (uint64_t)neighbours_count_fitting(turn, p, place) +
+	rating = 2 * rating + (r->data_id != NULL);
+	rating = 2 * rating + (project_service_pin(turn->state, r) && !r->data_id);
+	return (rating << 33) + 2 * (uint64_t)neighbours_count_fitting(turn, p, place) +
 	       (uint64_t)is_home;
 }
 
@@ -375,12 +446,26 @@ static const char *find_lending_node(struct pass *turn, struct project_service *
 /* One set needs a peer that fits both, and a constraint may leave none. */
 static int keep_own_copies(struct pass *turn, struct project_service *a, struct project_service *b)
 {
-	if (data_rank_find(turn, a) != RANK_COPIED_DATA ||
-	    data_rank_find(turn, b) != RANK_COPIED_DATA)
+	if (!neighbours_is_copied(turn, a) || !neighbours_is_copied(turn, b))
 		return 0;
 	return (project_data_is_placed(turn, a->service) ||
 		project_data_is_placed(turn, b->service)) &&
-	       !data_rank_are_nested(a, b);
+	       !has_folder_within(a, b) && !has_folder_within(b, a);
+}
+
+/* Takes the volumes of the neighbours with a copy, or of those without one. */
+static void borrow_volumes(const struct lending *x, struct project_service *r, bool is_copied)
+{
+	const bool may_stay = project_service_needs_host(r) && !r->volumes.count;
+	const bool only_follows = is_copied && !neighbours_is_copied(x->turn, r);
+
+	for (uint32_t i = 0; i < r->neighbours->count; i++) {
+		struct project_service *o = r->neighbours->members[i];
+
+		if (o != r && o->volumes.count && neighbours_is_copied(x->turn, o) == is_copied &&
+		    !share_volume(r, o) && !keep_own_copies(x->turn, r, o))
+			lend_volumes(x, o, only_follows || may_stay);
+	}
 }
 
 /* Needs no study of the project. s may be NULL. */
@@ -403,21 +488,10 @@ void neighbours_add_volumes(struct pass *turn, const struct task *t, const struc
 	const struct lending x = { turn,    r,
 				   before,  find_lending_node(turn, r, t, volumes),
 				   volumes, t->status.state >= TASK_ASSIGNED };
-	const uint32_t own = data_rank_find(turn, r);
-	const int may_stay = project_service_needs_host(r) && !r->volumes.count;
+	const uint32_t count = volumes->count;
 
-	/* Only the highest rank lends: a task must not wait for a neighbour that cannot follow. */
-	for (uint32_t rank = RANK_COPIED_DATA; rank >= own; rank--) {
-		const uint32_t count = volumes->count;
-
-		for (uint32_t i = 0; i < r->neighbours->count; i++) {
-			struct project_service *o = r->neighbours->members[i];
-
-			if (o != r && o->volumes.count && data_rank_find(turn, o) == rank &&
-			    !share_volume(r, o) && !keep_own_copies(turn, r, o))
-				lend_volumes(&x, o, rank > own || may_stay);
-		}
-		if (volumes->count > count)
-			return;
-	}
+	/* Copied data lends first: a task must not wait for a neighbour that cannot follow. */
+	borrow_volumes(&x, r, true);
+	if (volumes->count == count && !neighbours_is_copied(turn, r))
+		borrow_volumes(&x, r, false);
 }

@@ -38,7 +38,7 @@ struct project_service {
 	struct neighbours *neighbours; /* NULL until neighbours_find */
 	const struct neighbours *found_for; /* private to neighbours.c */
 	uint64_t lead_rating; /* private to neighbours.c; 0: not known */
-	uint32_t data_rank; /* private to data_rank.c; 0: not known */
+	bool knows_copy, is_copied; /* private to neighbours.c */
 	/* The rest is zero until project_service_study. */
 	int is_studied;
 	struct group group;
@@ -110,6 +110,8 @@ struct project_service *project_service_sketch(struct pass *turn, const char *pr
 					       const struct list *specs);
 /* Returns r. */
 struct project_service *project_service_study(struct pass *turn, struct project_service *r);
+/* Returns its first volume as in a compose file, with the key. r has a volume. */
+const char *project_service_quote_volume(struct arena *a, const struct project_service *r);
 /* Returns the first of its volumes, or NULL. */
 const struct volume *project_service_first_volume(const struct state *s,
 						  const struct project_service *r);
@@ -162,6 +164,8 @@ const struct project_service *home_rules_find_tied(struct pass *turn, struct pro
 const char *home_rules_find_host(struct pass *turn, struct project_service *first, enum tie tie);
 /* Returns the node of the other project's service that the project must run beside, or NULL. */
 const char *home_rules_find_leader(struct pass *turn, struct project_service *first);
+/* Returns a clause that says why r's data or need makes its host the home. r has either. */
+const char *home_rules_explain_tie(struct pass *turn, const struct project_service *r);
 /* Chooses a home. Its node_id is NULL if no node or no service qualifies. */
 struct stored_home home_rules_choose(struct pass *turn, struct project_service *first);
 /* Returns the number of services that belong on the home, and have had no node so far. */
@@ -182,20 +186,13 @@ const struct task *move_check_find_one_off(struct pass *turn, const struct volum
 const char *move_check_find_drain_obstacle(struct pass *turn, const struct project_data *data,
 					   const struct live_migration *d);
 
-/* ---- data_rank.c ---- */
-
-/* Of two neighbours, the one of lower rank goes to the other. */
-enum { RANK_MOVABLE, RANK_PINNED, RANK_DATA, RANK_EXPENDABLE_DATA, RANK_COPIED_DATA };
-
-/* Returns at least RANK_DATA. r has its `neighbours`. */
-uint32_t data_rank_find(struct pass *turn, struct project_service *r);
-/* Returns 1 if a folder of one lies within a folder of the other. */
-int data_rank_are_nested(const struct project_service *a, const struct project_service *b);
-
 /* ---- neighbours.c ---- */
 
 /* Returns r with its neighbours, theirs, and so on. */
 const struct neighbours *neighbours_find(struct pass *turn, struct project_service *r);
+/* Returns true if a copy has the data of r, which has its `neighbours`. Data without a copy only
+ * follows such data, so it never hinders a failover. */
+bool neighbours_is_copied(struct pass *turn, struct project_service *r);
 /* Returns how many of its members the node fits. */
 uint32_t neighbours_count_fitting(struct pass *turn, const struct neighbours *p,
 				  const char *node_id);
@@ -232,8 +229,6 @@ int neighbours_would_follow(struct pass *turn, struct project_service *r, const 
 	"give it a constraint that all nodes meet, such as node.platform.os==linux"
 #define EXPLAIN_ANY_HOST "if it can run elsewhere, " EXPLAIN_CONSTRAINT
 
-/* Returns a clause that says why r's data or need makes its host the home. r has either. */
-const char *affinity_report_tie(struct pass *turn, const struct project_service *r);
 /* Returns a clause with the service's name, and its data or else its need. r has either. */
 const char *affinity_report_hold(struct pass *turn, const struct project_service *r);
 /* Return why a task waits for that host, or for that neighbour's. what: the obstacle there. */

@@ -427,6 +427,15 @@ const struct volume *project_service_first_volume(const struct state *s,
 		       NULL;
 }
 
+const char *project_service_quote_volume(struct arena *a, const struct project_service *r)
+{
+	const struct mounted *m = r->volumes.items;
+	const char *source = persistent_path(m->name) ? persistent_path(m->name) : m->name;
+
+	return arena_printf(a, "\"volumes: %s%s%s\"", source, m->mount->target ? ":" : "",
+			    m->mount->target ? m->mount->target : "");
+}
+
 int project_service_has_task_on(const struct state *s, const struct project_service *r,
 				const char *node_id)
 {

@@ -4,9 +4,9 @@
  * the service's other data would keep it from starting.
  *
  * The design. A new folder begins on the project's home, which the managers choose (home_choice.h).
- * The exceptions are facts that only the client knows: the service's constraint, a new path that has
- * files on this host, and the service's other data. If they would part the service from its data or
- * its project, `up` refuses. Only for binds.c.
+ * The exceptions are facts that only the client knows: the service's constraint, a new path that
+ * has files on this host, and the service's other data. If they would part the service from its
+ * data or its project, `up` refuses. Only for binds.c.
  */
 #ifndef SB_APPLETS_STACK_COMPOSE_DATA_BIND_ORIGIN_H
 #define SB_APPLETS_STACK_COMPOSE_DATA_BIND_ORIGIN_H

@@ -114,6 +114,7 @@ static void label_project(struct deploying *d)
 	CHECK_INT(project_record_read(&r, &d->msg), 0);
 	replica_volumes_gather(&r, &(struct list){ 0 });
 	data_nodes_locate(&r);
+	CHECK_INT(home_choice_ask(&r, &d->msg), 0);
 	CHECK_INT(binds_prepare(&r, &(struct strings){ 0 }, &d->msg), 0);
 	CHECK_INT(host_networks_prepare(&d->p, &(struct host){ .name = NULL }, &d->msg), 0);
 	home_choice_label(&d->p, &d->host, NULL);
