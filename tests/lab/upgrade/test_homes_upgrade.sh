@@ -56,16 +56,17 @@ sb_kill 1
 check "this version" start 1
 check "  raises the level" eventually 30 has "Level: $NEW_LEVEL" sb 1 info
 check "  keeps the homes" eventually 20 is "h3 h2 $peer h3" homes
-check "  stores them" eventually 20 x 1 grep -rqs '"Home":{"NodeID"' /var/lib/swarmbox
 check "  replaces no container" always 10 is "$before" containers
 check "  and still reports the split" has "split_files runs on h1, apart from its project on h2" health
 check "the move can go on" x 2 sh -c "$WIRE_TABLES -D OUTPUT -d $(bare_address 3) -p tcp -j DROP &&
 	$WIRE_TABLES -D INPUT -s $(bare_address 3) -p tcp -j DROP"
-check "  and ends" eventually 90 is "h3 h3" runs moving
+check "  and ends" eventually 120 has '"moved"' moves
+check "  on its target" eventually 20 is "h3 h3" runs moving
 check "a command of 0.8 deploys a new project" eval 'cp plain.yaml late.yaml && old project late up -d --wait --home h2'
 check "  and again" old project late up -d --wait --force-recreate
 check "  on its home" is "h2 h2" runs late
 for name in plain split failed moving late; do check "project $name goes" sb 1 compose -p "$name" down; done
+check "the upgrade has stored a home, which outlasts down" has '"From":"h2"' rest 1 POST '/swarm/projects/split/move?node=h1&try=1'
 
 echo "services: {web: {$BOX, volumes: ['./uploads:/uploads']}}" >compose.yaml
 deploy_six() {
