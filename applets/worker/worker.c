@@ -373,7 +373,7 @@ static void session_message(struct worker *w, const struct event_session_message
 	if (order.measure.count)
 		usage_order(&w->meter, &order.measure);
 	if (order.measure_volumes)
-		volume_report_measure(&w->volumes);
+		volume_report_measure(&w->volumes, order.measure_logs);
 	if (order.needed)
 		image_prune_needed(&w->pruner, order.needed);
 }

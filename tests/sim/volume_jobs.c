@@ -354,7 +354,8 @@ static int change_content(struct host *host, const struct transfer *x)
 			return 0;
 		if (!contents_prune(host, name))
 			return ERR_IN_USE;
-		scenario_event(host->sim, "%s is removed on %s", name, host->name);
+		scenario_event(host->sim, "%s is removed on %s%s", name, host->name,
+			       transfer_as_remove(x)->deletes_files ? ", with its files" : "");
 		return 0;
 	}
 	if (slice_has_prefix(slice_of(x->slot), ARCHIVE_FORMER))

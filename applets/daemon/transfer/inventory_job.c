@@ -10,6 +10,7 @@
 #include <unistd.h>
 #include "applets/daemon/transfer/blocks/blocks.h"
 #include "applets/daemon/transfer/blocks/stored_copies.h"
+#include "applets/daemon/transfer/job/log_sizes.h"
 #include "applets/daemon/transfer/job/measure.h"
 #include "applets/daemon/transfer/job/own_mount.h"
 #include "applets/daemon/transfer/release/release_store.h"
@@ -323,12 +324,18 @@ void inventory_job_run(struct job_volumes *volumes)
 	container_mounts_prune(job);
 	if (job->container_mounts.changes != changes && !job->order.measures)
 		job_fail(ERR_UNAVAILABLE, "a container's mount has changed meanwhile");
-	if (job->order.measures)
+	struct list logs = {};
+
+	if (job->order.measures) {
 		(void)setpriority(PRIO_PROCESS, 0, NICEST); /* the tasks come first */
+		logs = log_sizes_measure(job);
+	}
 	rights_inventory(volumes, listed, count);
 	for (uint32_t i = 0; i < count; i++)
 		look_at_volume(volumes, &listed[i], &items[i]);
-	struct session_holdings all = { { items, count }, list_copies(volumes), .store = store };
+	struct session_holdings all = {
+		{ items, count }, list_copies(volumes), .logs = logs, .store = store
+	};
 
 	all.stored = measure_stored(volumes, listed, items, count, &all.contents);
 	buf_init(&text, JSON_TEXT_MAX);

@@ -1,6 +1,7 @@
 /* Implements project.h. */
 #include "applets/lib/model/project.h"
 #include <string.h>
+#include "applets/lib/model/host_path.h"
 #include "applets/lib/model/volume.h"
 #include "model_private.h"
 
@@ -121,6 +122,26 @@ const char *projects_folder(struct arena *a, const char *name, const char *below
 int projects_is_own(const char *path)
 {
 	return slice_has_prefix(slice_of(path), PROJECTS_FOLDER "/");
+}
+
+struct slice projects_name_in(const char *path)
+{
+	if (!projects_is_own(path))
+		return SLICE("");
+	struct slice rest = slice_of(path + strlen(PROJECTS_FOLDER "/"));
+
+	return slice_cut(&rest, '/');
+}
+
+bool projects_owns_data(const char *name)
+{
+	if (!name_is_valid(projects_name_in(name)) || strstr(name, "/../"))
+		return false;
+	const char *below = name + strlen(PROJECTS_FOLDER "/") + projects_name_in(name).len;
+
+	if (!*below || strcmp(strrchr(below, '/'), "/..") == 0)
+		return false;
+	return host_path_is_within(below, "/" PROJECTS_WRITTEN) || projects_is_releases(name);
 }
 
 int projects_is_releases(const char *name)

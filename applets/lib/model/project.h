@@ -4,7 +4,8 @@
  * tell: which folder has the data, and which files the last `up` has brought. The record outlives
  * the project's services. `compose up` reads and writes it (stack/compose/data/release_plan.h).
  *
- * A project may have a folder that the swarm owns, PROJECTS_FOLDER/NAME. Nothing deletes its data.
+ * A project may have a folder that the swarm owns, PROJECTS_FOLDER/NAME. Its data behaves like
+ * named volumes (projects_owns_data).
  *
  *	project/PATH		a folder to which tasks write: a volume of its own (persistent.h)
  *	releases/VERSION/NAME	a read-only folder, or a single file. New content gets a new
@@ -143,6 +144,12 @@ int projects_name_is_valid(const char *name);
 const char *projects_folder(struct arena *a, const char *name, const char *below);
 /* Returns 1 if the path lies in the own folder of any project. path may be NULL. */
 int projects_is_own(const char *path);
+/* Returns true for the name of a volume whose files belong to the swarm, like those of a named
+ * volume: a writable folder in a project's own folder, or its `releases`. The swarm replaces and
+ * deletes these without regard for a user's work. name may be NULL. */
+bool projects_owns_data(const char *name);
+/* Returns the project in whose own folder the path lies, borrowed; or the empty slice. */
+struct slice projects_name_in(const char *path);
 /* Returns 1 for the volume `releases` of any project. name may be NULL. */
 int projects_is_releases(const char *name);
 /* Returns the version in which the path lies, borrowed; or the empty slice. path may be NULL. */

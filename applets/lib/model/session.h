@@ -79,6 +79,9 @@ struct session_holdings {
 	 * the volume. A name may occur several times. */
 	struct list stored;
 	struct list contents;	/* struct session_content, if is_measured */
+	/* struct session_holding with a stack's `name`, and the `bytes` of its containers' logs;
+	 * only after `measure_logs`. A name may occur several times. */
+	struct list logs;
 	int more;		/* the next report continues the list */
 	int is_measured;	/* it answers `measure_volumes` */
 	/* The identity (lineage.h) of the engine's folder of volumes; 0: not known. A volume that
@@ -308,6 +311,7 @@ struct session_order {
 	int count_requests;	/* the manager wants `traffic` */
 	struct session_watch *watch;
 	int measure_volumes;	/* the manager wants `holdings` with their sizes */
+	int measure_logs;	/* with measure_volumes: and with their `logs` */
 	struct session_needed *needed;
 	int is_clone;		/* another host runs this node: stop acting as it */
 	int leave;		/* remove every container and network of ours, then report `left` */

@@ -59,6 +59,7 @@ static const struct field message_fields[] = {
 	ROW(transfer_message, sources, "Sources", FIELD_STRINGS, OMIT),
 	ROW(transfer_message, filled, "Filled", FIELD_STRINGS, OMIT),
 	ROW_TABLE(transfer_message, tracked, "Tracked", FIELD_LIST, OMIT, &tracked_folder_table),
+	ROW(transfer_message, deletes_files, "DeletesFiles", FIELD_BOOL, SINCE(8)),
 	{ 0 },
 };
 const struct table transfer_message_table = {
@@ -335,6 +336,7 @@ static void carry_members(struct transfer *x, struct transfer_message *m, enum c
 		break;
 	case DETAILS_REMOVE:
 		CARRY(as.remove.kept_slots, kept);
+		CARRY(as.remove.deletes_files, deletes_files);
 		break;
 	case DETAILS_KEEP:
 		CARRY(as.keep.images, images);

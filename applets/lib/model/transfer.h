@@ -107,6 +107,7 @@ struct transfer_check {
 
 struct transfer_remove {
 	struct strings kept_slots; /* the copies that other transfers need; the node sets them */
+	int deletes_files; /* of a folder that the swarm owns; any other is only forgotten */
 };
 
 struct transfer_keep {
@@ -220,7 +221,7 @@ struct transfer_message {
 	const char *task_id, *peer, *address, *slot;
 	const char *image, *image_id, *config, *lent_key;
 	uint64_t level, generation, restores, step, every_ms, fence_ms, strip;
-	int is_trusted, is_second_copy, is_copied, is_final, is_move, may_reverse;
+	int is_trusted, is_second_copy, is_copied, is_final, is_move, may_reverse, deletes_files;
 	struct strings volumes, images, sources, kept, filled;
 	struct list marks, members, tracked;
 	struct labels labels;

@@ -36,6 +36,7 @@ static const struct field holder_fields[] = {
 	ROW(volume_holder, is_special, "Special", FIELD_BOOL, OMIT | FIELD_INTERNAL),
 	ROW(volume_holder, replaceable_at, "SpareAt", FIELD_TIME, OMIT | FIELD_INTERNAL),
 	ROW(volume_holder, left_at, "LeftAt", FIELD_TIME, SINCE(8) | FIELD_INTERNAL),
+	ROW(volume_holder, deletes_files, "DeletesFiles", FIELD_BOOL, SINCE(8) | FIELD_INTERNAL),
 	{ 0 },
 };
 const struct table volume_holder_table = { "VolumeHolder", sizeof(struct volume_holder),
@@ -127,6 +128,7 @@ static const struct field volume_fields[] = {
 	ROW(volume, project, "Project", FIELD_STRING, OMIT | FIELD_INTERNAL),
 	ROW(volume, writers, "Writers", FIELD_LABELS, OMIT | FIELD_INTERNAL),
 	ROW(volume, stacks, "Stacks", FIELD_STRINGS, OMIT),
+	ROW(volume, mounts, "Mounts", FIELD_LABELS, SINCE(8) | FIELD_INTERNAL),
 	{ 0 },
 };
 const struct table volume_table = { "Volume", sizeof(struct volume), TABLE_NO_EXTRA,

@@ -85,6 +85,8 @@ struct volume_holder {
 	/* Of a folder that was left behind: the Unix ns since when no task can write to it; 0: one
 	 * still may. */
 	int64_t left_at;
+	/* With HOLDER_DOOMED, of a folder: the node deletes its files, and not only its mark. */
+	int deletes_files;
 };
 
 /* The home must get its content before a task starts. */
@@ -178,6 +180,8 @@ struct volume {
 	/* The stacks and projects whose tasks have mounted it, the latest last. Only these may take
 	 * or delete it unasked on another host (stack/compose/data/volume_owner.h). */
 	struct strings stacks;
+	/* "STACK/SERVICE" -> the path at which that service has last mounted it. */
+	struct labels mounts;
 };
 
 extern const struct table volume_table, volume_find_table, volume_former_table, volume_holder_table;

@@ -438,6 +438,7 @@ enum request_subject {
 	ABOUT_NODE_EVENTS,
 	ABOUT_NODE_CONTAINERS,
 	ABOUT_NODE_IMAGE,
+	ABOUT_NODE_IMAGES,
 };
 
 /* The first row that matches counts. A method of NULL matches all. */
@@ -459,6 +460,7 @@ static const struct subject_row {
 	{ nullptr, "/exec/{}/{}", ABOUT_EXEC, true },
 	{ "GET", "/nodes/{}/events", ABOUT_NODE_EVENTS, true },
 	{ "GET", "/nodes/{}/containers/json", ABOUT_NODE_CONTAINERS, true },
+	{ "GET", "/nodes/{}/images/json", ABOUT_NODE_IMAGES, true },
 	{ "GET", "/nodes/{}/images/{}/...", ABOUT_NODE_IMAGE, true },
 };
 
@@ -516,6 +518,9 @@ static struct engine_route route_request(struct arena *a, struct engine_routing_
 		return route_node(a, slice_after(path, "/nodes/"));
 	case ABOUT_NODE_CONTAINERS:
 		*query = ask_for_task_containers(a, *query);
+		return route_node(a, slice_after(path, "/nodes/"));
+	case ABOUT_NODE_IMAGES:
+		*query = SLICE("");
 		return route_node(a, slice_after(path, "/nodes/"));
 	case ABOUT_NODE_IMAGE:
 		if (inspects_nodes_image(a, o.state, path))

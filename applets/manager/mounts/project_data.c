@@ -10,6 +10,10 @@
 #include "applets/manager/mounts/pinned.h"
 #include "applets/manager/mounts/whole_copy.h"
 #include "applets/manager/mounts/data_writers.h"
+#include "applets/manager/mounts/holder.h"
+#include "applets/manager/mounts/mount_users.h"
+#include "applets/manager/mounts/nested.h"
+#include "applets/manager/mounts/project_inventory.h"
 #include "base/ascii.h"
 #include "applets/lib/model/affinity_label.h"
 #include "applets/lib/model/session.h"
@@ -20,6 +24,7 @@ struct use {
 	const struct service *service;
 	const char *source;
 	int is_placed;
+	bool is_idle; /* the service does not mount it, and only stands for the project */
 };
 
 /* ---- one project ---- */
@@ -138,7 +143,8 @@ static void add_uses(struct pass *turn, const struct service *s, struct list *us
 			continue;
 		uses->items = arena_grow(turn->arena, uses->items, uses->count, sizeof(struct use));
 		*LIST_AT(uses, struct use, uses->count++) =
-			(struct use){ v, s, m->mount->source, project_data_is_placed(turn, s) };
+			(struct use){ v, s, m->mount->source,
+				      .is_placed = project_data_is_placed(turn, s) };
 	}
 }
 
@@ -200,6 +206,93 @@ static struct list gather_projects(struct pass *turn, struct project_data *data,
 	return uses;
 }
 
+/* ---- idle data ---- */
+
+static bool is_idle(struct pass *turn, const struct project_data *data, const struct volume *v)
+{
+	if (!volume_home(v))
+		return false;
+	const char *owner = project_inventory_owner(turn->arena, v);
+
+	if (!owner || !strings_have(&data->names, owner))
+		return false;
+	return !mount_users_find(turn, v->name) && !pinned_has_task(turn->arena, turn->state, v);
+}
+
+/* Returns true if a folder's files are also those of a mounted folder, which must lead. */
+static bool overlaps_part(const struct project_data *data, const struct volume *v)
+{
+	for (uint32_t i = 0; i < data->part_count; i++) {
+		if (nested_is_within(v, data->parts[i].volume))
+			return true;
+		/* Around a mounted folder, a checkout has files that the target may have, too. */
+		if (nested_is_within(data->parts[i].volume, v) && !projects_owns_data(v->name))
+			return true;
+	}
+	return false;
+}
+
+/* What no move can take must not keep the project on its host. */
+static bool can_go_along(struct pass *turn, const struct project_data *data, const struct volume *v)
+{
+	if (volume_is_shared(v) || volume_fixed_kind(v) ||
+	    holder_is_lost(turn->state, volume_home(v)))
+		return false;
+	/* The folder of a former checkout is no longer the project's. */
+	if (*v->name == '/' && data_writers_have_replaced(turn->arena, turn->state, v))
+		return false;
+	return !overlaps_part(data, v) && !nested_newer(turn->state, v);
+}
+
+struct list project_data_list_idle(struct pass *turn, const struct project_data *data,
+				   const char *node_id)
+{
+	struct list all = { 0 };
+
+	for (struct map_entry *e = state_first(turn->state, OBJECT_VOLUME); e && node_id;
+	     e = map_next(e)) {
+		const struct volume *v = state_entry(e);
+
+		if (data->part_count + all.count >= SESSION_STORED_VOLUMES_MAX)
+			break;
+		if (!is_idle(turn, data, v) || strcmp(volume_home(v)->node_id, node_id) != 0)
+			continue;
+		if (project_data_part(data, v->name) || !can_go_along(turn, data, v))
+			continue;
+		all.items = arena_grow(turn->arena, all.items, all.count, sizeof(void *));
+		*LIST_AT(&all, const struct volume *, all.count++) = v;
+	}
+	return all;
+}
+
+/* Returns true if the project's move has taken v along, or has failed to. */
+static bool is_in_move(const struct project_move *move, const struct volume *v)
+{
+	if (v->move)
+		return slice_is(slice_of(v->move->to), move->to);
+	if (v->arrival)
+		return v->arrival->from != NULL;
+	return v->err && v->failed_at >= move->at;
+}
+
+/* An idle part follows a service without a constraint, as the project's other data does. */
+static void add_idle_uses(struct pass *turn, const struct project_data *data, struct list *uses)
+{
+	uint32_t lead = 0;
+
+	while (lead + 1 < data->service_count && project_data_is_placed(turn, data->services[lead]))
+		lead++;
+	for (struct map_entry *e = state_first(turn->state, OBJECT_VOLUME); e; e = map_next(e)) {
+		const struct volume *v = state_entry(e);
+
+		if (!is_in_move(data->move, v) || !is_idle(turn, data, v))
+			continue;
+		uses->items = arena_grow(turn->arena, uses->items, uses->count, sizeof(struct use));
+		*LIST_AT(uses, struct use, uses->count++) =
+			(struct use){ v, data->services[lead], .is_idle = true };
+	}
+}
+
 /* ---- the parts ---- */
 
 /* Of one volume's uses, those without a constraint come first. */
@@ -228,6 +321,8 @@ static enum part_kind classify_part(struct arena *a, const struct use *first, co
 {
 	int is_asked_for = 0, is_outside = 1;
 
+	if (first->is_idle)
+		return PART_IDLE;
 	for (const struct use *use = first; use < end; use++) {
 		const struct labels *labels = &use->service->spec.labels;
 
@@ -289,8 +384,10 @@ struct project_data *project_data_find(struct pass *turn, const char *name)
 		data = data->next;
 	if (!data) {
 		data = arena_new(turn->arena, sizeof(*data));
-		const struct list uses = gather_projects(turn, data, name);
+		struct list uses = gather_projects(turn, data, name);
 
+		if (data->move && data->service_count)
+			add_idle_uses(turn, data, &uses);
 		list_parts(turn->arena, data, &uses);
 		data->next = turn->projects;
 		turn->projects = data;

@@ -12,6 +12,9 @@
  *		own services asks for copies. It is a set of its own, except during a move
  *	placed	only services with a constraint mount it. Their own labels decide
  *
+ * Data that no service mounts at present is *idle*. It is a part only while an operator's move
+ * takes it along, so it has no copy and no say in the project's place.
+ *
  * An upgrade alone must move and copy nothing. So a project is a whole only once a deploy has set
  * is_confined; until then, each function here gives NULL or 0. Results are in the turn's arena.
  *
@@ -23,7 +26,7 @@
 #include "applets/lib/model/project.h"
 
 /* Why the project's copy has a part, or lacks it. */
-enum part_kind { PART_COPIED, PART_EXCLUDED, PART_OUTSIDE, PART_FIXED, PART_PLACED };
+enum part_kind { PART_COPIED, PART_EXCLUDED, PART_OUTSIDE, PART_FIXED, PART_PLACED, PART_IDLE };
 
 /* A volume, folder or tie that has a home. */
 struct project_part {
@@ -64,6 +67,10 @@ int project_data_is_in_set(const struct project_data *data, const struct project
 /* Returns the time that a lost home gets before a failover; 0 without a copy. data may be NULL. */
 int64_t project_data_wait_ns(const struct project_data *data);
 
+/* Returns the idle data that a move takes from that node: const struct volume *. node_id may be
+ * NULL. */
+struct list project_data_list_idle(struct pass *turn, const struct project_data *data,
+				   const char *node_id);
 /* Returns the project that an operator's move of v takes along, or NULL. */
 const struct project_data *project_data_moving_with(struct pass *turn, const struct volume *v);
 /* Like volume_advise_move, but names the project's command if there is such a project. */

@@ -155,6 +155,22 @@ int move_check_takes_part(struct pass *turn, const struct project_part *part, co
 	       is_same_node(node_id, find_home_id(turn, part->user));
 }
 
+struct list move_check_list_volumes(struct pass *turn, const struct project_data *data,
+				    const char *to)
+{
+	const char *home_id = project_home_id(turn, data->names.items[0]);
+	struct list all =
+		project_data_list_idle(turn, data, is_same_node(home_id, to) ? NULL : home_id);
+
+	for (uint32_t i = 0; i < data->part_count; i++) {
+		if (!move_check_takes_part(turn, &data->parts[i], to))
+			continue;
+		all.items = arena_grow(turn->arena, all.items, all.count, sizeof(void *));
+		*LIST_AT(&all, const struct volume *, all.count++) = data->parts[i].volume;
+	}
+	return all;
+}
+
 int move_check_takes_service(struct pass *turn, const struct service *s, const char *to)
 {
 	const struct project_service *r = project_service_find(turn, s);
@@ -302,6 +318,7 @@ static struct gap describe_part(struct arena *a, const struct project_part *part
 					     user, name),
 				     label_it, 1 };
 	case PART_COPIED:
+	case PART_IDLE:
 		break;
 	}
 	return (struct gap){ .text = NULL };

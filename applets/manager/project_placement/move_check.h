@@ -17,6 +17,9 @@
 int move_check_takes_service(struct pass *turn, const struct service *s, const char *to);
 /* Returns 1 if a move to that node takes the part along. */
 int move_check_takes_part(struct pass *turn, const struct project_part *part, const char *to);
+/* Returns all that the move takes, with the idle data on the home: const struct volume *. */
+struct list move_check_list_volumes(struct pass *turn, const struct project_data *data,
+				    const char *to);
 
 /* For a node that is about to be drained: */
 enum move_role {

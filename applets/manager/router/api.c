@@ -10,6 +10,7 @@
 #include "applets/manager/api/payload_versions.h"
 #include "applets/manager/api/private.h"
 #include "applets/manager/api/volumes/evacuation.h"
+#include "applets/manager/api/volumes/project_disks.h"
 #include "applets/manager/api/volumes/project_move.h"
 #include "applets/manager/api/volumes/project_images.h"
 #include "applets/manager/api/volumes/projects.h"
@@ -80,6 +81,7 @@ static const struct route routes[] = {
 	{ "GET", "/swarm/projects/{}/files", projects_files, API_READ, NULL },
 	{ "GET", "/swarm/projects/{}/move", project_move_read, API_READ, NULL },
 	{ "GET", "/swarm/projects/{}/data", staged_parts_read, API_READ, NULL },
+	{ "GET", "/swarm/projects/{}/disks", project_disks_read, API_AGENTS, NULL },
 	{ "GET", "/swarm/projects/{}/copy", project_copy_read, API_AGENTS, NULL },
 	{ "GET", "/swarm/rebalance", evacuation_rebalance, API_READ, NULL },
 	{ "GET", "/swarm/projects/{}/images", project_images_read, API_READ, NULL },

@@ -31,10 +31,9 @@ static void store_moves(struct pass *turn, const struct project_data *data,
 }
 
 /* The other members of a set get the event with the first, and then ignore their own. */
-static void submit_to_part(struct pass *turn, const struct project_part *part,
-			   struct set_event event)
+static void submit_to_part(struct pass *turn, const struct volume *v, struct set_event event)
 {
-	event.volume = part->volume->name;
+	event.volume = v->name;
 	(void)set_store_command(turn, event); /* the loop finds a part that has not followed */
 }
 
@@ -49,11 +48,11 @@ void project_moves_begin(struct pass *turn, const char *name, const struct proje
 	}
 	move.state = PROJECT_MOVING;
 	store_moves(turn, data, move);
-	for (uint32_t i = 0; i < data->part_count; i++) {
-		if (move_check_takes_part(turn, &data->parts[i], to))
-			submit_to_part(turn, &data->parts[i],
-				       (struct set_event){ SET_MOVE, .node_id = to });
-	}
+	const struct list volumes = move_check_list_volumes(turn, data, to);
+
+	for (uint32_t i = 0; i < volumes.count; i++)
+		submit_to_part(turn, *LIST_AT(&volumes, const struct volume *, i),
+			       (struct set_event){ SET_MOVE, .node_id = to });
 }
 
 void project_moves_undo(struct pass *turn, const struct project_data *data, const char *err)
@@ -62,7 +61,7 @@ void project_moves_undo(struct pass *turn, const struct project_data *data, cons
 		    (struct project_move){ data->move->to, turn->wall_ns, PROJECT_NOT_MOVED, err });
 	for (uint32_t i = 0; i < data->part_count; i++) {
 		if (data->parts[i].volume->move)
-			submit_to_part(turn, &data->parts[i],
+			submit_to_part(turn, data->parts[i].volume,
 				       (struct set_event){ .kind = SET_CANCEL });
 	}
 }

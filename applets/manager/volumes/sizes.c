@@ -13,6 +13,7 @@ struct volume_size {
 struct node_sizes {
 	struct map known, coming; /* name -> struct volume_size */
 	struct map contents, coming_contents; /* name and ending -> struct session_content */
+	struct map logs, coming_logs; /* a stack's name -> struct volume_size, in stored_bytes */
 	int is_asked;
 	uint64_t asked_ms, rests_until_ms;
 };
@@ -38,6 +39,8 @@ void sizes_forget(struct sizes *s, const char *node_id)
 	empty_sizes(&n->coming);
 	empty_sizes(&n->contents);
 	empty_sizes(&n->coming_contents);
+	empty_sizes(&n->logs);
+	empty_sizes(&n->coming_logs);
 	mem_free(n);
 }
 
@@ -71,12 +74,15 @@ int sizes_ask(struct sizes *s, const char *node_id, uint64_t now_ms)
 		map_init(&n->coming);
 		map_init(&n->contents);
 		map_init(&n->coming_contents);
+		map_init(&n->logs);
+		map_init(&n->coming_logs);
 		(void)map_set(&s->nodes, slice_of(node_id), n); /* it had none */
 	}
 	if (sizes_is_awaited(s, node_id, now_ms) || now_ms < n->rests_until_ms)
 		return 0;
 	empty_sizes(&n->coming);
 	empty_sizes(&n->coming_contents);
+	empty_sizes(&n->coming_logs);
 	n->is_asked = 1;
 	n->asked_ms = now_ms;
 	return 1;
@@ -139,8 +145,12 @@ void sizes_report(struct sizes *s, const char *node_id, const struct session_hol
 	add_sizes(&n->coming, &in->items, 0);
 	add_sizes(&n->coming, &in->stored, 1);
 	add_contents(&n->coming_contents, &in->contents);
+	add_sizes(&n->coming_logs, &in->logs, 1);
 	if (in->more)
 		return;
+	empty_sizes(&n->logs);
+	n->logs = n->coming_logs;
+	map_init(&n->coming_logs);
 	empty_sizes(&n->contents);
 	n->contents = n->coming_contents;
 	map_init(&n->coming_contents);
@@ -172,6 +182,14 @@ int64_t sizes_find_stored(const struct sizes *s, const char *node_id, const char
 uint64_t sizes_find_former(const struct sizes *s, const char *node_id, const char *name)
 {
 	return find_size(s, node_id, name).former_bytes;
+}
+
+int64_t sizes_find_logs(const struct sizes *s, const char *node_id, const char *stack)
+{
+	const struct node_sizes *n = map_get(&s->nodes, slice_of(node_id));
+	const struct volume_size *size = n ? map_get(&n->logs, slice_of(stack)) : NULL;
+
+	return size ? size->stored_bytes : -1;
 }
 
 const struct session_content *sizes_find_content(struct arena *a, const struct sizes *s,

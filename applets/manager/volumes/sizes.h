@@ -14,6 +14,7 @@ enum {
 	 * of the time that it took, however often users ask. */
 	SIZES_REST_FACTOR = 3,
 	SIZES_RECENT_MS = 5000,
+	SIZES_LOGS_LEVEL = 8, /* from which a node measures the logs of stacks */
 };
 
 struct sizes {
@@ -39,6 +40,8 @@ int64_t sizes_find(const struct sizes *s, const char *node_id, const char *name)
 int64_t sizes_find_stored(const struct sizes *s, const char *node_id, const char *name);
 /* Returns the part of those bytes that former contents take. */
 uint64_t sizes_find_former(const struct sizes *s, const char *node_id, const char *name);
+/* Returns the bytes of the logs of a stack's containers on that node, or -1. */
+int64_t sizes_find_logs(const struct sizes *s, const char *node_id, const char *stack);
 /* Returns what the node has last found out about an old content, without its texts; or NULL. It is
  * valid until the next report. ending: as in that struct. a: scratch memory. */
 const struct session_content *sizes_find_content(struct arena *a, const struct sizes *s,

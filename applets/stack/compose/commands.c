@@ -1,6 +1,7 @@
 /* The tables of `swarmbox compose`. Options have the names and meanings of Docker's Compose. */
 #include "applets/stack/compose/commands.h"
 #include "applets/stack/compose/compose_move.h"
+#include "applets/stack/compose/disk_usage.h"
 #include "applets/stack/compose/project/removal_guard.h"
 #include "applets/stack/compose/project_containers.h"
 #include "applets/stack/compose/rollback_preview.h"
@@ -416,6 +417,8 @@ static const struct option move_rows[] = {
 	{ .name = NULL },
 };
 
+static const struct option df_rows[] = { ROWS_FORMAT, { .name = NULL } };
+
 static const struct option volumes_rows[] = { ROWS_FORMAT, ONLY_NAMES, { .name = NULL } };
 
 static const struct option version_rows[] = {
@@ -471,6 +474,9 @@ const struct command compose_commands[] = {
 	  .arguments = "[SERVICE:]SOURCE [SERVICE:]TARGET", .args_min = 2, .args_max = 2 },
 	{ VERB(create, up, compose_create_run, "Create containers without starting them", "db"),
 	  ANY_SERVICES },
+	{ VERB(df, rows, disk_usage_run, "Show the project's use of the disks on all hosts",
+	       "--format json"),
+	  .arguments = "" },
 	{ OF_SERVICES(down, compose_down_run, "Remove the project's services and networks"),
 	  .example = "--remove-orphans" },
 	{ VERB(events, containers, compose_events_run, "Follow the events of the containers",

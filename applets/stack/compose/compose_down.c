@@ -13,6 +13,7 @@
 #include "applets/stack/compose/project/dependency_order.h"
 #include "applets/stack/compose/project/project_state.h"
 #include "applets/stack/compose/project/removal_guard.h"
+#include "applets/stack/compose/remaining_data.h"
 #include "applets/lib/routes/labelled.h"
 #include "applets/stack/deploy/stack_reading.h"
 #include "applets/swarm/volume/volume_change.h"
@@ -481,5 +482,9 @@ int compose_down_run(struct cli *cli)
 	if (!p.service_count && !p.one_offs.count && o->volumes <= 0 && !o->images.given)
 		cli_printf(cli, CLI_ERR, "warning: the swarm has no service of the project %s\n",
 			   p.name);
-	return compose_down_project(&p, &keys, o);
+	const int status = compose_down_project(&p, &keys, o);
+
+	if (status == 0 && !p.is_dry && !keys.count)
+		remaining_data_tell(&p);
+	return status;
 }

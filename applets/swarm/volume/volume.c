@@ -43,6 +43,8 @@ static const struct option remove_options[] = {
 	CHANGE("node", 0, OPTION_STRING, node, "HOST", "Delete only this host's old data"),
 	CHANGE("old-data", 0, OPTION_FLAG, former, NULL,
 	       "Keep the volume, and delete the old data beside it; with --node, all on that host"),
+	CHANGE("yes", 'y', OPTION_FLAG, yes, NULL,
+	       "Do not ask before deleting the files of a project's own folder"),
 	{ .name = NULL },
 };
 

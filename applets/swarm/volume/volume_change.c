@@ -145,7 +145,7 @@ static void tell_moved(struct cli *cli, const char *stored, const char *to, cons
 	if (persistent_is_tie(stored))
 		cli_printf(cli, CLI_ERR, "%s: is on %s. The old folder remains on %s\n", name, to,
 			   from);
-	else if (strchr(stored, '/') && !projects_is_own(stored))
+	else if (strchr(stored, '/') && !projects_owns_data(stored))
 		cli_printf(
 			cli, CLI_ERR,
 			"%s: is on %s. Old data remains on %s, and edits there do not count: "
@@ -362,7 +362,8 @@ static int try_removal(void *context, struct arena *a, struct errmsg *msg)
 	return 0;
 }
 
-static int remove_volume(struct cli *cli, const char *name)
+/* deletes_files: the volume is a folder that the swarm owns, and the user has agreed. */
+static int remove_volume(struct cli *cli, const char *name, bool deletes_files)
 {
 	const struct volume_change_options *o = cli->options;
 	const char *force = o->force == OPTION_YES ? "1" : "0";
@@ -378,11 +379,13 @@ static int remove_volume(struct cli *cli, const char *name)
 				       volume_ref_of(cli, cli->arena, stored), force);
 	if (o->spared)
 		w.removal = arena_printf(cli->arena, "%s&spare=%s", w.removal, o->spared);
+	if (deletes_files)
+		w.removal = arena_printf(cli->arena, "%s&files=1", w.removal);
 	if (waiting_run(&loop, &w.msg) <= 0)
 		return cli_failed(cli, &w.msg);
 	if (watch_volume(&w) != 0)
 		return CLI_FAILED;
-	if (strchr(stored, '/'))
+	if (strchr(stored, '/') && !deletes_files)
 		tell_step(&w, "the swarm has forgotten the folder; its files remain");
 	cli_printf(cli, CLI_OUT, "%s\n", name);
 	return 0;
@@ -445,9 +448,11 @@ static int remove_former(struct cli *cli, const char *name)
 	(void)volume_query_measure(cli, path, VOLUME_QUERY_MEASURE_MS, nullptr);
 	if (volume_query_named(cli, a, name, &v, &msg) < 0)
 		return cli_failed(cli, &msg);
+	const bool is_owned = projects_owns_data(v.stored.name);
+
 	OBJECTS_EACH(holder_answer, h, &v.holders) {
 		const int is_left = o->node && h->standing == HOLDER_LEFT;
-		const int with_folder = is_left && *v.stored.name == '/';
+		const int with_folder = is_left && *v.stored.name == '/' && !is_owned;
 
 		if (!is_named_host(o, h) || h->node_state == HOLDER_NODE_REMOVED)
 			continue;
@@ -460,7 +465,7 @@ static int remove_former(struct cli *cli, const char *name)
 				       arena_printf(a, "%s?node=%s", path, h->node_id), SLICE(""),
 				       &msg);
 		else if (is_left)
-			return remove_volume(cli, name);
+			return remove_volume(cli, name, is_owned);
 	}
 	if (o->node && !hosts)
 		return cli_fail(cli, "%s has no volume %s: see 'swarmbox volume ls'", o->node,
@@ -470,17 +475,53 @@ static int remove_former(struct cli *cli, const char *name)
 	return status;
 }
 
+/* Asks before the files of a project's own folder are deleted. owned: gets the arguments that stand
+ * for such folders. Returns 0, or an error with msg. */
+static int confirm_folders(struct cli *cli, struct strings *owned, struct errmsg *msg)
+{
+	const struct volume_change_options *o = cli->options;
+	const char *step = NULL;
+
+	for (int i = 0; i < cli->arg_count; i++) {
+		const char *name = cli->args[i];
+		struct volume_answer v;
+
+		if (volume_name_is_valid(name))
+			continue;
+		const int err = volume_query_named(cli, cli->arena, name, &v, msg);
+
+		/* The removal reports an unknown name, and refuses a folder in use. */
+		if (err < 0 && err != ERR_NOT_FOUND)
+			return err;
+		if (!projects_owns_data(v.stored.name) || (v.users.count && !o->node))
+			continue;
+		*owned = strings_with(cli->arena, owned, name);
+		step = "deleting a folder's files";
+		if (o->yes != OPTION_YES)
+			cli_printf(cli, CLI_ERR, "This deletes all files in %s on %s.\n",
+				   v.stored.name,
+				   o->node ? o->node : "all hosts, with its copies and old data");
+	}
+	return cli_require_consent(cli, step, o->yes == OPTION_YES, msg);
+}
+
 int volume_change_remove(struct cli *cli)
 {
 	const struct volume_change_options *o = cli->options;
+	struct errmsg msg = { "" };
+	struct strings owned = {};
 	int status = 0;
 
+	if (o->former != OPTION_YES && confirm_folders(cli, &owned, &msg) < 0)
+		return cli_failed(cli, &msg);
 	/* After Ctrl-C, no further volume is deleted. */
 	for (int i = 0; i < cli->arg_count; i++) {
+		const char *name = cli->args[i];
+
 		if (i && cli->wait(cli, 0))
 			return CLI_FAILED;
-		if ((o->former == OPTION_YES ? remove_former : remove_volume)(cli, cli->args[i]) !=
-		    0)
+		if (o->former == OPTION_YES ? remove_former(cli, name) :
+					      remove_volume(cli, name, strings_have(&owned, name)))
 			status = CLI_FAILED;
 	}
 	return status;

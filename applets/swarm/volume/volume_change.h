@@ -10,7 +10,7 @@
 #include "applets/lib/cli/cli.h"
 
 struct volume_change_options {
-	int cancel, detach, force, former, quiet, warnings;
+	int cancel, detach, force, former, quiet, warnings, yes;
 	const char *node, *keep, *stack;
 	const char *spared; /* for `rm` without a node: nodes' ids to omit, with commas */
 };

@@ -26,7 +26,8 @@ struct volume_report {
 	enum { SIZES_UNWANTED, SIZES_WANTED, SIZES_KNOWN } sizing;
 	struct arena sizes_arena;
 	struct list sizes; /* struct session_holding, by name */
-	struct list stored, contents; /* as in struct session_holdings */
+	struct list stored, contents, logs; /* as in struct session_holdings */
+	bool sends_logs; /* the leader has asked for them */
 	/* Each maps a volume's name to its struct volume_mark: */
 	struct map known; /* the newest that the managers know */
 	struct map expected; /* likewise, when list_job began */
@@ -125,8 +126,8 @@ int volume_report_is_sent(const struct volume_report *volumes, uint64_t after_id
 /* The same, but the managers must also have stored these volumes' marks from that list. */
 int volume_report_is_heard(const struct volume_report *volumes, const struct strings *names,
 			   uint64_t after_id);
-/* Handles measure_volumes. */
-void volume_report_measure(struct volume_report *volumes);
+/* Handles measure_volumes. with_logs: the order has measure_logs, too. */
+void volume_report_measure(struct volume_report *volumes, bool with_logs);
 /* Lists the volumes again, and drops the result of a list that has begun. must_send: the leader
  * waits for the list, even if it is the same. */
 void volume_report_changed(struct volume_report *volumes, int must_send);

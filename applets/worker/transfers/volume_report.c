@@ -145,8 +145,9 @@ void volume_report_want(struct volume_report *volumes, int is_wanted)
 	volume_report_changed(volumes, 1);
 }
 
-void volume_report_measure(struct volume_report *volumes)
+void volume_report_measure(struct volume_report *volumes, bool with_logs)
 {
+	volumes->sends_logs = with_logs;
 	if (volumes->is_wanted && volumes->sizing == SIZES_UNWANTED)
 		volumes->sizing = SIZES_WANTED;
 	/* A rollback asks in this way which files have changed, and measuring may take long. */
@@ -257,17 +258,16 @@ static void send_copies(struct volume_report *volumes, const struct list *copies
 	volumes->has_sent_copies = 1;
 }
 
-static void send_stored_sizes(struct volume_report *volumes)
+/* all: the report's `stored` or its `logs`. */
+static void send_sizes(struct volume_report *volumes, const struct list *all)
 {
-	for (uint32_t at = 0; at < volumes->stored.count; at += PIECE_ITEMS) {
-		const uint32_t left = volumes->stored.count - at;
-		struct session_holdings piece = {
-			.stored = { LIST_AT(&volumes->stored, struct session_holding, at),
-				    left < PIECE_ITEMS ? left : PIECE_ITEMS },
-			.more = 1,
-			.is_measured = 1,
-		};
+	for (uint32_t at = 0; at < all->count; at += PIECE_ITEMS) {
+		const uint32_t left = all->count - at;
+		struct session_holdings piece = { .more = 1, .is_measured = 1 };
 
+		*(all == &volumes->logs ? &piece.logs : &piece.stored) =
+			(struct list){ LIST_AT(all, struct session_holding, at),
+				       left < PIECE_ITEMS ? left : PIECE_ITEMS };
 		status_usage(volumes->session, &(struct session_report){ .holdings = &piece });
 	}
 }
@@ -306,7 +306,9 @@ static void send_holdings(struct volume_report *volumes, const struct session_ho
 	status_all(volumes->status);
 	send_copies(volumes, &found->copies);
 	if (volumes->sizing == SIZES_KNOWN) {
-		send_stored_sizes(volumes);
+		send_sizes(volumes, &volumes->stored);
+		if (volumes->sends_logs)
+			send_sizes(volumes, &volumes->logs);
 		send_contents(volumes);
 	}
 	do {
@@ -403,6 +405,7 @@ int volume_report_ended(struct volume_report *volumes, const struct event_transf
 	(void)read_holdings(&volumes->sizes_arena, ev, &found, NULL); /* else no size is known */
 	volumes->sizes = found.items;
 	volumes->stored = found.stored;
+	volumes->logs = found.logs;
 	volumes->contents = found.contents;
 	volumes->sizing = SIZES_KNOWN;
 	volumes->due_ms = 0;

@@ -23,7 +23,7 @@ cd "$LAB_TMP" || exit 1
 SWARMBOX=$(version_new 0.9)
 pages=(docs/start.md docs/guides/remote.md docs/guides/password.md docs/guides/release.md
 	docs/guides/restore.md docs/guides/updates.md docs/guides/previews.md
-	docs/guides/postgres.md docs/guides/stack.md docs/guides/from-compose.md
+	docs/guides/postgres.md docs/guides/stack.md
 	docs/guides/patching.md docs/guides/upgrade.md docs/guides/offline-site.md docs/guides/host-loss.md
 	docs/guides/retiring.md docs/guides/team.md docs/guides/recover.md docs/guides/from-docker-swarm.md)
 join_token='' recovery_key='' cookie=''

@@ -73,7 +73,7 @@ static bool is_left_folder(struct job_volumes *volumes, const char *place)
 static void retire_left_folder(struct job_volumes *volumes, const char *name, const char *place)
 {
 	/* People do not work in a project's own folder. */
-	if (!projects_is_own(name))
+	if (!projects_owns_data(name))
 		refuse_users_work(volumes, name, place);
 	if (!is_left_folder(volumes, place))
 		job_fail(ERR_STALE, "%s is not what the swarm has left there: delete it yourself",
@@ -132,7 +132,11 @@ static enum own_fate choose_own_fate(const struct transfer *x, const char *place
 	/* A prune may have deleted a folder together with the folder around it. */
 	if (transfer_as_discard(x)->paths.count && !exists_at(place))
 		return OWN_STAYS;
-	return *x->volumes.items[0] == '/' ? OWN_FOLDER_GOES : OWN_VOLUME_EMPTIES;
+	const char *name = x->volumes.items[0];
+	/* A prune then removes the empty folder like an empty volume. */
+	const bool is_like_volume = projects_owns_data(name) && transfer_as_discard(x)->paths.count;
+
+	return *name == '/' && !is_like_volume ? OWN_FOLDER_GOES : OWN_VOLUME_EMPTIES;
 }
 
 static void delete_displaced(struct job_volumes *volumes, const char *place, const char *path)

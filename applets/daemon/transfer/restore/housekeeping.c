@@ -8,6 +8,7 @@
 #include "applets/daemon/transfer/job/own_mount.h"
 #include "applets/daemon/transfer/release/release_paths.h"
 #include "applets/daemon/transfer/release/release_store.h"
+#include "applets/daemon/transfer/restore/folder_deletion.h"
 #include "applets/daemon/transfer/restore/restore_target.h"
 #include "applets/daemon/transfer/restore/single_file.h"
 #include "applets/daemon/transfer/rights.h"
@@ -188,16 +189,37 @@ static int is_ended_task(const struct json *container)
 	       (slice_is(state, "exited") || slice_is(state, "dead") || slice_is(state, "stopped"));
 }
 
+/* The containers of ended tasks do not keep a volume or folder. Any other container does. */
+static void refuse_other_users(struct job *job, const char *name, const struct json **users)
+{
+	for (const struct json **c = users; *c; c++) {
+		if (!is_ended_task(*c))
+			job_fail(ERR_IN_USE, "another container uses %s: remove %s", name,
+				 volume_users_name(job, *c));
+	}
+}
+
+static void remove_folder(struct job_volumes *volumes, const char *name)
+{
+	struct job *job = volumes->job;
+	const bool deletes_files = transfer_as_remove(job->order.what)->deletes_files;
+
+	if (deletes_files)
+		refuse_other_users(job, name, volume_users_list(job, name, 1));
+	stored_copies_free(job, name);
+	if (deletes_files)
+		folder_deletion_run(volumes, name);
+	folders_forget(volumes, name);
+}
+
 void housekeeping_remove(struct job_volumes *volumes)
 {
 	struct job *job = volumes->job;
 	const char *name = restore_target_check_name(job->order.what->volumes.items[0]);
 	struct arena *a = &job->arena;
 
-	/* A user's folder is never deleted. */
 	if (persistent_path(name)) {
-		stored_copies_free(job, name);
-		folders_forget(volumes, name);
+		remove_folder(volumes, name);
 		return;
 	}
 	if (slice_is(slice_of(own_mount_volume(job)), name))
@@ -208,12 +230,8 @@ void housekeeping_remove(struct job_volumes *volumes)
 	rights_remove(job);
 	const struct json **users = volume_users_list(volumes->job, name, 1);
 
-	/* The containers of ended tasks go with the volume. Any other container keeps it. */
-	for (const struct json **c = users; *c && volumes->items->exists; c++) {
-		if (!is_ended_task(*c))
-			job_fail(ERR_IN_USE, "another container uses %s: remove %s", name,
-				 volume_users_name(volumes->job, *c));
-	}
+	if (volumes->items->exists)
+		refuse_other_users(job, name, users);
 	stored_copies_free(job, name); /* first: the order ends when the engine lacks the volume */
 	if (!volumes->items->exists)
 		return;

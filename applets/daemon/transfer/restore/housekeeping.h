@@ -13,7 +13,7 @@ struct job_volumes;
 void housekeeping_check(struct job_volumes *volumes);
 /* Carries out TRANSFER_CLEAR. A user's device or single file keeps its content. */
 void housekeeping_clear(struct job_volumes *volumes);
-/* Carries out TRANSFER_REMOVE. A user's folder is only forgotten. */
+/* Carries out TRANSFER_REMOVE. Without deletes_files, a folder is only forgotten. */
 void housekeeping_remove(struct job_volumes *volumes);
 /* Gives the order's one volume an empty content. root: from restore_target_outdated. */
 void housekeeping_empty(struct job_volumes *volumes, const char *name, const char *root);

@@ -119,7 +119,7 @@ static enum occupant classify_occupant(struct job_volumes *volumes, const char *
 		return OCCUPANT_NONE;
 	marks_follow_link(volumes, place);
 	/* Only the swarm puts files into a project's own folder. */
-	if (projects_is_own(path))
+	if (projects_owns_data(path))
 		return OCCUPANT_SWARMS;
 	/* An earlier job has passed this check, and has begun to exchange the content. */
 	if (marks_is_replacing(volumes, place))

@@ -9,7 +9,7 @@
 static enum content_state find_state(struct job_volumes *volumes, const char *name,
 				     const char *path, struct marks_history past)
 {
-	const bool is_users = *name == '/' && !projects_is_own(name);
+	const bool is_users = *name == '/' && !projects_owns_data(name);
 	struct stat st;
 
 	if (is_users && lstat(arena_printf(&volumes->job->arena, "%s/.git", path), &st) == 0)

@@ -243,7 +243,7 @@ enum api_outcome archive_discard(struct call *c)
 	if (*v->name != '/' || h->standing != HOLDER_LEFT || !h->generation)
 		return fail(c, 409, "the swarm has not left %s on %s: delete it yourself", c->ref,
 			    host);
-	if (!projects_is_own(v->name) && nested_has_release_files(c->turn->arena, s, v->key))
+	if (!projects_owns_data(v->name) && nested_has_release_files(c->turn->arena, s, v->key))
 		return fail(
 			c, 409,
 			"%s has files of a checkout, which 'up' needs: delete the others yourself",

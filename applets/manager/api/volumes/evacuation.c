@@ -9,6 +9,7 @@
 #include "applets/manager/api/volumes/volume_use.h"
 #include "applets/manager/state/revisions.h"
 #include "applets/manager/project_placement/move_check.h"
+#include "applets/manager/project_placement/project_home.h"
 #include "applets/manager/project_placement/spreading.h"
 #include "applets/manager/volumes/forecast.h"
 #include "applets/manager/placement/node_query.h"
@@ -256,13 +257,33 @@ static int compare_leavers(const void *left, const void *right)
 	return strcmp(a->stack, b->stack) ? strcmp(a->stack, b->stack) : strcmp(a->name, b->name);
 }
 
+/* Returns the names of the unused volumes that the listed projects take along. */
+static struct strings list_idle_volumes(const struct evacuation *e)
+{
+	struct strings names = { 0 };
+
+	for (const struct leaver *p = e->all; p && p < e->all + e->count; p++) {
+		if (!slice_is(slice_of(project_home_id(e->view, p->name)), e->node_id))
+			continue;
+		const struct list idle = project_data_list_idle(e->view, p->data, e->node_id);
+
+		for (uint32_t i = 0; i < idle.count; i++)
+			names = strings_with(e->view->arena, &names,
+					     (*LIST_AT(&idle, const struct volume *, i))->name);
+	}
+	return names;
+}
+
 static void list_leavers(struct evacuation *e)
 {
 	list_projects(e);
+	const struct strings idle = list_idle_volumes(e);
+
 	for (struct map_entry *m = state_first(e->view->state, OBJECT_VOLUME); m; m = map_next(m)) {
 		const struct volume *v = state_entry(m);
 
-		if (is_at_home_on(v, e->node_id) && !project_data_moving_with(e->view, v))
+		if (is_at_home_on(v, e->node_id) && !project_data_moving_with(e->view, v) &&
+		    !strings_have(&idle, v->name))
 			add_volume(e, v);
 	}
 	if (e->count)

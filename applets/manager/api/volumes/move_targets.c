@@ -79,12 +79,11 @@ static const char *refuse_project(struct pass *view, const struct project_data *
 				  const struct node *to, const char *emptied)
 {
 	const char *why = move_check_find_obstacle(view, data, to->meta.id, emptied);
+	const struct list volumes = move_check_list_volumes(view, data, to->meta.id);
 
-	for (uint32_t i = 0; i < data->part_count && !why; i++) {
-		if (move_check_takes_part(view, &data->parts[i], to->meta.id))
-			why = move_targets_refuse_volume(view->arena, view->state,
-							 data->parts[i].volume, to);
-	}
+	for (uint32_t i = 0; i < volumes.count && !why; i++)
+		why = move_targets_refuse_volume(view->arena, view->state,
+						 *LIST_AT(&volumes, const struct volume *, i), to);
 	return why;
 }
 

@@ -75,7 +75,7 @@ static bool has_checkout(const struct site *x)
 {
 	const struct volume *v = x->volume;
 
-	if (*v->name != '/' || projects_is_own(v->name))
+	if (*v->name != '/' || projects_owns_data(v->name))
 		return false;
 	for (struct map_entry *e = state_first(x->state, OBJECT_PROJECT); e; e = map_next(e)) {
 		const struct project_record *project = state_entry(e);

@@ -64,16 +64,18 @@ static void add_services(struct pass *view, const struct project_data *data,
 /* Likewise for the volumes. */
 static void add_volumes(struct pass *view, const struct project_data *data, struct move_answer *out)
 {
-	for (uint32_t i = 0; i < data->part_count; i++) {
-		const struct volume *v = data->parts[i].volume;
+	const struct list volumes = move_check_list_volumes(view, data, out->node_id);
 
-		if (!move_check_takes_part(view, &data->parts[i], out->node_id) ||
-		    persistent_is_tie(v->name))
+	for (uint32_t i = 0; i < volumes.count; i++) {
+		const struct volume *v = *LIST_AT(&volumes, const struct volume *, i);
+
+		if (persistent_is_tie(v->name))
 			continue;
 		out->volumes = strings_with(view->arena, &out->volumes, v->name);
 		out->keeps_old_data |=
 			holder_has_unmerged_data(view->state, v, volume_holder(v, out->node_id));
 	}
+	strings_sort(&out->volumes);
 }
 
 static enum api_outcome reply_with_target(struct call *c, const char *name,

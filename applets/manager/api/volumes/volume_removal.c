@@ -8,6 +8,7 @@
 #include "applets/manager/api/volumes/volumes.h"
 #include "applets/manager/mounts/holder.h"
 #include "applets/manager/placement/node_query.h"
+#include "applets/lib/model/project.h"
 #include "base/timefmt.h"
 #include "applets/manager/mounts/volume_alias.h"
 
@@ -395,6 +396,62 @@ static const char *refuse_all(struct call *c, const struct volume *v, const stru
 	return why;
 }
 
+/* Returns a folder within or around v whose files a deletion of v on that node must not touch, or
+ * NULL. is_whole: v is deleted on all hosts, so only a folder in use counts. */
+static const struct volume *find_needed_overlap(struct call *c, const struct volume *v,
+						const char *node_id, bool is_whole)
+{
+	const struct state *s = c->turn->state;
+
+	if (!is_whole)
+		return nested_overlap(s, v, node_id);
+	for (struct map_entry *e = state_first(s, OBJECT_VOLUME); e; e = map_next(e)) {
+		const struct volume *other = state_entry(e);
+
+		if ((nested_is_within(other, v) || nested_is_within(v, other)) &&
+		    volume_holder(other, node_id) &&
+		    volume_use_users(c->turn->arena, s, other->name).count)
+			return other;
+	}
+	return NULL;
+}
+
+/* Returns why the event must not delete the folder's files, or NULL. */
+static const char *refuse_files(struct call *c, const struct volume *v,
+				const struct set_event *event)
+{
+	struct arena *a = c->turn->arena;
+	const struct state *s = c->turn->state;
+
+	if (!projects_owns_data(v->name))
+		return arena_printf(a, "%s is not in a project's own folder: delete it yourself",
+				    v->name);
+	if (state_level(s) < FOLDER_DELETION_LEVEL)
+		return "the swarm deletes folders only after its upgrade: see 'swarmbox health'";
+	for (uint32_t i = 0; i < v->holders.count; i++) {
+		const struct volume_holder *h = LIST_AT(&v->holders, struct volume_holder, i);
+
+		if (!state_node(s, h->node_id) || strings_have(&event->spared, h->node_id))
+			continue;
+		if (event->node_id && strcmp(event->node_id, h->node_id) != 0)
+			continue;
+		if (node_query_level(s, h->node_id) < FOLDER_DELETION_LEVEL)
+			return arena_printf(a,
+					    "the swarmbox on %s is too old to delete a folder: run "
+					    "'swarmbox upgrade' first",
+					    holder_hostname(s, h));
+		const struct volume *other = find_needed_overlap(c, v, h->node_id, !event->node_id);
+
+		if (other)
+			return arena_printf(a,
+					    "%s shares files with %s, which is in use on %s: first "
+					    "remove that mount",
+					    v->name, persistent_path(other->name),
+					    holder_hostname(s, h));
+	}
+	return NULL;
+}
+
 enum api_outcome volume_removal_delete(struct call *c)
 {
 	const struct volume *v = volumes_find(c);
@@ -412,6 +469,15 @@ enum api_outcome volume_removal_delete(struct call *c)
 	if (*node && !one)
 		return API_REPLIED;
 	why = one ? refuse_one(c, v, one) : refuse_all(c, v, &spared);
+	struct set_event event = { SET_REMOVE, .node_id = one ? one->node_id : NULL,
+				   .spared = spared,
+				   .deletes_files = http_query_bool(c->query, "files") };
+
+	if (!why && event.deletes_files)
+		why = refuse_files(c, v, &event);
+	/* A prune has emptied the folder. If it cannot be deleted, the node only forgets it. */
+	if (!why && one && http_query_bool(c->query, "prune"))
+		event.deletes_files = !refuse_files(c, v, &event);
 	if (why)
 		return fail(c, 409, "%s", why);
 	writer = find_last_writer(s, v, one);
@@ -419,8 +485,7 @@ enum api_outcome volume_removal_delete(struct call *c)
 		return fail(c, 423,
 			    "a task of %s is still stopping on %s: try again when it has ended",
 			    writer->service_name, volume_use_host(s, v, writer->node_id));
-	if (!volumes_submit(c, (struct set_event){ SET_REMOVE, .node_id = one ? one->node_id : NULL,
-						   .spared = spared }))
+	if (!volumes_submit(c, event))
 		return API_REPLIED;
 	return reply_later(c, 200, NULL);
 }

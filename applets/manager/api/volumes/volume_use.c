@@ -254,7 +254,7 @@ static const char *name_lost_members(struct arena *a, const struct state *s, con
 
 const char *volume_use_advise_removal(struct arena *a, const struct volume *v, const char *host)
 {
-	if (*v->name == '/' && !projects_is_own(v->name)) /* it may have the user's own work */
+	if (*v->name == '/' && !projects_owns_data(v->name)) /* it may have the user's own work */
 		return arena_printf(a, "'rm' on %s, and then 'swarmbox volume rm %s --node %s'",
 				    host, volume_argument(a, v->name), host);
 	return arena_printf(a, "'swarmbox volume rm %s --node %s%s'", volume_argument(a, v->name),

@@ -14,6 +14,7 @@
 #include "applets/manager/mounts/holder.h"
 #include "applets/manager/mounts/whole_copy.h"
 #include "applets/manager/mounts/volume_alias.h"
+#include "applets/manager/placement/node_query.h"
 
 const struct volume *volumes_find(struct call *c)
 {
@@ -48,8 +49,7 @@ static int stores_volume(const struct node *n, const struct volume *v)
 	       (v->copy && slice_is(slice_of(v->copy->peer), n->meta.id));
 }
 
-/* Asks each node that can answer; with v, only its holders and its peer. */
-static void order_measuring(struct call *c, const struct volume *v)
+void volumes_order_measuring(struct call *c, const struct volume *v)
 {
 	const struct api_context *turn = c->turn;
 
@@ -62,8 +62,12 @@ static void order_measuring(struct call *c, const struct volume *v)
 
 		if (session.id && n->status.state == NODE_READY && (!v || stores_volume(n, v)) &&
 		    sizes_ask(&c->api->sizes, n->meta.id, turn->now_ms))
-			order_node(turn->fx, session,
-				   &(struct session_order){ .measure_volumes = 1 });
+			order_node(
+				turn->fx, session,
+				&(struct session_order){
+					.measure_volumes = 1,
+					.measure_logs = node_query_level(turn->state, n->meta.id) >=
+							SIZES_LOGS_LEVEL });
 	}
 }
 
@@ -349,7 +353,7 @@ enum api_outcome volumes_list(struct call *c)
 
 	if (filters_read(c, keys, &f) < 0)
 		return API_REPLIED;
-	order_measuring(c, NULL);
+	volumes_order_measuring(c, NULL);
 	return listing_of(c, OBJECT_VOLUME, &f, write_listed_volume);
 }
 
@@ -361,7 +365,7 @@ enum api_outcome volumes_inspect(struct call *c)
 
 	if (!v)
 		return API_REPLIED;
-	order_measuring(c, v);
+	volumes_order_measuring(c, v);
 	users = volume_use_shown_users(c->turn->arena, c->turn->state, v);
 	body_begin(&b);
 	write_volume(c, &b, v, &users);

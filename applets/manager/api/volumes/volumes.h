@@ -14,6 +14,8 @@
 /* GET /swarm/volumes: an array, in no order. Filters: name (a prefix), node (a holder), service.
  * With ?measure, the nodes are asked for the sizes, which a later request shows. */
 [[nodiscard]] enum api_outcome volumes_list(struct call *c);
+/* With ?measure, asks the nodes for their sizes; with v, only its holders and its peer. */
+void volumes_order_measuring(struct call *c, const struct volume *v);
 /* GET /swarm/volumes/NAME, also with ?measure. */
 [[nodiscard]] enum api_outcome volumes_inspect(struct call *c);
 
@@ -35,6 +37,7 @@
 /* DELETE /swarm/volumes/NAME, with ?node=HOST only on that host. The holders vanish, or get an Err.
  * ?spare=HOST,HOST: on all but these hosts, none of which may be the home.
  * ?force=1: also on hosts that are down, and data that no other data has superseded.
+ * ?files=1: also deletes the files of a folder that the swarm owns, instead of forgetting it.
  * ?prune=1, with ?node: only if nothing goes with it that a prune spares (old_data.h).
  * 423: a task that uses the data is still stopping, so the client should try again. */
 [[nodiscard]] enum api_outcome volume_removal_delete(struct call *c);

@@ -4,6 +4,7 @@
  * afresh (holders.c). So it ends as soon as a task may have written. */
 #include "applets/manager/mounts/data_writers.h"
 #include "applets/manager/mounts/mount_users.h"
+#include "applets/manager/mounts/project_inventory.h"
 #include "applets/manager/state/group.h"
 #include "applets/manager/volumes/set/private.h"
 
@@ -85,6 +86,7 @@ static void note_active_task(struct set_step *x, struct volume *v, const struct 
 	if (t->node_id && !t->replaces && volume_home(v))
 		data_writers_note(x->arena, x->state, t, v);
 	note_mounting_stack(x, v, t);
+	project_inventory_note_mount(x->arena, x->state, t, v);
 }
 
 /* For a volume without a task that should run. */

@@ -335,8 +335,17 @@ static bool is_removed_from(const struct set_event *event, const char *node_id)
 static void forget_users(struct volume *v)
 {
 	v->project = nullptr;
-	v->writers = v->labels = v->options = (struct labels){};
+	v->mounts = v->writers = v->labels = v->options = (struct labels){};
 	v->stacks = (struct strings){};
+}
+
+static bool deletes_files_of(const struct set_step *x, const struct volume_holder *h)
+{
+	/* A second command does not withdraw the first. */
+	if (h->standing == HOLDER_DOOMED && h->deletes_files)
+		return true;
+	return x->event->deletes_files &&
+	       node_query_level(x->state, h->node_id) >= FOLDER_DELETION_LEVEL;
 }
 
 static void remove_data(struct set_step *x, struct volume *v)
@@ -353,6 +362,7 @@ static void remove_data(struct set_step *x, struct volume *v)
 		if (is_removed_from(x->event, all[i].node_id)) {
 			if (!state_node(x->state, all[i].node_id))
 				continue; /* out of reach */
+			all[i].deletes_files = deletes_files_of(x, &all[i]);
 			all[i].standing = HOLDER_DOOMED;
 			all[i].err = nullptr;
 		}

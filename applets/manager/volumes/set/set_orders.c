@@ -318,6 +318,10 @@ static void order_removal(struct set_step *x, const struct volume *v, const stru
 	 * than the operator has given up. */
 	if (state_node(x->state, h->node_id)->counted_era != x->event->era)
 		return;
+	/* After a return to an older release, the node would only forget the folder. */
+	if (h->deletes_files && node_query_level(x->state, h->node_id) < FOLDER_DELETION_LEVEL)
+		return;
+	job.as.remove.deletes_files = h->deletes_files;
 	job.generation = v->generation > h->generation ? v->generation : h->generation;
 	if (holder_removes_only_copy(x->state, h))
 		job.level = node_query_level(x->state, h->node_id);

@@ -57,6 +57,8 @@
 #include "applets/manager/volumes/job_reports.h"
 #include "applets/lib/model/session.h"
 
+enum { FOLDER_DELETION_LEVEL = 8 }; /* from which a node deletes the files of a folder */
+
 /* The labels of all services of a set. Of several limits, the limit that loses least holds. */
 struct set_policy {
 	int64_t every_ns; /* between two copies; 0: no service wants copies */
@@ -142,6 +144,7 @@ struct set_event {
 	const struct task *task;
 	const char *folder;
 	struct strings spared; /* SET_REMOVE without a node: ids of nodes that keep their data */
+	bool deletes_files; /* SET_REMOVE: of a folder that the swarm owns; else it is forgotten */
 	const struct session_holding *holding;
 	uint64_t store; /* of the list with that holding */
 	const struct volume_find *find;

@@ -1,0 +1,75 @@
+/* disk_answer.h - what a project has on the hosts' disks, as GET /swarm/projects/NAME/disks shows
+ * it. Pure.
+ *
+ * answer.h has the rules for absent strings and open enums. A `host` is a node's hostname.
+ */
+#ifndef SB_MODEL_DISK_ANSWER_H
+#define SB_MODEL_DISK_ANSWER_H
+#include "applets/lib/model/table.h"
+
+/* An open enum: what a piece of a project's data is. */
+enum data_kind {
+	DATA_KIND_OTHER,
+	DATA_KIND_VOLUME, /* a named volume that the project has declared */
+	DATA_KIND_ANONYMOUS,
+	DATA_KIND_OWN_FOLDER, /* a writable folder in the project's own folder (project.h) */
+	DATA_KIND_RELEASES, /* the read-only files of its releases, likewise */
+	DATA_KIND_CHECKOUT, /* a folder or file in a checkout */
+	DATA_KIND_HOST_PATH, /* a folder or file elsewhere on a host */
+	DATA_KIND_EXTERNAL, /* a volume that the project has only mounted */
+};
+
+/* An open enum: what a host's bytes are for. */
+enum disk_use {
+	DISK_USE_OTHER,
+	DISK_USE_DATA, /* tasks use this data, or would */
+	DISK_USE_COPY, /* for a failover or a move */
+	DISK_USE_OLD, /* no task will use this data again */
+};
+
+/* What one host has of one volume. */
+struct disk_place {
+	const char *node_id, *host; /* the node may have been removed */
+	struct slice use_text;
+	int use; /* enum disk_use */
+	uint64_t *bytes; /* as last measured; NULL: not known */
+	int has_outdated; /* with DISK_USE_OLD: the volume itself is old on that host */
+};
+
+/* A volume or folder. */
+struct disk_item {
+	const char *name; /* as it is stored */
+	const char *title; /* its alias, or else its name; `volume` commands take both */
+	struct slice kind_text;
+	int kind; /* enum data_kind */
+	struct strings mounts; /* "SERVICE:/path": the present ones, or else the last known */
+	int is_mounted; /* by a service of the project */
+	struct strings other_users; /* names of the services outside the project that mount it */
+	struct list places; /* struct disk_place */
+};
+
+/* An image of a service or of a revision. */
+struct disk_image {
+	const char *name; /* as the user has written it */
+	struct strings marks; /* an engine's image has one of them as its id, digest or tag */
+};
+
+/* A node of the swarm. */
+struct disk_host {
+	const char *node_id, *host;
+	int is_ready;
+	int is_measuring; /* it has yet to answer ?measure */
+	uint64_t *log_bytes; /* of the project's containers; NULL: it has reported none */
+};
+
+struct disk_answer {
+	struct list items; /* struct disk_item, sorted by name */
+	struct list images; /* struct disk_image */
+	struct list hosts; /* struct disk_host */
+};
+
+extern const struct table disk_answer_table;
+
+/* Returns true if the data belongs to the project alone, and `volume rm` deletes its files. */
+bool disk_answer_is_deletable(const struct disk_item *item);
+#endif

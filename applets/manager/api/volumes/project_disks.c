@@ -1,0 +1,198 @@
+/* Implements project_disks.h. The managers know no sizes of images, so the answer only tells a
+ * client how to recognise the project's images in an engine's list. */
+#include "applets/manager/api/volumes/project_disks.h"
+#include <string.h>
+#include "applets/lib/engine/own_tags.h"
+#include "applets/lib/model/answer.h"
+#include "applets/manager/api/volumes/old_data.h"
+#include "applets/manager/api/volumes/volume_use.h"
+#include "applets/manager/api/volumes/volumes.h"
+#include "applets/manager/mounts/holder.h"
+#include "applets/manager/mounts/project_inventory.h"
+#include "applets/manager/mounts/volume_alias.h"
+#include "applets/manager/state/revisions.h"
+#include "docker/reference.h"
+
+/* ---- volumes and folders ---- */
+
+/* bytes: -1 if they are not known. */
+static void add_place(struct arena *a, struct list *all, struct disk_place place, int64_t bytes)
+{
+	place.bytes = bytes < 0 ? nullptr : answer_number(a, (uint64_t)bytes);
+	all->items = arena_grow(a, all->items, all->count, sizeof(place));
+	*LIST_AT(all, struct disk_place, all->count++) = place;
+}
+
+static void add_holder(struct call *c, const struct volume *v, const struct volume_holder *h,
+		       const struct list *old_data, struct list *all)
+{
+	const struct sizes *sizes = &c->api->sizes;
+	const int64_t own = sizes_find(sizes, h->node_id, v->name);
+	const int64_t beside = (int64_t)sizes_find_former(sizes, h->node_id, v->name);
+	const bool is_old = h->standing >= HOLDER_LEFT || old_data_find(old_data, h, nullptr);
+	struct disk_place place = { h->node_id, holder_hostname(c->turn->state, h),
+				    .use = DISK_USE_DATA };
+
+	if (!is_old)
+		add_place(c->turn->arena, all, place, own);
+	if (!is_old && !h->displaced.count)
+		return;
+	place.use = DISK_USE_OLD;
+	place.has_outdated = is_old;
+	const int64_t outdated = is_old && own <= INT64_MAX - beside ? own : 0;
+
+	add_place(c->turn->arena, all, place, own < 0 ? -1 : outdated + beside);
+}
+
+static struct list list_places(struct call *c, const struct volume *v)
+{
+	struct arena *a = c->turn->arena;
+	const struct state *s = c->turn->state;
+	const struct sizes *sizes = &c->api->sizes;
+	const struct list old_data = old_data_list(a, s, sizes, v);
+	struct list all = {};
+
+	for (uint32_t i = 0; i < v->holders.count; i++) {
+		const struct volume_holder *h = LIST_AT(&v->holders, struct volume_holder, i);
+
+		if (!holder_removes_only_copy(s, h))
+			add_holder(c, v, h, &old_data, &all);
+	}
+	/* Any node may still have a copy. */
+	for (struct map_entry *e = state_first(s, OBJECT_NODE); e; e = map_next(e)) {
+		const struct node *n = state_entry(e);
+		const char *id = n->meta.id;
+		const int64_t bytes = sizes_find_stored(sizes, id, v->name) -
+				      (int64_t)sizes_find_former(sizes, id, v->name);
+
+		if (bytes > 0 || (v->copy && slice_is(slice_of(v->copy->peer), id)))
+			add_place(a, &all,
+				  (struct disk_place){ id, monitor_node_name(n),
+						       .use = DISK_USE_COPY },
+				  bytes > 0 ? bytes : -1);
+	}
+	return all;
+}
+
+static struct strings list_other_users(struct call *c, const struct volume *v)
+{
+	const struct list users = volume_use_users(c->turn->arena, c->turn->state, v->name);
+	struct strings names = {};
+
+	for (uint32_t i = 0; i < users.count; i++) {
+		const struct service *s = LIST_AT(&users, struct volume_user, i)->service;
+
+		if (!slice_is(slice_of(labels_get(&s->spec.labels, VOLUME_STACK_LABEL)), c->ref))
+			names = strings_with(c->turn->arena, &names, s->spec.name);
+	}
+	return names;
+}
+
+static struct list list_items(struct call *c)
+{
+	const struct list found = project_inventory_list(c->turn->arena, c->turn->state, c->ref);
+	struct disk_item *all = arena_array(c->turn->arena, found.count + 1, sizeof(*all));
+
+	for (uint32_t i = 0; i < found.count; i++) {
+		const struct inventory_item *x = LIST_AT(&found, struct inventory_item, i);
+
+		all[i] = (struct disk_item){
+			.name = x->volume->name,
+			.title = volume_alias_show(c->turn->arena, c->turn->state, x->volume->name),
+			.kind = (int)x->kind,
+			.mounts = x->mounts,
+			.is_mounted = x->is_mounted,
+			.other_users = list_other_users(c, x->volume),
+			.places = list_places(c, x->volume)
+		};
+	}
+	return (struct list){ all, found.count };
+}
+
+/* ---- images ---- */
+
+/* id: of a pushed image, or nullptr. */
+static void add_image(struct arena *a, struct list *all, const char *reference, const char *id)
+{
+	struct slice digest = slice_of(reference);
+	const char *name = reference_familiar(a, arena_str(a, slice_cut(&digest, '@')));
+	const char *key = own_tags_of_id(a, OWN_TAG_PUSHED, id);
+	struct strings marks = {};
+
+	/* An image has another id in another image store, so the swarm's tag counts, too. */
+	if (key)
+		marks = strings_with(a, &marks, own_tags_reference(a, key));
+	marks = strings_with(a, &marks, id ? id : digest.len ? arena_str(a, digest) : name);
+	for (uint32_t i = 0; i < all->count; i++) {
+		if (strings_equal(&LIST_AT(all, struct disk_image, i)->marks, &marks))
+			return;
+	}
+	all->items = arena_grow(a, all->items, all->count, sizeof(struct disk_image));
+	*LIST_AT(all, struct disk_image, all->count++) = (struct disk_image){ name, marks };
+}
+
+static void add_service_image(struct arena *a, struct list *all, const struct service *s)
+{
+	const struct container_spec *c = s->spec.task_template.container_spec;
+
+	if (c && c->image)
+		add_image(a, all, c->image, task_image_id_of(c));
+}
+
+static struct list list_images(struct call *c)
+{
+	struct arena *a = c->turn->arena;
+	const struct state *state = c->turn->state;
+	struct stacks_cursor it;
+	struct list all = {};
+
+	for (const struct service *s = stacks_first(&state->stacks, c->ref, &it); s;
+	     s = stacks_next(&it))
+		add_service_image(a, &all, s);
+	for (const struct revision *r = revisions_next(state, c->ref, 0); r;
+	     r = revisions_next(state, c->ref, r->number)) {
+		for (uint32_t i = 0; i < r->services.count; i++)
+			add_service_image(a, &all, LIST_AT(&r->services, struct service, i));
+	}
+	return all;
+}
+
+/* ---- the answer ---- */
+
+static struct list list_hosts(struct call *c)
+{
+	const struct state *s = c->turn->state;
+	struct disk_host *all =
+		arena_array(c->turn->arena, s->objects[OBJECT_NODE].count + 1, sizeof(*all));
+	uint32_t count = 0;
+
+	for (struct map_entry *e = state_first(s, OBJECT_NODE); e; e = map_next(e)) {
+		const struct node *n = state_entry(e);
+		const int64_t logs = sizes_find_logs(&c->api->sizes, n->meta.id, c->ref);
+		const bool is_ready = n->status.state == NODE_READY && c->turn->dispatch &&
+				      assignments_session(c->turn->dispatch, n->meta.id).id;
+
+		all[count++] = (struct disk_host){
+			.node_id = n->meta.id,
+			.host = monitor_node_name(n),
+			.is_ready = is_ready,
+			.is_measuring = is_ready && sizes_is_awaited(&c->api->sizes, n->meta.id,
+								     c->turn->now_ms),
+			.log_bytes =
+				logs < 0 ? nullptr : answer_number(c->turn->arena, (uint64_t)logs),
+		};
+	}
+	return (struct list){ all, count };
+}
+
+enum api_outcome project_disks_read(struct call *c)
+{
+	struct body b;
+
+	volumes_order_measuring(c, nullptr);
+	const struct disk_answer answer = { list_items(c), list_images(c), list_hosts(c) };
+
+	body_begin(&b);
+	model_encode(&b.w, &disk_answer_table, MODEL_API, &answer);
+	return body_send(c, 200, &b);
+}

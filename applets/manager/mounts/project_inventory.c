@@ -1,0 +1,159 @@
+/* Implements project_inventory.h.
+ *
+ * Easy to get wrong: `project` of a volume is only its last writer, which may have mounted it as an
+ * external volume. It does not make that project the owner. */
+#include "applets/manager/mounts/project_inventory.h"
+#include <stdlib.h>
+#include <string.h>
+#include "applets/lib/model/persistent.h"
+#include "applets/lib/model/project.h"
+#include "applets/manager/mounts/data_writers.h"
+#include "applets/manager/state/mounted.h"
+#include "applets/manager/state/revisions.h"
+
+enum { MOUNTS_LEVEL = 8 }; /* from which a volume stores its mounts */
+enum { MOUNTS_MAX = 50 }; /* that a volume remembers; each renamed service adds one */
+
+/* Returns the service's name in its file. */
+static const char *name_in_stack(struct arena *a, const struct service *s, const char *stack)
+{
+	const char *prefix = arena_printf(a, "%s_", stack);
+
+	return s->spec.name +
+	       (slice_has_prefix(slice_of(s->spec.name), prefix) ? strlen(prefix) : 0);
+}
+
+/* Returns the path in the container, or NULL. A container may bind only a part of a folder. */
+static const char *find_target(const struct container_spec *c, const struct mounted *m)
+{
+	const char *of_part = nullptr;
+
+	if (!m || m->is_of_group)
+		return nullptr;
+	if (*m->name != '/')
+		return m->mount->target;
+	for (uint32_t i = 0; i < c->mounts.count; i++) {
+		const struct mount *bind = LIST_AT(&c->mounts, struct mount, i);
+
+		if (slice_is(slice_of(bind->source), m->name))
+			return bind->target;
+		if (!of_part && bind->source && host_path_is_within(bind->source, m->name))
+			of_part = bind->target;
+	}
+	return of_part;
+}
+
+void project_inventory_note_mount(struct arena *a, const struct state *s, const struct task *t,
+				  struct volume *v)
+{
+	const struct service *service = state_service(s, t->service_id);
+	const char *stack = revisions_stack_of(service);
+
+	if (!stack || !t->node_id || state_level(s) < MOUNTS_LEVEL || persistent_is_tie(v->name))
+		return;
+	const struct list all = mounted_by_task(a, t);
+	const char *target = find_target(t->spec.container_spec, mounted_find(&all, v->name));
+	const char *key = arena_printf(a, "%s/%s", stack, name_in_stack(a, service, stack));
+
+	if (target && (v->mounts.count < MOUNTS_MAX || labels_get(&v->mounts, key)))
+		v->mounts = labels_with(a, &v->mounts, key, target);
+}
+
+const char *project_inventory_owner(struct arena *a, const struct volume *v)
+{
+	struct slice key = slice_of(v->key);
+
+	if (projects_owns_data(v->name))
+		return arena_str(a, projects_name_in(v->name));
+	if (persistent_is_tie(v->name))
+		return nullptr;
+	if (*v->name == '/')
+		return key.len && !data_writers_is_outside(v->key) ?
+			       arena_str(a, slice_cut(&key, ':')) :
+			       nullptr;
+	if (persistent_anonymous_owner(a, v) && v->stacks.count)
+		return v->stacks.items[0];
+	return labels_get(&v->labels, VOLUME_STACK_LABEL);
+}
+
+static enum data_kind classify_data(struct arena *a, const struct volume *v, bool is_owner)
+{
+	if (*v->name != '/' && !is_owner)
+		return DATA_KIND_EXTERNAL;
+	if (*v->name != '/')
+		return persistent_anonymous_owner(a, v) ? DATA_KIND_ANONYMOUS : DATA_KIND_VOLUME;
+	if (!is_owner)
+		return DATA_KIND_HOST_PATH;
+	if (!projects_owns_data(v->name))
+		return DATA_KIND_CHECKOUT;
+	return projects_is_releases(v->name) ? DATA_KIND_RELEASES : DATA_KIND_OWN_FOLDER;
+}
+
+static struct strings list_present_mounts(struct arena *a, const struct state *state,
+					  const char *project, const char *name)
+{
+	struct stacks_cursor it;
+	struct strings all = {};
+
+	for (const struct service *s = stacks_first(&state->stacks, project, &it); s;
+	     s = stacks_next(&it)) {
+		uint64_t slot = 0;
+
+		if (!revisions_stack_of(s) || !mounted_by_service(a, s, name, &slot))
+			continue;
+		const struct list mounts = mounted_by_slot(a, s, slot ? slot : 1);
+		const char *target = find_target(s->spec.task_template.container_spec,
+						 mounted_find(&mounts, name));
+		const char *service = name_in_stack(a, s, project);
+
+		all = strings_with(a, &all,
+				   target ? arena_printf(a, "%s:%s", service, target) : service);
+	}
+	strings_sort(&all);
+	return all;
+}
+
+static struct strings list_last_mounts(struct arena *a, const struct volume *v, const char *project)
+{
+	struct strings all = {};
+
+	for (uint32_t i = 0; i < v->mounts.count; i++) {
+		struct slice service = slice_of(v->mounts.items[i].key);
+
+		if (slice_is(slice_cut(&service, '/'), project))
+			all = strings_with(a, &all,
+					   arena_printf(a, "%.*s:%s", SLICE_ARGS(service),
+							v->mounts.items[i].value));
+	}
+	return all;
+}
+
+static int compare_items(const void *left, const void *right)
+{
+	const struct inventory_item *a = left, *b = right;
+
+	return strcmp(a->volume->name, b->volume->name);
+}
+
+struct list project_inventory_list(struct arena *a, const struct state *s, const char *project)
+{
+	struct list all = {};
+
+	for (struct map_entry *e = state_first(s, OBJECT_VOLUME); e; e = map_next(e)) {
+		const struct volume *v = state_entry(e);
+		const bool is_owner = slice_is(slice_of(project_inventory_owner(a, v)), project);
+
+		if (persistent_is_tie(v->name) || (!is_owner && !strings_have(&v->stacks, project)))
+			continue;
+		const struct strings present = list_present_mounts(a, s, project, v->name);
+
+		all.items = arena_grow(a, all.items, all.count, sizeof(struct inventory_item));
+		*LIST_AT(&all, struct inventory_item, all.count++) = (struct inventory_item){
+			v, classify_data(a, v, is_owner),
+			present.count ? present : list_last_mounts(a, v, project), present.count > 0
+		};
+	}
+	if (all.count)
+		qsort(all.items, all.count, sizeof(struct inventory_item), compare_items);
+	return all;
+}
