@@ -299,6 +299,9 @@ static int pull_whole_name(struct host *host, struct slice rest, struct buf *out
 static int remove_image_name(struct host *host, struct stored_image *image, const char *name,
 			     struct buf *out)
 {
+	/* An id or a digest may find an image without being one of its names. */
+	if (!place_of_name(image, name))
+		return refuse_image(out, 404, "No such name: ", slice_of(name));
 	if (count_image_names(image) == 1 && is_image_used(host, image))
 		return refuse_image(out, 409, "a container is using ", slice_of(name));
 	place_of_name(image, name)[0] = '\0';
