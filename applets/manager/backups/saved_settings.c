@@ -251,6 +251,7 @@ struct strings saved_settings_explain(const struct settings_comparison *x)
 					     "they are: %s",
 					     s->spec.name, other ? other : "that backup", names));
 	}
+	strings_sort(&lines);
 	return lines;
 }
 
@@ -299,5 +300,6 @@ struct strings saved_settings_find_risks(const struct settings_comparison *x,
 
 		risks = strings_with(x->arena, &risks, risk);
 	}
+	strings_sort(&risks);
 	return risks;
 }

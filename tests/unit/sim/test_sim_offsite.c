@@ -345,7 +345,7 @@ TEST(a_recovery_takes_all_parts_of_a_project_from_one_run)
 	const int64_t whole_at = repository_plan(state)->run_at;
 
 	scenario_do(s, "volume v4 is too busy to capture");
-	CHECK(strstr(scenario_do(s, "host1$ swarmbox offsite run"), "exit status 1"));
+	CHECK(strstr(scenario_do(s, "host1$ swarmbox offsite run"), "timed out"));
 	const struct recovery_request request = { { .destination = "/b" },
 						  scenario_host(s, "host1")->node_id,
 						  "00",
