@@ -164,6 +164,9 @@ static int is_spent(const struct service_pass *sc, const struct task *t, int is_
 
 	if (!in_place_never_repeats(&t->spec) || t->status.state < TASK_ASSIGNED)
 		return 0;
+	/* A recovery starts what ran at the time of its backup. */
+	if (!n && !t->job_iteration && restore_holds_find(sc->turn, t).why)
+		return 0;
 	if (!n || n->status.state == NODE_DOWN)
 		return t->desired_state == sc->run_state;
 	if (t->status.state < TASK_STARTING || is_stopped_for_user(sc, t))

@@ -101,6 +101,10 @@ check "  no task has stopped" is "$before" task
 check "the edit is imported" eval "x 1 tar -C $SHOP -c proxy.conf | patiently volume import -q $CONF"
 check "  the task reads it" eventually 20 is $'first\nedited' inside 'cat /etc/proxy.conf'
 check "an export has the file by its name" is $'first\nedited' eval "sb 1 volume export -q $CONF | tar -xO proxy.conf"
+former=$(x 2 sh -c "ls -t $CONF.before-*" | head -1)
+check "its old data is imported" patiently volume import -q --from "$former" "$CONF"
+check "  without the edit" is first inside 'cat /etc/proxy.conf'
+must "  which is imported again" eval "x 1 tar -C $SHOP -c proxy.conf | patiently volume import -q $CONF"
 check "an archive with several files is refused" refuses "must have exactly one file" \
 	eval "x 1 tar -C $SHOP -c . | patiently volume import -q $CONF"
 

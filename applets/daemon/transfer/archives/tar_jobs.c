@@ -299,8 +299,11 @@ static void read_source_folder(struct peer_connection *peer, struct tar_tree *t,
 {
 	const char *source = transfer_as_stage(peer->job->order.what)->sources.items[0];
 	struct errmsg why = { "" };
+	struct stat st;
+	const bool is_file = stat(source, &st) == 0 && S_ISREG(st.st_mode); /* a file's old data */
 
-	pass_idle_folder(peer, t, source, arena_printf(&peer->job->arena, "%s/.", source));
+	pass_idle_folder(peer, t, source,
+			 is_file ? source : arena_printf(&peer->job->arena, "%s/.", source));
 	const int err = tar_tree_finish(t, manifest, &why);
 
 	if (err < 0)
