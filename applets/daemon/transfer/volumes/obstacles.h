@@ -4,9 +4,9 @@
  * This is the first step of the sequence (swarm/volume/sequence.h) on a node, for each source of
  * data. No service has stopped yet, so whatever would make the swap fail must fail here.
  *
- * What is at the target counts in two ways. An import or a restore replaces it, because the user has
- * asked for that. A move, a failover and a recovery must not replace files that the swarm has never
- * seen, such as another checkout of the project at a bind's path.
+ * An import or a restore replaces what is at the target, because the user has asked for that. A
+ * move, a failover and a recovery must not replace files that the swarm has never seen, such as
+ * another checkout of the project at a bind's path.
  *
  * Call these functions while the job may still ask the engine. docs/reference/volumes.md has the
  * rules that users see.
