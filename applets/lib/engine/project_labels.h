@@ -34,6 +34,8 @@
 #define PROJECT_PORTS_LABEL PROJECT_LABELS "shows-ports"
 /* Only a service with this label passes labels on. */
 #define PROJECT_VERSION_LABEL PROJECT_LABELS "version"
+/* On a container: the config hashes of the services that it restarts with. */
+#define PROJECT_HASHES_LABEL "com.docker.compose.depends_on.hashes"
 /* Makers' scripts compare this with the oldest Compose that they support. */
 #define PROJECT_VERSION "5.5.0"
 

@@ -175,6 +175,8 @@ struct api_context {
 	struct batch **batch;
 	int is_batch;		/* out: the changes are a whole deploy */
 	const struct revision *rollback;	/* out: the start of a rollback's revision */
+	struct strings included;	/* out: ids of the stored services that a batch names */
+	bool is_resumed;	/* out: as from down_history_is_resumed */
 	uint64_t next_index;	/* index of the log entry that will contain the change */
 	struct request_id request_id;	/* for the entry of API_KV; all zero = none */
 	int reply_status;	/* for API_PROPOSED; the body is in the arena, and the manager

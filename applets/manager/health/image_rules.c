@@ -82,6 +82,8 @@ void image_rules_judge_revision(struct image_search *x, const struct revision *r
 {
 	const struct service *all = r->services.items;
 
+	if (!r->services.count || !revisions_has_services(x->out->turn->state, r->stack))
+		return;
 	for (uint32_t i = 0; i < r->services.count; i++)
 		judge_former_image(x, &all[i], &all[i].spec, r);
 }

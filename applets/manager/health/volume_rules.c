@@ -400,7 +400,8 @@ static int is_loss_hidden(const struct volume_rules *r, const struct volume *v)
 static int is_stack_deployed(struct arena *a, const struct state *s, const char *service)
 {
 	for (const char *end = strchr(service, '_'); end; end = strchr(end + 1, '_')) {
-		if (revisions_newest(s, arena_printf(a, "%.*s", (int)(end - service), service)))
+		if (revisions_has_services(s,
+					   arena_printf(a, "%.*s", (int)(end - service), service)))
 			return 1;
 	}
 	return 0;

@@ -123,6 +123,30 @@ int difference_is_release(const struct service_spec *a, const struct service_spe
 	       !old_projects_is_same_release(&rest, b);
 }
 
+static struct service_spec without_surroundings(struct arena *a, struct service_spec spec)
+{
+	struct container_spec *c = arena_new(a, sizeof(*c));
+
+	*c = *spec.task_template.container_spec;
+	c->labels = labels_without(a, &c->labels, PROJECT_HASHES_LABEL);
+	spec.task_template.container_spec = c;
+	spec.labels = labels_without(a, &spec.labels, SOURCES_LABEL);
+	return spec;
+}
+
+bool difference_is_change(struct arena *a, const struct service *old, const struct service *now)
+{
+	if (!old || !now)
+		return old != now;
+	const struct service_spec was = without_surroundings(a, old->spec);
+	const struct service_spec is = without_surroundings(a, now->spec);
+
+	return difference_is_release(&was, &is) ||
+	       !model_equal(&service_mode_table, &was.mode, &is.mode) ||
+	       !strings_equal(&old->start_after, &now->start_after) ||
+	       !strings_equal(&old->start_only, &now->start_only);
+}
+
 const char *difference_image(const struct service *s)
 {
 	const struct container_spec *c = s->spec.task_template.container_spec;

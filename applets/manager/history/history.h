@@ -7,6 +7,8 @@
  * clients. The leader finds its outcome from the state alone, so no client has to stay.
  *
  *	revision_log.c     makes, lists and removes revisions; chooses a rollback's target
+ *	release_scope.c    decides which services a release answers for
+ *	down_history.c     keeps the history of a project that is down
  *	difference.c       compares two versions of a service
  *	rollout_status.c   decides whether a revision has succeeded or failed
  *	blame.c            tells a version's own failures from those of its surroundings
@@ -30,8 +32,9 @@ struct call;
 
 /* Adds revisions to the call's finished transaction, and "Revision" to a batch's answer. Reads
  * ?by=NAME, ?rollback-on-failure and a batch's origin (model/provenance.h); ?interim marks a step
- * before a deploy, and makes none. With ?routes=keep, a batch's revision fails if it ends a working
- * route of its stack; ?routes=end confirms that, also for the revision before. */
+ * before a deploy, such as `compose down`: it makes no revision, and ends no history. With
+ * ?routes=keep, a batch's revision fails if it ends a working route of its stack;
+ * ?routes=end confirms that, also for the revision before. */
 void revision_log_record(struct call *c);
 /* Checks the origin in a batch's query. Returns 0, or -1 after replying with an error. */
 [[nodiscard]] int revision_log_check_origin(struct call *c);
@@ -48,6 +51,10 @@ struct strings revision_log_list_skips(struct arena *a, const struct state *s,
 
 /* Returns 1 if the specs differ in more than their replicas and forced updates. */
 int difference_is_release(const struct service_spec *a, const struct service_spec *b);
+/* Returns true if a deploy has given the service other settings of its own. Another checkout, a
+ * restart, and a change of a service with which it restarts are no such change. a: scratch memory.
+ */
+bool difference_is_change(struct arena *a, const struct service *old, const struct service *now);
 /* Returns the names of what differs, as "replicas, image, env MODE", or "". Replicas come first.
  * One of the services may be NULL. In a, or static. */
 const char *difference_describe(struct arena *a, const struct service *old,
@@ -70,6 +77,10 @@ void rollout_status_note(struct rollout_watch *w, const struct change *change);
 const struct revision *rollout_status_run(struct rollout_watch *w, struct pass *turn);
 /* Returns a shallow copy of the newest revision, as it must remain beside the next one. */
 struct revision rollout_status_close(const struct api_context *turn, const struct revision *r);
+/* Returns the names of r's services that do not work now, or have yet to start; in the turn's
+ * arena. */
+struct strings rollout_status_list_unready(const struct api_context *turn,
+					   const struct revision *r);
 /* Returns what a revision that is being deployed waits for, or NULL. In the turn's arena. */
 const char *rollout_status_wait(const struct api_context *turn, const struct revision *r);
 #endif

@@ -9,6 +9,8 @@
 #include "applets/manager/api/private.h"
 #include "applets/manager/api/services/route_faults.h"
 #include "applets/manager/api/scope.h"
+#include "applets/manager/history/down_history.h"
+#include "applets/manager/history/release_scope.h"
 #include "applets/manager/pass/settled_one_off.h"
 #include "applets/manager/mounts/wanted_files.h"
 
@@ -94,14 +96,16 @@ static int continues_deploy(const struct revision *last, const struct revision *
 	return 1;
 }
 
-/* Removes the stack's revisions up to a number, except `good` and `stable`, which may be NULL. */
-static void remove_revisions(const struct api_context *turn, const char *stack, uint64_t last,
+/* Removes the revisions that r displaces, except its base, `good` and `stable`, which may be NULL.
+ */
+static void remove_revisions(const struct api_context *turn, const struct revision *r,
 			     const struct revision *good, const struct revision *stable)
 {
-	for (const struct revision *r = revisions_next(turn->state, stack, 0);
-	     r && r->number <= last; r = revisions_next(turn->state, stack, r->number))
-		if (r != good && r != stable)
-			txn_remove(turn->txn, OBJECT_REVISION, r->meta.id, r->meta.version);
+	for (const struct revision *old = revisions_next(turn->state, r->stack, 0);
+	     old && old->number + REVISIONS_KEPT <= r->number;
+	     old = revisions_next(turn->state, r->stack, old->number))
+		if (old != good && old != stable && old->number != r->base)
+			txn_remove(turn->txn, OBJECT_REVISION, old->meta.id, old->meta.version);
 }
 
 /* Returns 1 if the change asks for another run of the same settings. */
@@ -150,7 +154,8 @@ static void describe_new_attempts(const struct call *c, const struct revision *l
 }
 
 /* Makes r the revision after `last`, or its new version. */
-static void follow_revision(const struct call *c, const struct revision *last, struct revision *r)
+static void follow_revision(const struct call *c, const struct revision *last, bool is_repetition,
+			    struct revision *r)
 {
 	const struct api_context *turn = c->turn;
 
@@ -166,8 +171,14 @@ static void follow_revision(const struct call *c, const struct revision *last, s
 		for (uint32_t i = 0; i < added.count; i++)
 			r->changes = labels_with(turn->arena, &r->changes, added.items[i].key,
 						 added.items[i].value);
+		r->base = last->base;
+		for (uint32_t i = 0; i < last->excused.count; i++)
+			if (!labels_get(&added, last->excused.items[i]))
+				r->excused = strings_with(turn->arena, &r->excused,
+							  last->excused.items[i]);
 		return;
 	}
+	release_scope_set(turn, last, is_repetition, r);
 	struct revision closed = rollout_status_close(turn, last);
 
 	/* A user who undoes a roll-out does not want to return to it. */
@@ -181,7 +192,7 @@ static void follow_revision(const struct call *c, const struct revision *last, s
 
 	if (r->number > REVISIONS_KEPT)
 		remove_revisions(
-			turn, r->stack, r->number - REVISIONS_KEPT,
+			turn, r,
 			is_good ? NULL : revisions_before(turn->state, last, REVISION_SUCCEEDED),
 			is_good && !closed.is_baking ? NULL : revisions_stable(turn->state, last));
 }
@@ -262,26 +273,54 @@ static bool needs_revision(const struct call *c, const struct revision *last,
 	return *routes && find_ended_route(c->turn, last);
 }
 
+static bool has_same_files(const struct revision *a, const struct revision *b)
+{
+	for (uint32_t i = 0; i < a->files.count; i++)
+		if (!labels_get(&b->files, a->files.items[i].key))
+			return false;
+	return a->files.count == b->files.count;
+}
+
+/* `down && up` of the same files is no release, but the services have new ids. */
+static void resume_revision(const struct api_context *turn, const struct revision *last,
+			    const struct revision *r)
+{
+	struct revision resumed = *last;
+
+	resumed.files = r->files;
+	resumed.spared.count = 0;
+	resumed.captures = 1;
+	txn_put(turn->txn, OBJECT_REVISION, &resumed);
+}
+
 /* Returns the number of the revision that it has put, or 0. */
-static uint64_t record_stack(struct call *c, const char *stack)
+static uint64_t record_release(struct call *c, const char *stack, const struct revision *last)
 {
 	const struct api_context *turn = c->turn;
-	const struct revision *last = revisions_newest(turn->state, stack);
-
-	/* The history ends with the stack's last service. */
-	if (!has_services_left(turn, stack)) {
-		remove_revisions(turn, stack, UINT64_MAX, nullptr, nullptr);
-		return 0;
-	}
 	struct revision r = begin_revision(c, stack);
 
+	if (last && !revisions_has_services(turn->state, stack) && !r.restores &&
+	    down_history_is_foreign(turn, last)) {
+		down_history_end(turn, stack);
+		r.number = last->number + 1; /* a transaction changes each id only once */
+		last = nullptr;
+	}
 	describe_transaction(c, last, &r);
 	describe_new_attempts(c, last, &r);
 	const char *routes = turn->is_batch ? query_text(c, "routes") : "";
 	const char *synced = turn->is_batch && !r.only_images ? query_text(c, "files") : "";
 	const bool changes_files = wanted_files_revise(turn->arena, turn->state,
 						       &turn->txn->services, slice_of(synced), &r);
+	const bool is_repetition =
+		last && !changes_files && release_scope_is_repetition(turn, last, &r);
 
+	if (last && turn->is_resumed && !r.restores && last->outcome == REVISION_SUCCEEDED &&
+	    has_same_files(last, &r)) {
+		resume_revision(turn, last, &r);
+		return 0;
+	}
+	if (is_repetition && is_followed(c, &r))
+		release_scope_add_repeated(turn, last, &r);
 	if (!changes_files && !needs_revision(c, last, &r, routes))
 		return 0;
 	/* A route that a failed release has ended still counts. */
@@ -289,10 +328,31 @@ static uint64_t record_stack(struct call *c, const char *stack)
 		r.routes = route_faults_add_working(
 			turn->arena, turn->state, deploy_routes_records(turn), stack, last->routes);
 	if (last)
-		follow_revision(c, last, &r);
+		follow_revision(c, last, is_repetition, &r);
 	r.meta.id = revisions_id(turn->arena, stack, r.number);
 	txn_put(turn->txn, OBJECT_REVISION, &r);
 	return r.number;
+}
+
+/* Returns the number of the revision that it has put, or 0. */
+static uint64_t record_stack(struct call *c, const char *stack)
+{
+	const struct api_context *turn = c->turn;
+	const struct revision *last = revisions_newest(turn->state, stack);
+	const bool had_services = revisions_has_services(turn->state, stack);
+	const bool has_services = has_services_left(turn, stack);
+
+	if (http_query_bool(c->query, "interim")) {
+		if (last && had_services)
+			down_history_keep(turn, last, !has_services);
+		return 0;
+	}
+	if (has_services)
+		return record_release(c, stack, last);
+	/* As in `stack rm`, the history ends with the last service. */
+	if (had_services)
+		down_history_end(turn, stack);
+	return 0;
 }
 
 static void add_stack_name(struct arena *a, struct strings *stacks, const char *stack)
@@ -307,8 +367,6 @@ void revision_log_record(struct call *c)
 	struct strings stacks = { 0 };
 	uint64_t number = 0;
 
-	if (http_query_bool(c->query, "interim"))
-		return;
 	if (turn->is_batch) /* it may change no service */
 		add_stack_name(turn->arena, &stacks, c->ref ? c->ref : query_text(c, "stack"));
 	for (struct map_entry *e = map_first(&turn->txn->services); e; e = map_next(e)) {
@@ -398,7 +456,9 @@ struct strings revision_log_list_skips(struct arena *a, const struct state *s,
 static void add_newest_members(const struct api_context *turn, const struct revision *r,
 			       struct body *b)
 {
-	const struct strings skips = revision_log_list_skips(turn->arena, turn->state, r);
+	const struct strings skips = r->rolls_back && r->base ?
+					     (struct strings){} :
+					     revision_log_list_skips(turn->arena, turn->state, r);
 	const char *ended = find_ended_route(turn, r);
 
 	if (skips.count) {

@@ -4,6 +4,7 @@
 #include "applets/manager/api/scope.h"
 #include "applets/manager/api/warnings.h"
 #include "applets/manager/history/history.h"
+#include "applets/manager/history/release_scope.h"
 #include "applets/manager/history/rollback_mounts.h"
 #include "applets/manager/migrate/old_projects.h"
 #include "applets/manager/state/draft.h"
@@ -31,6 +32,7 @@ struct rollback {
 	struct call *call;
 	struct arena *arena;
 	const struct revision *newest, *target;
+	bool undoes_release; /* the leader undoes only the changes of the newest revision */
 	struct revision *result;
 	struct draft *draft;
 	struct body parts; /* of the batch */
@@ -95,7 +97,9 @@ static int choose_rollback_target(struct rollback *x)
 	const char *to = query_text(c, "to"), *from = query_text(c, "from");
 	uint64_t number = 0;
 
-	if (!*to) {
+	if (x->undoes_release && x->newest->base) {
+		x->target = revisions_find(s, c->ref, x->newest->base);
+	} else if (!*to) {
 		choose_default_target(x);
 	} else if (slice_to_u64(slice_of(to), UINT32_MAX, &number) == 0) {
 		x->target = state_find(s, OBJECT_REVISION, revisions_id(x->arena, c->ref, number));
@@ -103,6 +107,11 @@ static int choose_rollback_target(struct rollback *x)
 	if (*from && strcmp(from, arena_printf(x->arena, "%ju", x->newest->number)) != 0)
 		fail(c, 409, "stack %s is at revision %ju by now: see its history", c->ref,
 		     x->newest->number);
+	else if (!*to && !revisions_has_services(s, c->ref))
+		fail(c, 409,
+		     "project %s is down: run 'swarmbox compose up', or give the number of the "
+		     "revision to start, from '%s'",
+		     c->ref, name_history_command(x));
 	else if (!*to && x->newest->restores && x->newest->outcome != REVISION_FAILED)
 		fail(c, 409,
 		     "the last change was a rollback already, to revision %ju: for another one, "
@@ -123,6 +132,8 @@ static int choose_rollback_target(struct rollback *x)
 	else if (!x->target->services.count)
 		fail(c, 409, "revision %ju was too large to keep: deploy its files again",
 		     x->target->number);
+	else if (x->undoes_release && release_scope_is_empty(x->arena, x->target, x->newest))
+		fail(c, 409, "this deploy has changed nothing");
 	else
 		return 0;
 	return -1;
@@ -213,6 +224,12 @@ static int renew_secret(struct rollback *x, const struct service *now, struct pa
 			     "the present %s stays, because that of revision %ju is gone: run "
 			     "'swarmbox compose up' with that revision's files",
 			     file, x->target->number);
+	else if (now ? now->meta.created_at > x->target->meta.created_at :
+		       !revisions_has_services(state, x->target->stack))
+		warnings_add(x->call,
+			     "the services use the present value of secret %s, which may differ "
+			     "from that of revision %ju",
+			     next->spec.name, x->target->number);
 	else
 		warnings_add(x->call,
 			     "secret %s was rotated after revision %ju: the services keep the "
@@ -630,6 +647,37 @@ static void warn_of_dropped_data(const struct rollback *x)
 	}
 }
 
+/* Returns true if the rollback is about the service with that name. */
+static bool concerns_service(const struct rollback *x, const char *name)
+{
+	const struct revision *r = x->newest;
+
+	if (!x->undoes_release || !revisions_service(r, name))
+		return true;
+	if (strings_have(&r->excused, name))
+		return strings_have(&r->spared, name);
+	/* One-off services are not restored, but settled. */
+	return labels_get(&r->changes, name) || strings_have(&x->target->one_offs, name);
+}
+
+/* Restores one of the target's services, for an automatic rollback as it ran before the release. */
+static int restore_from_origin(struct rollback *x, const char *name)
+{
+	const struct state *state = x->call->turn->state;
+	const struct revision *target = x->target;
+
+	if (x->undoes_release && !strings_have(&target->one_offs, name))
+		x->target = release_scope_find_origin(state, target, x->newest,
+						      state_find_name(state, OBJECT_SERVICE, name));
+	if (x->target != target)
+		warnings_add(x->call, "%s returns to revision %ju, which it ran before this deploy",
+			     name, x->target->number);
+	const int err = restore_service(x, revisions_service(x->target, name));
+
+	x->target = target;
+	return err;
+}
+
 /* Removals come first: restored services may need their ports. */
 static int plan_rollback(struct rollback *x)
 {
@@ -640,7 +688,8 @@ static int plan_rollback(struct rollback *x)
 		const struct service *s = state_entry(e);
 
 		if (!slice_is(slice_of(revisions_stack_of(s)), x->target->stack) ||
-		    revisions_service(x->target, s->spec.name))
+		    revisions_service(x->target, s->spec.name) ||
+		    !concerns_service(x, s->spec.name))
 			continue;
 		if (check_rollback_scope(x, s->spec.name, s, NULL) < 0)
 			return -1;
@@ -648,9 +697,12 @@ static int plan_rollback(struct rollback *x)
 		add_rollback_part(x, s->spec.name,
 				  arena_printf(x->arena, "/services/%s", s->meta.id), NULL, NULL);
 	}
-	for (uint32_t i = 0; i < x->target->services.count; i++)
-		if (restore_service(x, LIST_AT(&x->target->services, struct service, i)) < 0)
+	for (uint32_t i = 0; i < x->target->services.count; i++) {
+		const char *name = LIST_AT(&x->target->services, struct service, i)->spec.name;
+
+		if (concerns_service(x, name) && restore_from_origin(x, name) < 0)
 			return -1;
+	}
 	json_close_array(&x->parts.w);
 	warn_of_dropped_data(x);
 	return 0;
@@ -720,6 +772,7 @@ const struct json *rollback_plan_make(struct call *c, struct draft *draft)
 
 	x.newest = revision_log_find_newest(c);
 	x.result = arena_new(x.arena, sizeof(*x.result));
+	x.undoes_release = x.newest && c->author.via == AUTHOR_SWARM && !x.newest->restores;
 	if (!x.newest || choose_rollback_target(&x) < 0)
 		return NULL;
 	const struct revision closed = rollout_status_close(c->turn, x.newest);

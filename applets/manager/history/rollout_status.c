@@ -6,10 +6,9 @@
  * So a revision is judged in two phases:
  *
  * 1. judge_rollout: it succeeds when all its services run, and fails when one of them fails or
- *    nothing moves for STALL_NS. Only the services that differ from the last success count: an old
- *    fault of another service must not undo a deploy. The updater judges updates; new services and
- *    jobs have none, so their tasks decide. A failed revision may yet succeed, as when a node
- *    returns.
+ *    nothing moves for STALL_NS. Only the services that it has changed count (release_scope.h).
+ *    The updater judges updates; new services and jobs have none, so their tasks decide. A failed
+ *    revision may yet succeed, as when a node returns.
  * 2. judge_baking: a success bakes (orchestrate/last_good.h). If a service fails meanwhile, it is a
  *    culprit, and the success is withdrawn: also that of earlier revisions with the same version of
  *    it. That undoes nothing, as the client has left, and the new version may have written data.
@@ -393,13 +392,15 @@ static const struct service *find_judged_service(const struct evaluation *x,
 	/* A rollback also resumes a service whose own rollback has paused. */
 	if (r->restores && s->meta.updated_at >= r->meta.created_at)
 		return s;
-	/* The service is new, or this revision has changed it. */
-	if (!proven || labels_get(&r->changes, s->spec.name))
+	if (strings_have(&r->excused, s->spec.name))
+		return nullptr;
+	/* A first revision that a migration has made lists no changes. */
+	if (labels_get(&r->changes, s->spec.name) || r->number == 1)
 		return s;
-	if (update_state_of(s) == UPDATE_ROLLBACK_STARTED)
-		return s;
-	/* A revision in between has changed it. */
-	if (difference_is_release(&proven->spec, &wanted->spec))
+	/* A trial and a rollback also answer for what the revisions in between have changed. */
+	if ((r->is_baking || r->restores) &&
+	    (!proven || update_state_of(s) == UPDATE_ROLLBACK_STARTED ||
+	     difference_is_release(&proven->spec, &wanted->spec)))
 		return s;
 	/* An unchanged service counts only if others wait for its completion. */
 	return is_prerequisite(x, s) ? s : nullptr;
@@ -409,7 +410,7 @@ static const struct service *find_judged_service(const struct evaluation *x,
  * start a rollback beside that deploy. */
 static void await_next_deploy(struct evaluation *x, const struct service *wanted)
 {
-	x->wait = arena_printf(x->turn->arena, "%s: removed by the next deploy", wanted->spec.name);
+	x->wait = arena_printf(x->turn->arena, "%s: it has been removed", wanted->spec.name);
 	x->is_working = 1;
 }
 
@@ -542,6 +543,24 @@ static enum bake_outcome classify_bake(const struct evaluation *x, const struct 
 	return x->is_closing && all->is_shaky ? BAKE_UNDECIDED : BAKE_GOES_ON;
 }
 
+/* Returns the excused services that still do not work. The others are on trial again. */
+static struct strings list_still_excused(const struct evaluation *x)
+{
+	const struct revision *r = x->revision;
+	struct strings names = {};
+
+	for (uint32_t i = 0; i < r->excused.count; i++) {
+		const char *name = r->excused.items[i];
+		const struct service *s = state_find_name(x->turn->state, OBJECT_SERVICE, name);
+		const struct bake_status bake =
+			s ? blame_bake_status(x->turn, s, 0) : (struct bake_status){};
+
+		if (bake.failure || bake.is_shaky || !bake.is_working)
+			names = strings_with(x->turn->arena, &names, name);
+	}
+	return names;
+}
+
 /* Returns a baking revision, with its present outcome. */
 static struct revision judge_baking(struct evaluation *x)
 {
@@ -551,10 +570,14 @@ static struct revision judge_baking(struct evaluation *x)
 	const char *stumbler = NULL;
 
 	assert(r.is_baking);
+	r.excused = list_still_excused(x);
 	for (uint32_t i = 0; i < r.services.count; i++) {
 		const struct service *wanted = LIST_AT(&r.services, struct service, i);
 		const struct service *s = find_judged_service(x, stable, wanted);
 
+		/* The trial pauses while the project is down. */
+		if (!state_service(x->turn->state, wanted->meta.id))
+			return *x->revision;
 		if (!s)
 			continue;
 		const struct bake_status bake = find_bake_status(x, wanted, s);
@@ -738,7 +761,8 @@ struct revision rollout_status_close(const struct api_context *turn, const struc
 
 		/* Under Compose, a server without `restart` has a one-off's restart condition. */
 		if (!task_may_succeed(s ? s : recorded) ||
-		    settings_of_service(&recorded->spec).schedule.is_set)
+		    settings_of_service(&recorded->spec).schedule.is_set ||
+		    strings_have(&r->one_offs, recorded->spec.name))
 			continue;
 		if (strings_have(&r->spared, recorded->spec.name) ||
 		    is_prerequisite(&x, recorded) ||
@@ -747,6 +771,27 @@ struct revision rollout_status_close(const struct api_context *turn, const struc
 				strings_with(turn->arena, &closed.one_offs, recorded->spec.name);
 	}
 	return closed;
+}
+
+struct strings rollout_status_list_unready(const struct api_context *turn, const struct revision *r)
+{
+	struct pass pass = { .state = turn->state, .arena = turn->arena, .wall_ns = turn->wall_ns };
+	struct evaluation x = begin_evaluation(&pass, r, 1);
+	struct strings names = {};
+
+	for (uint32_t i = 0; i < r->services.count; i++) {
+		const struct service *s = state_service(
+			turn->state, LIST_AT(&r->services, struct service, i)->meta.id);
+
+		if (!s || (s->job_status && settings_of_service(&s->spec).schedule.is_set))
+			continue;
+		const struct tally n = tally_tasks(&x, s);
+
+		if (classify_progress(&x, s, &n) != PROGRESS_DONE ||
+		    strings_have(&r->culprits, s->spec.name))
+			names = strings_with(turn->arena, &names, s->spec.name);
+	}
+	return names;
 }
 
 const char *rollout_status_wait(const struct api_context *turn, const struct revision *r)
@@ -780,7 +825,8 @@ static int judge_newest_revision(struct pass *turn, const struct revision *r)
 
 	if (judged.is_baking || judged.routes.count)
 		judge_again_at(turn, time_after(turn->wall_ns, SHAKY_NS));
-	if (judged.outcome != r->outcome || judged.is_baking != r->is_baking)
+	if (judged.outcome != r->outcome || judged.is_baking != r->is_baking ||
+	    judged.excused.count != r->excused.count)
 		store_outcome(turn, &judged);
 	else if (r->outcome == REVISION_FAILED)
 		judge_former_success(turn, r);
@@ -821,6 +867,8 @@ static enum revision_work choose_revision_work(const struct rollout_watch *w, co
 		return WORK_NONE;
 	/* A success that has passed its bake time is final. */
 	if (r->outcome == REVISION_SUCCEEDED && !r->is_baking)
+		return WORK_NONE;
+	if (!revisions_has_services(s, r->stack))
 		return WORK_NONE;
 	const bool is_newest = !revisions_next(s, r->stack, r->number);
 

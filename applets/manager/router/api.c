@@ -17,6 +17,7 @@
 #include "applets/manager/api/volumes/volumes.h"
 #include "applets/manager/api/warnings.h"
 #include "applets/manager/api/services/desired_container.h"
+#include "applets/manager/history/down_history.h"
 #include "applets/manager/history/history.h"
 #include "applets/manager/migrate/migrate.h"
 #include "applets/manager/web/private.h"
@@ -62,6 +63,7 @@ static const struct route routes[] = {
 	{ "POST", "/swarm/unlock", swarm_unlock, API_HERE, "swarm unlock" },
 	{ "POST", "/swarm/batch", batch_post, API_CHANGE, "stack deploy" },
 	{ "GET", "/swarm/stacks/{}/history", revision_log_list, API_READ, NULL },
+	{ "DELETE", "/swarm/stacks/{}/history", down_history_remove, API_CHANGE, "history rm" },
 	{ "POST", "/swarm/stacks/{}/images", stack_images_set, API_CHANGE, "stack set-image" },
 	{ "POST", "/swarm/stacks/{}/rollback", rollback_run, API_CHANGE, "stack rollback" },
 	{ "POST", "/swarm/exec/{}", exec_input, API_STREAM, NULL },

@@ -19,6 +19,7 @@
 #include "applets/manager/api/scope.h"
 #include "applets/manager/api/volumes/sharing.h"
 #include "applets/manager/api/warnings.h"
+#include "applets/manager/history/down_history.h"
 #include "applets/manager/history/history.h"
 #include "applets/manager/migrate/old_projects.h"
 #include "applets/manager/web/private.h"
@@ -273,6 +274,19 @@ static void write_spared_services(struct call *c, const struct draft *draft,
 	}
 }
 
+static struct strings list_included_services(const struct call *c, const struct json *parts)
+{
+	struct arena *a = c->turn->arena;
+	const char **ids = (const char **)arena_array(a, json_count(parts) + 1, sizeof(*ids));
+	uint32_t count = 0;
+
+	for (const struct json *part = json_first(parts); part; part = json_next(part)) {
+		ids[count] = id_of_part(a, part);
+		count += state_service(c->turn->state, ids[count]) != nullptr;
+	}
+	return (struct strings){ ids, count };
+}
+
 static enum api_outcome reply_to_batch(struct call *c, struct draft *draft,
 				       const struct json *parts)
 {
@@ -286,6 +300,8 @@ static enum api_outcome reply_to_batch(struct call *c, struct draft *draft,
 		       "the answer must fit");
 	draft_write(draft, c->turn->txn);
 	write_spared_services(c, draft, parts);
+	c->turn->is_resumed = down_history_is_resumed(c->turn, &draft->state);
+	c->turn->included = list_included_services(c, parts);
 	if (!c->ref)
 		audit_event_name_batch(c, draft);
 	if (txn_is_full(c->turn->txn))

@@ -40,6 +40,8 @@ static const struct field revision_fields[] = {
 	{ MEMBER(files, "Files", LABELS, UNSHOWN) },
 	{ MEMBER(one_offs, "OneOffs", STRINGS, UNSHOWN) },
 	{ MEMBER(spared, "Spared", STRINGS, UNSHOWN) },
+	{ MEMBER(base, "Base", U64, UNSHOWN | REVISIONS_SCOPE_LEVEL << FIELD_LEVEL_SHIFT) },
+	{ MEMBER(excused, "Excused", STRINGS, UNSHOWN | REVISIONS_SCOPE_LEVEL << FIELD_LEVEL_SHIFT) },
 	{ MEMBER(services, "Services", LIST, UNSHOWN), .table = &service_table },
 	{ MEMBER(networks, "Networks", LIST, UNSHOWN), .table = &network_table },
 	{ MEMBER(captures, "Captures", BOOL, UNSHOWN) },
@@ -92,6 +94,23 @@ const struct revision *revisions_newest(const struct state *s, const char *stack
 	     r = revisions_next(s, stack, r->number))
 		newest = r;
 	return newest;
+}
+
+const struct revision *revisions_find(const struct state *s, const char *stack, uint64_t number)
+{
+	const struct revision *r = number ? revisions_next(s, stack, number - 1) : nullptr;
+
+	return r && r->number == number ? r : nullptr;
+}
+
+bool revisions_has_services(const struct state *s, const char *stack)
+{
+	struct stacks_cursor it;
+	const struct service *service = stacks_first(&s->stacks, stack, &it);
+
+	while (service && !revisions_stack_of(service))
+		service = stacks_next(&it);
+	return service != nullptr;
 }
 
 const struct revision *revisions_before(const struct state *s, const struct revision *r,

@@ -11,6 +11,8 @@
 
 enum {
 	REVISIONS_KEPT = 5, /* of a stack; its last success and its last stable one stay, too */
+	REVISIONS_DOWN_KEPT = 20, /* histories of projects that are down; each holds images */
+	REVISIONS_SCOPE_LEVEL = 8, /* has `base` and `excused` */
 	REVISION_BYTES_MAX = 3 << 20, /* fits a line of a snapshot */
 };
 
@@ -45,6 +47,9 @@ struct revision {
 	struct labels files;
 	struct strings one_offs; /* names of its services that run once; set by the next revision */
 	struct strings spared; /* names of one-off services that a rollback has left as they were */
+	uint64_t base; /* with rolls_back: the revision that ran before this release; 0: unknown */
+	/* Names of the services that were not working before it, and that it has not changed. */
+	struct strings excused;
 	/* struct service, with only spec, start order, login and digests. Empty: too large. */
 	struct list services;
 	struct list networks; /* struct network: those of the services */
@@ -61,6 +66,10 @@ const char *revisions_id(struct arena *a, const char *stack, uint64_t number);
 const struct revision *revisions_next(const struct state *s, const char *stack, uint64_t after);
 /* Returns the stack's newest revision, or NULL. */
 const struct revision *revisions_newest(const struct state *s, const char *stack);
+/* Returns the stack's revision with this number, or NULL. */
+const struct revision *revisions_find(const struct state *s, const char *stack, uint64_t number);
+/* Returns true if the stack has a service. After `compose down`, it has only a history. */
+bool revisions_has_services(const struct state *s, const char *stack);
 /* Returns the last revision before r with this outcome, or NULL. */
 const struct revision *revisions_before(const struct state *s, const struct revision *r,
 					enum revision_outcome outcome);

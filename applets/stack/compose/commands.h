@@ -73,7 +73,7 @@ struct logs_watch {
 enum removed_images { IMAGES_LOCAL, IMAGES_ALL };
 
 struct down_options {
-	int is_interim; /* a deploy creates the services again */
+	int is_interim; /* the history stays as it is, for the next deploy */
 	int volumes, remove_orphans, agrees;
 	struct option_number timeout, images;
 };

@@ -15,6 +15,7 @@
 #include "applets/stack/compose/project/removal_guard.h"
 #include "applets/stack/compose/remaining_data.h"
 #include "applets/lib/routes/labelled.h"
+#include "applets/stack/deploy/history.h"
 #include "applets/stack/deploy/stack_reading.h"
 #include "applets/swarm/volume/volume_change.h"
 #include "applets/swarm/volume/volume.h"
@@ -342,6 +343,15 @@ static int remove_service_wave(struct project *p, const struct list *wave,
 	return status;
 }
 
+/* Returns true if these services are all that the project has, apart from those of `run`. */
+static bool is_whole_project(const struct project *p, const struct list *services)
+{
+	for (uint32_t i = 0; i < p->service_count; i++)
+		if (!project_lists_service(services, &p->services[i]))
+			return false;
+	return true;
+}
+
 /* A service that cannot stop in place stops only by its removal, so that comes first. */
 int compose_down_services(struct project *p, const struct list *services,
 			  const struct down_options *o)
@@ -349,8 +359,10 @@ int compose_down_services(struct project *p, const struct list *services,
 	struct strings volumes = { NULL, 0 };
 	struct volume_owner owner = { .project = p };
 	struct errmsg msg = { "" };
+	struct down_options how = *o;
 	int status = 0;
 
+	how.is_interim |= is_whole_project(p, services);
 	if (o->volumes > 0)
 		compose_down_add_volumes(p, services, VOLUMES_ANONYMOUS, &volumes);
 	if (volumes.count && prepare_deletion(p, o, &owner, &msg) < 0)
@@ -363,7 +375,7 @@ int compose_down_services(struct project *p, const struct list *services,
 
 			project_add_service(p, has_running_dependent(&left, s) ? &later : &wave, s);
 		}
-		status = remove_service_wave(p, wave.count ? &wave : &later, o);
+		status = remove_service_wave(p, wave.count ? &wave : &later, &how);
 		left = wave.count ? later : wave; /* a circle has gone as a whole */
 	}
 	return status ? status : delete_own_volumes(&owner, &volumes);
@@ -453,8 +465,11 @@ int compose_down_project(struct project *p, const struct strings *keys,
 	struct stack rest = stack_without(p, &doomed);
 
 	rest.joined = list_joined_networks(p);
-	int status =
-		compose_down_services(p, &doomed, &(struct down_options){ .timeout = o->timeout });
+	const struct down_options how = { .timeout = o->timeout, .is_interim = !keys->count };
+	int status = compose_down_services(p, &doomed, &how);
+
+	if (status == 0 && o->volumes > 0 && is_whole_project(p, &doomed))
+		status = history_end(cli, p->name);
 
 	/* Only the manager knows what the other services still use. */
 	if (status == 0 && !(p->is_dry && rest.spared.count))

@@ -104,6 +104,15 @@ void history_warn_of_message(struct cli *cli, const char *message)
 			   "warning: --message is not stored: this deploy makes no revision\n");
 }
 
+int history_end(struct cli *cli, const char *stack)
+{
+	const char *path = cli_path(cli->arena, "/swarm/stacks/%s/history", stack);
+	struct errmsg msg = { "" };
+	const int err = cli_send(cli, "DELETE", path, SLICE(""), &msg);
+
+	return err < 0 && err != ERR_NOT_FOUND ? cli_failed(cli, &msg) : 0;
+}
+
 /* ---- the table ---- */
 
 static const char *join_history_cell(struct arena *a, const struct strings *items,

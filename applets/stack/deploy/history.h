@@ -34,6 +34,8 @@ const char *history_query(struct cli *cli, const char *stack, const struct stack
 void history_warn_of_message(struct cli *cli, const char *message);
 /* Prints the history. The command's options are struct rows_options. */
 [[nodiscard]] int history_print(struct cli *cli, const char *stack);
+/* Ends the history of a project that is down, if it has one. */
+[[nodiscard]] int history_end(struct cli *cli, const char *stack);
 /* Restores a revision; NULL: the last good one. The options are struct rollback_options. */
 [[nodiscard]] int history_roll_back(struct cli *cli, const char *stack, const char *revision);
 /* Waits until the revision has ended, and for the rollback that its failure causes. status: how

@@ -4,9 +4,6 @@
 #include "applets/lib/cli/resolve.h"
 #include "applets/lib/engine/images/image_version.h"
 
-/* On a container: these hashes of the services that it restarts with. */
-#define DEPENDS_LABEL "com.docker.compose.depends_on.hashes"
-
 void config_hash_label_networks(struct project *p)
 {
 	struct arena *a = p->cli->arena;
@@ -94,6 +91,6 @@ void config_hash_label_services(struct project *p)
 		}
 		if (*all)
 			d->container->labels =
-				labels_with(a, &d->container->labels, DEPENDS_LABEL, all);
+				labels_with(a, &d->container->labels, PROJECT_HASHES_LABEL, all);
 	}
 }

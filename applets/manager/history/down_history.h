@@ -1,0 +1,25 @@
+/* down_history.h - keeps the history of a project that is down. Pure.
+ *
+ * `compose down` removes the services as an interim step, so the revisions stay, and with them
+ * their configs, files and images (state/retained_specs.h). The next `up` continues the history.
+ *
+ * docs/reference/revisions.md has the rules that users see.
+ */
+#ifndef SB_APPLETS_MANAGER_HISTORY_DOWN_HISTORY_H
+#define SB_APPLETS_MANAGER_HISTORY_DOWN_HISTORY_H
+#include "applets/manager/history/history.h"
+
+/* For an interim step that removes services of `last`: stores what only their tasks can tell.
+ * is_down: no service is left. Then the oldest history beyond REVISIONS_DOWN_KEPT ends. */
+void down_history_keep(const struct api_context *turn, const struct revision *last, bool is_down);
+/* Removes all revisions of the stack. */
+void down_history_end(const struct api_context *turn, const char *stack);
+/* Returns true if the transaction gives the name of a project that is down to another application:
+ * a stack, or a project that has none of the services of `last`. */
+bool down_history_is_foreign(const struct api_context *turn, const struct revision *last);
+/* Returns true if the transaction starts a project that is down with exactly the services of its
+ * newest revision. after: the state with that transaction. */
+bool down_history_is_resumed(const struct api_context *turn, const struct state *after);
+/* DELETE /swarm/stacks/NAME/history: ends the history of a project that is down. */
+[[nodiscard]] enum api_outcome down_history_remove(struct call *c);
+#endif

@@ -1,0 +1,33 @@
+/* release_scope.h - decides which services a release answers for. Pure.
+ *
+ * A release is judged by the services that it changes, and its automatic rollback restores only
+ * these. Any other service may have converted its data since an earlier revision, and its failure
+ * says nothing about this release.
+ *
+ * docs/reference/revisions.md has the rules that users see.
+ */
+#ifndef SB_APPLETS_MANAGER_HISTORY_RELEASE_SCOPE_H
+#define SB_APPLETS_MANAGER_HISTORY_RELEASE_SCOPE_H
+#include "applets/manager/history/history.h"
+
+/* Returns true if the transaction changes no service of r, except by restarts. last: the revision
+ * before r. */
+bool release_scope_is_repetition(const struct api_context *turn, const struct revision *last,
+				 const struct revision *r);
+/* For a deploy that changes nothing: adds the services that it names, and that do not work, to r's
+ * changes. The deploy's outcome then depends on them. */
+void release_scope_add_repeated(const struct api_context *turn, const struct revision *last,
+				struct revision *r);
+/* Sets `base` and `excused` of r, which follows `last`. If r repeats or corrects a release that the
+ * leader would still undo, r takes that release over. */
+void release_scope_set(const struct api_context *turn, const struct revision *last,
+		       bool is_repetition, struct revision *r);
+/* Returns true if the rollback of r to its base has nothing to undo. a: scratch memory. */
+bool release_scope_is_empty(struct arena *a, const struct revision *base, const struct revision *r);
+/* Returns the revision that has the version in which a service ran before r. That is the base,
+ * unless the service had rolled itself back, or its update had paused and left the older containers
+ * running. now: the stored service, or NULL. */
+const struct revision *release_scope_find_origin(const struct state *s, const struct revision *base,
+						 const struct revision *r,
+						 const struct service *now);
+#endif
