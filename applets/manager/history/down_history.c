@@ -131,7 +131,8 @@ enum api_outcome down_history_remove(struct call *c)
 	if (!revision_log_find_newest(c))
 		return API_REPLIED;
 	if (revisions_has_services(c->turn->state, c->ref))
-		return fail(c, 409, "stack %s has services, so its history stays: remove them first",
+		return fail(c, 409,
+			    "stack %s has services, so its history stays: remove them first",
 			    c->ref);
 	down_history_end(c->turn, c->ref);
 	return reply_later(c, 200, nullptr);

@@ -70,8 +70,8 @@ void release_scope_set(const struct api_context *turn, const struct revision *la
 {
 	const bool is_pending =
 		last->rolls_back && !last->restores && last->outcome != REVISION_SUCCEEDED;
-	const bool takes_over =
-		r->rolls_back && !r->restores && is_pending && (is_repetition || covers_release(r, last));
+	const bool takes_over = r->rolls_back && !r->restores && is_pending &&
+				(is_repetition || covers_release(r, last));
 
 	if (takes_over)
 		r->base = last->base;
@@ -86,7 +86,8 @@ void release_scope_set(const struct api_context *turn, const struct revision *la
 	for (uint32_t i = 0; i < unready.count; i++) {
 		const char *name = unready.items[i];
 		const bool is_listed = labels_get(&r->changes, name) != nullptr;
-		bool is_own = is_listed && (is_repetition ? !takes_over : changes_service(turn, last, name));
+		bool is_own = is_listed &&
+			      (is_repetition ? !takes_over : changes_service(turn, last, name));
 
 		/* A rollback, too, answers for the services of the release before it. */
 		if ((takes_over || r->restores) && labels_get(&last->changes, name))
@@ -140,8 +141,9 @@ const struct revision *release_scope_find_origin(const struct state *s, const st
 
 	if (!released)
 		return base;
-	const struct service_spec *ran =
-		difference_is_release(&released->spec, &now->spec) ? &now->spec : now->previous_spec;
+	const struct service_spec *ran = difference_is_release(&released->spec, &now->spec) ?
+						 &now->spec :
+						 now->previous_spec;
 
 	/* Scaling may have overwritten the previous spec. */
 	if (ran && !difference_is_release(ran, &released->spec))

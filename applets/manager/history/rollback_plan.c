@@ -708,9 +708,17 @@ static int plan_rollback(struct rollback *x)
 	return 0;
 }
 
-static void write_previewed_change(struct arena *a, struct json_writer *w,
+/* The page and its tokens never see the values of variables. */
+static bool shows_specs(struct call *c)
+{
+	return http_query_bool(c->query, "specs") && c->author.via != AUTHOR_LOGIN &&
+	       c->author.via != AUTHOR_TOKEN;
+}
+
+static void write_previewed_change(const struct rollback *x, struct json_writer *w,
 				   const struct rollback_change *one)
 {
+	struct arena *a = x->arena;
 	const struct service *named = one->now ? one->now : one->wanted;
 	const char *what = difference_describe(a, one->now, one->wanted);
 
@@ -723,6 +731,10 @@ static void write_previewed_change(struct arena *a, struct json_writer *w,
 	if (one->now && one->wanted && group_replicas(one->now) != group_replicas(one->wanted))
 		json_printf(w, "'Replicas':%ju,'NewReplicas':%ju", group_replicas(one->now),
 			    group_replicas(one->wanted));
+	if (one->wanted && shows_specs(x->call)) {
+		json_write_key(w, "Wanted");
+		model_encode(w, &service_table, MODEL_API, one->wanted);
+	}
 	json_close_object(w);
 }
 
@@ -733,11 +745,11 @@ static void reply_with_preview(const struct rollback *x)
 	body_begin(&b);
 	json_open_object(&b.w);
 	json_put_strings(&b.w, "Pulls", x->pulls.items, x->pulls.count);
+	json_put_strings(&b.w, "Networks", x->networks.items, x->networks.count);
 	json_printf(&b.w, "'From':%ju,'To':%ju", x->newest->number, x->target->number);
 	json_put_array(&b.w, "Changes");
 	for (uint32_t i = 0; i < x->changes.count; i++)
-		write_previewed_change(x->arena, &b.w,
-				       LIST_AT(&x->changes, struct rollback_change, i));
+		write_previewed_change(x, &b.w, LIST_AT(&x->changes, struct rollback_change, i));
 	json_close_array(&b.w);
 	json_put_strings(&b.w, "Warnings", x->call->warnings.items, x->call->warnings.count);
 	json_close_object(&b.w);

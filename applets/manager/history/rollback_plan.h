@@ -19,7 +19,10 @@
  *	 "To": the target, "Changes": [{"Service", "What", "Image", "NewImage"}], "Warnings"}
  *
  * "What" names settings, never their values. A service that is absent has the image "".
- * A change also has "Replicas" and "NewReplicas", if these differ.
+ * A change also has "Replicas" and "NewReplicas", if these differ. "Networks" names those that
+ * would return. With specs=1, a change has the whole service as "Wanted", except for the web page.
+ *
+ * The leader's own rollback restores only what the newest revision has changed (release_scope.h).
  */
 #ifndef SB_APPLETS_MANAGER_HISTORY_ROLLBACK_PLAN_H
 #define SB_APPLETS_MANAGER_HISTORY_ROLLBACK_PLAN_H

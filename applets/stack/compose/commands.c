@@ -5,6 +5,7 @@
 #include "applets/stack/compose/project/removal_guard.h"
 #include "applets/stack/compose/project_containers.h"
 #include "applets/stack/compose/rollback_preview.h"
+#include "applets/stack/compose/stored/change_preview.h"
 #include "applets/stack/compose/run/one_off.h"
 #include "applets/stack/deploy/history.h"
 
@@ -124,6 +125,7 @@ static const struct option up_rows[] = {
 	UP('d', "detach", detach, "Return when the containers have started"),
 	ROW_OF(up_options, 0, "exit-code-from", STRING, "service", exit_code_from,
 	       "Stop all services when this one ends, and exit with its status"),
+	ROW_OF(up_options, 0, "format", STRING, "json", format, HISTORY_FORMAT_HELP),
 	ROW_OF(up_options, 0, "home", STRING, "NODE", home,
 	       "The host on which a new project begins"),
 	ROW_OF(up_options, 0, "no-attach", LIST, "service", no_attach,
@@ -427,6 +429,12 @@ static const struct option version_rows[] = {
 	{ .name = NULL },
 };
 
+static const struct option rollback_rows[] = {
+	HISTORY_ROLLBACK_ROWS,
+	ROW_OF(rollback_options, 0, "format", STRING, "json", format, HISTORY_FORMAT_HELP),
+	{ .name = NULL },
+};
+
 static int print_project_history(struct cli *cli)
 {
 	struct errmsg msg = { "" };
@@ -445,6 +453,10 @@ static int roll_project_back(struct cli *cli)
 	if (removal_guard_check(cli, &msg) < 0 ||
 	    project_load(cli, PROJECT_NAME, &(struct strings){ 0 }, &p, &msg) < 0)
 		return cli_failed(cli, &msg);
+	const char *format = ((const struct rollback_options *)cli->options)->format;
+
+	if (change_preview_refuse_format(format, p.is_dry))
+		return cli_usage(cli, "%s", change_preview_refuse_format(format, p.is_dry));
 	if (p.is_dry)
 		return rollback_preview_print(&p, cli->arg_count ? cli->args[0] : NULL);
 	return history_roll_back(cli, p.name, cli->arg_count ? cli->args[0] : NULL);
@@ -523,7 +535,7 @@ const struct command compose_commands[] = {
 	  .summary = "Return the project to its last good revision, or to another",
 	  .example = "3",
 	  .arguments = "[REVISION]",
-	  .options = history_rollback_rows,
+	  .options = rollback_rows,
 	  .size = sizeof(struct rollback_options),
 	  .run = roll_project_back,
 	  .args_max = 1 },

@@ -6,5 +6,5 @@ struct project;
 
 /* Prints what a rollback to that revision would change; NULL: to the last good one. Returns the
  * exit status. */
-[[nodiscard]] int rollback_preview_print(const struct project *p, const char *revision);
+[[nodiscard]] int rollback_preview_print(struct project *p, const char *revision);
 #endif

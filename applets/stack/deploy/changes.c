@@ -147,8 +147,7 @@ static int is_default(struct slice line)
 	return 0;
 }
 
-static void write_missing(struct map *from, struct map *in, const char *sign, int hides_values,
-			  struct buf *out)
+static void write_missing(struct map *from, struct map *in, const char *sign, struct buf *out)
 {
 	for (struct map_entry *e = map_first(from); e; e = map_next(e)) {
 		struct slice line = e->key;
@@ -156,10 +155,7 @@ static void write_missing(struct map *from, struct map *in, const char *sign, in
 		if (map_find(in, line) || is_default(line))
 			continue;
 		buf_add_str(out, sign);
-		if (hides_values && slice_has_prefix(line, "TaskTemplate.ContainerSpec.Env["))
-			buf_printf(out, "%.*s=(hidden)", (int)slice_find(line, '='), line.data);
-		else
-			buf_add_slice(out, line);
+		buf_add_slice(out, line);
 		buf_add_char(out, '\n');
 	}
 }
@@ -171,7 +167,7 @@ static void add_order_line(struct walk *w, const char *service)
 
 /* Writes what an update changes of `before`, below its line. */
 static void compare_specs(struct arena *a, const struct plan_step *step,
-			  const struct plan_state *state, int hides_values, struct buf *out)
+			  const struct plan_state *state, struct buf *out)
 {
 	struct map had, gets;
 	struct walk w = { .arena = a, .state = state, .lines = &had };
@@ -199,8 +195,8 @@ static void compare_specs(struct arena *a, const struct plan_step *step,
 		add_order_line(&w, step->after.items[i]);
 	if (json_parse(a, step->body, &after, NULL) == 0)
 		flatten_tree(&w, after);
-	write_missing(&had, &gets, "  - ", hides_values, &lines);
-	write_missing(&gets, &had, "  + ", hides_values, &lines);
+	write_missing(&had, &gets, "  - ", &lines);
+	write_missing(&gets, &had, "  + ", &lines);
 	if (step->has_new_data)
 		buf_add_str(&lines, "  + Data: new content\n");
 	if (lines.len)
@@ -212,13 +208,13 @@ static void compare_specs(struct arena *a, const struct plan_step *step,
 }
 
 void changes_write(struct arena *a, const struct plan *plan, const struct plan_state *state,
-		   int hides_values, struct buf *out)
+		   struct buf *out)
 {
 	for (uint32_t i = 0; i < plan->steps.count; i++) {
 		const struct plan_step *step = LIST_AT(&plan->steps, struct plan_step, i);
 
 		if (step->before)
-			compare_specs(a, step, state, hides_values, out);
+			compare_specs(a, step, state, out);
 		else
 			buf_printf(out, "%s\n", step->line);
 	}

@@ -8,8 +8,7 @@
  * Appends the line of each step that changes something; for an update also a line "  - PATH: VALUE"
  * for each member that goes, and "  + PATH: VALUE" for each that comes. Nothing: the swarm has what
  * the files say. The API does not return a secret's data: see has_new_data in struct plan_step.
- * hides_values: variables are only named, as the output may go to the log of a CI job.
  */
 void changes_write(struct arena *a, const struct plan *plan, const struct plan_state *state,
-		   int hides_values, struct buf *out);
+		   struct buf *out);
 #endif

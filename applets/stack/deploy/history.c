@@ -19,15 +19,7 @@ const struct option history_rows[] = {
 	ROWS_FORMAT, ROWS_NO_TRUNC, ROWS_QUIET_FLAG, { .name = NULL }
 };
 const struct option history_rollback_rows[] = {
-	{ "detach", 'd', OPTION_FLAG, NULL, NULL, "Do not wait until the services run",
-	  offsetof(struct rollback_options, detach), NULL },
-	{ "force", 0, OPTION_FLAG, NULL, NULL,
-	  "Do not ask the registries whether they still have the images",
-	  offsetof(struct rollback_options, force), NULL },
-	{ "quiet", 'q', OPTION_FLAG, NULL, NULL, "Do not show progress",
-	  offsetof(struct rollback_options, quiet), NULL },
-	{ "yes", 'y', OPTION_FLAG, NULL, NULL, "No effect: a rollback asks nothing",
-	  offsetof(struct rollback_options, unused), NULL },
+	HISTORY_ROLLBACK_ROWS,
 	{ .name = NULL },
 };
 

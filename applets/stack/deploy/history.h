@@ -18,11 +18,43 @@ struct stack_deploy;
 
 struct rollback_options {
 	int detach, force, quiet, unused;
+	const char *format; /* of a project's dry run, or NULL */
 };
+
+#define HISTORY_ROLLBACK_ROWS \
+	{ "detach", \
+	  'd', \
+	  OPTION_FLAG, \
+	  NULL, \
+	  NULL, \
+	  "Do not wait until the services run", \
+	  offsetof(struct rollback_options, detach), \
+	  NULL }, \
+		{ "force", \
+		  0, \
+		  OPTION_FLAG, \
+		  NULL, \
+		  NULL, \
+		  "Do not ask the registries whether they still have the images", \
+		  offsetof(struct rollback_options, force), \
+		  NULL }, \
+		{ "quiet", \
+		  'q', \
+		  OPTION_FLAG, \
+		  NULL, \
+		  NULL, \
+		  "Do not show progress", \
+		  offsetof(struct rollback_options, quiet), \
+		  NULL }, \
+	{ \
+		"yes", 'y', OPTION_FLAG, NULL, NULL, "No effect: a rollback asks nothing", \
+			offsetof(struct rollback_options, unused), NULL \
+	}
 
 extern const struct option history_rows[], history_rollback_rows[];
 
-#define HISTORY_UNDO_HELP    "If the deploy fails, return all services to the last good revision"
+#define HISTORY_UNDO_HELP    "If the deploy fails, restore the services that it has changed"
+#define HISTORY_FORMAT_HELP  "With --dry-run: print each change as a line of JSON"
 #define HISTORY_MESSAGE_HELP "A note for the history, of at most 500 bytes"
 
 /* Returns the query of a deploy's batch with its '?', or "". In the command's arena. */

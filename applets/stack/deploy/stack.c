@@ -485,9 +485,9 @@ static int diff_stack(struct cli *cli)
 		return cli_failed(cli, &msg);
 	cli->warning = NULL;	/* about images whose digest stays as it is */
 	buf_init(&out, CLI_TEXT_MAX);
-	changes_write(cli->arena, &plan, &state, 0, &out);
+	changes_write(cli->arena, &plan, &state, &out);
 	if (o->prune == OPTION_YES && plan_prune(cli->arena, &stack, &state, &plan, &msg) == 0)
-		changes_write(cli->arena, &plan, &state, 0, &out);
+		changes_write(cli->arena, &plan, &state, &out);
 	status = out.len ? DIFFERS : 0;
 	cli_write(cli, CLI_OUT, &out);
 	buf_done(&out);

@@ -48,7 +48,7 @@ signalled() {
 }
 
 check "a swarm of one" sb 1 init
-check "up --dry-run" has 'Creating service p_web' c up --dry-run
+check "up --dry-run" has '^service web: new$' c up --dry-run
 check "  creates nothing" is "" sb 1 service ls -q
 check "create" c create app
 check "  makes the service and its dependency" is "created created" state p_

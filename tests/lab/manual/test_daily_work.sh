@@ -73,7 +73,7 @@ check "  in Compose's words" not grep -E 'shop_web|swarmbox (stack|service)|earl
 check "  and health has the same advice" has 'swarmbox compose -p shop rollback' sb 1 health
 check "a second try fails, too" exits 1 typed compose up --wait
 check "  with the same hint" shown '^To undo the whole deploy: .* rollback'
-check "a dry rollback names the change" has '^  shop_web: ' sb 1 compose --dry-run rollback
+check "a dry rollback names the change" has '^service web: changed' sb 1 compose --dry-run rollback
 check "  and changes nothing" is $'1\n2' sb 1 compose history -q
 check "the hint undoes the release" has 'rolled back to revision 1' from_hint
 check "  the log's tail is the present container's" is 'web-1  | serving' sb 1 compose logs --tail 3 web

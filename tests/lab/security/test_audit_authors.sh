@@ -56,7 +56,7 @@ chmod a+rx "$LAB_TMP"
 check "a colleague deploys at the follower" colleague compose -f "$PWD/shop/compose.yaml" up -d --wait
 check "  as the socket's user" has '^user\|daemon@h2\|\|stack deploy\|shop$' entries 1
 sed 's/PASSWORD=hush/PASSWORD=hush2/' shop/compose.yaml >shop/next.yaml
-check "a dry run names a changed variable" has '^  \+ .*: PASSWORD=\(hidden\)$' sb 1 compose -f "$PWD/shop/next.yaml" --dry-run up
+check "a dry run names a changed variable" has '^  environment.PASSWORD: .* -> \(hidden\)$' sb 1 compose -f "$PWD/shop/next.yaml" --dry-run up
 check "  without its values" not has hush sb 1 compose -f "$PWD/shop/next.yaml" --dry-run up
 check "a command in a task" colleague service exec shop_db echo hush
 check "  has its entry" has '^user\|daemon@h2\|\|exec\|shop_db\.1\.' last

@@ -287,7 +287,7 @@ static int load_deployed_project(struct cli *cli, const struct strings *keys, st
 				  find_files_option(cli->options));
 	if (deployed_load(cli, keys, p, &u->msg) < 0 || project_choose(p, keys, 1, &u->msg) < 0)
 		return ERR_NOT_FOUND;
-	return deployed_write_settings(p, &u->msg);
+	return as_compose_file_load(p, &u->msg);
 }
 
 static int load_shown_project(struct cli *cli, const struct strings *keys, struct up *u)

@@ -3,66 +3,12 @@
  *
  * Easy to get wrong: nothing here may deploy a service. Its spec may be outdated by then, and lacks
  * what only the files know. So each service skips the deploy, as under `up --no-recreate`. */
-#include <stdlib.h>
 #include "applets/stack/compose/deployed/deployed.h"
 #include "applets/stack/compose/project/project_state.h"
 #include "applets/stack/compose/project/removal_guard.h"
 #include "applets/stack/compose/up/network_changes.h"
 #include "applets/stack/compose/up/option_checks.h"
 #include "applets/stack/compose/up/recreation.h"
-
-/* A loaded spec has all of these, but another client's need not. */
-static void complete_spec(struct arena *a, struct service_spec *spec)
-{
-	struct task_spec *t = &spec->task_template;
-
-	if (!t->placement)
-		t->placement = arena_new(a, sizeof(*t->placement));
-	if (!t->restart_policy)
-		t->restart_policy = arena_new(a, sizeof(*t->restart_policy));
-	if (!spec->endpoint_spec)
-		spec->endpoint_spec = arena_new(a, sizeof(*spec->endpoint_spec));
-	if (!labels_get(&spec->labels, STACK_IMAGE_LABEL))
-		spec->labels =
-			labels_with(a, &spec->labels, STACK_IMAGE_LABEL, t->container_spec->image);
-	spec->networks = (struct list){};
-	t->force_update = 0;
-}
-
-static struct declared_service make_service(const struct project *p, const struct service *s)
-{
-	struct arena *a = p->cli->arena;
-	struct declared_service m = { .spec = model_copy(a, &service_spec_table, &s->spec),
-				      .details = arena_new(a, sizeof(*m.details)),
-				      .after = arena_new(a, sizeof(*m.after)),
-				      .stored = s };
-
-	complete_spec(a, m.spec);
-	m.container = m.spec->task_template.container_spec;
-	m.details->key = project_key_of(p, s);
-	m.details->place = arena_printf(a, "service %s", m.details->key);
-	m.details->started = s->start_only;
-	m.details->group = (uint32_t)(s - p->services); /* the managers scale groups together */
-	return m;
-}
-
-static int compare_services(const void *a, const void *b)
-{
-	const struct declared_service *x = a, *y = b;
-
-	return rows_compare_names(x->details->key, y->details->key);
-}
-
-/* A dependency may have been removed since. */
-static void link_dependencies(const struct project *p, const struct declared_service *d)
-{
-	const struct strings *all = &d->stored->start_after;
-
-	for (uint32_t i = 0; i < all->count; i++) {
-		if (project_find(p, all->items[i]))
-			*d->after = strings_with(p->cli->arena, d->after, all->items[i]);
-	}
-}
 
 static int refuse_undeployed_key(const struct project *p, const char *key, struct errmsg *msg)
 {
@@ -86,31 +32,12 @@ int deployed_load(struct cli *cli, const struct strings *keys, struct project *p
 				  "or name its file with -f; 'swarmbox compose ls -a' lists the "
 				  "projects",
 				  p->name);
-	p->declared = arena_array(cli->arena, p->service_count, sizeof(*p->declared));
-	for (uint32_t i = 0; i < p->service_count; i++)
-		p->declared[p->count++] = make_service(p, &p->services[i]);
-	qsort(p->declared, p->count, sizeof(*p->declared), compare_services);
-	for (const struct declared_service *d = p->declared; d < p->declared + p->count; d++)
-		link_dependencies(p, d);
+	stored_services_declare(p);
 	for (uint32_t i = 0; i < keys->count; i++) {
 		if (!project_find_key(p, slice_of(keys->items[i])))
 			return refuse_undeployed_key(p, keys->items[i], msg);
 	}
 	return 0;
-}
-
-void deployed_unname_volumes(struct container_spec *c)
-{
-	struct mount *all = c->mounts.items;
-	uint32_t kept = 0;
-
-	for (uint32_t i = 0; i < c->mounts.count; i++) {
-		if (persistent_is_anonymous(&all[i]))
-			all[i].source = nullptr;
-		if (!persistent_is_of_image(&all[i]))
-			all[kept++] = all[i];
-	}
-	c->mounts.count = kept;
 }
 
 static void keep_chosen_services(struct up *u, const struct strings *keys, const struct list *tasks)

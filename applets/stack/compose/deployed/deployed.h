@@ -3,7 +3,6 @@
  *
  *	files_or_deployed.c	decides which of the two a command is about
  *	deployed.c		makes a project of the stored services, and starts or scales them
- *	as_compose_file.c	writes that project as a compose file
  *
  * The services' specs are the only source, so rollbacks, scaling and `service update` count. The
  * compose and env files that the swarm keeps for backups never leave the managers, and neither do
@@ -13,6 +12,7 @@
  */
 #ifndef SB_COMPOSE_DEPLOYED_DEPLOYED_H
 #define SB_COMPOSE_DEPLOYED_DEPLOYED_H
+#include "applets/stack/compose/stored/as_compose_file.h"
 #include "applets/stack/compose/up/up.h"
 
 /* Returns 1 if the command is about the deployed project: --deployed asks for it, or the command
@@ -29,10 +29,4 @@
  * scales, and starts those of the named services and their dependencies that rest. It changes no
  * other setting. Prints its errors, and returns an exit status. */
 [[nodiscard]] int deployed_start(struct up *u, const struct strings *keys);
-
-/* Takes the names that `up` has given from a container's anonymous volumes, and drops those of its
- * image. */
-void deployed_unname_volumes(struct container_spec *c);
-/* Sets p->stack.tree to all services as a compose file, and each one's details->env. */
-[[nodiscard]] int deployed_write_settings(struct project *p, struct errmsg *msg);
 #endif

@@ -23,7 +23,7 @@ struct up_options {
 	int aborts_on_exit, aborts_on_failure, no_prefix, timestamps, attaches_all, recreates_all;
 	int agrees, rolls_back, keeps_host_files, replaces_host_files, is_deployed;
 	bool keeps_deployed; /* `run` and `scale`: deploy only the services that the swarm lacks */
-	const char *exit_code_from, *message, *home;
+	const char *exit_code_from, *format, *message, *home;
 	struct strings scales, attach, no_attach;
 	struct option_number pull, wait_timeout, timeout, folders, untracked;
 	struct build_options build;

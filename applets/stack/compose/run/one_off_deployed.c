@@ -177,7 +177,7 @@ int one_off_deployed_prepare(struct project *p, struct declared_service *d, stru
 		LIST_AT(&stack.services, struct service_spec, 0)->task_template.container_spec;
 
 	/* As under Compose, the command must not write into the service's anonymous volumes. */
-	deployed_unname_volumes(c);
+	stored_services_unname_volumes(c);
 	OBJECTS_EACH(mount, v, &given->mounts) {
 		const int err = add_typed_mount(p, c, *v, msg);
 

@@ -115,7 +115,7 @@ int takeover_find(struct project *p, const struct host *host, const struct json 
 		  struct labels *networks, struct errmsg *msg)
 {
 	const char *path = path_of_containers(p);
-	int has_any = 0;
+	bool has_any = false, is_running = false;
 
 	if (cli_get(p->cli, p->cli->arena, path, containers, msg) < 0 ||
 	    list_composes_networks(p, networks, msg) < 0)
@@ -130,15 +130,18 @@ int takeover_find(struct project *p, const struct host *host, const struct json 
 			continue;
 		if (!has_any && one_host_check_reservations(p, host, msg) < 0)
 			return ERR_LIMIT;
-		has_any = 1;
-		if (!slice_is(state, "exited") && !slice_is(state, "created") &&
-		    !slice_is(state, "stopped"))
-			return errmsg_set(
-				msg, ERR_IN_USE,
-				"Docker's Compose runs the project %s on %s: run 'docker "
-				"compose stop' there first; the swarm then takes over its "
-				"volumes",
-				p->name, host->name);
+		has_any = true;
+		is_running |= !slice_is(state, "exited") && !slice_is(state, "created") &&
+			      !slice_is(state, "stopped");
+	}
+	if (is_running) {
+		errmsg_set(msg, ERR_IN_USE,
+			   "Docker's Compose runs the project %s on %s: run 'docker compose stop' "
+			   "there first; the swarm then takes over its volumes",
+			   p->name, host->name);
+		if (!p->is_dry)
+			return ERR_IN_USE;
+		cli_printf(p->cli, CLI_ERR, "warning: %s\n", msg->text);
 	}
 	if (!has_any)
 		*containers = NULL;
@@ -272,9 +275,10 @@ void takeover_remove_containers(struct project *p, const struct json *containers
 		if (!d)
 			continue;
 		const int err = save_own_files(p, d, e, &msg);
+		const char *verb = p->is_dry ? "Would remove" : "Removing";
 
 		cli_printf(p->cli, CLI_OUT, "%s Compose's container of %s\n",
-			   err < 0 ? "Keeping" : "Removing", d->details->key);
+			   err < 0 ? "Keeping" : verb, d->details->key);
 		if (err < 0 ||
 		    cli_send(p->cli, "DELETE", cli_path(a, "/containers/%s", json_text(a, e, "Id")),
 			     SLICE(""), &msg) < 0)

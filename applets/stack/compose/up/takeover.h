@@ -10,8 +10,9 @@
 struct declared_service *takeover_find_service(const struct project *p,
 					       const struct json *container);
 /* Gives the containers that Docker's Compose has for the project on the manager. ERR_IN_USE: one of
- * them runs, or another container is in one of its networks. ERR_LIMIT: the swarm has no room for
- * their reservations. networks: gets Compose's networks that the swarm's must replace. */
+ * them runs, or another container is in one of its networks; a dry run only warns of the former.
+ * ERR_LIMIT: the swarm has no room for their reservations. networks: gets Compose's networks that
+ * the swarm's must replace. */
 [[nodiscard]] int takeover_find(struct project *p, const struct host *host,
 				const struct json **containers, struct labels *networks,
 				struct errmsg *msg);

@@ -19,6 +19,7 @@
 #include "applets/stack/compose/data/left_data.h"
 #include "applets/stack/compose/data/missing_sources.h"
 #include "applets/stack/compose/data/moved_checkout.h"
+#include "applets/stack/compose/data/own_checkout.h"
 #include "applets/stack/compose/data/own_folder.h"
 #include "applets/stack/compose/data/project_record.h"
 #include "applets/stack/compose/data/projection.h"
@@ -29,6 +30,7 @@
 #include "applets/stack/compose/images/engine_progress.h"
 #include "applets/stack/compose/images/images.h"
 #include "applets/stack/compose/project/removal_guard.h"
+#include "applets/stack/compose/stored/change_preview.h"
 #include "applets/stack/compose/up/anonymous_volumes.h"
 #include "applets/stack/compose/up/config_hash.h"
 #include "applets/stack/compose/up/copy_notice.h"
@@ -51,7 +53,6 @@
 #include "applets/stack/compose/up/vanished_variables.h"
 #include <assert.h>
 #include "applets/lib/cli/registry_auth.h"
-#include "applets/stack/deploy/changes.h"
 #include "applets/stack/deploy/externals.h"
 #include "applets/stack/deploy/history.h"
 #include "applets/stack/deploy/renames.h"
@@ -382,18 +383,17 @@ static int print_dry_deploy(struct up *u, const struct stack *stack, int prunes)
 {
 	struct project *p = &u->project;
 	struct cli real = p->edge->plain; /* a comparison is a POST that changes nothing */
+	struct change_preview preview = { p, .is_json = u->o.format != nullptr };
 	struct plan plan;
-	struct buf out;
 
 	if (plan_deploy(real.arena, stack, prunes, &p->state, &plan, &u->msg) < 0 ||
 	    plan_check_labels(stack, &p->state, &u->msg) < 0 ||
 	    send_comparisons(&real, &plan, &u->msg) < 0)
 		return cli_failed(p->cli, &u->msg);
 	send_print_plan_warnings(p->cli, &plan);
-	buf_init(&out, CLI_TEXT_MAX);
-	changes_write(real.arena, &plan, &p->state, 1, &out);
-	cli_write(p->cli, CLI_OUT, &out);
-	buf_done(&out);
+	if (change_preview_add_plan(&preview, &plan, &u->msg) < 0 ||
+	    change_preview_print(&preview, &u->msg) < 0)
+		return cli_failed(p->cli, &u->msg);
 	project_tell(p, "Project", p->name, "Planned, and not applied");
 	return 0;
 }
@@ -418,6 +418,17 @@ static int deploy_services(struct up *u, const struct stack_deploy *how)
 	return status;
 }
 
+/* Returns true if the project is down, and its history may be that of another application. */
+static bool inherits_foreign_history(const struct up *u)
+{
+	const struct release_plan *r = &u->release;
+
+	if (u->project.service_count)
+		return false;
+	return r->is_checkout_confirmed || own_checkout_judge(u->project.cli->arena, &r->stored,
+							      &r->here) == CHECKOUT_OF_OTHER_ORIGIN;
+}
+
 /* Returns the exit status. */
 static int switch_release(struct up *u)
 {
@@ -431,6 +442,8 @@ static int switch_release(struct up *u)
 					  .login = u->o.with_logins < 0 ? nullptr :
 									  engine_progress_login };
 
+	if (inherits_foreign_history(u) && history_end(p->cli, p->name) != 0)
+		return CLI_FAILED;
 	if (sync_files(u) < 0)
 		return cli_failed(p->cli, &u->msg);
 	enter_stage(u, UP_SWITCHING);
@@ -561,6 +574,10 @@ static int run_release(struct cli *cli, struct up *u, const struct strings *keys
 		return cli_usage(cli, "%s", conflict);
 	if (project_load(cli, PROJECT_WHOLE, keys, p, &u->msg) < 0)
 		return cli_failed(cli, &u->msg);
+	if (change_preview_refuse_format(u->o.format, p->is_dry))
+		return cli_usage(cli, "%s", change_preview_refuse_format(u->o.format, p->is_dry));
+	if (u->o.format) /* standard output has only the JSON */
+		project_mute(p, 1);
 	if (up_check(u, keys) < 0)
 		return cli_failed(cli, &u->msg);
 	one_host_warn_of_eth0(p);

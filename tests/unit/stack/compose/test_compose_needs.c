@@ -494,7 +494,7 @@ TEST(a_dry_run_does_not_list_the_needs)
 	buf_init(&out, 1000);
 	step.body = slice_of(quotes(&a, "{'Labels':{'a':'b','swarmbox.needs':'nothing'}}"));
 	CHECK_INT(json_parse(&a, SLICE("{}"), &step.before, NULL), 0);
-	changes_write(&a, &plan, &(struct plan_state){ 0 }, 1, &out);
+	changes_write(&a, &plan, &(struct plan_state){ 0 }, &out);
 	CHECK_STR(buf_str(&out), "Updating\n  + Labels.a: b\n");
 	buf_done(&out);
 	arena_done(&a);

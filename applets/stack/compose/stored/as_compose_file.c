@@ -1,10 +1,11 @@
-/* Writes deployed services as a compose file. Implements a part of deployed.h.
+/* Implements as_compose_file.h.
  *
  * import/unload.h converts what Docker's API has. This file first undoes what `up` has added to the
  * specs, and then adds the keys that only Compose has. What no key can say stands under "x-" keys,
  * so nothing that is deployed is missing. */
+#include "applets/stack/compose/stored/as_compose_file.h"
 #include <string.h>
-#include "applets/stack/compose/deployed/deployed.h"
+#include "applets/stack/compose/project/project_paths.h"
 #include "applets/stack/compose/project/project_state.h"
 #include "applets/stack/import/unload.h"
 #include "codec/yaml.h"
@@ -122,7 +123,7 @@ static const char *find_written_source(struct arena *a, const struct container_s
 
 static void rename_mounts(struct describer *describer, struct container_spec *c)
 {
-	deployed_unname_volumes(c);
+	stored_services_unname_volumes(c);
 	for (uint32_t i = 0; i < c->mounts.count; i++) {
 		struct mount *v = LIST_AT(&c->mounts, struct mount, i);
 
@@ -158,11 +159,13 @@ static void rename_payloads(struct describer *describer, const struct container_
 	all->count = kept;
 }
 
+/* A planned service has the name in place of the id. */
 static const struct json *find_network_by_id(const struct project *p, const char *id)
 {
 	const struct json *n = json_first(p->state.networks);
 
-	while (n && !slice_is(json_string(json_get(n, "Id")), id))
+	while (n && !slice_is(json_string(json_get(n, "Id")), id) &&
+	       !slice_is(json_string(json_get(n, "Name")), id))
 		n = json_next(n);
 	return n;
 }
@@ -191,6 +194,11 @@ static const char *declare_network(struct describer *describer, const char *targ
 	const bool is_own =
 		slice_is(json_string(json_get(labels, STACK_LABEL)), describer->project->name);
 	const char *key = is_own && *own ? own : name;
+	const char *prefix = arena_printf(a, "%s_", describer->project->name);
+
+	/* A dry run has yet to create it. */
+	if (!n && slice_has_prefix(slice_of(name), prefix))
+		key = name + strlen(prefix);
 	struct tree *entry = add_declaration(describer, "networks", key, name);
 	struct labels options = {};
 
@@ -402,22 +410,32 @@ static int describe_service(struct describer *describer, struct declared_service
 	return 0;
 }
 
-int deployed_write_settings(struct project *p, struct errmsg *msg)
+struct tree *as_compose_file_describe(const struct project *p, struct errmsg *msg)
 {
 	struct arena *a = p->cli->arena;
 	struct describer describer = { p, a, .file = tree_new(a), .declared = tree_new(a) };
-	struct yaml *root = nullptr;
-	struct buf text;
 
 	for (struct declared_service *d = p->declared; d < p->declared + p->count; d++) {
 		if (describe_service(&describer, d, msg) < 0)
-			return ERR_INVALID;
+			return nullptr;
 	}
 	for (const struct tree *section = describer.declared->first; section;
 	     section = section->next)
 		tree_set(a, describer.file, section->key, section);
+	return describer.file;
+}
+
+int as_compose_file_load(struct project *p, struct errmsg *msg)
+{
+	struct arena *a = p->cli->arena;
+	const struct tree *file = as_compose_file_describe(p, msg);
+	struct yaml *root = nullptr;
+	struct buf text;
+
+	if (!file)
+		return ERR_INVALID;
 	buf_init(&text, YAML_TEXT_MAX);
-	tree_write(describer.file, 0, &text); /* JSON is YAML */
+	tree_write(file, 0, &text); /* JSON is YAML */
 	const int err = yaml_parse(a, p->name, buf_slice(&text), &root, msg);
 
 	buf_done(&text);
