@@ -711,7 +711,7 @@ static int plan_rollback(struct rollback *x)
 /* The page and its tokens never see the values of variables. */
 static bool shows_specs(struct call *c)
 {
-	return http_query_bool(c->query, "specs") && c->author.via != AUTHOR_LOGIN &&
+	return strcmp(query_text(c, "check"), "specs") == 0 && c->author.via != AUTHOR_LOGIN &&
 	       c->author.via != AUTHOR_TOKEN;
 }
 

@@ -20,7 +20,7 @@
  *
  * "What" names settings, never their values. A service that is absent has the image "".
  * A change also has "Replicas" and "NewReplicas", if these differ. "Networks" names those that
- * would return. With specs=1, a change has the whole service as "Wanted", except for the web page.
+ * would return. With check=specs, a change has the service as "Wanted", except for the web page.
  *
  * The leader's own rollback restores only what the newest revision has changed (release_scope.h).
  */

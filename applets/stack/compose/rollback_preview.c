@@ -12,8 +12,7 @@ static int ask_for_preview(const struct project *p, const char *revision, const 
 	const struct rollback_options *o = p->cli->options;
 	const struct cli_request request = {
 		.method = "POST",
-		.path = cli_path(real.arena,
-				 "/swarm/stacks/%s/rollback?check=1&specs=1&to=%s&force=%s",
+		.path = cli_path(real.arena, "/swarm/stacks/%s/rollback?check=specs&to=%s&force=%s",
 				 p->name, revision ? revision : "", o->force > 0 ? "1" : "0"),
 	};
 

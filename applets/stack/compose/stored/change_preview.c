@@ -376,6 +376,17 @@ static bool has_declaration(const struct project_version *version, const char *s
 	return false;
 }
 
+/* The swarm does not know a volume of Docker's Compose before the takeover. */
+static bool has_volume(const struct project *p, const char *name)
+{
+	struct arena *a = p->cli->arena;
+	struct errmsg ignored = { "" };
+	const struct json *found = nullptr;
+
+	return project_volume_find(p, name) ||
+	       cli_get(p->cli, a, cli_path(a, "/volumes/%s", name), &found, &ignored) == 0;
+}
+
 /* A volume stays when no service mounts it, and a network until the deploy has succeeded. */
 static void compare_declarations(struct comparison *x)
 {
@@ -384,7 +395,7 @@ static void compare_declarations(struct comparison *x)
 
 	for (const struct tree *e = tree_items(x->after.file, "volumes"); e; e = e->next)
 		if (!has_declaration(&x->before, "volumes", e) && !tree_is_true(e, "external") &&
-		    !project_volume_find(p, tree_text(e, "name")))
+		    !has_volume(p, tree_text(e, "name")))
 			add_other_object(v, "volume", e->key, PREVIEW_CREATE);
 	for (const struct tree *e = tree_items(x->before.file, "volumes"); e; e = e->next)
 		if (!has_declaration(&x->after, "volumes", e))
