@@ -330,7 +330,8 @@ static struct described_service find_description(const struct project_version *v
 	if (!d)
 		return (struct described_service){};
 	return (struct described_service){
-		find_member(tree_find(version->file, "services"), d->details->key), d->details->env
+		.keys = find_member(tree_find(version->file, "services"), d->details->key),
+		.env = d->details->env,
 	};
 }
 
@@ -338,8 +339,24 @@ struct comparison {
 	struct change_preview *preview;
 	struct project_version before, after;
 	struct strings secrets; /* values to hide */
+	struct project_record record; /* empty if the swarm has none */
 	struct list changes; /* struct object_change */
 };
+
+/* Looks at the variables of the last `up`, and at those of the command's files. */
+static bool interpolates_secret(const struct comparison *x, const char *key)
+{
+	const struct declared_service *d = project_find_key(x->preview->project, slice_of(key));
+
+	OBJECTS_EACH(project_variables, v, &x->record.variables) {
+		if (!slice_is(slice_of(v->service), key))
+			continue;
+		if (key_changes_has_secret_name(&v->set) || key_changes_has_secret_name(&v->lost))
+			return true;
+	}
+	return d && (key_changes_has_secret_name(&d->details->set_variables) ||
+		     key_changes_has_secret_name(&d->details->unset_variables));
+}
 
 static void compare_service(struct comparison *x, const struct declared_service *d)
 {
@@ -347,7 +364,9 @@ static void compare_service(struct comparison *x, const struct declared_service 
 	struct arena *a = p->cli->arena;
 	const struct declared_service *old = project_find(&x->before.project, d->spec->name);
 	const struct described_service was = find_description(&x->before, old);
-	const struct described_service is = find_description(&x->after, d);
+	struct described_service is = find_description(&x->after, d);
+
+	is.interpolates_secret = interpolates_secret(x, d->details->key);
 	struct object_change change = { "service", d->details->key, PREVIEW_CREATE,
 					key_changes_list(a, &was, &is, &x->secrets) };
 
@@ -410,7 +429,12 @@ static int compare_versions(struct comparison *x, struct errmsg *msg)
 	const struct change_preview *v = x->preview;
 	const struct project *before = &x->before.project, *after = &x->after.project;
 	struct arena *a = before->cli->arena;
+	struct errmsg why = { "" };
+	const int err = objects_get(before->cli, a, cli_path(a, "/swarm/projects/%s", before->name),
+				    &project_record_table, &x->record, &why);
 
+	if (err < 0 && err != ERR_NOT_FOUND)
+		return errmsg_set(msg, err, "%s", why.text);
 	apply_planned_services(v, &x->after.project);
 	if (describe_version(&x->before, &x->secrets, msg) < 0 ||
 	    describe_version(&x->after, &x->secrets, msg) < 0)

@@ -24,7 +24,7 @@ static bool has_part_nocase(const char *text, const char *part)
 
 static bool suggests_secret(const char *text)
 {
-	static const char *const words[] = { "pass", "pwd",	   "secret", "token",
+	static const char *const words[] = { "pass", "pw",	   "secret", "token",
 					     "key",  "credential", "auth" };
 	const char *url = strstr(text, "://");
 
@@ -57,6 +57,30 @@ static bool has_only_names(struct slice key)
 	for (size_t i = 0; i < sizeof(keys) / sizeof(*keys); i++)
 		if (slice_is(top, keys[i]))
 			return true;
+	return false;
+}
+
+/* Returns true for the keys whose values are free text, into which a file may put a password. */
+static bool has_free_text(const char *key)
+{
+	static const char *const keys[] = { "command",	       "entrypoint",	"healthcheck.test",
+					    "labels",	       "deploy.labels", "annotations",
+					    "logging.options", "pre_start",	"post_start",
+					    "pre_stop",	       "x-service-spec" };
+
+	for (size_t i = 0; i < sizeof(keys) / sizeof(*keys); i++)
+		if (slice_has_prefix(slice_of(key), keys[i]))
+			return true;
+	return false;
+}
+
+bool key_changes_has_secret_name(const struct strings *variables)
+{
+	for (uint32_t i = 0; i < variables->count; i++) {
+		/* The file cannot interpolate an entry of an env_file. */
+		if (!strchr(variables->items[i], ' ') && suggests_secret(variables->items[i]))
+			return true;
+	}
 	return false;
 }
 
@@ -209,7 +233,8 @@ struct list key_changes_list(struct arena *a, const struct described_service *ol
 
 		if ((c.old && c.now && strcmp(c.old, c.now) == 0) || is_default_of_new(&c))
 			continue;
-		if (must_hide(c.key, c.old, secrets) || must_hide(c.key, c.now, secrets)) {
+		if ((now->interpolates_secret && has_free_text(c.key)) ||
+		    must_hide(c.key, c.old, secrets) || must_hide(c.key, c.now, secrets)) {
 			c.old = c.old ? KEY_CHANGES_HIDDEN : nullptr;
 			c.now = c.now ? KEY_CHANGES_HIDDEN : nullptr;
 		}

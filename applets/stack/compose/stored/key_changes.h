@@ -17,8 +17,13 @@ struct key_change {
 struct described_service {
 	const struct tree *keys; /* NULL: there is no such service */
 	struct strings env; /* NAME=VALUE */
+	/* The file of either version uses a variable whose name suggests a secret. Its value is
+	 * unknown here, and may be a part of any command or label. */
+	bool interpolates_secret;
 };
 
+/* Returns true if one of these variables' names suggests a secret. */
+bool key_changes_has_secret_name(const struct strings *variables);
 /* Adds the values of those variables whose names suggest a secret. env: NAME=VALUE. */
 void key_changes_add_secrets(struct arena *a, const struct strings *env, struct strings *secrets);
 /* Returns struct key_change, sorted by key; in a. It also hides values that contain one of
