@@ -128,6 +128,9 @@ struct stack_bind {
 	const char *place;	/* "FILE:LINE:COLUMN: path" */
 };
 
+/* Follows the name of an env_file's entry among a service's variables. */
+#define STACK_ENV_FILE_ENTRY " in an env_file"
+
 /* What a file says of a service beside its spec. */
 struct stack_service {
 	const char *key;	/* its name in the file */
@@ -142,6 +145,7 @@ struct stack_service {
 	/* The sorted names of the variables that it uses, with and without a value. A name with a
 	 * blank stands for an env_file or one of its entries. */
 	struct strings set_variables, unset_variables;
+	bool has_env_file;
 	struct list binds;	/* struct stack_bind */
 	/* Targets of the secrets and configs that have the owner and mode of their files. */
 	struct strings from_checkout[PAYLOAD_KINDS];

@@ -234,7 +234,7 @@ static void note_env_file_entries(struct loader *l, const struct map *from_files
 {
 	for (const struct map_entry *e = map_first(from_files); e && l->uses; e = map_next(e))
 		if (!map_find(own, e->key))
-			load_note_variable(l, arena_printf(l->arena, "%.*s in an env_file",
+			load_note_variable(l, arena_printf(l->arena, "%.*s" STACK_ENV_FILE_ENTRY,
 				SLICE_ARGS(e->key)), slice_of(e->value).len > 0);
 }
 
@@ -294,6 +294,7 @@ static int load_env_and_labels(struct loader *l, struct draft *d)
 	struct map m;
 	int err = load_pairs_over(l, d->env_file, d->environment, &m);
 
+	d->details.has_env_file = !yaml_is_null(d->env_file);
 	if (err == 0)
 		write_env(l, &m, &d->c.env);
 	map_done(&m);

@@ -65,14 +65,29 @@ static bool had_value(const struct release_plan *r, const struct declared_servic
 	return strings_have(&r->env_file_names, name);
 }
 
+/* Returns true for a recorded entry of an env_file whose line is missing now, as in an outdated copy
+ * of that file. */
+static bool is_missing_entry(const struct declared_service *d, const char *name)
+{
+	return d->details->has_env_file && strstr(name, STACK_ENV_FILE_ENTRY) &&
+	       !strings_have(&d->details->unset_variables, name) &&
+	       empties_container_variable(d, name);
+}
+
 static struct strings list_vanished(const struct release_plan *r, const struct declared_service *d)
 {
+	const struct project_variables *own =
+		find_recorded_variables(&r->stored.variables, d->details->key);
 	const struct strings *unset = &d->details->unset_variables;
+	struct arena *a = r->project->cli->arena;
 	struct strings names = {};
 
 	for (uint32_t i = 0; i < unset->count; i++)
 		if (had_value(r, d, unset->items[i]))
-			names = strings_with(r->project->cli->arena, &names, unset->items[i]);
+			names = strings_with(a, &names, unset->items[i]);
+	for (uint32_t i = 0; own && i < own->set.count; i++)
+		if (is_missing_entry(d, own->set.items[i]))
+			names = strings_with(a, &names, own->set.items[i]);
 	return names;
 }
 
