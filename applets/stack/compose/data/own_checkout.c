@@ -42,11 +42,37 @@ static bool is_same_folder(const struct project_checkout *listed,
 	return listed->folder && slice_is(slice_of(here->folder), listed->folder);
 }
 
+/* Returns the next part of an origin, or the empty slice. It skips what some hosting services have
+ * in only one of a repository's addresses, as in ssh.dev.azure.com/v3/team/shop/shop and
+ * dev.azure.com/team/shop/_git/shop. */
+static struct slice cut_remote_part(struct slice *rest)
+{
+	struct slice part = slice_cut(rest, '/');
+
+	if (slice_is(part, "_git"))
+		part = slice_cut(rest, '/');
+	if (slice_is(part, "ssh.dev.azure.com") && slice_has_prefix(*rest, "v3/"))
+		*rest = slice_skip(*rest, strlen("v3/"));
+	if (slice_is(part, "ssh.dev.azure.com") || slice_is(part, "ssh.github.com"))
+		part = slice_skip(part, strlen("ssh."));
+	return part;
+}
+
 /* Git's hosting services ignore the case of a repository's name. */
 static bool has_same_remote(const struct project_checkout *listed,
 			    const struct project_checkout *here)
 {
-	return listed->remote && slice_is_nocase(slice_of(here->remote), listed->remote);
+	struct slice theirs = slice_of(listed->remote), ours = slice_of(here->remote);
+
+	if (!theirs.len)
+		return false;
+	while (theirs.len || ours.len) {
+		const struct slice a = cut_remote_part(&theirs), b = cut_remote_part(&ours);
+
+		if (a.len != b.len || !slice_same_nocase(a.data, b.data, a.len))
+			return false;
+	}
+	return true;
 }
 
 /* One repository may have several applications. An old record lacks the subfolder. */

@@ -42,6 +42,24 @@ TEST(a_clone_belongs_to_the_project_in_each_spelling_of_its_origin)
 	arena_done(&a);
 }
 
+TEST(a_hosting_services_address_for_ssh_is_the_same_origin)
+{
+	const struct project_record azure = { .remote = "dev.azure.com/team/all/_git/shop" };
+	const struct project_record github = { .remote = "github.com/team/shop" };
+	struct arena a;
+
+	arena_init(&a);
+	CHECK_INT(judge_clone(&a, &azure, "git@ssh.dev.azure.com:v3/team/all/shop", ""),
+		  CHECKOUT_BELONGS);
+	CHECK_INT(judge_clone(&a, &azure, "git@ssh.dev.azure.com:v3/team/all/blog", ""),
+		  CHECKOUT_OF_OTHER_ORIGIN);
+	CHECK_INT(judge_clone(&a, &github, "ssh://git@ssh.github.com:443/team/shop.git", ""),
+		  CHECKOUT_BELONGS);
+	CHECK_INT(judge_clone(&a, &github, "https://github.com/team/shop/more", ""),
+		  CHECKOUT_OF_OTHER_ORIGIN);
+	arena_done(&a);
+}
+
 TEST(another_folder_of_the_same_repository_does_not_belong_to_the_project)
 {
 	struct arena a;
