@@ -24,13 +24,19 @@ static uint64_t measure_entries(struct job *job, const char *folder, const char 
 
 static uint64_t measure_container(struct job *job, const char *root, const char *id)
 {
+	static const char *const podman_drivers[] = { "overlay", "btrfs", "zfs", "vfs" };
 	struct arena *a = &job->arena;
 	const char *of_docker = arena_printf(a, "%s/containers/%s", root, id);
-	const char *of_podman = arena_printf(a, "%s/overlay-containers/%s/userdata", root, id);
+	uint64_t bytes = measure_entries(job, of_docker, arena_printf(a, "%s-json.log", id)) +
+			 measure_entries(job, of_docker, "local-logs");
 
-	return measure_entries(job, of_docker, arena_printf(a, "%s-json.log", id)) +
-	       measure_entries(job, of_docker, "local-logs") +
-	       measure_entries(job, of_podman, "ctr.log");
+	for (size_t i = 0; i < sizeof(podman_drivers) / sizeof(*podman_drivers); i++) {
+		const char *of_podman = arena_printf(a, "%s/%s-containers/%s/userdata", root,
+						     podman_drivers[i], id);
+
+		bytes += measure_entries(job, of_podman, "ctr.log");
+	}
+	return bytes;
 }
 
 struct list log_sizes_measure(struct job *job)
